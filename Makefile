@@ -15,7 +15,7 @@ Q       := $(if $(filter 1,$(V)),,@)
 WARN := -Wall -Wextra -Wpedantic -Wconversion -Wshadow -Wstrict-prototypes -Wmissing-prototypes \
         -Wundef -Wvla -Wswitch-enum -Werror
 VERSION := 0.1.0
-PKGS := libuv libsodium msgpack libsystemd
+PKGS := libuv libsodium msgpack inih libsystemd
 PKG_CFLAGS := $(shell pkg-config --cflags $(PKGS) 2>/dev/null)
 PKG_LIBS   := $(shell pkg-config --libs $(PKGS) 2>/dev/null)
 # Only witan-fetch, and what tests its reader of answers, links these: never the agent.

@@ -54,7 +54,7 @@ static struct bytes without_comment(struct bytes value)
 	return value;
 }
 
-static enum err value_take(struct config *c, const char *section, const struct ini *r,
+static enum err value_take(struct config *c, const char *section, const struct ini_entry *r,
 			   const char *at, char *why)
 {
 	char name[64], value[FIELD_MAX];
@@ -81,24 +81,33 @@ static enum err value_take(struct config *c, const char *section, const struct i
 	return config_take(c, s, value, &from, why);
 }
 
+struct file_reader {
+	struct config *config;
+	const char *path;
+	char section[32];
+	char *why;
+};
+
+static enum err visit_entry(void *context, const struct ini_entry *entry)
+{
+	struct file_reader *r = context;
+	char at[WHERE_MAX];
+
+	(void)snprintf(at, sizeof(at), "%.*s:%u", (int)CONFIG_PATH_MAX, r->path, entry->line);
+	if (entry->kind == INI_INVALID)
+		return config_refuse(r->why, at, "%s", entry->error);
+	if (entry->kind == INI_SECTION)
+		return section_check(text_of(entry->name, r->section, sizeof(r->section)), at,
+				     r->why);
+	return value_take(r->config, r->section, entry, at, r->why);
+}
+
 enum err config_file(struct config *c, const char *path, struct bytes text,
 		     char why[CONFIG_WHY_MAX])
 {
-	char section[32] = "", at[WHERE_MAX];
-	enum ini_kind kind;
-	enum err err = OK;
-	struct ini r;
+	struct file_reader reader = {.config = c, .path = path, .why = why};
+	enum err err = ini_read(text, visit_entry, &reader);
 
-	ini_init(&r, text);
-	while (err == OK && (kind = ini_next(&r)) != INI_END) {
-		(void)snprintf(at, sizeof(at), "%.*s:%u", (int)CONFIG_PATH_MAX, path, r.line);
-		if (kind == INI_WRONG)
-			err = config_refuse(why, at, "%s", r.why);
-		else if (kind == INI_SECTION)
-			err = section_check(text_of(r.name, section, sizeof(section)), at, why);
-		else
-			err = value_take(c, section, &r, at, why);
-	}
 	(void)snprintf(c->path, sizeof(c->path), "%.*s", (int)CONFIG_PATH_MAX, path);
 	return err;
 }

@@ -1,33 +1,37 @@
-/* Texts of the form that people know from ini files, read line by line:
+/* INI parsing for the configuration and job files, on top of inih.
  *
  *     ; a comment, or # one
  *     [section]
  *     name = value      (or name: value)
  *
- * A value is the whole rest of its line, without the blanks around it: what a `;` or `#` within it means only its reader
- * knows. Blanks before a line mean nothing. Nothing is cut and nothing is passed over. */
+ * A value is the rest of its line without the surrounding blanks: the caller decides what a `;` or `#` inside it means.
+ * Indentation is ignored. Lines and names of any length are passed on whole. */
 #ifndef CORE_INI_H
 #define CORE_INI_H
 
 #include <stdint.h>
 
 #include "core/bytes.h"
+#include "core/err.h"
 
 enum ini_kind {
-	INI_END,
 	INI_SECTION, /* name */
 	INI_VALUE,   /* name, value */
-	INI_WRONG,   /* why */
+	INI_INVALID, /* error */
 };
 
-struct ini {
-	struct bytes left;
-	uint32_t line; /* of what was read last, from 1 */
+/* `name` and `value` point into the parsed text and live as long as it does. */
+struct ini_entry {
+	enum ini_kind kind;
+	uint32_t line; /* from 1 */
 	struct bytes name, value;
-	const char *why;
+	const char *error;
 };
 
-void ini_init(struct ini *r, struct bytes text); /* borrows */
-enum ini_kind ini_next(struct ini *r);
+typedef enum err ini_visit(void *context, const struct ini_entry *entry);
+
+/* Call `visit` for each entry, until it fails or has seen an INI_INVALID. Returns its last result.
+ * Not reentrant: inih's options are global. */
+MUST_USE enum err ini_read(struct bytes text, ini_visit *visit, void *context);
 
 #endif

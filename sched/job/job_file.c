@@ -545,28 +545,31 @@ static enum err parameter_ended(struct reading *r)
 	return reading_refuse(r, "default: %s", why);
 }
 
+static enum err visit_parameters(void *reading, const struct ini_entry *entry)
+{
+	struct reading *r = reading;
+	struct bytes name;
+
+	r->ini = *entry;
+	if (entry->kind == INI_INVALID)
+		return reading_refuse(r, "%s", entry->error);
+	if (entry->kind == INI_VALUE)
+		return r->part == PART_PARAMETER ? value_read(r) : OK;
+	enum err err = parameter_ended(r);
+	if (err == OK)
+		err = section_read(r, &name, &r->part);
+	if (err != OK)
+		return err;
+	memset(r->given, 0, sizeof(r->given));
+	r->parameter = NULL;
+	return r->part == PART_PARAMETER ? parameter_begin(r, name) : OK;
+}
+
 static enum err read_parameters(struct reading *r, struct bytes text)
 {
 	char why[PARAMETER_WHY_MAX];
-	enum ini_kind kind;
-	enum err err = OK;
+	enum err err = ini_read(text, visit_parameters, r);
 
-	ini_init(&r->ini, text);
-	while (err == OK && (kind = ini_next(&r->ini)) != INI_END) {
-		struct bytes name;
-
-		if (kind == INI_WRONG) {
-			err = reading_refuse(r, "%s", r->ini.why);
-		} else if (kind == INI_VALUE) {
-			err = r->part == PART_PARAMETER ? value_read(r) : OK;
-		} else if ((err = parameter_ended(r)) == OK &&
-			   (err = section_read(r, &name, &r->part)) == OK) {
-			memset(r->given, 0, sizeof(r->given));
-			r->parameter = NULL;
-			if (r->part == PART_PARAMETER)
-				err = parameter_begin(r, name);
-		}
-	}
 	if (err == OK)
 		err = parameter_ended(r);
 	if (err == OK &&
@@ -577,21 +580,21 @@ static enum err read_parameters(struct reading *r, struct bytes text)
 	return err;
 }
 
+static enum err visit_rest(void *reading, const struct ini_entry *entry)
+{
+	struct reading *r = reading;
+
+	must(entry->kind != INI_INVALID); /* the first pass would have failed */
+	r->ini = *entry;
+	if (entry->kind == INI_SECTION)
+		return section_begin(r);
+	return r->part == PART_PARAMETER ? OK : value_read(r);
+}
+
 static enum err read_rest(struct reading *r, struct bytes text)
 {
-	enum ini_kind kind;
-	enum err err = OK;
-
 	r->part = PART_NONE;
-	ini_init(&r->ini, text);
-	while (err == OK && (kind = ini_next(&r->ini)) != INI_END) {
-		must(kind != INI_WRONG);
-		if (kind == INI_SECTION)
-			err = section_begin(r);
-		else if (r->part != PART_PARAMETER)
-			err = value_read(r);
-	}
-	return err;
+	return ini_read(text, visit_rest, r);
 }
 
 enum err job_file_read(struct bytes text, const struct job_reading *how, struct job_file *out,

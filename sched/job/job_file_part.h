@@ -26,7 +26,7 @@ struct reading {
 	const struct job_reading *how;
 	struct job_file *out;
 	char *why;
-	struct ini ini;
+	struct ini_entry ini;
 	enum part part;
 	uint32_t job_line;        /* of [job]; 0: not yet */
 	uint32_t given[KEYS_MAX]; /* lines of this section's keys */
