@@ -4,6 +4,15 @@
 #include "core/must.h"
 #include "net/fetch/gather.h"
 
+/* expat 2.9 deprecates the functions whose result may have only 32 bits. */
+#if XML_MAJOR_VERSION * 100 + XML_MINOR_VERSION >= 209
+#define CURRENT_LINE   XML_GetCurrentLineNumber64
+#define CURRENT_COLUMN XML_GetCurrentColumnNumber64
+#else
+#define CURRENT_LINE   XML_GetCurrentLineNumber
+#define CURRENT_COLUMN XML_GetCurrentColumnNumber
+#endif
+
 /* An element's text is its value only if no element stands in it, which is known at the first one, or at its end. */
 struct walk {
 	struct gather *g;
@@ -87,9 +96,9 @@ void gather_xml(struct gather *g, struct bytes document)
 	XML_SetStartDoctypeDeclHandler(w.parser, declares);
 	if (XML_Parse(w.parser, (const char *)document.at, (int)document.len, XML_TRUE) !=
 	    XML_STATUS_OK)
-		gather_refuse(g, ERR_MALFORMED, "the answer is no XML: line %lu, column %lu",
-			      XML_GetCurrentLineNumber(w.parser),
-			      XML_GetCurrentColumnNumber(w.parser) + 1);
+		gather_refuse(g, ERR_MALFORMED, "the answer is no XML: line %llu, column %llu",
+			      (unsigned long long)CURRENT_LINE(w.parser),
+			      (unsigned long long)CURRENT_COLUMN(w.parser) + 1);
 	XML_ParserFree(w.parser);
 	buffer_fini(&w.text);
 }
