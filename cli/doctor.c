@@ -82,6 +82,7 @@ static void examine(struct doctor *d)
 		finding_unknown(&d->findings, "other nodes",
 				"it takes a cluster key and a private address");
 	}
+	doctor_workers(d);
 	look_at_cluster(d);
 	if (d->answers)
 		client_close(&d->client);

@@ -48,6 +48,10 @@ void doctor_discovery(struct doctor *d);
 /* Those that were found, and some that the node knows; and whether this machine's clock is as theirs. Where no node runs
  * here one of them is asked about the cluster. */
 void doctor_others(struct doctor *d);
+/* The local node's self-test, from its status. */
+void doctor_self_test(struct doctor *d, struct bytes status);
+/* Other workers that failed theirs. */
+void doctor_workers(struct doctor *d);
 
 /* One question to the node that runs here, without arguments; the answer borrows. */
 MUST_USE int doctor_ask(struct doctor *d, enum call_verb verb, struct bytes *body);

@@ -1,5 +1,6 @@
 /* What can be told without anybody else: files, keys, address, disk, the node that runs here, its ports. */
 #include <errno.h>
+#include <glob.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -56,10 +57,30 @@ static void look_at_address(struct doctor *d)
 	}
 }
 
+/* Find a file of the node's state that `owner` does not own. Job directories may belong to anyone and are left out. */
+static bool find_foreign_file(const char *data, uid_t owner, char path[PATH_MAX])
+{
+	char pattern[PATH_MAX + 64];
+	bool found = false;
+	struct stat st;
+	glob_t files;
+
+	snprintf(pattern, sizeof(pattern), "%s/{lock,node.key,node,node/*,store,store/*,spool}",
+		 data);
+	if (glob(pattern, GLOB_BRACE, NULL, &files) != 0)
+		return false;
+	for (size_t i = 0; i < files.gl_pathc && !found; i++) {
+		snprintf(path, PATH_MAX, "%s", files.gl_pathv[i]);
+		found = lstat(path, &st) == 0 && st.st_uid != owner;
+	}
+	globfree(&files);
+	return found;
+}
+
 /* False, and said so, when a node could not write there. */
 static bool may_write(struct doctor *d, const char *data, const struct stat *is)
 {
-	char fix[PATH_MAX + 64];
+	char fix[PATH_MAX + 64], file[PATH_MAX];
 
 	if (access(data, R_OK | W_OK | X_OK) != 0) {
 		if (errno == EACCES && is->st_uid != geteuid())
@@ -70,10 +91,12 @@ static bool may_write(struct doctor *d, const char *data, const struct stat *is)
 				    "%s: %s", data, strerror(errno));
 		return false;
 	}
-	if (d->place.systemd && is->st_uid != d->place.user) {
+	if (d->place.systemd &&
+	    (is->st_uid != d->place.user || find_foreign_file(data, d->place.user, file)) &&
+	    place_unit_runs_as_witan(d->scheduler)) {
 		snprintf(fix, sizeof(fix), "sudo chown -R witan: %s", data);
 		finding_bad(&d->findings, "data directory", fix, "%s does not belong to user witan",
-			    data);
+			    is->st_uid != d->place.user ? data : file);
 		return false;
 	}
 	return true;
@@ -144,6 +167,7 @@ static void describe(struct doctor *d, struct bytes status)
 	finding_good(&d->findings, "node", "%s, %s, version %s, members=%llu", name, role, version,
 		     (unsigned long long)d->members);
 	look_at_copy(d, status);
+	doctor_self_test(d, status);
 	if (!interfaces_have(d->ours)) {
 		d->unheard = true;
 		snprintf(text, sizeof(text), "sudo systemctl restart %s", d->unit);

@@ -38,7 +38,7 @@ const struct command commands[] = {
 	{"store",     NULL, store_command,     "[retire SIDE [--yes]]", "what each scheduler holds; of two stores or generations that met, set the other side aside"},
 	{"drill",     NULL, drill_command,     "[--yes]", "rehearse the loss of the director; say what it cost"},
 	{"audit",     NULL, audit_command,     "", "what people moved, newest first"},
-	{"status",    NULL, status_command,    "", "this node at one glance"},
+	{"status",    NULL, status_command,    "[--ready]", "this node at one glance; --ready: exit 0 only once it has joined"},
 	{"top",       NULL, top_command,       "", "the whole cluster at one glance, live; q ends it"},
 	{"doctor",    NULL, doctor_command,    "[flags]", "why does a node not join? Checks this machine, the others and the way there"},
 	{"events",    NULL, events_command,    "[-f]", "what happened in this node's view: who came, went, failed, directs"},

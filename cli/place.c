@@ -200,6 +200,20 @@ static int systemctl(const char *verb, const char *unit, bool aloud)
 	return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
 }
 
+bool place_unit_runs_as_witan(bool scheduler)
+{
+	char user[NAME_MAX_LEN + 2];
+	FILE *shown = popen(scheduler ? "systemctl show --value -p User scheduler.service"
+				      : "systemctl show --value -p User worker.service",
+			    "re");
+
+	if (shown == NULL)
+		return false;
+	bool is_witan = fgets(user, sizeof(user), shown) != NULL && strcmp(user, "witan\n") == 0;
+	pclose(shown);
+	return is_witan;
+}
+
 /* One question to the local node. Nothing is said. */
 static int ask_status(const struct config *c, struct client *client, struct buffer *body)
 {

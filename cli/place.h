@@ -31,6 +31,8 @@ int place_configure(const struct place *p, const struct config *c, const char *r
 /* Enables and starts the unit (one that runs is left alone unless `anew`), and waits until the node answers; without
  * systemd prints the command that starts it. `c` has its role. */
 int place_start(const struct place *p, const struct config *c, const char *role, bool anew);
+/* False where a drop-in gave the unit another User=. */
+bool place_unit_runs_as_witan(bool scheduler);
 /* Asks the local node for its STATUS until `enough` says so, or wait_ms is over; the answer is in `body` then. 0,
  * EXIT_TIMEOUT with the last answer in `body` (nothing said), or another exit code after the sentence. */
 int place_await(const struct config *c, bool (*enough)(void *with, struct bytes status), void *with,

@@ -19,6 +19,8 @@
 #include "core/must.h"
 #include "net/host_uv.h"
 #include "net/journal.h"
+#include "sched/keeper/delegation_uv.h"
+#include "sched/keeper/file_owner_uv.h"
 #include "sched/keeper/keeper_uv.h"
 
 struct running {
@@ -123,12 +125,15 @@ static int run_node(struct running *r)
 	if (check_job_user(c->job_user) != EXIT_GOOD)
 		return EXIT_CONFIG;
 	name_host(c);
-	guard_secrets(&ring, &me);
 	config_data_dir(c, data);
 	config_socket(c, socket);
 	int code = find_root(data, root);
-	if (code == EXIT_GOOD)
-		code = keys_find_ring(c, root, &ring);
+	if (code != EXIT_GOOD)
+		return code;
+	delegation_repair();
+	file_owner_adopt(root);
+	guard_secrets(&ring, &me); /* after that: a change of ids resets the dumpable flag */
+	code = keys_find_ring(c, root, &ring);
 	if (code == EXIT_GOOD)
 		code = address_choose(c, &addr);
 	if (code == EXIT_GOOD)

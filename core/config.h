@@ -192,6 +192,8 @@ enum { PLAIN = 0, SAME = 1, RELOAD = 2, SECRET = 4 };
 	  "whom jobs run as; empty: witan where the node is root and has that user, else the node's")                      \
 	X(jobs,      TEXT,   job_cgroup,        "auto",            1, CONFIG_PATH_MAX,  PLAIN,                             \
 	  "where jobs get groups of their own: auto (where systemd lets us), none, or a directory")                        \
+	X(jobs,      TEXT,   keeper_socket,     "",                0, CONFIG_SOCKET_MAX, PLAIN,                            \
+	  "systemd socket that starts the keeper (set by the units); empty: the node starts it")                           \
 	X(log,       TEXT,   log,               "auto",            1, CONFIG_PATH_MAX,  PLAIN,                             \
 	  "where the log goes: auto (journal, else stderr), journal, stderr, file:PATH")                                   \
 	X(log,       CHOICE, log_level,         "info",            0, 0,                RELOAD,                            \

@@ -159,6 +159,8 @@ struct event {
 			enum err err;
 			int32_t errnum;
 			const char *why; /* a sentence that says more; NULL: none */
+			const char *
+				call; /* the failing system call, its path and its error; NULL: unknown */
 		} spawned;
 		struct {
 			int32_t pid;

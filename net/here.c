@@ -10,6 +10,7 @@
 #include "sched/director/director.h"
 #include "sched/level.h"
 #include "sched/store.h"
+#include "sched/terms.h"
 #include "sched/worker/worker.h"
 
 #define OTHERS_MAX 16u               /* members looked at for one that may help */
@@ -182,12 +183,54 @@ static void status_of_role(const struct node *n, struct sheet *s)
 		sheet_nil(s);
 }
 
+/* A worker stays ready through a failover: it has joined, and a rollout need not wait for the election. */
+static void status_of_health(const struct node *n, struct sheet *s)
+{
+	const struct worker_health h =
+		n->worker ? worker_health(n->worker) : (struct worker_health){0};
+	const bool takes_jobs =
+		h.registered && h.has_keeper && h.self_test.result != SELF_TEST_FAILED;
+
+	sheet_bool(s, n->view[VIEW_SCHEDULERS] ? !id_is_none(director_id(n)) : takes_jobs);
+	if (h.has_keeper) {
+		sheet_text(s, self_test_result_name(h.self_test.result));
+		sheet_text(s, h.self_test.detail);
+		sheet_format(s, "%s%s%s", h.can_hold & HOLDS_MEMORY ? "memory" : "",
+			     h.can_hold & HOLDS_CPU ? ",cpu" : "",
+			     h.can_hold & HOLDS_PROCESSES ? ",processes" : "");
+		return;
+	}
+	if (n->worker)
+		sheet_text(s, SELF_TEST_PENDING);
+	else
+		sheet_nil(s);
+	sheet_nil(s);
+	sheet_nil(s);
+}
+
 static void status(struct node *n, const struct event *e, struct outbox *outbox)
 {
-	static const char *const names[] = {
-		"name",       "role",     "id",        "address", "cluster", "members",
-		"schedulers", "director", "epoch",     "state",   "held",    "+version",
-		"+uptime_s",  "+level",   "+clock_ms", "+copy",   NULL};
+	static const char *const names[] = {"name",
+					    "role",
+					    "id",
+					    "address",
+					    "cluster",
+					    "members",
+					    "schedulers",
+					    "director",
+					    "epoch",
+					    "state",
+					    "held",
+					    "+version",
+					    "+uptime_s",
+					    "+level",
+					    "+clock_ms",
+					    "+copy",
+					    "+ready",
+					    "+self_test",
+					    "+self_test_detail",
+					    "+limits",
+					    NULL};
 	struct sheet s;
 	struct peer director = director_of(n);
 	const struct facts *who = swim_facts(n->view[VIEW_ALL], director.id);
@@ -215,6 +258,7 @@ static void status(struct node *n, const struct event *e, struct outbox *outbox)
 		sheet_nil(&s);
 	else
 		sheet_text(&s, addr_text(copy).s);
+	status_of_health(n, &s);
 	answer_sheet(e, &s, outbox);
 	sheet_fini(&s);
 }

@@ -42,7 +42,8 @@ struct keeper_link *keeper_link_open(uv_loop_t *loop, const char *root, struct i
 	k->start = (struct keeper_start){.root = root,
 					 .node = k->node.s,
 					 .user = config->job_user,
-					 .cgroup = config->job_cgroup};
+					 .cgroup = config->job_cgroup,
+					 .service = config->keeper_socket};
 	k->sink = sink;
 	return k;
 }

@@ -160,6 +160,8 @@ static void led(struct node *n, const struct event *e, struct outbox *outbox)
 	}
 	l->leader = e->tell.lead.who;
 	l->directing = e->tell.lead.self && e->tell.lead.serving;
+	if (l->directing && !was && !l->joined)
+		outbox_ready(outbox, "directing; no other node has joined");
 	if (l->directing && !was)
 		outbox_log(outbox, LOG_LEVEL_INFO, "director is %s: epoch=%llu self=yes",
 			   n->facts.name, (unsigned long long)l->epoch.term);

@@ -121,7 +121,7 @@ enum err attach_put(const struct attach *a, struct buffer *out)
 	must(a->count <= INVENTORY_MAX);
 	must(a->slots <= SLOTS_MAX);
 	pack_init(&p, out);
-	pack_array(&p, ATTACH_FIELDS + 4);
+	pack_array(&p, ATTACH_FIELDS + 5);
 	pack_id(&p, a->node);
 	pack_u64(&p, a->boot);
 	pack_bin(&p, bytes_of(a->machine_boot, sizeof(a->machine_boot)));
@@ -139,6 +139,7 @@ enum err attach_put(const struct attach *a, struct buffer *out)
 	pack_u64(&p, a->can_hold);
 	pack_str(&p, a->same);
 	pack_str(&p, a->lost);
+	self_test_encode(&p, &a->self_test);
 	return pack_err(&p);
 }
 
@@ -182,6 +183,11 @@ enum err attach_get(struct bytes body, struct attach *out)
 	n -= n > ATTACH_FIELDS;
 	n = get_late_text(&u, n, ATTACH_FIELDS, out->same, sizeof(out->same));
 	n = get_late_text(&u, n, ATTACH_FIELDS, out->lost, sizeof(out->lost));
+	out->self_test = (struct self_test){0};
+	if (n > ATTACH_FIELDS) {
+		self_test_decode(&u, &out->self_test);
+		n--;
+	}
 	return close_body(&u, n, ATTACH_FIELDS);
 }
 

@@ -24,6 +24,7 @@
 #include "core/limits.h"
 #include "core/pack.h"
 #include "sched/same.h"
+#include "sched/self_test.h"
 #include "sched/terms.h"
 
 struct attempt {
@@ -73,6 +74,8 @@ struct attach {
 	char lost[128];   /* why the last one ended that is not among them any more; "": none did */
 	char same
 		[SAME_MAX]; /* its settings that must be identical (sched/same.h); "": an older program */
+	struct self_test
+		self_test; /* if it failed, `slots` is 0: an older director reads only that */
 };
 
 struct attached {

@@ -25,6 +25,7 @@ void crew_fini(struct crew *r)
 		free(r->hand[i]->homing);
 		free(r->hand[i]->labels);
 		free(r->hand[i]->differs);
+		free(r->hand[i]->self_test);
 		free(r->hand[i]->lacks);
 		free(r->hand[i]);
 	}
@@ -111,6 +112,7 @@ void crew_forget(struct crew *r, struct hand *h)
 	free(h->homing);
 	free(h->labels);
 	free(h->differs);
+	free(h->self_test);
 	free(h->lacks);
 	free(h);
 }
@@ -273,6 +275,11 @@ void hand_attach(struct hand *h, const struct attach *a, const struct peer *peer
 	h->holds = a->count > 0;
 	h->tells = a->same[0] != '\0';
 	h->can_hold = a->can_hold;
+	h->unhealthy = a->self_test.result == SELF_TEST_FAILED;
+	free(h->self_test);
+	h->self_test = h->unhealthy || a->self_test.result == SELF_TEST_DEGRADED
+			       ? strdup(a->self_test.detail)
+			       : NULL;
 	h->had_room = 0; /* it may be free for others now */
 	h->brief = 0;
 	h->level = a->level;
@@ -312,6 +319,8 @@ enum hand_state hand_state(const struct crew *r, const struct hand *h)
 		return HAND_INCOMPATIBLE;
 	if (h->level < r->level)
 		return HAND_INCOMPATIBLE;
+	if (h->unhealthy && !h->duty.drains)
+		return HAND_UNHEALTHY;
 	return h->slots == 0 || h->duty.drains ? HAND_DRAINING : HAND_CONNECTED;
 }
 
@@ -339,15 +348,16 @@ const char *hand_why(const struct crew *r, const struct hand *h, char out[HAND_W
 		snprintf(out, HAND_WHY_MAX, "it does not answer: no new jobs until it does");
 	else if (h->lacks)
 		snprintf(out, HAND_WHY_MAX, "%s", h->lacks);
+	else if (state != HAND_DISCONNECTED && h->self_test)
+		snprintf(out, HAND_WHY_MAX, "%s", h->self_test);
 	return out;
 }
 
 const char *hand_state_name(enum hand_state state)
 {
 	static const char *const name[] = {
-		[HAND_DISCONNECTED] = "disconnected",
-		[HAND_CONNECTED] = "connected",
-		[HAND_INCOMPATIBLE] = "incompatible",
+		[HAND_DISCONNECTED] = "disconnected", [HAND_CONNECTED] = "connected",
+		[HAND_INCOMPATIBLE] = "incompatible", [HAND_UNHEALTHY] = "unhealthy",
 		[HAND_DRAINING] = "draining",
 	};
 
@@ -361,7 +371,7 @@ bool hand_counts(const struct hand *h)
 		h->duty.disabled || h->duty.drains; /* a person must see that, to take it back */
 
 	return (h->registered || h->attached) &&
-	       (!h->is_scheduler || h->slots > 0 || h->used > 0 || decided);
+	       (!h->is_scheduler || h->slots > 0 || h->used > 0 || h->unhealthy || decided);
 }
 
 static bool is_ready(const struct hand *h)

@@ -31,12 +31,14 @@ struct group; /* sched/director/group.h */
  *   DISCONNECTED ----------------------------------> CONNECTED <-> DRAINING (a person wants it, or it offers no slot)
  *        ^                                               |
  *        +-------- hand_detach (link down, silent) ------+    INCOMPATIBLE: connected, what must be identical differs
+ *                                                             UNHEALTHY: connected, its self-test failed
  *
  * Beside the state, in the worker's row: disabled. Nothing new begins but where it is CONNECTED and not disabled. */
 enum hand_state {
 	HAND_DISCONNECTED,
 	HAND_CONNECTED,
 	HAND_INCOMPATIBLE,
+	HAND_UNHEALTHY,
 	HAND_DRAINING,
 };
 
@@ -93,6 +95,8 @@ struct hand {
 	bool tells;    /* it said what its settings are: its fingerprint alone decides nothing */
 	bool holds;    /* attempts, when it attached */
 	uint32_t can_hold; /* attempts to these terms (sched/terms.h) */
+	bool unhealthy;
+	char *self_test; /* what its self-test found; NULL: nothing */
 	uint64_t heard_us;
 	uint64_t lease_from_us; /* what a lease could have begun at */
 	uint64_t grace_us;  /* until then one could run that was given for a restart; 0: none was */

@@ -3,7 +3,6 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,43 +18,12 @@
 static const struct {
 	const char *name;
 	uint32_t holds;
+	const char *call; /* for error messages */
 } known[CONTROLLERS] = {
-	[CONTROLLER_MEMORY] = {"memory", HOLDS_MEMORY},
-	[CONTROLLER_CPU] = {"cpu", HOLDS_CPU},
-	[CONTROLLER_PROCESSES] = {"pids", HOLDS_PROCESSES},
+	[CONTROLLER_MEMORY] = {"memory", HOLDS_MEMORY, "write memory limit"},
+	[CONTROLLER_CPU] = {"cpu", HOLDS_CPU, "write cpu limit"},
+	[CONTROLLER_PROCESSES] = {"pids", HOLDS_PROCESSES, "write pids limit"},
 };
-
-static __attribute__((format(printf, 3, 4))) bool put(int directory, const char *file,
-						      const char *format, ...)
-{
-	char text[64];
-	va_list list;
-
-	va_start(list, format);
-	int len = vsnprintf(text, sizeof(text), format, list);
-	va_end(list);
-	int fd = openat(directory, file, O_WRONLY | O_APPEND | O_CLOEXEC);
-	if (fd < 0)
-		return false;
-	bool good = write(fd, text, (size_t)len) == len;
-	int kept = errno;
-	close(fd);
-	errno = kept;
-	return good;
-}
-
-static size_t get(const char *directory, const char *file, char *out, size_t size)
-{
-	char path[KEEPER_TEXT_MAX + 32];
-
-	snprintf(path, sizeof(path), "%s/%s", directory, file);
-	int fd = open(path, O_RDONLY | O_CLOEXEC);
-	ssize_t len = fd < 0 ? 0 : read(fd, out, size - 1);
-	if (fd >= 0)
-		close(fd);
-	out[len > 0 ? len : 0] = '\0';
-	return len > 0 ? (size_t)len : 0;
-}
 
 /* --- which there are --- */
 
@@ -73,6 +41,16 @@ static bool has_word(const char *text, const char *marks, const char *word)
 	return false;
 }
 
+/* In a group that has processes the kernel refuses `memory`, but accepts `cpu` and `pids` by making the group a threaded
+ * domain, whose children can hold no process (cgroup-v2.rst, "Threads"). Only the root, which has no type, is exempt. */
+static bool may_enable_controllers(const char *cgroup)
+{
+	char text[32];
+
+	return !cgroup_read(cgroup, "cgroup.type", text, sizeof(text)) ||
+	       (cgroup_read(cgroup, "cgroup.procs", text, sizeof(text)) && text[0] == '\0');
+}
+
 uint32_t controllers_hand_down(const char *cgroup)
 {
 	char text[256];
@@ -81,10 +59,11 @@ uint32_t controllers_hand_down(const char *cgroup)
 
 	if (fd < 0)
 		return 0;
-	for (uint32_t i = 0; i < CONTROLLERS; i++)
-		(void)put(fd, "cgroup.subtree_control", "+%s ", known[i].name);
+	if (may_enable_controllers(cgroup))
+		for (uint32_t i = 0; i < CONTROLLERS; i++)
+			(void)cgroup_write(fd, "cgroup.subtree_control", "+%s ", known[i].name);
 	close(fd);
-	get(cgroup, "cgroup.subtree_control", text, sizeof(text));
+	cgroup_read(cgroup, "cgroup.subtree_control", text, sizeof(text));
 	for (uint32_t i = 0; i < CONTROLLERS; i++)
 		set |= has_word(text, "+ \n", known[i].name) ? known[i].holds : 0;
 	return set;
@@ -207,29 +186,30 @@ static unsigned long long quota_us(const struct spawn *s)
 static bool set_inside(const struct spawn *s, enum controller which, int group)
 {
 	if (which == CONTROLLER_CPU)
-		return put(group, "cpu.max", "%llu %u", quota_us(s), PERIOD_US);
+		return cgroup_write(group, "cpu.max", "%llu %u", quota_us(s), PERIOD_US);
 	if (which == CONTROLLER_PROCESSES)
-		return put(group, "pids.max", "%u", s->processes);
-	(void)put(group, "memory.oom.group", "1");
-	(void)put(group, "memory.swap.max", "0"); /* not there where there is no swap */
-	return put(group, "memory.max", "%llu", (unsigned long long)s->memory);
+		return cgroup_write(group, "pids.max", "%u", s->processes);
+	(void)cgroup_write(group, "memory.oom.group", "1");
+	(void)cgroup_write(group, "memory.swap.max", "0"); /* not there where there is no swap */
+	return cgroup_write(group, "memory.max", "%llu", (unsigned long long)s->memory);
 }
 
 static bool set_apart(const struct spawn *s, enum controller which, int group)
 {
 	if (which == CONTROLLER_CPU)
-		return put(group, "cpu.cfs_period_us", "%u", PERIOD_US) &&
-		       put(group, "cpu.cfs_quota_us", "%llu", quota_us(s));
+		return cgroup_write(group, "cpu.cfs_period_us", "%u", PERIOD_US) &&
+		       cgroup_write(group, "cpu.cfs_quota_us", "%llu", quota_us(s));
 	if (which == CONTROLLER_PROCESSES)
-		return put(group, "pids.max", "%u", s->processes);
-	if (!put(group, "memory.limit_in_bytes", "%llu", (unsigned long long)s->memory))
+		return cgroup_write(group, "pids.max", "%u", s->processes);
+	if (!cgroup_write(group, "memory.limit_in_bytes", "%llu", (unsigned long long)s->memory))
 		return false;
-	(void)put(group, "memory.memsw.limit_in_bytes", "%llu", (unsigned long long)s->memory);
+	(void)cgroup_write(group, "memory.memsw.limit_in_bytes", "%llu",
+			   (unsigned long long)s->memory);
 	return true;
 }
 
 bool bounds_begin(const struct controllers *c, const struct spawn *s, int group,
-		  int join[CONTROLLERS])
+		  int join[CONTROLLERS], struct os_error *error)
 {
 	char path[KEEPER_TEXT_MAX];
 
@@ -238,7 +218,7 @@ bool bounds_begin(const struct controllers *c, const struct spawn *s, int group,
 			continue;
 		if (c->inside & known[i].holds) {
 			if (!set_inside(s, i, group))
-				return false;
+				return os_error_set(error, known[i].call, s->cgroup);
 			continue;
 		}
 		if (c->apart[i][0] == '\0')
@@ -246,13 +226,13 @@ bool bounds_begin(const struct controllers *c, const struct spawn *s, int group,
 		path_of(c, i, s->cgroup, path);
 		int fd = cgroup_open(path);
 		if (fd < 0)
-			return false;
+			return os_error_set(error, "mkdir", path);
 		bool good = set_apart(s, i, fd);
 		if (good)
 			join[i] = openat(fd, "cgroup.procs", O_WRONLY | O_CLOEXEC);
 		close(fd);
 		if (join[i] < 0)
-			return false;
+			return os_error_set(error, known[i].call, path);
 	}
 	return true;
 }
@@ -266,8 +246,8 @@ bool bounds_starved(const struct controllers *c, const char *cgroup)
 		return false;
 	if (!inside)
 		path_of(c, CONTROLLER_MEMORY, cgroup, path);
-	get(inside ? cgroup : path, inside ? "memory.events" : "memory.oom_control", text,
-	    sizeof(text));
+	cgroup_read(inside ? cgroup : path, inside ? "memory.events" : "memory.oom_control", text,
+		    sizeof(text));
 	const char *kills = strstr(text, "oom_kill ");
 	return kills != NULL && strtoul(kills + strlen("oom_kill "), NULL, 10) > 0;
 }

@@ -14,6 +14,7 @@
 
 #include "core/effect.h"
 #include "core/limits.h"
+#include "sched/keeper/os_error.h"
 
 enum controller { CONTROLLER_MEMORY, CONTROLLER_CPU, CONTROLLER_PROCESSES, CONTROLLERS };
 
@@ -23,8 +24,8 @@ struct controllers {
 		  [KEEPER_TEXT_MAX]; /* version 1: where its groups are made; "" : not */
 };
 
-/* Version 2: the groups beneath this one can be limited from now on; in what, is returned. The kernel lets it only where no
- * process is in the group itself, or in the root of all. */
+/* Version 2: enable the controllers for the children of this group, unless it has processes of its own. Returns those that
+ * are enabled. */
 uint32_t controllers_hand_down(const char *cgroup);
 /* What there is for slots in directory `slots` ("": none). `mounts` is /sys/fs/cgroup, and `self` what
  * /proc/self/cgroup says. */
@@ -41,7 +42,7 @@ void bounds_clear(const struct controllers *c, const char *cgroup);
 /* The bounds are set on the slot's group, which is open as `group`, and on those made for it elsewhere: a child that
  * writes 0 to each of `join` (-1: none) is in them. False, with errno: they can not all be held. */
 bool bounds_begin(const struct controllers *c, const struct spawn *s, int group,
-		  int join[CONTROLLERS]);
+		  int join[CONTROLLERS], struct os_error *error);
 /* Whether the kernel killed something in there because the memory was used up. */
 bool bounds_starved(const struct controllers *c, const char *cgroup);
 

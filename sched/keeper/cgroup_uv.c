@@ -5,6 +5,7 @@
 #include <linux/magic.h>
 #include <poll.h>
 #include <signal.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -67,11 +68,29 @@ void cgroup_spend(const char *path)
 	(void)!chmod(path, MODE_SPENT);
 }
 
-/* True when `file` of the group can be read; what it says is cut at `size`. */
-static bool read_file(const char *cgroup, const char *file, char *out, size_t size)
+bool cgroup_write(int cgroup_fd, const char *file, const char *format, ...)
 {
-	char path[KEEPER_TEXT_MAX + 16];
+	char text[64];
+	va_list list;
 
+	va_start(list, format);
+	int len = vsnprintf(text, sizeof(text), format, list);
+	va_end(list);
+	int fd = openat(cgroup_fd, file, O_WRONLY | O_APPEND | O_CLOEXEC);
+	if (fd < 0)
+		return false;
+	bool written = write(fd, text, (size_t)len) == len;
+	int saved = errno;
+	close(fd);
+	errno = saved;
+	return written;
+}
+
+bool cgroup_read(const char *cgroup, const char *file, char *out, size_t size)
+{
+	char path[KEEPER_TEXT_MAX + 32];
+
+	out[0] = '\0';
 	snprintf(path, sizeof(path), "%s/%s", cgroup, file);
 	int fd = open(path, O_RDONLY | O_CLOEXEC);
 	if (fd < 0)
@@ -90,7 +109,7 @@ static void kill_listed(const char *cgroup)
 	for (int i = 0; i < KILL_ROUNDS; i++) {
 		bool any = false;
 
-		if (!read_file(cgroup, "cgroup.procs", text, sizeof(text)))
+		if (!cgroup_read(cgroup, "cgroup.procs", text, sizeof(text)))
 			return;
 		for (char *at = text, *end; *at != '\0'; at = end + strspn(end, "\n")) {
 			long pid = strtol(at, &end, 10);
@@ -111,7 +130,7 @@ void cgroup_kill(const char *cgroup)
 
 	if (cgroup[0] == '\0')
 		return;
-	if (!read_file(cgroup, "cgroup.events", text, sizeof(text))) {
+	if (!cgroup_read(cgroup, "cgroup.events", text, sizeof(text))) {
 		kill_listed(cgroup);
 		return;
 	}

@@ -12,6 +12,7 @@
 #define SCHED_CGROUP_UV_H
 
 #include <stdbool.h>
+#include <stddef.h>
 
 /* An open directory to clone into; -1 and errno when there is none. Waits a moment for those who are just being killed
  * in it: EBUSY when they take longer. */
@@ -22,5 +23,11 @@ bool cgroup_takes_clones(int fd);
 void cgroup_spend(const char *path);
 /* Kills whoever is in it. Takes "". */
 void cgroup_kill(const char *path);
+
+/* Read an interface file, truncated to `size`. False, with "" in `out`, if it cannot be opened. */
+bool cgroup_read(const char *cgroup, const char *file, char *out, size_t size);
+/* Write a short value to an interface file. False, with errno, on failure. */
+bool cgroup_write(int cgroup_fd, const char *file, const char *format, ...)
+	__attribute__((format(printf, 3, 4)));
 
 #endif

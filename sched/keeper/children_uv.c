@@ -20,6 +20,7 @@
 #include "sched/keeper/processes_uv.h"
 #include "sched/keeper/starts_uv.h"
 #include "sched/keeper/stock_uv.h"
+#include "sched/keeper/trial_uv.h"
 #include "sched/terms.h"
 
 #define SWEEP_US                                                                                   \
@@ -55,6 +56,7 @@ struct children {
 	int watches;       /* of their output */
 	uint64_t weigh_us; /* UINT64_MAX: nobody */
 	uint64_t sweep_us;
+	struct os_error error;          /* of the last SPAWNED event */
 	char environment[JOB_TEXT_MAX]; /* scratch */
 };
 
@@ -80,6 +82,11 @@ struct children *children_open(const char *user, const char *cgroup, const char 
 	}
 	c->starts = starts_open(c->launcher);
 	return c;
+}
+
+struct self_test children_self_test(struct children *c, char *cgroup, const char *data_dir)
+{
+	return trial_run(c->launcher, &c->controllers, cgroup, data_dir);
 }
 
 uint32_t children_can_hold(const struct children *c)
@@ -175,6 +182,8 @@ bool children_started(struct children *c, struct event *out)
 	out->spawned.err = launched.err;
 	out->spawned.errnum = launched.errnum;
 	out->spawned.why = launched.why;
+	c->error = launched.error;
+	out->spawned.call = c->error.text[0] ? c->error.text : NULL;
 	if (launched.err == OK)
 		begun(c, child, &launched, out->now_us);
 	else

@@ -13,6 +13,7 @@
 
 #include "core/event.h"
 #include "core/outbox.h"
+#include "sched/self_test.h"
 
 struct children;
 
@@ -22,6 +23,8 @@ struct children *children_open(const char *user, const char *cgroup, const char 
 /* When nobody begins. */
 void children_close(struct children *c);
 
+/* Run the trial launch of trial_uv.h. Clears `cgroup` if jobs cannot use it. */
+struct self_test children_self_test(struct children *c, char *cgroup, const char *data_dir);
 /* The terms that a child can be held to: a set (sched/terms.h). */
 uint32_t children_can_hold(const struct children *c);
 /* Begins one. What could not be executed has its reason in its err file, too. */

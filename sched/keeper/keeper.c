@@ -1,6 +1,5 @@
 #include "sched/keeper/keeper.h"
 
-#include <errno.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,6 +9,7 @@
 #include "core/must.h"
 #include "core/text.h"
 #include "sched/keeper/keeper_wire.h"
+#include "sched/keeper/os_error.h"
 
 #define CODE_NOT_EXECUTED 126 /* the shell's words for it */
 #define CODE_NOT_FOUND    127
@@ -58,6 +58,7 @@ struct keeper {
 	uint64_t born_us;
 	int32_t pid;
 	uint32_t can_hold;
+	struct self_test self_test;
 	uint64_t lease_ends_us; /* 0: there was none */
 	uint32_t lease_ms;
 	bool agent;
@@ -82,6 +83,7 @@ struct keeper *keeper_open(const struct keeper_config *c)
 	k->born_us = c->now_us;
 	k->pid = c->pid;
 	k->can_hold = c->can_hold;
+	k->self_test = c->self_test;
 	k->alone_us = c->now_us;
 	k->alone_max_ms = KEEPER_FIRST_MS;
 	buffer_init(&k->word, KEEPER_FRAME_MAX);
@@ -365,6 +367,10 @@ static void spawn(struct keeper *k, const struct keeper_said *s, const struct ev
 		say_refused(k, s->attempt, "the keeper is stopping", o);
 		return;
 	}
+	if (k->self_test.result == SELF_TEST_FAILED) {
+		say_refused(k, s->attempt, k->self_test.detail, o);
+		return;
+	}
 	if (s->spawn.on_lost != ON_LOST_HOLD && e->now_us >= k->lease_ends_us) {
 		say_refused(k, s->attempt, "no lease", o);
 		return;
@@ -397,12 +403,7 @@ static const char *want_of(const struct event *e)
 
 	if (e->spawned.why != NULL && strcmp(e->spawned.why, KEEPER_WHY_DIRECTORY) == 0)
 		return KEEPER_WHY_DIRECTORY;
-	bool wants = e->spawned.err == ERR_IO &&
-		     (why == ENOSPC || why == EDQUOT || why == ENOMEM || why == EAGAIN ||
-		      why == EMFILE || why == ENFILE ||
-		      why == ETIMEDOUT /* a file system that does not answer */ ||
-		      why == EBUSY /* its slot: who was killed there is still dying */);
-	return wants ? strerror(why) : NULL;
+	return e->spawned.err == ERR_IO && os_error_is_transient(why) ? strerror(why) : NULL;
 }
 
 static void not_spawned(struct kept *a, const struct event *e)
@@ -415,6 +416,8 @@ static void not_spawned(struct kept *a, const struct event *e)
 	a->ended_wall_us = e->wall_us;
 	if (e->spawned.why != NULL)
 		snprintf(a->why, sizeof(a->why), "%s", e->spawned.why);
+	else if (e->spawned.err == ERR_IO && e->spawned.call != NULL)
+		snprintf(a->why, sizeof(a->why), "%s: %s", act, e->spawned.call);
 	else
 		snprintf(a->why, sizeof(a->why), "%s: %s", act, strerror(e->spawned.errnum));
 }
@@ -546,7 +549,8 @@ static void list(struct keeper *k, struct outbox *o)
 					    .lease_ends_us = k->lease_ends_us,
 					    .count = keeper_count(k),
 					    .pid = k->pid,
-					    .can_hold = k->can_hold}},
+					    .can_hold = k->can_hold,
+					    .self_test = k->self_test}},
 	    o);
 }
 

@@ -18,6 +18,7 @@
 
 #include "core/event.h"
 #include "core/outbox.h"
+#include "sched/self_test.h"
 
 /* Without an agent and without a running child it stays this long for ends nobody has taken; and so long it waits for
  * its first agent. */
@@ -30,6 +31,7 @@ struct keeper_config {
 	uint32_t can_hold; /* children to these terms: a set (sched/terms.h) */
 	const char *
 		cgroup; /* "": none; else an absolute directory that ours are made in: DIRECTORY/slot-N */
+	struct self_test self_test; /* if it failed, every SPAWN is refused */
 };
 
 struct keeper;

@@ -3,7 +3,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <libgen.h>
-#include <linux/magic.h>
 #include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,15 +10,13 @@
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
-#include <sys/vfs.h>
 #include <sys/wait.h>
-#include <sys/xattr.h>
 #include <unistd.h>
 
 #include "core/limits.h"
 #include "core/must.h"
-#include "sched/keeper/bounds_uv.h"
 #include "sched/keeper/keeper_uv.h"
+#include "sched/keeper/service_uv.h"
 
 #define BACKLOG   4
 #define LISTEN_AT 3 /* the descriptor a started keeper finds its listener at */
@@ -119,20 +116,12 @@ bool keeper_peer_allowed(int fd)
 
 /* --- starting one --- */
 
-static int start(const struct keeper_start *s, const char *path, int listen_fd)
+static int start_child(const char *program, char *const *argv, int listen_fd)
 {
-	const char *program = s->program == NULL ? "/proc/self/exe" : s->program;
-	char text[4][KEEPER_TEXT_MAX + 16];
-	char *argv[] = {(char *)"witan", (char *)"keeper",     text[0], text[1], text[2],
-			text[3],         (char *)"--listen=3", NULL};
 	posix_spawn_file_actions_t actions;
 	pid_t pid;
 	int status;
 
-	snprintf(text[0], sizeof(text[0]), "--socket=%s", path);
-	snprintf(text[1], sizeof(text[1]), "--node=%s", s->node);
-	snprintf(text[2], sizeof(text[2]), "--user=%s", s->user == NULL ? "" : s->user);
-	snprintf(text[3], sizeof(text[3]), "--cgroup=%s", s->cgroup == NULL ? "auto" : s->cgroup);
 	posix_spawn_file_actions_init(&actions);
 	/* dup2 onto itself takes close-on-exec away, too */
 	posix_spawn_file_actions_adddup2(&actions, listen_fd, LISTEN_AT);
@@ -143,6 +132,27 @@ static int start(const struct keeper_start *s, const char *path, int listen_fd)
 	if (waitpid(pid, &status, 0) != pid) /* it goes into the background at once */
 		return -errno;
 	return WIFEXITED(status) && WEXITSTATUS(status) == 0 ? 0 : -ECHILD;
+}
+
+static int start(const struct keeper_start *s, const char *path, int listen_fd)
+{
+	const char *cgroup = s->cgroup == NULL ? "auto" : s->cgroup;
+	char text[5][KEEPER_TEXT_MAX + 16];
+	char *request[] = {(char *)"keeper", text[0], text[1], text[2], text[3], NULL};
+	char *argv[] = {(char *)"witan", (char *)"keeper",     text[0], text[1], text[2],
+			text[3],         (char *)"--listen=3", text[4], NULL};
+	struct os_error error = {""};
+
+	snprintf(text[0], sizeof(text[0]), "--socket=%s", path);
+	snprintf(text[1], sizeof(text[1]), "--node=%s", s->node);
+	snprintf(text[2], sizeof(text[2]), "--user=%s", s->user == NULL ? "" : s->user);
+	snprintf(text[3], sizeof(text[3]), "--cgroup=%s", cgroup);
+	/* A configured cgroup was delegated to the agent; a process in another unit could not move jobs into it. */
+	if (s->service != NULL && s->service[0] != '\0' && cgroup[0] != '/' &&
+	    keeper_service_request(s->service, request, listen_fd, &error))
+		return 0;
+	snprintf(text[4], sizeof(text[4]), "--unit-error=%s", error.text);
+	return start_child(s->program == NULL ? "/proc/self/exe" : s->program, argv, listen_fd);
 }
 
 int keeper_connect(const struct keeper_start *s)
@@ -165,78 +175,4 @@ int keeper_connect(const struct keeper_start *s)
 	if (err < 0 && fd >= 0)
 		close(fd);
 	return err < 0 ? err : fd;
-}
-
-/* --- cgroup --- */
-
-/* Where the tree of cgroups is: that of version 2, by itself or beside version 1, or else systemd's own of version 1. */
-static const char *mount_of_tree(const char **line)
-{
-	static const char *const places[] = {"/sys/fs/cgroup", "/sys/fs/cgroup/unified"};
-	struct statfs fs;
-
-	*line = "0::";
-	for (size_t i = 0; i < sizeof(places) / sizeof(places[0]); i++)
-		if (statfs(places[i], &fs) == 0 && fs.f_type == CGROUP2_SUPER_MAGIC)
-			return places[i];
-	*line = ":name=systemd:";
-	return "/sys/fs/cgroup/systemd";
-}
-
-/* systemd marks a unit's group when what is beneath it is ours to make. */
-static bool is_delegated(const char *path)
-{
-	char mark[2];
-
-	return getxattr(path, "user.delegate", mark, sizeof(mark)) > 0 ||
-	       getxattr(path, "trusted.delegate", mark, sizeof(mark)) > 0;
-}
-
-/* Our own group, when it is delegated; or the one above, where systemd put us into a group within ours: then nobody is in
- * that itself, and the kernel lets it limit those beneath it. */
-static bool own_group(char *out, size_t size)
-{
-	char line[KEEPER_TEXT_MAX];
-	const char *start;
-	const char *mount = mount_of_tree(&start);
-	FILE *file = fopen("/proc/self/cgroup", "re");
-	bool found = false;
-
-	while (file != NULL && !found && fgets(line, sizeof(line), file) != NULL) {
-		const char *at = strstr(line, start);
-
-		line[strcspn(line, "\n")] = '\0';
-		if (at == NULL || at - line > 5)
-			continue;
-		int len = snprintf(out, size, "%s%s", mount, at + strlen(start));
-		found = len > 0 && (size_t)len < size;
-	}
-	if (file != NULL)
-		fclose(file);
-	if (!found || is_delegated(out))
-		return found;
-	*strrchr(out, '/') = '\0';
-	return is_delegated(out);
-}
-
-void keeper_cgroup(const char *wish, char *out, size_t size)
-{
-	char path[KEEPER_TEXT_MAX];
-
-	out[0] = '\0';
-	if (strcmp(wish, "none") == 0)
-		return;
-	if (strcmp(wish, "auto") == 0) {
-		if (!own_group(path, sizeof(path)))
-			return;
-	} else {
-		char above[KEEPER_TEXT_MAX];
-
-		snprintf(path, sizeof(path), "%s", wish);
-		snprintf(above, sizeof(above), "%s", wish);
-		if (mkdir(path, 0755) == 0) /* the operator's wish: made where it is not there */
-			controllers_hand_down(dirname(above));
-	}
-	if (access(path, W_OK) == 0 && strlen(path) + 32 < size)
-		snprintf(out, size, "%s", path);
 }

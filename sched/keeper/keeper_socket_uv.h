@@ -1,9 +1,8 @@
-/* Where a keeper listens, who may call, and which cgroup it may use. */
+/* Where a keeper listens, and who may call. */
 #ifndef SCHED_KEEPER_SOCKET_UV_H
 #define SCHED_KEEPER_SOCKET_UV_H
 
 #include <stdbool.h>
-#include <stddef.h>
 
 /* A listening Unix socket (0600), instead of a stale one; -EADDRINUSE when a keeper answers there. Negative errno. A
  * path of any length: its directory is opened first. */
@@ -12,8 +11,5 @@ int keeper_listen(const char *path);
 int keeper_dial(const char *path);
 /* Peer credentials: our own user, or root. */
 bool keeper_peer_allowed(int fd);
-
-/* `wish`: none, auto, or a directory of cgroups that was delegated to us. "" when there is none that can be used. */
-void keeper_cgroup(const char *wish, char *out, size_t size);
 
 #endif

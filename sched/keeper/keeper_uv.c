@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <getopt.h>
+#include <libgen.h>
 #include <linux/close_range.h>
 #include <poll.h>
 #include <pwd.h>
@@ -25,9 +26,13 @@
 #include "core/outbox.h"
 #include "sched/keeper/children_uv.h"
 #include "sched/keeper/clock_uv.h"
+#include "sched/keeper/delegation_uv.h"
+#include "sched/keeper/file_owner_uv.h"
 #include "sched/keeper/keeper.h"
 #include "sched/keeper/keeper_socket_uv.h"
 #include "sched/keeper/keeper_wire.h"
+#include "sched/keeper/service_uv.h"
+#include "sched/keeper/trial_uv.h"
 
 #define OUT_MAX  (4u << 20)  /* words an agent has not read; then it is dropped and comes again */
 #define READ_MAX (64u << 10) /* bytes taken at one time */
@@ -38,7 +43,9 @@ struct options {
 	const char *node;
 	const char *cgroup;
 	const char *user;
+	const char *unit_error;
 	int listen_fd; /* -1: made here */
+	char data_dir[KEEPER_TEXT_MAX];
 };
 
 struct doors {
@@ -46,7 +53,8 @@ struct doors {
 	struct children *children;
 	struct outbox *outbox;
 	int listen_fd;
-	int agent_fd; /* -1: nobody */
+	int activation_fd; /* -1: not started by systemd */
+	int agent_fd;      /* -1: nobody */
 	int signal_fd;
 	int timer_fd;
 	struct buffer in;
@@ -107,7 +115,30 @@ static void started(struct doors *d)
 	}
 }
 
+static void stop(struct doors *d)
+{
+	struct event e = event_of(EVENT_SIGNAL);
+
+	e.signal = SIGNAL_STOP;
+	feed(d, &e);
+}
+
 /* --- the agent --- */
+
+/* An agent requests a keeper although one runs: its data directory was emptied or moved. A new keeper always ends its
+ * predecessor's jobs, and systemd can start it only after we exit. */
+static void successor_requested(struct doors *d)
+{
+	if (d->agent_fd < 0) {
+		close(d->activation_fd);
+		d->activation_fd = -1;
+		stop(d);
+		return;
+	}
+	int fd = accept4(d->activation_fd, NULL, NULL, SOCK_CLOEXEC);
+	if (fd >= 0)
+		close(fd);
+}
 
 static void agent_gone(struct doors *d)
 {
@@ -131,6 +162,9 @@ static void agent_comes(struct doors *d)
 	if (!keeper_peer_allowed(fd)) {
 		log_line(LOG_LEVEL_WARN, "a stranger called: refused");
 		close(fd);
+		/* The node was restarted as another user, and needs a keeper of that user. */
+		if (d->agent_fd < 0 && keeper_running(d->keeper) == 0)
+			stop(d);
 		return;
 	}
 	if (d->agent_fd >= 0) { /* the newest wins; nobody went, so nobody is told */
@@ -206,13 +240,9 @@ static void signals(struct doors *d)
 	struct signalfd_siginfo info;
 	struct event e;
 
-	while (read(d->signal_fd, &info, sizeof(info)) == (ssize_t)sizeof(info)) {
-		if (info.ssi_signo == (uint32_t)SIGCHLD)
-			continue;
-		e = event_of(EVENT_SIGNAL);
-		e.signal = SIGNAL_STOP;
-		feed(d, &e);
-	}
+	while (read(d->signal_fd, &info, sizeof(info)) == (ssize_t)sizeof(info))
+		if (info.ssi_signo != (uint32_t)SIGCHLD)
+			stop(d);
 	e = event_of(EVENT_EXITED);
 	while (children_reap(d->children, e.now_us, &e)) {
 		feed(d, &e);
@@ -268,6 +298,7 @@ static void turn(struct doors *d)
 		{.fd = d->listen_fd, .events = POLLIN},
 		{.fd = d->agent_fd, .events = (short)(writes ? POLLIN | POLLOUT : POLLIN)},
 		{.fd = children_watches(d->children), .events = POLLIN},
+		{.fd = d->activation_fd, .events = POLLIN},
 	};
 
 	arm(d);
@@ -285,20 +316,38 @@ static void turn(struct doors *d)
 		agent_reads(d);
 	if (fds[2].revents)
 		agent_comes(d);
+	if (fds[5].revents)
+		successor_requested(d);
 	if (waits || !d->waits)
 		agent_writes(d);
 }
 
 /* --- start --- */
 
-static bool doors_open(struct doors *d, const struct options *o)
+/* The trial launch, and the fallbacks that came before it. */
+static struct self_test self_test(struct doors *d, const struct options *o,
+				  struct delegation *cgroup)
+{
+	struct self_test test = children_self_test(d->children, cgroup->path, o->data_dir);
+
+	if (test.result == SELF_TEST_FAILED || test.result == SELF_TEST_DEGRADED)
+		return test;
+	if (cgroup->error.text[0] != '\0')
+		return self_test_of(SELF_TEST_DEGRADED, TRIAL_NO_CGROUPS, cgroup->error.text);
+	if (o->unit_error[0] != '\0')
+		return self_test_of(SELF_TEST_DEGRADED, "jobs run in the agent's unit",
+				    o->unit_error);
+	return test;
+}
+
+static bool doors_open(struct doors *d, const struct options *o, struct delegation *cgroup)
 {
 	sigset_t set;
 	struct rlimit files;
 	const char *why;
 
 	/* First: it keeps the limits as they were given to us. */
-	d->children = children_open(o->user, o->cgroup, &why);
+	d->children = children_open(o->user, cgroup->path, &why);
 	if (d->children == NULL) {
 		fprintf(stderr, "witan keeper: jobs can not run as `%s`: %s\n", o->user, why);
 		return false;
@@ -324,10 +373,12 @@ static bool doors_open(struct doors *d, const struct options *o)
 	must(d->signal_fd >= 0);
 	must(d->timer_fd >= 0);
 	d->outbox = outbox_open();
+	const struct self_test test = self_test(d, o, cgroup);
 	d->keeper =
 		keeper_open(&(struct keeper_config){.now_us = clock_now_us(),
 						    .pid = getpid(),
-						    .cgroup = o->cgroup,
+						    .cgroup = cgroup->path,
+						    .self_test = test,
 						    .can_hold = children_can_hold(d->children)});
 	d->agent_fd = -1;
 	buffer_init(&d->in, KEEPER_FRAME_MAX + 4 + READ_MAX);
@@ -405,13 +456,19 @@ static bool into_background(const struct options *o)
 static bool options_read(int argc, char **argv, struct options *o)
 {
 	static const struct option known[] = {
-		{"socket", required_argument, NULL, 's'}, {"node", required_argument, NULL, 'n'},
-		{"cgroup", required_argument, NULL, 'c'}, {"user", required_argument, NULL, 'u'},
-		{"listen", required_argument, NULL, 'l'}, {0},
+		{"socket", required_argument, NULL, 's'},
+		{"node", required_argument, NULL, 'n'},
+		{"cgroup", required_argument, NULL, 'c'},
+		{"user", required_argument, NULL, 'u'},
+		{"listen", required_argument, NULL, 'l'},
+		{"unit-error", required_argument, NULL, 'e'},
+		{0},
 	};
+	char socket[KEEPER_TEXT_MAX];
 	int c;
 
-	*o = (struct options){.node = "", .cgroup = "none", .user = "", .listen_fd = -1};
+	*o = (struct options){
+		.node = "", .cgroup = "none", .user = "", .unit_error = "", .listen_fd = -1};
 	optind = 1;
 	while ((c = getopt_long(argc, argv, "", known, NULL)) != -1) {
 		if (c == 's')
@@ -422,52 +479,98 @@ static bool options_read(int argc, char **argv, struct options *o)
 			o->cgroup = optarg;
 		else if (c == 'u')
 			o->user = optarg;
+		else if (c == 'e')
+			o->unit_error = optarg;
 		else if (c == 'l')
 			o->listen_fd = (int)strtol(optarg, NULL, 10);
 		else
 			return false;
 	}
-	return o->socket != NULL && optind == argc && strlen(o->socket) < KEEPER_TEXT_MAX - 8;
+	if (o->socket == NULL || optind != argc || strlen(o->socket) >= KEEPER_TEXT_MAX - 8)
+		return false;
+	snprintf(socket, sizeof(socket), "%s", o->socket);
+	snprintf(o->data_dir, sizeof(o->data_dir), "%s", dirname(socket));
+	return true;
+}
+
+static int usage(void)
+{
+	fprintf(stderr, "usage: witan keeper --socket PATH [--node ID] "
+			"[--cgroup none|auto|PATH] [--user NAME] [--listen FD] | --service\n");
+	return 64;
+}
+
+static ino_t inode_of(const char *path)
+{
+	struct stat st;
+
+	return stat(path, &st) == 0 ? st.st_ino : 0;
+}
+
+static int serve(struct options *o, struct delegation cgroup, int activation_fd)
+{
+	struct doors d = {.listen_fd = o->listen_fd, .activation_fd = activation_fd};
+	const ino_t socket_inode = inode_of(o->socket);
+
+	fcntl(d.listen_fd, F_SETFD, FD_CLOEXEC);
+	fcntl(d.listen_fd, F_SETFL, O_NONBLOCK);
+	if (o->user[0] == '\0' && geteuid() == 0 && getpwnam("witan") != NULL)
+		o->user = "witan"; /* root runs nobody's jobs when it has a choice */
+	uint32_t killed = children_clear(o->node, cgroup.path); /* before anybody is answered */
+	if (killed > 0)
+		fprintf(stderr, "witan keeper: killed what an earlier keeper left: count=%u\n",
+			killed);
+	if (!doors_open(&d, o, &cgroup))
+		return 78;
+	write_pid(o->socket, true);
+	while (!d.over)
+		turn(&d);
+	agent_writes(&d);
+	if (inode_of(o->socket) == socket_inode) { /* else the files are a successor's */
+		write_pid(o->socket, false);
+		unlink(o->socket);
+	}
+	doors_close(&d);
+	return 0;
+}
+
+static int service_main(void)
+{
+	static struct keeper_service service;
+	struct os_error error;
+	struct options o;
+
+	if (!keeper_service_accept(&service, &error)) {
+		fprintf(stderr, "witan keeper: cannot accept a node's start request: %s\n",
+			error.text);
+		return 1;
+	}
+	if (!options_read(service.argc, service.argv, &o))
+		return usage();
+	o.listen_fd = service.listen_fd;
+	file_owner_adopt(o.data_dir);
+	return serve(&o, strcmp(o.cgroup, "auto") == 0 ? service.cgroup : delegation_find(o.cgroup),
+		     service.activation_fd);
 }
 
 int keeper_main(int argc, char **argv)
 {
-	struct doors d = {0};
 	struct options o;
-	char cgroup[KEEPER_TEXT_MAX];
 
-	if (!options_read(argc, argv, &o)) {
-		fprintf(stderr, "usage: witan keeper --socket PATH [--node ID] "
-				"[--cgroup none|auto|PATH] [--user NAME] [--listen FD]\n");
-		return 64;
-	}
+	if (argc == 2 && strcmp(argv[1], "--service") == 0)
+		return service_main();
+	if (!options_read(argc, argv, &o))
+		return usage();
 	close_others(o.listen_fd);
+	file_owner_adopt(o.data_dir);
 	if (o.listen_fd >= 0 && !into_background(&o))
 		return 1;
-	d.listen_fd = o.listen_fd >= 0 ? o.listen_fd : keeper_listen(o.socket);
-	if (d.listen_fd < 0) {
+	if (o.listen_fd < 0)
+		o.listen_fd = keeper_listen(o.socket);
+	if (o.listen_fd < 0) {
 		fprintf(stderr, "witan keeper: can not listen at %s: %s\n", o.socket,
-			strerror(-d.listen_fd));
+			strerror(-o.listen_fd));
 		return 1;
 	}
-	fcntl(d.listen_fd, F_SETFD, FD_CLOEXEC);
-	fcntl(d.listen_fd, F_SETFL, O_NONBLOCK);
-	if (o.user[0] == '\0' && geteuid() == 0 && getpwnam("witan") != NULL)
-		o.user = "witan"; /* root runs nobody's jobs when it has a choice */
-	keeper_cgroup(o.cgroup, cgroup, sizeof(cgroup));
-	o.cgroup = cgroup;
-	uint32_t killed = children_clear(o.node, o.cgroup); /* before anybody is answered */
-	if (killed > 0)
-		fprintf(stderr, "witan keeper: killed what an earlier keeper left: count=%u\n",
-			killed);
-	if (!doors_open(&d, &o))
-		return 78;
-	write_pid(o.socket, true);
-	while (!d.over)
-		turn(&d);
-	agent_writes(&d);
-	write_pid(o.socket, false);
-	unlink(o.socket);
-	doors_close(&d);
-	return 0;
+	return serve(&o, delegation_find(o.cgroup), -1);
 }

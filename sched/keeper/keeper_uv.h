@@ -6,11 +6,12 @@
 #ifndef SCHED_KEEPER_UV_H
 #define SCHED_KEEPER_UV_H
 
-/* Where in the data directory it listens; beside it stand keeper.sock.pid and keeper.sock.log. */
+/* Where in the data directory it listens; beside it stand keeper.sock.pid and, unless it has a unit, keeper.sock.log. */
 #define KEEPER_SOCKET "keeper.sock"
 
 /* Program `witan keeper --socket PATH [--node ID] [--cgroup none|auto|PATH] [--user NAME] [--listen FD]`. Returns the
- * exit code. With --listen it goes into the background on that inherited listener. */
+ * exit code. With --listen it goes into the background on that inherited listener; --unit-error TEXT says why it
+ * was not started in its own unit. `witan keeper --service` gets its options from the agent (service_uv.h). */
 int keeper_main(int argc, char **argv);
 
 /* How one is started. */
@@ -20,6 +21,8 @@ struct keeper_start {
 	const char *node;    /* its agent's id */
 	const char *user;    /* whom jobs run as; NULL or "": its own choice */
 	const char *cgroup;  /* NULL: auto */
+	const char *
+		service; /* the systemd socket that starts it; NULL, "" or unreachable: it is started as our child */
 };
 
 /* A connected, non-blocking, close-on-exec stream socket to the keeper of that data directory, which is started when none

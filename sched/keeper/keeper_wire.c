@@ -53,7 +53,7 @@ static uint32_t fields(enum keeper_word word)
 /* What came after the first version: behind all others, and not there when that speaks. */
 static uint32_t later_fields(enum keeper_word word)
 {
-	return word == KEEPER_SPAWN ? 2 : word == KEEPER_WHOLE || word == KEEPER_EXITED;
+	return word == KEEPER_SPAWN || word == KEEPER_WHOLE ? 2 : word == KEEPER_EXITED;
 }
 
 static bool has_attempt(enum keeper_word word)
@@ -125,6 +125,7 @@ static void put_rest(struct pack *p, const struct keeper_said *s)
 		pack_u64(p, s->whole.count);
 		pack_i64(p, s->whole.pid);
 		pack_u64(p, s->whole.can_hold);
+		self_test_encode(p, &s->whole.self_test);
 		break;
 	case KEEPER_REFUSED:
 		pack_str(p, s->refused.why);
@@ -229,8 +230,12 @@ static uint32_t get_later(struct unpack *u, struct keeper_said *out, uint32_t le
 {
 	const uint32_t known = later_fields(out->word);
 
-	if (out->word == KEEPER_WHOLE)
+	if (out->word == KEEPER_WHOLE) {
 		out->whole.can_hold = left ? unpack_u32(u) : 0;
+		out->whole.self_test = (struct self_test){0};
+		if (left > 1)
+			self_test_decode(u, &out->whole.self_test);
+	}
 	if (out->word == KEEPER_EXITED)
 		out->exited.clean = left && unpack_bool(u);
 	if (out->word == KEEPER_SPAWN) {

@@ -89,6 +89,7 @@ struct keeper_said {
 			int32_t pid;    /* the keeper's own */
 			uint32_t
 				can_hold; /* a set (sched/terms.h); none: a keeper that knows no terms */
+			struct self_test self_test;
 		} whole;
 		struct {
 			uint64_t out_size;

@@ -27,6 +27,7 @@
 #include "core/must.h"
 #include "sched/keeper/cgroup_uv.h"
 #include "sched/keeper/clock_uv.h"
+#include "sched/keeper/file_owner_uv.h"
 #include "sched/keeper/keeper_wire.h"
 #include "sched/keeper/stock_uv.h"
 #include "sched/terms.h"
@@ -60,6 +61,7 @@ struct said {
 	_Atomic int32_t pid;
 	int errnum; /* what went wrong */
 	enum stage at;
+	const char *call, *path; /* valid in the parent, too */
 };
 
 struct launcher {
@@ -79,6 +81,7 @@ struct plan {
 	struct user found;
 	const char *unfound; /* or why he can not be had */
 	struct said *said;
+	struct os_error error;
 	int null_fd;
 	struct pump pump;
 	int write_fd[STREAMS];     /* of what it writes */
@@ -193,11 +196,20 @@ void plan_close(struct plan *p)
 
 /* --- the child, until exec: system calls only --- */
 
-static _Noreturn void give_up(const struct plan *p, enum stage at)
+static _Noreturn void give_up(const struct plan *p, enum stage at, const char *call,
+			      const char *path)
 {
-	p->said->errnum = errno;
+	p->said->call = call;
+	p->said->path = path;
 	p->said->at = at;
+	p->said->errnum = errno;
 	_exit(127);
+}
+
+static void require(const struct plan *p, const char *call, long result)
+{
+	if (result < 0)
+		give_up(p, AT_ITS_PROCESS, call, "");
 }
 
 /* No right of ours outlives this, but where root itself was asked for. Raw calls: the C library would signal its other
@@ -213,43 +225,39 @@ static void become(const struct plan *p)
 	if (p->changes) {
 		for (int right = 0; prctl(PR_CAPBSET_DROP, right, 0, 0, 0) == 0; right++)
 			;
-		if (syscall(SYS_setgroups, (size_t)u->group_count, u->groups) != 0 ||
-		    syscall(SYS_setresgid, u->gid, u->gid, u->gid) != 0 ||
-		    syscall(SYS_setresuid, u->uid, u->uid, u->uid) != 0)
-			give_up(p, AT_ITS_PROCESS);
+		require(p, "setgroups", syscall(SYS_setgroups, (size_t)u->group_count, u->groups));
+		require(p, "setresgid", syscall(SYS_setresgid, u->gid, u->gid, u->gid));
+		require(p, "setresuid", syscall(SYS_setresuid, u->uid, u->uid, u->uid));
 	}
-	if (syscall(SYS_capset, &head, none) != 0)
-		give_up(p, AT_ITS_PROCESS);
+	require(p, "capset", syscall(SYS_capset, &head, none));
 }
 
 static void join(const struct plan *p)
 {
 	for (uint32_t i = 0; i < CONTROLLERS + 1; i++)
 		if (p->join[i] >= 0 && write(p->join[i], "0", 1) != 1)
-			give_up(p, AT_ITS_PROCESS);
+			give_up(p, AT_ITS_PROCESS, "write cgroup.procs in",
+				i < CONTROLLERS ? p->controllers->apart[i] : p->spawn->cgroup);
 }
 
 static void take_files(const struct plan *p)
 {
-	if (dup2(p->null_fd, 0) < 0 || dup2(p->write_fd[STREAM_OUT], 1) < 0 ||
-	    dup2(p->write_fd[STREAM_ERR], 2) < 0)
-		give_up(p, AT_ITS_PROCESS);
+	require(p, "dup2", dup2(p->null_fd, 0));
+	require(p, "dup2", dup2(p->write_fd[STREAM_OUT], 1));
+	require(p, "dup2", dup2(p->write_fd[STREAM_ERR], 2));
 	for (uint32_t i = 0; i < p->secrets; i++)
-		if (dup2(p->secret[i], (int)(SECRET_FD + i)) < 0)
-			give_up(p, AT_ITS_PROCESS);
-	if (syscall(SYS_close_range, SECRET_FD + p->secrets, ~0u, 0u) < 0)
-		give_up(p, AT_ITS_PROCESS);
+		require(p, "dup2", dup2(p->secret[i], (int)(SECRET_FD + i)));
+	require(p, "close_range", syscall(SYS_close_range, SECRET_FD + p->secrets, ~0u, 0u));
 }
 
 static void limit(const struct plan *p)
 {
 	struct rlimit core;
 
-	if (getrlimit(RLIMIT_CORE, &core) < 0)
-		give_up(p, AT_ITS_PROCESS);
+	require(p, "getrlimit", getrlimit(RLIMIT_CORE, &core));
 	core.rlim_cur = 0; /* who wants one raises it */
-	if (setrlimit(RLIMIT_CORE, &core) < 0 || setrlimit(RLIMIT_NOFILE, &p->files) < 0)
-		give_up(p, AT_ITS_PROCESS);
+	require(p, "setrlimit", setrlimit(RLIMIT_CORE, &core));
+	require(p, "setrlimit", setrlimit(RLIMIT_NOFILE, &p->files));
 }
 
 /* Until it has called exec somebody waits for it: a path on a file system that does not answer may not keep him for ever, nor may what
@@ -271,21 +279,20 @@ static _Noreturn void child(const struct plan *p)
 	p->said->pid = (int32_t)syscall(SYS_getpid);
 	sigemptyset(&none);
 	set_alarm(p);
-	if (setsid() < 0)
-		give_up(p, AT_ITS_PROCESS);
+	require(p, "setsid", setsid());
 	join(p);
 	take_files(p);
 	limit(p);
 	/* Its own directory may lie where only we can go; any other it must be able to enter itself. */
 	if (p->spawn->fresh && chdir(p->spawn->directory) < 0)
-		give_up(p, AT_ITS_DIRECTORY);
+		give_up(p, AT_ITS_DIRECTORY, "chdir", p->spawn->directory);
 	become(p);
 	if (!p->spawn->fresh && chdir(p->spawn->directory) < 0)
-		give_up(p, AT_ITS_DIRECTORY);
+		give_up(p, AT_ITS_DIRECTORY, "chdir", p->spawn->directory);
 	umask(022);
 	/* after the change of user, which clears it; and our parent may have died before */
-	if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) < 0 || prctl(PR_SET_PDEATHSIG, SIGKILL) < 0)
-		give_up(p, AT_ITS_PROCESS);
+	require(p, "prctl", prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0));
+	require(p, "prctl", prctl(PR_SET_PDEATHSIG, SIGKILL));
 	if (getppid() != p->keeper)
 		_exit(127);
 	sigprocmask(SIG_SETMASK, &none, NULL);
@@ -295,7 +302,7 @@ static _Noreturn void child(const struct plan *p)
 			worst = errno;
 	}
 	errno = worst;
-	give_up(p, AT_ITS_PROGRAM);
+	give_up(p, AT_ITS_PROGRAM, "execve", p->spawn->argv[0]);
 }
 
 /* Their own frames: what is live here may not be changed by the child that shares the stack. */
@@ -402,7 +409,7 @@ static bool fill_environment(struct plan *p)
 	for (const char *const *entry = p->spawn->env; *entry != NULL; entry++) {
 		if (count == ENV_MAX) {
 			errno = E2BIG;
-			return false;
+			return os_error_set(&p->error, "environment", "");
 		}
 		for (uint32_t i = 0; i < 2; i++)
 			found[i] = found[i] || strncmp(*entry, names[i], strlen(names[i])) == 0;
@@ -445,7 +452,7 @@ static bool make_secrets(struct plan *p)
 	for (; p->secrets < count; p->secrets++) {
 		p->secret[p->secrets] = make_secret(p, &secret[p->secrets]);
 		if (p->secret[p->secrets] < 0)
-			return false;
+			return os_error_set(&p->error, "memfd for secret", secret[p->secrets].name);
 	}
 	return true;
 }
@@ -461,8 +468,8 @@ static bool make_groups(struct plan *p)
 		bounds_clear(p->controllers, cgroup);
 	int fd = cgroup_open(cgroup);
 	if (fd < 0)
-		return false;
-	if (bounded && !bounds_begin(p->controllers, p->spawn, fd, p->join)) {
+		return os_error_set(&p->error, "mkdir", cgroup);
+	if (bounded && !bounds_begin(p->controllers, p->spawn, fd, p->join, &p->error)) {
 		close(fd);
 		return false;
 	}
@@ -472,7 +479,7 @@ static bool make_groups(struct plan *p)
 	}
 	p->join[CONTROLLERS] = openat(fd, "cgroup.procs", O_WRONLY | O_CLOEXEC);
 	close(fd);
-	return p->join[CONTROLLERS] >= 0;
+	return p->join[CONTROLLERS] >= 0 || os_error_set(&p->error, "open cgroup.procs in", cgroup);
 }
 
 /* The data directory's part of the path `data/spool/attempt/out`. */
@@ -502,14 +509,14 @@ static void open_way(const char *directory, size_t data)
 	}
 }
 
-static bool make_one(const char *path)
+static bool make_one(const char *path, struct os_error *error)
 {
-	return mkdir(path, 0700) == 0 || errno == EEXIST;
+	return mkdir(path, 0700) == 0 || errno == EEXIST || os_error_set(error, "mkdir", path);
 }
 
 /* The directory that `path` is to be in; and what that is in, where somebody removed the whole spool. Its agent may write there,
  * too, but nobody waits for that. */
-static bool make_parent(const char *path, bool stock)
+static bool make_parent(const char *path, bool stock, struct os_error *error)
 {
 	char parent[KEEPER_TEXT_MAX];
 	const char *last = strrchr(path, '/');
@@ -518,15 +525,15 @@ static bool make_parent(const char *path, bool stock)
 	must((size_t)(last - path) < sizeof(parent));
 	memcpy(parent, path, (size_t)(last - path));
 	parent[last - path] = '\0';
-	if ((stock && stock_take(parent)) || make_one(parent))
+	if ((stock && stock_take(parent)) || make_one(parent, error))
 		return true;
 	char *above = errno == ENOENT ? strrchr(parent, '/') : NULL;
 	if (above == NULL)
 		return false;
 	*above = '\0';
-	bool made = make_one(parent);
+	bool made = make_one(parent, error);
 	*above = '/';
-	return made && make_one(parent);
+	return made && make_one(parent, error);
 }
 
 /* `mode`: what anybody may do in it. */
@@ -549,7 +556,7 @@ static bool is_missing(const struct spawn *s)
 }
 
 /* One that is used again stays only with its user: another's rights in it are not to be known. */
-static bool make_directory(const struct plan *p)
+static bool make_directory(struct plan *p)
 {
 	const struct spawn *s = p->spawn;
 	mode_t mode;
@@ -558,30 +565,34 @@ static bool make_directory(const struct plan *p)
 		return true;
 	if (!p->changes && is_his(s->directory, p->user.uid, &mode) && mode == 0700)
 		return true;
-	if (!make_parent(s->directory, false))
+	if (!make_parent(s->directory, false, &p->error))
 		return false;
 	if (p->changes)
 		open_way(s->directory, data_len(s->out));
 	if (mkdir(s->directory, 0700) < 0) {
 		if (errno != EEXIST)
-			return false;
-		if (is_his(s->directory, p->user.uid, &mode))
-			return chmod(s->directory, 0700) ==
-			       0; /* and with it what it granted others */
+			return os_error_set(&p->error, "mkdir", s->directory);
+		if (is_his(s->directory, p->user.uid, &mode)) /* revoke what it granted others */
+			return chmod(s->directory, 0700) == 0 ||
+			       os_error_set(&p->error, "chmod", s->directory);
 		if (rmdir(s->directory) < 0 || mkdir(s->directory, 0700) < 0)
-			return false;
+			return os_error_set(&p->error, "recreate", s->directory);
 	}
-	return !p->changes || chown(s->directory, p->user.uid, p->user.gid) == 0;
+	return (!p->changes && p->user.uid == file_owner()) ||
+	       chown(s->directory, p->user.uid, p->user.gid) == 0 ||
+	       os_error_set(&p->error, "chown", s->directory);
 }
 
 static bool prepare(struct plan *p)
 {
 	find_candidates(p);
-	if (!fill_environment(p) || !make_parent(p->spawn->out, true) || !make_directory(p))
+	if (!fill_environment(p) || !make_parent(p->spawn->out, true, &p->error) ||
+	    !make_directory(p))
 		return false;
-	return pump_open(&p->pump, (const char *const[]){p->spawn->out, p->spawn->err}, p->user.uid,
-			 p->write_fd) &&
-	       make_secrets(p) && make_groups(p);
+	if (!pump_open(&p->pump, (const char *const[]){p->spawn->out, p->spawn->err}, p->user.uid,
+		       p->write_fd))
+		return os_error_set(&p->error, "create output pipes", "");
+	return make_secrets(p) && make_groups(p);
 }
 
 static void release(const struct plan *p)
@@ -619,6 +630,15 @@ static struct launched failed(enum err err, int errnum)
 	return (struct launched){.err = err, .errnum = errnum};
 }
 
+static struct launched call_failed(enum err err, int errnum, const char *call, const char *path)
+{
+	struct launched result = failed(err, errnum);
+
+	errno = errnum;
+	os_error_set(&result.error, call, path);
+	return result;
+}
+
 /* The alarm ended it, before it had called exec or a moment after that. vfork returns when its memory is gone, and that is some time
  * before it can be waited for: it is looked for. */
 static bool is_late(pid_t pid, uint64_t by_us)
@@ -646,17 +666,18 @@ static struct launched start(struct plan *p)
 	int status;
 
 	if (pid < 0)
-		return failed(ERR_IO, errno);
+		return p->cgroup_fd >= 0 ? call_failed(ERR_IO, errno, "clone3", p->spawn->cgroup)
+					 : call_failed(ERR_IO, errno, "vfork", "");
 	if (errnum == 0 && !is_late(pid, by_us))
 		return (struct launched){.pid = pid};
 	if (waitpid(pid, &status, 0) != pid)
-		return failed(ERR_IO, errno);
+		return call_failed(ERR_IO, errno, "waitpid", "");
 	if (errnum == 0)
-		return failed(ERR_IO, ETIMEDOUT);
+		return call_failed(ERR_IO, ETIMEDOUT, "execve", p->spawn->argv[0]);
 	tell_user(p, errnum);
-	if (p->said->at != AT_ITS_PROGRAM)
-		return failed(ERR_IO, errnum);
-	return failed(errnum == ENOENT ? ERR_NOT_FOUND : ERR_DENIED, errnum);
+	const enum err exec_err = errnum == ENOENT ? ERR_NOT_FOUND : ERR_DENIED;
+	return call_failed(p->said->at == AT_ITS_PROGRAM ? exec_err : ERR_IO, errnum, p->said->call,
+			   p->said->path);
 }
 
 struct launched launch(struct plan *p)
@@ -734,6 +755,7 @@ bool launch_prepare(struct launcher *l, const struct spawn *spawn, struct plan *
 	if (prepare(p))
 		return true;
 	*out = failed(ERR_IO, errno);
+	out->error = p->error;
 	release(p);
 	pump_close(&p->pump);
 	return false;

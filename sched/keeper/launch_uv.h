@@ -23,7 +23,8 @@ struct launched {
 	enum err
 		err; /* ERR_NOT_FOUND, ERR_DENIED: could not be executed; ERR_IO: could not be set up */
 	int32_t errnum;
-	const char *why; /* a sentence that says more; NULL: none */
+	const char *why;       /* a sentence that says more; NULL: none */
+	struct os_error error; /* the failing call, if there was one */
 	struct pump
 		pump; /* of a child that runs: the caller's, and so are the names of its files */
 };

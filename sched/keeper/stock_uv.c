@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "sched/keeper/file_owner_uv.h"
 #include "sched/keeper/keeper_wire.h"
 
 #define STOCK_MAX 64u
@@ -72,7 +73,7 @@ static bool may_stay(int fd, off_t size)
 	struct stat s;
 
 	return fd >= 0 && fstat(fd, &s) == 0 && S_ISREG(s.st_mode) && s.st_nlink == 1 &&
-	       s.st_uid == geteuid() && s.st_size <= size && is_alone(fd) &&
+	       s.st_uid == file_owner() && s.st_size <= size && is_alone(fd) &&
 	       (s.st_size == 0 || ftruncate(fd, 0) == 0);
 }
 
@@ -111,7 +112,7 @@ static bool is_ours(int directory)
 {
 	struct stat s;
 
-	return fstat(directory, &s) == 0 && s.st_uid == geteuid() && (s.st_mode & 066) == 0;
+	return fstat(directory, &s) == 0 && s.st_uid == file_owner() && (s.st_mode & 066) == 0;
 }
 
 static bool is_attempt(const char *name)

@@ -103,6 +103,14 @@ uint32_t worker_slots(const struct worker *w)
 	return w->slots;
 }
 
+struct worker_health worker_health(const struct worker *w)
+{
+	return (struct worker_health){.registered = w->registered,
+				      .has_keeper = w->has_keeper,
+				      .can_hold = w->can_hold,
+				      .self_test = w->self_test};
+}
+
 static bool holds(const struct worker *w)
 {
 	return count_of(w, run_is_held) > 0;
@@ -130,7 +138,10 @@ static void attach(struct worker *w, const struct peer *to, struct outbox *o)
 	a->boot = w->boot;
 	memcpy(a->machine_boot, w->machine_boot, sizeof(a->machine_boot));
 	a->highest = w->bond.highest;
-	a->slots = w->offers && !w->restarts ? w->slots : 0;
+	if (w->offers && !w->restarts) {
+		a->slots = w->self_test.result == SELF_TEST_FAILED ? 0 : w->slots;
+		a->self_test = w->self_test;
+	}
 	a->whole = true;
 	a->level = w->level;
 	memcpy(a->same, w->same, sizeof(a->same));

@@ -28,6 +28,7 @@
 #include "core/id.h"
 #include "core/limits.h"
 #include "core/outbox.h"
+#include "sched/self_test.h"
 
 struct worker_config {
 	struct id self;
@@ -90,5 +91,14 @@ bool worker_director(const struct worker *w, struct peer *out);
 /* For status: attempts that hold a slot, and all slots. */
 uint32_t worker_running(const struct worker *w);
 uint32_t worker_slots(const struct worker *w);
+
+struct worker_health {
+	bool registered; /* with a director, at any time since the agent started */
+	bool has_keeper; /* the following two are known */
+	uint32_t can_hold;
+	struct self_test self_test;
+};
+
+struct worker_health worker_health(const struct worker *w);
 
 #endif

@@ -8,7 +8,8 @@
 
 #define ASK_AGAIN_US   UINT64_C(2000000)
 #define SPENT_US       UINT64_C(1000000)
-#define LET_GO_US      UINT64_C(100000) /* it has ended by then, and its socket is gone */
+#define RETEST_US      UINT64_C(10000000) /* between self-tests while they fail */
+#define LET_GO_US      UINT64_C(100000)   /* it has ended by then, and its socket is gone */
 #define FAIL_LOW_US    UINT64_C(50000)
 #define FAIL_DOUBLES   7u /* up to 6.4 s */
 #define SPAWN_AGAIN_US UINT64_C(500000)
@@ -46,11 +47,18 @@ static bool is_kept(const struct spooled *one)
 	return one->kept || one->state <= SPOOLED_CLOSING;
 }
 
+/* When an idle keeper is replaced. */
+static uint64_t replace_us(const struct worker *w)
+{
+	return w->keeper_spent_us + (w->keeper_inherited ? SPENT_US : RETEST_US);
+}
+
 /* A keeper without children and ends to tell, that no agent holds on to, ends by itself. It is let go a while after the
  * last was acknowledged, so that it has heard that. */
 static void let_go(struct worker *w, struct outbox *o)
 {
-	bool spent = w->keeper_inherited && keep_is_whole(w);
+	bool spent = (w->keeper_inherited || w->self_test.result == SELF_TEST_FAILED) &&
+		     keep_is_whole(w);
 
 	for (uint32_t i = w->spool.rests; spent && i < w->spool.count; i++)
 		spent = !is_kept(w->spool.at[i]);
@@ -60,11 +68,12 @@ static void let_go(struct worker *w, struct outbox *o)
 	}
 	if (w->keeper_spent_us == 0)
 		w->keeper_spent_us = w->now_us;
-	if (w->now_us < w->keeper_spent_us + SPENT_US)
+	if (w->now_us < replace_us(w))
 		return;
 	outbox_keeper(o, (struct bytes){0});
-	outbox_log(o, LOG_LEVEL_INFO,
-		   "keeper of an earlier agent is let go: nothing is left with it");
+	if (w->keeper_inherited)
+		outbox_log(o, LOG_LEVEL_INFO,
+			   "keeper of an earlier agent is let go: nothing is left with it");
 	w->keeper = KEEPER_ABSENT;
 	w->follow.keeper_tells = false;
 	w->keeper_us = w->now_us + LET_GO_US;
@@ -83,7 +92,7 @@ uint64_t keep_deadline_us(const struct worker *w)
 {
 	if (w->keeper != KEEPER_KNOWN)
 		return w->keeper_us;
-	return w->keeper_spent_us ? w->keeper_spent_us + SPENT_US : UINT64_MAX;
+	return w->keeper_spent_us ? replace_us(w) : UINT64_MAX;
 }
 
 void keep_lease(struct worker *w, struct outbox *o)
@@ -402,9 +411,27 @@ static bool settle(struct worker *w, struct spooled *one, uint64_t born_us, stru
 	return true;
 }
 
+/* Returns whether the director needs to be told. */
+static bool update_self_test(struct worker *w, const struct self_test *test, struct outbox *o)
+{
+	const bool changed = strcmp(w->self_test.detail, test->detail) != 0;
+
+	w->self_test = *test;
+	if (changed && test->detail[0] == '\0')
+		outbox_log(o, LOG_LEVEL_INFO, "job self-test: result=%s",
+			   self_test_result_name(test->result));
+	else if (changed)
+		outbox_log(o, test->result == SELF_TEST_FAILED ? LOG_LEVEL_ERROR : LOG_LEVEL_WARN,
+			   "job self-test: result=%s why=\"%s\"",
+			   self_test_result_name(test->result), test->detail);
+	return changed;
+}
+
 static void whole(struct worker *w, const struct keeper_said *said, struct outbox *o)
 {
-	bool lost = false, other = w->bond.obeys && w->can_hold != said->whole.can_hold;
+	const bool retested = update_self_test(w, &said->whole.self_test, o);
+	bool lost = false,
+	     other = w->bond.obeys && (retested || w->can_hold != said->whole.can_hold);
 
 	if (w->spool.torn > 0)
 		outbox_log(o, LOG_LEVEL_WARN,
@@ -417,6 +444,7 @@ static void whole(struct worker *w, const struct keeper_said *said, struct outbo
 			   said->whole.version);
 	w->keeper = KEEPER_KNOWN;
 	w->keeper_fails = 0;
+	w->has_keeper = true;
 	w->can_hold = said->whole.can_hold;
 	w->keeper_inherited = said->whole.born_us < w->bond.began_us;
 	for (uint32_t i = 0; i < w->spool.count; i++) {
@@ -521,4 +549,5 @@ void keep_event(struct worker *w, const struct event *e, struct outbox *o)
 	w->keeper = KEEPER_ABSENT;
 	w->keeper_us = w->now_us + (FAIL_LOW_US << doubles);
 	w->keeper_fails++;
+	w->has_keeper = false;
 }

@@ -24,7 +24,7 @@
  *        +------------- keep_on: one of an earlier agent holds nothing any more: let go, and it ends
  *
  * So what an upgrade leaves running is kept by the keeper that it has, to its end, and what comes later by one of this
- * program. */
+ * program. A keeper that failed its self-test is replaced in the same way, which repeats the test. */
 enum keeper_state {
 	KEEPER_ABSENT, /* asked again at keeper_us */
 	KEEPER_ASKED,
@@ -74,9 +74,11 @@ struct worker {
 	enum keeper_state keeper;
 	uint64_t keeper_us; /* ask it (again) */
 	uint32_t keeper_fails;
-	uint32_t can_hold;     /* the keeper: attempts to these terms (sched/terms.h) */
+	uint32_t can_hold;          /* the keeper: attempts to these terms (sched/terms.h) */
+	struct self_test self_test; /* of the last keeper that answered */
+	bool has_keeper; /* one has answered and none was lost since; stays set while we replace it */
 	bool keeper_inherited; /* it lives since before this agent, and may be of another version */
-	uint64_t keeper_spent_us; /* inherited: since when it holds nothing; 0: it does */
+	uint64_t keeper_spent_us; /* to be replaced: since when it holds nothing; 0: it does */
 	uint32_t
 		strays; /* children it holds that the spool does not know: killed before we attach */
 	/* the agent's end */

@@ -83,7 +83,7 @@ static void without_a_group_of_ours_nothing_can_be_held(void **state)
 	assert_false(bounds_starved(&c, ""));
 }
 
-/* It does while a process is in the group that should hand them down. */
+/* As in a group that is not delegated to us. For a group that has processes see test/vm. */
 static void what_the_kernel_does_not_hand_down_can_not_be_held(void **state)
 {
 	struct controllers c;
@@ -118,7 +118,7 @@ static void in_version_2_the_slots_own_group_is_limited(void **state)
 		&c,
 		&(struct spawn){
 			.cgroup = slot, .memory = 512u << 20, .cpu_percent = 150, .processes = 64},
-		fd, join));
+		fd, join, &(struct os_error){0}));
 	close(fd);
 	holds(t, "unit/slot-0/memory.max", "536870912");
 	holds(t, "unit/slot-0/memory.swap.max", "0");

@@ -65,6 +65,7 @@ struct world {
 	uint32_t keepers;    /* started so far */
 	bool keeper_mute;    /* its words wait for nobody: they are dropped */
 	uint32_t spawns;
+	struct self_test self_test;      /* of the next keeper */
 	uint32_t can_hold;               /* of its keepers: a set of terms */
 	uint64_t room;                   /* that the disk has left; 0: not known */
 	uint32_t secrets;                /* that the last child was given, in bytes */
@@ -258,8 +259,10 @@ static void to_keeper(struct world *w, struct bytes body)
 	}
 	if (w->keeper == NULL) {
 		w->keepers++;
-		w->keeper = keeper_open(&(struct keeper_config){
-			.now_us = w->now_us, .cgroup = "", .can_hold = w->can_hold});
+		w->keeper = keeper_open(&(struct keeper_config){.now_us = w->now_us,
+								.cgroup = "",
+								.can_hold = w->can_hold,
+								.self_test = w->self_test});
 		e.agent.up = true;
 		keeper_gets(w, &e);
 	}

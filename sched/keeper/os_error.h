@@ -1,0 +1,19 @@
+/* A failed system call in words: "CALL PATH: REASON". */
+#ifndef SCHED_OS_ERROR_H
+#define SCHED_OS_ERROR_H
+
+#include <stdbool.h>
+
+/* With a short prefix it fits the 128 bytes of a job's end reason. */
+#define OS_ERROR_MAX 106u
+
+struct os_error {
+	char text[OS_ERROR_MAX]; /* "": no error */
+};
+
+/* Describe errno, which is preserved. `path` may be ""; a long one loses its beginning. Always returns false. */
+bool os_error_set(struct os_error *error, const char *call, const char *path);
+/* Whether the machine is short of a resource or slow, so that a later attempt may succeed. */
+bool os_error_is_transient(int errnum);
+
+#endif
