@@ -12,17 +12,20 @@ PREFIX  ?= /usr/local
 DESTDIR ?=
 Q       := $(if $(filter 1,$(V)),,@)
 
+# A new compiler's warning must not stop a user's build. Every other goal is a developer's.
+WERROR  ?= $(if $(filter-out all clean demo deb install,$(MAKECMDGOALS)),1,0)
 WARN := -Wall -Wextra -Wpedantic -Wconversion -Wshadow -Wstrict-prototypes -Wmissing-prototypes \
-        -Wundef -Wvla -Wswitch-enum -Werror
-VERSION := 0.1.0
-PKGS := libuv libsodium msgpack inih libsystemd
+        -Wundef -Wvla -Wswitch-enum $(if $(filter 1,$(WERROR)),-Werror)
+VERSION := 0.2.0
+MSGPACK := $(shell pkg-config --exists msgpack-c 2>/dev/null && echo msgpack-c || echo msgpack)
+PKGS := libuv libsodium $(MSGPACK) inih libsystemd
 PKG_CFLAGS := $(shell pkg-config --cflags $(PKGS) 2>/dev/null)
 PKG_LIBS   := $(shell pkg-config --libs $(PKGS) 2>/dev/null)
 # Only witan-fetch, and what tests its reader of answers, links these: never the agent.
 READER_LIBS := -ljansson -lexpat
 
 CFLAGS_debug := -O1 -g
-CFLAGS_release := -O2 -g -fstack-protector-strong -D_FORTIFY_SOURCE=2 -fPIE
+CFLAGS_release := -O2 -g -fstack-protector-strong -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2 -fPIE
 CFLAGS_asan  := -O1 -g -fsanitize=address,undefined -fno-sanitize-recover=all -fno-omit-frame-pointer
 CFLAGS_tsan  := -O1 -g -fsanitize=thread
 CFLAGS_fuzz  := -O1 -g -fsanitize=fuzzer-no-link,address,undefined -fno-sanitize-recover=undefined
@@ -31,7 +34,7 @@ LDFLAGS_asan := -fsanitize=address,undefined
 LDFLAGS_tsan := -fsanitize=thread
 LDFLAGS_fuzz := -fsanitize=fuzzer,address,undefined
 
-ALL_CFLAGS  = -std=c11 $(WARN) $(CFLAGS_$(MODE)) -I. -D_GNU_SOURCE -DWITAN_VERSION='"$(VERSION)"' \
+ALL_CFLAGS  = -std=c11 $(WARN) $(CPPFLAGS) $(CFLAGS_$(MODE)) -I. -D_GNU_SOURCE -DWITAN_VERSION='"$(VERSION)"' \
               $(PKG_CFLAGS) -MMD -MP $(CFLAGS)
 ALL_LDFLAGS = $(LDFLAGS_$(MODE)) -Wl,--as-needed $(LDFLAGS)
 
@@ -57,7 +60,17 @@ link = -Wl,--start-group $(foreach f,$(sees_$(1)),$(call archive,$(f))) -Wl,--en
 .PHONY: all
 all: $(B)/witan $(B)/witan-fetch
 
-$(B)/%.o: %.c
+missing_tools = $(shell for t in $(firstword $(CC)) pkg-config; do command -v $$t >/dev/null || echo $$t; done)
+missing_libs  = $(shell for p in $(PKGS) libcurl expat jansson; do pkg-config --exists $$p || echo $$p; done)
+require = $(if $(1),$(error missing $(1); run: sudo apt-get install $(shell sed -n 's/^build //p' test/packages)))
+.PHONY: toolchain writable
+toolchain: writable
+	$(call require,$(or $(missing_tools),$(missing_libs)))
+writable:
+	$(if $(shell test ! -e build -o -w build || echo no),$(error cannot write to build/; run: sudo rm -rf build))
+
+# The version and the flags are in this file.
+$(B)/%.o: %.c Makefile | toolchain
 	@mkdir -p $(@D)
 	@[ "$(V)" = 1 ] || echo "  CC    $<"
 	$(Q)$(CC) $(ALL_CFLAGS) -c $< -o $@
@@ -126,19 +139,35 @@ $(B)/swim: $(patsubst %.c,$(B)/%.o,$(SWIM_SOURCES)) $(foreach f,$(sees_gossip),$
 
 # --- what a stranger types ---
 
-.PHONY: demo check check-all sim proof mutations lab
-demo:
-	@DEPS=$(DEPS) test/need build check
+.PHONY: demo check check-ci check-all vm deb sim proof mutations lab
+demo: writable
+	@DEPS=$(DEPS) test/need build
 	@$(MAKE) --no-print-directory MODE=release -j$$(nproc)
 	@test/demo build/release/witan build/demo
 
-check:
+check: writable
 	@DEPS=$(DEPS) test/need build check
 	@test/check $(CHECK)
 
-check-all:
-	@DEPS=$(DEPS) test/need build check all
+check-ci: writable
+	@DEPS=$(DEPS) test/need build check lint lab vm
+	@test/check ci $(CHECK)
+
+check-all: writable
+	@DEPS=$(DEPS) test/need build check lint lab vm
 	@test/check all $(CHECK)
+
+vm: writable
+	@DEPS=$(DEPS) test/need vm
+	@test/vm/run $(VM)
+
+# Built in a copy: dpkg-buildpackage cleans its source tree and writes beside it.
+deb: writable
+	@DEPS=$(DEPS) test/need build deb
+	$(Q)rm -rf build/deb build/witan_*.deb && mkdir -p build/deb/witan
+	$(Q)cp -R Makefile README.md LICENSE $(FOLDERS) conf test debian build/deb/witan
+	$(Q)cd build/deb/witan && env -u MAKEFLAGS -u MAKELEVEL dpkg-buildpackage --build=binary --no-sign
+	$(Q)cp build/deb/witan_*.deb build/ && ls build/witan_*.deb
 
 SEED  ?= 1
 SEEDS ?= 20
@@ -216,7 +245,8 @@ fuzz:
 ours  := $(foreach f,$(FOLDERS),$(wildcard $(f)/*.c $(f)/*/*.c))
 texts := $(sort $(ours) $(foreach f,$(FOLDERS) test,$(wildcard $(addprefix $(f)/,*.h */*.h */*.c */*/*.[ch]))))
 deep  := analyzer cppcheck clang-tidy
-.PHONY: layers format sizes tidy clean help $(deep)
+LINT_CFLAGS = $(filter-out -W% -O% -g -M% -DWITAN_VERSION%,$(ALL_CFLAGS)) -DWITAN_VERSION=""
+.PHONY: layers format sizes lint tidy clean help $(deep)
 layers:
 	$(Q)awk -f test/tidy/layers.awk $(texts)
 format:
@@ -224,10 +254,11 @@ format:
 sizes:
 	$(Q)test/tidy/sizes $(texts)
 $(deep):
-	$(Q)CFLAGS='$(filter-out -W% -O% -g -M% -DWITAN_VERSION%,$(ALL_CFLAGS)) -DWITAN_VERSION=""' \
-		test/tidy/deep $@ $(ours)
+	$(Q)CFLAGS='$(LINT_CFLAGS)' test/tidy/deep $@ $(ours)
+lint:
+	$(Q)CFLAGS='$(LINT_CFLAGS)' test/tidy/lint
 tidy:
-	$(Q)test/check all layers sizes format $(deep)
+	$(Q)test/check all layers sizes format lint $(deep)
 
 clean:
 	$(Q)rm -rf build
@@ -237,7 +268,7 @@ help:
 	@echo 'make demo         a real cluster of processes on this machine'
 	@echo 'make check        all tests a stranger can run; make check-all: the long ones, too (root)'
 	@echo 'make unit         unit tests; unit-core, unit-gossip … of one folder'
-	@echo 'make tidy         who includes whom, sizes, format; gcc -fanalyzer, cppcheck, clang-tidy where installed'
+	@echo 'make tidy         who includes whom, sizes, format; gcc -fanalyzer, cppcheck, clang-tidy, shellcheck, flake8 where installed'
 	@echo 'make sim          clusters in virtual time: SEED= SEEDS= NODES= T=seconds'
 	@echo 'make proof        the store alone: schedules by name, lives by seed: SEED= SEEDS=; make mutations: what breaks is found'
 	@echo 'make swim         gossip alone: Lifeguard and ours in its two experiments; 1,000 members and lasting faults'
@@ -246,37 +277,54 @@ help:
 	@echo 'make bench-gossip membership beside serf, where it is installed (root)'
 	@echo 'make lab          real programs in network namespaces (root)'
 	@echo 'make fuzz T=60    every decoder, that many seconds each'
-	@echo 'make install      PREFIX=/usr/local DESTDIR='
+	@echo 'make vm           install and use witan on Debian 12 and 13 in QEMU (root): VM="--short 12"'
+	@echo 'make deb          the Debian package, build/witan_*.deb'
+	@echo 'make install      PREFIX=/usr/local DESTDIR=; make uninstall'
 
-# Units go to /lib: what looks after units in packages does not look into /usr/lib. As root and without DESTDIR the user
-# and group are made, too. What an operator may have changed is never overwritten, and data never removed.
-UNITS   := $(DESTDIR)/lib/systemd/system
+# --- install ---
+
+# As root and without DESTDIR, the user and group are created too. The configuration is never overwritten, and data is
+# never removed.
+UNITDIR ?= /lib/systemd/system
+UNITS   := $(notdir $(wildcard conf/systemd/*))
 SHARE   := $(DESTDIR)$(PREFIX)/share
 HOMES   := $(DESTDIR)/var/lib/witan
-AS_ROOT := $(if $(DESTDIR),,$(filter 0,$(shell id -u)))
-MAN     := $(wildcard conf/man/*.1)
-WORDS   := $(wildcard conf/completion/witan)
+IS_ROOT := $(filter 0,$(shell id -u))
+AS_ROOT := $(if $(DESTDIR),,$(IS_ROOT))
+# Set under sudo in a user's checkout, where the build runs as that user.
+OWNER   := $(if $(IS_ROOT),$(filter-out 0,$(shell stat -c %u .)))
 
-.PHONY: install uninstall
-install: all
+.PHONY: install uninstall all-as-owner not-packaged
+all-as-owner: toolchain
+	$(Q)test ! -d $(B) || { chown -h --from=0 --reference=. $(wildcard build) $(B) && chown -hR --from=0 --reference=. $(B); }
+	$(Q)setpriv --reuid=$(OWNER) --regid=$$(stat -c %g .) --clear-groups $(MAKE) --no-print-directory MODE=$(MODE) all
+
+# The package and `make install` use the same unit files.
+not-packaged:
+	$(if $(and $(AS_ROOT),$(filter installed,$(shell dpkg-query -W -f '$${db:Status-Status}' witan 2>/dev/null))), \
+		$(error witan is installed as a package; to remove it, run: sudo apt remove witan))
+
+install: not-packaged $(if $(OWNER),all-as-owner,all)
 	$(Q)install -D -m 755 -t $(DESTDIR)$(PREFIX)/bin $(B)/witan $(B)/witan-fetch
-	$(Q)install -d $(UNITS) $(DESTDIR)/usr/lib/sysusers.d $(DESTDIR)/etc/witan $(HOMES)
-	$(Q)for role in scheduler worker; do \
-		sed 's|@PREFIX@|$(PREFIX)|' conf/systemd/$$role.service >$(UNITS)/$$role.service && \
-		chmod 644 $(UNITS)/$$role.service && install -d -m 750 $(HOMES)/$$role || exit 1; \
+	$(Q)install -d $(DESTDIR)$(UNITDIR) $(DESTDIR)/etc/witan $(HOMES) $(SHARE)/man/man5
+	$(Q)umask 022 && for unit in $(UNITS); do \
+		sed 's|@PREFIX@|$(PREFIX)|' conf/systemd/$$unit >$(DESTDIR)$(UNITDIR)/$$unit || exit 1; \
 	done
-	$(Q)install -m 644 conf/sysusers/witan.conf $(DESTDIR)/usr/lib/sysusers.d/witan.conf
+	$(Q)mkdir -p -m 750 $(HOMES)/scheduler $(HOMES)/worker
+	$(Q)install -D -m 644 conf/sysusers/witan.conf $(DESTDIR)/usr/lib/sysusers.d/witan.conf
 	$(Q)test -e $(DESTDIR)/etc/witan/witan.conf || \
 		install -m 640 conf/witan.conf $(DESTDIR)/etc/witan/witan.conf
-	$(if $(MAN),$(Q)install -D -m 644 -t $(SHARE)/man/man1 $(MAN))
-	$(if $(WORDS),$(Q)install -D -m 644 $(WORDS) $(SHARE)/bash-completion/completions/witan)
+	$(Q)install -D -m 644 -t $(SHARE)/man/man1 conf/man/*.1
+	$(Q)umask 022 && awk -f conf/man/settings.awk conf/witan.conf conf/man/witan.conf.5.in >$(SHARE)/man/man5/witan.conf.5
+	$(Q)install -D -m 644 conf/completion/witan $(SHARE)/bash-completion/completions/witan
 	$(if $(AS_ROOT),$(Q)conf/sysusers/make-user)
 
-uninstall:
-	$(if $(AS_ROOT),$(Q)test ! -d /run/systemd/system || systemctl --quiet disable --now scheduler.service worker.service || true)
-	$(Q)rm -f $(DESTDIR)$(PREFIX)/bin/witan $(DESTDIR)$(PREFIX)/bin/witan-fetch $(UNITS)/scheduler.service $(UNITS)/worker.service \
-		$(DESTDIR)/usr/lib/sysusers.d/witan.conf $(SHARE)/man/man1/witan.1 \
-		$(SHARE)/bash-completion/completions/witan
+uninstall: not-packaged
+	$(if $(AS_ROOT),$(Q)conf/stop-node $(PREFIX)/bin/witan)
+	$(if $(AS_ROOT),$(Q)test ! -d /run/systemd/system || systemctl --quiet disable scheduler.service worker.service || true)
+	$(Q)rm -f $(addprefix $(DESTDIR)$(PREFIX)/bin/,witan witan-fetch) $(addprefix $(DESTDIR)$(UNITDIR)/,$(UNITS)) \
+		$(DESTDIR)/usr/lib/sysusers.d/witan.conf $(SHARE)/bash-completion/completions/witan \
+		$(addprefix $(SHARE)/man/,man1/witan.1 man1/witan-fetch.1 man5/witan.conf.5)
 	$(if $(AS_ROOT),$(Q)test ! -d /run/systemd/system || systemctl daemon-reload)
 	@echo 'kept: $(DESTDIR)/etc/witan, $(HOMES), user and group witan'
 

@@ -111,7 +111,7 @@ spec:
             matchLabels: {app: witan, role: scheduler}
       containers:
         - name: witan
-          image: witan:0.1.0
+          image: witan:0.2.0
           args: [scheduler]
           # An update takes the next scheduler only when the loss of one is survived again.
           readinessProbe:
@@ -174,11 +174,11 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: witan
-          image: witan:0.1.0
+          image: witan:0.2.0
           args: [worker]
           readinessProbe:
             exec:
-              command: [witan, status]
+              command: [witan, status, --ready]
             timeoutSeconds: 5
           resources:
             requests: {cpu: 100m, memory: 32Mi}
