@@ -1,0 +1,138 @@
+"""The root file systems of one Debian release. Each is made on first use and cached in build/vm.
+
+    base        apt only, like a container image
+      system    plus kernel, systemd and a user with sudo
+        builder plus git, make and a clone in which the quick start has built the package
+          source  plus this version and the previous one, built for `make install`
+        stock   plus the package file and its declared dependencies, since the VMs have no outside network
+"""
+import functools
+import hashlib
+import os
+import shutil
+
+from rootfs import Rootfs, host
+from support import TOP, USER, quick_start
+
+CODENAMES = {12: "bookworm", 13: "trixie"}
+PREVIOUS = "65bd012"
+# Unit tests that talk to the kernel. The source suite runs them in the VM.
+KERNEL_TESTS = [f"build/release/test/unit/sched/test_{name}" for name in
+                ("keeper_process", "keeper_tree", "launch_uv", "pump_uv", "stock", "trial_uv")]
+GIT = ["git", "-C", TOP]
+
+
+def tracked_files():
+    """The working tree, with changes that are not committed yet."""
+    names = host(*GIT, "ls-files", "-z", "--cached", "--others", "--exclude-standard").decode().split("\0")
+    return sorted(name for name in names if (TOP / name).is_file())
+
+
+def copy_tree(target):
+    for name in tracked_files():
+        (target / name).parent.mkdir(parents=True, exist_ok=True)
+        shutil.copy(TOP / name, target / name)
+
+
+def digest(names):
+    return hashlib.sha256(b"".join(name.encode() + (TOP / name).read_bytes() for name in names)).hexdigest()
+
+
+def cached(uses_source):
+    def decorate(make):
+        def get(release):
+            root = release.rootfs(make.__name__)
+            stamp = root.path.with_suffix(".stamp")
+            key = release.recipe_digest + (release.source_digest if uses_source else "")
+            if not stamp.exists() or stamp.read_text() != key:
+                stamp.unlink(missing_ok=True)
+                root.remove()
+                make(release, root)
+                stamp.write_text(key)
+            return root
+        return functools.cached_property(get)
+    return decorate
+
+
+class Release:
+    def __init__(self, number, short):
+        self.number = number
+        self.short = short
+        self.directory = TOP / "build/vm" / str(number)
+        self.logs = self.directory / "logs"
+        shutil.rmtree(self.logs, ignore_errors=True)
+        self.logs.mkdir(parents=True)
+        self.recipe_digest = digest(["test/vm/release.py", "test/vm/guest-shell", "test/vm/guest-shell.service"])
+        self.source_digest = digest(name for name in tracked_files() if not name.startswith("test/vm/"))
+
+    def rootfs(self, name):
+        return Rootfs(self.directory / name, self.logs / f"{name}.log")
+
+    @cached(uses_source=False)
+    def base(self, root):
+        mirror = [os.environ["MIRROR"]] if "MIRROR" in os.environ else []
+        with root.log.open("a") as log:
+            host("mmdebstrap", "--variant=apt", "--dpkgopt=force-unsafe-io", '--aptopt=Acquire::Languages "none"',
+                 '--aptopt=Acquire::Retries "3"', CODENAMES[self.number], root.path, *mirror, stderr=log)
+
+    @cached(uses_source=False)
+    def system(self, root):
+        root.copy_from(self.base)
+        root.install("linux-image-cloud-amd64 systemd-sysv dbus udev iproute2 passwd sudo zstd")
+        shutil.copy(TOP / "test/vm/guest-shell", root.path / "usr/local/sbin")
+        shutil.copy(TOP / "test/vm/guest-shell.service", root.path / "etc/systemd/system")
+        root.root(f"""set -e
+            useradd --create-home --shell /bin/bash {USER}
+            printf 'Defaults !fqdn\\n{USER} ALL=(ALL) NOPASSWD: ALL\\n' >/etc/sudoers.d/{USER}
+            echo '127.0.0.1 localhost a b' >/etc/hosts
+            : >/etc/machine-id
+            rm -f /etc/hostname /var/lib/dbus/machine-id
+            systemctl enable guest-shell.service""")
+
+    def clone_into(self, root):
+        """Make `root` a new user's machine, with a clone in ~/witan."""
+        root.copy_from(self.system)
+        root.install("git make")
+        copy_tree(root.path / "srv/witan")
+        root.root(f"chown -R {USER}: /srv/witan")
+        root.run("cd /srv/witan && git init -q && git add -A && git -c user.name=test -c user.email= commit -qm test")
+        root.run("git clone -q file:///srv/witan")
+
+    @cached(uses_source=True)
+    def builder(self, root):
+        self.clone_into(root)
+        for machine, command in quick_start():
+            if not machine:
+                root.run(f"cd witan && export WERROR=1 && {command}")
+
+    @property
+    def package(self):
+        package, = (self.builder.path / f"home/{USER}/witan/build").glob("witan_*.deb")
+        return package
+
+    def add_dependencies(self, root):
+        shutil.copy(self.package, root.path / f"home/{USER}")
+        root.root(f"""set -e
+            apt-get update -q
+            apt-get satisfy -y --no-install-recommends "$(dpkg-deb -f /home/{USER}/witan_*.deb Depends)"
+            apt-get clean
+            rm -rf /var/lib/apt/lists/*""")
+
+    @cached(uses_source=True)
+    def stock(self, root):
+        root.copy_from(self.system)
+        self.add_dependencies(root)
+        root.run("mkdir build && cp witan_*.deb build")
+
+    @cached(uses_source=True)
+    def source(self, root):
+        root.copy_from(self.builder)
+        root.install("libcmocka-dev procps")  # the previous units need /bin/kill
+        self.add_dependencies(root)
+        host(*GIT, "archive", "--prefix=previous/", "-o", root.path / "srv/previous.tar", PREVIOUS)
+        root.run("tar -xf /srv/previous.tar")
+        if self.number >= 13:
+            root.run("sed -i '/^PKGS/s/msgpack/msgpack-c/' previous/Makefile")
+        root.run("make -C previous -j$(nproc) MODE=release CFLAGS='-O0 -g0 -w'")
+        root.run("cd witan && sudo make -j$(nproc) install DESTDIR=/srv/staged")
+        root.run(f"make -C witan -j$(nproc) MODE=release {' '.join(KERNEL_TESTS)}")

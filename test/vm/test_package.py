@@ -1,0 +1,44 @@
+"""The build and the package, as a new user gets them. In a chroot: a VM without KVM compiles too slowly."""
+import contextlib
+
+from support import expect, full_only
+
+
+@contextlib.contextmanager
+def setup(release):
+    yield release,
+
+
+def test_package_version_is_the_programs(release):
+    version = release.builder.run("dpkg-deb -f witan/build/witan_*.deb Version")
+    assert release.builder.run("witan/build/deb/witan/build/release/witan version") == f"witan {version}"
+
+
+def test_package_has_units_man_pages_and_completion(release):
+    contents = release.builder.run("dpkg-deb -c witan/build/witan_*.deb")
+    for name in ("scheduler.service", "worker.service", "witan-keeper@.service", "witan-keeper@.socket",
+                 "man1/witan.1.gz", "man5/witan.conf.5.gz", "completions/witan"):
+        expect(contents, f"/{name}$")
+    page = release.builder.run("man -l witan/build/deb/witan/debian/witan/usr/share/man/man5/witan.conf.5.gz")
+    expect(page, r"^ +private_port = 8081$")
+
+
+def test_build_leaves_the_checkout_clean(release):
+    assert release.builder.run("cd witan && git status --porcelain && find . -uid 0") == ""
+
+
+def test_lintian_finds_nothing(release):
+    release.builder.install("lintian")
+    release.builder.run("lintian --fail-on error,warning witan/build/witan_*.deb")
+
+
+@full_only
+def test_fresh_machine_is_told_what_to_install_and_runs_the_demo(release):
+    fresh = release.rootfs("fresh")
+    release.clone_into(fresh)
+    expect(fresh.run("cd witan && sudo make install", code=2), r"\A.*missing cc .*sudo apt-get install gcc .*\Z")
+    fresh.run("cd witan && make demo")
+    fresh.root("test ! -e /usr/bin/clang && test ! -e /usr/include/cmocka.h")
+    fresh.root("apt-get remove -y libsodium-dev")
+    expect(fresh.run("cd witan && make", code=2), r"\A.*missing libsodium; .*libsodium-dev.*\Z")
+    fresh.remove()

@@ -1,0 +1,105 @@
+"""Two stock machines, from the README's quick start to the package's removal."""
+import checks
+from checks import RunningJob, job
+from machine import machines
+from support import expect, full_only, quick_start
+
+
+def setup(release):
+    return machines(release, release.stock, "quick_start", 2)
+
+
+def test_readme_commands(a, b):
+    invite, outputs = "", {}
+    for name, command in quick_start():
+        if name:
+            outputs[command] = {"a": a, "b": b}[name].run(command.replace("INVITE", invite))
+            if "witan init" in command:
+                invite = expect(outputs[command], r"sudo witan join (\S+@10\.0\.0\.1)$")[1]
+
+    def output_of(part):
+        return "\n".join(output for command, output in outputs.items() if part in command)
+
+    expect(output_of("witan run -- hostname"), "^a$")
+    expect(output_of("witan members"), r"\ba\b.*alive")
+    expect(output_of("journalctl"), r"^ +Members \{size:2, ")
+    expect(output_of("journalctl"), r"^ +Member \[10\.0\.0\.2\]:10081 - \S+ this$")
+    b.root("grep -x 'seeds = 10.0.0.1.*' /etc/witan/witan.conf")
+
+
+def test_doctor_is_satisfied(a, b):
+    expect(b.until("witan doctor"), "^jobs +ok: .*limits: memory,cpu,processes$")
+
+
+def test_group_replaces_sudo(a, b):
+    advice = expect(b.run("witan members", code=77), r"(sudo usermod.*), then log in again")[1]
+    b.run(advice)
+    expect(b.run("witan run -- id -un"), "^witan$")
+
+
+def test_leave_and_purge(a, b):
+    b.run("sudo witan node leave --yes --wait && sudo apt purge -y witan")
+    checks.no_process_left(b)
+    b.root("test ! -e /etc/witan && test ! -e /var/lib/witan")
+    assert b.root("find /etc/systemd -name scheduler.service") == ""
+
+
+def test_worker_joins_by_multicast(a, b):
+    b.run(checks.INSTALL)
+    b.run(f"sudo witan join {a.run('sudo witan invite').split('@')[0]} --role worker")
+    b.root("! grep ^seeds /etc/witan/witan.conf")
+    b.until("witan status --ready")
+    b.until('journalctl -n10000 --unit=worker | grep "^ *Member"', r"Members \{size:2, ")
+    a.until("witan workers -o name | wc -l", "^1$")
+    expect(job(a, "hostname"), "^b$")
+
+
+def test_kernel_enforces_limits(a, b):
+    checks.kernel_enforces_limits(b)
+
+
+def test_jobs_are_outside_the_agents_sandbox(a, b):
+    output = job(b, "mkdir x && chmod g+s x && cat /proc/self/status")
+    for line in ("Seccomp:\t0", "NoNewPrivs:\t1", "CapPrm:\t0+", "CapBnd:\t0+"):
+        expect(output, f"^{line}$")
+
+
+def test_job_and_its_limit_survive_reload_and_restart(a, b):
+    running = RunningJob(b, "--memory 64M")
+    checks.reload_works(b, "worker")
+    b.root("systemctl daemon-reload")
+    checks.restart(b, "worker")
+    assert b.root(f"cat {checks.OWN_CGROUP.replace('self', running.pid)}/memory.max") == str(64 << 20)
+    running.finish()
+    assert "left-over" not in b.root("journalctl -u worker")
+
+
+@full_only
+def test_package_upgrade_restarts_the_agent_and_keeps_jobs(a, b):
+    running = RunningJob(b)
+    agent = b.root("systemctl show --value -p MainPID worker")
+    b.run(checks.INSTALL + " --reinstall")
+    assert b.root("systemctl show --value -p MainPID worker") not in (agent, "0")
+    expect(b.root("systemctl is-enabled worker scheduler; systemctl is-active scheduler", 3), "^enabled\ndisabled\n")
+    running.finish()
+
+
+@full_only
+def test_reboot_reports_jobs_and_rejoins(a, b):
+    running = RunningJob(b)
+    b.shut_down()
+    running.failed("machine or keeper was stopped", seen_from=a)
+    b.boot()
+    b.until("witan status --ready")
+    a.until("witan workers -o name | wc -l", "^1$")
+    checks.kernel_enforces_limits(b)
+
+
+def test_removal_ends_jobs_and_warns_on_the_director(a, b):
+    running = RunningJob(b)
+    assert "cluster's director" not in b.run("sudo apt remove -y witan")
+    checks.no_process_left(b)
+    running.failed("stopped", seen_from=a)
+    expect(a.run("sudo apt remove -y witan"), "warning: this node is the cluster's director")
+    checks.no_process_left(a)
+    a.root("test -s /etc/witan/keyring && test -s /var/lib/witan/scheduler/node.key")

@@ -1,0 +1,49 @@
+"""From the previous release, installed from source, to this one: on b by `make install`, then on a by the package."""
+import checks
+from checks import RunningJob, job
+from machine import machines
+from support import expect
+
+CGROUP = "/sys/fs/cgroup/system.slice/scheduler.service"
+
+
+def setup(release):
+    return machines(release, release.source, "upgrade", 2)
+
+
+def test_previous_release_breaks_its_cgroup(a, b):
+    a.run("cd previous && sudo make install && sudo witan init")
+    expect(job(a, "true", "--name before", code=126), "Operation not supported")
+    assert a.root(f"cat {CGROUP}/cgroup.type") == "domain threaded"
+
+
+def test_running_job_survives_the_workers_upgrade(a, b):
+    b.run("cd previous && sudo make install")
+    # The two ways to get a working node with that release.
+    b.drop_in("worker", "DelegateSubgroup=agent" if b.release.number >= 13 else "Environment=WITAN_JOB_CGROUP=none")
+    b.run(f"sudo witan join {a.root('witan invite')} --role worker")
+    a.until("witan workers", r"\A.*\n.* b .* connected .*\Z")
+    running = RunningJob(b)
+    b.root("sed -i /WITAN_JOB_CGROUP/d /etc/systemd/system/worker.service.d/override.conf")
+    b.run("cd witan && sudo make install && sudo systemctl restart worker")
+    running.finish()
+    b.until("witan status -o jsonl", '"self_test":"passed"')
+    checks.kernel_enforces_limits(b)
+
+
+def test_package_repairs_the_threaded_cgroup(a, b):
+    # Like an old keeper that holds an exit status, this keeps systemd from recreating the cgroup.
+    a.root(f"setsid -f sh -c 'echo 0 >{CGROUP}/cgroup.procs; exec sleep 600'")
+    a.run(expect(a.run(checks.INSTALL), r"hides the package's command; run: (.*?)\r?$")[1])
+    a.until("witan status -o jsonl", '"self_test":"passed"')
+    assert a.root(f"cat {CGROUP}/cgroup.type") == "domain"
+    checks.reload_works(a, "scheduler")
+    a.until("witan jobs --all", "before +failed")
+    assert a.root("systemctl is-enabled scheduler") == "enabled"
+    b.root("witan node leave --yes --wait")
+    checks.kernel_enforces_limits(a)
+
+
+def test_make_does_not_touch_the_packages_files(a, b):
+    expect(a.run("cd witan && sudo make uninstall", code=2), "installed as a package")
+    job(a, "true")
