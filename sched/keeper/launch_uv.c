@@ -91,7 +91,7 @@ struct plan {
 	uint32_t secrets;
 	bool changes; /* it becomes another user than we are */
 	pid_t keeper;
-	struct itimerspec by; /* it has called exec, or never does */
+	uint64_t by_us; /* it has called exec, or never does */
 	struct rlimit files;
 	const char *candidate[CANDIDATES + 1];
 	const char *env[ENV_MAX + 3];
@@ -265,10 +265,12 @@ static void limit(const struct plan *p)
 static void set_alarm(const struct plan *p)
 {
 	struct sigevent kill = {.sigev_notify = SIGEV_SIGNAL, .sigev_signo = SIGKILL};
+	const struct itimerspec by = {.it_value = {.tv_sec = (time_t)(p->by_us / 1000000),
+						   .tv_nsec = (long)(p->by_us % 1000000) * 1000}};
 	int timer;
 
 	if (syscall(SYS_timer_create, CLOCK_BOOTTIME, &kill, &timer) == 0)
-		(void)syscall(SYS_timer_settime, timer, TIMER_ABSTIME, &p->by, NULL);
+		(void)syscall(SYS_timer_settime, timer, TIMER_ABSTIME, &by, NULL);
 }
 
 static _Noreturn void child(const struct plan *p)
@@ -296,6 +298,9 @@ static _Noreturn void child(const struct plan *p)
 	if (getppid() != p->keeper)
 		_exit(127);
 	sigprocmask(SIG_SETMASK, &none, NULL);
+	/* In a VM the timer's interrupt can be late enough for exec to cancel an alarm that is already due. */
+	if (clock_now_us() >= p->by_us)
+		kill(p->said->pid, SIGKILL);
 	for (uint32_t i = 0; p->candidate[i] != NULL; i++) {
 		execve(p->candidate[i], (char *const *)p->spawn->argv, (char *const *)p->env);
 		if (errno != ENOENT && errno != ENOTDIR)
@@ -657,10 +662,8 @@ static bool is_late(pid_t pid, uint64_t by_us)
 static struct launched start(struct plan *p)
 {
 	const uint64_t most_us = clock_now_us() + START_MAX_US;
-	const uint64_t by_us = p->spawn->by_us < most_us ? p->spawn->by_us : most_us;
 
-	p->by.it_value = (struct timespec){.tv_sec = (time_t)(by_us / 1000000),
-					   .tv_nsec = (long)(by_us % 1000000) * 1000};
+	p->by_us = p->spawn->by_us < most_us ? p->spawn->by_us : most_us;
 	pid_t pid = p->cgroup_fd >= 0 ? start_in_cgroup(p) : start_vfork(p);
 	const int errnum = p->said->errnum;
 	int status;
@@ -668,7 +671,7 @@ static struct launched start(struct plan *p)
 	if (pid < 0)
 		return p->cgroup_fd >= 0 ? call_failed(ERR_IO, errno, "clone3", p->spawn->cgroup)
 					 : call_failed(ERR_IO, errno, "vfork", "");
-	if (errnum == 0 && !is_late(pid, by_us))
+	if (errnum == 0 && !is_late(pid, p->by_us))
 		return (struct launched){.pid = pid};
 	if (waitpid(pid, &status, 0) != pid)
 		return call_failed(ERR_IO, errno, "waitpid", "");
