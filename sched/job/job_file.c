@@ -600,7 +600,7 @@ static enum err read_rest(struct reading *r, struct bytes text)
 enum err job_file_read(struct bytes text, const struct job_reading *how, struct job_file *out,
 		       char why[JOB_FILE_WHY_MAX])
 {
-	struct reading r = {.how = how, .out = out, .why = why};
+	struct reading r = {.how = how, .out = out, .why = why, .ini.line = 1};
 	enum err err;
 
 	*out = (struct job_file){0};
