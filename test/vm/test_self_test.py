@@ -23,7 +23,8 @@ def reported_everywhere(b, state, detail):
 
 def test_healthy_worker_passes(a, b):
     a.run(checks.INSTALL + " && sudo witan init --in_process_worker=no --discovery=none")
-    b.run(f"{checks.INSTALL} && sudo witan join {a.root('witan invite')} --role worker --discovery=static")
+    b.run(f"{checks.INSTALL} && sudo witan join {a.root('witan invite')} --role worker "
+          f"--discovery=static --seeds={a.address}")
     b.until("witan status --ready")
     assert b.rows("status")[0]["self_test"] == "passed"
 
