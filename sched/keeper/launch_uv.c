@@ -323,7 +323,7 @@ static __attribute__((noinline)) pid_t start_vfork(const struct plan *p)
 /* The system call itself: a wrapper would return in the child, which then writes over where the parent has to return to. Under
  * ASan, and on processors that we do not know, the child gets a copy of us instead, which is three times the work: what ASan
  * marks in its frames would stay marked in ours. */
-static inline long clone_into(struct clone_args *args)
+static inline __attribute__((always_inline)) long clone_into(struct clone_args *args)
 {
 #if defined(__SANITIZE_ADDRESS__) || !(defined(__x86_64__) || defined(__aarch64__))
 	long result = syscall(SYS_clone3, args, sizeof(*args));

@@ -133,6 +133,6 @@ class Release:
         root.run("tar -xf /srv/previous.tar")
         if self.number >= 13:
             root.run("sed -i '/^PKGS/s/msgpack/msgpack-c/' previous/Makefile")
-        root.run("make -C previous -j$(nproc) MODE=release CFLAGS='-O0 -g0 -w'")
+        root.run("make -C previous -j$(nproc) MODE=release CFLAGS='-g0 -w'")
         root.run("cd witan && sudo make -j$(nproc) install DESTDIR=/srv/staged")
         root.run(f"make -C witan -j$(nproc) MODE=release {' '.join(KERNEL_TESTS)}")
