@@ -116,6 +116,7 @@ static void input_came(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
 	if (p->link == NULL || n == 0)
 		return;
 	if (n > 0) {
+		p->link->start.unanswered = 0;
 		p->in.len += (size_t)n;
 		if (words_take(p))
 			return;

@@ -11,6 +11,7 @@
 
 #include "core/must.h"
 #include "sched/keeper/cgroup_uv.h"
+#include "sched/keeper/file_owner_uv.h"
 #include "sched/terms.h"
 
 #define PERIOD_US 100000u /* in which a share of the cpu is counted: the kernel's own default */
@@ -59,9 +60,11 @@ uint32_t controllers_hand_down(const char *cgroup)
 
 	if (fd < 0)
 		return 0;
+	const uid_t owner = file_owner_set(geteuid()); /* the writes create files in the children */
 	if (may_enable_controllers(cgroup))
 		for (uint32_t i = 0; i < CONTROLLERS; i++)
 			(void)cgroup_write(fd, "cgroup.subtree_control", "+%s ", known[i].name);
+	file_owner_set(owner);
 	close(fd);
 	cgroup_read(cgroup, "cgroup.subtree_control", text, sizeof(text));
 	for (uint32_t i = 0; i < CONTROLLERS; i++)
@@ -105,7 +108,7 @@ void controllers_find(struct controllers *c, const char *slots, const char *moun
 		    strlen(own) + strlen(name) + 32 > sizeof(c->apart[i]))
 			continue;
 		strcat(own, name);
-		if (mkdir(own, 0755) == 0 || (errno == EEXIST && access(own, W_OK) == 0))
+		if (cgroup_create(own) == 0 || (errno == EEXIST && access(own, W_OK) == 0))
 			memcpy(c->apart[i], own, sizeof(own));
 	}
 }

@@ -15,6 +15,7 @@
 
 #include "core/limits.h"
 #include "core/must.h"
+#include "sched/keeper/file_owner_uv.h"
 
 #define MODE_GOOD  0755
 #define MODE_SPENT 0700
@@ -42,13 +43,22 @@ static int remove_spent(const char *path)
 	return -1;
 }
 
+int cgroup_create(const char *path)
+{
+	const uid_t owner = file_owner_set(geteuid());
+	int result = mkdir(path, MODE_GOOD);
+
+	file_owner_set(owner);
+	return result;
+}
+
 int cgroup_open(const char *path)
 {
 	must(path[0] != '\0');
 
 	if (is_spent(path) && remove_spent(path) < 0)
 		return -1;
-	if (mkdir(path, MODE_GOOD) < 0 && errno != EEXIST)
+	if (cgroup_create(path) < 0 && errno != EEXIST)
 		return -1;
 	/* Whatever our umask is: the mode means something. */
 	if (chmod(path, MODE_GOOD) < 0)

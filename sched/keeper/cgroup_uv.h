@@ -14,6 +14,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+/* Like mkdir. The group belongs to our own user, not to the data directory's owner, as whom jobs may run. */
+int cgroup_create(const char *path);
 /* An open directory to clone into; -1 and errno when there is none. Waits a moment for those who are just being killed
  * in it: EBUSY when they take longer. */
 int cgroup_open(const char *path);

@@ -82,7 +82,7 @@ static bool create_configured(const char *path, struct delegation *d)
 	}
 	snprintf(d->path, sizeof(d->path), "%s", path);
 	snprintf(parent, sizeof(parent), "%s", path);
-	if (mkdir(path, 0755) == 0)
+	if (cgroup_create(path) == 0)
 		controllers_hand_down(dirname(parent));
 	else if (errno != EEXIST)
 		return os_error_set(&d->error, "mkdir", path);

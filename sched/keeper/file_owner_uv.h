@@ -10,5 +10,7 @@
 /* As root: create files as the owner of `directory` from now on. Call before starting threads. */
 void file_owner_adopt(const char *directory);
 uid_t file_owner(void);
+/* In this thread, create files as `uid` from now on; keeps capabilities and errno. Returns the previous owner. */
+uid_t file_owner_set(uid_t uid);
 
 #endif

@@ -20,6 +20,8 @@
 
 #define BACKLOG   4
 #define LISTEN_AT 3 /* the descriptor a started keeper finds its listener at */
+/* Then the keeper's unit is taken to be broken, or in use by another node. */
+#define UNANSWERED_MAX 3u
 
 extern char **environ;
 
@@ -134,7 +136,7 @@ static int start_child(const char *program, char *const *argv, int listen_fd)
 	return WIFEXITED(status) && WEXITSTATUS(status) == 0 ? 0 : -ECHILD;
 }
 
-static int start(const struct keeper_start *s, const char *path, int listen_fd)
+static int start(struct keeper_start *s, const char *path, int listen_fd)
 {
 	const char *cgroup = s->cgroup == NULL ? "auto" : s->cgroup;
 	char text[5][KEEPER_TEXT_MAX + 16];
@@ -148,14 +150,19 @@ static int start(const struct keeper_start *s, const char *path, int listen_fd)
 	snprintf(text[2], sizeof(text[2]), "--user=%s", s->user == NULL ? "" : s->user);
 	snprintf(text[3], sizeof(text[3]), "--cgroup=%s", cgroup);
 	/* A configured cgroup was delegated to the agent; a process in another unit could not move jobs into it. */
-	if (s->service != NULL && s->service[0] != '\0' && cgroup[0] != '/' &&
-	    keeper_service_request(s->service, request, listen_fd, &error))
-		return 0;
+	if (s->service != NULL && s->service[0] != '\0' && cgroup[0] != '/') {
+		if (s->unanswered++ >= UNANSWERED_MAX)
+			snprintf(error.text, sizeof(error.text),
+				 "the keeper's unit does not answer; see journalctl -u "
+				 "'witan-keeper@*'");
+		else if (keeper_service_request(s->service, request, listen_fd, &error))
+			return 0;
+	}
 	snprintf(text[4], sizeof(text[4]), "--unit-error=%s", error.text);
 	return start_child(s->program == NULL ? "/proc/self/exe" : s->program, argv, listen_fd);
 }
 
-int keeper_connect(const struct keeper_start *s)
+int keeper_connect(struct keeper_start *s)
 {
 	char path[KEEPER_TEXT_MAX];
 	int len = snprintf(path, sizeof(path), "%s/%s", s->root, KEEPER_SOCKET);

@@ -52,6 +52,8 @@ struct doors {
 	struct keeper *keeper;
 	struct children *children;
 	struct outbox *outbox;
+	const char *socket;
+	ino_t socket_inode;
 	int listen_fd;
 	int activation_fd; /* -1: not started by systemd */
 	int agent_fd;      /* -1: nobody */
@@ -125,16 +127,29 @@ static void stop(struct doors *d)
 
 /* --- the agent --- */
 
-/* An agent requests a keeper although one runs: its data directory was emptied or moved. A new keeper always ends its
- * predecessor's jobs, and systemd can start it only after we exit. */
+static ino_t inode_of(const char *path)
+{
+	struct stat st;
+
+	return stat(path, &st) == 0 ? st.st_ino : 0;
+}
+
+static bool owns_socket(const struct doors *d)
+{
+	return inode_of(d->socket) == d->socket_inode;
+}
+
+/* A keeper is requested although one runs. If the data directory was emptied, no agent can reach us again: exit, so that
+ * systemd can start the successor. Any other request is refused. */
 static void successor_requested(struct doors *d)
 {
-	if (d->agent_fd < 0) {
+	if (d->agent_fd < 0 && !owns_socket(d)) {
 		close(d->activation_fd);
 		d->activation_fd = -1;
 		stop(d);
 		return;
 	}
+	log_line(LOG_LEVEL_WARN, "start request refused: this keeper serves another node");
 	int fd = accept4(d->activation_fd, NULL, NULL, SOCK_CLOEXEC);
 	if (fd >= 0)
 		close(fd);
@@ -500,17 +515,12 @@ static int usage(void)
 	return 64;
 }
 
-static ino_t inode_of(const char *path)
-{
-	struct stat st;
-
-	return stat(path, &st) == 0 ? st.st_ino : 0;
-}
-
 static int serve(struct options *o, struct delegation cgroup, int activation_fd)
 {
-	struct doors d = {.listen_fd = o->listen_fd, .activation_fd = activation_fd};
-	const ino_t socket_inode = inode_of(o->socket);
+	struct doors d = {.listen_fd = o->listen_fd,
+			  .activation_fd = activation_fd,
+			  .socket = o->socket,
+			  .socket_inode = inode_of(o->socket)};
 
 	fcntl(d.listen_fd, F_SETFD, FD_CLOEXEC);
 	fcntl(d.listen_fd, F_SETFL, O_NONBLOCK);
@@ -526,7 +536,7 @@ static int serve(struct options *o, struct delegation cgroup, int activation_fd)
 	while (!d.over)
 		turn(&d);
 	agent_writes(&d);
-	if (inode_of(o->socket) == socket_inode) { /* else the files are a successor's */
+	if (owns_socket(&d)) { /* else the files are a successor's */
 		write_pid(o->socket, false);
 		unlink(o->socket);
 	}

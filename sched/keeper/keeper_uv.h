@@ -23,11 +23,13 @@ struct keeper_start {
 	const char *cgroup;  /* NULL: auto */
 	const char *
 		service; /* the systemd socket that starts it; NULL, "" or unreachable: it is started as our child */
+	/* Requests to `service` since a keeper last answered; the caller resets it then. */
+	unsigned unanswered;
 };
 
 /* A connected, non-blocking, close-on-exec stream socket to the keeper of that data directory, which is started when none
  * listens. Blocks for a few milliseconds at most. Negative errno when it can not be done. A keeper that is just ending
  * still takes a call, which then falls before it is answered: call again. */
-int keeper_connect(const struct keeper_start *s);
+int keeper_connect(struct keeper_start *s);
 
 #endif

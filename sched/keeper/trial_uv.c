@@ -12,7 +12,7 @@
 /* `true` ends within milliseconds unless the machine stalls. */
 #define EXIT_TIMEOUT_MS 5000
 #define TRIAL_MEMORY    (UINT64_C(1) << 30)
-#define TRIAL_CPU       100u
+#define TRIAL_CPU       10u /* percent; cgroup v1 refuses more than the parent has */
 #define TRIAL_PROCESSES 64u
 
 enum outcome { TRIAL_WORKED, TRIAL_FAILED, TRIAL_INCONCLUSIVE };

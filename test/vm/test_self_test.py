@@ -57,6 +57,14 @@ def test_unusable_job_cgroup_is_named(a, b):
     b.drop_in("worker")
 
 
+def test_keeper_that_exits_after_the_request_causes_a_fallback(a, b):
+    b.drop_in(KEEPER, "CapabilityBoundingSet=")
+    restart_all(b)
+    reported_everywhere(b, "connected", "jobs run in the agent's unit: the keeper's unit does not answer")
+    expect(b.root("journalctl -u 'witan-keeper@*'"), "setgroups: Operation not permitted")
+    job(b, "true")
+
+
 def test_broken_keeper_unit_falls_back_to_the_agents(a, b):
     b.drop_in(KEEPER, "ExecStart=", "ExecStart=/bin/false")
     restart_all(b)

@@ -23,10 +23,11 @@ def test_install_leaves_nothing_of_roots_in_the_checkout(a):
 
 def test_first_start_with_sudo_does_not_break_the_service(a):
     a.run("sudo witan init --no-start")
-    a.run("setsid -f sudo witan scheduler >node.log 2>&1")
+    a.run("setsid -f sudo witan scheduler --job_cgroup=/sys/fs/cgroup/jobs >node.log 2>&1")
     a.until("witan workers", r"\bconnected")
     for user in ("witan", "root", "nobody"):
         expect(job(a, "id -un; stat -c %U .", f"--user {user}"), f"^{user}\n{user}$")
+    assert a.root("find /sys/fs/cgroup/jobs -name memory.max -printf '%u\\n' | sort -u") == "root"
     a.run("sudo witan node stop --wait")
     assert a.root("find /var/lib/witan -name work -prune -o ! -user witan -print") == ""
     checks.restart(a, "scheduler")
