@@ -63,14 +63,17 @@ all: $(B)/witan $(B)/witan-fetch
 missing_tools = $(shell for t in $(firstword $(CC)) pkg-config; do command -v $$t >/dev/null || echo $$t; done)
 missing_libs  = $(shell for p in $(PKGS) libcurl expat jansson; do pkg-config --exists $$p || echo $$p; done)
 require = $(if $(1),$(error missing $(1); run: sudo apt-get install $(shell sed -n 's/^build //p' test/packages)))
-.PHONY: toolchain writable
-toolchain: writable
-	$(call require,$(or $(missing_tools),$(missing_libs)))
+check_tools    = $(call require,$(or $(missing_tools),$(missing_libs)))
+check_writable = $(if $(shell test ! -e build -o -w build || echo no),$(error cannot write to build/; run: sudo rm -rf build))
+# Before the first compilation only: installing a finished build needs no compiler.
+check_once     = $(if $(checked),,$(eval checked := yes)$(check_writable)$(check_tools))
+.PHONY: writable
 writable:
-	$(if $(shell test ! -e build -o -w build || echo no),$(error cannot write to build/; run: sudo rm -rf build))
+	$(check_writable)
 
 # The version and the flags are in this file.
-$(B)/%.o: %.c Makefile | toolchain
+$(B)/%.o: %.c Makefile
+	$(check_once)
 	@mkdir -p $(@D)
 	@[ "$(V)" = 1 ] || echo "  CC    $<"
 	$(Q)$(CC) $(ALL_CFLAGS) -c $< -o $@
@@ -295,9 +298,10 @@ AS_ROOT := $(if $(DESTDIR),,$(IS_ROOT))
 OWNER   := $(if $(IS_ROOT),$(filter-out 0,$(shell stat -c %u .)))
 
 .PHONY: install uninstall all-as-owner not-packaged
-all-as-owner: toolchain
+all-as-owner:
+	$(if $(wildcard $(B)/witan),,$(check_tools))
 	$(Q)test ! -d $(B) || { chown -h --from=0 --reference=. $(wildcard build) $(B) && chown -hR --from=0 --reference=. $(B); }
-	$(Q)setpriv --reuid=$(OWNER) --regid=$$(stat -c %g .) --clear-groups $(MAKE) --no-print-directory MODE=$(MODE) all
+	$(Q)setpriv --reuid=$(OWNER) --regid=$$(stat -c %g .) --clear-groups $(MAKE) --no-print-directory MODE=$(MODE) $(if $(Q),-s) all
 
 # The package and `make install` use the same unit files.
 not-packaged:
@@ -312,6 +316,7 @@ install: not-packaged $(if $(OWNER),all-as-owner,all)
 	done
 	$(Q)mkdir -p -m 750 $(HOMES)/scheduler $(HOMES)/worker
 	$(Q)install -D -m 644 conf/sysusers/witan.conf $(DESTDIR)/usr/lib/sysusers.d/witan.conf
+	$(Q)install -D -m 644 conf/needrestart/witan.conf $(DESTDIR)/etc/needrestart/conf.d/witan.conf
 	$(Q)test -e $(DESTDIR)/etc/witan/witan.conf || \
 		install -m 640 conf/witan.conf $(DESTDIR)/etc/witan/witan.conf
 	$(Q)install -D -m 644 -t $(SHARE)/man/man1 conf/man/*.1
@@ -324,7 +329,7 @@ uninstall: not-packaged
 	$(if $(AS_ROOT),$(Q)test ! -d /run/systemd/system || systemctl --quiet disable scheduler.service worker.service || true)
 	$(Q)rm -f $(addprefix $(DESTDIR)$(PREFIX)/bin/,witan witan-fetch) $(addprefix $(DESTDIR)$(UNITDIR)/,$(UNITS)) \
 		$(DESTDIR)/usr/lib/sysusers.d/witan.conf $(SHARE)/bash-completion/completions/witan \
-		$(addprefix $(SHARE)/man/,man1/witan.1 man1/witan-fetch.1 man5/witan.conf.5)
+		$(addprefix $(SHARE)/man/,man1/witan.1 man1/witan-fetch.1 man5/witan.conf.5) $(DESTDIR)/etc/needrestart/conf.d/witan.conf
 	$(if $(AS_ROOT),$(Q)test ! -d /run/systemd/system || systemctl daemon-reload)
 	@echo 'kept: $(DESTDIR)/etc/witan, $(HOMES), user and group witan'
 

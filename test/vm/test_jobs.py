@@ -86,6 +86,16 @@ def test_guides_recipe_for_untrusted_jobs(a):
     expect(job(a, "id -un"), "^witan$")
 
 
+def test_second_node_and_isolate_leave_jobs_alone(a):
+    running = RunningJob(a, "--on-lost hold")
+    a.root("systemctl stop scheduler")
+    a.root("setsid -f witan worker --data_dir=/tmp/second --private_port=8082 --discovery=none "
+           "--keeper_socket=/run/witan-keeper/scheduler.sock >/dev/null 2>&1")
+    a.until("witan status --data_dir=/tmp/second -o jsonl", '"self_test":"degraded"')
+    a.root("witan node stop --wait --data_dir=/tmp/second && systemctl isolate multi-user.target")
+    running.finish()
+
+
 def test_emptied_data_directory_gets_a_new_keeper(a):
     running = RunningJob(a, "--on-lost hold")
     a.root("systemctl stop scheduler && rm -r /var/lib/witan/scheduler /etc/witan/keyring && witan init")

@@ -12,6 +12,8 @@ def setup(release):
 def test_readme_commands(a, b):
     invite, outputs = "", {}
     for name, command in quick_start():
+        if "journalctl" in command:
+            b.until("journalctl -t witan", "size:2")  # logged a moment after the join
         if name:
             outputs[command] = {"a": a, "b": b}[name].run(command.replace("INVITE", invite))
             if "witan init" in command:

@@ -47,3 +47,9 @@ def test_package_repairs_the_threaded_cgroup(a, b):
 def test_make_does_not_touch_the_packages_files(a, b):
     expect(a.run("cd witan && sudo make uninstall", code=2), "installed as a package")
     job(a, "true")
+
+
+def test_purge_does_not_touch_a_later_install_from_source(a, b):
+    a.run("sudo apt remove -y witan && cd witan && sudo make install && sudo dpkg --purge witan")
+    a.root("systemctl is-enabled scheduler && systemctl start scheduler")
+    a.until("witan jobs --all", "before +failed")
