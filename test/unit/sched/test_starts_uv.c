@@ -21,8 +21,8 @@
 
 #define SECOND UINT64_C(1000000)
 
-static sem_t answers; /* of the directory of users, for one question each */
-static int trouble;   /* why it has none; 0: it has */
+static sem_t answers;       /* of the directory of users, for one question each */
+static _Atomic int trouble; /* why it has none; 0: it has */
 
 int getpwnam_r(const char *name, struct passwd *entry, char *text, size_t size, struct passwd **out)
 {

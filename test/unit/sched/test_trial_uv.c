@@ -85,6 +85,11 @@ static void shortage_causes_no_fallback(void **state)
 
 static void failure_in_the_child_names_call_and_end_of_path(void **state)
 {
+#ifdef __has_feature
+#if __has_feature(thread_sanitizer)
+	skip(); /* it turns vfork into fork, so the parent does not wait for the child's error */
+#endif
+#endif
 	struct spawn spawn = place_spawn(&place, (const char *const[]){"true", NULL});
 	struct plan *plan = plan_open();
 	struct launched launched;
