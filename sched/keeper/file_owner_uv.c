@@ -35,5 +35,8 @@ void file_owner_adopt(const char *directory)
 
 uid_t file_owner(void)
 {
-	return (uid_t)setfsuid((uid_t)-1);
+	const uid_t self = geteuid();
+
+	/* Only root changes it, and a unit's system call filter may forbid setfsuid. */
+	return self == 0 ? (uid_t)setfsuid((uid_t)-1) : self;
 }
