@@ -46,7 +46,9 @@ with_sched  := $(WORLD)
 READER         := $(B)/libreader.a
 with_net       := $(READER)
 with_discovery := $(READER)
-sources  = $(filter-out cli/main.c net/fetch/%,$(wildcard $(1)/*.c $(1)/*/*.c))
+# $(call find,FOLDERS,PATTERN): the matching files, at any depth.
+find     = $(sort $(foreach d,$(1),$(wildcard $(d)/$(2)) $(call find,$(patsubst %/.,%,$(wildcard $(d)/*/.)),$(2))))
+sources  = $(filter-out cli/main.c net/fetch/%,$(call find,$(1),*.c))
 archive  = $(B)/lib$(1).a
 
 sees_core      := core
@@ -84,7 +86,7 @@ $(call archive,$(1)): $(patsubst %.c,$(B)/%.o,$(call sources,$(1)))
 	@rm -f $$@
 	$$(Q)ar qcs $$@ $$^
 
-unit_$(1) := $$(patsubst %.c,$(B)/%,$$(wildcard test/unit/$(1)/test_*.c))
+unit_$(1) := $$(patsubst %.c,$(B)/%,$$(call find,test/unit/$(1),test_*.c))
 $$(unit_$(1)): $(B)/test/unit/$(1)/%: $(B)/test/unit/$(1)/%.o $(with_$(1)) $(foreach f,$(sees_$(1)),$(call archive,$(f)))
 	$$(Q)$$(CC) $$(ALL_LDFLAGS) -o $$@ $$< $(with_$(1)) $(call link,$(1)) $(PKG_LIBS) \
 		$(if $(filter $(READER),$(with_$(1))),$(READER_LIBS)) -lcmocka $(if $(filter net,$(1)),-lgnutls)
@@ -107,7 +109,7 @@ $(B)/witan-fetch: $(B)/net/fetch/main.o $(READER) $(foreach f,$(sees_net),$(call
 	@[ "$(V)" = 1 ] || echo "  LINK  $@"
 	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $< $(READER) $(call link,net) $(PKG_LIBS) $(READER_LIBS) -lcurl
 
-$(B)/test/unit/net/test_fetch_uv $(B)/test/unit/net/test_fetch_tls: | $(B)/witan-fetch
+$(B)/test/unit/net/uv/test_fetch $(B)/test/unit/net/uv/test_fetch_tls: | $(B)/witan-fetch
 
 # ThreadSanitizer makes a fork of each vfork, and so the keeper, which has one thread, wait for nothing.
 unit_here := $(if $(filter tsan,$(MODE)),$(filter-out %/test_keeper_process,$(unit)),$(unit))
@@ -245,8 +247,8 @@ fuzz:
 
 # --- order ---
 
-ours  := $(foreach f,$(FOLDERS),$(wildcard $(f)/*.c $(f)/*/*.c))
-texts := $(sort $(ours) $(foreach f,$(FOLDERS) test,$(wildcard $(addprefix $(f)/,*.h */*.h */*.c */*/*.[ch]))))
+ours  := $(call find,$(FOLDERS),*.c)
+texts := $(call find,$(FOLDERS) test,*.[ch])
 deep  := analyzer cppcheck clang-tidy
 LINT_CFLAGS = $(filter-out -W% -O% -g -M% -DWITAN_VERSION%,$(ALL_CFLAGS)) -DWITAN_VERSION=""
 .PHONY: layers format sizes lint tidy clean help $(deep)

@@ -8,9 +8,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cli/command.h"
-#include "core/call.h"
-#include "core/nearest.h"
+#include "cli/base/command.h"
+#include "core/base/suggest.h"
+#include "core/proto/rpc.h"
 
 /* clang-format off */
 const struct command commands[] = {

@@ -4,11 +4,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/config.h"
-#include "core/facts.h"
-#include "core/must.h"
-#include "core/text.h"
-#include "discovery/aws_self.h"
+#include "core/base/must.h"
+#include "core/base/text.h"
+#include "core/config/config.h"
+#include "core/proto/node_info.h"
+#include "discovery/aws_identity.h"
 
 #define API_MS      20000u    /* a page of 1,000 instances is 8 MiB */
 #define NEXT_MAX    4096u     /* the mark of a page */

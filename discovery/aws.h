@@ -5,7 +5,7 @@
 #ifndef DISCOVERY_AWS_H
 #define DISCOVERY_AWS_H
 
-#include "discovery/cloud.h"
+#include "discovery/provider.h"
 
 /* Texts are borrowed for as long as the cloud is open; "" where there is nothing to say. */
 struct aws_config {

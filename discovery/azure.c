@@ -5,10 +5,10 @@
 #include <string.h>
 #include <strings.h>
 
-#include "core/config.h"
-#include "core/facts.h"
-#include "core/must.h"
-#include "discovery/azure_self.h"
+#include "core/base/must.h"
+#include "core/config/config.h"
+#include "core/proto/node_info.h"
+#include "discovery/azure_identity.h"
 
 #define LIST_MS       20000u
 #define ADDRESSES_MAX 32u /* of one interface */

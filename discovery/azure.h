@@ -5,7 +5,7 @@
 #ifndef DISCOVERY_AZURE_H
 #define DISCOVERY_AZURE_H
 
-#include "discovery/cloud.h"
+#include "discovery/provider.h"
 
 /* Texts outlive the cloud; "" where there is nothing to say. */
 struct azure_config {

@@ -1,7 +1,7 @@
 #include "discovery/beacon.h"
 
-#include "core/must.h"
-#include "core/pack.h"
+#include "core/base/must.h"
+#include "core/base/pack.h"
 #include "discovery/candidate.h"
 
 enum err beacon_put(const struct beacon *b, struct buffer *out)

@@ -5,9 +5,9 @@
 
 #include <stdbool.h>
 
-#include "core/addr.h"
-#include "core/bytes.h"
-#include "core/err.h"
+#include "core/base/addr.h"
+#include "core/base/bytes.h"
+#include "core/base/err.h"
 
 #define BEACON_FORMAT  1u
 #define BEACON_MAX_LEN 64u

@@ -1,7 +1,7 @@
 #include "discovery/candidate.h"
 
-#include "core/facts.h"
-#include "core/must.h"
+#include "core/base/must.h"
+#include "core/proto/node_info.h"
 
 bool candidate_is_self(const struct discovery_config *config, struct addr a)
 {

@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "core/must.h"
+#include "core/base/must.h"
 #include "discovery/aws.h"
 #include "discovery/azure.h"
 #include "discovery/exec.h"

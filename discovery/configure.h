@@ -2,7 +2,7 @@
 #ifndef DISCOVERY_CONFIGURE_H
 #define DISCOVERY_CONFIGURE_H
 
-#include "core/config.h"
+#include "core/config/config.h"
 #include "discovery/discovery.h"
 
 /* Borrows the lists and the path in `c`. `self` is the node's own private address with port P. `environment` gives what

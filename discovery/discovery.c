@@ -2,11 +2,11 @@
 
 #include <stdlib.h>
 
-#include "core/must.h"
+#include "core/base/must.h"
 #include "discovery/file.h"
 #include "discovery/multicast.h"
+#include "discovery/poller.h"
 #include "discovery/static.h"
-#include "discovery/survey.h"
 
 /* Lists of targets, by whose number their questions are told apart. */
 enum { LIST_STATIC, LIST_NAMES, LIST_FILE };

@@ -17,11 +17,11 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "core/event.h"
-#include "core/limits.h"
-#include "core/outbox.h"
-#include "core/sheet.h"
-#include "discovery/cloud.h"
+#include "core/base/limits.h"
+#include "core/machine/event.h"
+#include "core/machine/outbox.h"
+#include "core/proto/listing.h"
+#include "discovery/provider.h"
 
 #define CLOUDS_MAX 5u /* mechanisms that ask an API: each once */
 

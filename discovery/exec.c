@@ -3,9 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/facts.h"
-#include "core/must.h"
-#include "discovery/survey.h"
+#include "core/base/must.h"
+#include "core/proto/node_info.h"
+#include "discovery/poller.h"
 
 #define RUN_MAX_MS 30000u
 

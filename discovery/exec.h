@@ -3,7 +3,7 @@
 #ifndef DISCOVERY_EXEC_H
 #define DISCOVERY_EXEC_H
 
-#include "discovery/cloud.h"
+#include "discovery/provider.h"
 
 /* `command`: a program with its arguments, split at blanks; copied. */
 struct cloud exec_open(const char *command);

@@ -3,8 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "core/must.h"
-#include "discovery/row.h"
+#include "core/base/must.h"
+#include "discovery/status.h"
 
 #define LOOK_LOW_MS  1000u
 #define LOOK_HIGH_MS 1900u

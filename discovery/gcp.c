@@ -4,10 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/config.h"
-#include "core/facts.h"
-#include "core/must.h"
-#include "discovery/gcp_self.h"
+#include "core/base/must.h"
+#include "core/config/config.h"
+#include "core/proto/node_info.h"
+#include "discovery/gcp_identity.h"
 
 #define LIST_MS       15000u
 #define ADDRESSES_MAX 20u /* of one machine: ten interfaces, each with two */

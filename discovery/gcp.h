@@ -5,7 +5,7 @@
 #ifndef DISCOVERY_GCP_H
 #define DISCOVERY_GCP_H
 
-#include "discovery/cloud.h"
+#include "discovery/provider.h"
 
 /* Texts as the settings have them; they outlive the cloud. */
 struct gcp_config {

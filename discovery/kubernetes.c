@@ -4,10 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/facts.h"
-#include "core/must.h"
-#include "core/text.h"
-#include "discovery/survey.h"
+#include "core/base/must.h"
+#include "core/base/text.h"
+#include "core/proto/node_info.h"
+#include "discovery/poller.h"
 #include "discovery/url.h"
 
 #define ASK_MAX_MS  10000u

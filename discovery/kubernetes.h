@@ -5,7 +5,7 @@
 #ifndef DISCOVERY_KUBERNETES_H
 #define DISCOVERY_KUBERNETES_H
 
-#include "discovery/cloud.h"
+#include "discovery/provider.h"
 
 /* Texts are copied, never NULL, and at most as long as their settings may be. */
 struct kubernetes_config {

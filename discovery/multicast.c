@@ -2,10 +2,10 @@
 
 #include <string.h>
 
-#include "core/must.h"
+#include "core/base/must.h"
 #include "discovery/beacon.h"
 #include "discovery/candidate.h"
-#include "discovery/row.h"
+#include "discovery/status.h"
 
 #define CROWD           8u /* beacons heard since the last turn that make an own one needless */
 #define SPOKEN_US       5000000u /* for MULTICAST_SPOKEN_MAX own beacons */

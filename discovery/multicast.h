@@ -15,7 +15,7 @@
 #ifndef DISCOVERY_MULTICAST_H
 #define DISCOVERY_MULTICAST_H
 
-#include "core/rng.h"
+#include "core/base/rng.h"
 #include "discovery/discovery.h"
 
 #define MULTICAST_GIVEN_MAX  8u /* candidates in one window: the rest is heard again */

@@ -3,10 +3,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/facts.h"
-#include "core/must.h"
+#include "core/base/must.h"
+#include "core/proto/node_info.h"
 #include "discovery/candidate.h"
-#include "discovery/row.h"
+#include "discovery/status.h"
 
 #define ANSWER_MAX_US 30000000u /* a resolver that is silent this long has failed */
 #define TOKEN_SHIFT   32

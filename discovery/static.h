@@ -12,9 +12,9 @@
 #ifndef DISCOVERY_STATIC_H
 #define DISCOVERY_STATIC_H
 
-#include "core/limits.h"
-#include "core/rng.h"
-#include "core/target.h"
+#include "core/base/limits.h"
+#include "core/base/rng.h"
+#include "core/config/host_spec.h"
 #include "discovery/discovery.h"
 
 #define SEED_ADDRS_MAX                                                                             \

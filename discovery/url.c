@@ -1,6 +1,6 @@
 #include "discovery/url.h"
 
-#include "core/limits.h"
+#include "core/base/limits.h"
 
 static void put(struct url *u, struct bytes text)
 {

@@ -5,7 +5,7 @@
 
 #include <stdbool.h>
 
-#include "core/bytes.h"
+#include "core/base/bytes.h"
 
 struct url {
 	struct buffer text;

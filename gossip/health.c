@@ -1,6 +1,6 @@
 #include "gossip/health.h"
 
-#include "core/must.h"
+#include "core/base/must.h"
 
 void health_better(struct health *h)
 {

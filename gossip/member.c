@@ -2,8 +2,8 @@
 
 #include <stdlib.h>
 
-#include "core/limits.h"
-#include "core/must.h"
+#include "core/base/limits.h"
+#include "core/base/must.h"
 #include "gossip/suspect.h"
 
 void members_init(struct members *t)

@@ -25,11 +25,11 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "core/rng.h"
-#include "core/table.h"
-#include "core/tell.h"
-#include "gossip/card.h"
-#include "gossip/roll.h"
+#include "core/base/id_map.h"
+#include "core/base/rng.h"
+#include "core/machine/notification.h"
+#include "gossip/member_index.h"
+#include "gossip/node_info_cache.h"
 
 #define SLOT_NONE UINT32_MAX
 

@@ -1,7 +1,7 @@
 #include "gossip/message.h"
 
-#include "core/must.h"
-#include "core/tell.h"
+#include "core/base/must.h"
+#include "core/machine/notification.h"
 
 #define SIGNATURE_LEN  64u
 #define ID_LEN         16u

@@ -6,7 +6,7 @@
  * of it is believed: a body with one bad byte changes nothing.
  *
  *   PING      1  [seq, target]                          are you there
- *   ACK       2  [seq, target]                          target is; its own ack: and where it stands (gossip/point.h)
+ *   ACK       2  [seq, target]                          target is; its own ack: and where it stands (gossip/vivaldi.h)
  *   PING_REQ  3  [seq, target, timeout_ms]              ask it for me
  *   NACK      4  [seq, target]                          I asked, and have no answer yet; I at least am well
  *   UPDATE    5  [id, boot, incarnation, state, facts]
@@ -18,8 +18,8 @@
  *   DIGEST    9  [sum, version, size, ask]              of the view; ask: compare and answer
  *   SUMMARY  10  [bits, part, [update…]]                all members whose id begins with these bits, tombstones too
  *   NEXT     11  [bits, part]                           the next part, please
- *   NOTICE   16  core/notice.h                          what a person has all hear
- *   RESPONSE 17  core/notice.h                          to who asked
+ *   NOTICE   16  core/proto/user_event.h                          what a person has all hear
+ *   RESPONSE 17  core/proto/user_event.h                          to who asked
  *   RECEIPT  18  [node, asker, boot, time]              that node's answer has arrived
  *
  * The last two go on to whom they are for, when they come to another. */
@@ -29,13 +29,13 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "core/addr.h"
-#include "core/bytes.h"
-#include "core/id.h"
-#include "core/limits.h"
-#include "core/notice.h"
-#include "core/pack.h"
-#include "gossip/point.h"
+#include "core/base/addr.h"
+#include "core/base/bytes.h"
+#include "core/base/id.h"
+#include "core/base/limits.h"
+#include "core/base/pack.h"
+#include "core/proto/user_event.h"
+#include "gossip/vivaldi.h"
 
 #define SUMMARY_BITS_MAX 8u
 

@@ -8,8 +8,8 @@
  *
  * An ack counts when it names the probe's number and target and comes from the target itself or from one that was asked
  * to help. How long we wait before we ask others is learnt (trip.h), and all times are stretched by our health. */
-#include "core/must.h"
-#include "gossip/swim_parts.h"
+#include "core/base/must.h"
+#include "gossip/internal.h"
 
 #include <stdlib.h>
 

@@ -1,6 +1,6 @@
 /* Putting packets together: answers first, then rumors into whatever room is left. */
-#include "core/must.h"
-#include "gossip/swim_parts.h"
+#include "core/base/must.h"
+#include "gossip/internal.h"
 
 #define DEAD_GOSSIP_US 30000000u /* how long the dead are still told what happens: they may hear */
 

@@ -2,7 +2,7 @@
 
 #include <stdlib.h>
 
-#include "core/must.h"
+#include "core/base/must.h"
 
 /* Two numbers of the table per decade would do: between powers of two the logarithm is taken as a line, which errs by
  * less than 3 %. */

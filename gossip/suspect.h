@@ -14,7 +14,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "core/id.h"
+#include "core/base/id.h"
 
 #define SUSPECT_CONFIRM_MAX 3u /* K of the paper */
 

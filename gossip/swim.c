@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/must.h"
-#include "gossip/swim_parts.h"
+#include "core/base/must.h"
+#include "gossip/internal.h"
 
 #define LEAVE_MAX_US 2000000u
 

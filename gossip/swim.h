@@ -10,22 +10,22 @@
  *   3. Facts are used only after their signature was checked; `left` only after the leaver's was.
  *   4. What was dead or left at (boot, incarnation) comes back only by something newer, also after it was reaped.
  *   5. No incarnation is told, and no `ver` shown, before the disk holds it: neither goes back over a crash.
- *   6. Every table, queue and packet stays within core/limits.h. */
+ *   6. Every table, queue and packet stays within core/base/limits.h. */
 #ifndef GOSSIP_SWIM_H
 #define GOSSIP_SWIM_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "core/event.h"
-#include "core/facts.h"
-#include "core/identity.h"
-#include "core/notice.h"
-#include "core/outbox.h"
-#include "core/sheet.h"
-#include "gossip/card.h"
+#include "core/machine/event.h"
+#include "core/machine/outbox.h"
+#include "core/proto/identity.h"
+#include "core/proto/listing.h"
+#include "core/proto/node_info.h"
+#include "core/proto/user_event.h"
 #include "gossip/member.h"
-#include "gossip/point.h"
+#include "gossip/node_info_cache.h"
+#include "gossip/vivaldi.h"
 
 #define SWIM_PROBE_EVERY_MS   1000u
 #define SWIM_PROBE_TIMEOUT_MS 500u

@@ -9,8 +9,8 @@
  *
  * B keeps nothing for it; A keeps one struct sync. A join is the same between strangers, and so is healing: whoever was
  * dead to the other hears it, and refutes. Parts are cut by the first bits of the id, about PART_MEMBERS each. */
-#include "core/must.h"
-#include "gossip/swim_parts.h"
+#include "core/base/must.h"
+#include "gossip/internal.h"
 
 #define PART_MEMBERS    256u
 #define SYNC_GIVE_UP_US 10000000u

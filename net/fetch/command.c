@@ -11,7 +11,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "core/must.h"
+#include "core/base/must.h"
 
 #define WORDS_MAX 64u
 #define CHUNK     4096u

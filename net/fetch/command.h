@@ -8,7 +8,7 @@
 
 #include <curl/curl.h>
 
-#include "net/fetch/question.h"
+#include "net/fetch/request.h"
 
 #define COMMAND_FDS 2u
 

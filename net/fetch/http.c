@@ -6,7 +6,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "core/must.h"
+#include "core/base/must.h"
 
 #define CONNECT_DIRECT_MS 2000u
 #define CONNECT_MS        5000u

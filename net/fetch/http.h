@@ -8,7 +8,7 @@
 
 #include <curl/curl.h>
 
-#include "net/fetch/question.h"
+#include "net/fetch/request.h"
 
 /* Into `all`; or the question has failed. */
 void http_begin(struct question *q, CURLM *all);

@@ -2,7 +2,7 @@
 #include <jansson.h>
 #include <stdio.h>
 
-#include "net/fetch/gather.h"
+#include "net/fetch/extract.h"
 
 static void put_plain(struct gather *g, const json_t *v)
 {

@@ -1,4 +1,4 @@
-/* witan-fetch: asks HTTP APIs, and commands, what a node wants to know of them (core/fetch.h).
+/* witan-fetch: asks HTTP APIs, and commands, what a node wants to know of them (core/proto/fetch.h).
  *
  * A node starts it with one end of a socket as standard input; questions and answers are frames, each answer with the
  * request of its question. It keeps nothing, and ends when the socket does. */
@@ -15,11 +15,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "core/must.h"
+#include "core/base/must.h"
 #include "net/fetch/command.h"
 #include "net/fetch/http.h"
 #include "net/fetch/reader.h"
-#include "net/frame.h"
+#include "net/transport/frame.h"
 
 #define SOCKET     STDIN_FILENO
 #define MEMORY_MAX (1ull << 30) /* more than at the start: 16 documents, in buffers that doubled */

@@ -3,8 +3,8 @@
 #include <string.h>
 #include <strings.h>
 
-#include "core/must.h"
-#include "net/fetch/gather.h"
+#include "core/base/must.h"
+#include "net/fetch/extract.h"
 
 static bool is_space(uint8_t c)
 {

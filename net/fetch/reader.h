@@ -5,7 +5,7 @@
 #ifndef NET_FETCH_READER_H
 #define NET_FETCH_READER_H
 
-#include "core/fetch.h"
+#include "core/proto/fetch.h"
 
 /* Puts the whole message (fetched_put) into `out`, which is cleared and may hold FRAME_MAX. `headers` are lines "Name:
  * value". A document that can not be read makes the answer a failure with its sentence; but a status that is an error

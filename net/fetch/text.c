@@ -1,5 +1,5 @@
 /* Lines, each a value; empty ones are none. */
-#include "net/fetch/gather.h"
+#include "net/fetch/extract.h"
 
 void gather_text(struct gather *g, struct bytes document)
 {

@@ -1,8 +1,8 @@
 /* XML by way of expat. A document type is refused where it begins, so there are no entities but the five that XML has. */
 #include <expat.h>
 
-#include "core/must.h"
-#include "net/fetch/gather.h"
+#include "core/base/must.h"
+#include "net/fetch/extract.h"
 
 /* expat 2.9 deprecates the functions whose result may have only 32 bits. */
 #if XML_MAJOR_VERSION * 100 + XML_MINOR_VERSION >= 209

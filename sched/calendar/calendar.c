@@ -2,10 +2,10 @@
 
 #include <string.h>
 
-#include "core/must.h"
-#include "core/pack.h"
+#include "core/base/must.h"
+#include "core/base/pack.h"
 #include "sched/job/service.h"
-#include "sched/job/task.h"
+#include "sched/job/spec.h"
 
 enum { ROW_FIELDS = 11, FIRED_FIELDS = 3, ASK_FIELDS = 2 };
 

@@ -11,12 +11,12 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "core/bytes.h"
-#include "core/err.h"
-#include "core/id.h"
-#include "core/limits.h"
+#include "core/base/bytes.h"
+#include "core/base/err.h"
+#include "core/base/id.h"
+#include "core/base/limits.h"
 #include "sched/calendar/cron.h"
-#include "sched/calendar/zone.h"
+#include "sched/calendar/timezone.h"
 
 /* What becomes of times that passed while nobody directed; a minute late is not late. */
 enum catchup {

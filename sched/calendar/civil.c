@@ -1,6 +1,6 @@
 #include "sched/calendar/civil.h"
 
-#include "core/must.h"
+#include "core/base/must.h"
 
 #define ERA_DAYS 146097 /* of 400 years, after which everything comes again */
 

@@ -4,7 +4,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "core/must.h"
+#include "core/base/must.h"
 #include "sched/calendar/civil.h"
 
 #define YEARS_MAX 40 /* a February 29 that is a Sunday, over a century without a leap day */

@@ -15,8 +15,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "core/err.h"
-#include "sched/calendar/zone.h"
+#include "core/base/err.h"
+#include "sched/calendar/timezone.h"
 
 struct cron {
 	uint64_t seconds, minutes; /* one bit for each that is meant */

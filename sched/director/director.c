@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/must.h"
-#include "sched/director/director_part.h"
+#include "core/base/must.h"
+#include "sched/director/control/internal.h"
 
 #define LEASE_MS_DEFAULT      60000u
 #define KILL_AFTER_MS_DEFAULT 10000u

@@ -27,10 +27,10 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "core/event.h"
-#include "core/limits.h"
-#include "core/outbox.h"
-#include "sched/kv.h"
+#include "core/base/limits.h"
+#include "core/machine/event.h"
+#include "core/machine/outbox.h"
+#include "sched/state/kv.h"
 
 struct director;
 

@@ -4,9 +4,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "core/bytes.h"
-#include "core/must.h"
-#include "core/text.h"
+#include "core/base/bytes.h"
+#include "core/base/must.h"
+#include "core/base/text.h"
 
 static bool is_array(const struct array *a)
 {

@@ -9,10 +9,10 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "core/err.h"
-#include "core/id.h"
-#include "core/limits.h"
-#include "core/pack.h"
+#include "core/base/err.h"
+#include "core/base/id.h"
+#include "core/base/limits.h"
+#include "core/base/pack.h"
 
 /* What is asked for. */
 struct array {

@@ -3,10 +3,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "core/call.h"
-#include "core/must.h"
-#include "core/text.h"
-#include "sched/job/block.h"
+#include "core/base/must.h"
+#include "core/base/text.h"
+#include "core/proto/rpc.h"
+#include "sched/job/parallel_steps.h"
 
 #define TO(state) (1u << (state))
 

@@ -10,20 +10,20 @@
  *     whole job: steps that run beside each other have one each.
  *  3. `worker` is set exactly while an attempt may be under way (job_is_held) and stays with the result after it.
  *  4. A job that is `queued` after it was once assigned says in `why` what became of its last attempt.
- *  5. A step is begun only after each before it ended well or was skipped; but for those of its own block (sched/job/block.h). */
+ *  5. A step is begun only after each before it ended well or was skipped; but for those of its own block (sched/job/parallel_steps.h). */
 #ifndef SCHED_JOB_H
 #define SCHED_JOB_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "core/bytes.h"
-#include "core/id.h"
-#include "core/limits.h"
+#include "core/base/bytes.h"
+#include "core/base/id.h"
+#include "core/base/limits.h"
 #include "sched/job/array.h"
-#include "sched/job/stepped.h"
-#include "sched/job/task.h"
-#include "sched/order.h"
+#include "sched/job/spec.h"
+#include "sched/job/step_results.h"
+#include "sched/proto/worker_protocol.h"
 
 /* Numbers are part of the record's form: none is ever used for another state.
  *
@@ -91,8 +91,8 @@ struct job {
 	struct id home;  /* the worker on which its steps share a directory; none: nowhere now */
 	uint32_t run;    /* the attempt that began there, and that the directory is named by */
 	uint64_t due_us; /* scheduled: not before, by the wall clock */
-	struct bytes stepped; /* what became of each (sched/job/stepped.h) */
-	/* of steps that run beside each other (sched/job/block.h) */
+	struct bytes stepped; /* what became of each (sched/job/step_results.h) */
+	/* of steps that run beside each other (sched/job/parallel_steps.h) */
 	struct bytes strands; /* where each stands; none: no block is under way */
 	bool anew; /* packed with them: its directory is lost, when no step runs any more it begins again */
 	bool beside;              /* this is how one of them sees the job; never in a record */

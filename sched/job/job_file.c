@@ -5,10 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/must.h"
-#include "core/nearest.h"
-#include "core/text.h"
-#include "sched/job/job_file_part.h"
+#include "core/base/must.h"
+#include "core/base/suggest.h"
+#include "core/base/text.h"
+#include "sched/job/job_file_internal.h"
 
 enum err reading_refuse(struct reading *r, const char *format, ...)
 {

@@ -21,9 +21,9 @@
 #ifndef SCHED_JOB_FILE_H
 #define SCHED_JOB_FILE_H
 
-#include "core/bytes.h"
-#include "core/err.h"
-#include "sched/job/job_pack.h"
+#include "core/base/bytes.h"
+#include "core/base/err.h"
+#include "sched/job/codec.h"
 #include "sched/job/parameter.h"
 
 #define JOB_FILE_WHY_MAX 512u

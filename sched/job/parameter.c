@@ -5,9 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/must.h"
-#include "core/nearest.h"
-#include "core/text.h"
+#include "core/base/must.h"
+#include "core/base/suggest.h"
+#include "core/base/text.h"
 
 static enum err refuse(char why[PARAMETER_WHY_MAX], const char *format, ...)
 	__attribute__((format(printf, 2, 3)));

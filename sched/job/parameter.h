@@ -9,10 +9,10 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "core/bytes.h"
-#include "core/err.h"
-#include "core/limits.h"
-#include "core/pack.h"
+#include "core/base/bytes.h"
+#include "core/base/err.h"
+#include "core/base/limits.h"
+#include "core/base/pack.h"
 
 enum parameter_type { PARAMETER_TEXT, PARAMETER_NUMBER, PARAMETER_BOOL };
 

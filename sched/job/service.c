@@ -2,8 +2,8 @@
 
 #include <string.h>
 
-#include "core/must.h"
-#include "core/pack.h"
+#include "core/base/must.h"
+#include "core/base/pack.h"
 
 enum { ROW_FIELDS = 3, ASK_FIELDS = 2, SUBMIT_FIELDS = 4 };
 

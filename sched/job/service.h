@@ -7,10 +7,10 @@
 #ifndef SCHED_SERVICE_H
 #define SCHED_SERVICE_H
 
-#include "core/bytes.h"
-#include "core/err.h"
-#include "core/limits.h"
-#include "sched/job/job_pack.h"
+#include "core/base/bytes.h"
+#include "core/base/err.h"
+#include "core/base/limits.h"
+#include "sched/job/codec.h"
 
 struct service {
 	uint32_t uid;

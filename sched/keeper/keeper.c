@@ -6,10 +6,10 @@
 #include <string.h>
 #include <sys/wait.h>
 
-#include "core/must.h"
-#include "core/text.h"
-#include "sched/keeper/keeper_wire.h"
+#include "core/base/must.h"
+#include "core/base/text.h"
 #include "sched/keeper/os_error.h"
+#include "sched/proto/keeper_protocol.h"
 
 #define CODE_NOT_EXECUTED 126 /* the shell's words for it */
 #define CODE_NOT_FOUND    127

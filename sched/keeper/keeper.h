@@ -1,6 +1,6 @@
 /* The keeper's table: which children run, until when they may, and which ends the agent has not yet taken.
  *
- * A core without I/O. Production drives it from sched/keeper/keeper_uv.c in a process of its own, so that children, their exit
+ * A core without I/O. Production drives it from sched/keeper/os/daemon.c in a process of its own, so that children, their exit
  * status and the lease outlive the agent; the simulator drives it with children that are not there.
  *
  * Invariants:
@@ -16,9 +16,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "core/event.h"
-#include "core/outbox.h"
-#include "sched/self_test.h"
+#include "core/machine/event.h"
+#include "core/machine/outbox.h"
+#include "sched/proto/self_test.h"
 
 /* Without an agent and without a running child it stays this long for ends nobody has taken; and so long it waits for
  * its first agent. */
@@ -28,7 +28,7 @@
 struct keeper_config {
 	uint64_t now_us;
 	int32_t pid;       /* our own, for the agent to know */
-	uint32_t can_hold; /* children to these terms: a set (sched/terms.h) */
+	uint32_t can_hold; /* children to these terms: a set (sched/proto/exec_options.h) */
 	const char *
 		cgroup; /* "": none; else an absolute directory that ours are made in: DIRECTORY/slot-N */
 	struct self_test self_test; /* if it failed, every SPAWN is refused */

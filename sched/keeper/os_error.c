@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "core/text.h"
+#include "core/base/text.h"
 
 bool os_error_set(struct os_error *error, const char *call, const char *path)
 {

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/must.h"
+#include "core/base/must.h"
 
 #define SPOOL_VERSION 1u
 #define ORDER_MAX     (3u * JOB_TEXT_MAX) /* a packed order: command, environment and little more */

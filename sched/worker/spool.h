@@ -3,10 +3,10 @@
  *     spool/epoch                          the highest epoch obeyed
  *     spool/JOB.STEP.NUMBER/order          until it begins, of one that had to wait: as it came, when, on which boot of the machine
  *                          /out  /err      written by the child itself
- *                          /out.index      when it wrote what (sched/worker/index.h)
+ *                          /out.index      when it wrote what (sched/proto/output_index.h)
  *                          /work           its directory, when it was to have a fresh one
  *                          /status         how it ended, once that was acknowledged, or nobody took it for a second
- *          /JOB.RUN                        a directory that a job's steps share (sched/worker/homes.h)
+ *          /JOB.RUN                        a directory that a job's steps share (sched/worker/workdir_table.h)
  *
  * The spool knows names, bytes and which attempts there are; what is done with them is the worker's business. Files are
  * written through effects by the worker; they are read here once, at start.
@@ -20,11 +20,11 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "core/bytes.h"
-#include "core/disk.h"
-#include "core/limits.h"
-#include "sched/order.h"
-#include "sched/worker/remains.h"
+#include "core/base/bytes.h"
+#include "core/base/limits.h"
+#include "core/machine/disk.h"
+#include "sched/proto/worker_protocol.h"
+#include "sched/worker/retained_output.h"
 
 #define SPOOL_EPOCH "spool/epoch"
 /* The power may leave all output that was kept without the status that says so. */

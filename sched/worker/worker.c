@@ -4,10 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/call.h"
-#include "core/must.h"
-#include "sched/level.h"
-#include "sched/worker/worker_part.h"
+#include "core/base/must.h"
+#include "core/proto/rpc.h"
+#include "sched/state/schema_version.h"
+#include "sched/worker/internal.h"
 
 #define SECOND_US UINT64_C(1000000)
 

@@ -23,12 +23,12 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "core/disk.h"
-#include "core/event.h"
-#include "core/id.h"
-#include "core/limits.h"
-#include "core/outbox.h"
-#include "sched/self_test.h"
+#include "core/base/id.h"
+#include "core/base/limits.h"
+#include "core/machine/disk.h"
+#include "core/machine/event.h"
+#include "core/machine/outbox.h"
+#include "sched/proto/self_test.h"
 
 struct worker_config {
 	struct id self;
@@ -46,7 +46,7 @@ struct worker_config {
 	uint64_t output_keep_s; /* output of attempts that ended earlier goes; 0: none for that */
 	uint64_t spool_max;     /* bytes of output kept of ended attempts; 0: any number */
 	char name[NAME_MAX_LEN + 1];
-	char same[SAME_MAX]; /* its settings that must be identical (sched/same.h) */
+	char same[SAME_MAX]; /* its settings that must be identical (sched/proto/config_compat.h) */
 	const char *root;    /* absolute data directory; copied */
 	const char *path;    /* PATH, HOME, LANG of the jobs; copied; NULL or "": chosen */
 	const char *home;

@@ -14,10 +14,10 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "cli/ports.h"
-#include "core/identity.h"
-#include "core/must.h"
-#include "sched/job/job_pack.h"
+#include "cli/setup/ports.h"
+#include "core/base/must.h"
+#include "core/proto/identity.h"
+#include "sched/job/codec.h"
 
 #define PATIENCE_MS 30000
 #define AGENTS_MAX  8u

@@ -5,7 +5,7 @@
 #include <limits.h>
 #include <sys/types.h>
 
-#include "cli/client.h"
+#include "cli/client/local.h"
 
 #define AGENT_ARGS_MAX 16
 

@@ -8,8 +8,8 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-#include "core/bytes.h"
-#include "core/identity.h"
+#include "core/base/bytes.h"
+#include "core/proto/identity.h"
 
 #define BENCH_SAMPLES (1u << 21)
 #define BENCH_VOTERS  3u

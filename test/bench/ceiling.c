@@ -10,7 +10,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "core/must.h"
+#include "core/base/must.h"
 #include "test/bench/bare.h"
 #include "test/bench/bench.h"
 

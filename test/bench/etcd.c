@@ -15,9 +15,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "cli/ports.h"
-#include "core/must.h"
-#include "core/view.h"
+#include "cli/setup/ports.h"
+#include "core/base/must.h"
+#include "core/proto/view.h"
 #include "test/bench/bench.h"
 
 #define BODY_MAX     2048u

@@ -10,7 +10,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "cli/ports.h"
+#include "cli/setup/ports.h"
 #include "test/bench/agent.h"
 
 #define SERVER "/usr/sbin/gearmand"

@@ -15,9 +15,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "core/must.h"
-#include "core/sheet.h"
-#include "sched/job/job_pack.h"
+#include "core/base/must.h"
+#include "core/proto/listing.h"
+#include "sched/job/codec.h"
 #include "test/bench/agent.h"
 #include "test/bench/bare.h"
 #include "test/bench/gearman.h"

@@ -11,8 +11,8 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "core/must.h"
-#include "sched/job/job_pack.h"
+#include "core/base/must.h"
+#include "sched/job/codec.h"
 #include "test/bench/agent.h"
 
 #define COUNT       100000u

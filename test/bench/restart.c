@@ -4,12 +4,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/must.h"
-#include "net/shelf.h"
-#include "sched/batch.h"
-#include "sched/store/voters.h"
-#include "sched/store/wal.h"
-#include "sched/store/wrap.h"
+#include "core/base/must.h"
+#include "net/os/data_dir.h"
+#include "sched/state/batch.h"
+#include "sched/store/embedded/encryption.h"
+#include "sched/store/raft/voters.h"
+#include "sched/store/raft/wal.h"
 #include "test/bench/bench.h"
 
 enum { VALUE_LEN = 60, RUN_LEN = 256 << 10, KEYS = 100000 };

@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <time.h>
 
-#include "cli/client.h"
-#include "cli/row.h"
-#include "core/id.h"
+#include "cli/client/local.h"
+#include "cli/format/row.h"
+#include "core/base/id.h"
 
 #define ANSWER_MS 1000
 #define PAUSE_NS  5000000

@@ -18,8 +18,8 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "cli/ports.h"
-#include "core/must.h"
+#include "cli/setup/ports.h"
+#include "core/base/must.h"
 #include "test/bench/bench.h"
 
 #define ROUNDS_MAX   31u

@@ -7,14 +7,14 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "core/config.h"
-#include "core/facts.h"
-#include "core/limits.h"
-#include "core/must.h"
-#include "net/host_uv.h"
-#include "net/node_parts.h"
-#include "sched/batch.h"
-#include "sched/store.h"
+#include "core/base/limits.h"
+#include "core/base/must.h"
+#include "core/config/config.h"
+#include "core/proto/node_info.h"
+#include "net/node/internal.h"
+#include "net/uv/loop.h"
+#include "sched/state/batch.h"
+#include "sched/store/store.h"
 #include "test/bench/bench.h"
 
 #define LOOK_EVERY_US 2000u               /* for a new load, while there is none */

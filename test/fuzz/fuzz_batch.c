@@ -2,8 +2,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "core/must.h"
-#include "sched/batch.h"
+#include "core/base/must.h"
+#include "sched/state/batch.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

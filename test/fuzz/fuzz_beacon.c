@@ -1,5 +1,5 @@
 /* Beacons: whatever opens is decoded whole or refused whole; what was taken can be put and got again. */
-#include "core/must.h"
+#include "core/base/must.h"
 #include "discovery/beacon.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

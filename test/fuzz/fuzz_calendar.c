@@ -1,7 +1,7 @@
 /* The calendar: rows, words of crontab, time zone files. What is taken is packed again to the same, and has a next time. */
 #include <string.h>
 
-#include "core/must.h"
+#include "core/base/must.h"
 #include "sched/calendar/calendar.h"
 #include "sched/job/service.h"
 

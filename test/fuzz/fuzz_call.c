@@ -1,7 +1,7 @@
 /* Calls and answers from outside: refused whole, or packed again to the same. */
-#include "core/call.h"
-#include "core/limits.h"
-#include "core/must.h"
+#include "core/base/limits.h"
+#include "core/base/must.h"
+#include "core/proto/rpc.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -4,8 +4,8 @@
 #include <stdint.h>
 #include <string.h>
 
-#include "core/must.h"
-#include "net/channel.h"
+#include "core/base/must.h"
+#include "net/transport/channel.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -1,8 +1,8 @@
 /* Configuration files: whatever is read ends in a sentence, or in settings that print as they were read. */
 #include <string.h>
 
-#include "core/config.h"
-#include "core/must.h"
+#include "core/base/must.h"
+#include "core/config/config.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -2,8 +2,8 @@
 #include <sodium.h>
 #include <string.h>
 
-#include "core/facts.h"
-#include "core/must.h"
+#include "core/base/must.h"
+#include "core/proto/node_info.h"
 
 int LLVMFuzzerInitialize(int *argc, char ***argv);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

@@ -1,8 +1,8 @@
 /* Both messages between the node and witan-fetch: what is read is written again as the same bytes mean. */
 #include <string.h>
 
-#include "core/fetch.h"
-#include "core/must.h"
+#include "core/base/must.h"
+#include "core/proto/fetch.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

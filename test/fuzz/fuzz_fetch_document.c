@@ -1,6 +1,6 @@
 /* A document from an API, its form by the first byte: read, and every value is one of a wanted path; or refused with a
  * sentence. */
-#include "core/must.h"
+#include "core/base/must.h"
 #include "net/fetch/reader.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

@@ -1,5 +1,5 @@
 /* A list of nodes in a file: refused whole, or targets that say what they were read from. */
-#include "core/must.h"
+#include "core/base/must.h"
 #include "discovery/file.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

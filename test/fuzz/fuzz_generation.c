@@ -2,8 +2,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "core/must.h"
-#include "sched/store/generation.h"
+#include "core/base/must.h"
+#include "sched/store/raft/generation.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

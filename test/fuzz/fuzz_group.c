@@ -3,11 +3,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/must.h"
-#include "sched/director/group.h"
-#include "sched/director/place.h"
-#include "sched/job/task.h"
-#include "sched/load.h"
+#include "core/base/must.h"
+#include "sched/director/model/worker_group.h"
+#include "sched/director/placement/placement.h"
+#include "sched/job/spec.h"
+#include "sched/worker/host_load.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -1,8 +1,8 @@
 /* A job's record, and what clients say about jobs: refused whole, or packed again to the same bytes. */
-#include "core/limits.h"
-#include "core/must.h"
-#include "sched/job/job_pack.h"
-#include "sched/worker/homes.h"
+#include "core/base/limits.h"
+#include "core/base/must.h"
+#include "sched/job/codec.h"
+#include "sched/worker/workdir_table.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -1,7 +1,7 @@
 /* Job files: whatever is read ends in a sentence, or in a task that makes sense and comes back from its bytes. */
 #include <string.h>
 
-#include "core/must.h"
+#include "core/base/must.h"
 #include "sched/job/job_file.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

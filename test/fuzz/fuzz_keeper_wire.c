@@ -2,8 +2,8 @@
 #include <stdint.h>
 #include <string.h>
 
-#include "core/must.h"
-#include "sched/keeper/keeper_wire.h"
+#include "core/base/must.h"
+#include "sched/proto/keeper_protocol.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -3,8 +3,8 @@
 #include <stdint.h>
 
 #include "gossip/message.h"
-#include "gossip/notices.h"
-#include "gossip/past.h"
+#include "gossip/persist_codec.h"
+#include "gossip/user_event_queue.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -2,9 +2,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/limits.h"
-#include "core/must.h"
-#include "sched/order.h"
+#include "core/base/limits.h"
+#include "core/base/must.h"
+#include "sched/proto/worker_protocol.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -2,9 +2,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "core/limits.h"
-#include "core/must.h"
-#include "gossip/past.h"
+#include "core/base/limits.h"
+#include "core/base/must.h"
+#include "gossip/persist_codec.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

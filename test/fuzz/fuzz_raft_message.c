@@ -2,8 +2,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "core/must.h"
-#include "sched/store/raft_message.h"
+#include "core/base/must.h"
+#include "sched/store/raft/raft_message.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -3,9 +3,9 @@
 #include <stdint.h>
 #include <string.h>
 
-#include "core/must.h"
-#include "sched/director/audit.h"
-#include "sched/director/role_pack.h"
+#include "core/base/must.h"
+#include "sched/director/model/audit.h"
+#include "sched/director/model/role_codec.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -4,8 +4,8 @@
 #include <stdint.h>
 #include <string.h>
 
-#include "core/must.h"
-#include "net/seal.h"
+#include "core/base/must.h"
+#include "net/transport/seal.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -1,6 +1,6 @@
 /* Sheets from outside: refused when they are opened, or read to their end without a fault and with all their cells. */
-#include "core/must.h"
-#include "core/sheet.h"
+#include "core/base/must.h"
+#include "core/proto/listing.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

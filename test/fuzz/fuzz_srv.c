@@ -1,8 +1,8 @@
 /* A name server's answer: whatever is taken has hosts that end and ports that can be dialled. */
 #include <string.h>
 
-#include "core/must.h"
-#include "net/srv.h"
+#include "core/base/must.h"
+#include "net/os/dns_srv.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -6,9 +6,9 @@
 #include <msgpack.h>
 #include <string.h>
 
-#include "core/limits.h"
-#include "core/must.h"
-#include "core/pack.h"
+#include "core/base/limits.h"
+#include "core/base/must.h"
+#include "core/base/pack.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

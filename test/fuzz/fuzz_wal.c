@@ -5,10 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/must.h"
-#include "sched/store/crc.h"
-#include "sched/store/snapshot.h"
-#include "sched/store/wal.h"
+#include "core/base/must.h"
+#include "sched/store/embedded/snapshot.h"
+#include "sched/store/raft/crc.h"
+#include "sched/store/raft/wal.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

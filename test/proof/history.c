@@ -2,7 +2,7 @@
 
 #include <stdlib.h>
 
-#include "core/must.h"
+#include "core/base/must.h"
 
 void history_fini(struct history *h)
 {

@@ -8,7 +8,7 @@
  *
  * An order that does both is a linearization, by the definition of Herlihy and Wing; so whatever is accepted is
  * linearizable, and no search (Wing and Gong, Lowe) is needed. The other way round it is stricter: a history that only
- * another order would explain is refused too, as the store promises this very order. test/unit/sched/test_history.c holds
+ * another order would explain is refused too, as the store promises this very order. test/unit/sched/store/test_history.c holds
  * it against a search through all orders. */
 #ifndef TEST_PROOF_HISTORY_H
 #define TEST_PROOF_HISTORY_H

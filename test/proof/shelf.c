@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/must.h"
+#include "core/base/must.h"
 
 struct wfile *shelf_find(struct shelf *n, const char *name, bool make)
 {

@@ -6,9 +6,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "core/bytes.h"
-#include "core/disk.h"
-#include "core/rng.h"
+#include "core/base/bytes.h"
+#include "core/base/rng.h"
+#include "core/machine/disk.h"
 
 enum { FILES_MAX = 64, SECTOR = 512 };
 

@@ -2,7 +2,7 @@
  *
  * What it can break: messages are lost, doubled, delayed and cut off, also one way; nodes lose power, and with it any
  * unsynced sector, or only their process; they stand still; their disks are slow, full, lost, put back or copied; removed
- * files come back. After every step watch.c checks the invariants numbered in sched/store.h. */
+ * files come back. After every step watch.c checks the invariants numbered in sched/store/store.h. */
 #ifndef TEST_PROOF_WORLD_H
 #define TEST_PROOF_WORLD_H
 
@@ -13,15 +13,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/call.h"
-#include "core/facts.h"
-#include "core/must.h"
-#include "core/outbox.h"
-#include "core/pack.h"
-#include "core/rng.h"
-#include "sched/store.h"
-#include "sched/store/crc.h"
-#include "sched/store/inside.h"
+#include "core/base/must.h"
+#include "core/base/pack.h"
+#include "core/base/rng.h"
+#include "core/machine/outbox.h"
+#include "core/proto/node_info.h"
+#include "core/proto/rpc.h"
+#include "sched/store/embedded/internal.h"
+#include "sched/store/raft/crc.h"
+#include "sched/store/store.h"
 #include "test/proof/shelf.h"
 
 enum { NODES_MAX = 12, INDEX_MAX = 100000, TERMS_MAX = 5000, VOTES_MAX = 4096 };

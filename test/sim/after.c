@@ -1,8 +1,8 @@
 /* Jobs that wait for the end of others: nobody is let go before his time. */
 #include <string.h>
 
-#include "core/must.h"
-#include "sched/job/after.h"
+#include "core/base/must.h"
+#include "sched/job/dependency.h"
 #include "test/sim/sim.h"
 
 static bool still_waits(const struct job *is, const struct after *after)

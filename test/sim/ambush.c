@@ -1,7 +1,7 @@
 /* Faults that wait for the moment at which they hurt most: a lease is on its way. */
-#include "core/facts.h"
-#include "net/node_parts.h"
-#include "sched/worker/worker_part.h"
+#include "core/proto/node_info.h"
+#include "net/node/internal.h"
+#include "sched/worker/internal.h"
 #include "test/sim/sim.h"
 
 #define ANSWERED_US UINT64_C(100000) /* by then the answer lies there */

@@ -2,9 +2,9 @@
  *
  * Users hand in some, small ones. In half of all lives history has room for a few elements only, so that most live on in the
  * tally of their array. */
-#include "core/must.h"
-#include "net/node_parts.h"
-#include "sched/director/director_part.h"
+#include "core/base/must.h"
+#include "net/node/internal.h"
+#include "sched/director/control/internal.h"
 #include "test/sim/sim.h"
 
 #define ELEMENTS_MOST 24u

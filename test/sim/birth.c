@@ -4,10 +4,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "core/facts.h"
-#include "core/must.h"
-#include "net/node_parts.h"
-#include "sched/store.h"
+#include "core/base/must.h"
+#include "core/proto/node_info.h"
+#include "net/node/internal.h"
+#include "sched/store/store.h"
 #include "test/sim/sim.h"
 
 #define WEATHER_US UINT64_C(20000000)

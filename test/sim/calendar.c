@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/call.h"
-#include "core/must.h"
-#include "core/text.h"
+#include "core/base/must.h"
+#include "core/base/text.h"
+#include "core/proto/rpc.h"
 #include "sched/calendar/calendar.h"
 #include "sched/job/service.h"
 #include "test/sim/sim.h"

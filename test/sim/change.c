@@ -6,11 +6,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "core/must.h"
-#include "net/node_parts.h"
-#include "sched/job/block.h"
-#include "sched/job/job_pack.h"
-#include "sched/store/inside.h"
+#include "core/base/must.h"
+#include "net/node/internal.h"
+#include "sched/job/codec.h"
+#include "sched/job/parallel_steps.h"
+#include "sched/store/embedded/internal.h"
 #include "test/sim/sim.h"
 
 #define TRY_US   UINT64_C(3000000)

@@ -1,7 +1,7 @@
 /* Faults by dice: what a bad week does to a cluster, in ten minutes. */
-#include "core/facts.h"
-#include "core/must.h"
-#include "net/node_parts.h"
+#include "core/base/must.h"
+#include "core/proto/node_info.h"
+#include "net/node/internal.h"
 #include "test/sim/sim.h"
 
 static struct host *any(struct sim *s)

@@ -7,8 +7,8 @@
 #include <string.h>
 #include <time.h>
 
-#include "core/limits.h"
-#include "core/must.h"
+#include "core/base/limits.h"
+#include "core/base/must.h"
 #include "test/sim/sim.h"
 
 #define STREAM_NS UINT64_C(4000)  /* one read, or one write */

@@ -4,13 +4,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/limits.h"
-#include "core/must.h"
+#include "core/base/limits.h"
+#include "core/base/must.h"
 #include "gossip/swim.h"
-#include "net/node_parts.h"
-#include "sched/job/block.h"
-#include "sched/job/job_pack.h"
-#include "sched/store/inside.h"
+#include "net/node/internal.h"
+#include "sched/job/codec.h"
+#include "sched/job/parallel_steps.h"
+#include "sched/store/embedded/internal.h"
 #include "test/sim/sim.h"
 
 #define STEPS_SECOND 40000u /* of one host, and for each other host: more is a node that spins */

@@ -6,7 +6,7 @@
  * second time with the real ones to see that. */
 #include <string.h>
 
-#include "core/bytes.h"
+#include "core/base/bytes.h"
 #include "test/sim/sim.h"
 
 typedef int convert(uint8_t to[32], const uint8_t *from);

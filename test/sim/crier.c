@@ -5,10 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/call.h"
-#include "core/must.h"
-#include "core/pack.h"
-#include "net/node_parts.h"
+#include "core/base/must.h"
+#include "core/base/pack.h"
+#include "core/proto/rpc.h"
+#include "net/node/internal.h"
 #include "test/sim/sim.h"
 
 #define SALT     UINT64_C(0x63726965)
@@ -16,8 +16,9 @@
 #define LIVES    2u
 #define SAID_MAX 4096u
 #define HEARD_US UINT64_C(20000000)
-#define HERE_US  UINT64_C(2000000) /* who has just begun hears nothing yet (gossip/notices.h) */
-#define PREFIX   "event heard: name=cry "
+#define HERE_US                                                                                    \
+	UINT64_C(2000000) /* who has just begun hears nothing yet (gossip/user_event_queue.h) */
+#define PREFIX "event heard: name=cry "
 
 struct crier {
 	struct rng rng;

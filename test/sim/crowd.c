@@ -1,16 +1,16 @@
 /* Ten thousand workers and three schedulers: how soon they work again after a fail-over, and after a start of all
  * schedulers at once.
  *
- * Every node is a whole one, net/node.c with its director, store, worker, channels and handshakes; what the schedulers'
+ * Every node is a whole one, net/node/node.c with its director, store, worker, channels and handshakes; what the schedulers'
  * steps cost is passed for them in virtual time (charge.c). Left out is the workers' gossip, which no one machine
  * holds for so many: each of them is alone in its view, and the world tells workers of schedulers and schedulers of
  * workers what their views would have told. */
 #include <stdio.h>
 
-#include "core/facts.h"
-#include "core/must.h"
-#include "net/node_parts.h"
-#include "sched/director/director_part.h"
+#include "core/base/must.h"
+#include "core/proto/node_info.h"
+#include "net/node/internal.h"
+#include "sched/director/control/internal.h"
 #include "sched/worker/worker.h"
 #include "test/sim/sim.h"
 

@@ -10,9 +10,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/must.h"
-#include "net/node_parts.h"
-#include "sched/store/inside.h"
+#include "core/base/must.h"
+#include "net/node/internal.h"
+#include "sched/store/embedded/internal.h"
 #include "test/sim/sim.h"
 
 #define SECOND_US   UINT64_C(1000000)

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/must.h"
+#include "core/base/must.h"
 #include "test/sim/sim.h"
 
 #define NAME_ROOM (FILE_NAME_MAX + 1)
@@ -276,7 +276,7 @@ void disk_put_back(struct host *h, uint64_t lives)
 		return;
 	memcpy(text, file->live.at, file->live.len);
 	uint64_t boot = strtoull(text, NULL, 10),
-		 back = lives << 16; /* net/node_open.c, next_boot */
+		 back = lives << 16; /* net/node/node_open.c, next_boot */
 	int len = snprintf(text, sizeof(text), "%llu\n",
 			   (unsigned long long)(boot > back ? boot - back : 0));
 	files_put(h->files, "node/boot", bytes_of(text, (size_t)len));

@@ -3,11 +3,11 @@
  * came back after a removal counts. */
 #include <string.h>
 
-#include "core/call.h"
-#include "core/must.h"
-#include "core/pack.h"
-#include "net/node_parts.h"
-#include "sched/job/job_pack.h"
+#include "core/base/must.h"
+#include "core/base/pack.h"
+#include "core/proto/rpc.h"
+#include "net/node/internal.h"
+#include "sched/job/codec.h"
 #include "test/sim/sim.h"
 
 #define SALT      UINT64_C(0x64757479)

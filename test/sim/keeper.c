@@ -5,9 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/must.h"
+#include "core/base/must.h"
 #include "sched/keeper/keeper.h"
-#include "sched/keeper/keeper_wire.h"
+#include "sched/proto/keeper_protocol.h"
 #include "sched/worker/spool.h"
 #include "test/sim/sim.h"
 

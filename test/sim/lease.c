@@ -1,7 +1,7 @@
 /* 5: a lease is the word of who still directed when it was asked for; the fence proves it. Looked at where it arrives, so it
  * does not matter what else would have kept harm away. */
-#include "net/node_parts.h"
-#include "sched/worker/worker_part.h"
+#include "net/node/internal.h"
+#include "sched/worker/internal.h"
 #include "test/sim/sim.h"
 
 void check_lease(struct sim *s, struct host *h)

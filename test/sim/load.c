@@ -3,12 +3,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/call.h"
-#include "core/limits.h"
-#include "core/must.h"
-#include "net/frame.h"
-#include "sched/job/after.h"
-#include "sched/job/job_pack.h"
+#include "core/base/limits.h"
+#include "core/base/must.h"
+#include "core/proto/rpc.h"
+#include "net/transport/frame.h"
+#include "sched/job/codec.h"
+#include "sched/job/dependency.h"
 #include "test/sim/sim.h"
 
 #define RETRY_US  UINT64_C(300000)

@@ -11,7 +11,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "core/must.h"
+#include "core/base/must.h"
 #include "test/sim/sim.h"
 
 struct wish {

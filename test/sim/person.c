@@ -3,10 +3,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/call.h"
-#include "core/must.h"
-#include "core/pack.h"
-#include "net/frame.h"
+#include "core/base/must.h"
+#include "core/base/pack.h"
+#include "core/proto/rpc.h"
+#include "net/transport/frame.h"
 #include "test/sim/sim.h"
 
 #define AGAIN_US 1000000u

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/must.h"
+#include "core/base/must.h"
 #include "test/sim/sim.h"
 
 #define STEPS_OF_PLAN 4u

@@ -1,6 +1,6 @@
 /* A registry of the agents that run: hosts with `discovery exec` ask it as they would a cloud, by a program that prints
  * what it says. It takes its time, and can be away. */
-#include "core/must.h"
+#include "core/base/must.h"
 #include "net/fetch/reader.h"
 #include "test/sim/sim.h"
 

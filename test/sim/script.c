@@ -30,8 +30,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/must.h"
-#include "core/text.h"
+#include "core/base/must.h"
+#include "core/base/text.h"
 #include "test/sim/sim.h"
 
 #define ACTS_MAX  64u

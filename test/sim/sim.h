@@ -1,6 +1,6 @@
 /* The simulator: whole clusters in one process, in virtual time, out of one seed.
  *
- * It stands where the doors stand and drives the same net/node.c as production: packets, streams, disks, keepers and
+ * It stands where the doors stand and drives the same net/node/node.c as production: packets, streams, disks, keepers and
  * their children are made here, with loss, delay, cuts, pauses and three kinds of crash. After every step the
  * invariants are checked; the same seed gives the same history, byte for byte.
  *
@@ -34,13 +34,13 @@
 #include <stdint.h>
 #include <stdio.h>
 
-#include "core/config.h"
-#include "core/disk.h"
-#include "core/event.h"
-#include "core/identity.h"
-#include "core/outbox.h"
-#include "core/rng.h"
-#include "core/table.h"
+#include "core/base/id_map.h"
+#include "core/base/rng.h"
+#include "core/config/config.h"
+#include "core/machine/disk.h"
+#include "core/machine/event.h"
+#include "core/machine/outbox.h"
+#include "core/proto/identity.h"
 #include "sched/job/job.h"
 
 #define HOSTS_MAX    10100u

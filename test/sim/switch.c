@@ -1,10 +1,10 @@
 /* A person at a host's keyboard: asks once, reads no answer. */
 #include <stdio.h>
 
-#include "core/call.h"
-#include "core/must.h"
-#include "core/pack.h"
-#include "net/frame.h"
+#include "core/base/must.h"
+#include "core/base/pack.h"
+#include "core/proto/rpc.h"
+#include "net/transport/frame.h"
 #include "test/sim/sim.h"
 
 static bool is_there(const struct sim *s, const struct host *h)

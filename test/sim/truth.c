@@ -5,14 +5,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/must.h"
-#include "core/table.h"
-#include "net/node_parts.h"
-#include "sched/batch.h"
-#include "sched/job/block.h"
-#include "sched/job/job_pack.h"
-#include "sched/store/crc.h"
-#include "sched/store/inside.h"
+#include "core/base/id_map.h"
+#include "core/base/must.h"
+#include "net/node/internal.h"
+#include "sched/job/codec.h"
+#include "sched/job/parallel_steps.h"
+#include "sched/state/batch.h"
+#include "sched/store/embedded/internal.h"
+#include "sched/store/raft/crc.h"
 #include "test/sim/sim.h"
 
 #define CODE_LOST 137 /* as if SIGKILL had ended it */

@@ -1,9 +1,9 @@
 /* Invariant 4: what each host's views hold, against what they held and against what is. */
 #include <stdlib.h>
 
-#include "core/must.h"
-#include "gossip/swim_parts.h"
-#include "net/node_parts.h"
+#include "core/base/must.h"
+#include "gossip/internal.h"
+#include "net/node/internal.h"
 #include "test/sim/sim.h"
 
 #define VIEWS_LOOKED 64u /* hosts, above which views are looked at in the end only */

@@ -6,9 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/limits.h"
-#include "core/must.h"
-#include "net/link.h"
+#include "core/base/limits.h"
+#include "core/base/must.h"
+#include "net/transport/link.h"
 #include "test/sim/sim.h"
 
 #define STALL_US    UINT64_C(5000000)

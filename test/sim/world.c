@@ -3,10 +3,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/must.h"
-#include "gossip/card.h"
-#include "net/node.h"
-#include "net/node_parts.h"
+#include "core/base/must.h"
+#include "gossip/node_info_cache.h"
+#include "net/node/internal.h"
+#include "net/node/node.h"
 #include "test/sim/sim.h"
 
 #define VERIFY_US 150u

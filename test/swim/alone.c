@@ -9,8 +9,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "core/must.h"
-#include "gossip/swim_parts.h"
+#include "core/base/must.h"
+#include "gossip/internal.h"
 #include "test/swim/world.h"
 
 #define LIFE_S    30u

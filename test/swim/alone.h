@@ -5,7 +5,7 @@
 
 #include <stdint.h>
 
-#include "core/identity.h"
+#include "core/proto/identity.h"
 
 /* In a second of a quiet view of so many members, all of whom answer; 0: this machine does not let them be counted. */
 uint64_t alone_instructions(const struct identity *identity, uint32_t members);

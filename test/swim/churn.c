@@ -6,9 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/limits.h"
-#include "core/must.h"
-#include "gossip/swim_parts.h"
+#include "core/base/limits.h"
+#include "core/base/must.h"
+#include "gossip/internal.h"
 #include "test/swim/stable.h"
 
 #define REAL        10u

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/must.h"
+#include "core/base/must.h"
 #include "test/swim/stable.h"
 
 #define QUIET_US  (5 * SECOND)

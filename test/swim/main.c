@@ -7,8 +7,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "core/limits.h"
-#include "core/must.h"
+#include "core/base/limits.h"
+#include "core/base/must.h"
 #include "test/swim/paper.h"
 #include "test/swim/scale.h"
 #include "test/swim/stable.h"

@@ -1,9 +1,9 @@
-/* Round trips that nobody measured, told by where the two stand (gossip/point.h), beside what they are: three towns, two minutes. */
+/* Round trips that nobody measured, told by where the two stand (gossip/vivaldi.h), beside what they are: three towns, two minutes. */
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "core/must.h"
-#include "gossip/swim_parts.h"
+#include "core/base/must.h"
+#include "gossip/internal.h"
 #include "test/swim/stable.h"
 
 #define TOWNS    3u

@@ -9,7 +9,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "core/must.h"
+#include "core/base/must.h"
 
 #define MEMBERS  128u
 #define QUIET_US (15 * SECOND)

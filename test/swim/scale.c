@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <time.h>
 
-#include "core/must.h"
-#include "gossip/swim_parts.h"
+#include "core/base/must.h"
+#include "gossip/internal.h"
 #include "test/swim/alone.h"
 
 #define LIFE_US   (600 * SECOND)

@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "core/must.h"
+#include "core/base/must.h"
 
 #define QUIET_US  (15 * SECOND)
 #define TURN_US   (20 * SECOND)

@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/limits.h"
-#include "core/must.h"
-#include "gossip/swim_parts.h"
+#include "core/base/limits.h"
+#include "core/base/must.h"
+#include "gossip/internal.h"
 
 #define DELAY_MIN_US (WORLD_DELAY_US - 250u)
 #define DELAY_MAX_US (WORLD_DELAY_US + 250u)

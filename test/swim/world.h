@@ -7,9 +7,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "core/heap.h"
-#include "core/identity.h"
-#include "core/rng.h"
+#include "core/base/heap.h"
+#include "core/base/rng.h"
+#include "core/proto/identity.h"
 #include "gossip/swim.h"
 
 #define SECOND         UINT64_C(1000000)

@@ -15,6 +15,6 @@ FNR == 1 { split(FILENAME, part, "/"); here = part[1] }
 	else if (there != here && (" " sees[here] " ") !~ (" " there " "))
 		complain(here "/ may not see " there "/")
 }
-/^#[ \t]*include[ \t]*<uv\.h>/ && FILENAME !~ /_uv\.[ch]$/ { complain("only *_uv files see libuv") }
+/^#[ \t]*include[ \t]*<uv\.h>/ && FILENAME !~ /^(net\/uv|test)\// { complain("only net/uv sees libuv") }
 function complain(what) { printf "%s:%d: %s\n", FILENAME, FNR, what; bad = 1 }
 END { exit bad }

@@ -17,8 +17,8 @@ from support import TOP, USER, quick_start
 CODENAMES = {12: "bookworm", 13: "trixie"}
 PREVIOUS = "65bd012"
 # Unit tests that talk to the kernel. The source suite runs them in the VM.
-KERNEL_TESTS = [f"build/release/test/unit/sched/test_{name}" for name in
-                ("keeper_process", "keeper_tree", "launch_uv", "pump_uv", "stock", "trial_uv")]
+KERNEL_TESTS = [f"build/release/test/unit/sched/keeper/os/test_{name}" for name in
+                ("keeper_process", "keeper_tree", "exec", "output_pump", "dir_pool", "self_test_run")]
 GIT = ["git", "-C", TOP]
 
 

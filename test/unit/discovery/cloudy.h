@@ -5,8 +5,8 @@
 
 #include <stdio.h>
 
-#include "core/fetch.h"
-#include "core/rng.h"
+#include "core/base/rng.h"
+#include "core/proto/fetch.h"
 #include "net/fetch/reader.h"
 #include "test/unit/discovery/world.h"
 

@@ -5,7 +5,7 @@
 
 #include <cmocka.h>
 
-#include "core/rng.h"
+#include "core/base/rng.h"
 #include "discovery/aws.h"
 #include "test/unit/discovery/cloudy.h"
 

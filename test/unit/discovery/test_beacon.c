@@ -7,8 +7,8 @@
 
 #include <string.h>
 
-#include "core/facts.h"
-#include "core/pack.h"
+#include "core/base/pack.h"
+#include "core/proto/node_info.h"
 #include "discovery/beacon.h"
 
 static struct buffer b;

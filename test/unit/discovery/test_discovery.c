@@ -5,7 +5,7 @@
 
 #include <cmocka.h>
 
-#include "core/config.h"
+#include "core/config/config.h"
 #include "discovery/configure.h"
 #include "test/unit/discovery/cloudy.h"
 

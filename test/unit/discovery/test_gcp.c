@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "core/rng.h"
+#include "core/base/rng.h"
 #include "discovery/gcp.h"
 #include "test/unit/discovery/cloudy.h"
 

@@ -5,7 +5,7 @@
 
 #include <cmocka.h>
 
-#include "core/pack.h"
+#include "core/base/pack.h"
 #include "test/unit/discovery/world.h"
 
 static struct world w;

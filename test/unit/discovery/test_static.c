@@ -7,7 +7,7 @@
 
 #include <stdio.h>
 
-#include "core/limits.h"
+#include "core/base/limits.h"
 #include "test/unit/discovery/world.h"
 
 static struct world w;

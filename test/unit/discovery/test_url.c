@@ -5,7 +5,7 @@
 
 #include <cmocka.h>
 
-#include "core/limits.h"
+#include "core/base/limits.h"
 #include "discovery/url.h"
 
 static void what_grew_too_long_is_none(void **state)

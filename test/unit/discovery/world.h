@@ -4,8 +4,8 @@
 
 #include <string.h>
 
-#include "core/facts.h"
-#include "core/outbox.h"
+#include "core/machine/outbox.h"
+#include "core/proto/node_info.h"
 #include "discovery/beacon.h"
 #include "discovery/discovery.h"
 

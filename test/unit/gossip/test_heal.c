@@ -2,7 +2,7 @@
  * restarts or is replaced is known as who it is. */
 #include <stdio.h>
 
-#include "gossip/swim_parts.h"
+#include "gossip/internal.h"
 #include "test/unit/gossip/world.h"
 
 #define NODES 9u

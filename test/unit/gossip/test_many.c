@@ -1,7 +1,7 @@
 /* Views at the size for which the bounds are made. */
 #include <stdio.h>
 
-#include "gossip/swim_parts.h"
+#include "gossip/internal.h"
 #include "test/unit/gossip/world.h"
 
 /* Somebody of whom nobody will hear again. */

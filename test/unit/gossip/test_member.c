@@ -7,8 +7,8 @@
 
 #include <cmocka.h>
 
-#include "core/identity.h"
-#include "core/limits.h"
+#include "core/base/limits.h"
+#include "core/proto/identity.h"
 #include "gossip/member.h"
 #include "gossip/suspect.h"
 

@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "core/tell.h"
+#include "core/machine/notification.h"
 #include "gossip/message.h"
 
 static struct buffer b;

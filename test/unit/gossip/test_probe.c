@@ -1,6 +1,6 @@
 #include <stdio.h>
 
-#include "gossip/swim_parts.h"
+#include "gossip/internal.h"
 #include "test/unit/gossip/world.h"
 
 static void cut_off(struct world *w, uint32_t who, bool cut)

@@ -13,9 +13,9 @@
 
 #include <cmocka.h>
 
-#include "core/heap.h"
-#include "core/limits.h"
-#include "core/rng.h"
+#include "core/base/heap.h"
+#include "core/base/limits.h"
+#include "core/base/rng.h"
 #include "gossip/swim.h"
 
 #define SECOND UINT64_C(1000000)

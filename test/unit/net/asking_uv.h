@@ -2,8 +2,8 @@
 #ifndef TEST_UNIT_NET_ASKING_UV_H
 #define TEST_UNIT_NET_ASKING_UV_H
 
-#include "core/fetch.h"
-#include "net/fetch_uv.h"
+#include "core/proto/fetch.h"
+#include "net/uv/fetch.h"
 #include "test/unit/net/world_uv.h"
 
 #define ASKING_IDLE_MS 20u

@@ -16,8 +16,8 @@
 #include <cmocka.h>
 #include <sodium.h>
 
-#include "core/facts.h"
-#include "net/link.h"
+#include "core/proto/node_info.h"
+#include "net/transport/link.h"
 
 /* Nodes and the wire between them: what one writes the other reads at once, in order. */
 #define SIDES     3u

@@ -2,7 +2,7 @@
 #ifndef TEST_UNIT_NET_SERVER_UV_H
 #define TEST_UNIT_NET_SERVER_UV_H
 
-#include "core/bytes.h"
+#include "core/base/bytes.h"
 #include "test/unit/net/world_uv.h"
 
 enum manner {

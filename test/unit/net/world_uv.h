@@ -14,8 +14,8 @@
 #include <cmocka.h>
 #include <uv.h>
 
-#include "core/must.h"
-#include "net/sink.h"
+#include "core/base/must.h"
+#include "net/uv/sink.h"
 
 #define WORLD_EVENTS   4096u
 #define WORLD_GUARD_MS 10000u /* only a failing test waits so long */

@@ -12,9 +12,9 @@
 
 #include <cmocka.h>
 
-#include "sched/director/group.h"
-#include "sched/director/place.h"
-#include "sched/job/task.h"
+#include "sched/director/model/worker_group.h"
+#include "sched/director/placement/placement.h"
+#include "sched/job/spec.h"
 
 static const uint8_t no_fingerprint[16];
 

@@ -5,8 +5,8 @@
 /* Each program uses of it what it needs. */
 #pragma GCC diagnostic ignored "-Wunused-function"
 
-#include "core/pack.h"
-#include "sched/director/group.h"
+#include "core/base/pack.h"
+#include "sched/director/model/worker_group.h"
 #include "test/unit/sched/director_world.h"
 
 /* What the slow store kept is committed now. */

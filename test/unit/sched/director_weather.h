@@ -3,9 +3,9 @@
 #ifndef TEST_DIRECTOR_WEATHER_H
 #define TEST_DIRECTOR_WEATHER_H
 
-#include "core/rng.h"
+#include "core/base/rng.h"
 #include "sched/calendar/calendar.h"
-#include "sched/job/after.h"
+#include "sched/job/dependency.h"
 #include "test/unit/sched/director_fate.h"
 #include "test/unit/sched/director_plan.h"
 

@@ -16,15 +16,15 @@
 
 #include <cmocka.h>
 
-#include "core/call.h"
-#include "core/must.h"
-#include "core/outbox.h"
-#include "core/sheet.h"
-#include "sched/batch.h"
+#include "core/base/must.h"
+#include "core/machine/outbox.h"
+#include "core/proto/listing.h"
+#include "core/proto/rpc.h"
 #include "sched/director/director.h"
-#include "sched/job/block.h"
-#include "sched/job/job_pack.h"
-#include "sched/level.h"
+#include "sched/job/codec.h"
+#include "sched/job/parallel_steps.h"
+#include "sched/state/batch.h"
+#include "sched/state/schema_version.h"
 
 enum { WORKERS = 3, DIRECTORS = 2, HELD_MAX = 16, ANSWERS = 64, NOTES = 4096 };
 

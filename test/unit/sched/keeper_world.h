@@ -23,10 +23,10 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "core/must.h"
-#include "sched/keeper/keeper_socket_uv.h"
-#include "sched/keeper/keeper_uv.h"
-#include "sched/keeper/keeper_wire.h"
+#include "core/base/must.h"
+#include "sched/keeper/os/daemon.h"
+#include "sched/keeper/os/socket.h"
+#include "sched/proto/keeper_protocol.h"
 
 #define WAIT_MS 8000
 

@@ -5,8 +5,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "core/must.h"
-#include "sched/keeper/launch_uv.h"
+#include "core/base/must.h"
+#include "sched/keeper/os/exec.h"
 
 struct place {
 	char root[64];

@@ -17,11 +17,11 @@
 #include <cmocka.h>
 #include <signal.h>
 
-#include "core/call.h"
-#include "core/must.h"
+#include "core/base/must.h"
+#include "core/proto/rpc.h"
 #include "sched/keeper/keeper.h"
-#include "sched/keeper/keeper_wire.h"
-#include "sched/order.h"
+#include "sched/proto/keeper_protocol.h"
+#include "sched/proto/worker_protocol.h"
 #include "sched/worker/worker.h"
 
 #define FILES_MAX 64

@@ -1,0 +1,33 @@
+/* One cell of a sheet, by the name of its column. */
+#ifndef CLI_FORMAT_ROW_H
+#define CLI_FORMAT_ROW_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "core/base/bytes.h"
+#include "core/base/err.h"
+#include "core/base/id.h"
+#include "core/proto/listing.h"
+
+/* The cell of row `row` (from 0) as text: numbers in decimal, nil as "". False, and "" in `out`, when the sheet has no
+ * such row or column, or the text does not fit. */
+bool row_text(struct bytes packed, uint32_t row, const char *column, char *out, size_t size);
+/* The same as an id; none when it is no id. */
+struct id row_id(struct bytes packed, uint32_t row, const char *column);
+/* The same as a number; 0 when there is none. */
+uint64_t row_number(struct bytes packed, uint32_t row, const char *column);
+
+/* The cell as it is becomes the next one of `s`; nil when there is none. */
+void row_copy(struct bytes packed, uint32_t row, const char *column, struct sheet *s);
+
+struct row_cell {
+	const char *column;
+	const char *text; /* "": it stays nil */
+};
+
+/* A sheet's first row alone, into `out`; where a cell is nil that `fill` (ending with a NULL column) names, its text stands
+ * there. */
+MUST_USE enum err row_fill(struct bytes packed, const struct row_cell *fill, struct buffer *out);
+
+#endif

@@ -1,0 +1,10 @@
+/* What the elements of an array write, each after the one before it, while they run: as one command after the other would. */
+#ifndef CLI_JOB_ARRAY_FOLLOW_H
+#define CLI_JOB_ARRAY_FOLLOW_H
+
+#include "cli/job/follow.h"
+
+/* `f` is of the array. As follow(), with the outcome of the whole. */
+MUST_USE int elements_follow(struct client *c, const struct follow *f, struct outcome *out);
+
+#endif

@@ -1,0 +1,349 @@
+/* Every setting of the program, in one table.
+ *
+ * A line of CONFIG_SETTINGS generates the typed field in struct config, the flag (`--private_port=8081`, also
+ * `--private-port 8081`), the environment name (WITAN_PRIVATE_PORT), the key in the file, its line in --help, in
+ * conf/witan.conf and in `config show`. Precedence is flag, environment, file, default, in whatever order the sources
+ * are read; a list given twice in one source grows, anything else given twice there is refused.
+ *
+ * Every refusal is one sentence: where, what is wrong, and the nearest right word. */
+#ifndef CORE_CONFIG_CONFIG_H
+#define CORE_CONFIG_CONFIG_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "core/base/addr.h"
+#include "core/base/bytes.h"
+#include "core/base/err.h"
+#include "core/base/limits.h"
+#include "core/proto/listing.h"
+#include "core/proto/view.h"
+
+#define CONFIG_WHY_MAX 512u /* a refusal, terminated */
+
+/* Marks: SAME must be equal on all nodes (it is part of the fingerprint); RELOAD changes without a restart; SECRET is
+ * never shown. */
+enum { PLAIN = 0, SAME = 1, RELOAD = 2, SECRET = 4 };
+
+/* Types: NUMBER low..high; SIZE bytes, `64MiB`; FLAG yes or no; TEXT of at most `high` bytes; CHOICE one word; SET words,
+ * or-ed; LIST of texts, CIDRS of ranges, HOSTS of host[:port], each kept as one text with commas; IP one address, or
+ * nothing.
+ *
+ *        section    type    name               default          low  high             marks   help */
+/* clang-format off */
+#define CONFIG_SETTINGS(X)                                                                                                 \
+	X(node,      SET,    role,              "worker",          1, 0,                PLAIN,                             \
+	  "what this node may do: scheduler, worker, or both")                                                             \
+	X(node,      TEXT,   name,              "",                0, NAME_MAX_LEN,     PLAIN,                             \
+	  "name for people; empty: the host name")                                                                         \
+	X(node,      TEXT,   cluster_id,        "",                0, CLUSTER_ID_MAX_LEN, PLAIN,                           \
+	  "which cluster; empty: the one its key names")                                                                   \
+	X(node,      TEXT,   data_dir,          "",                0, CONFIG_PATH_MAX,  PLAIN,                             \
+	  "where state lives; empty: /var/lib/witan/ROLE")                                                                 \
+	X(node,      TEXT,   config,            "",                0, CONFIG_PATH_MAX,  PLAIN,                             \
+	  "this file; empty: /etc/witan/witan.conf where there is one")                                                    \
+	X(node,      NUMBER, slots,             "0",               0, SLOTS_MAX,        RELOAD,                            \
+	  "attempts that run at one time; 0: as many as cores")                                                            \
+	X(node,      LIST,   labels,            "",                0, LABELS_MAX_LEN,   RELOAD,                            \
+	  "labels for placing jobs: k=v,k=v")                                                                              \
+	X(node,      TEXT,   zone,              "",                0, NAME_MAX_LEN,     RELOAD,                            \
+	  "where the machine stands: voters are spread over zones")                                                        \
+	X(node,      TEXT,   event_handler,     "",                0, CONFIG_PATH_MAX,  RELOAD,                            \
+	  "a program and its arguments: run for each event, and for queries the node does not know")                       \
+	X(network,   CIDRS,  private_ip_selector, "",              0, CIDRS_MAX,        PLAIN,                             \
+	  "ranges that pick the private address; empty: the only private one")                                             \
+	X(network,   NUMBER, private_port,      "8081",            1, 65535,            PLAIN,                             \
+	  "P: calls between nodes; gossip uses P+1000 and P+2000")                                                         \
+	X(network,   IP,     advertise_ip,      "",                0, 0,                PLAIN,                             \
+	  "what peers are told, where it differs (NAT)")                                                                   \
+	X(network,   NUMBER, packet_max,        "1400",            576, PACKET_MAX,     PLAIN,                             \
+	  "bytes of the largest datagram")                                                                                 \
+	X(discovery, SET,    discovery,         "multicast",       1, 0,                PLAIN,                             \
+	  "multicast, static, dns, file, aws, gcp, azure, kubernetes, exec, none; several: a,b")       \
+	X(discovery, HOSTS,  seeds,             "",                0, SEEDS_MAX,        RELOAD,                            \
+	  "known nodes: host[:port],...; implies static")                                                                  \
+	X(discovery, HOSTS,  dns_names,         "",                0, SEEDS_MAX,        RELOAD,                            \
+	  "names that stand for nodes: name[:port] or _service._tcp.name,...; implies dns")                                \
+	X(discovery, TEXT,   discovery_file,    "",                0, CONFIG_PATH_MAX,  RELOAD,                            \
+	  "file that lists nodes, host[:port] on each line; watched; implies file")                                        \
+	X(discovery, LIST,   multicast_group,   "",                0, 256,              PLAIN,                             \
+	  "groups that beacons go to; empty: 224.2.2.3, and for IPv6 ff15::7769:7461:6e")                                  \
+	X(discovery, NUMBER, multicast_port,    "54327",           1, 65535,            PLAIN,                             \
+	  "port that beacons go to")                                                                                       \
+	X(discovery, NUMBER, multicast_ttl,     "32",              0, 255,              PLAIN,                             \
+	  "how many routers a beacon may cross; 0: none, this machine only")                                               \
+	X(discovery, LIST,   multicast_interfaces, "",             0, 256,              PLAIN,                             \
+	  "interfaces that beacons use; empty: the private address's")                                                     \
+	X(discovery, NUMBER, discovery_every_s, "60",              1, 3600,             RELOAD,                            \
+	  "longest time between two looks at a cloud's API after a join; many nodes: longer")                              \
+	X(discovery, LIST,   aws_tags,          "",                0, LABELS_MAX_LEN,   PLAIN,                             \
+	  "aws: tags that all instances of the cluster bear: name=value,...")                                              \
+	X(discovery, TEXT,   aws_scheduler_tag, "",                0, LABELS_MAX_LEN,   PLAIN,                             \
+	  "aws: tag that schedulers bear beside them; empty: any instance may be one")                                     \
+	X(discovery, TEXT,   aws_service,       "",                0, AWS_SERVICE_MAX,  PLAIN,                             \
+	  "aws: in ECS: service whose tasks are nodes, instead of tags")                                                   \
+	X(discovery, TEXT,   aws_scheduler_service, "",            0, AWS_SERVICE_MAX,  PLAIN,                             \
+	  "aws: in ECS: service whose tasks are schedulers")                                                               \
+	X(discovery, TEXT,   aws_cluster,       "",                0, AWS_SERVICE_MAX,  PLAIN,                             \
+	  "aws: in ECS: cluster of the services; empty: this task's")                                                      \
+	X(discovery, TEXT,   aws_region,        "",                0, AWS_REGION_MAX,   PLAIN,                             \
+	  "aws: region to look in; empty: AWS_REGION, else this machine's")                                                \
+	X(discovery, TEXT,   aws_endpoint,      "",                0, CONFIG_PATH_MAX,  PLAIN,                             \
+	  "aws: where the APIs of EC2, ECS and STS answer; empty: at Amazon")                                              \
+	X(discovery, TEXT,   aws_metadata,      "http://169.254.169.254", 1, CONFIG_PATH_MAX, PLAIN,                       \
+	  "aws: where an instance's metadata service answers")                                                             \
+	X(discovery, LIST,   gcp_labels,        "",                0, LABELS_MAX_LEN,   PLAIN,                             \
+	  "gcp: labels that all machines of the cluster bear: name=value,...")                                             \
+	X(discovery, TEXT,   gcp_scheduler_label, "",              0, LABELS_MAX_LEN,   PLAIN,                             \
+	  "gcp: label that schedulers bear beside them; empty: any machine may be one")                                    \
+	X(discovery, TEXT,   gcp_project,       "",                0, CLOUD_NAME_MAX,   PLAIN,                             \
+	  "gcp: project of the machines; empty: this machine's")                                                           \
+	X(discovery, LIST,   gcp_zones,         "all",             1, 256,              PLAIN,                             \
+	  "gcp: zones to look in: all, own (this machine's), or their names")                                              \
+	X(discovery, TEXT,   gcp_endpoint,      "https://compute.googleapis.com", 1, CONFIG_PATH_MAX, PLAIN,               \
+	  "gcp: where the Compute Engine API answers")                                                                     \
+	X(discovery, TEXT,   gcp_metadata,      "http://169.254.169.254", 1, CONFIG_PATH_MAX, PLAIN,                       \
+	  "gcp: where the metadata server answers")                                                                        \
+	X(discovery, LIST,   azure_tags,        "",                0, LABELS_MAX_LEN,   PLAIN,                             \
+	  "azure: tags that the network interfaces of all machines bear: name=value,...")                                  \
+	X(discovery, TEXT,   azure_scheduler_tag, "",              0, LABELS_MAX_LEN,   PLAIN,                             \
+	  "azure: tag that schedulers bear beside them; empty: any machine may be one")                                    \
+	X(discovery, TEXT,   azure_scale_set,   "",                0, CLOUD_NAME_MAX,   PLAIN,                             \
+	  "azure: scale set whose machines are nodes, instead of tags")                                                    \
+	X(discovery, TEXT,   azure_scheduler_scale_set, "",        0, CLOUD_NAME_MAX,   PLAIN,                             \
+	  "azure: scale set whose machines are schedulers")                                                                \
+	X(discovery, TEXT,   azure_subscription, "",               0, CLOUD_NAME_MAX,   PLAIN,                             \
+	  "azure: id of the subscription; empty: this machine's")                                                          \
+	X(discovery, TEXT,   azure_resource_group, "",             0, CLOUD_NAME_MAX,   PLAIN,                             \
+	  "azure: resource group to look in; empty: this machine's")                                                       \
+	X(discovery, TEXT,   azure_client_id,   "",                0, CLOUD_NAME_MAX,   PLAIN,                             \
+	  "azure: which identity, where there are several; empty: AZURE_CLIENT_ID")                                        \
+	X(discovery, TEXT,   azure_endpoint,    "https://management.azure.com", 1, CONFIG_PATH_MAX, PLAIN,                 \
+	  "azure: where the Resource Manager answers")                                                                     \
+	X(discovery, TEXT,   azure_metadata,    "http://169.254.169.254", 1, CONFIG_PATH_MAX, PLAIN,                       \
+	  "azure: where the metadata service answers")                                                                     \
+	X(discovery, TEXT,   discovery_exec,    "",                0, CONFIG_PATH_MAX,  PLAIN,                             \
+	  "a program and its arguments: prints the other nodes, host[:port], one a line")                                  \
+	X(discovery, TEXT,   kubernetes_service, "",               0, KUBERNETES_NAME_MAX, PLAIN,                          \
+	  "headless service in front of all nodes")                                                                        \
+	X(discovery, TEXT,   kubernetes_scheduler_service, "",     0, KUBERNETES_NAME_MAX, PLAIN,                          \
+	  "headless service in front of the schedulers")                                                                   \
+	X(discovery, TEXT,   kubernetes_pods,   "",                0, LABELS_MAX_LEN,   PLAIN,                             \
+	  "instead of services: labels that all nodes' pods have, k=v,k=v")                                                \
+	X(discovery, TEXT,   kubernetes_namespace, "",             0, KUBERNETES_NAME_MAX, PLAIN,                          \
+	  "where they are; empty: what the file `namespace` beside the token says")                                        \
+	X(discovery, TEXT,   kubernetes_api,    "",                0, CONFIG_PATH_MAX,  PLAIN,                             \
+	  "https://host:port of the API server; empty: the one this pod is told")                                          \
+	X(discovery, TEXT,   kubernetes_token_file, "/var/run/secrets/kubernetes.io/serviceaccount/token",                 \
+	  1, CONFIG_PATH_MAX, PLAIN,                                                                                       \
+	  "who we are to the API server; read anew for each question")                                                     \
+	X(discovery, TEXT,   kubernetes_ca_file, "/var/run/secrets/kubernetes.io/serviceaccount/ca.crt",                   \
+	  0, CONFIG_PATH_MAX, PLAIN,                                                                                       \
+	  "who signs the API server's certificate; empty: whom the system trusts")                                         \
+	X(gossip,    NUMBER, probe_every_ms,    "1000",            10, 60000,           SAME,                              \
+	  "time between two probes of a healthy node")                                                                     \
+	X(gossip,    NUMBER, probe_timeout_ms,  "500",             5, 60000,            SAME,                              \
+	  "longest wait for an answer before others are asked; it learns how long answers take")                                                                         \
+	X(gossip,    NUMBER, suspicion_alpha,   "4",               1, 20,               SAME,                              \
+	  "least suspicion, once confirmed: a quarter of alpha * log10(members) * probe_every_ms")                                                      \
+	X(gossip,    NUMBER, suspicion_beta,    "6",               1, 20,               SAME,                              \
+	  "longest suspicion, of a lone accuser: beta * alpha * log10(members) * probe_every_ms")                                                                       \
+	X(gossip,    NUMBER, gossip_every_ms,   "200",             10, 60000,           SAME,                              \
+	  "time between two rounds of gossip while there is news")                                                         \
+	X(gossip,    NUMBER, log_members_max,   "256",             1, MEMBERS_MAX,      RELOAD,                            \
+	  "above this many members the log shows what changed and the count")                                              \
+	X(store,     CHOICE, store,             "embedded",        0, 0,                SAME,                              \
+	  "where the cluster's state lives: embedded")                                                                     \
+	X(store,     NUMBER, bootstrap_expect,  "0",               0, 64,               PLAIN,                             \
+	  "a new store is born when this many schedulers meet; 0: where `witan init` ran")                                 \
+	X(store,     NUMBER, heartbeat_ms,      "50",              5, 10000,            SAME,                              \
+	  "time between two words of a leader")                                                                            \
+	X(store,     NUMBER, election_ms,       "300",             20, 60000,           SAME,                              \
+	  "silence after which a voter stands; up to twice as long at random")                                             \
+	X(store,     NUMBER, voters,            "3",               1, 5,                SAME,                              \
+	  "how many nodes vote: 1, 3 or 5")                                                                                \
+	X(store,     FLAG,   spread,            "no",              0, 1,                SAME,                              \
+	  "each voter on a machine of its own, always; no: two share one where there are too few")                         \
+	X(store,     NUMBER, replace_after_s,   "600",             1, 86400,            SAME,                              \
+	  "how long a voter is dead before another takes its place")                                                       \
+	X(store,     NUMBER, confirm_after_s,   "30",              0, 86400,            PLAIN,                             \
+	  "without a majority for so long: a person may confirm the loss")                                                 \
+	X(store,     CHOICE, on_stop,           "auto",            0, 0,                RELOAD,                            \
+	  "a stopped director's role: kept for it (hold), given on (hand-over, and auto in a cloud)")                      \
+	X(store,     NUMBER, hold_timeout_s,    "900",             0, 31536000,         PLAIN,                             \
+	  "how long the role of a stopped director is kept for it; 0: for ever")                                           \
+	X(store,     FLAG,   preferred,         "no",              0, 1,                PLAIN,                             \
+	  "take the role over after a fail-over, by a clean switch-over")                                                  \
+	X(jobs,      NUMBER, lease_s,           "60",              1, 86400,            SAME,                              \
+	  "how long a cut-off worker goes on with what could be restarted")                                                \
+	X(jobs,      NUMBER, kill_after_s,      "10",              0, 3600,             SAME,                              \
+	  "from SIGTERM to SIGKILL; at most half of lease_s")                                                              \
+	X(jobs,      NUMBER, restart_grace_s,   "90",              0, 3600,             PLAIN,                             \
+	  "how long jobs run on alone while their agent is started again; the director's counts")                          \
+	X(jobs,      SIZE,   max_output,        "64MiB",           4096, (1ull << 40),  PLAIN,                             \
+	  "output kept of an attempt; above it the middle is cut out")                                                     \
+	X(jobs,      NUMBER, output_keep_s,     "604800",          60, 31536000,        PLAIN,                             \
+	  "how long a worker keeps the output of ended jobs")                                                              \
+	X(jobs,      SIZE,   spool_max,         "0",               0, (1ull << 50),     PLAIN,                             \
+	  "output kept of ended jobs, all together; 0: a tenth of the disk")                                               \
+	X(jobs,      CHOICE, in_process_worker, "auto",            0, 0,                PLAIN,                             \
+	  "does a scheduler run jobs itself: auto (while there is no worker), yes, no")                                    \
+	X(jobs,      TEXT,   job_user,          "",                0, NAME_MAX_LEN,     PLAIN,                             \
+	  "whom jobs run as; empty: witan where the node is root and has that user, else the node's")                      \
+	X(jobs,      TEXT,   job_cgroup,        "auto",            1, CONFIG_PATH_MAX,  PLAIN,                             \
+	  "where jobs get groups of their own: auto (where systemd lets us), none, or a directory")                        \
+	X(jobs,      TEXT,   keeper_socket,     "",                0, CONFIG_SOCKET_MAX, PLAIN,                            \
+	  "systemd socket that starts the keeper (set by the units); empty: the node starts it")                           \
+	X(log,       TEXT,   log,               "auto",            1, CONFIG_PATH_MAX,  PLAIN,                             \
+	  "where the log goes: auto (journal, else stderr), journal, stderr, file:PATH")                                   \
+	X(log,       CHOICE, log_level,         "info",            0, 0,                RELOAD,                            \
+	  "least level logged: error, warn, info, debug")                                                                  \
+	X(log,       CHOICE, log_format,        "text",            0, 0,                PLAIN,                             \
+	  "form on stderr and in files: text, json")                                                                       \
+	X(client,    TEXT,   socket,            "",                0, CONFIG_SOCKET_MAX, PLAIN,                            \
+	  "local socket; empty: in data_dir where one is given, else /run/witan/ROLE.sock")
+/* clang-format on */
+
+enum config_discovery {
+	DISCOVER_MULTICAST = 1,
+	DISCOVER_STATIC = 2,
+	DISCOVER_NONE = 4,
+	DISCOVER_AWS = 8,
+	DISCOVER_GCP = 16,
+	DISCOVER_AZURE = 32,
+	DISCOVER_KUBERNETES = 64,
+	DISCOVER_EXEC = 128,
+	DISCOVER_DNS = 256,
+	DISCOVER_FILE = 512,
+};
+/* There nodes are made anew rather than started again. */
+#define DISCOVER_CLOUDS (DISCOVER_AWS | DISCOVER_GCP | DISCOVER_AZURE | DISCOVER_KUBERNETES)
+
+enum config_store { CONFIG_STORE_EMBEDDED };
+enum config_on_stop { ON_STOP_AUTO, ON_STOP_HOLD, ON_STOP_HAND_OVER };
+enum config_in_process { IN_PROCESS_AUTO, IN_PROCESS_YES, IN_PROCESS_NO };
+enum config_log_format { LOG_FORMAT_TEXT, LOG_FORMAT_JSON };
+
+/* Where a value came from; a later one wins. */
+enum origin { ORIGIN_DEFAULT, ORIGIN_FILE, ORIGIN_ENVIRONMENT, ORIGIN_FLAG };
+
+enum setting_id {
+#define X(section, type, name, initial, low, high, marks, help) SETTING_##name,
+	CONFIG_SETTINGS(X)
+#undef X
+		SETTINGS
+};
+
+#define CONFIG_FIELD_NUMBER(name, high) uint32_t name
+#define CONFIG_FIELD_SIZE(name, high)   uint64_t name
+#define CONFIG_FIELD_FLAG(name, high)   bool name
+#define CONFIG_FIELD_TEXT(name, high)   char name[(high) + 1]
+#define CONFIG_FIELD_CHOICE(name, high) uint32_t name /* index of the word */
+#define CONFIG_FIELD_SET(name, high)    uint32_t name /* 1 << index, or-ed; role: as enum role */
+#define CONFIG_FIELD_LIST(name, high)   char name[(high) + 1]
+#define CONFIG_FIELD_CIDRS(name, high)  char name[(high)*48 + 1]
+#define CONFIG_FIELD_HOSTS(name, high)  char name[(high)*CONFIG_HOST_MAX + 1]
+#define CONFIG_FIELD_IP(name, high)     char name[ADDR_TEXT_LEN]
+
+struct config {
+#define X(section, type, name, initial, low, high, marks, help) CONFIG_FIELD_##type(name, high);
+	CONFIG_SETTINGS(X)
+#undef X
+	uint8_t origin[SETTINGS];       /* enum origin */
+	uint32_t line[SETTINGS];        /* in the file, for ORIGIN_FILE */
+	char path[CONFIG_PATH_MAX + 1]; /* of the file read last */
+};
+
+enum setting_type {
+	TYPE_NUMBER,
+	TYPE_SIZE,
+	TYPE_FLAG,
+	TYPE_TEXT,
+	TYPE_CHOICE,
+	TYPE_SET,
+	TYPE_LIST,
+	TYPE_CIDRS,
+	TYPE_HOSTS,
+	TYPE_IP,
+};
+
+struct setting {
+	const char *name;
+	const char *section;
+	const char *initial;
+	const char *help;
+	const char *const *words; /* CHOICE and SET, ends with NULL */
+	uint64_t low;
+	uint64_t high;
+	size_t offset; /* of the field in struct config */
+	size_t size;
+	enum setting_type type;
+	uint8_t marks;
+};
+
+const struct setting *config_setting(enum setting_id which);
+/* By name or alias, '-' as good as '_'; NULL when there is none. */
+const struct setting *config_find(const char *name);
+
+/* Every setting at its default. */
+void config_init(struct config *c);
+/* The text of a configuration file; `path` is for the sentences. ERR_USAGE and a sentence in `why`; what stood before
+ * the bad line is then set already: the caller gives up. */
+MUST_USE enum err config_file(struct config *c, const char *path, struct bytes text,
+			      char why[CONFIG_WHY_MAX]);
+/* `environ` ends with NULL. */
+MUST_USE enum err config_env(struct config *c, const char *const *environ,
+			     char why[CONFIG_WHY_MAX]);
+/* Takes the settings out of argv[0..argc); all else is left, in order, in `rest` (room for argc): words, flags that are
+ * no setting (the command's own: it refuses with config_unknown what it does not know), and `--` with all behind it. */
+MUST_USE enum err config_flags(struct config *c, int argc, char *const *argv, char **rest,
+			       int *rest_count, char why[CONFIG_WHY_MAX]);
+/* The sentence for a flag nobody knows: names the nearest setting. */
+void config_unknown(const char *flag, char why[CONFIG_WHY_MAX]);
+/* One setting, as from a flag (`witan scheduler` sets its role so). */
+MUST_USE enum err config_set(struct config *c, const char *name, const char *value,
+			     enum origin origin, char why[CONFIG_WHY_MAX]);
+/* What concerns several settings at one time. Call once all sources are read. */
+MUST_USE enum err config_check(const struct config *c, char why[CONFIG_WHY_MAX]);
+
+/* The value as text that could be set again, appended to `out`. */
+MUST_USE enum err config_print(const struct config *c, enum setting_id which, struct buffer *out);
+/* The same by name or alias, into `out`; ERR_NOT_FOUND, ERR_TOO_BIG. */
+MUST_USE enum err config_get(const struct config *c, const char *name, char *out, size_t size);
+/* Rows of name, value, origin; the sheet is initialised here and the caller's to end. Secrets are masked. */
+void config_show(const struct config *c, struct sheet *s);
+/* What may be shown of a value. */
+const char *config_shown(const struct setting *s, const char *value);
+/* Flags and their help, for --help. */
+MUST_USE enum err config_help(struct buffer *out);
+/* The text of conf/witan.conf. */
+MUST_USE enum err config_write_default(struct buffer *out);
+/* Of the settings marked SAME and the protocol version: nodes that differ must not share work. */
+void config_fingerprint(const struct config *c, uint8_t out[16]);
+/* The same as text, for who has to say what differs: `protocol=1 probe_every_ms=1000 …`. */
+void config_same(const struct config *c, char out[SAME_MAX]);
+/* Names of settings, a blank between two; cut when too long. */
+struct config_news {
+	char changed[CONFIG_WHY_MAX];
+	char restart[CONFIG_WHY_MAX]; /* differ, and stay as they are until the next start */
+};
+/* Takes over from `fresh` what can change without a restart. */
+void config_reload(struct config *c, const struct config *fresh, struct config_news *news);
+
+/* What follows from the settings. */
+/* enum config_discovery, or-ed: seeds imply static, dns_names dns, and a discovery_file file. */
+uint32_t config_discovery(const struct config *c);
+/* A director that is stopped gives its role on, rather than have it kept. */
+bool config_hands_over(const struct config *c);
+/* The groups that beacons go to, with their port, for a node at `self`. Returns how many. */
+uint32_t config_groups(const struct config *c, struct addr self, struct addr out[MULTICAST_GROUPS]);
+/* `self` as others are to dial it: under advertise_ip where one is given. */
+struct addr config_advertised(const struct config *c, struct addr self);
+uint16_t config_gossip_port(const struct config *c, enum view view);
+/* Paths, into `out`. */
+void config_data_dir(const struct config *c, char out[CONFIG_PATH_MAX + 1]);
+void config_socket(const struct config *c, char out[CONFIG_SOCKET_MAX + 1]);
+/* Next item of a LIST, CIDRS or HOSTS text: `at` starts at the field and moves on. False after the last. */
+bool config_item(const char **at, struct bytes *item);
+
+#endif

@@ -1,0 +1,126 @@
+#include "core/config/ini.h"
+
+#include <ini.h>
+#include <limits.h>
+#include <string.h>
+
+#include "core/base/must.h"
+
+/* inih's line buffer also holds "\r\n" and the terminator. */
+#define LINE_OVERHEAD 3
+
+struct parser {
+	struct bytes unread;
+	struct bytes line;     /* the current line, in the caller's text */
+	const char *line_copy; /* the same line, in inih's buffer */
+	uint32_t line_number;
+	ini_visit *visit;
+	void *context;
+	enum err result;
+	bool stopped;
+};
+
+static void emit(struct parser *p, struct ini_entry entry)
+{
+	entry.line = p->line_number;
+	p->result = p->visit(p->context, &entry);
+	p->stopped = p->result != OK || entry.kind == INI_INVALID;
+}
+
+static void reject(struct parser *p, const char *error)
+{
+	emit(p, (struct ini_entry){.kind = INI_INVALID, .error = error});
+}
+
+static bool is_blank(uint8_t c)
+{
+	return c == ' ' || c == '\t' || c == '\r';
+}
+
+static struct bytes trim(struct bytes t)
+{
+	while (t.len > 0 && is_blank(t.at[0]))
+		t = bytes_of(t.at + 1, t.len - 1);
+	while (t.len > 0 && is_blank(t.at[t.len - 1]))
+		t.len--;
+	return t;
+}
+
+/* inih truncates section names to 49 bytes, does not report empty or repeated sections and ignores text after the `]`.
+ * All three matter in a job file, so headers are reported from here. */
+static void emit_section(struct parser *p)
+{
+	struct bytes rest;
+	struct bytes name = bytes_until(bytes_of(p->line.at + 1, p->line.len - 1), ']', &rest);
+
+	rest = trim(rest);
+	if (name.len == p->line.len - 1)
+		reject(p, "a section ends with ]");
+	else if (rest.len > 0 && rest.at[0] != ';' && rest.at[0] != '#')
+		reject(p, "something stands behind the ] of a section");
+	else
+		emit(p, (struct ini_entry){.kind = INI_SECTION, .name = trim(name)});
+}
+
+static char *read_line(char *out, int size, void *parser)
+{
+	struct parser *p = parser;
+
+	if (p->stopped || p->unread.len == 0)
+		return NULL;
+	p->line = trim(bytes_until(p->unread, '\n', &p->unread));
+	p->line_copy = out;
+	p->line_number++;
+	must(p->line.len < (size_t)size);
+	/* inih would strip \v and \f as white space; in these files they are data. */
+	for (size_t i = 0; i < p->line.len; i++)
+		out[i] = p->line.at[i] == '\v' || p->line.at[i] == '\f' ? '?' : (char)p->line.at[i];
+	out[p->line.len] = '\0';
+	if (strlen(out) != p->line.len)
+		reject(p, "a NUL byte: this is not a text file");
+	else if (out[0] == '[')
+		emit_section(p);
+	return p->stopped ? NULL : out;
+}
+
+/* inih splits its line buffer in place, so a token has the same offset in the original line. */
+static struct bytes original(const struct parser *p, const char *token)
+{
+	size_t offset = (size_t)(token - p->line_copy);
+
+	must(offset <= p->line.len);
+	return bytes_of(p->line.at + offset, strlen(token));
+}
+
+static int emit_value(void *parser, const char *section, const char *name, const char *value)
+{
+	struct parser *p = parser;
+
+	(void)section;
+	if (name[0] == '\0')
+		return 0;
+	emit(p, (struct ini_entry){
+			.kind = INI_VALUE, .name = original(p, name), .value = original(p, value)});
+	return 1;
+}
+
+enum err ini_read(struct bytes text, ini_visit *visit, void *context)
+{
+	static const uint8_t bom[] = {0xef, 0xbb, 0xbf};
+	struct parser p = {.unread = text, .visit = visit, .context = context};
+
+	must(text.len <= INT_MAX - LINE_OVERHEAD);
+	if (text.len >= sizeof(bom) && memcmp(text.at, bom, sizeof(bom)) == 0)
+		p.unread = bytes_of(text.at + sizeof(bom), text.len - sizeof(bom));
+	ini_allow_bom = false;
+	ini_allow_inline_comments = false;
+	ini_allow_multiline = false;
+	ini_stop_on_first_error = true;
+	ini_use_stack = false;
+	ini_max_line = ini_initial_alloc = (int)text.len + LINE_OVERHEAD;
+	int bad_line = ini_parse_stream(read_line, &p, emit_value, &p);
+	must(bad_line >= 0); /* out of memory */
+	if (bad_line > 0)
+		reject(&p, "neither [section] nor name = value");
+	return p.result;
+}

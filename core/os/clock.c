@@ -1,0 +1,21 @@
+#include "core/os/clock.h"
+
+#include <time.h>
+
+static uint64_t clock_us(clockid_t which)
+{
+	struct timespec t;
+
+	clock_gettime(which, &t);
+	return (uint64_t)t.tv_sec * 1000000u + (uint64_t)t.tv_nsec / 1000u;
+}
+
+uint64_t clock_now_us(void)
+{
+	return clock_us(CLOCK_BOOTTIME);
+}
+
+uint64_t clock_wall_us(void)
+{
+	return clock_us(CLOCK_REALTIME);
+}

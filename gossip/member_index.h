@@ -1,0 +1,28 @@
+/* From an id to the slot of its member, in a few bytes for each.
+ *
+ * Open addressing as in core/table, but the ids stay on the cards: a cell holds a slot, and above it some bits of the id's hash,
+ * so that hardly ever another member is looked at. A view of 10,000 has 7 bytes of it for each member. */
+#ifndef GOSSIP_MEMBER_INDEX_H
+#define GOSSIP_MEMBER_INDEX_H
+
+#include <stdint.h>
+
+#include "core/base/id.h"
+
+struct member;
+
+struct roll {
+	uint32_t *cell;
+	uint32_t room; /* a power of two, or 0 */
+	uint32_t count;
+};
+
+void roll_fini(struct roll *r);
+/* `at`: the members that the slots are of. SLOT_NONE when absent. */
+uint32_t roll_find(const struct roll *r, const struct member *at, struct id id);
+/* Its id must be absent. */
+void roll_add(struct roll *r, const struct member *at, uint32_t slot);
+/* It must be there, and still have its card. */
+void roll_take(struct roll *r, const struct member *at, uint32_t slot);
+
+#endif

@@ -1,0 +1,20 @@
+/* How long an answer usually takes, learnt from those that came: a mean, and how far from it they are (as TCP does it, RFC 6298).
+ *
+ * Whoever is not heard for much longer is asked by others, too. That it was only slow costs a few packets; accused it is not before
+ * those others have had their time. */
+#ifndef GOSSIP_RTT_H
+#define GOSSIP_RTT_H
+
+#include <stdint.h>
+
+struct trip {
+	uint32_t mean_us;
+	uint32_t apart_us;
+};
+
+void trip_took(struct trip *t, uint64_t us);
+/* Never above `most_ms`, which it is as long as nobody has answered, and never below a fifth of that: a machine that is busy
+ * is no dead one. */
+uint32_t trip_patience_ms(const struct trip *t, uint32_t most_ms);
+
+#endif

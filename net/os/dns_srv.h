@@ -1,0 +1,24 @@
+/* What a name server answers for a service: SRV records (RFC 2782) out of a DNS message. */
+#ifndef NET_OS_DNS_SRV_H
+#define NET_OS_DNS_SRV_H
+
+#include <stdint.h>
+
+#include "core/base/bytes.h"
+#include "core/base/err.h"
+
+#define SRV_MAX 64u /* records kept of one answer */
+
+struct srv {
+	uint16_t priority;
+	uint16_t port;
+	char host[256];
+};
+
+/* Refuses whole what is not of the form. Records of other types, of port 0, and of the host "." (the service is not
+ * there) are passed over; `count` may become 0. */
+MUST_USE enum err srv_get(struct bytes answer, struct srv out[SRV_MAX], uint32_t *count);
+/* The smaller priority first, those of one priority in the order drawn with `random`, a number for each. */
+void srv_sort(struct srv *list, uint32_t count, const uint32_t *random);
+
+#endif

@@ -1,0 +1,160 @@
+#include "sched/keeper/os/cgroup.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/magic.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/vfs.h>
+#include <unistd.h>
+
+#include "core/base/limits.h"
+#include "core/base/must.h"
+#include "sched/keeper/os/file_owner.h"
+
+#define MODE_GOOD  0755
+#define MODE_SPENT 0700
+#define KILL_ROUNDS                                                                                \
+	10000         /* over a list of who is in a group: against what forks as fast as it can */
+#define BUSY_TRIES 50 /* of a millisecond: the killed are gone within one or two */
+
+static bool is_spent(const char *path)
+{
+	struct stat st;
+
+	return stat(path, &st) == 0 && (st.st_mode & 0777) == MODE_SPENT;
+}
+
+static int remove_spent(const char *path)
+{
+	for (int i = 0; i < BUSY_TRIES; i++) {
+		if (rmdir(path) == 0 || errno == ENOENT)
+			return 0;
+		if (errno != EBUSY)
+			return -1;
+		poll(NULL, 0, 1);
+	}
+	errno = EBUSY;
+	return -1;
+}
+
+int cgroup_create(const char *path)
+{
+	const uid_t owner = file_owner_set(geteuid());
+	int result = mkdir(path, MODE_GOOD);
+
+	file_owner_set(owner);
+	return result;
+}
+
+int cgroup_open(const char *path)
+{
+	must(path[0] != '\0');
+
+	if (is_spent(path) && remove_spent(path) < 0)
+		return -1;
+	if (cgroup_create(path) < 0 && errno != EEXIST)
+		return -1;
+	/* Whatever our umask is: the mode means something. */
+	if (chmod(path, MODE_GOOD) < 0)
+		return -1;
+	return open(path, O_DIRECTORY | O_RDONLY | O_CLOEXEC);
+}
+
+bool cgroup_takes_clones(int fd)
+{
+	struct statfs fs;
+
+	return fstatfs(fd, &fs) == 0 && fs.f_type == CGROUP2_SUPER_MAGIC;
+}
+
+void cgroup_spend(const char *path)
+{
+	(void)!chmod(path, MODE_SPENT);
+}
+
+bool cgroup_write(int cgroup_fd, const char *file, const char *format, ...)
+{
+	char text[64];
+	va_list list;
+
+	va_start(list, format);
+	int len = vsnprintf(text, sizeof(text), format, list);
+	va_end(list);
+	int fd = openat(cgroup_fd, file, O_WRONLY | O_APPEND | O_CLOEXEC);
+	if (fd < 0)
+		return false;
+	bool written = write(fd, text, (size_t)len) == len;
+	int saved = errno;
+	close(fd);
+	errno = saved;
+	return written;
+}
+
+bool cgroup_read(const char *cgroup, const char *file, char *out, size_t size)
+{
+	char path[KEEPER_TEXT_MAX + 32];
+
+	out[0] = '\0';
+	snprintf(path, sizeof(path), "%s/%s", cgroup, file);
+	int fd = open(path, O_RDONLY | O_CLOEXEC);
+	if (fd < 0)
+		return false;
+	ssize_t len = read(fd, out, size - 1);
+	close(fd);
+	out[len > 0 ? len : 0] = '\0';
+	return true;
+}
+
+/* Who forks meanwhile is in the next list. */
+static void kill_listed(const char *cgroup)
+{
+	char text[4096];
+
+	for (int i = 0; i < KILL_ROUNDS; i++) {
+		bool any = false;
+
+		if (!cgroup_read(cgroup, "cgroup.procs", text, sizeof(text)))
+			return;
+		for (char *at = text, *end; *at != '\0'; at = end + strspn(end, "\n")) {
+			long pid = strtol(at, &end, 10);
+
+			if (end == at || (*end != '\n' && *end != '\0'))
+				break;
+			if (*end == '\n' && pid > 1) /* else the number may be cut */
+				any = kill((pid_t)pid, SIGKILL) == 0 || any;
+		}
+		if (!any)
+			return;
+	}
+}
+
+void cgroup_kill(const char *cgroup)
+{
+	char path[KEEPER_TEXT_MAX + 16], text[256];
+
+	if (cgroup[0] == '\0')
+		return;
+	if (!cgroup_read(cgroup, "cgroup.events", text, sizeof(text))) {
+		kill_listed(cgroup);
+		return;
+	}
+	if (strstr(text, "populated 0") != NULL)
+		return;
+	snprintf(path, sizeof(path), "%s/cgroup.kill", cgroup);
+	int fd = open(path, O_WRONLY | O_CLOEXEC);
+	if (fd < 0)
+		return;
+	cgroup_spend(
+		cgroup); /* first: a mark without a kill costs a new group, a kill without a mark
+				 the next attempt */
+	if (write(fd, "1", 1) < 0) {
+		/* gone with its last process: nothing is left to kill */
+	}
+	close(fd);
+}

@@ -1,0 +1,52 @@
+/* One exec: everything that stands between an order and a running child, done so that neither the keeper's file
+ * descriptors, signal mask, capabilities nor user get into it. */
+#ifndef SCHED_KEEPER_OS_EXEC_H
+#define SCHED_KEEPER_OS_EXEC_H
+
+#include <stdint.h>
+
+#include "core/base/err.h"
+#include "core/machine/effect.h"
+#include "sched/keeper/os/output_pump.h"
+#include "sched/keeper/os/resource_limits.h"
+
+struct launcher;
+
+/* `user`: whom children run as that name none; "": as we are. NULL, with the reason in `why`, when they can not.
+ * `controllers` are borrowed. */
+struct launcher *launcher_open(const char *user, const struct controllers *controllers,
+			       const char **why);
+void launcher_close(struct launcher *l);
+
+struct launched {
+	int32_t pid;
+	enum err
+		err; /* ERR_NOT_FOUND, ERR_DENIED: could not be executed; ERR_IO: could not be set up */
+	int32_t errnum;
+	const char *why;       /* a sentence that says more; NULL: none */
+	struct os_error error; /* the failing call, if there was one */
+	struct pump
+		pump; /* of a child that runs: the caller's, and so are the names of its files */
+};
+
+/* All that is decided of a child before it exists. It is used again. */
+struct plan;
+
+struct plan *plan_open(void);
+void plan_close(struct plan *p);
+/* Of the child that it became, before it does anything; 0: none. In any thread. */
+int32_t plan_pid(const struct plan *p);
+
+/* Whether `user` need not be looked up for this plan. */
+bool launch_knows(const struct launcher *l, const struct plan *p, const char *user);
+/* Who is looked up next. */
+void launch_ask(struct plan *p, const char *user);
+/* May block for as long as a directory server does; in any thread, while nobody else uses the plan. */
+void launch_look_up(struct plan *p);
+/* Its files, its groups, its user, who is known. `spawn` must stay until it is launched. False: it can not be, and `out` says why. */
+bool launch_prepare(struct launcher *l, const struct spawn *spawn, struct plan *p,
+		    struct launched *out);
+/* Blocks until the child has called exec, or could not. The child dies with the thread that this is called in. */
+struct launched launch(struct plan *p);
+
+#endif

@@ -1,0 +1,129 @@
+#include "sched/keeper/os/self_test_run.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "sched/proto/exec_options.h"
+
+/* `true` ends within milliseconds unless the machine stalls. */
+#define EXIT_TIMEOUT_MS 5000
+#define TRIAL_MEMORY    (UINT64_C(1) << 30)
+#define TRIAL_CPU       10u /* percent; cgroup v1 refuses more than the parent has */
+#define TRIAL_PROCESSES 64u
+
+enum outcome { TRIAL_WORKED, TRIAL_FAILED, TRIAL_INCONCLUSIVE };
+
+struct path {
+	char s[KEEPER_TEXT_MAX + 32];
+};
+
+static struct path join(const char *directory, const char *name)
+{
+	struct path path = {""};
+
+	if (directory[0] != '\0')
+		snprintf(path.s, sizeof(path.s), "%s/%s", directory, name);
+	return path;
+}
+
+static enum outcome await_exit(pid_t pid, struct os_error *error)
+{
+	int status = 0;
+
+	for (int ms = 0; waitpid(pid, &status, WNOHANG) == 0; ms++) {
+		if (ms == EXIT_TIMEOUT_MS) {
+			kill(pid, SIGKILL);
+			errno = ETIMEDOUT;
+			os_error_set(error, "waitpid", "");
+			return TRIAL_INCONCLUSIVE;
+		}
+		poll(NULL, 0, 1);
+	}
+	if (status == 0)
+		return TRIAL_WORKED;
+	snprintf(error->text, sizeof(error->text), "the trial process `true` ended with %s %d",
+		 WIFSIGNALED(status) ? "signal" : "exit code",
+		 WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status));
+	return TRIAL_FAILED;
+}
+
+static enum outcome launch_and_wait(struct launcher *launcher, const struct spawn *spawn,
+				    struct os_error *error)
+{
+	struct plan *plan = plan_open();
+	struct launched launched;
+
+	if (launch_prepare(launcher, spawn, plan, &launched))
+		launched = launch(plan);
+	plan_close(plan);
+	*error = launched.error;
+	if (launched.err == ERR_NOT_FOUND)
+		return TRIAL_WORKED; /* an image without coreutils: all steps before exec succeeded */
+	if (launched.err != OK)
+		return os_error_is_transient(launched.errnum) ? TRIAL_INCONCLUSIVE : TRIAL_FAILED;
+	enum outcome outcome = await_exit(launched.pid, error);
+	pump_close(&launched.pump);
+	return outcome;
+}
+
+static enum outcome try_once(struct launcher *launcher, const struct controllers *controllers,
+			     const char *cgroup, const char *data_dir, struct os_error *error)
+{
+	const struct path work = join(data_dir, "spool/.trial/work"),
+			  out = join(data_dir, "spool/.trial/out"),
+			  err = join(data_dir, "spool/.trial/err"),
+			  slot = join(cgroup, "slot-trial");
+	const uint32_t limits = controllers_hold(controllers);
+	const struct spawn spawn = {.argv = (const char *const[]){"true", NULL},
+				    .env = (const char *const[]){NULL},
+				    .directory = work.s,
+				    .user = "",
+				    .out = out.s,
+				    .err = err.s,
+				    .cgroup = slot.s,
+				    .by_us = UINT64_MAX,
+				    .fresh = true,
+				    .memory = limits & HOLDS_MEMORY ? TRIAL_MEMORY : 0,
+				    .cpu_percent = limits & HOLDS_CPU ? TRIAL_CPU : 0,
+				    .processes = limits & HOLDS_PROCESSES ? TRIAL_PROCESSES : 0};
+	enum outcome outcome = launch_and_wait(launcher, &spawn, error);
+
+	unlink(out.s);
+	unlink(err.s);
+	unlink(join(data_dir, "spool/.trial/status").s); /* a reused directory may have one */
+	rmdir(work.s);
+	rmdir(join(data_dir, "spool/.trial").s);
+	rmdir(slot.s);
+	return outcome;
+}
+
+struct self_test trial_run(struct launcher *launcher, struct controllers *controllers, char *cgroup,
+			   const char *data_dir)
+{
+	struct self_test test = {.result = SELF_TEST_PASSED};
+	struct os_error error;
+	enum outcome outcome;
+
+	while ((outcome = try_once(launcher, controllers, cgroup, data_dir, &error)) ==
+	       TRIAL_FAILED) {
+		if (controllers_hold(controllers) != 0) {
+			controllers_leave(controllers);
+			*controllers = (struct controllers){0};
+			test = self_test_of(SELF_TEST_DEGRADED, "jobs run without kernel limits",
+					    error.text);
+		} else if (cgroup[0] != '\0') {
+			cgroup[0] = '\0';
+			test = self_test_of(SELF_TEST_DEGRADED, TRIAL_NO_CGROUPS, error.text);
+		} else {
+			return self_test_of(SELF_TEST_FAILED, "cannot start jobs", error.text);
+		}
+	}
+	/* A shortage ends by itself, and until then each job is refused with its cause. */
+	if (outcome == TRIAL_INCONCLUSIVE && test.result == SELF_TEST_PASSED)
+		return self_test_of(SELF_TEST_NONE, "self-test skipped", error.text);
+	return test;
+}

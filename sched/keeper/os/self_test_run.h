@@ -1,0 +1,15 @@
+/* The keeper's self-test: launch a trial process exactly as a job is launched, and fall back until that works. */
+#ifndef SCHED_KEEPER_OS_SELF_TEST_RUN_H
+#define SCHED_KEEPER_OS_SELF_TEST_RUN_H
+
+#include "sched/keeper/os/exec.h"
+#include "sched/proto/self_test.h"
+
+#define TRIAL_NO_CGROUPS "jobs run without cgroups"
+
+/* Try with every limit, then without limits, then without a cgroup. What had to be given up is cleared in `controllers`
+ * (the launcher's) and `cgroup` (the parent of the slots, or ""). Blocks; call before any job starts. */
+struct self_test trial_run(struct launcher *launcher, struct controllers *controllers, char *cgroup,
+			   const char *data_dir);
+
+#endif

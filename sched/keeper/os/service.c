@@ -1,0 +1,145 @@
+#include "sched/keeper/os/service.h"
+
+#include <errno.h>
+#include <grp.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <systemd/sd-daemon.h>
+#include <unistd.h>
+
+#include "core/base/must.h"
+
+/* The agent sends right after it connects. */
+#define RECEIVE_TIMEOUT_S 10
+
+struct fd_control {
+	_Alignas(struct cmsghdr) char space[CMSG_SPACE(sizeof(int))];
+};
+
+static bool send_request(int fd, char *const *argv, int listen_fd)
+{
+	struct iovec parts[KEEPER_SERVICE_ARGS_MAX];
+	struct fd_control control = {0};
+	struct msghdr message = {
+		.msg_iov = parts, .msg_control = &control, .msg_controllen = sizeof(control)};
+	struct cmsghdr *header = (struct cmsghdr *)&control;
+
+	for (; *argv != NULL; argv++) {
+		must(message.msg_iovlen < KEEPER_SERVICE_ARGS_MAX);
+		parts[message.msg_iovlen++] = (struct iovec){*argv, strlen(*argv) + 1};
+	}
+	header->cmsg_level = SOL_SOCKET;
+	header->cmsg_type = SCM_RIGHTS;
+	header->cmsg_len = CMSG_LEN(sizeof(listen_fd));
+	memcpy(CMSG_DATA(header), &listen_fd, sizeof(listen_fd));
+	return sendmsg(fd, &message, MSG_NOSIGNAL) >= 0;
+}
+
+bool keeper_service_request(const char *socket_path, char *const *argv, int listen_fd,
+			    struct os_error *error)
+{
+	struct sockaddr_un to = {.sun_family = AF_UNIX};
+	int fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+	bool sent = true;
+
+	if (fd < 0)
+		return os_error_set(error, "socket", "");
+	snprintf(to.sun_path, sizeof(to.sun_path), "%s", socket_path);
+	if (connect(fd, (const struct sockaddr *)&to, sizeof(to)) != 0)
+		sent = os_error_set(error, "connect", socket_path);
+	else if (!send_request(fd, argv, listen_fd))
+		sent = os_error_set(error, "sendmsg", socket_path);
+	close(fd);
+	return sent;
+}
+
+static bool take_groups(int fd)
+{
+	socklen_t size = NGROUPS_MAX * sizeof(gid_t);
+	gid_t *groups = malloc(size);
+
+	must(groups != NULL);
+	bool taken = getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, groups, &size) == 0 &&
+		     setgroups(size / sizeof(gid_t), groups) == 0;
+	free(groups);
+	return taken;
+}
+
+static bool become_peer(int fd, struct delegation *cgroup, struct os_error *error)
+{
+	struct ucred peer;
+	socklen_t size = sizeof(peer);
+
+	if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &size) != 0)
+		return os_error_set(error, "getsockopt SO_PEERCRED", "");
+	*cgroup = delegation_claim(peer.uid, peer.gid);
+	if (geteuid() != 0 && geteuid() == peer.uid)
+		return true; /* the unit was given a User= */
+	if (!take_groups(fd))
+		return os_error_set(error, "setgroups", "");
+	for (int cap = 0; peer.uid != 0 && prctl(PR_CAPBSET_DROP, cap, 0, 0, 0) == 0; cap++)
+		;
+	if (setresgid(peer.gid, peer.gid, peer.gid) != 0)
+		return os_error_set(error, "setresgid", "");
+	return setresuid(peer.uid, peer.uid, peer.uid) == 0 || os_error_set(error, "setresuid", "");
+}
+
+bool keeper_service_decode(struct keeper_service *service, size_t len)
+{
+	must(len <= sizeof(service->text));
+	if (len == 0 || service->text[len - 1] != '\0')
+		return false;
+	service->argc = 0;
+	for (char *at = service->text; at < service->text + len; at += strlen(at) + 1) {
+		if (service->argc == KEEPER_SERVICE_ARGS_MAX)
+			return false;
+		service->argv[service->argc++] = at;
+	}
+	service->argv[service->argc] = NULL;
+	return true;
+}
+
+static bool receive_request(int fd, struct keeper_service *out, struct os_error *error)
+{
+	const struct timeval timeout = {.tv_sec = RECEIVE_TIMEOUT_S};
+	struct iovec text = {out->text, sizeof(out->text)};
+	struct fd_control control;
+	struct msghdr message = {.msg_iov = &text,
+				 .msg_iovlen = 1,
+				 .msg_control = &control,
+				 .msg_controllen = sizeof(control)};
+
+	(void)setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof(timeout));
+	ssize_t len = recvmsg(fd, &message, MSG_CMSG_CLOEXEC);
+	if (len < 0)
+		return os_error_set(error, "recvmsg", "");
+	const struct cmsghdr *header = CMSG_FIRSTHDR(&message);
+	if (header == NULL || header->cmsg_type != SCM_RIGHTS ||
+	    header->cmsg_len != CMSG_LEN(sizeof(int)) || (message.msg_flags & MSG_TRUNC) ||
+	    !keeper_service_decode(out, (size_t)len)) {
+		errno = EBADMSG;
+		return os_error_set(error, "recvmsg", "");
+	}
+	memcpy(&out->listen_fd, CMSG_DATA(header), sizeof(int));
+	return true;
+}
+
+bool keeper_service_accept(struct keeper_service *out, struct os_error *error)
+{
+	if (sd_listen_fds(true) != 1) {
+		snprintf(error->text, sizeof(error->text), "not started by witan-keeper@.socket");
+		return false;
+	}
+	out->activation_fd = SD_LISTEN_FDS_START;
+	int fd = accept4(out->activation_fd, NULL, NULL, SOCK_CLOEXEC);
+	if (fd < 0)
+		return os_error_set(error, "accept", "");
+	bool accepted = become_peer(fd, &out->cgroup, error) && receive_request(fd, out, error);
+	close(fd);
+	return accepted;
+}

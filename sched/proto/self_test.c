@@ -1,0 +1,49 @@
+#include "sched/proto/self_test.h"
+
+#include <stdio.h>
+
+#include "core/base/must.h"
+#include "core/base/text.h"
+
+enum { FIELDS = 2 };
+
+struct self_test self_test_of(enum self_test_result result, const char *consequence,
+			      const char *cause)
+{
+	struct self_test test = {.result = result};
+
+	snprintf(test.detail, sizeof(test.detail), "%s: %s", consequence, cause);
+	return test;
+}
+
+const char *self_test_result_name(enum self_test_result result)
+{
+	static const char *const names[] = {
+		[SELF_TEST_NONE] = "none",
+		[SELF_TEST_PASSED] = "passed",
+		[SELF_TEST_DEGRADED] = "degraded",
+		[SELF_TEST_FAILED] = "failed",
+	};
+
+	must(result <= SELF_TEST_FAILED);
+	return names[result];
+}
+
+void self_test_encode(struct pack *p, const struct self_test *test)
+{
+	pack_array(p, FIELDS);
+	pack_u64(p, test->result);
+	pack_str(p, test->detail);
+}
+
+void self_test_decode(struct unpack *u, struct self_test *out)
+{
+	uint32_t count = unpack_array(u, FIELDS);
+	uint32_t result = unpack_u32(u);
+
+	out->result = result <= SELF_TEST_FAILED ? (enum self_test_result)result : SELF_TEST_NONE;
+	unpack_str(u, out->detail, sizeof(out->detail));
+	text_clean(out->detail, false);
+	if (unpack_err(u) == OK)
+		unpack_rest(u, count - FIELDS);
+}

@@ -1,0 +1,34 @@
+/* The result of a keeper's trial launch, as the keeper sends it to the agent and the agent to the director. */
+#ifndef SCHED_PROTO_SELF_TEST_H
+#define SCHED_PROTO_SELF_TEST_H
+
+#include "core/base/pack.h"
+
+/* Fits the WHY column of `witan workers`. Part of the wire format. */
+#define SELF_TEST_DETAIL_MAX 224u
+
+/* The values are part of the wire format. */
+enum self_test_result {
+	SELF_TEST_NONE, /* an older keeper, or the machine was out of a resource at the time */
+	SELF_TEST_PASSED,
+	SELF_TEST_DEGRADED, /* jobs run, with a fallback */
+	SELF_TEST_FAILED,   /* no job can run */
+};
+
+/* In a status, in place of a result's name: the keeper has not answered. */
+#define SELF_TEST_PENDING "pending"
+
+struct self_test {
+	enum self_test_result result;
+	char detail
+		[SELF_TEST_DETAIL_MAX]; /* the consequence, the failing call and its path; or "" */
+};
+
+struct self_test self_test_of(enum self_test_result result, const char *consequence,
+			      const char *cause);
+const char *self_test_result_name(enum self_test_result result);
+void self_test_encode(struct pack *p, const struct self_test *test);
+/* A result that only a later version knows decodes as SELF_TEST_NONE. */
+void self_test_decode(struct unpack *u, struct self_test *out);
+
+#endif

@@ -1,0 +1,143 @@
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include <stdio.h>
+#include <string.h>
+
+#include "cli/format/listing_reader.h"
+
+struct listing {
+	struct buffer packed;
+	struct grid grid;
+};
+
+/* Rows of id, state, since_s, incarnation: "a alive 3 1". */
+static void list(struct listing *l, const char *const *rows, bool ids)
+{
+	const char *const names[] = {ids ? "id" : "target", "state", "since_s", "+incarnation",
+				     NULL};
+	struct sheet s;
+
+	sheet_init(&s, names, 4096);
+	for (; *rows; rows++) {
+		char cell[4][16];
+
+		assert_int_equal(
+			sscanf(*rows, "%15s %15s %15s %15s", cell[0], cell[1], cell[2], cell[3]),
+			4);
+		for (int i = 0; i < 4; i++)
+			sheet_text(&s, cell[i]);
+	}
+	buffer_init(&l->packed, 4096);
+	assert_int_equal(sheet_put(&s, &l->packed), OK);
+	assert_int_equal(grid_read(buffer_bytes(&l->packed), &l->grid), OK);
+	sheet_fini(&s);
+}
+
+static void note(void *with, enum grid_change change, const struct grid *g, uint32_t row)
+{
+	char *said = with, id[16];
+
+	(void)grid_cell_text(grid_cell(g, row, 0), id, sizeof(id));
+	snprintf(said + strlen(said), 64 - strlen(said), "%c%s ", "+~-"[change], id);
+}
+
+static void differ(const char *const *before, const char *const *now, bool ids, bool wide,
+		   const char *wanted)
+{
+	struct listing a, b;
+	char said[64] = "";
+
+	list(&a, before, ids);
+	list(&b, now, ids);
+	grid_compare(&a.grid, &b.grid, wide, note, said);
+	assert_string_equal(said, wanted);
+	grid_fini(&a.grid);
+	grid_fini(&b.grid);
+	buffer_fini(&a.packed);
+	buffer_fini(&b.packed);
+}
+
+static const char *const first[] = {"a alive 3 1", "b alive 3 1", "c alive 3 1", NULL};
+
+static void that_time_has_passed_is_no_difference(void **state)
+{
+	const char *const later[] = {"a alive 4 1", "b alive 4 2", "c alive 4 1", NULL};
+
+	(void)state;
+	differ(first, later, true, false, "");
+	differ(first, later, true, true, "~b ");
+}
+
+static void rows_come_change_and_go_in_any_order(void **state)
+{
+	const char *const later[] = {"c left 0 1", "d alive 0 1", "a alive 4 1", NULL};
+	const char *const none[] = {NULL};
+
+	(void)state;
+	differ(first, later, true, false, "~c +d -b ");
+	differ(first, none, true, false, "-a -b -c ");
+	differ(none, first, true, false, "+a +b +c ");
+}
+
+static void without_an_id_one_that_differs_is_another(void **state)
+{
+	const char *const later[] = {"a alive 4 1", "b left 4 1", "c alive 4 1", NULL};
+
+	(void)state;
+	differ(first, later, false, false, "+b -b ");
+}
+
+static void a_sheet_cut_short_is_refused(void **state)
+{
+	struct listing a;
+	struct grid g;
+
+	(void)state;
+	list(&a, first, true);
+	for (size_t len = 0; len < a.packed.len; len++)
+		assert_int_not_equal(grid_read(bytes_of(a.packed.at, len), &g), OK);
+	grid_fini(&a.grid);
+	buffer_fini(&a.packed);
+}
+
+static uint32_t namer_of(const char *const *columns)
+{
+	struct listing l;
+	struct sheet s;
+
+	sheet_init(&s, columns, 4096);
+	buffer_init(&l.packed, 4096);
+	assert_int_equal(sheet_put(&s, &l.packed), OK);
+	sheet_fini(&s);
+	assert_int_equal(grid_read(buffer_bytes(&l.packed), &l.grid), OK);
+	uint32_t column = grid_namer(&l.grid);
+	grid_fini(&l.grid);
+	buffer_fini(&l.packed);
+	return column;
+}
+
+static void a_row_is_named_by_its_id_or_what_stands_first(void **state)
+{
+	(void)state;
+	assert_int_equal(namer_of((const char *const[]){"view", "address", "id", NULL}), 2);
+	assert_int_equal(namer_of((const char *const[]){"number", "what", "+id", NULL}), 0);
+	assert_int_equal(namer_of((const char *const[]){"NAME", "POLICY", NULL}), 0);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_sheet_cut_short_is_refused),
+		cmocka_unit_test(that_time_has_passed_is_no_difference),
+		cmocka_unit_test(rows_come_change_and_go_in_any_order),
+		cmocka_unit_test(without_an_id_one_that_differs_is_another),
+		cmocka_unit_test(a_row_is_named_by_its_id_or_what_stands_first),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,260 @@
+/* Where a call goes, and what its caller hears when it goes nowhere. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "core/base/must.h"
+#include "core/proto/frame_types.h"
+#include "net/rpc/router.h"
+
+#define SECOND UINT64_C(1000000)
+
+struct world {
+	struct api *api;
+	struct outbox *outbox;
+	struct api_map map;
+	uint64_t now_us;
+};
+
+static struct id node(uint8_t n)
+{
+	return (struct id){{n}};
+}
+
+static struct peer peer(uint8_t n)
+{
+	return (struct peer){.id = node(n), .addr = addr_v4(10, 0, 0, n, 8081)};
+}
+
+static int set_up(void **state)
+{
+	static struct world w;
+
+	w = (struct world){.api = api_open(1), .outbox = outbox_open(), .now_us = SECOND};
+	w.map.self = node(1);
+	w.map.schedules = true;
+	*state = &w;
+	return 0;
+}
+
+static int tear_down(void **state)
+{
+	struct world *w = *state;
+
+	api_close(w->api);
+	outbox_close(w->outbox);
+	return 0;
+}
+
+static enum api_where route(struct world *w, const struct call *call)
+{
+	struct event e = {.kind = EVENT_FRAME, .now_us = w->now_us};
+
+	e.frame.peer = (struct peer){.link = 9};
+	e.frame.purpose = PURPOSE_LOCAL;
+	e.frame.type = FRAME_CALL;
+	e.frame.request = 7;
+	outbox_clear(w->outbox);
+	return api_route(w->api, &e, call, &w->map, w->outbox);
+}
+
+/* One asks for the jobs, after so many hops. The frame that this brought, and to whom. */
+static const struct effect *ask(struct world *w, uint8_t hops)
+{
+	const struct call call = {.verb = CALL_JOBS, .hops = hops};
+
+	assert_int_equal(route(w, &call), API_DONE);
+	assert_int_equal(outbox_count(w->outbox), 1);
+	return outbox_at(w->outbox, 0);
+}
+
+static void assert_refused(const struct effect *e, const char *why)
+{
+	struct answer a;
+
+	assert_int_equal(e->post.type, FRAME_ANSWER);
+	assert_int_equal(e->post.request, 7);
+	assert_int_equal(answer_get(e->post.body, &a), OK);
+	assert_int_equal(a.code, EXIT_NO_DIRECTOR);
+	assert_int_equal(a.why.len, strlen(why));
+	assert_memory_equal(a.why.at, why, a.why.len);
+}
+
+static void assert_passed_on(const struct effect *e, uint8_t to, uint8_t hops)
+{
+	struct call c;
+
+	assert_int_equal(e->post.type, FRAME_CALL);
+	assert_true(id_same(e->post.peer.id, node(to)));
+	assert_int_equal(call_get(e->post.body, &c), OK);
+	assert_int_equal(c.hops, hops);
+}
+
+static void link_is(struct world *w, uint8_t n, enum purpose purpose, bool up)
+{
+	struct event e = {.kind = EVENT_LINK, .now_us = w->now_us};
+
+	e.link.peer = peer(n);
+	e.link.purpose = purpose;
+	e.link.up = up;
+	api_step(w->api, &e, w->outbox);
+}
+
+static void who_knows_neither_director_nor_anybody_says_that_there_is_none(void **state)
+{
+	assert_refused(ask(*state, 0), "no director now");
+}
+
+static void a_call_does_not_go_round_for_ever(void **state)
+{
+	struct world *w = *state;
+
+	w->map.relay = peer(2);
+	assert_refused(ask(w, CALL_HOPS_MAX), "no director now");
+}
+
+static void who_knows_why_nobody_directs_says_it(void **state)
+{
+	struct world *w = *state;
+
+	w->map.why = "no quorum";
+	assert_refused(ask(w, 0), "no quorum");
+	w->map.relay = peer(2);
+	assert_passed_on(ask(w, 0), 2, 1);
+	link_is(w, 2, PURPOSE_RPC, false);
+	assert_refused(outbox_at(w->outbox, outbox_count(w->outbox) - 1), "no quorum");
+}
+
+static void who_knows_no_director_asks_through_another(void **state)
+{
+	struct world *w = *state;
+
+	w->map.relay = peer(2);
+	assert_passed_on(ask(w, 0), 2, 1);
+	w->map.director = peer(3);
+	assert_passed_on(ask(w, 1), 3, 2);
+}
+
+static void a_scheduler_answers_for_another_unless_that_is_named(void **state)
+{
+	struct world *w = *state;
+	struct call call = {.verb = CALL_DIRECTOR};
+
+	w->map.director = w->map.named = peer(3);
+	assert_int_equal(route(w, &call), API_HERE);
+	call.node = node(1);
+	assert_int_equal(route(w, &call), API_HERE);
+	call.node = node(3);
+	assert_int_equal(route(w, &call), API_DONE);
+	assert_passed_on(outbox_at(w->outbox, 0), 3, 1);
+}
+
+static void answered(struct world *w, uint8_t n, uint64_t request)
+{
+	struct event e = {.kind = EVENT_FRAME, .now_us = w->now_us};
+
+	e.frame.peer = peer(n);
+	e.frame.purpose = PURPOSE_RPC;
+	e.frame.type = FRAME_ANSWER;
+	e.frame.request = request;
+	outbox_clear(w->outbox);
+	api_step(w->api, &e, w->outbox);
+}
+
+/* A director may still hold a call of the node that was killed, and answer it to the one that started since. */
+static void an_answer_to_an_earlier_life_is_nobodys(void **state)
+{
+	struct world *w = *state;
+	uint64_t before, now;
+
+	w->map.director = peer(3);
+	before = ask(w, 0)->post.request;
+	api_close(w->api);
+	w->api = api_open(2);
+	now = ask(w, 0)->post.request;
+	answered(w, 3, before);
+	assert_int_equal(outbox_count(w->outbox), 0);
+	answered(w, 3, now);
+	assert_int_equal(outbox_count(w->outbox), 1);
+	assert_int_equal(outbox_at(w->outbox, 0)->post.request, 7);
+}
+
+static void whoever_waits_for_a_node_that_goes_hears_of_it_once(void **state)
+{
+	struct world *w = *state;
+
+	w->map.director = peer(3);
+	ask(w, 0);
+	outbox_clear(w->outbox);
+	link_is(w, 2, PURPOSE_RPC, false);
+	assert_int_equal(outbox_count(w->outbox), 0);
+	link_is(w, 3, PURPOSE_RPC, false);
+	link_is(w, 3, PURPOSE_RPC, false);
+	assert_int_equal(outbox_count(w->outbox), 1);
+	assert_refused(outbox_at(w->outbox, 0), "the node that was asked can not be reached");
+}
+
+static void who_waits_for_a_director_that_has_a_successor_is_told_to_ask_again(void **state)
+{
+	struct world *w = *state;
+	struct event wake = {.kind = EVENT_WAKE, .now_us = 2 * SECOND};
+
+	w->map.director = peer(3);
+	ask(w, 0);
+	outbox_clear(w->outbox);
+	api_replaced(w->api, node(2), w->now_us);
+	assert_true(api_deadline_us(w->api) > 30 * SECOND);
+	api_replaced(w->api, node(3), w->now_us);
+	assert_int_equal(api_deadline_us(w->api), wake.now_us);
+	api_step(w->api, &wake, w->outbox);
+	assert_int_equal(outbox_count(w->outbox), 1);
+	assert_refused(outbox_at(w->outbox, 0), "another node directs now: ask again");
+}
+
+static void who_could_not_be_reached_is_away_until_it_is_heard_or_for_a_while(void **state)
+{
+	struct world *w = *state;
+
+	assert_false(api_is_away(w->api, node(2), w->now_us));
+	link_is(w, 2, PURPOSE_RPC, false);
+	link_is(w, 3, PURPOSE_BULK, false);
+	assert_true(api_is_away(w->api, node(2), w->now_us));
+	link_is(w, 2, PURPOSE_RPC, true);
+	assert_false(api_is_away(w->api, node(2), w->now_us));
+	assert_true(api_is_away(w->api, node(3), w->now_us));
+	assert_false(api_is_away(w->api, node(3), w->now_us + 10 * SECOND));
+}
+
+static void of_many_that_are_away_the_latest_are_known(void **state)
+{
+	struct world *w = *state;
+
+	for (uint8_t n = 10; n < 100; n++, w->now_us++)
+		link_is(w, n, PURPOSE_RPC, false);
+	assert_false(api_is_away(w->api, node(10), w->now_us));
+	for (uint8_t n = 90; n < 100; n++)
+		assert_true(api_is_away(w->api, node(n), w->now_us));
+}
+
+int main(void)
+{
+#define T(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+	const struct CMUnitTest tests[] = {
+		T(who_knows_neither_director_nor_anybody_says_that_there_is_none),
+		T(a_call_does_not_go_round_for_ever),
+		T(who_knows_why_nobody_directs_says_it),
+		T(who_knows_no_director_asks_through_another),
+		T(a_scheduler_answers_for_another_unless_that_is_named),
+		T(an_answer_to_an_earlier_life_is_nobodys),
+		T(whoever_waits_for_a_node_that_goes_hears_of_it_once),
+		T(who_waits_for_a_director_that_has_a_successor_is_told_to_ask_again),
+		T(who_could_not_be_reached_is_away_until_it_is_heard_or_for_a_while),
+		T(of_many_that_are_away_the_latest_are_known),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,119 @@
+/* Where a child begins: its files and its directory, whatever somebody removed. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include <cmocka.h>
+#include <errno.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "core/os/clock.h"
+#include "sched/proto/keeper_protocol.h"
+#include "test/unit/sched/launch_place.h"
+
+enum { LATE = 200 }; /* one of some hundred was */
+
+struct world {
+	struct place place;
+	struct plan *plan;
+};
+
+static int set_up(void **state)
+{
+	struct world *w = calloc(1, sizeof(*w));
+
+	must(w != NULL);
+	place_open(&w->place);
+	w->plan = plan_open();
+	*state = w;
+	return 0;
+}
+
+static int tear_down(void **state)
+{
+	struct world *w = *state;
+
+	plan_close(w->plan);
+	place_close(&w->place);
+	free(w);
+	return 0;
+}
+
+static struct launched start_by(struct world *w, const char *script, bool goes_on, uint64_t by_us)
+{
+	const char *const argv[] = {"/bin/sh", "-c", script, NULL};
+	struct spawn spawn = place_spawn(&w->place, argv);
+	struct launched launched;
+
+	spawn.by_us = by_us;
+	spawn.goes_on = goes_on;
+	if (launch_prepare(w->place.launcher, &spawn, w->plan, &launched))
+		launched = launch(w->plan);
+	return launched;
+}
+
+static struct launched start(struct world *w, const char *script, bool goes_on)
+{
+	return start_by(w, script, goes_on, UINT64_MAX);
+}
+
+static int code_of(struct launched launched)
+{
+	int status;
+
+	assert_int_equal(launched.err, OK);
+	assert_int_equal(waitpid(launched.pid, &status, 0), launched.pid);
+	pump_close(&launched.pump);
+	return WEXITSTATUS(status);
+}
+
+static void a_spool_that_somebody_removed_is_made_again(void **state)
+{
+	struct world *w = *state;
+	struct stat s;
+
+	assert_int_equal(code_of(start(w, "echo out; exit 7", false)), 7);
+	assert_int_equal(stat(w->place.out, &s), 0);
+	assert_int_equal(s.st_size, 4);
+}
+
+static void where_a_step_goes_on_the_directory_must_be_there(void **state)
+{
+	struct world *w = *state;
+
+	assert_string_equal(start(w, "exit 7", true).why, KEEPER_WHY_DIRECTORY);
+	assert_int_equal(access(w->place.directory, F_OK), -1);
+	assert_int_equal(code_of(start(w, ": >made", false)), 0);
+	assert_int_equal(code_of(start(w, "test -e made && exit 8", true)), 8);
+}
+
+/* Its time is over before it is born. */
+static void what_is_too_late_is_never_said_to_have_begun(void **state)
+{
+	struct world *w = *state;
+
+	for (int i = 0; i < LATE; i++) {
+		struct launched launched = start_by(w, "exit 7", false, clock_now_us() - 1);
+
+		assert_int_equal(launched.err, ERR_IO);
+		assert_int_equal(launched.errnum, ETIMEDOUT);
+	}
+}
+
+#define WITH_LAUNCHER(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		WITH_LAUNCHER(a_spool_that_somebody_removed_is_made_again),
+		WITH_LAUNCHER(where_a_step_goes_on_the_directory_must_be_there),
+		WITH_LAUNCHER(what_is_too_late_is_never_said_to_have_begun),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
