@@ -58,6 +58,9 @@ bool unpack_nil(struct unpack *u);
 struct bytes unpack_raw(struct unpack *u, size_t max);
 /* Skips `count` whole elements, nested ones included, to a depth of PACK_DEPTH_MAX. */
 void unpack_rest(struct unpack *u, uint32_t count);
+/* Finish a top-level record: skip its `unknown` trailing fields and reject any bytes after it. Returns the first error.
+ * After an error `unknown` is ignored, so `count - known` may wrap. */
+MUST_USE enum err unpack_end(struct unpack *u, uint32_t unknown);
 
 /* Writing. A pack appends to a buffer; when the buffer is full the pack goes bad and pack_err() says ERR_FULL. */
 struct pack {

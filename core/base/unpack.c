@@ -375,3 +375,11 @@ struct bytes unpack_raw(struct unpack *u, size_t max)
 	}
 	return bytes_of(from, len);
 }
+
+enum err unpack_end(struct unpack *u, uint32_t unknown)
+{
+	unpack_rest(u, unknown);
+	if (!unpack_done(u))
+		unpack_refuse(u, ERR_MALFORMED);
+	return u->err;
+}

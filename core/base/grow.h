@@ -1,0 +1,28 @@
+/* Growth of heap arrays. */
+#ifndef CORE_BASE_GROW_H
+#define CORE_BASE_GROW_H
+
+#include <stddef.h>
+
+/* Make `items` hold at least `needed` elements. `capacity` starts at `initial` and doubles. New elements are not
+ * initialized, and pointers into the array become invalid. The caller bounds `needed`; running out of memory aborts.
+ * Arguments are evaluated more than once.
+ *
+ *     GROW(queue->items, queue->capacity, queue->count + 1, 16);
+ *     queue->items[queue->count++] = item; */
+#define GROW(items, capacity, needed, initial)                                                     \
+	do {                                                                                       \
+		if ((needed) > (capacity)) {                                                       \
+			(capacity) = (__typeof__(capacity))grow_capacity(                          \
+				capacity, needed, initial, (__typeof__(capacity))-1);              \
+			(items) = grow_resize(items, capacity, sizeof(*(items)));                  \
+		}                                                                                  \
+	} while (0)
+
+/* Double `capacity`, or `initial` if that is 0, until it reaches `needed`. The result is at most `max`. */
+size_t grow_capacity(size_t capacity, size_t needed, size_t initial, size_t max);
+
+/* Resize an array to exactly `count` elements, at least one. Never returns NULL. */
+void *grow_resize(void *items, size_t count, size_t item_size);
+
+#endif
