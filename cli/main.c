@@ -88,12 +88,12 @@ int usage_of(const char *command)
 
 		buffer_init(&text, 64u << 10);
 		if (config_help(&text) == OK)
-			printf("\n%.*s", (int)text.len, (const char *)text.at);
+			printf("\n%.*s", (int)text.len, (const char *)text.data);
 		buffer_fini(&text);
 	}
 	if (c->run == run_command || c->run == submit_command || c->run == plan_command)
 		printf("\n%s", run_flags);
-	return EXIT_GOOD;
+	return EXIT_OK;
 }
 
 int version_command(int argc, char **argv)
@@ -101,11 +101,11 @@ int version_command(int argc, char **argv)
 	(void)argc;
 	(void)argv;
 	puts("witan " WITAN_VERSION);
-	return EXIT_GOOD;
+	return EXIT_OK;
 }
 
 /* Words of a command of ours, and what others call it. */
-static const char *known_elsewhere(const char *name)
+static const char *equivalent_command(const char *name)
 {
 	static const char *const words[][2] = {
 		{"cancel", "job cancel ID"},
@@ -139,18 +139,19 @@ static const char *known_elsewhere(const char *name)
 static int unknown(const char *name)
 {
 	const char *words[sizeof(commands) / sizeof(*commands)];
-	const char *elsewhere = known_elsewhere(name);
+	const char *elsewhere = equivalent_command(name);
 	size_t count = 0;
 
 	for (const struct command *c = commands; c->name; c++)
 		words[count++] = c->name;
 	words[count] = NULL;
-	const char *near = nearest(name, words);
+	const char *suggestion = suggest_closest(name, words);
 	if (elsewhere)
 		return fail(EXIT_USAGE, "there is no command `%s`: that is `witan %s`", name,
 			    elsewhere);
-	if (near)
-		return fail(EXIT_USAGE, "there is no command `%s`: did you mean `%s`?", name, near);
+	if (suggestion)
+		return fail(EXIT_USAGE, "there is no command `%s`: did you mean `%s`?", name,
+			    suggestion);
 	return fail(EXIT_USAGE, "there is no command `%s`: see `witan help`", name);
 }
 
@@ -165,23 +166,23 @@ int help_command(int argc, char **argv)
 	puts("\nListings take -o wide|json|jsonl|name; --socket=PATH asks another node of this "
 	     "machine.\n"
 	     "witan help COMMAND says more.");
-	return EXIT_GOOD;
+	return EXIT_OK;
 }
 
 /* What was printed and did not arrive is no success; that a reader has enough needs no word. */
-static int printed(int code)
+static int flush_stdout(int code)
 {
 	struct pollfd reader = {.fd = STDOUT_FILENO};
 
-	if ((fflush(stdout) == 0 && !ferror(stdout)) || code != EXIT_GOOD)
+	if ((fflush(stdout) == 0 && !ferror(stdout)) || code != EXIT_OK)
 		return code;
 	if (poll(&reader, 1, 0) > 0) /* a pipe without one */
-		return EXIT_OTHER;
-	return fail(EXIT_OTHER, "stdout could not be written");
+		return EXIT_ERROR;
+	return fail(EXIT_ERROR, "stdout could not be written");
 }
 
 /* What we open must not take the number of a stream that was closed: it would be written to. */
-static void fill_streams(void)
+static void reserve_standard_fds(void)
 {
 	for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++)
 		if (fcntl(fd, F_GETFD) < 0)
@@ -190,10 +191,10 @@ static void fill_streams(void)
 
 int main(int argc, char **argv)
 {
-	fill_streams();
+	reserve_standard_fds();
 	signal(SIGPIPE, SIG_IGN);
 	if (sodium_init() < 0)
-		return fail(EXIT_OTHER, "libsodium could not start");
+		return fail(EXIT_ERROR, "libsodium could not start");
 	if (argc < 2) {
 		help_command(0, NULL);
 		return EXIT_USAGE;
@@ -208,6 +209,6 @@ int main(int argc, char **argv)
 	if (!c)
 		return unknown(name);
 	if (asked_for_help(c, argc - 2, argv + 2))
-		return printed(usage_of(c->name));
-	return printed(c->run(argc - 2, argv + 2));
+		return flush_stdout(usage_of(c->name));
+	return flush_stdout(c->run(argc - 2, argv + 2));
 }

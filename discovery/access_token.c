@@ -3,72 +3,73 @@
 #include "core/base/limits.h"
 #include "core/base/must.h"
 
-#define SPARE_US    60000000u
-#define LEAST_US    10000000u /* one about to end is used, too: who gave it would give it again */
-#define SECONDS_MAX 86400u
+#define REFRESH_MARGIN_US 60000000u
+#define MIN_USE_US        10000000u /* one about to end is used, too: who gave it would give it again */
+#define LIFETIME_MAX_S    86400u
 
-void bearer_init(struct bearer *b)
+void access_token_init(struct access_token *token)
 {
-	buffer_init(&b->header, FETCH_VALUE_MAX + 32);
-	b->until_us = 0;
-	b->renewed = false;
+	buffer_init(&token->header, FETCH_VALUE_MAX + 32);
+	token->expires_us = 0;
+	token->invalidated = false;
 }
 
-void bearer_fini(struct bearer *b)
+void access_token_fini(struct access_token *token)
 {
-	buffer_fini(&b->header);
+	buffer_fini(&token->header);
 }
 
-static uint64_t number(struct bytes text)
+static uint64_t parse_seconds(struct bytes text)
 {
-	uint64_t v = 0;
+	uint64_t value = 0;
 
-	for (size_t i = 0; i < text.len && v < SECONDS_MAX; i++) {
-		if (text.at[i] < '0' || text.at[i] > '9')
+	for (size_t i = 0; i < text.len && value < LIFETIME_MAX_S; i++) {
+		if (text.data[i] < '0' || text.data[i] > '9')
 			return 0;
-		v = v * 10 + (uint64_t)(text.at[i] - '0');
+		value = value * 10 + (uint64_t)(text.data[i] - '0');
 	}
-	return v < SECONDS_MAX ? v : SECONDS_MAX;
+	return value < LIFETIME_MAX_S ? value : LIFETIME_MAX_S;
 }
 
-bool bearer_take(struct bearer *b, struct bytes token, struct bytes seconds, uint64_t now_us)
+bool access_token_set(struct access_token *token, struct bytes value, struct bytes expires_in,
+		      uint64_t now_us)
 {
-	for (size_t i = 0; i < token.len; i++)
-		if (token.at[i] <= ' ' || token.at[i] > '~')
+	for (size_t i = 0; i < value.len; i++)
+		if (value.data[i] <= ' ' || value.data[i] > '~')
 			return false;
-	if (token.len == 0 || token.len > FETCH_VALUE_MAX)
+	if (value.len == 0 || value.len > FETCH_VALUE_MAX)
 		return false;
-	buffer_clear(&b->header);
-	must(buffer_add(&b->header, BYTES("Authorization: Bearer ")) == OK);
-	must(buffer_add(&b->header, token) == OK);
-	must(buffer_add(&b->header, bytes_of("", 1)) == OK);
-	b->until_us = now_us + number(seconds) * 1000000;
-	if (b->until_us < now_us + SPARE_US + LEAST_US)
-		b->until_us = now_us + SPARE_US + LEAST_US;
+	buffer_clear(&token->header);
+	must(buffer_append(&token->header, BYTES("Authorization: Bearer ")) == OK);
+	must(buffer_append(&token->header, value) == OK);
+	must(buffer_append(&token->header, bytes_of("", 1)) == OK);
+	token->expires_us = now_us + parse_seconds(expires_in) * 1000000;
+	if (token->expires_us < now_us + REFRESH_MARGIN_US + MIN_USE_US)
+		token->expires_us = now_us + REFRESH_MARGIN_US + MIN_USE_US;
 	return true;
 }
 
-void bearer_begin(struct bearer *b)
+void access_token_begin_poll(struct access_token *token)
 {
-	b->renewed = false;
+	token->invalidated = false;
 }
 
-bool bearer_refused(struct bearer *b)
+bool access_token_invalidate(struct access_token *token)
 {
-	bool first = !b->renewed;
+	bool first_rejection = !token->invalidated;
 
-	b->renewed = true;
-	b->until_us = 0;
-	return first;
+	token->invalidated = true;
+	token->expires_us = 0;
+	return first_rejection;
 }
 
-bool bearer_is_good(const struct bearer *b, uint64_t now_us)
+bool access_token_is_valid(const struct access_token *token, uint64_t now_us)
 {
-	return now_us + SPARE_US < b->until_us;
+	return now_us + REFRESH_MARGIN_US < token->expires_us;
 }
 
-const char *bearer_header(const struct bearer *b)
+const char *access_token_header(const struct access_token *token)
 {
-	must(b->header.len > 0);
-	return (const char *)b->header.at;
+	must(token->header.len > 0);
+	return (const char *)token->header.data;
 }

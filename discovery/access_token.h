@@ -6,23 +6,24 @@
 
 #include "core/base/bytes.h"
 
-struct bearer {
+struct access_token {
 	struct buffer header; /* terminated */
-	uint64_t until_us;
-	bool renewed; /* in this round */
+	uint64_t expires_us;
+	bool invalidated; /* in this round */
 };
 
-void bearer_init(struct bearer *b);
-void bearer_fini(struct bearer *b);
+void access_token_init(struct access_token *token);
+void access_token_fini(struct access_token *token);
 /* False where that is no token: it must not end the header and begin another. `seconds` is how long it lives. */
-bool bearer_take(struct bearer *b, struct bytes token, struct bytes seconds, uint64_t now_us);
+bool access_token_set(struct access_token *token, struct bytes value, struct bytes expires_in,
+		      uint64_t now_us);
 /* A round of questions begins. */
-void bearer_begin(struct bearer *b);
+void access_token_begin_poll(struct access_token *token);
 /* It was refused. True: ask for a new one; false: that one was new. */
-bool bearer_refused(struct bearer *b);
+bool access_token_invalidate(struct access_token *token);
 /* It has more than a minute to live: earlier a metadata service gives the same one again. */
-bool bearer_is_good(const struct bearer *b, uint64_t now_us);
-/* `Authorization: Bearer …`, until the next bearer_take. */
-const char *bearer_header(const struct bearer *b);
+bool access_token_is_valid(const struct access_token *token, uint64_t now_us);
+/* `Authorization: Bearer …`, until the next access_token_set. */
+const char *access_token_header(const struct access_token *token);
 
 #endif

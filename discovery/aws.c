@@ -10,118 +10,120 @@
 #include "core/proto/node_info.h"
 #include "discovery/aws_identity.h"
 
-#define API_MS      20000u    /* a page of 1,000 instances is 8 MiB */
-#define NEXT_MAX    4096u     /* the mark of a page */
-#define TASK_ID_MAX 64u       /* 32 hex digits */
-#define SKEW_US     240000000 /* a signature is refused when it is 5 minutes off */
+#define API_TIMEOUT_MS    20000u    /* a page of 1,000 instances is 8 MiB */
+#define NEXT_TOKEN_MAX    4096u     /* the mark of a page */
+#define TASK_ID_MAX       64u       /* 32 hex digits */
+#define CLOCK_SKEW_MAX_US 240000000 /* a signature is refused when it is 5 minutes off */
 
 /* The paths of every list, in this order; where one says nothing the next may. */
 enum {
-	WANT_NODE,
-	WANT_NEXT,
-	WANT_CODE,
-	WANT_WHY,
-	WANT_OTHER_CODE,
-	WANT_OTHER_WHY,
-	WANT_DATE,
-	WANT_AFTER,
-	WANT_NODE_6, /* its IPv6 address; the survey takes the kind that this node has */
-	WANTS
+	FIELD_NODE,
+	FIELD_NEXT_TOKEN,
+	FIELD_CODE,
+	FIELD_MESSAGE,
+	FIELD_ALT_CODE,
+	FIELD_ALT_MESSAGE,
+	FIELD_DATE,
+	FIELD_RETRY_AFTER,
+	FIELD_NODE_IPV6, /* its IPv6 address; the survey takes the kind that this node has */
+	FIELD_COUNT
 };
 
 /* What is being listed:
  *
- *   AWS_INSTANCES --> itself, page by page           AWS_TASKS --> AWS_ADDRESSES --> AWS_TASKS, page by page */
-enum aws_list { AWS_INSTANCES, AWS_TASKS, AWS_ADDRESSES };
+ *   AWS_DESCRIBE_INSTANCES --> itself, page by page           AWS_LIST_TASKS --> AWS_DESCRIBE_TASKS --> AWS_LIST_TASKS, page by page */
+enum aws_action { AWS_DESCRIBE_INSTANCES, AWS_LIST_TASKS, AWS_DESCRIBE_TASKS };
 
 struct aws {
 	struct aws_config config;
-	struct aws_self self;
-	enum aws_list list;
-	bool schedulers;         /* those alone; then all */
-	char next[NEXT_MAX + 1]; /* the mark of the next page; "": the first */
-	uint32_t tasks;          /* in the body */
-	bool bare;               /* no address so far */
-	struct url url, headers, body;
+	struct aws_identity identity;
+	enum aws_action action;
+	bool schedulers_only;                /* those alone; then all */
+	char next_token[NEXT_TOKEN_MAX + 1]; /* the mark of the next page; "": the first */
+	uint32_t task_count;                 /* in the body */
+	bool none_found;                     /* no address so far */
+	struct url_builder url, headers, body;
 	char target[160];
 };
 
-static const char *const actions[] = {"ec2:DescribeInstances", "ecs:ListTasks",
-				      "ecs:DescribeTasks"};
+static const char *const action_names[] = {"ec2:DescribeInstances", "ecs:ListTasks",
+					   "ecs:DescribeTasks"};
 
 /* ---- questions ---- */
 
 /* With what all have in common: a signature, and what else each answer says. */
-static void ask(struct aws *a, struct survey *s, const char *headers, const char *node_6,
-		struct fetch *f)
+static void send_request(struct aws *a, struct poller *poller, const char *headers,
+			 const char *ipv6_path, struct fetch_request *request)
 {
-	const char *service = a->list == AWS_INSTANCES ? "ec2" : "ecs";
-	char sign[AWS_REGION_MAX + 16];
+	const char *service = a->action == AWS_DESCRIBE_INSTANCES ? "ec2" : "ecs";
+	char sigv4[AWS_REGION_MAX + 16];
 
-	aws_self_host(&a->self, service, &a->url);
-	(void)snprintf(sign, sizeof(sign), "aws:amz:%s:%s", a->self.region, service);
+	aws_identity_endpoint(&a->identity, service, &a->url);
+	(void)snprintf(sigv4, sizeof(sigv4), "aws:amz:%s:%s", a->identity.region, service);
 	url_begin(&a->headers, headers);
-	if (a->self.token[0])
+	if (a->identity.session_token[0])
 		url_add(&a->headers, "\nX-Amz-Security-Token: ");
-	url_add(&a->headers, a->self.token);
-	f->url = url_end(&a->url);
-	f->headers = url_end(&a->headers);
-	f->body = buffer_bytes(&a->body.text);
-	f->sign = sign;
-	f->user = a->self.user;
-	f->secret = a->self.secret;
-	fetch_want(f, "@Date");
-	fetch_want(f, "@Retry-After");
-	must(f->wants == WANT_NODE_6);
-	if (node_6)
-		fetch_want(f, node_6);
-	must(f->url && f->headers); /* all of it is bounded */
-	survey_ask(s, f);
+	url_add(&a->headers, a->identity.session_token);
+	request->url = url_end(&a->url);
+	request->headers = url_end(&a->headers);
+	request->body = buffer_bytes(&a->body.text);
+	request->sigv4 = sigv4;
+	request->access_key = a->identity.access_key_id;
+	request->secret_key = a->identity.secret_access_key;
+	fetch_request_add_path(request, "@Date");
+	fetch_request_add_path(request, "@Retry-After");
+	must(request->path_count == FIELD_NODE_IPV6);
+	if (ipv6_path)
+		fetch_request_add_path(request, ipv6_path);
+	must(request->url && request->headers); /* all of it is bounded */
+	poller_request(poller, request);
 }
 
 /* One filter for each tag. */
-static void add_tags(struct url *body, const char *tags, uint32_t *filters)
+static void add_tag_filters(struct url_builder *body, const char *tags, uint32_t *filter_count)
 {
 	struct bytes tag;
 	char text[32];
 
-	while (config_item(&tags, &tag)) {
-		const uint8_t *equals = memchr(tag.at, '=', tag.len);
+	while (config_next_item(&tags, &tag)) {
+		const uint8_t *equals = memchr(tag.data, '=', tag.len);
 
 		must(equals); /* checked when it was set */
-		++*filters;
-		(void)snprintf(text, sizeof(text), "&Filter.%u.Name=tag%%3A", *filters);
+		++*filter_count;
+		(void)snprintf(text, sizeof(text), "&Filter.%u.Name=tag%%3A", *filter_count);
 		url_add(body, text);
-		url_quote(body, bytes_of(tag.at, (size_t)(equals - tag.at)));
-		(void)snprintf(text, sizeof(text), "&Filter.%u.Value.1=", *filters);
+		url_add_escaped(body, bytes_of(tag.data, (size_t)(equals - tag.data)));
+		(void)snprintf(text, sizeof(text), "&Filter.%u.Value.1=", *filter_count);
 		url_add(body, text);
-		url_quote(body, bytes_of(equals + 1, (size_t)(tag.at + tag.len - equals - 1)));
+		url_add_escaped(body,
+				bytes_of(equals + 1, (size_t)(tag.data + tag.len - equals - 1)));
 	}
 }
 
-static void ask_instances(struct aws *a, struct survey *s)
+static void describe_instances(struct aws *a, struct poller *poller)
 {
 #define INSTANCE "DescribeInstancesResponse/reservationSet/item/instancesSet/item/"
-	struct fetch f = fetch_plain("POST", "", API_MS);
-	uint32_t filters = 1;
+	struct fetch_request request = fetch_request_make("POST", "", API_TIMEOUT_MS);
+	uint32_t filter_count = 1;
 
 	url_begin(&a->body, "Action=DescribeInstances&Version=2016-11-15&MaxResults=1000"
 			    "&Filter.1.Name=instance-state-name"
 			    "&Filter.1.Value.1=pending&Filter.1.Value.2=running");
-	add_tags(&a->body, a->config.tags, &filters);
-	if (a->schedulers)
-		add_tags(&a->body, a->config.scheduler_tag, &filters);
-	if (a->next[0])
+	add_tag_filters(&a->body, a->config.tags, &filter_count);
+	if (a->schedulers_only)
+		add_tag_filters(&a->body, a->config.scheduler_tag, &filter_count);
+	if (a->next_token[0])
 		url_add(&a->body, "&NextToken=");
-	url_quote(&a->body, bytes_str(a->next));
-	f.form = FETCH_XML;
-	fetch_want(&f, INSTANCE "privateIpAddress");
-	fetch_want(&f, "DescribeInstancesResponse/nextToken");
-	fetch_want(&f, "Response/Errors/Error/Code");
-	fetch_want(&f, "Response/Errors/Error/Message");
-	fetch_want(&f, "ErrorResponse/Error/Code");
-	fetch_want(&f, "ErrorResponse/Error/Message");
-	ask(a, s, "Content-Type: application/x-www-form-urlencoded", INSTANCE "ipv6Address", &f);
+	url_add_escaped(&a->body, bytes_str(a->next_token));
+	request.format = FETCH_XML;
+	fetch_request_add_path(&request, INSTANCE "privateIpAddress");
+	fetch_request_add_path(&request, "DescribeInstancesResponse/nextToken");
+	fetch_request_add_path(&request, "Response/Errors/Error/Code");
+	fetch_request_add_path(&request, "Response/Errors/Error/Message");
+	fetch_request_add_path(&request, "ErrorResponse/Error/Code");
+	fetch_request_add_path(&request, "ErrorResponse/Error/Message");
+	send_request(a, poller, "Content-Type: application/x-www-form-urlencoded",
+		     INSTANCE "ipv6Address", &request);
 #undef INSTANCE
 }
 
@@ -129,308 +131,318 @@ static void ask_instances(struct aws *a, struct survey *s)
 	"Content-Type: application/x-amz-json-1.1\n"                                               \
 	"X-Amz-Target: AmazonEC2ContainerServiceV20141113."
 
-static void want_of_ecs(struct fetch *f, const char *node)
+static void add_ecs_paths(struct fetch_request *request, const char *node_path)
 {
-	f->form = FETCH_JSON;
-	fetch_want(f, node);
-	fetch_want(f, "nextToken");
-	fetch_want(f, "__type");
-	fetch_want(f, "message");
-	fetch_want(f, "code");
-	fetch_want(f, "Message");
+	request->format = FETCH_JSON;
+	fetch_request_add_path(request, node_path);
+	fetch_request_add_path(request, "nextToken");
+	fetch_request_add_path(request, "__type");
+	fetch_request_add_path(request, "message");
+	fetch_request_add_path(request, "code");
+	fetch_request_add_path(request, "Message");
 }
 
-/* A member of a JSON object; `text` was taken by aws_take, or checked when it was set. */
-static void add_member(struct url *body, const char *name, const char *text)
+/* A member of a JSON object; `text` was taken by aws_copy_checked, or checked when it was set. */
+static void add_json_string(struct url_builder *body, const char *prefix, const char *text)
 {
 	if (!text[0])
 		return;
-	url_add(body, name);
+	url_add(body, prefix);
 	url_add(body, text);
 	url_add(body, "\"");
 }
 
-static void ask_tasks(struct aws *a, struct survey *s)
+static void list_tasks(struct aws *a, struct poller *poller)
 {
-	struct fetch f = fetch_plain("POST", "", API_MS);
+	struct fetch_request request = fetch_request_make("POST", "", API_TIMEOUT_MS);
 
 	url_begin(&a->body, "{\"desiredStatus\":\"RUNNING\",\"maxResults\":100");
-	add_member(&a->body, ",\"cluster\":\"", a->self.cluster);
-	add_member(&a->body, ",\"serviceName\":\"",
-		   a->schedulers ? a->config.scheduler_service : a->config.service);
-	add_member(&a->body, ",\"nextToken\":\"", a->next);
+	add_json_string(&a->body, ",\"cluster\":\"", a->identity.cluster);
+	add_json_string(&a->body, ",\"serviceName\":\"",
+			a->schedulers_only ? a->config.scheduler_service : a->config.service);
+	add_json_string(&a->body, ",\"nextToken\":\"", a->next_token);
 	url_add(&a->body, "}");
-	want_of_ecs(&f, "taskArns/[]");
-	ask(a, s, ECS_HEADERS "ListTasks", NULL, &f);
+	add_ecs_paths(&request, "taskArns/[]");
+	send_request(a, poller, ECS_HEADERS "ListTasks", NULL, &request);
 }
 
 /* Of the tasks that stand in the body already. */
-static void ask_addresses(struct aws *a, struct survey *s)
+static void describe_tasks(struct aws *a, struct poller *poller)
 {
 #define INTERFACE "tasks/[]/containers/[]/networkInterfaces/[]/"
-	struct fetch f = fetch_plain("POST", "", API_MS);
+	struct fetch_request request = fetch_request_make("POST", "", API_TIMEOUT_MS);
 
-	want_of_ecs(&f, INTERFACE "privateIpv4Address");
-	ask(a, s, ECS_HEADERS "DescribeTasks", INTERFACE "ipv6Address", &f);
+	add_ecs_paths(&request, INTERFACE "privateIpv4Address");
+	send_request(a, poller, ECS_HEADERS "DescribeTasks", INTERFACE "ipv6Address", &request);
 #undef INTERFACE
 }
 
-static void ask_list(struct aws *a, struct survey *s)
+static void send_action(struct aws *a, struct poller *poller)
 {
-	if (a->list == AWS_INSTANCES)
-		ask_instances(a, s);
-	else if (a->list == AWS_TASKS)
-		ask_tasks(a, s);
+	if (a->action == AWS_DESCRIBE_INSTANCES)
+		describe_instances(a, poller);
+	else if (a->action == AWS_LIST_TASKS)
+		list_tasks(a, poller);
 	else
-		ask_addresses(a, s);
+		describe_tasks(a, poller);
 }
 
 /* ---- what is refused ---- */
 
 /* A code is one of those, separated by blanks. */
-static bool is_of(struct bytes code, const char *codes)
+static bool code_in(struct bytes code, const char *codes)
 {
 	for (size_t len; *codes; codes += len + (codes[len] == ' ')) {
 		len = strcspn(codes, " ");
-		if (bytes_same(code, bytes_of(codes, len)))
+		if (bytes_equal(code, bytes_of(codes, len)))
 			return true;
 	}
 	return false;
 }
 
 /* By how much our clock is ahead of the answer's. */
-static int64_t ahead_us(const struct survey *s, struct bytes date)
+static int64_t clock_skew_us(const struct poller *poller, struct bytes date)
 {
 	char text[40] = "";
-	uint64_t theirs;
+	uint64_t server_us;
 
 	if (date.len == 0 || date.len >= sizeof(text))
 		return 0;
-	memcpy(text, date.at, date.len);
-	if (text_to_time(text, &theirs) != OK)
+	memcpy(text, date.data, date.len);
+	if (text_to_time(text, &server_us) != OK)
 		return 0;
-	return (int64_t)s->wall_us - (int64_t)theirs;
+	return (int64_t)poller->wall_us - (int64_t)server_us;
 }
 
-static struct bytes code_of(const struct bytes *value)
+static struct bytes error_code(const struct bytes *values)
 {
-	struct bytes code = value[value[WANT_CODE].len > 0 ? WANT_CODE : WANT_OTHER_CODE];
-	const uint8_t *mark = code.len > 0 ? memchr(code.at, '#', code.len) : NULL;
+	struct bytes code = values[values[FIELD_CODE].len > 0 ? FIELD_CODE : FIELD_ALT_CODE];
+	const uint8_t *mark = code.len > 0 ? memchr(code.data, '#', code.len) : NULL;
 
 	/* com.amazonaws.ecs#ThrottlingException */
-	return mark ? bytes_of(mark + 1, (size_t)(code.at + code.len - mark - 1)) : code;
+	return mark ? bytes_of(mark + 1, (size_t)(code.data + code.len - mark - 1)) : code;
 }
 
 /* The quota is the account's, and any part of it may use it up. */
-static bool is_busy(const struct fetched *f, const struct bytes *value)
+static bool is_retryable(const struct fetch_response *response, const struct bytes *values)
 {
-	return f->err == OK &&
-	       (f->status == 429 || f->status >= 500 ||
-		is_of(code_of(value), "RequestLimitExceeded Throttling ThrottlingException "
-				      "RequestThrottled TooManyRequestsException"));
+	return response->err == OK &&
+	       (response->status == 429 || response->status >= 500 ||
+		code_in(error_code(values), "RequestLimitExceeded Throttling ThrottlingException "
+					    "RequestThrottled TooManyRequestsException"));
 }
 
-static void refused(struct aws *a, struct survey *s, const struct fetched *f,
-		    const struct bytes *value)
+static void handle_error(struct aws *a, struct poller *poller,
+			 const struct fetch_response *response, const struct bytes *values)
 {
 	/* What stands for a wrong key may also be a wrong clock. */
-	static const char unsure[] = "AuthFailure RequestExpired SignatureDoesNotMatch "
-				     "InvalidSignatureException";
-	static const char keys[] = "InvalidClientTokenId UnrecognizedClientException ExpiredToken "
-				   "ExpiredTokenException";
-	static const char rights[] = "UnauthorizedOperation AccessDeniedException AccessDenied";
-	struct bytes code = code_of(value);
-	struct bytes why = value[value[WANT_WHY].len > 0 ? WANT_WHY : WANT_OTHER_WHY];
-	int64_t ahead = ahead_us(s, value[WANT_DATE]);
-	struct aws_whose whose = aws_self_whose(&a->self);
+	static const char signature_codes[] = "AuthFailure RequestExpired SignatureDoesNotMatch "
+					      "InvalidSignatureException";
+	static const char credential_codes[] =
+		"InvalidClientTokenId UnrecognizedClientException ExpiredToken "
+		"ExpiredTokenException";
+	static const char permission_codes[] =
+		"UnauthorizedOperation AccessDeniedException AccessDenied";
+	struct bytes code = error_code(values);
+	struct bytes message =
+		values[values[FIELD_MESSAGE].len > 0 ? FIELD_MESSAGE : FIELD_ALT_MESSAGE];
+	int64_t skew_us = clock_skew_us(poller, values[FIELD_DATE]);
+	struct aws_principal principal = aws_identity_principal(&a->identity);
 
 	if (code.len == 0) {
-		survey_fail_fetched(s, actions[a->list], f);
-	} else if (is_of(code, unsure) && (ahead > SKEW_US || ahead < -SKEW_US)) {
-		survey_fail(s, "this machine's clock is %lld s %s: set it (%.*s)",
-			    (long long)(ahead < 0 ? -ahead : ahead) / 1000000,
-			    ahead < 0 ? "slow" : "fast", (int)code.len, (const char *)code.at);
-	} else if (is_of(code, unsure) || is_of(code, keys)) {
-		survey_fail(s, "%s is refused in %s: %.*s: %.*s", whose.text, a->self.region,
-			    (int)code.len, (const char *)code.at, (int)why.len,
-			    (const char *)why.at);
-		aws_self_forget(&a->self);
-	} else if (is_of(code, rights)) {
-		survey_fail(s, "%s lacks the permission %s", whose.text, actions[a->list]);
+		poller_fail_response(poller, action_names[a->action], response);
+	} else if (code_in(code, signature_codes) &&
+		   (skew_us > CLOCK_SKEW_MAX_US || skew_us < -CLOCK_SKEW_MAX_US)) {
+		poller_fail(poller, "this machine's clock is %lld s %s: set it (%.*s)",
+			    (long long)(skew_us < 0 ? -skew_us : skew_us) / 1000000,
+			    skew_us < 0 ? "slow" : "fast", (int)code.len, (const char *)code.data);
+	} else if (code_in(code, signature_codes) || code_in(code, credential_codes)) {
+		poller_fail(poller, "%s is refused in %s: %.*s: %.*s", principal.text,
+			    a->identity.region, (int)code.len, (const char *)code.data,
+			    (int)message.len, (const char *)message.data);
+		aws_identity_invalidate(&a->identity);
+	} else if (code_in(code, permission_codes)) {
+		poller_fail(poller, "%s lacks the permission %s", principal.text,
+			    action_names[a->action]);
 	} else {
-		survey_fail(s, "%s: %.*s: %.*s", actions[a->list], (int)code.len,
-			    (const char *)code.at, (int)why.len, (const char *)why.at);
+		poller_fail(poller, "%s: %.*s: %.*s", action_names[a->action], (int)code.len,
+			    (const char *)code.data, (int)message.len, (const char *)message.data);
 	}
 }
 
 /* ---- a round ---- */
 
-static bool has_marked_schedulers(const struct aws_config *c)
+static bool has_marked_schedulers(const struct aws_config *config)
 {
-	return c->scheduler_service[0] || (!c->service[0] && c->scheduler_tag[0]);
+	return config->scheduler_service[0] || (!config->service[0] && config->scheduler_tag[0]);
 }
 
-static void set_target(struct aws *a)
+static void format_target(struct aws *a)
 {
-	const struct aws_config *c = &a->config;
-	const char *what = c->service[0] ? c->service : c->scheduler_service;
+	const struct aws_config *config = &a->config;
+	const char *service = config->service[0] ? config->service : config->scheduler_service;
 
 	(void)snprintf(a->target, sizeof(a->target), "%s%.100s in %s",
-		       a->self.in_ecs ? "service " : "", a->self.in_ecs ? what : c->tags,
-		       a->self.region[0] ? a->self.region : "this region");
+		       a->identity.uses_ecs ? "service " : "",
+		       a->identity.uses_ecs ? service : config->tags,
+		       a->identity.region[0] ? a->identity.region : "this region");
 }
 
 /* Region and key are known: the lists begin. */
-static void begin_list(struct aws *a, struct survey *s)
+static void begin_list(struct aws *a, struct poller *poller)
 {
-	set_target(a);
-	ask_list(a, s);
+	format_target(a);
+	send_action(a, poller);
 }
 
-static void begin(void *self, struct survey *s)
+static void begin_poll(void *context, struct poller *poller)
 {
-	struct aws *a = self;
+	struct aws *a = context;
 
-	a->list = a->self.in_ecs ? AWS_TASKS : AWS_INSTANCES;
-	a->schedulers = has_marked_schedulers(&a->config);
-	a->next[0] = '\0';
-	a->bare = true;
-	aws_self_begin(&a->self);
-	if (aws_self_known(&a->self, s))
-		begin_list(a, s);
+	a->action = a->identity.uses_ecs ? AWS_LIST_TASKS : AWS_DESCRIBE_INSTANCES;
+	a->schedulers_only = has_marked_schedulers(&a->config);
+	a->next_token[0] = '\0';
+	a->none_found = true;
+	aws_identity_begin_poll(&a->identity);
+	if (aws_identity_resolve(&a->identity, poller))
+		begin_list(a, poller);
 }
 
 /* A list of tasks becomes the question for their addresses. */
-static void begin_tasks(struct aws *a)
+static void begin_task_list(struct aws *a)
 {
 	url_begin(&a->body, "{");
-	add_member(&a->body, "\"cluster\":\"", a->self.cluster);
-	url_add(&a->body, a->self.cluster[0] ? ",\"tasks\":[" : "\"tasks\":[");
-	a->tasks = 0;
+	add_json_string(&a->body, "\"cluster\":\"", a->identity.cluster);
+	url_add(&a->body, a->identity.cluster[0] ? ",\"tasks\":[" : "\"tasks\":[");
+	a->task_count = 0;
 }
 
 /* arn:aws:ecs:eu-central-1:123456789012:task/cluster/0f9… */
-static void found_task(struct aws *a, struct bytes arn)
+static void add_task(struct aws *a, struct bytes arn)
 {
-	const uint8_t *slash = memrchr(arn.at, '/', arn.len);
+	const uint8_t *slash = memrchr(arn.data, '/', arn.len);
 	char id[TASK_ID_MAX + 1];
 
-	if (slash &&
-	    aws_take(bytes_of(slash + 1, (size_t)(arn.at + arn.len - slash - 1)), id, sizeof(id)))
-		add_member(&a->body, a->tasks++ > 0 ? ",\"" : "\"", id);
+	if (slash && aws_copy_checked(bytes_of(slash + 1, (size_t)(arn.data + arn.len - slash - 1)),
+				      id, sizeof(id)))
+		add_json_string(&a->body, a->task_count++ > 0 ? ",\"" : "\"", id);
 }
 
-static void found(struct aws *a, struct survey *s, struct bytes node)
+static void add_node(struct aws *a, struct poller *poller, struct bytes node)
 {
 	uint8_t roles = ROLE_SCHEDULER | ROLE_WORKER;
 
-	if (a->schedulers)
+	if (a->schedulers_only)
 		roles = ROLE_SCHEDULER;
 	else if (has_marked_schedulers(&a->config))
 		roles = ROLE_WORKER;
-	if (a->list == AWS_TASKS) {
-		found_task(a, node);
+	if (a->action == AWS_LIST_TASKS) {
+		add_task(a, node);
 		return;
 	}
-	a->bare = false;
-	survey_found(s, node, roles);
+	a->none_found = false;
+	poller_add_address(poller, node, roles);
 }
 
 /* A page is read: its tasks' addresses, the next page, the next list, or the end. */
-static void go_on(struct aws *a, struct survey *s, struct bytes next)
+static void finish_page(struct aws *a, struct poller *poller, struct bytes next_token)
 {
-	if (a->list != AWS_ADDRESSES) {
-		a->next[0] = '\0';
-		if (next.len > 0 && !aws_take(next, a->next, sizeof(a->next))) {
-			survey_fail(s, "%s: the mark of the next page makes no sense",
-				    actions[a->list]);
+	if (a->action != AWS_DESCRIBE_TASKS) {
+		a->next_token[0] = '\0';
+		if (next_token.len > 0 &&
+		    !aws_copy_checked(next_token, a->next_token, sizeof(a->next_token))) {
+			poller_fail(poller, "%s: the mark of the next page makes no sense",
+				    action_names[a->action]);
 			return;
 		}
 	}
-	if (a->list == AWS_TASKS && a->tasks > 0) {
+	if (a->action == AWS_LIST_TASKS && a->task_count > 0) {
 		url_add(&a->body, "]}");
-		a->list = AWS_ADDRESSES;
-		ask_list(a, s);
+		a->action = AWS_DESCRIBE_TASKS;
+		send_action(a, poller);
 		return;
 	}
-	if (a->list == AWS_ADDRESSES)
-		a->list = AWS_TASKS;
-	if (a->next[0]) {
-		ask_list(a, s);
-	} else if (a->schedulers && (a->list == AWS_INSTANCES || a->config.service[0])) {
-		a->schedulers = false;
-		a->next[0] = '\0';
-		ask_list(a, s);
+	if (a->action == AWS_DESCRIBE_TASKS)
+		a->action = AWS_LIST_TASKS;
+	if (a->next_token[0]) {
+		send_action(a, poller);
+	} else if (a->schedulers_only &&
+		   (a->action == AWS_DESCRIBE_INSTANCES || a->config.service[0])) {
+		a->schedulers_only = false;
+		a->next_token[0] = '\0';
+		send_action(a, poller);
 	} else {
-		if (a->bare) /* not even our own */
-			survey_lack(
-				s,
-				a->self.in_ecs
+		if (a->none_found) /* not even our own */
+			poller_mark_incomplete(
+				poller,
+				a->identity.uses_ecs
 					? "no task of the service has an address of its own: does "
 					  "it run, and in the network mode awsvpc?"
 					: "no running instance there bears the tags");
-		survey_end(s);
+		poller_finish(poller);
 	}
 }
 
-static void answered(void *self, struct survey *s, struct fetched *f)
+static void handle_response(void *context, struct poller *poller, struct fetch_response *response)
 {
-	struct bytes value[WANTS] = {{0}};
-	struct fetched_value v;
-	struct aws *a = self;
+	struct bytes values[FIELD_COUNT] = {{0}};
+	struct fetch_value value;
+	struct aws *a = context;
 
-	if (a->self.step != AWS_KNOWN) {
-		if (aws_self_answered(&a->self, s, f) && aws_self_known(&a->self, s))
-			begin_list(a, s);
+	if (a->identity.step != AWS_READY) {
+		if (aws_identity_handle_response(&a->identity, poller, response) &&
+		    aws_identity_resolve(&a->identity, poller))
+			begin_list(a, poller);
 		return;
 	}
-	if (a->list == AWS_TASKS)
-		begin_tasks(a);
-	while (fetched_next(f, &v)) {
-		if (v.want == WANT_NODE || v.want == WANT_NODE_6)
-			found(a, s, v.text);
-		else if (v.want < WANTS)
-			value[v.want] = v.text;
+	if (a->action == AWS_LIST_TASKS)
+		begin_task_list(a);
+	while (fetch_response_next(response, &value)) {
+		if (value.path_index == FIELD_NODE || value.path_index == FIELD_NODE_IPV6)
+			add_node(a, poller, value.text);
+		else if (value.path_index < FIELD_COUNT)
+			values[value.path_index] = value.text;
 	}
-	if (f->err == OK && f->status == 200) {
-		go_on(a, s, value[WANT_NEXT]);
+	if (response->err == OK && response->status == 200) {
+		finish_page(a, poller, values[FIELD_NEXT_TOKEN]);
 		return;
 	}
-	survey_retry_after(s, value[WANT_AFTER]);
-	if (is_busy(f, value) && survey_busy(s))
-		ask_list(a, s);
+	poller_retry_after(poller, values[FIELD_RETRY_AFTER]);
+	if (is_retryable(response, values) && poller_try_backoff(poller))
+		send_action(a, poller);
 	else
-		refused(a, s, f, value);
+		handle_error(a, poller, response, values);
 }
 
-static const char *target(const void *self)
+static const char *describe_target(const void *context)
 {
-	return ((const struct aws *)self)->target;
+	return ((const struct aws *)context)->target;
 }
 
-static void aws_close(void *self)
+static void aws_close(void *context)
 {
-	struct aws *a = self;
+	struct aws *a = context;
 
-	aws_self_fini(&a->self);
+	aws_identity_fini(&a->identity);
 	url_fini(&a->url);
 	url_fini(&a->headers);
 	url_fini(&a->body);
 	free(a);
 }
 
-struct cloud aws_open(const struct aws_config *config)
+struct discovery_provider aws_open(const struct aws_config *config)
 {
-	static const struct cloud_verbs verbs = {"aws", begin, answered, target, aws_close};
+	static const struct provider_ops ops = {"aws", begin_poll, handle_response, describe_target,
+						aws_close};
 	struct aws *a = calloc(1, sizeof(*a));
 
 	must(a);
 	must(config->tags[0] || config->service[0] || config->scheduler_service[0]);
 	a->config = *config;
-	aws_self_init(&a->self, &a->config);
+	aws_identity_init(&a->identity, &a->config);
 	url_init(&a->url);
 	url_init(&a->headers);
 	url_init(&a->body);
-	set_target(a);
-	return (struct cloud){&verbs, a};
+	format_target(a);
+	return (struct discovery_provider){&ops, a};
 }

@@ -6,46 +6,50 @@
 #include "core/base/must.h"
 #include "core/base/text.h"
 
-#define HERE_MS   2000u        /* for a server of the machine's own */
-#define API_MS    10000u       /* for STS */
-#define EARLY_US  300000000ull /* a key is renewed so long before its end */
-#define CONTAINER "http://169.254.170.2"
+#define METADATA_TIMEOUT_MS  2000u        /* for a server of the machine's own */
+#define STS_TIMEOUT_MS       10000u       /* for STS */
+#define REFRESH_MARGIN_US    300000000ull /* a key is renewed so long before its end */
+#define ECS_CREDENTIALS_HOST "http://169.254.170.2"
 
 /* ---- what is known ---- */
 
-static bool fits(struct bytes text, size_t size)
+static bool is_safe_value(struct bytes text, size_t size)
 {
 	for (size_t i = 0; i < text.len; i++)
-		if (text.at[i] <= ' ' || text.at[i] > '~' || text.at[i] == '"' ||
-		    text.at[i] == '\\')
+		if (text.data[i] <= ' ' || text.data[i] > '~' || text.data[i] == '"' ||
+		    text.data[i] == '\\')
 			return false;
 	return text.len > 0 && text.len < size;
 }
 
-bool aws_take(struct bytes from, char *to, size_t size)
+bool aws_copy_checked(struct bytes from, char *to, size_t size)
 {
-	if (!fits(from, size))
+	if (!is_safe_value(from, size))
 		return false;
-	memcpy(to, from.at, from.len);
+	memcpy(to, from.data, from.len);
 	to[from.len] = '\0';
 	return true;
 }
 
 /* All of a key or nothing of it. Without an end that can be read it is asked for anew each round. */
-static bool take_key(struct aws_self *a, struct bytes user, struct bytes secret, struct bytes token,
-		     struct bytes ends)
+static bool set_credentials(struct aws_identity *a, struct bytes access_key_id,
+			    struct bytes secret_access_key, struct bytes session_token,
+			    struct bytes expiration)
 {
 	char text[64];
 
-	if (!fits(user, sizeof(a->user)) || !fits(secret, sizeof(a->secret)) ||
-	    (token.len > 0 && !fits(token, sizeof(a->token))))
+	if (!is_safe_value(access_key_id, sizeof(a->access_key_id)) ||
+	    !is_safe_value(secret_access_key, sizeof(a->secret_access_key)) ||
+	    (session_token.len > 0 && !is_safe_value(session_token, sizeof(a->session_token))))
 		return false;
-	(void)aws_take(user, a->user, sizeof(a->user));
-	(void)aws_take(secret, a->secret, sizeof(a->secret));
-	a->token[0] = '\0';
-	(void)aws_take(token, a->token, sizeof(a->token));
-	if (!aws_take(ends, text, sizeof(text)) || text_to_time(text, &a->ends_us) != OK)
-		a->ends_us = 1;
+	(void)aws_copy_checked(access_key_id, a->access_key_id, sizeof(a->access_key_id));
+	(void)aws_copy_checked(secret_access_key, a->secret_access_key,
+			       sizeof(a->secret_access_key));
+	a->session_token[0] = '\0';
+	(void)aws_copy_checked(session_token, a->session_token, sizeof(a->session_token));
+	if (!aws_copy_checked(expiration, text, sizeof(text)) ||
+	    text_to_time(text, &a->expires_wall_us) != OK)
+		a->expires_wall_us = 1;
 	return true;
 }
 
@@ -58,65 +62,67 @@ static bool is_region(const char *text)
 	       text[len - 1] >= '0' && text[len - 1] <= '9';
 }
 
-void aws_self_init(struct aws_self *a, const struct aws_config *config)
+void aws_identity_init(struct aws_identity *a, const struct aws_config *config)
 {
 	memset(a, 0, sizeof(*a));
 	a->config = config;
-	a->in_ecs = config->service[0] || config->scheduler_service[0];
+	a->uses_ecs = config->service[0] || config->scheduler_service[0];
 	url_init(&a->url);
 	url_init(&a->body);
 	(void)snprintf(a->region, sizeof(a->region), "%s", config->region);
 	(void)snprintf(a->cluster, sizeof(a->cluster), "%s", config->cluster);
-	if (take_key(a, bytes_str(config->key), bytes_str(config->secret), bytes_str(config->token),
-		     BYTES("")))
-		a->ends_us = UINT64_MAX;
+	if (set_credentials(a, bytes_str(config->access_key_id),
+			    bytes_str(config->secret_access_key), bytes_str(config->session_token),
+			    BYTES("")))
+		a->expires_wall_us = UINT64_MAX;
 }
 
-void aws_self_fini(struct aws_self *a)
+void aws_identity_fini(struct aws_identity *a)
 {
 	url_fini(&a->url);
 	url_fini(&a->body);
 }
 
-void aws_self_begin(struct aws_self *a)
+void aws_identity_begin_poll(struct aws_identity *a)
 {
-	a->renewed = false;
-	a->pass[0] = '\0';
+	a->refreshed = false;
+	a->imds_token[0] = '\0';
 }
 
-void aws_self_forget(struct aws_self *a)
+void aws_identity_invalidate(struct aws_identity *a)
 {
-	if (!a->config->key[0])
-		a->ends_us = 0;
+	if (!a->config->access_key_id[0])
+		a->expires_wall_us = 0;
 }
 
-struct aws_whose aws_self_whose(const struct aws_self *a)
+struct aws_principal aws_identity_principal(const struct aws_identity *a)
 {
-	const struct aws_config *c = a->config;
-	struct aws_whose whose = {"the environment's key"};
+	const struct aws_config *config = a->config;
+	struct aws_principal principal = {"the environment's key"};
 
-	if (c->key[0])
-		return whose;
-	if (c->role[0] && c->identity[0])
-		(void)snprintf(whose.text, sizeof(whose.text), "%s", c->role);
-	else if (c->container_path[0] || c->container_url[0])
-		(void)snprintf(whose.text, sizeof(whose.text), "the container's role");
+	if (config->access_key_id[0])
+		return principal;
+	if (config->role_arn[0] && config->web_identity_token_file[0])
+		(void)snprintf(principal.text, sizeof(principal.text), "%s", config->role_arn);
+	else if (config->container_relative_uri[0] || config->container_full_uri[0])
+		(void)snprintf(principal.text, sizeof(principal.text), "the container's role");
 	else
-		(void)snprintf(whose.text, sizeof(whose.text), "role %s", a->role);
-	return whose;
+		(void)snprintf(principal.text, sizeof(principal.text), "role %s", a->role);
+	return principal;
 }
 
-void aws_self_host(const struct aws_self *a, const char *service, struct url *out)
+void aws_identity_endpoint(const struct aws_identity *a, const char *service,
+			   struct url_builder *out)
 {
 	static const struct {
-		const char *begins, *domain;
-	} parts[] = {{"cn-", "amazonaws.com.cn"},    {"eusc-", "amazonaws.eu"},
-		     {"us-iso-", "c2s.ic.gov"},      {"us-isob-", "sc2s.sgov.gov"},
-		     {"us-isof-", "csp.hci.ic.gov"}, {"eu-isoe-", "cloud.adc-e.uk"},
-		     {"", "amazonaws.com"}};
+		const char *prefix, *domain;
+	} partitions[] = {{"cn-", "amazonaws.com.cn"},    {"eusc-", "amazonaws.eu"},
+			  {"us-iso-", "c2s.ic.gov"},      {"us-isob-", "sc2s.sgov.gov"},
+			  {"us-isof-", "csp.hci.ic.gov"}, {"eu-isoe-", "cloud.adc-e.uk"},
+			  {"", "amazonaws.com"}};
 	size_t i = 0;
 
-	while (strncmp(a->region, parts[i].begins, strlen(parts[i].begins)) != 0)
+	while (strncmp(a->region, partitions[i].prefix, strlen(partitions[i].prefix)) != 0)
 		i++;
 	url_begin(out, a->config->endpoint);
 	if (!a->config->endpoint[0]) {
@@ -125,7 +131,7 @@ void aws_self_host(const struct aws_self *a, const char *service, struct url *ou
 		url_add(out, ".");
 		url_add(out, a->region);
 		url_add(out, ".");
-		url_add(out, parts[i].domain);
+		url_add(out, partitions[i].domain);
 	}
 	url_add(out, "/");
 }
@@ -133,71 +139,73 @@ void aws_self_host(const struct aws_self *a, const char *service, struct url *ou
 /* ---- questions ---- */
 
 /* A server of this machine's own. */
-static void ask_here(struct aws_self *a, struct survey *s, struct fetch *f)
+static void send_metadata_request(struct aws_identity *a, struct poller *poller,
+				  struct fetch_request *request)
 {
-	f->direct = true;
-	f->url = url_end(&a->url);
-	if (f->url && f->headers)
-		survey_ask(s, f);
+	request->no_proxy = true;
+	request->url = url_end(&a->url);
+	if (request->url && request->headers)
+		poller_request(poller, request);
 	else
-		survey_fail(s, "what the environment says is too long");
+		poller_fail(poller, "what the environment says is too long");
 }
 
-static void ask_task(struct aws_self *a, struct survey *s)
+static void request_task_metadata(struct aws_identity *a, struct poller *poller)
 {
-	struct fetch f = fetch_plain("GET", "", HERE_MS);
+	struct fetch_request request = fetch_request_make("GET", "", METADATA_TIMEOUT_MS);
 
-	url_begin(&a->url, a->config->task);
+	url_begin(&a->url, a->config->task_metadata_uri);
 	url_add(&a->url, "/task");
-	f.form = FETCH_JSON;
-	fetch_want(&f, "TaskARN");
-	fetch_want(&f, "Cluster");
-	ask_here(a, s, &f);
+	request.format = FETCH_JSON;
+	fetch_request_add_path(&request, "TaskARN");
+	fetch_request_add_path(&request, "Cluster");
+	send_metadata_request(a, poller, &request);
 }
 
-/* The key as a JSON document, in the order that take_key wants. */
-static void want_key(struct fetch *f)
+/* The key as a JSON document, in the order that set_credentials wants. */
+static void add_credential_paths(struct fetch_request *request)
 {
-	f->form = FETCH_JSON;
-	fetch_want(f, "AccessKeyId");
-	fetch_want(f, "SecretAccessKey");
-	fetch_want(f, "Token");
-	fetch_want(f, "Expiration");
-	fetch_want(f, "Code");
-	fetch_want(f, "Message");
+	request->format = FETCH_JSON;
+	fetch_request_add_path(request, "AccessKeyId");
+	fetch_request_add_path(request, "SecretAccessKey");
+	fetch_request_add_path(request, "Token");
+	fetch_request_add_path(request, "Expiration");
+	fetch_request_add_path(request, "Code");
+	fetch_request_add_path(request, "Message");
 }
 
-static void ask_instance(struct aws_self *a, struct survey *s)
+static void request_imds(struct aws_identity *a, struct poller *poller)
 {
-	struct fetch f = fetch_plain("GET", "", HERE_MS);
+	struct fetch_request request = fetch_request_make("GET", "", METADATA_TIMEOUT_MS);
 	char headers[AWS_NAME_MAX + 64];
 
-	(void)snprintf(headers, sizeof(headers), "X-aws-ec2-metadata-token: %s", a->pass);
-	f.headers = headers;
-	url_begin(&a->url, a->config->metadata);
-	if (a->step == AWS_PASS) {
-		f.method = "PUT";
-		f.headers = "X-aws-ec2-metadata-token-ttl-seconds: 60";
+	(void)snprintf(headers, sizeof(headers), "X-aws-ec2-metadata-token: %s", a->imds_token);
+	request.headers = headers;
+	url_begin(&a->url, a->config->metadata_url);
+	if (a->step == AWS_IMDS_TOKEN) {
+		request.method = "PUT";
+		request.headers = "X-aws-ec2-metadata-token-ttl-seconds: 60";
 		url_add(&a->url, "/latest/api/token");
-	} else if (a->step == AWS_REGION) {
+	} else if (a->step == AWS_IMDS_REGION) {
 		url_add(&a->url, "/latest/meta-data/placement/region");
 	} else {
 		url_add(&a->url, "/latest/meta-data/iam/security-credentials/");
-		url_quote(&a->url, bytes_str(a->role));
+		url_add_escaped(&a->url, bytes_str(a->role));
 	}
-	if (a->step == AWS_ROLE_KEY)
-		want_key(&f);
+	if (a->step == AWS_IMDS_CREDENTIALS)
+		add_credential_paths(&request);
 	else
-		fetch_want(&f, "line");
-	ask_here(a, s, &f);
+		fetch_request_add_path(&request, "line");
+	send_metadata_request(a, poller, &request);
 }
 
 /* Whoever can name any server there could have the container's pass sent to himself. */
-static bool may_have_pass(const char *url)
+static bool is_trusted_credentials_url(const char *url)
 {
-	static const char *const known[] = {"169.254.170.2", "169.254.170.23", "fd00:ec2::23"};
+	static const char *const allowed_hosts[] = {"169.254.170.2", "169.254.170.23",
+						    "fd00:ec2::23"};
 	char host[ADDR_TEXT_LEN] = "";
-	struct addr a, b;
+	struct addr addr, allowed;
 	size_t len;
 
 	if (strncmp(url, "https://", 8) == 0)
@@ -214,118 +222,120 @@ static bool may_have_pass(const char *url)
 	memcpy(host, url, len);
 	if (strcmp(host, "localhost") == 0)
 		return true;
-	if (addr_parse(host, 0, &a) != OK)
+	if (addr_parse(host, 0, &addr) != OK)
 		return false;
-	for (size_t i = 0; i < sizeof(known) / sizeof(known[0]); i++)
-		if (addr_parse(known[i], 0, &b) == OK && addr_same_ip(a, b))
+	for (size_t i = 0; i < sizeof(allowed_hosts) / sizeof(allowed_hosts[0]); i++)
+		if (addr_parse(allowed_hosts[i], 0, &allowed) == OK && addr_ip_equal(addr, allowed))
 			return true;
-	return addr_is_loopback(a);
+	return addr_is_loopback(addr);
 }
 
-static void ask_container(struct aws_self *a, struct survey *s)
+static void request_container_credentials(struct aws_identity *a, struct poller *poller)
 {
-	const struct aws_config *c = a->config;
-	struct fetch f = fetch_plain("GET", "", HERE_MS);
+	const struct aws_config *config = a->config;
+	struct fetch_request request = fetch_request_make("GET", "", METADATA_TIMEOUT_MS);
 
-	url_begin(&a->url, c->container_path[0] ? CONTAINER : c->container_url);
-	url_add(&a->url, c->container_path);
-	f.url = url_end(&a->url);
-	if (!f.url || !may_have_pass(f.url)) {
-		survey_fail(s,
+	url_begin(&a->url, config->container_relative_uri[0] ? ECS_CREDENTIALS_HOST
+							     : config->container_full_uri);
+	url_add(&a->url, config->container_relative_uri);
+	request.url = url_end(&a->url);
+	if (!request.url || !is_trusted_credentials_url(request.url)) {
+		poller_fail(poller,
 			    "AWS_CONTAINER_CREDENTIALS_FULL_URI is neither https, nor of this "
 			    "machine, nor Amazon's: %.128s",
-			    c->container_url);
+			    config->container_full_uri);
 		return;
 	}
 	url_begin(&a->body, "Authorization: ");
-	url_add(&a->body, c->container_pass);
-	if (c->container_pass_file[0] == '/') {
-		f.headers = "Authorization: ";
-		f.file = c->container_pass_file;
-		f.place = FETCH_IN_HEADER;
-	} else if (c->container_pass[0]) {
-		f.headers = url_end(&a->body);
+	url_add(&a->body, config->container_token);
+	if (config->container_token_file[0] == '/') {
+		request.headers = "Authorization: ";
+		request.file = config->container_token_file;
+		request.file_use = FETCH_FILE_IN_HEADER;
+	} else if (config->container_token[0]) {
+		request.headers = url_end(&a->body);
 	}
-	want_key(&f);
-	ask_here(a, s, &f);
+	add_credential_paths(&request);
+	send_metadata_request(a, poller, &request);
 }
 
 /* The identity that Kubernetes gave us in a file, for a key of the role that trusts it. */
-static void ask_identity(struct aws_self *a, struct survey *s)
+static void assume_role_with_web_identity(struct aws_identity *a, struct poller *poller)
 {
-#define KEY "AssumeRoleWithWebIdentityResponse/AssumeRoleWithWebIdentityResult/Credentials/"
-	struct fetch f = fetch_plain("POST", "", API_MS);
+#define CREDENTIALS "AssumeRoleWithWebIdentityResponse/AssumeRoleWithWebIdentityResult/Credentials/"
+	struct fetch_request request = fetch_request_make("POST", "", STS_TIMEOUT_MS);
 
-	aws_self_host(a, "sts", &a->url);
+	aws_identity_endpoint(a, "sts", &a->url);
 	url_begin(&a->body, "Action=AssumeRoleWithWebIdentity&Version=2011-06-15"
 			    "&RoleSessionName=witan&RoleArn=");
-	url_quote(&a->body, bytes_str(a->config->role));
+	url_add_escaped(&a->body, bytes_str(a->config->role_arn));
 	url_add(&a->body, "&WebIdentityToken=");
-	f.url = url_end(&a->url);
-	f.headers = "Content-Type: application/x-www-form-urlencoded";
-	f.body = buffer_bytes(&a->body.text);
-	f.file = a->config->identity;
-	f.place = FETCH_IN_BODY;
-	f.form = FETCH_XML;
-	fetch_want(&f, KEY "AccessKeyId");
-	fetch_want(&f, KEY "SecretAccessKey");
-	fetch_want(&f, KEY "SessionToken");
-	fetch_want(&f, KEY "Expiration");
-	fetch_want(&f, "ErrorResponse/Error/Code");
-	fetch_want(&f, "ErrorResponse/Error/Message");
-	survey_ask(s, &f);
-#undef KEY
+	request.url = url_end(&a->url);
+	request.headers = "Content-Type: application/x-www-form-urlencoded";
+	request.body = buffer_bytes(&a->body.text);
+	request.file = a->config->web_identity_token_file;
+	request.file_use = FETCH_FILE_IN_BODY;
+	request.format = FETCH_XML;
+	fetch_request_add_path(&request, CREDENTIALS "AccessKeyId");
+	fetch_request_add_path(&request, CREDENTIALS "SecretAccessKey");
+	fetch_request_add_path(&request, CREDENTIALS "SessionToken");
+	fetch_request_add_path(&request, CREDENTIALS "Expiration");
+	fetch_request_add_path(&request, "ErrorResponse/Error/Code");
+	fetch_request_add_path(&request, "ErrorResponse/Error/Message");
+	poller_request(poller, &request);
+#undef CREDENTIALS
 }
 
-static enum aws_step next_step(const struct aws_self *a, uint64_t wall_us)
+static enum aws_identity_step next_step(const struct aws_identity *a, uint64_t wall_us)
 {
-	const struct aws_config *c = a->config;
+	const struct aws_config *config = a->config;
 
-	if (c->task[0] && !a->asked_task && (!a->region[0] || (a->in_ecs && !a->cluster[0])))
-		return AWS_TASK;
+	if (config->task_metadata_uri[0] && !a->has_task_metadata &&
+	    (!a->region[0] || (a->uses_ecs && !a->cluster[0])))
+		return AWS_TASK_METADATA;
 	if (!a->region[0])
-		return a->pass[0] ? AWS_REGION : AWS_PASS;
-	if (a->renewed || wall_us + EARLY_US < a->ends_us)
-		return AWS_KNOWN;
-	if (c->role[0] && c->identity[0])
-		return AWS_IDENTITY_KEY;
-	if (c->container_path[0] || c->container_url[0])
-		return AWS_CONTAINER_KEY;
-	if (!a->pass[0])
-		return AWS_PASS;
-	return a->role[0] ? AWS_ROLE_KEY : AWS_ROLE;
+		return a->imds_token[0] ? AWS_IMDS_REGION : AWS_IMDS_TOKEN;
+	if (a->refreshed || wall_us + REFRESH_MARGIN_US < a->expires_wall_us)
+		return AWS_READY;
+	if (config->role_arn[0] && config->web_identity_token_file[0])
+		return AWS_WEB_IDENTITY;
+	if (config->container_relative_uri[0] || config->container_full_uri[0])
+		return AWS_CONTAINER_CREDENTIALS;
+	if (!a->imds_token[0])
+		return AWS_IMDS_TOKEN;
+	return a->role[0] ? AWS_IMDS_CREDENTIALS : AWS_IMDS_ROLE;
 }
 
-bool aws_self_known(struct aws_self *a, struct survey *s)
+bool aws_identity_resolve(struct aws_identity *a, struct poller *poller)
 {
-	if (a->config->key[0] && a->ends_us == 0) {
-		survey_fail(s, "AWS_ACCESS_KEY_ID in the environment is not whole, or without "
-			       "AWS_SECRET_ACCESS_KEY");
+	if (a->config->access_key_id[0] && a->expires_wall_us == 0) {
+		poller_fail(poller, "AWS_ACCESS_KEY_ID in the environment is not whole, or without "
+				    "AWS_SECRET_ACCESS_KEY");
 		return false;
 	}
 	if (a->region[0] && !is_region(a->region)) {
-		survey_fail(s, "\"%s\" is no region, as eu-central-1 is one: aws_region",
+		poller_fail(poller, "\"%s\" is no region, as eu-central-1 is one: aws_region",
 			    a->region);
 		return false;
 	}
-	a->step = next_step(a, s->wall_us);
+	a->step = next_step(a, poller->wall_us);
 	switch (a->step) {
-	case AWS_KNOWN:
+	case AWS_READY:
 		return true;
-	case AWS_TASK:
-		ask_task(a, s);
+	case AWS_TASK_METADATA:
+		request_task_metadata(a, poller);
 		break;
-	case AWS_PASS:
-	case AWS_REGION:
-	case AWS_ROLE:
-	case AWS_ROLE_KEY:
-		ask_instance(a, s);
+	case AWS_IMDS_TOKEN:
+	case AWS_IMDS_REGION:
+	case AWS_IMDS_ROLE:
+	case AWS_IMDS_CREDENTIALS:
+		request_imds(a, poller);
 		break;
-	case AWS_CONTAINER_KEY:
-		ask_container(a, s);
+	case AWS_CONTAINER_CREDENTIALS:
+		request_container_credentials(a, poller);
 		break;
-	case AWS_IDENTITY_KEY:
-		ask_identity(a, s);
+	case AWS_WEB_IDENTITY:
+		assume_role_with_web_identity(a, poller);
 		break;
 	}
 	return false;
@@ -334,47 +344,47 @@ bool aws_self_known(struct aws_self *a, struct survey *s)
 /* ---- answers ---- */
 
 /* What the paths of a question gave, in their order. */
-#define VALUES 6
+#define FIELD_COUNT 6
 
 /* arn:aws:ecs:eu-central-1:123456789012:task/… */
-static void take_region(struct aws_self *a, struct bytes arn)
+static void set_region_from_arn(struct aws_identity *a, struct bytes arn)
 {
-	const uint8_t *end = arn.at + arn.len, *at = arn.at, *next;
+	const uint8_t *end = arn.data + arn.len, *cursor = arn.data, *next;
 
-	for (int i = 0; i < 4 && at; i++) {
-		next = memchr(at, ':', (size_t)(end - at));
+	for (int i = 0; i < 4 && cursor; i++) {
+		next = memchr(cursor, ':', (size_t)(end - cursor));
 		if (next && i == 3)
-			(void)aws_take(bytes_of(at, (size_t)(next - at)), a->region,
-				       sizeof(a->region));
-		at = next ? next + 1 : NULL;
+			(void)aws_copy_checked(bytes_of(cursor, (size_t)(next - cursor)), a->region,
+					       sizeof(a->region));
+		cursor = next ? next + 1 : NULL;
 	}
 }
 
-static bool took(struct aws_self *a, const struct bytes *value)
+static bool apply_response(struct aws_identity *a, const struct bytes *values)
 {
 	switch (a->step) {
-	case AWS_KNOWN:
+	case AWS_READY:
 		return false;
-	case AWS_TASK:
-		a->asked_task = true;
+	case AWS_TASK_METADATA:
+		a->has_task_metadata = true;
 		if (!a->region[0])
-			take_region(a, value[0]);
+			set_region_from_arn(a, values[0]);
 		if (!a->cluster[0])
-			(void)aws_take(value[1], a->cluster, sizeof(a->cluster));
+			(void)aws_copy_checked(values[1], a->cluster, sizeof(a->cluster));
 		break;
-	case AWS_PASS:
+	case AWS_IMDS_TOKEN:
 		a->role[0] = '\0'; /* it may have another by now */
-		return aws_take(value[0], a->pass, sizeof(a->pass));
-	case AWS_REGION:
-		(void)aws_take(value[0], a->region, sizeof(a->region));
+		return aws_copy_checked(values[0], a->imds_token, sizeof(a->imds_token));
+	case AWS_IMDS_REGION:
+		(void)aws_copy_checked(values[0], a->region, sizeof(a->region));
 		break;
-	case AWS_ROLE:
-		return aws_take(value[0], a->role, sizeof(a->role));
-	case AWS_ROLE_KEY:
-	case AWS_CONTAINER_KEY:
-	case AWS_IDENTITY_KEY:
-		a->renewed = take_key(a, value[0], value[1], value[2], value[3]);
-		return a->renewed;
+	case AWS_IMDS_ROLE:
+		return aws_copy_checked(values[0], a->role, sizeof(a->role));
+	case AWS_IMDS_CREDENTIALS:
+	case AWS_CONTAINER_CREDENTIALS:
+	case AWS_WEB_IDENTITY:
+		a->refreshed = set_credentials(a, values[0], values[1], values[2], values[3]);
+		return a->refreshed;
 	}
 	if (is_region(a->region))
 		return true;
@@ -382,68 +392,72 @@ static bool took(struct aws_self *a, const struct bytes *value)
 	return false;
 }
 
-static void refused_by_instance(const struct aws_self *a, struct survey *s, const struct fetched *f)
+static void handle_imds_error(const struct aws_identity *a, struct poller *poller,
+			      const struct fetch_response *response)
 {
-	static const char what[] = "the instance's metadata";
+	static const char source[] = "the instance's metadata";
 
-	if (f->err != OK && a->config->task[0])
-		survey_fail(s, "the task has no role: give it a task role");
-	else if (f->err == ERR_TIMEOUT)
-		survey_fail(s,
+	if (response->err != OK && a->config->task_metadata_uri[0])
+		poller_fail(poller, "the task has no role: give it a task role");
+	else if (response->err == ERR_TIMEOUT)
+		poller_fail(poller,
 			    "%s can not be had: in a container raise the instance's metadata hop "
 			    "limit to 2; outside EC2 set aws_region and AWS_ACCESS_KEY_ID",
-			    what);
-	else if (f->err != OK)
-		survey_fail(s, "%s: %.*s; outside EC2 set aws_region and AWS_ACCESS_KEY_ID", what,
-			    (int)f->why.len, (const char *)f->why.at);
-	else if (f->status == 403)
-		survey_fail(s,
+			    source);
+	else if (response->err != OK)
+		poller_fail(poller, "%s: %.*s; outside EC2 set aws_region and AWS_ACCESS_KEY_ID",
+			    source, (int)response->error.len, (const char *)response->error.data);
+	else if (response->status == 403)
+		poller_fail(poller,
 			    "%s is switched off: switch it on, or set aws_region and "
 			    "AWS_ACCESS_KEY_ID",
-			    what);
-	else if (a->step == AWS_ROLE && f->status == 404)
-		survey_fail(s, "the instance has no role: attach one with the permission "
-			       "ec2:DescribeInstances, or set AWS_ACCESS_KEY_ID");
+			    source);
+	else if (a->step == AWS_IMDS_ROLE && response->status == 404)
+		poller_fail(poller, "the instance has no role: attach one with the permission "
+				    "ec2:DescribeInstances, or set AWS_ACCESS_KEY_ID");
 	else
-		survey_fail_fetched(s, what, f);
+		poller_fail_response(poller, source, response);
 }
 
-static void refused(const struct aws_self *a, struct survey *s, const struct fetched *f,
-		    const struct bytes *value)
+static void handle_error(const struct aws_identity *a, struct poller *poller,
+			 const struct fetch_response *response, const struct bytes *values)
 {
-	char whose[AWS_NAME_MAX + 64];
+	char principal[AWS_NAME_MAX + 64];
 
-	(void)snprintf(whose, sizeof(whose), "the key of %s", aws_self_whose(a).text);
-	if (a->step == AWS_TASK)
-		survey_fail_fetched(s, "the task's metadata", f);
-	else if (a->step < AWS_ROLE_KEY)
-		refused_by_instance(a, s, f);
-	else if (f->err != OK || value[4].len == 0)
-		survey_fail_fetched(s, whose, f);
+	(void)snprintf(principal, sizeof(principal), "the key of %s",
+		       aws_identity_principal(a).text);
+	if (a->step == AWS_TASK_METADATA)
+		poller_fail_response(poller, "the task's metadata", response);
+	else if (a->step < AWS_IMDS_CREDENTIALS)
+		handle_imds_error(a, poller, response);
+	else if (response->err != OK || values[4].len == 0)
+		poller_fail_response(poller, principal, response);
 	else
-		survey_fail(s, "%s: %.*s: %.*s%s", whose, (int)value[4].len,
-			    (const char *)value[4].at, (int)value[5].len, (const char *)value[5].at,
-			    a->step == AWS_IDENTITY_KEY ? " (does its trust policy name this "
+		poller_fail(poller, "%s: %.*s: %.*s%s", principal, (int)values[4].len,
+			    (const char *)values[4].data, (int)values[5].len,
+			    (const char *)values[5].data,
+			    a->step == AWS_WEB_IDENTITY ? " (does its trust policy name this "
 							  "service account?)"
 							: "");
 }
 
-bool aws_self_answered(struct aws_self *a, struct survey *s, struct fetched *f)
+bool aws_identity_handle_response(struct aws_identity *a, struct poller *poller,
+				  struct fetch_response *response)
 {
-	struct bytes value[VALUES] = {{0}};
-	struct fetched_value v;
+	struct bytes values[FIELD_COUNT] = {{0}};
+	struct fetch_value value;
 
-	must(a->step != AWS_KNOWN);
-	while (fetched_next(f, &v))
-		if (v.want < VALUES)
-			value[v.want] = v.text;
-	if (f->err == OK && f->status == 200 && took(a, value))
+	must(a->step != AWS_READY);
+	while (fetch_response_next(response, &value))
+		if (value.path_index < FIELD_COUNT)
+			values[value.path_index] = value.text;
+	if (response->err == OK && response->status == 200 && apply_response(a, values))
 		return true;
 	/* The old key does until its end. */
-	if (a->region[0] && a->ends_us > s->wall_us) {
-		a->renewed = true;
+	if (a->region[0] && a->expires_wall_us > poller->wall_us) {
+		a->refreshed = true;
 		return true;
 	}
-	refused(a, s, f, value);
+	handle_error(a, poller, response, values);
 	return false;
 }

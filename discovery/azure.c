@@ -10,11 +10,11 @@
 #include "core/proto/node_info.h"
 #include "discovery/azure_identity.h"
 
-#define LIST_MS       20000u
-#define ADDRESSES_MAX 32u /* of one interface */
+#define LIST_TIMEOUT_MS 20000u
+#define ADDRESSES_MAX   32u /* of one interface */
 
 /* Which list is read: with tags there is one, with scale sets one for each. */
-enum azure_set { SET_SCHEDULERS, SET_ALL, SETS };
+enum azure_set { SET_SCHEDULERS, SET_ALL, SET_COUNT };
 
 struct azure_tag {
 	struct bytes name, value;
@@ -23,16 +23,16 @@ struct azure_tag {
 struct azure {
 	struct azure_config config;
 	/* All that are wanted, `tags` of them, and behind them that of schedulers. */
-	struct azure_tag tag[AZURE_TAGS_MAX + 1];
-	uint32_t tags;
-	struct azure_self self;
-	bool listing; /* the last question was for a list, not for who we are */
+	struct azure_tag tags[AZURE_TAGS_MAX + 1];
+	uint32_t tag_count;
+	struct azure_identity identity;
+	bool is_listing; /* the last question was for a list, not for who we are */
 	enum azure_set set;
 	/* A flexible scale set has no list of its own: its machines stand among all, under names that begin with its. */
-	bool flexible[SETS];
-	uint32_t found;     /* interfaces of this set, in this round */
-	struct buffer page; /* address of the list's next page, terminated; empty: the first */
-	struct url url;
+	bool flexible[SET_COUNT];
+	uint32_t found_count;    /* interfaces of this set, in this round */
+	struct buffer next_link; /* address of the list's next page, terminated; empty: the first */
+	struct url_builder url;
 	char target[CLOUD_NAME_MAX + 2 * LABELS_MAX_LEN];
 };
 
@@ -44,14 +44,14 @@ static const char *scale_set(const struct azure *a)
 /* ---- the list ---- */
 
 enum {
-	LIST_MACHINE,
-	LIST_VM,
-	LIST_IP,
-	LIST_NEXT,
-	LIST_CODE,
-	LIST_MESSAGE,
-	LIST_RETRY_AFTER,
-	LIST_TAG, /* the first of them */
+	FIELD_INTERFACE,
+	FIELD_VM,
+	FIELD_IP,
+	FIELD_NEXT_LINK,
+	FIELD_CODE,
+	FIELD_MESSAGE,
+	FIELD_RETRY_AFTER,
+	FIELD_TAG, /* the first of them */
 };
 
 static bool is_uniform(const struct azure *a)
@@ -59,107 +59,113 @@ static bool is_uniform(const struct azure *a)
 	return scale_set(a)[0] && !a->flexible[a->set];
 }
 
-static void make_list_url(struct azure *a)
+static void build_list_url(struct azure *a)
 {
-	struct url *u = &a->url;
+	struct url_builder *url = &a->url;
 
-	url_begin(u, a->config.endpoint);
-	url_add(u, "/subscriptions/");
-	url_quote(u, bytes_str(a->self.subscription));
-	url_add(u, "/resourceGroups/");
-	url_quote(u, bytes_str(a->self.group));
+	url_begin(url, a->config.endpoint);
+	url_add(url, "/subscriptions/");
+	url_add_escaped(url, bytes_str(a->identity.subscription));
+	url_add(url, "/resourceGroups/");
+	url_add_escaped(url, bytes_str(a->identity.resource_group));
 	if (is_uniform(a)) {
-		url_add(u, "/providers/Microsoft.Compute/virtualMachineScaleSets/");
-		url_quote(u, bytes_str(scale_set(a)));
-		url_add(u, "/networkInterfaces?api-version=2018-10-01");
+		url_add(url, "/providers/Microsoft.Compute/virtualMachineScaleSets/");
+		url_add_escaped(url, bytes_str(scale_set(a)));
+		url_add(url, "/networkInterfaces?api-version=2018-10-01");
 	} else {
-		url_add(u, "/providers/Microsoft.Network/networkInterfaces?api-version=2018-08-01");
+		url_add(url,
+			"/providers/Microsoft.Network/networkInterfaces?api-version=2018-08-01");
 	}
 }
 
-static void ask_list(struct azure *a, struct survey *s)
+static void request_list(struct azure *a, struct poller *poller)
 {
-	struct fetch f = fetch_plain("GET", "", LIST_MS);
-	char paths[(AZURE_TAGS_MAX + 1) * 16 + 2 * LABELS_MAX_LEN], *at = paths;
+	struct fetch_request request = fetch_request_make("GET", "", LIST_TIMEOUT_MS);
+	char paths[(AZURE_TAGS_MAX + 1) * 16 + 2 * LABELS_MAX_LEN], *cursor = paths;
 
-	f.headers = bearer_header(&a->self.token);
-	fetch_want(&f, "value/[]");
-	fetch_want(&f, "value/[]/properties/virtualMachine/id");
-	fetch_want(&f, "value/[]/properties/ipConfigurations/[]/properties/privateIPAddress");
-	fetch_want(&f, "nextLink");
-	fetch_want(&f, "error/code");
-	fetch_want(&f, "error/message");
-	fetch_want(&f, "@Retry-After");
-	for (uint32_t i = 0; i <= a->tags && a->tag[i].name.len > 0; i++) {
-		fetch_want(&f, at);
-		at += 1 + sprintf(at, "value/[]/tags/%.*s", (int)a->tag[i].name.len,
-				  (const char *)a->tag[i].name.at);
+	request.headers = access_token_header(&a->identity.token);
+	fetch_request_add_path(&request, "value/[]");
+	fetch_request_add_path(&request, "value/[]/properties/virtualMachine/id");
+	fetch_request_add_path(
+		&request, "value/[]/properties/ipConfigurations/[]/properties/privateIPAddress");
+	fetch_request_add_path(&request, "nextLink");
+	fetch_request_add_path(&request, "error/code");
+	fetch_request_add_path(&request, "error/message");
+	fetch_request_add_path(&request, "@Retry-After");
+	for (uint32_t i = 0; i <= a->tag_count && a->tags[i].name.len > 0; i++) {
+		fetch_request_add_path(&request, cursor);
+		cursor += 1 + sprintf(cursor, "value/[]/tags/%.*s", (int)a->tags[i].name.len,
+				      (const char *)a->tags[i].name.data);
 	}
-	must(at <= paths + sizeof(paths));
-	make_list_url(a);
-	f.form = FETCH_JSON;
-	f.url = a->page.len > 0 ? (const char *)a->page.at : url_end(&a->url);
-	must(f.url); /* it is as long as the settings let it be */
-	survey_ask(s, &f);
+	must(cursor <= paths + sizeof(paths));
+	build_list_url(a);
+	request.format = FETCH_JSON;
+	request.url = a->next_link.len > 0 ? (const char *)a->next_link.data : url_end(&a->url);
+	must(request.url); /* it is as long as the settings let it be */
+	poller_request(poller, &request);
 }
 
-static void name_target(struct azure *a)
+static void format_target(struct azure *a)
 {
-	const struct azure_config *c = &a->config;
+	const struct azure_config *config = &a->config;
 
-	snprintf(a->target, sizeof(a->target), "%s%s in %s", c->scale_set[0] ? "scale set " : "",
-		 c->scale_set[0] ? c->scale_set : c->tags,
-		 a->self.group[0] ? a->self.group : "this resource group");
+	snprintf(a->target, sizeof(a->target), "%s%s in %s",
+		 config->scale_set[0] ? "scale set " : "",
+		 config->scale_set[0] ? config->scale_set : config->tags,
+		 a->identity.resource_group[0] ? a->identity.resource_group
+					       : "this resource group");
 }
 
-static void ask_next(struct azure *a, struct survey *s)
+static void request_next(struct azure *a, struct poller *poller)
 {
-	a->listing = azure_self_known(&a->self, s);
-	name_target(a);
-	if (a->listing)
-		ask_list(a, s);
+	a->is_listing = azure_identity_resolve(&a->identity, poller);
+	format_target(a);
+	if (a->is_listing)
+		request_list(a, poller);
 }
 
 /* What is said of one network interface. */
-struct entry {
-	uint32_t tags; /* a bit for each that it bears */
-	struct bytes vm;
-	uint32_t addresses;
-	struct bytes address[ADDRESSES_MAX];
+struct interface_entry {
+	uint32_t tag_mask; /* a bit for each that it bears */
+	struct bytes vm_id;
+	uint32_t address_count;
+	struct bytes addresses[ADDRESSES_MAX];
 };
 
 /* `…/virtualMachines/SET_1a2b3c4d` is a machine of the flexible scale set SET. */
-static bool is_of_set(const char *set, struct bytes vm)
+static bool is_in_flexible_set(const char *set, struct bytes vm_id)
 {
 	size_t len = strlen(set);
 	const char *name;
 
-	if (vm.len < len + 10)
+	if (vm_id.len < len + 10)
 		return false;
-	name = (const char *)vm.at + vm.len - len - 9;
+	name = (const char *)vm_id.data + vm_id.len - len - 9;
 	return name[-1] == '/' && strncasecmp(name, set, len) == 0 && name[len] == '_';
 }
 
-static void entry_end(struct azure *a, struct survey *s, const struct entry *e)
+static void report_entry(struct azure *a, struct poller *poller,
+			 const struct interface_entry *entry)
 {
-	const bool own = a->config.scheduler_tag[0] || a->config.scheduler_scale_set[0];
-	const uint32_t all = (1u << a->tags) - 1;
-	uint8_t roles = own ? ROLE_WORKER : ROLE_SCHEDULER | ROLE_WORKER;
+	const bool has_marked_schedulers =
+		a->config.scheduler_tag[0] || a->config.scheduler_scale_set[0];
+	const uint32_t required_mask = (1u << a->tag_count) - 1;
+	uint8_t roles = has_marked_schedulers ? ROLE_WORKER : ROLE_SCHEDULER | ROLE_WORKER;
 
 	/* An interface without a machine is left over from one. */
-	if (e->vm.len == 0 || (e->tags & all) != all)
+	if (entry->vm_id.len == 0 || (entry->tag_mask & required_mask) != required_mask)
 		return;
-	if (a->flexible[a->set] && !is_of_set(scale_set(a), e->vm))
+	if (a->flexible[a->set] && !is_in_flexible_set(scale_set(a), entry->vm_id))
 		return;
-	if (a->set == SET_SCHEDULERS || e->tags > all)
+	if (a->set == SET_SCHEDULERS || entry->tag_mask > required_mask)
 		roles = ROLE_SCHEDULER;
-	a->found++;
-	for (uint32_t i = 0; i < e->addresses; i++)
-		survey_found(s, e->address[i], roles);
+	a->found_count++;
+	for (uint32_t i = 0; i < entry->address_count; i++)
+		poller_add_address(poller, entry->addresses[i], roles);
 }
 
 /* The token goes only where this list came from, whatever the answer says. */
-static bool is_next(const struct azure *a, const char *link)
+static bool is_trusted_next_link(const struct azure *a, const char *link)
 {
 	const char *endpoint = a->config.endpoint;
 	size_t len = strlen(endpoint);
@@ -172,173 +178,176 @@ static bool is_next(const struct azure *a, const char *link)
 	if (strncasecmp(link, "/subscriptions/", 15) != 0 || strstr(link, "/.."))
 		return false;
 	link += 15;
-	len = strlen(a->self.subscription);
-	if (strncasecmp(link, a->self.subscription, len) != 0 || link[len] != '/')
+	len = strlen(a->identity.subscription);
+	if (strncasecmp(link, a->identity.subscription, len) != 0 || link[len] != '/')
 		return false;
 	while (*link > ' ' && *link <= '~')
 		link++;
 	return *link == '\0';
 }
 
-static void list_end(struct azure *a, struct survey *s)
+static void finish_list(struct azure *a, struct poller *poller)
 {
-	if (a->flexible[a->set] && a->found == 0) {
+	if (a->flexible[a->set] && a->found_count == 0) {
 		a->flexible[a->set] = false;
-		survey_fail(s, "resource group %s has no scale set %s, nor machines of one",
-			    a->self.group, scale_set(a));
+		poller_fail(poller, "resource group %s has no scale set %s, nor machines of one",
+			    a->identity.resource_group, scale_set(a));
 	} else if (a->set == SET_SCHEDULERS) {
 		a->set = SET_ALL;
-		a->found = 0;
-		ask_next(a, s);
+		a->found_count = 0;
+		request_next(a, poller);
 	} else {
-		if (a->found == 0 && !scale_set(a)[0]) /* not even our own */
-			survey_lack(s, "no network interface there bears the tags: those of its "
-				       "machine are not its own");
-		survey_end(s);
+		if (a->found_count == 0 && !scale_set(a)[0]) /* not even our own */
+			poller_mark_incomplete(
+				poller, "no network interface there bears the tags: those of its "
+					"machine are not its own");
+		poller_finish(poller);
 	}
 }
 
-static void take_list(struct azure *a, struct survey *s, struct fetched *f)
+static void handle_page(struct azure *a, struct poller *poller, struct fetch_response *response)
 {
-	struct entry e = {.vm = BYTES("")};
-	struct fetched_value v;
+	struct interface_entry entry = {.vm_id = BYTES("")};
+	struct fetch_value value;
 
-	buffer_clear(&a->page);
-	while (fetched_next(f, &v)) {
-		if (v.want == LIST_MACHINE) {
-			entry_end(a, s, &e);
-			e = (struct entry){.vm = BYTES("")};
+	buffer_clear(&a->next_link);
+	while (fetch_response_next(response, &value)) {
+		if (value.path_index == FIELD_INTERFACE) {
+			report_entry(a, poller, &entry);
+			entry = (struct interface_entry){.vm_id = BYTES("")};
 		}
-		if (v.want == LIST_VM)
-			e.vm = v.text;
-		if (v.want == LIST_IP && e.addresses < ADDRESSES_MAX)
-			e.address[e.addresses++] = v.text;
-		if (v.want >= LIST_TAG && v.want <= LIST_TAG + a->tags &&
-		    bytes_same(v.text, a->tag[v.want - LIST_TAG].value))
-			e.tags |= 1u << (v.want - LIST_TAG);
-		if (v.want == LIST_NEXT && v.text.len > 0) {
-			buffer_clear(&a->page);
-			must(buffer_add(&a->page, v.text) == OK);
-			must(buffer_add(&a->page, bytes_of("", 1)) == OK);
+		if (value.path_index == FIELD_VM)
+			entry.vm_id = value.text;
+		if (value.path_index == FIELD_IP && entry.address_count < ADDRESSES_MAX)
+			entry.addresses[entry.address_count++] = value.text;
+		if (value.path_index >= FIELD_TAG && value.path_index <= FIELD_TAG + a->tag_count &&
+		    bytes_equal(value.text, a->tags[value.path_index - FIELD_TAG].value))
+			entry.tag_mask |= 1u << (value.path_index - FIELD_TAG);
+		if (value.path_index == FIELD_NEXT_LINK && value.text.len > 0) {
+			buffer_clear(&a->next_link);
+			must(buffer_append(&a->next_link, value.text) == OK);
+			must(buffer_append(&a->next_link, bytes_of("", 1)) == OK);
 		}
 	}
-	entry_end(a, s, &e);
-	if (a->page.len == 0)
-		list_end(a, s);
-	else if (is_next(a, (const char *)a->page.at))
-		ask_next(a, s);
+	report_entry(a, poller, &entry);
+	if (a->next_link.len == 0)
+		finish_list(a, poller);
+	else if (is_trusted_next_link(a, (const char *)a->next_link.data))
+		request_next(a, poller);
 	else
-		survey_fail(s, "the list goes on elsewhere, which is not followed: %s",
-			    (const char *)a->page.at);
+		poller_fail(poller, "the list goes on elsewhere, which is not followed: %s",
+			    (const char *)a->next_link.data);
 }
 
-static void list_refused(struct azure *a, struct survey *s, struct fetched *f)
+static void handle_list_error(struct azure *a, struct poller *poller,
+			      struct fetch_response *response)
 {
 	struct bytes code = BYTES(""), message = BYTES("");
-	struct fetched_value v;
+	struct fetch_value value;
 
-	while (fetched_next(f, &v)) {
-		if (v.want == LIST_CODE)
-			code = v.text;
-		if (v.want == LIST_MESSAGE)
-			message = v.text;
-		if (v.want == LIST_RETRY_AFTER)
-			survey_retry_after(s, v.text);
+	while (fetch_response_next(response, &value)) {
+		if (value.path_index == FIELD_CODE)
+			code = value.text;
+		if (value.path_index == FIELD_MESSAGE)
+			message = value.text;
+		if (value.path_index == FIELD_RETRY_AFTER)
+			poller_retry_after(poller, value.text);
 	}
-	if (f->status == 404 && is_uniform(a)) {
+	if (response->status == 404 && is_uniform(a)) {
 		a->flexible[a->set] = true;
-		buffer_clear(&a->page);
-		ask_next(a, s);
-	} else if ((f->status == 429 || f->status == 503) && survey_busy(s)) {
-		ask_next(a, s);
-	} else if (f->status == 403 && bytes_same(code, BYTES("AuthorizationFailed"))) {
-		survey_fail(s,
+		buffer_clear(&a->next_link);
+		request_next(a, poller);
+	} else if ((response->status == 429 || response->status == 503) &&
+		   poller_try_backoff(poller)) {
+		request_next(a, poller);
+	} else if (response->status == 403 && bytes_equal(code, BYTES("AuthorizationFailed"))) {
+		poller_fail(poller,
 			    "the identity of this machine may not read the network interfaces of "
 			    "resource group %s: give it the role Reader there",
-			    a->self.group);
+			    a->identity.resource_group);
 	} else {
-		survey_fail(s, "%s: HTTP %u%s%.*s", a->config.endpoint, f->status,
+		poller_fail(poller, "%s: HTTP %u%s%.*s", a->config.endpoint, response->status,
 			    message.len > 0 ? ": " : "", (int)message.len,
-			    (const char *)message.at);
+			    (const char *)message.data);
 	}
 }
 
 /* ---- the cloud's verbs ---- */
 
-static void azure_begin(void *self, struct survey *s)
+static void begin_poll(void *context, struct poller *poller)
 {
-	struct azure *a = self;
+	struct azure *a = context;
 
-	bearer_begin(&a->self.token);
+	access_token_begin_poll(&a->identity.token);
 	a->set = a->config.scheduler_scale_set[0] ? SET_SCHEDULERS : SET_ALL;
-	a->found = 0;
-	buffer_clear(&a->page);
-	ask_next(a, s);
+	a->found_count = 0;
+	buffer_clear(&a->next_link);
+	request_next(a, poller);
 }
 
-static void azure_answered(void *self, struct survey *s, struct fetched *f)
+static void handle_response(void *context, struct poller *poller, struct fetch_response *response)
 {
-	struct azure *a = self;
+	struct azure *a = context;
 
-	if (!a->listing) {
-		if (azure_self_answered(&a->self, s, f))
-			ask_next(a, s);
-	} else if (f->err != OK) {
-		survey_fail_fetched(s, a->config.endpoint, f);
-	} else if (f->status == 200) {
-		take_list(a, s, f);
-	} else if (f->status == 401 && bearer_refused(&a->self.token)) {
-		ask_next(a, s);
+	if (!a->is_listing) {
+		if (azure_identity_handle_response(&a->identity, poller, response))
+			request_next(a, poller);
+	} else if (response->err != OK) {
+		poller_fail_response(poller, a->config.endpoint, response);
+	} else if (response->status == 200) {
+		handle_page(a, poller, response);
+	} else if (response->status == 401 && access_token_invalidate(&a->identity.token)) {
+		request_next(a, poller);
 	} else {
-		list_refused(a, s, f);
+		handle_list_error(a, poller, response);
 	}
 }
 
-static const char *azure_target(const void *self)
+static const char *describe_target(const void *context)
 {
-	const struct azure *a = self;
+	const struct azure *a = context;
 
 	return a->target;
 }
 
-static void azure_close(void *self)
+static void azure_close(void *context)
 {
-	struct azure *a = self;
+	struct azure *a = context;
 
-	azure_self_fini(&a->self);
-	buffer_fini(&a->page);
+	azure_identity_fini(&a->identity);
+	buffer_fini(&a->next_link);
 	url_fini(&a->url);
 	free(a);
 }
 
-static void take_tags(struct azure *a)
+static void parse_tags(struct azure *a)
 {
-	const char *at = a->config.tags;
+	const char *cursor = a->config.tags;
 	struct bytes tag;
 
-	while (config_item(&at, &tag)) {
-		struct azure_tag *t = &a->tag[a->tags++];
+	while (config_next_item(&cursor, &tag)) {
+		struct azure_tag *parsed = &a->tags[a->tag_count++];
 
-		must(a->tags <= AZURE_TAGS_MAX); /* checked when they were set */
-		t->name = bytes_until(tag, '=', &t->value);
+		must(a->tag_count <= AZURE_TAGS_MAX); /* checked when they were set */
+		parsed->name = bytes_split(tag, '=', &parsed->value);
 	}
-	a->tag[a->tags].name =
-		bytes_until(bytes_str(a->config.scheduler_tag), '=', &a->tag[a->tags].value);
+	a->tags[a->tag_count].name =
+		bytes_split(bytes_str(a->config.scheduler_tag), '=', &a->tags[a->tag_count].value);
 }
 
-struct cloud azure_open(const struct azure_config *config)
+struct discovery_provider azure_open(const struct azure_config *config)
 {
-	static const struct cloud_verbs verbs = {"azure", azure_begin, azure_answered, azure_target,
-						 azure_close};
+	static const struct provider_ops ops = {"azure", begin_poll, handle_response,
+						describe_target, azure_close};
 	struct azure *a = calloc(1, sizeof(*a));
 
 	must(a);
 	must(config->tags[0] || config->scale_set[0]);
 	a->config = *config;
-	azure_self_init(&a->self, &a->config);
-	name_target(a);
-	take_tags(a);
-	buffer_init(&a->page, FETCH_VALUE_MAX + 1);
+	azure_identity_init(&a->identity, &a->config);
+	format_target(a);
+	parse_tags(a);
+	buffer_init(&a->next_link, FETCH_VALUE_MAX + 1);
 	url_init(&a->url);
-	return (struct cloud){&verbs, a};
+	return (struct discovery_provider){&ops, a};
 }

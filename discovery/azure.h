@@ -14,17 +14,17 @@ struct azure_config {
 	const char *scale_set;           /* instead of tags */
 	const char *scheduler_scale_set; /* of schedulers alone */
 	const char *subscription;        /* "": this machine's */
-	const char *group;               /* the resource group; "": this machine's */
-	const char *client;              /* which of several identities */
+	const char *resource_group;      /* the resource group; "": this machine's */
+	const char *client_id;           /* which of several identities */
 	const char *endpoint;            /* of the Resource Manager */
-	const char *metadata;            /* of the metadata service */
+	const char *metadata_url;        /* of the metadata service */
 
 	/* The environment's, in a pod with a workload identity. */
-	const char *identity;  /* AZURE_FEDERATED_TOKEN_FILE */
-	const char *tenant;    /* AZURE_TENANT_ID */
-	const char *authority; /* AZURE_AUTHORITY_HOST */
+	const char *federated_token_file; /* AZURE_FEDERATED_TOKEN_FILE */
+	const char *tenant_id;            /* AZURE_TENANT_ID */
+	const char *authority_host;       /* AZURE_AUTHORITY_HOST */
 };
 
-struct cloud azure_open(const struct azure_config *config);
+struct discovery_provider azure_open(const struct azure_config *config);
 
 #endif

@@ -5,175 +5,181 @@
 
 #include "core/base/must.h"
 
-#define METADATA_MS 5000u
+#define METADATA_TIMEOUT_MS 5000u
 
-void azure_self_init(struct azure_self *a, const struct azure_config *config)
+void azure_identity_init(struct azure_identity *a, const struct azure_config *config)
 {
 	must(strlen(config->subscription) <= CLOUD_NAME_MAX);
-	must(strlen(config->group) <= CLOUD_NAME_MAX);
+	must(strlen(config->resource_group) <= CLOUD_NAME_MAX);
 	memset(a, 0, sizeof(*a));
 	a->config = config;
 	snprintf(a->subscription, sizeof(a->subscription), "%s", config->subscription);
-	snprintf(a->group, sizeof(a->group), "%s", config->group);
-	bearer_init(&a->token);
+	snprintf(a->resource_group, sizeof(a->resource_group), "%s", config->resource_group);
+	access_token_init(&a->token);
 	url_init(&a->url);
 	url_init(&a->body);
 }
 
-void azure_self_fini(struct azure_self *a)
+void azure_identity_fini(struct azure_identity *a)
 {
-	bearer_fini(&a->token);
+	access_token_fini(&a->token);
 	url_fini(&a->url);
 	url_fini(&a->body);
 }
 
-static void ask(struct azure_self *a, struct survey *s, enum azure_step step, struct fetch *f)
+static void send_request(struct azure_identity *a, struct poller *poller,
+			 enum azure_identity_step step, struct fetch_request *request)
 {
 	a->step = step;
-	f->form = FETCH_JSON;
-	f->url = url_end(&a->url);
-	if (f->url && !a->body.cut)
-		survey_ask(s, f);
+	request->format = FETCH_JSON;
+	request->url = url_end(&a->url);
+	if (request->url && !a->body.overflowed)
+		poller_request(poller, request);
 	else
-		survey_fail(s, "what the environment says of AZURE is too long");
+		poller_fail(poller, "what the environment says of AZURE is too long");
 }
 
-enum { PLACE_SUBSCRIPTION, PLACE_GROUP };
+enum { INSTANCE_SUBSCRIPTION, INSTANCE_RESOURCE_GROUP };
 
-static void ask_place(struct azure_self *a, struct survey *s)
+static void request_instance_metadata(struct azure_identity *a, struct poller *poller)
 {
-	struct fetch f = fetch_plain("GET", "", METADATA_MS);
+	struct fetch_request request = fetch_request_make("GET", "", METADATA_TIMEOUT_MS);
 
-	f.headers = "Metadata: true";
-	f.direct = true;
-	fetch_want(&f, "subscriptionId");
-	fetch_want(&f, "resourceGroupName");
-	url_begin(&a->url, a->config->metadata);
+	request.headers = "Metadata: true";
+	request.no_proxy = true;
+	fetch_request_add_path(&request, "subscriptionId");
+	fetch_request_add_path(&request, "resourceGroupName");
+	url_begin(&a->url, a->config->metadata_url);
 	url_add(&a->url, "/metadata/instance/compute?api-version=2021-02-01");
-	ask(a, s, AZURE_PLACE, &f);
+	send_request(a, poller, AZURE_INSTANCE_METADATA, &request);
 }
 
-enum { TOKEN_VALUE, TOKEN_LIFE, TOKEN_WHY };
+enum { TOKEN_VALUE, TOKEN_EXPIRES_IN, TOKEN_ERROR };
 
 /* In exchange for the pod's own token, which witan-fetch puts behind the body. */
-static void ask_exchange(struct azure_self *a, struct fetch *f)
+static void build_token_exchange(struct azure_identity *a, struct fetch_request *request)
 {
-	f->method = "POST";
-	f->headers = "Content-Type: application/x-www-form-urlencoded";
-	f->file = a->config->identity;
-	f->place = FETCH_IN_BODY;
-	url_begin(&a->url, a->config->authority);
-	if (a->config->authority[strlen(a->config->authority) - 1] != '/')
+	request->method = "POST";
+	request->headers = "Content-Type: application/x-www-form-urlencoded";
+	request->file = a->config->federated_token_file;
+	request->file_use = FETCH_FILE_IN_BODY;
+	url_begin(&a->url, a->config->authority_host);
+	if (a->config->authority_host[strlen(a->config->authority_host) - 1] != '/')
 		url_add(&a->url, "/");
-	url_quote(&a->url, bytes_str(a->config->tenant));
+	url_add_escaped(&a->url, bytes_str(a->config->tenant_id));
 	url_add(&a->url, "/oauth2/v2.0/token");
 	url_begin(&a->body, "grant_type=client_credentials&client_id=");
-	url_quote(&a->body, bytes_str(a->config->client));
+	url_add_escaped(&a->body, bytes_str(a->config->client_id));
 	url_add(&a->body, "&scope=");
-	url_quote(&a->body, bytes_str(a->config->endpoint));
+	url_add_escaped(&a->body, bytes_str(a->config->endpoint));
 	url_add(&a->body, "%2F.default&client_assertion_type=urn%3Aietf%3Aparams%3Aoauth%3A"
 			  "client-assertion-type%3Ajwt-bearer&client_assertion=");
-	f->body = buffer_bytes(&a->body.text);
+	request->body = buffer_bytes(&a->body.text);
 }
 
-static void ask_token(struct azure_self *a, struct survey *s)
+static void request_token(struct azure_identity *a, struct poller *poller)
 {
-	const struct azure_config *c = a->config;
-	struct fetch f = fetch_plain("GET", "", METADATA_MS);
+	const struct azure_config *config = a->config;
+	struct fetch_request request = fetch_request_make("GET", "", METADATA_TIMEOUT_MS);
 
-	if (c->identity[0] && (c->identity[0] != '/' || !c->tenant[0] || !c->client[0])) {
-		survey_fail(s, "AZURE_FEDERATED_TOKEN_FILE is to be an absolute path, with "
-			       "AZURE_TENANT_ID and AZURE_CLIENT_ID beside it");
+	if (config->federated_token_file[0] && (config->federated_token_file[0] != '/' ||
+						!config->tenant_id[0] || !config->client_id[0])) {
+		poller_fail(poller, "AZURE_FEDERATED_TOKEN_FILE is to be an absolute path, with "
+				    "AZURE_TENANT_ID and AZURE_CLIENT_ID beside it");
 		return;
 	}
-	fetch_want(&f, "access_token");
-	fetch_want(&f, "expires_in");
-	fetch_want(&f, "error_description");
-	if (c->identity[0]) {
-		ask_exchange(a, &f);
+	fetch_request_add_path(&request, "access_token");
+	fetch_request_add_path(&request, "expires_in");
+	fetch_request_add_path(&request, "error_description");
+	if (config->federated_token_file[0]) {
+		build_token_exchange(a, &request);
 	} else {
-		f.headers = "Metadata: true";
-		f.direct = true;
-		url_begin(&a->url, c->metadata);
+		request.headers = "Metadata: true";
+		request.no_proxy = true;
+		url_begin(&a->url, config->metadata_url);
 		url_add(&a->url,
 			"/metadata/identity/oauth2/token?api-version=2018-02-01&resource=");
-		url_quote(&a->url, bytes_str(c->endpoint));
+		url_add_escaped(&a->url, bytes_str(config->endpoint));
 		url_add(&a->url, "%2F");
-		if (c->client[0])
+		if (config->client_id[0])
 			url_add(&a->url, "&client_id=");
-		url_quote(&a->url, bytes_str(c->client));
+		url_add_escaped(&a->url, bytes_str(config->client_id));
 	}
-	ask(a, s, AZURE_TOKEN, &f);
+	send_request(a, poller, AZURE_TOKEN, &request);
 }
 
 /* Where the answer before us came from. */
-static const char *source(const struct azure_self *a)
+static const char *current_server(const struct azure_identity *a)
 {
-	return a->step == AZURE_TOKEN && a->config->identity[0] ? a->config->authority
-								: a->config->metadata;
+	return a->step == AZURE_TOKEN && a->config->federated_token_file[0]
+		       ? a->config->authority_host
+		       : a->config->metadata_url;
 }
 
 /* An answer about ourselves that is of no use. */
-static void fail_self(struct azure_self *a, struct survey *s, const struct fetched *f,
-		      struct bytes why)
+static void handle_error(struct azure_identity *a, struct poller *poller,
+			 const struct fetch_response *response, struct bytes error)
 {
-	const char *text = (const char *)why.at;
-	int len = (int)why.len;
+	const char *text = (const char *)error.data;
+	int len = (int)error.len;
 
-	if (f->err != OK || (f->status != 400 && f->status != 401) || len == 0)
-		survey_fail_fetched(s, source(a), f);
-	else if (a->config->identity[0])
-		survey_fail(s, "the identity of this pod is refused: %.*s", len, text);
-	else if (memmem(text, why.len, "Multiple", 8))
-		survey_fail(s, "this machine has several identities: name the client id of one "
-			       "with --azure_client_id");
+	if (response->err != OK || (response->status != 400 && response->status != 401) || len == 0)
+		poller_fail_response(poller, current_server(a), response);
+	else if (a->config->federated_token_file[0])
+		poller_fail(poller, "the identity of this pod is refused: %.*s", len, text);
+	else if (memmem(text, error.len, "Multiple", 8))
+		poller_fail(poller,
+			    "this machine has several identities: name the client id of one "
+			    "with --azure_client_id");
 	else
-		survey_fail(s,
+		poller_fail(poller,
 			    "this machine has no managed identity%s: assign one with the role "
 			    "Reader (%.*s)",
-			    a->config->client[0] ? " of that client id" : "", len, text);
+			    a->config->client_id[0] ? " of that client id" : "", len, text);
 }
 
-static bool take_name(struct bytes text, char out[CLOUD_NAME_MAX + 1])
+static bool set_if_empty(struct bytes text, char out[CLOUD_NAME_MAX + 1])
 {
 	if (out[0])
 		return true; /* it was set */
 	if (text.len == 0 || text.len > CLOUD_NAME_MAX)
 		return false;
-	memcpy(out, text.at, text.len);
+	memcpy(out, text.data, text.len);
 	out[text.len] = '\0';
 	return true;
 }
 
-bool azure_self_answered(struct azure_self *a, struct survey *s, struct fetched *f)
+bool azure_identity_handle_response(struct azure_identity *a, struct poller *poller,
+				    struct fetch_response *response)
 {
-	struct bytes value[3] = {BYTES(""), BYTES(""), BYTES("")};
-	struct fetched_value v;
-	bool good;
+	struct bytes values[3] = {BYTES(""), BYTES(""), BYTES("")};
+	struct fetch_value value;
+	bool valid;
 
-	while (fetched_next(f, &v))
-		if (v.want < 3)
-			value[v.want] = v.text;
-	if (f->err != OK || f->status != 200) {
-		fail_self(a, s, f, value[TOKEN_WHY]);
+	while (fetch_response_next(response, &value))
+		if (value.path_index < 3)
+			values[value.path_index] = value.text;
+	if (response->err != OK || response->status != 200) {
+		handle_error(a, poller, response, values[TOKEN_ERROR]);
 		return false;
 	}
-	if (a->step == AZURE_PLACE)
-		good = take_name(value[PLACE_SUBSCRIPTION], a->subscription) &&
-		       take_name(value[PLACE_GROUP], a->group);
+	if (a->step == AZURE_INSTANCE_METADATA)
+		valid = set_if_empty(values[INSTANCE_SUBSCRIPTION], a->subscription) &&
+			set_if_empty(values[INSTANCE_RESOURCE_GROUP], a->resource_group);
 	else
-		good = bearer_take(&a->token, value[TOKEN_VALUE], value[TOKEN_LIFE], s->now_us);
-	if (!good)
-		survey_fail(s, "%s: an answer that makes no sense", source(a));
-	return good;
+		valid = access_token_set(&a->token, values[TOKEN_VALUE], values[TOKEN_EXPIRES_IN],
+					 poller->now_us);
+	if (!valid)
+		poller_fail(poller, "%s: an answer that makes no sense", current_server(a));
+	return valid;
 }
 
-bool azure_self_known(struct azure_self *a, struct survey *s)
+bool azure_identity_resolve(struct azure_identity *a, struct poller *poller)
 {
-	if (!a->subscription[0] || !a->group[0])
-		ask_place(a, s);
-	else if (!bearer_is_good(&a->token, s->now_us))
-		ask_token(a, s);
+	if (!a->subscription[0] || !a->resource_group[0])
+		request_instance_metadata(a, poller);
+	else if (!access_token_is_valid(&a->token, poller->now_us))
+		request_token(a, poller);
 	else
 		return true;
 	return false;

@@ -4,23 +4,23 @@
 #include "core/base/pack.h"
 #include "discovery/candidate.h"
 
-enum err beacon_put(const struct beacon *b, struct buffer *out)
+enum err beacon_encode(const struct beacon *beacon, struct buffer *out)
 {
 	struct pack p;
 
-	must(b->addr.port != 0);
+	must(beacon->addr.port != 0);
 	pack_init(&p, out);
 	pack_array(&p, 4);
 	pack_u64(&p, BEACON_FORMAT);
-	pack_u64(&p, b->roles);
-	pack_addr(&p, b->addr);
-	pack_bool(&p, b->alone);
+	pack_u64(&p, beacon->roles);
+	pack_addr(&p, beacon->addr);
+	pack_bool(&p, beacon->alone);
 	return pack_err(&p);
 }
 
-enum err beacon_get(struct bytes body, struct beacon *out)
+enum err beacon_decode(struct bytes body, struct beacon *out)
 {
-	struct beacon b;
+	struct beacon beacon;
 	struct unpack u;
 	uint32_t fields;
 	uint64_t format;
@@ -31,15 +31,15 @@ enum err beacon_get(struct bytes body, struct beacon *out)
 	if (unpack_err(&u) == OK && format != BEACON_FORMAT)
 		return ERR_VERSION;
 	if (fields < 4)
-		unpack_refuse(&u, ERR_MALFORMED);
-	b.roles = unpack_u8(&u);
-	b.addr = unpack_addr(&u);
-	b.alone = unpack_bool(&u);
+		unpack_fail(&u, ERR_MALFORMED);
+	beacon.roles = unpack_u8(&u);
+	beacon.addr = unpack_addr(&u);
+	beacon.alone = unpack_bool(&u);
 	if (unpack_err(&u) == OK)
-		unpack_rest(&u, fields - 4);
-	if (unpack_err(&u) == OK && (!unpack_done(&u) || !candidate_is_dialable(b.addr)))
+		unpack_skip(&u, fields - 4);
+	if (unpack_err(&u) == OK && (!unpack_done(&u) || !candidate_is_dialable(beacon.addr)))
 		return ERR_MALFORMED;
 	if (unpack_err(&u) == OK)
-		*out = b;
+		*out = beacon;
 	return unpack_err(&u);
 }

@@ -18,8 +18,8 @@ struct beacon {
 	bool alone;       /* it has joined nobody yet and wants an answer */
 };
 
-MUST_USE enum err beacon_put(const struct beacon *b, struct buffer *out);
+MUST_USE enum err beacon_encode(const struct beacon *beacon, struct buffer *out);
 /* ERR_VERSION for another format; refuses what nobody can dial. */
-MUST_USE enum err beacon_get(struct bytes body, struct beacon *out);
+MUST_USE enum err beacon_decode(struct bytes body, struct beacon *out);
 
 #endif

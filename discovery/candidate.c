@@ -3,38 +3,40 @@
 #include "core/base/must.h"
 #include "core/proto/node_info.h"
 
-bool candidate_is_self(const struct discovery_config *config, struct addr a)
+bool candidate_is_self(const struct discovery_config *config, struct addr addr)
 {
-	uint32_t above = (uint32_t)a.port - config->self.port;
+	uint32_t port_offset = (uint32_t)addr.port - config->self.port;
 
-	return addr_same_ip(a, config->self) &&
-	       (above == 0 || above == VIEW_PORT_STEP || above == 2 * VIEW_PORT_STEP);
+	return addr_ip_equal(addr, config->self) &&
+	       (port_offset == 0 || port_offset == VIEW_PORT_STEP ||
+		port_offset == 2 * VIEW_PORT_STEP);
 }
 
-bool candidate_is_dialable(struct addr a)
+bool candidate_is_dialable(struct addr addr)
 {
 	bool zero = true;
 
-	if (a.port == 0 || addr_is_none(a))
+	if (addr.port == 0 || addr_is_none(addr))
 		return false;
-	if (a.family == ADDR_V4)
-		return a.ip[0] != 0 && a.ip[0] < 224;
-	for (size_t i = 0; i < sizeof(a.ip); i++)
-		zero = zero && a.ip[i] == 0;
-	return !zero && a.ip[0] != 0xff;
+	if (addr.family == ADDR_V4)
+		return addr.ip[0] != 0 && addr.ip[0] < 224;
+	for (size_t i = 0; i < sizeof(addr.ip); i++)
+		zero = zero && addr.ip[i] == 0;
+	return !zero && addr.ip[0] != 0xff;
 }
 
-void candidate_tell(const struct discovery_config *config, struct addr a, uint8_t roles,
+void candidate_emit(const struct discovery_config *config, struct addr addr, uint8_t roles,
 		    struct outbox *outbox)
 {
-	struct tell tell = {.kind = TELL_CANDIDATE, .candidate = {.view = VIEW_ALL, .addr = a}};
+	struct notification notification = {.kind = NOTIFY_CANDIDATE,
+					    .candidate = {.view = VIEW_ALL, .addr = addr}};
 
-	must(!candidate_is_self(config, a));
-	must(a.port != 0);
+	must(!candidate_is_self(config, addr));
+	must(addr.port != 0);
 
-	outbox_tell(outbox, &tell);
+	outbox_notify(outbox, &notification);
 	if (!(config->roles & roles & ROLE_SCHEDULER))
 		return;
-	tell.candidate.view = VIEW_SCHEDULERS;
-	outbox_tell(outbox, &tell);
+	notification.candidate.view = VIEW_SCHEDULERS;
+	outbox_notify(outbox, &notification);
 }

@@ -10,80 +10,86 @@
 #include "discovery/gcp.h"
 #include "discovery/kubernetes.h"
 
-static const char *text(const char *(*environment)(const char *name), const char *name)
+static const char *env_or_empty(const char *(*get_env)(const char *name), const char *name)
 {
-	const char *value = environment(name);
+	const char *value = get_env(name);
 
 	return value ? value : "";
 }
 
-static struct cloud configure_aws(const struct config *c, const char *(*e)(const char *name))
+static struct discovery_provider configure_aws(const struct config *config,
+					       const char *(*get_env)(const char *name))
 {
-	const char *region = c->aws_region;
+	const char *region = config->aws_region;
 
 	if (!region[0])
-		region = text(e, "AWS_REGION");
+		region = env_or_empty(get_env, "AWS_REGION");
 	if (!region[0])
-		region = text(e, "AWS_DEFAULT_REGION");
+		region = env_or_empty(get_env, "AWS_DEFAULT_REGION");
 	return aws_open(&(struct aws_config){
 		.region = region,
-		.tags = c->aws_tags,
-		.scheduler_tag = c->aws_scheduler_tag,
-		.service = c->aws_service,
-		.scheduler_service = c->aws_scheduler_service,
-		.cluster = c->aws_cluster,
-		.endpoint = c->aws_endpoint,
-		.metadata = c->aws_metadata,
-		.key = text(e, "AWS_ACCESS_KEY_ID"),
-		.secret = text(e, "AWS_SECRET_ACCESS_KEY"),
-		.token = text(e, "AWS_SESSION_TOKEN"),
-		.role = text(e, "AWS_ROLE_ARN"),
-		.identity = text(e, "AWS_WEB_IDENTITY_TOKEN_FILE"),
-		.container_path = text(e, "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI"),
-		.container_url = text(e, "AWS_CONTAINER_CREDENTIALS_FULL_URI"),
-		.container_pass = text(e, "AWS_CONTAINER_AUTHORIZATION_TOKEN"),
-		.container_pass_file = text(e, "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE"),
-		.task = text(e, "ECS_CONTAINER_METADATA_URI_V4"),
+		.tags = config->aws_tags,
+		.scheduler_tag = config->aws_scheduler_tag,
+		.service = config->aws_service,
+		.scheduler_service = config->aws_scheduler_service,
+		.cluster = config->aws_cluster,
+		.endpoint = config->aws_endpoint,
+		.metadata_url = config->aws_metadata,
+		.access_key_id = env_or_empty(get_env, "AWS_ACCESS_KEY_ID"),
+		.secret_access_key = env_or_empty(get_env, "AWS_SECRET_ACCESS_KEY"),
+		.session_token = env_or_empty(get_env, "AWS_SESSION_TOKEN"),
+		.role_arn = env_or_empty(get_env, "AWS_ROLE_ARN"),
+		.web_identity_token_file = env_or_empty(get_env, "AWS_WEB_IDENTITY_TOKEN_FILE"),
+		.container_relative_uri =
+			env_or_empty(get_env, "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI"),
+		.container_full_uri = env_or_empty(get_env, "AWS_CONTAINER_CREDENTIALS_FULL_URI"),
+		.container_token = env_or_empty(get_env, "AWS_CONTAINER_AUTHORIZATION_TOKEN"),
+		.container_token_file =
+			env_or_empty(get_env, "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE"),
+		.task_metadata_uri = env_or_empty(get_env, "ECS_CONTAINER_METADATA_URI_V4"),
 	});
 }
 
-static struct cloud configure_gcp(const struct config *c)
+static struct discovery_provider configure_gcp(const struct config *config)
 {
 	return gcp_open(&(struct gcp_config){
-		.labels = c->gcp_labels,
-		.scheduler_label = c->gcp_scheduler_label,
-		.project = c->gcp_project,
-		.zones = c->gcp_zones,
-		.endpoint = c->gcp_endpoint,
-		.metadata = c->gcp_metadata,
+		.labels = config->gcp_labels,
+		.scheduler_label = config->gcp_scheduler_label,
+		.project = config->gcp_project,
+		.zones = config->gcp_zones,
+		.endpoint = config->gcp_endpoint,
+		.metadata_url = config->gcp_metadata,
 	});
 }
 
-static struct cloud configure_azure(const struct config *c, const char *(*e)(const char *name))
+static struct discovery_provider configure_azure(const struct config *config,
+						 const char *(*get_env)(const char *name))
 {
-	const char *authority = text(e, "AZURE_AUTHORITY_HOST");
+	const char *authority = env_or_empty(get_env, "AZURE_AUTHORITY_HOST");
 
 	return azure_open(&(struct azure_config){
-		.tags = c->azure_tags,
-		.scheduler_tag = c->azure_scheduler_tag,
-		.scale_set = c->azure_scale_set,
-		.scheduler_scale_set = c->azure_scheduler_scale_set,
-		.subscription = c->azure_subscription,
-		.group = c->azure_resource_group,
-		.client = c->azure_client_id[0] ? c->azure_client_id : text(e, "AZURE_CLIENT_ID"),
-		.endpoint = c->azure_endpoint,
-		.metadata = c->azure_metadata,
-		.identity = text(e, "AZURE_FEDERATED_TOKEN_FILE"),
-		.tenant = text(e, "AZURE_TENANT_ID"),
-		.authority = authority[0] ? authority : "https://login.microsoftonline.com/",
+		.tags = config->azure_tags,
+		.scheduler_tag = config->azure_scheduler_tag,
+		.scale_set = config->azure_scale_set,
+		.scheduler_scale_set = config->azure_scheduler_scale_set,
+		.subscription = config->azure_subscription,
+		.resource_group = config->azure_resource_group,
+		.client_id = config->azure_client_id[0] ? config->azure_client_id
+							: env_or_empty(get_env, "AZURE_CLIENT_ID"),
+		.endpoint = config->azure_endpoint,
+		.metadata_url = config->azure_metadata,
+		.federated_token_file = env_or_empty(get_env, "AZURE_FEDERATED_TOKEN_FILE"),
+		.tenant_id = env_or_empty(get_env, "AZURE_TENANT_ID"),
+		.authority_host = authority[0] ? authority : "https://login.microsoftonline.com/",
 	});
 }
 
 /* The API server as each pod is told of it; "" elsewhere. */
-static void find_server(const char *(*environment)(const char *name), char out[CONFIG_PATH_MAX + 1])
+static void in_cluster_api_url(const char *(*get_env)(const char *name),
+			       char out[CONFIG_PATH_MAX + 1])
 {
-	const char *host = text(environment, "KUBERNETES_SERVICE_HOST");
-	const char *port = text(environment, "KUBERNETES_SERVICE_PORT");
+	const char *host = env_or_empty(get_env, "KUBERNETES_SERVICE_HOST");
+	const char *port = env_or_empty(get_env, "KUBERNETES_SERVICE_PORT");
 	int len;
 
 	out[0] = '\0';
@@ -95,67 +101,68 @@ static void find_server(const char *(*environment)(const char *name), char out[C
 		out[0] = '\0';
 }
 
-static struct cloud configure_kubernetes(const struct config *c,
-					 const char *(*environment)(const char *name))
+static struct discovery_provider configure_kubernetes(const struct config *config,
+						      const char *(*get_env)(const char *name))
 {
 	char server[CONFIG_PATH_MAX + 1];
 
-	find_server(environment, server);
+	in_cluster_api_url(get_env, server);
 	return kubernetes_open(&(struct kubernetes_config){
-		.server = c->kubernetes_api[0] ? c->kubernetes_api : server,
-		.token_file = c->kubernetes_token_file,
-		.ca_file = c->kubernetes_ca_file,
-		.space = c->kubernetes_namespace,
-		.service = c->kubernetes_service,
-		.scheduler_service = c->kubernetes_scheduler_service,
-		.pods = c->kubernetes_pods,
+		.server = config->kubernetes_api[0] ? config->kubernetes_api : server,
+		.token_file = config->kubernetes_token_file,
+		.ca_file = config->kubernetes_ca_file,
+		.namespace_name = config->kubernetes_namespace,
+		.service = config->kubernetes_service,
+		.scheduler_service = config->kubernetes_scheduler_service,
+		.pod_selector = config->kubernetes_pods,
 	});
 }
 
-struct discovery_config discovery_lists(const struct config *c)
+struct discovery_config discovery_reloadable_config(const struct config *config)
 {
-	uint32_t how = config_discovery(c);
+	uint32_t mechanisms = config_discovery(config);
 
 	return (struct discovery_config){
-		.seeds = how & DISCOVER_STATIC ? c->seeds : NULL,
-		.names = how & DISCOVER_DNS ? c->dns_names : NULL,
-		.file = how & DISCOVER_FILE ? c->discovery_file : NULL,
-		.survey_every_ms = c->discovery_every_s * 1000,
+		.seeds = mechanisms & DISCOVER_STATIC ? config->seeds : NULL,
+		.dns_names = mechanisms & DISCOVER_DNS ? config->dns_names : NULL,
+		.file = mechanisms & DISCOVER_FILE ? config->discovery_file : NULL,
+		.poll_interval_ms = config->discovery_every_s * 1000,
 	};
 }
 
-struct discovery_config discovery_configure(const struct config *c,
-					    const char *(*environment)(const char *name),
-					    struct id id, struct addr self, uint64_t seed)
+struct discovery_config discovery_configure(const struct config *config,
+					    const char *(*get_env)(const char *name), struct id id,
+					    struct addr self, uint64_t seed)
 {
-	uint32_t how = config_discovery(c);
+	uint32_t mechanisms = config_discovery(config);
 
 	must(!addr_is_none(self));
 	must(self.port != 0);
-	must(environment != NULL);
+	must(get_env != NULL);
 
-	struct discovery_config d = discovery_lists(c);
-	d.multicast = (how & DISCOVER_MULTICAST) != 0;
-	d.id = id;
-	d.self = config_advertised(c, self);
-	d.roles = (uint8_t)c->role;
-	d.port = (uint16_t)c->private_port;
-	d.seed = seed;
-	d.beacon_first_ms = 200;
-	d.beacon_last_ms = 15000;
-	d.retry_low_ms = 250;
-	d.retry_high_ms = 10000;
-	d.retry_joined_ms = 40000;
-	d.groups = config_groups(c, self, d.group);
-	if (how & DISCOVER_AWS)
-		d.cloud[d.clouds++] = configure_aws(c, environment);
-	if (how & DISCOVER_GCP)
-		d.cloud[d.clouds++] = configure_gcp(c);
-	if (how & DISCOVER_AZURE)
-		d.cloud[d.clouds++] = configure_azure(c, environment);
-	if (how & DISCOVER_KUBERNETES)
-		d.cloud[d.clouds++] = configure_kubernetes(c, environment);
-	if (how & DISCOVER_EXEC)
-		d.cloud[d.clouds++] = exec_open(c->discovery_exec);
-	return d;
+	struct discovery_config result = discovery_reloadable_config(config);
+	result.multicast = (mechanisms & DISCOVER_MULTICAST) != 0;
+	result.id = id;
+	result.self = config_advertised(config, self);
+	result.roles = (uint8_t)config->role;
+	result.default_port = (uint16_t)config->private_port;
+	result.rng_seed = seed;
+	result.beacon_min_ms = 200;
+	result.beacon_max_ms = 15000;
+	result.retry_min_ms = 250;
+	result.retry_max_ms = 10000;
+	result.retry_joined_ms = 40000;
+	result.group_count = config_multicast_groups(config, self, result.groups);
+	if (mechanisms & DISCOVER_AWS)
+		result.providers[result.provider_count++] = configure_aws(config, get_env);
+	if (mechanisms & DISCOVER_GCP)
+		result.providers[result.provider_count++] = configure_gcp(config);
+	if (mechanisms & DISCOVER_AZURE)
+		result.providers[result.provider_count++] = configure_azure(config, get_env);
+	if (mechanisms & DISCOVER_KUBERNETES)
+		result.providers[result.provider_count++] = configure_kubernetes(config, get_env);
+	if (mechanisms & DISCOVER_EXEC)
+		result.providers[result.provider_count++] =
+			exec_provider_open(config->discovery_exec);
+	return result;
 }

@@ -9,15 +9,15 @@
 #include "discovery/static.h"
 
 /* Lists of targets, by whose number their questions are told apart. */
-enum { LIST_STATIC, LIST_NAMES, LIST_FILE };
+enum { LIST_STATIC, LIST_DNS, LIST_FILE };
 
 struct discovery {
 	struct discovery_config config;
 	struct multicast multicast;
-	struct statics statics;
-	struct statics names;
-	struct file file;
-	struct survey survey[]; /* config.clouds of them */
+	struct seed_list seeds;
+	struct seed_list dns_names;
+	struct seed_file file;
+	struct poller pollers[]; /* config.clouds of them */
 };
 
 struct discovery *discovery_open(const struct discovery_config *config, uint64_t now_us)
@@ -27,28 +27,28 @@ struct discovery *discovery_open(const struct discovery_config *config, uint64_t
 	must(!addr_is_none(config->self));
 	must(config->self.port != 0);
 
-	must(config->clouds <= CLOUDS_MAX);
+	must(config->provider_count <= DISCOVERY_PROVIDERS_MAX);
 
-	d = calloc(1, sizeof(*d) + config->clouds * sizeof(d->survey[0]));
+	d = calloc(1, sizeof(*d) + config->provider_count * sizeof(d->pollers[0]));
 	if (!d) {
-		for (uint32_t i = 0; i < config->clouds; i++)
-			config->cloud[i].verbs->close(config->cloud[i].self);
+		for (uint32_t i = 0; i < config->provider_count; i++)
+			config->providers[i].ops->close(config->providers[i].context);
 		return NULL;
 	}
 	d->config = *config;
-	for (uint32_t i = 0; i < config->clouds; i++)
-		survey_init(&d->survey[i], &d->config, config->cloud[i], i, now_us);
+	for (uint32_t i = 0; i < config->provider_count; i++)
+		poller_init(&d->pollers[i], &d->config, config->providers[i], i, now_us);
 	if (config->multicast)
 		multicast_init(&d->multicast, &d->config, now_us);
-	static_init(&d->statics, &d->config, "static", LIST_STATIC);
-	static_init(&d->names, &d->config, "dns", LIST_NAMES);
-	file_init(&d->file, &d->config, LIST_FILE, now_us);
-	if ((config->seeds && !static_read(&d->statics, config->seeds, now_us)) ||
-	    (config->names && !static_read(&d->names, config->names, now_us))) {
+	seed_list_init(&d->seeds, &d->config, "static", LIST_STATIC);
+	seed_list_init(&d->dns_names, &d->config, "dns", LIST_DNS);
+	seed_file_init(&d->file, &d->config, LIST_FILE, now_us);
+	if ((config->seeds && !seed_list_parse(&d->seeds, config->seeds, now_us)) ||
+	    (config->dns_names && !seed_list_parse(&d->dns_names, config->dns_names, now_us))) {
 		discovery_close(d);
 		return NULL;
 	}
-	d->config.seeds = d->config.names = d->config.file =
+	d->config.seeds = d->config.dns_names = d->config.file =
 		NULL; /* the caller's, for the open only */
 	return d;
 }
@@ -57,130 +57,134 @@ void discovery_close(struct discovery *d)
 {
 	if (!d)
 		return;
-	static_fini(&d->statics);
-	static_fini(&d->names);
-	file_fini(&d->file);
-	for (uint32_t i = 0; i < d->config.clouds; i++)
-		survey_fini(&d->survey[i]);
+	seed_list_fini(&d->seeds);
+	seed_list_fini(&d->dns_names);
+	seed_file_fini(&d->file);
+	for (uint32_t i = 0; i < d->config.provider_count; i++)
+		poller_fini(&d->pollers[i]);
 	free(d);
 }
 
-static void change_list(struct statics *s, const char *text, uint64_t now_us)
+static void reload_list(struct seed_list *list, const char *text, uint64_t now_us)
 {
-	bool read = static_read(s, text ? text : "", now_us);
+	bool ok = seed_list_parse(list, text ? text : "", now_us);
 
-	must(read);
+	must(ok);
 }
 
-void discovery_change(struct discovery *d, const struct discovery_config *lists, uint64_t now_us)
+void discovery_reload(struct discovery *d, const struct discovery_config *reloaded, uint64_t now_us)
 {
-	change_list(&d->statics, lists->seeds, now_us);
-	change_list(&d->names, lists->names, now_us);
-	file_change(&d->file, lists->file ? lists->file : "", now_us);
-	d->config.survey_every_ms = lists->survey_every_ms;
+	reload_list(&d->seeds, reloaded->seeds, now_us);
+	reload_list(&d->dns_names, reloaded->dns_names, now_us);
+	seed_file_set_path(&d->file, reloaded->file ? reloaded->file : "", now_us);
+	d->config.poll_interval_ms = reloaded->poll_interval_ms;
 }
 
-static void wake(struct discovery *d, const struct event *event, struct outbox *outbox)
+static void handle_wake(struct discovery *d, const struct event *event, struct outbox *outbox)
 {
 	uint64_t now_us = event->now_us;
 
 	if (d->config.multicast)
 		multicast_wake(&d->multicast, now_us, outbox);
-	static_wake(&d->statics, now_us, outbox);
-	static_wake(&d->names, now_us, outbox);
-	file_wake(&d->file, now_us, outbox);
-	for (uint32_t i = 0; i < d->config.clouds; i++)
-		survey_wake(&d->survey[i], event, outbox);
+	seed_list_wake(&d->seeds, now_us, outbox);
+	seed_list_wake(&d->dns_names, now_us, outbox);
+	seed_file_wake(&d->file, now_us, outbox);
+	for (uint32_t i = 0; i < d->config.provider_count; i++)
+		poller_wake(&d->pollers[i], event, outbox);
 }
 
-static void fetched(struct discovery *d, const struct event *event, struct outbox *outbox)
+static void handle_fetched(struct discovery *d, const struct event *event, struct outbox *outbox)
 {
 	uint32_t i = 0;
 
-	while (i < d->config.clouds && !survey_fetched(&d->survey[i], event, outbox))
+	while (i < d->config.provider_count &&
+	       !poller_handle_fetched(&d->pollers[i], event, outbox))
 		i++;
 }
 
 /* We are in a view with `id`, who can be dialled at `a`. */
-static void joined(struct discovery *d, struct addr a, struct id id, uint64_t now_us)
+static void handle_joined(struct discovery *d, struct addr addr, struct id id, uint64_t now_us)
 {
-	static_joined(&d->statics, a, id, now_us);
-	static_joined(&d->names, a, id, now_us);
-	static_joined(&d->file.hosts, a, id, now_us);
-	if (d->config.multicast && !id_same(id, d->config.id))
+	seed_list_joined(&d->seeds, addr, id, now_us);
+	seed_list_joined(&d->dns_names, addr, id, now_us);
+	seed_list_joined(&d->file.hosts, addr, id, now_us);
+	if (d->config.multicast && !id_equal(id, d->config.id))
 		multicast_joined(&d->multicast, now_us);
-	for (uint32_t i = 0; i < d->config.clouds && !id_same(id, d->config.id); i++)
-		survey_joined(&d->survey[i], now_us);
+	for (uint32_t i = 0; i < d->config.provider_count && !id_equal(id, d->config.id); i++)
+		poller_joined(&d->pollers[i], now_us);
 }
 
-static void told(struct discovery *d, const struct event *event)
+static void handle_notification(struct discovery *d, const struct event *event)
 {
-	const struct tell *tell = &event->tell;
+	const struct notification *notification = &event->notification;
 
-	if (tell->kind == TELL_JOINED)
-		joined(d, tell->candidate.addr, tell->candidate.id, event->now_us);
+	if (notification->kind == NOTIFY_JOINED)
+		handle_joined(d, notification->candidate.addr, notification->candidate.id,
+			      event->now_us);
 	/* Whoever was dialled has not joined with anybody, and yet is no longer alone. */
-	if (tell->kind == TELL_MEMBER && tell->member.state == MEMBER_ALIVE)
-		joined(d, tell->member.facts->addr, tell->member.facts->id, event->now_us);
+	if (notification->kind == NOTIFY_MEMBER && notification->member.state == MEMBER_ALIVE)
+		handle_joined(d, notification->member.info->addr, notification->member.info->id,
+			      event->now_us);
 }
 
 /* A token is of one list only. */
-static void resolved(struct discovery *d, const struct event *event, struct outbox *outbox)
+static void handle_resolved(struct discovery *d, const struct event *event, struct outbox *outbox)
 {
-	static_resolved(&d->statics, event, outbox);
-	static_resolved(&d->names, event, outbox);
-	static_resolved(&d->file.hosts, event, outbox);
+	seed_list_handle_resolved(&d->seeds, event, outbox);
+	seed_list_handle_resolved(&d->dns_names, event, outbox);
+	seed_list_handle_resolved(&d->file.hosts, event, outbox);
 }
 
 void discovery_step(struct discovery *d, const struct event *event, struct outbox *outbox)
 {
 	if (event->kind == EVENT_WAKE)
-		wake(d, event, outbox);
+		handle_wake(d, event, outbox);
 	else if (event->kind == EVENT_BEACON && d->config.multicast)
-		multicast_hear(&d->multicast, event, outbox);
+		multicast_handle_beacon(&d->multicast, event, outbox);
 	else if (event->kind == EVENT_MULTICAST && d->config.multicast)
-		multicast_door(&d->multicast, event);
+		multicast_handle_socket_state(&d->multicast, event);
 	else if (event->kind == EVENT_READ)
-		file_heard(&d->file, event, outbox);
+		seed_file_handle_read(&d->file, event, outbox);
 	else if (event->kind == EVENT_RESOLVED)
-		resolved(d, event, outbox);
+		handle_resolved(d, event, outbox);
 	else if (event->kind == EVENT_FETCHED)
-		fetched(d, event, outbox);
-	else if (event->kind == EVENT_TELL)
-		told(d, event);
+		handle_fetched(d, event, outbox);
+	else if (event->kind == EVENT_NOTIFICATION)
+		handle_notification(d, event);
 }
 
 uint64_t discovery_deadline_us(const struct discovery *d)
 {
-	const uint64_t each[] = {
+	const uint64_t deadlines[] = {
 		d->config.multicast ? multicast_deadline_us(&d->multicast) : UINT64_MAX,
-		static_deadline_us(&d->statics),
-		static_deadline_us(&d->names),
-		file_deadline_us(&d->file),
+		seed_list_deadline_us(&d->seeds),
+		seed_list_deadline_us(&d->dns_names),
+		seed_file_deadline_us(&d->file),
 	};
-	uint64_t first = UINT64_MAX;
+	uint64_t earliest_us = UINT64_MAX;
 
-	for (size_t i = 0; i < sizeof(each) / sizeof(each[0]); i++)
-		first = each[i] < first ? each[i] : first;
-	for (uint32_t i = 0; i < d->config.clouds; i++) {
-		uint64_t its = survey_deadline_us(&d->survey[i]);
+	for (size_t i = 0; i < sizeof(deadlines) / sizeof(deadlines[0]); i++)
+		earliest_us = deadlines[i] < earliest_us ? deadlines[i] : earliest_us;
+	for (uint32_t i = 0; i < d->config.provider_count; i++) {
+		uint64_t deadline_us = poller_deadline_us(&d->pollers[i]);
 
-		first = its < first ? its : first;
+		earliest_us = deadline_us < earliest_us ? deadline_us : earliest_us;
 	}
-	return first;
+	return earliest_us;
 }
 
-void discovery_sheet(const struct discovery *d, uint64_t now_us, struct sheet *s)
+void discovery_list_status(const struct discovery *d, uint64_t now_us,
+			   struct listing_builder *listing)
 {
 	static const char *const columns[] = {"mechanism", "target", "state", "answered",
 					      "next",      "error",  NULL};
 
-	sheet_init(s, columns, 64u << 10);
+	listing_init(listing, columns, 64u << 10);
 	if (d->config.multicast)
-		multicast_sheet(&d->multicast, now_us, s);
-	static_sheet(&d->statics, now_us, s);
-	static_sheet(&d->names, now_us, s);
-	file_sheet(&d->file, now_us, s);
-	for (uint32_t i = 0; i < d->config.clouds; i++)
-		survey_sheet(&d->survey[i], now_us, s);
+		multicast_list_status(&d->multicast, now_us, listing);
+	seed_list_status(&d->seeds, now_us, listing);
+	seed_list_status(&d->dns_names, now_us, listing);
+	seed_file_list_status(&d->file, now_us, listing);
+	for (uint32_t i = 0; i < d->config.provider_count; i++)
+		poller_list_status(&d->pollers[i], now_us, listing);
 }

@@ -23,26 +23,26 @@
 #include "core/proto/listing.h"
 #include "discovery/provider.h"
 
-#define CLOUDS_MAX 5u /* mechanisms that ask an API: each once */
+#define DISCOVERY_PROVIDERS_MAX 5u /* mechanisms that ask an API: each once */
 
 struct discovery_config {
 	bool multicast;
-	struct id id;     /* our own */
-	struct addr self; /* what we tell others: private (or advertised) address, port P */
-	uint8_t roles;    /* enum role: a scheduler asks for both views */
-	uint16_t port;    /* of seeds that name none */
+	struct id id;          /* our own */
+	struct addr self;      /* what we tell others: private (or advertised) address, port P */
+	uint8_t roles;         /* enum role: a scheduler asks for both views */
+	uint16_t default_port; /* of seeds that name none */
 	/* Used during discovery_open only; NULL: not this mechanism. Lists are checked: `host[:port],…` */
-	const char *seeds, *names, *file;
-	uint64_t seed; /* of the randomness */
+	const char *seeds, *dns_names, *file;
+	uint64_t rng_seed; /* of the randomness */
 	/* where beacons go (for the sheet), and their longest spacing: at first and at last */
-	struct addr group[MULTICAST_GROUPS];
-	uint32_t groups, beacon_first_ms, beacon_last_ms;
+	struct addr groups[MULTICAST_GROUPS_MAX];
+	uint32_t group_count, beacon_min_ms, beacon_max_ms;
 	/* seeds: first and longest wait while alone, longest after a join */
-	uint32_t retry_low_ms, retry_high_ms, retry_joined_ms;
+	uint32_t retry_min_ms, retry_max_ms, retry_joined_ms;
 	/* APIs; discovery_open owns them from then on, whatever it returns */
-	struct cloud cloud[CLOUDS_MAX];
-	uint32_t clouds;
-	uint32_t survey_every_ms; /* longest time between two rounds after a join */
+	struct discovery_provider providers[DISCOVERY_PROVIDERS_MAX];
+	uint32_t provider_count;
+	uint32_t poll_interval_ms; /* longest time between two rounds after a join */
 };
 
 struct discovery;
@@ -52,13 +52,15 @@ struct discovery *discovery_open(const struct discovery_config *config, uint64_t
 void discovery_close(struct discovery *d); /* takes NULL */
 /* Other seeds, names, file and survey_every_ms: nothing else of `lists` is looked at. What stood in a list already keeps
  * its state. */
-void discovery_change(struct discovery *d, const struct discovery_config *lists, uint64_t now_us);
+void discovery_reload(struct discovery *d, const struct discovery_config *reloaded,
+		      uint64_t now_us);
 
-/* WAKE, RESOLVED, READ, FETCHED, BEACON, MULTICAST, TELL_JOINED and TELL_MEMBER; ignores others. */
+/* WAKE, RESOLVED, READ, FETCHED, BEACON, MULTICAST, NOTIFY_JOINED and NOTIFY_MEMBER; ignores others. */
 void discovery_step(struct discovery *d, const struct event *event, struct outbox *outbox);
 uint64_t discovery_deadline_us(const struct discovery *d);
 
 /* One row for each mechanism and seed. The sheet is initialised here and the caller's to end. */
-void discovery_sheet(const struct discovery *d, uint64_t now_us, struct sheet *s);
+void discovery_list_status(const struct discovery *d, uint64_t now_us,
+			   struct listing_builder *listing);
 
 #endif

@@ -7,47 +7,47 @@
 #include "core/proto/node_info.h"
 #include "discovery/poller.h"
 
-#define RUN_MAX_MS 30000u
+#define RUN_TIMEOUT_MS 30000u
 
-static void begin(void *self, struct survey *s)
+static void begin_poll(void *context, struct poller *poller)
 {
-	struct fetch f = fetch_plain("RUN", self, RUN_MAX_MS);
+	struct fetch_request request = fetch_request_make("RUN", context, RUN_TIMEOUT_MS);
 
-	fetch_want(&f, "line");
-	survey_ask(s, &f);
+	fetch_request_add_path(&request, "line");
+	poller_request(poller, &request);
 }
 
-static void answered(void *self, struct survey *s, struct fetched *f)
+static void handle_response(void *context, struct poller *poller, struct fetch_response *response)
 {
-	struct fetched_value line;
-	bool strange = false;
+	struct fetch_value line;
+	bool warned = false;
 
-	if (f->err != OK) {
-		survey_fail_fetched(s, self, f);
+	if (response->err != OK) {
+		poller_fail_response(poller, context, response);
 		return;
 	}
-	while (fetched_next(f, &line)) {
-		if (survey_found(s, line.text, ROLE_SCHEDULER | ROLE_WORKER) || strange)
+	while (fetch_response_next(response, &line)) {
+		if (poller_add_address(poller, line.text, ROLE_SCHEDULER | ROLE_WORKER) || warned)
 			continue;
-		strange = true; /* the first will do */
-		survey_lack(s, "\"%.*s\" is no address",
-			    (int)(line.text.len < 64 ? line.text.len : 64),
-			    (const char *)line.text.at);
+		warned = true; /* the first will do */
+		poller_mark_incomplete(poller, "\"%.*s\" is no address",
+				       (int)(line.text.len < 64 ? line.text.len : 64),
+				       (const char *)line.text.data);
 	}
-	survey_end(s);
+	poller_finish(poller);
 }
 
-static const char *target(const void *self)
+static const char *describe_target(const void *context)
 {
-	return self;
+	return context;
 }
 
-static const struct cloud_verbs verbs = {"exec", begin, answered, target, free};
+static const struct provider_ops ops = {"exec", begin_poll, handle_response, describe_target, free};
 
-struct cloud exec_open(const char *command)
+struct discovery_provider exec_provider_open(const char *command)
 {
 	char *copy = strdup(command);
 
 	must(copy);
-	return (struct cloud){&verbs, copy};
+	return (struct discovery_provider){&ops, copy};
 }

@@ -6,6 +6,6 @@
 #include "discovery/provider.h"
 
 /* `command`: a program with its arguments, split at blanks; copied. */
-struct cloud exec_open(const char *command);
+struct discovery_provider exec_provider_open(const char *command);
 
 #endif

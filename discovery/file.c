@@ -6,175 +6,183 @@
 #include "core/base/must.h"
 #include "discovery/status.h"
 
-#define LOOK_LOW_MS  1000u
-#define LOOK_HIGH_MS 1900u
-#define HANGS_US     30000000u
+#define POLL_MIN_MS     1000u
+#define POLL_MAX_MS     1900u
+#define READ_TIMEOUT_US 30000000u
 
 /* Without the comment and the blanks around. False when nothing is left. */
-static bool line_target(struct bytes line, char out[CONFIG_HOST_MAX + 2])
+static bool trim_line(struct bytes line, char out[CONFIG_HOST_MAX + 2])
 {
-	const char *at = (const char *)line.at;
-	const char *hash = memchr(at, '#', line.len);
-	size_t len = hash ? (size_t)(hash - at) : line.len;
+	const char *cursor = (const char *)line.data;
+	const char *hash = memchr(cursor, '#', line.len);
+	size_t len = hash ? (size_t)(hash - cursor) : line.len;
 
-	for (; len > 0 && strchr(" \t\r", *at) && *at; len--)
-		at++;
-	while (len > 0 && at[len - 1] && strchr(" \t\r", at[len - 1]))
+	for (; len > 0 && strchr(" \t\r", *cursor) && *cursor; len--)
+		cursor++;
+	while (len > 0 && cursor[len - 1] && strchr(" \t\r", cursor[len - 1]))
 		len--;
 	if (len > CONFIG_HOST_MAX + 1)
 		len = CONFIG_HOST_MAX + 1; /* too long to be a target, and refused as such */
-	memcpy(out, at, len);
+	memcpy(out, cursor, len);
 	out[len] = '\0';
 	return len > 0;
 }
 
-enum err file_parse(struct bytes text, uint16_t port, uint64_t seed, struct target list[SEEDS_MAX],
-		    uint32_t *count, uint32_t *line)
+enum err seed_file_parse(struct bytes text, uint16_t port, uint64_t rng_seed,
+			 struct host_spec list[SEEDS_MAX], uint32_t *count, uint32_t *error_line)
 {
 	char item[CONFIG_HOST_MAX + 2];
-	uint32_t found = 0, number = 0;
-	struct target t;
+	uint32_t found = 0, line_number = 0;
+	struct host_spec host;
 	struct rng rng;
 
-	rng_init(&rng, seed);
+	rng_init(&rng, rng_seed);
 	while (text.len > 0) {
-		const uint8_t *end = memchr(text.at, '\n', text.len);
-		size_t len = end ? (size_t)(end - text.at) : text.len;
-		struct bytes here = bytes_of(text.at, len);
+		const uint8_t *end = memchr(text.data, '\n', text.len);
+		size_t len = end ? (size_t)(end - text.data) : text.len;
+		struct bytes current = bytes_of(text.data, len);
 
 		len += end != NULL;
-		text = bytes_of(text.at + len, text.len - len);
-		number++;
-		if (!line_target(here, item))
+		text = bytes_of(text.data + len, text.len - len);
+		line_number++;
+		if (!trim_line(current, item))
 			continue;
-		if (memchr(here.at, '\0', here.len) || target_parse(item, port, &t) != OK) {
-			*line = number;
+		if (memchr(current.data, '\0', current.len) ||
+		    host_spec_parse(item, port, &host) != OK) {
+			*error_line = line_number;
 			return ERR_MALFORMED;
 		}
 		/* Each line is as likely as any other to be among those kept. */
-		uint64_t place = found < SEEDS_MAX ? found : rng_below(&rng, found + 1);
-		if (place < SEEDS_MAX)
-			list[place] = t;
+		uint64_t index = found < SEEDS_MAX ? found : rng_below(&rng, found + 1);
+		if (index < SEEDS_MAX)
+			list[index] = host;
 		found++;
 	}
 	*count = found < SEEDS_MAX ? found : SEEDS_MAX;
 	return found > 0 ? OK : ERR_NOT_FOUND;
 }
 
-void file_init(struct file *f, const struct discovery_config *config, uint32_t which,
-	       uint64_t now_us)
+void seed_file_init(struct seed_file *file, const struct discovery_config *config, uint32_t list_id,
+		    uint64_t now_us)
 {
-	*f = (struct file){.config = config, .due_us = config->file ? now_us : UINT64_MAX};
+	*file = (struct seed_file){.config = config, .due_us = config->file ? now_us : UINT64_MAX};
 	if (config->file) {
 		must(strlen(config->file) <= CONFIG_PATH_MAX);
-		(void)snprintf(f->path, sizeof(f->path), "%s", config->file);
+		(void)snprintf(file->path, sizeof(file->path), "%s", config->file);
 	}
-	static_init(&f->hosts, config, "file", which);
-	rng_init(&f->rng, config->seed + which);
+	seed_list_init(&file->hosts, config, "file", list_id);
+	rng_init(&file->rng, config->rng_seed + list_id);
 }
 
-void file_fini(struct file *f)
+void seed_file_fini(struct seed_file *file)
 {
-	static_fini(&f->hosts);
+	seed_list_fini(&file->hosts);
 }
 
-void file_change(struct file *f, const char *path, uint64_t now_us)
+void seed_file_set_path(struct seed_file *file, const char *path, uint64_t now_us)
 {
-	if (strcmp(f->path, path) == 0)
+	if (strcmp(file->path, path) == 0)
 		return;
 	must(strlen(path) <= CONFIG_PATH_MAX);
-	(void)snprintf(f->path, sizeof(f->path), "%s", path);
-	f->token++; /* what is being read is the old one */
-	f->state = FILE_WAITING;
-	f->due_us = path[0] ? now_us : UINT64_MAX;
-	f->bad = 0;
-	f->why[0] = '\0';
+	(void)snprintf(file->path, sizeof(file->path), "%s", path);
+	file->token++; /* what is being read is the old one */
+	file->state = SEED_FILE_WAITING;
+	file->due_us = path[0] ? now_us : UINT64_MAX;
+	file->failures = 0;
+	file->error[0] = '\0';
 	if (!path[0])
-		(void)static_set(&f->hosts, NULL, 0, now_us);
+		(void)seed_list_set(&file->hosts, NULL, 0, now_us);
 }
 
-static void say(const struct file *f, struct outbox *outbox)
+static void log_failure(const struct seed_file *file, struct outbox *outbox)
 {
 	outbox_log(outbox, LOG_LEVEL_WARN,
 		   "discovery_file is no good, looking on: file=%s error=\"%s\" targets_kept=%u",
-		   f->path, f->why, f->hosts.count);
+		   file->path, file->error, file->hosts.count);
 }
 
-void file_wake(struct file *f, uint64_t now_us, struct outbox *outbox)
+void seed_file_wake(struct seed_file *file, uint64_t now_us, struct outbox *outbox)
 {
-	if (now_us >= f->due_us && f->state == FILE_WAITING) {
-		f->state = FILE_READING;
-		f->due_us = now_us + HANGS_US;
-		outbox_read(outbox, f->path, 0, FILE_LIST_MAX + 1, ++f->token);
-	} else if (now_us >= f->due_us) {
-		f->due_us = UINT64_MAX;
-		(void)snprintf(f->why, sizeof(f->why), "it can not be read, its file system hangs");
-		if (f->bad < 2)
-			say(f, outbox);
-		f->bad = 2;
+	if (now_us >= file->due_us && file->state == SEED_FILE_WAITING) {
+		file->state = SEED_FILE_READING;
+		file->due_us = now_us + READ_TIMEOUT_US;
+		outbox_read(outbox, file->path, 0, SEED_FILE_SIZE_MAX + 1, ++file->token);
+	} else if (now_us >= file->due_us) {
+		file->due_us = UINT64_MAX;
+		(void)snprintf(file->error, sizeof(file->error),
+			       "it can not be read, its file system hangs");
+		if (file->failures < 2)
+			log_failure(file, outbox);
+		file->failures = 2;
 	}
-	static_wake(&f->hosts, now_us, outbox);
+	seed_list_wake(&file->hosts, now_us, outbox);
 }
 
 /* OK, or an error and its sentence. */
-static enum err take(struct file *f, const struct event *e, struct outbox *outbox)
+static enum err apply_contents(struct seed_file *file, const struct event *event,
+			       struct outbox *outbox)
 {
-	struct target list[SEEDS_MAX];
+	struct host_spec list[SEEDS_MAX];
 	uint32_t count = 0, line = 0;
-	enum err err = e->read.err;
+	enum err err = event->read.err;
 
-	if (err == OK && e->read.body.len > FILE_LIST_MAX)
+	if (err == OK && event->read.body.len > SEED_FILE_SIZE_MAX)
 		err = ERR_TOO_BIG;
 	if (err != OK) {
-		(void)snprintf(f->why, sizeof(f->why), "%s", err_text(err));
+		(void)snprintf(file->error, sizeof(file->error), "%s", err_text(err));
 		return err;
 	}
-	err = file_parse(e->read.body, f->config->port, f->config->seed, list, &count, &line);
+	err = seed_file_parse(event->read.body, file->config->default_port, file->config->rng_seed,
+			      list, &count, &line);
 	if (err == ERR_MALFORMED)
-		(void)snprintf(f->why, sizeof(f->why), "line %u is not host or host:port", line);
+		(void)snprintf(file->error, sizeof(file->error), "line %u is not host or host:port",
+			       line);
 	if (err == ERR_NOT_FOUND)
-		(void)snprintf(f->why, sizeof(f->why), "it names nobody");
-	if (err == OK && static_set(&f->hosts, list, count, e->now_us))
+		(void)snprintf(file->error, sizeof(file->error), "it names nobody");
+	if (err == OK && seed_list_set(&file->hosts, list, count, event->now_us))
 		outbox_log(outbox, LOG_LEVEL_INFO, "discovery_file read: file=%s targets=%u",
-			   f->path, count);
+			   file->path, count);
 	return err;
 }
 
-void file_heard(struct file *f, const struct event *event, struct outbox *outbox)
+void seed_file_handle_read(struct seed_file *file, const struct event *event, struct outbox *outbox)
 {
 	must(event->kind == EVENT_READ);
-	if (event->read.token != f->token || f->state != FILE_READING)
+	if (event->read.token != file->token || file->state != SEED_FILE_READING)
 		return;
-	f->state = FILE_WAITING;
-	f->due_us = event->now_us + rng_between(&f->rng, LOOK_LOW_MS, LOOK_HIGH_MS) * 1000;
-	if (take(f, event, outbox) != OK) {
-		if (++f->bad == 2)
-			say(f, outbox);
+	file->state = SEED_FILE_WAITING;
+	file->due_us = event->now_us + rng_between(&file->rng, POLL_MIN_MS, POLL_MAX_MS) * 1000;
+	if (apply_contents(file, event, outbox) != OK) {
+		if (++file->failures == 2)
+			log_failure(file, outbox);
 		return;
 	}
-	if (f->bad >= 2)
+	if (file->failures >= 2)
 		outbox_log(outbox, LOG_LEVEL_INFO, "discovery_file is good again: file=%s",
-			   f->path);
-	f->bad = 0;
-	f->why[0] = '\0';
-	f->read_us = event->now_us;
+			   file->path);
+	file->failures = 0;
+	file->error[0] = '\0';
+	file->last_read_us = event->now_us;
 }
 
-uint64_t file_deadline_us(const struct file *f)
+uint64_t seed_file_deadline_us(const struct seed_file *file)
 {
-	uint64_t hosts = static_deadline_us(&f->hosts);
+	uint64_t hosts_us = seed_list_deadline_us(&file->hosts);
 
-	return f->due_us < hosts ? f->due_us : hosts;
+	return file->due_us < hosts_us ? file->due_us : hosts_us;
 }
 
-void file_sheet(const struct file *f, uint64_t now_us, struct sheet *sheet)
+void seed_file_list_status(const struct seed_file *file, uint64_t now_us,
+			   struct listing_builder *listing)
 {
-	if (!f->path[0])
+	if (!file->path[0])
 		return;
-	sheet_text(sheet, "file");
-	sheet_text(sheet, f->path);
-	sheet_text(sheet, f->state == FILE_READING ? "reading" : f->bad ? "no good" : "read");
-	row_times(sheet, f->read_us, f->due_us, now_us);
-	sheet_text(sheet, f->why);
-	static_sheet(&f->hosts, now_us, sheet);
+	listing_text(listing, "file");
+	listing_text(listing, file->path);
+	listing_text(listing, file->state == SEED_FILE_READING ? "reading"
+			      : file->failures                 ? "no good"
+							       : "read");
+	discovery_status_add_times(listing, file->last_read_us, file->due_us, now_us);
+	listing_text(listing, file->error);
+	seed_list_status(&file->hosts, now_us, listing);
 }

@@ -9,30 +9,30 @@
 #include "core/proto/node_info.h"
 #include "discovery/gcp_identity.h"
 
-#define LIST_MS       15000u
-#define ADDRESSES_MAX 20u /* of one machine: ten interfaces, each with two */
+#define LIST_TIMEOUT_MS 15000u
+#define ADDRESSES_MAX   20u /* of one machine: ten interfaces, each with two */
 
 struct gcp {
 	struct gcp_config config;
-	struct gcp_self self;
-	bool listing;       /* the last question was for a list, not for who we are */
-	struct bytes zone;  /* whose list is asked for, or "all" */
-	const char *later;  /* the zones after it */
-	bool bare;          /* no machine so far in this round */
-	struct buffer page; /* token of the list's next page; empty: the first */
-	struct url url;
+	struct gcp_identity identity;
+	bool is_listing;             /* the last question was for a list, not for who we are */
+	struct bytes zone;           /* whose list is asked for, or "all" */
+	const char *remaining_zones; /* the zones after it */
+	bool none_found;             /* no machine so far in this round */
+	struct buffer page_token;    /* token of the list's next page; empty: the first */
+	struct url_builder url;
 	char target[CLOUD_NAME_MAX + 2 * LABELS_MAX_LEN + 32];
 };
 
-static bool is_all(const struct gcp *g)
+static bool is_aggregated(const struct gcp *g)
 {
-	return bytes_same(g->zone, BYTES("all"));
+	return bytes_equal(g->zone, BYTES("all"));
 }
 
 /* ---- asking for the list ---- */
 
 /* One list, or one for each zone in one document: machines then stand a level deeper. */
-#define MACHINE_PATHS(at)                                                                          \
+#define INSTANCE_PATHS(at)                                                                         \
 	at, at "/status", at "/networkInterfaces/[]/networkIP",                                    \
 		at "/networkInterfaces/[]/ipv6Address"
 #define OTHER_PATHS                                                                                \
@@ -40,345 +40,361 @@ static bool is_all(const struct gcp *g)
 		"error/errors/[]/reason", "error/details/[]/reason", "error/message",              \
 		"@Retry-After"
 enum {
-	LIST_MACHINE,
-	LIST_STATUS,
-	LIST_IP,
-	LIST_IPV6,
-	LIST_PAGE,
-	LIST_WARNING,
-	LIST_WARNING_CODE,
-	LIST_WARNING_TEXT,
-	LIST_REASON,
-	LIST_DETAIL,
-	LIST_MESSAGE,
-	LIST_RETRY_AFTER,
-	LIST_LABEL, /* the one that tells schedulers */
+	FIELD_INSTANCE,
+	FIELD_STATUS,
+	FIELD_IP,
+	FIELD_IPV6,
+	FIELD_PAGE_TOKEN,
+	FIELD_WARNING,
+	FIELD_WARNING_CODE,
+	FIELD_WARNING_TEXT,
+	FIELD_REASON,
+	FIELD_DETAIL,
+	FIELD_MESSAGE,
+	FIELD_RETRY_AFTER,
+	FIELD_LABEL, /* the one that tells schedulers */
 };
-static const char *const list_paths[2][LIST_LABEL] = {
-	{MACHINE_PATHS("items/[]"), OTHER_PATHS},
-	{MACHINE_PATHS("items/{}/instances/[]"), OTHER_PATHS},
+static const char *const list_paths[2][FIELD_LABEL] = {
+	{INSTANCE_PATHS("items/[]"), OTHER_PATHS},
+	{INSTANCE_PATHS("items/{}/instances/[]"), OTHER_PATHS},
 };
 
 /* (labels.NAME="VALUE") (…): all of them. */
 static void add_filter(struct gcp *g)
 {
-	const char *at = g->config.labels, *before = "&filter=(labels.";
+	const char *cursor = g->config.labels, *prefix = "&filter=(labels.";
 	struct bytes label, value;
 
-	for (; config_item(&at, &label); before = "%20(labels.") {
-		url_add(&g->url, before);
-		url_quote(&g->url, bytes_until(label, '=', &value));
+	for (; config_next_item(&cursor, &label); prefix = "%20(labels.") {
+		url_add(&g->url, prefix);
+		url_add_escaped(&g->url, bytes_split(label, '=', &value));
 		url_add(&g->url, "%3D%22");
-		url_quote(&g->url, value);
+		url_add_escaped(&g->url, value);
 		url_add(&g->url, "%22)");
 	}
 }
 
 /* Only what is read here: whole, a machine is 8 KiB. */
-static void make_list_url(struct gcp *g)
+static void build_list_url(struct gcp *g)
 {
-	struct url *u = &g->url;
+	struct url_builder *url = &g->url;
 
-	url_begin(u, g->config.endpoint);
-	url_add(u, "/compute/v1/projects/");
-	url_quote(u, bytes_str(g->self.project));
-	if (is_all(g)) {
-		url_add(u, "/aggregated/instances?returnPartialSuccess=true"
-			   "&fields=nextPageToken,items/*/warning(code,message),items/*/instances");
+	url_begin(url, g->config.endpoint);
+	url_add(url, "/compute/v1/projects/");
+	url_add_escaped(url, bytes_str(g->identity.project));
+	if (is_aggregated(g)) {
+		url_add(url,
+			"/aggregated/instances?returnPartialSuccess=true"
+			"&fields=nextPageToken,items/*/warning(code,message),items/*/instances");
 	} else {
-		url_add(u, "/zones/");
-		url_quote(u, g->zone);
-		url_add(u, "/instances?fields=nextPageToken,items");
+		url_add(url, "/zones/");
+		url_add_escaped(url, g->zone);
+		url_add(url, "/instances?fields=nextPageToken,items");
 	}
-	url_add(u, "(status,networkInterfaces(networkIP,ipv6Address)");
-	url_add(u, g->config.scheduler_label[0] ? ",labels)" : ")");
-	url_add(u, "&maxResults=500");
+	url_add(url, "(status,networkInterfaces(networkIP,ipv6Address)");
+	url_add(url, g->config.scheduler_label[0] ? ",labels)" : ")");
+	url_add(url, "&maxResults=500");
 	add_filter(g);
-	if (g->page.len > 0) {
-		url_add(u, "&pageToken=");
-		url_quote(u, buffer_bytes(&g->page));
+	if (g->page_token.len > 0) {
+		url_add(url, "&pageToken=");
+		url_add_escaped(url, buffer_bytes(&g->page_token));
 	}
 }
 
-static void ask_list(struct gcp *g, struct survey *s)
+static void request_list(struct gcp *g, struct poller *poller)
 {
-	struct fetch f = fetch_plain("GET", "", LIST_MS);
+	struct fetch_request request = fetch_request_make("GET", "", LIST_TIMEOUT_MS);
 	char label[LABELS_MAX_LEN + 64];
 
-	f.headers = bearer_header(&g->self.token);
-	f.form = FETCH_JSON;
-	for (uint32_t i = 0; i < LIST_LABEL; i++)
-		fetch_want(&f, list_paths[is_all(g)][i]);
+	request.headers = access_token_header(&g->identity.token);
+	request.format = FETCH_JSON;
+	for (uint32_t i = 0; i < FIELD_LABEL; i++)
+		fetch_request_add_path(&request, list_paths[is_aggregated(g)][i]);
 	if (g->config.scheduler_label[0]) {
 		struct bytes value,
-			name = bytes_until(bytes_str(g->config.scheduler_label), '=', &value);
+			name = bytes_split(bytes_str(g->config.scheduler_label), '=', &value);
 
-		snprintf(label, sizeof(label), "%s/labels/%.*s", f.want[LIST_MACHINE],
-			 (int)name.len, (const char *)name.at);
-		fetch_want(&f, label);
+		snprintf(label, sizeof(label), "%s/labels/%.*s", request.paths[FIELD_INSTANCE],
+			 (int)name.len, (const char *)name.data);
+		fetch_request_add_path(&request, label);
 	}
-	make_list_url(g);
-	f.url = url_end(&g->url);
-	if (f.url)
-		survey_ask(s, &f);
+	build_list_url(g);
+	request.url = url_end(&g->url);
+	if (request.url)
+		poller_request(poller, &request);
 	else
-		survey_fail(s, "the token of the next page is too long");
+		poller_fail(poller, "the token of the next page is too long");
 }
 
-static void name_target(struct gcp *g)
+static void format_target(struct gcp *g)
 {
 	snprintf(g->target, sizeof(g->target), "%s in %s, zones: %s", g->config.labels,
-		 g->self.project[0] ? g->self.project : "this project", g->config.zones);
+		 g->identity.project[0] ? g->identity.project : "this project", g->config.zones);
 }
 
-static void ask_next(struct gcp *g, struct survey *s)
+static void request_next(struct gcp *g, struct poller *poller)
 {
-	bool own = strcmp(g->config.zones, "own") == 0;
+	bool own_zone = strcmp(g->config.zones, "own") == 0;
 
-	g->listing = gcp_self_known(&g->self, s, own);
-	name_target(g);
-	if (!g->listing)
+	g->is_listing = gcp_identity_resolve(&g->identity, poller, own_zone);
+	format_target(g);
+	if (!g->is_listing)
 		return;
-	if (!g->later)
-		g->later = own ? "" : g->config.zones;
-	if (g->zone.len == 0 && !config_item(&g->later, &g->zone))
-		g->zone = bytes_str(g->self.zone);
-	ask_list(g, s);
+	if (!g->remaining_zones)
+		g->remaining_zones = own_zone ? "" : g->config.zones;
+	if (g->zone.len == 0 && !config_next_item(&g->remaining_zones, &g->zone))
+		g->zone = bytes_str(g->identity.zone);
+	request_list(g, poller);
 }
 
 /* The list of a zone has ended, well or not. */
-static void next_zone(struct gcp *g, struct survey *s)
+static void next_zone(struct gcp *g, struct poller *poller)
 {
-	buffer_clear(&g->page);
+	buffer_clear(&g->page_token);
 	g->zone = BYTES("");
-	if (g->later[0]) {
-		ask_next(g, s);
+	if (g->remaining_zones[0]) {
+		request_next(g, poller);
 		return;
 	}
-	if (g->bare) /* not even our own */
-		survey_lack(s, "no running machine there bears the labels");
-	survey_end(s);
+	if (g->none_found) /* not even our own */
+		poller_mark_incomplete(poller, "no running machine there bears the labels");
+	poller_finish(poller);
 }
 
 /* ---- reading it ---- */
 
 /* What stands together in the answer, gathered: its fields come in any order. */
-struct entry {
-	bool runs;
+struct list_entry {
+	bool running;
 	uint8_t roles;
-	uint32_t addresses;
-	struct bytes address[ADDRESSES_MAX];
-	struct bytes code, text; /* a warning's */
+	uint32_t address_count;
+	struct bytes addresses[ADDRESSES_MAX];
+	struct bytes warning_code, warning_text; /* a warning's */
 };
 
-static void entry_end(struct gcp *g, struct survey *s, const struct entry *e)
+static void report_entry(struct gcp *g, struct poller *poller, const struct list_entry *entry)
 {
-	g->bare = g->bare && !e->runs;
-	for (uint32_t i = 0; i < e->addresses && e->runs; i++)
-		survey_found(s, e->address[i], e->roles);
-	if (e->code.len > 0 && !bytes_same(e->code, BYTES("NO_RESULTS_ON_PAGE")))
-		survey_lack(s, "%.*s: %.*s", (int)e->code.len, (const char *)e->code.at,
-			    (int)e->text.len, (const char *)e->text.at);
+	g->none_found = g->none_found && !entry->running;
+	for (uint32_t i = 0; i < entry->address_count && entry->running; i++)
+		poller_add_address(poller, entry->addresses[i], entry->roles);
+	if (entry->warning_code.len > 0 &&
+	    !bytes_equal(entry->warning_code, BYTES("NO_RESULTS_ON_PAGE")))
+		poller_mark_incomplete(poller, "%.*s: %.*s", (int)entry->warning_code.len,
+				       (const char *)entry->warning_code.data,
+				       (int)entry->warning_text.len,
+				       (const char *)entry->warning_text.data);
 }
 
 /* Who is about to run counts, too: a fleet that starts together would else not see itself until the next list. */
 static bool is_running(struct bytes status)
 {
-	return bytes_same(status, BYTES("RUNNING")) || bytes_same(status, BYTES("STAGING")) ||
-	       bytes_same(status, BYTES("PROVISIONING"));
+	return bytes_equal(status, BYTES("RUNNING")) || bytes_equal(status, BYTES("STAGING")) ||
+	       bytes_equal(status, BYTES("PROVISIONING"));
 }
 
-static void take_list(struct gcp *g, struct survey *s, struct fetched *f)
+static void handle_page(struct gcp *g, struct poller *poller, struct fetch_response *response)
 {
 	const char *label = strchr(g->config.scheduler_label, '=');
-	const struct entry fresh = {.roles = label ? ROLE_WORKER : ROLE_SCHEDULER | ROLE_WORKER};
-	struct entry e = fresh;
-	struct fetched_value v;
+	const struct list_entry blank = {.roles = label ? ROLE_WORKER
+							: ROLE_SCHEDULER | ROLE_WORKER};
+	struct list_entry entry = blank;
+	struct fetch_value value;
 
-	buffer_clear(&g->page);
-	while (fetched_next(f, &v)) {
-		if (v.want == LIST_MACHINE || v.want == LIST_WARNING) {
-			entry_end(g, s, &e);
-			e = fresh;
+	buffer_clear(&g->page_token);
+	while (fetch_response_next(response, &value)) {
+		if (value.path_index == FIELD_INSTANCE || value.path_index == FIELD_WARNING) {
+			report_entry(g, poller, &entry);
+			entry = blank;
 		}
-		if (v.want == LIST_STATUS)
-			e.runs = is_running(v.text);
-		if ((v.want == LIST_IP || v.want == LIST_IPV6) && e.addresses < ADDRESSES_MAX)
-			e.address[e.addresses++] = v.text;
-		if (v.want == LIST_LABEL && label && bytes_same(v.text, bytes_str(label + 1)))
-			e.roles = ROLE_SCHEDULER;
-		if (v.want == LIST_WARNING_CODE)
-			e.code = v.text;
-		if (v.want == LIST_WARNING_TEXT)
-			e.text = v.text;
-		if (v.want == LIST_PAGE) {
-			buffer_clear(&g->page);
-			must(buffer_add(&g->page, v.text) == OK);
+		if (value.path_index == FIELD_STATUS)
+			entry.running = is_running(value.text);
+		if ((value.path_index == FIELD_IP || value.path_index == FIELD_IPV6) &&
+		    entry.address_count < ADDRESSES_MAX)
+			entry.addresses[entry.address_count++] = value.text;
+		if (value.path_index == FIELD_LABEL && label &&
+		    bytes_equal(value.text, bytes_str(label + 1)))
+			entry.roles = ROLE_SCHEDULER;
+		if (value.path_index == FIELD_WARNING_CODE)
+			entry.warning_code = value.text;
+		if (value.path_index == FIELD_WARNING_TEXT)
+			entry.warning_text = value.text;
+		if (value.path_index == FIELD_PAGE_TOKEN) {
+			buffer_clear(&g->page_token);
+			must(buffer_append(&g->page_token, value.text) == OK);
 		}
 	}
-	entry_end(g, s, &e);
-	if (g->page.len > 0)
-		ask_next(g, s);
+	report_entry(g, poller, &entry);
+	if (g->page_token.len > 0)
+		request_next(g, poller);
 	else
-		next_zone(g, s);
+		next_zone(g, poller);
 }
 
 /* ---- what goes wrong ---- */
 
 /* From the particular to the general: an answer may give several. */
-enum trouble { TROUBLE_API, TROUBLE_SCOPE, TROUBLE_RATE, TROUBLE_ROLE, TROUBLE_OTHER };
+enum error_kind {
+	ERROR_API_DISABLED,
+	ERROR_SCOPE,
+	ERROR_RATE_LIMIT,
+	ERROR_PERMISSION,
+	ERROR_OTHER
+};
 
-static enum trouble trouble_of(struct bytes reason)
+static enum error_kind classify_error(struct bytes reason)
 {
 	static const struct {
 		const char *reason;
-		enum trouble trouble;
+		enum error_kind kind;
 	} known[] = {
-		{"accessNotConfigured", TROUBLE_API},
-		{"SERVICE_DISABLED", TROUBLE_API},
-		{"insufficientPermissions", TROUBLE_SCOPE},
-		{"ACCESS_TOKEN_SCOPE_INSUFFICIENT", TROUBLE_SCOPE},
-		{"rateLimitExceeded", TROUBLE_RATE},
-		{"userRateLimitExceeded", TROUBLE_RATE},
-		{"quotaExceeded", TROUBLE_RATE},
-		{"RATE_LIMIT_EXCEEDED", TROUBLE_RATE},
-		{"forbidden", TROUBLE_ROLE},
-		{"IAM_PERMISSION_DENIED", TROUBLE_ROLE},
+		{"accessNotConfigured", ERROR_API_DISABLED},
+		{"SERVICE_DISABLED", ERROR_API_DISABLED},
+		{"insufficientPermissions", ERROR_SCOPE},
+		{"ACCESS_TOKEN_SCOPE_INSUFFICIENT", ERROR_SCOPE},
+		{"rateLimitExceeded", ERROR_RATE_LIMIT},
+		{"userRateLimitExceeded", ERROR_RATE_LIMIT},
+		{"quotaExceeded", ERROR_RATE_LIMIT},
+		{"RATE_LIMIT_EXCEEDED", ERROR_RATE_LIMIT},
+		{"forbidden", ERROR_PERMISSION},
+		{"IAM_PERMISSION_DENIED", ERROR_PERMISSION},
 	};
 
 	for (size_t i = 0; i < sizeof(known) / sizeof(known[0]); i++)
-		if (bytes_same(reason, bytes_str(known[i].reason)))
-			return known[i].trouble;
-	return TROUBLE_OTHER;
+		if (bytes_equal(reason, bytes_str(known[i].reason)))
+			return known[i].kind;
+	return ERROR_OTHER;
 }
 
 /* The API refused: what to mend, in `why`. */
-static void explain(const struct gcp *g, enum trouble trouble, uint32_t status,
-		    struct bytes message, char why[FETCH_WHY_MAX])
+static void format_error(const struct gcp *g, enum error_kind kind, uint32_t status,
+			 struct bytes message, char error[FETCH_ERROR_MAX])
 {
-	const char *project = g->self.project;
+	const char *project = g->identity.project;
 
 	if (status != 403)
-		trouble = TROUBLE_OTHER;
-	switch (trouble) {
-	case TROUBLE_API:
-		snprintf(why, FETCH_WHY_MAX,
+		kind = ERROR_OTHER;
+	switch (kind) {
+	case ERROR_API_DISABLED:
+		snprintf(error, FETCH_ERROR_MAX,
 			 "the Compute Engine API is not enabled in project %s: gcloud services "
 			 "enable compute.googleapis.com --project=%s",
 			 project, project);
 		return;
-	case TROUBLE_SCOPE:
+	case ERROR_SCOPE:
 		snprintf(
-			why, FETCH_WHY_MAX,
+			error, FETCH_ERROR_MAX,
 			"the access scopes of this machine lack compute.readonly: stop it, gcloud "
 			"compute instances set-service-account NAME --scopes=compute-ro, start it");
 		return;
-	case TROUBLE_ROLE:
-		snprintf(why, FETCH_WHY_MAX,
+	case ERROR_PERMISSION:
+		snprintf(error, FETCH_ERROR_MAX,
 			 "the service account of this machine may not list the machines of project "
 			 "%s: give it the role compute.viewer there",
 			 project);
 		return;
-	case TROUBLE_RATE:
-	case TROUBLE_OTHER:
+	case ERROR_RATE_LIMIT:
+	case ERROR_OTHER:
 		break;
 	}
-	snprintf(why, FETCH_WHY_MAX, "%s: HTTP %u%s%.*s", g->config.endpoint, status,
-		 message.len > 0 ? ": " : "", (int)message.len, (const char *)message.at);
+	snprintf(error, FETCH_ERROR_MAX, "%s: HTTP %u%s%.*s", g->config.endpoint, status,
+		 message.len > 0 ? ": " : "", (int)message.len, (const char *)message.data);
 }
 
-static void list_refused(struct gcp *g, struct survey *s, struct fetched *f)
+static void handle_list_error(struct gcp *g, struct poller *poller, struct fetch_response *response)
 {
 	/* One zone of several may be down, or be none: the others are asked all the same. */
-	bool skip = strchr(g->config.zones, ',') && (f->status >= 500 || f->status == 404), busy;
-	enum trouble trouble = TROUBLE_OTHER;
+	bool skip = strchr(g->config.zones, ',') &&
+		    (response->status >= 500 || response->status == 404),
+	     retryable;
+	enum error_kind kind = ERROR_OTHER;
 	struct bytes message = BYTES("");
-	char why[FETCH_WHY_MAX];
-	struct fetched_value v;
+	char error[FETCH_ERROR_MAX];
+	struct fetch_value value;
 
-	while (fetched_next(f, &v)) {
-		if ((v.want == LIST_REASON || v.want == LIST_DETAIL) &&
-		    trouble_of(v.text) < trouble)
-			trouble = trouble_of(v.text);
-		if (v.want == LIST_MESSAGE)
-			message = v.text;
-		if (v.want == LIST_RETRY_AFTER)
-			survey_retry_after(s, v.text);
+	while (fetch_response_next(response, &value)) {
+		if ((value.path_index == FIELD_REASON || value.path_index == FIELD_DETAIL) &&
+		    classify_error(value.text) < kind)
+			kind = classify_error(value.text);
+		if (value.path_index == FIELD_MESSAGE)
+			message = value.text;
+		if (value.path_index == FIELD_RETRY_AFTER)
+			poller_retry_after(poller, value.text);
 	}
-	busy = f->status == 429 || f->status == 503 ||
-	       (f->status == 403 && trouble == TROUBLE_RATE);
-	explain(g, trouble, f->status, message, why);
+	retryable = response->status == 429 || response->status == 503 ||
+		    (response->status == 403 && kind == ERROR_RATE_LIMIT);
+	format_error(g, kind, response->status, message, error);
 	if (skip) {
-		survey_lack(s, "%.*s: %s", (int)g->zone.len, (const char *)g->zone.at, why);
-		next_zone(g, s);
-	} else if (busy && survey_busy(s)) {
-		ask_next(g, s);
+		poller_mark_incomplete(poller, "%.*s: %s", (int)g->zone.len,
+				       (const char *)g->zone.data, error);
+		next_zone(g, poller);
+	} else if (retryable && poller_try_backoff(poller)) {
+		request_next(g, poller);
 	} else {
-		survey_fail(s, "%s", why);
+		poller_fail(poller, "%s", error);
 	}
 }
 
 /* ---- the cloud's verbs ---- */
 
-static void gcp_begin(void *self, struct survey *s)
+static void begin_poll(void *context, struct poller *poller)
 {
-	struct gcp *g = self;
+	struct gcp *g = context;
 
-	bearer_begin(&g->self.token);
-	g->bare = true;
-	g->later = NULL;
+	access_token_begin_poll(&g->identity.token);
+	g->none_found = true;
+	g->remaining_zones = NULL;
 	g->zone = BYTES("");
-	buffer_clear(&g->page);
-	ask_next(g, s);
+	buffer_clear(&g->page_token);
+	request_next(g, poller);
 }
 
-static void gcp_answered(void *self, struct survey *s, struct fetched *f)
+static void handle_response(void *context, struct poller *poller, struct fetch_response *response)
 {
-	struct gcp *g = self;
+	struct gcp *g = context;
 
-	if (!g->listing) {
-		if (gcp_self_answered(&g->self, s, f))
-			ask_next(g, s);
-	} else if (f->err != OK) {
-		survey_fail_fetched(s, g->config.endpoint, f);
-	} else if (f->status == 200) {
-		take_list(g, s, f);
-	} else if (f->status == 401 && bearer_refused(&g->self.token)) {
-		ask_next(g, s);
+	if (!g->is_listing) {
+		if (gcp_identity_handle_response(&g->identity, poller, response))
+			request_next(g, poller);
+	} else if (response->err != OK) {
+		poller_fail_response(poller, g->config.endpoint, response);
+	} else if (response->status == 200) {
+		handle_page(g, poller, response);
+	} else if (response->status == 401 && access_token_invalidate(&g->identity.token)) {
+		request_next(g, poller);
 	} else {
-		list_refused(g, s, f);
+		handle_list_error(g, poller, response);
 	}
 }
 
-static const char *gcp_target(const void *self)
+static const char *describe_target(const void *context)
 {
-	const struct gcp *g = self;
+	const struct gcp *g = context;
 
 	return g->target;
 }
 
-static void gcp_close(void *self)
+static void gcp_close(void *context)
 {
-	struct gcp *g = self;
+	struct gcp *g = context;
 
-	gcp_self_fini(&g->self);
-	buffer_fini(&g->page);
+	gcp_identity_fini(&g->identity);
+	buffer_fini(&g->page_token);
 	url_fini(&g->url);
 	free(g);
 }
 
-struct cloud gcp_open(const struct gcp_config *config)
+struct discovery_provider gcp_open(const struct gcp_config *config)
 {
-	static const struct cloud_verbs verbs = {"gcp", gcp_begin, gcp_answered, gcp_target,
-						 gcp_close};
+	static const struct provider_ops ops = {"gcp", begin_poll, handle_response, describe_target,
+						gcp_close};
 	struct gcp *g = calloc(1, sizeof(*g));
 
 	must(g);
 	must(config->labels[0]);
 	g->config = *config;
-	gcp_self_init(&g->self, config->metadata, config->project);
-	name_target(g);
-	buffer_init(&g->page, FETCH_VALUE_MAX);
+	gcp_identity_init(&g->identity, config->metadata_url, config->project);
+	format_target(g);
+	buffer_init(&g->page_token, FETCH_VALUE_MAX);
 	url_init(&g->url);
-	return (struct cloud){&verbs, g};
+	return (struct discovery_provider){&ops, g};
 }

@@ -14,9 +14,9 @@ struct gcp_config {
 	const char *project;         /* "": this machine's */
 	const char *zones;           /* "all", "own", or names with commas */
 	const char *endpoint;        /* of the API */
-	const char *metadata;        /* of the metadata server */
+	const char *metadata_url;    /* of the metadata server */
 };
 
-struct cloud gcp_open(const struct gcp_config *config);
+struct discovery_provider gcp_open(const struct gcp_config *config);
 
 #endif

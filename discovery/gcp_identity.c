@@ -5,117 +5,120 @@
 
 #include "core/base/must.h"
 
-#define METADATA_MS 5000u
+#define METADATA_TIMEOUT_MS 5000u
 
-void gcp_self_init(struct gcp_self *g, const char *metadata, const char *project)
+void gcp_identity_init(struct gcp_identity *g, const char *metadata_url, const char *project)
 {
 	must(strlen(project) <= CLOUD_NAME_MAX);
 	memset(g, 0, sizeof(*g));
-	g->metadata = metadata;
+	g->metadata_url = metadata_url;
 	snprintf(g->project, sizeof(g->project), "%s", project);
-	bearer_init(&g->token);
+	access_token_init(&g->token);
 	url_init(&g->url);
 }
 
-void gcp_self_fini(struct gcp_self *g)
+void gcp_identity_fini(struct gcp_identity *g)
 {
-	bearer_fini(&g->token);
+	access_token_fini(&g->token);
 	url_fini(&g->url);
 }
 
-enum { METADATA_VALUE, METADATA_LIFE, METADATA_FLAVOR };
+enum { METADATA_VALUE, METADATA_EXPIRES_IN, METADATA_FLAVOR };
 
-static void ask(struct gcp_self *g, struct survey *s, enum gcp_step step)
+static void send_request(struct gcp_identity *g, struct poller *poller, enum gcp_identity_step step)
 {
 	static const char *const paths[] = {"project/project-id", "instance/zone",
 					    "instance/service-accounts/default/token"};
-	struct fetch f = fetch_plain("GET", "", METADATA_MS);
+	struct fetch_request request = fetch_request_make("GET", "", METADATA_TIMEOUT_MS);
 
-	f.headers = "Metadata-Flavor: Google";
-	f.direct = true;
-	f.form = step == GCP_TOKEN ? FETCH_JSON : FETCH_TEXT;
-	fetch_want(&f, "access_token");
-	fetch_want(&f, "expires_in");
-	fetch_want(&f, "@Metadata-Flavor");
-	url_begin(&g->url, g->metadata);
+	request.headers = "Metadata-Flavor: Google";
+	request.no_proxy = true;
+	request.format = step == GCP_TOKEN ? FETCH_JSON : FETCH_TEXT;
+	fetch_request_add_path(&request, "access_token");
+	fetch_request_add_path(&request, "expires_in");
+	fetch_request_add_path(&request, "@Metadata-Flavor");
+	url_begin(&g->url, g->metadata_url);
 	url_add(&g->url, "/computeMetadata/v1/");
 	url_add(&g->url, paths[step]);
-	f.url = url_end(&g->url);
-	must(f.url); /* it is as long as the settings let it be */
+	request.url = url_end(&g->url);
+	must(request.url); /* it is as long as the settings let it be */
 	g->step = step;
-	survey_ask(s, &f);
+	poller_request(poller, &request);
 }
 
 /* The last part of `projects/1234/zones/europe-west1-b`. */
-static bool take_place(struct bytes text, char out[CLOUD_NAME_MAX + 1])
+static bool copy_last_segment(struct bytes text, char out[CLOUD_NAME_MAX + 1])
 {
-	const uint8_t *slash = memrchr(text.at, '/', text.len);
+	const uint8_t *slash = memrchr(text.data, '/', text.len);
 
 	if (slash)
-		text = bytes_of(slash + 1, text.len - (size_t)(slash + 1 - text.at));
+		text = bytes_of(slash + 1, text.len - (size_t)(slash + 1 - text.data));
 	if (text.len == 0 || text.len > CLOUD_NAME_MAX)
 		return false;
-	memcpy(out, text.at, text.len);
+	memcpy(out, text.data, text.len);
 	out[text.len] = '\0';
 	return true;
 }
 
 /* True when the answer is worth reading; else the round has ended. */
-static bool is_metadata(struct gcp_self *g, struct survey *s, const struct fetched *f, bool google)
+static bool check_response(struct gcp_identity *g, struct poller *poller,
+			   const struct fetch_response *response, bool has_flavor_header)
 {
-	const char *from = g->metadata;
+	const char *server = g->metadata_url;
 
 	/* A page for people in place of a token is an error too, with a status. */
-	if (f->status == 0 || f->status == 429 || f->status >= 500)
-		survey_fail_fetched(s, from, f);
-	else if (!google)
-		survey_fail(s,
+	if (response->status == 0 || response->status == 429 || response->status >= 500)
+		poller_fail_response(poller, server, response);
+	else if (!has_flavor_header)
+		poller_fail(poller,
 			    "%s (HTTP %u) is no metadata server of Google: no Metadata-Flavor in "
 			    "its answer; is this a machine of Google Cloud?",
-			    from, f->status);
-	else if (f->status == 404 && g->step == GCP_TOKEN)
-		survey_fail(s, "this machine has no service account: give it one with the role "
-			       "compute.viewer");
-	else if (f->status != 200)
-		survey_fail_fetched(s, from, f);
+			    server, response->status);
+	else if (response->status == 404 && g->step == GCP_TOKEN)
+		poller_fail(poller,
+			    "this machine has no service account: give it one with the role "
+			    "compute.viewer");
+	else if (response->status != 200)
+		poller_fail_response(poller, server, response);
 	else
 		return true;
 	return false;
 }
 
-bool gcp_self_answered(struct gcp_self *g, struct survey *s, struct fetched *f)
+bool gcp_identity_handle_response(struct gcp_identity *g, struct poller *poller,
+				  struct fetch_response *response)
 {
-	struct bytes value = BYTES(""), life = BYTES("");
-	struct fetched_value v;
-	bool google = false, good;
+	struct bytes value = BYTES(""), expires_in = BYTES("");
+	struct fetch_value field;
+	bool has_flavor_header = false, valid;
 
-	while (fetched_next(f, &v)) {
-		if (v.want == METADATA_VALUE && value.len == 0)
-			value = v.text;
-		if (v.want == METADATA_LIFE)
-			life = v.text;
-		if (v.want == METADATA_FLAVOR)
-			google = bytes_same(v.text, BYTES("Google"));
+	while (fetch_response_next(response, &field)) {
+		if (field.path_index == METADATA_VALUE && value.len == 0)
+			value = field.text;
+		if (field.path_index == METADATA_EXPIRES_IN)
+			expires_in = field.text;
+		if (field.path_index == METADATA_FLAVOR)
+			has_flavor_header = bytes_equal(field.text, BYTES("Google"));
 	}
-	if (!is_metadata(g, s, f, google))
+	if (!check_response(g, poller, response, has_flavor_header))
 		return false;
 	if (g->step == GCP_TOKEN)
-		good = bearer_take(&g->token, value, life, s->now_us);
+		valid = access_token_set(&g->token, value, expires_in, poller->now_us);
 	else
-		good = take_place(value, g->step == GCP_ZONE ? g->zone : g->project);
-	if (!good)
-		survey_fail(s, "%s: an answer that makes no sense", g->metadata);
-	return good;
+		valid = copy_last_segment(value, g->step == GCP_ZONE ? g->zone : g->project);
+	if (!valid)
+		poller_fail(poller, "%s: an answer that makes no sense", g->metadata_url);
+	return valid;
 }
 
-bool gcp_self_known(struct gcp_self *g, struct survey *s, bool wanted)
+bool gcp_identity_resolve(struct gcp_identity *g, struct poller *poller, bool needs_zone)
 {
 	if (!g->project[0])
-		ask(g, s, GCP_PROJECT);
-	else if (wanted && !g->zone[0])
-		ask(g, s, GCP_ZONE);
-	else if (!bearer_is_good(&g->token, s->now_us))
-		ask(g, s, GCP_TOKEN);
+		send_request(g, poller, GCP_PROJECT);
+	else if (needs_zone && !g->zone[0])
+		send_request(g, poller, GCP_ZONE);
+	else if (!access_token_is_valid(&g->token, poller->now_us))
+		send_request(g, poller, GCP_TOKEN);
 	else
 		return true;
 	return false;

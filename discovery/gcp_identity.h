@@ -9,22 +9,23 @@
 #include "discovery/poller.h"
 #include "discovery/url.h"
 
-enum gcp_step { GCP_PROJECT, GCP_ZONE, GCP_TOKEN };
+enum gcp_identity_step { GCP_PROJECT, GCP_ZONE, GCP_TOKEN };
 
-struct gcp_self {
-	const char *metadata;                                       /* where that server is */
-	enum gcp_step step;                                         /* asked last */
+struct gcp_identity {
+	const char *metadata_url;                                   /* where that server is */
+	enum gcp_identity_step step;                                /* asked last */
 	char project[CLOUD_NAME_MAX + 1], zone[CLOUD_NAME_MAX + 1]; /* "": not known yet */
-	struct bearer token;
-	struct url url;
+	struct access_token token;
+	struct url_builder url;
 };
 
 /* `metadata` is borrowed; `project` may be "". */
-void gcp_self_init(struct gcp_self *g, const char *metadata, const char *project);
-void gcp_self_fini(struct gcp_self *g);
+void gcp_identity_init(struct gcp_identity *g, const char *metadata_url, const char *project);
+void gcp_identity_fini(struct gcp_identity *g);
 /* True: all is known, the zone too where it is `wanted`. False: a question was asked, and its answer belongs here. */
-bool gcp_self_known(struct gcp_self *g, struct survey *s, bool wanted);
+bool gcp_identity_resolve(struct gcp_identity *g, struct poller *poller, bool needs_zone);
 /* False: the round has ended. */
-bool gcp_self_answered(struct gcp_self *g, struct survey *s, struct fetched *f);
+bool gcp_identity_handle_response(struct gcp_identity *g, struct poller *poller,
+				  struct fetch_response *response);
 
 #endif

@@ -10,16 +10,16 @@
 #include "discovery/poller.h"
 #include "discovery/url.h"
 
-#define ASK_MAX_MS  10000u
-#define FILE_MAX_MS 1000u
+#define API_TIMEOUT_MS  10000u
+#define FILE_TIMEOUT_MS 1000u
 
 /* Where addresses stand. Slices are asked for first, then what older API servers have instead. */
 enum source { SLICES, SLICES_BETA, ENDPOINTS, PODS };
 
 static const struct {
 	const char *path, *resource;
-	const char *rule; /* the resource as a role names it */
-	uint32_t limit;   /* of a page: a slice has 100 addresses, a pod may have 16 KiB */
+	const char *rbac_resource; /* the resource as a role names it */
+	uint32_t page_limit;       /* of a page: a slice has 100 addresses, a pod may have 16 KiB */
 } sources[] = {
 	{"/apis/discovery.k8s.io/v1", "endpointslices", "endpointslices.discovery.k8s.io", 50},
 	{"/apis/discovery.k8s.io/v1beta1", "endpointslices", "endpointslices.discovery.k8s.io", 50},
@@ -28,21 +28,21 @@ static const struct {
 };
 
 /* What is wanted of every list, whatever its source. */
-enum want {
-	WANT_CODE,
-	WANT_REASON,
-	WANT_MESSAGE,
-	WANT_RETRY,
-	WANT_CONTINUE,
-	WANT_VERSION,
-	WANT_ITEM,
-	WANT_OWNER,
-	WANT_NAME,
-	WANT_IP, /* and all behind it */
+enum list_field {
+	FIELD_CODE,
+	FIELD_REASON,
+	FIELD_MESSAGE,
+	FIELD_RETRY_AFTER,
+	FIELD_CONTINUE,
+	FIELD_VERSION,
+	FIELD_ITEM,
+	FIELD_OWNER,
+	FIELD_NAME,
+	FIELD_IP, /* and all behind it */
 };
 
 /* In the order of enum want. */
-static const char *const wants[] = {
+static const char *const field_paths[] = {
 	"code",
 	"reason",
 	"message",
@@ -59,338 +59,347 @@ static const char *const wants[] = {
 	"items/[]/status/podIP",
 };
 
-enum service { SERVICE_ALL, SERVICE_SCHEDULERS, SERVICES };
+enum service { SERVICE_ALL, SERVICE_SCHEDULERS, SERVICE_COUNT };
 
 struct kubernetes {
 	char server[CONFIG_PATH_MAX + 1];
 	char token_file[CONFIG_PATH_MAX + 1];
 	char ca_file[CONFIG_PATH_MAX + 1];
-	char space[KUBERNETES_NAME_MAX + 1]; /* "": not known yet */
-	char service[SERVICES][KUBERNETES_NAME_MAX + 1];
-	char pods[LABELS_MAX_LEN + 1];
+	char namespace_name[KUBERNETES_NAME_MAX + 1]; /* "": not known yet */
+	char services[SERVICE_COUNT][KUBERNETES_NAME_MAX + 1];
+	char pod_selector[LABELS_MAX_LEN + 1];
 	char target[LABELS_MAX_LEN + 32];
-	struct url url;
+	struct url_builder url;
 	/* of the round */
 	enum source source;
-	struct buffer page; /* the server's name for the list's next one; empty: the first */
-	bool seen[SERVICES + 1];
+	struct buffer
+		continue_token; /* the server's name for the list's next one; empty: the first */
+	bool seen[SERVICE_COUNT + 1];
 };
 
 /* ---- questions ---- */
 
-static void address_list(struct kubernetes *k)
+static void build_list_url(struct kubernetes *k)
 {
-	const char *one = k->service[SERVICE_ALL], *other = k->service[SERVICE_SCHEDULERS];
+	const char *all = k->services[SERVICE_ALL], *schedulers = k->services[SERVICE_SCHEDULERS];
 	char selector[LABELS_MAX_LEN + 1];
 
 	url_begin(&k->url, k->server);
 	url_add(&k->url, sources[k->source].path);
 	url_add(&k->url, "/namespaces/");
-	url_quote(&k->url, bytes_str(k->space));
+	url_add_escaped(&k->url, bytes_str(k->namespace_name));
 	url_add(&k->url, "/");
 	url_add(&k->url, sources[k->source].resource);
 	url_add(&k->url, "?");
 	if (k->source == ENDPOINTS)
 		return; /* no label says whose they are */
-	(void)snprintf(selector, sizeof(selector), "kubernetes.io/service-name in (%s%s%s)", one,
-		       one[0] && other[0] ? "," : "", other);
+	(void)snprintf(selector, sizeof(selector), "kubernetes.io/service-name in (%s%s%s)", all,
+		       all[0] && schedulers[0] ? "," : "", schedulers);
 	url_add(&k->url, "labelSelector=");
-	url_quote(&k->url, bytes_str(k->source == PODS ? k->pods : selector));
+	url_add_escaped(&k->url, bytes_str(k->source == PODS ? k->pod_selector : selector));
 	url_add(&k->url, "&");
 	if (k->source == PODS) /* those that have ended keep their addresses for a while */
 		url_add(&k->url,
 			"fieldSelector=status.phase%21%3DSucceeded%2Cstatus.phase%21%3DFailed&");
 }
 
-static struct fetch question(struct kubernetes *k, const char *url)
+static struct fetch_request make_request(struct kubernetes *k, const char *url)
 {
-	struct fetch f = fetch_plain("GET", url, ASK_MAX_MS);
+	struct fetch_request request = fetch_request_make("GET", url, API_TIMEOUT_MS);
 
-	f.headers = "Accept: application/json\nAuthorization: Bearer ";
-	f.file = k->token_file;
-	f.place = FETCH_IN_HEADER;
-	f.authority = k->ca_file;
-	f.form = FETCH_JSON;
-	return f;
+	request.headers = "Accept: application/json\nAuthorization: Bearer ";
+	request.file = k->token_file;
+	request.file_use = FETCH_FILE_IN_HEADER;
+	request.ca_file = k->ca_file;
+	request.format = FETCH_JSON;
+	return request;
 }
 
-static void ask_page(struct kubernetes *k, struct survey *s)
+static void request_page(struct kubernetes *k, struct poller *poller)
 {
 	char limit[32];
 	const char *url;
-	struct fetch f;
+	struct fetch_request request;
 
-	address_list(k);
-	(void)snprintf(limit, sizeof(limit), "limit=%u", sources[k->source].limit);
+	build_list_url(k);
+	(void)snprintf(limit, sizeof(limit), "limit=%u", sources[k->source].page_limit);
 	url_add(&k->url, limit);
-	if (k->page.len > 0)
+	if (k->continue_token.len > 0)
 		url_add(&k->url, "&continue=");
-	url_quote(&k->url, buffer_bytes(&k->page));
+	url_add_escaped(&k->url, buffer_bytes(&k->continue_token));
 	url = url_end(&k->url);
 	if (url == NULL) {
-		survey_fail(s, "the question would be too long");
+		poller_fail(poller, "the question would be too long");
 		return;
 	}
-	f = question(k, url);
-	for (size_t i = 0; i < sizeof(wants) / sizeof(wants[0]); i++)
-		fetch_want(&f, wants[i]);
-	survey_ask(s, &f);
+	request = make_request(k, url);
+	for (size_t i = 0; i < sizeof(field_paths) / sizeof(field_paths[0]); i++)
+		fetch_request_add_path(&request, field_paths[i]);
+	poller_request(poller, &request);
 }
 
 /* An expired list begins anew, or goes on where the server says: it need not be of one moment. */
-static void ask_next(struct kubernetes *k, struct survey *s, struct bytes page)
+static void request_next_page(struct kubernetes *k, struct poller *poller,
+			      struct bytes continue_token)
 {
-	buffer_clear(&k->page);
-	if (buffer_add(&k->page, page) != OK)
-		survey_fail(s, "no memory for the name of the next page");
+	buffer_clear(&k->continue_token);
+	if (buffer_append(&k->continue_token, continue_token) != OK)
+		poller_fail(poller, "no memory for the name of the next page");
 	else
-		ask_page(k, s);
+		request_page(k, poller);
 }
 
-static void ask_first(struct kubernetes *k, struct survey *s)
+static void request_first_page(struct kubernetes *k, struct poller *poller)
 {
-	k->source = k->pods[0] ? PODS : SLICES;
+	k->source = k->pod_selector[0] ? PODS : SLICES;
 	memset(k->seen, 0, sizeof(k->seen));
-	ask_next(k, s, BYTES(""));
+	request_next_page(k, poller, BYTES(""));
 }
 
 /* The file `namespace`, which lies beside the token. */
-static void ask_space(struct kubernetes *k, struct survey *s)
+static void read_namespace_file(struct kubernetes *k, struct poller *poller)
 {
-	int folder = (int)(strrchr(k->token_file, '/') - k->token_file);
+	int dir_len = (int)(strrchr(k->token_file, '/') - k->token_file);
 	char path[CONFIG_PATH_MAX + 32];
-	struct fetch f;
+	struct fetch_request request;
 
-	(void)snprintf(path, sizeof(path), "%.*s/namespace", folder, k->token_file);
-	f = fetch_plain("READ", path, FILE_MAX_MS);
-	f.file = path;
-	f.direct = true;
-	fetch_want(&f, "line");
-	survey_ask(s, &f);
+	(void)snprintf(path, sizeof(path), "%.*s/namespace", dir_len, k->token_file);
+	request = fetch_request_make("READ", path, FILE_TIMEOUT_MS);
+	request.file = path;
+	request.no_proxy = true;
+	fetch_request_add_path(&request, "line");
+	poller_request(poller, &request);
 }
 
-static void begin(void *self, struct survey *s)
+static void begin_poll(void *context, struct poller *poller)
 {
-	struct kubernetes *k = self;
+	struct kubernetes *k = context;
 
 	if (!k->server[0])
-		survey_fail(s, "this is no pod, KUBERNETES_SERVICE_HOST is not set: give "
-			       "kubernetes_api");
-	else if (!k->space[0])
-		ask_space(k, s);
+		poller_fail(poller, "this is no pod, KUBERNETES_SERVICE_HOST is not set: give "
+				    "kubernetes_api");
+	else if (!k->namespace_name[0])
+		read_namespace_file(k, poller);
 	else
-		ask_first(k, s);
+		request_first_page(k, poller);
 }
 
 /* ---- answers ---- */
 
-static void take_space(struct kubernetes *k, struct survey *s, struct fetched *f)
+static void handle_namespace_file(struct kubernetes *k, struct poller *poller,
+				  struct fetch_response *response)
 {
-	struct fetched_value v;
+	struct fetch_value value;
 
-	if (f->err != OK) {
-		survey_fail(s, "kubernetes_namespace is not given, and %.*s", (int)f->why.len,
-			    (const char *)f->why.at);
-	} else if (!fetched_next(f, &v) || v.text.len > KUBERNETES_NAME_MAX) {
-		survey_fail(s, "no namespace in the file beside %s: give kubernetes_namespace",
+	if (response->err != OK) {
+		poller_fail(poller, "kubernetes_namespace is not given, and %.*s",
+			    (int)response->error.len, (const char *)response->error.data);
+	} else if (!fetch_response_next(response, &value) || value.text.len > KUBERNETES_NAME_MAX) {
+		poller_fail(poller, "no namespace in the file beside %s: give kubernetes_namespace",
 			    k->token_file);
 	} else {
-		memcpy(k->space, v.text.at, v.text.len);
-		ask_first(k, s);
+		memcpy(k->namespace_name, value.text.data, value.text.len);
+		request_first_page(k, poller);
 	}
 }
 
 /* SERVICES: none of ours. */
-static enum service service_named(const struct kubernetes *k, struct bytes name)
+static enum service find_service(const struct kubernetes *k, struct bytes name)
 {
 	enum service i = 0;
 
-	while (i < SERVICES && (name.len == 0 || !bytes_same(name, bytes_str(k->service[i]))))
+	while (i < SERVICE_COUNT &&
+	       (name.len == 0 || !bytes_equal(name, bytes_str(k->services[i]))))
 		i++;
 	return i;
 }
 
 /* A slice that a person made may not say whose it is: its addresses can be anybody's. */
-static void take_address(struct kubernetes *k, struct survey *s, enum service of, struct bytes ip)
+static void add_address(struct kubernetes *k, struct poller *poller, enum service service,
+			struct bytes ip)
 {
-	bool apart = k->service[SERVICE_SCHEDULERS][0] != '\0';
+	bool has_scheduler_service = k->services[SERVICE_SCHEDULERS][0] != '\0';
 
-	if (of == SERVICES && k->source == ENDPOINTS)
+	if (service == SERVICE_COUNT && k->source == ENDPOINTS)
 		return; /* of a service that is not ours */
-	k->seen[of] = true;
-	if (of == SERVICE_SCHEDULERS)
-		survey_found(s, ip, ROLE_SCHEDULER);
-	else if (of == SERVICE_ALL && apart)
-		survey_found(s, ip, ROLE_WORKER);
+	k->seen[service] = true;
+	if (service == SERVICE_SCHEDULERS)
+		poller_add_address(poller, ip, ROLE_SCHEDULER);
+	else if (service == SERVICE_ALL && has_scheduler_service)
+		poller_add_address(poller, ip, ROLE_WORKER);
 	else
-		survey_found(s, ip, ROLE_SCHEDULER | ROLE_WORKER);
+		poller_add_address(poller, ip, ROLE_SCHEDULER | ROLE_WORKER);
 }
 
-struct reply {
+struct list_page {
 	uint32_t status;
-	struct bytes message, version, page;
+	struct bytes message, resource_version, continue_token;
 };
 
 /* Every item names itself and its owner before its addresses. */
-static struct reply take_values(struct kubernetes *k, struct survey *s, struct fetched *f)
+static struct list_page parse_page(struct kubernetes *k, struct poller *poller,
+				   struct fetch_response *response)
 {
-	struct reply r = {f->status, BYTES(""), BYTES(""), BYTES("")};
-	enum service of = SERVICES;
-	struct fetched_value v;
+	struct list_page page = {response->status, BYTES(""), BYTES(""), BYTES("")};
+	enum service service = SERVICE_COUNT;
+	struct fetch_value value;
 
-	while (fetched_next(f, &v)) {
+	while (fetch_response_next(response, &value)) {
 		/* A Status can come with HTTP 200. */
-		if ((v.want == WANT_CODE && bytes_same(v.text, BYTES("410"))) ||
-		    (v.want == WANT_REASON && bytes_same(v.text, BYTES("Expired"))))
-			r.status = 410;
-		else if (v.want == WANT_MESSAGE)
-			r.message = v.text;
-		else if (v.want == WANT_RETRY)
-			survey_retry_after(s, v.text);
-		else if (v.want == WANT_CONTINUE)
-			r.page = v.text;
-		else if (v.want == WANT_VERSION)
-			r.version = v.text;
-		else if (v.want == WANT_ITEM)
-			of = SERVICES;
-		else if (v.want >= WANT_IP)
-			take_address(k, s, of, v.text);
-		else if (of == SERVICES && (of = service_named(k, v.text)) < SERVICES)
-			k->seen[of] = true; /* it may have no address yet */
+		if ((value.path_index == FIELD_CODE && bytes_equal(value.text, BYTES("410"))) ||
+		    (value.path_index == FIELD_REASON && bytes_equal(value.text, BYTES("Expired"))))
+			page.status = 410;
+		else if (value.path_index == FIELD_MESSAGE)
+			page.message = value.text;
+		else if (value.path_index == FIELD_RETRY_AFTER)
+			poller_retry_after(poller, value.text);
+		else if (value.path_index == FIELD_CONTINUE)
+			page.continue_token = value.text;
+		else if (value.path_index == FIELD_VERSION)
+			page.resource_version = value.text;
+		else if (value.path_index == FIELD_ITEM)
+			service = SERVICE_COUNT;
+		else if (value.path_index >= FIELD_IP)
+			add_address(k, poller, service, value.text);
+		else if (service == SERVICE_COUNT &&
+			 (service = find_service(k, value.text)) < SERVICE_COUNT)
+			k->seen[service] = true; /* it may have no address yet */
 	}
-	return r;
+	return page;
 }
 
 /* With the rule that is missing, as a command for the one the server calls us. */
-static void fail_forbidden(const struct kubernetes *k, struct survey *s, struct bytes message)
+static void fail_forbidden(const struct kubernetes *k, struct poller *poller, struct bytes message)
 {
-	static const char account[] = "system:serviceaccount:", before[] = "User \"";
+	static const char account_prefix[] = "system:serviceaccount:", user_prefix[] = "User \"";
 	const char *resource = sources[k->source].resource, *kind = "user";
-	char text[FETCH_WHY_MAX] = "", *who;
+	char text[FETCH_ERROR_MAX] = "", *subject;
 
-	memcpy(text, message.at, message.len < sizeof(text) ? message.len : sizeof(text) - 1);
-	who = strstr(text, before);
-	who = who ? who + strlen(before) : text + strlen(text);
-	who[strcspn(who, "\"'` $;&|<>\\")] = '\0'; /* it will be pasted into a shell */
-	if (strncmp(who, account, strlen(account)) == 0) {
-		who += strlen(account);
+	memcpy(text, message.data, message.len < sizeof(text) ? message.len : sizeof(text) - 1);
+	subject = strstr(text, user_prefix);
+	subject = subject ? subject + strlen(user_prefix) : text + strlen(text);
+	subject[strcspn(subject, "\"'` $;&|<>\\")] = '\0'; /* it will be pasted into a shell */
+	if (strncmp(subject, account_prefix, strlen(account_prefix)) == 0) {
+		subject += strlen(account_prefix);
 		kind = "serviceaccount";
 	}
-	survey_fail(s,
+	poller_fail(poller,
 		    "may not list %s: kubectl -n %s create role witan-%s --verb=list,watch "
 		    "--resource=%s && kubectl -n %s create rolebinding witan-%s --role=witan-%s "
 		    "--%s=%s",
-		    resource, k->space, resource, sources[k->source].rule, k->space, resource,
-		    resource, kind, who[0] ? who : "NAME");
+		    resource, k->namespace_name, resource, sources[k->source].rbac_resource,
+		    k->namespace_name, resource, resource, kind, subject[0] ? subject : "NAME");
 }
 
-static void refused(struct kubernetes *k, struct survey *s, const struct reply *r)
+static void handle_error(struct kubernetes *k, struct poller *poller, const struct list_page *page)
 {
-	if (r->status == 404 && k->source < ENDPOINTS) {
+	if (page->status == 404 && k->source < ENDPOINTS) {
 		k->source++; /* an older server */
-		ask_page(k, s);
-	} else if ((r->status == 429 || r->status >= 500) && survey_busy(s)) {
-		ask_page(k, s);
-	} else if (r->status == 401) {
-		survey_fail(s,
+		request_page(k, poller);
+	} else if ((page->status == 429 || page->status >= 500) && poller_try_backoff(poller)) {
+		request_page(k, poller);
+	} else if (page->status == 401) {
+		poller_fail(poller,
 			    "%s does not accept the token in %s: it has expired, or is meant for "
 			    "another audience",
 			    k->server, k->token_file);
-	} else if (r->status == 403) {
-		fail_forbidden(k, s, r->message);
+	} else if (page->status == 403) {
+		fail_forbidden(k, poller, page->message);
 	} else {
-		survey_fail(s, "%s: HTTP %u %.*s", k->server, r->status, (int)r->message.len,
-			    (const char *)r->message.at);
+		poller_fail(poller, "%s: HTTP %u %.*s", k->server, page->status,
+			    (int)page->message.len, (const char *)page->message.data);
 	}
 }
 
-static void end(struct kubernetes *k, struct survey *s, struct bytes version)
+static void finish_list(struct kubernetes *k, struct poller *poller, struct bytes resource_version)
 {
 	const char *url;
-	struct fetch f;
+	struct fetch_request request;
 
-	for (enum service i = 0; i < SERVICES && !k->seen[SERVICES]; i++)
-		if (k->service[i][0] && !k->seen[i])
-			survey_lack(s, "no service %s in namespace %s", k->service[i], k->space);
-	address_list(k);
+	for (enum service i = 0; i < SERVICE_COUNT && !k->seen[SERVICE_COUNT]; i++)
+		if (k->services[i][0] && !k->seen[i])
+			poller_mark_incomplete(poller, "no service %s in namespace %s",
+					       k->services[i], k->namespace_name);
+	build_list_url(k);
 	url_add(&k->url, "watch=1&resourceVersion=");
-	url_quote(&k->url, version);
+	url_add_escaped(&k->url, resource_version);
 	url = url_end(&k->url);
 	/* Endpoints are those of the whole namespace: some change all the time. */
 	if (k->source == ENDPOINTS || url == NULL) {
-		survey_end(s);
+		poller_finish(poller);
 		return;
 	}
-	f = question(k, url);
-	f.first_line = true;
-	fetch_want(&f, "type");
-	survey_end_until(s, &f);
+	request = make_request(k, url);
+	request.first_line_only = true;
+	fetch_request_add_path(&request, "type");
+	poller_finish_and_watch(poller, &request);
 }
 
-static void answered(void *self, struct survey *s, struct fetched *f)
+static void handle_response(void *context, struct poller *poller, struct fetch_response *response)
 {
-	struct kubernetes *k = self;
-	struct reply r;
+	struct kubernetes *k = context;
+	struct list_page page;
 
-	if (!k->space[0]) {
-		take_space(k, s, f);
+	if (!k->namespace_name[0]) {
+		handle_namespace_file(k, poller, response);
 		return;
 	}
-	if (f->err != OK) {
-		survey_fail_fetched(s, sources[k->source].resource, f);
+	if (response->err != OK) {
+		poller_fail_response(poller, sources[k->source].resource, response);
 		return;
 	}
-	r = take_values(k, s, f);
-	if (r.status == 200 && r.page.len == 0)
-		end(k, s, r.version);
-	else if (r.status == 200 || r.status == 410)
-		ask_next(k, s, r.page);
+	page = parse_page(k, poller, response);
+	if (page.status == 200 && page.continue_token.len == 0)
+		finish_list(k, poller, page.resource_version);
+	else if (page.status == 200 || page.status == 410)
+		request_next_page(k, poller, page.continue_token);
 	else
-		refused(k, s, &r);
+		handle_error(k, poller, &page);
 }
 
-static const char *target(const void *self)
+static const char *describe_target(const void *context)
 {
-	const struct kubernetes *k = self;
+	const struct kubernetes *k = context;
 
 	return k->target;
 }
 
-static void kubernetes_close(void *self)
+static void kubernetes_close(void *context)
 {
-	struct kubernetes *k = self;
+	struct kubernetes *k = context;
 
 	url_fini(&k->url);
-	buffer_fini(&k->page);
+	buffer_fini(&k->continue_token);
 	free(k);
 }
 
-static const struct cloud_verbs verbs = {"kubernetes", begin, answered, target, kubernetes_close};
+static const struct provider_ops ops = {"kubernetes", begin_poll, handle_response, describe_target,
+					kubernetes_close};
 
-static void keep(char *field, size_t size, const char *text)
+static void copy_setting(char *field, size_t size, const char *text)
 {
 	must(strlen(text) < size);
 	memcpy(field, text, strlen(text) + 1);
 }
 
-struct cloud kubernetes_open(const struct kubernetes_config *c)
+struct discovery_provider kubernetes_open(const struct kubernetes_config *config)
 {
 	struct kubernetes *k = calloc(1, sizeof(*k));
-	const char *one = c->service, *other = c->scheduler_service;
+	const char *all = config->service, *schedulers = config->scheduler_service;
 
 	must(k);
-	must(c->token_file[0] == '/');
-	must(c->pods[0] || one[0] || other[0]);
-	keep(k->server, sizeof(k->server), c->server);
-	keep(k->token_file, sizeof(k->token_file), c->token_file);
-	keep(k->ca_file, sizeof(k->ca_file), c->ca_file);
-	keep(k->space, sizeof(k->space), c->space);
-	keep(k->service[SERVICE_ALL], sizeof(k->service[0]), one);
-	keep(k->service[SERVICE_SCHEDULERS], sizeof(k->service[0]), other);
-	keep(k->pods, sizeof(k->pods), c->pods);
-	(void)snprintf(k->target, sizeof(k->target), "%s%s%s%s", c->pods, one,
-		       one[0] && other[0] ? "," : "", other);
+	must(config->token_file[0] == '/');
+	must(config->pod_selector[0] || all[0] || schedulers[0]);
+	copy_setting(k->server, sizeof(k->server), config->server);
+	copy_setting(k->token_file, sizeof(k->token_file), config->token_file);
+	copy_setting(k->ca_file, sizeof(k->ca_file), config->ca_file);
+	copy_setting(k->namespace_name, sizeof(k->namespace_name), config->namespace_name);
+	copy_setting(k->services[SERVICE_ALL], sizeof(k->services[0]), all);
+	copy_setting(k->services[SERVICE_SCHEDULERS], sizeof(k->services[0]), schedulers);
+	copy_setting(k->pod_selector, sizeof(k->pod_selector), config->pod_selector);
+	(void)snprintf(k->target, sizeof(k->target), "%s%s%s%s", config->pod_selector, all,
+		       all[0] && schedulers[0] ? "," : "", schedulers);
 	url_init(&k->url);
-	buffer_init(&k->page, FETCH_VALUE_MAX);
-	return (struct cloud){&verbs, k};
+	buffer_init(&k->continue_token, FETCH_VALUE_MAX);
+	return (struct discovery_provider){&ops, k};
 }

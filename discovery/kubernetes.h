@@ -12,11 +12,12 @@ struct kubernetes_config {
 	const char *server;     /* https://host:port; "": this is no pod, and nobody said */
 	const char *token_file; /* read anew for each question, for it changes every hour */
 	const char *ca_file;    /* "": the system's certificates */
-	const char *space;      /* the namespace; "": in the file `namespace` beside the token */
+	const char
+		*namespace_name; /* the namespace; "": in the file `namespace` beside the token */
 	const char *service, *scheduler_service; /* their names; one may be "" */
-	const char *pods;                        /* a label selector, instead of services */
+	const char *pod_selector;                /* a label selector, instead of services */
 };
 
-struct cloud kubernetes_open(const struct kubernetes_config *config);
+struct discovery_provider kubernetes_open(const struct kubernetes_config *config);
 
 #endif

@@ -7,193 +7,199 @@
 #include "discovery/candidate.h"
 #include "discovery/status.h"
 
-#define CROWD           8u /* beacons heard since the last turn that make an own one needless */
-#define SPOKEN_US       5000000u /* for MULTICAST_SPOKEN_MAX own beacons */
-#define ANSWER_WAIT_MS  200u     /* among which the members draw who answers */
-#define ANSWER_EVERY_US 1000000u /* one member's answers are no closer */
-#define WINDOW_ALONE_US 1000000u /* MULTICAST_GIVEN_MAX candidates in each window */
-#define WINDOW_US       10000000u
-#define ADVICE_US       30000000u /* nobody heard for so long: perhaps nobody can be */
+#define SUPPRESS_THRESHOLD 8u /* beacons heard since the last turn that make an own one needless */
+#define BURST_WINDOW_US    5000000u /* for MULTICAST_BURST_MAX own beacons */
+#define REPLY_JITTER_MS    200u     /* among which the members draw who answers */
+#define REPLY_INTERVAL_US  1000000u /* one member's answers are no closer */
+#define WINDOW_ALONE_US    1000000u /* MULTICAST_EMIT_MAX candidates in each window */
+#define WINDOW_US          10000000u
+#define HINT_DELAY_US      30000000u /* nobody heard for so long: perhaps nobody can be */
 /* A switch that snoops and has no querier forgets us after some four minutes, and then others are silent. The kernel
  * says anew that we listen once every socket of the machine has left the group: so all its nodes look at the same moments
  * of its clock. */
-#define REJOIN_EVERY_US 120000000u
-#define SILENCE_US      60000000u
+#define REJOIN_INTERVAL_US 120000000u
+#define SILENCE_US         60000000u
 
 void multicast_init(struct multicast *m, const struct discovery_config *config, uint64_t now_us)
 {
-	must(config->beacon_first_ms > 1);
-	must(config->beacon_first_ms <= config->beacon_last_ms);
+	must(config->beacon_min_ms > 1);
+	must(config->beacon_min_ms <= config->beacon_max_ms);
 
 	*m = (struct multicast){.config = config,
-				.wait_ms = config->beacon_first_ms,
-				.answer_us = UINT64_MAX,
-				.window_us = now_us,
-				.began_us = now_us,
-				.far_us = now_us,
-				.rejoin_us = (now_us / REJOIN_EVERY_US + 1) * REJOIN_EVERY_US};
-	rng_init(&m->rng, config->seed);
+				.interval_ms = config->beacon_min_ms,
+				.reply_due_us = UINT64_MAX,
+				.window_started_us = now_us,
+				.started_us = now_us,
+				.last_remote_us = now_us,
+				.next_rejoin_us =
+					(now_us / REJOIN_INTERVAL_US + 1) * REJOIN_INTERVAL_US};
+	rng_init(&m->rng, config->rng_seed);
 	/* Machines that are switched on together must not speak together. */
-	m->next_us = now_us + rng_below(&m->rng, m->wait_ms * 1000ull + 1);
+	m->next_beacon_us = now_us + rng_below(&m->rng, m->interval_ms * 1000ull + 1);
 }
 
 /* True when this address may be given now. */
-static bool give_may(struct multicast *m, struct addr a, uint64_t now_us)
+static bool admit_candidate(struct multicast *m, struct addr addr, uint64_t now_us)
 {
 	uint64_t window = m->joined ? WINDOW_US : WINDOW_ALONE_US;
 
-	if (now_us - m->window_us >= window) {
-		m->window_us = now_us;
-		m->given_count = 0;
+	if (now_us - m->window_started_us >= window) {
+		m->window_started_us = now_us;
+		m->emitted_count = 0;
 	}
-	for (uint32_t i = 0; i < m->given_count; i++)
-		if (addr_same(m->given[i], a))
+	for (uint32_t i = 0; i < m->emitted_count; i++)
+		if (addr_equal(m->emitted[i], addr))
 			return false;
-	if (m->given_count == MULTICAST_GIVEN_MAX)
+	if (m->emitted_count == MULTICAST_EMIT_MAX)
 		return false;
-	m->given[m->given_count++] = a;
+	m->emitted[m->emitted_count++] = addr;
 	return true;
 }
 
-static void give(struct multicast *m, struct addr a, uint8_t roles, uint64_t now_us,
-		 struct outbox *outbox)
+static void emit_candidate(struct multicast *m, struct addr addr, uint8_t roles, uint64_t now_us,
+			   struct outbox *outbox)
 {
-	if (give_may(m, a, now_us))
-		candidate_tell(m->config, a, roles, outbox);
+	if (admit_candidate(m, addr, now_us))
+		candidate_emit(m->config, addr, roles, outbox);
 }
 
-static void turn_next(struct multicast *m, uint64_t now_us)
+static void schedule_beacon(struct multicast *m, uint64_t now_us)
 {
-	uint32_t most = m->config->beacon_last_ms;
+	uint32_t max_ms = m->config->beacon_max_ms;
 
-	m->next_us = now_us + rng_between(&m->rng, m->wait_ms / 2, m->wait_ms) * 1000;
-	m->wait_ms = m->wait_ms > most / 2 ? most : m->wait_ms * 2;
-	m->heard = 0;
+	m->next_beacon_us =
+		now_us + rng_between(&m->rng, m->interval_ms / 2, m->interval_ms) * 1000;
+	m->interval_ms = m->interval_ms > max_ms / 2 ? max_ms : m->interval_ms * 2;
+	m->received_count = 0;
 }
 
-static void beacon_send(struct multicast *m, uint64_t now_us, struct outbox *outbox)
+static void send_beacon(struct multicast *m, uint64_t now_us, struct outbox *outbox)
 {
-	struct beacon b = {.roles = m->config->roles, .addr = m->config->self, .alone = !m->joined};
+	struct beacon beacon = {
+		.roles = m->config->roles, .addr = m->config->self, .alone = !m->joined};
 	struct buffer body;
 
-	if (m->heard_us > 0 && m->spoke_us[0] > 0 && now_us - m->spoke_us[0] < SPOKEN_US)
+	if (m->last_received_us > 0 && m->sent_us[0] > 0 &&
+	    now_us - m->sent_us[0] < BURST_WINDOW_US)
 		return;
-	memmove(m->spoke_us, m->spoke_us + 1, sizeof(m->spoke_us) - sizeof(*m->spoke_us));
-	m->spoke_us[MULTICAST_SPOKEN_MAX - 1] = now_us;
+	memmove(m->sent_us, m->sent_us + 1, sizeof(m->sent_us) - sizeof(*m->sent_us));
+	m->sent_us[MULTICAST_BURST_MAX - 1] = now_us;
 	buffer_init(&body, BEACON_MAX_LEN);
-	must(beacon_put(&b, &body) == OK);
+	must(beacon_encode(&beacon, &body) == OK);
 	outbox_beacon(outbox, buffer_bytes(&body));
 	buffer_fini(&body);
 }
 
-static void turn_take(struct multicast *m, uint64_t now_us, struct outbox *outbox)
+static void send_periodic_beacon(struct multicast *m, uint64_t now_us, struct outbox *outbox)
 {
-	if (m->heard < CROWD)
-		beacon_send(m, now_us, outbox);
-	turn_next(m, now_us);
+	if (m->received_count < SUPPRESS_THRESHOLD)
+		send_beacon(m, now_us, outbox);
+	schedule_beacon(m, now_us);
 }
 
 /* Whoever drew the shortest moment speaks for all, and dials the newcomer too: beacons may pass one way only. */
-static void answer(struct multicast *m, uint64_t now_us, struct outbox *outbox)
+static void reply_to_newcomer(struct multicast *m, uint64_t now_us, struct outbox *outbox)
 {
 	must(m->joined);
-	m->answer_us = UINT64_MAX;
-	m->answered_us = now_us;
-	beacon_send(m, now_us, outbox);
-	turn_next(m, now_us);
-	give(m, m->newcomer, m->newcomer_roles, now_us, outbox);
+	m->reply_due_us = UINT64_MAX;
+	m->last_reply_us = now_us;
+	send_beacon(m, now_us, outbox);
+	schedule_beacon(m, now_us);
+	emit_candidate(m, m->newcomer, m->newcomer_roles, now_us, outbox);
 }
 
-static void advise(struct multicast *m, uint64_t now_us, struct outbox *outbox)
+static void log_hint_if_silent(struct multicast *m, uint64_t now_us, struct outbox *outbox)
 {
-	if (m->advised || m->joined || m->heard_us > 0 || now_us - m->began_us < ADVICE_US)
+	if (m->hint_logged || m->joined || m->last_received_us > 0 ||
+	    now_us - m->started_us < HINT_DELAY_US)
 		return;
-	m->advised = true;
+	m->hint_logged = true;
 	outbox_log(outbox, LOG_LEVEL_INFO,
 		   "nobody heard by multicast yet. If other nodes are up, the network does not "
 		   "carry it: name one of them with --seeds=ADDRESS");
 }
 
-static void rejoin(struct multicast *m, uint64_t now_us, struct outbox *outbox)
+static void rejoin_if_silent(struct multicast *m, uint64_t now_us, struct outbox *outbox)
 {
-	if (now_us < m->rejoin_us)
+	if (now_us < m->next_rejoin_us)
 		return;
-	m->rejoin_us = (now_us / REJOIN_EVERY_US + 1) * REJOIN_EVERY_US;
-	if (now_us - m->far_us >= SILENCE_US)
-		outbox_rejoin(outbox);
+	m->next_rejoin_us = (now_us / REJOIN_INTERVAL_US + 1) * REJOIN_INTERVAL_US;
+	if (now_us - m->last_remote_us >= SILENCE_US)
+		outbox_multicast_rejoin(outbox);
 }
 
 void multicast_wake(struct multicast *m, uint64_t now_us, struct outbox *outbox)
 {
-	if (now_us >= m->answer_us)
-		answer(m, now_us, outbox);
-	if (now_us >= m->next_us)
-		turn_take(m, now_us, outbox);
-	rejoin(m, now_us, outbox);
-	advise(m, now_us, outbox);
-	must(m->next_us > now_us);
+	if (now_us >= m->reply_due_us)
+		reply_to_newcomer(m, now_us, outbox);
+	if (now_us >= m->next_beacon_us)
+		send_periodic_beacon(m, now_us, outbox);
+	rejoin_if_silent(m, now_us, outbox);
+	log_hint_if_silent(m, now_us, outbox);
+	must(m->next_beacon_us > now_us);
 }
 
-static void newcomer_heard(struct multicast *m, struct addr a, uint8_t roles, uint64_t now_us)
+static void schedule_reply(struct multicast *m, struct addr addr, uint8_t roles, uint64_t now_us)
 {
-	uint64_t from = now_us;
+	uint64_t earliest_us = now_us;
 
-	if (m->answer_us != UINT64_MAX)
+	if (m->reply_due_us != UINT64_MAX)
 		return;
-	if (m->answered_us > 0 && from < m->answered_us + ANSWER_EVERY_US)
-		from = m->answered_us + ANSWER_EVERY_US;
-	m->answer_us = from + rng_below(&m->rng, ANSWER_WAIT_MS * 1000 + 1);
-	m->newcomer = a;
+	if (m->last_reply_us > 0 && earliest_us < m->last_reply_us + REPLY_INTERVAL_US)
+		earliest_us = m->last_reply_us + REPLY_INTERVAL_US;
+	m->reply_due_us = earliest_us + rng_below(&m->rng, REPLY_JITTER_MS * 1000 + 1);
+	m->newcomer = addr;
 	m->newcomer_roles = roles;
 }
 
 /* Two who are alone: the one whose next turn is far off speaks again, so that the newcomer knows it within a moment. In a
  * crowd somebody always speaks. */
-static void speak_soon(struct multicast *m, uint64_t now_us)
+static void expedite_beacon(struct multicast *m, uint64_t now_us)
 {
-	uint64_t at = now_us;
+	uint64_t due_us = now_us;
 
-	if (m->heard >= CROWD)
+	if (m->received_count >= SUPPRESS_THRESHOLD)
 		return;
-	if (m->answered_us > 0 && at < m->answered_us + ANSWER_EVERY_US)
-		at = m->answered_us + ANSWER_EVERY_US;
-	at += rng_below(&m->rng, ANSWER_WAIT_MS * 1000 + 1) + 1;
-	if (at >= m->next_us)
+	if (m->last_reply_us > 0 && due_us < m->last_reply_us + REPLY_INTERVAL_US)
+		due_us = m->last_reply_us + REPLY_INTERVAL_US;
+	due_us += rng_below(&m->rng, REPLY_JITTER_MS * 1000 + 1) + 1;
+	if (due_us >= m->next_beacon_us)
 		return;
-	m->next_us = at;
-	m->answered_us = at;
+	m->next_beacon_us = due_us;
+	m->last_reply_us = due_us;
 }
 
-void multicast_hear(struct multicast *m, const struct event *event, struct outbox *outbox)
+void multicast_handle_beacon(struct multicast *m, const struct event *event, struct outbox *outbox)
 {
-	struct beacon b;
+	struct beacon beacon;
 	enum err err;
 
 	must(event->kind == EVENT_BEACON);
-	if (id_same(event->beacon.sender, m->config->id))
+	if (id_equal(event->beacon.sender, m->config->id))
 		return; /* our own, looped back */
-	err = beacon_get(event->beacon.body, &b);
-	m->error = err;
+	err = beacon_decode(event->beacon.body, &beacon);
+	m->decode_err = err;
 	if (err != OK)
 		return;
 	/* A link-local address means nothing without the interface, which never travels. */
-	if (b.addr.family == ADDR_V6 && b.addr.ip[0] == 0xfe && (b.addr.ip[1] & 0xc0) == 0x80)
-		b.addr.scope = event->beacon.from.scope;
-	if (candidate_is_self(m->config, b.addr))
+	if (beacon.addr.family == ADDR_V6 && beacon.addr.ip[0] == 0xfe &&
+	    (beacon.addr.ip[1] & 0xc0) == 0x80)
+		beacon.addr.scope = event->beacon.from.scope;
+	if (candidate_is_self(m->config, beacon.addr))
 		return;
-	m->heard += m->heard < UINT32_MAX;
-	m->heard_us = event->now_us;
-	if (!addr_same_ip(b.addr, m->config->self))
-		m->far_us = event->now_us;
-	if (m->joined && b.alone) {
-		newcomer_heard(m, b.addr, b.roles, event->now_us);
+	m->received_count += m->received_count < UINT32_MAX;
+	m->last_received_us = event->now_us;
+	if (!addr_ip_equal(beacon.addr, m->config->self))
+		m->last_remote_us = event->now_us;
+	if (m->joined && beacon.alone) {
+		schedule_reply(m, beacon.addr, beacon.roles, event->now_us);
 		return;
 	}
-	if (!b.alone)
-		m->answer_us = UINT64_MAX; /* another member was quicker */
+	if (!beacon.alone)
+		m->reply_due_us = UINT64_MAX; /* another member was quicker */
 	else
-		speak_soon(m, event->now_us);
-	give(m, b.addr, b.roles, event->now_us, outbox);
+		expedite_beacon(m, event->now_us);
+	emit_candidate(m, beacon.addr, beacon.roles, event->now_us, outbox);
 }
 
 void multicast_joined(struct multicast *m, uint64_t now_us)
@@ -201,38 +207,40 @@ void multicast_joined(struct multicast *m, uint64_t now_us)
 	if (m->joined)
 		return;
 	m->joined = true;
-	m->wait_ms = m->config->beacon_last_ms;
-	turn_next(m, now_us);
+	m->interval_ms = m->config->beacon_max_ms;
+	schedule_beacon(m, now_us);
 }
 
-void multicast_door(struct multicast *m, const struct event *event)
+void multicast_handle_socket_state(struct multicast *m, const struct event *event)
 {
 	must(event->kind == EVENT_MULTICAST);
-	m->closed = event->multicast.err;
-	if (m->closed != OK)
+	m->socket_err = event->multicast.err;
+	if (m->socket_err != OK)
 		return;
 	/* Who was cut off may have missed others, and they it. */
-	m->wait_ms = m->config->beacon_first_ms;
-	m->next_us = event->now_us + rng_below(&m->rng, m->wait_ms * 1000ull + 1);
-	m->heard = 0;
+	m->interval_ms = m->config->beacon_min_ms;
+	m->next_beacon_us = event->now_us + rng_below(&m->rng, m->interval_ms * 1000ull + 1);
+	m->received_count = 0;
 }
 
 uint64_t multicast_deadline_us(const struct multicast *m)
 {
-	uint64_t first = m->answer_us < m->next_us ? m->answer_us : m->next_us;
+	uint64_t earliest_us =
+		m->reply_due_us < m->next_beacon_us ? m->reply_due_us : m->next_beacon_us;
 
-	return first < m->rejoin_us ? first : m->rejoin_us;
+	return earliest_us < m->next_rejoin_us ? earliest_us : m->next_rejoin_us;
 }
 
-void multicast_sheet(const struct multicast *m, uint64_t now_us, struct sheet *s)
+void multicast_list_status(const struct multicast *m, uint64_t now_us,
+			   struct listing_builder *listing)
 {
-	enum err err = m->closed != OK ? m->closed : m->error;
+	enum err err = m->socket_err != OK ? m->socket_err : m->decode_err;
 
-	for (uint32_t i = 0; i < m->config->groups; i++) {
-		sheet_text(s, "multicast");
-		sheet_text(s, addr_text(m->config->group[i]).s);
-		sheet_text(s, m->joined ? "joined" : "trying");
-		row_times(s, m->heard_us, m->next_us, now_us);
-		sheet_text(s, err == OK ? "" : err_text(err));
+	for (uint32_t i = 0; i < m->config->group_count; i++) {
+		listing_text(listing, "multicast");
+		listing_text(listing, addr_text(m->config->groups[i]).s);
+		listing_text(listing, m->joined ? "joined" : "trying");
+		discovery_status_add_times(listing, m->last_received_us, m->next_beacon_us, now_us);
+		listing_text(listing, err == OK ? "" : err_text(err));
 	}
 }

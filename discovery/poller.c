@@ -10,428 +10,454 @@
 #include "discovery/candidate.h"
 #include "discovery/status.h"
 
-#define APART_US       2000000u /* between two questions to an API, whose quota a fleet shares */
-#define GIVE_LOW_MS    500u     /* while alone: what is known is tried again */
-#define GIVE_HIGH_MS   1500u
-#define WAIT_FIRST_MS  4000u /* while alone: until the list is asked for anew */
-#define WAIT_ALONE_MS  30000u
-#define WAIT_FAILED_MS 60000u
-#define FLEET_APART_MS 1000u /* between two rounds of a whole fleet that has joined, whoever asks */
-#define FLEET_WAIT_MS  3600000u /* and the longest wait of one of it */
-#define BUSY_MAX       6u       /* times that one question is asked again */
-#define BUSY_FIRST_MS  2000u
-#define PAUSE_MAX_MS   600000u  /* whatever an API asks for */
-#define GRACE_US       5000000u /* behind a question's own limit */
-#define BELL_LEAST_US  1000000u /* to listen for less is not worth a question */
-#define TOKEN_SHIFT    32
+#define REQUEST_SPACING_US                                                                         \
+	2000000u                   /* between two questions to an API, whose quota a fleet shares */
+#define EMIT_MIN_MS           500u /* while alone: what is known is tried again */
+#define EMIT_MAX_MS           1500u
+#define BACKOFF_INITIAL_MS    4000u /* while alone: until the list is asked for anew */
+#define BACKOFF_ALONE_MAX_MS  30000u
+#define BACKOFF_FAILED_MAX_MS 60000u
+#define INTERVAL_PER_NODE_MS                                                                       \
+	1000u /* between two rounds of a whole fleet that has joined, whoever asks */
+#define INTERVAL_MAX_MS    3600000u /* and the longest wait of one of it */
+#define RETRIES_MAX        6u       /* times that one question is asked again */
+#define RETRY_INITIAL_MS   2000u
+#define RETRY_AFTER_MAX_MS 600000u  /* whatever an API asks for */
+#define GRACE_US           5000000u /* behind a question's own limit */
+#define WATCH_MIN_US       1000000u /* to listen for less is not worth a question */
+#define TOKEN_SHIFT        32
 
-void survey_init(struct survey *s, const struct discovery_config *config, struct cloud cloud,
-		 uint32_t number, uint64_t now_us)
+void poller_init(struct poller *poller, const struct discovery_config *config,
+		 struct discovery_provider provider, uint32_t index, uint64_t now_us)
 {
-	*s = (struct survey){.config = config, .cloud = cloud, .wait_ms = WAIT_FIRST_MS};
-	rng_init(&s->rng, config->seed + number);
-	buffer_init(&s->held, FETCH_ASK_MAX);
-	s->first_token = s->token = (uint64_t)(number + 1) << TOKEN_SHIFT;
+	*poller = (struct poller){
+		.config = config, .provider = provider, .backoff_ms = BACKOFF_INITIAL_MS};
+	rng_init(&poller->rng, config->rng_seed + index);
+	buffer_init(&poller->queued_request, FETCH_REQUEST_MAX);
+	poller->first_token = poller->token = (uint64_t)(index + 1) << TOKEN_SHIFT;
 	/* A fleet that starts together must not ask in one instant. */
-	s->due_us = now_us + rng_below(&s->rng, APART_US);
-	s->give_us = s->hold_us = UINT64_MAX;
+	poller->due_us = now_us + rng_below(&poller->rng, REQUEST_SPACING_US);
+	poller->next_emit_us = poller->send_due_us = UINT64_MAX;
 }
 
-void survey_fini(struct survey *s)
+void poller_fini(struct poller *poller)
 {
-	s->cloud.verbs->close(s->cloud.self);
-	buffer_fini(&s->held);
+	poller->provider.ops->close(poller->provider.context);
+	buffer_fini(&poller->queued_request);
 }
 
 /* ---- what is known ---- */
 
 /* Its place; l->count: it has none. */
-static uint32_t sample_find(const struct sample *l, struct addr a)
+static uint32_t sample_find(const struct addr_sample *sample, struct addr addr)
 {
 	uint32_t i = 0;
 
-	while (i < l->count && !addr_same(l->addr[i], a))
+	while (i < sample->count && !addr_equal(sample->addrs[i], addr))
 		i++;
 	return i;
 }
 
-static void sample_add(struct sample *l, struct rng *rng, struct addr a)
+static void sample_add(struct addr_sample *sample, struct rng *rng, struct addr addr)
 {
-	uint64_t at = l->count;
+	uint64_t index = sample->count;
 
-	if (sample_find(l, a) < l->count)
+	if (sample_find(sample, addr) < sample->count)
 		return;
-	l->seen++;
-	if (l->count < SURVEY_KEPT_MAX)
-		l->count++;
+	sample->seen++;
+	if (sample->count < POLLER_SAMPLE_MAX)
+		sample->count++;
 	else
-		at = rng_below(rng, l->seen);
-	if (at < SURVEY_KEPT_MAX)
-		l->addr[at] = a;
+		index = rng_below(rng, sample->seen);
+	if (index < POLLER_SAMPLE_MAX)
+		sample->addrs[index] = addr;
 }
 
-static void sample_drop(struct sample *l, struct addr a)
+static void sample_drop(struct addr_sample *sample, struct addr addr)
 {
-	uint32_t at = sample_find(l, a);
+	uint32_t index = sample_find(sample, addr);
 
-	if (at == l->count)
+	if (index == sample->count)
 		return;
-	l->seen--;
-	l->addr[at] = l->addr[--l->count];
+	sample->seen--;
+	sample->addrs[index] = sample->addrs[--sample->count];
 }
 
-static void give(struct survey *s)
+static void emit_candidates(struct poller *poller)
 {
-	static const uint8_t roles[SURVEY_KINDS] = {ROLE_SCHEDULER, ROLE_WORKER};
+	static const uint8_t roles[POLLER_KIND_COUNT] = {ROLE_SCHEDULER, ROLE_WORKER};
 
-	for (int kind = 0; kind < SURVEY_KINDS; kind++) {
-		const struct sample *l = &s->known[kind];
-		uint32_t from = l->count > 1 ? (uint32_t)rng_below(&s->rng, l->count) : 0;
+	for (int kind = 0; kind < POLLER_KIND_COUNT; kind++) {
+		const struct addr_sample *sample = &poller->known[kind];
+		uint32_t from =
+			sample->count > 1 ? (uint32_t)rng_below(&poller->rng, sample->count) : 0;
 
-		for (uint32_t i = 0; i < l->count && i < SURVEY_GIVEN_MAX; i++)
-			candidate_tell(s->config, l->addr[(from + i) % l->count], roles[kind],
-				       s->outbox);
+		for (uint32_t i = 0; i < sample->count && i < POLLER_EMIT_MAX; i++)
+			candidate_emit(poller->config, sample->addrs[(from + i) % sample->count],
+				       roles[kind], poller->outbox);
 	}
-	s->give_us = UINT64_MAX;
-	if (!s->joined && s->known[SURVEY_SCHEDULERS].count + s->known[SURVEY_WORKERS].count > 0)
-		s->give_us = s->now_us + rng_between(&s->rng, GIVE_LOW_MS, GIVE_HIGH_MS) * 1000;
+	poller->next_emit_us = UINT64_MAX;
+	if (!poller->joined &&
+	    poller->known[POLLER_SCHEDULERS].count + poller->known[POLLER_WORKERS].count > 0)
+		poller->next_emit_us =
+			poller->now_us + rng_between(&poller->rng, EMIT_MIN_MS, EMIT_MAX_MS) * 1000;
 }
 
 /* Half a list is better than none. */
-static void give_half(struct survey *s)
+static void emit_partial(struct poller *poller)
 {
-	for (int kind = 0; kind < SURVEY_KINDS; kind++)
-		if (s->known[kind].count == 0)
-			s->known[kind] = s->fresh[kind];
-	give(s);
+	for (int kind = 0; kind < POLLER_KIND_COUNT; kind++)
+		if (poller->known[kind].count == 0)
+			poller->known[kind] = poller->incoming[kind];
+	emit_candidates(poller);
 }
 
 /* ---- a round ends ---- */
 
 /* After a join: the larger the fleet, the rarer each of it asks; islands meet as soon as anybody asks. */
-static uint32_t slow_ms(const struct survey *s)
+static uint32_t joined_interval_ms(const struct poller *poller)
 {
-	uint64_t fleet = FLEET_APART_MS * ((uint64_t)s->known[SURVEY_SCHEDULERS].seen +
-					   s->known[SURVEY_WORKERS].seen);
+	uint64_t scaled_ms =
+		INTERVAL_PER_NODE_MS * ((uint64_t)poller->known[POLLER_SCHEDULERS].seen +
+					poller->known[POLLER_WORKERS].seen);
 
-	if (fleet > FLEET_WAIT_MS)
-		fleet = FLEET_WAIT_MS;
-	return fleet > s->config->survey_every_ms ? (uint32_t)fleet : s->config->survey_every_ms;
+	if (scaled_ms > INTERVAL_MAX_MS)
+		scaled_ms = INTERVAL_MAX_MS;
+	return scaled_ms > poller->config->poll_interval_ms ? (uint32_t)scaled_ms
+							    : poller->config->poll_interval_ms;
 }
 
 /* Between half of the wait and all of it from now; then the wait doubles. */
-static void wait_next(struct survey *s, uint32_t most_ms)
+static void schedule_poll(struct poller *poller, uint32_t max_ms)
 {
-	uint64_t ms = rng_between(&s->rng, s->wait_ms / 2, s->wait_ms);
+	uint64_t ms = rng_between(&poller->rng, poller->backoff_ms / 2, poller->backoff_ms);
 
-	must(s->state == SURVEY_ASKING);
-	if (ms < s->least_ms)
-		ms = s->least_ms;
-	s->state = SURVEY_WAITING;
-	s->hold_us = UINT64_MAX;
-	s->due_us = s->now_us + ms * 1000;
-	s->wait_ms = s->wait_ms > most_ms / 2 ? most_ms : s->wait_ms * 2;
-	s->least_ms = 0;
+	must(poller->state == POLLER_POLLING);
+	if (ms < poller->retry_after_ms)
+		ms = poller->retry_after_ms;
+	poller->state = POLLER_WAITING;
+	poller->send_due_us = UINT64_MAX;
+	poller->due_us = poller->now_us + ms * 1000;
+	poller->backoff_ms = poller->backoff_ms > max_ms / 2 ? max_ms : poller->backoff_ms * 2;
+	poller->retry_after_ms = 0;
 }
 
-static void say_answered(struct survey *s)
+static void log_result(struct poller *poller)
 {
-	uint32_t seen = s->fresh[SURVEY_SCHEDULERS].seen + s->fresh[SURVEY_WORKERS].seen;
-	const char *name = s->cloud.verbs->name;
+	uint32_t seen =
+		poller->incoming[POLLER_SCHEDULERS].seen + poller->incoming[POLLER_WORKERS].seen;
+	const char *name = poller->provider.ops->name;
 
-	if (s->lack[0] && strcmp(s->lack, s->why) != 0)
-		outbox_log(s->outbox, LOG_LEVEL_WARN,
+	if (poller->missing[0] && strcmp(poller->missing, poller->error) != 0)
+		outbox_log(poller->outbox, LOG_LEVEL_WARN,
 			   "%s answered in part, going on with that: addresses=%u missing=\"%s\"",
-			   name, seen, s->lack);
-	else if (s->why[0] && !s->lack[0])
-		outbox_log(s->outbox, LOG_LEVEL_INFO, "%s answered again: addresses=%u", name,
+			   name, seen, poller->missing);
+	else if (poller->error[0] && !poller->missing[0])
+		outbox_log(poller->outbox, LOG_LEVEL_INFO, "%s answered again: addresses=%u", name,
 			   seen);
-	else if (s->answered_us == 0)
-		outbox_log(s->outbox, LOG_LEVEL_INFO, "%s answered: addresses=%u target=\"%s\"",
-			   name, seen, s->cloud.verbs->target(s->cloud.self));
+	else if (poller->last_response_us == 0)
+		outbox_log(poller->outbox, LOG_LEVEL_INFO,
+			   "%s answered: addresses=%u target=\"%s\"", name, seen,
+			   poller->provider.ops->describe_target(poller->provider.context));
 }
 
-void survey_end(struct survey *s)
+void poller_finish(struct poller *poller)
 {
-	say_answered(s);
+	log_result(poller);
 	/* What is missing of a list may be all there is of a kind: the last ones are kept then. */
-	for (int kind = 0; kind < SURVEY_KINDS; kind++)
-		if (!s->lack[0] || s->fresh[kind].count > 0)
-			s->known[kind] = s->fresh[kind];
-	if (s->why[0] && !s->lack[0])
-		s->wait_ms = WAIT_FIRST_MS;
-	memcpy(s->why, s->lack, sizeof(s->why));
-	s->answered_us = s->now_us;
-	if (s->joined)
-		s->wait_ms = slow_ms(s);
-	wait_next(s, s->joined ? slow_ms(s) : WAIT_ALONE_MS);
-	give(s);
+	for (int kind = 0; kind < POLLER_KIND_COUNT; kind++)
+		if (!poller->missing[0] || poller->incoming[kind].count > 0)
+			poller->known[kind] = poller->incoming[kind];
+	if (poller->error[0] && !poller->missing[0])
+		poller->backoff_ms = BACKOFF_INITIAL_MS;
+	memcpy(poller->error, poller->missing, sizeof(poller->error));
+	poller->last_response_us = poller->now_us;
+	if (poller->joined)
+		poller->backoff_ms = joined_interval_ms(poller);
+	schedule_poll(poller, poller->joined ? joined_interval_ms(poller) : BACKOFF_ALONE_MAX_MS);
+	emit_candidates(poller);
 }
 
-void survey_lack(struct survey *s, const char *format, ...)
+void poller_mark_incomplete(struct poller *poller, const char *format, ...)
 {
-	size_t len = strlen(s->lack);
-	char what[FETCH_WHY_MAX];
-	va_list list;
+	size_t len = strlen(poller->missing);
+	char detail[FETCH_ERROR_MAX];
+	va_list args;
 
-	va_start(list, format);
-	vsnprintf(what, sizeof(what), format, list);
-	va_end(list);
-	what[strcspn(what, "\r\n")] = '\0';
+	va_start(args, format);
+	vsnprintf(detail, sizeof(detail), format, args);
+	va_end(args);
+	detail[strcspn(detail, "\r\n")] = '\0';
 	/* Every page of a list may say it. */
-	if (!strstr(s->lack, what))
-		snprintf(s->lack + len, sizeof(s->lack) - len, "%s%s", len > 0 ? "; " : "", what);
+	if (!strstr(poller->missing, detail))
+		snprintf(poller->missing + len, sizeof(poller->missing) - len, "%s%s",
+			 len > 0 ? "; " : "", detail);
 }
 
-void survey_fail(struct survey *s, const char *format, ...)
+void poller_fail(struct poller *poller, const char *format, ...)
 {
-	char why[FETCH_WHY_MAX];
-	va_list list;
+	char error[FETCH_ERROR_MAX];
+	va_list args;
 
-	va_start(list, format);
-	vsnprintf(why, sizeof(why), format, list);
-	va_end(list);
-	why[strcspn(why, "\r\n")] =
+	va_start(args, format);
+	vsnprintf(error, sizeof(error), format, args);
+	va_end(args);
+	error[strcspn(error, "\r\n")] =
 		'\0'; /* what an API says may go on with numbers for its own people */
-	if (strcmp(why, s->why) != 0)
-		outbox_log(s->outbox, LOG_LEVEL_WARN, "%s failed, trying on: %s",
-			   s->cloud.verbs->name, why);
-	memcpy(s->why, why, sizeof(why));
-	s->lack[0] = '\0';
-	wait_next(s, s->joined && slow_ms(s) > WAIT_FAILED_MS ? slow_ms(s) : WAIT_FAILED_MS);
-	give_half(s);
+	if (strcmp(error, poller->error) != 0)
+		outbox_log(poller->outbox, LOG_LEVEL_WARN, "%s failed, trying on: %s",
+			   poller->provider.ops->name, error);
+	memcpy(poller->error, error, sizeof(error));
+	poller->missing[0] = '\0';
+	schedule_poll(poller, poller->joined && joined_interval_ms(poller) > BACKOFF_FAILED_MAX_MS
+				      ? joined_interval_ms(poller)
+				      : BACKOFF_FAILED_MAX_MS);
+	emit_partial(poller);
 }
 
-void survey_fail_fetched(struct survey *s, const char *what, const struct fetched *f)
+void poller_fail_response(struct poller *poller, const char *subject,
+			  const struct fetch_response *response)
 {
-	if (f->err == OK)
-		survey_fail(s, "%s: HTTP %u", what, f->status);
-	else if (f->why.len > 0)
-		survey_fail(s, "%s: %.*s", what, (int)f->why.len, (const char *)f->why.at);
+	if (response->err == OK)
+		poller_fail(poller, "%s: HTTP %u", subject, response->status);
+	else if (response->error.len > 0)
+		poller_fail(poller, "%s: %.*s", subject, (int)response->error.len,
+			    (const char *)response->error.data);
 	else
-		survey_fail(s, "%s: %s", what, err_text(f->err));
+		poller_fail(poller, "%s: %s", subject, err_text(response->err));
 }
 
-void survey_pause(struct survey *s, uint32_t ms)
+void poller_delay(struct poller *poller, uint32_t ms)
 {
-	if (ms > PAUSE_MAX_MS)
-		ms = PAUSE_MAX_MS;
-	if (s->least_ms < ms)
-		s->least_ms = ms;
+	if (ms > RETRY_AFTER_MAX_MS)
+		ms = RETRY_AFTER_MAX_MS;
+	if (poller->retry_after_ms < ms)
+		poller->retry_after_ms = ms;
 }
 
-bool survey_busy(struct survey *s)
+bool poller_try_backoff(struct poller *poller)
 {
-	if (s->busy == BUSY_MAX)
+	if (poller->retries == RETRIES_MAX)
 		return false;
-	survey_pause(s, (uint32_t)rng_between(&s->rng, BUSY_FIRST_MS / 2, BUSY_FIRST_MS)
-				<< s->busy);
-	s->busy++;
+	poller_delay(poller,
+		     (uint32_t)rng_between(&poller->rng, RETRY_INITIAL_MS / 2, RETRY_INITIAL_MS)
+			     << poller->retries);
+	poller->retries++;
 	return true;
 }
 
-void survey_retry_after(struct survey *s, struct bytes seconds)
+void poller_retry_after(struct poller *poller, struct bytes seconds)
 {
 	char text[8];
-	uint32_t v;
+	uint32_t value;
 
 	if (seconds.len == 0 || seconds.len >= sizeof(text))
 		return;
-	memcpy(text, seconds.at, seconds.len);
+	memcpy(text, seconds.data, seconds.len);
 	text[seconds.len] = '\0';
-	if (text_to_u32(text, &v) == OK)
-		survey_pause(s, v > PAUSE_MAX_MS / 1000 ? PAUSE_MAX_MS : v * 1000);
+	if (text_to_u32(text, &value) == OK)
+		poller_delay(poller,
+			     value > RETRY_AFTER_MAX_MS / 1000 ? RETRY_AFTER_MAX_MS : value * 1000);
 }
 
 /* ---- questions ---- */
 
-static void send_held(struct survey *s)
+static void send_queued(struct poller *poller)
 {
-	s->hold_us = UINT64_MAX;
-	outbox_fetch(s->outbox, s->token, buffer_bytes(&s->held));
-	buffer_clear(&s->held);
+	poller->send_due_us = UINT64_MAX;
+	outbox_fetch(poller->outbox, poller->token, buffer_bytes(&poller->queued_request));
+	buffer_clear(&poller->queued_request);
 }
 
-void survey_ask(struct survey *s, const struct fetch *question)
+void poller_request(struct poller *poller, const struct fetch_request *request)
 {
-	must(s->state == SURVEY_ASKING);
-	must(s->held.len == 0);
+	must(poller->state == POLLER_POLLING);
+	must(poller->queued_request.len == 0);
 
-	if (s->asked++ >= SURVEY_ASKED_MAX) {
-		survey_fail(s, "a list without an end");
+	if (poller->request_count++ >= POLLER_REQUESTS_MAX) {
+		poller_fail(poller, "a list without an end");
 		return;
 	}
-	s->token++;
-	if (fetch_put(question, &s->held) != OK) {
-		survey_fail(s, "the question is larger than %u bytes", FETCH_ASK_MAX);
+	poller->token++;
+	if (fetch_request_encode(request, &poller->queued_request) != OK) {
+		poller_fail(poller, "the question is larger than %u bytes", FETCH_REQUEST_MAX);
 		return;
 	}
-	s->hold_us = s->now_us;
-	if (!question->direct) {
-		if (s->least_ms == 0)
-			s->busy = 0; /* it answered what was asked before */
-		s->hold_us += s->least_ms * 1000ull;
-		s->least_ms = 0;
-		if (s->asked_us > 0 && s->hold_us < s->asked_us + APART_US)
-			s->hold_us = s->asked_us + APART_US;
-		s->asked_us = s->hold_us;
+	poller->send_due_us = poller->now_us;
+	if (!request->no_proxy) {
+		if (poller->retry_after_ms == 0)
+			poller->retries = 0; /* it answered what was asked before */
+		poller->send_due_us += poller->retry_after_ms * 1000ull;
+		poller->retry_after_ms = 0;
+		if (poller->last_request_us > 0 &&
+		    poller->send_due_us < poller->last_request_us + REQUEST_SPACING_US)
+			poller->send_due_us = poller->last_request_us + REQUEST_SPACING_US;
+		poller->last_request_us = poller->send_due_us;
 	}
-	s->due_us = s->hold_us + question->max_ms * 1000ull + GRACE_US;
-	if (s->hold_us <= s->now_us)
-		send_held(s);
-	else if (!s->joined)
-		give_half(s); /* of a long list the next page takes a while */
+	poller->due_us = poller->send_due_us + request->timeout_ms * 1000ull + GRACE_US;
+	if (poller->send_due_us <= poller->now_us)
+		send_queued(poller);
+	else if (!poller->joined)
+		emit_partial(poller); /* of a long list the next page takes a while */
 }
 
 /* ---- the bell ---- */
 
-void survey_end_until(struct survey *s, struct fetch *bell)
+void poller_finish_and_watch(struct poller *poller, struct fetch_request *watch)
 {
-	uint64_t at = s->asked_us + APART_US;
+	uint64_t start_us = poller->last_request_us + REQUEST_SPACING_US;
 
-	survey_end(s);
-	if (at < s->now_us)
-		at = s->now_us;
-	if (s->joined || s->deaf || at + BELL_LEAST_US > s->due_us)
+	poller_finish(poller);
+	if (start_us < poller->now_us)
+		start_us = poller->now_us;
+	if (poller->joined || poller->watch_forbidden || start_us + WATCH_MIN_US > poller->due_us)
 		return;
-	bell->max_ms = (uint32_t)((s->due_us - at) / 1000);
-	if (fetch_put(bell, &s->held) != OK)
+	watch->timeout_ms = (uint32_t)((poller->due_us - start_us) / 1000);
+	if (fetch_request_encode(watch, &poller->queued_request) != OK)
 		return;
-	s->bell = ++s->token;
-	s->hold_us = s->asked_us = at;
+	poller->watch_token = ++poller->token;
+	poller->send_due_us = poller->last_request_us = start_us;
 }
 
 /* All who are alone hear the same bell: the longer they have been, the further apart they answer it. */
-static void rung(struct survey *s, const struct fetched *f)
+static void handle_watch_response(struct poller *poller, const struct fetch_response *response)
 {
-	uint64_t at = s->now_us + rng_below(&s->rng, s->wait_ms * 250ull);
-	bool changed = f->status == 410 || (f->status == 200 && f->values > 0);
+	uint64_t poll_us = poller->now_us + rng_below(&poller->rng, poller->backoff_ms * 250ull);
+	bool changed =
+		response->status == 410 || (response->status == 200 && response->value_count > 0);
 
-	s->bell = 0;
-	s->deaf = f->err == OK && f->status == 403;
-	if (f->err == OK && changed && at < s->due_us)
-		s->due_us = at;
+	poller->watch_token = 0;
+	poller->watch_forbidden = response->err == OK && response->status == 403;
+	if (response->err == OK && changed && poll_us < poller->due_us)
+		poller->due_us = poll_us;
 }
 
-static void stop_listening(struct survey *s)
+static void cancel_watch(struct poller *poller)
 {
-	s->bell = 0;
-	s->hold_us = UINT64_MAX;
-	buffer_clear(&s->held);
+	poller->watch_token = 0;
+	poller->send_due_us = UINT64_MAX;
+	buffer_clear(&poller->queued_request);
 }
 
 /* ---- what a cloud has found ---- */
 
-bool survey_found(struct survey *s, struct bytes ip, uint8_t roles)
+bool poller_add_address(struct poller *poller, struct bytes ip, uint8_t roles)
 {
-	enum survey_kind kind = roles & ROLE_SCHEDULER ? SURVEY_SCHEDULERS : SURVEY_WORKERS;
+	enum poller_kind kind = roles & ROLE_SCHEDULER ? POLLER_SCHEDULERS : POLLER_WORKERS;
 	char text[ADDR_TEXT_LEN];
-	struct addr a;
+	struct addr addr;
 
 	if (ip.len == 0 || ip.len >= sizeof(text))
 		return false;
-	memcpy(text, ip.at, ip.len);
+	memcpy(text, ip.data, ip.len);
 	text[ip.len] = '\0';
-	if (addr_parse(text, s->config->port, &a) != OK)
+	if (addr_parse(text, poller->config->default_port, &addr) != OK)
 		return false;
 	/* A machine with both kinds of address is met under the kind that this node has. */
-	if (!candidate_is_dialable(a) || candidate_is_self(s->config, a) ||
-	    a.family != s->config->self.family)
+	if (!candidate_is_dialable(addr) || candidate_is_self(poller->config, addr) ||
+	    addr.family != poller->config->self.family)
 		return true;
-	if (kind == SURVEY_SCHEDULERS)
-		sample_drop(&s->fresh[SURVEY_WORKERS], a);
-	else if (sample_find(&s->fresh[SURVEY_SCHEDULERS], a) < s->fresh[SURVEY_SCHEDULERS].count)
+	if (kind == POLLER_SCHEDULERS)
+		sample_drop(&poller->incoming[POLLER_WORKERS], addr);
+	else if (sample_find(&poller->incoming[POLLER_SCHEDULERS], addr) <
+		 poller->incoming[POLLER_SCHEDULERS].count)
 		return true;
-	sample_add(&s->fresh[kind], &s->rng, a);
+	sample_add(&poller->incoming[kind], &poller->rng, addr);
 	return true;
 }
 
 /* ---- events ---- */
 
-static void lend(struct survey *s, const struct event *e, struct outbox *outbox)
+static void begin_step(struct poller *poller, const struct event *event, struct outbox *outbox)
 {
-	s->outbox = outbox;
-	s->now_us = e->now_us;
-	s->wall_us = e->wall_us;
+	poller->outbox = outbox;
+	poller->now_us = event->now_us;
+	poller->wall_us = event->wall_us;
 }
 
-void survey_wake(struct survey *s, const struct event *event, struct outbox *outbox)
+void poller_wake(struct poller *poller, const struct event *event, struct outbox *outbox)
 {
-	lend(s, event, outbox);
-	if (s->now_us >= s->give_us)
-		give(s);
-	if (s->now_us >= s->hold_us)
-		send_held(s);
-	if (s->now_us < s->due_us)
+	begin_step(poller, event, outbox);
+	if (poller->now_us >= poller->next_emit_us)
+		emit_candidates(poller);
+	if (poller->now_us >= poller->send_due_us)
+		send_queued(poller);
+	if (poller->now_us < poller->due_us)
 		return;
-	if (s->state == SURVEY_ASKING) {
-		buffer_clear(&s->held);
-		survey_fail(s, "no answer in time");
+	if (poller->state == POLLER_POLLING) {
+		buffer_clear(&poller->queued_request);
+		poller_fail(poller, "no answer in time");
 		return;
 	}
-	stop_listening(s);
-	s->state = SURVEY_ASKING;
-	s->busy = 0;
-	s->asked = 0;
-	s->lack[0] = '\0';
-	memset(s->fresh, 0, sizeof(s->fresh));
-	s->cloud.verbs->begin(s->cloud.self, s);
+	cancel_watch(poller);
+	poller->state = POLLER_POLLING;
+	poller->retries = 0;
+	poller->request_count = 0;
+	poller->missing[0] = '\0';
+	memset(poller->incoming, 0, sizeof(poller->incoming));
+	poller->provider.ops->begin_poll(poller->provider.context, poller);
 }
 
-bool survey_fetched(struct survey *s, const struct event *event, struct outbox *outbox)
+bool poller_handle_fetched(struct poller *poller, const struct event *event, struct outbox *outbox)
 {
-	struct fetched f;
+	struct fetch_response response;
 	enum err err;
 
 	must(event->kind == EVENT_FETCHED);
-	if (event->fetched.token >> TOKEN_SHIFT != s->first_token >> TOKEN_SHIFT)
+	if (event->fetched.token >> TOKEN_SHIFT != poller->first_token >> TOKEN_SHIFT)
 		return false;
-	if (event->fetched.token != s->token || (s->state == SURVEY_WAITING && s->bell == 0))
+	if (event->fetched.token != poller->token ||
+	    (poller->state == POLLER_WAITING && poller->watch_token == 0))
 		return true; /* too late: given up since */
-	lend(s, event, outbox);
-	err = fetched_get(event->fetched.body, &f);
-	if (s->state == SURVEY_WAITING)
-		rung(s, err == OK ? &f : &(struct fetched){.err = err});
+	begin_step(poller, event, outbox);
+	err = fetch_response_decode(event->fetched.body, &response);
+	if (poller->state == POLLER_WAITING)
+		handle_watch_response(poller,
+				      err == OK ? &response : &(struct fetch_response){.err = err});
 	else if (err != OK)
-		survey_fail(s, "witan-fetch: %s", err_text(err));
+		poller_fail(poller, "witan-fetch: %s", err_text(err));
 	else
-		s->cloud.verbs->answered(s->cloud.self, s, &f);
+		poller->provider.ops->handle_response(poller->provider.context, poller, &response);
 	return true;
 }
 
-void survey_joined(struct survey *s, uint64_t now_us)
+void poller_joined(struct poller *poller, uint64_t now_us)
 {
-	if (s->joined)
+	if (poller->joined)
 		return;
-	s->joined = true;
-	s->give_us = UINT64_MAX;
-	if (s->state == SURVEY_WAITING)
-		stop_listening(s);
+	poller->joined = true;
+	poller->next_emit_us = UINT64_MAX;
+	if (poller->state == POLLER_WAITING)
+		cancel_watch(poller);
 	/* The list is young: the next one is asked for at the slow pace. One that failed is tried on. */
-	if (s->state == SURVEY_WAITING && s->why[0] == '\0' && s->answered_us > 0)
-		s->due_us = now_us + 1000 * rng_between(&s->rng, slow_ms(s) / 2, slow_ms(s));
+	if (poller->state == POLLER_WAITING && poller->error[0] == '\0' &&
+	    poller->last_response_us > 0)
+		poller->due_us =
+			now_us + 1000 * rng_between(&poller->rng, joined_interval_ms(poller) / 2,
+						    joined_interval_ms(poller));
 }
 
-uint64_t survey_deadline_us(const struct survey *s)
+uint64_t poller_deadline_us(const struct poller *poller)
 {
-	uint64_t first = s->due_us;
+	uint64_t earliest_us = poller->due_us;
 
-	if (s->give_us < first)
-		first = s->give_us;
-	return s->hold_us < first ? s->hold_us : first;
+	if (poller->next_emit_us < earliest_us)
+		earliest_us = poller->next_emit_us;
+	return poller->send_due_us < earliest_us ? poller->send_due_us : earliest_us;
 }
 
-void survey_sheet(const struct survey *s, uint64_t now_us, struct sheet *sheet)
+void poller_list_status(const struct poller *poller, uint64_t now_us,
+			struct listing_builder *listing)
 {
-	const char *state = s->state == SURVEY_ASKING ? "asking" : "waiting";
+	const char *state = poller->state == POLLER_POLLING ? "asking" : "waiting";
 
-	if (s->state == SURVEY_WAITING && s->why[0])
-		state = s->lack[0] ? "in part" : "failed";
-	else if (s->state == SURVEY_WAITING && s->joined)
+	if (poller->state == POLLER_WAITING && poller->error[0])
+		state = poller->missing[0] ? "in part" : "failed";
+	else if (poller->state == POLLER_WAITING && poller->joined)
 		state = "joined";
-	sheet_text(sheet, s->cloud.verbs->name);
-	sheet_text(sheet, s->cloud.verbs->target(s->cloud.self));
-	sheet_text(sheet, state);
-	row_times(sheet, s->answered_us, s->due_us, now_us);
-	sheet_text(sheet, s->why);
+	listing_text(listing, poller->provider.ops->name);
+	listing_text(listing, poller->provider.ops->describe_target(poller->provider.context));
+	listing_text(listing, state);
+	discovery_status_add_times(listing, poller->last_response_us, poller->due_us, now_us);
+	listing_text(listing, poller->error);
 }

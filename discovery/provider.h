@@ -4,22 +4,23 @@
 
 #include "core/proto/fetch.h"
 
-struct survey;
+struct poller;
 
-struct cloud_verbs {
+struct provider_ops {
 	const char *name; /* the mechanism's */
 	/* A round begins: asks its first question, or ends it. */
-	void (*begin)(void *self, struct survey *s);
+	void (*begin_poll)(void *context, struct poller *poller);
 	/* The answer to the question asked last: asks the next, or ends the round. */
-	void (*answered)(void *self, struct survey *s, struct fetched *f);
+	void (*handle_response)(void *context, struct poller *poller,
+				struct fetch_response *response);
 	/* What is being looked for, in the operator's words. */
-	const char *(*target)(const void *self);
-	void (*close)(void *self);
+	const char *(*describe_target)(const void *context);
+	void (*close)(void *context);
 };
 
-struct cloud {
-	const struct cloud_verbs *verbs;
-	void *self;
+struct discovery_provider {
+	const struct provider_ops *ops;
+	void *context;
 };
 
 #endif

@@ -8,68 +8,69 @@
 #include "discovery/candidate.h"
 #include "discovery/status.h"
 
-#define ANSWER_MAX_US 30000000u /* a resolver that is silent this long has failed */
-#define TOKEN_SHIFT   32
-#define ALONE_US      15000000u  /* nobody joined for so long: the list may be wrong */
-#define SAY_US        600000000u /* and said again: somebody may have to act */
+#define RESOLVE_TIMEOUT_US  30000000u /* a resolver that is silent this long has failed */
+#define TOKEN_SHIFT         32
+#define WARNING_DELAY_US    15000000u  /* nobody joined for so long: the list may be wrong */
+#define WARNING_INTERVAL_US 600000000u /* and said again: somebody may have to act */
 
-void static_init(struct statics *s, const struct discovery_config *config, const char *mechanism,
-		 uint32_t which)
+void seed_list_init(struct seed_list *s, const struct discovery_config *config,
+		    const char *mechanism, uint32_t list_id)
 {
-	must(config->retry_low_ms > 1);
-	must(config->retry_low_ms <= config->retry_high_ms);
-	must(config->retry_high_ms <= config->retry_joined_ms);
+	must(config->retry_min_ms > 1);
+	must(config->retry_min_ms <= config->retry_max_ms);
+	must(config->retry_max_ms <= config->retry_joined_ms);
 
-	*s = (struct statics){.config = config,
-			      .mechanism = mechanism,
-			      .questions = (uint64_t)which << TOKEN_SHIFT};
-	rng_init(&s->rng, config->seed + which);
+	*s = (struct seed_list){.config = config,
+				.mechanism = mechanism,
+				.last_token = (uint64_t)list_id << TOKEN_SHIFT};
+	rng_init(&s->rng, config->rng_seed + list_id);
 }
 
-static const struct seed *seed_of(const struct statics *s, const struct target *target)
+static const struct seed *find_seed(const struct seed_list *s, const struct host_spec *host)
 {
 	for (uint32_t i = 0; i < s->count; i++)
-		if (target_same(&s->seed[i].target, target))
-			return &s->seed[i];
+		if (host_spec_equal(&s->seeds[i].host, host))
+			return &s->seeds[i];
 	return NULL;
 }
 
-static struct seed seed_new(struct statics *s, const struct target *target, uint64_t now_us)
+static struct seed make_seed(struct seed_list *s, const struct host_spec *host, uint64_t now_us)
 {
-	struct seed d = {.target = *target, .wait_ms = s->config->retry_low_ms};
+	struct seed seed = {.host = *host, .backoff_ms = s->config->retry_min_ms};
 
-	if (!target->name[0])
-		d.addr[d.count++] = target->addr;
+	if (!host->name[0])
+		seed.addrs[seed.addr_count++] = host->addr;
 	/* A fleet that starts together must not ask the same name in one instant. */
-	d.due_us = now_us + rng_below(&s->rng, s->config->retry_low_ms * 200ull + 1);
-	return d;
+	seed.due_us = now_us + rng_below(&s->rng, s->config->retry_min_ms * 200ull + 1);
+	return seed;
 }
 
-bool static_set(struct statics *s, const struct target *list, uint32_t count, uint64_t now_us)
+bool seed_list_set(struct seed_list *s, const struct host_spec *hosts, uint32_t count,
+		   uint64_t now_us)
 {
 	bool changed = count != s->count;
-	struct seed *seed;
+	struct seed *seeds;
 
 	must(count <= SEEDS_MAX);
 	for (uint32_t i = 0; i < count; i++)
-		changed = changed || !target_same(&s->seed[i].target, &list[i]);
-	seed = changed ? calloc(count + 1, sizeof(*seed)) : NULL;
-	if (!seed)
+		changed = changed || !host_spec_equal(&s->seeds[i].host, &hosts[i]);
+	seeds = changed ? calloc(count + 1, sizeof(*seeds)) : NULL;
+	if (!seeds)
 		return false;
 	for (uint32_t i = 0; i < count; i++) {
-		const struct seed *old = seed_of(s, &list[i]);
+		const struct seed *old = find_seed(s, &hosts[i]);
 
-		seed[i] = old ? *old : seed_new(s, &list[i], now_us);
+		seeds[i] = old ? *old : make_seed(s, &hosts[i], now_us);
 	}
-	free(s->seed);
-	s->seed = seed;
+	free(s->seeds);
+	s->seeds = seeds;
 	s->count = count;
 	return true;
 }
 
-bool static_read(struct statics *s, const char *text, uint64_t now_us)
+bool seed_list_parse(struct seed_list *s, const char *text, uint64_t now_us)
 {
-	struct target list[SEEDS_MAX];
+	struct host_spec hosts[SEEDS_MAX];
 	char item[CONFIG_HOST_MAX + 1];
 	uint32_t count = 0;
 
@@ -80,62 +81,63 @@ bool static_read(struct statics *s, const char *text, uint64_t now_us)
 		must(count < SEEDS_MAX);
 		memcpy(item, text, len);
 		item[len] = '\0';
-		must(target_parse(item, s->config->port, &list[count++]) == OK);
+		must(host_spec_parse(item, s->config->default_port, &hosts[count++]) == OK);
 		text += len + (text[len] == ',');
 	}
-	(void)static_set(s, list, count, now_us);
+	(void)seed_list_set(s, hosts, count, now_us);
 	return s->count == count;
 }
 
-void static_fini(struct statics *s)
+void seed_list_fini(struct seed_list *s)
 {
-	free(s->seed);
-	s->seed = NULL;
+	free(s->seeds);
+	s->seeds = NULL;
 	s->count = 0;
 }
 
-/* Up to SEED_GIVEN_MAX of its addresses, behind those given last. */
-static void seed_give(struct statics *s, struct seed *d, struct outbox *outbox)
+/* Up to SEED_EMIT_MAX of its addresses, behind those given last. */
+static void emit_candidates(struct seed_list *s, struct seed *seed, struct outbox *outbox)
 {
-	uint32_t given = 0;
+	uint32_t emitted = 0;
 
-	for (uint32_t i = 0; i < d->count && given < SEED_GIVEN_MAX && !d->self; i++) {
-		struct addr a = d->addr[d->next++ % d->count];
+	for (uint32_t i = 0; i < seed->addr_count && emitted < SEED_EMIT_MAX && !seed->is_self;
+	     i++) {
+		struct addr addr = seed->addrs[seed->cursor++ % seed->addr_count];
 
-		if (candidate_is_self(s->config, a))
+		if (candidate_is_self(s->config, addr))
 			continue;
-		candidate_tell(s->config, a, ROLE_SCHEDULER | ROLE_WORKER, outbox);
-		given++;
+		candidate_emit(s->config, addr, ROLE_SCHEDULER | ROLE_WORKER, outbox);
+		emitted++;
 	}
-	d->next = d->count ? d->next % d->count : 0;
+	seed->cursor = seed->addr_count ? seed->cursor % seed->addr_count : 0;
 }
 
 /* The next try: between half of the wait and all of it from now; then the wait doubles. */
-static void seed_wait(struct statics *s, struct seed *d, uint64_t now_us)
+static void schedule_retry(struct seed_list *s, struct seed *seed, uint64_t now_us)
 {
-	uint32_t most = s->joined ? s->config->retry_joined_ms : s->config->retry_high_ms;
+	uint32_t max_ms = s->joined ? s->config->retry_joined_ms : s->config->retry_max_ms;
 
-	if (d->joined) {
-		d->wait_ms = s->config->retry_joined_ms;
-		d->next = 0; /* of a service the first ones are the preferred */
+	if (seed->joined) {
+		seed->backoff_ms = s->config->retry_joined_ms;
+		seed->cursor = 0; /* of a service the first ones are the preferred */
 	}
-	d->state = SEED_WAITING;
-	d->due_us = now_us + rng_between(&s->rng, d->wait_ms / 2, d->wait_ms) * 1000;
-	d->wait_ms = d->wait_ms > most / 2 ? most : d->wait_ms * 2;
+	seed->state = SEED_WAITING;
+	seed->due_us = now_us + rng_between(&s->rng, seed->backoff_ms / 2, seed->backoff_ms) * 1000;
+	seed->backoff_ms = seed->backoff_ms > max_ms / 2 ? max_ms : seed->backoff_ms * 2;
 }
 
-static void seed_try(struct statics *s, struct seed *d, uint64_t now_us, struct outbox *outbox)
+static void try_seed(struct seed_list *s, struct seed *seed, uint64_t now_us, struct outbox *outbox)
 {
-	must(d->state == SEED_WAITING);
-	if (!d->target.name[0]) {
-		seed_give(s, d, outbox);
-		seed_wait(s, d, now_us);
+	must(seed->state == SEED_WAITING);
+	if (!seed->host.name[0]) {
+		emit_candidates(s, seed, outbox);
+		schedule_retry(s, seed, now_us);
 		return;
 	}
-	d->state = SEED_ASKING;
-	d->token = ++s->questions;
-	d->due_us = now_us + ANSWER_MAX_US;
-	outbox_resolve(outbox, d->token, d->target.name, d->target.port);
+	seed->state = SEED_RESOLVING;
+	seed->token = ++s->last_token;
+	seed->due_us = now_us + RESOLVE_TIMEOUT_US;
+	outbox_resolve(outbox, seed->token, seed->host.name, seed->host.port);
 }
 
 /* That a name has no answer is not said of the node behind it. */
@@ -145,70 +147,71 @@ static const char *error_text(enum err err)
 }
 
 /* Said once, then silence until it changes. */
-static void seed_failed(struct seed *d, enum err err, struct outbox *outbox)
+static void record_failure(struct seed *seed, enum err err, struct outbox *outbox)
 {
 	must(err != OK);
-	if (d->error == OK)
+	if (seed->error == OK)
 		outbox_log(outbox, LOG_LEVEL_WARN,
 			   "seed not resolved, trying on: seed=%s error=\"%s\" addresses_kept=%u",
-			   d->target.name, error_text(err), d->count);
-	d->error = err;
+			   seed->host.name, error_text(err), seed->addr_count);
+	seed->error = err;
 }
 
 /* Nodes of one family can not speak with those of the other: its addresses are dropped, unless there are no others. */
-static uint32_t family_choose(const struct statics *s, const struct event *e,
-			      struct addr out[RESOLVED_MAX])
+static uint32_t filter_by_family(const struct seed_list *s, const struct event *event,
+				 struct addr out[RESOLVED_ADDRS_MAX])
 {
 	uint32_t count = 0;
 
-	must(e->resolved.count <= RESOLVED_MAX);
-	for (uint32_t i = 0; i < e->resolved.count; i++)
-		if (e->resolved.list[i].family == s->config->self.family)
-			out[count++] = e->resolved.list[i];
+	must(event->resolved.count <= RESOLVED_ADDRS_MAX);
+	for (uint32_t i = 0; i < event->resolved.count; i++)
+		if (event->resolved.addrs[i].family == s->config->self.family)
+			out[count++] = event->resolved.addrs[i];
 	if (count > 0)
 		return count;
-	memcpy(out, e->resolved.list, e->resolved.count * sizeof(*out));
-	return e->resolved.count;
+	memcpy(out, event->resolved.addrs, event->resolved.count * sizeof(*out));
+	return event->resolved.count;
 }
 
 /* A service's addresses come in the order of its priorities; a name's in one that is the same for every asker. */
-static void seed_answered(struct statics *s, struct seed *d, const struct event *e,
-			  struct outbox *outbox)
+static void record_addresses(struct seed_list *s, struct seed *seed, const struct event *event,
+			     struct outbox *outbox)
 {
-	struct addr list[RESOLVED_MAX];
-	uint32_t all = family_choose(s, e, list);
-	uint32_t from = target_is_service(&d->target) ? 0 : (uint32_t)rng_below(&s->rng, all);
+	struct addr addrs[RESOLVED_ADDRS_MAX];
+	uint32_t total = filter_by_family(s, event, addrs);
+	uint32_t from = host_spec_is_srv(&seed->host) ? 0 : (uint32_t)rng_below(&s->rng, total);
 
-	d->count = all < SEED_ADDRS_MAX ? all : SEED_ADDRS_MAX;
-	for (uint32_t i = 0; i < d->count; i++)
-		d->addr[i] = list[(from + i) % all];
-	d->answered_us = e->now_us;
-	if (d->error != OK)
+	seed->addr_count = total < SEED_ADDRS_MAX ? total : SEED_ADDRS_MAX;
+	for (uint32_t i = 0; i < seed->addr_count; i++)
+		seed->addrs[i] = addrs[(from + i) % total];
+	seed->last_response_us = event->now_us;
+	if (seed->error != OK)
 		outbox_log(outbox, LOG_LEVEL_INFO, "seed resolved again: seed=%s addresses=%u",
-			   d->target.name, d->count);
-	d->error = OK;
+			   seed->host.name, seed->addr_count);
+	seed->error = OK;
 }
 
-static bool is_self(const struct statics *s, const struct seed *d)
+static bool seed_is_self(const struct seed_list *s, const struct seed *seed)
 {
-	return d->self || (!d->target.name[0] && candidate_is_self(s->config, d->target.addr));
+	return seed->is_self ||
+	       (!seed->host.name[0] && candidate_is_self(s->config, seed->host.addr));
 }
 
 /* One that lists itself alone is where a cluster begins. */
-static void complain(struct statics *s, uint64_t now_us, struct outbox *outbox)
+static void warn_if_alone(struct seed_list *s, uint64_t now_us, struct outbox *outbox)
 {
 	const struct seed *other = NULL;
 	uint32_t others = 0;
 
-	if (s->say_us == 0)
-		s->say_us = now_us + ALONE_US;
-	if (s->joined || now_us < s->say_us)
+	if (s->next_warning_us == 0)
+		s->next_warning_us = now_us + WARNING_DELAY_US;
+	if (s->joined || now_us < s->next_warning_us)
 		return;
-	s->say_us = now_us + SAY_US;
+	s->next_warning_us = now_us + WARNING_INTERVAL_US;
 	for (uint32_t i = s->count; i-- > 0;) {
-		if (is_self(s, &s->seed[i]))
+		if (seed_is_self(s, &s->seeds[i]))
 			continue;
-		other = &s->seed[i];
+		other = &s->seeds[i];
 		others++;
 	}
 	if (others > 0)
@@ -216,95 +219,98 @@ static void complain(struct statics *s, uint64_t now_us, struct outbox *outbox)
 			outbox, LOG_LEVEL_WARN,
 			"no node found yet, trying on: mechanism=%s asked=%u first=%s; to see what "
 			"keeps it apart: witan doctor",
-			s->mechanism, others, target_text(&other->target).s);
+			s->mechanism, others, host_spec_text(&other->host).s);
 }
 
-void static_wake(struct statics *s, uint64_t now_us, struct outbox *outbox)
+void seed_list_wake(struct seed_list *s, uint64_t now_us, struct outbox *outbox)
 {
-	complain(s, now_us, outbox);
+	warn_if_alone(s, now_us, outbox);
 	for (uint32_t i = 0; i < s->count; i++) {
-		struct seed *d = &s->seed[i];
+		struct seed *seed = &s->seeds[i];
 
-		if (now_us < d->due_us)
+		if (now_us < seed->due_us)
 			continue;
-		if (d->state == SEED_WAITING) {
-			seed_try(s, d, now_us, outbox);
+		if (seed->state == SEED_WAITING) {
+			try_seed(s, seed, now_us, outbox);
 			continue;
 		}
-		seed_failed(d, ERR_TIMEOUT, outbox);
-		seed_give(s, d, outbox);
-		seed_wait(s, d, now_us);
+		record_failure(seed, ERR_TIMEOUT, outbox);
+		emit_candidates(s, seed, outbox);
+		schedule_retry(s, seed, now_us);
 	}
 }
 
-void static_resolved(struct statics *s, const struct event *event, struct outbox *outbox)
+void seed_list_handle_resolved(struct seed_list *s, const struct event *event,
+			       struct outbox *outbox)
 {
-	struct seed *d = NULL;
+	struct seed *seed = NULL;
 
 	must(event->kind == EVENT_RESOLVED);
-	for (uint32_t i = 0; i < s->count && !d; i++)
-		if (s->seed[i].state == SEED_ASKING && s->seed[i].token == event->resolved.token)
-			d = &s->seed[i];
-	if (!d)
+	for (uint32_t i = 0; i < s->count && !seed; i++)
+		if (s->seeds[i].state == SEED_RESOLVING &&
+		    s->seeds[i].token == event->resolved.token)
+			seed = &s->seeds[i];
+	if (!seed)
 		return; /* too late: asked anew since */
 	if (event->resolved.err == OK && event->resolved.count > 0)
-		seed_answered(s, d, event, outbox);
+		record_addresses(s, seed, event, outbox);
 	else
-		seed_failed(d, event->resolved.err == OK ? ERR_NOT_FOUND : event->resolved.err,
-			    outbox);
-	seed_give(s, d, outbox);
-	seed_wait(s, d, event->now_us);
+		record_failure(seed,
+			       event->resolved.err == OK ? ERR_NOT_FOUND : event->resolved.err,
+			       outbox);
+	emit_candidates(s, seed, outbox);
+	schedule_retry(s, seed, event->now_us);
 }
 
-void static_joined(struct statics *s, struct addr a, struct id id, uint64_t now_us)
+void seed_list_joined(struct seed_list *s, struct addr addr, struct id id, uint64_t now_us)
 {
-	bool self = id_same(id, s->config->id);
+	bool is_self = id_equal(id, s->config->id);
 
-	s->joined = s->joined || !self;
+	s->joined = s->joined || !is_self;
 	for (uint32_t i = 0; i < s->count; i++) {
-		struct seed *d = &s->seed[i];
+		struct seed *seed = &s->seeds[i];
 
-		for (uint32_t k = 0; k < d->count; k++) {
-			if (!addr_same(d->addr[k], a))
+		for (uint32_t k = 0; k < seed->addr_count; k++) {
+			if (!addr_equal(seed->addrs[k], addr))
 				continue;
 			/* A name that stands for many, ourselves among them, is still to be asked. */
-			d->self = d->self || (self && !d->target.name[0]);
-			if (self)
+			seed->is_self = seed->is_self || (is_self && !seed->host.name[0]);
+			if (is_self)
 				continue;
-			d->answered_us = now_us;
-			if (!d->joined && d->state == SEED_WAITING) {
-				d->joined = true;
-				seed_wait(s, d, now_us);
+			seed->last_response_us = now_us;
+			if (!seed->joined && seed->state == SEED_WAITING) {
+				seed->joined = true;
+				schedule_retry(s, seed, now_us);
 			}
-			d->joined = true;
+			seed->joined = true;
 		}
 	}
 }
 
-uint64_t static_deadline_us(const struct statics *s)
+uint64_t seed_list_deadline_us(const struct seed_list *s)
 {
-	uint64_t first = UINT64_MAX;
+	uint64_t earliest_us = UINT64_MAX;
 
 	for (uint32_t i = 0; i < s->count; i++)
-		if (s->seed[i].due_us < first)
-			first = s->seed[i].due_us;
-	return first;
+		if (s->seeds[i].due_us < earliest_us)
+			earliest_us = s->seeds[i].due_us;
+	return earliest_us;
 }
 
-void static_sheet(const struct statics *s, uint64_t now_us, struct sheet *sheet)
+void seed_list_status(const struct seed_list *s, uint64_t now_us, struct listing_builder *listing)
 {
 	for (uint32_t i = 0; i < s->count; i++) {
-		const struct seed *d = &s->seed[i];
+		const struct seed *seed = &s->seeds[i];
 
-		sheet_text(sheet, s->mechanism);
-		sheet_text(sheet, target_text(&d->target).s);
-		if (is_self(s, d))
-			sheet_text(sheet, "self");
-		else if (d->state == SEED_ASKING)
-			sheet_text(sheet, "resolving");
+		listing_text(listing, s->mechanism);
+		listing_text(listing, host_spec_text(&seed->host).s);
+		if (seed_is_self(s, seed))
+			listing_text(listing, "self");
+		else if (seed->state == SEED_RESOLVING)
+			listing_text(listing, "resolving");
 		else
-			sheet_text(sheet, d->joined ? "joined" : "trying");
-		row_times(sheet, d->answered_us, d->due_us, now_us);
-		sheet_text(sheet, d->error == OK ? "" : error_text(d->error));
+			listing_text(listing, seed->joined ? "joined" : "trying");
+		discovery_status_add_times(listing, seed->last_response_us, seed->due_us, now_us);
+		listing_text(listing, seed->error == OK ? "" : error_text(seed->error));
 	}
 }

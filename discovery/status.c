@@ -3,20 +3,24 @@
 #include "core/base/text.h"
 
 /* To the second above ten of them, else to the millisecond. */
-static uint64_t rounded(uint64_t us)
+static uint64_t round_down_us(uint64_t us)
 {
-	uint64_t grain = us >= 10000000 ? 1000000 : 1000;
+	uint64_t unit_us = us >= 10000000 ? 1000000 : 1000;
 
-	return us / grain * grain;
+	return us / unit_us * unit_us;
 }
 
-void row_times(struct sheet *s, uint64_t answered_us, uint64_t next_us, uint64_t now_us)
+void discovery_status_add_times(struct listing_builder *listing, uint64_t last_response_us,
+				uint64_t next_us, uint64_t now_us)
 {
-	if (answered_us == 0)
-		sheet_text(s, "never");
+	if (last_response_us == 0)
+		listing_text(listing, "never");
 	else
-		sheet_format(
-			s, "%s ago",
-			text_duration(rounded(now_us > answered_us ? now_us - answered_us : 0)).s);
-	sheet_format(s, "in %s", text_duration(rounded(next_us > now_us ? next_us - now_us : 0)).s);
+		listing_format(listing, "%s ago",
+			       text_duration(round_down_us(now_us > last_response_us
+								   ? now_us - last_response_us
+								   : 0))
+				       .s);
+	listing_format(listing, "in %s",
+		       text_duration(round_down_us(next_us > now_us ? next_us - now_us : 0)).s);
 }

@@ -7,6 +7,7 @@
 #include "core/proto/listing.h"
 
 /* How long ago the last answer came (`answered_us`, 0: never), and how long until the next question. */
-void row_times(struct sheet *s, uint64_t answered_us, uint64_t next_us, uint64_t now_us);
+void discovery_status_add_times(struct listing_builder *listing, uint64_t last_response_us,
+				uint64_t next_us, uint64_t now_us);
 
 #endif

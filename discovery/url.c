@@ -2,54 +2,55 @@
 
 #include "core/base/limits.h"
 
-static void put(struct url *u, struct bytes text)
+static void append(struct url_builder *url, struct bytes text)
 {
-	u->cut = u->cut || buffer_add(&u->text, text) != OK;
+	url->overflowed = url->overflowed || buffer_append(&url->text, text) != OK;
 }
 
-void url_init(struct url *u)
+void url_init(struct url_builder *url)
 {
-	buffer_init(&u->text, FETCH_ASK_MAX);
-	u->cut = false;
+	buffer_init(&url->text, FETCH_REQUEST_MAX);
+	url->overflowed = false;
 }
 
-void url_fini(struct url *u)
+void url_fini(struct url_builder *url)
 {
-	buffer_fini(&u->text);
+	buffer_fini(&url->text);
 }
 
-void url_begin(struct url *u, const char *text)
+void url_begin(struct url_builder *url, const char *text)
 {
-	buffer_clear(&u->text);
-	u->cut = false;
-	url_add(u, text);
+	buffer_clear(&url->text);
+	url->overflowed = false;
+	url_add(url, text);
 }
 
-void url_add(struct url *u, const char *text)
+void url_add(struct url_builder *url, const char *text)
 {
-	put(u, bytes_str(text));
+	append(url, bytes_str(text));
 }
 
-static bool is_plain(uint8_t c)
+static bool is_unreserved(uint8_t c)
 {
 	return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
 	       c == '-' || c == '.' || c == '_' || c == '~';
 }
 
-void url_quote(struct url *u, struct bytes text)
+void url_add_escaped(struct url_builder *url, struct bytes text)
 {
 	static const char digits[] = "0123456789ABCDEF";
 
 	for (size_t i = 0; i < text.len; i++) {
-		uint8_t c = text.at[i];
-		const char coded[3] = {'%', digits[c >> 4], digits[c & 15]};
+		uint8_t c = text.data[i];
+		const char escaped[3] = {'%', digits[c >> 4], digits[c & 15]};
 
-		put(u, is_plain(c) ? bytes_of(&c, 1) : bytes_of(coded, sizeof(coded)));
+		append(url,
+		       is_unreserved(c) ? bytes_of(&c, 1) : bytes_of(escaped, sizeof(escaped)));
 	}
 }
 
-const char *url_end(struct url *u)
+const char *url_end(struct url_builder *url)
 {
-	put(u, bytes_of("", 1));
-	return u->cut ? NULL : (const char *)u->text.at;
+	append(url, bytes_of("", 1));
+	return url->overflowed ? NULL : (const char *)url->text.data;
 }

@@ -7,19 +7,19 @@
 
 #include "core/base/bytes.h"
 
-struct url {
+struct url_builder {
 	struct buffer text;
-	bool cut; /* something did not fit */
+	bool overflowed; /* something did not fit */
 };
 
-void url_init(struct url *u);
-void url_fini(struct url *u);
+void url_init(struct url_builder *url);
+void url_fini(struct url_builder *url);
 /* Forgets what stood there. */
-void url_begin(struct url *u, const char *text);
+void url_begin(struct url_builder *url, const char *text);
 /* As it stands. */
-void url_add(struct url *u, const char *text);
-void url_quote(struct url *u, struct bytes text);
+void url_add(struct url_builder *url, const char *text);
+void url_add_escaped(struct url_builder *url, struct bytes text);
 /* Terminated, until the next url_begin; NULL when it grew too long. */
-const char *url_end(struct url *u);
+const char *url_end(struct url_builder *url);
 
 #endif

@@ -6,203 +6,208 @@
 #include "core/base/limits.h"
 #include "core/base/must.h"
 
-static_assert(MEMBERS_MAX < 1000000 && RUMOR_LAMBDA * 6 <= RUMOR_SENDS_MAX,
+static_assert(MEMBERS_MAX < 1000000 && BROADCAST_RETRANSMIT_MULT * 6 <= BROADCAST_TRANSMITS_MAX,
 	      "a rumor's last telling has a queue");
 
-static void forget_all(struct rumors *r)
+static void release_memory(struct broadcast_queue *queue)
 {
-	free(r->at);
-	free(r->by_slot);
-	r->at = NULL;
-	r->by_slot = NULL;
-	r->room = r->slots = r->count = 0;
-	r->unused = RUMOR_NONE;
+	free(queue->entries);
+	free(queue->by_slot);
+	queue->entries = NULL;
+	queue->by_slot = NULL;
+	queue->capacity = queue->slot_capacity = queue->count = 0;
+	queue->free_head = BROADCAST_NONE;
 }
 
-void rumors_init(struct rumors *r)
+void broadcast_queue_init(struct broadcast_queue *queue)
 {
-	*r = (struct rumors){.unused = RUMOR_NONE};
-	for (uint32_t k = 0; k < RUMOR_KINDS; k++)
-		for (uint32_t i = 0; i < RUMOR_SENDS_MAX; i++)
-			r->queue[k][i] = (struct rumor_queue){RUMOR_NONE, RUMOR_NONE};
+	*queue = (struct broadcast_queue){.free_head = BROADCAST_NONE};
+	for (uint32_t kind = 0; kind < BROADCAST_KIND_COUNT; kind++)
+		for (uint32_t i = 0; i < BROADCAST_TRANSMITS_MAX; i++)
+			queue->lists[kind][i] =
+				(struct broadcast_list){BROADCAST_NONE, BROADCAST_NONE};
 }
 
-void rumors_fini(struct rumors *r)
+void broadcast_queue_fini(struct broadcast_queue *queue)
 {
-	forget_all(r);
+	release_memory(queue);
 }
 
-bool rumors_empty(const struct rumors *r)
+bool broadcast_queue_is_empty(const struct broadcast_queue *queue)
 {
-	return r->count == 0;
+	return queue->count == 0;
 }
 
-static struct rumor *at(struct rumors *r, uint32_t i)
+static struct broadcast *entry_at(struct broadcast_queue *queue, uint32_t i)
 {
-	must(i < r->room);
+	must(i < queue->capacity);
 
-	return &r->at[i];
+	return &queue->entries[i];
 }
 
-static void queue_out(struct rumors *r, uint32_t i)
+static void list_remove(struct broadcast_queue *queue, uint32_t i)
 {
-	struct rumor *x = at(r, i);
-	struct rumor_queue *q = &r->queue[x->kind][x->sends];
+	struct broadcast *entry = entry_at(queue, i);
+	struct broadcast_list *list = &queue->lists[entry->kind][entry->transmits];
 
-	if (x->prev == RUMOR_NONE)
-		q->first = x->next;
+	if (entry->prev == BROADCAST_NONE)
+		list->first = entry->next;
 	else
-		at(r, x->prev)->next = x->next;
-	if (x->next == RUMOR_NONE)
-		q->last = x->prev;
+		entry_at(queue, entry->prev)->next = entry->next;
+	if (entry->next == BROADCAST_NONE)
+		list->last = entry->prev;
 	else
-		at(r, x->next)->prev = x->prev;
+		entry_at(queue, entry->next)->prev = entry->prev;
 }
 
-static void queue_in(struct rumors *r, uint32_t i)
+static void list_append(struct broadcast_queue *queue, uint32_t i)
 {
-	struct rumor *x = at(r, i);
-	struct rumor_queue *q = &r->queue[x->kind][x->sends];
+	struct broadcast *entry = entry_at(queue, i);
+	struct broadcast_list *list = &queue->lists[entry->kind][entry->transmits];
 
-	x->next = RUMOR_NONE;
-	x->prev = q->last;
-	if (q->last == RUMOR_NONE)
-		q->first = i;
+	entry->next = BROADCAST_NONE;
+	entry->prev = list->last;
+	if (list->last == BROADCAST_NONE)
+		list->first = i;
 	else
-		at(r, q->last)->next = i;
-	q->last = i;
+		entry_at(queue, list->last)->next = i;
+	list->last = i;
 }
 
-static uint32_t rumor_new(struct rumors *r)
+static uint32_t alloc_entry(struct broadcast_queue *queue)
 {
-	if (r->unused == RUMOR_NONE) {
-		uint32_t was = r->room;
+	if (queue->free_head == BROADCAST_NONE) {
+		uint32_t old_capacity = queue->capacity;
 
-		r->room = was == 0 ? 8 : 2 * was;
-		r->at = realloc(r->at, r->room * sizeof(*r->at));
-		must(r->at != NULL);
-		for (uint32_t i = r->room; i > was; i--) {
-			r->at[i - 1].next = r->unused;
-			r->unused = i - 1;
+		queue->capacity = old_capacity == 0 ? 8 : 2 * old_capacity;
+		queue->entries = realloc(queue->entries, queue->capacity * sizeof(*queue->entries));
+		must(queue->entries != NULL);
+		for (uint32_t i = queue->capacity; i > old_capacity; i--) {
+			queue->entries[i - 1].next = queue->free_head;
+			queue->free_head = i - 1;
 		}
 	}
-	uint32_t i = r->unused;
-	r->unused = at(r, i)->next;
-	r->count++;
+	uint32_t i = queue->free_head;
+	queue->free_head = entry_at(queue, i)->next;
+	queue->count++;
 	return i;
 }
 
-static void rumor_free(struct rumors *r, uint32_t i)
+static void free_entry(struct broadcast_queue *queue, uint32_t i)
 {
-	struct rumor *x = at(r, i);
+	struct broadcast *entry = entry_at(queue, i);
 
-	must(r->count > 0);
-	queue_out(r, i);
-	r->by_slot[2 * x->slot + (x->kind == RUMOR_FACTS)] = RUMOR_NONE;
-	x->next = r->unused;
-	r->unused = i;
-	if (--r->count == 0)
-		forget_all(r);
+	must(queue->count > 0);
+	list_remove(queue, i);
+	queue->by_slot[2 * entry->slot + (entry->kind == BROADCAST_NODE_INFO)] = BROADCAST_NONE;
+	entry->next = queue->free_head;
+	queue->free_head = i;
+	if (--queue->count == 0)
+		release_memory(queue);
 }
 
-static void slots_grow(struct rumors *r, uint32_t slot)
+static void grow_slot_index(struct broadcast_queue *queue, uint32_t slot)
 {
-	uint32_t was = r->slots;
+	uint32_t old_capacity = queue->slot_capacity;
 
-	if (slot < was)
+	if (slot < old_capacity)
 		return;
-	r->slots = slot + slot / 2 + 8;
-	r->by_slot = realloc(r->by_slot, 2 * r->slots * sizeof(*r->by_slot));
-	must(r->by_slot != NULL);
-	for (uint32_t i = 2 * was; i < 2 * r->slots; i++)
-		r->by_slot[i] = RUMOR_NONE;
+	queue->slot_capacity = slot + slot / 2 + 8;
+	queue->by_slot =
+		realloc(queue->by_slot, 2 * queue->slot_capacity * sizeof(*queue->by_slot));
+	must(queue->by_slot != NULL);
+	for (uint32_t i = 2 * old_capacity; i < 2 * queue->slot_capacity; i++)
+		queue->by_slot[i] = BROADCAST_NONE;
 }
 
-void rumor_add(struct rumors *r, uint32_t slot, enum rumor_kind kind)
+void broadcast_queue_add(struct broadcast_queue *queue, uint32_t slot, enum broadcast_kind kind)
 {
 	must(slot < MEMBERS_MAX);
-	must(kind < RUMOR_KINDS);
+	must(kind < BROADCAST_KIND_COUNT);
 
-	slots_grow(r, slot);
-	uint32_t *known = &r->by_slot[2 * slot + (kind == RUMOR_FACTS)];
-	if (*known == RUMOR_NONE)
-		*known = rumor_new(r);
+	grow_slot_index(queue, slot);
+	uint32_t *index = &queue->by_slot[2 * slot + (kind == BROADCAST_NODE_INFO)];
+	if (*index == BROADCAST_NONE)
+		*index = alloc_entry(queue);
 	else
-		queue_out(r, *known);
-	*at(r, *known) = (struct rumor){.slot = slot, .kind = (uint8_t)kind};
-	queue_in(r, *known);
+		list_remove(queue, *index);
+	*entry_at(queue, *index) = (struct broadcast){.slot = slot, .kind = (uint8_t)kind};
+	list_append(queue, *index);
 }
 
-void rumor_drop(struct rumors *r, uint32_t slot)
+void broadcast_queue_remove(struct broadcast_queue *queue, uint32_t slot)
 {
-	for (uint32_t facts = 0; facts < 2; facts++)
-		if (slot < r->slots && r->by_slot[2 * slot + facts] != RUMOR_NONE)
-			rumor_free(r, r->by_slot[2 * slot + facts]);
+	for (uint32_t is_info = 0; is_info < 2; is_info++)
+		if (slot < queue->slot_capacity &&
+		    queue->by_slot[2 * slot + is_info] != BROADCAST_NONE)
+			free_entry(queue, queue->by_slot[2 * slot + is_info]);
 }
 
-bool rumor_is_told(const struct rumors *r, uint32_t slot)
+bool broadcast_queue_has_state(const struct broadcast_queue *queue, uint32_t slot)
 {
-	return slot < r->slots && r->by_slot[2 * slot] != RUMOR_NONE;
+	return slot < queue->slot_capacity && queue->by_slot[2 * slot] != BROADCAST_NONE;
 }
 
 /* Numbers begin at 1, so that a new rumor was considered for none. */
-void rumor_packet(struct rumors *r)
+void broadcast_queue_begin_packet(struct broadcast_queue *queue)
 {
-	if (++r->packet == 0)
-		r->packet = 1;
+	if (++queue->packet_seq == 0)
+		queue->packet_seq = 1;
 }
 
 /* What was picked and sent stands at the end of the next queue, what did not fit at the front of its own: few are
  * passed over. */
-uint32_t rumor_pick(struct rumors *r, enum rumor_kind kind)
+uint32_t broadcast_queue_pick(struct broadcast_queue *queue, enum broadcast_kind kind)
 {
-	must(kind < RUMOR_KINDS);
-	must(r->packet > 0);
+	must(kind < BROADCAST_KIND_COUNT);
+	must(queue->packet_seq > 0);
 
-	for (uint32_t sends = 0; sends < RUMOR_SENDS_MAX && r->count > 0; sends++) {
-		for (uint32_t i = r->queue[kind][sends].first; i != RUMOR_NONE; i = r->at[i].next) {
-			if (at(r, i)->packet == r->packet)
+	for (uint32_t transmits = 0; transmits < BROADCAST_TRANSMITS_MAX && queue->count > 0;
+	     transmits++) {
+		for (uint32_t i = queue->lists[kind][transmits].first; i != BROADCAST_NONE;
+		     i = queue->entries[i].next) {
+			if (entry_at(queue, i)->picked_seq == queue->packet_seq)
 				continue;
-			r->at[i].packet = r->packet;
+			queue->entries[i].picked_seq = queue->packet_seq;
 			return i;
 		}
 	}
-	return RUMOR_NONE;
+	return BROADCAST_NONE;
 }
 
-void rumor_unpick(struct rumors *r, uint32_t rumor)
+void broadcast_queue_unpick(struct broadcast_queue *queue, uint32_t index)
 {
-	must(at(r, rumor)->packet == r->packet);
+	must(entry_at(queue, index)->picked_seq == queue->packet_seq);
 
-	at(r, rumor)->packet = 0;
+	entry_at(queue, index)->picked_seq = 0;
 }
 
-uint32_t rumor_slot(const struct rumors *r, uint32_t rumor)
+uint32_t broadcast_queue_slot(const struct broadcast_queue *queue, uint32_t index)
 {
-	must(rumor < r->room);
+	must(index < queue->capacity);
 
-	return r->at[rumor].slot;
+	return queue->entries[index].slot;
 }
 
-void rumor_sent(struct rumors *r, uint32_t rumor, uint32_t limit)
+void broadcast_queue_mark_sent(struct broadcast_queue *queue, uint32_t index, uint32_t limit)
 {
-	struct rumor *x = at(r, rumor);
+	struct broadcast *entry = entry_at(queue, index);
 
-	must(limit > 0 && limit <= RUMOR_SENDS_MAX);
-	if (x->sends + 1u >= limit) {
-		rumor_free(r, rumor);
+	must(limit > 0 && limit <= BROADCAST_TRANSMITS_MAX);
+	if (entry->transmits + 1u >= limit) {
+		free_entry(queue, index);
 		return;
 	}
-	queue_out(r, rumor);
-	x->sends++;
-	queue_in(r, rumor);
+	list_remove(queue, index);
+	entry->transmits++;
+	list_append(queue, index);
 }
 
-uint32_t rumor_limit(uint32_t members)
+uint32_t broadcast_retransmit_limit(uint32_t member_count)
 {
 	uint32_t digits = 2; /* of a few told, half may be cut off */
 
-	for (uint32_t n = members; n >= 100; n /= 10)
+	for (uint32_t n = member_count; n >= 100; n /= 10)
 		digits++;
-	return RUMOR_LAMBDA * digits;
+	return BROADCAST_RETRANSMIT_MULT * digits;
 }

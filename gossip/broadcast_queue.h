@@ -12,61 +12,61 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define RUMOR_NONE      UINT32_MAX
-#define RUMOR_SENDS_MAX 24u
-#define RUMOR_LAMBDA    4u
+#define BROADCAST_NONE            UINT32_MAX
+#define BROADCAST_TRANSMITS_MAX   24u
+#define BROADCAST_RETRANSMIT_MULT 4u
 
-enum rumor_kind {
-	RUMOR_BAD,   /* suspect, dead, left */
-	RUMOR_GOOD,  /* alive */
-	RUMOR_FACTS, /* alive, and who that is */
-	RUMOR_KINDS,
+enum broadcast_kind {
+	BROADCAST_DOWN,      /* suspect, dead, left */
+	BROADCAST_ALIVE,     /* alive */
+	BROADCAST_NODE_INFO, /* alive, and who that is */
+	BROADCAST_KIND_COUNT,
 };
 
-struct rumor {
+struct broadcast {
 	uint32_t slot;
 	uint32_t next, prev; /* in its queue */
-	uint32_t packet;     /* the last one it was considered for */
+	uint32_t picked_seq; /* the last one it was considered for */
 	uint8_t kind;
-	uint8_t sends;
+	uint8_t transmits;
 };
 
-struct rumor_queue {
+struct broadcast_list {
 	uint32_t first, last;
 };
 
-struct rumors {
-	struct rumor *at;
-	uint32_t room, count;
-	uint32_t unused;   /* chained by `next` */
-	uint32_t *by_slot; /* two for each slot: its state, its facts */
-	uint32_t slots;    /* room of by_slot */
-	uint32_t packet;   /* running number */
-	struct rumor_queue queue[RUMOR_KINDS][RUMOR_SENDS_MAX];
+struct broadcast_queue {
+	struct broadcast *entries;
+	uint32_t capacity, count;
+	uint32_t free_head;     /* chained by `next` */
+	uint32_t *by_slot;      /* two for each slot: its state, its facts */
+	uint32_t slot_capacity; /* room of by_slot */
+	uint32_t packet_seq;    /* running number */
+	struct broadcast_list lists[BROADCAST_KIND_COUNT][BROADCAST_TRANSMITS_MAX];
 };
 
-void rumors_init(struct rumors *r);
-void rumors_fini(struct rumors *r);
-bool rumors_empty(const struct rumors *r);
+void broadcast_queue_init(struct broadcast_queue *queue);
+void broadcast_queue_fini(struct broadcast_queue *queue);
+bool broadcast_queue_is_empty(const struct broadcast_queue *queue);
 
 /* To be told from the beginning: what was told of it earlier is out of date. GOOD and BAD replace each other. */
-void rumor_add(struct rumors *r, uint32_t slot, enum rumor_kind kind);
+void broadcast_queue_add(struct broadcast_queue *queue, uint32_t slot, enum broadcast_kind kind);
 /* Nothing more to tell of this slot. */
-void rumor_drop(struct rumors *r, uint32_t slot);
+void broadcast_queue_remove(struct broadcast_queue *queue, uint32_t slot);
 /* Whether the state of this slot is still to be told. */
-bool rumor_is_told(const struct rumors *r, uint32_t slot);
+bool broadcast_queue_has_state(const struct broadcast_queue *queue, uint32_t slot);
 
 /* A packet is filled: pick, and when it fitted say so. */
-void rumor_packet(struct rumors *r);
-/* The rumor told least often that was not yet picked for this packet; RUMOR_NONE: no more. */
-uint32_t rumor_pick(struct rumors *r, enum rumor_kind kind);
+void broadcast_queue_begin_packet(struct broadcast_queue *queue);
+/* The rumor told least often that was not yet picked for this packet; BROADCAST_NONE: no more. */
+uint32_t broadcast_queue_pick(struct broadcast_queue *queue, enum broadcast_kind kind);
 /* It did not fit; there may be room later in this packet. */
-void rumor_unpick(struct rumors *r, uint32_t rumor);
-uint32_t rumor_slot(const struct rumors *r, uint32_t rumor);
+void broadcast_queue_unpick(struct broadcast_queue *queue, uint32_t index);
+uint32_t broadcast_queue_slot(const struct broadcast_queue *queue, uint32_t index);
 /* It went out once more; at `limit` tellings it is done. */
-void rumor_sent(struct rumors *r, uint32_t rumor, uint32_t limit);
+void broadcast_queue_mark_sent(struct broadcast_queue *queue, uint32_t index, uint32_t limit);
 
 /* lambda * ceil(log10(members + 1)), and at least as for ten. */
-uint32_t rumor_limit(uint32_t members);
+uint32_t broadcast_retransmit_limit(uint32_t member_count);
 
 #endif

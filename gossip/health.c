@@ -2,34 +2,36 @@
 
 #include "core/base/must.h"
 
-void health_better(struct health *h)
+void health_improve(struct local_health *health)
 {
-	must(h->score <= HEALTH_WORST);
+	must(health->score <= HEALTH_SCORE_MAX);
 
-	if (h->score > 0)
-		h->score--;
+	if (health->score > 0)
+		health->score--;
 }
 
-void health_worse(struct health *h, uint32_t by)
+void health_degrade(struct local_health *health, uint32_t delta)
 {
-	must(h->score <= HEALTH_WORST);
+	must(health->score <= HEALTH_SCORE_MAX);
 
-	h->score = by > HEALTH_WORST - h->score ? HEALTH_WORST : (uint8_t)(h->score + by);
+	health->score = delta > HEALTH_SCORE_MAX - health->score ? HEALTH_SCORE_MAX
+								 : (uint8_t)(health->score + delta);
 }
 
-uint64_t health_stretch_us(const struct health *h, uint32_t ms)
+uint64_t health_scale_us(const struct local_health *health, uint32_t ms)
 {
-	return (uint64_t)ms * 1000 * (h->score + 1u);
+	return (uint64_t)ms * 1000 * (health->score + 1u);
 }
 
-bool health_gap(struct health *h, uint64_t deadline_us, uint64_t now_us, uint32_t patience_ms)
+bool health_detect_pause(struct local_health *health, uint64_t deadline_us, uint64_t now_us,
+			 uint32_t tolerance_ms)
 {
-	must(patience_ms > 0);
+	must(tolerance_ms > 0);
 
-	uint64_t patience_us = (uint64_t)patience_ms * 1000;
-	if (now_us < deadline_us || now_us - deadline_us < patience_us)
+	uint64_t tolerance_us = (uint64_t)tolerance_ms * 1000;
+	if (now_us < deadline_us || now_us - deadline_us < tolerance_us)
 		return false;
-	uint64_t times = (now_us - deadline_us) / patience_us;
-	health_worse(h, times > HEALTH_WORST ? HEALTH_WORST : (uint32_t)times);
+	uint64_t periods = (now_us - deadline_us) / tolerance_us;
+	health_degrade(health, periods > HEALTH_SCORE_MAX ? HEALTH_SCORE_MAX : (uint32_t)periods);
 	return true;
 }

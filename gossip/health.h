@@ -11,17 +11,18 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define HEALTH_WORST 8u /* S of the paper */
+#define HEALTH_SCORE_MAX 8u /* S of the paper */
 
-struct health {
+struct local_health {
 	uint8_t score;
 };
 
-void health_better(struct health *h);
-void health_worse(struct health *h, uint32_t by);
+void health_improve(struct local_health *health);
+void health_degrade(struct local_health *health, uint32_t delta);
 /* `ms` stretched by our health. */
-uint64_t health_stretch_us(const struct health *h, uint32_t ms);
+uint64_t health_scale_us(const struct local_health *health, uint32_t ms);
 /* True when we come so much later than `deadline_us` that we were paused; the score is worse then. */
-bool health_gap(struct health *h, uint64_t deadline_us, uint64_t now_us, uint32_t patience_ms);
+bool health_detect_pause(struct local_health *health, uint64_t deadline_us, uint64_t now_us,
+			 uint32_t tolerance_ms);
 
 #endif

@@ -7,58 +7,63 @@
 #include "core/base/must.h"
 #include "gossip/internal.h"
 
-#define ASK_US   1000000u
-#define LIVES_US 60000000u /* as long it is taken to be there: we hear of it every few seconds */
-#define SAY_US   (600u * UINT64_C(1000000)) /* somebody has to act: it is said until it is done */
+#define REQUEST_INTERVAL_US 1000000u
+#define CONFLICT_TTL_US                                                                            \
+	60000000u /* as long it is taken to be there: we hear of it every few seconds */
+#define LOG_INTERVAL_US                                                                            \
+	(600u * UINT64_C(1000000)) /* somebody has to act: it is said until it is done */
 
-static void outlived(struct swim *s, uint64_t boot)
+static void notify_superseded(struct swim *s, uint64_t boot)
 {
-	struct tell tell = {.kind = TELL_OUTLIVED, .outlived.boot = boot};
+	struct notification notification = {.kind = NOTIFY_STALE_BOOT, .stale_boot.boot = boot};
 
-	outbox_tell(s->out, &tell);
+	outbox_notify(s->outbox, &notification);
 }
 
-void later_heard(struct swim *s, uint64_t boot, bool over)
+void conflict_handle_newer_boot(struct swim *s, uint64_t boot, bool has_ended)
 {
-	const struct member *me = swim_self(s);
+	const struct member *self = swim_self(s);
 
-	must(boot >= me->boot);
-	if (boot - me->boot > BOOT_STEP_MAX) {
-		s->refused++;
-	} else if (over) {
-		outlived(s, boot);
-	} else if (s->later_us == 0 || s->now_us - s->later_us >= ASK_US) {
-		s->later_us = s->now_us; /* who tells us knows where it is */
-		reply_ask_now(s, me->card->id);
+	must(boot >= self->boot);
+	if (boot - self->boot > BOOT_STEP_MAX) {
+		s->rejected_count++;
+	} else if (has_ended) {
+		notify_superseded(s, boot);
+	} else if (s->conflict_requested_us == 0 ||
+		   s->now_us - s->conflict_requested_us >= REQUEST_INTERVAL_US) {
+		s->conflict_requested_us = s->now_us; /* who tells us knows where it is */
+		reply_info_request(s, self->info->id);
 	}
 }
 
-void later_facts(struct swim *s, struct bytes packed)
+void conflict_handle_node_info(struct swim *s, struct bytes encoded)
 {
-	const struct card *me = swim_self(s)->card;
-	struct facts f;
+	const struct cached_node_info *self = swim_self(s)->info;
+	struct node_info info;
 
-	if (facts_get(packed, &f) != OK || !id_same(f.id, me->id) || f.boot <= me->boot)
+	if (node_info_decode(encoded, &info) != OK || !id_equal(info.id, self->id) ||
+	    info.boot <= self->boot)
 		return;
-	if (addr_same(f.addr, me->addr)) {
-		outlived(s, f.boot);
+	if (addr_equal(info.addr, self->addr)) {
+		notify_superseded(s, info.boot);
 		return;
 	}
-	s->copy.addr = f.addr;
-	s->copy.heard_us = s->now_us;
-	if (s->copy.said_us != 0 && s->now_us - s->copy.said_us < SAY_US)
+	s->conflict.addr = info.addr;
+	s->conflict.last_received_us = s->now_us;
+	if (s->conflict.logged_us != 0 && s->now_us - s->conflict.logged_us < LOG_INTERVAL_US)
 		return;
-	s->copy.said_us = s->now_us;
-	outbox_log(s->out, LOG_LEVEL_ERROR,
+	s->conflict.logged_us = s->now_us;
+	outbox_log(s->outbox, LOG_LEVEL_ERROR,
 		   "another node runs with this identity: id=%s addr=%s boot=%" PRIu64
 		   " ours=%" PRIu64 "; stop the one that is the copy, empty its data directory "
 		   "and join it again",
-		   id_text(me->id).s, addr_text(f.addr).s, f.boot, me->boot);
+		   id_text(self->id).s, addr_text(info.addr).s, info.boot, self->boot);
 }
 
-struct addr swim_copy(const struct swim *s)
+struct addr swim_conflict_addr(const struct swim *s)
 {
-	if (s->copy.heard_us == 0 || s->now_us - s->copy.heard_us >= LIVES_US)
+	if (s->conflict.last_received_us == 0 ||
+	    s->now_us - s->conflict.last_received_us >= CONFLICT_TTL_US)
 		return (struct addr){0};
-	return s->copy.addr;
+	return s->conflict.addr;
 }

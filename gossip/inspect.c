@@ -10,64 +10,69 @@ const char *const swim_columns[] = {"view",  "address",  "id",           "name",
 
 const struct member *swim_find(const struct swim *s, struct id id)
 {
-	uint32_t slot = members_find(&s->members, id);
+	uint32_t slot = member_table_find(&s->members, id);
 
-	return slot == SLOT_NONE ? NULL : members_at(&s->members, slot);
+	return slot == SLOT_NONE ? NULL : member_table_at(&s->members, slot);
 }
 
-const struct facts *swim_facts(struct swim *s, struct id id)
+const struct node_info *swim_node_info(struct swim *s, struct id id)
 {
-	const struct member *m = swim_find(s, id);
+	const struct member *member = swim_find(s, id);
 
-	if (m == NULL)
+	if (member == NULL)
 		return NULL;
-	card_facts(m->card, &s->lent);
-	return &s->lent;
+	node_info_cache_expand(member->info, &s->info_scratch);
+	return &s->info_scratch;
 }
 
-void swim_each(const struct swim *s, void (*each)(void *with, const struct member *m), void *with)
+void swim_for_each(const struct swim *s, void (*visit)(void *context, const struct member *member),
+		   void *context)
 {
-	for (uint32_t slot = 0; slot < s->members.top; slot++) {
-		const struct member *m = &s->members.at[slot];
+	for (uint32_t slot = 0; slot < s->members.slot_count; slot++) {
+		const struct member *member = &s->members.entries[slot];
 
-		if (m->card != NULL && member_is_here(m))
-			each(with, m);
+		if (member->info != NULL && member_is_live(member))
+			visit(context, member);
 	}
 }
 
-const struct point *swim_point(const struct swim *s)
+const struct vivaldi_coordinate *swim_coordinate(const struct swim *s)
 {
-	return &s->stand.point;
+	return &s->vivaldi.coordinate;
 }
 
-static bool has(const struct member *m, uint8_t roles, uint8_t without)
+static bool has_roles(const struct member *member, uint8_t roles, uint8_t excluded_roles)
 {
-	return (m->card->roles & roles) == roles && (m->card->roles & without) == 0;
+	return (member->info->roles & roles) == roles &&
+	       (member->info->roles & excluded_roles) == 0;
 }
 
-uint32_t swim_count(const struct swim *s, uint8_t roles, uint8_t without)
+uint32_t swim_count(const struct swim *s, uint8_t roles, uint8_t excluded_roles)
 {
-	uint32_t count = has(swim_self(s), roles, without);
+	uint32_t count = has_roles(swim_self(s), roles, excluded_roles);
 
-	for (uint32_t i = 0; i < s->members.living.count; i++)
-		count += has(members_at(&s->members, s->members.living.at[i]), roles, without);
+	for (uint32_t i = 0; i < s->members.live.count; i++)
+		count += has_roles(member_table_at(&s->members, s->members.live.slots[i]), roles,
+				   excluded_roles);
 	return count;
 }
 
-bool swim_next(const struct swim *s, struct id after, uint8_t roles, struct id *out)
+bool swim_next_member(const struct swim *s, struct id after, uint8_t roles, struct id *out)
 {
 	uint64_t nearest = UINT64_MAX;
 	bool found = false;
 
-	for (uint32_t i = 0; i < s->members.living.count; i++) {
-		const struct member *m = members_at(&s->members, s->members.living.at[i]);
-		uint64_t distance = id_hash(m->card->id) - id_hash(after); /* around the circle */
+	for (uint32_t i = 0; i < s->members.live.count; i++) {
+		const struct member *member =
+			member_table_at(&s->members, s->members.live.slots[i]);
+		uint64_t distance =
+			id_hash(member->info->id) - id_hash(after); /* around the circle */
 
-		if (!has(m, roles, 0) || m->state != MEMBER_ALIVE || distance == 0 ||
-		    distance > nearest)
+		if (!has_roles(member, roles, 0) || member->state != MEMBER_ALIVE ||
+		    distance == 0 || distance > nearest)
 			continue;
 		nearest = distance;
-		*out = m->card->id;
+		*out = member->info->id;
 		found = true;
 	}
 	return found;
@@ -77,20 +82,20 @@ bool swim_next(const struct swim *s, struct id after, uint8_t roles, struct id *
 
 static const char *state_name(uint8_t state)
 {
-	static const char *const name[] = {"alive", "suspect", "dead", "left"};
+	static const char *const names[] = {"alive", "suspect", "dead", "left"};
 
 	must(state <= MEMBER_LEFT);
-	return name[state];
+	return names[state];
 }
 
 static const char *roles_name(uint8_t roles)
 {
-	static const char *const name[] = {"", "scheduler", "worker", "scheduler,worker"};
+	static const char *const names[] = {"", "scheduler", "worker", "scheduler,worker"};
 
-	return name[roles & (ROLE_SCHEDULER | ROLE_WORKER)];
+	return names[roles & (ROLE_SCHEDULER | ROLE_WORKER)];
 }
 
-static void hex(struct sheet *sheet, const uint8_t bytes[16])
+static void add_hex_cell(struct listing_builder *listing, const uint8_t bytes[16])
 {
 	char text[33];
 
@@ -99,57 +104,58 @@ static void hex(struct sheet *sheet, const uint8_t bytes[16])
 		text[2 * i + 1] = "0123456789abcdef"[bytes[i] & 15];
 	}
 	text[32] = 0;
-	sheet_text(sheet, text);
+	listing_text(listing, text);
 }
 
-static void row(struct swim *s, const struct member *m, uint64_t now_us, struct sheet *sheet)
+static void add_member_row(struct swim *s, const struct member *member, uint64_t now_us,
+			   struct listing_builder *listing)
 {
-	const struct facts *f = swim_facts(s, m->card->id);
+	const struct node_info *info = swim_node_info(s, member->info->id);
 
-	sheet_text(sheet, view_name(s->view));
-	sheet_text(sheet, addr_text(member_addr(s, m)).s);
-	sheet_text(sheet, id_text(m->card->id).s);
-	sheet_text(sheet, f->name);
-	sheet_text(sheet, roles_name(f->roles));
-	sheet_text(sheet, f->zone);
-	sheet_text(sheet, state_name(m->state));
-	sheet_u64(sheet, now_us > m->since_us ? (now_us - m->since_us) / 1000000 : 0);
-	sheet_text(sheet, f->labels);
-	sheet_text(sheet, f->version);
-	sheet_u64(sheet, m->boot);
-	hex(sheet, f->machine);
-	sheet_u64(sheet, m->incarnation);
-	hex(sheet, f->fingerprint);
+	listing_text(listing, view_name(s->view));
+	listing_text(listing, addr_text(swim_member_addr(s, member)).s);
+	listing_text(listing, id_text(member->info->id).s);
+	listing_text(listing, info->name);
+	listing_text(listing, roles_name(info->roles));
+	listing_text(listing, info->zone);
+	listing_text(listing, state_name(member->state));
+	listing_u64(listing, now_us > member->since_us ? (now_us - member->since_us) / 1000000 : 0);
+	listing_text(listing, info->labels);
+	listing_text(listing, info->version);
+	listing_u64(listing, member->boot);
+	add_hex_cell(listing, info->machine_hash);
+	listing_u64(listing, member->incarnation);
+	add_hex_cell(listing, info->fingerprint);
 }
 
-struct at {
+struct sort_entry {
 	struct addr addr;
 	const struct member *member;
 };
 
-static int at_cmp(const void *a, const void *b)
+static int sort_entry_cmp(const void *a, const void *b)
 {
-	const struct at *x = a, *y = b;
+	const struct sort_entry *x = a, *y = b;
 	int order = addr_cmp(x->addr, y->addr);
 
-	return order != 0 ? order : id_cmp(x->member->card->id, y->member->card->id);
+	return order != 0 ? order : id_cmp(x->member->info->id, y->member->info->id);
 }
 
-void swim_sheet(struct swim *s, uint64_t now_us, struct sheet *sheet)
+void swim_list_members(struct swim *s, uint64_t now_us, struct listing_builder *listing)
 {
 	uint32_t count = 0;
-	struct at *all = malloc(members_count(&s->members) * sizeof(*all));
+	struct sort_entry *entries = malloc(member_table_count(&s->members) * sizeof(*entries));
 
-	must(all != NULL);
-	for (uint32_t slot = 0; slot < s->members.top; slot++) {
-		const struct member *m = &s->members.at[slot];
+	must(entries != NULL);
+	for (uint32_t slot = 0; slot < s->members.slot_count; slot++) {
+		const struct member *member = &s->members.entries[slot];
 
-		if (m->card != NULL)
-			all[count++] = (struct at){m->card->addr, m};
+		if (member->info != NULL)
+			entries[count++] = (struct sort_entry){member->info->addr, member};
 	}
-	must(count == members_count(&s->members));
-	qsort(all, count, sizeof(*all), at_cmp);
+	must(count == member_table_count(&s->members));
+	qsort(entries, count, sizeof(*entries), sort_entry_cmp);
 	for (uint32_t i = 0; i < count; i++)
-		row(s, all[i].member, now_us, sheet);
-	free(all);
+		add_member_row(s, entries[i].member, now_us, listing);
+	free(entries);
 }

@@ -6,333 +6,341 @@
 #include "core/base/must.h"
 #include "gossip/suspect.h"
 
-void members_init(struct members *t)
+void member_table_init(struct member_table *table)
 {
-	*t = (struct members){0};
-	table_init(&t->floor_by_id, FLOORS_MAX);
+	*table = (struct member_table){0};
+	id_map_init(&table->floor_by_id, REAPED_MEMBERS_MAX);
 }
 
-static bool is_used(const struct member *m)
+static bool is_used(const struct member *member)
 {
-	return m->card != NULL;
+	return member->info != NULL;
 }
 
 /* What hangs on the state goes with the state. */
-static void let_go(struct member *m)
+static void free_state_data(struct member *member)
 {
-	if (m->state == MEMBER_SUSPECT)
-		suspicion_close(m->suspicion);
-	else if (m->state == MEMBER_LEFT)
-		free(m->farewell);
-	m->suspicion = NULL;
+	if (member->state == MEMBER_SUSPECT)
+		suspicion_close(member->suspicion);
+	else if (member->state == MEMBER_LEFT)
+		free(member->leave);
+	member->suspicion = NULL;
 }
 
-void members_fini(struct members *t, struct cards *cards)
+void member_table_fini(struct member_table *table, struct node_info_cache *cache)
 {
-	for (uint32_t i = 0; i < t->top; i++) {
-		if (!is_used(&t->at[i]))
+	for (uint32_t i = 0; i < table->slot_count; i++) {
+		if (!is_used(&table->entries[i]))
 			continue;
-		let_go(&t->at[i]);
-		card_drop(cards, t->at[i].card);
+		free_state_data(&table->entries[i]);
+		node_info_cache_release(cache, table->entries[i].info);
 	}
-	free(t->at);
-	free(t->unused.at);
-	free(t->living.at);
-	free(t->gone.at);
-	free(t->floors);
-	roll_fini(&t->by_id);
-	table_fini(&t->floor_by_id);
-	*t = (struct members){0};
+	free(table->entries);
+	free(table->free_slots.slots);
+	free(table->live.slots);
+	free(table->tombstones.slots);
+	free(table->floors);
+	member_index_fini(&table->by_id);
+	id_map_fini(&table->floor_by_id);
+	*table = (struct member_table){0};
 }
 
-uint32_t members_find(const struct members *t, struct id id)
+uint32_t member_table_find(const struct member_table *table, struct id id)
 {
-	return roll_find(&t->by_id, t->at, id);
+	return member_index_find(&table->by_id, table->entries, id);
 }
 
-struct member *members_at(const struct members *t, uint32_t slot)
+struct member *member_table_at(const struct member_table *table, uint32_t slot)
 {
-	must(slot < t->top);
-	must(is_used(&t->at[slot]));
+	must(slot < table->slot_count);
+	must(is_used(&table->entries[slot]));
 
-	return &t->at[slot];
+	return &table->entries[slot];
 }
 
-uint32_t members_count(const struct members *t)
+uint32_t member_table_count(const struct member_table *table)
 {
-	return t->by_id.count;
+	return table->by_id.count;
 }
 
 /* By little: what a large view has to spare costs as much as what it holds. */
-static uint32_t room_more(uint32_t room)
+static uint32_t next_capacity(uint32_t capacity)
 {
-	return room + room / 16 + 8;
+	return capacity + capacity / 16 + 8;
 }
 
 /* --- the dense lists --- */
 
-static void slots_add(struct slots *l, uint32_t slot)
+static void slot_list_append(struct slot_list *list, uint32_t slot)
 {
-	if (l->count == l->room) {
-		l->room = room_more(l->room);
-		l->at = realloc(l->at, l->room * sizeof(*l->at));
-		must(l->at != NULL);
+	if (list->count == list->capacity) {
+		list->capacity = next_capacity(list->capacity);
+		list->slots = realloc(list->slots, list->capacity * sizeof(*list->slots));
+		must(list->slots != NULL);
 	}
-	l->at[l->count++] = slot;
+	list->slots[list->count++] = slot;
 }
 
-static void place(struct members *t, struct slots *l, uint32_t at, uint32_t slot)
+static void place_slot(struct member_table *table, struct slot_list *list, uint32_t index,
+		       uint32_t slot)
 {
-	must(at < l->count);
+	must(index < list->count);
 
-	l->at[at] = slot;
-	t->at[slot].place = at;
+	list->slots[index] = slot;
+	table->entries[slot].list_index = index;
 }
 
-static void swap(struct members *t, struct slots *l, uint32_t a, uint32_t b)
+static void swap_slots(struct member_table *table, struct slot_list *list, uint32_t a, uint32_t b)
 {
-	uint32_t was = l->at[a];
+	uint32_t slot_a = list->slots[a];
 
-	place(t, l, a, l->at[b]);
-	place(t, l, b, was);
+	place_slot(table, list, a, list->slots[b]);
+	place_slot(table, list, b, slot_a);
 }
 
 /* Somewhere among those still to be probed in this round: whoever comes is probed within one round. */
-static void list_living(struct members *t, uint32_t slot, struct rng *rng)
+static void link_live(struct member_table *table, uint32_t slot, struct rng *rng)
 {
-	struct slots *l = &t->living;
+	struct slot_list *list = &table->live;
 
-	slots_add(l, slot);
-	place(t, l, l->count - 1, slot);
-	must(t->cursor < l->count);
-	swap(t, l, (uint32_t)rng_between(rng, t->cursor, l->count - 1), l->count - 1);
+	slot_list_append(list, slot);
+	place_slot(table, list, list->count - 1, slot);
+	must(table->probe_cursor < list->count);
+	swap_slots(table, list, (uint32_t)rng_between(rng, table->probe_cursor, list->count - 1),
+		   list->count - 1);
 }
 
 /* The gap is closed without making anybody miss this round's probe. */
-static void unlist_living(struct members *t, uint32_t slot)
+static void unlink_live(struct member_table *table, uint32_t slot)
 {
-	struct slots *l = &t->living;
-	uint32_t gap = t->at[slot].place;
+	struct slot_list *list = &table->live;
+	uint32_t gap = table->entries[slot].list_index;
 
-	must(gap < l->count && l->at[gap] == slot);
-	if (gap < t->cursor) {
-		t->cursor--;
-		place(t, l, gap, l->at[t->cursor]);
-		gap = t->cursor;
+	must(gap < list->count && list->slots[gap] == slot);
+	if (gap < table->probe_cursor) {
+		table->probe_cursor--;
+		place_slot(table, list, gap, list->slots[table->probe_cursor]);
+		gap = table->probe_cursor;
 	}
-	if (gap != l->count - 1)
-		place(t, l, gap, l->at[l->count - 1]);
-	l->count--;
+	if (gap != list->count - 1)
+		place_slot(table, list, gap, list->slots[list->count - 1]);
+	list->count--;
 }
 
-static void list_gone(struct members *t, uint32_t slot)
+static void link_tombstone(struct member_table *table, uint32_t slot)
 {
-	slots_add(&t->gone, slot);
-	place(t, &t->gone, t->gone.count - 1, slot);
+	slot_list_append(&table->tombstones, slot);
+	place_slot(table, &table->tombstones, table->tombstones.count - 1, slot);
 }
 
-static void unlist_gone(struct members *t, uint32_t slot)
+static void unlink_tombstone(struct member_table *table, uint32_t slot)
 {
-	struct slots *l = &t->gone;
-	uint32_t gap = t->at[slot].place;
+	struct slot_list *list = &table->tombstones;
+	uint32_t gap = table->entries[slot].list_index;
 
-	must(gap < l->count && l->at[gap] == slot);
-	place(t, l, gap, l->at[l->count - 1]);
-	l->count--;
+	must(gap < list->count && list->slots[gap] == slot);
+	place_slot(table, list, gap, list->slots[list->count - 1]);
+	list->count--;
 }
 
 /* --- the digest --- */
 
-static uint64_t mix(uint64_t h, uint64_t v)
+static uint64_t mix(uint64_t hash, uint64_t value)
 {
-	h = (h ^ v) * 0x9e3779b97f4a7c15u;
-	return h ^ h >> 29;
+	hash = (hash ^ value) * 0x9e3779b97f4a7c15u;
+	return hash ^ hash >> 29;
 }
 
 /* Suspicion is left out: it ends by itself, and two views that differ in nothing else are to count as equal. */
-static uint64_t hash_of(const struct member *m)
+static uint64_t hash_member(const struct member *member)
 {
-	uint64_t h = mix(get_u64(m->card->id.b), get_u64(m->card->id.b + 8));
+	uint64_t hash = mix(get_u64(member->info->id.b), get_u64(member->info->id.b + 8));
 
-	h = mix(h, m->boot);
-	h = mix(h, m->incarnation);
-	return mix(h, m->card->digest);
+	hash = mix(hash, member->boot);
+	hash = mix(hash, member->incarnation);
+	return mix(hash, member->info->digest);
 }
 
-static void count_in(struct members *t, const struct member *m)
+static void add_to_totals(struct member_table *table, const struct member *member)
 {
-	if (member_is_here(m))
-		t->sum += hash_of(m);
-	t->suspects += m->state == MEMBER_SUSPECT;
+	if (member_is_live(member))
+		table->digest += hash_member(member);
+	table->suspect_count += member->state == MEMBER_SUSPECT;
 }
 
-static void count_out(struct members *t, const struct member *m)
+static void remove_from_totals(struct member_table *table, const struct member *member)
 {
-	if (member_is_here(m))
-		t->sum -= hash_of(m);
-	t->suspects -= m->state == MEMBER_SUSPECT;
+	if (member_is_live(member))
+		table->digest -= hash_member(member);
+	table->suspect_count -= member->state == MEMBER_SUSPECT;
 }
 
 /* --- coming, changing, going --- */
 
-static uint32_t slot_new(struct members *t)
+static uint32_t alloc_slot(struct member_table *table)
 {
-	if (t->unused.count > 0)
-		return t->unused.at[--t->unused.count];
-	if (t->top == t->room) {
-		t->room = room_more(t->room);
-		t->at = realloc(t->at, t->room * sizeof(*t->at));
-		must(t->at != NULL);
+	if (table->free_slots.count > 0)
+		return table->free_slots.slots[--table->free_slots.count];
+	if (table->slot_count == table->capacity) {
+		table->capacity = next_capacity(table->capacity);
+		table->entries = realloc(table->entries, table->capacity * sizeof(*table->entries));
+		must(table->entries != NULL);
 	}
-	return t->top++;
+	return table->slot_count++;
 }
 
-uint32_t members_add(struct members *t, struct card *card, uint64_t incarnation, bool ourselves,
-		     struct rng *rng, uint64_t now_us)
+uint32_t member_table_add(struct member_table *table, struct cached_node_info *info,
+			  uint64_t incarnation, bool is_self, struct rng *rng, uint64_t now_us)
 {
-	must(card != NULL);
-	must(members_find(t, card->id) == SLOT_NONE); /* invariant 1 */
+	must(info != NULL);
+	must(member_table_find(table, info->id) == SLOT_NONE); /* invariant 1 */
 
-	if (t->by_id.count >= MEMBERS_MAX)
+	if (table->by_id.count >= MEMBERS_MAX)
 		return SLOT_NONE;
-	uint32_t slot = slot_new(t);
-	t->at[slot] = (struct member){
-		.boot = card->boot,
+	uint32_t slot = alloc_slot(table);
+	table->entries[slot] = (struct member){
+		.boot = info->boot,
 		.incarnation = incarnation,
 		.since_us = now_us,
-		.card = card,
-		.place = SLOT_NONE,
+		.info = info,
+		.list_index = SLOT_NONE,
 		.state = MEMBER_ALIVE,
 	};
-	roll_add(&t->by_id, t->at, slot);
-	count_in(t, &t->at[slot]);
-	if (!ourselves)
-		list_living(t, slot, rng);
+	member_index_add(&table->by_id, table->entries, slot);
+	add_to_totals(table, &table->entries[slot]);
+	if (!is_self)
+		link_live(table, slot, rng);
 	return slot;
 }
 
-void members_set(struct members *t, uint32_t slot, enum member_state state, uint64_t boot,
-		 uint64_t incarnation, struct rng *rng, uint64_t now_us)
+void member_table_set_state(struct member_table *table, uint32_t slot, enum member_state state,
+			    uint64_t boot, uint64_t incarnation, struct rng *rng, uint64_t now_us)
 {
-	struct member *m = members_at(t, slot);
-	bool was_here = member_is_here(m);
+	struct member *member = member_table_at(table, slot);
+	bool was_live = member_is_live(member);
 
-	must(boot > m->boot ||
-	     (boot == m->boot && incarnation >= m->incarnation)); /* invariant 2 */
-	count_out(t, m);
-	if (m->state != state || boot != m->boot) {
-		let_go(m);
-		m->since_us = now_us;
+	must(boot > member->boot ||
+	     (boot == member->boot && incarnation >= member->incarnation)); /* invariant 2 */
+	remove_from_totals(table, member);
+	if (member->state != state || boot != member->boot) {
+		free_state_data(member);
+		member->since_us = now_us;
 	}
-	m->state = (uint8_t)state;
-	m->boot = boot;
-	m->incarnation = incarnation;
-	count_in(t, m);
-	if (m->place == SLOT_NONE || was_here == member_is_here(m))
+	member->state = (uint8_t)state;
+	member->boot = boot;
+	member->incarnation = incarnation;
+	add_to_totals(table, member);
+	if (member->list_index == SLOT_NONE || was_live == member_is_live(member))
 		return;
-	if (was_here) {
-		unlist_living(t, slot);
-		list_gone(t, slot);
+	if (was_live) {
+		unlink_live(table, slot);
+		link_tombstone(table, slot);
 	} else {
-		unlist_gone(t, slot);
-		list_living(t, slot, rng);
+		unlink_tombstone(table, slot);
+		link_live(table, slot, rng);
 	}
 }
 
-void members_card(struct members *t, struct cards *cards, uint32_t slot, struct card *card)
+void member_table_set_info(struct member_table *table, struct node_info_cache *cache, uint32_t slot,
+			   struct cached_node_info *info)
 {
-	struct member *m = members_at(t, slot);
+	struct member *member = member_table_at(table, slot);
 
-	must(id_same(m->card->id, card->id));
-	count_out(t, m);
-	card_drop(cards, m->card);
-	m->card = card;
-	count_in(t, m);
+	must(id_equal(member->info->id, info->id));
+	remove_from_totals(table, member);
+	node_info_cache_release(cache, member->info);
+	member->info = info;
+	add_to_totals(table, member);
 }
 
-void members_reap(struct members *t, struct cards *cards, uint32_t slot)
+void member_table_reap(struct member_table *table, struct node_info_cache *cache, uint32_t slot)
 {
-	struct member *m = members_at(t, slot);
+	struct member *member = member_table_at(table, slot);
 
-	must(!member_is_here(m));
-	must(m->place != SLOT_NONE);
-	members_floor_set(t, m->card->id, m->boot,
-			  m->state == MEMBER_LEFT ? UINT64_MAX : m->incarnation);
-	unlist_gone(t, slot);
-	roll_take(&t->by_id, t->at, slot);
-	let_go(m);
-	card_drop(cards, m->card);
-	*m = (struct member){.place = SLOT_NONE};
-	slots_add(&t->unused, slot);
+	must(!member_is_live(member));
+	must(member->list_index != SLOT_NONE);
+	member_table_raise_floor(table, member->info->id, member->boot,
+				 member->state == MEMBER_LEFT ? UINT64_MAX : member->incarnation);
+	unlink_tombstone(table, slot);
+	member_index_remove(&table->by_id, table->entries, slot);
+	free_state_data(member);
+	node_info_cache_release(cache, member->info);
+	*member = (struct member){.list_index = SLOT_NONE};
+	slot_list_append(&table->free_slots, slot);
 }
 
 /* --- floors --- */
 
-const struct floor *members_floor(const struct members *t, struct id id)
+const struct member_floor *member_table_find_floor(const struct member_table *table, struct id id)
 {
-	uint32_t at = table_find(&t->floor_by_id, id);
+	uint32_t index = id_map_find(&table->floor_by_id, id);
 
-	return at == TABLE_NONE ? NULL : &t->floors[at];
+	return index == ID_MAP_NONE ? NULL : &table->floors[index];
 }
 
-void members_floor_set(struct members *t, struct id id, uint64_t boot, uint64_t incarnation)
+void member_table_raise_floor(struct member_table *table, struct id id, uint64_t boot,
+			      uint64_t incarnation)
 {
-	uint32_t at = table_find(&t->floor_by_id, id);
+	uint32_t index = id_map_find(&table->floor_by_id, id);
 
-	if (at == TABLE_NONE) {
-		if (t->floors_next == t->floors_room && t->floors_room < FLOORS_MAX) {
-			t->floors_room = t->floors_room == 0 ? 8 : 2 * t->floors_room;
-			t->floors = realloc(t->floors, t->floors_room * sizeof(*t->floors));
-			must(t->floors != NULL);
-			for (uint32_t i = t->floors_next; i < t->floors_room; i++)
-				t->floors[i].id = id_none;
+	if (index == ID_MAP_NONE) {
+		if (table->floor_cursor == table->floor_capacity &&
+		    table->floor_capacity < REAPED_MEMBERS_MAX) {
+			table->floor_capacity =
+				table->floor_capacity == 0 ? 8 : 2 * table->floor_capacity;
+			table->floors = realloc(table->floors,
+						table->floor_capacity * sizeof(*table->floors));
+			must(table->floors != NULL);
+			for (uint32_t i = table->floor_cursor; i < table->floor_capacity; i++)
+				table->floors[i].id = id_none;
 		}
-		at = t->floors_next == t->floors_room ? 0 : t->floors_next;
-		t->floors_next = at + 1;
-		if (!id_is_none(t->floors[at].id)) /* full: the oldest makes room */
-			table_take(&t->floor_by_id, t->floors[at].id);
-		t->floors[at] = (struct floor){.id = id};
-		enum err err = table_add(&t->floor_by_id, id, at);
+		index = table->floor_cursor == table->floor_capacity ? 0 : table->floor_cursor;
+		table->floor_cursor = index + 1;
+		if (!id_is_none(table->floors[index].id)) /* full: the oldest makes room */
+			id_map_remove(&table->floor_by_id, table->floors[index].id);
+		table->floors[index] = (struct member_floor){.id = id};
+		enum err err = id_map_add(&table->floor_by_id, id, index);
 		must(err == OK);
 	}
-	struct floor *f = &t->floors[at];
-	if (boot > f->boot || (boot == f->boot && incarnation > f->incarnation)) {
-		f->boot = boot;
-		f->incarnation = incarnation;
+	struct member_floor *floor = &table->floors[index];
+	if (boot > floor->boot || (boot == floor->boot && incarnation > floor->incarnation)) {
+		floor->boot = boot;
+		floor->incarnation = incarnation;
 	}
 }
 
 /* --- choosing --- */
 
-uint32_t members_next(struct members *t, struct rng *rng)
+uint32_t member_table_next_probe(struct member_table *table, struct rng *rng)
 {
-	struct slots *l = &t->living;
+	struct slot_list *list = &table->live;
 
-	if (l->count == 0)
+	if (list->count == 0)
 		return SLOT_NONE;
-	if (t->cursor >= l->count) {
-		for (uint32_t i = l->count - 1; i > 0; i--)
-			swap(t, l, i, (uint32_t)rng_below(rng, i + 1));
-		t->cursor = 0;
+	if (table->probe_cursor >= list->count) {
+		for (uint32_t i = list->count - 1; i > 0; i--)
+			swap_slots(table, list, i, (uint32_t)rng_below(rng, i + 1));
+		table->probe_cursor = 0;
 	}
-	return l->at[t->cursor++];
+	return list->slots[table->probe_cursor++];
 }
 
 /* Draws and refuses doubles; the tries are bounded, and few slots are listed rather than drawn. */
-uint32_t slots_pick(const struct slots *list, struct rng *rng, uint32_t except, uint32_t *out,
-		    uint32_t count)
+uint32_t slot_list_sample(const struct slot_list *list, struct rng *rng, uint32_t except,
+			  uint32_t *out, uint32_t count)
 {
-	uint32_t got = 0;
+	uint32_t picked = 0;
 
-	for (uint32_t tries = 0; got < count && got < list->count && tries < 8 * count; tries++) {
-		uint32_t slot = list->at[rng_below(rng, list->count)];
-		bool known = slot == except;
+	for (uint32_t tries = 0; picked < count && picked < list->count && tries < 8 * count;
+	     tries++) {
+		uint32_t slot = list->slots[rng_below(rng, list->count)];
+		bool duplicate = slot == except;
 
-		for (uint32_t i = 0; i < got; i++)
-			known |= out[i] == slot;
-		if (!known)
-			out[got++] = slot;
+		for (uint32_t i = 0; i < picked; i++)
+			duplicate |= out[i] == slot;
+		if (!duplicate)
+			out[picked++] = slot;
 	}
-	must(got <= count);
-	return got;
+	must(picked <= count);
+	return picked;
 }

@@ -11,18 +11,19 @@
 
 struct member;
 
-struct roll {
-	uint32_t *cell;
-	uint32_t room; /* a power of two, or 0 */
+struct member_index {
+	uint32_t *cells;
+	uint32_t capacity; /* a power of two, or 0 */
 	uint32_t count;
 };
 
-void roll_fini(struct roll *r);
+void member_index_fini(struct member_index *index);
 /* `at`: the members that the slots are of. SLOT_NONE when absent. */
-uint32_t roll_find(const struct roll *r, const struct member *at, struct id id);
+uint32_t member_index_find(const struct member_index *index, const struct member *members,
+			   struct id id);
 /* Its id must be absent. */
-void roll_add(struct roll *r, const struct member *at, uint32_t slot);
+void member_index_add(struct member_index *index, const struct member *members, uint32_t slot);
 /* It must be there, and still have its card. */
-void roll_take(struct roll *r, const struct member *at, uint32_t slot);
+void member_index_remove(struct member_index *index, const struct member *members, uint32_t slot);
 
 #endif

@@ -9,359 +9,362 @@
 
 /* --- reading --- */
 
-static void get_probing(struct unpack *u, enum message_type type, struct probing *p)
+static void decode_probe(struct unpack *u, enum swim_message_type type,
+			 struct swim_probe_message *probe)
 {
-	uint32_t least = type == MESSAGE_PING_REQ ? 3 : 2;
-	uint32_t n = unpack_array(u, least);
+	uint32_t known_fields = type == MESSAGE_PING_REQ ? 3 : 2;
+	uint32_t n = unpack_array(u, known_fields);
 
-	*p = (struct probing){0};
-	p->seq = unpack_u32(u);
-	p->target = unpack_id(u);
+	*probe = (struct swim_probe_message){0};
+	probe->seq = unpack_u32(u);
+	probe->target = unpack_id(u);
 	if (type == MESSAGE_PING_REQ) {
-		p->timeout_ms = unpack_u32(u);
-		if (p->timeout_ms > TIMEOUT_MAX_MS)
-			unpack_refuse(u, ERR_MALFORMED);
+		probe->timeout_ms = unpack_u32(u);
+		if (probe->timeout_ms > TIMEOUT_MAX_MS)
+			unpack_fail(u, ERR_MALFORMED);
 	}
-	p->placed = type == MESSAGE_ACK && n > least;
-	if (p->placed) {
-		point_get(u, &p->point);
-		least++;
+	probe->has_coordinate = type == MESSAGE_ACK && n > known_fields;
+	if (probe->has_coordinate) {
+		vivaldi_coordinate_decode(u, &probe->coordinate);
+		known_fields++;
 	}
-	unpack_rest(u, n - least);
+	unpack_skip(u, n - known_fields);
 }
 
-static void get_update(struct unpack *u, struct update *out)
+static void decode_update(struct unpack *u, struct member_update *out)
 {
 	uint32_t n = unpack_array(u, 5);
-	uint32_t known = 5;
+	uint32_t known_fields = 5;
 
-	*out = (struct update){0};
+	*out = (struct member_update){0};
 	out->id = unpack_id(u);
 	out->boot = unpack_u64(u);
 	out->incarnation = unpack_u64(u);
 	out->state = unpack_u8(u);
-	out->facts = unpack_u64(u);
+	out->info_digest = unpack_u64(u);
 	bool accused = out->state == MEMBER_SUSPECT || out->state == MEMBER_DEAD;
 	if (accused) {
 		out->accuser = unpack_id(u);
-		known++;
+		known_fields++;
 	}
-	if (out->state == MEMBER_SUSPECT && n > known + 1) {
-		out->accusers = unpack_u16(u);
-		out->closed = unpack_bool(u);
-		known += 2;
+	if (out->state == MEMBER_SUSPECT && n > known_fields + 1) {
+		out->accuser_count = unpack_u16(u);
+		out->port_closed = unpack_bool(u);
+		known_fields += 2;
 	}
 	if (out->state == MEMBER_DEAD) {
-		out->after_ms = unpack_u32(u);
-		out->accusers = unpack_u16(u);
-		known += 2;
+		out->suspected_ms = unpack_u32(u);
+		out->accuser_count = unpack_u16(u);
+		known_fields += 2;
 	}
-	if (n < known || out->state > MEMBER_LEFT || out->incarnation > INCARNATION_MAX ||
+	if (n < known_fields || out->state > MEMBER_LEFT || out->incarnation > INCARNATION_MAX ||
 	    id_is_none(out->id))
-		unpack_refuse(u, ERR_MALFORMED);
-	unpack_rest(u, n < known ? 0 : n - known);
+		unpack_fail(u, ERR_MALFORMED);
+	unpack_skip(u, n < known_fields ? 0 : n - known_fields);
 }
 
-static void get_leave(struct unpack *u, struct leave *l)
+static void decode_leave(struct unpack *u, struct member_leave *leave)
 {
 	uint32_t n = unpack_array(u, 4);
 
-	*l = (struct leave){0};
-	l->id = unpack_id(u);
-	l->boot = unpack_u64(u);
-	l->incarnation = unpack_u64(u);
+	*leave = (struct member_leave){0};
+	leave->id = unpack_id(u);
+	leave->boot = unpack_u64(u);
+	leave->incarnation = unpack_u64(u);
 	struct bytes signature = unpack_bin(u, SIGNATURE_LEN);
-	if (signature.len != SIGNATURE_LEN || l->incarnation > INCARNATION_MAX || id_is_none(l->id))
-		unpack_refuse(u, ERR_MALFORMED);
-	l->signature = signature.at;
-	unpack_rest(u, n - 4);
+	if (signature.len != SIGNATURE_LEN || leave->incarnation > INCARNATION_MAX ||
+	    id_is_none(leave->id))
+		unpack_fail(u, ERR_MALFORMED);
+	leave->signature = signature.data;
+	unpack_skip(u, n - 4);
 }
 
-static void get_digest(struct unpack *u, struct digest *d)
+static void decode_digest(struct unpack *u, struct view_digest *digest)
 {
 	uint32_t n = unpack_array(u, 4);
 
-	*d = (struct digest){0};
-	d->sum = unpack_u64(u);
-	d->version = unpack_u64(u);
-	d->size = unpack_u32(u);
-	d->ask = unpack_bool(u);
-	unpack_rest(u, n - 4);
+	*digest = (struct view_digest){0};
+	digest->sum = unpack_u64(u);
+	digest->version = unpack_u64(u);
+	digest->size = unpack_u32(u);
+	digest->wants_reply = unpack_bool(u);
+	unpack_skip(u, n - 4);
 }
 
-static void get_part(struct unpack *u, struct summary *s)
+static void decode_part(struct unpack *u, struct view_summary *summary)
 {
-	*s = (struct summary){0};
-	s->bits = unpack_u8(u);
-	s->part = unpack_u8(u);
-	if (s->bits > SUMMARY_BITS_MAX || s->part >> s->bits != 0)
-		unpack_refuse(u, ERR_MALFORMED);
+	*summary = (struct view_summary){0};
+	summary->bits = unpack_u8(u);
+	summary->part = unpack_u8(u);
+	if (summary->bits > SUMMARY_BITS_MAX || summary->part >> summary->bits != 0)
+		unpack_fail(u, ERR_MALFORMED);
 }
 
-static void get_summary(struct unpack *u, struct summary *s)
+static void decode_summary(struct unpack *u, struct view_summary *summary)
 {
 	uint32_t n = unpack_array(u, 3);
-	struct update skipped;
+	struct member_update skipped;
 
-	get_part(u, s);
-	s->count = unpack_array(u, 0);
-	s->updates = *u;
-	if (s->count > SUMMARY_MAX)
-		unpack_refuse(u, ERR_TOO_BIG);
-	for (uint32_t i = 0; i < s->count && unpack_err(u) == OK; i++)
-		get_update(u, &skipped);
-	unpack_rest(u, n - 3);
+	decode_part(u, summary);
+	summary->count = unpack_array(u, 0);
+	summary->updates = *u;
+	if (summary->count > SUMMARY_MAX)
+		unpack_fail(u, ERR_TOO_BIG);
+	for (uint32_t i = 0; i < summary->count && unpack_err(u) == OK; i++)
+		decode_update(u, &skipped);
+	unpack_skip(u, n - 3);
 }
 
-static void get_next(struct unpack *u, struct summary *s)
+static void decode_summary_request(struct unpack *u, struct view_summary *summary)
 {
 	uint32_t n = unpack_array(u, 2);
 
-	get_part(u, s);
-	unpack_rest(u, n - 2);
+	decode_part(u, summary);
+	unpack_skip(u, n - 2);
 }
 
-static struct bytes get_bin(struct unpack *u, size_t max, size_t unit)
+static struct bytes decode_bin(struct unpack *u, size_t max, size_t unit)
 {
 	uint32_t n = unpack_array(u, 1);
-	struct bytes b = unpack_bin(u, max);
+	struct bytes bin = unpack_bin(u, max);
 
-	if (b.len == 0 || b.len % unit != 0)
-		unpack_refuse(u, ERR_MALFORMED);
-	unpack_rest(u, n - 1);
-	return b;
+	if (bin.len == 0 || bin.len % unit != 0)
+		unpack_fail(u, ERR_MALFORMED);
+	unpack_skip(u, n - 1);
+	return bin;
 }
 
-static void get_receipt(struct unpack *u, struct receipt *r)
+static void decode_receipt(struct unpack *u, struct query_receipt *receipt)
 {
 	uint32_t n = unpack_array(u, 4);
 
-	*r = (struct receipt){0};
-	r->node = unpack_id(u);
-	r->asker = unpack_id(u);
-	r->boot = unpack_u64(u);
-	r->time = unpack_u64(u);
-	unpack_rest(u, n - 4);
+	*receipt = (struct query_receipt){0};
+	receipt->responder = unpack_id(u);
+	receipt->origin = unpack_id(u);
+	receipt->boot = unpack_u64(u);
+	receipt->lamport_time = unpack_u64(u);
+	unpack_skip(u, n - 4);
 }
 
-static enum message_type known(uint8_t type)
+static enum swim_message_type decode_type(uint8_t type)
 {
-	bool is = type <= MESSAGE_NEXT || (type >= MESSAGE_NOTICE && type <= MESSAGE_RECEIPT);
+	bool is_known = type <= MESSAGE_SUMMARY_REQUEST ||
+			(type >= MESSAGE_USER_EVENT && type <= MESSAGE_QUERY_RECEIPT);
 
-	return is ? (enum message_type)type : MESSAGE_UNKNOWN;
+	return is_known ? (enum swim_message_type)type : MESSAGE_UNKNOWN;
 }
 
 /* One message from the cursor's front; the cursor says what was wrong. */
-static void get(struct unpack *u, struct message *out)
+static void decode_message(struct unpack *u, struct swim_message *out)
 {
-	*out = (struct message){.type = known(u->left.at[0])};
-	u->left = bytes_of(u->left.at + 1, u->left.len - 1);
+	*out = (struct swim_message){.type = decode_type(u->remaining.data[0])};
+	u->remaining = bytes_of(u->remaining.data + 1, u->remaining.len - 1);
 	switch (out->type) {
 	case MESSAGE_PING:
 	case MESSAGE_ACK:
 	case MESSAGE_PING_REQ:
 	case MESSAGE_NACK:
-		get_probing(u, out->type, &out->probing);
+		decode_probe(u, out->type, &out->probe);
 		break;
 	case MESSAGE_UPDATE:
-		get_update(u, &out->update);
+		decode_update(u, &out->update);
 		break;
-	case MESSAGE_FACTS:
-		out->facts = get_bin(u, FACTS_MAX, 1);
+	case MESSAGE_NODE_INFO:
+		out->node_info = decode_bin(u, NODE_INFO_MAX, 1);
 		break;
-	case MESSAGE_ASK:
-		out->ask = get_bin(u, ASK_MAX * ID_LEN, ID_LEN);
+	case MESSAGE_INFO_REQUEST:
+		out->requested_ids = decode_bin(u, INFO_REQUEST_IDS_MAX * ID_LEN, ID_LEN);
 		break;
 	case MESSAGE_LEAVE:
-		get_leave(u, &out->leave);
+		decode_leave(u, &out->leave);
 		break;
 	case MESSAGE_DIGEST:
-		get_digest(u, &out->digest);
+		decode_digest(u, &out->digest);
 		break;
 	case MESSAGE_SUMMARY:
-		get_summary(u, &out->summary);
+		decode_summary(u, &out->summary);
 		break;
-	case MESSAGE_NEXT:
-		get_next(u, &out->summary);
+	case MESSAGE_SUMMARY_REQUEST:
+		decode_summary_request(u, &out->summary);
 		break;
-	case MESSAGE_NOTICE:
-		notice_get(u, &out->notice);
+	case MESSAGE_USER_EVENT:
+		user_event_decode(u, &out->user_event);
 		break;
-	case MESSAGE_RESPONSE:
-		response_get(u, &out->response);
+	case MESSAGE_QUERY_RESPONSE:
+		query_response_decode(u, &out->response);
 		break;
-	case MESSAGE_RECEIPT:
-		get_receipt(u, &out->receipt);
+	case MESSAGE_QUERY_RECEIPT:
+		decode_receipt(u, &out->receipt);
 		break;
 	case MESSAGE_UNKNOWN:
-		unpack_rest(u, unpack_array(u, 0));
+		unpack_skip(u, unpack_array(u, 0));
 		break;
 	}
 }
 
-enum err message_check(struct bytes body)
+enum err message_validate(struct bytes body)
 {
 	struct unpack u;
-	struct message skipped;
+	struct swim_message skipped;
 
 	unpack_init(&u, body);
-	while (unpack_err(&u) == OK && u.left.len > 0)
-		get(&u, &skipped);
+	while (unpack_err(&u) == OK && u.remaining.len > 0)
+		decode_message(&u, &skipped);
 	return unpack_err(&u);
 }
 
-bool message_next(struct bytes *body, struct message *out)
+bool message_next(struct bytes *body, struct swim_message *out)
 {
 	struct unpack u;
 
 	if (body->len == 0)
 		return false;
 	unpack_init(&u, *body);
-	get(&u, out);
-	must(unpack_err(&u) == OK); /* message_check has seen it */
-	*body = u.left;
+	decode_message(&u, out);
+	must(unpack_err(&u) == OK); /* message_validate has seen it */
+	*body = u.remaining;
 	return true;
 }
 
-bool summary_next(struct summary *s, struct update *out)
+bool summary_next(struct view_summary *summary, struct member_update *out)
 {
-	if (s->count == 0)
+	if (summary->count == 0)
 		return false;
-	s->count--;
-	get_update(&s->updates, out);
-	must(unpack_err(&s->updates) == OK);
+	summary->count--;
+	decode_update(&summary->updates, out);
+	must(unpack_err(&summary->updates) == OK);
 	return true;
 }
 
 /* --- writing --- */
 
-static void begin(struct pack *p, struct buffer *to, enum message_type type)
+static void begin_message(struct pack *p, struct buffer *out, enum swim_message_type type)
 {
 	uint8_t byte = (uint8_t)type;
 
 	must(type != MESSAGE_UNKNOWN);
-	pack_init(p, to);
-	p->err = buffer_add(to, bytes_of(&byte, 1));
+	pack_init(p, out);
+	p->err = buffer_append(out, bytes_of(&byte, 1));
 }
 
 /* A message that does not fit whole is not there at all. */
-static enum err end(const struct pack *p, struct buffer *to, size_t began)
+static enum err end_message(const struct pack *p, struct buffer *out, size_t start)
 {
 	enum err err = pack_err(p);
 
-	must(began <= to->len);
+	must(start <= out->len);
 	if (err != OK)
-		to->len = began;
+		out->len = start;
 	return err;
 }
 
-enum err message_put_probing(struct buffer *to, enum message_type type,
-			     const struct probing *probing)
+enum err message_encode_probe(struct buffer *out, enum swim_message_type type,
+			      const struct swim_probe_message *probe)
 {
-	size_t began = to->len;
+	size_t start = out->len;
 	struct pack p;
 
-	must(!probing->placed || type == MESSAGE_ACK);
-	begin(&p, to, type);
-	pack_array(&p, type == MESSAGE_PING_REQ || probing->placed ? 3 : 2);
-	pack_u64(&p, probing->seq);
-	pack_id(&p, probing->target);
+	must(!probe->has_coordinate || type == MESSAGE_ACK);
+	begin_message(&p, out, type);
+	pack_array(&p, type == MESSAGE_PING_REQ || probe->has_coordinate ? 3 : 2);
+	pack_u64(&p, probe->seq);
+	pack_id(&p, probe->target);
 	if (type == MESSAGE_PING_REQ)
-		pack_u64(&p, probing->timeout_ms);
-	if (probing->placed)
-		point_put(&p, &probing->point);
-	return end(&p, to, began);
+		pack_u64(&p, probe->timeout_ms);
+	if (probe->has_coordinate)
+		vivaldi_coordinate_encode(&p, &probe->coordinate);
+	return end_message(&p, out, start);
 }
 
-static void put_update(struct pack *p, const struct update *u)
+static void encode_update(struct pack *p, const struct member_update *update)
 {
-	bool dead = u->state == MEMBER_DEAD;
-	bool accused = dead || u->state == MEMBER_SUSPECT;
+	bool dead = update->state == MEMBER_DEAD;
+	bool accused = dead || update->state == MEMBER_SUSPECT;
 
-	must(u->state <= MEMBER_LEFT);
-	must(u->incarnation <= INCARNATION_MAX);
+	must(update->state <= MEMBER_LEFT);
+	must(update->incarnation <= INCARNATION_MAX);
 	pack_array(p, accused ? 8 : 5);
-	pack_id(p, u->id);
-	pack_u64(p, u->boot);
-	pack_u64(p, u->incarnation);
-	pack_u64(p, u->state);
-	pack_u64(p, u->facts);
+	pack_id(p, update->id);
+	pack_u64(p, update->boot);
+	pack_u64(p, update->incarnation);
+	pack_u64(p, update->state);
+	pack_u64(p, update->info_digest);
 	if (accused)
-		pack_id(p, u->accuser);
+		pack_id(p, update->accuser);
 	if (dead)
-		pack_u64(p, u->after_ms);
+		pack_u64(p, update->suspected_ms);
 	if (accused)
-		pack_u64(p, u->accusers);
+		pack_u64(p, update->accuser_count);
 	if (accused && !dead)
-		pack_bool(p, u->closed);
+		pack_bool(p, update->port_closed);
 }
 
-enum err message_put_update(struct buffer *to, const struct update *u)
+enum err message_encode_update(struct buffer *out, const struct member_update *update)
 {
-	size_t began = to->len;
+	size_t start = out->len;
 	struct pack p;
 
-	begin(&p, to, MESSAGE_UPDATE);
-	put_update(&p, u);
-	return end(&p, to, began);
+	begin_message(&p, out, MESSAGE_UPDATE);
+	encode_update(&p, update);
+	return end_message(&p, out, start);
 }
 
-static enum err put_bin(struct buffer *to, enum message_type type, struct bytes bin)
+static enum err encode_bin(struct buffer *out, enum swim_message_type type, struct bytes bin)
 {
-	size_t began = to->len;
+	size_t start = out->len;
 	struct pack p;
 
 	must(bin.len > 0);
-	begin(&p, to, type);
+	begin_message(&p, out, type);
 	pack_array(&p, 1);
 	pack_bin(&p, bin);
-	return end(&p, to, began);
+	return end_message(&p, out, start);
 }
 
-enum err message_put_facts(struct buffer *to, struct bytes packed)
+enum err message_encode_node_info(struct buffer *out, struct bytes encoded)
 {
-	must(packed.len <= FACTS_MAX);
+	must(encoded.len <= NODE_INFO_MAX);
 
-	return put_bin(to, MESSAGE_FACTS, packed);
+	return encode_bin(out, MESSAGE_NODE_INFO, encoded);
 }
 
-enum err message_put_ask(struct buffer *to, const struct id *ids, uint32_t count)
+enum err message_encode_info_request(struct buffer *out, const struct id *ids, uint32_t count)
 {
-	must(count <= ASK_MAX);
+	must(count <= INFO_REQUEST_IDS_MAX);
 
-	return put_bin(to, MESSAGE_ASK, bytes_of(ids, count * sizeof(*ids)));
+	return encode_bin(out, MESSAGE_INFO_REQUEST, bytes_of(ids, count * sizeof(*ids)));
 }
 
-enum err message_put_leave(struct buffer *to, const struct leave *l)
+enum err message_encode_leave(struct buffer *out, const struct member_leave *leave)
 {
-	size_t began = to->len;
+	size_t start = out->len;
 	struct pack p;
 
-	must(l->incarnation <= INCARNATION_MAX);
-	begin(&p, to, MESSAGE_LEAVE);
+	must(leave->incarnation <= INCARNATION_MAX);
+	begin_message(&p, out, MESSAGE_LEAVE);
 	pack_array(&p, 4);
-	pack_id(&p, l->id);
-	pack_u64(&p, l->boot);
-	pack_u64(&p, l->incarnation);
-	pack_bin(&p, bytes_of(l->signature, SIGNATURE_LEN));
-	return end(&p, to, began);
+	pack_id(&p, leave->id);
+	pack_u64(&p, leave->boot);
+	pack_u64(&p, leave->incarnation);
+	pack_bin(&p, bytes_of(leave->signature, SIGNATURE_LEN));
+	return end_message(&p, out, start);
 }
 
-enum err message_put_digest(struct buffer *to, const struct digest *d)
+enum err message_encode_digest(struct buffer *out, const struct view_digest *digest)
 {
-	size_t began = to->len;
+	size_t start = out->len;
 	struct pack p;
 
-	begin(&p, to, MESSAGE_DIGEST);
+	begin_message(&p, out, MESSAGE_DIGEST);
 	pack_array(&p, 4);
-	pack_u64(&p, d->sum);
-	pack_u64(&p, d->version);
-	pack_u64(&p, d->size);
-	pack_bool(&p, d->ask);
-	return end(&p, to, began);
+	pack_u64(&p, digest->sum);
+	pack_u64(&p, digest->version);
+	pack_u64(&p, digest->size);
+	pack_bool(&p, digest->wants_reply);
+	return end_message(&p, out, start);
 }
 
-static void put_part(struct pack *p, uint8_t bits, uint8_t part)
+static void encode_part(struct pack *p, uint8_t bits, uint8_t part)
 {
 	must(bits <= SUMMARY_BITS_MAX);
 	must(part >> bits == 0);
@@ -370,86 +373,87 @@ static void put_part(struct pack *p, uint8_t bits, uint8_t part)
 	pack_u64(p, part);
 }
 
-enum err message_put_next(struct buffer *to, uint8_t bits, uint8_t part)
+enum err message_encode_summary_request(struct buffer *out, uint8_t bits, uint8_t part)
 {
-	size_t began = to->len;
+	size_t start = out->len;
 	struct pack p;
 
-	begin(&p, to, MESSAGE_NEXT);
+	begin_message(&p, out, MESSAGE_SUMMARY_REQUEST);
 	pack_array(&p, 2);
-	put_part(&p, bits, part);
-	return end(&p, to, began);
+	encode_part(&p, bits, part);
+	return end_message(&p, out, start);
 }
 
-enum err message_put_notice(struct buffer *to, const struct notice *n)
+enum err message_encode_user_event(struct buffer *out, const struct user_event *event)
 {
-	size_t began = to->len;
+	size_t start = out->len;
 	struct pack p;
 
-	begin(&p, to, MESSAGE_NOTICE);
-	notice_put(&p, n);
-	return end(&p, to, began);
+	begin_message(&p, out, MESSAGE_USER_EVENT);
+	user_event_encode(&p, event);
+	return end_message(&p, out, start);
 }
 
-enum err message_put_response(struct buffer *to, const struct response *r)
+enum err message_encode_response(struct buffer *out, const struct query_response *response)
 {
-	size_t began = to->len;
+	size_t start = out->len;
 	struct pack p;
 
-	begin(&p, to, MESSAGE_RESPONSE);
-	response_put(&p, r);
-	return end(&p, to, began);
+	begin_message(&p, out, MESSAGE_QUERY_RESPONSE);
+	query_response_encode(&p, response);
+	return end_message(&p, out, start);
 }
 
-enum err message_put_receipt(struct buffer *to, const struct receipt *r)
+enum err message_encode_receipt(struct buffer *out, const struct query_receipt *receipt)
 {
-	size_t began = to->len;
+	size_t start = out->len;
 	struct pack p;
 
-	begin(&p, to, MESSAGE_RECEIPT);
+	begin_message(&p, out, MESSAGE_QUERY_RECEIPT);
 	pack_array(&p, 4);
-	pack_id(&p, r->node);
-	pack_id(&p, r->asker);
-	pack_u64(&p, r->boot);
-	pack_u64(&p, r->time);
-	return end(&p, to, began);
+	pack_id(&p, receipt->responder);
+	pack_id(&p, receipt->origin);
+	pack_u64(&p, receipt->boot);
+	pack_u64(&p, receipt->lamport_time);
+	return end_message(&p, out, start);
 }
 
-void summary_begin(struct summary_writer *w, struct buffer *to, uint8_t bits, uint8_t part,
+void summary_begin(struct summary_writer *writer, struct buffer *out, uint8_t bits, uint8_t part,
 		   uint32_t count)
 {
 	must(count <= SUMMARY_MAX);
 
-	*w = (struct summary_writer){.to = to, .began = to->len};
-	begin(&w->pack, to, MESSAGE_SUMMARY);
-	pack_array(&w->pack, 3);
-	put_part(&w->pack, bits, part);
-	pack_array(&w->pack, count);
+	*writer = (struct summary_writer){.out = out, .start = out->len};
+	begin_message(&writer->pack, out, MESSAGE_SUMMARY);
+	pack_array(&writer->pack, 3);
+	encode_part(&writer->pack, bits, part);
+	pack_array(&writer->pack, count);
 }
 
-void summary_add(struct summary_writer *w, const struct update *u)
+void summary_add(struct summary_writer *writer, const struct member_update *update)
 {
-	put_update(&w->pack, u);
+	encode_update(&writer->pack, update);
 }
 
-enum err summary_end(struct summary_writer *w)
+enum err summary_end(struct summary_writer *writer)
 {
-	return end(&w->pack, w->to, w->began);
+	return end_message(&writer->pack, writer->out, writer->start);
 }
 
-enum err leave_text(const struct leave *l, struct bytes cluster, struct buffer *out)
+enum err message_leave_signed_bytes(const struct member_leave *leave, struct bytes cluster,
+				    struct buffer *out)
 {
 	uint8_t tail[ID_LEN + 16];
 	enum err err;
 
 	for (uint32_t i = 0; i < ID_LEN; i++)
-		tail[i] = l->id.b[i];
-	put_u64(tail + ID_LEN, l->boot);
-	put_u64(tail + ID_LEN + 8, l->incarnation);
-	err = buffer_add(out, BYTES("witan-leave-1"));
+		tail[i] = leave->id.b[i];
+	put_u64(tail + ID_LEN, leave->boot);
+	put_u64(tail + ID_LEN + 8, leave->incarnation);
+	err = buffer_append(out, BYTES("witan-leave-1"));
 	if (err == OK)
-		err = buffer_add(out, cluster);
+		err = buffer_append(out, cluster);
 	if (err == OK)
-		err = buffer_add(out, bytes_of(tail, sizeof(tail)));
+		err = buffer_append(out, bytes_of(tail, sizeof(tail)));
 	return err;
 }

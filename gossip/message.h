@@ -2,7 +2,7 @@
  *
  * A body is one message after the other, each a type byte and one msgpack array of fixed order. Unknown trailing fields
  * are skipped, so that versions can grow; unknown types are skipped too, and counted by who reads. The body of a frame
- * begins with the view, one byte, which is no part of this. message_check() reads a body whole before the first message
+ * begins with the view, one byte, which is no part of this. message_validate() reads a body whole before the first message
  * of it is believed: a body with one bad byte changes nothing.
  *
  *   PING      1  [seq, target]                          are you there
@@ -39,122 +39,125 @@
 
 #define SUMMARY_BITS_MAX 8u
 
-enum message_type {
+enum swim_message_type {
 	MESSAGE_UNKNOWN,
 	MESSAGE_PING,
 	MESSAGE_ACK,
 	MESSAGE_PING_REQ,
 	MESSAGE_NACK,
 	MESSAGE_UPDATE,
-	MESSAGE_FACTS,
-	MESSAGE_ASK,
+	MESSAGE_NODE_INFO,
+	MESSAGE_INFO_REQUEST,
 	MESSAGE_LEAVE,
 	MESSAGE_DIGEST,
 	MESSAGE_SUMMARY,
-	MESSAGE_NEXT,
-	MESSAGE_NOTICE = 16,
-	MESSAGE_RESPONSE,
-	MESSAGE_RECEIPT,
+	MESSAGE_SUMMARY_REQUEST,
+	MESSAGE_USER_EVENT = 16,
+	MESSAGE_QUERY_RESPONSE,
+	MESSAGE_QUERY_RECEIPT,
 };
 
 /* PING, ACK, PING_REQ, NACK */
-struct probing {
+struct swim_probe_message {
 	uint32_t seq;
 	struct id target;
 	uint32_t timeout_ms; /* PING_REQ: how long we wait */
-	bool placed;         /* ACK: the next is said */
-	struct point point;
+	bool has_coordinate; /* ACK: the next is said */
+	struct vivaldi_coordinate coordinate;
 };
 
 /* A claim: this is what I hold of that member. */
-struct update {
+struct member_update {
 	struct id id;
 	uint64_t boot;
 	uint64_t incarnation;
-	uint8_t state;     /* enum member_state */
-	uint64_t facts;    /* digest */
-	struct id accuser; /* SUSPECT, DEAD: who says so; else none */
-	uint32_t after_ms; /* DEAD: how long it was doubted */
-	uint16_t accusers; /* SUSPECT, DEAD: how many have no answer of it; 0: not said */
-	bool closed;       /* SUSPECT: its machine says that its port is closed */
+	uint8_t state;          /* enum member_state */
+	uint64_t info_digest;   /* digest */
+	struct id accuser;      /* SUSPECT, DEAD: who says so; else none */
+	uint32_t suspected_ms;  /* DEAD: how long it was doubted */
+	uint16_t accuser_count; /* SUSPECT, DEAD: how many have no answer of it; 0: not said */
+	bool port_closed;       /* SUSPECT: its machine says that its port is closed */
 };
 
-struct leave {
+struct member_leave {
 	struct id id;
 	uint64_t boot;
 	uint64_t incarnation;
 	const uint8_t *signature; /* 64 bytes, borrowed */
 };
 
-struct digest {
+struct view_digest {
 	uint64_t sum;
 	uint64_t version;
 	uint32_t size;
-	bool ask;
+	bool wants_reply;
 };
 
-struct summary {
+struct view_summary {
 	uint8_t bits;
 	uint8_t part;
 	uint32_t count;
 	struct unpack updates; /* for summary_next */
 };
 
-struct receipt {
-	struct id node; /* who answered; the others name the query */
-	struct id asker;
+struct query_receipt {
+	struct id responder; /* who answered; the others name the query */
+	struct id origin;
 	uint64_t boot;
-	uint64_t time;
+	uint64_t lamport_time;
 };
 
-struct message {
-	enum message_type type;
+struct swim_message {
+	enum swim_message_type type;
 	union {
-		struct probing probing;
-		struct update update;
-		struct bytes facts;
-		struct bytes ask; /* ids, 16 bytes each */
-		struct leave leave;
-		struct digest digest;
-		struct summary summary; /* NEXT: bits and part only */
-		struct notice notice;
-		struct response response;
-		struct receipt receipt;
+		struct swim_probe_message probe;
+		struct member_update update;
+		struct bytes node_info;
+		struct bytes requested_ids; /* ids, 16 bytes each */
+		struct member_leave leave;
+		struct view_digest digest;
+		struct view_summary summary; /* NEXT: bits and part only */
+		struct user_event user_event;
+		struct query_response response;
+		struct query_receipt receipt;
 	};
 };
 
 /* The whole body, before any of it is believed. */
-MUST_USE enum err message_check(struct bytes body);
+MUST_USE enum err message_validate(struct bytes body);
 /* The next message of a checked body, which is cut from its front; false at its end. */
-bool message_next(struct bytes *body, struct message *out);
+bool message_next(struct bytes *body, struct swim_message *out);
 /* The next update of a summary; false after the last. */
-bool summary_next(struct summary *s, struct update *out);
+bool summary_next(struct view_summary *summary, struct member_update *out);
 
 /* Each appends one message, or leaves `to` as it was and says ERR_FULL. */
-MUST_USE enum err message_put_probing(struct buffer *to, enum message_type type,
-				      const struct probing *p);
-MUST_USE enum err message_put_update(struct buffer *to, const struct update *u);
-MUST_USE enum err message_put_facts(struct buffer *to, struct bytes packed);
-MUST_USE enum err message_put_ask(struct buffer *to, const struct id *ids, uint32_t count);
-MUST_USE enum err message_put_leave(struct buffer *to, const struct leave *l);
-MUST_USE enum err message_put_digest(struct buffer *to, const struct digest *d);
-MUST_USE enum err message_put_next(struct buffer *to, uint8_t bits, uint8_t part);
-MUST_USE enum err message_put_notice(struct buffer *to, const struct notice *n);
-MUST_USE enum err message_put_response(struct buffer *to, const struct response *r);
-MUST_USE enum err message_put_receipt(struct buffer *to, const struct receipt *r);
+MUST_USE enum err message_encode_probe(struct buffer *out, enum swim_message_type type,
+				       const struct swim_probe_message *p);
+MUST_USE enum err message_encode_update(struct buffer *out, const struct member_update *update);
+MUST_USE enum err message_encode_node_info(struct buffer *out, struct bytes encoded);
+MUST_USE enum err message_encode_info_request(struct buffer *out, const struct id *ids,
+					      uint32_t count);
+MUST_USE enum err message_encode_leave(struct buffer *out, const struct member_leave *leave);
+MUST_USE enum err message_encode_digest(struct buffer *out, const struct view_digest *digest);
+MUST_USE enum err message_encode_summary_request(struct buffer *out, uint8_t bits, uint8_t part);
+MUST_USE enum err message_encode_user_event(struct buffer *out, const struct user_event *event);
+MUST_USE enum err message_encode_response(struct buffer *out,
+					  const struct query_response *response);
+MUST_USE enum err message_encode_receipt(struct buffer *out, const struct query_receipt *receipt);
 
 /* A summary is written update by update: begin, `count` times add, end. */
 struct summary_writer {
-	struct buffer *to;
+	struct buffer *out;
 	struct pack pack;
-	size_t began;
+	size_t start;
 };
-void summary_begin(struct summary_writer *w, struct buffer *to, uint8_t bits, uint8_t part,
+void summary_begin(struct summary_writer *writer, struct buffer *out, uint8_t bits, uint8_t part,
 		   uint32_t count);
-void summary_add(struct summary_writer *w, const struct update *u);
-MUST_USE enum err summary_end(struct summary_writer *w);
+void summary_add(struct summary_writer *writer, const struct member_update *update);
+MUST_USE enum err summary_end(struct summary_writer *writer);
 
 /* What a leaver signs: "witan-leave-1" | cluster | id | boot | incarnation, appended to `out`. */
-MUST_USE enum err leave_text(const struct leave *l, struct bytes cluster, struct buffer *out);
+MUST_USE enum err message_leave_signed_bytes(const struct member_leave *leave, struct bytes cluster,
+					     struct buffer *out);
 
 #endif

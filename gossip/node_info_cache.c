@@ -7,215 +7,225 @@
 #include "core/base/limits.h"
 #include "core/base/must.h"
 
-#define ROOM_FIRST 8u
-#define CHAIN_MEAN 4u  /* looked up only when somebody is met: memory counts for more */
-#define BREEDS     32u /* some zones, and two versions while a cluster is upgraded */
+#define INITIAL_CAPACITY 8u
+#define LOAD_FACTOR      4u  /* looked up only when somebody is met: memory counts for more */
+#define SHARED_SLOTS     32u /* some zones, and two versions while a cluster is upgraded */
 
 /* Where it stands and how it was set up. */
-struct breed {
+struct shared_attributes {
 	uint32_t refs;
 	uint8_t fingerprint[16];
 	char text[]; /* zone, version; each with its end */
 };
 
 /* Chains, by id and digest: a member has one card, or for a moment two when its tags change. */
-struct cards {
-	struct card **chain;
-	uint32_t room; /* a power of two, or 0 */
+struct node_info_cache {
+	struct cached_node_info **buckets;
+	uint32_t capacity; /* a power of two, or 0 */
 	uint32_t count;
-	struct breed *breed[BREEDS]; /* the newest; older ones live on, and are not found again */
-	uint32_t bred;               /* a running number */
+	struct shared_attributes
+		*shared[SHARED_SLOTS]; /* the newest; older ones live on, and are not found again */
+	uint32_t shared_cursor;        /* a running number */
 };
 
-struct cards *cards_open(void)
+struct node_info_cache *node_info_cache_open(void)
 {
-	struct cards *c = calloc(1, sizeof(*c));
+	struct node_info_cache *cache = calloc(1, sizeof(*cache));
 
-	must(c != NULL);
-	return c;
+	must(cache != NULL);
+	return cache;
 }
 
-void cards_close(struct cards *c)
+void node_info_cache_close(struct node_info_cache *cache)
 {
-	if (c == NULL)
+	if (cache == NULL)
 		return;
-	must(c->count == 0);
-	free(c->chain);
-	free(c);
+	must(cache->count == 0);
+	free(cache->buckets);
+	free(cache);
 }
 
 /* --- two texts, one behind the other --- */
 
-static const char *second(const char *texts)
+static const char *pair_second(const char *pair)
 {
-	return texts + strlen(texts) + 1;
+	return pair + strlen(pair) + 1;
 }
 
-static size_t texts_size(const char *a, const char *b)
+static size_t pair_size(const char *a, const char *b)
 {
 	return strlen(a) + strlen(b) + 2;
 }
 
-static void texts_put(char *to, const char *a, const char *b)
+static void pair_store(char *to, const char *a, const char *b)
 {
 	memcpy(to, a, strlen(a) + 1);
 	memcpy(to + strlen(a) + 1, b, strlen(b) + 1);
 }
 
-static void texts_get(const char *from, char *a, char *b)
+static void pair_load(const char *from, char *a, char *b)
 {
 	memcpy(a, from, strlen(from) + 1);
-	memcpy(b, second(from), strlen(second(from)) + 1);
+	memcpy(b, pair_second(from), strlen(pair_second(from)) + 1);
 }
 
 /* --- what many have in common --- */
 
-static bool is_of(const struct breed *b, const struct facts *f)
+static bool shared_matches(const struct shared_attributes *shared, const struct node_info *info)
 {
-	return memcmp(b->fingerprint, f->fingerprint, sizeof(b->fingerprint)) == 0 &&
-	       strcmp(b->text, f->zone) == 0 && strcmp(second(b->text), f->version) == 0;
+	return memcmp(shared->fingerprint, info->fingerprint, sizeof(shared->fingerprint)) == 0 &&
+	       strcmp(shared->text, info->zone) == 0 &&
+	       strcmp(pair_second(shared->text), info->version) == 0;
 }
 
-static struct breed *breed_keep(struct cards *c, const struct facts *f)
+static struct shared_attributes *intern_shared(struct node_info_cache *cache,
+					       const struct node_info *info)
 {
-	for (uint32_t i = 0; i < BREEDS; i++) {
-		if (c->breed[i] == NULL || !is_of(c->breed[i], f))
+	for (uint32_t i = 0; i < SHARED_SLOTS; i++) {
+		if (cache->shared[i] == NULL || !shared_matches(cache->shared[i], info))
 			continue;
-		c->breed[i]->refs++;
-		return c->breed[i];
+		cache->shared[i]->refs++;
+		return cache->shared[i];
 	}
-	struct breed *b = malloc(sizeof(*b) + texts_size(f->zone, f->version));
-	must(b != NULL);
-	b->refs = 1;
-	memcpy(b->fingerprint, f->fingerprint, sizeof(b->fingerprint));
-	texts_put(b->text, f->zone, f->version);
-	c->breed[c->bred++ % BREEDS] = b;
-	return b;
+	struct shared_attributes *shared =
+		malloc(sizeof(*shared) + pair_size(info->zone, info->version));
+	must(shared != NULL);
+	shared->refs = 1;
+	memcpy(shared->fingerprint, info->fingerprint, sizeof(shared->fingerprint));
+	pair_store(shared->text, info->zone, info->version);
+	cache->shared[cache->shared_cursor++ % SHARED_SLOTS] = shared;
+	return shared;
 }
 
-static void breed_drop(struct cards *c, struct breed *b)
+static void release_shared(struct node_info_cache *cache, struct shared_attributes *shared)
 {
-	must(b->refs > 0);
-	if (--b->refs > 0)
+	must(shared->refs > 0);
+	if (--shared->refs > 0)
 		return;
-	for (uint32_t i = 0; i < BREEDS; i++)
-		if (c->breed[i] == b)
-			c->breed[i] = NULL;
-	free(b);
+	for (uint32_t i = 0; i < SHARED_SLOTS; i++)
+		if (cache->shared[i] == shared)
+			cache->shared[i] = NULL;
+	free(shared);
 }
 
 /* --- cards --- */
 
 /* Where the way to a card of this name begins. */
-static struct card **chain_of(const struct cards *c, struct id id, uint64_t digest)
+static struct cached_node_info **bucket_for(const struct node_info_cache *cache, struct id id,
+					    uint64_t digest)
 {
 	uint64_t hash = (id_hash(id) ^ digest) * 0x9e3779b97f4a7c15u;
 
-	must(c->room > 0);
-	return &c->chain[(uint32_t)(hash >> 32) & (c->room - 1)];
+	must(cache->capacity > 0);
+	return &cache->buckets[(uint32_t)(hash >> 32) & (cache->capacity - 1)];
 }
 
-static void hang(struct cards *c, struct card *card)
+static void insert(struct node_info_cache *cache, struct cached_node_info *entry)
 {
-	struct card **chain = chain_of(c, card->id, card->digest);
+	struct cached_node_info **bucket = bucket_for(cache, entry->id, entry->digest);
 
-	card->next = *chain;
-	*chain = card;
-	c->count++;
+	entry->next = *bucket;
+	*bucket = entry;
+	cache->count++;
 }
 
-static void grow(struct cards *c)
+static void grow(struct node_info_cache *cache)
 {
-	struct cards wider = *c;
+	struct node_info_cache grown = *cache;
 
-	wider.room = c->room == 0 ? ROOM_FIRST : 2 * c->room;
-	wider.count = 0;
-	wider.chain = calloc(wider.room, sizeof(struct card *));
-	must(wider.chain != NULL);
-	for (uint32_t i = 0; i < c->room; i++) {
-		for (struct card *card = c->chain[i], *next; card != NULL; card = next) {
-			next = card->next;
-			hang(&wider, card);
+	grown.capacity = cache->capacity == 0 ? INITIAL_CAPACITY : 2 * cache->capacity;
+	grown.count = 0;
+	grown.buckets = calloc(grown.capacity, sizeof(struct cached_node_info *));
+	must(grown.buckets != NULL);
+	for (uint32_t i = 0; i < cache->capacity; i++) {
+		for (struct cached_node_info *entry = cache->buckets[i], *next; entry != NULL;
+		     entry = next) {
+			next = entry->next;
+			insert(&grown, entry);
 		}
 	}
-	must(wider.count == c->count);
-	free(c->chain);
-	*c = wider;
+	must(grown.count == cache->count);
+	free(cache->buckets);
+	*cache = grown;
 }
 
-struct card *card_find(struct cards *c, struct id id, uint64_t digest)
+struct cached_node_info *node_info_cache_acquire(struct node_info_cache *cache, struct id id,
+						 uint64_t digest)
 {
-	struct card *card = c->room == 0 ? NULL : *chain_of(c, id, digest);
+	struct cached_node_info *entry =
+		cache->capacity == 0 ? NULL : *bucket_for(cache, id, digest);
 
-	while (card != NULL && (card->digest != digest || !id_same(card->id, id)))
-		card = card->next;
-	if (card == NULL)
+	while (entry != NULL && (entry->digest != digest || !id_equal(entry->id, id)))
+		entry = entry->next;
+	if (entry == NULL)
 		return NULL;
-	must(card->refs > 0);
-	card->refs++;
-	return card;
+	must(entry->refs > 0);
+	entry->refs++;
+	return entry;
 }
 
-struct card *card_keep(struct cards *c, const struct facts *facts)
+struct cached_node_info *node_info_cache_intern(struct node_info_cache *cache,
+						const struct node_info *info)
 {
-	uint64_t digest = facts_digest(facts);
-	struct card *card = card_find(c, facts->id, digest);
+	uint64_t digest = node_info_digest(info);
+	struct cached_node_info *entry = node_info_cache_acquire(cache, info->id, digest);
 
-	if (card != NULL)
-		return card;
-	card = malloc(offsetof(struct card, text) + texts_size(facts->name, facts->labels));
-	must(card != NULL);
-	card->breed = breed_keep(c, facts);
-	card->digest = digest;
-	card->boot = facts->boot;
-	card->tags = facts->tags;
-	card->id = facts->id;
-	card->addr = facts->addr;
-	card->refs = 1;
-	memcpy(card->key, facts->key, sizeof(card->key));
-	memcpy(card->machine, facts->machine, sizeof(card->machine));
-	memcpy(card->signature, facts->signature, sizeof(card->signature));
-	card->roles = facts->roles;
-	texts_put(card->text, facts->name, facts->labels);
+	if (entry != NULL)
+		return entry;
+	entry = malloc(offsetof(struct cached_node_info, text) +
+		       pair_size(info->name, info->labels));
+	must(entry != NULL);
+	entry->shared = intern_shared(cache, info);
+	entry->digest = digest;
+	entry->boot = info->boot;
+	entry->revision = info->revision;
+	entry->id = info->id;
+	entry->addr = info->addr;
+	entry->refs = 1;
+	memcpy(entry->public_key, info->public_key, sizeof(entry->public_key));
+	memcpy(entry->machine_hash, info->machine_hash, sizeof(entry->machine_hash));
+	memcpy(entry->signature, info->signature, sizeof(entry->signature));
+	entry->roles = info->roles;
+	pair_store(entry->text, info->name, info->labels);
 
-	must(c->count < CARDS_MAX);
-	if (c->count == CHAIN_MEAN * c->room)
-		grow(c);
-	hang(c, card);
-	return card;
+	must(cache->count < NODE_INFO_CACHE_MAX);
+	if (cache->count == LOAD_FACTOR * cache->capacity)
+		grow(cache);
+	insert(cache, entry);
+	return entry;
 }
 
-void card_drop(struct cards *c, struct card *card)
+void node_info_cache_release(struct node_info_cache *cache, struct cached_node_info *entry)
 {
-	if (card == NULL)
+	if (entry == NULL)
 		return;
-	must(card->refs > 0);
-	if (--card->refs > 0)
+	must(entry->refs > 0);
+	if (--entry->refs > 0)
 		return;
-	struct card **at = chain_of(c, card->id, card->digest);
-	while (*at != card) {
-		must(*at != NULL);
-		at = &(*at)->next;
+	struct cached_node_info **link = bucket_for(cache, entry->id, entry->digest);
+	while (*link != entry) {
+		must(*link != NULL);
+		link = &(*link)->next;
 	}
-	*at = card->next;
-	c->count--;
-	breed_drop(c, card->breed);
-	free(card);
+	*link = entry->next;
+	cache->count--;
+	release_shared(cache, entry->shared);
+	free(entry);
 }
 
-void card_facts(const struct card *card, struct facts *out)
+void node_info_cache_expand(const struct cached_node_info *entry, struct node_info *out)
 {
-	*out = (struct facts){
-		.id = card->id,
-		.boot = card->boot,
-		.tags = card->tags,
-		.addr = card->addr,
-		.roles = card->roles,
+	*out = (struct node_info){
+		.id = entry->id,
+		.boot = entry->boot,
+		.revision = entry->revision,
+		.addr = entry->addr,
+		.roles = entry->roles,
 	};
-	memcpy(out->key, card->key, sizeof(out->key));
-	memcpy(out->machine, card->machine, sizeof(out->machine));
-	memcpy(out->fingerprint, card->breed->fingerprint, sizeof(out->fingerprint));
-	memcpy(out->signature, card->signature, sizeof(out->signature));
-	texts_get(card->text, out->name, out->labels);
-	texts_get(card->breed->text, out->zone, out->version);
+	memcpy(out->public_key, entry->public_key, sizeof(out->public_key));
+	memcpy(out->machine_hash, entry->machine_hash, sizeof(out->machine_hash));
+	memcpy(out->fingerprint, entry->shared->fingerprint, sizeof(out->fingerprint));
+	memcpy(out->signature, entry->signature, sizeof(out->signature));
+	pair_load(entry->text, out->name, out->labels);
+	pair_load(entry->shared->text, out->zone, out->version);
 }

@@ -10,35 +10,39 @@
 
 #include "core/proto/node_info.h"
 
-struct breed;
+struct shared_attributes;
 
-struct card {
-	struct card *next; /* in its chain */
-	struct breed *breed;
-	uint64_t digest; /* facts_digest */
+struct cached_node_info {
+	struct cached_node_info *next; /* in its chain */
+	struct shared_attributes *shared;
+	uint64_t digest; /* node_info_digest */
 	uint64_t boot;
-	uint64_t tags;
+	uint64_t revision;
 	struct id id;
 	struct addr addr; /* port P */
 	uint32_t refs;
-	uint8_t key[32];
-	uint8_t machine[16];
+	uint8_t public_key[32];
+	uint8_t machine_hash[16];
 	uint8_t signature[64];
 	uint8_t roles;
 	char text[]; /* name, labels; each with its end */
 };
 
-struct cards;
+struct node_info_cache;
 
-struct cards *cards_open(void);
-void cards_close(struct cards *c); /* takes NULL; every card must have been dropped */
+struct node_info_cache *node_info_cache_open(void);
+void node_info_cache_close(
+	struct node_info_cache *cache); /* takes NULL; every card must have been dropped */
 
 /* A new hold on a card of exactly this digest; NULL when there is none. */
-struct card *card_find(struct cards *c, struct id id, uint64_t digest);
+struct cached_node_info *node_info_cache_acquire(struct node_info_cache *cache, struct id id,
+						 uint64_t digest);
 /* A new hold on a card with these facts, made when there is none. The signature has been checked. */
-struct card *card_keep(struct cards *c, const struct facts *facts);
-void card_drop(struct cards *c, struct card *card); /* takes NULL */
+struct cached_node_info *node_info_cache_intern(struct node_info_cache *cache,
+						const struct node_info *info);
+void node_info_cache_release(struct node_info_cache *cache,
+			     struct cached_node_info *entry); /* takes NULL */
 
-void card_facts(const struct card *card, struct facts *out);
+void node_info_cache_expand(const struct cached_node_info *entry, struct node_info *out);
 
 #endif

@@ -6,99 +6,101 @@
 #include "core/base/must.h"
 #include "core/proto/node_info.h"
 
-void newcomers_init(struct newcomers *n)
+void pending_members_init(struct pending_members *table)
 {
-	*n = (struct newcomers){0};
-	table_init(&n->by_id, NEWCOMERS_MAX);
+	*table = (struct pending_members){0};
+	id_map_init(&table->by_id, PENDING_MEMBERS_MAX);
 }
 
-static void forget_all(struct newcomers *n)
+static void release_memory(struct pending_members *table)
 {
-	free(n->at);
-	table_fini(&n->by_id);
-	newcomers_init(n);
+	free(table->entries);
+	id_map_fini(&table->by_id);
+	pending_members_init(table);
 }
 
-void newcomers_fini(struct newcomers *n)
+void pending_members_fini(struct pending_members *table)
 {
-	for (uint32_t i = 0; i < n->count; i++)
-		free(n->at[i].facts);
-	forget_all(n);
+	for (uint32_t i = 0; i < table->count; i++)
+		free(table->entries[i].info);
+	release_memory(table);
 }
 
-struct newcomer *newcomers_find(struct newcomers *n, struct id id)
+struct pending_member *pending_members_find(struct pending_members *table, struct id id)
 {
-	uint32_t at = table_find(&n->by_id, id);
+	uint32_t index = id_map_find(&table->by_id, id);
 
-	must(at == TABLE_NONE || at < n->count);
-	return at == TABLE_NONE ? NULL : &n->at[at];
+	must(index == ID_MAP_NONE || index < table->count);
+	return index == ID_MAP_NONE ? NULL : &table->entries[index];
 }
 
-struct newcomer *newcomers_by_token(struct newcomers *n, uint64_t token)
+struct pending_member *pending_members_find_by_token(struct pending_members *table, uint64_t token)
 {
 	must(token != 0);
 
-	for (uint32_t i = 0; i < n->count; i++)
-		if (n->at[i].token == token)
-			return &n->at[i];
+	for (uint32_t i = 0; i < table->count; i++)
+		if (table->entries[i].verify_token == token)
+			return &table->entries[i];
 	return NULL;
 }
 
-static struct newcomer *place_new(struct newcomers *n, struct id id)
+static struct pending_member *append_entry(struct pending_members *table, struct id id)
 {
-	if (n->count == NEWCOMERS_MAX)
+	if (table->count == PENDING_MEMBERS_MAX)
 		return NULL;
-	if (n->count == n->room) {
-		n->room = n->room == 0 ? 4 : 2 * n->room;
-		n->at = realloc(n->at, n->room * sizeof(*n->at));
-		must(n->at != NULL);
+	if (table->count == table->capacity) {
+		table->capacity = table->capacity == 0 ? 4 : 2 * table->capacity;
+		table->entries = realloc(table->entries, table->capacity * sizeof(*table->entries));
+		must(table->entries != NULL);
 	}
-	enum err err = table_add(&n->by_id, id, n->count);
+	enum err err = id_map_add(&table->by_id, id, table->count);
 	must(err == OK);
-	return &n->at[n->count++];
+	return &table->entries[table->count++];
 }
 
-static bool is_newer(const struct update *a, const struct update *b)
+static bool is_newer(const struct member_update *a, const struct member_update *b)
 {
 	return a->boot > b->boot || (a->boot == b->boot && a->incarnation > b->incarnation);
 }
 
-struct newcomer *newcomers_want(struct newcomers *n, const struct update *claim,
-				const struct source *source)
+struct pending_member *pending_members_add(struct pending_members *table,
+					   const struct member_update *update,
+					   const struct swim_sender *sender)
 {
-	struct newcomer *x = newcomers_find(n, claim->id);
+	struct pending_member *entry = pending_members_find(table, update->id);
 
-	if (x == NULL) {
-		x = place_new(n, claim->id);
-		if (x == NULL)
+	if (entry == NULL) {
+		entry = append_entry(table, update->id);
+		if (entry == NULL)
 			return NULL;
-	} else if (!is_newer(claim, &x->claim)) {
-		return x;
-	} else if (claim->facts == x->claim.facts && claim->boot == x->claim.boot) {
-		x->claim = *claim;
-		return x;
+	} else if (!is_newer(update, &entry->update)) {
+		return entry;
+	} else if (update->info_digest == entry->update.info_digest &&
+		   update->boot == entry->update.boot) {
+		entry->update = *update;
+		return entry;
 	} else {
-		free(x->facts);
+		free(entry->info);
 	}
-	*x = (struct newcomer){.claim = *claim, .source = *source};
-	return x;
+	*entry = (struct pending_member){.update = *update, .sender = *sender};
+	return entry;
 }
 
-void newcomers_drop(struct newcomers *n, struct id id)
+void pending_members_remove(struct pending_members *table, struct id id)
 {
-	uint32_t at = table_take(&n->by_id, id);
+	uint32_t index = id_map_remove(&table->by_id, id);
 
-	if (at == TABLE_NONE)
+	if (index == ID_MAP_NONE)
 		return;
-	must(at < n->count);
-	free(n->at[at].facts);
-	n->count--;
-	if (at < n->count) {
-		n->at[at] = n->at[n->count];
-		table_take(&n->by_id, n->at[at].claim.id);
-		enum err err = table_add(&n->by_id, n->at[at].claim.id, at);
+	must(index < table->count);
+	free(table->entries[index].info);
+	table->count--;
+	if (index < table->count) {
+		table->entries[index] = table->entries[table->count];
+		id_map_remove(&table->by_id, table->entries[index].update.id);
+		enum err err = id_map_add(&table->by_id, table->entries[index].update.id, index);
 		must(err == OK);
 	}
-	if (n->count == 0)
-		forget_all(n);
+	if (table->count == 0)
+		release_memory(table);
 }

@@ -9,118 +9,119 @@
 
 #define FORMAT 1u
 
-void past_fini(struct past *p)
+void saved_view_fini(struct saved_view *saved)
 {
-	free(p->known);
-	*p = (struct past){0};
+	free(saved->peers);
+	*saved = (struct saved_view){0};
 }
 
-static void make_room(struct past *p)
+static void alloc_peers(struct saved_view *saved)
 {
-	if (p->known == NULL)
-		p->known = malloc(KNOWN_MAX * sizeof(*p->known));
-	must(p->known != NULL);
+	if (saved->peers == NULL)
+		saved->peers = malloc(SAVED_PEERS_MAX * sizeof(*saved->peers));
+	must(saved->peers != NULL);
 }
 
-static void get_known(struct unpack *u, struct past *p)
+static void decode_peers(struct unpack *u, struct saved_view *saved)
 {
 	uint32_t count = unpack_array(u, 0);
 
-	if (count > KNOWN_MAX) {
-		unpack_refuse(u, ERR_TOO_BIG);
+	if (count > SAVED_PEERS_MAX) {
+		unpack_fail(u, ERR_TOO_BIG);
 		return;
 	}
 	if (count > 0)
-		make_room(p);
-	for (; p->count < count; p->count++)
-		p->known[p->count] = unpack_addr(u);
+		alloc_peers(saved);
+	for (; saved->peer_count < count; saved->peer_count++)
+		saved->peers[saved->peer_count] = unpack_addr(u);
 }
 
-enum err past_get(struct bytes file, struct past *out)
+enum err saved_view_decode(struct bytes file, struct saved_view *out)
 {
 	struct unpack u;
 
-	*out = (struct past){0};
+	*out = (struct saved_view){0};
 	unpack_init(&u, file);
-	if (file.len == 0 || file.at[0] != FORMAT)
-		return file.len == 0 ? ERR_SHORT : ERR_VERSION;
-	u.left = bytes_of(file.at + 1, file.len - 1);
+	if (file.len == 0 || file.data[0] != FORMAT)
+		return file.len == 0 ? ERR_TRUNCATED : ERR_VERSION;
+	u.remaining = bytes_of(file.data + 1, file.len - 1);
 	uint32_t n = unpack_array(&u, 3);
-	out->reserved = unpack_u64(&u);
+	out->incarnation_limit = unpack_u64(&u);
 	out->version = unpack_u64(&u);
-	get_known(&u, out);
-	unpack_rest(&u, n - 3);
-	if (out->reserved > INCARNATION_MAX || out->version > INCARNATION_MAX)
-		unpack_refuse(&u, ERR_CORRUPT);
+	decode_peers(&u, out);
+	unpack_skip(&u, n - 3);
+	if (out->incarnation_limit > INCARNATION_MAX || out->version > INCARNATION_MAX)
+		unpack_fail(&u, ERR_CORRUPT);
 	enum err err = unpack_err(&u);
 	if (err != OK)
-		past_fini(out);
+		saved_view_fini(out);
 	return err;
 }
 
-enum err past_put(const struct past *p, struct buffer *out)
+enum err saved_view_encode(const struct saved_view *saved, struct buffer *out)
 {
 	uint8_t format = FORMAT;
 	struct pack pack;
-	enum err err = buffer_add(out, bytes_of(&format, 1));
+	enum err err = buffer_append(out, bytes_of(&format, 1));
 
-	must(p->count <= KNOWN_MAX);
+	must(saved->peer_count <= SAVED_PEERS_MAX);
 	if (err != OK)
 		return err;
 	pack_init(&pack, out);
 	pack_array(&pack, 3);
-	pack_u64(&pack, p->reserved);
-	pack_u64(&pack, p->version);
-	pack_array(&pack, p->count);
-	for (uint32_t i = 0; i < p->count; i++)
-		pack_addr(&pack, p->known[i]);
+	pack_u64(&pack, saved->incarnation_limit);
+	pack_u64(&pack, saved->version);
+	pack_array(&pack, saved->peer_count);
+	for (uint32_t i = 0; i < saved->peer_count; i++)
+		pack_addr(&pack, saved->peers[i]);
 	return pack_err(&pack);
 }
 
 /* --- whom we miss --- */
 
-static void drop(struct past *p, uint32_t at)
+static void remove_peer_at(struct saved_view *saved, uint32_t index)
 {
-	must(at < p->count);
+	must(index < saved->peer_count);
 
-	p->count--;
-	memmove(&p->known[at], &p->known[at + 1], (p->count - at) * sizeof(*p->known));
-	if (p->next > at)
-		p->next--;
+	saved->peer_count--;
+	memmove(&saved->peers[index], &saved->peers[index + 1],
+		(saved->peer_count - index) * sizeof(*saved->peers));
+	if (saved->cursor > index)
+		saved->cursor--;
 }
 
-void past_keep(struct past *p, struct addr addr)
+void saved_view_add_peer(struct saved_view *saved, struct addr addr)
 {
-	for (uint32_t i = 0; i < p->count; i++)
-		if (addr_same(p->known[i], addr))
+	for (uint32_t i = 0; i < saved->peer_count; i++)
+		if (addr_equal(saved->peers[i], addr))
 			return;
-	make_room(p);
-	if (p->count == KNOWN_MAX)
-		drop(p, 0);
-	p->known[p->count++] = addr;
+	alloc_peers(saved);
+	if (saved->peer_count == SAVED_PEERS_MAX)
+		remove_peer_at(saved, 0);
+	saved->peers[saved->peer_count++] = addr;
 }
 
-void past_forget(struct past *p, struct addr addr)
+void saved_view_remove_peer(struct saved_view *saved, struct addr addr)
 {
-	for (uint32_t i = 0; i < p->count; i++)
-		if (addr_same(p->known[i], addr)) {
-			drop(p, i);
+	for (uint32_t i = 0; i < saved->peer_count; i++)
+		if (addr_equal(saved->peers[i], addr)) {
+			remove_peer_at(saved, i);
 			return;
 		}
 }
 
-struct addr past_next(struct past *p)
+struct addr saved_view_next_peer(struct saved_view *saved)
 {
-	must(p->count > 0);
+	must(saved->peer_count > 0);
 
-	if (p->next >= p->count)
-		p->next = 0;
-	return p->known[p->next++];
+	if (saved->cursor >= saved->peer_count)
+		saved->cursor = 0;
+	return saved->peers[saved->cursor++];
 }
 
-void past_found(struct past *p)
+void saved_view_remove_current_peer(struct saved_view *saved)
 {
-	must(p->next > 0);
+	must(saved->cursor > 0);
 
-	drop(p, p->next - 1);
+	remove_peer_at(saved, saved->cursor - 1);
 }

@@ -11,25 +11,25 @@
 #include "core/base/addr.h"
 #include "core/base/bytes.h"
 
-struct past {
-	uint64_t reserved;  /* every incarnation used so far is below */
-	uint64_t version;   /* every `ver` shown so far is at or below */
-	struct addr *known; /* owned */
-	uint32_t count;
-	uint32_t next; /* of `known`, to be tried */
+struct saved_view {
+	uint64_t incarnation_limit; /* every incarnation used so far is below */
+	uint64_t version;           /* every `ver` shown so far is at or below */
+	struct addr *peers;         /* owned */
+	uint32_t peer_count;
+	uint32_t cursor; /* of `known`, to be tried */
 };
 
-void past_fini(struct past *p);
+void saved_view_fini(struct saved_view *saved);
 /* On an error `out` is an empty past. */
-MUST_USE enum err past_get(struct bytes file, struct past *out);
-MUST_USE enum err past_put(const struct past *p, struct buffer *out);
-/* One more to be tried; of more than KNOWN_MAX the oldest goes. */
-void past_keep(struct past *p, struct addr addr);
+MUST_USE enum err saved_view_decode(struct bytes file, struct saved_view *out);
+MUST_USE enum err saved_view_encode(const struct saved_view *saved, struct buffer *out);
+/* One more to be tried; of more than SAVED_PEERS_MAX the oldest goes. */
+void saved_view_add_peer(struct saved_view *saved, struct addr addr);
 /* It left, and is not missed. */
-void past_forget(struct past *p, struct addr addr);
+void saved_view_remove_peer(struct saved_view *saved, struct addr addr);
 /* The next one, all over again. There must be one. */
-struct addr past_next(struct past *p);
-/* The one that past_next() gave last is found. */
-void past_found(struct past *p);
+struct addr saved_view_next_peer(struct saved_view *saved);
+/* The one that saved_view_next_peer() gave last is found. */
+void saved_view_remove_current_peer(struct saved_view *saved);
 
 #endif

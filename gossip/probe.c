@@ -13,70 +13,76 @@
 
 #include <stdlib.h>
 
-#define CHECKERS     3u  /* of those who hear an accusation so many ask for themselves */
-#define NACK_PERCENT 80u /* of the asker's patience (Lifeguard) */
+#define VERIFIER_COUNT 3u  /* of those who hear an accusation so many ask for themselves */
+#define NACK_PERCENT   80u /* of the asker's patience (Lifeguard) */
 
-static void watch(struct swim *s, const struct probe *p)
+static void arm_probe_timer(struct swim *s, const struct probe *probe)
 {
-	timer_at(s, TIMER_ANSWER, p->indirect_us < p->end_us ? p->indirect_us : p->end_us);
+	arm_timer(s, TIMER_PROBE_TIMEOUT,
+		  probe->indirect_us < probe->deadline_us ? probe->indirect_us
+							  : probe->deadline_us);
 }
 
 /* What was answered wakes nobody. */
-static void watch_all(struct swim *s)
+static void rearm_probe_timer(struct swim *s)
 {
-	s->timer[TIMER_ANSWER] = NEVER;
+	s->timers[TIMER_PROBE_TIMEOUT] = NEVER;
 	for (uint32_t i = 0; i < PROBES_MAX; i++)
-		if (s->probe[i].seq != 0)
-			watch(s, &s->probe[i]);
-	for (uint32_t i = 0; s->relay != NULL && i < RELAYS_MAX; i++) {
-		const struct relay *r = &s->relay[i];
+		if (s->probes[i].seq != 0)
+			arm_probe_timer(s, &s->probes[i]);
+	for (uint32_t i = 0; s->relays != NULL && i < RELAYS_MAX; i++) {
+		const struct probe_relay *relay = &s->relays[i];
 
-		if (r->seq != 0)
-			timer_at(s, TIMER_ANSWER, r->nack_us < r->end_us ? r->nack_us : r->end_us);
+		if (relay->seq != 0)
+			arm_timer(s, TIMER_PROBE_TIMEOUT,
+				  relay->nack_us < relay->deadline_us ? relay->nack_us
+								      : relay->deadline_us);
 	}
 }
 
-static uint32_t seq_new(struct swim *s)
+static uint32_t next_seq(struct swim *s)
 {
-	if (++s->seq == 0)
-		s->seq = 1;
-	return s->seq;
+	if (++s->last_seq == 0)
+		s->last_seq = 1;
+	return s->last_seq;
 }
 
-static struct probe *probe_of(struct swim *s, struct id target)
+static struct probe *find_probe(struct swim *s, struct id target)
 {
 	for (uint32_t i = 0; i < PROBES_MAX; i++)
-		if (s->probe[i].seq != 0 && id_same(s->probe[i].target, target))
-			return &s->probe[i];
+		if (s->probes[i].seq != 0 && id_equal(s->probes[i].target, target))
+			return &s->probes[i];
 	return NULL;
 }
 
-static struct probe *probe_free(struct swim *s)
+static struct probe *find_unused_probe(struct swim *s)
 {
 	for (uint32_t i = 0; i < PROBES_MAX; i++)
-		if (s->probe[i].seq == 0)
-			return &s->probe[i];
+		if (s->probes[i].seq == 0)
+			return &s->probes[i];
 	return NULL;
 }
 
-static uint64_t stretch_us(const struct swim *s, uint32_t ms)
+static uint64_t scaled_us(const struct swim *s, uint32_t ms)
 {
-	return uses(s, SWIM_HEALTH) ? health_stretch_us(&s->health, ms) : ms * UINT64_C(1000);
+	return has_feature(s, SWIM_LHA_PROBE) ? health_scale_us(&s->health, ms)
+					      : ms * UINT64_C(1000);
 }
 
 /* Whom we doubt already we ask once a period, and not more often. */
-static uint32_t patience_ms(const struct swim *s, bool again)
+static uint32_t direct_timeout_ms(const struct swim *s, bool is_recheck)
 {
-	return uses(s, SWIM_TRIP) && !again ? trip_patience_ms(&s->trip, s->probe_timeout_ms)
-					    : s->probe_timeout_ms;
+	return has_feature(s, SWIM_ADAPTIVE_TIMEOUT) && !is_recheck
+		       ? rtt_timeout_ms(&s->rtt, s->probe_timeout_ms)
+		       : s->probe_timeout_ms;
 }
 
-static uint32_t under_way(const struct swim *s)
+static uint32_t active_probe_count(const struct swim *s)
 {
 	uint32_t count = 0;
 
 	for (uint32_t i = 0; i < PROBES_MAX; i++)
-		count += s->probe[i].seq != 0;
+		count += s->probes[i].seq != 0;
 	return count;
 }
 
@@ -86,390 +92,402 @@ static uint32_t under_way(const struct swim *s)
  * stands before its ack, and whoever asks for another can hand on both. */
 static void send_ping(struct swim *s, uint32_t slot, uint32_t seq)
 {
-	const struct member *m = members_at(&s->members, slot);
-	struct probing ping = {.seq = seq, .target = m->card->id};
-	struct digest d = {s->members.sum, s->log.version, swim_size(s), true};
-	struct update u = update_of(s, slot);
+	const struct member *member = member_table_at(&s->members, slot);
+	struct swim_probe_message ping = {.seq = seq, .target = member->info->id};
+	struct view_digest digest = {s->members.digest, s->log.version, swim_size(s), true};
+	struct member_update update = swim_make_update(s, slot);
 
 	enum err err = OK;
 
 	packet_begin(s);
-	if (m->state != MEMBER_ALIVE && uses(s, SWIM_BUDDY))
-		err = message_put_update(&s->packet, &u);
+	if (member->state != MEMBER_ALIVE && has_feature(s, SWIM_BUDDY))
+		err = message_encode_update(&s->packet, &update);
 	must(err == OK);
-	err = message_put_probing(&s->packet, MESSAGE_PING, &ping);
+	err = message_encode_probe(&s->packet, MESSAGE_PING, &ping);
 	must(err == OK);
-	err = message_put_digest(&s->packet, &d);
+	err = message_encode_digest(&s->packet, &digest);
 	must(err == OK);
-	packet_send(s, member_addr(s, m));
+	packet_send(s, swim_member_addr(s, member));
 }
 
 /* NULL: it is being asked, or too many are. */
-static struct probe *begin(struct swim *s, uint32_t slot, bool again)
+static struct probe *start_probe(struct swim *s, uint32_t slot, bool is_recheck)
 {
-	const struct member *m = members_at(&s->members, slot);
-	struct probe *p = probe_free(s);
-	uint32_t rest_ms = s->probe_every_ms - s->probe_timeout_ms;
+	const struct member *member = member_table_at(&s->members, slot);
+	struct probe *probe = find_unused_probe(s);
+	uint32_t indirect_ms = s->probe_interval_ms - s->probe_timeout_ms;
 
-	if (p == NULL || probe_of(s, m->card->id) != NULL)
+	if (probe == NULL || find_probe(s, member->info->id) != NULL)
 		return NULL;
-	*p = (struct probe){
-		.seq = seq_new(s),
-		.target = m->card->id,
-		.again = again,
-		.began_us = s->now_us,
-		.indirect_us = s->now_us + stretch_us(s, patience_ms(s, again)),
+	*probe = (struct probe){
+		.seq = next_seq(s),
+		.target = member->info->id,
+		.is_recheck = is_recheck,
+		.started_us = s->now_us,
+		.indirect_us = s->now_us + scaled_us(s, direct_timeout_ms(s, is_recheck)),
 	};
-	p->end_us = p->indirect_us + stretch_us(s, rest_ms);
-	send_ping(s, slot, p->seq);
-	watch(s, p);
-	return p;
+	probe->deadline_us = probe->indirect_us + scaled_us(s, indirect_ms);
+	send_ping(s, slot, probe->seq);
+	arm_probe_timer(s, probe);
+	return probe;
 }
 
 void probe_tick(struct swim *s)
 {
-	uint32_t slot = members_next(&s->members, &s->rng);
+	uint32_t slot = member_table_next_probe(&s->members, &s->rng);
 
-	s->timer[TIMER_PROBE] = NEVER;
+	s->timers[TIMER_PROBE] = NEVER;
 	if (slot == SLOT_NONE)
 		return;
-	begin(s, slot, false);
-	s->timer[TIMER_PROBE] = s->now_us + stretch_us(s, s->probe_every_ms);
+	start_probe(s, slot, false);
+	s->timers[TIMER_PROBE] = s->now_us + scaled_us(s, s->probe_interval_ms);
 }
 
-void probe_check(struct swim *s, uint32_t slot)
+void probe_verify_suspect(struct swim *s, uint32_t slot)
 {
-	if (uses(s, SWIM_CHECK) && rng_below(&s->rng, swim_size(s)) < CHECKERS &&
-	    under_way(s) < PROBES_MAX / 2)
-		begin(s, slot, true);
+	if (has_feature(s, SWIM_VERIFY_SUSPECT) &&
+	    rng_below(&s->rng, swim_size(s)) < VERIFIER_COUNT &&
+	    active_probe_count(s) < PROBES_MAX / 2)
+		start_probe(s, slot, true);
 }
 
-void probe_forget(struct swim *s)
+void probe_cancel_all(struct swim *s)
 {
 	for (uint32_t i = 0; i < PROBES_MAX; i++)
-		s->probe[i].seq = 0;
+		s->probes[i].seq = 0;
 }
 
-static void ask_by_stream(struct swim *s, uint32_t slot, uint32_t seq)
+static void send_stream_ping(struct swim *s, uint32_t slot, uint32_t seq)
 {
-	const struct member *m = members_at(&s->members, slot);
-	struct peer to = {.id = m->card->id, .addr = member_addr(s, m)};
-	struct probing ping = {.seq = seq, .target = m->card->id};
-	struct update u = update_of(s, slot);
+	const struct member *member = member_table_at(&s->members, slot);
+	struct peer to = {.id = member->info->id, .addr = swim_member_addr(s, member)};
+	struct swim_probe_message ping = {.seq = seq, .target = member->info->id};
+	struct member_update update = swim_make_update(s, slot);
 	struct buffer body;
 
-	frame_begin(s, &body);
-	enum err err = message_put_probing(&body, MESSAGE_PING, &ping);
+	swim_frame_begin(s, &body);
+	enum err err = message_encode_probe(&body, MESSAGE_PING, &ping);
 	must(err == OK);
-	if (m->state != MEMBER_ALIVE && uses(s, SWIM_BUDDY))
-		err = message_put_update(&body, &u);
+	if (member->state != MEMBER_ALIVE && has_feature(s, SWIM_BUDDY))
+		err = message_encode_update(&body, &update);
 	must(err == OK);
-	frame_post(s, &to, 0, &body);
+	swim_frame_send(s, &to, 0, &body);
 }
 
 /* Doubted by as many as are wanted: no more witnesses are needed, only one who reaches it. */
-static bool is_settled(const struct member *m)
+static bool is_confirmed_suspect(const struct member *member)
 {
-	return m->state == MEMBER_SUSPECT && suspicion_is_confirmed(m->suspicion);
+	return member->state == MEMBER_SUSPECT && suspicion_is_confirmed(member->suspicion);
 }
 
 /* The next three around the list of all, from anywhere on: who asks again asks others, so that one who reaches both is found. */
-static uint32_t pick_helpers(struct swim *s, struct probe *p, uint32_t target,
-			     uint32_t helper[HELPERS_MAX])
+static uint32_t pick_helpers(struct swim *s, struct probe *probe, uint32_t target,
+			     uint32_t helpers[INDIRECT_PROBES_MAX])
 {
-	const struct slots *all = &s->members.living;
-	uint32_t most = is_settled(members_at(&s->members, target)) ? 1 : HELPERS_MAX;
+	const struct slot_list *live = &s->members.live;
+	uint32_t max = is_confirmed_suspect(member_table_at(&s->members, target))
+			       ? 1
+			       : INDIRECT_PROBES_MAX;
 	uint32_t count = 0;
 
-	if (p->silent == 0)
-		p->asked = (uint32_t)rng_below(&s->rng, all->count);
-	for (uint32_t i = 0; i < all->count && count < most; i++) {
-		uint32_t slot = all->at[p->asked++ % all->count];
+	if (probe->failures == 0)
+		probe->helper_cursor = (uint32_t)rng_below(&s->rng, live->count);
+	for (uint32_t i = 0; i < live->count && count < max; i++) {
+		uint32_t slot = live->slots[probe->helper_cursor++ % live->count];
 
 		if (slot != target)
-			helper[count++] = slot;
+			helpers[count++] = slot;
 	}
 	return count;
 }
 
-static void ask_others(struct swim *s, struct probe *p, uint32_t slot)
+static void send_ping_reqs(struct swim *s, struct probe *probe, uint32_t slot)
 {
-	uint32_t helper[HELPERS_MAX];
-	uint32_t count = pick_helpers(s, p, slot, helper);
-	struct update u = update_of(s, slot);
-	bool doubted = members_at(&s->members, slot)->state != MEMBER_ALIVE;
-	struct probing ask = {
-		.seq = p->seq,
-		.target = p->target,
-		.timeout_ms = (uint32_t)((p->end_us - s->now_us) / 1000),
+	uint32_t helpers[INDIRECT_PROBES_MAX];
+	uint32_t count = pick_helpers(s, probe, slot, helpers);
+	struct member_update update = swim_make_update(s, slot);
+	bool suspected = member_table_at(&s->members, slot)->state != MEMBER_ALIVE;
+	struct swim_probe_message request = {
+		.seq = probe->seq,
+		.target = probe->target,
+		.timeout_ms = (uint32_t)((probe->deadline_us - s->now_us) / 1000),
 	};
 
-	p->nack_us = s->now_us + ask.timeout_ms * UINT64_C(10) * NACK_PERCENT;
+	probe->confirm_after_us = s->now_us + request.timeout_ms * UINT64_C(10) * NACK_PERCENT;
 	for (uint32_t i = 0; i < count; i++) {
-		const struct member *m = members_at(&s->members, helper[i]);
+		const struct member *member = member_table_at(&s->members, helpers[i]);
 
-		p->helper[p->helpers++] = m->card->id;
+		probe->helpers[probe->helper_count++] = member->info->id;
 		packet_begin(s);
 		enum err err = OK;
-		if (doubted && uses(s, SWIM_BUDDY))
-			err = message_put_update(&s->packet, &u);
+		if (suspected && has_feature(s, SWIM_BUDDY))
+			err = message_encode_update(&s->packet, &update);
 		must(err == OK);
-		err = message_put_probing(&s->packet, MESSAGE_PING_REQ, &ask);
+		err = message_encode_probe(&s->packet, MESSAGE_PING_REQ, &request);
 		must(err == OK);
-		packet_send(s, member_addr(s, m));
+		packet_send(s, swim_member_addr(s, member));
 	}
 }
 
 /* A broken stream calls for a probe beside the period, and for one in haste. Another that breaks while there is no answer is
  * the one that we dialled: a machine is there, and nobody on it. */
-void probe_broken(struct swim *s, struct id who)
+void probe_handle_broken_link(struct swim *s, struct id id)
 {
-	uint32_t slot = members_find(&s->members, who);
-	struct probe *p = probe_of(s, who);
-	uint64_t haste_us = (uint64_t)s->probe_timeout_ms * 1000;
+	uint32_t slot = member_table_find(&s->members, id);
+	struct probe *probe = find_probe(s, id);
+	uint64_t timeout_us = (uint64_t)s->probe_timeout_ms * 1000;
 
-	if (slot == SLOT_NONE || slot == s->self || !member_is_here(members_at(&s->members, slot)))
+	if (slot == SLOT_NONE || slot == s->self_slot ||
+	    !member_is_live(member_table_at(&s->members, slot)))
 		return;
-	if (p != NULL) {
-		p->closed = true;
+	if (probe != NULL) {
+		probe->port_closed = true;
 		return;
 	}
-	p = begin(s, slot, false);
-	if (p == NULL)
+	probe = start_probe(s, slot, false);
+	if (probe == NULL)
 		return;
-	p->indirect_us = s->now_us + haste_us / 5;
-	p->end_us = s->now_us + haste_us;
-	watch(s, p);
+	probe->indirect_us = s->now_us + timeout_us / 5;
+	probe->deadline_us = s->now_us + timeout_us;
+	arm_probe_timer(s, probe);
 }
 
 /* --- no answer --- */
 
 /* Whoever is answered by nobody, neither by whom it asks nor by those whom it asks to help, is itself the one that does not
  * hear, and accuses nobody. When nothing at all was heard for as long as the longest suspicion, it is alone. */
-static bool is_heard(struct swim *s, const struct probe *p)
+static bool check_connectivity(struct swim *s, const struct probe *probe)
 {
-	if (!uses(s, SWIM_WITNESS) || p->helpers == 0 || p->nacked != 0)
+	if (!has_feature(s, SWIM_NACK_CONFIRM) || probe->helper_count == 0 || probe->nack_mask != 0)
 		return true;
-	if (s->now_us - s->heard_us >= doubt_now(s).max_ms * UINT64_C(1000))
-		move_alone(s);
+	if (s->now_us - s->last_received_us >=
+	    transition_suspicion_params(s).max_ms * UINT64_C(1000))
+		transition_all_to_dead(s);
 	return false;
 }
 
 /* Whom we accused we go on asking, period after period, so that it hears of it and can refute in time; that it still does
  * not answer is no news of our own health. Half of the probes are kept for everybody else. Who refuted accusation after
  * accusation has a bad line, and each more would be told by all to all: it is asked as many times more before the next. */
-static void failed(struct swim *s, struct probe *p, uint32_t slot)
+static void handle_probe_failure(struct swim *s, struct probe *probe, uint32_t slot)
 {
-	uint32_t nacks = (uint32_t)__builtin_popcount(p->nacked);
-	const struct member *m = members_at(&s->members, slot);
-	uint32_t silent = p->silent + 1, asked = p->asked;
+	uint32_t nacks = (uint32_t)__builtin_popcount(probe->nack_mask);
+	const struct member *member = member_table_at(&s->members, slot);
+	uint32_t failures = probe->failures + 1, helper_cursor = probe->helper_cursor;
 
-	must(nacks <= p->helpers);
-	if (!p->again)
-		health_worse(&s->health, 1 + p->helpers - nacks);
-	p->seq = 0;
-	if (is_heard(s, p) && (p->closed || silent > move_patience(s, m)))
-		move_accuse(s, slot, (uint32_t)__builtin_popcount(p->witness), p->closed);
-	if (member_is_here(m) && uses(s, SWIM_INSIST) && under_way(s) < PROBES_MAX / 2) {
-		p = begin(s, slot, true);
-		must(p != NULL);
-		p->silent = silent;
-		p->asked = asked;
+	must(nacks <= probe->helper_count);
+	if (!probe->is_recheck)
+		health_degrade(&s->health, 1 + probe->helper_count - nacks);
+	probe->seq = 0;
+	if (check_connectivity(s, probe) &&
+	    (probe->port_closed || failures > transition_tolerated_failures(s, member)))
+		transition_probe_failed(s, slot, (uint32_t)__builtin_popcount(probe->confirm_mask),
+					probe->port_closed);
+	if (member_is_live(member) && has_feature(s, SWIM_REPROBE) &&
+	    active_probe_count(s) < PROBES_MAX / 2) {
+		probe = start_probe(s, slot, true);
+		must(probe != NULL);
+		probe->failures = failures;
+		probe->helper_cursor = helper_cursor;
 	}
 }
 
-static void turn_one(struct swim *s, struct probe *p)
+static void advance_probe(struct swim *s, struct probe *probe)
 {
-	uint32_t slot = members_find(&s->members, p->target);
+	uint32_t slot = member_table_find(&s->members, probe->target);
 
-	if (slot == SLOT_NONE || !member_is_here(members_at(&s->members, slot))) {
-		p->seq = 0;
-	} else if (s->now_us >= p->end_us) {
-		failed(s, p, slot);
-	} else if (s->now_us >= p->indirect_us) {
-		p->indirect_us = NEVER;
-		ask_others(s, p, slot);
-		ask_by_stream(s, slot, p->seq);
+	if (slot == SLOT_NONE || !member_is_live(member_table_at(&s->members, slot))) {
+		probe->seq = 0;
+	} else if (s->now_us >= probe->deadline_us) {
+		handle_probe_failure(s, probe, slot);
+	} else if (s->now_us >= probe->indirect_us) {
+		probe->indirect_us = NEVER;
+		send_ping_reqs(s, probe, slot);
+		send_stream_ping(s, slot, probe->seq);
 	}
 }
 
-static void turn_relay(struct swim *s, struct relay *r)
+static void advance_relay(struct swim *s, struct probe_relay *relay)
 {
-	struct probing nack = {.seq = r->their_seq, .target = r->target};
+	struct swim_probe_message nack = {.seq = relay->requester_seq, .target = relay->target};
 
-	if (s->now_us >= r->end_us) {
-		r->seq = 0;
+	if (s->now_us >= relay->deadline_us) {
+		relay->seq = 0;
 		return;
 	}
-	if (s->now_us >= r->nack_us) {
-		r->nack_us = NEVER;
+	if (s->now_us >= relay->nack_us) {
+		relay->nack_us = NEVER;
 		packet_begin(s);
-		enum err err = message_put_probing(&s->packet, MESSAGE_NACK, &nack);
+		enum err err = message_encode_probe(&s->packet, MESSAGE_NACK, &nack);
 		must(err == OK);
-		packet_send(s, r->asker);
+		packet_send(s, relay->requester);
 	}
 }
 
 void probe_turn(struct swim *s)
 {
 	for (uint32_t i = 0; i < PROBES_MAX; i++)
-		if (s->probe[i].seq != 0)
-			turn_one(s, &s->probe[i]);
-	for (uint32_t i = 0; s->relay != NULL && i < RELAYS_MAX; i++)
-		if (s->relay[i].seq != 0)
-			turn_relay(s, &s->relay[i]);
-	watch_all(s);
+		if (s->probes[i].seq != 0)
+			advance_probe(s, &s->probes[i]);
+	for (uint32_t i = 0; s->relays != NULL && i < RELAYS_MAX; i++)
+		if (s->relays[i].seq != 0)
+			advance_relay(s, &s->relays[i]);
+	rearm_probe_timer(s);
 }
 
 /* --- answers, and being asked --- */
 
 /* For another identity at our address we do not answer: it is gone. */
-static void hear_ping(struct swim *s, const struct probing *ping)
+static void handle_ping(struct swim *s, const struct swim_probe_message *ping)
 {
-	struct probing ack = {ping->seq, ping->target, .placed = true, .point = s->stand.point};
+	struct swim_probe_message ack = {ping->seq, ping->target, .has_coordinate = true,
+					 .coordinate = s->vivaldi.coordinate};
 
-	if (id_same(ping->target, s->identity->id))
-		reply_probing(s, MESSAGE_ACK, &ack);
+	if (id_equal(ping->target, s->identity->id))
+		reply_probe(s, MESSAGE_ACK, &ack);
 }
 
-static void relay_answer(struct swim *s, struct relay *r)
+static void forward_ack(struct swim *s, struct probe_relay *relay)
 {
-	struct probing ack = {.seq = r->their_seq, .target = r->target};
+	struct swim_probe_message ack = {.seq = relay->requester_seq, .target = relay->target};
 
 	packet_begin(s);
-	enum err err = message_put_probing(&s->packet, MESSAGE_ACK, &ack);
+	enum err err = message_encode_probe(&s->packet, MESSAGE_ACK, &ack);
 	must(err == OK);
-	packet_send(s, r->asker);
-	r->seq = 0;
+	packet_send(s, relay->requester);
+	relay->seq = 0;
 }
 
-static int helper_of(const struct probe *p, struct id who)
+static int find_helper(const struct probe *probe, struct id id)
 {
-	for (uint32_t i = 0; i < p->helpers; i++)
-		if (id_same(p->helper[i], who))
+	for (uint32_t i = 0; i < probe->helper_count; i++)
+		if (id_equal(probe->helpers[i], id))
 			return (int)i;
 	return -1;
 }
 
 /* An answer to the first ping, and to no other, says how far it is. */
-static void took(struct swim *s, const struct probe *p, const struct probing *ack)
+static void record_rtt(struct swim *s, const struct probe *probe,
+		       const struct swim_probe_message *ack)
 {
-	uint64_t trip_us = s->now_us - p->began_us;
+	uint64_t rtt_us = s->now_us - probe->started_us;
 
-	trip_took(&s->trip, trip_us);
-	if (ack->placed && p->indirect_us != NEVER && !s->reply.to.stream)
-		stand_learn(&s->stand, &ack->point, trip_us);
+	rtt_add_sample(&s->rtt, rtt_us);
+	if (ack->has_coordinate && probe->indirect_us != NEVER && !s->reply.sender.stream)
+		vivaldi_update(&s->vivaldi, &ack->coordinate, rtt_us);
 }
 
-static void hear_ack(struct swim *s, const struct probing *ack)
+static void handle_ack(struct swim *s, const struct swim_probe_message *ack)
 {
-	struct id from = s->reply.to.id;
+	struct id from = s->reply.sender.id;
 
 	for (uint32_t i = 0; i < PROBES_MAX; i++) {
-		struct probe *p = &s->probe[i];
+		struct probe *probe = &s->probes[i];
 
-		if (p->seq == 0 || p->seq != ack->seq || !id_same(p->target, ack->target))
+		if (probe->seq == 0 || probe->seq != ack->seq ||
+		    !id_equal(probe->target, ack->target))
 			continue;
-		if (!id_same(from, p->target) && helper_of(p, from) < 0)
+		if (!id_equal(from, probe->target) && find_helper(probe, from) < 0)
 			continue;
-		p->seq = 0;
-		health_better(&s->health);
-		if (id_same(from, p->target))
-			took(s, p, ack);
+		probe->seq = 0;
+		health_improve(&s->health);
+		if (id_equal(from, probe->target))
+			record_rtt(s, probe, ack);
 	}
-	for (uint32_t i = 0; s->relay != NULL && i < RELAYS_MAX; i++) {
-		struct relay *r = &s->relay[i];
+	for (uint32_t i = 0; s->relays != NULL && i < RELAYS_MAX; i++) {
+		struct probe_relay *relay = &s->relays[i];
 
-		if (r->seq != 0 && r->seq == ack->seq && id_same(r->target, ack->target) &&
-		    id_same(from, r->target))
-			relay_answer(s, r);
+		if (relay->seq != 0 && relay->seq == ack->seq &&
+		    id_equal(relay->target, ack->target) && id_equal(from, relay->target))
+			forward_ack(s, relay);
 	}
-	watch_all(s);
+	rearm_probe_timer(s);
 }
 
-static void hear_nack(struct swim *s, const struct probing *nack)
+static void handle_nack(struct swim *s, const struct swim_probe_message *nack)
 {
-	struct probe *p = probe_of(s, nack->target);
+	struct probe *probe = find_probe(s, nack->target);
 
-	if (p == NULL || p->seq != nack->seq)
+	if (probe == NULL || probe->seq != nack->seq)
 		return;
-	int helper = helper_of(p, s->reply.to.id);
+	int helper = find_helper(probe, s->reply.sender.id);
 	if (helper < 0)
 		return;
-	p->nacked |= (uint8_t)(1u << helper);
-	if (s->now_us >= p->nack_us)
-		p->witness |= (uint8_t)(1u << helper);
-	if (uses(s, SWIM_TRIP) && !p->again && __builtin_popcount(p->witness) == p->helpers) {
-		p->end_us = s->now_us; /* nobody is left to wait for */
-		watch(s, p);
+	probe->nack_mask |= (uint8_t)(1u << helper);
+	if (s->now_us >= probe->confirm_after_us)
+		probe->confirm_mask |= (uint8_t)(1u << helper);
+	if (has_feature(s, SWIM_ADAPTIVE_TIMEOUT) && !probe->is_recheck &&
+	    __builtin_popcount(probe->confirm_mask) == probe->helper_count) {
+		probe->deadline_us = s->now_us; /* nobody is left to wait for */
+		arm_probe_timer(s, probe);
 	}
 }
 
-static struct relay *relay_free(struct swim *s)
+static struct probe_relay *find_unused_relay(struct swim *s)
 {
-	if (s->relay == NULL) {
-		s->relay = calloc(RELAYS_MAX, sizeof(*s->relay));
-		must(s->relay != NULL);
+	if (s->relays == NULL) {
+		s->relays = calloc(RELAYS_MAX, sizeof(*s->relays));
+		must(s->relays != NULL);
 	}
 	for (uint32_t i = 0; i < RELAYS_MAX; i++)
-		if (s->relay[i].seq == 0)
-			return &s->relay[i];
+		if (s->relays[i].seq == 0)
+			return &s->relays[i];
 	return NULL;
 }
 
 /* Only members may send us to others, and only to where we ourselves know the target to be: else one packet to us would
  * make us send one to anywhere. Whoever can not help says so at once, and is at least seen to be well. */
-static void hear_ping_req(struct swim *s, const struct probing *ask)
+static void handle_ping_req(struct swim *s, const struct swim_probe_message *request)
 {
-	uint32_t slot = members_find(&s->members, ask->target);
-	uint32_t asker = members_find(&s->members, s->reply.to.id);
-	struct relay *r = relay_free(s);
+	uint32_t slot = member_table_find(&s->members, request->target);
+	uint32_t requester = member_table_find(&s->members, s->reply.sender.id);
+	struct probe_relay *relay = find_unused_relay(s);
 
-	if (asker == SLOT_NONE || s->reply.to.stream)
+	if (requester == SLOT_NONE || s->reply.sender.stream)
 		return;
-	if (slot == SLOT_NONE || slot == s->self || r == NULL) {
-		reply_probing(s, MESSAGE_NACK, ask);
+	if (slot == SLOT_NONE || slot == s->self_slot || relay == NULL) {
+		reply_probe(s, MESSAGE_NACK, request);
 		return;
 	}
-	uint64_t patience_us = (uint64_t)ask->timeout_ms * 1000;
-	*r = (struct relay){
-		.seq = seq_new(s),
-		.their_seq = ask->seq,
-		.target = ask->target,
-		.asker = s->reply.to.addr,
-		.nack_us = s->now_us + patience_us * NACK_PERCENT / 100,
-		.end_us = s->now_us + patience_us + 1,
+	uint64_t timeout_us = (uint64_t)request->timeout_ms * 1000;
+	*relay = (struct probe_relay){
+		.seq = next_seq(s),
+		.requester_seq = request->seq,
+		.target = request->target,
+		.requester = s->reply.sender.addr,
+		.nack_us = s->now_us + timeout_us * NACK_PERCENT / 100,
+		.deadline_us = s->now_us + timeout_us + 1,
 	};
-	send_ping(s, slot, r->seq);
-	timer_at(s, TIMER_ANSWER, r->nack_us);
+	send_ping(s, slot, relay->seq);
+	arm_timer(s, TIMER_PROBE_TIMEOUT, relay->nack_us);
 }
 
-void probe_hear(struct swim *s, const struct message *m)
+void probe_handle_message(struct swim *s, const struct swim_message *message)
 {
-	switch (m->type) {
+	switch (message->type) {
 	case MESSAGE_PING:
-		hear_ping(s, &m->probing);
+		handle_ping(s, &message->probe);
 		break;
 	case MESSAGE_ACK:
-		hear_ack(s, &m->probing);
+		handle_ack(s, &message->probe);
 		break;
 	case MESSAGE_NACK:
-		hear_nack(s, &m->probing);
+		handle_nack(s, &message->probe);
 		break;
 	case MESSAGE_PING_REQ:
-		hear_ping_req(s, &m->probing);
+		handle_ping_req(s, &message->probe);
 		break;
 	case MESSAGE_UNKNOWN:
 	case MESSAGE_UPDATE:
-	case MESSAGE_FACTS:
-	case MESSAGE_ASK:
+	case MESSAGE_NODE_INFO:
+	case MESSAGE_INFO_REQUEST:
 	case MESSAGE_LEAVE:
 	case MESSAGE_DIGEST:
 	case MESSAGE_SUMMARY:
-	case MESSAGE_NEXT:
-	case MESSAGE_NOTICE:
-	case MESSAGE_RESPONSE:
-	case MESSAGE_RECEIPT:
+	case MESSAGE_SUMMARY_REQUEST:
+	case MESSAGE_USER_EVENT:
+	case MESSAGE_QUERY_RESPONSE:
+	case MESSAGE_QUERY_RECEIPT:
 		never("not a probing message");
 	}
 }

@@ -5,93 +5,101 @@
 
 #include "core/base/must.h"
 
-#define EACH_US   250u    /* the asker hears 4,000 answers a second and no more, */
-#define SHARE     4u      /* unless the window were more than a quarter of the time it waits */
-#define AGAIN_US  250000u /* then twice as long, and so on */
-#define AGAIN_MAX 4u      /* doublings */
+#define WINDOW_PER_MEMBER_US 250u /* the asker hears 4,000 answers a second and no more, */
+#define WINDOW_TIMEOUT_DIVISOR                                                                     \
+	4u /* unless the window were more than a quarter of the time it waits */
+#define RETRY_INITIAL_US    250000u /* then twice as long, and so on */
+#define RETRY_DOUBLINGS_MAX 4u      /* doublings */
 
-void responses_fini(struct responses *r)
+void query_responses_fini(struct query_responses *queue)
 {
-	for (uint32_t i = 0; i < r->count; i++)
-		free(r->at[i].text);
-	free(r->at);
-	*r = (struct responses){0};
+	for (uint32_t i = 0; i < queue->count; i++)
+		free(queue->entries[i].text);
+	free(queue->entries);
+	*queue = (struct query_responses){0};
 }
 
-static void drop(struct responses *r, uint32_t i)
+static void remove_at(struct query_responses *queue, uint32_t i)
 {
-	must(i < r->count);
-	free(r->at[i].text);
-	r->at[i] = r->at[--r->count];
-	if (r->count == 0)
-		responses_fini(r);
+	must(i < queue->count);
+	free(queue->entries[i].text);
+	queue->entries[i] = queue->entries[--queue->count];
+	if (queue->count == 0)
+		query_responses_fini(queue);
 }
 
-bool responses_add(struct responses *r, const struct response *is, uint32_t members,
-		   uint64_t wait_us, struct rng *rng, uint64_t now_us)
+bool query_responses_add(struct query_responses *queue, const struct query_response *response,
+			 uint32_t member_count, uint64_t timeout_us, struct rng *rng,
+			 uint64_t now_us)
 {
-	uint64_t window_us = (uint64_t)members * EACH_US;
+	uint64_t window_us = (uint64_t)member_count * WINDOW_PER_MEMBER_US;
 
-	if (r->count == RESPONSES_MAX)
+	if (queue->count == QUERY_RESPONSES_MAX)
 		return false;
-	if (r->count == r->room) {
-		r->room = r->room ? 2 * r->room : 2;
-		r->at = realloc(r->at, r->room * sizeof(*r->at));
-		must(r->at != NULL);
+	if (queue->count == queue->capacity) {
+		queue->capacity = queue->capacity ? 2 * queue->capacity : 2;
+		queue->entries = realloc(queue->entries, queue->capacity * sizeof(*queue->entries));
+		must(queue->entries != NULL);
 	}
-	if (window_us > wait_us / SHARE)
-		window_us = wait_us / SHARE;
-	struct responding *x = &r->at[r->count++];
-	*x = (struct responding){
-		.is = *is,
-		.next_us = now_us + rng_below(rng, window_us + 1),
-		.end_us = now_us + wait_us,
-		.text = malloc(is->text.len + 1),
+	if (window_us > timeout_us / WINDOW_TIMEOUT_DIVISOR)
+		window_us = timeout_us / WINDOW_TIMEOUT_DIVISOR;
+	struct pending_response *entry = &queue->entries[queue->count++];
+	*entry = (struct pending_response){
+		.response = *response,
+		.next_send_us = now_us + rng_below(rng, window_us + 1),
+		.deadline_us = now_us + timeout_us,
+		.text = malloc(response->payload.len + 1),
 	};
-	must(x->text != NULL);
-	if (is->text.len > 0)
-		memcpy(x->text, is->text.at, is->text.len);
-	x->is.text.at = x->text;
+	must(entry->text != NULL);
+	if (response->payload.len > 0)
+		memcpy(entry->text, response->payload.data, response->payload.len);
+	entry->response.payload.data = entry->text;
 	return true;
 }
 
-const struct response *responses_next(struct responses *r, uint64_t now_us, bool *direct)
+const struct query_response *query_responses_next_due(struct query_responses *queue,
+						      uint64_t now_us, bool *direct)
 {
-	for (uint32_t i = r->count; i > 0; i--) {
-		struct responding *x = &r->at[i - 1];
+	for (uint32_t i = queue->count; i > 0; i--) {
+		struct pending_response *entry = &queue->entries[i - 1];
 
-		if (now_us >= x->end_us) {
-			drop(r, i - 1);
-		} else if (now_us >= x->next_us) {
-			uint32_t doublings = x->sent < AGAIN_MAX ? x->sent : AGAIN_MAX;
+		if (now_us >= entry->deadline_us) {
+			remove_at(queue, i - 1);
+		} else if (now_us >= entry->next_send_us) {
+			uint32_t doublings = entry->transmits < RETRY_DOUBLINGS_MAX
+						     ? entry->transmits
+						     : RETRY_DOUBLINGS_MAX;
 
-			x->next_us = now_us + ((uint64_t)AGAIN_US << doublings);
-			*direct = x->sent++ % 2 == 0;
-			return &x->is;
+			entry->next_send_us = now_us + ((uint64_t)RETRY_INITIAL_US << doublings);
+			*direct = entry->transmits++ % 2 == 0;
+			return &entry->response;
 		}
 	}
 	return NULL;
 }
 
-void responses_arrived(struct responses *r, struct id asker, uint64_t boot, uint64_t time)
+void query_responses_ack(struct query_responses *queue, struct id origin, uint64_t boot,
+			 uint64_t lamport_time)
 {
-	for (uint32_t i = r->count; i > 0; i--) {
-		const struct response *is = &r->at[i - 1].is;
+	for (uint32_t i = queue->count; i > 0; i--) {
+		const struct query_response *response = &queue->entries[i - 1].response;
 
-		if (is->time == time && is->boot == boot && id_same(is->asker, asker))
-			drop(r, i - 1);
+		if (response->lamport_time == lamport_time && response->boot == boot &&
+		    id_equal(response->origin, origin))
+			remove_at(queue, i - 1);
 	}
 }
 
-uint64_t responses_deadline_us(const struct responses *r)
+uint64_t query_responses_deadline_us(const struct query_responses *queue)
 {
-	uint64_t first = UINT64_MAX;
+	uint64_t earliest_us = UINT64_MAX;
 
-	for (uint32_t i = 0; i < r->count; i++) {
-		const struct responding *x = &r->at[i];
-		uint64_t at = x->next_us < x->end_us ? x->next_us : x->end_us;
+	for (uint32_t i = 0; i < queue->count; i++) {
+		const struct pending_response *entry = &queue->entries[i];
+		uint64_t due_us = entry->next_send_us < entry->deadline_us ? entry->next_send_us
+									   : entry->deadline_us;
 
-		first = at < first ? at : first;
+		earliest_us = due_us < earliest_us ? due_us : earliest_us;
 	}
-	return first;
+	return earliest_us;
 }

@@ -10,27 +10,31 @@
 #include "core/base/rng.h"
 #include "core/proto/user_event.h"
 
-struct responding {
-	struct response is;
+struct pending_response {
+	struct query_response response;
 	uint8_t *text; /* its own */
-	uint64_t next_us;
-	uint64_t end_us; /* nobody waits then */
-	uint32_t sent;
+	uint64_t next_send_us;
+	uint64_t deadline_us; /* nobody waits then */
+	uint32_t transmits;
 };
 
-struct responses {
-	struct responding *at;
-	uint32_t count, room;
+struct query_responses {
+	struct pending_response *entries;
+	uint32_t count, capacity;
 };
 
-void responses_fini(struct responses *r); /* zeroed is empty */
+void query_responses_fini(struct query_responses *queue); /* zeroed is empty */
 /* To be sent to somebody who waits for `wait_us` more, and hears from so many others too. False: too many are on their way. */
-bool responses_add(struct responses *r, const struct response *is, uint32_t members,
-		   uint64_t wait_us, struct rng *rng, uint64_t now_us);
+bool query_responses_add(struct query_responses *queue, const struct query_response *response,
+			 uint32_t member_count, uint64_t timeout_us, struct rng *rng,
+			 uint64_t now_us);
 /* The next that is to be sent now, until the next call of another of these; `direct`: not through another. NULL: none. */
-const struct response *responses_next(struct responses *r, uint64_t now_us, bool *direct);
+const struct query_response *query_responses_next_due(struct query_responses *queue,
+						      uint64_t now_us, bool *direct);
 /* It has arrived. */
-void responses_arrived(struct responses *r, struct id asker, uint64_t boot, uint64_t time);
-uint64_t responses_deadline_us(const struct responses *r); /* UINT64_MAX: nothing is on its way */
+void query_responses_ack(struct query_responses *queue, struct id origin, uint64_t boot,
+			 uint64_t lamport_time);
+uint64_t query_responses_deadline_us(
+	const struct query_responses *queue); /* UINT64_MAX: nothing is on its way */
 
 #endif

@@ -2,28 +2,29 @@
 
 #include "core/base/must.h"
 
-#define TRIP_MAX_US 10000000u
+#define SAMPLE_MAX_US 10000000u
 
-void trip_took(struct trip *t, uint64_t us)
+void rtt_add_sample(struct rtt_estimator *rtt, uint64_t elapsed_us)
 {
-	uint32_t took_us = us < TRIP_MAX_US ? (uint32_t)us : TRIP_MAX_US;
+	uint32_t sample_us = elapsed_us < SAMPLE_MAX_US ? (uint32_t)elapsed_us : SAMPLE_MAX_US;
 
-	if (t->mean_us == 0) {
-		*t = (struct trip){took_us + 1, took_us / 2};
+	if (rtt->smoothed_us == 0) {
+		*rtt = (struct rtt_estimator){sample_us + 1, sample_us / 2};
 		return;
 	}
-	uint32_t apart_us = took_us > t->mean_us ? took_us - t->mean_us : t->mean_us - took_us;
-	t->apart_us = (uint32_t)((3 * (uint64_t)t->apart_us + apart_us) / 4);
-	t->mean_us = (uint32_t)((7 * (uint64_t)t->mean_us + took_us) / 8) + 1;
+	uint32_t deviation_us = sample_us > rtt->smoothed_us ? sample_us - rtt->smoothed_us
+							     : rtt->smoothed_us - sample_us;
+	rtt->deviation_us = (uint32_t)((3 * (uint64_t)rtt->deviation_us + deviation_us) / 4);
+	rtt->smoothed_us = (uint32_t)((7 * (uint64_t)rtt->smoothed_us + sample_us) / 8) + 1;
 }
 
-uint32_t trip_patience_ms(const struct trip *t, uint32_t most_ms)
+uint32_t rtt_timeout_ms(const struct rtt_estimator *rtt, uint32_t max_ms)
 {
-	uint64_t ms = ((uint64_t)t->mean_us + 4 * (uint64_t)t->apart_us) / 1000;
-	uint32_t least_ms = most_ms / 5;
+	uint64_t ms = ((uint64_t)rtt->smoothed_us + 4 * (uint64_t)rtt->deviation_us) / 1000;
+	uint32_t min_ms = max_ms / 5;
 
-	must(most_ms > 0);
-	if (t->mean_us == 0 || ms > most_ms)
-		return most_ms;
-	return ms > least_ms ? (uint32_t)ms : least_ms;
+	must(max_ms > 0);
+	if (rtt->smoothed_us == 0 || ms > max_ms)
+		return max_ms;
+	return ms > min_ms ? (uint32_t)ms : min_ms;
 }

@@ -7,14 +7,14 @@
 
 #include <stdint.h>
 
-struct trip {
-	uint32_t mean_us;
-	uint32_t apart_us;
+struct rtt_estimator {
+	uint32_t smoothed_us;
+	uint32_t deviation_us;
 };
 
-void trip_took(struct trip *t, uint64_t us);
+void rtt_add_sample(struct rtt_estimator *rtt, uint64_t elapsed_us);
 /* Never above `most_ms`, which it is as long as nobody has answered, and never below a fifth of that: a machine that is busy
  * is no dead one. */
-uint32_t trip_patience_ms(const struct trip *t, uint32_t most_ms);
+uint32_t rtt_timeout_ms(const struct rtt_estimator *rtt, uint32_t max_ms);
 
 #endif

@@ -4,113 +4,118 @@
 
 #define DEAD_GOSSIP_US 30000000u /* how long the dead are still told what happens: they may hear */
 
-struct addr member_addr(const struct swim *s, const struct member *m)
+struct addr swim_member_addr(const struct swim *s, const struct member *member)
 {
-	return view_addr(s->view, m->card->addr);
+	return view_addr(s->view, member->info->addr);
 }
 
-struct update update_of(const struct swim *s, uint32_t slot)
+struct member_update swim_make_update(const struct swim *s, uint32_t slot)
 {
-	const struct member *m = members_at(&s->members, slot);
-	struct update u = {
-		.id = m->card->id,
-		.boot = m->boot,
-		.incarnation = m->incarnation,
-		.state = m->state,
-		.facts = m->card->digest,
+	const struct member *member = member_table_at(&s->members, slot);
+	struct member_update update = {
+		.id = member->info->id,
+		.boot = member->boot,
+		.incarnation = member->incarnation,
+		.state = member->state,
+		.info_digest = member->info->digest,
 	};
 
-	if (m->state == MEMBER_SUSPECT) {
-		u.accuser = suspicion_last(m->suspicion);
-		u.accusers = (uint16_t)suspicion_accusers(m->suspicion);
-		u.closed = m->suspicion->closed;
-	} else if (m->state == MEMBER_DEAD) {
-		u.accuser = s->identity->id;
-		u.after_ms = m->after_ms;
-		u.accusers = m->accusers > UINT16_MAX ? UINT16_MAX : (uint16_t)m->accusers;
+	if (member->state == MEMBER_SUSPECT) {
+		update.accuser = suspicion_last_accuser(member->suspicion);
+		update.accuser_count = (uint16_t)suspicion_accuser_count(member->suspicion);
+		update.port_closed = member->suspicion->port_closed;
+	} else if (member->state == MEMBER_DEAD) {
+		update.accuser = s->identity->id;
+		update.suspected_ms = member->suspected_ms;
+		update.accuser_count = member->accuser_count > UINT16_MAX
+					       ? UINT16_MAX
+					       : (uint16_t)member->accuser_count;
 	}
-	return u;
+	return update;
 }
 
 /* --- rumors --- */
 
-void spread(struct swim *s, uint32_t slot, enum rumor_kind kind)
+void swim_broadcast(struct swim *s, uint32_t slot, enum broadcast_kind kind)
 {
-	rumor_add(&s->rumors, slot, kind);
-	timer_at(s, TIMER_GOSSIP,
-		 s->now_us + rng_below(&s->rng, (uint64_t)s->gossip_every_ms * 1000));
+	broadcast_queue_add(&s->broadcasts, slot, kind);
+	arm_timer(s, TIMER_GOSSIP,
+		  s->now_us + rng_below(&s->rng, (uint64_t)s->gossip_interval_ms * 1000));
 }
 
 /* Doubts are in no digest. */
-void forget_news(struct swim *s)
+void swim_drop_broadcasts(struct swim *s)
 {
-	for (uint32_t slot = 0; slot < s->rumors.slots && slot < s->members.top; slot++)
-		if (s->members.at[slot].state != MEMBER_SUSPECT)
-			rumor_drop(&s->rumors, slot);
+	for (uint32_t slot = 0; slot < s->broadcasts.slot_capacity && slot < s->members.slot_count;
+	     slot++)
+		if (s->members.entries[slot].state != MEMBER_SUSPECT)
+			broadcast_queue_remove(&s->broadcasts, slot);
 }
 
-static enum err put_state(const struct swim *s, uint32_t slot, struct buffer *to)
+static enum err encode_state(const struct swim *s, uint32_t slot, struct buffer *out)
 {
-	const struct member *m = members_at(&s->members, slot);
-	struct update u = update_of(s, slot);
+	const struct member *member = member_table_at(&s->members, slot);
+	struct member_update update = swim_make_update(s, slot);
 
-	if (m->state != MEMBER_LEFT)
-		return message_put_update(to, &u);
-	must(m->farewell != NULL);
-	struct leave l = {m->card->id, m->boot, m->incarnation, m->farewell->signature};
-	return message_put_leave(to, &l);
+	if (member->state != MEMBER_LEFT)
+		return message_encode_update(out, &update);
+	must(member->leave != NULL);
+	struct member_leave leave = {member->info->id, member->boot, member->incarnation,
+				     member->leave->signature};
+	return message_encode_leave(out, &leave);
 }
 
-enum err put_facts(const struct card *card, struct buffer *to)
+enum err swim_encode_node_info(const struct cached_node_info *cached, struct buffer *out)
 {
-	struct facts facts;
-	struct buffer packed;
+	struct node_info info;
+	struct buffer encoded;
 
-	card_facts(card, &facts);
-	buffer_init(&packed, FACTS_MAX);
-	enum err err = facts_put(&facts, &packed);
+	node_info_cache_expand(cached, &info);
+	buffer_init(&encoded, NODE_INFO_MAX);
+	enum err err = node_info_encode(&info, &encoded);
 	must(err == OK);
-	err = message_put_facts(to, buffer_bytes(&packed));
-	buffer_fini(&packed);
+	err = message_encode_node_info(out, buffer_bytes(&encoded));
+	buffer_fini(&encoded);
 	return err;
 }
 
-static enum err put_member(const struct swim *s, uint32_t slot, bool facts, struct buffer *to)
+static enum err encode_member(const struct swim *s, uint32_t slot, bool with_info,
+			      struct buffer *out)
 {
-	const struct member *m = members_at(&s->members, slot);
-	size_t began = to->len;
-	enum err err = put_state(s, slot, to);
+	const struct member *member = member_table_at(&s->members, slot);
+	size_t start = out->len;
+	enum err err = encode_state(s, slot, out);
 
-	if (err == OK && facts && member_is_here(m))
-		err = put_facts(m->card, to);
+	if (err == OK && with_info && member_is_live(member))
+		err = swim_encode_node_info(member->info, out);
 	if (err != OK)
-		to->len = began;
+		out->len = start;
 	return err;
 }
 
 /* Rumors of one kind, until `until` bytes are used or nothing more fits. */
-static void fill(struct swim *s, enum rumor_kind kind, size_t until)
+static void piggyback(struct swim *s, enum broadcast_kind kind, size_t max_len)
 {
-	uint32_t limit = rumor_limit(swim_size(s));
-	uint32_t misfit[3];
-	uint32_t misfits = 0;
+	uint32_t limit = broadcast_retransmit_limit(swim_size(s));
+	uint32_t skipped[3];
+	uint32_t skipped_count = 0;
 
-	while (misfits < 3 && s->packet.len < until) {
-		uint32_t rumor = rumor_pick(&s->rumors, kind);
-		if (rumor == RUMOR_NONE)
+	while (skipped_count < 3 && s->packet.len < max_len) {
+		uint32_t broadcast = broadcast_queue_pick(&s->broadcasts, kind);
+		if (broadcast == BROADCAST_NONE)
 			break;
-		size_t began = s->packet.len;
-		enum err err = put_member(s, rumor_slot(&s->rumors, rumor), kind == RUMOR_FACTS,
-					  &s->packet);
-		if (err == OK && s->packet.len <= until) {
-			rumor_sent(&s->rumors, rumor, limit);
+		size_t start = s->packet.len;
+		enum err err = encode_member(s, broadcast_queue_slot(&s->broadcasts, broadcast),
+					     kind == BROADCAST_NODE_INFO, &s->packet);
+		if (err == OK && s->packet.len <= max_len) {
+			broadcast_queue_mark_sent(&s->broadcasts, broadcast, limit);
 		} else {
-			s->packet.len = began;
-			misfit[misfits++] = rumor;
+			s->packet.len = start;
+			skipped[skipped_count++] = broadcast;
 		}
 	}
-	for (uint32_t i = 0; i < misfits; i++)
-		rumor_unpick(&s->rumors, misfit[i]);
+	for (uint32_t i = 0; i < skipped_count; i++)
+		broadcast_queue_unpick(&s->broadcasts, skipped[i]);
 }
 
 void packet_begin(struct swim *s)
@@ -121,61 +126,63 @@ void packet_begin(struct swim *s)
 /* Each kind has a third of the room for itself; what one leaves the others may use, deaths before joins. */
 void packet_send(struct swim *s, struct addr to)
 {
-	size_t share = (s->body_max - s->packet.len) / RUMOR_KINDS;
+	size_t share = (s->body_max - s->packet.len) / BROADCAST_KIND_COUNT;
 
 	must(s->packet.len <= s->body_max);
-	if (!rumors_empty(&s->rumors)) {
-		rumor_packet(&s->rumors);
-		for (uint32_t kind = 0; kind < RUMOR_KINDS; kind++)
-			fill(s, kind, s->packet.len + share);
-		for (uint32_t kind = 0; kind < RUMOR_KINDS; kind++)
-			fill(s, kind, s->body_max);
+	if (!broadcast_queue_is_empty(&s->broadcasts)) {
+		broadcast_queue_begin_packet(&s->broadcasts);
+		for (uint32_t kind = 0; kind < BROADCAST_KIND_COUNT; kind++)
+			piggyback(s, kind, s->packet.len + share);
+		for (uint32_t kind = 0; kind < BROADCAST_KIND_COUNT; kind++)
+			piggyback(s, kind, s->body_max);
 	}
 	if (s->packet.len > 0)
-		outbox_datagram(s->out, s->view, to, buffer_bytes(&s->packet));
+		outbox_datagram(s->outbox, s->view, to, buffer_bytes(&s->packet));
 }
 
-static uint32_t recently_dead(struct swim *s)
+static uint32_t pick_recently_dead(struct swim *s)
 {
 	uint32_t slot;
 
-	if (slots_pick(&s->members.gone, &s->rng, SLOT_NONE, &slot, 1) == 0)
+	if (slot_list_sample(&s->members.tombstones, &s->rng, SLOT_NONE, &slot, 1) == 0)
 		return SLOT_NONE;
-	const struct member *m = members_at(&s->members, slot);
-	bool recent = m->state == MEMBER_DEAD && s->now_us - m->since_us < DEAD_GOSSIP_US;
+	const struct member *member = member_table_at(&s->members, slot);
+	bool recent = member->state == MEMBER_DEAD && s->now_us - member->since_us < DEAD_GOSSIP_US;
 	return recent ? slot : SLOT_NONE;
 }
 
 void send_gossip(struct swim *s)
 {
-	uint32_t to[FANOUT + 1];
-	uint32_t count = slots_pick(&s->members.living, &s->rng, SLOT_NONE, to, FANOUT);
+	uint32_t targets[GOSSIP_FANOUT + 1];
+	uint32_t count =
+		slot_list_sample(&s->members.live, &s->rng, SLOT_NONE, targets, GOSSIP_FANOUT);
 
-	s->timer[TIMER_GOSSIP] = NEVER;
-	to[count] = recently_dead(s);
-	count += to[count] != SLOT_NONE;
+	s->timers[TIMER_GOSSIP] = NEVER;
+	targets[count] = pick_recently_dead(s);
+	count += targets[count] != SLOT_NONE;
 	for (uint32_t i = 0; i < count; i++) {
 		packet_begin(s);
-		packet_send(s, member_addr(s, members_at(&s->members, to[i])));
+		packet_send(s, swim_member_addr(s, member_table_at(&s->members, targets[i])));
 	}
-	if (count > 0 && !rumors_empty(&s->rumors))
-		s->timer[TIMER_GOSSIP] = s->now_us + (uint64_t)s->gossip_every_ms * 1000;
+	if (count > 0 && !broadcast_queue_is_empty(&s->broadcasts))
+		s->timers[TIMER_GOSSIP] = s->now_us + (uint64_t)s->gossip_interval_ms * 1000;
 }
 
 /* --- frames --- */
 
-void frame_begin(const struct swim *s, struct buffer *body)
+void swim_frame_begin(const struct swim *s, struct buffer *body)
 {
 	uint8_t view = (uint8_t)s->view;
 
 	buffer_init(body, SYNC_BYTES_MAX);
-	enum err err = buffer_add(body, bytes_of(&view, 1));
+	enum err err = buffer_append(body, bytes_of(&view, 1));
 	must(err == OK);
 }
 
-void frame_post(struct swim *s, const struct peer *to, uint64_t request, struct buffer *body)
+void swim_frame_send(struct swim *s, const struct peer *to, uint64_t request_id,
+		     struct buffer *body)
 {
-	outbox_post(s->out, to, PURPOSE_GOSSIP, FRAME_GOSSIP, request, buffer_bytes(body));
+	outbox_frame(s->outbox, to, PURPOSE_GOSSIP, FRAME_GOSSIP, request_id, buffer_bytes(body));
 	buffer_fini(body);
 }
 
@@ -185,132 +192,135 @@ void frame_post(struct swim *s, const struct peer *to, uint64_t request, struct 
  * number of times: what is left out comes with the next comparison. */
 static void reply_open(struct swim *s)
 {
-	struct reply *r = &s->reply;
+	struct swim_reply *reply = &s->reply;
 
-	if (r->to.stream)
-		frame_begin(s, &r->body);
+	if (reply->sender.stream)
+		swim_frame_begin(s, &reply->body);
 	else
-		buffer_init(&r->body, s->body_max);
+		buffer_init(&reply->body, s->body_max);
 }
 
-void reply_begin(struct swim *s, const struct source *to)
+void reply_begin(struct swim *s, const struct swim_sender *sender)
 {
-	struct reply *r = &s->reply;
+	struct swim_reply *reply = &s->reply;
 
-	r->to = *to;
-	r->sent = 0;
-	r->asks = 0;
+	reply->sender = *sender;
+	reply->packets_sent = 0;
+	reply->info_request_count = 0;
 	reply_open(s);
 }
 
-static bool is_blank(const struct reply *r)
+static bool reply_is_empty(const struct swim_reply *reply)
 {
-	return r->body.len == (r->to.stream ? 1u : 0u);
+	return reply->body.len == (reply->sender.stream ? 1u : 0u);
 }
 
 static void reply_flush(struct swim *s)
 {
-	struct reply *r = &s->reply;
+	struct swim_reply *reply = &s->reply;
 
-	if (is_blank(r)) {
-		buffer_fini(&r->body);
+	if (reply_is_empty(reply)) {
+		buffer_fini(&reply->body);
 		return;
 	}
-	r->sent++;
-	if (r->to.stream) {
-		frame_post(s, &r->to.peer, r->to.request, &r->body);
+	reply->packets_sent++;
+	if (reply->sender.stream) {
+		swim_frame_send(s, &reply->sender.peer, reply->sender.request_id, &reply->body);
 		return;
 	}
 	packet_begin(s);
-	enum err err = buffer_add(&s->packet, buffer_bytes(&r->body));
+	enum err err = buffer_append(&s->packet, buffer_bytes(&reply->body));
 	must(err == OK);
-	packet_send(s, r->to.addr);
-	buffer_fini(&r->body);
+	packet_send(s, reply->sender.addr);
+	buffer_fini(&reply->body);
 }
 
 /* After a message did not fit: true when there is new room, and so another try is worth it. */
-static bool reply_more(struct swim *s, enum err err)
+static bool flush_for_retry(struct swim *s, enum err err)
 {
-	struct reply *r = &s->reply;
+	struct swim_reply *reply = &s->reply;
 
-	if (err == OK || is_blank(r) || r->sent + 1 >= ANSWER_PACKETS_MAX)
+	if (err == OK || reply_is_empty(reply) || reply->packets_sent + 1 >= REPLY_PACKETS_MAX)
 		return false;
 	reply_flush(s);
 	reply_open(s);
 	return true;
 }
 
-static void put_asks(struct swim *s)
+static void flush_info_requests(struct swim *s)
 {
-	struct reply *r = &s->reply;
+	struct swim_reply *reply = &s->reply;
 	uint32_t count = 0;
 
 	/* Facts that came in the same body need not be asked for. */
-	for (uint32_t i = 0; i < r->asks; i++) {
-		struct newcomer *n = newcomers_find(&s->newcomers, r->ask[i]);
+	for (uint32_t i = 0; i < reply->info_request_count; i++) {
+		struct pending_member *pending =
+			pending_members_find(&s->pending, reply->info_requests[i]);
 
-		if (n != NULL && n->token == 0)
-			r->ask[count++] = r->ask[i];
+		if (pending != NULL && pending->verify_token == 0)
+			reply->info_requests[count++] = reply->info_requests[i];
 	}
-	r->asks = 0;
-	while (count > 0 && reply_more(s, message_put_ask(&r->body, r->ask, count)))
+	reply->info_request_count = 0;
+	while (count > 0 && flush_for_retry(s, message_encode_info_request(
+						       &reply->body, reply->info_requests, count)))
 		;
 }
 
 void reply_end(struct swim *s)
 {
-	put_asks(s);
+	flush_info_requests(s);
 	reply_flush(s);
 	buffer_init(&s->reply.body, 0);
 }
 
-void reply_ask(struct swim *s, struct id who)
+void reply_queue_info_request(struct swim *s, struct id id)
 {
-	struct reply *r = &s->reply;
+	struct swim_reply *reply = &s->reply;
 
-	for (uint32_t i = 0; i < r->asks; i++)
-		if (id_same(r->ask[i], who))
+	for (uint32_t i = 0; i < reply->info_request_count; i++)
+		if (id_equal(reply->info_requests[i], id))
 			return;
-	if (r->asks == ASK_MAX)
-		put_asks(s);
-	r->ask[r->asks++] = who;
+	if (reply->info_request_count == INFO_REQUEST_IDS_MAX)
+		flush_info_requests(s);
+	reply->info_requests[reply->info_request_count++] = id;
 }
 
-void reply_ask_now(struct swim *s, struct id who)
+void reply_info_request(struct swim *s, struct id id)
 {
-	while (reply_more(s, message_put_ask(&s->reply.body, &who, 1)))
+	while (flush_for_retry(s, message_encode_info_request(&s->reply.body, &id, 1)))
 		;
 }
 
-void reply_probing(struct swim *s, enum message_type type, const struct probing *p)
+void reply_probe(struct swim *s, enum swim_message_type type,
+		 const struct swim_probe_message *probe)
 {
-	while (reply_more(s, message_put_probing(&s->reply.body, type, p)))
+	while (flush_for_retry(s, message_encode_probe(&s->reply.body, type, probe)))
 		;
 }
 
-void reply_update(struct swim *s, const struct update *u)
+void reply_update(struct swim *s, const struct member_update *update)
 {
-	while (reply_more(s, message_put_update(&s->reply.body, u)))
+	while (flush_for_retry(s, message_encode_update(&s->reply.body, update)))
 		;
 }
 
-void reply_member(struct swim *s, uint32_t slot, bool facts)
+void reply_member(struct swim *s, uint32_t slot, bool with_info)
 {
-	while (reply_more(s, put_member(s, slot, facts, &s->reply.body)))
+	while (flush_for_retry(s, encode_member(s, slot, with_info, &s->reply.body)))
 		;
 }
 
-void reply_digest(struct swim *s, bool ask)
+void reply_digest(struct swim *s, bool wants_reply)
 {
-	struct digest d = {s->members.sum, s->log.version, swim_size(s), ask};
+	struct view_digest digest = {s->members.digest, s->log.version, swim_size(s), wants_reply};
 
-	while (reply_more(s, message_put_digest(&s->reply.body, &d)))
+	while (flush_for_retry(s, message_encode_digest(&s->reply.body, &digest)))
 		;
 }
 
-void reply_next(struct swim *s, uint8_t bits, uint8_t part)
+void reply_summary_request(struct swim *s, uint8_t bits, uint8_t part)
 {
-	while (reply_more(s, message_put_next(&s->reply.body, bits, part)))
+	while (flush_for_retry(s, message_encode_summary_request(&s->reply.body, bits, part)))
 		;
 }
 
@@ -319,28 +329,30 @@ static bool is_in_part(struct id id, uint8_t bits, uint8_t part)
 	return id.b[0] >> (8 - bits) == part;
 }
 
-static enum err put_summary(const struct swim *s, uint8_t bits, uint8_t part, struct buffer *to)
+static enum err encode_summary(const struct swim *s, uint8_t bits, uint8_t part, struct buffer *out)
 {
-	const struct members *t = &s->members;
-	struct summary_writer w;
+	const struct member_table *table = &s->members;
+	struct summary_writer writer;
 	uint32_t count = 0;
 
-	for (uint32_t i = 0; i < t->top; i++)
-		count += t->at[i].card != NULL && is_in_part(t->at[i].card->id, bits, part);
+	for (uint32_t i = 0; i < table->slot_count; i++)
+		count += table->entries[i].info != NULL &&
+			 is_in_part(table->entries[i].info->id, bits, part);
 	count = count > SUMMARY_MAX ? SUMMARY_MAX : count;
-	summary_begin(&w, to, bits, part, count);
-	for (uint32_t i = 0; i < t->top && count > 0; i++) {
-		if (t->at[i].card == NULL || !is_in_part(t->at[i].card->id, bits, part))
+	summary_begin(&writer, out, bits, part, count);
+	for (uint32_t i = 0; i < table->slot_count && count > 0; i++) {
+		if (table->entries[i].info == NULL ||
+		    !is_in_part(table->entries[i].info->id, bits, part))
 			continue;
-		struct update u = update_of(s, i);
-		summary_add(&w, &u);
+		struct member_update update = swim_make_update(s, i);
+		summary_add(&writer, &update);
 		count--;
 	}
-	return summary_end(&w);
+	return summary_end(&writer);
 }
 
 void reply_summary(struct swim *s, uint8_t bits, uint8_t part)
 {
-	while (reply_more(s, put_summary(s, bits, part, &s->reply.body)))
+	while (flush_for_retry(s, encode_summary(s, bits, part, &s->reply.body)))
 		;
 }

@@ -11,49 +11,54 @@ uint32_t log10_milli(uint32_t n)
 	must(n > 0);
 
 	uint32_t bits = 31u - (uint32_t)__builtin_clz(n);
-	uint64_t above = n - (UINT64_C(1) << bits);
-	uint64_t part = (above << 10) >> bits; /* 0..1023: how far to the next power of two */
+	uint64_t remainder = n - (UINT64_C(1) << bits);
+	uint64_t fraction =
+		(remainder << 10) >> bits; /* 0..1023: how far to the next power of two */
 
-	return (uint32_t)(((uint64_t)bits * 1024 + part) * 301030 / 1024 / 1000);
+	return (uint32_t)(((uint64_t)bits * 1024 + fraction) * 301030 / 1024 / 1000);
 }
 
-struct doubt doubt_of(uint32_t members, uint32_t alpha, uint32_t beta, uint32_t probe_every_ms)
+struct suspicion_params suspicion_params_for(uint32_t member_count, uint32_t alpha, uint32_t beta,
+					     uint32_t probe_interval_ms)
 {
-	must(members > 0);
+	must(member_count > 0);
 	must(alpha > 0 && beta > 0);
 
-	uint64_t scale = log10_milli(members);
+	uint64_t scale = log10_milli(member_count);
 	if (scale < 1000)
 		scale = 1000;
-	uint64_t min_ms = alpha * scale * probe_every_ms / 1000;
+	uint64_t min_ms = alpha * scale * probe_interval_ms / 1000;
 	/* Beside the accused and the first accuser so many are left to confirm. */
-	uint32_t others = members > 2 ? members - 2 : 0;
+	uint32_t others = member_count > 2 ? member_count - 2 : 0;
 
-	return (struct doubt){
+	return (struct suspicion_params){
 		.min_ms = (uint32_t)min_ms,
 		.max_ms = (uint32_t)(min_ms * beta),
-		.closed_ms = probe_every_ms / 2,
-		.wanted = (uint8_t)(others < SUSPECT_CONFIRM_MAX ? others : SUSPECT_CONFIRM_MAX),
+		.port_closed_ms = probe_interval_ms / 2,
+		.confirmations_needed =
+			(uint8_t)(others < SUSPECT_CONFIRM_MAX ? others : SUSPECT_CONFIRM_MAX),
 	};
 }
 
-struct suspicion *suspicion_open(struct doubt d, struct id accuser, uint32_t witnesses,
-				 uint64_t now_us)
+struct suspicion *suspicion_open(struct suspicion_params params, struct id accuser,
+				 uint32_t nack_count, uint64_t now_us)
 {
 	struct suspicion *s = malloc(sizeof(*s));
 
 	must(s != NULL);
-	must(d.min_ms <= d.max_ms);
-	must(d.wanted <= SUSPECT_CONFIRM_MAX);
+	must(params.min_ms <= params.max_ms);
+	must(params.confirmations_needed <= SUSPECT_CONFIRM_MAX);
 	*s = (struct suspicion){
-		.began_us = now_us,
-		.min_ms = d.min_ms,
-		.max_ms = d.max_ms,
-		.closed_ms = d.closed_ms,
-		.wanted = d.wanted,
-		.confirmed = (uint8_t)(witnesses < d.wanted ? witnesses : d.wanted),
-		.accusers = 1,
-		.accuser = {accuser},
+		.started_us = now_us,
+		.min_ms = params.min_ms,
+		.max_ms = params.max_ms,
+		.port_closed_ms = params.port_closed_ms,
+		.confirmations_needed = params.confirmations_needed,
+		.confirmations = (uint8_t)(nack_count < params.confirmations_needed
+						   ? nack_count
+						   : params.confirmations_needed),
+		.accuser_count = 1,
+		.accusers = {accuser},
 	};
 	return s;
 }
@@ -63,58 +68,61 @@ void suspicion_close(struct suspicion *s)
 	free(s);
 }
 
-static bool is_known(const struct suspicion *s, struct id accuser)
+static bool has_accuser(const struct suspicion *s, struct id accuser)
 {
-	for (uint32_t i = 0; i < s->accusers; i++)
-		if (id_same(s->accuser[i], accuser))
+	for (uint32_t i = 0; i < s->accuser_count; i++)
+		if (id_equal(s->accusers[i], accuser))
 			return true;
 	return false;
 }
 
 /* Witnesses of different accusers may be the same ones: only the most that one accuser names count. */
-bool suspicion_confirm(struct suspicion *s, struct id accuser, uint32_t witnesses)
+bool suspicion_confirm(struct suspicion *s, struct id accuser, uint32_t nack_count)
 {
-	uint32_t before = s->confirmed;
+	uint32_t before = s->confirmations;
 
-	must(s->confirmed <= s->wanted);
-	if (s->confirmed == s->wanted)
+	must(s->confirmations <= s->confirmations_needed);
+	if (s->confirmations == s->confirmations_needed)
 		return false;
-	if (!is_known(s, accuser))
-		s->accuser[s->accusers++] = accuser;
-	uint32_t most = witnesses > s->accusers - 1u ? witnesses : s->accusers - 1u;
-	if (most > before)
-		s->confirmed = (uint8_t)(most < s->wanted ? most : s->wanted);
-	return s->confirmed > before;
+	if (!has_accuser(s, accuser))
+		s->accusers[s->accuser_count++] = accuser;
+	uint32_t count = nack_count > s->accuser_count - 1u ? nack_count : s->accuser_count - 1u;
+	if (count > before)
+		s->confirmations =
+			(uint8_t)(count < s->confirmations_needed ? count
+								  : s->confirmations_needed);
+	return s->confirmations > before;
 }
 
 bool suspicion_is_confirmed(const struct suspicion *s)
 {
-	return s->confirmed == s->wanted;
+	return s->confirmations == s->confirmations_needed;
 }
 
-bool suspicion_closed(struct suspicion *s)
+bool suspicion_mark_port_closed(struct suspicion *s)
 {
-	bool news = !s->closed;
+	bool changed = !s->port_closed;
 
-	s->closed = true;
-	return news;
+	s->port_closed = true;
+	return changed;
 }
 
 uint64_t suspicion_deadline_us(const struct suspicion *s)
 {
 	/* 1024 * log(C + 1) / log(K + 1), by K and C. Nobody left to confirm: one accuser is all there can be. */
-	static const uint16_t shrunk[SUSPECT_CONFIRM_MAX + 1][SUSPECT_CONFIRM_MAX + 1] = {
+	static const uint16_t reduction[SUSPECT_CONFIRM_MAX + 1][SUSPECT_CONFIRM_MAX + 1] = {
 		{1024}, {0, 1024}, {0, 646, 1024}, {0, 512, 812, 1024}};
 
-	must(s->wanted <= SUSPECT_CONFIRM_MAX);
-	must(s->confirmed <= s->wanted);
+	must(s->confirmations_needed <= SUSPECT_CONFIRM_MAX);
+	must(s->confirmations <= s->confirmations_needed);
 
 	uint64_t range = s->max_ms - s->min_ms;
-	uint64_t ms = s->max_ms - range * shrunk[s->wanted][s->confirmed] / 1024;
+	uint64_t ms =
+		s->max_ms - range * reduction[s->confirmations_needed][s->confirmations] / 1024;
 	must(ms >= s->min_ms && ms <= s->max_ms);
-	if (s->closed && suspicion_is_confirmed(s))
-		ms = s->closed_ms;
-	uint64_t deadline_us = s->began_us + ms * 1000;
+	if (s->port_closed && suspicion_is_confirmed(s))
+		ms = s->port_closed_ms;
+	uint64_t deadline_us = s->started_us + ms * 1000;
 	return deadline_us > s->not_before_us ? deadline_us : s->not_before_us;
 }
 
@@ -123,12 +131,12 @@ void suspicion_extend(struct suspicion *s, uint64_t now_us)
 	s->not_before_us = now_us + (uint64_t)s->min_ms * 1000;
 }
 
-uint32_t suspicion_accusers(const struct suspicion *s)
+uint32_t suspicion_accuser_count(const struct suspicion *s)
 {
-	return s->confirmed + 1u;
+	return s->confirmations + 1u;
 }
 
-struct id suspicion_last(const struct suspicion *s)
+struct id suspicion_last_accuser(const struct suspicion *s)
 {
-	return s->accuser[s->accusers - 1];
+	return s->accusers[s->accuser_count - 1];
 }

@@ -6,32 +6,32 @@
 #include "core/base/must.h"
 #include "gossip/internal.h"
 
-#define LEAVE_MAX_US 2000000u
+#define LEAVE_TIMEOUT_US 2000000u
 
-static uint32_t or_default(uint32_t value, uint32_t standard)
+static uint32_t or_default(uint32_t value, uint32_t fallback)
 {
-	return value != 0 ? value : standard;
+	return value != 0 ? value : fallback;
 }
 
-static void configure(struct swim *s, const struct swim_config *c)
+static void configure(struct swim *s, const struct swim_config *config)
 {
-	must(c->identity != NULL && c->facts != NULL);
-	must(c->cluster.len <= CLUSTER_ID_MAX_LEN);
+	must(config->identity != NULL && config->info != NULL);
+	must(config->cluster.len <= CLUSTER_ID_MAX_LEN);
 
-	s->view = c->view;
-	s->identity = c->identity;
-	memcpy(s->cluster, c->cluster.at, c->cluster.len);
-	s->cluster_id = bytes_of(s->cluster, c->cluster.len);
-	s->probe_every_ms = or_default(c->probe_every_ms, SWIM_PROBE_EVERY_MS);
-	s->probe_timeout_ms = or_default(c->probe_timeout_ms, SWIM_PROBE_TIMEOUT_MS);
-	s->gossip_every_ms = or_default(c->gossip_every_ms, SWIM_GOSSIP_EVERY_MS);
-	s->alpha = or_default(c->alpha, SWIM_ALPHA);
-	s->beta = or_default(c->beta, SWIM_BETA);
-	s->without = c->without;
-	s->body_max = or_default(c->body_max, DATAGRAM_BODY_MAX);
-	s->dead_keep_ms = or_default(c->dead_keep_ms, SWIM_DEAD_KEEP_MS);
-	s->own_cards = c->cards == NULL;
-	s->cards = s->own_cards ? cards_open() : c->cards;
+	s->view = config->view;
+	s->identity = config->identity;
+	memcpy(s->cluster, config->cluster.data, config->cluster.len);
+	s->cluster_id = bytes_of(s->cluster, config->cluster.len);
+	s->probe_interval_ms = or_default(config->probe_interval_ms, SWIM_PROBE_INTERVAL_MS);
+	s->probe_timeout_ms = or_default(config->probe_timeout_ms, SWIM_PROBE_TIMEOUT_MS);
+	s->gossip_interval_ms = or_default(config->gossip_interval_ms, SWIM_GOSSIP_INTERVAL_MS);
+	s->suspicion_mult = or_default(config->suspicion_mult, SWIM_SUSPICION_MULT);
+	s->suspicion_max_mult = or_default(config->suspicion_max_mult, SWIM_SUSPICION_MAX_MULT);
+	s->disabled_features = config->disabled_features;
+	s->body_max = or_default(config->body_max, DATAGRAM_BODY_MAX);
+	s->dead_retention_ms = or_default(config->dead_retention_ms, SWIM_DEAD_RETENTION_MS);
+	s->owns_info_cache = config->info_cache == NULL;
+	s->info_cache = s->owns_info_cache ? node_info_cache_open() : config->info_cache;
 	must(s->body_max <= DATAGRAM_BODY_MAX);
 }
 
@@ -40,25 +40,27 @@ struct swim *swim_open(const struct swim_config *config, struct bytes saved, uin
 	struct swim *s = calloc(1, sizeof(*s));
 
 	must(s != NULL);
-	must(id_same(config->facts->id, config->identity->id));
+	must(id_equal(config->info->id, config->identity->id));
 	configure(s, config);
 	rng_init(&s->rng, config->seed);
-	members_init(&s->members);
-	newcomers_init(&s->newcomers);
-	rumors_init(&s->rumors);
-	notices_init(&s->notices, now_us);
-	if (config->heard.len > 0 && notices_load(&s->notices, config->heard) != OK)
-		s->refused++; /* damaged: at worst an event is heard again */
-	stand_init(&s->stand, config->identity->id);
+	member_table_init(&s->members);
+	pending_members_init(&s->pending);
+	broadcast_queue_init(&s->broadcasts);
+	user_event_queue_init(&s->user_events, now_us);
+	if (config->seen_events.len > 0 &&
+	    user_event_queue_load(&s->user_events, config->seen_events) != OK)
+		s->rejected_count++; /* damaged: at worst an event is heard again */
+	vivaldi_init(&s->vivaldi, config->identity->id);
 	buffer_init(&s->packet, s->body_max);
-	for (uint32_t i = 0; i < TIMERS; i++)
-		s->timer[i] = NEVER;
-	s->saved_damaged = past_get(saved, &s->past) != OK && saved.len > 0;
-	s->reserved = s->past.reserved;
-	s->self = members_add(&s->members, card_keep(s->cards, config->facts), s->past.reserved,
-			      true, &s->rng, now_us);
-	view_log_init(&s->log, s->view, or_default(config->log_members_max, SWIM_LOG_MEMBERS_MAX),
-		      s->past.version, now_us);
+	for (uint32_t i = 0; i < TIMER_COUNT; i++)
+		s->timers[i] = NEVER;
+	s->saved_corrupt = saved_view_decode(saved, &s->saved) != OK && saved.len > 0;
+	s->incarnation_limit = s->saved.incarnation_limit;
+	s->self_slot =
+		member_table_add(&s->members, node_info_cache_intern(s->info_cache, config->info),
+				 s->saved.incarnation_limit, true, &s->rng, now_us);
+	member_log_init(&s->log, s->view, or_default(config->log_members_max, SWIM_LOG_MEMBERS_MAX),
+			s->saved.version, now_us);
 	return s;
 }
 
@@ -66,156 +68,157 @@ void swim_close(struct swim *s)
 {
 	if (s == NULL)
 		return;
-	members_fini(&s->members, s->cards);
-	newcomers_fini(&s->newcomers);
-	rumors_fini(&s->rumors);
-	notices_fini(&s->notices);
-	responses_fini(&s->responses);
-	view_log_fini(&s->log);
-	past_fini(&s->past);
+	member_table_fini(&s->members, s->info_cache);
+	pending_members_fini(&s->pending);
+	broadcast_queue_fini(&s->broadcasts);
+	user_event_queue_fini(&s->user_events);
+	query_responses_fini(&s->responses);
+	member_log_fini(&s->log);
+	saved_view_fini(&s->saved);
 	buffer_fini(&s->packet);
 	buffer_fini(&s->reply.body);
-	free(s->relay);
-	if (s->own_cards)
-		cards_close(s->cards);
+	free(s->relays);
+	if (s->owns_info_cache)
+		node_info_cache_close(s->info_cache);
 	free(s);
 }
 
 /* --- one thing happened --- */
 
-static void hear(struct swim *s, struct message *m, bool synced)
+static void dispatch_message(struct swim *s, struct swim_message *message, bool from_sync)
 {
-	switch (m->type) {
+	switch (message->type) {
 	case MESSAGE_PING:
 	case MESSAGE_ACK:
 	case MESSAGE_PING_REQ:
 	case MESSAGE_NACK:
-		probe_hear(s, m);
+		probe_handle_message(s, message);
 		break;
 	case MESSAGE_UPDATE:
-		claim_update(s, &m->update, synced);
+		update_apply(s, &message->update, from_sync);
 		break;
-	case MESSAGE_FACTS:
-		claim_facts(s, m->facts);
+	case MESSAGE_NODE_INFO:
+		update_handle_node_info(s, message->node_info);
 		break;
 	case MESSAGE_LEAVE:
-		claim_leave(s, &m->leave);
+		update_handle_leave(s, &message->leave);
 		break;
-	case MESSAGE_ASK:
+	case MESSAGE_INFO_REQUEST:
 	case MESSAGE_DIGEST:
 	case MESSAGE_SUMMARY:
-	case MESSAGE_NEXT:
-		sync_hear(s, m);
+	case MESSAGE_SUMMARY_REQUEST:
+		sync_handle_message(s, message);
 		break;
-	case MESSAGE_NOTICE:
-	case MESSAGE_RESPONSE:
-	case MESSAGE_RECEIPT:
-		hail_hear(s, m);
+	case MESSAGE_USER_EVENT:
+	case MESSAGE_QUERY_RESPONSE:
+	case MESSAGE_QUERY_RECEIPT:
+		user_event_handle_message(s, message);
 		break;
 	case MESSAGE_UNKNOWN:
-		s->refused++;
+		s->rejected_count++;
 		break;
 	}
 }
 
 /* A sender of whom, or of whose life, we do not know is asked who it is. */
-static void meet(struct swim *s, struct id who, uint64_t boot)
+static void request_info_if_unknown(struct swim *s, struct id id, uint64_t boot)
 {
-	uint32_t slot = members_find(&s->members, who);
-	bool known = slot != SLOT_NONE && members_at(&s->members, slot)->boot >= boot;
+	uint32_t slot = member_table_find(&s->members, id);
+	bool known = slot != SLOT_NONE && member_table_at(&s->members, slot)->boot >= boot;
 
-	if (!known && newcomers_find(&s->newcomers, who) == NULL)
-		reply_ask_now(s, who);
+	if (!known && pending_members_find(&s->pending, id) == NULL)
+		reply_info_request(s, id);
 }
 
 /* Whoever speaks in an earlier life than the one we know is alone and does not see it: its datagrams do not even open, but
  * its streams do. There it is told; and that it answers does not mean that the later one lives. */
-static bool is_earlier(const struct swim *s, const struct source *from, uint64_t boot)
+static bool is_stale_boot(const struct swim *s, const struct swim_sender *from, uint64_t boot)
 {
-	uint32_t slot = members_find(&s->members, from->id);
+	uint32_t slot = member_table_find(&s->members, from->id);
 
-	return from->stream && slot != SLOT_NONE && boot < members_at(&s->members, slot)->boot;
+	return from->stream && slot != SLOT_NONE && boot < member_table_at(&s->members, slot)->boot;
 }
 
-static void read_body(struct swim *s, const struct source *from, uint64_t boot, struct bytes body)
+static void handle_body(struct swim *s, const struct swim_sender *from, uint64_t boot,
+			struct bytes body)
 {
-	struct message m;
+	struct swim_message message;
 
-	if (message_check(body) != OK) {
-		s->refused++;
+	if (message_validate(body) != OK) {
+		s->rejected_count++;
 		return;
 	}
-	s->heard_us = s->now_us;
+	s->last_received_us = s->now_us;
 	reply_begin(s, from);
-	while (message_next(&body, &m))
-		if (m.type != MESSAGE_ACK || !is_earlier(s, from, boot))
-			hear(s, &m, from->stream);
-	if (is_earlier(s, from, boot))
-		reply_member(s, members_find(&s->members, from->id), true);
+	while (message_next(&body, &message))
+		if (message.type != MESSAGE_ACK || !is_stale_boot(s, from, boot))
+			dispatch_message(s, &message, from->stream);
+	if (is_stale_boot(s, from, boot))
+		reply_member(s, member_table_find(&s->members, from->id), true);
 	else if (!from->stream)
-		meet(s, from->id, boot);
+		request_info_if_unknown(s, from->id, boot);
 	reply_end(s);
 }
 
-static void hear_datagram(struct swim *s, const struct event *e)
+static void handle_datagram(struct swim *s, const struct event *event)
 {
-	struct source from = {.id = e->datagram.sender, .addr = e->datagram.from};
+	struct swim_sender from = {.id = event->datagram.sender, .addr = event->datagram.from};
 
-	if (e->datagram.view != s->view || id_same(from.id, s->identity->id))
+	if (event->datagram.view != s->view || id_equal(from.id, s->identity->id))
 		return;
-	read_body(s, &from, e->datagram.boot, e->datagram.body);
+	handle_body(s, &from, event->datagram.boot, event->datagram.body);
 }
 
-static void hear_frame(struct swim *s, const struct event *e)
+static void handle_frame(struct swim *s, const struct event *event)
 {
-	struct source from = {.id = e->frame.peer.id,
-			      .stream = true,
-			      .addr = e->frame.peer.addr,
-			      .peer = e->frame.peer,
-			      .request = e->frame.request};
-	struct bytes body = e->frame.body;
+	struct swim_sender from = {.id = event->frame.peer.id,
+				   .stream = true,
+				   .addr = event->frame.peer.addr,
+				   .peer = event->frame.peer,
+				   .request_id = event->frame.request_id};
+	struct bytes body = event->frame.body;
 
-	if (e->frame.type != FRAME_GOSSIP || body.len == 0 || body.at[0] != s->view ||
-	    id_same(from.id, s->identity->id))
+	if (event->frame.type != FRAME_GOSSIP || body.len == 0 || body.data[0] != s->view ||
+	    id_equal(from.id, s->identity->id))
 		return;
-	read_body(s, &from, e->frame.boot, bytes_of(body.at + 1, body.len - 1));
+	handle_body(s, &from, event->frame.boot, bytes_of(body.data + 1, body.len - 1));
 }
 
 /* A stream that broke is a sign that its other end is gone: ask now rather than at its turn. */
-static void hear_link(struct swim *s, const struct event *e)
+static void handle_link(struct swim *s, const struct event *event)
 {
-	if (e->link.up)
+	if (event->link.up)
 		return;
-	if (e->link.purpose == PURPOSE_GOSSIP)
-		sync_link_lost(s, &e->link.peer);
-	if (e->link.broken)
-		probe_broken(s, e->link.peer.id);
+	if (event->link.purpose == PURPOSE_GOSSIP)
+		sync_handle_link_lost(s, &event->link.peer);
+	if (event->link.broken)
+		probe_handle_broken_link(s, event->link.peer.id);
 }
 
-static void take(struct swim *s, const struct event *e)
+static void dispatch_event(struct swim *s, const struct event *event)
 {
-	switch (e->kind) {
+	switch (event->kind) {
 	case EVENT_DATAGRAM:
-		hear_datagram(s, e);
+		handle_datagram(s, event);
 		break;
 	case EVENT_FRAME:
-		hear_frame(s, e);
+		handle_frame(s, event);
 		break;
 	case EVENT_LINK:
-		hear_link(s, e);
+		handle_link(s, event);
 		break;
 	case EVENT_DISK:
-		if (e->disk.token == s->saving.token && e->disk.token != 0)
-			swim_saved(s, e->disk.err);
+		if (event->disk.token == s->save.token && event->disk.token != 0)
+			swim_handle_saved(s, event->disk.err);
 		break;
 	case EVENT_VERIFIED:
-		if (e->verified.token != 0)
-			claim_verified(s, e->verified.token, e->verified.good);
+		if (event->verified.token != 0)
+			update_handle_verified(s, event->verified.token, event->verified.valid);
 		break;
-	case EVENT_TELL:
-		if (e->tell.kind == TELL_CANDIDATE && e->tell.candidate.view == s->view &&
-		    !s->leaving)
-			sync_candidate(s, e->tell.candidate.addr);
+	case EVENT_NOTIFICATION:
+		if (event->notification.kind == NOTIFY_CANDIDATE &&
+		    event->notification.candidate.view == s->view && !s->leaving)
+			sync_join(s, event->notification.candidate.addr);
 		break;
 	case EVENT_WAKE:
 	case EVENT_BEACON:
@@ -230,11 +233,11 @@ static void take(struct swim *s, const struct event *e)
 	case EVENT_DIALED:
 	case EVENT_INPUT:
 	case EVENT_CLOSED:
-	case EVENT_CROWDED:
+	case EVENT_CONGESTED:
 	case EVENT_AGENT:
 	case EVENT_SPAWNED:
 	case EVENT_EXITED:
-	case EVENT_WROTE:
+	case EVENT_CHILD_OUTPUT:
 		break;
 	}
 }
@@ -242,61 +245,69 @@ static void take(struct swim *s, const struct event *e)
 /* --- time passes --- */
 
 /* Told often enough when the rumor of it is used up, or nobody is there to hear. */
-static void leave_turn(struct swim *s)
+static void finish_leave(struct swim *s)
 {
 	s->left = true;
-	s->timer[TIMER_LEAVE] = NEVER;
+	s->timers[TIMER_LEAVE] = NEVER;
 }
 
-static void (*const on_timer[TIMERS])(struct swim *s) = {
-	[TIMER_PROBE] = probe_tick, [TIMER_ANSWER] = probe_turn,     [TIMER_GOSSIP] = send_gossip,
-	[TIMER_DOUBT] = move_turn,  [TIMER_ASK] = claim_ask,         [TIMER_SYNC] = sync_turn,
-	[TIMER_HEAL] = sync_heal,   [TIMER_REAP] = move_reap,        [TIMER_LEAVE] = leave_turn,
-	[TIMER_NOTICE] = hail_tell, [TIMER_RESPONSE] = hail_respond,
+static void (*const timer_handlers[TIMER_COUNT])(struct swim *s) = {
+	[TIMER_PROBE] = probe_tick,
+	[TIMER_PROBE_TIMEOUT] = probe_turn,
+	[TIMER_GOSSIP] = send_gossip,
+	[TIMER_SUSPICION] = transition_expire_suspicions,
+	[TIMER_INFO_REQUEST] = update_retry_info_requests,
+	[TIMER_SYNC] = sync_turn,
+	[TIMER_RECONNECT] = sync_reconnect,
+	[TIMER_REAP] = transition_reap,
+	[TIMER_LEAVE] = finish_leave,
+	[TIMER_USER_EVENT] = user_event_gossip,
+	[TIMER_QUERY_RESPONSE] = user_event_send_responses,
 };
 
 static uint64_t next_timer_us(const struct swim *s)
 {
-	uint64_t first = NEVER;
+	uint64_t earliest_us = NEVER;
 
-	for (uint32_t i = 0; i < TIMERS; i++)
-		first = s->timer[i] < first ? s->timer[i] : first;
-	return first;
+	for (uint32_t i = 0; i < TIMER_COUNT; i++)
+		earliest_us = s->timers[i] < earliest_us ? s->timers[i] : earliest_us;
+	return earliest_us;
 }
 
 /* Each timer once: one that is due again at once has its turn with the next step. */
-static void turn(struct swim *s)
+static void run_timers(struct swim *s)
 {
-	for (uint32_t i = 0; i < TIMERS; i++)
-		if (s->timer[i] <= s->now_us)
-			on_timer[i](s);
-	sync_settle(s);
-	if (view_log_due(&s->log, s->now_us))
+	for (uint32_t i = 0; i < TIMER_COUNT; i++)
+		if (s->timers[i] <= s->now_us)
+			timer_handlers[i](s);
+	sync_complete_joins(s);
+	if (member_log_begin_flush(&s->log, s->now_us))
 		swim_save(s);
 	if (s->leaving && !s->left &&
-	    (s->members.living.count == 0 || !rumor_is_told(&s->rumors, s->self)))
-		leave_turn(s);
+	    (s->members.live.count == 0 ||
+	     !broadcast_queue_has_state(&s->broadcasts, s->self_slot)))
+		finish_leave(s);
 }
 
 static void start(struct swim *s)
 {
 	s->started = true;
-	s->heard_us = s->now_us;
-	if (s->saved_damaged)
-		outbox_log(s->out, LOG_LEVEL_WARN,
+	s->last_received_us = s->now_us;
+	if (s->saved_corrupt)
+		outbox_log(s->outbox, LOG_LEVEL_WARN,
 			   "membership of an earlier life is damaged, ignoring: file=gossip/%s",
 			   view_name(s->view));
-	if (s->past.count > 0)
-		s->timer[TIMER_HEAL] = s->now_us;
+	if (s->saved.peer_count > 0)
+		s->timers[TIMER_RECONNECT] = s->now_us;
 }
 
 /* Between two looks at the clock we were stopped. */
-static void paused(struct swim *s)
+static void handle_pause(struct swim *s)
 {
-	outbox_log(s->out, LOG_LEVEL_DEBUG, "was paused: view=%s health=%u", view_name(s->view),
+	outbox_log(s->outbox, LOG_LEVEL_DEBUG, "was paused: view=%s health=%u", view_name(s->view),
 		   (unsigned)s->health.score);
-	probe_forget(s);
-	move_paused(s);
+	probe_cancel_all(s);
+	transition_extend_suspicions(s);
 }
 
 void swim_step(struct swim *s, const struct event *event, struct outbox *outbox)
@@ -305,20 +316,20 @@ void swim_step(struct swim *s, const struct event *event, struct outbox *outbox)
 
 	uint64_t due_us = next_timer_us(s);
 	s->now_us = event->now_us;
-	s->out = outbox;
+	s->outbox = outbox;
 	if (!s->started)
 		start(s);
-	else if (uses(s, SWIM_CLOCK) &&
-		 health_gap(&s->health, due_us, s->now_us, s->probe_timeout_ms))
-		paused(s);
-	take(s, event);
-	turn(s);
+	else if (has_feature(s, SWIM_PAUSE_DETECTION) &&
+		 health_detect_pause(&s->health, due_us, s->now_us, s->probe_timeout_ms))
+		handle_pause(s);
+	dispatch_event(s, event);
+	run_timers(s);
 }
 
 uint64_t swim_deadline_us(const struct swim *s)
 {
 	uint64_t timer_us = next_timer_us(s);
-	uint64_t log_us = view_log_deadline_us(&s->log);
+	uint64_t log_us = member_log_deadline_us(&s->log);
 
 	return timer_us < log_us ? timer_us : log_us;
 }
@@ -327,61 +338,65 @@ uint64_t swim_deadline_us(const struct swim *s)
 
 void swim_leave(struct swim *s, uint64_t now_us, struct outbox *outbox)
 {
-	struct member *me = swim_self(s);
-	struct leave l = {.id = me->card->id, .boot = me->boot, .incarnation = me->incarnation};
-	struct farewell *farewell;
-	struct buffer text;
+	struct member *self = swim_self(s);
+	struct member_leave leave = {
+		.id = self->info->id, .boot = self->boot, .incarnation = self->incarnation};
+	struct leave_signature *signature;
+	struct buffer signed_bytes;
 
 	if (s->leaving)
 		return;
 	s->now_us = now_us;
-	s->out = outbox;
+	s->outbox = outbox;
 	s->leaving = true;
-	farewell = malloc(sizeof(*farewell));
-	must(farewell != NULL);
-	buffer_init(&text, 256);
-	enum err err = leave_text(&l, s->cluster_id, &text);
+	signature = malloc(sizeof(*signature));
+	must(signature != NULL);
+	buffer_init(&signed_bytes, 256);
+	enum err err = message_leave_signed_bytes(&leave, s->cluster_id, &signed_bytes);
 	must(err == OK);
-	identity_sign(s->identity, buffer_bytes(&text), farewell->signature);
-	buffer_fini(&text);
-	members_set(&s->members, s->self, MEMBER_LEFT, me->boot, me->incarnation, &s->rng, now_us);
-	me->farewell = farewell;
-	rumor_drop(&s->rumors, s->self);
-	spread(s, s->self, RUMOR_BAD);
+	identity_sign(s->identity, buffer_bytes(&signed_bytes), signature->signature);
+	buffer_fini(&signed_bytes);
+	member_table_set_state(&s->members, s->self_slot, MEMBER_LEFT, self->boot,
+			       self->incarnation, &s->rng, now_us);
+	self->leave = signature;
+	broadcast_queue_remove(&s->broadcasts, s->self_slot);
+	swim_broadcast(s, s->self_slot, BROADCAST_DOWN);
 	send_gossip(s);
-	s->timer[TIMER_PROBE] = NEVER;
-	timer_at(s, TIMER_LEAVE, now_us + LEAVE_MAX_US);
-	s->left = s->members.living.count == 0;
+	s->timers[TIMER_PROBE] = NEVER;
+	arm_timer(s, TIMER_LEAVE, now_us + LEAVE_TIMEOUT_US);
+	s->left = s->members.live.count == 0;
 }
 
-bool swim_left(const struct swim *s)
+bool swim_has_left(const struct swim *s)
 {
 	return s->left;
 }
 
-void swim_retag(struct swim *s, const struct facts *facts, uint64_t now_us, struct outbox *outbox)
+void swim_update_node_info(struct swim *s, const struct node_info *info, uint64_t now_us,
+			   struct outbox *outbox)
 {
-	const struct member *me = swim_self(s);
+	const struct member *self = swim_self(s);
 
-	must(id_same(facts->id, me->card->id));
-	must(facts->boot == me->boot);
-	must(facts->tags > me->card->tags);
+	must(id_equal(info->id, self->info->id));
+	must(info->boot == self->boot);
+	must(info->revision > self->info->revision);
 	s->now_us = now_us;
-	s->out = outbox;
-	members_card(&s->members, s->cards, s->self, card_keep(s->cards, facts));
-	claim_raise(s, me->incarnation + 1);
-	spread(s, s->self, RUMOR_FACTS);
+	s->outbox = outbox;
+	member_table_set_info(&s->members, s->info_cache, s->self_slot,
+			      node_info_cache_intern(s->info_cache, info));
+	update_raise_incarnation(s, self->incarnation + 1);
+	swim_broadcast(s, s->self_slot, BROADCAST_NODE_INFO);
 }
 
-void swim_log_most(struct swim *s, uint32_t members)
+void swim_set_log_members_max(struct swim *s, uint32_t members_max)
 {
-	must(members > 0);
-	s->log.members_max = members;
+	must(members_max > 0);
+	s->log.members_max = members_max;
 }
 
 uint32_t swim_size(const struct swim *s)
 {
-	return s->members.living.count + 1;
+	return s->members.live.count + 1;
 }
 
 uint64_t swim_version(const struct swim *s)
@@ -389,13 +404,13 @@ uint64_t swim_version(const struct swim *s)
 	return s->log.version;
 }
 
-uint64_t swim_shown(const struct swim *s)
+uint64_t swim_printed_version(const struct swim *s)
 {
-	return s->log.shown;
+	return s->log.printed_version;
 }
 
 void swim_log_members(struct swim *s, uint64_t now_us, struct outbox *outbox)
 {
 	s->now_us = now_us;
-	view_log_whole(&s->log, "asked for", &s->members, s->identity->id, outbox);
+	member_log_print_all(&s->log, "asked for", &s->members, s->identity->id, outbox);
 }

@@ -12,402 +12,409 @@
 #include "core/base/must.h"
 #include "gossip/internal.h"
 
-#define PART_MEMBERS    256u
-#define SYNC_GIVE_UP_US 10000000u
-#define SETTLE_US       1000000u
-#define PULL_EVERY_US   1000000u /* two pulls are at least so far apart, */
-#define PULL_MEMBER_US  2000u    /* and so much more for each member: large views agree by gossip */
-#define PULL_RARELY_US  90000000u
-#define HEAL_EVERY_US   5000000u
-#define HEAL_ALONE_US   1000000u
-#define EQUAL_ENOUGH    5u
-#define HEALERS         8u /* so many for each who is missed are as quick as that */
+#define PART_MEMBERS          256u
+#define SYNC_TIMEOUT_US       10000000u
+#define JOIN_SETTLE_US        1000000u
+#define SYNC_INTERVAL_US      1000000u /* two pulls are at least so far apart, */
+#define SYNC_PER_MEMBER_US    2000u /* and so much more for each member: large views agree by gossip */
+#define SYNC_SLOW_INTERVAL_US 90000000u
+#define RECONNECT_INTERVAL_US 5000000u
+#define RECONNECT_ALONE_US    1000000u
+#define CONVERGED_MATCHES     5u
+#define RECONNECTORS_PER_PEER 8u /* so many for each who is missed are as quick as that */
 
-static struct sync *sync_of(struct swim *s, uint64_t request)
+static struct sync_session *find_session(struct swim *s, uint64_t request_id)
 {
-	for (uint32_t i = 0; request != 0 && i < SYNCS_MAX; i++)
-		if (s->sync[i].request == request)
-			return &s->sync[i];
+	for (uint32_t i = 0; request_id != 0 && i < SYNCS_MAX; i++)
+		if (s->syncs[i].request_id == request_id)
+			return &s->syncs[i];
 	return NULL;
 }
 
-static struct sync *sync_free(struct swim *s)
+static struct sync_session *find_unused_session(struct swim *s)
 {
 	for (uint32_t i = 0; i < SYNCS_MAX; i++)
-		if (s->sync[i].request == 0)
-			return &s->sync[i];
+		if (s->syncs[i].request_id == 0)
+			return &s->syncs[i];
 	return NULL;
 }
 
-static bool is_dialled(const struct swim *s, struct addr addr)
+static bool has_session_with(const struct swim *s, struct addr addr)
 {
 	for (uint32_t i = 0; i < SYNCS_MAX; i++)
-		if (s->sync[i].request != 0 && addr_same(s->sync[i].addr, addr))
+		if (s->syncs[i].request_id != 0 && addr_equal(s->syncs[i].addr, addr))
 			return true;
 	return false;
 }
 
 /* --- beginning --- */
 
-static void put_opening(struct swim *s, struct buffer *body, struct id peer)
+static void encode_opening(struct swim *s, struct buffer *body, struct id peer)
 {
-	const struct member *me = swim_self(s);
-	uint32_t slot = members_find(&s->members, peer);
-	struct digest d = {s->members.sum, s->log.version, swim_size(s), true};
-	struct update u = update_of(s, s->self);
+	const struct member *self = swim_self(s);
+	uint32_t slot = member_table_find(&s->members, peer);
+	struct view_digest digest = {s->members.digest, s->log.version, swim_size(s), true};
+	struct member_update update = swim_make_update(s, s->self_slot);
 
-	enum err err = message_put_update(body, &u);
+	enum err err = message_encode_update(body, &update);
 	must(err == OK);
-	err = put_facts(me->card, body);
+	err = swim_encode_node_info(self->info, body);
 	must(err == OK);
-	if (slot != SLOT_NONE && members_at(&s->members, slot)->state != MEMBER_ALIVE) {
-		u = update_of(s, slot);
-		err = message_put_update(body, &u);
+	if (slot != SLOT_NONE && member_table_at(&s->members, slot)->state != MEMBER_ALIVE) {
+		update = swim_make_update(s, slot);
+		err = message_encode_update(body, &update);
 		must(err == OK);
 	}
-	err = message_put_digest(body, &d);
+	err = message_encode_digest(body, &digest);
 	must(err == OK);
 }
 
-static bool begin(struct swim *s, enum sync_why why, const struct peer *to)
+static bool start_session(struct swim *s, enum sync_reason reason, const struct peer *to)
 {
-	struct sync *x = sync_free(s);
+	struct sync_session *session = find_unused_session(s);
 	struct buffer body;
 
-	if (x == NULL || s->leaving || is_dialled(s, to->addr))
+	if (session == NULL || s->leaving || has_session_with(s, to->addr))
 		return false;
-	*x = (struct sync){
-		.request = ++s->requests,
-		.why = why,
+	*session = (struct sync_session){
+		.request_id = ++s->last_request_id,
+		.reason = reason,
 		.addr = to->addr,
-		.began_us = s->now_us,
-		.alone = s->members.living.count == 0,
+		.started_us = s->now_us,
+		.was_alone = s->members.live.count == 0,
 	};
-	frame_begin(s, &body);
-	put_opening(s, &body, to->id);
-	frame_post(s, to, x->request, &body);
-	timer_at(s, TIMER_SYNC, s->now_us + SYNC_GIVE_UP_US);
+	swim_frame_begin(s, &body);
+	encode_opening(s, &body, to->id);
+	swim_frame_send(s, to, session->request_id, &body);
+	arm_timer(s, TIMER_SYNC, s->now_us + SYNC_TIMEOUT_US);
 	return true;
 }
 
 /* Whichever of its ports was named. */
-static bool is_at(const struct member *m, struct addr addr)
+static bool has_addr(const struct member *member, struct addr addr)
 {
-	uint32_t above = (uint32_t)addr.port - m->card->addr.port;
+	uint32_t port_offset = (uint32_t)addr.port - member->info->addr.port;
 
-	return addr_same_ip(m->card->addr, addr) && above % VIEW_PORT_STEP == 0 &&
-	       above / VIEW_PORT_STEP <= VIEWS;
+	return addr_ip_equal(member->info->addr, addr) && port_offset % VIEW_PORT_STEP == 0 &&
+	       port_offset / VIEW_PORT_STEP <= VIEW_COUNT;
 }
 
-static const struct member *member_at_addr(const struct swim *s, struct addr addr)
+static const struct member *find_member_by_addr(const struct swim *s, struct addr addr)
 {
-	if (is_at(swim_self(s), addr))
+	if (has_addr(swim_self(s), addr))
 		return swim_self(s);
-	for (uint32_t i = 0; i < s->members.living.count; i++) {
-		const struct member *m = members_at(&s->members, s->members.living.at[i]);
+	for (uint32_t i = 0; i < s->members.live.count; i++) {
+		const struct member *member =
+			member_table_at(&s->members, s->members.live.slots[i]);
 
-		if (is_at(m, addr))
-			return m;
+		if (has_addr(member, addr))
+			return member;
 	}
 	return NULL;
 }
 
-static void tell_joined(struct swim *s, struct addr addr, struct id id)
+static void notify_joined(struct swim *s, struct addr addr, struct id id)
 {
-	struct tell t = {.kind = TELL_JOINED,
-			 .candidate = {.view = s->view, .addr = addr, .id = id}};
+	struct notification notification = {.kind = NOTIFY_JOINED,
+					    .candidate = {.view = s->view, .addr = addr, .id = id}};
 
-	outbox_tell(s->out, &t);
+	outbox_notify(s->outbox, &notification);
 }
 
-void sync_candidate(struct swim *s, struct addr addr)
+void sync_join(struct swim *s, struct addr addr)
 {
-	const struct member *known = member_at_addr(s, addr);
+	const struct member *known = find_member_by_addr(s, addr);
 	struct peer to = {.addr = addr};
 
 	if (known == NULL)
-		begin(s, SYNC_JOIN, &to);
+		start_session(s, SYNC_JOIN, &to);
 	else if (known != swim_self(s))
-		tell_joined(s, addr, known->card->id);
+		notify_joined(s, addr, known->info->id);
 }
 
 /* --- comparing --- */
 
-static uint8_t bits_for(uint32_t members)
+static uint8_t summary_prefix_bits(uint32_t member_count)
 {
 	uint8_t bits = 0;
 
-	while (bits < SUMMARY_BITS_MAX && members >> bits > PART_MEMBERS)
+	while (bits < SUMMARY_BITS_MAX && member_count >> bits > PART_MEMBERS)
 		bits++;
 	return bits;
 }
 
-static bool is_here(const struct swim *s, struct id id)
+static bool is_live(const struct swim *s, struct id id)
 {
-	uint32_t slot = members_find(&s->members, id);
+	uint32_t slot = member_table_find(&s->members, id);
 
-	return slot != SLOT_NONE && member_is_here(members_at(&s->members, slot));
+	return slot != SLOT_NONE && member_is_live(member_table_at(&s->members, slot));
 }
 
 /* Whom to compare with, as soon as it may be: not at every difference that gossip is about to mend. */
-static void wish(struct swim *s)
+static void schedule_anti_entropy(struct swim *s)
 {
-	uint64_t gap_us = uses(s, SWIM_DIGEST)
-				  ? PULL_EVERY_US + (uint64_t)swim_size(s) * PULL_MEMBER_US
-				  : PULL_RARELY_US;
-	uint64_t soonest_us = s->synced_us + gap_us;
+	uint64_t gap_us = has_feature(s, SWIM_DIGEST_SYNC)
+				  ? SYNC_INTERVAL_US + (uint64_t)swim_size(s) * SYNC_PER_MEMBER_US
+				  : SYNC_SLOW_INTERVAL_US;
+	uint64_t soonest_us = s->last_sync_us + gap_us;
 
-	if (!id_is_none(s->wish.id) || s->reply.to.stream)
+	if (!id_is_none(s->sync_peer.id) || s->reply.sender.stream)
 		return;
-	s->wish = (struct peer){.id = s->reply.to.id, .addr = s->reply.to.addr};
+	s->sync_peer = (struct peer){.id = s->reply.sender.id, .addr = s->reply.sender.addr};
 	soonest_us = soonest_us > s->now_us ? soonest_us : s->now_us;
-	timer_at(s, TIMER_SYNC, soonest_us + rng_below(&s->rng, gap_us / 2));
+	arm_timer(s, TIMER_SYNC, soonest_us + rng_below(&s->rng, gap_us / 2));
 }
 
-static void answer_digest(struct swim *s, bool equal, bool same_version)
+static void reply_to_digest(struct swim *s, bool equal, bool same_version)
 {
-	if (!s->reply.to.stream) {
+	if (!s->reply.sender.stream) {
 		if (!equal || !same_version)
 			reply_digest(s, false);
 		return;
 	}
-	reply_member(s, s->self, !is_here(s, s->reply.to.id));
+	reply_member(s, s->self_slot, !is_live(s, s->reply.sender.id));
 	reply_digest(s, false);
 	if (!equal)
-		reply_summary(s, bits_for(members_count(&s->members)), 0);
+		reply_summary(s, summary_prefix_bits(member_table_count(&s->members)), 0);
 }
 
-static void end(struct swim *s, struct sync *x)
+static void finish_session(struct swim *s, struct sync_session *session)
 {
-	if (x->why == SYNC_JOIN) {
-		x->done_us = s->now_us;
-		timer_at(s, TIMER_SYNC, s->now_us + SETTLE_US);
+	if (session->reason == SYNC_JOIN) {
+		session->finished_us = s->now_us;
+		arm_timer(s, TIMER_SYNC, s->now_us + JOIN_SETTLE_US);
 	} else {
-		x->request = 0;
+		session->request_id = 0;
 	}
 }
 
 /* When the views of so many one after the other are ours, nothing is news any more: a thousand that start together would
  * else tell each other for minutes what all know. */
-static void count_equal(struct swim *s, bool equal)
+static void track_convergence(struct swim *s, bool equal)
 {
-	if (!equal || s->equal_to != s->members.sum)
-		s->equal = 0;
-	s->equal_to = s->members.sum;
-	if (equal && ++s->equal >= EQUAL_ENOUGH && !s->leaving)
-		forget_news(s);
+	if (!equal || s->matched_digest != s->members.digest)
+		s->digest_matches = 0;
+	s->matched_digest = s->members.digest;
+	if (equal && ++s->digest_matches >= CONVERGED_MATCHES && !s->leaving)
+		swim_drop_broadcasts(s);
 }
 
-static void hear_digest(struct swim *s, const struct digest *d)
+static void handle_digest(struct swim *s, const struct view_digest *digest)
 {
-	bool equal = d->sum == s->members.sum;
-	bool same_version = d->version == s->log.version;
-	struct sync *x = s->reply.to.stream ? sync_of(s, s->reply.to.request) : NULL;
+	bool equal = digest->sum == s->members.digest;
+	bool same_version = digest->version == s->log.version;
+	struct sync_session *session =
+		s->reply.sender.stream ? find_session(s, s->reply.sender.request_id) : NULL;
 
 	if (equal)
-		view_log_agree(&s->log, d->version, s->now_us);
+		member_log_adopt_version(&s->log, digest->version, s->now_us);
 	else
-		view_log_differs(&s->log, s->now_us);
-	count_equal(s, equal);
-	if (d->ask) {
-		answer_digest(s, equal, same_version);
-	} else if (x != NULL) {
-		x->id = s->reply.to.id;
+		member_log_digest_mismatch(&s->log, s->now_us);
+	track_convergence(s, equal);
+	if (digest->wants_reply) {
+		reply_to_digest(s, equal, same_version);
+	} else if (session != NULL) {
+		session->peer_id = s->reply.sender.id;
 		if (equal)
-			end(s, x);
+			finish_session(s, session);
 	} else if (!equal) {
-		wish(s);
+		schedule_anti_entropy(s);
 	}
 }
 
-static bool is_older(const struct update *u, const struct member *m)
+static bool is_older(const struct member_update *update, const struct member *member)
 {
-	if (u->boot != m->boot)
-		return u->boot < m->boot;
-	if (u->incarnation != m->incarnation)
-		return u->incarnation < m->incarnation;
-	return u->state < m->state;
+	if (update->boot != member->boot)
+		return update->boot < member->boot;
+	if (update->incarnation != member->incarnation)
+		return update->incarnation < member->incarnation;
+	return update->state < member->state;
 }
 
 /* What the peer said of one member, beside what we hold. */
-static void compare(struct swim *s, const struct update *u)
+static void merge_summary_entry(struct swim *s, const struct member_update *update)
 {
-	uint32_t slot = members_find(&s->members, u->id);
+	uint32_t slot = member_table_find(&s->members, update->id);
 
 	if (slot != SLOT_NONE) {
-		struct member *m = members_at(&s->members, slot);
+		struct member *member = member_table_at(&s->members, slot);
 
-		m->marked = true;
-		if (is_older(u, m))
-			reply_member(s, slot, u->boot != m->boot || u->facts != m->card->digest);
+		member->in_summary = true;
+		if (is_older(update, member))
+			reply_member(s, slot,
+				     update->boot != member->boot ||
+					     update->info_digest != member->info->digest);
 	}
-	claim_update(s, u, true);
+	update_apply(s, update, true);
 }
 
 /* Members of this part that the peer did not name: it has not heard of them. */
-static void offer_unnamed(struct swim *s, uint8_t bits, uint8_t part)
+static void reply_missing_members(struct swim *s, uint8_t bits, uint8_t part)
 {
-	for (uint32_t slot = 0; slot < s->members.top; slot++) {
-		struct member *m = &s->members.at[slot];
+	for (uint32_t slot = 0; slot < s->members.slot_count; slot++) {
+		struct member *member = &s->members.entries[slot];
 
-		if (m->card == NULL)
+		if (member->info == NULL)
 			continue;
-		if (!m->marked && member_is_here(m) && m->card->id.b[0] >> (8 - bits) == part &&
-		    !id_same(m->card->id, s->reply.to.id))
+		if (!member->in_summary && member_is_live(member) &&
+		    member->info->id.b[0] >> (8 - bits) == part &&
+		    !id_equal(member->info->id, s->reply.sender.id))
 			reply_member(s, slot, true);
-		m->marked = false;
+		member->in_summary = false;
 	}
 }
 
-static void hear_summary(struct swim *s, struct summary *sum)
+static void handle_summary(struct swim *s, struct view_summary *summary)
 {
-	struct sync *x = s->reply.to.stream ? sync_of(s, s->reply.to.request) : NULL;
-	struct update u;
+	struct sync_session *session =
+		s->reply.sender.stream ? find_session(s, s->reply.sender.request_id) : NULL;
+	struct member_update update;
 
-	if (x == NULL || x->done_us != 0)
+	if (session == NULL || session->finished_us != 0)
 		return;
-	s->reply.to.introduction = x->alone;
-	while (summary_next(sum, &u))
-		compare(s, &u);
-	offer_unnamed(s, sum->bits, sum->part);
-	if (sum->part + 1u < 1u << sum->bits) {
-		reply_next(s, sum->bits, (uint8_t)(sum->part + 1));
-		x->began_us = s->now_us;
+	s->reply.sender.initial_sync = session->was_alone;
+	while (summary_next(summary, &update))
+		merge_summary_entry(s, &update);
+	reply_missing_members(s, summary->bits, summary->part);
+	if (summary->part + 1u < 1u << summary->bits) {
+		reply_summary_request(s, summary->bits, (uint8_t)(summary->part + 1));
+		session->started_us = s->now_us;
 	} else {
-		end(s, x);
+		finish_session(s, session);
 	}
 }
 
-static void hear_ask(struct swim *s, struct bytes ids)
+static void handle_info_request(struct swim *s, struct bytes ids)
 {
-	for (size_t at = 0; at < ids.len; at += sizeof(struct id)) {
+	for (size_t offset = 0; offset < ids.len; offset += sizeof(struct id)) {
 		struct id id;
 
 		for (size_t i = 0; i < sizeof(id); i++)
-			id.b[i] = ids.at[at + i];
-		uint32_t slot = members_find(&s->members, id);
+			id.b[i] = ids.data[offset + i];
+		uint32_t slot = member_table_find(&s->members, id);
 		if (slot != SLOT_NONE)
 			reply_member(s, slot, true);
 	}
 }
 
-void sync_hear(struct swim *s, struct message *m)
+void sync_handle_message(struct swim *s, struct swim_message *message)
 {
-	if (m->type == MESSAGE_DIGEST)
-		hear_digest(s, &m->digest);
-	else if (m->type == MESSAGE_ASK)
-		hear_ask(s, m->ask);
-	else if (m->type == MESSAGE_SUMMARY)
-		hear_summary(s, &m->summary);
-	else if (m->type == MESSAGE_NEXT && s->reply.to.stream)
-		reply_summary(s, m->summary.bits, m->summary.part);
+	if (message->type == MESSAGE_DIGEST)
+		handle_digest(s, &message->digest);
+	else if (message->type == MESSAGE_INFO_REQUEST)
+		handle_info_request(s, message->requested_ids);
+	else if (message->type == MESSAGE_SUMMARY)
+		handle_summary(s, &message->summary);
+	else if (message->type == MESSAGE_SUMMARY_REQUEST && s->reply.sender.stream)
+		reply_summary(s, message->summary.bits, message->summary.part);
 }
 
 /* --- the passing of time --- */
 
-void sync_link_lost(struct swim *s, const struct peer *peer)
+void sync_handle_link_lost(struct swim *s, const struct peer *peer)
 {
 	for (uint32_t i = 0; i < SYNCS_MAX; i++) {
-		struct sync *x = &s->sync[i];
+		struct sync_session *session = &s->syncs[i];
 
-		if (x->request != 0 && x->done_us == 0 &&
-		    (addr_same(x->addr, peer->addr) ||
-		     (!id_is_none(x->id) && id_same(x->id, peer->id))))
-			x->request = 0;
+		if (session->request_id != 0 && session->finished_us == 0 &&
+		    (addr_equal(session->addr, peer->addr) ||
+		     (!id_is_none(session->peer_id) && id_equal(session->peer_id, peer->id))))
+			session->request_id = 0;
 	}
 }
 
 /* Discovery is told of a join when everybody it brought is a member: `members=` in its line is then true. */
-void sync_settle(struct swim *s)
+void sync_complete_joins(struct swim *s)
 {
-	if (s->timer[TIMER_SYNC] == NEVER) /* none is under way */
+	if (s->timers[TIMER_SYNC] == NEVER) /* none is under way */
 		return;
 	for (uint32_t i = 0; i < SYNCS_MAX; i++) {
-		struct sync *x = &s->sync[i];
+		struct sync_session *session = &s->syncs[i];
 
-		if (x->request == 0 || x->done_us == 0)
+		if (session->request_id == 0 || session->finished_us == 0)
 			continue;
-		if (s->newcomers.count > 0 && s->now_us - x->done_us < SETTLE_US)
+		if (s->pending.count > 0 && s->now_us - session->finished_us < JOIN_SETTLE_US)
 			continue;
-		x->request = 0;
-		if (!id_is_none(x->id) && is_here(s, x->id))
-			tell_joined(s, x->addr, x->id);
+		session->request_id = 0;
+		if (!id_is_none(session->peer_id) && is_live(s, session->peer_id))
+			notify_joined(s, session->addr, session->peer_id);
 	}
 }
 
 void sync_turn(struct swim *s)
 {
-	struct peer with = s->wish;
+	struct peer peer = s->sync_peer;
 
-	sync_settle(s);
-	s->timer[TIMER_SYNC] = NEVER;
+	sync_complete_joins(s);
+	s->timers[TIMER_SYNC] = NEVER;
 	for (uint32_t i = 0; i < SYNCS_MAX; i++) {
-		struct sync *x = &s->sync[i];
-		uint64_t end_us =
-			x->done_us != 0 ? x->done_us + SETTLE_US : x->began_us + SYNC_GIVE_UP_US;
+		struct sync_session *session = &s->syncs[i];
+		uint64_t deadline_us = session->finished_us != 0
+					       ? session->finished_us + JOIN_SETTLE_US
+					       : session->started_us + SYNC_TIMEOUT_US;
 
-		if (x->request != 0 && s->now_us >= end_us)
-			x->request = 0;
-		if (x->request != 0)
-			timer_at(s, TIMER_SYNC, end_us);
+		if (session->request_id != 0 && s->now_us >= deadline_us)
+			session->request_id = 0;
+		if (session->request_id != 0)
+			arm_timer(s, TIMER_SYNC, deadline_us);
 	}
-	if (id_is_none(with.id))
+	if (id_is_none(peer.id))
 		return;
-	s->wish = (struct peer){0};
-	s->synced_us = s->now_us;
-	begin(s, SYNC_PULL, &with);
+	s->sync_peer = (struct peer){0};
+	s->last_sync_us = s->now_us;
+	start_session(s, SYNC_ANTI_ENTROPY, &peer);
 }
 
 /* --- healing --- */
 
 /* Everybody tries whom it misses. Where few are missed by many, each of the many tries the more rarely: a dead machine is not
  * asked for more often because the cluster is large. */
-uint64_t sync_heal_every_us(struct swim *s)
+uint64_t sync_reconnect_interval_us(struct swim *s)
 {
-	uint64_t living = s->members.living.count;
-	uint64_t missed = s->members.gone.count + s->past.count;
-	uint64_t every_us = living == 0 ? HEAL_ALONE_US : HEAL_EVERY_US;
+	uint64_t live = s->members.live.count;
+	uint64_t missing = s->members.tombstones.count + s->saved.peer_count;
+	uint64_t interval_us = live == 0 ? RECONNECT_ALONE_US : RECONNECT_INTERVAL_US;
 
-	if (missed > 0 && living > HEALERS * missed)
-		every_us = every_us * living / (HEALERS * missed);
-	return every_us + rng_below(&s->rng, every_us);
+	if (missing > 0 && live > RECONNECTORS_PER_PEER * missing)
+		interval_us = interval_us * live / (RECONNECTORS_PER_PEER * missing);
+	return interval_us + rng_below(&s->rng, interval_us);
 }
 
 /* Who left is not missed. */
-static void heal_dead(struct swim *s)
+static void reconnect_dead_member(struct swim *s)
 {
-	uint32_t slot[8];
-	uint32_t count = slots_pick(&s->members.gone, &s->rng, SLOT_NONE, slot, 8);
+	uint32_t slots[8];
+	uint32_t count = slot_list_sample(&s->members.tombstones, &s->rng, SLOT_NONE, slots, 8);
 
 	for (uint32_t i = 0; i < count; i++) {
-		const struct member *m = members_at(&s->members, slot[i]);
-		struct peer to = {.id = m->card->id, .addr = member_addr(s, m)};
+		const struct member *member = member_table_at(&s->members, slots[i]);
+		struct peer to = {.id = member->info->id, .addr = swim_member_addr(s, member)};
 
-		if (m->state == MEMBER_DEAD) {
-			begin(s, SYNC_HEAL, &to);
+		if (member->state == MEMBER_DEAD) {
+			start_session(s, SYNC_RECONNECT, &to);
 			return;
 		}
 	}
 }
 
 /* Whom an earlier life knew, or whose tombstone is gone: one after the other, all over again, until they are here. */
-static void heal_past(struct swim *s)
+static void reconnect_saved_peer(struct swim *s)
 {
-	if (s->past.count == 0)
+	if (s->saved.peer_count == 0)
 		return;
-	struct addr node = past_next(&s->past);
+	struct addr node = saved_view_next_peer(&s->saved);
 	struct peer to = {.addr = view_addr(s->view, node)};
-	if (member_at_addr(s, node) == NULL)
-		begin(s, SYNC_HEAL, &to);
+	if (find_member_by_addr(s, node) == NULL)
+		start_session(s, SYNC_RECONNECT, &to);
 	else
-		past_found(&s->past);
+		saved_view_remove_current_peer(&s->saved);
 }
 
-void sync_heal(struct swim *s)
+void sync_reconnect(struct swim *s)
 {
-	heal_dead(s);
-	heal_past(s);
-	s->timer[TIMER_HEAL] = s->members.gone.count == 0 && s->past.count == 0
-				       ? NEVER
-				       : s->now_us + sync_heal_every_us(s);
+	reconnect_dead_member(s);
+	reconnect_saved_peer(s);
+	s->timers[TIMER_RECONNECT] = s->members.tombstones.count == 0 && s->saved.peer_count == 0
+					     ? NEVER
+					     : s->now_us + sync_reconnect_interval_us(s);
 }

@@ -7,409 +7,431 @@
 #include "core/base/must.h"
 #include "gossip/internal.h"
 
-#define LEFT_KEEP_US (3600u * UINT64_C(1000000)) /* no one needs to be told longer */
-#define REAP_US      10000000u
-#define STEADY_US                                                                                  \
+#define LEFT_RETENTION_US (3600u * UINT64_C(1000000)) /* no one needs to be told longer */
+#define REAP_INTERVAL_US  10000000u
+#define FLAP_WINDOW_US                                                                             \
 	(600u *                                                                                    \
 	 UINT64_C(1000000)) /* how long it must live before its silence counts as another's */
-#define MANY_GONE    10u /* when one in so many is gone it was the net, and not the one who returns */
-#define PATIENCE_MAX 30u /* failed probes: whoever loses 80 % of both ways answers one in eight */
+#define PARTITION_RATIO                                                                            \
+	10u /* when one in so many is gone it was the net, and not the one who returns */
+#define TOLERATED_FAILURES_MAX                                                                     \
+	30u /* failed probes: whoever loses 80 % of both ways answers one in eight */
 
 /* --- telling --- */
 
-static void tell(struct swim *s, enum member_state state, const struct facts *facts)
+static void notify_state(struct swim *s, enum member_state state, const struct node_info *info)
 {
-	struct tell t = {.kind = TELL_MEMBER,
-			 .member = {.view = s->view, .state = state, .facts = facts}};
+	struct notification notification = {
+		.kind = NOTIFY_MEMBER, .member = {.view = s->view, .state = state, .info = info}};
 
-	outbox_tell(s->out, &t);
+	outbox_notify(s->outbox, &notification);
 }
 
-static void tell_slot(struct swim *s, uint32_t slot)
+static void notify_member(struct swim *s, uint32_t slot)
 {
-	const struct member *m = members_at(&s->members, slot);
-	struct facts facts;
+	const struct member *member = member_table_at(&s->members, slot);
+	struct node_info info;
 
-	card_facts(m->card, &facts);
-	tell(s, m->state, &facts);
+	node_info_cache_expand(member->info, &info);
+	notify_state(s, member->state, &info);
 }
 
 /* A member came, or came back. */
-static void welcome(struct swim *s, uint32_t slot, bool quietly)
+static void announce_join(struct swim *s, uint32_t slot, bool quiet)
 {
-	tell_slot(s, slot);
-	if (s->timer[TIMER_PROBE] ==
+	notify_member(s, slot);
+	if (s->timers[TIMER_PROBE] ==
 	    NEVER) /* else many that come would bring all nodes into step */
-		s->timer[TIMER_PROBE] =
-			s->now_us + rng_below(&s->rng, (uint64_t)s->probe_every_ms * 1000);
-	if (quietly)
+		s->timers[TIMER_PROBE] =
+			s->now_us + rng_below(&s->rng, (uint64_t)s->probe_interval_ms * 1000);
+	if (quiet)
 		return;
-	spread(s, slot, RUMOR_GOOD);
-	spread(s, slot, RUMOR_FACTS);
+	swim_broadcast(s, slot, BROADCAST_ALIVE);
+	swim_broadcast(s, slot, BROADCAST_NODE_INFO);
 }
 
-void move_to(struct swim *s, uint32_t slot, enum member_state state, uint64_t incarnation)
+void transition_set_state(struct swim *s, uint32_t slot, enum member_state state,
+			  uint64_t incarnation)
 {
-	members_set(&s->members, slot, state, members_at(&s->members, slot)->boot, incarnation,
-		    &s->rng, s->now_us);
+	member_table_set_state(&s->members, slot, state, member_table_at(&s->members, slot)->boot,
+			       incarnation, &s->rng, s->now_us);
 }
 
 /* Witnesses have just asked; Lifeguard's accusers come one by one, and its shortest time waits for them. A refutation has
  * gone round in a quarter of it, or in two periods. */
-struct doubt doubt_now(const struct swim *s)
+struct suspicion_params transition_suspicion_params(const struct swim *s)
 {
-	struct doubt d = doubt_of(swim_size(s), s->alpha, s->beta, s->probe_every_ms);
-	uint32_t least_ms = 2 * s->probe_every_ms;
+	struct suspicion_params params = suspicion_params_for(
+		swim_size(s), s->suspicion_mult, s->suspicion_max_mult, s->probe_interval_ms);
+	uint32_t min_ms = 2 * s->probe_interval_ms;
 
-	if (!uses(s, SWIM_CONFIRM))
-		return (struct doubt){d.min_ms, d.min_ms, d.closed_ms, 0};
-	if (uses(s, SWIM_WITNESS) && d.min_ms > least_ms)
-		d.min_ms = d.min_ms / 4 > least_ms ? d.min_ms / 4 : least_ms;
-	return d;
+	if (!has_feature(s, SWIM_LHA_SUSPICION))
+		return (struct suspicion_params){params.min_ms, params.min_ms,
+						 params.port_closed_ms, 0};
+	if (has_feature(s, SWIM_NACK_CONFIRM) && params.min_ms > min_ms)
+		params.min_ms = params.min_ms / 4 > min_ms ? params.min_ms / 4 : min_ms;
+	return params;
 }
 
 /* --- the moves --- */
 
 /* It is alive, and says so by an incarnation above all that is known. */
-void move_alive(struct swim *s, uint32_t slot, uint64_t incarnation)
+void transition_to_alive(struct swim *s, uint32_t slot, uint64_t incarnation)
 {
-	struct member *m = members_at(&s->members, slot);
-	enum member_state was = m->state;
-	struct facts facts;
+	struct member *member = member_table_at(&s->members, slot);
+	enum member_state old_state = member->state;
+	struct node_info info;
 
-	must(was != MEMBER_LEFT);
-	must(incarnation > m->incarnation);
-	if (was == MEMBER_DEAD && uses(s, SWIM_STEADY))
-		m->returned = s->members.gone.count * MANY_GONE < s->members.living.count;
-	move_to(s, slot, MEMBER_ALIVE, incarnation);
-	if (was == MEMBER_DEAD) {
-		card_facts(m->card, &facts);
-		view_log_join(&s->log, &facts, s->now_us);
-		welcome(s, slot, false);
+	must(old_state != MEMBER_LEFT);
+	must(incarnation > member->incarnation);
+	if (old_state == MEMBER_DEAD && has_feature(s, SWIM_FLAP_DAMPING))
+		member->revived =
+			s->members.tombstones.count * PARTITION_RATIO < s->members.live.count;
+	transition_set_state(s, slot, MEMBER_ALIVE, incarnation);
+	if (old_state == MEMBER_DEAD) {
+		node_info_cache_expand(member->info, &info);
+		member_log_joined(&s->log, &info, s->now_us);
+		announce_join(s, slot, false);
 		return;
 	}
-	spread(s, slot, RUMOR_GOOD);
-	if (was != MEMBER_SUSPECT)
+	swim_broadcast(s, slot, BROADCAST_ALIVE);
+	if (old_state != MEMBER_SUSPECT)
 		return;
-	if (m->refuted < PATIENCE_MAX)
-		m->refuted++;
-	tell_slot(s, slot);
+	if (member->refutations < TOLERATED_FAILURES_MAX)
+		member->refutations++;
+	notify_member(s, slot);
 }
 
-bool move_is_unsteady(const struct swim *s, const struct member *m)
+bool transition_is_flapping(const struct swim *s, const struct member *member)
 {
-	bool closed = m->state == MEMBER_SUSPECT && m->suspicion->closed;
+	bool port_closed = member->state == MEMBER_SUSPECT && member->suspicion->port_closed;
 
-	return m->returned && !closed && s->now_us - m->since_us < STEADY_US;
+	return member->revived && !port_closed && s->now_us - member->since_us < FLAP_WINDOW_US;
 }
 
-uint32_t move_patience(const struct swim *s, const struct member *m)
+uint32_t transition_tolerated_failures(const struct swim *s, const struct member *member)
 {
-	bool lately = m->state == MEMBER_ALIVE && s->now_us - m->since_us < STEADY_US;
+	bool recent =
+		member->state == MEMBER_ALIVE && s->now_us - member->since_us < FLAP_WINDOW_US;
 
-	return lately && uses(s, SWIM_STEADY) ? m->refuted : 0;
+	return recent && has_feature(s, SWIM_FLAP_DAMPING) ? member->refutations : 0;
 }
 
-static void suspect(struct swim *s, uint32_t slot, const struct charge *c)
+static void start_suspicion(struct swim *s, uint32_t slot, const struct accusation *accusation)
 {
-	struct member *m = members_at(&s->members, slot);
-	struct doubt d = doubt_now(s);
-	bool was_alive = m->state == MEMBER_ALIVE;
+	struct member *member = member_table_at(&s->members, slot);
+	struct suspicion_params params = transition_suspicion_params(s);
+	bool was_alive = member->state == MEMBER_ALIVE;
 
-	if (move_is_unsteady(s, m))
-		d.min_ms = d.max_ms;
+	if (transition_is_flapping(s, member))
+		params.min_ms = params.max_ms;
 	else
-		m->returned = false;
-	if (was_alive && move_patience(s, m) == 0)
-		m->refuted = 0;
+		member->revived = false;
+	if (was_alive && transition_tolerated_failures(s, member) == 0)
+		member->refutations = 0;
 	if (!was_alive)
-		move_to(s, slot, MEMBER_ALIVE, c->incarnation);
-	move_to(s, slot, MEMBER_SUSPECT, c->incarnation);
-	m->suspicion =
-		suspicion_open(d, c->accuser, uses(s, SWIM_WITNESS) ? c->witnesses : 0, s->now_us);
-	outbox_log(s->out, LOG_LEVEL_DEBUG, "member suspected: id=%s view=%s accuser=%s",
-		   id_text(m->card->id).s, view_name(s->view), id_text(c->accuser).s);
+		transition_set_state(s, slot, MEMBER_ALIVE, accusation->incarnation);
+	transition_set_state(s, slot, MEMBER_SUSPECT, accusation->incarnation);
+	member->suspicion = suspicion_open(
+		params, accusation->accuser,
+		has_feature(s, SWIM_NACK_CONFIRM) ? accusation->nack_count : 0, s->now_us);
+	outbox_log(s->outbox, LOG_LEVEL_DEBUG, "member suspected: id=%s view=%s accuser=%s",
+		   id_text(member->info->id).s, view_name(s->view), id_text(accusation->accuser).s);
 	if (was_alive)
-		tell_slot(s, slot);
-	if (!id_same(c->accuser, s->identity->id))
-		probe_check(s, slot);
+		notify_member(s, slot);
+	if (!id_equal(accusation->accuser, s->identity->id))
+		probe_verify_suspect(s, slot);
 }
 
-void move_doubt(struct swim *s, uint32_t slot, const struct charge *c)
+void transition_to_suspect(struct swim *s, uint32_t slot, const struct accusation *accusation)
 {
-	struct member *m = members_at(&s->members, slot);
-	bool news = m->state == MEMBER_ALIVE || c->incarnation > m->incarnation;
+	struct member *member = member_table_at(&s->members, slot);
+	bool changed =
+		member->state == MEMBER_ALIVE || accusation->incarnation > member->incarnation;
 
-	must(member_is_here(m));
-	must(c->incarnation >= m->incarnation);
-	if (news)
-		suspect(s, slot, c);
+	must(member_is_live(member));
+	must(accusation->incarnation >= member->incarnation);
+	if (changed)
+		start_suspicion(s, slot, accusation);
 	else
-		news = suspicion_confirm(m->suspicion, c->accuser,
-					 uses(s, SWIM_WITNESS) ? c->witnesses : 0);
-	if (c->closed && uses(s, SWIM_CLOSED))
-		news |= suspicion_closed(m->suspicion);
-	if (!news)
+		changed = suspicion_confirm(
+			member->suspicion, accusation->accuser,
+			has_feature(s, SWIM_NACK_CONFIRM) ? accusation->nack_count : 0);
+	if (accusation->port_closed && has_feature(s, SWIM_PORT_CLOSED))
+		changed |= suspicion_mark_port_closed(member->suspicion);
+	if (!changed)
 		return;
 	/* The first independent confirmations are told anew, each by everybody (Lifeguard). */
-	spread(s, slot, RUMOR_BAD);
-	timer_at(s, TIMER_DOUBT, suspicion_deadline_us(m->suspicion));
+	swim_broadcast(s, slot, BROADCAST_DOWN);
+	arm_timer(s, TIMER_SUSPICION, suspicion_deadline_us(member->suspicion));
 }
 
 /* `all`: the others will follow at once. */
-static void bury(struct swim *s, uint32_t slot, uint64_t incarnation, uint32_t after_ms,
-		 uint32_t accusers, bool all)
+static void mark_dead(struct swim *s, uint32_t slot, uint64_t incarnation, uint32_t suspected_ms,
+		      uint32_t accuser_count, bool isolated)
 {
-	struct member *m = members_at(&s->members, slot);
-	struct doubt d = doubt_now(s);
-	uint32_t before = swim_size(s);
-	struct facts facts;
+	struct member *member = member_table_at(&s->members, slot);
+	struct suspicion_params params = transition_suspicion_params(s);
+	uint32_t size_before = swim_size(s);
+	struct node_info info;
 
-	must(member_is_here(m));
-	move_to(s, slot, MEMBER_DEAD, incarnation);
-	m->after_ms = after_ms;
-	m->accusers = accusers;
-	rumor_drop(&s->rumors, slot);
-	spread(s, slot, RUMOR_BAD);
+	must(member_is_live(member));
+	transition_set_state(s, slot, MEMBER_DEAD, incarnation);
+	member->suspected_ms = suspected_ms;
+	member->accuser_count = accuser_count;
+	broadcast_queue_remove(&s->broadcasts, slot);
+	swim_broadcast(s, slot, BROADCAST_DOWN);
 	/* Alone there is nobody to tell. Kept, these deaths would be the first thing said to whoever is met again, who would
 	 * believe them; a sync tells them so that they are doubted first. */
-	if (s->members.living.count == 0) {
-		rumors_fini(&s->rumors);
-		rumors_init(&s->rumors);
+	if (s->members.live.count == 0) {
+		broadcast_queue_fini(&s->broadcasts);
+		broadcast_queue_init(&s->broadcasts);
 	}
-	card_facts(m->card, &facts);
-	view_log_failed(&s->log, &facts, after_ms, accusers, before,
-			all ? s->members.living.count : s->members.suspects,
-			(uint64_t)d.max_ms * 1000, s->now_us, s->out);
-	tell(s, MEMBER_DEAD, &facts);
-	timer_at(s, TIMER_HEAL, s->now_us + sync_heal_every_us(s));
-	timer_at(s, TIMER_REAP, s->now_us + REAP_US);
+	node_info_cache_expand(member->info, &info);
+	member_log_failed(&s->log, &info, suspected_ms, accuser_count, size_before,
+			  isolated ? s->members.live.count : s->members.suspect_count,
+			  (uint64_t)params.max_ms * 1000, s->now_us, s->outbox);
+	notify_state(s, MEMBER_DEAD, &info);
+	arm_timer(s, TIMER_RECONNECT, s->now_us + sync_reconnect_interval_us(s));
+	arm_timer(s, TIMER_REAP, s->now_us + REAP_INTERVAL_US);
 }
 
-void move_bury(struct swim *s, uint32_t slot, uint64_t incarnation, uint32_t after_ms,
-	       uint32_t accusers)
+void transition_to_dead(struct swim *s, uint32_t slot, uint64_t incarnation, uint32_t suspected_ms,
+			uint32_t accuser_count)
 {
-	bury(s, slot, incarnation, after_ms, accusers, false);
+	mark_dead(s, slot, incarnation, suspected_ms, accuser_count, false);
 }
 
 /* Its signature was checked. */
-void move_left(struct swim *s, uint32_t slot, const struct leave *l)
+void transition_to_left(struct swim *s, uint32_t slot, const struct member_leave *leave)
 {
-	struct member *m = members_at(&s->members, slot);
-	bool was_here = member_is_here(m);
-	struct farewell *farewell = malloc(sizeof(*farewell));
-	struct facts facts;
+	struct member *member = member_table_at(&s->members, slot);
+	bool was_live = member_is_live(member);
+	struct leave_signature *signature = malloc(sizeof(*signature));
+	struct node_info info;
 
-	must(farewell != NULL);
-	memcpy(farewell->signature, l->signature, sizeof(farewell->signature));
-	members_set(&s->members, slot, MEMBER_LEFT, l->boot, l->incarnation, &s->rng, s->now_us);
-	m->farewell = farewell;
-	past_forget(&s->past, m->card->addr);
-	rumor_drop(&s->rumors, slot);
-	spread(s, slot, RUMOR_BAD);
-	timer_at(s, TIMER_REAP, s->now_us + REAP_US);
-	if (!was_here)
+	must(signature != NULL);
+	memcpy(signature->signature, leave->signature, sizeof(signature->signature));
+	member_table_set_state(&s->members, slot, MEMBER_LEFT, leave->boot, leave->incarnation,
+			       &s->rng, s->now_us);
+	member->leave = signature;
+	saved_view_remove_peer(&s->saved, member->info->addr);
+	broadcast_queue_remove(&s->broadcasts, slot);
+	swim_broadcast(s, slot, BROADCAST_DOWN);
+	arm_timer(s, TIMER_REAP, s->now_us + REAP_INTERVAL_US);
+	if (!was_live)
 		return;
-	card_facts(m->card, &facts);
-	view_log_left(&s->log, &facts, s->now_us);
-	tell(s, MEMBER_LEFT, &facts);
+	node_info_cache_expand(member->info, &info);
+	member_log_left(&s->log, &info, s->now_us);
+	notify_state(s, MEMBER_LEFT, &info);
 }
 
 /* A higher boot: whatever the earlier life was, it is over (invariant 1). Takes over the hold on `card`. */
-static void next_life(struct swim *s, uint32_t slot, const struct update *u, struct card *card)
+static void apply_restart(struct swim *s, uint32_t slot, const struct member_update *update,
+			  struct cached_node_info *cached)
 {
-	struct member *m = members_at(&s->members, slot);
-	bool was_here = member_is_here(m);
-	struct facts facts;
+	struct member *member = member_table_at(&s->members, slot);
+	bool was_live = member_is_live(member);
+	struct node_info info;
 
-	must(card->boot > m->boot);
-	if (was_here) {
-		card_facts(m->card, &facts);
-		tell(s, MEMBER_DEAD, &facts);
+	must(cached->boot > member->boot);
+	if (was_live) {
+		node_info_cache_expand(member->info, &info);
+		notify_state(s, MEMBER_DEAD, &info);
 	}
-	rumor_drop(&s->rumors, slot);
-	members_set(&s->members, slot, MEMBER_ALIVE, card->boot, u->incarnation, &s->rng,
-		    s->now_us);
-	members_card(&s->members, s->cards, slot, card);
-	m->returned = false;
-	m->refuted = 0;
-	card_facts(card, &facts);
-	if (was_here)
-		view_log_again(&s->log, &facts, s->now_us);
+	broadcast_queue_remove(&s->broadcasts, slot);
+	member_table_set_state(&s->members, slot, MEMBER_ALIVE, cached->boot, update->incarnation,
+			       &s->rng, s->now_us);
+	member_table_set_info(&s->members, s->info_cache, slot, cached);
+	member->revived = false;
+	member->refutations = 0;
+	node_info_cache_expand(cached, &info);
+	if (was_live)
+		member_log_restarted(&s->log, &info, s->now_us);
 	else
-		view_log_join(&s->log, &facts, s->now_us);
-	welcome(s, slot, false);
+		member_log_joined(&s->log, &info, s->now_us);
+	announce_join(s, slot, false);
 }
 
 /* New tags of the same life. Takes over the hold on `card`. */
-static void new_tags(struct swim *s, uint32_t slot, const struct update *u, struct card *card)
+static void apply_new_info(struct swim *s, uint32_t slot, const struct member_update *update,
+			   struct cached_node_info *cached)
 {
-	struct member *m = members_at(&s->members, slot);
+	struct member *member = member_table_at(&s->members, slot);
 
-	if (m->state == MEMBER_LEFT || card->tags <= m->card->tags) {
-		card_drop(s->cards, card);
+	if (member->state == MEMBER_LEFT || cached->revision <= member->info->revision) {
+		node_info_cache_release(s->info_cache, cached);
 		return;
 	}
-	members_card(&s->members, s->cards, slot, card);
-	if (u->incarnation > m->incarnation)
-		move_alive(s, slot, u->incarnation);
-	spread(s, slot, RUMOR_FACTS);
-	if (m->state == MEMBER_ALIVE)
-		tell_slot(s, slot);
+	member_table_set_info(&s->members, s->info_cache, slot, cached);
+	if (update->incarnation > member->incarnation)
+		transition_to_alive(s, slot, update->incarnation);
+	swim_broadcast(s, slot, BROADCAST_NODE_INFO);
+	if (member->state == MEMBER_ALIVE)
+		notify_member(s, slot);
 }
 
 /* Of the dead the floor remains (invariant 4), and where they were: a partition may outlast every tombstone. */
-static void forget(struct swim *s, uint32_t slot)
+static void reap_member(struct swim *s, uint32_t slot)
 {
-	const struct member *m = members_at(&s->members, slot);
+	const struct member *member = member_table_at(&s->members, slot);
 
-	if (m->state == MEMBER_DEAD)
-		past_keep(&s->past, m->card->addr);
-	rumor_drop(&s->rumors, slot);
-	members_reap(&s->members, s->cards, slot);
+	if (member->state == MEMBER_DEAD)
+		saved_view_add_peer(&s->saved, member->info->addr);
+	broadcast_queue_remove(&s->broadcasts, slot);
+	member_table_reap(&s->members, s->info_cache, slot);
 }
 
 /* Whoever comes is worth more than a tombstone: the oldest go before their time, an eighth of the time that all cover. */
-static void make_room(struct swim *s)
+static void evict_oldest_tombstones(struct swim *s)
 {
-	const struct slots *gone = &s->members.gone;
+	const struct slot_list *tombstones = &s->members.tombstones;
 	uint64_t oldest_us = NEVER, newest_us = 0;
 
-	for (uint32_t i = 0; i < gone->count; i++) {
-		uint64_t since_us = members_at(&s->members, gone->at[i])->since_us;
+	for (uint32_t i = 0; i < tombstones->count; i++) {
+		uint64_t since_us = member_table_at(&s->members, tombstones->slots[i])->since_us;
 
 		oldest_us = since_us < oldest_us ? since_us : oldest_us;
 		newest_us = since_us > newest_us ? since_us : newest_us;
 	}
-	for (uint32_t i = gone->count; i > 0; i--) {
-		uint32_t slot = gone->at[i - 1];
+	for (uint32_t i = tombstones->count; i > 0; i--) {
+		uint32_t slot = tombstones->slots[i - 1];
 
-		if (members_at(&s->members, slot)->since_us <=
+		if (member_table_at(&s->members, slot)->since_us <=
 		    oldest_us + (newest_us - oldest_us) / 8)
-			forget(s, slot);
+			reap_member(s, slot);
 	}
 }
 
-bool move_has_room(const struct swim *s)
+bool transition_can_admit(const struct swim *s)
 {
-	return members_count(&s->members) < MEMBERS_MAX || s->members.gone.count > 0;
+	return member_table_count(&s->members) < MEMBERS_MAX || s->members.tombstones.count > 0;
 }
 
-bool move_is_below_floor(const struct swim *s, const struct update *u)
+bool transition_is_below_floor(const struct swim *s, const struct member_update *update)
 {
-	const struct floor *f = members_floor(&s->members, u->id);
+	const struct member_floor *floor = member_table_find_floor(&s->members, update->id);
 
-	return f != NULL &&
-	       (u->boot < f->boot || (u->boot == f->boot && u->incarnation <= f->incarnation));
+	return floor != NULL &&
+	       (update->boot < floor->boot ||
+		(update->boot == floor->boot && update->incarnation <= floor->incarnation));
 }
 
 /* The facts behind a claim are good (invariant 3). Takes over the hold on `card`. */
-void move_admit(struct swim *s, const struct update *u, struct card *card, bool quietly)
+void transition_admit(struct swim *s, const struct member_update *update,
+		      struct cached_node_info *cached, bool quiet)
 {
-	uint32_t slot = members_find(&s->members, u->id);
-	bool welcome_here = s->view != VIEW_SCHEDULERS || (card->roles & ROLE_SCHEDULER);
+	uint32_t slot = member_table_find(&s->members, update->id);
+	bool belongs_in_view = s->view != VIEW_SCHEDULERS || (cached->roles & ROLE_SCHEDULER);
 
-	must(id_same(u->id, card->id));
-	must(u->boot == card->boot);
-	if (slot == s->self || !welcome_here || (slot == SLOT_NONE && move_is_below_floor(s, u))) {
-		s->refused++;
-		card_drop(s->cards, card);
+	must(id_equal(update->id, cached->id));
+	must(update->boot == cached->boot);
+	if (slot == s->self_slot || !belongs_in_view ||
+	    (slot == SLOT_NONE && transition_is_below_floor(s, update))) {
+		s->rejected_count++;
+		node_info_cache_release(s->info_cache, cached);
 		return;
 	}
 	if (slot != SLOT_NONE) {
-		const struct member *m = members_at(&s->members, slot);
+		const struct member *member = member_table_at(&s->members, slot);
 
-		if (card->boot > m->boot)
-			next_life(s, slot, u, card);
-		else if (card->boot == m->boot)
-			new_tags(s, slot, u, card);
+		if (cached->boot > member->boot)
+			apply_restart(s, slot, update, cached);
+		else if (cached->boot == member->boot)
+			apply_new_info(s, slot, update, cached);
 		else
-			card_drop(s->cards, card);
+			node_info_cache_release(s->info_cache, cached);
 		return;
 	}
-	if (members_count(&s->members) == MEMBERS_MAX)
-		make_room(s);
-	slot = members_add(&s->members, card, u->incarnation, false, &s->rng, s->now_us);
+	if (member_table_count(&s->members) == MEMBERS_MAX)
+		evict_oldest_tombstones(s);
+	slot = member_table_add(&s->members, cached, update->incarnation, false, &s->rng,
+				s->now_us);
 	if (slot == SLOT_NONE) {
-		s->refused++;
-		card_drop(s->cards, card);
+		s->rejected_count++;
+		node_info_cache_release(s->info_cache, cached);
 		return;
 	}
-	struct facts facts;
-	card_facts(card, &facts);
-	view_log_join(&s->log, &facts, s->now_us);
-	welcome(s, slot, quietly);
-	if (u->state == MEMBER_SUSPECT)
-		move_doubt(s, slot, &(struct charge){u->accuser, u->incarnation, 0, u->closed});
+	struct node_info info;
+	node_info_cache_expand(cached, &info);
+	member_log_joined(&s->log, &info, s->now_us);
+	announce_join(s, slot, quiet);
+	if (update->state == MEMBER_SUSPECT)
+		transition_to_suspect(s, slot,
+				      &(struct accusation){update->accuser, update->incarnation, 0,
+							   update->port_closed});
 }
 
 /* --- the passing of time --- */
 
-void move_accuse(struct swim *s, uint32_t slot, uint32_t witnesses, bool closed)
+void transition_probe_failed(struct swim *s, uint32_t slot, uint32_t nack_count, bool port_closed)
 {
-	const struct member *m = members_at(&s->members, slot);
+	const struct member *member = member_table_at(&s->members, slot);
 
-	if (member_is_here(m))
-		move_doubt(s, slot,
-			   &(struct charge){s->identity->id, m->incarnation, witnesses, closed});
+	if (member_is_live(member))
+		transition_to_suspect(s, slot,
+				      &(struct accusation){s->identity->id, member->incarnation,
+							   nack_count, port_closed});
 }
 
-void move_alone(struct swim *s)
+void transition_all_to_dead(struct swim *s)
 {
-	while (s->members.living.count > 0) {
-		uint32_t slot = s->members.living.at[s->members.living.count - 1];
+	while (s->members.live.count > 0) {
+		uint32_t slot = s->members.live.slots[s->members.live.count - 1];
 
-		bury(s, slot, members_at(&s->members, slot)->incarnation,
-		     (uint32_t)((s->now_us - s->heard_us) / 1000), 1, true);
+		mark_dead(s, slot, member_table_at(&s->members, slot)->incarnation,
+			  (uint32_t)((s->now_us - s->last_received_us) / 1000), 1, true);
 	}
 }
 
 /* Suspicions whose time is over, and when the next one's is. */
-void move_turn(struct swim *s)
+void transition_expire_suspicions(struct swim *s)
 {
-	uint64_t next = NEVER;
+	uint64_t next_us = NEVER;
 
-	s->timer[TIMER_DOUBT] = NEVER;
-	for (uint32_t slot = 0; slot < s->members.top && s->members.suspects > 0; slot++) {
-		const struct member *m = &s->members.at[slot];
+	s->timers[TIMER_SUSPICION] = NEVER;
+	for (uint32_t slot = 0; slot < s->members.slot_count && s->members.suspect_count > 0;
+	     slot++) {
+		const struct member *member = &s->members.entries[slot];
 
-		if (m->card == NULL || m->state != MEMBER_SUSPECT)
+		if (member->info == NULL || member->state != MEMBER_SUSPECT)
 			continue;
-		uint64_t deadline = suspicion_deadline_us(m->suspicion);
-		if (deadline > s->now_us) {
-			next = deadline < next ? deadline : next;
+		uint64_t deadline_us = suspicion_deadline_us(member->suspicion);
+		if (deadline_us > s->now_us) {
+			next_us = deadline_us < next_us ? deadline_us : next_us;
 			continue;
 		}
-		move_bury(s, slot, m->incarnation,
-			  (uint32_t)((s->now_us - m->suspicion->began_us) / 1000),
-			  suspicion_accusers(m->suspicion));
+		transition_to_dead(s, slot, member->incarnation,
+				   (uint32_t)((s->now_us - member->suspicion->started_us) / 1000),
+				   suspicion_accuser_count(member->suspicion));
 	}
-	timer_at(s, TIMER_DOUBT, next);
+	arm_timer(s, TIMER_SUSPICION, next_us);
 }
 
-void move_paused(struct swim *s)
+void transition_extend_suspicions(struct swim *s)
 {
-	for (uint32_t slot = 0; slot < s->members.top && s->members.suspects > 0; slot++) {
-		const struct member *m = &s->members.at[slot];
+	for (uint32_t slot = 0; slot < s->members.slot_count && s->members.suspect_count > 0;
+	     slot++) {
+		const struct member *member = &s->members.entries[slot];
 
-		if (m->card != NULL && m->state == MEMBER_SUSPECT)
-			suspicion_extend(m->suspicion, s->now_us);
+		if (member->info != NULL && member->state == MEMBER_SUSPECT)
+			suspicion_extend(member->suspicion, s->now_us);
 	}
 }
 
-void move_reap(struct swim *s)
+void transition_reap(struct swim *s)
 {
-	struct slots *gone = &s->members.gone;
-	uint64_t dead_us = (uint64_t)s->dead_keep_ms * 1000;
-	uint64_t left_us = dead_us < LEFT_KEEP_US ? dead_us : LEFT_KEEP_US;
+	struct slot_list *tombstones = &s->members.tombstones;
+	uint64_t dead_us = (uint64_t)s->dead_retention_ms * 1000;
+	uint64_t left_us = dead_us < LEFT_RETENTION_US ? dead_us : LEFT_RETENTION_US;
 
-	for (uint32_t i = gone->count; i > 0; i--) {
-		uint32_t slot = gone->at[i - 1];
-		const struct member *m = members_at(&s->members, slot);
-		uint64_t keep_us = m->state == MEMBER_LEFT ? left_us : dead_us;
+	for (uint32_t i = tombstones->count; i > 0; i--) {
+		uint32_t slot = tombstones->slots[i - 1];
+		const struct member *member = member_table_at(&s->members, slot);
+		uint64_t retention_us = member->state == MEMBER_LEFT ? left_us : dead_us;
 
-		if (s->now_us - m->since_us >= keep_us)
-			forget(s, slot);
+		if (s->now_us - member->since_us >= retention_us)
+			reap_member(s, slot);
 	}
-	s->timer[TIMER_REAP] = gone->count == 0 ? NEVER : s->now_us + REAP_US;
+	s->timers[TIMER_REAP] = tombstones->count == 0 ? NEVER : s->now_us + REAP_INTERVAL_US;
 }

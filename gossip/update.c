@@ -7,372 +7,393 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define ASK_US    400000u
-#define ASK_TRIES 5u
+#define INFO_RETRY_US     400000u
+#define INFO_ATTEMPTS_MAX 5u
 
 /* --- what we hear of ourselves --- */
 
-void claim_raise(struct swim *s, uint64_t incarnation)
+void update_raise_incarnation(struct swim *s, uint64_t incarnation)
 {
-	if (incarnation > s->wanted)
-		s->wanted = incarnation;
-	claim_raised(s);
+	if (incarnation > s->pending_incarnation)
+		s->pending_incarnation = incarnation;
+	update_apply_pending_incarnation(s);
 }
 
-void claim_raised(struct swim *s)
+void update_apply_pending_incarnation(struct swim *s)
 {
-	struct member *me = swim_self(s);
+	struct member *self = swim_self(s);
 
-	if (s->wanted == 0 || s->leaving)
+	if (s->pending_incarnation == 0 || s->leaving)
 		return;
-	if (s->wanted >= s->reserved) {
+	if (s->pending_incarnation >= s->incarnation_limit) {
 		swim_save(s); /* invariant 5; goes on when the disk answers */
 		return;
 	}
-	if (s->wanted > me->incarnation)
-		move_to(s, s->self, MEMBER_ALIVE, s->wanted);
-	s->wanted = 0;
-	spread(s, s->self, RUMOR_GOOD);
-	if (s->reserved - me->incarnation < RESERVE / 2)
+	if (s->pending_incarnation > self->incarnation)
+		transition_set_state(s, s->self_slot, MEMBER_ALIVE, s->pending_incarnation);
+	s->pending_incarnation = 0;
+	swim_broadcast(s, s->self_slot, BROADCAST_ALIVE);
+	if (s->incarnation_limit - self->incarnation < INCARNATION_BLOCK / 2)
 		swim_save(s);
 }
 
 /* Whoever accuses us of what we have refuted already has not heard it: all that we told may have been lost. */
-static void refute(struct swim *s, const struct update *u)
+static void refute(struct swim *s, const struct member_update *update)
 {
-	const struct member *me = swim_self(s);
+	const struct member *self = swim_self(s);
 
-	if (u->incarnation >= me->incarnation && u->incarnation >= s->wanted) {
-		health_worse(&s->health, 1);
-		outbox_log(s->out, LOG_LEVEL_DEBUG, "accused: view=%s by=%s incarnation=%" PRIu64,
-			   view_name(s->view), id_text(u->accuser).s, u->incarnation);
-		claim_raise(s, u->incarnation + 1);
-	} else if (!uses(s, SWIM_INSIST)) {
+	if (update->incarnation >= self->incarnation &&
+	    update->incarnation >= s->pending_incarnation) {
+		health_degrade(&s->health, 1);
+		outbox_log(s->outbox, LOG_LEVEL_DEBUG,
+			   "accused: view=%s by=%s incarnation=%" PRIu64, view_name(s->view),
+			   id_text(update->accuser).s, update->incarnation);
+		update_raise_incarnation(s, update->incarnation + 1);
+	} else if (!has_feature(s, SWIM_REPROBE)) {
 		return;
-	} else if (!rumor_is_told(&s->rumors, s->self)) {
-		spread(s, s->self, RUMOR_GOOD);
+	} else if (!broadcast_queue_has_state(&s->broadcasts, s->self_slot)) {
+		swim_broadcast(s, s->self_slot, BROADCAST_ALIVE);
 	}
-	struct update mine = update_of(s, s->self);
-	reply_update(s, &mine);
+	struct member_update refutation = swim_make_update(s, s->self_slot);
+	reply_update(s, &refutation);
 }
 
-static void hear_of_self(struct swim *s, const struct update *u)
+static void apply_to_self(struct swim *s, const struct member_update *update)
 {
-	struct member *me = swim_self(s);
+	struct member *self = swim_self(s);
 
-	bool left = u->state == MEMBER_LEFT;
+	bool left = update->state == MEMBER_LEFT;
 
-	if (s->leaving || u->boot < me->boot)
+	if (s->leaving || update->boot < self->boot)
 		return;
-	if (u->boot > me->boot || left) { /* we have not left in this life */
-		later_heard(s, u->boot, left || u->state == MEMBER_DEAD);
+	if (update->boot > self->boot || left) { /* we have not left in this life */
+		conflict_handle_newer_boot(s, update->boot, left || update->state == MEMBER_DEAD);
 		return;
 	}
-	if (u->incarnation > me->incarnation + INCARNATION_STEP_MAX) {
-		s->refused++;
+	if (update->incarnation > self->incarnation + INCARNATION_STEP_MAX) {
+		s->rejected_count++;
 		return;
 	}
-	bool accused = u->state == MEMBER_SUSPECT || u->state == MEMBER_DEAD;
+	bool accused = update->state == MEMBER_SUSPECT || update->state == MEMBER_DEAD;
 	if (accused)
-		refute(s, u);
-	else if (u->incarnation > me->incarnation)
-		claim_raise(s, u->incarnation + 1);
+		refute(s, update);
+	else if (update->incarnation > self->incarnation)
+		update_raise_incarnation(s, update->incarnation + 1);
 }
 
 /* --- what we hear of others --- */
 
 /* The claim names facts we do not have. */
-static void want_facts(struct swim *s, const struct update *u)
+static void admit_or_request_info(struct swim *s, const struct member_update *update)
 {
-	struct card *card;
+	struct cached_node_info *cached;
 
-	if (u->state != MEMBER_ALIVE && u->state != MEMBER_SUSPECT) {
-		newcomers_drop(&s->newcomers, u->id); /* gone before it was here */
+	if (update->state != MEMBER_ALIVE && update->state != MEMBER_SUSPECT) {
+		pending_members_remove(&s->pending, update->id); /* gone before it was here */
 		return;
 	}
-	card = card_find(s->cards, u->id, u->facts);
-	if (card != NULL && card->boot == u->boot) {
-		newcomers_drop(&s->newcomers, u->id);
-		move_admit(s, u, card, s->reply.to.introduction);
+	cached = node_info_cache_acquire(s->info_cache, update->id, update->info_digest);
+	if (cached != NULL && cached->boot == update->boot) {
+		pending_members_remove(&s->pending, update->id);
+		transition_admit(s, update, cached, s->reply.sender.initial_sync);
 		return;
 	}
-	card_drop(s->cards, card);
+	node_info_cache_release(s->info_cache, cached);
 	/* Asked for at each telling, those who do not fit would cost more than those who do. */
-	bool fits = members_find(&s->members, u->id) != SLOT_NONE || move_has_room(s);
-	struct newcomer *n = fits ? newcomers_want(&s->newcomers, u, &s->reply.to) : NULL;
-	if (n == NULL) {
-		s->refused++;
-	} else if (n->token == 0 && (n->asked_us == 0 || s->now_us - n->asked_us >= ASK_US)) {
-		n->asked_us = s->now_us;
-		reply_ask(s, u->id);
-		timer_at(s, TIMER_ASK, s->now_us + ASK_US);
+	bool fits =
+		member_table_find(&s->members, update->id) != SLOT_NONE || transition_can_admit(s);
+	struct pending_member *pending =
+		fits ? pending_members_add(&s->pending, update, &s->reply.sender) : NULL;
+	if (pending == NULL) {
+		s->rejected_count++;
+	} else if (pending->verify_token == 0 &&
+		   (pending->requested_us == 0 ||
+		    s->now_us - pending->requested_us >= INFO_RETRY_US)) {
+		pending->requested_us = s->now_us;
+		reply_queue_info_request(s, update->id);
+		arm_timer(s, TIMER_INFO_REQUEST, s->now_us + INFO_RETRY_US);
 	}
 }
 
-static void hear_of_stranger(struct swim *s, const struct update *u)
+static void apply_to_unknown(struct swim *s, const struct member_update *update)
 {
-	const struct floor *f = members_floor(&s->members, u->id);
+	const struct member_floor *floor = member_table_find_floor(&s->members, update->id);
 
-	if (!move_is_below_floor(s, u)) {
-		want_facts(s, u);
+	if (!transition_is_below_floor(s, update)) {
+		admit_or_request_info(s, update);
 		return;
 	}
-	s->refused++;
+	s->rejected_count++;
 	/* Whoever tells it, and at last the member itself, is to know what it must be above (invariant 4). Above a leave there is
 	 * nothing in that life: what is told is dead as it is. */
-	bool has_left = f->incarnation > INCARNATION_MAX;
-	bool itself =
-		id_same(u->id, s->reply.to.id); /* its disk was put back: it has to begin again */
-	bool in_vain = has_left && !itself && u->boot != f->boot;
-	if (u->state != MEMBER_DEAD && !in_vain) {
-		struct update grave = {.id = f->id,
-				       .boot = f->boot,
-				       .incarnation = has_left ? u->incarnation : f->incarnation,
-				       .state = has_left && itself ? MEMBER_LEFT : MEMBER_DEAD,
-				       .facts =
-					       has_left ? u->facts : 0, /* 0: the word of a floor */
-				       .accuser = s->identity->id,
-				       .accusers = 1};
-		reply_update(s, &grave);
+	bool has_left = floor->incarnation > INCARNATION_MAX;
+	bool from_member = id_equal(
+		update->id, s->reply.sender.id); /* its disk was put back: it has to begin again */
+	bool reply_is_useless = has_left && !from_member && update->boot != floor->boot;
+	if (update->state != MEMBER_DEAD && !reply_is_useless) {
+		struct member_update tombstone = {
+			.id = floor->id,
+			.boot = floor->boot,
+			.incarnation = has_left ? update->incarnation : floor->incarnation,
+			.state = has_left && from_member ? MEMBER_LEFT : MEMBER_DEAD,
+			.info_digest =
+				has_left ? update->info_digest : 0, /* 0: the word of a floor */
+			.accuser = s->identity->id,
+			.accuser_count = 1};
+		reply_update(s, &tombstone);
 	}
 }
 
 /* True when facts have to come first: the claim is of tags that we do not know. */
-static bool is_about_new_facts(const struct member *m, const struct update *u)
+static bool needs_new_info(const struct member *member, const struct member_update *update)
 {
-	return u->facts != m->card->digest && u->incarnation > m->incarnation &&
-	       (u->state == MEMBER_ALIVE || u->state == MEMBER_SUSPECT);
+	return update->info_digest != member->info->digest &&
+	       update->incarnation > member->incarnation &&
+	       (update->state == MEMBER_ALIVE || update->state == MEMBER_SUSPECT);
 }
 
 /* Here it is dead, there it lives, and after a partition they may be right: it is told as a doubt, for the member itself to
  * end. Told as dead it would be buried by those who hear it well. */
-static void object(struct swim *s, const struct member *m)
+static void reply_as_suspect(struct swim *s, const struct member *member)
 {
-	struct update doubt = {.id = m->card->id,
-			       .boot = m->boot,
-			       .incarnation = m->incarnation,
-			       .state = MEMBER_SUSPECT,
-			       .facts = m->card->digest,
-			       .accuser = s->identity->id};
+	struct member_update update = {.id = member->info->id,
+				       .boot = member->boot,
+				       .incarnation = member->incarnation,
+				       .state = MEMBER_SUSPECT,
+				       .info_digest = member->info->digest,
+				       .accuser = s->identity->id};
 
-	reply_update(s, &doubt);
+	reply_update(s, &update);
 }
 
 /* Same life. The order of claims is that of the paper (4.2) but for `dead`, which a higher incarnation refutes. */
-static void hear_of_known(struct swim *s, uint32_t slot, const struct update *u, bool synced)
+static void apply_to_known(struct swim *s, uint32_t slot, const struct member_update *update,
+			   bool from_sync)
 {
-	struct member *m = members_at(&s->members, slot);
-	uint32_t witnesses = u->accusers > 0 ? u->accusers - 1u : 0;
+	struct member *member = member_table_at(&s->members, slot);
+	uint32_t nack_count = update->accuser_count > 0 ? update->accuser_count - 1u : 0;
 
-	switch ((enum member_state)u->state) {
+	switch ((enum member_state)update->state) {
 	case MEMBER_ALIVE:
-		if (u->incarnation > m->incarnation)
-			move_alive(s, slot, u->incarnation);
-		else if (m->state == MEMBER_DEAD)
-			object(s, m);
+		if (update->incarnation > member->incarnation)
+			transition_to_alive(s, slot, update->incarnation);
+		else if (member->state == MEMBER_DEAD)
+			reply_as_suspect(s, member);
 		break;
 	case MEMBER_SUSPECT:
-		if (member_is_here(m) && u->incarnation >= m->incarnation)
-			move_doubt(
-				s, slot,
-				&(struct charge){u->accuser, u->incarnation, witnesses, u->closed});
+		if (member_is_live(member) && update->incarnation >= member->incarnation)
+			transition_to_suspect(s, slot,
+					      &(struct accusation){update->accuser,
+								   update->incarnation, nack_count,
+								   update->port_closed});
 		break;
 	case MEMBER_DEAD:
-		if (u->incarnation < m->incarnation)
+		if (update->incarnation < member->incarnation)
 			break;
-		if (m->state == MEMBER_DEAD)
-			move_to(s, slot, MEMBER_DEAD, u->incarnation);
-		else if (synced || u->facts == 0) /* old news may be wrong: let it refute */
-			move_doubt(s, slot,
-				   &(struct charge){s->reply.to.id, u->incarnation, 0, false});
-		else if (move_is_unsteady(s, m)) /* there are those who do not know it as we do */
-			move_doubt(s, slot, &(struct charge){u->accuser, u->incarnation, 0, false});
+		if (member->state == MEMBER_DEAD)
+			transition_set_state(s, slot, MEMBER_DEAD, update->incarnation);
+		else if (from_sync ||
+			 update->info_digest == 0) /* old news may be wrong: let it refute */
+			transition_to_suspect(s, slot,
+					      &(struct accusation){s->reply.sender.id,
+								   update->incarnation, 0, false});
+		else if (transition_is_flapping(
+				 s, member)) /* there are those who do not know it as we do */
+			transition_to_suspect(s, slot,
+					      &(struct accusation){update->accuser,
+								   update->incarnation, 0, false});
 		else
-			move_bury(s, slot, u->incarnation, u->after_ms, u->accusers);
+			transition_to_dead(s, slot, update->incarnation, update->suspected_ms,
+					   update->accuser_count);
 		break;
 	case MEMBER_LEFT: /* never on another's word */
-		reply_ask_now(s, u->id);
+		reply_info_request(s, update->id);
 		break;
 	}
 }
 
-void claim_update(struct swim *s, const struct update *u, bool synced)
+void update_apply(struct swim *s, const struct member_update *update, bool from_sync)
 {
-	uint32_t slot = members_find(&s->members, u->id);
+	uint32_t slot = member_table_find(&s->members, update->id);
 
-	if (slot == s->self) {
-		hear_of_self(s, u);
+	if (slot == s->self_slot) {
+		apply_to_self(s, update);
 		return;
 	}
 	if (slot == SLOT_NONE) {
-		hear_of_stranger(s, u);
+		apply_to_unknown(s, update);
 		return;
 	}
-	const struct member *m = members_at(&s->members, slot);
-	if (u->boot > m->boot) {
-		want_facts(s, u);
+	const struct member *member = member_table_at(&s->members, slot);
+	if (update->boot > member->boot) {
+		admit_or_request_info(s, update);
 		return;
 	}
-	if (u->boot < m->boot)
+	if (update->boot < member->boot)
 		return;
-	if (u->incarnation > m->incarnation + INCARNATION_STEP_MAX) {
-		s->refused++;
+	if (update->incarnation > member->incarnation + INCARNATION_STEP_MAX) {
+		s->rejected_count++;
 		return;
 	}
-	if (m->state == MEMBER_LEFT) {
-		if (u->state != MEMBER_LEFT)
+	if (member->state == MEMBER_LEFT) {
+		if (update->state != MEMBER_LEFT)
 			reply_member(s, slot, false);
 		return;
 	}
-	if (is_about_new_facts(m, u))
-		want_facts(s, u);
+	if (needs_new_info(member, update))
+		admit_or_request_info(s, update);
 	else
-		hear_of_known(s, slot, u, synced);
+		apply_to_known(s, slot, update, from_sync);
 }
 
 /* --- facts and signatures --- */
 
-static void verify(struct swim *s, uint64_t token, const struct facts *f)
+static void verify_node_info(struct swim *s, uint64_t token, const struct node_info *info)
 {
-	struct buffer text;
+	struct buffer signed_bytes;
 
-	buffer_init(&text, 2 * FACTS_MAX);
-	enum err err = facts_signed(f, s->cluster_id, &text);
+	buffer_init(&signed_bytes, 2 * NODE_INFO_MAX);
+	enum err err = node_info_signed_bytes(info, s->cluster_id, &signed_bytes);
 	must(err == OK);
-	outbox_verify(s->out, token, f->key, f->signature, buffer_bytes(&text));
-	buffer_fini(&text);
+	outbox_verify(s->outbox, token, info->public_key, info->signature,
+		      buffer_bytes(&signed_bytes));
+	buffer_fini(&signed_bytes);
 }
 
-void claim_facts(struct swim *s, struct bytes packed)
+void update_handle_node_info(struct swim *s, struct bytes encoded)
 {
-	struct facts facts;
-	struct newcomer *n;
+	struct node_info info;
+	struct pending_member *pending;
 
-	if (s->later_us != 0)
-		later_facts(s, packed);
-	if (s->newcomers.count ==
+	if (s->conflict_requested_us != 0)
+		conflict_handle_node_info(s, encoded);
+	if (s->pending.count ==
 	    0) /* nobody waits for any: the common case, and decoding is not free */
 		return;
-	if (facts_get(packed, &facts) != OK) {
-		s->refused++;
+	if (node_info_decode(encoded, &info) != OK) {
+		s->rejected_count++;
 		return;
 	}
-	n = newcomers_find(&s->newcomers, facts.id);
-	if (n == NULL || n->token != 0 || facts.boot != n->claim.boot ||
-	    facts_digest(&facts) != n->claim.facts)
+	pending = pending_members_find(&s->pending, info.id);
+	if (pending == NULL || pending->verify_token != 0 || info.boot != pending->update.boot ||
+	    node_info_digest(&info) != pending->update.info_digest)
 		return;
-	n->facts = malloc(sizeof(facts));
-	must(n->facts != NULL);
-	*n->facts = facts;
-	n->token = ++s->tokens;
-	verify(s, n->token, &facts);
+	pending->info = malloc(sizeof(info));
+	must(pending->info != NULL);
+	*pending->info = info;
+	pending->verify_token = ++s->last_token;
+	verify_node_info(s, pending->verify_token, &info);
 }
 
 /* The signed text of a leave is checked like facts, by the key in the leaver's own. */
-void claim_leave(struct swim *s, const struct leave *l)
+void update_handle_leave(struct swim *s, const struct member_leave *leave)
 {
-	uint32_t slot = members_find(&s->members, l->id);
-	uint32_t free_at = PARTINGS_MAX;
-	struct buffer text;
-	struct facts facts;
+	uint32_t slot = member_table_find(&s->members, leave->id);
+	uint32_t free_index = PENDING_LEAVES_MAX;
+	struct buffer signed_bytes;
+	struct node_info info;
 
-	if (slot == s->self && !s->leaving && l->boot >= swim_self(s)->boot)
-		later_heard(s, l->boot, true);
-	if (slot == SLOT_NONE || slot == s->self)
+	if (slot == s->self_slot && !s->leaving && leave->boot >= swim_self(s)->boot)
+		conflict_handle_newer_boot(s, leave->boot, true);
+	if (slot == SLOT_NONE || slot == s->self_slot)
 		return;
-	const struct member *m = members_at(&s->members, slot);
-	bool newer = l->boot > m->boot || (l->boot == m->boot && m->state != MEMBER_LEFT &&
-					   l->incarnation >= m->incarnation);
+	const struct member *member = member_table_at(&s->members, slot);
+	bool newer = leave->boot > member->boot ||
+		     (leave->boot == member->boot && member->state != MEMBER_LEFT &&
+		      leave->incarnation >= member->incarnation);
 	if (!newer)
 		return;
-	for (uint32_t i = 0; i < PARTINGS_MAX; i++) {
-		if (s->parting[i].token == 0)
-			free_at = i;
-		else if (id_same(s->parting[i].leave.id, l->id))
+	for (uint32_t i = 0; i < PENDING_LEAVES_MAX; i++) {
+		if (s->pending_leaves[i].token == 0)
+			free_index = i;
+		else if (id_equal(s->pending_leaves[i].leave.id, leave->id))
 			return;
 	}
-	if (free_at == PARTINGS_MAX) {
-		s->refused++; /* it is told again */
+	if (free_index == PENDING_LEAVES_MAX) {
+		s->rejected_count++; /* it is told again */
 		return;
 	}
-	struct parting *p = &s->parting[free_at];
-	*p = (struct parting){.token = ++s->tokens, .leave = *l};
-	memcpy(p->signature, l->signature, sizeof(p->signature));
-	p->leave.signature = p->signature;
-	card_facts(m->card, &facts);
-	buffer_init(&text, 256);
-	enum err err = leave_text(l, s->cluster_id, &text);
+	struct pending_leave *pending_leave = &s->pending_leaves[free_index];
+	*pending_leave = (struct pending_leave){.token = ++s->last_token, .leave = *leave};
+	memcpy(pending_leave->signature, leave->signature, sizeof(pending_leave->signature));
+	pending_leave->leave.signature = pending_leave->signature;
+	node_info_cache_expand(member->info, &info);
+	buffer_init(&signed_bytes, 256);
+	enum err err = message_leave_signed_bytes(leave, s->cluster_id, &signed_bytes);
 	must(err == OK);
-	outbox_verify(s->out, p->token, facts.key, p->signature, buffer_bytes(&text));
-	buffer_fini(&text);
+	outbox_verify(s->outbox, pending_leave->token, info.public_key, pending_leave->signature,
+		      buffer_bytes(&signed_bytes));
+	buffer_fini(&signed_bytes);
 }
 
-static void leave_verified(struct swim *s, struct parting *p, bool good)
+static void handle_leave_verified(struct swim *s, struct pending_leave *pending_leave, bool valid)
 {
-	struct parting was = *p;
-	uint32_t slot = members_find(&s->members, was.leave.id);
+	struct pending_leave verified = *pending_leave;
+	uint32_t slot = member_table_find(&s->members, verified.leave.id);
 
-	*p = (struct parting){0};
-	was.leave.signature = was.signature;
-	if (!good || slot == SLOT_NONE) {
-		s->refused++;
+	*pending_leave = (struct pending_leave){0};
+	verified.leave.signature = verified.signature;
+	if (!valid || slot == SLOT_NONE) {
+		s->rejected_count++;
 		return;
 	}
-	const struct member *m = members_at(&s->members, slot);
-	bool newer = was.leave.boot > m->boot ||
-		     (was.leave.boot == m->boot && was.leave.incarnation >= m->incarnation);
-	if (newer && m->state != MEMBER_LEFT)
-		move_left(s, slot, &was.leave);
+	const struct member *member = member_table_at(&s->members, slot);
+	bool newer = verified.leave.boot > member->boot ||
+		     (verified.leave.boot == member->boot &&
+		      verified.leave.incarnation >= member->incarnation);
+	if (newer && member->state != MEMBER_LEFT)
+		transition_to_left(s, slot, &verified.leave);
 }
 
-void claim_verified(struct swim *s, uint64_t token, bool good)
+void update_handle_verified(struct swim *s, uint64_t token, bool valid)
 {
-	struct newcomer *n = newcomers_by_token(&s->newcomers, token);
+	struct pending_member *pending = pending_members_find_by_token(&s->pending, token);
 
-	for (uint32_t i = 0; i < PARTINGS_MAX; i++) {
-		if (s->parting[i].token == token) {
-			leave_verified(s, &s->parting[i], good);
+	for (uint32_t i = 0; i < PENDING_LEAVES_MAX; i++) {
+		if (s->pending_leaves[i].token == token) {
+			handle_leave_verified(s, &s->pending_leaves[i], valid);
 			return;
 		}
 	}
-	if (n == NULL)
+	if (pending == NULL)
 		return;
-	struct update claim = n->claim;
-	bool quietly = n->source.introduction;
-	struct card *card = good ? card_keep(s->cards, n->facts) : NULL;
+	struct member_update update = pending->update;
+	bool quiet = pending->sender.initial_sync;
+	struct cached_node_info *cached =
+		valid ? node_info_cache_intern(s->info_cache, pending->info) : NULL;
 
-	newcomers_drop(&s->newcomers, claim.id);
-	if (card != NULL)
-		move_admit(s, &claim, card, quietly);
+	pending_members_remove(&s->pending, update.id);
+	if (cached != NULL)
+		transition_admit(s, &update, cached, quiet);
 	else
-		s->refused++;
+		s->rejected_count++;
 }
 
 /* --- the passing of time --- */
 
 /* Asks again whoever named them; walks backwards, because dropping one moves the last into its place. */
-void claim_ask(struct swim *s)
+void update_retry_info_requests(struct swim *s)
 {
 	bool waiting = false;
 
-	s->timer[TIMER_ASK] = NEVER;
-	for (uint32_t i = s->newcomers.count; i > 0; i--) {
-		struct newcomer *n = &s->newcomers.at[i - 1];
+	s->timers[TIMER_INFO_REQUEST] = NEVER;
+	for (uint32_t i = s->pending.count; i > 0; i--) {
+		struct pending_member *pending = &s->pending.entries[i - 1];
 
-		if (n->token != 0)
+		if (pending->verify_token != 0)
 			continue;
-		if (s->now_us - n->asked_us >= ASK_US) {
-			if (++n->tries == ASK_TRIES) {
-				newcomers_drop(&s->newcomers, n->claim.id);
+		if (s->now_us - pending->requested_us >= INFO_RETRY_US) {
+			if (++pending->retries == INFO_ATTEMPTS_MAX) {
+				pending_members_remove(&s->pending, pending->update.id);
 				continue;
 			}
-			n->asked_us = s->now_us;
-			reply_begin(s, &n->source);
-			reply_ask_now(s, n->claim.id);
+			pending->requested_us = s->now_us;
+			reply_begin(s, &pending->sender);
+			reply_info_request(s, pending->update.id);
 			reply_end(s);
 		}
 		waiting = true;
 	}
 	if (waiting)
-		s->timer[TIMER_ASK] = s->now_us + ASK_US;
+		s->timers[TIMER_INFO_REQUEST] = s->now_us + INFO_RETRY_US;
 }

@@ -7,230 +7,245 @@
 #include "core/base/must.h"
 #include "gossip/message.h"
 
-#define LIFE_US (NOTICE_LIFE_MS * UINT64_C(1000))
+#define TTL_US (USER_EVENT_TTL_MS * UINT64_C(1000))
 /* Who was started again may have heard it just before it ended, and not have kept that; and the time on the wire is in no age.
  * Queries may come twice. */
-#define SETTLE_US UINT64_C(1000000)
+#define STARTUP_MARGIN_US UINT64_C(1000000)
 
-static_assert((NOTICES_MAX & (NOTICES_MAX - 1)) == 0, "room doubles up to it");
+static_assert((USER_EVENTS_MAX & (USER_EVENTS_MAX - 1)) == 0, "room doubles up to it");
 
-void notices_init(struct notices *n, uint64_t now_us)
+void user_event_queue_init(struct user_event_queue *queue, uint64_t now_us)
 {
-	*n = (struct notices){.began_us = now_us};
+	*queue = (struct user_event_queue){.started_us = now_us};
 }
 
-void notices_fini(struct notices *n)
+void user_event_queue_fini(struct user_event_queue *queue)
 {
-	for (uint32_t i = 0; i < n->count; i++)
-		free(n->at[i].words);
-	free(n->at);
+	for (uint32_t i = 0; i < queue->count; i++)
+		free(queue->entries[i].data);
+	free(queue->entries);
 }
 
-static bool is_over(const struct noticed *x, uint64_t now_us)
+static bool is_expired(const struct user_event_entry *entry, uint64_t now_us)
 {
-	return x->born_us == 0 || now_us - x->born_us >= LIFE_US;
+	return entry->created_us == 0 || now_us - entry->created_us >= TTL_US;
 }
 
-static bool is_known(const struct notices *n, const struct notice *notice)
+static bool is_duplicate(const struct user_event_queue *queue, const struct user_event *event)
 {
-	for (uint32_t i = 0; i < n->count; i++)
-		if (n->at[i].time == notice->time && n->at[i].boot == notice->boot &&
-		    id_same(n->at[i].origin, notice->origin))
+	for (uint32_t i = 0; i < queue->count; i++)
+		if (queue->entries[i].lamport_time == event->lamport_time &&
+		    queue->entries[i].boot == event->boot &&
+		    id_equal(queue->entries[i].origin, event->origin))
 			return true;
 	return false;
 }
 
 /* Invariant 3, for one more. */
-static bool has_room(const struct notices *n, struct id origin, uint32_t share, uint64_t now_us)
+static bool has_capacity(const struct user_event_queue *queue, struct id origin, uint32_t divisor,
+			 uint64_t now_us)
 {
-	uint32_t all = 0, its = 0;
+	uint32_t total = 0, from_origin = 0;
 
-	for (uint32_t i = 0; i < n->count; i++) {
-		bool lives = !is_over(&n->at[i], now_us);
+	for (uint32_t i = 0; i < queue->count; i++) {
+		bool active = !is_expired(&queue->entries[i], now_us);
 
-		all += lives;
-		its += lives && id_same(n->at[i].origin, origin);
+		total += active;
+		from_origin += active && id_equal(queue->entries[i].origin, origin);
 	}
-	return all < NOTICES_MAX / share && its < NOTICES_SENDER_MAX / share;
+	return total < USER_EVENTS_MAX / divisor &&
+	       from_origin < USER_EVENTS_PER_SENDER_MAX / divisor;
 }
 
 /* The oldest makes room: has_room() has seen that its life is over. */
-static struct noticed *place(struct notices *n)
+static struct user_event_entry *alloc_entry(struct user_event_queue *queue)
 {
-	struct noticed *oldest;
+	struct user_event_entry *oldest;
 
-	if (n->count == n->room && n->room < NOTICES_MAX) {
-		n->room = n->room ? 2 * n->room : 4;
-		n->at = realloc(n->at, n->room * sizeof(*n->at));
-		must(n->at != NULL);
+	if (queue->count == queue->capacity && queue->capacity < USER_EVENTS_MAX) {
+		queue->capacity = queue->capacity ? 2 * queue->capacity : 4;
+		queue->entries = realloc(queue->entries, queue->capacity * sizeof(*queue->entries));
+		must(queue->entries != NULL);
 	}
-	if (n->count < n->room)
-		return &n->at[n->count++];
-	oldest = n->at;
-	for (uint32_t i = 1; i < n->count; i++)
-		if (n->at[i].born_us < oldest->born_us)
-			oldest = &n->at[i];
-	free(oldest->words);
+	if (queue->count < queue->capacity)
+		return &queue->entries[queue->count++];
+	oldest = queue->entries;
+	for (uint32_t i = 1; i < queue->count; i++)
+		if (queue->entries[i].created_us < oldest->created_us)
+			oldest = &queue->entries[i];
+	free(oldest->data);
 	return oldest;
 }
 
-static uint8_t *add(uint8_t *to, struct bytes more)
+static uint8_t *append_bytes(uint8_t *to, struct bytes bytes)
 {
-	if (more.len > 0)
-		memcpy(to, more.at, more.len);
-	return to + more.len;
+	if (bytes.len > 0)
+		memcpy(to, bytes.data, bytes.len);
+	return to + bytes.len;
 }
 
-static void keep(struct notices *n, const struct notice *notice, uint64_t now_us)
+static void insert(struct user_event_queue *queue, const struct user_event *event, uint64_t now_us)
 {
-	struct noticed *x = place(n);
+	struct user_event_entry *entry = alloc_entry(queue);
 
-	*x = (struct noticed){
-		.origin = notice->origin,
-		.boot = notice->boot,
-		.time = notice->time,
-		.born_us = now_us - notice->age_ms * UINT64_C(1000),
-		.uid = notice->uid,
-		.wait_ms = notice->wait_ms,
-		.name = (uint16_t)notice->name.len,
-		.on = (uint16_t)notice->on.len,
-		.text = (uint16_t)notice->text.len,
-		.words = malloc(notice->name.len + notice->on.len + notice->text.len),
+	*entry = (struct user_event_entry){
+		.origin = event->origin,
+		.boot = event->boot,
+		.lamport_time = event->lamport_time,
+		.created_us = now_us - event->age_ms * UINT64_C(1000),
+		.uid = event->uid,
+		.timeout_ms = event->wait_ms,
+		.name_len = (uint16_t)event->name.len,
+		.selector_len = (uint16_t)event->selector.len,
+		.payload_len = (uint16_t)event->payload.len,
+		.data = malloc(event->name.len + event->selector.len + event->payload.len),
 	};
-	must(x->words != NULL);
-	add(add(add(x->words, notice->name), notice->on), notice->text);
+	must(entry->data != NULL);
+	append_bytes(append_bytes(append_bytes(entry->data, event->name), event->selector),
+		     event->payload);
 }
 
-enum err notices_begin(struct notices *n, struct notice *notice, uint64_t now_us)
+enum err user_event_queue_originate(struct user_event_queue *queue, struct user_event *event,
+				    uint64_t now_us)
 {
-	must(!notice_wrong(notice));
+	must(!user_event_validate(event));
 
-	if (!has_room(n, notice->origin, 2, now_us) || n->time >= NOTICE_TIME_MAX)
+	if (!has_capacity(queue, event->origin, 2, now_us) ||
+	    queue->lamport_time >= USER_EVENT_TIME_MAX)
 		return ERR_FULL;
-	notice->time = ++n->time;
-	notice->age_ms = 0;
-	keep(n, notice, now_us);
+	event->lamport_time = ++queue->lamport_time;
+	event->age_ms = 0;
+	insert(queue, event, now_us);
 	return OK;
 }
 
-bool notices_hear(struct notices *n, const struct notice *notice, uint64_t now_us)
+bool user_event_queue_receive(struct user_event_queue *queue, const struct user_event *event,
+			      uint64_t now_us)
 {
-	uint64_t age_us = notice->age_ms * UINT64_C(1000);
-	uint64_t here_us = now_us - n->began_us;
+	uint64_t age_us = event->age_ms * UINT64_C(1000);
+	uint64_t uptime_us = now_us - queue->started_us;
 
-	if (notice->time > n->time)
-		n->time = notice->time;
-	if (!notice_is_query(notice))
-		age_us += SETTLE_US;
-	if (notice->age_ms >= NOTICE_LIFE_MS || age_us > here_us || is_known(n, notice) ||
-	    !has_room(n, notice->origin, 1, now_us))
+	if (event->lamport_time > queue->lamport_time)
+		queue->lamport_time = event->lamport_time;
+	if (!user_event_is_query(event))
+		age_us += STARTUP_MARGIN_US;
+	if (event->age_ms >= USER_EVENT_TTL_MS || age_us > uptime_us ||
+	    is_duplicate(queue, event) || !has_capacity(queue, event->origin, 1, now_us))
 		return false;
-	keep(n, notice, now_us);
+	insert(queue, event, now_us);
 	return true;
 }
 
 /* --- what outlives us: [[origin, boot, time], …] --- */
 
-enum err notices_load(struct notices *n, struct bytes saved)
+enum err user_event_queue_load(struct user_event_queue *queue, struct bytes saved)
 {
-	struct unpack u, all;
+	struct unpack u, lookahead;
 
-	must(n->count == 0);
+	must(queue->count == 0);
 	unpack_init(&u, saved);
 	uint32_t count = unpack_array(&u, 0);
-	all = u;
-	unpack_rest(&all, count);
-	if (!unpack_done(&all) || count > NOTICES_MAX)
+	lookahead = u;
+	unpack_skip(&lookahead, count);
+	if (!unpack_done(&lookahead) || count > USER_EVENTS_MAX)
 		return ERR_MALFORMED;
 	for (uint32_t i = 0; i < count && unpack_err(&u) == OK; i++) {
 		uint32_t fields = unpack_array(&u, 3);
-		struct noticed x = {.origin = unpack_id(&u)};
+		struct user_event_entry entry = {.origin = unpack_id(&u)};
 
-		x.boot = unpack_u64(&u);
-		x.time = unpack_u64(&u);
-		unpack_rest(&u, fields - 3);
-		if (unpack_err(&u) != OK || x.time > NOTICE_TIME_MAX)
+		entry.boot = unpack_u64(&u);
+		entry.lamport_time = unpack_u64(&u);
+		unpack_skip(&u, fields - 3);
+		if (unpack_err(&u) != OK || entry.lamport_time > USER_EVENT_TIME_MAX)
 			break;
-		*place(n) = x;
-		n->time = x.time > n->time ? x.time : n->time;
+		*alloc_entry(queue) = entry;
+		queue->lamport_time = entry.lamport_time > queue->lamport_time
+					      ? entry.lamport_time
+					      : queue->lamport_time;
 	}
 	return unpack_err(&u);
 }
 
-enum err notices_save(const struct notices *n, struct buffer *out)
+enum err user_event_queue_save(const struct user_event_queue *queue, struct buffer *out)
 {
 	uint32_t events = 0;
 	struct pack p;
 
-	for (uint32_t i = 0; i < n->count; i++)
-		events += n->at[i].wait_ms == 0;
+	for (uint32_t i = 0; i < queue->count; i++)
+		events += queue->entries[i].timeout_ms == 0;
 	pack_init(&p, out);
 	pack_array(&p, events);
-	for (uint32_t i = 0; i < n->count; i++) {
-		const struct noticed *x = &n->at[i];
+	for (uint32_t i = 0; i < queue->count; i++) {
+		const struct user_event_entry *entry = &queue->entries[i];
 
-		if (x->wait_ms != 0)
+		if (entry->timeout_ms != 0)
 			continue;
 		pack_array(&p, 3);
-		pack_id(&p, x->origin);
-		pack_u64(&p, x->boot);
-		pack_u64(&p, x->time);
+		pack_id(&p, entry->origin);
+		pack_u64(&p, entry->boot);
+		pack_u64(&p, entry->lamport_time);
 	}
 	return pack_end(&p);
 }
 
 /* --- telling --- */
 
-uint32_t notices_least(const struct notices *n)
+uint32_t user_event_queue_min_transmits(const struct user_event_queue *queue)
 {
-	uint32_t least = UINT32_MAX;
+	uint32_t min = UINT32_MAX;
 
-	for (uint32_t i = 0; i < n->count; i++)
-		if (n->at[i].words != NULL && n->at[i].sends < least)
-			least = n->at[i].sends;
-	return least;
+	for (uint32_t i = 0; i < queue->count; i++)
+		if (queue->entries[i].data != NULL && queue->entries[i].transmits < min)
+			min = queue->entries[i].transmits;
+	return min;
 }
 
-static enum err put(const struct noticed *x, struct buffer *packet, uint64_t now_us)
+static enum err encode_entry(const struct user_event_entry *entry, struct buffer *packet,
+			     uint64_t now_us)
 {
-	const struct notice notice = {
-		.origin = x->origin,
-		.boot = x->boot,
-		.time = x->time,
-		.uid = x->uid,
-		.age_ms = (uint32_t)((now_us - x->born_us) / 1000),
-		.wait_ms = x->wait_ms,
-		.name = bytes_of(x->words, x->name),
-		.on = bytes_of(x->words + x->name, x->on),
-		.text = bytes_of(x->words + x->name + x->on, x->text),
+	const struct user_event event = {
+		.origin = entry->origin,
+		.boot = entry->boot,
+		.lamport_time = entry->lamport_time,
+		.uid = entry->uid,
+		.age_ms = (uint32_t)((now_us - entry->created_us) / 1000),
+		.wait_ms = entry->timeout_ms,
+		.name = bytes_of(entry->data, entry->name_len),
+		.selector = bytes_of(entry->data + entry->name_len, entry->selector_len),
+		.payload = bytes_of(entry->data + entry->name_len + entry->selector_len,
+				    entry->payload_len),
 	};
 
-	return message_put_notice(packet, &notice);
+	return message_encode_user_event(packet, &event);
 }
 
-void notices_fill(struct notices *n, uint32_t most, struct buffer *packet, uint64_t now_us)
+void user_event_queue_fill(struct user_event_queue *queue, uint32_t transmit_limit,
+			   struct buffer *packet, uint64_t now_us)
 {
-	n->packet++;
-	for (uint32_t sends = 0; sends < most; sends++)
-		for (uint32_t i = 0; i < n->count; i++) {
-			struct noticed *x = &n->at[i];
+	queue->packet_seq++;
+	for (uint32_t transmits = 0; transmits < transmit_limit; transmits++)
+		for (uint32_t i = 0; i < queue->count; i++) {
+			struct user_event_entry *entry = &queue->entries[i];
 
-			if (x->words == NULL || x->sends != sends || x->packet == n->packet)
+			if (entry->data == NULL || entry->transmits != transmits ||
+			    entry->picked_seq == queue->packet_seq)
 				continue;
-			x->packet = n->packet;
-			if (put(x, packet, now_us) == OK)
-				x->sends++;
+			entry->picked_seq = queue->packet_seq;
+			if (encode_entry(entry, packet, now_us) == OK)
+				entry->transmits++;
 		}
 }
 
-void notices_rest(struct notices *n, uint32_t most, uint64_t now_us)
+void user_event_queue_retire(struct user_event_queue *queue, uint32_t transmit_limit,
+			     uint64_t now_us)
 {
-	for (uint32_t i = 0; i < n->count; i++) {
-		struct noticed *x = &n->at[i];
+	for (uint32_t i = 0; i < queue->count; i++) {
+		struct user_event_entry *entry = &queue->entries[i];
 
-		if (x->words == NULL || (x->sends < most && !is_over(x, now_us)))
+		if (entry->data == NULL ||
+		    (entry->transmits < transmit_limit && !is_expired(entry, now_us)))
 			continue;
-		free(x->words);
-		x->words = NULL;
+		free(entry->data);
+		entry->data = NULL;
 	}
 }

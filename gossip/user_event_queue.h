@@ -4,10 +4,10 @@
  * those whose line loses much. When its life is over nobody takes it any more; until then it is remembered.
  *
  * Invariants:
- *   1. notices_hear() is true once for each (origin, boot, time).
+ *   1. user_event_queue_receive() is true once for each (origin, boot, time).
  *   2. What was said before we were here is not heard. Who is started again knows the last events it heard in its life before,
- *      by what notices_save() left: a packet may have lain long in a machine that slept, or be sent again by somebody bad.
- *   3. At most NOTICES_MAX are within their life, NOTICES_SENDER_MAX of one node; of its own a node begins half of that, so
+ *      by what user_event_queue_save() left: a packet may have lain long in a machine that slept, or be sent again by somebody bad.
+ *   3. At most USER_EVENTS_MAX are within their life, USER_EVENTS_PER_SENDER_MAX of one node; of its own a node begins half of that, so
  *      that the others have room for all that was begun. */
 #ifndef GOSSIP_USER_EVENT_QUEUE_H
 #define GOSSIP_USER_EVENT_QUEUE_H
@@ -17,42 +17,46 @@
 
 #include "core/proto/user_event.h"
 
-struct noticed {
+struct user_event_entry {
 	struct id origin;
-	uint64_t boot, time;
-	uint64_t born_us; /* by our clock; 0: heard in an earlier life */
-	uint32_t uid, wait_ms;
-	uint32_t packet; /* the last one it was considered for */
-	uint16_t name, on, text;
-	uint8_t sends;
-	uint8_t *words; /* name, on and text, one behind the other; NULL: told often enough */
+	uint64_t boot, lamport_time;
+	uint64_t created_us; /* by our clock; 0: heard in an earlier life */
+	uint32_t uid, timeout_ms;
+	uint32_t picked_seq; /* the last one it was considered for */
+	uint16_t name_len, selector_len, payload_len;
+	uint8_t transmits;
+	uint8_t *data; /* name, on and text, one behind the other; NULL: told often enough */
 };
 
-struct notices {
-	struct noticed *at;
-	uint32_t count, room;
-	uint32_t packet;   /* running number */
-	uint64_t time;     /* the latest heard of */
-	uint64_t began_us; /* since when we are here */
+struct user_event_queue {
+	struct user_event_entry *entries;
+	uint32_t count, capacity;
+	uint32_t packet_seq;   /* running number */
+	uint64_t lamport_time; /* the latest heard of */
+	uint64_t started_us;   /* since when we are here */
 };
 
-void notices_init(struct notices *n, uint64_t now_us);
-void notices_fini(struct notices *n);
+void user_event_queue_init(struct user_event_queue *queue, uint64_t now_us);
+void user_event_queue_fini(struct user_event_queue *queue);
 
-/* `saved` is what notices_save() appended, of an earlier life; ERR_MALFORMED: it is damaged, and left out. */
-MUST_USE enum err notices_load(struct notices *n, struct bytes saved);
-MUST_USE enum err notices_save(const struct notices *n, struct buffer *out);
+/* `saved` is what user_event_queue_save() appended, of an earlier life; ERR_MALFORMED: it is damaged, and left out. */
+MUST_USE enum err user_event_queue_load(struct user_event_queue *queue, struct bytes saved);
+MUST_USE enum err user_event_queue_save(const struct user_event_queue *queue, struct buffer *out);
 
 /* Sets the time of what is said here. ERR_FULL: too much is under way. */
-MUST_USE enum err notices_begin(struct notices *n, struct notice *notice, uint64_t now_us);
+MUST_USE enum err user_event_queue_originate(struct user_event_queue *queue,
+					     struct user_event *event, uint64_t now_us);
 /* True: it is new. */
-bool notices_hear(struct notices *n, const struct notice *notice, uint64_t now_us);
+bool user_event_queue_receive(struct user_event_queue *queue, const struct user_event *event,
+			      uint64_t now_us);
 
 /* How often that one was told which was told least; UINT32_MAX: there is nothing to tell. */
-uint32_t notices_least(const struct notices *n);
+uint32_t user_event_queue_min_transmits(const struct user_event_queue *queue);
 /* A datagram is filled: appends, as messages, those told less than `most` times, the least first; each counts as told. */
-void notices_fill(struct notices *n, uint32_t most, struct buffer *packet, uint64_t now_us);
+void user_event_queue_fill(struct user_event_queue *queue, uint32_t transmit_limit,
+			   struct buffer *packet, uint64_t now_us);
 /* Those told `most` times, or whose life is over, are told no more. */
-void notices_rest(struct notices *n, uint32_t most, uint64_t now_us);
+void user_event_queue_retire(struct user_event_queue *queue, uint32_t transmit_limit,
+			     uint64_t now_us);
 
 #endif

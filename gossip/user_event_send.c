@@ -5,194 +5,203 @@
 #include "core/base/must.h"
 #include "gossip/internal.h"
 
-#define LEISURE 5u /* ticks between two tellings at leisure */
+#define SLOW_PHASE_TICKS 5u /* ticks between two tellings at leisure */
 
-static void tell_notice(struct swim *s, const struct notice *n)
+static void notify_user_event(struct swim *s, const struct user_event *event)
 {
-	struct tell t = {.kind = TELL_NOTICE, .notice = *n};
+	struct notification notification = {.kind = NOTIFY_USER_EVENT, .user_event = *event};
 
-	outbox_tell(s->out, &t);
+	outbox_notify(s->outbox, &notification);
 }
 
-static void tell_response(struct swim *s, const struct response *r)
+static void notify_response(struct swim *s, const struct query_response *response)
 {
-	struct tell t = {.kind = TELL_RESPONSE, .response = *r};
+	struct notification notification = {.kind = NOTIFY_QUERY_RESPONSE,
+					    .query_response = *response};
 
-	outbox_tell(s->out, &t);
+	outbox_notify(s->outbox, &notification);
 }
 
 /* --- notices --- */
 
 /* Those that most have heard by now have a turn each second, with one member: it finds who hears little. */
-void hail_tell(struct swim *s)
+void user_event_gossip(struct swim *s)
 {
-	uint64_t every_us = (uint64_t)s->gossip_every_ms * 1000;
-	uint32_t quick = rumor_limit(swim_size(s)), to[FANOUT];
-	uint32_t count = slots_pick(&s->members.living, &s->rng, SLOT_NONE, to, FANOUT);
-	bool leisure = s->now_us >= s->leisure_us;
+	uint64_t interval_us = (uint64_t)s->gossip_interval_ms * 1000;
+	uint32_t fast_limit = broadcast_retransmit_limit(swim_size(s)), targets[GOSSIP_FANOUT];
+	uint32_t count =
+		slot_list_sample(&s->members.live, &s->rng, SLOT_NONE, targets, GOSSIP_FANOUT);
+	bool slow_due = s->now_us >= s->next_slow_send_us;
 
 	for (uint32_t i = 0; i < count; i++) {
 		packet_begin(s);
-		notices_fill(&s->notices, leisure && i == 0 ? 2 * quick : quick, &s->packet,
-			     s->now_us);
+		user_event_queue_fill(&s->user_events,
+				      slow_due && i == 0 ? 2 * fast_limit : fast_limit, &s->packet,
+				      s->now_us);
 		if (s->packet.len > 0)
-			outbox_datagram(s->out, s->view,
-					member_addr(s, members_at(&s->members, to[i])),
-					buffer_bytes(&s->packet));
+			outbox_datagram(
+				s->outbox, s->view,
+				swim_member_addr(s, member_table_at(&s->members, targets[i])),
+				buffer_bytes(&s->packet));
 	}
-	if (leisure)
-		s->leisure_us = s->now_us + LEISURE * every_us;
-	notices_rest(&s->notices, 2 * quick, s->now_us);
-	uint32_t least = notices_least(&s->notices);
-	s->timer[TIMER_NOTICE] = least == UINT32_MAX ? NEVER
-				 : least < quick     ? s->now_us + every_us
-						     : s->leisure_us;
+	if (slow_due)
+		s->next_slow_send_us = s->now_us + SLOW_PHASE_TICKS * interval_us;
+	user_event_queue_retire(&s->user_events, 2 * fast_limit, s->now_us);
+	uint32_t min_transmits = user_event_queue_min_transmits(&s->user_events);
+	s->timers[TIMER_USER_EVENT] = min_transmits == UINT32_MAX  ? NEVER
+				      : min_transmits < fast_limit ? s->now_us + interval_us
+								   : s->next_slow_send_us;
 }
 
 /* At once when only we die; some time later when the machine does. */
-static void keep_events(struct swim *s)
+static void save_seen_events(struct swim *s)
 {
 	struct buffer saved;
 
-	buffer_init(&saved, NOTICES_MAX * 64);
-	enum err err = notices_save(&s->notices, &saved);
+	buffer_init(&saved, USER_EVENTS_MAX * 64);
+	enum err err = user_event_queue_save(&s->user_events, &saved);
 	must(err == OK);
-	outbox_put_lazy(s->out, HEARD_FILE, buffer_bytes(&saved), 0);
+	outbox_put_lazy(s->outbox, SEEN_EVENTS_FILE, buffer_bytes(&saved), 0);
 	buffer_fini(&saved);
 }
 
-static void hear_notice(struct swim *s, const struct notice *n)
+static void handle_user_event(struct swim *s, const struct user_event *event)
 {
-	if (!notices_hear(&s->notices, n, s->now_us))
+	if (!user_event_queue_receive(&s->user_events, event, s->now_us))
 		return;
-	timer_at(s, TIMER_NOTICE, s->now_us); /* a person waits: three are told at once */
-	if (!notice_is_query(n))
-		keep_events(s);
-	tell_notice(s, n);
+	arm_timer(s, TIMER_USER_EVENT, s->now_us); /* a person waits: three are told at once */
+	if (!user_event_is_query(event))
+		save_seen_events(s);
+	notify_user_event(s, event);
 }
 
-enum err swim_hail(struct swim *s, struct notice *notice, uint64_t now_us, struct outbox *outbox)
+enum err swim_send_user_event(struct swim *s, struct user_event *event, uint64_t now_us,
+			      struct outbox *outbox)
 {
 	s->now_us = now_us;
-	s->out = outbox;
-	notice->origin = s->identity->id;
-	notice->boot = swim_self(s)->boot;
-	enum err err = notices_begin(&s->notices, notice, now_us);
+	s->outbox = outbox;
+	event->origin = s->identity->id;
+	event->boot = swim_self(s)->boot;
+	enum err err = user_event_queue_originate(&s->user_events, event, now_us);
 	if (err != OK)
 		return err;
-	timer_at(s, TIMER_NOTICE, now_us);
-	if (!notice_is_query(notice))
-		keep_events(s);
-	tell_notice(s, notice);
+	arm_timer(s, TIMER_USER_EVENT, now_us);
+	if (!user_event_is_query(event))
+		save_seen_events(s);
+	notify_user_event(s, event);
 	return OK;
 }
 
 /* --- answers --- */
 
-static void send_to(struct swim *s, const struct member *m)
+static void send_to(struct swim *s, const struct member *member)
 {
-	outbox_datagram(s->out, s->view, member_addr(s, m), buffer_bytes(&s->packet));
+	outbox_datagram(s->outbox, s->view, swim_member_addr(s, member), buffer_bytes(&s->packet));
 }
 
 /* To the member itself, or to another that will hand it on. */
-static void send_response(struct swim *s, const struct response *r, bool direct)
+static void send_response(struct swim *s, const struct query_response *response, bool direct)
 {
-	uint32_t slot = members_find(&s->members, r->asker), other;
+	uint32_t slot = member_table_find(&s->members, response->origin), relay;
 
-	if (!direct && slots_pick(&s->members.living, &s->rng, slot, &other, 1) == 1)
-		slot = other;
+	if (!direct && slot_list_sample(&s->members.live, &s->rng, slot, &relay, 1) == 1)
+		slot = relay;
 	packet_begin(s);
-	if (slot != SLOT_NONE && message_put_response(&s->packet, r) == OK)
-		send_to(s, members_at(&s->members, slot));
+	if (slot != SLOT_NONE && message_encode_response(&s->packet, response) == OK)
+		send_to(s, member_table_at(&s->members, slot));
 }
 
-void hail_respond(struct swim *s)
+void user_event_send_responses(struct swim *s)
 {
-	const struct response *r;
+	const struct query_response *response;
 	bool direct;
 
-	while ((r = responses_next(&s->responses, s->now_us, &direct)) != NULL)
-		send_response(s, r, direct);
-	s->timer[TIMER_RESPONSE] = responses_deadline_us(&s->responses);
+	while ((response = query_responses_next_due(&s->responses, s->now_us, &direct)) != NULL)
+		send_response(s, response, direct);
+	s->timers[TIMER_QUERY_RESPONSE] = query_responses_deadline_us(&s->responses);
 }
 
 /* What does not fit a datagram is cut. */
-static struct response cut(const struct swim *s, const struct response *r)
+static struct query_response truncate_response(const struct swim *s,
+					       const struct query_response *response)
 {
-	struct response fits = *r;
-	size_t most = s->body_max - RESPONSE_OVERHEAD;
+	struct query_response result = *response;
+	size_t max = s->body_max - QUERY_RESPONSE_OVERHEAD;
 
-	most = most < RESPONSE_MAX ? most : RESPONSE_MAX;
-	if (r->text.len > most) {
-		fits.text.len = most;
-		fits.cut = true;
+	max = max < QUERY_RESPONSE_SIZE_MAX ? max : QUERY_RESPONSE_SIZE_MAX;
+	if (response->payload.len > max) {
+		result.payload.len = max;
+		result.truncated = true;
 	}
-	return fits;
+	return result;
 }
 
-void swim_respond(struct swim *s, const struct response *response, uint32_t wait_ms,
+void swim_respond(struct swim *s, const struct query_response *response, uint32_t timeout_ms,
 		  uint64_t now_us, struct outbox *outbox)
 {
-	struct response r = cut(s, response);
+	struct query_response outgoing = truncate_response(s, response);
 
 	s->now_us = now_us;
-	s->out = outbox;
-	r.from = s->identity->id;
-	if (id_same(r.asker, r.from))
-		tell_response(s, &r);
-	else if (responses_add(&s->responses, &r, swim_size(s), wait_ms * UINT64_C(1000), &s->rng,
-			       now_us))
-		s->timer[TIMER_RESPONSE] = responses_deadline_us(&s->responses);
+	s->outbox = outbox;
+	outgoing.from = s->identity->id;
+	if (id_equal(outgoing.origin, outgoing.from))
+		notify_response(s, &outgoing);
+	else if (query_responses_add(&s->responses, &outgoing, swim_size(s),
+				     timeout_ms * UINT64_C(1000), &s->rng, now_us))
+		s->timers[TIMER_QUERY_RESPONSE] = query_responses_deadline_us(&s->responses);
 	else
-		s->refused++;
+		s->rejected_count++;
 }
 
 /* Something for another: who has it at first hand passes it on, so that it goes no further than that. */
-static void pass_on(struct swim *s, struct id from, struct id to, enum err err)
+static void forward(struct swim *s, struct id from, struct id to, enum err err)
 {
-	uint32_t slot = members_find(&s->members, to);
+	uint32_t slot = member_table_find(&s->members, to);
 
-	if (err == OK && slot != SLOT_NONE && id_same(s->reply.to.id, from))
-		send_to(s, members_at(&s->members, slot));
+	if (err == OK && slot != SLOT_NONE && id_equal(s->reply.sender.id, from))
+		send_to(s, member_table_at(&s->members, slot));
 }
 
-static void hear_response(struct swim *s, const struct response *r)
+static void handle_response(struct swim *s, const struct query_response *response)
 {
-	struct receipt receipt = {r->from, r->asker, r->boot, r->time};
+	struct query_receipt receipt = {response->from, response->origin, response->boot,
+					response->lamport_time};
 
 	packet_begin(s);
-	if (!id_same(r->asker, s->identity->id)) {
-		pass_on(s, r->from, r->asker, message_put_response(&s->packet, r));
+	if (!id_equal(response->origin, s->identity->id)) {
+		forward(s, response->from, response->origin,
+			message_encode_response(&s->packet, response));
 		return;
 	}
-	enum err err = message_put_receipt(&s->packet, &receipt);
+	enum err err = message_encode_receipt(&s->packet, &receipt);
 	must(err == OK);
-	outbox_datagram(s->out, s->view, s->reply.to.addr, buffer_bytes(&s->packet));
-	if (r->boot == swim_self(s)->boot)
-		tell_response(s, r);
+	outbox_datagram(s->outbox, s->view, s->reply.sender.addr, buffer_bytes(&s->packet));
+	if (response->boot == swim_self(s)->boot)
+		notify_response(s, response);
 }
 
-static void hear_receipt(struct swim *s, const struct receipt *r)
+static void handle_receipt(struct swim *s, const struct query_receipt *receipt)
 {
 	packet_begin(s);
-	if (!id_same(r->node, s->identity->id)) {
-		pass_on(s, r->asker, r->node, message_put_receipt(&s->packet, r));
+	if (!id_equal(receipt->responder, s->identity->id)) {
+		forward(s, receipt->origin, receipt->responder,
+			message_encode_receipt(&s->packet, receipt));
 		return;
 	}
-	responses_arrived(&s->responses, r->asker, r->boot, r->time);
-	s->timer[TIMER_RESPONSE] = responses_deadline_us(&s->responses);
+	query_responses_ack(&s->responses, receipt->origin, receipt->boot, receipt->lamport_time);
+	s->timers[TIMER_QUERY_RESPONSE] = query_responses_deadline_us(&s->responses);
 }
 
-void hail_hear(struct swim *s, const struct message *m)
+void user_event_handle_message(struct swim *s, const struct swim_message *message)
 {
-	if (s->view != VIEW_ALL || s->reply.to.stream) {
-		s->refused++;
+	if (s->view != VIEW_ALL || s->reply.sender.stream) {
+		s->rejected_count++;
 		return;
 	}
-	if (m->type == MESSAGE_NOTICE)
-		hear_notice(s, &m->notice);
-	else if (m->type == MESSAGE_RESPONSE)
-		hear_response(s, &m->response);
+	if (message->type == MESSAGE_USER_EVENT)
+		handle_user_event(s, &message->user_event);
+	else if (message->type == MESSAGE_QUERY_RESPONSE)
+		handle_response(s, &message->response);
 	else
-		hear_receipt(s, &m->receipt);
+		handle_receipt(s, &message->receipt);
 }

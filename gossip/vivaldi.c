@@ -4,27 +4,27 @@
 
 #include "core/base/must.h"
 
-#define HEIGHT_MIN_US 10   /* no machine is in the middle of the net */
-#define OFF_MIN_US    10   /* nobody is surer */
-#define CREDIT        2    /* what is more than so many times the usual counts no more */
-#define BOLD          4    /* a quarter of the way at most, as in the paper */
-#define CALM          16   /* of `adjust` */
-#define GRAVITY       4096 /* the whole cloud of points would drift away */
+#define HEIGHT_MIN_US      10   /* no machine is in the middle of the net */
+#define ERROR_MIN_US       10   /* nobody is surer */
+#define OUTLIER_MULT       2    /* what is more than so many times the usual counts no more */
+#define STEP_DIVISOR       4    /* a quarter of the way at most, as in the paper */
+#define ADJUSTMENT_DIVISOR 16   /* of `adjust` */
+#define GRAVITY_DIVISOR    4096 /* the whole cloud of points would drift away */
 
 /* To the nearest, away from zero: rounded down, small forces would be none. */
-static int64_t divide(int64_t a, int64_t b)
+static int64_t divide_rounded(int64_t a, int64_t b)
 {
 	must(b > 0);
 
 	return (a >= 0 ? a + b / 2 : a - b / 2) / b;
 }
 
-static int64_t within(int64_t v, int64_t low, int64_t high)
+static int64_t clamp(int64_t value, int64_t low, int64_t high)
 {
-	return v < low ? low : v > high ? high : v;
+	return value < low ? low : value > high ? high : value;
 }
 
-static int64_t root(uint64_t square)
+static int64_t integer_sqrt(uint64_t square)
 {
 	uint64_t root = 0;
 
@@ -34,122 +34,136 @@ static int64_t root(uint64_t square)
 	return (int64_t)root;
 }
 
-static int64_t length(const int64_t way[POINT_AXES])
+static int64_t magnitude(const int64_t vector[VIVALDI_DIMENSIONS])
 {
 	uint64_t square = 0;
 
-	for (uint32_t i = 0; i < POINT_AXES; i++)
-		square += (uint64_t)(way[i] * way[i]);
-	return root(square);
+	for (uint32_t i = 0; i < VIVALDI_DIMENSIONS; i++)
+		square += (uint64_t)(vector[i] * vector[i]);
+	return integer_sqrt(square);
 }
 
 /* From b to a. */
-static void way_between(const struct point *a, const struct point *b, int64_t way[POINT_AXES])
+static void difference(const struct vivaldi_coordinate *a, const struct vivaldi_coordinate *b,
+		       int64_t vector[VIVALDI_DIMENSIONS])
 {
-	for (uint32_t i = 0; i < POINT_AXES; i++)
-		way[i] = (int64_t)a->at_us[i] - b->at_us[i];
+	for (uint32_t i = 0; i < VIVALDI_DIMENSIONS; i++)
+		vector[i] = (int64_t)a->position_us[i] - b->position_us[i];
 }
 
 /* Without what no space can say. */
-static int64_t plain_us(const struct point *a, const struct point *b)
+static int64_t raw_distance_us(const struct vivaldi_coordinate *a,
+			       const struct vivaldi_coordinate *b)
 {
-	int64_t way[POINT_AXES];
+	int64_t vector[VIVALDI_DIMENSIONS];
 
-	way_between(a, b, way);
-	return length(way) + a->height_us + b->height_us;
+	difference(a, b, vector);
+	return magnitude(vector) + a->height_us + b->height_us;
 }
 
-uint32_t point_trip_us(const struct point *a, const struct point *b)
+uint32_t vivaldi_rtt_us(const struct vivaldi_coordinate *a, const struct vivaldi_coordinate *b)
 {
-	int64_t plain = plain_us(a, b);
-	int64_t adjusted = plain + a->adjust_us + b->adjust_us;
+	int64_t raw = raw_distance_us(a, b);
+	int64_t adjusted = raw + a->adjustment_us + b->adjustment_us;
 
-	return (uint32_t)(adjusted > 0 ? adjusted : plain);
+	return (uint32_t)(adjusted > 0 ? adjusted : raw);
 }
 
-uint32_t point_off_us(const struct point *a, const struct point *b)
+uint32_t vivaldi_error_us(const struct vivaldi_coordinate *a, const struct vivaldi_coordinate *b)
 {
-	return (uint32_t)a->off_us + (uint32_t)b->off_us;
+	return (uint32_t)a->error_us + (uint32_t)b->error_us;
 }
 
 /* --- learning --- */
 
-void stand_init(struct stand *s, struct id us)
+void vivaldi_init(struct vivaldi *vivaldi, struct id self_id)
 {
-	*s = (struct stand){.point = {.height_us = HEIGHT_MIN_US, .off_us = POINT_UNSURE_US}};
-	for (uint32_t i = 0; i < POINT_AXES; i++)
-		s->lean[i] = (int8_t)(us.b[i] | 1); /* not 0 */
+	*vivaldi = (struct vivaldi){
+		.coordinate = {.height_us = HEIGHT_MIN_US, .error_us = VIVALDI_INITIAL_ERROR_US}};
+	for (uint32_t i = 0; i < VIVALDI_DIMENSIONS; i++)
+		vivaldi->tie_direction[i] = (int8_t)(self_id.b[i] | 1); /* not 0 */
 }
 
 /* The force works along the way between the two, and on the heights at both ends of it. */
-static void move(struct stand *s, const struct point *other, int64_t force)
+static void apply_force(struct vivaldi *vivaldi, const struct vivaldi_coordinate *other,
+			int64_t force)
 {
-	struct point *me = &s->point;
-	int64_t way[POINT_AXES];
-	int64_t heights = (int64_t)me->height_us + other->height_us;
+	struct vivaldi_coordinate *self = &vivaldi->coordinate;
+	int64_t vector[VIVALDI_DIMENSIONS];
+	int64_t heights = (int64_t)self->height_us + other->height_us;
 
-	way_between(me, other, way);
-	if (length(way) == 0)
-		for (uint32_t i = 0; i < POINT_AXES; i++)
-			way[i] = (int64_t)s->lean[i];
-	int64_t whole = length(way) + heights;
-	for (uint32_t i = 0; i < POINT_AXES; i++) {
-		int64_t at = me->at_us[i] + divide(force * way[i], whole);
+	difference(self, other, vector);
+	if (magnitude(vector) == 0)
+		for (uint32_t i = 0; i < VIVALDI_DIMENSIONS; i++)
+			vector[i] = (int64_t)vivaldi->tie_direction[i];
+	int64_t distance = magnitude(vector) + heights;
+	for (uint32_t i = 0; i < VIVALDI_DIMENSIONS; i++) {
+		int64_t position =
+			self->position_us[i] + divide_rounded(force * vector[i], distance);
 
-		me->at_us[i] = (int32_t)within(at - at / GRAVITY, -POINT_FAR_US, POINT_FAR_US);
+		self->position_us[i] = (int32_t)clamp(position - position / GRAVITY_DIVISOR,
+						      -VIVALDI_MAX_US, VIVALDI_MAX_US);
 	}
-	me->height_us = (int32_t)within(me->height_us + divide(force * heights, whole),
-					HEIGHT_MIN_US, POINT_FAR_US);
+	self->height_us =
+		(int32_t)clamp(self->height_us + divide_rounded(force * heights, distance),
+			       HEIGHT_MIN_US, VIVALDI_MAX_US);
 }
 
 /* What is far beyond the usual counts as a few times the usual; it will be the usual when it goes on. */
-void stand_learn(struct stand *s, const struct point *other, uint64_t trip_us)
+void vivaldi_update(struct vivaldi *vivaldi, const struct vivaldi_coordinate *other,
+		    uint64_t rtt_us)
 {
-	struct point *me = &s->point;
-	int64_t trip = trip_us < POINT_FAR_US ? (int64_t)trip_us : POINT_FAR_US;
-	int64_t most = CREDIT * (int64_t)me->off_us;
-	int64_t off = within(trip - point_trip_us(me, other), -most, most);
-	int64_t apart = off + me->adjust_us + other->adjust_us; /* from what it was without them */
+	struct vivaldi_coordinate *self = &vivaldi->coordinate;
+	int64_t rtt = rtt_us < VIVALDI_MAX_US ? (int64_t)rtt_us : VIVALDI_MAX_US;
+	int64_t max_error = OUTLIER_MULT * (int64_t)self->error_us;
+	int64_t error = clamp(rtt - vivaldi_rtt_us(self, other), -max_error, max_error);
+	int64_t raw_error = error + self->adjustment_us +
+			    other->adjustment_us; /* from what it was without them */
 
-	must(me->off_us >= OFF_MIN_US);
-	move(s, other, divide(off * me->off_us, BOLD * ((int64_t)me->off_us + other->off_us)));
-	me->adjust_us = (int32_t)within(me->adjust_us + divide(apart / 2 - me->adjust_us, CALM),
-					-POINT_FAR_US, POINT_FAR_US);
-	me->off_us = (int32_t)within(me->off_us + divide(llabs(off) - me->off_us, 4), OFF_MIN_US,
-				     POINT_FAR_US);
+	must(self->error_us >= ERROR_MIN_US);
+	apply_force(vivaldi, other,
+		    divide_rounded(error * self->error_us,
+				   STEP_DIVISOR * ((int64_t)self->error_us + other->error_us)));
+	self->adjustment_us = (int32_t)clamp(
+		self->adjustment_us +
+			divide_rounded(raw_error / 2 - self->adjustment_us, ADJUSTMENT_DIVISOR),
+		-VIVALDI_MAX_US, VIVALDI_MAX_US);
+	self->error_us =
+		(int32_t)clamp(self->error_us + divide_rounded(llabs(error) - self->error_us, 4),
+			       ERROR_MIN_US, VIVALDI_MAX_US);
 }
 
 /* --- on the wire --- */
 
-#define FIELDS (POINT_AXES + 3)
+#define FIELDS (VIVALDI_DIMENSIONS + 3)
 
-void point_put(struct pack *p, const struct point *point)
+void vivaldi_coordinate_encode(struct pack *p, const struct vivaldi_coordinate *coordinate)
 {
 	pack_array(p, FIELDS);
-	for (uint32_t i = 0; i < POINT_AXES; i++)
-		pack_i64(p, point->at_us[i]);
-	pack_i64(p, point->height_us);
-	pack_i64(p, point->adjust_us);
-	pack_i64(p, point->off_us);
+	for (uint32_t i = 0; i < VIVALDI_DIMENSIONS; i++)
+		pack_i64(p, coordinate->position_us[i]);
+	pack_i64(p, coordinate->height_us);
+	pack_i64(p, coordinate->adjustment_us);
+	pack_i64(p, coordinate->error_us);
 }
 
-static int32_t get_us(struct unpack *u, int32_t least)
+static int32_t decode_us(struct unpack *u, int32_t min)
 {
 	int64_t us = unpack_i64(u);
 
-	if (us < least || us > POINT_FAR_US)
-		unpack_refuse(u, ERR_MALFORMED);
-	return (int32_t)within(us, least, POINT_FAR_US);
+	if (us < min || us > VIVALDI_MAX_US)
+		unpack_fail(u, ERR_MALFORMED);
+	return (int32_t)clamp(us, min, VIVALDI_MAX_US);
 }
 
-void point_get(struct unpack *u, struct point *out)
+void vivaldi_coordinate_decode(struct unpack *u, struct vivaldi_coordinate *out)
 {
 	uint32_t n = unpack_array(u, FIELDS);
 
-	for (uint32_t i = 0; i < POINT_AXES; i++)
-		out->at_us[i] = get_us(u, -POINT_FAR_US);
-	out->height_us = get_us(u, 0);
-	out->adjust_us = get_us(u, -POINT_FAR_US);
-	out->off_us = get_us(u, OFF_MIN_US);
-	unpack_rest(u, n < FIELDS ? 0 : n - FIELDS);
+	for (uint32_t i = 0; i < VIVALDI_DIMENSIONS; i++)
+		out->position_us[i] = decode_us(u, -VIVALDI_MAX_US);
+	out->height_us = decode_us(u, 0);
+	out->adjustment_us = decode_us(u, -VIVALDI_MAX_US);
+	out->error_us = decode_us(u, ERROR_MIN_US);
+	unpack_skip(u, n < FIELDS ? 0 : n - FIELDS);
 }

@@ -14,34 +14,36 @@
 #include "core/base/id.h"
 #include "core/base/pack.h"
 
-#define POINT_AXES      3u
-#define POINT_FAR_US    10000000 /* nobody is farther from the middle, or higher */
-#define POINT_UNSURE_US 1000000  /* who has met nobody may be anywhere */
+#define VIVALDI_DIMENSIONS       3u
+#define VIVALDI_MAX_US           10000000 /* nobody is farther from the middle, or higher */
+#define VIVALDI_INITIAL_ERROR_US 1000000  /* who has met nobody may be anywhere */
 
-struct point {
-	int32_t at_us[POINT_AXES];
+struct vivaldi_coordinate {
+	int32_t position_us[VIVALDI_DIMENSIONS];
 	int32_t height_us;
-	int32_t adjust_us;
-	int32_t off_us; /* how far its trips mostly are from what was expected */
+	int32_t adjustment_us;
+	int32_t error_us; /* how far its trips mostly are from what was expected */
 };
 
 /* Our own. */
-struct stand {
-	struct point point;
-	int8_t lean[POINT_AXES]; /* who stands where we stand is left in this direction */
+struct vivaldi {
+	struct vivaldi_coordinate coordinate;
+	int8_t tie_direction
+		[VIVALDI_DIMENSIONS]; /* who stands where we stand is left in this direction */
 };
 
-void stand_init(struct stand *s, struct id us);
+void vivaldi_init(struct vivaldi *vivaldi, struct id self_id);
 /* A round trip to somebody who says that it stands there. */
-void stand_learn(struct stand *s, const struct point *other, uint64_t trip_us);
+void vivaldi_update(struct vivaldi *vivaldi, const struct vivaldi_coordinate *other,
+		    uint64_t rtt_us);
 
 /* Of a round trip between the two. */
-uint32_t point_trip_us(const struct point *a, const struct point *b);
+uint32_t vivaldi_rtt_us(const struct vivaldi_coordinate *a, const struct vivaldi_coordinate *b);
 /* How far off that may be. */
-uint32_t point_off_us(const struct point *a, const struct point *b);
+uint32_t vivaldi_error_us(const struct vivaldi_coordinate *a, const struct vivaldi_coordinate *b);
 
 /* One element: [x, y, z, height, adjust, off]; more may follow and are skipped. */
-void point_put(struct pack *p, const struct point *point);
-void point_get(struct unpack *u, struct point *out);
+void vivaldi_coordinate_encode(struct pack *p, const struct vivaldi_coordinate *coordinate);
+void vivaldi_coordinate_decode(struct unpack *u, struct vivaldi_coordinate *out);
 
 #endif

@@ -6,12 +6,12 @@
 
 #include "core/base/must.h"
 
-enum kind { COUNTER, GAUGE, HISTOGRAM };
+enum metric_kind { COUNTER, GAUGE, HISTOGRAM };
 
-static const struct row {
+static const struct metric_def {
 	const char *name, *label, *help;
-	enum kind kind;
-} rows[METRIC_COUNT] = {
+	enum metric_kind kind;
+} metric_defs[METRIC_COUNT] = {
 #define X(id, kind_, name_, label_, help_)                                                         \
 	{.name = name_, .label = label_, .help = help_, .kind = kind_},
 	METRICS(X)
@@ -19,7 +19,7 @@ static const struct row {
 };
 
 /* Histograms of the table in its order. */
-static const enum metric histogram_metric[] = {
+static const enum metric histogram_metrics[] = {
 #define METRIC_ID_COUNTER(id)
 #define METRIC_ID_GAUGE(id)
 #define METRIC_ID_HISTOGRAM(id)        id,
@@ -28,59 +28,60 @@ static const enum metric histogram_metric[] = {
 #undef X
 };
 
-static const uint64_t bounds[] = METRIC_BOUNDS;
-_Static_assert(sizeof(bounds) / sizeof(bounds[0]) + 1 == METRIC_BUCKETS, "one bucket is unbounded");
+static const uint64_t bucket_bounds_us[] = METRIC_BOUNDS;
+_Static_assert(sizeof(bucket_bounds_us) / sizeof(bucket_bounds_us[0]) + 1 == METRIC_BUCKETS,
+	       "one bucket is unbounded");
 
-static size_t histogram_index(enum metric which)
+static size_t histogram_index(enum metric metric)
 {
 	size_t i = 0;
 
-	while (i < HISTOGRAMS && histogram_metric[i] != which)
+	while (i < HISTOGRAM_COUNT && histogram_metrics[i] != metric)
 		i++;
-	must(i < HISTOGRAMS);
+	must(i < HISTOGRAM_COUNT);
 	return i;
 }
 
-void metrics_add(struct metrics *m, enum metric which, uint64_t more)
+void metrics_add(struct metrics *m, enum metric metric, uint64_t delta)
 {
-	must((unsigned)which < METRIC_COUNT);
-	must(rows[which].kind == COUNTER);
-	m->value[which] += more;
+	must((unsigned)metric < METRIC_COUNT);
+	must(metric_defs[metric].kind == COUNTER);
+	m->values[metric] += delta;
 }
 
-void metrics_set(struct metrics *m, enum metric which, uint64_t value)
+void metrics_set(struct metrics *m, enum metric metric, uint64_t value)
 {
-	must((unsigned)which < METRIC_COUNT);
-	must(rows[which].kind == GAUGE);
-	m->value[which] = value;
+	must((unsigned)metric < METRIC_COUNT);
+	must(metric_defs[metric].kind == GAUGE);
+	m->values[metric] = value;
 }
 
-void metrics_total(struct metrics *m, enum metric which, uint64_t total)
+void metrics_set_total(struct metrics *m, enum metric metric, uint64_t total)
 {
-	must((unsigned)which < METRIC_COUNT);
-	must(rows[which].kind == COUNTER);
-	m->value[which] = total;
+	must((unsigned)metric < METRIC_COUNT);
+	must(metric_defs[metric].kind == COUNTER);
+	m->values[metric] = total;
 }
 
-void metrics_observe(struct metrics *m, enum metric which, uint64_t us)
+void metrics_observe(struct metrics *m, enum metric metric, uint64_t duration_us)
 {
-	must((unsigned)which < METRIC_COUNT);
-	must(rows[which].kind == HISTOGRAM);
+	must((unsigned)metric < METRIC_COUNT);
+	must(metric_defs[metric].kind == HISTOGRAM);
 
-	struct histogram *h = &m->histogram[histogram_index(which)];
+	struct histogram *histogram = &m->histograms[histogram_index(metric)];
 	size_t i = 0;
 
-	while (i < METRIC_BUCKETS - 1 && us > bounds[i])
+	while (i < METRIC_BUCKETS - 1 && duration_us > bucket_bounds_us[i])
 		i++;
-	h->bucket[i]++;
-	h->sum += us;
-	m->value[which]++;
+	histogram->buckets[i]++;
+	histogram->sum_us += duration_us;
+	m->values[metric]++;
 }
 
-static enum err line(struct buffer *out, const char *format, ...)
+static enum err print_line(struct buffer *out, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
 
-static enum err line(struct buffer *out, const char *format, ...)
+static enum err print_line(struct buffer *out, const char *format, ...)
 {
 	char text[256];
 	va_list args;
@@ -90,39 +91,41 @@ static enum err line(struct buffer *out, const char *format, ...)
 	len = vsnprintf(text, sizeof(text), format, args);
 	va_end(args);
 	must(len > 0 && (size_t)len < sizeof(text));
-	return buffer_add(out, bytes_of(text, (size_t)len));
+	return buffer_append(out, bytes_of(text, (size_t)len));
 }
 
-static enum err head(struct buffer *out, const struct row *row)
+static enum err print_header(struct buffer *out, const struct metric_def *def)
 {
 	static const char *const kinds[] = {"counter", "gauge", "histogram"};
-	enum err err = line(out, "# HELP witan_%s %s.\n", row->name, row->help);
+	enum err err = print_line(out, "# HELP witan_%s %s.\n", def->name, def->help);
 
-	return err == OK ? line(out, "# TYPE witan_%s %s\n", row->name, kinds[row->kind]) : err;
+	return err == OK ? print_line(out, "# TYPE witan_%s %s\n", def->name, kinds[def->kind])
+			 : err;
 }
 
 #define SECONDS_FORMAT "%llu.%06llu"
 #define SECONDS_OF(us) (unsigned long long)((us) / 1000000), (unsigned long long)((us) % 1000000)
 
-static enum err histogram_print(const struct metrics *m, enum metric which, struct buffer *out)
+static enum err print_histogram(const struct metrics *m, enum metric metric, struct buffer *out)
 {
-	const struct histogram *h = &m->histogram[histogram_index(which)];
-	const char *name = rows[which].name;
-	unsigned long long sum = 0;
+	const struct histogram *histogram = &m->histograms[histogram_index(metric)];
+	const char *name = metric_defs[metric].name;
+	unsigned long long cumulative = 0;
 	enum err err = OK;
 
 	for (size_t i = 0; i < METRIC_BUCKETS - 1 && err == OK; i++) {
-		sum += h->bucket[i];
-		err = line(out, "witan_%s_bucket{le=\"" SECONDS_FORMAT "\"} %llu\n", name,
-			   SECONDS_OF(bounds[i]), sum);
+		cumulative += histogram->buckets[i];
+		err = print_line(out, "witan_%s_bucket{le=\"" SECONDS_FORMAT "\"} %llu\n", name,
+				 SECONDS_OF(bucket_bounds_us[i]), cumulative);
 	}
-	sum += h->bucket[METRIC_BUCKETS - 1];
-	must(sum == m->value[which]);
+	cumulative += histogram->buckets[METRIC_BUCKETS - 1];
+	must(cumulative == m->values[metric]);
 	if (err == OK)
-		err = line(out, "witan_%s_bucket{le=\"+Inf\"} %llu\n", name, sum);
+		err = print_line(out, "witan_%s_bucket{le=\"+Inf\"} %llu\n", name, cumulative);
 	if (err == OK)
-		err = line(out, "witan_%s_sum " SECONDS_FORMAT "\n", name, SECONDS_OF(h->sum));
-	return err == OK ? line(out, "witan_%s_count %llu\n", name, sum) : err;
+		err = print_line(out, "witan_%s_sum " SECONDS_FORMAT "\n", name,
+				 SECONDS_OF(histogram->sum_us));
+	return err == OK ? print_line(out, "witan_%s_count %llu\n", name, cumulative) : err;
 }
 
 enum err metrics_print(const struct metrics *m, struct buffer *out)
@@ -130,18 +133,19 @@ enum err metrics_print(const struct metrics *m, struct buffer *out)
 	enum err err = OK;
 
 	for (size_t i = 0; i < METRIC_COUNT && err == OK; i++) {
-		const struct row *row = &rows[i];
+		const struct metric_def *def = &metric_defs[i];
 
-		if (i == 0 || strcmp(row->name, rows[i - 1].name) != 0)
-			err = head(out, row);
+		if (i == 0 || strcmp(def->name, metric_defs[i - 1].name) != 0)
+			err = print_header(out, def);
 		if (err != OK)
 			break;
-		if (row->kind == HISTOGRAM)
-			err = histogram_print(m, (enum metric)i, out);
+		if (def->kind == HISTOGRAM)
+			err = print_histogram(m, (enum metric)i, out);
 		else
-			err = line(out, "witan_%s%s%s%s %llu\n", row->name,
-				   row->label[0] ? "{" : "", row->label, row->label[0] ? "}" : "",
-				   (unsigned long long)m->value[i]);
+			err = print_line(out, "witan_%s%s%s%s %llu\n", def->name,
+					 def->label[0] ? "{" : "", def->label,
+					 def->label[0] ? "}" : "",
+					 (unsigned long long)m->values[i]);
 	}
 	return err;
 }

@@ -104,25 +104,25 @@ enum {
 #define X(id, kind, name, label, help) METRIC_HISTOGRAM_##kind(id)
 	METRICS(X)
 #undef X
-		HISTOGRAMS
+		HISTOGRAM_COUNT
 };
 
 struct histogram {
-	uint64_t bucket[METRIC_BUCKETS]; /* each counts its own; summed when printed */
-	uint64_t sum;
+	uint64_t buckets[METRIC_BUCKETS]; /* each counts its own; summed when printed */
+	uint64_t sum_us;
 };
 
 struct metrics {
-	uint64_t value[METRIC_COUNT]; /* a histogram's is its count */
-	struct histogram histogram[HISTOGRAMS];
+	uint64_t values[METRIC_COUNT]; /* a histogram's is its count */
+	struct histogram histograms[HISTOGRAM_COUNT];
 };
 
 /* Zeroed is empty. */
-void metrics_add(struct metrics *m, enum metric which, uint64_t more);  /* a counter */
-void metrics_set(struct metrics *m, enum metric which, uint64_t value); /* a gauge */
+void metrics_add(struct metrics *m, enum metric metric, uint64_t delta); /* a counter */
+void metrics_set(struct metrics *m, enum metric metric, uint64_t value); /* a gauge */
 /* A counter that is counted elsewhere: its total as it stands. */
-void metrics_total(struct metrics *m, enum metric which, uint64_t total);
-void metrics_observe(struct metrics *m, enum metric which, uint64_t us); /* a histogram */
+void metrics_set_total(struct metrics *m, enum metric metric, uint64_t total);
+void metrics_observe(struct metrics *m, enum metric metric, uint64_t duration_us); /* a histogram */
 /* Prometheus' text form, appended to `out`. */
 MUST_USE enum err metrics_print(const struct metrics *m, struct buffer *out);
 

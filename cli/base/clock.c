@@ -2,7 +2,7 @@
 
 #include <time.h>
 
-int64_t steady_ms(void)
+int64_t monotonic_ms(void)
 {
 	struct timespec t;
 

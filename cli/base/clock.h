@@ -4,6 +4,6 @@
 
 #include <stdint.h>
 
-int64_t steady_ms(void);
+int64_t monotonic_ms(void);
 
 #endif

@@ -57,19 +57,19 @@ int help_command(int argc, char **argv);
 /* One precise sentence on stderr, `witan: …`; returns `code`. */
 int fail(int code, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* The same sentence, kept for whoever says it. */
-int explain(char why[CONFIG_WHY_MAX], int code, const char *format, ...)
+int fail_into(char error[CONFIG_ERROR_MAX], int code, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
 /* Usage of a command, on stdout. */
 int usage_of(const char *command);
 
 /* All sources of the configuration, in order: file, environment, flags. `rest` gets what is no setting, NULL-terminated,
  * to be freed by the caller (the array only). 0, or the exit code after the sentence was said. */
-int settings(struct config *c, const char *role, int argc, char **argv, char ***rest,
-	     int *rest_count);
+int settings_load(struct config *c, const char *role, int argc, char **argv, char ***rest,
+		  int *rest_count);
 
 /* The same, the sentence left in `why`. */
-int settings_look(struct config *c, int argc, char **argv, char ***rest, int *rest_count,
-		  char why[CONFIG_WHY_MAX]);
+int settings_load_quiet(struct config *c, int argc, char **argv, char ***rest, int *rest_count,
+			char error[CONFIG_ERROR_MAX]);
 
 /* The same for a command that writes the configuration: a file that was named need not be there yet. */
 int settings_to_write(struct config *c, const char *role, int argc, char **argv, char ***rest,
@@ -77,7 +77,7 @@ int settings_to_write(struct config *c, const char *role, int argc, char **argv,
 
 /* The same for a node that runs, checked as a whole. False: the sentence is in `why`. */
 bool settings_again(struct config *c, const char *role, int argc, char **argv,
-		    char why[CONFIG_WHY_MAX]);
+		    char error[CONFIG_ERROR_MAX]);
 
 /* The same for a program that only asks: of the flags, those that say whom. */
 int client_settings(struct config *c, int argc, char **argv, char ***rest, int *rest_count);

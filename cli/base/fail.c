@@ -9,26 +9,26 @@
 
 int fail(int code, const char *format, ...)
 {
-	va_list more;
+	va_list args;
 	char *text;
 	int len;
 
-	va_start(more, format);
-	len = vasprintf(&text, format, more);
-	va_end(more);
+	va_start(args, format);
+	len = vasprintf(&text, format, args);
+	va_end(args);
 	must(len >= 0);
-	text_clean(text, true); /* it may quote what others wrote */
+	text_sanitize(text, true); /* it may quote what others wrote */
 	fprintf(stderr, "witan: %s\n", text);
 	free(text);
 	return code;
 }
 
-int explain(char why[CONFIG_WHY_MAX], int code, const char *format, ...)
+int fail_into(char error[CONFIG_ERROR_MAX], int code, const char *format, ...)
 {
-	va_list more;
+	va_list args;
 
-	va_start(more, format);
-	vsnprintf(why, CONFIG_WHY_MAX, format, more);
-	va_end(more);
+	va_start(args, format);
+	vsnprintf(error, CONFIG_ERROR_MAX, format, args);
+	va_end(args);
 	return code;
 }

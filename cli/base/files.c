@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-static enum err err_of(int errnum)
+static enum err err_from_errno(int errnum)
 {
 	switch (errnum) {
 	case ENOENT:
@@ -32,76 +32,76 @@ enum err file_read(const char *path, struct buffer *out)
 	enum err err = OK;
 
 	if (fd < 0)
-		return err_of(errno);
+		return err_from_errno(errno);
 	while (!err) {
-		uint8_t slice[4096];
-		ssize_t n = read(fd, slice, sizeof(slice));
+		uint8_t chunk[4096];
+		ssize_t n = read(fd, chunk, sizeof(chunk));
 		if (n < 0 && errno == EINTR)
 			continue;
 		if (n < 0)
-			err = err_of(errno);
+			err = err_from_errno(errno);
 		if (n <= 0)
 			break;
-		err = buffer_add(out, bytes_of(slice, (size_t)n)) ? ERR_TOO_BIG : OK;
+		err = buffer_append(out, bytes_of(chunk, (size_t)n)) ? ERR_TOO_BIG : OK;
 	}
 	close(fd);
 	return err;
 }
 
-static enum err write_whole(int fd, struct bytes text)
+static enum err write_and_sync(int fd, struct bytes text)
 {
 	while (text.len) {
-		ssize_t n = write(fd, text.at, text.len);
+		ssize_t n = write(fd, text.data, text.len);
 		if (n < 0 && errno == EINTR)
 			continue;
 		if (n < 0)
-			return err_of(errno);
-		text = bytes_of(text.at + n, text.len - (size_t)n);
+			return err_from_errno(errno);
+		text = bytes_of(text.data + n, text.len - (size_t)n);
 	}
-	return fsync(fd) == 0 ? OK : err_of(errno);
+	return fsync(fd) == 0 ? OK : err_from_errno(errno);
 }
 
 enum err file_write(const char *path, struct bytes text, mode_t mode, gid_t group)
 {
-	char beside[PATH_MAX];
+	char temp_path[PATH_MAX];
 
-	if ((size_t)snprintf(beside, sizeof(beside), "%s.new", path) >= sizeof(beside))
+	if ((size_t)snprintf(temp_path, sizeof(temp_path), "%s.new", path) >= sizeof(temp_path))
 		return ERR_TOO_BIG;
-	int fd = open(beside, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, mode);
+	int fd = open(temp_path, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, mode);
 	if (fd < 0)
-		return err_of(errno);
-	enum err err = fchmod(fd, mode) == 0 ? OK : err_of(errno);
+		return err_from_errno(errno);
+	enum err err = fchmod(fd, mode) == 0 ? OK : err_from_errno(errno);
 	if (!err && group != (gid_t)-1 && fchown(fd, (uid_t)-1, group) != 0)
-		err = err_of(errno);
+		err = err_from_errno(errno);
 	if (!err)
-		err = write_whole(fd, text);
+		err = write_and_sync(fd, text);
 	close(fd);
-	if (!err && rename(beside, path) != 0)
-		err = err_of(errno);
+	if (!err && rename(temp_path, path) != 0)
+		err = err_from_errno(errno);
 	if (err)
-		unlink(beside);
+		unlink(temp_path);
 	return err;
 }
 
-enum err directory_make(const char *path, mode_t mode)
+enum err directory_create(const char *path, mode_t mode)
 {
-	char part[PATH_MAX];
+	char prefix[PATH_MAX];
 	size_t len = strlen(path);
-	struct stat is;
+	struct stat info;
 
-	if (len == 0 || len >= sizeof(part))
+	if (len == 0 || len >= sizeof(prefix))
 		return ERR_TOO_BIG;
-	memcpy(part, path, len + 1);
+	memcpy(prefix, path, len + 1);
 	for (size_t i = 1; i <= len; i++) {
-		if (part[i] != '/' && part[i] != '\0')
+		if (prefix[i] != '/' && prefix[i] != '\0')
 			continue;
-		char was = part[i];
-		part[i] = '\0';
-		if (mkdir(part, mode) != 0 && errno != EEXIST)
-			return err_of(errno);
-		part[i] = was;
+		char saved = prefix[i];
+		prefix[i] = '\0';
+		if (mkdir(prefix, mode) != 0 && errno != EEXIST)
+			return err_from_errno(errno);
+		prefix[i] = saved;
 	}
-	if (stat(path, &is) == 0 && S_ISDIR(is.st_mode))
+	if (stat(path, &info) == 0 && S_ISDIR(info.st_mode))
 		return OK;
 	errno = ENOTDIR;
 	return ERR_NOT_FOUND;

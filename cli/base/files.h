@@ -13,7 +13,7 @@ MUST_USE enum err file_read(const char *path, struct buffer *out);
 /* Written beside, synced, renamed: all or nothing. `group` (-1: leave) becomes the file's group. */
 MUST_USE enum err file_write(const char *path, struct bytes text, mode_t mode, gid_t group);
 /* With its parents, `mode` for what is made. */
-MUST_USE enum err directory_make(const char *path, mode_t mode);
+MUST_USE enum err directory_create(const char *path, mode_t mode);
 bool file_exists(const char *path);
 
 #endif

@@ -7,46 +7,46 @@
 #include "cli/base/command.h"
 #include "core/proto/rpc.h"
 
-int ask_first(const char *what)
+int prompt_confirm(const char *warning)
 {
-	char answer[16] = "";
+	char reply[16] = "";
 
 	if (!isatty(STDIN_FILENO))
-		return fail(EXIT_USAGE, "%s Say --yes to mean it.", what);
-	fprintf(stderr, "%s Go on? [y/n] ", what);
-	if (fgets(answer, sizeof(answer), stdin) && (answer[0] == 'y' || answer[0] == 'Y'))
-		return EXIT_GOOD;
-	return fail(EXIT_OTHER, "nothing was done");
+		return fail(EXIT_USAGE, "%s Say --yes to mean it.", warning);
+	fprintf(stderr, "%s Go on? [y/n] ", warning);
+	if (fgets(reply, sizeof(reply), stdin) && (reply[0] == 'y' || reply[0] == 'Y'))
+		return EXIT_OK;
+	return fail(EXIT_ERROR, "nothing was done");
 }
 
 static volatile sig_atomic_t interrupted;
 
-static void on_interrupt(int number)
+static void on_interrupt(int signal_number)
 {
-	interrupted = number;
+	interrupted = signal_number;
 }
 
-volatile sig_atomic_t *ask_interrupted(void)
+volatile sig_atomic_t *prompt_catch_interrupts(void)
 {
-	struct sigaction catch = {.sa_handler = on_interrupt};
+	struct sigaction action = {.sa_handler = on_interrupt};
 
-	sigaction(SIGINT, &catch, NULL);
-	sigaction(SIGTERM, &catch, NULL);
+	sigaction(SIGINT, &action, NULL);
+	sigaction(SIGTERM, &action, NULL);
 	return &interrupted;
 }
 
-bool ask_cancel(const char *what)
+bool prompt_cancel(const char *question)
 {
-	char answer[16] = "";
-	struct pollfd p = {.fd = STDIN_FILENO, .events = POLLIN};
+	char reply[16] = "";
+	struct pollfd input = {.fd = STDIN_FILENO, .events = POLLIN};
 
-	bool typed = interrupted == SIGINT;
+	bool from_keyboard = interrupted == SIGINT;
 
 	interrupted = 0;
-	if (!typed || !isatty(STDIN_FILENO))
+	if (!from_keyboard || !isatty(STDIN_FILENO))
 		return true;
-	fprintf(stderr, "\nwitan: %s [y: cancel, n: let it run on] ", what);
-	if (poll(&p, 1, -1) <= 0 || !fgets(answer, sizeof(answer), stdin))
+	fprintf(stderr, "\nwitan: %s [y: cancel, n: let it run on] ", question);
+	if (poll(&input, 1, -1) <= 0 || !fgets(reply, sizeof(reply), stdin))
 		return false;
-	return answer[0] == 'y' || answer[0] == 'Y';
+	return reply[0] == 'y' || reply[0] == 'Y';
 }

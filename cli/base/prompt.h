@@ -7,11 +7,11 @@
 
 /* `what` is a whole sentence. 0 when a person at a terminal says yes; else the exit code, its sentence said: without a
  * terminal nobody can be asked, and --yes is wanted. */
-int ask_first(const char *what);
+int prompt_confirm(const char *warning);
 
 /* From now on Ctrl-C and SIGTERM set it to their number, and end nothing. */
-volatile sig_atomic_t *ask_interrupted(void);
+volatile sig_atomic_t *prompt_catch_interrupts(void);
 /* After that: cancel, or let it run on? A second Ctrl-C means: let it. Without a terminal, and after a SIGTERM: cancel. */
-bool ask_cancel(const char *what);
+bool prompt_cancel(const char *question);
 
 #endif

@@ -20,7 +20,7 @@
 extern char **environ;
 
 /* --config may stand anywhere among the flags, and must be known before they are read. */
-static const char *named_file(int argc, char **argv)
+static const char *config_path_from_args(int argc, char **argv)
 {
 	for (int i = 0; i < argc && strcmp(argv[i], "--") != 0; i++) {
 		if (!strncmp(argv[i], "--config=", 9))
@@ -28,88 +28,90 @@ static const char *named_file(int argc, char **argv)
 		if (!strcmp(argv[i], "--config") && i + 1 < argc)
 			return argv[i + 1];
 	}
-	const char *named = getenv("WITAN_CONFIG");
-	return named && named[0] ? named : NULL;
+	const char *explicit_path = getenv("WITAN_CONFIG");
+	return explicit_path && explicit_path[0] ? explicit_path : NULL;
 }
 
-static int read_file(struct config *c, const char *named, bool may_lack, char why[CONFIG_WHY_MAX])
+static int load_file(struct config *c, const char *explicit_path, bool allow_missing,
+		     char error[CONFIG_ERROR_MAX])
 {
-	const char *path = named ? named : CONFIG_FILE;
+	const char *path = explicit_path ? explicit_path : CONFIG_FILE;
 	struct buffer text;
-	int code = EXIT_GOOD;
-	struct stat is;
+	int code = EXIT_OK;
+	struct stat info;
 
 	if (!path[0])
-		return explain(why, EXIT_USAGE, "--config takes the path of a file");
+		return fail_into(error, EXIT_USAGE, "--config takes the path of a file");
 	buffer_init(&text, CONFIG_FILE_MAX);
 	enum err err = file_read(path, &text);
-	if (err == ERR_NOT_FOUND && (!named || may_lack))
+	if (err == ERR_NOT_FOUND && (!explicit_path || allow_missing))
 		err = OK;
-	else if (err == ERR_DENIED && !named)
-		code = explain(
-			why, EXIT_DENIED,
+	else if (err == ERR_DENIED && !explicit_path)
+		code = fail_into(
+			error, EXIT_DENIED,
 			"%s: permission denied: sudo usermod -aG witan $USER, then log in again",
 			path);
-	else if (err && stat(path, &is) == 0 && S_ISDIR(is.st_mode))
-		code = explain(why, EXIT_CONFIG, "%s is a directory: name the file in it", path);
+	else if (err && stat(path, &info) == 0 && S_ISDIR(info.st_mode))
+		code = fail_into(error, EXIT_CONFIG, "%s is a directory: name the file in it",
+				 path);
 	else if (err)
-		code = explain(why, EXIT_CONFIG, "%s: %s", path, err_text(err));
-	else if (config_file(c, path, buffer_bytes(&text), why) != OK)
+		code = fail_into(error, EXIT_CONFIG, "%s: %s", path, err_text(err));
+	else if (config_parse_file(c, path, buffer_bytes(&text), error) != OK)
 		code = EXIT_CONFIG;
 	buffer_fini(&text);
 	return code;
 }
 
-static int gather(struct config *c, const char *role, bool may_lack, int argc, char **argv,
-		  char ***rest, int *rest_count, char why[CONFIG_WHY_MAX])
+static int gather(struct config *c, const char *role, bool allow_missing, int argc, char **argv,
+		  char ***rest, int *rest_count, char error[CONFIG_ERROR_MAX])
 {
 	*rest_count = 0;
 	*rest = calloc((size_t)argc + 1, sizeof(**rest));
 	must(*rest);
 	config_init(c);
-	int code = read_file(c, named_file(argc, argv), may_lack, why);
-	if (code != EXIT_GOOD)
+	int code = load_file(c, config_path_from_args(argc, argv), allow_missing, error);
+	if (code != EXIT_OK)
 		return code;
-	if (config_env(c, (const char *const *)environ, why) != OK ||
-	    config_flags(c, argc, argv, *rest, rest_count, why) != OK ||
-	    (role && config_set(c, "role", role, ORIGIN_FLAG, why) != OK))
+	if (config_parse_env(c, (const char *const *)environ, error) != OK ||
+	    config_parse_flags(c, argc, argv, *rest, rest_count, error) != OK ||
+	    (role && config_set(c, "role", role, ORIGIN_FLAG, error) != OK))
 		return EXIT_CONFIG;
-	return EXIT_GOOD;
+	return EXIT_OK;
 }
 
-int settings_look(struct config *c, int argc, char **argv, char ***rest, int *rest_count,
-		  char why[CONFIG_WHY_MAX])
+int settings_load_quiet(struct config *c, int argc, char **argv, char ***rest, int *rest_count,
+			char error[CONFIG_ERROR_MAX])
 {
-	return gather(c, NULL, false, argc, argv, rest, rest_count, why);
+	return gather(c, NULL, false, argc, argv, rest, rest_count, error);
 }
 
-int settings(struct config *c, const char *role, int argc, char **argv, char ***rest,
-	     int *rest_count)
+int settings_load(struct config *c, const char *role, int argc, char **argv, char ***rest,
+		  int *rest_count)
 {
-	char why[CONFIG_WHY_MAX];
-	int code = gather(c, role, false, argc, argv, rest, rest_count, why);
+	char error[CONFIG_ERROR_MAX];
+	int code = gather(c, role, false, argc, argv, rest, rest_count, error);
 
-	return code == EXIT_GOOD ? code : fail(code, "%s", why);
+	return code == EXIT_OK ? code : fail(code, "%s", error);
 }
 
 int settings_to_write(struct config *c, const char *role, int argc, char **argv, char ***rest,
 		      int *rest_count)
 {
-	char why[CONFIG_WHY_MAX];
-	int code = gather(c, role, true, argc, argv, rest, rest_count, why);
+	char error[CONFIG_ERROR_MAX];
+	int code = gather(c, role, true, argc, argv, rest, rest_count, error);
 
-	return code == EXIT_GOOD ? code : fail(code, "%s", why);
+	return code == EXIT_OK ? code : fail(code, "%s", error);
 }
 
 bool settings_again(struct config *c, const char *role, int argc, char **argv,
-		    char why[CONFIG_WHY_MAX])
+		    char error[CONFIG_ERROR_MAX])
 {
 	char **rest = NULL;
 	int count;
-	int code = gather(c, role, false, argc, argv, &rest, &count, why);
+	int code = gather(c, role, false, argc, argv, &rest, &count, error);
 
 	free(rest);
-	return code == EXIT_GOOD && config_check(c, why) == OK;
+	return code == EXIT_OK && config_check(c, error) == OK;
 }
 
 /* Flags that a program asking a node understands; `--name` of a job is not `--name` of a node. */
@@ -148,26 +150,26 @@ int client_settings(struct config *c, int argc, char **argv, char ***rest, int *
 		if (next && i + 1 < argc)
 			ours[our_count++] = argv[++i];
 	}
-	int code = settings(c, NULL, our_count, ours, &none, &none_count);
+	int code = settings_load(c, NULL, our_count, ours, &none, &none_count);
 	free(none);
 	free(ours);
 	return code;
 }
 
 /* Name, value and, when asked for, where it came from. */
-static int show(const struct config *c, enum show_form form, bool origin)
+static int show(const struct config *c, enum output_format format, bool origin)
 {
-	struct sheet s;
-	struct buffer packed;
+	struct listing_builder s;
+	struct buffer encoded;
 
 	config_show(c, &s);
-	buffer_init(&packed, CONFIG_FILE_MAX);
-	enum err err = sheet_put(&s, &packed);
+	buffer_init(&encoded, CONFIG_FILE_MAX);
+	enum err err = listing_encode(&s, &encoded);
 	must(err == OK);
-	int code = show_sheet(buffer_bytes(&packed),
-			      origin && form == SHOW_TABLE ? SHOW_WIDE : form, false);
-	sheet_fini(&s);
-	buffer_fini(&packed);
+	int code = render_listing(buffer_bytes(&encoded),
+				  origin && format == FORMAT_TABLE ? FORMAT_WIDE : format, false);
+	listing_fini(&s);
+	buffer_fini(&encoded);
 	return code;
 }
 
@@ -179,10 +181,10 @@ static int reload(const struct config *config)
 	socklen_t len = sizeof(who);
 	int code = client_open(&node, config);
 
-	if (code != EXIT_GOOD)
-		(void)fail(code, "%s", node.why);
+	if (code != EXIT_OK)
+		(void)fail(code, "%s", node.error);
 	else if (getsockopt(node.fd, SOL_SOCKET, SO_PEERCRED, &who, &len) < 0 || who.pid <= 0)
-		code = fail(EXIT_OTHER, "the node runs in another container: reload it there");
+		code = fail(EXIT_ERROR, "the node runs in another container: reload it there");
 	else if (kill(who.pid, SIGHUP) < 0)
 		code = fail(EXIT_DENIED, "only root and the node's own user may reload it: %s",
 			    strerror(errno));
@@ -192,47 +194,47 @@ static int reload(const struct config *config)
 
 int config_command(int argc, char **argv)
 {
-	enum show_form form = SHOW_TABLE;
+	enum output_format format = FORMAT_TABLE;
 	struct config c;
-	char why[CONFIG_WHY_MAX];
+	char error[CONFIG_ERROR_MAX];
 	char **rest = NULL;
 	int count = 0;
 	bool origin = false;
 	const char *what = NULL;
-	int code = settings(&c, NULL, argc, argv, &rest, &count);
+	int code = settings_load(&c, NULL, argc, argv, &rest, &count);
 
-	if (code == EXIT_GOOD)
-		code = show_flag(&count, rest, &form);
-	for (int i = 0; code == EXIT_GOOD && i < count; i++) {
+	if (code == EXIT_OK)
+		code = show_flag(&count, rest, &format);
+	for (int i = 0; code == EXIT_OK && i < count; i++) {
 		if (!strcmp(rest[i], "--origin"))
 			origin = true;
 		else if (!what && (!strcmp(rest[i], "check") || !strcmp(rest[i], "show") ||
 				   !strcmp(rest[i], "default") || !strcmp(rest[i], "reload")))
 			what = rest[i];
 		else if (rest[i][0] == '-') {
-			config_unknown(rest[i], why);
-			code = fail(EXIT_USAGE, "%s", why);
+			config_error_unknown_flag(rest[i], error);
+			code = fail(EXIT_USAGE, "%s", error);
 		} else
 			code = fail(EXIT_USAGE,
 				    "`witan config` takes check, show, reload or default, not `%s`",
 				    rest[i]);
 	}
-	if (code == EXIT_GOOD && !what)
+	if (code == EXIT_OK && !what)
 		code = fail(EXIT_USAGE,
 			    "say what: witan config check, or witan config show --origin");
-	if (code == EXIT_GOOD && !strcmp(what, "default")) {
+	if (code == EXIT_OK && !strcmp(what, "default")) {
 		struct buffer text;
 		buffer_init(&text, CONFIG_FILE_MAX);
 		if (config_write_default(&text) == OK)
-			fwrite(text.at, 1, text.len, stdout);
+			fwrite(text.data, 1, text.len, stdout);
 		buffer_fini(&text);
-	} else if (code == EXIT_GOOD && config_check(&c, why) != OK) {
-		code = fail(EXIT_CONFIG, "%s", why);
-	} else if (code == EXIT_GOOD && !strcmp(what, "show")) {
-		code = show(&c, form, origin);
-	} else if (code == EXIT_GOOD && !strcmp(what, "reload")) {
+	} else if (code == EXIT_OK && config_check(&c, error) != OK) {
+		code = fail(EXIT_CONFIG, "%s", error);
+	} else if (code == EXIT_OK && !strcmp(what, "show")) {
+		code = show(&c, format, origin);
+	} else if (code == EXIT_OK && !strcmp(what, "reload")) {
 		code = reload(&c);
-	} else if (code == EXIT_GOOD) {
+	} else if (code == EXIT_OK) {
 		printf("the configuration is good%s%s\n", c.path[0] ? ": " : "", c.path);
 	}
 	free(rest);

@@ -17,34 +17,34 @@
 #include "core/base/must.h"
 #include "core/proto/frame_types.h"
 
-#define READ_SLICE 65536u
-#define OUT_MAX    65536u /* calls that may wait for each other */
-#define AGAIN_MS   50     /* between two tries to connect */
-#define ANSWER_MS  10000  /* what a director may need that has just begun */
+#define READ_CHUNK            65536u
+#define SEND_BATCH_MAX        65536u /* calls that may wait for each other */
+#define RECONNECT_INTERVAL_MS 50     /* between two tries to connect */
+#define RESPONSE_TIMEOUT_MS   10000  /* what a director may need that has just begun */
 
-bool client_may_pass(int code)
+bool client_is_retryable(int code)
 {
-	return code == EXIT_NO_DIRECTOR || code == EXIT_TIMEOUT || code == EXIT_NOBODY;
+	return code == EXIT_NO_DIRECTOR || code == EXIT_TIMEOUT || code == EXIT_UNAVAILABLE;
 }
 
 static int connect_to(const char *path)
 {
-	struct sockaddr_un to = {.sun_family = AF_UNIX};
+	struct sockaddr_un address = {.sun_family = AF_UNIX};
 	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
 	if (fd < 0)
 		return -1;
-	if (strlen(path) >= sizeof(to.sun_path)) {
+	if (strlen(path) >= sizeof(address.sun_path)) {
 		close(fd);
 		errno = ENAMETOOLONG;
 		return -1;
 	}
-	memcpy(to.sun_path, path, strlen(path) + 1);
-	if (connect(fd, (struct sockaddr *)&to, sizeof(to)) == 0)
+	memcpy(address.sun_path, path, strlen(path) + 1);
+	if (connect(fd, (struct sockaddr *)&address, sizeof(address)) == 0)
 		return fd;
-	int why = errno;
+	int saved_errno = errno;
 	close(fd);
-	errno = why;
+	errno = saved_errno;
 	return -1;
 }
 
@@ -53,30 +53,30 @@ int client_open(struct client *c, const struct config *config)
 {
 	static const char *const installed[] = {"/run/witan/scheduler.sock",
 						"/run/witan/worker.sock"};
-	char named[CONFIG_SOCKET_MAX + 1];
-	const char *tried = named;
+	char configured[CONFIG_SOCKET_MAX + 1];
+	const char *tried = configured;
 
-	*c = (struct client){.fd = -1, .next = 1};
-	buffer_init(&c->out, OUT_MAX + FRAME_MAX + FRAME_HEAD);
-	buffer_init(&c->in, FRAME_MAX + READ_SLICE);
-	frames_init(&c->frames);
-	config_socket(config, named);
-	c->fd = connect_to(named);
+	*c = (struct client){.fd = -1, .next_request_id = 1};
+	buffer_init(&c->out, SEND_BATCH_MAX + FRAME_MAX + FRAME_HEADER_LEN);
+	buffer_init(&c->in, FRAME_MAX + READ_CHUNK);
+	frame_reader_init(&c->frames);
+	config_socket(config, configured);
+	c->fd = connect_to(configured);
 	if (config->origin[SETTING_socket] == ORIGIN_DEFAULT &&
 	    config->origin[SETTING_data_dir] == ORIGIN_DEFAULT)
 		for (size_t i = 0; c->fd < 0 && errno != EACCES && i < 2; i++)
 			c->fd = connect_to(tried = installed[i]);
 	snprintf(c->path, sizeof(c->path), "%s", tried);
 	if (c->fd >= 0)
-		return EXIT_GOOD;
+		return EXIT_OK;
 	if (errno == EACCES || errno == EPERM) {
-		snprintf(c->why, sizeof(c->why),
+		snprintf(c->error, sizeof(c->error),
 			 "permission denied: sudo usermod -aG witan $USER, then log in again");
-		return c->code = EXIT_DENIED;
+		return c->error_code = EXIT_DENIED;
 	}
-	snprintf(c->why, sizeof(c->why), "no node answers at %s: is it running? (%s)", tried,
+	snprintf(c->error, sizeof(c->error), "no node answers at %s: is it running? (%s)", tried,
 		 strerror(errno));
-	return c->code = EXIT_NOBODY;
+	return c->error_code = EXIT_UNAVAILABLE;
 }
 
 static bool is_interrupted(const struct client *c)
@@ -84,22 +84,22 @@ static bool is_interrupted(const struct client *c)
 	return c->interrupted && *c->interrupted;
 }
 
-bool client_again(struct client *c, int wait_ms)
+bool client_reconnect(struct client *c, int timeout_ms)
 {
-	int64_t until = steady_ms() + wait_ms;
+	int64_t deadline_ms = monotonic_ms() + timeout_ms;
 
 	if (c->fd >= 0)
 		close(c->fd);
-	frames_fini(&c->frames);
-	frames_init(&c->frames);
+	frame_reader_fini(&c->frames);
+	frame_reader_init(&c->frames);
 	buffer_clear(&c->out);
 	buffer_clear(&c->in);
-	c->taken = 0;
+	c->in_consumed = 0;
 	for (;;) {
 		c->fd = connect_to(c->path);
-		if (c->fd >= 0 || steady_ms() >= until || is_interrupted(c))
+		if (c->fd >= 0 || monotonic_ms() >= deadline_ms || is_interrupted(c))
 			return c->fd >= 0;
-		poll(NULL, 0, AGAIN_MS); /* a signal ends it early: fine */
+		poll(NULL, 0, RECONNECT_INTERVAL_MS); /* a signal ends it early: fine */
 	}
 }
 
@@ -110,29 +110,29 @@ void client_close(struct client *c)
 	c->fd = -1;
 	buffer_fini(&c->out);
 	buffer_fini(&c->in);
-	frames_fini(&c->frames);
+	frame_reader_fini(&c->frames);
 }
 
-static void gone(struct client *c)
+static void handle_disconnect(struct client *c)
 {
 	if (c->fd >= 0)
 		close(c->fd);
 	c->fd = -1;
-	c->code = EXIT_NOBODY;
-	snprintf(c->why, sizeof(c->why), "the node closed the connection");
+	c->error_code = EXIT_UNAVAILABLE;
+	snprintf(c->error, sizeof(c->error), "the node closed the connection");
 }
 
 /* False: the node has gone. */
-static bool send_out(struct client *c)
+static bool flush_requests(struct client *c)
 {
 	size_t sent = 0;
 
 	while (sent < c->out.len) {
-		ssize_t n = write(c->fd, c->out.at + sent, c->out.len - sent);
+		ssize_t n = write(c->fd, c->out.data + sent, c->out.len - sent);
 		if (n < 0 && errno == EINTR)
 			continue;
 		if (n <= 0) {
-			gone(c);
+			handle_disconnect(c);
 			return false;
 		}
 		sent += (size_t)n;
@@ -141,131 +141,138 @@ static bool send_out(struct client *c)
 	return true;
 }
 
-uint64_t client_ask(struct client *c, enum call_verb verb, struct id node, struct bytes arguments)
+uint64_t client_send(struct client *c, enum rpc_method method, struct id node,
+		     struct bytes arguments)
 {
-	struct call call = {.verb = (uint8_t)verb, .node = node, .arguments = arguments};
+	struct rpc_request request = {
+		.method = (uint8_t)method, .node = node, .arguments = arguments};
 	struct buffer body;
 
-	if (c->config && client_open(c, c->config) != EXIT_GOOD)
+	if (c->lazy_config && client_open(c, c->lazy_config) != EXIT_OK)
 		return 0;
-	if (c->fd < 0 || (c->out.len >= OUT_MAX && !send_out(c)))
+	if (c->fd < 0 || (c->out.len >= SEND_BATCH_MAX && !flush_requests(c)))
 		return 0;
 	buffer_init(&body, FRAME_MAX);
-	bool good = call_put(&call, &body) == OK;
-	struct frame f = {.type = FRAME_CALL, .request = c->next, .body = buffer_bytes(&body)};
-	good = good && frame_put(&f, &c->out) == OK;
+	bool ok = rpc_request_encode(&request, &body) == OK;
+	struct frame frame = {
+		.type = FRAME_REQUEST, .request = c->next_request_id, .body = buffer_bytes(&body)};
+	ok = ok && frame_encode(&frame, &c->out) == OK;
 	buffer_fini(&body);
-	if (good)
-		return c->next++;
-	c->code = EXIT_USAGE;
-	snprintf(c->why, sizeof(c->why), "the request is too large");
+	if (ok)
+		return c->next_request_id++;
+	c->error_code = EXIT_USAGE;
+	snprintf(c->error, sizeof(c->error), "the request is too large");
 	return 0;
 }
 
 /* What has come already, without reading more. */
-static bool take(struct client *c, uint64_t *request, struct answer *answer)
+static bool next_buffered_response(struct client *c, uint64_t *request_id,
+				   struct rpc_response *response)
 {
-	struct frame f;
+	struct frame frame;
 
 	for (;;) {
-		struct bytes left = bytes_of(c->in.at + c->taken, c->in.len - c->taken);
-		enum err err = frames_next(&c->frames, &left, &f);
-		c->taken = c->in.len - left.len;
-		if (err == ERR_SHORT)
+		struct bytes unread =
+			bytes_of(c->in.data + c->in_consumed, c->in.len - c->in_consumed);
+		enum err err = frame_reader_next(&c->frames, &unread, &frame);
+		c->in_consumed = c->in.len - unread.len;
+		if (err == ERR_TRUNCATED)
 			return false;
 		if (err) {
-			gone(c);
+			handle_disconnect(c);
 			return false;
 		}
-		if (f.type != FRAME_ANSWER || answer_get(f.body, answer) != OK)
+		if (frame.type != FRAME_RESPONSE || rpc_response_decode(frame.body, response) != OK)
 			continue;
-		*request = f.request;
+		*request_id = frame.request;
 		return true;
 	}
 }
 
-bool client_answer(struct client *c, int wait_ms, uint64_t *request, struct answer *answer)
+bool client_receive(struct client *c, int timeout_ms, uint64_t *request_id,
+		    struct rpc_response *response)
 {
-	int64_t until = steady_ms() + wait_ms;
+	int64_t deadline_ms = monotonic_ms() + timeout_ms;
 
 	for (;;) {
-		if (take(c, request, answer))
+		if (next_buffered_response(c, request_id, response))
 			return true;
-		if (c->fd < 0 || !send_out(c))
+		if (c->fd < 0 || !flush_requests(c))
 			return false;
 		buffer_clear(&c->in); /* the frame reader has copied what it still needs */
-		c->taken = 0;
+		c->in_consumed = 0;
 
-		int64_t left = until - steady_ms();
-		struct pollfd p = {.fd = c->fd, .events = POLLIN};
-		int ready = poll(&p, 1, left > 0 ? (int)left : 0);
+		int64_t remaining_ms = deadline_ms - monotonic_ms();
+		struct pollfd poll_fd = {.fd = c->fd, .events = POLLIN};
+		int ready = poll(&poll_fd, 1, remaining_ms > 0 ? (int)remaining_ms : 0);
 		if (ready < 0 && errno == EINTR)
 			return false; /* the caller looks at its signals */
 		if (ready == 0)
 			return false;
-		uint8_t *room = buffer_room(&c->in, READ_SLICE);
-		must(room);
-		ssize_t n = read(c->fd, room, READ_SLICE);
+		uint8_t *space = buffer_reserve(&c->in, READ_CHUNK);
+		must(space);
+		ssize_t n = read(c->fd, space, READ_CHUNK);
 		if (n <= 0) {
-			gone(c);
+			handle_disconnect(c);
 			return false;
 		}
 		c->in.len += (size_t)n;
 	}
 }
 
-int client_call(struct client *c, enum call_verb verb, struct id node, struct bytes arguments,
-		int wait_ms, struct bytes *body)
+int client_call(struct client *c, enum rpc_method method, struct id node, struct bytes arguments,
+		int timeout_ms, struct bytes *body)
 {
-	uint64_t asked = client_ask(c, verb, node, arguments);
-	uint64_t request = 0;
-	struct answer answer;
-	int64_t until = steady_ms() + wait_ms;
+	uint64_t sent_id = client_send(c, method, node, arguments);
+	uint64_t request_id = 0;
+	struct rpc_response response;
+	int64_t deadline_ms = monotonic_ms() + timeout_ms;
 
-	if (!asked)
-		return c->code;
-	while (c->fd >= 0 && steady_ms() <= until) {
+	if (!sent_id)
+		return c->error_code;
+	while (c->fd >= 0 && monotonic_ms() <= deadline_ms) {
 		if (is_interrupted(c)) {
-			snprintf(c->why, sizeof(c->why), "interrupted");
+			snprintf(c->error, sizeof(c->error), "interrupted");
 			return EXIT_INTERRUPTED;
 		}
-		if (!client_answer(c, (int)(until - steady_ms()), &request, &answer) ||
-		    request != asked)
+		if (!client_receive(c, (int)(deadline_ms - monotonic_ms()), &request_id,
+				    &response) ||
+		    request_id != sent_id)
 			continue;
-		*body = answer.body;
-		if (answer.code != EXIT_GOOD)
-			snprintf(c->why, sizeof(c->why), "%.*s", (int)answer.why.len,
-				 (const char *)answer.why.at);
-		return answer.code;
+		*body = response.body;
+		if (response.code != EXIT_OK)
+			snprintf(c->error, sizeof(c->error), "%.*s", (int)response.error.len,
+				 (const char *)response.error.data);
+		return response.code;
 	}
 	if (c->fd < 0)
-		return EXIT_NOBODY;
-	snprintf(c->why, sizeof(c->why), "no answer after %d s", wait_ms / 1000);
+		return EXIT_UNAVAILABLE;
+	snprintf(c->error, sizeof(c->error), "no answer after %d s", timeout_ms / 1000);
 	return EXIT_TIMEOUT;
 }
 
-int client_question(struct client *c, enum call_verb verb, struct bytes arguments,
-		    struct bytes *body)
+int client_call_or_fail(struct client *c, enum rpc_method method, struct bytes arguments,
+			struct bytes *body)
 {
-	int code = client_call(c, verb, id_none, arguments, ANSWER_MS, body);
+	int code = client_call(c, method, id_none, arguments, RESPONSE_TIMEOUT_MS, body);
 
-	return code == EXIT_GOOD ? code : fail(code, "%s", c->why);
+	return code == EXIT_OK ? code : fail(code, "%s", c->error);
 }
 
 int client_act(int argc, char **argv,
-	       int (*act)(struct client *c, int count, char **rest, enum show_form form))
+	       int (*act)(struct client *c, int count, char **rest, enum output_format format))
 {
 	struct config config;
-	struct client c = {.fd = -1, .config = &config};
-	enum show_form form = SHOW_TABLE;
+	struct client c = {.fd = -1, .lazy_config = &config};
+	enum output_format format = FORMAT_TABLE;
 	char **rest = NULL;
 	int count = 0;
 	int code = client_settings(&config, argc, argv, &rest, &count);
 
-	if (code == EXIT_GOOD)
-		code = show_flag(&count, rest, &form);
-	if (code == EXIT_GOOD)
-		code = act(&c, count, rest, form);
+	if (code == EXIT_OK)
+		code = show_flag(&count, rest, &format);
+	if (code == EXIT_OK)
+		code = act(&c, count, rest, format);
 	client_close(&c);
 	free(rest);
 	return code;

@@ -16,18 +16,18 @@
 #include "core/proto/node_info.h"
 #include "net/os/sockaddr.h"
 
-#define READ_SLICE 65536u
-#define WRITE_MS   2000 /* for one request: it fits the kernel's buffer */
+#define READ_CHUNK       65536u
+#define WRITE_TIMEOUT_MS 2000 /* for one request: it fits the kernel's buffer */
 
 /* True when there is something to do on `fd` before `until`. */
-static bool wait_for(int fd, short events, int64_t until)
+static bool wait_ready(int fd, short events, int64_t deadline_ms)
 {
 	for (;;) {
-		int64_t left = until - steady_ms();
-		struct pollfd p = {.fd = fd, .events = events};
-		int ready = poll(&p, 1, left > 0 ? (int)left : 0);
+		int64_t remaining_ms = deadline_ms - monotonic_ms();
+		struct pollfd poll_fd = {.fd = fd, .events = events};
+		int ready = poll(&poll_fd, 1, remaining_ms > 0 ? (int)remaining_ms : 0);
 
-		if (ready < 0 && errno == EINTR && left > 0)
+		if (ready < 0 && errno == EINTR && remaining_ms > 0)
 			continue;
 		return ready > 0;
 	}
@@ -46,38 +46,39 @@ uint32_t remote_resolve(const char *text, uint16_t port, struct addr *out, uint3
 		return 1;
 	const char *colon = strrchr(text, ':');
 	size_t len = colon ? (size_t)(colon - text) : strlen(text);
-	uint64_t written = port;
+	uint64_t parsed_port = port;
 	if (len == 0 || len >= sizeof(host) ||
-	    (colon && (text_to_u64(colon + 1, &written) != OK || written < 1 || written > 65535)))
+	    (colon && (text_to_u64(colon + 1, &parsed_port) != OK || parsed_port < 1 ||
+		       parsed_port > 65535)))
 		return 0;
 	memcpy(host, text, len);
 	host[len] = '\0';
 	if (getaddrinfo(host, NULL, &hints, &found) != 0)
 		return 0;
-	for (struct addrinfo *i = found; i && count < max; i = i->ai_next) {
-		struct addr a = sockaddr_get(i->ai_addr);
-		if (!addr_is_none(a))
-			out[count++] = addr_with_port(a, (uint16_t)written);
+	for (struct addrinfo *info = found; info && count < max; info = info->ai_next) {
+		struct addr addr = sockaddr_to_addr(info->ai_addr);
+		if (!addr_is_none(addr))
+			out[count++] = addr_with_port(addr, (uint16_t)parsed_port);
 	}
 	freeaddrinfo(found);
 	return count;
 }
 
-static enum reach reach_of(int errnum)
+static enum connect_result result_from_errno(int errnum)
 {
 	switch (errnum) {
 	case 0:
-		return REACH_GOOD;
+		return CONNECT_OK;
 	case ECONNREFUSED:
-		return REACH_REFUSED;
+		return CONNECT_REFUSED;
 	case EHOSTUNREACH:
-		return REACH_HOST;
+		return CONNECT_HOST_UNREACHABLE;
 	case ENETUNREACH:
 	case EADDRNOTAVAIL:
 	case EINVAL:
-		return REACH_ROUTE;
+		return CONNECT_NO_ROUTE;
 	default:
-		return REACH_SILENT;
+		return CONNECT_TIMEOUT;
 	}
 }
 
@@ -85,93 +86,97 @@ static enum reach reach_of(int errnum)
 static void bind_source(int fd, struct addr from)
 {
 	union sockaddr_any source;
-	socklen_t len = sockaddr_put(addr_with_port(from, 0), &source);
+	socklen_t len = sockaddr_from_addr(addr_with_port(from, 0), &source);
 
 	(void)bind(fd, &source.any, len);
 }
 
 /* Where the connection stands in `*fd`, -1 when there is none. */
-static enum reach connect_to(struct addr from, struct addr to, int64_t until, int *fd)
+static enum connect_result connect_to(struct addr from, struct addr to, int64_t deadline_ms,
+				      int *fd)
 {
-	union sockaddr_any where;
-	socklen_t len = sockaddr_put(to, &where);
-	int bad = 0;
-	socklen_t bad_len = sizeof(bad);
+	union sockaddr_any address;
+	socklen_t len = sockaddr_from_addr(to, &address);
+	int socket_error = 0;
+	socklen_t error_len = sizeof(socket_error);
 
-	*fd = socket(where.any.sa_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+	*fd = socket(address.any.sa_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 	if (*fd < 0)
-		return REACH_ROUTE;
+		return CONNECT_NO_ROUTE;
 	if (from.family == to.family)
 		bind_source(*fd, from);
-	if (connect(*fd, &where.any, len) != 0)
-		bad = errno;
-	if (bad == EINPROGRESS) {
-		if (!wait_for(*fd, POLLOUT, until))
-			bad = ETIMEDOUT;
-		else if (getsockopt(*fd, SOL_SOCKET, SO_ERROR, &bad, &bad_len) < 0)
-			bad = errno;
+	if (connect(*fd, &address.any, len) != 0)
+		socket_error = errno;
+	if (socket_error == EINPROGRESS) {
+		if (!wait_ready(*fd, POLLOUT, deadline_ms))
+			socket_error = ETIMEDOUT;
+		else if (getsockopt(*fd, SOL_SOCKET, SO_ERROR, &socket_error, &error_len) < 0)
+			socket_error = errno;
 	}
-	if (bad) {
+	if (socket_error) {
 		close(*fd);
 		*fd = -1;
 	}
-	return reach_of(bad);
+	return result_from_errno(socket_error);
 }
 
-enum reach remote_try(struct addr to, int wait_ms)
+enum connect_result remote_probe(struct addr to, int timeout_ms)
 {
 	int fd;
-	enum reach reach = connect_to((struct addr){0}, to, steady_ms() + wait_ms, &fd);
+	enum connect_result result =
+		connect_to((struct addr){0}, to, monotonic_ms() + timeout_ms, &fd);
 
 	if (fd >= 0)
 		close(fd);
-	return reach;
+	return result;
 }
 
-static bool write_all(struct remote *r, struct bytes b, int64_t until)
+static bool write_all(struct remote *r, struct bytes data, int64_t deadline_ms)
 {
-	while (b.len) {
-		ssize_t n = write(r->fd, b.at, b.len);
+	while (data.len) {
+		ssize_t n = write(r->fd, data.data, data.len);
 		if (n < 0 && (errno == EINTR || errno == EAGAIN)) {
-			if (!wait_for(r->fd, POLLOUT, until))
+			if (!wait_ready(r->fd, POLLOUT, deadline_ms))
 				return false;
 			continue;
 		}
 		if (n <= 0)
 			return false;
-		b = bytes_of(b.at + n, b.len - (size_t)n);
+		data = bytes_of(data.data + n, data.len - (size_t)n);
 	}
 	return true;
 }
 
 /* What the channel gives next: FRAME, OPEN, or ERROR when it closed or `until` came. `late` tells the two apart. */
-static enum channel_got take(struct remote *r, struct frame *frame, int64_t until, bool *late)
+static enum channel_result read_channel(struct remote *r, struct frame *frame, int64_t deadline_ms,
+					bool *timed_out)
 {
 	struct buffer out;
-	enum channel_got got;
+	enum channel_result status;
 
-	*late = false;
+	*timed_out = false;
 	for (;;) {
-		struct bytes left = bytes_of(r->in.at + r->taken, r->in.len - r->taken);
-		buffer_init(&out, CHANNEL_HANDSHAKE_MAX + READ_SLICE);
-		got = channel_take(&r->channel, &left, &out, frame);
-		r->taken = r->in.len - left.len;
-		bool written = write_all(r, buffer_bytes(&out), until);
+		struct bytes unread =
+			bytes_of(r->in.data + r->in_consumed, r->in.len - r->in_consumed);
+		buffer_init(&out, CHANNEL_HANDSHAKE_MAX + READ_CHUNK);
+		status = channel_receive(&r->channel, &unread, &out, frame);
+		r->in_consumed = r->in.len - unread.len;
+		bool written = write_all(r, buffer_bytes(&out), deadline_ms);
 		buffer_fini(&out);
 		if (!written)
 			return CHANNEL_GOT_ERROR;
-		if (got != CHANNEL_GOT_NOTHING)
-			return got;
-		must(left.len == 0);
+		if (status != CHANNEL_NEED_MORE)
+			return status;
+		must(unread.len == 0);
 		buffer_clear(&r->in);
-		r->taken = 0;
-		if (!wait_for(r->fd, POLLIN, until)) {
-			*late = true;
+		r->in_consumed = 0;
+		if (!wait_ready(r->fd, POLLIN, deadline_ms)) {
+			*timed_out = true;
 			return CHANNEL_GOT_ERROR;
 		}
-		uint8_t *room = buffer_room(&r->in, READ_SLICE);
-		must(room);
-		ssize_t n = read(r->fd, room, READ_SLICE);
+		uint8_t *space = buffer_reserve(&r->in, READ_CHUNK);
+		must(space);
+		ssize_t n = read(r->fd, space, READ_CHUNK);
 		if (n < 0 && (errno == EINTR || errno == EAGAIN))
 			continue;
 		if (n <= 0)
@@ -180,7 +185,7 @@ static enum channel_got take(struct remote *r, struct frame *frame, int64_t unti
 	}
 }
 
-static bool say_hello(struct remote *r, const struct keyring *ring, int64_t until)
+static bool send_hello(struct remote *r, const struct keyring *keyring, int64_t deadline_ms)
 {
 	/* A client of the wire is neither scheduler nor worker; but what may call is a node. */
 	struct hello hello = {.purpose = PURPOSE_RPC, .roles = ROLE_WORKER, .boot = 1};
@@ -189,36 +194,37 @@ static bool say_hello(struct remote *r, const struct keyring *ring, int64_t unti
 
 	randombytes_buf(seed, sizeof(seed));
 	randombytes_buf(ephemeral, sizeof(ephemeral));
-	identity_make(&r->identity, seed);
+	identity_from_seed(&r->identity, seed);
 	sodium_memzero(seed, sizeof(seed));
-	enum err err = channel_self_init(&r->self, &r->identity, ring);
+	enum err err = channel_self_init(&r->self, &r->identity, keyring);
 	must(err == OK);
 	buffer_init(&out, CHANNEL_HANDSHAKE_MAX);
 	err = channel_dial(&r->channel, &r->self, &hello, ephemeral, &out);
 	must(err == OK);
 	sodium_memzero(ephemeral, sizeof(ephemeral));
-	r->handshake = true;
-	bool written = write_all(r, buffer_bytes(&out), until);
+	r->has_channel = true;
+	bool written = write_all(r, buffer_bytes(&out), deadline_ms);
 	buffer_fini(&out);
 	return written;
 }
 
-enum reach remote_open(struct remote *r, const struct keyring *ring, struct addr from,
-		       struct addr to, int wait_ms)
+enum connect_result remote_open(struct remote *r, const struct keyring *keyring, struct addr from,
+				struct addr to, int timeout_ms)
 {
-	int64_t until = steady_ms() + wait_ms;
+	int64_t deadline_ms = monotonic_ms() + timeout_ms;
 	struct frame frame;
-	bool late = false;
+	bool timed_out = false;
 
 	*r = (struct remote){.fd = -1, .addr = to};
-	buffer_init(&r->in, FRAME_MAX + READ_SLICE);
-	enum reach reach = connect_to(from, to, until, &r->fd);
-	if (reach != REACH_GOOD)
-		return reach;
-	if (say_hello(r, ring, until) && take(r, &frame, until, &late) == CHANNEL_GOT_OPEN)
-		return REACH_GOOD;
+	buffer_init(&r->in, FRAME_MAX + READ_CHUNK);
+	enum connect_result result = connect_to(from, to, deadline_ms, &r->fd);
+	if (result != CONNECT_OK)
+		return result;
+	if (send_hello(r, keyring, deadline_ms) &&
+	    read_channel(r, &frame, deadline_ms, &timed_out) == CHANNEL_HANDSHAKE_DONE)
+		return CONNECT_OK;
 	remote_close(r);
-	return late ? REACH_MUTE : REACH_SHUT;
+	return timed_out ? CONNECT_HANDSHAKE_TIMEOUT : CONNECT_HANDSHAKE_REJECTED;
 }
 
 void remote_close(struct remote *r)
@@ -226,65 +232,68 @@ void remote_close(struct remote *r)
 	if (r->fd >= 0)
 		close(r->fd);
 	r->fd = -1;
-	if (r->handshake) {
+	if (r->has_channel) {
 		channel_fini(&r->channel);
 		channel_self_fini(&r->self);
 		identity_wipe(&r->identity);
 	}
-	r->handshake = false;
+	r->has_channel = false;
 	buffer_fini(&r->in);
 }
 
-bool remote_ask(struct remote *r, enum call_verb verb, struct id node, struct bytes arguments)
+bool remote_send(struct remote *r, enum rpc_method method, struct id node, struct bytes arguments)
 {
-	struct call call = {.verb = (uint8_t)verb,
-			    .node = node,
-			    .uid = (uint32_t)geteuid(),
-			    .arguments = arguments};
+	struct rpc_request request = {.method = (uint8_t)method,
+				      .node = node,
+				      .uid = (uint32_t)geteuid(),
+				      .arguments = arguments};
 	struct buffer body, out;
 
-	buffer_init(&body, READ_SLICE);
-	buffer_init(&out, 2 * READ_SLICE);
-	enum err err = call_put(&call, &body);
-	struct frame f = {.type = FRAME_CALL, .request = ++r->asked, .body = buffer_bytes(&body)};
+	buffer_init(&body, READ_CHUNK);
+	buffer_init(&out, 2 * READ_CHUNK);
+	enum err err = rpc_request_encode(&request, &body);
+	struct frame frame = {.type = FRAME_REQUEST,
+			      .request = ++r->last_request_id,
+			      .body = buffer_bytes(&body)};
 	if (!err)
-		err = channel_send(&r->channel, &f, &out);
+		err = channel_send(&r->channel, &frame, &out);
 	must(err == OK);
-	bool written = r->fd >= 0 && write_all(r, buffer_bytes(&out), steady_ms() + WRITE_MS);
+	bool written =
+		r->fd >= 0 && write_all(r, buffer_bytes(&out), monotonic_ms() + WRITE_TIMEOUT_MS);
 	buffer_fini(&body);
 	buffer_fini(&out);
 	return written;
 }
 
-int remote_call(struct remote *r, enum call_verb verb, struct id node, struct bytes arguments,
-		int wait_ms, struct buffer *body)
+int remote_call(struct remote *r, enum rpc_method method, struct id node, struct bytes arguments,
+		int timeout_ms, struct buffer *body)
 {
-	if (!remote_ask(r, verb, node, arguments)) {
-		snprintf(r->why, sizeof(r->why), "the connection was closed");
-		return EXIT_NOBODY;
+	if (!remote_send(r, method, node, arguments)) {
+		snprintf(r->error, sizeof(r->error), "the connection was closed");
+		return EXIT_UNAVAILABLE;
 	}
-	return remote_answer(r, wait_ms, body);
+	return remote_receive(r, timeout_ms, body);
 }
 
-int remote_answer(struct remote *r, int wait_ms, struct buffer *body)
+int remote_receive(struct remote *r, int timeout_ms, struct buffer *body)
 {
-	int64_t until = steady_ms() + wait_ms;
-	struct frame f;
-	struct answer answer;
-	bool late = false;
+	int64_t deadline_ms = monotonic_ms() + timeout_ms;
+	struct frame frame;
+	struct rpc_response response;
+	bool timed_out = false;
 
-	snprintf(r->why, sizeof(r->why), "the connection was closed");
-	while (take(r, &f, until, &late) == CHANNEL_GOT_FRAME) {
-		if (f.type != FRAME_ANSWER || f.request != r->asked ||
-		    answer_get(f.body, &answer) != OK)
+	snprintf(r->error, sizeof(r->error), "the connection was closed");
+	while (read_channel(r, &frame, deadline_ms, &timed_out) == CHANNEL_GOT_FRAME) {
+		if (frame.type != FRAME_RESPONSE || frame.request != r->last_request_id ||
+		    rpc_response_decode(frame.body, &response) != OK)
 			continue;
-		snprintf(r->why, sizeof(r->why), "%.*s", (int)answer.why.len,
-			 (const char *)answer.why.at);
-		if (answer.code == EXIT_GOOD && buffer_add(body, answer.body) != OK)
-			return EXIT_OTHER;
-		return answer.code;
+		snprintf(r->error, sizeof(r->error), "%.*s", (int)response.error.len,
+			 (const char *)response.error.data);
+		if (response.code == EXIT_OK && buffer_append(body, response.body) != OK)
+			return EXIT_ERROR;
+		return response.code;
 	}
-	if (late)
-		snprintf(r->why, sizeof(r->why), "no answer after %d s", wait_ms / 1000);
-	return late ? EXIT_TIMEOUT : EXIT_NOBODY;
+	if (timed_out)
+		snprintf(r->error, sizeof(r->error), "no answer after %d s", timeout_ms / 1000);
+	return timed_out ? EXIT_TIMEOUT : EXIT_UNAVAILABLE;
 }

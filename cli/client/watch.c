@@ -13,16 +13,16 @@
 #include "core/base/must.h"
 #include "core/base/text.h"
 
-#define LOOK_EVERY_MS 500 /* the local node answers in 0.1 ms */
-#define ANSWER_MS     10000
+#define POLL_INTERVAL_MS    500 /* the local node answers in 0.1 ms */
+#define RESPONSE_TIMEOUT_MS 10000
 
-struct watched {
+struct listing_watch {
 	struct bytes arguments;
-	struct buffer sheet[2]; /* the last one and the one before; a grid borrows from them */
-	struct grid before;
-	uint32_t next; /* which of the two is overwritten */
-	enum show_form form;
-	bool screen;
+	struct buffer responses[2]; /* the last one and the one before; a grid borrows from them */
+	struct table previous;
+	uint32_t next_slot; /* which of the two is overwritten */
+	enum output_format format;
+	bool full_screen;
 };
 
 bool watch_flag(int *argc, char **argv)
@@ -37,119 +37,123 @@ bool watch_flag(int *argc, char **argv)
 	return found;
 }
 
-static void print_change(void *with, enum grid_change change, const struct grid *g, uint32_t row)
+static void print_change(void *context, enum table_change change, const struct table *table,
+			 uint32_t row)
 {
-	static const char *const word[] = {"new", "changed", "gone"};
-	const struct watched *w = with;
+	static const char *const change_names[] = {"new", "changed", "gone"};
+	const struct listing_watch *w = context;
 	char text[1024];
 
-	if (w->form == SHOW_JSON || w->form == SHOW_JSONL) {
-		printf("{\"change\":\"%s\",\"row\":", word[change]);
-		show_json_row(g, row);
+	if (w->format == FORMAT_JSON || w->format == FORMAT_JSONL) {
+		printf("{\"change\":\"%s\",\"row\":", change_names[change]);
+		render_json_row(table, row);
 		puts("}");
 		return;
 	}
-	printf("%s %-7s", text_time((uint64_t)time(NULL) * 1000000).s, word[change]);
-	for (uint32_t i = 0; i < g->columns; i++) {
-		if ((g->wide[i] && w->form != SHOW_WIDE) ||
-		    (i != grid_namer(g) && w->form == SHOW_NAME))
+	printf("%s %-7s", text_time((uint64_t)time(NULL) * 1000000).s, change_names[change]);
+	for (uint32_t i = 0; i < table->column_count; i++) {
+		if ((table->wide_only[i] && w->format != FORMAT_WIDE) ||
+		    (i != table_name_column(table) && w->format == FORMAT_NAME))
 			continue;
-		grid_cell_text(grid_cell(g, row, i), text, sizeof(text));
+		table_cell_text(table_cell(table, row, i), text, sizeof(text));
 		printf("  %s", text);
 	}
 	putchar('\n');
 }
 
 /* What does not fit is counted, and long lines are cut: else the top would scroll away. */
-static void draw(const struct grid *g, enum show_form form)
+static void draw(const struct table *table, enum output_format format)
 {
-	struct grid fits = *g;
+	struct table visible = *table;
 	uint32_t rows = terminal_rows();
-	uint32_t room = rows > 4 ? rows - 3 : 1;
+	uint32_t max_rows = rows > 4 ? rows - 3 : 1;
 
-	fits.cut = true;
-	if (fits.rows > room)
-		fits.rows = room;
+	visible.truncate_lines = true;
+	if (visible.row_count > max_rows)
+		visible.row_count = max_rows;
 	fputs("\033[?7l\033[H\033[J", stdout);
-	show_grid(&fits, form, false);
-	if (fits.rows < g->rows)
-		printf("and %u more\n", g->rows - fits.rows);
+	render_table(&visible, format, false);
+	if (visible.row_count < table->row_count)
+		printf("and %u more\n", table->row_count - visible.row_count);
 	fputs("\033[?7h", stdout);
 }
 
-static int take(void *self, struct bytes body)
+static int on_listing(void *context, struct bytes body)
 {
-	struct watched *w = self;
-	struct buffer *mine = &w->sheet[w->next], *last = &w->sheet[!w->next];
-	struct grid now;
+	struct listing_watch *w = context;
+	struct buffer *latest = &w->responses[w->next_slot],
+		      *previous = &w->responses[!w->next_slot];
+	struct table current;
 
-	buffer_clear(mine);
-	enum err err = buffer_add(mine, body);
-	if (err != OK || grid_read(buffer_bytes(mine), &now) != OK)
-		return show_unread();
-	if (!w->screen)
-		grid_compare(&w->before, &now, w->form != SHOW_TABLE && w->form != SHOW_NAME,
-			     print_change, w);
-	else if (!bytes_same(buffer_bytes(mine), buffer_bytes(last)))
-		draw(&now, w->form);
-	grid_fini(&w->before);
-	w->before = now;
-	w->next = !w->next;
-	return EXIT_GOOD;
+	buffer_clear(latest);
+	enum err err = buffer_append(latest, body);
+	if (err != OK || table_decode(buffer_bytes(latest), &current) != OK)
+		return fail_bad_response();
+	if (!w->full_screen)
+		table_diff(&w->previous, &current,
+			   w->format != FORMAT_TABLE && w->format != FORMAT_NAME, print_change, w);
+	else if (!bytes_equal(buffer_bytes(latest), buffer_bytes(previous)))
+		draw(&current, w->format);
+	table_fini(&w->previous);
+	w->previous = current;
+	w->next_slot = !w->next_slot;
+	return EXIT_OK;
 }
 
-int watch_with(struct client *c, enum call_verb verb, const struct watcher *w)
+int watch_poll(struct client *c, enum rpc_method method, const struct watcher *w)
 {
 	struct pollfd reader = {.fd = STDOUT_FILENO}; /* may go while nothing changes */
-	bool seen = false, told = false, anew = false;
+	bool had_response = false, warned = false, reconnected = false;
 
 	for (;;) {
 		struct bytes body;
-		int code = client_call(c, verb, id_none, w->arguments(w->self, anew), ANSWER_MS,
-				       &body);
+		int code =
+			client_call(c, method, id_none, w->next_arguments(w->context, reconnected),
+				    RESPONSE_TIMEOUT_MS, &body);
 
-		if (code == EXIT_GOOD) {
-			seen = true;
-			told = anew = false;
-			code = w->take(w->self, body);
-			if (code != EXIT_GOOD)
+		if (code == EXIT_OK) {
+			had_response = true;
+			warned = reconnected = false;
+			code = w->on_response(w->context, body);
+			if (code != EXIT_OK)
 				return code;
 			(void)fflush(stdout);
-		} else if (!seen || !client_may_pass(code)) {
-			return fail(code, "%s", c->why);
-		} else if (!told) {
-			(void)fail(code, "%s; waiting", c->why);
-			told = true;
+		} else if (!had_response || !client_is_retryable(code)) {
+			return fail(code, "%s", c->error);
+		} else if (!warned) {
+			(void)fail(code, "%s; waiting", c->error);
+			warned = true;
 		}
-		if (poll(&reader, 1, LOOK_EVERY_MS) > 0)
-			return EXIT_GOOD;
+		if (poll(&reader, 1, POLL_INTERVAL_MS) > 0)
+			return EXIT_OK;
 		if (c->fd < 0) {
-			anew = true;
-			(void)client_again(c, LOOK_EVERY_MS);
+			reconnected = true;
+			(void)client_reconnect(c, POLL_INTERVAL_MS);
 		}
 	}
 }
 
-static struct bytes same_arguments(void *self, bool anew)
+static struct bytes fixed_arguments(void *context, bool reconnected)
 {
-	const struct watched *w = self;
+	const struct listing_watch *w = context;
 
-	(void)anew;
+	(void)reconnected;
 	return w->arguments;
 }
 
-int watch(struct client *c, enum call_verb verb, struct bytes arguments, enum show_form form)
+int watch_listing(struct client *c, enum rpc_method method, struct bytes arguments,
+		  enum output_format format)
 {
-	struct watched w = {.arguments = arguments,
-			    .form = form,
-			    .screen = isatty(STDOUT_FILENO) &&
-				      (form == SHOW_TABLE || form == SHOW_WIDE)};
+	struct listing_watch w = {.arguments = arguments,
+				  .format = format,
+				  .full_screen = isatty(STDOUT_FILENO) &&
+						 (format == FORMAT_TABLE || format == FORMAT_WIDE)};
 
-	buffer_init(&w.sheet[0], FRAME_MAX);
-	buffer_init(&w.sheet[1], FRAME_MAX);
-	int code = watch_with(c, verb, &(struct watcher){&w, same_arguments, take});
-	grid_fini(&w.before);
-	buffer_fini(&w.sheet[0]);
-	buffer_fini(&w.sheet[1]);
+	buffer_init(&w.responses[0], FRAME_MAX);
+	buffer_init(&w.responses[1], FRAME_MAX);
+	int code = watch_poll(c, method, &(struct watcher){&w, fixed_arguments, on_listing});
+	table_fini(&w.previous);
+	buffer_fini(&w.responses[0]);
+	buffer_fini(&w.responses[1]);
 	return code;
 }

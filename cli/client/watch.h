@@ -10,17 +10,18 @@
 bool watch_flag(int *argc, char **argv);
 
 struct watcher {
-	void *self;
+	void *context;
 	/* Of the next question; `anew`: the node was away, and may have been started again. */
-	struct bytes (*arguments)(void *self, bool anew);
+	struct bytes (*next_arguments)(void *context, bool reconnected);
 	/* Prints what an answer has to say; the exit code. */
-	int (*take)(void *self, struct bytes body);
+	int (*on_response)(void *context, struct bytes body);
 };
 
 /* Asks that call twice a second. The exit code, after the sentence: the first answer must be good; later a node that restarts,
  * or a director that is being replaced, is waited for. */
-int watch_with(struct client *c, enum call_verb verb, const struct watcher *w);
+int watch_poll(struct client *c, enum rpc_method method, const struct watcher *w);
 /* A listing whose arguments stay. */
-int watch(struct client *c, enum call_verb verb, struct bytes arguments, enum show_form form);
+int watch_listing(struct client *c, enum rpc_method method, struct bytes arguments,
+		  enum output_format format);
 
 #endif

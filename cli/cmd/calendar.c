@@ -16,8 +16,8 @@
 #include "sched/calendar/calendar.h"
 #include "sched/job/service.h"
 
-#define ZONES      "/usr/share/zoneinfo"
-#define PLACES_MAX 512u
+#define ZONEINFO_DIR   "/usr/share/zoneinfo"
+#define ZONE_NAMES_MAX 512u
 
 static const char usage[] =
 	"say which: witan calendar put NAME --cron \"30 2 * * *\" -- COMMAND, list, "
@@ -26,53 +26,53 @@ static const char usage[] =
 /* --- time zones --- */
 
 /* A name near to the one that is none, of the list of all places. */
-static int no_zone(const char *name)
+static int fail_unknown_zone(const char *name)
 {
-	static char names[PLACES_MAX][64];
-	const char *words[PLACES_MAX + 1], *near;
-	FILE *list = fopen(ZONES "/zone1970.tab", "re");
+	static char names[ZONE_NAMES_MAX][64];
+	const char *words[ZONE_NAMES_MAX + 1], *suggestion;
+	FILE *list = fopen(ZONEINFO_DIR "/zone1970.tab", "re");
 	char line[512];
 	uint32_t count = 0;
 
 	if (!list)
-		return fail(EXIT_USAGE, "no time zone `%s` in " ZONES ": is tzdata installed?",
-			    name);
-	while (count < PLACES_MAX && fgets(line, sizeof(line), list))
+		return fail(EXIT_USAGE,
+			    "no time zone `%s` in " ZONEINFO_DIR ": is tzdata installed?", name);
+	while (count < ZONE_NAMES_MAX && fgets(line, sizeof(line), list))
 		if (line[0] != '#' && sscanf(line, "%*s %*s %63s", names[count]) == 1) {
 			words[count] = names[count];
 			count++;
 		}
 	(void)fclose(list);
 	words[count] = NULL;
-	near = nearest(name, words);
-	if (near)
-		return fail(EXIT_USAGE, "no time zone `%s`: did you mean `%s`?", name, near);
+	suggestion = suggest_closest(name, words);
+	if (suggestion)
+		return fail(EXIT_USAGE, "no time zone `%s`: did you mean `%s`?", name, suggestion);
 	return fail(EXIT_USAGE, "no time zone `%s`: one is like Europe/Berlin", name);
 }
 
-static int read_zone(const char *name, struct calendar_row *row)
+static int load_zone(const char *name, struct calendar_record *entry)
 {
-	char path[sizeof(ZONES) + NAME_MAX_LEN + 2];
+	char path[sizeof(ZONEINFO_DIR) + NAME_MAX_LEN + 2];
 	struct buffer file;
 	enum err err;
 
 	if (!name || !strcmp(name, "UTC")) {
-		memcpy(row->zone_name, "UTC", sizeof("UTC"));
-		row->zone = zone_utc;
-		return EXIT_GOOD;
+		memcpy(entry->zone_name, "UTC", sizeof("UTC"));
+		entry->zone = timezone_utc;
+		return EXIT_OK;
 	}
-	if (!calendar_is_zone(name))
-		return no_zone(name);
-	snprintf(path, sizeof(path), ZONES "/%s", name);
+	if (!calendar_zone_name_is_valid(name))
+		return fail_unknown_zone(name);
+	snprintf(path, sizeof(path), ZONEINFO_DIR "/%s", name);
 	buffer_init(&file, 1u << 16);
 	err = file_read(path, &file);
 	if (err == OK)
-		err = zone_read(buffer_bytes(&file), (int64_t)time(NULL), &row->zone);
+		err = timezone_parse(buffer_bytes(&file), (int64_t)time(NULL), &entry->zone);
 	buffer_fini(&file);
 	if (err != OK)
-		return no_zone(name);
-	memcpy(row->zone_name, name, strlen(name) + 1);
-	return EXIT_GOOD;
+		return fail_unknown_zone(name);
+	memcpy(entry->zone_name, name, strlen(name) + 1);
+	return EXIT_OK;
 }
 
 /* --- put --- */
@@ -80,18 +80,18 @@ static int read_zone(const char *name, struct calendar_row *row)
 struct entry_flags {
 	const char *cron, *zone, *catchup;
 	bool alone;
-	struct wanted wanted;
+	struct job_source wanted;
 };
 
 static int read_flags(struct entry_flags *f, int count, char **rest)
 {
-	struct wanted *w = &f->wanted;
+	struct job_source *w = &f->wanted;
 	const char *v;
 
 	for (int i = 0; i < count && !w->command; i++) {
 		if (!strcmp(rest[i], "--")) {
 			w->command = rest + i + 1;
-			w->words = count - i - 1;
+			w->command_len = count - i - 1;
 		} else if (!strcmp(rest[i], "--no-overlap"))
 			f->alone = true;
 		else if ((v = value_of("--cron", count, rest, &i)))
@@ -101,8 +101,8 @@ static int read_flags(struct entry_flags *f, int count, char **rest)
 		else if ((v = value_of("--catchup", count, rest, &i)))
 			f->catchup = v;
 		else if ((v = value_of("--set", count, rest, &i)) &&
-			 w->set_count < SETTINGS_GIVEN_MAX)
-			w->set[w->set_count++] = v;
+			 w->parameter_count < SOURCE_PARAMETERS_MAX)
+			w->parameters[w->parameter_count++] = v;
 		else if (rest[i][0] == '-' && rest[i][1])
 			return fail(EXIT_USAGE,
 				    "`witan calendar put` takes --cron, --timezone, --catchup, "
@@ -111,17 +111,17 @@ static int read_flags(struct entry_flags *f, int count, char **rest)
 		else if (w->file || w->service)
 			return fail(EXIT_USAGE, "one service or one job file, and not `%s` too",
 				    rest[i]);
-		else if (!wanted_word(w, rest[i]))
+		else if (!source_from_argument(w, rest[i]))
 			w->file = rest[i];
 	}
 	if (!f->cron)
 		return fail(EXIT_USAGE, "say when: --cron \"30 2 * * *\"");
-	if (w->command && (w->file || w->service || w->set_count))
+	if (w->command && (w->file || w->service || w->parameter_count))
 		return fail(EXIT_USAGE,
 			    "a command stands alone: without a file, a service or --set");
-	if (!w->file && !w->service && w->words == 0)
+	if (!w->file && !w->service && w->command_len == 0)
 		return fail(EXIT_USAGE, "say what: -- COMMAND, a job file, or service:NAME");
-	return EXIT_GOOD;
+	return EXIT_OK;
 }
 
 static int read_catchup(const char *word, enum catchup *out)
@@ -129,48 +129,48 @@ static int read_catchup(const char *word, enum catchup *out)
 	for (uint32_t i = 0; word && catchup_names[i]; i++)
 		if (!strcmp(catchup_names[i], word)) {
 			*out = (enum catchup)i;
-			return EXIT_GOOD;
+			return EXIT_OK;
 		}
 	return word ? fail(EXIT_USAGE, "--catchup takes last, none or all, not `%s`", word)
-		    : EXIT_GOOD;
+		    : EXIT_OK;
 }
 
 /* `text` and `settings` hold what the row borrows. */
 static int fill(const struct entry_flags *f, struct buffer *text, struct buffer *settings,
-		struct calendar_row *row)
+		struct calendar_record *entry)
 {
-	const struct wanted *w = &f->wanted;
-	char why[CRON_WHY_MAX];
+	const struct job_source *w = &f->wanted;
+	char error[CRON_ERROR_MAX];
 	struct cron cron;
-	int code = read_catchup(f->catchup, &row->catchup);
+	int code = read_catchup(f->catchup, &entry->catchup);
 
-	if (code == EXIT_GOOD)
-		code = read_zone(f->zone, row);
-	if (code != EXIT_GOOD)
+	if (code == EXIT_OK)
+		code = load_zone(f->zone, entry);
+	if (code != EXIT_OK)
 		return code;
-	if (strlen(f->cron) >= sizeof(row->cron))
-		return fail(EXIT_USAGE, "--cron is longer than %zu bytes", sizeof(row->cron) - 1);
-	if (cron_parse(f->cron, &cron, why) != OK)
-		return fail(EXIT_USAGE, "--cron: %s", why);
-	memcpy(row->cron, f->cron, strlen(f->cron) + 1);
-	row->alone = f->alone;
-	if (w->service && !service_is_name(w->service))
+	if (strlen(f->cron) >= sizeof(entry->cron))
+		return fail(EXIT_USAGE, "--cron is longer than %zu bytes", sizeof(entry->cron) - 1);
+	if (cron_parse(f->cron, &cron, error) != OK)
+		return fail(EXIT_USAGE, "--cron: %s", error);
+	memcpy(entry->cron, f->cron, strlen(f->cron) + 1);
+	entry->no_overlap = f->alone;
+	if (w->service && !service_name_is_valid(w->service))
 		return fail(EXIT_USAGE, "`%s` is no service's name", w->service);
 	if (w->service)
-		memcpy(row->service, w->service, strlen(w->service) + 1);
-	else if ((code = wanted_text(w, text)) != EXIT_GOOD)
+		memcpy(entry->service, w->service, strlen(w->service) + 1);
+	else if ((code = source_read_text(w, text)) != EXIT_OK)
 		return code;
-	if (texts_put(w->set, w->set_count, settings) != OK)
+	if (string_array_encode(w->parameters, w->parameter_count, settings) != OK)
 		return fail(EXIT_USAGE, "what is set is longer than %u KiB", JOB_TEXT_MAX >> 10);
-	row->text = buffer_bytes(text);
-	row->settings = buffer_bytes(settings);
-	return EXIT_GOOD;
+	entry->text = buffer_bytes(text);
+	entry->settings = buffer_bytes(settings);
+	return EXIT_OK;
 }
 
 static int put(struct client *c, const char *name, int count, char **rest)
 {
 	struct buffer text, settings, arguments;
-	struct calendar_row row = {0};
+	struct calendar_record entry = {0};
 	struct entry_flags f = {0};
 	struct bytes body;
 	int code = read_flags(&f, count, rest);
@@ -178,12 +178,12 @@ static int put(struct client *c, const char *name, int count, char **rest)
 	buffer_init(&text, JOB_TEXT_MAX);
 	buffer_init(&settings, JOB_TEXT_MAX);
 	buffer_init(&arguments, FRAME_MAX);
-	if (code == EXIT_GOOD)
-		code = fill(&f, &text, &settings, &row);
-	if (code == EXIT_GOOD && calendar_ask_put(name, &row, &arguments) != OK)
+	if (code == EXIT_OK)
+		code = fill(&f, &text, &settings, &entry);
+	if (code == EXIT_OK && calendar_put_request_encode(name, &entry, &arguments) != OK)
 		code = fail(EXIT_USAGE, "the job file is no text, or too long");
-	if (code == EXIT_GOOD)
-		code = client_question(c, CALL_CALENDAR_PUT, buffer_bytes(&arguments), &body);
+	if (code == EXIT_OK)
+		code = client_call_or_fail(c, RPC_CALENDAR_PUT, buffer_bytes(&arguments), &body);
 	buffer_fini(&text);
 	buffer_fini(&settings);
 	buffer_fini(&arguments);
@@ -192,7 +192,7 @@ static int put(struct client *c, const char *name, int count, char **rest)
 
 /* --- the others --- */
 
-static int ask(struct client *c, enum call_verb verb, const char *name, bool paused,
+static int ask(struct client *c, enum rpc_method method, const char *name, bool paused,
 	       struct bytes *body)
 {
 	struct buffer arguments;
@@ -200,67 +200,68 @@ static int ask(struct client *c, enum call_verb verb, const char *name, bool pau
 	int code;
 
 	buffer_init(&arguments, 256);
-	err = calendar_name_put(name, paused, &arguments);
+	err = calendar_request_encode(name, paused, &arguments);
 	must(err == OK);
-	code = client_question(c, verb, buffer_bytes(&arguments), body);
+	code = client_call_or_fail(c, method, buffer_bytes(&arguments), body);
 	buffer_fini(&arguments);
 	return code;
 }
 
 /* For people the job file stands below, as it was written. */
-static int show(struct bytes packed, enum show_form form)
+static int show(struct bytes encoded, enum output_format format)
 {
-	const char *names[SHEET_COLUMNS_MAX] = {0};
+	const char *names[LISTING_COLUMNS_MAX] = {0};
 	char *text = calloc(1, JOB_TEXT_MAX + 1);
 	struct buffer rest;
-	struct sheet s;
+	struct listing_builder s;
 	int code;
 
 	must(text);
-	if (form > SHOW_WIDE || !row_text(packed, 0, "FILE", text, JOB_TEXT_MAX + 1) || !text[0]) {
+	if (format > FORMAT_WIDE || !row_text(encoded, 0, "FILE", text, JOB_TEXT_MAX + 1) ||
+	    !text[0]) {
 		free(text);
-		return show_sheet(packed, form, true);
+		return render_listing(encoded, format, true);
 	}
-	for (uint32_t i = 0; strcmp(calendar_names[i], "+FILE") != 0; i++)
-		names[i] = calendar_names[i];
-	sheet_init(&s, names, FRAME_MAX);
+	for (uint32_t i = 0; strcmp(calendar_columns[i], "+FILE") != 0; i++)
+		names[i] = calendar_columns[i];
+	listing_init(&s, names, FRAME_MAX);
 	for (uint32_t i = 0; names[i]; i++)
-		row_copy(packed, 0, names[i] + (names[i][0] == '+'), &s);
+		row_copy_cell(encoded, 0, names[i] + (names[i][0] == '+'), &s);
 	buffer_init(&rest, FRAME_MAX);
-	code = sheet_put(&s, &rest) == OK ? show_sheet(buffer_bytes(&rest), form, true)
-					  : fail(EXIT_OTHER, "the answer is too long");
+	code = listing_encode(&s, &rest) == OK ? render_listing(buffer_bytes(&rest), format, true)
+					       : fail(EXIT_ERROR, "the answer is too long");
 	putchar('\n');
-	show_text(bytes_str(text));
+	render_text(bytes_str(text));
 	buffer_fini(&rest);
-	sheet_fini(&s);
+	listing_fini(&s);
 	free(text);
 	return code;
 }
 
-static int act(struct client *c, int count, char **rest, enum show_form form)
+static int act(struct client *c, int count, char **rest, enum output_format format)
 {
-	const char *verb = count ? rest[0] : "list", *name = count > 1 ? rest[1] : "";
+	const char *method = count ? rest[0] : "list", *name = count > 1 ? rest[1] : "";
 	struct bytes body;
 	int code;
 
-	if (!strcmp(verb, "list") && count <= 1) {
-		code = client_question(c, CALL_CALENDARS, BYTES("\x90"), &body);
-		return code == EXIT_GOOD ? show_sheet(body, form, false) : code;
+	if (!strcmp(method, "list") && count <= 1) {
+		code = client_call_or_fail(c, RPC_CALENDARS, BYTES("\x90"), &body);
+		return code == EXIT_OK ? render_listing(body, format, false) : code;
 	}
-	if (count > 1 && !service_is_name(name))
+	if (count > 1 && !service_name_is_valid(name))
 		return fail(EXIT_USAGE, "a name has letters, digits and . _ -, not `%s`", name);
-	if (!strcmp(verb, "put") && count > 1)
+	if (!strcmp(method, "put") && count > 1)
 		return put(c, name, count - 2, rest + 2);
 	if (count != 2)
 		return fail(EXIT_USAGE, "%s", usage);
-	if (!strcmp(verb, "show")) {
-		code = ask(c, CALL_CALENDAR, name, false, &body);
-		return code == EXIT_GOOD ? show(body, form) : code;
+	if (!strcmp(method, "show")) {
+		code = ask(c, RPC_CALENDAR, name, false, &body);
+		return code == EXIT_OK ? show(body, format) : code;
 	}
-	if (!strcmp(verb, "remove"))
-		return ask(c, CALL_CALENDAR_REMOVE, name, false, &body);
-	if (!strcmp(verb, "pause") || !strcmp(verb, "resume"))
-		return ask(c, CALL_CALENDAR_PAUSE, name, !strcmp(verb, "pause"), &body);
+	if (!strcmp(method, "remove"))
+		return ask(c, RPC_CALENDAR_REMOVE, name, false, &body);
+	if (!strcmp(method, "pause") || !strcmp(method, "resume"))
+		return ask(c, RPC_CALENDAR_PAUSE, name, !strcmp(method, "pause"), &body);
 	return fail(EXIT_USAGE, "%s", usage);
 }
 

@@ -29,12 +29,12 @@
 #include "core/base/text.h"
 #include "core/proto/rpc.h"
 
-#define NODES_MAX  32u
-#define FIRST_PORT 18081u
-#define ORDERLY_MS 5000 /* from SIGTERM to SIGKILL */
-#define LEFT_MS    5000 /* to gather what was left behind */
-#define ARGS_MAX   (SETTINGS + 16u)
-#define SELECTOR   "--private_ip_selector=127.0.0.1/32"
+#define NODES_MAX       32u
+#define FIRST_PORT      18081u
+#define STOP_TIMEOUT_MS 5000 /* from SIGTERM to SIGKILL */
+#define REAP_TIMEOUT_MS 5000 /* to gather what was left behind */
+#define ARGS_MAX        (SETTING_COUNT + 16u)
+#define SELECTOR        "--private_ip_selector=127.0.0.1/32"
 
 /*   node_start          it ended (reap): told once
  *   RUNS ------------------------------> ENDED   */
@@ -42,42 +42,42 @@ struct dev_node {
 	char name[8];
 	const char *role;
 	uint16_t port;
-	pid_t pid; /* 0: ENDED */
-	int pipe;  /* its stderr; -1: closed */
-	int log;
+	pid_t pid;     /* 0: ENDED */
+	int stderr_fd; /* its stderr; -1: closed */
+	int log_fd;
 	char line[LOG_LINE_MAX];
 	size_t line_len;
 };
 
-struct dev {
+struct dev_cluster {
 	struct config *config;
 	char program[PATH_MAX];
 	char dir[PATH_MAX];
 	char seeds[NODES_MAX * 24];
-	struct dev_node node[NODES_MAX];
-	uint32_t schedulers, workers, count;
-	int signals;
-	int lock;
-	bool ending;
+	struct dev_node nodes[NODES_MAX];
+	uint32_t scheduler_count, worker_count, node_count;
+	int signal_fd;
+	int lock_fd;
+	bool stopping;
 };
 
 /* --- what was asked for --- */
 
-static int read_count(const char *name, const char *value, uint32_t least, uint32_t *out)
+static int read_count(const char *name, const char *value, uint32_t min, uint32_t *out)
 {
 	uint64_t v;
 
-	if (text_to_u64(value, &v) != OK || v < least || v > NODES_MAX / 2)
-		return fail(EXIT_USAGE, "%s takes a number from %u to %u, not `%s`", name, least,
+	if (text_to_u64(value, &v) != OK || v < min || v > NODES_MAX / 2)
+		return fail(EXIT_USAGE, "%s takes a number from %u to %u, not `%s`", name, min,
 			    NODES_MAX / 2, value);
 	*out = (uint32_t)v;
-	return EXIT_GOOD;
+	return EXIT_OK;
 }
 
-static int read_words(struct dev *d, int count, char **rest)
+static int read_words(struct dev_cluster *d, int count, char **rest)
 {
-	d->schedulers = 2;
-	d->workers = 3;
+	d->scheduler_count = 2;
+	d->worker_count = 3;
 	for (int i = 0; i < count; i++) {
 		bool schedulers = !strncmp(rest[i], "--schedulers", 12);
 		const char *name = schedulers ? "--schedulers" : "--workers";
@@ -94,41 +94,42 @@ static int read_words(struct dev *d, int count, char **rest)
 				    "`%s`",
 				    rest[i]);
 		int code = read_count(name, value, schedulers ? 1 : 0,
-				      schedulers ? &d->schedulers : &d->workers);
-		if (code != EXIT_GOOD)
+				      schedulers ? &d->scheduler_count : &d->worker_count);
+		if (code != EXIT_OK)
 			return code;
 	}
-	return EXIT_GOOD;
+	return EXIT_OK;
 }
 
 /* --- the place --- */
 
 /* Not where a file says: that is for the machine's own node, or for the one we are asked about. */
-static int choose_directory(struct dev *d)
+static int choose_directory(struct dev_cluster *d)
 {
 	const char *runtime = getenv("XDG_RUNTIME_DIR");
-	char named[PATH_MAX];
+	char path[PATH_MAX];
 
 	if (d->config->origin[SETTING_data_dir] >= ORIGIN_ENVIRONMENT)
-		snprintf(named, sizeof(named), "%s", d->config->data_dir);
+		snprintf(path, sizeof(path), "%s", d->config->data_dir);
 	else if (runtime && runtime[0] && access(runtime, W_OK) == 0)
-		snprintf(named, sizeof(named), "%.4000s/witan-dev", runtime);
+		snprintf(path, sizeof(path), "%.4000s/witan-dev", runtime);
 	else
-		snprintf(named, sizeof(named), "witan-dev");
-	if (directory_make(named, 0700) != OK || !realpath(named, d->dir))
-		return fail(EXIT_CONFIG, "%s can not be made: %s", named, strerror(errno));
+		snprintf(path, sizeof(path), "witan-dev");
+	if (directory_create(path, 0700) != OK || !realpath(path, d->dir))
+		return fail(EXIT_CONFIG, "%s can not be made: %s", path, strerror(errno));
 	if (strlen(d->dir) + strlen("/s32/socket") > CONFIG_SOCKET_MAX)
 		return fail(EXIT_CONFIG, "%s is too long for a socket in it: give --data_dir",
 			    d->dir);
-	d->lock = open(d->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	if (d->lock < 0 || flock(d->lock, LOCK_EX | LOCK_NB) != 0)
+	d->lock_fd = open(d->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (d->lock_fd < 0 || flock(d->lock_fd, LOCK_EX | LOCK_NB) != 0)
 		return fail(EXIT_CONFIG,
 			    "%s is in use by another `witan dev`: end that one, or give --data_dir",
 			    d->dir);
-	return EXIT_GOOD;
+	return EXIT_OK;
 }
 
-static void path_in(const struct dev *d, const char *node, const char *file, char out[PATH_MAX])
+static void build_path(const struct dev_cluster *d, const char *node, const char *file,
+		       char out[PATH_MAX])
 {
 	int len =
 		snprintf(out, PATH_MAX, "%s/%s%s%s", d->dir, node, *node && *file ? "/" : "", file);
@@ -138,95 +139,95 @@ static void path_in(const struct dev *d, const char *node, const char *file, cha
 }
 
 /* For whoever talks to the first node; the nodes are given flags. */
-static int write_config(const struct dev *d)
+static int write_config(const struct dev_cluster *d)
 {
 	char config[PATH_MAX], data[PATH_MAX], text[PATH_MAX + sizeof(d->seeds) + 512];
 
-	path_in(d, "", "witan.conf", config);
-	path_in(d, d->node[0].name, "", data);
+	build_path(d, "", "witan.conf", config);
+	build_path(d, d->nodes[0].name, "", data);
 	int len = snprintf(text, sizeof(text),
 			   "# written by `witan dev`\n[node]\ndata_dir = %s\n"
 			   "[network]\nprivate_ip_selector = 127.0.0.1/32\nprivate_port = %u\n"
 			   "[discovery]\ndiscovery = static\nseeds = %s\n",
-			   data, d->node[0].port, d->seeds);
+			   data, d->nodes[0].port, d->seeds);
 	must(len > 0);
 	must((size_t)len < sizeof(text));
 	if (file_write(config, bytes_str(text), 0640, (gid_t)-1) != OK)
 		return fail(EXIT_CONFIG, "%s can not be written", config);
-	return EXIT_GOOD;
+	return EXIT_OK;
 }
 
 /* A key, made once: the same folder gives the same cluster again. */
-static int make_cluster(const struct dev *d)
+static int create_cluster(const struct dev_cluster *d)
 {
-	char ring[PATH_MAX], mark[PATH_MAX];
-	struct keyring made;
+	char keyring_path[PATH_MAX], founder_path[PATH_MAX];
+	struct keyring keyring;
 	uint8_t secret[32];
-	int code = EXIT_GOOD;
+	int code = EXIT_OK;
 
-	path_in(d, "", "keyring", ring);
-	path_in(d, d->node[0].name, FOUNDER_FILE, mark);
-	if (!file_exists(ring)) {
+	build_path(d, "", "keyring", keyring_path);
+	build_path(d, d->nodes[0].name, FOUNDER_FILE, founder_path);
+	if (!file_exists(keyring_path)) {
 		randombytes_buf(secret, sizeof(secret));
-		enum err err = keyring_make(&made, "dev", secret);
+		enum err err = keyring_init(&keyring, "dev", secret);
 		must(err == OK);
 		sodium_memzero(secret, sizeof(secret));
-		code = keys_write_ring(ring, &made, getegid());
-		keyring_wipe(&made);
+		code = key_files_write_keyring(keyring_path, &keyring, getegid());
+		keyring_wipe(&keyring);
 	}
-	if (code == EXIT_GOOD && !file_exists(mark) &&
-	    file_write(mark, BYTES("this scheduler may bear the cluster's store, once\n"), 0640,
-		       (gid_t)-1) != OK)
-		code = fail(EXIT_CONFIG, "%s can not be written", mark);
-	return code == EXIT_GOOD ? write_config(d) : code;
+	if (code == EXIT_OK && !file_exists(founder_path) &&
+	    file_write(founder_path, BYTES("this scheduler may bear the cluster's store, once\n"),
+		       0640, (gid_t)-1) != OK)
+		code = fail(EXIT_CONFIG, "%s can not be written", founder_path);
+	return code == EXIT_OK ? write_config(d) : code;
 }
 
-static int choose_nodes(struct dev *d)
+static int prepare_nodes(struct dev_cluster *d)
 {
 	uint16_t port = FIRST_PORT;
 
-	d->count = d->schedulers + d->workers;
-	for (uint32_t i = 0; i < d->count; i++) {
-		struct dev_node *n = &d->node[i];
-		bool scheduler = i < d->schedulers;
+	d->node_count = d->scheduler_count + d->worker_count;
+	for (uint32_t i = 0; i < d->node_count; i++) {
+		struct dev_node *node = &d->nodes[i];
+		bool scheduler = i < d->scheduler_count;
 		char path[PATH_MAX];
 
-		*n = (struct dev_node){.pipe = -1, .log = -1};
-		n->role = scheduler ? "scheduler" : "worker";
-		snprintf(n->name, sizeof(n->name), "%c%u", scheduler ? 's' : 'w',
-			 (unsigned)(scheduler ? i + 1 : i + 1 - d->schedulers) % 1000);
-		port = ports_free(port);
+		*node = (struct dev_node){.stderr_fd = -1, .log_fd = -1};
+		node->role = scheduler ? "scheduler" : "worker";
+		snprintf(node->name, sizeof(node->name), "%c%u", scheduler ? 's' : 'w',
+			 (unsigned)(scheduler ? i + 1 : i + 1 - d->scheduler_count) % 1000);
+		port = ports_find_free(port);
 		if (port == 0)
-			return fail(EXIT_OTHER, "no ports are free on 127.0.0.1");
-		n->port = port++;
+			return fail(EXIT_ERROR, "no ports are free on 127.0.0.1");
+		node->port = port++;
 		if (scheduler) {
 			size_t len = strlen(d->seeds);
 			snprintf(d->seeds + len, sizeof(d->seeds) - len, "%s127.0.0.1:%u",
-				 len ? "," : "", n->port);
+				 len ? "," : "", node->port);
 		}
-		path_in(d, n->name, "", path);
-		if (directory_make(path, 0700) != OK)
+		build_path(d, node->name, "", path);
+		if (directory_create(path, 0700) != OK)
 			return fail(EXIT_CONFIG, "%s can not be made: %s", path, strerror(errno));
-		path_in(d, n->name, "log", path);
-		n->log = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0640);
-		if (n->log < 0)
+		build_path(d, node->name, "log", path);
+		node->log_fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0640);
+		if (node->log_fd < 0)
 			return fail(EXIT_CONFIG, "%s: %s", path, strerror(errno));
 	}
-	return EXIT_GOOD;
+	return EXIT_OK;
 }
 
 /* --- starting --- */
 
 /* Settings that are the same for all nodes and were given to us. */
-static bool is_ours(enum setting_id s)
+static bool is_inherited_setting(enum setting_id setting)
 {
-	return s != SETTING_role && s != SETTING_name && s != SETTING_data_dir &&
-	       s != SETTING_config && s != SETTING_private_ip_selector &&
-	       s != SETTING_private_port && s != SETTING_discovery && s != SETTING_seeds &&
-	       s != SETTING_log && s != SETTING_socket;
+	return setting != SETTING_role && setting != SETTING_name && setting != SETTING_data_dir &&
+	       setting != SETTING_config && setting != SETTING_private_ip_selector &&
+	       setting != SETTING_private_port && setting != SETTING_discovery &&
+	       setting != SETTING_seeds && setting != SETTING_log && setting != SETTING_socket;
 }
 
-static char *flag(const char *name, const char *value)
+static char *format_flag(const char *name, const char *value)
 {
 	char *text = NULL;
 
@@ -234,47 +235,51 @@ static char *flag(const char *name, const char *value)
 	return text;
 }
 
-static void arguments(const struct dev *d, const struct dev_node *n, char *argv[ARGS_MAX])
+static void build_argv(const struct dev_cluster *d, const struct dev_node *node,
+		       char *argv[ARGS_MAX])
 {
 	char path[PATH_MAX], number[16], value[4096];
 	uint32_t count = 0;
 
-	path_in(d, n->name, "", path);
-	snprintf(number, sizeof(number), "%u", n->port);
+	build_path(d, node->name, "", path);
+	snprintf(number, sizeof(number), "%u", node->port);
 	argv[count++] = strdup(d->program);
-	argv[count++] = strdup(n->role);
-	argv[count++] = flag("name", n->name);
-	argv[count++] = flag("data_dir", path);
-	argv[count++] = flag("private_port", number);
+	argv[count++] = strdup(node->role);
+	argv[count++] = format_flag("name", node->name);
+	argv[count++] = format_flag("data_dir", path);
+	argv[count++] = format_flag("private_port", number);
 	argv[count++] = strdup(SELECTOR);
-	argv[count++] = flag("discovery", "static");
-	argv[count++] = flag("seeds", d->seeds);
-	argv[count++] = flag("log", "stderr");
-	snprintf(value, sizeof(value), "%s.conf", n->name);
-	path_in(d, "", value, path); /* a node's own: its labels, perhaps */
+	argv[count++] = format_flag("discovery", "static");
+	argv[count++] = format_flag("seeds", d->seeds);
+	argv[count++] = format_flag("log", "stderr");
+	snprintf(value, sizeof(value), "%s.conf", node->name);
+	build_path(d, "", value, path); /* a node's own: its labels, perhaps */
 	if (!file_exists(path))
-		path_in(d, "", "witan.conf", path);
-	argv[count++] = flag("config", path);
+		build_path(d, "", "witan.conf", path);
+	argv[count++] = format_flag("config", path);
 	if (geteuid() == 0 && d->config->origin[SETTING_job_user] < ORIGIN_ENVIRONMENT)
-		argv[count++] = flag("job_user", "root"); /* here jobs run as who started it */
-	for (enum setting_id s = 0; s < SETTINGS; s++)
-		if (d->config->origin[s] >= ORIGIN_ENVIRONMENT && is_ours(s) &&
-		    config_get(d->config, config_setting(s)->name, value, sizeof(value)) == OK)
-			argv[count++] = flag(config_setting(s)->name, value);
+		argv[count++] =
+			format_flag("job_user", "root"); /* here jobs run as who started it */
+	for (enum setting_id setting = 0; setting < SETTING_COUNT; setting++)
+		if (d->config->origin[setting] >= ORIGIN_ENVIRONMENT &&
+		    is_inherited_setting(setting) &&
+		    config_get(d->config, config_setting(setting)->name, value, sizeof(value)) ==
+			    OK)
+			argv[count++] = format_flag(config_setting(setting)->name, value);
 	must(count < ARGS_MAX);
 	argv[count] = NULL;
 }
 
 /* In the child. A group of its own: Ctrl-C reaches us alone, and we say how it ends. */
-static void become(char *argv[ARGS_MAX], int log, pid_t parent)
+static void exec_node(char *argv[ARGS_MAX], int log, pid_t parent)
 {
 	sigset_t none;
-	int nothing = open("/dev/null", O_RDWR);
+	int null_fd = open("/dev/null", O_RDWR);
 
 	sigemptyset(&none);
 	setpgid(0, 0);
 	prctl(PR_SET_PDEATHSIG, SIGTERM);
-	if (getppid() != parent || nothing < 0 || dup2(nothing, STDIN_FILENO) < 0 ||
+	if (getppid() != parent || null_fd < 0 || dup2(null_fd, STDIN_FILENO) < 0 ||
 	    dup2(log, STDOUT_FILENO) < 0 || dup2(log, STDERR_FILENO) < 0)
 		_exit(127);
 	/* What our environment says of one node is not meant for five. */
@@ -286,36 +291,37 @@ static void become(char *argv[ARGS_MAX], int log, pid_t parent)
 	_exit(127);
 }
 
-static int node_start(struct dev *d, struct dev_node *n)
+static int node_start(struct dev_cluster *d, struct dev_node *node)
 {
 	char *argv[ARGS_MAX];
 	pid_t parent = getpid();
-	int ends[2];
+	int pipe_fds[2];
 
-	arguments(d, n, argv);
-	if (pipe2(ends, O_CLOEXEC) != 0)
-		return fail(EXIT_OTHER, "no pipe: %s", strerror(errno));
-	n->pid = fork();
-	if (n->pid == 0)
-		become(argv, ends[1], parent);
-	close(ends[1]);
-	n->pipe = ends[0];
-	for (char **a = argv; *a; a++)
-		free(*a);
-	if (n->pid > 0)
-		return EXIT_GOOD;
-	n->pid = 0;
-	return fail(EXIT_OTHER, "%s could not be started: %s", n->name, strerror(errno));
+	build_argv(d, node, argv);
+	if (pipe2(pipe_fds, O_CLOEXEC) != 0)
+		return fail(EXIT_ERROR, "no pipe: %s", strerror(errno));
+	node->pid = fork();
+	if (node->pid == 0)
+		exec_node(argv, pipe_fds[1], parent);
+	close(pipe_fds[1]);
+	node->stderr_fd = pipe_fds[0];
+	for (char **arg = argv; *arg; arg++)
+		free(*arg);
+	if (node->pid > 0)
+		return EXIT_OK;
+	node->pid = 0;
+	return fail(EXIT_ERROR, "%s could not be started: %s", node->name, strerror(errno));
 }
 
-static void introduce(const struct dev *d)
+static void print_instructions(const struct dev_cluster *d)
 {
 	char socket[PATH_MAX], config[PATH_MAX];
 
-	path_in(d, d->node[0].name, "socket", socket);
-	path_in(d, "", "witan.conf", config);
-	printf("%u scheduler%s and %u worker%s; logs and state in %s\n", d->schedulers,
-	       d->schedulers == 1 ? "" : "s", d->workers, d->workers == 1 ? "" : "s", d->dir);
+	build_path(d, d->nodes[0].name, "socket", socket);
+	build_path(d, "", "witan.conf", config);
+	printf("%u scheduler%s and %u worker%s; logs and state in %s\n", d->scheduler_count,
+	       d->scheduler_count == 1 ? "" : "s", d->worker_count, d->worker_count == 1 ? "" : "s",
+	       d->dir);
 	printf("talk to it from another terminal:\n"
 	       "  export WITAN_SOCKET=%s\n"
 	       "  export WITAN_CONFIG=%s\n"
@@ -339,180 +345,180 @@ static bool is_notable(const char *line)
 	return false;
 }
 
-static void line_end(struct dev_node *n)
+static void flush_line(struct dev_node *node)
 {
-	n->line[n->line_len] = '\0';
-	if (is_notable(n->line))
-		printf("%-4s%s\n", n->name, n->line);
-	n->line_len = 0;
+	node->line[node->line_len] = '\0';
+	if (is_notable(node->line))
+		printf("%-4s%s\n", node->name, node->line);
+	node->line_len = 0;
 }
 
-static void take_log(struct dev_node *n)
+static void read_log(struct dev_node *node)
 {
 	char text[16384];
-	ssize_t len = read(n->pipe, text, sizeof(text));
+	ssize_t len = read(node->stderr_fd, text, sizeof(text));
 
 	if (len < 0 && errno == EINTR)
 		return;
 	if (len <= 0) {
-		close(n->pipe);
-		n->pipe = -1;
+		close(node->stderr_fd);
+		node->stderr_fd = -1;
 		return;
 	}
-	(void)!write(n->log, text, (size_t)len); /* a full disk ends no cluster */
+	(void)!write(node->log_fd, text, (size_t)len); /* a full disk ends no cluster */
 	for (ssize_t i = 0; i < len; i++) {
 		if (text[i] == '\n')
-			line_end(n);
-		else if (n->line_len + 1 < sizeof(n->line))
-			n->line[n->line_len++] = text[i];
+			flush_line(node);
+		else if (node->line_len + 1 < sizeof(node->line))
+			node->line[node->line_len++] = text[i];
 	}
 	fflush(stdout);
 }
 
-static struct dev_node *node_of(struct dev *d, pid_t pid)
+static struct dev_node *find_node(struct dev_cluster *d, pid_t pid)
 {
-	for (uint32_t i = 0; i < d->count; i++)
-		if (d->node[i].pid == pid)
-			return &d->node[i];
+	for (uint32_t i = 0; i < d->node_count; i++)
+		if (d->nodes[i].pid == pid)
+			return &d->nodes[i];
 	return NULL;
 }
 
-static void reap(struct dev *d)
+static void reap(struct dev_cluster *d)
 {
 	pid_t pid;
 	int status;
 
 	while ((pid = waitpid(-1, &status, WNOHANG)) > 0) {
-		struct dev_node *n = node_of(d, pid);
-		if (!n)
+		struct dev_node *node = find_node(d, pid);
+		if (!node)
 			continue; /* a keeper, or a child of one, that was left to us */
-		n->pid = 0;
-		if (d->ending)
+		node->pid = 0;
+		if (d->stopping)
 			continue;
 		if (WIFSIGNALED(status))
 			printf("%-4sended: signal %d (%s); not started again; log %s/%s/log\n",
-			       n->name, WTERMSIG(status), strsignal(WTERMSIG(status)), d->dir,
-			       n->name);
+			       node->name, WTERMSIG(status), strsignal(WTERMSIG(status)), d->dir,
+			       node->name);
 		else
-			printf("%-4sended: code %d; not started again; log %s/%s/log\n", n->name,
-			       WEXITSTATUS(status), d->dir, n->name);
+			printf("%-4sended: code %d; not started again; log %s/%s/log\n", node->name,
+			       WEXITSTATUS(status), d->dir, node->name);
 		fflush(stdout);
 	}
 }
 
-static uint32_t living(const struct dev *d)
+static uint32_t running_count(const struct dev_cluster *d)
 {
 	uint32_t count = 0;
 
-	for (uint32_t i = 0; i < d->count; i++)
-		count += d->node[i].pid > 0;
+	for (uint32_t i = 0; i < d->node_count; i++)
+		count += d->nodes[i].pid > 0;
 	return count;
 }
 
 /* Logs and signals, for at most wait_ms (-1: until something comes). True when a wish to end came. */
-static bool attend(struct dev *d, int wait_ms)
+static bool poll_events(struct dev_cluster *d, int timeout_ms)
 {
-	struct pollfd p[NODES_MAX + 1] = {{.fd = d->signals, .events = POLLIN}};
+	struct pollfd fds[NODES_MAX + 1] = {{.fd = d->signal_fd, .events = POLLIN}};
 	struct signalfd_siginfo info;
-	bool end = false;
+	bool stop_requested = false;
 
-	for (uint32_t i = 0; i < d->count; i++)
-		p[i + 1] = (struct pollfd){.fd = d->node[i].pipe, .events = POLLIN};
-	if (poll(p, d->count + 1, wait_ms) <= 0)
+	for (uint32_t i = 0; i < d->node_count; i++)
+		fds[i + 1] = (struct pollfd){.fd = d->nodes[i].stderr_fd, .events = POLLIN};
+	if (poll(fds, d->node_count + 1, timeout_ms) <= 0)
 		return false;
-	for (uint32_t i = 0; i < d->count; i++)
-		if (p[i + 1].revents)
-			take_log(&d->node[i]);
-	while (read(d->signals, &info, sizeof(info)) == sizeof(info))
+	for (uint32_t i = 0; i < d->node_count; i++)
+		if (fds[i + 1].revents)
+			read_log(&d->nodes[i]);
+	while (read(d->signal_fd, &info, sizeof(info)) == sizeof(info))
 		if (info.ssi_signo != SIGCHLD)
-			end = true;
+			stop_requested = true;
 	reap(d);
-	return end;
+	return stop_requested;
 }
 
-static void signal_all(const struct dev *d, int number)
+static void signal_all(const struct dev_cluster *d, int signal_number)
 {
-	for (uint32_t i = 0; i < d->count; i++)
-		if (d->node[i].pid > 0)
-			kill(d->node[i].pid, number);
+	for (uint32_t i = 0; i < d->node_count; i++)
+		if (d->nodes[i].pid > 0)
+			kill(d->nodes[i].pid, signal_number);
 }
 
 /* Agents end in order, then at once; then what they left: each kill hands us the next generation. */
-static void end(struct dev *d)
+static void stop_cluster(struct dev_cluster *d)
 {
-	int64_t until = steady_ms() + ORDERLY_MS;
+	int64_t deadline_ms = monotonic_ms() + STOP_TIMEOUT_MS;
 
-	d->ending = true;
+	d->stopping = true;
 	printf("ending\n");
 	fflush(stdout);
 	signal_all(d, SIGTERM);
-	while (living(d) > 0 && steady_ms() < until)
-		if (attend(d, (int)(until - steady_ms())))
-			until = steady_ms(); /* asked a second time */
+	while (running_count(d) > 0 && monotonic_ms() < deadline_ms)
+		if (poll_events(d, (int)(deadline_ms - monotonic_ms())))
+			deadline_ms = monotonic_ms(); /* asked a second time */
 	signal_all(d, SIGKILL);
-	until = steady_ms() + LEFT_MS;
-	while (orphans_kill() > 0 && steady_ms() < until)
-		(void)attend(d, 20);
+	deadline_ms = monotonic_ms() + REAP_TIMEOUT_MS;
+	while (reaper_kill_children() > 0 && monotonic_ms() < deadline_ms)
+		(void)poll_events(d, 20);
 	reap(d);
 }
 
-static int open_signals(struct dev *d)
+static int open_signals(struct dev_cluster *d)
 {
-	static const int heard[] = {SIGINT, SIGTERM, SIGHUP, SIGCHLD};
+	static const int signals[] = {SIGINT, SIGTERM, SIGHUP, SIGCHLD};
 	sigset_t set;
 
 	sigemptyset(&set);
-	for (size_t i = 0; i < sizeof(heard) / sizeof(*heard); i++)
-		sigaddset(&set, heard[i]);
+	for (size_t i = 0; i < sizeof(signals) / sizeof(*signals); i++)
+		sigaddset(&set, signals[i]);
 	sigprocmask(SIG_BLOCK, &set, NULL);
-	d->signals = signalfd(-1, &set, SFD_NONBLOCK | SFD_CLOEXEC);
+	d->signal_fd = signalfd(-1, &set, SFD_NONBLOCK | SFD_CLOEXEC);
 	ssize_t len = readlink("/proc/self/exe", d->program, sizeof(d->program) - 1);
-	if (d->signals < 0 || len <= 0 || prctl(PR_SET_CHILD_SUBREAPER, 1) != 0)
-		return fail(EXIT_OTHER, "the kernel refused: %s", strerror(errno));
+	if (d->signal_fd < 0 || len <= 0 || prctl(PR_SET_CHILD_SUBREAPER, 1) != 0)
+		return fail(EXIT_ERROR, "the kernel refused: %s", strerror(errno));
 	d->program[len] = '\0';
-	return EXIT_GOOD;
+	return EXIT_OK;
 }
 
-static int run(struct dev *d)
+static int run_cluster(struct dev_cluster *d)
 {
-	bool asked = false;
+	bool stop_requested = false;
 	int code = open_signals(d);
 
-	for (uint32_t i = 0; i < d->count && code == EXIT_GOOD; i++)
-		code = node_start(d, &d->node[i]);
-	if (code == EXIT_GOOD) {
-		introduce(d);
-		while (!asked && living(d) > 0)
-			asked = attend(d, -1);
-		if (!asked)
-			code = fail(EXIT_OTHER, "all nodes have ended");
+	for (uint32_t i = 0; i < d->node_count && code == EXIT_OK; i++)
+		code = node_start(d, &d->nodes[i]);
+	if (code == EXIT_OK) {
+		print_instructions(d);
+		while (!stop_requested && running_count(d) > 0)
+			stop_requested = poll_events(d, -1);
+		if (!stop_requested)
+			code = fail(EXIT_ERROR, "all nodes have ended");
 	}
-	end(d);
+	stop_cluster(d);
 	return code;
 }
 
 int dev_command(int argc, char **argv)
 {
 	static struct config c;
-	static struct dev d;
-	char why[CONFIG_WHY_MAX];
+	static struct dev_cluster d;
+	char error[CONFIG_ERROR_MAX];
 	char **rest = NULL;
 	int count = 0;
 	int code = settings_to_write(&c, NULL, argc, argv, &rest, &count);
 
 	d.config = &c;
-	if (code == EXIT_GOOD && config_check(&c, why) != OK)
-		code = fail(EXIT_CONFIG, "%s", why);
-	if (code == EXIT_GOOD)
+	if (code == EXIT_OK && config_check(&c, error) != OK)
+		code = fail(EXIT_CONFIG, "%s", error);
+	if (code == EXIT_OK)
 		code = read_words(&d, count, rest);
-	if (code == EXIT_GOOD)
+	if (code == EXIT_OK)
 		code = choose_directory(&d);
-	if (code == EXIT_GOOD)
-		code = choose_nodes(&d);
-	if (code == EXIT_GOOD)
-		code = make_cluster(&d);
-	if (code == EXIT_GOOD)
-		code = run(&d);
+	if (code == EXIT_OK)
+		code = prepare_nodes(&d);
+	if (code == EXIT_OK)
+		code = create_cluster(&d);
+	if (code == EXIT_OK)
+		code = run_cluster(&d);
 	free(rest);
 	return code;
 }

@@ -18,22 +18,22 @@
 static const uint8_t none[] = {0x90}; /* an empty array */
 
 /* How far the others are only the director knows: where another answered, it is asked by name. */
-static int show_director(struct client *c, enum show_form form)
+static int show_director(struct client *c, enum output_format format)
 {
-	struct bytes question = bytes_of(none, sizeof(none)), body;
+	struct bytes request = bytes_of(none, sizeof(none)), body;
 	struct buffer here;
-	int code = client_question(c, CALL_DIRECTOR, question, &body);
+	int code = client_call_or_fail(c, RPC_DIRECTOR_STATUS, request, &body);
 
-	if (code != EXIT_GOOD)
+	if (code != EXIT_OK)
 		return code;
 	buffer_init(&here, FRAME_MAX);
-	enum err err = buffer_add(&here, body);
+	enum err err = buffer_append(&here, body);
 	must(err == OK);
 	const struct id director = row_id(body, 0, "DIRECTOR");
 	if (id_is_none(director) ||
-	    client_call(c, CALL_DIRECTOR, director, question, FIGURES_MS, &body) != EXIT_GOOD)
+	    client_call(c, RPC_DIRECTOR_STATUS, director, request, FIGURES_MS, &body) != EXIT_OK)
 		body = buffer_bytes(&here);
-	code = show_parts(body, form, STORE_SHEET_LEAD);
+	code = render_with_header(body, format, STORE_LISTING_SHARED_COLUMNS);
 	buffer_fini(&here);
 	return code;
 }
@@ -67,7 +67,7 @@ static int read_wish(struct wish *w, int count, char **rest)
 		return fail(EXIT_USAGE, "--wait and --force: one or the other");
 	if (w->to && strlen(w->to) > NAME_MAX_LEN)
 		return fail(EXIT_USAGE, "no node's name is longer than %u bytes", NAME_MAX_LEN);
-	return EXIT_GOOD;
+	return EXIT_OK;
 }
 
 static int print_moved(struct bytes body)
@@ -80,11 +80,11 @@ static int print_moved(struct bytes body)
 	unpack_str(&u, to, sizeof(to));
 	unpack_str(&u, from, sizeof(from));
 	uint64_t took_ms = unpack_u64(&u);
-	unpack_rest(&u, count - (count >= 3 ? 3 : count));
+	unpack_skip(&u, count - (count >= 3 ? 3 : count));
 	if (unpack_err(&u))
-		return fail(EXIT_OTHER, "the answer could not be read");
+		return fail(EXIT_ERROR, "the answer could not be read");
 	printf("role moved %s -> %s in %llu ms\n", from, to, (unsigned long long)took_ms);
-	return EXIT_GOOD;
+	return EXIT_OK;
 }
 
 /* With --wait the director answers now and then that it still waits: it is asked again. */
@@ -96,7 +96,7 @@ static int switch_over(struct client *c, int count, char **rest)
 	struct pack p;
 	int code = read_wish(&w, count, rest);
 
-	if (code != EXIT_GOOD)
+	if (code != EXIT_OK)
 		return code;
 	buffer_init(&arguments, 256);
 	pack_init(&p, &arguments);
@@ -106,17 +106,17 @@ static int switch_over(struct client *c, int count, char **rest)
 	pack_bool(&p, w.force);
 	pack_bool(&p, false); /* a person's wish, no preference */
 	do
-		code = client_call(c, CALL_SWITCH_OVER, id_none, buffer_bytes(&arguments),
+		code = client_call(c, RPC_SWITCH_OVER, id_none, buffer_bytes(&arguments),
 				   SWITCH_WAIT_MS, &body);
 	while (code == EXIT_TIMEOUT && w.wait);
 	buffer_fini(&arguments);
-	return code == EXIT_GOOD ? print_moved(body) : fail(code, "%s", c->why);
+	return code == EXIT_OK ? print_moved(body) : fail(code, "%s", c->error);
 }
 
-static int director(struct client *c, int count, char **rest, enum show_form form)
+static int director(struct client *c, int count, char **rest, enum output_format format)
 {
 	if (count == 0)
-		return show_director(c, form);
+		return show_director(c, format);
 	if (!strcmp(rest[0], "switch-over"))
 		return switch_over(c, count - 1, rest + 1);
 	if (!strcmp(rest[0], "confirm-loss"))

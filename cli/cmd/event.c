@@ -5,21 +5,21 @@
 
 #define ANSWER_MS 10000
 
-static int say(struct client *c, int count, char **rest, enum show_form form)
+static int say(struct client *c, int count, char **rest, enum output_format format)
 {
 	struct buffer arguments;
 	struct bytes body;
-	struct typed t;
-	int code = typed_read(&t, false, count, rest);
+	struct event_args t;
+	int code = event_args_read(&t, false, count, rest);
 
-	(void)form;
-	if (code != EXIT_GOOD)
+	(void)format;
+	if (code != EXIT_OK)
 		return code;
 	buffer_init(&arguments, FRAME_MAX);
-	typed_put(&t, &arguments);
-	code = client_call(c, CALL_NOTICE, id_none, buffer_bytes(&arguments), ANSWER_MS, &body);
+	event_args_encode(&t, &arguments);
+	code = client_call(c, RPC_USER_EVENT, id_none, buffer_bytes(&arguments), ANSWER_MS, &body);
 	buffer_fini(&arguments);
-	return code == EXIT_GOOD ? EXIT_GOOD : fail(code, "%s", c->why);
+	return code == EXIT_OK ? EXIT_OK : fail(code, "%s", c->error);
 }
 
 int event_command(int argc, char **argv)

@@ -21,7 +21,7 @@ static void add(char *list, size_t size, char between, const char *more)
 	snprintf(list + len, size - len, "%s", more);
 }
 
-static int read_flag(struct typed *t, int count, char **rest, int *i)
+static int read_flag(struct event_args *t, int count, char **rest, int *i)
 {
 	uint64_t us;
 	const char *v;
@@ -29,32 +29,32 @@ static int read_flag(struct typed *t, int count, char **rest, int *i)
 	if ((v = value_of("--on", count, rest, i))) {
 		if (!strchr(v, '=') || v[0] == '=' || strchr(v, ','))
 			return fail(EXIT_USAGE, "--on takes label=value, not `%s`", v);
-		add(t->on, sizeof(t->on), ',', v);
+		add(t->filter, sizeof(t->filter), ',', v);
 	} else if ((v = value_of("--timeout", count, rest, i))) {
 		if (text_to_duration(v, &us) != OK || us < 1000)
 			return fail(EXIT_USAGE, "--timeout takes a time like 30s, not `%s`", v);
-		t->is.wait_ms = us / 1000 > UINT32_MAX ? UINT32_MAX : (uint32_t)(us / 1000);
+		t->event.wait_ms = us / 1000 > UINT32_MAX ? UINT32_MAX : (uint32_t)(us / 1000);
 	} else {
 		return fail(EXIT_USAGE,
 			    "`witan query` does not know `%s`: a text that begins so stands behind "
 			    "a --",
 			    rest[*i]);
 	}
-	return EXIT_GOOD;
+	return EXIT_OK;
 }
 
-int typed_read(struct typed *t, bool query, int count, char **rest)
+int event_args_read(struct event_args *t, bool query, int count, char **rest)
 {
 	const char *name = "", *command = query ? "query" : "event";
 	bool flags = true;
 
-	*t = (struct typed){.is.wait_ms = query ? WAIT_MS : 0};
+	*t = (struct event_args){.event.wait_ms = query ? WAIT_MS : 0};
 	for (int i = 0; i < count; i++) {
 		if (flags && !strcmp(rest[i], "--")) {
 			flags = false;
 		} else if (flags && rest[i][0] == '-' && query) {
 			int code = read_flag(t, count, rest, &i);
-			if (code != EXIT_GOOD)
+			if (code != EXIT_OK)
 				return code;
 		} else if (flags && rest[i][0] == '-') {
 			return fail(EXIT_USAGE,
@@ -72,22 +72,22 @@ int typed_read(struct typed *t, bool query, int count, char **rest)
 	}
 	if (!name[0])
 		return fail(EXIT_USAGE, "no name: witan %s NAME [TEXT]", command);
-	t->is.name = bytes_str(name);
-	t->is.on = bytes_str(t->on);
-	t->is.text = bytes_str(t->text);
-	const char *wrong = notice_wrong(&t->is);
-	return wrong ? fail(EXIT_USAGE, "%s", wrong) : EXIT_GOOD;
+	t->event.name = bytes_str(name);
+	t->event.selector = bytes_str(t->filter);
+	t->event.payload = bytes_str(t->text);
+	const char *error = user_event_validate(&t->event);
+	return error ? fail(EXIT_USAGE, "%s", error) : EXIT_OK;
 }
 
-void typed_put(const struct typed *t, struct buffer *out)
+void event_args_encode(const struct event_args *t, struct buffer *out)
 {
 	struct pack p;
 
 	pack_init(&p, out);
 	pack_array(&p, 4);
-	pack_text(&p, t->is.name);
-	pack_text(&p, t->is.on);
-	pack_text(&p, t->is.text);
-	pack_u64(&p, t->is.wait_ms);
+	pack_text(&p, t->event.name);
+	pack_text(&p, t->event.selector);
+	pack_text(&p, t->event.payload);
+	pack_u64(&p, t->event.wait_ms);
 	must(pack_err(&p) == OK);
 }

@@ -4,16 +4,16 @@
 
 #include "core/proto/user_event.h"
 
-struct typed {
-	struct notice is;
-	char on[NOTICE_MAX + 2];
-	char text[NOTICE_MAX + 2];
+struct event_args {
+	struct user_event event;
+	char filter[USER_EVENT_SIZE_MAX + 2];
+	char text[USER_EVENT_SIZE_MAX + 2];
 };
 
 /* Of a query `--on` and `--timeout` are taken, too. The words behind the name are its text, a blank between two. 0, or the exit
  * code after the sentence. */
-int typed_read(struct typed *t, bool query, int count, char **rest);
-/* The arguments of a CALL_NOTICE, appended. */
-void typed_put(const struct typed *t, struct buffer *out);
+int event_args_read(struct event_args *t, bool query, int count, char **rest);
+/* The arguments of a RPC_USER_EVENT, appended. */
+void event_args_encode(const struct event_args *t, struct buffer *out);
 
 #endif

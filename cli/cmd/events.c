@@ -10,64 +10,65 @@
 #include "core/base/must.h"
 #include "core/base/pack.h"
 
-struct followed {
-	enum show_form form;
-	uint64_t last; /* number of the entry printed last */
-	struct buffer packed;
+struct event_cursor {
+	enum output_format format;
+	uint64_t last_number; /* number of the entry printed last */
+	struct buffer arguments;
 };
 
-static struct bytes after_last(void *self, bool anew)
+static struct bytes next_arguments(void *context, bool reconnected)
 {
-	struct followed *f = self;
+	struct event_cursor *cursor = context;
 	struct pack p;
 
-	if (anew)
-		f->last = 0; /* a node that was started again counts from 1 */
-	buffer_clear(&f->packed);
-	pack_init(&p, &f->packed);
+	if (reconnected)
+		cursor->last_number = 0; /* a node that was started again counts from 1 */
+	buffer_clear(&cursor->arguments);
+	pack_init(&p, &cursor->arguments);
 	pack_array(&p, 1);
-	pack_u64(&p, f->last);
+	pack_u64(&p, cursor->last_number);
 	must(pack_err(&p) == OK);
-	return buffer_bytes(&f->packed);
+	return buffer_bytes(&cursor->arguments);
 }
 
 /* Columns of one width in every answer: what comes next is not known yet. */
-static void print_line(const struct grid *g, uint32_t row, bool wide)
+static void print_line(const struct table *table, uint32_t row, bool wide)
 {
 	char text[256];
-	int owed = 0; /* blanks of the last column are never printed */
+	int padding = 0; /* blanks of the last column are never printed */
 
-	for (uint32_t i = 0; i < g->columns; i++) {
-		if (g->wide[i] && !wide)
+	for (uint32_t i = 0; i < table->column_count; i++) {
+		if (table->wide_only[i] && !wide)
 			continue;
-		int len = grid_cell_text(grid_cell(g, row, i), text, sizeof(text));
-		printf("%*s%s", owed, "", text);
-		owed = len < 9 ? 11 - len : 2;
+		int len = table_cell_text(table_cell(table, row, i), text, sizeof(text));
+		printf("%*s%s", padding, "", text);
+		padding = len < 9 ? 11 - len : 2;
 	}
 	putchar('\n');
 }
 
-static int take(void *self, struct bytes body)
+static int print_new_events(void *context, struct bytes body)
 {
-	struct followed *f = self;
-	struct grid g;
+	struct event_cursor *cursor = context;
+	struct table table;
 
-	if (grid_read(body, &g) != OK)
-		return show_unread();
-	if (g.rows > 0)
-		f->last = row_number(body, g.rows - 1, "number");
-	if (f->form == SHOW_TABLE || f->form == SHOW_WIDE)
-		for (uint32_t row = 0; row < g.rows; row++)
-			print_line(&g, row, f->form == SHOW_WIDE);
+	if (table_decode(body, &table) != OK)
+		return fail_bad_response();
+	if (table.row_count > 0)
+		cursor->last_number = row_number(body, table.row_count - 1, "number");
+	if (cursor->format == FORMAT_TABLE || cursor->format == FORMAT_WIDE)
+		for (uint32_t row = 0; row < table.row_count; row++)
+			print_line(&table, row, cursor->format == FORMAT_WIDE);
 	else
-		show_grid(&g, f->form == SHOW_JSON ? SHOW_JSONL : f->form, false);
-	grid_fini(&g);
-	return EXIT_GOOD;
+		render_table(&table, cursor->format == FORMAT_JSON ? FORMAT_JSONL : cursor->format,
+			     false);
+	table_fini(&table);
+	return EXIT_OK;
 }
 
-static int events(struct client *c, int count, char **rest, enum show_form form)
+static int events(struct client *c, int count, char **rest, enum output_format format)
 {
-	struct followed f = {.form = form};
+	struct event_cursor cursor = {.format = format};
 	struct bytes body;
 	bool follow = false;
 	int code;
@@ -77,12 +78,14 @@ static int events(struct client *c, int count, char **rest, enum show_form form)
 			return fail(EXIT_USAGE, "`witan events` takes -f, not `%s`", rest[i]);
 		follow = true;
 	}
-	buffer_init(&f.packed, 64);
+	buffer_init(&cursor.arguments, 64);
 	if (follow)
-		code = watch_with(c, CALL_EVENTS, &(struct watcher){&f, after_last, take});
-	else if ((code = client_question(c, CALL_EVENTS, after_last(&f, true), &body)) == EXIT_GOOD)
-		code = show_sheet(body, form, false);
-	buffer_fini(&f.packed);
+		code = watch_poll(c, RPC_EVENTS,
+				  &(struct watcher){&cursor, next_arguments, print_new_events});
+	else if ((code = client_call_or_fail(c, RPC_EVENTS, next_arguments(&cursor, true),
+					     &body)) == EXIT_OK)
+		code = render_listing(body, format, false);
+	buffer_fini(&cursor.arguments);
 	return code;
 }
 

@@ -16,24 +16,24 @@
 #include "core/base/must.h"
 #include "core/base/text.h"
 
-#define ASK_MS    10000
-#define TICK_MS   100
-#define LOOK_MS   2000 /* between two looks at the workers of what waits */
-#define WORDS_MAX 64u
+#define REQUEST_TIMEOUT_MS 10000
+#define TICK_MS            100
+#define PLAN_INTERVAL_MS   2000 /* between two looks at the workers of what waits */
+#define WORDS_MAX          64u
 
 struct exec {
 	struct client client;
-	struct submit what; /* its `on` is that of all: whom it is for */
-	struct buffer command, env, on;
-	struct buffer question; /* `what` as the arguments of PLAN */
-	enum show_form form;
-	struct errand *errand;
-	struct many *many;
-	uint32_t count;
-	uint64_t looked; /* request number; 0: none under way */
-	int64_t look_ms; /* when next */
+	struct submit_request submission; /* its `on` is that of all: whom it is for */
+	struct buffer command, env, constraints;
+	struct buffer plan_request; /* `what` as the arguments of PLAN */
+	enum output_format format;
+	struct exec_task *tasks;
+	struct exec_result *results;
+	uint32_t task_count;
+	uint64_t plan_request_id; /* request number; 0: none under way */
+	int64_t next_plan_ms;     /* when next */
 	bool cancelled;
-	bool unread; /* our stdout takes no more */
+	bool stdout_closed; /* our stdout takes no more */
 };
 
 /* --- what is wanted --- */
@@ -43,9 +43,9 @@ struct words {
 	uint32_t ons, envs;
 };
 
-static int read_flag(struct exec *x, struct words *w, int count, char **rest, int *i)
+static int read_flag(struct exec *exec, struct words *w, int count, char **rest, int *i)
 {
-	struct task *task = &x->what.task;
+	struct job_spec *task = &exec->submission.spec;
 	const char *v;
 
 	if ((v = value_of("--on", count, rest, i)) && w->ons < WORDS_MAX) {
@@ -62,298 +62,307 @@ static int read_flag(struct exec *x, struct words *w, int count, char **rest, in
 		return fail(EXIT_USAGE, "`witan exec` does not know `%s`: see `witan help exec`",
 			    rest[*i]);
 	}
-	return EXIT_GOOD;
+	return EXIT_OK;
 }
 
-static int read_words(struct exec *x, int count, char **rest)
+static int read_words(struct exec *exec, int count, char **rest)
 {
-	struct task *task = &x->what.task;
+	struct job_spec *task = &exec->submission.spec;
 	struct words w = {0};
-	int i = 0, code = EXIT_GOOD;
+	int i = 0, code = EXIT_OK;
 	bool command = false;
 
-	for (; code == EXIT_GOOD && i < count && rest[i][0] == '-'; i++) {
+	for (; code == EXIT_OK && i < count && rest[i][0] == '-'; i++) {
 		if (!strcmp(rest[i], "--")) {
 			i++;
 			command = true;
 			break;
 		}
-		code = read_flag(x, &w, count, rest, &i);
+		code = read_flag(exec, &w, count, rest, &i);
 	}
-	if (code != EXIT_GOOD)
+	if (code != EXIT_OK)
 		return code;
 	if (i >= count)
 		return fail(EXIT_USAGE, "no command: witan exec --on label=value -- COMMAND…");
 	if (!command) /* its flags would be taken for ours */
 		return fail(EXIT_USAGE, "a command stands behind a --: witan exec -- %s…", rest[i]);
-	if (texts_put((const char *const *)rest + i, (uint32_t)(count - i), &x->command) != OK ||
-	    texts_put(w.env, w.envs, &x->env) != OK || texts_put(w.on, w.ons, &x->on) != OK)
+	if (string_array_encode((const char *const *)rest + i, (uint32_t)(count - i),
+				&exec->command) != OK ||
+	    string_array_encode(w.env, w.envs, &exec->env) != OK ||
+	    string_array_encode(w.on, w.ons, &exec->constraints) != OK)
 		return fail(EXIT_USAGE, "the command is longer than %u KiB", JOB_TEXT_MAX >> 10);
-	task->command = buffer_bytes(&x->command);
-	task->env = buffer_bytes(&x->env);
-	task->on = w.ons ? buffer_bytes(&x->on) : (struct bytes){0};
+	task->command = buffer_bytes(&exec->command);
+	task->env = buffer_bytes(&exec->env);
+	task->constraints = w.ons ? buffer_bytes(&exec->constraints) : (struct bytes){0};
 	task->on_lost = ON_LOST_FAIL; /* once, and nowhere else */
 	task->priority = JOB_PRIORITY_MAX;
-	const char *wrong = task_check(task);
-	if (wrong)
-		return fail(EXIT_USAGE, "%s", wrong);
-	return submit_put(&x->what, &x->question) == OK
-		       ? EXIT_GOOD
+	const char *error = job_spec_validate(task);
+	if (error)
+		return fail(EXIT_USAGE, "%s", error);
+	return submit_request_encode(&exec->submission, &exec->plan_request) == OK
+		       ? EXIT_OK
 		       : fail(EXIT_USAGE, "the command is longer than %u KiB", JOB_TEXT_MAX >> 10);
 }
 
 /* --- for whom --- */
 
-static bool fits(const struct grid *g, uint32_t row)
+static bool fits(const struct table *table, uint32_t row)
 {
 	char text[8];
 
-	return !strcmp(grid_text(g, row, "FITS", text, sizeof(text)), "yes");
+	return !strcmp(table_text(table, row, "FITS", text, sizeof(text)), "yes");
 }
 
 /* Why nothing will begin there: its state; "": it may. */
-static const char *absence(const struct grid *g, uint32_t row, char *out, size_t size)
+static const char *absence(const struct table *table, uint32_t row, char *out, size_t size)
 {
-	if (!strcmp(grid_text(g, row, "STATE", out, size), "connected"))
+	if (!strcmp(table_text(table, row, "STATE", out, size), "connected"))
 		out[0] = '\0';
 	return out;
 }
 
-static void add_errand(struct exec *x, const struct grid *g, uint32_t row)
+static void add_task(struct exec *exec, const struct table *table, uint32_t row)
 {
-	struct many *many = &x->many[x->count];
-	struct errand *e = &x->errand[x->count++];
-	char id[ID_TEXT_LEN + 1], why[sizeof(many->why)];
+	struct exec_result *many = &exec->results[exec->task_count];
+	struct exec_task *task = &exec->tasks[exec->task_count++];
+	char id[ID_TEXT_LEN + 1], reason[sizeof(many->reason)];
 	struct id node = id_none;
 
-	grid_text(g, row, "WORKER", many->name, sizeof(many->name));
-	bool known = id_parse(grid_text(g, row, "ID", id, sizeof(id)), &node) == OK;
-	errand_init(e, many, node, &x->what, x->form != SHOW_TABLE);
+	table_text(table, row, "WORKER", many->name, sizeof(many->name));
+	bool known = id_parse(table_text(table, row, "ID", id, sizeof(id)), &node) == OK;
+	exec_task_init(task, many, node, &exec->submission, exec->format != FORMAT_TABLE);
 	if (!known)
-		errand_fail(e, "it has no id");
-	else if (absence(g, row, why, sizeof(why))[0])
-		errand_fail(e, why);
+		exec_task_fail(task, "it has no id");
+	else if (absence(table, row, reason, sizeof(reason))[0])
+		exec_task_fail(task, reason);
 }
 
-static int choose(struct exec *x)
+static int select_workers(struct exec *exec)
 {
 	char text[8];
 	struct bytes body;
-	struct grid g;
-	int code = client_call(&x->client, CALL_PLAN, id_none, buffer_bytes(&x->question), ASK_MS,
-			       &body);
+	struct table table;
+	int code = client_call(&exec->client, RPC_PLAN, id_none, buffer_bytes(&exec->plan_request),
+			       REQUEST_TIMEOUT_MS, &body);
 
-	if (code != EXIT_GOOD)
-		return fail(code, "%s", x->client.why);
-	if (grid_read(body, &g) != OK)
-		return show_unread();
-	if (g.rows && !grid_text(&g, 0, "FITS", text, sizeof(text))[0]) {
-		grid_fini(&g);
-		return fail(EXIT_OTHER, "the director is of an earlier version: it can not say who "
+	if (code != EXIT_OK)
+		return fail(code, "%s", exec->client.error);
+	if (table_decode(body, &table) != OK)
+		return fail_bad_response();
+	if (table.row_count && !table_text(&table, 0, "FITS", text, sizeof(text))[0]) {
+		table_fini(&table);
+		return fail(EXIT_ERROR, "the director is of an earlier version: it can not say who "
 					"matches");
 	}
-	if (g.rows >= JOBS_SHEET_MAX && fits(&g, g.rows - 1)) {
-		grid_fini(&g);
+	if (table.row_count >= JOB_LISTING_ROWS_MAX && fits(&table, table.row_count - 1)) {
+		table_fini(&table);
 		return fail(EXIT_USAGE,
 			    "more than %u workers match: say which with --on, some at a time",
-			    JOBS_SHEET_MAX - 1);
+			    JOB_LISTING_ROWS_MAX - 1);
 	}
-	x->errand = calloc(g.rows + 1, sizeof(*x->errand));
-	x->many = calloc(g.rows + 1, sizeof(*x->many));
-	must(x->errand && x->many);
-	for (uint32_t row = 0; row < g.rows; row++)
-		if (fits(&g, row))
-			add_errand(x, &g, row);
-	grid_fini(&g);
-	return x->count ? EXIT_GOOD
-			: fail(EXIT_NOBODY, "no worker matches: `witan plan` with the same --on "
-					    "says what each has");
+	exec->tasks = calloc(table.row_count + 1, sizeof(*exec->tasks));
+	exec->results = calloc(table.row_count + 1, sizeof(*exec->results));
+	must(exec->tasks && exec->results);
+	for (uint32_t row = 0; row < table.row_count; row++)
+		if (fits(&table, row))
+			add_task(exec, &table, row);
+	table_fini(&table);
+	return exec->task_count ? EXIT_OK
+				: fail(EXIT_UNAVAILABLE,
+				       "no worker matches: `witan plan` with the same --on "
+				       "says what each has");
 }
 
 /* --- what becomes of it --- */
 
-static bool waits(const struct errand *e)
+static bool is_queued(const struct exec_task *task)
 {
-	return !id_is_none(e->job) && e->number == 0 && !e->ended && !e->is->why[0];
+	return !id_is_none(task->job) && task->attempt == 0 && !task->job_ended &&
+	       !task->result->reason[0];
 }
 
 /* Its worker may have gone since; and who waits for a slot is told so. */
-static void look_at(struct errand *e, const struct grid *g)
+static void check_queued_task(struct exec_task *task, const struct table *table)
 {
-	char why[sizeof(e->is->why)];
-	uint32_t row = grid_find(g, "ID", id_text(e->node).s);
+	char reason[sizeof(task->result->reason)];
+	uint32_t row = table_find_row(table, "ID", id_text(task->node).s);
 
-	if (row == g->rows) {
-		errand_cancel(e, "gone");
-	} else if (absence(g, row, why, sizeof(why))[0]) {
-		errand_cancel(e, why);
-	} else if (!e->told) {
-		fprintf(stderr, "witan: %s: it waits: %s\n", e->is->name,
-			grid_text(g, row, "WHY", why, sizeof(why)));
-		e->told = true;
+	if (row == table->row_count) {
+		exec_task_cancel(task, "gone");
+	} else if (absence(table, row, reason, sizeof(reason))[0]) {
+		exec_task_cancel(task, reason);
+	} else if (!task->wait_reported) {
+		fprintf(stderr, "witan: %s: it waits: %s\n", task->result->name,
+			table_text(table, row, "WHY", reason, sizeof(reason)));
+		task->wait_reported = true;
 	}
 }
 
-static void take(struct exec *x, uint64_t request, const struct answer *a)
+static void handle_response(struct exec *exec, uint64_t request_id,
+			    const struct rpc_response *response)
 {
-	struct grid g;
+	struct table table;
 
-	for (uint32_t i = 0; i < x->count; i++)
-		if (errand_take(&x->errand[i], request, a))
+	for (uint32_t i = 0; i < exec->task_count; i++)
+		if (exec_task_handle_response(&exec->tasks[i], request_id, response))
 			return;
-	if (request != x->looked)
+	if (request_id != exec->plan_request_id)
 		return;
-	x->looked = 0;
-	if (a->code != EXIT_GOOD || grid_read(a->body, &g) != OK)
+	exec->plan_request_id = 0;
+	if (response->code != EXIT_OK || table_decode(response->body, &table) != OK)
 		return;
-	for (uint32_t i = 0; i < x->count; i++)
-		if (waits(&x->errand[i]))
-			look_at(&x->errand[i], &g);
-	grid_fini(&g);
+	for (uint32_t i = 0; i < exec->task_count; i++)
+		if (is_queued(&exec->tasks[i]))
+			check_queued_task(&exec->tasks[i], &table);
+	table_fini(&table);
 }
 
-static struct cell text_cell(struct bytes text)
+static struct listing_cell text_cell(struct bytes text)
 {
-	return (struct cell){.kind = CELL_TEXT, .text = text};
+	return (struct listing_cell){.kind = CELL_TEXT, .text = text};
 }
 
 /* No sheet: what a command writes may be any bytes. */
-static void show(struct exec *x, uint32_t first, uint32_t count)
+static void print_json_results(struct exec *exec, uint32_t first, uint32_t count)
 {
 	static const char *const names[] = {"NODE", "ID", "JOB", "CODE", "REASON", "OUT", "ERR"};
-	struct grid g = {.columns = sizeof(names) / sizeof(*names), .rows = count};
+	struct table table = {.column_count = sizeof(names) / sizeof(*names), .row_count = count};
 	struct id_text *ids = calloc(2 * (size_t)count + 1, sizeof(*ids));
 
-	g.cell = calloc((size_t)count * g.columns + 1, sizeof(*g.cell));
-	must(ids && g.cell);
-	for (uint32_t i = 0; i < g.columns; i++)
-		g.name[i] = bytes_str(names[i]);
+	table.cells = calloc((size_t)count * table.column_count + 1, sizeof(*table.cells));
+	must(ids && table.cells);
+	for (uint32_t i = 0; i < table.column_count; i++)
+		table.names[i] = bytes_str(names[i]);
 	for (uint32_t i = 0; i < count; i++) {
-		const struct errand *e = &x->errand[first + i];
-		struct cell *cell = &g.cell[(size_t)i * g.columns];
+		const struct exec_task *task = &exec->tasks[first + i];
+		struct listing_cell *cell = &table.cells[(size_t)i * table.column_count];
 		struct id_text *id = &ids[2 * (size_t)i];
 
-		id[0] = id_text(e->node);
-		id[1] = id_text(e->job);
-		cell[0] = text_cell(bytes_str(e->is->name));
+		id[0] = id_text(task->node);
+		id[1] = id_text(task->job);
+		cell[0] = text_cell(bytes_str(task->result->name));
 		cell[1] = text_cell(bytes_str(id[0].s));
-		if (!id_is_none(e->job))
+		if (!id_is_none(task->job))
 			cell[2] = text_cell(bytes_str(id[1].s));
-		cell[3] = (struct cell){.kind = CELL_U64, .number = (uint64_t)e->is->code};
-		cell[4] = text_cell(bytes_str(e->is->why));
-		cell[5] = text_cell(buffer_bytes(&e->text[STREAM_OUT]));
-		cell[6] = text_cell(buffer_bytes(&e->text[STREAM_ERR]));
+		cell[3] = (struct listing_cell){.kind = CELL_U64,
+						.number = (uint64_t)task->result->code};
+		cell[4] = text_cell(bytes_str(task->result->reason));
+		cell[5] = text_cell(buffer_bytes(&task->output[STREAM_OUT]));
+		cell[6] = text_cell(buffer_bytes(&task->output[STREAM_ERR]));
 	}
-	show_grid(&g, x->form, false);
+	render_table(&table, exec->format, false);
 	(void)fflush(stdout);
-	grid_fini(&g);
+	table_fini(&table);
 	free(ids);
 }
 
 /* Asks what there is to ask; false: all are over. */
-static bool ask(struct exec *x)
+static bool send_requests(struct exec *exec)
 {
-	bool any = false, look = false;
+	bool any_active = false, any_queued = false;
 
-	for (uint32_t i = 0; i < x->count; i++) {
-		errand_ask(&x->errand[i], &x->client);
-		any = any || !x->errand[i].over;
-		look = look || waits(&x->errand[i]);
+	for (uint32_t i = 0; i < exec->task_count; i++) {
+		exec_task_send(&exec->tasks[i], &exec->client);
+		any_active = any_active || !exec->tasks[i].done;
+		any_queued = any_queued || is_queued(&exec->tasks[i]);
 	}
-	if (!look) {
-		x->look_ms = steady_ms() + LOOK_MS;
-	} else if (!x->looked && steady_ms() >= x->look_ms) {
-		x->looked = client_ask(&x->client, CALL_PLAN, id_none, buffer_bytes(&x->question));
-		x->look_ms = steady_ms() + LOOK_MS;
+	if (!any_queued) {
+		exec->next_plan_ms = monotonic_ms() + PLAN_INTERVAL_MS;
+	} else if (!exec->plan_request_id && monotonic_ms() >= exec->next_plan_ms) {
+		exec->plan_request_id = client_send(&exec->client, RPC_PLAN, id_none,
+						    buffer_bytes(&exec->plan_request));
+		exec->next_plan_ms = monotonic_ms() + PLAN_INTERVAL_MS;
 	}
-	return any;
+	return any_active;
 }
 
-static void show_ended(struct exec *x)
+static void print_finished(struct exec *exec)
 {
-	for (uint32_t i = 0; i < x->count && x->form == SHOW_JSONL; i++)
-		if (x->errand[i].over && !x->errand[i].shown) {
-			x->errand[i].shown = true;
-			show(x, i, 1);
+	for (uint32_t i = 0; i < exec->task_count && exec->format == FORMAT_JSONL; i++)
+		if (exec->tasks[i].done && !exec->tasks[i].result_printed) {
+			exec->tasks[i].result_printed = true;
+			print_json_results(exec, i, 1);
 		}
 }
 
-static void cancel_all(struct exec *x, const char *why)
+static void cancel_all(struct exec *exec, const char *reason)
 {
-	for (uint32_t i = 0; i < x->count; i++)
-		if (!x->errand[i].over)
-			errand_cancel(&x->errand[i], why);
+	for (uint32_t i = 0; i < exec->task_count; i++)
+		if (!exec->tasks[i].done)
+			exec_task_cancel(&exec->tasks[i], reason);
 }
 
 /* Ctrl-C: false when they are left to themselves. */
-static bool cancel(struct exec *x)
+static bool handle_interrupt(struct exec *exec)
 {
-	if (x->cancelled || !ask_cancel("cancel the command where it has not ended?")) {
+	if (exec->cancelled || !prompt_cancel("cancel the command where it has not ended?")) {
 		fprintf(stderr, "\nwitan: what has begun runs on: witan jobs\n");
 		return false;
 	}
-	x->cancelled = true;
-	cancel_all(x, "cancelled");
+	exec->cancelled = true;
+	cancel_all(exec, "cancelled");
 	return true;
 }
 
-static bool reconnect(struct exec *x)
+static bool reconnect(struct exec *exec)
 {
-	x->looked = 0;
-	for (uint32_t i = 0; i < x->count; i++)
-		errand_forget(&x->errand[i]);
-	return client_again(&x->client, NODE_BACK_MS);
+	exec->plan_request_id = 0;
+	for (uint32_t i = 0; i < exec->task_count; i++)
+		exec_task_reset_requests(&exec->tasks[i]);
+	return client_reconnect(&exec->client, AGENT_RESTART_TIMEOUT_MS);
 }
 
-static int follow_all(struct exec *x)
+static int follow_tasks(struct exec *exec)
 {
-	volatile sig_atomic_t *interrupted = ask_interrupted();
+	volatile sig_atomic_t *interrupted = prompt_catch_interrupts();
 	uint32_t failed = 0;
 
-	for (show_ended(x); ask(x); show_ended(x)) {
-		struct answer a;
-		uint64_t request = 0;
+	for (print_finished(exec); send_requests(exec); print_finished(exec)) {
+		struct rpc_response response;
+		uint64_t request_id = 0;
 
-		if (client_answer(&x->client, TICK_MS, &request, &a))
-			take(x, request, &a);
-		else if (x->client.fd < 0 && !reconnect(x))
-			return fail(EXIT_NOBODY, "%s; what has begun runs on", x->client.why);
-		if (*interrupted && !cancel(x))
+		if (client_receive(&exec->client, TICK_MS, &request_id, &response))
+			handle_response(exec, request_id, &response);
+		else if (exec->client.fd < 0 && !reconnect(exec))
+			return fail(EXIT_UNAVAILABLE, "%s; what has begun runs on",
+				    exec->client.error);
+		if (*interrupted && !handle_interrupt(exec))
 			return EXIT_INTERRUPTED;
-		if (ferror(stdout) && !x->unread) {
-			x->unread = true;
-			cancel_all(x, "its output can not be written any more");
+		if (ferror(stdout) && !exec->stdout_closed) {
+			exec->stdout_closed = true;
+			cancel_all(exec, "its output can not be written any more");
 		}
 	}
-	for (uint32_t i = 0; i < x->count; i++)
-		failed += x->many[i].code != 0;
-	if (x->form == SHOW_JSON)
-		show(x, 0, x->count);
-	else if (x->form == SHOW_TABLE)
-		many_sum(x->many, x->count, stderr);
-	return x->cancelled ? EXIT_INTERRUPTED : failed ? EXIT_OTHER : EXIT_GOOD;
+	for (uint32_t i = 0; i < exec->task_count; i++)
+		failed += exec->results[i].code != 0;
+	if (exec->format == FORMAT_JSON)
+		print_json_results(exec, 0, exec->task_count);
+	else if (exec->format == FORMAT_TABLE)
+		exec_output_summary(exec->results, exec->task_count, stderr);
+	return exec->cancelled ? EXIT_INTERRUPTED : failed ? EXIT_ERROR : EXIT_OK;
 }
 
-static int run(struct exec *x, const struct config *config)
+static int run(struct exec *exec, const struct config *config)
 {
-	int code = client_open(&x->client, config);
+	int code = client_open(&exec->client, config);
 
-	if (code != EXIT_GOOD)
-		return fail(code, "%s", x->client.why);
-	code = choose(x);
-	if (code == EXIT_GOOD)
-		code = follow_all(x);
-	for (uint32_t i = 0; i < x->count; i++)
-		errand_fini(&x->errand[i]);
-	free(x->errand);
-	free(x->many);
+	if (code != EXIT_OK)
+		return fail(code, "%s", exec->client.error);
+	code = select_workers(exec);
+	if (code == EXIT_OK)
+		code = follow_tasks(exec);
+	for (uint32_t i = 0; i < exec->task_count; i++)
+		exec_task_fini(&exec->tasks[i]);
+	free(exec->tasks);
+	free(exec->results);
 	return code;
 }
 
 int exec_command(int argc, char **argv)
 {
-	struct exec x = {.client.fd = -1};
-	struct buffer *const texts[] = {&x.command, &x.env, &x.on, &x.question};
+	struct exec exec = {.client.fd = -1};
+	struct buffer *const texts[] = {&exec.command, &exec.env, &exec.constraints,
+					&exec.plan_request};
 	struct config config;
 	char **rest = NULL;
 	int count = 0;
@@ -361,17 +370,17 @@ int exec_command(int argc, char **argv)
 
 	for (size_t i = 0; i < sizeof(texts) / sizeof(*texts); i++)
 		buffer_init(texts[i], FRAME_MAX);
-	if (code == EXIT_GOOD)
-		code = show_flag(&count, rest, &x.form);
-	if (code == EXIT_GOOD && (x.form == SHOW_WIDE || x.form == SHOW_NAME))
+	if (code == EXIT_OK)
+		code = show_flag(&count, rest, &exec.format);
+	if (code == EXIT_OK && (exec.format == FORMAT_WIDE || exec.format == FORMAT_NAME))
 		code = fail(EXIT_USAGE, "`witan exec` takes -o json or jsonl");
-	if (code == EXIT_GOOD)
-		code = read_words(&x, count, rest);
-	if (code == EXIT_GOOD)
-		code = run(&x, &config);
+	if (code == EXIT_OK)
+		code = read_words(&exec, count, rest);
+	if (code == EXIT_OK)
+		code = run(&exec, &config);
 	for (size_t i = 0; i < sizeof(texts) / sizeof(*texts); i++)
 		buffer_fini(texts[i]);
-	client_close(&x.client);
+	client_close(&exec.client);
 	free(rest);
 	return code;
 }

@@ -19,7 +19,7 @@
 
 #define DIRECTOR_WAIT_MS 20000
 
-static void name_cluster(char out[CLUSTER_ID_MAX_LEN + 1])
+static void generate_cluster_name(char out[CLUSTER_ID_MAX_LEN + 1])
 {
 	char host[NAME_MAX_LEN + 1] = "";
 
@@ -44,82 +44,83 @@ static int read_words(int count, char **rest, const char **cluster, bool *start)
 				    "`witan init` takes --cluster NAME and --no-start, not `%s`",
 				    rest[i]);
 	}
-	if (*cluster && !keyring_names_cluster(*cluster))
+	if (*cluster && !keyring_is_valid_cluster_id(*cluster))
 		return fail(EXIT_USAGE,
 			    "a cluster's name has 1 to %u bytes, no `/`, and no `.` in front",
 			    CLUSTER_ID_MAX_LEN);
-	return EXIT_GOOD;
+	return EXIT_OK;
 }
 
-static void make_ring(const char *cluster, struct keyring *ring)
+static void generate_keyring(const char *cluster, struct keyring *keyring)
 {
-	char named[CLUSTER_ID_MAX_LEN + 1];
+	char generated[CLUSTER_ID_MAX_LEN + 1];
 	uint8_t secret[32];
 
-	name_cluster(named);
+	generate_cluster_name(generated);
 	randombytes_buf(secret, sizeof(secret));
-	enum err err = keyring_make(ring, cluster ? cluster : named, secret);
+	enum err err = keyring_init(keyring, cluster ? cluster : generated, secret);
 	must(err == OK);
 	sodium_memzero(secret, sizeof(secret));
 }
 
 /* Twice is harmless: what stands is left as it is. */
-static int found_cluster(const struct config *c, const struct place *place, const char *cluster,
-			 struct keyring *ring)
+static int create_cluster(const struct config *config, const struct install *install,
+			  const char *cluster, struct keyring *keyring)
 {
-	if (!file_exists(place->ring)) {
-		make_ring(cluster, ring);
-		return place_make(place, ring, true);
+	if (!file_exists(install->keyring_path)) {
+		generate_keyring(cluster, keyring);
+		return install_create_files(install, keyring, true);
 	}
-	int code = keys_find_ring(c, place->data, ring);
-	if (code != EXIT_GOOD)
+	int code = key_files_load_keyring_or_report(config, install->data_dir, keyring);
+	if (code != EXIT_OK)
 		return code;
-	if (!file_exists(place->founder))
+	if (!file_exists(install->founder_path))
 		return fail(EXIT_CONFIG,
 			    "this machine belongs to cluster \"%s\" already, which was made "
 			    "elsewhere",
-			    ring->cluster);
-	if (cluster && strcmp(cluster, ring->cluster) != 0)
+			    keyring->cluster);
+	if (cluster && strcmp(cluster, keyring->cluster) != 0)
 		return fail(EXIT_CONFIG, "this machine has made cluster \"%s\" already",
-			    ring->cluster);
-	return place_make(place, ring, true);
+			    keyring->cluster);
+	return install_create_files(install, keyring, true);
 }
 
-static bool has_director(void *with, struct bytes status)
+static bool has_director(void *context, struct bytes status)
 {
 	char name[NAME_MAX_LEN + 1];
 
-	(void)with;
+	(void)context;
 	return row_text(status, 0, "director", name, sizeof(name)) && name[0];
 }
 
-static int tell(const struct config *c, const struct place *place, const struct keyring *ring,
-		bool started)
+static int print_result(const struct config *config, const struct install *install,
+			const struct keyring *keyring, bool started)
 {
 	char invite[INVITE_TEXT_MAX], name[NAME_MAX_LEN + 1] = "";
 	struct buffer status;
 	struct addr addr;
-	int code = place_invite(c, ring, invite);
+	int code = install_format_invite(config, keyring, invite);
 
 	buffer_init(&status, FRAME_MAX);
-	if (code == EXIT_GOOD && started && place->systemd) {
-		code = place_await(c, has_director, NULL, DIRECTOR_WAIT_MS, &status);
+	if (code == EXIT_OK && started && install->has_systemd) {
+		code = install_wait_for_status(config, has_director, NULL, DIRECTOR_WAIT_MS,
+					       &status);
 		if (code == EXIT_TIMEOUT)
 			fail(code,
 			     "cluster \"%s\" is up, but has no director yet: journalctl -u "
 			     "scheduler",
-			     ring->cluster);
-		if (code == EXIT_GOOD &&
+			     keyring->cluster);
+		if (code == EXIT_OK &&
 		    row_text(buffer_bytes(&status), 0, "director", name, sizeof(name)) &&
-		    (code = address_choose(c, &addr)) == EXIT_GOOD)
+		    (code = address_select_or_report(config, &addr)) == EXIT_OK)
 			printf("cluster \"%s\" is up, director %s (%s). More machines:  sudo witan "
 			       "join %s\n",
-			       ring->cluster, name, addr_ip_text(addr).s, invite);
-	} else if (code == EXIT_GOOD) {
+			       keyring->cluster, name, addr_ip_text(addr).s, invite);
+	} else if (code == EXIT_OK) {
 		printf("cluster \"%s\" is made. More machines:  sudo witan join %s\n",
-		       ring->cluster, invite);
+		       keyring->cluster, invite);
 	}
-	if (code == EXIT_GOOD && isatty(STDOUT_FILENO))
+	if (code == EXIT_OK && isatty(STDOUT_FILENO))
 		fputs("The invite is a secret: who has it can join.\n", stderr);
 	buffer_fini(&status);
 	sodium_memzero(invite, sizeof(invite));
@@ -128,53 +129,53 @@ static int tell(const struct config *c, const struct place *place, const struct 
 
 int init_command(int argc, char **argv)
 {
-	static struct config c;
-	struct place place;
-	struct keyring ring = {0};
+	static struct config config;
+	struct install install;
+	struct keyring keyring = {0};
 	const char *cluster = NULL;
 	char **rest = NULL;
 	int count = 0;
 	bool start = true, changed = false;
-	int code = settings_to_write(&c, "scheduler", argc, argv, &rest, &count);
+	int code = settings_to_write(&config, "scheduler", argc, argv, &rest, &count);
 
-	if (code == EXIT_GOOD)
+	if (code == EXIT_OK)
 		code = read_words(count, rest, &cluster, &start);
-	if (code == EXIT_GOOD)
-		code = place_find(&place, &c, "scheduler");
-	if (code == EXIT_GOOD)
-		code = found_cluster(&c, &place, cluster, &ring);
-	if (code == EXIT_GOOD)
-		code = place_configure(&place, &c, "scheduler", NULL, &changed);
-	if (code == EXIT_GOOD && start)
-		code = place_start(&place, &c, "scheduler", changed);
-	if (code == EXIT_GOOD)
-		code = tell(&c, &place, &ring, start);
-	keyring_wipe(&ring);
+	if (code == EXIT_OK)
+		code = install_locate(&install, &config, "scheduler");
+	if (code == EXIT_OK)
+		code = create_cluster(&config, &install, cluster, &keyring);
+	if (code == EXIT_OK)
+		code = install_configure(&install, &config, "scheduler", NULL, &changed);
+	if (code == EXIT_OK && start)
+		code = install_start(&install, &config, "scheduler", changed);
+	if (code == EXIT_OK)
+		code = print_result(&config, &install, &keyring, start);
+	keyring_wipe(&keyring);
 	free(rest);
 	return code;
 }
 
 int invite_command(int argc, char **argv)
 {
-	static struct config c;
-	struct place place;
-	struct keyring ring = {0};
+	static struct config config;
+	struct install install;
+	struct keyring keyring = {0};
 	char invite[INVITE_TEXT_MAX];
 	char **rest = NULL;
 	int count = 0;
-	int code = settings(&c, NULL, argc, argv, &rest, &count);
+	int code = settings_load(&config, NULL, argc, argv, &rest, &count);
 
-	if (code == EXIT_GOOD && count > 0)
+	if (code == EXIT_OK && count > 0)
 		code = fail(EXIT_USAGE, "`witan invite` takes no `%s`", rest[0]);
-	if (code == EXIT_GOOD)
-		code = place_find(&place, &c, NULL);
-	if (code == EXIT_GOOD)
-		code = keys_find_ring(&c, place.data, &ring);
-	if (code == EXIT_GOOD)
-		code = place_invite(&c, &ring, invite);
-	if (code == EXIT_GOOD)
+	if (code == EXIT_OK)
+		code = install_locate(&install, &config, NULL);
+	if (code == EXIT_OK)
+		code = key_files_load_keyring_or_report(&config, install.data_dir, &keyring);
+	if (code == EXIT_OK)
+		code = install_format_invite(&config, &keyring, invite);
+	if (code == EXIT_OK)
 		puts(invite);
-	keyring_wipe(&ring);
+	keyring_wipe(&keyring);
 	free(rest);
 	return code;
 }

@@ -22,26 +22,27 @@
 #include "core/proto/invite.h"
 #include "core/proto/node_info.h"
 
-#define REACH_MS       5000  /* to connect and shake hands with one address */
-#define HEAR_MS        20000 /* a settled node's beacons are up to 15 s apart */
-#define MEMBER_MS      20000 /* from the start to a member that both sides count */
-#define ADDRESSES_MAX  8u
-#define SCHEDULERS_FEW 3u /* fewer do not survive the loss of one: new machines become schedulers */
+#define CONNECT_TIMEOUT_MS 5000  /* to connect and shake hands with one address */
+#define BEACON_TIMEOUT_MS  20000 /* a settled node's beacons are up to 15 s apart */
+#define JOIN_TIMEOUT_MS    20000 /* from the start to a member that both sides count */
+#define ADDRESSES_MAX      8u
+#define SCHEDULERS_WANTED                                                                          \
+	3u /* fewer do not survive the loss of one: new machines become schedulers */
 
-struct joining {
+struct join {
 	struct config *config;
 	struct invite invite;
-	struct place place;
-	struct addr contact;  /* with the port where its calls are answered, P */
-	bool contact_directs; /* it is a scheduler: has the schedulers' ports, too */
+	struct install install;
+	struct addr contact;       /* with the port where its calls are answered, P */
+	bool contact_is_scheduler; /* it is a scheduler: has the schedulers' ports, too */
 	uint64_t schedulers;
 	const char *role;
-	bool again; /* this machine has the ring already */
+	bool has_keyring; /* this machine has the ring already */
 };
 
 /* --- the invite --- */
 
-static int read_words(struct joining *j, int count, char **rest, bool *start)
+static int read_words(struct join *join, int count, char **rest, bool *start)
 {
 	const char *text = NULL;
 
@@ -58,326 +59,339 @@ static int read_words(struct joining *j, int count, char **rest, bool *start)
 	}
 	if (!text)
 		return fail(EXIT_USAGE, "witan join INVITE: `witan invite` on a member prints one");
-	enum err err = invite_parse(text, &j->invite);
+	enum err err = invite_parse(text, &join->invite);
 	if (err == ERR_VERSION)
 		return fail(EXIT_USAGE, "the invite is of a newer witan than this one");
 	if (err)
 		return fail(EXIT_USAGE,
 			    "that is no invite, or it is mistyped: it begins with wi1-, and `witan "
 			    "invite` on a member prints it");
-	return EXIT_GOOD;
+	return EXIT_OK;
 }
 
 /* A machine is in one cluster. The same one again changes nothing. */
-static int look_at_ring(struct joining *j)
+static int check_existing_keyring(struct join *join)
 {
-	struct keyring ring = {0};
-	int code = place_find(&j->place, j->config, NULL);
+	struct keyring keyring = {0};
+	int code = install_locate(&join->install, join->config, NULL);
 
-	j->again = code == EXIT_GOOD && file_exists(j->place.ring);
-	if (code != EXIT_GOOD || !j->again)
+	join->has_keyring = code == EXIT_OK && file_exists(join->install.keyring_path);
+	if (code != EXIT_OK || !join->has_keyring)
 		return code;
-	code = keys_find_ring(j->config, j->place.data, &ring);
-	if (code == EXIT_GOOD && strcmp(ring.cluster, j->invite.ring.cluster) != 0)
+	code = key_files_load_keyring_or_report(join->config, join->install.data_dir, &keyring);
+	if (code == EXIT_OK && strcmp(keyring.cluster, join->invite.ring.cluster) != 0)
 		code = fail(EXIT_CONFIG,
 			    "this machine belongs to cluster \"%s\", the invite is of \"%s\"; to "
 			    "move it, stop the node and remove %s and %s first",
-			    ring.cluster, j->invite.ring.cluster, j->place.ring, j->place.data);
-	else if (code == EXIT_GOOD && !keyring_find(&ring, j->invite.ring.key[0].id))
+			    keyring.cluster, join->invite.ring.cluster, join->install.keyring_path,
+			    join->install.data_dir);
+	else if (code == EXIT_OK && !keyring_find(&keyring, join->invite.ring.keys[0].id))
 		code = fail(EXIT_CONFIG,
 			    "this machine belongs to a cluster \"%s\", but the invite has another "
 			    "key: it is of another cluster of that name, or older than the last "
 			    "change of keys",
-			    ring.cluster);
-	keyring_wipe(&ring);
+			    keyring.cluster);
+	keyring_wipe(&keyring);
 	return code;
 }
 
 /* --- somebody to ask --- */
 
 /* The sentence for one address that did not do, with what to look at. */
-static int unreachable(const struct joining *j, const char *what, struct addr at, enum reach reach)
+static int fail_unreachable(const struct join *join, const char *host, struct addr addr,
+			    enum connect_result result)
 {
-	struct reach_text text;
+	struct connect_hint hint;
 
-	must(reach != REACH_GOOD);
-	if (reach == REACH_NAME)
-		return fail(EXIT_NOBODY, "%s: no such host", what);
-	if (reach == REACH_SHUT)
-		return fail(EXIT_NOBODY,
+	must(result != CONNECT_OK);
+	if (result == CONNECT_UNKNOWN_HOST)
+		return fail(EXIT_UNAVAILABLE, "%s: no such host", host);
+	if (result == CONNECT_HANDSHAKE_REJECTED)
+		return fail(EXIT_UNAVAILABLE,
 			    "%s listens, but does not know the invite's key: it is no node of "
 			    "cluster \"%s\", or the key was changed since: take a new invite",
-			    addr_text(at).s, j->invite.ring.cluster);
-	text = reach_explain(reach, at);
-	return fail(EXIT_NOBODY, "%s %s. %s", addr_text(at).s, text.what, text.fix);
+			    addr_text(addr).s, join->invite.ring.cluster);
+	hint = hint_for_connect_error(result, addr);
+	return fail(EXIT_UNAVAILABLE, "%s %s. %s", addr_text(addr).s, hint.problem, hint.fix);
 }
 
 /* What its STATUS says: who it is, and how many schedulers there are. */
-static int learn(struct joining *j, struct remote *r)
+static int read_contact_status(struct join *join, struct remote *remote)
 {
 	char text[ADDR_TEXT_LEN];
 	struct buffer body;
 	int code;
 
 	buffer_init(&body, FRAME_MAX);
-	code = remote_call(r, CALL_STATUS, id_none, (struct bytes){0}, REACH_MS, &body);
-	if (code != EXIT_GOOD) {
-		fail(code, "%s was asked, but: %s", addr_text(r->addr).s, r->why);
+	code = remote_call(remote, RPC_STATUS, id_none, (struct bytes){0}, CONNECT_TIMEOUT_MS,
+			   &body);
+	if (code != EXIT_OK) {
+		fail(code, "%s was asked, but: %s", addr_text(remote->addr).s, remote->error);
 	} else {
-		struct bytes sheet = buffer_bytes(&body);
+		struct bytes listing = buffer_bytes(&body);
 		/* It may have been reached at a port of a view; calls and seeds want P. */
-		j->contact = r->addr;
-		if (row_text(sheet, 0, "address", text, sizeof(text)) &&
-		    addr_parse(text, r->addr.port, &r->addr) == OK)
-			j->contact.port = r->addr.port;
-		j->contact_directs = row_text(sheet, 0, "role", text, sizeof(text)) &&
-				     !strcmp(text, "scheduler");
-		j->schedulers = row_number(sheet, 0, "schedulers");
+		join->contact = remote->addr;
+		if (row_text(listing, 0, "address", text, sizeof(text)) &&
+		    addr_parse(text, remote->addr.port, &remote->addr) == OK)
+			join->contact.port = remote->addr.port;
+		join->contact_is_scheduler = row_text(listing, 0, "role", text, sizeof(text)) &&
+					     !strcmp(text, "scheduler");
+		join->schedulers = row_number(listing, 0, "schedulers");
 	}
 	buffer_fini(&body);
 	return code;
 }
 
-static int ask_addresses(struct joining *j, const char *what, const struct addr *at, uint32_t count)
+static int try_addresses(struct join *join, const char *host, const struct addr *addrs,
+			 uint32_t count)
 {
-	enum reach reach = REACH_NAME;
-	struct remote r;
+	enum connect_result result = CONNECT_UNKNOWN_HOST;
+	struct remote remote;
 
 	for (uint32_t i = 0; i < count; i++) {
-		reach = remote_open(&r, &j->invite.ring, (struct addr){0}, at[i], REACH_MS);
-		if (reach != REACH_GOOD)
+		result = remote_open(&remote, &join->invite.ring, (struct addr){0}, addrs[i],
+				     CONNECT_TIMEOUT_MS);
+		if (result != CONNECT_OK)
 			continue;
-		int code = learn(j, &r);
-		remote_close(&r);
+		int code = read_contact_status(join, &remote);
+		remote_close(&remote);
 		return code;
 	}
-	return unreachable(j, what, count ? at[count - 1] : (struct addr){0}, reach);
+	return fail_unreachable(join, host, count ? addrs[count - 1] : (struct addr){0}, result);
 }
 
-static int find_contact(struct joining *j)
+static int find_contact(struct join *join)
 {
-	struct addr at[ADDRESSES_MAX], ours;
+	struct addr addrs[ADDRESSES_MAX], own_addr;
 	int code;
 
-	if (j->invite.address[0]) {
-		uint32_t count = remote_resolve(j->invite.address, 8081, at, ADDRESSES_MAX);
-		return ask_addresses(j, j->invite.address, at, count);
+	if (join->invite.address[0]) {
+		uint32_t count = remote_resolve(join->invite.address, 8081, addrs, ADDRESSES_MAX);
+		return try_addresses(join, join->invite.address, addrs, count);
 	}
-	code = address_choose(j->config, &ours);
-	if (code != EXIT_GOOD)
+	code = address_select_or_report(join->config, &own_addr);
+	if (code != EXIT_OK)
 		return code;
 	fprintf(stderr, "listening for the cluster…\n");
-	code = hear_cluster(j->config, &j->invite.ring, ours, HEAR_MS, &at[0]);
-	return code == EXIT_GOOD ? ask_addresses(j, "its beacon", at, 1) : code;
+	code = lan_discovery_find_node(join->config, &join->invite.ring, own_addr,
+				       BEACON_TIMEOUT_MS, &addrs[0]);
+	return code == EXIT_OK ? try_addresses(join, "its beacon", addrs, 1) : code;
 }
 
 /* --- this machine --- */
 
-static const char *choose_role(const struct joining *j)
+static const char *choose_role(const struct join *join)
 {
-	bool asked = j->config->origin[SETTING_role] == ORIGIN_FLAG;
+	bool from_flag = join->config->origin[SETTING_role] == ORIGIN_FLAG;
 
-	if (asked || (j->again && j->config->origin[SETTING_role] == ORIGIN_FILE))
-		return j->config->role & ROLE_SCHEDULER ? "scheduler" : "worker";
-	return j->schedulers < SCHEDULERS_FEW ? "scheduler" : "worker";
+	if (from_flag || (join->has_keyring && join->config->origin[SETTING_role] == ORIGIN_FILE))
+		return join->config->role & ROLE_SCHEDULER ? "scheduler" : "worker";
+	return join->schedulers < SCHEDULERS_WANTED ? "scheduler" : "worker";
 }
 
-static int settle(struct joining *j, bool start)
+static int install_node(struct join *join, bool start)
 {
-	const char *seeds = j->invite.address[0] ? j->invite.address : NULL;
-	char why[CONFIG_WHY_MAX];
+	const char *seeds = join->invite.address[0] ? join->invite.address : NULL;
+	char error[CONFIG_ERROR_MAX];
 	bool changed = false;
 
-	j->role = choose_role(j);
-	if (config_set(j->config, "role", j->role, ORIGIN_FLAG, why) != OK)
-		return fail(EXIT_CONFIG, "%s", why);
-	int code = place_find(&j->place, j->config, j->role);
-	if (code == EXIT_GOOD)
-		code = place_make(&j->place, &j->invite.ring, false);
+	join->role = choose_role(join);
+	if (config_set(join->config, "role", join->role, ORIGIN_FLAG, error) != OK)
+		return fail(EXIT_CONFIG, "%s", error);
+	int code = install_locate(&join->install, join->config, join->role);
+	if (code == EXIT_OK)
+		code = install_create_files(&join->install, &join->invite.ring, false);
 	/* On the machine that the invite names, the seed would be itself. */
-	if (code == EXIT_GOOD && file_exists(j->place.founder))
+	if (code == EXIT_OK && file_exists(join->install.founder_path))
 		seeds = NULL;
-	if (code == EXIT_GOOD)
-		code = place_configure(&j->place, j->config, j->role, seeds, &changed);
-	if (code == EXIT_GOOD && start)
-		code = place_start(&j->place, j->config, j->role, changed);
+	if (code == EXIT_OK)
+		code = install_configure(&join->install, join->config, join->role, seeds, &changed);
+	if (code == EXIT_OK && start)
+		code = install_start(&join->install, join->config, join->role, changed);
 	return code;
 }
 
 /* --- the proof --- */
 
-struct proof {
-	const struct joining *joining;
+struct join_progress {
+	const struct join *join;
 	uint64_t members;
 	uint64_t schedulers;
-	char survives[128]; /* as the store says it */
+	char tolerance[128]; /* as the store says it */
 };
 
-static int ask_local(const struct config *c, enum call_verb verb, struct buffer *body)
+static int call_local(const struct config *config, enum rpc_method method, struct buffer *body)
 {
 	static const uint8_t none[] = {0x90}; /* an empty array */
 	struct client client;
-	struct bytes answer = {0};
-	int code = client_open(&client, c);
+	struct bytes response = {0};
+	int code = client_open(&client, config);
 
-	if (code == EXIT_GOOD)
-		code = client_call(&client, verb, id_none, bytes_of(none, 1), REACH_MS, &answer);
-	if (code == EXIT_GOOD && buffer_add(body, answer) != OK)
-		code = EXIT_OTHER;
+	if (code == EXIT_OK)
+		code = client_call(&client, method, id_none, bytes_of(none, 1), CONNECT_TIMEOUT_MS,
+				   &response);
+	if (code == EXIT_OK && buffer_append(body, response) != OK)
+		code = EXIT_ERROR;
 	client_close(&client);
 	return code;
 }
 
 /* How many members the contact counts: it counts us when the number is ours. */
-static uint64_t members_there(const struct joining *j)
+static uint64_t contact_member_count(const struct join *join)
 {
-	struct remote r;
+	struct remote remote;
 	struct buffer body;
 	uint64_t members = 0;
 
 	buffer_init(&body, FRAME_MAX);
-	if (remote_open(&r, &j->invite.ring, (struct addr){0}, j->contact, REACH_MS) ==
-	    REACH_GOOD) {
-		if (remote_call(&r, CALL_STATUS, id_none, (struct bytes){0}, REACH_MS, &body) ==
-		    EXIT_GOOD)
+	if (remote_open(&remote, &join->invite.ring, (struct addr){0}, join->contact,
+			CONNECT_TIMEOUT_MS) == CONNECT_OK) {
+		if (remote_call(&remote, RPC_STATUS, id_none, (struct bytes){0}, CONNECT_TIMEOUT_MS,
+				&body) == EXIT_OK)
 			members = row_number(buffer_bytes(&body), 0, "members");
-		remote_close(&r);
+		remote_close(&remote);
 	}
 	buffer_fini(&body);
 	return members;
 }
 
-static bool proved(void *with, struct bytes status)
+static bool is_joined(void *context, struct bytes status)
 {
-	struct proof *p = with;
-	const struct joining *j = p->joining;
+	struct join_progress *progress = context;
+	const struct join *join = progress->join;
 	struct buffer body;
 
-	p->members = row_number(status, 0, "members");
-	p->schedulers = row_number(status, 0, "schedulers");
-	if (p->members < 2 || p->members != members_there(j))
+	progress->members = row_number(status, 0, "members");
+	progress->schedulers = row_number(status, 0, "schedulers");
+	if (progress->members < 2 || progress->members != contact_member_count(join))
 		return false;
 	buffer_init(&body, FRAME_MAX);
-	p->survives[0] = '\0';
-	if (ask_local(j->config, CALL_DIRECTOR, &body) == EXIT_GOOD)
-		(void)row_text(buffer_bytes(&body), 0, "SURVIVES", p->survives,
-			       sizeof(p->survives));
+	progress->tolerance[0] = '\0';
+	if (call_local(join->config, RPC_DIRECTOR_STATUS, &body) == EXIT_OK)
+		(void)row_text(buffer_bytes(&body), 0, "SURVIVES", progress->tolerance,
+			       sizeof(progress->tolerance));
 	buffer_fini(&body);
 	/* A third scheduler becomes a voter a moment after it has joined. */
-	return p->schedulers < SCHEDULERS_FEW || !strncmp(p->survives, "tolerates ", 10);
+	return progress->schedulers < SCHEDULERS_WANTED ||
+	       !strncmp(progress->tolerance, "tolerates ", 10);
 }
 
 /* `9081 udp tcp ok`, or the sentence that says what blocks it. */
-static int check_view(const struct joining *j, const struct ways_end *end, struct remote *r,
-		      struct id contact, enum view view)
+static int check_view(const struct join *join, const struct port_check_local *local,
+		      struct remote *remote, struct id contact, enum view view)
 {
-	struct ways w = ways_try(end, r, contact, j->contact, view);
-	struct reach_text text;
+	struct port_check check = port_check_run(local, remote, contact, join->contact, view);
+	struct connect_hint hint;
 
-	if (ways_fault(&w, 0, &text)) {
-		printf(", %u blocked\n", w.there.port);
+	if (port_check_failure(&check, 0, &hint)) {
+		printf(", %u blocked\n", check.peer_addr.port);
 		fflush(stdout);
-		return fail(EXIT_NOBODY, "%s %s. %s", addr_text(w.there).s, text.what, text.fix);
+		return fail(EXIT_UNAVAILABLE, "%s %s. %s", addr_text(check.peer_addr).s,
+			    hint.problem, hint.fix);
 	}
-	printf(", %u %stcp ok", w.there.port, w.known ? "udp " : "");
-	return EXIT_GOOD;
+	printf(", %u %stcp ok", check.peer_addr.port, check.udp_checked ? "udp " : "");
+	return EXIT_OK;
 }
 
 /* What a member needs of its contact, port by port. */
-static int check_ports(const struct joining *j, struct ways_end *end)
+static int check_ports(const struct join *join, struct port_check_local *local)
 {
-	bool both = j->contact_directs && !strcmp(j->role, "scheduler");
+	bool both_schedulers = join->contact_is_scheduler && !strcmp(join->role, "scheduler");
 	struct buffer status;
-	struct remote r;
+	struct remote remote;
 	int code;
 
-	enum reach reach = remote_open(&r, end->ring, end->addr, j->contact, REACH_MS);
-	if (reach != REACH_GOOD)
-		return unreachable(j, "", j->contact, reach);
-	printf("checked both ways: %u tcp ok", j->contact.port);
+	enum connect_result result =
+		remote_open(&remote, local->ring, local->addr, join->contact, CONNECT_TIMEOUT_MS);
+	if (result != CONNECT_OK)
+		return fail_unreachable(join, "", join->contact, result);
+	printf("checked both ways: %u tcp ok", join->contact.port);
 	buffer_init(&status, FRAME_MAX);
-	code = remote_call(&r, CALL_STATUS, id_none, (struct bytes){0}, REACH_MS, &status);
+	code = remote_call(&remote, RPC_STATUS, id_none, (struct bytes){0}, CONNECT_TIMEOUT_MS,
+			   &status);
 	struct id contact = row_id(buffer_bytes(&status), 0, "id");
 	buffer_fini(&status);
-	if (code != EXIT_GOOD)
-		fail(code, "%s was asked, but: %s", addr_text(j->contact).s, r.why);
-	if (code == EXIT_GOOD && both)
-		code = check_view(j, end, &r, contact, VIEW_SCHEDULERS);
-	if (code == EXIT_GOOD)
-		code = check_view(j, end, &r, contact, VIEW_ALL);
-	remote_close(&r);
+	if (code != EXIT_OK)
+		fail(code, "%s was asked, but: %s", addr_text(join->contact).s, remote.error);
+	if (code == EXIT_OK && both_schedulers)
+		code = check_view(join, local, &remote, contact, VIEW_SCHEDULERS);
+	if (code == EXIT_OK)
+		code = check_view(join, local, &remote, contact, VIEW_ALL);
+	remote_close(&remote);
 	return code;
 }
 
-static void print_strength(const struct proof *p)
+static void print_tolerance(const struct join_progress *progress)
 {
 	static const char tolerates[] = "tolerates ";
 
-	printf(" %llu of %llu; ", (unsigned long long)p->members, (unsigned long long)p->members);
-	if (!strncmp(p->survives, tolerates, sizeof(tolerates) - 1))
-		printf("survives %s\n", p->survives + sizeof(tolerates) - 1);
-	else if (p->schedulers < SCHEDULERS_FEW)
-		printf("no fail-over yet (needs %u)\n", SCHEDULERS_FEW);
+	printf(" %llu of %llu; ", (unsigned long long)progress->members,
+	       (unsigned long long)progress->members);
+	if (!strncmp(progress->tolerance, tolerates, sizeof(tolerates) - 1))
+		printf("survives %s\n", progress->tolerance + sizeof(tolerates) - 1);
+	else if (progress->schedulers < SCHEDULERS_WANTED)
+		printf("no fail-over yet (needs %u)\n", SCHEDULERS_WANTED);
 	else
-		printf("%s\n", p->survives[0] ? p->survives : "no director yet");
+		printf("%s\n", progress->tolerance[0] ? progress->tolerance : "no director yet");
 }
 
-static int prove(const struct joining *j)
+static int verify_join(const struct join *join)
 {
-	struct proof p = {.joining = j};
-	struct ways_end end = {.ring = &j->invite.ring};
+	struct join_progress progress = {.join = join};
+	struct port_check_local local = {.ring = &join->invite.ring};
 	struct client client;
 	struct buffer status;
 	int code;
 
 	buffer_init(&status, FRAME_MAX);
-	code = place_await(j->config, proved, &p, MEMBER_MS, &status);
-	end.id = row_id(buffer_bytes(&status), 0, "id");
+	code = install_wait_for_status(join->config, is_joined, &progress, JOIN_TIMEOUT_MS,
+				       &status);
+	local.id = row_id(buffer_bytes(&status), 0, "id");
 	buffer_fini(&status);
-	if (code != EXIT_GOOD && code != EXIT_TIMEOUT)
+	if (code != EXIT_OK && code != EXIT_TIMEOUT)
 		return code;
-	code = address_choose(j->config, &end.addr);
-	if (code == EXIT_GOOD && (code = client_open(&client, j->config)) != EXIT_GOOD)
-		fail(code, "%s", client.why);
-	if (code != EXIT_GOOD)
+	code = address_select_or_report(join->config, &local.addr);
+	if (code == EXIT_OK && (code = client_open(&client, join->config)) != EXIT_OK)
+		fail(code, "%s", client.error);
+	if (code != EXIT_OK)
 		return code;
-	end.node = &client;
-	code = check_ports(j, &end);
+	local.node = &client;
+	code = check_ports(join, &local);
 	client_close(&client);
-	if (code != EXIT_GOOD)
+	if (code != EXIT_OK)
 		return code;
 	printf(".");
-	if (p.members < 2) {
+	if (progress.members < 2) {
 		printf("\n");
-		return fail(EXIT_NOBODY,
+		return fail(EXIT_UNAVAILABLE,
 			    "the node runs and goes on trying, but is no member after %d s: witan "
 			    "doctor; journalctl -u %s",
-			    MEMBER_MS / 1000, j->role);
+			    JOIN_TIMEOUT_MS / 1000, join->role);
 	}
-	print_strength(&p);
-	return EXIT_GOOD;
+	print_tolerance(&progress);
+	return EXIT_OK;
 }
 
 int join_command(int argc, char **argv)
 {
-	static struct config c;
-	struct joining j = {.config = &c};
+	static struct config config;
+	struct join join = {.config = &config};
 	char **rest = NULL;
 	int count = 0;
 	bool start = true;
-	int code = settings_to_write(&c, NULL, argc, argv, &rest, &count);
+	int code = settings_to_write(&config, NULL, argc, argv, &rest, &count);
 
-	if (code == EXIT_GOOD)
-		code = read_words(&j, count, rest, &start);
-	if (code == EXIT_GOOD)
-		code = look_at_ring(&j);
-	if (code == EXIT_GOOD)
-		code = find_contact(&j);
-	if (code == EXIT_GOOD)
-		code = settle(&j, start);
-	if (code == EXIT_GOOD && start && j.place.systemd)
-		code = prove(&j);
-	keyring_wipe(&j.invite.ring);
+	if (code == EXIT_OK)
+		code = read_words(&join, count, rest, &start);
+	if (code == EXIT_OK)
+		code = check_existing_keyring(&join);
+	if (code == EXIT_OK)
+		code = find_contact(&join);
+	if (code == EXIT_OK)
+		code = install_node(&join, start);
+	if (code == EXIT_OK && start && join.install.has_systemd)
+		code = verify_join(&join);
+	keyring_wipe(&join.invite.ring);
 	free(rest);
 	return code;
 }

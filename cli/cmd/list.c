@@ -13,42 +13,42 @@
 
 static bool is_full(struct bytes jobs)
 {
-	struct sheet_reader r;
+	struct listing_cursor r;
 
-	return sheet_open(jobs, &r) == OK && r.rows >= JOBS_SHEET_MAX;
+	return listing_cursor_init(jobs, &r) == OK && r.row_count >= JOB_LISTING_ROWS_MAX;
 }
 
 /* Asks and prints the answer; or, when it is to be followed, each that differs. */
-static int list(struct client *c, enum call_verb verb, struct bytes arguments, enum show_form form,
-		bool follows)
+static int list(struct client *c, enum rpc_method method, struct bytes arguments,
+		enum output_format format, bool follows)
 {
 	struct bytes body;
 
 	if (follows)
-		return watch(c, verb, arguments, form);
-	int code = client_question(c, verb, arguments, &body);
-	if (code == EXIT_GOOD && body.len)
-		code = show_sheet(body, form, false);
-	if (code == EXIT_GOOD && verb == CALL_JOBS && is_full(body))
+		return watch_listing(c, method, arguments, format);
+	int code = client_call_or_fail(c, method, arguments, &body);
+	if (code == EXIT_OK && body.len)
+		code = render_listing(body, format, false);
+	if (code == EXIT_OK && method == RPC_JOBS && is_full(body))
 		fprintf(stderr, "witan: only %u are shown: those that run, then the newest\n",
-			JOBS_SHEET_MAX);
+			JOB_LISTING_ROWS_MAX);
 	return code;
 }
 
 /* What takes no words but `--watch`. */
-static int bare(struct client *c, const char *name, enum call_verb verb, struct bytes arguments,
-		int count, char **rest, enum show_form form)
+static int bare(struct client *c, const char *name, enum rpc_method method, struct bytes arguments,
+		int count, char **rest, enum output_format format)
 {
 	bool follows = watch_flag(&count, rest);
 
 	if (count > 0)
 		return fail(EXIT_USAGE, "`witan %s` takes no `%s`", name, rest[0]);
-	return list(c, verb, arguments, form, follows);
+	return list(c, method, arguments, format, follows);
 }
 
-static int workers(struct client *c, int count, char **rest, enum show_form form)
+static int workers(struct client *c, int count, char **rest, enum output_format format)
 {
-	return bare(c, "workers", CALL_WORKERS, BYTES("\x90"), count, rest, form);
+	return bare(c, "workers", RPC_WORKERS, BYTES("\x90"), count, rest, format);
 }
 
 int workers_command(int argc, char **argv)
@@ -57,11 +57,11 @@ int workers_command(int argc, char **argv)
 }
 
 /* Its one argument is a number of rows; 0: all. */
-static int audit(struct client *c, int count, char **rest, enum show_form form)
+static int audit(struct client *c, int count, char **rest, enum output_format format)
 {
 	static const uint8_t all[] = {0x91, 0};
 
-	return bare(c, "audit", CALL_AUDIT, bytes_of(all, sizeof(all)), count, rest, form);
+	return bare(c, "audit", RPC_AUDIT, bytes_of(all, sizeof(all)), count, rest, format);
 }
 
 int audit_command(int argc, char **argv)
@@ -69,9 +69,9 @@ int audit_command(int argc, char **argv)
 	return client_act(argc, argv, audit);
 }
 
-static int discovery(struct client *c, int count, char **rest, enum show_form form)
+static int discovery(struct client *c, int count, char **rest, enum output_format format)
 {
-	return bare(c, "discovery", CALL_DISCOVERY, BYTES("\x90"), count, rest, form);
+	return bare(c, "discovery", RPC_DISCOVERY, BYTES("\x90"), count, rest, format);
 }
 
 int discovery_command(int argc, char **argv)
@@ -79,17 +79,17 @@ int discovery_command(int argc, char **argv)
 	return client_act(argc, argv, discovery);
 }
 
-static int members(struct client *c, int count, char **rest, enum show_form form)
+static int members(struct client *c, int count, char **rest, enum output_format format)
 {
 	bool follows = watch_flag(&count, rest);
-	enum call_verb verb = CALL_MEMBERS;
+	enum rpc_method method = RPC_MEMBERS;
 	uint8_t view[] = {0x91, VIEW_ALL};
 
 	for (int i = 0; i < count; i++) {
 		const char *word = rest[i], *v = NULL;
 
 		if (!strcmp(word, "--log"))
-			verb = CALL_MEMBERS_LOG;
+			method = RPC_MEMBERS_LOG;
 		else if ((v = value_of("--view", count, rest, &i)) && !strcmp(v, "schedulers"))
 			view[1] = VIEW_SCHEDULERS;
 		else if (v && !strcmp(v, "all"))
@@ -100,9 +100,9 @@ static int members(struct client *c, int count, char **rest, enum show_form form
 				    "--watch, not `%s`",
 				    v ? v : word);
 	}
-	if (verb == CALL_MEMBERS_LOG && follows)
+	if (method == RPC_MEMBERS_LOG && follows)
 		return fail(EXIT_USAGE, "--log prints once: drop it, or --watch");
-	return list(c, verb, bytes_of(view, sizeof(view)), form, follows);
+	return list(c, method, bytes_of(view, sizeof(view)), format, follows);
 }
 
 int members_command(int argc, char **argv)
@@ -110,26 +110,26 @@ int members_command(int argc, char **argv)
 	return client_act(argc, argv, members);
 }
 
-static int jobs(struct client *c, int count, char **rest, enum show_form form)
+static int jobs(struct client *c, int count, char **rest, enum output_format format)
 {
-	struct jobs_ask question = {.limit = JOBS_SHEET_MAX};
+	struct job_list_request request = {.limit = JOB_LISTING_ROWS_MAX};
 	bool follows = watch_flag(&count, rest);
 	struct buffer arguments;
 
 	for (int i = 0; i < count; i++) {
 		if (!strcmp(rest[i], "--all") || !strcmp(rest[i], "-a"))
-			question.all = true;
+			request.all = true;
 		else if (!strcmp(rest[i], "--failed"))
-			question.failed = true;
+			request.failed_only = true;
 		else
 			return fail(EXIT_USAGE,
 				    "`witan jobs` takes --all, --failed and --watch, not `%s`",
 				    rest[i]);
 	}
 	buffer_init(&arguments, 64);
-	enum err err = jobs_ask_put(&question, &arguments);
+	enum err err = job_list_request_encode(&request, &arguments);
 	must(err == OK);
-	int code = list(c, CALL_JOBS, buffer_bytes(&arguments), form, follows);
+	int code = list(c, RPC_JOBS, buffer_bytes(&arguments), format, follows);
 	buffer_fini(&arguments);
 	return code;
 }

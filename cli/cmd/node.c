@@ -12,7 +12,7 @@
 #define NODE_WAIT_MS 10000
 
 struct wish {
-	enum call_verb verb;
+	enum rpc_method verb;
 	bool hand_over;
 	bool yes; /* not to be asked */
 	struct deadline deadline;
@@ -23,10 +23,10 @@ static int read_wish(struct wish *w, int count, char **rest)
 {
 	static const struct {
 		const char *word;
-		enum call_verb verb;
-	} words[] = {{"stop", CALL_STOP}, {"leave", CALL_LEAVE}, {"abort", CALL_ABORT}};
+		enum rpc_method verb;
+	} words[] = {{"stop", RPC_STOP}, {"leave", RPC_LEAVE}, {"abort", RPC_ABORT}};
 	bool known = false;
-	int code = EXIT_GOOD;
+	int code = EXIT_OK;
 
 	for (size_t i = 0; count > 0 && i < sizeof(words) / sizeof(*words); i++)
 		if (!strcmp(rest[0], words[i].word)) {
@@ -38,14 +38,14 @@ static int read_wish(struct wish *w, int count, char **rest)
 			    "say what: witan node stop, leave or abort, here; witan node drain, "
 			    "disable, enable or remove NODE");
 	for (int i = 1; i < count; i++) {
-		if (w->verb == CALL_STOP && !strcmp(rest[i], "--hand-over"))
+		if (w->verb == RPC_STOP && !strcmp(rest[i], "--hand-over"))
 			w->hand_over = true;
-		else if (w->verb != CALL_ABORT &&
+		else if (w->verb != RPC_ABORT &&
 			 deadline_flag(&w->deadline, &i, count, rest, &code))
 			continue;
-		else if (w->verb != CALL_ABORT && !strcmp(rest[i], "--wait"))
+		else if (w->verb != RPC_ABORT && !strcmp(rest[i], "--wait"))
 			w->wait = true;
-		else if (w->verb != CALL_STOP && !strcmp(rest[i], "--yes"))
+		else if (w->verb != RPC_STOP && !strcmp(rest[i], "--yes"))
 			w->yes = true;
 		else
 			return fail(EXIT_USAGE, "`witan node %s` takes no `%s`", rest[0], rest[i]);
@@ -55,11 +55,12 @@ static int read_wish(struct wish *w, int count, char **rest)
 
 static int ask(const struct wish *w)
 {
-	if (w->yes || w->verb == CALL_STOP)
-		return EXIT_GOOD;
-	if (w->verb == CALL_ABORT)
-		return ask_first("The local node ends at once, without a word, as by kill -9.");
-	return ask_first("The local node leaves for good: it gives up its vote, and ends.");
+	if (w->yes || w->verb == RPC_STOP)
+		return EXIT_OK;
+	if (w->verb == RPC_ABORT)
+		return prompt_confirm(
+			"The local node ends at once, without a word, as by kill -9.");
+	return prompt_confirm("The local node leaves for good: it gives up its vote, and ends.");
 }
 
 /* A worker does not end before its jobs have. */
@@ -77,11 +78,11 @@ static void print_running(struct bytes body)
 /* Its end is the end of its socket. */
 static void wait_gone(struct client *c)
 {
-	struct answer answer;
-	uint64_t request;
+	struct rpc_response response;
+	uint64_t request_id;
 
 	while (c->fd >= 0)
-		(void)client_answer(c, NODE_WAIT_MS, &request, &answer);
+		(void)client_receive(c, NODE_WAIT_MS, &request_id, &response);
 }
 
 static int tell_local(const struct wish *w, const struct config *config)
@@ -91,7 +92,7 @@ static int tell_local(const struct wish *w, const struct config *config)
 	struct bytes body = {0};
 	struct pack p;
 	int code = client_open(&c, config);
-	bool there = code == EXIT_GOOD;
+	bool there = code == EXIT_OK;
 
 	buffer_init(&arguments, 64);
 	pack_init(&p, &arguments);
@@ -99,13 +100,13 @@ static int tell_local(const struct wish *w, const struct config *config)
 	pack_bool(&p, w->hand_over);
 	pack_bool(&p, w->deadline.is_set);
 	pack_u64(&p, w->deadline.in_ms);
-	if (code == EXIT_GOOD)
+	if (code == EXIT_OK)
 		code = client_call(&c, w->verb, id_none, buffer_bytes(&arguments), NODE_WAIT_MS,
 				   &body);
-	if (w->verb == CALL_ABORT && there && c.fd < 0)
-		code = EXIT_GOOD; /* it is gone, as it should be */
-	if (code != EXIT_GOOD)
-		fail(code, "%s", c.why);
+	if (w->verb == RPC_ABORT && there && c.fd < 0)
+		code = EXIT_OK; /* it is gone, as it should be */
+	if (code != EXIT_OK)
+		fail(code, "%s", c.error);
 	else if (w->wait)
 		wait_gone(&c);
 	else
@@ -123,16 +124,16 @@ int node_command(int argc, char **argv)
 	int count = 0;
 	int code = client_settings(&config, argc, argv, &rest, &count);
 
-	if (code == EXIT_GOOD && count > 0 && worker_knows(rest[0])) {
+	if (code == EXIT_OK && count > 0 && worker_knows(rest[0])) {
 		code = worker_decide(&config, count, rest);
 		free(rest);
 		return code;
 	}
-	if (code == EXIT_GOOD)
+	if (code == EXIT_OK)
 		code = read_wish(&wish, count, rest);
-	if (code == EXIT_GOOD)
+	if (code == EXIT_OK)
 		code = ask(&wish);
-	if (code == EXIT_GOOD)
+	if (code == EXIT_OK)
 		code = tell_local(&wish, &config);
 	free(rest);
 	return code;
@@ -148,16 +149,15 @@ int metrics_command(int argc, char **argv)
 	static const uint8_t none[] = {0x90}; /* an empty array */
 	int code = client_settings(&config, argc, argv, &rest, &count);
 
-	if (code == EXIT_GOOD && count > 0)
+	if (code == EXIT_OK && count > 0)
 		code = fail(EXIT_USAGE, "no `%s` is known here", rest[0]);
-	if (code == EXIT_GOOD && (code = client_open(&c, &config)) != EXIT_GOOD)
-		fail(code, "%s", c.why);
-	else if (code == EXIT_GOOD &&
-		 (code = client_call(&c, CALL_METRICS, id_none, bytes_of(none, 1), NODE_WAIT_MS,
-				     &body)) != EXIT_GOOD)
-		fail(code, "%s", c.why);
-	if (code == EXIT_GOOD)
-		fwrite(body.at, 1, body.len, stdout);
+	if (code == EXIT_OK && (code = client_open(&c, &config)) != EXIT_OK)
+		fail(code, "%s", c.error);
+	else if (code == EXIT_OK && (code = client_call(&c, RPC_METRICS, id_none, bytes_of(none, 1),
+							NODE_WAIT_MS, &body)) != EXIT_OK)
+		fail(code, "%s", c.error);
+	if (code == EXIT_OK)
+		fwrite(body.data, 1, body.len, stdout);
 	client_close(&c);
 	free(rest);
 	return code;

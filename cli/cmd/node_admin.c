@@ -56,10 +56,10 @@ bool deadline_flag(struct deadline *d, int *at, int count, char **rest, int *cod
 
 static int read_wish(struct wish *w, int count, char **rest)
 {
-	int code = EXIT_GOOD;
+	int code = EXIT_OK;
 
 	w->act = rest[0];
-	for (int i = 1; i < count && code == EXIT_GOOD; i++) {
+	for (int i = 1; i < count && code == EXIT_OK; i++) {
 		bool drains = strcmp(w->act, "drain") == 0;
 
 		if (drains && strcmp(rest[i], "--wait") == 0)
@@ -71,7 +71,7 @@ static int read_wish(struct wish *w, int count, char **rest)
 		else
 			code = fail(EXIT_USAGE, "`witan node %s` takes no `%s`", w->act, rest[i]);
 	}
-	if (code == EXIT_GOOD && (!w->node || !w->node[0]))
+	if (code == EXIT_OK && (!w->node || !w->node[0]))
 		code = fail(EXIT_USAGE, "say which: witan node %s NODE; `witan workers` lists them",
 			    w->act);
 	return code;
@@ -91,38 +91,39 @@ static int ask(struct client *c, const struct wish *w, const char *act, struct t
 	pack_str(&p, w->node);
 	pack_bool(&p, w->deadline.is_set);
 	pack_u64(&p, w->deadline.in_ms);
-	int code = client_call(c, CALL_WORKER, id_none, buffer_bytes(&arguments), ASK_MS, &body);
+	int code =
+		client_call(c, RPC_WORKER_ADMIN, id_none, buffer_bytes(&arguments), ASK_MS, &body);
 	buffer_fini(&arguments);
-	if (code != EXIT_GOOD || body.len == 0)
+	if (code != EXIT_OK || body.len == 0)
 		return code;
 	unpack_init(&u, body);
 	uint32_t count = unpack_array(&u, 3);
 	unpack_str(&u, out->name, sizeof(out->name));
 	out->jobs = unpack_u64(&u);
 	out->drains = unpack_bool(&u);
-	unpack_rest(&u, count - (count >= 3 ? 3 : count));
+	unpack_skip(&u, count - (count >= 3 ? 3 : count));
 	if (unpack_err(&u) == OK)
-		return EXIT_GOOD;
-	snprintf(c->why, sizeof(c->why), "the answer could not be read");
-	return EXIT_OTHER;
+		return EXIT_OK;
+	snprintf(c->error, sizeof(c->error), "the answer could not be read");
+	return EXIT_ERROR;
 }
 
 /* Through a change of director, and a restart of the node that is asked. */
 static int wait_drained(struct client *c, const struct wish *w, struct told *told)
 {
-	int code = EXIT_GOOD;
+	int code = EXIT_OK;
 
-	while (code == EXIT_GOOD && told->drains && told->jobs > 0) {
+	while (code == EXIT_OK && told->drains && told->jobs > 0) {
 		(void)poll(NULL, 0, AGAIN_MS);
 		code = ask(c, w, "look", told);
 		if (code == EXIT_NO_DIRECTOR || code == EXIT_TIMEOUT ||
-		    (c->fd < 0 && client_again(c, ASK_MS)))
-			code = EXIT_GOOD;
+		    (c->fd < 0 && client_reconnect(c, ASK_MS)))
+			code = EXIT_OK;
 	}
-	if (code == EXIT_GOOD && !told->drains) {
-		snprintf(c->why, sizeof(c->why), "%s drains no longer: somebody has enabled it",
+	if (code == EXIT_OK && !told->drains) {
+		snprintf(c->error, sizeof(c->error), "%s drains no longer: somebody has enabled it",
 			 told->name);
-		code = EXIT_OTHER;
+		code = EXIT_ERROR;
 	}
 	return code;
 }
@@ -134,15 +135,15 @@ int worker_decide(const struct config *config, int count, char **rest)
 	struct told told = {0};
 	int code = read_wish(&wish, count, rest);
 
-	if (code != EXIT_GOOD)
+	if (code != EXIT_OK)
 		return code;
 	code = client_open(&c, config);
-	if (code == EXIT_GOOD)
+	if (code == EXIT_OK)
 		code = ask(&c, &wish, wish.act, &told);
-	if (code == EXIT_GOOD && wish.wait)
+	if (code == EXIT_OK && wish.wait)
 		code = wait_drained(&c, &wish, &told);
-	if (code != EXIT_GOOD)
-		fail(code, "%s", c.why);
+	if (code != EXIT_OK)
+		fail(code, "%s", c.error);
 	client_close(&c);
 	return code;
 }

@@ -8,141 +8,145 @@
 #include "cli/cmd/event_args.h"
 #include "core/base/text.h"
 
-#define LATE_MS    5000 /* than the answers' time is over; then the node itself hangs */
-#define SILENT_MAX 20u  /* named in the sum; of more the number */
+#define AGENT_GRACE_MS   5000 /* than the answers' time is over; then the node itself hangs */
+#define SILENT_NAMES_MAX 20u  /* named in the sum; of more the number */
 
-struct replies {
-	enum show_form form;
-	uint64_t asked;
+struct query_results {
+	enum output_format format;
+	uint64_t expected;
 	uint32_t answered, failed, silent;
-	char names[SILENT_MAX * (NAME_MAX_LEN + 2)]; /* of the silent */
-	bool over;
+	char silent_names[SILENT_NAMES_MAX * (NAME_MAX_LEN + 2)]; /* of the silent */
+	bool done;
 };
 
 /* Each line with its node's name, as `witan exec` has it; the first with the time it took. */
-static void print_lines(const char *name, const struct grid *g, uint32_t row)
+static void print_lines(const char *name, const struct table *table, uint32_t row)
 {
-	uint64_t took_us = grid_cell(g, row, 4)->number, code = grid_cell(g, row, 2)->number;
-	struct bytes text = grid_cell(g, row, 1)->text;
-	char line[RESPONSE_MAX + 1], end[64] = "";
+	uint64_t elapsed_us = table_cell(table, row, 4)->number,
+		 code = table_cell(table, row, 2)->number;
+	struct bytes text = table_cell(table, row, 1)->text;
+	char line[QUERY_RESPONSE_SIZE_MAX + 1], suffix[64] = "";
 
 	if (code != 0)
-		snprintf(end, sizeof(end), "  (exit %" PRIu64 ")", code);
-	else if (grid_cell(g, row, 3)->number)
-		snprintf(end, sizeof(end), "  (there was more)");
+		snprintf(suffix, sizeof(suffix), "  (exit %" PRIu64 ")", code);
+	else if (table_cell(table, row, 3)->number)
+		snprintf(suffix, sizeof(suffix), "  (there was more)");
 	do {
-		struct bytes one = bytes_until(text, '\n', &text);
+		struct bytes raw_line = bytes_split(text, '\n', &text);
 
-		snprintf(line, sizeof(line), "%.*s", (int)one.len, (const char *)one.at);
-		text_clean(line, false);
-		printf("%-16s %7.1f ms%s%s%s\n", name, (double)took_us / 1000, line[0] ? "  " : "",
-		       line, text.len == 0 ? end : "");
+		snprintf(line, sizeof(line), "%.*s", (int)raw_line.len,
+			 (const char *)raw_line.data);
+		text_sanitize(line, false);
+		printf("%-16s %7.1f ms%s%s%s\n", name, (double)elapsed_us / 1000,
+		       line[0] ? "  " : "", line, text.len == 0 ? suffix : "");
 	} while (text.len > 0);
 }
 
-static void take_row(struct replies *r, const struct grid *g, uint32_t row)
+static void handle_row(struct query_results *results, const struct table *table, uint32_t row)
 {
 	char name[NAME_MAX_LEN + 1];
 
-	grid_cell_text(grid_cell(g, row, 0), name, sizeof(name));
-	if (r->form == SHOW_JSON) {
-		fputs(r->answered + r->silent ? ",\n " : "[", stdout);
-		show_json_row(g, row);
+	table_cell_text(table_cell(table, row, 0), name, sizeof(name));
+	if (results->format == FORMAT_JSON) {
+		fputs(results->answered + results->silent ? ",\n " : "[", stdout);
+		render_json_row(table, row);
 	}
-	if (grid_cell(g, row, 2)->kind == CELL_NIL) {
-		size_t len = strlen(r->names);
+	if (table_cell(table, row, 2)->kind == CELL_NIL) {
+		size_t len = strlen(results->silent_names);
 
-		if (r->silent++ < SILENT_MAX)
-			snprintf(r->names + len, sizeof(r->names) - len, "%s%s", len ? ", " : "",
-				 name);
+		if (results->silent++ < SILENT_NAMES_MAX)
+			snprintf(results->silent_names + len, sizeof(results->silent_names) - len,
+				 "%s%s", len ? ", " : "", name);
 		return;
 	}
-	r->answered++;
-	r->failed += grid_cell(g, row, 2)->number != 0;
-	if (r->form == SHOW_TABLE)
-		print_lines(name, g, row);
+	results->answered++;
+	results->failed += table_cell(table, row, 2)->number != 0;
+	if (results->format == FORMAT_TABLE)
+		print_lines(name, table, row);
 }
 
-static int take(struct replies *r, struct bytes body)
+static int handle_batch(struct query_results *results, struct bytes body)
 {
 	struct unpack u;
-	struct grid g;
+	struct table table;
 
 	unpack_init(&u, body);
 	uint32_t n = unpack_array(&u, 3);
-	r->asked = unpack_u64(&u);
-	r->over = unpack_bool(&u);
-	struct bytes sheet = unpack_bin(&u, FRAME_MAX);
-	unpack_rest(&u, n - 3);
-	if (unpack_err(&u) != OK || grid_read(sheet, &g) != OK)
-		return show_unread();
-	if (g.columns < 6) {
-		grid_fini(&g);
-		return show_unread();
+	results->expected = unpack_u64(&u);
+	results->done = unpack_bool(&u);
+	struct bytes listing = unpack_bin(&u, FRAME_MAX);
+	unpack_skip(&u, n - 3);
+	if (unpack_err(&u) != OK || table_decode(listing, &table) != OK)
+		return fail_bad_response();
+	if (table.column_count < 6) {
+		table_fini(&table);
+		return fail_bad_response();
 	}
-	for (uint32_t row = 0; row < g.rows; row++)
-		take_row(r, &g, row);
-	if (r->form == SHOW_JSONL)
-		show_grid(&g, r->form, false);
+	for (uint32_t row = 0; row < table.row_count; row++)
+		handle_row(results, &table, row);
+	if (results->format == FORMAT_JSONL)
+		render_table(&table, results->format, false);
 	(void)fflush(stdout);
-	grid_fini(&g);
-	return EXIT_GOOD;
+	table_fini(&table);
+	return EXIT_OK;
 }
 
 /* What was asked and did not answer is silent, whatever else is known of it. */
-static int sum(const struct replies *r)
+static int print_summary(const struct query_results *results)
 {
-	uint64_t silent = r->asked - r->answered;
+	uint64_t silent = results->expected - results->answered;
 
-	if (r->form == SHOW_JSON)
-		puts(r->answered + r->silent ? "]" : "[]");
-	if (r->form == SHOW_TABLE) {
-		fprintf(stderr, "%" PRIu32 " of %" PRIu64 " answered", r->answered, r->asked);
-		if (r->failed > 0)
-			fprintf(stderr, ", %" PRIu32 " of them failed", r->failed);
+	if (results->format == FORMAT_JSON)
+		puts(results->answered + results->silent ? "]" : "[]");
+	if (results->format == FORMAT_TABLE) {
+		fprintf(stderr, "%" PRIu32 " of %" PRIu64 " answered", results->answered,
+			results->expected);
+		if (results->failed > 0)
+			fprintf(stderr, ", %" PRIu32 " of them failed", results->failed);
 		if (silent > 0)
-			fprintf(stderr, "; silent: %s%s", r->names,
-				silent > SILENT_MAX ? " and others" : "");
+			fprintf(stderr, "; silent: %s%s", results->silent_names,
+				silent > SILENT_NAMES_MAX ? " and others" : "");
 		fputc('\n', stderr);
 	}
-	return silent > 0 ? EXIT_TIMEOUT : r->failed > 0 ? EXIT_OTHER : EXIT_GOOD;
+	return silent > 0 ? EXIT_TIMEOUT : results->failed > 0 ? EXIT_ERROR : EXIT_OK;
 }
 
-static int listen_on(struct client *c, struct replies *r, int wait_ms)
+static int collect_responses(struct client *c, struct query_results *results, int timeout_ms)
 {
-	uint64_t request;
-	struct answer a;
+	uint64_t request_id;
+	struct rpc_response response;
 
-	while (!r->over) {
-		if (!client_answer(c, wait_ms, &request, &a))
-			return c->fd < 0 ? fail(EXIT_NOBODY, "%s", c->why)
+	while (!results->done) {
+		if (!client_receive(c, timeout_ms, &request_id, &response))
+			return c->fd < 0 ? fail(EXIT_UNAVAILABLE, "%s", c->error)
 					 : fail(EXIT_TIMEOUT, "this node itself does not answer");
-		if (a.code != EXIT_GOOD)
-			return fail(a.code, "%.*s", (int)a.why.len, (const char *)a.why.at);
-		int code = take(r, a.body);
-		if (code != EXIT_GOOD)
+		if (response.code != EXIT_OK)
+			return fail(response.code, "%.*s", (int)response.error.len,
+				    (const char *)response.error.data);
+		int code = handle_batch(results, response.body);
+		if (code != EXIT_OK)
 			return code;
 	}
-	return sum(r);
+	return print_summary(results);
 }
 
-static int ask(struct client *c, int count, char **rest, enum show_form form)
+static int ask(struct client *c, int count, char **rest, enum output_format format)
 {
-	struct replies r = {.form = form};
+	struct query_results results = {.format = format};
 	struct buffer arguments;
-	struct typed t;
+	struct event_args t;
 
-	if (form == SHOW_WIDE || form == SHOW_NAME)
+	if (format == FORMAT_WIDE || format == FORMAT_NAME)
 		return fail(EXIT_USAGE, "`witan query` takes -o json or jsonl");
-	int code = typed_read(&t, true, count, rest);
-	if (code != EXIT_GOOD)
+	int code = event_args_read(&t, true, count, rest);
+	if (code != EXIT_OK)
 		return code;
 	buffer_init(&arguments, FRAME_MAX);
-	typed_put(&t, &arguments);
-	bool sent = client_ask(c, CALL_NOTICE, id_none, buffer_bytes(&arguments)) != 0;
+	event_args_encode(&t, &arguments);
+	bool sent = client_send(c, RPC_USER_EVENT, id_none, buffer_bytes(&arguments)) != 0;
 	buffer_fini(&arguments);
-	return sent ? listen_on(c, &r, (int)t.is.wait_ms + LATE_MS)
-		    : fail(EXIT_NOBODY, "%s", c->why);
+	return sent ? collect_responses(c, &results, (int)t.event.wait_ms + AGENT_GRACE_MS)
+		    : fail(EXIT_UNAVAILABLE, "%s", c->error);
 }
 
 int query_command(int argc, char **argv)

@@ -16,7 +16,7 @@ struct told {
 	char text[CONFIRM_TEXT];
 };
 
-static int ask(struct client *c, enum call_verb verb, bool acts, uint64_t facts, int count,
+static int ask(struct client *c, enum rpc_method method, bool acts, uint64_t facts, int count,
 	       char **names, struct told *out)
 {
 	struct buffer arguments;
@@ -33,16 +33,16 @@ static int ask(struct client *c, enum call_verb verb, bool acts, uint64_t facts,
 	pack_array(&p, (uint32_t)count);
 	for (int i = 0; i < count; i++)
 		pack_str(&p, names[i]);
-	code = client_call(c, verb, id_none, buffer_bytes(&arguments), CONFIRM_WAIT_MS, &body);
+	code = client_call(c, method, id_none, buffer_bytes(&arguments), CONFIRM_WAIT_MS, &body);
 	buffer_fini(&arguments);
-	if (code != EXIT_GOOD)
-		return fail(code, "%s", c->why);
+	if (code != EXIT_OK)
+		return fail(code, "%s", c->error);
 	unpack_init(&u, body);
 	uint32_t fields = unpack_array(&u, 2);
 	out->facts = unpack_u64(&u);
 	unpack_str(&u, out->text, sizeof(out->text));
-	unpack_rest(&u, fields - (fields >= 2 ? 2 : fields));
-	return unpack_err(&u) ? fail(EXIT_OTHER, "the answer could not be read") : EXIT_GOOD;
+	unpack_skip(&u, fields - (fields >= 2 ? 2 : fields));
+	return unpack_err(&u) ? fail(EXIT_ERROR, "the answer could not be read") : EXIT_OK;
 }
 
 static bool says_yes(void)
@@ -54,13 +54,14 @@ static bool says_yes(void)
 }
 
 /* `usage` stands behind "say which: ". */
-static int confirm(struct client *c, enum call_verb verb, const char *usage, int count, char **rest)
+static int confirm(struct client *c, enum rpc_method method, const char *usage, int count,
+		   char **rest)
 {
 	struct told told = {0};
-	int names = 0, code = EXIT_GOOD;
+	int names = 0, code = EXIT_OK;
 	bool yes = false;
 
-	for (int i = 0; code == EXIT_GOOD && i < count; i++) {
+	for (int i = 0; code == EXIT_OK && i < count; i++) {
 		if (!strcmp(rest[i], "--yes"))
 			yes = true;
 		else if (rest[i][0] == '-')
@@ -70,30 +71,30 @@ static int confirm(struct client *c, enum call_verb verb, const char *usage, int
 		else
 			rest[names++] = rest[i];
 	}
-	if (code == EXIT_GOOD && (names == 0 || names > (int)STORE_REPLICAS_MAX))
+	if (code == EXIT_OK && (names == 0 || names > (int)STORE_REPLICAS_MAX))
 		code = fail(EXIT_USAGE, "say which: %s", usage);
-	if (code == EXIT_GOOD)
-		code = ask(c, verb, false, 0, names, rest, &told);
-	if (code == EXIT_GOOD) {
+	if (code == EXIT_OK)
+		code = ask(c, method, false, 0, names, rest, &told);
+	if (code == EXIT_OK) {
 		puts(told.text);
 		fflush(stdout);
 		if (!yes && !says_yes())
-			code = fail(EXIT_OTHER, "nothing was done");
+			code = fail(EXIT_ERROR, "nothing was done");
 	}
-	if (code == EXIT_GOOD)
-		code = ask(c, verb, true, told.facts, names, rest, &told);
-	if (code == EXIT_GOOD)
+	if (code == EXIT_OK)
+		code = ask(c, method, true, told.facts, names, rest, &told);
+	if (code == EXIT_OK)
 		puts(told.text);
 	return code;
 }
 
 int confirm_loss(struct client *c, int count, char **rest)
 {
-	return confirm(c, CALL_CONFIRM_LOSS, "witan director confirm-loss NODE… [--yes]", count,
+	return confirm(c, RPC_CONFIRM_LOSS, "witan director confirm-loss NODE… [--yes]", count,
 		       rest);
 }
 
 int retire_store(struct client *c, int count, char **rest)
 {
-	return confirm(c, CALL_RETIRE, "witan store retire SIDE [--yes]", count, rest);
+	return confirm(c, RPC_RETIRE, "witan store retire SIDE [--yes]", count, rest);
 }

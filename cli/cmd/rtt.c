@@ -14,150 +14,155 @@
 #include "core/machine/notification.h"
 #include "gossip/vivaldi.h"
 
-#define ASK_MS   10000
-#define GUESS_US 10000u /* farther off than that, and than the trip is long, it is no answer */
+#define REQUEST_TIMEOUT_MS 10000
+#define ERROR_MAX_US       10000u /* farther off than that, and than the trip is long, it is no answer */
 
-struct end {
+struct endpoint {
 	char name[NAME_MAX_LEN + 1];
 	struct id id;
-	struct point point;
+	struct vivaldi_coordinate coordinate;
 };
 
-static int unknown(const struct grid *members, const char *word)
+static int fail_unknown_node(const struct table *members, const char *name)
 {
-	const char **names = calloc(members->rows + 1, sizeof(*names));
-	char *text = calloc(members->rows, NAME_MAX_LEN + 1);
+	const char **names = calloc(members->row_count + 1, sizeof(*names));
+	char *text = calloc(members->row_count, NAME_MAX_LEN + 1);
 
 	must(names && text);
-	for (uint32_t i = 0; i < members->rows; i++)
-		names[i] = grid_text(members, i, "name", text + i * (NAME_MAX_LEN + 1),
-				     NAME_MAX_LEN + 1);
-	const char *near = nearest(word, names);
-	int code =
-		near ? fail(EXIT_USAGE, "there is no node `%s`: did you mean `%s`?", word, near)
-		     : fail(EXIT_USAGE, "there is no node `%s`: `witan members` lists them", word);
+	for (uint32_t i = 0; i < members->row_count; i++)
+		names[i] = table_text(members, i, "name", text + i * (NAME_MAX_LEN + 1),
+				      NAME_MAX_LEN + 1);
+	const char *suggestion = suggest_closest(name, names);
+	int code = suggestion ? fail(EXIT_USAGE, "there is no node `%s`: did you mean `%s`?", name,
+				     suggestion)
+			      : fail(EXIT_USAGE,
+				     "there is no node `%s`: `witan members` lists them", name);
 	free(names);
 	free(text);
 	return code;
 }
 
-static bool is_meant(const struct grid *members, uint32_t row, const char *word)
+static bool member_matches(const struct table *members, uint32_t row, const char *name)
 {
 	char text[NAME_MAX_LEN + 1];
 
-	return !strcmp(grid_text(members, row, "name", text, sizeof(text)), word) ||
-	       !strcmp(grid_text(members, row, "id", text, sizeof(text)), word);
+	return !strcmp(table_text(members, row, "name", text, sizeof(text)), name) ||
+	       !strcmp(table_text(members, row, "id", text, sizeof(text)), name);
 }
 
 /* By name or id. One that is gone hides no living one of its name. */
-static int find(const struct grid *members, const char *word, struct end *out)
+static int find_member(const struct table *members, const char *name, struct endpoint *out)
 {
 	char state[16] = "", id[ID_TEXT_LEN + 1];
-	uint32_t here = 0, row = members->rows;
+	uint32_t live_count = 0, row = members->row_count;
 
-	for (uint32_t i = 0; i < members->rows; i++) {
-		if (!is_meant(members, i, word))
+	for (uint32_t i = 0; i < members->row_count; i++) {
+		if (!member_matches(members, i, name))
 			continue;
-		grid_text(members, i, "state", state, sizeof(state));
-		bool lives = !strcmp(state, "alive") || !strcmp(state, "suspect");
-		here += lives;
-		row = lives || row == members->rows ? i : row;
+		table_text(members, i, "state", state, sizeof(state));
+		bool is_live = !strcmp(state, "alive") || !strcmp(state, "suspect");
+		live_count += is_live;
+		row = is_live || row == members->row_count ? i : row;
 	}
-	if (row == members->rows)
-		return unknown(members, word);
-	if (here == 0)
-		return fail(EXIT_NOBODY, "%s is not here: it is %s", word,
-			    grid_text(members, row, "state", state, sizeof(state)));
-	if (here > 1)
-		return fail(EXIT_USAGE, "%u nodes are called %s: name one by its id", here, word);
-	grid_text(members, row, "name", out->name, sizeof(out->name));
-	return id_parse(grid_text(members, row, "id", id, sizeof(id)), &out->id) == OK
-		       ? EXIT_GOOD
-		       : show_unread();
+	if (row == members->row_count)
+		return fail_unknown_node(members, name);
+	if (live_count == 0)
+		return fail(EXIT_UNAVAILABLE, "%s is not here: it is %s", name,
+			    table_text(members, row, "state", state, sizeof(state)));
+	if (live_count > 1)
+		return fail(EXIT_USAGE, "%u nodes are called %s: name one by its id", live_count,
+			    name);
+	table_text(members, row, "name", out->name, sizeof(out->name));
+	return id_parse(table_text(members, row, "id", id, sizeof(id)), &out->id) == OK
+		       ? EXIT_OK
+		       : fail_bad_response();
 }
 
-static int ask_point(struct client *c, struct end *e)
+static int fetch_coordinate(struct client *c, struct endpoint *endpoint)
 {
 	struct bytes body;
 	struct unpack u;
-	int code = client_call(c, CALL_POINT, e->id, (struct bytes){0}, ASK_MS, &body);
+	int code = client_call(c, RPC_COORDINATE, endpoint->id, (struct bytes){0},
+			       REQUEST_TIMEOUT_MS, &body);
 
 	if (code == EXIT_USAGE)
 		return fail(code, "%s does not know where it stands: it is of an older version",
-			    e->name);
-	if (code != EXIT_GOOD)
-		return fail(code, "%s was asked in vain: %s", e->name, c->why);
+			    endpoint->name);
+	if (code != EXIT_OK)
+		return fail(code, "%s was asked in vain: %s", endpoint->name, c->error);
 	unpack_init(&u, body);
-	point_get(&u, &e->point);
-	return unpack_err(&u) == OK ? EXIT_GOOD : show_unread();
+	vivaldi_coordinate_decode(&u, &endpoint->coordinate);
+	return unpack_err(&u) == OK ? EXIT_OK : fail_bad_response();
 }
 
-static int show(const struct end end[2], enum show_form form)
+static int print_estimate(const struct endpoint endpoints[2], enum output_format format)
 {
 	static const char *const names[] = {"from",    "to",         "rtt", "within",
 					    "+rtt_us", "+within_us", NULL};
-	uint32_t rtt_us = point_trip_us(&end[0].point, &end[1].point);
-	uint32_t within_us = point_off_us(&end[0].point, &end[1].point);
-	struct buffer packed;
-	struct sheet s;
+	uint32_t rtt_us = vivaldi_rtt_us(&endpoints[0].coordinate, &endpoints[1].coordinate);
+	uint32_t error_us = vivaldi_error_us(&endpoints[0].coordinate, &endpoints[1].coordinate);
+	struct buffer encoded;
+	struct listing_builder listing;
 
-	if (within_us > rtt_us && within_us > GUESS_US)
-		return fail(EXIT_OTHER,
+	if (error_us > rtt_us && error_us > ERROR_MAX_US)
+		return fail(EXIT_ERROR,
 			    "not known yet: %s and %s have to meet more of the others first; ask "
 			    "again in half a minute",
-			    end[0].name, end[1].name);
-	sheet_init(&s, names, FRAME_MAX);
-	sheet_text(&s, end[0].name);
-	sheet_text(&s, end[1].name);
-	sheet_format(&s, "%.1f ms", rtt_us / 1000.0);
-	sheet_format(&s, "%.1f ms", within_us / 1000.0);
-	sheet_u64(&s, rtt_us);
-	sheet_u64(&s, within_us);
-	buffer_init(&packed, FRAME_MAX);
-	enum err err = sheet_put(&s, &packed);
+			    endpoints[0].name, endpoints[1].name);
+	listing_init(&listing, names, FRAME_MAX);
+	listing_text(&listing, endpoints[0].name);
+	listing_text(&listing, endpoints[1].name);
+	listing_format(&listing, "%.1f ms", rtt_us / 1000.0);
+	listing_format(&listing, "%.1f ms", error_us / 1000.0);
+	listing_u64(&listing, rtt_us);
+	listing_u64(&listing, error_us);
+	buffer_init(&encoded, FRAME_MAX);
+	enum err err = listing_encode(&listing, &encoded);
 	must(err == OK);
-	int code = show_sheet(buffer_bytes(&packed), form, false);
-	buffer_fini(&packed);
-	sheet_fini(&s);
+	int code = render_listing(buffer_bytes(&encoded), format, false);
+	buffer_fini(&encoded);
+	listing_fini(&listing);
 	return code;
 }
 
 /* The node that is asked is one of the two, unless both are named. */
-static int find_both(struct client *c, int count, char **rest, struct end end[2])
+static int find_endpoints(struct client *c, int count, char **rest, struct endpoint endpoints[2])
 {
 	static const uint8_t view[] = {0x91, VIEW_ALL};
-	char self[ID_TEXT_LEN + 1];
-	struct grid members;
+	char local_id[ID_TEXT_LEN + 1];
+	struct table members;
 	struct bytes body;
-	int code = client_call(c, CALL_STATUS, id_none, (struct bytes){0}, ASK_MS, &body);
+	int code =
+		client_call(c, RPC_STATUS, id_none, (struct bytes){0}, REQUEST_TIMEOUT_MS, &body);
 
-	if (code != EXIT_GOOD)
-		return fail(code, "%s", c->why);
-	(void)row_text(body, 0, "id", self, sizeof(self));
-	code = client_call(c, CALL_MEMBERS, id_none, bytes_of(view, sizeof(view)), ASK_MS, &body);
-	if (code != EXIT_GOOD)
-		return fail(code, "%s", c->why);
-	if (grid_read(body, &members) != OK)
-		return show_unread();
-	code = find(&members, count == 2 ? rest[0] : self, &end[0]);
-	if (code == EXIT_GOOD)
-		code = find(&members, rest[count - 1], &end[1]);
-	grid_fini(&members);
-	if (code == EXIT_GOOD && id_same(end[0].id, end[1].id))
-		return fail(EXIT_USAGE, "%s is one node: name two", end[0].name);
+	if (code != EXIT_OK)
+		return fail(code, "%s", c->error);
+	(void)row_text(body, 0, "id", local_id, sizeof(local_id));
+	code = client_call(c, RPC_MEMBERS, id_none, bytes_of(view, sizeof(view)),
+			   REQUEST_TIMEOUT_MS, &body);
+	if (code != EXIT_OK)
+		return fail(code, "%s", c->error);
+	if (table_decode(body, &members) != OK)
+		return fail_bad_response();
+	code = find_member(&members, count == 2 ? rest[0] : local_id, &endpoints[0]);
+	if (code == EXIT_OK)
+		code = find_member(&members, rest[count - 1], &endpoints[1]);
+	table_fini(&members);
+	if (code == EXIT_OK && id_equal(endpoints[0].id, endpoints[1].id))
+		return fail(EXIT_USAGE, "%s is one node: name two", endpoints[0].name);
 	return code;
 }
 
-static int act(struct client *c, int count, char **rest, enum show_form form)
+static int act(struct client *c, int count, char **rest, enum output_format format)
 {
-	struct end end[2] = {0};
+	struct endpoint endpoints[2] = {0};
 
 	if (count < 1 || count > 2)
 		return fail(EXIT_USAGE, "say which: witan rtt A [B]; `witan members` lists them");
-	int code = find_both(c, count, rest, end);
-	for (int i = 0; code == EXIT_GOOD && i < 2; i++)
-		code = ask_point(c, &end[i]);
-	return code == EXIT_GOOD ? show(end, form) : code;
+	int code = find_endpoints(c, count, rest, endpoints);
+	for (int i = 0; code == EXIT_OK && i < 2; i++)
+		code = fetch_coordinate(c, &endpoints[i]);
+	return code == EXIT_OK ? print_estimate(endpoints, format) : code;
 }
 
 int rtt_command(int argc, char **argv)

@@ -29,19 +29,19 @@
 #define ONS_MAX        16u
 
 struct options {
-	struct submit submit;
+	struct submit_request submit;
 	const char *env[ENV_MAX];
 	uint32_t env_count;
-	struct secrets secrets;
+	struct secret_list secrets;
 	uint32_t retries;
 	uint32_t backoff_ms;
 	const char *on[ONS_MAX];
 	uint32_t on_count;
-	struct after after[AFTER_MAX];
+	struct job_dependency after[DEPENDENCIES_MAX];
 	uint32_t afters;
-	enum show_form form;  /* of a plan */
-	bool no_wait;         /* do not wait for a director */
-	struct wanted wanted; /* a file or a service, in the place of a command */
+	enum output_format format; /* of a plan */
+	bool no_wait;              /* do not wait for a director */
+	struct job_source wanted;  /* a file or a service, in the place of a command */
 	bool check;
 	bool command; /* a -- was there, and behind it stands one */
 	bool own;     /* something was said that belongs into a file */
@@ -77,112 +77,112 @@ static int set_text(char *to, size_t size, const char *name, const char *value)
 	if (strlen(value) >= size)
 		return fail(EXIT_USAGE, "%s is longer than %zu bytes", name, size - 1);
 	memcpy(to, value, strlen(value) + 1);
-	return EXIT_GOOD;
+	return EXIT_OK;
 }
 
-static int set_on_lost(struct task *task, const char *value)
+static int set_on_lost(struct job_spec *task, const char *value)
 {
 	static const char *const words[] = {"restart", "fail", "hold"};
 
 	for (uint32_t i = 0; i < 3; i++)
 		if (!strcmp(words[i], value)) {
 			task->on_lost = (enum on_lost)i;
-			return EXIT_GOOD;
+			return EXIT_OK;
 		}
 	return fail(EXIT_USAGE, "--on-lost takes restart, fail or hold, not `%s`", value);
 }
 
-static int set_timeout(struct task *task, const char *value)
+static int set_timeout(struct job_spec *task, const char *value)
 {
 	if (text_to_duration(value, &task->timeout_ms) == OK) {
 		task->timeout_ms /= 1000;
-		return EXIT_GOOD;
+		return EXIT_OK;
 	}
 	return fail(EXIT_USAGE, "--timeout takes a time like 30s, 5m or 500ms, not `%s`", value);
 }
 
-static int set_at(struct task *task, const char *value)
+static int set_at(struct job_spec *task, const char *value)
 {
 	uint64_t now_us = clock_wall_us();
 
-	if (when_parse(value, now_us, &task->not_before_us) != OK)
-		return fail(EXIT_USAGE, "--at takes " WHEN_FORMS ", not `%s`", value);
+	if (parse_start_time(value, now_us, &task->not_before_us) != OK)
+		return fail(EXIT_USAGE, "--at takes " START_TIME_FORMATS ", not `%s`", value);
 	if (task->not_before_us < now_us)
 		return fail(EXIT_USAGE, "--at %s has passed already", value);
-	return EXIT_GOOD;
+	return EXIT_OK;
 }
 
 static int set_backoff(struct options *o, const char *value)
 {
 	uint64_t us;
 
-	if (text_to_duration(value, &us) != OK || us > STEP_PAUSE_MAX_MS * UINT64_C(1000))
+	if (text_to_duration(value, &us) != OK || us > STEP_BACKOFF_MAX_MS * UINT64_C(1000))
 		return fail(EXIT_USAGE, "--backoff takes a time up to %um, like 10s, not `%s`",
-			    STEP_PAUSE_MAX_MS / 60000, value);
+			    STEP_BACKOFF_MAX_MS / 60000, value);
 	o->backoff_ms = (uint32_t)(us / 1000);
-	return EXIT_GOOD;
+	return EXIT_OK;
 }
 
 static int set_retries(struct options *o, const char *value)
 {
 	if (text_to_u32(value, &o->retries) == OK)
-		return EXIT_GOOD;
+		return EXIT_OK;
 	return fail(EXIT_USAGE, "--retries takes a number, not `%s`", value);
 }
 
 static int add_after(struct options *o, const char *value, bool ok)
 {
-	struct after *one = &o->after[o->afters];
+	struct job_dependency *one = &o->after[o->afters];
 
-	if (o->afters == AFTER_MAX)
-		return fail(EXIT_USAGE, "a job waits for %u others at most", AFTER_MAX);
-	*one = (struct after){.ok = ok};
+	if (o->afters == DEPENDENCIES_MAX)
+		return fail(EXIT_USAGE, "a job waits for %u others at most", DEPENDENCIES_MAX);
+	*one = (struct job_dependency){.must_succeed = ok};
 	if (strlen(value) == 0 || strlen(value) > ID_TEXT_LEN)
 		return fail(EXIT_USAGE, "--after%s takes a job's id, or its beginning, not `%s`",
 			    ok ? "-ok" : "", value);
 	memcpy(one->job, value, strlen(value));
 	o->afters++;
-	return EXIT_GOOD;
+	return EXIT_OK;
 }
 
-static int set_array(struct task *task, const char *value)
+static int set_array(struct job_spec *task, const char *value)
 {
-	uint32_t parallel = task->array.parallel;
+	uint32_t parallel = task->array.max_parallel;
 
-	if (array_parse(value, &task->array) != OK)
+	if (job_array_parse(value, &task->array) != OK)
 		return fail(
 			EXIT_USAGE,
 			"--array takes the first and the last index, like 1-1000 or 0-30:10, at "
 			"most %u, not `%s`",
 			ARRAY_INDEX_MAX, value);
-	task->array.parallel = parallel;
-	return EXIT_GOOD;
+	task->array.max_parallel = parallel;
+	return EXIT_OK;
 }
 
-static int set_parallel(struct task *task, const char *value)
+static int set_parallel(struct job_spec *task, const char *value)
 {
-	if (text_to_u32(value, &task->array.parallel) == OK && task->array.parallel > 0)
-		return EXIT_GOOD;
+	if (text_to_u32(value, &task->array.max_parallel) == OK && task->array.max_parallel > 0)
+		return EXIT_OK;
 	return fail(EXIT_USAGE, "--max-parallel takes a number above 0, not `%s`", value);
 }
 
-static int set_priority(struct task *task, const char *value)
+static int set_priority(struct job_spec *task, const char *value)
 {
 	if (text_to_u32(value, &task->priority) == OK && task->priority <= JOB_PRIORITY_MAX)
-		return EXIT_GOOD;
+		return EXIT_OK;
 	return fail(EXIT_USAGE, "--priority takes a number from 0 to %u, not `%s`",
 		    JOB_PRIORITY_MAX, value);
 }
 
-static int add_pair(const char *flag, const char *form, const char *value, const char **list,
-		    uint32_t *count, uint32_t most)
+static int add_pair(const char *flag, const char *format, const char *value, const char **list,
+		    uint32_t *count, uint32_t max)
 {
 	if (value[0] == '=' || !strchr(value, '='))
-		return fail(EXIT_USAGE, "%s takes %s, not `%s`", flag, form, value);
-	if (*count == most)
-		return fail(EXIT_USAGE, "%s may be there %u times at most", flag, most);
+		return fail(EXIT_USAGE, "%s takes %s, not `%s`", flag, format, value);
+	if (*count == max)
+		return fail(EXIT_USAGE, "%s may be there %u times at most", flag, max);
 	list[(*count)++] = value;
-	return EXIT_GOOD;
+	return EXIT_OK;
 }
 
 /* Said again, the last counts. */
@@ -196,20 +196,20 @@ static int add_env(const char *value, const char **list, uint32_t *count)
 	return add_pair("--env", "NAME=VALUE", value, list, count, ENV_MAX);
 }
 
-static int set_max_output(struct task *task, const char *value)
+static int set_max_output(struct job_spec *task, const char *value)
 {
-	struct bounds size; /* as --memory has it */
+	struct resource_limits size; /* as --memory has it */
 
-	if (bounds_parse_memory(value, &size) != OK)
+	if (resource_limits_parse_memory(value, &size) != OK)
 		return fail(EXIT_USAGE, "--max-output takes a size like 1G, not `%s`", value);
 	task->max_output = size.memory;
-	return EXIT_GOOD;
+	return EXIT_OK;
 }
 
 /* What a job file or a service says itself, when there is one. False: it is another flag. */
 static bool read_own(struct options *o, int argc, char **argv, int *i, int *code)
 {
-	struct task *task = &o->submit.task;
+	struct job_spec *task = &o->submit.spec;
 	const char *v;
 
 	if (!strcmp(argv[*i], "--keep"))
@@ -235,13 +235,13 @@ static bool read_own(struct options *o, int argc, char **argv, int *i, int *code
 	else if ((v = value_of("--max-parallel", argc, argv, i)))
 		*code = set_parallel(task, v);
 	else if ((v = value_of("--memory", argc, argv, i)))
-		*code = set_memory(&task->terms.bounds, v);
+		*code = limit_flag_memory(&task->exec_options.limits, v);
 	else if ((v = value_of("--cpu", argc, argv, i)))
-		*code = set_cpu(&task->terms.bounds, v);
+		*code = limit_flag_cpu(&task->exec_options.limits, v);
 	else if ((v = value_of("--processes", argc, argv, i)))
-		*code = set_processes(&task->terms.bounds, v);
+		*code = limit_flag_processes(&task->exec_options.limits, v);
 	else if ((v = value_of("--secret", argc, argv, i)))
-		*code = add_secret(&o->secrets, v);
+		*code = secret_list_add(&o->secrets, v);
 	else if ((v = value_of("--group", argc, argv, i)))
 		*code = set_text(task->group, sizeof(task->group), "--group", v);
 	else if ((v = value_of("--affinity", argc, argv, i)))
@@ -261,15 +261,15 @@ static bool read_own(struct options *o, int argc, char **argv, int *i, int *code
 /* The flags before the command; *i is left at its first word. */
 static int read_flags(struct options *o, const char *command, int argc, char **argv, int *i)
 {
-	struct wanted *w = &o->wanted;
+	struct job_source *w = &o->wanted;
 	const char *v;
 
 	for (int code; *i < argc && argv[*i][0] == '-' && argv[*i][1]; ++*i) {
-		code = EXIT_GOOD;
+		code = EXIT_OK;
 		if (!strcmp(argv[*i], "--")) {
 			++*i;
 			o->command = true;
-			return EXIT_GOOD;
+			return EXIT_OK;
 		}
 		if (!strcmp(argv[*i], "--no-wait"))
 			o->no_wait = true;
@@ -279,10 +279,10 @@ static int read_flags(struct options *o, const char *command, int argc, char **a
 			 (v = value_of("--file", argc, argv, i)))
 			w->file = v;
 		else if ((v = value_of("--set", argc, argv, i)) &&
-			 w->set_count < SETTINGS_GIVEN_MAX)
-			w->set[w->set_count++] = v;
+			 w->parameter_count < SOURCE_PARAMETERS_MAX)
+			w->parameters[w->parameter_count++] = v;
 		else if ((v = value_of("--at", argc, argv, i)))
-			code = set_at(&o->submit.task, v);
+			code = set_at(&o->submit.spec, v);
 		else if ((v = value_of("--after", argc, argv, i)))
 			code = add_after(o, v, false);
 		else if ((v = value_of("--after-ok", argc, argv, i)))
@@ -293,15 +293,15 @@ static int read_flags(struct options *o, const char *command, int argc, char **a
 			code = fail(EXIT_USAGE,
 				    "`witan %s` does not know `%s`: see `witan help %s`", command,
 				    argv[*i], command);
-		if (code != EXIT_GOOD)
+		if (code != EXIT_OK)
 			return code;
 	}
 	/* Without a -- a job file or a service may stand there, and flags behind it. */
-	if (*i < argc && !w->file && !w->service && wanted_word(w, argv[*i])) {
+	if (*i < argc && !w->file && !w->service && source_from_argument(w, argv[*i])) {
 		++*i;
 		return read_flags(o, command, argc, argv, i);
 	}
-	return EXIT_GOOD;
+	return EXIT_OK;
 }
 
 static bool worth_another_try(int code)
@@ -310,61 +310,63 @@ static bool worth_another_try(int code)
 }
 
 /* It was asked for, and nobody knows whether it was accepted: with the same key a repeat is harmless. */
-static int unsure(int code, const char *why, const struct options *o)
+static int unsure(int code, const char *error, const struct options *o)
 {
 	return fail(
 		code,
 		"%s; it may have been accepted: hand it in again with --key=%s, and it runs once",
-		why, o->submit.key);
+		error, o->submit.key);
 }
 
 /* Until it is accepted: the same key makes a repeat harmless. */
 static int hand_in(struct client *c, struct options *o, struct buffer *arguments,
-		   struct submitted *done)
+		   struct submit_response *done)
 {
 	struct bytes body;
 	bool said = false, again = false;
 
-	c->interrupted = ask_interrupted();
+	c->interrupted = prompt_catch_interrupts();
 	for (;;) {
-		int code = client_call(c, o->wanted.service ? CALL_SERVICE_SUBMIT : CALL_SUBMIT,
+		int code = client_call(c, o->wanted.service ? RPC_SERVICE_SUBMIT : RPC_SUBMIT,
 				       id_none, buffer_bytes(arguments), SUBMIT_WAIT_MS, &body);
-		if (code == EXIT_GOOD)
+		if (code == EXIT_OK)
 			break;
 		if (code == EXIT_CONFIG && !again && !o->keyed) {
-			key_timeless(o->submit.key, arguments);
+			idempotency_key_drop_time(o->submit.key, arguments);
 			again = true;
 			continue;
 		}
 		again = true;
 		bool gone = c->fd < 0;
 		if (code == EXIT_INTERRUPTED)
-			return unsure(code, c->why, o);
+			return unsure(code, c->error, o);
 		if (!gone && !worth_another_try(code))
-			return fail(code, "%s", c->why);
+			return fail(code, "%s", c->error);
 		if (o->no_wait)
-			return unsure(code, c->why, o);
+			return unsure(code, c->error, o);
 		if (!said)
-			fprintf(stderr, "witan: %s; waiting\n", c->why);
+			fprintf(stderr, "witan: %s; waiting\n", c->error);
 		said = true;
-		if (gone && !client_again(c, NODE_BACK_MS))
-			return unsure(code, c->why, o);
+		if (gone && !client_reconnect(c, AGENT_RESTART_TIMEOUT_MS))
+			return unsure(code, c->error, o);
 		poll(NULL, 0, RETRY_MS);
 	}
 	c->interrupted = NULL;
-	return submitted_get(body, done) == OK ? EXIT_GOOD
-					       : fail(EXIT_OTHER, "the answer could not be read");
+	return submit_response_decode(body, done) == OK
+		       ? EXIT_OK
+		       : fail(EXIT_ERROR, "the answer could not be read");
 }
 
 /* One that is tried again is a job of one step. */
 static void set_command(struct options *o, struct bytes command, struct buffer *steps)
 {
-	struct step step = {.command = command, .retries = o->retries, .backoff_ms = o->backoff_ms};
+	struct job_step step = {
+		.command = command, .retries = o->retries, .backoff_ms = o->backoff_ms};
 
-	if (o->retries > 0 && steps_put(&step, 1, steps) == OK)
-		o->submit.task.steps = buffer_bytes(steps);
+	if (o->retries > 0 && job_steps_encode(&step, 1, steps) == OK)
+		o->submit.spec.steps = buffer_bytes(steps);
 	else
-		o->submit.task.command = command;
+		o->submit.spec.command = command;
 }
 
 /* A command and its flags, as the arguments of SUBMIT. */
@@ -372,15 +374,15 @@ static int pack_command(struct options *o, const char *command, int count, char 
 			struct buffer *out)
 {
 	struct buffer argv_packed, env_packed, on_packed, secrets, steps;
-	const char *wrong = NULL;
-	int code = EXIT_GOOD;
+	const char *error = NULL;
+	int code = EXIT_OK;
 
 	if (count <= 0)
 		return fail(EXIT_USAGE, "no command: witan %s -- COMMAND…", command);
 	if (!o->command) /* its flags would be taken for ours */
 		return fail(EXIT_USAGE, "a command stands behind a --: witan %s -- %s…", command,
 			    words[0]);
-	if (o->wanted.set_count)
+	if (o->wanted.parameter_count)
 		return fail(EXIT_USAGE, "--set is for the parameters of a job file or a service");
 	buffer_init(&argv_packed, JOB_TEXT_MAX);
 	buffer_init(&env_packed, JOB_TEXT_MAX);
@@ -388,25 +390,25 @@ static int pack_command(struct options *o, const char *command, int count, char 
 	buffer_init(&secrets, JOB_TEXT_MAX);
 	buffer_init(&steps, JOB_TEXT_MAX);
 	if (!o->submit.key[0])
-		key_fresh(o->submit.key);
-	if (texts_put((const char *const *)words, (uint32_t)count, &argv_packed) != OK ||
-	    texts_put(o->env, o->env_count, &env_packed) != OK ||
-	    texts_put(o->on, o->on_count, &on_packed) != OK ||
-	    secrets_put(&o->secrets, &secrets) != OK) {
+		idempotency_key_random(o->submit.key);
+	if (string_array_encode((const char *const *)words, (uint32_t)count, &argv_packed) != OK ||
+	    string_array_encode(o->env, o->env_count, &env_packed) != OK ||
+	    string_array_encode(o->on, o->on_count, &on_packed) != OK ||
+	    secret_list_encode(&o->secrets, &secrets) != OK) {
 		code = fail(EXIT_USAGE, "the command, or its secrets, are longer than %u KiB",
 			    JOB_TEXT_MAX >> 10);
 	} else {
 		set_command(o, buffer_bytes(&argv_packed), &steps);
-		o->submit.task.env = buffer_bytes(&env_packed);
-		o->submit.task.terms.secrets = buffer_bytes(&secrets);
+		o->submit.spec.env = buffer_bytes(&env_packed);
+		o->submit.spec.exec_options.secrets = buffer_bytes(&secrets);
 		if (o->on_count)
-			o->submit.task.on = buffer_bytes(&on_packed);
-		wrong = o->submit.task.array.parallel && !o->submit.task.array.step
+			o->submit.spec.constraints = buffer_bytes(&on_packed);
+		error = o->submit.spec.array.max_parallel && !o->submit.spec.array.step
 				? "--max-parallel is for an --array"
-				: task_check(&o->submit.task);
-		if (wrong)
-			code = fail(EXIT_USAGE, "%s", wrong);
-		else if (submit_put(&o->submit, out) != OK)
+				: job_spec_validate(&o->submit.spec);
+		if (error)
+			code = fail(EXIT_USAGE, "%s", error);
+		else if (submit_request_encode(&o->submit, out) != OK)
 			code = fail(EXIT_USAGE, "the job is longer than %u KiB",
 				    JOB_TEXT_MAX >> 10);
 	}
@@ -415,7 +417,7 @@ static int pack_command(struct options *o, const char *command, int count, char 
 	buffer_fini(&on_packed);
 	buffer_fini(&secrets);
 	buffer_fini(&steps);
-	secrets_wipe(&o->secrets);
+	secret_list_wipe(&o->secrets);
 	return code;
 }
 
@@ -429,7 +431,7 @@ static int refuse_more(const struct options *o, int count, char **words)
 		return fail(EXIT_USAGE,
 			    "beside a job file or a service only --set, --at, --after, --key and "
 			    "--no-wait may stand: the rest it says itself");
-	return EXIT_GOOD;
+	return EXIT_OK;
 }
 
 static int check(const struct options *o, int count, char **words)
@@ -437,7 +439,7 @@ static int check(const struct options *o, int count, char **words)
 	int code = o->wanted.file ? refuse_more(o, count, words)
 				  : fail(EXIT_USAGE, "--check takes a job file");
 
-	return code == EXIT_GOOD ? wanted_check(&o->wanted) : code;
+	return code == EXIT_OK ? source_check(&o->wanted) : code;
 }
 
 /* A job file, or a service of the cluster, as the arguments of its call. */
@@ -446,30 +448,31 @@ static int pack_wanted(struct options *o, const char *command, int count, char *
 {
 	int code = refuse_more(o, count, words);
 
-	if (code != EXIT_GOOD)
+	if (code != EXIT_OK)
 		return code;
-	o->wanted.not_before_us = o->submit.task.not_before_us;
-	o->wanted.after = o->submit.task.after;
+	o->wanted.not_before_us = o->submit.spec.not_before_us;
+	o->wanted.dependencies = o->submit.spec.dependencies;
 	if (o->wanted.service && !strcmp(command, "plan"))
 		return fail(EXIT_USAGE, "`witan plan` takes a command or a job file");
 	if (o->wanted.file)
-		return wanted_submit(&o->wanted, o->submit.key, out);
+		return source_encode_submit(&o->wanted, o->submit.key, out);
 	if (!o->submit.key[0])
-		key_fresh(o->submit.key);
-	return wanted_service(&o->wanted, o->submit.key, out);
+		idempotency_key_random(o->submit.key);
+	return source_encode_service_submit(&o->wanted, o->submit.key, out);
 }
 
 static int show_plan(struct client *c, const struct options *o, struct bytes arguments)
 {
 	struct bytes body;
-	int code = client_call(c, CALL_PLAN, id_none, arguments, SUBMIT_WAIT_MS, &body);
+	int code = client_call(c, RPC_PLAN, id_none, arguments, SUBMIT_WAIT_MS, &body);
 
-	return code == EXIT_GOOD ? show_parts(body, o->form, 1) : fail(code, "%s", c->why);
+	return code == EXIT_OK ? render_with_header(body, o->format, 1)
+			       : fail(code, "%s", c->error);
 }
 
 /* Reads the command line and hands the job in; or, for `plan`, only asks. */
 static int submit(const char *command, int argc, char **argv, struct client *c,
-		  struct submitted *done)
+		  struct submit_response *done)
 {
 	struct options o = {.backoff_ms = STEP_BACKOFF_MS};
 	struct config config;
@@ -481,29 +484,29 @@ static int submit(const char *command, int argc, char **argv, struct client *c,
 
 	buffer_init(&arguments, FRAME_MAX);
 	buffer_init(&after, JOB_TEXT_MAX);
-	if (code == EXIT_GOOD && plans)
-		code = show_flag(&count, rest, &o.form);
-	if (code == EXIT_GOOD)
+	if (code == EXIT_OK && plans)
+		code = show_flag(&count, rest, &o.format);
+	if (code == EXIT_OK)
 		code = read_flags(&o, command, count, rest, &i);
-	if (code == EXIT_GOOD && o.check) {
+	if (code == EXIT_OK && o.check) {
 		code = check(&o, count - i, rest + i);
 		free(rest);
-		*done = (struct submitted){0};
+		*done = (struct submit_response){0};
 		return code;
 	}
-	if (code == EXIT_GOOD && after_put(o.after, o.afters, &after) != OK)
+	if (code == EXIT_OK && dependencies_encode(o.after, o.afters, &after) != OK)
 		code = fail(EXIT_USAGE, "too many jobs to wait for");
-	o.submit.task.after = buffer_bytes(&after);
+	o.submit.spec.dependencies = buffer_bytes(&after);
 	o.keyed = o.submit.key[0] != '\0';
-	if (code == EXIT_GOOD && (o.wanted.file || o.wanted.service))
+	if (code == EXIT_OK && (o.wanted.file || o.wanted.service))
 		code = pack_wanted(&o, command, count - i, rest + i, &arguments);
-	else if (code == EXIT_GOOD)
+	else if (code == EXIT_OK)
 		code = pack_command(&o, command, count - i, rest + i, &arguments);
-	if (code == EXIT_GOOD && (code = client_open(c, &config)) != EXIT_GOOD)
-		fail(code, "%s", c->why);
-	if (code == EXIT_GOOD && plans)
+	if (code == EXIT_OK && (code = client_open(c, &config)) != EXIT_OK)
+		fail(code, "%s", c->error);
+	if (code == EXIT_OK && plans)
 		code = show_plan(c, &o, buffer_bytes(&arguments));
-	else if (code == EXIT_GOOD)
+	else if (code == EXIT_OK)
 		code = hand_in(c, &o, &arguments, done);
 	buffer_fini(&arguments);
 	buffer_fini(&after);
@@ -514,10 +517,10 @@ static int submit(const char *command, int argc, char **argv, struct client *c,
 int submit_command(int argc, char **argv)
 {
 	struct client c = {.fd = -1};
-	struct submitted done;
+	struct submit_response done;
 	int code = submit("submit", argc, argv, &c, &done);
 
-	if (code == EXIT_GOOD && !id_is_none(done.job)) /* none: the file was checked only */
+	if (code == EXIT_OK && !id_is_none(done.job)) /* none: the file was checked only */
 		puts(id_text(done.job).s);
 	client_close(&c);
 	return code;
@@ -526,7 +529,7 @@ int submit_command(int argc, char **argv)
 int plan_command(int argc, char **argv)
 {
 	struct client c = {.fd = -1};
-	struct submitted none;
+	struct submit_response none;
 	int code = submit("plan", argc, argv, &c, &none);
 
 	client_close(&c);
@@ -541,20 +544,19 @@ static bool cancel(struct client *c, struct id job)
 	char name[ID_TEXT_LEN + 1];
 
 	buffer_init(&b, 256);
-	enum err err = job_name_put(id_print(job, name), &b);
+	enum err err = job_request_encode(id_format(job, name), &b);
 	must(err == OK);
-	int code =
-		client_call(c, CALL_JOB_CANCEL, id_none, buffer_bytes(&b), SUBMIT_WAIT_MS, &body);
+	int code = client_call(c, RPC_JOB_CANCEL, id_none, buffer_bytes(&b), SUBMIT_WAIT_MS, &body);
 	buffer_fini(&b);
-	return code == EXIT_GOOD;
+	return code == EXIT_OK;
 }
 
 static int stop_following(struct client *c, struct id job, int number)
 {
-	if (!ask_cancel("cancel the job?"))
+	if (!prompt_cancel("cancel the job?"))
 		fprintf(stderr, "\nwitan: the job runs on: witan logs -f %s\n", id_text(job).s);
 	else if (!cancel(c, job))
-		fprintf(stderr, "witan: it could not be cancelled: %s\n", c->why);
+		fprintf(stderr, "witan: it could not be cancelled: %s\n", c->error);
 	return 128 + number;
 }
 
@@ -562,43 +564,43 @@ static int stop_following(struct client *c, struct id job, int number)
 static void stop_unread(struct client *c, struct id job)
 {
 	fprintf(stderr, "witan: the output can not be written any more: %s\n",
-		cancel(c, job) ? "the job is cancelled" : c->why);
+		cancel(c, job) ? "the job is cancelled" : c->error);
 }
 
 int run_command(int argc, char **argv)
 {
 	struct client c = {.fd = -1};
-	struct submitted done;
-	struct outcome outcome;
+	struct submit_response done;
+	struct follow_result outcome;
 	int code = submit("run", argc, argv, &c, &done);
 
-	if (code != EXIT_GOOD) {
+	if (code != EXIT_OK) {
 		client_close(&c);
 		/* A script must tell `the job failed with 1` from `run could not do its work`. */
-		return code == EXIT_OTHER ? EXIT_RUN_FAILED : code;
+		return code == EXIT_ERROR ? EXIT_RUN_FAILED : code;
 	}
-	struct follow f = {.job = done.job,
-			   .until_end = true,
-			   .stages = isatty(STDERR_FILENO),
-			   .waits = true,
-			   .step = "",
-			   .interrupted = ask_interrupted()};
-	code = follow(&c, &f, &outcome);
-	if (code == EXIT_GOOD && outcome.array)
-		code = elements_follow(&c, &f, &outcome);
+	struct follow_options f = {.job = done.job,
+				   .until_end = true,
+				   .report_progress = isatty(STDERR_FILENO),
+				   .report_waiting = true,
+				   .step = "",
+				   .interrupted = prompt_catch_interrupts()};
+	code = follow_job(&c, &f, &outcome);
+	if (code == EXIT_OK && outcome.is_array)
+		code = follow_array(&c, &f, &outcome);
 	if (code == EXIT_INTERRUPTED) {
 		code = stop_following(&c, done.job, *f.interrupted);
-	} else if (code != EXIT_GOOD) {
-		fail(code, "%s; what became of the job: witan job show %s", c.why,
+	} else if (code != EXIT_OK) {
+		fail(code, "%s; what became of the job: witan job show %s", c.error,
 		     id_text(done.job).s);
-	} else if (outcome.unread) {
-		code = outcome_code(&outcome);
+	} else if (outcome.stdout_closed) {
+		code = follow_exit_code(&outcome);
 		stop_unread(&c, done.job);
 	} else {
-		code = outcome_code(&outcome);
-		if (outcome.state != JOB_DONE && outcome.state != JOB_EXECUTED && outcome.why[0])
+		code = follow_exit_code(&outcome);
+		if (outcome.state != JOB_DONE && outcome.state != JOB_EXECUTED && outcome.reason[0])
 			fprintf(stderr, "witan: the job %s: %s\n", job_state_name(outcome.state),
-				outcome.why);
+				outcome.reason);
 	}
 	client_close(&c);
 	return code;

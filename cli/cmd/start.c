@@ -23,8 +23,8 @@
 #include "sched/keeper/os/delegation.h"
 #include "sched/keeper/os/file_owner.h"
 
-struct running {
-	struct journal journal;
+struct agent {
+	struct log_output log;
 	struct config *config;
 	/* what it was started with */
 	const char *role;
@@ -32,54 +32,54 @@ struct running {
 	char **argv;
 };
 
-static void write_log(void *self, enum log_level level, uint64_t wall_us, const char *fields,
+static void write_log(void *context, enum log_level level, uint64_t wall_us, const char *fields,
 		      const char *text)
 {
-	struct running *r = self;
+	struct agent *agent = context;
 
-	journal_write(&r->journal, level, wall_us, fields, text);
+	log_output_write(&agent->log, level, wall_us, fields, text);
 }
 
-static void name_host(struct config *c)
+static void set_default_name(struct config *config)
 {
-	if (!c->name[0] && gethostname(c->name, sizeof(c->name) - 1) != 0)
-		snprintf(c->name, sizeof(c->name), "unnamed");
+	if (!config->name[0] && gethostname(config->name, sizeof(config->name) - 1) != 0)
+		snprintf(config->name, sizeof(config->name), "unnamed");
 }
 
-static bool reload(void *self, uint64_t wall_us)
+static bool reload(void *context, uint64_t wall_us)
 {
-	struct running *r = self;
-	struct config *fresh = malloc(sizeof(*fresh));
-	char why[CONFIG_WHY_MAX], text[2 * CONFIG_WHY_MAX + 64];
+	struct agent *agent = context;
+	struct config *loaded = malloc(sizeof(*loaded));
+	char error[CONFIG_ERROR_MAX], text[2 * CONFIG_ERROR_MAX + 64];
 	enum log_level level = LOG_LEVEL_INFO;
-	struct config_news news = {.changed = ""};
+	struct config_changes changes = {.applied = ""};
 
-	must(fresh);
+	must(loaded);
 	/* It keeps the old file when it can not: nothing is lost, and the next entry says nothing else. */
-	(void)!journal_reopen(&r->journal);
-	if (settings_again(fresh, r->role, r->argc, r->argv, why)) {
-		name_host(fresh);
-		config_reload(r->config, fresh, &news);
-		r->journal.most = (enum log_level)r->config->log_level;
+	(void)!log_output_reopen(&agent->log);
+	if (settings_again(loaded, agent->role, agent->argc, agent->argv, error)) {
+		set_default_name(loaded);
+		config_reload(agent->config, loaded, &changes);
+		agent->log.max_level = (enum log_level)agent->config->log_level;
 		snprintf(text, sizeof(text), "reloaded: changed=\"%s\" needs_restart=\"%s\"",
-			 news.changed, news.restart);
-		if (news.restart[0])
+			 changes.applied, changes.need_restart);
+		if (changes.need_restart[0])
 			level = LOG_LEVEL_WARN;
 	} else {
-		snprintf(text, sizeof(text), "reload refused, nothing changed: %s", why);
+		snprintf(text, sizeof(text), "reload refused, nothing changed: %s", error);
 		level = LOG_LEVEL_ERROR;
 	}
-	journal_write(&r->journal, level, wall_us, "", text);
-	free(fresh);
-	return news.changed[0] != '\0';
+	log_output_write(&agent->log, level, wall_us, "", text);
+	free(loaded);
+	return changes.applied[0] != '\0';
 }
 
 /* Keys stay out of core dumps and, where the limit allows it, out of swap. */
-static void guard_secrets(struct keyring *ring, struct identity *me)
+static void protect_secrets(struct keyring *keyring, struct identity *identity)
 {
 	(void)!prctl(PR_SET_DUMPABLE, 0);
-	(void)!sodium_mlock(ring, sizeof(*ring));
-	(void)!sodium_mlock(me, sizeof(*me));
+	(void)!sodium_mlock(keyring, sizeof(*keyring));
+	(void)!sodium_mlock(identity, sizeof(*identity));
 }
 
 /* What its keeper could only say into a log of its own. */
@@ -93,98 +93,99 @@ static int check_job_user(const char *name)
 		return fail(EXIT_CONFIG,
 			    "job_user: jobs can run as `%s` only where the node runs as root",
 			    name);
-	return EXIT_GOOD;
+	return EXIT_OK;
 }
 
-static int find_root(const char *data, char root[PATH_MAX])
+static int prepare_data_dir(const char *data_dir, char root[PATH_MAX])
 {
-	const char *fix = "";
+	const char *hint = "";
 
-	if (directory_make(data, 0750) == OK && access(data, R_OK | W_OK | X_OK) == 0 &&
-	    realpath(data, root))
-		return EXIT_GOOD;
+	if (directory_create(data_dir, 0750) == OK && access(data_dir, R_OK | W_OK | X_OK) == 0 &&
+	    realpath(data_dir, root))
+		return EXIT_OK;
 	if (errno == EACCES)
-		fix = ": run as root or as user witan, or name another by --data_dir";
+		hint = ": run as root or as user witan, or name another by --data_dir";
 	else if (errno == EROFS)
-		fix = ": mount it to be written";
+		hint = ": mount it to be written";
 	return fail(errno == EACCES ? EXIT_DENIED : EXIT_CONFIG,
-		    "data_dir %s can not be used: %s%s", data, strerror(errno), fix);
+		    "data_dir %s can not be used: %s%s", data_dir, strerror(errno), hint);
 }
 
-static int run_node(struct running *r)
+static int run_node(struct agent *agent)
 {
-	struct config *c = r->config;
-	char why[CONFIG_WHY_MAX] = "";
-	char root[PATH_MAX], data[CONFIG_PATH_MAX + 1], socket[CONFIG_SOCKET_MAX + 1];
-	struct keyring ring = {0};
-	struct identity me = {0};
+	struct config *config = agent->config;
+	char error[CONFIG_ERROR_MAX] = "";
+	char root[PATH_MAX], data_dir[CONFIG_PATH_MAX + 1], socket[CONFIG_SOCKET_MAX + 1];
+	struct keyring keyring = {0};
+	struct identity identity = {0};
 	struct addr addr;
 
-	if (config_check(c, why) != OK)
-		return fail(EXIT_CONFIG, "%s", why);
-	if (check_job_user(c->job_user) != EXIT_GOOD)
+	if (config_check(config, error) != OK)
+		return fail(EXIT_CONFIG, "%s", error);
+	if (check_job_user(config->job_user) != EXIT_OK)
 		return EXIT_CONFIG;
-	name_host(c);
-	config_data_dir(c, data);
-	config_socket(c, socket);
-	int code = find_root(data, root);
-	if (code != EXIT_GOOD)
+	set_default_name(config);
+	config_data_dir(config, data_dir);
+	config_socket(config, socket);
+	int code = prepare_data_dir(data_dir, root);
+	if (code != EXIT_OK)
 		return code;
 	delegation_repair();
 	file_owner_adopt(root);
-	guard_secrets(&ring, &me); /* after that: a change of ids resets the dumpable flag */
-	code = keys_find_ring(c, root, &ring);
-	if (code == EXIT_GOOD)
-		code = address_choose(c, &addr);
-	if (code == EXIT_GOOD)
-		code = keys_own(root, &me);
-	if (code != EXIT_GOOD)
+	protect_secrets(&keyring,
+			&identity); /* after that: a change of ids resets the dumpable flag */
+	code = key_files_load_keyring_or_report(config, root, &keyring);
+	if (code == EXIT_OK)
+		code = address_select_or_report(config, &addr);
+	if (code == EXIT_OK)
+		code = key_files_load_identity(root, &identity);
+	if (code != EXIT_OK)
 		return code;
-	if (journal_open(&r->journal, c->log, c->log_format == LOG_FORMAT_JSON,
-			 (enum log_level)c->log_level, why) != OK)
-		return fail(EXIT_CONFIG, "%s", why);
+	if (log_output_open(&agent->log, config->log, config->log_format == LOG_FORMAT_JSON,
+			    (enum log_level)config->log_level, error) != OK)
+		return fail(EXIT_CONFIG, "%s", error);
 
-	struct host_start start = {
-		.ops = &host_node,
-		.config = c,
-		.identity = &me,
-		.keyring = &ring,
+	struct loop_options start = {
+		.ops = &loop_node_ops,
+		.config = config,
+		.identity = &identity,
+		.keyring = &keyring,
 		.root = root,
 		.socket = socket,
 		.addr = addr,
-		.roles = (uint8_t)c->role,
+		.roles = (uint8_t)config->role,
 		.dev = addr_is_loopback(addr),
-		.log_self = r,
+		.log_context = agent,
 		.log = write_log,
 		.reload = reload,
 	};
-	while ((code = host_run(&start)) == EXIT_AGAIN)
-		start.again = true;
-	journal_close(&r->journal);
-	keyring_wipe(&ring);
-	sodium_memzero(&me, sizeof(me));
+	while ((code = loop_run(&start)) == EXIT_RESTART)
+		start.self_restarted = true;
+	log_output_close(&agent->log);
+	keyring_wipe(&keyring);
+	sodium_memzero(&identity, sizeof(identity));
 	return code;
 }
 
 static int node_here(const char *role, int argc, char **argv)
 {
-	static struct config c; /* tens of KiB: not for the stack */
-	struct running r = {.config = &c, .role = role, .argc = argc, .argv = argv};
-	char why[CONFIG_WHY_MAX];
+	static struct config config; /* tens of KiB: not for the stack */
+	struct agent agent = {.config = &config, .role = role, .argc = argc, .argv = argv};
+	char error[CONFIG_ERROR_MAX];
 	char **rest = NULL;
 	int count = 0;
-	int code = settings(&c, role, argc, argv, &rest, &count);
+	int code = settings_load(&config, role, argc, argv, &rest, &count);
 
-	if (code == EXIT_GOOD && count > 0) {
+	if (code == EXIT_OK && count > 0) {
 		if (rest[0][0] == '-') {
-			config_unknown(rest[0], why);
-			code = fail(EXIT_USAGE, "%s", why);
+			config_error_unknown_flag(rest[0], error);
+			code = fail(EXIT_USAGE, "%s", error);
 		} else {
 			code = fail(EXIT_USAGE, "a node takes flags only, not `%s`", rest[0]);
 		}
 	}
 	free(rest);
-	return code == EXIT_GOOD ? run_node(&r) : code;
+	return code == EXIT_OK ? run_node(&agent) : code;
 }
 
 int scheduler_command(int argc, char **argv)

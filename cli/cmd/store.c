@@ -12,141 +12,147 @@
 #include "core/base/must.h"
 #include "core/proto/listing.h"
 
-#define SAY_WAIT_MS 6000 /* a node that is gone is noticed by then */
-#define HOLDERS_MAX 64u
+#define STATUS_TIMEOUT_MS 6000 /* a node that is gone is noticed by then */
+#define REPLICAS_MAX      64u
 
 /* A scheduler, and its own word; or why there is none. */
-struct holder {
+struct replica {
 	struct id id;
 	char name[NAME_MAX_LEN + 1];
 	char side[ID_TEXT_LEN + 1];
-	uint64_t request; /* 0: it has answered */
+	uint64_t request_id; /* 0: it has answered */
 	struct buffer row;
-	char why[200];
+	char error[200];
 };
 
-struct holders {
-	struct holder at[HOLDERS_MAX];
+struct replica_list {
+	struct replica items[REPLICAS_MAX];
 	uint32_t count;
 };
 
-static void take_schedulers(struct bytes members, struct holders *all)
+static void collect_schedulers(struct bytes members, struct replica_list *replicas)
 {
 	char roles[64], state[32], id[ID_TEXT_LEN + 1];
 
-	for (uint32_t row = 0; all->count < HOLDERS_MAX; row++) {
-		struct holder *h = &all->at[all->count];
+	for (uint32_t row = 0; replicas->count < REPLICAS_MAX; row++) {
+		struct replica *replica = &replicas->items[replicas->count];
 		if (!row_text(members, row, "id", id, sizeof(id)))
 			return;
 		if (!row_text(members, row, "roles", roles, sizeof(roles)) ||
 		    !strstr(roles, "scheduler") ||
 		    !row_text(members, row, "state", state, sizeof(state)) ||
 		    (strcmp(state, "alive") != 0 && strcmp(state, "suspect") != 0) ||
-		    id_parse(id, &h->id) != OK)
+		    id_parse(id, &replica->id) != OK)
 			continue;
-		(void)row_text(members, row, "name", h->name, sizeof(h->name));
-		snprintf(h->why, sizeof(h->why), "it did not answer");
-		buffer_init(&h->row, FRAME_MAX);
-		all->count++;
+		(void)row_text(members, row, "name", replica->name, sizeof(replica->name));
+		snprintf(replica->error, sizeof(replica->error), "it did not answer");
+		buffer_init(&replica->row, FRAME_MAX);
+		replicas->count++;
 	}
 }
 
-static void take_answer(struct holders *all, uint64_t request, const struct answer *a)
+static void handle_response(struct replica_list *replicas, uint64_t request_id,
+			    const struct rpc_response *response)
 {
-	for (uint32_t i = 0; i < all->count; i++) {
-		struct holder *h = &all->at[i];
-		if (h->request != request)
+	for (uint32_t i = 0; i < replicas->count; i++) {
+		struct replica *replica = &replicas->items[i];
+		if (replica->request_id != request_id)
 			continue;
-		h->request = 0;
-		if (a->code != EXIT_GOOD || buffer_add(&h->row, a->body) != OK)
-			snprintf(h->why, sizeof(h->why), "%.*s", (int)a->why.len,
-				 (const char *)a->why.at);
+		replica->request_id = 0;
+		if (response->code != EXIT_OK || buffer_append(&replica->row, response->body) != OK)
+			snprintf(replica->error, sizeof(replica->error), "%.*s",
+				 (int)response->error.len, (const char *)response->error.data);
 		else
-			(void)row_text(a->body, 0, "side", h->side, sizeof(h->side));
+			(void)row_text(response->body, 0, "side", replica->side,
+				       sizeof(replica->side));
 	}
 }
 
-static bool is_waiting(const struct holders *all)
+static bool has_pending(const struct replica_list *replicas)
 {
-	for (uint32_t i = 0; i < all->count; i++)
-		if (all->at[i].request)
+	for (uint32_t i = 0; i < replicas->count; i++)
+		if (replicas->items[i].request_id)
 			return true;
 	return false;
 }
 
 /* All at once, so that one that is silent holds up nobody but itself. */
-static void ask_all(struct client *c, struct holders *all)
+static void fetch_statuses(struct client *c, struct replica_list *replicas)
 {
 	static const uint8_t none[] = {0x90};
-	int64_t until = steady_ms() + SAY_WAIT_MS;
-	struct answer answer;
-	uint64_t request;
+	int64_t deadline_ms = monotonic_ms() + STATUS_TIMEOUT_MS;
+	struct rpc_response response;
+	uint64_t request_id;
 
-	for (uint32_t i = 0; i < all->count; i++)
-		all->at[i].request = client_ask(c, CALL_STORE, all->at[i].id, bytes_of(none, 1));
-	while (c->fd >= 0 && is_waiting(all) && steady_ms() < until)
-		if (client_answer(c, (int)(until - steady_ms()), &request, &answer))
-			take_answer(all, request, &answer);
+	for (uint32_t i = 0; i < replicas->count; i++)
+		replicas->items[i].request_id =
+			client_send(c, RPC_STORE_STATUS, replicas->items[i].id, bytes_of(none, 1));
+	while (c->fd >= 0 && has_pending(replicas) && monotonic_ms() < deadline_ms)
+		if (client_receive(c, (int)(deadline_ms - monotonic_ms()), &request_id, &response))
+			handle_response(replicas, request_id, &response);
 }
 
-static int by_side(const void *a, const void *b)
+static int compare_by_side(const void *a, const void *b)
 {
-	const struct holder *x = a, *y = b;
+	const struct replica *x = a, *y = b;
 	int order = strcmp(x->side, y->side);
 
 	return order ? order : strcmp(x->name, y->name);
 }
 
-static int show(struct holders *all, enum show_form form)
+static int print_replicas(struct replica_list *replicas, enum output_format format)
 {
 	static const char *const names[] = {"side",    "node",    "director",    "since",
 					    "waiting", "running", "ended",       "last_entry",
 					    "changed", "+store",  "+generation", NULL};
-	struct buffer packed;
-	struct sheet s;
+	struct buffer encoded;
+	struct listing_builder listing;
 
-	qsort(all->at, all->count, sizeof(all->at[0]), by_side);
-	sheet_init(&s, names, FRAME_MAX);
-	for (uint32_t i = 0; i < all->count; i++) {
-		const struct holder *h = &all->at[i];
-		if (!h->side[0])
-			fail(EXIT_OTHER, "%s does not say what it holds: %s", h->name, h->why);
-		for (uint32_t n = 0; h->side[0] && names[n]; n++)
-			row_copy(buffer_bytes(&h->row), 0, names[n] + (names[n][0] == '+'), &s);
+	qsort(replicas->items, replicas->count, sizeof(replicas->items[0]), compare_by_side);
+	listing_init(&listing, names, FRAME_MAX);
+	for (uint32_t i = 0; i < replicas->count; i++) {
+		const struct replica *replica = &replicas->items[i];
+		if (!replica->side[0])
+			fail(EXIT_ERROR, "%s does not say what it holds: %s", replica->name,
+			     replica->error);
+		for (uint32_t n = 0; replica->side[0] && names[n]; n++)
+			row_copy_cell(buffer_bytes(&replica->row), 0,
+				      names[n] + (names[n][0] == '+'), &listing);
 	}
-	buffer_init(&packed, FRAME_MAX);
-	int code = sheet_put(&s, &packed) == OK ? show_sheet(buffer_bytes(&packed), form, false)
-						: fail(EXIT_OTHER, "the list is too long");
-	buffer_fini(&packed);
-	sheet_fini(&s);
+	buffer_init(&encoded, FRAME_MAX);
+	int code = listing_encode(&listing, &encoded) == OK
+			   ? render_listing(buffer_bytes(&encoded), format, false)
+			   : fail(EXIT_ERROR, "the list is too long");
+	buffer_fini(&encoded);
+	listing_fini(&listing);
 	return code;
 }
 
-static int show_sides(struct client *c, enum show_form form)
+static int show_replicas(struct client *c, enum output_format format)
 {
 	static const uint8_t view[] = {0x91, VIEW_ALL};
-	struct holders *all = calloc(1, sizeof(*all));
+	struct replica_list *replicas = calloc(1, sizeof(*replicas));
 	struct bytes members;
 
-	must(all);
-	int code = client_question(c, CALL_MEMBERS, bytes_of(view, sizeof(view)), &members);
-	if (code == EXIT_GOOD) {
-		take_schedulers(members, all);
-		ask_all(c, all);
-		code = show(all, form);
+	must(replicas);
+	int code = client_call_or_fail(c, RPC_MEMBERS, bytes_of(view, sizeof(view)), &members);
+	if (code == EXIT_OK) {
+		collect_schedulers(members, replicas);
+		fetch_statuses(c, replicas);
+		code = print_replicas(replicas, format);
 	}
-	for (uint32_t i = 0; i < all->count; i++)
-		buffer_fini(&all->at[i].row);
-	free(all);
+	for (uint32_t i = 0; i < replicas->count; i++)
+		buffer_fini(&replicas->items[i].row);
+	free(replicas);
 	return code;
 }
 
-static int store(struct client *c, int count, char **rest, enum show_form form)
+static int store(struct client *c, int count, char **rest, enum output_format format)
 {
 	if (count > 0 && strcmp(rest[0], "retire") != 0)
 		return fail(EXIT_USAGE, "`witan store` takes retire, not `%s`", rest[0]);
-	int code = show_sides(c, form);
-	if (code != EXIT_GOOD || count == 0)
+	int code = show_replicas(c, format);
+	if (code != EXIT_OK || count == 0)
 		return code;
 	putchar('\n');
 	return retire_store(c, count - 1, rest + 1);

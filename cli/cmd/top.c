@@ -17,50 +17,51 @@
 #include "core/base/pack.h"
 #include "sched/job/codec.h"
 
-#define ANSWER_MS 2000
-#define DRAW_MS   1000
-#define PIPE_ROWS 1000u
+#define RESPONSE_TIMEOUT_MS 2000
+#define REFRESH_INTERVAL_MS 1000
+#define PIPE_ROWS           1000u
 
 enum part { MEMBERS, DIRECTOR, WORKERS, STORE, JOBS, PARTS };
 
 struct top {
 	struct client client;
-	struct buffer sheet[PARTS]; /* the last good answers */
-	uint32_t rows;              /* of the screen */
-	char why[200];              /* "": all was answered */
+	struct buffer listings[PARTS]; /* the last good answers */
+	uint32_t rows;                 /* of the screen */
+	char error[200];               /* "": all was answered */
 };
 
-static volatile sig_atomic_t ends;
+static volatile sig_atomic_t quit_requested;
 
-static void on_end(int number)
+static void on_quit_signal(int signal_number)
 {
-	(void)number;
-	ends = 1;
+	(void)signal_number;
+	quit_requested = 1;
 }
 
 /* --- what is known --- */
 
-static struct id director_of(const struct top *t)
+static struct id director_id(const struct top *top)
 {
 	char text[ID_TEXT_LEN + 1];
 	struct id id = id_none;
-	struct grid g;
+	struct table table;
 
-	if (grid_read(buffer_bytes(&t->sheet[DIRECTOR]), &g) != OK)
+	if (table_decode(buffer_bytes(&top->listings[DIRECTOR]), &table) != OK)
 		return id_none;
-	if (!g.rows || id_parse(grid_text(&g, 0, "DIRECTOR", text, sizeof(text)), &id) != OK)
+	if (!table.row_count ||
+	    id_parse(table_text(&table, 0, "DIRECTOR", text, sizeof(text)), &id) != OK)
 		id = id_none;
-	grid_fini(&g);
+	table_fini(&table);
 	return id;
 }
 
-static void put_arguments(const struct top *t, enum part part, struct buffer *out)
+static void encode_arguments(const struct top *top, enum part part, struct buffer *out)
 {
-	const struct jobs_ask jobs = {.all = true, .limit = t->rows};
+	const struct job_list_request jobs = {.all = true, .limit = top->rows};
 	struct pack p;
 
 	if (part == JOBS) {
-		enum err err = jobs_ask_put(&jobs, out);
+		enum err err = job_list_request_encode(&jobs, out);
 		must(err == OK);
 		return;
 	}
@@ -72,180 +73,183 @@ static void put_arguments(const struct top *t, enum part part, struct buffer *ou
 }
 
 /* The exit code of the first question that nobody answered; the rest waits for the next look. */
-static int look(struct top *t)
+static int refresh(struct top *top)
 {
-	static const enum call_verb verb[PARTS] = {CALL_MEMBERS, CALL_DIRECTOR, CALL_WORKERS,
-						   CALL_STORE, CALL_JOBS};
-	int code = EXIT_GOOD;
+	static const enum rpc_method method[PARTS] = {RPC_MEMBERS, RPC_DIRECTOR_STATUS, RPC_WORKERS,
+						      RPC_STORE_STATUS, RPC_JOBS};
+	int code = EXIT_OK;
 
-	t->why[0] = '\0';
-	for (enum part i = 0; i < PARTS && code == EXIT_GOOD; i++) {
-		struct id node = i == STORE ? director_of(t) : id_none;
+	top->error[0] = '\0';
+	for (enum part i = 0; i < PARTS && code == EXIT_OK; i++) {
+		struct id node = i == STORE ? director_id(top) : id_none;
 		struct buffer arguments;
 		struct bytes body;
 
 		if (i == STORE && id_is_none(node))
 			continue;
 		buffer_init(&arguments, 64);
-		put_arguments(t, i, &arguments);
-		code = client_call(&t->client, verb[i], node, buffer_bytes(&arguments), ANSWER_MS,
-				   &body);
+		encode_arguments(top, i, &arguments);
+		code = client_call(&top->client, method[i], node, buffer_bytes(&arguments),
+				   RESPONSE_TIMEOUT_MS, &body);
 		buffer_fini(&arguments);
-		if (code != EXIT_GOOD)
+		if (code != EXIT_OK)
 			break;
-		buffer_clear(&t->sheet[i]);
-		enum err err = buffer_add(&t->sheet[i], body);
+		buffer_clear(&top->listings[i]);
+		enum err err = buffer_append(&top->listings[i], body);
 		must(err == OK);
 	}
-	if (code != EXIT_GOOD)
-		snprintf(t->why, sizeof(t->why), "%s", t->client.why);
+	if (code != EXIT_OK)
+		snprintf(top->error, sizeof(top->error), "%s", top->client.error);
 	return code;
 }
 
 /* --- the picture --- */
 
-static void read_part(const struct top *t, enum part part, struct grid *g)
+static void decode_part(const struct top *top, enum part part, struct table *table)
 {
-	*g = (struct grid){0};
-	if (t->sheet[part].len && grid_read(buffer_bytes(&t->sheet[part]), g) != OK)
-		*g = (struct grid){0};
+	*table = (struct table){0};
+	if (top->listings[part].len &&
+	    table_decode(buffer_bytes(&top->listings[part]), table) != OK)
+		*table = (struct table){0};
 }
 
-static void draw_nodes(const struct glance *g, uint32_t room)
+static void draw_nodes(const struct top_view *view, uint32_t max_rows)
 {
-	struct buffer packed;
-	struct grid nodes;
-	struct sheet s;
+	struct buffer encoded;
+	struct table nodes;
+	struct listing_builder listing;
 
-	buffer_init(&packed, FRAME_MAX);
-	sheet_init(&s, glance_columns, FRAME_MAX);
-	glance_nodes(g, room, &s);
-	if (sheet_put(&s, &packed) == OK && grid_read(buffer_bytes(&packed), &nodes) == OK) {
-		nodes.cut = true;
-		show_grid(&nodes, SHOW_TABLE, false);
-		grid_fini(&nodes);
+	buffer_init(&encoded, FRAME_MAX);
+	listing_init(&listing, top_view_columns, FRAME_MAX);
+	top_view_list_nodes(view, max_rows, &listing);
+	if (listing_encode(&listing, &encoded) == OK &&
+	    table_decode(buffer_bytes(&encoded), &nodes) == OK) {
+		nodes.truncate_lines = true;
+		render_table(&nodes, FORMAT_TABLE, false);
+		table_fini(&nodes);
 	}
-	if (g->members.rows > room)
-		printf("and %u more\n", g->members.rows - room);
-	sheet_fini(&s);
-	buffer_fini(&packed);
+	if (view->members.row_count > max_rows)
+		printf("and %u more\n", view->members.row_count - max_rows);
+	listing_fini(&listing);
+	buffer_fini(&encoded);
 }
 
 /* Those columns that fit beside each other. */
-static void draw_jobs(struct grid *jobs, uint32_t room)
+static void draw_jobs(struct table *jobs, uint32_t max_rows)
 {
 	static const char *const shown[] = {"ID",     "NAME", "STATE", "STEP",
 					    "WORKER", "CODE", "AGE",   NULL};
 
-	for (uint32_t i = 0; i < jobs->columns; i++) {
+	for (uint32_t i = 0; i < jobs->column_count; i++) {
 		uint32_t k = 0;
 
-		while (shown[k] && !bytes_same(jobs->name[i], bytes_str(shown[k])))
+		while (shown[k] && !bytes_equal(jobs->names[i], bytes_str(shown[k])))
 			k++;
-		jobs->wide[i] = !shown[k];
+		jobs->wide_only[i] = !shown[k];
 	}
-	if (jobs->rows > room)
-		jobs->rows = room;
-	jobs->cut = true;
-	if (jobs->rows)
-		show_grid(jobs, SHOW_TABLE, false);
+	if (jobs->row_count > max_rows)
+		jobs->row_count = max_rows;
+	jobs->truncate_lines = true;
+	if (jobs->row_count)
+		render_table(jobs, FORMAT_TABLE, false);
 }
 
 /* Nodes get at most half of the lines, jobs the rest. */
-static void draw(const struct top *t)
+static void draw(const struct top *top)
 {
-	uint32_t left = t->rows > 12 ? t->rows - 8 : 4, nodes; /* beside head, titles and gaps */
-	struct glance g;
-	struct grid jobs;
+	uint32_t available = top->rows > 12 ? top->rows - 8 : 4,
+		 nodes; /* beside head, titles and gaps */
+	struct top_view view;
+	struct table jobs;
 
-	read_part(t, MEMBERS, &g.members);
-	read_part(t, DIRECTOR, &g.director);
-	read_part(t, WORKERS, &g.workers);
-	read_part(t, STORE, &g.store);
-	read_part(t, JOBS, &jobs);
-	glance_head(&g, stdout);
-	puts(t->why);
-	nodes = g.members.rows < left / 2 ? g.members.rows : left / 2;
-	draw_nodes(&g, nodes);
+	decode_part(top, MEMBERS, &view.members);
+	decode_part(top, DIRECTOR, &view.director);
+	decode_part(top, WORKERS, &view.workers);
+	decode_part(top, STORE, &view.store);
+	decode_part(top, JOBS, &jobs);
+	top_view_print_summary(&view, stdout);
+	puts(top->error);
+	nodes = view.members.row_count < available / 2 ? view.members.row_count : available / 2;
+	draw_nodes(&view, nodes);
 	putchar('\n');
-	draw_jobs(&jobs, left - nodes);
-	grid_fini(&g.members);
-	grid_fini(&g.director);
-	grid_fini(&g.workers);
-	grid_fini(&g.store);
-	grid_fini(&jobs);
+	draw_jobs(&jobs, available - nodes);
+	table_fini(&view.members);
+	table_fini(&view.director);
+	table_fini(&view.workers);
+	table_fini(&view.store);
+	table_fini(&jobs);
 	(void)fflush(stdout);
 }
 
 /* --- the screen --- */
 
 /* True when it was asked to end. */
-static bool pause_for_key(void)
+static bool wait_for_quit(void)
 {
 	struct pollfd p = {.fd = isatty(STDIN_FILENO) ? STDIN_FILENO : -1, .events = POLLIN};
 	char key = 0;
 
-	if (poll(&p, 1, DRAW_MS) > 0 && read(STDIN_FILENO, &key, 1) <= 0)
+	if (poll(&p, 1, REFRESH_INTERVAL_MS) > 0 && read(STDIN_FILENO, &key, 1) <= 0)
 		return true;
-	return key == 'q' || key == 'Q' || ends;
+	return key == 'q' || key == 'Q' || quit_requested;
 }
 
-static void live(struct top *t)
+static void run_interactive(struct top *top)
 {
-	const struct sigaction end = {.sa_handler = on_end};
+	const struct sigaction action = {.sa_handler = on_quit_signal};
 	const int signals[] = {SIGINT, SIGTERM, SIGHUP};
-	struct termios before, now;
-	bool keys = tcgetattr(STDIN_FILENO, &before) == 0;
+	struct termios saved, raw;
+	bool has_keyboard = tcgetattr(STDIN_FILENO, &saved) == 0;
 
 	for (size_t i = 0; i < sizeof(signals) / sizeof(*signals); i++)
-		sigaction(signals[i], &end, NULL);
-	if (keys) {
-		now = before;
-		now.c_lflag &= ~(tcflag_t)(ICANON | ECHO);
-		now.c_cc[VSUSP] = _POSIX_VDISABLE; /* the shell would get our screen */
-		tcsetattr(STDIN_FILENO, TCSANOW, &now);
+		sigaction(signals[i], &action, NULL);
+	if (has_keyboard) {
+		raw = saved;
+		raw.c_lflag &= ~(tcflag_t)(ICANON | ECHO);
+		raw.c_cc[VSUSP] = _POSIX_VDISABLE; /* the shell would get our screen */
+		tcsetattr(STDIN_FILENO, TCSANOW, &raw);
 	}
 	fputs("\033[?1049h\033[?25l\033[?7l", stdout); /* a screen of its own, no cursor, no wrap */
 	do {
-		t->rows = terminal_rows();
-		if (t->client.fd < 0)
-			(void)client_again(&t->client, 0);
-		(void)look(t);
+		top->rows = terminal_rows();
+		if (top->client.fd < 0)
+			(void)client_reconnect(&top->client, 0);
+		(void)refresh(top);
 		fputs("\033[H\033[J", stdout);
-		draw(t);
-	} while (!pause_for_key());
+		draw(top);
+	} while (!wait_for_quit());
 	fputs("\033[?7h\033[?25h\033[?1049l", stdout);
 	(void)fflush(stdout);
-	if (keys)
-		tcsetattr(STDIN_FILENO, TCSANOW, &before);
+	if (has_keyboard)
+		tcsetattr(STDIN_FILENO, TCSANOW, &saved);
 }
 
 int top_command(int argc, char **argv)
 {
-	struct top t = {.client.fd = -1, .rows = PIPE_ROWS};
+	struct top top = {.client.fd = -1, .rows = PIPE_ROWS};
 	struct config config;
 	char **rest = NULL;
 	int count = 0;
 	int code = client_settings(&config, argc, argv, &rest, &count);
 
 	for (int i = 0; i < PARTS; i++)
-		buffer_init(&t.sheet[i], FRAME_MAX);
-	if (code == EXIT_GOOD && count > 0)
+		buffer_init(&top.listings[i], FRAME_MAX);
+	if (code == EXIT_OK && count > 0)
 		code = fail(EXIT_USAGE, "`witan top` takes no `%s`", rest[0]);
-	else if (code == EXIT_GOOD && (code = client_open(&t.client, &config)) != EXIT_GOOD)
-		fail(code, "%s", t.client.why);
-	else if (code == EXIT_GOOD && isatty(STDOUT_FILENO))
-		live(&t);
-	else if (code == EXIT_GOOD) {
-		code = look(&t);
-		if (code != EXIT_GOOD)
-			fail(code, "%s", t.client.why);
-		t.why[0] = '\0';
-		draw(&t);
+	else if (code == EXIT_OK && (code = client_open(&top.client, &config)) != EXIT_OK)
+		fail(code, "%s", top.client.error);
+	else if (code == EXIT_OK && isatty(STDOUT_FILENO))
+		run_interactive(&top);
+	else if (code == EXIT_OK) {
+		code = refresh(&top);
+		if (code != EXIT_OK)
+			fail(code, "%s", top.client.error);
+		top.error[0] = '\0';
+		draw(&top);
 	}
 	for (int i = 0; i < PARTS; i++)
-		buffer_fini(&t.sheet[i]);
-	client_close(&t.client);
+		buffer_fini(&top.listings[i]);
+	client_close(&top.client);
 	free(rest);
 	return code;
 }

@@ -3,83 +3,93 @@
 #include <inttypes.h>
 #include <string.h>
 
-const char *const glance_columns[] = {"NODE", "ROLE", "STATE", "WORKER", "SLOTS", "HEARD", NULL};
+const char *const top_view_columns[] = {"NODE", "ROLE", "STATE", "WORKER", "SLOTS", "HEARD", NULL};
 
-#define TEXT 160u
+#define CELL_TEXT_MAX 160u
 
-static const char *first(const struct grid *g, const char *column, char out[TEXT])
+static const char *first_row_text(const struct table *table, const char *column,
+				  char out[CELL_TEXT_MAX])
 {
 	out[0] = '\0';
-	return g->rows ? grid_text(g, 0, column, out, TEXT) : out;
+	return table->row_count ? table_text(table, 0, column, out, CELL_TEXT_MAX) : out;
 }
 
-static void print_director(const struct grid *d, FILE *to)
+static void print_director(const struct table *director, FILE *out)
 {
-	char name[TEXT], since[TEXT], state[TEXT], survives[TEXT];
+	char name[CELL_TEXT_MAX], since[CELL_TEXT_MAX], state[CELL_TEXT_MAX],
+		survives[CELL_TEXT_MAX];
 
-	if (d->rows == 0)
-		fputs("who directs is not known here", to);
-	else if (!strcmp(first(d, "DIRECTOR NAME", name), "-"))
-		fprintf(to, "nobody directs: %s", first(d, "STATE", state));
+	if (director->row_count == 0)
+		fputs("who directs is not known here", out);
+	else if (!strcmp(first_row_text(director, "DIRECTOR NAME", name), "-"))
+		fprintf(out, "nobody directs: %s", first_row_text(director, "STATE", state));
 	else
-		fprintf(to, "%s directs since %s: %s, %s", name, first(d, "SINCE", since),
-			first(d, "STATE", state), first(d, "SURVIVES", survives));
-	putc('\n', to);
+		fprintf(out, "%s directs since %s: %s, %s", name,
+			first_row_text(director, "SINCE", since),
+			first_row_text(director, "STATE", state),
+			first_row_text(director, "SURVIVES", survives));
+	putc('\n', out);
 }
 
-void glance_head(const struct glance *g, FILE *to)
+void top_view_print_summary(const struct top_view *view, FILE *out)
 {
-	char text[TEXT], running[TEXT], ended[TEXT];
+	char text[CELL_TEXT_MAX], running[CELL_TEXT_MAX], ended[CELL_TEXT_MAX];
 	uint32_t alive = 0, used = 0, slots = 0;
 
-	print_director(&g->director, to);
-	for (uint32_t i = 0; i < g->members.rows; i++)
-		alive += !strcmp(grid_text(&g->members, i, "state", text, TEXT), "alive");
-	for (uint32_t i = 0; i < g->workers.rows; i++) {
+	print_director(&view->director, out);
+	for (uint32_t i = 0; i < view->members.row_count; i++)
+		alive += !strcmp(table_text(&view->members, i, "state", text, CELL_TEXT_MAX),
+				 "alive");
+	for (uint32_t i = 0; i < view->workers.row_count; i++) {
 		uint32_t u, s;
 
-		if (!strcmp(grid_text(&g->workers, i, "STATE", text, TEXT), "connected") &&
-		    sscanf(grid_text(&g->workers, i, "SLOTS", text, TEXT), "%" SCNu32 "/%" SCNu32,
-			   &u, &s) == 2) {
+		if (!strcmp(table_text(&view->workers, i, "STATE", text, CELL_TEXT_MAX),
+			    "connected") &&
+		    sscanf(table_text(&view->workers, i, "SLOTS", text, CELL_TEXT_MAX),
+			   "%" SCNu32 "/%" SCNu32, &u, &s) == 2) {
 			used += u;
 			slots += s;
 		}
 	}
-	fprintf(to, "%" PRIu32 " of %" PRIu32 " nodes alive; %" PRIu32 " of %" PRIu32 " slots used",
-		alive, g->members.rows, used, slots);
-	if (g->store.rows)
-		fprintf(to, "; jobs: %s wait, %s run, %s ended", first(&g->store, "waiting", text),
-			first(&g->store, "running", running), first(&g->store, "ended", ended));
-	putc('\n', to);
+	fprintf(out,
+		"%" PRIu32 " of %" PRIu32 " nodes alive; %" PRIu32 " of %" PRIu32 " slots used",
+		alive, view->members.row_count, used, slots);
+	if (view->store.row_count)
+		fprintf(out, "; jobs: %s wait, %s run, %s ended",
+			first_row_text(&view->store, "waiting", text),
+			first_row_text(&view->store, "running", running),
+			first_row_text(&view->store, "ended", ended));
+	putc('\n', out);
 }
 
-static void copy(const struct grid *from, uint32_t row, const char *column, struct sheet *s)
+static void copy_cell(const struct table *from, uint32_t row, const char *column,
+		      struct listing_builder *listing)
 {
-	char text[TEXT];
+	char text[CELL_TEXT_MAX];
 
-	if (row < from->rows)
-		sheet_text(s, grid_text(from, row, column, text, TEXT));
+	if (row < from->row_count)
+		listing_text(listing, table_text(from, row, column, text, CELL_TEXT_MAX));
 	else
-		sheet_nil(s);
+		listing_nil(listing);
 }
 
-void glance_nodes(const struct glance *g, uint32_t most, struct sheet *s)
+void top_view_list_nodes(const struct top_view *view, uint32_t max, struct listing_builder *listing)
 {
-	char id[TEXT];
+	char id[CELL_TEXT_MAX];
 
-	for (uint32_t i = 0; i < g->members.rows && i < most; i++) {
-		grid_text(&g->members, i, "id", id, TEXT);
-		uint32_t seat = grid_find(&g->director, "MEMBER", id);
-		uint32_t worker = grid_find(&g->workers, "ID", id);
+	for (uint32_t i = 0; i < view->members.row_count && i < max; i++) {
+		table_text(&view->members, i, "id", id, CELL_TEXT_MAX);
+		uint32_t replica = table_find_row(&view->director, "MEMBER", id);
+		uint32_t worker = table_find_row(&view->workers, "ID", id);
 
-		copy(&g->members, i, "name", s);
-		if (seat < g->director.rows)
-			copy(&g->director, seat, "ROLE", s);
+		copy_cell(&view->members, i, "name", listing);
+		if (replica < view->director.row_count)
+			copy_cell(&view->director, replica, "ROLE", listing);
 		else
-			copy(&g->members, i, "roles", s);
-		copy(&g->members, i, "state", s);
-		copy(&g->workers, worker, "STATE", s);
-		copy(&g->workers, worker, "SLOTS", s);
-		copy(&g->workers, worker, "LAST HEARD", s);
+			copy_cell(&view->members, i, "roles", listing);
+		copy_cell(&view->members, i, "state", listing);
+		copy_cell(&view->workers, worker, "STATE", listing);
+		copy_cell(&view->workers, worker, "SLOTS", listing);
+		copy_cell(&view->workers, worker, "LAST HEARD", listing);
 	}
 }

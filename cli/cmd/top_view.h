@@ -6,17 +6,18 @@
 
 #include "cli/format/listing_reader.h"
 
-struct glance {
-	struct grid members;  /* of CALL_MEMBERS, and so on */
-	struct grid director; /* rows 0: nobody could say yet, as in all of them */
-	struct grid workers;
-	struct grid store; /* the director's */
+struct top_view {
+	struct table members;  /* of RPC_MEMBERS, and so on */
+	struct table director; /* rows 0: nobody could say yet, as in all of them */
+	struct table workers;
+	struct table store; /* the director's */
 };
 
 /* Two lines: who directs, and how much there is of all. */
-void glance_head(const struct glance *g, FILE *to);
+void top_view_print_summary(const struct top_view *view, FILE *out);
 /* A row for each of the first `most` nodes: its part in the cluster, whether it lives, and its slots. */
-void glance_nodes(const struct glance *g, uint32_t most, struct sheet *s);
-extern const char *const glance_columns[]; /* of that sheet */
+void top_view_list_nodes(const struct top_view *view, uint32_t max,
+			 struct listing_builder *listing);
+extern const char *const top_view_columns[]; /* of that sheet */
 
 #endif

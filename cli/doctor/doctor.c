@@ -10,12 +10,12 @@
 #include "cli/format/row.h"
 #include "core/proto/node_info.h"
 
-#define VOTERS_MANY 3u /* machines that could survive the loss of one */
+#define FAILOVER_MIN_MEMBERS 3u /* machines that could survive the loss of one */
 
 /* --- the cluster --- */
 
 /* Of its states those that want somebody to act, as README.md has them. */
-static const char *mend_state(const char *state)
+static const char *fix_for_state(const char *state)
 {
 	static const struct {
 		const char *state, *fix;
@@ -35,112 +35,112 @@ static const char *mend_state(const char *state)
 	return NULL;
 }
 
-static void look_at_cluster(struct doctor *d)
+static void check_cluster(struct doctor *d)
 {
 	char state[32], name[NAME_MAX_LEN + 1], epoch[48], survives[128];
 	struct findings *f = &d->findings;
-	struct bytes sheet = buffer_bytes(&d->cluster);
+	struct bytes listing = buffer_bytes(&d->director_status);
 
-	if (d->answers && doctor_ask(d, CALL_DIRECTOR, &sheet) != EXIT_GOOD) {
-		finding_bad(f, "director", "start a scheduler", "%s", d->client.why);
+	if (d->node_responds && doctor_request(d, RPC_DIRECTOR_STATUS, &listing) != EXIT_OK) {
+		finding_failed(f, "director", "start a scheduler", "%s", d->client.error);
 		return;
 	}
-	if (sheet.len == 0) {
-		finding_unknown(f, "director", "nobody to ask");
+	if (listing.len == 0) {
+		finding_skipped(f, "director", "nobody to ask");
 		return;
 	}
-	(void)row_text(sheet, 0, "STATE", state, sizeof(state));
-	(void)row_text(sheet, 0, "DIRECTOR NAME", name, sizeof(name));
-	(void)row_text(sheet, 0, "EPOCH", epoch, sizeof(epoch));
-	(void)row_text(sheet, 0, "SURVIVES", survives, sizeof(survives));
-	const char *fix = mend_state(state);
+	(void)row_text(listing, 0, "STATE", state, sizeof(state));
+	(void)row_text(listing, 0, "DIRECTOR NAME", name, sizeof(name));
+	(void)row_text(listing, 0, "EPOCH", epoch, sizeof(epoch));
+	(void)row_text(listing, 0, "SURVIVES", survives, sizeof(survives));
+	const char *fix = fix_for_state(state);
 	if (fix)
-		finding_bad(f, "director", fix, "%s", state);
+		finding_failed(f, "director", fix, "%s", state);
 	else
-		finding_good(f, "director", "%s, epoch %s, %s", name, epoch, state);
-	if (d->members >= VOTERS_MANY && strncmp(survives, "tolerates", 9) != 0)
-		finding_bad(f, "fail-over",
-			    strncmp(survives, "one voter", 9) == 0
-				    ? "start a second scheduler: witan scheduler"
-				    : "which voter is missing: witan director",
-			    "%s", survives);
+		finding_ok(f, "director", "%s, epoch %s, %s", name, epoch, state);
+	if (d->member_count >= FAILOVER_MIN_MEMBERS && strncmp(survives, "tolerates", 9) != 0)
+		finding_failed(f, "fail-over",
+			       strncmp(survives, "one voter", 9) == 0
+				       ? "start a second scheduler: witan scheduler"
+				       : "which voter is missing: witan director",
+			       "%s", survives);
 	else
-		finding_good(f, "fail-over", "%s", survives);
+		finding_ok(f, "fail-over", "%s", survives);
 }
 
 /* --- all of it --- */
 
-static void examine(struct doctor *d)
+static void run_checks(struct doctor *d)
 {
-	buffer_init(&d->cluster, FRAME_MAX);
-	buffer_init(&d->wrong, FRAME_MAX);
-	doctor_here(d);
-	if (d->has_ring && !addr_is_none(d->ours)) {
-		doctor_discovery(d);
-		doctor_others(d);
+	buffer_init(&d->director_status, FRAME_MAX);
+	buffer_init(&d->failed_targets, FRAME_MAX);
+	doctor_check_local(d);
+	if (d->has_ring && !addr_is_none(d->local_addr)) {
+		doctor_check_discovery(d);
+		doctor_check_peers(d);
 	} else {
-		finding_unknown(&d->findings, "other nodes",
+		finding_skipped(&d->findings, "other nodes",
 				"it takes a cluster key and a private address");
 	}
-	doctor_workers(d);
-	look_at_cluster(d);
-	if (d->answers)
+	doctor_check_workers(d);
+	check_cluster(d);
+	if (d->node_responds)
 		client_close(&d->client);
-	buffer_fini(&d->cluster);
-	buffer_fini(&d->wrong);
+	buffer_fini(&d->director_status);
+	buffer_fini(&d->failed_targets);
 	keyring_wipe(&d->ring);
 }
 
-static int read_words(int count, char **rest)
+static int reject_arguments(int count, char **rest)
 {
-	char why[CONFIG_WHY_MAX];
+	char error[CONFIG_ERROR_MAX];
 
 	if (count == 0)
-		return EXIT_GOOD;
+		return EXIT_OK;
 	if (rest[0][0] != '-')
 		return fail(EXIT_USAGE, "`witan doctor` takes the flags of a node and -o, not `%s`",
 			    rest[0]);
-	config_unknown(rest[0], why);
-	return fail(EXIT_USAGE, "%s", why);
+	config_error_unknown_flag(rest[0], error);
+	return fail(EXIT_USAGE, "%s", error);
 }
 
 int doctor_command(int argc, char **argv)
 {
 	static struct config c; /* tens of KiB: not for the stack */
 	static struct doctor d = {.config = &c, .client = {.fd = -1}};
-	char why[CONFIG_WHY_MAX];
-	enum show_form form;
+	char error[CONFIG_ERROR_MAX];
+	enum output_format output_format;
 	char **rest = NULL;
 	int count = 0;
-	int code = show_flag(&argc, argv, &form);
+	int code = show_flag(&argc, argv, &output_format);
 
-	if (code != EXIT_GOOD)
+	if (code != EXIT_OK)
 		return code;
-	code = settings_look(&c, argc, argv, &rest, &count, why);
-	int usage = code == EXIT_GOOD ? read_words(count, rest) : EXIT_GOOD;
+	code = settings_load_quiet(&c, argc, argv, &rest, &count, error);
+	int usage = code == EXIT_OK ? reject_arguments(count, rest) : EXIT_OK;
 	free(rest);
-	if (usage != EXIT_GOOD)
+	if (usage != EXIT_OK)
 		return usage;
-	if (code == EXIT_GOOD && config_check(&c, why) != OK)
+	if (code == EXIT_OK && config_check(&c, error) != OK)
 		code = EXIT_CONFIG;
-	findings_init(&d.findings, form);
-	if (code != EXIT_GOOD) {
+	findings_init(&d.findings, output_format);
+	if (code != EXIT_OK) {
 		const char *fix = code == EXIT_DENIED
-					  ? finding_cut(why)
+					  ? finding_split_fix(error)
 					  : "all settings, with their help: witan config default";
-		finding_bad(&d.findings, "configuration", fix, "%s", why);
-		return findings_end(&d.findings);
+		finding_failed(&d.findings, "configuration", fix, "%s", error);
+		return findings_finish(&d.findings);
 	}
-	finding_good(&d.findings, "configuration", "%s", c.path[0] ? c.path : "no file, defaults");
-	d.scheduler = c.role & ROLE_SCHEDULER;
-	d.unit = d.scheduler ? "scheduler" : "worker";
-	code = place_find(&d.place, &c, NULL);
-	if (code != EXIT_GOOD)
+	finding_ok(&d.findings, "configuration", "%s", c.path[0] ? c.path : "no file, defaults");
+	d.is_scheduler = c.role & ROLE_SCHEDULER;
+	d.unit = d.is_scheduler ? "scheduler" : "worker";
+	code = install_locate(&d.install, &c, NULL);
+	if (code != EXIT_OK)
 		return code;
-	examine(&d);
-	code = findings_end(&d.findings);
+	run_checks(&d);
+	code = findings_finish(&d.findings);
 	fflush(stdout);
-	if (d.hangs)
+	if (d.has_stuck_thread)
 		_exit(code);
 	return code;
 }

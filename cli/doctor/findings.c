@@ -10,25 +10,25 @@
 #include "core/base/text.h"
 #include "core/proto/rpc.h"
 
-#define CHECK_WIDTH 26
-#define STATE_WIDTH 24
-#define SHEET_MAX   (256u << 10)
+#define CHECK_WIDTH        26
+#define STATE_WIDTH        24
+#define FINDINGS_BYTES_MAX (256u << 10)
 
-enum verdict { GOOD, BAD, UNKNOWN };
+enum verdict { VERDICT_OK, VERDICT_FAILED, VERDICT_SKIPPED };
 
-void findings_init(struct findings *f, enum show_form form)
+void findings_init(struct findings *f, enum output_format output_format)
 {
 	static const char *const names[] = {"check", "ok", "state", "fix", NULL};
-	const char *plain = getenv("NO_COLOR");
+	const char *no_color = getenv("NO_COLOR");
 
-	*f = (struct findings){.form = form};
-	f->colour = isatty(STDOUT_FILENO) && !(plain && plain[0]);
-	sheet_init(&f->sheet, names, SHEET_MAX);
+	*f = (struct findings){.output_format = output_format};
+	f->colour = isatty(STDOUT_FILENO) && !(no_color && no_color[0]);
+	listing_init(&f->listing, names, FINDINGS_BYTES_MAX);
 }
 
-static bool for_people(const struct findings *f)
+static bool is_table_output(const struct findings *f)
 {
-	return f->form == SHOW_TABLE || f->form == SHOW_WIDE;
+	return f->output_format == FORMAT_TABLE || f->output_format == FORMAT_WIDE;
 }
 
 /* In red what is wrong, in yellow what is not known. */
@@ -36,7 +36,7 @@ static void print_line(const struct findings *f, const char *check, enum verdict
 		       const char *state, const char *fix)
 {
 	static const char *const colours[] = {
-		[GOOD] = "", [BAD] = "\033[31m", [UNKNOWN] = "\033[33m"};
+		[VERDICT_OK] = "", [VERDICT_FAILED] = "\033[31m", [VERDICT_SKIPPED] = "\033[33m"};
 	const char *colour = f->colour ? colours[verdict] : "";
 	int pad = fix[0] ? STATE_WIDTH - (int)strlen(state) : 0;
 
@@ -45,96 +45,97 @@ static void print_line(const struct findings *f, const char *check, enum verdict
 	fflush(stdout);
 }
 
-static void add(struct findings *f, const char *check, enum verdict verdict, const char *state,
-		const char *fix)
+static void add_finding(struct findings *f, const char *check, enum verdict verdict,
+			const char *state, const char *fix)
 {
 	char clean_check[FINDING_MAX], clean_fix[FINDING_MAX];
 
 	snprintf(clean_check, sizeof(clean_check), "%s", check);
 	snprintf(clean_fix, sizeof(clean_fix), "%s", fix);
-	text_clean(clean_check, false); /* names come from elsewhere */
-	text_clean(clean_fix, false);
-	f->bad += verdict == BAD;
-	if (for_people(f))
+	text_sanitize(clean_check, false); /* names come from elsewhere */
+	text_sanitize(clean_fix, false);
+	f->failure_count += verdict == VERDICT_FAILED;
+	if (is_table_output(f))
 		print_line(f, clean_check, verdict, state, clean_fix);
-	sheet_text(&f->sheet, clean_check);
-	if (verdict == UNKNOWN)
-		sheet_nil(&f->sheet);
+	listing_text(&f->listing, clean_check);
+	if (verdict == VERDICT_SKIPPED)
+		listing_nil(&f->listing);
 	else
-		sheet_bool(&f->sheet, verdict == GOOD);
-	sheet_text(&f->sheet, state);
-	sheet_text(&f->sheet, clean_fix);
+		listing_bool(&f->listing, verdict == VERDICT_OK);
+	listing_text(&f->listing, state);
+	listing_text(&f->listing, clean_fix);
 }
 
 /* `ok`, `ok: …`, `not checked: …`, or the text alone. */
-static void format_state(char out[FINDING_MAX], const char *begin, const char *format, va_list more)
+static void format_state(char out[FINDING_MAX], const char *prefix, const char *format,
+			 va_list args)
 {
-	size_t len = (size_t)snprintf(out, FINDING_MAX, "%s%s", begin,
-				      begin[0] && format[0] ? ": " : "");
+	size_t len = (size_t)snprintf(out, FINDING_MAX, "%s%s", prefix,
+				      prefix[0] && format[0] ? ": " : "");
 
-	vsnprintf(out + len, FINDING_MAX - len, format, more);
-	text_clean(out, false);
+	vsnprintf(out + len, FINDING_MAX - len, format, args);
+	text_sanitize(out, false);
 }
 
-void finding_good(struct findings *f, const char *check, const char *format, ...)
+void finding_ok(struct findings *f, const char *check, const char *format, ...)
 {
 	char state[FINDING_MAX];
-	va_list more;
+	va_list args;
 
-	va_start(more, format);
-	format_state(state, "ok", format, more);
-	va_end(more);
-	add(f, check, GOOD, state, "");
+	va_start(args, format);
+	format_state(state, "ok", format, args);
+	va_end(args);
+	add_finding(f, check, VERDICT_OK, state, "");
 }
 
-void finding_bad(struct findings *f, const char *check, const char *fix, const char *format, ...)
+void finding_failed(struct findings *f, const char *check, const char *fix, const char *format, ...)
 {
 	char state[FINDING_MAX];
-	va_list more;
+	va_list args;
 
 	must(format[0]);
-	va_start(more, format);
-	format_state(state, "", format, more);
-	va_end(more);
-	add(f, check, BAD, state, fix);
+	va_start(args, format);
+	format_state(state, "", format, args);
+	va_end(args);
+	add_finding(f, check, VERDICT_FAILED, state, fix);
 }
 
-void finding_unknown(struct findings *f, const char *check, const char *format, ...)
+void finding_skipped(struct findings *f, const char *check, const char *format, ...)
 {
 	char state[FINDING_MAX];
-	va_list more;
+	va_list args;
 
-	va_start(more, format);
-	format_state(state, "not checked", format, more);
-	va_end(more);
-	add(f, check, UNKNOWN, state, "");
+	va_start(args, format);
+	format_state(state, "not checked", format, args);
+	va_end(args);
+	add_finding(f, check, VERDICT_SKIPPED, state, "");
 }
 
-int findings_end(struct findings *f)
+int findings_finish(struct findings *f)
 {
-	int code = f->bad ? EXIT_OTHER : EXIT_GOOD;
-	struct buffer packed;
+	int code = f->failure_count ? EXIT_ERROR : EXIT_OK;
+	struct buffer encoded;
 
-	buffer_init(&packed, SHEET_MAX);
-	enum err err = sheet_put(&f->sheet, &packed);
+	buffer_init(&encoded, FINDINGS_BYTES_MAX);
+	enum err err = listing_encode(&f->listing, &encoded);
 	must(err == OK);
-	if (!for_people(f)) {
-		int shown = show_sheet(buffer_bytes(&packed), f->form, false);
-		code = shown == EXIT_GOOD ? code : shown;
+	if (!is_table_output(f)) {
+		int render_code = render_listing(buffer_bytes(&encoded), f->output_format, false);
+		code = render_code == EXIT_OK ? code : render_code;
 	}
-	buffer_fini(&packed);
-	sheet_fini(&f->sheet);
+	buffer_fini(&encoded);
+	listing_fini(&f->listing);
 	return code;
 }
 
-const char *finding_cut(char *sentence)
+const char *finding_split_fix(char *message)
 {
-	char *at = NULL;
+	char *separator = NULL;
 
-	for (char *next = sentence; (next = strstr(next, ": ")) != NULL; next += 2)
-		at = next;
-	if (!at)
+	for (char *next = message; (next = strstr(next, ": ")) != NULL; next += 2)
+		separator = next;
+	if (!separator)
 		return "";
-	*at = '\0';
-	return at + 2;
+	*separator = '\0';
+	return separator + 2;
 }

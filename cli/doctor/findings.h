@@ -14,26 +14,26 @@
 #define FINDING_MAX 640u /* bytes of one cell */
 
 struct findings {
-	enum show_form form;
+	enum output_format output_format;
 	bool colour;
-	uint32_t bad;
-	struct sheet sheet;
+	uint32_t failure_count;
+	struct listing_builder listing;
 };
 
-void findings_init(struct findings *f, enum show_form form);
+void findings_init(struct findings *f, enum output_format output_format);
 /* All is well; `format` says what was found, "" nothing more. */
-void finding_good(struct findings *f, const char *check, const char *format, ...)
+void finding_ok(struct findings *f, const char *check, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
 /* `fix` is copied. */
-void finding_bad(struct findings *f, const char *check, const char *fix, const char *format, ...)
+void finding_failed(struct findings *f, const char *check, const char *fix, const char *format, ...)
 	__attribute__((format(printf, 4, 5)));
 /* Could not be checked, and why: that alone is no fault. */
-void finding_unknown(struct findings *f, const char *check, const char *format, ...)
+void finding_skipped(struct findings *f, const char *check, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
-/* Prints what is still to be printed. EXIT_GOOD when nothing was bad, else EXIT_OTHER. */
-int findings_end(struct findings *f);
+/* Prints what is still to be printed. EXIT_OK when nothing was bad, else EXIT_ERROR. */
+int findings_finish(struct findings *f);
 
 /* Of a sentence that ends with what helps (`what: fix`): where the fix begins, the colon cut off; "" when there is none. */
-const char *finding_cut(char *sentence);
+const char *finding_split_fix(char *message);
 
 #endif

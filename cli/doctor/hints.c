@@ -4,52 +4,56 @@
 
 #include "core/base/must.h"
 
-struct firewall_text firewall_open(uint16_t port, const char *kind)
+struct firewall_hint hint_open_port(uint16_t port, const char *protocol)
 {
-	struct firewall_text t;
+	struct firewall_hint hint;
 
-	snprintf(t.s, sizeof(t.s), "sudo ufw allow %u/%s, or sudo firewall-cmd --add-port=%u/%s",
-		 port, kind, port, kind);
-	return t;
+	snprintf(hint.s, sizeof(hint.s),
+		 "sudo ufw allow %u/%s, or sudo firewall-cmd --add-port=%u/%s", port, protocol,
+		 port, protocol);
+	return hint;
 }
 
-struct reach_text reach_explain(enum reach reach, struct addr at)
+struct connect_hint hint_for_connect_error(enum connect_result result, struct addr addr)
 {
-	struct reach_text t = {0};
+	struct connect_hint hint = {0};
 
-	switch (reach) {
-	case REACH_ROUTE:
-		snprintf(t.what, sizeof(t.what), "tcp: this machine's network knows no way there");
-		snprintf(t.fix, sizeof(t.fix), "Here: ip route get %s", addr_ip_text(at).s);
-		return t;
-	case REACH_HOST:
+	switch (result) {
+	case CONNECT_NO_ROUTE:
+		snprintf(hint.problem, sizeof(hint.problem),
+			 "tcp: this machine's network knows no way there");
+		snprintf(hint.fix, sizeof(hint.fix), "Here: ip route get %s", addr_ip_text(addr).s);
+		return hint;
+	case CONNECT_HOST_UNREACHABLE:
 		snprintf(
-			t.what, sizeof(t.what),
+			hint.problem, sizeof(hint.problem),
 			"tcp: no route to host: the machine is off, the address is not its own, or "
 			"its firewall rejects");
-		snprintf(t.fix, sizeof(t.fix), "There: %s", firewall_open(at.port, "tcp").s);
-		return t;
-	case REACH_REFUSED:
-		snprintf(t.what, sizeof(t.what),
+		snprintf(hint.fix, sizeof(hint.fix), "There: %s",
+			 hint_open_port(addr.port, "tcp").s);
+		return hint;
+	case CONNECT_REFUSED:
+		snprintf(hint.problem, sizeof(hint.problem),
 			 "tcp: connection refused: the machine answers, but nothing listens there, "
 			 "or its firewall rejects");
-		snprintf(t.fix, sizeof(t.fix), "There: systemctl status scheduler worker; %s",
-			 firewall_open(at.port, "tcp").s);
-		return t;
-	case REACH_SILENT:
-		snprintf(t.what, sizeof(t.what),
+		snprintf(hint.fix, sizeof(hint.fix), "There: systemctl status scheduler worker; %s",
+			 hint_open_port(addr.port, "tcp").s);
+		return hint;
+	case CONNECT_TIMEOUT:
+		snprintf(hint.problem, sizeof(hint.problem),
 			 "tcp: timeout, nothing came back: the machine is off, the address is not "
 			 "its own, or a firewall drops");
-		snprintf(t.fix, sizeof(t.fix), "There: %s", firewall_open(at.port, "tcp").s);
-		return t;
-	case REACH_MUTE:
-		snprintf(t.what, sizeof(t.what),
+		snprintf(hint.fix, sizeof(hint.fix), "There: %s",
+			 hint_open_port(addr.port, "tcp").s);
+		return hint;
+	case CONNECT_HANDSHAKE_TIMEOUT:
+		snprintf(hint.problem, sizeof(hint.problem),
 			 "tcp: connected, but nothing was answered: the node hangs, or it is none");
-		snprintf(t.fix, sizeof(t.fix), "There: journalctl -u scheduler -u worker");
-		return t;
-	case REACH_GOOD:
-	case REACH_NAME:
-	case REACH_SHUT:
+		snprintf(hint.fix, sizeof(hint.fix), "There: journalctl -u scheduler -u worker");
+		return hint;
+	case CONNECT_OK:
+	case CONNECT_UNKNOWN_HOST:
+	case CONNECT_HANDSHAKE_REJECTED:
 		break;
 	}
 	never("the caller knows more");

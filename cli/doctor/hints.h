@@ -4,20 +4,20 @@
 
 #include "cli/client/remote.h"
 
-#define REACH_TEXT_MAX 256u
+#define HINT_TEXT_MAX 256u
 
-struct reach_text {
-	char what[REACH_TEXT_MAX]; /* goes on behind the address */
-	char fix[REACH_TEXT_MAX];  /* where, and what to type there */
+struct connect_hint {
+	char problem[HINT_TEXT_MAX]; /* goes on behind the address */
+	char fix[HINT_TEXT_MAX];     /* where, and what to type there */
 };
 
 /* Of what a connection can meet; a name and a key only the caller can explain. */
-struct reach_text reach_explain(enum reach reach, struct addr at);
+struct connect_hint hint_for_connect_error(enum connect_result result, struct addr addr);
 
 /* `sudo ufw allow 8081/tcp, or …`: lets a port in; `kind`: tcp or udp. */
-struct firewall_text {
+struct firewall_hint {
 	char s[128];
 };
-struct firewall_text firewall_open(uint16_t port, const char *kind);
+struct firewall_hint hint_open_port(uint16_t port, const char *protocol);
 
 #endif

@@ -11,7 +11,7 @@
 /* A keeper answers within this time of the node's start, even on a slow machine. */
 #define KEEPER_START_S 10u
 
-void doctor_self_test(struct doctor *d, struct bytes status)
+void doctor_check_self_test(struct doctor *d, struct bytes status)
 {
 	char result[16], detail[SELF_TEST_DETAIL_MAX], limits[64], fix[PATH_MAX + 96];
 	struct findings *f = &d->findings;
@@ -21,47 +21,48 @@ void doctor_self_test(struct doctor *d, struct bytes status)
 	(void)row_text(status, 0, "self_test_detail", detail, sizeof(detail));
 	(void)row_text(status, 0, "limits", limits, sizeof(limits));
 	if (strcmp(result, self_test_result_name(SELF_TEST_PASSED)) == 0) {
-		finding_good(f, "jobs", "a trial job ran; limits: %s", limits);
+		finding_ok(f, "jobs", "a trial job ran; limits: %s", limits);
 	} else if (strcmp(result, self_test_result_name(SELF_TEST_FAILED)) == 0) {
-		finding_bad(f, "jobs", "fix the cause; the node repeats the test by itself", "%s",
-			    detail);
+		finding_failed(f, "jobs", "fix the cause; the node repeats the test by itself",
+			       "%s", detail);
 	} else if (strcmp(result, self_test_result_name(SELF_TEST_DEGRADED)) == 0) {
 		snprintf(fix, sizeof(fix),
 			 "check job_cgroup and witan-keeper@%s.socket, then restart the node",
 			 d->unit);
-		finding_bad(f, "jobs", fix, "%s", detail);
+		finding_failed(f, "jobs", fix, "%s", detail);
 	} else if (strcmp(result, SELF_TEST_PENDING) != 0) {
-		finding_unknown(f, "jobs", "%s",
+		finding_skipped(f, "jobs", "%s",
 				detail[0] ? detail
 					  : "the previous version's keeper is still running");
 	} else if (row_number(status, 0, "uptime_s") < KEEPER_START_S) {
-		finding_unknown(f, "jobs", "the keeper is starting");
+		finding_skipped(f, "jobs", "the keeper is starting");
 	} else {
 		snprintf(fix, sizeof(fix),
 			 "see journalctl -u witan-keeper@%s, or %s/keeper.sock.log", d->unit,
-			 d->place.data);
-		finding_bad(f, "jobs", fix, "the keeper does not answer");
+			 d->install.data_dir);
+		finding_failed(f, "jobs", fix, "the keeper does not answer");
 	}
 }
 
-void doctor_workers(struct doctor *d)
+void doctor_check_workers(struct doctor *d)
 {
-	char text[HAND_WHY_MAX], name[NAME_MAX_LEN + 1];
+	char text[WORKER_ENTRY_REASON_MAX], name[NAME_MAX_LEN + 1];
 	struct bytes listing;
-	struct grid workers;
+	struct table workers;
 
-	if (!d->answers || !d->directed || doctor_ask(d, CALL_WORKERS, &listing) != EXIT_GOOD ||
-	    grid_read(listing, &workers) != OK)
+	if (!d->node_responds || !d->has_director ||
+	    doctor_request(d, RPC_WORKERS, &listing) != EXIT_OK ||
+	    table_decode(listing, &workers) != OK)
 		return;
-	for (uint32_t row = 0; row < workers.rows; row++) {
-		if (strcmp(grid_text(&workers, row, "STATE", text, sizeof(text)),
-			   hand_state_name(HAND_UNHEALTHY)) != 0 ||
-		    strcmp(grid_text(&workers, row, "ID", text, sizeof(text)), id_text(d->id).s) ==
+	for (uint32_t row = 0; row < workers.row_count; row++) {
+		if (strcmp(table_text(&workers, row, "STATE", text, sizeof(text)),
+			   worker_status_name(WORKER_STATUS_UNHEALTHY)) != 0 ||
+		    strcmp(table_text(&workers, row, "ID", text, sizeof(text)), id_text(d->id).s) ==
 			    0)
 			continue;
-		finding_bad(&d->findings, "workers", "run `witan doctor` on that machine", "%s: %s",
-			    grid_text(&workers, row, "NAME", name, sizeof(name)),
-			    grid_text(&workers, row, "WHY", text, sizeof(text)));
+		finding_failed(&d->findings, "workers", "run `witan doctor` on that machine",
+			       "%s: %s", table_text(&workers, row, "NAME", name, sizeof(name)),
+			       table_text(&workers, row, "WHY", text, sizeof(text)));
 	}
-	grid_fini(&workers);
+	table_fini(&workers);
 }

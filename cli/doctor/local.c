@@ -18,47 +18,49 @@
 #include "core/proto/node_info.h"
 #include "net/os/interfaces.h"
 
-#define DISK_LEAST (128u << 20) /* room for the log, its snapshots, and some output of jobs */
+#define DISK_FREE_MIN (128u << 20) /* room for the log, its snapshots, and some output of jobs */
 
-int doctor_ask(struct doctor *d, enum call_verb verb, struct bytes *body)
+int doctor_request(struct doctor *d, enum rpc_method method, struct bytes *body)
 {
 	static const uint8_t none[] = {0x90}; /* an empty array */
 
-	return client_call(&d->client, verb, id_none, bytes_of(none, 1), DOCTOR_ASK_MS, body);
+	return client_call(&d->client, method, id_none, bytes_of(none, 1), DOCTOR_TIMEOUT_MS, body);
 }
 
-static void look_at_ring(struct doctor *d)
+static void check_keyring(struct doctor *d)
 {
-	char why[CONFIG_WHY_MAX];
+	char error[CONFIG_ERROR_MAX];
 
-	d->has_ring = keys_look(d->config, d->place.data, &d->ring, why) == EXIT_GOOD;
+	d->has_ring =
+		key_files_load_keyring(d->config, d->install.data_dir, &d->ring, error) == EXIT_OK;
 	if (d->has_ring) {
-		finding_good(&d->findings, "cluster key", "cluster %s", d->ring.cluster);
+		finding_ok(&d->findings, "cluster key", "cluster %s", d->ring.cluster);
 	} else {
-		finding_bad(&d->findings, "cluster key", finding_cut(why), "%s", why);
+		finding_failed(&d->findings, "cluster key", finding_split_fix(error), "%s", error);
 	}
 }
 
-static void look_at_address(struct doctor *d)
+static void check_address(struct doctor *d)
 {
-	char text[SELECT_TEXT_MAX];
+	char text[PRIVATE_ADDRESS_TEXT_MAX];
 
-	if (address_look(d->config, &d->ours, text) == OK) {
-		finding_good(&d->findings, "private address", "%s%s%s", addr_text(d->ours).s,
-			     text[0] ? "; " : "", text);
+	if (address_select(d->config, &d->local_addr, text) == OK) {
+		finding_ok(&d->findings, "private address", "%s%s%s", addr_text(d->local_addr).s,
+			   text[0] ? "; " : "", text);
 		return;
 	}
-	d->ours = (struct addr){0};
+	d->local_addr = (struct addr){0};
 	if (d->config->private_ip_selector[0]) {
-		finding_bad(&d->findings, "private address",
-			    "private_ip_selector: a range that one of them is in", "%s", text);
+		finding_failed(&d->findings, "private address",
+			       "private_ip_selector: a range that one of them is in", "%s", text);
 	} else {
-		finding_bad(&d->findings, "private address", finding_cut(text), "%s", text);
+		finding_failed(&d->findings, "private address", finding_split_fix(text), "%s",
+			       text);
 	}
 }
 
 /* Find a file of the node's state that `owner` does not own. Job directories may belong to anyone and are left out. */
-static bool find_foreign_file(const char *data, uid_t owner, char path[PATH_MAX])
+static bool find_foreign_file(const char *data_dir, uid_t owner, char path[PATH_MAX])
 {
 	char pattern[PATH_MAX + 64];
 	bool found = false;
@@ -66,7 +68,7 @@ static bool find_foreign_file(const char *data, uid_t owner, char path[PATH_MAX]
 	glob_t files;
 
 	snprintf(pattern, sizeof(pattern), "%s/{lock,node.key,node,node/*,store,store/*,spool}",
-		 data);
+		 data_dir);
 	if (glob(pattern, GLOB_BRACE, NULL, &files) != 0)
 		return false;
 	for (size_t i = 0; i < files.gl_pathc && !found; i++) {
@@ -78,78 +80,79 @@ static bool find_foreign_file(const char *data, uid_t owner, char path[PATH_MAX]
 }
 
 /* False, and said so, when a node could not write there. */
-static bool may_write(struct doctor *d, const char *data, const struct stat *is)
+static bool check_writable(struct doctor *d, const char *data_dir, const struct stat *st)
 {
 	char fix[PATH_MAX + 64], file[PATH_MAX];
 
-	if (access(data, R_OK | W_OK | X_OK) != 0) {
-		if (errno == EACCES && is->st_uid != geteuid())
-			finding_unknown(&d->findings, "data directory",
-					"%s is for its user and root alone", data);
+	if (access(data_dir, R_OK | W_OK | X_OK) != 0) {
+		if (errno == EACCES && st->st_uid != geteuid())
+			finding_skipped(&d->findings, "data directory",
+					"%s is for its user and root alone", data_dir);
 		else
-			finding_bad(&d->findings, "data directory", "mount it to be written",
-				    "%s: %s", data, strerror(errno));
+			finding_failed(&d->findings, "data directory", "mount it to be written",
+				       "%s: %s", data_dir, strerror(errno));
 		return false;
 	}
-	if (d->place.systemd &&
-	    (is->st_uid != d->place.user || find_foreign_file(data, d->place.user, file)) &&
-	    place_unit_runs_as_witan(d->scheduler)) {
-		snprintf(fix, sizeof(fix), "sudo chown -R witan: %s", data);
-		finding_bad(&d->findings, "data directory", fix, "%s does not belong to user witan",
-			    is->st_uid != d->place.user ? data : file);
+	if (d->install.has_systemd &&
+	    (st->st_uid != d->install.user || find_foreign_file(data_dir, d->install.user, file)) &&
+	    install_unit_runs_as_witan(d->is_scheduler)) {
+		snprintf(fix, sizeof(fix), "sudo chown -R witan: %s", data_dir);
+		finding_failed(&d->findings, "data directory", fix,
+			       "%s does not belong to user witan",
+			       st->st_uid != d->install.user ? data_dir : file);
 		return false;
 	}
 	return true;
 }
 
-static void look_at_disk(struct doctor *d)
+static void check_disk(struct doctor *d)
 {
-	const char *data = d->place.data;
+	const char *data_dir = d->install.data_dir;
 	char fix[PATH_MAX + 64];
-	struct statvfs room;
-	struct stat is;
+	struct statvfs fs;
+	struct stat st;
 
-	if (stat(data, &is) != 0 || statvfs(data, &room) != 0) {
+	if (stat(data_dir, &st) != 0 || statvfs(data_dir, &fs) != 0) {
 		if (errno == ENOENT)
-			finding_good(&d->findings, "data directory", "%s, made at the first start",
-				     data);
+			finding_ok(&d->findings, "data directory", "%s, made at the first start",
+				   data_dir);
 		else
-			finding_unknown(&d->findings, "data directory", "%s: %s", data,
+			finding_skipped(&d->findings, "data directory", "%s: %s", data_dir,
 					strerror(errno));
 		return;
 	}
-	uint64_t left = (uint64_t)room.f_bavail * room.f_frsize;
-	if (!may_write(d, data, &is))
+	uint64_t free_bytes = (uint64_t)fs.f_bavail * fs.f_frsize;
+	if (!check_writable(d, data_dir, &st))
 		return;
-	snprintf(fix, sizeof(fix), "make room: df -h %s", data);
-	if (left < DISK_LEAST)
-		finding_bad(&d->findings, "data directory", fix, "%s: %llu MiB are left", data,
-			    (unsigned long long)left >> 20);
+	snprintf(fix, sizeof(fix), "make room: df -h %s", data_dir);
+	if (free_bytes < DISK_FREE_MIN)
+		finding_failed(&d->findings, "data directory", fix, "%s: %llu MiB are left",
+			       data_dir, (unsigned long long)free_bytes >> 20);
 	else
-		finding_good(&d->findings, "data directory", "%s", data);
+		finding_ok(&d->findings, "data directory", "%s", data_dir);
 }
 
 /* --- the node --- */
 
 /* Two with one identity: whoever was started last is heard. */
-static void look_at_copy(struct doctor *d, struct bytes status)
+static void check_duplicate_identity(struct doctor *d, struct bytes status)
 {
 	char fix[PATH_MAX + 160], other[ADDR_TEXT_LEN];
 
 	if (!row_text(status, 0, "copy", other, sizeof(other)) || !other[0])
 		return;
-	d->unheard = true;
+	d->node_isolated = true;
 	snprintf(fix, sizeof(fix),
 		 "on the one that is the copy: stop it, empty its data directory (here %s), sudo "
 		 "witan join INVITE",
-		 d->place.data);
-	finding_bad(&d->findings, "identity", fix,
-		    "the node at %s has the same, and is heard in place of this one: a data "
-		    "directory was copied",
-		    other);
+		 d->install.data_dir);
+	finding_failed(&d->findings, "identity", fix,
+		       "the node at %s has the same, and is heard in place of this one: a data "
+		       "directory was copied",
+		       other);
 }
 
-static void describe(struct doctor *d, struct bytes status)
+static void check_node_status(struct doctor *d, struct bytes status)
 {
 	char name[NAME_MAX_LEN + 1], role[32], version[VERSION_MAX_LEN + 1], text[128];
 
@@ -157,114 +160,114 @@ static void describe(struct doctor *d, struct bytes status)
 	(void)row_text(status, 0, "role", role, sizeof(role));
 	(void)row_text(status, 0, "version", version, sizeof(version));
 	d->id = row_id(status, 0, "id");
-	d->scheduler = !strcmp(role, "scheduler");
-	d->unit = d->scheduler ? "scheduler" : "worker";
+	d->is_scheduler = !strcmp(role, "scheduler");
+	d->unit = d->is_scheduler ? "scheduler" : "worker";
 	/* It may have been started with flags that we were not. */
 	if (row_text(status, 0, "address", text, sizeof(text)))
-		(void)!addr_parse(text, d->ours.port, &d->ours);
-	d->members = row_number(status, 0, "members");
-	d->directed = row_text(status, 0, "director", text, sizeof(text)) && text[0];
-	finding_good(&d->findings, "node", "%s, %s, version %s, members=%llu", name, role, version,
-		     (unsigned long long)d->members);
-	look_at_copy(d, status);
-	doctor_self_test(d, status);
-	if (!interfaces_have(d->ours)) {
-		d->unheard = true;
+		(void)!addr_parse(text, d->local_addr.port, &d->local_addr);
+	d->member_count = row_number(status, 0, "members");
+	d->has_director = row_text(status, 0, "director", text, sizeof(text)) && text[0];
+	finding_ok(&d->findings, "node", "%s, %s, version %s, members=%llu", name, role, version,
+		   (unsigned long long)d->member_count);
+	check_duplicate_identity(d, status);
+	doctor_check_self_test(d, status);
+	if (!interfaces_have_addr(d->local_addr)) {
+		d->node_isolated = true;
 		snprintf(text, sizeof(text), "sudo systemctl restart %s", d->unit);
-		finding_bad(
+		finding_failed(
 			&d->findings, "node's address", text,
 			"%s is gone from this machine: nobody reaches the node until it takes the "
 			"new one",
-			addr_ip_text(d->ours).s);
+			addr_ip_text(d->local_addr).s);
 	}
 	if (strcmp(version, WITAN_VERSION) != 0) {
 		snprintf(text, sizeof(text), "sudo systemctl restart %s", d->unit);
-		finding_bad(&d->findings, "node's version", text, "%s runs, but %s is installed",
-			    version, WITAN_VERSION);
+		finding_failed(&d->findings, "node's version", text, "%s runs, but %s is installed",
+			       version, WITAN_VERSION);
 	}
 }
 
-static void look_at_node(struct doctor *d)
+static void check_node(struct doctor *d)
 {
 	struct findings *f = &d->findings;
 	char fix[PATH_MAX + 64];
 	struct bytes status;
 	int code = client_open(&d->client, d->config);
 
-	d->runs = code != EXIT_NOBODY;
-	if (code == EXIT_GOOD) {
-		code = doctor_ask(d, CALL_STATUS, &status);
-		d->answers = code == EXIT_GOOD;
+	d->node_running = code != EXIT_UNAVAILABLE;
+	if (code == EXIT_OK) {
+		code = doctor_request(d, RPC_STATUS, &status);
+		d->node_responds = code == EXIT_OK;
 		snprintf(fix, sizeof(fix), "journalctl -u %s; sudo systemctl restart %s", d->unit,
 			 d->unit);
-		if (d->answers)
-			describe(d, status);
+		if (d->node_responds)
+			check_node_status(d, status);
 		else
-			finding_bad(f, "node", fix, "it runs, but does not answer: %s",
-				    d->client.why);
+			finding_failed(f, "node", fix, "it runs, but does not answer: %s",
+				       d->client.error);
 	} else if (code == EXIT_DENIED) {
-		finding_bad(f, "node", finding_cut(d->client.why), "local socket: %s",
-			    d->client.why);
+		finding_failed(f, "node", finding_split_fix(d->client.error), "local socket: %s",
+			       d->client.error);
 	} else {
-		if (d->place.systemd)
+		if (d->install.has_systemd)
 			snprintf(fix, sizeof(fix), "sudo systemctl start %s; journalctl -u %s",
 				 d->unit, d->unit);
 		else
 			snprintf(fix, sizeof(fix), "witan %s --config=%s", d->unit,
-				 d->place.config);
-		finding_bad(f, "node", fix, "it does not run");
+				 d->install.config_path);
+		finding_failed(f, "node", fix, "it does not run");
 	}
-	if (!d->answers)
+	if (!d->node_responds)
 		client_close(&d->client);
 }
 
 /* --- ports --- */
 
-static bool look_at_port(struct doctor *d, int type, uint16_t port)
+static bool check_port(struct doctor *d, int type, uint16_t port)
 {
-	const char *kind = type == SOCK_STREAM ? "tcp" : "udp";
+	const char *protocol = type == SOCK_STREAM ? "tcp" : "udp";
 	char check[32], fix[96];
 
-	if (port_free(type, addr_with_port(d->ours, port)))
+	if (port_is_free(type, addr_with_port(d->local_addr, port)))
 		return true;
-	snprintf(check, sizeof(check), "port %u %s", port, kind);
+	snprintf(check, sizeof(check), "port %u %s", port, protocol);
 	snprintf(fix, sizeof(fix),
-		 "who has it: sudo ss -lnp%c 'sport = :%u'; or another private_port", kind[0],
+		 "who has it: sudo ss -lnp%c 'sport = :%u'; or another private_port", protocol[0],
 		 port);
-	finding_bad(&d->findings, check, fix,
-		    "in use by another program, or by a node without its local socket");
+	finding_failed(&d->findings, check, fix,
+		       "in use by another program, or by a node without its local socket");
 	return false;
 }
 
-static void look_at_ports(struct doctor *d)
+static void check_ports(struct doctor *d)
 {
-	bool free = true;
+	bool all_free = true;
 
-	if (d->runs) {
-		finding_good(&d->findings, "ports", "held by the node");
+	if (d->node_running) {
+		finding_ok(&d->findings, "ports", "held by the node");
 		return;
 	}
-	if (addr_is_none(d->ours)) {
-		finding_unknown(&d->findings, "ports", "no private address");
+	if (addr_is_none(d->local_addr)) {
+		finding_skipped(&d->findings, "ports", "no private address");
 		return;
 	}
-	free = look_at_port(d, SOCK_STREAM, d->ours.port);
-	for (enum view view = 0; view < VIEWS; view++) {
+	all_free = check_port(d, SOCK_STREAM, d->local_addr.port);
+	for (enum view view = 0; view < VIEW_COUNT; view++) {
 		uint16_t port = config_gossip_port(d->config, view);
-		if (view == VIEW_SCHEDULERS && !d->scheduler)
+		if (view == VIEW_SCHEDULERS && !d->is_scheduler)
 			continue;
-		free = look_at_port(d, SOCK_STREAM, port) && free;
-		free = look_at_port(d, SOCK_DGRAM, port) && free;
+		all_free = check_port(d, SOCK_STREAM, port) && all_free;
+		all_free = check_port(d, SOCK_DGRAM, port) && all_free;
 	}
-	if (free)
-		finding_good(&d->findings, "ports", "free");
+	if (all_free)
+		finding_ok(&d->findings, "ports", "free");
 }
 
-void doctor_here(struct doctor *d)
+void doctor_check_local(struct doctor *d)
 {
-	look_at_ring(d);
-	look_at_address(d);
-	look_at_disk(d);
-	look_at_node(d);
-	look_at_ports(d);
+	check_keyring(d);
+	check_address(d);
+	check_disk(d);
+	check_node(d);
+	check_ports(d);
 }

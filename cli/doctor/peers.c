@@ -12,178 +12,182 @@
 #include "core/base/pack.h"
 #include "core/proto/node_info.h"
 
-#define OTHERS_MAX   4u /* looked at: what is wrong here shows with the first */
-#define CLOCK_MAX_MS 5000
+#define PEERS_MAX         4u /* looked at: what is wrong here shows with the first */
+#define CLOCK_SKEW_MAX_MS 5000
 
-struct other {
+struct checked_peer {
 	struct addr addr; /* with its port P, once it has said so */
 	struct id id;
 	char name[NAME_MAX_LEN + 1];
-	bool scheduler;
-	uint64_t members;
-	int64_t ahead_ms; /* its clock before ours */
+	bool is_scheduler;
+	uint64_t member_count;
+	int64_t clock_offset_ms; /* its clock before ours */
 	struct remote remote;
 };
 
-struct others {
-	struct other list[OTHERS_MAX];
+struct peer_list {
+	struct checked_peer list[PEERS_MAX];
 	uint32_t count; /* that talk with our key */
 	uint32_t tried;
 };
 
-void doctor_found(struct doctor *d, struct addr a)
+void doctor_add_candidate(struct doctor *d, struct addr addr)
 {
-	for (uint32_t i = 0; i < d->count; i++)
-		if (addr_same(d->found[i], a))
+	for (uint32_t i = 0; i < d->candidate_count; i++)
+		if (addr_equal(d->candidates[i], addr))
 			return;
-	if (d->count < DOCTOR_FOUND_MAX)
-		d->found[d->count++] = a;
+	if (d->candidate_count < DOCTOR_CANDIDATES_MAX)
+		d->candidates[d->candidate_count++] = addr;
 }
 
 static int64_t wall_ms(void)
 {
-	struct timespec t;
+	struct timespec now;
 
-	clock_gettime(CLOCK_REALTIME, &t);
-	return (int64_t)t.tv_sec * 1000 + t.tv_nsec / 1000000;
+	clock_gettime(CLOCK_REALTIME, &now);
+	return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
 }
 
 /* --- one of them --- */
 
-static bool learn(struct doctor *d, struct other *o, const char *check)
+static bool fetch_peer_status(struct doctor *d, struct checked_peer *peer, const char *check)
 {
 	struct buffer body;
 	char text[ADDR_TEXT_LEN];
 	int64_t before_ms = wall_ms();
 
 	buffer_init(&body, FRAME_MAX);
-	int code = remote_call(&o->remote, CALL_STATUS, id_none, (struct bytes){0}, DOCTOR_ASK_MS,
-			       &body);
+	int code = remote_call(&peer->remote, RPC_STATUS, id_none, (struct bytes){0},
+			       DOCTOR_TIMEOUT_MS, &body);
 	struct bytes status = buffer_bytes(&body);
-	int64_t theirs_ms = (int64_t)row_number(status, 0, "clock_ms");
-	if (theirs_ms > 0)
-		o->ahead_ms = theirs_ms - (before_ms + wall_ms()) / 2;
-	if (code == EXIT_GOOD && row_text(status, 0, "address", text, sizeof(text)))
-		(void)!addr_parse(text, o->addr.port, &o->addr);
-	o->id = row_id(status, 0, "id");
-	(void)row_text(status, 0, "name", o->name, sizeof(o->name));
-	o->scheduler =
+	int64_t peer_clock_ms = (int64_t)row_number(status, 0, "clock_ms");
+	if (peer_clock_ms > 0)
+		peer->clock_offset_ms = peer_clock_ms - (before_ms + wall_ms()) / 2;
+	if (code == EXIT_OK && row_text(status, 0, "address", text, sizeof(text)))
+		(void)!addr_parse(text, peer->addr.port, &peer->addr);
+	peer->id = row_id(status, 0, "id");
+	(void)row_text(status, 0, "name", peer->name, sizeof(peer->name));
+	peer->is_scheduler =
 		row_text(status, 0, "role", text, sizeof(text)) && !strcmp(text, "scheduler");
-	o->members = row_number(status, 0, "members");
+	peer->member_count = row_number(status, 0, "members");
 	buffer_fini(&body);
-	if (code != EXIT_GOOD)
-		finding_bad(&d->findings, check, "There: journalctl -u scheduler -u worker",
-			    "it was asked, but: %s", o->remote.why);
-	return code == EXIT_GOOD;
+	if (code != EXIT_OK)
+		finding_failed(&d->findings, check, "There: journalctl -u scheduler -u worker",
+			       "it was asked, but: %s", peer->remote.error);
+	return code == EXIT_OK;
 }
 
-static bool look_at_view(struct doctor *d, struct other *o, enum view view)
+static bool check_gossip_port(struct doctor *d, struct checked_peer *peer, enum view view)
 {
-	const struct ways_end end = {.ring = &d->ring,
-				     .addr = d->ours,
-				     .node = d->answers ? &d->client : NULL,
-				     .id = d->id};
-	struct ways w = ways_try(&end, &o->remote, o->id, o->addr, view);
+	const struct port_check_local local = {.ring = &d->ring,
+					       .addr = d->local_addr,
+					       .node = d->node_responds ? &d->client : NULL,
+					       .id = d->id};
+	struct port_check result =
+		port_check_run(&local, &peer->remote, peer->id, peer->addr, view);
 	char check[NAME_MAX_LEN + ADDR_TEXT_LEN + 2];
-	struct reach_text text;
+	struct connect_hint hint;
 	uint32_t faults = 0;
 
-	snprintf(check, sizeof(check), "%s %s", o->name, addr_text(w.there).s);
-	for (; ways_fault(&w, faults, &text); faults++)
-		finding_bad(&d->findings, check, text.fix, "%s", text.what);
-	if (!w.known)
-		finding_unknown(&d->findings, check, "udp: %s", w.why);
-	return faults == 0 && w.known;
+	snprintf(check, sizeof(check), "%s %s", peer->name, addr_text(result.peer_addr).s);
+	for (; port_check_failure(&result, faults, &hint); faults++)
+		finding_failed(&d->findings, check, hint.fix, "%s", hint.problem);
+	if (!result.udp_checked)
+		finding_skipped(&d->findings, check, "udp: %s", result.error);
+	return faults == 0 && result.udp_checked;
 }
 
 /* Can it connect to our node? It is made to pass on a call that our node refuses. */
-static bool look_back(struct doctor *d, struct other *o, const char *check)
+static bool check_inbound_tcp(struct doctor *d, struct checked_peer *peer, const char *check)
 {
 	char fix[160];
 	struct buffer body;
 
-	if (!d->answers || id_is_none(d->id))
+	if (!d->node_responds || id_is_none(d->id))
 		return true;
 	buffer_init(&body, FRAME_MAX);
-	int code = remote_call(&o->remote, CALL_OUTPUT, d->id, (struct bytes){0}, DOCTOR_ASK_MS,
-			       &body);
+	int code = remote_call(&peer->remote, RPC_OUTPUT, d->id, (struct bytes){0},
+			       DOCTOR_TIMEOUT_MS, &body);
 	buffer_fini(&body);
 	if (code != EXIT_NO_DIRECTOR && code != EXIT_TIMEOUT)
 		return true;
-	snprintf(fix, sizeof(fix), "Here: %s", firewall_open(d->ours.port, "tcp").s);
-	finding_bad(&d->findings, check, fix, "tcp from %s to %s is blocked",
-		    addr_ip_text(o->addr).s, addr_text(d->ours).s);
+	snprintf(fix, sizeof(fix), "Here: %s", hint_open_port(d->local_addr.port, "tcp").s);
+	finding_failed(&d->findings, check, fix, "tcp from %s to %s is blocked",
+		       addr_ip_text(peer->addr).s, addr_text(d->local_addr).s);
 	return false;
 }
 
-static void look_at_ways(struct doctor *d, struct other *o, const char *check)
+static void check_connectivity(struct doctor *d, struct checked_peer *peer, const char *check)
 {
-	bool both = o->scheduler && d->scheduler;
+	bool both_schedulers = peer->is_scheduler && d->is_scheduler;
 
-	if (d->unheard) {
-		finding_unknown(&d->findings, check, "%s answers, and can not hear our node",
-				o->name);
+	if (d->node_isolated) {
+		finding_skipped(&d->findings, check, "%s answers, and can not hear our node",
+				peer->name);
 		return;
 	}
-	bool good = look_back(d, o, check);
+	bool ok = check_inbound_tcp(d, peer, check);
 
-	good = look_at_view(d, o, VIEW_ALL) && good;
-	if (both)
-		good = look_at_view(d, o, VIEW_SCHEDULERS) && good;
-	if (good)
-		finding_good(&d->findings, check, "%s, tcp and udp both ways, members=%llu",
-			     o->name, (unsigned long long)o->members);
+	ok = check_gossip_port(d, peer, VIEW_ALL) && ok;
+	if (both_schedulers)
+		ok = check_gossip_port(d, peer, VIEW_SCHEDULERS) && ok;
+	if (ok)
+		finding_ok(&d->findings, check, "%s, tcp and udp both ways, members=%llu",
+			   peer->name, (unsigned long long)peer->member_count);
 }
 
 /* Where no node of ours can say it. */
-static void ask_about_cluster(struct doctor *d, struct other *o)
+static void fetch_director_status(struct doctor *d, struct checked_peer *peer)
 {
-	if (d->answers || d->cluster.len > 0)
+	if (d->node_responds || d->director_status.len > 0)
 		return;
-	d->members = o->members;
-	if (remote_call(&o->remote, CALL_DIRECTOR, id_none, (struct bytes){0}, DOCTOR_ASK_MS,
-			&d->cluster) != EXIT_GOOD)
-		buffer_clear(&d->cluster);
+	d->member_count = peer->member_count;
+	if (remote_call(&peer->remote, RPC_DIRECTOR_STATUS, id_none, (struct bytes){0},
+			DOCTOR_TIMEOUT_MS, &d->director_status) != EXIT_OK)
+		buffer_clear(&d->director_status);
 }
 
-static bool is_known(const struct others *all, const struct doctor *d, const struct other *o)
+static bool is_already_checked(const struct peer_list *peers, const struct doctor *d,
+			       const struct checked_peer *peer)
 {
-	if (d->answers && id_same(o->id, d->id))
+	if (d->node_responds && id_equal(peer->id, d->id))
 		return true;
-	for (uint32_t i = 0; i < all->count; i++)
-		if (id_same(all->list[i].id, o->id))
+	for (uint32_t i = 0; i < peers->count; i++)
+		if (id_equal(peers->list[i].id, peer->id))
 			return true;
 	return false;
 }
 
-static void look_at(struct doctor *d, struct others *all, struct addr at)
+static void check_peer(struct doctor *d, struct peer_list *peers, struct addr addr)
 {
-	struct other *o = &all->list[all->count];
-	struct addr_text text = addr_text(at);
+	struct checked_peer *peer = &peers->list[peers->count];
+	struct addr_text text = addr_text(addr);
 	const char *check = text.s;
 
-	*o = (struct other){.addr = at};
-	enum reach reach = remote_open(&o->remote, &d->ring, d->ours, at, DOCTOR_ASK_MS);
-	if (reach == REACH_SHUT) {
-		finding_bad(&d->findings, check, "There: sudo witan join INVITE",
-			    "it listens, but does not know our key: it is of another cluster, or "
-			    "the cluster was made anew");
-	} else if (reach != REACH_GOOD) {
-		struct reach_text why = reach_explain(reach, at);
-		finding_bad(&d->findings, check, why.fix, "%s", why.what);
+	*peer = (struct checked_peer){.addr = addr};
+	enum connect_result result =
+		remote_open(&peer->remote, &d->ring, d->local_addr, addr, DOCTOR_TIMEOUT_MS);
+	if (result == CONNECT_HANDSHAKE_REJECTED) {
+		finding_failed(
+			&d->findings, check, "There: sudo witan join INVITE",
+			"it listens, but does not know our key: it is of another cluster, or "
+			"the cluster was made anew");
+	} else if (result != CONNECT_OK) {
+		struct connect_hint hint = hint_for_connect_error(result, addr);
+		finding_failed(&d->findings, check, hint.fix, "%s", hint.problem);
 	} else {
-		bool told = learn(d, o, check);
-		bool known = told && is_known(all, d, o);
-		if (told && !known) {
-			look_at_ways(d, o, check);
-			ask_about_cluster(d, o);
+		bool responded = fetch_peer_status(d, peer, check);
+		bool duplicate = responded && is_already_checked(peers, d, peer);
+		if (responded && !duplicate) {
+			check_connectivity(d, peer, check);
+			fetch_director_status(d, peer);
 		}
-		remote_close(&o->remote);
-		all->count += told && !known;
-		if (known)
+		remote_close(&peer->remote);
+		peers->count += responded && !duplicate;
+		if (duplicate)
 			return;
 	}
-	all->tried++;
+	peers->tried++;
 }
 
 /* --- all of them --- */
@@ -193,65 +197,65 @@ static void add_members(struct doctor *d)
 {
 	static const uint8_t arguments[] = {0x91, VIEW_ALL};
 	char text[ADDR_TEXT_LEN], state[32];
-	struct bytes sheet;
-	struct addr a;
+	struct bytes listing;
+	struct addr addr;
 
-	if (client_call(&d->client, CALL_MEMBERS, id_none, bytes_of(arguments, 2), DOCTOR_ASK_MS,
-			&sheet) != EXIT_GOOD)
+	if (client_call(&d->client, RPC_MEMBERS, id_none, bytes_of(arguments, 2), DOCTOR_TIMEOUT_MS,
+			&listing) != EXIT_OK)
 		return;
-	for (uint32_t row = 0;
-	     d->count < OTHERS_MAX + 1 && row_text(sheet, row, "address", text, sizeof(text));
+	for (uint32_t row = 0; d->candidate_count < PEERS_MAX + 1 &&
+			       row_text(listing, row, "address", text, sizeof(text));
 	     row++)
-		if (row_text(sheet, row, "state", state, sizeof(state)) &&
+		if (row_text(listing, row, "state", state, sizeof(state)) &&
 		    (!strcmp(state, "alive") || !strcmp(state, "suspect")) &&
-		    addr_parse(text, 0, &a) == OK) {
-			a.port = (uint16_t)(a.port - 2 * VIEW_PORT_STEP);
-			if (!addr_same(a, d->ours))
-				doctor_found(d, a);
+		    addr_parse(text, 0, &addr) == OK) {
+			addr.port = (uint16_t)(addr.port - 2 * VIEW_PORT_STEP);
+			if (!addr_equal(addr, d->local_addr))
+				doctor_add_candidate(d, addr);
 		}
 }
 
 /* Ours is wrong when it is as far from each of theirs. */
-static void look_at_clock(struct doctor *d, const struct others *all)
+static void check_clock(struct doctor *d, const struct peer_list *peers)
 {
-	const struct other *nearest = &all->list[0];
+	const struct checked_peer *nearest = &peers->list[0];
 
-	for (uint32_t i = 1; i < all->count; i++)
-		if (llabs(all->list[i].ahead_ms) < llabs(nearest->ahead_ms))
-			nearest = &all->list[i];
-	long long ms = nearest->ahead_ms;
-	if (llabs(ms) <= CLOCK_MAX_MS)
-		finding_good(&d->findings, "clock", "as %s has it", nearest->name);
+	for (uint32_t i = 1; i < peers->count; i++)
+		if (llabs(peers->list[i].clock_offset_ms) < llabs(nearest->clock_offset_ms))
+			nearest = &peers->list[i];
+	long long ms = nearest->clock_offset_ms;
+	if (llabs(ms) <= CLOCK_SKEW_MAX_MS)
+		finding_ok(&d->findings, "clock", "as %s has it", nearest->name);
 	else
-		finding_bad(&d->findings, "clock", "sudo timedatectl set-ntp true",
-			    "%lld s %s that of %s", llabs(ms) / 1000, ms > 0 ? "behind" : "before",
-			    nearest->name);
+		finding_failed(&d->findings, "clock", "sudo timedatectl set-ntp true",
+			       "%lld s %s that of %s", llabs(ms) / 1000,
+			       ms > 0 ? "behind" : "before", nearest->name);
 }
 
-static void look_at_join(struct doctor *d, const struct others *all)
+static void check_join(struct doctor *d, const struct peer_list *peers)
 {
 	char fix[64];
 
-	if (!d->answers || d->members > 1)
+	if (!d->node_responds || d->member_count > 1)
 		return;
 	snprintf(fix, sizeof(fix), "what is wrong above; else journalctl -u %s", d->unit);
-	finding_bad(&d->findings, "joined", fix, "the node is alone, though %s is there",
-		    all->list[0].name);
+	finding_failed(&d->findings, "joined", fix, "the node is alone, though %s is there",
+		       peers->list[0].name);
 }
 
-void doctor_others(struct doctor *d)
+void doctor_check_peers(struct doctor *d)
 {
-	struct others *all = calloc(1, sizeof(*all));
+	struct peer_list *peers = calloc(1, sizeof(*peers));
 
-	must(all);
-	if (d->answers)
+	must(peers);
+	if (d->node_responds)
 		add_members(d);
-	for (uint32_t i = 0; i < d->count && all->tried < OTHERS_MAX && all->count < OTHERS_MAX;
-	     i++)
-		look_at(d, all, d->found[i]);
-	if (all->count > 0) {
-		look_at_clock(d, all);
-		look_at_join(d, all);
+	for (uint32_t i = 0;
+	     i < d->candidate_count && peers->tried < PEERS_MAX && peers->count < PEERS_MAX; i++)
+		check_peer(d, peers, d->candidates[i]);
+	if (peers->count > 0) {
+		check_clock(d, peers);
+		check_join(d, peers);
 	}
-	free(all);
+	free(peers);
 }

@@ -14,191 +14,202 @@
 #include "net/rpc/udp_check.h"
 #include "net/transport/seal.h"
 
-#define ASK_MS   4000 /* for one answer, or one connection: a handshake has 3 s */
-#define FIRST_MS 500  /* the other's alone */
-#define EVERY_MS 200
-#define WORDS    4 /* of ours */
+#define REQUEST_TIMEOUT_MS 4000 /* for one answer, or one connection: a handshake has 3 s */
+#define LISTEN_ONLY_MS     500  /* the other's alone */
+#define PROBE_INTERVAL_MS  200
+#define PROBE_COUNT        4 /* of ours */
 
 /* A node of a version without knocks refuses the call as unreadable. */
-static bool read_heard(int code, struct bytes body, const char *who, const char *why,
-		       struct ways *w)
+static bool decode_received(int code, struct bytes body, const char *node_label, const char *error,
+			    struct port_check *result)
 {
-	bool heard = false;
+	bool received = false;
 
-	if (code == EXIT_GOOD && knock_heard(body, &heard) == OK)
-		return heard;
-	w->known = false;
-	if (!w->why[0])
-		snprintf(w->why, sizeof(w->why), "%s can not tell: %.100s", who,
-			 code == EXIT_USAGE ? "it is of an older version" : why);
+	if (code == EXIT_OK && udp_check_response_decode(body, &received) == OK)
+		return received;
+	result->udp_checked = false;
+	if (!result->error[0])
+		snprintf(result->error, sizeof(result->error), "%s can not tell: %.100s",
+			 node_label, code == EXIT_USAGE ? "it is of an older version" : error);
 	return false;
 }
 
-static bool answer_there(struct remote *r, struct ways *w)
+static bool await_peer_result(struct remote *remote, struct port_check *result)
 {
 	struct buffer body;
 
 	buffer_init(&body, 128);
-	int code = remote_answer(r, ASK_MS, &body);
-	bool heard = read_heard(code, buffer_bytes(&body), "the node there", r->why, w);
+	int code = remote_receive(remote, REQUEST_TIMEOUT_MS, &body);
+	bool received =
+		decode_received(code, buffer_bytes(&body), "the node there", remote->error, result);
 	buffer_fini(&body);
-	return heard;
+	return received;
 }
 
 /* In the place of a node that does not run. */
-struct stand_in {
+struct prober {
 	int fd;
 	enum view view;
-	struct addr there;
-	struct id id;
+	struct addr peer_addr;
+	struct id peer_id;
 	struct seal seal;
 };
 
-static void stand_in_close(struct stand_in *s)
+static void prober_close(struct prober *prober)
 {
-	if (s->fd >= 0)
-		close(s->fd);
-	seal_fini(&s->seal);
-	free(s);
+	if (prober->fd >= 0)
+		close(prober->fd);
+	seal_fini(&prober->seal);
+	free(prober);
 }
 
-static void say_empty(struct stand_in *s)
+static void send_probe(struct prober *prober)
 {
 	union sockaddr_any to;
-	socklen_t len = sockaddr_put(s->there, &to);
+	socklen_t len = sockaddr_from_addr(prober->peer_addr, &to);
 	struct buffer out;
 
 	buffer_init(&out, PACKET_MAX);
-	enum err err = seal_put(&s->seal, s->view, (struct bytes){0}, &out);
+	enum err err = seal_encrypt(&prober->seal, prober->view, (struct bytes){0}, &out);
 	must(err == OK);
-	(void)!sendto(s->fd, out.at, out.len, MSG_DONTWAIT, &to.any, len);
+	(void)!sendto(prober->fd, out.data, out.len, MSG_DONTWAIT, &to.any, len);
 	buffer_fini(&out);
 }
 
-static bool hear_one(struct stand_in *s)
+static bool receive_probe(struct prober *prober)
 {
-	uint8_t room[PACKET_MAX + 1];
-	struct sealed sealed;
-	ssize_t n = recv(s->fd, room, sizeof(room), MSG_DONTWAIT);
+	uint8_t packet[PACKET_MAX + 1];
+	struct decrypted_datagram sealed;
+	ssize_t n = recv(prober->fd, packet, sizeof(packet), MSG_DONTWAIT);
 
-	return n > 0 && seal_open(&s->seal, s->view, bytes_of(room, (size_t)n), &sealed) == OK &&
-	       id_same(sealed.sender, s->id);
+	return n > 0 &&
+	       seal_decrypt(&prober->seal, prober->view, bytes_of(packet, (size_t)n), &sealed) ==
+		       OK &&
+	       id_equal(sealed.sender, prober->peer_id);
 }
 
 /* What comes before we have said a word comes through; what comes later may be taken for an answer. */
-static bool listen_first(struct stand_in *s)
+static bool listen_for_probes(struct prober *prober)
 {
-	int64_t until = steady_ms() + FIRST_MS, left;
-	bool heard = false;
+	int64_t deadline_ms = monotonic_ms() + LISTEN_ONLY_MS, remaining_ms;
+	bool received = false;
 
-	while ((left = until - steady_ms()) > 0) {
-		struct pollfd p = {.fd = s->fd, .events = POLLIN};
-		if (poll(&p, 1, (int)left) > 0)
-			heard = hear_one(s) || heard;
+	while ((remaining_ms = deadline_ms - monotonic_ms()) > 0) {
+		struct pollfd p = {.fd = prober->fd, .events = POLLIN};
+		if (poll(&p, 1, (int)remaining_ms) > 0)
+			received = receive_probe(prober) || received;
 	}
-	return heard;
+	return received;
 }
 
-static struct stand_in *stand_in_open(const struct ways_end *end, const struct ways *w,
-				      struct id us, struct id them, enum view view)
+static struct prober *prober_open(const struct port_check_local *local,
+				  const struct port_check *result, struct id local_id,
+				  struct id peer_id, enum view view)
 {
-	struct stand_in *s = calloc(1, sizeof(*s));
+	struct prober *prober = calloc(1, sizeof(*prober));
 	union sockaddr_any any;
 	uint8_t random[32];
 
-	must(s);
-	s->view = view;
-	s->there = w->there;
-	s->id = them;
+	must(prober);
+	prober->view = view;
+	prober->peer_addr = result->peer_addr;
+	prober->peer_id = peer_id;
 	randombytes_buf(random, sizeof(random));
-	seal_init(&s->seal, end->ring, us, 1, random);
-	socklen_t len = sockaddr_put(w->here, &any);
-	s->fd = socket(any.any.sa_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	if (s->fd >= 0 && bind(s->fd, &any.any, len) == 0)
-		return s;
-	stand_in_close(s);
+	seal_init(&prober->seal, local->ring, local_id, 1, random);
+	socklen_t len = sockaddr_from_addr(result->local_addr, &any);
+	prober->fd = socket(any.any.sa_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	if (prober->fd >= 0 && bind(prober->fd, &any.any, len) == 0)
+		return prober;
+	prober_close(prober);
 	return NULL;
 }
 
 /* The other one begins: a firewall that lets only answers in would be opened by our own word. */
-static void knock_by_us(const struct ways_end *end, struct remote *r, struct id id, enum view view,
-			struct bytes theirs, struct ways *w)
+static void check_udp_directly(const struct port_check_local *local, struct remote *remote,
+			       struct id id, enum view view, struct bytes peer_request,
+			       struct port_check *result)
 {
-	struct stand_in *s = stand_in_open(end, w, r->identity.id, id, view);
+	struct prober *prober = prober_open(local, result, remote->identity.id, id, view);
 
-	if (!s) {
-		w->known = false;
-		snprintf(w->why, sizeof(w->why), "our port %u can not be opened", w->here.port);
+	if (!prober) {
+		result->udp_checked = false;
+		snprintf(result->error, sizeof(result->error), "our port %u can not be opened",
+			 result->local_addr.port);
 		return;
 	}
-	if (remote_ask(r, CALL_KNOCK, id_none, theirs)) {
-		w->from = listen_first(s);
-		for (int i = 0; i < WORDS; i++) {
-			say_empty(s);
-			poll(NULL, 0, EVERY_MS);
+	if (remote_send(remote, RPC_UDP_CHECK, id_none, peer_request)) {
+		result->udp_inbound_ok = listen_for_probes(prober);
+		for (int i = 0; i < PROBE_COUNT; i++) {
+			send_probe(prober);
+			poll(NULL, 0, PROBE_INTERVAL_MS);
 		}
 	}
-	w->to = answer_there(r, w);
-	stand_in_close(s);
+	result->udp_outbound_ok = await_peer_result(remote, result);
+	prober_close(prober);
 }
 
-static void knock_by_node(const struct ways_end *end, struct remote *r, struct id id,
-			  enum view view, struct bytes theirs, struct ways *w)
+static void check_udp_via_node(const struct port_check_local *local, struct remote *remote,
+			       struct id id, enum view view, struct bytes peer_request,
+			       struct port_check *result)
 {
-	struct buffer ours;
+	struct buffer local_request;
 	struct bytes body = {0};
 
-	buffer_init(&ours, 128);
-	enum err err = knock_put(view, id, w->there, &ours);
+	buffer_init(&local_request, 128);
+	enum err err = udp_check_request_encode(view, id, result->peer_addr, &local_request);
 	must(err == OK);
-	(void)!remote_ask(r, CALL_KNOCK, id_none, theirs); /* else there is no answer */
-	int code = client_call(end->node, CALL_KNOCK, id_none, buffer_bytes(&ours), ASK_MS, &body);
-	w->from = read_heard(code, body, "the node here", end->node->why, w);
-	w->to = answer_there(r, w);
-	buffer_fini(&ours);
+	(void)!remote_send(remote, RPC_UDP_CHECK, id_none,
+			   peer_request); /* else there is no answer */
+	int code = client_call(local->node, RPC_UDP_CHECK, id_none, buffer_bytes(&local_request),
+			       REQUEST_TIMEOUT_MS, &body);
+	result->udp_inbound_ok =
+		decode_received(code, body, "the node here", local->node->error, result);
+	result->udp_outbound_ok = await_peer_result(remote, result);
+	buffer_fini(&local_request);
 }
 
-struct ways ways_try(const struct ways_end *end, struct remote *r, struct id id, struct addr there,
-		     enum view view)
+struct port_check port_check_run(const struct port_check_local *local, struct remote *remote,
+				 struct id id, struct addr peer_addr, enum view view)
 {
 	const uint32_t step = (view + 1u) * VIEW_PORT_STEP;
-	struct ways w = {
-		.here = addr_with_port(end->addr, (uint16_t)(end->addr.port + step)),
-		.there = addr_with_port(there, (uint16_t)(there.port + step)),
-		.known = true,
+	struct port_check result = {
+		.local_addr = addr_with_port(local->addr, (uint16_t)(local->addr.port + step)),
+		.peer_addr = addr_with_port(peer_addr, (uint16_t)(peer_addr.port + step)),
+		.udp_checked = true,
 	};
-	struct buffer theirs;
+	struct buffer peer_request;
 
-	w.tcp = remote_try(w.there, ASK_MS);
-	buffer_init(&theirs, 128);
-	enum err err = knock_put(view, end->node ? end->id : r->identity.id, w.here, &theirs);
+	result.tcp = remote_probe(result.peer_addr, REQUEST_TIMEOUT_MS);
+	buffer_init(&peer_request, 128);
+	enum err err = udp_check_request_encode(view, local->node ? local->id : remote->identity.id,
+						result.local_addr, &peer_request);
 	must(err == OK);
-	if (end->node)
-		knock_by_node(end, r, id, view, buffer_bytes(&theirs), &w);
+	if (local->node)
+		check_udp_via_node(local, remote, id, view, buffer_bytes(&peer_request), &result);
 	else
-		knock_by_us(end, r, id, view, buffer_bytes(&theirs), &w);
-	buffer_fini(&theirs);
-	return w;
+		check_udp_directly(local, remote, id, view, buffer_bytes(&peer_request), &result);
+	buffer_fini(&peer_request);
+	return result;
 }
 
-static struct reach_text blocked(struct addr from, struct addr to, const char *where)
+static struct connect_hint udp_blocked_hint(struct addr from, struct addr to, const char *where)
 {
-	struct reach_text t;
+	struct connect_hint hint;
 
-	snprintf(t.what, sizeof(t.what), "udp from %s to %s is blocked", addr_ip_text(from).s,
-		 addr_text(to).s);
-	snprintf(t.fix, sizeof(t.fix), "%s: %s", where, firewall_open(to.port, "udp").s);
-	return t;
+	snprintf(hint.problem, sizeof(hint.problem), "udp from %s to %s is blocked",
+		 addr_ip_text(from).s, addr_text(to).s);
+	snprintf(hint.fix, sizeof(hint.fix), "%s: %s", where, hint_open_port(to.port, "udp").s);
+	return hint;
 }
 
-bool ways_fault(const struct ways *w, uint32_t i, struct reach_text *out)
+bool port_check_failure(const struct port_check *result, uint32_t i, struct connect_hint *out)
 {
-	if (w->tcp != REACH_GOOD && i-- == 0)
-		*out = reach_explain(w->tcp, w->there);
-	else if (w->known && !w->to && i-- == 0)
-		*out = blocked(w->here, w->there, "There");
-	else if (w->known && !w->from && i-- == 0)
-		*out = blocked(w->there, w->here, "Here");
+	if (result->tcp != CONNECT_OK && i-- == 0)
+		*out = hint_for_connect_error(result->tcp, result->peer_addr);
+	else if (result->udp_checked && !result->udp_outbound_ok && i-- == 0)
+		*out = udp_blocked_hint(result->local_addr, result->peer_addr, "There");
+	else if (result->udp_checked && !result->udp_inbound_ok && i-- == 0)
+		*out = udp_blocked_hint(result->peer_addr, result->local_addr, "Here");
 	else
 		return false;
 	return true;

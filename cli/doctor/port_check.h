@@ -11,25 +11,25 @@
 #include "core/proto/view.h"
 
 /* Our end. */
-struct ways_end {
+struct port_check_local {
 	const struct keyring *ring;
 	struct addr addr;    /* the private one, with port P */
 	struct client *node; /* open to the node that runs here; NULL: none does */
 	struct id id;        /* that node's */
 };
 
-struct ways {
-	struct addr here, there; /* the view's ports */
-	enum reach tcp;          /* to there */
-	bool known;              /* what follows; else `why` it is not */
-	bool to, from;           /* datagrams to there, from there */
-	char why[160];
+struct port_check {
+	struct addr local_addr, peer_addr;    /* the view's ports */
+	enum connect_result tcp;              /* to there */
+	bool udp_checked;                     /* what follows; else `why` it is not */
+	bool udp_outbound_ok, udp_inbound_ok; /* datagrams to there, from there */
+	char error[160];
 };
 
 /* `r` is open to the node `id`, which has `there` with its port P. Takes up to 6 s where something is dropped. */
-struct ways ways_try(const struct ways_end *end, struct remote *r, struct id id, struct addr there,
-		     enum view view);
+struct port_check port_check_run(const struct port_check_local *local, struct remote *remote,
+				 struct id id, struct addr peer_addr, enum view view);
 /* What is wrong, one by one from `i` = 0 on; false after the last. */
-bool ways_fault(const struct ways *w, uint32_t i, struct reach_text *out);
+bool port_check_failure(const struct port_check *result, uint32_t i, struct connect_hint *out);
 
 #endif

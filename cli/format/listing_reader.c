@@ -8,56 +8,58 @@
 #include "core/base/must.h"
 #include "core/base/text.h"
 
-enum err grid_read(struct bytes packed, struct grid *g)
+enum err table_decode(struct bytes encoded, struct table *table)
 {
-	struct sheet_reader r;
-	enum err err = sheet_open(packed, &r);
+	struct listing_cursor reader;
+	enum err err = listing_cursor_init(encoded, &reader);
 
 	if (err)
 		return err;
-	if (r.columns > GRID_COLUMNS_MAX)
+	if (reader.column_count > TABLE_COLUMNS_MAX)
 		return ERR_TOO_BIG;
-	*g = (struct grid){.columns = r.columns, .rows = r.rows};
-	for (uint32_t i = 0; i < r.columns; i++) {
-		struct bytes name = unpack_text(&r.names, NAME_MAX_LEN);
+	*table = (struct table){.column_count = reader.column_count, .row_count = reader.row_count};
+	for (uint32_t i = 0; i < reader.column_count; i++) {
+		struct bytes name = unpack_text(&reader.names, NAME_MAX_LEN);
 
-		g->wide[i] = name.len && name.at[0] == '+';
-		g->name[i] = bytes_of(name.at + g->wide[i], name.len - g->wide[i]);
+		table->wide_only[i] = name.len && name.data[0] == '+';
+		table->names[i] =
+			bytes_of(name.data + table->wide_only[i], name.len - table->wide_only[i]);
 	}
-	g->cell = calloc((size_t)g->rows * g->columns + 1, sizeof(*g->cell));
-	must(g->cell);
-	for (size_t i = 0; i < (size_t)g->rows * g->columns; i++) {
-		err = sheet_next(&r, &g->cell[i]);
+	table->cells =
+		calloc((size_t)table->row_count * table->column_count + 1, sizeof(*table->cells));
+	must(table->cells);
+	for (size_t i = 0; i < (size_t)table->row_count * table->column_count; i++) {
+		err = listing_cursor_next(&reader, &table->cells[i]);
 		must(err == OK); /* checked when it was opened */
 	}
 	return OK;
 }
 
-void grid_fini(struct grid *g)
+void table_fini(struct table *table)
 {
-	free(g->cell);
-	*g = (struct grid){.rows = 0};
+	free(table->cells);
+	*table = (struct table){.row_count = 0};
 }
 
-const struct cell *grid_cell(const struct grid *g, uint32_t row, uint32_t column)
+const struct listing_cell *table_cell(const struct table *table, uint32_t row, uint32_t column)
 {
-	must(row < g->rows);
-	must(column < g->columns);
-	return &g->cell[(size_t)row * g->columns + column];
+	must(row < table->row_count);
+	must(column < table->column_count);
+	return &table->cells[(size_t)row * table->column_count + column];
 }
 
-int grid_cell_text(const struct cell *c, char *out, size_t size)
+int table_cell_text(const struct listing_cell *cell, char *out, size_t size)
 {
-	switch (c->kind) {
+	switch (cell->kind) {
 	case CELL_TEXT:
-		snprintf(out, size, "%.*s", (int)c->text.len, (const char *)c->text.at);
-		text_clean(out, false);
+		snprintf(out, size, "%.*s", (int)cell->text.len, (const char *)cell->text.data);
+		text_sanitize(out, false);
 		break;
 	case CELL_U64:
-		snprintf(out, size, "%llu", (unsigned long long)c->number);
+		snprintf(out, size, "%llu", (unsigned long long)cell->number);
 		break;
 	case CELL_BOOL:
-		snprintf(out, size, "%s", c->number ? "yes" : "no");
+		snprintf(out, size, "%s", cell->number ? "yes" : "no");
 		break;
 	case CELL_NIL:
 		snprintf(out, size, "-");
@@ -68,25 +70,26 @@ int grid_cell_text(const struct cell *c, char *out, size_t size)
 	return (int)strlen(out);
 }
 
-const char *grid_text(const struct grid *g, uint32_t row, const char *column, char *out,
-		      size_t size)
+const char *table_text(const struct table *table, uint32_t row, const char *column, char *out,
+		       size_t size)
 {
 	out[0] = '\0';
-	for (uint32_t i = 0; i < g->columns; i++)
-		if (bytes_same(g->name[i], bytes_str(column)))
-			grid_cell_text(grid_cell(g, row, i), out, size);
+	for (uint32_t i = 0; i < table->column_count; i++)
+		if (bytes_equal(table->names[i], bytes_str(column)))
+			table_cell_text(table_cell(table, row, i), out, size);
 	return out;
 }
 
-uint32_t grid_find(const struct grid *g, const char *column, const char *text)
+uint32_t table_find_row(const struct table *table, const char *column, const char *text)
 {
-	uint32_t at = 0, row = 0;
+	uint32_t index = 0, row = 0;
 
-	while (at < g->columns && !bytes_same(g->name[at], bytes_str(column)))
-		at++;
-	if (at == g->columns)
-		return g->rows;
-	while (row < g->rows && !bytes_same(grid_cell(g, row, at)->text, bytes_str(text)))
+	while (index < table->column_count && !bytes_equal(table->names[index], bytes_str(column)))
+		index++;
+	if (index == table->column_count)
+		return table->row_count;
+	while (row < table->row_count &&
+	       !bytes_equal(table_cell(table, row, index)->text, bytes_str(text)))
 		row++;
 	return row;
 }
@@ -94,88 +97,93 @@ uint32_t grid_find(const struct grid *g, const char *column, const char *text)
 /* --- what differs --- */
 
 /* Columns that say no more than how late it is. */
-static bool only_passes(struct bytes name)
+static bool is_elapsed_time_column(struct bytes name)
 {
 	static const char *const names[] = {"since_s",    "AGE",      "LAST HEARD",
 					    "LEASE OVER", "answered", "next"};
 
 	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
-		if (bytes_same(name, bytes_str(names[i])))
+		if (bytes_equal(name, bytes_str(names[i])))
 			return true;
 	return false;
 }
 
-static bool cell_same(const struct cell *a, const struct cell *b)
+static bool cells_equal(const struct listing_cell *a, const struct listing_cell *b)
 {
 	return a->kind == b->kind &&
-	       (a->kind == CELL_TEXT ? bytes_same(a->text, b->text) : a->number == b->number);
+	       (a->kind == CELL_TEXT ? bytes_equal(a->text, b->text) : a->number == b->number);
 }
 
-struct pair {
-	const struct grid *before, *now;
+struct diff {
+	const struct table *before, *after;
 	bool wide;
-	uint32_t id; /* column; GRID_COLUMNS_MAX: none */
+	uint32_t id_column; /* column; TABLE_COLUMNS_MAX: none */
 };
 
-static bool row_same(const struct pair *p, uint32_t old, uint32_t row)
+static bool rows_equal(const struct diff *diff, uint32_t old_row, uint32_t row)
 {
-	for (uint32_t i = 0; i < p->now->columns; i++)
-		if ((p->wide || !p->now->wide[i]) && !only_passes(p->now->name[i]) &&
-		    !cell_same(grid_cell(p->before, old, i), grid_cell(p->now, row, i)))
+	for (uint32_t i = 0; i < diff->after->column_count; i++)
+		if ((diff->wide || !diff->after->wide_only[i]) &&
+		    !is_elapsed_time_column(diff->after->names[i]) &&
+		    !cells_equal(table_cell(diff->before, old_row, i),
+				 table_cell(diff->after, row, i)))
 			return false;
 	return true;
 }
 
-static bool row_is(const struct pair *p, uint32_t old, uint32_t row)
+static bool rows_correspond(const struct diff *diff, uint32_t old_row, uint32_t row)
 {
-	if (p->id == GRID_COLUMNS_MAX)
-		return row_same(p, old, row);
-	return cell_same(grid_cell(p->before, old, p->id), grid_cell(p->now, row, p->id));
+	if (diff->id_column == TABLE_COLUMNS_MAX)
+		return rows_equal(diff, old_row, row);
+	return cells_equal(table_cell(diff->before, old_row, diff->id_column),
+			   table_cell(diff->after, row, diff->id_column));
 }
 
-static uint32_t column_of_id(const struct grid *g)
+static uint32_t find_id_column(const struct table *table)
 {
-	for (uint32_t i = 0; i < g->columns; i++)
-		if (bytes_same(g->name[i], BYTES("id")) || bytes_same(g->name[i], BYTES("ID")))
+	for (uint32_t i = 0; i < table->column_count; i++)
+		if (bytes_equal(table->names[i], BYTES("id")) ||
+		    bytes_equal(table->names[i], BYTES("ID")))
 			return i;
-	return GRID_COLUMNS_MAX;
+	return TABLE_COLUMNS_MAX;
 }
 
-uint32_t grid_namer(const struct grid *g)
+uint32_t table_name_column(const struct table *table)
 {
-	uint32_t id = column_of_id(g);
+	uint32_t id = find_id_column(table);
 
-	return id == GRID_COLUMNS_MAX || g->wide[id] ? 0 : id;
+	return id == TABLE_COLUMNS_MAX || table->wide_only[id] ? 0 : id;
 }
 
 /* Both are in nearly the same order: a row is looked for from where the last one was. */
-void grid_compare(const struct grid *before, const struct grid *now, bool wide,
-		  void (*each)(void *with, enum grid_change change, const struct grid *g,
-			       uint32_t row),
-		  void *with)
+void table_diff(const struct table *before, const struct table *after, bool wide,
+		void (*on_change)(void *context, enum table_change change,
+				  const struct table *table, uint32_t row),
+		void *context)
 {
-	struct pair p = {before, now, wide, column_of_id(now)};
-	uint32_t rows = before->columns == now->columns ? before->rows : 0, at = 0;
-	bool *met = calloc((size_t)before->rows + 1, sizeof(*met));
+	struct diff diff = {before, after, wide, find_id_column(after)};
+	uint32_t rows = before->column_count == after->column_count ? before->row_count : 0,
+		 cursor = 0;
+	bool *matched = calloc((size_t)before->row_count + 1, sizeof(*matched));
 
-	must(met);
-	for (uint32_t row = 0; row < now->rows; row++) {
+	must(matched);
+	for (uint32_t row = 0; row < after->row_count; row++) {
 		uint32_t tried = 0;
 
-		while (tried < rows && (met[at] || !row_is(&p, at, row))) {
-			at = (at + 1) % rows;
+		while (tried < rows && (matched[cursor] || !rows_correspond(&diff, cursor, row))) {
+			cursor = (cursor + 1) % rows;
 			tried++;
 		}
 		if (tried == rows) {
-			each(with, GRID_NEW, now, row);
+			on_change(context, TABLE_ROW_ADDED, after, row);
 			continue;
 		}
-		met[at] = true;
-		if (!row_same(&p, at, row))
-			each(with, GRID_CHANGED, now, row);
+		matched[cursor] = true;
+		if (!rows_equal(&diff, cursor, row))
+			on_change(context, TABLE_ROW_CHANGED, after, row);
 	}
-	for (uint32_t old = 0; old < before->rows; old++)
-		if (!met[old])
-			each(with, GRID_GONE, before, old);
-	free(met);
+	for (uint32_t old_row = 0; old_row < before->row_count; old_row++)
+		if (!matched[old_row])
+			on_change(context, TABLE_ROW_REMOVED, before, old_row);
+	free(matched);
 }

@@ -9,41 +9,41 @@
 #include "core/base/err.h"
 #include "core/proto/listing.h"
 
-#define GRID_COLUMNS_MAX 32u
+#define TABLE_COLUMNS_MAX 32u
 
-struct grid {
-	struct bytes name[GRID_COLUMNS_MAX]; /* without its '+' */
-	bool wide[GRID_COLUMNS_MAX];
-	uint32_t columns;
-	uint32_t rows;
-	struct cell *cell; /* row by row */
-	bool cut;          /* a line that is longer than the terminal is wide ends with it */
+struct table {
+	struct bytes names[TABLE_COLUMNS_MAX]; /* without its '+' */
+	bool wide_only[TABLE_COLUMNS_MAX];
+	uint32_t column_count;
+	uint32_t row_count;
+	struct listing_cell *cells; /* row by row */
+	bool truncate_lines; /* a line that is longer than the terminal is wide ends with it */
 };
 
 /* Borrows `packed`. On an error there is nothing to end. */
-MUST_USE enum err grid_read(struct bytes packed, struct grid *g);
-void grid_fini(struct grid *g);
-const struct cell *grid_cell(const struct grid *g, uint32_t row, uint32_t column);
+MUST_USE enum err table_decode(struct bytes encoded, struct table *table);
+void table_fini(struct table *table);
+const struct listing_cell *table_cell(const struct table *table, uint32_t row, uint32_t column);
 /* One cell for people, cleaned, into `out`; its length. */
-int grid_cell_text(const struct cell *c, char *out, size_t size);
+int table_cell_text(const struct listing_cell *cell, char *out, size_t size);
 
 /* The same by its column's name, into `out`, returned; "" where there is no such column. */
-const char *grid_text(const struct grid *g, uint32_t row, const char *column, char *out,
-		      size_t size);
+const char *table_text(const struct table *table, uint32_t row, const char *column, char *out,
+		       size_t size);
 /* The first row that has this text there; `rows`: none. */
-uint32_t grid_find(const struct grid *g, const char *column, const char *text);
+uint32_t table_find_row(const struct table *table, const char *column, const char *text);
 
 /* The column that names a row where one word is wanted: its `id`, else the first. */
-uint32_t grid_namer(const struct grid *g);
+uint32_t table_name_column(const struct table *table);
 
-enum grid_change { GRID_NEW, GRID_CHANGED, GRID_GONE };
+enum table_change { TABLE_ROW_ADDED, TABLE_ROW_CHANGED, TABLE_ROW_REMOVED };
 
 /* Calls `each` for what differs: rows of `now` that are new or changed, then those of `before` that are gone. A row is known by
  * its `id`; where there is none, one that differs is another. That time has passed is no difference; nor, unless `wide`, is
  * what a wide table alone shows. */
-void grid_compare(const struct grid *before, const struct grid *now, bool wide,
-		  void (*each)(void *with, enum grid_change change, const struct grid *g,
-			       uint32_t row),
-		  void *with);
+void table_diff(const struct table *before, const struct table *after, bool wide,
+		void (*on_change)(void *context, enum table_change change,
+				  const struct table *table, uint32_t row),
+		void *context);
 
 #endif

@@ -13,16 +13,16 @@
 #include "core/proto/listing.h"
 #include "core/proto/rpc.h"
 
-#define TEXT     1024u
-#define GAP      2u /* between two columns */
-#define ID_SHORT 8u
+#define CELL_TEXT_MAX 1024u
+#define COLUMN_GAP    2u /* between two columns */
+#define SHORT_ID_LEN  8u
 
-int show_flag(int *argc, char **argv, enum show_form *form)
+int show_flag(int *argc, char **argv, enum output_format *format)
 {
 	static const char *const words[] = {"table", "wide", "json", "jsonl", "name", NULL};
 	int kept = 0;
 
-	*form = SHOW_TABLE;
+	*format = FORMAT_TABLE;
 	for (int i = 0; i < *argc; i++) {
 		const char *word = NULL;
 		if (!strcmp(argv[i], "--")) { /* a command's own words */
@@ -46,18 +46,18 @@ int show_flag(int *argc, char **argv, enum show_form *form)
 		if (!words[w])
 			return fail(EXIT_USAGE,
 				    "-o takes table, wide, json, jsonl or name, not `%s`", word);
-		*form = (enum show_form)w;
+		*format = (enum output_format)w;
 	}
 	*argc = kept;
-	return EXIT_GOOD;
+	return EXIT_OK;
 }
 
-static void json_text(struct bytes t)
+static void print_json_string(struct bytes text)
 {
 	putchar('"');
-	while (t.len > 0) {
+	while (text.len > 0) {
 		uint32_t c;
-		size_t len = text_character(t, &c);
+		size_t len = text_decode_utf8(text, &c);
 
 		if (len == 0)
 			fputs("\\ufffd", stdout);
@@ -66,36 +66,36 @@ static void json_text(struct bytes t)
 		else if (c < 0x20)
 			printf("\\u%04x", c);
 		else
-			fwrite(t.at, 1, len, stdout);
+			fwrite(text.data, 1, len, stdout);
 		len += len == 0;
-		t = bytes_of(t.at + len, t.len - len);
+		text = bytes_of(text.data + len, text.len - len);
 	}
 	putchar('"');
 }
 
 /* A column's name as a key: `LAST HEARD` is last_heard. */
-static void json_key(struct bytes name)
+static void print_json_key(struct bytes name)
 {
 	putchar('"');
 	for (size_t i = 0; i < name.len; i++) {
-		char c = (char)name.at[i];
+		char c = (char)name.data[i];
 		putchar(c == ' ' ? '_' : c >= 'A' && c <= 'Z' ? c + 32 : c);
 	}
 	putchar('"');
 }
 
-void show_json_row(const struct grid *g, uint32_t row)
+void render_json_row(const struct table *table, uint32_t row)
 {
 	putchar('{');
-	for (uint32_t i = 0; i < g->columns; i++) {
-		const struct cell *c = grid_cell(g, row, i);
+	for (uint32_t i = 0; i < table->column_count; i++) {
+		const struct listing_cell *c = table_cell(table, row, i);
 		if (i)
 			putchar(',');
-		json_key(g->name[i]);
+		print_json_key(table->names[i]);
 		putchar(':');
 		switch (c->kind) {
 		case CELL_TEXT:
-			json_text(c->text);
+			print_json_string(c->text);
 			break;
 		case CELL_U64:
 			printf("%llu", (unsigned long long)c->number);
@@ -111,28 +111,28 @@ void show_json_row(const struct grid *g, uint32_t row)
 	putchar('}');
 }
 
-static void show_json(const struct grid *g)
+static void print_json(const struct table *table)
 {
 	putchar('[');
-	for (uint32_t r = 0; r < g->rows; r++) {
-		fputs(r ? ",\n " : "", stdout);
-		show_json_row(g, r);
+	for (uint32_t row = 0; row < table->row_count; row++) {
+		fputs(row ? ",\n " : "", stdout);
+		render_json_row(table, row);
 	}
 	puts("]");
 }
 
 /* --- tables --- */
 
-struct table {
-	const struct grid *g;
-	uint32_t first; /* column */
+struct layout {
+	const struct table *table;
+	uint32_t first_column; /* column */
 	bool wide;
-	uint32_t columns;                  /* of the terminal; 0: nobody counts */
-	uint32_t width[GRID_COLUMNS_MAX];  /* in characters */
-	uint32_t id_len[GRID_COLUMNS_MAX]; /* so much is shown of ids; 0: all */
+	uint32_t terminal_width;                /* of the terminal; 0: nobody counts */
+	uint32_t widths[TABLE_COLUMNS_MAX];     /* in characters */
+	uint32_t id_lengths[TABLE_COLUMNS_MAX]; /* so much is shown of ids; 0: all */
 };
 
-static uint32_t characters(const char *text)
+static uint32_t utf8_length(const char *text)
 {
 	uint32_t count = 0;
 
@@ -141,212 +141,226 @@ static uint32_t characters(const char *text)
 	return count;
 }
 
-static bool is_shown(const struct table *t, uint32_t column)
+static bool is_shown(const struct layout *layout, uint32_t column)
 {
-	return column >= t->first && (t->wide || !t->g->wide[column]);
+	return column >= layout->first_column &&
+	       (layout->wide || !layout->table->wide_only[column]);
 }
 
 /* Row 0 is the columns' names. */
-static void text_of(const struct table *t, uint32_t row, uint32_t column, char text[TEXT])
+static void format_cell(const struct layout *layout, uint32_t row, uint32_t column,
+			char text[CELL_TEXT_MAX])
 {
-	const struct grid *g = t->g;
+	const struct table *table = layout->table;
 
 	if (row > 0) {
-		grid_cell_text(grid_cell(g, row - 1, column), text, TEXT);
-		if (t->id_len[column] && strlen(text) == ID_TEXT_LEN)
-			text[t->id_len[column]] = '\0';
+		table_cell_text(table_cell(table, row - 1, column), text, CELL_TEXT_MAX);
+		if (layout->id_lengths[column] && strlen(text) == ID_TEXT_LEN)
+			text[layout->id_lengths[column]] = '\0';
 		return;
 	}
-	snprintf(text, TEXT, "%.*s", (int)g->name[column].len, (const char *)g->name[column].at);
+	snprintf(text, CELL_TEXT_MAX, "%.*s", (int)table->names[column].len,
+		 (const char *)table->names[column].data);
 	for (char *c = text; *c; c++)
 		*c = (char)(*c == '_' ? ' ' : *c >= 'a' && *c <= 'z' ? *c - 32 : *c);
 }
 
 /* The width of a line. */
-static uint32_t measure(struct table *t)
+static uint32_t measure_columns(struct layout *layout)
 {
-	uint32_t all = 0;
-	char text[TEXT];
+	uint32_t total = 0;
+	char text[CELL_TEXT_MAX];
 
-	for (uint32_t i = 0; i < t->g->columns; i++) {
-		t->width[i] = 0;
-		for (uint32_t r = 0; r <= t->g->rows && is_shown(t, i); r++) {
-			text_of(t, r, i, text);
-			uint32_t len = characters(text);
-			t->width[i] = len > t->width[i] ? len : t->width[i];
+	for (uint32_t i = 0; i < layout->table->column_count; i++) {
+		layout->widths[i] = 0;
+		for (uint32_t row = 0; row <= layout->table->row_count && is_shown(layout, i);
+		     row++) {
+			format_cell(layout, row, i, text);
+			uint32_t len = utf8_length(text);
+			layout->widths[i] = len > layout->widths[i] ? len : layout->widths[i];
 		}
-		all += t->width[i] ? t->width[i] + GAP : 0;
+		total += layout->widths[i] ? layout->widths[i] + COLUMN_GAP : 0;
 	}
-	return all ? all - GAP : 0;
+	return total ? total - COLUMN_GAP : 0;
 }
 
 /* So much of the ids in a column as tells them apart there; 0: it holds something else. */
-static uint32_t id_len_of(const struct grid *g, uint32_t column)
+static uint32_t unique_id_prefix_len(const struct table *table, uint32_t column)
 {
 	uint32_t len = 0;
 
-	for (uint32_t r = 0; r < g->rows; r++) {
-		const struct cell *one = grid_cell(g, r, column);
+	for (uint32_t row = 0; row < table->row_count; row++) {
+		const struct listing_cell *cell = table_cell(table, row, column);
 		char text[ID_TEXT_LEN + 1];
 		struct id id;
 
-		if (one->kind == CELL_NIL)
+		if (cell->kind == CELL_NIL)
 			continue;
-		grid_cell_text(one, text, sizeof(text));
-		if (one->kind != CELL_TEXT || one->text.len != ID_TEXT_LEN ||
+		table_cell_text(cell, text, sizeof(text));
+		if (cell->kind != CELL_TEXT || cell->text.len != ID_TEXT_LEN ||
 		    id_parse(text, &id) != OK)
 			return 0;
-		len = len ? len : ID_SHORT;
-		for (uint32_t k = 0; k < r; k++) {
-			const struct bytes other = grid_cell(g, k, column)->text;
+		len = len ? len : SHORT_ID_LEN;
+		for (uint32_t k = 0; k < row; k++) {
+			const struct bytes other = table_cell(table, k, column)->text;
 
-			while (other.len && !bytes_same(other, one->text) &&
-			       !memcmp(other.at, one->text.at, len))
+			while (other.len && !bytes_equal(other, cell->text) &&
+			       !memcmp(other.data, cell->text.data, len))
 				len++;
 		}
 	}
 	return len;
 }
 
-static void print_line(const struct table *t, uint32_t row)
+static void print_line(const struct layout *layout, uint32_t row)
 {
-	uint32_t at = 0, owed = 0; /* blanks of the last column are never printed */
-	char text[TEXT];
+	uint32_t position = 0, padding = 0; /* blanks of the last column are never printed */
+	char text[CELL_TEXT_MAX];
 
-	for (uint32_t i = t->first; i < t->g->columns; i++) {
-		if (!is_shown(t, i))
+	for (uint32_t i = layout->first_column; i < layout->table->column_count; i++) {
+		if (!is_shown(layout, i))
 			continue;
-		text_of(t, row, i, text);
-		uint32_t len = characters(text);
-		if (t->g->cut && t->columns && at + owed + len > t->columns) {
-			uint32_t room = t->columns > at + owed ? t->columns - at - owed : 0;
+		format_cell(layout, row, i, text);
+		uint32_t len = utf8_length(text);
+		if (layout->table->truncate_lines && layout->terminal_width &&
+		    position + padding + len > layout->terminal_width) {
+			uint32_t available = layout->terminal_width > position + padding
+						     ? layout->terminal_width - position - padding
+						     : 0;
 			char *end = text;
 
-			while (*end && (room > 0 || ((unsigned char)*end & 0xc0) == 0x80))
-				room -= ((unsigned char)*end++ & 0xc0) != 0x80;
+			while (*end && (available > 0 || ((unsigned char)*end & 0xc0) == 0x80))
+				available -= ((unsigned char)*end++ & 0xc0) != 0x80;
 			*end = '\0';
 			if (*text)
-				printf("%*s%s", (int)owed, "", text);
+				printf("%*s%s", (int)padding, "", text);
 			break;
 		}
-		printf("%*s%s", (int)owed, "", text);
-		at += owed + len;
-		owed = t->width[i] - len + GAP;
+		printf("%*s%s", (int)padding, "", text);
+		position += padding + len;
+		padding = layout->widths[i] - len + COLUMN_GAP;
 	}
 	putchar('\n');
 }
 
 /* From column `first` on. Where that is wider than the terminal, ids are as short as one may type them. */
-static void show_table(const struct grid *g, uint32_t first, bool wide)
+static void print_columns(const struct table *table, uint32_t first, bool wide)
 {
-	struct table t = {.g = g, .first = first, .wide = wide, .columns = terminal_columns()};
+	struct layout layout = {.table = table,
+				.first_column = first,
+				.wide = wide,
+				.terminal_width = terminal_columns()};
 
-	if (measure(&t) > t.columns && t.columns) {
-		for (uint32_t i = first; i < g->columns; i++)
-			t.id_len[i] = id_len_of(g, i);
-		(void)measure(&t);
+	if (measure_columns(&layout) > layout.terminal_width && layout.terminal_width) {
+		for (uint32_t i = first; i < table->column_count; i++)
+			layout.id_lengths[i] = unique_id_prefix_len(table, i);
+		(void)measure_columns(&layout);
 	}
-	for (uint32_t r = 0; r <= g->rows; r++)
-		print_line(&t, r);
+	for (uint32_t row = 0; row <= table->row_count; row++)
+		print_line(&layout, row);
 }
 
 /* One row, a line for each of its first columns. */
-static void show_row(const struct grid *g, uint32_t row, uint32_t columns)
+static void print_fields(const struct table *table, uint32_t row, uint32_t columns)
 {
-	char text[TEXT];
+	char text[CELL_TEXT_MAX];
 
 	for (uint32_t i = 0; i < columns; i++) {
-		grid_cell_text(grid_cell(g, row, i), text, sizeof(text));
-		printf("%-18.*s %s\n", (int)g->name[i].len, (const char *)g->name[i].at, text);
+		table_cell_text(table_cell(table, row, i), text, sizeof(text));
+		printf("%-18.*s %s\n", (int)table->names[i].len, (const char *)table->names[i].data,
+		       text);
 	}
 }
 
-static void show_upright(const struct grid *g)
+static void print_vertical(const struct table *table)
 {
-	for (uint32_t r = 0; r < g->rows; r++) {
-		show_row(g, r, g->columns);
-		if (r + 1 < g->rows)
+	for (uint32_t row = 0; row < table->row_count; row++) {
+		print_fields(table, row, table->column_count);
+		if (row + 1 < table->row_count)
 			putchar('\n');
 	}
 }
 
-void show_text(struct bytes text)
+void render_text(struct bytes text)
 {
 	if (text.len > 0 && isatty(STDOUT_FILENO)) {
-		char *clean = strndup((const char *)text.at, text.len), *rest = clean, *piece;
+		char *clean = strndup((const char *)text.data, text.len), *rest = clean, *piece;
 
 		must(clean);
 		while ((piece = strsep(&rest, "\t"))) { /* tabs do no harm */
-			text_clean(piece, true);
+			text_sanitize(piece, true);
 			printf("%s%s", piece, rest ? "\t" : "");
 		}
 		free(clean);
 	} else {
-		fwrite(text.at, 1, text.len, stdout);
+		fwrite(text.data, 1, text.len, stdout);
 	}
 }
 
-int show_unread(void)
+int fail_bad_response(void)
 {
-	return fail(EXIT_OTHER, "the answer could not be read: is the node of another version?");
+	return fail(EXIT_ERROR, "the answer could not be read: is the node of another version?");
 }
 
-int show_parts(struct bytes packed, enum show_form form, uint32_t lead)
+int render_with_header(struct bytes encoded, enum output_format format, uint32_t header_columns)
 {
-	struct grid g;
+	struct table table;
 
-	if (form != SHOW_TABLE && form != SHOW_WIDE)
-		return show_sheet(packed, form, false);
-	if (grid_read(packed, &g) != OK)
-		return show_unread();
-	if (g.rows > 0)
-		show_row(&g, 0, lead < g.columns ? lead : g.columns);
-	if (g.rows > 0 && g.columns > lead) {
+	if (format != FORMAT_TABLE && format != FORMAT_WIDE)
+		return render_listing(encoded, format, false);
+	if (table_decode(encoded, &table) != OK)
+		return fail_bad_response();
+	if (table.row_count > 0)
+		print_fields(&table, 0,
+			     header_columns < table.column_count ? header_columns
+								 : table.column_count);
+	if (table.row_count > 0 && table.column_count > header_columns) {
 		putchar('\n');
-		show_table(&g, lead, form == SHOW_WIDE);
+		print_columns(&table, header_columns, format == FORMAT_WIDE);
 	}
-	grid_fini(&g);
-	return EXIT_GOOD;
+	table_fini(&table);
+	return EXIT_OK;
 }
 
-void show_grid(const struct grid *g, enum show_form form, bool upright)
+void render_table(const struct table *table, enum output_format format, bool vertical)
 {
-	char text[TEXT];
+	char text[CELL_TEXT_MAX];
 
-	switch (form) {
-	case SHOW_TABLE:
-	case SHOW_WIDE:
-		if (upright)
-			show_upright(g);
+	switch (format) {
+	case FORMAT_TABLE:
+	case FORMAT_WIDE:
+		if (vertical)
+			print_vertical(table);
 		else
-			show_table(g, 0, form == SHOW_WIDE);
+			print_columns(table, 0, format == FORMAT_WIDE);
 		break;
-	case SHOW_JSON:
-		show_json(g);
+	case FORMAT_JSON:
+		print_json(table);
 		break;
-	case SHOW_JSONL:
-		for (uint32_t r = 0; r < g->rows; r++) {
-			show_json_row(g, r);
+	case FORMAT_JSONL:
+		for (uint32_t row = 0; row < table->row_count; row++) {
+			render_json_row(table, row);
 			putchar('\n');
 		}
 		break;
-	case SHOW_NAME:
-		for (uint32_t r = 0; r < g->rows && g->columns; r++) {
-			grid_cell_text(grid_cell(g, r, upright ? 0 : grid_namer(g)), text,
-				       sizeof(text));
+	case FORMAT_NAME:
+		for (uint32_t row = 0; row < table->row_count && table->column_count; row++) {
+			table_cell_text(
+				table_cell(table, row, vertical ? 0 : table_name_column(table)),
+				text, sizeof(text));
 			puts(text);
 		}
 		break;
 	}
 }
 
-int show_sheet(struct bytes packed, enum show_form form, bool upright)
+int render_listing(struct bytes encoded, enum output_format format, bool vertical)
 {
-	struct grid g;
+	struct table table;
 
-	if (grid_read(packed, &g) != OK)
-		return show_unread();
-	show_grid(&g, form, upright);
-	grid_fini(&g);
-	return EXIT_GOOD;
+	if (table_decode(encoded, &table) != OK)
+		return fail_bad_response();
+	render_table(&table, format, vertical);
+	table_fini(&table);
+	return EXIT_OK;
 }

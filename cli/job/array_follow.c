@@ -8,116 +8,120 @@
 #include "core/base/must.h"
 #include "core/base/text.h"
 
-#define ASK_MS  10000
-#define LOOK_MS 200u /* between two looks whether the next has begun */
+#define REQUEST_TIMEOUT_MS 10000
+#define POLL_INTERVAL_MS   200u /* between two looks whether the next has begun */
 
 /* An array, or `ARRAY.INDEX` when `element` is not NULL. */
-static int news_of(struct client *c, struct id array, const uint32_t *element, uint64_t seen,
-		   struct job_news *out)
+static int fetch_status(struct client *c, struct id array, const uint32_t *element,
+			uint64_t version, struct job_status *out)
 {
-	struct wait_ask ask = {.seen = seen, .wait_ms = seen ? LOOK_MS : 0};
-	struct buffer b;
+	struct job_wait_request request = {.cursor = version,
+					   .wait_ms = version ? POLL_INTERVAL_MS : 0};
+	struct buffer arguments;
 	struct bytes body;
-	size_t len = strlen(id_print(array, ask.prefix));
+	size_t len = strlen(id_format(array, request.prefix));
 
 	if (element)
-		snprintf(ask.prefix + len, sizeof(ask.prefix) - len, ".%u", *element);
-	buffer_init(&b, 256);
-	enum err err = wait_ask_put(&ask, &b);
+		snprintf(request.prefix + len, sizeof(request.prefix) - len, ".%u", *element);
+	buffer_init(&arguments, 256);
+	enum err err = job_wait_request_encode(&request, &arguments);
 	must(err == OK);
-	int code = client_call(c, CALL_JOB_WAIT, id_none, buffer_bytes(&b), ASK_MS, &body);
-	buffer_fini(&b);
-	return code == EXIT_GOOD && job_news_get(body, out) != OK ? EXIT_OTHER : code;
+	int code = client_call(c, RPC_JOB_WAIT, id_none, buffer_bytes(&arguments),
+			       REQUEST_TIMEOUT_MS, &body);
+	buffer_fini(&arguments);
+	return code == EXIT_OK && job_status_decode(body, out) != OK ? EXIT_ERROR : code;
 }
 
 /* Waits until it has begun, as long as the array goes on; a director that goes away and a node that restarts are waited for.
- * EXIT_OTHER: it never will, or history has no room for it any more. */
-static int await(struct client *c, const struct follow *f, uint32_t index, struct id *out)
+ * EXIT_ERROR: it never will, or history has no room for it any more. */
+static int wait_for_element(struct client *c, const struct follow_options *options, uint32_t index,
+			    struct id *out)
 {
-	struct job_news element, array = {.state = JOB_QUEUED};
+	struct job_status element, array = {.state = JOB_QUEUED};
 
 	for (;;) {
-		int code = news_of(c, f->job, &index, 0, &element);
+		int code = fetch_status(c, options->job, &index, 0, &element);
 
-		if (code == EXIT_GOOD)
+		if (code == EXIT_OK)
 			*out = element.job;
-		if (code == EXIT_GOOD || *f->interrupted)
-			return code == EXIT_GOOD ? code : EXIT_INTERRUPTED;
-		if (code == EXIT_OTHER && job_is_ended(array.state))
+		if (code == EXIT_OK || *options->interrupted)
+			return code == EXIT_OK ? code : EXIT_INTERRUPTED;
+		if (code == EXIT_ERROR && job_state_is_ended(array.state))
 			return code;
-		code = news_of(c, f->job, NULL, array.seen, &array);
-		if (c->fd < 0 && !client_again(c, NODE_BACK_MS))
-			return EXIT_NOBODY;
-		if (code == EXIT_OTHER)
+		code = fetch_status(c, options->job, NULL, array.cursor, &array);
+		if (c->fd < 0 && !client_reconnect(c, AGENT_RESTART_TIMEOUT_MS))
+			return EXIT_UNAVAILABLE;
+		if (code == EXIT_ERROR)
 			return code;
 	}
 }
 
-static int range_of(struct client *c, struct id array, struct array *out)
+static int fetch_range(struct client *c, struct id array, struct job_array *out)
 {
 	char name[ID_TEXT_LEN + 1], text[256];
-	struct buffer b;
+	struct buffer arguments;
 	struct bytes body;
 
-	buffer_init(&b, 64);
-	enum err err = job_name_put(id_print(array, name), &b);
+	buffer_init(&arguments, 64);
+	enum err err = job_request_encode(id_format(array, name), &arguments);
 	must(err == OK);
-	int code = client_call(c, CALL_JOB, id_none, buffer_bytes(&b), ASK_MS, &body);
-	buffer_fini(&b);
-	if (code != EXIT_GOOD)
+	int code = client_call(c, RPC_JOB, id_none, buffer_bytes(&arguments), REQUEST_TIMEOUT_MS,
+			       &body);
+	buffer_fini(&arguments);
+	if (code != EXIT_OK)
 		return code;
 	(void)row_text(body, 0, "ARRAY", text, sizeof(text)); /* `0-30:10: 2 wait, …` */
 	char *tally = strstr(text, ": ");
 	if (tally)
 		*tally = '\0';
-	return array_parse(text, out) == OK ? EXIT_GOOD : EXIT_OTHER;
+	return job_array_parse(text, out) == OK ? EXIT_OK : EXIT_ERROR;
 }
 
 /* Those whose output is shown: as many as history has room for. */
-static int follow_each(struct client *c, const struct follow *f, const struct array *range,
-		       struct outcome *out)
+static int follow_elements(struct client *c, const struct follow_options *options,
+			   const struct job_array *range, struct follow_result *out)
 {
-	struct follow one = *f;
+	struct follow_options element = *options;
 	bool lost = false;
-	int code = EXIT_GOOD;
+	int code = EXIT_OK;
 
-	one.stages = one.waits = false;
-	for (uint64_t i = range->first; code == EXIT_GOOD && i <= range->last; i += range->step) {
-		code = await(c, f, (uint32_t)i, &one.job);
-		if (code == EXIT_GOOD)
-			code = follow(c, &one, out);
-		lost = lost || (code == EXIT_GOOD && out->lost);
-		if (code == EXIT_GOOD && out->unread)
+	element.report_progress = element.report_waiting = false;
+	for (uint64_t i = range->first; code == EXIT_OK && i <= range->last; i += range->step) {
+		code = wait_for_element(c, options, (uint32_t)i, &element.job);
+		if (code == EXIT_OK)
+			code = follow_job(c, &element, out);
+		lost = lost || (code == EXIT_OK && out->output_lost);
+		if (code == EXIT_OK && out->stdout_closed)
 			break;
 	}
-	out->lost = lost || code == EXIT_OTHER;
-	return code == EXIT_OTHER ? EXIT_GOOD : code;
+	out->output_lost = lost || code == EXIT_ERROR;
+	return code == EXIT_ERROR ? EXIT_OK : code;
 }
 
-int elements_follow(struct client *c, const struct follow *f, struct outcome *out)
+int follow_array(struct client *c, const struct follow_options *options, struct follow_result *out)
 {
-	struct follow whole = *f;
-	struct outcome each = {0};
-	struct array range;
-	int code = range_of(c, f->job, &range);
+	struct follow_options parent = *options;
+	struct follow_result elements = {0};
+	struct job_array range;
+	int code = fetch_range(c, options->job, &range);
 
-	whole.whole = true;
-	if (code == EXIT_GOOD && array_count(&range) > HISTORY_MAX)
+	parent.wait_for_array = true;
+	if (code == EXIT_OK && job_array_count(&range) > HISTORY_MAX)
 		fprintf(stderr, "witan: what so many write is not shown: witan logs %s.INDEX\n",
-			id_text(f->job).s);
-	else if (code == EXIT_GOOD)
-		code = follow_each(c, f, &range, &each);
-	if (code != EXIT_GOOD || each.unread) {
-		*out = each;
+			id_text(options->job).s);
+	else if (code == EXIT_OK)
+		code = follow_elements(c, options, &range, &elements);
+	if (code != EXIT_OK || elements.stdout_closed) {
+		*out = elements;
 		return code;
 	}
-	code = follow(c, &whole, out);
-	if (each.lost && out->state != JOB_CANCELLED) {
-		out->lost = true;
+	code = follow_job(c, &parent, out);
+	if (elements.output_lost && out->state != JOB_CANCELLED) {
+		out->output_lost = true;
 		fprintf(stderr,
 			"witan: not all that its elements wrote is kept any more: witan logs "
 			"%s.INDEX\n",
-			id_text(f->job).s);
+			id_text(options->job).s);
 	}
 	return code;
 }

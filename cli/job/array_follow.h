@@ -5,6 +5,7 @@
 #include "cli/job/follow.h"
 
 /* `f` is of the array. As follow(), with the outcome of the whole. */
-MUST_USE int elements_follow(struct client *c, const struct follow *f, struct outcome *out);
+MUST_USE int follow_array(struct client *c, const struct follow_options *options,
+			  struct follow_result *out);
 
 #endif

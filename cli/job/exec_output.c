@@ -5,63 +5,63 @@
 
 #include "core/base/must.h"
 
-static void print(struct bytes b, FILE *to)
+static void write_bytes(struct bytes data, FILE *out)
 {
-	if (b.len)
-		fwrite(b.at, 1, b.len, to);
+	if (data.len)
+		fwrite(data.data, 1, data.len, out);
 }
 
-static void print_line(const char *name, struct buffer *begun, struct bytes end, FILE *to)
+static void print_line(const char *name, struct buffer *partial, struct bytes end, FILE *out)
 {
-	fprintf(to, "%s: ", name);
-	print(buffer_bytes(begun), to);
-	print(end, to);
-	putc('\n', to);
-	buffer_clear(begun);
+	fprintf(out, "%s: ", name);
+	write_bytes(buffer_bytes(partial), out);
+	write_bytes(end, out);
+	putc('\n', out);
+	buffer_clear(partial);
 }
 
-void many_lines(const char *name, struct buffer *begun, struct bytes more, FILE *to)
+void exec_output_lines(const char *name, struct buffer *partial, struct bytes data, FILE *out)
 {
-	while (more.len) {
-		const uint8_t *end = memchr(more.at, '\n', more.len);
+	while (data.len) {
+		const uint8_t *end = memchr(data.data, '\n', data.len);
 
 		if (!end)
 			break;
-		size_t len = (size_t)(end - more.at);
-		print_line(name, begun, bytes_of(more.at, len), to);
-		more = bytes_of(end + 1, more.len - len - 1);
+		size_t len = (size_t)(end - data.data);
+		print_line(name, partial, bytes_of(data.data, len), out);
+		data = bytes_of(end + 1, data.len - len - 1);
 	}
-	if (more.len && buffer_add(begun, more) != OK) {
-		print_line(name, begun, (struct bytes){0}, to);
-		enum err err = buffer_add(begun, more);
+	if (data.len && buffer_append(partial, data) != OK) {
+		print_line(name, partial, (struct bytes){0}, out);
+		enum err err = buffer_append(partial, data);
 		must(err == OK);
 	}
 }
 
-void many_last(const char *name, struct buffer *begun, FILE *to)
+void exec_output_flush(const char *name, struct buffer *partial, FILE *out)
 {
-	if (begun->len)
-		print_line(name, begun, (struct bytes){0}, to);
+	if (partial->len)
+		print_line(name, partial, (struct bytes){0}, out);
 }
 
-void many_sum(const struct many *node, uint32_t count, FILE *to)
+void exec_output_summary(const struct exec_result *results, uint32_t count, FILE *out)
 {
 	uint32_t failed = 0;
 
 	for (uint32_t i = 0; i < count; i++)
-		failed += node[i].code != 0;
-	fprintf(to, "%" PRIu32 " node%s: %" PRIu32 " ok", count, count == 1 ? "" : "s",
+		failed += results[i].code != 0;
+	fprintf(out, "%" PRIu32 " node%s: %" PRIu32 " ok", count, count == 1 ? "" : "s",
 		count - failed);
 	if (failed)
-		fprintf(to, ", %" PRIu32 " failed", failed);
-	for (uint32_t i = 0, told = 0; i < count; i++) {
-		if (node[i].code == 0)
+		fprintf(out, ", %" PRIu32 " failed", failed);
+	for (uint32_t i = 0, listed = 0; i < count; i++) {
+		if (results[i].code == 0)
 			continue;
-		fprintf(to, "%s%s (", told++ ? ", " : ": ", node[i].name);
-		if (node[i].why[0])
-			fprintf(to, "%s)", node[i].why);
+		fprintf(out, "%s%s (", listed++ ? ", " : ": ", results[i].name);
+		if (results[i].reason[0])
+			fprintf(out, "%s)", results[i].reason);
 		else
-			fprintf(to, "exit %" PRId32 ")", node[i].code);
+			fprintf(out, "exit %" PRId32 ")", results[i].code);
 	}
-	putc('\n', to);
+	putc('\n', out);
 }

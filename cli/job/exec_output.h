@@ -9,21 +9,21 @@
 #include "core/base/bytes.h"
 #include "core/base/limits.h"
 
-#define MANY_LINE_MAX (1u << 20) /* a longer line is broken; above what comes at once */
+#define EXEC_LINE_MAX (1u << 20) /* a longer line is broken; above what comes at once */
 
 /* What came of it on one of them. */
-struct many {
+struct exec_result {
 	char name[NAME_MAX_LEN + 1];
-	int32_t code;  /* 0: good */
-	char why[128]; /* what to say of a failure instead of its exit code; "": nothing */
+	int32_t code;     /* 0: good */
+	char reason[128]; /* what to say of a failure instead of its exit code; "": nothing */
 };
 
-/* Prints the lines that `more` completes; what is begun stays in `begun`, whose limit is MANY_LINE_MAX. */
-void many_lines(const char *name, struct buffer *begun, struct bytes more, FILE *to);
+/* Prints the lines that `more` completes; what is begun stays in `begun`, whose limit is EXEC_LINE_MAX. */
+void exec_output_lines(const char *name, struct buffer *partial, struct bytes data, FILE *out);
 /* Nothing more comes: a line without an end gets one. */
-void many_last(const char *name, struct buffer *begun, FILE *to);
+void exec_output_flush(const char *name, struct buffer *partial, FILE *out);
 
 /* `5 nodes: 4 ok, 1 failed: c (exit 3)` */
-void many_sum(const struct many *node, uint32_t count, FILE *to);
+void exec_output_summary(const struct exec_result *results, uint32_t count, FILE *out);
 
 #endif

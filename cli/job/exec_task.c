@@ -8,309 +8,323 @@
 #include "cli/job/idempotency_key.h"
 #include "core/base/must.h"
 
-#define HOLD_MS  20000u /* how long a question may be held elsewhere */
-#define RETRY_MS 100    /* between two tries when nobody could answer */
+#define LONG_POLL_MS 20000u /* how long a question may be held elsewhere */
+#define RETRY_MS     100    /* between two tries when nobody could answer */
 
-void errand_init(struct errand *e, struct many *is, struct id node, const struct submit *what,
-		 bool keeps)
+void exec_task_init(struct exec_task *task, struct exec_result *result, struct id node,
+		    const struct submit_request *submission, bool captures_output)
 {
-	*e = (struct errand){.is = is, .node = node, .what = what, .keeps = keeps};
-	key_fresh(e->key);
-	for (uint32_t i = 0; i < STREAMS; i++)
-		buffer_init(&e->text[i], MANY_LINE_MAX);
+	*task = (struct exec_task){.result = result,
+				   .node = node,
+				   .submission = submission,
+				   .captures_output = captures_output};
+	idempotency_key_random(task->key);
+	for (uint32_t i = 0; i < STREAM_COUNT; i++)
+		buffer_init(&task->output[i], EXEC_LINE_MAX);
 }
 
-void errand_fini(struct errand *e)
+void exec_task_fini(struct exec_task *task)
 {
-	for (uint32_t i = 0; i < STREAMS; i++)
-		buffer_fini(&e->text[i]);
+	for (uint32_t i = 0; i < STREAM_COUNT; i++)
+		buffer_fini(&task->output[i]);
 }
 
 /* --- what is asked --- */
 
 /* The key makes a repeat harmless. */
-static void ask_submit(struct errand *e, struct client *c)
+static void send_submit(struct exec_task *task, struct client *c)
 {
-	char on[sizeof("node=") + ID_TEXT_LEN];
-	const char *const ons[] = {on};
-	struct submit s = *e->what;
-	struct buffer packed, out;
+	char constraint[sizeof("node=") + ID_TEXT_LEN];
+	const char *const constraints[] = {constraint};
+	struct submit_request submission = *task->submission;
+	struct buffer encoded, out;
 
-	snprintf(on, sizeof(on), "node=%s", id_text(e->node).s);
-	memcpy(s.key, e->key, sizeof(s.key));
-	buffer_init(&packed, 256);
+	snprintf(constraint, sizeof(constraint), "node=%s", id_text(task->node).s);
+	memcpy(submission.key, task->key, sizeof(submission.key));
+	buffer_init(&encoded, 256);
 	buffer_init(&out, FRAME_MAX);
-	enum err err = texts_put(ons, 1, &packed);
+	enum err err = string_array_encode(constraints, 1, &encoded);
 	must(err == OK);
-	s.task.on = buffer_bytes(&packed);
-	if (submit_put(&s, &out) == OK)
-		e->asked = client_ask(c, CALL_SUBMIT, id_none, buffer_bytes(&out));
+	submission.spec.constraints = buffer_bytes(&encoded);
+	if (submit_request_encode(&submission, &out) == OK)
+		task->job_request_id = client_send(c, RPC_SUBMIT, id_none, buffer_bytes(&out));
 	else
-		errand_fail(e, "the command is too long");
-	buffer_fini(&packed);
+		exec_task_fail(task, "the command is too long");
+	buffer_fini(&encoded);
 	buffer_fini(&out);
 }
 
-static void ask_news(struct errand *e, struct client *c)
+static void request_status(struct exec_task *task, struct client *c)
 {
-	struct wait_ask ask = {.seen = e->seen, .wait_ms = e->seen ? HOLD_MS : 0};
-	struct buffer b;
+	struct job_wait_request request = {.cursor = task->status_version,
+					   .wait_ms = task->status_version ? LONG_POLL_MS : 0};
+	struct buffer arguments;
 
-	id_print(e->job, ask.prefix);
-	buffer_init(&b, 256);
-	enum err err = wait_ask_put(&ask, &b);
+	id_format(task->job, request.prefix);
+	buffer_init(&arguments, 256);
+	enum err err = job_wait_request_encode(&request, &arguments);
 	must(err == OK);
-	e->asked = client_ask(c, CALL_JOB_WAIT, id_none, buffer_bytes(&b));
-	buffer_fini(&b);
+	task->job_request_id = client_send(c, RPC_JOB_WAIT, id_none, buffer_bytes(&arguments));
+	buffer_fini(&arguments);
 }
 
-static void ask_output(struct errand *e, struct client *c)
+static void request_output(struct exec_task *task, struct client *c)
 {
-	struct output_ask *ask = &e->wanted;
-	struct buffer b;
+	struct output_request *request = &task->output_request;
+	struct buffer arguments;
 
-	*ask = (struct output_ask){.attempt = {.job = e->job, .number = e->number},
-				   .wait_ms = e->ended ? 0 : HOLD_MS};
-	for (uint32_t s = 0; s < STREAMS; s++) {
-		ask->from[s] = e->at[s];
-		ask->len[s] = PIECE_MAX / 2;
+	*request = (struct output_request){.attempt = {.job = task->job, .number = task->attempt},
+					   .wait_ms = task->job_ended ? 0 : LONG_POLL_MS};
+	for (uint32_t stream = 0; stream < STREAM_COUNT; stream++) {
+		request->offset[stream] = task->offsets[stream];
+		request->len[stream] = OUTPUT_CHUNK_MAX / 2;
 	}
-	buffer_init(&b, 256);
-	enum err err = output_ask_put(ask, &b);
+	buffer_init(&arguments, 256);
+	enum err err = output_request_encode(request, &arguments);
 	must(err == OK);
-	e->output = client_ask(c, CALL_OUTPUT, e->worker, buffer_bytes(&b));
-	buffer_fini(&b);
+	task->output_request_id =
+		client_send(c, RPC_OUTPUT, task->worker, buffer_bytes(&arguments));
+	buffer_fini(&arguments);
 }
 
-static void ask_cancel(struct errand *e, struct client *c)
+static void send_cancel(struct exec_task *task, struct client *c)
 {
 	char name[ID_TEXT_LEN + 1];
-	struct buffer b;
+	struct buffer arguments;
 
-	buffer_init(&b, 256);
-	enum err err = job_name_put(id_print(e->job, name), &b);
+	buffer_init(&arguments, 256);
+	enum err err = job_request_encode(id_format(task->job, name), &arguments);
 	must(err == OK);
-	e->cancel = client_ask(c, CALL_JOB_CANCEL, id_none, buffer_bytes(&b));
-	buffer_fini(&b);
+	task->cancel_request_id = client_send(c, RPC_JOB_CANCEL, id_none, buffer_bytes(&arguments));
+	buffer_fini(&arguments);
 }
 
-void errand_ask(struct errand *e, struct client *c)
+void exec_task_send(struct exec_task *task, struct client *c)
 {
-	if (e->over || (e->again_ms && steady_ms() < e->again_ms))
+	if (task->done || (task->retry_at_ms && monotonic_ms() < task->retry_at_ms))
 		return;
-	e->again_ms = 0;
-	if (e->unwanted && !e->asked && id_is_none(e->job)) {
-		errand_fail(e, "cancelled");
+	task->retry_at_ms = 0;
+	if (task->cancel_requested && !task->job_request_id && id_is_none(task->job)) {
+		exec_task_fail(task, "cancelled");
 		return;
 	}
-	if (e->unwanted && !e->cancel && !id_is_none(e->job) && !e->ended)
-		ask_cancel(e, c);
-	if (!e->asked && id_is_none(e->job))
-		ask_submit(e, c);
-	else if (!e->asked && !e->ended)
-		ask_news(e, c);
-	if (!e->output && e->number > 0)
-		ask_output(e, c);
+	if (task->cancel_requested && !task->cancel_request_id && !id_is_none(task->job) &&
+	    !task->job_ended)
+		send_cancel(task, c);
+	if (!task->job_request_id && id_is_none(task->job))
+		send_submit(task, c);
+	else if (!task->job_request_id && !task->job_ended)
+		request_status(task, c);
+	if (!task->output_request_id && task->attempt > 0)
+		request_output(task, c);
 }
 
-void errand_forget(struct errand *e)
+void exec_task_reset_requests(struct exec_task *task)
 {
-	e->submitted = true;
-	e->asked = e->output = e->cancel = 0;
+	task->maybe_accepted = true;
+	task->job_request_id = task->output_request_id = task->cancel_request_id = 0;
 }
 
-void errand_cancel(struct errand *e, const char *why)
+void exec_task_cancel(struct exec_task *task, const char *reason)
 {
-	snprintf(e->is->why, sizeof(e->is->why), "%s", why);
-	e->unwanted = true;
+	snprintf(task->result->reason, sizeof(task->result->reason), "%s", reason);
+	task->cancel_requested = true;
 }
 
 /* --- what is answered --- */
 
-static void print(struct errand *e, uint32_t stream, struct bytes b)
+static void emit_output(struct exec_task *task, uint32_t stream, struct bytes data)
 {
-	FILE *to = stream == STREAM_ERR ? stderr : stdout;
+	FILE *out = stream == STREAM_ERR ? stderr : stdout;
 
-	e->at[stream] += b.len;
-	if (e->keeps) {
-		size_t room = MANY_LINE_MAX - e->text[stream].len;
-		enum err err =
-			buffer_add(&e->text[stream], bytes_of(b.at, b.len < room ? b.len : room));
+	task->offsets[stream] += data.len;
+	if (task->captures_output) {
+		size_t available = EXEC_LINE_MAX - task->output[stream].len;
+		enum err err = buffer_append(
+			&task->output[stream],
+			bytes_of(data.data, data.len < available ? data.len : available));
 		must(err == OK);
 		return;
 	}
-	many_lines(e->is->name, &e->text[stream], b, to);
-	(void)fflush(to);
+	exec_output_lines(task->result->name, &task->output[stream], data, out);
+	(void)fflush(out);
 }
 
-static void finish(struct errand *e)
+static void finish(struct exec_task *task)
 {
-	const bool cut = e->keeps && (e->at[STREAM_OUT] > e->text[STREAM_OUT].len ||
-				      e->at[STREAM_ERR] > e->text[STREAM_ERR].len);
+	const bool truncated = task->captures_output &&
+			       (task->offsets[STREAM_OUT] > task->output[STREAM_OUT].len ||
+				task->offsets[STREAM_ERR] > task->output[STREAM_ERR].len);
 
-	e->over = true;
-	if (cut && !e->is->why[0])
-		snprintf(e->is->why, sizeof(e->is->why),
+	task->done = true;
+	if (truncated && !task->result->reason[0])
+		snprintf(task->result->reason, sizeof(task->result->reason),
 			 "it wrote more than %u KiB, the rest is left out: witan logs %.8s",
-			 MANY_LINE_MAX >> 10, id_text(e->job).s);
-	for (uint32_t i = 0; i < STREAMS && !e->keeps; i++)
-		many_last(e->is->name, &e->text[i], i == STREAM_ERR ? stderr : stdout);
+			 EXEC_LINE_MAX >> 10, id_text(task->job).s);
+	for (uint32_t i = 0; i < STREAM_COUNT && !task->captures_output; i++)
+		exec_output_flush(task->result->name, &task->output[i],
+				  i == STREAM_ERR ? stderr : stdout);
 	(void)fflush(stdout);
 }
 
-void errand_fail(struct errand *e, const char *why)
+void exec_task_fail(struct exec_task *task, const char *reason)
 {
-	e->is->code = EXIT_RUN_FAILED;
-	snprintf(e->is->why, sizeof(e->is->why), "%s", why);
-	e->ended = true;
-	finish(e);
+	task->result->code = EXIT_RUN_FAILED;
+	snprintf(task->result->reason, sizeof(task->result->reason), "%s", reason);
+	task->job_ended = true;
+	finish(task);
 }
 
 /* The end of each stream travels with the result: short output needs no question to the worker. */
-static bool print_tail(struct errand *e, uint32_t stream, uint64_t size, struct bytes tail)
+static bool emit_tail(struct exec_task *task, uint32_t stream, uint64_t size, struct bytes tail)
 {
-	uint64_t more = size > e->at[stream] ? size - e->at[stream] : 0;
+	uint64_t missing = size > task->offsets[stream] ? size - task->offsets[stream] : 0;
 
-	if (more > tail.len)
+	if (missing > tail.len)
 		return false;
-	if (more)
-		print(e, stream, bytes_of(tail.at + tail.len - more, (size_t)more));
+	if (missing)
+		emit_output(task, stream,
+			    bytes_of(tail.data + tail.len - missing, (size_t)missing));
 	return true;
 }
 
-static bool is_unread(const struct errand *e)
+static bool is_stdout_closed(const struct exec_task *task)
 {
-	return !e->keeps && ferror(stdout);
+	return !task->captures_output && ferror(stdout);
 }
 
-static void take_end(struct errand *e, const struct job_news *news)
+static void handle_job_end(struct exec_task *task, const struct job_status *status)
 {
-	bool good = news->state == JOB_EXECUTED || news->state == JOB_DONE;
+	bool ok = status->state == JOB_EXECUTED || status->state == JOB_DONE;
 
-	e->ended = true;
-	e->is->code = good || news->code > 0 ? news->code : EXIT_RUN_FAILED;
-	if (!good && !e->is->why[0])
-		snprintf(e->is->why, sizeof(e->is->why), "%s", news->why);
-	bool out = print_tail(e, STREAM_OUT, news->out_size, news->out_tail);
-	bool err = print_tail(e, STREAM_ERR, news->err_size, news->err_tail);
-	if ((out && err) || e->number == 0 || is_unread(e))
-		finish(e);
+	task->job_ended = true;
+	task->result->code = ok || status->exit_code > 0 ? status->exit_code : EXIT_RUN_FAILED;
+	if (!ok && !task->result->reason[0])
+		snprintf(task->result->reason, sizeof(task->result->reason), "%s", status->reason);
+	bool stdout_complete = emit_tail(task, STREAM_OUT, status->out_size, status->out_tail);
+	bool stderr_complete = emit_tail(task, STREAM_ERR, status->err_size, status->err_tail);
+	if ((stdout_complete && stderr_complete) || task->attempt == 0 || is_stdout_closed(task))
+		finish(task);
 }
 
-static void take_news(struct errand *e, const struct answer *a)
+static void handle_status(struct exec_task *task, const struct rpc_response *response)
 {
-	struct job_news news;
+	struct job_status status;
 
-	if (job_news_get(a->body, &news) != OK) {
-		errand_fail(e, "the answer could not be read");
+	if (job_status_decode(response->body, &status) != OK) {
+		exec_task_fail(task, "the answer could not be read");
 		return;
 	}
-	e->seen = news.seen;
+	task->status_version = status.cursor;
 	/* A worker refused it: it waits again, and that attempt wrote nothing. */
-	if (id_is_none(news.worker))
-		news.number = 0;
-	if (news.number != e->number) {
-		e->output = 0;
-		e->at[0] = e->at[1] = 0;
+	if (id_is_none(status.worker))
+		status.attempt = 0;
+	if (status.attempt != task->attempt) {
+		task->output_request_id = 0;
+		task->offsets[0] = task->offsets[1] = 0;
 	}
-	e->number = news.number;
-	e->worker = news.worker;
-	if (job_is_ended(news.state))
-		take_end(e, &news);
+	task->attempt = status.attempt;
+	task->worker = status.worker;
+	if (job_state_is_ended(status.state))
+		handle_job_end(task, &status);
 }
 
 /* A worker's agent that is started again has all that was written: it is waited for. */
-static void take_no_output(struct errand *e, const struct answer *a)
+static void handle_output_error(struct exec_task *task, const struct rpc_response *response)
 {
-	int64_t now = steady_ms();
+	int64_t now_ms = monotonic_ms();
 
-	e->again_ms = now + RETRY_MS;
-	if (!e->ended)
+	task->retry_at_ms = now_ms + RETRY_MS;
+	if (!task->job_ended)
 		return;
-	if (e->cut_ms == 0)
-		e->cut_ms = now;
-	if (client_may_pass(a->code) && now - e->cut_ms < NODE_BACK_MS)
+	if (task->unreachable_since_ms == 0)
+		task->unreachable_since_ms = now_ms;
+	if (client_is_retryable(response->code) &&
+	    now_ms - task->unreachable_since_ms < AGENT_RESTART_TIMEOUT_MS)
 		return;
-	fprintf(stderr, "witan: %s: the rest of the output can not be had: %.*s\n", e->is->name,
-		(int)a->why.len, (const char *)a->why.at);
-	if (e->is->code == 0) {
-		e->is->code = EXIT_RUN_FAILED;
-		snprintf(e->is->why, sizeof(e->is->why), "its output is not whole");
+	fprintf(stderr, "witan: %s: the rest of the output can not be had: %.*s\n",
+		task->result->name, (int)response->error.len, (const char *)response->error.data);
+	if (task->result->code == 0) {
+		task->result->code = EXIT_RUN_FAILED;
+		snprintf(task->result->reason, sizeof(task->result->reason),
+			 "its output is not whole");
 	}
-	finish(e);
+	finish(task);
 }
 
-static void take_output(struct errand *e, const struct answer *a)
+static void handle_output(struct exec_task *task, const struct rpc_response *response)
 {
-	struct output_piece piece;
+	struct output_chunk chunk;
 
-	if (a->code != EXIT_GOOD) {
-		take_no_output(e, a);
+	if (response->code != EXIT_OK) {
+		handle_output_error(task, response);
 		return;
 	}
-	e->cut_ms = 0;
-	if (output_piece_get(a->body, &e->wanted, &piece) != OK)
+	task->unreachable_since_ms = 0;
+	if (output_chunk_decode(response->body, &task->output_request, &chunk) != OK)
 		return;
-	for (uint32_t s = 0; s < STREAMS; s++) {
-		if (piece.at[s] > e->at[s]) {
+	for (uint32_t stream = 0; stream < STREAM_COUNT; stream++) {
+		if (chunk.offset[stream] > task->offsets[stream]) {
 			fprintf(stderr, "witan: %s: … %" PRIu64 " bytes of output were cut out …\n",
-				e->is->name, piece.at[s] - e->at[s]);
-			e->at[s] = piece.at[s];
+				task->result->name, chunk.offset[stream] - task->offsets[stream]);
+			task->offsets[stream] = chunk.offset[stream];
 		}
 		/* The job's result may have come, and been printed, while this was under way. */
-		uint64_t known = e->at[s] - piece.at[s];
-		if (known < piece.body[s].len)
-			print(e, s,
-			      bytes_of(piece.body[s].at + known,
-				       piece.body[s].len - (size_t)known));
+		uint64_t already_printed = task->offsets[stream] - chunk.offset[stream];
+		if (already_printed < chunk.body[stream].len)
+			emit_output(task, stream,
+				    bytes_of(chunk.body[stream].data + already_printed,
+					     chunk.body[stream].len - (size_t)already_printed));
 	}
-	if (e->ended && (piece.eof || is_unread(e)))
-		finish(e);
-	else if (piece.eof)
-		e->again_ms = steady_ms() + RETRY_MS; /* its result is on the way */
+	if (task->job_ended && (chunk.eof || is_stdout_closed(task)))
+		finish(task);
+	else if (chunk.eof)
+		task->retry_at_ms = monotonic_ms() + RETRY_MS; /* its result is on the way */
 }
 
-static void take_accepted(struct errand *e, const struct answer *a)
+static void handle_accepted(struct exec_task *task, const struct rpc_response *response)
 {
-	struct submitted done;
+	struct submit_response accepted;
 
-	if (submitted_get(a->body, &done) == OK)
-		e->job = done.job;
+	if (submit_response_decode(response->body, &accepted) == OK)
+		task->job = accepted.job;
 	else
-		errand_fail(e, "the answer could not be read");
+		exec_task_fail(task, "the answer could not be read");
 }
 
-bool errand_take(struct errand *e, uint64_t request, const struct answer *a)
+bool exec_task_handle_response(struct exec_task *task, uint64_t request_id,
+			       const struct rpc_response *response)
 {
-	if (request && request == e->output) {
-		e->output = 0;
-		if (!e->over)
-			take_output(e, a);
+	if (request_id && request_id == task->output_request_id) {
+		task->output_request_id = 0;
+		if (!task->done)
+			handle_output(task, response);
 		return true;
 	}
-	if (request && request == e->cancel) {
-		e->cancel = 0;
-		e->unwanted = client_may_pass(a->code); /* then again */
-		e->again_ms = steady_ms() + RETRY_MS;
+	if (request_id && request_id == task->cancel_request_id) {
+		task->cancel_request_id = 0;
+		task->cancel_requested = client_is_retryable(response->code); /* then again */
+		task->retry_at_ms = monotonic_ms() + RETRY_MS;
 		return true;
 	}
-	if (!request || request != e->asked)
+	if (!request_id || request_id != task->job_request_id)
 		return false;
-	e->asked = 0;
-	bool first = id_is_none(e->job) && !e->submitted;
-	e->submitted = true;
-	if (a->code == EXIT_CONFIG && first) {
-		key_timeless(e->key, NULL);
-	} else if (a->code != EXIT_GOOD && client_may_pass(a->code)) {
-		e->again_ms = steady_ms() + RETRY_MS;
-	} else if (a->code != EXIT_GOOD) {
-		char why[sizeof(e->is->why)];
-		snprintf(why, sizeof(why), "%.*s", (int)a->why.len, (const char *)a->why.at);
-		errand_fail(e, why);
-	} else if (id_is_none(e->job)) {
-		take_accepted(e, a);
+	task->job_request_id = 0;
+	bool first = id_is_none(task->job) && !task->maybe_accepted;
+	task->maybe_accepted = true;
+	if (response->code == EXIT_CONFIG && first) {
+		idempotency_key_drop_time(task->key, NULL);
+	} else if (response->code != EXIT_OK && client_is_retryable(response->code)) {
+		task->retry_at_ms = monotonic_ms() + RETRY_MS;
+	} else if (response->code != EXIT_OK) {
+		char reason[sizeof(task->result->reason)];
+		snprintf(reason, sizeof(reason), "%.*s", (int)response->error.len,
+			 (const char *)response->error.data);
+		exec_task_fail(task, reason);
+	} else if (id_is_none(task->job)) {
+		handle_accepted(task, response);
 	} else {
-		take_news(e, a);
+		handle_status(task, response);
 	}
 	return true;
 }

@@ -15,411 +15,432 @@
 #include "core/base/text.h"
 #include "sched/job/parallel_steps.h"
 
-#define HOLD_MS       20000u /* how long a question may be held elsewhere */
-#define ANSWER_MAX_MS 60000  /* then the local node is not worth waiting for */
-#define RETRY_MS      100    /* between two tries when nobody could answer */
-#define QUESTIONS     (WEAVE_WINDOW + 1)
-#define LAST_MIN      (64u << 10) /* bytes read for the last lines at first, then eight times as many */
-#define LINE_GUESS    128u
+#define LONG_POLL_MS        20000u /* how long a question may be held elsewhere */
+#define RESPONSE_TIMEOUT_MS 60000  /* then the local node is not worth waiting for */
+#define RETRY_MS            100    /* between two tries when nobody could answer */
+#define READS_MAX           (MERGE_WINDOW + 1)
+#define TAIL_BYTES_MIN                                                                             \
+	(64u << 10) /* bytes read for the last lines at first, then eight times as many */
+#define BYTES_PER_LINE_ESTIMATE 128u
 
-struct question {
-	uint64_t request; /* 0: free */
-	struct output_ask ask;
+struct pending_read {
+	uint64_t request_id; /* 0: free */
+	struct output_request request;
 };
 
-struct progress {
-	const struct follow *f;
-	struct client *c;
-	struct job_news news; /* the last; what it borrowed is kept in these: */
-	struct buffer stepped, strands, names, tail[STREAMS];
-	bool known;
-	bool ended;
-	uint64_t wait; /* request number; 0: none under way */
+struct follower {
+	const struct follow_options *options;
+	struct client *client;
+	struct job_status status; /* the last; what it borrowed is kept in these: */
+	struct buffer step_results, parallel_steps, step_names, tails[STREAM_COUNT];
+	bool has_status;
+	bool job_ended;
+	uint64_t status_request_id; /* request number; 0: none under way */
 	/* whose output is being printed */
 	uint32_t step;
-	struct id worker; /* none: nobody's now */
-	uint32_t number;  /* 0: none yet */
-	bool over;        /* that attempt has ended */
-	struct weave weave;
-	struct question question[QUESTIONS];
+	struct id worker;   /* none: nobody's now */
+	uint32_t attempt;   /* 0: none yet */
+	bool attempt_ended; /* that attempt has ended */
+	struct output_merge merge;
+	struct pending_read reads[READS_MAX];
 	struct printer printer;
-	uint64_t last;  /* so many bytes before its end we began */
-	bool drained;   /* all of it is printed, or can not be had */
-	bool lost;      /* some can not be had */
-	int64_t cut_ms; /* since when the worker does not answer for it; 0: it does */
-	bool idle;      /* and there is none to print now */
-	bool no_step;   /* the one asked for is not there */
-	bool forgotten; /* the job: `why` of the client says it */
+	uint64_t tail_bytes;          /* so many bytes before its end we began */
+	bool drained;                 /* all of it is printed, or can not be had */
+	bool output_lost;             /* some can not be had */
+	int64_t unreachable_since_ms; /* since when the worker does not answer for it; 0: it does */
+	bool idle;                    /* and there is none to print now */
+	bool step_not_found;          /* the one asked for is not there */
+	bool job_not_found;           /* the job: `why` of the client says it */
 	bool director_lost;
-	struct stage stage;
+	struct job_progress progress;
 };
 
-static void ask_wait(struct progress *p)
+static void request_status(struct follower *f)
 {
-	struct wait_ask ask = {.seen = p->known ? p->news.seen : 0,
-			       .wait_ms = p->f->until_end && p->known ? HOLD_MS : 0};
-	struct buffer b;
+	struct job_wait_request request = {
+		.cursor = f->has_status ? f->status.cursor : 0,
+		.wait_ms = f->options->until_end && f->has_status ? LONG_POLL_MS : 0};
+	struct buffer arguments;
 
-	id_print(p->f->job, ask.prefix);
-	buffer_init(&b, 256);
-	enum err err = wait_ask_put(&ask, &b);
+	id_format(f->options->job, request.prefix);
+	buffer_init(&arguments, 256);
+	enum err err = job_wait_request_encode(&request, &arguments);
 	must(err == OK);
-	p->wait = client_ask(p->c, CALL_JOB_WAIT, id_none, buffer_bytes(&b));
-	buffer_fini(&b);
+	f->status_request_id =
+		client_send(f->client, RPC_JOB_WAIT, id_none, buffer_bytes(&arguments));
+	buffer_fini(&arguments);
 }
 
-static void ask_output(struct progress *p)
+static void request_output(struct follower *f)
 {
 	/* For the last lines nothing is waited for: what was written is wanted, not what will be. */
-	bool waits = p->f->until_end && !p->over && !p->printer.holds;
-	struct buffer b;
+	bool long_poll = f->options->until_end && !f->attempt_ended && !f->printer.buffering;
+	struct buffer arguments;
 
-	for (uint32_t i = 0; i < QUESTIONS; i++) {
-		struct question *q = &p->question[i];
+	for (uint32_t i = 0; i < READS_MAX; i++) {
+		struct pending_read *pending = &f->reads[i];
 
-		if (q->request != 0)
+		if (pending->request_id != 0)
 			continue;
-		if (!weave_ask(&p->weave, waits ? HOLD_MS : 0, &q->ask))
+		if (!merge_next_request(&f->merge, long_poll ? LONG_POLL_MS : 0, &pending->request))
 			return;
-		buffer_init(&b, 256);
-		enum err err = output_ask_put(&q->ask, &b);
+		buffer_init(&arguments, 256);
+		enum err err = output_request_encode(&pending->request, &arguments);
 		must(err == OK);
-		q->request = client_ask(p->c, CALL_OUTPUT, p->worker, buffer_bytes(&b));
-		buffer_fini(&b);
-		if (q->request == 0)
+		pending->request_id =
+			client_send(f->client, RPC_OUTPUT, f->worker, buffer_bytes(&arguments));
+		buffer_fini(&arguments);
+		if (pending->request_id == 0)
 			return; /* the node has gone */
 	}
 }
 
-static void remark(const struct progress *p, const char *text)
+static void notify_user(const struct follower *f, const char *text)
 {
-	if (!p->f->quiet)
+	if (!f->options->quiet)
 		fprintf(stderr, "witan: %s\n", text);
 }
 
 /* --- whose output comes next --- */
 
 /* What is still to come of another attempt is not for us. */
-static void begin(struct progress *p)
+static void restart_merge(struct follower *f)
 {
-	const struct attempt a = {.job = p->f->job, .step = p->step, .number = p->number};
-	const struct weave_from from = {.since_us = p->f->since_us, .last = p->last};
+	const struct attempt attempt = {
+		.job = f->options->job, .step = f->step, .number = f->attempt};
+	const struct merge_start from = {.since_us = f->options->since_us,
+					 .tail_bytes = f->tail_bytes};
 
-	memset(p->question, 0, sizeof(p->question));
-	weave_fini(&p->weave);
-	weave_init(&p->weave, a, &from, !p->f->without[STREAM_OUT], !p->f->without[STREAM_ERR]);
-	p->drained = false;
+	memset(f->reads, 0, sizeof(f->reads));
+	merge_fini(&f->merge);
+	merge_init(&f->merge, attempt, &from, !f->options->skip_stream[STREAM_OUT],
+		   !f->options->skip_stream[STREAM_ERR]);
+	f->drained = false;
 }
 
 /* A step's last attempt, if it had one: of the record, or the one that is under way. */
-static struct stepped attempt_of(const struct progress *p, uint32_t step)
+static struct step_result last_attempt(const struct follower *f, uint32_t step)
 {
-	struct stepped s = stepped_get(buffer_bytes(&p->stepped), step);
-	bool current = step == p->news.step && !id_is_none(p->news.worker) &&
-		       (job_is_held(p->news.state) || p->news.steps == 1);
-	struct strand own;
+	struct step_result result = step_results_at(buffer_bytes(&f->step_results), step);
+	bool current = step == f->status.step && !id_is_none(f->status.worker) &&
+		       (job_state_is_assigned(f->status.state) || f->status.step_count == 1);
+	struct parallel_step parallel;
 
-	if (strand_find(p->news.strands, step, &own)) {
-		if (job_is_held(own.state) && own.number > s.number)
-			s = (struct stepped){.worker = own.worker, .number = own.number};
-		return s;
+	if (parallel_steps_find(f->status.parallel_steps, step, &parallel)) {
+		if (job_state_is_assigned(parallel.state) && parallel.attempt > result.attempt)
+			result = (struct step_result){.worker = parallel.worker,
+						      .attempt = parallel.attempt};
+		return result;
 	}
-	if (current && p->news.number > s.number)
-		s = (struct stepped){.worker = p->news.worker, .number = p->news.number};
-	return s;
+	if (current && f->status.attempt > result.attempt)
+		result = (struct step_result){.worker = f->status.worker,
+					      .attempt = f->status.attempt};
+	return result;
 }
 
 /* It runs beside others and has not ended: what it writes comes before what they do. */
-static bool is_under_way(const struct progress *p, uint32_t step)
+static bool is_parallel_step_active(const struct follower *f, uint32_t step)
 {
-	struct strand own;
+	struct parallel_step parallel;
 
-	return strand_find(p->news.strands, step, &own) && !job_is_ended(own.state);
+	return parallel_steps_find(f->status.parallel_steps, step, &parallel) &&
+	       !job_state_is_ended(parallel.state);
 }
 
-static void turn_to(struct progress *p, uint32_t step, const struct stepped *s)
+static void switch_to_attempt(struct follower *f, uint32_t step, const struct step_result *result)
 {
 	char text[160], name[NAME_MAX_LEN + 1];
 
-	if (p->number > 0 && step <= p->step) {
+	if (f->attempt > 0 && step <= f->step) {
 		snprintf(text, sizeof(text), "%s is tried again: attempt %u",
-			 step == p->step && p->news.steps > 1 ? "the step" : "the job", s->number);
-		remark(p, text);
+			 step == f->step && f->status.step_count > 1 ? "the step" : "the job",
+			 result->attempt);
+		notify_user(f, text);
 	}
-	if (p->news.steps > 1 && isatty(STDERR_FILENO) && !p->f->step[0]) {
-		job_news_step(&p->news, step, name);
-		snprintf(text, sizeof(text), "step %u of %u%s%s", step + 1, p->news.steps,
+	if (f->status.step_count > 1 && isatty(STDERR_FILENO) && !f->options->step[0]) {
+		job_status_step_name(&f->status, step, name);
+		snprintf(text, sizeof(text), "step %u of %u%s%s", step + 1, f->status.step_count,
 			 name[0] ? ": " : "", name);
-		remark(p, text);
+		notify_user(f, text);
 	}
-	p->step = step;
-	p->number = s->number;
-	begin(p);
+	f->step = step;
+	f->attempt = result->attempt;
+	restart_merge(f);
 }
 
 /* One that others followed: what its worker still has of it, whichever that was. */
-static bool choose_earlier(struct progress *p)
+static bool select_earlier_attempt(struct follower *f)
 {
-	struct stepped s = attempt_of(p, p->step);
+	struct step_result result = last_attempt(f, f->step);
 
-	if (p->f->attempt == 0 || p->f->attempt == s.number)
+	if (f->options->attempt == 0 || f->options->attempt == result.attempt)
 		return false;
-	s.number = p->f->attempt;
-	if (p->number == 0) {
-		const struct attempt a = {.job = p->f->job, .step = p->step, .number = s.number};
+	result.attempt = f->options->attempt;
+	if (f->attempt == 0) {
+		const struct attempt attempt = {
+			.job = f->options->job, .step = f->step, .number = result.attempt};
 
-		turn_to(p, p->step, &s);
-		p->worker = s.worker;
-		(void)holder_find(p->c, a, &p->worker); /* else the last one says that it has not */
+		switch_to_attempt(f, f->step, &result);
+		f->worker = result.worker;
+		(void)output_locate(f->client, attempt,
+				    &f->worker); /* else the last one says that it has not */
 	}
-	p->over = true;
-	p->idle = p->drained || id_is_none(p->worker);
+	f->attempt_ended = true;
+	f->idle = f->drained || id_is_none(f->worker);
 	return true;
 }
 
 /* The attempt that is printed until all of it is, then that of the next step that had one. */
-static void choose(struct progress *p)
+static void select_attempt(struct follower *f)
 {
-	uint32_t step = p->step;
-	struct strand own;
+	uint32_t step = f->step;
+	struct parallel_step parallel;
 
-	if (choose_earlier(p))
+	if (select_earlier_attempt(f))
 		return;
-	p->idle = false;
-	if (!p->f->step[0] && p->news.step < step && !p->ended &&
-	    !strand_find(p->news.strands, step, &own))
-		step = p->news.step; /* the job began anew */
-	for (; step < p->news.steps; step++) {
-		struct stepped s = attempt_of(p, step);
+	f->idle = false;
+	if (!f->options->step[0] && f->status.step < step && !f->job_ended &&
+	    !parallel_steps_find(f->status.parallel_steps, step, &parallel))
+		step = f->status.step; /* the job began anew */
+	for (; step < f->status.step_count; step++) {
+		struct step_result result = last_attempt(f, step);
 
-		if (s.number > 0 && (step != p->step || s.number != p->number))
-			turn_to(p, step, &s);
-		if (s.number > 0 && !p->drained) {
-			p->worker = s.worker;
-			p->over = s.state != STEP_WAITS || p->ended;
+		if (result.attempt > 0 && (step != f->step || result.attempt != f->attempt))
+			switch_to_attempt(f, step, &result);
+		if (result.attempt > 0 && !f->drained) {
+			f->worker = result.worker;
+			f->attempt_ended = result.state != STEP_PENDING || f->job_ended;
 			return;
 		}
-		if (p->f->step[0] || (is_under_way(p, step) && !p->ended && p->f->until_end))
+		if (f->options->step[0] ||
+		    (is_parallel_step_active(f, step) && !f->job_ended && f->options->until_end))
 			break;
 	}
-	p->idle = true;
+	f->idle = true;
 }
 
 /* The last lines are those of the last step that began. */
-static void begin_at_last(struct progress *p)
+static void select_last_started_step(struct follower *f)
 {
-	p->step = p->news.step < p->news.steps ? p->news.step : 0;
-	while (p->step > 0 && attempt_of(p, p->step).number == 0)
-		p->step--;
+	f->step = f->status.step < f->status.step_count ? f->status.step : 0;
+	while (f->step > 0 && last_attempt(f, f->step).attempt == 0)
+		f->step--;
 }
 
 /* By its name, or its number from 1. */
-static bool find_step(struct progress *p)
+static bool select_named_step(struct follower *f)
 {
 	char name[NAME_MAX_LEN + 1];
 	uint32_t number;
 
-	for (uint32_t i = 0; i < p->news.steps; i++) {
-		if (strcmp(job_news_step(&p->news, i, name), p->f->step) == 0) {
-			p->step = i;
+	for (uint32_t i = 0; i < f->status.step_count; i++) {
+		if (strcmp(job_status_step_name(&f->status, i, name), f->options->step) == 0) {
+			f->step = i;
 			return true;
 		}
 	}
-	if (text_to_u32(p->f->step, &number) != OK || number == 0 || number > p->news.steps)
+	if (text_to_u32(f->options->step, &number) != OK || number == 0 ||
+	    number > f->status.step_count)
 		return false;
-	p->step = number - 1;
+	f->step = number - 1;
 	return true;
 }
 
 /* --- what the store has of it --- */
 
 /* Of the attempt that the job's result is of. Of several that ended beside each other it does not say which. */
-static bool is_current(const struct progress *p)
+static bool is_final_attempt(const struct follower *f)
 {
-	return p->ended && p->news.strands.len == 0 && p->step == p->news.step &&
-	       p->number == p->news.number;
+	return f->job_ended && f->status.parallel_steps.len == 0 && f->step == f->status.step &&
+	       f->attempt == f->status.attempt;
 }
 
 /* It was lost, and nobody told how much it wrote. */
-static bool is_untold(const struct progress *p)
+static bool is_output_size_unknown(const struct follower *f)
 {
-	return p->news.state == JOB_FAILED && p->news.code == EXIT_RUN_FAILED;
+	return f->status.state == JOB_FAILED && f->status.exit_code == EXIT_RUN_FAILED;
 }
 
-static uint64_t missing(const struct progress *p, uint32_t stream)
+static uint64_t unprinted_bytes(const struct follower *f, uint32_t stream)
 {
-	uint64_t size = stream == STREAM_OUT ? p->news.out_size : p->news.err_size;
+	uint64_t size = stream == STREAM_OUT ? f->status.out_size : f->status.err_size;
 
-	if (p->f->without[stream] || size <= p->weave.at[stream])
+	if (f->options->skip_stream[stream] || size <= f->merge.printed[stream])
 		return 0;
-	return size - p->weave.at[stream];
+	return size - f->merge.printed[stream];
 }
 
-static void print_tail(struct progress *p, uint32_t stream)
+static void print_tail(struct follower *f, uint32_t stream)
 {
-	struct bytes tail = buffer_bytes(&p->tail[stream]);
-	uint64_t more = missing(p, stream);
+	struct bytes tail = buffer_bytes(&f->tails[stream]);
+	uint64_t missing = unprinted_bytes(f, stream);
 
-	if (more < tail.len)
-		tail = bytes_of(tail.at + tail.len - more, (size_t)more);
-	printer_bytes(&p->printer, stream, 0, tail);
-	p->weave.at[stream] += more;
+	if (missing < tail.len)
+		tail = bytes_of(tail.data + tail.len - missing, (size_t)missing);
+	printer_write(&f->printer, stream, 0, tail);
+	f->merge.printed[stream] += missing;
 }
 
 /* Short output needs no question to the worker: the end of each stream travels with the result. Of two streams only the
  * worker knows the order, and only it knows the times. */
-static bool has_all(const struct progress *p)
+static bool tails_suffice(const struct follower *f)
 {
-	uint64_t out = missing(p, STREAM_OUT), err = missing(p, STREAM_ERR);
+	uint64_t out = unprinted_bytes(f, STREAM_OUT), err = unprinted_bytes(f, STREAM_ERR);
 
-	return is_current(p) && !is_untold(p) && !p->f->timestamps && p->f->since_us == 0 &&
-	       out <= p->tail[STREAM_OUT].len && err <= p->tail[STREAM_ERR].len &&
-	       (out == 0 || err == 0);
+	return is_final_attempt(f) && !is_output_size_unknown(f) && !f->options->timestamps &&
+	       f->options->since_us == 0 && out <= f->tails[STREAM_OUT].len &&
+	       err <= f->tails[STREAM_ERR].len && (out == 0 || err == 0);
 }
 
 /* The worker is gone, or what it had: what the store has is shown, and why there is no more. */
-static void print_what_is_left(struct progress *p, struct bytes why)
+static void fall_back_to_tails(struct follower *f, struct bytes reason)
 {
-	static const char *const name[STREAMS] = {"stdout", "stderr"};
-	const bool told = is_current(p) && !is_untold(p);
+	static const char *const name[STREAM_COUNT] = {"stdout", "stderr"};
+	const bool sizes_known = is_final_attempt(f) && !is_output_size_unknown(f);
 
-	p->lost = p->lost || !told;
-	if (!told)
-		fprintf(stderr, "witan: … output can not be had: %.*s …\n", (int)why.len,
-			(const char *)why.at);
-	for (uint32_t s = 0; s < STREAMS && told; s++) {
-		uint64_t more = missing(p, s);
+	f->output_lost = f->output_lost || !sizes_known;
+	if (!sizes_known)
+		fprintf(stderr, "witan: … output can not be had: %.*s …\n", (int)reason.len,
+			(const char *)reason.data);
+	for (uint32_t stream = 0; stream < STREAM_COUNT && sizes_known; stream++) {
+		uint64_t missing = unprinted_bytes(f, stream);
 
-		p->lost = p->lost || more > p->tail[s].len;
-		if (more > p->tail[s].len)
+		f->output_lost = f->output_lost || missing > f->tails[stream].len;
+		if (missing > f->tails[stream].len)
 			fprintf(stderr, "witan: … %llu bytes of %s can not be had: %.*s …\n",
-				(unsigned long long)(more - p->tail[s].len), name[s], (int)why.len,
-				(const char *)why.at);
-		print_tail(p, s);
+				(unsigned long long)(missing - f->tails[stream].len), name[stream],
+				(int)reason.len, (const char *)reason.data);
+		print_tail(f, stream);
 	}
-	p->drained = true;
+	f->drained = true;
 }
 
 /* --- what is answered --- */
 
 /* Why it does not go on by itself, once. */
-static void say_why(const struct progress *p, const struct job_news *news)
+static void report_pause(const struct follower *f, const struct job_status *status)
 {
-	bool rests = news->state == JOB_STOPPED || news->state == JOB_SCHEDULED;
+	bool paused = status->state == JOB_STOPPED || status->state == JOB_SCHEDULED;
 
-	if (news->held && !(p->known && p->news.held))
-		remark(p, news->why);
-	else if (rests && !(p->known && p->news.state == news->state))
-		remark(p, news->why);
+	if (status->held && !(f->has_status && f->status.held))
+		notify_user(f, status->reason);
+	else if (paused && !(f->has_status && f->status.state == status->state))
+		notify_user(f, status->reason);
 }
 
 /* The answer's bytes last for the call. */
-static struct bytes keep(struct buffer *b, struct bytes from)
+static struct bytes copy_into(struct buffer *buffer, struct bytes from)
 {
-	buffer_clear(b);
-	enum err err = buffer_add(b, from);
+	buffer_clear(buffer);
+	enum err err = buffer_append(buffer, from);
 	must(err == OK);
-	return buffer_bytes(b);
+	return buffer_bytes(buffer);
 }
 
-static void take_news(struct progress *p, const struct answer *a)
+static void handle_status(struct follower *f, const struct rpc_response *response)
 {
-	struct job_news news;
-	bool first = !p->known;
+	struct job_status status;
+	bool first = !f->has_status;
 
-	if (job_news_get(a->body, &news) != OK)
+	if (job_status_decode(response->body, &status) != OK)
 		return;
-	p->director_lost = false;
-	if (p->known && news.unknown && !p->news.unknown)
-		remark(p, "the worker can not be reached now; waiting for it");
-	say_why(p, &news);
-	p->known = true;
-	p->ended = job_is_ended(news.state);
-	p->news = news;
-	p->news.stepped = keep(&p->stepped, news.stepped);
-	p->news.strands = keep(&p->strands, news.strands);
-	p->news.names = keep(&p->names, news.names);
-	p->news.out_tail = keep(&p->tail[STREAM_OUT], news.out_tail);
-	p->news.err_tail = keep(&p->tail[STREAM_ERR], news.err_tail);
-	if (first && p->f->step[0])
-		p->no_step = !find_step(p);
-	else if (first && (p->f->tail || p->f->attempt > 0))
-		begin_at_last(p);
-	choose(p);
-	if (!p->idle && has_all(p)) {
-		print_tail(p, STREAM_OUT);
-		print_tail(p, STREAM_ERR);
-		p->drained = true;
+	f->director_lost = false;
+	if (f->has_status && status.unknown && !f->status.unknown)
+		notify_user(f, "the worker can not be reached now; waiting for it");
+	report_pause(f, &status);
+	f->has_status = true;
+	f->job_ended = job_state_is_ended(status.state);
+	f->status = status;
+	f->status.step_results = copy_into(&f->step_results, status.step_results);
+	f->status.parallel_steps = copy_into(&f->parallel_steps, status.parallel_steps);
+	f->status.step_names = copy_into(&f->step_names, status.step_names);
+	f->status.out_tail = copy_into(&f->tails[STREAM_OUT], status.out_tail);
+	f->status.err_tail = copy_into(&f->tails[STREAM_ERR], status.err_tail);
+	if (first && f->options->step[0])
+		f->step_not_found = !select_named_step(f);
+	else if (first && (f->options->tail || f->options->attempt > 0))
+		select_last_started_step(f);
+	select_attempt(f);
+	if (!f->idle && tails_suffice(f)) {
+		print_tail(f, STREAM_OUT);
+		print_tail(f, STREAM_ERR);
+		f->drained = true;
 	}
 }
 
-static void print_bytes(void *with, uint32_t stream, uint64_t wall_us, struct bytes b)
+static void on_data(void *context, uint32_t stream, uint64_t wall_us, struct bytes data)
 {
-	printer_bytes(with, stream, wall_us, b);
+	printer_write(context, stream, wall_us, data);
 }
 
-static void print_cut(void *with, uint32_t stream, uint64_t bytes)
+static void on_gap(void *context, uint32_t stream, uint64_t bytes)
 {
-	printer_cut(with, stream, bytes);
+	printer_gap(context, stream, bytes);
 }
 
 /* A worker's agent that is started again has all that was written. */
-static bool may_come_yet(struct progress *p, const struct answer *a)
+static bool should_retry_output(struct follower *f, const struct rpc_response *response)
 {
-	if (!client_may_pass(a->code))
+	if (!client_is_retryable(response->code))
 		return false;
-	if (p->cut_ms == 0) {
-		p->cut_ms = steady_ms();
+	if (f->unreachable_since_ms == 0) {
+		f->unreachable_since_ms = monotonic_ms();
 		fprintf(stderr, "witan: the output can not be had now: %.*s; waiting for it\n",
-			(int)a->why.len, (const char *)a->why.at);
+			(int)response->error.len, (const char *)response->error.data);
 	}
-	return steady_ms() - p->cut_ms < NODE_BACK_MS;
+	return monotonic_ms() - f->unreachable_since_ms < AGENT_RESTART_TIMEOUT_MS;
 }
 
-static void take_output(struct progress *p, struct question *q, const struct answer *a)
+static void handle_output(struct follower *f, struct pending_read *pending,
+			  const struct rpc_response *response)
 {
-	const struct weave_print print = {&p->printer, print_bytes, print_cut};
-	struct output_piece piece;
-	bool seeks = p->weave.seeks;
+	const struct merge_sink sink = {&f->printer, on_data, on_gap};
+	struct output_chunk chunk;
+	bool was_seeking = f->merge.seeking;
 
-	q->request = 0;
-	if (a->code != EXIT_GOOD || output_piece_get(a->body, &q->ask, &piece) != OK) {
-		weave_failed(&p->weave, &q->ask);
-		if ((p->over || !p->f->until_end) && !p->drained && !may_come_yet(p, a))
-			print_what_is_left(p, a->why);
+	pending->request_id = 0;
+	if (response->code != EXIT_OK ||
+	    output_chunk_decode(response->body, &pending->request, &chunk) != OK) {
+		merge_handle_failure(&f->merge, &pending->request);
+		if ((f->attempt_ended || !f->options->until_end) && !f->drained &&
+		    !should_retry_output(f, response))
+			fall_back_to_tails(f, response->error);
 		return;
 	}
-	p->cut_ms = 0;
-	weave_take(&p->weave, &q->ask, &piece, &print);
-	p->drained = p->weave.eof || (!seeks && !p->f->until_end && q->ask.index_at > 0 &&
-				      p->weave.under_way == 0 &&
-				      piece.body[STREAM_OUT].len + piece.body[STREAM_ERR].len == 0);
+	f->unreachable_since_ms = 0;
+	merge_handle_response(&f->merge, &pending->request, &chunk, &sink);
+	f->drained =
+		f->merge.eof || (!was_seeking && !f->options->until_end &&
+				 pending->request.index_offset > 0 && f->merge.in_flight == 0 &&
+				 chunk.body[STREAM_OUT].len + chunk.body[STREAM_ERR].len == 0);
 }
 
-static void take(struct progress *p, uint64_t request, const struct answer *a, bool *pause)
+static void handle_response(struct follower *f, uint64_t request_id,
+			    const struct rpc_response *response, bool *back_off)
 {
-	if (request == p->wait) {
-		p->wait = 0;
-		if (a->code == EXIT_GOOD) {
-			take_news(p, a);
+	if (request_id == f->status_request_id) {
+		f->status_request_id = 0;
+		if (response->code == EXIT_OK) {
+			handle_status(f, response);
 			return;
 		}
-		if (!client_may_pass(a->code)) { /* history has no room for it any more */
-			p->forgotten = true;
-			snprintf(p->c->why, sizeof(p->c->why), "%.*s", (int)a->why.len,
-				 (const char *)a->why.at);
+		if (!client_is_retryable(
+			    response->code)) { /* history has no room for it any more */
+			f->job_not_found = true;
+			snprintf(f->client->error, sizeof(f->client->error), "%.*s",
+				 (int)response->error.len, (const char *)response->error.data);
 			return;
 		}
-		if (!p->director_lost && a->code != EXIT_TIMEOUT)
-			remark(p, "no director now; waiting for the next");
-		p->director_lost = true;
-		*pause = true;
+		if (!f->director_lost && response->code != EXIT_TIMEOUT)
+			notify_user(f, "no director now; waiting for the next");
+		f->director_lost = true;
+		*back_off = true;
 		return;
 	}
-	for (uint32_t i = 0; i < QUESTIONS; i++)
-		if (p->question[i].request == request) {
-			take_output(p, &p->question[i], a);
-			*pause = *pause || a->code != EXIT_GOOD;
+	for (uint32_t i = 0; i < READS_MAX; i++)
+		if (f->reads[i].request_id == request_id) {
+			handle_output(f, &f->reads[i], response);
+			*back_off = *back_off || response->code != EXIT_OK;
 			return;
 		}
 }
@@ -427,142 +448,161 @@ static void take(struct progress *p, uint64_t request, const struct answer *a, b
 /* --- going on --- */
 
 /* The end was reached from where we began: are there lines enough before it? */
-static void release(struct progress *p)
+static void finish_tail(struct follower *f)
 {
-	bool all = p->weave.began[STREAM_OUT] + p->weave.began[STREAM_ERR] == 0;
+	bool from_start =
+		f->merge.start_offset[STREAM_OUT] + f->merge.start_offset[STREAM_ERR] == 0;
 
-	if (!all && printer_lines(&p->printer) < p->f->lines && p->last < PRINTER_HELD_MAX / 8) {
-		p->last *= 8;
-		printer_again(&p->printer);
-		begin(p);
+	if (!from_start && printer_buffered_lines(&f->printer) < f->options->tail_lines &&
+	    f->tail_bytes < PRINTER_BUFFER_MAX / 8) {
+		f->tail_bytes *= 8;
+		printer_restart(&f->printer);
+		restart_merge(f);
 		return;
 	}
-	printer_release(&p->printer, p->f->lines);
-	p->last = UINT64_MAX;
+	printer_flush_tail(&f->printer, f->options->tail_lines);
+	f->tail_bytes = UINT64_MAX;
 }
 
-static void go_on(struct progress *p)
+static void advance(struct follower *f)
 {
-	if (p->printer.holds && p->number > 0 && (p->drained || weave_reached(&p->weave)))
-		release(p);
-	if (p->known && !p->no_step)
-		choose(p);
+	if (f->printer.buffering && f->attempt > 0 && (f->drained || merge_is_caught_up(&f->merge)))
+		finish_tail(f);
+	if (f->has_status && !f->step_not_found)
+		select_attempt(f);
 }
 
-static bool over(const struct progress *p)
+static bool is_finished(const struct follower *f)
 {
-	if (p->printer.broken)
+	if (f->printer.closed)
 		return true; /* nobody reads what we are here for */
-	if (p->forgotten || (p->known && p->news.array && !p->f->whole))
+	if (f->job_not_found ||
+	    (f->has_status && f->status.is_array && !f->options->wait_for_array))
 		return true;
-	return p->no_step || (p->known && p->idle && (p->ended || !p->f->until_end));
+	return f->step_not_found ||
+	       (f->has_status && f->idle && (f->job_ended || !f->options->until_end));
 }
 
 /* The local node went away: it may come back, and the job goes on without it. */
-static bool reconnect(struct progress *p)
+static bool reconnect(struct follower *f)
 {
-	p->wait = 0;
-	memset(p->question, 0, sizeof(p->question));
-	weave_forget(&p->weave);
-	return p->f->until_end && client_again(p->c, NODE_BACK_MS);
+	f->status_request_id = 0;
+	memset(f->reads, 0, sizeof(f->reads));
+	merge_reset_requests(&f->merge);
+	return f->options->until_end && client_reconnect(f->client, AGENT_RESTART_TIMEOUT_MS);
 }
 
-static void say_stage(struct progress *p)
+static void report_progress(struct follower *f)
 {
-	char text[STAGE_TEXT_MAX];
+	char text[PROGRESS_TEXT_MAX];
 
-	if ((p->f->stages || p->f->waits) && p->known &&
-	    stage_next(&p->stage, &p->news, steady_ms(), text))
-		remark(p, text);
+	if ((f->options->report_progress || f->options->report_waiting) && f->has_status &&
+	    progress_next_message(&f->progress, &f->status, monotonic_ms(), text))
+		notify_user(f, text);
 }
 
-static int follow_all(struct progress *p)
+static int follow_loop(struct follower *f)
 {
-	const struct follow *f = p->f;
+	const struct follow_options *options = f->options;
 
-	while (!over(p)) {
-		struct answer a;
-		uint64_t request = 0;
-		bool pause = false;
+	while (!is_finished(f)) {
+		struct rpc_response response;
+		uint64_t request_id = 0;
+		bool back_off = false;
 
-		if (!p->wait && !p->ended && (f->until_end || !p->known))
-			ask_wait(p);
-		if (p->known && !p->idle && !id_is_none(p->worker))
-			ask_output(p);
-		if (!p->ended) /* else when all of the output is printed */
-			say_stage(p);
-		if (client_answer(p->c, f->stages || f->waits ? STAGE_QUIET_MS : ANSWER_MAX_MS,
-				  &request, &a))
-			take(p, request, &a, &pause);
-		else if (p->c->fd < 0 && !reconnect(p))
-			return EXIT_NOBODY;
-		if (f->interrupted && *f->interrupted)
+		if (!f->status_request_id && !f->job_ended &&
+		    (options->until_end || !f->has_status))
+			request_status(f);
+		if (f->has_status && !f->idle && !id_is_none(f->worker))
+			request_output(f);
+		if (!f->job_ended) /* else when all of the output is printed */
+			report_progress(f);
+		if (client_receive(f->client,
+				   options->report_progress || options->report_waiting
+					   ? PROGRESS_DELAY_MS
+					   : RESPONSE_TIMEOUT_MS,
+				   &request_id, &response))
+			handle_response(f, request_id, &response, &back_off);
+		else if (f->client->fd < 0 && !reconnect(f))
+			return EXIT_UNAVAILABLE;
+		if (options->interrupted && *options->interrupted)
 			return EXIT_INTERRUPTED;
-		go_on(p);
-		if (pause)
+		advance(f);
+		if (back_off)
 			poll(NULL, 0, RETRY_MS);
 	}
-	if (p->forgotten)
-		return EXIT_OTHER;
-	say_stage(p);
-	return p->no_step ? fail(EXIT_USAGE, "the job has no step `%s`", f->step) : EXIT_GOOD;
+	if (f->job_not_found)
+		return EXIT_ERROR;
+	report_progress(f);
+	return f->step_not_found ? fail(EXIT_USAGE, "the job has no step `%s`", options->step)
+				 : EXIT_OK;
 }
 
-static void start(struct progress *p, struct client *c, const struct follow *f)
+static void follower_init(struct follower *f, struct client *c,
+			  const struct follow_options *options)
 {
-	uint64_t guess = f->lines < PRINTER_HELD_MAX ? f->lines * LINE_GUESS : PRINTER_HELD_MAX;
+	uint64_t estimate = options->tail_lines < PRINTER_BUFFER_MAX
+				    ? options->tail_lines * BYTES_PER_LINE_ESTIMATE
+				    : PRINTER_BUFFER_MAX;
 
-	*p = (struct progress){.f = f, .c = c, .last = UINT64_MAX, .stage.brief = !f->stages};
-	if (f->tail)
-		p->last = guess > LAST_MIN ? guess : LAST_MIN;
-	printer_init(&p->printer, f->timestamps, f->tail);
-	buffer_init(&p->stepped, STEPPED_MAX);
-	buffer_init(&p->strands, STRANDS_MAX);
-	buffer_init(&p->names, JOB_TEXT_MAX);
-	buffer_init(&p->tail[STREAM_OUT], OUTPUT_TAIL_MAX);
-	buffer_init(&p->tail[STREAM_ERR], OUTPUT_TAIL_MAX);
+	*f = (struct follower){.options = options,
+			       .client = c,
+			       .tail_bytes = UINT64_MAX,
+			       .progress.brief = !options->report_progress};
+	if (options->tail)
+		f->tail_bytes = estimate > TAIL_BYTES_MIN ? estimate : TAIL_BYTES_MIN;
+	printer_init(&f->printer, options->timestamps, options->tail);
+	buffer_init(&f->step_results, STEP_RESULTS_SIZE_MAX);
+	buffer_init(&f->parallel_steps, PARALLEL_STEPS_SIZE_MAX);
+	buffer_init(&f->step_names, JOB_TEXT_MAX);
+	buffer_init(&f->tails[STREAM_OUT], OUTPUT_TAIL_MAX);
+	buffer_init(&f->tails[STREAM_ERR], OUTPUT_TAIL_MAX);
 }
 
-int outcome_code(const struct outcome *o)
+int follow_exit_code(const struct follow_result *result)
 {
-	bool good = o->state == JOB_DONE || o->state == JOB_EXECUTED;
+	bool ok = result->state == JOB_DONE || result->state == JOB_EXECUTED;
 
-	return o->code != 0 || (good && !o->unread && !o->lost) ? o->code : EXIT_RUN_FAILED;
+	return result->code != 0 || (ok && !result->stdout_closed && !result->output_lost)
+		       ? result->code
+		       : EXIT_RUN_FAILED;
 }
 
 /* Of several steps which it was, where the job itself has no more to say. */
-static void say_step(const struct progress *p, char why[JOB_WHY_MAX])
+static void describe_failed_step(const struct follower *f, char reason[JOB_REASON_MAX])
 {
 	char name[NAME_MAX_LEN + 1];
 
-	for (uint32_t i = 0; i < p->news.steps && p->news.steps > 1 && !why[0]; i++) {
-		struct stepped s = stepped_get(buffer_bytes(&p->stepped), i);
+	for (uint32_t i = 0; i < f->status.step_count && f->status.step_count > 1 && !reason[0];
+	     i++) {
+		struct step_result result = step_results_at(buffer_bytes(&f->step_results), i);
 
-		if (s.state == STEP_FAILED)
-			snprintf(why, JOB_WHY_MAX, "step %u%s%s ended with code %d", i + 1,
-				 job_news_step(&p->news, i, name)[0] ? ", " : "", name, s.code);
+		if (result.state == STEP_FAILED)
+			snprintf(reason, JOB_REASON_MAX, "step %u%s%s ended with code %d", i + 1,
+				 job_status_step_name(&f->status, i, name)[0] ? ", " : "", name,
+				 result.exit_code);
 	}
 }
 
-int follow(struct client *c, const struct follow *f, struct outcome *out)
+int follow_job(struct client *c, const struct follow_options *options, struct follow_result *out)
 {
-	struct progress p;
+	struct follower f;
 
-	start(&p, c, f);
-	int code = follow_all(&p);
-	out->state = p.news.state;
-	out->code = p.news.code;
-	out->unread = p.printer.broken;
-	out->lost = p.lost;
-	out->array = p.news.array;
-	memcpy(out->why, p.news.why, sizeof(out->why));
-	say_step(&p, out->why);
-	weave_fini(&p.weave);
-	printer_fini(&p.printer);
-	buffer_fini(&p.stepped);
-	buffer_fini(&p.strands);
-	buffer_fini(&p.names);
-	buffer_fini(&p.tail[STREAM_OUT]);
-	buffer_fini(&p.tail[STREAM_ERR]);
+	follower_init(&f, c, options);
+	int code = follow_loop(&f);
+	out->state = f.status.state;
+	out->code = f.status.exit_code;
+	out->stdout_closed = f.printer.closed;
+	out->output_lost = f.output_lost;
+	out->is_array = f.status.is_array;
+	memcpy(out->reason, f.status.reason, sizeof(out->reason));
+	describe_failed_step(&f, out->reason);
+	merge_fini(&f.merge);
+	printer_fini(&f.printer);
+	buffer_fini(&f.step_results);
+	buffer_fini(&f.parallel_steps);
+	buffer_fini(&f.step_names);
+	buffer_fini(&f.tails[STREAM_OUT]);
+	buffer_fini(&f.tails[STREAM_ERR]);
 	return code;
 }

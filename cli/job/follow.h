@@ -12,38 +12,39 @@
 #include "sched/job/codec.h"
 #include "sched/proto/output_index.h"
 
-struct follow {
+struct follow_options {
 	struct id job;
-	bool until_end;   /* false: print what there is and stop (logs without -f) */
-	bool quiet;       /* no remarks on stderr */
-	bool stages;      /* but also on where it stands, or, where no person reads that, */
-	bool waits;       /* only on why it waits, should that last */
-	bool whole;       /* of an array: wait for its end; else it is only told that it is one */
+	bool until_end;       /* false: print what there is and stop (logs without -f) */
+	bool quiet;           /* no remarks on stderr */
+	bool report_progress; /* but also on where it stands, or, where no person reads that, */
+	bool report_waiting;  /* only on why it waits, should that last */
+	bool wait_for_array; /* of an array: wait for its end; else it is only told that it is one */
 	const char *step; /* only this one's output, by name or number; "": that of all, in order */
 	uint32_t attempt; /* only of that one, which was followed by others; 0: of the last */
-	bool without[STREAMS];
+	bool skip_stream[STREAM_COUNT];
 	bool timestamps;
 	bool tail;                          /* only the last `lines` of what there is, */
-	uint64_t lines;                     /* then live */
+	uint64_t tail_lines;                /* then live */
 	uint64_t since_us;                  /* only what was written since; 0: all */
 	volatile sig_atomic_t *interrupted; /* by a signal; NULL: nobody asks */
 };
 
 /* What a job that ended comes to for the one who waits for it. */
-struct outcome {
+struct follow_result {
 	enum job_state state;
 	int32_t code;
-	char why[JOB_WHY_MAX];
-	bool unread; /* our stdout takes no more: the job may go on */
-	bool lost;   /* some of its output can not be had */
-	bool array;  /* its elements have the output: cli/job/array_follow.h */
+	char reason[JOB_REASON_MAX];
+	bool stdout_closed; /* our stdout takes no more: the job may go on */
+	bool output_lost;   /* some of its output can not be had */
+	bool is_array;      /* its elements have the output: cli/job/array_follow.h */
 };
 
 /* The job's own exit code; of one without, or whose output is not whole, never 0. */
-int outcome_code(const struct outcome *o);
+int follow_exit_code(const struct follow_result *result);
 
-/* The exit code of the following itself: EXIT_GOOD and the outcome, EXIT_NOBODY when the local node has gone, EXIT_OTHER when nobody
+/* The exit code of the following itself: EXIT_OK and the outcome, EXIT_UNAVAILABLE when the local node has gone, EXIT_ERROR when nobody
  * knows the job any more (the client says why), EXIT_INTERRUPTED when interrupted. */
-MUST_USE int follow(struct client *c, const struct follow *f, struct outcome *out);
+MUST_USE int follow_job(struct client *c, const struct follow_options *options,
+			struct follow_result *out);
 
 #endif

@@ -7,21 +7,21 @@
 #include "core/os/clock.h"
 #include "sched/job/codec.h"
 
-void key_fresh(char out[JOB_KEY_MAX + 1])
+void idempotency_key_random(char out[JOB_KEY_MAX + 1])
 {
 	uint8_t random[16];
 
 	randombytes_buf(random, sizeof(random));
-	job_key_make(clock_wall_us(), random, out);
+	idempotency_key_generate(clock_wall_us(), random, out);
 }
 
-void key_timeless(char key[JOB_KEY_MAX + 1], struct buffer *packed)
+void idempotency_key_drop_time(char key[JOB_KEY_MAX + 1], struct buffer *encoded)
 {
-	char *stands = packed ? memmem(packed->at, packed->len, key, strlen(key)) : NULL;
+	char *encoded_key = encoded ? memmem(encoded->data, encoded->len, key, strlen(key)) : NULL;
 
-	must(packed == NULL || stands != NULL);
+	must(encoded == NULL || encoded_key != NULL);
 	must(key[0] == 't');
 	key[0] = 'k';
-	if (stands)
-		stands[0] = 'k';
+	if (encoded_key)
+		encoded_key[0] = 'k';
 }

@@ -11,96 +11,96 @@
 #include "core/base/text.h"
 #include "core/proto/rpc.h"
 
-int set_memory(struct bounds *b, const char *value)
+int limit_flag_memory(struct resource_limits *limits, const char *value)
 {
-	if (bounds_parse_memory(value, b) == OK && b->memory >= BOUND_MEMORY_MIN)
-		return EXIT_GOOD;
+	if (resource_limits_parse_memory(value, limits) == OK && limits->memory >= JOB_MEMORY_MIN)
+		return EXIT_OK;
 	return fail(EXIT_USAGE, "--memory takes a size from %s on, like 512M or 2G, not `%s`",
-		    text_size(BOUND_MEMORY_MIN).s, value);
+		    text_size(JOB_MEMORY_MIN).s, value);
 }
 
-int set_cpu(struct bounds *b, const char *value)
+int limit_flag_cpu(struct resource_limits *limits, const char *value)
 {
-	if (bounds_parse_cpu(value, b) == OK)
-		return EXIT_GOOD;
+	if (resource_limits_parse_cpu(value, limits) == OK)
+		return EXIT_OK;
 	return fail(EXIT_USAGE, "--cpu takes a number of cores, like 2 or 0.5, not `%s`", value);
 }
 
-int set_processes(struct bounds *b, const char *value)
+int limit_flag_processes(struct resource_limits *limits, const char *value)
 {
-	if (text_to_u32(value, &b->processes) == OK && b->processes > 0)
-		return EXIT_GOOD;
+	if (text_to_u32(value, &limits->processes) == OK && limits->processes > 0)
+		return EXIT_OK;
 	return fail(EXIT_USAGE, "--processes takes a number from 1 on, not `%s`", value);
 }
 
 /* --- secrets --- */
 
-static int read_all(const char *path, struct buffer *out)
+static int read_secret(const char *path, struct buffer *out)
 {
 	int fd = !strcmp(path, "-") ? STDIN_FILENO : open(path, O_RDONLY | O_CLOEXEC);
-	ssize_t got = fd < 0 ? -1 : 1;
+	ssize_t n = fd < 0 ? -1 : 1;
 
-	while (got > 0) {
-		uint8_t *to = buffer_room(out, 4096);
+	while (n > 0) {
+		uint8_t *space = buffer_reserve(out, 4096);
 
-		if (!to) {
+		if (!space) {
 			errno = EFBIG;
-			got = -1;
+			n = -1;
 			break;
 		}
-		got = read(fd, to, 4096);
-		out->len += got > 0 ? (size_t)got : 0;
+		n = read(fd, space, 4096);
+		out->len += n > 0 ? (size_t)n : 0;
 	}
-	int kept = errno;
+	int saved_errno = errno;
 	if (fd > STDIN_FILENO)
 		close(fd);
-	errno = kept;
-	return got < 0 ? fail(EXIT_USAGE, "the secret in `%s` can not be read: %s", path,
-			      strerror(errno))
-		       : EXIT_GOOD;
+	errno = saved_errno;
+	return n < 0 ? fail(EXIT_USAGE, "the secret in `%s` can not be read: %s", path,
+			    strerror(errno))
+		     : EXIT_OK;
 }
 
-int add_secret(struct secrets *s, const char *value)
+int secret_list_add(struct secret_list *secrets, const char *value)
 {
 	const char *equals = strchr(value, '=');
-	struct secret *one = &s->secret[s->count];
+	struct secret *secret = &secrets->items[secrets->count];
 	size_t len = equals ? (size_t)(equals - value) : 0;
 
-	if (s->count == SECRETS_MAX)
+	if (secrets->count == SECRETS_MAX)
 		return fail(EXIT_USAGE, "a job has at most %u secrets", SECRETS_MAX);
-	if (len < sizeof(one->name))
-		snprintf(one->name, sizeof(one->name), "%.*s", (int)len, value);
-	if (!equals || len >= sizeof(one->name) || !secret_is_named(one->name))
+	if (len < sizeof(secret->name))
+		snprintf(secret->name, sizeof(secret->name), "%.*s", (int)len, value);
+	if (!equals || len >= sizeof(secret->name) || !secret_name_is_valid(secret->name))
 		return fail(EXIT_USAGE, "--secret takes NAME=FILE, or NAME=- for standard input; a "
 					"name has letters, digits and _");
-	for (uint32_t i = 0; i < s->count; i++)
-		if (!strcmp(s->secret[i].name, one->name))
-			return fail(EXIT_USAGE, "there are two secrets `%s`", one->name);
-	buffer_init(&s->values[s->count], JOB_TEXT_MAX);
-	return read_all(equals + 1, &s->values[s->count++]);
+	for (uint32_t i = 0; i < secrets->count; i++)
+		if (!strcmp(secrets->items[i].name, secret->name))
+			return fail(EXIT_USAGE, "there are two secrets `%s`", secret->name);
+	buffer_init(&secrets->values[secrets->count], JOB_TEXT_MAX);
+	return read_secret(equals + 1, &secrets->values[secrets->count++]);
 }
 
-enum err secrets_put(const struct secrets *s, struct buffer *out)
+enum err secret_list_encode(const struct secret_list *secrets, struct buffer *out)
 {
 	struct pack p;
 
-	if (s->count == 0)
+	if (secrets->count == 0)
 		return OK;
 	pack_init(&p, out);
-	pack_array(&p, 2 * s->count);
-	for (uint32_t i = 0; i < s->count; i++) {
-		pack_str(&p, s->secret[i].name);
-		pack_bin(&p, buffer_bytes(&s->values[i]));
+	pack_array(&p, 2 * secrets->count);
+	for (uint32_t i = 0; i < secrets->count; i++) {
+		pack_str(&p, secrets->items[i].name);
+		pack_bin(&p, buffer_bytes(&secrets->values[i]));
 	}
 	return pack_end(&p);
 }
 
-void secrets_wipe(struct secrets *s)
+void secret_list_wipe(struct secret_list *secrets)
 {
-	for (uint32_t i = 0; i < s->count; i++) {
-		if (s->values[i].at)
-			sodium_memzero(s->values[i].at, s->values[i].room);
-		buffer_fini(&s->values[i]);
+	for (uint32_t i = 0; i < secrets->count; i++) {
+		if (secrets->values[i].data)
+			sodium_memzero(secrets->values[i].data, secrets->values[i].capacity);
+		buffer_fini(&secrets->values[i]);
 	}
-	s->count = 0;
+	secrets->count = 0;
 }

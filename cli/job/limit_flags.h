@@ -6,21 +6,21 @@
 #include "core/base/bytes.h"
 #include "sched/proto/exec_options.h"
 
-int set_memory(struct bounds *b, const char *value);
-int set_cpu(struct bounds *b, const char *value);
-int set_processes(struct bounds *b, const char *value);
+int limit_flag_memory(struct resource_limits *limits, const char *value);
+int limit_flag_cpu(struct resource_limits *limits, const char *value);
+int limit_flag_processes(struct resource_limits *limits, const char *value);
 
 /* `NAME=FILE`, or `NAME=-` for standard input: its bytes as they are, added to `values`, which is packed by
- * secrets_put. */
-struct secrets {
-	struct secret secret[SECRETS_MAX];
+ * secret_list_encode. */
+struct secret_list {
+	struct secret items[SECRETS_MAX];
 	uint32_t count;
 	struct buffer values[SECRETS_MAX];
 };
-int add_secret(struct secrets *s, const char *value);
+int secret_list_add(struct secret_list *secrets, const char *value);
 /* All of them as a task has them, appended; nothing when there are none. */
-MUST_USE enum err secrets_put(const struct secrets *s, struct buffer *out);
+MUST_USE enum err secret_list_encode(const struct secret_list *secrets, struct buffer *out);
 /* Their bytes do not stay in memory. */
-void secrets_wipe(struct secrets *s);
+void secret_list_wipe(struct secret_list *secrets);
 
 #endif

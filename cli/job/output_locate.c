@@ -8,72 +8,75 @@
 #include "core/base/must.h"
 #include "sched/proto/output_protocol.h"
 
-#define LOOK_MS 3000 /* who does not say it by then is not waited for */
+#define LOCATE_TIMEOUT_MS 3000 /* who does not say it by then is not waited for */
 
-struct asked {
+struct probe {
 	struct id worker;
-	uint64_t request;
+	uint64_t request_id;
 };
 
 /* For no byte: whether there is any to ask for. */
-static uint32_t ask_all(struct client *c, const struct grid *g, struct attempt attempt,
-			struct asked *asked)
+static uint32_t probe_workers(struct client *c, const struct table *table, struct attempt attempt,
+			      struct probe *probes)
 {
-	const struct output_ask ask = {.attempt = attempt};
+	const struct output_request request = {.attempt = attempt};
 	char id[ID_TEXT_LEN + 1], state[16];
-	struct buffer b;
+	struct buffer arguments;
 	uint32_t count = 0;
 
-	buffer_init(&b, 256);
-	enum err err = output_ask_put(&ask, &b);
+	buffer_init(&arguments, 256);
+	enum err err = output_request_encode(&request, &arguments);
 	must(err == OK);
-	for (uint32_t row = 0; row < g->rows; row++) {
-		struct asked *one = &asked[count];
+	for (uint32_t row = 0; row < table->row_count; row++) {
+		struct probe *probe = &probes[count];
 
-		if (!strcmp(grid_text(g, row, "STATE", state, sizeof(state)), "disconnected") ||
-		    id_parse(grid_text(g, row, "ID", id, sizeof(id)), &one->worker) != OK)
+		if (!strcmp(table_text(table, row, "STATE", state, sizeof(state)),
+			    "disconnected") ||
+		    id_parse(table_text(table, row, "ID", id, sizeof(id)), &probe->worker) != OK)
 			continue;
-		one->request = client_ask(c, CALL_OUTPUT, one->worker, buffer_bytes(&b));
-		count += one->request != 0;
+		probe->request_id =
+			client_send(c, RPC_OUTPUT, probe->worker, buffer_bytes(&arguments));
+		count += probe->request_id != 0;
 	}
-	buffer_fini(&b);
+	buffer_fini(&arguments);
 	return count;
 }
 
-static bool take_first(struct client *c, struct asked *asked, uint32_t count, struct id *worker)
+static bool wait_for_hit(struct client *c, struct probe *probes, uint32_t count, struct id *worker)
 {
-	const int64_t until = steady_ms() + LOOK_MS;
-	struct answer answer;
-	uint64_t request;
+	const int64_t deadline_ms = monotonic_ms() + LOCATE_TIMEOUT_MS;
+	struct rpc_response response;
+	uint64_t request_id;
 
-	for (uint32_t left = count; left > 0 && c->fd >= 0 && steady_ms() < until;) {
-		if (!client_answer(c, (int)(until - steady_ms()), &request, &answer))
+	for (uint32_t pending = count; pending > 0 && c->fd >= 0 && monotonic_ms() < deadline_ms;) {
+		if (!client_receive(c, (int)(deadline_ms - monotonic_ms()), &request_id, &response))
 			continue;
 		for (uint32_t i = 0; i < count; i++) {
-			if (asked[i].request != request)
+			if (probes[i].request_id != request_id)
 				continue;
-			left--;
-			*worker = asked[i].worker;
-			if (answer.code == EXIT_GOOD)
+			pending--;
+			*worker = probes[i].worker;
+			if (response.code == EXIT_OK)
 				return true;
 		}
 	}
 	return false;
 }
 
-bool holder_find(struct client *c, struct attempt attempt, struct id *worker)
+bool output_locate(struct client *c, struct attempt attempt, struct id *worker)
 {
 	struct bytes body;
-	struct grid g;
+	struct table table;
 
-	if (client_call(c, CALL_WORKERS, id_none, (struct bytes){0}, LOOK_MS, &body) != EXIT_GOOD ||
-	    grid_read(body, &g) != OK)
+	if (client_call(c, RPC_WORKERS, id_none, (struct bytes){0}, LOCATE_TIMEOUT_MS, &body) !=
+		    EXIT_OK ||
+	    table_decode(body, &table) != OK)
 		return false;
-	struct asked *asked = calloc(g.rows + 1, sizeof(*asked));
-	must(asked);
-	uint32_t count = ask_all(c, &g, attempt, asked);
-	bool found = take_first(c, asked, count, worker);
-	free(asked);
-	grid_fini(&g);
+	struct probe *probes = calloc(table.row_count + 1, sizeof(*probes));
+	must(probes);
+	uint32_t count = probe_workers(c, &table, attempt, probes);
+	bool found = wait_for_hit(c, probes, count, worker);
+	free(probes);
+	table_fini(&table);
 	return found;
 }

@@ -8,6 +8,6 @@
 #include "sched/proto/worker_protocol.h"
 
 /* False: nobody has it. What else was under way on the client is forgotten. */
-bool holder_find(struct client *c, struct attempt attempt, struct id *worker);
+bool output_locate(struct client *c, struct attempt attempt, struct id *worker);
 
 #endif

@@ -5,287 +5,303 @@
 
 #include "core/base/must.h"
 
-void weave_init(struct weave *w, struct attempt a, const struct weave_from *from, bool out,
-		bool err)
+void merge_init(struct output_merge *m, struct attempt a, const struct merge_start *start,
+		bool with_stdout, bool with_stderr)
 {
-	*w = (struct weave){.attempt = a,
-			    .from = *from,
-			    .seeks = from->since_us > 0 || from->last < UINT64_MAX,
-			    .wants = {out, err},
-			    .window = WEAVE_WINDOW,
-			    .index_at = INDEX_HEAD};
+	*m = (struct output_merge){.attempt = a,
+				   .start = *start,
+				   .seeking = start->since_us > 0 || start->tail_bytes < UINT64_MAX,
+				   .selected = {with_stdout, with_stderr},
+				   .window = MERGE_WINDOW,
+				   .index_offset = OUTPUT_INDEX_HEADER_SIZE};
 }
 
-void weave_fini(struct weave *w)
+void merge_fini(struct output_merge *m)
 {
-	free(w->entry);
-	*w = (struct weave){0};
+	free(m->entries);
+	*m = (struct output_merge){0};
 }
 
 /* --- questions --- */
 
 /* As much of what the index knows as one answer holds, in its order. */
-static void ask_known(struct weave *w, struct output_ask *ask)
+static void request_indexed(struct output_merge *m, struct output_request *request)
 {
-	uint64_t room = PIECE_MAX;
+	uint64_t budget = OUTPUT_CHUNK_MAX;
 
-	for (uint32_t i = 0; i < w->entries && room > 0; i++)
-		for (uint32_t s = 0; s < STREAMS && room > 0; s++) {
-			uint64_t size = w->entry[i].size[s];
-			uint64_t more = w->wants[s] && size > w->asked[s] ? size - w->asked[s] : 0;
+	for (uint32_t i = 0; i < m->entry_count && budget > 0; i++)
+		for (uint32_t stream = 0; stream < STREAM_COUNT && budget > 0; stream++) {
+			uint64_t size = m->entries[i].size[stream];
+			uint64_t len = m->selected[stream] && size > m->requested[stream]
+					       ? size - m->requested[stream]
+					       : 0;
 
-			more = more < room ? more : room;
-			ask->len[s] += (uint32_t)more;
-			w->asked[s] += more;
-			room -= more;
+			len = len < budget ? len : budget;
+			request->len[stream] += (uint32_t)len;
+			m->requested[stream] += len;
+			budget -= len;
 		}
 }
 
-static bool knows_more(const struct weave *w)
+static bool has_unrequested_data(const struct output_merge *m)
 {
-	for (uint32_t s = 0; s < STREAMS; s++)
-		if (w->wants[s] && w->known[s] > w->asked[s])
+	for (uint32_t stream = 0; stream < STREAM_COUNT; stream++)
+		if (m->selected[stream] && m->indexed[stream] > m->requested[stream])
 			return true;
 	return false;
 }
 
-bool weave_ask(struct weave *w, uint64_t wait_ms, struct output_ask *out)
+bool merge_next_request(struct output_merge *m, uint64_t timeout_ms, struct output_request *out)
 {
-	struct output_ask ask = {.attempt = w->attempt};
+	struct output_request request = {.attempt = m->attempt};
 
-	if (w->eof || (w->astray && w->under_way > w->waits))
+	if (m->eof || (m->needs_resync && m->in_flight > m->polling))
 		return false;
-	if (w->astray)
-		memcpy(w->asked, w->at, sizeof(w->asked));
-	w->astray = false;
-	memcpy(ask.from, w->asked, sizeof(ask.from));
-	if (w->seeks) {
-		if (w->waits)
+	if (m->needs_resync)
+		memcpy(m->requested, m->printed, sizeof(m->requested));
+	m->needs_resync = false;
+	memcpy(request.offset, m->requested, sizeof(request.offset));
+	if (m->seeking) {
+		if (m->polling)
 			return false;
-		w->waits = true;
-		ask.index_at = w->index_at;
-	} else if (knows_more(w)) {
-		if (w->under_way - w->waits >= (w->alone ? 1 : w->window))
+		m->polling = true;
+		request.index_offset = m->index_offset;
+	} else if (has_unrequested_data(m)) {
+		if (m->in_flight - m->polling >= (m->serialize ? 1 : m->window))
 			return false;
-		ask_known(w, &ask);
+		request_indexed(m, &request);
 	} else {
-		if (w->waits || (w->alone && w->under_way > 0))
+		if (m->polling || (m->serialize && m->in_flight > 0))
 			return false;
-		w->waits = true;
-		ask.index_at = w->index_at;
-		ask.wait_ms = wait_ms;
-		for (uint32_t s = 0; s < STREAMS; s++)
-			ask.len[s] = w->wants[s] ? PIECE_MAX / 2 : 0;
+		m->polling = true;
+		request.index_offset = m->index_offset;
+		request.wait_ms = timeout_ms;
+		for (uint32_t stream = 0; stream < STREAM_COUNT; stream++)
+			request.len[stream] = m->selected[stream] ? OUTPUT_CHUNK_MAX / 2 : 0;
 	}
-	w->under_way++;
-	*out = ask;
+	m->in_flight++;
+	*out = request;
 	return true;
 }
 
 /* --- answers --- */
 
-static void add_entry(struct weave *w, const struct index_entry *e)
+static void add_entry(struct output_merge *m, const struct output_index_entry *entry)
 {
-	if (w->entries == w->room) {
-		w->room = w->room == 0 ? 64 : w->room * 2;
-		w->entry = realloc(w->entry, w->room * sizeof(*w->entry));
-		must(w->entry != NULL);
+	if (m->entry_count == m->entry_capacity) {
+		m->entry_capacity = m->entry_capacity == 0 ? 64 : m->entry_capacity * 2;
+		m->entries = realloc(m->entries, m->entry_capacity * sizeof(*m->entries));
+		must(m->entries != NULL);
 	}
-	w->entry[w->entries++] = *e;
+	m->entries[m->entry_count++] = *entry;
 }
 
 /* The last entry known comes again, and may have grown. */
-static void take_index(struct weave *w, uint64_t at, struct bytes index)
+static void append_index(struct output_merge *m, uint64_t offset, struct bytes index)
 {
-	if (at != w->index_at || index.len == 0)
+	if (offset != m->index_offset || index.len == 0)
 		return;
-	if (w->entries > 0)
-		w->entries--;
-	for (size_t i = 0; i < index.len; i += INDEX_ENTRY) {
-		struct index_entry e = index_entry_get(index.at + i);
+	if (m->entry_count > 0)
+		m->entry_count--;
+	for (size_t i = 0; i < index.len; i += OUTPUT_INDEX_ENTRY_SIZE) {
+		struct output_index_entry entry = output_index_entry_decode(index.data + i);
 
-		for (uint32_t s = 0; s < STREAMS; s++) { /* one that was torn tells nothing */
-			e.size[s] = e.size[s] > w->known[s] ? e.size[s] : w->known[s];
-			w->known[s] = e.size[s];
+		for (uint32_t stream = 0; stream < STREAM_COUNT;
+		     stream++) { /* one that was torn tells nothing */
+			entry.size[stream] = entry.size[stream] > m->indexed[stream]
+						     ? entry.size[stream]
+						     : m->indexed[stream];
+			m->indexed[stream] = entry.size[stream];
 		}
-		add_entry(w, &e);
+		add_entry(m, &entry);
 	}
-	w->index_at = at + index.len - INDEX_ENTRY;
+	m->index_offset = offset + index.len - OUTPUT_INDEX_ENTRY_SIZE;
 }
 
 /* One stream up to `end`, as far as the piece has it; false when more of it is to come first. */
-static bool print_to(struct weave *w, uint32_t s, uint64_t end, uint64_t wall_us,
-		     const struct output_piece *piece, const struct weave_print *print)
+static bool emit_up_to(struct output_merge *m, uint32_t stream, uint64_t end, uint64_t wall_us,
+		       const struct output_chunk *chunk, const struct merge_sink *sink)
 {
-	uint64_t have = piece->at[s] + piece->body[s].len;
+	uint64_t available_end = chunk->offset[stream] + chunk->body[stream].len;
 
-	if (!w->wants[s] || w->at[s] >= end)
+	if (!m->selected[stream] || m->printed[stream] >= end)
 		return true;
-	if (w->at[s] < piece->at[s]) {
-		print->cut(print->with, s, piece->at[s] - w->at[s]);
-		w->at[s] = piece->at[s];
+	if (m->printed[stream] < chunk->offset[stream]) {
+		sink->on_gap(sink->context, stream, chunk->offset[stream] - m->printed[stream]);
+		m->printed[stream] = chunk->offset[stream];
 	}
-	if (have > end)
-		have = end;
-	if (have > w->at[s]) {
-		print->bytes(print->with, s, wall_us,
-			     bytes_of(piece->body[s].at + (w->at[s] - piece->at[s]),
-				      (size_t)(have - w->at[s])));
-		w->at[s] = have;
+	if (available_end > end)
+		available_end = end;
+	if (available_end > m->printed[stream]) {
+		sink->on_data(sink->context, stream, wall_us,
+			      bytes_of(chunk->body[stream].data +
+					       (m->printed[stream] - chunk->offset[stream]),
+				       (size_t)(available_end - m->printed[stream])));
+		m->printed[stream] = available_end;
 	}
-	return w->at[s] >= end;
+	return m->printed[stream] >= end;
 }
 
-static void print_piece(struct weave *w, const struct output_piece *piece,
-			const struct weave_print *print)
+static void emit_chunk(struct output_merge *m, const struct output_chunk *chunk,
+		       const struct merge_sink *sink)
 {
 	uint32_t done = 0;
-	bool goes_on = true;
+	bool complete = true;
 
-	for (; done < w->entries; done++) {
-		const struct index_entry *e = &w->entry[done];
+	for (; done < m->entry_count; done++) {
+		const struct output_index_entry *entry = &m->entries[done];
 
-		for (uint32_t s = 0; s < STREAMS && goes_on; s++)
-			goes_on = print_to(w, s, e->size[s], e->wall_us, piece, print);
-		if (!goes_on)
+		for (uint32_t stream = 0; stream < STREAM_COUNT && complete; stream++)
+			complete = emit_up_to(m, stream, entry->size[stream], entry->wall_us, chunk,
+					      sink);
+		if (!complete)
 			break;
 	}
 	/* The last stays: it may grow. */
-	if (done > 0 && done == w->entries)
+	if (done > 0 && done == m->entry_count)
 		done--;
-	w->entries -= done;
+	m->entry_count -= done;
 	if (done > 0)
-		memmove(w->entry, w->entry + done, w->entries * sizeof(*w->entry));
-	for (uint32_t s = 0; s < STREAMS && goes_on; s++) /* what no index tells of */
-		(void)print_to(w, s, piece->at[s] + piece->body[s].len, 0, piece, print);
+		memmove(m->entries, m->entries + done, m->entry_count * sizeof(*m->entries));
+	for (uint32_t stream = 0; stream < STREAM_COUNT && complete;
+	     stream++) /* what no index tells of */
+		(void)emit_up_to(m, stream, chunk->offset[stream] + chunk->body[stream].len, 0,
+				 chunk, sink);
 }
 
 /* --- where to begin --- */
 
-static void begin_at(struct weave *w, const uint64_t at[STREAMS], uint32_t entry)
+static void seek_to(struct output_merge *m, const uint64_t offsets[STREAM_COUNT],
+		    uint32_t first_entry)
 {
-	memcpy(w->began, at, sizeof(w->began));
-	memcpy(w->at, at, sizeof(w->at));
-	memcpy(w->asked, at, sizeof(w->asked));
-	w->entries -= entry;
-	if (entry > 0)
-		memmove(w->entry, w->entry + entry, w->entries * sizeof(*w->entry));
+	memcpy(m->start_offset, offsets, sizeof(m->start_offset));
+	memcpy(m->printed, offsets, sizeof(m->printed));
+	memcpy(m->requested, offsets, sizeof(m->requested));
+	m->entry_count -= first_entry;
+	if (first_entry > 0)
+		memmove(m->entries, m->entries + first_entry, m->entry_count * sizeof(*m->entries));
 }
 
 /* The first entry that was written late enough: what stands before it is passed over. */
-static void begin_since(struct weave *w)
+static void seek_to_time(struct output_merge *m)
 {
-	uint64_t at[STREAMS] = {0};
+	uint64_t offsets[STREAM_COUNT] = {0};
 	uint32_t i = 0;
 
-	for (; i < w->entries && w->entry[i].wall_us < w->from.since_us; i++)
-		memcpy(at, w->entry[i].size, sizeof(at));
-	begin_at(w, at, i == w->entries && i > 0 ? i - 1 : i);
+	for (; i < m->entry_count && m->entries[i].wall_us < m->start.since_us; i++)
+		memcpy(offsets, m->entries[i].size, sizeof(offsets));
+	seek_to(m, offsets, i == m->entry_count && i > 0 ? i - 1 : i);
 }
 
-static uint64_t wanted(const struct weave *w, const uint64_t size[STREAMS])
+static uint64_t selected_size(const struct output_merge *m, const uint64_t size[STREAM_COUNT])
 {
-	return (w->wants[STREAM_OUT] ? size[STREAM_OUT] : 0) +
-	       (w->wants[STREAM_ERR] ? size[STREAM_ERR] : 0);
+	return (m->selected[STREAM_OUT] ? size[STREAM_OUT] : 0) +
+	       (m->selected[STREAM_ERR] ? size[STREAM_ERR] : 0);
 }
 
 /* In the order of the index, which ends at the goal. */
-static void begin_last(struct weave *w)
+static void seek_to_tail(struct output_merge *m)
 {
-	uint64_t at[STREAMS] = {0}, all = wanted(w, w->goal);
-	uint64_t skip = all > w->from.last ? all - w->from.last : 0;
+	uint64_t offsets[STREAM_COUNT] = {0}, total = selected_size(m, m->size_at_seek);
+	uint64_t skip = total > m->start.tail_bytes ? total - m->start.tail_bytes : 0;
 	uint32_t i = 0;
 
-	for (; i < w->entries && wanted(w, w->entry[i].size) <= skip; i++)
-		memcpy(at, w->entry[i].size, sizeof(at));
-	skip -= wanted(w, at) < skip ? wanted(w, at) : skip;
-	for (uint32_t s = 0; s < STREAMS && i < w->entries; s++) {
-		uint64_t more = w->wants[s] ? w->entry[i].size[s] - at[s] : 0;
+	for (; i < m->entry_count && selected_size(m, m->entries[i].size) <= skip; i++)
+		memcpy(offsets, m->entries[i].size, sizeof(offsets));
+	skip -= selected_size(m, offsets) < skip ? selected_size(m, offsets) : skip;
+	for (uint32_t stream = 0; stream < STREAM_COUNT && i < m->entry_count; stream++) {
+		uint64_t len =
+			m->selected[stream] ? m->entries[i].size[stream] - offsets[stream] : 0;
 
-		more = more < skip ? more : skip;
-		at[s] += more;
-		skip -= more;
+		len = len < skip ? len : skip;
+		offsets[stream] += len;
+		skip -= len;
 	}
-	begin_at(w, at, i == w->entries && i > 0 ? i - 1 : i);
+	seek_to(m, offsets, i == m->entry_count && i > 0 ? i - 1 : i);
 }
 
-bool weave_reached(const struct weave *w)
+bool merge_is_caught_up(const struct output_merge *m)
 {
-	for (uint32_t s = 0; s < STREAMS; s++)
-		if (w->wants[s] && w->at[s] < w->goal[s])
+	for (uint32_t stream = 0; stream < STREAM_COUNT; stream++)
+		if (m->selected[stream] && m->printed[stream] < m->size_at_seek[stream])
 			return false;
-	return !w->seeks;
+	return !m->seeking;
 }
 
-static void answered(struct weave *w, const struct output_ask *ask)
+static void complete_request(struct output_merge *m, const struct output_request *request)
 {
-	must(w->under_way > 0);
-	w->under_way--;
-	if (ask->index_at > 0)
-		w->waits = false;
+	must(m->in_flight > 0);
+	m->in_flight--;
+	if (request->index_offset > 0)
+		m->polling = false;
 }
 
 /* There is less than the index knows: the job emptied the file. From here on news is waited for, as at an end. */
-static void take_short(struct weave *w, const struct output_ask *ask,
-		       const struct output_piece *piece)
+static void handle_truncation(struct output_merge *m, const struct output_request *request,
+			      const struct output_chunk *chunk)
 {
-	for (uint32_t s = 0; s < STREAMS && ask->index_at == 0; s++) {
-		if (ask->len[s] == 0 || piece->body[s].len > 0 || piece->at[s] != w->at[s])
+	for (uint32_t stream = 0; stream < STREAM_COUNT && request->index_offset == 0; stream++) {
+		if (request->len[stream] == 0 || chunk->body[stream].len > 0 ||
+		    chunk->offset[stream] != m->printed[stream])
 			continue;
-		w->known[s] = w->at[s];
-		w->goal[s] = w->goal[s] < w->at[s] ? w->goal[s] : w->at[s];
-		w->astray = true;
+		m->indexed[stream] = m->printed[stream];
+		m->size_at_seek[stream] = m->size_at_seek[stream] < m->printed[stream]
+						  ? m->size_at_seek[stream]
+						  : m->printed[stream];
+		m->needs_resync = true;
 	}
 }
 
-void weave_take(struct weave *w, const struct output_ask *ask, const struct output_piece *answer,
-		const struct weave_print *print)
+void merge_handle_response(struct output_merge *m, const struct output_request *request,
+			   const struct output_chunk *response, const struct merge_sink *sink)
 {
-	struct output_piece piece = *answer;
-	bool all = piece.eof && ask->index_at > 0;
+	struct output_chunk chunk = *response;
+	bool finished = chunk.eof && request->index_offset > 0;
 
-	answered(w, ask);
-	if (ask->index_at > 0)
-		take_index(w, ask->index_at, piece.index);
-	if (w->seeks) {
-		w->seeks = piece.index.len == INDEX_PIECE;
-		memcpy(w->goal, w->known, sizeof(w->goal));
-		if (!w->seeks && w->from.since_us > 0)
-			begin_since(w);
-		else if (!w->seeks)
-			begin_last(w);
+	complete_request(m, request);
+	if (request->index_offset > 0)
+		append_index(m, request->index_offset, chunk.index);
+	if (m->seeking) {
+		m->seeking = chunk.index.len == OUTPUT_INDEX_CHUNK_MAX;
+		memcpy(m->size_at_seek, m->indexed, sizeof(m->size_at_seek));
+		if (!m->seeking && m->start.since_us > 0)
+			seek_to_time(m);
+		else if (!m->seeking)
+			seek_to_tail(m);
 		return;
 	}
-	for (uint32_t s = 0; s < STREAMS; s++) {
-		if (ask->len[s] == 0)
-			piece.at[s] = w->at[s]; /* nothing is said of it */
-		else if (ask->from[s] > w->at[s])
-			w->astray = true;
+	for (uint32_t stream = 0; stream < STREAM_COUNT; stream++) {
+		if (request->len[stream] == 0)
+			chunk.offset[stream] = m->printed[stream]; /* nothing is said of it */
+		else if (request->offset[stream] > m->printed[stream])
+			m->needs_resync = true;
 	}
-	w->alone = w->astray; /* who lies in a cut is answered after those behind it, every time */
-	if (w->astray)
+	m->serialize =
+		m->needs_resync; /* who lies in a cut is answered after those behind it, every time */
+	if (m->needs_resync)
 		return;
-	take_short(w, ask, &piece);
-	print_piece(w, &piece, print);
-	for (uint32_t s = 0; s < STREAMS; s++) {
-		if (w->wants[s] && w->at[s] < piece.at[s] + piece.body[s].len)
-			all = false;
-		if (w->asked[s] < w->at[s])
-			w->asked[s] = w->at[s];
+	handle_truncation(m, request, &chunk);
+	emit_chunk(m, &chunk, sink);
+	for (uint32_t stream = 0; stream < STREAM_COUNT; stream++) {
+		if (m->selected[stream] &&
+		    m->printed[stream] < chunk.offset[stream] + chunk.body[stream].len)
+			finished = false;
+		if (m->requested[stream] < m->printed[stream])
+			m->requested[stream] = m->printed[stream];
 	}
-	w->eof = all;
+	m->eof = finished;
 }
 
-void weave_failed(struct weave *w, const struct output_ask *ask)
+void merge_handle_failure(struct output_merge *m, const struct output_request *request)
 {
-	answered(w, ask);
-	w->window = w->window > 1 ? w->window / 2 : 1;
-	w->astray = true;
+	complete_request(m, request);
+	m->window = m->window > 1 ? m->window / 2 : 1;
+	m->needs_resync = true;
 }
 
-void weave_forget(struct weave *w)
+void merge_reset_requests(struct output_merge *m)
 {
-	w->under_way = 0;
-	w->waits = false;
-	w->astray = true;
+	m->in_flight = 0;
+	m->polling = false;
+	m->needs_resync = true;
 }

@@ -7,58 +7,58 @@
 
 #include "sched/proto/output_protocol.h"
 
-#define WEAVE_WINDOW                                                                               \
+#define MERGE_WINDOW                                                                               \
 	4u /* questions under way, beside the one that waits for news; half as many after each that failed */
 
-struct weave_print {
-	void *with;
+struct merge_sink {
+	void *context;
 	/* Bytes of one stream, and about when they were written; 0: not known. */
-	void (*bytes)(void *with, uint32_t stream, uint64_t wall_us, struct bytes b);
+	void (*on_data)(void *context, uint32_t stream, uint64_t wall_us, struct bytes b);
 	/* So many are missing here: they were cut out. */
-	void (*cut)(void *with, uint32_t stream, uint64_t bytes);
+	void (*on_gap)(void *context, uint32_t stream, uint64_t bytes);
 };
 
 /* Where to begin; the index is read for it first. */
-struct weave_from {
-	uint64_t since_us; /* with what was written then, on the wall clock */
-	uint64_t last;     /* else so many bytes before the end; UINT64_MAX: at the beginning */
+struct merge_start {
+	uint64_t since_us;   /* with what was written then, on the wall clock */
+	uint64_t tail_bytes; /* else so many bytes before the end; UINT64_MAX: at the beginning */
 };
 
-struct weave {
+struct output_merge {
 	struct attempt attempt;
-	struct weave_from from;
-	bool seeks; /* the index is being read */
-	bool wants[STREAMS];
-	uint64_t at[STREAMS];      /* printed to here */
-	uint64_t asked[STREAMS];   /* asked to here */
-	uint64_t known[STREAMS];   /* the index goes to here */
-	uint64_t began[STREAMS];   /* and what is printed began here */
-	uint64_t goal[STREAMS];    /* the end, when it was looked for */
-	uint64_t index_at;         /* of its last entry, in its file */
-	struct index_entry *entry; /* those not yet printed, and the last */
-	uint32_t entries;
-	uint32_t room;
+	struct merge_start start;
+	bool seeking; /* the index is being read */
+	bool selected[STREAM_COUNT];
+	uint64_t printed[STREAM_COUNT];      /* printed to here */
+	uint64_t requested[STREAM_COUNT];    /* asked to here */
+	uint64_t indexed[STREAM_COUNT];      /* the index goes to here */
+	uint64_t start_offset[STREAM_COUNT]; /* and what is printed began here */
+	uint64_t size_at_seek[STREAM_COUNT]; /* the end, when it was looked for */
+	uint64_t index_offset;               /* of its last entry, in its file */
+	struct output_index_entry *entries;  /* those not yet printed, and the last */
+	uint32_t entry_count;
+	uint32_t entry_capacity;
 	uint32_t window; /* questions that may be: what is on its way must fit the queues between */
-	bool alone;      /* the next question goes by itself: it was overtaken */
-	uint32_t under_way; /* questions not yet answered */
-	bool waits;         /* one of them is for news */
-	bool astray; /* one was not answered: those behind it are waited for, then all is asked again */
+	bool serialize;  /* the next question goes by itself: it was overtaken */
+	uint32_t in_flight; /* questions not yet answered */
+	bool polling;       /* one of them is for news */
+	bool needs_resync; /* one was not answered: those behind it are waited for, then all is asked again */
 	bool eof; /* all is printed */
 };
 
-void weave_init(struct weave *w, struct attempt a, const struct weave_from *from, bool out,
-		bool err);
-void weave_fini(struct weave *w);
+void merge_init(struct output_merge *m, struct attempt a, const struct merge_start *start,
+		bool with_stdout, bool with_stderr);
+void merge_fini(struct output_merge *m);
 /* The next question; false: enough are under way. `wait_ms`: how long one for news may be held. */
-bool weave_ask(struct weave *w, uint64_t wait_ms, struct output_ask *out);
+bool merge_next_request(struct output_merge *m, uint64_t timeout_ms, struct output_request *out);
 /* Its answer. */
-void weave_take(struct weave *w, const struct output_ask *ask, const struct output_piece *piece,
-		const struct weave_print *print);
+void merge_handle_response(struct output_merge *m, const struct output_request *request,
+			   const struct output_chunk *chunk, const struct merge_sink *sink);
 /* It was not answered. */
-void weave_failed(struct weave *w, const struct output_ask *ask);
+void merge_handle_failure(struct output_merge *m, const struct output_request *request);
 /* All that were under way are lost. */
-void weave_forget(struct weave *w);
+void merge_reset_requests(struct output_merge *m);
 /* The end as it was when it was looked for is printed. */
-bool weave_reached(const struct weave *w);
+bool merge_is_caught_up(const struct output_merge *m);
 
 #endif

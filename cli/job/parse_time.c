@@ -9,64 +9,67 @@
 #define SECOND_US UINT64_C(1000000)
 
 /* Two or four digits. */
-static bool number(const char **at, int digits, int *out)
+static bool parse_digits(const char **cursor, int digits, int *out)
 {
 	*out = 0;
-	for (int i = 0; i < digits; i++, ++*at) {
-		if (**at < '0' || **at > '9')
+	for (int i = 0; i < digits; i++, ++*cursor) {
+		if (**cursor < '0' || **cursor > '9')
 			return false;
-		*out = *out * 10 + (**at - '0');
+		*out = *out * 10 + (**cursor - '0');
 	}
 	return true;
 }
 
-static bool mark(const char **at, char c)
+static bool skip_char(const char **cursor, char c)
 {
-	bool is = **at == c;
+	bool matches = **cursor == c;
 
-	*at += is;
-	return is;
+	*cursor += matches;
+	return matches;
 }
 
 /* HH:MM or HH:MM:SS */
-static bool clock_of(const char **at, struct tm *t)
+static bool parse_time_of_day(const char **cursor, struct tm *tm)
 {
-	t->tm_sec = 0;
-	return number(at, 2, &t->tm_hour) && mark(at, ':') && number(at, 2, &t->tm_min) &&
-	       (!mark(at, ':') || number(at, 2, &t->tm_sec)) && t->tm_hour < 24 && t->tm_min < 60 &&
-	       t->tm_sec < 60;
+	tm->tm_sec = 0;
+	return parse_digits(cursor, 2, &tm->tm_hour) && skip_char(cursor, ':') &&
+	       parse_digits(cursor, 2, &tm->tm_min) &&
+	       (!skip_char(cursor, ':') || parse_digits(cursor, 2, &tm->tm_sec)) &&
+	       tm->tm_hour < 24 && tm->tm_min < 60 && tm->tm_sec < 60;
 }
 
-static bool day_of(const char **at, struct tm *t)
+static bool parse_date(const char **cursor, struct tm *tm)
 {
 	int year, month;
 
-	if (!number(at, 4, &year) || !mark(at, '-') || !number(at, 2, &month) || !mark(at, '-') ||
-	    !number(at, 2, &t->tm_mday) || (!mark(at, 'T') && !mark(at, ' ')))
+	if (!parse_digits(cursor, 4, &year) || !skip_char(cursor, '-') ||
+	    !parse_digits(cursor, 2, &month) || !skip_char(cursor, '-') ||
+	    !parse_digits(cursor, 2, &tm->tm_mday) ||
+	    (!skip_char(cursor, 'T') && !skip_char(cursor, ' ')))
 		return false;
-	t->tm_year = year - 1900;
-	t->tm_mon = month - 1;
-	return year >= 1970 && month >= 1 && month <= 12 && t->tm_mday >= 1 && t->tm_mday <= 31;
+	tm->tm_year = year - 1900;
+	tm->tm_mon = month - 1;
+	return year >= 1970 && month >= 1 && month <= 12 && tm->tm_mday >= 1 && tm->tm_mday <= 31;
 }
 
 /* Of the machine's own zone; what summer time leaves out is moved on by an hour. */
-static enum err local(struct tm *t, uint64_t *out_us)
+static enum err local_time_to_us(struct tm *tm, uint64_t *out_us)
 {
-	int day = t->tm_mday;
+	int day = tm->tm_mday;
 
-	t->tm_isdst = -1;
-	time_t at = mktime(t);
-	if (at < 0 || t->tm_mday != day)
+	tm->tm_isdst = -1;
+	time_t seconds = mktime(tm);
+	if (seconds < 0 || tm->tm_mday != day)
 		return ERR_MALFORMED; /* the 31st of a shorter month */
-	*out_us = (uint64_t)at * SECOND_US;
+	*out_us = (uint64_t)seconds * SECOND_US;
 	return OK;
 }
 
-enum err when_parse(const char *text, uint64_t now_us, uint64_t *out_us)
+enum err parse_start_time(const char *text, uint64_t now_us, uint64_t *out_us)
 {
 	time_t now = (time_t)(now_us / SECOND_US);
-	const char *at = text;
-	struct tm t = {0}, tomorrow;
+	const char *cursor = text;
+	struct tm tm = {0}, tomorrow;
 	uint64_t us;
 
 	if (text[0] == '+') {
@@ -79,21 +82,21 @@ enum err when_parse(const char *text, uint64_t now_us, uint64_t *out_us)
 		*out_us = us;
 		return OK;
 	}
-	if (!localtime_r(&now, &t))
+	if (!localtime_r(&now, &tm))
 		return ERR_MALFORMED;
-	if (clock_of(&at, &t) && !*at) {
-		tomorrow = t; /* as it was typed: today's may be in an hour that is left out */
+	if (parse_time_of_day(&cursor, &tm) && !*cursor) {
+		tomorrow = tm; /* as it was typed: today's may be in an hour that is left out */
 		tomorrow.tm_mday++;
 		tomorrow.tm_isdst = -1;
-		if (local(&t, &us) != OK)
+		if (local_time_to_us(&tm, &us) != OK)
 			return ERR_MALFORMED;
 		if (us <= now_us)
 			us = (uint64_t)mktime(&tomorrow) * SECOND_US;
 		*out_us = us;
 		return OK;
 	}
-	at = text;
-	if (!day_of(&at, &t) || !clock_of(&at, &t) || *at)
+	cursor = text;
+	if (!parse_date(&cursor, &tm) || !parse_time_of_day(&cursor, &tm) || *cursor)
 		return ERR_MALFORMED;
-	return local(&t, out_us);
+	return local_time_to_us(&tm, out_us);
 }

@@ -7,165 +7,168 @@
 #include "core/base/must.h"
 #include "core/base/text.h"
 
-#define HEAD 13u
+#define RECORD_HEADER_LEN 13u
 
-static const char *const stream_name[STREAMS] = {"stdout", "stderr"};
+static const char *const stream_names[STREAM_COUNT] = {"stdout", "stderr"};
 
-void printer_init(struct printer *p, bool timestamps, bool holds)
+void printer_init(struct printer *p, bool timestamps, bool buffering)
 {
-	*p = (struct printer){.timestamps = timestamps, .holds = holds};
-	buffer_init(&p->held, PRINTER_HELD_MAX);
+	*p = (struct printer){.timestamps = timestamps, .buffering = buffering};
+	buffer_init(&p->buffer, PRINTER_BUFFER_MAX);
 }
 
 void printer_fini(struct printer *p)
 {
-	buffer_fini(&p->held);
+	buffer_fini(&p->buffer);
 }
 
 /* --- going out --- */
 
-static void print_time(FILE *to, uint64_t wall_us)
+static void print_time(FILE *out, uint64_t wall_us)
 {
 	struct text_short time = text_time(wall_us);
 
 	if (wall_us == 0)
 		fputs("-                        ",
-		      to); /* a worker of an earlier version does not know */
+		      out); /* a worker of an earlier version does not know */
 	else
-		fprintf(to, "%.*s.%03uZ ", (int)strlen(time.s) - 1, time.s,
+		fprintf(out, "%.*s.%03uZ ", (int)strlen(time.s) - 1, time.s,
 			(unsigned)(wall_us / 1000 % 1000));
 }
 
-static void put(struct printer *p, uint32_t stream, uint64_t wall_us, struct bytes b)
+static void write_data(struct printer *p, uint32_t stream, uint64_t wall_us, struct bytes data)
 {
-	FILE *to = stream == STREAM_OUT ? stdout : stderr;
+	FILE *out = stream == STREAM_OUT ? stdout : stderr;
 
 	errno = 0;
-	while (p->timestamps && b.len > 0) {
-		const uint8_t *end = memchr(b.at, '\n', b.len);
-		size_t len = end == NULL ? b.len : (size_t)(end - b.at) + 1;
+	while (p->timestamps && data.len > 0) {
+		const uint8_t *end = memchr(data.data, '\n', data.len);
+		size_t len = end == NULL ? data.len : (size_t)(end - data.data) + 1;
 
-		if (!p->in_line[stream])
-			print_time(to, wall_us);
-		fwrite(b.at, 1, len, to);
-		p->in_line[stream] = end == NULL;
-		b = bytes_of(b.at + len, b.len - len);
+		if (!p->mid_line[stream])
+			print_time(out, wall_us);
+		fwrite(data.data, 1, len, out);
+		p->mid_line[stream] = end == NULL;
+		data = bytes_of(data.data + len, data.len - len);
 	}
-	if (b.len > 0)
-		p->in_line[stream] = b.at[b.len - 1] != '\n';
-	fwrite(b.at, 1, b.len, to);
+	if (data.len > 0)
+		p->mid_line[stream] = data.data[data.len - 1] != '\n';
+	fwrite(data.data, 1, data.len, out);
 	/* A program goes on with its stderr closed or full, but not when its reader went away. */
-	if ((fflush(to) != 0 || ferror(to)) && (to == stdout || errno == EPIPE))
-		p->broken = true;
+	if ((fflush(out) != 0 || ferror(out)) && (out == stdout || errno == EPIPE))
+		p->closed = true;
 }
 
 /* The head seldom ends with its line. */
-static void put_cut(struct printer *p, uint32_t stream, uint64_t bytes)
+static void write_gap(struct printer *p, uint32_t stream, uint64_t bytes)
 {
-	bool in_line = p->in_line[STREAM_OUT] || p->in_line[STREAM_ERR];
+	bool mid_line = p->mid_line[STREAM_OUT] || p->mid_line[STREAM_ERR];
 	uint32_t shift = bytes >= 10u << 20 ? 20 : bytes >= 10u << 10 ? 10 : 0;
 
-	fprintf(stderr, "%switan: … %llu %s of %s cut out here …\n", in_line ? "\n" : "",
+	fprintf(stderr, "%switan: … %llu %s of %s cut out here …\n", mid_line ? "\n" : "",
 		(unsigned long long)(bytes >> shift),
 		shift == 20   ? "MiB"
 		: shift == 10 ? "KiB"
 			      : "bytes",
-		stream_name[stream]);
+		stream_names[stream]);
 }
 
 /* --- held back --- */
 
-static bool hold(struct printer *p, uint32_t stream, uint64_t wall_us, struct bytes b)
+static bool buffer_record(struct printer *p, uint32_t stream, uint64_t wall_us, struct bytes data)
 {
-	uint8_t head[HEAD] = {(uint8_t)stream};
+	uint8_t header[RECORD_HEADER_LEN] = {(uint8_t)stream};
 
-	must(b.len <= UINT32_MAX);
-	put_u64(head + 1, wall_us);
-	put_u32(head + 9, (uint32_t)b.len);
-	return buffer_add(&p->held, bytes_of(head, sizeof(head))) == OK &&
-	       buffer_add(&p->held, b) == OK;
+	must(data.len <= UINT32_MAX);
+	put_u64(header + 1, wall_us);
+	put_u32(header + 9, (uint32_t)data.len);
+	return buffer_append(&p->buffer, bytes_of(header, sizeof(header))) == OK &&
+	       buffer_append(&p->buffer, data) == OK;
 }
 
-static uint64_t newlines_of(struct bytes b)
+static uint64_t count_newlines(struct bytes data)
 {
 	uint64_t count = 0;
 
-	for (size_t i = 0; i < b.len; i++)
-		count += b.at[i] == '\n';
+	for (size_t i = 0; i < data.len; i++)
+		count += data.data[i] == '\n';
 	return count;
 }
 
-void printer_bytes(struct printer *p, uint32_t stream, uint64_t wall_us, struct bytes b)
+void printer_write(struct printer *p, uint32_t stream, uint64_t wall_us, struct bytes data)
 {
-	if (b.len == 0)
+	if (data.len == 0)
 		return;
-	if (!p->holds) {
-		put(p, stream, wall_us, b);
+	if (!p->buffering) {
+		write_data(p, stream, wall_us, data);
 		return;
 	}
-	p->newlines += newlines_of(b);
-	p->whole_line = b.at[b.len - 1] == '\n';
-	if (!hold(p, stream, wall_us, b)) { /* lines longer than anybody reads */
-		printer_again(p);
-		(void)!hold(p, stream, wall_us, b);
+	p->newlines += count_newlines(data);
+	p->ends_with_newline = data.data[data.len - 1] == '\n';
+	if (!buffer_record(p, stream, wall_us, data)) { /* lines longer than anybody reads */
+		printer_restart(p);
+		(void)!buffer_record(p, stream, wall_us, data);
 	}
 }
 
 /* Among what is held a cut is a piece without bytes, and its length stands for the time. */
-void printer_cut(struct printer *p, uint32_t stream, uint64_t bytes)
+void printer_gap(struct printer *p, uint32_t stream, uint64_t bytes)
 {
-	if (p->holds)
-		(void)!hold(p, stream, bytes, (struct bytes){0});
+	if (p->buffering)
+		(void)!buffer_record(p, stream, bytes, (struct bytes){0});
 	else
-		put_cut(p, stream, bytes);
+		write_gap(p, stream, bytes);
 }
 
-uint64_t printer_lines(const struct printer *p)
+uint64_t printer_buffered_lines(const struct printer *p)
 {
-	uint64_t ends = p->newlines + (p->held.len > 0 && !p->whole_line);
+	uint64_t lines = p->newlines + (p->buffer.len > 0 && !p->ends_with_newline);
 
-	return ends > 0 ? ends - 1 : 0; /* the first may have begun before */
+	return lines > 0 ? lines - 1 : 0; /* the first may have begun before */
 }
 
 /* Without its first `skip` lines; what is left of `skip`. */
-static struct bytes without(struct bytes b, uint64_t *skip)
+static struct bytes skip_lines(struct bytes data, uint64_t *skip)
 {
-	while (*skip > 0 && b.len > 0) {
-		const uint8_t *end = memchr(b.at, '\n', b.len);
-		size_t len = end == NULL ? b.len : (size_t)(end - b.at) + 1;
+	while (*skip > 0 && data.len > 0) {
+		const uint8_t *end = memchr(data.data, '\n', data.len);
+		size_t len = end == NULL ? data.len : (size_t)(end - data.data) + 1;
 
-		b = bytes_of(b.at + len, b.len - len);
+		data = bytes_of(data.data + len, data.len - len);
 		*skip -= end != NULL;
 	}
-	return b;
+	return data;
 }
 
-void printer_release(struct printer *p, uint64_t lines)
+void printer_flush_tail(struct printer *p, uint64_t lines)
 {
-	uint64_t all = p->newlines + (p->held.len > 0 && !p->whole_line);
-	uint64_t skip = all > lines ? all - lines : 0;
-	struct bytes left = buffer_bytes(&p->held);
+	uint64_t total = p->newlines + (p->buffer.len > 0 && !p->ends_with_newline);
+	uint64_t skip = total > lines ? total - lines : 0;
+	struct bytes records = buffer_bytes(&p->buffer);
 
-	must(p->holds);
-	p->holds = false;
-	while (left.len >= HEAD) {
-		uint32_t stream = left.at[0];
-		uint64_t wall_us = get_u64(left.at + 1);
-		uint32_t len = get_u32(left.at + 9);
+	must(p->buffering);
+	p->buffering = false;
+	while (records.len >= RECORD_HEADER_LEN) {
+		uint32_t stream = records.data[0];
+		uint64_t wall_us = get_u64(records.data + 1);
+		uint32_t len = get_u32(records.data + 9);
 
 		if (len > 0)
-			put(p, stream, wall_us, without(bytes_of(left.at + HEAD, len), &skip));
+			write_data(
+				p, stream, wall_us,
+				skip_lines(bytes_of(records.data + RECORD_HEADER_LEN, len), &skip));
 		else if (skip == 0)
-			put_cut(p, stream, wall_us);
-		left = bytes_of(left.at + HEAD + len, left.len - HEAD - len);
+			write_gap(p, stream, wall_us);
+		records = bytes_of(records.data + RECORD_HEADER_LEN + len,
+				   records.len - RECORD_HEADER_LEN - len);
 	}
-	buffer_fini(&p->held);
+	buffer_fini(&p->buffer);
 }
 
-void printer_again(struct printer *p)
+void printer_restart(struct printer *p)
 {
-	buffer_clear(&p->held);
+	buffer_clear(&p->buffer);
 	p->newlines = 0;
-	p->whole_line = false;
-	p->holds = true;
+	p->ends_with_newline = false;
+	p->buffering = true;
 }

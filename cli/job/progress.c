@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-static const char *span(int64_t seconds, char out[32])
+static const char *format_duration(int64_t seconds, char out[32])
 {
 	if (seconds >= 3600)
 		snprintf(out, 32, "%" PRId64 " h %" PRId64 " min", seconds / 3600,
@@ -17,53 +17,59 @@ static const char *span(int64_t seconds, char out[32])
 }
 
 /* A reason that stands for a moment is none. */
-static bool waits_for_long(struct stage *s, const char *why, int64_t now_ms)
+static bool is_reason_stable(struct job_progress *progress, const char *reason, int64_t now_ms)
 {
-	if (strcmp(why, s->next) != 0) {
-		snprintf(s->next, sizeof(s->next), "%s", why);
-		s->next_ms = now_ms;
+	if (strcmp(reason, progress->current_reason) != 0) {
+		snprintf(progress->current_reason, sizeof(progress->current_reason), "%s", reason);
+		progress->reason_since_ms = now_ms;
 	}
-	return now_ms - s->next_ms >= (s->brief ? STAGE_BRIEF_MS : STAGE_QUIET_MS);
+	return now_ms - progress->reason_since_ms >=
+	       (progress->brief ? PROGRESS_BRIEF_DELAY_MS : PROGRESS_DELAY_MS);
 }
 
-bool stage_next(struct stage *s, const struct job_news *n, int64_t now_ms, char out[STAGE_TEXT_MAX])
+bool progress_next_message(struct job_progress *progress, const struct job_status *status,
+			   int64_t now_ms, char out[PROGRESS_TEXT_MAX])
 {
-	char took[32];
+	char elapsed[32];
 
-	bool waits = n->state == JOB_PENDING || (n->state == JOB_QUEUED && !n->held);
-	bool long_enough = waits_for_long(s, waits ? n->why : "", now_ms);
+	bool waiting =
+		status->state == JOB_PENDING || (status->state == JOB_QUEUED && !status->held);
+	bool stable = is_reason_stable(progress, waiting ? status->reason : "", now_ms);
 
-	if (!s->began_ms)
-		s->began_ms = now_ms;
-	if (now_ms - s->began_ms < STAGE_QUIET_MS || (s->brief && !waits))
+	if (!progress->started_ms)
+		progress->started_ms = now_ms;
+	if (now_ms - progress->started_ms < PROGRESS_DELAY_MS || (progress->brief && !waiting))
 		return false;
-	if (job_is_ended(n->state)) {
-		span((now_ms - s->began_ms) / 1000, took);
-		if (n->state == JOB_EXECUTED || n->state == JOB_DONE)
-			snprintf(out, STAGE_TEXT_MAX, "done in %s", took);
+	if (job_state_is_ended(status->state)) {
+		format_duration((now_ms - progress->started_ms) / 1000, elapsed);
+		if (status->state == JOB_EXECUTED || status->state == JOB_DONE)
+			snprintf(out, PROGRESS_TEXT_MAX, "done in %s", elapsed);
 		else
-			snprintf(out, STAGE_TEXT_MAX, "%s after %s", job_state_name(n->state),
-				 took);
+			snprintf(out, PROGRESS_TEXT_MAX, "%s after %s",
+				 job_state_name(status->state), elapsed);
 		return true;
 	}
-	if (waits && long_enough && strcmp(n->why, s->why) != 0) {
-		memcpy(s->why, n->why, sizeof(s->why));
-		snprintf(out, STAGE_TEXT_MAX, "%s%s",
-			 n->state == JOB_PENDING ? "it "
-			 : n->array              ? "its elements: "
-						 : "it waits: ",
-			 n->why);
+	if (waiting && stable && strcmp(status->reason, progress->reported_reason) != 0) {
+		memcpy(progress->reported_reason, status->reason,
+		       sizeof(progress->reported_reason));
+		snprintf(out, PROGRESS_TEXT_MAX, "%s%s",
+			 status->state == JOB_PENDING ? "it "
+			 : status->is_array           ? "its elements: "
+						      : "it waits: ",
+			 status->reason);
 		return true;
 	}
-	if (job_is_held(n->state) && n->number != s->number && n->where[0]) {
-		bool told = n->strands.len > 0 && s->block == n->step + 1;
+	if (job_state_is_assigned(status->state) && status->attempt != progress->attempt &&
+	    status->worker_name[0]) {
+		bool reported = status->parallel_steps.len > 0 &&
+				progress->parallel_block == status->step + 1;
 
-		s->number = n->number;
-		s->block = n->step + 1;
-		s->why[0] = '\0';
-		if (told)
+		progress->attempt = status->attempt;
+		progress->parallel_block = status->step + 1;
+		progress->reported_reason[0] = '\0';
+		if (reported)
 			return false;
-		snprintf(out, STAGE_TEXT_MAX, "started on %s", n->where);
+		snprintf(out, PROGRESS_TEXT_MAX, "started on %s", status->worker_name);
 		return true;
 	}
 	return false;

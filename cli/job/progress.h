@@ -7,24 +7,24 @@
 
 #include "sched/job/codec.h"
 
-#define STAGE_QUIET_MS 1000  /* what is over sooner is no news */
-#define STAGE_BRIEF_MS 10000 /* the same where no person waits */
-#define STAGE_TEXT_MAX (JOB_WHY_MAX + 64u)
+#define PROGRESS_DELAY_MS       1000  /* what is over sooner is no news */
+#define PROGRESS_BRIEF_DELAY_MS 10000 /* the same where no person waits */
+#define PROGRESS_TEXT_MAX       (JOB_REASON_MAX + 64u)
 
 /* What was said; all zero at first. */
-struct stage {
+struct job_progress {
 	bool brief; /* only why it waits */
-	int64_t began_ms;
-	uint32_t number; /* of the attempt */
+	int64_t started_ms;
+	uint32_t attempt; /* of the attempt */
 	uint32_t
-		block; /* steps that run beside each other are told of once: the first of them, from 1 */
-	char why[JOB_WHY_MAX];
-	char next[JOB_WHY_MAX]; /* it waits for this now, */
-	int64_t next_ms;        /* since then */
+		parallel_block; /* steps that run beside each other are told of once: the first of them, from 1 */
+	char reported_reason[JOB_REASON_MAX];
+	char current_reason[JOB_REASON_MAX]; /* it waits for this now, */
+	int64_t reason_since_ms;             /* since then */
 };
 
 /* The next sentence, into `out`; false: there is nothing new. */
-bool stage_next(struct stage *s, const struct job_news *n, int64_t now_ms,
-		char out[STAGE_TEXT_MAX]);
+bool progress_next_message(struct job_progress *progress, const struct job_status *status,
+			   int64_t now_ms, char out[PROGRESS_TEXT_MAX]);
 
 #endif

@@ -12,216 +12,226 @@
 #include "sched/job/job_file.h"
 #include "sched/job/service.h"
 
-static const char service_mark[] = "service:", file_end[] = ".job";
+static const char service_prefix[] = "service:", file_suffix[] = ".job";
 
-bool wanted_word(struct wanted *w, const char *word)
+bool source_from_argument(struct job_source *source, const char *word)
 {
-	size_t len = strlen(word), end = strlen(file_end);
+	size_t len = strlen(word), suffix_len = strlen(file_suffix);
 
-	if (!strncmp(word, service_mark, strlen(service_mark)))
-		w->service = word + strlen(service_mark);
-	else if (!strcmp(word, "-") || (len > end && !strcmp(word + len - end, file_end)))
-		w->file = word;
+	if (!strncmp(word, service_prefix, strlen(service_prefix)))
+		source->service = word + strlen(service_prefix);
+	else if (!strcmp(word, "-") ||
+		 (len > suffix_len && !strcmp(word + len - suffix_len, file_suffix)))
+		source->file = word;
 	else
 		return false;
 	return true;
 }
 
-static const char *shown(const struct wanted *w)
+static const char *display_name(const struct job_source *source)
 {
-	return strcmp(w->file, "-") != 0 ? w->file : "standard input";
+	return strcmp(source->file, "-") != 0 ? source->file : "standard input";
 }
 
-static int read_text(const struct wanted *w, struct buffer *out)
+static int read_text(const struct job_source *source, struct buffer *out)
 {
-	enum err err = file_read(strcmp(w->file, "-") != 0 ? w->file : "/dev/stdin", out);
+	enum err err = file_read(strcmp(source->file, "-") != 0 ? source->file : "/dev/stdin", out);
 
 	if (err == ERR_TOO_BIG)
-		return fail(EXIT_USAGE, "%s is longer than %zu KiB", shown(w), out->limit >> 10);
+		return fail(EXIT_USAGE, "%s is longer than %zu KiB", display_name(source),
+			    out->limit >> 10);
 	if (err == OK && out->len == 0)
-		return fail(EXIT_USAGE, "%s is empty: a job file is wanted", shown(w));
-	return err == OK ? EXIT_GOOD : fail(EXIT_USAGE, "%s: %s", shown(w), err_text(err));
+		return fail(EXIT_USAGE, "%s is empty: a job file is wanted", display_name(source));
+	return err == OK ? EXIT_OK
+			 : fail(EXIT_USAGE, "%s: %s", display_name(source), err_text(err));
 }
 
 /* Between single quotes a word means itself, and a quote stands outside of them. */
-static enum err put_word(const char *word, struct buffer *out)
+static enum err append_quoted(const char *word, struct buffer *out)
 {
-	enum err err = buffer_add(out, BYTES(" '"));
+	enum err err = buffer_append(out, BYTES(" '"));
 
 	for (; err == OK && *word; word++)
-		err = buffer_add(out, *word == '\'' ? BYTES("'\\''") : bytes_of(word, 1));
-	return err == OK ? buffer_add(out, BYTES("'")) : err;
+		err = buffer_append(out, *word == '\'' ? BYTES("'\\''") : bytes_of(word, 1));
+	return err == OK ? buffer_append(out, BYTES("'")) : err;
 }
 
 /* A job file that runs it. */
-static int write_text(const struct wanted *w, struct buffer *out)
+static int command_to_job_file(const struct job_source *source, struct buffer *out)
 {
-	enum err err = buffer_add(out, BYTES("[job]\nrun ="));
+	enum err err = buffer_append(out, BYTES("[job]\nrun ="));
 
-	for (int i = 0; err == OK && i < w->words; i++) {
-		if (strpbrk(w->command[i], "\r\n"))
+	for (int i = 0; err == OK && i < source->command_len; i++) {
+		if (strpbrk(source->command[i], "\r\n"))
 			return fail(EXIT_USAGE, "a word of the command has more than one line: put "
 						"it into a script, or a job file");
-		err = put_word(w->command[i], out);
+		err = append_quoted(source->command[i], out);
 	}
 	if (err == OK)
-		err = buffer_add(out, BYTES("\n"));
-	return err == OK ? EXIT_GOOD
+		err = buffer_append(out, BYTES("\n"));
+	return err == OK ? EXIT_OK
 			 : fail(EXIT_USAGE, "the command is longer than %zu KiB", out->limit >> 10);
 }
 
-int wanted_text(const struct wanted *w, struct buffer *out)
+int source_read_text(const struct job_source *source, struct buffer *out)
 {
-	const struct job_reading how = {.path = w->command ? "the command" : shown(w),
-					.check = true};
-	char why[JOB_FILE_WHY_MAX];
-	struct job_file f;
-	int code = w->command ? write_text(w, out) : read_text(w, out);
+	const struct job_file_options options = {.path = source->command ? "the command"
+									 : display_name(source),
+						 .validate_only = true};
+	char error[JOB_FILE_ERROR_MAX];
+	struct job_file file;
+	int code = source->command ? command_to_job_file(source, out) : read_text(source, out);
 
-	if (code != EXIT_GOOD)
+	if (code != EXIT_OK)
 		return code;
-	if (job_file_read(buffer_bytes(out), &how, &f, why) != OK)
-		return fail(EXIT_USAGE, "%s", why);
-	job_file_fini(&f);
-	return EXIT_GOOD;
+	if (job_file_parse(buffer_bytes(out), &options, &file, error) != OK)
+		return fail(EXIT_USAGE, "%s", error);
+	job_file_fini(&file);
+	return EXIT_OK;
 }
 
 /* A job without a name is called as its file. */
-static void name_by_file(const struct wanted *w, struct task *task)
+static void set_default_name(const struct job_source *source, struct job_spec *spec)
 {
-	const char *slash = strrchr(w->file, '/');
-	const char *name = slash ? slash + 1 : w->file;
+	const char *slash = strrchr(source->file, '/');
+	const char *name = slash ? slash + 1 : source->file;
 	size_t len = strcspn(name, ".");
 
-	if (task->name[0] || !strcmp(w->file, "-") || len >= sizeof(task->name))
+	if (spec->name[0] || !strcmp(source->file, "-") || len >= sizeof(spec->name))
 		return;
-	memcpy(task->name, name, len);
+	memcpy(spec->name, name, len);
 }
 
 /* Reads the file, with what was set; `f` borrows from `text` and `settings`. */
-static int read_file(const struct wanted *w, bool check, struct buffer *text,
-		     struct buffer *settings, struct job_file *f)
+static int parse_file(const struct job_source *source, bool check, struct buffer *text,
+		      struct buffer *parameters, struct job_file *file)
 {
-	struct job_reading how = {.path = shown(w), .check = check, .hands_in = true};
-	char why[JOB_FILE_WHY_MAX];
-	int code = read_text(w, text);
+	struct job_file_options options = {
+		.path = display_name(source), .validate_only = check, .allow_secrets = true};
+	char error[JOB_FILE_ERROR_MAX];
+	int code = read_text(source, text);
 
-	if (code != EXIT_GOOD)
+	if (code != EXIT_OK)
 		return code;
-	if (texts_put(w->set, w->set_count, settings) != OK)
+	if (string_array_encode(source->parameters, source->parameter_count, parameters) != OK)
 		return fail(EXIT_USAGE, "what is set is longer than %u KiB", JOB_TEXT_MAX >> 10);
-	how.settings = buffer_bytes(settings);
-	if (job_file_read(buffer_bytes(text), &how, f, why) != OK)
-		return fail(EXIT_USAGE, "%s", why);
-	return EXIT_GOOD;
+	options.settings = buffer_bytes(parameters);
+	if (job_file_parse(buffer_bytes(text), &options, file, error) != OK)
+		return fail(EXIT_USAGE, "%s", error);
+	return EXIT_OK;
 }
 
 /* What the file names, read; a path that is not absolute begins where the file lies. */
-static int read_secrets(const struct wanted *w, const struct job_file *f, struct secrets *out)
+static int read_secrets(const struct job_source *source, const struct job_file *file,
+			struct secret_list *out)
 {
-	const char *slash = strrchr(w->file, '/'), *one = (const char *)f->secrets.at;
+	const char *slash = strrchr(source->file, '/'), *entry = (const char *)file->secrets.data;
 	char text[PATH_MAX + NAME_MAX_LEN + 2];
-	int code = EXIT_GOOD;
+	int code = EXIT_OK;
 
-	for (uint32_t i = 0; i < f->secret_count && code == EXIT_GOOD; i++) {
-		const char *path = strchr(one, '=') + 1;
-		int name = (int)(path - one),
-		    in = *path != '/' && slash ? (int)(slash - w->file + 1) : 0;
+	for (uint32_t i = 0; i < file->secret_count && code == EXIT_OK; i++) {
+		const char *path = strchr(entry, '=') + 1;
+		int name_len = (int)(path - entry),
+		    directory_len = *path != '/' && slash ? (int)(slash - source->file + 1) : 0;
 
-		if (snprintf(text, sizeof(text), "%.*s%.*s%s", name, one, in, w->file, path) >=
-		    (int)sizeof(text))
-			return fail(EXIT_USAGE, "%s: a secret's path is too long", shown(w));
-		code = add_secret(out, text);
-		one = path + strlen(path) + 1;
+		if (snprintf(text, sizeof(text), "%.*s%.*s%s", name_len, entry, directory_len,
+			     source->file, path) >= (int)sizeof(text))
+			return fail(EXIT_USAGE, "%s: a secret's path is too long",
+				    display_name(source));
+		code = secret_list_add(out, text);
+		entry = path + strlen(path) + 1;
 	}
 	return code;
 }
 
 /* The job with its secrets, as the arguments of SUBMIT. */
-static int pack(const struct wanted *w, struct job_file *f, struct buffer *out)
+static int encode_with_secrets(const struct job_source *source, struct job_file *file,
+			       struct buffer *out)
 {
-	struct secrets secrets = {.count = 0};
-	struct buffer packed;
-	int code = read_secrets(w, f, &secrets);
+	struct secret_list secrets = {.count = 0};
+	struct buffer encoded;
+	int code = read_secrets(source, file, &secrets);
 
-	buffer_init(&packed, JOB_TEXT_MAX);
-	if (code == EXIT_GOOD && secrets_put(&secrets, &packed) == OK)
-		f->submit.task.terms.secrets = buffer_bytes(&packed);
-	else if (code == EXIT_GOOD)
+	buffer_init(&encoded, JOB_TEXT_MAX);
+	if (code == EXIT_OK && secret_list_encode(&secrets, &encoded) == OK)
+		file->submit.spec.exec_options.secrets = buffer_bytes(&encoded);
+	else if (code == EXIT_OK)
 		code = fail(EXIT_USAGE, "the secrets are longer than %u KiB", JOB_TEXT_MAX >> 10);
-	if (code == EXIT_GOOD && submit_put(&f->submit, out) != OK)
+	if (code == EXIT_OK && submit_request_encode(&file->submit, out) != OK)
 		code = fail(EXIT_USAGE, "the job is longer than %u KiB", JOB_TEXT_MAX >> 10);
-	f->submit.task.terms.secrets = (struct bytes){0};
-	buffer_fini(&packed);
-	secrets_wipe(&secrets);
+	file->submit.spec.exec_options.secrets = (struct bytes){0};
+	buffer_fini(&encoded);
+	secret_list_wipe(&secrets);
 	return code;
 }
 
-int wanted_submit(const struct wanted *w, char key[JOB_KEY_MAX + 1], struct buffer *out)
+int source_encode_submit(const struct job_source *source, char key[JOB_KEY_MAX + 1],
+			 struct buffer *out)
 {
-	struct buffer text, settings;
-	struct job_file f;
+	struct buffer text, parameters;
+	struct job_file file;
 	int code;
 
 	buffer_init(&text, JOB_TEXT_MAX);
-	buffer_init(&settings, JOB_TEXT_MAX);
-	code = read_file(w, false, &text, &settings, &f);
-	if (code == EXIT_GOOD) {
+	buffer_init(&parameters, JOB_TEXT_MAX);
+	code = parse_file(source, false, &text, &parameters, &file);
+	if (code == EXIT_OK) {
 		if (key[0])
-			memcpy(f.submit.key, key, strlen(key) + 1);
-		else if (!f.submit.key[0])
-			key_fresh(f.submit.key);
-		memcpy(key, f.submit.key, sizeof(f.submit.key));
-		if (w->not_before_us)
-			f.submit.task.not_before_us = w->not_before_us;
-		if (w->after.len > 0)
-			f.submit.task.after = w->after;
-		name_by_file(w, &f.submit.task);
-		code = pack(w, &f, out);
-		job_file_fini(&f);
+			memcpy(file.submit.key, key, strlen(key) + 1);
+		else if (!file.submit.key[0])
+			idempotency_key_random(file.submit.key);
+		memcpy(key, file.submit.key, sizeof(file.submit.key));
+		if (source->not_before_us)
+			file.submit.spec.not_before_us = source->not_before_us;
+		if (source->dependencies.len > 0)
+			file.submit.spec.dependencies = source->dependencies;
+		set_default_name(source, &file.submit.spec);
+		code = encode_with_secrets(source, &file, out);
+		job_file_fini(&file);
 	}
 	buffer_fini(&text);
-	buffer_fini(&settings);
+	buffer_fini(&parameters);
 	return code;
 }
 
-int wanted_service(const struct wanted *w, const char *key, struct buffer *out)
+int source_encode_service_submit(const struct job_source *source, const char *key,
+				 struct buffer *out)
 {
-	struct service_submit s = {.not_before_us = w->not_before_us};
-	struct buffer settings;
-	int code = EXIT_GOOD;
+	struct service_submit_request request = {.not_before_us = source->not_before_us};
+	struct buffer parameters;
+	int code = EXIT_OK;
 
-	if (w->after.len > 0)
+	if (source->dependencies.len > 0)
 		return fail(EXIT_USAGE, "a service says itself whom it waits for: after = ${job}");
-	if (!service_is_name(w->service))
-		return fail(EXIT_USAGE, "`%s` is no service's name", w->service);
-	memcpy(s.name, w->service, strlen(w->service) + 1);
-	memcpy(s.key, key, strlen(key) + 1);
-	buffer_init(&settings, JOB_TEXT_MAX);
-	if (texts_put(w->set, w->set_count, &settings) != OK)
+	if (!service_name_is_valid(source->service))
+		return fail(EXIT_USAGE, "`%s` is no service's name", source->service);
+	memcpy(request.name, source->service, strlen(source->service) + 1);
+	memcpy(request.key, key, strlen(key) + 1);
+	buffer_init(&parameters, JOB_TEXT_MAX);
+	if (string_array_encode(source->parameters, source->parameter_count, &parameters) != OK)
 		code = fail(EXIT_USAGE, "what is set is longer than %u KiB", JOB_TEXT_MAX >> 10);
-	s.settings = buffer_bytes(&settings);
-	if (code == EXIT_GOOD && service_submit_put(&s, out) != OK)
+	request.settings = buffer_bytes(&parameters);
+	if (code == EXIT_OK && service_submit_request_encode(&request, out) != OK)
 		code = fail(EXIT_USAGE, "what is set is longer than %u KiB", JOB_TEXT_MAX >> 10);
-	buffer_fini(&settings);
+	buffer_fini(&parameters);
 	return code;
 }
 
-int wanted_check(const struct wanted *w)
+int source_check(const struct job_source *source)
 {
-	struct buffer text, settings;
-	struct job_file f;
+	struct buffer text, parameters;
+	struct job_file file;
 	int code;
 
 	buffer_init(&text, JOB_TEXT_MAX);
-	buffer_init(&settings, JOB_TEXT_MAX);
-	code = read_file(w, true, &text, &settings, &f);
-	if (code == EXIT_GOOD) {
-		printf("%s is good: steps=%u parameters=%u\n", shown(w), task_steps(&f.submit.task),
-		       f.parameters.count);
-		job_file_fini(&f);
+	buffer_init(&parameters, JOB_TEXT_MAX);
+	code = parse_file(source, true, &text, &parameters, &file);
+	if (code == EXIT_OK) {
+		printf("%s is good: steps=%u parameters=%u\n", display_name(source),
+		       job_spec_step_count(&file.submit.spec), file.parameters.count);
+		job_file_fini(&file);
 	}
 	buffer_fini(&text);
-	buffer_fini(&settings);
+	buffer_fini(&parameters);
 	return code;
 }

@@ -6,32 +6,36 @@
 #include "core/proto/rpc.h"
 #include "net/os/interfaces.h"
 
-enum err address_look(const struct config *c, struct addr *out, char text[SELECT_TEXT_MAX])
+enum err address_select(const struct config *c, struct addr *out,
+			char text[PRIVATE_ADDRESS_TEXT_MAX])
 {
-	struct interface seen[INTERFACES_MAX];
-	struct cidr range[CIDRS_MAX];
-	struct select s = {.seen = seen, .ranges = range, .seen_count = interfaces_list(seen)};
+	struct interface interfaces[INTERFACES_MAX];
+	struct cidr ranges[CIDRS_MAX];
+	struct private_address_input selection = {.interfaces = interfaces,
+						  .ranges = ranges,
+						  .interface_count = interfaces_list(interfaces)};
 	struct bytes item;
 
-	for (const char *at = c->private_ip_selector;
-	     config_item(&at, &item) && s.range_count < CIDRS_MAX;) {
-		char one[ADDR_TEXT_LEN];
-		snprintf(one, sizeof(one), "%.*s", (int)item.len, (const char *)item.at);
-		if (cidr_parse(one, &range[s.range_count]) == OK)
-			s.range_count++;
+	for (const char *cursor = c->private_ip_selector;
+	     config_next_item(&cursor, &item) && selection.range_count < CIDRS_MAX;) {
+		char range_text[ADDR_TEXT_LEN];
+		snprintf(range_text, sizeof(range_text), "%.*s", (int)item.len,
+			 (const char *)item.data);
+		if (cidr_parse(range_text, &ranges[selection.range_count]) == OK)
+			selection.range_count++;
 	}
-	enum err err = select_private(&s, out, text);
+	enum err err = private_address_select(&selection, out, text);
 	out->port = (uint16_t)c->private_port;
 	return err;
 }
 
-int address_choose(const struct config *c, struct addr *out)
+int address_select_or_report(const struct config *c, struct addr *out)
 {
-	char text[SELECT_TEXT_MAX];
+	char text[PRIVATE_ADDRESS_TEXT_MAX];
 
-	if (address_look(c, out, text) != OK)
+	if (address_select(c, out, text) != OK)
 		return fail(EXIT_CONFIG, "%s", text);
 	if (text[0])
 		fprintf(stderr, "witan: %s\n", text);
-	return EXIT_GOOD;
+	return EXIT_OK;
 }

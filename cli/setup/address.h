@@ -7,9 +7,9 @@
 #include "net/os/private_address.h"
 
 /* With port P. `text` is empty, or a warning when OK, or the refusal. */
-MUST_USE enum err address_look(const struct config *c, struct addr *out,
-			       char text[SELECT_TEXT_MAX]);
+MUST_USE enum err address_select(const struct config *c, struct addr *out,
+				 char text[PRIVATE_ADDRESS_TEXT_MAX]);
 /* The same; 0, or the exit code after the sentence. */
-int address_choose(const struct config *c, struct addr *out);
+int address_select_or_report(const struct config *c, struct addr *out);
 
 #endif

@@ -6,43 +6,43 @@
 #include "core/base/must.h"
 
 struct line {
-	const char *at;
+	const char *text;
 	size_t len; /* without the newline */
 };
 
-static bool next_line(struct bytes *left, struct line *l)
+static bool next_line(struct bytes *remaining, struct line *line)
 {
-	if (!left->len)
+	if (!remaining->len)
 		return false;
-	const uint8_t *end = memchr(left->at, '\n', left->len);
-	l->at = (const char *)left->at;
-	l->len = end ? (size_t)(end - left->at) : left->len;
-	size_t skip = l->len + (end != NULL);
-	*left = bytes_of(left->at + skip, left->len - skip);
+	const uint8_t *end = memchr(remaining->data, '\n', remaining->len);
+	line->text = (const char *)remaining->data;
+	line->len = end ? (size_t)(end - remaining->data) : remaining->len;
+	size_t skip = line->len + (end != NULL);
+	*remaining = bytes_of(remaining->data + skip, remaining->len - skip);
 	return true;
 }
 
-static bool is_section(struct line l, const char *section)
+static bool is_section(struct line line, const char *section)
 {
 	size_t len = strlen(section);
 
-	return l.len == len + 2 && l.at[0] == '[' && !memcmp(l.at + 1, section, len) &&
-	       l.at[len + 1] == ']';
+	return line.len == len + 2 && line.text[0] == '[' && !memcmp(line.text + 1, section, len) &&
+	       line.text[len + 1] == ']';
 }
 
 /* `key = …`, perhaps behind a comment sign. */
-static bool is_key(struct line l, const char *key)
+static bool is_key(struct line line, const char *key)
 {
 	size_t i = 0, len = strlen(key);
 
-	while (i < l.len && (l.at[i] == '#' || l.at[i] == ';' || l.at[i] == ' '))
+	while (i < line.len && (line.text[i] == '#' || line.text[i] == ';' || line.text[i] == ' '))
 		i++;
-	if (l.len - i < len || memcmp(l.at + i, key, len) != 0)
+	if (line.len - i < len || memcmp(line.text + i, key, len) != 0)
 		return false;
 	i += len;
-	while (i < l.len && l.at[i] == ' ')
+	while (i < line.len && line.text[i] == ' ')
 		i++;
-	return i < l.len && l.at[i] == '=';
+	return i < line.len && line.text[i] == '=';
 }
 
 static enum err add_setting(struct buffer *out, const char *key, const char *value)
@@ -51,56 +51,58 @@ static enum err add_setting(struct buffer *out, const char *key, const char *val
 	int len = snprintf(line, sizeof(line), "%s = %s\n", key, value);
 
 	must(len > 0);
-	return (size_t)len < sizeof(line) ? buffer_add(out, bytes_of(line, (size_t)len))
+	return (size_t)len < sizeof(line) ? buffer_append(out, bytes_of(line, (size_t)len))
 					  : ERR_TOO_BIG;
 }
 
-static enum err add_line(struct buffer *out, struct line l)
+static enum err add_line(struct buffer *out, struct line line)
 {
-	enum err err = buffer_add(out, bytes_of(l.at, l.len));
+	enum err err = buffer_append(out, bytes_of(line.text, line.len));
 
-	return err ? err : buffer_add(out, BYTES("\n"));
+	return err ? err : buffer_append(out, BYTES("\n"));
 }
 
 /* Before the blank line that parts it from the next one. */
-static enum err end_section(struct buffer *out, const char *key, const char *value)
+static enum err add_at_section_end(struct buffer *out, const char *key, const char *value)
 {
-	bool parted = out->len > 1 && !memcmp(out->at + out->len - 2, "\n\n", 2);
+	bool ends_with_blank = out->len > 1 && !memcmp(out->data + out->len - 2, "\n\n", 2);
 
-	out->len -= parted;
+	out->len -= ends_with_blank;
 	enum err err = add_setting(out, key, value);
-	return err || !parted ? err : buffer_add(out, BYTES("\n"));
+	return err || !ends_with_blank ? err : buffer_append(out, BYTES("\n"));
 }
 
-enum err conf_set(struct buffer *text, const char *section, const char *key, const char *value)
+enum err config_edit_set(struct buffer *text, const char *section, const char *key,
+			 const char *value)
 {
-	struct bytes left = buffer_bytes(text);
+	struct bytes remaining = buffer_bytes(text);
 	struct buffer out;
-	struct line l;
-	bool inside = false, done = false;
-	char head[128];
+	struct line line;
+	bool in_section = false, done = false;
+	char header[128];
 	enum err err = OK;
 
 	buffer_init(&out, text->limit);
-	while (!err && next_line(&left, &l)) {
-		if (inside && !done && l.len && l.at[0] == '[') {
-			err = end_section(&out, key, value);
+	while (!err && next_line(&remaining, &line)) {
+		if (in_section && !done && line.len && line.text[0] == '[') {
+			err = add_at_section_end(&out, key, value);
 			done = true;
 		}
-		if (l.len && l.at[0] == '[')
-			inside = is_section(l, section);
-		if (!err && inside && is_key(l, key)) {
+		if (line.len && line.text[0] == '[')
+			in_section = is_section(line, section);
+		if (!err && in_section && is_key(line, key)) {
 			if (!done)
 				err = add_setting(&out, key, value);
 			done = true;
 		} else if (!err) {
-			err = add_line(&out, l);
+			err = add_line(&out, line);
 		}
 	}
-	if (!err && !done && !inside) {
-		int len = snprintf(head, sizeof(head), "%s[%s]\n", out.len ? "\n" : "", section);
+	if (!err && !done && !in_section) {
+		int len =
+			snprintf(header, sizeof(header), "%s[%s]\n", out.len ? "\n" : "", section);
 		must(len > 0);
-		err = buffer_add(&out, bytes_of(head, (size_t)len));
+		err = buffer_append(&out, bytes_of(header, (size_t)len));
 	}
 	if (!err && !done)
 		err = add_setting(&out, key, value);

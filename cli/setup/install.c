@@ -23,120 +23,125 @@
 #include "core/proto/node_info.h"
 #include "core/proto/rpc.h"
 
-#define CONFIG_FILE     "/etc/witan/witan.conf"
-#define CONFIG_TEXT_MAX (1u << 20)
-#define ANSWER_WAIT_MS  10000
-#define LOOK_EVERY_MS   100
+#define CONFIG_FILE       "/etc/witan/witan.conf"
+#define CONFIG_TEXT_MAX   (1u << 20)
+#define STATUS_TIMEOUT_MS 10000
+#define POLL_INTERVAL_MS  100
 
 static bool unit_installed(const char *role)
 {
-	static const char *const where[] = {"/etc/systemd/system", "/lib/systemd/system",
-					    "/usr/lib/systemd/system",
-					    "/usr/local/lib/systemd/system"};
+	static const char *const directories[] = {"/etc/systemd/system", "/lib/systemd/system",
+						  "/usr/lib/systemd/system",
+						  "/usr/local/lib/systemd/system"};
 	char path[PATH_MAX];
 
-	for (size_t i = 0; i < sizeof(where) / sizeof(*where); i++) {
-		snprintf(path, sizeof(path), "%s/%s.service", where[i], role);
+	for (size_t i = 0; i < sizeof(directories) / sizeof(*directories); i++) {
+		snprintf(path, sizeof(path), "%s/%s.service", directories[i], role);
 		if (file_exists(path))
 			return true;
 	}
 	return false;
 }
 
-int place_find(struct place *p, const struct config *c, const char *role)
+int install_locate(struct install *install, const struct config *c, const char *role)
 {
 	const char *config = c->path[0] ? c->path : c->config[0] ? c->config : CONFIG_FILE;
 	const char *slash = strrchr(config, '/');
 	char data[CONFIG_PATH_MAX + 1];
-	char why[CONFIG_WHY_MAX];
+	char error[CONFIG_ERROR_MAX];
 	struct stat st;
 
-	memset(p, 0, sizeof(*p));
-	if (config_check(c, why) != OK)
-		return fail(EXIT_CONFIG, "%s", why);
+	memset(install, 0, sizeof(*install));
+	if (config_check(c, error) != OK)
+		return fail(EXIT_CONFIG, "%s", error);
 	config_data_dir(c, data);
 	if (role && c->origin[SETTING_data_dir] == ORIGIN_DEFAULT)
 		snprintf(data, sizeof(data), "/var/lib/witan/%s", role);
-	bool fits = (size_t)snprintf(p->config, PATH_MAX, "%s", config) < PATH_MAX &&
-		    (size_t)snprintf(p->ring, PATH_MAX, "%.*skeyring",
+	bool fits = (size_t)snprintf(install->config_path, PATH_MAX, "%s", config) < PATH_MAX &&
+		    (size_t)snprintf(install->keyring_path, PATH_MAX, "%.*skeyring",
 				     slash ? (int)(slash - config + 1) : 0, config) < PATH_MAX &&
-		    (size_t)snprintf(p->data, PATH_MAX, "%s", data) < PATH_MAX &&
-		    (size_t)snprintf(p->founder, PATH_MAX, "%s/" FOUNDER_FILE, data) < PATH_MAX;
+		    (size_t)snprintf(install->data_dir, PATH_MAX, "%s", data) < PATH_MAX &&
+		    (size_t)snprintf(install->founder_path, PATH_MAX, "%s/" FOUNDER_FILE, data) <
+			    PATH_MAX;
 	if (!fits)
 		return fail(EXIT_CONFIG, "the paths are too long");
 
 	const struct passwd *user = getpwnam("witan");
 	const struct group *group = getgrnam("witan");
-	bool root = geteuid() == 0;
-	p->user = root && user ? user->pw_uid : geteuid();
-	p->group = root && group ? group->gr_gid : getegid();
-	p->systemd = root && stat("/run/systemd/system", &st) == 0 &&
-		     unit_installed(role                         ? role
-				    : (c->role & ROLE_SCHEDULER) ? "scheduler"
-								 : "worker");
-	return EXIT_GOOD;
+	bool is_root = geteuid() == 0;
+	install->user = is_root && user ? user->pw_uid : geteuid();
+	install->group = is_root && group ? group->gr_gid : getegid();
+	install->has_systemd = is_root && stat("/run/systemd/system", &st) == 0 &&
+			       unit_installed(role                         ? role
+					      : (c->role & ROLE_SCHEDULER) ? "scheduler"
+									   : "worker");
+	return EXIT_OK;
 }
 
 static int make_directory(const char *path, mode_t mode, uid_t user, gid_t group)
 {
-	if (directory_make(path, 0755) != OK || chown(path, user, group) != 0 ||
+	if (directory_create(path, 0755) != OK || chown(path, user, group) != 0 ||
 	    chmod(path, mode) != 0)
 		return fail(errno == EACCES || errno == EPERM ? EXIT_DENIED : EXIT_CONFIG,
 			    "%s can not be made: %s%s", path, strerror(errno),
 			    geteuid() ? " (as root: sudo)" : "");
-	return EXIT_GOOD;
+	return EXIT_OK;
 }
 
-static int mark_founder(const struct place *p)
+static int mark_founder(const struct install *install)
 {
-	enum err err =
-		file_write(p->founder, BYTES("this scheduler may bear the cluster's store, once\n"),
-			   0640, p->group);
+	enum err err = file_write(install->founder_path,
+				  BYTES("this scheduler may bear the cluster's store, once\n"),
+				  0640, install->group);
 
-	if (!err && chown(p->founder, p->user, p->group) != 0)
+	if (!err && chown(install->founder_path, install->user, install->group) != 0)
 		err = ERR_DENIED;
-	return err ? fail(EXIT_CONFIG, "%s: %s", p->founder, err_text(err)) : EXIT_GOOD;
+	return err ? fail(EXIT_CONFIG, "%s: %s", install->founder_path, err_text(err)) : EXIT_OK;
 }
 
 /* The mark first: with a ring and no mark it would pass for one that has joined. One that a failed attempt has left goes. */
-static int make_ring(const struct place *p, const struct keyring *ring, bool founds)
+static int create_keyring(const struct install *install, const struct keyring *ring,
+			  bool is_founder)
 {
-	int code = EXIT_GOOD;
+	int code = EXIT_OK;
 
-	if (founds)
-		code = mark_founder(p);
-	else if (unlink(p->founder) != 0 && errno != ENOENT)
-		code = fail(EXIT_CONFIG, "%s: %s", p->founder, strerror(errno));
-	return code == EXIT_GOOD ? keys_write_ring(p->ring, ring, p->group) : code;
+	if (is_founder)
+		code = mark_founder(install);
+	else if (unlink(install->founder_path) != 0 && errno != ENOENT)
+		code = fail(EXIT_CONFIG, "%s: %s", install->founder_path, strerror(errno));
+	return code == EXIT_OK
+		       ? key_files_write_keyring(install->keyring_path, ring, install->group)
+		       : code;
 }
 
-int place_make(const struct place *p, const struct keyring *ring, bool founds)
+int install_create_files(const struct install *install, const struct keyring *ring, bool is_founder)
 {
-	char etc[PATH_MAX];
-	const char *slash = strrchr(p->config, '/');
-	int code = EXIT_GOOD;
+	char config_dir[PATH_MAX];
+	const char *slash = strrchr(install->config_path, '/');
+	int code = EXIT_OK;
 
-	snprintf(etc, sizeof(etc), "%.*s", slash ? (int)(slash - p->config) : 1,
-		 slash ? p->config : ".");
-	if (!file_exists(etc))
-		code = make_directory(etc, 0755, geteuid(), p->group);
-	if (code == EXIT_GOOD)
-		code = make_directory(p->data, 0750, p->user, p->group);
-	if (code == EXIT_GOOD && !file_exists(p->ring))
-		code = make_ring(p, ring, founds);
+	snprintf(config_dir, sizeof(config_dir), "%.*s",
+		 slash ? (int)(slash - install->config_path) : 1,
+		 slash ? install->config_path : ".");
+	if (!file_exists(config_dir))
+		code = make_directory(config_dir, 0755, geteuid(), install->group);
+	if (code == EXIT_OK)
+		code = make_directory(install->data_dir, 0750, install->user, install->group);
+	if (code == EXIT_OK && !file_exists(install->keyring_path))
+		code = create_keyring(install, ring, is_founder);
 	return code;
 }
 
-static enum err set_flags(struct buffer *text, const struct config *c)
+static enum err write_flag_settings(struct buffer *text, const struct config *c)
 {
-	for (enum setting_id s = 0; s < SETTINGS; s++) {
-		const struct setting *setting = config_setting(s);
+	for (enum setting_id id = 0; id < SETTING_COUNT; id++) {
+		const struct setting *setting = config_setting(id);
 		char value[4096];
-		if (c->origin[s] != ORIGIN_FLAG || s == SETTING_role || s == SETTING_config)
+		if (c->origin[id] != ORIGIN_FLAG || id == SETTING_role || id == SETTING_config)
 			continue;
 		enum err err = config_get(c, setting->name, value, sizeof(value));
 		if (!err)
-			err = conf_set(text, setting->section, setting->name, value);
+			err = config_edit_set(text, setting->section, setting->name, value);
 		if (err)
 			return err;
 	}
@@ -144,53 +149,55 @@ static enum err set_flags(struct buffer *text, const struct config *c)
 }
 
 /* What a node would refuse at its start is not written. */
-static bool is_good(const struct place *p, struct bytes text, char why[CONFIG_WHY_MAX])
+static bool is_valid_config(const struct install *install, struct bytes text,
+			    char error[CONFIG_ERROR_MAX])
 {
 	struct config c;
 
 	config_init(&c);
-	return config_file(&c, p->config, text, why) == OK && config_check(&c, why) == OK;
+	return config_parse_file(&c, install->config_path, text, error) == OK &&
+	       config_check(&c, error) == OK;
 }
 
-int place_configure(const struct place *p, const struct config *c, const char *role,
-		    const char *seeds, bool *changed)
+int install_configure(const struct install *install, const struct config *c, const char *role,
+		      const char *seeds, bool *changed)
 {
-	struct buffer text, was;
-	char why[CONFIG_WHY_MAX];
+	struct buffer text, original;
+	char error[CONFIG_ERROR_MAX];
 
 	buffer_init(&text, CONFIG_TEXT_MAX);
-	buffer_init(&was, CONFIG_TEXT_MAX);
-	enum err err = file_read(p->config, &text);
+	buffer_init(&original, CONFIG_TEXT_MAX);
+	enum err err = file_read(install->config_path, &text);
 	if (err == ERR_NOT_FOUND)
 		err = OK;
 	if (!err)
-		err = buffer_add(&was, buffer_bytes(&text));
+		err = buffer_append(&original, buffer_bytes(&text));
 	if (!err)
-		err = conf_set(&text, "node", "role", role);
+		err = config_edit_set(&text, "node", "role", role);
 	if (!err && seeds)
-		err = conf_set(&text, "discovery", "seeds", seeds);
+		err = config_edit_set(&text, "discovery", "seeds", seeds);
 	if (!err)
-		err = set_flags(&text, c);
-	*changed = !err && !bytes_same(buffer_bytes(&text), buffer_bytes(&was));
-	bool good = err || !*changed || is_good(p, buffer_bytes(&text), why);
-	if (!err && *changed && good)
-		err = file_write(p->config, buffer_bytes(&text), 0640, p->group);
-	buffer_fini(&was);
+		err = write_flag_settings(&text, c);
+	*changed = !err && !bytes_equal(buffer_bytes(&text), buffer_bytes(&original));
+	bool valid = err || !*changed || is_valid_config(install, buffer_bytes(&text), error);
+	if (!err && *changed && valid)
+		err = file_write(install->config_path, buffer_bytes(&text), 0640, install->group);
+	buffer_fini(&original);
 	buffer_fini(&text);
-	if (!good)
-		return fail(EXIT_CONFIG, "%s", why);
-	return err ? fail(err == ERR_DENIED ? EXIT_DENIED : EXIT_CONFIG, "%s: %s", p->config,
-			  err_text(err))
-		   : EXIT_GOOD;
+	if (!valid)
+		return fail(EXIT_CONFIG, "%s", error);
+	return err ? fail(err == ERR_DENIED ? EXIT_DENIED : EXIT_CONFIG, "%s: %s",
+			  install->config_path, err_text(err))
+		   : EXIT_OK;
 }
 
-static int systemctl(const char *verb, const char *unit, bool aloud)
+static int systemctl(const char *verb, const char *unit, bool show_errors)
 {
 	pid_t pid = fork();
 	int status = 0;
 
 	if (pid == 0) {
-		if (!aloud)
+		if (!show_errors)
 			(void)!freopen("/dev/null", "w", stderr);
 		execlp("systemctl", "systemctl", "--quiet", verb, unit, (char *)NULL);
 		_exit(127);
@@ -200,104 +207,106 @@ static int systemctl(const char *verb, const char *unit, bool aloud)
 	return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
 }
 
-bool place_unit_runs_as_witan(bool scheduler)
+bool install_unit_runs_as_witan(bool scheduler)
 {
 	char user[NAME_MAX_LEN + 2];
-	FILE *shown = popen(scheduler ? "systemctl show --value -p User scheduler.service"
-				      : "systemctl show --value -p User worker.service",
-			    "re");
+	FILE *output = popen(scheduler ? "systemctl show --value -p User scheduler.service"
+				       : "systemctl show --value -p User worker.service",
+			     "re");
 
-	if (shown == NULL)
+	if (output == NULL)
 		return false;
-	bool is_witan = fgets(user, sizeof(user), shown) != NULL && strcmp(user, "witan\n") == 0;
-	pclose(shown);
+	bool is_witan = fgets(user, sizeof(user), output) != NULL && strcmp(user, "witan\n") == 0;
+	pclose(output);
 	return is_witan;
 }
 
 /* One question to the local node. Nothing is said. */
-static int ask_status(const struct config *c, struct client *client, struct buffer *body)
+static int request_status(const struct config *c, struct client *client, struct buffer *body)
 {
 	static const uint8_t none[] = {0x90}; /* an empty array */
-	struct bytes answer = {0};
+	struct bytes response = {0};
 	int code = client_open(client, c);
 
-	if (code == EXIT_GOOD)
-		code = client_call(client, CALL_STATUS, id_none, bytes_of(none, 1), ANSWER_WAIT_MS,
-				   &answer);
+	if (code == EXIT_OK)
+		code = client_call(client, RPC_STATUS, id_none, bytes_of(none, 1),
+				   STATUS_TIMEOUT_MS, &response);
 	buffer_clear(body);
-	if (code == EXIT_GOOD && buffer_add(body, answer) != OK)
-		code = EXIT_OTHER;
+	if (code == EXIT_OK && buffer_append(body, response) != OK)
+		code = EXIT_ERROR;
 	client_close(client);
 	return code;
 }
 
-int place_await(const struct config *c, bool (*enough)(void *with, struct bytes status), void *with,
-		int wait_ms, struct buffer *body)
+int install_wait_for_status(const struct config *c,
+			    bool (*is_ready)(void *context, struct bytes status), void *context,
+			    int wait_ms, struct buffer *body)
 {
-	int64_t until = steady_ms() + wait_ms;
+	int64_t deadline_ms = monotonic_ms() + wait_ms;
 	struct client client;
 
 	for (;;) {
-		int code = ask_status(c, &client, body);
-		if (code == EXIT_GOOD && enough(with, buffer_bytes(body)))
-			return EXIT_GOOD;
-		if (steady_ms() < until) {
-			poll(NULL, 0, LOOK_EVERY_MS);
+		int code = request_status(c, &client, body);
+		if (code == EXIT_OK && is_ready(context, buffer_bytes(body)))
+			return EXIT_OK;
+		if (monotonic_ms() < deadline_ms) {
+			poll(NULL, 0, POLL_INTERVAL_MS);
 			continue;
 		}
-		if (code == EXIT_GOOD)
+		if (code == EXIT_OK)
 			return EXIT_TIMEOUT;
 		const char *unit = c->role & ROLE_SCHEDULER ? "scheduler" : "worker";
 		return fail(code, "%s was started, but does not answer: %s: journalctl -u %s", unit,
-			    client.why, unit);
+			    client.error, unit);
 	}
 }
 
-static bool any_answer(void *with, struct bytes status)
+static bool accept_any_status(void *context, struct bytes status)
 {
-	(void)with;
+	(void)context;
 	(void)status;
 	return true;
 }
 
-int place_start(const struct place *p, const struct config *c, const char *role, bool anew)
+int install_start(const struct install *install, const struct config *c, const char *role,
+		  bool restart)
 {
 	struct buffer body;
 	char unit[64];
 
 	snprintf(unit, sizeof(unit), "%s.service", role);
-	if (!p->systemd) {
+	if (!install->has_systemd) {
 		printf("systemd does not run the node here; start it with:\n  witan %s "
 		       "--config=%s\n",
-		       role, p->config);
-		return EXIT_GOOD;
+		       role, install->config_path);
+		return EXIT_OK;
 	}
 	/* It says that it is ready when its ports listen. A unit that gave up before starts with a clean slate; one that is
 	 * not even loaded has nothing to reset. */
 	(void)systemctl("reset-failed", unit, false);
 	if (systemctl("enable", unit, true) != 0 ||
-	    systemctl(anew ? "restart" : "start", unit, true) != 0)
-		return fail(EXIT_OTHER, "%s did not start: journalctl -u %s", unit, unit);
+	    systemctl(restart ? "restart" : "start", unit, true) != 0)
+		return fail(EXIT_ERROR, "%s did not start: journalctl -u %s", unit, unit);
 	buffer_init(&body, FRAME_MAX);
-	int code = place_await(c, any_answer, NULL, ANSWER_WAIT_MS, &body);
+	int code = install_wait_for_status(c, accept_any_status, NULL, STATUS_TIMEOUT_MS, &body);
 	buffer_fini(&body);
 	return code;
 }
 
-int place_invite(const struct config *c, const struct keyring *ring, char out[INVITE_TEXT_MAX])
+int install_format_invite(const struct config *c, const struct keyring *ring,
+			  char out[INVITE_TEXT_MAX])
 {
 	struct invite invite = {.ring = *ring};
 	struct addr addr;
-	int code = address_choose(c, &addr);
+	int code = address_select_or_report(c, &addr);
 
-	if (code != EXIT_GOOD)
+	if (code != EXIT_OK)
 		return code;
 	addr = config_advertised(c, addr);
 	/* The usual port need not be typed. */
 	snprintf(invite.address, sizeof(invite.address), "%s",
 		 addr.port == 8081 ? addr_ip_text(addr).s : addr_text(addr).s);
-	enum err err = invite_print(&invite, out);
+	enum err err = invite_format(&invite, out);
 	keyring_wipe(&invite.ring);
-	return err ? fail(EXIT_OTHER, "the invite could not be made: %s", err_text(err))
-		   : EXIT_GOOD;
+	return err ? fail(EXIT_ERROR, "the invite could not be made: %s", err_text(err)) : EXIT_OK;
 }

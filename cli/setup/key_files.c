@@ -12,104 +12,107 @@
 
 #define KEY_FILE_MAX 4096u
 
-static int read_ring(const char *path, struct keyring *ring, bool *found, char why[CONFIG_WHY_MAX])
+static int read_keyring(const char *path, struct keyring *ring, bool *found,
+			char error[CONFIG_ERROR_MAX])
 {
 	struct buffer text;
-	int code = EXIT_GOOD;
+	int code = EXIT_OK;
 
 	buffer_init(&text, KEY_FILE_MAX);
 	enum err err = file_read(path, &text);
 	*found = err != ERR_NOT_FOUND;
 	if (err == ERR_DENIED)
-		code = explain(why, EXIT_DENIED,
-			       "%s: permission denied: run as root or as user witan", path);
+		code = fail_into(error, EXIT_DENIED,
+				 "%s: permission denied: run as root or as user witan", path);
 	else if (err && *found)
-		code = explain(why, EXIT_CONFIG, "%s: %s", path, err_text(err));
-	else if (*found && keyring_get(buffer_bytes(&text), ring) != OK)
-		code = explain(why, EXIT_CONFIG,
-			       "%s is not a keyring: write it anew with \"witan join INVITE\"",
-			       path);
-	if (text.at)
-		sodium_memzero(text.at, text.len);
+		code = fail_into(error, EXIT_CONFIG, "%s: %s", path, err_text(err));
+	else if (*found && keyring_decode(buffer_bytes(&text), ring) != OK)
+		code = fail_into(error, EXIT_CONFIG,
+				 "%s is not a keyring: write it anew with \"witan join INVITE\"",
+				 path);
+	if (text.data)
+		sodium_memzero(text.data, text.len);
 	buffer_fini(&text);
 	return code;
 }
 
-int keys_look(const struct config *c, const char *root, struct keyring *ring,
-	      char why[CONFIG_WHY_MAX])
+int key_files_load_keyring(const struct config *c, const char *data_dir, struct keyring *ring,
+			   char error[CONFIG_ERROR_MAX])
 {
-	char beside[PATH_MAX] = "", own[PATH_MAX];
+	char beside_config[PATH_MAX] = "", in_data_dir[PATH_MAX];
 	bool found = false;
 
-	snprintf(own, sizeof(own), "%s/keyring", root);
+	snprintf(in_data_dir, sizeof(in_data_dir), "%s/keyring", data_dir);
 	if (c->path[0]) {
 		const char *slash = strrchr(c->path, '/');
-		snprintf(beside, sizeof(beside), "%.*skeyring",
+		snprintf(beside_config, sizeof(beside_config), "%.*skeyring",
 			 slash ? (int)(slash - c->path + 1) : 0, c->path);
 	}
-	const char *const where[] = {own, beside, KEYRING_FILE};
+	const char *const paths[] = {in_data_dir, beside_config, KEYRING_FILE};
 	for (size_t i = 0; i < 3 && !found; i++) {
-		int code = where[i][0] ? read_ring(where[i], ring, &found, why) : EXIT_GOOD;
-		if (code != EXIT_GOOD)
+		int code = paths[i][0] ? read_keyring(paths[i], ring, &found, error) : EXIT_OK;
+		if (code != EXIT_OK)
 			return code;
 	}
 	if (!found)
-		return explain(why, EXIT_CONFIG,
-			       "no cluster key: run \"witan init\" on the first machine, or "
-			       "\"witan join INVITE\" here");
+		return fail_into(error, EXIT_CONFIG,
+				 "no cluster key: run \"witan init\" on the first machine, or "
+				 "\"witan join INVITE\" here");
 	if (c->cluster_id[0] && strcmp(c->cluster_id, ring->cluster) != 0)
-		return explain(why, EXIT_CONFIG, "cluster_id is %s, but the key is of cluster %s",
-			       c->cluster_id, ring->cluster);
-	return EXIT_GOOD;
+		return fail_into(error, EXIT_CONFIG,
+				 "cluster_id is %s, but the key is of cluster %s", c->cluster_id,
+				 ring->cluster);
+	return EXIT_OK;
 }
 
-int keys_find_ring(const struct config *c, const char *root, struct keyring *ring)
+int key_files_load_keyring_or_report(const struct config *c, const char *data_dir,
+				     struct keyring *ring)
 {
-	char why[CONFIG_WHY_MAX];
-	int code = keys_look(c, root, ring, why);
+	char error[CONFIG_ERROR_MAX];
+	int code = key_files_load_keyring(c, data_dir, ring, error);
 
-	return code == EXIT_GOOD ? code : fail(code, "%s", why);
+	return code == EXIT_OK ? code : fail(code, "%s", error);
 }
 
-int keys_own(const char *root, struct identity *me)
+int key_files_load_identity(const char *data_dir, struct identity *identity)
 {
 	char path[PATH_MAX];
 	struct buffer text;
 	uint8_t seed[32];
-	int code = EXIT_GOOD;
+	int code = EXIT_OK;
 
-	snprintf(path, sizeof(path), "%s/node.key", root);
+	snprintf(path, sizeof(path), "%s/node.key", data_dir);
 	buffer_init(&text, KEY_FILE_MAX);
 	enum err err = file_read(path, &text);
 	if (err == ERR_NOT_FOUND) {
 		randombytes_buf(seed, sizeof(seed));
-		err = identity_put(seed, &text);
+		err = identity_encode(seed, &text);
 		must(err == OK);
 		err = file_write(path, buffer_bytes(&text), 0600, (gid_t)-1);
 		sodium_memzero(seed, sizeof(seed));
 	}
 	if (err)
 		code = fail(EXIT_CONFIG, "%s: %s", path, err_text(err));
-	else if (identity_get(buffer_bytes(&text), me) != OK)
+	else if (identity_decode(buffer_bytes(&text), identity) != OK)
 		code = fail(EXIT_CONFIG,
 			    "%s is damaged: remove it, and this node comes back as a new one",
 			    path);
-	if (text.at)
-		sodium_memzero(text.at, text.len);
+	if (text.data)
+		sodium_memzero(text.data, text.len);
 	buffer_fini(&text);
 	return code;
 }
 
-int keys_write_ring(const char *path, const struct keyring *ring, unsigned group)
+int key_files_write_keyring(const char *path, const struct keyring *ring, unsigned group)
 {
 	struct buffer text;
 
 	buffer_init(&text, KEY_FILE_MAX);
-	enum err err = keyring_put(ring, &text);
+	enum err err = keyring_encode(ring, &text);
 	if (!err)
 		err = file_write(path, buffer_bytes(&text), 0640, (gid_t)group);
-	if (text.at)
-		sodium_memzero(text.at, text.len);
+	if (text.data)
+		sodium_memzero(text.data, text.len);
 	buffer_fini(&text);
-	return err ? fail(EXIT_CONFIG, "%s: %s", path, err_text(err)) : EXIT_GOOD;
+	return err ? fail(EXIT_CONFIG, "%s: %s", path, err_text(err)) : EXIT_OK;
 }

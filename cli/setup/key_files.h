@@ -11,13 +11,14 @@
 
 /* The ring of the data directory, else the one beside the configuration file, else the installed one. 0, or the exit
  * code after the sentence. */
-int keys_find_ring(const struct config *c, const char *root, struct keyring *ring);
+int key_files_load_keyring_or_report(const struct config *c, const char *data_dir,
+				     struct keyring *ring);
 /* The same, the sentence left in `why`. */
-int keys_look(const struct config *c, const char *root, struct keyring *ring,
-	      char why[CONFIG_WHY_MAX]);
+int key_files_load_keyring(const struct config *c, const char *data_dir, struct keyring *ring,
+			   char error[CONFIG_ERROR_MAX]);
 /* node.key in the data directory; made at the first start. */
-int keys_own(const char *root, struct identity *me);
+int key_files_load_identity(const char *data_dir, struct identity *identity);
 /* Writes the ring, 0640, for `group` (-1: ours). */
-int keys_write_ring(const char *path, const struct keyring *ring, unsigned group);
+int key_files_write_keyring(const char *path, const struct keyring *ring, unsigned group);
 
 #endif

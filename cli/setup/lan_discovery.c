@@ -19,56 +19,59 @@
 #include "net/os/sockaddr.h"
 #include "net/transport/seal.h"
 
-#define ASK_EVERY_MS 1000
+#define BEACON_INTERVAL_MS 1000
 
-struct ear {
-	struct pollfd fd[MULTICAST_DOORS];
-	struct group group[MULTICAST_DOORS];
+struct lan_scan {
+	struct pollfd fds[MULTICAST_SOCKETS_MAX];
+	struct multicast_group groups[MULTICAST_SOCKETS_MAX];
 	uint32_t count; /* that work */
-	struct addr ours;
-	struct identity me;
+	struct addr local_addr;
+	struct identity identity;
 	struct seal seal; /* 10 KiB and tables: not for the stack twice */
 };
 
 /* Returns 0, or why the last group could not be joined when none could. */
-static int open_sockets(struct ear *e, const struct config *c)
+static int open_sockets(struct lan_scan *scan, const struct config *c)
 {
-	struct interface seen[INTERFACES_MAX];
-	struct group group[MULTICAST_DOORS];
-	uint32_t count = groups_choose(c, e->ours, false, seen, interfaces_list(seen), group);
-	int bad = ENODEV;
+	struct interface interfaces[INTERFACES_MAX];
+	struct multicast_group group[MULTICAST_SOCKETS_MAX];
+	uint32_t count = multicast_groups_select(c, scan->local_addr, false, interfaces,
+						 interfaces_list(interfaces), group);
+	int last_errno = ENODEV;
 
 	for (uint32_t i = 0; i < count; i++) {
-		int why = group_open(&group[i], c->multicast_ttl, &e->fd[e->count].fd);
+		int errnum = multicast_socket_open(&group[i], c->multicast_ttl,
+						   &scan->fds[scan->count].fd);
 
-		if (why != 0) {
-			bad = why;
+		if (errnum != 0) {
+			last_errno = errnum;
 			continue;
 		}
-		e->fd[e->count].events = POLLIN;
-		e->group[e->count++] = group[i];
+		scan->fds[scan->count].events = POLLIN;
+		scan->groups[scan->count++] = group[i];
 	}
-	return e->count > 0 ? 0 : bad;
+	return scan->count > 0 ? 0 : last_errno;
 }
 
 /* As a node that is alone does: who is settled answers within a moment, instead of at its next turn. */
-static void ask(struct ear *e, const struct config *c)
+static void send_beacon(struct lan_scan *scan, const struct config *c)
 {
-	struct beacon b = {
-		.roles = ROLE_WORKER, .addr = config_advertised(c, e->ours), .alone = true};
+	struct beacon beacon = {.roles = ROLE_WORKER,
+				.addr = config_advertised(c, scan->local_addr),
+				.alone = true};
 	struct buffer body, out;
 
 	buffer_init(&body, BEACON_MAX_LEN);
 	buffer_init(&out, PACKET_MAX);
-	enum err err = beacon_put(&b, &body);
+	enum err err = beacon_encode(&beacon, &body);
 	if (!err)
-		err = seal_put_beacon(&e->seal, buffer_bytes(&body), &out);
+		err = seal_encrypt_beacon(&scan->seal, buffer_bytes(&body), &out);
 	must(err == OK);
-	for (uint32_t i = 0; i < e->count; i++) {
-		union sockaddr_any where;
-		socklen_t len = sockaddr_put(e->group[i].addr, &where);
+	for (uint32_t i = 0; i < scan->count; i++) {
+		union sockaddr_any sockaddr;
+		socklen_t len = sockaddr_from_addr(scan->groups[i].addr, &sockaddr);
 
-		(void)!sendto(e->fd[i].fd, out.at, out.len, 0, &where.any,
+		(void)!sendto(scan->fds[i].fd, out.data, out.len, 0, &sockaddr.any,
 			      len); /* we listen all the same */
 	}
 	buffer_fini(&body);
@@ -76,101 +79,105 @@ static void ask(struct ear *e, const struct config *c)
 }
 
 /* One datagram: true when it was a node's beacon. */
-static bool hear(struct ear *e, int fd, struct beacon *b)
+static bool receive_beacon(struct lan_scan *scan, int fd, struct beacon *beacon)
 {
-	uint8_t room[PACKET_MAX + 1];
+	uint8_t packet[PACKET_MAX + 1];
 	union sockaddr_any from;
 	socklen_t from_len = sizeof(from);
-	struct sealed sealed;
-	ssize_t n = recvfrom(fd, room, sizeof(room), 0, &from.any, &from_len);
+	struct decrypted_datagram sealed;
+	ssize_t n = recvfrom(fd, packet, sizeof(packet), 0, &from.any, &from_len);
 
-	if (n <= 0 || seal_open_beacon(&e->seal, bytes_of(room, (size_t)n), &sealed) != OK ||
-	    beacon_get(sealed.body, b) != OK)
+	if (n <= 0 ||
+	    seal_decrypt_beacon(&scan->seal, bytes_of(packet, (size_t)n), &sealed) != OK ||
+	    beacon_decode(sealed.body, beacon) != OK)
 		return false;
-	if (b->addr.family == ADDR_V6)
-		b->addr.scope = sockaddr_get(&from.any).scope;
+	if (beacon->addr.family == ADDR_V6)
+		beacon->addr.scope = sockaddr_to_addr(&from.any).scope;
 	return true;
 }
 
 /* The first beacon that comes within `ms`. */
-static bool hear_any(struct ear *e, int ms, struct beacon *b)
+static bool wait_for_beacon(struct lan_scan *scan, int timeout_ms, struct beacon *beacon)
 {
-	if (poll(e->fd, e->count, ms) <= 0)
+	if (poll(scan->fds, scan->count, timeout_ms) <= 0)
 		return false;
-	for (uint32_t i = 0; i < e->count; i++)
-		if (e->fd[i].revents != 0 && hear(e, e->fd[i].fd, b))
+	for (uint32_t i = 0; i < scan->count; i++)
+		if (scan->fds[i].revents != 0 && receive_beacon(scan, scan->fds[i].fd, beacon))
 			return true;
 	return false;
 }
 
-static bool listen_until(struct ear *e, const struct config *c, int wait_ms, struct addr *out)
+static bool find_node(struct lan_scan *scan, const struct config *c, int wait_ms, struct addr *out)
 {
-	int64_t until = steady_ms() + wait_ms, next = 0;
-	struct beacon b;
-	bool worker = false;
+	int64_t deadline_ms = monotonic_ms() + wait_ms, next_beacon_ms = 0;
+	struct beacon beacon;
+	bool found_worker = false;
 
-	while (steady_ms() < until) {
-		if (steady_ms() >= next) {
-			if (worker)
+	while (monotonic_ms() < deadline_ms) {
+		if (monotonic_ms() >= next_beacon_ms) {
+			if (found_worker)
 				return true; /* schedulers had a second to answer, too */
-			ask(e, c);
-			next = steady_ms() + ASK_EVERY_MS;
+			send_beacon(scan, c);
+			next_beacon_ms = monotonic_ms() + BEACON_INTERVAL_MS;
 		}
-		int64_t left = (next < until ? next : until) - steady_ms();
-		if (!hear_any(e, left > 0 ? (int)left : 0, &b))
+		int64_t remaining = (next_beacon_ms < deadline_ms ? next_beacon_ms : deadline_ms) -
+				    monotonic_ms();
+		if (!wait_for_beacon(scan, remaining > 0 ? (int)remaining : 0, &beacon))
 			continue;
 		/* A first scheduler is alone, too; another worker that is alone knows no more than we do. */
-		if (b.roles & ROLE_SCHEDULER) {
-			*out = b.addr;
+		if (beacon.roles & ROLE_SCHEDULER) {
+			*out = beacon.addr;
 			return true;
 		}
-		if (!b.alone)
-			*out = b.addr;
-		worker = worker || !b.alone;
+		if (!beacon.alone)
+			*out = beacon.addr;
+		found_worker = found_worker || !beacon.alone;
 	}
-	return worker;
+	return found_worker;
 }
 
 /* `224.2.2.3`, or the first of several. */
-static struct addr_text group_text(const struct config *c, struct addr ours)
+static struct addr_text group_text(const struct config *c, struct addr local_addr)
 {
-	struct addr group[MULTICAST_GROUPS];
+	struct addr group[MULTICAST_GROUPS_MAX];
 
-	return config_groups(c, ours, group) > 0 ? addr_ip_text(group[0]) : (struct addr_text){""};
+	return config_multicast_groups(c, local_addr, group) > 0 ? addr_ip_text(group[0])
+								 : (struct addr_text){""};
 }
 
-int hear_cluster(const struct config *c, const struct keyring *ring, struct addr ours, int wait_ms,
-		 struct addr *out)
+int lan_discovery_find_node(const struct config *c, const struct keyring *ring,
+			    struct addr local_addr, int wait_ms, struct addr *out)
 {
-	static struct ear e;
+	static struct lan_scan scan;
 	uint8_t seed[32], random[32];
 	bool found = false;
 
-	e = (struct ear){.ours = ours};
+	scan = (struct lan_scan){.local_addr = local_addr};
 	randombytes_buf(seed, sizeof(seed));
 	randombytes_buf(random, sizeof(random));
-	identity_make(&e.me, seed);
-	seal_init(&e.seal, ring, e.me.id, 1, random);
-	int bad = open_sockets(&e, c);
-	if (bad == 0)
-		found = listen_until(&e, c, wait_ms, out);
-	for (uint32_t i = 0; i < e.count; i++)
-		close(e.fd[i].fd);
-	seal_fini(&e.seal);
-	identity_wipe(&e.me);
+	identity_from_seed(&scan.identity, seed);
+	seal_init(&scan.seal, ring, scan.identity.id, 1, random);
+	int last_errno = open_sockets(&scan, c);
+	if (last_errno == 0)
+		found = find_node(&scan, c, wait_ms, out);
+	for (uint32_t i = 0; i < scan.count; i++)
+		close(scan.fds[i].fd);
+	seal_fini(&scan.seal);
+	identity_wipe(&scan.identity);
 	sodium_memzero(seed, sizeof(seed));
-	if (bad != 0)
-		return fail(EXIT_NOBODY,
+	if (last_errno != 0)
+		return fail(EXIT_UNAVAILABLE,
 			    "multicast does not work here (%s): use the whole invite, with its "
 			    "@address",
-			    strerror(bad));
+			    strerror(last_errno));
 	if (!found)
 		return fail(
-			EXIT_NOBODY,
+			EXIT_UNAVAILABLE,
 			"nobody of cluster \"%s\" was heard on %s port %u within %d s: use the "
 			"whole invite, with its @address; or let multicast in: sudo ufw allow in "
 			"proto udp to %s port %u, or sudo firewall-cmd --add-port=%u/udp",
-			ring->cluster, group_text(c, ours).s, c->multicast_port, wait_ms / 1000,
-			group_text(c, ours).s, c->multicast_port, c->multicast_port);
-	return EXIT_GOOD;
+			ring->cluster, group_text(c, local_addr).s, c->multicast_port,
+			wait_ms / 1000, group_text(c, local_addr).s, c->multicast_port,
+			c->multicast_port);
+	return EXIT_OK;
 }

@@ -10,7 +10,7 @@
 /* Says on the group that someone is alone (a settled node then answers at once), and listens until a scheduler or, when
  * wait_ms is over, any node was heard. `ours` is where this machine will be. 0 and the node's address; else the exit
  * code after the sentence. */
-int hear_cluster(const struct config *c, const struct keyring *ring, struct addr ours, int wait_ms,
-		 struct addr *out);
+int lan_discovery_find_node(const struct config *c, const struct keyring *ring,
+			    struct addr local_addr, int wait_ms, struct addr *out);
 
 #endif

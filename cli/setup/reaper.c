@@ -21,23 +21,24 @@ static long parent_of(const char *pid)
 	size_t len = fread(text, 1, sizeof(text) - 1, f);
 	fclose(f);
 	text[len] = '\0';
-	const char *at = strrchr(text, ')');
-	return at && sscanf(at, ") %*c %ld", &parent) == 1 ? parent : 0;
+	const char *name_end = strrchr(text, ')');
+	return name_end && sscanf(name_end, ") %*c %ld", &parent) == 1 ? parent : 0;
 }
 
-uint32_t orphans_kill(void)
+uint32_t reaper_kill_children(void)
 {
-	DIR *all = opendir("/proc");
-	const struct dirent *e;
+	DIR *proc = opendir("/proc");
+	const struct dirent *entry;
 	uint32_t count = 0;
 
-	while (all && (e = readdir(all))) {
-		if (e->d_name[0] < '1' || e->d_name[0] > '9' || parent_of(e->d_name) != getpid())
+	while (proc && (entry = readdir(proc))) {
+		if (entry->d_name[0] < '1' || entry->d_name[0] > '9' ||
+		    parent_of(entry->d_name) != getpid())
 			continue;
-		kill((pid_t)atol(e->d_name), SIGKILL);
+		kill((pid_t)atol(entry->d_name), SIGKILL);
 		count++;
 	}
-	if (all)
-		closedir(all);
+	if (proc)
+		closedir(proc);
 	return count;
 }

@@ -5,6 +5,6 @@
 #include <stdint.h>
 
 /* SIGKILL for whoever is our child now; each that ends hands us its own children. How many there were. */
-uint32_t orphans_kill(void);
+uint32_t reaper_kill_children(void);
 
 #endif

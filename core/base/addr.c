@@ -7,14 +7,14 @@
 #include "core/base/must.h"
 
 /* The zeros behind a v4 address count too: addresses are made by the functions below, never by hand. */
-bool addr_same_ip(struct addr a, struct addr b)
+bool addr_ip_equal(struct addr a, struct addr b)
 {
 	return a.family == b.family && memcmp(a.ip, b.ip, sizeof(a.ip)) == 0 && a.scope == b.scope;
 }
 
-bool addr_same(struct addr a, struct addr b)
+bool addr_equal(struct addr a, struct addr b)
 {
-	return addr_same_ip(a, b) && a.port == b.port;
+	return addr_ip_equal(a, b) && a.port == b.port;
 }
 
 int addr_cmp(struct addr a, struct addr b)
@@ -36,11 +36,11 @@ bool addr_is_none(struct addr a)
 
 bool addr_is_loopback(struct addr a)
 {
-	static const uint8_t one[16] = {[15] = 1};
+	static const uint8_t loopback[16] = {[15] = 1};
 
 	if (a.family == ADDR_V4)
 		return a.ip[0] == 127;
-	return a.family == ADDR_V6 && memcmp(a.ip, one, sizeof(one)) == 0;
+	return a.family == ADDR_V6 && memcmp(a.ip, loopback, sizeof(loopback)) == 0;
 }
 
 bool addr_is_private(struct addr a)
@@ -74,7 +74,7 @@ struct addr addr_unmapped(struct addr a)
 }
 
 /* A number without sign, space or leading zero, within low..high. */
-static enum err parse_number(const char *text, uint32_t low, uint32_t high, uint32_t *out)
+static enum err parse_number(const char *text, uint32_t min, uint32_t max, uint32_t *out)
 {
 	uint64_t v = 0;
 	size_t len = strnlen(text, 11);
@@ -86,7 +86,7 @@ static enum err parse_number(const char *text, uint32_t low, uint32_t high, uint
 			return ERR_MALFORMED;
 		v = v * 10 + (uint64_t)(*text - '0');
 	}
-	if (v < low || v > high)
+	if (v < min || v > max)
 		return ERR_MALFORMED;
 	*out = (uint32_t)v;
 	return OK;
@@ -117,7 +117,7 @@ static enum err parse_ip(char *ip, struct addr *out)
 }
 
 /* Finds the port in `text` and cuts it off, brackets too; NULL when there is none or it is malformed (then *ip is NULL). */
-static char *cut_port(char *text, char **ip)
+static char *split_port(char *text, char **ip)
 {
 	char *colon = strchr(text, ':');
 
@@ -140,12 +140,12 @@ static char *cut_port(char *text, char **ip)
 	return colon + 1;
 }
 
-enum err addr_parse(const char *text, uint16_t port, struct addr *out)
+enum err addr_parse(const char *text, uint16_t default_port, struct addr *out)
 {
 	char copy[ADDR_TEXT_LEN];
 	struct addr a;
 	char *ip;
-	uint32_t number = port;
+	uint32_t number = default_port;
 
 	must(text != NULL);
 	size_t len = strnlen(text, sizeof(copy));
@@ -153,7 +153,7 @@ enum err addr_parse(const char *text, uint16_t port, struct addr *out)
 		return ERR_MALFORMED;
 	memcpy(copy, text, len + 1);
 
-	char *port_text = cut_port(copy, &ip);
+	char *port_text = split_port(copy, &ip);
 	if (ip == NULL || parse_ip(ip, &a) != OK)
 		return ERR_MALFORMED;
 	if (port_text != NULL && parse_number(port_text, 1, UINT16_MAX, &number) != OK)
@@ -201,7 +201,7 @@ struct addr_text addr_member_text(struct addr a)
 }
 
 /* Zero but for the first `bits` bits. */
-static void cut_ip(uint8_t ip[16], unsigned bits)
+static void mask_ip(uint8_t ip[16], unsigned bits)
 {
 	for (unsigned i = 0; i < 16; i++) {
 		unsigned keep = bits > 8 * i ? bits - 8 * i : 0;
@@ -228,20 +228,20 @@ enum err cidr_parse(const char *text, struct cidr *out)
 	if (parse_ip(copy, &base) != OK || base.scope != 0)
 		return ERR_MALFORMED;
 
-	uint32_t most = base.family == ADDR_V4 ? 32 : 128;
-	uint32_t bits = most;
-	if (slash != NULL && parse_number(slash + 1, 0, most, &bits) != OK)
+	uint32_t max_bits = base.family == ADDR_V4 ? 32 : 128;
+	uint32_t bits = max_bits;
+	if (slash != NULL && parse_number(slash + 1, 0, max_bits, &bits) != OK)
 		return ERR_MALFORMED;
-	cut_ip(base.ip, bits);
-	*out = (struct cidr){.base = base, .bits = (uint8_t)bits};
+	mask_ip(base.ip, bits);
+	*out = (struct cidr){.base = base, .prefix_len = (uint8_t)bits};
 	return OK;
 }
 
-bool cidr_has(struct cidr range, struct addr a)
+bool cidr_contains(struct cidr range, struct addr a)
 {
-	must(range.bits <= 128);
+	must(range.prefix_len <= 128);
 
-	cut_ip(a.ip, range.bits);
+	mask_ip(a.ip, range.prefix_len);
 	return a.family == range.base.family && a.family != ADDR_NONE &&
 	       memcmp(a.ip, range.base.ip, sizeof(a.ip)) == 0;
 }

@@ -20,15 +20,15 @@ struct addr {
 
 struct cidr {
 	struct addr base;
-	uint8_t bits;
+	uint8_t prefix_len;
 };
 
 struct addr_text {
 	char s[ADDR_TEXT_LEN];
 };
 
-bool addr_same(struct addr a, struct addr b); /* family, ip, port; scope too */
-bool addr_same_ip(struct addr a, struct addr b);
+bool addr_equal(struct addr a, struct addr b); /* family, ip, port; scope too */
+bool addr_ip_equal(struct addr a, struct addr b);
 int addr_cmp(struct addr a, struct addr b); /* v4 before v6, then ip as number, then port */
 bool addr_is_none(struct addr a);
 bool addr_is_loopback(struct addr a);
@@ -41,7 +41,7 @@ struct addr addr_unmapped(struct addr a);
 
 /* `10.0.0.1`, `10.0.0.1:8081`, `fd00::1`, `[fd00::1]:8081`, `fe80::1%2`; a missing port is `port`, a written one is
  * 1 to 65535. Mapped addresses become IPv4. Names are ERR_MALFORMED. */
-MUST_USE enum err addr_parse(const char *text, uint16_t port, struct addr *out);
+MUST_USE enum err addr_parse(const char *text, uint16_t default_port, struct addr *out);
 /* `10.0.0.1:8081`, `[fd00::1]:8081` */
 struct addr_text addr_text(struct addr a);
 /* `10.0.0.1`, `fd00::1` */
@@ -51,6 +51,6 @@ struct addr_text addr_member_text(struct addr a);
 
 /* `10.0.0.0/8`, `fd00::/8`; without bits: that one address. */
 MUST_USE enum err cidr_parse(const char *text, struct cidr *out);
-bool cidr_has(struct cidr range, struct addr a);
+bool cidr_contains(struct cidr range, struct addr a);
 
 #endif

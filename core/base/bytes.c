@@ -5,44 +5,44 @@
 
 #include "core/base/must.h"
 
-#define BUFFER_FIRST 64u /* the first room: most messages fit */
+#define BUFFER_INITIAL_CAPACITY 64u /* the first room: most messages fit */
 
-struct bytes bytes_of(const void *at, size_t len)
+struct bytes bytes_of(const void *data, size_t len)
 {
-	must(at != NULL || len == 0);
+	must(data != NULL || len == 0);
 
-	return (struct bytes){.at = at, .len = len};
+	return (struct bytes){.data = data, .len = len};
 }
 
 struct bytes bytes_str(const char *text)
 {
 	must(text != NULL);
 
-	return (struct bytes){.at = (const uint8_t *)text, .len = strlen(text)};
+	return (struct bytes){.data = (const uint8_t *)text, .len = strlen(text)};
 }
 
-bool bytes_same(struct bytes a, struct bytes b)
+bool bytes_equal(struct bytes a, struct bytes b)
 {
-	return a.len == b.len && (a.len == 0 || memcmp(a.at, b.at, a.len) == 0);
+	return a.len == b.len && (a.len == 0 || memcmp(a.data, b.data, a.len) == 0);
 }
 
 int bytes_cmp(struct bytes a, struct bytes b)
 {
-	size_t both = a.len < b.len ? a.len : b.len;
-	int order = both == 0 ? 0 : memcmp(a.at, b.at, both);
+	size_t common_len = a.len < b.len ? a.len : b.len;
+	int order = common_len == 0 ? 0 : memcmp(a.data, b.data, common_len);
 
 	if (order != 0)
 		return order < 0 ? -1 : 1;
 	return (a.len > b.len) - (a.len < b.len);
 }
 
-struct bytes bytes_until(struct bytes text, uint8_t mark, struct bytes *rest)
+struct bytes bytes_split(struct bytes text, uint8_t separator, struct bytes *rest)
 {
-	const uint8_t *at = text.len > 0 ? memchr(text.at, mark, text.len) : NULL;
-	size_t len = at ? (size_t)(at - text.at) : text.len;
+	const uint8_t *data = text.len > 0 ? memchr(text.data, separator, text.len) : NULL;
+	size_t len = data ? (size_t)(data - text.data) : text.len;
 
-	*rest = at ? bytes_of(at + 1, text.len - len - 1) : BYTES("");
-	return bytes_of(text.at, len);
+	*rest = data ? bytes_of(data + 1, text.len - len - 1) : BYTES("");
+	return bytes_of(text.data, len);
 }
 
 void buffer_init(struct buffer *b, size_t limit)
@@ -54,80 +54,81 @@ void buffer_init(struct buffer *b, size_t limit)
 
 void buffer_fini(struct buffer *b)
 {
-	free(b->at);
+	free(b->data);
 	*b = (struct buffer){.limit = b->limit};
 }
 
 void buffer_clear(struct buffer *b)
 {
-	must(b->len <= b->room);
+	must(b->len <= b->capacity);
 
 	b->len = 0;
 }
 
-uint8_t *buffer_room(struct buffer *b, size_t len)
+uint8_t *buffer_reserve(struct buffer *b, size_t len)
 {
-	must(b->len <= b->room);
-	must(b->room <= b->limit);
+	must(b->len <= b->capacity);
+	must(b->capacity <= b->limit);
 
 	if (len > b->limit - b->len)
 		return NULL;
-	if (b->at == NULL || len > b->room - b->len) {
-		size_t need = b->len + len;
-		size_t room = b->room < BUFFER_FIRST ? BUFFER_FIRST : b->room;
+	if (b->data == NULL || len > b->capacity - b->len) {
+		size_t needed = b->len + len;
+		size_t capacity = b->capacity < BUFFER_INITIAL_CAPACITY ? BUFFER_INITIAL_CAPACITY
+									: b->capacity;
 
-		while (room < need)
-			room = room > b->limit / 2 ? b->limit : room * 2;
-		if (room > b->limit)
-			room = b->limit;
+		while (capacity < needed)
+			capacity = capacity > b->limit / 2 ? b->limit : capacity * 2;
+		if (capacity > b->limit)
+			capacity = b->limit;
 
-		uint8_t *at = realloc(b->at, room == 0 ? 1 : room);
-		if (at == NULL)
+		uint8_t *data = realloc(b->data, capacity == 0 ? 1 : capacity);
+		if (data == NULL)
 			return NULL;
-		b->at = at;
-		b->room = room;
+		b->data = data;
+		b->capacity = capacity;
 	}
-	return b->at + b->len;
+	return b->data + b->len;
 }
 
 /* Growing moves a buffer's bytes: what it is given must not be its own. */
-static bool is_own(const struct buffer *b, struct bytes more)
+static bool points_into(const struct buffer *b, struct bytes data)
 {
-	uintptr_t at = (uintptr_t)more.at;
-	uintptr_t own = (uintptr_t)b->at;
+	uintptr_t address = (uintptr_t)data.data;
+	uintptr_t base = (uintptr_t)b->data;
 
-	return b->at != NULL && at >= own && at < own + b->room;
+	return b->data != NULL && address >= base && address < base + b->capacity;
 }
 
-enum err buffer_add(struct buffer *b, struct bytes more)
+enum err buffer_append(struct buffer *b, struct bytes data)
 {
-	must(more.len == 0 || !is_own(b, more));
+	must(data.len == 0 || !points_into(b, data));
 
-	if (more.len == 0)
+	if (data.len == 0)
 		return OK;
 
-	uint8_t *room = buffer_room(b, more.len);
-	if (room == NULL)
+	uint8_t *dest = buffer_reserve(b, data.len);
+	if (dest == NULL)
 		return ERR_FULL;
-	memcpy(room, more.at, more.len);
-	b->len += more.len;
-	must(b->len <= b->room);
+	memcpy(dest, data.data, data.len);
+	b->len += data.len;
+	must(b->len <= b->capacity);
 	return OK;
 }
 
-void buffer_skip(struct buffer *b, size_t len)
+void buffer_consume(struct buffer *b, size_t len)
 {
 	must(len <= b->len);
 
 	if (len == 0)
 		return;
-	memmove(b->at, b->at + len, b->len - len);
+	memmove(b->data, b->data + len, b->len - len);
 	b->len -= len;
 }
 
 struct bytes buffer_bytes(const struct buffer *b)
 {
-	must(b->len <= b->room);
+	must(b->len <= b->capacity);
 
-	return (struct bytes){.at = b->at, .len = b->len};
+	return (struct bytes){.data = b->data, .len = b->len};
 }

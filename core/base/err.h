@@ -4,14 +4,14 @@
 
 #define ERR_LIST(X)                                                                                \
 	X(OK, "ok")                                                                                \
-	X(ERR_SHORT, "the bytes end too early")                                                    \
+	X(ERR_TRUNCATED, "the bytes end too early")                                                \
 	X(ERR_MALFORMED, "the bytes are not of the expected form")                                 \
 	X(ERR_TOO_BIG, "larger than its limit")                                                    \
 	X(ERR_FULL, "no room left within its limit")                                               \
 	X(ERR_VERSION, "a version this program does not know")                                     \
-	X(ERR_FOREIGN, "of another cluster")                                                       \
-	X(ERR_KEY, "of our cluster but sealed with another key")                                   \
-	X(ERR_FORGED, "authentication failed")                                                     \
+	X(ERR_WRONG_CLUSTER, "of another cluster")                                                 \
+	X(ERR_WRONG_KEY, "of our cluster but sealed with another key")                             \
+	X(ERR_AUTH, "authentication failed")                                                       \
 	X(ERR_REPLAYED, "seen before")                                                             \
 	X(ERR_NOT_FOUND, "not found")                                                              \
 	X(ERR_EXISTS, "exists already")                                                            \
@@ -24,7 +24,7 @@
 	X(ERR_CORRUPT, "the file is damaged")                                                      \
 	X(ERR_IO, "input or output failed")                                                        \
 	X(ERR_FENCED, "the epoch has ended")                                                       \
-	X(ERR_UNKNOWN, "the outcome is not known")                                                 \
+	X(ERR_OUTCOME_UNKNOWN, "the outcome is not known")                                         \
 	X(ERR_NO_DIRECTOR, "no director now")                                                      \
 	X(ERR_NO_STORE, "no store yet")                                                            \
 	X(ERR_USAGE, "the request makes no sense")

@@ -5,7 +5,7 @@
 
 #include "core/base/must.h"
 
-#define ROOM_FIRST 16u
+#define INITIAL_CAPACITY 16u
 
 void heap_init(struct heap *h, uint32_t limit)
 {
@@ -17,124 +17,124 @@ void heap_init(struct heap *h, uint32_t limit)
 
 void heap_fini(struct heap *h)
 {
-	free(h->entry);
-	free(h->place);
+	free(h->entries);
+	free(h->positions);
 	*h = (struct heap){.limit = h->limit};
 }
 
-static bool before(struct heap_entry a, struct heap_entry b)
+static bool is_earlier(struct heap_entry a, struct heap_entry b)
 {
 	return a.deadline_us < b.deadline_us || (a.deadline_us == b.deadline_us && a.slot < b.slot);
 }
 
-static void settle(struct heap *h, uint32_t at, struct heap_entry e)
+static void set_entry(struct heap *h, uint32_t index, struct heap_entry entry)
 {
-	h->entry[at] = e;
-	h->place[e.slot] = at + 1;
+	h->entries[index] = entry;
+	h->positions[entry.slot] = index + 1;
 }
 
 /* Puts `e` where it belongs, at `at` or above it. */
-static void rise(struct heap *h, uint32_t at, struct heap_entry e)
+static void sift_up(struct heap *h, uint32_t index, struct heap_entry entry)
 {
-	while (at > 0 && before(e, h->entry[(at - 1) / 2])) {
-		settle(h, at, h->entry[(at - 1) / 2]);
-		at = (at - 1) / 2;
+	while (index > 0 && is_earlier(entry, h->entries[(index - 1) / 2])) {
+		set_entry(h, index, h->entries[(index - 1) / 2]);
+		index = (index - 1) / 2;
 	}
-	settle(h, at, e);
+	set_entry(h, index, entry);
 }
 
 /* Puts `e` where it belongs, at `at` or below it. */
-static void sink(struct heap *h, uint32_t at, struct heap_entry e)
+static void sift_down(struct heap *h, uint32_t index, struct heap_entry entry)
 {
 	for (;;) {
-		uint32_t child = 2 * at + 1;
+		uint32_t child = 2 * index + 1;
 
-		if (child + 1 < h->count && before(h->entry[child + 1], h->entry[child]))
+		if (child + 1 < h->count && is_earlier(h->entries[child + 1], h->entries[child]))
 			child++;
-		if (child >= h->count || !before(h->entry[child], e))
+		if (child >= h->count || !is_earlier(h->entries[child], entry))
 			break;
-		settle(h, at, h->entry[child]);
-		at = child;
+		set_entry(h, index, h->entries[child]);
+		index = child;
 	}
-	settle(h, at, e);
+	set_entry(h, index, entry);
 }
 
-static void mend(struct heap *h, uint32_t at, struct heap_entry e)
+static void sift(struct heap *h, uint32_t index, struct heap_entry entry)
 {
-	if (at > 0 && before(e, h->entry[(at - 1) / 2]))
-		rise(h, at, e);
+	if (index > 0 && is_earlier(entry, h->entries[(index - 1) / 2]))
+		sift_up(h, index, entry);
 	else
-		sink(h, at, e);
+		sift_down(h, index, entry);
 }
 
 /* Room for `slot`; there are never more entries than slots. */
 static enum err grow(struct heap *h, uint32_t slot)
 {
-	uint32_t room = h->room == 0 ? ROOM_FIRST : h->room;
+	uint32_t capacity = h->capacity == 0 ? INITIAL_CAPACITY : h->capacity;
 
-	if (slot < h->room)
+	if (slot < h->capacity)
 		return OK;
-	while (room <= slot)
-		room *= 2;
+	while (capacity <= slot)
+		capacity *= 2;
 
-	struct heap_entry *entry = realloc(h->entry, room * sizeof(*entry));
-	if (entry == NULL)
+	struct heap_entry *entries = realloc(h->entries, capacity * sizeof(*entries));
+	if (entries == NULL)
 		return ERR_FULL;
-	h->entry = entry;
-	uint32_t *place = realloc(h->place, room * sizeof(*place));
-	if (place == NULL)
+	h->entries = entries;
+	uint32_t *positions = realloc(h->positions, capacity * sizeof(*positions));
+	if (positions == NULL)
 		return ERR_FULL;
-	memset(place + h->room, 0, (room - h->room) * sizeof(*place));
-	h->place = place;
-	h->room = room;
+	memset(positions + h->capacity, 0, (capacity - h->capacity) * sizeof(*positions));
+	h->positions = positions;
+	h->capacity = capacity;
 	return OK;
 }
 
 enum err heap_set(struct heap *h, uint32_t slot, uint64_t deadline_us)
 {
-	struct heap_entry e = {.deadline_us = deadline_us, .slot = slot};
+	struct heap_entry entry = {.deadline_us = deadline_us, .slot = slot};
 
 	must(slot < h->limit);
 	if (deadline_us == UINT64_MAX) {
-		heap_drop(h, slot);
+		heap_remove(h, slot);
 		return OK;
 	}
 	if (grow(h, slot) != OK)
 		return ERR_FULL;
-	if (h->place[slot] == 0)
-		rise(h, h->count++, e);
+	if (h->positions[slot] == 0)
+		sift_up(h, h->count++, entry);
 	else
-		mend(h, h->place[slot] - 1, e);
-	must(h->count <= h->room);
+		sift(h, h->positions[slot] - 1, entry);
+	must(h->count <= h->capacity);
 	return OK;
 }
 
-void heap_drop(struct heap *h, uint32_t slot)
+void heap_remove(struct heap *h, uint32_t slot)
 {
 	must(slot < h->limit);
 
-	if (slot >= h->room || h->place[slot] == 0)
+	if (slot >= h->capacity || h->positions[slot] == 0)
 		return;
-	uint32_t at = h->place[slot] - 1;
-	must(at < h->count);
-	must(h->entry[at].slot == slot);
+	uint32_t index = h->positions[slot] - 1;
+	must(index < h->count);
+	must(h->entries[index].slot == slot);
 
-	struct heap_entry last = h->entry[--h->count];
-	h->place[slot] = 0;
+	struct heap_entry last = h->entries[--h->count];
+	h->positions[slot] = 0;
 	if (last.slot != slot)
-		mend(h, at, last);
+		sift(h, index, last);
 }
 
 uint64_t heap_deadline_us(const struct heap *h)
 {
-	return h->count == 0 ? UINT64_MAX : h->entry[0].deadline_us;
+	return h->count == 0 ? UINT64_MAX : h->entries[0].deadline_us;
 }
 
-bool heap_take(struct heap *h, uint64_t now_us, uint32_t *out)
+bool heap_pop_due(struct heap *h, uint64_t now_us, uint32_t *out)
 {
-	if (h->count == 0 || h->entry[0].deadline_us > now_us)
+	if (h->count == 0 || h->entries[0].deadline_us > now_us)
 		return false;
-	*out = h->entry[0].slot;
-	heap_drop(h, *out);
+	*out = h->entries[0].slot;
+	heap_remove(h, *out);
 	return true;
 }

@@ -9,14 +9,14 @@
 
 const struct id id_none = {{0}};
 
-bool id_same(struct id a, struct id b)
+bool id_equal(struct id a, struct id b)
 {
 	return memcmp(a.b, b.b, sizeof(a.b)) == 0;
 }
 
 bool id_is_none(struct id id)
 {
-	return id_same(id, id_none);
+	return id_equal(id, id_none);
 }
 
 int id_cmp(struct id a, struct id b)
@@ -32,28 +32,28 @@ uint64_t id_hash(struct id id)
 }
 
 /* RFC 9562: the version is the high half of byte 6, the variant the two high bits of byte 8. */
-static void mark(struct id *id, uint8_t version)
+static void set_uuid_version(struct id *id, uint8_t version)
 {
 	id->b[6] = (uint8_t)((id->b[6] & 0x0f) | (version << 4));
 	id->b[8] = (uint8_t)((id->b[8] & 0x3f) | 0x80);
 }
 
-struct id id_of_key(const uint8_t public_key[32])
+struct id id_from_key(const uint8_t public_key[32])
 {
 	struct id id;
 	int rc = crypto_generichash(id.b, sizeof(id.b), public_key, 32, NULL, 0);
 
 	must(rc == 0);
-	mark(&id, 8);
+	set_uuid_version(&id, 8);
 	return id;
 }
 
-struct id id_of_random(const uint8_t random[16])
+struct id id_from_random(const uint8_t random[16])
 {
 	struct id id;
 
 	memcpy(id.b, random, sizeof(id.b));
-	mark(&id, 4);
+	set_uuid_version(&id, 4);
 	return id;
 }
 
@@ -69,7 +69,7 @@ static int hex_value(char c)
 }
 
 /* A dash stands before the bytes 4, 6, 8 and 10. */
-static bool dash_before(size_t byte)
+static bool has_dash_before(size_t byte)
 {
 	return byte == 4 || byte == 6 || byte == 8 || byte == 10;
 }
@@ -82,7 +82,7 @@ enum err id_parse(const char *text, struct id *out)
 	if (strnlen(text, ID_TEXT_LEN + 1) != ID_TEXT_LEN)
 		return ERR_MALFORMED;
 	for (size_t i = 0; i < sizeof(id.b); i++) {
-		if (dash_before(i) && *text++ != '-')
+		if (has_dash_before(i) && *text++ != '-')
 			return ERR_MALFORMED;
 		int high = hex_value(*text++);
 		int low = hex_value(*text++);
@@ -95,19 +95,19 @@ enum err id_parse(const char *text, struct id *out)
 	return OK;
 }
 
-char *id_print(struct id id, char out[ID_TEXT_LEN + 1])
+char *id_format(struct id id, char out[ID_TEXT_LEN + 1])
 {
-	static const char digit[] = "0123456789abcdef";
-	char *at = out;
+	static const char digits[] = "0123456789abcdef";
+	char *cursor = out;
 
 	for (size_t i = 0; i < sizeof(id.b); i++) {
-		if (dash_before(i))
-			*at++ = '-';
-		*at++ = digit[id.b[i] >> 4];
-		*at++ = digit[id.b[i] & 15];
+		if (has_dash_before(i))
+			*cursor++ = '-';
+		*cursor++ = digits[id.b[i] >> 4];
+		*cursor++ = digits[id.b[i] & 15];
 	}
-	*at = '\0';
-	must(at == out + ID_TEXT_LEN);
+	*cursor = '\0';
+	must(cursor == out + ID_TEXT_LEN);
 	return out;
 }
 
@@ -115,7 +115,7 @@ struct id_text id_text(struct id id)
 {
 	struct id_text text;
 
-	id_print(id, text.s);
+	id_format(id, text.s);
 	return text;
 }
 

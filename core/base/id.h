@@ -24,18 +24,18 @@ struct epoch {
 
 extern const struct id id_none;
 
-bool id_same(struct id a, struct id b);
+bool id_equal(struct id a, struct id b);
 bool id_is_none(struct id id);
 int id_cmp(struct id a, struct id b);
 /* For tables: the first 8 bytes, which are random already. */
 uint64_t id_hash(struct id id);
-struct id id_of_key(const uint8_t public_key[32]);
+struct id id_from_key(const uint8_t public_key[32]);
 /* Random id (UUID version 4) out of 16 random bytes. */
-struct id id_of_random(const uint8_t random[16]);
+struct id id_from_random(const uint8_t random[16]);
 MUST_USE enum err id_parse(const char *text, struct id *out);
 
 /* Into `out`, terminated, and returned. */
-char *id_print(struct id id, char out[ID_TEXT_LEN + 1]);
+char *id_format(struct id id, char out[ID_TEXT_LEN + 1]);
 struct id_text {
 	char s[ID_TEXT_LEN + 1];
 };

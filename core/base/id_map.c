@@ -4,106 +4,109 @@
 
 #include "core/base/must.h"
 
-#define ROOM_FIRST 16u
-#define ROOM_MAX   (1u << 30)
+#define INITIAL_CAPACITY 16u
+#define CAPACITY_MAX     (1u << 30)
 
 /* Cells are probed one after another. At most three quarters are taken, so every probe ends at an empty one. Taking an id
  * out moves later ones of its run forward: no tombstones, and so no slow death of a table that lives long. */
 
-void table_init(struct table *t, uint32_t limit)
+void id_map_init(struct id_map *map, uint32_t limit)
 {
 	must(limit > 0);
-	must(limit <= ROOM_MAX / 4 * 3);
+	must(limit <= CAPACITY_MAX / 4 * 3);
 
-	*t = (struct table){.limit = limit};
+	*map = (struct id_map){.limit = limit};
 }
 
-void table_fini(struct table *t)
+void id_map_fini(struct id_map *map)
 {
-	free(t->cell);
-	*t = (struct table){.limit = t->limit};
+	free(map->buckets);
+	*map = (struct id_map){.limit = map->limit};
 }
 
 /* Where an id would like to be. Ids are random, but for those who make them: the product spreads what they choose. */
-static uint32_t home(const struct table *t, struct id id)
+static uint32_t ideal_bucket(const struct id_map *map, struct id id)
 {
-	return (uint32_t)((id_hash(id) * 0x9e3779b97f4a7c15u) >> 32) & (t->room - 1);
+	return (uint32_t)((id_hash(id) * 0x9e3779b97f4a7c15u) >> 32) & (map->capacity - 1);
 }
 
 /* The cell that holds the id, or the empty one where it belongs. */
-static uint32_t seek(const struct table *t, struct id id)
+static uint32_t probe(const struct id_map *map, struct id id)
 {
-	must(t->count < t->room);
+	must(map->count < map->capacity);
 
-	uint32_t i = home(t, id);
-	while (t->cell[i].slot != TABLE_NONE && !id_same(t->cell[i].id, id))
-		i = (i + 1) & (t->room - 1);
+	uint32_t i = ideal_bucket(map, id);
+	while (map->buckets[i].slot != ID_MAP_NONE && !id_equal(map->buckets[i].id, id))
+		i = (i + 1) & (map->capacity - 1);
 	return i;
 }
 
-uint32_t table_find(const struct table *t, struct id id)
+uint32_t id_map_find(const struct id_map *map, struct id id)
 {
-	return t->count == 0 ? TABLE_NONE : t->cell[seek(t, id)].slot;
+	return map->count == 0 ? ID_MAP_NONE : map->buckets[probe(map, id)].slot;
 }
 
-static enum err grow(struct table *t)
+static enum err grow(struct id_map *map)
 {
-	struct table wider = {.limit = t->limit, .room = t->room == 0 ? ROOM_FIRST : t->room * 2};
+	struct id_map grown = {.limit = map->limit,
+			       .capacity =
+				       map->capacity == 0 ? INITIAL_CAPACITY : map->capacity * 2};
 
-	must(wider.room <= ROOM_MAX);
-	wider.cell = malloc(wider.room * sizeof(*wider.cell));
-	if (wider.cell == NULL)
+	must(grown.capacity <= CAPACITY_MAX);
+	grown.buckets = malloc(grown.capacity * sizeof(*grown.buckets));
+	if (grown.buckets == NULL)
 		return ERR_FULL;
-	for (uint32_t i = 0; i < wider.room; i++)
-		wider.cell[i] = (struct table_cell){.slot = TABLE_NONE};
-	for (uint32_t i = 0; i < t->room; i++) {
-		if (t->cell[i].slot == TABLE_NONE)
+	for (uint32_t i = 0; i < grown.capacity; i++)
+		grown.buckets[i] = (struct id_map_bucket){.slot = ID_MAP_NONE};
+	for (uint32_t i = 0; i < map->capacity; i++) {
+		if (map->buckets[i].slot == ID_MAP_NONE)
 			continue;
-		wider.cell[seek(&wider, t->cell[i].id)] = t->cell[i];
-		wider.count++;
+		grown.buckets[probe(&grown, map->buckets[i].id)] = map->buckets[i];
+		grown.count++;
 	}
-	must(wider.count == t->count);
-	free(t->cell);
-	*t = wider;
+	must(grown.count == map->count);
+	free(map->buckets);
+	*map = grown;
 	return OK;
 }
 
-enum err table_add(struct table *t, struct id id, uint32_t slot)
+enum err id_map_add(struct id_map *map, struct id id, uint32_t slot)
 {
-	must(slot != TABLE_NONE);
+	must(slot != ID_MAP_NONE);
 
-	if (table_find(t, id) != TABLE_NONE)
+	if (id_map_find(map, id) != ID_MAP_NONE)
 		return ERR_EXISTS;
-	if (t->count == t->limit)
+	if (map->count == map->limit)
 		return ERR_FULL;
-	if (t->count + 1 > t->room / 4 * 3 && grow(t) != OK)
+	if (map->count + 1 > map->capacity / 4 * 3 && grow(map) != OK)
 		return ERR_FULL;
-	t->cell[seek(t, id)] = (struct table_cell){.id = id, .slot = slot};
-	t->count++;
+	map->buckets[probe(map, id)] = (struct id_map_bucket){.id = id, .slot = slot};
+	map->count++;
 	return OK;
 }
 
-uint32_t table_take(struct table *t, struct id id)
+uint32_t id_map_remove(struct id_map *map, struct id id)
 {
-	if (t->count == 0)
-		return TABLE_NONE;
+	if (map->count == 0)
+		return ID_MAP_NONE;
 
-	uint32_t mask = t->room - 1;
-	uint32_t hole = seek(t, id);
-	uint32_t slot = t->cell[hole].slot;
-	if (slot == TABLE_NONE)
-		return TABLE_NONE;
+	uint32_t mask = map->capacity - 1;
+	uint32_t hole = probe(map, id);
+	uint32_t slot = map->buckets[hole].slot;
+	if (slot == ID_MAP_NONE)
+		return ID_MAP_NONE;
 
-	for (uint32_t i = (hole + 1) & mask; t->cell[i].slot != TABLE_NONE; i = (i + 1) & mask) {
+	for (uint32_t i = (hole + 1) & mask; map->buckets[i].slot != ID_MAP_NONE;
+	     i = (i + 1) & mask) {
 		/* It may move when the hole is not before its home on the way here. */
-		uint32_t way = (i - home(t, t->cell[i].id)) & mask;
+		uint32_t displacement = (i - ideal_bucket(map, map->buckets[i].id)) & mask;
 
-		if (way >= ((i - hole) & mask)) {
-			t->cell[hole] = t->cell[i];
+		if (displacement >= ((i - hole) & mask)) {
+			map->buckets[hole] = map->buckets[i];
 			hole = i;
 		}
 	}
-	t->cell[hole] = (struct table_cell){.slot = TABLE_NONE};
-	t->count--;
+	map->buckets[hole] = (struct id_map_bucket){.slot = ID_MAP_NONE};
+	map->count--;
 	return slot;
 }

@@ -11,28 +11,28 @@
 #include "core/base/err.h"
 #include "core/base/id.h"
 
-#define TABLE_NONE UINT32_MAX
+#define ID_MAP_NONE UINT32_MAX
 
-struct table_cell {
+struct id_map_bucket {
 	struct id id;
-	uint32_t slot; /* TABLE_NONE: empty */
+	uint32_t slot; /* ID_MAP_NONE: empty */
 };
 
-struct table {
-	struct table_cell *cell;
-	uint32_t room; /* cells: a power of two, or 0 */
+struct id_map {
+	struct id_map_bucket *buckets;
+	uint32_t capacity; /* cells: a power of two, or 0 */
 	uint32_t count;
 	uint32_t limit; /* ids at most */
 };
 
 /* In place, holding nothing. */
-void table_init(struct table *t, uint32_t limit);
-void table_fini(struct table *t);
-/* TABLE_NONE when absent. */
-uint32_t table_find(const struct table *t, struct id id);
+void id_map_init(struct id_map *map, uint32_t limit);
+void id_map_fini(struct id_map *map);
+/* ID_MAP_NONE when absent. */
+uint32_t id_map_find(const struct id_map *map, struct id id);
 /* ERR_EXISTS when the id has a slot; ERR_FULL at the limit, or without memory. */
-MUST_USE enum err table_add(struct table *t, struct id id, uint32_t slot);
-/* Removes the id and answers its slot; TABLE_NONE when absent. */
-uint32_t table_take(struct table *t, struct id id);
+MUST_USE enum err id_map_add(struct id_map *map, struct id id, uint32_t slot);
+/* Removes the id and answers its slot; ID_MAP_NONE when absent. */
+uint32_t id_map_remove(struct id_map *map, struct id id);
 
 #endif

@@ -3,9 +3,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-void must_failed(const char *fact, const char *file, int line)
+void must_failed(const char *condition, const char *file, int line)
 {
-	fprintf(stderr, "witan: bug: %s:%d: must hold: %s\n", file, line, fact);
+	fprintf(stderr, "witan: bug: %s:%d: must hold: %s\n", file, line, condition);
 	fflush(stderr);
 	abort();
 }

@@ -11,6 +11,6 @@
 /* Where no way leads. */
 #define never(why) must_failed(why, __FILE__, __LINE__)
 
-_Noreturn void must_failed(const char *fact, const char *file, int line);
+_Noreturn void must_failed(const char *condition, const char *file, int line);
 
 #endif

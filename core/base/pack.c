@@ -5,11 +5,11 @@
 
 #include "core/base/must.h"
 
-void pack_init(struct pack *p, struct buffer *to)
+void pack_init(struct pack *p, struct buffer *buffer)
 {
-	must(to != NULL);
+	must(buffer != NULL);
 
-	*p = (struct pack){.to = to, .began = to->len};
+	*p = (struct pack){.out = buffer, .start_len = buffer->len};
 }
 
 enum err pack_err(const struct pack *p)
@@ -19,84 +19,84 @@ enum err pack_err(const struct pack *p)
 
 enum err pack_end(struct pack *p)
 {
-	must(p->began <= p->to->len);
+	must(p->start_len <= p->out->len);
 
 	if (p->err != OK)
-		p->to->len = p->began;
+		p->out->len = p->start_len;
 	return p->err;
 }
 
-static int write_packed(void *with, const char *at, size_t len)
+static int write_packed(void *context, const char *data, size_t len)
 {
-	struct pack *p = with;
+	struct pack *p = context;
 
 	if (p->err == OK)
-		p->err = buffer_add(p->to, bytes_of(at, len));
+		p->err = buffer_append(p->out, bytes_of(data, len));
 	return p->err == OK ? 0 : -1;
 }
 
-static msgpack_packer packer(struct pack *p)
+static msgpack_packer packer_for(struct pack *p)
 {
-	msgpack_packer k;
+	msgpack_packer packer;
 
-	msgpack_packer_init(&k, p, write_packed);
-	return k;
+	msgpack_packer_init(&packer, p, write_packed);
+	return packer;
 }
 
 void pack_array(struct pack *p, uint32_t count)
 {
-	msgpack_packer k = packer(p);
+	msgpack_packer packer = packer_for(p);
 
-	msgpack_pack_array(&k, count);
+	msgpack_pack_array(&packer, count);
 }
 
 void pack_u64(struct pack *p, uint64_t v)
 {
-	msgpack_packer k = packer(p);
+	msgpack_packer packer = packer_for(p);
 
-	msgpack_pack_uint64(&k, v);
+	msgpack_pack_uint64(&packer, v);
 }
 
 void pack_i64(struct pack *p, int64_t v)
 {
-	msgpack_packer k = packer(p);
+	msgpack_packer packer = packer_for(p);
 
-	msgpack_pack_int64(&k, v);
+	msgpack_pack_int64(&packer, v);
 }
 
 void pack_bool(struct pack *p, bool v)
 {
-	msgpack_packer k = packer(p);
+	msgpack_packer packer = packer_for(p);
 
 	if (v)
-		msgpack_pack_true(&k);
+		msgpack_pack_true(&packer);
 	else
-		msgpack_pack_false(&k);
+		msgpack_pack_false(&packer);
 }
 
 void pack_nil(struct pack *p)
 {
-	msgpack_packer k = packer(p);
+	msgpack_packer packer = packer_for(p);
 
-	msgpack_pack_nil(&k);
+	msgpack_pack_nil(&packer);
 }
 
 void pack_bin(struct pack *p, struct bytes v)
 {
-	msgpack_packer k = packer(p);
+	msgpack_packer packer = packer_for(p);
 
 	must(v.len <= UINT32_MAX);
-	msgpack_pack_bin(&k, v.len);
-	msgpack_pack_bin_body(&k, v.at, v.len);
+	msgpack_pack_bin(&packer, v.len);
+	msgpack_pack_bin_body(&packer, v.data, v.len);
 }
 
 void pack_text(struct pack *p, struct bytes v)
 {
-	msgpack_packer k = packer(p);
+	msgpack_packer packer = packer_for(p);
 
 	must(v.len <= UINT32_MAX);
-	msgpack_pack_str(&k, v.len);
-	msgpack_pack_str_body(&k, v.at, v.len);
+	msgpack_pack_str(&packer, v.len);
+	msgpack_pack_str_body(&packer, v.data, v.len);
 }
 
 void pack_str(struct pack *p, const char *v)
@@ -124,9 +124,9 @@ void pack_addr(struct pack *p, struct addr v)
 	pack_bin(p, bytes_of(raw, len + 2));
 }
 
-void pack_raw(struct pack *p, struct bytes packed)
+void pack_raw(struct pack *p, struct bytes encoded)
 {
-	must(packed.len > 0);
+	must(encoded.len > 0);
 
-	write_packed(p, (const char *)packed.at, packed.len);
+	write_packed(p, (const char *)encoded.data, encoded.len);
 }

@@ -16,6 +16,6 @@ uint64_t rng_next(struct rng *r);
 uint64_t rng_below(struct rng *r, uint64_t bound);
 /* low <= result <= high. */
 uint64_t rng_between(struct rng *r, uint64_t low, uint64_t high);
-void rng_fill(struct rng *r, void *at, size_t len);
+void rng_fill(struct rng *r, void *data, size_t len);
 
 #endif

@@ -9,63 +9,65 @@
 
 #define WORD_MAX 40u /* longer words are no slip of a known one */
 
-static char letter(char c)
+static char normalize(char c)
 {
 	return c == '-' ? '_' : (char)tolower((unsigned char)c);
 }
 
-static uint32_t least(uint32_t a, uint32_t b)
+static uint32_t min_u32(uint32_t a, uint32_t b)
 {
 	return a < b ? a : b;
 }
 
 /* Damerau-Levenshtein with adjacent swaps, three rows at a time. */
-static uint32_t distance(const char *a, size_t a_len, const char *b, size_t b_len)
+static uint32_t edit_distance(const char *a, size_t a_len, const char *b, size_t b_len)
 {
-	uint32_t row[3][WORD_MAX + 1];
+	uint32_t rows[3][WORD_MAX + 1];
 
 	must(a_len <= WORD_MAX);
 	must(b_len <= WORD_MAX);
 
 	for (uint32_t j = 0; j <= b_len; j++)
-		row[0][j] = j;
+		rows[0][j] = j;
 	for (uint32_t i = 1; i <= a_len; i++) {
-		uint32_t *now = row[i % 3], *up = row[(i + 2) % 3], *upper = row[(i + 1) % 3];
+		uint32_t *current = rows[i % 3], *previous = rows[(i + 2) % 3],
+			 *before_previous = rows[(i + 1) % 3];
 
-		now[0] = i;
+		current[0] = i;
 		for (uint32_t j = 1; j <= b_len; j++) {
-			uint32_t differs = letter(a[i - 1]) != letter(b[j - 1]);
+			uint32_t differs = normalize(a[i - 1]) != normalize(b[j - 1]);
 
-			now[j] = least(least(up[j], now[j - 1]) + 1, up[j - 1] + differs);
-			if (i > 1 && j > 1 && letter(a[i - 1]) == letter(b[j - 2]) &&
-			    letter(a[i - 2]) == letter(b[j - 1]))
-				now[j] = least(now[j], upper[j - 2] + 1);
+			current[j] = min_u32(min_u32(previous[j], current[j - 1]) + 1,
+					     previous[j - 1] + differs);
+			if (i > 1 && j > 1 && normalize(a[i - 1]) == normalize(b[j - 2]) &&
+			    normalize(a[i - 2]) == normalize(b[j - 1]))
+				current[j] = min_u32(current[j], before_previous[j - 2] + 1);
 		}
 	}
-	return row[a_len % 3][b_len];
+	return rows[a_len % 3][b_len];
 }
 
-const char *nearest(const char *word, const char *const *list)
+const char *suggest_closest(const char *word, const char *const *candidates)
 {
 	const char *best = NULL;
 	size_t len = strlen(word);
-	uint32_t best_far = UINT32_MAX;
+	uint32_t best_edits = UINT32_MAX;
 
 	if (len == 0 || len > WORD_MAX)
 		return NULL;
-	for (; *list; list++) {
-		size_t list_len = strlen(*list);
+	for (; *candidates; candidates++) {
+		size_t candidate_len = strlen(*candidates);
 
-		if (list_len > WORD_MAX)
+		if (candidate_len > WORD_MAX)
 			continue;
 
-		uint32_t far = distance(word, len, *list, list_len);
+		uint32_t edits = edit_distance(word, len, *candidates, candidate_len);
 		/* A third of the letters may be wrong; but `kill` is no slip of `drill`. */
-		uint32_t allowed = (uint32_t)(len > 6 ? len / 3 : len > 4 ? 2 : 1);
+		uint32_t max_edits = (uint32_t)(len > 6 ? len / 3 : len > 4 ? 2 : 1);
 
-		if (far < best_far && far <= allowed && far < len) {
-			best = *list;
-			best_far = far;
+		if (edits < best_edits && edits <= max_edits && edits < len) {
+			best = *candidates;
+			best_edits = edits;
 		}
 	}
 	return best;

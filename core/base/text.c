@@ -9,15 +9,15 @@
 
 struct unit {
 	const char *name;
-	uint64_t of;
+	uint64_t factor;
 };
 
 /* Largest first, the last is always 1. */
-static const struct unit times[] = {
+static const struct unit time_units[] = {
 	{"d", 86400000000u}, {"h", 3600000000u}, {"m", 60000000u},
 	{"s", 1000000u},     {"ms", 1000u},      {"us", 1u},
 };
-static const struct unit sizes[] = {
+static const struct unit size_units[] = {
 	{"TiB", (uint64_t)1 << 40}, {"GiB", 1u << 30}, {"MiB", 1u << 20},
 	{"KiB", 1u << 10},          {"", 1u},
 };
@@ -25,7 +25,7 @@ static const struct unit sizes[] = {
 #define COUNT(list) (sizeof(list) / sizeof((list)[0]))
 
 /* Decimal digits at the front; `rest` is what follows. */
-static enum err take_digits(const char *text, uint64_t *out, const char **rest)
+static enum err parse_digits(const char *text, uint64_t *out, const char **rest)
 {
 	uint64_t v = 0;
 	size_t n = 0;
@@ -48,7 +48,7 @@ enum err text_to_u64(const char *text, uint64_t *out)
 {
 	const char *rest;
 	uint64_t v;
-	enum err err = take_digits(text, &v, &rest);
+	enum err err = parse_digits(text, &v, &rest);
 
 	if (err != OK)
 		return err;
@@ -84,20 +84,21 @@ enum err text_to_bool(const char *text, bool *out)
 	return ERR_MALFORMED;
 }
 
-static enum err take_units(const char *text, const struct unit *list, size_t count, uint64_t *out)
+static enum err parse_with_unit(const char *text, const struct unit *units, size_t count,
+				uint64_t *out)
 {
 	const char *rest;
 	uint64_t v;
-	enum err err = take_digits(text, &v, &rest);
+	enum err err = parse_digits(text, &v, &rest);
 
 	if (err != OK)
 		return err;
 	for (size_t i = 0; i < count; i++) {
-		if (strcmp(rest, list[i].name) != 0)
+		if (strcmp(rest, units[i].name) != 0)
 			continue;
-		if (v > UINT64_MAX / list[i].of)
+		if (v > UINT64_MAX / units[i].factor)
 			return ERR_TOO_BIG;
-		*out = v * list[i].of;
+		*out = v * units[i].factor;
 		return OK;
 	}
 	return ERR_MALFORMED;
@@ -105,22 +106,22 @@ static enum err take_units(const char *text, const struct unit *list, size_t cou
 
 enum err text_to_duration(const char *text, uint64_t *out_us)
 {
-	return take_units(text, times, COUNT(times), out_us);
+	return parse_with_unit(text, time_units, COUNT(time_units), out_us);
 }
 
 enum err text_to_size(const char *text, uint64_t *out)
 {
-	return take_units(text, sizes, COUNT(sizes), out);
+	return parse_with_unit(text, size_units, COUNT(size_units), out);
 }
 
-static struct text_short print(uint64_t v, const struct unit *list)
+static struct text_short format_with_unit(uint64_t v, const struct unit *units)
 {
 	struct text_short text;
 
-	while (v % list->of != 0)
-		list++;
-	must(list->of > 0);
-	int len = snprintf(text.s, sizeof(text.s), "%" PRIu64 "%s", v / list->of, list->name);
+	while (v % units->factor != 0)
+		units++;
+	must(units->factor > 0);
+	int len = snprintf(text.s, sizeof(text.s), "%" PRIu64 "%s", v / units->factor, units->name);
 	must(len > 0 && (size_t)len < sizeof(text.s));
 	return text;
 }
@@ -129,14 +130,14 @@ struct text_short text_duration(uint64_t us)
 {
 	static const struct unit seconds = {"s", 1};
 
-	return us == 0 ? print(0, &seconds) : print(us, times);
+	return us == 0 ? format_with_unit(0, &seconds) : format_with_unit(us, time_units);
 }
 
 struct text_short text_size(uint64_t bytes)
 {
-	static const struct unit alone = {"", 1};
+	static const struct unit no_unit = {"", 1};
 
-	return bytes == 0 ? print(0, &alone) : print(bytes, sizes);
+	return bytes == 0 ? format_with_unit(0, &no_unit) : format_with_unit(bytes, size_units);
 }
 
 enum err text_to_time(const char *text, uint64_t *out_us)
@@ -172,52 +173,54 @@ struct text_short text_time(uint64_t wall_us)
 	return out;
 }
 
-size_t text_character(struct bytes text, uint32_t *c)
+size_t text_decode_utf8(struct bytes text, uint32_t *code_point)
 {
-	static const uint32_t least[] = {0, 0, 0x80, 0x800, 0x10000};
-	const uint8_t *at = text.at;
+	static const uint32_t min_code_point[] = {0, 0, 0x80, 0x800, 0x10000};
+	const uint8_t *data = text.data;
 
 	must(text.len > 0);
-	size_t len = at[0] < 0x80 ? 1 : at[0] < 0xe0 ? 2 : at[0] < 0xf0 ? 3 : 4;
+	size_t len = data[0] < 0x80 ? 1 : data[0] < 0xe0 ? 2 : data[0] < 0xf0 ? 3 : 4;
 	if (len == 1) {
-		*c = at[0];
+		*code_point = data[0];
 		return 1;
 	}
-	if (at[0] < 0xc2 || at[0] > 0xf4 || len > text.len)
+	if (data[0] < 0xc2 || data[0] > 0xf4 || len > text.len)
 		return 0;
-	*c = at[0] & (0x7fu >> len);
+	*code_point = data[0] & (0x7fu >> len);
 	for (size_t i = 1; i < len; i++) {
-		if ((at[i] & 0xc0) != 0x80)
+		if ((data[i] & 0xc0) != 0x80)
 			return 0;
-		*c = *c << 6 | (at[i] & 0x3f);
+		*code_point = *code_point << 6 | (data[i] & 0x3f);
 	}
-	if (*c < least[len] || *c > 0x10ffff || (*c >= 0xd800 && *c <= 0xdfff))
+	if (*code_point < min_code_point[len] || *code_point > 0x10ffff ||
+	    (*code_point >= 0xd800 && *code_point <= 0xdfff))
 		return 0;
 	return len;
 }
 
 /* C0, delete, C1, line and paragraph separators, and what overrides the direction of writing. */
-static bool is_control(uint32_t c)
+static bool is_control(uint32_t code_point)
 {
-	return c < 0x20 || (c >= 0x7f && c < 0xa0) || (c >= 0x2028 && c <= 0x202e) ||
-	       (c >= 0x2066 && c <= 0x2069);
+	return code_point < 0x20 || (code_point >= 0x7f && code_point < 0xa0) ||
+	       (code_point >= 0x2028 && code_point <= 0x202e) ||
+	       (code_point >= 0x2066 && code_point <= 0x2069);
 }
 
-void text_clean(char *text, bool lines)
+void text_sanitize(char *text, bool keep_newlines)
 {
 	must(text != NULL);
 
-	struct bytes left = bytes_str(text);
-	while (left.len > 0) {
-		char *at = text + (left.at - (const uint8_t *)text);
-		uint32_t c;
-		size_t len = text_character(left, &c);
+	struct bytes remaining = bytes_str(text);
+	while (remaining.len > 0) {
+		char *data = text + (remaining.data - (const uint8_t *)text);
+		uint32_t code_point;
+		size_t len = text_decode_utf8(remaining, &code_point);
 
 		if (len == 0)
-			*at = '?';
-		else if (is_control(c) && !(lines && c == '\n'))
-			memset(at, '?', len);
+			*data = '?';
+		else if (is_control(code_point) && !(keep_newlines && code_point == '\n'))
+			memset(data, '?', len);
 		len += len == 0;
-		left = bytes_of(left.at + len, left.len - len);
+		remaining = bytes_of(remaining.data + len, remaining.len - len);
 	}
 }

@@ -34,10 +34,10 @@ struct text_short text_size(uint64_t bytes);
 struct text_short text_time(uint64_t wall_us);
 
 /* Bytes of the well-formed UTF-8 character that `text` begins with (Unicode, table 3-7), its number in `c`; 0: it is none. */
-size_t text_character(struct bytes text, uint32_t *c);
+size_t text_decode_utf8(struct bytes text, uint32_t *code_point);
 
 /* In place: control characters, characters that turn the writing's direction and bytes that are no UTF-8 become '?', so
  * that a name from elsewhere can not drive a terminal. Newlines stay when `lines`. */
-void text_clean(char *text, bool lines);
+void text_sanitize(char *text, bool keep_newlines);
 
 #endif

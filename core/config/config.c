@@ -31,27 +31,28 @@ static const char *const words_log_format[] = {"text", "json", NULL};
 #define WORDS_HOSTS(name)  NULL
 #define WORDS_IP(name)     NULL
 
-static const struct setting settings[SETTINGS] = {
+static const struct setting settings[SETTING_COUNT] = {
 #define X(section_, type_, name_, initial_, low_, high_, marks_, help_)                            \
 	{                                                                                          \
 		.name = #name_,                                                                    \
 		.section = #section_,                                                              \
-		.initial = initial_,                                                               \
+		.default_value = initial_,                                                         \
 		.help = help_,                                                                     \
-		.words = WORDS_##type_(name_),                                                     \
-		.low = low_,                                                                       \
-		.high = high_,                                                                     \
+		.choices = WORDS_##type_(name_),                                                   \
+		.min = low_,                                                                       \
+		.max = high_,                                                                      \
 		.offset = offsetof(struct config, name_),                                          \
 		.size = sizeof(((struct config *)0)->name_),                                       \
 		.type = TYPE_##type_,                                                              \
-		.marks = marks_,                                                                   \
+		.flags = marks_,                                                                   \
 	},
 	CONFIG_SETTINGS(X)
 #undef X
 };
 
 #define X(section, type, name, initial, low, high, marks, help)                                    \
-	_Static_assert(sizeof(((struct config *)0)->name) <= FIELD_MAX, "FIELD_MAX too small");
+	_Static_assert(sizeof(((struct config *)0)->name) <= CONFIG_FIELD_MAX,                     \
+		       "FIELD_MAX too small");
 CONFIG_SETTINGS(X)
 #undef X
 
@@ -60,17 +61,17 @@ static const struct {
 } aliases[] = {{"static_peers", "seeds"}};
 
 /* Settings that the design knows and this version does not. */
-static const char *const later_names[] = {"public_port", "public_bind_to_any"};
+static const char *const reserved_names[] = {"public_port", "public_bind_to_any"};
 
 #define COUNT(array) (sizeof(array) / sizeof(array)[0])
 
-const struct setting *config_setting(enum setting_id which)
+const struct setting *config_setting(enum setting_id id)
 {
-	must((unsigned)which < SETTINGS);
-	return &settings[which];
+	must((unsigned)id < SETTING_COUNT);
+	return &settings[id];
 }
 
-void config_fold(const char *name, char *out, size_t size)
+void config_normalize_name(const char *name, char *out, size_t size)
 {
 	size_t i = 0;
 
@@ -82,25 +83,25 @@ void config_fold(const char *name, char *out, size_t size)
 
 const struct setting *config_find(const char *name)
 {
-	char folded[64];
+	char normalized[64];
 
-	config_fold(name, folded, sizeof(folded));
+	config_normalize_name(name, normalized, sizeof(normalized));
 	for (size_t i = 0; i < COUNT(aliases); i++)
-		if (strcmp(aliases[i].alias, folded) == 0)
+		if (strcmp(aliases[i].alias, normalized) == 0)
 			return config_find(aliases[i].name);
-	for (size_t i = 0; i < SETTINGS; i++)
-		if (strcmp(settings[i].name, folded) == 0)
+	for (size_t i = 0; i < SETTING_COUNT; i++)
+		if (strcmp(settings[i].name, normalized) == 0)
 			return &settings[i];
 	return NULL;
 }
 
-bool config_is_later(const char *name)
+bool config_is_reserved(const char *name)
 {
-	char folded[64];
+	char normalized[64];
 
-	config_fold(name, folded, sizeof(folded));
-	for (size_t i = 0; i < COUNT(later_names); i++)
-		if (strcmp(later_names[i], folded) == 0)
+	config_normalize_name(name, normalized, sizeof(normalized));
+	for (size_t i = 0; i < COUNT(reserved_names); i++)
+		if (strcmp(reserved_names[i], normalized) == 0)
 			return true;
 	return false;
 }
@@ -119,117 +120,119 @@ const char *const *config_names(void)
 }
 
 /* Behind the setting's name, where a flag's stands before it already: `--seeds: seeds: …` says it twice. */
-static const char *behind_name(const char *where, const char *text)
+static const char *strip_repeated_name(const char *location, const char *text)
 {
-	size_t len = strlen(where);
-	bool same = len > 2 && !strncmp(where, "--", 2) && !strncmp(text, where + 2, len - 2) &&
-		    !strncmp(text + len - 2, ": ", 2);
+	size_t len = strlen(location);
+	bool repeated = len > 2 && !strncmp(location, "--", 2) &&
+			!strncmp(text, location + 2, len - 2) && !strncmp(text + len - 2, ": ", 2);
 
-	return same ? text + len : text;
+	return repeated ? text + len : text;
 }
 
-enum err config_refuse(char why[CONFIG_WHY_MAX], const char *where, const char *format, ...)
+enum err config_error(char error[CONFIG_ERROR_MAX], const char *location, const char *format, ...)
 {
-	char text[CONFIG_WHY_MAX];
+	char text[CONFIG_ERROR_MAX];
 	va_list args;
 
 	va_start(args, format);
 	(void)vsnprintf(text, sizeof(text), format, args);
 	va_end(args);
-	if (where[0] == '\0')
-		(void)snprintf(why, CONFIG_WHY_MAX, "%s", text);
-	else if (snprintf(why, CONFIG_WHY_MAX, "%s: %s", where, behind_name(where, text)) >=
-		 (int)CONFIG_WHY_MAX)
-		memcpy(why + CONFIG_WHY_MAX - 4, "...", 4);
+	if (location[0] == '\0')
+		(void)snprintf(error, CONFIG_ERROR_MAX, "%s", text);
+	else if (snprintf(error, CONFIG_ERROR_MAX, "%s: %s", location,
+			  strip_repeated_name(location, text)) >= (int)CONFIG_ERROR_MAX)
+		memcpy(error + CONFIG_ERROR_MAX - 4, "...", 4);
 	return ERR_USAGE;
 }
 
-enum err config_refuse_name(char why[CONFIG_WHY_MAX], const char *where, const char *name)
+enum err config_error_unknown_name(char error[CONFIG_ERROR_MAX], const char *location,
+				   const char *name)
 {
-	const char *near = nearest(name, config_names());
+	const char *suggestion = suggest_closest(name, config_names());
 
-	if (config_is_later(name))
-		return config_refuse(why, where,
-				     "%.64s: there is no public listener in this version", name);
-	if (near)
-		return config_refuse(why, where, "no setting \"%.64s\": did you mean \"%s\"?", name,
-				     near);
-	return config_refuse(why, where, "no setting \"%.64s\": `witan config show` lists them",
-			     name);
+	if (config_is_reserved(name))
+		return config_error(error, location,
+				    "%.64s: there is no public listener in this version", name);
+	if (suggestion)
+		return config_error(error, location, "no setting \"%.64s\": did you mean \"%s\"?",
+				    name, suggestion);
+	return config_error(error, location, "no setting \"%.64s\": `witan config show` lists them",
+			    name);
 }
 
-static bool is_list(const struct setting *s)
+static bool is_list(const struct setting *setting)
 {
-	return s->type == TYPE_LIST || s->type == TYPE_CIDRS || s->type == TYPE_HOSTS ||
-	       s->type == TYPE_SET;
+	return setting->type == TYPE_LIST || setting->type == TYPE_CIDRS ||
+	       setting->type == TYPE_HOSTS || setting->type == TYPE_SET;
 }
 
-static enum err twice(const struct config *c, const struct setting *s, const struct source *from,
-		      char why[CONFIG_WHY_MAX])
+static enum err error_duplicate(const struct config *c, const struct setting *setting,
+				const struct config_source *source, char error[CONFIG_ERROR_MAX])
 {
-	if (from->origin == ORIGIN_FILE)
-		return config_refuse(why, from->where, "%s is given twice, first in line %u",
-				     s->name, c->line[s - settings]);
-	return config_refuse(why, from->where, "%s is given twice", s->name);
+	if (source->origin == ORIGIN_FILE)
+		return config_error(error, source->location, "%s is given twice, first in line %u",
+				    setting->name, c->line[setting - settings]);
+	return config_error(error, source->location, "%s is given twice", setting->name);
 }
 
-enum err config_take(struct config *c, const struct setting *s, const char *value,
-		     const struct source *from, char why[CONFIG_WHY_MAX])
+enum err config_apply(struct config *c, const struct setting *setting, const char *value,
+		      const struct config_source *source, char error[CONFIG_ERROR_MAX])
 {
-	size_t which = (size_t)(s - settings);
-	struct field f = {.of = s, .where = from->where, .why = why};
-	char *field = (char *)c + s->offset;
-	bool again = from->origin == c->origin[which] && from->origin != ORIGIN_DEFAULT;
+	size_t id = (size_t)(setting - settings);
+	struct config_field f = {.setting = setting, .location = source->location, .error = error};
+	char *field = (char *)c + setting->offset;
+	bool repeated = source->origin == c->origin[id] && source->origin != ORIGIN_DEFAULT;
 	enum err err;
 
-	must(which < SETTINGS);
+	must(id < SETTING_COUNT);
 	for (const char *p = value; *p; p++)
 		if ((unsigned char)*p < ' ' || *p == 0x7f)
-			return config_refuse(why, from->where,
-					     "%s: a control character in the value", s->name);
-	if (again && !is_list(s))
-		return twice(c, s, from, why);
-	if (again)
-		memcpy(f.at, field, s->size);
-	err = field_set(&f, value);
+			return config_error(error, source->location,
+					    "%s: a control character in the value", setting->name);
+	if (repeated && !is_list(setting))
+		return error_duplicate(c, setting, source, error);
+	if (repeated)
+		memcpy(f.data, field, setting->size);
+	err = config_field_parse(&f, value);
 	if (err != OK)
 		return err;
-	if (c->origin[which] > from->origin)
+	if (c->origin[id] > source->origin)
 		return OK;
-	memcpy(field, f.at, s->size);
-	c->origin[which] = (uint8_t)from->origin;
-	c->line[which] = from->line;
+	memcpy(field, f.data, setting->size);
+	c->origin[id] = (uint8_t)source->origin;
+	c->line[id] = source->line;
 	return OK;
 }
 
 void config_init(struct config *c)
 {
-	const struct source from = {.origin = ORIGIN_DEFAULT, .where = "default"};
-	char why[CONFIG_WHY_MAX];
+	const struct config_source source = {.origin = ORIGIN_DEFAULT, .location = "default"};
+	char error[CONFIG_ERROR_MAX];
 
 	memset(c, 0, sizeof(*c));
-	for (size_t i = 0; i < SETTINGS; i++)
-		must(config_take(c, &settings[i], settings[i].initial, &from, why) == OK);
+	for (size_t i = 0; i < SETTING_COUNT; i++)
+		must(config_apply(c, &settings[i], settings[i].default_value, &source, error) ==
+		     OK);
 }
 
-enum err config_set(struct config *c, const char *name, const char *value, enum origin origin,
-		    char why[CONFIG_WHY_MAX])
+enum err config_set(struct config *c, const char *name, const char *value,
+		    enum config_origin origin, char error[CONFIG_ERROR_MAX])
 {
-	const struct source from = {.origin = origin, .where = ""};
-	const struct setting *s = config_find(name);
+	const struct config_source source = {.origin = origin, .location = ""};
+	const struct setting *setting = config_find(name);
 
-	if (!s)
-		return config_refuse_name(why, "", name);
-	return config_take(c, s, value, &from, why);
+	if (!setting)
+		return config_error_unknown_name(error, "", name);
+	return config_apply(c, setting, value, &source, error);
 }
 
-bool config_item(const char **at, struct bytes *item)
+bool config_next_item(const char **cursor, struct bytes *item)
 {
-	size_t len = strcspn(*at, ",");
+	size_t len = strcspn(*cursor, ",");
 
 	if (len == 0)
 		return false;
-	*item = bytes_of(*at, len);
-	*at += len + ((*at)[len] == ',');
+	*item = bytes_of(*cursor, len);
+	*cursor += len + ((*cursor)[len] == ',');
 	return true;
 }

@@ -19,11 +19,11 @@
 #include "core/proto/listing.h"
 #include "core/proto/view.h"
 
-#define CONFIG_WHY_MAX 512u /* a refusal, terminated */
+#define CONFIG_ERROR_MAX 512u /* a refusal, terminated */
 
 /* Marks: SAME must be equal on all nodes (it is part of the fingerprint); RELOAD changes without a restart; SECRET is
  * never shown. */
-enum { PLAIN = 0, SAME = 1, RELOAD = 2, SECRET = 4 };
+enum { PLAIN = 0, SHARED = 1, RELOAD = 2, SECRET = 4 };
 
 /* Types: NUMBER low..high; SIZE bytes, `64MiB`; FLAG yes or no; TEXT of at most `high` bytes; CHOICE one word; SET words,
  * or-ed; LIST of texts, CIDRS of ranges, HOSTS of host[:port], each kept as one text with commas; IP one address, or
@@ -140,31 +140,31 @@ enum { PLAIN = 0, SAME = 1, RELOAD = 2, SECRET = 4 };
 	X(discovery, TEXT,   kubernetes_ca_file, "/var/run/secrets/kubernetes.io/serviceaccount/ca.crt",                   \
 	  0, CONFIG_PATH_MAX, PLAIN,                                                                                       \
 	  "who signs the API server's certificate; empty: whom the system trusts")                                         \
-	X(gossip,    NUMBER, probe_every_ms,    "1000",            10, 60000,           SAME,                              \
+	X(gossip,    NUMBER, probe_every_ms,    "1000",            10, 60000,           SHARED,                              \
 	  "time between two probes of a healthy node")                                                                     \
-	X(gossip,    NUMBER, probe_timeout_ms,  "500",             5, 60000,            SAME,                              \
+	X(gossip,    NUMBER, probe_timeout_ms,  "500",             5, 60000,            SHARED,                              \
 	  "longest wait for an answer before others are asked; it learns how long answers take")                                                                         \
-	X(gossip,    NUMBER, suspicion_alpha,   "4",               1, 20,               SAME,                              \
+	X(gossip,    NUMBER, suspicion_alpha,   "4",               1, 20,               SHARED,                              \
 	  "least suspicion, once confirmed: a quarter of alpha * log10(members) * probe_every_ms")                                                      \
-	X(gossip,    NUMBER, suspicion_beta,    "6",               1, 20,               SAME,                              \
+	X(gossip,    NUMBER, suspicion_beta,    "6",               1, 20,               SHARED,                              \
 	  "longest suspicion, of a lone accuser: beta * alpha * log10(members) * probe_every_ms")                                                                       \
-	X(gossip,    NUMBER, gossip_every_ms,   "200",             10, 60000,           SAME,                              \
+	X(gossip,    NUMBER, gossip_every_ms,   "200",             10, 60000,           SHARED,                              \
 	  "time between two rounds of gossip while there is news")                                                         \
 	X(gossip,    NUMBER, log_members_max,   "256",             1, MEMBERS_MAX,      RELOAD,                            \
 	  "above this many members the log shows what changed and the count")                                              \
-	X(store,     CHOICE, store,             "embedded",        0, 0,                SAME,                              \
+	X(store,     CHOICE, store,             "embedded",        0, 0,                SHARED,                              \
 	  "where the cluster's state lives: embedded")                                                                     \
 	X(store,     NUMBER, bootstrap_expect,  "0",               0, 64,               PLAIN,                             \
 	  "a new store is born when this many schedulers meet; 0: where `witan init` ran")                                 \
-	X(store,     NUMBER, heartbeat_ms,      "50",              5, 10000,            SAME,                              \
+	X(store,     NUMBER, heartbeat_ms,      "50",              5, 10000,            SHARED,                              \
 	  "time between two words of a leader")                                                                            \
-	X(store,     NUMBER, election_ms,       "300",             20, 60000,           SAME,                              \
+	X(store,     NUMBER, election_ms,       "300",             20, 60000,           SHARED,                              \
 	  "silence after which a voter stands; up to twice as long at random")                                             \
-	X(store,     NUMBER, voters,            "3",               1, 5,                SAME,                              \
+	X(store,     NUMBER, voters,            "3",               1, 5,                SHARED,                              \
 	  "how many nodes vote: 1, 3 or 5")                                                                                \
-	X(store,     FLAG,   spread,            "no",              0, 1,                SAME,                              \
+	X(store,     FLAG,   spread,            "no",              0, 1,                SHARED,                              \
 	  "each voter on a machine of its own, always; no: two share one where there are too few")                         \
-	X(store,     NUMBER, replace_after_s,   "600",             1, 86400,            SAME,                              \
+	X(store,     NUMBER, replace_after_s,   "600",             1, 86400,            SHARED,                              \
 	  "how long a voter is dead before another takes its place")                                                       \
 	X(store,     NUMBER, confirm_after_s,   "30",              0, 86400,            PLAIN,                             \
 	  "without a majority for so long: a person may confirm the loss")                                                 \
@@ -174,9 +174,9 @@ enum { PLAIN = 0, SAME = 1, RELOAD = 2, SECRET = 4 };
 	  "how long the role of a stopped director is kept for it; 0: for ever")                                           \
 	X(store,     FLAG,   preferred,         "no",              0, 1,                PLAIN,                             \
 	  "take the role over after a fail-over, by a clean switch-over")                                                  \
-	X(jobs,      NUMBER, lease_s,           "60",              1, 86400,            SAME,                              \
+	X(jobs,      NUMBER, lease_s,           "60",              1, 86400,            SHARED,                              \
 	  "how long a cut-off worker goes on with what could be restarted")                                                \
-	X(jobs,      NUMBER, kill_after_s,      "10",              0, 3600,             SAME,                              \
+	X(jobs,      NUMBER, kill_after_s,      "10",              0, 3600,             SHARED,                              \
 	  "from SIGTERM to SIGKILL; at most half of lease_s")                                                              \
 	X(jobs,      NUMBER, restart_grace_s,   "90",              0, 3600,             PLAIN,                             \
 	  "how long jobs run on alone while their agent is started again; the director's counts")                          \
@@ -225,13 +225,13 @@ enum config_in_process { IN_PROCESS_AUTO, IN_PROCESS_YES, IN_PROCESS_NO };
 enum config_log_format { LOG_FORMAT_TEXT, LOG_FORMAT_JSON };
 
 /* Where a value came from; a later one wins. */
-enum origin { ORIGIN_DEFAULT, ORIGIN_FILE, ORIGIN_ENVIRONMENT, ORIGIN_FLAG };
+enum config_origin { ORIGIN_DEFAULT, ORIGIN_FILE, ORIGIN_ENVIRONMENT, ORIGIN_FLAG };
 
 enum setting_id {
 #define X(section, type, name, initial, low, high, marks, help) SETTING_##name,
 	CONFIG_SETTINGS(X)
 #undef X
-		SETTINGS
+		SETTING_COUNT
 };
 
 #define CONFIG_FIELD_NUMBER(name, high) uint32_t name
@@ -249,8 +249,8 @@ struct config {
 #define X(section, type, name, initial, low, high, marks, help) CONFIG_FIELD_##type(name, high);
 	CONFIG_SETTINGS(X)
 #undef X
-	uint8_t origin[SETTINGS];       /* enum origin */
-	uint32_t line[SETTINGS];        /* in the file, for ORIGIN_FILE */
+	uint8_t origin[SETTING_COUNT];  /* enum origin */
+	uint32_t line[SETTING_COUNT];   /* in the file, for ORIGIN_FILE */
 	char path[CONFIG_PATH_MAX + 1]; /* of the file read last */
 };
 
@@ -270,18 +270,18 @@ enum setting_type {
 struct setting {
 	const char *name;
 	const char *section;
-	const char *initial;
+	const char *default_value;
 	const char *help;
-	const char *const *words; /* CHOICE and SET, ends with NULL */
-	uint64_t low;
-	uint64_t high;
+	const char *const *choices; /* CHOICE and SET, ends with NULL */
+	uint64_t min;
+	uint64_t max;
 	size_t offset; /* of the field in struct config */
 	size_t size;
 	enum setting_type type;
-	uint8_t marks;
+	uint8_t flags;
 };
 
-const struct setting *config_setting(enum setting_id which);
+const struct setting *config_setting(enum setting_id id);
 /* By name or alias, '-' as good as '_'; NULL when there is none. */
 const struct setting *config_find(const char *name);
 
@@ -289,31 +289,32 @@ const struct setting *config_find(const char *name);
 void config_init(struct config *c);
 /* The text of a configuration file; `path` is for the sentences. ERR_USAGE and a sentence in `why`; what stood before
  * the bad line is then set already: the caller gives up. */
-MUST_USE enum err config_file(struct config *c, const char *path, struct bytes text,
-			      char why[CONFIG_WHY_MAX]);
+MUST_USE enum err config_parse_file(struct config *c, const char *path, struct bytes text,
+				    char error[CONFIG_ERROR_MAX]);
 /* `environ` ends with NULL. */
-MUST_USE enum err config_env(struct config *c, const char *const *environ,
-			     char why[CONFIG_WHY_MAX]);
+MUST_USE enum err config_parse_env(struct config *c, const char *const *environ,
+				   char error[CONFIG_ERROR_MAX]);
 /* Takes the settings out of argv[0..argc); all else is left, in order, in `rest` (room for argc): words, flags that are
- * no setting (the command's own: it refuses with config_unknown what it does not know), and `--` with all behind it. */
-MUST_USE enum err config_flags(struct config *c, int argc, char *const *argv, char **rest,
-			       int *rest_count, char why[CONFIG_WHY_MAX]);
+ * no setting (the command's own: it refuses with config_error_unknown_flag what it does not know), and `--` with all behind it. */
+MUST_USE enum err config_parse_flags(struct config *c, int argc, char *const *argv, char **rest,
+				     int *rest_count, char error[CONFIG_ERROR_MAX]);
 /* The sentence for a flag nobody knows: names the nearest setting. */
-void config_unknown(const char *flag, char why[CONFIG_WHY_MAX]);
+void config_error_unknown_flag(const char *flag, char error[CONFIG_ERROR_MAX]);
 /* One setting, as from a flag (`witan scheduler` sets its role so). */
 MUST_USE enum err config_set(struct config *c, const char *name, const char *value,
-			     enum origin origin, char why[CONFIG_WHY_MAX]);
+			     enum config_origin origin, char error[CONFIG_ERROR_MAX]);
 /* What concerns several settings at one time. Call once all sources are read. */
-MUST_USE enum err config_check(const struct config *c, char why[CONFIG_WHY_MAX]);
+MUST_USE enum err config_check(const struct config *c, char error[CONFIG_ERROR_MAX]);
 
 /* The value as text that could be set again, appended to `out`. */
-MUST_USE enum err config_print(const struct config *c, enum setting_id which, struct buffer *out);
+MUST_USE enum err config_format_value(const struct config *c, enum setting_id id,
+				      struct buffer *out);
 /* The same by name or alias, into `out`; ERR_NOT_FOUND, ERR_TOO_BIG. */
 MUST_USE enum err config_get(const struct config *c, const char *name, char *out, size_t size);
 /* Rows of name, value, origin; the sheet is initialised here and the caller's to end. Secrets are masked. */
-void config_show(const struct config *c, struct sheet *s);
+void config_show(const struct config *c, struct listing_builder *listing);
 /* What may be shown of a value. */
-const char *config_shown(const struct setting *s, const char *value);
+const char *config_redact(const struct setting *setting, const char *value);
 /* Flags and their help, for --help. */
 MUST_USE enum err config_help(struct buffer *out);
 /* The text of conf/witan.conf. */
@@ -321,14 +322,14 @@ MUST_USE enum err config_write_default(struct buffer *out);
 /* Of the settings marked SAME and the protocol version: nodes that differ must not share work. */
 void config_fingerprint(const struct config *c, uint8_t out[16]);
 /* The same as text, for who has to say what differs: `protocol=1 probe_every_ms=1000 …`. */
-void config_same(const struct config *c, char out[SAME_MAX]);
+void config_format_shared(const struct config *c, char out[SHARED_SETTINGS_MAX]);
 /* Names of settings, a blank between two; cut when too long. */
-struct config_news {
-	char changed[CONFIG_WHY_MAX];
-	char restart[CONFIG_WHY_MAX]; /* differ, and stay as they are until the next start */
+struct config_changes {
+	char applied[CONFIG_ERROR_MAX];
+	char need_restart[CONFIG_ERROR_MAX]; /* differ, and stay as they are until the next start */
 };
 /* Takes over from `fresh` what can change without a restart. */
-void config_reload(struct config *c, const struct config *fresh, struct config_news *news);
+void config_reload(struct config *c, const struct config *updated, struct config_changes *changes);
 
 /* What follows from the settings. */
 /* enum config_discovery, or-ed: seeds imply static, dns_names dns, and a discovery_file file. */
@@ -336,7 +337,8 @@ uint32_t config_discovery(const struct config *c);
 /* A director that is stopped gives its role on, rather than have it kept. */
 bool config_hands_over(const struct config *c);
 /* The groups that beacons go to, with their port, for a node at `self`. Returns how many. */
-uint32_t config_groups(const struct config *c, struct addr self, struct addr out[MULTICAST_GROUPS]);
+uint32_t config_multicast_groups(const struct config *c, struct addr self,
+				 struct addr out[MULTICAST_GROUPS_MAX]);
 /* `self` as others are to dial it: under advertise_ip where one is given. */
 struct addr config_advertised(const struct config *c, struct addr self);
 uint16_t config_gossip_port(const struct config *c, enum view view);
@@ -344,6 +346,6 @@ uint16_t config_gossip_port(const struct config *c, enum view view);
 void config_data_dir(const struct config *c, char out[CONFIG_PATH_MAX + 1]);
 void config_socket(const struct config *c, char out[CONFIG_SOCKET_MAX + 1]);
 /* Next item of a LIST, CIDRS or HOSTS text: `at` starts at the field and moves on. False after the last. */
-bool config_item(const char **at, struct bytes *item);
+bool config_next_item(const char **cursor, struct bytes *item);
 
 #endif

@@ -10,106 +10,108 @@
 #define NAME_SIZE 64u
 
 /* `--no_spread` */
-static const struct setting *flag_off(const char *name)
+static const struct setting *find_negated_flag(const char *name)
 {
-	const struct setting *s = NULL;
+	const struct setting *setting = NULL;
 
 	if (strncmp(name, "no_", 3) == 0)
-		s = config_find(name + 3);
-	return s && s->type == TYPE_FLAG ? s : NULL;
+		setting = config_find(name + 3);
+	return setting && setting->type == TYPE_FLAG ? setting : NULL;
 }
 
 /* One flag, at argv[*i]; moves *i on to the flag's value where that is the next argument. ERR_NOT_FOUND: no setting. */
-static enum err flag_take(struct config *c, int argc, char *const *argv, int *i,
-			  char why[CONFIG_WHY_MAX])
+static enum err parse_flag(struct config *c, int argc, char *const *argv, int *i,
+			   char error[CONFIG_ERROR_MAX])
 {
 	const char *flag = argv[*i], *equals = strchr(flag, '=');
 	size_t len = equals ? (size_t)(equals - flag) : strlen(flag);
-	char name[NAME_SIZE], shown[NAME_SIZE + 2];
-	const struct setting *s;
-	struct source from = {.origin = ORIGIN_FLAG, .where = shown};
+	char name[NAME_SIZE], location[NAME_SIZE + 2];
+	const struct setting *setting;
+	struct config_source source = {.origin = ORIGIN_FLAG, .location = location};
 
 	if (len >= sizeof(name))
 		return ERR_NOT_FOUND;
-	(void)snprintf(shown, sizeof(shown), "%.*s", (int)len, flag);
-	config_fold(shown + 2, name, sizeof(name));
-	if (config_is_later(name))
-		return config_refuse_name(why, shown, name);
-	if (!equals && flag_off(name))
-		return config_take(c, flag_off(name), "no", &from, why);
-	s = config_find(name);
-	if (!s)
+	(void)snprintf(location, sizeof(location), "%.*s", (int)len, flag);
+	config_normalize_name(location + 2, name, sizeof(name));
+	if (config_is_reserved(name))
+		return config_error_unknown_name(error, location, name);
+	if (!equals && find_negated_flag(name))
+		return config_apply(c, find_negated_flag(name), "no", &source, error);
+	setting = config_find(name);
+	if (!setting)
 		return ERR_NOT_FOUND;
 	if (equals)
-		return config_take(c, s, equals + 1, &from, why);
-	if (s->type == TYPE_FLAG)
-		return config_take(c, s, "yes", &from, why);
+		return config_apply(c, setting, equals + 1, &source, error);
+	if (setting->type == TYPE_FLAG)
+		return config_apply(c, setting, "yes", &source, error);
 	if (*i + 1 >= argc || strncmp(argv[*i + 1], "--", 2) == 0)
-		return config_refuse(why, shown, "it needs a value: %s=...", shown);
-	return config_take(c, s, argv[++*i], &from, why);
+		return config_error(error, location, "it needs a value: %s=...", location);
+	return config_apply(c, setting, argv[++*i], &source, error);
 }
 
-enum err config_flags(struct config *c, int argc, char *const *argv, char **rest, int *rest_count,
-		      char why[CONFIG_WHY_MAX])
+enum err config_parse_flags(struct config *c, int argc, char *const *argv, char **rest,
+			    int *rest_count, char error[CONFIG_ERROR_MAX])
 {
-	int left = 0;
+	int count = 0;
 
 	for (int i = 0; i < argc; i++) {
 		enum err err = ERR_NOT_FOUND;
 
 		if (strcmp(argv[i], "--") == 0) {
 			while (i < argc)
-				rest[left++] = argv[i++];
+				rest[count++] = argv[i++];
 			break;
 		}
 		if (strncmp(argv[i], "--", 2) == 0)
-			err = flag_take(c, argc, argv, &i, why);
+			err = parse_flag(c, argc, argv, &i, error);
 		if (err == ERR_NOT_FOUND)
-			rest[left++] = argv[i];
+			rest[count++] = argv[i];
 		else if (err != OK)
 			return err;
 	}
-	must(left <= argc);
-	*rest_count = left;
+	must(count <= argc);
+	*rest_count = count;
 	return OK;
 }
 
-void config_unknown(const char *flag, char why[CONFIG_WHY_MAX])
+void config_error_unknown_flag(const char *flag, char error[CONFIG_ERROR_MAX])
 {
 	char name[NAME_SIZE];
-	const char *near;
+	const char *suggestion;
 
 	while (*flag == '-')
 		flag++;
 	(void)snprintf(name, sizeof(name), "%.*s", (int)strcspn(flag, "="), flag);
-	near = nearest(name, config_names());
-	if (near)
-		(void)config_refuse(why, "", "no flag --%s: did you mean --%s?", name, near);
+	suggestion = suggest_closest(name, config_names());
+	if (suggestion)
+		(void)config_error(error, "", "no flag --%s: did you mean --%s?", name, suggestion);
 	else
-		(void)config_refuse(why, "", "no flag --%s: --help lists them", name);
+		(void)config_error(error, "", "no flag --%s: --help lists them", name);
 }
 
 /* A WITAN_ name that is no setting is somebody else's (jobs get WITAN_JOB and more), unless it is a slip of ours. */
-static enum err stranger_check(const char *variable, const char *name, char why[CONFIG_WHY_MAX])
+static enum err check_unknown_variable(const char *variable, const char *name,
+				       char error[CONFIG_ERROR_MAX])
 {
-	const char *near = nearest(name, config_names());
+	const char *suggestion = suggest_closest(name, config_names());
 
-	if (config_is_later(name))
-		return config_refuse_name(why, variable, name);
-	if (near && strlen(name) > 6)
-		return config_refuse_name(why, variable, name);
+	if (config_is_reserved(name))
+		return config_error_unknown_name(error, variable, name);
+	if (suggestion && strlen(name) > 6)
+		return config_error_unknown_name(error, variable, name);
 	return OK;
 }
 
-enum err config_env(struct config *c, const char *const *environ, char why[CONFIG_WHY_MAX])
+enum err config_parse_env(struct config *c, const char *const *environ,
+			  char error[CONFIG_ERROR_MAX])
 {
 	enum err err = OK;
 
 	for (; *environ && err == OK; environ++) {
 		const char *equals = strchr(*environ, '=');
 		char variable[NAME_SIZE], name[NAME_SIZE];
-		struct source from = {.origin = ORIGIN_ENVIRONMENT, .where = variable};
-		const struct setting *s;
+		struct config_source source = {.origin = ORIGIN_ENVIRONMENT, .location = variable};
+		const struct setting *setting;
 		size_t len;
 
 		if (!equals || strncmp(*environ, "WITAN_", 6) != 0)
@@ -119,20 +121,20 @@ enum err config_env(struct config *c, const char *const *environ, char why[CONFI
 			continue;
 		memcpy(variable, *environ, len);
 		variable[len] = '\0';
-		config_fold(variable + 6, name, sizeof(name));
-		s = config_find(name);
-		if (s)
-			err = config_take(c, s, equals + 1, &from, why);
+		config_normalize_name(variable + 6, name, sizeof(name));
+		setting = config_find(name);
+		if (setting)
+			err = config_apply(c, setting, equals + 1, &source, error);
 		else
-			err = stranger_check(variable, name, why);
+			err = check_unknown_variable(variable, name, error);
 	}
 	return err;
 }
 
-static const char *value_word(const struct setting *s)
+static const char *value_placeholder(const struct setting *setting)
 {
-	must(s->type <= TYPE_IP);
-	switch (s->type) {
+	must(setting->type <= TYPE_IP);
+	switch (setting->type) {
 	case TYPE_NUMBER:
 		return "=N";
 	case TYPE_SIZE:
@@ -162,18 +164,20 @@ enum err config_help(struct buffer *out)
 	const char *section = "";
 	enum err err = OK;
 
-	for (size_t i = 0; i < SETTINGS && err == OK; i++) {
-		const struct setting *s = config_setting((enum setting_id)i);
+	for (size_t i = 0; i < SETTING_COUNT && err == OK; i++) {
+		const struct setting *setting = config_setting((enum setting_id)i);
 		char flag[NAME_SIZE], text[512];
-		bool opens = strcmp(section, s->section) != 0;
+		bool starts_section = strcmp(section, setting->section) != 0;
 
-		section = s->section;
-		(void)snprintf(flag, sizeof(flag), "--%s%s", s->name, value_word(s));
+		section = setting->section;
+		(void)snprintf(flag, sizeof(flag), "--%s%s", setting->name,
+			       value_placeholder(setting));
 		(void)snprintf(text, sizeof(text), "%s%s%s%s  %-32s %s%s%s%s\n",
-			       opens && i > 0 ? "\n" : "", opens ? "[" : "", opens ? section : "",
-			       opens ? "]\n" : "", flag, s->help, s->initial[0] ? " (" : "",
-			       s->initial, s->initial[0] ? ")" : "");
-		err = buffer_add(out, bytes_str(text));
+			       starts_section && i > 0 ? "\n" : "", starts_section ? "[" : "",
+			       starts_section ? section : "", starts_section ? "]\n" : "", flag,
+			       setting->help, setting->default_value[0] ? " (" : "",
+			       setting->default_value, setting->default_value[0] ? ")" : "");
+		err = buffer_append(out, bytes_str(text));
 	}
 	return err;
 }

@@ -17,95 +17,99 @@ static const char *const *sections(void)
 }
 
 /* Cut where it is longer than any that is known. */
-static const char *text_of(struct bytes from, char *out, size_t size)
+static const char *copy_string(struct bytes text, char *out, size_t size)
 {
-	size_t len = from.len < size - 1 ? from.len : size - 1;
+	size_t len = text.len < size - 1 ? text.len : size - 1;
 
 	if (len)
-		memcpy(out, from.at, len);
+		memcpy(out, text.data, len);
 	out[len] = '\0';
 	return out;
 }
 
-static enum err section_check(const char *name, const char *at, char *why)
+static enum err check_section(const char *name, const char *location, char *error)
 {
-	const char *near;
+	const char *suggestion;
 
 	for (size_t i = 0; sections()[i]; i++)
 		if (strcmp(sections()[i], name) == 0)
 			return OK;
-	near = nearest(name, sections());
-	if (near)
-		return config_refuse(why, at, "no section [%s]: did you mean [%s]?", name, near);
-	return config_refuse(why, at, "no section [%s]", name);
+	suggestion = suggest_closest(name, sections());
+	if (suggestion)
+		return config_error(error, location, "no section [%s]: did you mean [%s]?", name,
+				    suggestion);
+	return config_error(error, location, "no section [%s]", name);
 }
 
 /* A comment may stand behind a value, from a ; with a blank before it. */
 static struct bytes without_comment(struct bytes value)
 {
 	for (size_t i = 0; i < value.len; i++) {
-		if (value.at[i] != ';' ||
-		    (i > 0 && value.at[i - 1] != ' ' && value.at[i - 1] != '\t'))
+		if (value.data[i] != ';' ||
+		    (i > 0 && value.data[i - 1] != ' ' && value.data[i - 1] != '\t'))
 			continue;
-		while (i > 0 && (value.at[i - 1] == ' ' || value.at[i - 1] == '\t'))
+		while (i > 0 && (value.data[i - 1] == ' ' || value.data[i - 1] == '\t'))
 			i--;
 		value.len = i;
 	}
 	return value;
 }
 
-static enum err value_take(struct config *c, const char *section, const struct ini_entry *r,
-			   const char *at, char *why)
+static enum err apply_entry(struct config *c, const char *section, const struct ini_entry *entry,
+			    const char *location, char *error)
 {
-	char name[64], value[FIELD_MAX];
-	struct bytes text = without_comment(r->value);
-	struct source from = {.origin = ORIGIN_FILE, .where = at, .line = r->line};
-	const struct setting *s = config_find(text_of(r->name, name, sizeof(name)));
+	char name[64], value[CONFIG_FIELD_MAX];
+	struct bytes text = without_comment(entry->value);
+	struct config_source source = {
+		.origin = ORIGIN_FILE, .location = location, .line = entry->line};
+	const struct setting *setting = config_find(copy_string(entry->name, name, sizeof(name)));
 
-	if (!s)
-		return config_refuse_name(why, at, name);
+	if (!setting)
+		return config_error_unknown_name(error, location, name);
 	if (section[0] == '\0')
-		return config_refuse(why, at, "%s stands before any section: it belongs under [%s]",
-				     s->name, s->section);
-	if (strcmp(section, s->section) != 0)
-		return config_refuse(why, at, "%s stands under [%s]: it belongs under [%s]",
-				     s->name, section, s->section);
+		return config_error(error, location,
+				    "%s stands before any section: it belongs under [%s]",
+				    setting->name, setting->section);
+	if (strcmp(section, setting->section) != 0)
+		return config_error(error, location, "%s stands under [%s]: it belongs under [%s]",
+				    setting->name, section, setting->section);
 	if (text.len >= sizeof(value))
-		return config_refuse(why, at, "%s: longer than %zu bytes", s->name,
-				     sizeof(value) - 1);
-	if (strstr(text_of(text, value, sizeof(value)), " #"))
-		return config_refuse(why, at, "%s: a comment behind a value begins with ;",
-				     s->name);
-	if (s == config_setting(SETTING_config))
-		return config_refuse(why, at, "config: a file can not name another one");
-	return config_take(c, s, value, &from, why);
+		return config_error(error, location, "%s: longer than %zu bytes", setting->name,
+				    sizeof(value) - 1);
+	if (strstr(copy_string(text, value, sizeof(value)), " #"))
+		return config_error(error, location, "%s: a comment behind a value begins with ;",
+				    setting->name);
+	if (setting == config_setting(SETTING_config))
+		return config_error(error, location, "config: a file can not name another one");
+	return config_apply(c, setting, value, &source, error);
 }
 
 struct file_reader {
 	struct config *config;
 	const char *path;
 	char section[32];
-	char *why;
+	char *error;
 };
 
 static enum err visit_entry(void *context, const struct ini_entry *entry)
 {
 	struct file_reader *r = context;
-	char at[WHERE_MAX];
+	char location[WHERE_MAX];
 
-	(void)snprintf(at, sizeof(at), "%.*s:%u", (int)CONFIG_PATH_MAX, r->path, entry->line);
+	(void)snprintf(location, sizeof(location), "%.*s:%u", (int)CONFIG_PATH_MAX, r->path,
+		       entry->line);
 	if (entry->kind == INI_INVALID)
-		return config_refuse(r->why, at, "%s", entry->error);
+		return config_error(r->error, location, "%s", entry->error);
 	if (entry->kind == INI_SECTION)
-		return section_check(text_of(entry->name, r->section, sizeof(r->section)), at,
-				     r->why);
-	return value_take(r->config, r->section, entry, at, r->why);
+		return check_section(copy_string(entry->name, r->section, sizeof(r->section)),
+				     location, r->error);
+	return apply_entry(r->config, r->section, entry, location, r->error);
 }
 
-enum err config_file(struct config *c, const char *path, struct bytes text,
-		     char why[CONFIG_WHY_MAX])
+enum err config_parse_file(struct config *c, const char *path, struct bytes text,
+			   char error[CONFIG_ERROR_MAX])
 {
-	struct file_reader reader = {.config = c, .path = path, .why = why};
+	struct file_reader reader = {.config = c, .path = path, .error = error};
 	enum err err = ini_read(text, visit_entry, &reader);
 
 	(void)snprintf(c->path, sizeof(c->path), "%.*s", (int)CONFIG_PATH_MAX, path);
@@ -114,30 +118,31 @@ enum err config_file(struct config *c, const char *path, struct bytes text,
 
 enum err config_write_default(struct buffer *out)
 {
-	static const char head[] =
+	static const char header[] =
 		"# witan: every setting, at its default. Take a line's # away to change it.\n"
 		"# A list may be given on several lines, each with its name. A comment behind a "
 		"value "
 		"begins with ;\n";
 	const char *section = "";
-	enum err err = buffer_add(out, bytes_str(head));
+	enum err err = buffer_append(out, bytes_str(header));
 
-	for (size_t i = 0; i < SETTINGS && err == OK; i++) {
-		const struct setting *s = config_setting((enum setting_id)i);
+	for (size_t i = 0; i < SETTING_COUNT && err == OK; i++) {
+		const struct setting *setting = config_setting((enum setting_id)i);
 		char text[512];
 
-		if (s == config_setting(SETTING_config))
+		if (setting == config_setting(SETTING_config))
 			continue;
-		if (strcmp(section, s->section) != 0) {
-			section = s->section;
+		if (strcmp(section, setting->section) != 0) {
+			section = setting->section;
 			(void)snprintf(text, sizeof(text), "\n[%s]\n", section);
-			err = buffer_add(out, bytes_str(text));
+			err = buffer_append(out, bytes_str(text));
 		}
 		if (err != OK)
 			break;
-		(void)snprintf(text, sizeof(text), "\n# %s\n#%s =%s%s\n", s->help, s->name,
-			       s->initial[0] ? " " : "", s->initial);
-		err = buffer_add(out, bytes_str(text));
+		(void)snprintf(text, sizeof(text), "\n# %s\n#%s =%s%s\n", setting->help,
+			       setting->name, setting->default_value[0] ? " " : "",
+			       setting->default_value);
+		err = buffer_append(out, bytes_str(text));
 	}
 	return err;
 }

@@ -11,8 +11,8 @@
 
 /* Words that the design knows and this version does not. */
 static const struct {
-	const char *name, *word;
-} later_words[] = {
+	const char *name, *choice;
+} reserved_choices[] = {
 	{"discovery", "registry"},
 	{"store", "etcd"},
 	{"store", "dynamodb"},
@@ -20,117 +20,120 @@ static const struct {
 };
 
 /* "one, two or three" would be prettier, and longer to look for. */
-static void words_join(const char *const *words, char out[160])
+static void join_choices(const char *const *choices, char out[160])
 {
 	size_t len = 0;
 
 	out[0] = '\0';
-	for (; *words && len < 150; words++)
-		len += (size_t)snprintf(out + len, 160 - len, "%s%s", len ? ", " : "", *words);
+	for (; *choices && len < 150; choices++)
+		len += (size_t)snprintf(out + len, 160 - len, "%s%s", len ? ", " : "", *choices);
 }
 
-static enum err word_index(struct field *f, const char *value, uint32_t *out)
+static enum err find_choice(struct config_field *f, const char *value, uint32_t *out)
 {
-	const struct setting *s = f->of;
-	const char *near = nearest(value, s->words);
-	char all[160];
+	const struct setting *setting = f->setting;
+	const char *suggestion = suggest_closest(value, setting->choices);
+	char choices[160];
 
-	words_join(s->words, all);
-	for (uint32_t i = 0; s->words[i]; i++) {
-		if (strcmp(s->words[i], value) == 0) {
+	join_choices(setting->choices, choices);
+	for (uint32_t i = 0; setting->choices[i]; i++) {
+		if (strcmp(setting->choices[i], value) == 0) {
 			*out = i;
 			return OK;
 		}
 	}
-	for (size_t i = 0; i < COUNT(later_words); i++)
-		if (strcmp(later_words[i].name, s->name) == 0 &&
-		    strcmp(later_words[i].word, value) == 0)
-			return config_refuse(f->why, f->where,
-					     "%s: \"%s\" is not in this version (%s)", s->name,
-					     value, all);
-	if (near)
-		return config_refuse(f->why, f->where,
-				     "%s: no \"%.64s\": did you mean \"%s\"? (%s)", s->name, value,
-				     near, all);
-	return config_refuse(f->why, f->where, "%s: no \"%.64s\": it is one of %s", s->name, value,
-			     all);
+	for (size_t i = 0; i < COUNT(reserved_choices); i++)
+		if (strcmp(reserved_choices[i].name, setting->name) == 0 &&
+		    strcmp(reserved_choices[i].choice, value) == 0)
+			return config_error(f->error, f->location,
+					    "%s: \"%s\" is not in this version (%s)", setting->name,
+					    value, choices);
+	if (suggestion)
+		return config_error(f->error, f->location,
+				    "%s: no \"%.64s\": did you mean \"%s\"? (%s)", setting->name,
+				    value, suggestion, choices);
+	return config_error(f->error, f->location, "%s: no \"%.64s\": it is one of %s",
+			    setting->name, value, choices);
 }
 
-static enum err number_set(struct field *f, const char *value)
+static enum err parse_number(struct config_field *f, const char *value)
 {
-	const struct setting *s = f->of;
+	const struct setting *setting = f->setting;
 	uint32_t v;
 
-	if (text_to_u32(value, &v) != OK || v < s->low || v > s->high)
-		return config_refuse(
-			f->why, f->where, "%s: \"%.64s\" is not a number from %llu to %llu",
-			s->name, value, (unsigned long long)s->low, (unsigned long long)s->high);
-	memcpy(f->at, &v, sizeof(v));
+	if (text_to_u32(value, &v) != OK || v < setting->min || v > setting->max)
+		return config_error(f->error, f->location,
+				    "%s: \"%.64s\" is not a number from %llu to %llu",
+				    setting->name, value, (unsigned long long)setting->min,
+				    (unsigned long long)setting->max);
+	memcpy(f->data, &v, sizeof(v));
 	return OK;
 }
 
-static enum err size_set(struct field *f, const char *value)
+static enum err parse_size(struct config_field *f, const char *value)
 {
-	const struct setting *s = f->of;
+	const struct setting *setting = f->setting;
 	uint64_t v;
 
-	if (text_to_size(value, &v) != OK || v < s->low || v > s->high)
-		return config_refuse(f->why, f->where, "%s: \"%.64s\" is not a size from %s to %s",
-				     s->name, value, text_size(s->low).s, text_size(s->high).s);
-	memcpy(f->at, &v, sizeof(v));
+	if (text_to_size(value, &v) != OK || v < setting->min || v > setting->max)
+		return config_error(f->error, f->location,
+				    "%s: \"%.64s\" is not a size from %s to %s", setting->name,
+				    value, text_size(setting->min).s, text_size(setting->max).s);
+	memcpy(f->data, &v, sizeof(v));
 	return OK;
 }
 
-static enum err flag_set(struct field *f, const char *value)
+static enum err parse_bool(struct config_field *f, const char *value)
 {
-	bool yes;
+	bool enabled;
 
-	if (text_to_bool(value, &yes) != OK)
-		return config_refuse(f->why, f->where, "%s: \"%.64s\" is neither yes nor no",
-				     f->of->name, value);
-	memcpy(f->at, &yes, sizeof(yes));
+	if (text_to_bool(value, &enabled) != OK)
+		return config_error(f->error, f->location, "%s: \"%.64s\" is neither yes nor no",
+				    f->setting->name, value);
+	memcpy(f->data, &enabled, sizeof(enabled));
 	return OK;
 }
 
-static enum err text_set(struct field *f, const char *value)
+static enum err parse_text(struct config_field *f, const char *value)
 {
 	size_t len = strlen(value);
 
-	if (len > f->of->high)
-		return config_refuse(f->why, f->where, "%s: %zu bytes are more than %llu",
-				     f->of->name, len, (unsigned long long)f->of->high);
-	if (len < f->of->low)
-		return config_refuse(f->why, f->where, "%s: it can not be empty", f->of->name);
-	must(len < f->of->size);
-	memcpy(f->at, value, len + 1);
+	if (len > f->setting->max)
+		return config_error(f->error, f->location, "%s: %zu bytes are more than %llu",
+				    f->setting->name, len, (unsigned long long)f->setting->max);
+	if (len < f->setting->min)
+		return config_error(f->error, f->location, "%s: it can not be empty",
+				    f->setting->name);
+	must(len < f->setting->size);
+	memcpy(f->data, value, len + 1);
 	return OK;
 }
 
-static enum err ip_set(struct field *f, const char *value)
+static enum err parse_ip(struct config_field *f, const char *value)
 {
 	struct addr a;
 
 	if (value[0] && (addr_parse(value, 0, &a) != OK || a.port != 0))
-		return config_refuse(f->why, f->where, "%s: \"%.64s\" is not an IP address",
-				     f->of->name, value);
-	(void)snprintf(f->at, sizeof(f->at), "%s", value[0] ? addr_ip_text(a).s : "");
+		return config_error(f->error, f->location, "%s: \"%.64s\" is not an IP address",
+				    f->setting->name, value);
+	(void)snprintf(f->data, sizeof(f->data), "%s", value[0] ? addr_ip_text(a).s : "");
 	return OK;
 }
 
-static enum err item_check(struct field *f, const char *item)
+static enum err check_item(struct config_field *f, const char *item)
 {
 	struct cidr range;
-	struct target target;
+	struct host_spec host;
 
-	if (f->of->type == TYPE_CIDRS && cidr_parse(item, &range) != OK)
-		return config_refuse(f->why, f->where,
-				     "%s: \"%.64s\" is not a range such as 10.0.0.0/8 or fd00::/8",
-				     f->of->name, item);
-	if (f->of->type == TYPE_HOSTS && target_parse(item, 1, &target) != OK)
-		return config_refuse(
-			f->why, f->where,
+	if (f->setting->type == TYPE_CIDRS && cidr_parse(item, &range) != OK)
+		return config_error(f->error, f->location,
+				    "%s: \"%.64s\" is not a range such as 10.0.0.0/8 or fd00::/8",
+				    f->setting->name, item);
+	if (f->setting->type == TYPE_HOSTS && host_spec_parse(item, 1, &host) != OK)
+		return config_error(
+			f->error, f->location,
 			"%s: \"%.128s\" is not host or host:port (IPv6: [fd00::1]:8081)",
-			f->of->name, item);
+			f->setting->name, item);
 	return OK;
 }
 
@@ -139,46 +142,46 @@ static uint32_t list_count(const char *list)
 	struct bytes item;
 	uint32_t n = 0;
 
-	while (config_item(&list, &item))
+	while (config_next_item(&list, &item))
 		n++;
 	return n;
 }
 
-static enum err list_add(struct field *f, const char *item)
+static enum err list_add(struct config_field *f, const char *item)
 {
-	size_t len = strlen(f->at), more = strlen(item);
-	bool counted = f->of->type == TYPE_CIDRS || f->of->type == TYPE_HOSTS;
-	enum err err = item_check(f, item);
+	size_t len = strlen(f->data), item_len = strlen(item);
+	bool counted = f->setting->type == TYPE_CIDRS || f->setting->type == TYPE_HOSTS;
+	enum err err = check_item(f, item);
 
 	if (err != OK)
 		return err;
-	if (counted && list_count(f->at) >= f->of->high)
-		return config_refuse(f->why, f->where, "%s: more than %llu items", f->of->name,
-				     (unsigned long long)f->of->high);
-	if (len + more + 2 > f->of->size)
-		return config_refuse(f->why, f->where, "%s: longer than %zu bytes in all",
-				     f->of->name, f->of->size - 1);
+	if (counted && list_count(f->data) >= f->setting->max)
+		return config_error(f->error, f->location, "%s: more than %llu items",
+				    f->setting->name, (unsigned long long)f->setting->max);
+	if (len + item_len + 2 > f->setting->size)
+		return config_error(f->error, f->location, "%s: longer than %zu bytes in all",
+				    f->setting->name, f->setting->size - 1);
 	if (len > 0)
-		f->at[len++] = ',';
-	memcpy(f->at + len, item, more + 1);
+		f->data[len++] = ',';
+	memcpy(f->data + len, item, item_len + 1);
 	return OK;
 }
 
-static enum err set_add(struct field *f, const char *item)
+static enum err set_add(struct config_field *f, const char *item)
 {
 	uint32_t mask, index = 0;
-	enum err err = word_index(f, item, &index);
+	enum err err = find_choice(f, item, &index);
 
 	if (err != OK)
 		return err;
-	memcpy(&mask, f->at, sizeof(mask));
+	memcpy(&mask, f->data, sizeof(mask));
 	mask |= 1u << index;
-	memcpy(f->at, &mask, sizeof(mask));
+	memcpy(f->data, &mask, sizeof(mask));
 	return OK;
 }
 
 /* Items between commas, blanks around them dropped. */
-static enum err items_set(struct field *f, const char *value)
+static enum err parse_items(struct config_field *f, const char *value)
 {
 	bool empty = *value == '\0';
 	enum err err = OK;
@@ -186,101 +189,105 @@ static enum err items_set(struct field *f, const char *value)
 	while (*value && err == OK) {
 		char item[CONFIG_HOST_MAX + 1];
 		size_t span = strcspn(value, ","), len = span;
-		const char *from = value;
+		const char *start = value;
 
-		for (; len > 0 && *from == ' '; len--)
-			from++;
-		while (len > 0 && from[len - 1] == ' ')
+		for (; len > 0 && *start == ' '; len--)
+			start++;
+		while (len > 0 && start[len - 1] == ' ')
 			len--;
 		if (len == 0)
-			return config_refuse(f->why, f->where, "%s: an empty item in \"%.128s\"",
-					     f->of->name, value);
+			return config_error(f->error, f->location,
+					    "%s: an empty item in \"%.128s\"", f->setting->name,
+					    value);
 		if (len >= sizeof(item))
-			return config_refuse(f->why, f->where,
-					     "%s: \"%.40s...\" is longer than %u bytes",
-					     f->of->name, from, CONFIG_HOST_MAX);
-		memcpy(item, from, len);
+			return config_error(f->error, f->location,
+					    "%s: \"%.40s...\" is longer than %u bytes",
+					    f->setting->name, start, CONFIG_HOST_MAX);
+		memcpy(item, start, len);
 		item[len] = '\0';
-		err = f->of->type == TYPE_SET ? set_add(f, item) : list_add(f, item);
+		err = f->setting->type == TYPE_SET ? set_add(f, item) : list_add(f, item);
 		value += span;
 		if (*value == ',' && *++value == '\0')
-			return config_refuse(f->why, f->where, "%s: nothing behind the last comma",
-					     f->of->name);
+			return config_error(f->error, f->location,
+					    "%s: nothing behind the last comma", f->setting->name);
 	}
-	if (err == OK && f->of->low > 0 && empty)
-		return config_refuse(f->why, f->where, "%s: it can not be empty", f->of->name);
+	if (err == OK && f->setting->min > 0 && empty)
+		return config_error(f->error, f->location, "%s: it can not be empty",
+				    f->setting->name);
 	return err;
 }
 
-enum err field_set(struct field *f, const char *value)
+enum err config_field_parse(struct config_field *f, const char *value)
 {
 	uint32_t index = 0;
 	enum err err;
 
-	must(f->of->type <= TYPE_IP);
-	switch (f->of->type) {
+	must(f->setting->type <= TYPE_IP);
+	switch (f->setting->type) {
 	case TYPE_NUMBER:
-		return number_set(f, value);
+		return parse_number(f, value);
 	case TYPE_SIZE:
-		return size_set(f, value);
+		return parse_size(f, value);
 	case TYPE_FLAG:
-		return flag_set(f, value);
+		return parse_bool(f, value);
 	case TYPE_TEXT:
-		return text_set(f, value);
+		return parse_text(f, value);
 	case TYPE_IP:
-		return ip_set(f, value);
+		return parse_ip(f, value);
 	case TYPE_CHOICE:
-		err = word_index(f, value, &index);
+		err = find_choice(f, value, &index);
 		if (err == OK)
-			memcpy(f->at, &index, sizeof(index));
+			memcpy(f->data, &index, sizeof(index));
 		return err;
 	case TYPE_SET:
 	case TYPE_LIST:
 	case TYPE_CIDRS:
 	case TYPE_HOSTS:
-		return items_set(f, value);
+		return parse_items(f, value);
 	}
 	return ERR_USAGE;
 }
 
-static void mask_print(const struct setting *s, uint32_t mask, struct buffer *out, enum err *err)
+static void format_set(const struct setting *setting, uint32_t mask, struct buffer *out,
+		       enum err *err)
 {
 	const char *comma = "";
 
-	for (uint32_t i = 0; s->words[i] && *err == OK; i++) {
+	for (uint32_t i = 0; setting->choices[i] && *err == OK; i++) {
 		if (!(mask & (1u << i)))
 			continue;
-		*err = buffer_add(out, bytes_str(comma));
+		*err = buffer_append(out, bytes_str(comma));
 		if (*err == OK)
-			*err = buffer_add(out, bytes_str(s->words[i]));
+			*err = buffer_append(out, bytes_str(setting->choices[i]));
 		comma = ",";
 	}
 }
 
-enum err config_print(const struct config *c, enum setting_id which, struct buffer *out)
+enum err config_format_value(const struct config *c, enum setting_id id, struct buffer *out)
 {
-	const struct setting *s = config_setting(which);
-	const char *field = (const char *)c + s->offset;
+	const struct setting *setting = config_setting(id);
+	const char *field = (const char *)c + setting->offset;
 	enum err err = OK;
 	char text[32];
 	uint32_t v32 = 0;
 	uint64_t v64;
 
-	if (s->type == TYPE_NUMBER || s->type == TYPE_CHOICE || s->type == TYPE_SET)
+	if (setting->type == TYPE_NUMBER || setting->type == TYPE_CHOICE ||
+	    setting->type == TYPE_SET)
 		memcpy(&v32, field, sizeof(v32));
-	switch (s->type) {
+	switch (setting->type) {
 	case TYPE_NUMBER:
 		(void)snprintf(text, sizeof(text), "%u", v32);
-		return buffer_add(out, bytes_str(text));
+		return buffer_append(out, bytes_str(text));
 	case TYPE_SIZE:
 		memcpy(&v64, field, sizeof(v64));
-		return buffer_add(out, bytes_str(text_size(v64).s));
+		return buffer_append(out, bytes_str(text_size(v64).s));
 	case TYPE_FLAG:
-		return buffer_add(out, bytes_str(*(const bool *)field ? "yes" : "no"));
+		return buffer_append(out, bytes_str(*(const bool *)field ? "yes" : "no"));
 	case TYPE_CHOICE:
-		return buffer_add(out, bytes_str(s->words[v32]));
+		return buffer_append(out, bytes_str(setting->choices[v32]));
 	case TYPE_SET:
-		mask_print(s, v32, out, &err);
+		format_set(setting, v32, out, &err);
 		return err;
 	case TYPE_TEXT:
 	case TYPE_LIST:
@@ -289,5 +296,5 @@ enum err config_print(const struct config *c, enum setting_id which, struct buff
 	case TYPE_IP:
 		break;
 	}
-	return buffer_add(out, bytes_str(field));
+	return buffer_append(out, bytes_str(field));
 }

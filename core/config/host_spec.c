@@ -6,55 +6,56 @@
 #include "core/base/must.h"
 #include "core/base/text.h"
 
-static const char letters[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._";
+static const char name_chars[] =
+	"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._";
 
-enum err target_parse(const char *text, uint16_t port, struct target *out)
+enum err host_spec_parse(const char *text, uint16_t default_port, struct host_spec *out)
 {
 	const char *colon = strrchr(text, ':');
 	size_t len = colon ? (size_t)(colon - text) : strlen(text);
-	struct target t = {.port = port};
-	uint32_t given = port;
+	struct host_spec spec = {.port = default_port};
+	uint32_t port = default_port;
 
-	must(port != 0);
-	if (addr_parse(text, port, &t.addr) == OK) {
-		t.port = t.addr.port;
-		*out = t;
+	must(default_port != 0);
+	if (addr_parse(text, default_port, &spec.addr) == OK) {
+		spec.port = spec.addr.port;
+		*out = spec;
 		return OK;
 	}
-	if (colon && (text_to_u32(colon + 1, &given) != OK || given < 1 || given > 65535))
+	if (colon && (text_to_u32(colon + 1, &port) != OK || port < 1 || port > 65535))
 		return ERR_MALFORMED;
-	if (len == 0 || len > CONFIG_HOST_MAX || strspn(text, letters) != len)
+	if (len == 0 || len > CONFIG_HOST_MAX || strspn(text, name_chars) != len)
 		return ERR_MALFORMED;
 	/* Only digits and dots that are no address: a name can not end so, a slip can. */
 	if (strspn(text, "0123456789.") == len)
 		return ERR_MALFORMED;
 	if (text[0] == '_' && colon)
 		return ERR_MALFORMED; /* its records bring the port */
-	memcpy(t.name, text, len);
-	t.port = text[0] == '_' ? 0 : (uint16_t)given;
-	*out = t;
+	memcpy(spec.name, text, len);
+	spec.port = text[0] == '_' ? 0 : (uint16_t)port;
+	*out = spec;
 	return OK;
 }
 
-bool target_same(const struct target *a, const struct target *b)
+bool host_spec_equal(const struct host_spec *a, const struct host_spec *b)
 {
-	return strcmp(a->name, b->name) == 0 && a->port == b->port && addr_same(a->addr, b->addr);
+	return strcmp(a->name, b->name) == 0 && a->port == b->port && addr_equal(a->addr, b->addr);
 }
 
-bool target_is_service(const struct target *t)
+bool host_spec_is_srv(const struct host_spec *spec)
 {
-	return t->name[0] == '_';
+	return spec->name[0] == '_';
 }
 
-struct target_text target_text(const struct target *t)
+struct host_spec_text host_spec_text(const struct host_spec *spec)
 {
-	struct target_text text;
+	struct host_spec_text text;
 
-	if (t->name[0] == '\0')
-		(void)snprintf(text.s, sizeof(text.s), "%s", addr_text(t->addr).s);
-	else if (target_is_service(t))
-		(void)snprintf(text.s, sizeof(text.s), "%s", t->name);
+	if (spec->name[0] == '\0')
+		(void)snprintf(text.s, sizeof(text.s), "%s", addr_text(spec->addr).s);
+	else if (host_spec_is_srv(spec))
+		(void)snprintf(text.s, sizeof(text.s), "%s", spec->name);
 	else
-		(void)snprintf(text.s, sizeof(text.s), "%s:%u", t->name, t->port);
+		(void)snprintf(text.s, sizeof(text.s), "%s:%u", spec->name, spec->port);
 	return text;
 }

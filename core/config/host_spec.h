@@ -8,20 +8,20 @@
 #include "core/base/addr.h"
 #include "core/base/limits.h"
 
-struct target {
+struct host_spec {
 	char name[CONFIG_HOST_MAX + 1]; /* to be resolved; empty: `addr` it is */
 	struct addr addr;
 	uint16_t port; /* 0: a service */
 };
 
-struct target_text {
+struct host_spec_text {
 	char s[CONFIG_HOST_MAX + 8];
 };
 
 /* `port` where none is written. ERR_MALFORMED for all that is not of the form. */
-MUST_USE enum err target_parse(const char *text, uint16_t port, struct target *out);
-bool target_same(const struct target *a, const struct target *b);
-bool target_is_service(const struct target *t);
-struct target_text target_text(const struct target *t);
+MUST_USE enum err host_spec_parse(const char *text, uint16_t default_port, struct host_spec *out);
+bool host_spec_equal(const struct host_spec *a, const struct host_spec *b);
+bool host_spec_is_srv(const struct host_spec *spec);
+struct host_spec_text host_spec_text(const struct host_spec *spec);
 
 #endif

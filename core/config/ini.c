@@ -39,9 +39,9 @@ static bool is_blank(uint8_t c)
 
 static struct bytes trim(struct bytes t)
 {
-	while (t.len > 0 && is_blank(t.at[0]))
-		t = bytes_of(t.at + 1, t.len - 1);
-	while (t.len > 0 && is_blank(t.at[t.len - 1]))
+	while (t.len > 0 && is_blank(t.data[0]))
+		t = bytes_of(t.data + 1, t.len - 1);
+	while (t.len > 0 && is_blank(t.data[t.len - 1]))
 		t.len--;
 	return t;
 }
@@ -51,12 +51,12 @@ static struct bytes trim(struct bytes t)
 static void emit_section(struct parser *p)
 {
 	struct bytes rest;
-	struct bytes name = bytes_until(bytes_of(p->line.at + 1, p->line.len - 1), ']', &rest);
+	struct bytes name = bytes_split(bytes_of(p->line.data + 1, p->line.len - 1), ']', &rest);
 
 	rest = trim(rest);
 	if (name.len == p->line.len - 1)
 		reject(p, "a section ends with ]");
-	else if (rest.len > 0 && rest.at[0] != ';' && rest.at[0] != '#')
+	else if (rest.len > 0 && rest.data[0] != ';' && rest.data[0] != '#')
 		reject(p, "something stands behind the ] of a section");
 	else
 		emit(p, (struct ini_entry){.kind = INI_SECTION, .name = trim(name)});
@@ -68,13 +68,14 @@ static char *read_line(char *out, int size, void *parser)
 
 	if (p->stopped || p->unread.len == 0)
 		return NULL;
-	p->line = trim(bytes_until(p->unread, '\n', &p->unread));
+	p->line = trim(bytes_split(p->unread, '\n', &p->unread));
 	p->line_copy = out;
 	p->line_number++;
 	must(p->line.len < (size_t)size);
 	/* inih would strip \v and \f as white space; in these files they are data. */
 	for (size_t i = 0; i < p->line.len; i++)
-		out[i] = p->line.at[i] == '\v' || p->line.at[i] == '\f' ? '?' : (char)p->line.at[i];
+		out[i] = p->line.data[i] == '\v' || p->line.data[i] == '\f' ? '?'
+									    : (char)p->line.data[i];
 	out[p->line.len] = '\0';
 	if (strlen(out) != p->line.len)
 		reject(p, "a NUL byte: this is not a text file");
@@ -89,7 +90,7 @@ static struct bytes original(const struct parser *p, const char *token)
 	size_t offset = (size_t)(token - p->line_copy);
 
 	must(offset <= p->line.len);
-	return bytes_of(p->line.at + offset, strlen(token));
+	return bytes_of(p->line.data + offset, strlen(token));
 }
 
 static int emit_value(void *parser, const char *section, const char *name, const char *value)
@@ -110,8 +111,8 @@ enum err ini_read(struct bytes text, ini_visit *visit, void *context)
 	struct parser p = {.unread = text, .visit = visit, .context = context};
 
 	must(text.len <= INT_MAX - LINE_OVERHEAD);
-	if (text.len >= sizeof(bom) && memcmp(text.at, bom, sizeof(bom)) == 0)
-		p.unread = bytes_of(text.at + sizeof(bom), text.len - sizeof(bom));
+	if (text.len >= sizeof(bom) && memcmp(text.data, bom, sizeof(bom)) == 0)
+		p.unread = bytes_of(text.data + sizeof(bom), text.len - sizeof(bom));
 	ini_allow_bom = false;
 	ini_allow_inline_comments = false;
 	ini_allow_multiline = false;

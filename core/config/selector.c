@@ -2,69 +2,71 @@
 
 #include "core/config/config.h"
 
-struct bearer bearer_of(const struct facts *f)
+struct selector_node selector_node_from_info(const struct node_info *info)
 {
-	return (struct bearer){
-		.id = f->id,
-		.name = f->name,
-		.zone = f->zone,
-		.labels = f->labels,
-		.is_scheduler = (f->roles & ROLE_SCHEDULER) != 0,
+	return (struct selector_node){
+		.id = info->id,
+		.name = info->name,
+		.zone = info->zone,
+		.labels = info->labels,
+		.is_scheduler = (info->roles & ROLE_SCHEDULER) != 0,
 	};
 }
 
-struct on on_read(struct bytes text)
+struct selector selector_parse(struct bytes text)
 {
-	struct on on = {0};
+	struct selector selector = {0};
 
-	on.name = bytes_until(text, '=', &on.value);
-	on.differs = on.name.len > 1 && on.name.at[on.name.len - 1] == '!';
-	on.name.len -= on.differs;
-	return on;
+	selector.name = bytes_split(text, '=', &selector.value);
+	selector.negated =
+		selector.name.len > 1 && selector.name.data[selector.name.len - 1] == '!';
+	selector.name.len -= selector.negated;
+	return selector;
 }
 
-static bool is(struct bytes text, const char *word)
+static bool equals(struct bytes text, const char *string)
 {
-	return bytes_same(text, bytes_str(word));
+	return bytes_equal(text, bytes_str(string));
 }
 
-bool bearer_value(const struct bearer *b, struct bytes name, struct bytes *value)
+bool selector_node_value(const struct selector_node *node, struct bytes name, struct bytes *value)
 {
-	const char *at = b->labels;
+	const char *cursor = node->labels;
 	struct bytes label;
 
-	if (is(name, "node"))
-		*value = bytes_str(b->name);
-	else if (is(name, "role"))
-		*value = bytes_str(b->is_scheduler ? "scheduler" : "worker");
-	else if (is(name, "zone"))
-		*value = bytes_str(b->zone);
+	if (equals(name, "node"))
+		*value = bytes_str(node->name);
+	else if (equals(name, "role"))
+		*value = bytes_str(node->is_scheduler ? "scheduler" : "worker");
+	else if (equals(name, "zone"))
+		*value = bytes_str(node->zone);
 	else {
-		while (config_item(&at, &label))
-			if (bytes_same(bytes_until(label, '=', value), name))
+		while (config_next_item(&cursor, &label))
+			if (bytes_equal(bytes_split(label, '=', value), name))
 				return true;
 		return false;
 	}
 	return value->len > 0;
 }
 
-bool bearer_holds(const struct bearer *b, const struct on *on)
+bool selector_matches(const struct selector_node *node, const struct selector *selector)
 {
 	struct bytes value;
-	bool same = bearer_value(b, on->name, &value) && bytes_same(value, on->value);
+	bool equal = selector_node_value(node, selector->name, &value) &&
+		     bytes_equal(value, selector->value);
 
-	if (!same && on->value.len == ID_TEXT_LEN && is(on->name, "node"))
-		same = is(on->value, id_text(b->id).s);
-	return same != on->differs;
+	if (!equal && selector->value.len == ID_TEXT_LEN && equals(selector->name, "node"))
+		equal = equals(selector->value, id_text(node->id).s);
+	return equal != selector->negated;
 }
 
-bool bearer_holds_all(const struct bearer *b, struct bytes list)
+bool selector_matches_all(const struct selector_node *node, struct bytes list)
 {
 	while (list.len > 0) {
 		struct bytes rest = {0};
-		struct on on = on_read(bytes_until(list, ',', &rest));
+		struct selector selector = selector_parse(bytes_split(list, ',', &rest));
 
-		if (!bearer_holds(b, &on))
+		if (!selector_matches(node, &selector))
 			return false;
 		list = rest;
 	}

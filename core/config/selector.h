@@ -12,14 +12,14 @@
 #include "core/base/id.h"
 #include "core/proto/node_info.h"
 
-struct on {
+struct selector {
 	struct bytes name;
 	struct bytes value;
-	bool differs; /* != */
+	bool negated; /* != */
 };
 
 /* Who bears the labels. */
-struct bearer {
+struct selector_node {
 	struct id id;
 	const char *name;
 	const char *zone;
@@ -27,12 +27,12 @@ struct bearer {
 	bool is_scheduler;
 };
 
-struct bearer bearer_of(const struct facts *f); /* borrows */
-struct on on_read(struct bytes text);
+struct selector_node selector_node_from_info(const struct node_info *info); /* borrows */
+struct selector selector_parse(struct bytes text);
 /* What it has under that name, and false when it has none. A node's is its name. */
-bool bearer_value(const struct bearer *b, struct bytes name, struct bytes *value);
-bool bearer_holds(const struct bearer *b, const struct on *on);
+bool selector_node_value(const struct selector_node *node, struct bytes name, struct bytes *value);
+bool selector_matches(const struct selector_node *node, const struct selector *selector);
 /* The same of all in a list, `disk=ssd,zone!=a`; an empty one holds. */
-bool bearer_holds_all(const struct bearer *b, struct bytes list);
+bool selector_matches_all(const struct selector_node *node, struct bytes list);
 
 #endif

@@ -28,16 +28,16 @@ enum effect_kind {
 	/* from every core */
 	EFFECT_DATAGRAM, /* send.view, send.to, send.body: one message, sealed by the node */
 	EFFECT_BEACON,   /* send.body to the multicast groups, sealed by the node */
-	EFFECT_REJOIN, /* leave the multicast groups and join them again: a switch forgets the silent */
-	EFFECT_POST, /* post: a frame to a peer; opens the stream when there is none; may be lost */
-	EFFECT_UNLINK, /* post.peer, post.purpose: close that stream */
-	EFFECT_APPEND, /* disk */
+	EFFECT_MULTICAST_REJOIN, /* leave the multicast groups and join them again: a switch forgets the silent */
+	EFFECT_FRAME, /* post: a frame to a peer; opens the stream when there is none; may be lost */
+	EFFECT_CLOSE_LINK, /* post.peer, post.purpose: close that stream */
+	EFFECT_APPEND,     /* disk */
 	EFFECT_SYNC,
 	EFFECT_PUT,
-	EFFECT_CUT,
-	EFFECT_DROP,
-	EFFECT_EMPTY,
-	EFFECT_MOVE,
+	EFFECT_TRUNCATE,
+	EFFECT_REMOVE,
+	EFFECT_CLEAR_DIR,
+	EFFECT_RENAME,
 	EFFECT_READ,   /* disk: `len` bytes of `file` from `at`; answered by EVENT_READ. An absolute
 			   path lies outside of the data directory and is only ever read. No `len`: only how
 			   much room the disk has left is wanted */
@@ -46,7 +46,7 @@ enum effect_kind {
 	EFFECT_FETCH,   /* fetch: a question to an HTTP API (core/proto/fetch.h) */
 	EFFECT_KEEPER, /* send.body to our keeper, which is started when there is none; empty: let go of it */
 	EFFECT_LOG,
-	EFFECT_TELL,
+	EFFECT_NOTIFY,
 	EFFECT_READY, /* the ports listen: tell the supervisor; log.text is the status line */
 	EFFECT_EXIT,  /* the node is done: code */
 	/* raw, from the node to the doors only */
@@ -61,20 +61,21 @@ enum effect_kind {
 };
 
 /* How a child is to be started. Strings are borrowed from the outbox. */
-struct spawn {
+struct spawn_request {
 	uint64_t token;
 	const char *const *argv; /* NULL-terminated */
 	const char *const *env;
-	const char *directory; /* absolute */
-	const char *user;      /* "" : as we are */
-	const char *out;       /* absolute; created, appended to */
-	const char *err;
+	const char *directory;   /* absolute */
+	const char *user;        /* "" : as we are */
+	const char *stdout_path; /* absolute; created, appended to */
+	const char *stderr_path;
 	const char *cgroup;  /* "" : none */
 	uint64_t max_output; /* of each stream: above it the middle is cut out; 0: none */
-	uint64_t by_us;      /* CLOCK_BOOTTIME: begun by then, or never; UINT64_MAX: whenever */
-	bool fresh;          /* the directory is to be made for it */
-	bool goes_on;        /* but must be there already, for an earlier step worked in it */
-	uint64_t memory;     /* what it may use, with all that it starts; 0: no limit */
+	uint64_t
+		start_deadline_us; /* CLOCK_BOOTTIME: begun by then, or never; UINT64_MAX: whenever */
+	bool create_directory;     /* the directory is to be made for it */
+	bool require_directory;    /* but must be there already, for an earlier step worked in it */
+	uint64_t memory;           /* what it may use, with all that it starts; 0: no limit */
 	uint32_t cpu_percent;
 	uint32_t processes;
 	struct bytes
@@ -86,20 +87,20 @@ struct effect {
 	union {
 		struct {
 			enum view view;
-			enum door door;
+			enum listener_kind listener;
 			struct addr to;
 			struct bytes body;
 		} send;
 		struct {
 			struct peer peer;
-			enum purpose purpose;
+			enum link_purpose purpose;
 			uint8_t type;
-			uint64_t request;
+			uint64_t request_id;
 			struct bytes body;
-		} post;
+		} frame;
 		struct {
 			const char *file;
-			uint64_t at;
+			uint64_t offset;
 			uint64_t token;
 			struct bytes body;
 			uint32_t reserve;
@@ -127,14 +128,14 @@ struct effect {
 			const char *text;   /* one entry; may hold many lines (the member block) */
 			const char *fields; /* "NAME=value\n…", or "" */
 		} log;
-		struct tell tell;
-		int code;
+		struct notification notification;
+		int exit_code;
 		struct {
 			uint64_t conn;
 			struct addr to;
 			struct bytes body;
 		} stream;
-		struct spawn spawn;
+		struct spawn_request spawn;
 		struct {
 			int32_t pid;
 			int signal;

@@ -34,39 +34,39 @@ enum event_kind {
 	EVENT_FRAME,     /* an opened frame, its sender's right to it checked */
 	EVENT_DISK,      /* SYNC, PUT, CUT, DROP, MOVE with a token ended */
 	EVENT_READ, /* READ ended: bytes, or an error; fewer bytes than asked means the end of the file */
-	EVENT_VERIFIED, /* VERIFY ended */
-	EVENT_RESOLVED, /* RESOLVE ended */
-	EVENT_FETCHED,  /* FETCH ended: core/proto/fetch.h */
-	EVENT_KEEPER,   /* the worker's keeper came, said something, or went */
-	EVENT_SIGNAL,   /* the operator's wish */
-	EVENT_TELL,     /* a sibling's word, carried by the node */
+	EVENT_VERIFIED,     /* VERIFY ended */
+	EVENT_RESOLVED,     /* RESOLVE ended */
+	EVENT_FETCHED,      /* FETCH ended: core/proto/fetch.h */
+	EVENT_KEEPER,       /* the worker's keeper came, said something, or went */
+	EVENT_SIGNAL,       /* the operator's wish */
+	EVENT_NOTIFICATION, /* a sibling's word, carried by the node */
 	/* raw, between the doors and the node only */
-	EVENT_PACKET,   /* a sealed datagram came in at a door */
-	EVENT_ACCEPTED, /* conn: a stranger connected */
-	EVENT_DIALED,   /* conn: DIAL succeeded, or failed with err */
-	EVENT_INPUT,    /* conn: bytes came */
-	EVENT_CLOSED,   /* conn: gone; the last event of it */
-	EVENT_CROWDED,  /* conn: much waits to be written there; or not any more */
+	EVENT_PACKET,    /* a sealed datagram came in at a door */
+	EVENT_ACCEPTED,  /* conn: a stranger connected */
+	EVENT_DIALED,    /* conn: DIAL succeeded, or failed with err */
+	EVENT_INPUT,     /* conn: bytes came */
+	EVENT_CLOSED,    /* conn: gone; the last event of it */
+	EVENT_CONGESTED, /* conn: much waits to be written there; or not any more */
 	/* raw, between the doors and the keeper only */
-	EVENT_AGENT,   /* the agent came (up), said something (body), or went */
-	EVENT_SPAWNED, /* SPAWN done: pid, or an error */
-	EVENT_EXITED,  /* a child ended */
-	EVENT_WROTE,   /* exited.pid, out_size, err_size: a child that runs wrote more */
+	EVENT_AGENT,        /* the agent came (up), said something (body), or went */
+	EVENT_SPAWNED,      /* SPAWN done: pid, or an error */
+	EVENT_EXITED,       /* a child ended */
+	EVENT_CHILD_OUTPUT, /* exited.pid, out_size, err_size: a child that runs wrote more */
 };
 
-enum signal {
-	SIGNAL_STOP,    /* end in order: SIGTERM, SIGINT */
-	SIGNAL_RELOAD,  /* SIGHUP: the configuration has changed */
-	SIGNAL_MEMBERS, /* SIGUSR1: log the member lists */
+enum node_signal {
+	SIGNAL_STOP,        /* end in order: SIGTERM, SIGINT */
+	SIGNAL_RELOAD,      /* SIGHUP: the configuration has changed */
+	SIGNAL_LOG_MEMBERS, /* SIGUSR1: log the member lists */
 };
 
 /* Where a raw packet or connection came in. */
-enum door {
-	DOOR_SCHEDULERS, /* P+1000 */
-	DOOR_ALL,        /* P+2000 */
-	DOOR_RPC,        /* P, streams only */
-	DOOR_MULTICAST,
-	DOOR_LOCAL, /* the Unix socket */
+enum listener_kind {
+	LISTENER_SCHEDULERS, /* P+1000 */
+	LISTENER_ALL,        /* P+2000 */
+	LISTENER_RPC,        /* P, streams only */
+	LISTENER_MULTICAST,
+	LISTENER_LOCAL, /* the Unix socket */
 };
 
 struct event {
@@ -91,15 +91,15 @@ struct event {
 		} multicast;
 		struct {
 			struct peer peer;
-			enum purpose purpose;
+			enum link_purpose purpose;
 			bool up;
 			bool broken; /* down by reset or end of file, not by our own or a timeout's will */
 		} link;
 		struct {
 			struct peer peer;
-			enum purpose purpose;
+			enum link_purpose purpose;
 			uint8_t type;
-			uint64_t request;
+			uint64_t request_id;
 			struct bytes body;
 			uint32_t uid;  /* of a local client */
 			uint64_t boot; /* the life of the node that said it */
@@ -113,16 +113,16 @@ struct event {
 			enum err err;
 			struct bytes body;
 			uint64_t
-				room; /* bytes that the disk has left, where none were asked for; 0: not known */
+				free_bytes; /* bytes that the disk has left, where none were asked for; 0: not known */
 		} read;
 		struct {
 			uint64_t token;
-			bool good;
+			bool valid;
 		} verified;
 		struct {
 			uint64_t token;
 			enum err err;
-			const struct addr *list;
+			const struct addr *addrs;
 			uint32_t count;
 		} resolved;
 		struct {
@@ -133,21 +133,21 @@ struct event {
 			bool up;
 			struct bytes body; /* empty: only `up` changed */
 		} keeper;
-		enum signal signal;
-		struct tell tell;
+		enum node_signal signal;
+		struct notification notification;
 		struct {
-			enum door door;
+			enum listener_kind listener;
 			struct addr from;
 			struct bytes body;
 		} packet;
 		struct {
 			uint64_t conn;
-			enum door door;    /* ACCEPTED */
-			struct addr from;  /* ACCEPTED */
-			uint32_t uid;      /* ACCEPTED at DOOR_LOCAL */
-			enum err err;      /* DIALED; CLOSED: why */
-			struct bytes body; /* INPUT */
-			bool crowded;      /* CROWDED */
+			enum listener_kind listener; /* ACCEPTED */
+			struct addr from;            /* ACCEPTED */
+			uint32_t uid;                /* ACCEPTED at LISTENER_LOCAL */
+			enum err err;                /* DIALED; CLOSED: why */
+			struct bytes body;           /* INPUT */
+			bool congested;              /* CROWDED */
 		} stream;
 		struct {
 			bool up;
@@ -158,18 +158,18 @@ struct event {
 			int32_t pid;
 			enum err err;
 			int32_t errnum;
-			const char *why; /* a sentence that says more; NULL: none */
+			const char *reason; /* a sentence that says more; NULL: none */
 			const char *
-				call; /* the failing system call, its path and its error; NULL: unknown */
+				failed_call; /* the failing system call, its path and its error; NULL: unknown */
 		} spawned;
 		struct {
 			int32_t pid;
 			int32_t status;    /* as from waitpid */
 			uint64_t out_size; /* bytes it wrote */
 			uint64_t err_size;
-			bool starved; /* something of it was killed, for it had used up its memory */
-			bool clean;   /* it wrote nothing, and its directory is put by */
-			bool lost;    /* the disk did not take all that it wrote */
+			bool oom_killed; /* something of it was killed, for it had used up its memory */
+			bool clean;      /* it wrote nothing, and its directory is put by */
+			bool output_lost; /* the disk did not take all that it wrote */
 		} exited;
 	};
 };

@@ -13,7 +13,7 @@ const char *log_level_name(enum log_level level)
 	return names[level];
 }
 
-void log_clean(char *text)
+void log_sanitize(char *text)
 {
-	text_clean(text, true);
+	text_sanitize(text, true);
 }

@@ -18,6 +18,6 @@ enum log_level {
 const char *log_level_name(enum log_level level);
 
 /* In place: control bytes but newline become '?', invalid UTF-8 bytes too. */
-void log_clean(char *text);
+void log_sanitize(char *text);
 
 #endif

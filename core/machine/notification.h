@@ -14,36 +14,36 @@
 #include "core/proto/user_event.h"
 #include "core/proto/view.h"
 
-enum tell_kind {
-	TELL_CANDIDATE, /* discovery -> gossip: an address worth a join */
-	TELL_JOINED,   /* gossip -> discovery: a join with this address succeeded, with this node */
-	TELL_MEMBER,   /* gossip -> everyone: a member's state changed in a view */
-	TELL_NOTICE,   /* gossip -> node: a person has all nodes hear this; each comes once */
-	TELL_RESPONSE, /* gossip -> node: a node's answer to a query of ours; may come again */
-	TELL_LEAD,     /* store -> everyone: who leads, and whether it serves */
-	TELL_COMMIT,   /* director -> store: a plain batch to seal and append */
-	TELL_COMMITTED, /* store -> director: what became of it */
-	TELL_APPLIED,   /* store -> director: a plain batch is applied to the map, in order */
-	TELL_RESTORED,  /* store -> director: the map was replaced by a snapshot; read it anew */
-	TELL_FENCE,     /* director -> store: do I still lead? */
-	TELL_FENCED,    /* store -> director: the answer */
-	TELL_RESIGN, /* director or node -> store: hand leadership to `lead.who` (none: whoever is up to date) */
-	TELL_GENERATION, /* store -> director: how the generation began that it directs in */
-	TELL_FAULT,      /* store -> everyone: disk full, corrupt or lost: stop directing */
-	TELL_GIVE_UP, /* node or director -> store: a node ends in order, or is to go: what becomes of its vote? */
-	TELL_GIVEN_UP, /* store -> node and director: the answer, at most GIVE_UP_MAX_MS later */
-	TELL_STANDBYS, /* the leader's store -> director: who could take over, at every change */
-	TELL_STOP, /* node -> director: this node is to end: keep the role for it, or hand it over */
-	TELL_STOPPED, /* director -> node: the role is where it shall be; go on */
-	TELL_OUTLIVED, /* gossip -> node: a later life of ours was known, and is over: begin again above it */
-	TELL_MUTE, /* director -> node: for some seconds the store neither hears nor says anything (a rehearsal) */
+enum notification_kind {
+	NOTIFY_CANDIDATE, /* discovery -> gossip: an address worth a join */
+	NOTIFY_JOINED, /* gossip -> discovery: a join with this address succeeded, with this node */
+	NOTIFY_MEMBER, /* gossip -> everyone: a member's state changed in a view */
+	NOTIFY_USER_EVENT, /* gossip -> node: a person has all nodes hear this; each comes once */
+	NOTIFY_QUERY_RESPONSE, /* gossip -> node: a node's answer to a query of ours; may come again */
+	NOTIFY_LEADER,         /* store -> everyone: who leads, and whether it serves */
+	NOTIFY_COMMIT,         /* director -> store: a plain batch to seal and append */
+	NOTIFY_COMMITTED,      /* store -> director: what became of it */
+	NOTIFY_APPLIED,  /* store -> director: a plain batch is applied to the map, in order */
+	NOTIFY_RESTORED, /* store -> director: the map was replaced by a snapshot; read it anew */
+	NOTIFY_FENCE,    /* director -> store: do I still lead? */
+	NOTIFY_FENCED,   /* store -> director: the answer */
+	NOTIFY_TRANSFER_LEADER, /* director or node -> store: hand leadership to `lead.who` (none: whoever is up to date) */
+	NOTIFY_GENERATION, /* store -> director: how the generation began that it directs in */
+	NOTIFY_FAULT,      /* store -> everyone: disk full, corrupt or lost: stop directing */
+	NOTIFY_RELEASE_VOTE, /* node or director -> store: a node ends in order, or is to go: what becomes of its vote? */
+	NOTIFY_VOTE_RELEASED, /* store -> node and director: the answer, at most VOTE_RELEASE_TIMEOUT_MS later */
+	NOTIFY_STANDBYS, /* the leader's store -> director: who could take over, at every change */
+	NOTIFY_STOP, /* node -> director: this node is to end: keep the role for it, or hand it over */
+	NOTIFY_STOPPED, /* director -> node: the role is where it shall be; go on */
+	NOTIFY_STALE_BOOT, /* gossip -> node: a later life of ours was known, and is over: begin again above it */
+	NOTIFY_MUTE, /* director -> node: for some seconds the store neither hears nor says anything (a rehearsal) */
 };
 
 /* What became of a vote that was to be given up. */
-enum gave_up {
-	GAVE_NOTHING, /* there was none, or it is kept: the others are a quorum without it */
-	GAVE_VOTE,    /* the set without it is committed */
-	GAVE_NOT, /* it could not be given up in time: nobody leads, or nobody could vote in its place */
+enum vote_release_result {
+	VOTE_RELEASE_NOT_NEEDED, /* there was none, or it is kept: the others are a quorum without it */
+	VOTE_RELEASE_DONE,       /* the set without it is committed */
+	VOTE_RELEASE_FAILED, /* it could not be given up in time: nobody leads, or nobody could vote in its place */
 };
 
 enum member_state {
@@ -56,13 +56,13 @@ enum member_state {
 /* A scheduler of the store's set, as its leader sees it. */
 struct standby {
 	struct id node;
-	bool votes;
-	bool heard;   /* lately */
-	bool current; /* has all that is committed, but for what is on its way */
+	bool is_voter;
+	bool reachable; /* lately */
+	bool caught_up; /* has all that is committed, but for what is on its way */
 };
 
-struct tell {
-	enum tell_kind kind;
+struct notification {
+	enum notification_kind kind;
 	union {
 		struct {
 			enum view view;
@@ -73,23 +73,23 @@ struct tell {
 		struct {
 			enum view view;
 			enum member_state state;
-			const struct facts *facts; /* for the call */
+			const struct node_info *info; /* for the call */
 		} member;
-		struct notice notice;
-		struct response response;
+		struct user_event user_event;
+		struct query_response query_response;
 		struct {
 			struct epoch epoch;
-			struct id who; /* none: nobody known */
-			bool self;
+			struct id node_id; /* none: nobody known */
+			bool is_self;
 			bool serving; /* every earlier batch is applied here */
-			bool apart; /* another generation of the same parent was met: nothing is assigned */
+			bool split_brain; /* another generation of the same parent was met: nothing is assigned */
 			struct id
 				store; /* which store: part of every fence; none while there is no store */
 			uint32_t
-				level; /* self: that all voters and schedulers know (sched/state/schema_version.h); 0: not all said */
+				schema_version; /* self: that all voters and schedulers know (sched/state/schema_version.h); 0: not all said */
 			uint64_t
-				lost_us; /* when the leader before was last heard; 0: it was not lost */
-		} lead;
+				previous_contact_us; /* when the leader before was last heard; 0: it was not lost */
+		} leader;
 		struct {
 			uint64_t token;     /* COMMIT, COMMITTED, FENCE, FENCED */
 			struct epoch epoch; /* COMMIT: under which; APPLIED: its own */
@@ -99,16 +99,16 @@ struct tell {
 			struct bytes batch; /* COMMIT, APPLIED: plain */
 		} batch;
 		struct {
-			uint32_t uid;      /* who wanted it, */
-			struct id node;    /* where, */
-			uint64_t wall_us;  /* and when */
-			bool retires;      /* another one was retired; else a loss was confirmed */
-			struct id retired; /* that one, or its whole store */
+			uint32_t uid;       /* who wanted it, */
+			struct id node;     /* where, */
+			uint64_t wall_us;   /* and when */
+			bool is_retirement; /* another one was retired; else a loss was confirmed */
+			struct id retired;  /* that one, or its whole store */
 			struct bytes text;
 		} generation;
 		struct {
 			enum err err;
-			struct bytes why;
+			struct bytes reason;
 		} fault;
 		struct {
 			struct id node; /* whose vote; none: our own */
@@ -116,17 +116,17 @@ struct tell {
 			 * it keeps its vote, unless its absence would end the quorum, and returns as a learner then.
 			 * Said at every orderly end, and before the views hear that it left: so one that stopped is told
 			 * from one that left. */
-			bool leaves;
-			enum gave_up gave; /* GIVEN_UP */
-		} give;
+			bool leaving;
+			enum vote_release_result result; /* GIVEN_UP */
+		} vote_release;
 		struct {
 			const struct standby *list; /* for the call */
 			uint32_t count;
-			bool quorum; /* without the leader, those heard are still a quorum */
+			bool has_quorum; /* without the leader, those heard are still a quorum */
 		} standbys;
 		struct {
 			uint64_t boot;
-		} outlived;
+		} stale_boot;
 		struct {
 			bool hand_over; /* do not keep the role for this node */
 		} stop;

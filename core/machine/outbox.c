@@ -24,8 +24,8 @@
 static_assert(OUTBOX_EFFECTS_MAX % BLOCK_EFFECTS == 0, "effects come in whole blocks");
 static_assert(OUTBOX_BYTES_MAX > 8 * FRAME_MAX, "some whole frames fit one turn");
 
-struct large {
-	struct large *next;
+struct large_item {
+	struct large_item *next;
 	uint8_t *adopted; /* NULL: what is wanted lies here */
 	_Alignas(ALIGNMENT) uint8_t bytes[];
 };
@@ -36,333 +36,335 @@ struct outbox {
 	uint8_t *blocks[BYTE_BLOCKS];
 	size_t block; /* the one being filled */
 	size_t used;  /* of it */
-	struct large *large;
+	struct large_item *large_items;
 	struct bytes adopted; /* the last */
 	size_t bytes;         /* of all effects together */
 };
 
 struct outbox *outbox_open(void)
 {
-	struct outbox *o = calloc(1, sizeof(*o));
+	struct outbox *outbox = calloc(1, sizeof(*outbox));
 
-	must(o != NULL);
-	return o;
+	must(outbox != NULL);
+	return outbox;
 }
 
-void outbox_clear(struct outbox *o)
+void outbox_clear(struct outbox *outbox)
 {
-	while (o->large != NULL) {
-		struct large *next = o->large->next;
+	while (outbox->large_items != NULL) {
+		struct large_item *next = outbox->large_items->next;
 
-		free(o->large->adopted);
-		free(o->large);
-		o->large = next;
+		free(outbox->large_items->adopted);
+		free(outbox->large_items);
+		outbox->large_items = next;
 	}
-	o->adopted = (struct bytes){0};
-	o->count = 0;
-	o->block = 0;
-	o->used = 0;
-	o->bytes = 0;
+	outbox->adopted = (struct bytes){0};
+	outbox->count = 0;
+	outbox->block = 0;
+	outbox->used = 0;
+	outbox->bytes = 0;
 }
 
-void outbox_close(struct outbox *o)
+void outbox_close(struct outbox *outbox)
 {
-	if (o == NULL)
+	if (outbox == NULL)
 		return;
-	outbox_clear(o);
+	outbox_clear(outbox);
 	for (size_t i = 0; i < EFFECT_BLOCKS; i++)
-		free(o->effects[i]);
+		free(outbox->effects[i]);
 	for (size_t i = 0; i < BYTE_BLOCKS; i++)
-		free(o->blocks[i]);
-	free(o);
+		free(outbox->blocks[i]);
+	free(outbox);
 }
 
-size_t outbox_count(const struct outbox *o)
+size_t outbox_count(const struct outbox *outbox)
 {
-	must(o->count <= OUTBOX_EFFECTS_MAX);
+	must(outbox->count <= OUTBOX_EFFECTS_MAX);
 
-	return o->count;
+	return outbox->count;
 }
 
-size_t outbox_bytes(const struct outbox *o)
+size_t outbox_bytes(const struct outbox *outbox)
 {
-	return o->bytes;
+	return outbox->bytes;
 }
 
-const struct effect *outbox_at(const struct outbox *o, size_t i)
+const struct effect *outbox_at(const struct outbox *outbox, size_t i)
 {
-	must(i < o->count);
+	must(i < outbox->count);
 
-	return &o->effects[i / BLOCK_EFFECTS][i % BLOCK_EFFECTS];
+	return &outbox->effects[i / BLOCK_EFFECTS][i % BLOCK_EFFECTS];
 }
 
-bool outbox_room(const struct outbox *o)
+bool outbox_has_space(const struct outbox *outbox)
 {
-	return o->count <= OUTBOX_EFFECTS_MAX / 2 && o->bytes <= OUTBOX_BYTES_MAX / 2;
+	return outbox->count <= OUTBOX_EFFECTS_MAX / 2 && outbox->bytes <= OUTBOX_BYTES_MAX / 2;
 }
 
 /* --- the arena --- */
 
-static void *arena_large(struct outbox *o, size_t len)
+static void *arena_alloc_large(struct outbox *outbox, size_t len)
 {
-	struct large *l = malloc(sizeof(*l) + len);
+	struct large_item *item = malloc(sizeof(*item) + len);
 
-	must(l != NULL);
-	l->next = o->large;
-	l->adopted = NULL;
-	o->large = l;
-	return l->bytes;
+	must(item != NULL);
+	item->next = outbox->large_items;
+	item->adopted = NULL;
+	outbox->large_items = item;
+	return item->bytes;
 }
 
-static void *arena_take(struct outbox *o, size_t len)
+static void *arena_alloc(struct outbox *outbox, size_t len)
 {
 	must(len <= OUTBOX_BYTES_MAX);
 	len = (len + ALIGNMENT - 1) / ALIGNMENT * ALIGNMENT;
-	o->bytes += len;
-	must(o->bytes <= OUTBOX_BYTES_MAX);
+	outbox->bytes += len;
+	must(outbox->bytes <= OUTBOX_BYTES_MAX);
 
 	if (len > LARGE_BYTES)
-		return arena_large(o, len);
-	if (o->used + len > BLOCK_BYTES) {
-		o->block++;
-		o->used = 0;
+		return arena_alloc_large(outbox, len);
+	if (outbox->used + len > BLOCK_BYTES) {
+		outbox->block++;
+		outbox->used = 0;
 	}
-	must(o->block < BYTE_BLOCKS);
-	if (o->blocks[o->block] == NULL)
-		o->blocks[o->block] = malloc(BLOCK_BYTES);
-	must(o->blocks[o->block] != NULL);
+	must(outbox->block < BYTE_BLOCKS);
+	if (outbox->blocks[outbox->block] == NULL)
+		outbox->blocks[outbox->block] = malloc(BLOCK_BYTES);
+	must(outbox->blocks[outbox->block] != NULL);
 
-	void *at = o->blocks[o->block] + o->used;
-	o->used += len;
-	return at;
+	void *data = outbox->blocks[outbox->block] + outbox->used;
+	outbox->used += len;
+	return data;
 }
 
-struct bytes outbox_adopt(struct outbox *o, struct buffer *from)
+struct bytes outbox_adopt(struct outbox *outbox, struct buffer *from)
 {
 	must(from->len > 0);
-	must(from->len <= OUTBOX_BYTES_MAX - o->bytes);
+	must(from->len <= OUTBOX_BYTES_MAX - outbox->bytes);
 
-	o->bytes += from->len;
-	(void)arena_large(o, 0);
-	o->large->adopted = from->at;
-	o->adopted = buffer_bytes(from);
+	outbox->bytes += from->len;
+	(void)arena_alloc_large(outbox, 0);
+	outbox->large_items->adopted = from->data;
+	outbox->adopted = buffer_bytes(from);
 	buffer_init(from, from->limit);
-	return o->adopted;
+	return outbox->adopted;
 }
 
-static struct bytes keep(struct outbox *o, struct bytes from)
+static struct bytes copy_bytes(struct outbox *outbox, struct bytes from)
 {
 	if (from.len == 0)
 		return BYTES("");
-	if (from.at == o->adopted.at && from.len == o->adopted.len)
+	if (from.data == outbox->adopted.data && from.len == outbox->adopted.len)
 		return from;
 
-	void *at = arena_take(o, from.len);
-	memcpy(at, from.at, from.len);
-	return bytes_of(at, from.len);
+	void *data = arena_alloc(outbox, from.len);
+	memcpy(data, from.data, from.len);
+	return bytes_of(data, from.len);
 }
 
-static const char *keep_str(struct outbox *o, const char *from)
+static const char *copy_str(struct outbox *outbox, const char *from)
 {
 	must(from != NULL);
 
-	return (const char *)keep(o, bytes_of(from, strlen(from) + 1)).at;
+	return (const char *)copy_bytes(outbox, bytes_of(from, strlen(from) + 1)).data;
 }
 
-static const char *keep_file(struct outbox *o, const char *file)
+static const char *copy_file_name(struct outbox *outbox, const char *file)
 {
 	must(file != NULL);
 	must(file[0] != '\0');
 	must(file[0] != '/');
 	must(strlen(file) <= FILE_NAME_MAX);
 
-	return keep_str(o, file);
+	return copy_str(outbox, file);
 }
 
-static const char *const *keep_list(struct outbox *o, const char *const *from)
+static const char *const *copy_str_array(struct outbox *outbox, const char *const *from)
 {
 	size_t count = 0;
 
 	must(from != NULL);
 	while (from[count] != NULL)
 		count++;
-	const char **list = arena_take(o, (count + 1) * sizeof(*list));
+	const char **list = arena_alloc(outbox, (count + 1) * sizeof(*list));
 	for (size_t i = 0; i < count; i++)
-		list[i] = keep_str(o, from[i]);
+		list[i] = copy_str(outbox, from[i]);
 	list[count] = NULL;
 	return list;
 }
 
-static struct spawn keep_spawn(struct outbox *o, const struct spawn *from)
+static struct spawn_request copy_spawn(struct outbox *outbox, const struct spawn_request *from)
 {
-	struct spawn spawn = *from;
+	struct spawn_request spawn = *from;
 
-	spawn.argv = keep_list(o, from->argv);
-	spawn.env = keep_list(o, from->env);
-	spawn.directory = keep_str(o, from->directory);
-	spawn.user = keep_str(o, from->user);
-	spawn.out = keep_str(o, from->out);
-	spawn.err = keep_str(o, from->err);
-	spawn.cgroup = keep_str(o, from->cgroup);
-	spawn.secrets = keep(o, from->secrets);
+	spawn.argv = copy_str_array(outbox, from->argv);
+	spawn.env = copy_str_array(outbox, from->env);
+	spawn.directory = copy_str(outbox, from->directory);
+	spawn.user = copy_str(outbox, from->user);
+	spawn.stdout_path = copy_str(outbox, from->stdout_path);
+	spawn.stderr_path = copy_str(outbox, from->stderr_path);
+	spawn.cgroup = copy_str(outbox, from->cgroup);
+	spawn.secrets = copy_bytes(outbox, from->secrets);
 	return spawn;
 }
 
-static struct tell keep_tell(struct outbox *o, const struct tell *from)
+static struct notification copy_notification(struct outbox *outbox, const struct notification *from)
 {
-	struct tell tell = *from;
+	struct notification notification = *from;
 
 	switch (from->kind) {
-	case TELL_MEMBER: {
-		must(from->member.facts != NULL);
-		struct facts *facts = arena_take(o, sizeof(*facts));
-		*facts = *from->member.facts;
-		tell.member.facts = facts;
+	case NOTIFY_MEMBER: {
+		must(from->member.info != NULL);
+		struct node_info *info = arena_alloc(outbox, sizeof(*info));
+		*info = *from->member.info;
+		notification.member.info = info;
 		break;
 	}
-	case TELL_NOTICE:
-		tell.notice.name = keep(o, from->notice.name);
-		tell.notice.on = keep(o, from->notice.on);
-		tell.notice.text = keep(o, from->notice.text);
+	case NOTIFY_USER_EVENT:
+		notification.user_event.name = copy_bytes(outbox, from->user_event.name);
+		notification.user_event.selector = copy_bytes(outbox, from->user_event.selector);
+		notification.user_event.payload = copy_bytes(outbox, from->user_event.payload);
 		break;
-	case TELL_RESPONSE:
-		tell.response.text = keep(o, from->response.text);
+	case NOTIFY_QUERY_RESPONSE:
+		notification.query_response.payload =
+			copy_bytes(outbox, from->query_response.payload);
 		break;
-	case TELL_COMMIT:
-	case TELL_APPLIED:
-		tell.batch.batch = keep(o, from->batch.batch);
+	case NOTIFY_COMMIT:
+	case NOTIFY_APPLIED:
+		notification.batch.batch = copy_bytes(outbox, from->batch.batch);
 		break;
-	case TELL_COMMITTED:
-	case TELL_FENCE:
-	case TELL_FENCED:
-		tell.batch.batch = BYTES("");
+	case NOTIFY_COMMITTED:
+	case NOTIFY_FENCE:
+	case NOTIFY_FENCED:
+		notification.batch.batch = BYTES("");
 		break;
-	case TELL_GENERATION:
-		tell.generation.text = keep(o, from->generation.text);
+	case NOTIFY_GENERATION:
+		notification.generation.text = copy_bytes(outbox, from->generation.text);
 		break;
-	case TELL_FAULT:
-		tell.fault.why = keep(o, from->fault.why);
+	case NOTIFY_FAULT:
+		notification.fault.reason = copy_bytes(outbox, from->fault.reason);
 		break;
-	case TELL_STANDBYS: {
+	case NOTIFY_STANDBYS: {
 		size_t len = from->standbys.count * sizeof(*from->standbys.list);
-		struct standby *list = arena_take(o, len + 1);
+		struct standby *list = arena_alloc(outbox, len + 1);
 		if (len)
 			memcpy(list, from->standbys.list, len);
-		tell.standbys.list = list;
+		notification.standbys.list = list;
 		break;
 	}
-	case TELL_CANDIDATE:
-	case TELL_JOINED:
-	case TELL_LEAD:
-	case TELL_RESTORED:
-	case TELL_RESIGN:
-	case TELL_GIVE_UP:
-	case TELL_GIVEN_UP:
-	case TELL_STOP:
-	case TELL_STOPPED:
-	case TELL_MUTE:
-	case TELL_OUTLIVED:
+	case NOTIFY_CANDIDATE:
+	case NOTIFY_JOINED:
+	case NOTIFY_LEADER:
+	case NOTIFY_RESTORED:
+	case NOTIFY_TRANSFER_LEADER:
+	case NOTIFY_RELEASE_VOTE:
+	case NOTIFY_VOTE_RELEASED:
+	case NOTIFY_STOP:
+	case NOTIFY_STOPPED:
+	case NOTIFY_MUTE:
+	case NOTIFY_STALE_BOOT:
 		break;
 	}
-	return tell;
+	return notification;
 }
 
 /* --- putting --- */
 
-static struct effect *add(struct outbox *o)
+static struct effect *next_effect(struct outbox *outbox)
 {
-	size_t block = o->count / BLOCK_EFFECTS;
+	size_t block = outbox->count / BLOCK_EFFECTS;
 
-	must(o->count < OUTBOX_EFFECTS_MAX);
-	if (o->effects[block] == NULL)
-		o->effects[block] = malloc(BLOCK_EFFECTS * sizeof(struct effect));
-	must(o->effects[block] != NULL);
-	return &o->effects[block][o->count++ % BLOCK_EFFECTS];
+	must(outbox->count < OUTBOX_EFFECTS_MAX);
+	if (outbox->effects[block] == NULL)
+		outbox->effects[block] = malloc(BLOCK_EFFECTS * sizeof(struct effect));
+	must(outbox->effects[block] != NULL);
+	return &outbox->effects[block][outbox->count++ % BLOCK_EFFECTS];
 }
 
-static void keep_post(struct outbox *o, struct effect *to, const struct effect *from)
+static void copy_frame(struct outbox *outbox, struct effect *to, const struct effect *from)
 {
-	must(from->post.body.len <= FRAME_MAX);
-	to->post.body = keep(o, from->post.body);
+	must(from->frame.body.len <= FRAME_MAX);
+	to->frame.body = copy_bytes(outbox, from->frame.body);
 }
 
-static void keep_disk(struct outbox *o, struct effect *to, const struct effect *from)
+static void copy_disk(struct outbox *outbox, struct effect *to, const struct effect *from)
 {
-	bool outside = from->kind == EFFECT_READ && from->disk.file[0] == '/';
+	bool is_external = from->kind == EFFECT_READ && from->disk.file[0] == '/';
 
-	to->disk.file = outside ? keep_str(o, from->disk.file) : keep_file(o, from->disk.file);
-	to->disk.to = from->kind == EFFECT_MOVE ? keep_file(o, from->disk.to) : NULL;
+	to->disk.file = is_external ? copy_str(outbox, from->disk.file)
+				    : copy_file_name(outbox, from->disk.file);
+	to->disk.to = from->kind == EFFECT_RENAME ? copy_file_name(outbox, from->disk.to) : NULL;
 	if (from->kind == EFFECT_APPEND || from->kind == EFFECT_PUT)
-		to->disk.body = keep(o, from->disk.body);
+		to->disk.body = copy_bytes(outbox, from->disk.body);
 	else
 		to->disk.body = BYTES("");
 }
 
-static void keep_send(struct outbox *o, struct effect *to, const struct effect *from)
+static void copy_send(struct outbox *outbox, struct effect *to, const struct effect *from)
 {
 	if (from->kind == EFFECT_PACKET)
 		must(from->send.body.len <= PACKET_MAX);
 	if (from->kind == EFFECT_DATAGRAM || from->kind == EFFECT_BEACON)
 		must(from->send.body.len <= DATAGRAM_BODY_MAX);
-	to->send.body = keep(o, from->send.body);
+	to->send.body = copy_bytes(outbox, from->send.body);
 }
 
 /* Every way in ends here: the one place that knows what of an effect is borrowed. */
-void outbox_pass(struct outbox *o, const struct effect *e)
+void outbox_add(struct outbox *outbox, const struct effect *effect)
 {
-	struct effect *to = add(o);
+	struct effect *to = next_effect(outbox);
 
-	*to = *e;
-	switch (e->kind) {
+	*to = *effect;
+	switch (effect->kind) {
 	case EFFECT_DATAGRAM:
 	case EFFECT_BEACON:
 	case EFFECT_KEEPER:
 	case EFFECT_PACKET:
 	case EFFECT_AGENT:
-		keep_send(o, to, e);
+		copy_send(outbox, to, effect);
 		break;
-	case EFFECT_POST:
-		keep_post(o, to, e);
+	case EFFECT_FRAME:
+		copy_frame(outbox, to, effect);
 		break;
 	case EFFECT_APPEND:
 	case EFFECT_SYNC:
 	case EFFECT_PUT:
-	case EFFECT_CUT:
-	case EFFECT_DROP:
-	case EFFECT_EMPTY:
-	case EFFECT_MOVE:
+	case EFFECT_TRUNCATE:
+	case EFFECT_REMOVE:
+	case EFFECT_CLEAR_DIR:
+	case EFFECT_RENAME:
 	case EFFECT_READ:
-		keep_disk(o, to, e);
+		copy_disk(outbox, to, effect);
 		break;
 	case EFFECT_VERIFY:
-		to->verify.body = keep(o, e->verify.body);
+		to->verify.body = copy_bytes(outbox, effect->verify.body);
 		break;
 	case EFFECT_RESOLVE:
-		to->resolve.name = keep_str(o, e->resolve.name);
+		to->resolve.name = copy_str(outbox, effect->resolve.name);
 		break;
 	case EFFECT_FETCH:
-		must(e->fetch.body.len <= FETCH_ASK_MAX);
-		to->fetch.body = keep(o, e->fetch.body);
+		must(effect->fetch.body.len <= FETCH_REQUEST_MAX);
+		to->fetch.body = copy_bytes(outbox, effect->fetch.body);
 		break;
 	case EFFECT_LOG:
 	case EFFECT_READY:
-		to->log.text = keep_str(o, e->log.text);
-		to->log.fields = keep_str(o, e->log.fields);
+		to->log.text = copy_str(outbox, effect->log.text);
+		to->log.fields = copy_str(outbox, effect->log.fields);
 		break;
-	case EFFECT_TELL:
-		to->tell = keep_tell(o, &e->tell);
+	case EFFECT_NOTIFY:
+		to->notification = copy_notification(outbox, &effect->notification);
 		break;
 	case EFFECT_OUTPUT:
-		to->stream.body = keep(o, e->stream.body);
+		to->stream.body = copy_bytes(outbox, effect->stream.body);
 		break;
 	case EFFECT_SPAWN:
-		to->spawn = keep_spawn(o, &e->spawn);
+		to->spawn = copy_spawn(outbox, &effect->spawn);
 		break;
 	case EFFECT_KILL:
-		to->kill.cgroup = keep_str(o, e->kill.cgroup);
+		to->kill.cgroup = copy_str(outbox, effect->kill.cgroup);
 		break;
-	case EFFECT_REJOIN:
-	case EFFECT_UNLINK:
+	case EFFECT_MULTICAST_REJOIN:
+	case EFFECT_CLOSE_LINK:
 	case EFFECT_EXIT:
 	case EFFECT_DIAL:
 	case EFFECT_HANGUP:
@@ -371,184 +373,192 @@ void outbox_pass(struct outbox *o, const struct effect *e)
 }
 
 /* An effect of any kind, its fields borrowed: `.field = value, …`. */
-#define PUT(o, what, ...) outbox_pass(o, &(struct effect){.kind = what, __VA_ARGS__})
+#define ADD_EFFECT(o, what, ...) outbox_add(o, &(struct effect){.kind = what, __VA_ARGS__})
 
-void outbox_datagram(struct outbox *o, enum view view, struct addr to, struct bytes body)
+void outbox_datagram(struct outbox *outbox, enum view view, struct addr to, struct bytes body)
 {
-	must(view < VIEWS);
-	PUT(o, EFFECT_DATAGRAM, .send = {.view = view, .to = to, .body = body});
+	must(view < VIEW_COUNT);
+	ADD_EFFECT(outbox, EFFECT_DATAGRAM, .send = {.view = view, .to = to, .body = body});
 }
 
-void outbox_beacon(struct outbox *o, struct bytes body)
+void outbox_beacon(struct outbox *outbox, struct bytes body)
 {
-	PUT(o, EFFECT_BEACON, .send = {.body = body});
+	ADD_EFFECT(outbox, EFFECT_BEACON, .send = {.body = body});
 }
 
-void outbox_post(struct outbox *o, const struct peer *to, enum purpose purpose, uint8_t type,
-		 uint64_t request, struct bytes body)
+void outbox_frame(struct outbox *outbox, const struct peer *to, enum link_purpose purpose,
+		  uint8_t type, uint64_t request_id, struct bytes body)
 {
-	must(wire_senders(type) != 0);
-	PUT(o, EFFECT_POST,
-	    .post = {.peer = *to,
-		     .purpose = purpose,
-		     .type = type,
-		     .request = request,
-		     .body = body});
+	must(frame_allowed_senders(type) != 0);
+	ADD_EFFECT(outbox, EFFECT_FRAME,
+		   .frame = {.peer = *to,
+			     .purpose = purpose,
+			     .type = type,
+			     .request_id = request_id,
+			     .body = body});
 }
 
-void outbox_unlink(struct outbox *o, const struct peer *peer, enum purpose purpose)
+void outbox_close_link(struct outbox *outbox, const struct peer *peer, enum link_purpose purpose)
 {
-	PUT(o, EFFECT_UNLINK, .post = {.peer = *peer, .purpose = purpose});
+	ADD_EFFECT(outbox, EFFECT_CLOSE_LINK, .frame = {.peer = *peer, .purpose = purpose});
 }
 
-void outbox_append(struct outbox *o, const char *file, uint64_t at, struct bytes body,
+void outbox_append(struct outbox *outbox, const char *file, uint64_t offset, struct bytes body,
 		   uint32_t reserve)
 {
-	PUT(o, EFFECT_APPEND, .disk = {.file = file, .at = at, .body = body, .reserve = reserve});
+	ADD_EFFECT(outbox, EFFECT_APPEND,
+		   .disk = {.file = file, .offset = offset, .body = body, .reserve = reserve});
 }
 
-void outbox_sync(struct outbox *o, const char *file, uint64_t token)
+void outbox_sync(struct outbox *outbox, const char *file, uint64_t token)
 {
-	PUT(o, EFFECT_SYNC, .disk = {.file = file, .token = token});
+	ADD_EFFECT(outbox, EFFECT_SYNC, .disk = {.file = file, .token = token});
 }
 
-void outbox_put(struct outbox *o, const char *file, struct bytes body, uint64_t token)
+void outbox_put(struct outbox *outbox, const char *file, struct bytes body, uint64_t token)
 {
-	PUT(o, EFFECT_PUT, .disk = {.file = file, .body = body, .token = token});
+	ADD_EFFECT(outbox, EFFECT_PUT, .disk = {.file = file, .body = body, .token = token});
 }
 
-void outbox_put_lazy(struct outbox *o, const char *file, struct bytes body, uint64_t token)
+void outbox_put_lazy(struct outbox *outbox, const char *file, struct bytes body, uint64_t token)
 {
-	PUT(o, EFFECT_PUT, .disk = {.file = file, .body = body, .token = token, .lazy = true});
+	ADD_EFFECT(outbox, EFFECT_PUT,
+		   .disk = {.file = file, .body = body, .token = token, .lazy = true});
 }
 
-void outbox_cut(struct outbox *o, const char *file, uint64_t at, uint64_t token)
+void outbox_truncate(struct outbox *outbox, const char *file, uint64_t offset, uint64_t token)
 {
-	PUT(o, EFFECT_CUT, .disk = {.file = file, .at = at, .token = token});
+	ADD_EFFECT(outbox, EFFECT_TRUNCATE,
+		   .disk = {.file = file, .offset = offset, .token = token});
 }
 
-void outbox_drop(struct outbox *o, const char *file, uint64_t token)
+void outbox_remove(struct outbox *outbox, const char *file, uint64_t token)
 {
-	PUT(o, EFFECT_DROP, .disk = {.file = file, .token = token});
+	ADD_EFFECT(outbox, EFFECT_REMOVE, .disk = {.file = file, .token = token});
 }
 
-void outbox_drop_lazy(struct outbox *o, const char *file)
+void outbox_remove_lazy(struct outbox *outbox, const char *file)
 {
-	PUT(o, EFFECT_DROP, .disk = {.file = file, .lazy = true});
+	ADD_EFFECT(outbox, EFFECT_REMOVE, .disk = {.file = file, .lazy = true});
 }
 
-void outbox_empty(struct outbox *o, const char *directory)
+void outbox_clear_dir(struct outbox *outbox, const char *directory)
 {
-	PUT(o, EFFECT_EMPTY, .disk = {.file = directory});
+	ADD_EFFECT(outbox, EFFECT_CLEAR_DIR, .disk = {.file = directory});
 }
 
-void outbox_move(struct outbox *o, const char *file, const char *to, uint64_t token)
+void outbox_rename(struct outbox *outbox, const char *file, const char *to, uint64_t token)
 {
-	PUT(o, EFFECT_MOVE, .disk = {.file = file, .to = to, .token = token});
+	ADD_EFFECT(outbox, EFFECT_RENAME, .disk = {.file = file, .to = to, .token = token});
 }
 
-void outbox_read(struct outbox *o, const char *file, uint64_t at, uint32_t len, uint64_t token)
+void outbox_read(struct outbox *outbox, const char *file, uint64_t offset, uint32_t len,
+		 uint64_t token)
 {
-	PUT(o, EFFECT_READ, .disk = {.file = file, .at = at, .len = len, .token = token});
+	ADD_EFFECT(outbox, EFFECT_READ,
+		   .disk = {.file = file, .offset = offset, .len = len, .token = token});
 }
 
-void outbox_verify(struct outbox *o, uint64_t token, const uint8_t key[32],
+void outbox_verify(struct outbox *outbox, uint64_t token, const uint8_t key[32],
 		   const uint8_t signature[64], struct bytes body)
 {
-	struct effect e = {.kind = EFFECT_VERIFY, .verify = {.token = token, .body = body}};
+	struct effect effect = {.kind = EFFECT_VERIFY, .verify = {.token = token, .body = body}};
 
-	memcpy(e.verify.key, key, sizeof(e.verify.key));
-	memcpy(e.verify.signature, signature, sizeof(e.verify.signature));
-	outbox_pass(o, &e);
+	memcpy(effect.verify.key, key, sizeof(effect.verify.key));
+	memcpy(effect.verify.signature, signature, sizeof(effect.verify.signature));
+	outbox_add(outbox, &effect);
 }
 
-void outbox_resolve(struct outbox *o, uint64_t token, const char *name, uint16_t port)
+void outbox_resolve(struct outbox *outbox, uint64_t token, const char *name, uint16_t port)
 {
-	PUT(o, EFFECT_RESOLVE, .resolve = {.token = token, .name = name, .port = port});
+	ADD_EFFECT(outbox, EFFECT_RESOLVE, .resolve = {.token = token, .name = name, .port = port});
 }
 
-void outbox_fetch(struct outbox *o, uint64_t token, struct bytes body)
+void outbox_fetch(struct outbox *outbox, uint64_t token, struct bytes body)
 {
-	PUT(o, EFFECT_FETCH, .fetch = {.token = token, .body = body});
+	ADD_EFFECT(outbox, EFFECT_FETCH, .fetch = {.token = token, .body = body});
 }
 
-void outbox_rejoin(struct outbox *o)
+void outbox_multicast_rejoin(struct outbox *outbox)
 {
-	PUT(o, EFFECT_REJOIN, .code = 0);
+	ADD_EFFECT(outbox, EFFECT_MULTICAST_REJOIN, .exit_code = 0);
 }
 
-void outbox_keeper(struct outbox *o, struct bytes body)
+void outbox_keeper(struct outbox *outbox, struct bytes body)
 {
-	PUT(o, EFFECT_KEEPER, .send = {.body = body});
+	ADD_EFFECT(outbox, EFFECT_KEEPER, .send = {.body = body});
 }
 
-void outbox_tell(struct outbox *o, const struct tell *tell)
+void outbox_notify(struct outbox *outbox, const struct notification *notification)
 {
-	PUT(o, EFFECT_TELL, .tell = *tell);
+	ADD_EFFECT(outbox, EFFECT_NOTIFY, .notification = *notification);
 }
 
-void outbox_ready(struct outbox *o, const char *status)
+void outbox_ready(struct outbox *outbox, const char *status)
 {
-	PUT(o, EFFECT_READY, .log = {.level = LOG_LEVEL_INFO, .text = status, .fields = ""});
+	ADD_EFFECT(outbox, EFFECT_READY,
+		   .log = {.level = LOG_LEVEL_INFO, .text = status, .fields = ""});
 }
 
-void outbox_exit(struct outbox *o, int code)
+void outbox_exit(struct outbox *outbox, int code)
 {
-	PUT(o, EFFECT_EXIT, .code = code);
+	ADD_EFFECT(outbox, EFFECT_EXIT, .exit_code = code);
 }
 
-void outbox_packet(struct outbox *o, enum door door, struct addr to, struct bytes body)
+void outbox_packet(struct outbox *outbox, enum listener_kind listener, struct addr to,
+		   struct bytes body)
 {
-	PUT(o, EFFECT_PACKET, .send = {.door = door, .to = to, .body = body});
+	ADD_EFFECT(outbox, EFFECT_PACKET, .send = {.listener = listener, .to = to, .body = body});
 }
 
-void outbox_dial(struct outbox *o, uint64_t conn, struct addr to)
+void outbox_dial(struct outbox *outbox, uint64_t conn, struct addr to)
 {
 	must(!addr_is_none(to));
-	PUT(o, EFFECT_DIAL, .stream = {.conn = conn, .to = to});
+	ADD_EFFECT(outbox, EFFECT_DIAL, .stream = {.conn = conn, .to = to});
 }
 
-void outbox_output(struct outbox *o, uint64_t conn, struct bytes body)
+void outbox_output(struct outbox *outbox, uint64_t conn, struct bytes body)
 {
-	PUT(o, EFFECT_OUTPUT, .stream = {.conn = conn, .body = body});
+	ADD_EFFECT(outbox, EFFECT_OUTPUT, .stream = {.conn = conn, .body = body});
 }
 
-void outbox_hangup(struct outbox *o, uint64_t conn)
+void outbox_hangup(struct outbox *outbox, uint64_t conn)
 {
-	PUT(o, EFFECT_HANGUP, .stream = {.conn = conn});
+	ADD_EFFECT(outbox, EFFECT_HANGUP, .stream = {.conn = conn});
 }
 
-void outbox_spawn(struct outbox *o, const struct spawn *spawn)
+void outbox_spawn(struct outbox *outbox, const struct spawn_request *spawn)
 {
 	must(spawn->argv != NULL);
 	must(spawn->argv[0] != NULL);
-	PUT(o, EFFECT_SPAWN, .spawn = *spawn);
+	ADD_EFFECT(outbox, EFFECT_SPAWN, .spawn = *spawn);
 }
 
-void outbox_kill(struct outbox *o, int32_t pid, int signal, const char *cgroup)
+void outbox_kill(struct outbox *outbox, int32_t pid, int signal, const char *cgroup)
 {
 	must(pid > 1);
-	PUT(o, EFFECT_KILL, .kill = {.pid = pid, .signal = signal, .cgroup = cgroup});
+	ADD_EFFECT(outbox, EFFECT_KILL, .kill = {.pid = pid, .signal = signal, .cgroup = cgroup});
 }
 
-void outbox_agent(struct outbox *o, struct bytes body)
+void outbox_agent(struct outbox *outbox, struct bytes body)
 {
-	PUT(o, EFFECT_AGENT, .send = {.body = body});
+	ADD_EFFECT(outbox, EFFECT_AGENT, .send = {.body = body});
 }
 
-void outbox_log_entry(struct outbox *o, enum log_level level, const char *fields, const char *text)
+void outbox_log_entry(struct outbox *outbox, enum log_level level, const char *fields,
+		      const char *text)
 {
-	PUT(o, EFFECT_LOG, .log = {.level = level, .text = text, .fields = fields});
+	ADD_EFFECT(outbox, EFFECT_LOG, .log = {.level = level, .text = text, .fields = fields});
 }
 
-void outbox_log(struct outbox *o, enum log_level level, const char *format, ...)
+void outbox_log(struct outbox *outbox, enum log_level level, const char *format, ...)
 {
 	char line[LOG_LINE_MAX];
-	va_list with;
+	va_list args;
 
-	va_start(with, format);
-	int len = vsnprintf(line, sizeof(line), format, with);
-	va_end(with);
+	va_start(args, format);
+	int len = vsnprintf(line, sizeof(line), format, args);
+	va_end(args);
 	must(len >= 0);
-	outbox_log_entry(o, level, "", line);
+	outbox_log_entry(outbox, level, "", line);
 }

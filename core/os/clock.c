@@ -2,11 +2,11 @@
 
 #include <time.h>
 
-static uint64_t clock_us(clockid_t which)
+static uint64_t clock_us(clockid_t clock_id)
 {
 	struct timespec t;
 
-	clock_gettime(which, &t);
+	clock_gettime(clock_id, &t);
 	return (uint64_t)t.tv_sec * 1000000u + (uint64_t)t.tv_nsec / 1000u;
 }
 

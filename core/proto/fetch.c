@@ -4,186 +4,187 @@
 
 #include "core/base/must.h"
 
-#define FETCH_FIELDS   15u
-#define FETCHED_FIELDS 5u
+#define REQUEST_FIELDS  15u
+#define RESPONSE_FIELDS 5u
 
-struct fetch fetch_plain(const char *method, const char *url, uint32_t max_ms)
+struct fetch_request fetch_request_make(const char *method, const char *url, uint32_t timeout_ms)
 {
-	return (struct fetch){.method = method,
-			      .url = url,
-			      .headers = "",
-			      .file = "",
-			      .authority = "",
-			      .sign = "",
-			      .user = "",
-			      .secret = "",
-			      .max_ms = max_ms};
+	return (struct fetch_request){.method = method,
+				      .url = url,
+				      .headers = "",
+				      .file = "",
+				      .ca_file = "",
+				      .sigv4 = "",
+				      .access_key = "",
+				      .secret_key = "",
+				      .timeout_ms = timeout_ms};
 }
 
-void fetch_want(struct fetch *f, const char *path)
+void fetch_request_add_path(struct fetch_request *request, const char *path)
 {
-	must(f->wants < FETCH_WANTS_MAX);
-	f->want[f->wants++] = path;
+	must(request->path_count < FETCH_PATHS_MAX);
+	request->paths[request->path_count++] = path;
 }
 
-enum err fetch_put(const struct fetch *f, struct buffer *out)
+enum err fetch_request_encode(const struct fetch_request *request, struct buffer *out)
 {
 	struct pack p;
 
-	must(f->wants <= FETCH_WANTS_MAX);
-	must(f->place == FETCH_NOWHERE || f->file[0] == '/');
-	must(f->max_ms > 0);
+	must(request->path_count <= FETCH_PATHS_MAX);
+	must(request->file_use == FETCH_FILE_UNUSED || request->file[0] == '/');
+	must(request->timeout_ms > 0);
 
 	pack_init(&p, out);
-	pack_array(&p, FETCH_FIELDS);
-	pack_str(&p, f->method);
-	pack_str(&p, f->url);
-	pack_str(&p, f->headers);
-	pack_bin(&p, f->body);
-	pack_str(&p, f->file);
-	pack_u64(&p, f->place);
-	pack_str(&p, f->authority);
-	pack_str(&p, f->sign);
-	pack_str(&p, f->user);
-	pack_str(&p, f->secret);
-	pack_bool(&p, f->direct);
-	pack_bool(&p, f->first_line);
-	pack_u64(&p, f->form);
-	pack_u64(&p, f->max_ms);
-	pack_array(&p, f->wants);
-	for (uint32_t i = 0; i < f->wants; i++)
-		pack_str(&p, f->want[i]);
+	pack_array(&p, REQUEST_FIELDS);
+	pack_str(&p, request->method);
+	pack_str(&p, request->url);
+	pack_str(&p, request->headers);
+	pack_bin(&p, request->body);
+	pack_str(&p, request->file);
+	pack_u64(&p, request->file_use);
+	pack_str(&p, request->ca_file);
+	pack_str(&p, request->sigv4);
+	pack_str(&p, request->access_key);
+	pack_str(&p, request->secret_key);
+	pack_bool(&p, request->no_proxy);
+	pack_bool(&p, request->first_line_only);
+	pack_u64(&p, request->format);
+	pack_u64(&p, request->timeout_ms);
+	pack_array(&p, request->path_count);
+	for (uint32_t i = 0; i < request->path_count; i++)
+		pack_str(&p, request->paths[i]);
 	return pack_end(&p);
 }
 
 /* Copies a text and ends it. Each was longer by its head in the packed form, so there is room for all ends. */
-static const char *take_text(struct unpack *u, struct buffer *texts)
+static const char *decode_string(struct unpack *u, struct buffer *strings)
 {
-	struct bytes text = unpack_text(u, FETCH_ASK_MAX);
-	char *at = (char *)texts->at + texts->len;
+	struct bytes text = unpack_text(u, FETCH_REQUEST_MAX);
+	char *copy = (char *)strings->data + strings->len;
 
-	must(texts->len + text.len < texts->room);
-	memcpy(at, text.at, text.len);
-	at[text.len] = '\0';
-	texts->len += text.len + 1;
-	return at;
+	must(strings->len + text.len < strings->capacity);
+	memcpy(copy, text.data, text.len);
+	copy[text.len] = '\0';
+	strings->len += text.len + 1;
+	return copy;
 }
 
-static void take_wants(struct unpack *u, struct buffer *texts, struct fetch *f)
+static void decode_paths(struct unpack *u, struct buffer *strings, struct fetch_request *request)
 {
 	uint32_t count = unpack_array(u, 0);
 
-	if (count > FETCH_WANTS_MAX)
-		unpack_refuse(u, ERR_TOO_BIG);
+	if (count > FETCH_PATHS_MAX)
+		unpack_fail(u, ERR_TOO_BIG);
 	for (uint32_t i = 0; i < count && unpack_err(u) == OK; i++)
-		f->want[f->wants++] = take_text(u, texts);
+		request->paths[request->path_count++] = decode_string(u, strings);
 }
 
-static bool is_sound(const struct fetch *f)
+static bool is_valid(const struct fetch_request *request)
 {
-	return f->place <= FETCH_IN_BODY && f->form <= FETCH_XML && f->max_ms > 0 &&
-	       f->url[0] != '\0' && (f->place == FETCH_NOWHERE || f->file[0] == '/');
+	return request->file_use <= FETCH_FILE_IN_BODY && request->format <= FETCH_XML &&
+	       request->timeout_ms > 0 && request->url[0] != '\0' &&
+	       (request->file_use == FETCH_FILE_UNUSED || request->file[0] == '/');
 }
 
-enum err fetch_get(struct bytes body, struct buffer *texts, struct fetch *out)
+enum err fetch_request_decode(struct bytes body, struct buffer *strings, struct fetch_request *out)
 {
-	struct fetch f = {0};
+	struct fetch_request request = {0};
 	struct unpack u;
 
-	buffer_clear(texts);
-	if (buffer_room(texts, body.len + FETCH_FIELDS + FETCH_WANTS_MAX) == NULL)
+	buffer_clear(strings);
+	if (buffer_reserve(strings, body.len + REQUEST_FIELDS + FETCH_PATHS_MAX) == NULL)
 		return ERR_TOO_BIG;
 	unpack_init(&u, body);
-	uint32_t n = unpack_array(&u, FETCH_FIELDS);
-	f.method = take_text(&u, texts);
-	f.url = take_text(&u, texts);
-	f.headers = take_text(&u, texts);
-	f.body = unpack_bin(&u, FETCH_ASK_MAX);
-	f.file = take_text(&u, texts);
-	f.place = unpack_u8(&u);
-	f.authority = take_text(&u, texts);
-	f.sign = take_text(&u, texts);
-	f.user = take_text(&u, texts);
-	f.secret = take_text(&u, texts);
-	f.direct = unpack_bool(&u);
-	f.first_line = unpack_bool(&u);
-	f.form = unpack_u8(&u);
-	f.max_ms = unpack_u32(&u);
-	take_wants(&u, texts, &f);
-	unpack_rest(&u, n - FETCH_FIELDS);
+	uint32_t n = unpack_array(&u, REQUEST_FIELDS);
+	request.method = decode_string(&u, strings);
+	request.url = decode_string(&u, strings);
+	request.headers = decode_string(&u, strings);
+	request.body = unpack_bin(&u, FETCH_REQUEST_MAX);
+	request.file = decode_string(&u, strings);
+	request.file_use = unpack_u8(&u);
+	request.ca_file = decode_string(&u, strings);
+	request.sigv4 = decode_string(&u, strings);
+	request.access_key = decode_string(&u, strings);
+	request.secret_key = decode_string(&u, strings);
+	request.no_proxy = unpack_bool(&u);
+	request.first_line_only = unpack_bool(&u);
+	request.format = unpack_u8(&u);
+	request.timeout_ms = unpack_u32(&u);
+	decode_paths(&u, strings, &request);
+	unpack_skip(&u, n - REQUEST_FIELDS);
 	if (unpack_err(&u) != OK)
 		return unpack_err(&u);
-	if (!unpack_done(&u) || !is_sound(&f))
+	if (!unpack_done(&u) || !is_valid(&request))
 		return ERR_MALFORMED;
-	*out = f;
+	*out = request;
 	return OK;
 }
 
-void fetched_value_put(struct pack *p, uint32_t want, struct bytes text)
+void fetch_value_encode(struct pack *p, uint32_t path_index, struct bytes text)
 {
-	must(want < FETCH_WANTS_MAX);
-	pack_u64(p, want);
+	must(path_index < FETCH_PATHS_MAX);
+	pack_u64(p, path_index);
 	pack_text(p, text);
 }
 
-enum err fetched_put(const struct fetched *f, uint32_t count, struct bytes values,
-		     struct buffer *out)
+enum err fetch_response_encode(const struct fetch_response *response, uint32_t count,
+			       struct bytes values, struct buffer *out)
 {
 	struct pack p;
 
 	must(count == 0 || values.len > 0);
 	pack_init(&p, out);
-	pack_array(&p, FETCHED_FIELDS);
-	pack_u64(&p, f->err);
-	pack_u64(&p, f->status);
-	pack_text(&p, f->why);
+	pack_array(&p, RESPONSE_FIELDS);
+	pack_u64(&p, response->err);
+	pack_u64(&p, response->status);
+	pack_text(&p, response->error);
 	pack_u64(&p, count);
 	pack_bin(&p, values);
 	return pack_end(&p);
 }
 
-static struct fetched_value take_value(struct unpack *u)
+static struct fetch_value decode_value(struct unpack *u)
 {
-	struct fetched_value v = {.want = unpack_u32(u)};
+	struct fetch_value v = {.path_index = unpack_u32(u)};
 
 	v.text = unpack_text(u, FETCH_VALUE_MAX);
 	return v;
 }
 
-enum err fetched_get(struct bytes body, struct fetched *out)
+enum err fetch_response_decode(struct bytes body, struct fetch_response *out)
 {
-	struct fetched f = {0};
+	struct fetch_response response = {0};
 	struct unpack u, values;
 
 	unpack_init(&u, body);
-	uint32_t n = unpack_array(&u, FETCHED_FIELDS);
+	uint32_t n = unpack_array(&u, RESPONSE_FIELDS);
 	uint32_t err = unpack_u32(&u);
-	f.status = unpack_u32(&u);
-	f.why = unpack_text(&u, FETCH_WHY_MAX);
-	f.values = unpack_u32(&u);
-	unpack_init(&f.cursor, unpack_bin(&u, FETCH_ANSWER_MAX));
-	unpack_rest(&u, n - FETCHED_FIELDS);
+	response.status = unpack_u32(&u);
+	response.error = unpack_text(&u, FETCH_ERROR_MAX);
+	response.value_count = unpack_u32(&u);
+	unpack_init(&response.cursor, unpack_bin(&u, FETCH_RESPONSE_MAX));
+	unpack_skip(&u, n - RESPONSE_FIELDS);
 	if (unpack_err(&u) != OK)
 		return unpack_err(&u);
 	if (!unpack_done(&u) || err >= ERR_COUNT)
 		return ERR_MALFORMED;
-	f.err = (enum err)err;
-	values = f.cursor;
-	for (uint32_t i = 0; i < f.values && unpack_err(&values) == OK; i++)
-		if (take_value(&values).want >= FETCH_WANTS_MAX)
-			unpack_refuse(&values, ERR_MALFORMED);
+	response.err = (enum err)err;
+	values = response.cursor;
+	for (uint32_t i = 0; i < response.value_count && unpack_err(&values) == OK; i++)
+		if (decode_value(&values).path_index >= FETCH_PATHS_MAX)
+			unpack_fail(&values, ERR_MALFORMED);
 	if (!unpack_done(&values))
 		return ERR_MALFORMED;
-	*out = f;
+	*out = response;
 	return OK;
 }
 
-bool fetched_next(struct fetched *f, struct fetched_value *out)
+bool fetch_response_next(struct fetch_response *response, struct fetch_value *out)
 {
-	if (f->values == 0)
+	if (response->value_count == 0)
 		return false;
-	f->values--;
-	*out = take_value(&f->cursor);
-	must(unpack_err(&f->cursor) == OK);
+	response->value_count--;
+	*out = decode_value(&response->cursor);
+	must(unpack_err(&response->cursor) == OK);
 	return true;
 }

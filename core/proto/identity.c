@@ -6,11 +6,11 @@
 
 #include "core/base/must.h"
 
-#define SECRET_LEN    32u
-#define HEX_LEN       (2 * SECRET_LEN)
+#define SECRET_LEN      32u
+#define HEX_LEN         (2 * SECRET_LEN)
 
-#define IDENTITY_HEAD "witan-node-key 1"
-#define KEYRING_HEAD  "witan-keyring 1"
+#define IDENTITY_HEADER "witan-node-key 1"
+#define KEYRING_HEADER  "witan-keyring 1"
 
 static_assert(crypto_sign_SEEDBYTES == SECRET_LEN, "a node key's file holds the seed");
 static_assert(crypto_sign_PUBLICKEYBYTES == 32, "identity.h says so");
@@ -20,104 +20,106 @@ static_assert(crypto_sign_BYTES == 64, "identity.h says so");
 /* --- lines of a key file --- */
 
 /* Takes the next line of `file` into `line`, without its end; false when there is none, or it has no end. */
-static bool line_take(struct bytes *file, struct bytes *line)
+static bool next_line(struct bytes *file, struct bytes *line)
 {
-	const uint8_t *end = file->len == 0 ? NULL : memchr(file->at, '\n', file->len);
+	const uint8_t *end = file->len == 0 ? NULL : memchr(file->data, '\n', file->len);
 
 	if (end == NULL)
 		return false;
-	*line = bytes_of(file->at, (size_t)(end - file->at));
+	*line = bytes_of(file->data, (size_t)(end - file->data));
 	*file = bytes_of(end + 1, file->len - line->len - 1);
 	return true;
 }
 
 /* True, and cut off, when `line` begins with `word`. */
-static bool word_take(struct bytes *line, struct bytes word)
+static bool strip_prefix(struct bytes *line, struct bytes prefix)
 {
-	if (line->len < word.len || !bytes_same(bytes_of(line->at, word.len), word))
+	if (line->len < prefix.len || !bytes_equal(bytes_of(line->data, prefix.len), prefix))
 		return false;
-	*line = bytes_of(line->at + word.len, line->len - word.len);
+	*line = bytes_of(line->data + prefix.len, line->len - prefix.len);
 	return true;
 }
 
-static enum err hex_get(struct bytes text, uint8_t out[SECRET_LEN])
+static enum err hex_decode(struct bytes text, uint8_t out[SECRET_LEN])
 {
 	size_t len = 0;
 
 	if (text.len != HEX_LEN)
 		return ERR_MALFORMED;
-	if (sodium_hex2bin(out, SECRET_LEN, (const char *)text.at, text.len, NULL, &len, NULL) != 0)
+	if (sodium_hex2bin(out, SECRET_LEN, (const char *)text.data, text.len, NULL, &len, NULL) !=
+	    0)
 		return ERR_MALFORMED;
 	return len == SECRET_LEN ? OK : ERR_MALFORMED;
 }
 
 /* `word`, then the secret in hex, then the line's end. */
-static enum err secret_put(struct buffer *out, struct bytes word, const uint8_t secret[SECRET_LEN])
+static enum err secret_encode(struct buffer *out, struct bytes prefix,
+			      const uint8_t secret[SECRET_LEN])
 {
 	char hex[HEX_LEN + 1];
-	enum err err = buffer_add(out, word);
+	enum err err = buffer_append(out, prefix);
 
 	sodium_bin2hex(hex, sizeof(hex), secret, SECRET_LEN);
 	hex[HEX_LEN] = '\n';
 	if (err == OK)
-		err = buffer_add(out, bytes_of(hex, sizeof(hex)));
+		err = buffer_append(out, bytes_of(hex, sizeof(hex)));
 	sodium_memzero(hex, sizeof(hex));
 	return err;
 }
 
 /* --- the node's own key --- */
 
-void identity_make(struct identity *me, const uint8_t seed[32])
+void identity_from_seed(struct identity *identity, const uint8_t seed[32])
 {
-	int rc = crypto_sign_seed_keypair(me->public_key, me->secret_key, seed);
+	int rc = crypto_sign_seed_keypair(identity->public_key, identity->secret_key, seed);
 
 	must(rc == 0);
-	me->id = id_of_key(me->public_key);
-	must(!id_is_none(me->id));
+	identity->id = id_from_key(identity->public_key);
+	must(!id_is_none(identity->id));
 }
 
-enum err identity_get(struct bytes file, struct identity *me)
+enum err identity_decode(struct bytes file, struct identity *identity)
 {
 	uint8_t seed[SECRET_LEN];
 	struct bytes line;
 
-	if (!line_take(&file, &line) || !bytes_same(line, BYTES(IDENTITY_HEAD)))
+	if (!next_line(&file, &line) || !bytes_equal(line, BYTES(IDENTITY_HEADER)))
 		return ERR_MALFORMED;
-	if (!line_take(&file, &line) || file.len != 0)
+	if (!next_line(&file, &line) || file.len != 0)
 		return ERR_MALFORMED;
 
-	enum err err = hex_get(line, seed);
+	enum err err = hex_decode(line, seed);
 	if (err == OK)
-		identity_make(me, seed);
+		identity_from_seed(identity, seed);
 	sodium_memzero(seed, sizeof(seed));
 	return err;
 }
 
-enum err identity_put(const uint8_t seed[32], struct buffer *out)
+enum err identity_encode(const uint8_t seed[32], struct buffer *out)
 {
-	size_t began = out->len;
-	enum err err = secret_put(out, BYTES(IDENTITY_HEAD "\n"), seed);
+	size_t start_len = out->len;
+	enum err err = secret_encode(out, BYTES(IDENTITY_HEADER "\n"), seed);
 
 	if (err != OK)
-		out->len = began;
+		out->len = start_len;
 	return err;
 }
 
-void identity_wipe(struct identity *me)
+void identity_wipe(struct identity *identity)
 {
-	sodium_memzero(me, sizeof(*me));
+	sodium_memzero(identity, sizeof(*identity));
 }
 
-void identity_sign(const struct identity *me, struct bytes text, uint8_t signature[64])
+void identity_sign(const struct identity *identity, struct bytes text, uint8_t signature[64])
 {
-	int rc = crypto_sign_detached(signature, NULL, text.at, text.len, me->secret_key);
+	int rc = crypto_sign_detached(signature, NULL, text.data, text.len, identity->secret_key);
 
 	must(rc == 0);
 }
 
-bool identity_check(const uint8_t public_key[32], struct bytes text, const uint8_t signature[64])
+bool identity_verify(const uint8_t public_key[32], struct bytes text, const uint8_t signature[64])
 {
-	return crypto_sign_verify_detached(signature, text.at, text.len, public_key) == 0;
+	return crypto_sign_verify_detached(signature, text.data, text.len, public_key) == 0;
 }
 
 /* --- the cluster's keys --- */
@@ -126,7 +128,7 @@ bool identity_check(const uint8_t public_key[32], struct bytes text, const uint8
 static void hash(uint8_t *out, size_t len, struct bytes text, const uint8_t *key)
 {
 	uint8_t full[32];
-	int rc = crypto_generichash(full, sizeof(full), text.at, text.len, key,
+	int rc = crypto_generichash(full, sizeof(full), text.data, text.len, key,
 				    key == NULL ? 0 : SECRET_LEN);
 
 	must(rc == 0);
@@ -135,7 +137,7 @@ static void hash(uint8_t *out, size_t len, struct bytes text, const uint8_t *key
 	sodium_memzero(full, sizeof(full));
 }
 
-bool keyring_names_cluster(const char *cluster)
+bool keyring_is_valid_cluster_id(const char *cluster)
 {
 	size_t len = strnlen(cluster, CLUSTER_ID_MAX_LEN + 1);
 
@@ -150,9 +152,9 @@ bool keyring_names_cluster(const char *cluster)
 	return true;
 }
 
-static struct key key_of(const uint8_t secret[SECRET_LEN])
+static struct cluster_key key_from_secret(const uint8_t secret[SECRET_LEN])
 {
-	struct key key;
+	struct cluster_key key;
 	uint8_t id[4];
 
 	memcpy(key.secret, secret, SECRET_LEN);
@@ -161,37 +163,37 @@ static struct key key_of(const uint8_t secret[SECRET_LEN])
 	return key;
 }
 
-static void store_key_derive(struct keyring *ring)
+static void derive_store_key(struct keyring *ring)
 {
 	must(ring->count > 0);
 
 	hash(ring->store_key, sizeof(ring->store_key), BYTES("witan-store-key-1"),
-	     ring->key[ring->count - 1].secret);
+	     ring->keys[ring->count - 1].secret);
 }
 
-static enum err cluster_set(struct keyring *ring, struct bytes name)
+static enum err set_cluster_id(struct keyring *ring, struct bytes name)
 {
-	if (name.len > CLUSTER_ID_MAX_LEN || memchr(name.at, '\0', name.len) != NULL)
+	if (name.len > CLUSTER_ID_MAX_LEN || memchr(name.data, '\0', name.len) != NULL)
 		return ERR_MALFORMED;
 	memset(ring->cluster, 0, sizeof(ring->cluster));
-	memcpy(ring->cluster, name.at, name.len);
-	return keyring_names_cluster(ring->cluster) ? OK : ERR_MALFORMED;
+	memcpy(ring->cluster, name.data, name.len);
+	return keyring_is_valid_cluster_id(ring->cluster) ? OK : ERR_MALFORMED;
 }
 
-static enum err key_add(struct keyring *ring, struct bytes hex)
+static enum err add_key(struct keyring *ring, struct bytes hex)
 {
 	uint8_t secret[SECRET_LEN];
-	enum err err = hex_get(hex, secret);
+	enum err err = hex_decode(hex, secret);
 
-	if (err == OK && ring->count == KEYS_MAX)
+	if (err == OK && ring->count == KEYRING_KEYS_MAX)
 		err = ERR_FULL;
 	if (err == OK) {
-		struct key key = key_of(secret);
+		struct cluster_key key = key_from_secret(secret);
 
 		if (keyring_find(ring, key.id) != NULL)
 			err = ERR_EXISTS;
 		else
-			ring->key[ring->count++] = key;
+			ring->keys[ring->count++] = key;
 		sodium_memzero(&key, sizeof(key));
 	}
 	sodium_memzero(secret, sizeof(secret));
@@ -199,94 +201,94 @@ static enum err key_add(struct keyring *ring, struct bytes hex)
 }
 
 /* The lines behind the cluster's: keys, then perhaps the store's. */
-static enum err keys_get(struct bytes file, struct keyring *ring)
+static enum err keys_decode(struct bytes file, struct keyring *ring)
 {
 	struct bytes line;
-	bool store = false;
+	bool has_store_key = false;
 
 	while (file.len > 0) {
 		enum err err = ERR_MALFORMED;
 
-		if (store || !line_take(&file, &line))
+		if (has_store_key || !next_line(&file, &line))
 			return ERR_MALFORMED;
-		if (word_take(&line, BYTES("key ")))
-			err = key_add(ring, line);
-		else if (word_take(&line, BYTES("store "))) {
-			err = hex_get(line, ring->store_key);
-			store = true;
+		if (strip_prefix(&line, BYTES("key ")))
+			err = add_key(ring, line);
+		else if (strip_prefix(&line, BYTES("store "))) {
+			err = hex_decode(line, ring->store_key);
+			has_store_key = true;
 		}
 		if (err != OK)
 			return err;
 	}
 	if (ring->count == 0)
 		return ERR_MALFORMED;
-	if (!store)
-		store_key_derive(ring);
+	if (!has_store_key)
+		derive_store_key(ring);
 	return OK;
 }
 
-enum err keyring_get(struct bytes file, struct keyring *ring)
+enum err keyring_decode(struct bytes file, struct keyring *ring)
 {
-	struct keyring made = {.count = 0};
+	struct keyring result = {.count = 0};
 	struct bytes line;
 	enum err err = ERR_MALFORMED;
 
-	if (!line_take(&file, &line) || !bytes_same(line, BYTES(KEYRING_HEAD)))
+	if (!next_line(&file, &line) || !bytes_equal(line, BYTES(KEYRING_HEADER)))
 		return ERR_MALFORMED;
-	if (!line_take(&file, &line) || !word_take(&line, BYTES("cluster ")))
+	if (!next_line(&file, &line) || !strip_prefix(&line, BYTES("cluster ")))
 		return ERR_MALFORMED;
-	err = cluster_set(&made, line);
+	err = set_cluster_id(&result, line);
 	if (err == OK)
-		err = keys_get(file, &made);
+		err = keys_decode(file, &result);
 	if (err == OK)
-		*ring = made;
-	keyring_wipe(&made);
+		*ring = result;
+	keyring_wipe(&result);
 	return err;
 }
 
-enum err keyring_put(const struct keyring *ring, struct buffer *out)
+enum err keyring_encode(const struct keyring *ring, struct buffer *out)
 {
-	size_t began = out->len;
-	enum err err = buffer_add(out, BYTES(KEYRING_HEAD "\ncluster "));
+	size_t start_len = out->len;
+	enum err err = buffer_append(out, BYTES(KEYRING_HEADER "\ncluster "));
 
-	must(keyring_names_cluster(ring->cluster));
+	must(keyring_is_valid_cluster_id(ring->cluster));
 	must(ring->count > 0);
-	must(ring->count <= KEYS_MAX);
+	must(ring->count <= KEYRING_KEYS_MAX);
 	if (err == OK)
-		err = buffer_add(out, bytes_str(ring->cluster));
+		err = buffer_append(out, bytes_str(ring->cluster));
 	if (err == OK)
-		err = buffer_add(out, BYTES("\n"));
+		err = buffer_append(out, BYTES("\n"));
 	for (uint32_t i = 0; err == OK && i < ring->count; i++)
-		err = secret_put(out, BYTES("key "), ring->key[i].secret);
+		err = secret_encode(out, BYTES("key "), ring->keys[i].secret);
 	if (err == OK)
-		err = secret_put(out, BYTES("store "), ring->store_key);
+		err = secret_encode(out, BYTES("store "), ring->store_key);
 	if (err != OK)
-		out->len = began;
+		out->len = start_len;
 	return err;
 }
 
-enum err keyring_make(struct keyring *ring, const char *cluster, const uint8_t secret[32])
+enum err keyring_init(struct keyring *ring, const char *cluster, const uint8_t secret[32])
 {
-	if (!keyring_names_cluster(cluster))
+	if (!keyring_is_valid_cluster_id(cluster))
 		return ERR_MALFORMED;
 
-	struct keyring made = {.key = {key_of(secret)}, .count = 1};
-	enum err err = cluster_set(&made, bytes_str(cluster));
+	struct keyring result = {.keys = {key_from_secret(secret)}, .count = 1};
+	enum err err = set_cluster_id(&result, bytes_str(cluster));
 
 	must(err == OK);
-	store_key_derive(&made);
-	*ring = made;
-	keyring_wipe(&made);
+	derive_store_key(&result);
+	*ring = result;
+	keyring_wipe(&result);
 	return OK;
 }
 
-const struct key *keyring_find(const struct keyring *ring, uint32_t id)
+const struct cluster_key *keyring_find(const struct keyring *ring, uint32_t id)
 {
-	must(ring->count <= KEYS_MAX);
+	must(ring->count <= KEYRING_KEYS_MAX);
 
 	for (uint32_t i = 0; i < ring->count; i++)
-		if (ring->key[i].id == id)
-			return &ring->key[i];
+		if (ring->keys[i].id == id)
+			return &ring->keys[i];
 	return NULL;
 }
 
@@ -295,7 +297,7 @@ void keyring_wipe(struct keyring *ring)
 	sodium_memzero(ring, sizeof(*ring));
 }
 
-uint32_t keyring_tag(const char *cluster)
+uint32_t keyring_cluster_tag(const char *cluster)
 {
 	uint8_t tag[4];
 

@@ -8,24 +8,24 @@
 
 #define INVITE_PREFIX "wi1-"
 #define RAW_MAX       160u
-#define CHECK_LEN     4u
+#define CHECKSUM_LEN  4u
 
 static const char digits[] = "123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz";
 
 /* base58: no digit that a person could take for another. Leading zero bytes become leading ones. */
-static enum err base58_print(struct bytes in, char *out, size_t size)
+static enum err base58_encode(struct bytes in, char *out, size_t size)
 {
-	uint8_t d[RAW_MAX * 2] = {0};
+	uint8_t number[RAW_MAX * 2] = {0};
 	size_t used = 0, zeros = 0;
 
 	must(in.len <= RAW_MAX);
-	while (zeros < in.len && in.at[zeros] == 0)
+	while (zeros < in.len && in.data[zeros] == 0)
 		zeros++;
 	for (size_t i = zeros; i < in.len; i++) {
-		uint32_t carry = in.at[i];
+		uint32_t carry = in.data[i];
 		for (size_t k = 0; k < used || carry; k++) {
-			carry += (k < used ? (uint32_t)d[k] : 0u) << 8;
-			d[k] = (uint8_t)(carry % 58);
+			carry += (k < used ? (uint32_t)number[k] : 0u) << 8;
+			number[k] = (uint8_t)(carry % 58);
 			carry /= 58;
 			if (k == used)
 				used++;
@@ -35,15 +35,15 @@ static enum err base58_print(struct bytes in, char *out, size_t size)
 		return ERR_TOO_BIG;
 	memset(out, '1', zeros);
 	for (size_t k = 0; k < used; k++)
-		out[zeros + k] = digits[d[used - 1 - k]];
+		out[zeros + k] = digits[number[used - 1 - k]];
 	out[zeros + used] = '\0';
-	sodium_memzero(d, sizeof(d));
+	sodium_memzero(number, sizeof(number));
 	return OK;
 }
 
-static enum err base58_parse(const char *text, size_t len, uint8_t out[RAW_MAX], size_t *out_len)
+static enum err base58_decode(const char *text, size_t len, uint8_t out[RAW_MAX], size_t *out_len)
 {
-	uint8_t b[RAW_MAX] = {0};
+	uint8_t number[RAW_MAX] = {0};
 	size_t used = 0, zeros = 0;
 
 	while (zeros < len && text[zeros] == '1')
@@ -56,8 +56,8 @@ static enum err base58_parse(const char *text, size_t len, uint8_t out[RAW_MAX],
 		for (size_t k = 0; k < used || carry; k++) {
 			if (k == RAW_MAX)
 				return ERR_TOO_BIG;
-			carry += (k < used ? (uint32_t)b[k] : 0u) * 58;
-			b[k] = (uint8_t)carry;
+			carry += (k < used ? (uint32_t)number[k] : 0u) * 58;
+			number[k] = (uint8_t)carry;
 			carry >>= 8;
 			if (k == used)
 				used++;
@@ -67,41 +67,41 @@ static enum err base58_parse(const char *text, size_t len, uint8_t out[RAW_MAX],
 		return ERR_TOO_BIG;
 	memset(out, 0, zeros);
 	for (size_t k = 0; k < used; k++)
-		out[zeros + k] = b[used - 1 - k];
+		out[zeros + k] = number[used - 1 - k];
 	*out_len = zeros + used;
-	sodium_memzero(b, sizeof(b));
+	sodium_memzero(number, sizeof(number));
 	return OK;
 }
 
-static void checksum(const uint8_t *raw, size_t len, uint8_t out[CHECK_LEN])
+static void checksum(const uint8_t *raw, size_t len, uint8_t out[CHECKSUM_LEN])
 {
 	uint8_t hash[crypto_generichash_BYTES];
 
 	crypto_generichash(hash, sizeof(hash), raw, len, (const uint8_t *)"witan-invite-1", 14);
-	memcpy(out, hash, CHECK_LEN);
+	memcpy(out, hash, CHECKSUM_LEN);
 }
 
-enum err invite_print(const struct invite *invite, char out[INVITE_TEXT_MAX])
+enum err invite_format(const struct invite *invite, char out[INVITE_TEXT_MAX])
 {
 	struct buffer raw;
 	struct pack p;
-	uint8_t check[CHECK_LEN];
+	uint8_t sum[CHECKSUM_LEN];
 
 	must(invite->ring.count >= 1);
 	buffer_init(&raw, RAW_MAX);
 	pack_init(&p, &raw);
 	pack_array(&p, 2);
 	pack_str(&p, invite->ring.cluster);
-	pack_bin(&p, bytes_of(invite->ring.key[0].secret, sizeof(invite->ring.key[0].secret)));
+	pack_bin(&p, bytes_of(invite->ring.keys[0].secret, sizeof(invite->ring.keys[0].secret)));
 	enum err err = pack_err(&p);
 	if (!err) {
-		checksum(raw.at, raw.len, check);
-		err = buffer_add(&raw, bytes_of(check, sizeof(check)));
+		checksum(raw.data, raw.len, sum);
+		err = buffer_append(&raw, bytes_of(sum, sizeof(sum)));
 	}
 	memcpy(out, INVITE_PREFIX, sizeof(INVITE_PREFIX));
 	if (!err)
-		err = base58_print(buffer_bytes(&raw), out + strlen(out),
-				   INVITE_TEXT_MAX - strlen(out));
+		err = base58_encode(buffer_bytes(&raw), out + strlen(out),
+				    INVITE_TEXT_MAX - strlen(out));
 	if (!err && invite->address[0]) {
 		if (strlen(out) + 1 + strlen(invite->address) >= INVITE_TEXT_MAX) {
 			err = ERR_TOO_BIG;
@@ -110,17 +110,17 @@ enum err invite_print(const struct invite *invite, char out[INVITE_TEXT_MAX])
 			strcat(out, invite->address);
 		}
 	}
-	if (raw.at)
-		sodium_memzero(raw.at, raw.len);
+	if (raw.data)
+		sodium_memzero(raw.data, raw.len);
 	buffer_fini(&raw);
 	return err;
 }
 
 enum err invite_parse(const char *text, struct invite *out)
 {
-	uint8_t raw[RAW_MAX], check[CHECK_LEN];
+	uint8_t raw[RAW_MAX], sum[CHECKSUM_LEN];
 	size_t len = 0;
-	struct invite made = {0};
+	struct invite result = {0};
 
 	if (strncmp(text, "wi", 2) != 0)
 		return ERR_MALFORMED;
@@ -131,33 +131,33 @@ enum err invite_parse(const char *text, struct invite *out)
 	size_t digits_len = strcspn(text, "@");
 	if (text[digits_len] == '@') {
 		const char *address = text + digits_len + 1;
-		if (!*address || strlen(address) >= sizeof(made.address))
+		if (!*address || strlen(address) >= sizeof(result.address))
 			return ERR_MALFORMED;
-		memcpy(made.address, address, strlen(address) + 1);
+		memcpy(result.address, address, strlen(address) + 1);
 	}
-	enum err err = base58_parse(text, digits_len, raw, &len);
+	enum err err = base58_decode(text, digits_len, raw, &len);
 	if (err)
 		return err;
-	if (len <= CHECK_LEN)
+	if (len <= CHECKSUM_LEN)
 		return ERR_MALFORMED;
-	checksum(raw, len - CHECK_LEN, check);
-	if (sodium_memcmp(check, raw + len - CHECK_LEN, CHECK_LEN) != 0)
+	checksum(raw, len - CHECKSUM_LEN, sum);
+	if (sodium_memcmp(sum, raw + len - CHECKSUM_LEN, CHECKSUM_LEN) != 0)
 		return ERR_MALFORMED;
 
 	struct unpack u;
 	char cluster[CLUSTER_ID_MAX_LEN + 1];
-	unpack_init(&u, bytes_of(raw, len - CHECK_LEN));
+	unpack_init(&u, bytes_of(raw, len - CHECKSUM_LEN));
 	uint32_t count = unpack_array(&u, 2);
 	unpack_str(&u, cluster, sizeof(cluster));
 	struct bytes secret = unpack_bin(&u, 32);
-	unpack_rest(&u, count - (count >= 2 ? 2 : count));
+	unpack_skip(&u, count - (count >= 2 ? 2 : count));
 	err = unpack_err(&u);
 	if (!err && secret.len != 32)
 		err = ERR_MALFORMED;
 	if (!err)
-		err = keyring_make(&made.ring, cluster, secret.at);
+		err = keyring_init(&result.ring, cluster, secret.data);
 	sodium_memzero(raw, sizeof(raw));
 	if (!err)
-		*out = made;
+		*out = result;
 	return err;
 }

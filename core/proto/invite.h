@@ -15,7 +15,7 @@ struct invite {
 };
 
 /* Into `out`, terminated. */
-MUST_USE enum err invite_print(const struct invite *invite, char out[INVITE_TEXT_MAX]);
+MUST_USE enum err invite_format(const struct invite *invite, char out[INVITE_TEXT_MAX]);
 /* ERR_MALFORMED: not an invite, or mistyped (the checksum tells); ERR_VERSION: of a newer form. */
 MUST_USE enum err invite_parse(const char *text, struct invite *out);
 

@@ -6,155 +6,155 @@
 #include "core/base/limits.h"
 #include "core/base/must.h"
 
-#define SHEET_FIELDS 2u
+#define LISTING_FIELDS 2u
 
 /* --- writing --- */
 
-void sheet_init(struct sheet *s, const char *const *names, size_t limit)
+void listing_init(struct listing_builder *listing, const char *const *names, size_t limit)
 {
-	*s = (struct sheet){.names = names};
-	while (names[s->columns] != NULL)
-		s->columns++;
-	must(s->columns > 0);
-	must(s->columns <= SHEET_COLUMNS_MAX);
-	buffer_init(&s->rows, limit);
-	pack_init(&s->pack, &s->rows);
+	*listing = (struct listing_builder){.names = names};
+	while (names[listing->column_count] != NULL)
+		listing->column_count++;
+	must(listing->column_count > 0);
+	must(listing->column_count <= LISTING_COLUMNS_MAX);
+	buffer_init(&listing->rows, limit);
+	pack_init(&listing->pack, &listing->rows);
 }
 
-void sheet_fini(struct sheet *s)
+void listing_fini(struct listing_builder *listing)
 {
-	buffer_fini(&s->rows);
+	buffer_fini(&listing->rows);
 }
 
 /* Before each cell: the first of a row opens it, the last completes it. */
-static struct pack *cell(struct sheet *s)
+static struct pack *begin_cell(struct listing_builder *listing)
 {
-	must(s->filled < s->columns);
+	must(listing->next_column < listing->column_count);
 
-	s->pack.to = &s->rows; /* the sheet may have been moved since it was made */
-	if (s->filled++ == 0)
-		pack_array(&s->pack, s->columns);
-	if (s->filled == s->columns) {
-		s->filled = 0;
-		s->count++;
+	listing->pack.out = &listing->rows; /* the sheet may have been moved since it was made */
+	if (listing->next_column++ == 0)
+		pack_array(&listing->pack, listing->column_count);
+	if (listing->next_column == listing->column_count) {
+		listing->next_column = 0;
+		listing->row_count++;
 	}
-	return &s->pack;
+	return &listing->pack;
 }
 
-void sheet_text(struct sheet *s, const char *text)
+void listing_text(struct listing_builder *listing, const char *text)
 {
-	pack_str(cell(s), text);
+	pack_str(begin_cell(listing), text);
 }
 
-void sheet_format(struct sheet *s, const char *format, ...)
+void listing_format(struct listing_builder *listing, const char *format, ...)
 {
 	char text[LOG_LINE_MAX];
-	va_list with;
+	va_list args;
 
-	va_start(with, format);
-	int len = vsnprintf(text, sizeof(text), format, with);
-	va_end(with);
+	va_start(args, format);
+	int len = vsnprintf(text, sizeof(text), format, args);
+	va_end(args);
 	must(len >= 0);
-	sheet_text(s, text);
+	listing_text(listing, text);
 }
 
-void sheet_u64(struct sheet *s, uint64_t v)
+void listing_u64(struct listing_builder *listing, uint64_t v)
 {
-	pack_u64(cell(s), v);
+	pack_u64(begin_cell(listing), v);
 }
 
-void sheet_bool(struct sheet *s, bool v)
+void listing_bool(struct listing_builder *listing, bool v)
 {
-	pack_bool(cell(s), v);
+	pack_bool(begin_cell(listing), v);
 }
 
-void sheet_nil(struct sheet *s)
+void listing_nil(struct listing_builder *listing)
 {
-	pack_nil(cell(s));
+	pack_nil(begin_cell(listing));
 }
 
-enum err sheet_put(struct sheet *s, struct buffer *out)
+enum err listing_encode(struct listing_builder *listing, struct buffer *out)
 {
 	struct pack p;
 
-	must(s->filled == 0);
-	if (pack_err(&s->pack) != OK)
-		return pack_err(&s->pack);
+	must(listing->next_column == 0);
+	if (pack_err(&listing->pack) != OK)
+		return pack_err(&listing->pack);
 	pack_init(&p, out);
-	pack_array(&p, SHEET_FIELDS);
-	pack_array(&p, s->columns);
-	for (uint32_t i = 0; i < s->columns; i++)
-		pack_str(&p, s->names[i]);
-	pack_array(&p, s->count);
-	if (s->count > 0)
-		pack_raw(&p, buffer_bytes(&s->rows));
+	pack_array(&p, LISTING_FIELDS);
+	pack_array(&p, listing->column_count);
+	for (uint32_t i = 0; i < listing->column_count; i++)
+		pack_str(&p, listing->names[i]);
+	pack_array(&p, listing->row_count);
+	if (listing->row_count > 0)
+		pack_raw(&p, buffer_bytes(&listing->rows));
 	return pack_end(&p);
 }
 
 /* --- reading --- */
 
 /* One cell: what it is shows in its first byte, which the cursor is asked for kind by kind. */
-static struct cell cell_get(struct unpack *u)
+static struct listing_cell decode_cell(struct unpack *u)
 {
-	struct cell c = {.kind = CELL_NIL, .text = BYTES("")};
-	uint8_t head = u->left.len == 0 ? 0 : u->left.at[0];
+	struct listing_cell cell = {.kind = CELL_NIL, .text = BYTES("")};
+	uint8_t tag = u->remaining.len == 0 ? 0 : u->remaining.data[0];
 
 	if (unpack_nil(u))
-		return c;
-	if (head == 0xc2 || head == 0xc3) {
-		c.kind = CELL_BOOL;
-		c.number = unpack_bool(u);
-	} else if ((head & 0xe0) == 0xa0 || (head >= 0xd9 && head <= 0xdb)) {
-		c.kind = CELL_TEXT;
-		c.text = unpack_text(u, FRAME_MAX);
+		return cell;
+	if (tag == 0xc2 || tag == 0xc3) {
+		cell.kind = CELL_BOOL;
+		cell.number = unpack_bool(u);
+	} else if ((tag & 0xe0) == 0xa0 || (tag >= 0xd9 && tag <= 0xdb)) {
+		cell.kind = CELL_TEXT;
+		cell.text = unpack_text(u, FRAME_MAX);
 	} else {
-		c.kind = CELL_U64;
-		c.number = unpack_u64(u);
+		cell.kind = CELL_U64;
+		cell.number = unpack_u64(u);
 	}
-	return c;
+	return cell;
 }
 
-enum err sheet_open(struct bytes packed, struct sheet_reader *r)
+enum err listing_cursor_init(struct bytes encoded, struct listing_cursor *cursor)
 {
-	struct sheet_reader made = {.left = 0};
+	struct listing_cursor result = {.cells_left = 0};
 	struct unpack u;
 
-	unpack_init(&u, packed);
-	uint32_t n = unpack_array(&u, SHEET_FIELDS);
-	made.columns = unpack_array(&u, 1);
-	if (made.columns > SHEET_COLUMNS_MAX)
-		unpack_refuse(&u, ERR_TOO_BIG);
-	made.names = u;
-	for (uint32_t i = 0; i < made.columns && unpack_err(&u) == OK; i++)
+	unpack_init(&u, encoded);
+	uint32_t n = unpack_array(&u, LISTING_FIELDS);
+	result.column_count = unpack_array(&u, 1);
+	if (result.column_count > LISTING_COLUMNS_MAX)
+		unpack_fail(&u, ERR_TOO_BIG);
+	result.names = u;
+	for (uint32_t i = 0; i < result.column_count && unpack_err(&u) == OK; i++)
 		unpack_text(&u, NAME_MAX_LEN);
-	made.rows = unpack_array(&u, 0);
-	made.u = u;
-	for (uint32_t row = 0; row < made.rows && unpack_err(&u) == OK; row++) {
-		if (unpack_array(&u, made.columns) != made.columns)
-			unpack_refuse(&u, ERR_MALFORMED);
-		for (uint32_t i = 0; i < made.columns && unpack_err(&u) == OK; i++)
-			cell_get(&u);
+	result.row_count = unpack_array(&u, 0);
+	result.u = u;
+	for (uint32_t row = 0; row < result.row_count && unpack_err(&u) == OK; row++) {
+		if (unpack_array(&u, result.column_count) != result.column_count)
+			unpack_fail(&u, ERR_MALFORMED);
+		for (uint32_t i = 0; i < result.column_count && unpack_err(&u) == OK; i++)
+			decode_cell(&u);
 	}
-	unpack_rest(&u, n - SHEET_FIELDS);
+	unpack_skip(&u, n - LISTING_FIELDS);
 	if (unpack_err(&u) != OK)
 		return unpack_err(&u);
 	if (!unpack_done(&u))
 		return ERR_MALFORMED;
-	*r = made;
+	*cursor = result;
 	return OK;
 }
 
-enum err sheet_next(struct sheet_reader *r, struct cell *out)
+enum err listing_cursor_next(struct listing_cursor *cursor, struct listing_cell *out)
 {
-	if (r->left == 0) {
-		if (r->row == r->rows)
+	if (cursor->cells_left == 0) {
+		if (cursor->rows_started == cursor->row_count)
 			return ERR_NOT_FOUND;
-		r->row++;
-		r->left = unpack_array(&r->u, r->columns);
+		cursor->rows_started++;
+		cursor->cells_left = unpack_array(&cursor->u, cursor->column_count);
 	}
-	must(r->left > 0);
-	r->left--;
-	*out = cell_get(&r->u);
-	must(unpack_err(&r->u) == OK);
+	must(cursor->cells_left > 0);
+	cursor->cells_left--;
+	*out = decode_cell(&cursor->u);
+	must(unpack_err(&cursor->u) == OK);
 	return OK;
 }

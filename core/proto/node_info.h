@@ -17,19 +17,19 @@
 #include "core/base/id.h"
 #include "core/base/limits.h"
 
-enum role {
+enum node_role {
 	ROLE_SCHEDULER = 1,
 	ROLE_WORKER = 2,
 };
 
-struct facts {
+struct node_info {
 	struct id id;
-	uint8_t key[32];
-	uint64_t boot;       /* ordered, persisted: a restart has a higher one */
-	uint64_t tags;       /* rises when the tags below change within one boot */
-	struct addr addr;    /* private address; the port is private_port P */
-	uint8_t roles;       /* enum role, or-ed */
-	uint8_t machine[16]; /* hash of the machine id: voters want three machines */
+	uint8_t public_key[32];
+	uint64_t boot;            /* ordered, persisted: a restart has a higher one */
+	uint64_t revision;        /* rises when the tags below change within one boot */
+	struct addr addr;         /* private address; the port is private_port P */
+	uint8_t roles;            /* enum role, or-ed */
+	uint8_t machine_hash[16]; /* hash of the machine id: voters want three machines */
 	char name[NAME_MAX_LEN + 1];
 	char zone[NAME_MAX_LEN + 1];
 	char labels[LABELS_MAX_LEN + 1];
@@ -40,13 +40,15 @@ struct facts {
 
 /* Signs the fields with `secret` (64 bytes, libsodium's; f->key is its public half), filling f->signature.
  * ERR_MALFORMED when others would refuse these facts. */
-MUST_USE enum err facts_sign(struct facts *f, const uint8_t secret[64], struct bytes cluster);
-MUST_USE enum err facts_put(const struct facts *f, struct buffer *out);
+MUST_USE enum err node_info_sign(struct node_info *info, const uint8_t secret[64],
+				 struct bytes cluster);
+MUST_USE enum err node_info_encode(const struct node_info *info, struct buffer *out);
 /* Checks form, limits, that no text holds a control byte and that the id is the key's; not the signature. */
-MUST_USE enum err facts_get(struct bytes packed, struct facts *out);
+MUST_USE enum err node_info_decode(struct bytes encoded, struct node_info *out);
 /* What the signature is over, appended to `out`: the body of a VERIFY. */
-MUST_USE enum err facts_signed(const struct facts *f, struct bytes cluster, struct buffer *out);
+MUST_USE enum err node_info_signed_bytes(const struct node_info *info, struct bytes cluster,
+					 struct buffer *out);
 /* 64 bit over everything signed: equal content, equal digest. */
-uint64_t facts_digest(const struct facts *f);
+uint64_t node_info_digest(const struct node_info *info);
 
 #endif

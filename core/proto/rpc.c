@@ -4,135 +4,135 @@
 #include "core/base/must.h"
 #include "core/base/pack.h"
 
-#define CALL_FIELDS   5u
-#define ANSWER_FIELDS 3u
+#define REQUEST_FIELDS  5u
+#define RESPONSE_FIELDS 3u
 
 /* -1 for an unknown verb. */
-static int place_of(uint8_t verb)
+static int find_route(uint8_t method)
 {
-	switch (verb) {
+	switch (method) {
 #define X(name, number, place)                                                                     \
 	case name:                                                                                 \
 		return place;
-		CALL_VERBS(X)
+		RPC_METHODS(X)
 #undef X
 	default:
 		return -1;
 	}
 }
 
-enum call_place call_place(uint8_t verb)
+enum rpc_route rpc_method_route(uint8_t method)
 {
-	int place = place_of(verb);
+	int route = find_route(method);
 
-	must(place >= 0);
-	return (enum call_place)place;
+	must(route >= 0);
+	return (enum rpc_route)route;
 }
 
 /* One whole msgpack array and nothing else. */
-static bool is_array(struct bytes packed)
+static bool is_array(struct bytes encoded)
 {
 	struct unpack u;
 
-	unpack_init(&u, packed);
-	unpack_rest(&u, unpack_array(&u, 0));
+	unpack_init(&u, encoded);
+	unpack_skip(&u, unpack_array(&u, 0));
 	return unpack_done(&u);
 }
 
-enum err call_put(const struct call *c, struct buffer *out)
+enum err rpc_request_encode(const struct rpc_request *request, struct buffer *out)
 {
-	struct bytes arguments = c->arguments.len == 0 ? BYTES("\x90") : c->arguments;
+	struct bytes arguments = request->arguments.len == 0 ? BYTES("\x90") : request->arguments;
 	struct pack p;
 
-	must(place_of(c->verb) >= 0);
-	must(place_of(c->verb) != AT_NODE || !id_is_none(c->node));
+	must(find_route(request->method) >= 0);
+	must(find_route(request->method) != ROUTE_NODE || !id_is_none(request->node));
 	must(is_array(arguments));
 	pack_init(&p, out);
-	pack_array(&p, CALL_FIELDS);
-	pack_u64(&p, c->verb);
-	pack_id(&p, c->node);
-	pack_u64(&p, c->uid);
-	pack_u64(&p, c->hops);
+	pack_array(&p, REQUEST_FIELDS);
+	pack_u64(&p, request->method);
+	pack_id(&p, request->node);
+	pack_u64(&p, request->uid);
+	pack_u64(&p, request->hops);
 	pack_bin(&p, arguments);
 	return pack_end(&p);
 }
 
-enum err call_get(struct bytes body, struct call *out)
+enum err rpc_request_decode(struct bytes body, struct rpc_request *out)
 {
 	struct unpack u;
-	struct call c;
+	struct rpc_request request;
 
 	unpack_init(&u, body);
-	uint32_t n = unpack_array(&u, CALL_FIELDS);
-	c.verb = unpack_u8(&u);
-	c.node = unpack_id(&u);
-	c.uid = unpack_u32(&u);
-	c.hops = unpack_u8(&u);
-	c.arguments = unpack_bin(&u, FRAME_MAX);
-	unpack_rest(&u, n - CALL_FIELDS);
+	uint32_t n = unpack_array(&u, REQUEST_FIELDS);
+	request.method = unpack_u8(&u);
+	request.node = unpack_id(&u);
+	request.uid = unpack_u32(&u);
+	request.hops = unpack_u8(&u);
+	request.arguments = unpack_bin(&u, FRAME_MAX);
+	unpack_skip(&u, n - REQUEST_FIELDS);
 	if (unpack_err(&u) != OK)
 		return unpack_err(&u);
 
-	int place = place_of(c.verb);
-	if (place < 0)
+	int route = find_route(request.method);
+	if (route < 0)
 		return ERR_VERSION;
-	if (!unpack_done(&u) || !is_array(c.arguments))
+	if (!unpack_done(&u) || !is_array(request.arguments))
 		return ERR_MALFORMED;
-	if (place == AT_NODE && id_is_none(c.node))
+	if (route == ROUTE_NODE && id_is_none(request.node))
 		return ERR_MALFORMED;
-	*out = c;
+	*out = request;
 	return OK;
 }
 
-enum err answer_put(const struct answer *a, struct buffer *out)
+enum err rpc_response_encode(const struct rpc_response *response, struct buffer *out)
 {
-	struct bytes why = a->why;
+	struct bytes error = response->error;
 	struct pack p;
 
-	if (why.len > ANSWER_WHY_MAX)
-		why.len = ANSWER_WHY_MAX;
+	if (error.len > RPC_ERROR_MAX)
+		error.len = RPC_ERROR_MAX;
 	pack_init(&p, out);
-	pack_array(&p, ANSWER_FIELDS);
-	pack_u64(&p, a->code);
-	pack_bin(&p, a->body);
-	pack_text(&p, why);
+	pack_array(&p, RESPONSE_FIELDS);
+	pack_u64(&p, response->code);
+	pack_bin(&p, response->body);
+	pack_text(&p, error);
 	return pack_end(&p);
 }
 
 /* [0, body as bin 32, ""]: the length is known last. */
-static const uint8_t good_head[] = {0x93, EXIT_GOOD, 0xc6, 0, 0, 0, 0};
+static const uint8_t ok_header[] = {0x93, EXIT_OK, 0xc6, 0, 0, 0, 0};
 
-enum err answer_begin(struct buffer *out)
+enum err rpc_response_begin(struct buffer *out)
 {
 	must(out->len == 0);
-	return buffer_add(out, bytes_of(good_head, sizeof(good_head)));
+	return buffer_append(out, bytes_of(ok_header, sizeof(ok_header)));
 }
 
-enum err answer_end(struct buffer *out)
+enum err rpc_response_end(struct buffer *out)
 {
-	size_t len = out->len - sizeof(good_head);
+	size_t len = out->len - sizeof(ok_header);
 
-	must(out->len >= sizeof(good_head));
+	must(out->len >= sizeof(ok_header));
 	for (uint32_t i = 0; i < 4; i++)
-		out->at[3 + i] = (uint8_t)(len >> (24 - 8 * i));
-	return buffer_add(out, BYTES("\xa0"));
+		out->data[3 + i] = (uint8_t)(len >> (24 - 8 * i));
+	return buffer_append(out, BYTES("\xa0"));
 }
 
-enum err answer_get(struct bytes body, struct answer *out)
+enum err rpc_response_decode(struct bytes body, struct rpc_response *out)
 {
 	struct unpack u;
-	struct answer a;
+	struct rpc_response response;
 
 	unpack_init(&u, body);
-	uint32_t n = unpack_array(&u, ANSWER_FIELDS);
-	a.code = unpack_u8(&u);
-	a.body = unpack_bin(&u, FRAME_MAX);
-	a.why = unpack_text(&u, ANSWER_WHY_MAX);
-	unpack_rest(&u, n - ANSWER_FIELDS);
+	uint32_t n = unpack_array(&u, RESPONSE_FIELDS);
+	response.code = unpack_u8(&u);
+	response.body = unpack_bin(&u, FRAME_MAX);
+	response.error = unpack_text(&u, RPC_ERROR_MAX);
+	unpack_skip(&u, n - RESPONSE_FIELDS);
 	if (unpack_err(&u) != OK)
 		return unpack_err(&u);
 	if (!unpack_done(&u))
 		return ERR_MALFORMED;
-	*out = a;
+	*out = response;
 	return OK;
 }

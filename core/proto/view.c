@@ -4,7 +4,7 @@
 
 const char *view_name(enum view view)
 {
-	must(view < VIEWS);
+	must(view < VIEW_COUNT);
 
 	return view == VIEW_SCHEDULERS ? "schedulers" : "all";
 }

@@ -5,7 +5,7 @@
 enum view {
 	VIEW_SCHEDULERS, /* schedulers only, gossip on P+1000 */
 	VIEW_ALL,        /* every node, gossip on P+2000 */
-	VIEWS,
+	VIEW_COUNT,
 };
 
 #define VIEW_PORT_STEP 1000u /* P + (view + 1) * step */

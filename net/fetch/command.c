@@ -13,52 +13,52 @@
 
 #include "core/base/must.h"
 
-#define WORDS_MAX 64u
-#define CHUNK     4096u
-#define REAP_MS   5u  /* looks, between the end of its output and its own */
-#define NAMES_MAX 32u /* beside our own environment */
+#define COMMAND_ARGS_MAX 64u
+#define CHUNK            4096u
+#define REAP_POLL_MS     5u  /* looks, between the end of its output and its own */
+#define EXTRA_ENV_MAX    32u /* beside our own environment */
 
-enum { SAYS, COMPLAINS };
+enum { PIPE_STDOUT, PIPE_STDERR };
 
-struct command {
-	pid_t pid;               /* 0: there is none, or no more */
-	int fd[COMMAND_FDS];     /* -1: ended */
-	struct buffer complaint; /* the end of it */
+struct fetch_command {
+	pid_t pid;                 /* 0: there is none, or no more */
+	int fds[COMMAND_FDS];      /* -1: ended */
+	struct buffer stderr_tail; /* the end of it */
 };
 
 /* ---- start ---- */
 
-static uint32_t split(char *text, char *words[WORDS_MAX + 1])
+static uint32_t split_args(char *text, char *argv[COMMAND_ARGS_MAX + 1])
 {
 	uint32_t count = 0;
 
-	for (char *word; (word = strsep(&text, " ")) != NULL && count < WORDS_MAX;)
-		if (word[0] != '\0')
-			words[count++] = word;
-	words[count] = NULL;
+	for (char *arg; (arg = strsep(&text, " ")) != NULL && count < COMMAND_ARGS_MAX;)
+		if (arg[0] != '\0')
+			argv[count++] = arg;
+	argv[count] = NULL;
 	return count;
 }
 
 /* Ours, with the lines of `more`, which it cuts: to be freed, and the strings stay where they are. */
-static char **environment(char *more)
+static char **build_env(char *extra_env)
 {
-	uint32_t ours = 0, count = 0;
+	uint32_t inherited = 0, count = 0;
 
-	while (environ[ours] != NULL)
-		ours++;
-	char **all = calloc(ours + NAMES_MAX + 1, sizeof(*all));
-	must(all != NULL);
-	for (char *line; (line = strsep(&more, "\n")) != NULL && count < NAMES_MAX;)
+	while (environ[inherited] != NULL)
+		inherited++;
+	char **envp = calloc(inherited + EXTRA_ENV_MAX + 1, sizeof(*envp));
+	must(envp != NULL);
+	for (char *line; (line = strsep(&extra_env, "\n")) != NULL && count < EXTRA_ENV_MAX;)
 		if (line[0] != '\0')
-			all[count++] = line;
-	memcpy(all + count, environ, ours * sizeof(*all));
-	return all;
+			envp[count++] = line;
+	memcpy(envp + count, environ, inherited * sizeof(*envp));
+	return envp;
 }
 
 /* What it is given to read, whole: the pipe holds it. -1: errno. */
-static int input_of(const struct question *q)
+static int open_stdin(const struct fetch_task *task)
 {
-	struct bytes body = q->asked.body;
+	struct bytes body = task->request.body;
 	int ends[2];
 
 	if (body.len == 0)
@@ -66,200 +66,204 @@ static int input_of(const struct question *q)
 	must(body.len <= FETCH_INPUT_MAX);
 	if (pipe2(ends, O_CLOEXEC) != 0)
 		return -1;
-	ssize_t put = write(ends[1], body.at, body.len);
-	must(put == (ssize_t)body.len);
+	ssize_t written = write(ends[1], body.data, body.len);
+	must(written == (ssize_t)body.len);
 	close(ends[1]);
 	return ends[0];
 }
 
 /* In the child. It gets what witan-fetch took from itself alone, and ends with it. */
-static _Noreturn void become(char *const words[], char *const names[], int input,
-			     const int pipes[COMMAND_FDS])
+static _Noreturn void exec_child(char *const argv[], char *const envp[], int input,
+				 const int pipes[COMMAND_FDS])
 {
 	struct rlimit memory;
 
 	setpgid(0, 0);
 	prctl(PR_SET_PDEATHSIG, SIGKILL);
-	for (int number = 1; number < NSIG; number++)
-		signal(number, SIG_DFL);
+	for (int signo = 1; signo < NSIG; signo++)
+		signal(signo, SIG_DFL);
 	getrlimit(RLIMIT_AS, &memory);
 	memory.rlim_cur = memory.rlim_max;
 	setrlimit(RLIMIT_AS, &memory);
 	dup2(input, STDIN_FILENO);
-	dup2(pipes[SAYS], STDOUT_FILENO);
-	dup2(pipes[COMPLAINS], STDERR_FILENO);
-	execvpe(words[0], words, names);
+	dup2(pipes[PIPE_STDOUT], STDOUT_FILENO);
+	dup2(pipes[PIPE_STDERR], STDERR_FILENO);
+	execvpe(argv[0], argv, envp);
 	dprintf(STDERR_FILENO, "%s\n", strerror(errno));
 	_exit(127);
 }
 
 /* Our ends into c->fd, the others into `theirs`, all -1 before. False: errno. */
-static bool open_pipes(struct command *c, int theirs[COMMAND_FDS])
+static bool open_pipes(struct fetch_command *command, int child_fds[COMMAND_FDS])
 {
 	for (uint32_t i = 0; i < COMMAND_FDS; i++) {
 		int ends[2];
 
 		if (pipe2(ends, O_CLOEXEC) != 0)
 			return false;
-		c->fd[i] = ends[0];
-		theirs[i] = ends[1];
+		command->fds[i] = ends[0];
+		child_fds[i] = ends[1];
 		if (fcntl(ends[0], F_SETFL, O_NONBLOCK) != 0)
 			return false;
 	}
 	return true;
 }
 
-static void close_fds(int fd[COMMAND_FDS])
+static void close_fds(int fds[COMMAND_FDS])
 {
 	for (uint32_t i = 0; i < COMMAND_FDS; i++)
-		if (fd[i] >= 0)
-			close(fd[i]);
+		if (fds[i] >= 0)
+			close(fds[i]);
 }
 
-void command_begin(struct question *q)
+void fetch_command_start(struct fetch_task *task)
 {
-	struct command *c = calloc(1, sizeof(*c));
-	int theirs[COMMAND_FDS] = {-1, -1};
-	char *text = strdup(q->asked.url), *more = strdup(q->asked.headers);
-	char *words[WORDS_MAX + 1];
+	struct fetch_command *command = calloc(1, sizeof(*command));
+	int child_fds[COMMAND_FDS] = {-1, -1};
+	char *text = strdup(task->request.url), *extra_env = strdup(task->request.headers);
+	char *argv[COMMAND_ARGS_MAX + 1];
 
-	must(c != NULL);
-	must(text != NULL && more != NULL);
-	char **names = environment(more);
-	int input = input_of(q);
-	q->command = c;
-	c->fd[SAYS] = c->fd[COMPLAINS] = -1;
-	buffer_init(&c->complaint, CHUNK);
-	if (split(text, words) == 0)
-		question_failed(q, ERR_USAGE, "the command is empty");
-	else if (input < 0 || !open_pipes(c, theirs) || (c->pid = fork()) < 0)
-		question_failed(q, ERR_FULL, "no process for it: %s", strerror(errno));
-	else if (c->pid == 0)
-		become(words, names, input, theirs);
+	must(command != NULL);
+	must(text != NULL && extra_env != NULL);
+	char **envp = build_env(extra_env);
+	int input = open_stdin(task);
+	task->command = command;
+	command->fds[PIPE_STDOUT] = command->fds[PIPE_STDERR] = -1;
+	buffer_init(&command->stderr_tail, CHUNK);
+	if (split_args(text, argv) == 0)
+		fetch_task_fail(task, ERR_USAGE, "the command is empty");
+	else if (input < 0 || !open_pipes(command, child_fds) || (command->pid = fork()) < 0)
+		fetch_task_fail(task, ERR_FULL, "no process for it: %s", strerror(errno));
+	else if (command->pid == 0)
+		exec_child(argv, envp, input, child_fds);
 	else
-		(void)setpgid(c->pid, c->pid); /* here and there: whoever is first */
-	close_fds(theirs);
+		(void)setpgid(command->pid, command->pid); /* here and there: whoever is first */
+	close_fds(child_fds);
 	if (input >= 0)
 		close(input);
-	free(names);
-	free(more);
+	free(envp);
+	free(extra_env);
 	free(text);
 }
 
-void command_close(struct question *q)
+void fetch_command_close(struct fetch_task *task)
 {
-	struct command *c = q->command;
+	struct fetch_command *command = task->command;
 
-	if (c->pid > 0) {
-		kill(-c->pid, SIGKILL);
-		waitpid(c->pid, NULL, 0);
+	if (command->pid > 0) {
+		kill(-command->pid, SIGKILL);
+		waitpid(command->pid, NULL, 0);
 	}
-	close_fds(c->fd);
-	buffer_fini(&c->complaint);
-	free(c);
-	q->command = NULL;
+	close_fds(command->fds);
+	buffer_fini(&command->stderr_tail);
+	free(command);
+	task->command = NULL;
 }
 
 /* ---- under way ---- */
 
-uint32_t command_waits(const struct question *q, struct curl_waitfd fds[COMMAND_FDS], uint32_t *ms)
+uint32_t fetch_command_poll_fds(const struct fetch_task *task, struct curl_waitfd fds[COMMAND_FDS],
+				uint32_t *timeout_ms)
 {
-	const struct command *c = q->command;
+	const struct fetch_command *command = task->command;
 	uint32_t count = 0;
 
-	*ms = question_left_ms(q);
-	if (c->fd[SAYS] < 0 && *ms > REAP_MS)
-		*ms = REAP_MS;
+	*timeout_ms = fetch_task_remaining_ms(task);
+	if (command->fds[PIPE_STDOUT] < 0 && *timeout_ms > REAP_POLL_MS)
+		*timeout_ms = REAP_POLL_MS;
 	for (uint32_t i = 0; i < COMMAND_FDS; i++)
-		if (c->fd[i] >= 0)
-			fds[count++] = (struct curl_waitfd){c->fd[i], CURL_WAIT_POLLIN, 0};
+		if (command->fds[i] >= 0)
+			fds[count++] = (struct curl_waitfd){command->fds[i], CURL_WAIT_POLLIN, 0};
 	return count;
 }
 
 /* All that is there now, into `to`; when that is full, `drops` what came before. False: full. */
-static bool drain(int *fd, struct buffer *to, bool drops)
+static bool drain(int *fd, struct buffer *to, bool keep_tail)
 {
-	uint8_t part[CHUNK];
-	ssize_t got = 1;
+	uint8_t chunk[CHUNK];
+	ssize_t n = 1;
 
-	while (*fd >= 0 && got > 0) {
-		got = read(*fd, part, sizeof(part));
-		if (got == 0 || (got < 0 && errno != EAGAIN && errno != EINTR)) {
+	while (*fd >= 0 && n > 0) {
+		n = read(*fd, chunk, sizeof(chunk));
+		if (n == 0 || (n < 0 && errno != EAGAIN && errno != EINTR)) {
 			close(*fd);
 			*fd = -1;
 		}
-		if (got <= 0 || buffer_add(to, bytes_of(part, (size_t)got)) == OK)
+		if (n <= 0 || buffer_append(to, bytes_of(chunk, (size_t)n)) == OK)
 			continue;
-		if (!drops)
+		if (!keep_tail)
 			return false;
 		buffer_clear(to);
-		enum err err = buffer_add(to, bytes_of(part, (size_t)got));
+		enum err err = buffer_append(to, bytes_of(chunk, (size_t)n));
 		must(err == OK);
 	}
 	return true;
 }
 
 /* Its last line that is not empty. */
-static struct bytes last_word(const struct command *c)
+static struct bytes last_stderr_line(const struct fetch_command *command)
 {
-	struct bytes text = buffer_bytes(&c->complaint);
+	struct bytes text = buffer_bytes(&command->stderr_tail);
 	size_t from;
 
-	while (text.len > 0 && text.at[text.len - 1] <= ' ')
+	while (text.len > 0 && text.data[text.len - 1] <= ' ')
 		text.len--;
-	for (from = text.len; from > 0 && text.at[from - 1] != '\n';)
+	for (from = text.len; from > 0 && text.data[from - 1] != '\n';)
 		from--;
-	return text.len > 0 ? bytes_of(text.at + from, text.len - from) : text;
+	return text.len > 0 ? bytes_of(text.data + from, text.len - from) : text;
 }
 
-static void ended(struct question *q, int status)
+static void handle_exit(struct fetch_task *task, int status)
 {
-	struct bytes word = last_word(q->command);
-	char how[32];
+	struct bytes last_line = last_stderr_line(task->command);
+	char cause[32];
 
 	if (WIFEXITED(status) && WEXITSTATUS(status) == 0) {
-		question_answered(q, 0);
+		fetch_task_complete(task, 0);
 		return;
 	}
-	if (strcmp(q->asked.method, "HANDLE") == 0) {
-		if (q->body.len == 0 && buffer_add(&q->body, word) != OK)
-			buffer_clear(&q->body);
-		question_answered(q, WIFEXITED(status) ? (uint32_t)WEXITSTATUS(status)
-						       : 128u + (uint32_t)WTERMSIG(status));
+	if (strcmp(task->request.method, "HANDLE") == 0) {
+		if (task->body.len == 0 && buffer_append(&task->body, last_line) != OK)
+			buffer_clear(&task->body);
+		fetch_task_complete(task, WIFEXITED(status) ? (uint32_t)WEXITSTATUS(status)
+							    : 128u + (uint32_t)WTERMSIG(status));
 		return;
 	}
 	if (WIFEXITED(status))
-		snprintf(how, sizeof(how), "code %d", WEXITSTATUS(status));
+		snprintf(cause, sizeof(cause), "code %d", WEXITSTATUS(status));
 	else
-		snprintf(how, sizeof(how), "signal %d", WTERMSIG(status));
-	question_failed(q, ERR_REFUSED, "ended with %s%s%.*s", how, word.len > 0 ? ": " : "",
-			(int)word.len, (const char *)word.at);
+		snprintf(cause, sizeof(cause), "signal %d", WTERMSIG(status));
+	fetch_task_fail(task, ERR_REFUSED, "ended with %s%s%.*s", cause,
+			last_line.len > 0 ? ": " : "", (int)last_line.len,
+			(const char *)last_line.data);
 }
 
-static bool has_ended(pid_t pid)
+static bool has_exited(pid_t pid)
 {
-	siginfo_t who = {0};
+	siginfo_t info = {0};
 
-	return waitid(P_PID, (id_t)pid, &who, WEXITED | WNOHANG | WNOWAIT) == 0 &&
-	       who.si_pid == pid;
+	return waitid(P_PID, (id_t)pid, &info, WEXITED | WNOHANG | WNOWAIT) == 0 &&
+	       info.si_pid == pid;
 }
 
-void command_turn(struct question *q)
+void fetch_command_turn(struct fetch_task *task)
 {
-	struct command *c = q->command;
+	struct fetch_command *command = task->command;
 	int status;
 
-	if (!drain(&c->fd[SAYS], &q->body, false))
-		question_failed(q, ERR_TOO_BIG, "printed more than %u MiB", FETCH_BODY_MAX >> 20);
-	(void)drain(&c->fd[COMPLAINS], &c->complaint, true);
-	if (!q->ended && c->fd[SAYS] < 0 && has_ended(c->pid)) {
+	if (!drain(&command->fds[PIPE_STDOUT], &task->body, false))
+		fetch_task_fail(task, ERR_TOO_BIG, "printed more than %u MiB",
+				FETCH_BODY_MAX >> 20);
+	(void)drain(&command->fds[PIPE_STDERR], &command->stderr_tail, true);
+	if (!task->done && command->fds[PIPE_STDOUT] < 0 && has_exited(command->pid)) {
 		/* What it left behind goes first: while it is not reaped the group's number is its own. */
-		kill(-c->pid, SIGKILL);
-		waitpid(c->pid, &status, 0);
-		c->pid = 0;
-		(void)drain(&c->fd[COMPLAINS], &c->complaint, true);
-		ended(q, status);
+		kill(-command->pid, SIGKILL);
+		waitpid(command->pid, &status, 0);
+		command->pid = 0;
+		(void)drain(&command->fds[PIPE_STDERR], &command->stderr_tail, true);
+		handle_exit(task, status);
 	}
-	if (question_left_ms(q) == 0)
-		question_failed(q, ERR_TIMEOUT, "did not end within %u ms", q->asked.max_ms);
+	if (fetch_task_remaining_ms(task) == 0)
+		fetch_task_fail(task, ERR_TIMEOUT, "did not end within %u ms",
+				task->request.timeout_ms);
 }

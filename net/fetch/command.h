@@ -12,10 +12,11 @@
 
 #define COMMAND_FDS 2u
 
-void command_begin(struct question *q);
+void fetch_command_start(struct fetch_task *task);
 /* What it waits for, and until when. */
-uint32_t command_waits(const struct question *q, struct curl_waitfd fds[COMMAND_FDS], uint32_t *ms);
-void command_turn(struct question *q);
-void command_close(struct question *q);
+uint32_t fetch_command_poll_fds(const struct fetch_task *task, struct curl_waitfd fds[COMMAND_FDS],
+				uint32_t *timeout_ms);
+void fetch_command_turn(struct fetch_task *task);
+void fetch_command_close(struct fetch_task *task);
 
 #endif

@@ -6,108 +6,110 @@
 
 #include "core/base/must.h"
 
-void gather_init(struct gather *g, const struct fetch *question)
+void extract_init(struct extractor *extractor, const struct fetch_request *request)
 {
-	must(question->wants <= FETCH_WANTS_MAX);
+	must(request->path_count <= FETCH_PATHS_MAX);
 
-	g->wants = question->wants;
-	g->depth = g->count = 0;
-	g->err = OK;
-	g->why[0] = '\0';
-	buffer_init(&g->values, FETCH_ANSWER_MAX);
-	for (uint32_t i = 0; i < g->wants; i++)
-		g->rest[0][i] = question->want[i][0] == '@' ? NULL : question->want[i];
+	extractor->path_count = request->path_count;
+	extractor->depth = extractor->count = 0;
+	extractor->err = OK;
+	extractor->error[0] = '\0';
+	buffer_init(&extractor->values, FETCH_RESPONSE_MAX);
+	for (uint32_t i = 0; i < extractor->path_count; i++)
+		extractor->suffixes[0][i] = request->paths[i][0] == '@' ? NULL : request->paths[i];
 }
 
-void gather_fini(struct gather *g)
+void extract_fini(struct extractor *extractor)
 {
-	buffer_fini(&g->values);
+	buffer_fini(&extractor->values);
 }
 
-void gather_refuse(struct gather *g, enum err err, const char *format, ...)
+void extract_fail(struct extractor *extractor, enum err err, const char *format, ...)
 {
-	va_list list;
+	va_list args;
 
-	if (g->err != OK)
+	if (extractor->err != OK)
 		return;
-	g->err = err;
-	va_start(list, format);
-	vsnprintf(g->why, sizeof(g->why), format, list);
-	va_end(list);
+	extractor->err = err;
+	va_start(args, format);
+	vsnprintf(extractor->error, sizeof(extractor->error), format, args);
+	va_end(args);
 }
 
-bool gather_goes_on(struct gather *g, uint32_t depth)
+bool extract_check_depth(struct extractor *extractor, uint32_t depth)
 {
 	if (depth > FETCH_DEPTH_MAX)
-		gather_refuse(g, ERR_TOO_BIG, "the answer is nested more than %u levels deep",
-			      FETCH_DEPTH_MAX);
-	return g->err == OK;
+		extract_fail(extractor, ERR_TOO_BIG,
+			     "the answer is nested more than %u levels deep", FETCH_DEPTH_MAX);
+	return extractor->err == OK;
 }
 
 /* The rest of a path behind its first name, when that is this one; else NULL. */
-static const char *behind(const char *path, struct bytes name)
+static const char *match_segment(const char *path, struct bytes name)
 {
-	struct bytes first = bytes_of(path, strcspn(path, "/"));
-	bool same = bytes_same(first, name);
+	struct bytes segment = bytes_of(path, strcspn(path, "/"));
+	bool matches = bytes_equal(segment, name);
 
-	if (bytes_same(first, BYTES("[]")))
-		same = name.at == NULL;
-	else if (bytes_same(first, BYTES("{}")))
-		same = name.at != NULL;
-	if (first.len == 0 || !same)
+	if (bytes_equal(segment, BYTES("[]")))
+		matches = name.data == NULL;
+	else if (bytes_equal(segment, BYTES("{}")))
+		matches = name.data != NULL;
+	if (segment.len == 0 || !matches)
 		return NULL;
-	return path + first.len + (path[first.len] == '/');
+	return path + segment.len + (path[segment.len] == '/');
 }
 
-bool gather_enter(struct gather *g, struct bytes name)
+bool extract_enter(struct extractor *extractor, struct bytes name)
 {
-	const char **from = g->rest[g->depth], **to = g->rest[g->depth + 1];
-	bool leads = false;
+	const char **from = extractor->suffixes[extractor->depth],
+		   **to = extractor->suffixes[extractor->depth + 1];
+	bool any_match = false;
 
-	must(g->depth < FETCH_DEPTH_MAX);
-	for (uint32_t i = 0; i < g->wants; i++) {
-		to[i] = from[i] ? behind(from[i], name) : NULL;
-		leads = leads || to[i];
+	must(extractor->depth < FETCH_DEPTH_MAX);
+	for (uint32_t i = 0; i < extractor->path_count; i++) {
+		to[i] = from[i] ? match_segment(from[i], name) : NULL;
+		any_match = any_match || to[i];
 	}
-	g->depth += leads;
-	return leads;
+	extractor->depth += any_match;
+	return any_match;
 }
 
-void gather_leave(struct gather *g)
+void extract_leave(struct extractor *extractor)
 {
-	must(g->depth > 0);
-	g->depth--;
+	must(extractor->depth > 0);
+	extractor->depth--;
 }
 
-void gather_put(struct gather *g, uint32_t want, struct bytes text)
+void extract_emit(struct extractor *extractor, uint32_t path_index, struct bytes text)
 {
 	struct pack p;
 
-	if (g->err != OK)
+	if (extractor->err != OK)
 		return;
 	if (text.len > FETCH_VALUE_MAX) {
-		gather_refuse(g, ERR_TOO_BIG, "a value is longer than %u bytes", FETCH_VALUE_MAX);
+		extract_fail(extractor, ERR_TOO_BIG, "a value is longer than %u bytes",
+			     FETCH_VALUE_MAX);
 		return;
 	}
-	if (text.len > 0 && memchr(text.at, '\0', text.len) != NULL) {
-		gather_refuse(g, ERR_MALFORMED, "a value has a zero byte inside");
+	if (text.len > 0 && memchr(text.data, '\0', text.len) != NULL) {
+		extract_fail(extractor, ERR_MALFORMED, "a value has a zero byte inside");
 		return;
 	}
-	pack_init(&p, &g->values);
-	fetched_value_put(&p, want, text);
+	pack_init(&p, &extractor->values);
+	fetch_value_encode(&p, path_index, text);
 	if (pack_end(&p) == OK)
-		g->count++;
+		extractor->count++;
 	else
-		gather_refuse(g, ERR_TOO_BIG, "what is wanted is longer than %u bytes",
-			      FETCH_ANSWER_MAX);
+		extract_fail(extractor, ERR_TOO_BIG, "what is wanted is longer than %u bytes",
+			     FETCH_RESPONSE_MAX);
 }
 
-void gather_value(struct gather *g, struct bytes text)
+void extract_value(struct extractor *extractor, struct bytes text)
 {
-	for (uint32_t i = 0; i < g->wants; i++) {
-		const char *path = g->rest[g->depth][i];
+	for (uint32_t i = 0; i < extractor->path_count; i++) {
+		const char *path = extractor->suffixes[extractor->depth][i];
 
 		if (path != NULL && *path == '\0')
-			gather_put(g, i, text);
+			extract_emit(extractor, i, text);
 	}
 }

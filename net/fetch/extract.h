@@ -8,38 +8,38 @@
 
 #include "core/proto/fetch.h"
 
-struct gather {
-	uint32_t wants, depth;
+struct extractor {
+	uint32_t path_count, depth;
 	/* NULL: the path does not lead here. */
-	const char *rest[FETCH_DEPTH_MAX + 1][FETCH_WANTS_MAX];
+	const char *suffixes[FETCH_DEPTH_MAX + 1][FETCH_PATHS_MAX];
 	struct buffer values; /* packed, `count` of them */
 	uint32_t count;
 	enum err err;
-	char why[FETCH_WHY_MAX];
+	char error[FETCH_ERROR_MAX];
 };
 
-void gather_init(struct gather *g, const struct fetch *question);
-void gather_fini(struct gather *g);
+void extract_init(struct extractor *extractor, const struct fetch_request *request);
+void extract_fini(struct extractor *extractor);
 /* Keeps the first error. */
-void gather_refuse(struct gather *g, enum err err, const char *format, ...)
+void extract_fail(struct extractor *extractor, enum err err, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
 
 /* False, and refused: a document that is nested so deep is not read on. (jansson has a bound of its own.) */
-bool gather_goes_on(struct gather *g, uint32_t depth);
+bool extract_check_depth(struct extractor *extractor, uint32_t depth);
 
 /* One step down to a name, or to an element of a list (ELEMENT), and back. False, and nowhere entered: nothing that is
  * wanted is there. */
-#define ELEMENT ((struct bytes){NULL, 0})
-bool gather_enter(struct gather *g, struct bytes name);
-void gather_leave(struct gather *g);
+#define EXTRACT_ARRAY_ELEMENT ((struct bytes){NULL, 0})
+bool extract_enter(struct extractor *extractor, struct bytes name);
+void extract_leave(struct extractor *extractor);
 /* What stands here, for every path that ends here. */
-void gather_value(struct gather *g, struct bytes text);
+void extract_value(struct extractor *extractor, struct bytes text);
 /* The same for one path by its number. */
-void gather_put(struct gather *g, uint32_t want, struct bytes text);
+void extract_emit(struct extractor *extractor, uint32_t path_index, struct bytes text);
 
 /* The walks, one for each form. */
-void gather_text(struct gather *g, struct bytes document);
-void gather_json(struct gather *g, struct bytes document);
-void gather_xml(struct gather *g, struct bytes document);
+void extract_text(struct extractor *extractor, struct bytes document);
+void extract_json(struct extractor *extractor, struct bytes document);
+void extract_xml(struct extractor *extractor, struct bytes document);
 
 #endif

@@ -11,9 +11,9 @@
 #include "net/fetch/request.h"
 
 /* Into `all`; or the question has failed. */
-void http_begin(struct question *q, CURLM *all);
+void fetch_http_start(struct fetch_task *task, CURLM *multi);
 /* libcurl is done with it: the question has ended then, or was put anew to where it was sent. */
-void http_done(struct question *q, CURLM *all, CURLcode code);
-void http_close(struct question *q, CURLM *all);
+void fetch_http_done(struct fetch_task *task, CURLM *multi, CURLcode code);
+void fetch_http_close(struct fetch_task *task, CURLM *multi);
 
 #endif

@@ -21,31 +21,31 @@
 #include "net/fetch/reader.h"
 #include "net/transport/frame.h"
 
-#define SOCKET     STDIN_FILENO
-#define MEMORY_MAX (1ull << 30) /* more than at the start: 16 documents, in buffers that doubled */
-#define WAIT_MS    3600000u
+#define SOCKET          STDIN_FILENO
+#define MEMORY_MAX      (1ull << 30) /* more than at the start: 16 documents, in buffers that doubled */
+#define IDLE_TIMEOUT_MS 3600000u
 
 struct program {
-	CURLM *all;
-	struct frames in;
-	struct buffer answer, framed;
-	struct question *list[FETCHES_MAX];
-	uint32_t count;
+	CURLM *multi;
+	struct frame_reader in;
+	struct buffer response, framed;
+	struct fetch_task *tasks[FETCHES_MAX];
+	uint32_t task_count;
 };
 
 /* ---- answers ---- */
 
 /* Waits until the node takes it. False: it is gone. */
-static bool tell(struct program *p, uint64_t token)
+static bool send_response(struct program *p, uint64_t token)
 {
-	const struct frame f = {.request = token, .body = buffer_bytes(&p->answer)};
+	const struct frame frame = {.request = token, .body = buffer_bytes(&p->response)};
 	size_t done = 0;
 
 	buffer_clear(&p->framed);
-	enum err err = frame_put(&f, &p->framed);
+	enum err err = frame_encode(&frame, &p->framed);
 	must(err == OK);
 	while (done < p->framed.len) {
-		ssize_t n = send(SOCKET, p->framed.at + done, p->framed.len - done, MSG_NOSIGNAL);
+		ssize_t n = send(SOCKET, p->framed.data + done, p->framed.len - done, MSG_NOSIGNAL);
 
 		if (n < 0 && errno != EINTR)
 			return false;
@@ -54,39 +54,40 @@ static bool tell(struct program *p, uint64_t token)
 	return true;
 }
 
-static bool refuse(struct program *p, uint64_t token, enum err err, const char *why)
+static bool send_error(struct program *p, uint64_t token, enum err err, const char *error)
 {
-	reader_fail(err, why, &p->answer);
-	return tell(p, token);
+	reader_build_error(err, error, &p->response);
+	return send_response(p, token);
 }
 
-static void forget(struct program *p, uint32_t at)
+static void remove_task(struct program *p, uint32_t index)
 {
-	struct question *q = p->list[at];
+	struct fetch_task *task = p->tasks[index];
 
-	if (q->http)
-		http_close(q, p->all);
-	if (q->command)
-		command_close(q);
-	question_close(q);
-	p->list[at] = p->list[--p->count];
+	if (task->http)
+		fetch_http_close(task, p->multi);
+	if (task->command)
+		fetch_command_close(task);
+	fetch_task_close(task);
+	p->tasks[index] = p->tasks[--p->task_count];
 }
 
-static bool tell_ended(struct program *p)
+static bool send_finished(struct program *p)
 {
-	for (uint32_t i = p->count; i-- > 0;) {
-		struct question *q = p->list[i];
-		const uint64_t token = q->token;
+	for (uint32_t i = p->task_count; i-- > 0;) {
+		struct fetch_task *task = p->tasks[i];
+		const uint64_t token = task->token;
 
-		if (!q->ended)
+		if (!task->done)
 			continue;
-		if (q->err == OK)
-			reader_answer(&q->asked, q->status, buffer_bytes(&q->headers),
-				      buffer_bytes(&q->body), &p->answer);
+		if (task->err == OK)
+			reader_build_response(&task->request, task->status,
+					      buffer_bytes(&task->headers),
+					      buffer_bytes(&task->body), &p->response);
 		else
-			reader_fail(q->err, q->why, &p->answer);
-		forget(p, i);
-		if (!tell(p, token))
+			reader_build_error(task->err, task->error, &p->response);
+		remove_task(p, i);
+		if (!send_response(p, token))
 			return false;
 	}
 	return true;
@@ -94,118 +95,119 @@ static bool tell_ended(struct program *p)
 
 /* ---- questions ---- */
 
-static bool begin(struct program *p, const struct frame *f)
+static bool start_task(struct program *p, const struct frame *frame)
 {
-	if (p->count == FETCHES_MAX)
-		return refuse(p, f->request, ERR_FULL, "too many questions at one time");
-	struct question *q = question_open(f->request, f->body);
-	if (q == NULL)
-		return refuse(p, f->request, ERR_MALFORMED, "not understood: another version?");
-	p->list[p->count++] = q;
-	if (strcmp(q->asked.method, "RUN") == 0 || strcmp(q->asked.method, "HANDLE") == 0)
-		command_begin(q);
-	else if (strcmp(q->asked.method, "READ") != 0)
-		http_begin(q, p->all);
-	else if (question_read_file(q, &q->body))
-		question_answered(q, 0);
+	if (p->task_count == FETCHES_MAX)
+		return send_error(p, frame->request, ERR_FULL, "too many questions at one time");
+	struct fetch_task *task = fetch_task_open(frame->request, frame->body);
+	if (task == NULL)
+		return send_error(p, frame->request, ERR_MALFORMED,
+				  "not understood: another version?");
+	p->tasks[p->task_count++] = task;
+	if (strcmp(task->request.method, "RUN") == 0 || strcmp(task->request.method, "HANDLE") == 0)
+		fetch_command_start(task);
+	else if (strcmp(task->request.method, "READ") != 0)
+		fetch_http_start(task, p->multi);
+	else if (fetch_task_read_file(task, &task->body))
+		fetch_task_complete(task, 0);
 	return true;
 }
 
 /* False: the node is gone, or speaks no frames. */
-static bool hear(struct program *p)
+static bool read_requests(struct program *p)
 {
-	uint8_t part[16384];
-	ssize_t got = recv(SOCKET, part, sizeof(part), MSG_DONTWAIT);
-	struct bytes in = bytes_of(part, got > 0 ? (size_t)got : 0);
-	struct frame f;
+	uint8_t chunk[16384];
+	ssize_t n = recv(SOCKET, chunk, sizeof(chunk), MSG_DONTWAIT);
+	struct bytes in = bytes_of(chunk, n > 0 ? (size_t)n : 0);
+	struct frame frame;
 	enum err err;
 
-	if (got <= 0)
-		return got < 0 && (errno == EAGAIN || errno == EINTR);
-	while ((err = frames_next(&p->in, &in, &f)) == OK)
-		if (!begin(p, &f))
+	if (n <= 0)
+		return n < 0 && (errno == EAGAIN || errno == EINTR);
+	while ((err = frame_reader_next(&p->in, &in, &frame)) == OK)
+		if (!start_task(p, &frame))
 			return false;
-	return err == ERR_SHORT;
+	return err == ERR_TRUNCATED;
 }
 
-static void wait(struct program *p)
+static void wait_for_io(struct program *p)
 {
 	struct curl_waitfd fds[1 + FETCHES_MAX * COMMAND_FDS] = {{SOCKET, CURL_WAIT_POLLIN, 0}};
-	uint32_t count = 1, least = WAIT_MS;
+	uint32_t count = 1, timeout_ms = IDLE_TIMEOUT_MS;
 
-	for (uint32_t i = 0; i < p->count; i++) {
-		uint32_t ms = WAIT_MS;
+	for (uint32_t i = 0; i < p->task_count; i++) {
+		uint32_t ms = IDLE_TIMEOUT_MS;
 
-		if (p->list[i]->command)
-			count += command_waits(p->list[i], fds + count, &ms);
-		least = ms < least ? ms : least;
+		if (p->tasks[i]->command)
+			count += fetch_command_poll_fds(p->tasks[i], fds + count, &ms);
+		timeout_ms = ms < timeout_ms ? ms : timeout_ms;
 	}
-	CURLMcode code = curl_multi_poll(p->all, fds, count, (int)least, NULL);
+	CURLMcode code = curl_multi_poll(p->multi, fds, count, (int)timeout_ms, NULL);
 	must(code == CURLM_OK);
 }
 
-static void work(struct program *p)
+static void run_tasks(struct program *p)
 {
-	struct CURLMsg *m;
+	struct CURLMsg *message;
 	int left;
 
-	CURLMcode code = curl_multi_perform(p->all, &left);
+	CURLMcode code = curl_multi_perform(p->multi, &left);
 	must(code == CURLM_OK);
-	while ((m = curl_multi_info_read(p->all, &left)) != NULL) {
-		struct question *q = NULL;
+	while ((message = curl_multi_info_read(p->multi, &left)) != NULL) {
+		struct fetch_task *task = NULL;
 
-		curl_easy_getinfo(m->easy_handle, CURLINFO_PRIVATE, &q);
-		http_done(q, p->all, m->data.result);
+		curl_easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, &task);
+		fetch_http_done(task, p->multi, message->data.result);
 	}
-	for (uint32_t i = 0; i < p->count; i++)
-		if (p->list[i]->command)
-			command_turn(p->list[i]);
+	for (uint32_t i = 0; i < p->task_count; i++)
+		if (p->tasks[i]->command)
+			fetch_command_turn(p->tasks[i]);
 }
 
 /* ---- life ---- */
 
 /* Pages of addresses, those that were only reserved, too. */
-static uint64_t pages_now(void)
+static uint64_t virtual_pages(void)
 {
-	FILE *from = fopen("/proc/self/statm", "re");
+	FILE *statm = fopen("/proc/self/statm", "re");
 	uint64_t pages = 0;
 
-	if (from == NULL)
+	if (statm == NULL)
 		return 0;
-	if (fscanf(from, "%" SCNu64, &pages) != 1)
+	if (fscanf(statm, "%" SCNu64, &pages) != 1)
 		pages = 0;
-	fclose(from);
+	fclose(statm);
 	return pages;
 }
 
-static void bound_memory(void)
+static void limit_memory(void)
 {
-	const rlim_t most = pages_now() * (uint64_t)sysconf(_SC_PAGESIZE) + MEMORY_MAX;
+	const rlim_t limit = virtual_pages() * (uint64_t)sysconf(_SC_PAGESIZE) + MEMORY_MAX;
 	struct rlimit memory;
 
-	if (getrlimit(RLIMIT_AS, &memory) == 0 && memory.rlim_cur > most) {
-		memory.rlim_cur = most;
+	if (getrlimit(RLIMIT_AS, &memory) == 0 && memory.rlim_cur > limit) {
+		memory.rlim_cur = limit;
 		setrlimit(RLIMIT_AS, &memory);
 	}
 	mallopt(M_ARENA_MAX, 1); /* threads that resolve names reserve no arenas */
 }
 
 /* It needs little, and holds tokens. A signal to end is for the node, which lets go of the socket when it is ready. */
-static void drop_rights(void)
+static void harden_process(void)
 {
-	static const int deaf[] = {SIGINT, SIGTERM, SIGHUP, SIGPIPE};
+	static const int ignored_signals[] = {SIGINT, SIGTERM, SIGHUP, SIGPIPE};
 
-	for (size_t i = 0; i < sizeof(deaf) / sizeof(deaf[0]); i++)
-		signal(deaf[i], SIG_IGN);
+	for (size_t i = 0; i < sizeof(ignored_signals) / sizeof(ignored_signals[0]); i++)
+		signal(ignored_signals[i], SIG_IGN);
 	prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
 	prctl(PR_SET_DUMPABLE, 0);
 }
 
 static bool is_socket(int fd)
 {
-	struct stat s;
+	struct stat st;
 
-	return fstat(fd, &s) == 0 && S_ISSOCK(s.st_mode);
+	return fstat(fd, &st) == 0 && S_ISSOCK(st.st_mode);
 }
 
 int main(void)
@@ -216,24 +218,24 @@ int main(void)
 		fputs("witan-fetch: started by witan, to ask clouds and commands for it\n", stderr);
 		return 64;
 	}
-	bound_memory();
-	drop_rights();
+	limit_memory();
+	harden_process();
 	curl_global_init(CURL_GLOBAL_DEFAULT);
-	p.all = curl_multi_init();
-	must(p.all != NULL);
-	frames_init(&p.in);
-	buffer_init(&p.answer, FRAME_MAX);
-	buffer_init(&p.framed, FRAME_HEAD + FRAME_MAX);
+	p.multi = curl_multi_init();
+	must(p.multi != NULL);
+	frame_reader_init(&p.in);
+	buffer_init(&p.response, FRAME_MAX);
+	buffer_init(&p.framed, FRAME_HEADER_LEN + FRAME_MAX);
 	do {
-		wait(&p);
-		work(&p);
-	} while (hear(&p) && tell_ended(&p));
-	while (p.count > 0)
-		forget(&p, p.count - 1);
-	curl_multi_cleanup(p.all);
+		wait_for_io(&p);
+		run_tasks(&p);
+	} while (read_requests(&p) && send_finished(&p));
+	while (p.task_count > 0)
+		remove_task(&p, p.task_count - 1);
+	curl_multi_cleanup(p.multi);
 	curl_global_cleanup();
-	frames_fini(&p.in);
-	buffer_fini(&p.answer);
+	frame_reader_fini(&p.in);
+	buffer_fini(&p.response);
 	buffer_fini(&p.framed);
 	return 0;
 }

@@ -7,13 +7,13 @@
 
 #include "core/proto/fetch.h"
 
-/* Puts the whole message (fetched_put) into `out`, which is cleared and may hold FRAME_MAX. `headers` are lines "Name:
+/* Puts the whole message (fetch_response_encode) into `out`, which is cleared and may hold FRAME_MAX. `headers` are lines "Name:
  * value". A document that can not be read makes the answer a failure with its sentence; but a status that is an error
  * itself (400 and above) says more than its document, which is then passed over. */
-void reader_answer(const struct fetch *question, uint32_t status, struct bytes headers,
-		   struct bytes document, struct buffer *out);
+void reader_build_response(const struct fetch_request *request, uint32_t status,
+			   struct bytes headers, struct bytes document, struct buffer *out);
 
 /* The message where there was no answer. */
-void reader_fail(enum err err, const char *why, struct buffer *out);
+void reader_build_error(enum err err, const char *error, struct buffer *out);
 
 #endif

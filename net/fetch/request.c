@@ -20,63 +20,64 @@ uint64_t clock_ms(void)
 	return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
 }
 
-struct question *question_open(uint64_t token, struct bytes packed)
+struct fetch_task *fetch_task_open(uint64_t token, struct bytes encoded)
 {
-	struct question *q = calloc(1, sizeof(*q));
+	struct fetch_task *task = calloc(1, sizeof(*task));
 
-	must(q != NULL);
-	q->token = token;
-	buffer_init(&q->packed, FETCH_ASK_MAX);
-	buffer_init(&q->texts, 2 * FETCH_ASK_MAX);
-	buffer_init(&q->headers, FETCH_ASK_MAX);
-	buffer_init(&q->body, FETCH_BODY_MAX);
-	if (buffer_add(&q->packed, packed) != OK ||
-	    fetch_get(buffer_bytes(&q->packed), &q->texts, &q->asked) != OK) {
-		question_close(q);
+	must(task != NULL);
+	task->token = token;
+	buffer_init(&task->encoded, FETCH_REQUEST_MAX);
+	buffer_init(&task->strings, 2 * FETCH_REQUEST_MAX);
+	buffer_init(&task->headers, FETCH_REQUEST_MAX);
+	buffer_init(&task->body, FETCH_BODY_MAX);
+	if (buffer_append(&task->encoded, encoded) != OK ||
+	    fetch_request_decode(buffer_bytes(&task->encoded), &task->strings, &task->request) !=
+		    OK) {
+		fetch_task_close(task);
 		return NULL;
 	}
-	q->end_ms = clock_ms() + q->asked.max_ms;
-	return q;
+	task->deadline_ms = clock_ms() + task->request.timeout_ms;
+	return task;
 }
 
-void question_close(struct question *q)
+void fetch_task_close(struct fetch_task *task)
 {
-	must(q->http == NULL);
-	must(q->command == NULL);
-	buffer_fini(&q->packed);
-	buffer_fini(&q->texts);
-	buffer_fini(&q->headers);
-	buffer_fini(&q->body);
-	free(q);
+	must(task->http == NULL);
+	must(task->command == NULL);
+	buffer_fini(&task->encoded);
+	buffer_fini(&task->strings);
+	buffer_fini(&task->headers);
+	buffer_fini(&task->body);
+	free(task);
 }
 
-uint32_t question_left_ms(const struct question *q)
+uint32_t fetch_task_remaining_ms(const struct fetch_task *task)
 {
 	uint64_t now = clock_ms();
 
-	return q->end_ms > now ? (uint32_t)(q->end_ms - now) : 0;
+	return task->deadline_ms > now ? (uint32_t)(task->deadline_ms - now) : 0;
 }
 
-void question_answered(struct question *q, uint32_t status)
+void fetch_task_complete(struct fetch_task *task, uint32_t status)
 {
-	must(!q->ended);
-	q->ended = true;
-	q->status = status;
+	must(!task->done);
+	task->done = true;
+	task->status = status;
 }
 
-void question_failed(struct question *q, enum err err, const char *format, ...)
+void fetch_task_fail(struct fetch_task *task, enum err err, const char *format, ...)
 {
-	va_list list;
+	va_list args;
 
 	must(err != OK);
-	if (q->ended)
+	if (task->done)
 		return;
-	q->ended = true;
-	q->err = err;
-	va_start(list, format);
-	vsnprintf(q->why, sizeof(q->why), format, list);
-	va_end(list);
-	text_clean(q->why, false);
+	task->done = true;
+	task->err = err;
+	va_start(args, format);
+	vsnprintf(task->error, sizeof(task->error), format, args);
+	va_end(args);
+	text_sanitize(task->error, false);
 }
 
 static bool is_space(uint8_t c)
@@ -84,15 +85,15 @@ static bool is_space(uint8_t c)
 	return c == ' ' || (c >= '\t' && c <= '\r');
 }
 
-bool question_read_file(struct question *q, struct buffer *out)
+bool fetch_task_read_file(struct fetch_task *task, struct buffer *out)
 {
-	int fd = open(q->asked.file, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+	int fd = open(task->request.file, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 	uint8_t text[FETCH_VALUE_MAX + 1];
-	ssize_t got = fd < 0 ? -1 : read(fd, text, sizeof(text));
-	size_t from = 0, to = got > 0 ? (size_t)got : 0;
+	ssize_t n = fd < 0 ? -1 : read(fd, text, sizeof(text));
+	size_t from = 0, to = n > 0 ? (size_t)n : 0;
 
-	if (got < 0)
-		question_failed(q, ERR_IO, "%s can not be read: %s", q->asked.file,
+	if (n < 0)
+		fetch_task_fail(task, ERR_IO, "%s can not be read: %s", task->request.file,
 				strerror(errno));
 	if (fd >= 0)
 		close(fd);
@@ -100,10 +101,11 @@ bool question_read_file(struct question *q, struct buffer *out)
 		from++;
 	while (to > from && is_space(text[to - 1]))
 		to--;
-	if (got >= 0 && from == to)
-		question_failed(q, ERR_NOT_FOUND, "%s is empty", q->asked.file);
-	if (got > (ssize_t)FETCH_VALUE_MAX ||
-	    buffer_add(out, bytes_of(text + from, to - from)) != OK)
-		question_failed(q, ERR_TOO_BIG, "%s is larger than a token can be", q->asked.file);
-	return !q->ended;
+	if (n >= 0 && from == to)
+		fetch_task_fail(task, ERR_NOT_FOUND, "%s is empty", task->request.file);
+	if (n > (ssize_t)FETCH_VALUE_MAX ||
+	    buffer_append(out, bytes_of(text + from, to - from)) != OK)
+		fetch_task_fail(task, ERR_TOO_BIG, "%s is larger than a token can be",
+				task->request.file);
+	return !task->done;
 }

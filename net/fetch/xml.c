@@ -15,90 +15,91 @@
 
 /* An element's text is its value only if no element stands in it, which is known at the first one, or at its end. */
 struct walk {
-	struct gather *g;
+	struct extractor *extractor;
 	XML_Parser parser;
-	uint32_t depth;  /* of the document */
-	uint32_t passed; /* levels below the last that was entered */
-	bool leaf;       /* the element entered last is open, without children so far */
+	uint32_t depth;         /* of the document */
+	uint32_t skipped_depth; /* levels below the last that was entered */
+	bool leaf;              /* the element entered last is open, without children so far */
 	struct buffer text;
 };
 
 /* After the first error expat may still tell of an end or two. */
-static bool is_over(const struct walk *w)
+static bool stop_if_failed(const struct walk *walk)
 {
-	if (w->g->err != OK)
-		XML_StopParser(w->parser, XML_FALSE);
-	return w->g->err != OK;
+	if (walk->extractor->err != OK)
+		XML_StopParser(walk->parser, XML_FALSE);
+	return walk->extractor->err != OK;
 }
 
-static void begins(void *data, const XML_Char *name, const XML_Char **attributes)
+static void on_start_element(void *data, const XML_Char *name, const XML_Char **attributes)
 {
-	struct walk *w = data;
+	struct walk *walk = data;
 
 	(void)attributes;
-	if (w->leaf)
-		gather_value(w->g, BYTES(""));
-	(void)gather_goes_on(w->g, ++w->depth);
-	if (is_over(w))
+	if (walk->leaf)
+		extract_value(walk->extractor, BYTES(""));
+	(void)extract_check_depth(walk->extractor, ++walk->depth);
+	if (stop_if_failed(walk))
 		return;
-	w->leaf = w->passed == 0 && gather_enter(w->g, bytes_str(name));
-	w->passed += !w->leaf;
-	buffer_clear(&w->text);
+	walk->leaf = walk->skipped_depth == 0 && extract_enter(walk->extractor, bytes_str(name));
+	walk->skipped_depth += !walk->leaf;
+	buffer_clear(&walk->text);
 }
 
-static void ends(void *data, const XML_Char *name)
+static void on_end_element(void *data, const XML_Char *name)
 {
-	struct walk *w = data;
+	struct walk *walk = data;
 
 	(void)name;
-	if (is_over(w))
+	if (stop_if_failed(walk))
 		return;
-	w->depth--;
-	if (w->passed > 0) {
-		w->passed--;
+	walk->depth--;
+	if (walk->skipped_depth > 0) {
+		walk->skipped_depth--;
 		return;
 	}
-	if (w->leaf)
-		gather_value(w->g, buffer_bytes(&w->text));
-	w->leaf = false;
-	gather_leave(w->g);
+	if (walk->leaf)
+		extract_value(walk->extractor, buffer_bytes(&walk->text));
+	walk->leaf = false;
+	extract_leave(walk->extractor);
 }
 
-static void speaks(void *data, const XML_Char *text, int len)
+static void on_character_data(void *data, const XML_Char *text, int len)
 {
-	struct walk *w = data;
+	struct walk *walk = data;
 
-	if (w->leaf && buffer_add(&w->text, bytes_of(text, (size_t)len)) != OK)
-		gather_refuse(w->g, ERR_TOO_BIG, "a value is longer than %u bytes",
-			      FETCH_VALUE_MAX);
+	if (walk->leaf && buffer_append(&walk->text, bytes_of(text, (size_t)len)) != OK)
+		extract_fail(walk->extractor, ERR_TOO_BIG, "a value is longer than %u bytes",
+			     FETCH_VALUE_MAX);
 }
 
-static void declares(void *data, const XML_Char *name, const XML_Char *system,
-		     const XML_Char *public, int internal)
+static void on_doctype(void *data, const XML_Char *name, const XML_Char *system,
+		       const XML_Char *public, int internal)
 {
-	struct walk *w = data;
+	struct walk *walk = data;
 
 	(void)name, (void)system, (void)public, (void)internal;
-	gather_refuse(w->g, ERR_REFUSED, "the answer is XML with a document type");
-	(void)is_over(w);
+	extract_fail(walk->extractor, ERR_REFUSED, "the answer is XML with a document type");
+	(void)stop_if_failed(walk);
 }
 
-void gather_xml(struct gather *g, struct bytes document)
+void extract_xml(struct extractor *extractor, struct bytes document)
 {
-	struct walk w = {.g = g, .parser = XML_ParserCreate(NULL)};
+	struct walk walk = {.extractor = extractor, .parser = XML_ParserCreate(NULL)};
 
-	must(w.parser != NULL);
+	must(walk.parser != NULL);
 	must(document.len <= FETCH_BODY_MAX);
-	buffer_init(&w.text, FETCH_VALUE_MAX);
-	XML_SetUserData(w.parser, &w);
-	XML_SetElementHandler(w.parser, begins, ends);
-	XML_SetCharacterDataHandler(w.parser, speaks);
-	XML_SetStartDoctypeDeclHandler(w.parser, declares);
-	if (XML_Parse(w.parser, (const char *)document.at, (int)document.len, XML_TRUE) !=
+	buffer_init(&walk.text, FETCH_VALUE_MAX);
+	XML_SetUserData(walk.parser, &walk);
+	XML_SetElementHandler(walk.parser, on_start_element, on_end_element);
+	XML_SetCharacterDataHandler(walk.parser, on_character_data);
+	XML_SetStartDoctypeDeclHandler(walk.parser, on_doctype);
+	if (XML_Parse(walk.parser, (const char *)document.data, (int)document.len, XML_TRUE) !=
 	    XML_STATUS_OK)
-		gather_refuse(g, ERR_MALFORMED, "the answer is no XML: line %llu, column %llu",
-			      (unsigned long long)CURRENT_LINE(w.parser),
-			      (unsigned long long)CURRENT_COLUMN(w.parser) + 1);
-	XML_ParserFree(w.parser);
-	buffer_fini(&w.text);
+		extract_fail(extractor, ERR_MALFORMED,
+			     "the answer is no XML: line %llu, column %llu",
+			     (unsigned long long)CURRENT_LINE(walk.parser),
+			     (unsigned long long)CURRENT_COLUMN(walk.parser) + 1);
+	XML_ParserFree(walk.parser);
+	buffer_fini(&walk.text);
 }

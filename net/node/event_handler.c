@@ -8,110 +8,116 @@
 #include "core/proto/fetch.h"
 #include "core/proto/rpc.h"
 
-#define SHARE 10u /* of a query's time so much is left for the answer's way */
+#define RESPONSE_MARGIN_DIVISOR 10u /* of a query's time so much is left for the answer's way */
 
-static void drop(struct handlers *h, uint32_t i)
+static void remove_run(struct event_handlers *h, uint32_t i)
 {
 	must(i < h->count);
-	h->running -= h->at[i].token != 0;
+	h->running -= h->runs[i].token != 0;
 	h->count--;
-	memmove(&h->at[i], &h->at[i + 1], (h->count - i) * sizeof(*h->at));
+	memmove(&h->runs[i], &h->runs[i + 1], (h->count - i) * sizeof(*h->runs));
 	if (h->count > 0)
 		return;
-	free(h->at);
-	h->at = NULL;
+	free(h->runs);
+	h->runs = NULL;
 }
 
-void handlers_fini(struct handlers *h)
+void event_handlers_fini(struct event_handlers *h)
 {
 	for (uint32_t i = 0; i < h->count; i++)
-		free(h->at[i].words);
-	free(h->at);
-	*h = (struct handlers){0};
+		free(h->runs[i].strings);
+	free(h->runs);
+	*h = (struct event_handlers){0};
 }
 
-void handled_fini(struct handled *h)
+void event_handler_result_fini(struct event_handler_result *result)
 {
-	free(h->is.words);
-	h->is.words = NULL;
+	free(result->run.strings);
+	result->run.strings = NULL;
 }
 
-static struct bytes keep(char **at, struct bytes text)
+static struct bytes copy_string(char **cursor, struct bytes text)
 {
-	struct bytes kept = bytes_of(*at, text.len);
+	struct bytes copy = bytes_of(*cursor, text.len);
 
 	if (text.len > 0)
-		memcpy(*at, text.at, text.len);
-	*at += text.len;
-	return kept;
+		memcpy(*cursor, text.data, text.len);
+	*cursor += text.len;
+	return copy;
 }
 
-bool handlers_add(struct handlers *h, const struct notice *n, const char *from, uint64_t now_us)
+bool event_handlers_enqueue(struct event_handlers *h, const struct user_event *user_event,
+			    const char *origin_name, uint64_t now_us)
 {
-	uint64_t most_ms = notice_is_query(n) ? n->wait_ms - n->wait_ms / SHARE : UINT32_MAX;
+	uint64_t timeout_ms =
+		user_event_is_query(user_event)
+			? user_event->wait_ms - user_event->wait_ms / RESPONSE_MARGIN_DIVISOR
+			: UINT32_MAX;
 
-	if (h->count == HANDLERS_WAIT_MAX)
+	if (h->count == EVENT_HANDLERS_QUEUE_MAX)
 		return false;
-	if (!h->at)
-		h->at = calloc(HANDLERS_WAIT_MAX, sizeof(*h->at));
-	must(h->at);
-	struct handling *one = &h->at[h->count++];
-	*one = (struct handling){.notice = *n, .end_us = now_us + most_ms * 1000};
-	one->words = malloc(n->name.len + n->text.len + 1);
-	must(one->words);
-	char *at = one->words;
-	one->notice.name = keep(&at, n->name);
-	one->notice.text = keep(&at, n->text);
-	one->notice.on = (struct bytes){0};
-	snprintf(one->from, sizeof(one->from), "%s", from);
+	if (!h->runs)
+		h->runs = calloc(EVENT_HANDLERS_QUEUE_MAX, sizeof(*h->runs));
+	must(h->runs);
+	struct event_handler_run *run = &h->runs[h->count++];
+	*run = (struct event_handler_run){.user_event = *user_event,
+					  .deadline_us = now_us + timeout_ms * 1000};
+	run->strings = malloc(user_event->name.len + user_event->payload.len + 1);
+	must(run->strings);
+	char *cursor = run->strings;
+	run->user_event.name = copy_string(&cursor, user_event->name);
+	run->user_event.payload = copy_string(&cursor, user_event->payload);
+	run->user_event.selector = (struct bytes){0};
+	snprintf(run->origin_name, sizeof(run->origin_name), "%s", origin_name);
 	return true;
 }
 
 /* --- running --- */
 
-static void run(struct handling *one, const char *program, const char *self, uint64_t now_us,
-		struct outbox *outbox)
+static void start_run(struct event_handler_run *run, const char *program, const char *node_name,
+		      uint64_t now_us, struct outbox *outbox)
 {
-	const struct notice *n = &one->notice;
-	uint64_t left_ms = (one->end_us - now_us) / 1000 + 1;
-	char names[1024];
-	struct buffer packed;
+	const struct user_event *user_event = &run->user_event;
+	uint64_t timeout_ms = (run->deadline_us - now_us) / 1000 + 1;
+	char env[1024];
+	struct buffer encoded;
 
-	if (left_ms > EVENT_HANDLE_MAX_MS && !notice_is_query(n))
-		left_ms = EVENT_HANDLE_MAX_MS;
-	int len = snprintf(names, sizeof(names),
+	if (timeout_ms > EVENT_HANDLER_TIMEOUT_MS && !user_event_is_query(user_event))
+		timeout_ms = EVENT_HANDLER_TIMEOUT_MS;
+	int len = snprintf(env, sizeof(env),
 			   "%s=%.*s\nWITAN_FROM=%s\nWITAN_FROM_ID=%s\nWITAN_FROM_UID=%u\n"
 			   "WITAN_TIME=%llu\nWITAN_NODE_NAME=%s\n",
-			   notice_is_query(n) ? "WITAN_QUERY" : "WITAN_EVENT", (int)n->name.len,
-			   (const char *)n->name.at, one->from, id_text(n->origin).s, n->uid,
-			   (unsigned long long)n->time, self);
-	must(len > 0 && (size_t)len < sizeof(names));
-	struct fetch f = fetch_plain("HANDLE", program, (uint32_t)left_ms);
-	f.headers = names;
-	f.body = n->text;
-	fetch_want(&f, "line");
-	buffer_init(&packed, FETCH_ASK_MAX);
-	enum err err = fetch_put(&f, &packed);
+			   user_event_is_query(user_event) ? "WITAN_QUERY" : "WITAN_EVENT",
+			   (int)user_event->name.len, (const char *)user_event->name.data,
+			   run->origin_name, id_text(user_event->origin).s, user_event->uid,
+			   (unsigned long long)user_event->lamport_time, node_name);
+	must(len > 0 && (size_t)len < sizeof(env));
+	struct fetch_request request = fetch_request_make("HANDLE", program, (uint32_t)timeout_ms);
+	request.headers = env;
+	request.body = user_event->payload;
+	fetch_request_add_path(&request, "line");
+	buffer_init(&encoded, FETCH_REQUEST_MAX);
+	enum err err = fetch_request_encode(&request, &encoded);
 	must(err == OK);
-	outbox_fetch(outbox, one->token, buffer_bytes(&packed));
-	buffer_fini(&packed);
+	outbox_fetch(outbox, run->token, buffer_bytes(&encoded));
+	buffer_fini(&encoded);
 }
 
-void handlers_turn(struct handlers *h, const char *program, const char *self, uint64_t now_us,
-		   struct outbox *outbox)
+void event_handlers_turn(struct event_handlers *h, const char *program, const char *node_name,
+			 uint64_t now_us, struct outbox *outbox)
 {
-	for (uint32_t i = 0; i < h->count && h->running < HANDLERS_MAX;) {
-		struct handling *one = &h->at[i];
+	for (uint32_t i = 0; i < h->count && h->running < EVENT_HANDLERS_RUNNING_MAX;) {
+		struct event_handler_run *run = &h->runs[i];
 
-		if (one->token == 0 && (now_us >= one->end_us || program[0] == '\0')) {
-			free(one->words);
-			drop(h, i);
+		if (run->token == 0 && (now_us >= run->deadline_us || program[0] == '\0')) {
+			free(run->strings);
+			remove_run(h, i);
 			continue;
 		}
-		if (one->token == 0) {
-			one->token = ++h->tokens;
+		if (run->token == 0) {
+			run->token = ++h->last_token;
 			h->running++;
-			run(one, program, self, now_us, outbox);
+			start_run(run, program, node_name, now_us, outbox);
 		}
 		i++;
 	}
@@ -119,50 +125,51 @@ void handlers_turn(struct handlers *h, const char *program, const char *self, ui
 
 /* --- what became of it --- */
 
-static void add_line(struct handled *out, struct bytes line)
+static void append_line(struct event_handler_result *out, struct bytes line)
 {
-	size_t len = strlen(out->text), room = sizeof(out->text) - 1 - len;
+	size_t len = strlen(out->text), space = sizeof(out->text) - 1 - len;
 
-	if (len > 0 && room > 0) {
+	if (len > 0 && space > 0) {
 		out->text[len++] = '\n';
-		room--;
+		space--;
 	}
-	out->cut = out->cut || line.len > room;
-	size_t more = line.len < room ? line.len : room;
-	memcpy(out->text + len, line.at, more);
-	out->text[len + more] = '\0';
+	out->truncated = out->truncated || line.len > space;
+	size_t copy_len = line.len < space ? line.len : space;
+	memcpy(out->text + len, line.data, copy_len);
+	out->text[len + copy_len] = '\0';
 }
 
-static void read_answer(struct bytes body, struct handled *out)
+static void decode_result(struct bytes body, struct event_handler_result *out)
 {
-	struct fetched_value line;
-	struct fetched f;
+	struct fetch_value line;
+	struct fetch_response response;
 
-	if (fetched_get(body, &f) != OK)
-		f = (struct fetched){.err = ERR_MALFORMED,
-				     .why = BYTES("witan-fetch is of another version")};
-	if (f.err != OK) {
-		out->code = f.err == ERR_TIMEOUT ? EXIT_TIMEOUT : EXIT_RUN_FAILED;
-		snprintf(out->text, sizeof(out->text), "event_handler: %.*s", (int)f.why.len,
-			 (const char *)f.why.at);
+	if (fetch_response_decode(body, &response) != OK)
+		response = (struct fetch_response){
+			.err = ERR_MALFORMED, .error = BYTES("witan-fetch is of another version")};
+	if (response.err != OK) {
+		out->code = response.err == ERR_TIMEOUT ? EXIT_TIMEOUT : EXIT_RUN_FAILED;
+		snprintf(out->text, sizeof(out->text), "event_handler: %.*s",
+			 (int)response.error.len, (const char *)response.error.data);
 		return;
 	}
-	out->code = (uint8_t)(f.status > UINT8_MAX ? UINT8_MAX : f.status);
-	while (fetched_next(&f, &line))
-		add_line(out, line.text);
+	out->code = (uint8_t)(response.status > UINT8_MAX ? UINT8_MAX : response.status);
+	while (fetch_response_next(&response, &line))
+		append_line(out, line.text);
 }
 
-bool handlers_ended(struct handlers *h, const struct event *e, struct handled *out)
+bool event_handlers_take_result(struct event_handlers *h, const struct event *event,
+				struct event_handler_result *out)
 {
 	uint32_t i = 0;
 
-	must(e->kind == EVENT_FETCHED);
-	while (i < h->count && (h->at[i].token == 0 || h->at[i].token != e->fetched.token))
+	must(event->kind == EVENT_FETCHED);
+	while (i < h->count && (h->runs[i].token == 0 || h->runs[i].token != event->fetched.token))
 		i++;
 	if (i == h->count)
 		return false;
-	*out = (struct handled){.is = h->at[i]};
-	drop(h, i);
-	read_answer(e->fetched.body, out);
+	*out = (struct event_handler_result){.run = h->runs[i]};
+	remove_run(h, i);
+	decode_result(event->fetched.body, out);
 	return true;
 }

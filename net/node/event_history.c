@@ -7,114 +7,123 @@
 #include "core/base/must.h"
 #include "core/base/text.h"
 
-static const char failed[] = "failed";
+static const char kind_failed[] = "failed";
 
-void chronicle_init(struct chronicle *c)
+void event_history_init(struct event_history *history)
 {
-	*c = (struct chronicle){.count = 0};
-	table_init(&c->here, MEMBERS_MAX);
+	*history = (struct event_history){.last_number = 0};
+	id_map_init(&history->live_members, MEMBERS_MAX);
 }
 
-void chronicle_fini(struct chronicle *c)
+void event_history_fini(struct event_history *history)
 {
-	table_fini(&c->here);
-	free(c->entry);
+	id_map_fini(&history->live_members);
+	free(history->entries);
 }
 
-static struct chronicle_entry *entry_at(const struct chronicle *c, uint64_t number)
+static struct event_history_entry *entry_at(const struct event_history *history, uint64_t number)
 {
 	must(number > 0);
-	must(number <= c->count);
-	must(c->count - number < c->room);
-	return &c->entry[(number - 1) % CHRONICLE_MAX];
+	must(number <= history->last_number);
+	must(history->last_number - number < history->capacity);
+	return &history->entries[(number - 1) % EVENT_HISTORY_MAX];
 }
 
-static struct chronicle_entry *entry_new(struct chronicle *c)
+static struct event_history_entry *entry_new(struct event_history *history)
 {
-	if (c->count == c->room && c->room < CHRONICLE_MAX) {
-		c->room = c->room ? c->room * 2 : 8;
-		c->entry = realloc(c->entry, c->room * sizeof(*c->entry));
-		must(c->entry);
+	if (history->last_number == history->capacity && history->capacity < EVENT_HISTORY_MAX) {
+		history->capacity = history->capacity ? history->capacity * 2 : 8;
+		history->entries =
+			realloc(history->entries, history->capacity * sizeof(*history->entries));
+		must(history->entries);
 	}
-	c->count++;
-	return entry_at(c, c->count);
+	history->last_number++;
+	return entry_at(history, history->last_number);
 }
 
-static void describe(struct chronicle_entry *to, const char *what, const struct facts *who)
+static void set_subject(struct event_history_entry *entry, const char *kind,
+			const struct node_info *info)
 {
-	to->what = what;
-	to->id = who ? who->id : id_none;
-	to->addr = who ? who->addr : (struct addr){0};
-	snprintf(to->name, sizeof(to->name), "%s", who ? who->name : "");
+	entry->kind = kind;
+	entry->id = info ? info->id : id_none;
+	entry->addr = info ? info->addr : (struct addr){0};
+	snprintf(entry->name, sizeof(entry->name), "%s", info ? info->name : "");
 }
 
-void chronicle_note(struct chronicle *c, const struct event *e, const char *what,
-		    const struct facts *who, const char *format, ...)
+void event_history_add(struct event_history *history, const struct event *event, const char *kind,
+		       const struct node_info *info, const char *format, ...)
 {
-	struct chronicle_entry *to = entry_new(c);
-	va_list more;
+	struct event_history_entry *entry = entry_new(history);
+	va_list args;
 
-	to->now_us = e->now_us;
-	to->wall_us = e->wall_us;
-	describe(to, what, who);
-	va_start(more, format);
-	(void)vsnprintf(to->detail, sizeof(to->detail), format, more);
-	va_end(more);
+	entry->now_us = event->now_us;
+	entry->wall_us = event->wall_us;
+	set_subject(entry, kind, info);
+	va_start(args, format);
+	(void)vsnprintf(entry->detail, sizeof(entry->detail), format, args);
+	va_end(args);
 }
 
 /* One life ended and the next began: both are told in one moment. */
-static bool is_again(const struct chronicle *c, const struct event *e)
+static bool is_restart(const struct event_history *history, const struct event *event)
 {
-	const struct chronicle_entry *last = c->count ? entry_at(c, c->count) : NULL;
+	const struct event_history_entry *last =
+		history->last_number ? entry_at(history, history->last_number) : NULL;
 
-	return last && last->what == failed && last->now_us == e->now_us &&
-	       id_same(last->id, e->tell.member.facts->id);
+	return last && last->kind == kind_failed && last->now_us == event->now_us &&
+	       id_equal(last->id, event->notification.member.info->id);
 }
 
-void chronicle_member(struct chronicle *c, const struct event *e)
+void event_history_member_changed(struct event_history *history, const struct event *event)
 {
-	const struct facts *who = e->tell.member.facts;
-	bool was_here = table_find(&c->here, who->id) != TABLE_NONE;
+	const struct node_info *info = event->notification.member.info;
+	bool was_live = id_map_find(&history->live_members, info->id) != ID_MAP_NONE;
 
-	must(e->tell.kind == TELL_MEMBER);
-	switch (e->tell.member.state) {
+	must(event->notification.kind == NOTIFY_MEMBER);
+	switch (event->notification.member.state) {
 	case MEMBER_ALIVE:
-		if (was_here || table_add(&c->here, who->id, 0) != OK)
+		if (was_live || id_map_add(&history->live_members, info->id, 0) != OK)
 			return;
-		if (is_again(c, e))
-			describe(entry_at(c, c->count), "restarted", who);
+		if (is_restart(history, event))
+			set_subject(entry_at(history, history->last_number), "restarted", info);
 		else
-			chronicle_note(c, e, "joined", who, "%s", "");
+			event_history_add(history, event, "joined", info, "%s", "");
 		return;
 	case MEMBER_SUSPECT:
 		return;
 	case MEMBER_DEAD:
 	case MEMBER_LEFT:
-		if (table_take(&c->here, who->id) == TABLE_NONE)
+		if (id_map_remove(&history->live_members, info->id) == ID_MAP_NONE)
 			return;
-		chronicle_note(c, e, e->tell.member.state == MEMBER_LEFT ? "left" : failed, who,
-			       "%s", "");
+		event_history_add(history, event,
+				  event->notification.member.state == MEMBER_LEFT ? "left"
+										  : kind_failed,
+				  info, "%s", "");
 		return;
 	}
 }
 
-void chronicle_sheet(const struct chronicle *c, uint64_t after, struct sheet *s)
+void event_history_listing(const struct event_history *history, uint64_t after,
+			   struct listing_builder *listing)
 {
-	static const char *const names[] = {"+number", "when", "what",   "name",
-					    "address", "+id",  "detail", NULL};
-	uint64_t first = c->count > c->room ? c->count - c->room : 0;
+	static const char *const columns[] = {"+number", "when", "what",   "name",
+					      "address", "+id",  "detail", NULL};
+	uint64_t overwritten = history->last_number > history->capacity
+				       ? history->last_number - history->capacity
+				       : 0;
 
-	sheet_init(s, names, FRAME_MAX);
-	for (uint64_t i = after > first ? after : first; i < c->count; i++) {
-		const struct chronicle_entry *one = entry_at(c, i + 1);
-		bool somebody = !id_is_none(one->id);
+	listing_init(listing, columns, FRAME_MAX);
+	for (uint64_t i = after > overwritten ? after : overwritten; i < history->last_number;
+	     i++) {
+		const struct event_history_entry *entry = entry_at(history, i + 1);
+		bool has_node = !id_is_none(entry->id);
 
-		sheet_u64(s, i + 1);
-		sheet_text(s, text_time(one->wall_us).s);
-		sheet_text(s, one->what);
-		sheet_text(s, one->name);
-		sheet_text(s, somebody ? addr_text(one->addr).s : "");
-		sheet_text(s, somebody ? id_text(one->id).s : "");
-		sheet_text(s, one->detail);
+		listing_u64(listing, i + 1);
+		listing_text(listing, text_time(entry->wall_us).s);
+		listing_text(listing, entry->kind);
+		listing_text(listing, entry->name);
+		listing_text(listing, has_node ? addr_text(entry->addr).s : "");
+		listing_text(listing, has_node ? id_text(entry->id).s : "");
+		listing_text(listing, entry->detail);
 	}
 }

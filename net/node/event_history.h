@@ -1,5 +1,5 @@
 /* What happened in this node's view of the cluster: who came, went, failed or was started again, who directs, what state the
- * directorship is in. The newest CHRONICLE_MAX entries, in memory: an operator's first look; the log has it all, and for
+ * directorship is in. The newest EVENT_HISTORY_MAX entries, in memory: an operator's first look; the log has it all, and for
  * longer.
  *
  *   1. A member is `joined` only while it was not here, and `left` or `failed` only while it was.
@@ -13,33 +13,34 @@
 #include "core/machine/event.h"
 #include "core/proto/listing.h"
 
-#define CHRONICLE_DETAIL_MAX 96u
+#define EVENT_HISTORY_DETAIL_MAX 96u
 
-struct chronicle_entry {
+struct event_history_entry {
 	uint64_t now_us, wall_us;
-	const char *what; /* a literal */
+	const char *kind; /* a literal */
 	struct id id;     /* none: nobody in particular */
 	struct addr addr;
 	char name[NAME_MAX_LEN + 1];
-	char detail[CHRONICLE_DETAIL_MAX];
+	char detail[EVENT_HISTORY_DETAIL_MAX];
 };
 
-struct chronicle {
-	struct chronicle_entry *entry; /* a ring once `room` is CHRONICLE_MAX */
-	uint32_t room;
-	uint64_t count; /* ever written: the last one's number */
-	struct table here;
+struct event_history {
+	struct event_history_entry *entries; /* a ring once `room` is EVENT_HISTORY_MAX */
+	uint32_t capacity;
+	uint64_t last_number; /* ever written: the last one's number */
+	struct id_map live_members;
 };
 
-void chronicle_init(struct chronicle *c);
-void chronicle_fini(struct chronicle *c);
-/* A TELL_MEMBER of the view `all`. */
-void chronicle_member(struct chronicle *c, const struct event *e);
+void event_history_init(struct event_history *history);
+void event_history_fini(struct event_history *history);
+/* A NOTIFY_MEMBER of the view `all`. */
+void event_history_member_changed(struct event_history *history, const struct event *event);
 /* Anything else, at the time of `e`; `who` may be NULL. */
-void chronicle_note(struct chronicle *c, const struct event *e, const char *what,
-		    const struct facts *who, const char *format, ...)
+void event_history_add(struct event_history *history, const struct event *event, const char *kind,
+		       const struct node_info *info, const char *format, ...)
 	__attribute__((format(printf, 5, 6)));
 /* Entries above the number `after`, oldest first. The sheet is initialised here and the caller's to end. */
-void chronicle_sheet(const struct chronicle *c, uint64_t after, struct sheet *s);
+void event_history_listing(const struct event_history *history, uint64_t after,
+			   struct listing_builder *listing);
 
 #endif

@@ -8,36 +8,36 @@
 #include "sched/worker/worker.h"
 
 /* How long the mark may take to be committed and leadership to be taken. */
-#define HANDING_MAX_US UINT64_C(5000000)
+#define HANDOVER_TIMEOUT_US UINT64_C(5000000)
 /* Between two questions for a role that is preferred here: in that time a director's own worker comes to rest. */
-#define PREFER_EVERY_US UINT64_C(10000000)
-/* The store answers within GIVE_UP_MAX_MS. */
-#define GIVING_UP_MAX_US (GIVE_UP_MAX_MS * UINT64_C(1000) + 1000000)
+#define ROLE_REQUEST_INTERVAL_US UINT64_C(10000000)
+/* The store answers within VOTE_RELEASE_TIMEOUT_MS. */
+#define RELEASE_VOTE_TIMEOUT_US (VOTE_RELEASE_TIMEOUT_MS * UINT64_C(1000) + 1000000)
 /* How long the last words may take to be handed out. */
-#define LEAVING_MAX_US  UINT64_C(2000000)
-#define LEAVING_LOOK_US UINT64_C(20000)
+#define LEAVE_TIMEOUT_US UINT64_C(2000000)
+#define SHUTDOWN_POLL_US UINT64_C(20000)
 /* How long the director may take to grant a restart: without that the usual lease holds. */
-#define ANNOUNCING_MAX_US UINT64_C(1000000)
+#define RESTART_GRANT_TIMEOUT_US UINT64_C(1000000)
 /* What was ended at a deadline is to be told: as long as a director may need to answer. */
-#define ENDING_MAX_US    UINT64_C(5000000)
-#define DRAINING_LOOK_US UINT64_C(200000)
+#define FINAL_REPORT_TIMEOUT_US UINT64_C(5000000)
+#define DRAIN_POLL_US           UINT64_C(200000)
 
 /* Longest election timeouts for which a drill lasts. */
 #define DRILL_ELECTIONS 4u
 
 /* Others may make us begin again, by what they say of us: so often at most. */
-#define AGAIN_EVERY_US UINT64_C(60000000)
+#define SELF_RESTART_INTERVAL_US UINT64_C(60000000)
 
-enum { TOKEN_BOOT = 1, TOKEN_AGAIN };
+enum { TOKEN_BOOT = 1, TOKEN_RESTART };
 
-static void boot_save(struct node *n, uint64_t boot, uint64_t token, struct outbox *outbox)
+static void save_boot_number(struct node *n, uint64_t boot, uint64_t token, struct outbox *outbox)
 {
 	char text[32];
 	int len = snprintf(text, sizeof(text), "%llu\n", (unsigned long long)boot);
 
 	must(len > 0);
-	n->life.may_write_over = (size_t)len == n->life.boot_len;
-	if (n->life.in_place) {
+	n->lifecycle.can_overwrite_boot = (size_t)len == n->lifecycle.boot_file_len;
+	if (n->lifecycle.overwrite_boot) {
 		outbox_append(outbox, "node/boot", 0, bytes_of(text, (size_t)len), 0);
 		outbox_sync(outbox, "node/boot", token);
 	} else {
@@ -45,36 +45,36 @@ static void boot_save(struct node *n, uint64_t boot, uint64_t token, struct outb
 	}
 }
 
-static void begin(struct node *n, struct outbox *outbox)
+static void enter_booting(struct node *n, struct outbox *outbox)
 {
-	boot_save(n, n->facts.boot, TOKEN_BOOT, outbox);
-	n->life.state = LIFE_BOOTING;
-	n->life.deadline_us = UINT64_MAX;
+	save_boot_number(n, n->info.boot, TOKEN_BOOT, outbox);
+	n->lifecycle.state = LIFECYCLE_BOOTING;
+	n->lifecycle.wake_us = UINT64_MAX;
 }
 
 /* What we say is taken for old. Nothing but a new life mends that, since all that others hold of us goes by its boot. */
-static void outlived(struct node *n, uint64_t boot, struct outbox *outbox)
+static void handle_stale_boot(struct node *n, uint64_t boot, struct outbox *outbox)
 {
-	if (n->life.state != LIFE_UP || n->now_us < n->life.again_us)
+	if (n->lifecycle.state != LIFECYCLE_RUNNING || n->now_us < n->lifecycle.restart_allowed_us)
 		return;
-	n->life.again_us = UINT64_MAX;
+	n->lifecycle.restart_allowed_us = UINT64_MAX;
 	outbox_log(outbox, LOG_LEVEL_WARN,
 		   "others know a later life of this node, which is over: its data directory was "
 		   "put back, or copied; beginning again above it: boot=%llu theirs=%llu",
-		   (unsigned long long)n->facts.boot, (unsigned long long)boot);
-	boot_save(n, boot, TOKEN_AGAIN, outbox);
+		   (unsigned long long)n->info.boot, (unsigned long long)boot);
+	save_boot_number(n, boot, TOKEN_RESTART, outbox);
 }
 
-static void again(struct node *n, enum err err, struct outbox *outbox)
+static void finish_self_restart(struct node *n, enum err err, struct outbox *outbox)
 {
 	if (err != OK) {
 		outbox_log(outbox, LOG_LEVEL_ERROR, "the boot number could not be written: %s",
 			   err_text(err));
-		n->life.again_us = n->now_us + AGAIN_EVERY_US;
+		n->lifecycle.restart_allowed_us = n->now_us + SELF_RESTART_INTERVAL_US;
 		return;
 	}
-	n->life.state = LIFE_OVER;
-	outbox_exit(outbox, EXIT_AGAIN);
+	n->lifecycle.state = LIFECYCLE_STOPPED;
+	outbox_exit(outbox, EXIT_RESTART);
 }
 
 static const char *role_name(uint8_t roles)
@@ -84,157 +84,162 @@ static const char *role_name(uint8_t roles)
 	return roles & ROLE_SCHEDULER ? "scheduler" : "worker";
 }
 
-static void up(struct node *n, const struct event *e, struct outbox *outbox)
+static void enter_running(struct node *n, const struct event *event, struct outbox *outbox)
 {
-	const struct addr addr = n->facts.addr;
-	const uint16_t step = VIEW_PORT_STEP;
+	const struct addr addr = n->info.addr;
+	const uint16_t port_step = VIEW_PORT_STEP;
 
-	n->life.state = LIFE_UP;
-	n->life.began_us = e->now_us;
-	n->life.again_us = n->life.again ? e->now_us + AGAIN_EVERY_US : 0;
-	n->life.leaderless_us = e->now_us;
+	n->lifecycle.state = LIFECYCLE_RUNNING;
+	n->lifecycle.started_us = event->now_us;
+	n->lifecycle.restart_allowed_us =
+		n->lifecycle.self_restarted ? event->now_us + SELF_RESTART_INTERVAL_US : 0;
+	n->lifecycle.leaderless_since_us = event->now_us;
 	outbox_log(outbox, LOG_LEVEL_INFO, "started: version=%s role=%s name=%s id=%s",
-		   n->facts.version,
-		   n->view[VIEW_SCHEDULERS] ? "scheduler" : role_name(n->facts.roles),
-		   n->facts.name, id_text(n->identity->id).s);
+		   n->info.version,
+		   n->views[VIEW_SCHEDULERS] ? "scheduler" : role_name(n->info.roles), n->info.name,
+		   id_text(n->identity->id).s);
 	outbox_log(outbox, LOG_LEVEL_INFO, "listening: rpc=%s tcp", addr_text(addr).s);
-	if (n->view[VIEW_SCHEDULERS])
+	if (n->views[VIEW_SCHEDULERS])
 		outbox_log(outbox, LOG_LEVEL_INFO, "listening: schedulers=%s udp,tcp",
-			   addr_text(addr_with_port(addr, (uint16_t)(addr.port + step))).s);
+			   addr_text(addr_with_port(addr, (uint16_t)(addr.port + port_step))).s);
 	outbox_log(outbox, LOG_LEVEL_INFO, "listening: all=%s udp,tcp",
-		   addr_text(addr_with_port(addr, (uint16_t)(addr.port + 2 * step))).s);
+		   addr_text(addr_with_port(addr, (uint16_t)(addr.port + 2 * port_step))).s);
 	outbox_ready(outbox, "listening; looking for the cluster");
-	node_carry(n, OWNER_NODE);
-	node_introduce(n);
-	chronicle_note(&n->chronicle, e, "started", &n->facts, "version=%s", n->facts.version);
-	reload(n, outbox); /* what changed while the boot was written */
-	if (n->life.unwanted)
-		life_end(n, &(struct ending){.deadline_us = UINT64_MAX}, outbox);
+	node_dispatch_effects(n, COMPONENT_LIFECYCLE);
+	node_notify_self_member(n);
+	event_history_add(&n->history, event, "started", &n->info, "version=%s", n->info.version);
+	reload_apply(n, outbox); /* what changed while the boot was written */
+	if (n->lifecycle.stop_requested)
+		lifecycle_shutdown(n, &(struct shutdown_options){.deadline_us = UINT64_MAX},
+				   outbox);
 }
 
-static void disk_answered(struct node *n, const struct event *e, struct outbox *outbox)
+static void handle_disk_result(struct node *n, const struct event *event, struct outbox *outbox)
 {
-	if (n->life.state == LIFE_UP && e->disk.token == TOKEN_AGAIN)
-		again(n, e->disk.err, outbox);
-	if (n->life.state != LIFE_BOOTING || e->disk.token != TOKEN_BOOT)
+	if (n->lifecycle.state == LIFECYCLE_RUNNING && event->disk.token == TOKEN_RESTART)
+		finish_self_restart(n, event->disk.err, outbox);
+	if (n->lifecycle.state != LIFECYCLE_BOOTING || event->disk.token != TOKEN_BOOT)
 		return;
 	/* A full disk has jobs here whose output could go, and others that run: they need their agent. */
-	if (e->disk.err == ERR_NO_SPACE && n->life.may_write_over && !n->life.in_place) {
-		n->life.in_place = true;
-		begin(n, outbox);
+	if (event->disk.err == ERR_NO_SPACE && n->lifecycle.can_overwrite_boot &&
+	    !n->lifecycle.overwrite_boot) {
+		n->lifecycle.overwrite_boot = true;
+		enter_booting(n, outbox);
 		return;
 	}
-	if (e->disk.err) {
+	if (event->disk.err) {
 		outbox_log(outbox, LOG_LEVEL_ERROR, "the boot number could not be written: %s",
-			   err_text(e->disk.err));
-		n->life.state = LIFE_OVER;
-		outbox_exit(outbox, EXIT_OTHER);
+			   err_text(event->disk.err));
+		n->lifecycle.state = LIFECYCLE_STOPPED;
+		outbox_exit(outbox, EXIT_ERROR);
 		return;
 	}
-	up(n, e, outbox);
+	enter_running(n, event, outbox);
 }
 
 /* By a join of ours, or of another's with us: who was dialled is in as well. */
-static void joined(struct node *n, struct outbox *outbox)
+static void mark_joined(struct node *n, struct outbox *outbox)
 {
-	if (n->life.joined)
+	if (n->lifecycle.joined)
 		return;
-	n->life.joined = true;
+	n->lifecycle.joined = true;
 	outbox_log(outbox, LOG_LEVEL_INFO, "joined %s: members=%u", n->keyring->cluster,
-		   (unsigned)swim_size(n->view[VIEW_ALL]));
+		   (unsigned)swim_size(n->views[VIEW_ALL]));
 	outbox_ready(outbox, "joined");
 }
 
 /* A worker knows its director by the director's own word and logs it there. */
-static void led(struct node *n, const struct event *e, struct outbox *outbox)
+static void handle_leader_change(struct node *n, const struct event *event, struct outbox *outbox)
 {
-	struct life *l = &n->life;
-	bool was = l->directing;
+	struct lifecycle *lifecycle = &n->lifecycle;
+	bool was_director = lifecycle->is_director;
 
-	l->epoch = e->tell.lead.epoch;
-	if (!id_is_none(e->tell.lead.who)) {
-		l->lost = id_none;
-	} else if (!id_is_none(l->leader)) {
-		l->lost = l->leader;
-		l->leaderless_us = n->now_us;
+	lifecycle->epoch = event->notification.leader.epoch;
+	if (!id_is_none(event->notification.leader.node_id)) {
+		lifecycle->lost_leader = id_none;
+	} else if (!id_is_none(lifecycle->leader)) {
+		lifecycle->lost_leader = lifecycle->leader;
+		lifecycle->leaderless_since_us = n->now_us;
 	}
-	l->leader = e->tell.lead.who;
-	l->directing = e->tell.lead.self && e->tell.lead.serving;
-	if (l->directing && !was && !l->joined)
+	lifecycle->leader = event->notification.leader.node_id;
+	lifecycle->is_director =
+		event->notification.leader.is_self && event->notification.leader.serving;
+	if (lifecycle->is_director && !was_director && !lifecycle->joined)
 		outbox_ready(outbox, "directing; no other node has joined");
-	if (l->directing && !was)
+	if (lifecycle->is_director && !was_director)
 		outbox_log(outbox, LOG_LEVEL_INFO, "director is %s: epoch=%llu self=yes",
-			   n->facts.name, (unsigned long long)l->epoch.term);
-	else if (was && !l->directing)
+			   n->info.name, (unsigned long long)lifecycle->epoch.term);
+	else if (was_director && !lifecycle->is_director)
 		outbox_log(outbox, LOG_LEVEL_WARN, "directs no longer: epoch=%llu",
-			   (unsigned long long)l->epoch.term);
+			   (unsigned long long)lifecycle->epoch.term);
 }
 
 /* `auto`: a scheduler runs jobs itself while no machine is there for it alone. */
-static void count_workers(struct node *n, struct outbox *outbox)
+static void update_in_process_worker(struct node *n, struct outbox *outbox)
 {
 	/* All members are looked at: only who needs the number counts. */
-	if (!n->worker || !n->view[VIEW_SCHEDULERS] || n->life.state > LIFE_UP ||
+	if (!n->worker || !n->views[VIEW_SCHEDULERS] || n->lifecycle.state > LIFECYCLE_RUNNING ||
 	    n->config->in_process_worker != IN_PROCESS_AUTO)
 		return;
-	uint32_t dedicated = swim_count(n->view[VIEW_ALL], ROLE_WORKER, ROLE_SCHEDULER);
-	uint32_t before = n->life.dedicated;
-	n->life.dedicated = dedicated;
-	if (!before == !dedicated)
+	uint32_t dedicated_workers = swim_count(n->views[VIEW_ALL], ROLE_WORKER, ROLE_SCHEDULER);
+	uint32_t previous = n->lifecycle.dedicated_workers;
+	n->lifecycle.dedicated_workers = dedicated_workers;
+	if (!previous == !dedicated_workers)
 		return;
 	outbox_log(outbox, LOG_LEVEL_INFO,
-		   dedicated ? "runs no jobs itself from now on: a worker has come"
-			     : "runs jobs itself from now on: no worker is left");
-	node_carry(n, OWNER_NODE);
-	worker_offer(n->worker, n->now_us, dedicated == 0, outbox);
-	node_carry(n, OWNER_WORKER);
+		   dedicated_workers ? "runs no jobs itself from now on: a worker has come"
+				     : "runs jobs itself from now on: no worker is left");
+	node_dispatch_effects(n, COMPONENT_LIFECYCLE);
+	worker_set_accepting(n->worker, n->now_us, dedicated_workers == 0, outbox);
+	node_dispatch_effects(n, COMPONENT_WORKER);
 }
 
-static void member_moved(struct node *n, const struct event *e, struct outbox *outbox)
+static void handle_member_change(struct node *n, const struct event *event, struct outbox *outbox)
 {
-	chronicle_member(&n->chronicle, e);
-	count_workers(n, outbox);
-	if (e->tell.member.state == MEMBER_ALIVE &&
-	    !id_same(e->tell.member.facts->id, n->identity->id))
-		joined(n, outbox);
+	event_history_member_changed(&n->history, event);
+	update_in_process_worker(n, outbox);
+	if (event->notification.member.state == MEMBER_ALIVE &&
+	    !id_equal(event->notification.member.info->id, n->identity->id))
+		mark_joined(n, outbox);
 }
 
 /* --- the end --- */
 
-static void to_leaving(struct node *n, struct outbox *outbox)
+static void enter_leaving(struct node *n, struct outbox *outbox)
 {
-	n->life.state = LIFE_LEAVING;
-	n->life.end_us = n->now_us + LEAVING_MAX_US;
-	node_carry(n, OWNER_NODE);
-	swim_leave(n->view[VIEW_ALL], n->now_us, outbox);
-	node_carry(n, OWNER_ALL);
-	if (n->view[VIEW_SCHEDULERS]) {
-		swim_leave(n->view[VIEW_SCHEDULERS], n->now_us, outbox);
-		node_carry(n, OWNER_SCHEDULERS);
+	n->lifecycle.state = LIFECYCLE_LEAVING;
+	n->lifecycle.phase_deadline_us = n->now_us + LEAVE_TIMEOUT_US;
+	node_dispatch_effects(n, COMPONENT_LIFECYCLE);
+	swim_leave(n->views[VIEW_ALL], n->now_us, outbox);
+	node_dispatch_effects(n, COMPONENT_SWIM_ALL);
+	if (n->views[VIEW_SCHEDULERS]) {
+		swim_leave(n->views[VIEW_SCHEDULERS], n->now_us, outbox);
+		node_dispatch_effects(n, COMPONENT_SWIM_SCHEDULERS);
 	}
 }
 
 /* One that only stops keeps its vote, unless its absence would end the quorum: the store knows. */
-static void to_giving_up(struct node *n, struct outbox *outbox)
+static void enter_releasing_vote(struct node *n, struct outbox *outbox)
 {
-	struct tell give = {.kind = TELL_GIVE_UP, .give.leaves = n->life.ending.leaves};
+	struct notification notification = {.kind = NOTIFY_RELEASE_VOTE,
+					    .vote_release.leaving = n->lifecycle.shutdown.leave};
 
-	n->life.state = LIFE_GIVING_UP;
-	n->life.end_us = n->now_us + GIVING_UP_MAX_US;
-	outbox_tell(outbox, &give);
+	n->lifecycle.state = LIFECYCLE_RELEASING_VOTE;
+	n->lifecycle.phase_deadline_us = n->now_us + RELEASE_VOTE_TIMEOUT_US;
+	outbox_notify(outbox, &notification);
 }
 
 /* A worker that does not come back is struck off the director's list. Should that word be lost, a person does it. */
-static void sign_off(struct node *n, struct outbox *outbox)
+static void deregister_worker(struct node *n, struct outbox *outbox)
 {
-	struct call call = {.verb = CALL_WORKER, .hops = 1};
+	struct rpc_request request = {.method = RPC_WORKER_ADMIN, .hops = 1};
 	struct buffer arguments, body;
 	struct peer director;
 	struct pack p;
 
-	if (!worker_director(n->worker, &director) || worker_running(n->worker) > 0)
+	if (!worker_director(n->worker, &director) || worker_running_count(n->worker) > 0)
 		return;
-	worker_leaves(n->worker);
+	worker_leave(n->worker);
 	buffer_init(&arguments, 256);
 	buffer_init(&body, FRAME_MAX);
 	pack_init(&p, &arguments);
@@ -244,232 +249,246 @@ static void sign_off(struct node *n, struct outbox *outbox)
 	pack_bool(&p, false);
 	pack_u64(&p, 0);
 	must(pack_err(&p) == OK);
-	call.arguments = buffer_bytes(&arguments);
-	enum err err = call_put(&call, &body);
+	request.arguments = buffer_bytes(&arguments);
+	enum err err = rpc_request_encode(&request, &body);
 	must(err == OK);
-	outbox_post(outbox, &director, PURPOSE_RPC, FRAME_CALL, 0, buffer_bytes(&body));
+	outbox_frame(outbox, &director, PURPOSE_RPC, FRAME_REQUEST, 0, buffer_bytes(&body));
 	buffer_fini(&arguments);
 	buffer_fini(&body);
 }
 
-static void to_handing(struct node *n, struct outbox *outbox)
+static void enter_handing_over(struct node *n, struct outbox *outbox)
 {
-	struct tell stop = {.kind = TELL_STOP};
+	struct notification notification = {.kind = NOTIFY_STOP};
 
-	n->life.state = LIFE_HANDING;
-	n->life.end_us = n->now_us + HANDING_MAX_US;
-	n->life.deadline_us = n->now_us + LEAVING_LOOK_US;
-	if (n->life.ending.leaves && n->worker)
-		sign_off(n, outbox);
-	stop.stop.hand_over =
-		n->life.ending.hand_over || n->life.ending.leaves || config_hands_over(n->config);
+	n->lifecycle.state = LIFECYCLE_HANDING_OVER;
+	n->lifecycle.phase_deadline_us = n->now_us + HANDOVER_TIMEOUT_US;
+	n->lifecycle.wake_us = n->now_us + SHUTDOWN_POLL_US;
+	if (n->lifecycle.shutdown.leave && n->worker)
+		deregister_worker(n, outbox);
+	notification.stop.hand_over = n->lifecycle.shutdown.hand_over ||
+				      n->lifecycle.shutdown.leave || config_hands_over(n->config);
 	if (n->director)
-		outbox_tell(outbox, &stop);
+		outbox_notify(outbox, &notification);
 	else
-		to_giving_up(n, outbox);
+		enter_releasing_vote(n, outbox);
 }
 
 /* Our worker first: while it has something to say, somebody directs. It gets nothing new from here on. */
-static void to_resting(struct node *n, struct outbox *outbox)
+static void enter_stopping_worker(struct node *n, struct outbox *outbox)
 {
-	const struct ending *how = &n->life.ending;
-	uint32_t running = worker_running(n->worker);
+	const struct shutdown_options *options = &n->lifecycle.shutdown;
+	uint32_t running = worker_running_count(n->worker);
 
-	n->life.state = LIFE_RESTING;
-	n->life.deadline_us = n->now_us;
-	n->life.end_us = how->drains && running > 0 ? UINT64_MAX : n->now_us + ANNOUNCING_MAX_US;
-	node_carry(n, OWNER_NODE);
-	if (how->drains)
-		worker_offer(n->worker, n->now_us, false, outbox);
+	n->lifecycle.state = LIFECYCLE_STOPPING_WORKER;
+	n->lifecycle.wake_us = n->now_us;
+	n->lifecycle.phase_deadline_us =
+		options->drain && running > 0 ? UINT64_MAX : n->now_us + RESTART_GRANT_TIMEOUT_US;
+	node_dispatch_effects(n, COMPONENT_LIFECYCLE);
+	if (options->drain)
+		worker_set_accepting(n->worker, n->now_us, false, outbox);
 	else
-		worker_restarts(n->worker, n->now_us, outbox);
-	node_carry(n, OWNER_WORKER);
-	if (how->drains && running > 0)
+		worker_prepare_restart(n->worker, n->now_us, outbox);
+	node_dispatch_effects(n, COMPONENT_WORKER);
+	if (options->drain && running > 0)
 		outbox_log(outbox, LOG_LEVEL_INFO, "draining: ends with its last job: running=%u",
 			   running);
 }
 
 /* What still runs at the deadline is ended, and gets the time that takes; what ended is told, or kept for the next start. */
-static void rest_on(struct node *n, struct outbox *outbox)
+static void poll_worker_shutdown(struct node *n, struct outbox *outbox)
 {
-	struct ending *how = &n->life.ending;
-	bool rests = how->drains ? worker_rests(n->worker) : worker_is_granted(n->worker);
-	bool runs = worker_running(n->worker) > 0;
+	struct shutdown_options *options = &n->lifecycle.shutdown;
+	bool worker_done =
+		options->drain ? worker_is_drained(n->worker) : worker_can_restart(n->worker);
+	bool has_jobs = worker_running_count(n->worker) > 0;
 
-	n->life.deadline_us =
-		n->now_us + (how->drains && runs ? DRAINING_LOOK_US : LEAVING_LOOK_US);
-	if (how->drains && runs && n->now_us >= how->deadline_us) {
-		how->deadline_us = UINT64_MAX;
-		n->life.end_us =
-			n->now_us + n->config->kill_after_s * UINT64_C(1000000) + ENDING_MAX_US;
-		node_carry(n, OWNER_NODE);
-		worker_end(n->worker, n->now_us, outbox);
-		node_carry(n, OWNER_WORKER);
-	} else if (rests || n->now_us >= n->life.end_us) {
-		to_handing(n, outbox);
-	} else if (!runs && n->life.end_us == UINT64_MAX) {
-		n->life.end_us = n->now_us + ENDING_MAX_US;
+	n->lifecycle.wake_us =
+		n->now_us + (options->drain && has_jobs ? DRAIN_POLL_US : SHUTDOWN_POLL_US);
+	if (options->drain && has_jobs && n->now_us >= options->deadline_us) {
+		options->deadline_us = UINT64_MAX;
+		n->lifecycle.phase_deadline_us = n->now_us +
+						 n->config->kill_after_s * UINT64_C(1000000) +
+						 FINAL_REPORT_TIMEOUT_US;
+		node_dispatch_effects(n, COMPONENT_LIFECYCLE);
+		worker_stop_jobs(n->worker, n->now_us, outbox);
+		node_dispatch_effects(n, COMPONENT_WORKER);
+	} else if (worker_done || n->now_us >= n->lifecycle.phase_deadline_us) {
+		enter_handing_over(n, outbox);
+	} else if (!has_jobs && n->lifecycle.phase_deadline_us == UINT64_MAX) {
+		n->lifecycle.phase_deadline_us = n->now_us + FINAL_REPORT_TIMEOUT_US;
 	}
 }
 
-void life_end(struct node *n, const struct ending *how, struct outbox *outbox)
+void lifecycle_shutdown(struct node *n, const struct shutdown_options *options,
+			struct outbox *outbox)
 {
 	struct peer director;
 
-	if (n->life.state != LIFE_UP && n->life.state != LIFE_RESTING)
+	if (n->lifecycle.state != LIFECYCLE_RUNNING &&
+	    n->lifecycle.state != LIFECYCLE_STOPPING_WORKER)
 		return;
-	n->life.ending = *how;
-	outbox_log(outbox, LOG_LEVEL_INFO, "%s: role=%s", how->leaves ? "leaving" : "stopping",
-		   role_name(n->facts.roles));
+	n->lifecycle.shutdown = *options;
+	outbox_log(outbox, LOG_LEVEL_INFO, "%s: role=%s", options->leave ? "leaving" : "stopping",
+		   role_name(n->info.roles));
 	/* Where nothing runs nothing need go on. */
-	n->life.ending.drains |= how->leaves || (n->worker && worker_running(n->worker) == 0);
-	if (n->worker && (worker_running(n->worker) > 0 || worker_director(n->worker, &director)))
-		to_resting(n, outbox);
+	n->lifecycle.shutdown.drain |=
+		options->leave || (n->worker && worker_running_count(n->worker) == 0);
+	if (n->worker &&
+	    (worker_running_count(n->worker) > 0 || worker_director(n->worker, &director)))
+		enter_stopping_worker(n, outbox);
 	else
-		to_handing(n, outbox);
+		enter_handing_over(n, outbox);
 }
 
-static bool all_said(const struct node *n)
+static bool has_left_all_views(const struct node *n)
 {
-	return swim_left(n->view[VIEW_ALL]) &&
-	       (!n->view[VIEW_SCHEDULERS] || swim_left(n->view[VIEW_SCHEDULERS]));
+	return swim_has_left(n->views[VIEW_ALL]) &&
+	       (!n->views[VIEW_SCHEDULERS] || swim_has_left(n->views[VIEW_SCHEDULERS]));
 }
 
-static void over(struct node *n, struct outbox *outbox)
+static void enter_stopped(struct node *n, struct outbox *outbox)
 {
-	n->life.state = LIFE_OVER;
-	n->life.deadline_us = UINT64_MAX;
+	n->lifecycle.state = LIFECYCLE_STOPPED;
+	n->lifecycle.wake_us = UINT64_MAX;
 	outbox_log(outbox, LOG_LEVEL_INFO, "stopped: after_s=%llu",
-		   (unsigned long long)((n->now_us - n->life.began_us) / 1000000));
-	outbox_exit(outbox, EXIT_GOOD);
+		   (unsigned long long)((n->now_us - n->lifecycle.started_us) / 1000000));
+	outbox_exit(outbox, EXIT_OK);
 }
 
 /* What is waited for, and not longer than its time. */
-static void end_on(struct node *n, struct outbox *outbox)
+static void advance_shutdown(struct node *n, struct outbox *outbox)
 {
-	bool late = n->now_us >= n->life.end_us;
+	bool timed_out = n->now_us >= n->lifecycle.phase_deadline_us;
 
-	if (n->life.state == LIFE_RESTING) {
-		rest_on(n, outbox);
+	if (n->lifecycle.state == LIFECYCLE_STOPPING_WORKER) {
+		poll_worker_shutdown(n, outbox);
 		return;
 	}
-	if (n->life.state == LIFE_HANDING && late) {
+	if (n->lifecycle.state == LIFECYCLE_HANDING_OVER && timed_out) {
 		outbox_log(outbox, LOG_LEVEL_WARN,
 			   "role could not be kept or handed over in time: another director will "
 			   "be elected");
-		to_giving_up(n, outbox);
-	} else if (n->life.state == LIFE_GIVING_UP && late) {
-		to_leaving(n, outbox);
-	} else if (n->life.state == LIFE_LEAVING && (late || all_said(n))) {
-		over(n, outbox);
+		enter_releasing_vote(n, outbox);
+	} else if (n->lifecycle.state == LIFECYCLE_RELEASING_VOTE && timed_out) {
+		enter_leaving(n, outbox);
+	} else if (n->lifecycle.state == LIFECYCLE_LEAVING &&
+		   (timed_out || has_left_all_views(n))) {
+		enter_stopped(n, outbox);
 		return;
 	}
-	if (n->life.state >= LIFE_HANDING && n->life.state <= LIFE_LEAVING)
-		n->life.deadline_us = n->now_us + LEAVING_LOOK_US;
+	if (n->lifecycle.state >= LIFECYCLE_HANDING_OVER && n->lifecycle.state <= LIFECYCLE_LEAVING)
+		n->lifecycle.wake_us = n->now_us + SHUTDOWN_POLL_US;
 }
 
-static void given_up(struct node *n, const struct event *e, struct outbox *outbox)
+static void handle_vote_released(struct node *n, const struct event *event, struct outbox *outbox)
 {
-	bool own = id_is_none(e->tell.give.node) || id_same(e->tell.give.node, n->identity->id);
+	bool is_self = id_is_none(event->notification.vote_release.node) ||
+		       id_equal(event->notification.vote_release.node, n->identity->id);
 
-	if (n->life.state != LIFE_GIVING_UP || !own)
+	if (n->lifecycle.state != LIFECYCLE_RELEASING_VOTE || !is_self)
 		return;
-	if (e->tell.give.gave == GAVE_VOTE)
+	if (event->notification.vote_release.result == VOTE_RELEASE_DONE)
 		outbox_log(outbox, LOG_LEVEL_INFO, "vote given up: the others decide without it");
-	else if (e->tell.give.gave == GAVE_NOT && n->life.ending.leaves)
+	else if (event->notification.vote_release.result == VOTE_RELEASE_FAILED &&
+		 n->lifecycle.shutdown.leave)
 		outbox_log(outbox, LOG_LEVEL_WARN,
 			   "left with its vote, which nobody took over in time: keep the data "
 			   "directory until `witan director` shows that the others go on");
-	to_leaving(n, outbox);
+	enter_leaving(n, outbox);
 }
 
-bool life_is_mute(const struct node *n)
+bool lifecycle_store_is_muted(const struct node *n)
 {
-	return n->now_us < n->life.mute_until_us;
+	return n->now_us < n->lifecycle.store_muted_until_us;
 }
 
 /* Long enough for the others to find out, and to elect more than once. */
-static void fall_mute(struct node *n, struct outbox *outbox)
+static void mute_store(struct node *n, struct outbox *outbox)
 {
-	uint64_t longest_us = (uint64_t)n->config->election_ms * 2 * 1000;
+	uint64_t election_max_us = (uint64_t)n->config->election_ms * 2 * 1000;
 
-	n->life.mute_until_us = n->now_us + DRILL_ELECTIONS * longest_us;
+	n->lifecycle.store_muted_until_us = n->now_us + DRILL_ELECTIONS * election_max_us;
 	outbox_log(outbox, LOG_LEVEL_WARN,
 		   "drill: the store falls silent, another is to take over: for_ms=%llu",
-		   (unsigned long long)(DRILL_ELECTIONS * longest_us / 1000));
+		   (unsigned long long)(DRILL_ELECTIONS * election_max_us / 1000));
 }
 
-static void obey(struct node *n, const struct event *e, struct outbox *outbox)
+static void handle_signal(struct node *n, const struct event *event, struct outbox *outbox)
 {
-	switch (e->signal) {
+	switch (event->signal) {
 	case SIGNAL_STOP:
-		life_end(n, &(struct ending){.deadline_us = UINT64_MAX}, outbox);
+		lifecycle_shutdown(n, &(struct shutdown_options){.deadline_us = UINT64_MAX},
+				   outbox);
 		break;
 	case SIGNAL_RELOAD:
-		reload(n, outbox);
+		reload_apply(n, outbox);
 		break;
-	case SIGNAL_MEMBERS:
-		swim_log_members(n->view[VIEW_ALL], n->now_us, outbox);
-		if (n->view[VIEW_SCHEDULERS])
-			swim_log_members(n->view[VIEW_SCHEDULERS], n->now_us, outbox);
+	case SIGNAL_LOG_MEMBERS:
+		swim_log_members(n->views[VIEW_ALL], n->now_us, outbox);
+		if (n->views[VIEW_SCHEDULERS])
+			swim_log_members(n->views[VIEW_SCHEDULERS], n->now_us, outbox);
 		break;
 	}
 }
 
-void life_step(struct node *n, const struct event *e, struct outbox *outbox)
+void lifecycle_step(struct node *n, const struct event *event, struct outbox *outbox)
 {
-	if (n->life.state < LIFE_UP && e->kind == EVENT_SIGNAL)
-		n->life.unwanted = e->signal == SIGNAL_STOP;
-	if (n->life.state == LIFE_NEW) {
-		begin(n, outbox);
+	if (n->lifecycle.state < LIFECYCLE_RUNNING && event->kind == EVENT_SIGNAL)
+		n->lifecycle.stop_requested = event->signal == SIGNAL_STOP;
+	if (n->lifecycle.state == LIFECYCLE_NEW) {
+		enter_booting(n, outbox);
 		return;
 	}
-	if (e->kind == EVENT_DISK) {
-		disk_answered(n, e, outbox);
-	} else if (e->kind == EVENT_SIGNAL) {
-		obey(n, e, outbox);
-	} else if (e->kind == EVENT_TELL) {
-		if (e->tell.kind == TELL_JOINED && e->tell.candidate.view == VIEW_ALL)
-			joined(n, outbox);
-		else if (e->tell.kind == TELL_LEAD)
-			led(n, e, outbox);
-		else if (e->tell.kind == TELL_MEMBER && e->tell.member.view == VIEW_ALL)
-			member_moved(n, e, outbox);
-		else if (e->tell.kind == TELL_STOPPED && n->life.state == LIFE_HANDING)
-			to_giving_up(n, outbox);
-		else if (e->tell.kind == TELL_GIVEN_UP)
-			given_up(n, e, outbox);
-		else if (e->tell.kind == TELL_MUTE)
-			fall_mute(n, outbox);
-		else if (e->tell.kind == TELL_OUTLIVED)
-			outlived(n, e->tell.outlived.boot, outbox);
+	if (event->kind == EVENT_DISK) {
+		handle_disk_result(n, event, outbox);
+	} else if (event->kind == EVENT_SIGNAL) {
+		handle_signal(n, event, outbox);
+	} else if (event->kind == EVENT_NOTIFICATION) {
+		if (event->notification.kind == NOTIFY_JOINED &&
+		    event->notification.candidate.view == VIEW_ALL)
+			mark_joined(n, outbox);
+		else if (event->notification.kind == NOTIFY_LEADER)
+			handle_leader_change(n, event, outbox);
+		else if (event->notification.kind == NOTIFY_MEMBER &&
+			 event->notification.member.view == VIEW_ALL)
+			handle_member_change(n, event, outbox);
+		else if (event->notification.kind == NOTIFY_STOPPED &&
+			 n->lifecycle.state == LIFECYCLE_HANDING_OVER)
+			enter_releasing_vote(n, outbox);
+		else if (event->notification.kind == NOTIFY_VOTE_RELEASED)
+			handle_vote_released(n, event, outbox);
+		else if (event->notification.kind == NOTIFY_MUTE)
+			mute_store(n, outbox);
+		else if (event->notification.kind == NOTIFY_STALE_BOOT)
+			handle_stale_boot(n, event->notification.stale_boot.boot, outbox);
 	}
 	reload_turn(n, outbox);
-	end_on(n, outbox);
+	advance_shutdown(n, outbox);
 }
 
 /* --- the role --- */
 
-static bool may_prefer(const struct node *n)
+static bool wants_director_role(const struct node *n)
 {
-	enum role_state s = n->life.role.state;
+	enum role_state state = n->lifecycle.role.state;
 
-	return n->config->preferred && n->life.state == LIFE_UP && !n->life.directing &&
-	       !id_is_none(n->life.leader) &&
-	       (s == ROLE_COUPLED || s == ROLE_SWITCHED_OVER || s == ROLE_FAILED_OVER);
+	return n->config->preferred && n->lifecycle.state == LIFECYCLE_RUNNING &&
+	       !n->lifecycle.is_director && !id_is_none(n->lifecycle.leader) &&
+	       (state == ROLE_COUPLED || state == ROLE_SWITCHED_OVER || state == ROLE_FAILED_OVER);
 }
 
 /* Asks the director for a clean switch-over to us. It says no while a person wants it otherwise. */
-static void prefer(struct node *n, struct outbox *outbox)
+static void request_director_role(struct node *n, struct outbox *outbox)
 {
-	const struct facts *f = swim_facts(n->view[VIEW_ALL], n->life.leader);
-	struct call call = {.verb = CALL_SWITCH_OVER, .hops = 1};
+	const struct node_info *info = swim_node_info(n->views[VIEW_ALL], n->lifecycle.leader);
+	struct rpc_request request = {.method = RPC_SWITCH_OVER, .hops = 1};
 	struct buffer arguments, body;
 	struct pack p;
 
-	if (f == NULL)
+	if (info == NULL)
 		return;
-	struct peer to = {.id = f->id, .addr = f->addr};
+	struct peer to = {.id = info->id, .addr = info->addr};
 	buffer_init(&arguments, 256);
 	buffer_init(&body, FRAME_MAX);
 	pack_init(&p, &arguments);
@@ -479,60 +498,64 @@ static void prefer(struct node *n, struct outbox *outbox)
 	pack_bool(&p, false);
 	pack_bool(&p, true);
 	must(pack_err(&p) == OK);
-	call.arguments = buffer_bytes(&arguments);
-	enum err err = call_put(&call, &body);
+	request.arguments = buffer_bytes(&arguments);
+	enum err err = rpc_request_encode(&request, &body);
 	must(err == OK);
-	outbox_post(outbox, &to, PURPOSE_RPC, FRAME_CALL, 0, buffer_bytes(&body));
-	outbox_log(outbox, LOG_LEVEL_INFO, "role asked for: from=%s why=\"preferred\"", f->name);
+	outbox_frame(outbox, &to, PURPOSE_RPC, FRAME_REQUEST, 0, buffer_bytes(&body));
+	outbox_log(outbox, LOG_LEVEL_INFO, "role asked for: from=%s why=\"preferred\"", info->name);
 	buffer_fini(&arguments);
 	buffer_fini(&body);
 }
 
-static void note_state(struct node *n)
+static void record_role_state(struct node *n)
 {
-	struct event now = node_event(n, EVENT_WAKE);
-	enum role_state state = n->life.role.state;
+	struct event event = node_make_event(n, EVENT_WAKE);
+	enum role_state state = n->lifecycle.role.state;
 
-	if (state == n->life.noted)
+	if (state == n->lifecycle.recorded_role_state)
 		return;
-	chronicle_note(&n->chronicle, &now, "state", NULL, "from=%s to=%s",
-		       role_state_name(n->life.noted), role_state_name(state));
-	n->life.noted = state;
+	event_history_add(&n->history, &event, "state", NULL, "from=%s to=%s",
+			  role_state_name(n->lifecycle.recorded_role_state),
+			  role_state_name(state));
+	n->lifecycle.recorded_role_state = state;
 }
 
-void life_turn(struct node *n, struct outbox *outbox)
+void lifecycle_turn(struct node *n, struct outbox *outbox)
 {
-	struct role_seen seen = {.now_us = n->now_us};
+	struct role_observation observed = {.now_us = n->now_us};
 
 	if (!n->director)
 		return;
-	seen.store = store_state(n->store);
-	seen.epoch = n->life.epoch;
-	seen.director = n->life.leader;
-	seen.position = store_figures(n->store).applied;
-	seen.map = store_map(n->store);
-	seen.why = store_why(n->store);
-	role_turn(&n->life.role, &seen, outbox);
-	note_state(n);
-	if (!may_prefer(n)) {
-		n->life.prefer_us = UINT64_MAX;
-	} else if (n->life.prefer_us == UINT64_MAX) {
-		n->life.prefer_us = n->now_us + PREFER_EVERY_US; /* let it come to rest */
-	} else if (n->life.prefer_us <= n->now_us) {
-		n->life.prefer_us = n->now_us + PREFER_EVERY_US;
-		prefer(n, outbox);
+	observed.store = embedded_state(n->embedded);
+	observed.epoch = n->lifecycle.epoch;
+	observed.director = n->lifecycle.leader;
+	observed.position = embedded_stats(n->embedded).applied;
+	observed.map = embedded_map(n->embedded);
+	observed.reason = embedded_leader_change_reason(n->embedded);
+	role_monitor_turn(&n->lifecycle.role, &observed, outbox);
+	record_role_state(n);
+	if (!wants_director_role(n)) {
+		n->lifecycle.next_role_request_us = UINT64_MAX;
+	} else if (n->lifecycle.next_role_request_us == UINT64_MAX) {
+		n->lifecycle.next_role_request_us =
+			n->now_us + ROLE_REQUEST_INTERVAL_US; /* let it come to rest */
+	} else if (n->lifecycle.next_role_request_us <= n->now_us) {
+		n->lifecycle.next_role_request_us = n->now_us + ROLE_REQUEST_INTERVAL_US;
+		request_director_role(n, outbox);
 	}
 }
 
-uint64_t life_deadline_us(const struct node *n)
+uint64_t lifecycle_deadline_us(const struct node *n)
 {
-	uint64_t at = n->life.deadline_us;
+	uint64_t earliest_us = n->lifecycle.wake_us;
 
-	if (n->life.state == LIFE_UP && n->life.sign_us < at)
-		at = n->life.sign_us;
+	if (n->lifecycle.state == LIFECYCLE_RUNNING &&
+	    n->lifecycle.next_info_update_us < earliest_us)
+		earliest_us = n->lifecycle.next_info_update_us;
 	if (!n->director)
-		return at;
-	if (role_deadline_us(&n->life.role) < at)
-		at = role_deadline_us(&n->life.role);
-	return n->life.prefer_us < at ? n->life.prefer_us : at;
+		return earliest_us;
+	if (role_monitor_deadline_us(&n->lifecycle.role) < earliest_us)
+		earliest_us = role_monitor_deadline_us(&n->lifecycle.role);
+	return n->lifecycle.next_role_request_us < earliest_us ? n->lifecycle.next_role_request_us
+							       : earliest_us;
 }

@@ -17,137 +17,140 @@
 #include "sched/worker/worker.h"
 
 /* A token in flight belongs to the core that chose it: its owner travels in the highest byte. */
-#define OWNER_SHIFT 56
+#define TOKEN_COMPONENT_SHIFT 56
 
-static void queue_event(struct node *n, enum owner only, const struct event *e)
+static void queue_event(struct node *n, enum component target, const struct event *event)
 {
-	if (n->queued == n->queue_room) {
-		must(n->queue_room < OUTBOX_EFFECTS_MAX);
-		n->queue_room = n->queue_room ? n->queue_room * 2 : 64;
-		n->queue = realloc(n->queue, n->queue_room * sizeof(*n->queue));
-		must(n->queue);
+	if (n->event_count == n->event_capacity) {
+		must(n->event_capacity < OUTBOX_EFFECTS_MAX);
+		n->event_capacity = n->event_capacity ? n->event_capacity * 2 : 64;
+		n->events = realloc(n->events, n->event_capacity * sizeof(*n->events));
+		must(n->events);
 	}
-	n->queue[n->queued++] = (struct queued){.only = only, .event = *e};
+	n->events[n->event_count++] = (struct queued_event){.target = target, .event = *event};
 }
 
-static void queue_post(struct node *n, const struct effect *e)
+static void queue_link_effect(struct node *n, const struct effect *effect)
 {
-	if (n->posted == n->post_room) {
-		must(n->post_room < OUTBOX_EFFECTS_MAX);
-		n->post_room = n->post_room ? n->post_room * 2 : 64;
-		n->post = realloc(n->post, n->post_room * sizeof(*n->post));
-		must(n->post);
+	if (n->link_effect_count == n->link_effect_capacity) {
+		must(n->link_effect_capacity < OUTBOX_EFFECTS_MAX);
+		n->link_effect_capacity =
+			n->link_effect_capacity ? n->link_effect_capacity * 2 : 64;
+		n->link_effects = realloc(n->link_effects,
+					  n->link_effect_capacity * sizeof(*n->link_effects));
+		must(n->link_effects);
 	}
-	n->post[n->posted++] = *e;
+	n->link_effects[n->link_effect_count++] = *effect;
 }
 
-struct event node_event(const struct node *n, enum event_kind kind)
+struct event node_make_event(const struct node *n, enum event_kind kind)
 {
 	return (struct event){.kind = kind, .now_us = n->now_us, .wall_us = n->wall_us};
 }
 
 /* A frame to ourselves takes no stream: it is the next thing that happens. */
-static bool is_to_self(const struct node *n, const struct effect *e)
+static bool is_to_self(const struct node *n, const struct effect *effect)
 {
-	return !e->post.peer.link && id_same(e->post.peer.id, n->identity->id);
+	return !effect->frame.peer.link && id_equal(effect->frame.peer.id, n->identity->id);
 }
 
-static void loop_back(struct node *n, const struct effect *e)
+static void loop_back(struct node *n, const struct effect *effect)
 {
-	struct event in = node_event(n, EVENT_FRAME);
+	struct event event = node_make_event(n, EVENT_FRAME);
 
-	in.frame.peer = (struct peer){.id = n->identity->id, .addr = n->facts.addr};
-	in.frame.purpose = e->post.purpose;
-	in.frame.type = e->post.type;
-	in.frame.request = e->post.request;
-	in.frame.body = e->post.body;
-	queue_event(n, OWNERS, &in);
+	event.frame.peer = (struct peer){.id = n->identity->id, .addr = n->info.addr};
+	event.frame.purpose = effect->frame.purpose;
+	event.frame.type = effect->frame.type;
+	event.frame.request_id = effect->frame.request_id;
+	event.frame.body = effect->frame.body;
+	queue_event(n, COMPONENT_COUNT, &event);
 }
 
 /* A stream that we close ourselves brings no event: calls passed on over it would wait for their time-out. */
-static void forget_calls(struct node *n, const struct effect *e)
+static void notify_router_link_closed(struct node *n, const struct effect *effect)
 {
-	struct event down = node_event(n, EVENT_LINK);
+	struct event down = node_make_event(n, EVENT_LINK);
 
-	down.link.peer = (struct peer){.id = e->post.peer.id, .addr = e->post.peer.addr};
-	down.link.purpose = e->post.purpose;
-	queue_event(n, OWNER_API, &down);
+	down.link.peer =
+		(struct peer){.id = effect->frame.peer.id, .addr = effect->frame.peer.addr};
+	down.link.purpose = effect->frame.purpose;
+	queue_event(n, COMPONENT_RPC, &down);
 }
 
-static void send_datagram(struct node *n, enum view view, bool beacon, struct addr to,
+static void send_datagram(struct node *n, enum view view, bool is_beacon, struct addr to,
 			  struct bytes body)
 {
 	struct buffer packet;
 
 	buffer_init(&packet, PACKET_MAX);
-	enum err err = beacon ? seal_put_beacon(&n->seal, body, &packet)
-			      : seal_put(&n->seal, view, body, &packet);
+	enum err err = is_beacon ? seal_encrypt_beacon(&n->seal, body, &packet)
+				 : seal_encrypt(&n->seal, view, body, &packet);
 	must(err == OK); /* cores keep to DATAGRAM_BODY_MAX */
-	metrics_add(n->metrics, beacon ? METRIC_BEACONS_SENT : METRIC_PACKETS_SENT, 1);
-	enum door door = beacon                    ? DOOR_MULTICAST
-			 : view == VIEW_SCHEDULERS ? DOOR_SCHEDULERS
-						   : DOOR_ALL;
-	outbox_packet(n->out, door, to, buffer_bytes(&packet));
+	metrics_add(n->metrics, is_beacon ? METRIC_BEACONS_SENT : METRIC_PACKETS_SENT, 1);
+	enum listener_kind listener = is_beacon                 ? LISTENER_MULTICAST
+				      : view == VIEW_SCHEDULERS ? LISTENER_SCHEDULERS
+								: LISTENER_ALL;
+	outbox_packet(n->outbox, listener, to, buffer_bytes(&packet));
 	buffer_fini(&packet);
 }
 
 /* Carries out, or passes on, one effect that `owner` has just left in the tray. */
-static void carry(struct node *n, enum owner owner, const struct effect *e)
+static void dispatch_effect(struct node *n, enum component component, const struct effect *effect)
 {
-	struct effect mine = *e;
-	uint64_t tag = (uint64_t)owner << OWNER_SHIFT;
+	struct effect tagged = *effect;
+	uint64_t tag = (uint64_t)component << TOKEN_COMPONENT_SHIFT;
 
-	switch (e->kind) {
+	switch (effect->kind) {
 	case EFFECT_DATAGRAM:
-		send_datagram(n, e->send.view, false, e->send.to, e->send.body);
+		send_datagram(n, effect->send.view, false, effect->send.to, effect->send.body);
 		break;
 	case EFFECT_BEACON:
-		send_datagram(n, VIEW_ALL, true, (struct addr){0}, e->send.body);
+		send_datagram(n, VIEW_ALL, true, (struct addr){0}, effect->send.body);
 		break;
-	case EFFECT_POST:
-		if (is_to_self(n, e))
-			loop_back(n, e);
-		else if (e->post.purpose != PURPOSE_STORE || !life_is_mute(n))
-			queue_post(n, e);
+	case EFFECT_FRAME:
+		if (is_to_self(n, effect))
+			loop_back(n, effect);
+		else if (effect->frame.purpose != PURPOSE_STORE || !lifecycle_store_is_muted(n))
+			queue_link_effect(n, effect);
 		break;
-	case EFFECT_UNLINK:
-		queue_post(n, e);
-		forget_calls(n, e);
+	case EFFECT_CLOSE_LINK:
+		queue_link_effect(n, effect);
+		notify_router_link_closed(n, effect);
 		break;
 	case EFFECT_APPEND:
-		outbox_pass(n->out, e);
+		outbox_add(n->outbox, effect);
 		break;
 	case EFFECT_SYNC:
 	case EFFECT_PUT:
-	case EFFECT_CUT:
-	case EFFECT_DROP:
-	case EFFECT_EMPTY:
-	case EFFECT_MOVE:
+	case EFFECT_TRUNCATE:
+	case EFFECT_REMOVE:
+	case EFFECT_CLEAR_DIR:
+	case EFFECT_RENAME:
 	case EFFECT_READ:
-		must(e->disk.token >> OWNER_SHIFT == 0);
-		if (mine.disk.token)
-			mine.disk.token |= tag;
-		outbox_pass(n->out, &mine);
+		must(effect->disk.token >> TOKEN_COMPONENT_SHIFT == 0);
+		if (tagged.disk.token)
+			tagged.disk.token |= tag;
+		outbox_add(n->outbox, &tagged);
 		break;
 	case EFFECT_VERIFY:
-		mine.verify.token |= tag;
-		outbox_pass(n->out, &mine);
+		tagged.verify.token |= tag;
+		outbox_add(n->outbox, &tagged);
 		break;
 	case EFFECT_RESOLVE:
-		mine.resolve.token |= tag;
-		outbox_pass(n->out, &mine);
+		tagged.resolve.token |= tag;
+		outbox_add(n->outbox, &tagged);
 		break;
 	case EFFECT_FETCH:
-		mine.fetch.token |= tag;
-		outbox_pass(n->out, &mine);
+		tagged.fetch.token |= tag;
+		outbox_add(n->outbox, &tagged);
 		break;
-	case EFFECT_TELL: {
-		struct event told = node_event(n, EVENT_TELL);
-		told.tell = e->tell;
-		queue_event(n, OWNERS, &told);
+	case EFFECT_NOTIFY: {
+		struct event event = node_make_event(n, EVENT_NOTIFICATION);
+		event.notification = effect->notification;
+		queue_event(n, COMPONENT_COUNT, &event);
 		break;
 	}
-	case EFFECT_REJOIN:
+	case EFFECT_MULTICAST_REJOIN:
 	case EFFECT_KEEPER:
 	case EFFECT_LOG:
 	case EFFECT_READY:
@@ -156,7 +159,7 @@ static void carry(struct node *n, enum owner owner, const struct effect *e)
 	case EFFECT_DIAL:
 	case EFFECT_OUTPUT:
 	case EFFECT_HANGUP:
-		outbox_pass(n->out, e);
+		outbox_add(n->outbox, effect);
 		break;
 	case EFFECT_SPAWN:
 	case EFFECT_KILL:
@@ -166,298 +169,312 @@ static void carry(struct node *n, enum owner owner, const struct effect *e)
 	}
 }
 
-void node_carry(struct node *n, enum owner owner)
+void node_dispatch_effects(struct node *n, enum component component)
 {
-	while (n->carried < outbox_count(n->tray)) {
-		struct effect e = *outbox_at(n->tray, n->carried++);
-		carry(n, owner, &e);
+	while (n->effects_dispatched < outbox_count(n->effects)) {
+		struct effect effect = *outbox_at(n->effects, n->effects_dispatched++);
+		dispatch_effect(n, component, &effect);
 	}
 }
 
 /* One core takes one step, and what it asks for is carried out. */
-static void step(struct node *n, enum owner owner, const struct event *e)
+static void step_component(struct node *n, enum component component, const struct event *event)
 {
-	switch (owner) {
-	case OWNER_SCHEDULERS:
-		if (n->view[VIEW_SCHEDULERS])
-			swim_step(n->view[VIEW_SCHEDULERS], e, n->tray);
+	switch (component) {
+	case COMPONENT_SWIM_SCHEDULERS:
+		if (n->views[VIEW_SCHEDULERS])
+			swim_step(n->views[VIEW_SCHEDULERS], event, n->effects);
 		break;
-	case OWNER_ALL:
-		swim_step(n->view[VIEW_ALL], e, n->tray);
+	case COMPONENT_SWIM_ALL:
+		swim_step(n->views[VIEW_ALL], event, n->effects);
 		break;
-	case OWNER_DISCOVERY:
-		discovery_step(n->discovery, e, n->tray);
+	case COMPONENT_DISCOVERY:
+		discovery_step(n->discovery, event, n->effects);
 		break;
-	case OWNER_STORE:
-		store_step(n->store, e, n->tray);
+	case COMPONENT_STORE:
+		embedded_step(n->embedded, event, n->effects);
 		break;
-	case OWNER_DIRECTOR:
+	case COMPONENT_DIRECTOR:
 		if (n->director)
-			director_step(n->director, e, n->tray);
+			director_step(n->director, event, n->effects);
 		break;
-	case OWNER_WORKER:
+	case COMPONENT_WORKER:
 		if (n->worker)
-			worker_step(n->worker, e, n->tray);
+			worker_step(n->worker, event, n->effects);
 		break;
-	case OWNER_API:
-		api_step(n->api, e, n->tray);
-		if (e->kind == EVENT_WAKE)
-			knocks_turn(&n->knocks, e->now_us, n->tray);
+	case COMPONENT_RPC:
+		router_step(n->router, event, n->effects);
+		if (event->kind == EVENT_WAKE)
+			udp_checks_turn(&n->udp_checks, event->now_us, n->effects);
 		break;
-	case OWNER_HERALD:
-		herald_step(n, e, n->tray);
+	case COMPONENT_USER_EVENTS:
+		user_events_step(n, event, n->effects);
 		break;
-	case OWNER_NODE:
-		life_step(n, e, n->tray);
+	case COMPONENT_LIFECYCLE:
+		lifecycle_step(n, event, n->effects);
 		break;
-	case OWNERS:
+	case COMPONENT_COUNT:
 		never("nobody's step");
 		break;
 	}
-	node_carry(n, owner);
+	node_dispatch_effects(n, component);
 }
 
-static void route_call(struct node *n, const struct event *e)
+static void route_request(struct node *n, const struct event *event)
 {
-	struct call call;
-	enum api_where where = API_DONE;
+	struct rpc_request request;
+	enum router_target target = ROUTER_HANDLED;
 
-	if (api_read(e, &call) != OK)
-		api_answer(e, EXIT_USAGE, (struct bytes){0}, "the request could not be read",
-			   n->tray);
+	if (router_decode_request(event, &request) != OK)
+		router_respond(event, EXIT_USAGE, (struct bytes){0},
+			       "the request could not be read", n->effects);
 	else
-		where = here_route(n, e, &call, n->tray);
-	if (where == API_HERE)
-		here_answer(n, e, &call, n->tray);
-	node_carry(n, OWNER_API);
-	if (where != API_DIRECTOR && where != API_WORKER)
+		target = local_rpc_route(n, event, &request, n->effects);
+	if (target == ROUTER_LOCAL)
+		local_rpc_handle(n, event, &request, n->effects);
+	node_dispatch_effects(n, COMPONENT_RPC);
+	if (target != ROUTER_DIRECTOR && target != ROUTER_WORKER)
 		return;
 
 	/* Who asks is said anew, as the kernel has it: what a local program wrote there counts nothing. */
-	struct event vouched = *e;
+	struct event verified = *event;
 	struct buffer body;
 	buffer_init(&body, FRAME_MAX);
-	enum err err = call_put(&call, &body);
+	enum err err = rpc_request_encode(&request, &body);
 	must(err == OK);
-	vouched.frame.body = buffer_bytes(&body);
-	step(n, where == API_DIRECTOR ? OWNER_DIRECTOR : OWNER_WORKER, &vouched);
+	verified.frame.body = buffer_bytes(&body);
+	step_component(n, target == ROUTER_DIRECTOR ? COMPONENT_DIRECTOR : COMPONENT_WORKER,
+		       &verified);
 	buffer_fini(&body);
 }
 
 /* The store and generation that the other end of a stream said it lives in; false: it has said nothing. */
-static bool where_of(const struct node *n, uint64_t link, struct store_where *out)
+static bool peer_store_identity(const struct node *n, uint64_t link, struct embedded_identity *out)
 {
-	const struct hello *h = links_hello(n->links, link);
+	const struct hello *hello = links_peer_hello(n->links, link);
 
-	if (h)
-		*out = (struct store_where){.store = h->store, .mark = h->epoch.generation};
-	return h != NULL;
+	if (hello)
+		*out = (struct embedded_identity){.store = hello->store,
+						  .generation_tag = hello->epoch.generation};
+	return hello != NULL;
 }
 
 /* The other end of this stream lives in a generation that is not ours, nor was. */
-static bool is_apart(const struct node *n, const struct event *e)
+static bool is_peer_diverged(const struct node *n, const struct event *event)
 {
-	struct store_where theirs;
+	struct embedded_identity peer_store;
 
-	return where_of(n, e->frame.peer.link, &theirs) && store_is_apart(n->store, &theirs);
+	return peer_store_identity(n, event->frame.peer.link, &peer_store) &&
+	       embedded_is_diverged(n->embedded, &peer_store);
 }
 
 /* A director's word to a worker names its epoch; who learns of a later generation by it asks for the record. */
-static void hear_director(struct node *n, const struct event *e)
+static void handle_director_frame(struct node *n, const struct event *event)
 {
-	struct attached a;
-	struct direct d;
-	struct fence f;
+	struct attach_response attached;
+	struct director_announce announcement;
+	struct fence fence;
 
-	if (e->frame.type == FRAME_DIRECT && direct_get(e->frame.body, &d) == OK)
-		f = d.fence;
-	else if (e->frame.type == FRAME_ATTACHED && attached_get(e->frame.body, &a) == OK)
-		f = a.fence;
+	if (event->frame.type == FRAME_ANNOUNCE &&
+	    director_announce_decode(event->frame.body, &announcement) == OK)
+		fence = announcement.fence;
+	else if (event->frame.type == FRAME_ATTACH_RESPONSE &&
+		 attach_response_decode(event->frame.body, &attached) == OK)
+		fence = attached.fence;
 	else
 		return;
-	store_directed(n->store, &e->frame.peer, f.store, f.epoch.generation, n->tray);
-	node_carry(n, OWNER_STORE);
-	if (n->worker && store_is_retired(n->store, worker_store(n->worker)))
-		worker_retired(n->worker, worker_store(n->worker));
-	if (!is_apart(n, e))
-		step(n, OWNER_WORKER, e);
+	embedded_observe_director(n->embedded, &event->frame.peer, fence.store,
+				  fence.epoch.generation, n->effects);
+	node_dispatch_effects(n, COMPONENT_STORE);
+	if (n->worker && embedded_is_retired(n->embedded, worker_store_id(n->worker)))
+		worker_set_retired_store(n->worker, worker_store_id(n->worker));
+	if (!is_peer_diverged(n, event))
+		step_component(n, COMPONENT_WORKER, event);
 }
 
-static void route_frame(struct node *n, const struct event *e)
+static void route_frame(struct node *n, const struct event *event)
 {
-	switch ((enum frame_type)e->frame.type) {
+	switch ((enum frame_type)event->frame.type) {
 	case FRAME_GOSSIP:
-		if (e->frame.body.len && e->frame.body.at[0] < VIEWS)
-			step(n, e->frame.body.at[0] == VIEW_ALL ? OWNER_ALL : OWNER_SCHEDULERS, e);
+		if (event->frame.body.len && event->frame.body.data[0] < VIEW_COUNT)
+			step_component(n,
+				       event->frame.body.data[0] == VIEW_ALL
+					       ? COMPONENT_SWIM_ALL
+					       : COMPONENT_SWIM_SCHEDULERS,
+				       event);
 		break;
 	case FRAME_STORE:
-		if (!life_is_mute(n))
-			step(n, OWNER_STORE, e);
+		if (!lifecycle_store_is_muted(n))
+			step_component(n, COMPONENT_STORE, event);
 		break;
 	case FRAME_ATTACH:
-		if (!is_apart(n, e))
-			step(n, OWNER_DIRECTOR, e);
+		if (!is_peer_diverged(n, event))
+			step_component(n, COMPONENT_DIRECTOR, event);
 		break;
 	case FRAME_REPORT:
-	case FRAME_LEASE_ASK:
-		step(n, OWNER_DIRECTOR, e);
+	case FRAME_LEASE_REQUEST:
+		step_component(n, COMPONENT_DIRECTOR, event);
 		break;
-	case FRAME_DIRECT:
-	case FRAME_ATTACHED:
-		hear_director(n, e);
+	case FRAME_ANNOUNCE:
+	case FRAME_ATTACH_RESPONSE:
+		handle_director_frame(n, event);
 		break;
-	case FRAME_ORDER:
-	case FRAME_REPORTED:
+	case FRAME_ASSIGNMENT:
+	case FRAME_REPORT_ACK:
 	case FRAME_LEASE:
-	case FRAME_END:
-		step(n, OWNER_WORKER, e);
+	case FRAME_END_ATTEMPT:
+		step_component(n, COMPONENT_WORKER, event);
 		break;
-	case FRAME_CALL:
-		route_call(n, e);
+	case FRAME_REQUEST:
+		route_request(n, event);
 		break;
-	case FRAME_ANSWER:
-		step(n, OWNER_API, e);
+	case FRAME_RESPONSE:
+		step_component(n, COMPONENT_RPC, event);
 		break;
 	}
 }
 
 /* Each end of a stream says in which generation it lives: the one that is behind is shown why. */
-static void compare_generations(struct node *n, const struct event *e)
+static void compare_generations(struct node *n, const struct event *event)
 {
-	struct store_where theirs;
+	struct embedded_identity peer_store;
 
-	if (!e->link.up || !where_of(n, e->link.peer.link, &theirs))
+	if (!event->link.up || !peer_store_identity(n, event->link.peer.link, &peer_store))
 		return;
-	store_meet(n->store, &e->link.peer, &theirs, n->tray);
-	node_carry(n, OWNER_STORE);
+	embedded_sync_generation(n->embedded, &event->link.peer, &peer_store, n->effects);
+	node_dispatch_effects(n, COMPONENT_STORE);
 }
 
-static void route_link(struct node *n, const struct event *e)
+static void route_link(struct node *n, const struct event *event)
 {
-	compare_generations(n, e);
-	switch (e->link.purpose) {
+	compare_generations(n, event);
+	switch (event->link.purpose) {
 	case PURPOSE_GOSSIP:
-		step(n, OWNER_SCHEDULERS, e);
-		step(n, OWNER_ALL, e);
+		step_component(n, COMPONENT_SWIM_SCHEDULERS, event);
+		step_component(n, COMPONENT_SWIM_ALL, event);
 		break;
 	case PURPOSE_STORE:
-		step(n, OWNER_STORE, e);
+		step_component(n, COMPONENT_STORE, event);
 		break;
 	case PURPOSE_RPC:
-		if (e->link.broken) { /* whoever breaks it may be gone */
-			step(n, OWNER_SCHEDULERS, e);
-			step(n, OWNER_ALL, e);
+		if (event->link.broken) { /* whoever breaks it may be gone */
+			step_component(n, COMPONENT_SWIM_SCHEDULERS, event);
+			step_component(n, COMPONENT_SWIM_ALL, event);
 		}
-		step(n, OWNER_DIRECTOR, e);
-		step(n, OWNER_WORKER, e);
-		step(n, OWNER_API, e);
+		step_component(n, COMPONENT_DIRECTOR, event);
+		step_component(n, COMPONENT_WORKER, event);
+		step_component(n, COMPONENT_RPC, event);
 		break;
 	case PURPOSE_LOCAL:
-		step(n, OWNER_HERALD, e);
+		step_component(n, COMPONENT_USER_EVENTS, event);
 		/* fallthrough */
 	case PURPOSE_BULK:
-		step(n, OWNER_DIRECTOR, e);
-		step(n, OWNER_WORKER, e);
-		step(n, OWNER_API, e);
+		step_component(n, COMPONENT_DIRECTOR, event);
+		step_component(n, COMPONENT_WORKER, event);
+		step_component(n, COMPONENT_RPC, event);
 		break;
 	}
 }
 
 /* Who is seen to be a scheduler among all is worth a join among schedulers: in a crowd, discovery may never hear of the
  * few. */
-static void hint_at_scheduler(struct node *n, const struct event *e)
+static void suggest_scheduler_join(struct node *n, const struct event *event)
 {
-	const struct facts *f = e->tell.member.facts;
-	struct event hint = node_event(n, EVENT_TELL);
+	const struct node_info *info = event->notification.member.info;
+	struct event hint = node_make_event(n, EVENT_NOTIFICATION);
 
-	if (!n->view[VIEW_SCHEDULERS] || e->tell.member.view != VIEW_ALL ||
-	    e->tell.member.state != MEMBER_ALIVE || !(f->roles & ROLE_SCHEDULER))
+	if (!n->views[VIEW_SCHEDULERS] || event->notification.member.view != VIEW_ALL ||
+	    event->notification.member.state != MEMBER_ALIVE || !(info->roles & ROLE_SCHEDULER))
 		return;
-	const struct member *known = swim_find(n->view[VIEW_SCHEDULERS], f->id);
-	if (known && member_is_here(known))
+	const struct member *known = swim_find(n->views[VIEW_SCHEDULERS], info->id);
+	if (known && member_is_live(known))
 		return;
-	hint.tell.kind = TELL_CANDIDATE;
-	hint.tell.candidate.view = VIEW_SCHEDULERS;
-	hint.tell.candidate.addr = f->addr;
-	queue_event(n, OWNER_SCHEDULERS, &hint);
+	hint.notification.kind = NOTIFY_CANDIDATE;
+	hint.notification.candidate.view = VIEW_SCHEDULERS;
+	hint.notification.candidate.addr = info->addr;
+	queue_event(n, COMPONENT_SWIM_SCHEDULERS, &hint);
 }
 
-static void route_tell(struct node *n, const struct event *e)
+static void route_notification(struct node *n, const struct event *event)
 {
-	switch (e->tell.kind) {
-	case TELL_CANDIDATE:
-		step(n, e->tell.candidate.view == VIEW_ALL ? OWNER_ALL : OWNER_SCHEDULERS, e);
+	switch (event->notification.kind) {
+	case NOTIFY_CANDIDATE:
+		step_component(n,
+			       event->notification.candidate.view == VIEW_ALL
+				       ? COMPONENT_SWIM_ALL
+				       : COMPONENT_SWIM_SCHEDULERS,
+			       event);
 		break;
-	case TELL_JOINED:
-		step(n, OWNER_DISCOVERY, e);
-		step(n, OWNER_NODE, e);
+	case NOTIFY_JOINED:
+		step_component(n, COMPONENT_DISCOVERY, event);
+		step_component(n, COMPONENT_LIFECYCLE, event);
 		break;
-	case TELL_MEMBER:
-		hint_at_scheduler(n, e);
-		step(n, OWNER_DISCOVERY, e);
-		step(n, OWNER_STORE, e);
-		step(n, OWNER_DIRECTOR, e);
-		step(n, OWNER_WORKER, e);
-		step(n, OWNER_NODE, e);
+	case NOTIFY_MEMBER:
+		suggest_scheduler_join(n, event);
+		step_component(n, COMPONENT_DISCOVERY, event);
+		step_component(n, COMPONENT_STORE, event);
+		step_component(n, COMPONENT_DIRECTOR, event);
+		step_component(n, COMPONENT_WORKER, event);
+		step_component(n, COMPONENT_LIFECYCLE, event);
 		break;
-	case TELL_NOTICE:
-	case TELL_RESPONSE:
-		step(n, OWNER_HERALD, e);
+	case NOTIFY_USER_EVENT:
+	case NOTIFY_QUERY_RESPONSE:
+		step_component(n, COMPONENT_USER_EVENTS, event);
 		break;
-	case TELL_LEAD:
-		step(n, OWNER_NODE, e);
-		step(n, OWNER_DIRECTOR, e);
-		step(n, OWNER_WORKER, e);
+	case NOTIFY_LEADER:
+		step_component(n, COMPONENT_LIFECYCLE, event);
+		step_component(n, COMPONENT_DIRECTOR, event);
+		step_component(n, COMPONENT_WORKER, event);
 		break;
-	case TELL_COMMIT:
-	case TELL_FENCE:
-	case TELL_RESIGN:
-	case TELL_GIVE_UP:
-		step(n, OWNER_STORE, e);
+	case NOTIFY_COMMIT:
+	case NOTIFY_FENCE:
+	case NOTIFY_TRANSFER_LEADER:
+	case NOTIFY_RELEASE_VOTE:
+		step_component(n, COMPONENT_STORE, event);
 		break;
-	case TELL_COMMITTED:
-	case TELL_APPLIED:
-	case TELL_RESTORED:
-	case TELL_FENCED:
-	case TELL_GENERATION:
-		step(n, OWNER_DIRECTOR, e);
+	case NOTIFY_COMMITTED:
+	case NOTIFY_APPLIED:
+	case NOTIFY_RESTORED:
+	case NOTIFY_FENCED:
+	case NOTIFY_GENERATION:
+		step_component(n, COMPONENT_DIRECTOR, event);
 		break;
-	case TELL_FAULT:
-	case TELL_GIVEN_UP:
-		step(n, OWNER_DIRECTOR, e);
-		step(n, OWNER_NODE, e);
+	case NOTIFY_FAULT:
+	case NOTIFY_VOTE_RELEASED:
+		step_component(n, COMPONENT_DIRECTOR, event);
+		step_component(n, COMPONENT_LIFECYCLE, event);
 		break;
-	case TELL_STANDBYS:
-	case TELL_STOP:
-		step(n, OWNER_DIRECTOR, e);
+	case NOTIFY_STANDBYS:
+	case NOTIFY_STOP:
+		step_component(n, COMPONENT_DIRECTOR, event);
 		break;
-	case TELL_STOPPED:
-	case TELL_MUTE:
-	case TELL_OUTLIVED:
-		step(n, OWNER_NODE, e);
+	case NOTIFY_STOPPED:
+	case NOTIFY_MUTE:
+	case NOTIFY_STALE_BOOT:
+		step_component(n, COMPONENT_LIFECYCLE, event);
 		break;
 	}
 }
 
 /* An answer goes to the core whose token it carries, and to nobody else. */
-static void route_token(struct node *n, uint64_t *token, const struct event *e)
+static void route_completion(struct node *n, uint64_t *token, const struct event *event)
 {
-	enum owner owner = (enum owner)(*token >> OWNER_SHIFT);
+	enum component component = (enum component)(*token >> TOKEN_COMPONENT_SHIFT);
 
-	must(owner < OWNERS);
-	*token &= (UINT64_C(1) << OWNER_SHIFT) - 1;
-	step(n, owner, e);
+	must(component < COMPONENT_COUNT);
+	*token &= (UINT64_C(1) << TOKEN_COMPONENT_SHIFT) - 1;
+	step_component(n, component, event);
 }
 
 static enum metric dropped_metric(enum err err)
 {
 	if (err == ERR_VERSION)
 		return METRIC_DROPPED_VERSION;
-	if (err == ERR_FOREIGN)
+	if (err == ERR_WRONG_CLUSTER)
 		return METRIC_DROPPED_FOREIGN;
-	if (err == ERR_KEY)
+	if (err == ERR_WRONG_KEY)
 		return METRIC_DROPPED_KEY;
-	if (err == ERR_FORGED)
+	if (err == ERR_AUTH)
 		return METRIC_DROPPED_FORGED;
 	if (err == ERR_REPLAYED)
 		return METRIC_DROPPED_REPLAYED;
@@ -466,40 +483,42 @@ static enum metric dropped_metric(enum err err)
 	return METRIC_DROPPED_SHORT;
 }
 
-static void open_packet(struct node *n, const struct event *e)
+static void handle_packet(struct node *n, const struct event *event)
 {
-	struct sealed sealed;
-	bool beacon = e->packet.door == DOOR_MULTICAST;
-	enum view view = e->packet.door == DOOR_SCHEDULERS ? VIEW_SCHEDULERS : VIEW_ALL;
-	enum err err = beacon ? seal_open_beacon(&n->seal, e->packet.body, &sealed)
-			      : seal_open(&n->seal, view, e->packet.body, &sealed);
+	struct decrypted_datagram decrypted;
+	bool is_beacon = event->packet.listener == LISTENER_MULTICAST;
+	enum view view = event->packet.listener == LISTENER_SCHEDULERS ? VIEW_SCHEDULERS : VIEW_ALL;
+	enum err err = is_beacon ? seal_decrypt_beacon(&n->seal, event->packet.body, &decrypted)
+				 : seal_decrypt(&n->seal, view, event->packet.body, &decrypted);
 
 	if (err) {
-		strangers_met(&n->strangers, e->now_us, e->packet.from, err, n->tray);
-		node_carry(n, OWNER_NODE);
+		reject_log_report(&n->reject_log, event->now_us, event->packet.from, err,
+				  n->effects);
+		node_dispatch_effects(n, COMPONENT_LIFECYCLE);
 		metrics_add(n->metrics, dropped_metric(err), 1);
 		return;
 	}
-	metrics_add(n->metrics, beacon ? METRIC_BEACONS_RECEIVED : METRIC_PACKETS_RECEIVED, 1);
+	metrics_add(n->metrics, is_beacon ? METRIC_BEACONS_RECEIVED : METRIC_PACKETS_RECEIVED, 1);
 
-	struct event in = node_event(n, beacon ? EVENT_BEACON : EVENT_DATAGRAM);
-	if (beacon) {
-		in.beacon.from = e->packet.from;
-		in.beacon.sender = sealed.sender;
-		in.beacon.body = sealed.body;
-		step(n, OWNER_DISCOVERY, &in);
+	struct event inner = node_make_event(n, is_beacon ? EVENT_BEACON : EVENT_DATAGRAM);
+	if (is_beacon) {
+		inner.beacon.from = event->packet.from;
+		inner.beacon.sender = decrypted.sender;
+		inner.beacon.body = decrypted.body;
+		step_component(n, COMPONENT_DISCOVERY, &inner);
 	} else {
-		if (sealed.body.len == 0) {
-			knocks_hear(&n->knocks, view, sealed.sender, n->tray);
-			node_carry(n, OWNER_API);
+		if (decrypted.body.len == 0) {
+			udp_checks_receive(&n->udp_checks, view, decrypted.sender, n->effects);
+			node_dispatch_effects(n, COMPONENT_RPC);
 			return;
 		}
-		in.datagram.view = view;
-		in.datagram.from = e->packet.from;
-		in.datagram.sender = sealed.sender;
-		in.datagram.boot = sealed.boot;
-		in.datagram.body = sealed.body;
-		step(n, view == VIEW_ALL ? OWNER_ALL : OWNER_SCHEDULERS, &in);
+		inner.datagram.view = view;
+		inner.datagram.from = event->packet.from;
+		inner.datagram.sender = decrypted.sender;
+		inner.datagram.boot = decrypted.boot;
+		inner.datagram.body = decrypted.body;
+		step_component(n, view == VIEW_ALL ? COMPONENT_SWIM_ALL : COMPONENT_SWIM_SCHEDULERS,
+			       &inner);
 	}
 }
 
@@ -508,94 +527,95 @@ static uint64_t earlier(uint64_t a, uint64_t b)
 	return a < b ? a : b;
 }
 
-static uint64_t core_deadline_us(const struct node *n, enum owner owner)
+static uint64_t component_deadline_us(const struct node *n, enum component component)
 {
-	switch (owner) {
-	case OWNER_SCHEDULERS:
-		return n->view[VIEW_SCHEDULERS] ? swim_deadline_us(n->view[VIEW_SCHEDULERS])
-						: UINT64_MAX;
-	case OWNER_ALL:
-		return swim_deadline_us(n->view[VIEW_ALL]);
-	case OWNER_DISCOVERY:
+	switch (component) {
+	case COMPONENT_SWIM_SCHEDULERS:
+		return n->views[VIEW_SCHEDULERS] ? swim_deadline_us(n->views[VIEW_SCHEDULERS])
+						 : UINT64_MAX;
+	case COMPONENT_SWIM_ALL:
+		return swim_deadline_us(n->views[VIEW_ALL]);
+	case COMPONENT_DISCOVERY:
 		return discovery_deadline_us(n->discovery);
-	case OWNER_STORE:
-		return store_deadline_us(n->store);
-	case OWNER_DIRECTOR:
+	case COMPONENT_STORE:
+		return embedded_deadline_us(n->embedded);
+	case COMPONENT_DIRECTOR:
 		return n->director ? director_deadline_us(n->director) : UINT64_MAX;
-	case OWNER_WORKER:
+	case COMPONENT_WORKER:
 		return n->worker ? worker_deadline_us(n->worker) : UINT64_MAX;
-	case OWNER_API:
-		return earlier(api_deadline_us(n->api), knocks_deadline_us(&n->knocks));
-	case OWNER_HERALD:
-		return queries_deadline_us(&n->herald.queries);
-	case OWNER_NODE:
-		return life_deadline_us(n);
-	case OWNERS:
+	case COMPONENT_RPC:
+		return earlier(router_deadline_us(n->router),
+			       udp_checks_deadline_us(&n->udp_checks));
+	case COMPONENT_USER_EVENTS:
+		return queries_deadline_us(&n->user_events.queries);
+	case COMPONENT_LIFECYCLE:
+		return lifecycle_deadline_us(n);
+	case COMPONENT_COUNT:
 		break;
 	}
 	never("nobody's deadline");
 	return UINT64_MAX;
 }
 
-static void wake(struct node *n, const struct event *e)
+static void wake_components(struct node *n, const struct event *event)
 {
-	for (enum owner o = 0; o < OWNERS; o++)
-		if (core_deadline_us(n, o) <= e->now_us)
-			step(n, o, e);
-	if (links_deadline_us(n->links) <= e->now_us)
-		links_step(n->links, e, n->out);
+	for (enum component component = 0; component < COMPONENT_COUNT; component++)
+		if (component_deadline_us(n, component) <= event->now_us)
+			step_component(n, component, event);
+	if (links_deadline_us(n->links) <= event->now_us)
+		links_step(n->links, event, n->outbox);
 }
 
-static void route(struct node *n, const struct event *e)
+static void route_event(struct node *n, const struct event *event)
 {
-	struct event mine = *e;
+	struct event untagged = *event;
 
-	switch (e->kind) {
+	switch (event->kind) {
 	case EVENT_WAKE:
-		wake(n, e);
+		wake_components(n, event);
 		break;
 	case EVENT_PACKET:
-		open_packet(n, e);
+		handle_packet(n, event);
 		break;
 	case EVENT_ACCEPTED:
 	case EVENT_DIALED:
 	case EVENT_INPUT:
 	case EVENT_CLOSED:
-		links_step(n->links, e, n->out);
+		links_step(n->links, event, n->outbox);
 		break;
 	case EVENT_FRAME:
-		route_frame(n, e);
+		route_frame(n, event);
 		break;
 	case EVENT_LINK:
-		route_link(n, e);
+		route_link(n, event);
 		break;
-	case EVENT_TELL:
-		route_tell(n, e);
+	case EVENT_NOTIFICATION:
+		route_notification(n, event);
 		break;
 	case EVENT_DISK:
-		route_token(n, &mine.disk.token, &mine);
+		route_completion(n, &untagged.disk.token, &untagged);
 		break;
 	case EVENT_READ:
-		route_token(n, &mine.read.token, &mine);
+		route_completion(n, &untagged.read.token, &untagged);
 		break;
 	case EVENT_VERIFIED:
-		route_token(n, &mine.verified.token, &mine);
+		route_completion(n, &untagged.verified.token, &untagged);
 		break;
 	case EVENT_RESOLVED:
-		route_token(n, &mine.resolved.token, &mine);
+		route_completion(n, &untagged.resolved.token, &untagged);
 		break;
 	case EVENT_FETCHED:
-		route_token(n, &mine.fetched.token, &mine);
+		route_completion(n, &untagged.fetched.token, &untagged);
 		break;
 	case EVENT_KEEPER:
-	case EVENT_CROWDED: /* nobody else has much to say to many */
-		step(n, OWNER_WORKER, e);
+	case EVENT_CONGESTED: /* nobody else has much to say to many */
+		step_component(n, COMPONENT_WORKER, event);
 		break;
 	case EVENT_MULTICAST:
-		step(n, OWNER_DISCOVERY, e);
+		step_component(n, COMPONENT_DISCOVERY, event);
 		break;
 	case EVENT_SIGNAL:
-		step(n, OWNER_NODE, e);
+		step_component(n, COMPONENT_LIFECYCLE, event);
 		break;
 	case EVENT_DATAGRAM:
 	case EVENT_BEACON:
@@ -604,112 +624,113 @@ static void route(struct node *n, const struct event *e)
 	case EVENT_AGENT:
 	case EVENT_SPAWNED:
 	case EVENT_EXITED:
-	case EVENT_WROTE:
+	case EVENT_CHILD_OUTPUT:
 		never("a keeper's event came to a node");
 		break;
 	}
 }
 
 /* Called by the link table, in the middle of its step: cores may take theirs, posts wait until it is done. */
-void node_delivered(void *self, const struct event *e)
+void node_deliver(void *context, const struct event *event)
 {
-	route(self, e);
+	route_event(context, event);
 }
 
-void node_introduce(struct node *n)
+void node_notify_self_member(struct node *n)
 {
-	struct event self = node_event(n, EVENT_TELL);
+	struct event event = node_make_event(n, EVENT_NOTIFICATION);
 
-	self.tell.kind = TELL_MEMBER;
-	self.tell.member.view = VIEW_ALL;
-	self.tell.member.state = MEMBER_ALIVE;
-	self.tell.member.facts = &n->facts;
-	step(n, OWNER_STORE, &self);
-	step(n, OWNER_DIRECTOR, &self);
-	step(n, OWNER_WORKER, &self);
+	event.notification.kind = NOTIFY_MEMBER;
+	event.notification.member.view = VIEW_ALL;
+	event.notification.member.state = MEMBER_ALIVE;
+	event.notification.member.info = &n->info;
+	step_component(n, COMPONENT_STORE, &event);
+	step_component(n, COMPONENT_DIRECTOR, &event);
+	step_component(n, COMPONENT_WORKER, &event);
 }
 
 /* Until nothing is left that one core has said to another. */
-static void settle(struct node *n)
+static void drain_queues(struct node *n)
 {
-	for (size_t done = 0, posts = 0; done < n->queued || posts < n->posted;) {
-		if (done < n->queued) {
-			struct queued q = n->queue[done++];
-			if (q.only == OWNERS)
-				route(n, &q.event);
+	for (size_t next_event = 0, next_effect = 0;
+	     next_event < n->event_count || next_effect < n->link_effect_count;) {
+		if (next_event < n->event_count) {
+			struct queued_event queued = n->events[next_event++];
+			if (queued.target == COMPONENT_COUNT)
+				route_event(n, &queued.event);
 			else
-				step(n, q.only, &q.event);
+				step_component(n, queued.target, &queued.event);
 			continue;
 		}
-		struct effect e = n->post[posts++];
-		if (e.kind == EFFECT_UNLINK)
-			links_unlink(n->links, &e, n->out);
+		struct effect effect = n->link_effects[next_effect++];
+		if (effect.kind == EFFECT_CLOSE_LINK)
+			links_disconnect(n->links, &effect, n->outbox);
 		else
-			links_post(n->links, n->now_us, &e, n->out);
+			links_send(n->links, n->now_us, &effect, n->outbox);
 	}
-	n->queued = 0;
-	n->posted = 0;
-	n->carried = 0;
-	outbox_clear(n->tray);
+	n->event_count = 0;
+	n->link_effect_count = 0;
+	n->effects_dispatched = 0;
+	outbox_clear(n->effects);
 }
 
-static void begin(struct node *n, uint64_t now_us, uint64_t wall_us, struct outbox *outbox)
+static void begin_step(struct node *n, uint64_t now_us, uint64_t wall_us, struct outbox *outbox)
 {
-	must(!n->out);
+	must(!n->outbox);
 	n->now_us = now_us;
 	n->wall_us = wall_us;
-	n->out = outbox;
+	n->outbox = outbox;
 }
 
-static bool is_stop(const struct event *e)
+static bool is_stop_signal(const struct event *event)
 {
-	return e->kind == EVENT_SIGNAL && e->signal == SIGNAL_STOP;
+	return event->kind == EVENT_SIGNAL && event->signal == SIGNAL_STOP;
 }
 
 void node_step(struct node *n, const struct event *event, struct outbox *outbox)
 {
-	begin(n, event->now_us, event->wall_us, outbox);
-	if (n->life.state >= LIFE_UP || event->kind == EVENT_DISK)
-		route(n, event);
-	else if (n->life.state == LIFE_NEW || is_stop(event))
-		step(n, OWNER_NODE, event);
+	begin_step(n, event->now_us, event->wall_us, outbox);
+	if (n->lifecycle.state >= LIFECYCLE_RUNNING || event->kind == EVENT_DISK)
+		route_event(n, event);
+	else if (n->lifecycle.state == LIFECYCLE_NEW || is_stop_signal(event))
+		step_component(n, COMPONENT_LIFECYCLE, event);
 	else if (event->kind == EVENT_MULTICAST)
-		step(n, OWNER_DISCOVERY,
-		     event); /* a door says how it is once, and then what changes */
-	settle(n);
-	n->out = NULL;
+		step_component(n, COMPONENT_DISCOVERY,
+			       event); /* a door says how it is once, and then what changes */
+	drain_queues(n);
+	n->outbox = NULL;
 }
 
 void node_turn(struct node *n, uint64_t now_us, uint64_t wall_us, struct outbox *outbox)
 {
-	begin(n, now_us, wall_us, outbox);
-	if (n->life.state >= LIFE_UP) {
+	begin_step(n, now_us, wall_us, outbox);
+	if (n->lifecycle.state >= LIFECYCLE_RUNNING) {
 		if (n->director) {
-			director_turn(n->director, now_us, wall_us, n->tray);
-			node_carry(n, OWNER_DIRECTOR);
-			settle(n);
+			director_turn(n->director, now_us, wall_us, n->effects);
+			node_dispatch_effects(n, COMPONENT_DIRECTOR);
+			drain_queues(n);
 		}
-		store_turn(n->store, now_us, wall_us, n->tray);
-		node_carry(n, OWNER_STORE);
-		settle(n);
-		life_turn(n, n->tray);
-		node_carry(n, OWNER_NODE);
-		settle(n);
-		here_turn(n);
+		embedded_turn(n->embedded, now_us, wall_us, n->effects);
+		node_dispatch_effects(n, COMPONENT_STORE);
+		drain_queues(n);
+		lifecycle_turn(n, n->effects);
+		node_dispatch_effects(n, COMPONENT_LIFECYCLE);
+		drain_queues(n);
+		local_rpc_turn(n);
 	}
-	n->out = NULL;
+	n->outbox = NULL;
 }
 
 uint64_t node_deadline_us(const struct node *n)
 {
-	if (n->life.state < LIFE_UP)
-		return n->life.deadline_us;
+	if (n->lifecycle.state < LIFECYCLE_RUNNING)
+		return n->lifecycle.wake_us;
 
-	uint64_t first = links_deadline_us(n->links);
-	for (enum owner o = 0; o < OWNERS; o++) {
-		uint64_t at = core_deadline_us(n, o);
-		if (at < first)
-			first = at;
+	uint64_t earliest_us = links_deadline_us(n->links);
+	for (enum component component = 0; component < COMPONENT_COUNT; component++) {
+		uint64_t due_us = component_deadline_us(n, component);
+		if (due_us < earliest_us)
+			earliest_us = due_us;
 	}
-	return first;
+	return earliest_us;
 }

@@ -16,32 +16,32 @@
 #include "sched/store/store.h"
 #include "sched/worker/worker.h"
 
-#define BOOT_FIRST (UINT64_C(1) << 30)
-#define SAVED_MAX  (8u << 20) /* what a view left: MEMBERS_MAX times an address, and some */
+#define BOOT_NUMBER_MIN (UINT64_C(1) << 30)
+#define GOSSIP_FILE_MAX (8u << 20) /* what a view left: MEMBERS_MAX times an address, and some */
 
 /* The seed of one core: no two cores share their dice. */
-static uint64_t seed_of(const struct node_start *start, uint64_t which)
+static uint64_t derive_seed(const struct node_options *options, uint64_t stream)
 {
-	struct rng r;
+	struct rng rng;
 
-	rng_init(&r, start->seed ^ which * UINT64_C(0x9e3779b97f4a7c15));
-	return rng_next(&r);
+	rng_init(&rng, options->seed ^ stream * UINT64_C(0x9e3779b97f4a7c15));
+	return rng_next(&rng);
 }
 
-static enum err read_boot(const struct node_start *start, uint64_t *boot, size_t *len,
-			  char why[200])
+static enum err read_boot_number(const struct node_options *options, uint64_t *boot, size_t *len,
+				 char error[200])
 {
 	struct buffer text;
 	enum err err;
 
 	buffer_init(&text, 64);
-	err = start->disk->read(start->disk->self, "node/boot", &text);
+	err = options->disk->read(options->disk->self, "node/boot", &text);
 	*boot = 0;
 	*len = text.len;
 	if (err == OK) {
 		char line[32] = "";
 		if (text.len < sizeof(line))
-			memcpy(line, text.at, text.len);
+			memcpy(line, text.data, text.len);
 		line[strcspn(line, "\n")] = '\0';
 		err = text_to_u64(line, boot);
 	} else if (err == ERR_NOT_FOUND) {
@@ -49,7 +49,7 @@ static enum err read_boot(const struct node_start *start, uint64_t *boot, size_t
 	}
 	buffer_fini(&text);
 	if (err)
-		snprintf(why, 200, "node/boot in the data directory could not be read: %s",
+		snprintf(error, 200, "node/boot in the data directory could not be read: %s",
 			 err_text(err));
 	return err;
 }
@@ -57,244 +57,250 @@ static enum err read_boot(const struct node_start *start, uint64_t *boot, size_t
 /* Of two that follow the same one, as when a disk is put back, one is above the other: else each would be taken for the other's
  * past. Lives are counted from the 17th bit on, and begin where a hundred thousand have as many digits: where the disk is full
  * one is written over the other. */
-static uint64_t next_boot(uint64_t last, uint64_t dice)
+static uint64_t next_boot_number(uint64_t last, uint64_t entropy)
 {
-	last = last < BOOT_FIRST ? BOOT_FIRST : last;
-	return ((last >> 16) + 1) << 16 | (dice & 0xffff);
+	last = last < BOOT_NUMBER_MIN ? BOOT_NUMBER_MIN : last;
+	return ((last >> 16) + 1) << 16 | (entropy & 0xffff);
 }
 
-static enum err make_facts(struct node *n, const struct node_start *start, uint64_t boot)
+static enum err init_node_info(struct node *n, const struct node_options *options, uint64_t boot)
 {
-	const struct config *c = start->config;
-	struct facts *f = &n->facts;
+	const struct config *settings = options->config;
+	struct node_info *info = &n->info;
 
-	f->id = start->identity->id;
-	memcpy(f->key, start->identity->public_key, sizeof(f->key));
-	f->boot = boot;
-	f->addr = config_advertised(c, start->addr);
-	f->roles = (uint8_t)c->role;
-	if ((c->role & ROLE_SCHEDULER) && c->in_process_worker != IN_PROCESS_NO)
-		f->roles |= ROLE_WORKER;
-	memcpy(f->machine, start->machine, sizeof(f->machine));
-	snprintf(f->name, sizeof(f->name), "%s", c->name);
-	snprintf(f->zone, sizeof(f->zone), "%s", c->zone);
-	snprintf(f->labels, sizeof(f->labels), "%s", c->labels);
-	snprintf(f->version, sizeof(f->version), "%s", WITAN_VERSION);
-	config_fingerprint(c, f->fingerprint);
-	return facts_sign(f, start->identity->secret_key, bytes_str(start->keyring->cluster));
+	info->id = options->identity->id;
+	memcpy(info->public_key, options->identity->public_key, sizeof(info->public_key));
+	info->boot = boot;
+	info->addr = config_advertised(settings, options->addr);
+	info->roles = (uint8_t)settings->role;
+	if ((settings->role & ROLE_SCHEDULER) && settings->in_process_worker != IN_PROCESS_NO)
+		info->roles |= ROLE_WORKER;
+	memcpy(info->machine_hash, options->machine_id, sizeof(info->machine_hash));
+	snprintf(info->name, sizeof(info->name), "%s", settings->name);
+	snprintf(info->zone, sizeof(info->zone), "%s", settings->zone);
+	snprintf(info->labels, sizeof(info->labels), "%s", settings->labels);
+	snprintf(info->version, sizeof(info->version), "%s", WITAN_VERSION);
+	config_fingerprint(settings, info->fingerprint);
+	return node_info_sign(info, options->identity->secret_key,
+			      bytes_str(options->keyring->cluster));
 }
 
-static void open_view(struct node *n, const struct node_start *start, enum view view)
+static void open_view(struct node *n, const struct node_options *options, enum view view)
 {
-	const struct config *c = start->config;
+	const struct config *settings = options->config;
 	char name[32];
-	struct buffer saved, heard;
+	struct buffer saved, seen_events;
 	struct swim_config config = {
 		.view = view,
-		.identity = start->identity,
-		.facts = &n->facts,
-		.cluster = bytes_str(start->keyring->cluster),
-		.seed = seed_of(start, 1 + (uint64_t)view),
-		.probe_every_ms = c->probe_every_ms,
-		.probe_timeout_ms = c->probe_timeout_ms,
-		.gossip_every_ms = c->gossip_every_ms,
-		.alpha = c->suspicion_alpha,
-		.beta = c->suspicion_beta,
-		.log_members_max = c->log_members_max,
-		.body_max = c->packet_max - SEAL_OVERHEAD,
-		.cards = n->cards,
+		.identity = options->identity,
+		.info = &n->info,
+		.cluster = bytes_str(options->keyring->cluster),
+		.seed = derive_seed(options, 1 + (uint64_t)view),
+		.probe_interval_ms = settings->probe_every_ms,
+		.probe_timeout_ms = settings->probe_timeout_ms,
+		.gossip_interval_ms = settings->gossip_every_ms,
+		.suspicion_mult = settings->suspicion_alpha,
+		.suspicion_max_mult = settings->suspicion_beta,
+		.log_members_max = settings->log_members_max,
+		.body_max = settings->packet_max - SEAL_OVERHEAD,
+		.info_cache = n->info_cache,
 	};
 
 	snprintf(name, sizeof(name), "gossip/%s", view_name(view));
-	buffer_init(&saved, SAVED_MAX);
+	buffer_init(&saved, GOSSIP_FILE_MAX);
 	/* Without it a view begins as a new one: no error. */
-	if (start->disk->read(start->disk->self, name, &saved) != OK)
+	if (options->disk->read(options->disk->self, name, &saved) != OK)
 		buffer_clear(&saved);
-	buffer_init(&heard, SAVED_MAX);
-	if (view == VIEW_ALL && start->disk->read(start->disk->self, HEARD_FILE, &heard) == OK)
-		config.heard = buffer_bytes(&heard);
-	n->view[view] = swim_open(&config, buffer_bytes(&saved), start->now_us);
+	buffer_init(&seen_events, GOSSIP_FILE_MAX);
+	if (view == VIEW_ALL &&
+	    options->disk->read(options->disk->self, SEEN_EVENTS_FILE, &seen_events) == OK)
+		config.seen_events = buffer_bytes(&seen_events);
+	n->views[view] = swim_open(&config, buffer_bytes(&saved), options->now_us);
 	buffer_fini(&saved);
-	buffer_fini(&heard);
+	buffer_fini(&seen_events);
 }
 
-static void give_hello(void *with, struct hello *out)
+static void fill_hello(void *context, struct hello *out)
 {
-	const struct node *n = with;
-	struct store_where where = store_where(n->store);
+	const struct node *n = context;
+	struct embedded_identity identity = embedded_identity(n->embedded);
 
-	out->store = where.store;
-	out->epoch = where.epoch;
-	out->epoch.generation = where.mark;
-	out->boot = n->facts.boot;
-	out->roles = n->view[VIEW_SCHEDULERS] ? (uint8_t)(n->facts.roles | ROLE_SCHEDULER)
-					      : n->facts.roles;
-	out->port = n->facts.addr.port;
+	out->store = identity.store;
+	out->epoch = identity.epoch;
+	out->epoch.generation = identity.generation_tag;
+	out->boot = n->info.boot;
+	out->roles = n->views[VIEW_SCHEDULERS] ? (uint8_t)(n->info.roles | ROLE_SCHEDULER)
+					       : n->info.roles;
+	out->port = n->info.addr.port;
 }
 
-static enum err open_wire(struct node *n, const struct node_start *start, char why[200])
+static enum err open_transport(struct node *n, const struct node_options *options, char error[200])
 {
 	struct links_config config = {
-		.identity = start->identity,
-		.keyring = start->keyring,
-		.strangers = &n->strangers,
-		.with = n,
-		.hello = give_hello,
-		.deliver = node_delivered,
+		.identity = options->identity,
+		.keyring = options->keyring,
+		.reject_log = &n->reject_log,
+		.context = n,
+		.fill_hello = fill_hello,
+		.deliver = node_deliver,
 	};
 
-	memcpy(config.random, start->random, sizeof(config.random));
-	strangers_init(&n->strangers);
-	seal_init(&n->seal, start->keyring, start->identity->id, n->facts.boot, start->random);
+	memcpy(config.random, options->random, sizeof(config.random));
+	reject_log_init(&n->reject_log);
+	seal_init(&n->seal, options->keyring, options->identity->id, n->info.boot, options->random);
 	n->links = links_open(&config);
 	if (n->links)
 		return OK;
-	snprintf(why, 200, "the node's key can not be used: is node.key damaged?");
+	snprintf(error, 200, "the node's key can not be used: is node.key damaged?");
 	return ERR_MALFORMED;
 }
 
-static enum err open_store(struct node *n, const struct node_start *start, char why[200])
+static enum err open_store(struct node *n, const struct node_options *options, char error[200])
 {
-	const struct config *c = start->config;
-	struct buffer mark;
-	struct store_config config = {
-		.self = start->identity->id,
-		.roles = n->facts.roles,
-		.bootstrap_expect = c->bootstrap_expect,
-		.keyring = start->keyring,
-		.heartbeat_ms = c->heartbeat_ms,
-		.election_min_ms = c->election_ms,
-		.election_max_ms = c->election_ms * 2,
-		.replace_after_ms = c->replace_after_s * 1000,
-		.confirm_after_ms = c->confirm_after_s > 0 ? c->confirm_after_s * 1000 : 1,
-		.voters = c->voters,
-		.spread = c->spread,
-		.seed = seed_of(start, 4),
-		.level = start->level,
+	const struct config *settings = options->config;
+	struct buffer founder_file;
+	struct embedded_config config = {
+		.self = options->identity->id,
+		.roles = n->info.roles,
+		.bootstrap_expect = settings->bootstrap_expect,
+		.keyring = options->keyring,
+		.heartbeat_ms = settings->heartbeat_ms,
+		.election_min_ms = settings->election_ms,
+		.election_max_ms = settings->election_ms * 2,
+		.replace_after_ms = settings->replace_after_s * 1000,
+		.confirm_after_ms =
+			settings->confirm_after_s > 0 ? settings->confirm_after_s * 1000 : 1,
+		.target_voters = settings->voters,
+		.spread = settings->spread,
+		.seed = derive_seed(options, 4),
+		.schema_version = options->schema_version,
 	};
 
-	buffer_init(&mark, 4096);
-	config.founder = start->disk->read(start->disk->self, "founder", &mark) == OK;
-	buffer_fini(&mark);
-	memcpy(config.machine, start->machine, sizeof(config.machine));
-	snprintf(config.zone, sizeof(config.zone), "%s", c->zone);
-	n->store = store_open(&config, start->disk, start->now_us, why);
-	if (!n->store)
+	buffer_init(&founder_file, 4096);
+	config.founder = options->disk->read(options->disk->self, "founder", &founder_file) == OK;
+	buffer_fini(&founder_file);
+	memcpy(config.machine, options->machine_id, sizeof(config.machine));
+	snprintf(config.zone, sizeof(config.zone), "%s", settings->zone);
+	n->embedded = embedded_open(&config, options->disk, options->now_us, error);
+	if (!n->embedded)
 		return ERR_CORRUPT;
 	/* What a newer program left is not touched. */
-	return level_fits(level_of(store_map(n->store)), start->level ? start->level : LEVEL_NOW,
-			  why);
+	return schema_version_check(
+		schema_version_read(embedded_map(n->embedded)),
+		options->schema_version ? options->schema_version : SCHEMA_LATEST, error);
 }
 
-static void open_director(struct node *n, const struct node_start *start)
+static void open_director(struct node *n, const struct node_options *options)
 {
-	const struct config *c = start->config;
+	const struct config *settings = options->config;
 	struct director_config config = {
-		.self = start->identity->id,
-		.boot = n->facts.boot,
-		.seed = seed_of(start, 5),
-		.level = start->level,
-		.lease_ms = c->lease_s * 1000,
-		.kill_after_ms = c->kill_after_s * 1000,
-		.max_output = c->max_output,
-		.restart_grace_ms = c->restart_grace_s * 1000,
-		.hold_timeout_s = c->hold_timeout_s,
-		.preferred = c->preferred,
+		.self = options->identity->id,
+		.boot = n->info.boot,
+		.seed = derive_seed(options, 5),
+		.schema_version = options->schema_version,
+		.lease_ms = settings->lease_s * 1000,
+		.kill_after_ms = settings->kill_after_s * 1000,
+		.max_output = settings->max_output,
+		.restart_grace_ms = settings->restart_grace_s * 1000,
+		.hold_timeout_s = settings->hold_timeout_s,
+		.preferred = settings->preferred,
 	};
 
-	config_fingerprint(c, config.fingerprint);
-	config_same(c, config.same);
-	n->life.prefer_us = UINT64_MAX;
-	role_init(&n->life.role, c->confirm_after_s * 1000, start->now_us);
-	n->director = director_open(&config, store_map(n->store));
+	config_fingerprint(settings, config.fingerprint);
+	config_format_shared(settings, config.compat_settings);
+	n->lifecycle.next_role_request_us = UINT64_MAX;
+	role_monitor_init(&n->lifecycle.role, settings->confirm_after_s * 1000, options->now_us);
+	n->director = director_open(&config, embedded_map(n->embedded));
 }
 
-uint32_t node_slots(const struct config *c)
+uint32_t node_slots(const struct config *config)
 {
 	long cores = sysconf(_SC_NPROCESSORS_ONLN);
 
-	if (c->slots)
-		return c->slots;
+	if (config->slots)
+		return config->slots;
 	return cores < 1 ? 1 : cores > (long)SLOTS_MAX ? SLOTS_MAX : (uint32_t)cores;
 }
 
-static enum err open_worker(struct node *n, const struct node_start *start, char why[200])
+static enum err open_worker(struct node *n, const struct node_options *options, char error[200])
 {
-	const struct config *c = start->config;
+	const struct config *settings = options->config;
 	struct worker_config config = {
-		.level = start->level,
-		.self = start->identity->id,
-		.boot = n->facts.boot,
-		.seed = seed_of(start, 6),
-		.scheduler = n->view[VIEW_SCHEDULERS] != NULL,
-		.offers = true,
-		.slots = node_slots(c),
-		.lease_ms = c->lease_s * 1000,
-		.kill_after_ms = c->kill_after_s * 1000,
-		.max_output = c->max_output,
-		.output_keep_s = c->output_keep_s,
-		.spool_max = c->spool_max ? c->spool_max : start->disk_size / 10,
-		.root = start->root,
-		.user = c->job_user,
+		.schema_version = options->schema_version,
+		.self = options->identity->id,
+		.boot = n->info.boot,
+		.seed = derive_seed(options, 6),
+		.is_scheduler = n->views[VIEW_SCHEDULERS] != NULL,
+		.accepting = true,
+		.slots = node_slots(settings),
+		.lease_ms = settings->lease_s * 1000,
+		.kill_after_ms = settings->kill_after_s * 1000,
+		.max_output = settings->max_output,
+		.output_keep_s = settings->output_keep_s,
+		.spool_max = settings->spool_max ? settings->spool_max : options->disk_size / 10,
+		.data_dir = options->root,
+		.user = settings->job_user,
 		.any_user = geteuid() == 0,
 	};
 
-	memcpy(config.machine_boot, start->machine_boot, sizeof(config.machine_boot));
-	snprintf(config.name, sizeof(config.name), "%s", c->name);
-	config_same(c, config.same);
-	n->worker = worker_open(&config, start->disk, start->now_us, why);
+	memcpy(config.machine_boot, options->kernel_boot_id, sizeof(config.machine_boot));
+	snprintf(config.name, sizeof(config.name), "%s", settings->name);
+	config_format_shared(settings, config.shared_settings);
+	n->worker = worker_open(&config, options->disk, options->now_us, error);
 	return n->worker ? OK : ERR_CORRUPT;
 }
 
-static const char *nothing(const char *name)
+static const char *empty_environment(const char *name)
 {
 	(void)name;
 	return NULL;
 }
 
-enum err node_open(const struct node_start *start, struct node **out, char why[200])
+enum err node_open(const struct node_options *options, struct node **out, char error[200])
 {
 	struct node *n = calloc(1, sizeof(*n));
 	uint64_t boot = 0;
 
 	must(n);
-	must(start->keyring->count > 0);
-	n->config = start->config;
-	n->identity = start->identity;
-	n->keyring = start->keyring;
-	n->now_us = start->now_us;
-	n->wall_us = start->wall_us;
-	n->tray = outbox_open();
-	n->metrics = start->metrics ? start->metrics : &n->own_metrics;
-	chronicle_init(&n->chronicle);
-	n->cards = start->cards ? start->cards : cards_open();
-	n->own_cards = !start->cards;
-	n->life.state = LIFE_NEW;
-	n->life.deadline_us = start->now_us;
-	n->life.sign_us = UINT64_MAX;
-	n->life.again = start->again;
+	must(options->keyring->count > 0);
+	n->config = options->config;
+	n->identity = options->identity;
+	n->keyring = options->keyring;
+	n->now_us = options->now_us;
+	n->wall_us = options->wall_us;
+	n->effects = outbox_open();
+	n->metrics = options->metrics ? options->metrics : &n->own_metrics;
+	event_history_init(&n->history);
+	n->info_cache = options->info_cache ? options->info_cache : node_info_cache_open();
+	n->owns_info_cache = !options->info_cache;
+	n->lifecycle.state = LIFECYCLE_NEW;
+	n->lifecycle.wake_us = options->now_us;
+	n->lifecycle.next_info_update_us = UINT64_MAX;
+	n->lifecycle.self_restarted = options->self_restarted;
 
-	enum err err = read_boot(start, &boot, &n->life.boot_len, why);
-	if (!err && (err = make_facts(n, start, next_boot(boot, seed_of(start, 7)))) != OK)
-		snprintf(why, 200, "name, zone and labels are too long to be told to others: %s",
+	enum err err = read_boot_number(options, &boot, &n->lifecycle.boot_file_len, error);
+	if (!err && (err = init_node_info(n, options,
+					  next_boot_number(boot, derive_seed(options, 7)))) != OK)
+		snprintf(error, 200, "name, zone and labels are too long to be told to others: %s",
 			 err_text(err));
 	if (!err) {
-		struct discovery_config d = discovery_configure(
-			start->config, start->environment ? start->environment : nothing,
-			n->identity->id, start->addr, seed_of(start, 3));
-		n->discovery = discovery_open(&d, start->now_us);
-		open_view(n, start, VIEW_ALL);
-		if (start->config->role & ROLE_SCHEDULER)
-			open_view(n, start, VIEW_SCHEDULERS);
-		n->api = api_open(n->facts.boot);
-		err = open_wire(n, start, why);
+		struct discovery_config discovery_config = discovery_configure(
+			options->config,
+			options->environment ? options->environment : empty_environment,
+			n->identity->id, options->addr, derive_seed(options, 3));
+		n->discovery = discovery_open(&discovery_config, options->now_us);
+		open_view(n, options, VIEW_ALL);
+		if (options->config->role & ROLE_SCHEDULER)
+			open_view(n, options, VIEW_SCHEDULERS);
+		n->router = router_open(n->info.boot);
+		err = open_transport(n, options, error);
 	}
 	if (!err)
-		err = open_store(n, start, why);
-	if (!err && n->view[VIEW_SCHEDULERS])
-		open_director(n, start);
-	if (!err && (n->facts.roles & ROLE_WORKER))
-		err = open_worker(n, start, why);
+		err = open_store(n, options, error);
+	if (!err && n->views[VIEW_SCHEDULERS])
+		open_director(n, options);
+	if (!err && (n->info.roles & ROLE_WORKER))
+		err = open_worker(n, options, error);
 	if (err) {
 		node_close(n);
 		return err;
@@ -309,21 +315,21 @@ void node_close(struct node *n)
 		return;
 	worker_close(n->worker);
 	director_close(n->director);
-	store_close(n->store);
+	embedded_close(n->embedded);
 	if (n->links)
 		links_close(n->links);
 	seal_fini(&n->seal);
-	for (enum view v = 0; v < VIEWS; v++)
-		swim_close(n->view[v]);
+	for (enum view view = 0; view < VIEW_COUNT; view++)
+		swim_close(n->views[view]);
 	discovery_close(n->discovery);
-	if (n->own_cards)
-		cards_close(n->cards);
-	api_close(n->api);
-	knocks_fini(&n->knocks);
-	chronicle_fini(&n->chronicle);
-	herald_fini(&n->herald);
-	outbox_close(n->tray);
-	free(n->queue);
-	free(n->post);
+	if (n->owns_info_cache)
+		node_info_cache_close(n->info_cache);
+	router_close(n->router);
+	udp_checks_fini(&n->udp_checks);
+	event_history_fini(&n->history);
+	user_events_fini(&n->user_events);
+	outbox_close(n->effects);
+	free(n->events);
+	free(n->link_effects);
 	free(n);
 }

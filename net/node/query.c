@@ -10,159 +10,163 @@
 
 static const char *const columns[] = {"node", "answer", "+code", "+cut", "+took_us", "+id", NULL};
 
-static void drop(struct queries *q, struct query *one)
+static void remove_query(struct queries *queries, struct query *query)
 {
-	table_fini(&one->awaited);
-	free(one->asked);
-	*one = q->at[--q->count];
-	if (q->count > 0)
+	id_map_fini(&query->pending);
+	free(query->targets);
+	*query = queries->items[--queries->count];
+	if (queries->count > 0)
 		return;
-	free(q->at);
-	q->at = NULL;
+	free(queries->items);
+	queries->items = NULL;
 }
 
-void queries_fini(struct queries *q)
+void queries_fini(struct queries *queries)
 {
-	while (q->count > 0)
-		drop(q, q->at);
+	while (queries->count > 0)
+		remove_query(queries, queries->items);
 }
 
-struct query *queries_begin(struct queries *q, const struct event *call)
+struct query *queries_add(struct queries *queries, const struct event *request)
 {
-	if (q->count == QUERIES_MAX)
+	if (queries->count == QUERIES_MAX)
 		return NULL;
-	if (!q->at)
-		q->at = calloc(QUERIES_MAX, sizeof(*q->at));
-	must(q->at);
-	struct query *one = &q->at[q->count++];
-	*one = (struct query){.call = *call, .end_us = UINT64_MAX};
-	one->call.frame.body = (struct bytes){0};
-	table_init(&one->awaited, MEMBERS_MAX);
-	return one;
+	if (!queries->items)
+		queries->items = calloc(QUERIES_MAX, sizeof(*queries->items));
+	must(queries->items);
+	struct query *query = &queries->items[queries->count++];
+	*query = (struct query){.request = *request, .deadline_us = UINT64_MAX};
+	query->request.frame.body = (struct bytes){0};
+	id_map_init(&query->pending, MEMBERS_MAX);
+	return query;
 }
 
-void query_ask(struct query *q, struct id who, const char *name)
+void query_add_target(struct query *query, struct id node, const char *name)
 {
-	if (q->count == q->room) {
-		q->room = q->room ? 2 * q->room : 16;
-		q->asked = realloc(q->asked, q->room * sizeof(*q->asked));
-		must(q->asked);
+	if (query->target_count == query->target_capacity) {
+		query->target_capacity = query->target_capacity ? 2 * query->target_capacity : 16;
+		query->targets =
+			realloc(query->targets, query->target_capacity * sizeof(*query->targets));
+		must(query->targets);
 	}
-	enum err err = table_add(&q->awaited, who, q->count);
+	enum err err = id_map_add(&query->pending, node, query->target_count);
 	must(err == OK);
-	struct asked *a = &q->asked[q->count++];
-	a->id = who;
-	snprintf(a->name, sizeof(a->name), "%s", name);
+	struct query_target *target = &query->targets[query->target_count++];
+	target->id = node;
+	snprintf(target->name, sizeof(target->name), "%s", name);
 }
 
-void query_said(struct query *q, const struct notice *n, uint64_t now_us)
+void query_start(struct query *query, const struct user_event *user_event, uint64_t now_us)
 {
-	q->time = n->time;
-	q->began_us = now_us;
-	q->end_us = now_us + n->wait_ms * UINT64_C(1000);
+	query->lamport_time = user_event->lamport_time;
+	query->started_us = now_us;
+	query->deadline_us = now_us + user_event->wait_ms * UINT64_C(1000);
 }
 
-void queries_take_back(struct queries *q, struct query *one)
+void queries_cancel(struct queries *queries, struct query *query)
 {
-	drop(q, one);
+	remove_query(queries, query);
 }
 
 /* --- what the asker hears --- */
 
-static void tell(const struct query *q, bool over, struct sheet *s, struct outbox *outbox)
+static void send_rows(const struct query *query, bool is_last, struct listing_builder *listing,
+		      struct outbox *outbox)
 {
-	struct buffer sheet, body;
+	struct buffer encoded_listing, body;
 	struct pack p;
 
-	buffer_init(&sheet, FRAME_MAX / 2);
+	buffer_init(&encoded_listing, FRAME_MAX / 2);
 	buffer_init(&body, FRAME_MAX);
-	enum err err = sheet_put(s, &sheet);
+	enum err err = listing_encode(listing, &encoded_listing);
 	must(err == OK);
 	pack_init(&p, &body);
 	pack_array(&p, 3);
-	pack_u64(&p, q->count);
-	pack_bool(&p, over);
-	pack_bin(&p, buffer_bytes(&sheet));
+	pack_u64(&p, query->target_count);
+	pack_bool(&p, is_last);
+	pack_bin(&p, buffer_bytes(&encoded_listing));
 	must(pack_err(&p) == OK);
-	api_answer(&q->call, EXIT_GOOD, buffer_bytes(&body), NULL, outbox);
-	buffer_fini(&sheet);
+	router_respond(&query->request, EXIT_OK, buffer_bytes(&body), NULL, outbox);
+	buffer_fini(&encoded_listing);
 	buffer_fini(&body);
-	sheet_fini(s);
+	listing_fini(listing);
 }
 
-static void row(struct sheet *s, const struct asked *a, const struct response *r, uint64_t took_us)
+static void add_row(struct listing_builder *listing, const struct query_target *target,
+		    const struct query_response *response, uint64_t elapsed_us)
 {
-	char text[RESPONSE_MAX + 1];
+	char text[QUERY_RESPONSE_SIZE_MAX + 1];
 
-	sheet_text(s, a->name);
-	if (r) {
-		snprintf(text, sizeof(text), "%.*s", (int)r->text.len, (const char *)r->text.at);
-		sheet_text(s, text);
-		sheet_u64(s, r->code);
-		sheet_bool(s, r->cut);
-		sheet_u64(s, took_us);
+	listing_text(listing, target->name);
+	if (response) {
+		snprintf(text, sizeof(text), "%.*s", (int)response->payload.len,
+			 (const char *)response->payload.data);
+		listing_text(listing, text);
+		listing_u64(listing, response->code);
+		listing_bool(listing, response->truncated);
+		listing_u64(listing, elapsed_us);
 	} else {
 		for (uint32_t i = 0; i < 4; i++)
-			sheet_nil(s);
+			listing_nil(listing);
 	}
-	sheet_text(s, id_text(a->id).s);
+	listing_text(listing, id_text(target->id).s);
 }
 
-static void end(struct queries *q, struct query *one, struct outbox *outbox)
+static void finish_query(struct queries *queries, struct query *query, struct outbox *outbox)
 {
-	struct sheet s;
+	struct listing_builder listing;
 
-	sheet_init(&s, columns, FRAME_MAX / 2);
-	for (uint32_t i = 0, rows = 0; i < one->count && rows < QUERY_ROWS_MAX; i++)
-		if (table_find(&one->awaited, one->asked[i].id) != TABLE_NONE) {
-			row(&s, &one->asked[i], NULL, 0);
+	listing_init(&listing, columns, FRAME_MAX / 2);
+	for (uint32_t i = 0, rows = 0; i < query->target_count && rows < QUERY_ROWS_MAX; i++)
+		if (id_map_find(&query->pending, query->targets[i].id) != ID_MAP_NONE) {
+			add_row(&listing, &query->targets[i], NULL, 0);
 			rows++;
 		}
-	tell(one, true, &s, outbox);
-	drop(q, one);
+	send_rows(query, true, &listing, outbox);
+	remove_query(queries, query);
 }
 
-void queries_response(struct queries *q, const struct response *r, uint64_t now_us,
-		      struct outbox *outbox)
+void queries_handle_response(struct queries *queries, const struct query_response *response,
+			     uint64_t now_us, struct outbox *outbox)
 {
 	uint32_t i = 0;
-	struct sheet s;
+	struct listing_builder listing;
 
-	while (i < q->count && q->at[i].time != r->time)
+	while (i < queries->count && queries->items[i].lamport_time != response->lamport_time)
 		i++;
-	if (i == q->count)
+	if (i == queries->count)
 		return;
-	struct query *one = &q->at[i];
-	uint32_t who = table_take(&one->awaited, r->from);
-	if (who == TABLE_NONE)
+	struct query *query = &queries->items[i];
+	uint32_t index = id_map_remove(&query->pending, response->from);
+	if (index == ID_MAP_NONE)
 		return;
-	sheet_init(&s, columns, FRAME_MAX / 2);
-	row(&s, &one->asked[who], r, now_us - one->began_us);
-	tell(one, false, &s, outbox);
-	if (one->awaited.count == 0)
-		end(q, one, outbox);
+	listing_init(&listing, columns, FRAME_MAX / 2);
+	add_row(&listing, &query->targets[index], response, now_us - query->started_us);
+	send_rows(query, false, &listing, outbox);
+	if (query->pending.count == 0)
+		finish_query(queries, query, outbox);
 }
 
-void queries_turn(struct queries *q, uint64_t now_us, struct outbox *outbox)
+void queries_turn(struct queries *queries, uint64_t now_us, struct outbox *outbox)
 {
-	for (uint32_t i = q->count; i > 0; i--)
-		if (now_us >= q->at[i - 1].end_us)
-			end(q, &q->at[i - 1], outbox);
+	for (uint32_t i = queries->count; i > 0; i--)
+		if (now_us >= queries->items[i - 1].deadline_us)
+			finish_query(queries, &queries->items[i - 1], outbox);
 }
 
-void queries_gone(struct queries *q, uint64_t link)
+void queries_client_closed(struct queries *queries, uint64_t link)
 {
-	for (uint32_t i = q->count; i > 0; i--)
-		if (q->at[i - 1].call.frame.peer.link == link)
-			drop(q, &q->at[i - 1]);
+	for (uint32_t i = queries->count; i > 0; i--)
+		if (queries->items[i - 1].request.frame.peer.link == link)
+			remove_query(queries, &queries->items[i - 1]);
 }
 
-uint64_t queries_deadline_us(const struct queries *q)
+uint64_t queries_deadline_us(const struct queries *queries)
 {
-	uint64_t first = UINT64_MAX;
+	uint64_t earliest_us = UINT64_MAX;
 
-	for (uint32_t i = 0; i < q->count; i++)
-		if (q->at[i].end_us < first)
-			first = q->at[i].end_us;
-	return first;
+	for (uint32_t i = 0; i < queries->count; i++)
+		if (queries->items[i].deadline_us < earliest_us)
+			earliest_us = queries->items[i].deadline_us;
+	return earliest_us;
 }

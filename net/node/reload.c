@@ -11,68 +11,72 @@
 #include "net/node/internal.h"
 #include "sched/worker/worker.h"
 
-#define SIGN_EVERY_US UINT64_C(10000000)
+#define INFO_UPDATE_INTERVAL_US UINT64_C(10000000)
 
-static bool is_told(const struct node *n)
+static bool info_matches_config(const struct node *n)
 {
-	return strcmp(n->facts.zone, n->config->zone) == 0 &&
-	       strcmp(n->facts.labels, n->config->labels) == 0;
+	return strcmp(n->info.zone, n->config->zone) == 0 &&
+	       strcmp(n->info.labels, n->config->labels) == 0;
 }
 
-void reload(struct node *n, struct outbox *outbox)
+void reload_apply(struct node *n, struct outbox *outbox)
 {
-	struct discovery_config lists = discovery_lists(n->config);
+	struct discovery_config lists = discovery_reloadable_config(n->config);
 
-	node_carry(n, OWNER_NODE);
-	for (enum view v = 0; v < VIEWS; v++)
-		if (n->view[v])
-			swim_log_most(n->view[v], n->config->log_members_max);
-	discovery_change(n->discovery, &lists, n->now_us);
+	node_dispatch_effects(n, COMPONENT_LIFECYCLE);
+	for (enum view view = 0; view < VIEW_COUNT; view++)
+		if (n->views[view])
+			swim_set_log_members_max(n->views[view], n->config->log_members_max);
+	discovery_reload(n->discovery, &lists, n->now_us);
 	if (n->worker)
-		worker_resize(n->worker, n->now_us, node_slots(n->config), outbox);
-	node_carry(n, OWNER_WORKER);
-	if (is_told(n))
-		n->life.sign_us = UINT64_MAX;
+		worker_set_slots(n->worker, n->now_us, node_slots(n->config), outbox);
+	node_dispatch_effects(n, COMPONENT_WORKER);
+	if (info_matches_config(n))
+		n->lifecycle.next_info_update_us = UINT64_MAX;
 	else
-		n->life.sign_us = n->life.signed_us ? n->life.signed_us + SIGN_EVERY_US : n->now_us;
+		n->lifecycle.next_info_update_us =
+			n->lifecycle.info_signed_us
+				? n->lifecycle.info_signed_us + INFO_UPDATE_INTERVAL_US
+				: n->now_us;
 }
 
-static enum err sign(struct node *n)
+static enum err update_node_info(struct node *n)
 {
-	struct facts f = n->facts;
+	struct node_info info = n->info;
 
-	f.tags++;
-	snprintf(f.zone, sizeof(f.zone), "%s", n->config->zone);
-	snprintf(f.labels, sizeof(f.labels), "%s", n->config->labels);
-	enum err err = facts_sign(&f, n->identity->secret_key, bytes_str(n->keyring->cluster));
+	info.revision++;
+	snprintf(info.zone, sizeof(info.zone), "%s", n->config->zone);
+	snprintf(info.labels, sizeof(info.labels), "%s", n->config->labels);
+	enum err err =
+		node_info_sign(&info, n->identity->secret_key, bytes_str(n->keyring->cluster));
 	if (err == OK)
-		n->facts = f;
+		n->info = info;
 	return err;
 }
 
 void reload_turn(struct node *n, struct outbox *outbox)
 {
-	static const enum owner owner[VIEWS] = {
-		[VIEW_SCHEDULERS] = OWNER_SCHEDULERS, [VIEW_ALL] = OWNER_ALL};
+	static const enum component view_components[VIEW_COUNT] = {
+		[VIEW_SCHEDULERS] = COMPONENT_SWIM_SCHEDULERS, [VIEW_ALL] = COMPONENT_SWIM_ALL};
 
-	if (n->now_us < n->life.sign_us || n->life.state != LIFE_UP)
+	if (n->now_us < n->lifecycle.next_info_update_us || n->lifecycle.state != LIFECYCLE_RUNNING)
 		return;
-	n->life.sign_us = UINT64_MAX;
-	n->life.signed_us = n->now_us;
-	enum err err = sign(n);
+	n->lifecycle.next_info_update_us = UINT64_MAX;
+	n->lifecycle.info_signed_us = n->now_us;
+	enum err err = update_node_info(n);
 	if (err != OK) {
 		outbox_log(outbox, LOG_LEVEL_ERROR,
 			   "zone and labels could not be told to others, the old ones stay: %s",
 			   err_text(err));
 		return;
 	}
-	outbox_log(outbox, LOG_LEVEL_INFO, "told to all: zone=\"%s\" labels=\"%s\"", n->facts.zone,
-		   n->facts.labels);
-	node_carry(n, OWNER_NODE);
-	for (enum view v = 0; v < VIEWS; v++) {
-		if (n->view[v])
-			swim_retag(n->view[v], &n->facts, n->now_us, outbox);
-		node_carry(n, owner[v]);
+	outbox_log(outbox, LOG_LEVEL_INFO, "told to all: zone=\"%s\" labels=\"%s\"", n->info.zone,
+		   n->info.labels);
+	node_dispatch_effects(n, COMPONENT_LIFECYCLE);
+	for (enum view view = 0; view < VIEW_COUNT; view++) {
+		if (n->views[view])
+			swim_update_node_info(n->views[view], &n->info, n->now_us, outbox);
+		node_dispatch_effects(n, view_components[view]);
 	}
-	node_introduce(n);
+	node_notify_self_member(n);
 }

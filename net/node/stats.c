@@ -6,70 +6,72 @@
 #include "sched/store/store.h"
 #include "sched/worker/worker.h"
 
-static void of_links(struct node *n, struct metrics *m)
+static void collect_links(struct node *n, struct metrics *metrics)
 {
-	struct links_counts c = links_counts(n->links);
+	struct links_stats stats = links_stats(n->links);
 
-	metrics_set(m, METRIC_LINKS, c.streams);
-	metrics_total(m, METRIC_LINKS_OPENED, c.opened);
-	metrics_total(m, METRIC_LINKS_FAILED, c.failed);
-	metrics_total(m, METRIC_FRAMES_RECEIVED, c.frames_in);
-	metrics_total(m, METRIC_FRAMES_SENT, c.frames_out);
-	metrics_total(m, METRIC_FRAMES_REFUSED_TYPE, c.refused_type);
-	metrics_total(m, METRIC_FRAMES_REFUSED_QUEUE, c.refused_queue);
-	metrics_total(m, METRIC_FRAMES_REFUSED_PEER, c.refused_peer);
+	metrics_set(metrics, METRIC_LINKS, stats.streams);
+	metrics_set_total(metrics, METRIC_LINKS_OPENED, stats.opened);
+	metrics_set_total(metrics, METRIC_LINKS_FAILED, stats.failed);
+	metrics_set_total(metrics, METRIC_FRAMES_RECEIVED, stats.frames_in);
+	metrics_set_total(metrics, METRIC_FRAMES_SENT, stats.frames_out);
+	metrics_set_total(metrics, METRIC_FRAMES_REFUSED_TYPE, stats.refused_type);
+	metrics_set_total(metrics, METRIC_FRAMES_REFUSED_QUEUE, stats.refused_queue);
+	metrics_set_total(metrics, METRIC_FRAMES_REFUSED_PEER, stats.refused_peer);
 }
 
-static void of_store(struct node *n, struct metrics *m)
+static void collect_store(struct node *n, struct metrics *metrics)
 {
-	struct store_figures f = store_figures(n->store);
+	struct store_stats stats = embedded_stats(n->embedded);
 
-	metrics_set(m, METRIC_STORE_POSITION, f.applied);
-	metrics_total(m, METRIC_ELECTIONS, f.elections);
-	metrics_total(m, METRIC_STORE_REFUSED, f.refused);
+	metrics_set(metrics, METRIC_STORE_POSITION, stats.applied);
+	metrics_set_total(metrics, METRIC_ELECTIONS, stats.elections);
+	metrics_set_total(metrics, METRIC_STORE_REFUSED, stats.rejected);
 }
 
 /* The gauges stand in the order of the states. */
 _Static_assert(METRIC_STATE_FAULT - METRIC_STATE_EMPTY == ROLE_FAULT - ROLE_EMPTY, "one for each");
 
-static void of_role(const struct node *n, struct metrics *m)
+static void collect_role(const struct node *n, struct metrics *metrics)
 {
-	for (enum role_state s = ROLE_EMPTY; s < ROLE_STATES; s++)
-		metrics_set(m, (enum metric)(METRIC_STATE_EMPTY + s), n->life.role.state == s);
+	for (enum role_state state = ROLE_EMPTY; state < ROLE_STATE_COUNT; state++)
+		metrics_set(metrics, (enum metric)(METRIC_STATE_EMPTY + state),
+			    n->lifecycle.role.state == state);
 }
 
-static void of_director(struct node *n, struct metrics *m)
+static void collect_director(struct node *n, struct metrics *metrics)
 {
-	struct director_figures f = director_figures(n->director);
+	struct director_stats stats = director_stats(n->director);
 
-	metrics_set(m, METRIC_JOBS_QUEUED, f.queued);
-	metrics_set(m, METRIC_JOBS_ACTIVE, f.active);
-	metrics_set(m, METRIC_JOBS_ENDED, f.ended);
-	metrics_total(m, METRIC_SUBMITTED, f.submitted);
-	metrics_total(m, METRIC_ASSIGNED, f.assigned);
-	metrics_total(m, METRIC_FINISHED, f.finished);
-	metrics_total(m, METRIC_LOST, f.lost);
-	metrics_total(m, METRIC_CALLS_REFUSED, f.refused);
+	metrics_set(metrics, METRIC_JOBS_QUEUED, stats.queued);
+	metrics_set(metrics, METRIC_JOBS_ACTIVE, stats.active);
+	metrics_set(metrics, METRIC_JOBS_ENDED, stats.ended);
+	metrics_set_total(metrics, METRIC_SUBMITTED, stats.submitted);
+	metrics_set_total(metrics, METRIC_ASSIGNED, stats.assigned);
+	metrics_set_total(metrics, METRIC_FINISHED, stats.finished);
+	metrics_set_total(metrics, METRIC_LOST, stats.lost);
+	metrics_set_total(metrics, METRIC_CALLS_REFUSED, stats.refused);
 }
 
-enum err figures_print(struct node *n, struct buffer *out)
+enum err node_stats_print(struct node *n, struct buffer *out)
 {
-	struct metrics *m = n->metrics;
+	struct metrics *metrics = n->metrics;
 
-	metrics_set(m, METRIC_MEMBERS_ALL, swim_size(n->view[VIEW_ALL]));
-	if (n->view[VIEW_SCHEDULERS])
-		metrics_set(m, METRIC_MEMBERS_SCHEDULERS, swim_size(n->view[VIEW_SCHEDULERS]));
-	metrics_set(m, METRIC_DIRECTOR, n->life.directing);
-	metrics_set(m, METRIC_EPOCH_TERM, n->life.epoch.term);
-	of_links(n, m);
-	of_store(n, m);
+	metrics_set(metrics, METRIC_MEMBERS_ALL, swim_size(n->views[VIEW_ALL]));
+	if (n->views[VIEW_SCHEDULERS])
+		metrics_set(metrics, METRIC_MEMBERS_SCHEDULERS,
+			    swim_size(n->views[VIEW_SCHEDULERS]));
+	metrics_set(metrics, METRIC_DIRECTOR, n->lifecycle.is_director);
+	metrics_set(metrics, METRIC_EPOCH_TERM, n->lifecycle.epoch.term);
+	collect_links(n, metrics);
+	collect_store(n, metrics);
 	if (n->director) {
-		of_role(n, m);
-		of_director(n, m);
+		collect_role(n, metrics);
+		collect_director(n, metrics);
 	}
 	if (n->worker) {
-		metrics_set(m, METRIC_RUNNING, worker_running(n->worker));
-		metrics_set(m, METRIC_SLOTS, worker_slots(n->worker));
+		metrics_set(metrics, METRIC_RUNNING, worker_running_count(n->worker));
+		metrics_set(metrics, METRIC_SLOTS, worker_slots(n->worker));
 	}
-	return metrics_print(m, out);
+	return metrics_print(metrics, out);
 }

@@ -5,6 +5,6 @@
 #include "net/node/internal.h"
 
 /* Prometheus' text form, appended to `out`. */
-MUST_USE enum err figures_print(struct node *n, struct buffer *out);
+MUST_USE enum err node_stats_print(struct node *n, struct buffer *out);
 
 #endif

@@ -10,268 +10,292 @@
 #include "net/node/internal.h"
 #include "sched/worker/worker.h"
 
-void herald_fini(struct herald *h)
+void user_events_fini(struct user_events *state)
 {
-	queries_fini(&h->queries);
-	handlers_fini(&h->handlers);
+	queries_fini(&state->queries);
+	event_handlers_fini(&state->handlers);
 }
 
 /* --- answers --- */
 
-static void respond(struct node *n, const struct notice *to, uint8_t code, const char *text,
-		    bool cut, struct outbox *outbox)
+static void respond(struct node *n, const struct user_event *query, uint8_t code, const char *text,
+		    bool truncated, struct outbox *outbox)
 {
-	const struct response r = {.asker = to->origin,
-				   .boot = to->boot,
-				   .time = to->time,
-				   .code = code,
-				   .cut = cut,
-				   .text = bytes_str(text)};
+	const struct query_response response = {.origin = query->origin,
+						.boot = query->boot,
+						.lamport_time = query->lamport_time,
+						.code = code,
+						.truncated = truncated,
+						.payload = bytes_str(text)};
 
-	node_carry(n, OWNER_HERALD);
-	swim_respond(n->view[VIEW_ALL], &r, to->wait_ms, n->now_us, outbox);
-	node_carry(n, OWNER_ALL);
+	node_dispatch_effects(n, COMPONENT_USER_EVENTS);
+	swim_respond(n->views[VIEW_ALL], &response, query->wait_ms, n->now_us, outbox);
+	node_dispatch_effects(n, COMPONENT_SWIM_ALL);
 }
 
-static void ping(struct node *n, const struct notice *to, struct outbox *outbox)
+static void respond_ping(struct node *n, const struct user_event *query, struct outbox *outbox)
 {
-	respond(n, to, 0, "", false, outbox);
+	respond(n, query, 0, "", false, outbox);
 }
 
-static void version(struct node *n, const struct notice *to, struct outbox *outbox)
+static void respond_version(struct node *n, const struct user_event *query, struct outbox *outbox)
 {
 	char text[96];
 
-	snprintf(text, sizeof(text), "version=%s up_s=%llu", n->facts.version,
-		 (unsigned long long)((n->now_us - n->life.began_us) / 1000000));
-	respond(n, to, 0, text, false, outbox);
+	snprintf(text, sizeof(text), "version=%s up_s=%llu", n->info.version,
+		 (unsigned long long)((n->now_us - n->lifecycle.started_us) / 1000000));
+	respond(n, query, 0, text, false, outbox);
 }
 
 /* Where they differ, nodes do not see the same cluster. */
-static void view(struct node *n, const struct notice *to, struct outbox *outbox)
+static void respond_view(struct node *n, const struct user_event *query, struct outbox *outbox)
 {
 	struct epoch epoch;
-	const struct facts *who = swim_facts(n->view[VIEW_ALL], here_director(n, &epoch));
+	const struct node_info *director =
+		swim_node_info(n->views[VIEW_ALL], node_current_director(n, &epoch));
 	char text[256];
 
 	snprintf(text, sizeof(text), "members=%u ver=%llu director=%s epoch=%llu",
-		 (unsigned)swim_size(n->view[VIEW_ALL]),
-		 (unsigned long long)swim_version(n->view[VIEW_ALL]), who ? who->name : "none",
-		 (unsigned long long)epoch.term);
-	respond(n, to, 0, text, false, outbox);
+		 (unsigned)swim_size(n->views[VIEW_ALL]),
+		 (unsigned long long)swim_version(n->views[VIEW_ALL]),
+		 director ? director->name : "none", (unsigned long long)epoch.term);
+	respond(n, query, 0, text, false, outbox);
 }
 
-static void load(struct node *n, const struct notice *to, struct outbox *outbox)
+static void start_load_query(struct node *n, const struct user_event *query, struct outbox *outbox)
 {
-	struct herald *h = &n->herald;
+	struct user_events *state = &n->user_events;
 
-	if (h->loads == LOADS_MAX) {
-		respond(n, to, EXIT_OTHER, "too many ask for the load", false, outbox);
+	if (state->load_query_count == LOAD_QUERIES_MAX) {
+		respond(n, query, EXIT_ERROR, "too many ask for the load", false, outbox);
 		return;
 	}
-	if (h->loads == 0)
+	if (state->load_query_count == 0)
 		outbox_read(outbox, "/proc/loadavg", 0, 64, 1);
-	h->load[h->loads++] = *to;
+	state->load_queries[state->load_query_count++] = *query;
 }
 
-static void load_came(struct node *n, const struct event *e, struct outbox *outbox)
+static void finish_load_queries(struct node *n, const struct event *event, struct outbox *outbox)
 {
-	struct herald *h = &n->herald;
-	char now[64 + 1], text[160];
-	double one = 0, five = 0, fifteen = 0;
+	struct user_events *state = &n->user_events;
+	char loadavg[64 + 1], text[160];
+	double load1 = 0, load5 = 0, load15 = 0;
 
-	snprintf(now, sizeof(now), "%.*s", (int)e->read.body.len, (const char *)e->read.body.at);
-	bool known = e->read.err == OK && sscanf(now, "%lf %lf %lf", &one, &five, &fifteen) == 3;
-	snprintf(text, sizeof(text), "load=%.2f,%.2f,%.2f slots=%u running=%u", one, five, fifteen,
-		 n->worker ? node_slots(n->config) : 0, n->worker ? worker_running(n->worker) : 0);
-	for (uint32_t i = 0; i < h->loads; i++)
-		respond(n, &h->load[i], known ? 0 : EXIT_OTHER,
-			known ? text : "/proc/loadavg can not be read", false, outbox);
-	h->loads = 0;
+	snprintf(loadavg, sizeof(loadavg), "%.*s", (int)event->read.body.len,
+		 (const char *)event->read.body.data);
+	bool parsed = event->read.err == OK &&
+		      sscanf(loadavg, "%lf %lf %lf", &load1, &load5, &load15) == 3;
+	snprintf(text, sizeof(text), "load=%.2f,%.2f,%.2f slots=%u running=%u", load1, load5,
+		 load15, n->worker ? node_slots(n->config) : 0,
+		 n->worker ? worker_running_count(n->worker) : 0);
+	for (uint32_t i = 0; i < state->load_query_count; i++)
+		respond(n, &state->load_queries[i], parsed ? 0 : EXIT_ERROR,
+			parsed ? text : "/proc/loadavg can not be read", false, outbox);
+	state->load_query_count = 0;
 }
 
-static const struct known {
+static const struct builtin_query {
 	const char *name;
-	void (*answer)(struct node *n, const struct notice *to, struct outbox *outbox);
-} known[] = {{"ping", ping}, {"version", version}, {"load", load}, {"view", view}};
+	void (*respond)(struct node *n, const struct user_event *query, struct outbox *outbox);
+} builtin_queries[] = {{"ping", respond_ping},
+		       {"version", respond_version},
+		       {"load", start_load_query},
+		       {"view", respond_view}};
 
 /* --- what is heard --- */
 
-static const struct known *find(struct bytes name)
+static const struct builtin_query *find_builtin_query(struct bytes name)
 {
-	for (size_t i = 0; i < sizeof(known) / sizeof(*known); i++)
-		if (bytes_same(name, bytes_str(known[i].name)))
-			return &known[i];
+	for (size_t i = 0; i < sizeof(builtin_queries) / sizeof(*builtin_queries); i++)
+		if (bytes_equal(name, bytes_str(builtin_queries[i].name)))
+			return &builtin_queries[i];
 	return NULL;
 }
 
 /* Its texts as they may stand in a line. */
-static void note_event(struct node *n, const struct event *e, const char *from,
-		       struct outbox *outbox)
+static void log_user_event(struct node *n, const struct event *event, const char *origin_name,
+			   struct outbox *outbox)
 {
-	const struct notice *it = &e->tell.notice;
-	char name[NAME_MAX_LEN + 1], text[NOTICE_MAX + 1], line[1024], fields[1024];
+	const struct user_event *user_event = &event->notification.user_event;
+	char name[NAME_MAX_LEN + 1], text[USER_EVENT_SIZE_MAX + 1], line[1024], fields[1024];
 
-	snprintf(name, sizeof(name), "%.*s", (int)it->name.len, (const char *)it->name.at);
-	snprintf(text, sizeof(text), "%.*s", (int)it->text.len, (const char *)it->text.at);
-	text_clean(text, false);
-	snprintf(line, sizeof(line), "event heard: name=%s from=%s uid=%u text=\"%s\"", name, from,
-		 it->uid, text);
+	snprintf(name, sizeof(name), "%.*s", (int)user_event->name.len,
+		 (const char *)user_event->name.data);
+	snprintf(text, sizeof(text), "%.*s", (int)user_event->payload.len,
+		 (const char *)user_event->payload.data);
+	text_sanitize(text, false);
+	snprintf(line, sizeof(line), "event heard: name=%s from=%s uid=%u text=\"%s\"", name,
+		 origin_name, user_event->uid, text);
 	snprintf(fields, sizeof(fields),
 		 "WITAN_EVENT=%s\nWITAN_FROM=%s\nWITAN_FROM_ID=%s\nWITAN_FROM_UID=%u\n"
 		 "WITAN_TIME=%llu\nWITAN_TEXT=%s\n",
-		 name, from, id_text(it->origin).s, it->uid, (unsigned long long)it->time, text);
+		 name, origin_name, id_text(user_event->origin).s, user_event->uid,
+		 (unsigned long long)user_event->lamport_time, text);
 	outbox_log_entry(outbox, LOG_LEVEL_INFO, fields, line);
-	chronicle_note(&n->chronicle, e, "event", swim_facts(n->view[VIEW_ALL], it->origin),
-		       "%s%s%s", name, text[0] ? " " : "", text);
+	event_history_add(&n->history, event, "event",
+			  swim_node_info(n->views[VIEW_ALL], user_event->origin), "%s%s%s", name,
+			  text[0] ? " " : "", text);
 }
 
-static void handle(struct node *n, const struct notice *it, const char *from, struct outbox *outbox)
+static void run_event_handler(struct node *n, const struct user_event *user_event,
+			      const char *origin_name, struct outbox *outbox)
 {
-	struct handlers *h = &n->herald.handlers;
+	struct event_handlers *handlers = &n->user_events.handlers;
 
-	if (handlers_add(h, it, from, n->now_us)) {
-		handlers_turn(h, n->config->event_handler, n->facts.name, n->now_us, outbox);
+	if (event_handlers_enqueue(handlers, user_event, origin_name, n->now_us)) {
+		event_handlers_turn(handlers, n->config->event_handler, n->info.name, n->now_us,
+				    outbox);
 		return;
 	}
 	outbox_log(outbox, LOG_LEVEL_WARN,
 		   "event_handler not run, too many wait for it: name=%.*s from=%s",
-		   (int)it->name.len, (const char *)it->name.at, from);
-	if (notice_is_query(it))
-		respond(n, it, EXIT_RUN_FAILED, "event_handler: too many wait for it", false,
-			outbox);
+		   (int)user_event->name.len, (const char *)user_event->name.data, origin_name);
+	if (user_event_is_query(user_event))
+		respond(n, user_event, EXIT_RUN_FAILED, "event_handler: too many wait for it",
+			false, outbox);
 }
 
-static void hear(struct node *n, const struct event *e, struct outbox *outbox)
+static void handle_user_event(struct node *n, const struct event *event, struct outbox *outbox)
 {
-	const struct notice *it = &e->tell.notice;
-	const struct facts *who = swim_facts(n->view[VIEW_ALL], it->origin);
-	const struct bearer us = bearer_of(&n->facts);
-	const struct known *ours = notice_is_query(it) ? find(it->name) : NULL;
-	char from[ID_TEXT_LEN + NAME_MAX_LEN];
+	const struct user_event *user_event = &event->notification.user_event;
+	const struct node_info *origin = swim_node_info(n->views[VIEW_ALL], user_event->origin);
+	const struct selector_node self = selector_node_from_info(&n->info);
+	const struct builtin_query *builtin =
+		user_event_is_query(user_event) ? find_builtin_query(user_event->name) : NULL;
+	char origin_name[ID_TEXT_LEN + NAME_MAX_LEN];
 
-	if (!bearer_holds_all(&us, it->on))
+	if (!selector_matches_all(&self, user_event->selector))
 		return;
-	snprintf(from, sizeof(from), "%s", who ? who->name : id_text(it->origin).s);
-	if (!notice_is_query(it))
-		note_event(n, e, from, outbox);
-	if (ours)
-		ours->answer(n, it, outbox);
+	snprintf(origin_name, sizeof(origin_name), "%s",
+		 origin ? origin->name : id_text(user_event->origin).s);
+	if (!user_event_is_query(user_event))
+		log_user_event(n, event, origin_name, outbox);
+	if (builtin)
+		builtin->respond(n, user_event, outbox);
 	else if (n->config->event_handler[0])
-		handle(n, it, from, outbox);
-	else if (notice_is_query(it))
-		respond(n, it, EXIT_RUN_FAILED,
+		run_event_handler(n, user_event, origin_name, outbox);
+	else if (user_event_is_query(user_event))
+		respond(n, user_event, EXIT_RUN_FAILED,
 			"not known: ping, version, load and view are, and there is no "
 			"event_handler",
 			false, outbox);
 }
 
-static void handled(struct node *n, const struct event *e, struct outbox *outbox)
+static void handle_handler_exit(struct node *n, const struct event *event, struct outbox *outbox)
 {
-	struct handled h;
+	struct event_handler_result result;
 
-	if (!handlers_ended(&n->herald.handlers, e, &h))
+	if (!event_handlers_take_result(&n->user_events.handlers, event, &result))
 		return;
-	if (notice_is_query(&h.is.notice)) {
-		respond(n, &h.is.notice, h.code, h.text, h.cut, outbox);
-	} else if (h.code != 0) {
-		text_clean(h.text, false);
+	if (user_event_is_query(&result.run.user_event)) {
+		respond(n, &result.run.user_event, result.code, result.text, result.truncated,
+			outbox);
+	} else if (result.code != 0) {
+		text_sanitize(result.text, false);
 		outbox_log(outbox, LOG_LEVEL_WARN,
 			   "event_handler failed: name=%.*s from=%s code=%u why=\"%s\"",
-			   (int)h.is.notice.name.len, (const char *)h.is.notice.name.at, h.is.from,
-			   h.code, h.text);
+			   (int)result.run.user_event.name.len,
+			   (const char *)result.run.user_event.name.data, result.run.origin_name,
+			   result.code, result.text);
 	}
-	handled_fini(&h);
-	handlers_turn(&n->herald.handlers, n->config->event_handler, n->facts.name, n->now_us,
-		      outbox);
+	event_handler_result_fini(&result);
+	event_handlers_turn(&n->user_events.handlers, n->config->event_handler, n->info.name,
+			    n->now_us, outbox);
 }
 
-void herald_step(struct node *n, const struct event *e, struct outbox *outbox)
+void user_events_step(struct node *n, const struct event *event, struct outbox *outbox)
 {
-	if (e->kind == EVENT_TELL && e->tell.kind == TELL_NOTICE)
-		hear(n, e, outbox);
-	else if (e->kind == EVENT_TELL && e->tell.kind == TELL_RESPONSE)
-		queries_response(&n->herald.queries, &e->tell.response, n->now_us, outbox);
-	else if (e->kind == EVENT_FETCHED)
-		handled(n, e, outbox);
-	else if (e->kind == EVENT_READ)
-		load_came(n, e, outbox);
-	else if (e->kind == EVENT_LINK && !e->link.up)
-		queries_gone(&n->herald.queries, e->link.peer.link);
-	else if (e->kind == EVENT_WAKE)
-		queries_turn(&n->herald.queries, n->now_us, outbox);
+	if (event->kind == EVENT_NOTIFICATION && event->notification.kind == NOTIFY_USER_EVENT)
+		handle_user_event(n, event, outbox);
+	else if (event->kind == EVENT_NOTIFICATION &&
+		 event->notification.kind == NOTIFY_QUERY_RESPONSE)
+		queries_handle_response(&n->user_events.queries,
+					&event->notification.query_response, n->now_us, outbox);
+	else if (event->kind == EVENT_FETCHED)
+		handle_handler_exit(n, event, outbox);
+	else if (event->kind == EVENT_READ)
+		finish_load_queries(n, event, outbox);
+	else if (event->kind == EVENT_LINK && !event->link.up)
+		queries_client_closed(&n->user_events.queries, event->link.peer.link);
+	else if (event->kind == EVENT_WAKE)
+		queries_turn(&n->user_events.queries, n->now_us, outbox);
 }
 
 /* --- what is said --- */
 
-struct asking {
+struct target_filter {
 	struct node *node;
 	struct query *query;
-	struct bytes on;
+	struct bytes selector;
 };
 
-static void ask_one(void *with, const struct member *m)
+static void add_target_if_matching(void *context, const struct member *member)
 {
-	struct asking *a = with;
-	const struct facts *f = swim_facts(a->node->view[VIEW_ALL], m->card->id);
-	const struct bearer who = bearer_of(f);
+	struct target_filter *filter = context;
+	const struct node_info *info =
+		swim_node_info(filter->node->views[VIEW_ALL], member->info->id);
+	const struct selector_node candidate = selector_node_from_info(info);
 
-	if (bearer_holds_all(&who, a->on))
-		query_ask(a->query, f->id, f->name);
+	if (selector_matches_all(&candidate, filter->selector))
+		query_add_target(filter->query, info->id, info->name);
 }
 
 /* Whom it is for is known here as well as there: who is here and bears the labels is waited for. */
-static void say_query(struct node *n, const struct event *e, struct notice *it,
-		      struct outbox *outbox)
+static void broadcast_query(struct node *n, const struct event *event,
+			    struct user_event *user_event, struct outbox *outbox)
 {
-	struct queries *all = &n->herald.queries;
-	struct query *q = queries_begin(all, e);
-	const char *why = NULL;
+	struct queries *queries = &n->user_events.queries;
+	struct query *query = queries_add(queries, event);
+	const char *error = NULL;
 	uint8_t code = EXIT_NO_DIRECTOR;
 
-	if (q)
-		swim_each(n->view[VIEW_ALL], ask_one, &(struct asking){n, q, it->on});
-	if (!q) {
-		why = "too many queries are under way here: try again in some seconds";
-	} else if (q->count == 0) {
-		code = EXIT_NOBODY;
-		why = "no node matches: `witan members -o wide` shows their labels";
-	} else if (swim_hail(n->view[VIEW_ALL], it, n->now_us, outbox) != OK) {
-		why = "too many events and queries are under way: try again in some seconds";
+	if (query)
+		swim_for_each(n->views[VIEW_ALL], add_target_if_matching,
+			      &(struct target_filter){n, query, user_event->selector});
+	if (!query) {
+		error = "too many queries are under way here: try again in some seconds";
+	} else if (query->target_count == 0) {
+		code = EXIT_UNAVAILABLE;
+		error = "no node matches: `witan members -o wide` shows their labels";
+	} else if (swim_send_user_event(n->views[VIEW_ALL], user_event, n->now_us, outbox) != OK) {
+		error = "too many events and queries are under way: try again in some seconds";
 	}
-	if (!why) {
-		query_said(q, it, n->now_us);
+	if (!error) {
+		query_start(query, user_event, n->now_us);
 		return;
 	}
-	if (q)
-		queries_take_back(all, q);
-	api_answer(e, code, (struct bytes){0}, why, outbox);
+	if (query)
+		queries_cancel(queries, query);
+	router_respond(event, code, (struct bytes){0}, error, outbox);
 }
 
-void herald_call(struct node *n, const struct event *e, const struct call *call,
-		 struct outbox *outbox)
+void user_events_handle_request(struct node *n, const struct event *event,
+				const struct rpc_request *request, struct outbox *outbox)
 {
-	struct notice it = {.uid = call->uid};
+	struct user_event user_event = {.uid = request->uid};
 	struct unpack u;
 
-	unpack_init(&u, call->arguments);
+	unpack_init(&u, request->arguments);
 	uint32_t count = unpack_array(&u, 4);
-	it.name = unpack_text(&u, FRAME_MAX);
-	it.on = unpack_text(&u, FRAME_MAX);
-	it.text = unpack_text(&u, FRAME_MAX);
-	it.wait_ms = unpack_u32(&u);
-	unpack_rest(&u, count - 4);
-	const char *wrong = unpack_err(&u) ? "the request could not be read" : notice_wrong(&it);
-	if (e->frame.purpose != PURPOSE_LOCAL)
-		api_answer(e, EXIT_DENIED, (struct bytes){0}, "only from that node itself", outbox);
-	else if (wrong)
-		api_answer(e, EXIT_USAGE, (struct bytes){0}, wrong, outbox);
-	else if (notice_is_query(&it))
-		say_query(n, e, &it, outbox);
-	else if (swim_hail(n->view[VIEW_ALL], &it, n->now_us, outbox) == OK)
-		api_answer(e, EXIT_GOOD, (struct bytes){0}, NULL, outbox);
+	user_event.name = unpack_text(&u, FRAME_MAX);
+	user_event.selector = unpack_text(&u, FRAME_MAX);
+	user_event.payload = unpack_text(&u, FRAME_MAX);
+	user_event.wait_ms = unpack_u32(&u);
+	unpack_skip(&u, count - 4);
+	const char *error =
+		unpack_err(&u) ? "the request could not be read" : user_event_validate(&user_event);
+	if (event->frame.purpose != PURPOSE_LOCAL)
+		router_respond(event, EXIT_DENIED, (struct bytes){0}, "only from that node itself",
+			       outbox);
+	else if (error)
+		router_respond(event, EXIT_USAGE, (struct bytes){0}, error, outbox);
+	else if (user_event_is_query(&user_event))
+		broadcast_query(n, event, &user_event, outbox);
+	else if (swim_send_user_event(n->views[VIEW_ALL], &user_event, n->now_us, outbox) == OK)
+		router_respond(event, EXIT_OK, (struct bytes){0}, NULL, outbox);
 	else
-		api_answer(e, EXIT_NO_DIRECTOR, (struct bytes){0},
-			   "too many events and queries are under way: try again in some seconds",
-			   outbox);
+		router_respond(
+			event, EXIT_NO_DIRECTOR, (struct bytes){0},
+			"too many events and queries are under way: try again in some seconds",
+			outbox);
 }

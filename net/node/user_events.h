@@ -6,16 +6,16 @@
 #include "net/node/event_handler.h"
 #include "net/node/query.h"
 
-#define LOADS_MAX                                                                                  \
+#define LOAD_QUERIES_MAX                                                                           \
 	16u /* questions for the load that wait for one look at it: more are answered that it is not known */
 
-struct herald {
+struct user_events {
 	struct queries queries;
-	struct handlers handlers;
-	struct notice load[LOADS_MAX]; /* without their texts */
-	uint32_t loads;
+	struct event_handlers handlers;
+	struct user_event load_queries[LOAD_QUERIES_MAX]; /* without their texts */
+	uint32_t load_query_count;
 };
 
-void herald_fini(struct herald *h); /* zeroed is empty */
+void user_events_fini(struct user_events *state); /* zeroed is empty */
 
 #endif

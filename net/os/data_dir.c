@@ -15,247 +15,252 @@
 
 /* EFFECT APPEND and its kin: the open files. */
 
-void opened_init(struct opened *o)
+void file_cache_init(struct file_cache *cache)
 {
-	memset(o, 0, sizeof *o);
+	memset(cache, 0, sizeof *cache);
 }
 
-static void opened_forget(struct opened_file *f)
+static void cached_file_close(struct cached_file *file)
 {
-	if (f->name[0] != 0 && f->fd >= 0)
-		close(f->fd);
-	f->name[0] = 0;
+	if (file->name[0] != 0 && file->fd >= 0)
+		close(file->fd);
+	file->name[0] = 0;
 }
 
-void opened_fini(struct opened *o)
+void file_cache_fini(struct file_cache *cache)
 {
-	for (uint32_t i = 0; i < OPENED_FILES; i++)
-		opened_forget(&o->file[i]);
+	for (uint32_t i = 0; i < FILE_CACHE_SIZE; i++)
+		cached_file_close(&cache->files[i]);
 }
 
-static struct opened_file *opened_find(struct opened *o, const char *name)
+static struct cached_file *file_cache_find(struct file_cache *cache, const char *name)
 {
-	for (uint32_t i = 0; i < OPENED_FILES; i++)
-		if (o->file[i].name[0] != 0 && strcmp(o->file[i].name, name) == 0)
-			return &o->file[i];
+	for (uint32_t i = 0; i < FILE_CACHE_SIZE; i++)
+		if (cache->files[i].name[0] != 0 && strcmp(cache->files[i].name, name) == 0)
+			return &cache->files[i];
 	return NULL;
 }
 
 /* A free place, or that of the file unused for longest; a broken one goes last, for its mark would go with it. */
-static struct opened_file *opened_place(struct opened *o)
+static struct cached_file *file_cache_claim_slot(struct file_cache *cache)
 {
-	struct opened_file *worst = &o->file[0];
+	struct cached_file *victim = &cache->files[0];
 
-	for (uint32_t i = 0; i < OPENED_FILES; i++) {
-		struct opened_file *f = &o->file[i];
+	for (uint32_t i = 0; i < FILE_CACHE_SIZE; i++) {
+		struct cached_file *file = &cache->files[i];
 
-		if (f->name[0] == 0)
-			return f;
-		if ((f->broken == OK) != (worst->broken == OK)) {
-			if (f->broken == OK)
-				worst = f;
-		} else if (f->used < worst->used) {
-			worst = f;
+		if (file->name[0] == 0)
+			return file;
+		if ((file->write_err == OK) != (victim->write_err == OK)) {
+			if (file->write_err == OK)
+				victim = file;
+		} else if (file->last_used < victim->last_used) {
+			victim = file;
 		}
 	}
-	opened_forget(worst);
-	return worst;
+	cached_file_close(victim);
+	return victim;
 }
 
 /* Forgets the file, and, when `name` is a directory, all within it. */
-static void opened_forget_under(struct opened *o, const char *name)
+static void file_cache_evict_tree(struct file_cache *cache, const char *name)
 {
 	size_t len = strlen(name);
 
-	for (uint32_t i = 0; i < OPENED_FILES; i++) {
-		struct opened_file *f = &o->file[i];
+	for (uint32_t i = 0; i < FILE_CACHE_SIZE; i++) {
+		struct cached_file *file = &cache->files[i];
 
-		if (strncmp(f->name, name, len) == 0 && (f->name[len] == 0 || f->name[len] == '/'))
-			opened_forget(f);
+		if (strncmp(file->name, name, len) == 0 &&
+		    (file->name[len] == 0 || file->name[len] == '/'))
+			cached_file_close(file);
 	}
 }
 
 /* Makes the file with `reserve` bytes set aside. Its entry is synced (invariant 2). */
-static int file_make(int directory, const char *leaf, uint32_t reserve)
+static int create_file_at(int dir_fd, const char *leaf, uint32_t reserve)
 {
-	int fd = reserve > 0 ? spare_file(directory, leaf, reserve)
-			     : openat(directory, leaf,
+	int fd = reserve > 0 ? wal_prealloc_create(dir_fd, leaf, reserve)
+			     : openat(dir_fd, leaf,
 				      O_RDWR | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
 
-	if (fd < 0 || fsync(directory) == 0)
+	if (fd < 0 || fsync(dir_fd) == 0)
 		return fd;
-	int why = errno;
+	int saved_errno = errno;
 	close(fd);
-	unlinkat(directory, leaf, 0);
-	errno = why;
+	unlinkat(dir_fd, leaf, 0);
+	errno = saved_errno;
 	return -1;
 }
 
-static int file_open(struct shelf *s, const char *name)
+static int open_file(struct data_dir *dir, const char *name)
 {
 	const char *leaf;
-	int directory = path_parent(s->root, name, &leaf);
+	int dir_fd = safe_path_open_parent(dir->root_fd, name, &leaf);
 
-	if (directory < 0)
+	if (dir_fd < 0)
 		return -1;
-	int fd = openat(directory, leaf, O_RDWR | O_NOFOLLOW | O_CLOEXEC);
-	int why = errno;
-	close(directory);
-	errno = why;
+	int fd = openat(dir_fd, leaf, O_RDWR | O_NOFOLLOW | O_CLOEXEC);
+	int saved_errno = errno;
+	close(dir_fd);
+	errno = saved_errno;
 	return fd;
 }
 
-static int file_new(struct shelf *s, const char *name, uint32_t reserve)
+static int create_file(struct data_dir *dir, const char *name, uint32_t reserve)
 {
-	struct path_made made;
+	struct safe_path_new_dirs new_dirs;
 	const char *leaf;
-	int directory = path_parent_make(s->root, name, &leaf, &made);
+	int dir_fd = safe_path_create_parent(dir->root_fd, name, &leaf, &new_dirs);
 
-	if (directory < 0)
+	if (dir_fd < 0)
 		return -1;
-	int fd = file_make(directory, leaf, reserve);
-	int why = errno;
-	close(directory);
-	if (path_made_sync(&made, fd >= 0) < 0) {
-		why = errno;
+	int fd = create_file_at(dir_fd, leaf, reserve);
+	int saved_errno = errno;
+	close(dir_fd);
+	if (safe_path_sync_new_dirs(&new_dirs, fd >= 0) < 0) {
+		saved_errno = errno;
 		close(fd);
 		fd = -1;
 	}
-	errno = why;
+	errno = saved_errno;
 	return fd;
 }
 
 /* The open file, opened or (with `make`) made when need be; NULL with errno. */
-static struct opened_file *opened_open(struct shelf *s, struct opened *o, const char *name,
-				       bool make, uint32_t reserve)
+static struct cached_file *file_cache_open(struct data_dir *dir, struct file_cache *cache,
+					   const char *name, bool create, uint32_t reserve)
 {
-	struct opened_file *f = opened_find(o, name);
+	struct cached_file *file = file_cache_find(cache, name);
 
-	must(shelf_name_ok(name));
-	if (f == NULL) {
-		int fd = file_open(s, name);
+	must(data_dir_name_is_valid(name));
+	if (file == NULL) {
+		int fd = open_file(dir, name);
 
-		if (fd < 0 && errno == ENOENT && make)
-			fd = file_new(s, name, reserve);
+		if (fd < 0 && errno == ENOENT && create)
+			fd = create_file(dir, name, reserve);
 		if (fd < 0)
 			return NULL;
-		f = opened_place(o);
-		*f = (struct opened_file){.fd = fd, .unsynced = UINT64_MAX};
-		snprintf(f->name, sizeof f->name, "%s", name);
+		file = file_cache_claim_slot(cache);
+		*file = (struct cached_file){.fd = fd, .unsynced_offset = UINT64_MAX};
+		snprintf(file->name, sizeof file->name, "%s", name);
 	}
-	f->used = ++o->count;
-	return f;
+	file->last_used = ++cache->use_counter;
+	return file;
 }
 
-static void opened_break(struct opened_file *f, enum err err, uint64_t lost)
+static void cached_file_mark_failed(struct cached_file *file, enum err err, uint64_t lost_offset)
 {
 	must(err != OK);
-	if (f->broken == OK || lost < f->lost)
-		f->lost = lost;
-	if (f->broken != ERR_IO)
-		f->broken = err;
+	if (file->write_err == OK || lost_offset < file->lost_offset)
+		file->lost_offset = lost_offset;
+	if (file->write_err != ERR_IO)
+		file->write_err = err;
 }
 
 /* A file that could not even be opened has to remember that bytes for it were lost, too. */
-static void opened_break_unopened(struct opened *o, const char *name, enum err err, uint64_t lost)
+static void file_cache_record_open_failure(struct file_cache *cache, const char *name, enum err err,
+					   uint64_t lost_offset)
 {
-	struct opened_file *f = opened_place(o);
+	struct cached_file *file = file_cache_claim_slot(cache);
 
-	*f = (struct opened_file){.fd = -1, .used = ++o->count};
-	snprintf(f->name, sizeof f->name, "%s", name);
-	opened_break(f, err == OK ? ERR_IO : err, lost);
+	*file = (struct cached_file){.fd = -1, .last_used = ++cache->use_counter};
+	snprintf(file->name, sizeof file->name, "%s", name);
+	cached_file_mark_failed(file, err == OK ? ERR_IO : err, lost_offset);
 }
 
-void shelf_append(struct shelf *s, struct opened *o, const char *name, uint64_t at,
-		  struct bytes body, uint32_t reserve)
+void data_dir_append(struct data_dir *dir, struct file_cache *cache, const char *name,
+		     uint64_t offset, struct bytes body, uint32_t reserve)
 {
-	struct opened_file *f = opened_find(o, name);
+	struct cached_file *file = file_cache_find(cache, name);
 
-	if (f != NULL && f->fd < 0) { /* perhaps now it opens */
-		if (at > f->lost)
+	if (file != NULL && file->fd < 0) { /* perhaps now it opens */
+		if (offset > file->lost_offset)
 			return;
-		opened_forget(f);
+		cached_file_close(file);
 	}
-	f = opened_open(s, o, name, true, reserve);
-	if (f == NULL) {
-		opened_break_unopened(o, name, file_err(errno), at);
+	file = file_cache_open(dir, cache, name, true, reserve);
+	if (file == NULL) {
+		file_cache_record_open_failure(cache, name, err_from_file_errno(errno), offset);
 		return;
 	}
-	if (f->broken != OK && at > f->lost)
+	if (file->write_err != OK && offset > file->lost_offset)
 		return;
-	if (at < f->unsynced)
-		f->unsynced = at;
+	if (offset < file->unsynced_offset)
+		file->unsynced_offset = offset;
 	while (body.len > 0) {
-		ssize_t n = pwrite(f->fd, body.at, body.len, (off_t)at);
+		ssize_t n = pwrite(file->fd, body.data, body.len, (off_t)offset);
 
 		if (n < 0 && errno == EINTR)
 			continue;
 		if (n <= 0) {
-			opened_break(f, n < 0 ? file_err(errno) : ERR_IO, at);
+			cached_file_mark_failed(file, n < 0 ? err_from_file_errno(errno) : ERR_IO,
+						offset);
 			return;
 		}
-		at += (uint64_t)n;
-		body = bytes_of(body.at + n, body.len - (size_t)n);
+		offset += (uint64_t)n;
+		body = bytes_of(body.data + n, body.len - (size_t)n);
 	}
-	if (f->broken == ERR_NO_SPACE)
-		f->broken = OK; /* the lost place is written again */
+	if (file->write_err == ERR_NO_SPACE)
+		file->write_err = OK; /* the lost place is written again */
 }
 
-enum err shelf_sync(struct shelf *s, struct opened *o, const char *name)
+enum err data_dir_sync(struct data_dir *dir, struct file_cache *cache, const char *name)
 {
-	struct opened_file *f = opened_open(s, o, name, false, 0);
+	struct cached_file *file = file_cache_open(dir, cache, name, false, 0);
 
-	if (f == NULL)
-		return file_err(errno);
-	if (f->broken != OK)
-		return f->broken;
-	if (fdatasync(f->fd) == 0) {
-		f->unsynced = UINT64_MAX;
+	if (file == NULL)
+		return err_from_file_errno(errno);
+	if (file->write_err != OK)
+		return file->write_err;
+	if (fdatasync(file->fd) == 0) {
+		file->unsynced_offset = UINT64_MAX;
 		return OK;
 	}
-	if (file_err(errno) == ERR_NO_SPACE && f->unsynced != UINT64_MAX)
-		opened_break(f, ERR_NO_SPACE, f->unsynced); /* told of no earlier than here */
+	if (err_from_file_errno(errno) == ERR_NO_SPACE && file->unsynced_offset != UINT64_MAX)
+		cached_file_mark_failed(file, ERR_NO_SPACE,
+					file->unsynced_offset); /* told of no earlier than here */
 	else
-		opened_break(f, ERR_IO, 0);
-	return f->broken;
+		cached_file_mark_failed(file, ERR_IO, 0);
+	return file->write_err;
 }
 
-enum err shelf_cut(struct shelf *s, struct opened *o, const char *name, uint64_t at)
+enum err data_dir_truncate(struct data_dir *dir, struct file_cache *cache, const char *name,
+			   uint64_t size)
 {
-	struct opened_file *f = opened_find(o, name);
+	struct cached_file *file = file_cache_find(cache, name);
 
-	if (f != NULL && f->fd < 0)
-		opened_forget(f);
-	f = opened_open(s, o, name, false, 0);
-	if (f == NULL)
-		return file_err(errno);
-	if (ftruncate(f->fd, (off_t)at) < 0 || fdatasync(f->fd) < 0)
-		return file_err(errno);
-	if (f->broken != OK && at <= f->lost)
-		f->broken = OK;
+	if (file != NULL && file->fd < 0)
+		cached_file_close(file);
+	file = file_cache_open(dir, cache, name, false, 0);
+	if (file == NULL)
+		return err_from_file_errno(errno);
+	if (ftruncate(file->fd, (off_t)size) < 0 || fdatasync(file->fd) < 0)
+		return err_from_file_errno(errno);
+	if (file->write_err != OK && size <= file->lost_offset)
+		file->write_err = OK;
 	return OK;
 }
 
 static enum err write_all(int fd, struct bytes body)
 {
 	while (body.len > 0) {
-		ssize_t n = write(fd, body.at, body.len);
+		ssize_t n = write(fd, body.data, body.len);
 
 		if (n < 0 && errno == EINTR)
 			continue;
 		if (n <= 0)
-			return n < 0 ? file_err(errno) : ERR_IO;
-		body = bytes_of(body.at + n, body.len - (size_t)n);
+			return n < 0 ? err_from_file_errno(errno) : ERR_IO;
+		body = bytes_of(body.data + n, body.len - (size_t)n);
 	}
 	return OK;
 }
 
 /* Into a file that is new or empty: what a reader may see of it half written is no worse than what was there. */
-static bool put_into(int directory, const char *leaf, struct bytes body)
+static bool write_if_empty(int dir_fd, const char *leaf, struct bytes body)
 {
-	int fd = openat(directory, leaf, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
-	struct stat s;
-	bool done = fd >= 0 && fstat(fd, &s) == 0 && s.st_size == 0 && write_all(fd, body) == OK;
+	int fd = openat(dir_fd, leaf, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+	struct stat st;
+	bool done = fd >= 0 && fstat(fd, &st) == 0 && st.st_size == 0 && write_all(fd, body) == OK;
 
 	if (fd >= 0)
 		close(fd);
@@ -263,142 +268,145 @@ static bool put_into(int directory, const char *leaf, struct bytes body)
 }
 
 /* Beside the file, synced, renamed over it, and the directory synced (invariant 1). */
-static enum err put_beside(int directory, const char *leaf, struct bytes body, bool sync)
+static enum err replace_atomically(int dir_fd, const char *leaf, struct bytes body, bool sync)
 {
-	char beside[FILE_NAME_MAX + 8];
+	char temp_name[FILE_NAME_MAX + 8];
 
-	snprintf(beside, sizeof beside, ".%s.new", leaf);
-	int fd = openat(directory, beside, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC,
+	snprintf(temp_name, sizeof temp_name, ".%s.new", leaf);
+	int fd = openat(dir_fd, temp_name, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC,
 			0600);
 	if (fd < 0)
-		return file_err(errno);
+		return err_from_file_errno(errno);
 	enum err err = write_all(fd, body);
 	if (err == OK && sync && fdatasync(fd) < 0)
-		err = file_err(errno);
+		err = err_from_file_errno(errno);
 	close(fd);
-	if (err == OK && renameat(directory, beside, directory, leaf) < 0)
-		err = file_err(errno);
+	if (err == OK && renameat(dir_fd, temp_name, dir_fd, leaf) < 0)
+		err = err_from_file_errno(errno);
 	if (err != OK) {
-		unlinkat(directory, beside, 0);
+		unlinkat(dir_fd, temp_name, 0);
 		return err;
 	}
-	return !sync || fsync(directory) == 0 ? OK : file_err(errno);
+	return !sync || fsync(dir_fd) == 0 ? OK : err_from_file_errno(errno);
 }
 
-enum err shelf_put(struct shelf *s, struct opened *o, const char *name, struct bytes body,
-		   bool sync)
+enum err data_dir_put(struct data_dir *dir, struct file_cache *cache, const char *name,
+		      struct bytes body, bool sync)
 {
-	struct path_made made;
+	struct safe_path_new_dirs new_dirs;
 	const char *leaf;
-	int directory = path_parent_make(s->root, name, &leaf, &made);
+	int dir_fd = safe_path_create_parent(dir->root_fd, name, &leaf, &new_dirs);
 
-	if (directory < 0)
-		return file_err(errno);
-	opened_forget_under(o, name); /* an open one is the old file's */
-	enum err err = !sync && put_into(directory, leaf, body)
+	if (dir_fd < 0)
+		return err_from_file_errno(errno);
+	file_cache_evict_tree(cache, name); /* an open one is the old file's */
+	enum err err = !sync && write_if_empty(dir_fd, leaf, body)
 			       ? OK
-			       : put_beside(directory, leaf, body, sync);
-	close(directory);
-	if (path_made_sync(&made, err == OK && sync) < 0)
-		err = file_err(errno);
+			       : replace_atomically(dir_fd, leaf, body, sync);
+	close(dir_fd);
+	if (safe_path_sync_new_dirs(&new_dirs, err == OK && sync) < 0)
+		err = err_from_file_errno(errno);
 	return err;
 }
 
 /* Gone for every later reader once it is renamed and that is synced; the rest is sweeping. */
-enum err shelf_drop(struct shelf *s, struct opened *o, const char *name, bool sync)
+enum err data_dir_remove(struct data_dir *dir, struct file_cache *cache, const char *name,
+			 bool sync)
 {
 	const char *leaf;
-	char aside[FILE_NAME_MAX + 8];
-	int directory = path_parent(s->root, name, &leaf);
+	char trash_name[FILE_NAME_MAX + 8];
+	int dir_fd = safe_path_open_parent(dir->root_fd, name, &leaf);
 	enum err err = OK;
 
-	if (directory < 0)
-		return errno == ENOENT ? OK : file_err(errno);
-	opened_forget_under(o, name);
-	if (unlinkat(directory, leaf, 0) < 0) {
+	if (dir_fd < 0)
+		return errno == ENOENT ? OK : err_from_file_errno(errno);
+	file_cache_evict_tree(cache, name);
+	if (unlinkat(dir_fd, leaf, 0) < 0) {
 		bool is_directory = errno == EISDIR || errno == EPERM;
 
-		if (is_directory && !sync && stock_put(directory, leaf)) {
-			close(directory);
+		if (is_directory && !sync && dir_pool_put(dir_fd, leaf)) {
+			close(dir_fd);
 			return OK;
 		}
 		if (is_directory) {
-			snprintf(aside, sizeof aside, ".%s.old", leaf);
-			path_remove(directory, aside);
-			if (renameat(directory, leaf, directory, aside) < 0)
-				err = file_err(errno);
-			else if (sync && fsync(directory) < 0)
-				err = file_err(errno);
-			path_remove(directory, aside);
+			snprintf(trash_name, sizeof trash_name, ".%s.old", leaf);
+			safe_path_remove(dir_fd, trash_name);
+			if (renameat(dir_fd, leaf, dir_fd, trash_name) < 0)
+				err = err_from_file_errno(errno);
+			else if (sync && fsync(dir_fd) < 0)
+				err = err_from_file_errno(errno);
+			safe_path_remove(dir_fd, trash_name);
 		} else if (errno != ENOENT) {
-			err = file_err(errno);
+			err = err_from_file_errno(errno);
 		}
-	} else if (sync && fsync(directory) < 0) {
-		err = file_err(errno);
+	} else if (sync && fsync(dir_fd) < 0) {
+		err = err_from_file_errno(errno);
 	}
-	close(directory);
+	close(dir_fd);
 	return err;
 }
 
-void shelf_empty(struct shelf *s, const char *name)
+void data_dir_clear_dir(struct data_dir *dir, const char *name)
 {
 	const char *leaf;
-	int directory = path_parent(s->root, name, &leaf);
+	int dir_fd = safe_path_open_parent(dir->root_fd, name, &leaf);
 
-	if (directory < 0)
+	if (dir_fd < 0)
 		return;
-	path_empty(directory, leaf);
-	close(directory);
+	safe_path_clear(dir_fd, leaf);
+	close(dir_fd);
 }
 
-enum err shelf_move(struct shelf *s, struct opened *o, const char *name, const char *to)
+enum err data_dir_rename(struct data_dir *dir, struct file_cache *cache, const char *name,
+			 const char *to)
 {
 	const char *leaf, *slash = strrchr(to, '/');
-	int directory = path_parent(s->root, name, &leaf);
+	int dir_fd = safe_path_open_parent(dir->root_fd, name, &leaf);
 	enum err err = OK;
 
-	if (directory < 0)
-		return errno == ENOENT ? OK : file_err(errno);
+	if (dir_fd < 0)
+		return errno == ENOENT ? OK : err_from_file_errno(errno);
 	must((size_t)(leaf - name) == (slash == NULL ? 0 : (size_t)(slash + 1 - to)));
-	opened_forget_under(o, name);
-	if (renameat2(directory, leaf, directory, slash == NULL ? to : slash + 1,
-		      RENAME_NOREPLACE) < 0)
-		err = errno == ENOENT ? OK : errno == EEXIST ? ERR_EXISTS : file_err(errno);
-	else if (fsync(directory) < 0)
-		err = file_err(errno);
-	close(directory);
+	file_cache_evict_tree(cache, name);
+	if (renameat2(dir_fd, leaf, dir_fd, slash == NULL ? to : slash + 1, RENAME_NOREPLACE) < 0)
+		err = errno == ENOENT   ? OK
+		      : errno == EEXIST ? ERR_EXISTS
+					: err_from_file_errno(errno);
+	else if (fsync(dir_fd) < 0)
+		err = err_from_file_errno(errno);
+	close(dir_fd);
 	return err;
 }
 
-enum err shelf_read(struct shelf *s, const char *name, uint64_t at, uint8_t *to, uint32_t len,
-		    uint32_t *got)
+enum err data_dir_read(struct data_dir *dir, const char *name, uint64_t offset, uint8_t *to,
+		       uint32_t len, uint32_t *bytes_read)
 {
 	const char *leaf;
-	int directory = path_parent(s->root, name, &leaf);
-	uint32_t have = 0;
+	int dir_fd = safe_path_open_parent(dir->root_fd, name, &leaf);
+	uint32_t total = 0;
 
-	if (directory < 0)
-		return file_err(errno);
-	int fd = openat(directory, leaf, O_RDONLY | O_NOFOLLOW | O_CLOEXEC | O_NONBLOCK);
-	int why = errno;
-	close(directory);
+	if (dir_fd < 0)
+		return err_from_file_errno(errno);
+	int fd = openat(dir_fd, leaf, O_RDONLY | O_NOFOLLOW | O_CLOEXEC | O_NONBLOCK);
+	int saved_errno = errno;
+	close(dir_fd);
 	if (fd < 0)
-		return file_err(why);
-	while (have < len) {
-		ssize_t n = pread(fd, to + have, len - have, (off_t)(at + have));
+		return err_from_file_errno(saved_errno);
+	while (total < len) {
+		ssize_t n = pread(fd, to + total, len - total, (off_t)(offset + total));
 
 		if (n < 0 && errno == EINTR)
 			continue;
 		if (n < 0) {
-			why = errno;
+			saved_errno = errno;
 			close(fd);
-			return file_err(why);
+			return err_from_file_errno(saved_errno);
 		}
 		if (n == 0)
 			break;
-		have += (uint32_t)n;
+		total += (uint32_t)n;
 	}
 	close(fd);
-	*got = have;
+	*bytes_read = total;
 	return OK;
 }

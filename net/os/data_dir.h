@@ -22,55 +22,59 @@
 #include "core/base/limits.h"
 #include "core/machine/disk.h"
 
-#define SHELF_WHY_MAX 512u
+#define DATA_DIR_ERROR_MAX 512u
 
-struct shelf {
-	int root; /* directory */
-	int lock;
+struct data_dir {
+	int root_fd; /* directory */
+	int lock_fd;
 };
 
 /* Makes the directory (0750) where it is missing, its parents too, and locks it. On error `why` holds a sentence. */
-MUST_USE enum err shelf_open(struct shelf *s, const char *path, char why[SHELF_WHY_MAX]);
-void shelf_close(struct shelf *s);
+MUST_USE enum err data_dir_open(struct data_dir *dir, const char *path,
+				char error[DATA_DIR_ERROR_MAX]);
+void data_dir_close(struct data_dir *dir);
 /* The same as a core may see it, at start only. */
-struct disk shelf_disk(struct shelf *s);
+struct disk_reader data_dir_disk(struct data_dir *dir);
 /* Bytes of the whole file system; 0: it does not say. */
-uint64_t shelf_size(const struct shelf *s);
+uint64_t data_dir_total_bytes(const struct data_dir *dir);
 /* What of them is left for us. */
-uint64_t shelf_room(const struct shelf *s);
+uint64_t data_dir_free_bytes(const struct data_dir *dir);
 
 /* Files that are appended to stay open here. One of these belongs to one lane: it is used by one thread at a time. */
-#define OPENED_FILES 8u
-struct opened {
-	struct opened_file {
+#define FILE_CACHE_SIZE 8u
+struct file_cache {
+	struct cached_file {
 		char name[FILE_NAME_MAX + 1]; /* "" : free */
 		int fd;
-		enum err broken;   /* invariant 3 */
-		uint64_t lost;     /* from here on, when broken */
-		uint64_t unsynced; /* from here on; UINT64_MAX: nothing */
-		uint64_t used;     /* of the count: the least is closed first */
-	} file[OPENED_FILES];
-	uint64_t count;
+		enum err write_err;       /* invariant 3 */
+		uint64_t lost_offset;     /* from here on, when broken */
+		uint64_t unsynced_offset; /* from here on; UINT64_MAX: nothing */
+		uint64_t last_used;       /* of the count: the least is closed first */
+	} files[FILE_CACHE_SIZE];
+	uint64_t use_counter;
 };
 
-void opened_init(struct opened *o);
-void opened_fini(struct opened *o);
+void file_cache_init(struct file_cache *cache);
+void file_cache_fini(struct file_cache *cache);
 
-/* The effects. All take names that shelf_name_ok(). */
-bool shelf_name_ok(const char *name);
-void shelf_append(struct shelf *s, struct opened *o, const char *name, uint64_t at,
-		  struct bytes body, uint32_t reserve);
-MUST_USE enum err shelf_sync(struct shelf *s, struct opened *o, const char *name);
-MUST_USE enum err shelf_put(struct shelf *s, struct opened *o, const char *name, struct bytes body,
-			    bool sync);
-MUST_USE enum err shelf_cut(struct shelf *s, struct opened *o, const char *name, uint64_t at);
-MUST_USE enum err shelf_drop(struct shelf *s, struct opened *o, const char *name, bool sync);
+/* The effects. All take names that data_dir_name_is_valid(). */
+bool data_dir_name_is_valid(const char *name);
+void data_dir_append(struct data_dir *dir, struct file_cache *cache, const char *name,
+		     uint64_t offset, struct bytes body, uint32_t reserve);
+MUST_USE enum err data_dir_sync(struct data_dir *dir, struct file_cache *cache, const char *name);
+MUST_USE enum err data_dir_put(struct data_dir *dir, struct file_cache *cache, const char *name,
+			       struct bytes body, bool sync);
+MUST_USE enum err data_dir_truncate(struct data_dir *dir, struct file_cache *cache,
+				    const char *name, uint64_t size);
+MUST_USE enum err data_dir_remove(struct data_dir *dir, struct file_cache *cache, const char *name,
+				  bool sync);
 /* What is in the directory; what resists is left. */
-void shelf_empty(struct shelf *s, const char *name);
+void data_dir_clear_dir(struct data_dir *dir, const char *name);
 /* `to` stands in the same directory. ERR_EXISTS when something has that name. */
-MUST_USE enum err shelf_move(struct shelf *s, struct opened *o, const char *name, const char *to);
+MUST_USE enum err data_dir_rename(struct data_dir *dir, struct file_cache *cache, const char *name,
+				  const char *to);
 /* Up to `len` bytes of the file into `to`; fewer mean its end. */
-MUST_USE enum err shelf_read(struct shelf *s, const char *name, uint64_t at, uint8_t *to,
-			     uint32_t len, uint32_t *got);
+MUST_USE enum err data_dir_read(struct data_dir *dir, const char *name, uint64_t offset,
+				uint8_t *to, uint32_t len, uint32_t *bytes_read);
 
 #endif

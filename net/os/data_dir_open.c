@@ -15,7 +15,7 @@
 #include "net/os/safe_path.h"
 #include "net/os/sockaddr.h"
 
-bool shelf_name_ok(const char *name)
+bool data_dir_name_is_valid(const char *name)
 {
 	size_t len = strlen(name);
 
@@ -32,7 +32,7 @@ bool shelf_name_ok(const char *name)
 }
 
 /* Like mkdir -p; 0750, so that the group may reach the local socket. */
-static int make_all(const char *path)
+static int make_directories(const char *path)
 {
 	char part[4096];
 	size_t len = strlen(path);
@@ -53,148 +53,150 @@ static int make_all(const char *path)
 }
 
 /* The lock lives as long as the open file, which no child inherits: a killed node leaves none. */
-static enum err lock_take(struct shelf *s, const char *path, char why[SHELF_WHY_MAX])
+static enum err acquire_lock(struct data_dir *dir, const char *path, char error[DATA_DIR_ERROR_MAX])
 {
-	char holder[32] = "";
-	char me[32];
+	char holder_pid[32] = "";
+	char own_pid[32];
 
-	s->lock = openat(s->root, "lock", O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
-	if (s->lock < 0) {
-		snprintf(why, SHELF_WHY_MAX, "data directory %s can not be written to: %s", path,
-			 strerror(errno));
+	dir->lock_fd =
+		openat(dir->root_fd, "lock", O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+	if (dir->lock_fd < 0) {
+		snprintf(error, DATA_DIR_ERROR_MAX, "data directory %s can not be written to: %s",
+			 path, strerror(errno));
 		return ERR_DENIED;
 	}
-	if (flock(s->lock, LOCK_EX | LOCK_NB) < 0) {
-		ssize_t n = pread(s->lock, holder, sizeof holder - 1, 0);
+	if (flock(dir->lock_fd, LOCK_EX | LOCK_NB) < 0) {
+		ssize_t n = pread(dir->lock_fd, holder_pid, sizeof holder_pid - 1, 0);
 
-		holder[n > 0 ? n : 0] = 0;
-		holder[strcspn(holder, "\n")] = 0;
-		snprintf(why, SHELF_WHY_MAX, "data directory %s is in use by process %s", path,
-			 holder[0] != 0 ? holder : "(unknown)");
-		close(s->lock);
+		holder_pid[n > 0 ? n : 0] = 0;
+		holder_pid[strcspn(holder_pid, "\n")] = 0;
+		snprintf(error, DATA_DIR_ERROR_MAX, "data directory %s is in use by process %s",
+			 path, holder_pid[0] != 0 ? holder_pid : "(unknown)");
+		close(dir->lock_fd);
 		return ERR_EXISTS;
 	}
-	int len = snprintf(me, sizeof me, "%d\n", (int)getpid());
-	if (ftruncate(s->lock, 0) < 0 || pwrite(s->lock, me, (size_t)len, 0) != len) {
-		snprintf(why, SHELF_WHY_MAX, "data directory %s can not be written to: %s", path,
-			 strerror(errno));
-		close(s->lock);
+	int len = snprintf(own_pid, sizeof own_pid, "%d\n", (int)getpid());
+	if (ftruncate(dir->lock_fd, 0) < 0 ||
+	    pwrite(dir->lock_fd, own_pid, (size_t)len, 0) != len) {
+		snprintf(error, DATA_DIR_ERROR_MAX, "data directory %s can not be written to: %s",
+			 path, strerror(errno));
+		close(dir->lock_fd);
 		return ERR_IO;
 	}
 	return OK;
 }
 
-enum err shelf_open(struct shelf *s, const char *path, char why[SHELF_WHY_MAX])
+enum err data_dir_open(struct data_dir *dir, const char *path, char error[DATA_DIR_ERROR_MAX])
 {
 	must(path[0] == '/');
-	if (make_all(path) < 0) {
-		snprintf(why, SHELF_WHY_MAX, "data directory %s can not be made: %s", path,
+	if (make_directories(path) < 0) {
+		snprintf(error, DATA_DIR_ERROR_MAX, "data directory %s can not be made: %s", path,
 			 strerror(errno));
 		return ERR_DENIED;
 	}
-	s->root = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	if (s->root < 0) {
-		snprintf(why, SHELF_WHY_MAX, "data directory %s can not be opened: %s", path,
+	dir->root_fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (dir->root_fd < 0) {
+		snprintf(error, DATA_DIR_ERROR_MAX, "data directory %s can not be opened: %s", path,
 			 strerror(errno));
 		return ERR_DENIED;
 	}
-	enum err err = lock_take(s, path, why);
+	enum err err = acquire_lock(dir, path, error);
 	if (err != OK) {
-		close(s->root);
+		close(dir->root_fd);
 		return err;
 	}
-	path_sweep(s->root);
+	safe_path_remove_leftovers(dir->root_fd);
 	return OK;
 }
 
-void shelf_close(struct shelf *s)
+void data_dir_close(struct data_dir *dir)
 {
-	close(s->lock);
-	close(s->root);
-	s->lock = s->root = -1;
+	close(dir->lock_fd);
+	close(dir->root_fd);
+	dir->lock_fd = dir->root_fd = -1;
 }
 
 static enum err disk_read(void *self, const char *file, struct buffer *out)
 {
-	struct shelf *s = self;
-	size_t before = out->len;
-	uint32_t got;
+	struct data_dir *dir = self;
+	size_t initial_len = out->len;
+	uint32_t bytes_read;
 
-	must(shelf_name_ok(file));
+	must(data_dir_name_is_valid(file));
 	do {
-		uint8_t *to = buffer_room(out, INPUT_MAX);
-		uint8_t rest[4096];
-		uint32_t room = to == NULL ? sizeof rest : INPUT_MAX;
+		uint8_t *to = buffer_reserve(out, INPUT_MAX);
+		uint8_t small_chunk[4096];
+		uint32_t chunk_len = to == NULL ? sizeof small_chunk : INPUT_MAX;
 
 		/* Near the buffer's limit it goes on in smaller pieces. */
-		enum err err =
-			shelf_read(s, file, out->len - before, to == NULL ? rest : to, room, &got);
+		enum err err = data_dir_read(dir, file, out->len - initial_len,
+					     to == NULL ? small_chunk : to, chunk_len, &bytes_read);
 		if (err == OK && to == NULL)
-			err = buffer_add(out, bytes_of(rest, got));
+			err = buffer_append(out, bytes_of(small_chunk, bytes_read));
 		else if (err == OK)
-			out->len += got;
+			out->len += bytes_read;
 		if (err != OK) {
-			out->len = before;
+			out->len = initial_len;
 			return err == ERR_FULL ? ERR_TOO_BIG : err;
 		}
-	} while (got > 0);
+	} while (bytes_read > 0);
 	return OK;
 }
 
-static int visible(const struct dirent *entry)
+static int is_visible(const struct dirent *entry)
 {
 	return entry->d_name[0] != '.';
 }
 
-static int byte_order(const struct dirent **a, const struct dirent **b)
+static int compare_names(const struct dirent **a, const struct dirent **b)
 {
 	return strcmp((*a)->d_name, (*b)->d_name);
 }
 
 static enum err disk_list(void *self, const char *directory,
-			  void (*each)(void *with, const char *name), void *with)
+			  void (*callback)(void *context, const char *name), void *context)
 {
-	struct shelf *s = self;
-	struct dirent **entry;
+	struct data_dir *dir = self;
+	struct dirent **entries;
 	const char *leaf;
 
-	must(shelf_name_ok(directory));
-	int parent = path_parent(s->root, directory, &leaf);
+	must(data_dir_name_is_valid(directory));
+	int parent = safe_path_open_parent(dir->root_fd, directory, &leaf);
 	if (parent < 0)
-		return errno == ENOENT ? OK : file_err(errno);
+		return errno == ENOENT ? OK : err_from_file_errno(errno);
 	int fd = openat(parent, leaf, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-	int why = errno;
+	int saved_errno = errno;
 	close(parent);
 	if (fd < 0)
-		return why == ENOENT ? OK : file_err(why);
-	int count = scandirat(fd, ".", &entry, visible, byte_order);
-	why = errno;
+		return saved_errno == ENOENT ? OK : err_from_file_errno(saved_errno);
+	int count = scandirat(fd, ".", &entries, is_visible, compare_names);
+	saved_errno = errno;
 	close(fd);
 	if (count < 0)
-		return file_err(why);
+		return err_from_file_errno(saved_errno);
 	for (int i = 0; i < count; i++) {
-		each(with, entry[i]->d_name);
-		free(entry[i]);
+		callback(context, entries[i]->d_name);
+		free(entries[i]);
 	}
-	free(entry);
+	free(entries);
 	return OK;
 }
 
-struct disk shelf_disk(struct shelf *s)
+struct disk_reader data_dir_disk(struct data_dir *dir)
 {
-	return (struct disk){.self = s, .read = disk_read, .list = disk_list};
+	return (struct disk_reader){.self = dir, .read = disk_read, .list = disk_list};
 }
 
-uint64_t shelf_size(const struct shelf *s)
+uint64_t data_dir_total_bytes(const struct data_dir *dir)
 {
-	struct statvfs all;
+	struct statvfs fs;
 
-	return fstatvfs(s->root, &all) == 0 ? (uint64_t)all.f_blocks * all.f_frsize : 0;
+	return fstatvfs(dir->root_fd, &fs) == 0 ? (uint64_t)fs.f_blocks * fs.f_frsize : 0;
 }
 
-uint64_t shelf_room(const struct shelf *s)
+uint64_t data_dir_free_bytes(const struct data_dir *dir)
 {
-	struct statvfs all;
+	struct statvfs fs;
 
-	return fstatvfs(s->root, &all) == 0 ? (uint64_t)all.f_bavail * all.f_frsize + 1 : 0;
+	return fstatvfs(dir->root_fd, &fs) == 0 ? (uint64_t)fs.f_bavail * fs.f_frsize + 1 : 0;
 }

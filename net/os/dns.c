@@ -10,10 +10,10 @@
 #include "net/os/dns_srv.h"
 #include "net/os/sockaddr.h"
 
-#define ANSWER_ROOM   65535 /* the longest DNS message */
-#define SERVICE_ADDRS 16u   /* with so many, further targets are not asked for */
+#define DNS_MESSAGE_MAX  65535 /* the longest DNS message */
+#define SRV_ADDRS_ENOUGH 16u   /* with so many, further targets are not asked for */
 
-static enum err lookup_err(int status)
+static enum err getaddrinfo_err(int status)
 {
 	switch (status) {
 	case 0:
@@ -27,71 +27,75 @@ static enum err lookup_err(int status)
 	}
 }
 
-static void add(struct addr a, struct addr list[RESOLVED_MAX], uint32_t *count)
+static void add_unique(struct addr addr, struct addr addrs[RESOLVED_ADDRS_MAX], uint32_t *count)
 {
-	if (a.family == ADDR_NONE || *count == RESOLVED_MAX)
+	if (addr.family == ADDR_NONE || *count == RESOLVED_ADDRS_MAX)
 		return;
 	for (uint32_t i = 0; i < *count; i++)
-		if (addr_same(list[i], a))
+		if (addr_equal(addrs[i], addr))
 			return;
-	list[(*count)++] = a;
+	addrs[(*count)++] = addr;
 }
 
-static enum err addresses(const char *name, uint16_t port, struct addr list[RESOLVED_MAX],
-			  uint32_t *count)
+static enum err resolve_host(const char *name, uint16_t port, struct addr addrs[RESOLVED_ADDRS_MAX],
+			     uint32_t *count)
 {
-	const struct addrinfo want = {.ai_socktype = SOCK_STREAM};
+	const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
 	struct addrinfo *found = NULL;
-	enum err err = lookup_err(getaddrinfo(name, NULL, &want, &found));
+	enum err err = getaddrinfo_err(getaddrinfo(name, NULL, &hints, &found));
 
 	if (err != OK)
 		return err;
-	for (const struct addrinfo *i = found; i != NULL; i = i->ai_next)
-		add(addr_with_port(sockaddr_get(i->ai_addr), port), list, count);
+	for (const struct addrinfo *ai = found; ai != NULL; ai = ai->ai_next)
+		add_unique(addr_with_port(sockaddr_to_addr(ai->ai_addr), port), addrs, count);
 	freeaddrinfo(found);
 	return *count > 0 ? OK : ERR_NOT_FOUND;
 }
 
-static enum err records(const char *name, struct srv list[SRV_MAX], uint32_t *count)
+static enum err query_srv(const char *name, struct dns_srv records[DNS_SRV_MAX], uint32_t *count)
 {
 	struct __res_state state = {0};
-	uint8_t *answer = malloc(ANSWER_ROOM);
+	uint8_t *response = malloc(DNS_MESSAGE_MAX);
 	enum err err = ERR_UNREACHABLE;
 
-	must(answer != NULL);
+	must(response != NULL);
 	if (res_ninit(&state) == 0) {
-		int len = res_nsearch(&state, name, ns_c_in, ns_t_srv, answer, ANSWER_ROOM);
+		int len = res_nsearch(&state, name, ns_c_in, ns_t_srv, response, DNS_MESSAGE_MAX);
 
 		if (len >= 0)
-			err = len > ANSWER_ROOM
+			err = len > DNS_MESSAGE_MAX
 				      ? ERR_TOO_BIG
-				      : srv_get(bytes_of(answer, (size_t)len), list, count);
+				      : dns_srv_decode(bytes_of(response, (size_t)len), records,
+						       count);
 		else if (state.res_h_errno == HOST_NOT_FOUND || state.res_h_errno == NO_DATA)
 			err = ERR_NOT_FOUND;
 		res_nclose(&state);
 	}
-	free(answer);
+	free(response);
 	return err;
 }
 
-static enum err service(const char *name, struct addr list[RESOLVED_MAX], uint32_t *count)
+static enum err resolve_service(const char *name, struct addr addrs[RESOLVED_ADDRS_MAX],
+				uint32_t *count)
 {
-	struct srv found[SRV_MAX];
-	uint32_t random[SRV_MAX], targets = 0;
-	enum err err = records(name, found, &targets);
+	struct dns_srv records[DNS_SRV_MAX];
+	uint32_t random[DNS_SRV_MAX], record_count = 0;
+	enum err err = query_srv(name, records, &record_count);
 
 	if (err != OK)
 		return err;
 	randombytes_buf(random, sizeof random);
-	srv_sort(found, targets, random);
+	dns_srv_sort(records, record_count, random);
 	err = ERR_NOT_FOUND;
-	for (uint32_t i = 0; i < targets && *count < SERVICE_ADDRS; i++)
-		err = addresses(found[i].host, found[i].port, list, count);
+	for (uint32_t i = 0; i < record_count && *count < SRV_ADDRS_ENOUGH; i++)
+		err = resolve_host(records[i].host, records[i].port, addrs, count);
 	return *count > 0 ? OK : err;
 }
 
-enum err lookup(const char *name, uint16_t port, struct addr list[RESOLVED_MAX], uint32_t *count)
+enum err dns_resolve(const char *name, uint16_t port, struct addr addrs[RESOLVED_ADDRS_MAX],
+		     uint32_t *count)
 {
 	*count = 0;
-	return name[0] == '_' ? service(name, list, count) : addresses(name, port, list, count);
+	return name[0] == '_' ? resolve_service(name, addrs, count)
+			      : resolve_host(name, port, addrs, count);
 }

@@ -5,88 +5,89 @@
 #include <string.h>
 
 /* Fixed parts: the message's head; what follows a question's name; what follows a record's. */
-#define HEAD     12u
-#define QUESTION 4u
-#define RECORD   10u
-#define SERVICE  6u /* priority, weight, port */
+#define HEADER_LEN         12u
+#define QUESTION_FIXED_LEN 4u
+#define RECORD_FIXED_LEN   10u
+#define SRV_FIXED_LEN      6u /* priority, weight, port */
 
-static uint16_t big_u16(const uint8_t *at)
+static uint16_t read_be16(const uint8_t *pos)
 {
-	return (uint16_t)(at[0] << 8 | at[1]);
+	return (uint16_t)(pos[0] << 8 | pos[1]);
 }
 
 /* A name's length where it stands; 0: it is none. */
-static size_t name_len(const uint8_t *at, const uint8_t *end)
+static size_t name_len(const uint8_t *pos, const uint8_t *end)
 {
-	int len = at < end ? dn_skipname(at, end) : -1;
+	int len = pos < end ? dn_skipname(pos, end) : -1;
 
 	return len > 0 ? (size_t)len : 0;
 }
 
 /* Moves `at` behind a name and `more` bytes. */
-static bool skip(const uint8_t **at, const uint8_t *end, size_t more)
+static bool skip_name(const uint8_t **pos, const uint8_t *end, size_t fixed_len)
 {
-	size_t name = name_len(*at, end);
+	size_t len = name_len(*pos, end);
 
-	if (name == 0 || (size_t)(end - *at) < name + more)
+	if (len == 0 || (size_t)(end - *pos) < len + fixed_len)
 		return false;
-	*at += name + more;
+	*pos += len + fixed_len;
 	return true;
 }
 
-static bool record_get(struct bytes answer, const uint8_t *data, size_t len, struct srv *out)
+static bool record_decode(struct bytes response, const uint8_t *data, size_t len,
+			  struct dns_srv *out)
 {
-	if (len <= SERVICE)
+	if (len <= SRV_FIXED_LEN)
 		return false;
-	out->priority = big_u16(data);
-	out->port = big_u16(data + 4);
-	return dn_expand(answer.at, answer.at + answer.len, data + SERVICE, out->host,
-			 sizeof out->host) > 0;
+	out->priority = read_be16(data);
+	out->port = read_be16(data + 4);
+	return dn_expand(response.data, response.data + response.len, data + SRV_FIXED_LEN,
+			 out->host, sizeof out->host) > 0;
 }
 
-enum err srv_get(struct bytes answer, struct srv out[SRV_MAX], uint32_t *count)
+enum err dns_srv_decode(struct bytes response, struct dns_srv out[DNS_SRV_MAX], uint32_t *count)
 {
-	const uint8_t *at = answer.at + HEAD, *end = answer.at + answer.len;
+	const uint8_t *pos = response.data + HEADER_LEN, *end = response.data + response.len;
 	uint32_t kept = 0;
-	struct srv one;
+	struct dns_srv record;
 
-	if (answer.len < HEAD)
-		return ERR_SHORT;
-	for (uint32_t left = big_u16(answer.at + 4); left > 0; left--)
-		if (!skip(&at, end, QUESTION))
+	if (response.len < HEADER_LEN)
+		return ERR_TRUNCATED;
+	for (uint32_t remaining = read_be16(response.data + 4); remaining > 0; remaining--)
+		if (!skip_name(&pos, end, QUESTION_FIXED_LEN))
 			return ERR_MALFORMED;
-	for (uint32_t left = big_u16(answer.at + 6); left > 0; left--) {
-		if (!skip(&at, end, RECORD))
+	for (uint32_t remaining = read_be16(response.data + 6); remaining > 0; remaining--) {
+		if (!skip_name(&pos, end, RECORD_FIXED_LEN))
 			return ERR_MALFORMED;
-		size_t len = big_u16(at - 2);
-		if ((size_t)(end - at) < len)
-			return ERR_SHORT;
-		if (big_u16(at - RECORD) == ns_t_srv) {
-			if (!record_get(answer, at, len, &one))
+		size_t len = read_be16(pos - 2);
+		if ((size_t)(end - pos) < len)
+			return ERR_TRUNCATED;
+		if (read_be16(pos - RECORD_FIXED_LEN) == ns_t_srv) {
+			if (!record_decode(response, pos, len, &record))
 				return ERR_MALFORMED;
-			if (kept < SRV_MAX && one.port != 0 && one.host[0] != '\0')
-				out[kept++] = one;
+			if (kept < DNS_SRV_MAX && record.port != 0 && record.host[0] != '\0')
+				out[kept++] = record;
 		}
-		at += len;
+		pos += len;
 	}
 	*count = kept;
 	return OK;
 }
 
-void srv_sort(struct srv *list, uint32_t count, const uint32_t *random)
+void dns_srv_sort(struct dns_srv *records, uint32_t count, const uint32_t *random)
 {
 	for (uint32_t i = count; i > 1; i--) {
 		uint32_t k = random[i - 1] % i;
-		struct srv last = list[i - 1];
+		struct dns_srv last = records[i - 1];
 
-		list[i - 1] = list[k];
-		list[k] = last;
+		records[i - 1] = records[k];
+		records[k] = last;
 	}
 	for (uint32_t i = 1; i < count; i++)
-		for (uint32_t k = i; k > 0 && list[k].priority < list[k - 1].priority; k--) {
-			struct srv up = list[k];
+		for (uint32_t k = i; k > 0 && records[k].priority < records[k - 1].priority; k--) {
+			struct dns_srv swapped = records[k];
 
-			list[k] = list[k - 1];
-			list[k - 1] = up;
+			records[k] = records[k - 1];
+			records[k - 1] = swapped;
 		}
 }

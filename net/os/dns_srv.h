@@ -7,9 +7,9 @@
 #include "core/base/bytes.h"
 #include "core/base/err.h"
 
-#define SRV_MAX 64u /* records kept of one answer */
+#define DNS_SRV_MAX 64u /* records kept of one answer */
 
-struct srv {
+struct dns_srv {
 	uint16_t priority;
 	uint16_t port;
 	char host[256];
@@ -17,8 +17,9 @@ struct srv {
 
 /* Refuses whole what is not of the form. Records of other types, of port 0, and of the host "." (the service is not
  * there) are passed over; `count` may become 0. */
-MUST_USE enum err srv_get(struct bytes answer, struct srv out[SRV_MAX], uint32_t *count);
+MUST_USE enum err dns_srv_decode(struct bytes response, struct dns_srv out[DNS_SRV_MAX],
+				 uint32_t *count);
 /* The smaller priority first, those of one priority in the order drawn with `random`, a number for each. */
-void srv_sort(struct srv *list, uint32_t count, const uint32_t *random);
+void dns_srv_sort(struct dns_srv *records, uint32_t count, const uint32_t *random);
 
 #endif

@@ -14,11 +14,11 @@
 
 #include "core/base/must.h"
 
-#define NATIVE_SOCKET "/run/systemd/journal/socket"
+#define JOURNAL_SOCKET "/run/systemd/journal/socket"
 
-static bool native_stands(void)
+static bool journal_is_available(void)
 {
-	return access(NATIVE_SOCKET, W_OK) == 0;
+	return access(JOURNAL_SOCKET, W_OK) == 0;
 }
 
 /* True when stderr is the stream that systemd connected to the journal: the variable alone is inherited by children
@@ -34,74 +34,79 @@ static bool stderr_is_journal(void)
 	return fstat(STDERR_FILENO, &st) == 0 && st.st_dev == device && st.st_ino == inode;
 }
 
-static int file_open(const char *path)
+static int open_log_file(const char *path)
 {
 	return open(path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0640);
 }
 
-enum err journal_open(struct journal *j, const char *to, bool json, enum log_level most,
-		      char why[200])
+enum err log_output_open(struct log_output *output, const char *target, bool json,
+			 enum log_level max_level, char error[200])
 {
-	must(most <= LOG_LEVEL_DEBUG);
+	must(max_level <= LOG_LEVEL_DEBUG);
 
-	*j = (struct journal){.to = JOURNAL_FILE, .fd = STDERR_FILENO, .json = json, .most = most};
-	if (strcmp(to, "journal") == 0 && !native_stands()) {
-		(void)snprintf(why, 200, "log = journal, but there is no %s: use log = stderr",
-			       NATIVE_SOCKET);
+	*output = (struct log_output){.target = LOG_TARGET_FILE,
+				      .fd = STDERR_FILENO,
+				      .json = json,
+				      .max_level = max_level};
+	if (strcmp(target, "journal") == 0 && !journal_is_available()) {
+		(void)snprintf(error, 200, "log = journal, but there is no %s: use log = stderr",
+			       JOURNAL_SOCKET);
 		return ERR_IO;
 	}
-	if (strcmp(to, "journal") == 0 ||
-	    (strcmp(to, "auto") == 0 && stderr_is_journal() && native_stands()))
-		j->to = JOURNAL_NATIVE;
-	if (strncmp(to, "file:", 5) == 0) {
-		j->path = to + 5;
-		j->fd = file_open(j->path);
-		if (j->fd < 0) {
-			(void)snprintf(why, 200, "log = file:%.120s: %s", j->path, strerror(errno));
+	if (strcmp(target, "journal") == 0 ||
+	    (strcmp(target, "auto") == 0 && stderr_is_journal() && journal_is_available()))
+		output->target = LOG_TARGET_JOURNAL;
+	if (strncmp(target, "file:", 5) == 0) {
+		output->path = target + 5;
+		output->fd = open_log_file(output->path);
+		if (output->fd < 0) {
+			(void)snprintf(error, 200, "log = file:%.120s: %s", output->path,
+				       strerror(errno));
 			return ERR_IO;
 		}
 	}
-	buffer_init(&j->line, JOURNAL_ENTRY_MAX);
+	buffer_init(&output->line, LOG_OUTPUT_ENTRY_MAX);
 	return OK;
 }
 
-void journal_close(struct journal *j)
+void log_output_close(struct log_output *output)
 {
-	if (j->path)
-		(void)close(j->fd);
-	buffer_fini(&j->line);
-	j->path = NULL;
-	j->fd = -1;
+	if (output->path)
+		(void)close(output->fd);
+	buffer_fini(&output->line);
+	output->path = NULL;
+	output->fd = -1;
 }
 
-enum err journal_reopen(struct journal *j)
+enum err log_output_reopen(struct log_output *output)
 {
 	int fd;
 
-	if (!j->path)
+	if (!output->path)
 		return OK;
-	fd = file_open(j->path);
+	fd = open_log_file(output->path);
 	if (fd < 0)
 		return ERR_IO;
-	(void)close(j->fd);
-	j->fd = fd;
+	(void)close(output->fd);
+	output->fd = fd;
 	return OK;
 }
 
-static int priority(enum log_level level)
+static int syslog_priority(enum log_level level)
 {
-	static const int numbers[] = {3, 4, 6, 7}; /* syslog's */
+	static const int priorities[] = {3, 4, 6, 7}; /* syslog's */
 
 	must(level <= LOG_LEVEL_DEBUG);
-	return numbers[level];
+	return priorities[level];
 }
 
 /* The journal takes only such names; one that begins with '_' would be dropped as a forgery of its own. */
-static bool field_is_good(const char *field, size_t len)
+static bool field_is_valid(const char *field, size_t len)
 {
-	size_t name = strspn(field, "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_");
+	size_t name_len = strspn(field, "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_");
 
-	return name > 0 && name < len && field[name] == '=' && field[0] != '_' && name <= 64;
+	return name_len > 0 && name_len < len && field[name_len] == '=' && field[0] != '_' &&
+	       name_len <= 64;
 }
 
 /* Next line of `fields` that is a field; NULL after the last. */
@@ -112,146 +117,148 @@ static const char *field_next(const char **fields, size_t *len)
 
 		*len = strcspn(field, "\n");
 		*fields += *len + (field[*len] == '\n');
-		if (field_is_good(field, *len))
+		if (field_is_valid(field, *len))
 			return field;
 	}
 	return NULL;
 }
 
-static bool native_send(enum log_level level, const char *fields, const char *message)
+static bool send_to_journal(enum log_level level, const char *fields, const char *message)
 {
-	struct iovec iov[JOURNAL_FIELDS_MAX];
-	char number[16];
+	struct iovec iov[LOG_OUTPUT_FIELDS_MAX];
+	char priority_field[16];
 	const char *field;
 	size_t len;
 	int n = 0;
 
-	(void)snprintf(number, sizeof(number), "PRIORITY=%d", priority(level));
+	(void)snprintf(priority_field, sizeof(priority_field), "PRIORITY=%d",
+		       syslog_priority(level));
 	iov[n++] =
 		(struct iovec){.iov_base = (char *)(uintptr_t)message, .iov_len = strlen(message)};
-	iov[n++] = (struct iovec){.iov_base = number, .iov_len = strlen(number)};
+	iov[n++] = (struct iovec){.iov_base = priority_field, .iov_len = strlen(priority_field)};
 	iov[n++] = (struct iovec){.iov_base = (char[]){"SYSLOG_IDENTIFIER=witan"}, .iov_len = 23};
-	while ((size_t)n < JOURNAL_FIELDS_MAX && (field = field_next(&fields, &len)))
+	while ((size_t)n < LOG_OUTPUT_FIELDS_MAX && (field = field_next(&fields, &len)))
 		iov[n++] = (struct iovec){.iov_base = (char *)(uintptr_t)field, .iov_len = len};
-	return native_stands() && sd_journal_sendv(iov, n) == 0;
+	return journal_is_available() && sd_journal_sendv(iov, n) == 0;
 }
 
-static enum err json_text(struct buffer *out, const char *text, size_t len)
+static enum err append_json_string(struct buffer *out, const char *text, size_t len)
 {
-	enum err err = buffer_add(out, BYTES("\""));
+	enum err err = buffer_append(out, BYTES("\""));
 
 	for (size_t i = 0; i < len && err == OK; i++) {
 		if (text[i] == '\n')
-			err = buffer_add(out, BYTES("\\n"));
+			err = buffer_append(out, BYTES("\\n"));
 		else if (text[i] == '"' || text[i] == '\\')
-			err = buffer_add(out, bytes_of((char[]){'\\', text[i]}, 2));
+			err = buffer_append(out, bytes_of((char[]){'\\', text[i]}, 2));
 		else
-			err = buffer_add(out, bytes_of(text + i, 1));
+			err = buffer_append(out, bytes_of(text + i, 1));
 	}
-	return err == OK ? buffer_add(out, BYTES("\"")) : err;
+	return err == OK ? buffer_append(out, BYTES("\"")) : err;
 }
 
-static enum err json_format(const char *stamp, const char *level, const char *fields,
+static enum err format_json(const char *timestamp, const char *level, const char *fields,
 			    const char *text, struct buffer *out)
 {
-	char head[96];
+	char prefix[96];
 	const char *field;
 	size_t len;
 	enum err err;
 
-	(void)snprintf(head, sizeof(head), "{\"time\":\"%s\",\"level\":\"%s\",\"message\":", stamp,
-		       level);
-	err = buffer_add(out, bytes_str(head));
+	(void)snprintf(prefix, sizeof(prefix),
+		       "{\"time\":\"%s\",\"level\":\"%s\",\"message\":", timestamp, level);
+	err = buffer_append(out, bytes_str(prefix));
 	if (err == OK)
-		err = json_text(out, text, strlen(text));
+		err = append_json_string(out, text, strlen(text));
 	while (err == OK && (field = field_next(&fields, &len))) {
-		size_t name = strcspn(field, "=");
+		size_t name_len = strcspn(field, "=");
 
-		err = buffer_add(out, BYTES(","));
+		err = buffer_append(out, BYTES(","));
 		if (err == OK)
-			err = json_text(out, field, name);
+			err = append_json_string(out, field, name_len);
 		if (err == OK)
-			err = buffer_add(out, BYTES(":"));
+			err = buffer_append(out, BYTES(":"));
 		if (err == OK)
-			err = json_text(out, field + name + 1, len - name - 1);
+			err = append_json_string(out, field + name_len + 1, len - name_len - 1);
 	}
-	return err == OK ? buffer_add(out, BYTES("}\n")) : err;
+	return err == OK ? buffer_append(out, BYTES("}\n")) : err;
 }
 
-enum err journal_format(bool json, enum log_level level, uint64_t wall_us, const char *fields,
-			const char *text, struct buffer *out)
+enum err log_output_format(bool json, enum log_level level, uint64_t wall_us, const char *fields,
+			   const char *text, struct buffer *out)
 {
 	time_t seconds = (time_t)(wall_us / 1000000);
-	char day[32], stamp[48], head[64];
+	char date_time[32], timestamp[48], prefix[64];
 	struct tm tm;
 	enum err err;
 
 	(void)gmtime_r(&seconds, &tm);
-	(void)strftime(day, sizeof(day), "%Y-%m-%dT%H:%M:%S", &tm);
-	(void)snprintf(stamp, sizeof(stamp), "%s.%03uZ", day, (unsigned)(wall_us / 1000 % 1000));
+	(void)strftime(date_time, sizeof(date_time), "%Y-%m-%dT%H:%M:%S", &tm);
+	(void)snprintf(timestamp, sizeof(timestamp), "%s.%03uZ", date_time,
+		       (unsigned)(wall_us / 1000 % 1000));
 	if (json)
-		return json_format(stamp, log_level_name(level), fields, text, out);
-	(void)snprintf(head, sizeof(head), "%s %-5s ", stamp, log_level_name(level));
-	err = buffer_add(out, bytes_str(head));
+		return format_json(timestamp, log_level_name(level), fields, text, out);
+	(void)snprintf(prefix, sizeof(prefix), "%s %-5s ", timestamp, log_level_name(level));
+	err = buffer_append(out, bytes_str(prefix));
 	if (err == OK)
-		err = buffer_add(out, bytes_str(text));
-	return err == OK ? buffer_add(out, BYTES("\n")) : err;
+		err = buffer_append(out, bytes_str(text));
+	return err == OK ? buffer_append(out, BYTES("\n")) : err;
 }
 
 /* The whole entry in one write where the kernel lets us, so that entries of two processes do not mix. */
-static bool line_write(int fd, struct bytes line)
+static bool write_line(int fd, struct bytes line)
 {
 	while (line.len > 0) {
-		ssize_t n = write(fd, line.at, line.len);
+		ssize_t n = write(fd, line.data, line.len);
 
 		if (n < 0 && errno == EINTR)
 			continue;
 		if (n <= 0)
 			return false;
-		line = bytes_of(line.at + n, line.len - (size_t)n);
+		line = bytes_of(line.data + n, line.len - (size_t)n);
 	}
 	return true;
 }
 
 /* A cleaned copy with `head` before it; NULL without memory. */
-static char *clean_copy(const char *head, const char *text)
+static char *sanitized_copy(const char *prefix, const char *text)
 {
-	size_t head_len = strlen(head), len = strlen(text);
+	size_t prefix_len = strlen(prefix), len = strlen(text);
 	char *copy;
 
-	if (len > JOURNAL_ENTRY_MAX / 2)
-		len = JOURNAL_ENTRY_MAX / 2;
-	copy = malloc(head_len + len + 1);
+	if (len > LOG_OUTPUT_ENTRY_MAX / 2)
+		len = LOG_OUTPUT_ENTRY_MAX / 2;
+	copy = malloc(prefix_len + len + 1);
 	if (!copy)
 		return NULL;
-	memcpy(copy, head, head_len);
-	memcpy(copy + head_len, text, len);
-	copy[head_len + len] = '\0';
-	log_clean(copy);
+	memcpy(copy, prefix, prefix_len);
+	memcpy(copy + prefix_len, text, len);
+	copy[prefix_len + len] = '\0';
+	log_sanitize(copy);
 	return copy;
 }
 
-void journal_write(struct journal *j, enum log_level level, uint64_t wall_us, const char *fields,
-		   const char *text)
+void log_output_write(struct log_output *output, enum log_level level, uint64_t wall_us,
+		      const char *fields, const char *text)
 {
-	static const char head[] = "MESSAGE=";
-	char *message, *clean;
-	bool taken = false;
+	static const char prefix[] = "MESSAGE=";
+	char *message, *clean_fields;
+	bool written = false;
 
 	must(level <= LOG_LEVEL_DEBUG);
-	if (level > j->most)
+	if (level > output->max_level)
 		return;
-	message = clean_copy(head, text);
-	clean = clean_copy("", fields);
-	if (message && clean && j->to == JOURNAL_NATIVE)
-		taken = native_send(level, clean, message);
-	if (message && clean && !taken) {
-		buffer_clear(&j->line);
-		taken = journal_format(j->json, level, wall_us, clean, message + sizeof(head) - 1,
-				       &j->line) == OK &&
-			line_write(j->fd, buffer_bytes(&j->line));
+	message = sanitized_copy(prefix, text);
+	clean_fields = sanitized_copy("", fields);
+	if (message && clean_fields && output->target == LOG_TARGET_JOURNAL)
+		written = send_to_journal(level, clean_fields, message);
+	if (message && clean_fields && !written) {
+		buffer_clear(&output->line);
+		written = log_output_format(output->json, level, wall_us, clean_fields,
+					    message + sizeof(prefix) - 1, &output->line) == OK &&
+			  write_line(output->fd, buffer_bytes(&output->line));
 	}
-	j->lost += !taken;
+	output->dropped += !written;
 	free(message);
-	free(clean);
+	free(clean_fields);
 }

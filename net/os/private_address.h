@@ -12,8 +12,8 @@
 #include "core/base/addr.h"
 #include "core/base/err.h"
 
-#define SELECT_TEXT_MAX    768u
-#define INTERFACE_NAME_MAX 16u
+#define PRIVATE_ADDRESS_TEXT_MAX 768u
+#define INTERFACE_NAME_MAX       16u
 
 /* One address of an interface; an interface with three has three of these. */
 struct interface {
@@ -23,16 +23,16 @@ struct interface {
 	bool default_route; /* a default route leaves through it */
 };
 
-struct select {
-	const struct interface *seen; /* in the kernel's order */
-	uint32_t seen_count;
+struct private_address_input {
+	const struct interface *interfaces; /* in the kernel's order */
+	uint32_t interface_count;
 	const struct cidr *ranges; /* --private_ip_selector */
 	uint32_t range_count;
 	bool dev;
 };
 
 /* The address, with port 0. `text` is empty, or a warning when OK, or the refusal (ERR_REFUSED). */
-MUST_USE enum err select_private(const struct select *s, struct addr *out,
-				 char text[SELECT_TEXT_MAX]);
+MUST_USE enum err private_address_select(const struct private_address_input *input,
+					 struct addr *out, char text[PRIVATE_ADDRESS_TEXT_MAX]);
 
 #endif

@@ -8,46 +8,47 @@
 #include "core/base/must.h"
 #include "net/os/sockaddr.h"
 
-_Static_assert(DATAGRAM_ROOM > PACKET_MAX, "a datagram too long must be seen to be");
+_Static_assert(RECV_BUFFER_SIZE > PACKET_MAX, "a datagram too long must be seen to be");
 
 /* Errors that the kernel reports here about an earlier datagram of ours. */
-static bool is_about_a_peer(int errnum)
+static bool is_peer_error(int errnum)
 {
 	return errnum == ECONNREFUSED || errnum == EHOSTUNREACH || errnum == ENETUNREACH ||
 	       errnum == EHOSTDOWN || errnum == EPROTO || errnum == ENOPROTOOPT;
 }
 
-int datagrams_take(int fd, struct tray *tray, struct metrics *metrics,
-		   void (*each)(void *with, struct addr from, struct bytes body), void *with)
+int recv_batch_read(int fd, struct recv_batch *batch, struct metrics *metrics,
+		    void (*callback)(void *context, struct addr from, struct bytes body),
+		    void *context)
 {
-	struct mmsghdr message[DATAGRAMS_TRAY];
-	struct iovec part[DATAGRAMS_TRAY];
-	union sockaddr_any from[DATAGRAMS_TRAY];
+	struct mmsghdr messages[RECV_BATCH_SIZE];
+	struct iovec iov[RECV_BATCH_SIZE];
+	union sockaddr_any from[RECV_BATCH_SIZE];
 
-	for (uint32_t round = 0; round < PACKETS_TURN_MAX / DATAGRAMS_TRAY; round++) {
-		memset(message, 0, sizeof message);
-		for (uint32_t i = 0; i < DATAGRAMS_TRAY; i++) {
-			part[i] = (struct iovec){tray->bytes[i], DATAGRAM_ROOM};
-			message[i].msg_hdr.msg_iov = &part[i];
-			message[i].msg_hdr.msg_iovlen = 1;
-			message[i].msg_hdr.msg_name = &from[i];
-			message[i].msg_hdr.msg_namelen = sizeof from[i];
+	for (uint32_t round = 0; round < PACKETS_PER_TURN / RECV_BATCH_SIZE; round++) {
+		memset(messages, 0, sizeof messages);
+		for (uint32_t i = 0; i < RECV_BATCH_SIZE; i++) {
+			iov[i] = (struct iovec){batch->buffers[i], RECV_BUFFER_SIZE};
+			messages[i].msg_hdr.msg_iov = &iov[i];
+			messages[i].msg_hdr.msg_iovlen = 1;
+			messages[i].msg_hdr.msg_name = &from[i];
+			messages[i].msg_hdr.msg_namelen = sizeof from[i];
 		}
-		int got = recvmmsg(fd, message, DATAGRAMS_TRAY, MSG_DONTWAIT, NULL);
-		if (got < 0) {
-			if (errno == EINTR || is_about_a_peer(errno))
+		int received = recvmmsg(fd, messages, RECV_BATCH_SIZE, MSG_DONTWAIT, NULL);
+		if (received < 0) {
+			if (errno == EINTR || is_peer_error(errno))
 				continue;
 			return errno == EAGAIN ? 0 : errno;
 		}
-		for (int i = 0; i < got; i++) {
-			if (message[i].msg_len > PACKET_MAX) {
+		for (int i = 0; i < received; i++) {
+			if (messages[i].msg_len > PACKET_MAX) {
 				metrics_add(metrics, METRIC_DROPPED_BIG, 1);
 				continue;
 			}
-			each(with, sockaddr_get(&from[i].any),
-			     bytes_of(tray->bytes[i], message[i].msg_len));
+			callback(context, sockaddr_to_addr(&from[i].any),
+				 bytes_of(batch->buffers[i], messages[i].msg_len));
 		}
-		if (got < (int)DATAGRAMS_TRAY)
+		if (received < (int)RECV_BATCH_SIZE)
 			return 0;
 	}
 	return 0;
@@ -55,14 +56,14 @@ int datagrams_take(int fd, struct tray *tray, struct metrics *metrics,
 
 int datagram_send(int fd, struct metrics *metrics, struct addr to, struct bytes body)
 {
-	union sockaddr_any where;
-	socklen_t len = sockaddr_put(to, &where);
+	union sockaddr_any sa;
+	socklen_t len = sockaddr_from_addr(to, &sa);
 
 	must(body.len <= PACKET_MAX);
 	must(len > 0);
-	ssize_t n = sendto(fd, body.at, body.len, MSG_DONTWAIT | MSG_NOSIGNAL, &where.any, len);
-	if (n < 0 && is_about_a_peer(errno)) /* perhaps an old error of another peer: once more */
-		n = sendto(fd, body.at, body.len, MSG_DONTWAIT | MSG_NOSIGNAL, &where.any, len);
+	ssize_t n = sendto(fd, body.data, body.len, MSG_DONTWAIT | MSG_NOSIGNAL, &sa.any, len);
+	if (n < 0 && is_peer_error(errno)) /* perhaps an old error of another peer: once more */
+		n = sendto(fd, body.data, body.len, MSG_DONTWAIT | MSG_NOSIGNAL, &sa.any, len);
 	if (n < 0) {
 		metrics_add(metrics, METRIC_PACKETS_UNSENT, 1);
 		return errno;

@@ -12,87 +12,89 @@
 #include "core/base/limits.h"
 #include "core/base/must.h"
 
-#define DIRECTORY (O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
+#define DIR_OPEN_FLAGS (O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
 
-static int make_within(int parent, const char *name, struct path_made *made)
+static int make_subdir(int parent_fd, const char *name, struct safe_path_new_dirs *new_dirs)
 {
-	if (mkdirat(parent, name, 0700) < 0 && errno != EEXIST)
+	if (mkdirat(parent_fd, name, 0700) < 0 && errno != EEXIST)
 		return -1;
-	if (made->count == MADE_MAX) {
-		if (fsync(parent) < 0)
+	if (new_dirs->count == SAFE_PATH_NEW_DIRS_MAX) {
+		if (fsync(parent_fd) < 0)
 			return -1;
 	} else {
-		int copy = fcntl(parent, F_DUPFD_CLOEXEC, 0);
+		int dup_fd = fcntl(parent_fd, F_DUPFD_CLOEXEC, 0);
 
-		if (copy < 0)
+		if (dup_fd < 0)
 			return -1;
-		made->directory[made->count++] = copy;
+		new_dirs->parent_fds[new_dirs->count++] = dup_fd;
 	}
-	return openat(parent, name, DIRECTORY);
+	return openat(parent_fd, name, DIR_OPEN_FLAGS);
 }
 
-static int walk(int root, const char *name, const char **leaf, struct path_made *made)
+static int walk_to_parent(int root_fd, const char *name, const char **leaf,
+			  struct safe_path_new_dirs *new_dirs)
 {
 	char part[FILE_NAME_MAX + 1];
-	int here = fcntl(root, F_DUPFD_CLOEXEC, 0);
+	int dir_fd = fcntl(root_fd, F_DUPFD_CLOEXEC, 0);
 	const char *slash;
 
-	while (here >= 0 && (slash = strchr(name, '/')) != NULL) {
+	while (dir_fd >= 0 && (slash = strchr(name, '/')) != NULL) {
 		size_t len = (size_t)(slash - name);
 
 		must(len > 0 && len < sizeof part);
 		memcpy(part, name, len);
 		part[len] = 0;
-		int next = openat(here, part, DIRECTORY);
-		if (next < 0 && errno == ENOENT && made != NULL)
-			next = make_within(here, part, made);
-		int why = errno;
-		close(here);
-		errno = why;
-		here = next;
+		int next_fd = openat(dir_fd, part, DIR_OPEN_FLAGS);
+		if (next_fd < 0 && errno == ENOENT && new_dirs != NULL)
+			next_fd = make_subdir(dir_fd, part, new_dirs);
+		int saved_errno = errno;
+		close(dir_fd);
+		errno = saved_errno;
+		dir_fd = next_fd;
 		name = slash + 1;
 	}
 	*leaf = name;
-	return here;
+	return dir_fd;
 }
 
-int path_parent(int root, const char *name, const char **leaf)
+int safe_path_open_parent(int root_fd, const char *name, const char **leaf)
 {
-	return walk(root, name, leaf, NULL);
+	return walk_to_parent(root_fd, name, leaf, NULL);
 }
 
-int path_parent_make(int root, const char *name, const char **leaf, struct path_made *made)
+int safe_path_create_parent(int root_fd, const char *name, const char **leaf,
+			    struct safe_path_new_dirs *new_dirs)
 {
-	made->count = 0;
-	int directory = walk(root, name, leaf, made);
-	if (directory < 0) {
-		int why = errno;
+	new_dirs->count = 0;
+	int dir_fd = walk_to_parent(root_fd, name, leaf, new_dirs);
+	if (dir_fd < 0) {
+		int saved_errno = errno;
 
-		(void)path_made_sync(made, false);
-		errno = why;
+		(void)safe_path_sync_new_dirs(new_dirs, false);
+		errno = saved_errno;
 	}
-	return directory;
+	return dir_fd;
 }
 
-int path_made_sync(struct path_made *made, bool sync)
+int safe_path_sync_new_dirs(struct safe_path_new_dirs *new_dirs, bool sync)
 {
-	int why = 0;
+	int saved_errno = 0;
 
-	for (uint32_t i = 0; i < made->count; i++) {
-		if (sync && fsync(made->directory[i]) < 0)
-			why = errno;
-		close(made->directory[i]);
+	for (uint32_t i = 0; i < new_dirs->count; i++) {
+		if (sync && fsync(new_dirs->parent_fds[i]) < 0)
+			saved_errno = errno;
+		close(new_dirs->parent_fds[i]);
 	}
-	made->count = 0;
-	errno = why;
-	return why == 0 ? 0 : -1;
+	new_dirs->count = 0;
+	errno = saved_errno;
+	return saved_errno == 0 ? 0 : -1;
 }
 
 /* A tree that goes. Depth costs one open directory each, so it is bounded: what lies deeper (a job may make any tree) is
  * moved up beside it, and goes then. */
 struct removal {
-	int top;
-	uint32_t moved;
+	int top_fd;
+	uint32_t moved_count;
 };
 
 static char *moved_name(uint32_t number, char name[32])
@@ -101,86 +103,87 @@ static char *moved_name(uint32_t number, char name[32])
 	return name;
 }
 
-static void remove_entry(struct removal *r, int directory, const char *name, uint32_t depth);
+static void remove_entry(struct removal *removal, int dir_fd, const char *name, uint32_t depth);
 
 /* A job may have taken every right away from itself, and from us who are the same user. */
-static int open_closed(int directory, const char *name)
+static int force_open_dir(int dir_fd, const char *name)
 {
-	int within = openat(directory, name, DIRECTORY);
+	int subdir_fd = openat(dir_fd, name, DIR_OPEN_FLAGS);
 
-	if (within < 0 && errno == EACCES &&
-	    fchmodat(directory, name, 0700, AT_SYMLINK_NOFOLLOW) == 0)
-		within = openat(directory, name, DIRECTORY);
-	return within;
+	if (subdir_fd < 0 && errno == EACCES &&
+	    fchmodat(dir_fd, name, 0700, AT_SYMLINK_NOFOLLOW) == 0)
+		subdir_fd = openat(dir_fd, name, DIR_OPEN_FLAGS);
+	return subdir_fd;
 }
 
-static void remove_within(struct removal *r, int directory, uint32_t depth)
+static void remove_children(struct removal *removal, int dir_fd, uint32_t depth)
 {
-	int copy = fcntl(directory, F_DUPFD_CLOEXEC, 0);
-	DIR *list = copy < 0 ? NULL : fdopendir(copy);
+	int dup_fd = fcntl(dir_fd, F_DUPFD_CLOEXEC, 0);
+	DIR *dir = dup_fd < 0 ? NULL : fdopendir(dup_fd);
 	struct dirent *entry;
 
-	if (list == NULL) {
-		if (copy >= 0)
-			close(copy);
+	if (dir == NULL) {
+		if (dup_fd >= 0)
+			close(dup_fd);
 		return;
 	}
-	rewinddir(list);
-	while ((entry = readdir(list)) != NULL)
+	rewinddir(dir);
+	while ((entry = readdir(dir)) != NULL)
 		if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0)
-			remove_entry(r, directory, entry->d_name, depth);
-	closedir(list);
+			remove_entry(removal, dir_fd, entry->d_name, depth);
+	closedir(dir);
 }
 
-static void remove_entry(struct removal *r, int directory, const char *name, uint32_t depth)
+static void remove_entry(struct removal *removal, int dir_fd, const char *name, uint32_t depth)
 {
-	char aside[32];
+	char trash_name[32];
 
-	if (unlinkat(directory, name, 0) == 0 || errno == ENOENT)
+	if (unlinkat(dir_fd, name, 0) == 0 || errno == ENOENT)
 		return;
-	if (unlinkat(directory, name, AT_REMOVEDIR) == 0)
+	if (unlinkat(dir_fd, name, AT_REMOVEDIR) == 0)
 		return;
 	if (depth == REMOVE_DEPTH_MAX) {
-		if (r->moved < REMOVE_MOVES_MAX &&
-		    renameat(directory, name, r->top, moved_name(r->moved, aside)) == 0)
-			r->moved++;
+		if (removal->moved_count < REMOVE_MOVES_MAX &&
+		    renameat(dir_fd, name, removal->top_fd,
+			     moved_name(removal->moved_count, trash_name)) == 0)
+			removal->moved_count++;
 		return;
 	}
-	int within = open_closed(directory, name);
-	if (within < 0)
+	int subdir_fd = force_open_dir(dir_fd, name);
+	if (subdir_fd < 0)
 		return;
-	(void)fchmod(within, 0700);
-	remove_within(r, within, depth + 1);
-	close(within);
-	(void)unlinkat(directory, name, AT_REMOVEDIR);
+	(void)fchmod(subdir_fd, 0700);
+	remove_children(removal, subdir_fd, depth + 1);
+	close(subdir_fd);
+	(void)unlinkat(dir_fd, name, AT_REMOVEDIR);
 }
 
-void path_remove(int directory, const char *leaf)
+void safe_path_remove(int dir_fd, const char *leaf)
 {
-	struct removal r = {.top = directory};
-	char aside[32];
+	struct removal removal = {.top_fd = dir_fd};
+	char trash_name[32];
 
-	remove_entry(&r, directory, leaf, 0);
-	for (uint32_t i = 0; i < r.moved; i++)
-		remove_entry(&r, directory, moved_name(i, aside), 0);
+	remove_entry(&removal, dir_fd, leaf, 0);
+	for (uint32_t i = 0; i < removal.moved_count; i++)
+		remove_entry(&removal, dir_fd, moved_name(i, trash_name), 0);
 }
 
-void path_empty(int directory, const char *leaf)
+void safe_path_clear(int dir_fd, const char *leaf)
 {
-	int within = open_closed(directory, leaf);
-	struct removal r = {.top = within};
-	char aside[32];
+	int subdir_fd = force_open_dir(dir_fd, leaf);
+	struct removal removal = {.top_fd = subdir_fd};
+	char trash_name[32];
 
-	if (within < 0)
+	if (subdir_fd < 0)
 		return;
-	(void)fchmod(within, 0700);
-	remove_within(&r, within, 1);
-	for (uint32_t i = 0; i < r.moved; i++)
-		remove_entry(&r, within, moved_name(i, aside), 0);
-	close(within);
+	(void)fchmod(subdir_fd, 0700);
+	remove_children(&removal, subdir_fd, 1);
+	for (uint32_t i = 0; i < removal.moved_count; i++)
+		remove_entry(&removal, subdir_fd, moved_name(i, trash_name), 0);
+	close(subdir_fd);
 }
 
-static bool is_ours(const char *name)
+static bool is_leftover(const char *name)
 {
 	size_t len = strlen(name);
 
@@ -188,34 +191,34 @@ static bool is_ours(const char *name)
 	       (strcmp(name + len - 4, ".new") == 0 || strcmp(name + len - 4, ".old") == 0);
 }
 
-static void sweep(int directory, uint32_t depth)
+static void remove_leftovers(int dir_fd, uint32_t depth)
 {
-	int copy = fcntl(directory, F_DUPFD_CLOEXEC, 0);
-	DIR *list = copy < 0 ? NULL : fdopendir(copy);
+	int dup_fd = fcntl(dir_fd, F_DUPFD_CLOEXEC, 0);
+	DIR *dir = dup_fd < 0 ? NULL : fdopendir(dup_fd);
 	struct dirent *entry;
 
-	if (list == NULL) {
-		if (copy >= 0)
-			close(copy);
+	if (dir == NULL) {
+		if (dup_fd >= 0)
+			close(dup_fd);
 		return;
 	}
-	rewinddir(list);
-	while ((entry = readdir(list)) != NULL) {
-		if (is_ours(entry->d_name)) {
-			path_remove(directory, entry->d_name);
+	rewinddir(dir);
+	while ((entry = readdir(dir)) != NULL) {
+		if (is_leftover(entry->d_name)) {
+			safe_path_remove(dir_fd, entry->d_name);
 		} else if (entry->d_type == DT_DIR && entry->d_name[0] != '.' && depth > 0) {
-			int within = openat(directory, entry->d_name, DIRECTORY);
+			int subdir_fd = openat(dir_fd, entry->d_name, DIR_OPEN_FLAGS);
 
-			if (within >= 0) {
-				sweep(within, depth - 1);
-				close(within);
+			if (subdir_fd >= 0) {
+				remove_leftovers(subdir_fd, depth - 1);
+				close(subdir_fd);
 			}
 		}
 	}
-	closedir(list);
+	closedir(dir);
 }
 
-void path_sweep(int root)
+void safe_path_remove_leftovers(int root_fd)
 {
-	sweep(root, 1);
+	remove_leftovers(root_fd, 1);
 }

@@ -6,64 +6,64 @@
 
 #include "core/base/must.h"
 
-socklen_t sockaddr_put(struct addr a, union sockaddr_any *out)
+socklen_t sockaddr_from_addr(struct addr addr, union sockaddr_any *out)
 {
 	memset(out, 0, sizeof *out);
-	if (a.family == ADDR_V4) {
+	if (addr.family == ADDR_V4) {
 		out->v4.sin_family = AF_INET;
-		out->v4.sin_port = htons(a.port);
-		memcpy(&out->v4.sin_addr, a.ip, 4);
+		out->v4.sin_port = htons(addr.port);
+		memcpy(&out->v4.sin_addr, addr.ip, 4);
 		return sizeof out->v4;
 	}
-	if (a.family == ADDR_V6) {
+	if (addr.family == ADDR_V6) {
 		out->v6.sin6_family = AF_INET6;
-		out->v6.sin6_port = htons(a.port);
-		out->v6.sin6_scope_id = a.scope;
-		memcpy(&out->v6.sin6_addr, a.ip, 16);
+		out->v6.sin6_port = htons(addr.port);
+		out->v6.sin6_scope_id = addr.scope;
+		memcpy(&out->v6.sin6_addr, addr.ip, 16);
 		return sizeof out->v6;
 	}
-	must(a.family == ADDR_NONE);
+	must(addr.family == ADDR_NONE);
 	return 0;
 }
 
 static struct addr from_v6(const struct sockaddr_in6 *v6)
 {
-	struct addr a = {.family = ADDR_V6, .port = ntohs(v6->sin6_port)};
+	struct addr addr = {.family = ADDR_V6, .port = ntohs(v6->sin6_port)};
 
 	if (IN6_IS_ADDR_V4MAPPED(&v6->sin6_addr)) {
-		a.family = ADDR_V4;
-		memcpy(a.ip, &v6->sin6_addr.s6_addr[12], 4);
-		return a;
+		addr.family = ADDR_V4;
+		memcpy(addr.ip, &v6->sin6_addr.s6_addr[12], 4);
+		return addr;
 	}
-	memcpy(a.ip, &v6->sin6_addr, 16);
+	memcpy(addr.ip, &v6->sin6_addr, 16);
 	if (IN6_IS_ADDR_LINKLOCAL(&v6->sin6_addr))
-		a.scope = v6->sin6_scope_id;
-	return a;
+		addr.scope = v6->sin6_scope_id;
+	return addr;
 }
 
-struct addr sockaddr_get(const struct sockaddr *from)
+struct addr sockaddr_to_addr(const struct sockaddr *from)
 {
-	struct addr a = {.family = ADDR_NONE};
+	struct addr addr = {.family = ADDR_NONE};
 
 	if (from == NULL)
-		return a;
+		return addr;
 	if (from->sa_family == AF_INET) {
 		struct sockaddr_in v4;
 
 		memcpy(&v4, from, sizeof v4);
-		a.family = ADDR_V4;
-		a.port = ntohs(v4.sin_port);
-		memcpy(a.ip, &v4.sin_addr, 4);
+		addr.family = ADDR_V4;
+		addr.port = ntohs(v4.sin_port);
+		memcpy(addr.ip, &v4.sin_addr, 4);
 	} else if (from->sa_family == AF_INET6) {
 		struct sockaddr_in6 v6;
 
 		memcpy(&v6, from, sizeof v6);
-		a = from_v6(&v6);
+		addr = from_v6(&v6);
 	}
-	return a;
+	return addr;
 }
 
-enum err socket_err(int errnum)
+enum err err_from_socket_errno(int errnum)
 {
 	must(errnum >= 0);
 
@@ -92,7 +92,7 @@ enum err socket_err(int errnum)
 	}
 }
 
-enum err file_err(int errnum)
+enum err err_from_file_errno(int errnum)
 {
 	must(errnum >= 0);
 

@@ -15,12 +15,12 @@ union sockaddr_any {
 };
 
 /* Fills `out` and returns its length; 0 for ADDR_NONE. */
-socklen_t sockaddr_put(struct addr a, union sockaddr_any *out);
+socklen_t sockaddr_from_addr(struct addr addr, union sockaddr_any *out);
 /* ADDR_NONE for families we do not speak. A v4-mapped IPv6 address becomes the IPv4 one it is. */
-struct addr sockaddr_get(const struct sockaddr *from);
+struct addr sockaddr_to_addr(const struct sockaddr *from);
 /* What a positive errno of a socket call means to a core. */
-enum err socket_err(int errnum);
+enum err err_from_socket_errno(int errnum);
 /* What a positive errno of a file call means to a core. */
-enum err file_err(int errnum);
+enum err err_from_file_errno(int errnum);
 
 #endif

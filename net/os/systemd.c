@@ -4,24 +4,24 @@
 
 /* Failures are the supervisor's: there is nobody else to tell. */
 
-void notify_ready(const char *status)
+void systemd_notify_ready(const char *status)
 {
 	(void)sd_notifyf(0, "READY=1\nSTATUS=%s", status);
 }
 
-void notify_stopping(void)
+void systemd_notify_stopping(void)
 {
 	(void)sd_notify(0, "STOPPING=1");
 }
 
-void notify_alive(void)
+void systemd_notify_watchdog(void)
 {
 	(void)sd_notify(0, "WATCHDOG=1");
 }
 
-uint64_t notify_watchdog_us(void)
+uint64_t systemd_watchdog_timeout_us(void)
 {
-	uint64_t us = 0;
+	uint64_t timeout_us = 0;
 
-	return sd_watchdog_enabled(0, &us) > 0 ? us : 0;
+	return sd_watchdog_enabled(0, &timeout_us) > 0 ? timeout_us : 0;
 }

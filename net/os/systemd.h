@@ -4,10 +4,10 @@
 
 #include <stdint.h>
 
-void notify_ready(const char *status);
-void notify_stopping(void);
-/* We live: to be said more often than every notify_watchdog_us(), which is 0 when nobody waits for it. */
-void notify_alive(void);
-uint64_t notify_watchdog_us(void);
+void systemd_notify_ready(const char *status);
+void systemd_notify_stopping(void);
+/* We live: to be said more often than every systemd_watchdog_timeout_us(), which is 0 when nobody waits for it. */
+void systemd_notify_watchdog(void);
+uint64_t systemd_watchdog_timeout_us(void);
 
 #endif

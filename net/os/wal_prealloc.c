@@ -11,44 +11,44 @@
 #include "net/os/safe_path.h"
 
 /* Swept at start by its name when a crash leaves it. */
-#define SPARE       ".spare"
-#define SPARE_BEGUN ".spare.new"
-#define PIECE       (64u << 10)
-#define PIECES_DIRTY                                                                               \
+#define SPARE_NAME      ".spare"
+#define SPARE_TEMP_NAME ".spare.new"
+#define CHUNK_SIZE      (64u << 10)
+#define CHUNKS_PER_SYNC                                                                            \
 	8u /* written, then synced: the log's own syncs queue behind no more than that */
 
-static int take(int directory, const char *leaf, uint32_t size)
+static int claim_spare(int dir_fd, const char *leaf, uint32_t size)
 {
 	struct stat st;
-	int fd = openat(directory, SPARE, O_RDWR | O_NOFOLLOW | O_CLOEXEC);
+	int fd = openat(dir_fd, SPARE_NAME, O_RDWR | O_NOFOLLOW | O_CLOEXEC);
 
 	if (fd < 0)
 		return -1;
 	if (fstat(fd, &st) == 0 && S_ISREG(st.st_mode) && st.st_size == (off_t)size &&
-	    renameat2(directory, SPARE, directory, leaf, RENAME_NOREPLACE) == 0)
+	    renameat2(dir_fd, SPARE_NAME, dir_fd, leaf, RENAME_NOREPLACE) == 0)
 		return fd;
 	close(fd);
-	unlinkat(directory, SPARE, 0);
+	unlinkat(dir_fd, SPARE_NAME, 0);
 	return -1;
 }
 
 /* False with errno. */
-static bool fill(int fd, uint32_t size)
+static bool zero_fill(int fd, uint32_t size)
 {
-	static const uint8_t zeros[PIECE];
-	uint32_t pieces = 0;
+	static const uint8_t zeros[CHUNK_SIZE];
+	uint32_t chunks = 0;
 
 	/* All of it is found now, or not begun. */
 	if (fallocate(fd, 0, 0, size) < 0)
 		return false;
-	for (uint32_t at = 0; at < size;) {
-		size_t len = size - at < PIECE ? size - at : PIECE;
-		ssize_t n = pwrite(fd, zeros, len, at);
+	for (uint32_t offset = 0; offset < size;) {
+		size_t len = size - offset < CHUNK_SIZE ? size - offset : CHUNK_SIZE;
+		ssize_t n = pwrite(fd, zeros, len, offset);
 
 		if (n <= 0)
 			return false;
-		at += (uint32_t)n;
-		if (++pieces % PIECES_DIRTY == 0 && fdatasync(fd) < 0)
+		offset += (uint32_t)n;
+		if (++chunks % CHUNKS_PER_SYNC == 0 && fdatasync(fd) < 0)
 			return false;
 	}
 	return fsync(fd) == 0;
@@ -56,51 +56,52 @@ static bool fill(int fd, uint32_t size)
 
 /* The log is quicker than its spares: no time to fill one. Where the file system can not set room aside, appending goes
  * on without. */
-static bool set_aside(int fd, uint32_t size)
+static bool reserve_space(int fd, uint32_t size)
 {
 	return fallocate(fd, 0, 0, size) == 0 || errno != ENOSPC;
 }
 
-int spare_file(int directory, const char *leaf, uint32_t size)
+int wal_prealloc_create(int dir_fd, const char *leaf, uint32_t size)
 {
-	int fd = take(directory, leaf, size);
-	bool coming;
+	int fd = claim_spare(dir_fd, leaf, size);
+	bool spare_in_progress;
 
 	if (fd >= 0)
 		return fd;
-	fd = openat(directory, leaf, O_RDWR | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
+	fd = openat(dir_fd, leaf, O_RDWR | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
 	if (fd < 0)
 		return -1;
-	coming = faccessat(directory, SPARE_BEGUN, F_OK, AT_SYMLINK_NOFOLLOW) == 0;
-	if ((!coming && fill(fd, size)) || set_aside(fd, size))
+	spare_in_progress = faccessat(dir_fd, SPARE_TEMP_NAME, F_OK, AT_SYMLINK_NOFOLLOW) == 0;
+	if ((!spare_in_progress && zero_fill(fd, size)) || reserve_space(fd, size))
 		return fd;
 	close(fd);
-	unlinkat(directory, leaf, 0);
+	unlinkat(dir_fd, leaf, 0);
 	errno = ENOSPC;
 	return -1;
 }
 
-void spare_make(const struct shelf *s, const char *name, uint32_t size)
+void wal_prealloc_prepare_spare(const struct data_dir *dir, const char *name, uint32_t size)
 {
 	const char *leaf;
 	struct stat st;
-	int directory = path_parent(s->root, name, &leaf);
+	int dir_fd = safe_path_open_parent(dir->root_fd, name, &leaf);
 
 	must(size > 0);
-	if (directory < 0)
+	if (dir_fd < 0)
 		return;
-	if (fstatat(directory, SPARE, &st, AT_SYMLINK_NOFOLLOW) == 0 && st.st_size == (off_t)size) {
-		close(directory);
+	if (fstatat(dir_fd, SPARE_NAME, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
+	    st.st_size == (off_t)size) {
+		close(dir_fd);
 		return;
 	}
-	int fd = openat(directory, SPARE_BEGUN, O_RDWR | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC,
-			0600);
+	int fd = openat(dir_fd, SPARE_TEMP_NAME,
+			O_RDWR | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600);
 	if (fd >= 0) {
-		bool whole = fill(fd, size);
+		bool filled = zero_fill(fd, size);
 
 		close(fd);
-		if (!whole || renameat(directory, SPARE_BEGUN, directory, SPARE) < 0)
-			unlinkat(directory, SPARE_BEGUN, 0);
+		if (!filled || renameat(dir_fd, SPARE_TEMP_NAME, dir_fd, SPARE_NAME) < 0)
+			unlinkat(dir_fd, SPARE_TEMP_NAME, 0);
 	}
-	close(directory);
+	close(dir_fd);
 }

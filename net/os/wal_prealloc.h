@@ -14,9 +14,9 @@
 /* Makes the file `leaf`, which is not there, of `size` bytes: the spare's place is taken, or, where none stands nor is
  * being made, as with a log's first file, it is filled now. Open to read and write; its entry in the directory is not
  * yet synced. -1 with errno: ENOSPC when there is no room. */
-int spare_file(int directory, const char *leaf, uint32_t size);
+int wal_prealloc_create(int dir_fd, const char *leaf, uint32_t size);
 /* Makes the spare, unless it stands there, for the file that is to follow `name`. Blocks for tens of milliseconds. It
  * may fail: then there is none. */
-void spare_make(const struct shelf *s, const char *name, uint32_t size);
+void wal_prealloc_prepare_spare(const struct data_dir *dir, const char *name, uint32_t size);
 
 #endif

@@ -6,346 +6,372 @@
 #include "core/base/limits.h"
 #include "core/base/must.h"
 
-#define AWAY_MAX 16u               /* the oldest makes room */
-#define LAST_US  UINT64_C(1000000) /* for the last words of a director that was replaced */
-#define AWAY_US  UINT64_C(10000000)
+#define UNREACHABLE_MAX    16u               /* the oldest makes room */
+#define REPLACED_GRACE_US  UINT64_C(1000000) /* for the last words of a director that was replaced */
+#define UNREACHABLE_TTL_US UINT64_C(10000000)
 
 static const char NO_DIRECTOR[] = "no director now";
 
 /* A call passed on and not yet answered. */
 struct forward {
-	uint64_t request; /* ours; 0: free */
+	uint64_t request_id; /* ours; 0: free */
 	struct peer to;
 	struct peer from;
-	enum purpose purpose; /* of the caller's stream */
-	uint64_t caller;      /* the caller's request number */
+	enum link_purpose purpose;  /* of the caller's stream */
+	uint64_t caller_request_id; /* the caller's request number */
 	uint64_t deadline_us;
-	bool directs;    /* it was asked as the director */
-	bool replaced;   /* and another is it now */
-	const char *why; /* of the map: when nobody on that way knows better */
+	bool to_director;               /* it was asked as the director */
+	bool replaced;                  /* and another is it now */
+	const char *no_director_reason; /* of the map: when nobody on that way knows better */
 };
 
 /* A node that a stream did not reach. */
-struct away {
+struct unreachable_node {
 	struct id node; /* none: free */
-	uint64_t until_us;
+	uint64_t expires_us;
 };
 
-struct api {
-	struct forward *forward;
-	uint32_t room;
-	uint32_t live;
-	uint64_t next;
-	struct away away[AWAY_MAX];
+struct router {
+	struct forward *forwards;
+	uint32_t forward_capacity;
+	uint32_t forward_count;
+	uint64_t next_request_id;
+	struct unreachable_node unreachable[UNREACHABLE_MAX];
 };
 
-struct api *api_open(uint64_t boot)
+struct router *router_open(uint64_t boot)
 {
-	struct api *a = calloc(1, sizeof(*a));
+	struct router *r = calloc(1, sizeof(*r));
 
-	must(a);
-	a->next = (boot << 32) + 1;
-	return a;
+	must(r);
+	r->next_request_id = (boot << 32) + 1;
+	return r;
 }
 
-void api_close(struct api *a)
+void router_close(struct router *r)
 {
-	if (!a)
+	if (!r)
 		return;
-	free(a->forward);
-	free(a);
+	free(r->forwards);
+	free(r);
 }
 
-enum err api_read(const struct event *e, struct call *call)
+enum err router_decode_request(const struct event *event, struct rpc_request *request)
 {
-	must(e->kind == EVENT_FRAME);
-	must(e->frame.type == FRAME_CALL);
+	must(event->kind == EVENT_FRAME);
+	must(event->frame.type == FRAME_REQUEST);
 
-	enum err err = call_get(e->frame.body, call);
+	enum err err = rpc_request_decode(event->frame.body, request);
 	if (err)
 		return err;
 	/* What a local program says of itself counts nothing: the kernel names it. */
-	if (e->frame.purpose == PURPOSE_LOCAL)
-		call->uid = e->frame.uid;
+	if (event->frame.purpose == PURPOSE_LOCAL)
+		request->uid = event->frame.uid;
 	return OK;
 }
 
-static void answer(const struct peer *to, enum purpose purpose, uint64_t request, uint8_t code,
-		   struct bytes body, const char *why, struct outbox *outbox)
+static void send_response(const struct peer *to, enum link_purpose purpose, uint64_t request_id,
+			  uint8_t code, struct bytes body, const char *error, struct outbox *outbox)
 {
-	struct answer a = {.code = code, .body = body, .why = bytes_str(why ? why : "")};
-	struct buffer b;
+	struct rpc_response response = {
+		.code = code, .body = body, .error = bytes_str(error ? error : "")};
+	struct buffer encoded;
 
-	must(code != 0 || !why);
-	buffer_init(&b, FRAME_MAX);
-	if (answer_put(&a, &b) != OK) {
-		a = (struct answer){.code = EXIT_OTHER, .why = BYTES("the answer is too large")};
-		buffer_clear(&b);
-		enum err err = answer_put(&a, &b);
+	must(code != 0 || !error);
+	buffer_init(&encoded, FRAME_MAX);
+	if (rpc_response_encode(&response, &encoded) != OK) {
+		response = (struct rpc_response){.code = EXIT_ERROR,
+						 .error = BYTES("the answer is too large")};
+		buffer_clear(&encoded);
+		enum err err = rpc_response_encode(&response, &encoded);
 		must(err == OK);
 	}
-	outbox_post(outbox, to, purpose, FRAME_ANSWER, request, buffer_bytes(&b));
-	buffer_fini(&b);
+	outbox_frame(outbox, to, purpose, FRAME_RESPONSE, request_id, buffer_bytes(&encoded));
+	buffer_fini(&encoded);
 }
 
-void api_answer(const struct event *e, uint8_t code, struct bytes body, const char *why,
-		struct outbox *outbox)
+void router_respond(const struct event *event, uint8_t code, struct bytes body, const char *error,
+		    struct outbox *outbox)
 {
-	must(e->kind == EVENT_FRAME);
-	answer(&e->frame.peer, e->frame.purpose, e->frame.request, code, body, why, outbox);
+	must(event->kind == EVENT_FRAME);
+	send_response(&event->frame.peer, event->frame.purpose, event->frame.request_id, code, body,
+		      error, outbox);
 }
 
-static struct forward *forward_add(struct api *a)
+static struct forward *forward_add(struct router *r)
 {
-	if (a->live == a->room) {
-		if (a->room == FORWARDS_MAX)
+	if (r->forward_count == r->forward_capacity) {
+		if (r->forward_capacity == FORWARDS_MAX)
 			return NULL;
-		uint32_t room = a->room ? a->room * 2 : 16;
-		struct forward *more = realloc(a->forward, room * sizeof(*more));
+		uint32_t forward_capacity = r->forward_capacity ? r->forward_capacity * 2 : 16;
+		struct forward *more = realloc(r->forwards, forward_capacity * sizeof(*more));
 		must(more);
-		a->forward = more;
-		a->room = room;
+		r->forwards = more;
+		r->forward_capacity = forward_capacity;
 	}
-	must(a->live < a->room);
-	return &a->forward[a->live++];
+	must(r->forward_count < r->forward_capacity);
+	return &r->forwards[r->forward_count++];
 }
 
-static void forward_drop(struct api *a, struct forward *f)
+static void forward_remove(struct router *r, struct forward *forward)
 {
-	must(a->live > 0);
-	*f = a->forward[--a->live];
+	must(r->forward_count > 0);
+	*forward = r->forwards[--r->forward_count];
 }
 
-static void pass_on(struct api *a, const struct event *e, const struct call *call,
-		    const struct peer *to, const char *why, struct outbox *outbox)
+static void forward_request(struct router *r, const struct event *event,
+			    const struct rpc_request *request, const struct peer *to,
+			    const char *no_director_reason, struct outbox *outbox)
 {
-	bool directs = call_place(call->verb) == AT_DIRECTOR;
-	bool named = !directs && !id_is_none(call->node);
+	bool to_director = rpc_method_route(request->method) == ROUTE_DIRECTOR;
+	bool names_node = !to_director && !id_is_none(request->node);
 
-	if (call->hops >= CALL_HOPS_MAX) {
-		api_answer(e, EXIT_NO_DIRECTOR, (struct bytes){0}, why ? why : NO_DIRECTOR, outbox);
+	if (request->hops >= RPC_HOPS_MAX) {
+		router_respond(event, EXIT_NO_DIRECTOR, (struct bytes){0},
+			       no_director_reason ? no_director_reason : NO_DIRECTOR, outbox);
 		return;
 	}
-	struct forward *f = forward_add(a);
-	if (!f) {
-		api_answer(e, EXIT_NO_DIRECTOR, (struct bytes){0},
-			   "too many calls are under way here", outbox);
+	struct forward *forward = forward_add(r);
+	if (!forward) {
+		router_respond(event, EXIT_NO_DIRECTOR, (struct bytes){0},
+			       "too many calls are under way here", outbox);
 		return;
 	}
-	*f = (struct forward){
-		.request = a->next++,
+	*forward = (struct forward){
+		.request_id = r->next_request_id++,
 		.to = *to,
-		.from = e->frame.peer,
-		.purpose = e->frame.purpose,
-		.caller = e->frame.request,
-		.deadline_us = e->now_us + FORWARD_MAX_MS * UINT64_C(1000),
-		.directs = directs,
-		.why = why,
+		.from = event->frame.peer,
+		.purpose = event->frame.purpose,
+		.caller_request_id = event->frame.request_id,
+		.deadline_us = event->now_us + FORWARD_TIMEOUT_MS * UINT64_C(1000),
+		.to_director = to_director,
+		.no_director_reason = no_director_reason,
 	};
 
-	struct call onward = *call;
-	struct buffer b;
+	struct rpc_request forwarded = *request;
+	struct buffer encoded;
 
-	onward.hops++;
-	buffer_init(&b, FRAME_MAX);
-	if (call_put(&onward, &b) != OK) {
-		forward_drop(a, f);
-		api_answer(e, EXIT_USAGE, (struct bytes){0}, "the request is too large", outbox);
+	forwarded.hops++;
+	buffer_init(&encoded, FRAME_MAX);
+	if (rpc_request_encode(&forwarded, &encoded) != OK) {
+		forward_remove(r, forward);
+		router_respond(event, EXIT_USAGE, (struct bytes){0}, "the request is too large",
+			       outbox);
 	} else {
-		outbox_post(outbox, to, named ? PURPOSE_BULK : PURPOSE_RPC, FRAME_CALL, f->request,
-			    buffer_bytes(&b));
+		outbox_frame(outbox, to, names_node ? PURPOSE_BULK : PURPOSE_RPC, FRAME_REQUEST,
+			     forward->request_id, buffer_bytes(&encoded));
 	}
-	buffer_fini(&b);
+	buffer_fini(&encoded);
 }
 
 /* To the node that the call names. */
-static enum api_where to_named(struct api *a, const struct event *e, const struct call *call,
-			       const struct api_map *map, struct outbox *outbox)
+static enum router_target route_to_named_node(struct router *r, const struct event *event,
+					      const struct rpc_request *request,
+					      const struct router_view *view, struct outbox *outbox)
 {
-	if (id_is_none(map->named.id))
-		api_answer(e, EXIT_NOBODY, (struct bytes){0}, "that node can not be reached",
-			   outbox);
+	if (id_is_none(view->named_node.id))
+		router_respond(event, EXIT_UNAVAILABLE, (struct bytes){0},
+			       "that node can not be reached", outbox);
 	else
-		pass_on(a, e, call, &map->named, NULL, outbox);
-	return API_DONE;
+		forward_request(r, event, request, &view->named_node, NULL, outbox);
+	return ROUTER_HANDLED;
 }
 
-enum api_where api_route(struct api *a, const struct event *e, const struct call *call,
-			 const struct api_map *map, struct outbox *outbox)
+enum router_target router_route(struct router *r, const struct event *event,
+				const struct rpc_request *request, const struct router_view *view,
+				struct outbox *outbox)
 {
 	const struct peer *to = NULL;
-	bool ours = id_same(call->node, map->self);
+	bool names_self = id_equal(request->node, view->self);
 
-	switch (call_place(call->verb)) {
-	case AT_HERE:
-		return API_HERE;
-	case AT_SCHEDULER:
-		if (!id_is_none(call->node) && !ours)
-			return to_named(a, e, call, map, outbox);
-		if (map->schedules)
-			return API_HERE;
-		to = &map->scheduler;
+	switch (rpc_method_route(request->method)) {
+	case ROUTE_LOCAL:
+		return ROUTER_LOCAL;
+	case ROUTE_SCHEDULER:
+		if (!id_is_none(request->node) && !names_self)
+			return route_to_named_node(r, event, request, view, outbox);
+		if (view->is_scheduler)
+			return ROUTER_LOCAL;
+		to = &view->scheduler;
 		break;
-	case AT_DIRECTOR:
-		if (map->directing)
-			return API_DIRECTOR;
-		to = id_is_none(map->director.id) ? &map->relay : &map->director;
+	case ROUTE_DIRECTOR:
+		if (view->is_director)
+			return ROUTER_DIRECTOR;
+		to = id_is_none(view->director.id) ? &view->relay : &view->director;
 		break;
-	case AT_NODE:
-		if (!ours)
-			return to_named(a, e, call, map, outbox);
-		if (call->verb != CALL_OUTPUT)
-			return API_HERE;
-		if (map->worker)
-			return API_WORKER;
-		api_answer(e, EXIT_NOBODY, (struct bytes){0}, "no jobs run on that node", outbox);
-		return API_DONE;
+	case ROUTE_NODE:
+		if (!names_self)
+			return route_to_named_node(r, event, request, view, outbox);
+		if (request->method != RPC_OUTPUT)
+			return ROUTER_LOCAL;
+		if (view->is_worker)
+			return ROUTER_WORKER;
+		router_respond(event, EXIT_UNAVAILABLE, (struct bytes){0},
+			       "no jobs run on that node", outbox);
+		return ROUTER_HANDLED;
 	}
 	if (!to) {
-		api_answer(e, EXIT_USAGE, (struct bytes){0},
-			   "unknown request: is the other side newer?", outbox);
-		return API_DONE;
+		router_respond(event, EXIT_USAGE, (struct bytes){0},
+			       "unknown request: is the other side newer?", outbox);
+		return ROUTER_HANDLED;
 	}
-	if (id_is_none(to->id) && to == &map->scheduler) {
-		api_answer(e, EXIT_NO_DIRECTOR, (struct bytes){0}, "no scheduler can be reached",
-			   outbox);
-		return API_DONE;
+	if (id_is_none(to->id) && to == &view->scheduler) {
+		router_respond(event, EXIT_NO_DIRECTOR, (struct bytes){0},
+			       "no scheduler can be reached", outbox);
+		return ROUTER_HANDLED;
 	}
-	if (id_is_none(to->id) || id_same(to->id, map->self)) {
-		api_answer(e, EXIT_NO_DIRECTOR, (struct bytes){0},
-			   map->why ? map->why : NO_DIRECTOR, outbox);
-		return API_DONE;
+	if (id_is_none(to->id) || id_equal(to->id, view->self)) {
+		router_respond(event, EXIT_NO_DIRECTOR, (struct bytes){0},
+			       view->no_director_reason ? view->no_director_reason : NO_DIRECTOR,
+			       outbox);
+		return ROUTER_HANDLED;
 	}
-	pass_on(a, e, call, to, call_place(call->verb) == AT_DIRECTOR ? map->why : NULL, outbox);
-	return API_DONE;
+	forward_request(r, event, request, to,
+			rpc_method_route(request->method) == ROUTE_DIRECTOR
+				? view->no_director_reason
+				: NULL,
+			outbox);
+	return ROUTER_HANDLED;
 }
 
-static bool found_nobody(struct bytes body)
+static bool is_no_director_response(struct bytes body)
 {
-	struct answer a;
+	struct rpc_response response;
 
-	return answer_get(body, &a) == OK && a.code == EXIT_NO_DIRECTOR;
+	return rpc_response_decode(body, &response) == OK && response.code == EXIT_NO_DIRECTOR;
 }
 
-static void take_answer(struct api *a, const struct event *e, struct outbox *outbox)
+static void handle_response(struct router *r, const struct event *event, struct outbox *outbox)
 {
-	for (uint32_t i = 0; i < a->live; i++) {
-		struct forward *f = &a->forward[i];
+	for (uint32_t i = 0; i < r->forward_count; i++) {
+		struct forward *forward = &r->forwards[i];
 		/* The request number alone proves nothing: the answer must come from whom we asked. */
-		if (f->request != e->frame.request || !id_same(f->to.id, e->frame.peer.id))
+		if (forward->request_id != event->frame.request_id ||
+		    !id_equal(forward->to.id, event->frame.peer.id))
 			continue;
-		if (f->why && found_nobody(e->frame.body))
-			answer(&f->from, f->purpose, f->caller, EXIT_NO_DIRECTOR, (struct bytes){0},
-			       f->why, outbox);
+		if (forward->no_director_reason && is_no_director_response(event->frame.body))
+			send_response(&forward->from, forward->purpose, forward->caller_request_id,
+				      EXIT_NO_DIRECTOR, (struct bytes){0},
+				      forward->no_director_reason, outbox);
 		else
-			outbox_post(outbox, &f->from, f->purpose, FRAME_ANSWER, f->caller,
-				    e->frame.body);
-		forward_drop(a, f);
+			outbox_frame(outbox, &forward->from, forward->purpose, FRAME_RESPONSE,
+				     forward->caller_request_id, event->frame.body);
+		forward_remove(r, forward);
 		return;
 	}
 }
 
-static bool is_peer(const struct peer *p, const struct event *link)
+static bool is_link_peer(const struct peer *peer, const struct event *event)
 {
-	const struct peer *gone = &link->link.peer;
+	const struct peer *link_peer = &event->link.peer;
 
-	if (!id_is_none(gone->id))
-		return id_same(p->id, gone->id);
-	return addr_same(p->addr, gone->addr);
+	if (!id_is_none(link_peer->id))
+		return id_equal(peer->id, link_peer->id);
+	return addr_equal(peer->addr, link_peer->addr);
 }
 
-static void link_down(struct api *a, const struct event *e, struct outbox *outbox)
+static void handle_link_down(struct router *r, const struct event *event, struct outbox *outbox)
 {
-	for (uint32_t i = 0; i < a->live;) {
-		struct forward *f = &a->forward[i];
-		bool caller = e->link.peer.link && f->from.link == e->link.peer.link;
+	for (uint32_t i = 0; i < r->forward_count;) {
+		struct forward *forward = &r->forwards[i];
+		bool caller_left =
+			event->link.peer.link && forward->from.link == event->link.peer.link;
 
-		if (caller) {
-			forward_drop(a, f);
-		} else if (e->link.purpose != PURPOSE_LOCAL && is_peer(&f->to, e)) {
-			answer(&f->from, f->purpose, f->caller, EXIT_NO_DIRECTOR, (struct bytes){0},
-			       f->why ? f->why : "the node that was asked can not be reached",
-			       outbox);
-			forward_drop(a, f);
+		if (caller_left) {
+			forward_remove(r, forward);
+		} else if (event->link.purpose != PURPOSE_LOCAL &&
+			   is_link_peer(&forward->to, event)) {
+			send_response(&forward->from, forward->purpose, forward->caller_request_id,
+				      EXIT_NO_DIRECTOR, (struct bytes){0},
+				      forward->no_director_reason
+					      ? forward->no_director_reason
+					      : "the node that was asked can not be reached",
+				      outbox);
+			forward_remove(r, forward);
 		} else {
 			i++;
 		}
 	}
 }
 
-void api_replaced(struct api *a, struct id node, uint64_t now_us)
+void router_director_replaced(struct router *r, struct id node, uint64_t now_us)
 {
-	for (uint32_t i = 0; i < a->live; i++) {
-		struct forward *f = &a->forward[i];
+	for (uint32_t i = 0; i < r->forward_count; i++) {
+		struct forward *forward = &r->forwards[i];
 
-		if (!f->directs || f->replaced || !id_same(f->to.id, node))
+		if (!forward->to_director || forward->replaced || !id_equal(forward->to.id, node))
 			continue;
-		f->replaced = true;
-		if (f->deadline_us > now_us + LAST_US)
-			f->deadline_us = now_us + LAST_US;
+		forward->replaced = true;
+		if (forward->deadline_us > now_us + REPLACED_GRACE_US)
+			forward->deadline_us = now_us + REPLACED_GRACE_US;
 	}
 }
 
 /* --- whom no stream reaches --- */
 
-static void note_link(struct api *a, const struct event *e)
+static void track_reachability(struct router *r, const struct event *event)
 {
-	struct away *at = &a->away[0];
+	struct unreachable_node *entry = &r->unreachable[0];
 
-	if (e->link.purpose == PURPOSE_LOCAL || id_is_none(e->link.peer.id))
+	if (event->link.purpose == PURPOSE_LOCAL || id_is_none(event->link.peer.id))
 		return;
-	for (uint32_t i = 0; i < AWAY_MAX && !id_same(at->node, e->link.peer.id); i++)
-		if (id_same(a->away[i].node, e->link.peer.id) || a->away[i].until_us < at->until_us)
-			at = &a->away[i];
-	if (!e->link.up)
-		*at = (struct away){.node = e->link.peer.id, .until_us = e->now_us + AWAY_US};
-	else if (id_same(at->node, e->link.peer.id))
-		*at = (struct away){0};
+	for (uint32_t i = 0; i < UNREACHABLE_MAX && !id_equal(entry->node, event->link.peer.id);
+	     i++)
+		if (id_equal(r->unreachable[i].node, event->link.peer.id) ||
+		    r->unreachable[i].expires_us < entry->expires_us)
+			entry = &r->unreachable[i];
+	if (!event->link.up)
+		*entry =
+			(struct unreachable_node){.node = event->link.peer.id,
+						  .expires_us = event->now_us + UNREACHABLE_TTL_US};
+	else if (id_equal(entry->node, event->link.peer.id))
+		*entry = (struct unreachable_node){0};
 }
 
-bool api_is_away(const struct api *a, struct id node, uint64_t now_us)
+bool router_is_unreachable(const struct router *r, struct id node, uint64_t now_us)
 {
-	for (uint32_t i = 0; i < AWAY_MAX; i++)
-		if (id_same(a->away[i].node, node))
-			return now_us < a->away[i].until_us;
+	for (uint32_t i = 0; i < UNREACHABLE_MAX; i++)
+		if (id_equal(r->unreachable[i].node, node))
+			return now_us < r->unreachable[i].expires_us;
 	return false;
 }
 
-static void expire(struct api *a, uint64_t now_us, struct outbox *outbox)
+static void expire_forwards(struct router *r, uint64_t now_us, struct outbox *outbox)
 {
-	for (uint32_t i = 0; i < a->live;) {
-		struct forward *f = &a->forward[i];
-		if (f->deadline_us > now_us) {
+	for (uint32_t i = 0; i < r->forward_count;) {
+		struct forward *forward = &r->forwards[i];
+		if (forward->deadline_us > now_us) {
 			i++;
 			continue;
 		}
-		answer(&f->from, f->purpose, f->caller,
-		       f->replaced ? EXIT_NO_DIRECTOR : EXIT_TIMEOUT, (struct bytes){0},
-		       f->replaced ? "another node directs now: ask again"
-				   : "the node that was asked did not answer",
-		       outbox);
-		forward_drop(a, f);
+		send_response(&forward->from, forward->purpose, forward->caller_request_id,
+			      forward->replaced ? EXIT_NO_DIRECTOR : EXIT_TIMEOUT,
+			      (struct bytes){0},
+			      forward->replaced ? "another node directs now: ask again"
+						: "the node that was asked did not answer",
+			      outbox);
+		forward_remove(r, forward);
 	}
 }
 
-void api_step(struct api *a, const struct event *e, struct outbox *outbox)
+void router_step(struct router *r, const struct event *event, struct outbox *outbox)
 {
-	if (e->kind == EVENT_LINK)
-		note_link(a, e);
-	if (e->kind == EVENT_FRAME && e->frame.type == FRAME_ANSWER)
-		take_answer(a, e, outbox);
-	else if (e->kind == EVENT_LINK && !e->link.up)
-		link_down(a, e, outbox);
-	else if (e->kind == EVENT_WAKE)
-		expire(a, e->now_us, outbox);
+	if (event->kind == EVENT_LINK)
+		track_reachability(r, event);
+	if (event->kind == EVENT_FRAME && event->frame.type == FRAME_RESPONSE)
+		handle_response(r, event, outbox);
+	else if (event->kind == EVENT_LINK && !event->link.up)
+		handle_link_down(r, event, outbox);
+	else if (event->kind == EVENT_WAKE)
+		expire_forwards(r, event->now_us, outbox);
 }
 
-uint64_t api_deadline_us(const struct api *a)
+uint64_t router_deadline_us(const struct router *r)
 {
-	uint64_t first = UINT64_MAX;
+	uint64_t earliest_us = UINT64_MAX;
 
-	for (uint32_t i = 0; i < a->live; i++)
-		if (a->forward[i].deadline_us < first)
-			first = a->forward[i].deadline_us;
-	return first;
+	for (uint32_t i = 0; i < r->forward_count; i++)
+		if (r->forwards[i].deadline_us < earliest_us)
+			earliest_us = r->forwards[i].deadline_us;
+	return earliest_us;
 }

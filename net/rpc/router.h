@@ -17,49 +17,51 @@
 #include "core/proto/rpc.h"
 
 /* What the node knows when a call comes: whom to pass it to. */
-struct api_map {
-	bool directing; /* our director acts and serves */
-	bool worker;    /* jobs run here */
-	bool schedules; /* we are a scheduler */
+struct router_view {
+	bool is_director;  /* our director acts and serves */
+	bool is_worker;    /* jobs run here */
+	bool is_scheduler; /* we are a scheduler */
 	struct id self;
 	struct peer director;  /* id none: not known */
 	struct peer scheduler; /* another living one; id none: there is none */
 	struct peer relay;     /* who may know the director when we do not; id none: nobody */
 	struct peer
-		named; /* the node that the call names, when it is a living member; id none: it is not */
-	const char *why; /* a literal: why nobody directs, as far as we know; NULL: we do not */
+		named_node; /* the node that the call names, when it is a living member; id none: it is not */
+	const char *
+		no_director_reason; /* a literal: why nobody directs, as far as we know; NULL: we do not */
 };
 
-enum api_where {
-	API_DONE, /* passed on, or answered with a refusal */
-	API_HERE,
-	API_DIRECTOR,
-	API_WORKER,
+enum router_target {
+	ROUTER_HANDLED, /* passed on, or answered with a refusal */
+	ROUTER_LOCAL,
+	ROUTER_DIRECTOR,
+	ROUTER_WORKER,
 };
 
-struct api;
+struct router;
 
 /* `boot`: of this node. What was asked in another life of it is not taken for the answer to anything asked in this one. */
-struct api *api_open(uint64_t boot);
-void api_close(struct api *a);
+struct router *router_open(uint64_t boot);
+void router_close(struct router *r);
 
-/* Decodes a FRAME_CALL into `call` (borrowing from the event). */
-MUST_USE enum err api_read(const struct event *e, struct call *call);
-/* Where the call is answered. API_DONE: it has been taken care of. */
-enum api_where api_route(struct api *a, const struct event *e, const struct call *call,
-			 const struct api_map *map, struct outbox *outbox);
-/* FRAME_ANSWER for a call we passed on, EVENT_LINK, EVENT_WAKE. */
-void api_step(struct api *a, const struct event *e, struct outbox *outbox);
-uint64_t api_deadline_us(const struct api *a);
+/* Decodes a FRAME_REQUEST into `call` (borrowing from the event). */
+MUST_USE enum err router_decode_request(const struct event *event, struct rpc_request *request);
+/* Where the call is answered. ROUTER_HANDLED: it has been taken care of. */
+enum router_target router_route(struct router *r, const struct event *event,
+				const struct rpc_request *request, const struct router_view *view,
+				struct outbox *outbox);
+/* FRAME_RESPONSE for a call we passed on, EVENT_LINK, EVENT_WAKE. */
+void router_step(struct router *r, const struct event *event, struct outbox *outbox);
+uint64_t router_deadline_us(const struct router *r);
 
 /* Another directs now than this node. What was asked of it as the director it answers soon, or, should it have lost its power
  * and its stream not know yet, never: who waits is told to ask again. */
-void api_replaced(struct api *a, struct id node, uint64_t now_us);
+void router_director_replaced(struct router *r, struct id node, uint64_t now_us);
 /* A moment ago a stream to that node fell, and none has come up since. */
-bool api_is_away(const struct api *a, struct id node, uint64_t now_us);
+bool router_is_unreachable(const struct router *r, struct id node, uint64_t now_us);
 
 /* Answers the call in `e`. `why` may be NULL when code is 0. */
-void api_answer(const struct event *e, uint8_t code, struct bytes body, const char *why,
-		struct outbox *outbox);
+void router_respond(const struct event *event, uint8_t code, struct bytes body, const char *error,
+		    struct outbox *outbox);
 
 #endif

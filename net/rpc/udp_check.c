@@ -6,134 +6,138 @@
 #include "core/base/pack.h"
 #include "net/rpc/router.h"
 
-#define EVERY_US 200000u
+#define SEND_INTERVAL_US 200000u
 
-enum err knock_put(enum view view, struct id who, struct addr at, struct buffer *out)
+enum err udp_check_request_encode(enum view view, struct id peer, struct addr addr,
+				  struct buffer *out)
 {
 	struct pack p;
 
 	pack_init(&p, out);
 	pack_array(&p, 3);
 	pack_u64(&p, view);
-	pack_id(&p, who);
-	pack_addr(&p, at);
+	pack_id(&p, peer);
+	pack_addr(&p, addr);
 	return pack_end(&p);
 }
 
-enum err knock_heard(struct bytes answer, bool *heard)
+enum err udp_check_response_decode(struct bytes response, bool *received)
 {
 	struct unpack u;
 
-	unpack_init(&u, answer);
-	uint32_t fields = unpack_array(&u, 1);
-	*heard = unpack_bool(&u);
-	unpack_rest(&u, fields - (fields > 0));
+	unpack_init(&u, response);
+	uint32_t field_count = unpack_array(&u, 1);
+	*received = unpack_bool(&u);
+	unpack_skip(&u, field_count - (field_count > 0));
 	return unpack_err(&u);
 }
 
-static struct knock *find_free(struct knocks *k)
+static struct udp_check *find_free_slot(struct udp_checks *checks)
 {
-	if (!k->list)
-		k->list = calloc(KNOCKS_MAX, sizeof(*k->list));
-	must(k->list);
-	for (uint32_t i = 0; i < KNOCKS_MAX; i++)
-		if (k->list[i].end_us == 0)
-			return &k->list[i];
+	if (!checks->slots)
+		checks->slots = calloc(UDP_CHECKS_MAX, sizeof(*checks->slots));
+	must(checks->slots);
+	for (uint32_t i = 0; i < UDP_CHECKS_MAX; i++)
+		if (checks->slots[i].deadline_us == 0)
+			return &checks->slots[i];
 	return NULL;
 }
 
-void knocks_fini(struct knocks *k)
+void udp_checks_fini(struct udp_checks *checks)
 {
-	free(k->list);
-	k->list = NULL;
+	free(checks->slots);
+	checks->slots = NULL;
 }
 
-static void answer(struct knock *k, bool heard, struct outbox *outbox)
+static void respond(struct udp_check *check, bool received, struct outbox *outbox)
 {
 	struct buffer body;
 	struct pack p;
 
-	must(!k->answered);
-	k->answered = true;
+	must(!check->responded);
+	check->responded = true;
 	buffer_init(&body, 16);
 	pack_init(&p, &body);
 	pack_array(&p, 1);
-	pack_bool(&p, heard);
+	pack_bool(&p, received);
 	must(pack_err(&p) == OK);
-	api_answer(&k->call, EXIT_GOOD, buffer_bytes(&body), NULL, outbox);
+	router_respond(&check->request, EXIT_OK, buffer_bytes(&body), NULL, outbox);
 	buffer_fini(&body);
 }
 
-void knocks_ask(struct knocks *k, const struct event *e, const struct call *call,
-		struct outbox *outbox)
+void udp_checks_start(struct udp_checks *checks, const struct event *event,
+		      const struct rpc_request *request, struct outbox *outbox)
 {
-	struct knock *one = NULL;
+	struct udp_check *check = NULL;
 	struct unpack u;
 
-	must(e->kind == EVENT_FRAME);
-	unpack_init(&u, call->arguments);
-	uint32_t fields = unpack_array(&u, 3);
+	must(event->kind == EVENT_FRAME);
+	unpack_init(&u, request->arguments);
+	uint32_t field_count = unpack_array(&u, 3);
 	uint64_t view = unpack_u64(&u);
-	struct id who = unpack_id(&u);
+	struct id peer = unpack_id(&u);
 	struct addr to = unpack_addr(&u);
-	unpack_rest(&u, fields > 3 ? fields - 3 : 0);
-	if (e->frame.purpose != PURPOSE_LOCAL)
-		to = addr_with_port(e->frame.peer.addr, to.port);
-	if (unpack_err(&u) || view >= VIEWS || to.port == 0 || addr_is_none(to)) {
-		api_answer(e, EXIT_USAGE, (struct bytes){0}, "the request could not be read",
-			   outbox);
-	} else if (!(one = find_free(k))) {
-		api_answer(e, EXIT_OTHER, (struct bytes){0}, "others are trying the same: again",
-			   outbox);
+	unpack_skip(&u, field_count > 3 ? field_count - 3 : 0);
+	if (event->frame.purpose != PURPOSE_LOCAL)
+		to = addr_with_port(event->frame.peer.addr, to.port);
+	if (unpack_err(&u) || view >= VIEW_COUNT || to.port == 0 || addr_is_none(to)) {
+		router_respond(event, EXIT_USAGE, (struct bytes){0},
+			       "the request could not be read", outbox);
+	} else if (!(check = find_free_slot(checks))) {
+		router_respond(event, EXIT_ERROR, (struct bytes){0},
+			       "others are trying the same: again", outbox);
 	} else {
-		*one = (struct knock){.call = *e, .view = (enum view)view, .who = who, .to = to};
-		one->call.frame.body = (struct bytes){0};
-		one->next_us = e->now_us;
-		one->end_us = e->now_us + KNOCK_MS * UINT64_C(1000);
+		*check = (struct udp_check){
+			.request = *event, .view = (enum view)view, .peer = peer, .to = to};
+		check->request.frame.body = (struct bytes){0};
+		check->next_send_us = event->now_us;
+		check->deadline_us = event->now_us + UDP_CHECK_DURATION_MS * UINT64_C(1000);
 	}
 }
 
-void knocks_hear(struct knocks *k, enum view view, struct id sender, struct outbox *outbox)
+void udp_checks_receive(struct udp_checks *checks, enum view view, struct id sender,
+			struct outbox *outbox)
 {
-	for (uint32_t i = 0; k->list && i < KNOCKS_MAX; i++) {
-		struct knock *one = &k->list[i];
-		if (one->end_us != 0 && !one->answered && one->view == view &&
-		    id_same(one->who, sender))
-			answer(one, true, outbox);
+	for (uint32_t i = 0; checks->slots && i < UDP_CHECKS_MAX; i++) {
+		struct udp_check *check = &checks->slots[i];
+		if (check->deadline_us != 0 && !check->responded && check->view == view &&
+		    id_equal(check->peer, sender))
+			respond(check, true, outbox);
 	}
 }
 
-void knocks_turn(struct knocks *k, uint64_t now_us, struct outbox *outbox)
+void udp_checks_turn(struct udp_checks *checks, uint64_t now_us, struct outbox *outbox)
 {
-	uint32_t used = 0;
+	uint32_t active = 0;
 
-	for (uint32_t i = 0; k->list && i < KNOCKS_MAX; i++) {
-		struct knock *one = &k->list[i];
-		if (one->end_us == 0)
+	for (uint32_t i = 0; checks->slots && i < UDP_CHECKS_MAX; i++) {
+		struct udp_check *check = &checks->slots[i];
+		if (check->deadline_us == 0)
 			continue;
-		if (now_us >= one->end_us) {
-			if (!one->answered)
-				answer(one, false, outbox);
-			one->end_us = 0;
-		} else if (now_us >= one->next_us) {
-			outbox_datagram(outbox, one->view, one->to, (struct bytes){0});
-			one->next_us = now_us + EVERY_US;
+		if (now_us >= check->deadline_us) {
+			if (!check->responded)
+				respond(check, false, outbox);
+			check->deadline_us = 0;
+		} else if (now_us >= check->next_send_us) {
+			outbox_datagram(outbox, check->view, check->to, (struct bytes){0});
+			check->next_send_us = now_us + SEND_INTERVAL_US;
 		}
-		used += one->end_us != 0;
+		active += check->deadline_us != 0;
 	}
-	if (used == 0)
-		knocks_fini(k);
+	if (active == 0)
+		udp_checks_fini(checks);
 }
 
-uint64_t knocks_deadline_us(const struct knocks *k)
+uint64_t udp_checks_deadline_us(const struct udp_checks *checks)
 {
-	uint64_t first = UINT64_MAX;
+	uint64_t earliest_us = UINT64_MAX;
 
-	for (uint32_t i = 0; k->list && i < KNOCKS_MAX; i++) {
-		const struct knock *one = &k->list[i];
-		uint64_t at = one->next_us < one->end_us ? one->next_us : one->end_us;
-		if (one->end_us != 0 && at < first)
-			first = at;
+	for (uint32_t i = 0; checks->slots && i < UDP_CHECKS_MAX; i++) {
+		const struct udp_check *check = &checks->slots[i];
+		uint64_t due_us = check->next_send_us < check->deadline_us ? check->next_send_us
+									   : check->deadline_us;
+		if (check->deadline_us != 0 && due_us < earliest_us)
+			earliest_us = due_us;
 	}
-	return first;
+	return earliest_us;
 }

@@ -8,20 +8,20 @@
 #include "core/base/must.h"
 
 /* The first record's clear part. */
-#define STREAM_VERSION 1u
-#define AT_TAG         1u
-#define AT_KEY         5u
-#define CLEAR          9u
+#define STREAM_VERSION       1u
+#define CLUSTER_TAG_OFFSET   1u
+#define KEY_ID_OFFSET        5u
+#define CLEAR_HEADER_LEN     9u
 
-#define RECORD_HEAD    2u
-#define RECORD_PLAIN   (NOISE_MESSAGE_MAX - NOISE_TAG)
-#define KEPT_ROOM      (4u << 10) /* room kept between records; more is given back */
+#define RECORD_HEADER_LEN    2u
+#define RECORD_PLAINTEXT_MAX (NOISE_MESSAGE_MAX - NOISE_TAG_LEN)
+#define RETAINED_CAPACITY    (4u << 10) /* room kept between records; more is given back */
 
-static const char greeting[] = "witan stream";
+static const char prologue_prefix[] = "witan stream";
 
 struct handshake {
 	struct noise noise;
-	struct hello ours;
+	struct hello local_hello;
 	uint8_t ephemeral[32];
 };
 
@@ -32,15 +32,15 @@ static_assert(CHANNEL_HANDSHAKE_MAX >= CERTIFICATE_MAX + CLUSTER_ID_MAX_LEN + 51
 /* --- life --- */
 
 enum err channel_self_init(struct channel_self *s, const struct identity *identity,
-			   const struct keyring *ring)
+			   const struct keyring *keyring)
 {
 	*s = (struct channel_self){.identity = identity,
-				   .ring = ring,
+				   .keyring = keyring,
 				   .version_min = CHANNEL_VERSION_MIN,
 				   .version_max = CHANNEL_VERSION_MAX};
 	if (crypto_sign_ed25519_pk_to_curve25519(s->keys.public_key, identity->public_key) ||
 	    crypto_sign_ed25519_sk_to_curve25519(s->keys.secret, identity->secret_key))
-		return ERR_KEY;
+		return ERR_WRONG_KEY;
 	return OK;
 }
 
@@ -49,7 +49,7 @@ void channel_self_fini(struct channel_self *s)
 	sodium_memzero(s, sizeof(*s));
 }
 
-static void drop_handshake(struct channel *c)
+static void free_handshake(struct channel *c)
 {
 	if (c->handshake != NULL)
 		sodium_memzero(c->handshake, sizeof(*c->handshake));
@@ -59,112 +59,112 @@ static void drop_handshake(struct channel *c)
 
 void channel_fini(struct channel *c)
 {
-	drop_handshake(c);
-	frames_fini(&c->frames);
+	free_handshake(c);
+	frame_reader_fini(&c->reader);
 	buffer_fini(&c->record);
 	sodium_memzero(c, sizeof(*c));
 }
 
-static void prepare(struct channel *c, const struct channel_self *self)
+static void init_channel(struct channel *c, const struct channel_self *self)
 {
 	*c = (struct channel){.self = self};
-	frames_init(&c->frames);
-	buffer_init(&c->record, RECORD_HEAD + NOISE_MESSAGE_MAX);
+	frame_reader_init(&c->reader);
+	buffer_init(&c->record, RECORD_HEADER_LEN + NOISE_MESSAGE_MAX);
 }
 
-static enum err prepare_handshake(struct channel *c, const struct channel_self *self,
-				  const struct hello *ours, const uint8_t ephemeral[32])
+static enum err init_handshake(struct channel *c, const struct channel_self *self,
+			       const struct hello *local_hello, const uint8_t ephemeral[32])
 {
-	must(self->ring->count > 0);
+	must(self->keyring->count > 0);
 
-	prepare(c, self);
+	init_channel(c, self);
 	c->handshake = calloc(1, sizeof(*c->handshake));
 	if (c->handshake == NULL)
 		return ERR_FULL;
 
-	struct hello *h = &c->handshake->ours;
-	*h = *ours;
-	memcpy(h->key, self->identity->public_key, sizeof(h->key));
-	memcpy(h->cluster, self->ring->cluster, sizeof(h->cluster));
-	h->version_min = self->version_min;
-	h->version_max = self->version_max;
+	struct hello *hello = &c->handshake->local_hello;
+	*hello = *local_hello;
+	memcpy(hello->key, self->identity->public_key, sizeof(hello->key));
+	memcpy(hello->cluster, self->keyring->cluster, sizeof(hello->cluster));
+	hello->version_min = self->version_min;
+	hello->version_max = self->version_max;
 	memcpy(c->handshake->ephemeral, ephemeral, sizeof(c->handshake->ephemeral));
 	return OK;
 }
 
-void channel_local(struct channel *c)
+void channel_init_local(struct channel *c)
 {
-	prepare(c, NULL);
-	c->plain = true;
+	init_channel(c, NULL);
+	c->unencrypted = true;
 	c->state = CHANNEL_OPEN;
 }
 
-static enum channel_got fail(struct channel *c, enum err err)
+static enum channel_result fail(struct channel *c, enum err err)
 {
 	must(err != OK);
 	must(c->state != CHANNEL_FAILED);
 
 	c->state = CHANNEL_FAILED;
 	c->err = err;
-	drop_handshake(c);
+	free_handshake(c);
 	return CHANNEL_GOT_ERROR;
 }
 
 /* --- records --- */
 
 /* Opens a record in `out`; what is added until record_end is in it. */
-static enum err record_begin(struct buffer *out, size_t *begin)
+static enum err record_begin(struct buffer *out, size_t *record_offset)
 {
-	static const uint8_t blank[RECORD_HEAD];
+	static const uint8_t blank[RECORD_HEADER_LEN];
 
-	*begin = out->len;
-	return buffer_add(out, bytes_of(blank, sizeof(blank)));
+	*record_offset = out->len;
+	return buffer_append(out, bytes_of(blank, sizeof(blank)));
 }
 
-static void record_end(struct buffer *out, size_t begin)
+static void record_end(struct buffer *out, size_t record_offset)
 {
-	size_t len = out->len - begin - RECORD_HEAD;
+	size_t len = out->len - record_offset - RECORD_HEADER_LEN;
 
 	must(len <= NOISE_MESSAGE_MAX);
-	put_u16(out->at + begin, (uint16_t)len);
+	put_u16(out->data + record_offset, (uint16_t)len);
 }
 
-static enum err gather(struct channel *c, struct bytes *in, size_t len)
+static enum err fill_record_buffer(struct channel *c, struct bytes *in, size_t len)
 {
-	size_t more = len > c->record.len ? len - c->record.len : 0;
+	size_t missing = len > c->record.len ? len - c->record.len : 0;
 
-	if (more > in->len)
-		more = in->len;
-	enum err err = buffer_add(&c->record, bytes_of(in->at, more));
+	if (missing > in->len)
+		missing = in->len;
+	enum err err = buffer_append(&c->record, bytes_of(in->data, missing));
 	if (err)
 		return err;
-	*in = bytes_of(in->at + more, in->len - more);
-	return c->record.len < len ? ERR_SHORT : OK;
+	*in = bytes_of(in->data + missing, in->len - missing);
+	return c->record.len < len ? ERR_TRUNCATED : OK;
 }
 
-/* OK: a whole record is held. ERR_SHORT: all was taken. */
-static enum err gather_record(struct channel *c, struct bytes *in, size_t max)
+/* OK: a whole record is held. ERR_TRUNCATED: all was taken. */
+static enum err read_record(struct channel *c, struct bytes *in, size_t max)
 {
-	enum err err = gather(c, in, RECORD_HEAD);
+	enum err err = fill_record_buffer(c, in, RECORD_HEADER_LEN);
 
 	if (err)
 		return err;
-	size_t len = get_u16(c->record.at);
+	size_t len = get_u16(c->record.data);
 	if (len > max)
 		return ERR_TOO_BIG;
-	return gather(c, in, RECORD_HEAD + len);
+	return fill_record_buffer(c, in, RECORD_HEADER_LEN + len);
 }
 
 static struct bytes record_body(const struct channel *c)
 {
-	must(c->record.len >= RECORD_HEAD);
+	must(c->record.len >= RECORD_HEADER_LEN);
 
-	return bytes_of(c->record.at + RECORD_HEAD, c->record.len - RECORD_HEAD);
+	return bytes_of(c->record.data + RECORD_HEADER_LEN, c->record.len - RECORD_HEADER_LEN);
 }
 
-static void record_forget(struct channel *c)
+static void record_reset(struct channel *c)
 {
-	if (c->record.room > KEPT_ROOM)
+	if (c->record.capacity > RETAINED_CAPACITY)
 		buffer_fini(&c->record);
 	else
 		buffer_clear(&c->record);
@@ -172,38 +172,38 @@ static void record_forget(struct channel *c)
 
 /* --- the handshake --- */
 
-static void begin_noise(struct channel *c, bool initiator, const uint8_t clear[CLEAR],
-			const struct key *key)
+static void start_noise(struct channel *c, bool initiator,
+			const uint8_t clear_header[CLEAR_HEADER_LEN], const struct cluster_key *key)
 {
-	uint8_t prologue[sizeof(greeting) - 1 + CLEAR + CLUSTER_ID_MAX_LEN];
-	size_t cluster = strlen(c->self->ring->cluster);
-	uint8_t *at = prologue;
+	uint8_t prologue[sizeof(prologue_prefix) - 1 + CLEAR_HEADER_LEN + CLUSTER_ID_MAX_LEN];
+	size_t cluster_len = strlen(c->self->keyring->cluster);
+	uint8_t *pos = prologue;
 
-	must(cluster <= CLUSTER_ID_MAX_LEN);
+	must(cluster_len <= CLUSTER_ID_MAX_LEN);
 
-	memcpy(at, greeting, sizeof(greeting) - 1);
-	at += sizeof(greeting) - 1;
-	memcpy(at, clear, CLEAR);
-	at += CLEAR;
-	memcpy(at, c->self->ring->cluster, cluster);
-	at += cluster;
-	noise_init(&c->handshake->noise, initiator, bytes_of(prologue, (size_t)(at - prologue)),
+	memcpy(pos, prologue_prefix, sizeof(prologue_prefix) - 1);
+	pos += sizeof(prologue_prefix) - 1;
+	memcpy(pos, clear_header, CLEAR_HEADER_LEN);
+	pos += CLEAR_HEADER_LEN;
+	memcpy(pos, c->self->keyring->cluster, cluster_len);
+	pos += cluster_len;
+	noise_init(&c->handshake->noise, initiator, bytes_of(prologue, (size_t)(pos - prologue)),
 		   key->secret, &c->self->keys, c->handshake->ephemeral);
 }
 
 static enum err write_hello(struct channel *c, struct buffer *out)
 {
 	struct buffer payload;
-	size_t begin;
+	size_t record_offset;
 
 	buffer_init(&payload, CHANNEL_HANDSHAKE_MAX);
-	enum err err = hello_put(&c->handshake->ours, &payload);
+	enum err err = hello_encode(&c->handshake->local_hello, &payload);
 	if (!err)
-		err = record_begin(out, &begin);
+		err = record_begin(out, &record_offset);
 	if (!err)
 		err = noise_write(&c->handshake->noise, buffer_bytes(&payload), out);
 	if (!err)
-		record_end(out, begin);
+		record_end(out, record_offset);
 	buffer_fini(&payload);
 	return err;
 }
@@ -211,21 +211,22 @@ static enum err write_hello(struct channel *c, struct buffer *out)
 /* Is the peer who its hello says, and one we can talk with? */
 static enum err check_hello(struct channel *c)
 {
-	const struct hello *h = &c->theirs;
+	const struct hello *hello = &c->peer_hello;
 	uint8_t converted[32];
 
-	if (crypto_sign_ed25519_pk_to_curve25519(converted, h->key) ||
-	    sodium_memcmp(converted, c->handshake->noise.peer, sizeof(converted)) != 0)
-		return ERR_FORGED;
-	if (strcmp(h->cluster, c->self->ring->cluster) != 0)
-		return ERR_FOREIGN;
+	if (crypto_sign_ed25519_pk_to_curve25519(converted, hello->key) ||
+	    sodium_memcmp(converted, c->handshake->noise.peer_static, sizeof(converted)) != 0)
+		return ERR_AUTH;
+	if (strcmp(hello->cluster, c->self->keyring->cluster) != 0)
+		return ERR_WRONG_CLUSTER;
 
-	if (c->state == CHANNEL_ANSWERED &&
-	    (h->purpose < PURPOSE_GOSSIP || h->purpose > PURPOSE_BULK))
+	if (c->state == CHANNEL_AWAIT_FINAL &&
+	    (hello->purpose < PURPOSE_GOSSIP || hello->purpose > PURPOSE_BULK))
 		return ERR_MALFORMED;
 
-	c->version = h->version_max < c->self->version_max ? h->version_max : c->self->version_max;
-	if (c->version < c->self->version_min || c->version < h->version_min)
+	c->version = hello->version_max < c->self->version_max ? hello->version_max
+							       : c->self->version_max;
+	if (c->version < c->self->version_min || c->version < hello->version_min)
 		return ERR_VERSION;
 	return OK;
 }
@@ -237,7 +238,7 @@ static enum err read_hello(struct channel *c)
 	buffer_init(&payload, CHANNEL_HANDSHAKE_MAX);
 	enum err err = noise_read(&c->handshake->noise, record_body(c), &payload);
 	if (!err)
-		err = hello_get(buffer_bytes(&payload), &c->theirs);
+		err = hello_decode(buffer_bytes(&payload), &c->peer_hello);
 	if (!err)
 		err = check_hello(c);
 	buffer_fini(&payload);
@@ -245,134 +246,140 @@ static enum err read_hello(struct channel *c)
 }
 
 /* The first record: whether we answer at all. */
-static enum err read_greeting(struct channel *c)
+static enum err read_initiation(struct channel *c)
 {
 	struct bytes body = record_body(c);
 	struct buffer payload;
 
 	if (body.len < 1)
-		return ERR_SHORT;
-	if (body.at[0] != STREAM_VERSION)
+		return ERR_TRUNCATED;
+	if (body.data[0] != STREAM_VERSION)
 		return ERR_VERSION;
-	if (body.len < CLEAR)
-		return ERR_SHORT;
-	if (get_u32(body.at + AT_TAG) != keyring_tag(c->self->ring->cluster))
-		return ERR_FOREIGN;
-	const struct key *key = keyring_find(c->self->ring, get_u32(body.at + AT_KEY));
+	if (body.len < CLEAR_HEADER_LEN)
+		return ERR_TRUNCATED;
+	if (get_u32(body.data + CLUSTER_TAG_OFFSET) !=
+	    keyring_cluster_tag(c->self->keyring->cluster))
+		return ERR_WRONG_CLUSTER;
+	const struct cluster_key *key =
+		keyring_find(c->self->keyring, get_u32(body.data + KEY_ID_OFFSET));
 	if (key == NULL)
-		return ERR_KEY;
+		return ERR_WRONG_KEY;
 
-	c->older_key = key != c->self->ring->key;
-	begin_noise(c, false, body.at, key);
+	c->used_secondary_key = key != c->self->keyring->keys;
+	start_noise(c, false, body.data, key);
 	buffer_init(&payload, CHANNEL_HANDSHAKE_MAX); /* says nothing yet */
-	enum err err = noise_read(&c->handshake->noise, bytes_of(body.at + CLEAR, body.len - CLEAR),
-				  &payload);
+	enum err err = noise_read(
+		&c->handshake->noise,
+		bytes_of(body.data + CLEAR_HEADER_LEN, body.len - CLEAR_HEADER_LEN), &payload);
 	buffer_fini(&payload);
 	return err;
 }
 
-enum err channel_dial(struct channel *c, const struct channel_self *self, const struct hello *ours,
-		      const uint8_t ephemeral[32], struct buffer *out)
+enum err channel_dial(struct channel *c, const struct channel_self *self,
+		      const struct hello *local_hello, const uint8_t ephemeral[32],
+		      struct buffer *out)
 {
-	uint8_t clear[CLEAR];
-	size_t begin;
+	uint8_t clear_header[CLEAR_HEADER_LEN];
+	size_t record_offset;
 
-	must(ours->purpose >= PURPOSE_GOSSIP);
-	must(ours->purpose <= PURPOSE_BULK);
+	must(local_hello->purpose >= PURPOSE_GOSSIP);
+	must(local_hello->purpose <= PURPOSE_BULK);
 
-	enum err err = prepare_handshake(c, self, ours, ephemeral);
+	enum err err = init_handshake(c, self, local_hello, ephemeral);
 	if (err)
 		return err;
-	c->state = CHANNEL_ASKED;
-	clear[0] = STREAM_VERSION;
-	put_u32(clear + AT_TAG, keyring_tag(self->ring->cluster));
-	put_u32(clear + AT_KEY, self->ring->key[0].id);
-	begin_noise(c, true, clear, &self->ring->key[0]);
+	c->state = CHANNEL_AWAIT_RESPONSE;
+	clear_header[0] = STREAM_VERSION;
+	put_u32(clear_header + CLUSTER_TAG_OFFSET, keyring_cluster_tag(self->keyring->cluster));
+	put_u32(clear_header + KEY_ID_OFFSET, self->keyring->keys[0].id);
+	start_noise(c, true, clear_header, &self->keyring->keys[0]);
 
-	err = record_begin(out, &begin);
+	err = record_begin(out, &record_offset);
 	if (!err)
-		err = buffer_add(out, bytes_of(clear, sizeof(clear)));
+		err = buffer_append(out, bytes_of(clear_header, sizeof(clear_header)));
 	if (!err)
 		err = noise_write(&c->handshake->noise, (struct bytes){0}, out);
 	if (err) {
 		channel_fini(c);
 		return err;
 	}
-	record_end(out, begin);
+	record_end(out, record_offset);
 	return OK;
 }
 
 enum err channel_accept(struct channel *c, const struct channel_self *self,
-			const struct hello *ours, const uint8_t ephemeral[32])
+			const struct hello *local_hello, const uint8_t ephemeral[32])
 {
-	enum err err = prepare_handshake(c, self, ours, ephemeral);
+	enum err err = init_handshake(c, self, local_hello, ephemeral);
 
 	if (err)
 		return err;
-	c->state = CHANNEL_WAITING;
-	c->handshake->ours.purpose = 0;
+	c->state = CHANNEL_AWAIT_INITIATION;
+	c->handshake->local_hello.purpose = 0;
 	return OK;
 }
 
-static enum channel_got become_open(struct channel *c)
+static enum channel_result finish_handshake(struct channel *c)
 {
-	noise_split(&c->handshake->noise, &c->out, &c->in);
-	drop_handshake(c);
+	noise_split(&c->handshake->noise, &c->send_cipher, &c->recv_cipher);
+	free_handshake(c);
 	c->state = CHANNEL_OPEN;
-	return CHANNEL_GOT_OPEN;
+	return CHANNEL_HANDSHAKE_DONE;
 }
 
-static enum channel_got shake(struct channel *c, struct bytes *in, struct buffer *out)
+static enum channel_result advance_handshake(struct channel *c, struct bytes *in,
+					     struct buffer *out)
 {
-	enum err err = gather_record(c, in, CHANNEL_HANDSHAKE_MAX);
+	enum err err = read_record(c, in, CHANNEL_HANDSHAKE_MAX);
 
-	if (err == ERR_SHORT)
-		return CHANNEL_GOT_NOTHING;
+	if (err == ERR_TRUNCATED)
+		return CHANNEL_NEED_MORE;
 	if (err)
 		return fail(c, err);
 
-	enum channel_state was = c->state;
-	err = was == CHANNEL_WAITING ? read_greeting(c) : read_hello(c);
-	bool apart = err == ERR_VERSION && was == CHANNEL_ASKED;
-	if ((!err || apart) && was != CHANNEL_ANSWERED) {
-		enum err wrote = write_hello(c, out);
-		if (wrote)
-			err = wrote;
+	enum channel_state previous_state = c->state;
+	err = previous_state == CHANNEL_AWAIT_INITIATION ? read_initiation(c) : read_hello(c);
+	bool version_mismatch = err == ERR_VERSION && previous_state == CHANNEL_AWAIT_RESPONSE;
+	if ((!err || version_mismatch) && previous_state != CHANNEL_AWAIT_FINAL) {
+		enum err write_err = write_hello(c, out);
+		if (write_err)
+			err = write_err;
 	}
 	if (err)
 		return fail(c, err);
-	record_forget(c);
-	if (was != CHANNEL_WAITING)
-		return become_open(c);
-	c->state = CHANNEL_ANSWERED;
+	record_reset(c);
+	if (previous_state != CHANNEL_AWAIT_INITIATION)
+		return finish_handshake(c);
+	c->state = CHANNEL_AWAIT_FINAL;
 	/* The peer has nothing more to say before it has our answer. */
-	return in->len > 0 ? fail(c, ERR_MALFORMED) : CHANNEL_GOT_NOTHING;
+	return in->len > 0 ? fail(c, ERR_MALFORMED) : CHANNEL_NEED_MORE;
 }
 
 /* --- frames --- */
 
-/* Opens the next record into c->opened. ERR_SHORT: all was taken. */
-static enum err next_record(struct channel *c, struct bytes *in)
+/* Opens the next record into c->opened. ERR_TRUNCATED: all was taken. */
+static enum err decrypt_next_record(struct channel *c, struct bytes *in)
 {
-	must(c->opened.len == 0);
+	must(c->plaintext.len == 0);
 
-	if (c->whole)
-		record_forget(c);
-	c->whole = false;
-	enum err err = gather_record(c, in, NOISE_MESSAGE_MAX);
+	if (c->record_decrypted)
+		record_reset(c);
+	c->record_decrypted = false;
+	enum err err = read_record(c, in, NOISE_MESSAGE_MAX);
 	if (err)
 		return err;
 
-	size_t len = c->record.len - RECORD_HEAD;
-	if (len < NOISE_TAG)
+	size_t len = c->record.len - RECORD_HEADER_LEN;
+	if (len < NOISE_TAG_LEN)
 		return ERR_MALFORMED;
-	err = noise_open(&c->in, c->record.at + RECORD_HEAD, len, (struct bytes){0});
+	err = noise_decrypt(&c->recv_cipher, c->record.data + RECORD_HEADER_LEN, len,
+			    (struct bytes){0});
 	if (err)
 		return err;
-	if (c->in.spent >= REKEY_BYTES)
-		noise_rekey(&c->in);
-	c->opened = bytes_of(c->record.at + RECORD_HEAD, len - NOISE_TAG);
-	c->whole = true;
+	if (c->recv_cipher.bytes_since_rekey >= REKEY_BYTES)
+		noise_rekey(&c->recv_cipher);
+	c->plaintext = bytes_of(c->record.data + RECORD_HEADER_LEN, len - NOISE_TAG_LEN);
+	c->record_decrypted = true;
 	return OK;
 }
 
@@ -380,102 +387,105 @@ static enum err next_frame(struct channel *c, struct bytes *in, struct frame *fr
 {
 	enum err err;
 
-	if (c->plain)
-		return frames_next(&c->frames, in, frame);
+	if (c->unencrypted)
+		return frame_reader_next(&c->reader, in, frame);
 	for (;;) {
-		err = frames_next(&c->frames, &c->opened, frame);
-		if (err != ERR_SHORT)
+		err = frame_reader_next(&c->reader, &c->plaintext, frame);
+		if (err != ERR_TRUNCATED)
 			return err;
-		err = next_record(c, in);
+		err = decrypt_next_record(c, in);
 		if (err)
 			return err;
 	}
 }
 
-enum channel_got channel_take(struct channel *c, struct bytes *in, struct buffer *out,
-			      struct frame *frame)
+enum channel_result channel_receive(struct channel *c, struct bytes *in, struct buffer *out,
+				    struct frame *frame)
 {
 	if (c->state == CHANNEL_FAILED)
 		return CHANNEL_GOT_ERROR;
 	if (c->state != CHANNEL_OPEN)
-		return shake(c, in, out);
+		return advance_handshake(c, in, out);
 
 	enum err err = next_frame(c, in, frame);
 	if (err == OK)
 		return CHANNEL_GOT_FRAME;
-	return err == ERR_SHORT ? CHANNEL_GOT_NOTHING : fail(c, err);
+	return err == ERR_TRUNCATED ? CHANNEL_NEED_MORE : fail(c, err);
 }
 
 /* Moves up to `room` bytes from the front of `from` to `to`. How many. */
-static size_t move(struct bytes *from, uint8_t *to, size_t room)
+static size_t consume_into(struct bytes *from, uint8_t *to, size_t capacity)
 {
-	size_t len = from->len < room ? from->len : room;
+	size_t len = from->len < capacity ? from->len : capacity;
 
 	if (len == 0)
 		return 0;
-	memcpy(to, from->at, len);
-	*from = bytes_of(from->at + len, from->len - len);
+	memcpy(to, from->data, len);
+	*from = bytes_of(from->data + len, from->len - len);
 	return len;
 }
 
 /* What the next record holds of them: most of a long frame is sealed from where it lies. */
-static struct bytes next_plain(struct bytes *a, struct bytes *b, uint8_t *room)
+static struct bytes next_plaintext(struct bytes *first, struct bytes *second, uint8_t *scratch)
 {
-	size_t len = b->len < RECORD_PLAIN ? b->len : RECORD_PLAIN;
-	struct bytes plain = bytes_of(b->at, len);
+	size_t len = second->len < RECORD_PLAINTEXT_MAX ? second->len : RECORD_PLAINTEXT_MAX;
+	struct bytes plain = bytes_of(second->data, len);
 
-	if (a->len == 0) {
-		*b = bytes_of(b->at + len, b->len - len);
+	if (first->len == 0) {
+		*second = bytes_of(second->data + len, second->len - len);
 		return plain;
 	}
-	len = move(a, room, RECORD_PLAIN);
-	len += move(b, room + len, RECORD_PLAIN - len);
-	return bytes_of(room, len);
+	len = consume_into(first, scratch, RECORD_PLAINTEXT_MAX);
+	len += consume_into(second, scratch + len, RECORD_PLAINTEXT_MAX - len);
+	return bytes_of(scratch, len);
 }
 
 /* Two pieces of the stream, one after the other, cut into records. */
-static enum err send_stream(struct channel *c, struct bytes a, struct bytes b, struct buffer *out)
+static enum err write_records(struct channel *c, struct bytes first, struct bytes second,
+			      struct buffer *out)
 {
-	size_t plain = a.len + b.len;
-	size_t records = (plain + RECORD_PLAIN - 1) / RECORD_PLAIN;
-	size_t total = c->plain ? plain : plain + records * (RECORD_HEAD + NOISE_TAG);
-	uint8_t *at = buffer_room(out, total);
+	size_t plaintext_len = first.len + second.len;
+	size_t record_count = (plaintext_len + RECORD_PLAINTEXT_MAX - 1) / RECORD_PLAINTEXT_MAX;
+	size_t total = c->unencrypted
+			       ? plaintext_len
+			       : plaintext_len + record_count * (RECORD_HEADER_LEN + NOISE_TAG_LEN);
+	uint8_t *pos = buffer_reserve(out, total);
 
-	if (at == NULL)
+	if (pos == NULL)
 		return ERR_FULL;
 	out->len += total;
-	if (c->plain) {
-		at += move(&a, at, a.len);
-		move(&b, at, b.len);
+	if (c->unencrypted) {
+		pos += consume_into(&first, pos, first.len);
+		consume_into(&second, pos, second.len);
 		return OK;
 	}
-	while (a.len + b.len > 0) {
-		struct bytes next = next_plain(&a, &b, at + RECORD_HEAD);
-		noise_seal(&c->out, at + RECORD_HEAD, next, (struct bytes){0});
-		if (c->out.spent >= REKEY_BYTES)
-			noise_rekey(&c->out);
-		put_u16(at, (uint16_t)(next.len + NOISE_TAG));
-		at += RECORD_HEAD + next.len + NOISE_TAG;
+	while (first.len + second.len > 0) {
+		struct bytes next = next_plaintext(&first, &second, pos + RECORD_HEADER_LEN);
+		noise_encrypt(&c->send_cipher, pos + RECORD_HEADER_LEN, next, (struct bytes){0});
+		if (c->send_cipher.bytes_since_rekey >= REKEY_BYTES)
+			noise_rekey(&c->send_cipher);
+		put_u16(pos, (uint16_t)(next.len + NOISE_TAG_LEN));
+		pos += RECORD_HEADER_LEN + next.len + NOISE_TAG_LEN;
 	}
-	must(at == out->at + out->len);
+	must(pos == out->data + out->len);
 	return OK;
 }
 
 enum err channel_send(struct channel *c, const struct frame *frame, struct buffer *out)
 {
-	uint8_t head[FRAME_HEAD];
+	uint8_t header[FRAME_HEADER_LEN];
 
 	must(c->state == CHANNEL_OPEN);
 
 	if (frame->body.len > FRAME_MAX)
 		return ERR_TOO_BIG;
-	frame_head(frame, head);
-	return send_stream(c, bytes_of(head, sizeof(head)), frame->body, out);
+	frame_encode_header(frame, header);
+	return write_records(c, bytes_of(header, sizeof(header)), frame->body, out);
 }
 
-enum err channel_send_put(struct channel *c, struct bytes frames, struct buffer *out)
+enum err channel_send_encoded(struct channel *c, struct bytes frames, struct buffer *out)
 {
 	must(c->state == CHANNEL_OPEN);
 
-	return send_stream(c, frames, (struct bytes){0}, out);
+	return write_records(c, frames, (struct bytes){0}, out);
 }

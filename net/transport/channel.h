@@ -37,21 +37,21 @@
 /* What all channels of one node share. */
 struct channel_self {
 	const struct identity *identity;
-	const struct keyring *ring;
+	const struct keyring *keyring;
 	struct noise_keys keys; /* the identity's, converted to X25519 */
 	uint8_t version_min, version_max;
 };
 
-/*   channel_dial ──> ASKED ───────────── channel_take: second message, writes the third ──┐
+/*   channel_dial ──> ASKED ───────────── channel_receive: second message, writes the third ──┐
  *                                                                                         v
  *   channel_accept ──> WAITING ── first, writes the second ──> ANSWERED ── third ──────> OPEN
  *                                                                                         ^
- *   channel_local ────────────────────────────────────────────────────────────────────────┘
- *   any ── channel_take: an error ──> FAILED */
+ *   channel_init_local ────────────────────────────────────────────────────────────────────────┘
+ *   any ── channel_receive: an error ──> FAILED */
 enum channel_state {
-	CHANNEL_ASKED,
-	CHANNEL_WAITING,
-	CHANNEL_ANSWERED,
+	CHANNEL_AWAIT_RESPONSE,
+	CHANNEL_AWAIT_INITIATION,
+	CHANNEL_AWAIT_FINAL,
 	CHANNEL_OPEN,
 	CHANNEL_FAILED,
 };
@@ -60,53 +60,53 @@ struct handshake; /* only while it runs */
 
 struct channel {
 	enum channel_state state;
-	bool plain;     /* the local socket: frames as they are */
-	bool older_key; /* the peer came with a key that is not the one we use first */
+	bool unencrypted;        /* the local socket: frames as they are */
+	bool used_secondary_key; /* the peer came with a key that is not the one we use first */
 	uint8_t version;
 	enum err err; /* why it FAILED */
 	const struct channel_self *self;
 	struct handshake *handshake;
-	struct noise_cipher out;
-	struct noise_cipher in;
-	struct buffer record; /* being gathered, or opened */
-	bool whole;           /* the record was opened: forget it before the next */
-	struct bytes opened;  /* what is left to read of an opened record */
-	struct frames frames;
-	struct hello theirs; /* once OPEN, and not plain */
+	struct noise_cipher send_cipher;
+	struct noise_cipher recv_cipher;
+	struct buffer record;   /* being gathered, or opened */
+	bool record_decrypted;  /* the record was opened: forget it before the next */
+	struct bytes plaintext; /* what is left to read of an opened record */
+	struct frame_reader reader;
+	struct hello peer_hello; /* once OPEN, and not plain */
 };
 
-enum channel_got {
-	CHANNEL_GOT_NOTHING, /* all was taken; more is needed */
-	CHANNEL_GOT_OPEN,    /* the handshake ended well just now: c->theirs is who; call again */
-	CHANNEL_GOT_FRAME,   /* call again */
+enum channel_result {
+	CHANNEL_NEED_MORE,      /* all was taken; more is needed */
+	CHANNEL_HANDSHAKE_DONE, /* the handshake ended well just now: c->theirs is who; call again */
+	CHANNEL_GOT_FRAME,      /* call again */
 	/* c->err: FOREIGN KEY VERSION FORGED MALFORMED TOO_BIG …; VERSION after its hello: c->theirs is who, and what was
 	 * appended to `out` is our hello, so that it can say so, too. */
 	CHANNEL_GOT_ERROR,
 };
 
-/* Wants what was once converted; ERR_KEY: the identity's key is none. */
+/* Wants what was once converted; ERR_WRONG_KEY: the identity's key is none. */
 MUST_USE enum err channel_self_init(struct channel_self *s, const struct identity *identity,
-				    const struct keyring *ring);
+				    const struct keyring *keyring);
 void channel_self_fini(struct channel_self *s);
 
 /* `ours`: key, cluster, versions and id are filled in here. `ephemeral`: 32 fresh secret bytes. The first record is
  * appended to `out`. ERR_FULL: no memory. */
 MUST_USE enum err channel_dial(struct channel *c, const struct channel_self *self,
-			       const struct hello *ours, const uint8_t ephemeral[32],
+			       const struct hello *local_hello, const uint8_t ephemeral[32],
 			       struct buffer *out);
 MUST_USE enum err channel_accept(struct channel *c, const struct channel_self *self,
-				 const struct hello *ours, const uint8_t ephemeral[32]);
-void channel_local(struct channel *c); /* open at once, in the clear */
+				 const struct hello *local_hello, const uint8_t ephemeral[32]);
+void channel_init_local(struct channel *c); /* open at once, in the clear */
 void channel_fini(struct channel *c);
 
 /* Takes bytes off the front of `in`; handshake answers are appended to `out`; a frame borrows until the next call. */
-enum channel_got channel_take(struct channel *c, struct bytes *in, struct buffer *out,
-			      struct frame *frame);
+enum channel_result channel_receive(struct channel *c, struct bytes *in, struct buffer *out,
+				    struct frame *frame);
 
 /* Of an OPEN channel. Appends to `out` what is to be written. ERR_TOO_BIG: more than FRAME_MAX; ERR_FULL: no room in
  * `out`, and the channel is unchanged. */
 MUST_USE enum err channel_send(struct channel *c, const struct frame *frame, struct buffer *out);
 /* The same for frames that were put one after the other before the channel was open. */
-MUST_USE enum err channel_send_put(struct channel *c, struct bytes frames, struct buffer *out);
+MUST_USE enum err channel_send_encoded(struct channel *c, struct bytes frames, struct buffer *out);
 
 #endif

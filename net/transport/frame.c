@@ -4,115 +4,115 @@
 
 #include "core/base/must.h"
 
-#define KEPT_ROOM (16u << 10) /* room kept between frames; more is given back */
-#define LENGTH    4u
+#define RETAINED_CAPACITY (16u << 10) /* room kept between frames; more is given back */
+#define LENGTH_FIELD_LEN  4u
 
-void frame_head(const struct frame *f, uint8_t head[FRAME_HEAD])
+void frame_encode_header(const struct frame *frame, uint8_t header[FRAME_HEADER_LEN])
 {
-	must(f->body.len <= FRAME_MAX);
+	must(frame->body.len <= FRAME_MAX);
 
-	put_u32(head, (uint32_t)f->body.len);
-	head[4] = f->type;
-	put_u64(head + 5, f->request);
+	put_u32(header, (uint32_t)frame->body.len);
+	header[4] = frame->type;
+	put_u64(header + 5, frame->request);
 }
 
-enum err frame_put(const struct frame *f, struct buffer *out)
+enum err frame_encode(const struct frame *frame, struct buffer *out)
 {
-	if (f->body.len > FRAME_MAX)
+	if (frame->body.len > FRAME_MAX)
 		return ERR_TOO_BIG;
-	uint8_t *at = buffer_room(out, FRAME_HEAD + f->body.len);
-	if (at == NULL)
+	uint8_t *pos = buffer_reserve(out, FRAME_HEADER_LEN + frame->body.len);
+	if (pos == NULL)
 		return ERR_FULL;
-	frame_head(f, at);
-	if (f->body.len > 0)
-		memcpy(at + FRAME_HEAD, f->body.at, f->body.len);
-	out->len += FRAME_HEAD + f->body.len;
+	frame_encode_header(frame, pos);
+	if (frame->body.len > 0)
+		memcpy(pos + FRAME_HEADER_LEN, frame->body.data, frame->body.len);
+	out->len += FRAME_HEADER_LEN + frame->body.len;
 	return OK;
 }
 
-void frames_init(struct frames *f)
+void frame_reader_init(struct frame_reader *reader)
 {
-	*f = (struct frames){0};
-	buffer_init(&f->held, FRAME_HEAD + FRAME_MAX);
+	*reader = (struct frame_reader){0};
+	buffer_init(&reader->buffered, FRAME_HEADER_LEN + FRAME_MAX);
 }
 
-void frames_fini(struct frames *f)
+void frame_reader_fini(struct frame_reader *reader)
 {
-	buffer_fini(&f->held);
+	buffer_fini(&reader->buffered);
 }
 
-static void read_frame(const uint8_t *at, struct frame *out)
+static void parse_frame(const uint8_t *pos, struct frame *out)
 {
-	*out = (struct frame){.type = at[4], .request = get_u64(at + 5)};
-	out->body = bytes_of(at + FRAME_HEAD, get_u32(at));
+	*out = (struct frame){.type = pos[4], .request = get_u64(pos + 5)};
+	out->body = bytes_of(pos + FRAME_HEADER_LEN, get_u32(pos));
 }
 
 /* Moves bytes from `in` until `len` are held. OK: they are. */
-static enum err gather(struct frames *f, struct bytes *in, size_t len)
+static enum err fill_buffer(struct frame_reader *reader, struct bytes *in, size_t len)
 {
-	size_t more = len > f->held.len ? len - f->held.len : 0;
+	size_t missing = len > reader->buffered.len ? len - reader->buffered.len : 0;
 
-	if (more > in->len)
-		more = in->len;
-	enum err err = buffer_add(&f->held, bytes_of(in->at, more));
+	if (missing > in->len)
+		missing = in->len;
+	enum err err = buffer_append(&reader->buffered, bytes_of(in->data, missing));
 	if (err)
 		return err;
-	*in = bytes_of(in->at + more, in->len - more);
-	return f->held.len < len ? ERR_SHORT : OK;
+	*in = bytes_of(in->data + missing, in->len - missing);
+	return reader->buffered.len < len ? ERR_TRUNCATED : OK;
 }
 
-static void forget(struct frames *f)
+static void reset_buffer(struct frame_reader *reader)
 {
-	f->given = false;
-	if (f->held.room > KEPT_ROOM)
-		buffer_fini(&f->held);
+	reader->delivered = false;
+	if (reader->buffered.capacity > RETAINED_CAPACITY)
+		buffer_fini(&reader->buffered);
 	else
-		buffer_clear(&f->held);
+		buffer_clear(&reader->buffered);
 }
 
 /* A whole frame at the front of `in`, when nothing is held: given as it lies there. */
-static enum err borrow(struct frames *f, struct bytes *in, struct frame *out)
+static enum err read_in_place(struct frame_reader *reader, struct bytes *in, struct frame *out)
 {
-	must(f->held.len == 0);
+	must(reader->buffered.len == 0);
 
-	if (in->len < LENGTH)
-		return ERR_SHORT;
-	uint32_t len = get_u32(in->at);
+	if (in->len < LENGTH_FIELD_LEN)
+		return ERR_TRUNCATED;
+	uint32_t len = get_u32(in->data);
 	if (len > FRAME_MAX)
-		return f->err = ERR_TOO_BIG;
-	if (in->len < FRAME_HEAD + len)
-		return ERR_SHORT;
-	read_frame(in->at, out);
-	*in = bytes_of(in->at + FRAME_HEAD + len, in->len - FRAME_HEAD - len);
+		return reader->err = ERR_TOO_BIG;
+	if (in->len < FRAME_HEADER_LEN + len)
+		return ERR_TRUNCATED;
+	parse_frame(in->data, out);
+	*in = bytes_of(in->data + FRAME_HEADER_LEN + len, in->len - FRAME_HEADER_LEN - len);
 	return OK;
 }
 
-enum err frames_next(struct frames *f, struct bytes *in, struct frame *out)
+enum err frame_reader_next(struct frame_reader *reader, struct bytes *in, struct frame *out)
 {
 	enum err err;
 
-	if (f->given)
-		forget(f);
-	if (f->err)
-		return f->err;
+	if (reader->delivered)
+		reset_buffer(reader);
+	if (reader->err)
+		return reader->err;
 	if (in->len == 0)
-		return ERR_SHORT;
+		return ERR_TRUNCATED;
 
-	if (f->held.len == 0 && (err = borrow(f, in, out)) != ERR_SHORT)
+	if (reader->buffered.len == 0 && (err = read_in_place(reader, in, out)) != ERR_TRUNCATED)
 		return err;
 
-	if ((err = gather(f, in, LENGTH)))
-		goto sort;
-	uint32_t len = get_u32(f->held.at);
+	if ((err = fill_buffer(reader, in, LENGTH_FIELD_LEN)))
+		goto incomplete;
+	uint32_t len = get_u32(reader->buffered.data);
 	if (len > FRAME_MAX)
-		return f->err = ERR_TOO_BIG;
-	if ((err = gather(f, in, FRAME_HEAD + len)))
-		goto sort;
-	read_frame(f->held.at, out);
-	f->given = true;
+		return reader->err = ERR_TOO_BIG;
+	if ((err = fill_buffer(reader, in, FRAME_HEADER_LEN + len)))
+		goto incomplete;
+	parse_frame(reader->buffered.data, out);
+	reader->delivered = true;
 	return OK;
-sort:
-	if (err != ERR_SHORT)
-		f->err = err;
+incomplete:
+	if (err != ERR_TRUNCATED)
+		reader->err = err;
 	return err;
 }

@@ -12,7 +12,7 @@
 #include "core/base/err.h"
 #include "core/base/limits.h"
 
-#define FRAME_HEAD 13u
+#define FRAME_HEADER_LEN 13u
 
 struct frame {
 	uint8_t type;
@@ -20,21 +20,22 @@ struct frame {
 	struct bytes body;
 };
 
-struct frames {
-	struct buffer held; /* a frame that is not whole yet, or was the last given */
-	bool given;         /* what is held was given: drop it at the next call */
-	enum err err;       /* sticks */
+struct frame_reader {
+	struct buffer buffered; /* a frame that is not whole yet, or was the last given */
+	bool delivered;         /* what is held was given: drop it at the next call */
+	enum err err;           /* sticks */
 };
 
 /* ERR_TOO_BIG: the body is more than FRAME_MAX. ERR_FULL: no room in `out`, which is then unchanged. */
-MUST_USE enum err frame_put(const struct frame *f, struct buffer *out);
+MUST_USE enum err frame_encode(const struct frame *frame, struct buffer *out);
 /* The head alone. */
-void frame_head(const struct frame *f, uint8_t head[FRAME_HEAD]);
+void frame_encode_header(const struct frame *frame, uint8_t header[FRAME_HEADER_LEN]);
 
-void frames_init(struct frames *f);
-void frames_fini(struct frames *f);
-/* Takes bytes off the front of `in`. OK: a whole frame, which borrows until the next call; call again. ERR_SHORT: all
+void frame_reader_init(struct frame_reader *reader);
+void frame_reader_fini(struct frame_reader *reader);
+/* Takes bytes off the front of `in`. OK: a whole frame, which borrows until the next call; call again. ERR_TRUNCATED: all
  * was taken and more is needed. ERR_TOO_BIG: the peer announced more than FRAME_MAX; nothing more can be read. */
-MUST_USE enum err frames_next(struct frames *f, struct bytes *in, struct frame *out);
+MUST_USE enum err frame_reader_next(struct frame_reader *reader, struct bytes *in,
+				    struct frame *out);
 
 #endif

@@ -6,62 +6,62 @@
 #include "core/base/must.h"
 #include "core/base/pack.h"
 
-#define FIELDS 12u
+#define HELLO_FIELDS 12u
 
-enum err hello_put(const struct hello *h, struct buffer *out)
+enum err hello_encode(const struct hello *hello, struct buffer *out)
 {
 	struct pack p;
 
-	must(h->version_min <= h->version_max);
+	must(hello->version_min <= hello->version_max);
 
 	pack_init(&p, out);
-	pack_array(&p, FIELDS);
-	pack_bin(&p, bytes_of(h->key, sizeof(h->key)));
+	pack_array(&p, HELLO_FIELDS);
+	pack_bin(&p, bytes_of(hello->key, sizeof(hello->key)));
 	pack_bin(&p, (struct bytes){0}); /* the certificate's place */
-	pack_str(&p, h->cluster);
-	pack_u64(&p, h->version_min);
-	pack_u64(&p, h->version_max);
-	pack_id(&p, h->store);
-	pack_u64(&p, h->epoch.generation);
-	pack_u64(&p, h->epoch.term);
-	pack_u64(&p, h->boot);
-	pack_u64(&p, h->purpose);
-	pack_u64(&p, h->roles);
-	pack_u64(&p, h->port);
+	pack_str(&p, hello->cluster);
+	pack_u64(&p, hello->version_min);
+	pack_u64(&p, hello->version_max);
+	pack_id(&p, hello->store);
+	pack_u64(&p, hello->epoch.generation);
+	pack_u64(&p, hello->epoch.term);
+	pack_u64(&p, hello->boot);
+	pack_u64(&p, hello->purpose);
+	pack_u64(&p, hello->roles);
+	pack_u64(&p, hello->port);
 	return pack_err(&p);
 }
 
-enum err hello_get(struct bytes packed, struct hello *out)
+enum err hello_decode(struct bytes encoded, struct hello *out)
 {
-	struct hello h = {0};
+	struct hello hello = {0};
 	struct unpack u;
 
-	unpack_init(&u, packed);
-	uint32_t fields = unpack_array(&u, FIELDS);
-	struct bytes key = unpack_bin(&u, sizeof(h.key));
+	unpack_init(&u, encoded);
+	uint32_t field_count = unpack_array(&u, HELLO_FIELDS);
+	struct bytes key = unpack_bin(&u, sizeof(hello.key));
 	(void)unpack_bin(&u, CERTIFICATE_MAX);
-	unpack_str(&u, h.cluster, sizeof(h.cluster));
-	h.version_min = unpack_u8(&u);
-	h.version_max = unpack_u8(&u);
-	h.store = unpack_id(&u);
-	h.epoch.generation = unpack_u64(&u);
-	h.epoch.term = unpack_u64(&u);
-	h.boot = unpack_u64(&u);
-	h.purpose = unpack_u8(&u);
-	h.roles = unpack_u8(&u);
-	h.port = unpack_u16(&u);
+	unpack_str(&u, hello.cluster, sizeof(hello.cluster));
+	hello.version_min = unpack_u8(&u);
+	hello.version_max = unpack_u8(&u);
+	hello.store = unpack_id(&u);
+	hello.epoch.generation = unpack_u64(&u);
+	hello.epoch.term = unpack_u64(&u);
+	hello.boot = unpack_u64(&u);
+	hello.purpose = unpack_u8(&u);
+	hello.roles = unpack_u8(&u);
+	hello.port = unpack_u16(&u);
 	if (unpack_err(&u))
 		return unpack_err(&u);
-	unpack_rest(&u, fields - FIELDS);
-	if (key.len != sizeof(h.key) || h.version_min > h.version_max)
-		unpack_refuse(&u, ERR_MALFORMED);
+	unpack_skip(&u, field_count - HELLO_FIELDS);
+	if (key.len != sizeof(hello.key) || hello.version_min > hello.version_max)
+		unpack_fail(&u, ERR_MALFORMED);
 	if (!unpack_err(&u) && !unpack_done(&u))
-		unpack_refuse(&u, ERR_MALFORMED);
+		unpack_fail(&u, ERR_MALFORMED);
 	if (unpack_err(&u))
 		return unpack_err(&u);
 
-	memcpy(h.key, key.at, sizeof(h.key));
-	h.id = id_of_key(h.key);
-	*out = h;
+	memcpy(hello.key, key.data, sizeof(hello.key));
+	hello.id = id_from_key(hello.key);
+	*out = hello;
 	return OK;
 }

@@ -29,8 +29,8 @@ struct hello {
 	struct id id;    /* of the key; does not travel */
 };
 
-MUST_USE enum err hello_put(const struct hello *h, struct buffer *out);
+MUST_USE enum err hello_encode(const struct hello *hello, struct buffer *out);
 /* Checks the form alone: whether the key is the peer's is the channel's to say. */
-MUST_USE enum err hello_get(struct bytes packed, struct hello *out);
+MUST_USE enum err hello_decode(struct bytes encoded, struct hello *out);
 
 #endif

@@ -8,8 +8,8 @@
 #include "core/base/must.h"
 #include "net/transport/link_internal.h"
 
-#define SCRATCH_MAX  (FRAME_MAX + (64u << 10)) /* a frame in its records */
-#define SCRATCH_KEPT (64u << 10)               /* room kept between steps; more is given back */
+#define SCRATCH_MAX      (FRAME_MAX + (64u << 10)) /* a frame in its records */
+#define SCRATCH_RETAINED (64u << 10)               /* room kept between steps; more is given back */
 
 /* --- life --- */
 
@@ -18,8 +18,8 @@ struct links *links_open(const struct links_config *config)
 	struct links *l = calloc(1, sizeof(*l));
 
 	must(config->deliver != NULL);
-	must(config->hello != NULL);
-	must(config->strangers != NULL);
+	must(config->fill_hello != NULL);
+	must(config->reject_log != NULL);
 
 	if (l == NULL)
 		return NULL;
@@ -33,7 +33,7 @@ struct links *links_open(const struct links_config *config)
 		l->self.version_max = config->version_max;
 	}
 	/* Of the node's own key too: poor randomness then helps only who has that as well. */
-	must(!crypto_generichash(l->secret, sizeof(l->secret), config->random,
+	must(!crypto_generichash(l->ratchet_secret, sizeof(l->ratchet_secret), config->random,
 				 sizeof(config->random), config->identity->secret_key,
 				 sizeof(config->identity->secret_key)));
 	sodium_memzero(l->config.random, sizeof(l->config.random));
@@ -42,21 +42,21 @@ struct links *links_open(const struct links_config *config)
 	return l;
 }
 
-void link_free(struct link *k)
+void link_free(struct link *link)
 {
-	channel_fini(&k->channel);
-	buffer_fini(&k->queue);
-	free(k);
+	channel_fini(&link->channel);
+	buffer_fini(&link->pending_frames);
+	free(link);
 }
 
-void links_bury(struct links *l)
+void links_free_removed(struct links *l)
 {
-	while (l->grave != NULL) {
-		struct link *k = l->grave;
+	while (l->removed_links != NULL) {
+		struct link *link = l->removed_links;
 
-		must(k->gone);
-		l->grave = k->after;
-		link_free(k);
+		must(link->removed);
+		l->removed_links = link->after;
+		link_free(link);
 	}
 }
 
@@ -66,11 +66,11 @@ void links_close(struct links *l)
 		return;
 	must(!l->stepping);
 
-	for (unsigned i = 0; i < LINK_LISTS; i++) {
-		while (l->table.list[i].first != NULL) {
-			struct link *k = l->table.list[i].first;
-			link_table_remove(&l->table, k);
-			link_free(k);
+	for (unsigned i = 0; i < LINK_LIST_COUNT; i++) {
+		while (l->table.lists[i].first != NULL) {
+			struct link *link = l->table.lists[i].first;
+			link_table_remove(&l->table, link);
+			link_free(link);
 		}
 	}
 	link_table_fini(&l->table);
@@ -84,170 +84,171 @@ void links_close(struct links *l)
 
 struct link *link_new(struct links *l, uint64_t conn, uint64_t now_us)
 {
-	struct link *k = l->table.count < LINKS_MAX ? calloc(1, sizeof(*k)) : NULL;
+	struct link *link = l->table.count < LINKS_MAX ? calloc(1, sizeof(*link)) : NULL;
 
-	if (k == NULL)
+	if (link == NULL)
 		return NULL;
-	k->conn = conn;
-	k->since_us = now_us;
-	k->uid = LINK_NO_UID;
-	buffer_init(&k->queue, CHANNEL_QUEUE_MAX);
-	return k;
+	link->conn = conn;
+	link->last_active_us = now_us;
+	link->uid = LINK_NO_UID;
+	buffer_init(&link->pending_frames, CHANNEL_QUEUE_MAX);
+	return link;
 }
 
 static struct link *dial(struct links *l, uint64_t now_us, const struct peer *to, uint8_t purpose,
 			 struct outbox *outbox)
 {
-	struct link *k = link_new(l, LINK_DIALLED | (l->dials + 1), now_us);
+	struct link *link = link_new(l, LINK_DIALLED | (l->dial_count + 1), now_us);
 
-	if (k == NULL)
+	if (link == NULL)
 		return NULL;
-	k->ours = true;
-	k->purpose = purpose;
-	k->peer = to->id;
-	k->addr = to->addr;
-	k->list = LINK_WAITS;
-	if (!link_table_add(&l->table, k)) {
-		link_free(k);
+	link->outbound = true;
+	link->purpose = purpose;
+	link->peer = to->id;
+	link->addr = to->addr;
+	link->list = LINK_OUTBOUND_HANDSHAKE;
+	if (!link_table_add(&l->table, link)) {
+		link_free(link);
 		return NULL;
 	}
-	l->dials++;
-	l->counts.dialled++;
-	outbox_dial(outbox, k->conn, k->addr);
-	return k;
+	l->dial_count++;
+	l->stats.dialled++;
+	outbox_dial(outbox, link->conn, link->addr);
+	return link;
 }
 
-void link_take_out(struct links *l, struct link *k)
+void link_remove(struct links *l, struct link *link)
 {
-	must(!k->gone);
+	must(!link->removed);
 
-	link_table_remove(&l->table, k);
-	k->gone = true;
-	k->after = l->grave;
-	l->grave = k;
+	link_table_remove(&l->table, link);
+	link->removed = true;
+	link->after = l->removed_links;
+	l->removed_links = link;
 }
 
 /* --- writing --- */
 
-void link_write(struct links *l, const struct link *k, struct outbox *outbox)
+void link_flush_scratch(struct links *l, const struct link *link, struct outbox *outbox)
 {
-	if (l->scratch.len > SCRATCH_KEPT)
-		outbox_output(outbox, k->conn, outbox_adopt(outbox, &l->scratch));
+	if (l->scratch.len > SCRATCH_RETAINED)
+		outbox_output(outbox, link->conn, outbox_adopt(outbox, &l->scratch));
 	else if (l->scratch.len > 0)
-		outbox_output(outbox, k->conn, buffer_bytes(&l->scratch));
-	if (l->scratch.room > SCRATCH_KEPT)
+		outbox_output(outbox, link->conn, buffer_bytes(&l->scratch));
+	if (l->scratch.capacity > SCRATCH_RETAINED)
 		buffer_fini(&l->scratch);
 	else
 		buffer_clear(&l->scratch);
 }
 
-void link_touch(struct links *l, struct link *k, uint64_t now_us)
+void link_touch(struct links *l, struct link *link, uint64_t now_us)
 {
-	if (k->list != LINK_GOSSIP)
+	if (link->list != LINK_GOSSIP)
 		return;
-	k->since_us = now_us;
-	link_table_move(&l->table, k, LINK_GOSSIP);
+	link->last_active_us = now_us;
+	link_table_move(&l->table, link, LINK_GOSSIP);
 }
 
-static struct link *find(const struct links *l, const struct peer *to, uint8_t purpose)
+static struct link *find_link(const struct links *l, const struct peer *to, uint8_t purpose)
 {
-	struct link *k = to->link ? link_table_conn(&l->table, to->link) : NULL;
+	struct link *link = to->link ? link_table_find_by_conn(&l->table, to->link) : NULL;
 
-	if (k == NULL)
-		k = link_table_peer(&l->table, to->id, purpose);
-	if (k == NULL && id_is_none(to->id))
-		k = link_table_addr(&l->table, to->addr, purpose);
-	return k;
+	if (link == NULL)
+		link = link_table_find_by_peer(&l->table, to->id, purpose);
+	if (link == NULL && id_is_none(to->id))
+		link = link_table_find_by_addr(&l->table, to->addr, purpose);
+	return link;
 }
 
-void links_post(struct links *l, uint64_t now_us, const struct effect *effect,
+void links_send(struct links *l, uint64_t now_us, const struct effect *effect,
 		struct outbox *outbox)
 {
-	struct peer to = effect->post.peer;
-	uint8_t purpose = (uint8_t)effect->post.purpose;
-	struct frame frame = {.type = effect->post.type,
-			      .request = effect->post.request,
-			      .body = effect->post.body};
+	struct peer to = effect->frame.peer;
+	uint8_t purpose = (uint8_t)effect->frame.purpose;
+	struct frame frame = {.type = effect->frame.type,
+			      .request = effect->frame.request_id,
+			      .body = effect->frame.body};
 
-	must(effect->kind == EFFECT_POST);
-	must(wire_senders(frame.type) != 0);
+	must(effect->kind == EFFECT_FRAME);
+	must(frame_allowed_senders(frame.type) != 0);
 
-	struct link *k = find(l, &to, purpose);
-	if (k == NULL) {
+	struct link *link = find_link(l, &to, purpose);
+	if (link == NULL) {
 		if (addr_is_none(to.addr) || purpose == PURPOSE_LOCAL) {
-			l->counts.refused_peer++;
+			l->stats.refused_peer++;
 			return;
 		}
-		k = dial(l, now_us, &to, purpose, outbox);
-		if (k == NULL) {
-			l->counts.refused_queue++;
+		link = dial(l, now_us, &to, purpose, outbox);
+		if (link == NULL) {
+			l->stats.refused_queue++;
 			return;
 		}
 	}
-	enum err err = k->up ? channel_send(&k->channel, &frame, &l->scratch)
-			     : frame_put(&frame, &k->queue);
+	enum err err = link->up ? channel_send(&link->channel, &frame, &l->scratch)
+				: frame_encode(&frame, &link->pending_frames);
 	if (err) {
-		l->counts.refused_queue++;
+		l->stats.refused_queue++;
 		return;
 	}
-	link_write(l, k, outbox);
-	link_touch(l, k, now_us);
-	l->counts.frames_out++;
+	link_flush_scratch(l, link, outbox);
+	link_touch(l, link, now_us);
+	l->stats.frames_out++;
 }
 
-void links_unlink(struct links *l, const struct effect *effect, struct outbox *outbox)
+void links_disconnect(struct links *l, const struct effect *effect, struct outbox *outbox)
 {
-	struct peer to = effect->post.peer;
-	uint8_t purpose = (uint8_t)effect->post.purpose;
-	struct link *k = to.link ? link_table_conn(&l->table, to.link) : NULL;
-	bool one = to.link != 0;
+	struct peer to = effect->frame.peer;
+	uint8_t purpose = (uint8_t)effect->frame.purpose;
+	struct link *link = to.link ? link_table_find_by_conn(&l->table, to.link) : NULL;
+	bool by_conn = to.link != 0;
 
-	must(effect->kind == EFFECT_UNLINK);
+	must(effect->kind == EFFECT_CLOSE_LINK);
 
-	if (!one)
-		k = link_table_peer(&l->table, to.id, purpose);
-	while (k != NULL) {
-		outbox_hangup(outbox, k->conn);
-		link_take_out(l, k);
-		k = one ? NULL : link_table_peer(&l->table, to.id, purpose);
+	if (!by_conn)
+		link = link_table_find_by_peer(&l->table, to.id, purpose);
+	while (link != NULL) {
+		outbox_hangup(outbox, link->conn);
+		link_remove(l, link);
+		link = by_conn ? NULL : link_table_find_by_peer(&l->table, to.id, purpose);
 	}
 	if (!l->stepping)
-		links_bury(l);
+		links_free_removed(l);
 }
 
-uint64_t links_due_us(const struct link_table *t, enum link_list list)
+uint64_t link_list_deadline_us(const struct link_table *t, enum link_list list)
 {
-	const struct link *k = t->list[list].first;
+	const struct link *link = t->lists[list].first;
 
-	if (k == NULL || list == LINK_QUIET)
+	if (link == NULL || list == LINK_PERSISTENT)
 		return UINT64_MAX;
-	return k->since_us +
-	       (list == LINK_GOSSIP ? LINK_IDLE_GOSSIP_MS : HANDSHAKE_MAX_MS) * 1000ull;
+	return link->last_active_us +
+	       (list == LINK_GOSSIP ? LINK_IDLE_GOSSIP_MS : HANDSHAKE_TIMEOUT_MS) * 1000ull;
 }
 
 uint64_t links_deadline_us(const struct links *l)
 {
-	uint64_t first = UINT64_MAX;
+	uint64_t earliest_us = UINT64_MAX;
 
-	for (enum link_list i = 0; i < LINK_LISTS; i++)
-		if (links_due_us(&l->table, i) < first)
-			first = links_due_us(&l->table, i);
-	return first;
+	for (enum link_list i = 0; i < LINK_LIST_COUNT; i++)
+		if (link_list_deadline_us(&l->table, i) < earliest_us)
+			earliest_us = link_list_deadline_us(&l->table, i);
+	return earliest_us;
 }
 
 /* --- what others ask --- */
 
-const struct hello *links_hello(const struct links *l, uint64_t link)
+const struct hello *links_peer_hello(const struct links *l, uint64_t conn)
 {
-	const struct link *k = link_table_conn(&l->table, link);
+	const struct link *link = link_table_find_by_conn(&l->table, conn);
 
-	return k != NULL && k->up && !k->channel.plain ? &k->channel.theirs : NULL;
+	return link != NULL && link->up && !link->channel.unencrypted ? &link->channel.peer_hello
+								      : NULL;
 }
 
-struct links_counts links_counts(const struct links *l)
+struct links_stats links_stats(const struct links *l)
 {
-	struct links_counts counts = l->counts;
+	struct links_stats stats = l->stats;
 
-	counts.streams = l->table.count;
-	return counts;
+	stats.streams = l->table.count;
+	return stats;
 }

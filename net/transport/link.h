@@ -12,7 +12,7 @@
  * Invariants
  *   1  A frame is delivered only between its stream's EVENT_LINK up and down.
  *   2  A dialled stream ends with exactly one EVENT_LINK down, unless unlinked; an accepted one only if it was up.
- *   3  At most LINKS_UNKNOWN_MAX accepted handshakes run; none longer than HANDSHAKE_MAX_MS.
+ *   3  At most HANDSHAKES_MAX accepted handshakes run; none longer than HANDSHAKE_TIMEOUT_MS.
  *   4  No frame reaches `deliver` whose sender's roles may not send its type (core/proto/frame_types.h).
  *   5  What is posted to one stream comes out in order; what was posted for an id goes to no other id.
  *   6  A stream with an earlier life of a peer ends, as broken, before one with a later life is up. */
@@ -39,23 +39,23 @@ struct links_config {
 	/* The kernel's randomness; the simulator's comes from its seed. All ephemeral keys come of it: whoever knows it
 	 * and the node's key can read every stream, so 64 bits of it are not enough. */
 	uint8_t random[32];
-	struct strangers *strangers;      /* outlives the table: who was told off lately */
+	struct reject_log *reject_log;    /* outlives the table: who was told off lately */
 	uint8_t version_min, version_max; /* of the protocol; 0: what this program speaks */
-	void *with;
+	void *context;
 	/* Fills store, epoch, boot, roles, port: as they are now. */
-	void (*hello)(void *with, struct hello *out);
-	/* May call links_post, links_unlink and links_hello; not links_step. The event lives for the call. */
-	void (*deliver)(void *with, const struct event *event);
+	void (*fill_hello)(void *context, struct hello *out);
+	/* May call links_send, links_disconnect and links_peer_hello; not links_step. The event lives for the call. */
+	void (*deliver)(void *context, const struct event *event);
 };
 
-struct links_counts {
+struct links_stats {
 	uint64_t streams; /* now */
 	uint64_t dialled; /* since start, as all below */
 	uint64_t accepted;
-	uint64_t opened;      /* handshakes that ended well */
-	uint64_t failed;      /* that did not */
-	uint64_t timed_out;   /* among the failed, as the next */
-	uint64_t crowded_out; /* strangers' handshakes dropped for newer ones */
+	uint64_t opened;    /* handshakes that ended well */
+	uint64_t failed;    /* that did not */
+	uint64_t timed_out; /* among the failed, as the next */
+	uint64_t evicted;   /* strangers' handshakes dropped for newer ones */
 	uint64_t frames_in;
 	uint64_t frames_out;
 	uint64_t refused_type;  /* frames whose sender may not send them, or of an unknown type */
@@ -70,17 +70,17 @@ void links_close(struct links *l);
 
 /* Raw stream events and EVENT_WAKE; all others are ignored. */
 void links_step(struct links *l, const struct event *event, struct outbox *outbox);
-/* An EFFECT_POST. It is read before anything is put into the outbox, so it may lie there. */
-void links_post(struct links *l, uint64_t now_us, const struct effect *effect,
+/* An EFFECT_FRAME. It is read before anything is put into the outbox, so it may lie there. */
+void links_send(struct links *l, uint64_t now_us, const struct effect *effect,
 		struct outbox *outbox);
-/* An EFFECT_UNLINK: closes the stream of that number, else all with that id and purpose. Whoever asks knows: no
+/* An EFFECT_CLOSE_LINK: closes the stream of that number, else all with that id and purpose. Whoever asks knows: no
  * EVENT_LINK follows. */
-void links_unlink(struct links *l, const struct effect *effect, struct outbox *outbox);
+void links_disconnect(struct links *l, const struct effect *effect, struct outbox *outbox);
 uint64_t links_deadline_us(const struct links *l);
 
 /* What the peer of an open stream said of itself; NULL when there is no such, or it is local. Lives until the next
  * call that is not const. */
-const struct hello *links_hello(const struct links *l, uint64_t link);
-struct links_counts links_counts(const struct links *l);
+const struct hello *links_peer_hello(const struct links *l, uint64_t conn);
+struct links_stats links_stats(const struct links *l);
 
 #endif

@@ -14,306 +14,313 @@ static_assert((int)ROLE_SCHEDULER == FROM_SCHEDULER && (int)ROLE_WORKER == FROM_
 
 /* --- how a stream ends --- */
 
-static void deliver_link(struct links *l, const struct link *k, bool broken)
+static void deliver_link_event(struct links *l, const struct link *link, bool broken)
 {
-	struct event e = {.kind = EVENT_LINK, .now_us = l->now_us, .wall_us = l->wall_us};
+	struct event event = {.kind = EVENT_LINK, .now_us = l->now_us, .wall_us = l->wall_us};
 
-	e.link.peer = (struct peer){.id = k->peer, .addr = k->addr, .link = k->conn};
-	e.link.purpose = (enum purpose)k->purpose;
-	e.link.up = k->up && !k->gone;
-	e.link.broken = broken;
-	l->config.deliver(l->config.with, &e);
+	event.link.peer = (struct peer){.id = link->peer, .addr = link->addr, .link = link->conn};
+	event.link.purpose = (enum link_purpose)link->purpose;
+	event.link.up = link->up && !link->removed;
+	event.link.broken = broken;
+	l->config.deliver(l->config.context, &event);
 }
 
 /* `broken`: the other end's doing. Nobody is told of a stranger who never got in. */
-static void end(struct links *l, struct link *k, bool broken)
+static void close_link(struct links *l, struct link *link, bool broken)
 {
 	must(l->stepping);
 
-	link_take_out(l, k);
-	if (!k->up)
-		l->counts.failed++;
-	if (k->up || k->ours)
-		deliver_link(l, k, broken);
+	link_remove(l, link);
+	if (!link->up)
+		l->stats.failed++;
+	if (link->up || link->outbound)
+		deliver_link_event(l, link, broken);
 }
 
-static void hang_up(struct links *l, struct link *k, struct outbox *outbox)
+static void hang_up(struct links *l, struct link *link, struct outbox *outbox)
 {
-	outbox_hangup(outbox, k->conn);
-	end(l, k, false);
+	outbox_hangup(outbox, link->conn);
+	close_link(l, link, false);
 }
 
-static void fail(struct links *l, struct link *k, enum err why, struct outbox *outbox)
+static void fail_link(struct links *l, struct link *link, enum err err, struct outbox *outbox)
 {
-	must(why != OK);
+	must(err != OK);
 
-	if (!k->up && why == ERR_VERSION && k->channel.theirs.version_max != 0)
-		strangers_apart(l->config.strangers, l->now_us, k->addr, &k->channel.theirs,
-				&l->self, outbox);
-	else if (!k->up)
-		strangers_met(l->config.strangers, l->now_us, k->addr, why, outbox);
-	if (k->up || k->ours) /* strangers could fill the log */
+	if (!link->up && err == ERR_VERSION && link->channel.peer_hello.version_max != 0)
+		reject_log_version_mismatch(l->config.reject_log, l->now_us, link->addr,
+					    &link->channel.peer_hello, &l->self, outbox);
+	else if (!link->up)
+		reject_log_report(l->config.reject_log, l->now_us, link->addr, err, outbox);
+	if (link->up || link->outbound) /* strangers could fill the log */
 		outbox_log(outbox, LOG_LEVEL_DEBUG, "stream ended: addr=%s why=\"%s\"",
-			   addr_text(k->addr).s, err_text(why));
-	hang_up(l, k, outbox);
+			   addr_text(link->addr).s, err_text(err));
+	hang_up(l, link, outbox);
 }
 
 /* --- how it opens --- */
 
 /* A fresh secret; the one it came of is gone, so that no old key can be found again in memory. */
-static void draw(struct links *l, uint8_t out[32])
+static void next_ephemeral_secret(struct links *l, uint8_t out[32])
 {
 	static const uint8_t label[] = "witan ephemeral";
-	uint8_t both[64];
+	uint8_t derived[64];
 
-	must(!crypto_generichash(both, sizeof(both), label, sizeof(label) - 1, l->secret,
-				 sizeof(l->secret)));
-	memcpy(out, both, 32);
-	memcpy(l->secret, both + 32, 32);
-	sodium_memzero(both, sizeof(both));
+	must(!crypto_generichash(derived, sizeof(derived), label, sizeof(label) - 1,
+				 l->ratchet_secret, sizeof(l->ratchet_secret)));
+	memcpy(out, derived, 32);
+	memcpy(l->ratchet_secret, derived + 32, 32);
+	sodium_memzero(derived, sizeof(derived));
 }
 
-static struct hello hello_now(struct links *l, uint8_t purpose)
+static struct hello current_hello(struct links *l, uint8_t purpose)
 {
-	struct hello h = {0};
+	struct hello hello = {0};
 
-	l->config.hello(l->config.with, &h);
-	h.purpose = purpose;
-	return h;
+	l->config.fill_hello(l->config.context, &hello);
+	hello.purpose = purpose;
+	return hello;
 }
 
-static void flush_queue(struct links *l, struct link *k, struct outbox *outbox)
+static void flush_pending_frames(struct links *l, struct link *link, struct outbox *outbox)
 {
-	struct bytes left = buffer_bytes(&k->queue);
+	struct bytes remaining = buffer_bytes(&link->pending_frames);
 
-	while (left.len > 0) {
-		size_t len = left.len < FRAME_MAX ? left.len : FRAME_MAX;
-		enum err err = channel_send_put(&k->channel, bytes_of(left.at, len), &l->scratch);
+	while (remaining.len > 0) {
+		size_t len = remaining.len < FRAME_MAX ? remaining.len : FRAME_MAX;
+		enum err err = channel_send_encoded(&link->channel, bytes_of(remaining.data, len),
+						    &l->scratch);
 		must(err == OK);
-		link_write(l, k, outbox);
-		left = bytes_of(left.at + len, left.len - len);
+		link_flush_scratch(l, link, outbox);
+		remaining = bytes_of(remaining.data + len, remaining.len - len);
 	}
-	buffer_fini(&k->queue);
+	buffer_fini(&link->pending_frames);
 }
 
 /* The handshake ended well: is it the one we want? */
-static enum err check_peer(const struct links *l, const struct link *k)
+static enum err check_peer(const struct links *l, const struct link *link)
 {
-	struct id id = k->channel.theirs.id;
+	struct id id = link->channel.peer_hello.id;
 
-	if (id_same(id, l->config.identity->id))
+	if (id_equal(id, l->config.identity->id))
 		return ERR_EXISTS; /* we dialled ourselves */
-	if (k->ours && !id_is_none(k->peer) && !id_same(k->peer, id))
+	if (link->outbound && !id_is_none(link->peer) && !id_equal(link->peer, id))
 		return ERR_REFUSED; /* somebody else has that address now */
 	return OK;
 }
 
 /* Who comes in a later life has lost the streams of the one before. A machine that lost its power did not say so, and on
  * a silent stream TCP finds out late: what is posted there is lost. */
-static void end_earlier_lives(struct links *l, const struct link *k, struct outbox *outbox)
+static void close_stale_links(struct links *l, const struct link *link, struct outbox *outbox)
 {
-	const struct hello *h = &k->channel.theirs;
-	struct link *dead;
+	const struct hello *hello = &link->channel.peer_hello;
+	struct link *stale;
 
 	for (int purpose = PURPOSE_GOSSIP; purpose <= PURPOSE_BULK; purpose++) {
-		while ((dead = link_table_earlier(&l->table, h->id, (uint8_t)purpose, h->boot)) !=
-		       NULL) {
-			outbox_hangup(outbox, dead->conn);
-			end(l, dead, true);
+		while ((stale = link_table_find_stale(&l->table, hello->id, (uint8_t)purpose,
+						      hello->boot)) != NULL) {
+			outbox_hangup(outbox, stale->conn);
+			close_link(l, stale, true);
 		}
 	}
 }
 
-static void opened(struct links *l, struct link *k, struct outbox *outbox)
+static void handle_handshake_done(struct links *l, struct link *link, struct outbox *outbox)
 {
-	const struct hello *h = &k->channel.theirs;
-	enum err err = check_peer(l, k);
+	const struct hello *hello = &link->channel.peer_hello;
+	enum err err = check_peer(l, link);
 
 	if (err == ERR_EXISTS) /* whoever dialled learns who that is */
-		link_table_name(&l->table, k, h->id);
+		link_table_set_peer(&l->table, link, hello->id);
 	if (err) {
-		fail(l, k, err, outbox);
+		fail_link(l, link, err, outbox);
 		return;
 	}
-	if (!k->ours) {
-		must(id_is_none(k->peer));
-		k->purpose = h->purpose;
-		k->addr = addr_with_port(k->addr, h->port);
+	if (!link->outbound) {
+		must(id_is_none(link->peer));
+		link->purpose = hello->purpose;
+		link->addr = addr_with_port(link->addr, hello->port);
 	}
-	link_table_name(&l->table, k, h->id);
-	end_earlier_lives(l, k, outbox);
-	k->up = true;
-	k->since_us = l->now_us;
-	link_table_move(&l->table, k, k->purpose == PURPOSE_GOSSIP ? LINK_GOSSIP : LINK_QUIET);
-	l->counts.opened++;
-	if (k->channel.older_key)
+	link_table_set_peer(&l->table, link, hello->id);
+	close_stale_links(l, link, outbox);
+	link->up = true;
+	link->last_active_us = l->now_us;
+	link_table_move(&l->table, link,
+			link->purpose == PURPOSE_GOSSIP ? LINK_GOSSIP : LINK_PERSISTENT);
+	l->stats.opened++;
+	if (link->channel.used_secondary_key)
 		outbox_log(outbox, LOG_LEVEL_INFO, "peer came with an older key: id=%s addr=%s",
-			   id_text(k->peer).s, addr_text(k->addr).s);
+			   id_text(link->peer).s, addr_text(link->addr).s);
 
-	flush_queue(l, k, outbox); /* before anybody answers to the news, so that order stays */
-	deliver_link(l, k, false);
+	flush_pending_frames(l, link,
+			     outbox); /* before anybody answers to the news, so that order stays */
+	deliver_link_event(l, link, false);
 }
 
-static void frame_in(struct links *l, struct link *k, const struct frame *frame)
+static void deliver_frame(struct links *l, struct link *link, const struct frame *frame)
 {
-	struct event e = {.kind = EVENT_FRAME, .now_us = l->now_us, .wall_us = l->wall_us};
-	uint8_t may = k->channel.plain ? FROM_CLIENT : k->channel.theirs.roles & FROM_NODE;
+	struct event event = {.kind = EVENT_FRAME, .now_us = l->now_us, .wall_us = l->wall_us};
+	uint8_t sender_roles = link->channel.unencrypted
+				       ? FROM_CLIENT
+				       : link->channel.peer_hello.roles & FROM_NODE;
 
-	must(k->up);
+	must(link->up);
 
-	if ((wire_senders(frame->type) & may) == 0) {
-		l->counts.refused_type++;
+	if ((frame_allowed_senders(frame->type) & sender_roles) == 0) {
+		l->stats.refused_type++;
 		return;
 	}
-	l->counts.frames_in++;
-	link_touch(l, k, l->now_us);
-	e.frame.peer = (struct peer){.id = k->peer, .addr = k->addr, .link = k->conn};
-	e.frame.purpose = (enum purpose)k->purpose;
-	e.frame.type = frame->type;
-	e.frame.request = frame->request;
-	e.frame.body = frame->body;
-	e.frame.uid = k->uid;
-	e.frame.boot = k->channel.theirs.boot;
-	l->config.deliver(l->config.with, &e);
+	l->stats.frames_in++;
+	link_touch(l, link, l->now_us);
+	event.frame.peer = (struct peer){.id = link->peer, .addr = link->addr, .link = link->conn};
+	event.frame.purpose = (enum link_purpose)link->purpose;
+	event.frame.type = frame->type;
+	event.frame.request_id = frame->request;
+	event.frame.body = frame->body;
+	event.frame.uid = link->uid;
+	event.frame.boot = link->channel.peer_hello.boot;
+	l->config.deliver(l->config.context, &event);
 }
 
-static void input(struct links *l, struct link *k, struct bytes in, struct outbox *outbox)
+static void handle_input(struct links *l, struct link *link, struct bytes in, struct outbox *outbox)
 {
 	struct frame frame;
 
-	must(k->connected);
+	must(link->connected);
 
-	while (!k->gone) {
-		enum channel_got got = channel_take(&k->channel, &in, &l->scratch, &frame);
+	while (!link->removed) {
+		enum channel_result result =
+			channel_receive(&link->channel, &in, &l->scratch, &frame);
 
-		if (got == CHANNEL_GOT_ERROR && k->channel.err != ERR_VERSION)
+		if (result == CHANNEL_GOT_ERROR && link->channel.err != ERR_VERSION)
 			buffer_clear(&l->scratch); /* half an answer is none */
-		link_write(l, k, outbox);
-		switch (got) {
-		case CHANNEL_GOT_NOTHING:
+		link_flush_scratch(l, link, outbox);
+		switch (result) {
+		case CHANNEL_NEED_MORE:
 			must(in.len == 0);
 			return;
-		case CHANNEL_GOT_OPEN:
-			opened(l, k, outbox);
+		case CHANNEL_HANDSHAKE_DONE:
+			handle_handshake_done(l, link, outbox);
 			break;
 		case CHANNEL_GOT_FRAME:
-			frame_in(l, k, &frame);
+			deliver_frame(l, link, &frame);
 			break;
 		case CHANNEL_GOT_ERROR:
-			fail(l, k, k->channel.err, outbox);
+			fail_link(l, link, link->channel.err, outbox);
 			break;
 		}
 	}
 }
 
-static bool accept_local(struct links *l, struct link *k, uint32_t uid)
+static bool accept_local(struct links *l, struct link *link, uint32_t uid)
 {
-	k->list = LINK_QUIET;
-	k->purpose = PURPOSE_LOCAL;
-	k->uid = uid;
-	k->up = true;
-	channel_local(&k->channel);
-	return link_table_add(&l->table, k);
+	link->list = LINK_PERSISTENT;
+	link->purpose = PURPOSE_LOCAL;
+	link->uid = uid;
+	link->up = true;
+	channel_init_local(&link->channel);
+	return link_table_add(&l->table, link);
 }
 
-static bool accept_stranger(struct links *l, struct link *k, struct outbox *outbox)
+static bool accept_remote(struct links *l, struct link *link, struct outbox *outbox)
 {
-	struct hello ours = hello_now(l, 0);
+	struct hello local_hello = current_hello(l, 0);
 	uint8_t ephemeral[32];
 
-	k->list = LINK_STRANGERS;
-	draw(l, ephemeral);
-	enum err err = channel_accept(&k->channel, &l->self, &ours, ephemeral);
+	link->list = LINK_INBOUND_HANDSHAKE;
+	next_ephemeral_secret(l, ephemeral);
+	enum err err = channel_accept(&link->channel, &l->self, &local_hello, ephemeral);
 	sodium_memzero(ephemeral, sizeof(ephemeral));
 	if (err)
 		return false;
-	if (l->table.list[LINK_STRANGERS].count == LINKS_UNKNOWN_MAX) {
-		l->counts.crowded_out++;
-		hang_up(l, l->table.list[LINK_STRANGERS].first, outbox);
+	if (l->table.lists[LINK_INBOUND_HANDSHAKE].count == HANDSHAKES_MAX) {
+		l->stats.evicted++;
+		hang_up(l, l->table.lists[LINK_INBOUND_HANDSHAKE].first, outbox);
 	}
-	return link_table_add(&l->table, k);
+	return link_table_add(&l->table, link);
 }
 
-static void accepted(struct links *l, const struct event *e, struct outbox *outbox)
+static void handle_accepted(struct links *l, const struct event *event, struct outbox *outbox)
 {
-	bool local = e->stream.door == DOOR_LOCAL;
+	bool local = event->stream.listener == LISTENER_LOCAL;
 
-	must(e->stream.conn != 0);
-	must((e->stream.conn & LINK_DIALLED) == 0);
+	must(event->stream.conn != 0);
+	must((event->stream.conn & LINK_DIALLED) == 0);
 
-	struct link *k = link_new(l, e->stream.conn, l->now_us);
-	if (k != NULL) {
-		k->connected = true;
-		k->addr = e->stream.from;
+	struct link *link = link_new(l, event->stream.conn, l->now_us);
+	if (link != NULL) {
+		link->connected = true;
+		link->addr = event->stream.from;
 	}
-	if (k == NULL ||
-	    !(local ? accept_local(l, k, e->stream.uid) : accept_stranger(l, k, outbox))) {
-		if (k != NULL)
-			link_free(k);
-		l->counts.crowded_out++;
-		l->counts.failed++;
-		outbox_hangup(outbox, e->stream.conn);
+	if (link == NULL ||
+	    !(local ? accept_local(l, link, event->stream.uid) : accept_remote(l, link, outbox))) {
+		if (link != NULL)
+			link_free(link);
+		l->stats.evicted++;
+		l->stats.failed++;
+		outbox_hangup(outbox, event->stream.conn);
 		return;
 	}
-	l->counts.accepted++;
+	l->stats.accepted++;
 	if (local)
-		deliver_link(l, k, false);
+		deliver_link_event(l, link, false);
 }
 
-static void dialled(struct links *l, struct link *k, enum err err, struct outbox *outbox)
+static void handle_dialled(struct links *l, struct link *link, enum err err, struct outbox *outbox)
 {
-	struct hello ours;
+	struct hello local_hello;
 	uint8_t ephemeral[32];
 
-	must(k->ours);
-	must(!k->connected);
+	must(link->outbound);
+	must(!link->connected);
 
 	if (err) {
-		end(l, k, err == ERR_REFUSED); /* a machine that is there, and no node on it */
+		close_link(l, link,
+			   err == ERR_REFUSED); /* a machine that is there, and no node on it */
 		return;
 	}
-	k->connected = true;
-	ours = hello_now(l, k->purpose);
-	draw(l, ephemeral);
-	err = channel_dial(&k->channel, &l->self, &ours, ephemeral, &l->scratch);
+	link->connected = true;
+	local_hello = current_hello(l, link->purpose);
+	next_ephemeral_secret(l, ephemeral);
+	err = channel_dial(&link->channel, &l->self, &local_hello, ephemeral, &l->scratch);
 	sodium_memzero(ephemeral, sizeof(ephemeral));
 	if (err) {
 		buffer_clear(&l->scratch);
-		hang_up(l, k, outbox);
+		hang_up(l, link, outbox);
 		return;
 	}
-	link_write(l, k, outbox);
+	link_flush_scratch(l, link, outbox);
 }
 
 /* --- time --- */
 
-static void expire(struct links *l, struct outbox *outbox)
+static void expire_links(struct links *l, struct outbox *outbox)
 {
-	for (enum link_list i = 0; i < LINK_LISTS; i++) {
-		while (links_due_us(&l->table, i) <= l->now_us) {
-			struct link *k = l->table.list[i].first;
+	for (enum link_list i = 0; i < LINK_LIST_COUNT; i++) {
+		while (link_list_deadline_us(&l->table, i) <= l->now_us) {
+			struct link *link = l->table.lists[i].first;
 
-			if (!k->up)
-				l->counts.timed_out++;
-			hang_up(l, k, outbox);
+			if (!link->up)
+				l->stats.timed_out++;
+			hang_up(l, link, outbox);
 		}
 	}
 }
 
-static void route(struct links *l, const struct event *e, struct outbox *outbox)
+static void handle_stream_event(struct links *l, const struct event *event, struct outbox *outbox)
 {
-	struct link *k = link_table_conn(&l->table, e->stream.conn);
+	struct link *link = link_table_find_by_conn(&l->table, event->stream.conn);
 
-	if (e->kind == EVENT_ACCEPTED)
-		accepted(l, e, outbox);
-	else if (k == NULL)
+	if (event->kind == EVENT_ACCEPTED)
+		handle_accepted(l, event, outbox);
+	else if (link == NULL)
 		return; /* we ended it; the door did not know yet */
-	else if (e->kind == EVENT_DIALED)
-		dialled(l, k, e->stream.err, outbox);
-	else if (e->kind == EVENT_INPUT)
-		input(l, k, e->stream.body, outbox);
+	else if (event->kind == EVENT_DIALED)
+		handle_dialled(l, link, event->stream.err, outbox);
+	else if (event->kind == EVENT_INPUT)
+		handle_input(l, link, event->stream.body, outbox);
 	else
-		end(l, k, e->stream.err != ERR_TIMEOUT);
+		close_link(l, link, event->stream.err != ERR_TIMEOUT);
 }
 
 void links_step(struct links *l, const struct event *event, struct outbox *outbox)
@@ -325,8 +332,8 @@ void links_step(struct links *l, const struct event *event, struct outbox *outbo
 	l->wall_us = event->wall_us;
 	if (event->kind == EVENT_ACCEPTED || event->kind == EVENT_DIALED ||
 	    event->kind == EVENT_INPUT || event->kind == EVENT_CLOSED)
-		route(l, event, outbox);
-	expire(l, outbox);
+		handle_stream_event(l, event, outbox);
+	expire_links(l, outbox);
 	l->stepping = false;
-	links_bury(l);
+	links_free_removed(l);
 }

@@ -5,7 +5,7 @@
 
 #include "core/base/must.h"
 
-#define BUCKETS_FIRST 16u
+#define INITIAL_BUCKETS 16u
 
 void link_table_init(struct link_table *t)
 {
@@ -16,8 +16,8 @@ void link_table_fini(struct link_table *t)
 {
 	must(t->count == 0);
 
-	for (unsigned i = 0; i < LINK_INDEXES; i++)
-		free(t->bucket[i]);
+	for (unsigned i = 0; i < LINK_INDEX_COUNT; i++)
+		free(t->buckets[i]);
 	link_table_init(t);
 }
 
@@ -30,11 +30,11 @@ static uint64_t mix(uint64_t x)
 	return x ^ (x >> 29);
 }
 
-static uint64_t hash_addr(struct addr a, uint8_t purpose)
+static uint64_t hash_addr(struct addr addr, uint8_t purpose)
 {
-	uint64_t h = mix(get_u64(a.ip) + a.port);
+	uint64_t hash = mix(get_u64(addr.ip) + addr.port);
 
-	return mix(h ^ get_u64(a.ip + 8) ^ purpose);
+	return mix(hash ^ get_u64(addr.ip + 8) ^ purpose);
 }
 
 static uint64_t hash_peer(struct id peer, uint8_t purpose)
@@ -42,201 +42,208 @@ static uint64_t hash_peer(struct id peer, uint8_t purpose)
 	return mix(id_hash(peer) + purpose);
 }
 
-static bool is_indexed(const struct link *k, enum link_index i)
+static bool is_indexed(const struct link *link, enum link_index i)
 {
 	if (i == LINK_BY_PEER)
-		return !id_is_none(k->peer);
-	return i == LINK_BY_CONN || k->ours;
+		return !id_is_none(link->peer);
+	return i == LINK_BY_CONN || link->outbound;
 }
 
-static struct link **head(const struct link_table *t, const struct link *k, enum link_index i)
+static struct link **bucket_for(const struct link_table *t, const struct link *link,
+				enum link_index i)
 {
-	uint64_t h = i == LINK_BY_CONN   ? mix(k->conn)
-		     : i == LINK_BY_PEER ? hash_peer(k->peer, k->purpose)
-					 : hash_addr(k->addr, k->purpose);
+	uint64_t hash = i == LINK_BY_CONN   ? mix(link->conn)
+			: i == LINK_BY_PEER ? hash_peer(link->peer, link->purpose)
+					    : hash_addr(link->addr, link->purpose);
 
-	return &t->bucket[i][h & (t->buckets - 1)];
+	return &t->buckets[i][hash & (t->bucket_count - 1)];
 }
 
-static void chain_in(struct link_table *t, struct link *k, enum link_index i)
+static void index_insert(struct link_table *t, struct link *link, enum link_index i)
 {
-	if (!is_indexed(k, i))
+	if (!is_indexed(link, i))
 		return;
-	struct link **at = head(t, k, i);
-	k->chain[i] = *at;
-	*at = k;
+	struct link **pos = bucket_for(t, link, i);
+	link->chain[i] = *pos;
+	*pos = link;
 }
 
-static void chain_out(struct link_table *t, struct link *k, enum link_index i)
+static void index_remove(struct link_table *t, struct link *link, enum link_index i)
 {
-	if (!is_indexed(k, i))
+	if (!is_indexed(link, i))
 		return;
-	struct link **at = head(t, k, i);
-	while (*at != k) {
-		must(*at != NULL);
-		at = &(*at)->chain[i];
+	struct link **pos = bucket_for(t, link, i);
+	while (*pos != link) {
+		must(*pos != NULL);
+		pos = &(*pos)->chain[i];
 	}
-	*at = k->chain[i];
-	k->chain[i] = NULL;
+	*pos = link->chain[i];
+	link->chain[i] = NULL;
 }
 
 /* Room for one more: as many buckets as streams, or more. */
-static bool grow(struct link_table *t)
+static bool reserve_bucket(struct link_table *t)
 {
-	struct link_table more = *t;
-	bool good = true;
+	struct link_table grown = *t;
+	bool allocated = true;
 
-	if (t->count < t->buckets)
+	if (t->count < t->bucket_count)
 		return true;
-	more.buckets = t->buckets ? t->buckets * 2 : BUCKETS_FIRST;
-	for (unsigned i = 0; i < LINK_INDEXES; i++) {
-		more.bucket[i] = calloc(more.buckets, sizeof(struct link *));
-		good = good && more.bucket[i] != NULL;
+	grown.bucket_count = t->bucket_count ? t->bucket_count * 2 : INITIAL_BUCKETS;
+	for (unsigned i = 0; i < LINK_INDEX_COUNT; i++) {
+		grown.buckets[i] = calloc(grown.bucket_count, sizeof(struct link *));
+		allocated = allocated && grown.buckets[i] != NULL;
 	}
-	if (!good) {
-		for (unsigned i = 0; i < LINK_INDEXES; i++)
-			free(more.bucket[i]);
+	if (!allocated) {
+		for (unsigned i = 0; i < LINK_INDEX_COUNT; i++)
+			free(grown.buckets[i]);
 		return false;
 	}
-	for (unsigned l = 0; l < LINK_LISTS; l++)
-		for (struct link *k = t->list[l].first; k != NULL; k = k->after)
-			for (unsigned i = 0; i < LINK_INDEXES; i++)
-				chain_in(&more, k, i);
-	for (unsigned i = 0; i < LINK_INDEXES; i++)
-		free(t->bucket[i]);
-	*t = more;
+	for (unsigned l = 0; l < LINK_LIST_COUNT; l++)
+		for (struct link *link = t->lists[l].first; link != NULL; link = link->after)
+			for (unsigned i = 0; i < LINK_INDEX_COUNT; i++)
+				index_insert(&grown, link, i);
+	for (unsigned i = 0; i < LINK_INDEX_COUNT; i++)
+		free(t->buckets[i]);
+	*t = grown;
 	return true;
 }
 
 /* --- lists --- */
 
-static void append(struct link_table *t, struct link *k)
+static void list_append(struct link_table *t, struct link *link)
 {
-	k->before = t->list[k->list].last;
-	k->after = NULL;
-	if (k->before != NULL)
-		k->before->after = k;
+	link->before = t->lists[link->list].last;
+	link->after = NULL;
+	if (link->before != NULL)
+		link->before->after = link;
 	else
-		t->list[k->list].first = k;
-	t->list[k->list].last = k;
-	t->list[k->list].count++;
+		t->lists[link->list].first = link;
+	t->lists[link->list].last = link;
+	t->lists[link->list].count++;
 }
 
-static void detach(struct link_table *t, struct link *k)
+static void list_remove(struct link_table *t, struct link *link)
 {
-	must(t->list[k->list].count > 0);
+	must(t->lists[link->list].count > 0);
 
-	if (k->before != NULL)
-		k->before->after = k->after;
+	if (link->before != NULL)
+		link->before->after = link->after;
 	else
-		t->list[k->list].first = k->after;
-	if (k->after != NULL)
-		k->after->before = k->before;
+		t->lists[link->list].first = link->after;
+	if (link->after != NULL)
+		link->after->before = link->before;
 	else
-		t->list[k->list].last = k->before;
-	t->list[k->list].count--;
-	k->before = k->after = NULL;
+		t->lists[link->list].last = link->before;
+	t->lists[link->list].count--;
+	link->before = link->after = NULL;
 }
 
-void link_table_move(struct link_table *t, struct link *k, enum link_list list)
+void link_table_move(struct link_table *t, struct link *link, enum link_list list)
 {
-	detach(t, k);
-	k->list = list;
-	append(t, k);
+	list_remove(t, link);
+	link->list = list;
+	list_append(t, link);
 }
 
 /* --- both --- */
 
-bool link_table_add(struct link_table *t, struct link *k)
+bool link_table_add(struct link_table *t, struct link *link)
 {
-	must(k->conn != 0);
+	must(link->conn != 0);
 
-	if (!grow(t))
+	if (!reserve_bucket(t))
 		return false;
-	must(link_table_conn(t, k->conn) == NULL);
-	for (unsigned i = 0; i < LINK_INDEXES; i++)
-		chain_in(t, k, i);
-	append(t, k);
+	must(link_table_find_by_conn(t, link->conn) == NULL);
+	for (unsigned i = 0; i < LINK_INDEX_COUNT; i++)
+		index_insert(t, link, i);
+	list_append(t, link);
 	t->count++;
 	return true;
 }
 
-void link_table_remove(struct link_table *t, struct link *k)
+void link_table_remove(struct link_table *t, struct link *link)
 {
 	must(t->count > 0);
 
-	for (unsigned i = 0; i < LINK_INDEXES; i++)
-		chain_out(t, k, i);
-	detach(t, k);
+	for (unsigned i = 0; i < LINK_INDEX_COUNT; i++)
+		index_remove(t, link, i);
+	list_remove(t, link);
 	t->count--;
 }
 
-void link_table_name(struct link_table *t, struct link *k, struct id peer)
+void link_table_set_peer(struct link_table *t, struct link *link, struct id peer)
 {
 	must(!id_is_none(peer));
 
-	chain_out(t, k, LINK_BY_PEER);
-	k->peer = peer;
-	chain_in(t, k, LINK_BY_PEER);
+	index_remove(t, link, LINK_BY_PEER);
+	link->peer = peer;
+	index_insert(t, link, LINK_BY_PEER);
 }
 
-struct link *link_table_conn(const struct link_table *t, uint64_t conn)
+struct link *link_table_find_by_conn(const struct link_table *t, uint64_t conn)
 {
-	if (t->buckets == 0)
+	if (t->bucket_count == 0)
 		return NULL;
-	struct link *k = t->bucket[LINK_BY_CONN][mix(conn) & (t->buckets - 1)];
-	while (k != NULL && k->conn != conn)
-		k = k->chain[LINK_BY_CONN];
-	return k;
+	struct link *link = t->buckets[LINK_BY_CONN][mix(conn) & (t->bucket_count - 1)];
+	while (link != NULL && link->conn != conn)
+		link = link->chain[LINK_BY_CONN];
+	return link;
 }
 
 /* Which of two to use: the open one, then ours, then the older one; not the one that a hash put first. */
-static bool is_better(const struct link *k, const struct link *than)
+static bool is_preferred(const struct link *link, const struct link *other)
 {
-	if (than == NULL)
+	if (other == NULL)
 		return true;
-	if (k->up != than->up)
-		return k->up;
-	if (k->ours != than->ours)
-		return k->ours;
-	return k->conn < than->conn;
+	if (link->up != other->up)
+		return link->up;
+	if (link->outbound != other->outbound)
+		return link->outbound;
+	return link->conn < other->conn;
 }
 
-struct link *link_table_peer(const struct link_table *t, struct id peer, uint8_t purpose)
+struct link *link_table_find_by_peer(const struct link_table *t, struct id peer, uint8_t purpose)
 {
 	struct link *best = NULL;
 
-	if (t->buckets == 0 || id_is_none(peer))
+	if (t->bucket_count == 0 || id_is_none(peer))
 		return NULL;
-	struct link *k = t->bucket[LINK_BY_PEER][hash_peer(peer, purpose) & (t->buckets - 1)];
-	for (; k != NULL; k = k->chain[LINK_BY_PEER])
-		if (k->purpose == purpose && id_same(k->peer, peer) && is_better(k, best))
-			best = k;
+	struct link *link =
+		t->buckets[LINK_BY_PEER][hash_peer(peer, purpose) & (t->bucket_count - 1)];
+	for (; link != NULL; link = link->chain[LINK_BY_PEER])
+		if (link->purpose == purpose && id_equal(link->peer, peer) &&
+		    is_preferred(link, best))
+			best = link;
 	return best;
 }
 
-struct link *link_table_earlier(const struct link_table *t, struct id peer, uint8_t purpose,
-				uint64_t boot)
+struct link *link_table_find_stale(const struct link_table *t, struct id peer, uint8_t purpose,
+				   uint64_t boot)
 {
-	must(t->buckets > 0);
+	must(t->bucket_count > 0);
 	must(!id_is_none(peer));
 
-	struct link *k = t->bucket[LINK_BY_PEER][hash_peer(peer, purpose) & (t->buckets - 1)];
-	while (k != NULL && !(k->up && k->purpose == purpose && id_same(k->peer, peer) &&
-			      k->channel.theirs.boot < boot))
-		k = k->chain[LINK_BY_PEER];
-	return k;
+	struct link *link =
+		t->buckets[LINK_BY_PEER][hash_peer(peer, purpose) & (t->bucket_count - 1)];
+	while (link != NULL &&
+	       !(link->up && link->purpose == purpose && id_equal(link->peer, peer) &&
+		 link->channel.peer_hello.boot < boot))
+		link = link->chain[LINK_BY_PEER];
+	return link;
 }
 
-struct link *link_table_addr(const struct link_table *t, struct addr addr, uint8_t purpose)
+struct link *link_table_find_by_addr(const struct link_table *t, struct addr addr, uint8_t purpose)
 {
 	struct link *best = NULL;
 
-	if (t->buckets == 0)
+	if (t->bucket_count == 0)
 		return NULL;
-	struct link *k = t->bucket[LINK_BY_ADDR][hash_addr(addr, purpose) & (t->buckets - 1)];
-	for (; k != NULL; k = k->chain[LINK_BY_ADDR])
-		if (k->purpose == purpose && addr_same(k->addr, addr) && is_better(k, best))
-			best = k;
+	struct link *link =
+		t->buckets[LINK_BY_ADDR][hash_addr(addr, purpose) & (t->bucket_count - 1)];
+	for (; link != NULL; link = link->chain[LINK_BY_ADDR])
+		if (link->purpose == purpose && addr_equal(link->addr, addr) &&
+		    is_preferred(link, best))
+			best = link;
 	return best;
 }

@@ -6,127 +6,132 @@
 
 #include "core/base/must.h"
 
-#define DH_LEN     32u
-#define HASH_BLOCK 128u /* BLAKE2b's block: HMAC's */
-#define MESSAGES   3u
+#define DH_LEN             32u
+#define HASH_BLOCK         128u /* BLAKE2b's block: HMAC's */
+#define HANDSHAKE_MESSAGES 3u
 
-static const char protocol[] = "Noise_XXpsk0_25519_ChaChaPoly_BLAKE2b";
+static const char protocol_name[] = "Noise_XXpsk0_25519_ChaChaPoly_BLAKE2b";
 
-static_assert(sizeof(protocol) - 1 <= NOISE_HASH, "a short name is the first hash itself");
-static_assert(NOISE_HASH == crypto_generichash_BYTES_MAX, "BLAKE2b's longest output");
-static_assert(NOISE_TAG == crypto_aead_chacha20poly1305_ietf_ABYTES, "Poly1305");
+static_assert(sizeof(protocol_name) - 1 <= NOISE_HASH_LEN, "a short name is the first hash itself");
+static_assert(NOISE_HASH_LEN == crypto_generichash_BYTES_MAX, "BLAKE2b's longest output");
+static_assert(NOISE_TAG_LEN == crypto_aead_chacha20poly1305_ietf_ABYTES, "Poly1305");
 static_assert(DH_LEN == crypto_scalarmult_curve25519_BYTES, "X25519");
 
 /* --- hashes: sections 4.3 and 5.2 --- */
 
-static void hash2(struct bytes a, struct bytes b, uint8_t out[NOISE_HASH])
+static void hash2(struct bytes a, struct bytes b, uint8_t out[NOISE_HASH_LEN])
 {
-	crypto_generichash_state s;
+	crypto_generichash_state state;
 
-	must(!crypto_generichash_init(&s, NULL, 0, NOISE_HASH));
-	must(!crypto_generichash_update(&s, a.at, a.len));
-	must(!crypto_generichash_update(&s, b.at, b.len));
-	must(!crypto_generichash_final(&s, out, NOISE_HASH));
+	must(!crypto_generichash_init(&state, NULL, 0, NOISE_HASH_LEN));
+	must(!crypto_generichash_update(&state, a.data, a.len));
+	must(!crypto_generichash_update(&state, b.data, b.len));
+	must(!crypto_generichash_final(&state, out, NOISE_HASH_LEN));
 }
 
-void noise_hmac(const uint8_t key[NOISE_HASH], struct bytes a, struct bytes b,
-		uint8_t out[NOISE_HASH])
+void noise_hmac(const uint8_t key[NOISE_HASH_LEN], struct bytes a, struct bytes b,
+		uint8_t out[NOISE_HASH_LEN])
 {
-	crypto_generichash_state s;
+	crypto_generichash_state state;
 	uint8_t pad[HASH_BLOCK];
-	uint8_t inner[NOISE_HASH];
+	uint8_t inner[NOISE_HASH_LEN];
 
 	for (unsigned i = 0; i < HASH_BLOCK; i++)
-		pad[i] = (uint8_t)((i < NOISE_HASH ? key[i] : 0) ^ 0x36);
-	must(!crypto_generichash_init(&s, NULL, 0, NOISE_HASH));
-	must(!crypto_generichash_update(&s, pad, sizeof(pad)));
-	must(!crypto_generichash_update(&s, a.at, a.len));
-	must(!crypto_generichash_update(&s, b.at, b.len));
-	must(!crypto_generichash_final(&s, inner, sizeof(inner)));
+		pad[i] = (uint8_t)((i < NOISE_HASH_LEN ? key[i] : 0) ^ 0x36);
+	must(!crypto_generichash_init(&state, NULL, 0, NOISE_HASH_LEN));
+	must(!crypto_generichash_update(&state, pad, sizeof(pad)));
+	must(!crypto_generichash_update(&state, a.data, a.len));
+	must(!crypto_generichash_update(&state, b.data, b.len));
+	must(!crypto_generichash_final(&state, inner, sizeof(inner)));
 
 	for (unsigned i = 0; i < HASH_BLOCK; i++)
 		pad[i] ^= 0x36 ^ 0x5c;
 	hash2(bytes_of(pad, sizeof(pad)), bytes_of(inner, sizeof(inner)), out);
-	sodium_memzero(&s, sizeof(s));
+	sodium_memzero(&state, sizeof(state));
 	sodium_memzero(pad, sizeof(pad));
 	sodium_memzero(inner, sizeof(inner));
 }
 
 /* HKDF with two or three outputs (`third` may be NULL). No output may be `chain` itself. */
-static void hkdf(const uint8_t chain[NOISE_HASH], struct bytes material, uint8_t first[NOISE_HASH],
-		 uint8_t second[NOISE_HASH], uint8_t third[NOISE_HASH])
+static void hkdf(const uint8_t chaining_key[NOISE_HASH_LEN], struct bytes material,
+		 uint8_t first[NOISE_HASH_LEN], uint8_t second[NOISE_HASH_LEN],
+		 uint8_t third[NOISE_HASH_LEN])
 {
 	static const uint8_t one = 1, two = 2, three = 3;
-	uint8_t key[NOISE_HASH];
+	uint8_t key[NOISE_HASH_LEN];
 
-	noise_hmac(chain, material, (struct bytes){0}, key);
+	noise_hmac(chaining_key, material, (struct bytes){0}, key);
 	noise_hmac(key, bytes_of(&one, 1), (struct bytes){0}, first);
-	noise_hmac(key, bytes_of(first, NOISE_HASH), bytes_of(&two, 1), second);
+	noise_hmac(key, bytes_of(first, NOISE_HASH_LEN), bytes_of(&two, 1), second);
 	if (third != NULL)
-		noise_hmac(key, bytes_of(second, NOISE_HASH), bytes_of(&three, 1), third);
+		noise_hmac(key, bytes_of(second, NOISE_HASH_LEN), bytes_of(&three, 1), third);
 	sodium_memzero(key, sizeof(key));
 }
 
 /* --- one direction's cipher: section 5.1 --- */
 
-static void nonce_of(uint64_t n, uint8_t out[crypto_aead_chacha20poly1305_ietf_NPUBBYTES])
+static void encode_nonce(uint64_t n, uint8_t out[crypto_aead_chacha20poly1305_ietf_NPUBBYTES])
 {
 	memset(out, 0, 4);
 	put_u64(out + 4, n);
 }
 
-void noise_seal(struct noise_cipher *c, uint8_t *to, struct bytes plain, struct bytes associated)
+void noise_encrypt(struct noise_cipher *cipher, uint8_t *to, struct bytes plaintext,
+		   struct bytes associated)
 {
 	uint8_t nonce[crypto_aead_chacha20poly1305_ietf_NPUBBYTES];
 
-	must(plain.len <= NOISE_MESSAGE_MAX - NOISE_TAG);
-	must(c->nonce < UINT64_MAX);
+	must(plaintext.len <= NOISE_MESSAGE_MAX - NOISE_TAG_LEN);
+	must(cipher->nonce < UINT64_MAX);
 
-	nonce_of(c->nonce++, nonce);
-	must(!crypto_aead_chacha20poly1305_ietf_encrypt(
-		to, NULL, plain.at, plain.len, associated.at, associated.len, NULL, nonce, c->key));
-	c->spent += plain.len;
+	encode_nonce(cipher->nonce++, nonce);
+	must(!crypto_aead_chacha20poly1305_ietf_encrypt(to, NULL, plaintext.data, plaintext.len,
+							associated.data, associated.len, NULL,
+							nonce, cipher->key));
+	cipher->bytes_since_rekey += plaintext.len;
 }
 
-enum err noise_open(struct noise_cipher *c, uint8_t *at, size_t len, struct bytes associated)
+enum err noise_decrypt(struct noise_cipher *cipher, uint8_t *data, size_t len,
+		       struct bytes associated)
 {
 	uint8_t nonce[crypto_aead_chacha20poly1305_ietf_NPUBBYTES];
 
-	must(c->nonce < UINT64_MAX);
+	must(cipher->nonce < UINT64_MAX);
 
-	if (len < NOISE_TAG)
-		return ERR_SHORT;
-	nonce_of(c->nonce, nonce);
-	if (crypto_aead_chacha20poly1305_ietf_decrypt(at, NULL, NULL, at, len, associated.at,
-						      associated.len, nonce, c->key))
-		return ERR_FORGED;
-	c->nonce++;
-	c->spent += len - NOISE_TAG;
+	if (len < NOISE_TAG_LEN)
+		return ERR_TRUNCATED;
+	encode_nonce(cipher->nonce, nonce);
+	if (crypto_aead_chacha20poly1305_ietf_decrypt(data, NULL, NULL, data, len, associated.data,
+						      associated.len, nonce, cipher->key))
+		return ERR_AUTH;
+	cipher->nonce++;
+	cipher->bytes_since_rekey += len - NOISE_TAG_LEN;
 	return OK;
 }
 
 /* Section 11.3: the new key is 32 zeros sealed under the nonce that nothing else uses. */
-void noise_rekey(struct noise_cipher *c)
+void noise_rekey(struct noise_cipher *cipher)
 {
 	uint8_t nonce[crypto_aead_chacha20poly1305_ietf_NPUBBYTES];
-	uint8_t sealed[sizeof(c->key) + NOISE_TAG] = {0};
+	uint8_t ciphertext[sizeof(cipher->key) + NOISE_TAG_LEN] = {0};
 
-	nonce_of(UINT64_MAX, nonce);
-	must(!crypto_aead_chacha20poly1305_ietf_encrypt(sealed, NULL, sealed, sizeof(c->key), NULL,
-							0, NULL, nonce, c->key));
-	memcpy(c->key, sealed, sizeof(c->key));
-	c->spent = 0;
-	sodium_memzero(sealed, sizeof(sealed));
+	encode_nonce(UINT64_MAX, nonce);
+	must(!crypto_aead_chacha20poly1305_ietf_encrypt(ciphertext, NULL, ciphertext,
+							sizeof(cipher->key), NULL, 0, NULL, nonce,
+							cipher->key));
+	memcpy(cipher->key, ciphertext, sizeof(cipher->key));
+	cipher->bytes_since_rekey = 0;
+	sodium_memzero(ciphertext, sizeof(ciphertext));
 }
 
 /* --- the symmetric state: section 5.2 --- */
 
 static void mix_hash(struct noise *n, struct bytes data)
 {
-	hash2(bytes_of(n->hash, NOISE_HASH), data, n->hash);
+	hash2(bytes_of(n->hash, NOISE_HASH_LEN), data, n->hash);
 }
 
-static void set_key(struct noise *n, const uint8_t key[NOISE_HASH])
+static void set_key(struct noise *n, const uint8_t key[NOISE_HASH_LEN])
 {
 	memcpy(n->cipher.key, key, sizeof(n->cipher.key));
 	n->cipher.nonce = 0;
@@ -134,83 +139,85 @@ static void set_key(struct noise *n, const uint8_t key[NOISE_HASH])
 
 static void mix_key(struct noise *n, struct bytes material)
 {
-	uint8_t chain[NOISE_HASH], key[NOISE_HASH];
+	uint8_t chaining_key[NOISE_HASH_LEN], key[NOISE_HASH_LEN];
 
-	hkdf(n->chain, material, chain, key, NULL);
-	memcpy(n->chain, chain, sizeof(chain));
+	hkdf(n->chaining_key, material, chaining_key, key, NULL);
+	memcpy(n->chaining_key, chaining_key, sizeof(chaining_key));
 	set_key(n, key);
-	sodium_memzero(chain, sizeof(chain));
+	sodium_memzero(chaining_key, sizeof(chaining_key));
 	sodium_memzero(key, sizeof(key));
 }
 
 static void mix_psk(struct noise *n)
 {
-	uint8_t chain[NOISE_HASH], hash[NOISE_HASH], key[NOISE_HASH];
+	uint8_t chaining_key[NOISE_HASH_LEN], hash[NOISE_HASH_LEN], key[NOISE_HASH_LEN];
 
-	hkdf(n->chain, bytes_of(n->psk, sizeof(n->psk)), chain, hash, key);
-	memcpy(n->chain, chain, sizeof(chain));
+	hkdf(n->chaining_key, bytes_of(n->psk, sizeof(n->psk)), chaining_key, hash, key);
+	memcpy(n->chaining_key, chaining_key, sizeof(chaining_key));
 	mix_hash(n, bytes_of(hash, sizeof(hash)));
 	set_key(n, key);
-	sodium_memzero(chain, sizeof(chain));
+	sodium_memzero(chaining_key, sizeof(chaining_key));
 	sodium_memzero(key, sizeof(key));
 }
 
 /* A small-order key gives all zeros, which libsodium refuses. */
-static enum err mix_dh(struct noise *n, const struct noise_keys *ours, const uint8_t theirs[DH_LEN])
+static enum err mix_dh(struct noise *n, const struct noise_keys *local,
+		       const uint8_t remote[DH_LEN])
 {
 	uint8_t shared[DH_LEN];
 
-	if (crypto_scalarmult_curve25519(shared, ours->secret, theirs))
-		return ERR_FORGED;
+	if (crypto_scalarmult_curve25519(shared, local->secret, remote))
+		return ERR_AUTH;
 	mix_key(n, bytes_of(shared, sizeof(shared)));
 	sodium_memzero(shared, sizeof(shared));
 	return OK;
 }
 
-static enum err seal_and_hash(struct noise *n, struct bytes plain, struct buffer *out)
+static enum err encrypt_and_hash(struct noise *n, struct bytes plaintext, struct buffer *out)
 {
-	uint8_t *at = buffer_room(out, plain.len + NOISE_TAG);
+	uint8_t *pos = buffer_reserve(out, plaintext.len + NOISE_TAG_LEN);
 
-	if (at == NULL)
+	if (pos == NULL)
 		return ERR_FULL;
-	noise_seal(&n->cipher, at, plain, bytes_of(n->hash, NOISE_HASH));
-	mix_hash(n, bytes_of(at, plain.len + NOISE_TAG));
-	out->len += plain.len + NOISE_TAG;
+	noise_encrypt(&n->cipher, pos, plaintext, bytes_of(n->hash, NOISE_HASH_LEN));
+	mix_hash(n, bytes_of(pos, plaintext.len + NOISE_TAG_LEN));
+	out->len += plaintext.len + NOISE_TAG_LEN;
 	return OK;
 }
 
-static enum err open_and_hash(struct noise *n, struct bytes sealed, struct buffer *out)
+static enum err decrypt_and_hash(struct noise *n, struct bytes ciphertext, struct buffer *out)
 {
-	uint8_t hash[NOISE_HASH];
+	uint8_t hash[NOISE_HASH_LEN];
 
-	if (sealed.len < NOISE_TAG)
-		return ERR_SHORT;
-	uint8_t *at = buffer_room(out, sealed.len);
-	if (at == NULL)
+	if (ciphertext.len < NOISE_TAG_LEN)
+		return ERR_TRUNCATED;
+	uint8_t *pos = buffer_reserve(out, ciphertext.len);
+	if (pos == NULL)
 		return ERR_FULL;
-	memcpy(at, sealed.at, sealed.len);
-	hash2(bytes_of(n->hash, NOISE_HASH), sealed, hash);
-	enum err err = noise_open(&n->cipher, at, sealed.len, bytes_of(n->hash, NOISE_HASH));
+	memcpy(pos, ciphertext.data, ciphertext.len);
+	hash2(bytes_of(n->hash, NOISE_HASH_LEN), ciphertext, hash);
+	enum err err =
+		noise_decrypt(&n->cipher, pos, ciphertext.len, bytes_of(n->hash, NOISE_HASH_LEN));
 	if (err)
 		return err;
 	memcpy(n->hash, hash, sizeof(hash));
-	out->len += sealed.len - NOISE_TAG;
+	out->len += ciphertext.len - NOISE_TAG_LEN;
 	return OK;
 }
 
 /* --- the handshake: section 5.3, with section 9's psk --- */
 
 void noise_init(struct noise *n, bool initiator, struct bytes prologue, const uint8_t psk[32],
-		const struct noise_keys *own, const uint8_t ephemeral[32])
+		const struct noise_keys *local_static, const uint8_t ephemeral[32])
 {
-	must(own != NULL);
+	must(local_static != NULL);
 
-	*n = (struct noise){.initiator = initiator, .own = *own};
+	*n = (struct noise){.initiator = initiator, .local_static = *local_static};
 	memcpy(n->psk, psk, sizeof(n->psk));
 	memcpy(n->ephemeral.secret, ephemeral, sizeof(n->ephemeral.secret));
 
-	memcpy(n->hash, protocol, sizeof(protocol) - 1);
-	memcpy(n->chain, n->hash, sizeof(n->chain));
+	memcpy(n->hash, protocol_name, sizeof(protocol_name) - 1);
+	memcpy(n->chaining_key, n->hash, sizeof(n->chaining_key));
 	mix_hash(n, prologue);
 }
 
@@ -221,12 +228,12 @@ void noise_fini(struct noise *n)
 
 bool noise_is_done(const struct noise *n)
 {
-	return n->next == MESSAGES;
+	return n->next_message == HANDSHAKE_MESSAGES;
 }
 
-bool noise_is_turn(const struct noise *n)
+bool noise_is_our_turn(const struct noise *n)
 {
-	return !noise_is_done(n) && (n->next % 2 == 0) == n->initiator;
+	return !noise_is_done(n) && (n->next_message % 2 == 0) == n->initiator;
 }
 
 /* The token e: in a handshake with a psk it is also mixed into the key. */
@@ -244,125 +251,126 @@ static enum err mix_ee(struct noise *n)
 
 static enum err mix_es(struct noise *n)
 {
-	return n->initiator ? mix_dh(n, &n->ephemeral, n->peer)
-			    : mix_dh(n, &n->own, n->peer_ephemeral);
+	return n->initiator ? mix_dh(n, &n->ephemeral, n->peer_static)
+			    : mix_dh(n, &n->local_static, n->peer_ephemeral);
 }
 
 static enum err mix_se(struct noise *n)
 {
-	return n->initiator ? mix_dh(n, &n->own, n->peer_ephemeral)
-			    : mix_dh(n, &n->ephemeral, n->peer);
+	return n->initiator ? mix_dh(n, &n->local_static, n->peer_ephemeral)
+			    : mix_dh(n, &n->ephemeral, n->peer_static);
 }
 
 static enum err write_tokens(struct noise *n, struct buffer *out)
 {
-	struct bytes s = bytes_of(n->own.public_key, DH_LEN);
+	struct bytes static_key = bytes_of(n->local_static.public_key, DH_LEN);
 	enum err err;
 
-	if (n->next == 0)
+	if (n->next_message == 0)
 		mix_psk(n);
-	if (n->next < 2) {
+	if (n->next_message < 2) {
 		/* Only now: a first message that does not open has cost us some hashes and no curve. */
 		must(!crypto_scalarmult_curve25519_base(n->ephemeral.public_key,
 							n->ephemeral.secret));
-		if ((err = buffer_add(out, bytes_of(n->ephemeral.public_key, DH_LEN))))
+		if ((err = buffer_append(out, bytes_of(n->ephemeral.public_key, DH_LEN))))
 			return err;
 		mix_ephemeral(n, n->ephemeral.public_key);
 	}
-	if (n->next == 0)
+	if (n->next_message == 0)
 		return OK;
-	if (n->next == 1 && (err = mix_ee(n)))
+	if (n->next_message == 1 && (err = mix_ee(n)))
 		return err;
-	if ((err = seal_and_hash(n, s, out)))
+	if ((err = encrypt_and_hash(n, static_key, out)))
 		return err;
-	return n->next == 1 ? mix_es(n) : mix_se(n);
+	return n->next_message == 1 ? mix_es(n) : mix_se(n);
 }
 
 enum err noise_write(struct noise *n, struct bytes payload, struct buffer *out)
 {
-	must(noise_is_turn(n));
+	must(noise_is_our_turn(n));
 
 	enum err err = write_tokens(n, out);
 	if (!err)
-		err = seal_and_hash(n, payload, out);
+		err = encrypt_and_hash(n, payload, out);
 	if (!err)
-		n->next++;
+		n->next_message++;
 	return err;
 }
 
 /* Takes the first bytes of a message. */
-static bool take(struct bytes *from, size_t len, struct bytes *out)
+static bool take_prefix(struct bytes *from, size_t len, struct bytes *out)
 {
 	if (from->len < len)
 		return false;
-	*out = bytes_of(from->at, len);
-	*from = bytes_of(from->at + len, from->len - len);
+	*out = bytes_of(from->data, len);
+	*from = bytes_of(from->data + len, from->len - len);
 	return true;
 }
 
 static enum err read_static(struct noise *n, struct bytes *message)
 {
-	struct bytes sealed;
+	struct bytes ciphertext;
 	struct buffer key;
 
-	if (!take(message, DH_LEN + NOISE_TAG, &sealed))
-		return ERR_SHORT;
-	buffer_init(&key, sealed.len);
-	enum err err = open_and_hash(n, sealed, &key);
+	if (!take_prefix(message, DH_LEN + NOISE_TAG_LEN, &ciphertext))
+		return ERR_TRUNCATED;
+	buffer_init(&key, ciphertext.len);
+	enum err err = decrypt_and_hash(n, ciphertext, &key);
 	if (!err)
-		memcpy(n->peer, key.at, DH_LEN);
+		memcpy(n->peer_static, key.data, DH_LEN);
 	buffer_fini(&key);
 	return err;
 }
 
 static enum err read_tokens(struct noise *n, struct bytes *message)
 {
-	struct bytes e;
+	struct bytes ephemeral_key;
 	enum err err;
 
-	if (n->next == 0)
+	if (n->next_message == 0)
 		mix_psk(n);
-	if (n->next < 2) {
-		if (!take(message, DH_LEN, &e))
-			return ERR_SHORT;
-		memcpy(n->peer_ephemeral, e.at, DH_LEN);
+	if (n->next_message < 2) {
+		if (!take_prefix(message, DH_LEN, &ephemeral_key))
+			return ERR_TRUNCATED;
+		memcpy(n->peer_ephemeral, ephemeral_key.data, DH_LEN);
 		mix_ephemeral(n, n->peer_ephemeral);
 	}
-	if (n->next == 0)
+	if (n->next_message == 0)
 		return OK;
-	if (n->next == 1 && (err = mix_ee(n)))
+	if (n->next_message == 1 && (err = mix_ee(n)))
 		return err;
 	if ((err = read_static(n, message)))
 		return err;
-	return n->next == 1 ? mix_es(n) : mix_se(n);
+	return n->next_message == 1 ? mix_es(n) : mix_se(n);
 }
 
 enum err noise_read(struct noise *n, struct bytes message, struct buffer *payload)
 {
 	must(!noise_is_done(n));
-	must(!noise_is_turn(n));
+	must(!noise_is_our_turn(n));
 
 	if (message.len > NOISE_MESSAGE_MAX)
 		return ERR_TOO_BIG;
 	enum err err = read_tokens(n, &message);
 	if (!err)
-		err = open_and_hash(n, message, payload);
+		err = decrypt_and_hash(n, message, payload);
 	if (!err)
-		n->next++;
+		n->next_message++;
 	return err;
 }
 
-void noise_split(const struct noise *n, struct noise_cipher *out, struct noise_cipher *in)
+void noise_split(const struct noise *n, struct noise_cipher *send_cipher,
+		 struct noise_cipher *recv_cipher)
 {
-	uint8_t first[NOISE_HASH], second[NOISE_HASH];
+	uint8_t first[NOISE_HASH_LEN], second[NOISE_HASH_LEN];
 
 	must(noise_is_done(n));
 
-	hkdf(n->chain, (struct bytes){0}, first, second, NULL);
-	*out = (struct noise_cipher){0};
-	*in = (struct noise_cipher){0};
-	memcpy(out->key, n->initiator ? first : second, sizeof(out->key));
-	memcpy(in->key, n->initiator ? second : first, sizeof(in->key));
+	hkdf(n->chaining_key, (struct bytes){0}, first, second, NULL);
+	*send_cipher = (struct noise_cipher){0};
+	*recv_cipher = (struct noise_cipher){0};
+	memcpy(send_cipher->key, n->initiator ? first : second, sizeof(send_cipher->key));
+	memcpy(recv_cipher->key, n->initiator ? second : first, sizeof(recv_cipher->key));
 	sodium_memzero(first, sizeof(first));
 	sodium_memzero(second, sizeof(second));
 }

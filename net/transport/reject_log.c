@@ -5,81 +5,85 @@
 #include "core/base/must.h"
 #include "net/transport/channel.h"
 
-void strangers_init(struct strangers *s)
+void reject_log_init(struct reject_log *r)
 {
-	memset(s, 0, sizeof(*s));
+	memset(r, 0, sizeof(*r));
 }
 
 /* What the line says after the address; NULL: nothing worth a line. */
-static const char *complaint(enum err why)
+static const char *reason_text(enum err err)
 {
-	if (why == ERR_FOREIGN)
+	if (err == ERR_WRONG_CLUSTER)
 		return "belongs to another cluster";
-	if (why == ERR_KEY)
+	if (err == ERR_WRONG_KEY)
 		return "is of our cluster with another key: join it again";
-	if (why == ERR_VERSION)
+	if (err == ERR_VERSION)
 		return "speaks a version this program does not know";
 	return NULL;
 }
 
 /* A member of another version: not told apart by `why` from a program that can not be read at all, but by the hour. */
-static bool is_quiet(const struct stranger *k, uint64_t now_us)
+static bool is_expired(const struct reject_log_entry *entry, uint64_t now_us)
 {
-	uint64_t quiet_us = (k->apart ? STRANGERS_APART_MS : STRANGERS_QUIET_MS) * UINT64_C(1000);
+	uint64_t interval_us = (entry->version_mismatch ? REJECT_LOG_VERSION_INTERVAL_MS
+							: REJECT_LOG_INTERVAL_MS) *
+			       UINT64_C(1000);
 
-	return addr_is_none(k->from) || now_us - k->logged_us >= quiet_us;
+	return addr_is_none(entry->from) || now_us - entry->logged_us >= interval_us;
 }
 
 /* Where its line is noted; NULL: it is not due, or there is no room. */
-static struct stranger *due(struct strangers *s, uint64_t now_us, struct addr from, enum err why)
+static struct reject_log_entry *claim_entry(struct reject_log *r, uint64_t now_us, struct addr from,
+					    enum err err)
 {
-	struct stranger *room = NULL;
+	struct reject_log_entry *free_entry = NULL;
 
-	for (uint32_t i = 0; i < STRANGERS_MAX; i++) {
-		struct stranger *k = &s->known[i];
+	for (uint32_t i = 0; i < REJECT_LOG_MAX; i++) {
+		struct reject_log_entry *entry = &r->entries[i];
 
-		if (is_quiet(k, now_us)) {
-			if (room == NULL)
-				room = k;
-		} else if (k->why == why && addr_same_ip(k->from, from)) {
-			s->silent++;
+		if (is_expired(entry, now_us)) {
+			if (free_entry == NULL)
+				free_entry = entry;
+		} else if (entry->err == err && addr_ip_equal(entry->from, from)) {
+			r->suppressed++;
 			return NULL;
 		}
 	}
-	if (room == NULL) {
-		s->silent++;
+	if (free_entry == NULL) {
+		r->suppressed++;
 		return NULL;
 	}
-	*room = (struct stranger){.from = from, .why = why, .logged_us = now_us};
-	must(!is_quiet(room, now_us));
-	return room;
+	*free_entry = (struct reject_log_entry){.from = from, .err = err, .logged_us = now_us};
+	must(!is_expired(free_entry, now_us));
+	return free_entry;
 }
 
-bool strangers_met(struct strangers *s, uint64_t now_us, struct addr from, enum err why,
-		   struct outbox *outbox)
+bool reject_log_report(struct reject_log *r, uint64_t now_us, struct addr from, enum err err,
+		       struct outbox *outbox)
 {
-	const char *text = complaint(why);
+	const char *text = reason_text(err);
 
-	if (text == NULL || addr_is_none(from) || due(s, now_us, from, why) == NULL)
+	if (text == NULL || addr_is_none(from) || claim_entry(r, now_us, from, err) == NULL)
 		return false;
 	outbox_log(outbox, LOG_LEVEL_WARN, "%s %s", addr_ip_text(from).s, text);
 	return true;
 }
 
-bool strangers_apart(struct strangers *s, uint64_t now_us, struct addr from,
-		     const struct hello *theirs, const struct channel_self *ours,
-		     struct outbox *outbox)
+bool reject_log_version_mismatch(struct reject_log *r, uint64_t now_us, struct addr from,
+				 const struct hello *peer_hello, const struct channel_self *self,
+				 struct outbox *outbox)
 {
-	struct stranger *k = addr_is_none(from) ? NULL : due(s, now_us, from, ERR_VERSION);
+	struct reject_log_entry *entry =
+		addr_is_none(from) ? NULL : claim_entry(r, now_us, from, ERR_VERSION);
 
-	if (k == NULL)
+	if (entry == NULL)
 		return false;
-	k->apart = true;
+	entry->version_mismatch = true;
 	outbox_log(outbox, LOG_LEVEL_WARN,
 		   "%s speaks versions %u to %u of the protocol, this program %u to %u: nothing is "
 		   "said to "
 		   "it; upgrade the older one",
-		   addr_ip_text(from).s, theirs->version_min, theirs->version_max,
-		   ours->version_min, ours->version_max);
+		   addr_ip_text(from).s, peer_hello->version_min, peer_hello->version_max,
+		   self->version_min, self->version_max);
 	return true;
 }

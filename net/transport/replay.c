@@ -6,7 +6,7 @@
 
 #include "core/base/must.h"
 
-#define SLOTS_FIRST 16u
+#define INITIAL_SLOTS 16u
 
 static_assert(REPLAY_WINDOW % 64 == 0, "the window is whole words");
 static_assert(sizeof(struct replay_entry) == 64, "one sender is one cache line");
@@ -14,100 +14,101 @@ static_assert(sizeof(struct replay_entry) == 64, "one sender is one cache line")
 void replay_init(struct replay *r, uint32_t max)
 {
 	must(max > 0);
-	must(max <= REPLAY_MAX);
+	must(max <= REPLAY_SENDERS_MAX);
 
 	*r = (struct replay){.max = max};
 }
 
 void replay_fini(struct replay *r)
 {
-	free(r->young.slot);
-	free(r->old.slot);
+	free(r->current.slots);
+	free(r->previous.slots);
 	*r = (struct replay){.max = r->max};
 }
 
 uint32_t replay_count(const struct replay *r)
 {
-	return r->young.used + r->old.used;
+	return r->current.count + r->previous.count;
 }
 
 /* The sender's slot, or the free one where it would be; NULL in an empty table. */
-static struct replay_entry *find(const struct replay_table *t, struct id sender)
+static struct replay_entry *find_slot(const struct replay_table *table, struct id sender)
 {
-	if (t->slots == 0)
+	if (table->capacity == 0)
 		return NULL;
-	must(t->used < t->slots); /* so that the search ends */
+	must(table->count < table->capacity); /* so that the search ends */
 
 	for (uint64_t i = id_hash(sender);; i++) {
-		struct replay_entry *e = &t->slot[i & (t->slots - 1)];
-		if (id_is_none(e->sender) || id_same(e->sender, sender))
-			return e;
+		struct replay_entry *entry = &table->slots[i & (table->capacity - 1)];
+		if (id_is_none(entry->sender) || id_equal(entry->sender, sender))
+			return entry;
 	}
 }
 
-static bool grow(struct replay_table *t)
+static bool reserve_slot(struct replay_table *table)
 {
-	struct replay_table more = {.slots = t->slots ? t->slots * 2 : SLOTS_FIRST};
+	struct replay_table grown = {.capacity =
+					     table->capacity ? table->capacity * 2 : INITIAL_SLOTS};
 
-	if (t->used < t->slots / 4 * 3)
+	if (table->count < table->capacity / 4 * 3)
 		return true;
-	more.slot = calloc(more.slots, sizeof(*more.slot));
-	if (more.slot == NULL)
+	grown.slots = calloc(grown.capacity, sizeof(*grown.slots));
+	if (grown.slots == NULL)
 		return false;
-	for (uint32_t i = 0; i < t->slots; i++) {
-		if (id_is_none(t->slot[i].sender))
+	for (uint32_t i = 0; i < table->capacity; i++) {
+		if (id_is_none(table->slots[i].sender))
 			continue;
-		*find(&more, t->slot[i].sender) = t->slot[i];
-		more.used++;
+		*find_slot(&grown, table->slots[i].sender) = table->slots[i];
+		grown.count++;
 	}
-	must(more.used == t->used);
-	free(t->slot);
-	*t = more;
+	must(grown.count == table->count);
+	free(table->slots);
+	*table = grown;
 	return true;
 }
 
 /* The sender's entry in the young table: its own, the one it had in the old, or a new one. */
-static struct replay_entry *recall(struct replay *r, struct id sender)
+static struct replay_entry *find_or_add_sender(struct replay *r, struct id sender)
 {
-	struct replay_entry *e = find(&r->young, sender);
+	struct replay_entry *entry = find_slot(&r->current, sender);
 
-	if (e != NULL && !id_is_none(e->sender))
-		return e;
+	if (entry != NULL && !id_is_none(entry->sender))
+		return entry;
 
-	if (r->young.used == r->max) {
-		free(r->old.slot);
-		r->old = r->young;
-		r->young = (struct replay_table){0};
+	if (r->current.count == r->max) {
+		free(r->previous.slots);
+		r->previous = r->current;
+		r->current = (struct replay_table){0};
 	}
-	if (!grow(&r->young))
+	if (!reserve_slot(&r->current))
 		return NULL;
 
-	const struct replay_entry *before = find(&r->old, sender);
-	e = find(&r->young, sender);
-	must(id_is_none(e->sender));
-	if (before != NULL && !id_is_none(before->sender))
-		*e = *before; /* stays in the old table too: no holes in its chains */
-	e->sender = sender;
-	r->young.used++;
-	return e;
+	const struct replay_entry *old_entry = find_slot(&r->previous, sender);
+	entry = find_slot(&r->current, sender);
+	must(id_is_none(entry->sender));
+	if (old_entry != NULL && !id_is_none(old_entry->sender))
+		*entry = *old_entry; /* stays in the old table too: no holes in its chains */
+	entry->sender = sender;
+	r->current.count++;
+	return entry;
 }
 
-static uint64_t *word(struct replay_entry *e, uint64_t counter)
+static uint64_t *window_word(struct replay_entry *entry, uint64_t counter)
 {
-	return &e->seen[counter % REPLAY_WINDOW / 64];
+	return &entry->seen[counter % REPLAY_WINDOW / 64];
 }
 
 /* The window's upper end moves to `counter`: what it newly covers is unseen. */
-static void advance(struct replay_entry *e, uint64_t counter)
+static void advance_window(struct replay_entry *entry, uint64_t counter)
 {
-	must(counter > e->newest);
+	must(counter > entry->max_counter);
 
-	if (counter - e->newest >= REPLAY_WINDOW)
-		memset(e->seen, 0, sizeof(e->seen));
+	if (counter - entry->max_counter >= REPLAY_WINDOW)
+		memset(entry->seen, 0, sizeof(entry->seen));
 	else
-		for (uint64_t c = e->newest + 1; c <= counter; c++)
-			*word(e, c) &= ~(UINT64_C(1) << (c % 64));
-	e->newest = counter;
+		for (uint64_t c = entry->max_counter + 1; c <= counter; c++)
+			*window_word(entry, c) &= ~(UINT64_C(1) << (c % 64));
+	entry->max_counter = counter;
 }
 
 enum err replay_admit(struct replay *r, struct id sender, uint64_t boot, uint64_t counter)
@@ -115,25 +116,25 @@ enum err replay_admit(struct replay *r, struct id sender, uint64_t boot, uint64_
 	if (id_is_none(sender) || counter == 0 || counter == UINT64_MAX)
 		return ERR_REPLAYED; /* never sent by us */
 
-	struct replay_entry *e = recall(r, sender);
-	if (e == NULL)
+	struct replay_entry *entry = find_or_add_sender(r, sender);
+	if (entry == NULL)
 		return ERR_FULL;
-	if (boot < e->boot)
+	if (boot < entry->boot)
 		return ERR_REPLAYED;
-	if (boot > e->boot) {
-		e->boot = boot;
-		e->newest = 0;
-		memset(e->seen, 0, sizeof(e->seen));
+	if (boot > entry->boot) {
+		entry->boot = boot;
+		entry->max_counter = 0;
+		memset(entry->seen, 0, sizeof(entry->seen));
 	}
 
-	if (counter > e->newest)
-		advance(e, counter);
-	else if (e->newest - counter >= REPLAY_WINDOW)
+	if (counter > entry->max_counter)
+		advance_window(entry, counter);
+	else if (entry->max_counter - counter >= REPLAY_WINDOW)
 		return ERR_REPLAYED;
 
 	uint64_t bit = UINT64_C(1) << (counter % 64);
-	if (*word(e, counter) & bit)
+	if (*window_word(entry, counter) & bit)
 		return ERR_REPLAYED;
-	*word(e, counter) |= bit;
+	*window_word(entry, counter) |= bit;
 	return OK;
 }

@@ -1,6 +1,6 @@
 /* What was already received: a sliding window for each sender, by boot and counter.
  *
- * Only authenticated senders have an entry, so the table is as large as the cluster. When REPLAY_MAX senders are held,
+ * Only authenticated senders have an entry, so the table is as large as the cluster. When REPLAY_SENDERS_MAX senders are held,
  * those not heard of since the last such moment are forgotten: memory is bounded by twice that, and whoever speaks is
  * remembered. (What a forgotten sender said could be repeated once; SWIM's incarnations outlive it.)
  *
@@ -22,21 +22,21 @@
 struct replay_entry {
 	struct id sender; /* none: a free slot */
 	uint64_t boot;
-	uint64_t newest;             /* highest counter seen */
+	uint64_t max_counter;        /* highest counter seen */
 	uint64_t seen[REPLAY_WORDS]; /* a ring: bit (counter % REPLAY_WINDOW) */
 };
 
 /* Open addressing, a power of two, at most three quarters full. */
 struct replay_table {
-	struct replay_entry *slot;
-	uint32_t slots;
-	uint32_t used;
+	struct replay_entry *slots;
+	uint32_t capacity;
+	uint32_t count;
 };
 
 struct replay {
-	struct replay_table young; /* heard of since the tables last changed places */
-	struct replay_table old;
-	uint32_t max; /* REPLAY_MAX; less in tests */
+	struct replay_table current; /* heard of since the tables last changed places */
+	struct replay_table previous;
+	uint32_t max; /* REPLAY_SENDERS_MAX; less in tests */
 };
 
 void replay_init(struct replay *r, uint32_t max);

@@ -7,159 +7,168 @@
 #include "core/base/must.h"
 
 /* The clear header, and what is sealed before the body. */
-#define AT_TAG    1u
-#define AT_KEY    5u
-#define AT_NONCE  9u
-#define CLEAR     33u
-#define AT_BOOT   16u
-#define AT_COUNT  24u
-#define INNER     32u
-#define TAG       crypto_aead_xchacha20poly1305_ietf_ABYTES
-#define NONCE     crypto_aead_xchacha20poly1305_ietf_NPUBBYTES
-#define SCOPE_LEN 1u
+#define CLUSTER_TAG_OFFSET 1u
+#define KEY_ID_OFFSET      5u
+#define NONCE_OFFSET       9u
+#define CLEAR_HEADER_LEN   33u
+#define BOOT_OFFSET        16u
+#define COUNTER_OFFSET     24u
+#define INNER_HEADER_LEN   32u
+#define AUTH_TAG_LEN       crypto_aead_xchacha20poly1305_ietf_ABYTES
+#define NONCE_LEN          crypto_aead_xchacha20poly1305_ietf_NPUBBYTES
+#define SCOPE_LEN          1u
 
-static_assert(CLEAR == AT_NONCE + NONCE, "the nonce ends the clear header");
-static_assert(SEAL_OVERHEAD == CLEAR + INNER + TAG, "limits.h counts what sealing adds");
-static_assert(sizeof(((struct key *)0)->secret) == crypto_aead_xchacha20poly1305_ietf_KEYBYTES,
+static_assert(CLEAR_HEADER_LEN == NONCE_OFFSET + NONCE_LEN, "the nonce ends the clear header");
+static_assert(SEAL_OVERHEAD == CLEAR_HEADER_LEN + INNER_HEADER_LEN + AUTH_TAG_LEN,
+	      "limits.h counts what sealing adds");
+static_assert(sizeof(((struct cluster_key *)0)->secret) ==
+		      crypto_aead_xchacha20poly1305_ietf_KEYBYTES,
 	      "the ring's keys are the cipher's");
 
-void seal_init(struct seal *s, const struct keyring *ring, struct id self, uint64_t boot,
+void seal_init(struct seal *s, const struct keyring *keyring, struct id self, uint64_t boot,
 	       const uint8_t random[32])
 {
 	crypto_generichash_state hash;
 	uint8_t boot_bytes[8];
 
-	must(ring->count > 0);
+	must(keyring->count > 0);
 	must(!id_is_none(self));
 
-	*s = (struct seal){.ring = ring, .self = self, .boot = boot};
-	s->tag = keyring_tag(ring->cluster);
+	*s = (struct seal){.keyring = keyring, .self = self, .boot = boot};
+	s->cluster_tag = keyring_cluster_tag(keyring->cluster);
 	for (unsigned i = 0; i < SEAL_SCOPES; i++)
-		replay_init(&s->replay[i], REPLAY_MAX);
+		replay_init(&s->replay[i], REPLAY_SENDERS_MAX);
 
 	/* Of sender and boot too: even the same randomness twice makes no nonce twice. */
 	put_u64(boot_bytes, boot);
-	must(!crypto_generichash_init(&hash, NULL, 0, sizeof(s->prefix)));
+	must(!crypto_generichash_init(&hash, NULL, 0, sizeof(s->nonce_prefix)));
 	must(!crypto_generichash_update(&hash, random, 32));
 	must(!crypto_generichash_update(&hash, self.b, sizeof(self.b)));
 	must(!crypto_generichash_update(&hash, boot_bytes, sizeof(boot_bytes)));
-	must(!crypto_generichash_final(&hash, s->prefix, sizeof(s->prefix)));
+	must(!crypto_generichash_final(&hash, s->nonce_prefix, sizeof(s->nonce_prefix)));
 }
 
 void seal_fini(struct seal *s)
 {
 	for (unsigned i = 0; i < SEAL_SCOPES; i++)
 		replay_fini(&s->replay[i]);
-	sodium_memzero(s->room, sizeof(s->room));
+	sodium_memzero(s->plaintext, sizeof(s->plaintext));
 }
 
 /* The associated data: clear header, cluster id, scope. Its length. */
-static size_t associate(const struct seal *s, const uint8_t clear[CLEAR], enum seal_scope scope,
-			uint8_t out[CLEAR + CLUSTER_ID_MAX_LEN + SCOPE_LEN])
+static size_t build_associated_data(const struct seal *s,
+				    const uint8_t clear_header[CLEAR_HEADER_LEN],
+				    enum seal_scope scope,
+				    uint8_t out[CLEAR_HEADER_LEN + CLUSTER_ID_MAX_LEN + SCOPE_LEN])
 {
-	size_t cluster = strlen(s->ring->cluster);
+	size_t cluster_len = strlen(s->keyring->cluster);
 
-	must(cluster <= CLUSTER_ID_MAX_LEN);
+	must(cluster_len <= CLUSTER_ID_MAX_LEN);
 	must(scope < SEAL_SCOPES);
 
-	memcpy(out, clear, CLEAR);
-	memcpy(out + CLEAR, s->ring->cluster, cluster);
-	out[CLEAR + cluster] = (uint8_t)scope;
-	return CLEAR + cluster + SCOPE_LEN;
+	memcpy(out, clear_header, CLEAR_HEADER_LEN);
+	memcpy(out + CLEAR_HEADER_LEN, s->keyring->cluster, cluster_len);
+	out[CLEAR_HEADER_LEN + cluster_len] = (uint8_t)scope;
+	return CLEAR_HEADER_LEN + cluster_len + SCOPE_LEN;
 }
 
-static enum err put(struct seal *s, enum seal_scope scope, struct bytes body, struct buffer *out)
+static enum err encrypt_datagram(struct seal *s, enum seal_scope scope, struct bytes body,
+				 struct buffer *out)
 {
-	uint8_t extra[CLEAR + CLUSTER_ID_MAX_LEN + SCOPE_LEN];
-	uint8_t plain[INNER + DATAGRAM_BODY_MAX];
+	uint8_t associated[CLEAR_HEADER_LEN + CLUSTER_ID_MAX_LEN + SCOPE_LEN];
+	uint8_t plain[INNER_HEADER_LEN + DATAGRAM_BODY_MAX];
 
 	if (body.len > DATAGRAM_BODY_MAX)
 		return ERR_TOO_BIG;
-	uint8_t *at = buffer_room(out, SEAL_OVERHEAD + body.len);
-	if (at == NULL)
+	uint8_t *pos = buffer_reserve(out, SEAL_OVERHEAD + body.len);
+	if (pos == NULL)
 		return ERR_FULL;
 
 	uint64_t counter = ++s->counter;
 	must(counter < UINT64_MAX);
-	at[0] = SEAL_VERSION;
-	put_u32(at + AT_TAG, s->tag);
-	put_u32(at + AT_KEY, s->ring->key[0].id);
-	memcpy(at + AT_NONCE, s->prefix, sizeof(s->prefix));
-	put_u64(at + AT_NONCE + sizeof(s->prefix), counter);
+	pos[0] = SEAL_VERSION;
+	put_u32(pos + CLUSTER_TAG_OFFSET, s->cluster_tag);
+	put_u32(pos + KEY_ID_OFFSET, s->keyring->keys[0].id);
+	memcpy(pos + NONCE_OFFSET, s->nonce_prefix, sizeof(s->nonce_prefix));
+	put_u64(pos + NONCE_OFFSET + sizeof(s->nonce_prefix), counter);
 
 	memcpy(plain, s->self.b, sizeof(s->self.b));
-	put_u64(plain + AT_BOOT, s->boot);
-	put_u64(plain + AT_COUNT, counter);
+	put_u64(plain + BOOT_OFFSET, s->boot);
+	put_u64(plain + COUNTER_OFFSET, counter);
 	if (body.len > 0)
-		memcpy(plain + INNER, body.at, body.len);
+		memcpy(plain + INNER_HEADER_LEN, body.data, body.len);
 
-	size_t extra_len = associate(s, at, scope, extra);
-	must(!crypto_aead_xchacha20poly1305_ietf_encrypt(at + CLEAR, NULL, plain, INNER + body.len,
-							 extra, extra_len, NULL, at + AT_NONCE,
-							 s->ring->key[0].secret));
+	size_t associated_len = build_associated_data(s, pos, scope, associated);
+	must(!crypto_aead_xchacha20poly1305_ietf_encrypt(
+		pos + CLEAR_HEADER_LEN, NULL, plain, INNER_HEADER_LEN + body.len, associated,
+		associated_len, NULL, pos + NONCE_OFFSET, s->keyring->keys[0].secret));
 	out->len += SEAL_OVERHEAD + body.len;
 	return OK;
 }
 
-static enum err open(struct seal *s, enum seal_scope scope, struct bytes from, struct sealed *out)
+static enum err decrypt_datagram(struct seal *s, enum seal_scope scope, struct bytes datagram,
+				 struct decrypted_datagram *out)
 {
-	uint8_t extra[CLEAR + CLUSTER_ID_MAX_LEN + SCOPE_LEN];
+	uint8_t associated[CLEAR_HEADER_LEN + CLUSTER_ID_MAX_LEN + SCOPE_LEN];
 
-	if (from.len < 1)
-		return ERR_SHORT;
-	if (from.at[0] != SEAL_VERSION)
+	if (datagram.len < 1)
+		return ERR_TRUNCATED;
+	if (datagram.data[0] != SEAL_VERSION)
 		return ERR_VERSION;
-	if (from.len < SEAL_OVERHEAD)
-		return ERR_SHORT;
-	if (from.len > PACKET_MAX)
+	if (datagram.len < SEAL_OVERHEAD)
+		return ERR_TRUNCATED;
+	if (datagram.len > PACKET_MAX)
 		return ERR_TOO_BIG;
-	if (get_u32(from.at + AT_TAG) != s->tag)
-		return ERR_FOREIGN;
-	const struct key *key = keyring_find(s->ring, get_u32(from.at + AT_KEY));
+	if (get_u32(datagram.data + CLUSTER_TAG_OFFSET) != s->cluster_tag)
+		return ERR_WRONG_CLUSTER;
+	const struct cluster_key *key =
+		keyring_find(s->keyring, get_u32(datagram.data + KEY_ID_OFFSET));
 	if (key == NULL)
-		return ERR_KEY;
+		return ERR_WRONG_KEY;
 
-	size_t extra_len = associate(s, from.at, scope, extra);
-	if (crypto_aead_xchacha20poly1305_ietf_decrypt(s->room, NULL, NULL, from.at + CLEAR,
-						       from.len - CLEAR, extra, extra_len,
-						       from.at + AT_NONCE, key->secret))
-		return ERR_FORGED;
+	size_t associated_len = build_associated_data(s, datagram.data, scope, associated);
+	if (crypto_aead_xchacha20poly1305_ietf_decrypt(
+		    s->plaintext, NULL, NULL, datagram.data + CLEAR_HEADER_LEN,
+		    datagram.len - CLEAR_HEADER_LEN, associated, associated_len,
+		    datagram.data + NONCE_OFFSET, key->secret))
+		return ERR_AUTH;
 
-	struct sealed sealed = {.boot = get_u64(s->room + AT_BOOT),
-				.older_key = key != s->ring->key};
-	memcpy(sealed.sender.b, s->room, sizeof(sealed.sender.b));
-	sealed.body = bytes_of(s->room + INNER, from.len - SEAL_OVERHEAD);
+	struct decrypted_datagram decrypted = {.boot = get_u64(s->plaintext + BOOT_OFFSET),
+					       .used_secondary_key = key != s->keyring->keys};
+	memcpy(decrypted.sender.b, s->plaintext, sizeof(decrypted.sender.b));
+	decrypted.body = bytes_of(s->plaintext + INNER_HEADER_LEN, datagram.len - SEAL_OVERHEAD);
 
-	if (id_same(sealed.sender, s->self))
+	if (id_equal(decrypted.sender, s->self))
 		return ERR_REPLAYED; /* a reflection, or a beacon come back by the loop */
-	enum err err = replay_admit(&s->replay[scope], sealed.sender, sealed.boot,
-				    get_u64(s->room + AT_COUNT));
+	enum err err = replay_admit(&s->replay[scope], decrypted.sender, decrypted.boot,
+				    get_u64(s->plaintext + COUNTER_OFFSET));
 	if (err)
 		return err;
-	*out = sealed;
+	*out = decrypted;
 	return OK;
 }
 
-enum err seal_put(struct seal *s, enum view view, struct bytes body, struct buffer *out)
+enum err seal_encrypt(struct seal *s, enum view view, struct bytes body, struct buffer *out)
 {
-	must(view < VIEWS);
+	must(view < VIEW_COUNT);
 
-	return put(s, (enum seal_scope)view, body, out);
+	return encrypt_datagram(s, (enum seal_scope)view, body, out);
 }
 
-enum err seal_put_beacon(struct seal *s, struct bytes body, struct buffer *out)
+enum err seal_encrypt_beacon(struct seal *s, struct bytes body, struct buffer *out)
 {
-	return put(s, SEAL_BEACON, body, out);
+	return encrypt_datagram(s, SEAL_BEACON, body, out);
 }
 
-enum err seal_open(struct seal *s, enum view view, struct bytes datagram, struct sealed *out)
+enum err seal_decrypt(struct seal *s, enum view view, struct bytes datagram,
+		      struct decrypted_datagram *out)
 {
-	must(view < VIEWS);
+	must(view < VIEW_COUNT);
 
-	return open(s, (enum seal_scope)view, datagram, out);
+	return decrypt_datagram(s, (enum seal_scope)view, datagram, out);
 }
 
-enum err seal_open_beacon(struct seal *s, struct bytes datagram, struct sealed *out)
+enum err seal_decrypt_beacon(struct seal *s, struct bytes datagram, struct decrypted_datagram *out)
 {
-	return open(s, SEAL_BEACON, datagram, out);
+	return decrypt_datagram(s, SEAL_BEACON, datagram, out);
 }

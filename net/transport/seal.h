@@ -32,50 +32,52 @@
 enum seal_scope {
 	SEAL_SCHEDULERS = VIEW_SCHEDULERS,
 	SEAL_ALL = VIEW_ALL,
-	SEAL_BEACON = VIEWS, /* multicast: of no view */
+	SEAL_BEACON = VIEW_COUNT, /* multicast: of no view */
 	SEAL_SCOPES,
 };
 
 struct seal {
-	const struct keyring *ring;
+	const struct keyring *keyring;
 	struct id self;
 	uint64_t boot;
 	uint64_t counter; /* of the last datagram sealed */
-	uint32_t tag;
-	uint8_t prefix[16]; /* of every nonce */
+	uint32_t cluster_tag;
+	uint8_t nonce_prefix[16]; /* of every nonce */
 	struct replay replay[SEAL_SCOPES];
-	uint8_t room[PACKET_MAX]; /* the last datagram opened */
+	uint8_t plaintext[PACKET_MAX]; /* the last datagram opened */
 };
 
 /* A datagram, opened. */
-struct sealed {
+struct decrypted_datagram {
 	struct id sender;
 	uint64_t boot;
-	bool older_key; /* not the key we seal with: a rotation is under way, or the sender was away */
+	bool used_secondary_key; /* not the key we seal with: a rotation is under way, or the sender was away */
 	struct bytes body; /* lives until the next one is opened */
 };
 
 /* `ring` outlives the seal; its keys may change between calls, its cluster may not. `random`: the kernel's, or the
  * simulator's; it need not be secret, but may not repeat within one boot. */
-void seal_init(struct seal *s, const struct keyring *ring, struct id self, uint64_t boot,
+void seal_init(struct seal *s, const struct keyring *keyring, struct id self, uint64_t boot,
 	       const uint8_t random[32]);
 void seal_fini(struct seal *s);
 
 /* Appends one datagram, sealed under the ring's first key, to `out`.
  * ERR_TOO_BIG: more than DATAGRAM_BODY_MAX; ERR_FULL: no room in `out`. */
-MUST_USE enum err seal_put(struct seal *s, enum view view, struct bytes body, struct buffer *out);
-MUST_USE enum err seal_put_beacon(struct seal *s, struct bytes body, struct buffer *out);
+MUST_USE enum err seal_encrypt(struct seal *s, enum view view, struct bytes body,
+			       struct buffer *out);
+MUST_USE enum err seal_encrypt_beacon(struct seal *s, struct bytes body, struct buffer *out);
 
 /* Opens a datagram.
- *   ERR_SHORT, ERR_TOO_BIG   its length is none of ours
+ *   ERR_TRUNCATED, ERR_TOO_BIG   its length is none of ours
  *   ERR_VERSION              a version this program does not know
- *   ERR_FOREIGN              another cluster's tag
- *   ERR_KEY                  our tag, a key we do not have
- *   ERR_FORGED               our tag and key, but it does not open: damaged, of another view, or made up
+ *   ERR_WRONG_CLUSTER              another cluster's tag
+ *   ERR_WRONG_KEY                  our tag, a key we do not have
+ *   ERR_AUTH               our tag and key, but it does not open: damaged, of another view, or made up
  *   ERR_REPLAYED             opened before, too old to tell, of an older boot, or our own come back
  *   ERR_FULL                 no memory to remember its sender */
-MUST_USE enum err seal_open(struct seal *s, enum view view, struct bytes datagram,
-			    struct sealed *out);
-MUST_USE enum err seal_open_beacon(struct seal *s, struct bytes datagram, struct sealed *out);
+MUST_USE enum err seal_decrypt(struct seal *s, enum view view, struct bytes datagram,
+			       struct decrypted_datagram *out);
+MUST_USE enum err seal_decrypt_beacon(struct seal *s, struct bytes datagram,
+				      struct decrypted_datagram *out);
 
 #endif

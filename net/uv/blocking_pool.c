@@ -8,135 +8,137 @@
 #include "core/base/must.h"
 
 struct list {
-	struct errand *first, **end;
+	struct blocking_task *first, **end;
 };
 
-struct errands {
+struct blocking_pool {
 	uv_async_t async; /* something is done */
 	pthread_mutex_t lock;
-	struct list waiting, done;
-	uint32_t threads;
+	struct list queued, finished;
+	uint32_t thread_count;
 	bool closing;
 	bool closed; /* the loop has let go */
 };
 
-static void list_add(struct list *l, struct errand *e)
+static void list_add(struct list *l, struct blocking_task *task)
 {
-	e->next = NULL;
-	*l->end = e;
-	l->end = &e->next;
+	task->next = NULL;
+	*l->end = task;
+	l->end = &task->next;
 }
 
-static struct errand *list_take(struct list *l)
+static struct blocking_task *list_take(struct list *l)
 {
-	struct errand *e = l->first;
+	struct blocking_task *task = l->first;
 
-	if (e == NULL)
+	if (task == NULL)
 		return NULL;
-	l->first = e->next;
+	l->first = task->next;
 	if (l->first == NULL)
 		l->end = &l->first;
-	return e;
+	return task;
 }
 
-static struct errand *take(struct errands *all, struct list *l)
+static struct blocking_task *take(struct blocking_pool *pool, struct list *l)
 {
-	pthread_mutex_lock(&all->lock);
-	struct errand *e = list_take(l);
-	pthread_mutex_unlock(&all->lock);
-	return e;
+	pthread_mutex_lock(&pool->lock);
+	struct blocking_task *task = list_take(l);
+	pthread_mutex_unlock(&pool->lock);
+	return task;
 }
 
 /* Called with the lock, which is gone afterwards: whoever is last frees. */
-static void let_go(struct errands *all)
+static void unlock_and_release(struct blocking_pool *pool)
 {
-	bool last = all->closed && all->threads == 0;
+	bool last = pool->closed && pool->thread_count == 0;
 
-	pthread_mutex_unlock(&all->lock);
+	pthread_mutex_unlock(&pool->lock);
 	if (!last)
 		return;
-	pthread_mutex_destroy(&all->lock);
-	free(all);
+	pthread_mutex_destroy(&pool->lock);
+	free(pool);
 }
 
-static void *thread(void *self)
+static void *thread_main(void *context)
 {
-	struct errands *all = self;
-	struct errand *e;
+	struct blocking_pool *pool = context;
+	struct blocking_task *task;
 
-	pthread_mutex_lock(&all->lock);
-	while ((e = list_take(&all->waiting)) != NULL) {
-		pthread_mutex_unlock(&all->lock);
-		e->run(e);
-		pthread_mutex_lock(&all->lock);
-		if (all->closing) {
-			e->done(e, true);
+	pthread_mutex_lock(&pool->lock);
+	while ((task = list_take(&pool->queued)) != NULL) {
+		pthread_mutex_unlock(&pool->lock);
+		task->run(task);
+		pthread_mutex_lock(&pool->lock);
+		if (pool->closing) {
+			task->done(task, true);
 			continue;
 		}
-		list_add(&all->done, e);
-		uv_async_send(&all->async);
+		list_add(&pool->finished, task);
+		uv_async_send(&pool->async);
 	}
-	all->threads--;
-	let_go(all);
+	pool->thread_count--;
+	unlock_and_release(pool);
 	return NULL;
 }
 
-static void some_done(uv_async_t *async)
+static void on_tasks_finished(uv_async_t *async)
 {
-	struct errands *all = async->data;
-	struct errand *e;
+	struct blocking_pool *pool = async->data;
+	struct blocking_task *task;
 
-	while ((e = take(all, &all->done)) != NULL)
-		e->done(e, false);
+	while ((task = take(pool, &pool->finished)) != NULL)
+		task->done(task, false);
 }
 
-struct errands *errands_open(uv_loop_t *loop)
+struct blocking_pool *blocking_pool_open(uv_loop_t *loop)
 {
-	struct errands *all = calloc(1, sizeof *all);
+	struct blocking_pool *pool = calloc(1, sizeof *pool);
 
-	must(all != NULL);
-	all->waiting.end = &all->waiting.first;
-	all->done.end = &all->done.first;
-	int bad = pthread_mutex_init(&all->lock, NULL);
-	must(bad == 0);
-	bad = uv_async_init(loop, &all->async, some_done);
-	must(bad == 0);
-	all->async.data = all;
-	return all;
+	must(pool != NULL);
+	pool->queued.end = &pool->queued.first;
+	pool->finished.end = &pool->finished.first;
+	int rc = pthread_mutex_init(&pool->lock, NULL);
+	must(rc == 0);
+	rc = uv_async_init(loop, &pool->async, on_tasks_finished);
+	must(rc == 0);
+	pool->async.data = pool;
+	return pool;
 }
 
-void errands_begin(struct errands *all, struct errand *e)
+void blocking_pool_submit(struct blocking_pool *pool, struct blocking_task *task)
 {
-	pthread_t started;
+	pthread_t thread;
 
-	pthread_mutex_lock(&all->lock);
-	must(!all->closing);
-	list_add(&all->waiting, e);
+	pthread_mutex_lock(&pool->lock);
+	must(!pool->closing);
+	list_add(&pool->queued, task);
 	/* Without a thread now, the next one that begins does it, too. */
-	if (all->threads < ERRANDS_MAX && pthread_create(&started, NULL, thread, all) == 0) {
-		pthread_detach(started);
-		all->threads++;
+	if (pool->thread_count < BLOCKING_THREADS_MAX &&
+	    pthread_create(&thread, NULL, thread_main, pool) == 0) {
+		pthread_detach(thread);
+		pool->thread_count++;
 	}
-	pthread_mutex_unlock(&all->lock);
+	pthread_mutex_unlock(&pool->lock);
 }
 
-static void async_closed(uv_handle_t *handle)
+static void on_async_closed(uv_handle_t *handle)
 {
-	struct errands *all = handle->data;
+	struct blocking_pool *pool = handle->data;
 
-	pthread_mutex_lock(&all->lock);
-	all->closed = true;
-	let_go(all);
+	pthread_mutex_lock(&pool->lock);
+	pool->closed = true;
+	unlock_and_release(pool);
 }
 
-void errands_close(struct errands *all)
+void blocking_pool_close(struct blocking_pool *pool)
 {
-	struct errand *e;
+	struct blocking_task *task;
 
-	pthread_mutex_lock(&all->lock);
-	all->closing = true;
-	while ((e = list_take(&all->waiting)) != NULL || (e = list_take(&all->done)) != NULL)
-		e->done(e, true);
-	pthread_mutex_unlock(&all->lock);
-	uv_close((uv_handle_t *)&all->async, async_closed);
+	pthread_mutex_lock(&pool->lock);
+	pool->closing = true;
+	while ((task = list_take(&pool->queued)) != NULL ||
+	       (task = list_take(&pool->finished)) != NULL)
+		task->done(task, true);
+	pthread_mutex_unlock(&pool->lock);
+	uv_close((uv_handle_t *)&pool->async, on_async_closed);
 }

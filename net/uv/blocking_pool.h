@@ -1,5 +1,5 @@
 /* Work that may hang for many seconds, or for ever: a name server that is gone, a network's file system. It has threads
- * of its own, at most ERRANDS_MAX, which end when nothing is left to do: the loop's pool belongs to the disk, and
+ * of its own, at most BLOCKING_THREADS_MAX, which end when nothing is left to do: the loop's pool belongs to the disk, and
  * nobody waits for a thread when the node ends. */
 #ifndef NET_UV_BLOCKING_POOL_H
 #define NET_UV_BLOCKING_POOL_H
@@ -7,20 +7,20 @@
 #include <stdbool.h>
 #include <uv.h>
 
-struct errands; /* opaque */
+struct blocking_pool; /* opaque */
 
 /* First member of what the caller asks for; its memory is the errand's until `done`, which frees it. */
-struct errand {
-	struct errand *next;
-	void (*run)(struct errand *e); /* in a thread */
+struct blocking_task {
+	struct blocking_task *next;
+	void (*run)(struct blocking_task *task); /* in a thread */
 	/* In the loop; `late`: the errands were closed meanwhile, and nothing is left but to free it, in any thread. */
-	void (*done)(struct errand *e, bool late);
+	void (*done)(struct blocking_task *task, bool cancelled);
 };
 
-struct errands *errands_open(uv_loop_t *loop);
+struct blocking_pool *blocking_pool_open(uv_loop_t *loop);
 /* In the order they came, as threads are free. */
-void errands_begin(struct errands *all, struct errand *e);
+void blocking_pool_submit(struct blocking_pool *pool, struct blocking_task *task);
 /* What has not begun is done late. Frees itself once the loop has run and the last thread has ended. */
-void errands_close(struct errands *all);
+void blocking_pool_close(struct blocking_pool *pool);
 
 #endif

@@ -11,230 +11,236 @@
 #include "net/transport/seal.h"
 #include "net/uv/drivers.h"
 
-#define QUIET_US   800000u   /* news come together */
-#define PATIENT_US 15000000u /* a resolver asks each of its servers for seconds */
+#define QUIET_PERIOD_US 800000u   /* news come together */
+#define DNS_GRACE_US    15000000u /* a resolver asks each of its servers for seconds */
 
-struct looking {
-	struct look *out;
-	struct doors doors;
+struct discovery_check {
+	struct discovery_check_result *result;
+	struct drivers drivers;
 	struct outbox *outbox;
 	struct discovery *discovery;
-	struct identity me;
+	struct identity identity;
 	struct seal seal;
-	uint32_t resolving;
-	uint64_t news_us; /* the last; 0: none yet */
+	uint32_t pending_resolves;
+	uint64_t last_activity_us; /* the last; 0: none yet */
 };
 
-static void news(struct looking *l)
+static void record_activity(struct discovery_check *check)
 {
-	l->news_us = clock_now_us();
+	check->last_activity_us = clock_now_us();
 }
 
 /* --- what discovery wants --- */
 
-static void found(struct looking *l, struct addr a)
+static void add_candidate(struct discovery_check *check, struct addr addr)
 {
-	struct look *out = l->out;
+	struct discovery_check_result *out = check->result;
 
-	for (uint32_t i = 0; i < out->count; i++)
-		if (addr_same(out->found[i], a))
+	for (uint32_t i = 0; i < out->candidate_count; i++)
+		if (addr_equal(out->candidates[i], addr))
 			return;
-	if (out->count == LOOK_FOUND_MAX)
+	if (out->candidate_count == DISCOVERY_CHECK_CANDIDATES_MAX)
 		return;
-	out->found[out->count++] = a;
-	news(l);
+	out->candidates[out->candidate_count++] = addr;
+	record_activity(check);
 }
 
-static void send_beacon(struct looking *l, struct bytes body)
+static void send_beacon(struct discovery_check *check, struct bytes body)
 {
-	struct effect e = {.kind = EFFECT_PACKET};
+	struct effect effect = {.kind = EFFECT_PACKET};
 	struct buffer packet;
 
 	buffer_init(&packet, PACKET_MAX);
-	enum err err = seal_put_beacon(&l->seal, body, &packet);
+	enum err err = seal_encrypt_beacon(&check->seal, body, &packet);
 	must(err == OK);
-	e.send.door = DOOR_MULTICAST;
-	e.send.body = buffer_bytes(&packet);
-	(void)doors_effect(&l->doors, &e);
+	effect.send.listener = LISTENER_MULTICAST;
+	effect.send.body = buffer_bytes(&packet);
+	(void)drivers_dispatch(&check->drivers, &effect);
 	buffer_fini(&packet);
 }
 
-static void say(struct looking *l, enum log_level level, const char *text)
+static void record_log(struct discovery_check *check, enum log_level level, const char *text)
 {
 	if (level <= LOG_LEVEL_WARN)
-		snprintf(l->out->said, sizeof(l->out->said), "%s", text);
-	news(l);
+		snprintf(check->result->warning, sizeof(check->result->warning), "%s", text);
+	record_activity(check);
 }
 
 /* One effect may bring the next event, and so more effects behind it. */
-static void carry_out(struct looking *l)
+static void dispatch_effects(struct discovery_check *check)
 {
-	for (size_t i = 0; i < outbox_count(l->outbox); i++) {
-		const struct effect *e = outbox_at(l->outbox, i);
+	for (size_t i = 0; i < outbox_count(check->outbox); i++) {
+		const struct effect *effect = outbox_at(check->outbox, i);
 
-		if (e->kind == EFFECT_BEACON)
-			send_beacon(l, e->send.body);
-		else if (e->kind == EFFECT_LOG)
-			say(l, e->log.level, e->log.text);
-		else if (e->kind == EFFECT_TELL)
-			found(l, e->tell.candidate.addr);
+		if (effect->kind == EFFECT_BEACON)
+			send_beacon(check, effect->send.body);
+		else if (effect->kind == EFFECT_LOG)
+			record_log(check, effect->log.level, effect->log.text);
+		else if (effect->kind == EFFECT_NOTIFY)
+			add_candidate(check, effect->notification.candidate.addr);
 		else
-			(void)doors_effect(&l->doors, e);
-		l->resolving += e->kind == EFFECT_RESOLVE;
+			(void)drivers_dispatch(&check->drivers, effect);
+		check->pending_resolves += effect->kind == EFFECT_RESOLVE;
 	}
-	outbox_clear(l->outbox);
+	outbox_clear(check->outbox);
 }
 
 /* --- what the doors tell --- */
 
-static void step(struct looking *l, struct event *e)
+static void step_discovery(struct discovery_check *check, struct event *event)
 {
-	e->now_us = clock_now_us();
-	e->wall_us = clock_wall_us();
-	discovery_step(l->discovery, e, l->outbox);
+	event->now_us = clock_now_us();
+	event->wall_us = clock_wall_us();
+	discovery_step(check->discovery, event, check->outbox);
 }
 
-static void open_beacon(struct looking *l, const struct event *packet)
+static void handle_beacon(struct discovery_check *check, const struct event *packet)
 {
-	struct event e = {.kind = EVENT_BEACON};
-	struct sealed sealed;
-	enum err err = seal_open_beacon(&l->seal, packet->packet.body, &sealed);
+	struct event event = {.kind = EVENT_BEACON};
+	struct decrypted_datagram decrypted;
+	enum err err = seal_decrypt_beacon(&check->seal, packet->packet.body, &decrypted);
 
-	if (err == ERR_FOREIGN || err == ERR_KEY) {
-		l->out->stranger = err;
-		l->out->stranger_addr = packet->packet.from;
+	if (err == ERR_WRONG_CLUSTER || err == ERR_WRONG_KEY) {
+		check->result->rejected_err = err;
+		check->result->rejected_addr = packet->packet.from;
 	}
 	if (err != OK)
 		return;
-	e.beacon.from = packet->packet.from;
-	e.beacon.sender = sealed.sender;
-	e.beacon.body = sealed.body;
-	step(l, &e);
+	event.beacon.from = packet->packet.from;
+	event.beacon.sender = decrypted.sender;
+	event.beacon.body = decrypted.body;
+	step_discovery(check, &event);
 }
 
-static void tell(void *self, struct event *e)
+static void on_event(void *context, struct event *event)
 {
-	struct looking *l = self;
+	struct discovery_check *check = context;
 
-	l->resolving -= e->kind == EVENT_RESOLVED;
-	if (e->kind == EVENT_PACKET)
-		open_beacon(l, e);
+	check->pending_resolves -= event->kind == EVENT_RESOLVED;
+	if (event->kind == EVENT_PACKET)
+		handle_beacon(check, event);
 	else
-		step(l, e);
+		step_discovery(check, event);
 }
 
-static void tell_later(void *self, const struct event *e)
+static void on_deferred_event(void *context, const struct event *event)
 {
-	struct event copy = *e;
+	struct event copy = *event;
 
-	tell(self, &copy);
+	on_event(context, &copy);
 }
 
-static void hear_log(void *self, enum log_level level, uint64_t wall_us, const char *fields,
-		     const char *text)
+static void on_log(void *context, enum log_level level, uint64_t wall_us, const char *fields,
+		   const char *text)
 {
 	(void)wall_us;
 	(void)fields;
-	say(self, level, text);
+	record_log(context, level, text);
 }
 
 /* --- the look --- */
 
-static bool is_over(const struct looking *l, uint64_t end_us, uint64_t now_us)
+static bool is_finished(const struct discovery_check *check, uint64_t deadline_us, uint64_t now_us)
 {
-	if (l->resolving > 0)
-		return now_us >= end_us + PATIENT_US;
-	return now_us >= end_us || (l->news_us > 0 && now_us >= l->news_us + QUIET_US);
+	if (check->pending_resolves > 0)
+		return now_us >= deadline_us + DNS_GRACE_US;
+	return now_us >= deadline_us ||
+	       (check->last_activity_us > 0 && now_us >= check->last_activity_us + QUIET_PERIOD_US);
 }
 
-static void run(struct looking *l, uint64_t end_us)
+static void run_loop(struct discovery_check *check, uint64_t deadline_us)
 {
 	uint64_t now_us = clock_now_us();
 
-	while (!is_over(l, end_us, now_us)) {
-		uint64_t due_us = discovery_deadline_us(l->discovery);
-		uint64_t look_us = now_us + QUIET_US / 4;
+	while (!is_finished(check, deadline_us, now_us)) {
+		uint64_t due_us = discovery_deadline_us(check->discovery);
+		uint64_t poll_us = now_us + QUIET_PERIOD_US / 4;
 
 		if (due_us <= now_us) {
 			struct event wake = {.kind = EVENT_WAKE};
-			step(l, &wake);
+			step_discovery(check, &wake);
 		} else {
-			alarm_set(&l->doors.alarm, due_us < look_us ? due_us : look_us);
-			uv_run(&l->doors.loop, UV_RUN_ONCE);
+			deadline_timer_set(&check->drivers.timer,
+					   due_us < poll_us ? due_us : poll_us);
+			uv_run(&check->drivers.loop, UV_RUN_ONCE);
 		}
-		carry_out(l);
+		dispatch_effects(check);
 		now_us = clock_now_us();
 	}
 }
 
-static const char *from_environment(const char *name)
+static const char *env_lookup(const char *name)
 {
 	return getenv(name);
 }
 
-static void open_core(struct looking *l, const struct look_start *start)
+static void open_discovery(struct discovery_check *check,
+			   const struct discovery_check_options *options)
 {
 	uint8_t seed[32], random[32];
-	uint64_t dice;
+	uint64_t rng_seed;
 
 	randombytes_buf(seed, sizeof(seed));
 	randombytes_buf(random, sizeof(random));
-	randombytes_buf(&dice, sizeof(dice));
-	identity_make(&l->me, seed);
+	randombytes_buf(&rng_seed, sizeof(rng_seed));
+	identity_from_seed(&check->identity, seed);
 	sodium_memzero(seed, sizeof(seed));
-	seal_init(&l->seal, start->keyring, l->me.id, 1, random);
-	struct discovery_config config =
-		discovery_configure(start->config, from_environment, l->me.id, start->addr, dice);
-	l->discovery = discovery_open(&config, clock_now_us());
-	must(l->discovery != NULL);
-	l->outbox = outbox_open();
-	must(l->outbox != NULL);
+	seal_init(&check->seal, options->keyring, check->identity.id, 1, random);
+	struct discovery_config config = discovery_configure(
+		options->config, env_lookup, check->identity.id, options->addr, rng_seed);
+	check->discovery = discovery_open(&config, clock_now_us());
+	must(check->discovery != NULL);
+	check->outbox = outbox_open();
+	must(check->outbox != NULL);
 }
 
-static void close_core(struct looking *l)
+static void close_discovery(struct discovery_check *check)
 {
-	struct sheet s;
+	struct listing_builder listing;
 
-	discovery_sheet(l->discovery, clock_now_us(), &s);
-	enum err err = sheet_put(&s, &l->out->sheet);
+	discovery_list_status(check->discovery, clock_now_us(), &listing);
+	enum err err = listing_encode(&listing, &check->result->listing);
 	must(err == OK);
-	sheet_fini(&s);
-	discovery_close(l->discovery);
-	outbox_close(l->outbox);
-	seal_fini(&l->seal);
-	identity_wipe(&l->me);
+	listing_fini(&listing);
+	discovery_close(check->discovery);
+	outbox_close(check->outbox);
+	seal_fini(&check->seal);
+	identity_wipe(&check->identity);
 }
 
-enum err look_around(const struct look_start *start, struct look *out)
+enum err discovery_check_run(const struct discovery_check_options *options,
+			     struct discovery_check_result *out)
 {
-	char why[DOORS_WHY_MAX];
+	char error[DRIVERS_ERROR_MAX];
 	struct metrics metrics = {0};
-	struct looking *l = calloc(1, sizeof(*l));
-	struct host_start host = {
-		.config = start->config,
-		.addr = start->addr,
-		.dev = addr_is_loopback(start->addr),
-		.log_self = l,
-		.log = hear_log,
+	struct discovery_check *check = calloc(1, sizeof(*check));
+	struct loop_options loop_options = {
+		.config = options->config,
+		.addr = options->addr,
+		.dev = addr_is_loopback(options->addr),
+		.log_context = check,
+		.log = on_log,
 	};
 
-	must(l != NULL);
-	*out = (struct look){0};
-	buffer_init(&out->sheet, FRAME_MAX);
-	l->out = out;
-	if (doors_open_outward(&l->doors, (struct sink){l, tell, tell_later, &metrics}, why) !=
-	    OK) {
-		snprintf(out->said, sizeof(out->said), "%s", why);
-		free(l);
+	must(check != NULL);
+	*out = (struct discovery_check_result){0};
+	buffer_init(&out->listing, FRAME_MAX);
+	check->result = out;
+	if (drivers_open_for_discovery(
+		    &check->drivers,
+		    (struct event_sink){check, on_event, on_deferred_event, &metrics},
+		    error) != OK) {
+		snprintf(out->warning, sizeof(out->warning), "%s", error);
+		free(check);
 		return ERR_IO;
 	}
-	open_core(l, start);
-	doors_start(&l->doors, &host);
-	run(l, clock_now_us() + start->wait_ms * UINT64_C(1000));
-	close_core(l);
-	l->discovery = NULL;
-	out->hangs = !doors_close(&l->doors);
-	if (!out->hangs)
-		free(l);
+	open_discovery(check, options);
+	drivers_start_multicast(&check->drivers, &loop_options);
+	run_loop(check, clock_now_us() + options->wait_ms * UINT64_C(1000));
+	close_discovery(check);
+	check->discovery = NULL;
+	out->thread_stuck = !drivers_close(&check->drivers);
+	if (!out->thread_stuck)
+		free(check);
 	return OK;
 }

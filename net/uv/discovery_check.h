@@ -9,9 +9,9 @@
 #include "core/config/config.h"
 #include "core/proto/identity.h"
 
-#define LOOK_FOUND_MAX 64u
+#define DISCOVERY_CHECK_CANDIDATES_MAX 64u
 
-struct look_start {
+struct discovery_check_options {
 	const struct config *config; /* checked; all its mechanisms are tried */
 	const struct keyring *keyring;
 	struct addr addr; /* where a node would be, with port P */
@@ -20,18 +20,19 @@ struct look_start {
 	uint32_t wait_ms;
 };
 
-struct look {
-	struct addr found[LOOK_FOUND_MAX]; /* worth a join, each once */
-	uint32_t count;
+struct discovery_check_result {
+	struct addr candidates[DISCOVERY_CHECK_CANDIDATES_MAX]; /* worth a join, each once */
+	uint32_t candidate_count;
 	struct buffer
-		sheet; /* how each mechanism stands, as `witan discovery` has it; the caller's to end */
-	char said[LOG_LINE_MAX];   /* the last warning; "": none */
-	enum err stranger;         /* OK, or why the last beacon of somebody else did not open, */
-	struct addr stranger_addr; /* and whose it was */
-	bool hangs; /* a thread still waits for a name server: the process must end by _exit */
+		listing; /* how each mechanism stands, as `witan discovery` has it; the caller's to end */
+	char warning[LOG_LINE_MAX]; /* the last warning; "": none */
+	enum err rejected_err;      /* OK, or why the last beacon of somebody else did not open, */
+	struct addr rejected_addr;  /* and whose it was */
+	bool thread_stuck; /* a thread still waits for a name server: the process must end by _exit */
 };
 
 /* ERR_IO: the doors could not be opened, `said` holds the sentence. */
-MUST_USE enum err look_around(const struct look_start *start, struct look *out);
+MUST_USE enum err discovery_check_run(const struct discovery_check_options *options,
+				      struct discovery_check_result *out);
 
 #endif

@@ -10,94 +10,95 @@
 
 /* What jobs wrote is read in a lane of its own: a sync does not hold up who follows, nor a reader an order. */
 /* What jobs leave behind may take long to remove, and holds up nothing. */
-enum { LANE_STORE, LANE_SPOOL, LANE_OUTPUT, LANE_SWEEP, LANE_OTHER, LANES };
+enum { LANE_STORE, LANE_SPOOL, LANE_OUTPUT, LANE_CLEANUP, LANE_OTHER, LANE_COUNT };
 
-struct task {
-	struct task *next;
+struct disk_op {
+	struct disk_op *next;
 	enum effect_kind kind;
 	enum err err;
-	bool covered; /* a SYNC that a later one answers for */
+	bool coalesced; /* a SYNC that a later one answers for */
 	bool lazy;
-	uint64_t took_us; /* SYNC */
+	uint64_t duration_us; /* SYNC */
 	uint64_t token;
-	uint64_t at;
+	uint64_t offset;
 	uint32_t reserve;
-	uint32_t len;   /* READ: asked for, then got */
-	uint64_t room;  /* READ of nothing */
-	uint8_t *bytes; /* body; READ: what came */
-	size_t size;    /* of the body */
+	uint32_t len;        /* READ: asked for, then got */
+	uint64_t free_bytes; /* READ of nothing */
+	uint8_t *data;       /* body; READ: what came */
+	size_t size;         /* of the body */
 	char file[FILE_NAME_MAX + 1];
 	char to[FILE_NAME_MAX + 1]; /* MOVE */
 };
 
 struct lane {
-	struct disk_door *door;
-	struct opened opened; /* the worker thread's, while a piece is under way */
-	struct task *first;   /* waiting */
-	struct task **last;
-	size_t queued;      /* bytes waiting */
-	struct task *batch; /* under way; NULL: none */
+	struct disk_driver *driver;
+	struct file_cache file_cache; /* the worker thread's, while a piece is under way */
+	struct disk_op *first;        /* waiting */
+	struct disk_op **last;
+	size_t queued_bytes;   /* bytes waiting */
+	struct disk_op *batch; /* under way; NULL: none */
 	uv_work_t work;
 };
 
 /* What a file that was begun asks for: the room of the next one. */
-struct spare {
-	struct disk_door *door;
+struct prealloc_work {
+	struct disk_driver *driver;
 	bool busy;
 	uint32_t size;
 	char file[FILE_NAME_MAX + 1];
 	uv_work_t work;
 };
 
-struct disk_door {
+struct disk_driver {
 	uv_loop_t *loop;
-	struct shelf *shelf;
-	struct sink sink;
-	struct lane lane[LANES];
-	struct spare spare;
+	struct data_dir *data_dir;
+	struct event_sink sink;
+	struct lane lanes[LANE_COUNT];
+	struct prealloc_work prealloc;
 };
 
-struct disk_door *disk_open(uv_loop_t *loop, struct shelf *shelf, struct sink sink)
+struct disk_driver *disk_driver_open(uv_loop_t *loop, struct data_dir *data_dir,
+				     struct event_sink sink)
 {
-	struct disk_door *d = calloc(1, sizeof *d);
+	struct disk_driver *d = calloc(1, sizeof *d);
 
 	must(d != NULL);
 	d->loop = loop;
-	d->shelf = shelf;
+	d->data_dir = data_dir;
 	d->sink = sink;
-	for (int i = 0; i < LANES; i++) {
-		struct lane *lane = &d->lane[i];
+	for (int i = 0; i < LANE_COUNT; i++) {
+		struct lane *lane = &d->lanes[i];
 
-		lane->door = d;
+		lane->driver = d;
 		lane->last = &lane->first;
 		lane->work.data = lane;
-		opened_init(&lane->opened);
+		file_cache_init(&lane->file_cache);
 	}
-	d->spare.door = d;
-	d->spare.work.data = &d->spare;
+	d->prealloc.driver = d;
+	d->prealloc.work.data = &d->prealloc;
 	return d;
 }
 
-bool disk_busy(const struct disk_door *d)
+bool disk_driver_is_busy(const struct disk_driver *d)
 {
-	for (int i = 0; i < LANES; i++)
-		if (d->lane[i].batch != NULL)
+	for (int i = 0; i < LANE_COUNT; i++)
+		if (d->lanes[i].batch != NULL)
 			return true;
-	return d->spare.busy;
+	return d->prealloc.busy;
 }
 
-void disk_close(struct disk_door *d)
+void disk_driver_close(struct disk_driver *d)
 {
-	must(!disk_busy(d));
-	for (int i = 0; i < LANES; i++) {
-		must(d->lane[i].first == NULL);
-		opened_fini(&d->lane[i].opened);
+	must(!disk_driver_is_busy(d));
+	for (int i = 0; i < LANE_COUNT; i++) {
+		must(d->lanes[i].first == NULL);
+		file_cache_fini(&d->lanes[i].file_cache);
 	}
 	free(d);
 }
 
 /* Children write it, beneath the spool: out, err, and the index beside them. Here it is only ever read. */
-static bool is_output(enum effect_kind kind, const char *file)
+static bool is_job_output_read(enum effect_kind kind, const char *file)
 {
 	const char *leaf = strrchr(file, '/');
 
@@ -105,67 +106,69 @@ static bool is_output(enum effect_kind kind, const char *file)
 	       (strncmp(leaf, "/out", 4) == 0 || strcmp(leaf, "/err") == 0);
 }
 
-static struct lane *lane_of(struct disk_door *d, const struct effect *e)
+static struct lane *select_lane(struct disk_driver *d, const struct effect *effect)
 {
-	const enum effect_kind kind = e->kind;
-	const char *file = e->disk.file;
+	const enum effect_kind kind = effect->kind;
+	const char *file = effect->disk.file;
 
 	if (strncmp(file, "store", 5) == 0 && (file[5] == '/' || file[5] == 0))
-		return &d->lane[LANE_STORE];
+		return &d->lanes[LANE_STORE];
 	if (strncmp(file, "spool", 5) == 0 && (file[5] == '/' || file[5] == 0)) {
-		if (kind == EFFECT_EMPTY || (kind == EFFECT_DROP && e->disk.lazy))
-			return &d->lane[LANE_SWEEP];
-		return &d->lane[is_output(kind, file) ? LANE_OUTPUT : LANE_SPOOL];
+		if (kind == EFFECT_CLEAR_DIR || (kind == EFFECT_REMOVE && effect->disk.lazy))
+			return &d->lanes[LANE_CLEANUP];
+		return &d->lanes[is_job_output_read(kind, file) ? LANE_OUTPUT : LANE_SPOOL];
 	}
-	return &d->lane[LANE_OTHER];
+	return &d->lanes[LANE_OTHER];
 }
 
 /* In the thread pool. */
-static void task_run(struct shelf *shelf, struct opened *opened, struct task *t)
+static void op_run(struct data_dir *data_dir, struct file_cache *file_cache, struct disk_op *op)
 {
-	switch ((int)t->kind) {
+	switch ((int)op->kind) {
 	case EFFECT_APPEND:
-		shelf_append(shelf, opened, t->file, t->at, bytes_of(t->bytes, t->size),
-			     t->reserve);
+		data_dir_append(data_dir, file_cache, op->file, op->offset,
+				bytes_of(op->data, op->size), op->reserve);
 		return;
 	case EFFECT_SYNC:
-		t->took_us = clock_now_us();
-		t->err = shelf_sync(shelf, opened, t->file);
-		t->took_us = clock_now_us() - t->took_us;
+		op->duration_us = clock_now_us();
+		op->err = data_dir_sync(data_dir, file_cache, op->file);
+		op->duration_us = clock_now_us() - op->duration_us;
 		return;
 	case EFFECT_PUT:
-		t->err = shelf_put(shelf, opened, t->file, bytes_of(t->bytes, t->size), !t->lazy);
+		op->err = data_dir_put(data_dir, file_cache, op->file, bytes_of(op->data, op->size),
+				       !op->lazy);
 		return;
-	case EFFECT_CUT:
-		t->err = shelf_cut(shelf, opened, t->file, t->at);
+	case EFFECT_TRUNCATE:
+		op->err = data_dir_truncate(data_dir, file_cache, op->file, op->offset);
 		return;
-	case EFFECT_DROP:
-		t->err = shelf_drop(shelf, opened, t->file, !t->lazy);
+	case EFFECT_REMOVE:
+		op->err = data_dir_remove(data_dir, file_cache, op->file, !op->lazy);
 		return;
-	case EFFECT_EMPTY:
-		shelf_empty(shelf, t->file);
+	case EFFECT_CLEAR_DIR:
+		data_dir_clear_dir(data_dir, op->file);
 		return;
-	case EFFECT_MOVE:
-		t->err = shelf_move(shelf, opened, t->file, t->to);
+	case EFFECT_RENAME:
+		op->err = data_dir_rename(data_dir, file_cache, op->file, op->to);
 		return;
 	case EFFECT_READ:
-		t->room = t->len == 0 ? shelf_room(shelf) : 0;
-		if (t->len > 0)
-			t->err = shelf_read(shelf, t->file, t->at, t->bytes, t->len, &t->len);
+		op->free_bytes = op->len == 0 ? data_dir_free_bytes(data_dir) : 0;
+		if (op->len > 0)
+			op->err = data_dir_read(data_dir, op->file, op->offset, op->data, op->len,
+						&op->len);
 		return;
 	default:
-		must(t->kind == EFFECT_READ);
+		must(op->kind == EFFECT_READ);
 	}
 }
 
 /* The next SYNC of the same file when only APPENDs stand between. */
-static struct task *sync_after(const struct task *t)
+static struct disk_op *find_covering_sync(const struct disk_op *op)
 {
-	struct task *next = t->next;
+	struct disk_op *next = op->next;
 
 	while (next != NULL && next->kind == EFFECT_APPEND)
 		next = next->next;
-	if (next != NULL && next->kind == EFFECT_SYNC && strcmp(next->file, t->file) == 0)
+	if (next != NULL && next->kind == EFFECT_SYNC && strcmp(next->file, op->file) == 0)
 		return next;
 	return NULL;
 }
@@ -174,185 +177,187 @@ static void batch_run(uv_work_t *work)
 {
 	struct lane *lane = work->data;
 
-	for (struct task *t = lane->batch; t != NULL; t = t->next) {
-		if (t->kind == EFFECT_SYNC && sync_after(t) != NULL)
-			t->covered = true;
+	for (struct disk_op *op = lane->batch; op != NULL; op = op->next) {
+		if (op->kind == EFFECT_SYNC && find_covering_sync(op) != NULL)
+			op->coalesced = true;
 		else
-			task_run(lane->door->shelf, &lane->opened, t);
+			op_run(lane->driver->data_dir, &lane->file_cache, op);
 	}
 }
 
 /* Back in the loop. */
-static void task_tell(const struct sink *sink, const struct task *t)
+static void op_complete(const struct event_sink *sink, const struct disk_op *op)
 {
-	struct event e = {.kind = EVENT_DISK};
+	struct event event = {.kind = EVENT_DISK};
 
-	if (t->kind == EFFECT_SYNC && !t->covered)
-		metrics_observe(sink->metrics, METRIC_SYNC, t->took_us);
-	if (t->kind != EFFECT_READ && t->err != OK && !t->covered)
+	if (op->kind == EFFECT_SYNC && !op->coalesced)
+		metrics_observe(sink->metrics, METRIC_SYNC, op->duration_us);
+	if (op->kind != EFFECT_READ && op->err != OK && !op->coalesced)
 		metrics_add(sink->metrics, METRIC_DISK_ERRORS, 1);
-	if (t->kind == EFFECT_READ) {
-		e.kind = EVENT_READ;
-		e.read.token = t->token;
-		e.read.err = t->err;
-		e.read.room = t->room;
-		if (t->err == OK)
-			e.read.body = bytes_of(t->bytes, t->len);
+	if (op->kind == EFFECT_READ) {
+		event.kind = EVENT_READ;
+		event.read.token = op->token;
+		event.read.err = op->err;
+		event.read.free_bytes = op->free_bytes;
+		if (op->err == OK)
+			event.read.body = bytes_of(op->data, op->len);
 	} else {
-		if (t->token == 0)
+		if (op->token == 0)
 			return;
-		e.disk.token = t->token;
-		e.disk.err = t->err;
+		event.disk.token = op->token;
+		event.disk.err = op->err;
 	}
-	sink_tell(sink, &e);
+	sink_emit(sink, &event);
 }
 
-static void spare_run(uv_work_t *work)
+static void prealloc_run(uv_work_t *work)
 {
-	struct spare *spare = work->data;
+	struct prealloc_work *prealloc = work->data;
 
-	spare_make(spare->door->shelf, spare->file, spare->size);
+	wal_prealloc_prepare_spare(prealloc->driver->data_dir, prealloc->file, prealloc->size);
 }
 
-static void spare_done(uv_work_t *work, int status)
+static void prealloc_done(uv_work_t *work, int status)
 {
-	struct spare *spare = work->data;
+	struct prealloc_work *prealloc = work->data;
 
 	must(status == 0);
-	spare->busy = false;
+	prealloc->busy = false;
 }
 
-static void spare_begin(struct spare *spare, const struct task *t)
+static void prealloc_start(struct prealloc_work *prealloc, const struct disk_op *op)
 {
-	if (t->kind != EFFECT_APPEND || t->reserve == 0 || spare->busy)
+	if (op->kind != EFFECT_APPEND || op->reserve == 0 || prealloc->busy)
 		return;
-	spare->busy = true;
-	spare->size = t->reserve;
-	memcpy(spare->file, t->file, sizeof(spare->file));
-	int began = uv_queue_work(spare->door->loop, &spare->work, spare_run, spare_done);
-	must(began == 0);
+	prealloc->busy = true;
+	prealloc->size = op->reserve;
+	memcpy(prealloc->file, op->file, sizeof(prealloc->file));
+	int rc =
+		uv_queue_work(prealloc->driver->loop, &prealloc->work, prealloc_run, prealloc_done);
+	must(rc == 0);
 }
 
-static void batch_begin(struct lane *lane);
+static void batch_start(struct lane *lane);
 
 static void batch_done(uv_work_t *work, int status)
 {
 	struct lane *lane = work->data;
-	struct task *batch = lane->batch;
+	struct disk_op *batch = lane->batch;
 
 	must(status == 0);
 	must(batch != NULL);
-	for (struct task *t = batch; t != NULL; t = t->next) {
-		if (t->covered) {
-			const struct task *by = sync_after(t);
+	for (struct disk_op *op = batch; op != NULL; op = op->next) {
+		if (op->coalesced) {
+			const struct disk_op *covering = find_covering_sync(op);
 
-			while (by->covered)
-				by = sync_after(by);
-			t->err = by->err;
+			while (covering->coalesced)
+				covering = find_covering_sync(covering);
+			op->err = covering->err;
 		}
 	}
 	/* The next piece starts before this one is told, so that the disk does not wait for the node. */
 	lane->batch = NULL;
-	batch_begin(lane);
+	batch_start(lane);
 	while (batch != NULL) {
-		struct task *t = batch;
+		struct disk_op *op = batch;
 
-		batch = t->next;
-		spare_begin(&lane->door->spare, t);
-		task_tell(&lane->door->sink, t);
-		free(t->bytes);
-		free(t);
+		batch = op->next;
+		prealloc_start(&lane->driver->prealloc, op);
+		op_complete(&lane->driver->sink, op);
+		free(op->data);
+		free(op);
 	}
 }
 
-static void batch_begin(struct lane *lane)
+static void batch_start(struct lane *lane)
 {
-	struct task *t = lane->first;
-	struct task *end = NULL;
+	struct disk_op *op = lane->first;
+	struct disk_op *end = NULL;
 
-	if (lane->batch != NULL || t == NULL)
+	if (lane->batch != NULL || op == NULL)
 		return;
-	lane->batch = t;
-	for (uint32_t i = 0; t != NULL && i < DISK_BATCH_MAX; i++, t = t->next) {
-		lane->queued -= t->size;
-		end = t;
+	lane->batch = op;
+	for (uint32_t i = 0; op != NULL && i < DISK_BATCH_MAX; i++, op = op->next) {
+		lane->queued_bytes -= op->size;
+		end = op;
 	}
 	end->next = NULL;
-	lane->first = t;
-	if (t == NULL)
+	lane->first = op;
+	if (op == NULL)
 		lane->last = &lane->first;
-	int began = uv_queue_work(lane->door->loop, &lane->work, batch_run, batch_done);
-	must(began == 0);
+	int rc = uv_queue_work(lane->driver->loop, &lane->work, batch_run, batch_done);
+	must(rc == 0);
 }
 
-static struct task *task_make(const struct effect *e)
+static struct disk_op *op_new(const struct effect *effect)
 {
-	struct task *t = calloc(1, sizeof *t);
+	struct disk_op *op = calloc(1, sizeof *op);
 
-	must(t != NULL);
-	must(shelf_name_ok(e->disk.file));
-	t->kind = e->kind;
-	t->token = e->disk.token;
-	t->at = e->disk.at;
-	t->reserve = e->disk.reserve;
-	t->lazy = e->disk.lazy;
-	memcpy(t->file, e->disk.file, strlen(e->disk.file) + 1);
-	if (e->kind == EFFECT_MOVE) {
-		must(shelf_name_ok(e->disk.to));
-		memcpy(t->to, e->disk.to, strlen(e->disk.to) + 1);
+	must(op != NULL);
+	must(data_dir_name_is_valid(effect->disk.file));
+	op->kind = effect->kind;
+	op->token = effect->disk.token;
+	op->offset = effect->disk.offset;
+	op->reserve = effect->disk.reserve;
+	op->lazy = effect->disk.lazy;
+	memcpy(op->file, effect->disk.file, strlen(effect->disk.file) + 1);
+	if (effect->kind == EFFECT_RENAME) {
+		must(data_dir_name_is_valid(effect->disk.to));
+		memcpy(op->to, effect->disk.to, strlen(effect->disk.to) + 1);
 	}
-	if (e->kind == EFFECT_READ) {
-		must(e->disk.len <= FRAME_MAX);
-		t->len = e->disk.len;
-		t->size = e->disk.len;
-	} else if (e->kind == EFFECT_APPEND || e->kind == EFFECT_PUT) {
-		t->size = e->disk.body.len;
+	if (effect->kind == EFFECT_READ) {
+		must(effect->disk.len <= FRAME_MAX);
+		op->len = effect->disk.len;
+		op->size = effect->disk.len;
+	} else if (effect->kind == EFFECT_APPEND || effect->kind == EFFECT_PUT) {
+		op->size = effect->disk.body.len;
 	}
-	if (t->size > 0) {
-		t->bytes = malloc(t->size);
-		must(t->bytes != NULL);
-		if (e->kind != EFFECT_READ)
-			memcpy(t->bytes, e->disk.body.at, t->size);
+	if (op->size > 0) {
+		op->data = malloc(op->size);
+		must(op->data != NULL);
+		if (effect->kind != EFFECT_READ)
+			memcpy(op->data, effect->disk.body.data, op->size);
 	}
-	return t;
+	return op;
 }
 
 /* Too much waits: a PUT or READ is refused. An APPEND is not, for it has no answer: its core's window bounds it, and
  * without room here it would have none in memory either. */
-static bool refuse(struct disk_door *d, const struct lane *lane, const struct effect *e)
+static bool reject_if_full(struct disk_driver *d, const struct lane *lane,
+			   const struct effect *effect)
 {
-	struct event no = {.kind = EVENT_DISK};
+	struct event failure = {.kind = EVENT_DISK};
 
-	if (lane->queued < DISK_QUEUE_MAX)
+	if (lane->queued_bytes < DISK_QUEUE_MAX)
 		return false;
-	if (e->kind == EFFECT_READ) {
-		no.kind = EVENT_READ;
-		no.read.token = e->disk.token;
-		no.read.err = ERR_FULL;
-	} else if (e->kind == EFFECT_PUT && e->disk.token != 0) {
-		no.disk.token = e->disk.token;
-		no.disk.err = ERR_FULL;
+	if (effect->kind == EFFECT_READ) {
+		failure.kind = EVENT_READ;
+		failure.read.token = effect->disk.token;
+		failure.read.err = ERR_FULL;
+	} else if (effect->kind == EFFECT_PUT && effect->disk.token != 0) {
+		failure.disk.token = effect->disk.token;
+		failure.disk.err = ERR_FULL;
 	} else {
 		return false;
 	}
-	sink_later(&d->sink, &no);
+	sink_defer(&d->sink, &failure);
 	return true;
 }
 
-void disk_effect(struct disk_door *d, const struct effect *e)
+void disk_driver_submit(struct disk_driver *d, const struct effect *effect)
 {
-	struct lane *lane = lane_of(d, e);
+	struct lane *lane = select_lane(d, effect);
 
-	if (refuse(d, lane, e))
+	if (reject_if_full(d, lane, effect))
 		return;
-	struct task *t = task_make(e);
-	*lane->last = t;
-	lane->last = &t->next;
-	lane->queued += t->size;
+	struct disk_op *op = op_new(effect);
+	*lane->last = op;
+	lane->last = &op->next;
+	lane->queued_bytes += op->size;
 }
 
-void disk_flush(struct disk_door *d)
+void disk_driver_flush(struct disk_driver *d)
 {
-	for (int i = 0; i < LANES; i++)
-		batch_begin(&d->lane[i]);
+	for (int i = 0; i < LANE_COUNT; i++)
+		batch_start(&d->lanes[i]);
 }

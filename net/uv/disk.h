@@ -13,17 +13,18 @@
 #include "net/os/data_dir.h"
 #include "net/uv/sink.h"
 
-struct disk_door; /* opaque */
+struct disk_driver; /* opaque */
 
 /* `shelf` outlives the door. */
-struct disk_door *disk_open(uv_loop_t *loop, struct shelf *shelf, struct sink sink);
+struct disk_driver *disk_driver_open(uv_loop_t *loop, struct data_dir *data_dir,
+				     struct event_sink sink);
 /* Of the kinds APPEND SYNC PUT CUT DROP MOVE READ; what it borrows is copied. */
-void disk_effect(struct disk_door *d, const struct effect *e);
+void disk_driver_submit(struct disk_driver *d, const struct effect *effect);
 /* Begins what was asked for: once at the end of each turn, so that a turn's effects are one piece of work. */
-void disk_flush(struct disk_door *d);
+void disk_driver_flush(struct disk_driver *d);
 /* True while something is under way. */
-bool disk_busy(const struct disk_door *d);
+bool disk_driver_is_busy(const struct disk_driver *d);
 /* Only when not busy. */
-void disk_close(struct disk_door *d);
+void disk_driver_close(struct disk_driver *d);
 
 #endif

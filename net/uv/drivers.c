@@ -12,58 +12,65 @@
 #include "core/proto/node_info.h"
 #include "net/uv/external_file.h"
 
-#define CLOSE_MAX_MS 3000u /* a sync of a slow disk, the last words on the streams */
+#define CLOSE_TIMEOUT_MS 3000u /* a sync of a slow disk, the last words on the streams */
 
-static const char *const door_meaning[] = {
-	[DOOR_SCHEDULERS] = "gossip of schedulers",
-	[DOOR_ALL] = "gossip of all nodes",
-	[DOOR_RPC] = "calls between nodes",
+static const char *const port_descriptions[] = {
+	[LISTENER_SCHEDULERS] = "gossip of schedulers",
+	[LISTENER_ALL] = "gossip of all nodes",
+	[LISTENER_RPC] = "calls between nodes",
 };
 
-static enum err port_refused(enum door door, struct addr at, int errnum, char why[DOORS_WHY_MAX])
+static enum err bind_error(enum listener_kind listener, struct addr addr, int errnum,
+			   char error[DRIVERS_ERROR_MAX])
 {
-	const char *meaning = door_meaning[door];
+	const char *description = port_descriptions[listener];
 
 	must(errnum > 0);
 	if (errnum == EADDRINUSE)
-		snprintf(why, DOORS_WHY_MAX, "port %u (%s) is in use", at.port, meaning);
+		snprintf(error, DRIVERS_ERROR_MAX, "port %u (%s) is in use", addr.port,
+			 description);
 	else if (errnum == EADDRNOTAVAIL)
-		snprintf(why, DOORS_WHY_MAX, "address %s is not one of this machine's",
-			 addr_ip_text(at).s);
+		snprintf(error, DRIVERS_ERROR_MAX, "address %s is not one of this machine's",
+			 addr_ip_text(addr).s);
 	else
-		snprintf(why, DOORS_WHY_MAX, "port %u (%s) can not be opened: %s", at.port, meaning,
-			 strerror(errnum));
+		snprintf(error, DRIVERS_ERROR_MAX, "port %u (%s) can not be opened: %s", addr.port,
+			 description, strerror(errnum));
 	return errnum == EADDRINUSE ? ERR_EXISTS : ERR_REFUSED;
 }
 
-static enum err open_port(struct doors *d, enum door door, struct addr at, char why[DOORS_WHY_MAX])
+static enum err open_port(struct drivers *d, enum listener_kind listener, struct addr addr,
+			  char error[DRIVERS_ERROR_MAX])
 {
-	int bad = streams_listen(d->streams, door, &at);
+	int rc = streams_listen(d->streams, listener, &addr);
 
-	if (bad == 0 && door != DOOR_RPC) {
-		enum view view = door == DOOR_SCHEDULERS ? VIEW_SCHEDULERS : VIEW_ALL;
+	if (rc == 0 && listener != LISTENER_RPC) {
+		enum view view = listener == LISTENER_SCHEDULERS ? VIEW_SCHEDULERS : VIEW_ALL;
 
-		bad = udp_open(&d->udp[view], &d->loop, door, &at, &d->tray, d->sink);
-		d->has_udp[view] = bad == 0;
+		rc = udp_open(&d->udp[view], &d->loop, listener, &addr, &d->recv_batch, d->sink);
+		d->has_udp[view] = rc == 0;
 	}
-	return bad == 0 ? OK : port_refused(door, at, bad, why);
+	return rc == 0 ? OK : bind_error(listener, addr, rc, error);
 }
 
-static enum err open_ports(struct doors *d, const struct host_start *start, char why[DOORS_WHY_MAX])
+static enum err open_ports(struct drivers *d, const struct loop_options *options,
+			   char error[DRIVERS_ERROR_MAX])
 {
-	const struct addr p = start->addr;
-	enum err err = open_port(d, DOOR_RPC, p, why);
+	const struct addr base = options->addr;
+	enum err err = open_port(d, LISTENER_RPC, base, error);
 
-	if (err == OK && (start->roles & ROLE_SCHEDULER))
-		err = open_port(d, DOOR_SCHEDULERS,
-				addr_with_port(p, (uint16_t)(p.port + VIEW_PORT_STEP)), why);
+	if (err == OK && (options->roles & ROLE_SCHEDULER))
+		err = open_port(d, LISTENER_SCHEDULERS,
+				addr_with_port(base, (uint16_t)(base.port + VIEW_PORT_STEP)),
+				error);
 	if (err == OK)
-		err = open_port(d, DOOR_ALL,
-				addr_with_port(p, (uint16_t)(p.port + 2 * VIEW_PORT_STEP)), why);
+		err = open_port(d, LISTENER_ALL,
+				addr_with_port(base, (uint16_t)(base.port + 2 * VIEW_PORT_STEP)),
+				error);
 	return err;
 }
 
-static enum err open_local(struct doors *d, const char *path, char why[DOORS_WHY_MAX])
+static enum err open_local_socket(struct drivers *d, const char *path,
+				  char error[DRIVERS_ERROR_MAX])
 {
 	char parent[256];
 
@@ -75,223 +82,227 @@ static enum err open_local(struct doors *d, const char *path, char why[DOORS_WHY
 		*slash = 0;
 		(void)mkdir(parent, 0755);
 	}
-	int bad = streams_listen_local(d->streams, path);
-	if (bad == 0)
+	int rc = streams_listen_local(d->streams, path);
+	if (rc == 0)
 		return OK;
-	if (bad == EADDRINUSE)
-		snprintf(why, DOORS_WHY_MAX, "local socket %s is in use by another node", path);
-	else if (bad == EEXIST)
-		snprintf(why, DOORS_WHY_MAX, "local socket %s: a file of that name stands there",
+	if (rc == EADDRINUSE)
+		snprintf(error, DRIVERS_ERROR_MAX, "local socket %s is in use by another node",
 			 path);
+	else if (rc == EEXIST)
+		snprintf(error, DRIVERS_ERROR_MAX,
+			 "local socket %s: a file of that name stands there", path);
 	else
-		snprintf(why, DOORS_WHY_MAX, "local socket %s can not be made: %s", path,
-			 strerror(bad));
+		snprintf(error, DRIVERS_ERROR_MAX, "local socket %s can not be made: %s", path,
+			 strerror(rc));
 	return ERR_REFUSED;
 }
 
 /* Beacons. */
 
-static void log_line(void *self, enum log_level level, const char *text)
+static void log_line(void *context, enum log_level level, const char *text)
 {
-	const struct host_start *start = self;
+	const struct loop_options *options = context;
 
-	start->log(start->log_self, level, clock_wall_us(), "", text);
+	options->log(options->log_context, level, clock_wall_us(), "", text);
 }
 
-static void open_multicast(struct doors *d, const struct host_start *start)
+static void open_multicast(struct drivers *d, const struct loop_options *options)
 {
-	const struct multicast_start m = {.config = start->config,
-					  .ours = start->addr,
-					  .dev = start->dev,
-					  .log_self = (void *)(uintptr_t)start,
-					  .log = log_line};
+	const struct multicast_options multicast_options = {.config = options->config,
+							    .private_addr = options->addr,
+							    .dev = options->dev,
+							    .log_context =
+								    (void *)(uintptr_t)options,
+							    .log = log_line};
 
-	if (config_discovery(start->config) & DISCOVER_MULTICAST)
-		d->multicast = multicast_open(&d->loop, &m, &d->tray, d->sink);
+	if (config_discovery(options->config) & DISCOVER_MULTICAST)
+		d->multicast =
+			multicast_open(&d->loop, &multicast_options, &d->recv_batch, d->sink);
 }
 
 /* All. */
 
-enum err doors_open_outward(struct doors *d, struct sink sink, char why[DOORS_WHY_MAX])
+enum err drivers_open_for_discovery(struct drivers *d, struct event_sink sink,
+				    char error[DRIVERS_ERROR_MAX])
 {
 	memset(d, 0, sizeof *d);
 	d->sink = sink;
 	/* One for each lane of the disk, and some for names and signatures: else the store waits for a reader of output. */
 	setenv("UV_THREADPOOL_SIZE", "8", 0);
-	int bad = uv_loop_init(&d->loop);
-	if (bad == 0) {
-		bad = alarm_open(&d->alarm, &d->loop);
-		if (bad != 0) {
+	int rc = uv_loop_init(&d->loop);
+	if (rc == 0) {
+		rc = deadline_timer_open(&d->timer, &d->loop);
+		if (rc != 0) {
 			uv_loop_close(&d->loop);
-			bad = -bad;
+			rc = -rc;
 		}
 	}
-	if (bad != 0) {
-		snprintf(why, DOORS_WHY_MAX, "no event loop: %s", strerror(-bad));
+	if (rc != 0) {
+		snprintf(error, DRIVERS_ERROR_MAX, "no event loop: %s", strerror(-rc));
 		return ERR_IO;
 	}
-	d->errands = errands_open(&d->loop);
-	resolver_init(&d->resolver, d->errands, sink);
+	d->pool = blocking_pool_open(&d->loop);
+	resolver_init(&d->resolver, d->pool, sink);
 	d->fetcher = fetcher_open(&d->loop, NULL, FETCHER_IDLE_MS, sink);
 	return OK;
 }
 
-enum err doors_open(struct doors *d, const struct host_start *start, struct sink sink,
-		    char why[DOORS_WHY_MAX])
+enum err drivers_open(struct drivers *d, const struct loop_options *options, struct event_sink sink,
+		      char error[DRIVERS_ERROR_MAX])
 {
-	struct shelf shelf;
-	enum err err = shelf_open(&shelf, start->root, why);
+	struct data_dir data_dir;
+	enum err err = data_dir_open(&data_dir, options->root, error);
 
 	if (err != OK)
 		return err;
-	err = doors_open_outward(d, sink, why);
+	err = drivers_open_for_discovery(d, sink, error);
 	if (err != OK) {
-		shelf_close(&shelf);
+		data_dir_close(&data_dir);
 		return err;
 	}
-	d->shelf = shelf;
-	d->streams = streams_open(&d->loop, start->addr, sink);
-	d->disk = disk_open(&d->loop, &d->shelf, sink);
+	d->data_dir = data_dir;
+	d->streams = streams_open(&d->loop, options->addr, sink);
+	d->disk = disk_driver_open(&d->loop, &d->data_dir, sink);
 	d->verifier = verifier_open(&d->loop, sink);
-	d->keeper =
-		keeper_link_open(&d->loop, start->root, start->identity->id, start->config, sink);
-	err = open_ports(d, start, why);
+	d->keeper = keeper_link_open(&d->loop, options->root, options->identity->id,
+				     options->config, sink);
+	err = open_ports(d, options, error);
 	if (err == OK)
-		err = open_local(d, start->socket, why);
+		err = open_local_socket(d, options->socket, error);
 	if (err != OK)
-		(void)doors_close(d); /* nothing hangs: nothing was asked for */
+		(void)drivers_close(d); /* nothing hangs: nothing was asked for */
 	return err;
 }
 
-void doors_start(struct doors *d, const struct host_start *start)
+void drivers_start_multicast(struct drivers *d, const struct loop_options *options)
 {
-	open_multicast(d, start);
+	open_multicast(d, options);
 }
 
-void doors_admit(struct doors *d)
+void drivers_start_accepting(struct drivers *d)
 {
-	if (!d->admits)
-		streams_start(d->streams);
-	d->admits = true;
+	if (!d->accepting)
+		streams_start_accepting(d->streams);
+	d->accepting = true;
 }
 
-static void send_packet(struct doors *d, const struct effect *e)
+static void send_packet(struct drivers *d, const struct effect *effect)
 {
-	enum view view = e->send.door == DOOR_SCHEDULERS ? VIEW_SCHEDULERS : VIEW_ALL;
+	enum view view = effect->send.listener == LISTENER_SCHEDULERS ? VIEW_SCHEDULERS : VIEW_ALL;
 
-	if (e->send.door == DOOR_MULTICAST) {
+	if (effect->send.listener == LISTENER_MULTICAST) {
 		if (d->multicast != NULL)
-			multicast_send(d->multicast, e->send.body);
+			multicast_send(d->multicast, effect->send.body);
 		return;
 	}
-	must(e->send.door == DOOR_SCHEDULERS || e->send.door == DOOR_ALL);
-	if (d->has_udp[view] && e->send.to.family != ADDR_NONE)
-		udp_send(&d->udp[view], e->send.to, e->send.body);
+	must(effect->send.listener == LISTENER_SCHEDULERS || effect->send.listener == LISTENER_ALL);
+	if (d->has_udp[view] && effect->send.to.family != ADDR_NONE)
+		udp_send(&d->udp[view], effect->send.to, effect->send.body);
 }
 
-int doors_effect(struct doors *d, const struct effect *e)
+int drivers_dispatch(struct drivers *d, const struct effect *effect)
 {
-	switch ((int)e->kind) {
+	switch ((int)effect->kind) {
 	case EFFECT_PACKET:
-		send_packet(d, e);
+		send_packet(d, effect);
 		return 0;
 	case EFFECT_DIAL:
-		stream_dial(d->streams, e->stream.conn, e->stream.to);
+		stream_dial(d->streams, effect->stream.conn, effect->stream.to);
 		return 0;
 	case EFFECT_OUTPUT:
-		stream_output(d->streams, e->stream.conn, e->stream.body);
+		stream_write(d->streams, effect->stream.conn, effect->stream.body);
 		return 0;
 	case EFFECT_HANGUP:
-		stream_hangup(d->streams, e->stream.conn);
+		stream_hangup(d->streams, effect->stream.conn);
 		return 0;
 	case EFFECT_APPEND:
 	case EFFECT_SYNC:
 	case EFFECT_PUT:
-	case EFFECT_CUT:
-	case EFFECT_DROP:
-	case EFFECT_EMPTY:
-	case EFFECT_MOVE:
+	case EFFECT_TRUNCATE:
+	case EFFECT_REMOVE:
+	case EFFECT_CLEAR_DIR:
+	case EFFECT_RENAME:
 	case EFFECT_READ:
-		if (e->kind == EFFECT_READ && e->disk.file[0] == '/')
-			outside_read(d->errands, &d->sink, e);
+		if (effect->kind == EFFECT_READ && effect->disk.file[0] == '/')
+			external_file_read(d->pool, &d->sink, effect);
 		else
-			disk_effect(d->disk, e);
+			disk_driver_submit(d->disk, effect);
 		return 0;
-	case EFFECT_REJOIN:
+	case EFFECT_MULTICAST_REJOIN:
 		if (d->multicast != NULL)
 			multicast_rejoin(d->multicast);
 		return 0;
 	case EFFECT_VERIFY:
-		verifier_effect(d->verifier, e);
+		verifier_submit(d->verifier, effect);
 		return 0;
 	case EFFECT_RESOLVE:
-		resolver_effect(&d->resolver, e);
+		resolver_submit(&d->resolver, effect);
 		return 0;
 	case EFFECT_FETCH:
-		fetcher_effect(d->fetcher, e);
+		fetcher_submit(d->fetcher, effect);
 		return 0;
 	default:
-		must(e->kind == EFFECT_KEEPER);
-		return keeper_link_say(d->keeper, e->send.body);
+		must(effect->kind == EFFECT_KEEPER);
+		return keeper_link_send(d->keeper, effect->send.body);
 	}
 }
 
-void doors_flush(struct doors *d)
+void drivers_flush(struct drivers *d)
 {
 	stream_flush(d->streams);
-	disk_flush(d->disk);
+	disk_driver_flush(d->disk);
 	keeper_link_flush(d->keeper);
 	verifier_flush(d->verifier);
 }
 
-static void too_long(uv_timer_t *timer)
+static void on_close_timeout(uv_timer_t *timer)
 {
 	*(bool *)timer->data = true;
 }
 
 /* Runs the loop until nothing is left in it. False when that takes too long. */
-static bool run_out(struct doors *d)
+static bool drain_loop(struct drivers *d)
 {
-	uv_timer_t patience;
-	bool hangs = false;
+	uv_timer_t timeout;
+	bool timed_out = false;
 
-	uv_timer_init(&d->loop, &patience);
-	patience.data = &hangs;
-	uv_timer_start(&patience, too_long, CLOSE_MAX_MS, 0);
-	uv_unref((uv_handle_t *)&patience);
-	while (!hangs && uv_run(&d->loop, UV_RUN_ONCE) != 0)
+	uv_timer_init(&d->loop, &timeout);
+	timeout.data = &timed_out;
+	uv_timer_start(&timeout, on_close_timeout, CLOSE_TIMEOUT_MS, 0);
+	uv_unref((uv_handle_t *)&timeout);
+	while (!timed_out && uv_run(&d->loop, UV_RUN_ONCE) != 0)
 		continue;
-	if (hangs)
+	if (timed_out)
 		return false;
-	uv_close((uv_handle_t *)&patience, NULL);
+	uv_close((uv_handle_t *)&timeout, NULL);
 	uv_run(&d->loop, UV_RUN_DEFAULT);
 	return true;
 }
 
-bool doors_close(struct doors *d)
+bool drivers_close(struct drivers *d)
 {
-	const bool all = d->streams != NULL; /* not only the outward ones */
+	const bool fully_open = d->streams != NULL; /* not only the outward ones */
 
-	if (all)
+	if (fully_open)
 		streams_close(d->streams);
-	for (int view = 0; view < VIEWS; view++)
+	for (int view = 0; view < VIEW_COUNT; view++)
 		if (d->has_udp[view])
 			udp_close(&d->udp[view]);
 	if (d->multicast != NULL)
 		multicast_close(d->multicast);
-	errands_close(d->errands);
+	blocking_pool_close(d->pool);
 	fetcher_close(d->fetcher);
-	if (all)
+	if (fully_open)
 		keeper_link_close(d->keeper);
-	alarm_close(&d->alarm);
-	if (!run_out(d))
+	deadline_timer_close(&d->timer);
+	if (!drain_loop(d))
 		return false;
-	if (all) {
-		disk_close(d->disk);
+	if (fully_open) {
+		disk_driver_close(d->disk);
 		verifier_close(d->verifier);
-		shelf_close(&d->shelf);
+		data_dir_close(&d->data_dir);
 	}
-	int bad = uv_loop_close(&d->loop);
-	must(bad == 0);
+	int rc = uv_loop_close(&d->loop);
+	must(rc == 0);
 	return true;
 }

@@ -16,43 +16,44 @@
 #include "net/uv/udp.h"
 #include "net/uv/verify.h"
 
-#define DOORS_WHY_MAX 640u
+#define DRIVERS_ERROR_MAX 640u
 
-struct doors {
-	bool admits; /* who connected is taken in */
+struct drivers {
+	bool accepting; /* who connected is taken in */
 	uv_loop_t loop;
-	struct tray tray;
-	struct shelf shelf;
-	struct alarm alarm;
-	struct udp_door udp[VIEWS];
-	bool has_udp[VIEWS];
+	struct recv_batch recv_batch;
+	struct data_dir data_dir;
+	struct deadline_timer timer;
+	struct udp_socket udp[VIEW_COUNT];
+	bool has_udp[VIEW_COUNT];
 	struct streams *streams;
 	struct multicast *multicast; /* NULL: no beacons */
-	struct disk_door *disk;
+	struct disk_driver *disk;
 	struct verifier *verifier;
-	struct errands *errands;
+	struct blocking_pool *pool;
 	struct resolver resolver;
 	struct fetcher *fetcher;
 	struct keeper_link *keeper;
-	struct sink sink;
+	struct event_sink sink;
 };
 
 /* Everything, or nothing and a sentence in `why`. */
-MUST_USE enum err doors_open(struct doors *d, const struct host_start *start, struct sink sink,
-			     char why[DOORS_WHY_MAX]);
+MUST_USE enum err drivers_open(struct drivers *d, const struct loop_options *options,
+			       struct event_sink sink, char error[DRIVERS_ERROR_MAX]);
 /* Only those through which discovery asks and is answered: no port listens, nothing is written. */
-MUST_USE enum err doors_open_outward(struct doors *d, struct sink sink, char why[DOORS_WHY_MAX]);
+MUST_USE enum err drivers_open_for_discovery(struct drivers *d, struct event_sink sink,
+					     char error[DRIVERS_ERROR_MAX]);
 /* Accepts and hears from now on: not before the node stands. */
-void doors_start(struct doors *d, const struct host_start *start);
+void drivers_start_multicast(struct drivers *d, const struct loop_options *options);
 /* The node is up: who waits at a listener is taken in from now on. Later calls do nothing. */
-void doors_admit(struct doors *d);
+void drivers_start_accepting(struct drivers *d);
 /* Carries out a raw effect of the node's; LOG, READY and EXIT are the host's. Returns 0, or the errno for which there is
  * no keeper. */
-int doors_effect(struct doors *d, const struct effect *e);
+int drivers_dispatch(struct drivers *d, const struct effect *effect);
 /* At the end of a turn: what was gathered goes out. The outbox may be cleared then. */
-void doors_flush(struct doors *d);
+void drivers_flush(struct drivers *d);
 /* Writes out what is under way, then closes. False when something hangs: the loop can not be left then but by ending the
  * process. */
-bool doors_close(struct doors *d);
+bool drivers_close(struct drivers *d);
 
 #endif

@@ -9,13 +9,13 @@
 
 #include "core/base/must.h"
 
-struct reading {
-	struct errand errand;
-	const struct sink *sink;
-	uint64_t token, at;
+struct read_task {
+	struct blocking_task task;
+	const struct event_sink *sink;
+	uint64_t token, offset;
 	enum err err;
-	uint32_t room, len;
-	uint8_t *bytes;
+	uint32_t capacity, len;
+	uint8_t *data;
 	char path[];
 };
 
@@ -26,60 +26,63 @@ static enum err read_err(int errnum)
 	return errnum == EACCES || errnum == EPERM ? ERR_DENIED : ERR_IO;
 }
 
-static void read_file(struct errand *e)
+static void read_file(struct blocking_task *task)
 {
-	struct reading *r = (struct reading *)e;
-	int fd = open(r->path, O_RDONLY | O_CLOEXEC | O_NONBLOCK); /* a pipe must not hold us */
-	struct stat is;
+	struct read_task *request = (struct read_task *)task;
+	int fd = open(request->path,
+		      O_RDONLY | O_CLOEXEC | O_NONBLOCK); /* a pipe must not hold us */
+	struct stat st;
 	ssize_t n = 1;
 
 	if (fd < 0) {
-		r->err = read_err(errno);
+		request->err = read_err(errno);
 		return;
 	}
-	if (fstat(fd, &is) < 0 || !S_ISREG(is.st_mode))
-		r->err = ERR_REFUSED;
-	while (r->err == OK && r->len < r->room && n != 0) {
-		n = pread(fd, r->bytes + r->len, r->room - r->len, (off_t)(r->at + r->len));
+	if (fstat(fd, &st) < 0 || !S_ISREG(st.st_mode))
+		request->err = ERR_REFUSED;
+	while (request->err == OK && request->len < request->capacity && n != 0) {
+		n = pread(fd, request->data + request->len, request->capacity - request->len,
+			  (off_t)(request->offset + request->len));
 		if (n > 0)
-			r->len += (uint32_t)n;
+			request->len += (uint32_t)n;
 		else if (n < 0 && errno != EINTR)
-			r->err = read_err(errno);
+			request->err = read_err(errno);
 	}
 	close(fd);
 }
 
-static void read_done(struct errand *errand, bool late)
+static void read_done(struct blocking_task *task, bool cancelled)
 {
-	struct reading *r = (struct reading *)errand;
-	struct event e = {.kind = EVENT_READ};
+	struct read_task *request = (struct read_task *)task;
+	struct event event = {.kind = EVENT_READ};
 
-	if (!late) {
-		e.read.token = r->token;
-		e.read.err = r->err;
-		if (r->err == OK)
-			e.read.body = bytes_of(r->bytes, r->len);
-		sink_tell(r->sink, &e);
+	if (!cancelled) {
+		event.read.token = request->token;
+		event.read.err = request->err;
+		if (request->err == OK)
+			event.read.body = bytes_of(request->data, request->len);
+		sink_emit(request->sink, &event);
 	}
-	free(r->bytes);
-	free(r);
+	free(request->data);
+	free(request);
 }
 
-void outside_read(struct errands *errands, const struct sink *sink, const struct effect *e)
+void external_file_read(struct blocking_pool *pool, const struct event_sink *sink,
+			const struct effect *effect)
 {
-	size_t len = strlen(e->disk.file) + 1;
-	struct reading *r = calloc(1, sizeof *r + len);
+	size_t len = strlen(effect->disk.file) + 1;
+	struct read_task *request = calloc(1, sizeof *request + len);
 
-	must(e->kind == EFFECT_READ);
-	must(e->disk.file[0] == '/');
-	must(r != NULL);
-	r->errand = (struct errand){.run = read_file, .done = read_done};
-	r->sink = sink;
-	r->token = e->disk.token;
-	r->at = e->disk.at;
-	r->room = e->disk.len;
-	r->bytes = malloc(r->room);
-	must(r->bytes != NULL);
-	memcpy(r->path, e->disk.file, len);
-	errands_begin(errands, &r->errand);
+	must(effect->kind == EFFECT_READ);
+	must(effect->disk.file[0] == '/');
+	must(request != NULL);
+	request->task = (struct blocking_task){.run = read_file, .done = read_done};
+	request->sink = sink;
+	request->token = effect->disk.token;
+	request->offset = effect->disk.offset;
+	request->capacity = effect->disk.len;
+	request->data = malloc(request->capacity);
+	must(request->data != NULL);
+	memcpy(request->path, effect->disk.file, len);
+	blocking_pool_submit(pool, &request->task);
 }

@@ -8,6 +8,7 @@
 
 /* An EFFECT_READ of an absolute path. Answered by EVENT_READ: ERR_NOT_FOUND, ERR_DENIED, ERR_REFUSED for what is no
  * file, ERR_IO; never, once the errands are closed. `sink` outlives them. */
-void outside_read(struct errands *errands, const struct sink *sink, const struct effect *e);
+void external_file_read(struct blocking_pool *pool, const struct event_sink *sink,
+			const struct effect *effect);
 
 #endif

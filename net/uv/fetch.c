@@ -16,33 +16,33 @@
 #include "core/proto/fetch.h"
 #include "net/transport/frame.h"
 
-#define NAME        "witan-fetch"
-#define PROGRAM_MAX 400u
+#define HELPER_NAME      "witan-fetch"
+#define PROGRAM_PATH_MAX 400u
 
 /* One child; it outlives the door's interest in it until the loop has closed it. */
 struct child {
 	uv_pipe_t pipe;
 	struct fetcher *fetcher; /* NULL: given up */
 	pid_t pid;
-	struct frames in;
-	char part[16384];
+	struct frame_reader reader;
+	char read_buffer[16384];
 };
 
 struct fetcher {
 	uv_loop_t *loop;
-	struct sink sink;
+	struct event_sink sink;
 	struct child *child; /* NULL: ABSENT */
 	/* Ends an idle child; or, at once, fails what could not be asked: never from within an effect. */
 	uv_timer_t timer;
 	uint32_t idle_ms;
-	uint64_t asked[FETCHES_MAX]; /* tokens of questions without an answer */
-	uint32_t count;
-	char why[FETCH_WHY_MAX]; /* they can not be asked; "": they are */
-	struct buffer full;      /* the answer to one too many */
-	char program[PROGRAM_MAX];
+	uint64_t pending_tokens[FETCHES_MAX]; /* tokens of questions without an answer */
+	uint32_t pending_count;
+	char spawn_error[FETCH_ERROR_MAX]; /* they can not be asked; "": they are */
+	struct buffer overload_response;   /* the answer to one too many */
+	char program[PROGRAM_PATH_MAX];
 };
 
-struct word {
+struct write_request {
 	uv_write_t request;
 	struct buffer framed;
 };
@@ -50,236 +50,237 @@ struct word {
 /* ---- the child ---- */
 
 /* Our end of the socket, or -errno. */
-static int start(char *program, pid_t *pid)
+static int spawn_helper(char *program, pid_t *pid)
 {
 	char *argv[] = {program, NULL};
 	posix_spawn_file_actions_t actions;
-	int ends[2];
+	int fds[2];
 
-	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
+	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, fds) != 0)
 		return -errno;
 	posix_spawn_file_actions_init(&actions);
-	posix_spawn_file_actions_adddup2(&actions, ends[1], STDIN_FILENO);
-	int bad = posix_spawn(pid, program, &actions, NULL, argv, environ);
+	posix_spawn_file_actions_adddup2(&actions, fds[1], STDIN_FILENO);
+	int rc = posix_spawn(pid, program, &actions, NULL, argv, environ);
 	posix_spawn_file_actions_destroy(&actions);
-	close(ends[1]);
-	if (bad != 0)
-		close(ends[0]);
-	return bad != 0 ? -bad : ends[0];
+	close(fds[1]);
+	if (rc != 0)
+		close(fds[0]);
+	return rc != 0 ? -rc : fds[0];
 }
 
-static void child_closed(uv_handle_t *handle)
+static void on_child_closed(uv_handle_t *handle)
 {
-	struct child *c = handle->data;
+	struct child *child = handle->data;
 
-	frames_fini(&c->in);
-	free(c);
+	frame_reader_fini(&child->reader);
+	free(child);
 }
 
-static void child_give_up(struct child *c)
+static void child_detach(struct child *child)
 {
-	c->fetcher->child = NULL;
-	c->fetcher = NULL;
-	uv_close((uv_handle_t *)&c->pipe, child_closed);
+	child->fetcher->child = NULL;
+	child->fetcher = NULL;
+	uv_close((uv_handle_t *)&child->pipe, on_child_closed);
 }
 
 /* Of a child that is idle, or closed its socket, which is the last thing it does: so this does not wait. */
-static int child_end(struct child *c)
+static int child_kill(struct child *child)
 {
 	int status = 0;
 
-	kill(c->pid, SIGKILL);
-	waitpid(c->pid, &status, 0);
-	child_give_up(c);
+	kill(child->pid, SIGKILL);
+	waitpid(child->pid, &status, 0);
+	child_detach(child);
 	return status;
 }
 
 /* ---- answers ---- */
 
-static void failure_put(enum err err, const char *why, struct buffer *out)
+static void failure_encode(enum err err, const char *error, struct buffer *out)
 {
-	const struct fetched f = {.err = err, .why = bytes_str(why)};
+	const struct fetch_response response = {.err = err, .error = bytes_str(error)};
 
 	buffer_init(out, FRAME_MAX);
-	enum err bad = fetched_put(&f, 0, BYTES(""), out);
-	must(bad == OK);
+	enum err encode_err = fetch_response_encode(&response, 0, BYTES(""), out);
+	must(encode_err == OK);
 }
 
-static void tell(struct fetcher *f, uint64_t token, struct bytes body)
+static void emit_response(struct fetcher *f, uint64_t token, struct bytes body)
 {
-	struct event e = {.kind = EVENT_FETCHED};
+	struct event event = {.kind = EVENT_FETCHED};
 
-	e.fetched.token = token;
-	e.fetched.body = body;
-	sink_tell(&f->sink, &e);
+	event.fetched.token = token;
+	event.fetched.body = body;
+	sink_emit(&f->sink, &event);
 }
 
 /* Whoever is told may ask at once, which is another question. */
-static void fail_all(struct fetcher *f, enum err err, const char *why)
+static void fail_pending(struct fetcher *f, enum err err, const char *error)
 {
-	uint64_t asked[FETCHES_MAX];
-	const uint32_t count = f->count;
+	uint64_t pending_tokens[FETCHES_MAX];
+	const uint32_t count = f->pending_count;
 	struct buffer body;
 
-	memcpy(asked, f->asked, sizeof(asked));
-	f->count = 0;
-	failure_put(err, why, &body);
+	memcpy(pending_tokens, f->pending_tokens, sizeof(pending_tokens));
+	f->pending_count = 0;
+	failure_encode(err, error, &body);
 	for (uint32_t i = 0; i < count; i++)
-		tell(f, asked[i], buffer_bytes(&body));
+		emit_response(f, pending_tokens[i], buffer_bytes(&body));
 	buffer_fini(&body);
 }
 
-static void died(struct child *c)
+static void handle_child_exit(struct child *child)
 {
-	struct fetcher *f = c->fetcher;
-	const int status = child_end(c);
-	char why[FETCH_WHY_MAX];
+	struct fetcher *f = child->fetcher;
+	const int status = child_kill(child);
+	char error[FETCH_ERROR_MAX];
 
-	snprintf(why, sizeof(why), "witan-fetch ended with %s %d",
+	snprintf(error, sizeof(error), "witan-fetch ended with %s %d",
 		 WIFSIGNALED(status) ? "signal" : "code",
 		 WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status));
-	fail_all(f, ERR_CLOSED, why);
+	fail_pending(f, ERR_CLOSED, error);
 }
 
-static void rang(uv_timer_t *timer)
+static void on_timer(uv_timer_t *timer)
 {
 	struct fetcher *f = timer->data;
-	char why[FETCH_WHY_MAX];
+	char error[FETCH_ERROR_MAX];
 
-	if (f->why[0] != '\0') {
-		memcpy(why, f->why, sizeof(why));
-		f->why[0] = '\0';
-		fail_all(f, ERR_NOT_FOUND, why);
-	} else if (f->child != NULL && f->count == 0) {
-		(void)child_end(f->child);
+	if (f->spawn_error[0] != '\0') {
+		memcpy(error, f->spawn_error, sizeof(error));
+		f->spawn_error[0] = '\0';
+		fail_pending(f, ERR_NOT_FOUND, error);
+	} else if (f->child != NULL && f->pending_count == 0) {
+		(void)child_kill(f->child);
 	}
 }
 
-static void answered(struct fetcher *f, const struct frame *answer)
+static void handle_response(struct fetcher *f, const struct frame *response)
 {
-	uint32_t at = 0;
+	uint32_t i = 0;
 
-	while (at < f->count && f->asked[at] != answer->request)
-		at++;
-	if (at == f->count)
+	while (i < f->pending_count && f->pending_tokens[i] != response->request)
+		i++;
+	if (i == f->pending_count)
 		return;
-	f->asked[at] = f->asked[--f->count];
-	if (f->count == 0)
-		uv_timer_start(&f->timer, rang, f->idle_ms, 0);
-	tell(f, answer->request, answer->body);
+	f->pending_tokens[i] = f->pending_tokens[--f->pending_count];
+	if (f->pending_count == 0)
+		uv_timer_start(&f->timer, on_timer, f->idle_ms, 0);
+	emit_response(f, response->request, response->body);
 }
 
-static void input_room(uv_handle_t *handle, size_t suggested, uv_buf_t *out)
+static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *out)
 {
-	struct child *c = handle->data;
+	struct child *child = handle->data;
 
 	(void)suggested;
-	*out = uv_buf_init(c->part, sizeof(c->part));
+	*out = uv_buf_init(child->read_buffer, sizeof(child->read_buffer));
 }
 
-static void input_came(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
+static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
 {
-	struct child *c = stream->data;
+	struct child *child = stream->data;
 	struct bytes in = bytes_of(buf->base, n > 0 ? (size_t)n : 0);
 	enum err err = OK;
-	struct frame f;
+	struct frame frame;
 
-	while (c->fetcher != NULL && n > 0 && (err = frames_next(&c->in, &in, &f)) == OK)
-		answered(c->fetcher, &f);
-	if (c->fetcher != NULL && (n < 0 || (err != OK && err != ERR_SHORT)))
-		died(c);
+	while (child->fetcher != NULL && n > 0 &&
+	       (err = frame_reader_next(&child->reader, &in, &frame)) == OK)
+		handle_response(child->fetcher, &frame);
+	if (child->fetcher != NULL && (n < 0 || (err != OK && err != ERR_TRUNCATED)))
+		handle_child_exit(child);
 }
 
 /* ---- questions ---- */
 
-static int child_begin(struct fetcher *f)
+static int child_start(struct fetcher *f)
 {
 	pid_t pid = 0;
-	int fd = start(f->program, &pid);
+	int fd = spawn_helper(f->program, &pid);
 
 	if (fd < 0)
 		return -fd;
-	struct child *c = calloc(1, sizeof(*c));
-	must(c != NULL);
-	c->pid = pid;
-	c->fetcher = f;
-	frames_init(&c->in);
-	f->child = c;
-	uv_pipe_init(f->loop, &c->pipe, 0);
-	c->pipe.data = c;
-	int bad = uv_pipe_open(&c->pipe, fd);
-	must(bad == 0);
-	bad = uv_read_start((uv_stream_t *)&c->pipe, input_room, input_came);
-	must(bad == 0);
+	struct child *child = calloc(1, sizeof(*child));
+	must(child != NULL);
+	child->pid = pid;
+	child->fetcher = f;
+	frame_reader_init(&child->reader);
+	f->child = child;
+	uv_pipe_init(f->loop, &child->pipe, 0);
+	child->pipe.data = child;
+	int rc = uv_pipe_open(&child->pipe, fd);
+	must(rc == 0);
+	rc = uv_read_start((uv_stream_t *)&child->pipe, on_alloc, on_read);
+	must(rc == 0);
 	return 0;
 }
 
-static void said(uv_write_t *request, int status)
+static void on_written(uv_write_t *request, int status)
 {
-	struct word *w = request->data;
+	struct write_request *pending = request->data;
 
 	(void)status; /* a child that is gone shows when it is read */
-	buffer_fini(&w->framed);
-	free(w);
+	buffer_fini(&pending->framed);
+	free(pending);
 }
 
-static void say(struct child *c, const struct frame *question)
+static void send_request(struct child *child, const struct frame *request)
 {
-	struct word *w = calloc(1, sizeof(*w));
+	struct write_request *pending = calloc(1, sizeof(*pending));
 
-	must(w != NULL);
-	buffer_init(&w->framed, FRAME_HEAD + FETCH_ASK_MAX);
-	enum err err = frame_put(question, &w->framed);
+	must(pending != NULL);
+	buffer_init(&pending->framed, FRAME_HEADER_LEN + FETCH_REQUEST_MAX);
+	enum err err = frame_encode(request, &pending->framed);
 	must(err == OK);
-	w->request.data = w;
-	uv_buf_t out = uv_buf_init((char *)w->framed.at, (unsigned int)w->framed.len);
-	int bad = uv_write(&w->request, (uv_stream_t *)&c->pipe, &out, 1, said);
-	must(bad == 0);
+	pending->request.data = pending;
+	uv_buf_t out = uv_buf_init((char *)pending->framed.data, (unsigned int)pending->framed.len);
+	int rc = uv_write(&pending->request, (uv_stream_t *)&child->pipe, &out, 1, on_written);
+	must(rc == 0);
 }
 
-void fetcher_effect(struct fetcher *f, const struct effect *e)
+void fetcher_submit(struct fetcher *f, const struct effect *effect)
 {
-	const struct frame question = {.request = e->fetch.token, .body = e->fetch.body};
-	struct event no = {.kind = EVENT_FETCHED};
-	int bad = 0;
+	const struct frame request = {.request = effect->fetch.token, .body = effect->fetch.body};
+	struct event failure = {.kind = EVENT_FETCHED};
+	int rc = 0;
 
-	if (f->count == FETCHES_MAX) {
+	if (f->pending_count == FETCHES_MAX) {
 		/* Nobody asks so much at one time: it hangs. The next question goes to another. */
 		if (f->child != NULL)
 			kill(f->child->pid, SIGKILL);
-		no.fetched.token = e->fetch.token;
-		no.fetched.body = buffer_bytes(&f->full);
-		sink_later(&f->sink, &no);
+		failure.fetched.token = effect->fetch.token;
+		failure.fetched.body = buffer_bytes(&f->overload_response);
+		sink_defer(&f->sink, &failure);
 		return;
 	}
-	f->asked[f->count++] = e->fetch.token;
-	if (f->child == NULL && f->why[0] == '\0')
-		bad = child_begin(f);
-	if (bad != 0) {
-		snprintf(f->why, sizeof(f->why), "%s can not be started: %s", f->program,
-			 strerror(bad));
-		uv_timer_start(&f->timer, rang, 0, 0);
+	f->pending_tokens[f->pending_count++] = effect->fetch.token;
+	if (f->child == NULL && f->spawn_error[0] == '\0')
+		rc = child_start(f);
+	if (rc != 0) {
+		snprintf(f->spawn_error, sizeof(f->spawn_error), "%s can not be started: %s",
+			 f->program, strerror(rc));
+		uv_timer_start(&f->timer, on_timer, 0, 0);
 	}
 	if (f->child != NULL) {
 		uv_timer_stop(&f->timer);
-		say(f->child, &question);
+		send_request(f->child, &request);
 	}
 }
 
 /* ---- life ---- */
 
-static void beside_us(char path[PROGRAM_MAX])
+static void default_helper_path(char path[PROGRAM_PATH_MAX])
 {
-	ssize_t len = readlink("/proc/self/exe", path, PROGRAM_MAX - sizeof(NAME));
+	ssize_t len = readlink("/proc/self/exe", path, PROGRAM_PATH_MAX - sizeof(HELPER_NAME));
 	char *slash;
 
 	path[len > 0 ? len : 0] = '\0';
 	slash = strrchr(path, '/');
-	strcpy(slash ? slash + 1 : path, NAME);
+	strcpy(slash ? slash + 1 : path, HELPER_NAME);
 }
 
 struct fetcher *fetcher_open(uv_loop_t *loop, const char *program, uint32_t idle_ms,
-			     struct sink sink)
+			     struct event_sink sink)
 {
 	struct fetcher *f = calloc(1, sizeof(*f));
 
@@ -288,26 +289,26 @@ struct fetcher *fetcher_open(uv_loop_t *loop, const char *program, uint32_t idle
 	f->sink = sink;
 	f->idle_ms = idle_ms;
 	if (program == NULL)
-		beside_us(f->program);
+		default_helper_path(f->program);
 	else
 		snprintf(f->program, sizeof(f->program), "%s", program);
-	failure_put(ERR_FULL, "too many questions at one time", &f->full);
+	failure_encode(ERR_FULL, "too many questions at one time", &f->overload_response);
 	uv_timer_init(loop, &f->timer);
 	f->timer.data = f;
 	return f;
 }
 
-static void fetcher_closed(uv_handle_t *handle)
+static void on_fetcher_closed(uv_handle_t *handle)
 {
 	struct fetcher *f = handle->data;
 
-	buffer_fini(&f->full);
+	buffer_fini(&f->overload_response);
 	free(f);
 }
 
 void fetcher_close(struct fetcher *f)
 {
 	if (f->child != NULL)
-		child_give_up(f->child);
-	uv_close((uv_handle_t *)&f->timer, fetcher_closed);
+		child_detach(f->child);
+	uv_close((uv_handle_t *)&f->timer, on_fetcher_closed);
 }

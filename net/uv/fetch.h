@@ -20,8 +20,8 @@ struct fetcher; /* opaque */
 
 /* `program` is absolute; NULL: witan-fetch, beside this program. */
 struct fetcher *fetcher_open(uv_loop_t *loop, const char *program, uint32_t idle_ms,
-			     struct sink sink);
-void fetcher_effect(struct fetcher *f, const struct effect *e);
+			     struct event_sink sink);
+void fetcher_submit(struct fetcher *f, const struct effect *effect);
 /* Frees itself once the loop has run. */
 void fetcher_close(struct fetcher *f);
 

@@ -11,218 +11,219 @@
 
 struct keeper_link {
 	uv_loop_t *loop;
-	struct keeper_start start;
+	struct keeper_start_options options;
 	struct id_text node;
-	struct sink sink;
-	struct pipe *pipe; /* NULL: DOWN */
+	struct event_sink sink;
+	struct connection *conn; /* NULL: DOWN */
 };
 
 /* One connection; it outlives its link's interest in it until the loop has closed it. */
-struct pipe {
+struct connection {
 	uv_pipe_t handle;
 	struct keeper_link *link; /* NULL: given up */
 	struct buffer in;
 	struct buffer out; /* the words of this turn */
 };
 
-struct rest {
+struct write_request {
 	uv_write_t request;
-	struct buffer bytes;
+	struct buffer data;
 };
 
 struct keeper_link *keeper_link_open(uv_loop_t *loop, const char *root, struct id node,
-				     const struct config *config, struct sink sink)
+				     const struct config *config, struct event_sink sink)
 {
-	struct keeper_link *k = calloc(1, sizeof *k);
+	struct keeper_link *link = calloc(1, sizeof *link);
 
-	must(k != NULL);
+	must(link != NULL);
 	must(root[0] == '/');
-	k->loop = loop;
-	k->node = id_text(node);
-	k->start = (struct keeper_start){.root = root,
-					 .node = k->node.s,
-					 .user = config->job_user,
-					 .cgroup = config->job_cgroup,
-					 .service = config->keeper_socket};
-	k->sink = sink;
-	return k;
+	link->loop = loop;
+	link->node = id_text(node);
+	link->options = (struct keeper_start_options){.data_dir = root,
+						      .node = link->node.s,
+						      .user = config->job_user,
+						      .cgroup = config->job_cgroup,
+						      .service = config->keeper_socket};
+	link->sink = sink;
+	return link;
 }
 
-static void pipe_closed(uv_handle_t *handle)
+static void on_connection_closed(uv_handle_t *handle)
 {
-	struct pipe *p = handle->data;
+	struct connection *conn = handle->data;
 
-	buffer_fini(&p->in);
-	buffer_fini(&p->out);
-	free(p);
+	buffer_fini(&conn->in);
+	buffer_fini(&conn->out);
+	free(conn);
 }
 
-static void pipe_give_up(struct pipe *p)
+static void disconnect(struct connection *conn)
 {
-	p->link->pipe = NULL;
-	p->link = NULL;
-	uv_close((uv_handle_t *)&p->handle, pipe_closed);
+	conn->link->conn = NULL;
+	conn->link = NULL;
+	uv_close((uv_handle_t *)&conn->handle, on_connection_closed);
 }
 
-static void say_down(struct keeper_link *k, bool later)
+static void emit_down(struct keeper_link *link, bool defer)
 {
-	struct event e = {.kind = EVENT_KEEPER};
+	struct event event = {.kind = EVENT_KEEPER};
 
-	if (later)
-		sink_later(&k->sink, &e);
+	if (defer)
+		sink_defer(&link->sink, &event);
 	else
-		sink_tell(&k->sink, &e);
+		sink_emit(&link->sink, &event);
 }
 
 /* Tells each whole word. False when the bytes are no words. */
-static bool words_take(struct pipe *p)
+static bool deliver_messages(struct connection *conn)
 {
-	size_t done = 0;
+	size_t consumed = 0;
 	enum err err;
 
 	do {
-		struct event e = {.kind = EVENT_KEEPER};
-		size_t used = 0;
+		struct event event = {.kind = EVENT_KEEPER};
+		size_t frame_len = 0;
 
-		err = keeper_unframe(bytes_of(p->in.at + done, p->in.len - done), &e.keeper.body,
-				     &used);
+		err = keeper_frame_decode(
+			bytes_of(conn->in.data + consumed, conn->in.len - consumed),
+			&event.keeper.body, &frame_len);
 		if (err == OK) {
-			done += used;
-			e.keeper.up = true;
-			if (e.keeper.body.len > 0)
-				sink_tell(&p->link->sink, &e);
+			consumed += frame_len;
+			event.keeper.up = true;
+			if (event.keeper.body.len > 0)
+				sink_emit(&conn->link->sink, &event);
 		}
-	} while (err == OK && p->link != NULL);
-	buffer_skip(&p->in, done);
-	return err == OK || err == ERR_SHORT;
+	} while (err == OK && conn->link != NULL);
+	buffer_consume(&conn->in, consumed);
+	return err == OK || err == ERR_TRUNCATED;
 }
 
-static void input_room(uv_handle_t *handle, size_t suggested, uv_buf_t *out)
+static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *out)
 {
-	struct pipe *p = handle->data;
-	uint32_t want = 4096;
+	struct connection *conn = handle->data;
+	uint32_t chunk_len = 4096;
 
 	(void)suggested;
-	*out = uv_buf_init((char *)buffer_room(&p->in, want), want);
+	*out = uv_buf_init((char *)buffer_reserve(&conn->in, chunk_len), chunk_len);
 	if (out->base == NULL)
 		out->len = 0; /* the limit: reads UV_ENOBUFS, which ends the link */
 }
 
-static void input_came(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
+static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
 {
-	struct pipe *p = stream->data;
+	struct connection *conn = stream->data;
 
 	(void)buf;
-	if (p->link == NULL || n == 0)
+	if (conn->link == NULL || n == 0)
 		return;
 	if (n > 0) {
-		p->link->start.unanswered = 0;
-		p->in.len += (size_t)n;
-		if (words_take(p))
+		conn->link->options.unanswered = 0;
+		conn->in.len += (size_t)n;
+		if (deliver_messages(conn))
 			return;
 	}
-	struct keeper_link *k = p->link;
-	if (k == NULL)
+	struct keeper_link *link = conn->link;
+	if (link == NULL)
 		return;
-	pipe_give_up(p);
-	say_down(k, false);
+	disconnect(conn);
+	emit_down(link, false);
 }
 
-static int link_up(struct keeper_link *k)
+static int connect_keeper(struct keeper_link *link)
 {
-	struct event e = {.kind = EVENT_KEEPER};
-	int fd = keeper_connect(&k->start);
+	struct event event = {.kind = EVENT_KEEPER};
+	int fd = keeper_connect(&link->options);
 
 	if (fd < 0)
 		return -fd;
-	struct pipe *p = calloc(1, sizeof *p);
-	must(p != NULL);
-	buffer_init(&p->in, 2 * FRAME_MAX);
-	buffer_init(&p->out, KEEPER_QUEUE_MAX);
-	uv_pipe_init(k->loop, &p->handle, 0);
-	p->handle.data = p;
-	p->link = k;
-	k->pipe = p;
-	int bad = uv_pipe_open(&p->handle, fd);
-	if (bad == 0)
-		bad = uv_read_start((uv_stream_t *)&p->handle, input_room, input_came);
-	if (bad != 0) {
-		pipe_give_up(p);
-		return -bad;
+	struct connection *conn = calloc(1, sizeof *conn);
+	must(conn != NULL);
+	buffer_init(&conn->in, 2 * FRAME_MAX);
+	buffer_init(&conn->out, KEEPER_QUEUE_MAX);
+	uv_pipe_init(link->loop, &conn->handle, 0);
+	conn->handle.data = conn;
+	conn->link = link;
+	link->conn = conn;
+	int rc = uv_pipe_open(&conn->handle, fd);
+	if (rc == 0)
+		rc = uv_read_start((uv_stream_t *)&conn->handle, on_alloc, on_read);
+	if (rc != 0) {
+		disconnect(conn);
+		return -rc;
 	}
-	e.keeper.up = true;
-	sink_later(&k->sink, &e);
+	event.keeper.up = true;
+	sink_defer(&link->sink, &event);
 	return 0;
 }
 
-static void went(uv_write_t *request, int status)
+static void on_written(uv_write_t *request, int status)
 {
-	struct rest *r = request->data;
+	struct write_request *pending = request->data;
 
 	(void)status; /* a broken link shows when it is read */
-	buffer_fini(&r->bytes);
-	free(r);
+	buffer_fini(&pending->data);
+	free(pending);
 }
 
-int keeper_link_say(struct keeper_link *k, struct bytes body)
+int keeper_link_send(struct keeper_link *link, struct bytes body)
 {
-	int bad = 0;
+	int rc = 0;
 
 	if (body.len == 0) {
-		keeper_link_flush(k);
-		if (k->pipe != NULL)
-			pipe_give_up(k->pipe);
+		keeper_link_flush(link);
+		if (link->conn != NULL)
+			disconnect(link->conn);
 		return 0;
 	}
-	if (k->pipe == NULL)
-		bad = link_up(k);
-	if (bad == 0 && keeper_frame(body, &k->pipe->out) != OK) {
-		pipe_give_up(k->pipe);
-		bad = ENOBUFS;
+	if (link->conn == NULL)
+		rc = connect_keeper(link);
+	if (rc == 0 && keeper_frame_encode(body, &link->conn->out) != OK) {
+		disconnect(link->conn);
+		rc = ENOBUFS;
 	}
-	if (bad != 0)
-		say_down(k, true);
-	return bad;
+	if (rc != 0)
+		emit_down(link, true);
+	return rc;
 }
 
 /* What the socket does not take at once. */
-static int write_rest(struct pipe *p)
+static int queue_unwritten(struct connection *conn)
 {
-	uv_stream_t *stream = (uv_stream_t *)&p->handle;
-	struct rest *r = calloc(1, sizeof *r);
+	uv_stream_t *stream = (uv_stream_t *)&conn->handle;
+	struct write_request *pending = calloc(1, sizeof *pending);
 
-	must(r != NULL);
-	r->bytes = p->out;
-	r->request.data = r;
-	buffer_init(&p->out, KEEPER_QUEUE_MAX);
-	uv_buf_t out = uv_buf_init((char *)r->bytes.at, (unsigned int)r->bytes.len);
-	int bad = uv_stream_get_write_queue_size(stream) > KEEPER_QUEUE_MAX
-			  ? UV_ENOBUFS
-			  : uv_write(&r->request, stream, &out, 1, went);
-	if (bad != 0)
-		went(&r->request, bad);
-	return bad;
+	must(pending != NULL);
+	pending->data = conn->out;
+	pending->request.data = pending;
+	buffer_init(&conn->out, KEEPER_QUEUE_MAX);
+	uv_buf_t out = uv_buf_init((char *)pending->data.data, (unsigned int)pending->data.len);
+	int rc = uv_stream_get_write_queue_size(stream) > KEEPER_QUEUE_MAX
+			 ? UV_ENOBUFS
+			 : uv_write(&pending->request, stream, &out, 1, on_written);
+	if (rc != 0)
+		on_written(&pending->request, rc);
+	return rc;
 }
 
-void keeper_link_flush(struct keeper_link *k)
+void keeper_link_flush(struct keeper_link *link)
 {
-	struct pipe *p = k->pipe;
+	struct connection *conn = link->conn;
 
-	if (p == NULL || p->out.len == 0)
+	if (conn == NULL || conn->out.len == 0)
 		return;
-	uv_buf_t out = uv_buf_init((char *)p->out.at, (unsigned int)p->out.len);
-	int put = uv_try_write((uv_stream_t *)&p->handle, &out, 1);
-	if (put > 0)
-		buffer_skip(&p->out, (size_t)put);
-	if (p->out.len > 0 && write_rest(p) != 0) {
-		pipe_give_up(p);
-		say_down(k, true);
+	uv_buf_t out = uv_buf_init((char *)conn->out.data, (unsigned int)conn->out.len);
+	int written = uv_try_write((uv_stream_t *)&conn->handle, &out, 1);
+	if (written > 0)
+		buffer_consume(&conn->out, (size_t)written);
+	if (conn->out.len > 0 && queue_unwritten(conn) != 0) {
+		disconnect(conn);
+		emit_down(link, true);
 	}
 }
 
-void keeper_link_close(struct keeper_link *k)
+void keeper_link_close(struct keeper_link *link)
 {
-	if (k->pipe != NULL)
-		pipe_give_up(k->pipe);
-	free(k);
+	if (link->conn != NULL)
+		disconnect(link->conn);
+	free(link);
 }

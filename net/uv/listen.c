@@ -13,17 +13,17 @@
 #define BACKLOG 1024
 
 /* A stream that was never in the table. */
-static void unknown_closed(uv_handle_t *handle)
+static void on_rejected_closed(uv_handle_t *handle)
 {
-	struct stream *st = handle->data;
-	struct streams *s = st->all;
+	struct stream *stream = handle->data;
+	struct streams *s = stream->owner;
 
-	free(st);
-	streams_handle_gone(s);
+	free(stream);
+	streams_handle_closed(s);
 }
 
 /* Who is at the other end, as the kernel vouches for it. False when it already went away. */
-static bool identify(struct stream *st, enum door door, struct event *e)
+static bool identify_peer(struct stream *stream, enum listener_kind kind, struct event *event)
 {
 	union sockaddr_any from = {0};
 	int len = sizeof from;
@@ -31,128 +31,129 @@ static bool identify(struct stream *st, enum door door, struct event *e)
 	socklen_t cred_len = sizeof cred;
 	int fd;
 
-	if (door == DOOR_LOCAL) {
-		if (uv_fileno(&st->handle, &fd) != 0 ||
+	if (kind == LISTENER_LOCAL) {
+		if (uv_fileno(&stream->handle, &fd) != 0 ||
 		    getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &cred, &cred_len) < 0)
 			return false;
-		e->stream.uid = cred.uid;
+		event->stream.uid = cred.uid;
 		return true;
 	}
-	if (uv_tcp_getpeername(&st->tcp, &from.any, &len) != 0)
+	if (uv_tcp_getpeername(&stream->tcp, &from.any, &len) != 0)
 		return false;
-	e->stream.from = sockaddr_get(&from.any);
+	event->stream.from = sockaddr_to_addr(&from.any);
 	return true;
 }
 
-static void somebody_came(uv_stream_t *stream, int status);
+static void on_connection(uv_stream_t *handle, int status);
 
 /* Those who had to wait for this turn. */
-static void accept_on(uv_timer_t *timer)
+static void on_accept_timer(uv_timer_t *timer)
 {
-	struct listener *l = timer->data;
+	struct listener *listener = timer->data;
 
-	l->accepted = 0;
-	somebody_came(&l->stream, 0);
+	listener->accepted = 0;
+	on_connection(&listener->stream, 0);
 }
 
 /* When thousands come at once, those who are in shake hands before the others are let in: else all would wait for all,
  * beyond their patience. Who is not accepted stays in the kernel's queue; libuv looks for the next when this one is. */
-static bool is_crowded(struct listener *l)
+static bool throttle_accept(struct listener *listener)
 {
-	uint64_t now_ms = uv_now(l->all->loop);
+	uint64_t now_ms = uv_now(listener->owner->loop);
 
-	if (now_ms != l->turn_ms) {
-		l->turn_ms = now_ms;
-		l->accepted = 0;
+	if (now_ms != listener->turn_ms) {
+		listener->turn_ms = now_ms;
+		listener->accepted = 0;
 	}
-	if (l->accepted < ACCEPTS_TURN_MAX)
+	if (listener->accepted < ACCEPTS_PER_TURN)
 		return false;
-	int bad = uv_timer_start(&l->later, accept_on, 0, 0);
-	must(bad == 0);
+	int rc = uv_timer_start(&listener->accept_timer, on_accept_timer, 0, 0);
+	must(rc == 0);
 	return true;
 }
 
-static void somebody_came(uv_stream_t *stream, int status)
+static void on_connection(uv_stream_t *handle, int status)
 {
-	struct listener *l = stream->data;
-	struct streams *s = l->all;
-	struct event e = {.kind = EVENT_ACCEPTED};
+	struct listener *listener = handle->data;
+	struct streams *s = listener->owner;
+	struct event event = {.kind = EVENT_ACCEPTED};
 
 	if (status < 0) {
 		metrics_add(s->sink.metrics, METRIC_STREAMS_TURNED_AWAY, 1);
 		return;
 	}
-	if (is_crowded(l))
+	if (throttle_accept(listener))
 		return;
-	l->accepted++;
-	struct stream *st = stream_make(s, l->door == DOOR_LOCAL);
-	if (uv_accept(stream, &st->stream) != 0 || s->open >= LINKS_MAX ||
-	    !identify(st, l->door, &e)) {
+	listener->accepted++;
+	struct stream *stream = stream_new(s, listener->kind == LISTENER_LOCAL);
+	if (uv_accept(handle, &stream->stream) != 0 || s->count >= LINKS_MAX ||
+	    !identify_peer(stream, listener->kind, &event)) {
 		metrics_add(s->sink.metrics, METRIC_STREAMS_TURNED_AWAY, 1);
-		uv_close(&st->handle, unknown_closed);
+		uv_close(&stream->handle, on_rejected_closed);
 		return;
 	}
-	stream_adopt(st, ++s->last_conn);
-	stream_begin(st);
-	e.stream.conn = st->conn;
-	e.stream.door = l->door;
-	sink_tell(&s->sink, &e);
+	stream_register(stream, ++s->last_conn);
+	stream_start_reading(stream);
+	event.stream.conn = stream->conn;
+	event.stream.listener = listener->kind;
+	sink_emit(&s->sink, &event);
 }
 
-static void listener_closed(uv_handle_t *handle)
+static void on_listener_closed(uv_handle_t *handle)
 {
-	struct listener *l = handle->data;
+	struct listener *listener = handle->data;
 
-	streams_handle_gone(l->all);
+	streams_handle_closed(listener->owner);
 }
 
-static struct listener *listener_make(struct streams *s, enum door door)
+static struct listener *listener_add(struct streams *s, enum listener_kind kind)
 {
-	must(s->listeners < LISTENERS_MAX);
-	struct listener *l = &s->listener[s->listeners++];
+	must(s->listener_count < LISTENERS_MAX);
+	struct listener *listener = &s->listeners[s->listener_count++];
 
-	l->all = s;
-	l->door = door;
-	s->handles += 2;
-	uv_timer_init(s->loop, &l->later);
-	l->later.data = l;
-	if (door == DOOR_LOCAL)
-		uv_pipe_init(s->loop, &l->pipe, 0);
+	listener->owner = s;
+	listener->kind = kind;
+	s->open_handles += 2;
+	uv_timer_init(s->loop, &listener->accept_timer);
+	listener->accept_timer.data = listener;
+	if (kind == LISTENER_LOCAL)
+		uv_pipe_init(s->loop, &listener->pipe, 0);
 	else
-		uv_tcp_init(s->loop, &l->tcp);
-	l->handle.data = l;
-	return l;
+		uv_tcp_init(s->loop, &listener->tcp);
+	listener->handle.data = listener;
+	return listener;
 }
 
-/* The port is ours from now on; who comes waits in the kernel until streams_start. */
-static int listen_now(struct listener *l)
+/* The port is ours from now on; who comes waits in the kernel until streams_start_accepting. */
+static int start_listening(struct listener *listener)
 {
 	int fd;
-	int bad = uv_fileno(&l->handle, &fd);
+	int rc = uv_fileno(&listener->handle, &fd);
 
-	if (bad != 0)
-		return -bad;
+	if (rc != 0)
+		return -rc;
 	return listen(fd, BACKLOG) < 0 ? errno : 0;
 }
 
-int streams_listen(struct streams *s, enum door door, struct addr *at)
+int streams_listen(struct streams *s, enum listener_kind kind, struct addr *addr)
 {
-	union sockaddr_any where;
-	int len = (int)sockaddr_put(*at, &where);
-	struct listener *l = listener_make(s, door);
+	union sockaddr_any sa;
+	int len = (int)sockaddr_from_addr(*addr, &sa);
+	struct listener *listener = listener_add(s, kind);
 
 	must(len > 0);
-	int bad = uv_tcp_bind(&l->tcp, &where.any, at->family == ADDR_V6 ? UV_TCP_IPV6ONLY : 0);
-	if (bad == 0) /* a port in use may show only here */
-		bad = uv_tcp_getsockname(&l->tcp, &where.any, &len);
-	if (bad != 0)
-		return -bad;
-	*at = addr_with_port(*at, sockaddr_get(&where.any).port);
-	return listen_now(l);
+	int rc =
+		uv_tcp_bind(&listener->tcp, &sa.any, addr->family == ADDR_V6 ? UV_TCP_IPV6ONLY : 0);
+	if (rc == 0) /* a port in use may show only here */
+		rc = uv_tcp_getsockname(&listener->tcp, &sa.any, &len);
+	if (rc != 0)
+		return -rc;
+	*addr = addr_with_port(*addr, sockaddr_to_addr(&sa.any).port);
+	return start_listening(listener);
 }
 
 /* Nobody listens at a socket that a killed node left behind. */
-static int local_replace(const char *path)
+static int remove_stale_socket(const char *path)
 {
 	struct sockaddr_un to = {.sun_family = AF_UNIX};
 	struct stat st;
@@ -165,14 +166,14 @@ static int local_replace(const char *path)
 	if (fd < 0)
 		return errno;
 	strncpy(to.sun_path, path, sizeof to.sun_path - 1);
-	int bad = connect(fd, (struct sockaddr *)&to, sizeof to) < 0 ? errno : 0;
+	int rc = connect(fd, (struct sockaddr *)&to, sizeof to) < 0 ? errno : 0;
 	close(fd);
-	if (bad != ECONNREFUSED)
-		return bad == ENOENT ? 0 : EADDRINUSE;
+	if (rc != ECONNREFUSED)
+		return rc == ENOENT ? 0 : EADDRINUSE;
 	return unlink(path) < 0 && errno != ENOENT ? errno : 0;
 }
 
-static void local_rights(const char *path)
+static void set_socket_permissions(const char *path)
 {
 	const struct group *group = geteuid() == 0 ? getgrnam("witan") : NULL;
 
@@ -183,39 +184,39 @@ static void local_rights(const char *path)
 
 int streams_listen_local(struct streams *s, const char *path)
 {
-	if (strlen(path) >= sizeof s->local)
+	if (strlen(path) >= sizeof s->local_path)
 		return ENAMETOOLONG;
-	int bad = local_replace(path);
-	if (bad != 0)
-		return bad;
-	struct listener *l = listener_make(s, DOOR_LOCAL);
+	int rc = remove_stale_socket(path);
+	if (rc != 0)
+		return rc;
+	struct listener *listener = listener_add(s, LISTENER_LOCAL);
 	mode_t mask = umask(0177); /* nobody slips in before the rights stand */
-	bad = -uv_pipe_bind(&l->pipe, path);
+	rc = -uv_pipe_bind(&listener->pipe, path);
 	umask(mask);
-	if (bad == 0)
-		bad = listen_now(l);
-	if (bad != 0)
-		return bad;
-	strcpy(s->local, path);
-	local_rights(path);
+	if (rc == 0)
+		rc = start_listening(listener);
+	if (rc != 0)
+		return rc;
+	strcpy(s->local_path, path);
+	set_socket_permissions(path);
 	return 0;
 }
 
-void streams_start(struct streams *s)
+void streams_start_accepting(struct streams *s)
 {
-	for (uint32_t i = 0; i < s->listeners; i++) {
-		int bad = uv_listen(&s->listener[i].stream, BACKLOG, somebody_came);
+	for (uint32_t i = 0; i < s->listener_count; i++) {
+		int rc = uv_listen(&s->listeners[i].stream, BACKLOG, on_connection);
 
-		must(bad == 0);
+		must(rc == 0);
 	}
 }
 
 void listeners_close(struct streams *s)
 {
-	for (uint32_t i = 0; i < s->listeners; i++) {
-		uv_close(&s->listener[i].handle, listener_closed);
-		uv_close((uv_handle_t *)&s->listener[i].later, listener_closed);
+	for (uint32_t i = 0; i < s->listener_count; i++) {
+		uv_close(&s->listeners[i].handle, on_listener_closed);
+		uv_close((uv_handle_t *)&s->listeners[i].accept_timer, on_listener_closed);
 	}
-	if (s->local[0] != 0)
-		(void)unlink(s->local);
+	if (s->local_path[0] != 0)
+		(void)unlink(s->local_path);
 }

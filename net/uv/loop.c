@@ -25,303 +25,314 @@
 #define TURN_ROUNDS_MAX                                                                            \
 	4u /* of telling what doors found while carrying out, before the sockets' next look */
 
-#define LOOK_MS       10000u /* between two looks whether our address is still this machine's */
-#define GIVE_BACK_MS  10000u
-#define GIVE_BACK_MIN (4u << 20) /* free bytes: less is not worth a look */
+#define ADDRESS_CHECK_INTERVAL_MS                                                                  \
+	10000u /* between two looks whether our address is still this machine's */
+#define TRIM_INTERVAL_MS    10000u
+#define TRIM_MIN_FREE_BYTES (4u << 20) /* free bytes: less is not worth a look */
 /* What carries output is wanted again at once. By itself glibc gives every piece back to the kernel and asks for new pages, a
  * third of what it costs to pass on a gigabyte. */
-#define HOLD_MAX (8u << 20) /* free memory that is held */
-#define LARGE_MIN                                                                                  \
-	(2 * FRAME_MAX)  /* a piece from there on is the kernel's, and grows without a copy */
-#define MUCH (64u << 10) /* bytes of a turn's effects: then there is something to give back later */
+#define MALLOC_TRIM_THRESHOLD (8u << 20) /* free memory that is held */
+#define MALLOC_MMAP_THRESHOLD                                                                      \
+	(2 * FRAME_MAX) /* a piece from there on is the kernel's, and grows without a copy */
+#define LARGE_TURN_BYTES                                                                           \
+	(64u << 10) /* bytes of a turn's effects: then there is something to give back later */
 
-static const int heard[] = {SIGTERM, SIGINT, SIGHUP, SIGUSR1};
-#define HEARD (sizeof heard / sizeof heard[0])
+static const int handled_signals[] = {SIGTERM, SIGINT, SIGHUP, SIGUSR1};
+#define HANDLED_SIGNAL_COUNT (sizeof handled_signals / sizeof handled_signals[0])
 
-struct host {
-	const struct host_start *start;
-	const struct host_ops *ops;
+struct event_loop {
+	const struct loop_options *options;
+	const struct loop_ops *ops;
 	void *node;
 	struct outbox *outbox;
-	struct doors doors;
-	bool carrying; /* the outbox is being carried out: the node must not be stepped */
-	bool deaf;     /* the node is no more told anything */
+	struct drivers drivers;
+	bool dispatching; /* the outbox is being carried out: the node must not be stepped */
+	bool closing;     /* the node is no more told anything */
 	bool done;
-	int code;
-	bool odd;               /* see sort_freed */
-	uint32_t stops;         /* wishes to end */
-	uint64_t busy_since_us; /* the turn's first event; 0: none yet */
+	int exit_code;
+	bool odd_turn;            /* see sort_malloc_free_list */
+	uint32_t stop_signals;    /* wishes to end */
+	uint64_t turn_started_us; /* the turn's first event; 0: none yet */
 	struct metrics metrics;
-	struct event *later;
-	uint32_t later_count, later_room;
-	uv_signal_t signal[HEARD];
-	uv_timer_t watchdog;
-	uv_timer_t giver;
-	uv_timer_t looker;
-	bool moved; /* our address is gone, and that was said */
+	struct event *deferred;
+	uint32_t deferred_count, deferred_capacity;
+	uv_signal_t signals[HANDLED_SIGNAL_COUNT];
+	uv_timer_t watchdog_timer;
+	uv_timer_t trim_timer;
+	uv_timer_t address_timer;
+	bool address_missing; /* our address is gone, and that was said */
 };
 
-static void host_log(const struct host *h, enum log_level level, const char *text)
+static void loop_log(const struct event_loop *loop, enum log_level level, const char *text)
 {
-	h->start->log(h->start->log_self, level, clock_wall_us(), "", text);
+	loop->options->log(loop->options->log_context, level, clock_wall_us(), "", text);
 }
 
 /* Effects. */
 
-static void effect_one(struct host *h, const struct effect *e)
+static void dispatch_effect(struct event_loop *loop, const struct effect *effect)
 {
 	char text[160];
-	int bad;
+	int rc;
 
-	switch ((int)e->kind) {
+	switch ((int)effect->kind) {
 	case EFFECT_LOG:
-		h->start->log(h->start->log_self, e->log.level, clock_wall_us(), e->log.fields,
-			      e->log.text);
+		loop->options->log(loop->options->log_context, effect->log.level, clock_wall_us(),
+				   effect->log.fields, effect->log.text);
 		return;
 	case EFFECT_READY:
-		doors_admit(&h->doors);
-		notify_ready(e->log.text);
+		drivers_start_accepting(&loop->drivers);
+		systemd_notify_ready(effect->log.text);
 		return;
 	case EFFECT_EXIT:
-		if (e->code == EXIT_ABORTED)
+		if (effect->exit_code == EXIT_ABORTED)
 			raise(SIGKILL); /* no word, no flush: what others see is a death */
-		h->done = true;
-		h->code = e->code;
+		loop->done = true;
+		loop->exit_code = effect->exit_code;
 		return;
 	default:
-		bad = doors_effect(&h->doors, e);
-		if (bad == 0)
+		rc = drivers_dispatch(&loop->drivers, effect);
+		if (rc == 0)
 			return;
 		snprintf(text, sizeof text, "keeper could not be reached or started: %s",
-			 strerror(bad));
-		host_log(h, LOG_LEVEL_ERROR, text);
+			 strerror(rc));
+		loop_log(loop, LOG_LEVEL_ERROR, text);
 	}
 }
 
 /* What was freed lies in one list until glibc wants something large: then it sorts 10,000 pieces at one time, 5 ms. Wanted in
  * every turn, the list stays short. The length changes, for a piece of just that length would end the search at once. */
-static void sort_freed(struct host *h)
+static void sort_malloc_free_list(struct event_loop *loop)
 {
-	void *volatile large = malloc(h->odd ? 2000 : 4000);
+	void *volatile large = malloc(loop->odd_turn ? 2000 : 4000);
 
 	free(large);
-	h->odd = !h->odd;
+	loop->odd_turn = !loop->odd_turn;
 }
 
-static void give_back_all(uv_timer_t *timer)
+static void trim_heap(uv_timer_t *timer)
 {
 	(void)timer;
 	(void)malloc_trim(0);
 }
 
 /* The node's turn ends, and what it wants is done. */
-static void carry_out(struct host *h)
+static void flush_outbox(struct event_loop *loop)
 {
-	must(!h->carrying);
-	h->ops->turn(h->node, clock_now_us(), clock_wall_us(), h->outbox);
-	h->carrying = true;
-	for (size_t i = 0; i < outbox_count(h->outbox); i++)
-		effect_one(h, outbox_at(h->outbox, i));
-	doors_flush(&h->doors);
-	if (outbox_bytes(h->outbox) > MUCH && !uv_is_active((uv_handle_t *)&h->giver))
-		uv_timer_start(&h->giver, give_back_all, GIVE_BACK_MS, 0);
-	outbox_clear(h->outbox);
-	sort_freed(h);
-	h->carrying = false;
+	must(!loop->dispatching);
+	loop->ops->turn(loop->node, clock_now_us(), clock_wall_us(), loop->outbox);
+	loop->dispatching = true;
+	for (size_t i = 0; i < outbox_count(loop->outbox); i++)
+		dispatch_effect(loop, outbox_at(loop->outbox, i));
+	drivers_flush(&loop->drivers);
+	if (outbox_bytes(loop->outbox) > LARGE_TURN_BYTES &&
+	    !uv_is_active((uv_handle_t *)&loop->trim_timer))
+		uv_timer_start(&loop->trim_timer, trim_heap, TRIM_INTERVAL_MS, 0);
+	outbox_clear(loop->outbox);
+	sort_malloc_free_list(loop);
+	loop->dispatching = false;
 }
 
 /* Events. */
 
-static void tell(void *self, struct event *e)
+static void on_event(void *context, struct event *event)
 {
-	struct host *h = self;
+	struct event_loop *loop = context;
 
-	if (h->deaf)
+	if (loop->closing)
 		return;
-	must(!h->carrying);
-	e->now_us = clock_now_us();
-	e->wall_us = clock_wall_us();
-	if (h->busy_since_us == 0)
-		h->busy_since_us = e->now_us;
-	h->ops->step(h->node, e, h->outbox);
-	if (!outbox_room(h->outbox))
-		carry_out(h);
+	must(!loop->dispatching);
+	event->now_us = clock_now_us();
+	event->wall_us = clock_wall_us();
+	if (loop->turn_started_us == 0)
+		loop->turn_started_us = event->now_us;
+	loop->ops->step(loop->node, event, loop->outbox);
+	if (!outbox_has_space(loop->outbox))
+		flush_outbox(loop);
 }
 
-static void tell_later(void *self, const struct event *e)
+static void defer_event(void *context, const struct event *event)
 {
-	struct host *h = self;
+	struct event_loop *loop = context;
 
-	if (h->deaf)
+	if (loop->closing)
 		return;
-	if (h->later_count == h->later_room) {
-		must(h->later_room < OUTBOX_EFFECTS_MAX); /* at most one for each effect */
-		h->later_room = h->later_room == 0 ? 16 : h->later_room * 2;
-		h->later = realloc(h->later, h->later_room * sizeof *h->later);
-		must(h->later != NULL);
+	if (loop->deferred_count == loop->deferred_capacity) {
+		must(loop->deferred_capacity <
+		     OUTBOX_EFFECTS_MAX); /* at most one for each effect */
+		loop->deferred_capacity =
+			loop->deferred_capacity == 0 ? 16 : loop->deferred_capacity * 2;
+		loop->deferred =
+			realloc(loop->deferred, loop->deferred_capacity * sizeof *loop->deferred);
+		must(loop->deferred != NULL);
 	}
-	h->later[h->later_count++] = *e;
+	loop->deferred[loop->deferred_count++] = *event;
 }
 
-static void tell_what_waited(struct host *h)
+static void deliver_deferred(struct event_loop *loop)
 {
-	struct event *list = h->later;
-	uint32_t count = h->later_count;
+	struct event *events = loop->deferred;
+	uint32_t count = loop->deferred_count;
 
-	h->later = NULL; /* telling may carry out, which may find more */
-	h->later_count = h->later_room = 0;
+	loop->deferred = NULL; /* telling may carry out, which may find more */
+	loop->deferred_count = loop->deferred_capacity = 0;
 	for (uint32_t i = 0; i < count; i++)
-		tell(h, &list[i]);
-	free(list);
+		on_event(loop, &events[i]);
+	free(events);
 }
 
-static void wake(struct host *h)
+static void wake_node(struct event_loop *loop)
 {
-	struct event e = {.kind = EVENT_WAKE};
+	struct event event = {.kind = EVENT_WAKE};
 
-	tell(h, &e);
+	on_event(loop, &event);
 }
 
-static void turn(struct host *h)
+static void run_turn(struct event_loop *loop)
 {
 	uint32_t round = 0;
 
 	do {
-		tell_what_waited(h);
-		if (h->ops->deadline(h->node) <= clock_now_us())
-			wake(h);
-		carry_out(h);
-	} while (h->later_count > 0 && !h->done && ++round < TURN_ROUNDS_MAX);
-	if (h->busy_since_us != 0)
-		metrics_observe(&h->metrics, METRIC_TURN, clock_now_us() - h->busy_since_us);
-	h->busy_since_us = 0;
+		deliver_deferred(loop);
+		if (loop->ops->deadline(loop->node) <= clock_now_us())
+			wake_node(loop);
+		flush_outbox(loop);
+	} while (loop->deferred_count > 0 && !loop->done && ++round < TURN_ROUNDS_MAX);
+	if (loop->turn_started_us != 0)
+		metrics_observe(&loop->metrics, METRIC_TURN,
+				clock_now_us() - loop->turn_started_us);
+	loop->turn_started_us = 0;
 }
 
-static void run(struct host *h)
+static void run_until_exit(struct event_loop *loop)
 {
-	wake(h);
-	turn(h);
-	while (!h->done) {
-		uint64_t due = h->ops->deadline(h->node);
+	wake_node(loop);
+	run_turn(loop);
+	while (!loop->done) {
+		uint64_t deadline_us = loop->ops->deadline(loop->node);
 
-		if (h->later_count > 0 || due <= clock_now_us()) {
-			uv_run(&h->doors.loop, UV_RUN_NOWAIT);
+		if (loop->deferred_count > 0 || deadline_us <= clock_now_us()) {
+			uv_run(&loop->drivers.loop, UV_RUN_NOWAIT);
 		} else {
-			alarm_set(&h->doors.alarm, due);
-			uv_run(&h->doors.loop, UV_RUN_ONCE);
+			deadline_timer_set(&loop->drivers.timer, deadline_us);
+			uv_run(&loop->drivers.loop, UV_RUN_ONCE);
 		}
-		turn(h);
+		run_turn(loop);
 	}
 }
 
 /* Signals and the supervisor. */
 
-static void stop_wished(struct host *h, int number)
+static void handle_stop_signal(struct event_loop *loop, int signum)
 {
-	struct event e = {.kind = EVENT_SIGNAL, .signal = SIGNAL_STOP};
+	struct event event = {.kind = EVENT_SIGNAL, .signal = SIGNAL_STOP};
 
-	if (h->code != EXIT_AGAIN)
-		notify_stopping();
-	if (++h->stops == 1) {
-		tell(h, &e);
+	if (loop->exit_code != EXIT_RESTART)
+		systemd_notify_stopping();
+	if (++loop->stop_signals == 1) {
+		on_event(loop, &event);
 		return;
 	}
-	host_log(h, LOG_LEVEL_WARN, "stopped at once: asked a second time");
-	h->done = true;
-	h->code = 128 + number;
+	loop_log(loop, LOG_LEVEL_WARN, "stopped at once: asked a second time");
+	loop->done = true;
+	loop->exit_code = 128 + signum;
 }
 
-static void signalled(uv_signal_t *handle, int number)
+static void on_signal(uv_signal_t *handle, int signum)
 {
-	struct host *h = handle->data;
-	struct event e = {.kind = EVENT_SIGNAL};
+	struct event_loop *loop = handle->data;
+	struct event event = {.kind = EVENT_SIGNAL};
 
-	if (number == SIGTERM || number == SIGINT) {
-		stop_wished(h, number);
+	if (signum == SIGTERM || signum == SIGINT) {
+		handle_stop_signal(loop, signum);
 		return;
 	}
-	if (number == SIGHUP &&
-	    (!h->start->reload || !h->start->reload(h->start->log_self, clock_wall_us())))
+	if (signum == SIGHUP &&
+	    (!loop->options->reload ||
+	     !loop->options->reload(loop->options->log_context, clock_wall_us())))
 		return;
-	e.signal = number == SIGHUP ? SIGNAL_RELOAD : SIGNAL_MEMBERS;
-	tell(h, &e);
+	event.signal = signum == SIGHUP ? SIGNAL_RELOAD : SIGNAL_LOG_MEMBERS;
+	on_event(loop, &event);
 }
 
-static void still_alive(uv_timer_t *timer)
+static void on_watchdog_timer(uv_timer_t *timer)
 {
 	(void)timer;
-	notify_alive();
+	systemd_notify_watchdog();
 }
 
 /* A machine that gets another address keeps our sockets, and nobody reaches them. */
-static void look_at_address(uv_timer_t *timer)
+static void check_address(uv_timer_t *timer)
 {
-	struct host *h = timer->data;
-	bool gone = !interfaces_have(h->start->addr);
+	struct event_loop *loop = timer->data;
+	bool missing = !interfaces_have_addr(loop->options->addr);
 	char text[200];
 
-	if (gone == h->moved)
+	if (missing == loop->address_missing)
 		return;
-	h->moved = gone;
-	if (gone)
+	loop->address_missing = missing;
+	if (missing)
 		snprintf(text, sizeof text,
 			 "the private address %s is gone from this machine, and nobody reaches "
 			 "this node; "
 			 "should it not come back: start the node again",
-			 addr_ip_text(h->start->addr).s);
+			 addr_ip_text(loop->options->addr).s);
 	else
 		snprintf(text, sizeof text, "the private address is back: %s",
-			 addr_ip_text(h->start->addr).s);
-	host_log(h, gone ? LOG_LEVEL_ERROR : LOG_LEVEL_INFO, text);
+			 addr_ip_text(loop->options->addr).s);
+	loop_log(loop, missing ? LOG_LEVEL_ERROR : LOG_LEVEL_INFO, text);
 }
 
 /* A scheduler's memory has peaks: a snapshot, a crowd that comes back. What lies free in whole pages goes back. */
-static void give_back(uv_timer_t *timer)
+static void trim_heap_if_worthwhile(uv_timer_t *timer)
 {
-	struct mallinfo2 m = mallinfo2();
+	struct mallinfo2 heap = mallinfo2();
 
 	(void)timer;
-	if (m.fordblks > GIVE_BACK_MIN)
+	if (heap.fordblks > TRIM_MIN_FREE_BYTES)
 		(void)malloc_trim(0);
 }
 
-static void signals_open(struct host *h)
+static void open_signals_and_timers(struct event_loop *loop)
 {
-	uint64_t every_us = notify_watchdog_us() / 2;
+	uint64_t watchdog_interval_us = systemd_watchdog_timeout_us() / 2;
 
 	(void)signal(SIGPIPE, SIG_IGN);
-	(void)mallopt(M_MMAP_THRESHOLD, LARGE_MIN);
-	(void)mallopt(M_TRIM_THRESHOLD, HOLD_MAX);
-	for (size_t i = 0; i < HEARD; i++) {
-		uv_signal_init(&h->doors.loop, &h->signal[i]);
-		h->signal[i].data = h;
-		uv_signal_start(&h->signal[i], signalled, heard[i]);
+	(void)mallopt(M_MMAP_THRESHOLD, MALLOC_MMAP_THRESHOLD);
+	(void)mallopt(M_TRIM_THRESHOLD, MALLOC_TRIM_THRESHOLD);
+	for (size_t i = 0; i < HANDLED_SIGNAL_COUNT; i++) {
+		uv_signal_init(&loop->drivers.loop, &loop->signals[i]);
+		loop->signals[i].data = loop;
+		uv_signal_start(&loop->signals[i], on_signal, handled_signals[i]);
 	}
-	uv_timer_init(&h->doors.loop, &h->watchdog);
-	uv_timer_init(&h->doors.loop, &h->giver);
-	uv_timer_init(&h->doors.loop, &h->looker);
-	h->looker.data = h;
-	uv_timer_start(&h->looker, look_at_address, LOOK_MS, LOOK_MS);
-	if (h->start->roles & ROLE_SCHEDULER)
-		uv_timer_start(&h->giver, give_back, GIVE_BACK_MS, GIVE_BACK_MS);
-	if (every_us > 0)
-		uv_timer_start(&h->watchdog, still_alive, 0, every_us < 1000 ? 1 : every_us / 1000);
+	uv_timer_init(&loop->drivers.loop, &loop->watchdog_timer);
+	uv_timer_init(&loop->drivers.loop, &loop->trim_timer);
+	uv_timer_init(&loop->drivers.loop, &loop->address_timer);
+	loop->address_timer.data = loop;
+	uv_timer_start(&loop->address_timer, check_address, ADDRESS_CHECK_INTERVAL_MS,
+		       ADDRESS_CHECK_INTERVAL_MS);
+	if (loop->options->roles & ROLE_SCHEDULER)
+		uv_timer_start(&loop->trim_timer, trim_heap_if_worthwhile, TRIM_INTERVAL_MS,
+			       TRIM_INTERVAL_MS);
+	if (watchdog_interval_us > 0)
+		uv_timer_start(&loop->watchdog_timer, on_watchdog_timer, 0,
+			       watchdog_interval_us < 1000 ? 1 : watchdog_interval_us / 1000);
 }
 
-static void signals_close(struct host *h)
+static void close_signals_and_timers(struct event_loop *loop)
 {
-	for (size_t i = 0; i < HEARD; i++)
-		uv_close((uv_handle_t *)&h->signal[i], NULL);
-	uv_close((uv_handle_t *)&h->watchdog, NULL);
-	uv_close((uv_handle_t *)&h->giver, NULL);
-	uv_close((uv_handle_t *)&h->looker, NULL);
+	for (size_t i = 0; i < HANDLED_SIGNAL_COUNT; i++)
+		uv_close((uv_handle_t *)&loop->signals[i], NULL);
+	uv_close((uv_handle_t *)&loop->watchdog_timer, NULL);
+	uv_close((uv_handle_t *)&loop->trim_timer, NULL);
+	uv_close((uv_handle_t *)&loop->address_timer, NULL);
 }
 
 /* Start and end. */
 
 /* A scheduler holds a stream to each of thousands of workers; and strangers, who open streams at every node, must leave room
  * for its files. */
-static void raise_limits(void)
+static void raise_file_limit(void)
 {
 	struct rlimit files;
 
@@ -345,113 +356,120 @@ static bool read_hex_id(const char *path, uint8_t out[16])
 	memset(out, 0, 16);
 	for (ssize_t i = 0; i < len && digits < 32; i++) {
 		char c = text[i];
-		int v = c >= '0' && c <= '9' ? c - '0' : c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
+		int nibble = c >= '0' && c <= '9'   ? c - '0'
+			     : c >= 'a' && c <= 'f' ? c - 'a' + 10
+						    : -1;
 
-		if (v < 0 && c != '-')
+		if (nibble < 0 && c != '-')
 			return false;
-		if (v >= 0) {
-			out[digits / 2] = (uint8_t)(out[digits / 2] * 16 + v);
+		if (nibble >= 0) {
+			out[digits / 2] = (uint8_t)(out[digits / 2] * 16 + nibble);
 			digits++;
 		}
 	}
 	return digits == 32;
 }
 
-static const char *from_environment(const char *name)
+static const char *env_lookup(const char *name)
 {
 	return getenv(name);
 }
 
-static enum err node_begin(struct host *h, char why[DOORS_WHY_MAX])
+static enum err open_node(struct event_loop *loop, char error[DRIVERS_ERROR_MAX])
 {
-	const struct host_start *start = h->start;
-	struct disk disk = shelf_disk(&h->doors.shelf);
-	struct node_start n = {
-		.config = start->config,
-		.identity = start->identity,
-		.keyring = start->keyring,
+	const struct loop_options *options = loop->options;
+	struct disk_reader disk = data_dir_disk(&loop->drivers.data_dir);
+	struct node_options node_options = {
+		.config = options->config,
+		.identity = options->identity,
+		.keyring = options->keyring,
 		.disk = &disk,
-		.disk_size = shelf_size(&h->doors.shelf),
-		.environment = from_environment,
+		.disk_size = data_dir_total_bytes(&loop->drivers.data_dir),
+		.environment = env_lookup,
 		.now_us = clock_now_us(),
 		.wall_us = clock_wall_us(),
-		.root = start->root,
-		.addr = start->addr,
-		.again = start->again,
-		.metrics = &h->metrics,
+		.root = options->root,
+		.addr = options->addr,
+		.self_restarted = options->self_restarted,
+		.metrics = &loop->metrics,
 	};
 
-	if (getrandom(&n.seed, sizeof n.seed, 0) != sizeof n.seed ||
-	    getrandom(n.random, sizeof n.random, 0) != sizeof n.random ||
-	    !read_hex_id("/proc/sys/kernel/random/boot_id", n.machine_boot)) {
-		snprintf(why, DOORS_WHY_MAX,
+	if (getrandom(&node_options.seed, sizeof node_options.seed, 0) !=
+		    sizeof node_options.seed ||
+	    getrandom(node_options.random, sizeof node_options.random, 0) !=
+		    sizeof node_options.random ||
+	    !read_hex_id("/proc/sys/kernel/random/boot_id", node_options.kernel_boot_id)) {
+		snprintf(error, DRIVERS_ERROR_MAX,
 			 "the kernel gives no randomness or no boot id: is /proc mounted?");
 		return ERR_IO;
 	}
 	/* A container without a machine id: nodes that share a kernel share a machine. */
-	if (!read_hex_id("/etc/machine-id", n.machine))
-		memcpy(n.machine, n.machine_boot, sizeof n.machine);
-	enum err err = h->ops->open(&n, &h->node, why);
-	explicit_bzero(n.random, sizeof n.random);
+	if (!read_hex_id("/etc/machine-id", node_options.machine_id))
+		memcpy(node_options.machine_id, node_options.kernel_boot_id,
+		       sizeof node_options.machine_id);
+	enum err err = loop->ops->open(&node_options, &loop->node, error);
+	explicit_bzero(node_options.random, sizeof node_options.random);
 	return err;
 }
 
 /* NULL: `why` is the sentence, `code` what to end with. */
-static struct host *host_open(const struct host_start *start, char why[DOORS_WHY_MAX], int *code)
+static struct event_loop *loop_open(const struct loop_options *options,
+				    char error[DRIVERS_ERROR_MAX], int *exit_code)
 {
-	struct host *h = calloc(1, sizeof *h);
+	struct event_loop *loop = calloc(1, sizeof *loop);
 
-	must(h != NULL);
-	must(start->ops != NULL);
-	h->start = start;
-	h->ops = start->ops;
-	raise_limits();
-	if (doors_open(&h->doors, start, (struct sink){h, tell, tell_later, &h->metrics}, why) !=
-	    OK) {
-		free(h);
+	must(loop != NULL);
+	must(options->ops != NULL);
+	loop->options = options;
+	loop->ops = options->ops;
+	raise_file_limit();
+	if (drivers_open(&loop->drivers, options,
+			 (struct event_sink){loop, on_event, defer_event, &loop->metrics},
+			 error) != OK) {
+		free(loop);
 		return NULL;
 	}
-	enum err err = node_begin(h, why);
+	enum err err = open_node(loop, error);
 	if (err != OK) {
 		/* To start it again would not help: the supervisor is told. */
-		*code = err == ERR_VERSION ? EXIT_CONFIG : EXIT_OTHER;
-		h->deaf = true;
-		(void)doors_close(&h->doors);
-		free(h);
+		*exit_code = err == ERR_VERSION ? EXIT_CONFIG : EXIT_ERROR;
+		loop->closing = true;
+		(void)drivers_close(&loop->drivers);
+		free(loop);
 		return NULL;
 	}
-	h->outbox = outbox_open();
-	must(h->outbox != NULL);
-	signals_open(h);
-	doors_start(&h->doors, start);
-	return h;
+	loop->outbox = outbox_open();
+	must(loop->outbox != NULL);
+	open_signals_and_timers(loop);
+	drivers_start_multicast(&loop->drivers, options);
+	return loop;
 }
 
-static void host_close(struct host *h)
+static void loop_close(struct event_loop *loop)
 {
-	h->deaf = true;
-	notify_stopping();
-	signals_close(h);
-	if (!doors_close(&h->doors))
-		_exit(h->code); /* the disk hangs, and exit() would wait for its thread */
-	h->ops->close(h->node);
-	outbox_close(h->outbox);
-	free(h->later);
-	free(h);
+	loop->closing = true;
+	systemd_notify_stopping();
+	close_signals_and_timers(loop);
+	if (!drivers_close(&loop->drivers))
+		_exit(loop->exit_code); /* the disk hangs, and exit() would wait for its thread */
+	loop->ops->close(loop->node);
+	outbox_close(loop->outbox);
+	free(loop->deferred);
+	free(loop);
 }
 
-int host_run(const struct host_start *start)
+int loop_run(const struct loop_options *options)
 {
-	char why[DOORS_WHY_MAX] = "";
-	int code = EXIT_OTHER;
-	struct host *h = host_open(start, why, &code);
+	char error[DRIVERS_ERROR_MAX] = "";
+	int exit_code = EXIT_ERROR;
+	struct event_loop *loop = loop_open(options, error, &exit_code);
 
-	if (h == NULL) {
-		start->log(start->log_self, LOG_LEVEL_ERROR, clock_wall_us(), "", why);
-		return code;
+	if (loop == NULL) {
+		options->log(options->log_context, LOG_LEVEL_ERROR, clock_wall_us(), "", error);
+		return exit_code;
 	}
-	run(h);
-	code = h->code;
-	host_close(h);
-	return code;
+	run_until_exit(loop);
+	exit_code = loop->exit_code;
+	loop_close(loop);
+	return exit_code;
 }

@@ -14,39 +14,39 @@
 #include "net/node/node.h"
 
 /* What is driven: the node, or in tests something that stands for it. The verbs are those of net/node/node.h. */
-struct host_ops {
-	enum err (*open)(const struct node_start *start, void **self, char why[200]);
-	void (*close)(void *self);
-	void (*step)(void *self, const struct event *event, struct outbox *outbox);
-	void (*turn)(void *self, uint64_t now_us, uint64_t wall_us, struct outbox *outbox);
-	uint64_t (*deadline)(const void *self);
+struct loop_ops {
+	enum err (*open)(const struct node_options *options, void **context, char error[200]);
+	void (*close)(void *context);
+	void (*step)(void *context, const struct event *event, struct outbox *outbox);
+	void (*turn)(void *context, uint64_t now_us, uint64_t wall_us, struct outbox *outbox);
+	uint64_t (*deadline)(const void *context);
 };
 
-extern const struct host_ops host_node; /* net/uv/node_adapter.c */
+extern const struct loop_ops loop_node_ops; /* net/uv/node_adapter.c */
 
-struct host_start {
-	const struct host_ops *ops;
+struct loop_options {
+	const struct loop_ops *ops;
 	const struct config *config;
 	const struct identity *identity;
 	const struct keyring *keyring;
 	const char
 		*root; /* absolute data directory of this node and cluster; made and locked here */
-	const char *socket; /* path of the local socket; "": none */
-	struct addr addr;   /* private address with port P */
-	uint8_t roles;      /* enum role, or-ed */
-	bool again;         /* the life before ended with EXIT_AGAIN */
-	bool dev;           /* nodes of this machine alone: beacons go over loopback, too */
-	void *log_self;
+	const char *socket;  /* path of the local socket; "": none */
+	struct addr addr;    /* private address with port P */
+	uint8_t roles;       /* enum role, or-ed */
+	bool self_restarted; /* the life before ended with EXIT_RESTART */
+	bool dev;            /* nodes of this machine alone: beacons go over loopback, too */
+	void *log_context;
 	/* One entry; `fields` is "NAME=value\n…" or "". */
-	void (*log)(void *self, enum log_level level, uint64_t wall_us, const char *fields,
+	void (*log)(void *context, enum log_level level, uint64_t wall_us, const char *fields,
 		    const char *text);
 	/* SIGHUP, with log_self; NULL: nothing can change. Opens the log anew, changes `config` in place to what the
 	 * settings are now, and says what came of it. True when the node must be told. */
-	bool (*reload)(void *self, uint64_t wall_us);
+	bool (*reload)(void *context, uint64_t wall_us);
 };
 
-/* Returns the exit code of the program, or EXIT_AGAIN: it is to be run again, at once; what went wrong is logged in one sentence. When it ends while the
+/* Returns the exit code of the program, or EXIT_RESTART: it is to be run again, at once; what went wrong is logged in one sentence. When it ends while the
  * disk hangs, the process ends here, with that code. */
-int host_run(const struct host_start *start);
+int loop_run(const struct loop_options *options);
 
 #endif

@@ -14,370 +14,379 @@
 #include "net/os/interfaces.h"
 #include "net/os/multicast_socket.h"
 
-#define NEWS_MS        250u /* changes come in crowds: one look for all of them */
-#define REJOIN_MS      100u /* long enough that all nodes of the machine have left */
-#define RETRY_FIRST_MS 1000u
-#define RETRY_LAST_MS  60000u
+#define DEBOUNCE_MS     250u /* changes come in crowds: one look for all of them */
+#define REJOIN_DELAY_MS 100u /* long enough that all nodes of the machine have left */
+#define RETRY_MIN_MS    1000u
+#define RETRY_MAX_MS    60000u
 
 /* An open socket: it lives until its handle is closed. */
-struct ear {
+struct group_socket {
 	uv_poll_t poll;
-	struct multicast *all;
+	struct multicast *owner;
 	int fd;
 };
 
-struct multicast_door {
-	struct group group;
-	struct ear *ear; /* NULL: CLOSED */
-	unsigned index;  /* the interface that it was opened on */
-	bool running;    /* that had a carrier at the last look */
-	bool lost;       /* it is no good since; false while it only joins anew */
-	bool complained; /* until it works again */
+struct membership {
+	struct multicast_group group;
+	struct group_socket *sock; /* NULL: CLOSED */
+	unsigned ifindex;          /* the interface that it was opened on */
+	bool carrier;              /* that had a carrier at the last look */
+	bool failed;               /* it is no good since; false while it only joins anew */
+	bool warned;               /* until it works again */
 };
 
 struct multicast {
 	uv_loop_t *loop;
-	struct multicast_start start;
-	struct tray *tray;
-	struct sink sink;
-	uv_poll_t news; /* of the kernel, about interfaces and addresses */
-	int news_fd;    /* -1: it tells us nothing */
-	uv_timer_t look;
+	struct multicast_options options;
+	struct recv_batch *recv_batch;
+	struct event_sink sink;
+	uv_poll_t netlink_poll; /* of the kernel, about interfaces and addresses */
+	int netlink_fd;         /* -1: it tells us nothing */
+	uv_timer_t reconcile_timer;
 	uint32_t retry_ms;
-	uint32_t handles; /* not yet closed */
+	uint32_t open_handles; /* not yet closed */
 	bool closing;
-	enum err told; /* to the node */
-	uint32_t count;
-	struct multicast_door door[MULTICAST_DOORS];
+	enum err reported_status; /* to the node */
+	uint32_t membership_count;
+	struct membership memberships[MULTICAST_SOCKETS_MAX];
 };
 
 /* What is said: to the log once, until it works again; to the node when it concerns every door. */
 
-static void complain(struct multicast *m, struct multicast_door *d, const char *what, int errnum)
+static void mark_failed(struct multicast *m, struct membership *membership, const char *operation,
+			int errnum)
 {
 	char text[256];
 
-	d->lost = true;
-	if (d->complained)
+	membership->failed = true;
+	if (membership->warned)
 		return;
-	d->complained = true;
+	membership->warned = true;
 	snprintf(text, sizeof text, "multicast failed, trying again: interface=%s group=%s %s: %s",
-		 d->group.interface, addr_ip_text(d->group.addr).s, what, strerror(errnum));
-	m->start.log(m->start.log_self, LOG_LEVEL_WARN, text);
+		 membership->group.interface, addr_ip_text(membership->group.addr).s, operation,
+		 strerror(errnum));
+	m->options.log(m->options.log_context, LOG_LEVEL_WARN, text);
 }
 
-static void works(struct multicast *m, struct multicast_door *d)
+static void mark_working(struct multicast *m, struct membership *membership)
 {
 	char text[256];
 
-	if (d->complained) {
+	if (membership->warned) {
 		snprintf(text, sizeof text, "multicast worked again: interface=%s group=%s",
-			 d->group.interface, addr_ip_text(d->group.addr).s);
-		m->start.log(m->start.log_self, LOG_LEVEL_INFO, text);
+			 membership->group.interface, addr_ip_text(membership->group.addr).s);
+		m->options.log(m->options.log_context, LOG_LEVEL_INFO, text);
 	}
-	d->complained = false;
-	d->lost = false;
+	membership->warned = false;
+	membership->failed = false;
 }
 
-static void tell(struct multicast *m, bool anew)
+static void report_status(struct multicast *m, bool recovered)
 {
-	struct event e = {.kind = EVENT_MULTICAST, .multicast = {.err = ERR_UNREACHABLE}};
+	struct event event = {.kind = EVENT_MULTICAST, .multicast = {.err = ERR_UNREACHABLE}};
 
-	for (uint32_t i = 0; i < m->count; i++)
-		if (m->door[i].running && !m->door[i].lost)
-			e.multicast.err = OK;
-	if (e.multicast.err == m->told && !(anew && m->told == OK))
+	for (uint32_t i = 0; i < m->membership_count; i++)
+		if (m->memberships[i].carrier && !m->memberships[i].failed)
+			event.multicast.err = OK;
+	if (event.multicast.err == m->reported_status && !(recovered && m->reported_status == OK))
 		return;
-	m->told = e.multicast.err;
-	sink_later(&m->sink, &e);
+	m->reported_status = event.multicast.err;
+	sink_defer(&m->sink, &event);
 }
 
 /* Handles. */
 
-static void handle_closed(struct multicast *m)
+static void release_handle(struct multicast *m)
 {
-	must(m->handles > 0);
-	if (--m->handles == 0 && m->closing)
+	must(m->open_handles > 0);
+	if (--m->open_handles == 0 && m->closing)
 		free(m);
 }
 
-static void ear_closed(uv_handle_t *handle)
+static void on_socket_closed(uv_handle_t *handle)
 {
-	struct ear *ear = handle->data;
-	struct multicast *m = ear->all;
+	struct group_socket *sock = handle->data;
+	struct multicast *m = sock->owner;
 
-	free(ear);
-	handle_closed(m);
+	free(sock);
+	release_handle(m);
 }
 
-static void own_closed(uv_handle_t *handle)
+static void on_handle_closed(uv_handle_t *handle)
 {
-	handle_closed(handle->data);
+	release_handle(handle->data);
 }
 
-static void door_close(struct multicast_door *d)
+static void membership_close(struct membership *membership)
 {
-	if (d->ear == NULL)
+	if (membership->sock == NULL)
 		return;
-	uv_close((uv_handle_t *)&d->ear->poll, ear_closed);
-	close(d->ear->fd);
-	d->ear = NULL;
+	uv_close((uv_handle_t *)&membership->sock->poll, on_socket_closed);
+	close(membership->sock->fd);
+	membership->sock = NULL;
 }
 
-static void look_due(uv_timer_t *timer);
+static void on_reconcile_timer(uv_timer_t *timer);
 
 /* Sooner than planned, never later. */
-static void look_in(struct multicast *m, uint32_t ms)
+static void schedule_reconcile(struct multicast *m, uint32_t delay_ms)
 {
-	if (!uv_is_active((uv_handle_t *)&m->look) || uv_timer_get_due_in(&m->look) > ms)
-		uv_timer_start(&m->look, look_due, ms, 0);
+	if (!uv_is_active((uv_handle_t *)&m->reconcile_timer) ||
+	    uv_timer_get_due_in(&m->reconcile_timer) > delay_ms)
+		uv_timer_start(&m->reconcile_timer, on_reconcile_timer, delay_ms, 0);
 }
 
-static void beacon(void *with, struct addr from, struct bytes body)
+static void on_datagram(void *context, struct addr from, struct bytes body)
 {
-	struct multicast *m = with;
-	struct event e = {.kind = EVENT_PACKET};
+	struct multicast *m = context;
+	struct event event = {.kind = EVENT_PACKET};
 
-	e.packet.door = DOOR_MULTICAST;
-	e.packet.from = from;
-	e.packet.body = body;
-	sink_tell(&m->sink, &e);
+	event.packet.listener = LISTENER_MULTICAST;
+	event.packet.from = from;
+	event.packet.body = body;
+	sink_emit(&m->sink, &event);
 }
 
-static void readable(uv_poll_t *poll, int status, int events)
+static void on_readable(uv_poll_t *poll, int status, int events)
 {
-	struct ear *ear = poll->data;
-	struct multicast *m = ear->all;
+	struct group_socket *sock = poll->data;
+	struct multicast *m = sock->owner;
 
 	(void)status;
 	(void)events;
-	int bad = datagrams_take(ear->fd, m->tray, m->sink.metrics, beacon, m);
-	if (bad == 0)
+	int rc = recv_batch_read(sock->fd, m->recv_batch, m->sink.metrics, on_datagram, m);
+	if (rc == 0)
 		return;
-	for (uint32_t i = 0; i < m->count; i++) {
-		if (m->door[i].ear != ear)
+	for (uint32_t i = 0; i < m->membership_count; i++) {
+		if (m->memberships[i].sock != sock)
 			continue;
-		complain(m, &m->door[i], "receive", bad);
-		door_close(&m->door[i]);
+		mark_failed(m, &m->memberships[i], "receive", rc);
+		membership_close(&m->memberships[i]);
 	}
-	tell(m, false);
-	look_in(m, m->retry_ms);
+	report_status(m, false);
+	schedule_reconcile(m, m->retry_ms);
 }
 
 /* A look at what the machine has now. */
 
 static bool has_carrier(int fd, const char *interface)
 {
-	struct ifreq r = {0};
+	struct ifreq request = {0};
 
-	memcpy(r.ifr_name, interface, sizeof r.ifr_name);
-	return ioctl(fd, SIOCGIFFLAGS, &r) == 0 && (r.ifr_flags & IFF_RUNNING) != 0;
+	memcpy(request.ifr_name, interface, sizeof request.ifr_name);
+	return ioctl(fd, SIOCGIFFLAGS, &request) == 0 && (request.ifr_flags & IFF_RUNNING) != 0;
 }
 
-static void door_open(struct multicast *m, struct multicast_door *d)
+static void membership_open(struct multicast *m, struct membership *membership)
 {
-	int fd = -1, bad = group_open(&d->group, m->start.config->multicast_ttl, &fd);
+	int fd = -1,
+	    rc = multicast_socket_open(&membership->group, m->options.config->multicast_ttl, &fd);
 
-	if (bad != 0) {
-		complain(m, d, "join", bad);
+	if (rc != 0) {
+		mark_failed(m, membership, "join", rc);
 		return;
 	}
-	d->ear = calloc(1, sizeof *d->ear);
-	must(d->ear != NULL);
-	d->ear->all = m;
-	d->ear->fd = fd;
-	bad = uv_poll_init(m->loop, &d->ear->poll, fd);
-	must(bad == 0);
-	d->ear->poll.data = d->ear;
-	bad = uv_poll_start(&d->ear->poll, UV_READABLE, readable);
-	must(bad == 0);
-	m->handles++;
-	d->index = if_nametoindex(d->group.interface);
-	d->running = has_carrier(fd, d->group.interface);
+	membership->sock = calloc(1, sizeof *membership->sock);
+	must(membership->sock != NULL);
+	membership->sock->owner = m;
+	membership->sock->fd = fd;
+	rc = uv_poll_init(m->loop, &membership->sock->poll, fd);
+	must(rc == 0);
+	membership->sock->poll.data = membership->sock;
+	rc = uv_poll_start(&membership->sock->poll, UV_READABLE, on_readable);
+	must(rc == 0);
+	m->open_handles++;
+	membership->ifindex = if_nametoindex(membership->group.interface);
+	membership->carrier = has_carrier(fd, membership->group.interface);
 }
 
 /* The door that stood for this group on this interface, so that what was said of it is remembered. */
-static struct multicast_door door_take(struct multicast *m, const struct group *want)
+static struct membership membership_take(struct multicast *m, const struct multicast_group *wanted)
 {
-	for (uint32_t i = 0; i < m->count; i++) {
-		struct multicast_door d = m->door[i];
+	for (uint32_t i = 0; i < m->membership_count; i++) {
+		struct membership membership = m->memberships[i];
 
-		if (!addr_same(d.group.addr, want->addr) ||
-		    strcmp(d.group.interface, want->interface) != 0)
+		if (!addr_equal(membership.group.addr, wanted->addr) ||
+		    strcmp(membership.group.interface, wanted->interface) != 0)
 			continue;
-		if (!group_same(&d.group, want)) {
-			door_close(&d); /* what it sends would come from an address that is gone */
-			d.group = *want;
-			d.lost = true;
+		if (!multicast_group_equal(&membership.group, wanted)) {
+			membership_close(
+				&membership); /* what it sends would come from an address that is gone */
+			membership.group = *wanted;
+			membership.failed = true;
 		}
-		m->door[i].ear = NULL;
-		return d;
+		m->memberships[i].sock = NULL;
+		return membership;
 	}
-	return (struct multicast_door){.group = *want, .lost = true};
+	return (struct membership){.group = *wanted, .failed = true};
 }
 
 /* Keeps the doors that are still wanted. While our address is nowhere, all are. */
-static void doors_choose(struct multicast *m)
+static void update_memberships(struct multicast *m)
 {
-	struct interface seen[INTERFACES_MAX];
-	struct group want[MULTICAST_DOORS];
-	uint32_t count = groups_choose(m->start.config, m->start.ours, m->start.dev, seen,
-				       interfaces_list(seen), want);
-	struct multicast_door door[MULTICAST_DOORS];
+	struct interface interfaces[INTERFACES_MAX];
+	struct multicast_group wanted[MULTICAST_SOCKETS_MAX];
+	uint32_t count =
+		multicast_groups_select(m->options.config, m->options.private_addr, m->options.dev,
+					interfaces, interfaces_list(interfaces), wanted);
+	struct membership memberships[MULTICAST_SOCKETS_MAX];
 
 	if (count == 0)
 		return;
 	for (uint32_t i = 0; i < count; i++)
-		door[i] = door_take(m, &want[i]);
-	for (uint32_t k = 0; k < m->count; k++)
-		door_close(&m->door[k]);
-	memcpy(m->door, door, count * sizeof *door);
-	m->count = count;
+		memberships[i] = membership_take(m, &wanted[i]);
+	for (uint32_t k = 0; k < m->membership_count; k++)
+		membership_close(&m->memberships[k]);
+	memcpy(m->memberships, memberships, count * sizeof *memberships);
+	m->membership_count = count;
 }
 
 /* True when it is open now and was no good before. */
-static bool door_look(struct multicast *m, struct multicast_door *d)
+static bool membership_reconcile(struct multicast *m, struct membership *membership)
 {
-	bool running = d->ear != NULL && has_carrier(d->ear->fd, d->group.interface);
+	bool carrier = membership->sock != NULL &&
+		       has_carrier(membership->sock->fd, membership->group.interface);
 
-	if (d->ear != NULL &&
-	    (if_nametoindex(d->group.interface) != d->index || (running && !d->running))) {
-		d->lost = true;
-		door_close(d); /* so that another switch learns of us */
+	if (membership->sock != NULL &&
+	    (if_nametoindex(membership->group.interface) != membership->ifindex ||
+	     (carrier && !membership->carrier))) {
+		membership->failed = true;
+		membership_close(membership); /* so that another switch learns of us */
 	}
-	if (d->ear != NULL) {
-		d->running = running;
+	if (membership->sock != NULL) {
+		membership->carrier = carrier;
 		return false;
 	}
-	bool anew = d->lost;
-	door_open(m, d);
-	if (d->ear != NULL)
-		works(m, d);
-	return anew && d->ear != NULL;
+	bool recovered = membership->failed;
+	membership_open(m, membership);
+	if (membership->sock != NULL)
+		mark_working(m, membership);
+	return recovered && membership->sock != NULL;
 }
 
-static void multicast_look(struct multicast *m)
+static void reconcile(struct multicast *m)
 {
-	bool anew = false, all;
+	bool recovered = false, all_open;
 
-	doors_choose(m);
-	all = m->count > 0;
-	for (uint32_t i = 0; i < m->count; i++) {
-		anew = door_look(m, &m->door[i]) || anew;
-		all = all && m->door[i].ear != NULL;
+	update_memberships(m);
+	all_open = m->membership_count > 0;
+	for (uint32_t i = 0; i < m->membership_count; i++) {
+		recovered = membership_reconcile(m, &m->memberships[i]) || recovered;
+		all_open = all_open && m->memberships[i].sock != NULL;
 	}
-	tell(m, anew);
-	if (all) {
-		m->retry_ms = RETRY_FIRST_MS;
+	report_status(m, recovered);
+	if (all_open) {
+		m->retry_ms = RETRY_MIN_MS;
 		return;
 	}
-	look_in(m, m->retry_ms);
-	m->retry_ms = m->retry_ms * 2 > RETRY_LAST_MS ? RETRY_LAST_MS : m->retry_ms * 2;
+	schedule_reconcile(m, m->retry_ms);
+	m->retry_ms = m->retry_ms * 2 > RETRY_MAX_MS ? RETRY_MAX_MS : m->retry_ms * 2;
 }
 
-static void look_due(uv_timer_t *timer)
+static void on_reconcile_timer(uv_timer_t *timer)
 {
-	multicast_look(timer->data);
+	reconcile(timer->data);
 }
 
 /* What exactly changed does not matter; that news were lost (ENOBUFS) is news, too. */
-static void news_came(uv_poll_t *poll, int status, int events)
+static void on_netlink_readable(uv_poll_t *poll, int status, int events)
 {
 	struct multicast *m = poll->data;
-	char rest[8192];
+	char discard[8192];
 
 	(void)events;
 	if (status < 0) /* libuv has stopped listening */
-		uv_poll_start(poll, UV_READABLE, news_came);
-	while (recv(m->news_fd, rest, sizeof rest, MSG_DONTWAIT) > 0)
+		uv_poll_start(poll, UV_READABLE, on_netlink_readable);
+	while (recv(m->netlink_fd, discard, sizeof discard, MSG_DONTWAIT) > 0)
 		continue;
-	look_in(m, NEWS_MS);
+	schedule_reconcile(m, DEBOUNCE_MS);
 }
 
 /* Where the kernel does not let us hear, only the retries are left. */
-static void news_open(struct multicast *m)
+static void netlink_open(struct multicast *m)
 {
 	struct sockaddr_nl groups = {.nl_family = AF_NETLINK,
 				     .nl_groups =
 					     RTMGRP_LINK | RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR};
 
-	m->news_fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_ROUTE);
-	if (m->news_fd < 0)
+	m->netlink_fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_ROUTE);
+	if (m->netlink_fd < 0)
 		return;
-	if (bind(m->news_fd, (struct sockaddr *)&groups, sizeof groups) < 0) {
-		close(m->news_fd);
-		m->news_fd = -1;
+	if (bind(m->netlink_fd, (struct sockaddr *)&groups, sizeof groups) < 0) {
+		close(m->netlink_fd);
+		m->netlink_fd = -1;
 		return;
 	}
-	int bad = uv_poll_init(m->loop, &m->news, m->news_fd);
-	must(bad == 0);
-	m->news.data = m;
-	bad = uv_poll_start(&m->news, UV_READABLE, news_came);
-	must(bad == 0);
-	m->handles++;
+	int rc = uv_poll_init(m->loop, &m->netlink_poll, m->netlink_fd);
+	must(rc == 0);
+	m->netlink_poll.data = m;
+	rc = uv_poll_start(&m->netlink_poll, UV_READABLE, on_netlink_readable);
+	must(rc == 0);
+	m->open_handles++;
 }
 
-struct multicast *multicast_open(uv_loop_t *loop, const struct multicast_start *start,
-				 struct tray *tray, struct sink sink)
+struct multicast *multicast_open(uv_loop_t *loop, const struct multicast_options *options,
+				 struct recv_batch *recv_batch, struct event_sink sink)
 {
 	struct multicast *m = calloc(1, sizeof *m);
 
 	must(m != NULL);
 	m->loop = loop;
-	m->start = *start;
-	m->tray = tray;
+	m->options = *options;
+	m->recv_batch = recv_batch;
 	m->sink = sink;
-	m->retry_ms = RETRY_FIRST_MS;
-	m->handles = 1;
-	uv_timer_init(loop, &m->look);
-	m->look.data = m;
-	news_open(m);
-	multicast_look(m);
+	m->retry_ms = RETRY_MIN_MS;
+	m->open_handles = 1;
+	uv_timer_init(loop, &m->reconcile_timer);
+	m->reconcile_timer.data = m;
+	netlink_open(m);
+	reconcile(m);
 	return m;
 }
 
 void multicast_send(struct multicast *m, struct bytes body)
 {
-	for (uint32_t i = 0; i < m->count; i++) {
-		struct multicast_door *d = &m->door[i];
+	for (uint32_t i = 0; i < m->membership_count; i++) {
+		struct membership *membership = &m->memberships[i];
 
-		if (d->ear == NULL)
+		if (membership->sock == NULL)
 			continue;
-		int bad = datagram_send(d->ear->fd, m->sink.metrics, d->group.addr, body);
-		if (bad == 0)
-			works(m, d);
-		else if (bad != EAGAIN && bad != ENOBUFS)
-			complain(m, d, "send", bad);
-		if (bad == ENODEV || bad == ENXIO)
-			look_in(m, NEWS_MS);
+		int rc = datagram_send(membership->sock->fd, m->sink.metrics,
+				       membership->group.addr, body);
+		if (rc == 0)
+			mark_working(m, membership);
+		else if (rc != EAGAIN && rc != ENOBUFS)
+			mark_failed(m, membership, "send", rc);
+		if (rc == ENODEV || rc == ENXIO)
+			schedule_reconcile(m, DEBOUNCE_MS);
 	}
-	tell(m, false);
+	report_status(m, false);
 }
 
 void multicast_rejoin(struct multicast *m)
 {
-	for (uint32_t i = 0; i < m->count; i++)
-		door_close(&m->door[i]);
-	look_in(m, REJOIN_MS);
+	for (uint32_t i = 0; i < m->membership_count; i++)
+		membership_close(&m->memberships[i]);
+	schedule_reconcile(m, REJOIN_DELAY_MS);
 }
 
-uint32_t multicast_working(const struct multicast *m)
+uint32_t multicast_socket_count(const struct multicast *m)
 {
 	uint32_t count = 0;
 
-	for (uint32_t i = 0; i < m->count; i++)
-		count += m->door[i].ear != NULL;
+	for (uint32_t i = 0; i < m->membership_count; i++)
+		count += m->memberships[i].sock != NULL;
 	return count;
 }
 
 void multicast_close(struct multicast *m)
 {
 	m->closing = true;
-	for (uint32_t i = 0; i < m->count; i++)
-		door_close(&m->door[i]);
-	if (m->news_fd >= 0) {
-		uv_close((uv_handle_t *)&m->news, own_closed);
-		close(m->news_fd);
+	for (uint32_t i = 0; i < m->membership_count; i++)
+		membership_close(&m->memberships[i]);
+	if (m->netlink_fd >= 0) {
+		uv_close((uv_handle_t *)&m->netlink_poll, on_handle_closed);
+		close(m->netlink_fd);
 	}
-	uv_close((uv_handle_t *)&m->look, own_closed);
+	uv_close((uv_handle_t *)&m->reconcile_timer, on_handle_closed);
 }

@@ -1,39 +1,39 @@
 /* The node as what a host drives. */
 #include "net/uv/loop.h"
 
-static enum err open_node(const struct node_start *start, void **self, char why[200])
+static enum err open_node(const struct node_options *options, void **context, char error[200])
 {
 	struct node *n = NULL;
-	enum err err = node_open(start, &n, why);
+	enum err err = node_open(options, &n, error);
 
-	*self = n;
+	*context = n;
 	return err;
 }
 
-static void close_node(void *self)
+static void close_node(void *context)
 {
-	node_close(self);
+	node_close(context);
 }
 
-static void step_node(void *self, const struct event *event, struct outbox *outbox)
+static void step_node(void *context, const struct event *event, struct outbox *outbox)
 {
-	node_step(self, event, outbox);
+	node_step(context, event, outbox);
 }
 
-static void turn_node(void *self, uint64_t now_us, uint64_t wall_us, struct outbox *outbox)
+static void turn_node(void *context, uint64_t now_us, uint64_t wall_us, struct outbox *outbox)
 {
-	node_turn(self, now_us, wall_us, outbox);
+	node_turn(context, now_us, wall_us, outbox);
 }
 
-static uint64_t deadline_of_node(const void *self)
+static uint64_t node_deadline(const void *context)
 {
-	return node_deadline_us(self);
+	return node_deadline_us(context);
 }
 
-const struct host_ops host_node = {
+const struct loop_ops loop_node_ops = {
 	.open = open_node,
 	.close = close_node,
 	.step = step_node,
 	.turn = turn_node,
-	.deadline = deadline_of_node,
+	.deadline = node_deadline,
 };

@@ -7,63 +7,64 @@
 #include "core/base/must.h"
 #include "net/os/dns.h"
 
-struct asking {
-	struct errand errand;
-	struct resolver *all;
+struct resolve_task {
+	struct blocking_task task;
+	struct resolver *resolver;
 	uint64_t token;
 	enum err err;
-	uint32_t count;
-	struct addr list[RESOLVED_MAX];
+	uint32_t addr_count;
+	struct addr addrs[RESOLVED_ADDRS_MAX];
 	uint16_t port;
 	char name[];
 };
 
-void resolver_init(struct resolver *r, struct errands *errands, struct sink sink)
+void resolver_init(struct resolver *r, struct blocking_pool *pool, struct event_sink sink)
 {
-	*r = (struct resolver){.errands = errands, .sink = sink};
+	*r = (struct resolver){.pool = pool, .sink = sink};
 }
 
-static void ask(struct errand *e)
+static void resolve_run(struct blocking_task *task)
 {
-	struct asking *a = (struct asking *)e;
+	struct resolve_task *request = (struct resolve_task *)task;
 
-	a->err = lookup(a->name, a->port, a->list, &a->count);
+	request->err =
+		dns_resolve(request->name, request->port, request->addrs, &request->addr_count);
 }
 
-static void answered(struct errand *errand, bool late)
+static void resolve_done(struct blocking_task *task, bool cancelled)
 {
-	struct asking *a = (struct asking *)errand;
-	struct event e = {.kind = EVENT_RESOLVED};
+	struct resolve_task *request = (struct resolve_task *)task;
+	struct event event = {.kind = EVENT_RESOLVED};
 
-	if (!late) {
-		a->all->count--;
-		e.resolved.token = a->token;
-		e.resolved.err = a->err;
-		e.resolved.list = a->list;
-		e.resolved.count = a->err == OK ? a->count : 0;
-		sink_tell(&a->all->sink, &e);
+	if (!cancelled) {
+		request->resolver->in_flight--;
+		event.resolved.token = request->token;
+		event.resolved.err = request->err;
+		event.resolved.addrs = request->addrs;
+		event.resolved.count = request->err == OK ? request->addr_count : 0;
+		sink_emit(&request->resolver->sink, &event);
 	}
-	free(a);
+	free(request);
 }
 
-void resolver_effect(struct resolver *r, const struct effect *e)
+void resolver_submit(struct resolver *r, const struct effect *effect)
 {
-	size_t len = strlen(e->resolve.name) + 1;
-	struct event no = {.kind = EVENT_RESOLVED};
+	size_t len = strlen(effect->resolve.name) + 1;
+	struct event failure = {.kind = EVENT_RESOLVED};
 
-	no.resolved.token = e->resolve.token;
-	if (r->count >= RESOLVES_MAX) {
-		no.resolved.err = ERR_FULL;
-		sink_later(&r->sink, &no);
+	failure.resolved.token = effect->resolve.token;
+	if (r->in_flight >= RESOLVES_MAX) {
+		failure.resolved.err = ERR_FULL;
+		sink_defer(&r->sink, &failure);
 		return;
 	}
-	struct asking *a = calloc(1, sizeof *a + len);
-	must(a != NULL);
-	a->errand = (struct errand){.run = ask, .done = answered};
-	a->all = r;
-	a->token = e->resolve.token;
-	a->port = e->resolve.port;
-	memcpy(a->name, e->resolve.name, len);
-	r->count++;
-	errands_begin(r->errands, &a->errand);
+	struct resolve_task *request = calloc(1, sizeof *request + len);
+	must(request != NULL);
+	request->task = (struct blocking_task){.run = resolve_run, .done = resolve_done};
+	request->resolver = r;
+	request->token = effect->resolve.token;
+	request->port = effect->resolve.port;
+	memcpy(request->name, effect->resolve.name, len);
+	r->in_flight++;
+	blocking_pool_submit(r->pool, &request->task);
 }

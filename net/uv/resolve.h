@@ -7,14 +7,14 @@
 #include "net/uv/sink.h"
 
 struct resolver {
-	struct errands *errands;
-	struct sink sink;
-	uint32_t count; /* questions under way */
+	struct blocking_pool *pool;
+	struct event_sink sink;
+	uint32_t in_flight; /* questions under way */
 };
 
-void resolver_init(struct resolver *r, struct errands *errands, struct sink sink);
+void resolver_init(struct resolver *r, struct blocking_pool *pool, struct event_sink sink);
 /* An EFFECT_RESOLVE. Answered by EVENT_RESOLVED: as lookup() says, and ERR_FULL beyond RESOLVES_MAX. No more answers come
  * once the errands are closed. */
-void resolver_effect(struct resolver *r, const struct effect *e);
+void resolver_submit(struct resolver *r, const struct effect *effect);
 
 #endif

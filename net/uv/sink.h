@@ -9,21 +9,21 @@
 #include "core/machine/event.h"
 #include "net/metrics.h"
 
-struct sink {
-	void *self;
-	void (*tell)(void *self, struct event *event);
-	void (*later)(void *self, const struct event *event);
+struct event_sink {
+	void *context;
+	void (*emit)(void *context, struct event *event);
+	void (*defer)(void *context, const struct event *event);
 	struct metrics *metrics; /* what the doors count */
 };
 
-static inline void sink_tell(const struct sink *s, struct event *event)
+static inline void sink_emit(const struct event_sink *sink, struct event *event)
 {
-	s->tell(s->self, event);
+	sink->emit(sink->context, event);
 }
 
-static inline void sink_later(const struct sink *s, const struct event *event)
+static inline void sink_defer(const struct event_sink *sink, const struct event *event)
 {
-	s->later(s->self, event);
+	sink->defer(sink->context, event);
 }
 
 #endif

@@ -9,489 +9,491 @@
 #include "net/os/sockaddr.h"
 #include "net/uv/stream_internal.h"
 
-#define SILENT_AFTER_S 60 /* an idle stream asks then whether the peer is there */
+#define KEEPALIVE_IDLE_S 60 /* an idle stream asks then whether the peer is there */
 /* What the peer's machine does not acknowledge for so long ends the stream: TCP's own next try would come only after a cut
  * has lasted as long again. A peer that is merely stopped acknowledges. */
-#define UNACKED_MAX_MS 5000u
-#define BUCKETS_FIRST  64u
+#define TCP_USER_TIMEOUT_MS 5000u
+#define INITIAL_BUCKETS     64u
 /* From there on the node is told, and who has much to say waits: an end of the stream would be one for all who use it. */
-#define CROWDED_MIN (CHANNEL_QUEUE_MAX / 4)
+#define HIGH_WATER_BYTES (CHANNEL_QUEUE_MAX / 4)
 
-struct write {
+struct write_request {
 	uv_write_t request;
-	uint8_t bytes[];
+	uint8_t data[];
 };
 
 /* The table. */
 
-static struct stream **bucket_of(const struct streams *s, uint64_t conn)
+static struct stream **bucket_for(const struct streams *s, uint64_t conn)
 {
-	return &s->bucket[(conn ^ (conn >> 32)) & (s->buckets - 1)];
+	return &s->buckets[(conn ^ (conn >> 32)) & (s->bucket_count - 1)];
 }
 
 static struct stream *table_find(const struct streams *s, uint64_t conn)
 {
-	struct stream *st = *bucket_of(s, conn);
+	struct stream *stream = *bucket_for(s, conn);
 
-	while (st != NULL && st->conn != conn)
-		st = st->next;
-	return st;
+	while (stream != NULL && stream->conn != conn)
+		stream = stream->next;
+	return stream;
 }
 
 static void table_grow(struct streams *s)
 {
-	struct stream **old = s->bucket;
-	uint32_t count = s->buckets;
+	struct stream **old = s->buckets;
+	uint32_t count = s->bucket_count;
 
-	s->buckets = count == 0 ? BUCKETS_FIRST : count * 2;
-	s->bucket = calloc(s->buckets, sizeof(struct stream *));
-	must(s->bucket != NULL);
+	s->bucket_count = count == 0 ? INITIAL_BUCKETS : count * 2;
+	s->buckets = calloc(s->bucket_count, sizeof(struct stream *));
+	must(s->buckets != NULL);
 	for (uint32_t i = 0; i < count; i++) {
 		while (old[i] != NULL) {
-			struct stream *st = old[i];
-			struct stream **to = bucket_of(s, st->conn);
+			struct stream *stream = old[i];
+			struct stream **to = bucket_for(s, stream->conn);
 
-			old[i] = st->next;
-			st->next = *to;
-			*to = st;
+			old[i] = stream->next;
+			stream->next = *to;
+			*to = stream;
 		}
 	}
 	free(old);
 }
 
-static void table_add(struct streams *s, struct stream *st)
+static void table_add(struct streams *s, struct stream *stream)
 {
-	must(table_find(s, st->conn) == NULL);
-	if (s->open >= s->buckets)
+	must(table_find(s, stream->conn) == NULL);
+	if (s->count >= s->bucket_count)
 		table_grow(s);
-	struct stream **to = bucket_of(s, st->conn);
-	st->next = *to;
-	*to = st;
-	s->open++;
+	struct stream **to = bucket_for(s, stream->conn);
+	stream->next = *to;
+	*to = stream;
+	s->count++;
 }
 
-void stream_adopt(struct stream *st, uint64_t conn)
+void stream_register(struct stream *stream, uint64_t conn)
 {
-	st->conn = conn;
-	table_add(st->all, st);
+	stream->conn = conn;
+	table_add(stream->owner, stream);
 }
 
-static void table_remove(struct streams *s, struct stream *st)
+static void table_remove(struct streams *s, struct stream *stream)
 {
-	struct stream **at = bucket_of(s, st->conn);
+	struct stream **at = bucket_for(s, stream->conn);
 
-	while (*at != st)
+	while (*at != stream)
 		at = &(*at)->next;
-	*at = st->next;
-	must(s->open > 0);
-	s->open--;
+	*at = stream->next;
+	must(s->count > 0);
+	s->count--;
 }
 
 /* The end of things. */
 
-void streams_handle_gone(struct streams *s)
+void streams_handle_closed(struct streams *s)
 {
-	must(s->handles > 0);
-	if (--s->handles > 0 || !s->closing)
+	must(s->open_handles > 0);
+	if (--s->open_handles > 0 || !s->closing)
 		return;
-	must(s->open == 0);
-	free(s->bucket);
+	must(s->count == 0);
+	free(s->buckets);
 	free(s);
 }
 
-static void timer_closed(uv_handle_t *handle)
+static void on_timer_closed(uv_handle_t *handle)
 {
-	streams_handle_gone(handle->data);
+	streams_handle_closed(handle->data);
 }
 
 /* Nobody is left to wait for. */
-static void patience_over(struct streams *s)
+static void finish_close_if_empty(struct streams *s)
 {
-	if (s->closing && s->open == 0 && !uv_is_closing((uv_handle_t *)&s->patience))
-		uv_close((uv_handle_t *)&s->patience, timer_closed);
+	if (s->closing && s->count == 0 && !uv_is_closing((uv_handle_t *)&s->close_timer))
+		uv_close((uv_handle_t *)&s->close_timer, on_timer_closed);
 }
 
 /* It is what it was not. */
-static void crowded_told(struct stream *st, bool later)
+static void toggle_congestion(struct stream *stream, bool defer)
 {
-	struct event e = {.kind = EVENT_CROWDED};
+	struct event event = {.kind = EVENT_CONGESTED};
 
-	st->crowded = !st->crowded;
-	e.stream.conn = st->conn;
-	e.stream.crowded = st->crowded;
-	if (later)
-		sink_later(&st->all->sink, &e);
+	stream->congested = !stream->congested;
+	event.stream.conn = stream->conn;
+	event.stream.congested = stream->congested;
+	if (defer)
+		sink_defer(&stream->owner->sink, &event);
 	else
-		sink_tell(&st->all->sink, &e);
+		sink_emit(&stream->owner->sink, &event);
 }
 
-static void stream_closed(uv_handle_t *handle)
+static void on_stream_closed(uv_handle_t *handle)
 {
-	struct stream *st = handle->data;
-	struct streams *s = st->all;
-	struct event e = {.kind = EVENT_CLOSED};
+	struct stream *stream = handle->data;
+	struct streams *s = stream->owner;
+	struct event event = {.kind = EVENT_CLOSED};
 
-	must(st->state == STREAM_CLOSING);
-	e.stream.conn = st->conn;
-	e.stream.err = st->err;
-	bool tell = !st->silent && !s->closing;
-	if (tell && st->crowded)
-		crowded_told(st, false);
-	table_remove(s, st);
-	free(st);
-	if (tell)
-		sink_tell(&s->sink, &e);
-	patience_over(s);
-	streams_handle_gone(s);
+	must(stream->state == STREAM_CLOSING);
+	event.stream.conn = stream->conn;
+	event.stream.err = stream->err;
+	bool notify = !stream->suppress_events && !s->closing;
+	if (notify && stream->congested)
+		toggle_congestion(stream, false);
+	table_remove(s, stream);
+	free(stream);
+	if (notify)
+		sink_emit(&s->sink, &event);
+	finish_close_if_empty(s);
+	streams_handle_closed(s);
 }
 
-static void undirty(struct stream *st)
+static void clear_pending(struct stream *stream)
 {
-	struct streams *s = st->all;
+	struct streams *s = stream->owner;
 	struct stream **at = &s->dirty;
 
-	if (st->gathered == 0)
+	if (stream->pending_count == 0)
 		return;
-	while (*at != st)
+	while (*at != stream)
 		at = &(*at)->dirty;
-	*at = st->dirty;
-	st->gathered = 0;
+	*at = stream->dirty;
+	stream->pending_count = 0;
 }
 
-static void stream_end(struct stream *st, enum err err)
+static void stream_close(struct stream *stream, enum err err)
 {
-	if (st->state == STREAM_CLOSING)
+	if (stream->state == STREAM_CLOSING)
 		return;
-	undirty(st);
-	st->state = STREAM_CLOSING;
-	st->err = err;
-	uv_close(&st->handle, stream_closed);
+	clear_pending(stream);
+	stream->state = STREAM_CLOSING;
+	stream->err = err;
+	uv_close(&stream->handle, on_stream_closed);
 }
 
 /* Input. */
 
-static void input_room(uv_handle_t *handle, size_t suggested, uv_buf_t *out)
+static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *out)
 {
-	struct stream *st = handle->data;
+	struct stream *stream = handle->data;
 
 	(void)suggested;
-	*out = uv_buf_init((char *)st->all->input, sizeof st->all->input);
+	*out = uv_buf_init((char *)stream->owner->read_buffer, sizeof stream->owner->read_buffer);
 }
 
-static void input_came(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
+static void on_read(uv_stream_t *handle, ssize_t n, const uv_buf_t *buf)
 {
-	struct stream *st = stream->data;
-	struct event e = {.kind = EVENT_INPUT};
+	struct stream *stream = handle->data;
+	struct event event = {.kind = EVENT_INPUT};
 
-	if (n == 0 || st->state == STREAM_CLOSING)
+	if (n == 0 || stream->state == STREAM_CLOSING)
 		return;
-	if (n == UV_EOF && st->state == STREAM_FLUSHING) {
-		uv_read_stop(stream); /* it said its last word; ours are still on their way */
+	if (n == UV_EOF && stream->state == STREAM_FLUSHING) {
+		uv_read_stop(handle); /* it said its last word; ours are still on their way */
 		return;
 	}
 	if (n < 0) {
-		stream_end(st, n == UV_EOF ? ERR_CLOSED : socket_err((int)-n));
+		stream_close(stream, n == UV_EOF ? ERR_CLOSED : err_from_socket_errno((int)-n));
 		return;
 	}
-	if (st->state == STREAM_FLUSHING || st->all->closing)
+	if (stream->state == STREAM_FLUSHING || stream->owner->closing)
 		return; /* read only so that closing does not become a reset that eats our last words */
-	e.stream.conn = st->conn;
-	e.stream.body = bytes_of(buf->base, (size_t)n);
-	sink_tell(&st->all->sink, &e);
+	event.stream.conn = stream->conn;
+	event.stream.body = bytes_of(buf->base, (size_t)n);
+	sink_emit(&stream->owner->sink, &event);
 }
 
-struct stream *stream_make(struct streams *s, bool local)
+struct stream *stream_new(struct streams *s, bool local)
 {
-	struct stream *st = calloc(1, sizeof *st);
+	struct stream *stream = calloc(1, sizeof *stream);
 
-	must(st != NULL);
-	st->all = s;
-	s->handles++;
+	must(stream != NULL);
+	stream->owner = s;
+	s->open_handles++;
 	if (local)
-		uv_pipe_init(s->loop, &st->pipe, 0);
+		uv_pipe_init(s->loop, &stream->pipe, 0);
 	else
-		uv_tcp_init(s->loop, &st->tcp);
-	st->handle.data = st;
-	return st;
+		uv_tcp_init(s->loop, &stream->tcp);
+	stream->handle.data = stream;
+	return stream;
 }
 
-void stream_begin(struct stream *st)
+void stream_start_reading(struct stream *stream)
 {
-	unsigned int unacked = UNACKED_MAX_MS;
+	unsigned int timeout_ms = TCP_USER_TIMEOUT_MS;
 	int fd;
 
-	st->state = STREAM_OPEN;
-	if (st->handle.type == UV_TCP) {
-		uv_tcp_nodelay(&st->tcp, 1);
-		uv_tcp_keepalive(&st->tcp, 1, SILENT_AFTER_S);
-		if (uv_fileno(&st->handle, &fd) == 0)
-			(void)setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &unacked,
-					 sizeof unacked);
+	stream->state = STREAM_OPEN;
+	if (stream->handle.type == UV_TCP) {
+		uv_tcp_nodelay(&stream->tcp, 1);
+		uv_tcp_keepalive(&stream->tcp, 1, KEEPALIVE_IDLE_S);
+		if (uv_fileno(&stream->handle, &fd) == 0)
+			(void)setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &timeout_ms,
+					 sizeof timeout_ms);
 	}
-	int bad = uv_read_start(&st->stream, input_room, input_came);
-	must(bad == 0);
+	int rc = uv_read_start(&stream->stream, on_alloc, on_read);
+	must(rc == 0);
 }
 
 /* Dialling. */
 
-static void dial_told(struct stream *st, enum err err, bool later)
+static void emit_dial_result(struct stream *stream, enum err err, bool defer)
 {
-	struct event e = {.kind = EVENT_DIALED};
+	struct event event = {.kind = EVENT_DIALED};
 
-	e.stream.conn = st->conn;
-	e.stream.err = err;
-	if (later)
-		sink_later(&st->all->sink, &e);
+	event.stream.conn = stream->conn;
+	event.stream.err = err;
+	if (defer)
+		sink_defer(&stream->owner->sink, &event);
 	else
-		sink_tell(&st->all->sink, &e);
+		sink_emit(&stream->owner->sink, &event);
 }
 
-static void dial_failed(struct stream *st, enum err err, bool later)
+static void dial_failed(struct stream *stream, enum err err, bool defer)
 {
-	st->silent = true;
-	stream_end(st, err);
-	dial_told(st, err, later);
+	stream->suppress_events = true;
+	stream_close(stream, err);
+	emit_dial_result(stream, err, defer);
 }
 
-static void dialled(uv_connect_t *request, int status)
+static void on_connect(uv_connect_t *request, int status)
 {
-	struct stream *st = request->data;
+	struct stream *stream = request->data;
 
-	if (st->state != STREAM_DIALLING)
+	if (stream->state != STREAM_DIALLING)
 		return;
-	if (st->all->closing) {
-		stream_end(st, ERR_CLOSED);
+	if (stream->owner->closing) {
+		stream_close(stream, ERR_CLOSED);
 	} else if (status < 0) {
-		dial_failed(st, socket_err(-status), false);
+		dial_failed(stream, err_from_socket_errno(-status), false);
 	} else {
-		stream_begin(st);
-		dial_told(st, OK, false);
+		stream_start_reading(stream);
+		emit_dial_result(stream, OK, false);
 	}
 }
 
 /* From our private address where that is of the same family, so that peers see us by the name they know. The kernel
  * picks the port when it connects, so that a thousand peers do not use up the ports. */
-static void dial_source(struct stream *st, struct addr to)
+static void bind_source_addr(struct stream *stream, struct addr to)
 {
 	union sockaddr_any from;
 	int one = 1;
 	int fd;
 
-	if (st->all->from.family != to.family || uv_fileno(&st->handle, &fd) != 0)
+	if (stream->owner->source_addr.family != to.family || uv_fileno(&stream->handle, &fd) != 0)
 		return;
-	socklen_t len = sockaddr_put(addr_with_port(st->all->from, 0), &from);
+	socklen_t len = sockaddr_from_addr(addr_with_port(stream->owner->source_addr, 0), &from);
 	(void)setsockopt(fd, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, &one, sizeof one);
 	(void)bind(fd, &from.any, len);
 }
 
 void stream_dial(struct streams *s, uint64_t conn, struct addr to)
 {
-	union sockaddr_any where;
-	struct stream *st;
+	union sockaddr_any sa;
+	struct stream *stream;
 
 	must(conn > s->last_conn);
 	must(to.family != ADDR_NONE);
-	st = stream_make(s, false);
-	st->state = STREAM_DIALLING;
-	stream_adopt(st, conn);
-	sockaddr_put(to, &where);
-	st->connect.data = st;
-	if (s->open > LINKS_MAX) {
-		dial_failed(st, ERR_FULL, true);
+	stream = stream_new(s, false);
+	stream->state = STREAM_DIALLING;
+	stream_register(stream, conn);
+	sockaddr_from_addr(to, &sa);
+	stream->connect.data = stream;
+	if (s->count > LINKS_MAX) {
+		dial_failed(stream, ERR_FULL, true);
 		return;
 	}
-	int fd = socket(where.any.sa_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-	int bad = fd < 0 ? -errno : uv_tcp_open(&st->tcp, fd);
-	if (bad == 0) {
-		dial_source(st, to);
-		bad = uv_tcp_connect(&st->connect, &st->tcp, &where.any, dialled);
+	int fd = socket(sa.any.sa_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+	int rc = fd < 0 ? -errno : uv_tcp_open(&stream->tcp, fd);
+	if (rc == 0) {
+		bind_source_addr(stream, to);
+		rc = uv_tcp_connect(&stream->connect, &stream->tcp, &sa.any, on_connect);
 	}
-	if (bad != 0)
-		dial_failed(st, socket_err(-bad), true);
+	if (rc != 0)
+		dial_failed(stream, err_from_socket_errno(-rc), true);
 }
 
 /* Output. */
 
-static void look_crowded(struct stream *st, bool later)
+static void update_congestion(struct stream *stream, bool defer)
 {
-	size_t waits = uv_stream_get_write_queue_size(&st->stream);
-	bool crowded = waits > (st->crowded ? CROWDED_MIN / 2 : CROWDED_MIN);
+	size_t queued_bytes = uv_stream_get_write_queue_size(&stream->stream);
+	bool congested =
+		queued_bytes > (stream->congested ? HIGH_WATER_BYTES / 2 : HIGH_WATER_BYTES);
 
-	if (st->state == STREAM_OPEN && crowded != st->crowded)
-		crowded_told(st, later);
+	if (stream->state == STREAM_OPEN && congested != stream->congested)
+		toggle_congestion(stream, defer);
 }
 
-static void written(uv_write_t *request, int status)
+static void on_written(uv_write_t *request, int status)
 {
-	struct stream *st = request->handle->data;
+	struct stream *stream = request->handle->data;
 
 	free(request->data);
 	if (status < 0 && status != UV_ECANCELED)
-		stream_end(st, socket_err(-status));
-	look_crowded(st, false);
+		stream_close(stream, err_from_socket_errno(-status));
+	update_congestion(stream, false);
 }
 
 /* What the kernel did not take is copied and waits. */
-static void write_rest(struct stream *st, size_t done, size_t total)
+static void queue_unwritten(struct stream *stream, size_t sent, size_t total)
 {
-	size_t left = total - done;
+	size_t remaining = total - sent;
 
-	if (left == 0)
+	if (remaining == 0)
 		return;
-	if (uv_stream_get_write_queue_size(&st->stream) + left > CHANNEL_QUEUE_MAX) {
-		metrics_add(st->all->sink.metrics, METRIC_STREAMS_OVERFLOWED, 1);
-		stream_end(st, ERR_FULL);
+	if (uv_stream_get_write_queue_size(&stream->stream) + remaining > CHANNEL_QUEUE_MAX) {
+		metrics_add(stream->owner->sink.metrics, METRIC_STREAMS_OVERFLOWED, 1);
+		stream_close(stream, ERR_FULL);
 		return;
 	}
-	struct write *w = malloc(sizeof *w + left);
-	must(w != NULL);
-	size_t to = 0;
-	for (uint32_t i = 0; i < st->gathered; i++) {
-		uv_buf_t b = st->gather[i];
+	struct write_request *pending = malloc(sizeof *pending + remaining);
+	must(pending != NULL);
+	size_t offset = 0;
+	for (uint32_t i = 0; i < stream->pending_count; i++) {
+		uv_buf_t buf = stream->pending[i];
 
-		if (done >= b.len) {
-			done -= b.len;
+		if (sent >= buf.len) {
+			sent -= buf.len;
 			continue;
 		}
-		memcpy(w->bytes + to, b.base + done, b.len - done);
-		to += b.len - done;
-		done = 0;
+		memcpy(pending->data + offset, buf.base + sent, buf.len - sent);
+		offset += buf.len - sent;
+		sent = 0;
 	}
-	must(to == left);
-	uv_buf_t rest = uv_buf_init((char *)w->bytes, (unsigned int)left);
-	w->request.data = w;
-	if (uv_write(&w->request, &st->stream, &rest, 1, written) != 0) {
-		free(w);
-		stream_end(st, ERR_CLOSED);
+	must(offset == remaining);
+	uv_buf_t rest = uv_buf_init((char *)pending->data, (unsigned int)remaining);
+	pending->request.data = pending;
+	if (uv_write(&pending->request, &stream->stream, &rest, 1, on_written) != 0) {
+		free(pending);
+		stream_close(stream, ERR_CLOSED);
 	}
-	look_crowded(st, true);
+	update_congestion(stream, true);
 }
 
-static void gather_write(struct stream *st)
+static void write_pending(struct stream *stream)
 {
 	size_t total = 0;
-	int done = 0;
+	int sent = 0;
 
-	for (uint32_t i = 0; i < st->gathered; i++)
-		total += st->gather[i].len;
-	if (uv_stream_get_write_queue_size(&st->stream) == 0) {
-		done = uv_try_write(&st->stream, st->gather, st->gathered);
-		if (done == UV_EAGAIN)
-			done = 0;
+	for (uint32_t i = 0; i < stream->pending_count; i++)
+		total += stream->pending[i].len;
+	if (uv_stream_get_write_queue_size(&stream->stream) == 0) {
+		sent = uv_try_write(&stream->stream, stream->pending, stream->pending_count);
+		if (sent == UV_EAGAIN)
+			sent = 0;
 	}
-	if (done < 0)
-		stream_end(st, socket_err(-done));
+	if (sent < 0)
+		stream_close(stream, err_from_socket_errno(-sent));
 	else
-		write_rest(st, (size_t)done, total);
+		queue_unwritten(stream, (size_t)sent, total);
 }
 
-void stream_output(struct streams *s, uint64_t conn, struct bytes body)
+void stream_write(struct streams *s, uint64_t conn, struct bytes body)
 {
-	struct stream *st = table_find(s, conn);
+	struct stream *stream = table_find(s, conn);
 
-	if (st == NULL || body.len == 0 || st->state != STREAM_OPEN)
+	if (stream == NULL || body.len == 0 || stream->state != STREAM_OPEN)
 		return;
-	if (st->gathered == GATHER) {
-		gather_write(st);
-		if (st->state != STREAM_OPEN)
+	if (stream->pending_count == WRITE_BATCH_MAX) {
+		write_pending(stream);
+		if (stream->state != STREAM_OPEN)
 			return;
-		undirty(st);
+		clear_pending(stream);
 	}
-	if (st->gathered == 0) {
-		st->dirty = s->dirty;
-		s->dirty = st;
+	if (stream->pending_count == 0) {
+		stream->dirty = s->dirty;
+		s->dirty = stream;
 	}
-	st->gather[st->gathered++] = uv_buf_init((char *)body.at, (unsigned int)body.len);
+	stream->pending[stream->pending_count++] =
+		uv_buf_init((char *)body.data, (unsigned int)body.len);
 }
 
-static void flushed(uv_shutdown_t *request, int status)
+static void on_shutdown(uv_shutdown_t *request, int status)
 {
-	struct stream *st = request->handle->data;
+	struct stream *stream = request->handle->data;
 
 	(void)status;
-	stream_end(st, OK);
+	stream_close(stream, OK);
 }
 
-static void flush_and_close(struct stream *st)
+static void flush_and_close(struct stream *stream)
 {
-	st->state = STREAM_FLUSHING;
-	if (uv_shutdown(&st->shutdown, &st->stream, flushed) != 0)
-		stream_end(st, OK);
+	stream->state = STREAM_FLUSHING;
+	if (uv_shutdown(&stream->shutdown, &stream->stream, on_shutdown) != 0)
+		stream_close(stream, OK);
 }
 
 void stream_hangup(struct streams *s, uint64_t conn)
 {
-	struct stream *st = table_find(s, conn);
+	struct stream *stream = table_find(s, conn);
 
-	if (st == NULL)
+	if (stream == NULL)
 		return;
-	if (st->gathered > 0) {
-		gather_write(st);
-		undirty(st);
+	if (stream->pending_count > 0) {
+		write_pending(stream);
+		clear_pending(stream);
 	}
-	if (st->state == STREAM_DIALLING)
-		stream_end(st, OK);
-	else if (st->state == STREAM_OPEN)
-		flush_and_close(st);
+	if (stream->state == STREAM_DIALLING)
+		stream_close(stream, OK);
+	else if (stream->state == STREAM_OPEN)
+		flush_and_close(stream);
 }
 
 void stream_flush(struct streams *s)
 {
 	while (s->dirty != NULL) {
-		struct stream *st = s->dirty;
+		struct stream *stream = s->dirty;
 
-		gather_write(st);
-		undirty(st); /* nothing to do when gather_write ended it */
+		write_pending(stream);
+		clear_pending(stream); /* nothing to do when write_pending ended it */
 	}
 }
 
 /* The table itself. */
 
-struct streams *streams_open(uv_loop_t *loop, struct addr from, struct sink sink)
+struct streams *streams_open(uv_loop_t *loop, struct addr source_addr, struct event_sink sink)
 {
 	struct streams *s = calloc(1, sizeof *s);
 
 	must(s != NULL);
 	s->loop = loop;
-	s->from = from;
+	s->source_addr = source_addr;
 	s->sink = sink;
-	uv_timer_init(loop, &s->patience);
-	s->patience.data = s;
-	s->handles = 1;
+	uv_timer_init(loop, &s->close_timer);
+	s->close_timer.data = s;
+	s->open_handles = 1;
 	table_grow(s);
 	return s;
 }
 
 uint32_t streams_count(const struct streams *s)
 {
-	return s->open;
+	return s->count;
 }
 
-static void each_stream(struct streams *s, void (*act)(struct stream *st))
+static void for_each_stream(struct streams *s, void (*callback)(struct stream *stream))
 {
-	for (uint32_t i = 0; i < s->buckets; i++)
-		for (struct stream *st = s->bucket[i]; st != NULL; st = st->next)
-			act(st);
+	for (uint32_t i = 0; i < s->bucket_count; i++)
+		for (struct stream *stream = s->buckets[i]; stream != NULL; stream = stream->next)
+			callback(stream);
 }
 
-static void end_softly(struct stream *st)
+static void close_gracefully(struct stream *stream)
 {
-	if (st->state == STREAM_DIALLING)
-		stream_end(st, ERR_CLOSED);
-	else if (st->state == STREAM_OPEN)
-		flush_and_close(st);
+	if (stream->state == STREAM_DIALLING)
+		stream_close(stream, ERR_CLOSED);
+	else if (stream->state == STREAM_OPEN)
+		flush_and_close(stream);
 }
 
-static void end_now(struct stream *st)
+static void close_immediately(struct stream *stream)
 {
-	stream_end(st, ERR_CLOSED);
+	stream_close(stream, ERR_CLOSED);
 }
 
-static void patience_ended(uv_timer_t *timer)
+static void on_close_timeout(uv_timer_t *timer)
 {
 	struct streams *s = timer->data;
 
-	each_stream(s, end_now);
+	for_each_stream(s, close_immediately);
 }
 
 void streams_close(struct streams *s)
@@ -499,7 +501,7 @@ void streams_close(struct streams *s)
 	stream_flush(s);
 	s->closing = true;
 	listeners_close(s);
-	each_stream(s, end_softly);
-	uv_timer_start(&s->patience, patience_ended, EXIT_FLUSH_MS, 0);
-	patience_over(s);
+	for_each_stream(s, close_gracefully);
+	uv_timer_start(&s->close_timer, on_close_timeout, EXIT_FLUSH_MS, 0);
+	finish_close_if_empty(s);
 }

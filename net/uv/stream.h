@@ -14,7 +14,7 @@
  *  1. ACCEPTED, or DIALED without an error, is followed by exactly one CLOSED, its last event; a DIALED with an error is
  *     the last event itself.
  *  2. No INPUT after stream_hangup.
- *  3. Nothing is told from within stream_dial, stream_output, stream_hangup or stream_flush. */
+ *  3. Nothing is told from within stream_dial, stream_write, stream_hangup or stream_flush. */
 #ifndef NET_UV_STREAM_H
 #define NET_UV_STREAM_H
 
@@ -26,18 +26,18 @@
 struct streams; /* opaque */
 
 /* `from`: the address that dialled streams come from, ADDR_NONE for the kernel's choice. */
-struct streams *streams_open(uv_loop_t *loop, struct addr from, struct sink sink);
-/* Binds and listens at once, but takes nobody before streams_start. Returns 0 or an errno. The real port is in `at`
+struct streams *streams_open(uv_loop_t *loop, struct addr source_addr, struct event_sink sink);
+/* Binds and listens at once, but takes nobody before streams_start_accepting. Returns 0 or an errno. The real port is in `at`
  * when that was 0. */
-int streams_listen(struct streams *s, enum door door, struct addr *at);
+int streams_listen(struct streams *s, enum listener_kind kind, struct addr *addr);
 /* The Unix socket at `path` (0660, of the group witan where there is one). A stale one is replaced, one that somebody
  * answers at is EADDRINUSE. */
 int streams_listen_local(struct streams *s, const char *path);
-void streams_start(struct streams *s);
+void streams_start_accepting(struct streams *s);
 void stream_dial(struct streams *s, uint64_t conn, struct addr to);
 /* Bytes of `body` must stay until stream_flush, which writes them or copies the rest. Unknown numbers are ignored: it may
  * have ended meanwhile. */
-void stream_output(struct streams *s, uint64_t conn, struct bytes body);
+void stream_write(struct streams *s, uint64_t conn, struct bytes body);
 void stream_hangup(struct streams *s, uint64_t conn);
 void stream_flush(struct streams *s);
 uint32_t streams_count(const struct streams *s);

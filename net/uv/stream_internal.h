@@ -6,8 +6,8 @@
 
 #include "net/uv/stream.h"
 
-#define LISTENERS_MAX 4u
-#define GATHER        8u /* outputs of one turn that leave with one call */
+#define LISTENERS_MAX   4u
+#define WRITE_BATCH_MAX 8u /* outputs of one turn that leave with one call */
 
 enum stream_state { STREAM_DIALLING, STREAM_OPEN, STREAM_FLUSHING, STREAM_CLOSING };
 
@@ -18,16 +18,16 @@ struct stream {
 		uv_tcp_t tcp;
 		uv_pipe_t pipe;
 	};
-	struct streams *all;
+	struct streams *owner;
 	struct stream *next;  /* in its bucket */
 	struct stream *dirty; /* has gathered output; the list ends with itself */
 	uint64_t conn;
 	enum stream_state state;
-	enum err err; /* CLOSED: why */
-	bool silent;  /* nothing is told of it any more */
-	bool crowded; /* and the node knows */
-	uint32_t gathered;
-	uv_buf_t gather[GATHER];
+	enum err err;         /* CLOSED: why */
+	bool suppress_events; /* nothing is told of it any more */
+	bool congested;       /* and the node knows */
+	uint32_t pending_count;
+	uv_buf_t pending[WRITE_BATCH_MAX];
 	union {
 		uv_connect_t connect;
 		uv_shutdown_t shutdown;
@@ -41,39 +41,39 @@ struct listener {
 		uv_tcp_t tcp;
 		uv_pipe_t pipe;
 	};
-	struct streams *all;
-	enum door door;
-	uv_timer_t later; /* more have come than one turn takes */
+	struct streams *owner;
+	enum listener_kind kind;
+	uv_timer_t accept_timer; /* more have come than one turn takes */
 	uint64_t turn_ms;
 	uint32_t accepted; /* in that turn */
 };
 
 struct streams {
 	uv_loop_t *loop;
-	struct addr from;
-	struct sink sink;
-	struct listener listener[LISTENERS_MAX];
-	uint32_t listeners;
-	uint32_t handles; /* not yet closed */
+	struct addr source_addr;
+	struct event_sink sink;
+	struct listener listeners[LISTENERS_MAX];
+	uint32_t listener_count;
+	uint32_t open_handles; /* not yet closed */
 	bool closing;
-	uv_timer_t patience; /* closing */
-	uint64_t last_conn;  /* accepted */
-	struct stream **bucket;
-	uint32_t buckets; /* a power of two */
+	uv_timer_t close_timer; /* closing */
+	uint64_t last_conn;     /* accepted */
+	struct stream **buckets;
+	uint32_t bucket_count; /* a power of two */
 	struct stream *dirty;
-	uint32_t open; /* streams in the table */
-	char local[sizeof((struct sockaddr_un *)NULL)->sun_path];
-	uint8_t input[INPUT_MAX];
+	uint32_t count; /* streams in the table */
+	char local_path[sizeof((struct sockaddr_un *)NULL)->sun_path];
+	uint8_t read_buffer[INPUT_MAX];
 };
 
 /* stream_uv.c */
-struct stream *stream_make(struct streams *s, bool local);
+struct stream *stream_new(struct streams *s, bool local);
 /* Gives it its number and its place in the table. */
-void stream_adopt(struct stream *st, uint64_t conn);
+void stream_register(struct stream *stream, uint64_t conn);
 /* It is connected: from now on it is read. */
-void stream_begin(struct stream *st);
+void stream_start_reading(struct stream *stream);
 /* One handle of this table is closed. */
-void streams_handle_gone(struct streams *s);
+void streams_handle_closed(struct streams *s);
 /* listen_uv.c */
 void listeners_close(struct streams *s);
 

@@ -9,53 +9,53 @@
 
 /* Only wakes: whoever runs the loop compares its deadline with the clock. It stays readable until it is set again, which
  * is before the loop sleeps again: so it need not be read. */
-static void rang(uv_poll_t *poll, int status, int events)
+static void on_expired(uv_poll_t *poll, int status, int events)
 {
-	struct alarm *a = poll->data;
+	struct deadline_timer *timer = poll->data;
 
 	(void)status;
 	(void)events;
-	a->at_us = ALARM_RANG;
+	timer->deadline_us = DEADLINE_TIMER_EXPIRED;
 }
 
-int alarm_open(struct alarm *a, uv_loop_t *loop)
+int deadline_timer_open(struct deadline_timer *timer, uv_loop_t *loop)
 {
-	a->fd = timerfd_create(CLOCK_BOOTTIME, TFD_NONBLOCK | TFD_CLOEXEC);
-	if (a->fd < 0)
+	timer->fd = timerfd_create(CLOCK_BOOTTIME, TFD_NONBLOCK | TFD_CLOEXEC);
+	if (timer->fd < 0)
 		return errno;
-	a->at_us = UINT64_MAX;
-	int bad = uv_poll_init(loop, &a->poll, a->fd);
-	must(bad == 0);
-	a->poll.data = a;
-	bad = uv_poll_start(&a->poll, UV_READABLE, rang);
-	must(bad == 0);
+	timer->deadline_us = UINT64_MAX;
+	int rc = uv_poll_init(loop, &timer->poll, timer->fd);
+	must(rc == 0);
+	timer->poll.data = timer;
+	rc = uv_poll_start(&timer->poll, UV_READABLE, on_expired);
+	must(rc == 0);
 	return 0;
 }
 
-void alarm_set(struct alarm *a, uint64_t at_us)
+void deadline_timer_set(struct deadline_timer *timer, uint64_t deadline_us)
 {
 	struct itimerspec when = {{0, 0}, {0, 0}};
 
-	must(at_us != ALARM_RANG);
-	if (at_us == a->at_us)
+	must(deadline_us != DEADLINE_TIMER_EXPIRED);
+	if (deadline_us == timer->deadline_us)
 		return;
-	if (at_us != UINT64_MAX) {
-		when.it_value.tv_sec = (time_t)(at_us / 1000000u);
-		when.it_value.tv_nsec = (long)(at_us % 1000000u) * 1000;
+	if (deadline_us != UINT64_MAX) {
+		when.it_value.tv_sec = (time_t)(deadline_us / 1000000u);
+		when.it_value.tv_nsec = (long)(deadline_us % 1000000u) * 1000;
 	}
-	int bad = timerfd_settime(a->fd, TFD_TIMER_ABSTIME, &when, NULL);
-	must(bad == 0);
-	a->at_us = at_us;
+	int rc = timerfd_settime(timer->fd, TFD_TIMER_ABSTIME, &when, NULL);
+	must(rc == 0);
+	timer->deadline_us = deadline_us;
 }
 
-static void alarm_closed(uv_handle_t *handle)
+static void on_closed(uv_handle_t *handle)
 {
-	struct alarm *a = handle->data;
+	struct deadline_timer *timer = handle->data;
 
-	close(a->fd);
+	close(timer->fd);
 }
 
-void alarm_close(struct alarm *a)
+void deadline_timer_close(struct deadline_timer *timer)
 {
-	uv_close((uv_handle_t *)&a->poll, alarm_closed);
+	uv_close((uv_handle_t *)&timer->poll, on_closed);
 }

@@ -5,18 +5,18 @@
 #include <stdint.h>
 #include <uv.h>
 
-#define ALARM_RANG 0u
+#define DEADLINE_TIMER_EXPIRED 0u
 
-struct alarm {
+struct deadline_timer {
 	uv_poll_t poll;
 	int fd;
-	uint64_t at_us; /* UINT64_MAX: not set; ALARM_RANG */
+	uint64_t deadline_us; /* UINT64_MAX: not set; DEADLINE_TIMER_EXPIRED */
 };
 
 /* Returns 0 or an errno. */
-int alarm_open(struct alarm *a, uv_loop_t *loop);
+int deadline_timer_open(struct deadline_timer *timer, uv_loop_t *loop);
 /* Wakes the loop at `at_us`, which is not past; UINT64_MAX: never. Before the loop may sleep, every time. */
-void alarm_set(struct alarm *a, uint64_t at_us);
-void alarm_close(struct alarm *a);
+void deadline_timer_set(struct deadline_timer *timer, uint64_t deadline_us);
+void deadline_timer_close(struct deadline_timer *timer);
 
 #endif

@@ -8,83 +8,84 @@
 #include "net/os/sockaddr.h"
 
 /* A burst (a thousand members who say hello at once) waits in the kernel while we do something else. */
-#define UDP_BUFFER (1 << 20)
+#define SOCKET_BUFFER_SIZE (1 << 20)
 
-static void udp_packet(void *with, struct addr from, struct bytes body)
+static void on_datagram(void *context, struct addr from, struct bytes body)
 {
-	struct udp_door *u = with;
-	struct event e = {.kind = EVENT_PACKET};
+	struct udp_socket *sock = context;
+	struct event event = {.kind = EVENT_PACKET};
 
-	e.packet.door = u->door;
-	e.packet.from = from;
-	e.packet.body = body;
-	sink_tell(&u->sink, &e);
+	event.packet.listener = sock->listener;
+	event.packet.from = from;
+	event.packet.body = body;
+	sink_emit(&sock->sink, &event);
 }
 
 /* An error leaves the socket as it is: what waits next may be good again. */
-static void udp_readable(uv_poll_t *poll, int status, int events)
+static void on_readable(uv_poll_t *poll, int status, int events)
 {
-	struct udp_door *u = poll->data;
+	struct udp_socket *sock = poll->data;
 
 	(void)status;
 	(void)events;
-	(void)datagrams_take(u->fd, u->tray, u->sink.metrics, udp_packet, u);
+	(void)recv_batch_read(sock->fd, sock->recv_batch, sock->sink.metrics, on_datagram, sock);
 }
 
-static int udp_bind(struct addr *at)
+static int udp_bind(struct addr *addr)
 {
-	union sockaddr_any where;
-	socklen_t len = sockaddr_put(*at, &where);
-	int room = UDP_BUFFER;
+	union sockaddr_any sa;
+	socklen_t len = sockaddr_from_addr(*addr, &sa);
+	int buffer_size = SOCKET_BUFFER_SIZE;
 	int one = 1;
 
 	must(len > 0);
-	int fd = socket(where.any.sa_family, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+	int fd = socket(sa.any.sa_family, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 	if (fd < 0)
 		return -1;
-	if (at->family == ADDR_V6)
+	if (addr->family == ADDR_V6)
 		(void)setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &one, sizeof one);
-	(void)setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &room, sizeof room);
-	(void)setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &room, sizeof room);
-	if (bind(fd, &where.any, len) == 0 && getsockname(fd, &where.any, &len) == 0) {
-		*at = addr_with_port(*at, sockaddr_get(&where.any).port);
+	(void)setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &buffer_size, sizeof buffer_size);
+	(void)setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &buffer_size, sizeof buffer_size);
+	if (bind(fd, &sa.any, len) == 0 && getsockname(fd, &sa.any, &len) == 0) {
+		*addr = addr_with_port(*addr, sockaddr_to_addr(&sa.any).port);
 		return fd;
 	}
-	int why = errno;
+	int saved_errno = errno;
 	close(fd);
-	errno = why;
+	errno = saved_errno;
 	return -1;
 }
 
-int udp_open(struct udp_door *u, uv_loop_t *loop, enum door door, struct addr *at,
-	     struct tray *tray, struct sink sink)
+int udp_open(struct udp_socket *sock, uv_loop_t *loop, enum listener_kind listener,
+	     struct addr *addr, struct recv_batch *recv_batch, struct event_sink sink)
 {
-	int fd = udp_bind(at);
+	int fd = udp_bind(addr);
 
 	if (fd < 0)
 		return errno;
-	*u = (struct udp_door){.fd = fd, .door = door, .sink = sink, .tray = tray};
-	int bad = uv_poll_init(loop, &u->poll, fd);
-	must(bad == 0);
-	u->poll.data = u;
-	bad = uv_poll_start(&u->poll, UV_READABLE, udp_readable);
-	must(bad == 0);
+	*sock = (struct udp_socket){
+		.fd = fd, .listener = listener, .sink = sink, .recv_batch = recv_batch};
+	int rc = uv_poll_init(loop, &sock->poll, fd);
+	must(rc == 0);
+	sock->poll.data = sock;
+	rc = uv_poll_start(&sock->poll, UV_READABLE, on_readable);
+	must(rc == 0);
 	return 0;
 }
 
-void udp_send(struct udp_door *u, struct addr to, struct bytes body)
+void udp_send(struct udp_socket *sock, struct addr to, struct bytes body)
 {
-	(void)datagram_send(u->fd, u->sink.metrics, to, body);
+	(void)datagram_send(sock->fd, sock->sink.metrics, to, body);
 }
 
-static void udp_closed(uv_handle_t *handle)
+static void on_closed(uv_handle_t *handle)
 {
-	struct udp_door *u = handle->data;
+	struct udp_socket *sock = handle->data;
 
-	close(u->fd);
+	close(sock->fd);
 }
 
-void udp_close(struct udp_door *u)
+void udp_close(struct udp_socket *sock)
 {
-	uv_close((uv_handle_t *)&u->poll, udp_closed);
+	uv_close((uv_handle_t *)&sock->poll, on_closed);
 }

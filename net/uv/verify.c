@@ -7,32 +7,32 @@
 #include "core/base/must.h"
 #include "core/proto/identity.h"
 
-struct question {
-	struct question *next;
+struct verify_request {
+	struct verify_request *next;
 	uint64_t token;
-	bool good;
+	bool valid;
 	uint8_t key[32];
 	uint8_t signature[64];
 	size_t len;
 	uint8_t body[];
 };
 
-struct piece {
-	struct verifier *all;
-	struct question *first; /* NULL: idle */
+struct verify_batch {
+	struct verifier *verifier;
+	struct verify_request *first; /* NULL: idle */
 	uv_work_t work;
 };
 
 struct verifier {
 	uv_loop_t *loop;
-	struct sink sink;
-	struct question *first; /* waiting */
-	struct question **last;
-	uint32_t waiting;
-	struct piece piece[VERIFY_FLIGHT_MAX];
+	struct event_sink sink;
+	struct verify_request *first; /* waiting */
+	struct verify_request **last;
+	uint32_t queue_len;
+	struct verify_batch batches[VERIFY_IN_FLIGHT_MAX];
 };
 
-struct verifier *verifier_open(uv_loop_t *loop, struct sink sink)
+struct verifier *verifier_open(uv_loop_t *loop, struct event_sink sink)
 {
 	struct verifier *v = calloc(1, sizeof *v);
 
@@ -40,101 +40,104 @@ struct verifier *verifier_open(uv_loop_t *loop, struct sink sink)
 	v->loop = loop;
 	v->sink = sink;
 	v->last = &v->first;
-	for (uint32_t i = 0; i < VERIFY_FLIGHT_MAX; i++) {
-		v->piece[i].all = v;
-		v->piece[i].work.data = &v->piece[i];
+	for (uint32_t i = 0; i < VERIFY_IN_FLIGHT_MAX; i++) {
+		v->batches[i].verifier = v;
+		v->batches[i].work.data = &v->batches[i];
 	}
 	return v;
 }
 
-void verifier_effect(struct verifier *v, const struct effect *e)
+void verifier_submit(struct verifier *v, const struct effect *effect)
 {
-	if (v->waiting >= VERIFY_QUEUE_MAX) {
-		struct event no = {.kind = EVENT_VERIFIED};
+	if (v->queue_len >= VERIFY_QUEUE_MAX) {
+		struct event failure = {.kind = EVENT_VERIFIED};
 
-		no.verified.token = e->verify.token;
-		sink_later(&v->sink, &no);
+		failure.verified.token = effect->verify.token;
+		sink_defer(&v->sink, &failure);
 		return;
 	}
-	struct question *q = calloc(1, sizeof *q + e->verify.body.len);
-	must(q != NULL);
-	q->token = e->verify.token;
-	memcpy(q->key, e->verify.key, sizeof q->key);
-	memcpy(q->signature, e->verify.signature, sizeof q->signature);
-	q->len = e->verify.body.len;
-	if (q->len > 0)
-		memcpy(q->body, e->verify.body.at, q->len);
-	*v->last = q;
-	v->last = &q->next;
-	v->waiting++;
+	struct verify_request *request = calloc(1, sizeof *request + effect->verify.body.len);
+	must(request != NULL);
+	request->token = effect->verify.token;
+	memcpy(request->key, effect->verify.key, sizeof request->key);
+	memcpy(request->signature, effect->verify.signature, sizeof request->signature);
+	request->len = effect->verify.body.len;
+	if (request->len > 0)
+		memcpy(request->body, effect->verify.body.data, request->len);
+	*v->last = request;
+	v->last = &request->next;
+	v->queue_len++;
 }
 
-static void piece_run(uv_work_t *work)
+static void batch_run(uv_work_t *work)
 {
-	struct piece *p = work->data;
+	struct verify_batch *batch = work->data;
 
-	for (struct question *q = p->first; q != NULL; q = q->next)
-		q->good = identity_check(q->key, bytes_of(q->body, q->len), q->signature);
+	for (struct verify_request *request = batch->first; request != NULL;
+	     request = request->next)
+		request->valid = identity_verify(
+			request->key, bytes_of(request->body, request->len), request->signature);
 }
 
-static void piece_done(uv_work_t *work, int status)
+static void batch_done(uv_work_t *work, int status)
 {
-	struct piece *p = work->data;
-	struct question *q = p->first;
-	struct verifier *v = p->all;
+	struct verify_batch *batch = work->data;
+	struct verify_request *request = batch->first;
+	struct verifier *v = batch->verifier;
 
 	must(status == 0);
-	p->first = NULL;
+	batch->first = NULL;
 	verifier_flush(v);
-	while (q != NULL) {
-		struct question *next = q->next;
-		struct event e = {.kind = EVENT_VERIFIED};
+	while (request != NULL) {
+		struct verify_request *next = request->next;
+		struct event event = {.kind = EVENT_VERIFIED};
 
-		e.verified.token = q->token;
-		e.verified.good = q->good;
-		free(q);
-		sink_tell(&v->sink, &e);
-		q = next;
+		event.verified.token = request->token;
+		event.verified.valid = request->valid;
+		free(request);
+		sink_emit(&v->sink, &event);
+		request = next;
 	}
 }
 
-static void piece_begin(struct piece *p)
+static void batch_start(struct verify_batch *batch)
 {
-	struct verifier *v = p->all;
-	struct question *end = NULL;
-	struct question *q = v->first;
+	struct verifier *v = batch->verifier;
+	struct verify_request *end = NULL;
+	struct verify_request *request = v->first;
 
-	p->first = q;
-	for (uint32_t i = 0; q != NULL && i < VERIFY_BATCH_MAX; i++, q = q->next) {
-		v->waiting--;
-		end = q;
+	batch->first = request;
+	for (uint32_t i = 0; request != NULL && i < VERIFY_BATCH_MAX;
+	     i++, request = request->next) {
+		v->queue_len--;
+		end = request;
 	}
 	end->next = NULL;
-	v->first = q;
-	if (q == NULL)
+	v->first = request;
+	if (request == NULL)
 		v->last = &v->first;
-	int bad = uv_queue_work(v->loop, &p->work, piece_run, piece_done);
-	must(bad == 0);
+	int rc = uv_queue_work(v->loop, &batch->work, batch_run, batch_done);
+	must(rc == 0);
 }
 
 void verifier_flush(struct verifier *v)
 {
-	for (uint32_t i = 0; i < VERIFY_FLIGHT_MAX; i++)
-		if (v->piece[i].first == NULL && v->first != NULL)
-			piece_begin(&v->piece[i]);
+	for (uint32_t i = 0; i < VERIFY_IN_FLIGHT_MAX; i++)
+		if (v->batches[i].first == NULL && v->first != NULL)
+			batch_start(&v->batches[i]);
 }
 
-bool verifier_busy(const struct verifier *v)
+bool verifier_is_busy(const struct verifier *v)
 {
-	for (uint32_t i = 0; i < VERIFY_FLIGHT_MAX; i++)
-		if (v->piece[i].first != NULL)
+	for (uint32_t i = 0; i < VERIFY_IN_FLIGHT_MAX; i++)
+		if (v->batches[i].first != NULL)
 			return true;
 	return false;
 }
 
 void verifier_close(struct verifier *v)
 {
-	must(!verifier_busy(v));
+	must(!verifier_is_busy(v));
 	must(v->first == NULL);
 	free(v);
 }

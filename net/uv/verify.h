@@ -9,12 +9,12 @@
 
 struct verifier; /* opaque */
 
-struct verifier *verifier_open(uv_loop_t *loop, struct sink sink);
+struct verifier *verifier_open(uv_loop_t *loop, struct event_sink sink);
 /* An EFFECT_VERIFY; what it borrows is copied. Answered by EVENT_VERIFIED. */
-void verifier_effect(struct verifier *v, const struct effect *e);
+void verifier_submit(struct verifier *v, const struct effect *effect);
 /* Begins what was asked for: once at the end of each turn. */
 void verifier_flush(struct verifier *v);
-bool verifier_busy(const struct verifier *v);
+bool verifier_is_busy(const struct verifier *v);
 /* Only when not busy. */
 void verifier_close(struct verifier *v);
 

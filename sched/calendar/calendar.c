@@ -7,23 +7,23 @@
 #include "sched/job/service.h"
 #include "sched/job/spec.h"
 
-enum { ROW_FIELDS = 11, FIRED_FIELDS = 3, ASK_FIELDS = 2 };
+enum { RECORD_FIELDS = 11, FIRED_FIELDS = 3, REQUEST_FIELDS = 2 };
 
 const char *const catchup_names[] = {"last", "none", "all", NULL};
 
-const char *const calendar_names[] = {
+const char *const calendar_columns[] = {
 	"NAME",      "NEXT",     "LAST",     "CRON",    "TIMEZONE", "RUNS", "REASON", "+JOB",
 	"+SETTINGS", "+CATCHUP", "+OVERLAP", "+PAUSED", "+PUT",     "+UID", "+FILE",  NULL};
 
 static enum err close_array(struct unpack *u, uint32_t more)
 {
-	unpack_rest(u, more);
+	unpack_skip(u, more);
 	if (unpack_err(u) == OK && !unpack_done(u))
-		unpack_refuse(u, ERR_MALFORMED);
+		unpack_fail(u, ERR_MALFORMED);
 	return unpack_err(u);
 }
 
-bool calendar_is_zone(const char *name)
+bool calendar_zone_name_is_valid(const char *name)
 {
 	size_t len = strlen(name);
 
@@ -32,159 +32,162 @@ bool calendar_is_zone(const char *name)
 		       len;
 }
 
-static void put_row(struct pack *p, const struct calendar_row *r)
+static void calendar_record_pack(struct pack *p, const struct calendar_record *record)
 {
-	must(r->settings.len > 0);
-	pack_array(p, ROW_FIELDS);
-	pack_str(p, r->cron);
-	pack_str(p, r->zone_name);
-	zone_put(p, &r->zone);
-	pack_u64(p, r->catchup);
-	pack_bool(p, r->alone);
-	pack_bool(p, r->paused);
-	pack_u64(p, r->uid);
-	pack_u64(p, r->put_us);
-	pack_str(p, r->service);
-	pack_raw(p, r->settings);
-	pack_text(p, r->text);
+	must(record->settings.len > 0);
+	pack_array(p, RECORD_FIELDS);
+	pack_str(p, record->cron);
+	pack_str(p, record->zone_name);
+	timezone_encode(p, &record->zone);
+	pack_u64(p, record->catchup);
+	pack_bool(p, record->no_overlap);
+	pack_bool(p, record->paused);
+	pack_u64(p, record->uid);
+	pack_u64(p, record->updated_us);
+	pack_str(p, record->service);
+	pack_raw(p, record->settings);
+	pack_text(p, record->text);
 }
 
-static void get_row(struct unpack *u, struct calendar_row *r)
+static void calendar_record_unpack(struct unpack *u, struct calendar_record *record)
 {
-	uint32_t n = unpack_array(u, ROW_FIELDS), catchup;
+	uint32_t n = unpack_array(u, RECORD_FIELDS), catchup;
 
-	unpack_str(u, r->cron, sizeof(r->cron));
-	unpack_str(u, r->zone_name, sizeof(r->zone_name));
-	zone_get(u, &r->zone);
+	unpack_str(u, record->cron, sizeof(record->cron));
+	unpack_str(u, record->zone_name, sizeof(record->zone_name));
+	timezone_decode(u, &record->zone);
 	catchup = unpack_u32(u);
-	r->alone = unpack_bool(u);
-	r->paused = unpack_bool(u);
-	r->uid = unpack_u32(u);
-	r->put_us = unpack_u64(u);
-	unpack_str(u, r->service, sizeof(r->service));
-	r->settings = texts_get(u, 0);
-	r->text = unpack_text(u, JOB_TEXT_MAX);
-	if (catchup > CATCHUP_ALL || (unpack_err(u) == OK && !calendar_is_zone(r->zone_name)) ||
-	    (r->service[0] ? !service_is_name(r->service) || r->text.len > 0 : r->text.len == 0))
-		unpack_refuse(u, ERR_MALFORMED);
-	r->catchup = (enum catchup)catchup;
+	record->no_overlap = unpack_bool(u);
+	record->paused = unpack_bool(u);
+	record->uid = unpack_u32(u);
+	record->updated_us = unpack_u64(u);
+	unpack_str(u, record->service, sizeof(record->service));
+	record->settings = string_array_decode(u, 0);
+	record->text = unpack_text(u, JOB_TEXT_MAX);
+	if (catchup > CATCHUP_ALL ||
+	    (unpack_err(u) == OK && !calendar_zone_name_is_valid(record->zone_name)) ||
+	    (record->service[0] ? !service_name_is_valid(record->service) || record->text.len > 0
+				: record->text.len == 0))
+		unpack_fail(u, ERR_MALFORMED);
+	record->catchup = (enum catchup)catchup;
 	if (unpack_err(u) == OK)
-		unpack_rest(u, n - ROW_FIELDS);
+		unpack_skip(u, n - RECORD_FIELDS);
 }
 
-enum err calendar_put(const struct calendar_row *r, struct buffer *out)
+enum err calendar_record_encode(const struct calendar_record *record, struct buffer *out)
 {
 	struct pack p;
 
 	pack_init(&p, out);
-	put_row(&p, r);
+	calendar_record_pack(&p, record);
 	return pack_end(&p);
 }
 
-enum err calendar_get(struct bytes row, struct calendar_row *out)
+enum err calendar_record_decode(struct bytes encoded, struct calendar_record *out)
 {
-	struct calendar_row r;
+	struct calendar_record record;
 	struct unpack u;
 
-	unpack_init(&u, row);
-	get_row(&u, &r);
+	unpack_init(&u, encoded);
+	calendar_record_unpack(&u, &record);
 	if (close_array(&u, 0) != OK)
 		return unpack_err(&u);
-	*out = r;
+	*out = record;
 	return OK;
 }
 
-enum err fired_put(const struct fired_row *f, struct buffer *out)
+enum err fired_record_encode(const struct fired_record *fired, struct buffer *out)
 {
 	struct pack p;
 
 	pack_init(&p, out);
 	pack_array(&p, FIRED_FIELDS);
-	pack_i64(&p, f->at);
-	pack_id(&p, f->job);
-	pack_str(&p, f->why);
+	pack_i64(&p, fired->time_s);
+	pack_id(&p, fired->job);
+	pack_str(&p, fired->reason);
 	return pack_end(&p);
 }
 
-enum err fired_get(struct bytes row, struct fired_row *out)
+enum err fired_record_decode(struct bytes encoded, struct fired_record *out)
 {
-	struct fired_row f;
+	struct fired_record fired;
 	struct unpack u;
 	uint32_t n;
 
-	unpack_init(&u, row);
+	unpack_init(&u, encoded);
 	n = unpack_array(&u, FIRED_FIELDS);
-	f.at = unpack_i64(&u);
-	f.job = unpack_id(&u);
-	unpack_str(&u, f.why, sizeof(f.why));
-	if (f.at < 0 || f.at > UINT32_MAX * INT64_C(8)) /* the year 3058 */
-		unpack_refuse(&u, ERR_MALFORMED);
+	fired.time_s = unpack_i64(&u);
+	fired.job = unpack_id(&u);
+	unpack_str(&u, fired.reason, sizeof(fired.reason));
+	if (fired.time_s < 0 || fired.time_s > UINT32_MAX * INT64_C(8)) /* the year 3058 */
+		unpack_fail(&u, ERR_MALFORMED);
 	if (close_array(&u, n - FIRED_FIELDS) != OK)
 		return unpack_err(&u);
-	*out = f;
+	*out = fired;
 	return OK;
 }
 
-enum err calendar_ask_put(const char *name, const struct calendar_row *r, struct buffer *out)
+enum err calendar_put_request_encode(const char *name, const struct calendar_record *record,
+				     struct buffer *out)
 {
 	struct pack p;
 
 	pack_init(&p, out);
-	pack_array(&p, ASK_FIELDS);
+	pack_array(&p, REQUEST_FIELDS);
 	pack_str(&p, name);
-	put_row(&p, r);
+	calendar_record_pack(&p, record);
 	return pack_end(&p);
 }
 
-static void get_name(struct unpack *u, char name[NAME_MAX_LEN + 1])
+static void decode_name(struct unpack *u, char name[NAME_MAX_LEN + 1])
 {
 	unpack_str(u, name, NAME_MAX_LEN + 1);
-	if (unpack_err(u) == OK && !service_is_name(name))
-		unpack_refuse(u, ERR_MALFORMED);
+	if (unpack_err(u) == OK && !service_name_is_valid(name))
+		unpack_fail(u, ERR_MALFORMED);
 }
 
-enum err calendar_ask_get(struct bytes arguments, char name[NAME_MAX_LEN + 1],
-			  struct calendar_row *out)
+enum err calendar_put_request_decode(struct bytes body, char name[NAME_MAX_LEN + 1],
+				     struct calendar_record *out)
 {
-	struct calendar_row r;
+	struct calendar_record record;
 	char text[NAME_MAX_LEN + 1];
 	struct unpack u;
 	uint32_t n;
 
-	unpack_init(&u, arguments);
-	n = unpack_array(&u, ASK_FIELDS);
-	get_name(&u, text);
-	get_row(&u, &r);
-	if (close_array(&u, n - ASK_FIELDS) != OK)
+	unpack_init(&u, body);
+	n = unpack_array(&u, REQUEST_FIELDS);
+	decode_name(&u, text);
+	calendar_record_unpack(&u, &record);
+	if (close_array(&u, n - REQUEST_FIELDS) != OK)
 		return unpack_err(&u);
 	memcpy(name, text, sizeof(text));
-	*out = r;
+	*out = record;
 	return OK;
 }
 
-enum err calendar_name_put(const char *name, bool paused, struct buffer *out)
+enum err calendar_request_encode(const char *name, bool paused, struct buffer *out)
 {
 	struct pack p;
 
 	pack_init(&p, out);
-	pack_array(&p, ASK_FIELDS);
+	pack_array(&p, REQUEST_FIELDS);
 	pack_str(&p, name);
 	pack_bool(&p, paused);
 	return pack_end(&p);
 }
 
-enum err calendar_name_get(struct bytes arguments, char name[NAME_MAX_LEN + 1], bool *paused)
+enum err calendar_request_decode(struct bytes body, char name[NAME_MAX_LEN + 1], bool *paused)
 {
 	char text[NAME_MAX_LEN + 1];
 	struct unpack u;
 	uint32_t n;
 	bool yes;
 
-	unpack_init(&u, arguments);
-	n = unpack_array(&u, ASK_FIELDS);
-	get_name(&u, text);
+	unpack_init(&u, body);
+	n = unpack_array(&u, REQUEST_FIELDS);
+	decode_name(&u, text);
 	yes = unpack_bool(&u);
-	if (close_array(&u, n - ASK_FIELDS) != OK)
+	if (close_array(&u, n - REQUEST_FIELDS) != OK)
 		return unpack_err(&u);
 	memcpy(name, text, sizeof(text));
 	*paused = yes;

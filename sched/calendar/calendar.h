@@ -26,46 +26,48 @@ enum catchup {
 };
 extern const char *const catchup_names[]; /* ends with NULL */
 
-struct calendar_row {
+struct calendar_record {
 	char cron[CRON_TEXT_MAX];
 	char zone_name[NAME_MAX_LEN + 1];
-	struct zone
+	struct time_zone
 		zone; /* as it was known when it was put: for a director without time zone files */
 	enum catchup catchup;
-	bool alone; /* not while the job before it has not ended */
+	bool no_overlap; /* not while the job before it has not ended */
 	bool paused;
 	uint32_t uid;
-	uint64_t put_us;
+	uint64_t updated_us;
 	char service[NAME_MAX_LEN + 1]; /* "": `text` is a job file */
 	struct bytes settings;          /* msgpack array of `name=value` */
 	struct bytes text;
 };
-MUST_USE enum err calendar_put(const struct calendar_row *r, struct buffer *out);
-MUST_USE enum err calendar_get(struct bytes row, struct calendar_row *out); /* borrows */
+MUST_USE enum err calendar_record_encode(const struct calendar_record *record, struct buffer *out);
+MUST_USE enum err calendar_record_decode(struct bytes encoded,
+					 struct calendar_record *out); /* borrows */
 
 /* A name that may stand in a path beneath the time zone files. */
-bool calendar_is_zone(const char *name);
+bool calendar_zone_name_is_valid(const char *name);
 
-struct fired_row {
-	int64_t at;    /* seconds since 1970 */
-	struct id job; /* none: there is no job of that time */
-	char why[CALENDAR_WHY_MAX];
+struct fired_record {
+	int64_t time_s; /* seconds since 1970 */
+	struct id job;  /* none: there is no job of that time */
+	char reason[CALENDAR_REASON_MAX];
 };
-MUST_USE enum err fired_put(const struct fired_row *f, struct buffer *out);
-MUST_USE enum err fired_get(struct bytes row, struct fired_row *out);
+MUST_USE enum err fired_record_encode(const struct fired_record *fired, struct buffer *out);
+MUST_USE enum err fired_record_decode(struct bytes encoded, struct fired_record *out);
 
 /* --- CALENDAR_PUT: [name, row]; uid, wall clock and paused are the director's to say --- */
-MUST_USE enum err calendar_ask_put(const char *name, const struct calendar_row *r,
-				   struct buffer *out);
-MUST_USE enum err calendar_ask_get(struct bytes arguments, char name[NAME_MAX_LEN + 1],
-				   struct calendar_row *out); /* borrows */
+MUST_USE enum err calendar_put_request_encode(const char *name,
+					      const struct calendar_record *record,
+					      struct buffer *out);
+MUST_USE enum err calendar_put_request_decode(struct bytes body, char name[NAME_MAX_LEN + 1],
+					      struct calendar_record *out); /* borrows */
 
 /* --- CALENDARS, CALENDAR -> sheet; the last column has the job file, with all its lines, of one entry only --- */
-extern const char *const calendar_names[];
+extern const char *const calendar_columns[];
 
 /* --- CALENDAR, CALENDAR_REMOVE, CALENDAR_PAUSE: [name, paused] --- */
-MUST_USE enum err calendar_name_put(const char *name, bool paused, struct buffer *out);
-MUST_USE enum err calendar_name_get(struct bytes arguments, char name[NAME_MAX_LEN + 1],
-				    bool *paused);
+MUST_USE enum err calendar_request_encode(const char *name, bool paused, struct buffer *out);
+MUST_USE enum err calendar_request_decode(struct bytes body, char name[NAME_MAX_LEN + 1],
+					  bool *paused);
 
 #endif

@@ -5,29 +5,31 @@
 #define ERA_DAYS 146097 /* of 400 years, after which everything comes again */
 
 /* Counted from March, a year ends with its leap day; and 153 days are five months, from March on and from August on. */
-int64_t civil_day(struct civil date)
+int64_t civil_to_days(struct civil_date date)
 {
 	int64_t year = date.year - (date.month <= 2);
 	int64_t era = (year >= 0 ? year : year - 399) / 400;
-	int64_t of_era = year - era * 400;
+	int64_t year_of_era = year - era * 400;
 	int64_t month = (date.month + 9) % 12;
-	int64_t of_year = (153 * month + 2) / 5 + date.day - 1;
+	int64_t day_of_year = (153 * month + 2) / 5 + date.day - 1;
 
 	must(date.month >= 1 && date.month <= 12);
-	return era * ERA_DAYS + of_era * 365 + of_era / 4 - of_era / 100 + of_year - 719468;
+	return era * ERA_DAYS + year_of_era * 365 + year_of_era / 4 - year_of_era / 100 +
+	       day_of_year - 719468;
 }
 
-struct civil civil_of(int64_t day)
+struct civil_date civil_from_days(int64_t day)
 {
 	int64_t shifted = day + 719468;
 	int64_t era = (shifted >= 0 ? shifted : shifted - ERA_DAYS + 1) / ERA_DAYS;
-	int64_t of_era = shifted - era * ERA_DAYS;
-	int64_t year = (of_era - of_era / 1460 + of_era / 36524 - of_era / 146096) / 365;
-	int64_t of_year = of_era - (365 * year + year / 4 - year / 100);
-	int64_t month = (5 * of_year + 2) / 153;
-	struct civil date = {.year = year + era * 400 + (month >= 10),
-			     .month = (uint32_t)(month < 10 ? month + 3 : month - 9),
-			     .day = (uint32_t)(of_year - (153 * month + 2) / 5 + 1)};
+	int64_t day_of_era = shifted - era * ERA_DAYS;
+	int64_t year =
+		(day_of_era - day_of_era / 1460 + day_of_era / 36524 - day_of_era / 146096) / 365;
+	int64_t day_of_year = day_of_era - (365 * year + year / 4 - year / 100);
+	int64_t month = (5 * day_of_year + 2) / 153;
+	struct civil_date date = {.year = year + era * 400 + (month >= 10),
+				  .month = (uint32_t)(month < 10 ? month + 3 : month - 9),
+				  .day = (uint32_t)(day_of_year - (153 * month + 2) / 5 + 1)};
 
 	must(date.day >= 1 && date.day <= 31);
 	return date;
@@ -40,8 +42,8 @@ uint32_t civil_weekday(int64_t day)
 
 uint32_t civil_month_days(int64_t year, uint32_t month)
 {
-	struct civil first = {year, month, 1};
-	struct civil next = {year + (month == 12), month % 12 + 1, 1};
+	struct civil_date first = {year, month, 1};
+	struct civil_date next = {year + (month == 12), month % 12 + 1, 1};
 
-	return (uint32_t)(civil_day(next) - civil_day(first));
+	return (uint32_t)(civil_to_days(next) - civil_to_days(first));
 }

@@ -6,14 +6,14 @@
 
 #define DAY_SECONDS 86400
 
-struct civil {
+struct civil_date {
 	int64_t year;
 	uint32_t month, day; /* from 1 */
 };
 
 /* Days since 1970-01-01. */
-int64_t civil_day(struct civil date);
-struct civil civil_of(int64_t day);
+int64_t civil_to_days(struct civil_date date);
+struct civil_date civil_from_days(int64_t day);
 uint32_t civil_weekday(int64_t day); /* 0: Sunday */
 uint32_t civil_month_days(int64_t year, uint32_t month);
 

@@ -13,7 +13,7 @@
 
 struct field {
 	const char *name;
-	uint32_t least, most;
+	uint32_t min, max;
 	const char *names; /* three letters each, from `least` on */
 };
 
@@ -26,132 +26,134 @@ static const struct field fields[] = {
 	{"weekday", 0, 7, "sunmontuewedthufrisat"},
 };
 
-enum { SECOND, MINUTE, HOUR, DAY, MONTH, WEEKDAY, FIELDS };
+enum { SECOND, MINUTE, HOUR, DAY, MONTH, WEEKDAY, FIELD_COUNT };
 
-static enum err refuse(char why[CRON_WHY_MAX], const struct field *f, const char *text)
+static enum err field_error(char error[CRON_ERROR_MAX], const struct field *field, const char *text)
 {
-	(void)snprintf(why, CRON_WHY_MAX, "`%.32s` is no %s: %u to %u%s, with `-` `,` `/`", text,
-		       f->name, f->least, f->most, f->names[0] ? " or a name" : "");
+	(void)snprintf(error, CRON_ERROR_MAX, "`%.32s` is no %s: %u to %u%s, with `-` `,` `/`",
+		       text, field->name, field->min, field->max,
+		       field->names[0] ? " or a name" : "");
 	return ERR_USAGE;
 }
 
 /* A number or a name at *at, which goes on behind it. */
-static bool take_value(const struct field *f, const char **at, uint32_t *out)
+static bool parse_value(const struct field *field, const char **cursor, uint32_t *out)
 {
-	uint32_t v = 0;
+	uint32_t value = 0;
 	int digits = 0;
 
-	for (const char *n = f->names; *n; n += 3)
-		if (!strncasecmp(*at, n, 3)) {
-			*out = f->least + (uint32_t)(n - f->names) / 3;
-			*at += 3;
+	for (const char *n = field->names; *n; n += 3)
+		if (!strncasecmp(*cursor, n, 3)) {
+			*out = field->min + (uint32_t)(n - field->names) / 3;
+			*cursor += 3;
 			return true;
 		}
-	for (; **at >= '0' && **at <= '9' && digits < 3; ++*at, digits++)
-		v = v * 10 + (uint32_t)(**at - '0');
-	*out = v;
-	return digits > 0 && v >= f->least && v <= f->most;
+	for (; **cursor >= '0' && **cursor <= '9' && digits < 3; ++*cursor, digits++)
+		value = value * 10 + (uint32_t)(**cursor - '0');
+	*out = value;
+	return digits > 0 && value >= field->min && value <= field->max;
 }
 
 /* `*`, 5, 1-5, each with /2 behind it. */
-static bool take_range(const struct field *f, const char **at, uint64_t *bits)
+static bool parse_range(const struct field *field, const char **cursor, uint64_t *bits)
 {
-	uint32_t from = f->least, to = f->most, step = 1;
+	uint32_t from = field->min, to = field->max, step = 1;
 	static const struct field steps = {"step", 1, 999, ""};
-	bool one = false;
+	bool single = false;
 
-	if (**at == '*') {
-		++*at;
+	if (**cursor == '*') {
+		++*cursor;
 	} else {
-		if (!take_value(f, at, &from))
+		if (!parse_value(field, cursor, &from))
 			return false;
-		one = **at != '-';
+		single = **cursor != '-';
 		to = from;
-		if (!one && (++*at, !take_value(f, at, &to)))
+		if (!single && (++*cursor, !parse_value(field, cursor, &to)))
 			return false;
 	}
-	if (**at == '/') {
-		++*at;
-		if (!take_value(&steps, at, &step))
+	if (**cursor == '/') {
+		++*cursor;
+		if (!parse_value(&steps, cursor, &step))
 			return false;
-		to = one ? f->most : to;
+		to = single ? field->max : to;
 	}
 	for (uint32_t i = from; i <= to; i += step)
 		*bits |= UINT64_C(1) << i;
 	return from <= to;
 }
 
-static enum err take_field(const struct field *f, const char *text, uint64_t *bits,
-			   char why[CRON_WHY_MAX])
+static enum err parse_field(const struct field *field, const char *text, uint64_t *bits,
+			    char error[CRON_ERROR_MAX])
 {
-	const char *at = text;
+	const char *cursor = text;
 
 	*bits = 0;
 	do {
-		if (!take_range(f, &at, bits))
-			return refuse(why, f, text);
-	} while (*at == ',' && at++);
-	return *at ? refuse(why, f, text) : OK;
+		if (!parse_range(field, &cursor, bits))
+			return field_error(error, field, text);
+	} while (*cursor == ',' && cursor++);
+	return *cursor ? field_error(error, field, text) : OK;
 }
 
-static const char *by_name(const char *text)
+static const char *expand_alias(const char *text)
 {
-	static const char *const names[][2] = {{"@hourly", "0 * * * *"},   {"@daily", "0 0 * * *"},
-					       {"@midnight", "0 0 * * *"}, {"@weekly", "0 0 * * 0"},
-					       {"@monthly", "0 0 1 * *"},  {"@yearly", "0 0 1 1 *"},
-					       {"@annually", "0 0 1 1 *"}};
+	static const char *const aliases[][2] = {
+		{"@hourly", "0 * * * *"},  {"@daily", "0 0 * * *"},   {"@midnight", "0 0 * * *"},
+		{"@weekly", "0 0 * * 0"},  {"@monthly", "0 0 1 * *"}, {"@yearly", "0 0 1 1 *"},
+		{"@annually", "0 0 1 1 *"}};
 
-	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
-		if (!strcmp(text, names[i][0]))
-			return names[i][1];
+	for (size_t i = 0; i < sizeof(aliases) / sizeof(*aliases); i++)
+		if (!strcmp(text, aliases[i][0]))
+			return aliases[i][1];
 	return text;
 }
 
 /* Five fields, or six with seconds. Nothing is longer than a field of all minutes by number. */
-static uint32_t split(const char *text, char word[FIELDS][192])
+static uint32_t split_fields(const char *text, char tokens[FIELD_COUNT][192])
 {
 	uint32_t count = 0;
 
 	for (text += strspn(text, " \t"); *text; text += strspn(text, " \t")) {
 		size_t len = strcspn(text, " \t");
 
-		if (count == FIELDS || len >= sizeof(word[0]))
+		if (count == FIELD_COUNT || len >= sizeof(tokens[0]))
 			return 0;
-		memcpy(word[count], text, len);
-		word[count++][len] = '\0';
+		memcpy(tokens[count], text, len);
+		tokens[count++][len] = '\0';
 		text += len;
 	}
 	return count;
 }
 
-enum err cron_parse(const char *text, struct cron *out, char why[CRON_WHY_MAX])
+enum err cron_parse(const char *text, struct cron *out, char error[CRON_ERROR_MAX])
 {
-	char word[FIELDS][192];
-	uint64_t bits[FIELDS] = {1};
-	uint32_t count = split(by_name(text), word), first = FIELDS - count;
-	struct cron c;
+	char tokens[FIELD_COUNT][192];
+	uint64_t bits[FIELD_COUNT] = {1};
+	uint32_t count = split_fields(expand_alias(text), tokens), first = FIELD_COUNT - count;
+	struct cron cron;
 
-	if (count != FIELDS && count != FIELDS - 1) {
-		(void)snprintf(why, CRON_WHY_MAX,
+	if (count != FIELD_COUNT && count != FIELD_COUNT - 1) {
+		(void)snprintf(error, CRON_ERROR_MAX,
 			       "five fields are wanted (minute hour day month weekday), six with "
 			       "seconds before them, or @daily and the like");
 		return ERR_USAGE;
 	}
-	for (uint32_t i = first; i < FIELDS; i++)
-		if (take_field(&fields[i], word[i - first], &bits[i], why) != OK)
+	for (uint32_t i = first; i < FIELD_COUNT; i++)
+		if (parse_field(&fields[i], tokens[i - first], &bits[i], error) != OK)
 			return ERR_USAGE;
-	c = (struct cron){.seconds = bits[SECOND],
-			  .minutes = bits[MINUTE],
-			  .hours = (uint32_t)bits[HOUR],
-			  .days = (uint32_t)bits[DAY],
-			  .months = (uint16_t)bits[MONTH],
-			  .weekdays = (uint8_t)((bits[WEEKDAY] | bits[WEEKDAY] >> 7) & 127),
-			  .both = word[DAY - first][0] == '*' || word[WEEKDAY - first][0] == '*'};
-	if (cron_next(&c, &zone_utc, 0) == CRON_NEVER) {
-		(void)snprintf(why, CRON_WHY_MAX, "that day never comes");
+	cron = (struct cron){.seconds = bits[SECOND],
+			     .minutes = bits[MINUTE],
+			     .hours = (uint32_t)bits[HOUR],
+			     .days = (uint32_t)bits[DAY],
+			     .months = (uint16_t)bits[MONTH],
+			     .weekdays = (uint8_t)((bits[WEEKDAY] | bits[WEEKDAY] >> 7) & 127),
+			     .day_and_weekday = tokens[DAY - first][0] == '*' ||
+						tokens[WEEKDAY - first][0] == '*'};
+	if (cron_next(&cron, &timezone_utc, 0) == CRON_NEVER) {
+		(void)snprintf(error, CRON_ERROR_MAX, "that day never comes");
 		return ERR_USAGE;
 	}
-	*out = c;
+	*out = cron;
 	return OK;
 }
 
@@ -165,16 +167,17 @@ static uint32_t next_bit(uint64_t bits, uint32_t from)
 }
 
 /* The first second of a day that is meant, not before `from`; DAY_SECONDS: none. */
-static int64_t next_of_day(const struct cron *c, int64_t from)
+static int64_t next_time_of_day(const struct cron *cron, int64_t from)
 {
-	uint32_t at = (uint32_t)from, hour = at / 3600, minute = at / 60 % 60, second = at % 60;
+	uint32_t start = (uint32_t)from, hour = start / 3600, minute = start / 60 % 60,
+		 second = start % 60;
 
-	for (uint32_t h = next_bit(c->hours, hour); h < 24; h = next_bit(c->hours, h + 1)) {
+	for (uint32_t h = next_bit(cron->hours, hour); h < 24; h = next_bit(cron->hours, h + 1)) {
 		if (h > hour)
 			minute = second = 0;
-		for (uint32_t m = next_bit(c->minutes, minute); m < 60;
-		     m = next_bit(c->minutes, m + 1)) {
-			uint32_t s = next_bit(c->seconds, h > hour || m > minute ? 0 : second);
+		for (uint32_t m = next_bit(cron->minutes, minute); m < 60;
+		     m = next_bit(cron->minutes, m + 1)) {
+			uint32_t s = next_bit(cron->seconds, h > hour || m > minute ? 0 : second);
 
 			if (s < 60)
 				return h * 3600 + m * 60 + s;
@@ -183,35 +186,36 @@ static int64_t next_of_day(const struct cron *c, int64_t from)
 	return DAY_SECONDS;
 }
 
-static bool is_day(const struct cron *c, struct civil date, int64_t day)
+static bool matches_day(const struct cron *cron, struct civil_date date, int64_t day)
 {
-	bool by_day = c->days >> date.day & 1, by_week = c->weekdays >> civil_weekday(day) & 1;
+	bool by_day = cron->days >> date.day & 1,
+	     by_weekday = cron->weekdays >> civil_weekday(day) & 1;
 
-	return c->both ? by_day && by_week : by_day || by_week;
+	return cron->day_and_weekday ? by_day && by_weekday : by_day || by_weekday;
 }
 
 /* The first local time that is meant, not before `from`. */
-static int64_t match(const struct cron *c, int64_t from)
+static int64_t next_local_time(const struct cron *cron, int64_t from)
 {
 	int64_t day = (from - (from < 0) * (DAY_SECONDS - 1)) / DAY_SECONDS;
-	int64_t of_day = from - day * DAY_SECONDS;
-	struct civil date = civil_of(day);
-	int64_t last = date.year + YEARS_MAX;
+	int64_t time_of_day = from - day * DAY_SECONDS;
+	struct civil_date date = civil_from_days(day);
+	int64_t last_year = date.year + YEARS_MAX;
 
-	while (date.year <= last) {
-		if (!(c->months >> date.month & 1)) {
+	while (date.year <= last_year) {
+		if (!(cron->months >> date.month & 1)) {
 			day += civil_month_days(date.year, date.month) - date.day + 1;
 		} else {
-			if (is_day(c, date, day)) {
-				int64_t at = next_of_day(c, of_day);
+			if (matches_day(cron, date, day)) {
+				int64_t second = next_time_of_day(cron, time_of_day);
 
-				if (at < DAY_SECONDS)
-					return day * DAY_SECONDS + at;
+				if (second < DAY_SECONDS)
+					return day * DAY_SECONDS + second;
 			}
 			day++;
 		}
-		of_day = 0;
-		date = civil_of(day);
+		time_of_day = 0;
+		date = civil_from_days(day);
 	}
 	return CRON_NEVER;
 }
@@ -219,30 +223,32 @@ static int64_t match(const struct cron *c, int64_t from)
 /* One span of the clock after the other. Where one begins, local time went on to `from + before` by the old clock. What is
  * meant for hours of the day is looked for from there on: so what the new clock shows again is passed over, and what it leaves
  * out is found, and comes at the jump. */
-int64_t cron_next(const struct cron *c, const struct zone *z, int64_t after)
+int64_t cron_next(const struct cron *cron, const struct time_zone *zone, int64_t after)
 {
-	bool hourly = c->hours == 0xffffff;
-	struct zone_span s = zone_span(z, after + 1);
+	bool hourly = cron->hours == 0xffffff;
+	struct tz_span span = timezone_span(zone, after + 1);
 
 	for (;;) {
-		int64_t from = after + 1 + s.offset, found;
+		int64_t from = after + 1 + span.offset, found;
 
-		if (s.from != INT64_MIN && !hourly && (s.from > after || from < s.from + s.before))
-			from = s.from + s.before;
-		found = match(c, from);
+		if (span.from != INT64_MIN && !hourly &&
+		    (span.from > after || from < span.from + span.previous_offset))
+			from = span.from + span.previous_offset;
+		found = next_local_time(cron, from);
 		if (found == CRON_NEVER)
 			return CRON_NEVER;
-		found -= s.offset;
-		if (s.from != INT64_MIN && found < s.from)
-			found = s.from;
-		if (found < s.until)
+		found -= span.offset;
+		if (span.from != INT64_MIN && found < span.from)
+			found = span.from;
+		if (found < span.until)
 			return found;
-		after = s.until - 1;
-		s = zone_span(z, s.until);
+		after = span.until - 1;
+		span = timezone_span(zone, span.until);
 	}
 }
 
-int64_t cron_last(const struct cron *c, const struct zone *z, int64_t first, int64_t until)
+int64_t cron_last(const struct cron *cron, const struct time_zone *zone, int64_t first,
+		  int64_t until)
 {
 	int64_t low = first - 1, high = until;
 
@@ -250,10 +256,10 @@ int64_t cron_last(const struct cron *c, const struct zone *z, int64_t first, int
 	while (high - low > 1) {
 		int64_t middle = low + (high - low) / 2;
 
-		if (cron_next(c, z, middle) <= until)
+		if (cron_next(cron, zone, middle) <= until)
 			low = middle;
 		else
 			high = middle;
 	}
-	return cron_next(c, z, low);
+	return cron_next(cron, zone, low);
 }

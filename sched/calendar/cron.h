@@ -22,17 +22,18 @@ struct cron {
 	uint64_t seconds, minutes; /* one bit for each that is meant */
 	uint32_t hours, days;
 	uint16_t months;
-	uint8_t weekdays; /* 0: Sunday */
-	bool both;        /* day and weekday must hold */
+	uint8_t weekdays;     /* 0: Sunday */
+	bool day_and_weekday; /* day and weekday must hold */
 };
 
-#define CRON_WHY_MAX 160u
-#define CRON_NEVER   INT64_MAX
+#define CRON_ERROR_MAX 160u
+#define CRON_NEVER     INT64_MAX
 
-MUST_USE enum err cron_parse(const char *text, struct cron *out, char why[CRON_WHY_MAX]);
+MUST_USE enum err cron_parse(const char *text, struct cron *out, char error[CRON_ERROR_MAX]);
 /* The first time later than `after`, in seconds since 1970, by the clock of `z`. */
-int64_t cron_next(const struct cron *c, const struct zone *z, int64_t after);
+int64_t cron_next(const struct cron *cron, const struct time_zone *zone, int64_t after);
 /* The last time not later than `until`, where `first` is one that is not. */
-int64_t cron_last(const struct cron *c, const struct zone *z, int64_t first, int64_t until);
+int64_t cron_last(const struct cron *cron, const struct time_zone *zone, int64_t first,
+		  int64_t until);
 
 #endif

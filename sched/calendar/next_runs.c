@@ -7,37 +7,37 @@
 
 #define SECOND_US UINT64_C(1000000)
 
-void agenda_init(struct agenda *a)
+void next_runs_init(struct next_runs *runs)
 {
-	*a = (struct agenda){0};
-	heap_init(&a->due, 2 * CALENDAR_MAX); /* places grow by doubling */
+	*runs = (struct next_runs){0};
+	heap_init(&runs->due, 2 * CALENDAR_MAX); /* places grow by doubling */
 }
 
-void agenda_fini(struct agenda *a)
+void next_runs_fini(struct next_runs *runs)
 {
-	heap_fini(&a->due);
-	free(a->at);
-	free(a->by_name);
-	free(a->zone);
-	agenda_init(a);
+	heap_fini(&runs->due);
+	free(runs->slots);
+	free(runs->by_name);
+	free(runs->zones);
+	next_runs_init(runs);
 }
 
 /* --- names --- */
 
-static int order(const char *a, struct bytes b)
+static int compare_names(const char *a, struct bytes b)
 {
 	return bytes_cmp(bytes_str(a), b);
 }
 
 /* The first place in order whose name is not below this one. */
-static uint32_t rank(const struct agenda *a, struct bytes name)
+static uint32_t lower_bound(const struct next_runs *runs, struct bytes name)
 {
-	uint32_t low = 0, high = a->count;
+	uint32_t low = 0, high = runs->count;
 
 	while (low < high) {
 		uint32_t middle = low + (high - low) / 2;
 
-		if (order(a->at[a->by_name[middle]].name, name) < 0)
+		if (compare_names(runs->slots[runs->by_name[middle]].name, name) < 0)
 			low = middle + 1;
 		else
 			high = middle;
@@ -45,221 +45,229 @@ static uint32_t rank(const struct agenda *a, struct bytes name)
 	return low;
 }
 
-struct agenda_item *agenda_find(const struct agenda *a, struct bytes name)
+struct next_run *next_runs_find(const struct next_runs *runs, struct bytes name)
 {
-	uint32_t i = rank(a, name);
+	uint32_t i = lower_bound(runs, name);
 
-	return i < a->count && order(a->at[a->by_name[i]].name, name) == 0 ? &a->at[a->by_name[i]]
-									   : NULL;
+	return i < runs->count && compare_names(runs->slots[runs->by_name[i]].name, name) == 0
+		       ? &runs->slots[runs->by_name[i]]
+		       : NULL;
 }
 
-const char *agenda_name(const struct agenda *a, uint32_t i)
+const char *next_runs_name_at(const struct next_runs *runs, uint32_t i)
 {
-	must(i < a->count);
-	return a->at[a->by_name[i]].name;
+	must(i < runs->count);
+	return runs->slots[runs->by_name[i]].name;
 }
 
-static uint32_t place_of(const struct agenda *a, const struct agenda_item *one)
+static uint32_t slot_of(const struct next_runs *runs, const struct next_run *run)
 {
-	return (uint32_t)(one - a->at);
+	return (uint32_t)(run - runs->slots);
 }
 
-static struct agenda_item *add(struct agenda *a, struct bytes name)
+static struct next_run *add_entry(struct next_runs *runs, struct bytes name)
 {
-	uint32_t i = rank(a, name), place = a->count;
+	uint32_t i = lower_bound(runs, name), slot = runs->count;
 
-	if (a->count == CALENDAR_MAX)
+	if (runs->count == CALENDAR_MAX)
 		return NULL;
-	if (a->count == a->room) {
-		a->room = a->room ? 2 * a->room : 16;
-		a->at = realloc(a->at, a->room * sizeof(*a->at));
-		a->by_name = realloc(a->by_name, a->room * sizeof(*a->by_name));
-		must(a->at && a->by_name);
-		memset(a->at + a->count, 0, (a->room - a->count) * sizeof(*a->at));
+	if (runs->count == runs->capacity) {
+		runs->capacity = runs->capacity ? 2 * runs->capacity : 16;
+		runs->slots = realloc(runs->slots, runs->capacity * sizeof(*runs->slots));
+		runs->by_name = realloc(runs->by_name, runs->capacity * sizeof(*runs->by_name));
+		must(runs->slots && runs->by_name);
+		memset(runs->slots + runs->count, 0,
+		       (runs->capacity - runs->count) * sizeof(*runs->slots));
 	}
-	while (a->at[place % a->room].name[0])
-		place++; /* one was dropped before */
-	place %= a->room;
-	memmove(a->by_name + i + 1, a->by_name + i, (a->count - i) * sizeof(*a->by_name));
-	a->by_name[i] = place;
-	a->count++;
-	must(name.len < sizeof(a->at[place].name));
-	memcpy(a->at[place].name, name.at, name.len);
-	return &a->at[place];
+	while (runs->slots[slot % runs->capacity].name[0])
+		slot++; /* one was dropped before */
+	slot %= runs->capacity;
+	memmove(runs->by_name + i + 1, runs->by_name + i,
+		(runs->count - i) * sizeof(*runs->by_name));
+	runs->by_name[i] = slot;
+	runs->count++;
+	must(name.len < sizeof(runs->slots[slot].name));
+	memcpy(runs->slots[slot].name, name.data, name.len);
+	return &runs->slots[slot];
 }
 
 /* --- clocks --- */
 
-static bool zone_is_used(const struct agenda *a, uint32_t zone)
+static bool zone_is_used(const struct next_runs *runs, uint32_t zone_index)
 {
-	for (uint32_t i = 0; i < a->count; i++)
-		if (a->at[a->by_name[i]].zone == zone)
+	for (uint32_t i = 0; i < runs->count; i++)
+		if (runs->slots[runs->by_name[i]].zone_index == zone_index)
 			return true;
 	return false;
 }
 
-/* Its place; ZONES_MAX: there is none left. */
-static uint32_t zone_note(struct agenda *a, const char *name, const struct zone *is)
+/* Its place; TIMEZONES_MAX: there is none left. */
+static uint32_t find_or_add_zone(struct next_runs *runs, const char *name,
+				 const struct time_zone *zone)
 {
 	uint32_t i = 0;
 
-	while (i < a->zones && strcmp(a->zone[i].name, name) != 0)
+	while (i < runs->zone_count && strcmp(runs->zones[i].name, name) != 0)
 		i++;
-	if (i < a->zones)
+	if (i < runs->zone_count)
 		return i;
-	for (i = 0; a->zones == ZONES_MAX && i < ZONES_MAX && zone_is_used(a, i);)
+	for (i = 0;
+	     runs->zone_count == TIMEZONES_MAX && i < TIMEZONES_MAX && zone_is_used(runs, i);)
 		i++;
-	if (a->zones < ZONES_MAX) {
-		i = a->zones++;
-		a->zone = realloc(a->zone, a->zones * sizeof(*a->zone));
-		must(a->zone);
+	if (runs->zone_count < TIMEZONES_MAX) {
+		i = runs->zone_count++;
+		runs->zones = realloc(runs->zones, runs->zone_count * sizeof(*runs->zones));
+		must(runs->zones);
 	}
-	if (i == ZONES_MAX)
+	if (i == TIMEZONES_MAX)
 		return i;
-	a->zone[i] = (struct agenda_zone){.zone = *is};
-	memcpy(a->zone[i].name, name, strlen(name) + 1);
+	runs->zones[i] = (struct cached_zone){.zone = *zone};
+	memcpy(runs->zones[i].name, name, strlen(name) + 1);
 	return i;
 }
 
-static const struct zone *clock_of(const struct agenda *a, const struct agenda_item *one)
+static const struct time_zone *zone_of(const struct next_runs *runs, const struct next_run *run)
 {
-	return &a->zone[one->zone].zone;
+	return &runs->zones[run->zone_index].zone;
 }
 
 /* Waits for what comes after the last time; unless that is under way. */
-static void arm(struct agenda *a, struct agenda_item *one)
+static void schedule_next(struct next_runs *runs, struct next_run *run)
 {
-	uint64_t at = UINT64_MAX;
+	uint64_t due_us = UINT64_MAX;
 	enum err err;
 
-	if (one->token)
+	if (run->batch_token)
 		return;
-	one->next = cron_next(&one->cron, clock_of(a, one), one->last);
-	if (!one->paused && one->next != CRON_NEVER)
-		at = (uint64_t)one->next * SECOND_US;
-	err = heap_set(&a->due, place_of(a, one), at);
+	run->next_s = cron_next(&run->cron, zone_of(runs, run), run->last_s);
+	if (!run->paused && run->next_s != CRON_NEVER)
+		due_us = (uint64_t)run->next_s * SECOND_US;
+	err = heap_set(&runs->due, slot_of(runs, run), due_us);
 	must(err == OK);
 }
 
-void agenda_set_zone(struct agenda *a, uint32_t zone, const struct zone *is)
+void next_runs_set_zone(struct next_runs *runs, uint32_t zone_index, const struct time_zone *zone)
 {
-	must(zone < a->zones);
-	a->zone[zone].zone = *is;
-	for (uint32_t i = 0; i < a->count; i++)
-		if (a->at[a->by_name[i]].zone == zone)
-			arm(a, &a->at[a->by_name[i]]);
+	must(zone_index < runs->zone_count);
+	runs->zones[zone_index].zone = *zone;
+	for (uint32_t i = 0; i < runs->count; i++)
+		if (runs->slots[runs->by_name[i]].zone_index == zone_index)
+			schedule_next(runs, &runs->slots[runs->by_name[i]]);
 }
 
 /* --- rows --- */
 
-enum err agenda_note(struct agenda *a, struct bytes name, const struct calendar_row *row)
+enum err next_runs_set(struct next_runs *runs, struct bytes name,
+		       const struct calendar_record *record)
 {
-	struct agenda_item *one = agenda_find(a, name);
-	char why[CRON_WHY_MAX];
+	struct next_run *run = next_runs_find(runs, name);
+	char error[CRON_ERROR_MAX];
 	struct cron cron;
-	uint32_t zone;
+	uint32_t zone_index;
 
-	if (cron_parse(row->cron, &cron, why) != OK)
+	if (cron_parse(record->cron, &cron, error) != OK)
 		return ERR_USAGE;
-	zone = zone_note(a, row->zone_name, &row->zone);
-	if (!one && zone < ZONES_MAX)
-		one = add(a, name);
-	if (!one || zone == ZONES_MAX)
+	zone_index = find_or_add_zone(runs, record->zone_name, &record->zone);
+	if (!run && zone_index < TIMEZONES_MAX)
+		run = add_entry(runs, name);
+	if (!run || zone_index == TIMEZONES_MAX)
 		return ERR_FULL;
-	one->cron = cron;
-	one->zone = zone;
-	one->catchup = row->catchup;
-	one->alone = row->alone;
-	one->paused = row->paused;
-	if (!one->last)
-		one->last = (int64_t)(row->put_us / SECOND_US);
-	arm(a, one);
+	run->cron = cron;
+	run->zone_index = zone_index;
+	run->catchup = record->catchup;
+	run->no_overlap = record->no_overlap;
+	run->paused = record->paused;
+	if (!run->last_s)
+		run->last_s = (int64_t)(record->updated_us / SECOND_US);
+	schedule_next(runs, run);
 	return OK;
 }
 
-void agenda_fired(struct agenda *a, struct bytes name, const struct fired_row *row)
+void next_runs_apply_fired(struct next_runs *runs, struct bytes name,
+			   const struct fired_record *record)
 {
-	struct agenda_item *one = agenda_find(a, name);
+	struct next_run *run = next_runs_find(runs, name);
 
-	if (!one)
+	if (!run)
 		return;
-	one->last = row->at;
-	one->job = row->job;
-	if (one->token && row->at != one->next)
+	run->last_s = record->time_s;
+	run->last_job = record->job;
+	if (run->batch_token && record->time_s != run->next_s)
 		return; /* it was put anew, and the batch of `next` is still on its way */
-	one->token = 0;
-	arm(a, one);
+	run->batch_token = 0;
+	schedule_next(runs, run);
 }
 
-void agenda_drop(struct agenda *a, struct bytes name)
+void next_runs_remove(struct next_runs *runs, struct bytes name)
 {
-	struct agenda_item *one = agenda_find(a, name);
-	uint32_t i = rank(a, name);
+	struct next_run *run = next_runs_find(runs, name);
+	uint32_t i = lower_bound(runs, name);
 
-	if (!one)
+	if (!run)
 		return;
-	heap_drop(&a->due, place_of(a, one));
-	*one = (struct agenda_item){0};
-	a->count--;
-	memmove(a->by_name + i, a->by_name + i + 1, (a->count - i) * sizeof(*a->by_name));
+	heap_remove(&runs->due, slot_of(runs, run));
+	*run = (struct next_run){0};
+	runs->count--;
+	memmove(runs->by_name + i, runs->by_name + i + 1,
+		(runs->count - i) * sizeof(*runs->by_name));
 }
 
 /* --- time --- */
 
 /* Of times that nobody was there for, the one that counts; false: none does that has come. */
-static bool catch_up(struct agenda *a, struct agenda_item *one, int64_t now)
+static bool catch_up(struct next_runs *runs, struct next_run *run, int64_t now_s)
 {
-	const struct zone *z = clock_of(a, one);
-	int64_t late = now - CALENDAR_LATE_S;
+	const struct time_zone *zone = zone_of(runs, run);
+	int64_t missed_before_s = now_s - CALENDAR_GRACE_S;
 
-	if (one->next >= late || one->catchup == CATCHUP_ALL)
+	if (run->next_s >= missed_before_s || run->catchup == CATCHUP_ALL)
 		return true;
-	if (one->catchup == CATCHUP_LAST) {
-		one->next = cron_last(&one->cron, z, one->next, late);
+	if (run->catchup == CATCHUP_LAST) {
+		run->next_s = cron_last(&run->cron, zone, run->next_s, missed_before_s);
 		return true;
 	}
-	one->last = late;
-	arm(a, one);
-	return one->next <= now;
+	run->last_s = missed_before_s;
+	schedule_next(runs, run);
+	return run->next_s <= now_s;
 }
 
-struct agenda_item *agenda_take(struct agenda *a, uint64_t wall_us)
+struct next_run *next_runs_pop_due(struct next_runs *runs, uint64_t wall_us)
 {
-	uint32_t place;
+	uint32_t slot;
 
-	while (heap_take(&a->due, wall_us, &place)) {
-		struct agenda_item *one = &a->at[place];
+	while (heap_pop_due(&runs->due, wall_us, &slot)) {
+		struct next_run *run = &runs->slots[slot];
 
-		must(one->name[0] && !one->paused && !one->token);
-		if (!catch_up(a, one, (int64_t)(wall_us / SECOND_US)))
+		must(run->name[0] && !run->paused && !run->batch_token);
+		if (!catch_up(runs, run, (int64_t)(wall_us / SECOND_US)))
 			continue;
-		heap_drop(&a->due, place);
-		return one;
+		heap_remove(&runs->due, slot);
+		return run;
 	}
 	return NULL;
 }
 
-void agenda_put_off(struct agenda *a, struct agenda_item *one, uint64_t wall_us)
+void next_runs_postpone(struct next_runs *runs, struct next_run *run, uint64_t wall_us)
 {
-	enum err err = heap_set(&a->due, place_of(a, one), wall_us);
+	enum err err = heap_set(&runs->due, slot_of(runs, run), wall_us);
 
 	must(err == OK);
 }
 
-void agenda_again(struct agenda *a, uint64_t token)
+void next_runs_batch_failed(struct next_runs *runs, uint64_t token)
 {
 	must(token != 0);
-	for (uint32_t i = 0; i < a->count; i++) {
-		struct agenda_item *one = &a->at[a->by_name[i]];
+	for (uint32_t i = 0; i < runs->count; i++) {
+		struct next_run *run = &runs->slots[runs->by_name[i]];
 
-		if (one->token != token)
+		if (run->batch_token != token)
 			continue;
-		one->token = 0;
-		arm(a, one);
+		run->batch_token = 0;
+		schedule_next(runs, run);
 	}
 }
 
-uint64_t agenda_due_us(const struct agenda *a)
+uint64_t next_runs_deadline_us(const struct next_runs *runs)
 {
-	return heap_deadline_us(&a->due);
+	return heap_deadline_us(&runs->due);
 }

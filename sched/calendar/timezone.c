@@ -5,374 +5,391 @@
 #include "core/base/must.h"
 #include "sched/calendar/civil.h"
 
-#define KEPT_SECONDS (366 * (int64_t)DAY_SECONDS)
-#define OFFSET_MAX   93600              /* 26 h, as the format has it */
-#define TIME_MAX     604800             /* of a rule's day: a week */
-#define TURN_MAX     (INT64_C(1) << 40) /* 34,000 years: no sum comes near its limits */
-#define HEAD         44u
-#define TYPE_SIZE    6u
+#define HISTORY_SECONDS     (366 * (int64_t)DAY_SECONDS)
+#define OFFSET_MAX          93600              /* 26 h, as the format has it */
+#define TIME_MAX            604800             /* of a rule's day: a week */
+#define TRANSITION_TIME_MAX (INT64_C(1) << 40) /* 34,000 years: no sum comes near its limits */
+#define HEADER_SIZE         44u
+#define TYPE_SIZE           6u
 
-const struct zone zone_utc = {0};
+const struct time_zone timezone_utc = {0};
 
 /* --- the rule --- */
 
-static int64_t day_of(const struct zone_day *d, int64_t year)
+static int64_t resolve_day(const struct tz_day *rule_day, int64_t year)
 {
-	int64_t first = civil_day((struct civil){year, 1, 1}), day;
-	bool leaps = civil_month_days(year, 2) == 29;
+	int64_t first = civil_to_days((struct civil_date){year, 1, 1}), day;
+	bool is_leap_year = civil_month_days(year, 2) == 29;
 
-	if (d->kind == ZONE_DAY_COUNTED)
-		return first + d->day;
-	if (d->kind == ZONE_DAY_JULIAN)
-		return first + d->day - 1 + (leaps && d->day >= 60);
-	day = civil_day((struct civil){year, d->month, 1});
-	day += (7 + d->weekday - civil_weekday(day)) % 7 + 7 * ((int64_t)d->day - 1);
-	return day - (civil_of(day).month == d->month ? 0 : 7);
+	if (rule_day->kind == TZ_DAY_ZERO_BASED)
+		return first + rule_day->day;
+	if (rule_day->kind == TZ_DAY_JULIAN)
+		return first + rule_day->day - 1 + (is_leap_year && rule_day->day >= 60);
+	day = civil_to_days((struct civil_date){year, rule_day->month, 1});
+	day += (7 + rule_day->weekday - civil_weekday(day)) % 7 + 7 * ((int64_t)rule_day->day - 1);
+	return day - (civil_from_days(day).month == rule_day->month ? 0 : 7);
 }
 
 /* Of the turns of three years those two that lie around the moment. */
-static struct zone_span rule_span(const struct zone_rule *r, int64_t at)
+static struct tz_span rule_span(const struct tz_rule *rule, int64_t time_s)
 {
-	struct zone_span s = {INT64_MIN, INT64_MAX, r->winter, r->winter};
-	int64_t year = civil_of((at - (at < 0) * (DAY_SECONDS - 1)) / DAY_SECONDS).year;
+	struct tz_span span = {INT64_MIN, INT64_MAX, rule->std_offset, rule->std_offset};
+	int64_t year =
+		civil_from_days((time_s - (time_s < 0) * (DAY_SECONDS - 1)) / DAY_SECONDS).year;
 
-	if (r->winter == r->summer)
-		return s;
+	if (rule->std_offset == rule->dst_offset)
+		return span;
 	for (int64_t y = year - 1; y <= year + 1; y++)
-		for (int summer = 0; summer < 2; summer++) {
-			const struct zone_day *d = summer ? &r->begins : &r->ends;
-			int32_t before = summer ? r->winter : r->summer;
-			int64_t turn = day_of(d, y) * DAY_SECONDS + d->time - before;
+		for (int dst = 0; dst < 2; dst++) {
+			const struct tz_day *rule_day = dst ? &rule->dst_start : &rule->dst_end;
+			int32_t previous_offset = dst ? rule->std_offset : rule->dst_offset;
+			int64_t transition_s = resolve_day(rule_day, y) * DAY_SECONDS +
+					       rule_day->time - previous_offset;
 
-			if (turn <= at && turn > s.from)
-				s = (struct zone_span){turn, s.until,
-						       summer ? r->summer : r->winter, before};
-			else if (turn > at && turn < s.until)
-				s.until = turn;
+			if (transition_s <= time_s && transition_s > span.from)
+				span = (struct tz_span){transition_s, span.until,
+							dst ? rule->dst_offset : rule->std_offset,
+							previous_offset};
+			else if (transition_s > time_s && transition_s < span.until)
+				span.until = transition_s;
 		}
-	return s;
+	return span;
 }
 
-struct zone_span zone_span(const struct zone *z, int64_t at)
+struct tz_span timezone_span(const struct time_zone *zone, int64_t time_s)
 {
-	struct zone_span rule = rule_span(&z->rule, at), s;
-	uint32_t i = z->turns;
+	struct tz_span rule = rule_span(&zone->rule, time_s), span;
+	uint32_t i = zone->transition_count;
 
-	while (i > 0 && z->turn[i - 1].at > at)
+	while (i > 0 && zone->transitions[i - 1].time_s > time_s)
 		i--;
-	if (z->turns == 0)
+	if (zone->transition_count == 0)
 		return rule;
-	s.from = i ? z->turn[i - 1].at : INT64_MIN;
-	s.offset = i ? z->turn[i - 1].offset : z->first;
-	s.before = i > 1 ? z->turn[i - 2].offset : z->first;
-	s.until = i < z->turns ? z->turn[i].at : rule.until;
-	if (i < z->turns || rule.from <= s.from)
-		return s;
-	if (rule_span(&z->rule, rule.from - 1).from <= s.from)
-		rule.before = s.offset; /* the first turn by the rule */
+	span.from = i ? zone->transitions[i - 1].time_s : INT64_MIN;
+	span.offset = i ? zone->transitions[i - 1].offset : zone->initial_offset;
+	span.previous_offset = i > 1 ? zone->transitions[i - 2].offset : zone->initial_offset;
+	span.until = i < zone->transition_count ? zone->transitions[i].time_s : rule.until;
+	if (i < zone->transition_count || rule.from <= span.from)
+		return span;
+	if (rule_span(&zone->rule, rule.from - 1).from <= span.from)
+		rule.previous_offset = span.offset; /* the first turn by the rule */
 	return rule;
 }
 
 /* --- its text --- */
 
-static bool take_char(struct bytes *t, char c)
+static bool accept_char(struct bytes *text, char c)
 {
-	if (t->len == 0 || t->at[0] != (uint8_t)c)
+	if (text->len == 0 || text->data[0] != (uint8_t)c)
 		return false;
-	*t = bytes_of(t->at + 1, t->len - 1);
+	*text = bytes_of(text->data + 1, text->len - 1);
 	return true;
 }
 
-static bool take_number(struct bytes *t, uint32_t most, uint32_t *out)
+static bool parse_number(struct bytes *text, uint32_t max, uint32_t *out)
 {
-	uint32_t v = 0, digits = 0;
+	uint32_t value = 0, digits = 0;
 
-	while (t->len > 0 && t->at[0] >= '0' && t->at[0] <= '9' && digits < 4) {
-		v = v * 10 + t->at[0] - '0';
+	while (text->len > 0 && text->data[0] >= '0' && text->data[0] <= '9' && digits < 4) {
+		value = value * 10 + text->data[0] - '0';
 		digits++;
-		*t = bytes_of(t->at + 1, t->len - 1);
+		*text = bytes_of(text->data + 1, text->len - 1);
 	}
-	*out = v;
-	return digits > 0 && v <= most;
+	*out = value;
+	return digits > 0 && value <= max;
 }
 
 /* [+-]hh[:mm[:ss]] */
-static bool take_time(struct bytes *t, int32_t *out)
+static bool parse_time(struct bytes *text, int32_t *out)
 {
-	uint32_t h, m = 0, s = 0;
-	bool minus = take_char(t, '-');
+	uint32_t hours, minutes = 0, seconds = 0;
+	bool minus = accept_char(text, '-');
 
 	if (!minus)
-		(void)take_char(t, '+');
-	if (!take_number(t, 167, &h) || (take_char(t, ':') && !take_number(t, 59, &m)) ||
-	    (take_char(t, ':') && !take_number(t, 59, &s)))
+		(void)accept_char(text, '+');
+	if (!parse_number(text, 167, &hours) ||
+	    (accept_char(text, ':') && !parse_number(text, 59, &minutes)) ||
+	    (accept_char(text, ':') && !parse_number(text, 59, &seconds)))
 		return false;
-	*out = (int32_t)(h * 3600 + m * 60 + s) * (minus ? -1 : 1);
+	*out = (int32_t)(hours * 3600 + minutes * 60 + seconds) * (minus ? -1 : 1);
 	return true;
 }
 
 /* CET, or <+03> */
-static bool take_name(struct bytes *t)
+static bool parse_name(struct bytes *text)
 {
-	bool quoted = take_char(t, '<');
+	bool quoted = accept_char(text, '<');
 	size_t len = 0;
 
-	while (len < t->len &&
-	       (quoted ? t->at[len] != '>'
-		       : ((t->at[len] | 0x20) >= 'a' && (t->at[len] | 0x20) <= 'z')))
+	while (len < text->len &&
+	       (quoted ? text->data[len] != '>'
+		       : ((text->data[len] | 0x20) >= 'a' && (text->data[len] | 0x20) <= 'z')))
 		len++;
-	*t = bytes_of(t->at + len, t->len - len);
-	return len >= 3 && (!quoted || take_char(t, '>'));
+	*text = bytes_of(text->data + len, text->len - len);
+	return len >= 3 && (!quoted || accept_char(text, '>'));
 }
 
-static bool take_day(struct bytes *t, struct zone_day *d)
+static bool parse_day(struct bytes *text, struct tz_day *rule_day)
 {
-	*d = (struct zone_day){.time = 7200};
-	if (!take_char(t, ','))
+	*rule_day = (struct tz_day){.time = 7200};
+	if (!accept_char(text, ','))
 		return false;
-	if (take_char(t, 'M')) {
-		if (!take_number(t, 12, &d->month) || d->month == 0 || !take_char(t, '.') ||
-		    !take_number(t, 5, &d->day) || d->day == 0 || !take_char(t, '.') ||
-		    !take_number(t, 6, &d->weekday))
+	if (accept_char(text, 'M')) {
+		if (!parse_number(text, 12, &rule_day->month) || rule_day->month == 0 ||
+		    !accept_char(text, '.') || !parse_number(text, 5, &rule_day->day) ||
+		    rule_day->day == 0 || !accept_char(text, '.') ||
+		    !parse_number(text, 6, &rule_day->weekday))
 			return false;
 	} else {
-		d->kind = take_char(t, 'J') ? ZONE_DAY_JULIAN : ZONE_DAY_COUNTED;
-		if (!take_number(t, 365, &d->day) || (d->kind == ZONE_DAY_JULIAN && d->day == 0))
+		rule_day->kind = accept_char(text, 'J') ? TZ_DAY_JULIAN : TZ_DAY_ZERO_BASED;
+		if (!parse_number(text, 365, &rule_day->day) ||
+		    (rule_day->kind == TZ_DAY_JULIAN && rule_day->day == 0))
 			return false;
 	}
-	return !take_char(t, '/') || take_time(t, &d->time);
+	return !accept_char(text, '/') || parse_time(text, &rule_day->time);
 }
 
 /* West is positive there. */
-static bool take_rule(struct bytes t, struct zone_rule *r)
+static bool parse_rule(struct bytes text, struct tz_rule *rule)
 {
 	int32_t west;
 
-	*r = (struct zone_rule){0};
-	if (!take_name(&t) || !take_time(&t, &west))
+	*rule = (struct tz_rule){0};
+	if (!parse_name(&text) || !parse_time(&text, &west))
 		return false;
-	r->winter = r->summer = -west;
-	if (t.len == 0)
+	rule->std_offset = rule->dst_offset = -west;
+	if (text.len == 0)
 		return true;
-	if (!take_name(&t))
+	if (!parse_name(&text))
 		return false;
-	r->summer = r->winter + 3600;
-	if (t.len > 0 && t.at[0] != ',') {
-		if (!take_time(&t, &west))
+	rule->dst_offset = rule->std_offset + 3600;
+	if (text.len > 0 && text.data[0] != ',') {
+		if (!parse_time(&text, &west))
 			return false;
-		r->summer = -west;
+		rule->dst_offset = -west;
 	}
-	return take_day(&t, &r->begins) && take_day(&t, &r->ends) && t.len == 0;
+	return parse_day(&text, &rule->dst_start) && parse_day(&text, &rule->dst_end) &&
+	       text.len == 0;
 }
 
 /* --- the file --- */
 
-static uint32_t big32(const uint8_t *at)
+static uint32_t read_be32(const uint8_t *data)
 {
-	uint32_t v;
+	uint32_t value;
 
-	memcpy(&v, at, sizeof(v));
-	return be32toh(v);
+	memcpy(&value, data, sizeof(value));
+	return be32toh(value);
 }
 
-static int64_t big64(const uint8_t *at)
+static int64_t read_be64(const uint8_t *data)
 {
-	uint64_t v;
+	uint64_t value;
 
-	memcpy(&v, at, sizeof(v));
-	return (int64_t)be64toh(v);
+	memcpy(&value, data, sizeof(value));
+	return (int64_t)be64toh(value);
 }
 
 /* One of the two bodies: where its parts stand. */
-struct body {
-	const uint8_t *times, *kinds, *types;
-	uint32_t turns, type_count;
+struct data_block {
+	const uint8_t *times, *type_indices, *types;
+	uint32_t transition_count, type_count;
 	size_t size; /* with its head */
 };
 
-static bool body_at(struct bytes f, uint32_t time_size, struct body *b)
+static bool parse_data_block(struct bytes file, uint32_t time_size, struct data_block *block)
 {
 	uint64_t size;
-	uint32_t chars, leaps, standards, utcs;
+	uint32_t char_count, leap_count, is_std_count, is_ut_count;
 
-	if (f.len < HEAD || memcmp(f.at, "TZif", 4) != 0)
+	if (file.len < HEADER_SIZE || memcmp(file.data, "TZif", 4) != 0)
 		return false;
-	utcs = big32(f.at + 20);
-	standards = big32(f.at + 24);
-	leaps = big32(f.at + 28);
-	b->turns = big32(f.at + 32);
-	b->type_count = big32(f.at + 36);
-	chars = big32(f.at + 40);
-	size = (uint64_t)HEAD + (uint64_t)b->turns * (time_size + 1) +
-	       (uint64_t)b->type_count * TYPE_SIZE + chars + (uint64_t)leaps * (time_size + 4) +
-	       standards + utcs;
-	if (size > f.len || b->type_count == 0 || b->type_count > 256)
+	is_ut_count = read_be32(file.data + 20);
+	is_std_count = read_be32(file.data + 24);
+	leap_count = read_be32(file.data + 28);
+	block->transition_count = read_be32(file.data + 32);
+	block->type_count = read_be32(file.data + 36);
+	char_count = read_be32(file.data + 40);
+	size = (uint64_t)HEADER_SIZE + (uint64_t)block->transition_count * (time_size + 1) +
+	       (uint64_t)block->type_count * TYPE_SIZE + char_count +
+	       (uint64_t)leap_count * (time_size + 4) + is_std_count + is_ut_count;
+	if (size > file.len || block->type_count == 0 || block->type_count > 256)
 		return false;
-	b->size = (size_t)size;
-	b->times = f.at + HEAD;
-	b->kinds = b->times + (size_t)b->turns * time_size;
-	b->types = b->kinds + b->turns;
+	block->size = (size_t)size;
+	block->times = file.data + HEADER_SIZE;
+	block->type_indices = block->times + (size_t)block->transition_count * time_size;
+	block->types = block->type_indices + block->transition_count;
 	return true;
 }
 
 /* What the rule says itself need not stand before it. */
-static void drop_ruled(struct zone *z)
+static void drop_redundant_transitions(struct time_zone *zone)
 {
-	while (z->turns > 0) {
-		struct zone_turn last = z->turn[z->turns - 1];
-		struct zone_span s = rule_span(&z->rule, last.at);
-		int64_t before = z->turns > 1 ? z->turn[z->turns - 2].at : INT64_MIN;
+	while (zone->transition_count > 0) {
+		struct tz_transition last = zone->transitions[zone->transition_count - 1];
+		struct tz_span span = rule_span(&zone->rule, last.time_s);
+		int64_t previous_s = zone->transition_count > 1
+					     ? zone->transitions[zone->transition_count - 2].time_s
+					     : INT64_MIN;
 
-		if (s.from != last.at || s.offset != last.offset ||
-		    rule_span(&z->rule, last.at - 1).from > before)
+		if (span.from != last.time_s || span.offset != last.offset ||
+		    rule_span(&zone->rule, last.time_s - 1).from > previous_s)
 			return;
-		z->turn[--z->turns] = (struct zone_turn){0};
+		zone->transitions[--zone->transition_count] = (struct tz_transition){0};
 	}
 }
 
-static enum err read_turns(const struct body *b, int64_t from, struct zone *z)
+static enum err read_transitions(const struct data_block *block, int64_t from,
+				 struct time_zone *zone)
 {
-	int32_t offset = (int32_t)big32(b->types);
+	int32_t offset = (int32_t)read_be32(block->types);
 
-	for (uint32_t i = 0; i < b->turns; i++) {
-		int64_t at = big64(b->times + (size_t)i * 8);
-		int32_t was = offset;
+	for (uint32_t i = 0; i < block->transition_count; i++) {
+		int64_t time_s = read_be64(block->times + (size_t)i * 8);
+		int32_t previous_offset = offset;
 
-		if (b->kinds[i] >= b->type_count ||
-		    (i > 0 && at <= big64(b->times + ((size_t)i - 1) * 8)))
+		if (block->type_indices[i] >= block->type_count ||
+		    (i > 0 && time_s <= read_be64(block->times + ((size_t)i - 1) * 8)))
 			return ERR_MALFORMED;
-		offset = (int32_t)big32(b->types + (size_t)b->kinds[i] * TYPE_SIZE);
-		if (offset > OFFSET_MAX || offset < -OFFSET_MAX || at > TURN_MAX)
+		offset = (int32_t)read_be32(block->types +
+					    (size_t)block->type_indices[i] * TYPE_SIZE);
+		if (offset > OFFSET_MAX || offset < -OFFSET_MAX || time_s > TRANSITION_TIME_MAX)
 			return ERR_MALFORMED;
-		if (offset == was)
+		if (offset == previous_offset)
 			continue; /* another name only */
-		if (at <= from)
-			z->first = offset;
-		else if (z->turns < ZONE_TURNS_MAX)
-			z->turn[z->turns++] = (struct zone_turn){at, offset};
+		if (time_s <= from)
+			zone->initial_offset = offset;
+		else if (zone->transition_count < TIMEZONE_TRANSITIONS_MAX)
+			zone->transitions[zone->transition_count++] =
+				(struct tz_transition){time_s, offset};
 	}
-	if (b->turns == 0)
-		z->first = offset;
+	if (block->transition_count == 0)
+		zone->initial_offset = offset;
 	return OK;
 }
 
-enum err zone_read(struct bytes file, int64_t now, struct zone *out)
+enum err timezone_parse(struct bytes file, int64_t now_s, struct time_zone *out)
 {
-	struct zone z = {0};
-	struct body b;
+	struct time_zone zone = {0};
+	struct data_block block;
 	struct bytes rule;
 	enum err err;
 
-	if (!body_at(file, 4, &b))
+	if (!parse_data_block(file, 4, &block))
 		return ERR_MALFORMED;
-	if (file.at[4] < '2')
+	if (file.data[4] < '2')
 		return ERR_VERSION; /* of before 2005 */
-	file = bytes_of(file.at + b.size, file.len - b.size);
-	if (!body_at(file, 8, &b))
+	file = bytes_of(file.data + block.size, file.len - block.size);
+	if (!parse_data_block(file, 8, &block))
 		return ERR_MALFORMED;
-	file = bytes_of(file.at + b.size, file.len - b.size);
-	z.first = (int32_t)big32(b.types);
-	err = read_turns(&b, now - KEPT_SECONDS, &z);
+	file = bytes_of(file.data + block.size, file.len - block.size);
+	zone.initial_offset = (int32_t)read_be32(block.types);
+	err = read_transitions(&block, now_s - HISTORY_SECONDS, &zone);
 	if (err != OK)
 		return err;
-	if (!take_char(&file, '\n'))
+	if (!accept_char(&file, '\n'))
 		return ERR_MALFORMED;
-	rule = bytes_until(file, '\n', &file);
+	rule = bytes_split(file, '\n', &file);
 	if (rule.len == 0) /* nobody knows what comes behind the last turn */
-		z.rule.winter = z.rule.summer = z.turns ? z.turn[z.turns - 1].offset : z.first;
-	else if (!take_rule(rule, &z.rule))
+		zone.rule.std_offset = zone.rule.dst_offset =
+			zone.transition_count ? zone.transitions[zone.transition_count - 1].offset
+					      : zone.initial_offset;
+	else if (!parse_rule(rule, &zone.rule))
 		return ERR_MALFORMED;
-	drop_ruled(&z);
-	*out = z;
+	drop_redundant_transitions(&zone);
+	*out = zone;
 	return OK;
 }
 
 /* --- packed: [first, [at, offset, …], winter, summer, begins, ends], a day as [kind, month, day, weekday, time] --- */
 
-static void put_day(struct pack *p, const struct zone_day *d)
+static void encode_day(struct pack *p, const struct tz_day *rule_day)
 {
 	pack_array(p, 5);
-	pack_u64(p, d->kind);
-	pack_u64(p, d->month);
-	pack_u64(p, d->day);
-	pack_u64(p, d->weekday);
-	pack_i64(p, d->time);
+	pack_u64(p, rule_day->kind);
+	pack_u64(p, rule_day->month);
+	pack_u64(p, rule_day->day);
+	pack_u64(p, rule_day->weekday);
+	pack_i64(p, rule_day->time);
 }
 
-void zone_put(struct pack *p, const struct zone *z)
+void timezone_encode(struct pack *p, const struct time_zone *zone)
 {
 	pack_array(p, 6);
-	pack_i64(p, z->first);
-	pack_array(p, 2 * z->turns);
-	for (uint32_t i = 0; i < z->turns; i++) {
-		pack_i64(p, z->turn[i].at);
-		pack_i64(p, z->turn[i].offset);
+	pack_i64(p, zone->initial_offset);
+	pack_array(p, 2 * zone->transition_count);
+	for (uint32_t i = 0; i < zone->transition_count; i++) {
+		pack_i64(p, zone->transitions[i].time_s);
+		pack_i64(p, zone->transitions[i].offset);
 	}
-	pack_i64(p, z->rule.winter);
-	pack_i64(p, z->rule.summer);
-	put_day(p, &z->rule.begins);
-	put_day(p, &z->rule.ends);
+	pack_i64(p, zone->rule.std_offset);
+	pack_i64(p, zone->rule.dst_offset);
+	encode_day(p, &zone->rule.dst_start);
+	encode_day(p, &zone->rule.dst_end);
 }
 
-static int32_t get_within(struct unpack *u, int32_t most)
+static int32_t decode_bounded(struct unpack *u, int32_t max)
 {
-	int64_t v = unpack_i64(u);
+	int64_t value = unpack_i64(u);
 
-	if (v > most || v < -most)
-		unpack_refuse(u, ERR_MALFORMED);
-	return unpack_err(u) == OK ? (int32_t)v : 0;
+	if (value > max || value < -max)
+		unpack_fail(u, ERR_MALFORMED);
+	return unpack_err(u) == OK ? (int32_t)value : 0;
 }
 
-static struct zone_day get_day(struct unpack *u)
+static struct tz_day decode_day(struct unpack *u)
 {
-	struct zone_day d;
+	struct tz_day rule_day;
 	uint32_t kind;
 
 	if (unpack_array(u, 5) != 5)
-		unpack_refuse(u, ERR_VERSION);
+		unpack_fail(u, ERR_VERSION);
 	kind = unpack_u32(u);
-	d.month = unpack_u32(u);
-	d.day = unpack_u32(u);
-	d.weekday = unpack_u32(u);
-	d.time = get_within(u, TIME_MAX);
-	d.kind = (enum zone_day_kind)kind;
-	if (kind > ZONE_DAY_COUNTED || d.month > 12 || d.day > 365 || d.weekday > 6)
-		unpack_refuse(u, ERR_MALFORMED);
-	return d;
+	rule_day.month = unpack_u32(u);
+	rule_day.day = unpack_u32(u);
+	rule_day.weekday = unpack_u32(u);
+	rule_day.time = decode_bounded(u, TIME_MAX);
+	rule_day.kind = (enum tz_day_kind)kind;
+	if (kind > TZ_DAY_ZERO_BASED || rule_day.month > 12 || rule_day.day > 365 ||
+	    rule_day.weekday > 6)
+		unpack_fail(u, ERR_MALFORMED);
+	return rule_day;
 }
 
 /* A day that says nothing is good only where nothing changes. */
-static bool is_day(const struct zone_day *d)
+static bool is_valid_day(const struct tz_day *rule_day)
 {
-	return d->kind == ZONE_DAY_MONTHLY ? d->month > 0 && d->day > 0 && d->day <= 5
-					   : d->kind == ZONE_DAY_COUNTED || d->day > 0;
+	return rule_day->kind == TZ_DAY_MONTHLY
+		       ? rule_day->month > 0 && rule_day->day > 0 && rule_day->day <= 5
+		       : rule_day->kind == TZ_DAY_ZERO_BASED || rule_day->day > 0;
 }
 
-void zone_get(struct unpack *u, struct zone *out)
+void timezone_decode(struct unpack *u, struct time_zone *out)
 {
-	struct zone z = {0};
+	struct time_zone zone = {0};
 	uint32_t n;
 
 	if (unpack_array(u, 6) != 6)
-		unpack_refuse(u, ERR_VERSION);
-	z.first = get_within(u, OFFSET_MAX);
+		unpack_fail(u, ERR_VERSION);
+	zone.initial_offset = decode_bounded(u, OFFSET_MAX);
 	n = unpack_array(u, 0);
-	if (n % 2 != 0 || n / 2 > ZONE_TURNS_MAX)
-		unpack_refuse(u, ERR_MALFORMED);
+	if (n % 2 != 0 || n / 2 > TIMEZONE_TRANSITIONS_MAX)
+		unpack_fail(u, ERR_MALFORMED);
 	for (uint32_t i = 0; i < n / 2 && unpack_err(u) == OK; i++) {
-		z.turn[i].at = unpack_i64(u);
-		z.turn[i].offset = get_within(u, OFFSET_MAX);
-		if (z.turn[i].at > TURN_MAX || z.turn[i].at < -TURN_MAX ||
-		    (i > 0 && z.turn[i].at <= z.turn[i - 1].at))
-			unpack_refuse(u, ERR_MALFORMED);
+		zone.transitions[i].time_s = unpack_i64(u);
+		zone.transitions[i].offset = decode_bounded(u, OFFSET_MAX);
+		if (zone.transitions[i].time_s > TRANSITION_TIME_MAX ||
+		    zone.transitions[i].time_s < -TRANSITION_TIME_MAX ||
+		    (i > 0 && zone.transitions[i].time_s <= zone.transitions[i - 1].time_s))
+			unpack_fail(u, ERR_MALFORMED);
 	}
-	z.turns = n / 2;
-	z.rule.winter = get_within(u, OFFSET_MAX);
-	z.rule.summer = get_within(u, OFFSET_MAX);
-	z.rule.begins = get_day(u);
-	z.rule.ends = get_day(u);
-	if (unpack_err(u) == OK && z.rule.winter != z.rule.summer &&
-	    (!is_day(&z.rule.begins) || !is_day(&z.rule.ends)))
-		unpack_refuse(u, ERR_MALFORMED);
-	*out = unpack_err(u) == OK ? z : zone_utc;
+	zone.transition_count = n / 2;
+	zone.rule.std_offset = decode_bounded(u, OFFSET_MAX);
+	zone.rule.dst_offset = decode_bounded(u, OFFSET_MAX);
+	zone.rule.dst_start = decode_day(u);
+	zone.rule.dst_end = decode_day(u);
+	if (unpack_err(u) == OK && zone.rule.std_offset != zone.rule.dst_offset &&
+	    (!is_valid_day(&zone.rule.dst_start) || !is_valid_day(&zone.rule.dst_end)))
+		unpack_fail(u, ERR_MALFORMED);
+	*out = unpack_err(u) == OK ? zone : timezone_utc;
 }

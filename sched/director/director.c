@@ -6,32 +6,33 @@
 #include "core/base/must.h"
 #include "sched/director/control/internal.h"
 
-#define LEASE_MS_DEFAULT      60000u
-#define KILL_AFTER_MS_DEFAULT 10000u
-#define MAX_OUTPUT_DEFAULT    (64u << 20)
-#define RESTART_GRACE_MS      90000u
-#define GATHER_US             10000u
+#define LEASE_MS_DEFAULT         60000u
+#define KILL_AFTER_MS_DEFAULT    10000u
+#define MAX_OUTPUT_DEFAULT       (64u << 20)
+#define RESTART_GRACE_MS_DEFAULT 90000u
+#define BATCH_LINGER_US          10000u
 
-static struct director_config with_defaults(struct director_config c)
+static struct director_config with_defaults(struct director_config config)
 {
-	c.lease_ms = c.lease_ms ? c.lease_ms : LEASE_MS_DEFAULT;
-	c.kill_after_ms = c.kill_after_ms ? c.kill_after_ms : KILL_AFTER_MS_DEFAULT;
-	if (c.kill_after_ms > c.lease_ms / 2)
-		c.kill_after_ms = c.lease_ms / 2;
-	c.max_output = c.max_output ? c.max_output : MAX_OUTPUT_DEFAULT;
-	c.restart_grace_ms = c.restart_grace_ms ? c.restart_grace_ms : RESTART_GRACE_MS;
-	c.jobs_max = c.jobs_max ? c.jobs_max : JOBS_MAX;
-	c.state_max = c.state_max ? c.state_max : STATE_MAX / 10 * 9;
-	c.history_max = c.history_max ? c.history_max : HISTORY_MAX;
-	c.elements_max = c.elements_max ? c.elements_max : c.history_max;
-	c.history_keep_s = c.history_keep_s ? c.history_keep_s : HISTORY_KEEP_S;
-	return c;
+	config.lease_ms = config.lease_ms ? config.lease_ms : LEASE_MS_DEFAULT;
+	config.kill_after_ms = config.kill_after_ms ? config.kill_after_ms : KILL_AFTER_MS_DEFAULT;
+	if (config.kill_after_ms > config.lease_ms / 2)
+		config.kill_after_ms = config.lease_ms / 2;
+	config.max_output = config.max_output ? config.max_output : MAX_OUTPUT_DEFAULT;
+	config.restart_grace_ms =
+		config.restart_grace_ms ? config.restart_grace_ms : RESTART_GRACE_MS_DEFAULT;
+	config.jobs_max = config.jobs_max ? config.jobs_max : JOBS_MAX;
+	config.state_max = config.state_max ? config.state_max : STATE_MAX / 10 * 9;
+	config.history_max = config.history_max ? config.history_max : HISTORY_MAX;
+	config.elements_max = config.elements_max ? config.elements_max : config.history_max;
+	config.history_keep_s = config.history_keep_s ? config.history_keep_s : HISTORY_RETENTION_S;
+	return config;
 }
 
 /* --- leadership --- */
 
 /* Ids must be unique among directors that were seeded alike, and over our own lives. */
-static void seed(struct director *d)
+static void admission_start(struct director *d)
 {
 	uint64_t mix = d->config.seed ^ id_hash(d->config.self);
 
@@ -40,384 +41,405 @@ static void seed(struct director *d)
 	rng_init(&d->rng, mix ^ (mix >> 32));
 }
 
-void director_stop(struct director *d, const char *why, struct outbox *o)
+void leadership_stop(struct director *d, const char *reason, struct outbox *outbox)
 {
-	struct flight *flight;
+	struct pending_batch *batch;
 
 	if (!d->serving)
 		return;
-	while ((flight = flights_pop(&d->flights))) {
-		state_roll_back(d, flight, o);
-		keep_ended(d, flight->token);
-		flight_free(flight);
+	while ((batch = pending_batches_pop(&d->batches))) {
+		commit_roll_back(d, batch, outbox);
+		retention_batch_done(d, batch->token);
+		pending_batch_free(batch);
 	}
-	later_forget(d);
-	call_stop(d, o);
-	role_stop(d, o);
-	agenda_fini(&d->agenda);
-	for (uint32_t i = 0; i < d->crew.count; i++)
-		hand_detach(d->crew.hand[i]);
+	reports_drop_deferred(d);
+	admission_stop(d, outbox);
+	failover_stop(d, outbox);
+	next_runs_fini(&d->next_runs);
+	for (uint32_t i = 0; i < d->workers.count; i++)
+		worker_entry_detach(d->workers.entries[i]);
 	d->serving = false;
 	d->directs = false;
 	d->asking = false;
-	outbox_log(o, LOG_LEVEL_INFO, "director stopped acting: epoch=%llu why=\"%s\"",
-		   (unsigned long long)d->fence.epoch.term, why);
+	outbox_log(outbox, LOG_LEVEL_INFO, "director stopped acting: epoch=%llu why=\"%s\"",
+		   (unsigned long long)d->fence.epoch.term, reason);
 }
 
-static void begin(struct director *d, const struct tell *t, struct outbox *o)
+static void start_serving(struct director *d, const struct notification *notification,
+			  struct outbox *outbox)
 {
 	must(!d->serving);
-	must(!d->flights.first);
+	must(!d->batches.first);
 	d->serving = true;
-	d->fence = (struct fence){.store = t->lead.store, .epoch = t->lead.epoch};
+	d->fence = (struct fence){.store = notification->leader.store,
+				  .epoch = notification->leader.epoch};
 	d->began_us = d->now_us;
 	d->retry_us = 0;
 	d->ahead_us = UINT64_MAX; /* another's clock: ours may be behind it */
 	d->rest_us = 0;
 	d->told_us = 0;
-	seed(d);
-	for (uint32_t i = 0; i < d->crew.count; i++) {
-		struct hand *h = d->crew.hand[i];
+	admission_start(d);
+	for (uint32_t i = 0; i < d->workers.count; i++) {
+		struct worker_entry *worker = d->workers.entries[i];
 
-		hand_detach(h);
-		h->renewed = false; /* we saw that before another directed */
-		h->present = 0;
-		h->decided = DECIDED_NOTHING;
-		hand_lease(h, d->now_us);
-		hand_grace(h, d->now_us);
-		behind_forget(h);
+		worker_entry_detach(worker);
+		worker->machine_rebooted = false; /* we saw that before another directed */
+		worker->confirmed_boot = 0;
+		worker->stale_decision = STALE_JOBS_UNDECIDED;
+		worker_entry_renew_lease(worker, d->now_us);
+		worker_entry_renew_grace(worker, d->now_us);
+		preassign_reset(worker);
 	}
 	d->hands_us = d->now_us;
-	ledger_unheard(&d->ledger);
+	job_index_clear_acknowledged(&d->jobs);
 	d->due_us = d->now_us;
-	turns_wake_all(&d->ledger.turns);
-	role_begin(d, o);
-	calendar_begin(d, o);
-	outbox_log(o, LOG_LEVEL_INFO, "director began to act: epoch=%llu jobs=%u queued=%u",
-		   (unsigned long long)d->fence.epoch.term, d->ledger.active.count,
-		   d->ledger.queued);
-	work_direct_all(d, o);
+	fair_queue_unblock_all(&d->jobs.fair_queue);
+	failover_start(d, outbox);
+	calendar_records_load(d, outbox);
+	outbox_log(outbox, LOG_LEVEL_INFO, "director began to act: epoch=%llu jobs=%u queued=%u",
+		   (unsigned long long)d->fence.epoch.term, d->jobs.active.count,
+		   d->jobs.queued_count);
+	announce_to_all(d, outbox);
 }
 
-static void told_lead(struct director *d, const struct tell *t, struct outbox *o)
+static void leadership_handle_change(struct director *d, const struct notification *notification,
+				     struct outbox *outbox)
 {
-	bool acts = t->lead.self && t->lead.serving;
+	bool should_serve = notification->leader.is_self && notification->leader.serving;
 
-	d->level.announced = t->lead.level;
-	d->apart = t->lead.self && t->lead.apart;
-	if (d->serving && acts && epoch_cmp(d->fence.epoch, t->lead.epoch) == 0)
+	d->level.announced = notification->leader.schema_version;
+	d->apart = notification->leader.is_self && notification->leader.split_brain;
+	if (d->serving && should_serve &&
+	    epoch_cmp(d->fence.epoch, notification->leader.epoch) == 0)
 		return;
-	director_stop(d, acts ? "a new epoch" : "another leads, or none", o);
-	role_led(d, t, o);
-	if (acts)
-		begin(d, t, o);
+	leadership_stop(d, should_serve ? "a new epoch" : "another leads, or none", outbox);
+	failover_handle_leader(d, notification, outbox);
+	if (should_serve)
+		start_serving(d, notification, outbox);
 }
 
 /* --- the verbs --- */
 
-static void told(struct director *d, const struct event *e, struct outbox *o)
+static void handle_notification(struct director *d, const struct event *event,
+				struct outbox *outbox)
 {
-	const struct tell *t = &e->tell;
+	const struct notification *notification = &event->notification;
 
-	switch (t->kind) {
-	case TELL_LEAD:
-		told_lead(d, t, o);
+	switch (notification->kind) {
+	case NOTIFY_LEADER:
+		leadership_handle_change(d, notification, outbox);
 		break;
-	case TELL_COMMITTED:
-		state_committed(d, t, o);
+	case NOTIFY_COMMITTED:
+		commit_handle_result(d, notification, outbox);
 		break;
-	case TELL_APPLIED:
-		state_applied(d, t, o);
+	case NOTIFY_APPLIED:
+		apply_batch(d, notification, outbox);
 		break;
-	case TELL_RESTORED:
-		director_stop(d, "the state was replaced", o);
-		state_load(d, o);
-		state_look_over(d, o);
+	case NOTIFY_RESTORED:
+		leadership_stop(d, "the state was replaced", outbox);
+		apply_load_state(d, outbox);
+		check_state_supported(d, outbox);
 		break;
-	case TELL_FENCED:
-		work_fenced(d, t->batch.token, t->batch.err, o);
-		call_fenced(d, t->batch.token, t->batch.err, o);
+	case NOTIFY_FENCED:
+		leases_fence_done(d, notification->batch.token, notification->batch.err, outbox);
+		job_lookup_fence_done(d, notification->batch.token, notification->batch.err,
+				      outbox);
 		break;
-	case TELL_MEMBER:
-		work_member(d, e, o);
+	case NOTIFY_MEMBER:
+		liveness_handle_member(d, event, outbox);
 		break;
-	case TELL_GENERATION:
-		role_generation(d, t);
+	case NOTIFY_GENERATION:
+		failover_handle_generation(d, notification);
 		break;
-	case TELL_FAULT:
-		director_stop(d, "the store failed", o);
+	case NOTIFY_FAULT:
+		leadership_stop(d, "the store failed", outbox);
 		break;
-	case TELL_CANDIDATE:
-	case TELL_JOINED:
-	case TELL_NOTICE:
-	case TELL_RESPONSE:
-	case TELL_COMMIT:
-	case TELL_FENCE:
-	case TELL_RESIGN:
-	case TELL_GIVE_UP:
-	case TELL_GIVEN_UP:
-	case TELL_STOPPED:
-	case TELL_MUTE:
-	case TELL_OUTLIVED:
+	case NOTIFY_CANDIDATE:
+	case NOTIFY_JOINED:
+	case NOTIFY_USER_EVENT:
+	case NOTIFY_QUERY_RESPONSE:
+	case NOTIFY_COMMIT:
+	case NOTIFY_FENCE:
+	case NOTIFY_TRANSFER_LEADER:
+	case NOTIFY_RELEASE_VOTE:
+	case NOTIFY_VOTE_RELEASED:
+	case NOTIFY_STOPPED:
+	case NOTIFY_MUTE:
+	case NOTIFY_STALE_BOOT:
 		break;
-	case TELL_STANDBYS:
-		role_told_standbys(d, t);
+	case NOTIFY_STANDBYS:
+		failover_handle_standbys(d, notification);
 		break;
-	case TELL_STOP:
-		role_told_stop(d, t, o);
+	case NOTIFY_STOP:
+		failover_handle_shutdown(d, notification, outbox);
 		break;
 	}
 }
 
-static void frame(struct director *d, const struct event *e, struct outbox *o)
+static void handle_frame(struct director *d, const struct event *event, struct outbox *outbox)
 {
-	if (e->frame.type == FRAME_CALL)
-		call_step(d, e, o);
+	if (event->frame.type == FRAME_REQUEST)
+		rpc_dispatch_request(d, event, outbox);
 	else if (!d->serving)
 		return; /* a worker asks whoever shows the highest epoch */
-	else if (e->frame.type == FRAME_ATTACH)
-		work_attach(d, e, o);
-	else if (e->frame.type == FRAME_REPORT)
-		work_report(d, e, o);
-	else if (e->frame.type == FRAME_LEASE_ASK)
-		work_lease_ask(d, e, o);
+	else if (event->frame.type == FRAME_ATTACH)
+		attach_handle_request(d, event, outbox);
+	else if (event->frame.type == FRAME_REPORT)
+		reports_handle(d, event, outbox);
+	else if (event->frame.type == FRAME_LEASE_REQUEST)
+		leases_handle_request(d, event, outbox);
 }
 
 /* An event that was stamped a little before the last turn does not turn our clock back. */
-static void now(struct director *d, uint64_t now_us, uint64_t wall_us)
+static void update_clock(struct director *d, uint64_t now_us, uint64_t wall_us)
 {
 	if (now_us > d->now_us)
 		d->now_us = now_us;
 	d->wall_us = wall_us;
 }
 
-void director_step(struct director *d, const struct event *e, struct outbox *o)
+void director_step(struct director *d, const struct event *event, struct outbox *outbox)
 {
-	now(d, e->now_us, e->wall_us);
+	update_clock(d, event->now_us, event->wall_us);
 	if (d->too_old)
 		return;
-	if (e->kind == EVENT_TELL)
-		told(d, e, o);
-	else if (e->kind == EVENT_LINK)
-		work_link(d, e, o);
-	else if (e->kind == EVENT_FRAME)
-		frame(d, e, o);
-	else if (e->kind == EVENT_READ)
-		calendar_read(d, e);
+	if (event->kind == EVENT_NOTIFICATION)
+		handle_notification(d, event, outbox);
+	else if (event->kind == EVENT_LINK)
+		liveness_handle_link(d, event, outbox);
+	else if (event->kind == EVENT_FRAME)
+		handle_frame(d, event, outbox);
+	else if (event->kind == EVENT_READ)
+		calendar_runner_handle_zone_file(d, event);
 }
 
 /* A submit's key goes into the batch of its record, and so does the promise to answer. */
-void director_accept(struct director *d, struct fresh *f, struct flight *flight)
+void admission_accept(struct director *d, struct pending_submit *pending,
+		      struct pending_batch *batch)
 {
-	must(f->token == 0);
-	f->token = flight->token;
-	if (f->entry[0]) {
-		calendar_stage(d, f, flight);
+	must(pending->batch_token == 0);
+	pending->batch_token = batch->token;
+	if (pending->calendar_name[0]) {
+		calendar_records_stage_run(d, pending, batch);
 		return;
 	}
-	if (f->key[0]) {
-		struct state_key key = state_key_key(f->key);
-		struct key_record record = {f->job, f->digest, f->key_until_us};
+	if (pending->key[0]) {
+		struct state_key key = state_key_idempotency(pending->key);
+		struct idempotency_record record = {pending->job, pending->digest,
+						    pending->key_expires_us};
 		enum err err;
 
 		buffer_clear(&d->record);
-		err = key_record_put(&record, &d->record);
+		err = idempotency_record_encode(&record, &d->record);
 		must(err == OK);
-		flight_put(&d->flights, flight, state_key_bytes(&key), buffer_bytes(&d->record));
+		pending_batch_put(&d->batches, batch, state_key_bytes(&key),
+				  buffer_bytes(&d->record));
 	}
-	flight_promise(flight, &(struct promise){
-				       .kind = PROMISE_SUBMITTED, .about = f->job, .to = f->reply});
+	pending_batch_on_commit(batch, &(struct commit_action){.kind = ON_COMMIT_REPLY_SUBMITTED,
+							       .subject = pending->job,
+							       .reply = pending->reply});
 }
 
 /* The next attempt of a job that waits, on `h`. */
-struct flight *director_assign(struct director *d, struct entry *e, struct hand *h, struct job *job)
+struct pending_batch *attempts_assign(struct director *d, struct job_entry *entry,
+				      struct worker_entry *worker, struct job *job)
 {
-	struct flight *flight;
+	struct pending_batch *batch;
 
-	job_assign(job, h->id, h->boot, director_stamp(d));
-	flight = director_stage(d, e, job);
-	if (entry_whole(e)->fresh)
-		director_accept(d, entry_whole(e)->fresh, flight);
-	flight_promise(flight, &(struct promise){.kind = PROMISE_ORDER,
-						 .about = job->id,
-						 .attempt = job_attempt(job)});
-	work_lease_begins(d, h);
-	must(h->used <= h->slots + BEHIND_MAX || h->used == 1);
-	return flight;
+	job_assign(job, worker->id, worker->boot, txn_stamp(d));
+	batch = txn_stage_job(d, entry, job);
+	if (job_entry_root(entry)->pending_submit)
+		admission_accept(d, job_entry_root(entry)->pending_submit, batch);
+	pending_batch_on_commit(batch, &(struct commit_action){.kind = ON_COMMIT_START_ATTEMPT,
+							       .subject = job->id,
+							       .attempt = job_attempt(job)});
+	leases_extend(d, worker);
+	must(worker->used_slots <= worker->slots + PREASSIGNED_MAX || worker->used_slots == 1);
+	return batch;
 }
 
 /* The job whose turn it is goes to a worker; or its class waits until one has room for it. */
-static struct flight *assign_next(struct director *d, struct entry *e, uint32_t *free)
+static struct pending_batch *assign_next(struct director *d, struct job_entry *entry,
+					 uint32_t *free_workers)
 {
-	struct class *c = e->line->class;
-	struct flight *flight;
-	struct want want;
-	struct hand *h;
+	struct job_class *job_class = entry->flow->job_class;
+	struct pending_batch *batch;
+	struct placement_requirements requirements;
+	struct worker_entry *worker;
 	struct job job;
-	enum err err = director_read(d, e, &job);
+	enum err err = txn_read_job(d, entry, &job);
 
-	must(err == OK);                      /* what waits was read from the map, or made here */
-	if (job_is_array(&job) && e->fresh) { /* before its elements */
-		flight = director_stage(d, e, &job);
-		director_accept(d, e->fresh, flight);
-		return flight;
+	must(err == OK); /* what waits was read from the map, or made here */
+	if (job_is_array(&job) && entry->pending_submit) { /* before its elements */
+		batch = txn_stage_job(d, entry, &job);
+		admission_accept(d, entry->pending_submit, batch);
+		return batch;
 	}
-	want = group_wanted(e, &job.task);
-	h = group_is_full(c->group) ? NULL : place_pick(&d->crew, &want);
-	if (!h) {
-		turns_block(&d->ledger.turns, c, group_is_full(c->group));
+	requirements = assign_requirements(entry, &job.spec);
+	worker = worker_group_is_full(job_class->group)
+			 ? NULL
+			 : placement_select(&d->workers, &requirements);
+	if (!worker) {
+		fair_queue_block(&d->jobs.fair_queue, job_class,
+				 worker_group_is_full(job_class->group));
 		return NULL;
 	}
-	turns_serve(&d->ledger.turns, e->line);
-	flight = job_is_array(&job) ? array_begin(d, e, h, &job) : director_assign(d, e, h, &job);
-	if (!flight)
+	fair_queue_mark_served(&d->jobs.fair_queue, entry->flow);
+	batch = job_is_array(&job) ? arrays_start_element(d, entry, worker, &job)
+				   : attempts_assign(d, entry, worker, &job);
+	if (!batch)
 		return NULL;
-	place_took(c->group, h);
-	h->had_room = (uint8_t)place_room(&d->crew, h);
-	*free -= h->had_room == ROOM_NONE;
-	return flight;
+	placement_record_choice(job_class->group, worker);
+	worker->last_availability = (uint8_t)placement_availability(&d->workers, worker);
+	*free_workers -= worker->last_availability == AVAILABLE_NONE;
+	return batch;
 }
 
 /* Jobs that wait go to workers that are free, in the order of the queue; a new one that finds a worker is accepted and
  * assigned in one record. */
-static void assign_all(struct director *d)
+static void assign_turn(struct director *d)
 {
-	struct turns *t = &d->ledger.turns;
-	struct flight *flight = NULL, *last = NULL;
-	struct place_in_queue *first;
-	uint32_t free, looks = LOOKS_TURN;
+	struct fair_queue *queue = &d->jobs.fair_queue;
+	struct pending_batch *batch = NULL, *last = NULL;
+	struct queue_node *first;
+	uint32_t free_workers, misses_left = FAILED_PLACEMENTS_PER_TURN;
 
 	d->unlooked = false;
-	if (t->count == 0 || !role_assigns(d))
+	if (queue->count == 0 || !failover_may_assign(d))
 		return;
-	free = place_look(&d->crew, t);
-	while (free > 0 && looks > 0 && !group_is_full(d->crew.group[0]) &&
-	       (first = turns_first(t)) && d->flights.bytes < FLIGHTS_MAX * FLIGHT_BYTES) {
-		flight = assign_next(d, (struct entry *)first, &free);
-		last = flight ? flight : last;
-		looks -= !flight;
+	free_workers = placement_unblock(&d->workers, queue);
+	while (free_workers > 0 && misses_left > 0 && !worker_group_is_full(d->workers.groups[0]) &&
+	       (first = fair_queue_first(queue)) &&
+	       d->batches.unsent_bytes < PENDING_BATCHES_MAX * BATCH_FLUSH_BYTES) {
+		batch = assign_next(d, (struct job_entry *)first, &free_workers);
+		last = batch ? batch : last;
+		misses_left -= !batch;
 	}
-	d->unlooked = looks == 0;
+	d->unlooked = misses_left == 0;
 	if (last)
-		group_put_turns(d, last);
+		group_records_stage_cursors(d, last);
 }
 
 /* What found no worker is accepted alone. */
-static void accept_all(struct director *d)
+static void admission_accept_remaining(struct director *d)
 {
-	for (struct fresh *f = d->fresh.first; f; f = f->next) {
-		struct entry *e = ledger_find(&d->ledger, f->job);
+	for (struct pending_submit *pending = d->pending_submits.first; pending;
+	     pending = pending->next) {
+		struct job_entry *entry = job_index_find(&d->jobs, pending->job);
 		struct job job;
 		enum err err;
 
-		if (f->token)
+		if (pending->batch_token)
 			continue;
-		must(e && e->fresh == f);
-		err = director_read(d, e, &job);
+		must(entry && entry->pending_submit == pending);
+		err = txn_read_job(d, entry, &job);
 		must(err == OK);
-		director_accept(d, f, director_stage(d, e, &job));
+		admission_accept(d, pending, txn_stage_job(d, entry, &job));
 	}
 }
 
-static void send_all(struct director *d, struct outbox *o)
+static void txn_flush(struct director *d, struct outbox *outbox)
 {
-	struct flight *flight;
+	struct pending_batch *batch;
 
-	while ((flight = flights_next(&d->flights))) {
-		struct tell t = {.kind = TELL_COMMIT,
-				 .batch = {.token = flight->token, .epoch = d->fence.epoch}};
+	while ((batch = pending_batches_next_unsent(&d->batches))) {
+		struct notification notification = {
+			.kind = NOTIFY_COMMIT,
+			.batch = {.token = batch->token, .epoch = d->fence.epoch}};
 		enum err err;
 
 		buffer_clear(&d->body);
-		err = batch_pack(&flight->batch, d->stamp_us, &d->body);
+		err = batch_encode(&batch->batch, d->stamp_us, &d->body);
 		must(err == OK);
-		t.batch.batch = buffer_bytes(&d->body);
-		outbox_tell(o, &t);
-		flights_sent(&d->flights, flight);
+		notification.batch.batch = buffer_bytes(&d->body);
+		outbox_notify(outbox, &notification);
+		pending_batches_mark_sent(&d->batches, batch);
 		d->sent_us = d->now_us;
 	}
 }
 
 /* While a batch is on its way the next one gathers: few large ones cost far less than many small. But who waits for a slow disk, or
  * for voters far away, does not wait twice. */
-static bool gathers(const struct director *d)
+static bool is_lingering(const struct director *d)
 {
-	return d->flights.sent > 0 && d->now_us < d->sent_us + GATHER_US;
+	return d->batches.in_flight > 0 && d->now_us < d->sent_us + BATCH_LINGER_US;
 }
 
 /* Else there is a word or a time that wakes us when we may. */
 static bool may_decide(const struct director *d)
 {
-	return !d->retry_us && d->flights.sent < FLIGHTS_MAX && !gathers(d) && role_commits(d);
+	return !d->retry_us && d->batches.in_flight < PENDING_BATCHES_MAX && !is_lingering(d) &&
+	       failover_may_commit(d);
 }
 
-void director_turn(struct director *d, uint64_t now_us, uint64_t wall_us, struct outbox *o)
+void director_turn(struct director *d, uint64_t now_us, uint64_t wall_us, struct outbox *outbox)
 {
-	now(d, now_us, wall_us);
+	update_clock(d, now_us, wall_us);
 	if (!d->serving) {
-		role_work(d, o);
+		failover_turn(d, outbox);
 		return;
 	}
 	if (d->now_us >= d->due_us)
-		work_due(d, o);
+		liveness_turn(d, outbox);
 	if (d->now_us >= d->hands_us)
-		hands_due(d, o);
-	call_waiters_due(d, o);
+		worker_admin_turn(d, outbox);
+	job_watch_turn(d, outbox);
 	if (d->rest_us && d->now_us >= d->rest_us)
-		work_rested(d);
+		attempts_expire_backoff(d);
 	if (d->directs)
-		work_direct_on(d, o);
+		continue_broadcast(d, outbox);
 	if (d->told_us && d->now_us >= d->told_us)
-		work_direct_again(d, o);
-	role_work(d, o);
+		retry_announcements(d, outbox);
+	failover_turn(d, outbox);
 	if (d->retry_us && d->now_us >= d->retry_us) {
 		d->retry_us = 0;
-		work_direct_all(d, o);
+		announce_to_all(d, outbox);
 	}
 	if (may_decide(d)) {
-		keep_turn(d);
-		state_raise(d);
-		jobs_turn(d);
-		after_turn(d);
+		retention_turn(d);
+		schema_upgrade_turn(d);
+		steps_turn(d);
+		dependencies_turn(d);
 		arrays_turn(d);
-		calendar_turn(d, o);
-		assign_all(d);
-		accept_all(d);
-		send_all(d, o);
+		calendar_runner_turn(d, outbox);
+		assign_turn(d);
+		admission_accept_remaining(d);
+		txn_flush(d, outbox);
 	}
 	if (d->asking)
-		work_fence(d, o);
+		start_fence(d, outbox);
 }
 
 /* What one turn has left to the next. */
-static bool has_more(const struct director *d)
+static bool has_backlog(const struct director *d)
 {
-	return d->unlooked || d->ledger.sequels.due_first || d->ledger.arrays.due_first;
+	return d->unlooked || d->jobs.dependencies.due_first || d->jobs.arrays.due_first;
 }
 
 uint64_t director_deadline_us(const struct director *d)
 {
-	uint64_t at = d->due_us < d->waiters.due_us ? d->due_us : d->waiters.due_us;
+	uint64_t deadline_us =
+		d->due_us < d->waiters.next_deadline_us ? d->due_us : d->waiters.next_deadline_us;
 
 	if (!d->serving)
-		return role_due_us(d);
-	if (d->directs || (has_more(d) && may_decide(d)))
+		return failover_deadline_us(d);
+	if (d->directs || (has_backlog(d) && may_decide(d)))
 		return d->now_us;
-	if (role_due_us(d) < at)
-		at = role_due_us(d);
-	if (d->hands_us < at)
-		at = d->hands_us;
-	if (may_decide(d) && jobs_due_us(d) < at)
-		at = jobs_due_us(d);
-	if (calendar_due_us(d) < at)
-		at = calendar_due_us(d);
-	if (gathers(d) && d->sent_us + GATHER_US < at)
-		at = d->sent_us + GATHER_US;
-	if (d->retry_us && d->retry_us < at)
-		at = d->retry_us;
-	if (d->told_us && d->told_us < at)
-		at = d->told_us;
-	return d->rest_us && d->rest_us < at ? d->rest_us : at;
+	if (failover_deadline_us(d) < deadline_us)
+		deadline_us = failover_deadline_us(d);
+	if (d->hands_us < deadline_us)
+		deadline_us = d->hands_us;
+	if (may_decide(d) && steps_deadline_us(d) < deadline_us)
+		deadline_us = steps_deadline_us(d);
+	if (calendar_runner_deadline_us(d) < deadline_us)
+		deadline_us = calendar_runner_deadline_us(d);
+	if (is_lingering(d) && d->sent_us + BATCH_LINGER_US < deadline_us)
+		deadline_us = d->sent_us + BATCH_LINGER_US;
+	if (d->retry_us && d->retry_us < deadline_us)
+		deadline_us = d->retry_us;
+	if (d->told_us && d->told_us < deadline_us)
+		deadline_us = d->told_us;
+	return d->rest_us && d->rest_us < deadline_us ? d->rest_us : deadline_us;
 }
 
 struct director *director_open(const struct director_config *config, const struct kv *map)
@@ -432,20 +454,20 @@ struct director *director_open(const struct director_config *config, const struc
 	d->hands_us = UINT64_MAX;
 	d->said = calloc(1, sizeof(*d->said));
 	must(d->said);
-	level_init(&d->level, config->level);
-	crew_init(&d->crew, config->fingerprint);
-	ledger_init(&d->ledger, &d->crew);
-	flights_init(&d->flights);
+	schema_version_init(&d->level, config->schema_version);
+	worker_table_init(&d->workers, config->fingerprint);
+	job_index_init(&d->jobs, &d->workers);
+	pending_batches_init(&d->batches);
 	waiters_init(&d->waiters);
-	agenda_init(&d->agenda);
+	next_runs_init(&d->next_runs);
 	buffer_init(&d->record, JOB_RECORD_MAX);
-	buffer_init(&d->stepped, STEPPED_MAX);
-	buffer_init(&d->strands, STRANDS_MAX);
+	buffer_init(&d->stepped, STEP_RESULTS_SIZE_MAX);
+	buffer_init(&d->strands, PARALLEL_STEPS_SIZE_MAX);
 	buffer_init(&d->body, FRAME_MAX);
 	buffer_init(&d->keys_at, STATE_KEY_MAX);
-	state_load(d, NULL);
-	d->level.state = level_of(map);
-	d->crew.level = d->level.state;
+	apply_load_state(d, NULL);
+	d->level.committed = schema_version_read(map);
+	d->workers.schema_version = d->level.committed;
 	return d;
 }
 
@@ -453,14 +475,14 @@ void director_close(struct director *d)
 {
 	if (!d)
 		return;
-	later_forget(d);
-	while (d->fresh.first)
-		fresh_drop(d, d->fresh.first->job);
-	flights_fini(&d->flights);
+	reports_drop_deferred(d);
+	while (d->pending_submits.first)
+		admission_drop_pending(d, d->pending_submits.first->job);
+	pending_batches_fini(&d->batches);
 	waiters_fini(&d->waiters);
-	agenda_fini(&d->agenda);
-	ledger_fini(&d->ledger);
-	crew_fini(&d->crew);
+	next_runs_fini(&d->next_runs);
+	job_index_fini(&d->jobs);
+	worker_table_fini(&d->workers);
 	buffer_fini(&d->record);
 	buffer_fini(&d->stepped);
 	buffer_fini(&d->strands);
@@ -472,15 +494,15 @@ void director_close(struct director *d)
 	free(d);
 }
 
-struct director_figures director_figures(const struct director *d)
+struct director_stats director_stats(const struct director *d)
 {
-	struct director_figures f = d->figures;
+	struct director_stats stats = d->stats;
 
-	f.queued = d->ledger.queued;
-	f.active = d->ledger.active.count + d->ledger.arrays.under_way;
-	f.running = d->crew.group[0]->active;
-	f.ended = d->ledger.ended.count;
-	f.changed_us = d->stamp_us;
-	f.serving = d->serving;
-	return f;
+	stats.queued = d->jobs.queued_count;
+	stats.active = d->jobs.active.count + d->jobs.arrays.active_count;
+	stats.running = d->workers.groups[0]->active_jobs;
+	stats.ended = d->jobs.ended.count;
+	stats.last_change_us = d->stamp_us;
+	stats.serving = d->serving;
+	return stats;
 }

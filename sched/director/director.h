@@ -47,15 +47,16 @@ struct director_config {
 		state_max; /* bytes of the map beyond which submits are refused: 9/10 of STATE_MAX */
 	uint32_t history_max;    /* ended jobs kept: HISTORY_MAX */
 	uint32_t elements_max;   /* the same of arrays' elements, good and bad ones apart */
-	uint64_t history_keep_s; /* and how long: HISTORY_KEEP_S */
+	uint64_t history_keep_s; /* and how long: HISTORY_RETENTION_S */
 	uint64_t
 		hold_timeout_s; /* how long the role is kept for one that was stopped; 0: for ever */
 	bool preferred;         /* others' preferences do not count while we direct */
 	uint8_t fingerprint[16]; /* of ourselves; zero: workers' are not compared */
-	char same[SAME_MAX];     /* what must be identical, as text; "": nothing must */
+	char compat_settings
+		[SHARED_SETTINGS_MAX]; /* what must be identical, as text; "": nothing must */
 	uint32_t
 		restart_grace_ms; /* a lease lasts so long while an agent is started again: 90,000 */
-	uint32_t level;           /* known by this program: LEVEL_NOW */
+	uint32_t schema_version;  /* known by this program: SCHEMA_LATEST */
 };
 
 /* `map` is the store's; it outlives the director, which only reads it. */
@@ -66,12 +67,12 @@ void director_step(struct director *d, const struct event *event, struct outbox 
 void director_turn(struct director *d, uint64_t now_us, uint64_t wall_us, struct outbox *outbox);
 uint64_t director_deadline_us(const struct director *d);
 
-struct director_figures {
+struct director_stats {
 	uint64_t submitted;   /* accepted here */
 	uint64_t assigned;    /* attempts ordered */
 	uint64_t finished;    /* results recorded */
 	uint64_t lost;        /* attempts whose lease ended */
-	uint64_t repeats;     /* reports and submits that were known already */
+	uint64_t duplicates;  /* reports and submits that were known already */
 	uint64_t late;        /* reports of attempts given up before */
 	uint64_t refused;     /* calls answered with a refusal */
 	uint64_t malformed;   /* frames dropped */
@@ -81,9 +82,9 @@ struct director_figures {
 	uint32_t running; /* of them, with a worker */
 	uint32_t ended;
 	uint64_t
-		changed_us; /* by the wall clock of whoever directed then: the state's last change */
+		last_change_us; /* by the wall clock of whoever directed then: the state's last change */
 	bool serving;
 };
-struct director_figures director_figures(const struct director *d);
+struct director_stats director_stats(const struct director *d);
 
 #endif

@@ -8,64 +8,65 @@
 #include "core/base/must.h"
 #include "core/base/text.h"
 
-static bool is_array(const struct array *a)
+static bool is_valid_range(const struct job_array *array)
 {
-	return a->step > 0 && a->step <= ARRAY_INDEX_MAX && a->first <= a->last &&
-	       a->last <= ARRAY_INDEX_MAX;
+	return array->step > 0 && array->step <= ARRAY_INDEX_MAX && array->first <= array->last &&
+	       array->last <= ARRAY_INDEX_MAX;
 }
 
 /* The number before `mark`, or the whole; what stands behind it is left. */
-static enum err number(struct bytes *left, uint8_t mark, uint32_t *out)
+static enum err parse_number(struct bytes *left, uint8_t delimiter, uint32_t *out)
 {
-	struct bytes digits = bytes_until(*left, mark, left);
+	struct bytes digits = bytes_split(*left, delimiter, left);
 	char text[16] = "";
 
 	if (digits.len == 0 || digits.len >= sizeof(text))
 		return ERR_USAGE;
-	memcpy(text, digits.at, digits.len);
+	memcpy(text, digits.data, digits.len);
 	return text_to_u32(text, out);
 }
 
-enum err array_parse(const char *text, struct array *out)
+enum err job_array_parse(const char *text, struct job_array *out)
 {
-	struct array a = {.step = 1};
+	struct job_array array = {.step = 1};
 	struct bytes left = bytes_str(text);
 
-	if (number(&left, '-', &a.first) != OK)
+	if (parse_number(&left, '-', &array.first) != OK)
 		return ERR_USAGE;
-	a.last = a.first;
-	if (strchr(text, '-') && number(&left, ':', &a.last) != OK)
+	array.last = array.first;
+	if (strchr(text, '-') && parse_number(&left, ':', &array.last) != OK)
 		return ERR_USAGE;
-	if (strchr(text, ':') && number(&left, '\0', &a.step) != OK)
+	if (strchr(text, ':') && parse_number(&left, '\0', &array.step) != OK)
 		return ERR_USAGE;
-	if (left.len > 0 || !is_array(&a))
+	if (left.len > 0 || !is_valid_range(&array))
 		return ERR_USAGE;
-	a.last -= (a.last - a.first) % a.step;
-	*out = a;
+	array.last -= (array.last - array.first) % array.step;
+	*out = array;
 	return OK;
 }
 
-struct array_text array_text(const struct array *a)
+struct job_array_text job_array_text(const struct job_array *array)
 {
-	struct array_text text;
+	struct job_array_text text;
 
-	snprintf(text.s, sizeof(text.s), "%" PRIu32 "-%" PRIu32, a->first, a->last);
-	if (a->step > 1)
+	snprintf(text.s, sizeof(text.s), "%" PRIu32 "-%" PRIu32, array->first, array->last);
+	if (array->step > 1)
 		snprintf(text.s + strlen(text.s), sizeof(text.s) - strlen(text.s), ":%" PRIu32,
-			 a->step);
+			 array->step);
 	return text;
 }
 
-uint32_t array_count(const struct array *a)
+uint32_t job_array_count(const struct job_array *array)
 {
-	must(a->step > 0);
-	return (a->last - a->first) / a->step + 1;
+	must(array->step > 0);
+	return (array->last - array->first) / array->step + 1;
 }
 
-bool array_has(const struct array *a, uint32_t index)
+bool job_array_contains(const struct job_array *array, uint32_t index)
 {
-	must(a->step > 0);
-	return index >= a->first && index <= a->last && (index - a->first) % a->step == 0;
+	must(array->step > 0);
+	return index >= array->first && index <= array->last &&
+	       (index - array->first) % array->step == 0;
 }
 
 /* The last steps of splitmix64: each number has another one. */
@@ -76,35 +77,35 @@ static uint64_t mix(uint64_t x)
 	return x ^ (x >> 31);
 }
 
-struct id array_element(struct id array, uint32_t index)
+struct id job_array_element_id(struct id array, uint32_t index)
 {
-	uint8_t b[16];
+	uint8_t bytes[16];
 
-	put_u64(b, mix(get_u64(array.b) + index * UINT64_C(0x9e3779b97f4a7c15)));
-	put_u64(b + 8, mix(get_u64(array.b + 8) ^ index));
-	return id_of_random(b);
+	put_u64(bytes, mix(get_u64(array.b) + index * UINT64_C(0x9e3779b97f4a7c15)));
+	put_u64(bytes + 8, mix(get_u64(array.b + 8) ^ index));
+	return id_from_random(bytes);
 }
 
-void array_put(struct pack *p, const struct array *a)
+void job_array_encode(struct pack *p, const struct job_array *array)
 {
 	pack_array(p, 4);
-	pack_u64(p, a->first);
-	pack_u64(p, a->last);
-	pack_u64(p, a->step);
-	pack_u64(p, a->parallel);
+	pack_u64(p, array->first);
+	pack_u64(p, array->last);
+	pack_u64(p, array->step);
+	pack_u64(p, array->max_parallel);
 }
 
-struct array array_get(struct unpack *u)
+struct job_array job_array_decode(struct unpack *u)
 {
-	struct array a;
+	struct job_array array;
 
 	if (unpack_array(u, 4) != 4)
-		unpack_refuse(u, ERR_VERSION); /* a field more would change what it means */
-	a.first = unpack_u32(u);
-	a.last = unpack_u32(u);
-	a.step = unpack_u32(u);
-	a.parallel = unpack_u32(u);
-	if (!is_array(&a) || (a.last - a.first) % a.step != 0)
-		unpack_refuse(u, ERR_MALFORMED);
-	return unpack_err(u) == OK ? a : (struct array){0};
+		unpack_fail(u, ERR_VERSION); /* a field more would change what it means */
+	array.first = unpack_u32(u);
+	array.last = unpack_u32(u);
+	array.step = unpack_u32(u);
+	array.max_parallel = unpack_u32(u);
+	if (!is_valid_range(&array) || (array.last - array.first) % array.step != 0)
+		unpack_fail(u, ERR_MALFORMED);
+	return unpack_err(u) == OK ? array : (struct job_array){0};
 }

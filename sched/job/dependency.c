@@ -5,77 +5,80 @@
 #include "core/base/must.h"
 #include "core/base/pack.h"
 
-static const char OK_MARK[] = "ok:";
+static const char SUCCESS_PREFIX[] = "ok:";
 
-uint32_t after_count(struct bytes all)
+uint32_t dependencies_count(struct bytes encoded)
 {
 	struct unpack u;
 
-	if (all.len == 0)
+	if (encoded.len == 0)
 		return 0;
-	unpack_init(&u, all);
+	unpack_init(&u, encoded);
 	return unpack_array(&u, 0);
 }
 
 /* False when it is none: too long, or nothing behind `ok:`. */
-static bool take(struct unpack *u, struct after *out)
+static bool decode_dependency(struct unpack *u, struct job_dependency *out)
 {
-	size_t mark = strlen(OK_MARK);
-	struct bytes text = unpack_text(u, mark + ID_TEXT_LEN);
+	size_t prefix_len = strlen(SUCCESS_PREFIX);
+	struct bytes text = unpack_text(u, prefix_len + ID_TEXT_LEN);
 
-	*out = (struct after){.ok = text.len >= mark && memcmp(text.at, OK_MARK, mark) == 0};
-	if (out->ok)
-		text = bytes_of(text.at + mark, text.len - mark);
+	*out = (struct job_dependency){.must_succeed =
+					       text.len >= prefix_len &&
+					       memcmp(text.data, SUCCESS_PREFIX, prefix_len) == 0};
+	if (out->must_succeed)
+		text = bytes_of(text.data + prefix_len, text.len - prefix_len);
 	if (text.len == 0 || text.len > ID_TEXT_LEN)
 		return false;
-	memcpy(out->job, text.at, text.len);
+	memcpy(out->job, text.data, text.len);
 	return true;
 }
 
-struct after after_at(struct bytes all, uint32_t i)
+struct job_dependency dependencies_at(struct bytes encoded, uint32_t i)
 {
-	struct after one;
+	struct job_dependency dependency;
 	struct unpack u;
 
-	must(i < after_count(all));
-	unpack_init(&u, all);
+	must(i < dependencies_count(encoded));
+	unpack_init(&u, encoded);
 	(void)unpack_array(&u, 0);
-	unpack_rest(&u, i);
-	must(take(&u, &one)); /* after_get has read them all */
-	return one;
+	unpack_skip(&u, i);
+	must(decode_dependency(&u, &dependency)); /* dependencies_decode has read them all */
+	return dependency;
 }
 
-struct bytes after_get(struct unpack *u)
+struct bytes dependencies_decode(struct unpack *u)
 {
-	struct bytes from = u->left;
+	struct bytes start = u->remaining;
 	uint32_t n = unpack_array(u, 1);
-	struct after one;
+	struct job_dependency dependency;
 
-	if (n > AFTER_MAX)
-		unpack_refuse(u, ERR_TOO_BIG);
+	if (n > DEPENDENCIES_MAX)
+		unpack_fail(u, ERR_TOO_BIG);
 	for (uint32_t i = 0; i < n && unpack_err(u) == OK; i++)
-		if (!take(u, &one))
-			unpack_refuse(u, ERR_MALFORMED);
+		if (!decode_dependency(u, &dependency))
+			unpack_fail(u, ERR_MALFORMED);
 	if (unpack_err(u) != OK)
 		return (struct bytes){0};
-	from.len -= u->left.len;
-	return from;
+	start.len -= u->remaining.len;
+	return start;
 }
 
-enum err after_put(const struct after *after, uint32_t count, struct buffer *out)
+enum err dependencies_encode(const struct job_dependency *dependencies, uint32_t count,
+			     struct buffer *out)
 {
 	struct pack p;
 
-	must(count <= AFTER_MAX);
+	must(count <= DEPENDENCIES_MAX);
 	if (count == 0)
 		return OK;
 	pack_init(&p, out);
 	pack_array(&p, count);
 	for (uint32_t i = 0; i < count; i++) {
-		char text[sizeof(OK_MARK) + ID_TEXT_LEN] = "";
+		char text[sizeof(SUCCESS_PREFIX) + ID_TEXT_LEN] = "";
 
-		strcat(text, after[i].ok ? OK_MARK : "");
-		strcat(text, after[i].job);
+		strcat(text, dependencies[i].must_succeed ? SUCCESS_PREFIX : "");
+		strcat(text, dependencies[i].job);
 		pack_str(&p, text);
 	}
 	return pack_end(&p);

@@ -17,17 +17,18 @@
 #include "core/base/limits.h"
 #include "core/base/pack.h"
 
-struct after {
+struct job_dependency {
 	char job[ID_TEXT_LEN + 1];
-	bool ok; /* it must have ended well */
+	bool must_succeed; /* it must have ended well */
 };
 
 /* How many; `all` may be empty. */
-uint32_t after_count(struct bytes all);
-struct after after_at(struct bytes all, uint32_t i);
-/* The bytes of the next whole array, 1..AFTER_MAX of them, borrowed. */
-struct bytes after_get(struct unpack *u);
+uint32_t dependencies_count(struct bytes encoded);
+struct job_dependency dependencies_at(struct bytes encoded, uint32_t i);
+/* The bytes of the next whole array, 1..DEPENDENCIES_MAX of them, borrowed. */
+struct bytes dependencies_decode(struct unpack *u);
 /* Nothing for none. */
-MUST_USE enum err after_put(const struct after *after, uint32_t count, struct buffer *out);
+MUST_USE enum err dependencies_encode(const struct job_dependency *dependencies, uint32_t count,
+				      struct buffer *out);
 
 #endif

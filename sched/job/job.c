@@ -10,13 +10,13 @@
 
 #define TO(state) (1u << (state))
 
-_Static_assert(JOB_STATES <= 32, "a row of moves is one word");
+_Static_assert(JOB_STATE_COUNT <= 32, "a row of moves is one word");
 
 /* One row for each state: its name and the states it may move to. */
 static const struct {
 	const char *name;
-	uint32_t to;
-} states[JOB_STATES] = {
+	uint32_t successors;
+} states[JOB_STATE_COUNT] = {
 	[JOB_NONE] = {"none", 0},
 	[JOB_PENDING] = {"pending", TO(JOB_SCHEDULED) | TO(JOB_QUEUED) | TO(JOB_STOPPED) |
 					    TO(JOB_EXECUTED) | TO(JOB_CANCELLED)},
@@ -46,243 +46,251 @@ static const struct {
 	[JOB_CANCELLED] = {"cancelled", TO(JOB_DONE)},
 };
 
-#define ENDED                                                                                      \
+#define ENDED_STATES                                                                               \
 	(TO(JOB_FAILED) | TO(JOB_ABORTED) | TO(JOB_EXECUTED) | TO(JOB_DONE) | TO(JOB_CANCELLED))
-#define HELD                                                                                       \
+#define ASSIGNED_STATES                                                                            \
 	(TO(JOB_EXECUTING) | TO(JOB_STOPPING) | TO(JOB_FAILING) | TO(JOB_ABORTING) |               \
 	 TO(JOB_CANCELLING))
 
 const char *job_state_name(enum job_state state)
 {
-	must(state < JOB_STATES);
+	must(state < JOB_STATE_COUNT);
 	return states[state].name;
 }
 
-bool job_may_move(enum job_state from, enum job_state to)
+bool job_can_transition(enum job_state from, enum job_state to)
 {
-	must(from < JOB_STATES);
-	must(to < JOB_STATES);
-	return (states[from].to & TO(to)) != 0;
+	must(from < JOB_STATE_COUNT);
+	must(to < JOB_STATE_COUNT);
+	return (states[from].successors & TO(to)) != 0;
 }
 
-bool job_is_ended(enum job_state state)
+bool job_state_is_ended(enum job_state state)
 {
-	must(state < JOB_STATES);
-	return (ENDED & TO(state)) != 0;
+	must(state < JOB_STATE_COUNT);
+	return (ENDED_STATES & TO(state)) != 0;
 }
 
-bool job_is_held(enum job_state state)
+bool job_state_is_assigned(enum job_state state)
 {
-	must(state < JOB_STATES);
-	return (HELD & TO(state)) != 0;
+	must(state < JOB_STATE_COUNT);
+	return (ASSIGNED_STATES & TO(state)) != 0;
 }
 
 bool job_is_array(const struct job *job)
 {
-	return job->task.array.step > 0;
+	return job->spec.array.step > 0;
 }
 
 bool job_is_element(const struct job *job)
 {
-	return !id_is_none(job->array);
+	return !id_is_none(job->array_id);
 }
 
-bool job_went_well(const struct job *job)
+bool job_succeeded(const struct job *job)
 {
-	return job->state == JOB_EXECUTED || (job->state == JOB_DONE && !job->in_vain);
+	return job->state == JOB_EXECUTED ||
+	       (job->state == JOB_DONE && !job->archived_unsuccessful);
 }
 
 struct attempt job_attempt(const struct job *job)
 {
-	return (struct attempt){.job = job->id, .step = job->step, .number = job->number};
+	return (struct attempt){.job = job->id, .step = job->step, .number = job->attempt};
 }
 
-static void say(struct job *job, const char *why)
+static void set_reason(struct job *job, const char *reason)
 {
-	snprintf(job->why, sizeof(job->why), "%s", why);
+	snprintf(job->reason, sizeof(job->reason), "%s", reason);
 }
 
-static void say_due(struct job *job)
+static void set_scheduled_reason(struct job *job)
 {
-	snprintf(job->why, sizeof(job->why), "waits for %s", text_time(job->due_us).s);
+	snprintf(job->reason, sizeof(job->reason), "waits for %s", text_time(job->due_us).s);
 }
 
-void job_move(struct job *job, enum job_state to)
+void job_transition(struct job *job, enum job_state to)
 {
-	must(job_may_move(job->state, to));
+	must(job_can_transition(job->state, to));
 	job->state = to;
 }
 
-static void end(struct job *job, enum job_state to, const char *why, uint64_t stamp_us)
+static void end_job(struct job *job, enum job_state to, const char *reason, uint64_t stamp_us)
 {
-	job_move(job, to);
-	must(job_is_ended(to));
+	job_transition(job, to);
+	must(job_state_is_ended(to));
 	job->ended_us = stamp_us;
-	say(job, why);
+	set_reason(job, reason);
 }
 
 /* All its steps ended well, or were skipped. */
-static void end_well(struct job *job, const char *why, uint64_t stamp_us)
+static void end_successfully(struct job *job, const char *reason, uint64_t stamp_us)
 {
-	end(job, JOB_EXECUTED, why, stamp_us);
-	if (!job->task.keep)
-		job_move(job, JOB_DONE);
+	end_job(job, JOB_EXECUTED, reason, stamp_us);
+	if (!job->spec.keep)
+		job_transition(job, JOB_DONE);
 }
 
 /* It is with no worker now. */
-static void let_go(struct job *job, enum job_state to)
+static void unassign(struct job *job, enum job_state to)
 {
-	job_move(job, to);
+	job_transition(job, to);
 	job->worker = id_none;
 	job->worker_boot = 0;
 }
 
 /* --- steps --- */
 
-bool job_shares(const struct job *job)
+bool job_has_shared_workdir(const struct job *job)
 {
-	return task_steps(&job->task) > 1;
+	return job_spec_step_count(&job->spec) > 1;
 }
 
-const char *job_step_text(const struct job *job, uint32_t step, char out[STEP_TEXT_MAX])
+const char *job_step_label(const struct job *job, uint32_t step, char out[STEP_LABEL_MAX])
 {
-	struct step s = task_step(&job->task, step);
+	struct job_step definition = job_spec_step(&job->spec, step);
 
-	if (s.name[0])
-		snprintf(out, STEP_TEXT_MAX, "%s", s.name);
+	if (definition.name[0])
+		snprintf(out, STEP_LABEL_MAX, "%s", definition.name);
 	else
-		snprintf(out, STEP_TEXT_MAX, "%u", step + 1);
+		snprintf(out, STEP_LABEL_MAX, "%u", step + 1);
 	return out;
 }
 
-bool job_roams(const struct job *job, uint32_t step)
+bool job_step_has_own_placement(const struct job *job, uint32_t step)
 {
-	return job->task.steps.len > 0 && task_step(&job->task, step).on.len > 1;
+	return job->spec.steps.len > 0 && job_spec_step(&job->spec, step).constraints.len > 1;
 }
 
-const char *job_group(const struct job *job, uint32_t step)
+const char *job_step_group(const struct job *job, uint32_t step)
 {
-	return job_roams(job, step) ? "" : job->task.group;
+	return job_step_has_own_placement(job, step) ? "" : job->spec.group;
 }
 
-struct bytes job_on(const struct job *job, uint32_t step)
+struct bytes job_step_constraints(const struct job *job, uint32_t step)
 {
-	return job_roams(job, step) ? task_step(&job->task, step).on : job->task.on;
+	return job_step_has_own_placement(job, step) ? job_spec_step(&job->spec, step).constraints
+						     : job->spec.constraints;
 }
 
-uint32_t job_next_step(const struct job *job, uint32_t from)
+uint32_t job_next_step(const struct job *job, uint32_t from_step)
 {
-	uint32_t count = task_steps(&job->task);
+	uint32_t count = job_spec_step_count(&job->spec);
 
-	while (from < count && stepped_get(job->stepped, from).state == STEP_SKIPPED)
-		from++;
-	return from;
+	while (from_step < count &&
+	       step_results_at(job->step_results, from_step).state == STEP_SKIPPED)
+		from_step++;
+	return from_step;
 }
 
-bool job_has_begun(const struct job *job)
+bool job_workdir_exists(const struct job *job)
 {
-	uint32_t count = task_steps(&job->task);
+	uint32_t count = job_spec_step_count(&job->spec);
 
 	for (uint32_t i = 0; i < count; i++) {
-		struct stepped s = stepped_get(job->stepped, i);
+		struct step_result result = step_results_at(job->step_results, i);
 
-		if (s.state != STEP_WAITS && s.number >= job->run && id_same(s.worker, job->home))
+		if (result.state != STEP_PENDING && result.attempt >= job->workdir_attempt &&
+		    id_equal(result.worker, job->workdir_worker))
 			return true;
 	}
 	return false;
 }
 
-static void note_step(struct job *job, const struct report *r, struct buffer *room)
+static void record_step_result(struct job *job, const struct attempt_report *report,
+			       struct buffer *scratch)
 {
-	struct stepped s = {.state = r->code == 0 && r->signal == 0 ? STEP_GOOD : STEP_FAILED,
-			    .worker = job->worker,
-			    .number = job->number,
-			    .code = r->code,
-			    .began_us = r->began_wall_us,
-			    .ended_us = r->ended_wall_us,
-			    .out_size = r->out_size,
-			    .err_size = r->err_size};
+	struct step_result result = {
+		.state = report->code == 0 && report->signal == 0 ? STEP_SUCCEEDED : STEP_FAILED,
+		.worker = job->worker,
+		.attempt = job->attempt,
+		.exit_code = report->code,
+		.started_us = report->started_wall_us,
+		.ended_us = report->ended_wall_us,
+		.out_size = report->out_size,
+		.err_size = report->err_size};
 
-	if (job_shares(job))
-		job->stepped = stepped_set(job->stepped, job->step, &s, room);
+	if (job_has_shared_workdir(job))
+		job->step_results =
+			step_results_set(job->step_results, job->step, &result, scratch);
 }
 
-bool job_lost_home(const struct job *job)
+bool job_workdir_is_lost(const struct job *job)
 {
-	uint32_t count = task_steps(&job->task);
+	uint32_t count = job_spec_step_count(&job->spec);
 
-	for (uint32_t i = 0; i < count && id_is_none(job->home); i++)
-		if (stepped_get(job->stepped, i).state == STEP_GOOD && !job_roams(job, i))
+	for (uint32_t i = 0; i < count && id_is_none(job->workdir_worker); i++)
+		if (step_results_at(job->step_results, i).state == STEP_SUCCEEDED &&
+		    !job_step_has_own_placement(job, i))
 			return true;
 	return false;
 }
 
-void job_begin_anew(struct job *job, struct buffer *room)
+void job_reset_steps(struct job *job, struct buffer *scratch)
 {
-	job->stepped = stepped_anew(job->stepped, room);
+	job->step_results = step_results_reset(job->step_results, scratch);
 	job->step = job_next_step(job, 0);
-	job->tries = 0;
-	job->home = id_none;
-	job->run = 0;
-	job->strands = (struct bytes){0};
-	job->anew = false;
-	must(job->step < task_steps(&job->task));
+	job->failed_tries = 0;
+	job->workdir_worker = id_none;
+	job->workdir_attempt = 0;
+	job->parallel_steps = (struct bytes){0};
+	job->restart_pending = false;
+	must(job->step < job_spec_step_count(&job->spec));
 }
 
 /* --- an attempt's way --- */
 
-static void say_paused(struct job *job)
+static void set_paused_reason(struct job *job)
 {
-	char text[STEP_TEXT_MAX];
+	char label[STEP_LABEL_MAX];
 
-	snprintf(job->why, sizeof(job->why), "paused before step %s: witan job resume %.8s",
-		 job_step_text(job, job->step, text), id_text(job->id).s);
+	snprintf(job->reason, sizeof(job->reason), "paused before step %s: witan job resume %.8s",
+		 job_step_label(job, job->step, label), id_text(job->id).s);
 }
 
 /* It waits for its time, a person, or a worker. */
-static void set_out(struct job *job)
+static void enter_initial_state(struct job *job)
 {
-	if (task_step(&job->task, 0).pause) {
+	if (job_spec_step(&job->spec, 0).pause_before) {
 		job->state = JOB_STOPPED;
-		say_paused(job);
+		set_paused_reason(job);
 	} else {
 		job->state = job->due_us ? JOB_SCHEDULED : JOB_QUEUED;
 		if (job->due_us)
-			say_due(job);
+			set_scheduled_reason(job);
 	}
 }
 
 void job_submit(struct job *job)
 {
 	must(job->state == JOB_NONE);
-	job->due_us = job->task.not_before_us;
-	job->tally.next = job->task.array.first;
-	if (job->task.after.len > 0)
+	job->due_us = job->spec.not_before_us;
+	job->progress.next_index = job->spec.array.first;
+	if (job->spec.dependencies.len > 0)
 		job->state = JOB_PENDING;
 	else
-		set_out(job);
+		enter_initial_state(job);
 }
 
 void job_release(struct job *job)
 {
 	must(job->state == JOB_PENDING);
-	must(job->task.after.len == 0);
-	say(job, "");
-	set_out(job);
+	must(job->spec.dependencies.len == 0);
+	set_reason(job, "");
+	enter_initial_state(job);
 }
 
-void job_due(struct job *job)
+void job_mark_due(struct job *job)
 {
-	job_move(job, JOB_QUEUED);
+	job_transition(job, JOB_QUEUED);
 	job->due_us = 0;
-	if (job->number == 0)
-		say(job, "");
+	if (job->attempt == 0)
+		set_reason(job, "");
 }
 
 /* Of what begins now: counted over the whole job, whichever step it is of. */
-static uint32_t next_number(struct job *job)
+static uint32_t next_attempt_number(struct job *job)
 {
-	uint32_t *last = job->beside ? &job->last : &job->number;
+	uint32_t *last = job->is_step_view ? &job->last_attempt : &job->attempt;
 
 	must(*last < UINT32_MAX);
 	return ++*last;
@@ -291,96 +299,101 @@ static uint32_t next_number(struct job *job)
 void job_assign(struct job *job, struct id worker, uint64_t worker_boot, uint64_t stamp_us)
 {
 	must(!id_is_none(worker));
-	job_move(job, JOB_EXECUTING);
-	job->number = next_number(job);
+	job_transition(job, JOB_EXECUTING);
+	job->attempt = next_attempt_number(job);
 	job->worker = worker;
 	job->worker_boot = worker_boot;
 	job->assigned_us = stamp_us;
-	if (job_shares(job) && id_is_none(job->home) && !job_roams(job, job->step)) {
-		job->home = worker;
-		job->run = job->number;
+	if (job_has_shared_workdir(job) && id_is_none(job->workdir_worker) &&
+	    !job_step_has_own_placement(job, job->step)) {
+		job->workdir_worker = worker;
+		job->workdir_attempt = job->attempt;
 	}
-	say(job, "");
+	set_reason(job, "");
 }
 
 /* Where no step ended nothing binds it. */
-static void leave_home(struct job *job)
+static void release_unused_workdir(struct job *job)
 {
-	if (job_has_begun(job) || block_is_at_home(job))
+	if (job_workdir_exists(job) || parallel_sibling_uses_workdir(job))
 		return;
-	job->home = id_none;
-	job->run = 0;
+	job->workdir_worker = id_none;
+	job->workdir_attempt = 0;
 }
 
-void job_requeue(struct job *job, const char *why)
+void job_requeue(struct job *job, const char *reason)
 {
-	must(job->number > 0);
-	must(why[0] != '\0');
-	let_go(job, job->state == JOB_STOPPING ? JOB_STOPPED : JOB_QUEUED);
-	leave_home(job);
-	say(job, why);
+	must(job->attempt > 0);
+	must(reason[0] != '\0');
+	unassign(job, job->state == JOB_STOPPING ? JOB_STOPPED : JOB_QUEUED);
+	release_unused_workdir(job);
+	set_reason(job, reason);
 }
 
-void job_lose(struct job *job, enum lost lost, const char *why, uint64_t stamp_us,
-	      struct buffer *room)
+void job_mark_lost(struct job *job, enum job_loss loss, const char *reason, uint64_t stamp_us,
+		   struct buffer *scratch)
 {
-	bool elsewhere = job_roams(job, job->step) && !id_same(job->worker, job->home);
-	bool all = lost == LOST_HOME && !elsewhere;
+	bool elsewhere = job_step_has_own_placement(job, job->step) &&
+			 !id_equal(job->worker, job->workdir_worker);
+	bool workdir_lost = loss == JOB_LOSS_WORKER && !elsewhere;
 
-	must(why[0] != '\0');
+	must(reason[0] != '\0');
 	if (job->state == JOB_CANCELLING) {
-		job_give_up(job, why, stamp_us);
+		job_force_cancel(job, reason, stamp_us);
 	} else if (job->state == JOB_ABORTING) {
-		end(job, JOB_ABORTED, why, stamp_us);
-	} else if (job->task.on_lost != ON_LOST_RESTART) {
-		job_fail(job, why, stamp_us);
+		end_job(job, JOB_ABORTED, reason, stamp_us);
+	} else if (job->spec.on_lost != ON_LOST_RESTART) {
+		job_fail(job, reason, stamp_us);
 	} else {
-		if (all && !job->beside)
-			job_begin_anew(job, room);
-		leave_home(job);
-		if (job_is_held(job->state))
-			let_go(job, job->state == JOB_STOPPING ? JOB_STOPPED : JOB_QUEUED);
-		say(job, why);
+		if (workdir_lost && !job->is_step_view)
+			job_reset_steps(job, scratch);
+		release_unused_workdir(job);
+		if (job_state_is_assigned(job->state))
+			unassign(job, job->state == JOB_STOPPING ? JOB_STOPPED : JOB_QUEUED);
+		set_reason(job, reason);
 	}
-	if (all && job->beside) {
-		job->anew = job->state != JOB_CANCELLED; /* when the others have ended */
-	} else if (all && job_is_ended(job->state)) {
-		job->home = id_none;
-		job->run = 0;
+	if (workdir_lost && job->is_step_view) {
+		job->restart_pending = job->state != JOB_CANCELLED; /* when the others have ended */
+	} else if (workdir_lost && job_state_is_ended(job->state)) {
+		job->workdir_worker = id_none;
+		job->workdir_attempt = 0;
 	}
 }
 
 /* Twice as long before each try, and never too long. */
-uint64_t job_pause_us(const struct job *job)
+uint64_t job_retry_backoff_us(const struct job *job)
 {
-	uint64_t ms = task_step(&job->task, job->step).backoff_ms;
+	uint64_t ms = job_spec_step(&job->spec, job->step).backoff_ms;
 
-	must(job->tries > 0);
-	for (uint32_t i = 1; i < job->tries && ms < STEP_PAUSE_MAX_MS; i++)
+	must(job->failed_tries > 0);
+	for (uint32_t i = 1; i < job->failed_tries && ms < STEP_BACKOFF_MAX_MS; i++)
 		ms *= 2;
-	return (ms < STEP_PAUSE_MAX_MS ? ms : STEP_PAUSE_MAX_MS) * 1000;
+	return (ms < STEP_BACKOFF_MAX_MS ? ms : STEP_BACKOFF_MAX_MS) * 1000;
 }
 
 /* A step failed: it is tried again, at once or later, or that was all. */
-static bool try_again(struct job *job, const char *why, uint64_t stamp_us)
+static bool retry_or_fail_step(struct job *job, const char *reason, uint64_t stamp_us)
 {
-	struct step s = task_step(&job->task, job->step);
-	char text[STEP_TEXT_MAX];
+	struct job_step step = job_spec_step(&job->spec, job->step);
+	char label[STEP_LABEL_MAX];
 
-	if (job->state == JOB_ABORTING || job->tries >= s.retries) {
-		end(job, job->state == JOB_ABORTING ? JOB_ABORTED : JOB_FAILED, why, stamp_us);
+	if (job->state == JOB_ABORTING || job->failed_tries >= step.retries) {
+		end_job(job, job->state == JOB_ABORTING ? JOB_ABORTED : JOB_FAILED, reason,
+			stamp_us);
 		return false;
 	}
-	job->tries++;
-	snprintf(job->why, sizeof(job->why), "try %u of %u%s%s ended with code %d", job->tries,
-		 s.retries + 1, job_shares(job) ? " of step " : "",
-		 job_shares(job) ? job_step_text(job, job->step, text) : "", job->code);
+	job->failed_tries++;
+	snprintf(job->reason, sizeof(job->reason), "try %u of %u%s%s ended with code %d",
+		 job->failed_tries, step.retries + 1,
+		 job_has_shared_workdir(job) ? " of step " : "",
+		 job_has_shared_workdir(job) ? job_step_label(job, job->step, label) : "",
+		 job->exit_code);
 	if (job->state == JOB_STOPPING) {
-		let_go(job, JOB_STOPPED);
-	} else if (job_pause_us(job) > 0) {
-		let_go(job, JOB_SCHEDULED);
+		unassign(job, JOB_STOPPED);
+	} else if (job_retry_backoff_us(job) > 0) {
+		unassign(job, JOB_SCHEDULED);
 	} else {
-		job->number = next_number(job);
+		job->attempt = next_attempt_number(job);
 		job->assigned_us = stamp_us;
 		return true;
 	}
@@ -388,242 +401,256 @@ static bool try_again(struct job *job, const char *why, uint64_t stamp_us)
 }
 
 /* The next one, unless somebody wants to look first. A block waits for its slots, as many as there are. */
-bool job_go_on(struct job *job, uint32_t behind, const char *why, uint64_t stamp_us)
+bool job_advance(struct job *job, uint32_t from_step, const char *reason, uint64_t stamp_us)
 {
-	uint32_t next = job_next_step(job, behind);
-	char text[STEP_TEXT_MAX];
+	uint32_t next = job_next_step(job, from_step);
+	char label[STEP_LABEL_MAX];
 	bool pause;
 
-	if (next == task_steps(&job->task)) {
-		end_well(job, why, stamp_us);
+	if (next == job_spec_step_count(&job->spec)) {
+		end_successfully(job, reason, stamp_us);
 		return false;
 	}
 	job->step = next;
-	job->tries = 0;
-	job->refusals = 0;
-	job_step_text(job, next, text);
-	pause = task_step(&job->task, next).pause;
+	job->failed_tries = 0;
+	job->rejections = 0;
+	job_step_label(job, next, label);
+	pause = job_spec_step(&job->spec, next).pause_before;
 	if (job->state == JOB_ABORTING) {
-		end(job, JOB_ABORTED, "", stamp_us);
-		snprintf(job->why, sizeof(job->why), "aborted before step %s", text);
+		end_job(job, JOB_ABORTED, "", stamp_us);
+		snprintf(job->reason, sizeof(job->reason), "aborted before step %s", label);
 	} else if (job->state == JOB_STOPPING || pause) {
 		pause = job->state != JOB_STOPPING;
-		let_go(job, JOB_STOPPED);
-		snprintf(job->why, sizeof(job->why), "%s before step %s: witan job resume %.8s",
-			 pause ? "paused" : "stopped", text, id_text(job->id).s);
-	} else if (id_is_none(job->worker) || !id_same(job->worker, job->home) ||
-		   job_roams(job, next) || block_is_wide(job)) {
-		let_go(job, JOB_QUEUED);
-		snprintf(job->why, sizeof(job->why), "goes on with step %s", text);
+		unassign(job, JOB_STOPPED);
+		snprintf(job->reason, sizeof(job->reason),
+			 "%s before step %s: witan job resume %.8s", pause ? "paused" : "stopped",
+			 label, id_text(job->id).s);
+	} else if (id_is_none(job->worker) || !id_equal(job->worker, job->workdir_worker) ||
+		   job_step_has_own_placement(job, next) || job_in_parallel_block(job)) {
+		unassign(job, JOB_QUEUED);
+		snprintf(job->reason, sizeof(job->reason), "goes on with step %s", label);
 	} else {
 		job->assigned_us = stamp_us;
-		say(job, "");
+		set_reason(job, "");
 		return true;
 	}
 	return false;
 }
 
-bool job_finish(struct job *job, const struct report *report, uint64_t stamp_us,
-		struct buffer *room)
+bool job_finish_attempt(struct job *job, const struct attempt_report *report, uint64_t stamp_us,
+			struct buffer *scratch)
 {
-	must(attempt_same(report->attempt, job_attempt(job)));
+	must(attempt_equal(report->attempt, job_attempt(job)));
 	must(report->kind == REPORT_ENDED);
-	job->code = report->code;
+	job->exit_code = report->code;
 	job->signal = report->signal;
-	job->began_us = report->began_wall_us;
+	job->started_us = report->started_wall_us;
 	job->out_size = report->out_size;
 	job->err_size = report->err_size;
 	job->out_tail = report->out_tail;
 	job->err_tail = report->err_tail;
-	note_step(job, report, room);
+	record_step_result(job, report, scratch);
 	if (job->state == JOB_CANCELLING) { /* by whom it says already */
-		job_move(job, JOB_CANCELLED);
+		job_transition(job, JOB_CANCELLED);
 		job->ended_us = stamp_us;
 		return false;
 	}
 	if (report->code != 0 || report->signal != 0)
-		return try_again(job, report->why, stamp_us);
-	if (job->beside) {
-		end(job, JOB_EXECUTED, report->why, stamp_us);
+		return retry_or_fail_step(job, report->reason, stamp_us);
+	if (job->is_step_view) {
+		end_job(job, JOB_EXECUTED, report->reason, stamp_us);
 		return false;
 	}
-	return job_go_on(job, job->step + 1, report->why, stamp_us);
+	return job_advance(job, job->step + 1, report->reason, stamp_us);
 }
 
-void job_complete(struct job *job, const char *why, uint64_t stamp_us)
+void job_complete_array(struct job *job, const char *reason, uint64_t stamp_us)
 {
 	must(job_is_array(job));
-	end_well(job, why, stamp_us);
+	end_successfully(job, reason, stamp_us);
 }
 
-void job_fail(struct job *job, const char *why, uint64_t stamp_us)
+void job_fail(struct job *job, const char *reason, uint64_t stamp_us)
 {
-	must(why[0] != '\0');
-	end(job, JOB_FAILED, why, stamp_us);
-	job->code = EXIT_RUN_FAILED;
+	must(reason[0] != '\0');
+	end_job(job, JOB_FAILED, reason, stamp_us);
+	job->exit_code = EXIT_RUN_FAILED;
 }
 
-void job_cancel(struct job *job, const char *why, uint64_t stamp_us)
+void job_cancel(struct job *job, const char *reason, uint64_t stamp_us)
 {
-	if (job_is_held(job->state)) {
-		job_move(job, JOB_CANCELLING);
-		say(job, why);
+	if (job_state_is_assigned(job->state)) {
+		job_transition(job, JOB_CANCELLING);
+		set_reason(job, reason);
 	} else {
-		end(job, JOB_CANCELLED, why, stamp_us);
+		end_job(job, JOB_CANCELLED, reason, stamp_us);
 	}
 }
 
-void job_give_up(struct job *job, const char *why, uint64_t stamp_us)
+void job_force_cancel(struct job *job, const char *reason, uint64_t stamp_us)
 {
 	must(job->state == JOB_CANCELLING);
-	end(job, JOB_CANCELLED, why, stamp_us);
+	end_job(job, JOB_CANCELLED, reason, stamp_us);
 }
 
 /* --- a person's acts --- */
 
-const char *act_name(enum job_act act)
+const char *job_action_name(enum job_action action)
 {
-	static const char *const name[ACTS] = {"cancel", "stop", "abort",  "resume",
-					       "retry",  "skip", "archive"};
+	static const char *const names[JOB_ACTION_COUNT] = {"cancel", "stop", "abort",  "resume",
+							    "retry",  "skip", "archive"};
 
-	must(act < ACTS);
-	return name[act];
+	must(action < JOB_ACTION_COUNT);
+	return names[action];
 }
 
-#define MAY           NULL
-#define IS_SO         ""
-#define IDLE          "the job does not run: `witan job cancel` gives it up"
-#define ENDED_ALREADY "the job has ended already"
-#define LIVES         "the job has not ended: `witan job cancel` gives it up"
-#define GOES          "the job is being ended: wait for that"
-#define FAILS         "the job has failed: `witan job retry` begins that step again"
-#define STILL         "the job is stopped: `witan job resume` lets it go on"
+#define ALLOWED     NULL
+#define NO_CHANGE   ""
+#define NOT_RUNNING "the job does not run: `witan job cancel` gives it up"
+#define HAS_ENDED   "the job has ended already"
+#define NOT_ENDED   "the job has not ended: `witan job cancel` gives it up"
+#define IS_ENDING   "the job is being ended: wait for that"
+#define HAS_FAILED  "the job has failed: `witan job retry` begins that step again"
+#define IS_STOPPED  "the job is stopped: `witan job resume` lets it go on"
 
-const char *act_refusal(enum job_act act, enum job_state state)
+const char *job_action_check(enum job_action action, enum job_state state)
 {
-	static const char *const answer[JOB_STATES][ACTS] = {
+	static const char *const verdicts[JOB_STATE_COUNT][JOB_ACTION_COUNT] = {
 		/*                  cancel         stop           abort */
 		/*                  resume         retry          skip           archive */
-		[JOB_NONE] = {ENDED_ALREADY, ENDED_ALREADY, ENDED_ALREADY, ENDED_ALREADY,
-			      ENDED_ALREADY, ENDED_ALREADY, ENDED_ALREADY},
-		[JOB_PENDING] = {MAY, MAY, IDLE, IS_SO, IS_SO, MAY, LIVES},
-		[JOB_SCHEDULED] = {MAY, MAY, IDLE, IS_SO, IS_SO, MAY, LIVES},
-		[JOB_QUEUED] = {MAY, MAY, IDLE, IS_SO, IS_SO, MAY, LIVES},
-		[JOB_EXECUTING] = {MAY, MAY, MAY, IS_SO, IS_SO, MAY, LIVES},
-		[JOB_STOPPING] = {MAY, IS_SO, MAY, MAY, STILL, MAY, LIVES},
-		[JOB_STOPPED] = {MAY, IS_SO, IDLE, MAY, STILL, MAY, LIVES},
-		[JOB_FAILING] = {MAY, GOES, MAY, GOES, GOES, GOES, GOES},
-		[JOB_FAILED] = {ENDED_ALREADY, ENDED_ALREADY, ENDED_ALREADY, FAILS, MAY, MAY, MAY},
-		[JOB_ABORTING] = {MAY, GOES, IS_SO, GOES, GOES, GOES, GOES},
-		[JOB_ABORTED] = {ENDED_ALREADY, ENDED_ALREADY, IS_SO, FAILS, MAY, MAY, MAY},
-		[JOB_EXECUTED] = {MAY, ENDED_ALREADY, ENDED_ALREADY, ENDED_ALREADY, ENDED_ALREADY,
-				  ENDED_ALREADY, MAY},
-		[JOB_DONE] = {ENDED_ALREADY, ENDED_ALREADY, ENDED_ALREADY, ENDED_ALREADY,
-			      ENDED_ALREADY, ENDED_ALREADY, IS_SO},
-		[JOB_CANCELLING] = {IS_SO, GOES, GOES, GOES, GOES, GOES, GOES},
-		[JOB_CANCELLED] = {IS_SO, ENDED_ALREADY, ENDED_ALREADY, ENDED_ALREADY,
-				   ENDED_ALREADY, ENDED_ALREADY, MAY},
+		[JOB_NONE] = {HAS_ENDED, HAS_ENDED, HAS_ENDED, HAS_ENDED, HAS_ENDED, HAS_ENDED,
+			      HAS_ENDED},
+		[JOB_PENDING] = {ALLOWED, ALLOWED, NOT_RUNNING, NO_CHANGE, NO_CHANGE, ALLOWED,
+				 NOT_ENDED},
+		[JOB_SCHEDULED] = {ALLOWED, ALLOWED, NOT_RUNNING, NO_CHANGE, NO_CHANGE, ALLOWED,
+				   NOT_ENDED},
+		[JOB_QUEUED] = {ALLOWED, ALLOWED, NOT_RUNNING, NO_CHANGE, NO_CHANGE, ALLOWED,
+				NOT_ENDED},
+		[JOB_EXECUTING] = {ALLOWED, ALLOWED, ALLOWED, NO_CHANGE, NO_CHANGE, ALLOWED,
+				   NOT_ENDED},
+		[JOB_STOPPING] = {ALLOWED, NO_CHANGE, ALLOWED, ALLOWED, IS_STOPPED, ALLOWED,
+				  NOT_ENDED},
+		[JOB_STOPPED] = {ALLOWED, NO_CHANGE, NOT_RUNNING, ALLOWED, IS_STOPPED, ALLOWED,
+				 NOT_ENDED},
+		[JOB_FAILING] = {ALLOWED, IS_ENDING, ALLOWED, IS_ENDING, IS_ENDING, IS_ENDING,
+				 IS_ENDING},
+		[JOB_FAILED] = {HAS_ENDED, HAS_ENDED, HAS_ENDED, HAS_FAILED, ALLOWED, ALLOWED,
+				ALLOWED},
+		[JOB_ABORTING] = {ALLOWED, IS_ENDING, NO_CHANGE, IS_ENDING, IS_ENDING, IS_ENDING,
+				  IS_ENDING},
+		[JOB_ABORTED] = {HAS_ENDED, HAS_ENDED, NO_CHANGE, HAS_FAILED, ALLOWED, ALLOWED,
+				 ALLOWED},
+		[JOB_EXECUTED] = {ALLOWED, HAS_ENDED, HAS_ENDED, HAS_ENDED, HAS_ENDED, HAS_ENDED,
+				  ALLOWED},
+		[JOB_DONE] = {HAS_ENDED, HAS_ENDED, HAS_ENDED, HAS_ENDED, HAS_ENDED, HAS_ENDED,
+			      NO_CHANGE},
+		[JOB_CANCELLING] = {NO_CHANGE, IS_ENDING, IS_ENDING, IS_ENDING, IS_ENDING,
+				    IS_ENDING, IS_ENDING},
+		[JOB_CANCELLED] = {NO_CHANGE, HAS_ENDED, HAS_ENDED, HAS_ENDED, HAS_ENDED, HAS_ENDED,
+				   ALLOWED},
 	};
 
-	must(act < ACTS);
-	must(state < JOB_STATES);
-	return answer[state][act];
+	must(action < JOB_ACTION_COUNT);
+	must(state < JOB_STATE_COUNT);
+	return verdicts[state][action];
 }
 
 void job_stop(struct job *job)
 {
 	if (job->state == JOB_EXECUTING) {
-		job_move(job, JOB_STOPPING);
+		job_transition(job, JOB_STOPPING);
 		return;
 	}
-	job_move(job, JOB_STOPPED);
-	snprintf(job->why, sizeof(job->why), "stopped: witan job resume %.8s", id_text(job->id).s);
+	job_transition(job, JOB_STOPPED);
+	snprintf(job->reason, sizeof(job->reason), "stopped: witan job resume %.8s",
+		 id_text(job->id).s);
 }
 
 void job_abort(struct job *job)
 {
-	job_move(job, JOB_ABORTING);
+	job_transition(job, JOB_ABORTING);
 }
 
 void job_resume(struct job *job)
 {
 	if (job->state == JOB_STOPPING) {
-		job_move(job, JOB_EXECUTING);
+		job_transition(job, JOB_EXECUTING);
 		return;
 	}
-	if (job->tries > 0)
+	if (job->failed_tries > 0)
 		job->due_us = 0; /* the rest before the next try was long enough */
-	if (job->task.after.len > 0) {
-		job_move(job, JOB_PENDING);
-		say(job, "");
+	if (job->spec.dependencies.len > 0) {
+		job_transition(job, JOB_PENDING);
+		set_reason(job, "");
 		return;
 	}
-	job_move(job, job->due_us ? JOB_SCHEDULED : JOB_QUEUED);
+	job_transition(job, job->due_us ? JOB_SCHEDULED : JOB_QUEUED);
 	if (job->due_us)
-		say_due(job);
+		set_scheduled_reason(job);
 	else
-		say(job, "resumed");
+		set_reason(job, "resumed");
 }
 
 void job_retry(struct job *job)
 {
-	let_go(job, JOB_QUEUED);
-	job->tries = 0;
-	job->refusals = 0;
+	unassign(job, JOB_QUEUED);
+	job->failed_tries = 0;
+	job->rejections = 0;
 	job->ended_us = 0;
-	say(job, "tried again");
+	set_reason(job, "tried again");
 }
 
 void job_archive(struct job *job)
 {
-	job->in_vain = !job_went_well(job);
-	job_move(job, JOB_DONE);
+	job->archived_unsuccessful = !job_succeeded(job);
+	job_transition(job, JOB_DONE);
 }
 
-void job_pass(struct job *job, uint32_t behind, uint64_t stamp_us)
+void job_advance_idle(struct job *job, uint32_t from_step, uint64_t stamp_us)
 {
-	bool rests = job->tries > 0; /* before its next try, which there will not be */
-	uint32_t next = job_next_step(job, behind);
+	bool in_backoff = job->failed_tries > 0; /* before its next try, which there will not be */
+	uint32_t next = job_next_step(job, from_step);
 
-	job->tries = 0;
-	if (rests)
+	job->failed_tries = 0;
+	if (in_backoff)
 		job->due_us = 0;
-	if (next < task_steps(&job->task)) {
+	if (next < job_spec_step_count(&job->spec)) {
 		job->step = next;
-		if (rests && job->state == JOB_SCHEDULED)
-			job_move(job, JOB_QUEUED);
-		if (job->state == JOB_QUEUED && task_step(&job->task, next).pause) {
-			job_move(job, JOB_STOPPED);
-			say_paused(job);
+		if (in_backoff && job->state == JOB_SCHEDULED)
+			job_transition(job, JOB_QUEUED);
+		if (job->state == JOB_QUEUED && job_spec_step(&job->spec, next).pause_before) {
+			job_transition(job, JOB_STOPPED);
+			set_paused_reason(job);
 		}
 		return;
 	}
-	job->code = 0;
+	job->exit_code = 0;
 	job->signal = 0;
-	end_well(job, "what was left of it was skipped", stamp_us);
+	end_successfully(job, "what was left of it was skipped", stamp_us);
 }
 
-const char *job_skip_refusal(enum step_state state, bool runs)
+const char *job_skip_check(enum step_state state, bool running)
 {
 	if (state == STEP_SKIPPED)
 		return "";
-	if (state == STEP_GOOD)
+	if (state == STEP_SUCCEEDED)
 		return "this step ended well already";
-	return runs ? "this step runs: `witan job abort` ends it" : NULL;
+	return running ? "this step runs: `witan job abort` ends it" : NULL;
 }
 
-const char *job_skip(struct job *job, uint32_t step, uint64_t stamp_us, struct buffer *room)
+const char *job_skip(struct job *job, uint32_t step, uint64_t stamp_us, struct buffer *scratch)
 {
-	struct stepped s = stepped_get(job->stepped, step);
-	const char *why;
+	struct step_result result = step_results_at(job->step_results, step);
+	const char *reason;
 
-	must(step < task_steps(&job->task));
-	why = job_skip_refusal(s.state, step == job->step && job_is_held(job->state));
-	if (why)
-		return why[0] ? why : NULL;
-	s.state = STEP_SKIPPED;
-	job->stepped = stepped_set(job->stepped, step, &s, room);
+	must(step < job_spec_step_count(&job->spec));
+	reason = job_skip_check(result.state,
+				step == job->step && job_state_is_assigned(job->state));
+	if (reason)
+		return reason[0] ? reason : NULL;
+	result.state = STEP_SKIPPED;
+	job->step_results = step_results_set(job->step_results, step, &result, scratch);
 	if (step == job->step)
-		job_pass(job, step, stamp_us);
+		job_advance_idle(job, step, stamp_us);
 	return NULL;
 }

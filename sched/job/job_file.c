@@ -10,329 +10,365 @@
 #include "core/base/text.h"
 #include "sched/job/job_file_internal.h"
 
-enum err reading_refuse(struct reading *r, const char *format, ...)
+enum err job_file_error(struct job_file_parser *parser, const char *format, ...)
 {
-	int len = snprintf(r->why, JOB_FILE_WHY_MAX, "%.200s:%u: ", r->how->path,
-			   r->at ? r->at : r->ini.line);
-	va_list list;
+	int len = snprintf(parser->error, JOB_FILE_ERROR_MAX, "%.200s:%u: ", parser->options->path,
+			   parser->error_line ? parser->error_line : parser->ini.line);
+	va_list args;
 
 	must(len > 0);
-	va_start(list, format);
-	(void)vsnprintf(r->why + len, JOB_FILE_WHY_MAX - (size_t)len, format, list);
-	va_end(list);
+	va_start(args, format);
+	(void)vsnprintf(parser->error + len, JOB_FILE_ERROR_MAX - (size_t)len, format, args);
+	va_end(args);
 	return ERR_USAGE;
 }
 
 /* --- kinds of values --- */
 
-static enum err take_text(struct reading *r, const char *key, const char *v, char *out, size_t size)
+static enum err parse_text(struct job_file_parser *parser, const char *key, const char *value,
+			   char *out, size_t size)
 {
-	size_t len = strlen(v);
+	size_t len = strlen(value);
 
 	if (len == 0 || len >= size)
-		return reading_refuse(r, "%s: 1 to %zu bytes, not %zu", key, size - 1, len);
-	memcpy(out, v, len + 1);
+		return job_file_error(parser, "%s: 1 to %zu bytes, not %zu", key, size - 1, len);
+	memcpy(out, value, len + 1);
 	return OK;
 }
 
-static enum err take_time(struct reading *r, const char *key, const char *v, uint64_t *out_ms)
+static enum err parse_duration(struct job_file_parser *parser, const char *key, const char *value,
+			       uint64_t *out_ms)
 {
 	uint64_t us;
 
-	if (text_to_duration(v, &us) != OK)
-		return reading_refuse(r, "%s: a time like 500ms, 30s or 5m, not `%.64s`", key, v);
+	if (text_to_duration(value, &us) != OK)
+		return job_file_error(parser, "%s: a time like 500ms, 30s or 5m, not `%.64s`", key,
+				      value);
 	*out_ms = us / 1000;
 	return OK;
 }
 
-static enum err take_number(struct reading *r, const char *key, const char *v, uint32_t most,
-			    uint32_t *out)
+static enum err parse_number(struct job_file_parser *parser, const char *key, const char *value,
+			     uint32_t max, uint32_t *out)
 {
 	uint32_t n;
 
-	if (text_to_u32(v, &n) != OK || n > most)
-		return reading_refuse(r, "%s: a number from 0 to %u, not `%.64s`", key, most, v);
+	if (text_to_u32(value, &n) != OK || n > max)
+		return job_file_error(parser, "%s: a number from 0 to %u, not `%.64s`", key, max,
+				      value);
 	*out = n;
 	return OK;
 }
 
-static enum err take_bool(struct reading *r, const char *key, const char *v, bool *out)
+static enum err parse_bool(struct job_file_parser *parser, const char *key, const char *value,
+			   bool *out)
 {
-	if (text_to_bool(v, out) != OK)
-		return reading_refuse(r, "%s: yes or no, not `%.64s`", key, v);
+	if (text_to_bool(value, out) != OK)
+		return job_file_error(parser, "%s: yes or no, not `%.64s`", key, value);
 	return OK;
 }
 
-static enum err take_size(struct reading *r, const char *key, const char *v, uint64_t *out)
+static enum err parse_size(struct job_file_parser *parser, const char *key, const char *value,
+			   uint64_t *out)
 {
-	if (text_to_size(v, out) != OK || *out == 0)
-		return reading_refuse(r, "%s: a size like 512MiB or 2GiB, not `%.64s`", key, v);
+	if (text_to_size(value, out) != OK || *out == 0)
+		return job_file_error(parser, "%s: a size like 512MiB or 2GiB, not `%.64s`", key,
+				      value);
 	return OK;
 }
 
 /* The place of a word in a list that ends with NULL. */
-static enum err take_word(struct reading *r, const char *key, const char *v,
-			  const char *const *words, uint32_t *out)
+static enum err parse_choice(struct job_file_parser *parser, const char *key, const char *value,
+			     const char *const *choices, uint32_t *out)
 {
-	const char *near = nearest(v, words);
+	const char *suggestion = suggest_closest(value, choices);
 
-	for (uint32_t i = 0; words[i]; i++)
-		if (!strcmp(words[i], v)) {
+	for (uint32_t i = 0; choices[i]; i++)
+		if (!strcmp(choices[i], value)) {
 			*out = i;
 			return OK;
 		}
-	if (near)
-		return reading_refuse(r, "%s: `%.64s` is none: did you mean `%s`?", key, v, near);
-	return reading_refuse(r, "%s: `%.64s` is none: it begins with `%s`, …", key, v, words[0]);
+	if (suggestion)
+		return job_file_error(parser, "%s: `%.64s` is none: did you mean `%s`?", key, value,
+				      suggestion);
+	return job_file_error(parser, "%s: `%.64s` is none: it begins with `%s`, …", key, value,
+			      choices[0]);
 }
 
-static enum err take_memory(struct reading *r, const char *v, struct bounds *b)
+static enum err parse_memory(struct job_file_parser *parser, const char *value,
+			     struct resource_limits *limits)
 {
-	if (bounds_parse_memory(v, b) != OK)
-		return reading_refuse(r, "memory: a size like 512M or 2G, not `%.64s`", v);
+	if (resource_limits_parse_memory(value, limits) != OK)
+		return job_file_error(parser, "memory: a size like 512M or 2G, not `%.64s`", value);
 	return OK;
 }
 
-static enum err take_cpu(struct reading *r, const char *v, struct bounds *b)
+static enum err parse_cpu(struct job_file_parser *parser, const char *value,
+			  struct resource_limits *limits)
 {
-	if (bounds_parse_cpu(v, b) != OK)
-		return reading_refuse(r, "cpu: cores, like 2 or 0.5, not `%.64s`", v);
+	if (resource_limits_parse_cpu(value, limits) != OK)
+		return job_file_error(parser, "cpu: cores, like 2 or 0.5, not `%.64s`", value);
 	return OK;
 }
 
 /* What stands before the next comma, without the blanks around it. */
-static struct bytes next_of_list(struct bytes *left)
+static struct bytes next_list_item(struct bytes *left)
 {
-	struct bytes one = bytes_until(*left, ',', left);
+	struct bytes item = bytes_split(*left, ',', left);
 
-	while (one.len > 0 && one.at[0] == ' ')
-		one = bytes_of(one.at + 1, one.len - 1);
-	while (one.len > 0 && one.at[one.len - 1] == ' ')
-		one.len--;
-	return one;
+	while (item.len > 0 && item.data[0] == ' ')
+		item = bytes_of(item.data + 1, item.len - 1);
+	while (item.len > 0 && item.data[item.len - 1] == ' ')
+		item.len--;
+	return item;
 }
 
 /* `7f3a, 21bc`, and more of them in further lines. */
-static enum err take_after(struct reading *r, const char *k, const char *v, bool ok)
+static enum err parse_dependencies(struct job_file_parser *parser, const char *key,
+				   const char *value, bool must_succeed)
 {
-	struct bytes left = bytes_str(v);
+	struct bytes left = bytes_str(value);
 
 	while (left.len > 0) {
-		struct bytes one = next_of_list(&left);
+		struct bytes item = next_list_item(&left);
 
-		if (one.len == 0 || one.len > ID_TEXT_LEN)
-			return reading_refuse(r, "%s: a job's id, or its beginning, not `%.64s`", k,
-					      v);
-		if (r->afters == AFTER_MAX)
-			return reading_refuse(r, "%s: more than %u jobs", k, AFTER_MAX);
-		r->after[r->afters] = (struct after){.ok = ok};
-		memcpy(r->after[r->afters++].job, one.at, one.len);
+		if (item.len == 0 || item.len > ID_TEXT_LEN)
+			return job_file_error(parser,
+					      "%s: a job's id, or its beginning, not `%.64s`", key,
+					      value);
+		if (parser->dependency_count == DEPENDENCIES_MAX)
+			return job_file_error(parser, "%s: more than %u jobs", key,
+					      DEPENDENCIES_MAX);
+		parser->dependencies[parser->dependency_count] =
+			(struct job_dependency){.must_succeed = must_succeed};
+		memcpy(parser->dependencies[parser->dependency_count++].job, item.data, item.len);
 	}
 	return OK;
 }
 
 /* `a=b, c=d`, and more of them in further lines. They stand in `out` one after the other, each with a NUL. */
-static enum err take_labels(struct reading *r, const char *v, struct buffer *out)
+static enum err parse_constraints(struct job_file_parser *parser, const char *value,
+				  struct buffer *out)
 {
-	struct bytes left = bytes_str(v);
+	struct bytes left = bytes_str(value);
 
 	while (left.len > 0) {
-		struct bytes one = next_of_list(&left);
+		struct bytes item = next_list_item(&left);
 
-		if (one.len < 3 || one.at[0] == '=' || !memchr(one.at, '=', one.len))
-			return reading_refuse(r, "on: label=value, not `%.*s`",
-					      (int)(one.len < 64 ? one.len : 64),
-					      (const char *)one.at);
-		if (buffer_add(out, one) != OK || buffer_add(out, bytes_of("", 1)) != OK)
-			return reading_refuse(r, "on: too long");
+		if (item.len < 3 || item.data[0] == '=' || !memchr(item.data, '=', item.len))
+			return job_file_error(parser, "on: label=value, not `%.*s`",
+					      (int)(item.len < 64 ? item.len : 64),
+					      (const char *)item.data);
+		if (buffer_append(out, item) != OK || buffer_append(out, bytes_of("", 1)) != OK)
+			return job_file_error(parser, "on: too long");
 	}
 	return OK;
 }
 
-enum err reading_env(struct reading *r, const char *v)
+enum err job_file_add_env(struct job_file_parser *parser, const char *value)
 {
 	char *copy;
 
-	if (v[0] == '=' || !strchr(v, '='))
-		return reading_refuse(r, "env: NAME=value, not `%.64s`", v);
-	if (r->env_count == ARGV_MAX)
-		return reading_refuse(r, "env: more than %u", ARGV_MAX);
-	copy = strdup(v);
-	r->env = realloc(r->env, (r->env_count + 1) * sizeof(*r->env));
-	must(copy && r->env);
-	r->env[r->env_count++] = copy;
+	if (value[0] == '=' || !strchr(value, '='))
+		return job_file_error(parser, "env: NAME=value, not `%.64s`", value);
+	if (parser->env_count == ARGV_MAX)
+		return job_file_error(parser, "env: more than %u", ARGV_MAX);
+	copy = strdup(value);
+	parser->env = realloc(parser->env, (parser->env_count + 1) * sizeof(*parser->env));
+	must(copy && parser->env);
+	parser->env[parser->env_count++] = copy;
 	return OK;
 }
 
 /* What the cluster keeps it keeps as text, for all to read, and begins when nobody is there. */
-static enum err take_secret(struct reading *r, const char *v)
+static enum err parse_secret(struct job_file_parser *parser, const char *value)
 {
-	struct job_file *f = r->out;
-	size_t len = strcspn(v, "=");
+	struct job_file *file = parser->out;
+	size_t len = strcspn(value, "=");
 	char name[NAME_MAX_LEN + 1] = "";
 
-	if (!r->how->hands_in)
-		return reading_refuse(r, "secret: a service or the calendar can hold none; hand "
-					 "this file in, by `witan submit`, or let the job read "
-					 "what lies on its worker");
+	if (!parser->options->allow_secrets)
+		return job_file_error(parser,
+				      "secret: a service or the calendar can hold none; hand "
+				      "this file in, by `witan submit`, or let the job read "
+				      "what lies on its worker");
 	if (len < sizeof(name))
-		memcpy(name, v, len);
-	if (!secret_is_named(name) || v[len] == '\0' || v[len + 1] == '\0' ||
-	    !strcmp(v + len, "=-"))
-		return reading_refuse(r,
+		memcpy(name, value, len);
+	if (!secret_name_is_valid(name) || value[len] == '\0' || value[len + 1] == '\0' ||
+	    !strcmp(value + len, "=-"))
+		return job_file_error(parser,
 				      "secret: NAME=FILE, where a name has letters, digits and "
 				      "_, not `%.64s`",
-				      v);
-	for (size_t at = 0; at < f->secrets.len; at += strlen((char *)f->secrets.at + at) + 1)
-		if (!strncmp((char *)f->secrets.at + at, v, len + 1))
-			return reading_refuse(r, "there is a secret %s already", name);
-	if (f->secret_count == SECRETS_MAX)
-		return reading_refuse(r, "secret: more than %u", SECRETS_MAX);
-	f->secret_count++;
-	return buffer_add(&f->secrets, bytes_of(v, strlen(v) + 1)) == OK
+				      value);
+	for (size_t offset = 0; offset < file->secrets.len;
+	     offset += strlen((char *)file->secrets.data + offset) + 1)
+		if (!strncmp((char *)file->secrets.data + offset, value, len + 1))
+			return job_file_error(parser, "there is a secret %s already", name);
+	if (file->secret_count == SECRETS_MAX)
+		return job_file_error(parser, "secret: more than %u", SECRETS_MAX);
+	file->secret_count++;
+	return buffer_append(&file->secrets, bytes_of(value, strlen(value) + 1)) == OK
 		       ? OK
-		       : reading_refuse(r, "secret: too long");
+		       : job_file_error(parser, "secret: too long");
 }
 
 /* --- keys --- */
 
 /* Each names its parts, and how its value is taken: `j` the job's task, `s` the step's draft. */
 #define KEYS(X)                                                                                    \
-	X(JOB, name, take_text(r, k, v, j->name, sizeof(j->name)))                                 \
-	X(JOB, group, take_text(r, k, v, j->group, sizeof(j->group)))                              \
-	X(JOB, affinity, take_text(r, k, v, j->affinity, sizeof(j->affinity)))                     \
-	X(JOB, priority, take_number(r, k, v, JOB_PRIORITY_MAX, &j->priority))                     \
-	X(JOB, on_lost, take_on_lost(r, k, v, j))                                                  \
-	X(JOB, kill_after, take_kill_after(r, k, v, j))                                            \
-	X(JOB, max_output, take_size(r, k, v, &j->max_output))                                     \
-	X(JOB, key, take_text(r, k, v, r->out->submit.key, sizeof(r->out->submit.key)))            \
-	X(JOB, not_before, take_not_before(r, k, v, j))                                            \
-	X(JOB, after, take_after(r, k, v, false))                                                  \
-	X(JOB, after_ok, take_after(r, k, v, true))                                                \
-	X(JOB, array, take_array(r, k, v, &j->array))                                              \
-	X(JOB, max_parallel, take_number(r, k, v, UINT32_MAX, &j->array.parallel))                 \
-	X(JOB, user, take_text(r, k, v, j->user, sizeof(j->user)))                                 \
-	X(JOB, env, reading_env(r, v))                                                             \
-	X(JOB, directory, take_text(r, k, v, j->directory, sizeof(j->directory)))                  \
-	X(JOB, keep, take_bool(r, k, v, &j->keep))                                                 \
-	X(JOB, noop, take_bool(r, k, v, &j->noop))                                                 \
-	X(JOB, memory, take_memory(r, v, &j->terms.bounds))                                        \
-	X(JOB, cpu, take_cpu(r, v, &j->terms.bounds))                                              \
-	X(JOB, processes, take_number(r, k, v, UINT32_MAX, &j->terms.bounds.processes))            \
-	X(JOB, secret, take_secret(r, v))                                                          \
-	X(BOTH, timeout, take_timeout(r, k, v, j, s))                                              \
-	X(BOTH, retries, take_retries(r, k, v, s))                                                 \
-	X(BOTH, backoff, take_backoff(r, k, v, s))                                                 \
-	X(BOTH, on, take_labels(r, v, s ? &s->on : &r->on))                                        \
-	X(BOTH, run, take_run(r, v, s ? s : &r->draft[0]))                                         \
-	X(BOTH, shell, take_bool(r, k, v, s ? &s->shell : &r->draft[0].shell))                     \
-	X(STEP, pause_before, take_bool(r, k, v, &s->step.pause))                                  \
-	X(STEP, beside, take_bool(r, k, v, &s->step.beside))                                       \
-	X(PARAMETER, type, take_type(r, k, v))                                                     \
-	X(PARAMETER, default, take_initial(r))                                                     \
-	X(PARAMETER, allowed, (r->parameter->allowed = r->ini.value, OK))                          \
-	X(PARAMETER, help, (r->parameter->help = r->ini.value, OK))
+	X(JOB, name, parse_text(parser, key, value, spec->name, sizeof(spec->name)))               \
+	X(JOB, group, parse_text(parser, key, value, spec->group, sizeof(spec->group)))            \
+	X(JOB, affinity, parse_text(parser, key, value, spec->affinity, sizeof(spec->affinity)))   \
+	X(JOB, priority, parse_number(parser, key, value, JOB_PRIORITY_MAX, &spec->priority))      \
+	X(JOB, on_lost, parse_on_lost(parser, key, value, spec))                                   \
+	X(JOB, kill_after, parse_kill_after(parser, key, value, spec))                             \
+	X(JOB, max_output, parse_size(parser, key, value, &spec->max_output))                      \
+	X(JOB, key,                                                                                \
+	  parse_text(parser, key, value, parser->out->submit.key,                                  \
+		     sizeof(parser->out->submit.key)))                                             \
+	X(JOB, not_before, parse_not_before(parser, key, value, spec))                             \
+	X(JOB, after, parse_dependencies(parser, key, value, false))                               \
+	X(JOB, after_ok, parse_dependencies(parser, key, value, true))                             \
+	X(JOB, array, parse_array(parser, key, value, &spec->array))                               \
+	X(JOB, max_parallel,                                                                       \
+	  parse_number(parser, key, value, UINT32_MAX, &spec->array.max_parallel))                 \
+	X(JOB, user, parse_text(parser, key, value, spec->user, sizeof(spec->user)))               \
+	X(JOB, env, job_file_add_env(parser, value))                                               \
+	X(JOB, directory,                                                                          \
+	  parse_text(parser, key, value, spec->directory, sizeof(spec->directory)))                \
+	X(JOB, keep, parse_bool(parser, key, value, &spec->keep))                                  \
+	X(JOB, noop, parse_bool(parser, key, value, &spec->noop))                                  \
+	X(JOB, memory, parse_memory(parser, value, &spec->exec_options.limits))                    \
+	X(JOB, cpu, parse_cpu(parser, value, &spec->exec_options.limits))                          \
+	X(JOB, processes,                                                                          \
+	  parse_number(parser, key, value, UINT32_MAX, &spec->exec_options.limits.processes))      \
+	X(JOB, secret, parse_secret(parser, value))                                                \
+	X(BOTH, timeout, parse_timeout(parser, key, value, spec, draft))                           \
+	X(BOTH, retries, parse_retries(parser, key, value, draft))                                 \
+	X(BOTH, backoff, parse_backoff(parser, key, value, draft))                                 \
+	X(BOTH, on,                                                                                \
+	  parse_constraints(parser, value, draft ? &draft->constraints : &parser->constraints))    \
+	X(BOTH, run, parse_run(parser, value, draft ? draft : &parser->drafts[0]))                 \
+	X(BOTH, shell,                                                                             \
+	  parse_bool(parser, key, value, draft ? &draft->shell : &parser->drafts[0].shell))        \
+	X(STEP, pause_before, parse_bool(parser, key, value, &draft->step.pause_before))           \
+	X(STEP, beside, parse_bool(parser, key, value, &draft->step.with_previous))                \
+	X(PARAMETER, type, parse_type(parser, key, value))                                         \
+	X(PARAMETER, default, parse_default(parser))                                               \
+	X(PARAMETER, allowed, (parser->parameter->allowed = parser->ini.value, OK))                \
+	X(PARAMETER, help, (parser->parameter->help = parser->ini.value, OK))
 
 enum {
-	IN_JOB = 1 << PART_JOB,
-	IN_STEP = 1 << PART_STEP,
+	IN_JOB = 1 << SECTION_JOB,
+	IN_STEP = 1 << SECTION_STEP,
 	IN_BOTH = IN_JOB | IN_STEP,
-	IN_PARAMETER = 1 << PART_PARAMETER,
+	IN_PARAMETER = 1 << SECTION_PARAMETER,
 };
 
-static enum err take_on_lost(struct reading *r, const char *k, const char *v, struct task *j)
+static enum err parse_on_lost(struct job_file_parser *parser, const char *key, const char *value,
+			      struct job_spec *spec)
 {
-	static const char *const words[] = {"restart", "fail", "hold", NULL};
-	uint32_t which = 0;
-	enum err err = take_word(r, k, v, words, &which);
+	static const char *const choices[] = {"restart", "fail", "hold", NULL};
+	uint32_t index = 0;
+	enum err err = parse_choice(parser, key, value, choices, &index);
 
-	j->on_lost = (enum on_lost)which;
+	spec->on_lost = (enum on_lost)index;
 	return err;
 }
 
-static enum err take_kill_after(struct reading *r, const char *k, const char *v, struct task *j)
+static enum err parse_kill_after(struct job_file_parser *parser, const char *key, const char *value,
+				 struct job_spec *spec)
 {
 	uint64_t ms = 0;
-	enum err err = take_time(r, k, v, &ms);
+	enum err err = parse_duration(parser, key, value, &ms);
 
 	if (err == OK && ms > UINT32_MAX)
-		return reading_refuse(r, "kill_after: at most half a lease");
-	j->kill_after_ms = (uint32_t)ms;
+		return job_file_error(parser, "kill_after: at most half a lease");
+	spec->kill_after_ms = (uint32_t)ms;
 	return err;
 }
 
-static enum err take_not_before(struct reading *r, const char *k, const char *v, struct task *j)
+static enum err parse_not_before(struct job_file_parser *parser, const char *key, const char *value,
+				 struct job_spec *spec)
 {
-	if (text_to_time(v, &j->not_before_us) != OK)
-		return reading_refuse(r, "%s: a time like 2026-11-21T23:55:06Z, not `%.64s`", k, v);
+	if (text_to_time(value, &spec->not_before_us) != OK)
+		return job_file_error(parser, "%s: a time like 2026-11-21T23:55:06Z, not `%.64s`",
+				      key, value);
 	return OK;
 }
 
-static enum err take_timeout(struct reading *r, const char *k, const char *v, struct task *j,
-			     struct draft *s)
+static enum err parse_timeout(struct job_file_parser *parser, const char *key, const char *value,
+			      struct job_spec *spec, struct step_draft *draft)
 {
-	return take_time(r, k, v, s ? &s->step.timeout_ms : &j->timeout_ms);
+	return parse_duration(parser, key, value,
+			      draft ? &draft->step.timeout_ms : &spec->timeout_ms);
 }
 
 /* Under [job] these two are meant for every step that does not say its own. */
-static enum err take_retries(struct reading *r, const char *k, const char *v, struct draft *s)
+static enum err parse_retries(struct job_file_parser *parser, const char *key, const char *value,
+			      struct step_draft *draft)
 {
-	struct draft *of = s ? s : &r->draft[0];
+	struct step_draft *target = draft ? draft : &parser->drafts[0];
 
-	of->has_retries = true;
-	return take_number(r, k, v, 1000, &of->step.retries);
+	target->has_retries = true;
+	return parse_number(parser, key, value, 1000, &target->step.retries);
 }
 
-static enum err take_backoff(struct reading *r, const char *k, const char *v, struct draft *s)
+static enum err parse_backoff(struct job_file_parser *parser, const char *key, const char *value,
+			      struct step_draft *draft)
 {
-	struct draft *of = s ? s : &r->draft[0];
+	struct step_draft *target = draft ? draft : &parser->drafts[0];
 	uint64_t ms = 0;
-	enum err err = take_time(r, k, v, &ms);
+	enum err err = parse_duration(parser, key, value, &ms);
 
-	if (err == OK && ms > STEP_PAUSE_MAX_MS)
-		return reading_refuse(r, "backoff: at most %u min", STEP_PAUSE_MAX_MS / 60000);
-	of->has_backoff = true;
-	of->step.backoff_ms = (uint32_t)ms;
+	if (err == OK && ms > STEP_BACKOFF_MAX_MS)
+		return job_file_error(parser, "backoff: at most %u min",
+				      STEP_BACKOFF_MAX_MS / 60000);
+	target->has_backoff = true;
+	target->step.backoff_ms = (uint32_t)ms;
 	return err;
 }
 
-static enum err take_array(struct reading *r, const char *k, const char *v, struct array *out)
+static enum err parse_array(struct job_file_parser *parser, const char *key, const char *value,
+			    struct job_array *out)
 {
-	uint32_t parallel = out->parallel;
+	uint32_t parallel = out->max_parallel;
 
-	if (array_parse(v, out) != OK)
-		return reading_refuse(r, "%s: its first and last index, like 1-1000, not `%.64s`",
-				      k, v);
-	out->parallel = parallel;
+	if (job_array_parse(value, out) != OK)
+		return job_file_error(parser,
+				      "%s: its first and last index, like 1-1000, not `%.64s`", key,
+				      value);
+	out->max_parallel = parallel;
 	return OK;
 }
 
 /* As it is written: parameters find their places when it is split, or the shell does. */
-static enum err take_run(struct reading *r, const char *v, struct draft *s)
+static enum err parse_run(struct job_file_parser *parser, const char *value,
+			  struct step_draft *draft)
 {
-	if (s->run_line && buffer_add(&s->run, BYTES("\n")) != OK)
-		return reading_refuse(r, "run: longer than %u KiB", JOB_TEXT_MAX >> 10);
-	if (!s->run_line)
-		s->run_line = r->ini.line;
-	if (buffer_add(&s->run, bytes_str(v)) != OK)
-		return reading_refuse(r, "run: longer than %u KiB", JOB_TEXT_MAX >> 10);
+	if (draft->run_line && buffer_append(&draft->run, BYTES("\n")) != OK)
+		return job_file_error(parser, "run: longer than %u KiB", JOB_TEXT_MAX >> 10);
+	if (!draft->run_line)
+		draft->run_line = parser->ini.line;
+	if (buffer_append(&draft->run, bytes_str(value)) != OK)
+		return job_file_error(parser, "run: longer than %u KiB", JOB_TEXT_MAX >> 10);
 	return OK;
 }
 
-static enum err take_type(struct reading *r, const char *k, const char *v)
+static enum err parse_type(struct job_file_parser *parser, const char *key, const char *value)
 {
-	static const char *const words[] = {"text", "number", "bool", NULL};
-	uint32_t which = 0;
-	enum err err = take_word(r, k, v, words, &which);
+	static const char *const choices[] = {"text", "number", "bool", NULL};
+	uint32_t index = 0;
+	enum err err = parse_choice(parser, key, value, choices, &index);
 
-	r->parameter->type = (enum parameter_type)which;
+	parser->parameter->type = (enum parameter_type)index;
 	return err;
 }
 
-static enum err take_initial(struct reading *r)
+static enum err parse_default(struct job_file_parser *parser)
 {
-	r->parameter->has_initial = true;
-	r->parameter->initial = r->ini.value;
+	parser->parameter->has_default = true;
+	parser->parameter->default_value = parser->ini.value;
 	return OK;
 }
 
@@ -346,20 +382,21 @@ _Static_assert(KEYS_COUNT <= KEYS_MAX, "a section remembers the line of each");
 
 static const struct {
 	const char *name;
-	int in;
+	int sections;
 } key_table[] = {
 #define X(in, name, take) {#name, IN_##in},
 	KEYS(X)
 #undef X
 };
 
-static enum err key_take(struct reading *r, enum key_id key, const char *v)
+static enum err parse_value(struct job_file_parser *parser, enum key_id id, const char *value)
 {
-	struct task *j = &r->out->submit.task;
-	struct draft *s = r->part == PART_STEP ? &r->draft[r->drafts - 1] : NULL;
-	const char *k = key_table[key].name;
+	struct job_spec *spec = &parser->out->submit.spec;
+	struct step_draft *draft =
+		parser->section == SECTION_STEP ? &parser->drafts[parser->draft_count - 1] : NULL;
+	const char *key = key_table[id].name;
 
-	switch (key) {
+	switch (id) {
 #define X(in, name, take)                                                                          \
 	case KEY_##name:                                                                           \
 		return take;
@@ -371,277 +408,287 @@ static enum err key_take(struct reading *r, enum key_id key, const char *v)
 	never("a key without its case");
 }
 
-static const char *const part_names[] = {"", "[job]", "[parameter NAME]", "[step NAME]"};
+static const char *const section_names[] = {"", "[job]", "[parameter NAME]", "[step NAME]"};
 
-static enum err key_unknown(struct reading *r, struct bytes name)
+static enum err unknown_key_error(struct job_file_parser *parser, struct bytes name)
 {
 	const char *names[KEYS_COUNT + 1];
 	char text[64] = "";
 	uint32_t count = 0;
-	const char *near;
+	const char *suggestion;
 
-	memcpy(text, name.at, name.len < sizeof(text) ? name.len : sizeof(text) - 1);
+	memcpy(text, name.data, name.len < sizeof(text) ? name.len : sizeof(text) - 1);
 	for (uint32_t i = 0; i < KEYS_COUNT; i++) {
-		if (key_table[i].in & 1 << r->part)
+		if (key_table[i].sections & 1 << parser->section)
 			names[count++] = key_table[i].name;
 		else if (!strcmp(key_table[i].name, text))
-			return reading_refuse(r, "`%s` does not belong under %s", text,
-					      part_names[r->part]);
+			return job_file_error(parser, "`%s` does not belong under %s", text,
+					      section_names[parser->section]);
 	}
 	names[count] = NULL;
-	near = nearest(text, names);
-	if (near)
-		return reading_refuse(r, "no `%s` under %s: did you mean `%s`?", text,
-				      part_names[r->part], near);
-	return reading_refuse(r, "no `%s` under %s", text, part_names[r->part]);
+	suggestion = suggest_closest(text, names);
+	if (suggestion)
+		return job_file_error(parser, "no `%s` under %s: did you mean `%s`?", text,
+				      section_names[parser->section], suggestion);
+	return job_file_error(parser, "no `%s` under %s", text, section_names[parser->section]);
 }
 
-static bool is_list(enum key_id key)
+static bool is_repeatable(enum key_id key)
 {
 	return key == KEY_env || key == KEY_on || key == KEY_run || key == KEY_secret ||
 	       key == KEY_after || key == KEY_after_ok;
 }
 
 /* The value as text: parameters in their places, but where they find them later, or are being declared. */
-static enum err value_text(struct reading *r, enum key_id key)
+static enum err expand_value(struct job_file_parser *parser, enum key_id key)
 {
 	enum err err = OK;
 
-	buffer_clear(&r->value);
-	if (r->part == PART_PARAMETER || key == KEY_run)
-		err = buffer_add(&r->value, r->ini.value) == OK ? OK
-								: reading_refuse(r, "too long");
+	buffer_clear(&parser->value);
+	if (parser->section == SECTION_PARAMETER || key == KEY_run)
+		err = buffer_append(&parser->value, parser->ini.value) == OK
+			      ? OK
+			      : job_file_error(parser, "too long");
 	else {
-		char why[PARAMETER_WHY_MAX];
+		char error[PARAMETER_ERROR_MAX];
 
-		if (parameters_expand(&r->out->parameters, r->ini.value, &r->value, why) != OK)
-			err = reading_refuse(r, "%s: %s", key_table[key].name, why);
+		if (parameters_expand(&parser->out->parameters, parser->ini.value, &parser->value,
+				      error) != OK)
+			err = job_file_error(parser, "%s: %s", key_table[key].name, error);
 	}
-	if (err == OK && buffer_add(&r->value, bytes_of("", 1)) != OK)
-		err = reading_refuse(r, "too long");
+	if (err == OK && buffer_append(&parser->value, bytes_of("", 1)) != OK)
+		err = job_file_error(parser, "too long");
 	return err;
 }
 
-static enum err value_read(struct reading *r)
+static enum err handle_key(struct job_file_parser *parser)
 {
-	struct bytes name = r->ini.name;
+	struct bytes name = parser->ini.name;
 	enum key_id key = 0;
 	enum err err;
 
-	if (r->part == PART_NONE)
-		return reading_refuse(r, "`%.*s` stands before any section: it begins with [job]",
-				      (int)(name.len < 64 ? name.len : 64), (const char *)name.at);
-	while (key < KEYS_COUNT && !((key_table[key].in & 1 << r->part) &&
-				     bytes_same(bytes_str(key_table[key].name), name)))
+	if (parser->section == SECTION_NONE)
+		return job_file_error(
+			parser, "`%.*s` stands before any section: it begins with [job]",
+			(int)(name.len < 64 ? name.len : 64), (const char *)name.data);
+	while (key < KEYS_COUNT && !((key_table[key].sections & 1 << parser->section) &&
+				     bytes_equal(bytes_str(key_table[key].name), name)))
 		key++;
 	if (key == KEYS_COUNT)
-		return key_unknown(r, name);
-	if (r->given[key] && !is_list(key))
-		return reading_refuse(r, "%s is given twice, first in line %u", key_table[key].name,
-				      r->given[key]);
-	r->given[key] = r->ini.line;
-	err = value_text(r, key);
-	return err == OK ? key_take(r, key, (const char *)r->value.at) : err;
+		return unknown_key_error(parser, name);
+	if (parser->key_lines[key] && !is_repeatable(key))
+		return job_file_error(parser, "%s is given twice, first in line %u",
+				      key_table[key].name, parser->key_lines[key]);
+	parser->key_lines[key] = parser->ini.line;
+	err = expand_value(parser, key);
+	return err == OK ? parse_value(parser, key, (const char *)parser->value.data) : err;
 }
 
 /* --- sections --- */
 
-static struct draft *draft_add(struct reading *r)
+static struct step_draft *add_draft(struct job_file_parser *parser)
 {
-	struct draft *s;
+	struct step_draft *draft;
 
-	r->draft = realloc(r->draft, (r->drafts + 1) * sizeof(*r->draft));
-	must(r->draft);
-	s = &r->draft[r->drafts++];
-	*s = (struct draft){0};
-	buffer_init(&s->run, JOB_TEXT_MAX);
-	buffer_init(&s->command, JOB_TEXT_MAX);
-	buffer_init(&s->on, JOB_TEXT_MAX);
-	return s;
+	parser->drafts =
+		realloc(parser->drafts, (parser->draft_count + 1) * sizeof(*parser->drafts));
+	must(parser->drafts);
+	draft = &parser->drafts[parser->draft_count++];
+	*draft = (struct step_draft){0};
+	buffer_init(&draft->run, JOB_TEXT_MAX);
+	buffer_init(&draft->command, JOB_TEXT_MAX);
+	buffer_init(&draft->constraints, JOB_TEXT_MAX);
+	return draft;
 }
 
-static enum err step_begin(struct reading *r, struct bytes name)
+static enum err begin_step(struct job_file_parser *parser, struct bytes name)
 {
 	char text[NAME_MAX_LEN + 1] = "";
-	struct draft *s;
+	struct step_draft *draft;
 
 	if (name.len == 0 || name.len > NAME_MAX_LEN)
-		return reading_refuse(r, "a step has a name of 1 to %u bytes: [step build]",
+		return job_file_error(parser, "a step has a name of 1 to %u bytes: [step build]",
 				      NAME_MAX_LEN);
-	memcpy(text, name.at, name.len);
-	for (uint32_t i = 1; i < r->drafts; i++)
-		if (!strcmp(r->draft[i].step.name, text))
-			return reading_refuse(r, "there is a step %s already", text);
-	if (r->drafts > STEPS_MAX)
-		return reading_refuse(r, "more than %u steps", STEPS_MAX);
-	s = draft_add(r);
-	memcpy(s->step.name, text, sizeof(text));
+	memcpy(text, name.data, name.len);
+	for (uint32_t i = 1; i < parser->draft_count; i++)
+		if (!strcmp(parser->drafts[i].step.name, text))
+			return job_file_error(parser, "there is a step %s already", text);
+	if (parser->draft_count > STEPS_MAX)
+		return job_file_error(parser, "more than %u steps", STEPS_MAX);
+	draft = add_draft(parser);
+	memcpy(draft->step.name, text, sizeof(text));
 	return OK;
 }
 
-static enum err parameter_begin(struct reading *r, struct bytes name)
+static enum err begin_parameter(struct job_file_parser *parser, struct bytes name)
 {
-	char why[PARAMETER_WHY_MAX];
+	char error[PARAMETER_ERROR_MAX];
 
-	r->parameter = parameter_add(&r->out->parameters, name, why);
-	return r->parameter ? OK : reading_refuse(r, "%s", why);
+	parser->parameter = parameter_add(&parser->out->parameters, name, error);
+	return parser->parameter ? OK : job_file_error(parser, "%s", error);
 }
 
 /* What the section is; and the name behind its word. */
-static enum err section_read(struct reading *r, struct bytes *name, enum part *part)
+static enum err parse_section_header(struct job_file_parser *parser, struct bytes *name,
+				     enum section_kind *section)
 {
-	static const char *const words[] = {"job", "parameter", "step", NULL};
-	struct bytes word = bytes_until(r->ini.name, ' ', name);
+	static const char *const choices[] = {"job", "parameter", "step", NULL};
+	struct bytes keyword = bytes_split(parser->ini.name, ' ', name);
 	char text[32] = "";
-	const char *near;
+	const char *suggestion;
 
-	while (name->len > 0 && name->at[0] == ' ')
-		*name = bytes_of(name->at + 1, name->len - 1);
-	if (word.len > 0)
-		memcpy(text, word.at, word.len < sizeof(text) ? word.len : sizeof(text) - 1);
-	for (uint32_t i = 0; words[i]; i++)
-		if (!strcmp(words[i], text)) {
-			*part = (enum part)(PART_JOB + i);
+	while (name->len > 0 && name->data[0] == ' ')
+		*name = bytes_of(name->data + 1, name->len - 1);
+	if (keyword.len > 0)
+		memcpy(text, keyword.data,
+		       keyword.len < sizeof(text) ? keyword.len : sizeof(text) - 1);
+	for (uint32_t i = 0; choices[i]; i++)
+		if (!strcmp(choices[i], text)) {
+			*section = (enum section_kind)(SECTION_JOB + i);
 			return OK;
 		}
-	near = nearest(text, words);
-	if (near)
-		return reading_refuse(r, "no section [%s]: did you mean [%s]?", text, near);
-	return reading_refuse(
-		r, "no section [%s]: there are [job], [parameter NAME] and [step NAME]", text);
+	suggestion = suggest_closest(text, choices);
+	if (suggestion)
+		return job_file_error(parser, "no section [%s]: did you mean [%s]?", text,
+				      suggestion);
+	return job_file_error(
+		parser, "no section [%s]: there are [job], [parameter NAME] and [step NAME]", text);
 }
 
-static enum err section_begin(struct reading *r)
+static enum err begin_section(struct job_file_parser *parser)
 {
 	struct bytes name;
-	enum part part = PART_NONE;
-	enum err err = section_read(r, &name, &part);
+	enum section_kind section = SECTION_NONE;
+	enum err err = parse_section_header(parser, &name, &section);
 
 	if (err != OK)
 		return err;
-	memset(r->given, 0, sizeof(r->given));
-	r->part = part;
-	if (part == PART_STEP)
-		return step_begin(r, name);
-	if (part != PART_JOB)
+	memset(parser->key_lines, 0, sizeof(parser->key_lines));
+	parser->section = section;
+	if (section == SECTION_STEP)
+		return begin_step(parser, name);
+	if (section != SECTION_JOB)
 		return OK;
 	if (name.len > 0)
-		return reading_refuse(r, "[job] has no name: name = …");
-	if (r->job_line)
-		return reading_refuse(r, "there is a [job] already, in line %u", r->job_line);
-	r->job_line = r->ini.line;
+		return job_file_error(parser, "[job] has no name: name = …");
+	if (parser->job_line)
+		return job_file_error(parser, "there is a [job] already, in line %u",
+				      parser->job_line);
+	parser->job_line = parser->ini.line;
 	return OK;
 }
 
 /* --- two readings: parameters may be used above the place where they are declared --- */
 
-static enum err parameter_ended(struct reading *r)
+static enum err finish_parameter(struct job_file_parser *parser)
 {
-	char why[PARAMETER_WHY_MAX];
+	char error[PARAMETER_ERROR_MAX];
 
-	if (!r->parameter || parameter_check(r->parameter, why) == OK)
+	if (!parser->parameter || parameter_validate(parser->parameter, error) == OK)
 		return OK;
-	r->at = r->given[KEY_default];
-	return reading_refuse(r, "default: %s", why);
+	parser->error_line = parser->key_lines[KEY_default];
+	return job_file_error(parser, "default: %s", error);
 }
 
-static enum err visit_parameters(void *reading, const struct ini_entry *entry)
+static enum err visit_parameters(void *context, const struct ini_entry *entry)
 {
-	struct reading *r = reading;
+	struct job_file_parser *parser = context;
 	struct bytes name;
 
-	r->ini = *entry;
+	parser->ini = *entry;
 	if (entry->kind == INI_INVALID)
-		return reading_refuse(r, "%s", entry->error);
+		return job_file_error(parser, "%s", entry->error);
 	if (entry->kind == INI_VALUE)
-		return r->part == PART_PARAMETER ? value_read(r) : OK;
-	enum err err = parameter_ended(r);
+		return parser->section == SECTION_PARAMETER ? handle_key(parser) : OK;
+	enum err err = finish_parameter(parser);
 	if (err == OK)
-		err = section_read(r, &name, &r->part);
+		err = parse_section_header(parser, &name, &parser->section);
 	if (err != OK)
 		return err;
-	memset(r->given, 0, sizeof(r->given));
-	r->parameter = NULL;
-	return r->part == PART_PARAMETER ? parameter_begin(r, name) : OK;
+	memset(parser->key_lines, 0, sizeof(parser->key_lines));
+	parser->parameter = NULL;
+	return parser->section == SECTION_PARAMETER ? begin_parameter(parser, name) : OK;
 }
 
-static enum err read_parameters(struct reading *r, struct bytes text)
+static enum err read_parameters(struct job_file_parser *parser, struct bytes text)
 {
-	char why[PARAMETER_WHY_MAX];
-	enum err err = ini_read(text, visit_parameters, r);
+	char error[PARAMETER_ERROR_MAX];
+	enum err err = ini_read(text, visit_parameters, parser);
 
 	if (err == OK)
-		err = parameter_ended(r);
-	if (err == OK &&
-	    parameters_set(&r->out->parameters, r->how->settings, r->how->check, why) != OK) {
-		(void)snprintf(r->why, JOB_FILE_WHY_MAX, "%.200s: %s", r->how->path, why);
+		err = finish_parameter(parser);
+	if (err == OK && parameters_bind(&parser->out->parameters, parser->options->settings,
+					 parser->options->validate_only, error) != OK) {
+		(void)snprintf(parser->error, JOB_FILE_ERROR_MAX, "%.200s: %s",
+			       parser->options->path, error);
 		err = ERR_USAGE;
 	}
 	return err;
 }
 
-static enum err visit_rest(void *reading, const struct ini_entry *entry)
+static enum err visit_job_and_steps(void *context, const struct ini_entry *entry)
 {
-	struct reading *r = reading;
+	struct job_file_parser *parser = context;
 
 	must(entry->kind != INI_INVALID); /* the first pass would have failed */
-	r->ini = *entry;
+	parser->ini = *entry;
 	if (entry->kind == INI_SECTION)
-		return section_begin(r);
-	return r->part == PART_PARAMETER ? OK : value_read(r);
+		return begin_section(parser);
+	return parser->section == SECTION_PARAMETER ? OK : handle_key(parser);
 }
 
-static enum err read_rest(struct reading *r, struct bytes text)
+static enum err read_job_and_steps(struct job_file_parser *parser, struct bytes text)
 {
-	r->part = PART_NONE;
-	return ini_read(text, visit_rest, r);
+	parser->section = SECTION_NONE;
+	return ini_read(text, visit_job_and_steps, parser);
 }
 
-enum err job_file_read(struct bytes text, const struct job_reading *how, struct job_file *out,
-		       char why[JOB_FILE_WHY_MAX])
+enum err job_file_parse(struct bytes text, const struct job_file_options *options,
+			struct job_file *out, char error[JOB_FILE_ERROR_MAX])
 {
-	struct reading r = {.how = how, .out = out, .why = why, .ini.line = 1};
+	struct job_file_parser parser = {
+		.options = options, .out = out, .error = error, .ini.line = 1};
 	enum err err;
 
 	*out = (struct job_file){0};
 	buffer_init(&out->command, JOB_TEXT_MAX);
 	buffer_init(&out->steps, JOB_TEXT_MAX);
 	buffer_init(&out->env, JOB_TEXT_MAX);
-	buffer_init(&out->on, JOB_TEXT_MAX);
+	buffer_init(&out->constraints, JOB_TEXT_MAX);
 	buffer_init(&out->secrets, JOB_TEXT_MAX);
-	buffer_init(&out->after, JOB_TEXT_MAX);
-	buffer_init(&r.value, JOB_TEXT_MAX);
-	buffer_init(&r.on, JOB_TEXT_MAX);
-	draft_add(&r)->step.backoff_ms = STEP_BACKOFF_MS;
-	err = read_parameters(&r, text);
+	buffer_init(&out->dependencies, JOB_TEXT_MAX);
+	buffer_init(&parser.value, JOB_TEXT_MAX);
+	buffer_init(&parser.constraints, JOB_TEXT_MAX);
+	add_draft(&parser)->step.backoff_ms = STEP_BACKOFF_MS;
+	err = read_parameters(&parser, text);
 	if (err == OK)
-		err = read_rest(&r, text);
+		err = read_job_and_steps(&parser, text);
 	if (err == OK)
-		err = reading_make(&r);
-	for (uint32_t i = 0; i < r.drafts; i++) {
-		buffer_fini(&r.draft[i].run);
-		buffer_fini(&r.draft[i].command);
-		buffer_fini(&r.draft[i].on);
+		err = job_file_build(&parser);
+	for (uint32_t i = 0; i < parser.draft_count; i++) {
+		buffer_fini(&parser.drafts[i].run);
+		buffer_fini(&parser.drafts[i].command);
+		buffer_fini(&parser.drafts[i].constraints);
 	}
-	for (uint32_t i = 0; i < r.env_count; i++)
-		free((char *)(uintptr_t)r.env[i]);
-	free(r.env);
-	free(r.draft);
-	buffer_fini(&r.value);
-	buffer_fini(&r.on);
+	for (uint32_t i = 0; i < parser.env_count; i++)
+		free((char *)(uintptr_t)parser.env[i]);
+	free(parser.env);
+	free(parser.drafts);
+	buffer_fini(&parser.value);
+	buffer_fini(&parser.constraints);
 	if (err != OK)
 		job_file_fini(out);
 	return err;
 }
 
-void job_file_fini(struct job_file *f)
+void job_file_fini(struct job_file *file)
 {
-	parameters_fini(&f->parameters);
-	buffer_fini(&f->command);
-	buffer_fini(&f->steps);
-	buffer_fini(&f->env);
-	buffer_fini(&f->on);
-	buffer_fini(&f->secrets);
-	buffer_fini(&f->after);
-	*f = (struct job_file){0};
+	parameters_fini(&file->parameters);
+	buffer_fini(&file->command);
+	buffer_fini(&file->steps);
+	buffer_fini(&file->env);
+	buffer_fini(&file->constraints);
+	buffer_fini(&file->secrets);
+	buffer_fini(&file->dependencies);
+	*file = (struct job_file){0};
 }

@@ -26,30 +26,30 @@
 #include "sched/job/codec.h"
 #include "sched/job/parameter.h"
 
-#define JOB_FILE_WHY_MAX 512u
+#define JOB_FILE_ERROR_MAX 512u
 
 /* Owns what `submit` borrows, but for what that borrows of the text and the settings. */
 struct job_file {
-	struct submit submit;
+	struct submit_request submit;
 	struct parameters parameters; /* as declared, and set */
-	struct buffer command, steps, env, on, after;
+	struct buffer command, steps, env, constraints, dependencies;
 	struct buffer
 		secrets; /* NAME=FILE, each with its NUL: who hands the job in reads the files */
 	uint32_t secret_count;
 };
 
 /* How it is read. */
-struct job_reading {
+struct job_file_options {
 	const char *path;      /* begins each sentence */
 	struct bytes settings; /* msgpack array of `name=value`, or nothing */
 	const char *env;       /* NULL, or one more `NAME=value` */
-	bool check;            /* whatever must be set is taken as if it were */
-	bool hands_in;         /* by a person, who can read the files that its secrets stand in */
+	bool validate_only;    /* whatever must be set is taken as if it were */
+	bool allow_secrets;    /* by a person, who can read the files that its secrets stand in */
 };
 
 /* On an error `out` holds nothing, and `why` the sentence; else the caller ends it with job_file_fini. */
-MUST_USE enum err job_file_read(struct bytes text, const struct job_reading *how,
-				struct job_file *out, char why[JOB_FILE_WHY_MAX]);
-void job_file_fini(struct job_file *f);
+MUST_USE enum err job_file_parse(struct bytes text, const struct job_file_options *options,
+				 struct job_file *out, char error[JOB_FILE_ERROR_MAX]);
+void job_file_fini(struct job_file *file);
 
 #endif

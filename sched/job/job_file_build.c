@@ -7,164 +7,173 @@
 #include "sched/job/job_file_internal.h"
 
 /* -e: a script ends at the first command that fails, so that no failure is passed over; -u: and at a misspelt parameter. */
-static enum err command_make(struct reading *r, struct draft *s)
+static enum err build_command(struct job_file_parser *parser, struct step_draft *draft)
 {
-	char why[PARAMETER_WHY_MAX];
+	char error[PARAMETER_ERROR_MAX];
 
-	r->at = s->run_line;
-	if (s->shell) {
-		char *script = strndup((const char *)s->run.at, s->run.len);
+	parser->error_line = draft->run_line;
+	if (draft->shell) {
+		char *script = strndup((const char *)draft->run.data, draft->run.len);
 		const char *argv[] = {"/bin/sh", "-euc", script};
 		enum err err;
 
 		must(script);
-		err = texts_put(argv, 3, &s->command);
+		err = string_array_encode(argv, 3, &draft->command);
 		free(script);
 		return err == OK ? OK
-				 : reading_refuse(r, "run: longer than %u KiB", JOB_TEXT_MAX >> 10);
+				 : job_file_error(parser, "run: longer than %u KiB",
+						  JOB_TEXT_MAX >> 10);
 	}
-	if (memchr(s->run.at, '\n', s->run.len))
-		return reading_refuse(
-			r, "run is given twice: a script of several lines wants shell = yes");
-	if (parameters_words(&r->out->parameters, buffer_bytes(&s->run), &s->command, why) != OK)
-		return reading_refuse(r, "run: %s", why);
+	if (memchr(draft->run.data, '\n', draft->run.len))
+		return job_file_error(
+			parser, "run is given twice: a script of several lines wants shell = yes");
+	if (parameters_split_command(&parser->out->parameters, buffer_bytes(&draft->run),
+				     &draft->command, error) != OK)
+		return job_file_error(parser, "run: %s", error);
 	return OK;
 }
 
 /* Texts that stand one behind the other, each with its NUL. */
-static enum err labels_put(struct reading *r, const struct buffer *texts, struct buffer *out)
+static enum err encode_constraints(struct job_file_parser *parser, const struct buffer *strings,
+				   struct buffer *out)
 {
-	const char *one[ARGV_MAX];
+	const char *items[ARGV_MAX];
 	uint32_t count = 0;
 
-	for (size_t i = 0; i < texts->len; i += strlen((const char *)texts->at + i) + 1) {
+	for (size_t i = 0; i < strings->len; i += strlen((const char *)strings->data + i) + 1) {
 		if (count == ARGV_MAX)
-			return reading_refuse(r, "on: more than %u labels", ARGV_MAX);
-		one[count++] = (const char *)texts->at + i;
+			return job_file_error(parser, "on: more than %u labels", ARGV_MAX);
+		items[count++] = (const char *)strings->data + i;
 	}
-	if (count > 0 && texts_put(one, count, out) != OK)
-		return reading_refuse(r, "on: too long");
+	if (count > 0 && string_array_encode(items, count, out) != OK)
+		return job_file_error(parser, "on: too long");
 	return OK;
 }
 
-static enum err step_end(struct reading *r, struct draft *s, struct buffer *on)
+static enum err build_step(struct job_file_parser *parser, struct step_draft *draft,
+			   struct buffer *constraints)
 {
 	enum err err;
 
-	if (!s->run_line)
-		return reading_refuse(r, "step %s has no `run`", s->step.name);
-	if (!s->has_retries)
-		s->step.retries = r->draft[0].step.retries;
-	if (!s->has_backoff)
-		s->step.backoff_ms = r->draft[0].step.backoff_ms;
-	err = command_make(r, s);
+	if (!draft->run_line)
+		return job_file_error(parser, "step %s has no `run`", draft->step.name);
+	if (!draft->has_retries)
+		draft->step.retries = parser->drafts[0].step.retries;
+	if (!draft->has_backoff)
+		draft->step.backoff_ms = parser->drafts[0].step.backoff_ms;
+	err = build_command(parser, draft);
 	if (err == OK)
-		err = labels_put(r, &s->on, on);
-	s->step.command = buffer_bytes(&s->command);
-	s->step.on = buffer_bytes(on);
+		err = encode_constraints(parser, &draft->constraints, constraints);
+	draft->step.command = buffer_bytes(&draft->command);
+	draft->step.constraints = buffer_bytes(constraints);
 	return err;
 }
 
 /* Steps, or one step for a command that wants what only steps have. */
-static enum err steps_make(struct reading *r)
+static enum err build_steps(struct job_file_parser *parser)
 {
-	uint32_t first = r->drafts > 1 ? 1 : 0, count = r->drafts - first;
-	struct step *step = calloc(count, sizeof(*step));
-	struct buffer *on = calloc(count, sizeof(*on));
+	uint32_t first = parser->draft_count > 1 ? 1 : 0, count = parser->draft_count - first;
+	struct job_step *steps = calloc(count, sizeof(*steps));
+	struct buffer *constraints = calloc(count, sizeof(*constraints));
 	enum err err = OK;
 
-	must(step && on);
+	must(steps && constraints);
 	for (uint32_t i = 0; i < count; i++)
-		buffer_init(&on[i], JOB_TEXT_MAX);
+		buffer_init(&constraints[i], JOB_TEXT_MAX);
 	for (uint32_t i = 0; i < count && err == OK; i++) {
-		err = step_end(r, &r->draft[first + i], &on[i]);
-		step[i] = r->draft[first + i].step;
+		err = build_step(parser, &parser->drafts[first + i], &constraints[i]);
+		steps[i] = parser->drafts[first + i].step;
 	}
-	r->at = 0;
-	if (err == OK && steps_put(step, count, &r->out->steps) != OK)
-		err = reading_refuse(r, "the steps are longer than %u KiB", JOB_TEXT_MAX >> 10);
+	parser->error_line = 0;
+	if (err == OK && job_steps_encode(steps, count, &parser->out->steps) != OK)
+		err = job_file_error(parser, "the steps are longer than %u KiB",
+				     JOB_TEXT_MAX >> 10);
 	for (uint32_t i = 0; i < count; i++)
-		buffer_fini(&on[i]);
-	free(on);
-	free(step);
+		buffer_fini(&constraints[i]);
+	free(constraints);
+	free(steps);
 	return err;
 }
 
-static enum err work_make(struct reading *r)
+static enum err build_command_or_steps(struct job_file_parser *parser)
 {
-	struct draft *own = &r->draft[0];
-	struct task *j = &r->out->submit.task;
+	struct step_draft *job_draft = &parser->drafts[0];
+	struct job_spec *spec = &parser->out->submit.spec;
 	enum err err;
 
-	if (own->run_line && r->drafts > 1) {
-		r->at = own->run_line;
-		return reading_refuse(
-			r, "run: a job has a command of its own, or steps, and not both");
+	if (job_draft->run_line && parser->draft_count > 1) {
+		parser->error_line = job_draft->run_line;
+		return job_file_error(
+			parser, "run: a job has a command of its own, or steps, and not both");
 	}
-	if (!own->run_line && r->drafts == 1)
-		return reading_refuse(
-			r, "there is nothing to run: `run = …` under [job], or a [step NAME]");
-	if (r->drafts > 1 || own->step.retries) {
-		err = steps_make(r);
-		j->steps = buffer_bytes(&r->out->steps);
+	if (!job_draft->run_line && parser->draft_count == 1)
+		return job_file_error(
+			parser, "there is nothing to run: `run = …` under [job], or a [step NAME]");
+	if (parser->draft_count > 1 || job_draft->step.retries) {
+		err = build_steps(parser);
+		spec->steps = buffer_bytes(&parser->out->steps);
 		return err;
 	}
-	err = command_make(r, own);
-	if (err == OK && buffer_add(&r->out->command, buffer_bytes(&own->command)) != OK)
-		err = reading_refuse(r, "run: longer than %u KiB", JOB_TEXT_MAX >> 10);
-	j->command = buffer_bytes(&r->out->command);
+	err = build_command(parser, job_draft);
+	if (err == OK &&
+	    buffer_append(&parser->out->command, buffer_bytes(&job_draft->command)) != OK)
+		err = job_file_error(parser, "run: longer than %u KiB", JOB_TEXT_MAX >> 10);
+	spec->command = buffer_bytes(&parser->out->command);
 	return err;
 }
 
-static enum err environment_make(struct reading *r)
+static enum err build_environment(struct job_file_parser *parser)
 {
-	const struct parameters *ps = &r->out->parameters;
+	const struct parameters *params = &parser->out->parameters;
 	enum err err = OK;
 
-	for (uint32_t i = 0; i < ps->count && err == OK; i++) {
-		buffer_clear(&r->value);
-		if (buffer_add(&r->value, bytes_str(ps->at[i].name)) != OK ||
-		    buffer_add(&r->value, BYTES("=")) != OK ||
-		    buffer_add(&r->value, ps->at[i].value) != OK ||
-		    buffer_add(&r->value, bytes_of("", 1)) != OK)
-			return reading_refuse(r, "%s is too long", ps->at[i].name);
-		err = reading_env(r, (const char *)r->value.at);
+	for (uint32_t i = 0; i < params->count && err == OK; i++) {
+		buffer_clear(&parser->value);
+		if (buffer_append(&parser->value, bytes_str(params->items[i].name)) != OK ||
+		    buffer_append(&parser->value, BYTES("=")) != OK ||
+		    buffer_append(&parser->value, params->items[i].value) != OK ||
+		    buffer_append(&parser->value, bytes_of("", 1)) != OK)
+			return job_file_error(parser, "%s is too long", params->items[i].name);
+		err = job_file_add_env(parser, (const char *)parser->value.data);
 	}
-	if (err == OK && r->how->env)
-		err = reading_env(r, r->how->env);
-	if (err == OK && r->env_count && texts_put(r->env, r->env_count, &r->out->env) != OK)
-		err = reading_refuse(r, "the environment is longer than %u KiB",
+	if (err == OK && parser->options->env)
+		err = job_file_add_env(parser, parser->options->env);
+	if (err == OK && parser->env_count &&
+	    string_array_encode(parser->env, parser->env_count, &parser->out->env) != OK)
+		err = job_file_error(parser, "the environment is longer than %u KiB",
 				     JOB_TEXT_MAX >> 10);
-	r->out->submit.task.env = buffer_bytes(&r->out->env);
+	parser->out->submit.spec.env = buffer_bytes(&parser->out->env);
 	return err;
 }
 
-enum err reading_make(struct reading *r)
+enum err job_file_build(struct job_file_parser *parser)
 {
-	struct task *j = &r->out->submit.task;
+	struct job_spec *spec = &parser->out->submit.spec;
 	struct buffer packed;
-	const char *wrong;
-	enum err err = work_make(r);
+	const char *problem;
+	enum err err = build_command_or_steps(parser);
 
-	r->at = 0;
+	parser->error_line = 0;
 	if (err == OK)
-		err = environment_make(r);
+		err = build_environment(parser);
 	if (err == OK)
-		err = labels_put(r, &r->on, &r->out->on);
-	if (err == OK && after_put(r->after, r->afters, &r->out->after) != OK)
-		err = reading_refuse(r, "after: too long");
+		err = encode_constraints(parser, &parser->constraints, &parser->out->constraints);
+	if (err == OK && dependencies_encode(parser->dependencies, parser->dependency_count,
+					     &parser->out->dependencies) != OK)
+		err = job_file_error(parser, "after: too long");
 	if (err != OK)
 		return err;
-	j->after = buffer_bytes(&r->out->after);
-	j->on = buffer_bytes(&r->out->on);
-	wrong = j->array.parallel && !j->array.step ? "max_parallel is for an array"
-						    : task_check(j);
+	spec->dependencies = buffer_bytes(&parser->out->dependencies);
+	spec->constraints = buffer_bytes(&parser->out->constraints);
+	problem = spec->array.max_parallel && !spec->array.step ? "max_parallel is for an array"
+								: job_spec_validate(spec);
 	buffer_init(&packed, JOB_TEXT_MAX);
-	if (!wrong && submit_put(&r->out->submit, &packed) != OK)
-		wrong = "the job is longer than 64 KiB";
+	if (!problem && submit_request_encode(&parser->out->submit, &packed) != OK)
+		problem = "the job is longer than 64 KiB";
 	buffer_fini(&packed);
-	if (!wrong)
+	if (!problem)
 		return OK;
-	(void)snprintf(r->why, JOB_FILE_WHY_MAX, "%.200s: %s", r->how->path, wrong);
+	(void)snprintf(parser->error, JOB_FILE_ERROR_MAX, "%.200s: %s", parser->options->path,
+		       problem);
 	return ERR_USAGE;
 }

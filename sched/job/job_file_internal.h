@@ -9,45 +9,45 @@
 #include "sched/job/dependency.h"
 #include "sched/job/job_file.h"
 
-enum part { PART_NONE, PART_JOB, PART_PARAMETER, PART_STEP };
+enum section_kind { SECTION_NONE, SECTION_JOB, SECTION_PARAMETER, SECTION_STEP };
 
 #define KEYS_MAX 40u
 
 /* A step being read. Its command is made when all of it is known: `shell` may stand behind `run`. */
-struct draft {
-	struct step step;
+struct step_draft {
+	struct job_step step;
 	struct buffer run; /* as written, lines apart */
-	struct buffer command, on;
+	struct buffer command, constraints;
 	uint32_t run_line;
 	bool shell, has_retries, has_backoff;
 };
 
-struct reading {
-	const struct job_reading *how;
+struct job_file_parser {
+	const struct job_file_options *options;
 	struct job_file *out;
-	char *why;
+	char *error;
 	struct ini_entry ini;
-	enum part part;
-	uint32_t job_line;        /* of [job]; 0: not yet */
-	uint32_t given[KEYS_MAX]; /* lines of this section's keys */
-	uint32_t at;              /* of which one `take` is told; 0: the section's */
-	struct draft *draft;      /* [0] is the job's own command */
-	uint32_t drafts;
+	enum section_kind section;
+	uint32_t job_line;            /* of [job]; 0: not yet */
+	uint32_t key_lines[KEYS_MAX]; /* lines of this section's keys */
+	uint32_t error_line;          /* of which one `take` is told; 0: the section's */
+	struct step_draft *drafts;    /* [0] is the job's own command */
+	uint32_t draft_count;
 	struct parameter *parameter;
 	const char **env;
 	uint32_t env_count;
-	struct after after[AFTER_MAX];
-	uint32_t afters;
-	struct buffer on;
+	struct job_dependency dependencies[DEPENDENCIES_MAX];
+	uint32_t dependency_count;
+	struct buffer constraints;
 	struct buffer value; /* the one being read, with parameters in place, and a NUL */
 };
 
 /* The sentence, with file and line before it; ERR_USAGE always. */
-enum err reading_refuse(struct reading *r, const char *format, ...)
+enum err job_file_error(struct job_file_parser *parser, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
 /* One more `NAME=value`. */
-enum err reading_env(struct reading *r, const char *v);
+enum err job_file_add_env(struct job_file_parser *parser, const char *value);
 /* All is read: the task is made of it, and checked. */
-enum err reading_make(struct reading *r);
+enum err job_file_build(struct job_file_parser *parser);
 
 #endif

@@ -9,7 +9,7 @@
  * While a block of more than one is under way the record says where each of its steps stands: a strand. One strand looks like a
  * job of one step, so what an attempt, its loss, its next try and its end are stands in job.c alone:
  *
- *     block_look: the job as it is for this step -> job.c moves that -> block_join: back into the whole, which follows
+ *     parallel_select_step: the job as it is for this step -> job.c moves that -> parallel_merge_step: back into the whole, which follows
  *
  * Invariants:
  *  1. The whole's state follows from its strands, by state_of in block.c; it has no attempt of its own.
@@ -26,51 +26,57 @@
 #include "core/base/pack.h"
 #include "sched/job/job.h"
 
-struct strand {
+struct parallel_step {
 	uint32_t step;
 	enum job_state state;
-	uint32_t number; /* of its last attempt; 0: it had none */
+	uint32_t attempt; /* of its last attempt; 0: it had none */
 	struct id worker;
 	uint64_t worker_boot;
-	uint32_t refusals;
+	uint32_t rejections;
 	uint64_t assigned_us;
-	uint32_t tries;
+	uint32_t failed_tries;
 	uint64_t due_us;
 };
 
-#define STRANDS_MAX (STEPS_MAX * 72u) /* bytes of all */
+#define PARALLEL_STEPS_SIZE_MAX (STEPS_MAX * 72u) /* bytes of all */
 
 /* What a change writes anew; the job borrows from it. */
-struct block_room {
-	struct buffer *stepped;
-	struct buffer *strands;
+struct parallel_buffers {
+	struct buffer *step_results;
+	struct buffer *parallel_steps;
 };
 
 /* More than one step runs now, or would if the job did. */
-bool block_is_wide(const struct job *job);
+bool job_in_parallel_block(const struct job *job);
 /* Of a job that is wide, in the order of their steps; how many there are. */
-uint32_t block_strands(const struct job *job, struct strand out[STEPS_MAX]);
+uint32_t parallel_steps_list(const struct job *job, struct parallel_step out[STEPS_MAX]);
 /* One of these, where the bytes have it. */
-bool strand_find(struct bytes strands, uint32_t step, struct strand *out);
+bool parallel_steps_find(struct bytes encoded, uint32_t step, struct parallel_step *out);
 /* Another strand than the one that is looked at is where steps share a directory, or may be. */
-bool block_is_at_home(const struct job *job);
+bool parallel_sibling_uses_workdir(const struct job *job);
 
 /* `job`, which is wide, as it is for this step of the block; false when there is none such. */
-bool block_look(struct job *job, uint32_t step);
-void block_as(struct job *job, const struct strand *s); /* the same, for one of block_strands */
+bool parallel_select_step(struct job *job, uint32_t step);
+void parallel_view_step(
+	struct job *job,
+	const struct parallel_step *member); /* the same, for one of parallel_steps_list */
 /* What became of that, back into the whole as it was then. */
-void block_join(struct job *all, const struct job *one, uint64_t stamp_us, struct block_room room);
+void parallel_merge_step(struct job *job, const struct job *view, uint64_t stamp_us,
+			 struct parallel_buffers buffers);
 
-/* A person's act on a job that has strands: only where act_refusal says NULL. */
-void block_act(struct job *job, enum job_act act, uint64_t stamp_us, struct block_room room);
+/* A person's act on a job that has strands: only where job_action_check says NULL. */
+void parallel_apply_action(struct job *job, enum job_action action, uint64_t stamp_us,
+			   struct parallel_buffers buffers);
 /* As job_skip. */
-const char *block_skip(struct job *job, uint32_t step, uint64_t stamp_us, struct block_room room);
+const char *parallel_skip_step(struct job *job, uint32_t step, uint64_t stamp_us,
+			       struct parallel_buffers buffers);
 /* A strand that is being cancelled, and whose worker never came back. */
-void block_give_up(struct job *job, uint32_t step, uint64_t stamp_us, struct block_room room);
+void parallel_force_cancel_step(struct job *job, uint32_t step, uint64_t stamp_us,
+				struct parallel_buffers buffers);
 
 /* The strands of a record, each checked; borrowed. `anew`: as in struct job. */
-struct bytes strands_take(struct unpack *u, bool *anew);
+struct bytes parallel_steps_decode(struct unpack *u, bool *restart_pending);
 /* And they are what such a job's can be. */
-bool block_fits(const struct job *job);
+bool parallel_block_is_valid(const struct job *job);
 
 #endif

@@ -9,203 +9,211 @@
 #include "core/base/suggest.h"
 #include "core/base/text.h"
 
-static enum err refuse(char why[PARAMETER_WHY_MAX], const char *format, ...)
+static enum err usage_error(char error[PARAMETER_ERROR_MAX], const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
 
-static enum err refuse(char why[PARAMETER_WHY_MAX], const char *format, ...)
+static enum err usage_error(char error[PARAMETER_ERROR_MAX], const char *format, ...)
 {
-	va_list list;
+	va_list args;
 
-	va_start(list, format);
-	(void)vsnprintf(why, PARAMETER_WHY_MAX, format, list);
-	va_end(list);
+	va_start(args, format);
+	(void)vsnprintf(error, PARAMETER_ERROR_MAX, format, args);
+	va_end(args);
 	return ERR_USAGE;
 }
 
 /* For a sentence: what is longer than a name is cut. */
-#define SHOWN(b) (int)((b).len < 64 ? (b).len : 64), (const char *)(b).at
+#define TRUNCATED(b) (int)((b).len < 64 ? (b).len : 64), (const char *)(b).data
 
-void parameters_fini(struct parameters *ps)
+void parameters_fini(struct parameters *params)
 {
-	free(ps->at);
-	*ps = (struct parameters){0};
+	free(params->items);
+	*params = (struct parameters){0};
 }
 
-static bool is_name(struct bytes name)
+static bool is_valid_name(struct bytes name)
 {
-	if (name.len == 0 || name.len > PARAMETER_NAME_MAX || name.at[0] < 'a' || name.at[0] > 'z')
+	if (name.len == 0 || name.len > PARAMETER_NAME_MAX || name.data[0] < 'a' ||
+	    name.data[0] > 'z')
 		return false;
 	for (size_t i = 0; i < name.len; i++)
-		if (!strchr("abcdefghijklmnopqrstuvwxyz0123456789_", name.at[i]) || !name.at[i])
+		if (!strchr("abcdefghijklmnopqrstuvwxyz0123456789_", name.data[i]) || !name.data[i])
 			return false;
 	return true;
 }
 
-static struct parameter *find(const struct parameters *ps, struct bytes name)
+static struct parameter *find_parameter(const struct parameters *params, struct bytes name)
 {
-	for (uint32_t i = 0; i < ps->count; i++)
-		if (bytes_same(bytes_str(ps->at[i].name), name))
-			return &ps->at[i];
+	for (uint32_t i = 0; i < params->count; i++)
+		if (bytes_equal(bytes_str(params->items[i].name), name))
+			return &params->items[i];
 	return NULL;
 }
 
-struct parameter *parameter_add(struct parameters *ps, struct bytes name,
-				char why[PARAMETER_WHY_MAX])
+struct parameter *parameter_add(struct parameters *params, struct bytes name,
+				char error[PARAMETER_ERROR_MAX])
 {
-	struct parameter *p;
+	struct parameter *param;
 
-	if (!is_name(name)) {
-		(void)refuse(why,
-			     "a parameter's name is at most %u lower-case letters, digits and _, "
-			     "not `%.*s`",
-			     PARAMETER_NAME_MAX, SHOWN(name));
+	if (!is_valid_name(name)) {
+		(void)usage_error(
+			error,
+			"a parameter's name is at most %u lower-case letters, digits and _, "
+			"not `%.*s`",
+			PARAMETER_NAME_MAX, TRUNCATED(name));
 		return NULL;
 	}
-	if (find(ps, name)) {
-		(void)refuse(why, "parameter %.*s is declared twice", SHOWN(name));
+	if (find_parameter(params, name)) {
+		(void)usage_error(error, "parameter %.*s is declared twice", TRUNCATED(name));
 		return NULL;
 	}
-	if (ps->count == PARAMETERS_MAX) {
-		(void)refuse(why, "more than %u parameters", PARAMETERS_MAX);
+	if (params->count == PARAMETERS_MAX) {
+		(void)usage_error(error, "more than %u parameters", PARAMETERS_MAX);
 		return NULL;
 	}
-	ps->at = realloc(ps->at, (ps->count + 1) * sizeof(*ps->at));
-	must(ps->at);
-	p = &ps->at[ps->count++];
-	*p = (struct parameter){0};
-	memcpy(p->name, name.at, name.len);
-	return p;
+	params->items = realloc(params->items, (params->count + 1) * sizeof(*params->items));
+	must(params->items);
+	param = &params->items[params->count++];
+	*param = (struct parameter){0};
+	memcpy(param->name, name.data, name.len);
+	return param;
 }
 
 /* --- values --- */
 
-static struct bytes trim(struct bytes t)
+static struct bytes trim(struct bytes text)
 {
-	while (t.len > 0 && t.at[0] == ' ')
-		t = bytes_of(t.at + 1, t.len - 1);
-	while (t.len > 0 && t.at[t.len - 1] == ' ')
-		t.len--;
-	return t;
+	while (text.len > 0 && text.data[0] == ' ')
+		text = bytes_of(text.data + 1, text.len - 1);
+	while (text.len > 0 && text.data[text.len - 1] == ' ')
+		text.len--;
+	return text;
 }
 
-static bool is_allowed(const struct parameter *p, struct bytes value)
+static bool is_allowed(const struct parameter *param, struct bytes value)
 {
-	struct bytes left = p->allowed;
+	struct bytes left = param->allowed;
 
 	while (left.len > 0)
-		if (bytes_same(trim(bytes_until(left, ',', &left)), value))
+		if (bytes_equal(trim(bytes_split(left, ',', &left)), value))
 			return true;
-	return p->allowed.len == 0;
+	return param->allowed.len == 0;
 }
 
-static bool is_of_type(const struct parameter *p, struct bytes value)
+static bool matches_type(const struct parameter *param, struct bytes value)
 {
 	char text[24];
 	uint64_t number;
-	bool yes;
+	bool boolean;
 
-	if (p->type == PARAMETER_TEXT)
+	if (param->type == PARAMETER_TEXT)
 		return true;
 	if (value.len == 0 || value.len >= sizeof(text))
 		return false;
-	memcpy(text, value.at, value.len);
+	memcpy(text, value.data, value.len);
 	text[value.len] = '\0';
-	return p->type == PARAMETER_NUMBER ? text_to_u64(text, &number) == OK
-					   : text_to_bool(text, &yes) == OK;
+	return param->type == PARAMETER_NUMBER ? text_to_u64(text, &number) == OK
+					       : text_to_bool(text, &boolean) == OK;
 }
 
-static enum err check(const struct parameter *p, struct bytes value, char why[PARAMETER_WHY_MAX])
+static enum err validate_value(const struct parameter *param, struct bytes value,
+			       char error[PARAMETER_ERROR_MAX])
 {
-	if (!is_of_type(p, value))
-		return refuse(why, "%s is %s, not `%.*s`", p->name,
-			      p->type == PARAMETER_NUMBER ? "a number" : "yes or no", SHOWN(value));
-	if (!is_allowed(p, value))
-		return refuse(why, "%s is one of %.*s, not `%.*s`", p->name, SHOWN(p->allowed),
-			      SHOWN(value));
+	if (!matches_type(param, value))
+		return usage_error(error, "%s is %s, not `%.*s`", param->name,
+				   param->type == PARAMETER_NUMBER ? "a number" : "yes or no",
+				   TRUNCATED(value));
+	if (!is_allowed(param, value))
+		return usage_error(error, "%s is one of %.*s, not `%.*s`", param->name,
+				   TRUNCATED(param->allowed), TRUNCATED(value));
 	return OK;
 }
 
-enum err parameter_check(const struct parameter *p, char why[PARAMETER_WHY_MAX])
+enum err parameter_validate(const struct parameter *param, char error[PARAMETER_ERROR_MAX])
 {
-	return p->has_initial ? check(p, p->initial, why) : OK;
+	return param->has_default ? validate_value(param, param->default_value, error) : OK;
 }
 
-static enum err unknown(const struct parameters *ps, struct bytes name, char why[PARAMETER_WHY_MAX])
+static enum err unknown_parameter_error(const struct parameters *params, struct bytes name,
+					char error[PARAMETER_ERROR_MAX])
 {
 	const char *names[PARAMETERS_MAX + 1];
 	char text[PARAMETER_NAME_MAX + 1] = "";
-	const char *near;
+	const char *suggestion;
 
 	if (name.len < sizeof(text) && name.len > 0)
-		memcpy(text, name.at, name.len);
-	for (uint32_t i = 0; i < ps->count; i++)
-		names[i] = ps->at[i].name;
-	names[ps->count] = NULL;
-	near = nearest(text, names);
-	if (near)
-		return refuse(why, "no parameter `%.*s`: did you mean `%s`?", SHOWN(name), near);
-	return refuse(why, "no parameter `%.*s`", SHOWN(name));
+		memcpy(text, name.data, name.len);
+	for (uint32_t i = 0; i < params->count; i++)
+		names[i] = params->items[i].name;
+	names[params->count] = NULL;
+	suggestion = suggest_closest(text, names);
+	if (suggestion)
+		return usage_error(error, "no parameter `%.*s`: did you mean `%s`?",
+				   TRUNCATED(name), suggestion);
+	return usage_error(error, "no parameter `%.*s`", TRUNCATED(name));
 }
 
-static enum err set(struct parameters *ps, struct bytes setting, char why[PARAMETER_WHY_MAX])
+static enum err bind_setting(struct parameters *params, struct bytes setting,
+			     char error[PARAMETER_ERROR_MAX])
 {
-	struct bytes value, name = bytes_until(setting, '=', &value);
-	struct parameter *p = find(ps, name);
+	struct bytes value, name = bytes_split(setting, '=', &value);
+	struct parameter *param = find_parameter(params, name);
 
 	if (name.len == setting.len)
-		return refuse(why, "`%.*s` is not name=value", SHOWN(setting));
-	if (!p)
-		return unknown(ps, name, why);
-	if (p->is_set)
-		return refuse(why, "%s is set twice", p->name);
-	p->is_set = true;
-	p->value = value;
-	return check(p, value, why);
+		return usage_error(error, "`%.*s` is not name=value", TRUNCATED(setting));
+	if (!param)
+		return unknown_parameter_error(params, name, error);
+	if (param->is_set)
+		return usage_error(error, "%s is set twice", param->name);
+	param->is_set = true;
+	param->value = value;
+	return validate_value(param, value, error);
 }
 
 /* Some value that its type and most places allow. */
-static struct bytes some_value(const struct parameter *p)
+static struct bytes placeholder_value(const struct parameter *param)
 {
 	struct bytes rest;
 
-	if (p->allowed.len)
-		return trim(bytes_until(p->allowed, ',', &rest));
-	if (p->type == PARAMETER_NUMBER)
+	if (param->allowed.len)
+		return trim(bytes_split(param->allowed, ',', &rest));
+	if (param->type == PARAMETER_NUMBER)
 		return BYTES("1");
-	return p->type == PARAMETER_BOOL ? BYTES("yes") : BYTES("/1");
+	return param->type == PARAMETER_BOOL ? BYTES("yes") : BYTES("/1");
 }
 
-static enum err missing(const struct parameter *p, char why[PARAMETER_WHY_MAX])
+static enum err missing_parameter_error(const struct parameter *param,
+					char error[PARAMETER_ERROR_MAX])
 {
-	if (p->help.len)
-		return refuse(why, "%s must be set (%.*s): --set %s=…", p->name, SHOWN(p->help),
-			      p->name);
-	return refuse(why, "%s must be set: --set %s=…", p->name, p->name);
+	if (param->help.len)
+		return usage_error(error, "%s must be set (%.*s): --set %s=…", param->name,
+				   TRUNCATED(param->help), param->name);
+	return usage_error(error, "%s must be set: --set %s=…", param->name, param->name);
 }
 
-enum err parameters_set(struct parameters *ps, struct bytes settings, bool stand_in,
-			char why[PARAMETER_WHY_MAX])
+enum err parameters_bind(struct parameters *params, struct bytes settings, bool use_placeholders,
+			 char error[PARAMETER_ERROR_MAX])
 {
 	struct unpack u;
 	uint32_t count = 0;
 	enum err err = OK;
 
-	for (uint32_t i = 0; i < ps->count; i++)
-		ps->at[i].is_set = false;
+	for (uint32_t i = 0; i < params->count; i++)
+		params->items[i].is_set = false;
 	if (settings.len) {
 		unpack_init(&u, settings);
 		count = unpack_array(&u, 0);
 	}
 	for (uint32_t i = 0; i < count && err == OK; i++)
-		err = set(ps, unpack_text(&u, JOB_TEXT_MAX), why);
-	for (uint32_t i = 0; i < ps->count && err == OK; i++) {
-		struct parameter *p = &ps->at[i];
+		err = bind_setting(params, unpack_text(&u, JOB_TEXT_MAX), error);
+	for (uint32_t i = 0; i < params->count && err == OK; i++) {
+		struct parameter *param = &params->items[i];
 
-		if (p->is_set)
+		if (param->is_set)
 			continue;
-		if (!p->has_initial && !stand_in)
-			err = missing(p, why);
-		p->value = p->has_initial ? p->initial : some_value(p);
+		if (!param->has_default && !use_placeholders)
+			err = missing_parameter_error(param, error);
+		param->value = param->has_default ? param->default_value : placeholder_value(param);
 	}
 	return err;
 }
@@ -213,145 +221,151 @@ enum err parameters_set(struct parameters *ps, struct bytes settings, bool stand
 /* --- places --- */
 
 /* At a `$`: the value that stands there, and how much of the text its name takes. */
-static enum err value_at(const struct parameters *ps, struct bytes text, struct bytes *value,
-			 size_t *len, char why[PARAMETER_WHY_MAX])
+static enum err resolve_reference(const struct parameters *params, struct bytes text,
+				  struct bytes *value, size_t *len, char error[PARAMETER_ERROR_MAX])
 {
-	const uint8_t *close = text.len ? memchr(text.at, '}', text.len) : NULL;
-	const struct parameter *p;
+	const uint8_t *close = text.len ? memchr(text.data, '}', text.len) : NULL;
+	const struct parameter *param;
 	struct bytes name;
 
-	if (text.len < 2 || text.at[1] != '{')
-		return refuse(why,
-			      "`$` begins a parameter, ${name}; for the environment's variables "
-			      "say shell = yes, for the sign itself put it in '…'");
+	if (text.len < 2 || text.data[1] != '{')
+		return usage_error(
+			error, "`$` begins a parameter, ${name}; for the environment's variables "
+			       "say shell = yes, for the sign itself put it in '…'");
 	if (!close)
-		return refuse(why, "`${` without its `}`");
-	name = bytes_of(text.at + 2, (size_t)(close - text.at) - 2);
-	p = find(ps, name);
-	if (!p)
-		return unknown(ps, name, why);
-	*value = p->value;
+		return usage_error(error, "`${` without its `}`");
+	name = bytes_of(text.data + 2, (size_t)(close - text.data) - 2);
+	param = find_parameter(params, name);
+	if (!param)
+		return unknown_parameter_error(params, name, error);
+	*value = param->value;
 	*len = name.len + 3;
 	return OK;
 }
 
-enum err parameters_expand(const struct parameters *ps, struct bytes text, struct buffer *out,
-			   char why[PARAMETER_WHY_MAX])
+enum err parameters_expand(const struct parameters *params, struct bytes text, struct buffer *out,
+			   char error[PARAMETER_ERROR_MAX])
 {
 	enum err err = OK;
 
 	for (size_t i = 0, len = 1; i < text.len && err == OK; i += len) {
-		struct bytes piece = bytes_of(text.at + i, 1);
+		struct bytes piece = bytes_of(text.data + i, 1);
 
 		len = 1;
-		if (text.at[i] == '$' && i + 1 < text.len && text.at[i + 1] == '{')
-			err = value_at(ps, bytes_of(text.at + i, text.len - i), &piece, &len, why);
-		if (err == OK && buffer_add(out, piece) != OK)
-			err = refuse(why, "longer than %u KiB", JOB_TEXT_MAX >> 10);
+		if (text.data[i] == '$' && i + 1 < text.len && text.data[i + 1] == '{')
+			err = resolve_reference(params, bytes_of(text.data + i, text.len - i),
+						&piece, &len, error);
+		if (err == OK && buffer_append(out, piece) != OK)
+			err = usage_error(error, "longer than %u KiB", JOB_TEXT_MAX >> 10);
 	}
 	return err;
 }
 
 /* --- words --- */
 
-struct words {
-	const struct parameters *ps;
-	struct bytes left;
+struct splitter {
+	const struct parameters *params;
+	struct bytes remaining;
 	struct buffer word;
 	struct buffer packed;
 	uint32_t count;
-	bool begun; /* a word, which may be empty: '' */
+	bool in_word; /* a word, which may be empty: '' */
 	uint8_t quote;
-	char *why;
+	char *error;
 };
 
-static enum err add(struct words *w, struct bytes piece)
+static enum err append_to_word(struct splitter *splitter, struct bytes piece)
 {
-	w->begun = true;
-	return buffer_add(&w->word, piece) == OK
+	splitter->in_word = true;
+	return buffer_append(&splitter->word, piece) == OK
 		       ? OK
-		       : refuse(w->why, "a word is longer than %u KiB", JOB_TEXT_MAX >> 10);
+		       : usage_error(splitter->error, "a word is longer than %u KiB",
+				     JOB_TEXT_MAX >> 10);
 }
 
-static enum err end_word(struct words *w)
+static enum err end_word(struct splitter *splitter)
 {
 	struct pack p;
 
-	if (!w->begun)
+	if (!splitter->in_word)
 		return OK;
-	pack_init(&p, &w->packed);
-	pack_text(&p, buffer_bytes(&w->word));
-	if (++w->count > ARGV_MAX || pack_end(&p) != OK)
-		return refuse(w->why, "more than %u words or %u KiB", ARGV_MAX, JOB_TEXT_MAX >> 10);
-	buffer_clear(&w->word);
-	w->begun = false;
+	pack_init(&p, &splitter->packed);
+	pack_text(&p, buffer_bytes(&splitter->word));
+	if (++splitter->count > ARGV_MAX || pack_end(&p) != OK)
+		return usage_error(splitter->error, "more than %u words or %u KiB", ARGV_MAX,
+				   JOB_TEXT_MAX >> 10);
+	buffer_clear(&splitter->word);
+	splitter->in_word = false;
 	return OK;
 }
 
 /* Outside of quotes these mean something to a shell. */
-static bool is_for_a_shell(const struct words *w, uint8_t c)
+static bool is_shell_metacharacter(const struct splitter *splitter, uint8_t c)
 {
-	return strchr("|&;<>()`*", c) || (!w->begun && (c == '~' || c == '#'));
+	return strchr("|&;<>()`*", c) || (!splitter->in_word && (c == '~' || c == '#'));
 }
 
-static enum err take(struct words *w)
+static enum err scan_next(struct splitter *splitter)
 {
-	uint8_t c = w->left.at[0];
-	struct bytes piece = bytes_of(w->left.at, 1);
+	uint8_t c = splitter->remaining.data[0];
+	struct bytes piece = bytes_of(splitter->remaining.data, 1);
 	size_t len = 1;
 	enum err err = OK;
 
-	if (c == '$' && w->quote != '\'') {
-		err = value_at(w->ps, w->left, &piece, &len, w->why);
-	} else if (c == '\\' && w->quote != '\'') {
-		if (w->left.len < 2)
-			return refuse(w->why, "nothing stands behind the last \\");
+	if (c == '$' && splitter->quote != '\'') {
+		err = resolve_reference(splitter->params, splitter->remaining, &piece, &len,
+					splitter->error);
+	} else if (c == '\\' && splitter->quote != '\'') {
+		if (splitter->remaining.len < 2)
+			return usage_error(splitter->error, "nothing stands behind the last \\");
 		/* Within "…" it guards only what means something there. */
-		if (!w->quote || strchr("\"\\$`", w->left.at[1])) {
-			piece.at++;
+		if (!splitter->quote || strchr("\"\\$`", splitter->remaining.data[1])) {
+			piece.data++;
 			len = 2;
 		}
-	} else if (w->quote ? c == w->quote : c == '\'' || c == '"') {
-		w->quote = w->quote ? 0 : c;
+	} else if (splitter->quote ? c == splitter->quote : c == '\'' || c == '"') {
+		splitter->quote = splitter->quote ? 0 : c;
 		piece.len = 0;
-	} else if (!w->quote && (c == ' ' || c == '\t')) {
-		w->left = bytes_of(w->left.at + 1, w->left.len - 1);
-		return end_word(w);
-	} else if (!w->quote && is_for_a_shell(w, c)) {
-		return refuse(w->why,
-			      "`%c` means something to a shell only: put it in quotes, or say "
-			      "shell = yes",
-			      c);
+	} else if (!splitter->quote && (c == ' ' || c == '\t')) {
+		splitter->remaining =
+			bytes_of(splitter->remaining.data + 1, splitter->remaining.len - 1);
+		return end_word(splitter);
+	} else if (!splitter->quote && is_shell_metacharacter(splitter, c)) {
+		return usage_error(splitter->error,
+				   "`%c` means something to a shell only: put it in quotes, or say "
+				   "shell = yes",
+				   c);
 	}
-	w->left = bytes_of(w->left.at + len, w->left.len - len);
-	return err == OK ? add(w, piece) : err;
+	splitter->remaining =
+		bytes_of(splitter->remaining.data + len, splitter->remaining.len - len);
+	return err == OK ? append_to_word(splitter, piece) : err;
 }
 
-enum err parameters_words(const struct parameters *ps, struct bytes text, struct buffer *out,
-			  char why[PARAMETER_WHY_MAX])
+enum err parameters_split_command(const struct parameters *params, struct bytes text,
+				  struct buffer *out, char error[PARAMETER_ERROR_MAX])
 {
-	struct words w = {.ps = ps, .left = text, .why = why};
+	struct splitter splitter = {.params = params, .remaining = text, .error = error};
 	struct pack p;
 	enum err err = OK;
 
-	buffer_init(&w.word, JOB_TEXT_MAX);
-	buffer_init(&w.packed, JOB_TEXT_MAX);
-	while (err == OK && w.left.len > 0)
-		err = take(&w);
-	if (err == OK && w.quote)
-		err = refuse(why, "a quote is not closed: %c", w.quote);
+	buffer_init(&splitter.word, JOB_TEXT_MAX);
+	buffer_init(&splitter.packed, JOB_TEXT_MAX);
+	while (err == OK && splitter.remaining.len > 0)
+		err = scan_next(&splitter);
+	if (err == OK && splitter.quote)
+		err = usage_error(error, "a quote is not closed: %c", splitter.quote);
 	if (err == OK)
-		err = end_word(&w);
-	if (err == OK && w.count == 0)
-		err = refuse(why, "it names no program");
+		err = end_word(&splitter);
+	if (err == OK && splitter.count == 0)
+		err = usage_error(error, "it names no program");
 	if (err == OK) {
 		pack_init(&p, out);
-		pack_array(&p, w.count);
-		pack_raw(&p, buffer_bytes(&w.packed));
+		pack_array(&p, splitter.count);
+		pack_raw(&p, buffer_bytes(&splitter.packed));
 		if (pack_end(&p) != OK)
-			err = refuse(why, "longer than %u KiB", JOB_TEXT_MAX >> 10);
+			err = usage_error(error, "longer than %u KiB", JOB_TEXT_MAX >> 10);
 	}
-	buffer_fini(&w.word);
-	buffer_fini(&w.packed);
+	buffer_fini(&splitter.word);
+	buffer_fini(&splitter.packed);
 	return err;
 }

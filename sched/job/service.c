@@ -5,17 +5,17 @@
 #include "core/base/must.h"
 #include "core/base/pack.h"
 
-enum { ROW_FIELDS = 3, ASK_FIELDS = 2, SUBMIT_FIELDS = 4 };
+enum { RECORD_FIELDS = 3, REQUEST_FIELDS = 2, SUBMIT_FIELDS = 4 };
 
 static enum err close_array(struct unpack *u, uint32_t more)
 {
-	unpack_rest(u, more);
+	unpack_skip(u, more);
 	if (unpack_err(u) == OK && !unpack_done(u))
-		unpack_refuse(u, ERR_MALFORMED);
+		unpack_fail(u, ERR_MALFORMED);
 	return unpack_err(u);
 }
 
-bool service_is_name(const char *name)
+bool service_name_is_valid(const char *name)
 {
 	size_t len = strlen(name);
 
@@ -24,94 +24,95 @@ bool service_is_name(const char *name)
 		       len;
 }
 
-enum err service_put(const struct service *s, struct buffer *out)
+enum err service_record_encode(const struct service_record *service, struct buffer *out)
 {
 	struct pack p;
 
 	pack_init(&p, out);
-	pack_array(&p, ROW_FIELDS);
-	pack_u64(&p, s->uid);
-	pack_u64(&p, s->put_us);
-	pack_text(&p, s->text);
+	pack_array(&p, RECORD_FIELDS);
+	pack_u64(&p, service->uid);
+	pack_u64(&p, service->updated_us);
+	pack_text(&p, service->text);
 	return pack_end(&p);
 }
 
-enum err service_get(struct bytes row, struct service *out)
+enum err service_record_decode(struct bytes record, struct service_record *out)
 {
-	struct service s;
+	struct service_record service;
 	struct unpack u;
 	uint32_t n;
 
-	unpack_init(&u, row);
-	n = unpack_array(&u, ROW_FIELDS);
-	s.uid = unpack_u32(&u);
-	s.put_us = unpack_u64(&u);
-	s.text = unpack_text(&u, JOB_TEXT_MAX);
-	if (close_array(&u, n - ROW_FIELDS) != OK)
+	unpack_init(&u, record);
+	n = unpack_array(&u, RECORD_FIELDS);
+	service.uid = unpack_u32(&u);
+	service.updated_us = unpack_u64(&u);
+	service.text = unpack_text(&u, JOB_TEXT_MAX);
+	if (close_array(&u, n - RECORD_FIELDS) != OK)
 		return unpack_err(&u);
-	*out = s;
+	*out = service;
 	return OK;
 }
 
-enum err service_ask_put(const struct service_ask *a, struct buffer *out)
+enum err service_request_encode(const struct service_request *request, struct buffer *out)
 {
 	struct pack p;
 
 	pack_init(&p, out);
-	pack_array(&p, ASK_FIELDS);
-	pack_str(&p, a->name);
-	pack_text(&p, a->text);
+	pack_array(&p, REQUEST_FIELDS);
+	pack_str(&p, request->name);
+	pack_text(&p, request->text);
 	return pack_end(&p);
 }
 
-enum err service_ask_get(struct bytes arguments, struct service_ask *out)
+enum err service_request_decode(struct bytes body, struct service_request *out)
 {
-	struct service_ask a;
+	struct service_request request;
 	struct unpack u;
 	uint32_t n;
 
-	unpack_init(&u, arguments);
-	n = unpack_array(&u, ASK_FIELDS);
-	unpack_str(&u, a.name, sizeof(a.name));
-	a.text = unpack_text(&u, JOB_TEXT_MAX);
-	if (unpack_err(&u) == OK && !service_is_name(a.name))
-		unpack_refuse(&u, ERR_MALFORMED);
-	if (close_array(&u, n - ASK_FIELDS) != OK)
+	unpack_init(&u, body);
+	n = unpack_array(&u, REQUEST_FIELDS);
+	unpack_str(&u, request.name, sizeof(request.name));
+	request.text = unpack_text(&u, JOB_TEXT_MAX);
+	if (unpack_err(&u) == OK && !service_name_is_valid(request.name))
+		unpack_fail(&u, ERR_MALFORMED);
+	if (close_array(&u, n - REQUEST_FIELDS) != OK)
 		return unpack_err(&u);
-	*out = a;
+	*out = request;
 	return OK;
 }
 
-enum err service_submit_put(const struct service_submit *s, struct buffer *out)
+enum err service_submit_request_encode(const struct service_submit_request *request,
+				       struct buffer *out)
 {
 	struct pack p;
 
-	must(s->settings.len > 0);
+	must(request->settings.len > 0);
 	pack_init(&p, out);
 	pack_array(&p, SUBMIT_FIELDS);
-	pack_str(&p, s->key);
-	pack_str(&p, s->name);
-	pack_raw(&p, s->settings);
-	pack_u64(&p, s->not_before_us);
+	pack_str(&p, request->key);
+	pack_str(&p, request->name);
+	pack_raw(&p, request->settings);
+	pack_u64(&p, request->not_before_us);
 	return pack_end(&p);
 }
 
-enum err service_submit_get(struct bytes arguments, struct service_submit *out)
+enum err service_submit_request_decode(struct bytes body, struct service_submit_request *out)
 {
-	struct service_submit s;
+	struct service_submit_request request;
 	struct unpack u;
 	uint32_t n;
 
-	unpack_init(&u, arguments);
+	unpack_init(&u, body);
 	n = unpack_array(&u, SUBMIT_FIELDS);
-	unpack_str(&u, s.key, sizeof(s.key));
-	unpack_str(&u, s.name, sizeof(s.name));
-	s.settings = texts_get(&u, 0);
-	s.not_before_us = unpack_u64(&u);
-	if (unpack_err(&u) == OK && !service_is_name(s.name))
-		unpack_refuse(&u, ERR_MALFORMED);
+	unpack_str(&u, request.key, sizeof(request.key));
+	unpack_str(&u, request.name, sizeof(request.name));
+	request.settings = string_array_decode(&u, 0);
+	request.not_before_us = unpack_u64(&u);
+	if (unpack_err(&u) == OK && !service_name_is_valid(request.name))
+		unpack_fail(&u, ERR_MALFORMED);
 	if (close_array(&u, n - SUBMIT_FIELDS) != OK)
 		return unpack_err(&u);
-	*out = s;
+	*out = request;
 	return OK;
 }

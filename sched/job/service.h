@@ -12,34 +12,38 @@
 #include "core/base/limits.h"
 #include "sched/job/codec.h"
 
-struct service {
+struct service_record {
 	uint32_t uid;
-	uint64_t put_us;
+	uint64_t updated_us;
 	struct bytes text;
 };
 
-MUST_USE enum err service_put(const struct service *s, struct buffer *out);
-MUST_USE enum err service_get(struct bytes row, struct service *out); /* borrows */
+MUST_USE enum err service_record_encode(const struct service_record *service, struct buffer *out);
+MUST_USE enum err service_record_decode(struct bytes record,
+					struct service_record *out); /* borrows */
 
 /* A name that stands in the state, for services and entries of the calendar: letters, digits, and . _ - between them. */
-bool service_is_name(const char *name);
+bool service_name_is_valid(const char *name);
 
 /* --- SERVICE_PUT: [name, text]; SERVICE, SERVICE_REMOVE: [name, ""] --- */
-struct service_ask {
+struct service_request {
 	char name[NAME_MAX_LEN + 1];
 	struct bytes text;
 };
-MUST_USE enum err service_ask_put(const struct service_ask *a, struct buffer *out);
-MUST_USE enum err service_ask_get(struct bytes arguments, struct service_ask *out); /* borrows */
+MUST_USE enum err service_request_encode(const struct service_request *request, struct buffer *out);
+MUST_USE enum err service_request_decode(struct bytes body,
+					 struct service_request *out); /* borrows */
 
 /* --- SERVICE_SUBMIT: [key, name, settings, not before] -> as SUBMIT --- */
-struct service_submit {
+struct service_submit_request {
 	char key[JOB_KEY_MAX + 1];
 	char name[NAME_MAX_LEN + 1];
 	struct bytes settings;  /* msgpack array of `name=value` */
 	uint64_t not_before_us; /* 0: as the file says */
 };
-MUST_USE enum err service_submit_put(const struct service_submit *s, struct buffer *out);
-MUST_USE enum err service_submit_get(struct bytes arguments, struct service_submit *out);
+MUST_USE enum err service_submit_request_encode(const struct service_submit_request *request,
+						struct buffer *out);
+MUST_USE enum err service_submit_request_decode(struct bytes body,
+						struct service_submit_request *out);
 
 #endif

@@ -6,11 +6,11 @@
 #include "sched/job/dependency.h"
 
 enum {
-	FIELDS_FIRST = 10, /* what every version knows */
+	BASE_FIELDS = 10, /* what every version knows */
 	STEP_FIELDS = 7,
-	STEP_PAUSE = 1, /* flags */
-	STEP_BESIDE = 2,
-	STEP_FLAGS = STEP_PAUSE | STEP_BESIDE,
+	FLAG_PAUSE_BEFORE = 1, /* flags */
+	FLAG_WITH_PREVIOUS = 2,
+	KNOWN_FLAGS = FLAG_PAUSE_BEFORE | FLAG_WITH_PREVIOUS,
 };
 
 /* Numbers are part of the form: none is ever used for another thing. */
@@ -18,7 +18,7 @@ enum tag {
 	TAG_COMMAND = 1,
 	TAG_STEPS,
 	TAG_GROUP,
-	TAG_ON,
+	TAG_CONSTRAINTS,
 	TAG_AFFINITY,
 	TAG_NOT_BEFORE,
 	TAG_KEEP,
@@ -28,14 +28,14 @@ enum tag {
 	TAG_PROCESSES,
 	TAG_SECRETS,
 	TAG_SERVICE,
-	TAG_AFTER,
+	TAG_DEPENDENCIES,
 	TAG_ARRAY,
-	TAGS,
+	TAG_END,
 };
 
 /* --- arrays of text --- */
 
-enum err texts_put(const char *const *text, uint32_t count, struct buffer *out)
+enum err string_array_encode(const char *const *strings, uint32_t count, struct buffer *out)
 {
 	struct pack p;
 
@@ -44,26 +44,26 @@ enum err texts_put(const char *const *text, uint32_t count, struct buffer *out)
 	pack_init(&p, out);
 	pack_array(&p, count);
 	for (uint32_t i = 0; i < count; i++)
-		pack_str(&p, text[i]);
+		pack_str(&p, strings[i]);
 	return pack_end(&p);
 }
 
-struct bytes texts_get(struct unpack *u, uint32_t least)
+struct bytes string_array_decode(struct unpack *u, uint32_t min_count)
 {
-	struct bytes from = u->left;
-	uint32_t n = unpack_array(u, least);
+	struct bytes start = u->remaining;
+	uint32_t n = unpack_array(u, min_count);
 
 	if (n > ARGV_MAX)
-		unpack_refuse(u, ERR_TOO_BIG);
+		unpack_fail(u, ERR_TOO_BIG);
 	for (uint32_t i = 0; i < n && unpack_err(u) == OK; i++)
 		(void)unpack_text(u, JOB_TEXT_MAX);
 	if (unpack_err(u) != OK)
 		return (struct bytes){0};
-	from.len -= u->left.len;
-	return from;
+	start.len -= u->remaining.len;
+	return start;
 }
 
-static void put_packed(struct pack *p, struct bytes packed)
+static void encode_packed(struct pack *p, struct bytes packed)
 {
 	static const uint8_t none = 0x90;
 
@@ -72,7 +72,7 @@ static void put_packed(struct pack *p, struct bytes packed)
 
 /* --- steps --- */
 
-enum err steps_put(const struct step *step, uint32_t count, struct buffer *out)
+enum err job_steps_encode(const struct job_step *steps, uint32_t count, struct buffer *out)
 {
 	struct pack p;
 
@@ -82,171 +82,173 @@ enum err steps_put(const struct step *step, uint32_t count, struct buffer *out)
 	pack_init(&p, out);
 	pack_array(&p, count);
 	for (uint32_t i = 0; i < count; i++) {
-		const struct step *s = &step[i];
+		const struct job_step *step = &steps[i];
 
 		pack_array(&p, STEP_FIELDS);
-		pack_str(&p, s->name);
-		put_packed(&p, s->command);
-		pack_u64(&p, s->timeout_ms);
-		pack_u64(&p, s->retries);
-		pack_u64(&p, s->backoff_ms);
-		pack_u64(&p, (s->pause ? STEP_PAUSE : 0u) | (s->beside ? STEP_BESIDE : 0u));
-		put_packed(&p, s->on);
+		pack_str(&p, step->name);
+		encode_packed(&p, step->command);
+		pack_u64(&p, step->timeout_ms);
+		pack_u64(&p, step->retries);
+		pack_u64(&p, step->backoff_ms);
+		pack_u64(&p, (step->pause_before ? FLAG_PAUSE_BEFORE : 0u) |
+				     (step->with_previous ? FLAG_WITH_PREVIOUS : 0u));
+		encode_packed(&p, step->constraints);
 	}
 	return pack_end(&p);
 }
 
-static struct step get_step(struct unpack *u)
+static struct job_step decode_step(struct unpack *u)
 {
-	struct step s = {0};
+	struct job_step step = {0};
 	uint32_t flags;
 
 	if (unpack_array(u, STEP_FIELDS) != STEP_FIELDS)
-		unpack_refuse(u, ERR_VERSION); /* a field more would change what it means */
-	unpack_str(u, s.name, sizeof(s.name));
-	s.command = texts_get(u, 1);
-	s.timeout_ms = unpack_u64(u);
-	s.retries = unpack_u32(u);
-	s.backoff_ms = unpack_u32(u);
+		unpack_fail(u, ERR_VERSION); /* a field more would change what it means */
+	unpack_str(u, step.name, sizeof(step.name));
+	step.command = string_array_decode(u, 1);
+	step.timeout_ms = unpack_u64(u);
+	step.retries = unpack_u32(u);
+	step.backoff_ms = unpack_u32(u);
 	flags = unpack_u32(u);
-	if (flags & ~(uint32_t)STEP_FLAGS)
-		unpack_refuse(u, ERR_VERSION);
-	s.pause = flags & STEP_PAUSE;
-	s.beside = flags & STEP_BESIDE;
-	s.on = texts_get(u, 0);
-	return s;
+	if (flags & ~(uint32_t)KNOWN_FLAGS)
+		unpack_fail(u, ERR_VERSION);
+	step.pause_before = flags & FLAG_PAUSE_BEFORE;
+	step.with_previous = flags & FLAG_WITH_PREVIOUS;
+	step.constraints = string_array_decode(u, 0);
+	return step;
 }
 
-static struct bytes get_steps(struct unpack *u)
+static struct bytes decode_steps(struct unpack *u)
 {
-	struct bytes from = u->left;
+	struct bytes start = u->remaining;
 	uint32_t n = unpack_array(u, 1);
 
 	if (n > STEPS_MAX)
-		unpack_refuse(u, ERR_TOO_BIG);
+		unpack_fail(u, ERR_TOO_BIG);
 	for (uint32_t i = 0; i < n && unpack_err(u) == OK; i++)
-		(void)get_step(u);
+		(void)decode_step(u);
 	if (unpack_err(u) != OK)
 		return (struct bytes){0};
-	from.len -= u->left.len;
-	return from;
+	start.len -= u->remaining.len;
+	return start;
 }
 
-uint32_t task_steps(const struct task *t)
+uint32_t job_spec_step_count(const struct job_spec *spec)
 {
 	struct unpack u;
 
-	if (t->steps.len == 0)
+	if (spec->steps.len == 0)
 		return 1;
-	unpack_init(&u, t->steps);
+	unpack_init(&u, spec->steps);
 	return unpack_array(&u, 1);
 }
 
-struct step task_step(const struct task *t, uint32_t i)
+struct job_step job_spec_step(const struct job_spec *spec, uint32_t i)
 {
-	struct step s = {.command = t->command};
+	struct job_step step = {.command = spec->command};
 	struct unpack u;
 
-	must(i < task_steps(t));
-	if (t->steps.len == 0)
-		return s;
-	unpack_init(&u, t->steps);
+	must(i < job_spec_step_count(spec));
+	if (spec->steps.len == 0)
+		return step;
+	unpack_init(&u, spec->steps);
 	(void)unpack_array(&u, 1);
-	unpack_rest(&u, i);
-	s = get_step(&u);
-	must(unpack_err(&u) == OK); /* task_get has read them all */
-	return s;
+	unpack_skip(&u, i);
+	step = decode_step(&u);
+	must(unpack_err(&u) == OK); /* job_spec_decode has read them all */
+	return step;
 }
 
-uint32_t task_block_end(const struct task *t, uint32_t i)
+uint32_t job_spec_block_end(const struct job_spec *spec, uint32_t i)
 {
 	struct unpack u;
 	uint32_t count, end = i + 1;
 
-	if (t->steps.len == 0)
+	if (spec->steps.len == 0)
 		return 1;
-	unpack_init(&u, t->steps);
+	unpack_init(&u, spec->steps);
 	count = unpack_array(&u, 1);
 	must(i < count);
-	unpack_rest(&u, end);
-	while (end < count && get_step(&u).beside)
+	unpack_skip(&u, end);
+	while (end < count && decode_step(&u).with_previous)
 		end++;
 	return end;
 }
 
-bool task_is_wide(const struct task *t)
+bool job_spec_has_parallel_steps(const struct job_spec *spec)
 {
-	uint32_t count = task_steps(t), i = 0;
+	uint32_t count = job_spec_step_count(spec), i = 0;
 
-	while (i < count && task_block_end(t, i) == i + 1)
+	while (i < count && job_spec_block_end(spec, i) == i + 1)
 		i++;
 	return i < count;
 }
 
 /* --- what came later --- */
 
-static enum term term_of(uint32_t tag)
+static enum exec_option option_for_tag(uint32_t tag)
 {
-	_Static_assert(TAG_SECRETS - TAG_MEMORY == (int)TERM_SECRETS, "terms stand in their order");
-	return (enum term)(tag - TAG_MEMORY);
+	_Static_assert(TAG_SECRETS - TAG_MEMORY == (int)EXEC_OPTION_SECRETS,
+		       "terms stand in their order");
+	return (enum exec_option)(tag - TAG_MEMORY);
 }
 
-static bool is_set(const struct task *t, enum tag tag)
+static bool extension_is_set(const struct job_spec *spec, enum tag tag)
 {
 	switch (tag) {
 	case TAG_COMMAND:
-		return t->command.len > 0;
+		return spec->command.len > 0;
 	case TAG_STEPS:
-		return t->steps.len > 0;
+		return spec->steps.len > 0;
 	case TAG_GROUP:
-		return t->group[0] != '\0';
-	case TAG_ON:
-		return t->on.len > 1; /* not the empty array */
+		return spec->group[0] != '\0';
+	case TAG_CONSTRAINTS:
+		return spec->constraints.len > 1; /* not the empty array */
 	case TAG_AFFINITY:
-		return t->affinity[0] != '\0';
+		return spec->affinity[0] != '\0';
 	case TAG_NOT_BEFORE:
-		return t->not_before_us != 0;
+		return spec->not_before_us != 0;
 	case TAG_KEEP:
-		return t->keep;
+		return spec->keep;
 	case TAG_NOOP:
-		return t->noop;
+		return spec->noop;
 	case TAG_MEMORY:
 	case TAG_CPU:
 	case TAG_PROCESSES:
 	case TAG_SECRETS:
-		return term_is_set(&t->terms, term_of(tag));
+		return exec_option_is_set(&spec->exec_options, option_for_tag(tag));
 	case TAG_SERVICE:
-		return t->service[0] != '\0';
-	case TAG_AFTER:
-		return t->after.len > 0;
+		return spec->service[0] != '\0';
+	case TAG_DEPENDENCIES:
+		return spec->dependencies.len > 0;
 	case TAG_ARRAY:
-		return t->array.step > 0;
-	case TAGS:
+		return spec->array.step > 0;
+	case TAG_END:
 		break;
 	}
 	return false;
 }
 
-static void put_one(struct pack *p, const struct task *t, enum tag tag)
+static void encode_extension(struct pack *p, const struct job_spec *spec, enum tag tag)
 {
 	switch (tag) {
 	case TAG_COMMAND:
-		put_packed(p, t->command);
+		encode_packed(p, spec->command);
 		break;
 	case TAG_STEPS:
-		pack_raw(p, t->steps);
+		pack_raw(p, spec->steps);
 		break;
 	case TAG_GROUP:
-		pack_str(p, t->group);
+		pack_str(p, spec->group);
 		break;
-	case TAG_ON:
-		put_packed(p, t->on);
+	case TAG_CONSTRAINTS:
+		encode_packed(p, spec->constraints);
 		break;
 	case TAG_AFFINITY:
-		pack_str(p, t->affinity);
+		pack_str(p, spec->affinity);
 		break;
 	case TAG_NOT_BEFORE:
-		pack_u64(p, t->not_before_us);
+		pack_u64(p, spec->not_before_us);
 		break;
 	case TAG_KEEP:
 	case TAG_NOOP:
@@ -256,206 +258,208 @@ static void put_one(struct pack *p, const struct task *t, enum tag tag)
 	case TAG_CPU:
 	case TAG_PROCESSES:
 	case TAG_SECRETS:
-		term_put(p, &t->terms, term_of(tag));
+		exec_option_encode(p, &spec->exec_options, option_for_tag(tag));
 		break;
 	case TAG_SERVICE:
-		pack_str(p, t->service);
+		pack_str(p, spec->service);
 		break;
-	case TAG_AFTER:
-		pack_raw(p, t->after);
+	case TAG_DEPENDENCIES:
+		pack_raw(p, spec->dependencies);
 		break;
 	case TAG_ARRAY:
-		array_put(p, &t->array);
+		job_array_encode(p, &spec->array);
 		break;
-	case TAGS:
+	case TAG_END:
 		break;
 	}
 }
 
-static void get_one(struct unpack *u, uint32_t tag, struct task *t)
+static void decode_extension(struct unpack *u, uint32_t tag, struct job_spec *spec)
 {
 	switch (tag) {
 	case TAG_COMMAND:
-		t->command = texts_get(u, 1);
+		spec->command = string_array_decode(u, 1);
 		break;
 	case TAG_STEPS:
-		t->steps = get_steps(u);
+		spec->steps = decode_steps(u);
 		break;
 	case TAG_GROUP:
-		unpack_str(u, t->group, sizeof(t->group));
+		unpack_str(u, spec->group, sizeof(spec->group));
 		break;
-	case TAG_ON:
-		t->on = texts_get(u, 1);
+	case TAG_CONSTRAINTS:
+		spec->constraints = string_array_decode(u, 1);
 		break;
 	case TAG_AFFINITY:
-		unpack_str(u, t->affinity, sizeof(t->affinity));
+		unpack_str(u, spec->affinity, sizeof(spec->affinity));
 		break;
 	case TAG_NOT_BEFORE:
-		t->not_before_us = unpack_u64(u);
+		spec->not_before_us = unpack_u64(u);
 		break;
 	case TAG_KEEP:
-		t->keep = unpack_bool(u);
+		spec->keep = unpack_bool(u);
 		break;
 	case TAG_NOOP:
-		t->noop = unpack_bool(u);
+		spec->noop = unpack_bool(u);
 		break;
 	case TAG_MEMORY:
 	case TAG_CPU:
 	case TAG_PROCESSES:
 	case TAG_SECRETS:
-		term_get(u, term_of(tag), &t->terms);
+		exec_option_decode(u, option_for_tag(tag), &spec->exec_options);
 		break;
 	case TAG_SERVICE:
-		unpack_str(u, t->service, sizeof(t->service));
+		unpack_str(u, spec->service, sizeof(spec->service));
 		break;
-	case TAG_AFTER:
-		t->after = after_get(u);
+	case TAG_DEPENDENCIES:
+		spec->dependencies = dependencies_decode(u);
 		break;
 	case TAG_ARRAY:
-		t->array = array_get(u);
+		spec->array = job_array_decode(u);
 		break;
 	default:
-		unpack_refuse(u, ERR_VERSION);
+		unpack_fail(u, ERR_VERSION);
 		break;
 	}
-	if (unpack_err(u) == OK && !is_set(t, (enum tag)tag))
-		unpack_refuse(u, ERR_MALFORMED); /* one form for one meaning */
+	if (unpack_err(u) == OK && !extension_is_set(spec, (enum tag)tag))
+		unpack_fail(u, ERR_MALFORMED); /* one form for one meaning */
 }
 
-static uint32_t count_more(const struct task *t)
+static uint32_t count_extensions(const struct job_spec *spec)
 {
 	uint32_t count = 0;
 
-	for (enum tag tag = TAG_STEPS; tag < TAGS; tag++)
-		count += is_set(t, tag);
-	return count ? count + is_set(t, TAG_COMMAND) : 0;
+	for (enum tag tag = TAG_STEPS; tag < TAG_END; tag++)
+		count += extension_is_set(spec, tag);
+	return count ? count + extension_is_set(spec, TAG_COMMAND) : 0;
 }
 
-uint32_t task_needs(const struct task *t)
+uint32_t job_spec_required_capabilities(const struct job_spec *spec)
 {
-	return terms_need(&t->terms);
+	return exec_options_required_capabilities(&spec->exec_options);
 }
 
-bool task_is_new(const struct task *t)
+bool job_spec_has_extensions(const struct job_spec *spec)
 {
-	return count_more(t) > 0;
+	return count_extensions(spec) > 0;
 }
 
-static void put_more(struct pack *p, const struct task *t)
+static void encode_extensions(struct pack *p, const struct job_spec *spec)
 {
-	pack_array(p, 2 * count_more(t));
-	for (enum tag tag = TAG_COMMAND; tag < TAGS; tag++) {
-		if (!is_set(t, tag))
+	pack_array(p, 2 * count_extensions(spec));
+	for (enum tag tag = TAG_COMMAND; tag < TAG_END; tag++) {
+		if (!extension_is_set(spec, tag))
 			continue;
 		pack_u64(p, tag);
-		put_one(p, t, tag);
+		encode_extension(p, spec, tag);
 	}
 }
 
-static void get_more(struct unpack *u, struct task *t)
+static void decode_extensions(struct unpack *u, struct job_spec *spec)
 {
-	uint32_t n = unpack_array(u, 2), last = 0;
+	uint32_t n = unpack_array(u, 2), previous_tag = 0;
 
 	if (n % 2 != 0)
-		unpack_refuse(u, ERR_MALFORMED);
+		unpack_fail(u, ERR_MALFORMED);
 	for (uint32_t i = 0; i < n && unpack_err(u) == OK; i += 2) {
 		uint32_t tag = unpack_u32(u);
 
-		if (tag <= last)
-			unpack_refuse(u, ERR_MALFORMED);
-		last = tag;
-		get_one(u, tag, t);
+		if (tag <= previous_tag)
+			unpack_fail(u, ERR_MALFORMED);
+		previous_tag = tag;
+		decode_extension(u, tag, spec);
 	}
 }
 
 /* --- the whole --- */
 
-uint32_t task_fields(const struct task *t)
+uint32_t job_spec_field_count(const struct job_spec *spec)
 {
-	return FIELDS_FIRST + task_is_new(t);
+	return BASE_FIELDS + job_spec_has_extensions(spec);
 }
 
-void task_put(struct pack *p, const struct task *t)
+void job_spec_encode(struct pack *p, const struct job_spec *spec)
 {
 	const struct bytes none = {0};
-	bool more = task_is_new(t);
+	bool extended = job_spec_has_extensions(spec);
 
-	must((t->command.len > 0) != (t->steps.len > 0));
-	put_packed(p, more ? none : t->command);
-	put_packed(p, t->env);
-	pack_str(p, t->name);
-	pack_str(p, t->user);
-	pack_str(p, t->directory);
-	pack_u64(p, t->timeout_ms);
-	pack_u64(p, t->on_lost);
-	pack_u64(p, t->priority);
-	pack_u64(p, t->kill_after_ms);
-	pack_u64(p, t->max_output);
-	if (more)
-		put_more(p, t);
+	must((spec->command.len > 0) != (spec->steps.len > 0));
+	encode_packed(p, extended ? none : spec->command);
+	encode_packed(p, spec->env);
+	pack_str(p, spec->name);
+	pack_str(p, spec->user);
+	pack_str(p, spec->directory);
+	pack_u64(p, spec->timeout_ms);
+	pack_u64(p, spec->on_lost);
+	pack_u64(p, spec->priority);
+	pack_u64(p, spec->kill_after_ms);
+	pack_u64(p, spec->max_output);
+	if (extended)
+		encode_extensions(p, spec);
 }
 
-void task_get(struct unpack *u, uint32_t fields, struct task *t)
+void job_spec_decode(struct unpack *u, uint32_t field_count, struct job_spec *spec)
 {
-	bool more = fields > FIELDS_FIRST;
+	bool extended = field_count > BASE_FIELDS;
 	uint32_t on_lost;
 
-	*t = (struct task){0};
-	t->command = texts_get(u, more ? 0 : 1);
-	t->env = texts_get(u, 0);
-	unpack_str(u, t->name, sizeof(t->name));
-	unpack_str(u, t->user, sizeof(t->user));
-	unpack_str(u, t->directory, sizeof(t->directory));
-	t->timeout_ms = unpack_u64(u);
+	*spec = (struct job_spec){0};
+	spec->command = string_array_decode(u, extended ? 0 : 1);
+	spec->env = string_array_decode(u, 0);
+	unpack_str(u, spec->name, sizeof(spec->name));
+	unpack_str(u, spec->user, sizeof(spec->user));
+	unpack_str(u, spec->directory, sizeof(spec->directory));
+	spec->timeout_ms = unpack_u64(u);
 	on_lost = unpack_u32(u);
-	t->priority = unpack_u32(u);
-	t->kill_after_ms = unpack_u32(u);
-	t->max_output = unpack_u64(u);
-	if (on_lost > ON_LOST_HOLD || t->priority > JOB_PRIORITY_MAX || fields < FIELDS_FIRST)
-		unpack_refuse(u, ERR_MALFORMED);
-	if (fields > FIELDS_FIRST + 1)
-		unpack_refuse(u, ERR_VERSION);
+	spec->priority = unpack_u32(u);
+	spec->kill_after_ms = unpack_u32(u);
+	spec->max_output = unpack_u64(u);
+	if (on_lost > ON_LOST_HOLD || spec->priority > JOB_PRIORITY_MAX ||
+	    field_count < BASE_FIELDS)
+		unpack_fail(u, ERR_MALFORMED);
+	if (field_count > BASE_FIELDS + 1)
+		unpack_fail(u, ERR_VERSION);
 	if (unpack_err(u) != OK)
 		return;
-	t->on_lost = (enum on_lost)on_lost;
-	if (!more)
+	spec->on_lost = (enum on_lost)on_lost;
+	if (!extended)
 		return;
-	if (t->command.len != 1)
-		unpack_refuse(u, ERR_MALFORMED);
-	t->command = (struct bytes){0};
-	get_more(u, t);
-	if (unpack_err(u) == OK && (!task_is_new(t) || (t->command.len > 0) == (t->steps.len > 0)))
-		unpack_refuse(u, ERR_MALFORMED);
+	if (spec->command.len != 1)
+		unpack_fail(u, ERR_MALFORMED);
+	spec->command = (struct bytes){0};
+	decode_extensions(u, spec);
+	if (unpack_err(u) == OK &&
+	    (!job_spec_has_extensions(spec) || (spec->command.len > 0) == (spec->steps.len > 0)))
+		unpack_fail(u, ERR_MALFORMED);
 }
 
 /* --- sense --- */
 
 /* Every entry has a name before its `=`. */
-static bool are_named(struct bytes texts)
+static bool all_name_value_pairs(struct bytes strings)
 {
 	struct unpack u;
 	uint32_t n;
 
-	if (texts.len == 0)
+	if (strings.len == 0)
 		return true;
-	unpack_init(&u, texts);
+	unpack_init(&u, strings);
 	n = unpack_array(&u, 0);
 	for (uint32_t i = 0; i < n; i++) {
 		struct bytes text = unpack_text(&u, JOB_TEXT_MAX);
-		const uint8_t *equals = text.len ? memchr(text.at, '=', text.len) : NULL;
+		const uint8_t *equals = text.len ? memchr(text.data, '=', text.len) : NULL;
 
-		if (!equals || equals == text.at)
+		if (!equals || equals == text.data)
 			return false;
 	}
 	return unpack_err(&u) == OK;
 }
 
-static uint32_t count_texts(struct bytes texts)
+static uint32_t count_strings(struct bytes strings)
 {
 	struct unpack u;
 
-	unpack_init(&u, texts);
-	return texts.len > 0 ? unpack_array(&u, 0) : 0;
+	unpack_init(&u, strings);
+	return strings.len > 0 ? unpack_array(&u, 0) : 0;
 }
 
 static bool has_program(struct bytes command)
@@ -467,31 +471,32 @@ static bool has_program(struct bytes command)
 	return unpack_text(&u, JOB_TEXT_MAX).len > 0;
 }
 
-const char *task_check(const struct task *t)
+const char *job_spec_validate(const struct job_spec *spec)
 {
-	uint32_t count = task_steps(t);
+	uint32_t count = job_spec_step_count(spec);
 
 	for (uint32_t i = 0; i < count; i++) {
-		struct step s = task_step(t, i);
+		struct job_step step = job_spec_step(spec, i);
 
-		if (!has_program(s.command))
+		if (!has_program(step.command))
 			return "the job has no program to run";
-		if (!are_named(s.on))
+		if (!all_name_value_pairs(step.constraints))
 			return "a step's `on` is not label=value";
-		if (i == 0 && s.beside)
+		if (i == 0 && step.with_previous)
 			return "there is no step before the first to begin beside it";
-		if (s.beside && s.pause)
+		if (step.with_previous && step.pause_before)
 			return "a step that begins beside another can not pause";
 	}
-	if (!are_named(t->env))
+	if (!all_name_value_pairs(spec->env))
 		return "an environment entry is not NAME=value";
-	if (t->array.step > 0 && count_texts(t->env) > ARGV_MAX - ARRAY_ENV)
+	if (spec->array.step > 0 && count_strings(spec->env) > ARGV_MAX - ARRAY_ENV_COUNT)
 		return "there is no room in the environment for WITAN_INDEX and WITAN_ARRAY";
-	if (!are_named(t->on))
+	if (!all_name_value_pairs(spec->constraints))
 		return "an `on` is not label=value";
-	if (t->terms.bounds.memory != 0 && t->terms.bounds.memory < BOUND_MEMORY_MIN)
+	if (spec->exec_options.limits.memory != 0 &&
+	    spec->exec_options.limits.memory < JOB_MEMORY_MIN)
 		return "a job's memory is at least 1MiB";
-	if (t->directory[0] != '\0' && t->directory[0] != '/')
+	if (spec->directory[0] != '\0' && spec->directory[0] != '/')
 		return "the directory is not an absolute path";
 	return NULL;
 }

@@ -13,34 +13,34 @@
 #include "core/base/pack.h"
 
 enum step_state {
-	STEP_WAITS, /* nothing became of it yet */
-	STEP_GOOD,
+	STEP_PENDING, /* nothing became of it yet */
+	STEP_SUCCEEDED,
 	STEP_FAILED,
 	STEP_SKIPPED, /* a person passed it over */
-	STEP_STATES,
+	STEP_STATE_COUNT,
 };
 
-struct stepped {
+struct step_result {
 	enum step_state state;
 	struct id worker; /* of its last attempt; none: it had none */
-	uint32_t number;
-	int32_t code;
-	uint64_t began_us; /* by the worker's wall clock */
+	uint32_t attempt;
+	int32_t exit_code;
+	uint64_t started_us; /* by the worker's wall clock */
 	uint64_t ended_us;
 	uint64_t out_size;
 	uint64_t err_size;
 };
 
-#define STEPPED_MAX (STEPS_MAX * 80u) /* bytes of all */
+#define STEP_RESULTS_SIZE_MAX (STEPS_MAX * 80u) /* bytes of all */
 
 const char *step_state_name(enum step_state state);
-struct stepped stepped_get(struct bytes all, uint32_t step);
+struct step_result step_results_at(struct bytes encoded, uint32_t step);
 /* `all` with this one changed, in `out`, which may be where `all` lies. */
-struct bytes stepped_set(struct bytes all, uint32_t step, const struct stepped *one,
-			 struct buffer *out);
+struct bytes step_results_set(struct bytes encoded, uint32_t step, const struct step_result *result,
+			      struct buffer *out);
 /* Only what was skipped is still known. */
-struct bytes stepped_anew(struct bytes all, struct buffer *out);
+struct bytes step_results_reset(struct bytes encoded, struct buffer *out);
 /* The bytes of the next element of a record, checked whole; borrowed. */
-struct bytes stepped_take(struct unpack *u);
+struct bytes step_results_decode(struct unpack *u);
 
 #endif

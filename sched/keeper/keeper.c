@@ -14,79 +14,79 @@
 #define CODE_NOT_EXECUTED 126 /* the shell's words for it */
 #define CODE_NOT_FOUND    127
 #define CODE_SIGNALLED    128
-#define CODE_UNWRITTEN    74 /* EX_IOERR */
-#define WHY_MAX           128u
-#define FIRST_ROOM        16u
+#define CODE_OUTPUT_LOST  74 /* EX_IOERR */
+#define REASON_SIZE       128u
+#define INITIAL_CAPACITY  16u
 #define TIMEOUT_MAX_MS    (UINT64_MAX / 2000) /* a longer one is none */
 
-/*   KEPT_FREE --spawn--> KEPT_STARTING --spawned--> KEPT_RUNNING --end_nicely--> KEPT_ENDING --end_now--> KEPT_KILLED
+/*   SLOT_FREE --spawn--> SLOT_STARTING --spawned--> SLOT_RUNNING --terminate--> SLOT_TERMINATING --end_now--> SLOT_KILLED
  *       ^                     | can not be                |                          |                       |
  *       |                     v executed                  v exited                   v exited                v exited
- *       +------ack------- KEPT_ENDED <--------------------+--------------------------+-----------------------+ */
-enum kept_state {
-	KEPT_FREE,
-	KEPT_STARTING,
-	KEPT_RUNNING,
-	KEPT_ENDING, /* SIGTERM went out */
-	KEPT_KILLED, /* SIGKILL went out */
-	KEPT_ENDED,
+ *       +------ack------- SLOT_ENDED <--------------------+--------------------------+-----------------------+ */
+enum slot_state {
+	SLOT_FREE,
+	SLOT_STARTING,
+	SLOT_RUNNING,
+	SLOT_TERMINATING, /* SIGTERM went out */
+	SLOT_KILLED,      /* SIGKILL went out */
+	SLOT_ENDED,
 };
 
-struct kept {
+struct slot {
 	struct attempt attempt;
-	enum kept_state state;
+	enum slot_state state;
 	enum on_lost on_lost;
 	int32_t pid;
 	uint32_t kill_after_ms;
-	uint64_t timeout_us; /* when it is over; UINT64_MAX: never */
-	uint64_t kill_us;    /* ENDING: when patience ends */
-	bool asked;          /* while STARTING: end it as soon as it stands */
-	bool force;
+	uint64_t run_deadline_us;  /* when it is over; UINT64_MAX: never */
+	uint64_t kill_deadline_us; /* ENDING: when patience ends */
+	bool kill_requested;       /* while STARTING: end it as soon as it stands */
+	bool kill_force;
 	bool followed; /* the agent is told when there is more than it knows */
 	int32_t code;
 	int32_t signal;
-	uint64_t began_wall_us;
+	uint64_t started_wall_us;
 	uint64_t ended_wall_us;
 	uint64_t out_size;
 	uint64_t err_size;
-	uint64_t memory; /* it may use; 0: all */
-	bool clean;      /* nothing of it is on the disk */
-	char why[WHY_MAX];
+	uint64_t memory_limit; /* it may use; 0: all */
+	bool clean;            /* nothing of it is on the disk */
+	char reason[REASON_SIZE];
 };
 
 struct keeper {
-	uint64_t born_us;
+	uint64_t started_us;
 	int32_t pid;
-	uint32_t can_hold;
+	uint32_t capabilities;
 	struct self_test self_test;
-	uint64_t lease_ends_us; /* 0: there was none */
+	uint64_t lease_expires_us; /* 0: there was none */
 	uint32_t lease_ms;
-	bool agent;
-	bool lists; /* the agent waits for the inventory, which tells of nobody who is just starting */
+	bool agent_connected;
+	bool list_requested; /* the agent waits for the inventory, which tells of nobody who is just starting */
 	bool stopping;
-	bool exited;           /* EXIT went out */
-	uint64_t alone_us;     /* no agent since */
-	uint32_t alone_max_ms; /* how long that may last */
-	struct kept *at;
-	uint32_t room;
+	bool exited;              /* EXIT went out */
+	uint64_t idle_since_us;   /* no agent since */
+	uint32_t idle_timeout_ms; /* how long that may last */
+	struct slot *slots;
+	uint32_t slot_capacity;
 	char cgroup[KEEPER_TEXT_MAX - 32];
-	struct buffer word;
+	struct buffer scratch;
 };
 
-struct keeper *keeper_open(const struct keeper_config *c)
+struct keeper *keeper_open(const struct keeper_config *config)
 {
 	struct keeper *k = calloc(1, sizeof(*k));
 
 	must(k != NULL);
-	must(strlen(c->cgroup) < sizeof(k->cgroup));
-	snprintf(k->cgroup, sizeof(k->cgroup), "%s", c->cgroup);
-	k->born_us = c->now_us;
-	k->pid = c->pid;
-	k->can_hold = c->can_hold;
-	k->self_test = c->self_test;
-	k->alone_us = c->now_us;
-	k->alone_max_ms = KEEPER_FIRST_MS;
-	buffer_init(&k->word, KEEPER_FRAME_MAX);
+	must(strlen(config->cgroup) < sizeof(k->cgroup));
+	snprintf(k->cgroup, sizeof(k->cgroup), "%s", config->cgroup);
+	k->started_us = config->now_us;
+	k->pid = config->pid;
+	k->capabilities = config->capabilities;
+	k->self_test = config->self_test;
+	k->idle_since_us = config->now_us;
+	k->idle_timeout_ms = KEEPER_FIRST_AGENT_TIMEOUT_MS;
+	buffer_init(&k->scratch, KEEPER_FRAME_MAX);
 	return k;
 }
 
@@ -94,213 +94,225 @@ void keeper_close(struct keeper *k)
 {
 	if (k == NULL)
 		return;
-	buffer_fini(&k->word);
-	free(k->at);
+	buffer_fini(&k->scratch);
+	free(k->slots);
 	free(k);
 }
 
-uint32_t keeper_count(const struct keeper *k)
+uint32_t keeper_attempt_count(const struct keeper *k)
 {
 	uint32_t count = 0;
 
-	for (uint32_t i = 0; i < k->room; i++)
-		count += k->at[i].state != KEPT_FREE;
+	for (uint32_t i = 0; i < k->slot_capacity; i++)
+		count += k->slots[i].state != SLOT_FREE;
 	return count;
 }
 
-uint32_t keeper_running(const struct keeper *k)
+uint32_t keeper_running_count(const struct keeper *k)
 {
 	uint32_t count = 0;
 
-	for (uint32_t i = 0; i < k->room; i++)
-		count += k->at[i].state != KEPT_FREE && k->at[i].state != KEPT_ENDED;
+	for (uint32_t i = 0; i < k->slot_capacity; i++)
+		count += k->slots[i].state != SLOT_FREE && k->slots[i].state != SLOT_ENDED;
 	return count;
 }
 
-static struct kept *find(struct keeper *k, struct attempt attempt)
+static struct slot *find_slot(struct keeper *k, struct attempt attempt)
 {
-	for (uint32_t i = 0; i < k->room; i++)
-		if (k->at[i].state != KEPT_FREE && attempt_same(k->at[i].attempt, attempt))
-			return &k->at[i];
+	for (uint32_t i = 0; i < k->slot_capacity; i++)
+		if (k->slots[i].state != SLOT_FREE && attempt_equal(k->slots[i].attempt, attempt))
+			return &k->slots[i];
 	return NULL;
 }
 
-/* A free place, cleared; NULL when KEPT_MAX are held. */
-static struct kept *make(struct keeper *k)
+/* A free place, cleared; NULL when KEEPER_ATTEMPTS_MAX are held. */
+static struct slot *allocate_slot(struct keeper *k)
 {
 	uint32_t i = 0;
 
-	while (i < k->room && k->at[i].state != KEPT_FREE)
+	while (i < k->slot_capacity && k->slots[i].state != SLOT_FREE)
 		i++;
-	if (i == KEPT_MAX)
+	if (i == KEEPER_ATTEMPTS_MAX)
 		return NULL;
-	if (i == k->room) {
-		uint32_t room = k->room == 0 ? FIRST_ROOM : k->room * 2;
-		k->room = room < KEPT_MAX ? room : KEPT_MAX;
-		k->at = realloc(k->at, k->room * sizeof(*k->at));
-		must(k->at != NULL);
-		memset(&k->at[i], 0, (k->room - i) * sizeof(*k->at));
+	if (i == k->slot_capacity) {
+		uint32_t capacity = k->slot_capacity == 0 ? INITIAL_CAPACITY : k->slot_capacity * 2;
+		k->slot_capacity = capacity < KEEPER_ATTEMPTS_MAX ? capacity : KEEPER_ATTEMPTS_MAX;
+		k->slots = realloc(k->slots, k->slot_capacity * sizeof(*k->slots));
+		must(k->slots != NULL);
+		memset(&k->slots[i], 0, (k->slot_capacity - i) * sizeof(*k->slots));
 	}
-	k->at[i] = (struct kept){.timeout_us = UINT64_MAX};
-	return &k->at[i];
+	k->slots[i] = (struct slot){.run_deadline_us = UINT64_MAX};
+	return &k->slots[i];
 }
 
 /* --- words to the agent: lost when there is none, who comes next asks for all --- */
 
-static void say(struct keeper *k, const struct keeper_said *said, struct outbox *o)
+static void send_to_agent(struct keeper *k, const struct keeper_message *message,
+			  struct outbox *outbox)
 {
-	if (!k->agent)
+	if (!k->agent_connected)
 		return;
-	buffer_clear(&k->word);
-	enum err err = keeper_put(said, &k->word);
+	buffer_clear(&k->scratch);
+	enum err err = keeper_message_encode(message, &k->scratch);
 	must(err == OK);
-	outbox_agent(o, buffer_bytes(&k->word));
+	outbox_agent(outbox, buffer_bytes(&k->scratch));
 }
 
-static void say_exited(struct keeper *k, const struct kept *a, struct outbox *o)
+static void send_exited(struct keeper *k, const struct slot *slot, struct outbox *outbox)
 {
-	must(a->state == KEPT_ENDED);
-	say(k,
-	    &(struct keeper_said){.word = KEEPER_EXITED,
-				  .attempt = a->attempt,
-				  .exited = {.code = a->code,
-					     .signal = a->signal,
-					     .began_wall_us = a->began_wall_us,
-					     .ended_wall_us = a->ended_wall_us,
-					     .out_size = a->out_size,
-					     .err_size = a->err_size,
-					     .why = a->why,
-					     .clean = a->clean}},
-	    o);
+	must(slot->state == SLOT_ENDED);
+	send_to_agent(k,
+		      &(struct keeper_message){.type = KEEPER_EXITED,
+					       .attempt = slot->attempt,
+					       .exited = {.code = slot->code,
+							  .signal = slot->signal,
+							  .started_wall_us = slot->started_wall_us,
+							  .ended_wall_us = slot->ended_wall_us,
+							  .out_size = slot->out_size,
+							  .err_size = slot->err_size,
+							  .reason = slot->reason,
+							  .clean = slot->clean}},
+		      outbox);
 }
 
-static void say_pid(struct keeper *k, enum keeper_word word, const struct kept *a, struct outbox *o)
+static void send_pid(struct keeper *k, enum keeper_message_type type, const struct slot *slot,
+		     struct outbox *outbox)
 {
-	say(k, &(struct keeper_said){.word = word, .attempt = a->attempt, .holds = {.pid = a->pid}},
-	    o);
+	send_to_agent(k,
+		      &(struct keeper_message){.type = type,
+					       .attempt = slot->attempt,
+					       .running = {.pid = slot->pid}},
+		      outbox);
 }
 
-static void say_refused(struct keeper *k, struct attempt attempt, const char *why, struct outbox *o)
+static void send_refused(struct keeper *k, struct attempt attempt, const char *reason,
+			 struct outbox *outbox)
 {
-	say(k,
-	    &(struct keeper_said){
-		    .word = KEEPER_REFUSED, .attempt = attempt, .refused = {.why = why}},
-	    o);
+	send_to_agent(k,
+		      &(struct keeper_message){.type = KEEPER_REFUSED,
+					       .attempt = attempt,
+					       .refused = {.reason = reason}},
+		      outbox);
 }
 
 /* --- ending --- */
 
-static void cgroup_of(const struct keeper *k, const struct kept *a, char out[KEEPER_TEXT_MAX])
+static void slot_cgroup_path(const struct keeper *k, const struct slot *slot,
+			     char out[KEEPER_TEXT_MAX])
 {
 	out[0] = '\0';
 	if (k->cgroup[0] != '\0')
-		snprintf(out, KEEPER_TEXT_MAX, "%s/slot-%u", k->cgroup, (unsigned)(a - k->at));
+		snprintf(out, KEEPER_TEXT_MAX, "%s/slot-%u", k->cgroup,
+			 (unsigned)(slot - k->slots));
 }
 
-static void send_signal(const struct keeper *k, const struct kept *a, int signal, struct outbox *o)
+static void send_signal(const struct keeper *k, const struct slot *slot, int signal,
+			struct outbox *outbox)
 {
 	char cgroup[KEEPER_TEXT_MAX];
 
-	must(a->pid > 0);
-	cgroup_of(k, a, cgroup);
-	outbox_kill(o, a->pid, signal, cgroup);
+	must(slot->pid > 0);
+	slot_cgroup_path(k, slot, cgroup);
+	outbox_kill(outbox, slot->pid, signal, cgroup);
 }
 
-static void set_why(struct kept *a, const char *why)
+static void set_reason_once(struct slot *slot, const char *reason)
 {
-	if (a->why[0] == '\0')
-		snprintf(a->why, sizeof(a->why), "%.*s", (int)sizeof(a->why) - 1, why);
+	if (slot->reason[0] == '\0')
+		snprintf(slot->reason, sizeof(slot->reason), "%.*s", (int)sizeof(slot->reason) - 1,
+			 reason);
 }
 
-static void end_now(const struct keeper *k, struct kept *a, struct outbox *o)
+static void kill_now(const struct keeper *k, struct slot *slot, struct outbox *outbox)
 {
-	must(a->state == KEPT_RUNNING || a->state == KEPT_ENDING);
-	a->state = KEPT_KILLED;
-	send_signal(k, a, SIGKILL, o);
+	must(slot->state == SLOT_RUNNING || slot->state == SLOT_TERMINATING);
+	slot->state = SLOT_KILLED;
+	send_signal(k, slot, SIGKILL, outbox);
 }
 
-static void end_nicely(const struct keeper *k, struct kept *a, const char *why, uint64_t kill_us,
-		       struct outbox *o)
+static void terminate(const struct keeper *k, struct slot *slot, const char *reason,
+		      uint64_t kill_deadline_us, struct outbox *outbox)
 {
-	must(a->state == KEPT_RUNNING);
-	set_why(a, why);
-	a->state = KEPT_ENDING;
-	a->kill_us = kill_us;
-	send_signal(k, a, SIGTERM, o);
+	must(slot->state == SLOT_RUNNING);
+	set_reason_once(slot, reason);
+	slot->state = SLOT_TERMINATING;
+	slot->kill_deadline_us = kill_deadline_us;
+	send_signal(k, slot, SIGTERM, outbox);
 }
 
-static uint64_t patience_us(const struct kept *a)
+static uint64_t grace_period_us(const struct slot *slot)
 {
-	return (uint64_t)a->kill_after_ms * 1000;
+	return (uint64_t)slot->kill_after_ms * 1000;
 }
 
 /* The agent's or the operator's wish, whatever state the attempt is in. */
-static void end_asked(struct keeper *k, struct kept *a, bool force, const char *why, uint64_t now,
-		      struct outbox *o)
+static void request_kill(struct keeper *k, struct slot *slot, bool force, const char *reason,
+			 uint64_t now_us, struct outbox *outbox)
 {
-	if (a->state == KEPT_STARTING) {
-		set_why(a, why);
-		a->asked = true;
-		a->force |= force;
+	if (slot->state == SLOT_STARTING) {
+		set_reason_once(slot, reason);
+		slot->kill_requested = true;
+		slot->kill_force |= force;
 		return;
 	}
-	if (a->state == KEPT_RUNNING)
-		end_nicely(k, a, why, now + patience_us(a), o);
-	if (a->state == KEPT_ENDING && force)
-		end_now(k, a, o);
+	if (slot->state == SLOT_RUNNING)
+		terminate(k, slot, reason, now_us + grace_period_us(slot), outbox);
+	if (slot->state == SLOT_TERMINATING && force)
+		kill_now(k, slot, outbox);
 }
 
-static bool is_leased(const struct kept *a)
+static bool needs_lease(const struct slot *slot)
 {
-	return a->on_lost != ON_LOST_HOLD;
+	return slot->on_lost != ON_LOST_HOLD;
 }
 
 /* SIGTERM goes out so early that kill_after has passed at the end: but never before half of the lease. */
-static uint64_t lease_term_us(const struct keeper *k, const struct kept *a)
+static uint64_t lease_sigterm_us(const struct keeper *k, const struct slot *slot)
 {
-	uint64_t half = (uint64_t)k->lease_ms * 1000 / 2;
-	uint64_t early = patience_us(a) < half ? patience_us(a) : half;
+	uint64_t half_lease_us = (uint64_t)k->lease_ms * 1000 / 2;
+	uint64_t lead_us =
+		grace_period_us(slot) < half_lease_us ? grace_period_us(slot) : half_lease_us;
 
-	return k->lease_ends_us > early ? k->lease_ends_us - early : 0;
+	return k->lease_expires_us > lead_us ? k->lease_expires_us - lead_us : 0;
 }
 
 /* When this attempt is next to be looked at. */
-static uint64_t due_us(const struct keeper *k, const struct kept *a)
+static uint64_t slot_deadline_us(const struct keeper *k, const struct slot *slot)
 {
-	uint64_t due = UINT64_MAX;
+	uint64_t due_us = UINT64_MAX;
 
-	if (a->state == KEPT_RUNNING) {
-		due = a->timeout_us;
-		if (is_leased(a) && lease_term_us(k, a) < due)
-			due = lease_term_us(k, a);
-	} else if (a->state == KEPT_ENDING) {
-		due = a->kill_us;
-		if (is_leased(a) && k->lease_ends_us < due)
-			due = k->lease_ends_us;
+	if (slot->state == SLOT_RUNNING) {
+		due_us = slot->run_deadline_us;
+		if (needs_lease(slot) && lease_sigterm_us(k, slot) < due_us)
+			due_us = lease_sigterm_us(k, slot);
+	} else if (slot->state == SLOT_TERMINATING) {
+		due_us = slot->kill_deadline_us;
+		if (needs_lease(slot) && k->lease_expires_us < due_us)
+			due_us = k->lease_expires_us;
 	}
-	return due;
+	return due_us;
 }
 
-static void enforce(struct keeper *k, uint64_t now, struct outbox *o)
+static void enforce_deadlines(struct keeper *k, uint64_t now_us, struct outbox *outbox)
 {
-	for (uint32_t i = 0; i < k->room; i++) {
-		struct kept *a = &k->at[i];
+	for (uint32_t i = 0; i < k->slot_capacity; i++) {
+		struct slot *slot = &k->slots[i];
 
-		if (now < due_us(k, a))
+		if (now_us < slot_deadline_us(k, slot))
 			continue;
-		if (a->state == KEPT_RUNNING && now >= a->timeout_us)
-			end_nicely(k, a, "timeout", now + patience_us(a), o);
-		else if (a->state == KEPT_RUNNING)
-			end_nicely(k, a, KEEPER_WHY_LEASE, k->lease_ends_us, o);
-		if (a->state == KEPT_ENDING && now >= due_us(k, a))
-			end_now(k, a, o);
+		if (slot->state == SLOT_RUNNING && now_us >= slot->run_deadline_us)
+			terminate(k, slot, "timeout", now_us + grace_period_us(slot), outbox);
+		else if (slot->state == SLOT_RUNNING)
+			terminate(k, slot, KEEPER_WHY_LEASE, k->lease_expires_us, outbox);
+		if (slot->state == SLOT_TERMINATING && now_us >= slot_deadline_us(k, slot))
+			kill_now(k, slot, outbox);
 	}
 }
 
 /* --- starting --- */
 
 /* A packed array of texts as C strings: one allocation holds pointers and text. */
-static const char **strings_of(struct bytes packed)
+static const char **decode_strings(struct bytes packed)
 {
 	struct unpack u;
 
@@ -310,372 +322,388 @@ static const char **strings_of(struct bytes packed)
 	must(list != NULL);
 	char *text = (char *)(list + count + 1);
 	for (uint32_t i = 0; i < count; i++) {
-		struct bytes one = unpack_text(&u, JOB_TEXT_MAX);
+		struct bytes item = unpack_text(&u, JOB_TEXT_MAX);
 
 		list[i] = text;
-		if (one.len > 0)
-			memcpy(text, one.at, one.len);
-		text[one.len] = '\0';
-		text += one.len + 1;
+		if (item.len > 0)
+			memcpy(text, item.data, item.len);
+		text[item.len] = '\0';
+		text += item.len + 1;
 	}
 	list[count] = NULL;
 	must(unpack_err(&u) == OK);
 	return list;
 }
 
-static void emit_spawn(const struct keeper *k, const struct kept *a, const struct keeper_said *s,
-		       struct outbox *o)
+static void emit_spawn(const struct keeper *k, const struct slot *slot,
+		       const struct keeper_message *message, struct outbox *outbox)
 {
 	char cgroup[KEEPER_TEXT_MAX];
-	const char **argv = strings_of(s->spawn.argv);
-	const char **env = strings_of(s->spawn.env);
+	const char **argv = decode_strings(message->spawn.argv);
+	const char **env = decode_strings(message->spawn.env);
 
-	cgroup_of(k, a, cgroup);
-	outbox_spawn(o, &(struct spawn){.token = (uint64_t)(a - k->at),
-					.argv = argv,
-					.env = env,
-					.directory = s->spawn.directory,
-					.user = s->spawn.user,
-					.out = s->spawn.out,
-					.err = s->spawn.err,
-					.cgroup = cgroup,
-					.max_output = s->spawn.max_output,
-					.by_us = is_leased(a) ? k->lease_ends_us : UINT64_MAX,
-					.fresh = s->spawn.fresh,
-					.goes_on = s->spawn.goes_on,
-					.memory = s->spawn.terms.bounds.memory,
-					.cpu_percent = s->spawn.terms.bounds.cpu_percent,
-					.processes = s->spawn.terms.bounds.processes,
-					.secrets = s->spawn.terms.secrets});
+	slot_cgroup_path(k, slot, cgroup);
+	outbox_spawn(outbox, &(struct spawn_request){
+				     .token = (uint64_t)(slot - k->slots),
+				     .argv = argv,
+				     .env = env,
+				     .directory = message->spawn.directory,
+				     .user = message->spawn.user,
+				     .stdout_path = message->spawn.out_path,
+				     .stderr_path = message->spawn.err_path,
+				     .cgroup = cgroup,
+				     .max_output = message->spawn.max_output,
+				     .start_deadline_us =
+					     needs_lease(slot) ? k->lease_expires_us : UINT64_MAX,
+				     .create_directory = message->spawn.create_workdir,
+				     .require_directory = message->spawn.require_workdir,
+				     .memory = message->spawn.options.limits.memory,
+				     .cpu_percent = message->spawn.options.limits.cpu_percent,
+				     .processes = message->spawn.options.limits.processes,
+				     .secrets = message->spawn.options.secrets});
 	free(argv);
 	free(env);
 }
 
-static void spawn(struct keeper *k, const struct keeper_said *s, const struct event *e,
-		  struct outbox *o)
+static void handle_spawn(struct keeper *k, const struct keeper_message *message,
+			 const struct event *event, struct outbox *outbox)
 {
-	struct kept *a = find(k, s->attempt);
+	struct slot *slot = find_slot(k, message->attempt);
 
-	if (a != NULL) { /* invariant 1: told again what became of it */
-		if (a->state == KEPT_ENDED)
-			say_exited(k, a, o);
-		else if (a->state != KEPT_STARTING)
-			say_pid(k, KEEPER_SPAWNED, a, o);
+	if (slot != NULL) { /* invariant 1: told again what became of it */
+		if (slot->state == SLOT_ENDED)
+			send_exited(k, slot, outbox);
+		else if (slot->state != SLOT_STARTING)
+			send_pid(k, KEEPER_SPAWNED, slot, outbox);
 		return;
 	}
 	if (k->stopping) {
-		say_refused(k, s->attempt, "the keeper is stopping", o);
+		send_refused(k, message->attempt, "the keeper is stopping", outbox);
 		return;
 	}
 	if (k->self_test.result == SELF_TEST_FAILED) {
-		say_refused(k, s->attempt, k->self_test.detail, o);
+		send_refused(k, message->attempt, k->self_test.detail, outbox);
 		return;
 	}
-	if (s->spawn.on_lost != ON_LOST_HOLD && e->now_us >= k->lease_ends_us) {
-		say_refused(k, s->attempt, "no lease", o);
+	if (message->spawn.on_lost != ON_LOST_HOLD && event->now_us >= k->lease_expires_us) {
+		send_refused(k, message->attempt, "no lease", outbox);
 		return;
 	}
-	if (terms_refusal(&s->spawn.terms, k->can_hold) != NULL) {
-		say_refused(k, s->attempt, terms_refusal(&s->spawn.terms, k->can_hold), o);
+	if (exec_options_reject_reason(&message->spawn.options, k->capabilities) != NULL) {
+		send_refused(k, message->attempt,
+			     exec_options_reject_reason(&message->spawn.options, k->capabilities),
+			     outbox);
 		return;
 	}
-	a = make(k);
-	if (a == NULL) {
-		say_refused(k, s->attempt, "the keeper holds too many", o);
+	slot = allocate_slot(k);
+	if (slot == NULL) {
+		send_refused(k, message->attempt, "the keeper holds too many", outbox);
 		return;
 	}
-	a->attempt = s->attempt;
-	a->state = KEPT_STARTING;
-	a->on_lost = s->spawn.on_lost;
-	a->kill_after_ms = s->spawn.kill_after_ms;
-	a->began_wall_us = e->wall_us;
-	a->memory = s->spawn.terms.bounds.memory;
-	if (s->spawn.timeout_ms > 0 && s->spawn.timeout_ms < TIMEOUT_MAX_MS)
-		a->timeout_us = e->now_us + s->spawn.timeout_ms * 1000;
-	emit_spawn(k, a, s, o);
+	slot->attempt = message->attempt;
+	slot->state = SLOT_STARTING;
+	slot->on_lost = message->spawn.on_lost;
+	slot->kill_after_ms = message->spawn.kill_after_ms;
+	slot->started_wall_us = event->wall_us;
+	slot->memory_limit = message->spawn.options.limits.memory;
+	if (message->spawn.timeout_ms > 0 && message->spawn.timeout_ms < TIMEOUT_MAX_MS)
+		slot->run_deadline_us = event->now_us + message->spawn.timeout_ms * 1000;
+	emit_spawn(k, slot, message, outbox);
 }
 
 /* What is wanting on this machine, which is not the job's fault: another worker may have it, or the job begins anew. NULL:
  * nothing. */
-static const char *want_of(const struct event *e)
+static const char *spawn_refusal(const struct event *event)
 {
-	int why = e->spawned.errnum;
+	int errnum = event->spawned.errnum;
 
-	if (e->spawned.why != NULL && strcmp(e->spawned.why, KEEPER_WHY_DIRECTORY) == 0)
+	if (event->spawned.reason != NULL &&
+	    strcmp(event->spawned.reason, KEEPER_WHY_DIRECTORY) == 0)
 		return KEEPER_WHY_DIRECTORY;
-	return e->spawned.err == ERR_IO && os_error_is_transient(why) ? strerror(why) : NULL;
+	return event->spawned.err == ERR_IO && os_error_is_transient(errnum) ? strerror(errnum)
+									     : NULL;
 }
 
-static void not_spawned(struct kept *a, const struct event *e)
+static void record_spawn_failure(struct slot *slot, const struct event *event)
 {
-	const char *act =
-		e->spawned.err == ERR_IO ? "could not be set up" : "could not be executed";
+	const char *prefix =
+		event->spawned.err == ERR_IO ? "could not be set up" : "could not be executed";
 
-	a->state = KEPT_ENDED;
-	a->code = e->spawned.err == ERR_NOT_FOUND ? CODE_NOT_FOUND : CODE_NOT_EXECUTED;
-	a->ended_wall_us = e->wall_us;
-	if (e->spawned.why != NULL)
-		snprintf(a->why, sizeof(a->why), "%s", e->spawned.why);
-	else if (e->spawned.err == ERR_IO && e->spawned.call != NULL)
-		snprintf(a->why, sizeof(a->why), "%s: %s", act, e->spawned.call);
+	slot->state = SLOT_ENDED;
+	slot->code = event->spawned.err == ERR_NOT_FOUND ? CODE_NOT_FOUND : CODE_NOT_EXECUTED;
+	slot->ended_wall_us = event->wall_us;
+	if (event->spawned.reason != NULL)
+		snprintf(slot->reason, sizeof(slot->reason), "%s", event->spawned.reason);
+	else if (event->spawned.err == ERR_IO && event->spawned.failed_call != NULL)
+		snprintf(slot->reason, sizeof(slot->reason), "%s: %s", prefix,
+			 event->spawned.failed_call);
 	else
-		snprintf(a->why, sizeof(a->why), "%s: %s", act, strerror(e->spawned.errnum));
+		snprintf(slot->reason, sizeof(slot->reason), "%s: %s", prefix,
+			 strerror(event->spawned.errnum));
 }
 
-static void spawned(struct keeper *k, const struct event *e, struct outbox *o)
+static void handle_spawned(struct keeper *k, const struct event *event, struct outbox *outbox)
 {
-	must(e->spawned.token < k->room);
-	struct kept *a = &k->at[e->spawned.token];
+	must(event->spawned.token < k->slot_capacity);
+	struct slot *slot = &k->slots[event->spawned.token];
 
-	must(a->state == KEPT_STARTING);
-	const char *want = want_of(e);
-	if (want != NULL) {
-		a->state = KEPT_FREE;
-		say_refused(k, a->attempt, want, o);
+	must(slot->state == SLOT_STARTING);
+	const char *refusal = spawn_refusal(event);
+	if (refusal != NULL) {
+		slot->state = SLOT_FREE;
+		send_refused(k, slot->attempt, refusal, outbox);
 		return;
 	}
-	if (e->spawned.err != OK) {
-		not_spawned(a, e);
-		say_exited(k, a, o);
+	if (event->spawned.err != OK) {
+		record_spawn_failure(slot, event);
+		send_exited(k, slot, outbox);
 		return;
 	}
-	a->pid = e->spawned.pid;
-	a->state = KEPT_RUNNING;
-	say_pid(k, KEEPER_SPAWNED, a, o);
-	if (a->asked)
-		end_asked(k, a, a->force, a->why, e->now_us, o);
+	slot->pid = event->spawned.pid;
+	slot->state = SLOT_RUNNING;
+	send_pid(k, KEEPER_SPAWNED, slot, outbox);
+	if (slot->kill_requested)
+		request_kill(k, slot, slot->kill_force, slot->reason, event->now_us, outbox);
 }
 
 /* The kernel's doing, whoever else wished its end meanwhile. */
-static void starved(struct kept *a)
+static void record_oom_kill(struct slot *slot)
 {
-	snprintf(a->why, sizeof(a->why), "killed: it needed more than %s of memory",
-		 text_size(a->memory).s);
+	snprintf(slot->reason, sizeof(slot->reason), "killed: it needed more than %s of memory",
+		 text_size(slot->memory_limit).s);
 }
 
 /* What it was to write is not there: that is no good end. */
-static void unwritten(struct kept *a)
+static void record_output_loss(struct slot *slot)
 {
-	snprintf(a->why, sizeof(a->why), "its disk is full: not all that it wrote is kept");
-	a->code = a->code != 0 ? a->code : CODE_UNWRITTEN;
+	snprintf(slot->reason, sizeof(slot->reason),
+		 "its disk is full: not all that it wrote is kept");
+	slot->code = slot->code != 0 ? slot->code : CODE_OUTPUT_LOST;
 }
 
-static void exited(struct keeper *k, const struct event *e, struct outbox *o)
+static void handle_exited(struct keeper *k, const struct event *event, struct outbox *outbox)
 {
-	const int status = e->exited.status;
+	const int status = event->exited.status;
 
-	for (uint32_t i = 0; i < k->room; i++) {
-		struct kept *a = &k->at[i];
+	for (uint32_t i = 0; i < k->slot_capacity; i++) {
+		struct slot *slot = &k->slots[i];
 
-		if (a->pid != e->exited.pid || a->state < KEPT_RUNNING || a->state > KEPT_KILLED)
+		if (slot->pid != event->exited.pid || slot->state < SLOT_RUNNING ||
+		    slot->state > SLOT_KILLED)
 			continue;
-		a->state = KEPT_ENDED;
-		if (!k->agent) /* it is kept for as long from now on */
-			k->alone_us = e->now_us;
-		a->signal = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
-		a->code = a->signal != 0 ? CODE_SIGNALLED + a->signal : WEXITSTATUS(status);
-		if (a->code == 0 && a->why[0] != '\0') /* many say that when they are told to end */
-			a->code = CODE_SIGNALLED + SIGTERM;
-		a->ended_wall_us = e->wall_us;
-		a->out_size = e->exited.out_size;
-		a->err_size = e->exited.err_size;
-		a->clean = e->exited.clean;
-		if (e->exited.lost)
-			unwritten(a);
-		if (e->exited.starved)
-			starved(a);
-		say_exited(k, a, o);
+		slot->state = SLOT_ENDED;
+		if (!k->agent_connected) /* it is kept for as long from now on */
+			k->idle_since_us = event->now_us;
+		slot->signal = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
+		slot->code =
+			slot->signal != 0 ? CODE_SIGNALLED + slot->signal : WEXITSTATUS(status);
+		if (slot->code == 0 &&
+		    slot->reason[0] != '\0') /* many say that when they are told to end */
+			slot->code = CODE_SIGNALLED + SIGTERM;
+		slot->ended_wall_us = event->wall_us;
+		slot->out_size = event->exited.out_size;
+		slot->err_size = event->exited.err_size;
+		slot->clean = event->exited.clean;
+		if (event->exited.output_lost)
+			record_output_loss(slot);
+		if (event->exited.oom_killed)
+			record_oom_kill(slot);
+		send_exited(k, slot, outbox);
 		return;
 	}
 }
 
-static void say_wrote(struct keeper *k, struct kept *a, struct outbox *o)
+static void send_output_notice(struct keeper *k, struct slot *slot, struct outbox *outbox)
 {
-	a->followed = false;
-	say(k, &(struct keeper_said){.word = KEEPER_WROTE, .attempt = a->attempt}, o);
+	slot->followed = false;
+	send_to_agent(k, &(struct keeper_message){.type = KEEPER_OUTPUT, .attempt = slot->attempt},
+		      outbox);
 }
 
-static void wrote(struct keeper *k, const struct event *e, struct outbox *o)
+static void handle_output(struct keeper *k, const struct event *event, struct outbox *outbox)
 {
-	for (uint32_t i = 0; i < k->room; i++) {
-		struct kept *a = &k->at[i];
+	for (uint32_t i = 0; i < k->slot_capacity; i++) {
+		struct slot *slot = &k->slots[i];
 
-		if (a->pid != e->exited.pid || a->state < KEPT_RUNNING || a->state > KEPT_KILLED)
+		if (slot->pid != event->exited.pid || slot->state < SLOT_RUNNING ||
+		    slot->state > SLOT_KILLED)
 			continue;
-		a->out_size = e->exited.out_size;
-		a->err_size = e->exited.err_size;
-		if (a->followed)
-			say_wrote(k, a, o);
+		slot->out_size = event->exited.out_size;
+		slot->err_size = event->exited.err_size;
+		if (slot->followed)
+			send_output_notice(k, slot, outbox);
 		return;
 	}
 }
 
 /* --- the agent's words --- */
 
-static void follow(struct keeper *k, const struct keeper_said *s, struct outbox *o)
+static void handle_follow(struct keeper *k, const struct keeper_message *message,
+			  struct outbox *outbox)
 {
-	struct kept *a = find(k, s->attempt);
+	struct slot *slot = find_slot(k, message->attempt);
 
-	if (a == NULL || a->state == KEPT_ENDED)
+	if (slot == NULL || slot->state == SLOT_ENDED)
 		return; /* its end is told in any case */
-	a->followed = true;
-	if (a->out_size > s->follow.out_size || a->err_size > s->follow.err_size)
-		say_wrote(k, a, o);
+	slot->followed = true;
+	if (slot->out_size > message->follow.out_size || slot->err_size > message->follow.err_size)
+		send_output_notice(k, slot, outbox);
 }
 
-static bool is_starting(const struct keeper *k)
+static bool any_starting(const struct keeper *k)
 {
-	for (uint32_t i = 0; i < k->room; i++)
-		if (k->at[i].state == KEPT_STARTING)
+	for (uint32_t i = 0; i < k->slot_capacity; i++)
+		if (k->slots[i].state == SLOT_STARTING)
 			return true;
 	return false;
 }
 
-static void list(struct keeper *k, struct outbox *o)
+static void send_inventory(struct keeper *k, struct outbox *outbox)
 {
-	k->lists = false;
-	for (uint32_t i = 0; i < k->room; i++) {
-		const struct kept *a = &k->at[i];
+	k->list_requested = false;
+	for (uint32_t i = 0; i < k->slot_capacity; i++) {
+		const struct slot *slot = &k->slots[i];
 
-		if (a->state == KEPT_ENDED)
-			say_exited(k, a, o);
-		else if (a->state != KEPT_FREE)
-			say_pid(k, KEEPER_HOLDS, a, o);
+		if (slot->state == SLOT_ENDED)
+			send_exited(k, slot, outbox);
+		else if (slot->state != SLOT_FREE)
+			send_pid(k, KEEPER_RUNNING, slot, outbox);
 	}
-	say(k,
-	    &(struct keeper_said){.word = KEEPER_WHOLE,
-				  .whole = {.version = KEEPER_VERSION,
-					    .born_us = k->born_us,
-					    .lease_ends_us = k->lease_ends_us,
-					    .count = keeper_count(k),
-					    .pid = k->pid,
-					    .can_hold = k->can_hold,
-					    .self_test = k->self_test}},
-	    o);
+	send_to_agent(k,
+		      &(struct keeper_message){.type = KEEPER_LIST_END,
+					       .list_end = {.version = KEEPER_VERSION,
+							    .started_us = k->started_us,
+							    .lease_expires_us = k->lease_expires_us,
+							    .count = keeper_attempt_count(k),
+							    .pid = k->pid,
+							    .capabilities = k->capabilities,
+							    .self_test = k->self_test}},
+		      outbox);
 }
 
-static void lease(struct keeper *k, const struct keeper_said *s)
+static void handle_lease(struct keeper *k, const struct keeper_message *message)
 {
-	if (s->lease.ends_us <= k->lease_ends_us) /* invariant 4 */
+	if (message->lease.expires_us <= k->lease_expires_us) /* invariant 4 */
 		return;
-	k->lease_ends_us = s->lease.ends_us;
-	k->lease_ms = s->lease.lease_ms;
+	k->lease_expires_us = message->lease.expires_us;
+	k->lease_ms = message->lease.lease_ms;
 }
 
-static void heard(struct keeper *k, const struct event *e, struct outbox *o)
+static void handle_message(struct keeper *k, const struct event *event, struct outbox *outbox)
 {
-	struct keeper_said said;
-	enum err err = keeper_get(e->agent.body, &said);
+	struct keeper_message message;
+	enum err err = keeper_message_decode(event->agent.body, &message);
 
 	if (err != OK) {
-		outbox_log(o, LOG_LEVEL_WARN,
+		outbox_log(outbox, LOG_LEVEL_WARN,
 			   "keeper did not understand its agent: ignoring err=%s", err_text(err));
 		return;
 	}
-	switch (said.word) {
+	switch (message.type) {
 	case KEEPER_LIST:
-		k->lists = true;
+		k->list_requested = true;
 		break;
 	case KEEPER_LEASE:
-		lease(k, &said);
+		handle_lease(k, &message);
 		break;
 	case KEEPER_SPAWN:
-		spawn(k, &said, e, o);
+		handle_spawn(k, &message, event, outbox);
 		break;
 	case KEEPER_KILL: {
-		struct kept *a = find(k, said.attempt);
-		if (a != NULL)
-			end_asked(k, a, said.kill.force, said.kill.why, e->now_us, o);
+		struct slot *slot = find_slot(k, message.attempt);
+		if (slot != NULL)
+			request_kill(k, slot, message.kill.force, message.kill.reason,
+				     event->now_us, outbox);
 		break;
 	}
 	case KEEPER_ACK: {
-		struct kept *a = find(k, said.attempt);
-		if (a != NULL && a->state == KEPT_ENDED)
-			a->state = KEPT_FREE;
+		struct slot *slot = find_slot(k, message.attempt);
+		if (slot != NULL && slot->state == SLOT_ENDED)
+			slot->state = SLOT_FREE;
 		break;
 	}
 	case KEEPER_FOLLOW:
-		follow(k, &said, o);
+		handle_follow(k, &message, outbox);
 		break;
-	case KEEPER_HOLDS:
-	case KEEPER_WHOLE:
+	case KEEPER_RUNNING:
+	case KEEPER_LIST_END:
 	case KEEPER_SPAWNED:
 	case KEEPER_REFUSED:
 	case KEEPER_EXITED:
-	case KEEPER_WROTE:
-		outbox_log(o, LOG_LEVEL_WARN, "keeper was told a keeper's own word: ignoring");
+	case KEEPER_OUTPUT:
+		outbox_log(outbox, LOG_LEVEL_WARN, "keeper was told a keeper's own word: ignoring");
 		break;
 	}
 }
 
-static void agent(struct keeper *k, const struct event *e, struct outbox *o)
+static void handle_agent_event(struct keeper *k, const struct event *event, struct outbox *outbox)
 {
-	if (!e->agent.up) {
-		k->agent = false;
-		k->lists = false;
-		k->alone_us = e->now_us;
-		k->alone_max_ms = KEEPER_LINGER_MS;
+	if (!event->agent.up) {
+		k->agent_connected = false;
+		k->list_requested = false;
+		k->idle_since_us = event->now_us;
+		k->idle_timeout_ms = KEEPER_LINGER_MS;
 		return;
 	}
-	k->agent = true;
-	if (e->agent.body.len > 0)
-		heard(k, e, o);
+	k->agent_connected = true;
+	if (event->agent.body.len > 0)
+		handle_message(k, event, outbox);
 }
 
-static void stop(struct keeper *k, uint64_t now, struct outbox *o)
+static void begin_shutdown(struct keeper *k, uint64_t now_us, struct outbox *outbox)
 {
 	if (!k->stopping)
-		outbox_log(o, LOG_LEVEL_INFO, "keeper was told to stop: running=%u",
-			   keeper_running(k));
+		outbox_log(outbox, LOG_LEVEL_INFO, "keeper was told to stop: running=%u",
+			   keeper_running_count(k));
 	k->stopping = true;
-	for (uint32_t i = 0; i < k->room; i++)
-		if (k->at[i].state != KEPT_FREE && k->at[i].state != KEPT_ENDED)
-			end_asked(k, &k->at[i], false, KEEPER_WHY_STOPPED, now, o);
+	for (uint32_t i = 0; i < k->slot_capacity; i++)
+		if (k->slots[i].state != SLOT_FREE && k->slots[i].state != SLOT_ENDED)
+			request_kill(k, &k->slots[i], false, KEEPER_WHY_STOPPED, now_us, outbox);
 }
 
-static uint64_t exit_us(const struct keeper *k)
+static uint64_t exit_deadline_us(const struct keeper *k)
 {
-	if (keeper_running(k) > 0 || k->exited)
+	if (keeper_running_count(k) > 0 || k->exited)
 		return UINT64_MAX;
 	if (k->stopping)
-		return keeper_count(k) == 0 || !k->agent ? 0 : UINT64_MAX;
-	if (k->agent)
+		return keeper_attempt_count(k) == 0 || !k->agent_connected ? 0 : UINT64_MAX;
+	if (k->agent_connected)
 		return UINT64_MAX;
-	if (keeper_count(k) == 0 && k->alone_max_ms == KEEPER_LINGER_MS)
+	if (keeper_attempt_count(k) == 0 && k->idle_timeout_ms == KEEPER_LINGER_MS)
 		return 0;
-	return k->alone_us + (uint64_t)k->alone_max_ms * 1000;
+	return k->idle_since_us + (uint64_t)k->idle_timeout_ms * 1000;
 }
 
-void keeper_step(struct keeper *k, const struct event *e, struct outbox *o)
+void keeper_step(struct keeper *k, const struct event *event, struct outbox *outbox)
 {
-	if (e->kind == EVENT_AGENT)
-		agent(k, e, o);
-	else if (e->kind == EVENT_SPAWNED)
-		spawned(k, e, o);
-	else if (e->kind == EVENT_EXITED)
-		exited(k, e, o);
-	else if (e->kind == EVENT_WROTE)
-		wrote(k, e, o);
-	else if (e->kind == EVENT_SIGNAL && e->signal == SIGNAL_STOP)
-		stop(k, e->now_us, o);
-	enforce(k, e->now_us, o);
-	if (k->lists && !is_starting(k))
-		list(k, o);
-	if (e->now_us >= exit_us(k)) {
+	if (event->kind == EVENT_AGENT)
+		handle_agent_event(k, event, outbox);
+	else if (event->kind == EVENT_SPAWNED)
+		handle_spawned(k, event, outbox);
+	else if (event->kind == EVENT_EXITED)
+		handle_exited(k, event, outbox);
+	else if (event->kind == EVENT_CHILD_OUTPUT)
+		handle_output(k, event, outbox);
+	else if (event->kind == EVENT_SIGNAL && event->signal == SIGNAL_STOP)
+		begin_shutdown(k, event->now_us, outbox);
+	enforce_deadlines(k, event->now_us, outbox);
+	if (k->list_requested && !any_starting(k))
+		send_inventory(k, outbox);
+	if (event->now_us >= exit_deadline_us(k)) {
 		k->exited = true;
-		outbox_exit(o, 0);
+		outbox_exit(outbox, 0);
 	}
 }
 
 uint64_t keeper_deadline_us(const struct keeper *k)
 {
-	uint64_t least = exit_us(k);
+	uint64_t deadline_us = exit_deadline_us(k);
 
-	for (uint32_t i = 0; i < k->room; i++) {
-		uint64_t due = due_us(k, &k->at[i]);
+	for (uint32_t i = 0; i < k->slot_capacity; i++) {
+		uint64_t due_us = slot_deadline_us(k, &k->slots[i]);
 
-		if (due < least)
-			least = due;
+		if (due_us < deadline_us)
+			deadline_us = due_us;
 	}
-	return least;
+	return deadline_us;
 }

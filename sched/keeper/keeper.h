@@ -22,13 +22,13 @@
 
 /* Without an agent and without a running child it stays this long for ends nobody has taken; and so long it waits for
  * its first agent. */
-#define KEEPER_LINGER_MS 600000u
-#define KEEPER_FIRST_MS  10000u
+#define KEEPER_LINGER_MS              600000u
+#define KEEPER_FIRST_AGENT_TIMEOUT_MS 10000u
 
 struct keeper_config {
 	uint64_t now_us;
-	int32_t pid;       /* our own, for the agent to know */
-	uint32_t can_hold; /* children to these terms: a set (sched/proto/exec_options.h) */
+	int32_t pid;           /* our own, for the agent to know */
+	uint32_t capabilities; /* children to these terms: a set (sched/proto/exec_options.h) */
 	const char *
 		cgroup; /* "": none; else an absolute directory that ours are made in: DIRECTORY/slot-N */
 	struct self_test self_test; /* if it failed, every SPAWN is refused */
@@ -36,14 +36,14 @@ struct keeper_config {
 
 struct keeper;
 
-struct keeper *keeper_open(const struct keeper_config *c);
+struct keeper *keeper_open(const struct keeper_config *config);
 void keeper_close(struct keeper *k);
 /* AGENT, SPAWNED, EXITED, WROTE, SIGNAL (STOP: end all), WAKE. Effects: AGENT, SPAWN (at most one a step), KILL, LOG, EXIT. */
-void keeper_step(struct keeper *k, const struct event *e, struct outbox *o);
+void keeper_step(struct keeper *k, const struct event *event, struct outbox *outbox);
 uint64_t keeper_deadline_us(const struct keeper *k);
 
 /* Attempts started and not ended; and all, with ends not yet acknowledged. */
-uint32_t keeper_running(const struct keeper *k);
-uint32_t keeper_count(const struct keeper *k);
+uint32_t keeper_running_count(const struct keeper *k);
+uint32_t keeper_attempt_count(const struct keeper *k);
 
 #endif

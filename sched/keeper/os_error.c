@@ -19,7 +19,7 @@ bool os_error_set(struct os_error *error, const char *call, const char *path)
 		separator = " ...";
 	}
 	snprintf(error->text, sizeof(error->text), "%s%s%s: %s", call, separator, path, reason);
-	text_clean(error->text, false);
+	text_sanitize(error->text, false);
 	errno = errnum;
 	return false;
 }

@@ -3,55 +3,60 @@
 #include <stdio.h>
 #include <string.h>
 
-struct item {
-	const char *at;
-	int name, value; /* lengths; a '=' between them */
+struct setting_span {
+	const char *text;
+	int name_len, value_len; /* lengths; a '=' between them */
 };
 
 /* The next one of the text; false after the last, and at what is none. */
-static bool next_item(const char **text, struct item *out)
+static bool next_setting(const char **text, struct setting_span *out)
 {
-	const char *at = *text + strspn(*text, " ");
-	size_t len = strcspn(at, " "), name = strcspn(at, "= ");
+	const char *start = *text + strspn(*text, " ");
+	size_t len = strcspn(start, " "), name_len = strcspn(start, "= ");
 
-	if (name == 0 || name >= len)
+	if (name_len == 0 || name_len >= len)
 		return false;
-	*out = (struct item){.at = at, .name = (int)name, .value = (int)(len - name - 1)};
-	*text = at + len;
+	*out = (struct setting_span){
+		.text = start, .name_len = (int)name_len, .value_len = (int)(len - name_len - 1)};
+	*text = start + len;
 	return true;
 }
 
-static bool find_item(const char *text, const struct item *like, struct item *out)
+static bool find_setting(const char *text, const struct setting_span *wanted,
+			 struct setting_span *out)
 {
-	while (next_item(&text, out))
-		if (out->name == like->name && memcmp(out->at, like->at, (size_t)like->name) == 0)
+	while (next_setting(&text, out))
+		if (out->name_len == wanted->name_len &&
+		    memcmp(out->text, wanted->text, (size_t)wanted->name_len) == 0)
 			return true;
 	return false;
 }
 
-static const char *value(const struct item *i)
+static const char *setting_value(const struct setting_span *setting)
 {
-	return i->at + i->name + 1;
+	return setting->text + setting->name_len + 1;
 }
 
-bool same_differs(const char *worker, const char *director, char why[SAME_WHY_MAX])
+bool config_compat_differs(const char *worker, const char *director, char diff[CONFIG_DIFF_MAX])
 {
-	struct item theirs, ours;
+	struct setting_span theirs, ours;
 	size_t len = 0;
 
-	why[0] = '\0';
+	diff[0] = '\0';
 	if (strcmp(worker, director) == 0)
 		return false;
-	while (next_item(&worker, &theirs)) {
-		if (!find_item(director, &theirs, &ours) ||
-		    (ours.value == theirs.value &&
-		     memcmp(value(&ours), value(&theirs), (size_t)ours.value) == 0))
+	while (next_setting(&worker, &theirs)) {
+		if (!find_setting(director, &theirs, &ours) ||
+		    (ours.value_len == theirs.value_len &&
+		     memcmp(setting_value(&ours), setting_value(&theirs), (size_t)ours.value_len) ==
+			     0))
 			continue;
-		if (len < SAME_WHY_MAX)
-			len += (size_t)snprintf(
-				why + len, SAME_WHY_MAX - len,
-				"%s%.*s is %.*s, the director's %.*s", len ? "; " : "", theirs.name,
-				theirs.at, theirs.value, value(&theirs), ours.value, value(&ours));
+		if (len < CONFIG_DIFF_MAX)
+			len += (size_t)snprintf(diff + len, CONFIG_DIFF_MAX - len,
+						"%s%.*s is %.*s, the director's %.*s",
+						len ? "; " : "", theirs.name_len, theirs.text,
+						theirs.value_len, setting_value(&theirs),
+						ours.value_len, setting_value(&ours));
 	}
 	return len > 0;
 }

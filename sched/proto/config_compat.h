@@ -6,9 +6,9 @@
 
 #include <stdbool.h>
 
-#define SAME_WHY_MAX 160u
+#define CONFIG_DIFF_MAX 160u
 
 /* True when they differ, with the settings and both values in `why`: `lease_s is 20, the director's 60`. */
-bool same_differs(const char *worker, const char *director, char why[SAME_WHY_MAX]);
+bool config_compat_differs(const char *worker, const char *director, char diff[CONFIG_DIFF_MAX]);
 
 #endif

@@ -35,27 +35,27 @@
 /* Why what goes on is refused: where is what the steps before it made? */
 #define KEEPER_WHY_DIRECTORY "the directory of its steps is not here any more"
 
-enum keeper_word {
+enum keeper_message_type {
 	KEEPER_LIST = 1,
 	KEEPER_LEASE = 2,
 	KEEPER_SPAWN = 3,
 	KEEPER_KILL = 4,
 	KEEPER_ACK = 5,
 	KEEPER_FOLLOW = 6,
-	KEEPER_HOLDS = 10,
-	KEEPER_WHOLE = 11,
+	KEEPER_RUNNING = 10,
+	KEEPER_LIST_END = 11,
 	KEEPER_SPAWNED = 12,
 	KEEPER_REFUSED = 13,
 	KEEPER_EXITED = 14,
-	KEEPER_WROTE = 15,
+	KEEPER_OUTPUT = 15,
 };
 
-struct keeper_said {
-	enum keeper_word word;
+struct keeper_message {
+	enum keeper_message_type type;
 	struct attempt attempt; /* all but LIST, LEASE, WHOLE */
 	union {
 		struct {
-			uint64_t ends_us; /* CLOCK_BOOTTIME */
+			uint64_t expires_us; /* CLOCK_BOOTTIME */
 			uint32_t lease_ms;
 		} lease;
 		struct {
@@ -68,55 +68,56 @@ struct keeper_said {
 			struct bytes env;
 			const char *directory; /* absolute; these four terminated, borrowed */
 			const char *user;      /* "": the keeper's choice */
-			const char *out;
-			const char *err;
-			bool fresh;   /* the directory is to be made */
-			bool goes_on; /* but must be there: an earlier step worked in it */
-			struct terms terms;
+			const char *out_path;
+			const char *err_path;
+			bool create_workdir;  /* the directory is to be made */
+			bool require_workdir; /* but must be there: an earlier step worked in it */
+			struct exec_options options;
 		} spawn;
 		struct {
 			bool force; /* SIGKILL at once */
-			const char *why;
+			const char *reason;
 		} kill;
 		struct {
 			int32_t pid;
-		} holds; /* SPAWNED, too */
+		} running; /* SPAWNED, too */
 		struct {
 			uint32_t version;
-			uint64_t born_us; /* CLOCK_BOOTTIME at the keeper's start */
-			uint64_t lease_ends_us;
+			uint64_t started_us; /* CLOCK_BOOTTIME at the keeper's start */
+			uint64_t lease_expires_us;
 			uint32_t count; /* of HOLDS and EXITED just told */
 			int32_t pid;    /* the keeper's own */
 			uint32_t
-				can_hold; /* a set (sched/proto/exec_options.h); none: a keeper that knows no terms */
+				capabilities; /* a set (sched/proto/exec_options.h); none: a keeper that knows no terms */
 			struct self_test self_test;
-		} whole;
+		} list_end;
 		struct {
 			uint64_t out_size;
 			uint64_t err_size;
 		} follow;
 		struct {
-			const char *why;
+			const char *reason;
 		} refused;
 		struct {
 			int32_t code;   /* exit code, or 128 + signal */
 			int32_t signal; /* 0: ended by itself */
-			uint64_t began_wall_us;
+			uint64_t started_wall_us;
 			uint64_t ended_wall_us;
 			uint64_t out_size;
 			uint64_t err_size;
-			const char *why; /* "": by itself */
-			bool clean;      /* it wrote nothing, and nothing of it is on the disk */
+			const char *reason; /* "": by itself */
+			bool clean;         /* it wrote nothing, and nothing of it is on the disk */
 		} exited;
 	};
 	char text[4][KEEPER_TEXT_MAX]; /* get only: what the pointers above point to */
 };
 
-MUST_USE enum err keeper_put(const struct keeper_said *said, struct buffer *out);
-MUST_USE enum err keeper_get(struct bytes body, struct keeper_said *out); /* borrows argv, env */
+MUST_USE enum err keeper_message_encode(const struct keeper_message *message, struct buffer *out);
+MUST_USE enum err keeper_message_decode(struct bytes body,
+					struct keeper_message *out); /* borrows argv, env */
 
-/* The stream's framing. keeper_unframe: ERR_SHORT when more bytes are needed; `used` is what to skip. */
-MUST_USE enum err keeper_frame(struct bytes body, struct buffer *out);
-MUST_USE enum err keeper_unframe(struct bytes in, struct bytes *body, size_t *used);
+/* The stream's framing. keeper_frame_decode: ERR_TRUNCATED when more bytes are needed; `used` is what to skip. */
+MUST_USE enum err keeper_frame_encode(struct bytes body, struct buffer *out);
+MUST_USE enum err keeper_frame_decode(struct bytes in, struct bytes *body, size_t *consumed);
 
 #endif

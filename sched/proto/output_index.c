@@ -3,74 +3,78 @@
 #include "core/base/must.h"
 
 #define INDEX_VERSION     1u
-#define INDEX_COARSER_MAX 20u /* an hour: nobody runs so long */
+#define COARSEN_SHIFT_MAX 20u /* an hour: nobody runs so long */
 
 /* How long the last entry takes in what is written after it. */
-static uint64_t takes_in_us(const struct index_end *end, const uint64_t size[STREAMS])
+static uint64_t merge_window_us(const struct output_index_writer *writer,
+				const uint64_t size[STREAM_COUNT])
 {
-	uint64_t coarser = end->count / INDEX_FINE;
-	bool alone = size[STREAM_OUT] == end->before[STREAM_OUT] ||
-		     size[STREAM_ERR] == end->before[STREAM_ERR];
+	uint64_t shift = writer->count / OUTPUT_INDEX_COARSEN_ENTRIES;
+	bool single_stream = size[STREAM_OUT] == writer->previous_size[STREAM_OUT] ||
+			     size[STREAM_ERR] == writer->previous_size[STREAM_ERR];
 
-	if (coarser > INDEX_COARSER_MAX)
-		coarser = INDEX_COARSER_MAX;
-	if (alone)
-		return INDEX_ALONE_US << coarser;
-	return INDEX_APART_US * ((UINT64_C(1) << coarser) - 1);
+	if (shift > COARSEN_SHIFT_MAX)
+		shift = COARSEN_SHIFT_MAX;
+	if (single_stream)
+		return OUTPUT_INDEX_SINGLE_STREAM_US << shift;
+	return OUTPUT_INDEX_INTERVAL_US * ((UINT64_C(1) << shift) - 1);
 }
 
-uint64_t index_note(struct index_end *end, uint64_t wall_us, const uint64_t size[STREAMS])
+uint64_t output_index_record(struct output_index_writer *writer, uint64_t wall_us,
+			     const uint64_t size[STREAM_COUNT])
 {
-	must(size[STREAM_OUT] >= end->last.size[STREAM_OUT]);
-	must(size[STREAM_ERR] >= end->last.size[STREAM_ERR]);
-	if (end->count == 0 || wall_us < end->last.wall_us ||
-	    wall_us - end->last.wall_us >= takes_in_us(end, size)) {
-		end->before[STREAM_OUT] = end->last.size[STREAM_OUT];
-		end->before[STREAM_ERR] = end->last.size[STREAM_ERR];
-		end->last.wall_us = wall_us;
-		end->count++;
+	must(size[STREAM_OUT] >= writer->last.size[STREAM_OUT]);
+	must(size[STREAM_ERR] >= writer->last.size[STREAM_ERR]);
+	if (writer->count == 0 || wall_us < writer->last.wall_us ||
+	    wall_us - writer->last.wall_us >= merge_window_us(writer, size)) {
+		writer->previous_size[STREAM_OUT] = writer->last.size[STREAM_OUT];
+		writer->previous_size[STREAM_ERR] = writer->last.size[STREAM_ERR];
+		writer->last.wall_us = wall_us;
+		writer->count++;
 	}
-	end->last.size[STREAM_OUT] = size[STREAM_OUT];
-	end->last.size[STREAM_ERR] = size[STREAM_ERR];
-	return INDEX_HEAD + (end->count - 1) * INDEX_ENTRY;
+	writer->last.size[STREAM_OUT] = size[STREAM_OUT];
+	writer->last.size[STREAM_ERR] = size[STREAM_ERR];
+	return OUTPUT_INDEX_HEADER_SIZE + (writer->count - 1) * OUTPUT_INDEX_ENTRY_SIZE;
 }
 
-void index_head_put(const struct index_head *head, uint8_t out[INDEX_HEAD])
+void output_index_header_encode(const struct output_index_header *header,
+				uint8_t out[OUTPUT_INDEX_HEADER_SIZE])
 {
 	put_u64(out, INDEX_VERSION);
-	for (uint32_t i = 0; i < STREAMS; i++) {
-		put_u64(out + 8 + i * 16, head->cut[i].from);
-		put_u64(out + 16 + i * 16, head->cut[i].to);
+	for (uint32_t i = 0; i < STREAM_COUNT; i++) {
+		put_u64(out + 8 + i * 16, header->gaps[i].from);
+		put_u64(out + 16 + i * 16, header->gaps[i].to);
 	}
 }
 
-enum err index_head_get(struct bytes file, struct index_head *out)
+enum err output_index_header_decode(struct bytes file, struct output_index_header *out)
 {
-	struct index_head head;
+	struct output_index_header header;
 
-	if (file.len < INDEX_HEAD)
-		return ERR_SHORT;
-	if (get_u64(file.at) != INDEX_VERSION)
+	if (file.len < OUTPUT_INDEX_HEADER_SIZE)
+		return ERR_TRUNCATED;
+	if (get_u64(file.data) != INDEX_VERSION)
 		return ERR_VERSION;
-	for (uint32_t i = 0; i < STREAMS; i++) {
-		head.cut[i].from = get_u64(file.at + 8 + i * 16);
-		head.cut[i].to = get_u64(file.at + 16 + i * 16);
-		if (head.cut[i].from > head.cut[i].to)
+	for (uint32_t i = 0; i < STREAM_COUNT; i++) {
+		header.gaps[i].from = get_u64(file.data + 8 + i * 16);
+		header.gaps[i].to = get_u64(file.data + 16 + i * 16);
+		if (header.gaps[i].from > header.gaps[i].to)
 			return ERR_CORRUPT;
 	}
-	*out = head;
+	*out = header;
 	return OK;
 }
 
-void index_entry_put(const struct index_entry *entry, uint8_t out[INDEX_ENTRY])
+void output_index_entry_encode(const struct output_index_entry *entry,
+			       uint8_t out[OUTPUT_INDEX_ENTRY_SIZE])
 {
 	put_u64(out, entry->wall_us);
 	put_u64(out + 8, entry->size[STREAM_OUT]);
 	put_u64(out + 16, entry->size[STREAM_ERR]);
 }
 
-struct index_entry index_entry_get(const uint8_t at[INDEX_ENTRY])
+struct output_index_entry output_index_entry_decode(const uint8_t data[OUTPUT_INDEX_ENTRY_SIZE])
 {
-	return (struct index_entry){.wall_us = get_u64(at),
-				    .size = {get_u64(at + 8), get_u64(at + 16)}};
+	return (struct output_index_entry){.wall_us = get_u64(data),
+					   .size = {get_u64(data + 8), get_u64(data + 16)}};
 }

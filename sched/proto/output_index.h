@@ -7,8 +7,8 @@
  * An entry says: what each stream has grown by since the entry before was written about that time. The last entry may still
  * grow; those before it stand. What is cut out of a stream's middle (max_output) is said in the head before it is gone.
  *
- * Its size is bounded by what is told apart: two streams in turn at INDEX_APART_US, one alone more coarsely, and both half
- * as finely after each INDEX_FINE entries. */
+ * Its size is bounded by what is told apart: two streams in turn at OUTPUT_INDEX_INTERVAL_US, one alone more coarsely, and both half
+ * as finely after each OUTPUT_INDEX_COARSEN_ENTRIES entries. */
 #ifndef SCHED_PROTO_OUTPUT_INDEX_H
 #define SCHED_PROTO_OUTPUT_INDEX_H
 
@@ -18,41 +18,44 @@
 #include "core/base/bytes.h"
 #include "core/base/err.h"
 
-#define INDEX_HEAD     40u
-#define INDEX_ENTRY    24u
-#define INDEX_APART_US UINT64_C(4000) /* promised are 5 ms */
-#define INDEX_ALONE_US UINT64_C(50000)
-#define INDEX_FINE     32768u
+#define OUTPUT_INDEX_HEADER_SIZE      40u
+#define OUTPUT_INDEX_ENTRY_SIZE       24u
+#define OUTPUT_INDEX_INTERVAL_US      UINT64_C(4000) /* promised are 5 ms */
+#define OUTPUT_INDEX_SINGLE_STREAM_US UINT64_C(50000)
+#define OUTPUT_INDEX_COARSEN_ENTRIES  32768u
 
-enum { STREAM_OUT, STREAM_ERR, STREAMS };
+enum { STREAM_OUT, STREAM_ERR, STREAM_COUNT };
 
-struct cut {
+struct output_gap {
 	uint64_t from;
 	uint64_t to; /* 0: nothing is cut out */
 };
 
-struct index_head {
-	struct cut cut[STREAMS];
+struct output_index_header {
+	struct output_gap gaps[STREAM_COUNT];
 };
 
-struct index_entry {
+struct output_index_entry {
 	uint64_t wall_us;
-	uint64_t size[STREAMS];
+	uint64_t size[STREAM_COUNT];
 };
 
 /* What a writer remembers. */
-struct index_end {
+struct output_index_writer {
 	uint64_t count;
-	struct index_entry last;
-	uint64_t before[STREAMS]; /* sizes in the entry before the last */
+	struct output_index_entry last;
+	uint64_t previous_size[STREAM_COUNT]; /* sizes in the entry before the last */
 };
 
 /* Notes new sizes, of which one at least has grown, and says where in the file the last entry now belongs. */
-uint64_t index_note(struct index_end *end, uint64_t wall_us, const uint64_t size[STREAMS]);
+uint64_t output_index_record(struct output_index_writer *writer, uint64_t wall_us,
+			     const uint64_t size[STREAM_COUNT]);
 
-void index_head_put(const struct index_head *head, uint8_t out[INDEX_HEAD]);
-MUST_USE enum err index_head_get(struct bytes file, struct index_head *out);
-void index_entry_put(const struct index_entry *entry, uint8_t out[INDEX_ENTRY]);
-struct index_entry index_entry_get(const uint8_t at[INDEX_ENTRY]);
+void output_index_header_encode(const struct output_index_header *header,
+				uint8_t out[OUTPUT_INDEX_HEADER_SIZE]);
+MUST_USE enum err output_index_header_decode(struct bytes file, struct output_index_header *out);
+void output_index_entry_encode(const struct output_index_entry *entry,
+			       uint8_t out[OUTPUT_INDEX_ENTRY_SIZE]);
+struct output_index_entry output_index_entry_decode(const uint8_t data[OUTPUT_INDEX_ENTRY_SIZE]);
 
 #endif

@@ -3,103 +3,106 @@
 #include "core/base/must.h"
 #include "core/base/pack.h"
 
-enum { ASK_OLD = 6, ASK_FIELDS = 9, PIECE_OLD = 5, PIECE_FIELDS = 8 };
+enum { REQUEST_LEGACY_FIELDS = 6, REQUEST_FIELDS = 9, CHUNK_LEGACY_FIELDS = 5, CHUNK_FIELDS = 8 };
 
-enum err output_ask_put(const struct output_ask *a, struct buffer *out)
+enum err output_request_encode(const struct output_request *request, struct buffer *out)
 {
 	struct pack p;
 
-	must(a->len[STREAM_OUT] <= PIECE_MAX - a->len[STREAM_ERR]);
+	must(request->len[STREAM_OUT] <= OUTPUT_CHUNK_MAX - request->len[STREAM_ERR]);
 	pack_init(&p, out);
-	pack_array(&p, ASK_FIELDS);
-	pack_id(&p, a->attempt.job);
-	pack_u64(&p, a->attempt.step);
-	pack_u64(&p, a->attempt.number);
-	pack_u64(&p, a->from[STREAM_OUT]);
-	pack_u64(&p, a->from[STREAM_ERR]);
-	pack_u64(&p, a->wait_ms);
-	pack_u64(&p, a->index_at);
-	pack_u64(&p, a->len[STREAM_OUT]);
-	pack_u64(&p, a->len[STREAM_ERR]);
+	pack_array(&p, REQUEST_FIELDS);
+	pack_id(&p, request->attempt.job);
+	pack_u64(&p, request->attempt.step);
+	pack_u64(&p, request->attempt.number);
+	pack_u64(&p, request->offset[STREAM_OUT]);
+	pack_u64(&p, request->offset[STREAM_ERR]);
+	pack_u64(&p, request->wait_ms);
+	pack_u64(&p, request->index_offset);
+	pack_u64(&p, request->len[STREAM_OUT]);
+	pack_u64(&p, request->len[STREAM_ERR]);
 	return pack_end(&p);
 }
 
-enum err output_ask_get(struct bytes body, struct output_ask *out)
+enum err output_request_decode(struct bytes body, struct output_request *out)
 {
-	struct output_ask a = {.len = {PIECE_OLD_MAX, PIECE_OLD_MAX}};
+	struct output_request request = {.len = {OUTPUT_CHUNK_DEFAULT, OUTPUT_CHUNK_DEFAULT}};
 	struct unpack u;
 
 	unpack_init(&u, body);
-	uint32_t count = unpack_array(&u, ASK_OLD);
-	a.attempt.job = unpack_id(&u);
-	a.attempt.step = unpack_u32(&u);
-	a.attempt.number = unpack_u32(&u);
-	a.from[STREAM_OUT] = unpack_u64(&u);
-	a.from[STREAM_ERR] = unpack_u64(&u);
-	a.wait_ms = unpack_u64(&u);
-	a.old = count < ASK_FIELDS;
-	if (!a.old) {
-		a.index_at = unpack_u64(&u);
-		a.len[STREAM_OUT] = unpack_u32(&u);
-		a.len[STREAM_ERR] = unpack_u32(&u);
-		if (a.len[STREAM_OUT] > PIECE_MAX ||
-		    a.len[STREAM_ERR] > PIECE_MAX - a.len[STREAM_OUT] ||
-		    (a.index_at != 0 && a.index_at < INDEX_HEAD))
-			unpack_refuse(&u, ERR_TOO_BIG);
+	uint32_t count = unpack_array(&u, REQUEST_LEGACY_FIELDS);
+	request.attempt.job = unpack_id(&u);
+	request.attempt.step = unpack_u32(&u);
+	request.attempt.number = unpack_u32(&u);
+	request.offset[STREAM_OUT] = unpack_u64(&u);
+	request.offset[STREAM_ERR] = unpack_u64(&u);
+	request.wait_ms = unpack_u64(&u);
+	request.legacy = count < REQUEST_FIELDS;
+	if (!request.legacy) {
+		request.index_offset = unpack_u64(&u);
+		request.len[STREAM_OUT] = unpack_u32(&u);
+		request.len[STREAM_ERR] = unpack_u32(&u);
+		if (request.len[STREAM_OUT] > OUTPUT_CHUNK_MAX ||
+		    request.len[STREAM_ERR] > OUTPUT_CHUNK_MAX - request.len[STREAM_OUT] ||
+		    (request.index_offset != 0 && request.index_offset < OUTPUT_INDEX_HEADER_SIZE))
+			unpack_fail(&u, ERR_TOO_BIG);
 	}
-	for (uint32_t i = 0; i < STREAMS; i++) /* no file is so long, and sums stay sums */
-		if (a.from[i] > INT64_MAX || a.index_at > INT64_MAX)
-			unpack_refuse(&u, ERR_TOO_BIG);
+	for (uint32_t i = 0; i < STREAM_COUNT; i++) /* no file is so long, and sums stay sums */
+		if (request.offset[i] > INT64_MAX || request.index_offset > INT64_MAX)
+			unpack_fail(&u, ERR_TOO_BIG);
 	if (unpack_err(&u) == OK)
-		unpack_rest(&u, count - (a.old ? ASK_OLD : ASK_FIELDS));
+		unpack_skip(&u, count - (request.legacy ? REQUEST_LEGACY_FIELDS : REQUEST_FIELDS));
 	if (unpack_err(&u) == OK)
-		*out = a;
+		*out = request;
 	return unpack_err(&u);
 }
 
-enum err output_piece_put(const struct output_piece *o, struct buffer *out)
+enum err output_chunk_encode(const struct output_chunk *chunk, struct buffer *out)
 {
 	struct pack p;
 
-	must(o->index.len % INDEX_ENTRY == 0);
+	must(chunk->index.len % OUTPUT_INDEX_ENTRY_SIZE == 0);
 	pack_init(&p, out);
-	pack_array(&p, PIECE_FIELDS);
-	pack_bool(&p, o->eof);
-	pack_u64(&p, o->total[STREAM_OUT]);
-	pack_u64(&p, o->total[STREAM_ERR]);
-	pack_bin(&p, o->body[STREAM_OUT]);
-	pack_bin(&p, o->body[STREAM_ERR]);
-	pack_bin(&p, o->index);
-	pack_u64(&p, o->at[STREAM_OUT]);
-	pack_u64(&p, o->at[STREAM_ERR]);
+	pack_array(&p, CHUNK_FIELDS);
+	pack_bool(&p, chunk->eof);
+	pack_u64(&p, chunk->total[STREAM_OUT]);
+	pack_u64(&p, chunk->total[STREAM_ERR]);
+	pack_bin(&p, chunk->body[STREAM_OUT]);
+	pack_bin(&p, chunk->body[STREAM_ERR]);
+	pack_bin(&p, chunk->index);
+	pack_u64(&p, chunk->offset[STREAM_OUT]);
+	pack_u64(&p, chunk->offset[STREAM_ERR]);
 	return pack_end(&p);
 }
 
-enum err output_piece_get(struct bytes body, const struct output_ask *ask, struct output_piece *out)
+enum err output_chunk_decode(struct bytes body, const struct output_request *request,
+			     struct output_chunk *out)
 {
-	struct output_piece o = {.at = {ask->from[STREAM_OUT], ask->from[STREAM_ERR]}};
+	struct output_chunk chunk = {
+		.offset = {request->offset[STREAM_OUT], request->offset[STREAM_ERR]}};
 	struct unpack u;
 
 	unpack_init(&u, body);
-	uint32_t count = unpack_array(&u, PIECE_OLD);
-	o.eof = unpack_bool(&u);
-	o.total[STREAM_OUT] = unpack_u64(&u);
-	o.total[STREAM_ERR] = unpack_u64(&u);
-	o.body[STREAM_OUT] = unpack_bin(&u, PIECE_MAX);
-	o.body[STREAM_ERR] = unpack_bin(&u, PIECE_MAX);
-	if (count >= PIECE_FIELDS) {
-		o.index = unpack_bin(&u, INDEX_PIECE);
-		o.at[STREAM_OUT] = unpack_u64(&u);
-		o.at[STREAM_ERR] = unpack_u64(&u);
+	uint32_t count = unpack_array(&u, CHUNK_LEGACY_FIELDS);
+	chunk.eof = unpack_bool(&u);
+	chunk.total[STREAM_OUT] = unpack_u64(&u);
+	chunk.total[STREAM_ERR] = unpack_u64(&u);
+	chunk.body[STREAM_OUT] = unpack_bin(&u, OUTPUT_CHUNK_MAX);
+	chunk.body[STREAM_ERR] = unpack_bin(&u, OUTPUT_CHUNK_MAX);
+	if (count >= CHUNK_FIELDS) {
+		chunk.index = unpack_bin(&u, OUTPUT_INDEX_CHUNK_MAX);
+		chunk.offset[STREAM_OUT] = unpack_u64(&u);
+		chunk.offset[STREAM_ERR] = unpack_u64(&u);
 	}
-	if (o.index.len % INDEX_ENTRY != 0)
-		unpack_refuse(&u, ERR_MALFORMED);
-	for (uint32_t i = 0; i < STREAMS; i++)
-		if (o.at[i] < ask->from[i] || o.at[i] > INT64_MAX)
-			unpack_refuse(&u, ERR_MALFORMED);
+	if (chunk.index.len % OUTPUT_INDEX_ENTRY_SIZE != 0)
+		unpack_fail(&u, ERR_MALFORMED);
+	for (uint32_t i = 0; i < STREAM_COUNT; i++)
+		if (chunk.offset[i] < request->offset[i] || chunk.offset[i] > INT64_MAX)
+			unpack_fail(&u, ERR_MALFORMED);
 	if (unpack_err(&u) == OK)
-		unpack_rest(&u, count - (count >= PIECE_FIELDS ? PIECE_FIELDS : PIECE_OLD));
+		unpack_skip(&u,
+			    count - (count >= CHUNK_FIELDS ? CHUNK_FIELDS : CHUNK_LEGACY_FIELDS));
 	if (unpack_err(&u) == OK)
-		*out = o;
+		*out = chunk;
 	return unpack_err(&u);
 }

@@ -1,4 +1,4 @@
-/* Who reads what an attempt wrote, and the bytes of question and answer (CALL_OUTPUT):
+/* Who reads what an attempt wrote, and the bytes of question and answer (RPC_OUTPUT):
  *
  *   [job, step, number, from out, from err, wait_ms | index at, length out, length err]
  *     -> [eof, total out, total err, out, err | index, out begins at, err begins at]
@@ -18,30 +18,31 @@
 #include "sched/proto/output_index.h"
 #include "sched/proto/worker_protocol.h"
 
-#define INDEX_PIECE (512u * INDEX_ENTRY) /* of the index, in one answer */
+#define OUTPUT_INDEX_CHUNK_MAX (512u * OUTPUT_INDEX_ENTRY_SIZE) /* of the index, in one answer */
 
-struct output_ask {
+struct output_request {
 	struct attempt attempt;
-	uint64_t from[STREAMS];
-	uint32_t len[STREAMS]; /* together at most PIECE_MAX; 0: not this stream */
-	uint64_t index_at;     /* in its file, of the last entry known */
-	uint64_t wait_ms;      /* until there is more */
-	bool old;              /* an earlier version's */
+	uint64_t offset[STREAM_COUNT];
+	uint32_t len[STREAM_COUNT]; /* together at most OUTPUT_CHUNK_MAX; 0: not this stream */
+	uint64_t index_offset;      /* in its file, of the last entry known */
+	uint64_t wait_ms;           /* until there is more */
+	bool legacy;                /* an earlier version's */
 };
 
-struct output_piece {
+struct output_chunk {
 	bool eof; /* the attempt has ended, and this is its last */
-	uint64_t total[STREAMS];
-	struct bytes body[STREAMS];
-	uint64_t at[STREAMS]; /* where the bodies begin: later than was asked for behind a cut */
-	struct bytes index;   /* whole entries */
+	uint64_t total[STREAM_COUNT];
+	struct bytes body[STREAM_COUNT];
+	uint64_t offset
+		[STREAM_COUNT]; /* where the bodies begin: later than was asked for behind a cut */
+	struct bytes index;     /* whole entries */
 };
 
-MUST_USE enum err output_ask_put(const struct output_ask *a, struct buffer *out);
-MUST_USE enum err output_ask_get(struct bytes body, struct output_ask *out);
-MUST_USE enum err output_piece_put(const struct output_piece *p, struct buffer *out);
+MUST_USE enum err output_request_encode(const struct output_request *request, struct buffer *out);
+MUST_USE enum err output_request_decode(struct bytes body, struct output_request *out);
+MUST_USE enum err output_chunk_encode(const struct output_chunk *p, struct buffer *out);
 /* Borrows. `ask`: what was asked; an earlier version's answer says less. */
-MUST_USE enum err output_piece_get(struct bytes body, const struct output_ask *ask,
-				   struct output_piece *out);
+MUST_USE enum err output_chunk_decode(struct bytes body, const struct output_request *request,
+				      struct output_chunk *out);
 
 #endif

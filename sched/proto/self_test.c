@@ -43,7 +43,7 @@ void self_test_decode(struct unpack *u, struct self_test *out)
 
 	out->result = result <= SELF_TEST_FAILED ? (enum self_test_result)result : SELF_TEST_NONE;
 	unpack_str(u, out->detail, sizeof(out->detail));
-	text_clean(out->detail, false);
+	text_sanitize(out->detail, false);
 	if (unpack_err(u) == OK)
-		unpack_rest(u, count - FIELDS);
+		unpack_skip(u, count - FIELDS);
 }

@@ -17,10 +17,10 @@ void batch_fini(struct batch *b)
 }
 
 /* A half-written operation is taken back, so that a full batch is still a whole one. */
-static enum err keep(struct batch *b, const struct pack *p, size_t before)
+static enum err finish_op(struct batch *b, const struct pack *p, size_t start_len)
 {
 	if (pack_err(p) != OK) {
-		b->ops.len = before;
+		b->ops.len = start_len;
 		return pack_err(p);
 	}
 	b->count++;
@@ -29,120 +29,121 @@ static enum err keep(struct batch *b, const struct pack *p, size_t before)
 
 enum err batch_put(struct batch *b, struct bytes key, struct bytes value)
 {
-	size_t before = b->ops.len;
+	size_t start_len = b->ops.len;
 	struct pack p;
 
 	must(key.len > 0);
 	pack_init(&p, &b->ops);
 	pack_bin(&p, key);
 	pack_bin(&p, value);
-	return keep(b, &p, before);
+	return finish_op(b, &p, start_len);
 }
 
-enum err batch_drop(struct batch *b, struct bytes key)
+enum err batch_delete(struct batch *b, struct bytes key)
 {
 	static const uint8_t nil = 0xc0;
-	size_t before = b->ops.len;
+	size_t start_len = b->ops.len;
 	struct pack p;
 
 	must(key.len > 0);
 	pack_init(&p, &b->ops);
 	pack_bin(&p, key);
 	if (p.err == OK)
-		p.err = buffer_add(&b->ops, bytes_of(&nil, 1));
-	return keep(b, &p, before);
+		p.err = buffer_append(&b->ops, bytes_of(&nil, 1));
+	return finish_op(b, &p, start_len);
 }
 
-enum err batch_pack(const struct batch *b, uint64_t stamp_us, struct buffer *out)
+enum err batch_encode(const struct batch *b, uint64_t timestamp_us, struct buffer *out)
 {
-	size_t before = out->len;
+	size_t start_len = out->len;
 	struct pack p;
 
 	pack_init(&p, out);
 	pack_array(&p, 2);
-	pack_u64(&p, stamp_us);
+	pack_u64(&p, timestamp_us);
 	pack_array(&p, b->count * 2);
 	if (p.err == OK)
-		p.err = buffer_add(out, buffer_bytes(&b->ops));
-	if (p.err == OK && out->len - before > BATCH_MAX)
+		p.err = buffer_append(out, buffer_bytes(&b->ops));
+	if (p.err == OK && out->len - start_len > BATCH_MAX)
 		p.err = ERR_TOO_BIG;
 	if (p.err != OK)
-		out->len = before;
+		out->len = start_len;
 	return p.err;
 }
 
-enum err batch_open(struct bytes packed, struct batch_reader *r)
+enum err batch_reader_init(struct bytes encoded, struct batch_reader *r)
 {
 	struct unpack u;
 	uint32_t elements;
 
-	if (packed.len > BATCH_MAX)
+	if (encoded.len > BATCH_MAX)
 		return ERR_TOO_BIG;
-	unpack_init(&u, packed);
+	unpack_init(&u, encoded);
 	unpack_array(&u, 2);
-	r->stamp_us = unpack_u64(&u);
+	r->timestamp_us = unpack_u64(&u);
 	elements = unpack_array(&u, 0);
 	if (elements % 2 != 0)
-		unpack_refuse(&u, ERR_MALFORMED);
+		unpack_fail(&u, ERR_MALFORMED);
 	r->count = elements / 2;
-	r->left = u.left;
+	r->remaining = u.remaining;
 	return unpack_err(&u);
 }
 
-enum err batch_next(struct batch_reader *r, struct bytes *key, struct bytes *value, bool *drop)
+enum err batch_reader_next(struct batch_reader *r, struct bytes *key, struct bytes *value,
+			   bool *is_delete)
 {
 	struct unpack u;
-	bool gone;
+	bool is_nil;
 
 	if (r->count == 0)
 		return ERR_NOT_FOUND;
-	unpack_init(&u, r->left);
+	unpack_init(&u, r->remaining);
 	*key = unpack_bin(&u, BATCH_MAX);
 	if (key->len == 0)
-		unpack_refuse(&u, ERR_MALFORMED);
-	gone = u.left.len > 0 && u.left.at[0] == 0xc0;
-	if (gone)
-		unpack_rest(&u, 1);
-	*value = gone ? (struct bytes){NULL, 0} : unpack_bin(&u, BATCH_MAX);
-	*drop = gone;
-	r->left = u.left;
+		unpack_fail(&u, ERR_MALFORMED);
+	is_nil = u.remaining.len > 0 && u.remaining.data[0] == 0xc0;
+	if (is_nil)
+		unpack_skip(&u, 1);
+	*value = is_nil ? (struct bytes){NULL, 0} : unpack_bin(&u, BATCH_MAX);
+	*is_delete = is_nil;
+	r->remaining = u.remaining;
 	r->count--;
 	return unpack_err(&u);
 }
 
-enum err batch_check(struct bytes packed, size_t *growth)
+enum err batch_validate(struct bytes encoded, size_t *growth)
 {
 	struct batch_reader r;
 	struct bytes key, value;
-	bool drop;
-	enum err err = batch_open(packed, &r);
+	bool is_delete;
+	enum err err = batch_reader_init(encoded, &r);
 
 	*growth = 0;
 	while (err == OK) {
-		err = batch_next(&r, &key, &value, &drop);
-		if (err == OK && !drop)
+		err = batch_reader_next(&r, &key, &value, &is_delete);
+		if (err == OK && !is_delete)
 			*growth += key.len + value.len;
 	}
 	return err == ERR_NOT_FOUND ? OK : err;
 }
 
-enum err batch_apply(struct bytes packed, struct kv *kv)
+enum err batch_apply(struct bytes encoded, struct kv *kv)
 {
 	struct batch_reader r;
 	struct bytes key, value;
-	bool drop;
+	bool is_delete;
 	size_t growth;
-	enum err err = batch_check(packed, &growth);
+	enum err err = batch_validate(encoded, &growth);
 
 	if (err != OK)
 		return err;
-	if (!kv_has_room(kv, growth))
+	if (!kv_has_space(kv, growth))
 		return ERR_FULL;
-	err = batch_open(packed, &r);
+	err = batch_reader_init(encoded, &r);
 	must(err == OK);
-	while (batch_next(&r, &key, &value, &drop) == OK) {
-		if (drop) {
-			kv_drop(kv, key);
+	while (batch_reader_next(&r, &key, &value, &is_delete) == OK) {
+		if (is_delete) {
+			kv_delete(kv, key);
 		} else {
 			err = kv_put(kv, key, value);
 			must(err == OK);

@@ -17,23 +17,23 @@ struct batch {
 void batch_init(struct batch *b);
 void batch_fini(struct batch *b);
 MUST_USE enum err batch_put(struct batch *b, struct bytes key, struct bytes value);
-MUST_USE enum err batch_drop(struct batch *b, struct bytes key);
+MUST_USE enum err batch_delete(struct batch *b, struct bytes key);
 /* Appends the finished batch. */
-MUST_USE enum err batch_pack(const struct batch *b, uint64_t stamp_us, struct buffer *out);
+MUST_USE enum err batch_encode(const struct batch *b, uint64_t timestamp_us, struct buffer *out);
 
 struct batch_reader {
-	struct bytes left;
-	uint64_t stamp_us;
+	struct bytes remaining;
+	uint64_t timestamp_us;
 	uint32_t count; /* operations left */
 };
 
-MUST_USE enum err batch_open(struct bytes packed, struct batch_reader *r);
+MUST_USE enum err batch_reader_init(struct bytes encoded, struct batch_reader *r);
 /* One operation; `drop` true: value is empty. ERR_NOT_FOUND after the last. */
-MUST_USE enum err batch_next(struct batch_reader *r, struct bytes *key, struct bytes *value,
-			     bool *drop);
+MUST_USE enum err batch_reader_next(struct batch_reader *r, struct bytes *key, struct bytes *value,
+				    bool *is_delete);
 /* OK when every operation is whole; `growth`: bytes the map may grow by, at most. */
-MUST_USE enum err batch_check(struct bytes packed, size_t *growth);
+MUST_USE enum err batch_validate(struct bytes encoded, size_t *growth);
 /* Checks the whole batch first: all of it is applied or nothing. */
-MUST_USE enum err batch_apply(struct bytes packed, struct kv *kv);
+MUST_USE enum err batch_apply(struct bytes encoded, struct kv *kv);
 
 #endif

@@ -6,46 +6,46 @@
 #include "core/base/must.h"
 #include "sched/state/kv_page.h"
 
-struct knot {
+struct tree_node {
 	uint32_t refs; /* parents and maps that point here */
 	uint32_t height;
-	struct knot *left;
-	struct knot *right;
-	struct rows *rows;
-	struct front front; /* of the first key: most ways are found without looking at rows */
+	struct tree_node *left;
+	struct tree_node *right;
+	struct kv_page *page;
+	struct kv_prefix prefix; /* of the first key: most ways are found without looking at rows */
 };
 
 struct kv {
-	struct knot *root;
+	struct tree_node *root;
 	size_t limit;
 	size_t size;
 	size_t count;
 };
 
-static void *room(size_t len)
+static void *must_alloc(size_t len)
 {
-	void *at = malloc(len);
+	void *memory = malloc(len);
 
-	must(at != NULL);
-	return at;
+	must(memory != NULL);
+	return memory;
 }
 
 /* The node shows these rows from now on; their reference is its. */
-static void show(struct knot *n, struct rows *rows)
+static void set_page(struct tree_node *n, struct kv_page *page)
 {
-	n->rows = rows;
-	n->front = front_of(rows_first(rows));
+	n->page = page;
+	n->prefix = kv_prefix_of(kv_page_first_key(page));
 }
 
 /* A key, and its front, against the first of a node's rows. */
-static int order(struct bytes key, struct front front, const struct knot *n)
+static int compare_to_node(struct bytes key, struct kv_prefix prefix, const struct tree_node *n)
 {
-	int by_front = front_cmp(front, n->front);
+	int by_prefix = kv_prefix_cmp(prefix, n->prefix);
 
-	return by_front != 0 ? by_front : bytes_cmp(key, rows_first(n->rows));
+	return by_prefix != 0 ? by_prefix : bytes_cmp(key, kv_page_first_key(n->page));
 }
 
-static struct knot *share(struct knot *n)
+static struct tree_node *node_ref(struct tree_node *n)
 {
 	if (n != NULL)
 		n->refs++;
@@ -53,209 +53,209 @@ static struct knot *share(struct knot *n)
 }
 
 /* The tree is at most 1.44 log2(n) high, so the recursion is shallow. */
-static void knot_drop(struct knot *n)
+static void node_unref(struct tree_node *n)
 {
 	if (n == NULL || --n->refs > 0)
 		return;
-	knot_drop(n->left);
-	knot_drop(n->right);
-	rows_drop(n->rows);
+	node_unref(n->left);
+	node_unref(n->right);
+	kv_page_unref(n->page);
 	free(n);
 }
 
 /* Takes one reference to `n` and gives back one to a node that nobody else sees. */
-static struct knot *own(struct knot *n)
+static struct tree_node *make_exclusive(struct tree_node *n)
 {
-	struct knot *copy;
+	struct tree_node *copy;
 
 	must(n->refs > 0);
 	if (n->refs == 1)
 		return n;
-	copy = room(sizeof(*copy));
+	copy = must_alloc(sizeof(*copy));
 	*copy = *n;
 	copy->refs = 1;
-	share(copy->left);
-	share(copy->right);
-	copy->rows->refs++;
+	node_ref(copy->left);
+	node_ref(copy->right);
+	copy->page->refs++;
 	n->refs--;
 	return copy;
 }
 
-static uint32_t height(const struct knot *n)
+static uint32_t height(const struct tree_node *n)
 {
 	return n == NULL ? 0 : n->height;
 }
 
-static void measure(struct knot *n)
+static void update_height(struct tree_node *n)
 {
-	uint32_t l = height(n->left), r = height(n->right);
+	uint32_t left = height(n->left), right = height(n->right);
 
-	n->height = 1 + (l > r ? l : r);
+	n->height = 1 + (left > right ? left : right);
 }
 
-static struct knot *turn_right(struct knot *n)
+static struct tree_node *rotate_right(struct tree_node *n)
 {
-	struct knot *top = own(n->left);
+	struct tree_node *top = make_exclusive(n->left);
 
 	n->left = top->right;
 	top->right = n;
-	measure(n);
-	measure(top);
+	update_height(n);
+	update_height(top);
 	return top;
 }
 
-static struct knot *turn_left(struct knot *n)
+static struct tree_node *rotate_left(struct tree_node *n)
 {
-	struct knot *top = own(n->right);
+	struct tree_node *top = make_exclusive(n->right);
 
 	n->right = top->left;
 	top->left = n;
-	measure(n);
-	measure(top);
+	update_height(n);
+	update_height(top);
 	return top;
 }
 
 /* `n` is ours alone; its children differ in height by two at most. */
-static struct knot *balance(struct knot *n)
+static struct tree_node *balance(struct tree_node *n)
 {
 	must(n->refs == 1);
 	if (height(n->left) > height(n->right) + 1) {
-		n->left = own(n->left);
+		n->left = make_exclusive(n->left);
 		if (height(n->left->right) > height(n->left->left))
-			n->left = turn_left(n->left);
-		return turn_right(n);
+			n->left = rotate_left(n->left);
+		return rotate_right(n);
 	}
 	if (height(n->right) > height(n->left) + 1) {
-		n->right = own(n->right);
+		n->right = make_exclusive(n->right);
 		if (height(n->right->left) > height(n->right->right))
-			n->right = turn_right(n->right);
-		return turn_left(n);
+			n->right = rotate_right(n->right);
+		return rotate_left(n);
 	}
-	measure(n);
+	update_height(n);
 	return n;
 }
 
 /* Every function below takes one reference to `n` and gives back one to what replaces it. */
-static struct knot *insert(struct knot *n, struct rows *rows)
+static struct tree_node *insert(struct tree_node *n, struct kv_page *page)
 {
 	if (n == NULL) {
-		n = room(sizeof(*n));
-		*n = (struct knot){.refs = 1, .height = 1};
-		show(n, rows);
+		n = must_alloc(sizeof(*n));
+		*n = (struct tree_node){.refs = 1, .height = 1};
+		set_page(n, page);
 		return n;
 	}
-	n = own(n);
-	if (bytes_cmp(rows_first(rows), rows_first(n->rows)) < 0)
-		n->left = insert(n->left, rows);
+	n = make_exclusive(n);
+	if (bytes_cmp(kv_page_first_key(page), kv_page_first_key(n->page)) < 0)
+		n->left = insert(n->left, page);
 	else
-		n->right = insert(n->right, rows);
+		n->right = insert(n->right, page);
 	return balance(n);
 }
 
 /* `rows` in the place of those that begin with `key`, which are there. */
-static struct knot *exchange(struct knot *n, struct bytes key, struct rows *rows)
+static struct tree_node *replace_page(struct tree_node *n, struct bytes key, struct kv_page *page)
 {
-	int where;
+	int order;
 
 	must(n != NULL);
-	n = own(n);
-	where = bytes_cmp(key, rows_first(n->rows));
-	if (where < 0) {
-		n->left = exchange(n->left, key, rows);
-	} else if (where > 0) {
-		n->right = exchange(n->right, key, rows);
+	n = make_exclusive(n);
+	order = bytes_cmp(key, kv_page_first_key(n->page));
+	if (order < 0) {
+		n->left = replace_page(n->left, key, page);
+	} else if (order > 0) {
+		n->right = replace_page(n->right, key, page);
 	} else {
-		rows_drop(n->rows);
-		show(n, rows);
+		kv_page_unref(n->page);
+		set_page(n, page);
 	}
 	return n;
 }
 
 /* Takes the smallest node's rows out into `*least`, with a reference of its own. */
-static struct knot *take_least(struct knot *n, struct rows **least)
+static struct tree_node *remove_min(struct tree_node *n, struct kv_page **min)
 {
-	struct knot *rest;
+	struct tree_node *rest;
 
-	n = own(n);
+	n = make_exclusive(n);
 	if (n->left != NULL) {
-		n->left = take_least(n->left, least);
+		n->left = remove_min(n->left, min);
 		return balance(n);
 	}
-	*least = n->rows;
-	(*least)->refs++;
-	rest = share(n->right);
-	knot_drop(n);
+	*min = n->page;
+	(*min)->refs++;
+	rest = node_ref(n->right);
+	node_unref(n);
 	return rest;
 }
 
 /* The node whose rows begin with `key` goes; it is there. */
-static struct knot *take(struct knot *n, struct bytes key)
+static struct tree_node *remove_node(struct tree_node *n, struct bytes key)
 {
-	int where;
+	int order;
 
 	must(n != NULL);
-	n = own(n);
-	where = bytes_cmp(key, rows_first(n->rows));
-	if (where < 0) {
-		n->left = take(n->left, key);
-	} else if (where > 0) {
-		n->right = take(n->right, key);
+	n = make_exclusive(n);
+	order = bytes_cmp(key, kv_page_first_key(n->page));
+	if (order < 0) {
+		n->left = remove_node(n->left, key);
+	} else if (order > 0) {
+		n->right = remove_node(n->right, key);
 	} else if (n->left == NULL || n->right == NULL) {
-		struct knot *rest = share(n->left == NULL ? n->right : n->left);
+		struct tree_node *rest = node_ref(n->left == NULL ? n->right : n->left);
 
-		knot_drop(n);
+		node_unref(n);
 		return rest;
 	} else {
-		struct rows *least;
+		struct kv_page *min;
 
-		n->right = take_least(n->right, &least);
-		rows_drop(n->rows);
-		show(n, least);
+		n->right = remove_min(n->right, &min);
+		kv_page_unref(n->page);
+		set_page(n, min);
 	}
 	return balance(n);
 }
 
 /* Where a key is, or belongs: among the rows that begin at or before it, or, before all, among the first. */
-struct spot {
-	struct knot *knot; /* NULL: the map is empty */
-	bool shared;       /* some frozen map sees a node on the way there */
+struct position {
+	struct tree_node *node; /* NULL: the map is empty */
+	bool shared;            /* some frozen map sees a node on the way there */
 	bool found;
-	struct row row; /* found: it; else where it would stand */
+	struct kv_row row; /* found: it; else where it would stand */
 };
 
-static struct spot find(const struct kv *kv, struct bytes key)
+static struct position find(const struct kv *kv, struct bytes key)
 {
-	struct spot s = {0};
-	struct knot *least = NULL;
-	struct front front = front_of(key);
+	struct position pos = {0};
+	struct tree_node *min = NULL;
+	struct kv_prefix prefix = kv_prefix_of(key);
 	bool shared = false;
 
-	for (struct knot *n = kv->root; n != NULL;) {
+	for (struct tree_node *n = kv->root; n != NULL;) {
 		/* Which way is a guess until the keys are compared: both are on their way by then. */
 		__builtin_prefetch(n->left);
 		__builtin_prefetch(n->right);
 		shared = shared || n->refs > 1;
-		if (order(key, front, n) < 0) {
-			least = n;
+		if (compare_to_node(key, prefix, n) < 0) {
+			min = n;
 			n = n->left;
 		} else {
-			s.knot = n;
-			s.shared = shared;
+			pos.node = n;
+			pos.shared = shared;
 			n = n->right;
 		}
 	}
-	if (s.knot == NULL) {
-		s.knot = least;
-		s.shared = shared;
+	if (pos.node == NULL) {
+		pos.node = min;
+		pos.shared = shared;
 	}
-	if (s.knot != NULL && rows_find(s.knot->rows, key, &s.row))
-		s.found = bytes_same(s.row.key, key);
-	return s;
+	if (pos.node != NULL && kv_page_lower_bound(pos.node->page, key, &pos.row))
+		pos.found = bytes_equal(pos.row.key, key);
+	return pos;
 }
 
 struct kv *kv_open(size_t limit)
 {
-	struct kv *kv = room(sizeof(*kv));
+	struct kv *kv = must_alloc(sizeof(*kv));
 
 	*kv = (struct kv){.limit = limit};
 	return kv;
@@ -271,7 +271,7 @@ void kv_close(struct kv *kv)
 
 void kv_clear(struct kv *kv)
 {
-	knot_drop(kv->root);
+	node_unref(kv->root);
 	kv->root = NULL;
 	kv->size = 0;
 	kv->count = 0;
@@ -279,46 +279,46 @@ void kv_clear(struct kv *kv)
 
 enum err kv_get(const struct kv *kv, struct bytes key, struct bytes *value)
 {
-	struct spot s = find(kv, key);
+	struct position pos = find(kv, key);
 
-	if (!s.found)
+	if (!pos.found)
 		return ERR_NOT_FOUND;
-	*value = s.row.value;
+	*value = pos.row.value;
 	return OK;
 }
 
 /* The first row of `rows` behind `after`. */
-static bool next_row(const struct rows *rows, struct bytes after, struct row *row)
+static bool next_row(const struct kv_page *page, struct bytes after, struct kv_row *row)
 {
-	if (!rows_find(rows, after, row))
+	if (!kv_page_lower_bound(page, after, row))
 		return false;
-	if (!bytes_same(row->key, after))
+	if (!bytes_equal(row->key, after))
 		return true;
-	if (row->at + row->len == rows->len)
+	if (row->offset + row->len == page->len)
 		return false;
-	*row = rows_at(rows, row->at + row->len);
+	*row = kv_page_row_at(page, row->offset + row->len);
 	return true;
 }
 
 enum err kv_next(const struct kv *kv, struct bytes after, struct bytes *key, struct bytes *value)
 {
-	const struct knot *here = NULL, *next = NULL;
-	struct front front = front_of(after);
-	struct row row;
+	const struct tree_node *current = NULL, *next = NULL;
+	struct kv_prefix prefix = kv_prefix_of(after);
+	struct kv_row row;
 
-	for (const struct knot *n = kv->root; n != NULL;) {
-		if (order(after, front, n) < 0) {
+	for (const struct tree_node *n = kv->root; n != NULL;) {
+		if (compare_to_node(after, prefix, n) < 0) {
 			next = n;
 			n = n->left;
 		} else {
-			here = n;
+			current = n;
 			n = n->right;
 		}
 	}
-	if (here == NULL || !next_row(here->rows, after, &row)) {
+	if (current == NULL || !next_row(current->page, after, &row)) {
 		if (next == NULL)
 			return ERR_NOT_FOUND;
-		row = rows_at(next->rows, 0);
+		row = kv_page_row_at(next->page, 0);
 	}
 	*key = row.key;
 	*value = row.value;
@@ -335,108 +335,109 @@ size_t kv_count(const struct kv *kv)
 	return kv->count;
 }
 
-bool kv_has_room(const struct kv *kv, size_t more)
+bool kv_has_space(const struct kv *kv, size_t extra)
 {
 	must(kv->size <= kv->limit);
-	return more <= kv->limit - kv->size;
+	return extra <= kv->limit - kv->size;
 }
 
 /* `rows` in the place of those at the spot. */
-static void set_rows(struct kv *kv, const struct spot *s, struct rows *rows)
+static void set_page_at(struct kv *kv, const struct position *pos, struct kv_page *page)
 {
-	if (s->shared) {
-		kv->root = exchange(kv->root, rows_first(s->knot->rows), rows);
+	if (pos->shared) {
+		kv->root = replace_page(kv->root, kv_page_first_key(pos->node->page), page);
 		return;
 	}
-	rows_drop(s->knot->rows);
-	show(s->knot, rows);
+	kv_page_unref(pos->node->page);
+	set_page(pos->node, page);
 }
 
 /* Rows that come in order fill one piece after the other. */
-static bool begins_anew(const struct spot *s, size_t len)
+static bool needs_new_page(const struct position *pos, size_t len)
 {
-	return s->knot == NULL ||
-	       (s->row.at == s->knot->rows->len && s->knot->rows->len + len > ROWS_MAX);
+	return pos->node == NULL || (pos->row.offset == pos->node->page->len &&
+				     pos->node->page->len + len > KV_PAGE_MAX);
 }
 
-static void add(struct kv *kv, const struct spot *s, struct bytes key, struct bytes value)
+static void put_at(struct kv *kv, const struct position *pos, struct bytes key, struct bytes value)
 {
-	uint32_t gone = s->found ? s->row.len : 0;
-	struct rows *rows = s->knot == NULL ? NULL : s->knot->rows;
-	struct rows *rest;
+	uint32_t old_len = pos->found ? pos->row.len : 0;
+	struct kv_page *page = pos->node == NULL ? NULL : pos->node->page;
+	struct kv_page *rest;
 
-	if (begins_anew(s, key.len + value.len)) {
-		kv->root = insert(kv->root, rows_of_one(key, value));
+	if (needs_new_page(pos, key.len + value.len)) {
+		kv->root = insert(kv->root, kv_page_create(key, value));
 		return;
 	}
 	/* Where nobody else sees the row, and it stays as long, it is written over. */
-	if (gone > 0 && !s->shared && rows->refs == 1 && s->row.value.len == value.len) {
+	if (old_len > 0 && !pos->shared && page->refs == 1 && pos->row.value.len == value.len) {
 		if (value.len > 0)
-			memcpy(rows->bytes + s->row.at + (s->row.len - value.len), value.at,
-			       value.len);
+			memcpy(page->bytes + pos->row.offset + (pos->row.len - value.len),
+			       value.data, value.len);
 		return;
 	}
-	rows = rows_with(rows, s->row.at, gone, key, value);
-	rest = rows_split(&rows);
-	set_rows(kv, s, rows);
+	page = kv_page_copy_with(page, pos->row.offset, old_len, key, value);
+	rest = kv_page_split(&page);
+	set_page_at(kv, pos, page);
 	if (rest != NULL)
 		kv->root = insert(kv->root, rest);
 }
 
 enum err kv_put(struct kv *kv, struct bytes key, struct bytes value)
 {
-	struct spot s = find(kv, key);
-	size_t gone = s.found ? s.row.key.len + s.row.value.len : 0;
-	size_t come = key.len + value.len;
+	struct position pos = find(kv, key);
+	size_t old_len = pos.found ? pos.row.key.len + pos.row.value.len : 0;
+	size_t new_len = key.len + value.len;
 
 	must(key.len > 0);
-	must(gone <= kv->size);
-	if (come > UINT32_MAX / 2 || kv->size - gone + come > kv->limit)
+	must(old_len <= kv->size);
+	if (new_len > UINT32_MAX / 2 || kv->size - old_len + new_len > kv->limit)
 		return ERR_FULL;
-	kv->size = kv->size - gone + come;
-	kv->count += !s.found;
-	add(kv, &s, key, value);
+	kv->size = kv->size - old_len + new_len;
+	kv->count += !pos.found;
+	put_at(kv, &pos, key, value);
 	return OK;
 }
 
-void kv_drop(struct kv *kv, struct bytes key)
+void kv_delete(struct kv *kv, struct bytes key)
 {
-	struct spot s = find(kv, key);
+	struct position pos = find(kv, key);
 
-	if (!s.found)
+	if (!pos.found)
 		return;
-	kv->size -= s.row.key.len + s.row.value.len;
+	kv->size -= pos.row.key.len + pos.row.value.len;
 	kv->count--;
-	if (s.row.len == s.knot->rows->len)
-		kv->root = take(kv->root, key);
+	if (pos.row.len == pos.node->page->len)
+		kv->root = remove_node(kv->root, key);
 	else
-		set_rows(kv, &s, rows_without(s.knot->rows, s.row.at, s.row.len));
+		set_page_at(kv, &pos,
+			    kv_page_copy_without(pos.node->page, pos.row.offset, pos.row.len));
 }
 
-bool kv_shift(struct kv *kv, void (*each)(void *with, struct bytes key, struct bytes value),
-	      void *with)
+bool kv_pop_page(struct kv *kv, void (*visit)(void *context, struct bytes key, struct bytes value),
+		 void *context)
 {
-	struct rows *rows;
-	struct row row;
+	struct kv_page *page;
+	struct kv_row row;
 
 	if (kv->root == NULL)
 		return false;
-	kv->root = take_least(kv->root, &rows);
-	for (uint32_t at = 0; at < rows->len; at += row.len) {
-		row = rows_at(rows, at);
+	kv->root = remove_min(kv->root, &page);
+	for (uint32_t offset = 0; offset < page->len; offset += row.len) {
+		row = kv_page_row_at(page, offset);
 		kv->size -= row.key.len + row.value.len;
 		kv->count--;
-		each(with, row.key, row.value);
+		visit(context, row.key, row.value);
 	}
-	rows_drop(rows);
+	kv_page_unref(page);
 	return true;
 }
 
 /* Nodes that only we see are turned to the right until the top has nothing at its left: then it goes. */
-bool kv_wither(struct kv *kv, size_t most)
+bool kv_close_incremental(struct kv *kv, size_t max_steps)
 {
-	for (size_t i = 0; kv->root != NULL && i < most; i++) {
-		struct knot *top = kv->root, *left = top->left;
+	for (size_t i = 0; kv->root != NULL && i < max_steps; i++) {
+		struct tree_node *top = kv->root, *left = top->left;
 
 		if (top->refs > 1) {
 			top->refs--;
@@ -450,7 +451,7 @@ bool kv_wither(struct kv *kv, size_t most)
 			kv->root = left;
 		} else {
 			kv->root = top->right;
-			rows_drop(top->rows);
+			kv_page_unref(top->page);
 			free(top);
 		}
 	}
@@ -472,11 +473,11 @@ void kv_move(struct kv *to, struct kv *from)
 	kv_clear(from);
 }
 
-struct kv *kv_freeze(const struct kv *kv)
+struct kv *kv_snapshot(const struct kv *kv)
 {
-	struct kv *copy = room(sizeof(*copy));
+	struct kv *copy = must_alloc(sizeof(*copy));
 
 	*copy = *kv;
-	share(copy->root);
+	node_ref(copy->root);
 	return copy;
 }

@@ -5,122 +5,126 @@
 
 #include "core/base/must.h"
 
-enum { ROW_HEAD = 8 };
+enum { ROW_HEADER_LEN = 8 };
 
-static struct rows *make(size_t len)
+static struct kv_page *page_alloc(size_t len)
 {
-	struct rows *r = malloc(sizeof(*r) + len);
+	struct kv_page *page = malloc(sizeof(*page) + len);
 
-	must(r != NULL);
+	must(page != NULL);
 	must(len <= UINT32_MAX);
-	r->refs = 1;
-	r->len = (uint32_t)len;
-	return r;
+	page->refs = 1;
+	page->len = (uint32_t)len;
+	return page;
 }
 
 static void write_row(uint8_t *to, struct bytes key, struct bytes value)
 {
 	put_u32(to, (uint32_t)key.len);
 	put_u32(to + 4, (uint32_t)value.len);
-	memcpy(to + ROW_HEAD, key.at, key.len);
+	memcpy(to + ROW_HEADER_LEN, key.data, key.len);
 	if (value.len > 0)
-		memcpy(to + ROW_HEAD + key.len, value.at, value.len);
+		memcpy(to + ROW_HEADER_LEN + key.len, value.data, value.len);
 }
 
-struct rows *rows_of_one(struct bytes key, struct bytes value)
+struct kv_page *kv_page_create(struct bytes key, struct bytes value)
 {
-	struct rows *r = make(ROW_HEAD + key.len + value.len);
+	struct kv_page *page = page_alloc(ROW_HEADER_LEN + key.len + value.len);
 
-	write_row(r->bytes, key, value);
-	return r;
+	write_row(page->bytes, key, value);
+	return page;
 }
 
-void rows_drop(struct rows *r)
+void kv_page_unref(struct kv_page *page)
 {
-	must(r->refs > 0);
-	if (--r->refs == 0)
-		free(r);
+	must(page->refs > 0);
+	if (--page->refs == 0)
+		free(page);
 }
 
-struct bytes rows_first(const struct rows *r)
+struct bytes kv_page_first_key(const struct kv_page *page)
 {
-	return (struct bytes){r->bytes + ROW_HEAD, get_u32(r->bytes)};
+	return (struct bytes){page->bytes + ROW_HEADER_LEN, get_u32(page->bytes)};
 }
 
-struct row rows_at(const struct rows *r, uint32_t at)
+struct kv_row kv_page_row_at(const struct kv_page *page, uint32_t offset)
 {
-	const uint8_t *from = r->bytes + at;
-	uint32_t key = get_u32(from), value = get_u32(from + 4);
+	const uint8_t *from = page->bytes + offset;
+	uint32_t key_len = get_u32(from), value_len = get_u32(from + 4);
 
-	must(at < r->len);
-	return (struct row){
-		.key = {from + ROW_HEAD, key},
-		.value = {from + ROW_HEAD + key, value},
-		.at = at,
-		.len = ROW_HEAD + key + value,
+	must(offset < page->len);
+	return (struct kv_row){
+		.key = {from + ROW_HEADER_LEN, key_len},
+		.value = {from + ROW_HEADER_LEN + key_len, value_len},
+		.offset = offset,
+		.len = ROW_HEADER_LEN + key_len + value_len,
 	};
 }
 
-bool rows_find(const struct rows *r, struct bytes key, struct row *row)
+bool kv_page_lower_bound(const struct kv_page *page, struct bytes key, struct kv_row *row)
 {
-	struct front front = front_of(key);
+	struct kv_prefix prefix = kv_prefix_of(key);
 	uint32_t len;
 
 	/* Each row says where the next begins: asked for at once, they come together. */
-	for (uint32_t at = 0; at < ROWS_MAX; at += 64)
-		__builtin_prefetch(r->bytes + at);
-	for (uint32_t at = 0; at < r->len; at += ROW_HEAD + len + get_u32(r->bytes + at + 4)) {
-		struct bytes here = {r->bytes + at + ROW_HEAD, len = get_u32(r->bytes + at)};
-		int order = front_cmp(front_of(here), front);
+	for (uint32_t offset = 0; offset < KV_PAGE_MAX; offset += 64)
+		__builtin_prefetch(page->bytes + offset);
+	for (uint32_t offset = 0; offset < page->len;
+	     offset += ROW_HEADER_LEN + len + get_u32(page->bytes + offset + 4)) {
+		struct bytes current = {page->bytes + offset + ROW_HEADER_LEN,
+					len = get_u32(page->bytes + offset)};
+		int order = kv_prefix_cmp(kv_prefix_of(current), prefix);
 
-		if (order > 0 || (order == 0 && bytes_cmp(here, key) >= 0)) {
-			*row = rows_at(r, at);
+		if (order > 0 || (order == 0 && bytes_cmp(current, key) >= 0)) {
+			*row = kv_page_row_at(page, offset);
 			return true;
 		}
 	}
-	*row = (struct row){.at = r->len};
+	*row = (struct kv_row){.offset = page->len};
 	return false;
 }
 
-struct rows *rows_with(const struct rows *r, uint32_t at, uint32_t gone, struct bytes key,
-		       struct bytes value)
+struct kv_page *kv_page_copy_with(const struct kv_page *page, uint32_t offset, uint32_t old_len,
+				  struct bytes key, struct bytes value)
 {
-	uint32_t more = (uint32_t)(ROW_HEAD + key.len + value.len);
-	struct rows *new = make((size_t)r->len - gone + more);
+	uint32_t new_len = (uint32_t)(ROW_HEADER_LEN + key.len + value.len);
+	struct kv_page *copy = page_alloc((size_t)page->len - old_len + new_len);
 
-	must(at + gone <= r->len);
-	memcpy(new->bytes, r->bytes, at);
-	write_row(new->bytes + at, key, value);
-	memcpy(new->bytes + at + more, r->bytes + at + gone, r->len - at - gone);
-	return new;
+	must(offset + old_len <= page->len);
+	memcpy(copy->bytes, page->bytes, offset);
+	write_row(copy->bytes + offset, key, value);
+	memcpy(copy->bytes + offset + new_len, page->bytes + offset + old_len,
+	       page->len - offset - old_len);
+	return copy;
 }
 
-struct rows *rows_without(const struct rows *r, uint32_t at, uint32_t gone)
+struct kv_page *kv_page_copy_without(const struct kv_page *page, uint32_t offset, uint32_t old_len)
 {
-	struct rows *new = make((size_t)r->len - gone);
+	struct kv_page *copy = page_alloc((size_t)page->len - old_len);
 
-	must(new->len > 0);
-	memcpy(new->bytes, r->bytes, at);
-	memcpy(new->bytes + at, r->bytes + at + gone, r->len - at - gone);
-	return new;
+	must(copy->len > 0);
+	memcpy(copy->bytes, page->bytes, offset);
+	memcpy(copy->bytes + offset, page->bytes + offset + old_len, page->len - offset - old_len);
+	return copy;
 }
 
-struct rows *rows_split(struct rows **r)
+struct kv_page *kv_page_split(struct kv_page **page)
 {
-	struct rows *front, *rest;
-	uint32_t at = rows_at(*r, 0).len;
+	struct kv_page *left, *right;
+	uint32_t offset = kv_page_row_at(*page, 0).len;
 
-	must((*r)->refs == 1);
-	if ((*r)->len <= ROWS_MAX || at == (*r)->len)
+	must((*page)->refs == 1);
+	if ((*page)->len <= KV_PAGE_MAX || offset == (*page)->len)
 		return NULL;
 	/* In the middle, or before the row that reaches over it. */
-	for (uint32_t len = 0; at + (len = rows_at(*r, at).len) <= (*r)->len / 2;)
-		at += len;
-	front = make(at);
-	rest = make((*r)->len - at);
-	memcpy(front->bytes, (*r)->bytes, at);
-	memcpy(rest->bytes, (*r)->bytes + at, rest->len);
-	free(*r);
-	*r = front;
-	return rest;
+	for (uint32_t len = 0;
+	     offset + (len = kv_page_row_at(*page, offset).len) <= (*page)->len / 2;)
+		offset += len;
+	left = page_alloc(offset);
+	right = page_alloc((*page)->len - offset);
+	memcpy(left->bytes, (*page)->bytes, offset);
+	memcpy(right->bytes, (*page)->bytes + offset, right->len);
+	free(*page);
+	*page = left;
+	return right;
 }

@@ -6,73 +6,76 @@
 #include "core/base/must.h"
 #include "core/base/pack.h"
 
-void level_init(struct level *l, uint32_t known)
+void schema_version_init(struct schema_version *schema, uint32_t supported)
 {
-	*l = (struct level){.known = known ? known : LEVEL_NOW, .state = LEVEL_FIRST};
+	*schema = (struct schema_version){.supported = supported ? supported : SCHEMA_LATEST,
+					  .committed = SCHEMA_INITIAL};
 }
 
-struct bytes level_key(void)
+struct bytes schema_version_key(void)
 {
 	return BYTES("level");
 }
 
-uint32_t level_get(struct bytes row)
+uint32_t schema_version_decode(struct bytes row)
 {
 	struct unpack u;
 
 	unpack_init(&u, row);
 	uint32_t fields = unpack_array(&u, 1);
-	uint32_t n = unpack_u32(&u);
+	uint32_t version = unpack_u32(&u);
 	if (!unpack_err(&u))
-		unpack_rest(&u, fields - 1);
-	return unpack_err(&u) || !unpack_done(&u) || n == 0 ? UINT32_MAX : n;
+		unpack_skip(&u, fields - 1);
+	return unpack_err(&u) || !unpack_done(&u) || version == 0 ? UINT32_MAX : version;
 }
 
-uint32_t level_of(const struct kv *map)
+uint32_t schema_version_read(const struct kv *map)
 {
 	struct bytes row;
 
-	return kv_get(map, level_key(), &row) == OK ? level_get(row) : LEVEL_FIRST;
+	return kv_get(map, schema_version_key(), &row) == OK ? schema_version_decode(row)
+							     : SCHEMA_INITIAL;
 }
 
-enum err level_put(uint32_t n, struct buffer *out)
+enum err schema_version_encode(uint32_t version, struct buffer *out)
 {
 	struct pack p;
 
-	must(n > 0);
+	must(version > 0);
 	pack_init(&p, out);
 	pack_array(&p, 1);
-	pack_u64(&p, n);
+	pack_u64(&p, version);
 	return pack_err(&p);
 }
 
-uint32_t level_due(const struct level *l)
+uint32_t schema_version_upgrade_target(const struct schema_version *schema)
 {
-	uint32_t to = l->announced < l->known ? l->announced : l->known;
+	uint32_t target =
+		schema->announced < schema->supported ? schema->announced : schema->supported;
 
-	return l->token || to <= l->state ? 0 : to;
+	return schema->upgrade_token || target <= schema->committed ? 0 : target;
 }
 
-enum err level_fits(uint32_t state, uint32_t known, char why[200])
+enum err schema_version_check(uint32_t committed, uint32_t supported, char error[200])
 {
-	if (state <= known)
+	if (committed <= supported)
 		return OK;
-	snprintf(why, 200,
+	snprintf(error, 200,
 		 "the cluster's state is newer than this program: its level is %" PRIu32
 		 ", known here is %" PRIu32 "; install the version that the other schedulers run",
-		 state, known);
+		 committed, supported);
 	return ERR_VERSION;
 }
 
-void level_strange(struct bytes key, char why[200])
+void schema_version_unknown_key_error(struct bytes key, char error[200])
 {
-	int shown = key.len < 16 ? (int)key.len : 16;
+	int len = key.len < 16 ? (int)key.len : 16;
 	char text[17];
 
-	for (int i = 0; i < shown; i++)
-		text[i] = key.at[i] >= 0x20 && key.at[i] < 0x7f ? (char)key.at[i] : '?';
-	text[shown] = '\0';
-	snprintf(why, 200,
+	for (int i = 0; i < len; i++)
+		text[i] = key.data[i] >= 0x20 && key.data[i] < 0x7f ? (char)key.data[i] : '?';
+	text[len] = '\0';
+	snprintf(error, 200,
 		 "the cluster's state holds a kind of row that this program does not know (%s); "
 		 "install "
 		 "the version that the other schedulers run",

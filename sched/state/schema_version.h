@@ -25,34 +25,34 @@
 #include "core/base/err.h"
 #include "sched/state/kv.h"
 
-#define LEVEL_NOW      3u /* what this program knows, and writes once it is the state's */
-#define LEVEL_FIRST    1u
-#define LEVEL_STEPS    2u
-#define LEVEL_GROUPS   2u
-#define LEVEL_SERVICES 2u
-#define LEVEL_DUTY     2u
-#define LEVEL_BLOCKS   3u
-#define LEVEL_ARRAYS   3u
+#define SCHEMA_LATEST         3u /* what this program knows, and writes once it is the state's */
+#define SCHEMA_INITIAL        1u
+#define SCHEMA_STEPS          2u
+#define SCHEMA_GROUPS         2u
+#define SCHEMA_SERVICES       2u
+#define SCHEMA_ADMIN_STATE    2u
+#define SCHEMA_PARALLEL_STEPS 3u
+#define SCHEMA_ARRAYS         3u
 
-struct level {
-	uint32_t known;     /* by this program */
-	uint32_t state;     /* the row's */
-	uint32_t announced; /* by everyone that counts; 0: not by everyone yet */
-	uint64_t token;     /* of the batch that raises it; 0: none */
+struct schema_version {
+	uint32_t supported;     /* by this program */
+	uint32_t committed;     /* the row's */
+	uint32_t announced;     /* by everyone that counts; 0: not by everyone yet */
+	uint64_t upgrade_token; /* of the batch that raises it; 0: none */
 };
 
-/* `known` 0: LEVEL_NOW. */
-void level_init(struct level *l, uint32_t known);
-/* Of the row, or LEVEL_FIRST without one. UINT32_MAX: it can not be read, so it is newer than all we know. */
-uint32_t level_of(const struct kv *map);
-uint32_t level_get(struct bytes row);
-MUST_USE enum err level_put(uint32_t n, struct buffer *out);
-struct bytes level_key(void);
+/* `known` 0: SCHEMA_LATEST. */
+void schema_version_init(struct schema_version *schema, uint32_t supported);
+/* Of the row, or SCHEMA_INITIAL without one. UINT32_MAX: it can not be read, so it is newer than all we know. */
+uint32_t schema_version_read(const struct kv *map);
+uint32_t schema_version_decode(struct bytes row);
+MUST_USE enum err schema_version_encode(uint32_t version, struct buffer *out);
+struct bytes schema_version_key(void);
 /* What the state is to be raised to now; 0: it stays. */
-uint32_t level_due(const struct level *l);
+uint32_t schema_version_upgrade_target(const struct schema_version *schema);
 /* ERR_VERSION, and the sentence in `why`, when the state is newer than what is known. */
-MUST_USE enum err level_fits(uint32_t state, uint32_t known, char why[200]);
+MUST_USE enum err schema_version_check(uint32_t committed, uint32_t supported, char error[200]);
 /* The sentence for a row of an unknown kind. */
-void level_strange(struct bytes key, char why[200]);
+void schema_version_unknown_key_error(struct bytes key, char error[200]);
 
 #endif

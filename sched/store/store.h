@@ -2,7 +2,7 @@
  * snapshots. Who may append is decided together with the log itself, so that leadership, fencing and durability are
  * one thing. This is the embedded back end: Raft among the cluster's own nodes (sched/store/README.md).
  *
- * Words in (EVENT_TELL): MEMBER, COMMIT, FENCE, RESIGN, GIVE_UP. Words out (EFFECT_TELL): LEAD at every change, COMMITTED
+ * Words in (EVENT_NOTIFICATION): MEMBER, COMMIT, FENCE, RESIGN, GIVE_UP. Words out (EFFECT_NOTIFY): LEAD at every change, COMMITTED
  * and FENCED once for each token, GIVEN_UP once for each node, APPLIED in order on every scheduler, RESTORED when the map
  * was replaced, FAULT.
  * The leader hears APPLIED of its own batch first and COMMITTED right after it.
@@ -30,9 +30,9 @@
 #include "core/proto/listing.h"
 #include "sched/state/kv.h"
 
-struct store;
+struct embedded_store;
 
-struct store_config {
+struct embedded_config {
 	struct id self;
 	uint8_t roles; /* enum role: without ROLE_SCHEDULER the node can only be a witness */
 	bool founder;  /* the founder's mark: may bear a store, once */
@@ -45,53 +45,55 @@ struct store_config {
 	uint32_t election_max_ms;      /* 0: 600 */
 	uint32_t
 		replace_after_ms; /* 0: 600,000: how long a voter may be dead before it is replaced */
-	uint32_t change_every_ms;  /* 0: 60,000: between two changes of who votes that can wait */
-	uint32_t voters;           /* 0: 3 */
-	uint32_t confirm_after_ms; /* 0: 30,000: no loss may be confirmed sooner */
-	bool spread;               /* voters only ever on machines of their own */
-	uint32_t wal_file;         /* bytes of one file of the log; 0: WAL_FILE_MAX */
-	uint64_t snapshot_every;   /* bytes of log between snapshots; 0: SNAPSHOT_EVERY */
-	uint64_t seed;             /* from the kernel's entropy */
-	uint32_t level;            /* of the state, known by this program; 0: LEVEL_NOW */
+	uint32_t change_interval_ms; /* 0: 60,000: between two changes of who votes that can wait */
+	uint32_t target_voters;      /* 0: 3 */
+	uint32_t confirm_after_ms;   /* 0: 30,000: no loss may be confirmed sooner */
+	bool spread;                 /* voters only ever on machines of their own */
+	uint32_t wal_file_size;      /* bytes of one file of the log; 0: WAL_FILE_MAX */
+	uint64_t snapshot_every; /* bytes of log between snapshots; 0: SNAPSHOT_THRESHOLD_BYTES */
+	uint64_t seed;           /* from the kernel's entropy */
+	uint32_t schema_version; /* of the state, known by this program; 0: SCHEMA_LATEST */
 };
 
 /* Reads what earlier lives left beneath "store/". NULL and a sentence in `why` when that is damaged or foreign. */
-struct store *store_open(const struct store_config *cfg, const struct disk *disk, uint64_t now_us,
-			 char why[200]);
-void store_close(struct store *s); /* takes NULL; nothing more is written */
+struct embedded_store *embedded_open(const struct embedded_config *cfg,
+				     const struct disk_reader *disk, uint64_t now_us,
+				     char error[200]);
+void embedded_close(struct embedded_store *s); /* takes NULL; nothing more is written */
 
-void store_step(struct store *s, const struct event *event, struct outbox *outbox);
+void embedded_step(struct embedded_store *s, const struct event *event, struct outbox *outbox);
 /* Group commit: what the turn's steps gathered becomes one run on the disk and one message to each follower. */
-void store_turn(struct store *s, uint64_t now_us, uint64_t wall_us, struct outbox *outbox);
-uint64_t store_deadline_us(const struct store *s);
+void embedded_turn(struct embedded_store *s, uint64_t now_us, uint64_t wall_us,
+		   struct outbox *outbox);
+uint64_t embedded_deadline_us(const struct embedded_store *s);
 
 /* The applied state. The pointer stays; what it points into lives until the next step or turn. */
-const struct kv *store_map(const struct store *s);
+const struct kv *embedded_map(const struct embedded_store *s);
 
 /* What handshakes carry: all zero while there is no store here. */
-struct store_where {
+struct embedded_identity {
 	struct id store;
 	struct epoch epoch;
-	uint64_t mark; /* of the generation; known to nodes without a store, too */
+	uint64_t generation_tag; /* of the generation; known to nodes without a store, too */
 };
-struct store_where store_where(const struct store *s);
+struct embedded_identity embedded_identity(const struct embedded_store *s);
 
 /* The other end of a stream, or a director, showed where it is: whoever lives in an earlier generation is shown the later
  * one's record. */
-void store_meet(struct store *s, const struct peer *peer, const struct store_where *theirs,
-		struct outbox *outbox);
+void embedded_sync_generation(struct embedded_store *s, const struct peer *peer,
+			      const struct embedded_identity *theirs, struct outbox *outbox);
 /* What `witan store retire` calls the side that it lives in: its generation's id, the first one's being the store's. */
-struct id store_side(const struct store *s);
+struct id embedded_generation_id(const struct embedded_store *s);
 /* A person retired that store: ours is the one that stays. */
-bool store_is_retired(const struct store *s, struct id store);
+bool embedded_is_retired(const struct embedded_store *s, struct id store);
 /* It lives in a generation that is neither ours nor an ancestor of ours, nor known to us as a later one: our worker does not
  * obey its director, and our director wants none of its workers. */
-bool store_is_apart(const struct store *s, const struct store_where *theirs);
+bool embedded_is_diverged(const struct embedded_store *s, const struct embedded_identity *theirs);
 /* A director of this generation spoke to our worker: the same. */
-void store_directed(struct store *s, const struct peer *from, struct id store, uint64_t generation,
-		    struct outbox *outbox);
+void embedded_observe_director(struct embedded_store *s, const struct peer *from, struct id store,
+			       uint64_t generation, struct outbox *outbox);
 /* Since when no majority is heard; 0: one is, or there is no store here. */
-uint64_t store_lost_us(const struct store *s);
+uint64_t embedded_quorum_lost_us(const struct embedded_store *s);
 
 enum store_state {
 	STORE_EMPTY,     /* no store here yet */
@@ -101,32 +103,32 @@ enum store_state {
 	STORE_NO_QUORUM, /* for more than three election timeouts */
 	STORE_FAULT,     /* the disk */
 };
-enum store_state store_state(const struct store *s);
+enum store_state embedded_state(const struct embedded_store *s);
 /* Why leadership last ended or began, as this node saw it; lives until the next step. */
-const char *store_why(const struct store *s);
+const char *embedded_leader_change_reason(const struct embedded_store *s);
 /* For people: what the loss of which this store survives now. Into `out`, returned. */
-const char *store_survives(const struct store *s, char out[128]);
+const char *embedded_fault_tolerance(const struct embedded_store *s, char out[128]);
 /* It votes, and no other scheduler that can be reached holds what it holds. */
-bool store_is_last(const struct store *s);
+bool embedded_is_last_replica(const struct embedded_store *s);
 
-/* One row for each member of the set, as this node sees it; the columns are store_sheet_names, of which the first
- * STORE_SHEET_LEAD are the same in every row. */
-#define STORE_SHEET_LEAD 11u
-extern const char *const store_sheet_names[];
-struct role_watch;
-void store_sheet(const struct store *s, const struct role_watch *role, uint64_t now_us,
-		 struct sheet *sheet);
+/* One row for each member of the set, as this node sees it; the columns are store_listing_columns, of which the first
+ * STORE_LISTING_SHARED_COLUMNS are the same in every row. */
+#define STORE_LISTING_SHARED_COLUMNS 11u
+extern const char *const store_listing_columns[];
+struct role_monitor;
+void embedded_listing(const struct embedded_store *s, const struct role_monitor *role,
+		      uint64_t now_us, struct listing_builder *listing);
 
 /* Figures for the metrics. */
-struct store_figures {
+struct store_stats {
 	uint64_t applied;
 	uint64_t committed;
-	uint64_t last;      /* highest index in the log */
-	uint64_t elections; /* begun here */
-	uint64_t refused;   /* messages of another store, voter or boot */
+	uint64_t last_index; /* highest index in the log */
+	uint64_t elections;  /* begun here */
+	uint64_t rejected;   /* messages of another store, voter or boot */
 	uint64_t malformed;
-	uint64_t runs; /* disk syncs */
+	uint64_t syncs; /* disk syncs */
 };
-struct store_figures store_figures(const struct store *s);
+struct store_stats embedded_stats(const struct embedded_store *s);
 
 #endif

@@ -5,432 +5,454 @@
 #include "core/base/must.h"
 #include "sched/worker/internal.h"
 
-#define REPEAT_US     UINT64_C(2000000)  /* a report that needs an answer is said again */
-#define SHOWN_US      UINT64_C(10000000) /* by then a director has ordered again what it misses */
-#define DISK_AGAIN_US UINT64_C(1000000)
+#define REPORT_RETRY_US UINT64_C(2000000) /* a report that needs an answer is said again */
+#define REASSIGN_WINDOW_US                                                                         \
+	UINT64_C(10000000) /* by then a director has ordered again what it misses */
+#define DISK_RETRY_US UINT64_C(1000000)
 #define SYNC_AFTER_US                                                                              \
 	UINT64_C(1000000) /* a result that no director has committed by then is synced here */
 #define CODE_LOST      137
 #define CODE_UNSTARTED 143 /* as if SIGTERM had ended it */
 
-bool run_holds_slot(const struct spooled *one)
+bool attempt_uses_slot(const struct spool_entry *entry)
 {
-	return one->state <= SPOOLED_RUNNING;
+	return entry->state <= SPOOL_RUNNING;
 }
 
-bool run_is_held(const struct spooled *one)
+bool attempt_is_held(const struct spool_entry *entry)
 {
-	return one->state <= SPOOLED_ENDED;
+	return entry->state <= SPOOL_ENDED;
 }
 
 /* --- reports --- */
 
-static enum report_kind kind_of(const struct spooled *one)
+static enum report_kind report_kind_of(const struct spool_entry *entry)
 {
-	switch (one->state) {
-	case SPOOLED_WRITING:
-	case SPOOLED_TAKEN:
-	case SPOOLED_STARTING:
-		return REPORT_TAKEN;
-	case SPOOLED_RUNNING:
-	case SPOOLED_CLOSING:
+	switch (entry->state) {
+	case SPOOL_WRITING:
+	case SPOOL_ACCEPTED:
+	case SPOOL_STARTING:
+		return REPORT_ACCEPTED;
+	case SPOOL_RUNNING:
+	case SPOOL_CLOSING:
 		return REPORT_STARTED;
-	case SPOOLED_ENDED:
-	case SPOOLED_KEPT:
+	case SPOOL_ENDED:
+	case SPOOL_ACKED:
 		return REPORT_ENDED;
-	case SPOOLED_LOST:
-		return one->restarts ? REPORT_REFUSED : REPORT_ENDED;
-	case SPOOLED_REFUSED:
+	case SPOOL_LOST:
+		return entry->restart_on_lost ? REPORT_REFUSED : REPORT_ENDED;
+	case SPOOL_REFUSED:
 		return REPORT_REFUSED;
 	}
 	return REPORT_REFUSED;
 }
 
-void run_report(struct worker *w, const struct spooled *one, struct outbox *o)
+void attempt_send_report(struct worker *w, const struct spool_entry *entry, struct outbox *outbox)
 {
-	struct report r = {.node = w->self,
-			   .attempt = one->attempt,
-			   .kind = kind_of(one),
-			   .code = one->state == SPOOLED_LOST ? CODE_LOST : one->code,
-			   .signal = one->signal,
-			   .began_wall_us = one->began_wall_us,
-			   .ended_wall_us = one->ended_wall_us,
-			   .out_size = one->out_size,
-			   .err_size = one->err_size};
+	struct attempt_report report = {.node = w->self,
+					.attempt = entry->attempt,
+					.kind = report_kind_of(entry),
+					.code = entry->state == SPOOL_LOST ? CODE_LOST
+									   : entry->code,
+					.signal = entry->signal,
+					.started_wall_us = entry->started_wall_us,
+					.ended_wall_us = entry->ended_wall_us,
+					.out_size = entry->out_size,
+					.err_size = entry->err_size};
 
-	if (!w->bond.obeys || !worker_synced(w) || one->state == SPOOLED_WRITING)
+	if (!w->session.attached || !worker_epoch_is_synced(w) || entry->state == SPOOL_WRITING)
 		return; /* told by the inventory, or when it is on the disk */
-	if (r.kind == REPORT_ENDED) {
-		r.out_tail = buffer_bytes(&one->out_tail);
-		r.err_tail = buffer_bytes(&one->err_tail);
+	if (report.kind == REPORT_ENDED) {
+		report.out_tail = buffer_bytes(&entry->out_tail);
+		report.err_tail = buffer_bytes(&entry->err_tail);
 	}
-	memcpy(r.why, one->why, sizeof(r.why));
+	memcpy(report.reason, entry->reason, sizeof(report.reason));
 	buffer_clear(&w->scratch);
-	enum err err = report_put(&r, &w->scratch);
+	enum err err = attempt_report_encode(&report, &w->scratch);
 	must(err == OK);
-	outbox_post(o, &w->bond.director, PURPOSE_RPC, FRAME_REPORT, 0, buffer_bytes(&w->scratch));
+	outbox_frame(outbox, &w->session.director, PURPOSE_RPC, FRAME_REPORT, 0,
+		     buffer_bytes(&w->scratch));
 }
 
 /* --- orders --- */
 
-static uint32_t count_of(const struct worker *w, bool (*is)(const struct spooled *))
+static uint32_t count_attempts(const struct worker *w,
+			       bool (*predicate)(const struct spool_entry *))
 {
 	uint32_t count = 0;
 
-	for (uint32_t i = w->spool.rests; i < w->spool.count; i++)
-		count += is(w->spool.at[i]);
+	for (uint32_t i = w->spool.idle_count; i < w->spool.count; i++)
+		count += predicate(w->spool.entries[i]);
 	return count;
 }
 
 /* What is wanting here for any order, or NULL. */
-static const char *lack(const struct worker *w, const struct order *order)
+static const char *capacity_refusal(const struct worker *w, const struct assignment *assignment)
 {
-	if (!w->offers && (order->run == 0 || order->begins))
+	if (!w->accepting && (assignment->run == 0 || assignment->creates_workdir))
 		return "this worker takes no orders now";
-	if (count_of(w, run_holds_slot) >= w->slots)
+	if (count_attempts(w, attempt_uses_slot) >= w->slots)
 		return "no free slot";
-	if (count_of(w, run_is_held) >= SLOTS_MAX)
+	if (count_attempts(w, attempt_is_held) >= SLOTS_MAX)
 		return "too many results are not yet acknowledged";
 	return NULL;
 }
 
 /* Why this order can not be taken here, or NULL. */
-static const char *refusal(const struct worker *w, const struct order *order)
+static const char *job_refusal(const struct worker *w, const struct assignment *assignment)
 {
-	if (order->directory[0] != '\0' && order->directory[0] != '/')
+	if (assignment->directory[0] != '\0' && assignment->directory[0] != '/')
 		return "its directory is not an absolute path";
-	if (order->user[0] != '\0' && strcmp(order->user, w->user) != 0 && !w->any_user)
+	if (assignment->user[0] != '\0' && strcmp(assignment->user, w->user) != 0 && !w->any_user)
 		return "it does not run as root, so its jobs run as one user only";
-	return terms_refusal(&order->terms, w->can_hold);
+	return exec_options_reject_reason(&assignment->options, w->capabilities);
 }
 
-void run_refuse(struct worker *w, struct spooled *one, const char *why, struct outbox *o)
+void attempt_refuse(struct worker *w, struct spool_entry *entry, const char *reason,
+		    struct outbox *outbox)
 {
-	one->state = SPOOLED_REFUSED;
-	one->repeat_us = w->now_us + REPEAT_US;
-	buffer_clear(&one->order);
-	buffer_fini(&one->secrets);
-	snprintf(one->why, sizeof(one->why), "%s", why);
-	run_report(w, one, o);
-	outbox_log(o, LOG_LEVEL_INFO, "order refused: job=%s attempt=%u why=\"%s\"",
-		   id_text(one->attempt.job).s, one->attempt.number, why);
+	entry->state = SPOOL_REFUSED;
+	entry->next_report_us = w->now_us + REPORT_RETRY_US;
+	buffer_clear(&entry->assignment);
+	buffer_fini(&entry->secrets);
+	snprintf(entry->reason, sizeof(entry->reason), "%s", reason);
+	attempt_send_report(w, entry, outbox);
+	outbox_log(outbox, LOG_LEVEL_INFO, "order refused: job=%s attempt=%u why=\"%s\"",
+		   id_text(entry->attempt.job).s, entry->attempt.number, reason);
 }
 
-static void put_order(struct worker *w, struct spooled *one, struct outbox *o)
+static void write_assignment(struct worker *w, struct spool_entry *entry, struct outbox *outbox)
 {
-	one->spooled = true;
-	one->token = ++w->token;
+	entry->assignment_written = true;
+	entry->write_token = ++w->last_token;
 	buffer_clear(&w->scratch);
-	enum err err = spool_order_put(one, w->machine_boot, &w->scratch);
+	enum err err = spool_assignment_encode(entry, w->machine_boot, &w->scratch);
 	must(err == OK);
-	outbox_put_lazy(o, spool_name(one->attempt, "order").s, buffer_bytes(&w->scratch),
-			one->token);
+	outbox_put_lazy(outbox, spool_path(entry->attempt, "order").s, buffer_bytes(&w->scratch),
+			entry->write_token);
 }
 
 /* As it came, but for its secrets: they stay in memory until it begins. */
-static void write_down(struct spooled *one, struct order *order, struct bytes packed)
+static void store_assignment(struct spool_entry *entry, struct assignment *assignment,
+			     struct bytes packed)
 {
 	enum err err;
 
-	if (order->terms.secrets.len == 0) {
-		err = buffer_add(&one->order, packed);
+	if (assignment->options.secrets.len == 0) {
+		err = buffer_append(&entry->assignment, packed);
 	} else {
-		err = buffer_add(&one->secrets, order->terms.secrets);
+		err = buffer_append(&entry->secrets, assignment->options.secrets);
 		must(err == OK);
-		order->terms.secrets = (struct bytes){0};
-		order->terms.withheld = true;
-		err = order_put(order, &one->order);
+		assignment->options.secrets = (struct bytes){0};
+		assignment->options.secrets_omitted = true;
+		err = assignment_encode(assignment, &entry->assignment);
 	}
-	must(err == OK); /* order_get bounds it */
+	must(err == OK); /* assignment_decode bounds it */
 }
 
 /* It begins in this very turn if it can, and then its keeper remembers it; else its order is written. Only after the disk refused
  * something is the next one taken when it is written, so that a worker with a full disk sends work away instead of failing it; and
  * where the keeper is of an older program, which counts on the directory that the order is written to. */
-static void take(struct worker *w, struct spooled *one, struct order *order, struct bytes packed,
-		 struct outbox *o)
+static void accept_assignment(struct worker *w, struct spool_entry *entry,
+			      struct assignment *assignment, struct bytes packed,
+			      struct outbox *outbox)
 {
-	const bool waits = w->disk_failed || w->can_hold == 0;
+	const bool write_first = w->disk_failed || w->capabilities == 0;
 
-	one->state = waits ? SPOOLED_WRITING : SPOOLED_TAKEN;
-	one->unstarted = true;
-	one->ordered = true;
-	one->noop = order->noop;
-	one->taken_us = w->now_us;
-	bond_took(&w->bond);
-	write_down(one, order, packed);
-	if (waits)
-		put_order(w, one, o);
+	entry->state = write_first ? SPOOL_WRITING : SPOOL_ACCEPTED;
+	entry->unstarted = true;
+	entry->assigned_this_boot = true;
+	entry->noop = assignment->noop;
+	entry->accepted_us = w->now_us;
+	session_inventory_changed(&w->session);
+	store_assignment(entry, assignment, packed);
+	if (write_first)
+		write_assignment(w, entry, outbox);
 }
 
-void run_give_back(struct worker *w, struct spooled *one, const char *why, struct outbox *o)
+void attempt_give_back(struct worker *w, struct spool_entry *entry, const char *reason,
+		       struct outbox *outbox)
 {
-	must(one->unstarted);
-	one->code = CODE_MACHINE;
-	outbox_drop_lazy(o, spool_name(one->attempt, "").s);
-	run_refuse(w, one, why, o);
+	must(entry->unstarted);
+	entry->code = REFUSAL_WORKER_FAULT;
+	outbox_remove_lazy(outbox, spool_path(entry->attempt, "").s);
+	attempt_refuse(w, entry, reason, outbox);
 }
 
 /* Where it stands; an end is said until it is heard, and not before the epoch it is said in is on the disk. */
-static void answer(struct worker *w, struct spooled *one, struct outbox *o)
+static void repeat_report(struct worker *w, struct spool_entry *entry, struct outbox *outbox)
 {
-	if (one->state >= SPOOLED_ENDED) {
-		one->repeat_us = w->now_us;
-		spool_wake(&w->spool, one);
+	if (entry->state >= SPOOL_ENDED) {
+		entry->next_report_us = w->now_us;
+		spool_unpark(&w->spool, entry);
 	} else {
-		run_report(w, one, o);
+		attempt_send_report(w, entry, outbox);
 	}
 }
 
-void run_order(struct worker *w, const struct event *e, struct outbox *o)
+void attempt_handle_assignment(struct worker *w, const struct event *event, struct outbox *outbox)
 {
-	struct order order;
+	struct assignment assignment;
 
-	if (order_get(e->frame.body, &order) != OK ||
-	    !bond_obeys(&w->bond, &e->frame.peer, order.fence) || order.serial != w->bond.session) {
-		outbox_log(o, LOG_LEVEL_DEBUG, "order ignored: not from the director we obey");
+	if (assignment_decode(event->frame.body, &assignment) != OK ||
+	    !session_is_current(&w->session, &event->frame.peer, assignment.fence) ||
+	    assignment.serial != w->session.accepted_serial) {
+		outbox_log(outbox, LOG_LEVEL_DEBUG, "order ignored: not from the director we obey");
 		return;
 	}
-	struct spooled *one = spool_find(&w->spool, order.attempt);
-	if (one != NULL) { /* seen: it is told where that stands, and never begun again */
-		one->restarts = order.on_lost == ON_LOST_RESTART;
-		answer(w, one, o);
+	struct spool_entry *entry = spool_find(&w->spool, assignment.attempt);
+	if (entry != NULL) { /* seen: it is told where that stands, and never begun again */
+		entry->restart_on_lost = assignment.on_lost == ON_LOST_RESTART;
+		repeat_report(w, entry, outbox);
 		return;
 	}
-	const char *lacks = lack(w, &order), *gone = home_refusal(w, &order);
-	const char *why = lacks ? lacks : refusal(w, &order);
-	one = spool_make(&w->spool, order.attempt);
-	if (one == NULL)
+	const char *no_capacity = capacity_refusal(w, &assignment),
+		   *no_workdir = workdirs_refusal(w, &assignment);
+	const char *reason = no_capacity ? no_capacity : job_refusal(w, &assignment);
+	entry = spool_add(&w->spool, assignment.attempt);
+	if (entry == NULL)
 		return; /* cannot be: what is held, kept and refused is bounded below that */
-	one->epoch = order.fence.epoch;
-	one->code = gone ? CODE_NO_DIRECTORY : lacks ? CODE_MACHINE : 0;
-	if (why != NULL || gone != NULL) {
-		run_refuse(w, one, gone ? gone : why, o);
+	entry->epoch = assignment.fence.epoch;
+	entry->code = no_workdir ? REFUSAL_NO_WORKDIR : no_capacity ? REFUSAL_WORKER_FAULT : 0;
+	if (reason != NULL || no_workdir != NULL) {
+		attempt_refuse(w, entry, no_workdir ? no_workdir : reason, outbox);
 		return;
 	}
-	take(w, one, &order, e->frame.body, o);
+	accept_assignment(w, entry, &assignment, event->frame.body, outbox);
 }
 
-void run_end(struct worker *w, const struct event *e, struct outbox *o)
+void attempt_handle_kill(struct worker *w, const struct event *event, struct outbox *outbox)
 {
-	struct end end;
+	struct kill_request request;
 
-	if (end_get(e->frame.body, &end) != OK || !bond_obeys(&w->bond, &e->frame.peer, end.fence))
+	if (kill_request_decode(event->frame.body, &request) != OK ||
+	    !session_is_current(&w->session, &event->frame.peer, request.fence))
 		return;
-	struct spooled *one = spool_find(&w->spool, end.attempt);
-	if (one == NULL) {
-		one = spool_make(&w->spool, end.attempt);
-		if (one != NULL)
-			run_refuse(w, one, "it is not here", o);
-		return;
-	}
-	if (!run_holds_slot(one)) {
-		answer(w, one, o);
+	struct spool_entry *entry = spool_find(&w->spool, request.attempt);
+	if (entry == NULL) {
+		entry = spool_add(&w->spool, request.attempt);
+		if (entry != NULL)
+			attempt_refuse(w, entry, "it is not here", outbox);
 		return;
 	}
-	if (one->end_asked && end.force && !one->end_force)
-		one->end_said = false;
-	one->end_force = one->end_force || end.force;
-	if (!one->end_asked)
-		memcpy(one->end_why, end.why, sizeof(one->end_why));
-	one->end_asked = true;
+	if (!attempt_uses_slot(entry)) {
+		repeat_report(w, entry, outbox);
+		return;
+	}
+	if (entry->kill_requested && request.force && !entry->kill_force)
+		entry->kill_sent = false;
+	entry->kill_force = entry->kill_force || request.force;
+	if (!entry->kill_requested)
+		memcpy(entry->kill_reason, request.reason, sizeof(entry->kill_reason));
+	entry->kill_requested = true;
 }
 
 /* Its keeper may forget the end when this is written. */
-static void put_status(struct worker *w, struct spooled *one, bool lazy, struct outbox *o)
+static void write_status(struct worker *w, struct spool_entry *entry, bool lazy,
+			 struct outbox *outbox)
 {
-	one->token = ++w->token;
-	one->clean = false;
+	entry->write_token = ++w->last_token;
+	entry->clean = false;
 	buffer_clear(&w->scratch);
-	enum err err = spool_status_put(one, &w->scratch);
+	enum err err = spool_status_encode(entry, &w->scratch);
 	must(err == OK);
-	(lazy ? outbox_put_lazy : outbox_put)(o, spool_name(one->attempt, "status").s,
-					      buffer_bytes(&w->scratch), one->token);
+	(lazy ? outbox_put_lazy : outbox_put)(outbox, spool_path(entry->attempt, "status").s,
+					      buffer_bytes(&w->scratch), entry->write_token);
 }
 
 /* Its end is on the disk: nobody else need remember it. */
-static void stored(struct worker *w, struct spooled *one, enum err err, struct outbox *o)
+static void status_written(struct worker *w, struct spool_entry *entry, enum err err,
+			   struct outbox *outbox)
 {
-	one->sync_us = err == OK ? UINT64_MAX : w->now_us + DISK_AGAIN_US;
+	entry->status_due_us = err == OK ? UINT64_MAX : w->now_us + DISK_RETRY_US;
 	if (err != OK && !w->disk_failed) /* said once for all */
 		outbox_log(
-			o, LOG_LEVEL_ERROR,
+			outbox, LOG_LEVEL_ERROR,
 			"result could not be spooled: trying again until it is job=%s why=\"%s\"",
-			id_text(one->attempt.job).s, err_text(err));
-	if (err == OK && one->kept)
-		keep_ack(w, one, o);
+			id_text(entry->attempt.job).s, err_text(err));
+	if (err == OK && entry->in_keeper)
+		keeper_client_ack(w, entry, outbox);
 }
 
-void run_reported(struct worker *w, const struct event *e, struct outbox *o)
+void attempt_handle_report_ack(struct worker *w, const struct event *event, struct outbox *outbox)
 {
-	struct reported r;
+	struct report_ack ack;
 
-	if (reported_get(e->frame.body, &r) != OK || !bond_obeys(&w->bond, &e->frame.peer, r.fence))
+	if (report_ack_decode(event->frame.body, &ack) != OK ||
+	    !session_is_current(&w->session, &event->frame.peer, ack.fence))
 		return;
-	home_reported(w, &r, o);
-	struct spooled *one = spool_find(&w->spool, r.attempt);
-	if (one == NULL)
+	workdirs_handle_report_ack(w, &ack, outbox);
+	struct spool_entry *entry = spool_find(&w->spool, ack.attempt);
+	if (entry == NULL)
 		return;
-	if (one->state == SPOOLED_REFUSED) {
-		spool_forget(&w->spool, one);
-	} else if (one->state == SPOOLED_ENDED && one->unstarted && !one->spooled) {
-		spool_forget(&w->spool, one); /* it left nothing */
-	} else if (one->state == SPOOLED_ENDED) {
-		one->state = SPOOLED_KEPT;
-		one->repeat_us = UINT64_MAX;
-		w->remains_us = 0;
-		buffer_fini(&one->out_tail);
-		buffer_fini(&one->err_tail);
-		if (one->clean)
-			stored(w, one, OK, o); /* there is nothing to keep */
+	if (entry->state == SPOOL_REFUSED) {
+		spool_remove(&w->spool, entry);
+	} else if (entry->state == SPOOL_ENDED && entry->unstarted && !entry->assignment_written) {
+		spool_remove(&w->spool, entry); /* it left nothing */
+	} else if (entry->state == SPOOL_ENDED) {
+		entry->state = SPOOL_ACKED;
+		entry->next_report_us = UINT64_MAX;
+		w->next_retention_us = 0;
+		buffer_fini(&entry->out_tail);
+		buffer_fini(&entry->err_tail);
+		if (entry->clean)
+			status_written(w, entry, OK, outbox); /* there is nothing to keep */
 		else
-			put_status(w, one, true, o);
-	} else if (one->state > SPOOLED_ENDED) {
-		one->repeat_us = UINT64_MAX;
+			write_status(w, entry, true, outbox);
+	} else if (entry->state > SPOOL_ENDED) {
+		entry->next_report_us = UINT64_MAX;
 	}
 }
 
 /* --- running --- */
 
-void run_started(struct worker *w, struct spooled *one, int32_t pid, struct outbox *o)
+void attempt_started(struct worker *w, struct spool_entry *entry, int32_t pid,
+		     struct outbox *outbox)
 {
-	must(one->state == SPOOLED_TAKEN || one->state == SPOOLED_STARTING);
-	bool found = one->state == SPOOLED_TAKEN;
+	must(entry->state == SPOOL_ACCEPTED || entry->state == SPOOL_STARTING);
+	bool recovered = entry->state == SPOOL_ACCEPTED;
 
-	one->state = SPOOLED_RUNNING;
-	one->unstarted = false;
-	one->began_wall_us =
-		found ? 0 : w->wall_us; /* only its keeper knows it then, and says so at its end */
-	if (one->spooled && one->token == 0) { /* one that is found there alone has not begun */
-		outbox_drop_lazy(o, spool_name(one->attempt, "order").s);
-		one->spooled = false;
+	entry->state = SPOOL_RUNNING;
+	entry->unstarted = false;
+	entry->started_wall_us =
+		recovered ? 0
+			  : w->wall_us; /* only its keeper knows it then, and says so at its end */
+	if (entry->assignment_written &&
+	    entry->write_token == 0) { /* one that is found there alone has not begun */
+		outbox_remove_lazy(outbox, spool_path(entry->attempt, "order").s);
+		entry->assignment_written = false;
 	}
-	buffer_fini(&one->secrets);
-	outbox_log(o, LOG_LEVEL_INFO, "job %s: job=%s attempt=%u pid=%d",
-		   found ? "found running" : "started", id_text(one->attempt.job).s,
-		   one->attempt.number, (int)pid);
-	run_report(w, one, o);
+	buffer_fini(&entry->secrets);
+	outbox_log(outbox, LOG_LEVEL_INFO, "job %s: job=%s attempt=%u pid=%d",
+		   recovered ? "found running" : "started", id_text(entry->attempt.job).s,
+		   entry->attempt.number, (int)pid);
+	attempt_send_report(w, entry, outbox);
 }
 
-static uint64_t read_tail(struct worker *w, const struct spooled *one, const char *file,
-			  uint64_t size, struct outbox *o)
+static uint64_t read_tail(struct worker *w, const struct spool_entry *entry, const char *file,
+			  uint64_t size, struct outbox *outbox)
 {
 	uint64_t len = size < OUTPUT_TAIL_MAX ? size : OUTPUT_TAIL_MAX;
 
 	if (len == 0)
 		return 0;
-	outbox_read(o, spool_name(one->attempt, file).s, size - len, (uint32_t)len, ++w->token);
-	return w->token;
+	outbox_read(outbox, spool_path(entry->attempt, file).s, size - len, (uint32_t)len,
+		    ++w->last_token);
+	return w->last_token;
 }
 
-void run_sweep(struct spooled *one, struct outbox *o)
+void attempt_clear_workdir(struct spool_entry *entry, struct outbox *outbox)
 {
-	if (one->fresh && !one->clean)
-		outbox_empty(o, spool_name(one->attempt, "work").s);
-	one->fresh = false;
+	if (entry->owns_workdir && !entry->clean)
+		outbox_clear_dir(outbox, spool_path(entry->attempt, "work").s);
+	entry->owns_workdir = false;
 }
 
 /* Its tails are read: it is told at once. What the spool needs of it is written when the director has its result, or when
  * nobody took that for a while. */
-static void closed(struct worker *w, struct spooled *one, struct outbox *o)
+static void finish_if_tails_read(struct worker *w, struct spool_entry *entry, struct outbox *outbox)
 {
-	uint64_t took_ms = one->ended_wall_us > one->began_wall_us
-				   ? (one->ended_wall_us - one->began_wall_us) / 1000
-				   : 0;
+	uint64_t duration_ms = entry->ended_wall_us > entry->started_wall_us
+				       ? (entry->ended_wall_us - entry->started_wall_us) / 1000
+				       : 0;
 
-	must(one->state == SPOOLED_CLOSING);
-	if (one->out_token != 0 || one->err_token != 0)
+	must(entry->state == SPOOL_CLOSING);
+	if (entry->out_token != 0 || entry->err_token != 0)
 		return;
-	one->state = one->lost ? SPOOLED_LOST : SPOOLED_ENDED;
-	one->repeat_us = one->lost ? UINT64_MAX : w->now_us + REPEAT_US;
-	one->sync_us = w->now_us + SYNC_AFTER_US;
-	buffer_fini(&one->order);
-	buffer_fini(&one->secrets);
-	run_sweep(one, o);
-	outbox_log(o, LOG_LEVEL_INFO,
+	entry->state = entry->lost ? SPOOL_LOST : SPOOL_ENDED;
+	entry->next_report_us = entry->lost ? UINT64_MAX : w->now_us + REPORT_RETRY_US;
+	entry->status_due_us = w->now_us + SYNC_AFTER_US;
+	buffer_fini(&entry->assignment);
+	buffer_fini(&entry->secrets);
+	attempt_clear_workdir(entry, outbox);
+	outbox_log(outbox, LOG_LEVEL_INFO,
 		   "job ended: job=%s attempt=%u code=%d seconds=%llu.%03llu%s%s%s",
-		   id_text(one->attempt.job).s, one->attempt.number, (int)one->code,
-		   (unsigned long long)(took_ms / 1000), (unsigned long long)(took_ms % 1000),
-		   one->why[0] == '\0' ? "" : " why=\"", one->why, one->why[0] == '\0' ? "" : "\"");
-	if (one->lost) { /* the inventory, shown anew, says so; the answer to an older one does not count */
-		put_status(w, one, true, o);
-		bond_took(&w->bond);
-		bond_loosen(&w->bond, w->now_us);
+		   id_text(entry->attempt.job).s, entry->attempt.number, (int)entry->code,
+		   (unsigned long long)(duration_ms / 1000),
+		   (unsigned long long)(duration_ms % 1000),
+		   entry->reason[0] == '\0' ? "" : " why=\"", entry->reason,
+		   entry->reason[0] == '\0' ? "" : "\"");
+	if (entry->lost) { /* the inventory, shown anew, says so; the answer to an older one does not count */
+		write_status(w, entry, true, outbox);
+		session_inventory_changed(&w->session);
+		session_detach(&w->session, w->now_us);
 	} else {
-		run_report(w, one, o);
+		attempt_send_report(w, entry, outbox);
 	}
 }
 
-void run_ended(struct worker *w, struct spooled *one, struct outbox *o)
+void attempt_ended(struct worker *w, struct spool_entry *entry, struct outbox *outbox)
 {
-	must(run_holds_slot(one));
-	one->state = SPOOLED_CLOSING;
-	one->token = 0;
-	one->bytes = one->clean ? 0 : remains_bytes(w, one);
-	one->out_token = read_tail(w, one, "out", one->out_size, o);
-	one->err_token = read_tail(w, one, "err", one->err_size, o);
-	follow_more(&w->follow, one->attempt);
-	closed(w, one, o);
+	must(attempt_uses_slot(entry));
+	entry->state = SPOOL_CLOSING;
+	entry->write_token = 0;
+	entry->disk_bytes = entry->clean ? 0 : output_retention_estimate_bytes(w, entry);
+	entry->out_token = read_tail(w, entry, "out", entry->out_size, outbox);
+	entry->err_token = read_tail(w, entry, "err", entry->err_size, outbox);
+	output_server_notify(&w->output_server, entry->attempt);
+	finish_if_tails_read(w, entry, outbox);
 }
 
 /* The end was wished before it began. */
-static void end_unstarted(struct worker *w, struct spooled *one, uint64_t wall_us, struct outbox *o)
+static void end_unstarted(struct worker *w, struct spool_entry *entry, uint64_t wall_us,
+			  struct outbox *outbox)
 {
-	one->code = CODE_UNSTARTED;
-	one->began_wall_us = wall_us;
-	one->ended_wall_us = wall_us;
-	snprintf(one->why, sizeof(one->why), "%.*s before it began", (int)sizeof(one->end_why),
-		 one->end_why);
-	run_ended(w, one, o);
+	entry->code = CODE_UNSTARTED;
+	entry->started_wall_us = wall_us;
+	entry->ended_wall_us = wall_us;
+	snprintf(entry->reason, sizeof(entry->reason), "%.*s before it began",
+		 (int)sizeof(entry->kill_reason), entry->kill_reason);
+	attempt_ended(w, entry, outbox);
 }
 
 /* --- disk --- */
 
-void run_disk(struct worker *w, const struct event *e, struct outbox *o)
+void attempt_handle_write(struct worker *w, const struct event *event, struct outbox *outbox)
 {
-	char why[128];
-	uint32_t i = w->spool.rests;
+	char reason[128];
+	uint32_t i = w->spool.idle_count;
 
-	while (i < w->spool.count &&
-	       (w->spool.at[i]->token == 0 || w->spool.at[i]->token != e->disk.token))
+	while (i < w->spool.count && (w->spool.entries[i]->write_token == 0 ||
+				      w->spool.entries[i]->write_token != event->disk.token))
 		i++;
 	if (i == w->spool.count)
 		return;
-	struct spooled *one = w->spool.at[i];
-	one->token = 0;
-	if (one->state >= SPOOLED_ENDED) {
-		stored(w, one, e->disk.err, o);
-	} else if (one->state == SPOOLED_WRITING && e->disk.err == OK) {
-		one->state = SPOOLED_TAKEN;
-		run_report(w, one, o);
-	} else if (e->disk.err != OK && one->unstarted && one->state <= SPOOLED_TAKEN) {
-		snprintf(why, sizeof(why), "its order could not be spooled: %s",
-			 err_text(e->disk.err));
-		run_give_back(w, one, why, o);
+	struct spool_entry *entry = w->spool.entries[i];
+	entry->write_token = 0;
+	if (entry->state >= SPOOL_ENDED) {
+		status_written(w, entry, event->disk.err, outbox);
+	} else if (entry->state == SPOOL_WRITING && event->disk.err == OK) {
+		entry->state = SPOOL_ACCEPTED;
+		attempt_send_report(w, entry, outbox);
+	} else if (event->disk.err != OK && entry->unstarted && entry->state <= SPOOL_ACCEPTED) {
+		snprintf(reason, sizeof(reason), "its order could not be spooled: %s",
+			 err_text(event->disk.err));
+		attempt_give_back(w, entry, reason, outbox);
 	}
-	w->disk_failed = e->disk.err != OK;
-	if (e->disk.err == ERR_NO_SPACE) /* last: `one` may be what goes */
-		remains_make_room(w, o);
+	w->disk_failed = event->disk.err != OK;
+	if (event->disk.err == ERR_NO_SPACE) /* last: `one` may be what goes */
+		output_retention_handle_disk_full(w, outbox);
 }
 
-void run_read(struct worker *w, const struct event *e, struct outbox *o)
+void attempt_handle_read(struct worker *w, const struct event *event, struct outbox *outbox)
 {
-	for (uint32_t i = w->spool.rests; i < w->spool.count; i++) {
-		struct spooled *one = w->spool.at[i];
-		bool out = one->out_token == e->read.token;
+	for (uint32_t i = w->spool.idle_count; i < w->spool.count; i++) {
+		struct spool_entry *entry = w->spool.entries[i];
+		bool is_stdout = entry->out_token == event->read.token;
 
-		if (one->state != SPOOLED_CLOSING || (!out && one->err_token != e->read.token))
+		if (entry->state != SPOOL_CLOSING ||
+		    (!is_stdout && entry->err_token != event->read.token))
 			continue;
-		struct buffer *tail = out ? &one->out_tail : &one->err_tail;
+		struct buffer *tail = is_stdout ? &entry->out_tail : &entry->err_tail;
 		buffer_clear(tail);
-		if (e->read.err == ERR_NOT_FOUND && one->why[0] == '\0')
-			snprintf(one->why, sizeof(one->why),
+		if (event->read.err == ERR_NOT_FOUND && entry->reason[0] == '\0')
+			snprintf(entry->reason, sizeof(entry->reason),
 				 "its output was removed from the spool");
-		if (e->read.err == OK && buffer_add(tail, e->read.body) != OK)
+		if (event->read.err == OK && buffer_append(tail, event->read.body) != OK)
 			buffer_clear(
 				tail); /* more than was asked for: none is better than a wrong one */
-		*(out ? &one->out_token : &one->err_token) = 0;
-		closed(w, one, o);
+		*(is_stdout ? &entry->out_token : &entry->err_token) = 0;
+		finish_if_tails_read(w, entry, outbox);
 		return;
 	}
 }
@@ -438,81 +460,86 @@ void run_read(struct worker *w, const struct event *e, struct outbox *o)
 /* --- every turn --- */
 
 /* Its end is not on the disk yet, nor on its way there. */
-static bool is_unstored(const struct spooled *one)
+static bool needs_status_write(const struct spool_entry *entry)
 {
-	return one->state >= SPOOLED_ENDED && one->state <= SPOOLED_LOST && one->token == 0;
+	return entry->state >= SPOOL_ENDED && entry->state <= SPOOL_LOST && entry->write_token == 0;
 }
 
-void run_shown(struct worker *w)
+void attempts_inventory_accepted(struct worker *w)
 {
 	for (uint32_t i = 0; i < w->spool.count; i++)
-		if (w->spool.at[i]->state == SPOOLED_LOST)
-			w->spool.at[i]->shown_us = w->now_us;
+		if (w->spool.entries[i]->state == SPOOL_LOST)
+			w->spool.entries[i]->loss_reported_us = w->now_us;
 }
 
 /* One without a process measures all but the starting of one. */
-static void begin(struct worker *w, struct spooled *one, uint64_t wall_us, struct outbox *o)
+static void start_attempt(struct worker *w, struct spool_entry *entry, uint64_t wall_us,
+			  struct outbox *outbox)
 {
-	if (!one->noop) {
-		keep_spawn(w, one, o);
+	if (!entry->noop) {
+		keeper_client_spawn(w, entry, outbox);
 		return;
 	}
-	one->began_wall_us = wall_us;
-	one->ended_wall_us = wall_us;
-	run_ended(w, one, o);
+	entry->started_wall_us = wall_us;
+	entry->ended_wall_us = wall_us;
+	attempt_ended(w, entry, outbox);
 }
 
-static void advance(struct worker *w, struct spooled *one, uint64_t wall_us, struct outbox *o)
+static void advance_attempt(struct worker *w, struct spool_entry *entry, uint64_t wall_us,
+			    struct outbox *outbox)
 {
-	if (one->state == SPOOLED_TAKEN && worker_synced(w)) {
-		if (w->ends && one->unstarted)
-			run_give_back(w, one, "its worker is stopped", o);
-		else if (one->end_asked && one->unstarted)
-			end_unstarted(w, one, wall_us, o);
-		else if (one->unstarted && keep_is_whole(w) && w->now_us >= one->retry_us &&
-			 bond_lease_runs(&w->bond, w->now_us))
-			begin(w, one, wall_us, o);
-		if (one->state == SPOOLED_TAKEN && one->unstarted && !one->spooled)
-			put_order(w, one, o);
+	if (entry->state == SPOOL_ACCEPTED && worker_epoch_is_synced(w)) {
+		if (w->stopping && entry->unstarted)
+			attempt_give_back(w, entry, "its worker is stopped", outbox);
+		else if (entry->kill_requested && entry->unstarted)
+			end_unstarted(w, entry, wall_us, outbox);
+		else if (entry->unstarted && keeper_client_is_ready(w) &&
+			 w->now_us >= entry->next_spawn_us &&
+			 session_has_lease(&w->session, w->now_us))
+			start_attempt(w, entry, wall_us, outbox);
+		if (entry->state == SPOOL_ACCEPTED && entry->unstarted &&
+		    !entry->assignment_written)
+			write_assignment(w, entry, outbox);
 	}
-	if ((one->state == SPOOLED_RUNNING || one->state == SPOOLED_STARTING) && one->end_asked &&
-	    !one->end_said && w->keeper == KEEPER_KNOWN && worker_synced(w))
-		keep_kill(w, one, o);
-	if (one->state == SPOOLED_LOST && one->shown_us > 0 && w->bond.obeys &&
-	    w->now_us >= one->shown_us + SHOWN_US)
-		one->over = true;
-	if (is_unstored(one) && w->now_us >= one->sync_us)
-		put_status(w, one, one->lost, o);
-	if (one->state >= SPOOLED_ENDED && w->bond.obeys && worker_synced(w) &&
-	    w->now_us >= one->repeat_us) {
-		one->repeat_us = w->now_us + REPEAT_US;
-		run_report(w, one, o);
+	if ((entry->state == SPOOL_RUNNING || entry->state == SPOOL_STARTING) &&
+	    entry->kill_requested && !entry->kill_sent && w->keeper_state == KEEPER_READY &&
+	    worker_epoch_is_synced(w))
+		keeper_client_kill(w, entry, outbox);
+	if (entry->state == SPOOL_LOST && entry->loss_reported_us > 0 && w->session.attached &&
+	    w->now_us >= entry->loss_reported_us + REASSIGN_WINDOW_US)
+		entry->loss_settled = true;
+	if (needs_status_write(entry) && w->now_us >= entry->status_due_us)
+		write_status(w, entry, entry->lost, outbox);
+	if (entry->state >= SPOOL_ENDED && w->session.attached && worker_epoch_is_synced(w) &&
+	    w->now_us >= entry->next_report_us) {
+		entry->next_report_us = w->now_us + REPORT_RETRY_US;
+		attempt_send_report(w, entry, outbox);
 	}
 }
 
-void run_turn(struct worker *w, struct outbox *o)
+void attempts_turn(struct worker *w, struct outbox *outbox)
 {
-	for (uint32_t i = w->spool.rests; i < w->spool.count; i++)
-		advance(w, w->spool.at[i], w->wall_us, o);
-	spool_rest(&w->spool);
+	for (uint32_t i = w->spool.idle_count; i < w->spool.count; i++)
+		advance_attempt(w, w->spool.entries[i], w->wall_us, outbox);
+	spool_park_idle(&w->spool);
 }
 
-uint64_t run_deadline_us(const struct worker *w)
+uint64_t attempts_deadline_us(const struct worker *w)
 {
-	uint64_t least = UINT64_MAX;
+	uint64_t deadline_us = UINT64_MAX;
 
-	for (uint32_t i = w->spool.rests; i < w->spool.count; i++) {
-		const struct spooled *one = w->spool.at[i];
-		uint64_t due = UINT64_MAX;
+	for (uint32_t i = w->spool.idle_count; i < w->spool.count; i++) {
+		const struct spool_entry *entry = w->spool.entries[i];
+		uint64_t due_us = UINT64_MAX;
 
-		if (one->state >= SPOOLED_ENDED && w->bond.obeys && worker_synced(w))
-			due = one->repeat_us;
-		else if (one->state == SPOOLED_TAKEN && one->retry_us > w->now_us)
-			due = one->retry_us;
-		if (is_unstored(one) && one->sync_us < due)
-			due = one->sync_us;
-		if (due < least)
-			least = due;
+		if (entry->state >= SPOOL_ENDED && w->session.attached && worker_epoch_is_synced(w))
+			due_us = entry->next_report_us;
+		else if (entry->state == SPOOL_ACCEPTED && entry->next_spawn_us > w->now_us)
+			due_us = entry->next_spawn_us;
+		if (needs_status_write(entry) && entry->status_due_us < due_us)
+			due_us = entry->status_due_us;
+		if (due_us < deadline_us)
+			deadline_us = due_us;
 	}
-	return least;
+	return deadline_us;
 }

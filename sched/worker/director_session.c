@@ -5,307 +5,319 @@
 
 #include "core/base/must.h"
 
-#define RETRY_LOW_US  UINT64_C(100000)
-#define RETRY_HIGH_US UINT64_C(500000)
-#define RETRY_QUICK   10u /* tries; then it is slower */
-#define RETRY_SLOW    4u  /* times as slow */
-#define ANSWER_US                                                                                  \
+#define RETRY_MIN_US UINT64_C(100000)
+#define RETRY_MAX_US UINT64_C(500000)
+#define FAST_ROUNDS  10u /* tries; then it is slower */
+#define SLOW_FACTOR  4u  /* times as slow */
+#define ATTACH_TIMEOUT_US                                                                          \
 	UINT64_C(2000000) /* an ATTACH unanswered for so long is sent anew, on a new stream */
 
-static uint64_t after(uint64_t now, uint64_t us)
+static uint64_t after(uint64_t now_us, uint64_t delay_us)
 {
-	return now + us;
+	return now_us + delay_us;
 }
 
-static void ask_around(struct bond *b, uint64_t now)
+static void schedule_attach(struct director_session *s, uint64_t now_us)
 {
-	uint64_t factor = b->tries < RETRY_QUICK ? 1 : RETRY_SLOW;
+	uint64_t factor = s->attach_rounds < FAST_ROUNDS ? 1 : SLOW_FACTOR;
 
-	b->attach_us = after(now, rng_between(&b->rng, RETRY_LOW_US, RETRY_HIGH_US) * factor);
+	s->next_attach_us =
+		after(now_us, rng_between(&s->rng, RETRY_MIN_US, RETRY_MAX_US) * factor);
 }
 
-void bond_init(struct bond *b, struct id self, bool scheduler, uint32_t lease_ms, uint64_t seed,
-	       struct fence highest, uint64_t now_us)
+void session_init(struct director_session *s, struct id self, bool is_scheduler, uint32_t lease_ms,
+		  uint64_t seed, struct fence highest_fence, uint64_t now_us)
 {
 	must(lease_ms > 0);
-	*b = (struct bond){.self = self,
-			   .highest = highest,
-			   .lease_ms = lease_ms,
-			   .attach_us = now_us,
-			   .ask_us = UINT64_MAX,
-			   .began_us = now_us,
-			   .serial = now_us}; /* above those of an earlier life */
-	rng_init(&b->rng, seed);
-	if (scheduler)
-		b->peer[0] = (struct bond_peer){.id = self, .alive = true};
+	*s = (struct director_session){.self = self,
+				       .highest_fence = highest_fence,
+				       .lease_ms = lease_ms,
+				       .next_attach_us = now_us,
+				       .next_lease_request_us = UINT64_MAX,
+				       .started_us = now_us,
+				       .last_serial = now_us}; /* above those of an earlier life */
+	rng_init(&s->rng, seed);
+	if (is_scheduler)
+		s->peers[0] = (struct session_peer){.id = self, .alive = true};
 }
 
-static struct bond_peer *find(struct bond *b, struct id id)
+static struct session_peer *find_peer(struct director_session *s, struct id id)
 {
-	for (uint32_t i = 0; i < BONDS_MAX; i++)
-		if (!id_is_none(b->peer[i].id) && id_same(b->peer[i].id, id))
-			return &b->peer[i];
+	for (uint32_t i = 0; i < SCHEDULER_LINKS_MAX; i++)
+		if (!id_is_none(s->peers[i].id) && id_equal(s->peers[i].id, id))
+			return &s->peers[i];
 	return NULL;
 }
 
 /* A free place, or one of a scheduler that is gone, or of one that we do not obey. */
-static struct bond_peer *make(struct bond *b, struct id id, bool insist)
+static struct session_peer *add_peer(struct director_session *s, struct id id, bool evict_alive)
 {
-	struct bond_peer *found = NULL;
+	struct session_peer *found = NULL;
 
-	for (uint32_t i = 0; i < BONDS_MAX && found == NULL; i++)
-		if (id_is_none(b->peer[i].id))
-			found = &b->peer[i];
-	for (uint32_t i = 0; i < BONDS_MAX && found == NULL; i++)
-		if (!b->peer[i].alive && !id_same(b->peer[i].id, b->director.id))
-			found = &b->peer[i];
-	for (uint32_t i = 0; i < BONDS_MAX && found == NULL && insist; i++)
-		if (!id_same(b->peer[i].id, b->self) && !id_same(b->peer[i].id, b->director.id))
-			found = &b->peer[i];
+	for (uint32_t i = 0; i < SCHEDULER_LINKS_MAX && found == NULL; i++)
+		if (id_is_none(s->peers[i].id))
+			found = &s->peers[i];
+	for (uint32_t i = 0; i < SCHEDULER_LINKS_MAX && found == NULL; i++)
+		if (!s->peers[i].alive && !id_equal(s->peers[i].id, s->director.id))
+			found = &s->peers[i];
+	for (uint32_t i = 0; i < SCHEDULER_LINKS_MAX && found == NULL && evict_alive; i++)
+		if (!id_equal(s->peers[i].id, s->self) && !id_equal(s->peers[i].id, s->director.id))
+			found = &s->peers[i];
 	if (found != NULL)
-		*found = (struct bond_peer){.id = id};
+		*found = (struct session_peer){.id = id};
 	return found;
 }
 
-static void stop_obeying(struct bond *b)
+static void clear_attached(struct director_session *s)
 {
-	b->obeys = false;
-	b->ask_us = UINT64_MAX;
+	s->attached = false;
+	s->next_lease_request_us = UINT64_MAX;
 }
 
 /* Whoever was asked while we obeyed somebody else had no cause to answer: its stream is not doubted for that. */
-void bond_loosen(struct bond *b, uint64_t now_us)
+void session_detach(struct director_session *s, uint64_t now_us)
 {
-	for (uint32_t i = 0; i < BONDS_MAX && b->obeys; i++)
-		b->peer[i].asked_us = 0;
-	stop_obeying(b);
-	b->tries = 0;
-	if (b->attach_us == UINT64_MAX)
-		ask_around(b, now_us);
+	for (uint32_t i = 0; i < SCHEDULER_LINKS_MAX && s->attached; i++)
+		s->peers[i].attach_sent_us = 0;
+	clear_attached(s);
+	s->attach_rounds = 0;
+	if (s->next_attach_us == UINT64_MAX)
+		schedule_attach(s, now_us);
 }
 
-void bond_member(struct bond *b, const struct tell *t, uint64_t now_us)
+void session_handle_member(struct director_session *s, const struct notification *notification,
+			   uint64_t now_us)
 {
-	const struct facts *f = t->member.facts;
-	struct bond_peer *p;
-	bool was;
+	const struct node_info *info = notification->member.info;
+	struct session_peer *scheduler;
+	bool was_alive;
 
-	if (t->kind != TELL_MEMBER || t->member.view != VIEW_ALL || !(f->roles & ROLE_SCHEDULER))
+	if (notification->kind != NOTIFY_MEMBER || notification->member.view != VIEW_ALL ||
+	    !(info->roles & ROLE_SCHEDULER))
 		return;
-	bool alive = t->member.state == MEMBER_ALIVE || t->member.state == MEMBER_SUSPECT;
-	p = find(b, f->id);
-	if (p == NULL && alive)
-		p = make(b, f->id, false);
-	if (p == NULL)
+	bool alive = notification->member.state == MEMBER_ALIVE ||
+		     notification->member.state == MEMBER_SUSPECT;
+	scheduler = find_peer(s, info->id);
+	if (scheduler == NULL && alive)
+		scheduler = add_peer(s, info->id, false);
+	if (scheduler == NULL)
 		return;
-	was = p->alive;
-	p->alive = alive || id_same(f->id, b->self);
-	p->addr = f->addr;
-	memcpy(p->name, f->name, sizeof(p->name));
+	was_alive = scheduler->alive;
+	scheduler->alive = alive || id_equal(info->id, s->self);
+	scheduler->addr = info->addr;
+	memcpy(scheduler->name, info->name, sizeof(scheduler->name));
 	if (!alive)
-		p->asked_us = 0;
-	if (!was && alive && !b->obeys && b->attach_us > now_us)
-		b->attach_us = now_us; /* somebody new to ask */
+		scheduler->attach_sent_us = 0;
+	if (!was_alive && alive && !s->attached && s->next_attach_us > now_us)
+		s->next_attach_us = now_us; /* somebody new to ask */
 }
 
-bool bond_link_down(struct bond *b, const struct peer *peer, uint64_t now_us)
+bool session_handle_link_down(struct director_session *s, const struct peer *peer, uint64_t now_us)
 {
-	struct bond_peer *p = find(b, peer->id);
+	struct session_peer *scheduler = find_peer(s, peer->id);
 
-	if (p == NULL)
+	if (scheduler == NULL)
 		return false;
-	p->asked_us = 0;
-	if (!b->obeys || !id_same(b->director.id, peer->id))
+	scheduler->attach_sent_us = 0;
+	if (!s->attached || !id_equal(s->director.id, peer->id))
 		return false;
-	if (b->director.link != 0 && peer->link != 0 && b->director.link != peer->link)
+	if (s->director.link != 0 && peer->link != 0 && s->director.link != peer->link)
 		return false; /* another stream with it */
-	bond_loosen(b, now_us);
+	session_detach(s, now_us);
 	return true;
 }
 
 /* Whether a director with this fence may be followed at all. */
-static bool may_follow(const struct bond *b, struct fence fence, bool holds)
+static bool may_follow(const struct director_session *s, struct fence fence, bool holds_attempts)
 {
-	if (id_is_none(b->highest.store))
+	if (id_is_none(s->highest_fence.store))
 		return true;
-	if (!id_same(b->highest.store, fence.store))
-		return !holds || id_same(b->highest.store, b->retired);
-	return epoch_cmp(fence.epoch, b->highest.epoch) >= 0;
+	if (!id_equal(s->highest_fence.store, fence.store))
+		return !holds_attempts || id_equal(s->highest_fence.store, s->retired_store);
+	return epoch_cmp(fence.epoch, s->highest_fence.epoch) >= 0;
 }
 
-bool bond_direct(struct bond *b, const struct peer *from, struct fence fence, bool holds,
-		 struct peer *out)
+bool session_handle_announce(struct director_session *s, const struct peer *from,
+			     struct fence fence, bool holds_attempts, struct peer *out)
 {
-	struct bond_peer *p;
+	struct session_peer *scheduler;
 
-	if (!may_follow(b, fence, holds))
+	if (!may_follow(s, fence, holds_attempts))
 		return false;
-	if (b->obeys && id_same(b->director.id, from->id) &&
-	    epoch_cmp(fence.epoch, b->highest.epoch) == 0)
-		stop_obeying(b); /* it has forgotten us */
-	p = find(b, from->id);
-	if (p == NULL)
-		p = make(b, from->id, true);
-	if (p == NULL)
+	if (s->attached && id_equal(s->director.id, from->id) &&
+	    epoch_cmp(fence.epoch, s->highest_fence.epoch) == 0)
+		clear_attached(s); /* it has forgotten us */
+	scheduler = find_peer(s, from->id);
+	if (scheduler == NULL)
+		scheduler = add_peer(s, from->id, true);
+	if (scheduler == NULL)
 		return false;
-	p->alive = true;
+	scheduler->alive = true;
 	/* Asked once more, should it have been asked: it may not have directed then. But on the stream of before. */
-	*out = addr_is_none(p->addr) ? *from : (struct peer){.id = p->id, .addr = p->addr};
-	b->tries = 0;
+	*out = addr_is_none(scheduler->addr)
+		       ? *from
+		       : (struct peer){.id = scheduler->id, .addr = scheduler->addr};
+	s->attach_rounds = 0;
 	return true;
 }
 
-enum bond_verdict bond_attached(struct bond *b, const struct peer *from, const struct attached *a,
-				bool holds, uint64_t now_us)
+enum session_attach_result session_handle_attach_response(struct director_session *s,
+							  const struct peer *from,
+							  const struct attach_response *response,
+							  bool holds_attempts, uint64_t now_us)
 {
-	struct bond_peer *p = find(b, from->id);
+	struct session_peer *scheduler = find_peer(s, from->id);
 
-	if (p == NULL || a->serial != p->serial)
-		return BOND_IGNORED;
-	if (b->obeys && id_same(b->director.id, from->id) && a->accepted &&
-	    bond_obeys(b, from, a->fence)) {
+	if (scheduler == NULL || response->serial != scheduler->serial)
+		return SESSION_IGNORED;
+	if (s->attached && id_equal(s->director.id, from->id) && response->accepted &&
+	    session_is_current(s, from, response->fence)) {
 		/* It was shown us once more: it means the stream that this came on, and has forgotten what we asked. */
-		b->director = *from;
-		b->ask_us = now_us;
-		return BOND_OBEYED;
+		s->director = *from;
+		s->next_lease_request_us = now_us;
+		return SESSION_ATTACHED;
 	}
-	if (p->asked_us == 0)
-		return BOND_IGNORED;
-	p->asked_us = 0;
-	if (!a->accepted)
-		return BOND_REFUSED;
-	if (!may_follow(b, a->fence, holds))
-		return BOND_IGNORED;
-	if (b->obeys && id_same(b->highest.store, a->fence.store) &&
-	    epoch_cmp(a->fence.epoch, b->highest.epoch) == 0)
-		return BOND_IGNORED; /* one director in one epoch, and we have it */
-	if (p->mark != b->taken) {
-		b->highest = a->fence;
-		return BOND_AGAIN;
+	if (scheduler->attach_sent_us == 0)
+		return SESSION_IGNORED;
+	scheduler->attach_sent_us = 0;
+	if (!response->accepted)
+		return SESSION_REFUSED;
+	if (!may_follow(s, response->fence, holds_attempts))
+		return SESSION_IGNORED;
+	if (s->attached && id_equal(s->highest_fence.store, response->fence.store) &&
+	    epoch_cmp(response->fence.epoch, s->highest_fence.epoch) == 0)
+		return SESSION_IGNORED; /* one director in one epoch, and we have it */
+	if (scheduler->inventory_version != s->inventory_version) {
+		s->highest_fence = response->fence;
+		return SESSION_RETRY;
 	}
-	b->obeys = true;
-	b->granted = false;
-	b->director = *from;
-	b->session = a->serial;
-	b->highest = a->fence;
-	b->attach_us = UINT64_MAX;
-	b->tries = 0;
-	b->heard_us = now_us;
-	b->ask_us = now_us; /* a lease at once: without one nothing starts */
-	if (a->lease_ms > 0)
-		b->lease_ms = a->lease_ms;
-	return BOND_OBEYED;
+	s->attached = true;
+	s->lease_granted = false;
+	s->director = *from;
+	s->accepted_serial = response->serial;
+	s->highest_fence = response->fence;
+	s->next_attach_us = UINT64_MAX;
+	s->attach_rounds = 0;
+	s->last_contact_us = now_us;
+	s->next_lease_request_us = now_us; /* a lease at once: without one nothing starts */
+	if (response->lease_ms > 0)
+		s->lease_ms = response->lease_ms;
+	return SESSION_ATTACHED;
 }
 
-bool bond_obeys(const struct bond *b, const struct peer *from, struct fence fence)
+bool session_is_current(const struct director_session *s, const struct peer *from,
+			struct fence fence)
 {
-	return b->obeys && id_same(b->director.id, from->id) &&
-	       id_same(b->highest.store, fence.store) &&
-	       epoch_cmp(b->highest.epoch, fence.epoch) == 0;
+	return s->attached && id_equal(s->director.id, from->id) &&
+	       id_equal(s->highest_fence.store, fence.store) &&
+	       epoch_cmp(s->highest_fence.epoch, fence.epoch) == 0;
 }
 
-bool bond_leased(struct bond *b, const struct lease *l, uint64_t now_us)
+bool session_handle_lease_grant(struct director_session *s, const struct lease_grant *grant,
+				uint64_t now_us)
 {
-	if (l->sent_us < b->began_us || l->sent_us > now_us)
+	if (grant->sent_us < s->started_us || grant->sent_us > now_us)
 		return false; /* not a question of this life */
-	b->heard_us = now_us;
-	b->granted = true;
-	uint64_t ends = l->sent_us + (uint64_t)l->lease_ms * 1000;
-	if (ends <= b->lease_ends_us)
+	s->last_contact_us = now_us;
+	s->lease_granted = true;
+	uint64_t expires_us = grant->sent_us + (uint64_t)grant->lease_ms * 1000;
+	if (expires_us <= s->lease_expires_us)
 		return false;
-	b->lease_ends_us = ends;
-	b->lease_ms = l->lease_ms > 0 ? l->lease_ms : b->lease_ms;
+	s->lease_expires_us = expires_us;
+	s->lease_ms = grant->lease_ms > 0 ? grant->lease_ms : s->lease_ms;
 	return true;
 }
 
-void bond_took(struct bond *b)
+void session_inventory_changed(struct director_session *s)
 {
-	b->taken++;
+	s->inventory_version++;
 }
 
 /* --- what is due --- */
 
-static uint64_t silent_us(const struct bond *b)
+static uint64_t contact_deadline_us(const struct director_session *s)
 {
-	return b->obeys ? after(b->heard_us, (uint64_t)b->lease_ms * 1000 / 2) : UINT64_MAX;
+	return s->attached ? after(s->last_contact_us, (uint64_t)s->lease_ms * 1000 / 2)
+			   : UINT64_MAX;
 }
 
-bool bond_silent(struct bond *b, uint64_t now_us, struct peer *out)
+bool session_check_timeout(struct director_session *s, uint64_t now_us, struct peer *out)
 {
-	if (now_us < silent_us(b))
+	if (now_us < contact_deadline_us(s))
 		return false;
-	*out = b->director;
-	bond_loosen(b, now_us);
+	*out = s->director;
+	session_detach(s, now_us);
 	return true;
 }
 
-bool bond_next(struct bond *b, uint64_t now_us, struct peer *out, bool *fresh)
+bool session_next_attach_target(struct director_session *s, uint64_t now_us, struct peer *out,
+				bool *reuse_link)
 {
-	if (b->obeys || now_us < b->attach_us)
+	if (s->attached || now_us < s->next_attach_us)
 		return false;
-	for (uint32_t i = 0; i < BONDS_MAX; i++) {
-		const struct bond_peer *p = &b->peer[i];
-		bool waits = p->asked_us != 0;
+	for (uint32_t i = 0; i < SCHEDULER_LINKS_MAX; i++) {
+		const struct session_peer *scheduler = &s->peers[i];
+		bool pending = scheduler->attach_sent_us != 0;
 
-		if (id_is_none(p->id) || !p->alive)
+		if (id_is_none(scheduler->id) || !scheduler->alive)
 			continue;
-		if (waits && now_us < p->asked_us + ANSWER_US)
+		if (pending && now_us < scheduler->attach_sent_us + ATTACH_TIMEOUT_US)
 			continue;
-		*out = (struct peer){.id = p->id, .addr = p->addr};
-		*fresh = !waits;
+		*out = (struct peer){.id = scheduler->id, .addr = scheduler->addr};
+		*reuse_link = !pending;
 		return true;
 	}
-	b->tries++;
-	ask_around(b, now_us);
+	s->attach_rounds++;
+	schedule_attach(s, now_us);
 	return false;
 }
 
-uint64_t bond_ask(struct bond *b, const struct peer *to, uint64_t now_us)
+uint64_t session_begin_attach(struct director_session *s, const struct peer *to, uint64_t now_us)
 {
-	struct bond_peer *p = find(b, to->id);
+	struct session_peer *scheduler = find_peer(s, to->id);
 
-	must(p != NULL);
-	stop_obeying(b);
-	p->asked_us = now_us > 0 ? now_us : 1;
-	p->mark = b->taken;
-	p->serial = ++b->serial;
-	if (b->attach_us == UINT64_MAX)
-		ask_around(b, now_us);
-	return p->serial;
+	must(scheduler != NULL);
+	clear_attached(s);
+	scheduler->attach_sent_us = now_us > 0 ? now_us : 1;
+	scheduler->inventory_version = s->inventory_version;
+	scheduler->serial = ++s->last_serial;
+	if (s->next_attach_us == UINT64_MAX)
+		schedule_attach(s, now_us);
+	return scheduler->serial;
 }
 
-bool bond_lease_due(struct bond *b, uint64_t now_us)
+bool session_take_lease_request(struct director_session *s, uint64_t now_us)
 {
-	if (now_us < b->ask_us)
+	if (now_us < s->next_lease_request_us)
 		return false;
-	must(b->obeys);
-	b->ask_us = after(now_us, (uint64_t)b->lease_ms * 1000 / 5);
+	must(s->attached);
+	s->next_lease_request_us = after(now_us, (uint64_t)s->lease_ms * 1000 / 5);
 	return true;
 }
 
-uint64_t bond_deadline_us(const struct bond *b, bool may_ask)
+uint64_t session_deadline_us(const struct director_session *s, bool may_attach)
 {
-	uint64_t least = b->attach_us;
-	bool anybody = false;
+	uint64_t deadline_us = s->next_attach_us;
+	bool any_alive = false;
 
-	for (uint32_t i = 0; i < BONDS_MAX; i++)
-		anybody = anybody || (!id_is_none(b->peer[i].id) && b->peer[i].alive);
-	if (b->obeys || !anybody || !may_ask)
-		least = UINT64_MAX;
-	if (b->ask_us < least)
-		least = b->ask_us;
-	return silent_us(b) < least ? silent_us(b) : least;
+	for (uint32_t i = 0; i < SCHEDULER_LINKS_MAX; i++)
+		any_alive = any_alive || (!id_is_none(s->peers[i].id) && s->peers[i].alive);
+	if (s->attached || !any_alive || !may_attach)
+		deadline_us = UINT64_MAX;
+	if (s->next_lease_request_us < deadline_us)
+		deadline_us = s->next_lease_request_us;
+	return contact_deadline_us(s) < deadline_us ? contact_deadline_us(s) : deadline_us;
 }
 
-bool bond_lease_runs(const struct bond *b, uint64_t now_us)
+bool session_has_lease(const struct director_session *s, uint64_t now_us)
 {
-	return b->obeys && b->granted && now_us < b->lease_ends_us;
+	return s->attached && s->lease_granted && now_us < s->lease_expires_us;
 }
 
-const char *bond_name(const struct bond *b, struct id id)
+const char *session_peer_name(const struct director_session *s, struct id id)
 {
-	for (uint32_t i = 0; i < BONDS_MAX; i++)
-		if (id_same(b->peer[i].id, id))
-			return b->peer[i].name;
+	for (uint32_t i = 0; i < SCHEDULER_LINKS_MAX; i++)
+		if (id_equal(s->peers[i].id, id))
+			return s->peers[i].name;
 	return "";
 }

@@ -6,53 +6,57 @@
 
 #include "core/base/must.h"
 
-static void copy(struct bytes text, char out[LOAD_TEXT_MAX + 1])
+static void copy_text(struct bytes text, char out[HOST_LOAD_TEXT_MAX + 1])
 {
-	size_t len = text.len < LOAD_TEXT_MAX ? text.len : LOAD_TEXT_MAX;
+	size_t len = text.len < HOST_LOAD_TEXT_MAX ? text.len : HOST_LOAD_TEXT_MAX;
 
 	if (len)
-		memcpy(out, text.at, len);
+		memcpy(out, text.data, len);
 	out[len] = '\0';
 }
 
 /* cpu  user nice system idle iowait irq softirq steal … */
-void load_cpu(struct load *l, struct bytes text)
+void host_load_update_cpu(struct host_load *load, struct bytes text)
 {
-	char line[LOAD_TEXT_MAX + 1];
-	uint64_t t[8], all = 0, idle;
+	char line[HOST_LOAD_TEXT_MAX + 1];
+	uint64_t ticks[8], total_ticks = 0, idle_ticks;
 
-	copy(text, line);
+	copy_text(text, line);
 	if (sscanf(line,
 		   "cpu %" SCNu64 " %" SCNu64 " %" SCNu64 " %" SCNu64 " %" SCNu64 " %" SCNu64
 		   " %" SCNu64 " %" SCNu64,
-		   &t[0], &t[1], &t[2], &t[3], &t[4], &t[5], &t[6], &t[7]) != 8)
+		   &ticks[0], &ticks[1], &ticks[2], &ticks[3], &ticks[4], &ticks[5], &ticks[6],
+		   &ticks[7]) != 8)
 		return;
 	for (int i = 0; i < 8; i++)
-		all += t[i];
-	idle = t[3] + t[4];
-	if (l->all > 0 && all > l->all && all - idle >= l->busy)
-		l->cpu = (uint32_t)((all - idle - l->busy) * 1000 / (all - l->all));
-	l->cpu = l->cpu < 1000 ? l->cpu : 1000;
-	l->all = all;
-	l->busy = all - idle;
+		total_ticks += ticks[i];
+	idle_ticks = ticks[3] + ticks[4];
+	if (load->total_ticks > 0 && total_ticks > load->total_ticks &&
+	    total_ticks - idle_ticks >= load->busy_ticks)
+		load->cpu_permille = (uint32_t)((total_ticks - idle_ticks - load->busy_ticks) *
+						1000 / (total_ticks - load->total_ticks));
+	load->cpu_permille = load->cpu_permille < 1000 ? load->cpu_permille : 1000;
+	load->total_ticks = total_ticks;
+	load->busy_ticks = total_ticks - idle_ticks;
 }
 
-void load_memory(struct load *l, struct bytes text)
+void host_load_update_memory(struct host_load *load, struct bytes text)
 {
-	char lines[LOAD_TEXT_MAX + 1];
-	uint64_t total, free;
-	const char *at;
+	char lines[HOST_LOAD_TEXT_MAX + 1];
+	uint64_t total, available;
+	const char *match;
 
-	copy(text, lines);
-	at = strstr(lines, "MemAvailable:");
-	if (!at || sscanf(at, "MemAvailable: %" SCNu64, &free) != 1 ||
-	    sscanf(lines, "MemTotal: %" SCNu64, &total) != 1 || total == 0 || free > total)
+	copy_text(text, lines);
+	match = strstr(lines, "MemAvailable:");
+	if (!match || sscanf(match, "MemAvailable: %" SCNu64, &available) != 1 ||
+	    sscanf(lines, "MemTotal: %" SCNu64, &total) != 1 || total == 0 || available > total)
 		return;
-	l->memory = (uint32_t)((total - free) * 1000 / total);
-	must(l->memory <= 1000);
+	load->memory_permille = (uint32_t)((total - available) * 1000 / total);
+	must(load->memory_permille <= 1000);
 }
 
-uint32_t load_now(const struct load *l)
+uint32_t host_load_permille(const struct host_load *load)
 {
-	return l->cpu > l->memory ? l->cpu : l->memory;
+	return load->cpu_permille > load->memory_permille ? load->cpu_permille
+							  : load->memory_permille;
 }

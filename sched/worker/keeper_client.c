@@ -6,119 +6,123 @@
 #include "core/base/must.h"
 #include "sched/worker/internal.h"
 
-#define ASK_AGAIN_US   UINT64_C(2000000)
-#define SPENT_US       UINT64_C(1000000)
-#define RETEST_US      UINT64_C(10000000) /* between self-tests while they fail */
-#define LET_GO_US      UINT64_C(100000)   /* it has ended by then, and its socket is gone */
-#define FAIL_LOW_US    UINT64_C(50000)
-#define FAIL_DOUBLES   7u /* up to 6.4 s */
-#define SPAWN_AGAIN_US UINT64_C(500000)
-#define REFUSALS_MAX   3u                 /* then another worker may try */
-#define OWN_ENV        (9u + SECRETS_MAX) /* entries of ours at most */
+#define LIST_RETRY_US     UINT64_C(2000000)
+#define INHERITED_IDLE_US UINT64_C(1000000)
+#define RETEST_US         UINT64_C(10000000) /* between self-tests while they fail */
+#define EXIT_WAIT_US      UINT64_C(100000)   /* it has ended by then, and its socket is gone */
+#define BACKOFF_MIN_US    UINT64_C(50000)
+#define BACKOFF_SHIFT_MAX 7u /* up to 6.4 s */
+#define SPAWN_RETRY_US    UINT64_C(500000)
+#define REFUSALS_MAX      3u                 /* then another worker may try */
+#define WORKER_ENV_MAX    (9u + SECRETS_MAX) /* entries of ours at most */
 
-static void say(struct worker *w, const struct keeper_said *said, struct outbox *o)
+static void send_to_keeper(struct worker *w, const struct keeper_message *message,
+			   struct outbox *outbox)
 {
 	buffer_clear(&w->scratch);
-	enum err err = keeper_put(said, &w->scratch);
+	enum err err = keeper_message_encode(message, &w->scratch);
 	must(err == OK);
-	outbox_keeper(o, buffer_bytes(&w->scratch));
+	outbox_keeper(outbox, buffer_bytes(&w->scratch));
 }
 
-bool keep_is_whole(const struct worker *w)
+bool keeper_client_is_ready(const struct worker *w)
 {
-	return w->keeper == KEEPER_KNOWN && w->strays == 0 && !w->leaves;
+	return w->keeper_state == KEEPER_READY && w->stray_count == 0 && !w->leaving;
 }
 
-static void ask(struct worker *w, struct outbox *o)
+static void request_inventory(struct worker *w, struct outbox *outbox)
 {
-	w->keeper = KEEPER_ASKED;
-	w->keeper_us = w->now_us + ASK_AGAIN_US;
-	w->strays = 0;
+	w->keeper_state = KEEPER_LISTING;
+	w->next_keeper_list_us = w->now_us + LIST_RETRY_US;
+	w->stray_count = 0;
 	for (uint32_t i = 0; i < w->spool.count; i++) {
-		w->spool.at[i]->listed = false;
-		w->spool.at[i]->end_said = false;
+		w->spool.entries[i]->listed = false;
+		w->spool.entries[i]->kill_sent = false;
 	}
-	say(w, &(struct keeper_said){.word = KEEPER_LIST}, o);
+	send_to_keeper(w, &(struct keeper_message){.type = KEEPER_LIST}, outbox);
 }
 
 /* The keeper has it, or is to have it. */
-static bool is_kept(const struct spooled *one)
+static bool needs_keeper(const struct spool_entry *entry)
 {
-	return one->kept || one->state <= SPOOLED_CLOSING;
+	return entry->in_keeper || entry->state <= SPOOL_CLOSING;
 }
 
 /* When an idle keeper is replaced. */
-static uint64_t replace_us(const struct worker *w)
+static uint64_t replace_deadline_us(const struct worker *w)
 {
-	return w->keeper_spent_us + (w->keeper_inherited ? SPENT_US : RETEST_US);
+	return w->keeper_idle_since_us + (w->keeper_inherited ? INHERITED_IDLE_US : RETEST_US);
 }
 
 /* A keeper without children and ends to tell, that no agent holds on to, ends by itself. It is let go a while after the
  * last was acknowledged, so that it has heard that. */
-static void let_go(struct worker *w, struct outbox *o)
+static void replace_idle_keeper(struct worker *w, struct outbox *outbox)
 {
-	bool spent = (w->keeper_inherited || w->self_test.result == SELF_TEST_FAILED) &&
-		     keep_is_whole(w);
+	bool replaceable = (w->keeper_inherited || w->self_test.result == SELF_TEST_FAILED) &&
+			   keeper_client_is_ready(w);
 
-	for (uint32_t i = w->spool.rests; spent && i < w->spool.count; i++)
-		spent = !is_kept(w->spool.at[i]);
-	if (!spent) {
-		w->keeper_spent_us = 0;
+	for (uint32_t i = w->spool.idle_count; replaceable && i < w->spool.count; i++)
+		replaceable = !needs_keeper(w->spool.entries[i]);
+	if (!replaceable) {
+		w->keeper_idle_since_us = 0;
 		return;
 	}
-	if (w->keeper_spent_us == 0)
-		w->keeper_spent_us = w->now_us;
-	if (w->now_us < replace_us(w))
+	if (w->keeper_idle_since_us == 0)
+		w->keeper_idle_since_us = w->now_us;
+	if (w->now_us < replace_deadline_us(w))
 		return;
-	outbox_keeper(o, (struct bytes){0});
+	outbox_keeper(outbox, (struct bytes){0});
 	if (w->keeper_inherited)
-		outbox_log(o, LOG_LEVEL_INFO,
+		outbox_log(outbox, LOG_LEVEL_INFO,
 			   "keeper of an earlier agent is let go: nothing is left with it");
-	w->keeper = KEEPER_ABSENT;
-	w->follow.keeper_tells = false;
-	w->keeper_us = w->now_us + LET_GO_US;
+	w->keeper_state = KEEPER_DISCONNECTED;
+	w->output_server.keeper_notifies = false;
+	w->next_keeper_list_us = w->now_us + EXIT_WAIT_US;
 	w->keeper_inherited = false;
-	w->keeper_spent_us = 0;
+	w->keeper_idle_since_us = 0;
 }
 
-void keep_on(struct worker *w, struct outbox *o)
+void keeper_client_turn(struct worker *w, struct outbox *outbox)
 {
-	if (w->keeper != KEEPER_KNOWN && w->now_us >= w->keeper_us)
-		ask(w, o);
-	let_go(w, o);
+	if (w->keeper_state != KEEPER_READY && w->now_us >= w->next_keeper_list_us)
+		request_inventory(w, outbox);
+	replace_idle_keeper(w, outbox);
 }
 
-uint64_t keep_deadline_us(const struct worker *w)
+uint64_t keeper_client_deadline_us(const struct worker *w)
 {
-	if (w->keeper != KEEPER_KNOWN)
-		return w->keeper_us;
-	return w->keeper_spent_us ? replace_us(w) : UINT64_MAX;
+	if (w->keeper_state != KEEPER_READY)
+		return w->next_keeper_list_us;
+	return w->keeper_idle_since_us ? replace_deadline_us(w) : UINT64_MAX;
 }
 
-void keep_lease(struct worker *w, struct outbox *o)
+void keeper_client_send_lease(struct worker *w, struct outbox *outbox)
 {
-	if (w->keeper == KEEPER_KNOWN)
-		say(w,
-		    &(struct keeper_said){.word = KEEPER_LEASE,
-					  .lease = {.ends_us = w->bond.lease_ends_us,
-						    .lease_ms = w->bond.lease_ms}},
-		    o);
+	if (w->keeper_state == KEEPER_READY)
+		send_to_keeper(w,
+			       &(struct keeper_message){
+				       .type = KEEPER_LEASE,
+				       .lease = {.expires_us = w->session.lease_expires_us,
+						 .lease_ms = w->session.lease_ms}},
+			       outbox);
 }
 
-void keep_ack(struct worker *w, struct spooled *one, struct outbox *o)
+void keeper_client_ack(struct worker *w, struct spool_entry *entry, struct outbox *outbox)
 {
-	one->kept = false;
-	say(w, &(struct keeper_said){.word = KEEPER_ACK, .attempt = one->attempt}, o);
+	entry->in_keeper = false;
+	send_to_keeper(w, &(struct keeper_message){.type = KEEPER_ACK, .attempt = entry->attempt},
+		       outbox);
 }
 
-void keep_kill(struct worker *w, struct spooled *one, struct outbox *o)
+void keeper_client_kill(struct worker *w, struct spool_entry *entry, struct outbox *outbox)
 {
-	one->end_said = true;
-	say(w,
-	    &(struct keeper_said){.word = KEEPER_KILL,
-				  .attempt = one->attempt,
-				  .kill = {.force = one->end_force, .why = one->end_why}},
-	    o);
+	entry->kill_sent = true;
+	send_to_keeper(w,
+		       &(struct keeper_message){
+			       .type = KEEPER_KILL,
+			       .attempt = entry->attempt,
+			       .kill = {.force = entry->kill_force, .reason = entry->kill_reason}},
+		       outbox);
 }
 
 /* --- spawning --- */
@@ -127,94 +131,97 @@ static bool starts_with(struct bytes text, const char *name)
 {
 	size_t len = strlen(name);
 
-	return text.len >= len && memcmp(text.at, name, len) == 0;
+	return text.len >= len && memcmp(text.data, name, len) == 0;
 }
 
 /* Which time of the calendar, or which element of an array it is, only the director knows. */
-static bool is_directors(struct bytes entry)
+static bool is_director_variable(struct bytes entry)
 {
 	return starts_with(entry, "WITAN_SCHEDULED=") || starts_with(entry, "WITAN_INDEX=") ||
 	       starts_with(entry, "WITAN_ARRAY=");
 }
 
 /* The order's entries, but those that are ours to set; counted when `p` is NULL. Says whether `name` is among them. */
-static uint32_t put_env(struct pack *p, struct bytes env, const char *name, bool *found)
+static uint32_t encode_job_env(struct pack *p, struct bytes env, const char *name, bool *found)
 {
 	struct unpack u;
-	uint32_t put = 0;
+	uint32_t encoded = 0;
 
 	unpack_init(&u, env);
 	uint32_t count = unpack_array(&u, 0);
 	for (uint32_t i = 0; i < count; i++) {
 		struct bytes entry = unpack_text(&u, JOB_TEXT_MAX);
 
-		if (starts_with(entry, "WITAN_") && !is_directors(entry))
+		if (starts_with(entry, "WITAN_") && !is_director_variable(entry))
 			continue;
 		if (found != NULL && starts_with(entry, name))
 			*found = true;
 		if (p != NULL)
 			pack_text(p, entry);
-		put++;
+		encoded++;
 	}
 	must(unpack_err(&u) == OK);
-	return put;
+	return encoded;
 }
 
-struct own_env {
-	char entry[OWN_ENV][KEEPER_TEXT_MAX + 16];
+struct worker_env {
+	char entries[WORKER_ENV_MAX][KEEPER_TEXT_MAX + 16];
 	uint32_t count;
 };
 
-static __attribute__((format(printf, 2, 3))) void own(struct own_env *e, const char *format, ...)
+static __attribute__((format(printf, 2, 3))) void env_add(struct worker_env *added,
+							  const char *format, ...)
 {
-	va_list list;
+	va_list args;
 
-	must(e->count < OWN_ENV);
-	va_start(list, format);
-	int len = vsnprintf(e->entry[e->count], sizeof(e->entry[0]), format, list);
-	va_end(list);
+	must(added->count < WORKER_ENV_MAX);
+	va_start(args, format);
+	int len = vsnprintf(added->entries[added->count], sizeof(added->entries[0]), format, args);
+	va_end(args);
 	must(len > 0);
-	must((size_t)len < sizeof(e->entry[0]));
-	e->count++;
+	must((size_t)len < sizeof(added->entries[0]));
+	added->count++;
 }
 
-static void own_unless(struct own_env *e, struct bytes env, const char *name, const char *value)
+static void env_add_default(struct worker_env *added, struct bytes env, const char *name,
+			    const char *value)
 {
 	bool found = false;
 
-	put_env(NULL, env, name, &found);
+	encode_job_env(NULL, env, name, &found);
 	if (!found)
-		own(e, "%s%s", name, value);
+		env_add(added, "%s%s", name, value);
 }
 
 /* Small and known: who runs, where, and what the order gives; nothing of the agent's own. */
-static void environment(const struct worker *w, const struct order *order, struct epoch epoch,
-			const char *directory, struct buffer *out)
+static void build_environment(const struct worker *w, const struct assignment *assignment,
+			      struct epoch epoch, const char *directory, struct buffer *out)
 {
-	struct secret secret[SECRETS_MAX];
-	uint32_t secrets = secrets_read(order->terms.secrets, secret);
-	struct own_env e; /* large: what is not used of it is not touched */
+	struct secret secrets[SECRETS_MAX];
+	uint32_t secret_count = secrets_list(assignment->options.secrets, secrets);
+	struct worker_env added; /* large: what is not used of it is not touched */
 	struct pack p;
 
-	e.count = 0;
-	own(&e, "WITAN_JOB=%s", id_text(order->attempt.job).s);
-	own(&e, "WITAN_STEP=%u", order->attempt.step);
-	own(&e, "WITAN_ATTEMPT=%u", order->attempt.number);
-	own(&e, "WITAN_EPOCH=%llu.%llu", (unsigned long long)epoch.generation,
-	    (unsigned long long)epoch.term);
-	own(&e, "WITAN_NODE=%s", id_text(w->self).s);
-	own(&e, "WITAN_NODE_NAME=%s", w->name);
-	own_unless(&e, order->env, "PATH=", w->path);
-	if (order->user[0] == '\0') /* else its user's: the keeper knows where that is */
-		own_unless(&e, order->env, "HOME=", w->home[0] == '\0' ? directory : w->home);
-	own_unless(&e, order->env, "LANG=", w->lang);
-	for (uint32_t i = 0; i < secrets; i++)
-		own(&e, "WITAN_SECRET_%s=/dev/fd/%u", secret[i].name, SECRET_FD + i);
+	added.count = 0;
+	env_add(&added, "WITAN_JOB=%s", id_text(assignment->attempt.job).s);
+	env_add(&added, "WITAN_STEP=%u", assignment->attempt.step);
+	env_add(&added, "WITAN_ATTEMPT=%u", assignment->attempt.number);
+	env_add(&added, "WITAN_EPOCH=%llu.%llu", (unsigned long long)epoch.generation,
+		(unsigned long long)epoch.term);
+	env_add(&added, "WITAN_NODE=%s", id_text(w->self).s);
+	env_add(&added, "WITAN_NODE_NAME=%s", w->name);
+	env_add_default(&added, assignment->env, "PATH=", w->path);
+	if (assignment->user[0] == '\0') /* else its user's: the keeper knows where that is */
+		env_add_default(&added, assignment->env,
+				"HOME=", w->home[0] == '\0' ? directory : w->home);
+	env_add_default(&added, assignment->env, "LANG=", w->lang);
+	for (uint32_t i = 0; i < secret_count; i++)
+		env_add(&added, "WITAN_SECRET_%s=/dev/fd/%u", secrets[i].name, SECRET_FIRST_FD + i);
 	pack_init(&p, out);
-	pack_array(&p, e.count + put_env(NULL, order->env, NULL, NULL));
-	for (uint32_t i = 0; i < e.count; i++)
-		pack_str(&p, e.entry[i]);
-	put_env(&p, order->env, NULL, NULL);
+	pack_array(&p, added.count + encode_job_env(NULL, assignment->env, NULL, NULL));
+	for (uint32_t i = 0; i < added.count; i++)
+		pack_str(&p, added.entries[i]);
+	encode_job_env(&p, assignment->env, NULL, NULL);
 	must(pack_err(&p) == OK);
 }
 
@@ -222,10 +229,10 @@ struct path {
 	char s[KEEPER_TEXT_MAX];
 };
 
-static struct path path_to(const struct worker *w, struct spool_name name)
+static struct path absolute_path(const struct worker *w, struct spool_path name)
 {
 	struct path out;
-	int len = snprintf(out.s, sizeof(out.s), "%s/%s", w->root, name.s);
+	int len = snprintf(out.s, sizeof(out.s), "%s/%s", w->data_dir, name.s);
 
 	must(len > 0);
 	must((size_t)len < sizeof(out.s));
@@ -233,292 +240,313 @@ static struct path path_to(const struct worker *w, struct spool_name name)
 }
 
 /* Why it can not begin as things are now; NULL: it can. Its secrets are put back into the order. */
-static const char *complete(const struct worker *w, const struct spooled *one, struct order *order)
+static const char *prepare_options(const struct worker *w, const struct spool_entry *entry,
+				   struct assignment *assignment)
 {
-	const char *why = terms_refusal(&order->terms, w->can_hold);
+	const char *reason = exec_options_reject_reason(&assignment->options, w->capabilities);
 
-	if (why == NULL && order->terms.withheld && one->secrets.len == 0)
+	if (reason == NULL && assignment->options.secrets_omitted && entry->secrets.len == 0)
 		return "its secrets went with the agent that had them";
-	order->terms.secrets = buffer_bytes(&one->secrets);
-	order->terms.withheld = false;
-	return why;
+	assignment->options.secrets = buffer_bytes(&entry->secrets);
+	assignment->options.secrets_omitted = false;
+	return reason;
 }
 
-static struct path path_of(const struct worker *w, struct attempt a, const char *name)
+static struct path attempt_path(const struct worker *w, struct attempt attempt, const char *name)
 {
-	return path_to(w, spool_name(a, name));
+	return absolute_path(w, spool_path(attempt, name));
 }
 
-void keep_spawn(struct worker *w, struct spooled *one, struct outbox *o)
+void keeper_client_spawn(struct worker *w, struct spool_entry *entry, struct outbox *outbox)
 {
-	struct order order;
+	struct assignment assignment;
 	struct buffer env;
 
-	must(one->state == SPOOLED_TAKEN);
-	must(w->keeper == KEEPER_KNOWN);
-	enum err err = order_get(buffer_bytes(&one->order), &order);
+	must(entry->state == SPOOL_ACCEPTED);
+	must(w->keeper_state == KEEPER_READY);
+	enum err err = assignment_decode(buffer_bytes(&entry->assignment), &assignment);
 	must(err == OK); /* it was read when it came */
-	const char *why = complete(w, one, &order);
-	if (why != NULL) {
-		outbox_drop_lazy(o, spool_name(one->attempt, "").s);
-		run_refuse(w, one, why, o);
+	const char *reason = prepare_options(w, entry, &assignment);
+	if (reason != NULL) {
+		outbox_remove_lazy(outbox, spool_path(entry->attempt, "").s);
+		attempt_refuse(w, entry, reason, outbox);
 		return;
 	}
-	struct path work = order.run ? path_to(w, home_name(order.attempt.job, order.run))
-				     : path_of(w, one->attempt, "work"),
-		    out = path_of(w, one->attempt, "out"), errs = path_of(w, one->attempt, "err");
-	const char *directory = order.directory[0] == '\0' ? work.s : order.directory;
-	bool made = order.directory[0] == '\0';
-	one->fresh = made && order.run == 0;
-	if (order.run)
-		home_used(w, order.attempt.job, order.run);
-	one->unstarted = false;
-	one->kept = true;
-	one->state = SPOOLED_STARTING;
+	struct path workdir = assignment.run ? absolute_path(w, workdir_path(assignment.attempt.job,
+									     assignment.run))
+					     : attempt_path(w, entry->attempt, "work"),
+		    out_path = attempt_path(w, entry->attempt, "out"),
+		    err_path = attempt_path(w, entry->attempt, "err");
+	const char *directory = assignment.directory[0] == '\0' ? workdir.s : assignment.directory;
+	bool create_workdir = assignment.directory[0] == '\0';
+	entry->owns_workdir = create_workdir && assignment.run == 0;
+	if (assignment.run)
+		workdirs_mark_used(w, assignment.attempt.job, assignment.run);
+	entry->unstarted = false;
+	entry->in_keeper = true;
+	entry->state = SPOOL_STARTING;
 	buffer_init(&env, KEEPER_FRAME_MAX);
-	environment(w, &order, one->epoch, directory, &env);
-	say(w,
-	    &(struct keeper_said){
-		    .word = KEEPER_SPAWN,
-		    .attempt = one->attempt,
-		    .spawn = {.on_lost = order.on_lost,
-			      .kill_after_ms = order.kill_after_ms > 0 ? order.kill_after_ms
-								       : w->kill_after_ms,
-			      .timeout_ms = order.timeout_ms,
-			      .max_output = order.max_output > 0 ? order.max_output : w->max_output,
-			      .argv = order.command,
-			      .env = buffer_bytes(&env),
-			      .directory = directory,
-			      .user = order.user[0] == '\0' ? w->user : order.user,
-			      .out = out.s,
-			      .err = errs.s,
-			      .fresh = made,
-			      .goes_on = order.run && !order.begins,
-			      .terms = order.terms}},
-	    o);
+	build_environment(w, &assignment, entry->epoch, directory, &env);
+	send_to_keeper(
+		w,
+		&(struct keeper_message){
+			.type = KEEPER_SPAWN,
+			.attempt = entry->attempt,
+			.spawn = {.on_lost = assignment.on_lost,
+				  .kill_after_ms = assignment.kill_after_ms > 0
+							   ? assignment.kill_after_ms
+							   : w->kill_after_ms,
+				  .timeout_ms = assignment.timeout_ms,
+				  .max_output = assignment.max_output > 0 ? assignment.max_output
+									  : w->max_output,
+				  .argv = assignment.command,
+				  .env = buffer_bytes(&env),
+				  .directory = directory,
+				  .user = assignment.user[0] == '\0' ? w->user : assignment.user,
+				  .out_path = out_path.s,
+				  .err_path = err_path.s,
+				  .create_workdir = create_workdir,
+				  .require_workdir = assignment.run && !assignment.creates_workdir,
+				  .options = assignment.options}},
+		outbox);
 	buffer_fini(&env);
 }
 
 /* --- its words --- */
 
-static bool may_run(const struct spooled *one)
+static bool may_be_running(const struct spool_entry *entry)
 {
-	return one->state == SPOOLED_TAKEN || one->state == SPOOLED_STARTING ||
-	       one->state == SPOOLED_RUNNING;
+	return entry->state == SPOOL_ACCEPTED || entry->state == SPOOL_STARTING ||
+	       entry->state == SPOOL_RUNNING;
 }
 
 /* The agent that had it begun died before its order was written, or somebody removed the spool. The keeper's word is as good: the
  * director is shown it, and decides. NULL: there is no room for more. */
-static struct spooled *adopt(struct worker *w, struct attempt a, struct outbox *o)
+static struct spool_entry *adopt_attempt(struct worker *w, struct attempt attempt,
+					 struct outbox *outbox)
 {
-	struct spooled *one = spool_make(&w->spool, a);
+	struct spool_entry *entry = spool_add(&w->spool, attempt);
 
-	if (one == NULL)
+	if (entry == NULL)
 		return NULL;
-	one->state = SPOOLED_TAKEN;
-	one->fresh = true;
-	one->kept = true;
-	outbox_log(o, LOG_LEVEL_INFO, "keeper has what the spool does not know: job=%s attempt=%u",
-		   id_text(a.job).s, a.number);
-	return one;
+	entry->state = SPOOL_ACCEPTED;
+	entry->owns_workdir = true;
+	entry->in_keeper = true;
+	outbox_log(outbox, LOG_LEVEL_INFO,
+		   "keeper has what the spool does not know: job=%s attempt=%u",
+		   id_text(attempt.job).s, attempt.number);
+	return entry;
 }
 
 /* It runs something: ours, or a stray that is killed, for the spool knows that it has ended. */
-static void holds(struct worker *w, const struct keeper_said *said, struct outbox *o)
+static void handle_running(struct worker *w, const struct keeper_message *message,
+			   struct outbox *outbox)
 {
-	struct spooled *one = spool_find(&w->spool, said->attempt);
+	struct spool_entry *entry = spool_find(&w->spool, message->attempt);
 
-	if (one == NULL)
-		one = adopt(w, said->attempt, o);
-	if (one != NULL && may_run(one)) {
-		one->listed = true;
-		one->kept = true;
-		if (one->state != SPOOLED_RUNNING)
-			run_started(w, one, said->holds.pid, o);
+	if (entry == NULL)
+		entry = adopt_attempt(w, message->attempt, outbox);
+	if (entry != NULL && may_be_running(entry)) {
+		entry->listed = true;
+		entry->in_keeper = true;
+		if (entry->state != SPOOL_RUNNING)
+			attempt_started(w, entry, message->running.pid, outbox);
 		return;
 	}
-	w->strays++;
-	outbox_log(o, LOG_LEVEL_WARN, "keeper runs what has ended: killing job=%s attempt=%u",
-		   id_text(said->attempt.job).s, said->attempt.number);
-	say(w,
-	    &(struct keeper_said){.word = KEEPER_KILL,
-				  .attempt = said->attempt,
-				  .kill = {.force = true, .why = "it has ended"}},
-	    o);
+	w->stray_count++;
+	outbox_log(outbox, LOG_LEVEL_WARN, "keeper runs what has ended: killing job=%s attempt=%u",
+		   id_text(message->attempt.job).s, message->attempt.number);
+	send_to_keeper(w,
+		       &(struct keeper_message){.type = KEEPER_KILL,
+						.attempt = message->attempt,
+						.kill = {.force = true, .reason = "it has ended"}},
+		       outbox);
 }
 
 /* Told again, or a stray's end. The keeper is let go of it when the spool has its status. */
-static void known_ended(struct worker *w, struct spooled *one, struct outbox *o)
+static void handle_repeated_exit(struct worker *w, struct spool_entry *entry, struct outbox *outbox)
 {
-	if (one->state == SPOOLED_CLOSING)
+	if (entry->state == SPOOL_CLOSING)
 		return;
-	if (w->keeper == KEEPER_KNOWN && w->strays > 0)
-		w->strays--;
-	if (one->token == 0 && one->sync_us == UINT64_MAX)
-		keep_ack(w, one, o);
+	if (w->keeper_state == KEEPER_READY && w->stray_count > 0)
+		w->stray_count--;
+	if (entry->write_token == 0 && entry->status_due_us == UINT64_MAX)
+		keeper_client_ack(w, entry, outbox);
 }
 
-static void exited(struct worker *w, const struct keeper_said *said, struct outbox *o)
+static void handle_exited(struct worker *w, const struct keeper_message *message,
+			  struct outbox *outbox)
 {
-	struct spooled *one = spool_find(&w->spool, said->attempt);
+	struct spool_entry *entry = spool_find(&w->spool, message->attempt);
 
-	if (one == NULL && w->keeper == KEEPER_KNOWN && w->strays > 0)
-		w->strays--; /* there was no room for it when it was told of */
-	if (one == NULL)
-		one = adopt(w, said->attempt, o);
-	if (one == NULL)
+	if (entry == NULL && w->keeper_state == KEEPER_READY && w->stray_count > 0)
+		w->stray_count--; /* there was no room for it when it was told of */
+	if (entry == NULL)
+		entry = adopt_attempt(w, message->attempt, outbox);
+	if (entry == NULL)
 		return; /* told again to the next agent */
-	one->kept = true;
-	if (!may_run(one)) {
-		known_ended(w, one, o);
+	entry->in_keeper = true;
+	if (!may_be_running(entry)) {
+		handle_repeated_exit(w, entry, outbox);
 		return;
 	}
-	one->code = said->exited.code;
-	one->signal = said->exited.signal;
-	one->began_wall_us = said->exited.began_wall_us;
-	one->ended_wall_us = said->exited.ended_wall_us;
-	one->out_size = said->exited.out_size;
-	one->err_size = said->exited.err_size;
-	one->clean = said->exited.clean && !one->spooled;
-	snprintf(one->why, sizeof(one->why), "%.*s", (int)sizeof(one->why) - 1, said->exited.why);
-	one->lost = strcmp(one->why, KEEPER_WHY_LEASE) == 0 ||
-		    strcmp(one->why, KEEPER_WHY_STOPPED) == 0;
-	run_ended(w, one, o);
+	entry->code = message->exited.code;
+	entry->signal = message->exited.signal;
+	entry->started_wall_us = message->exited.started_wall_us;
+	entry->ended_wall_us = message->exited.ended_wall_us;
+	entry->out_size = message->exited.out_size;
+	entry->err_size = message->exited.err_size;
+	entry->clean = message->exited.clean && !entry->assignment_written;
+	snprintf(entry->reason, sizeof(entry->reason), "%.*s", (int)sizeof(entry->reason) - 1,
+		 message->exited.reason);
+	entry->lost = strcmp(entry->reason, KEEPER_WHY_LEASE) == 0 ||
+		      strcmp(entry->reason, KEEPER_WHY_STOPPED) == 0;
+	attempt_ended(w, entry, outbox);
 }
 
 /* What this keeper does not hold: never started when it lives since before the order was taken, or when no keeper was
  * ever asked; else it went with an earlier keeper, and is never started again (invariant 6). */
-static bool settle(struct worker *w, struct spooled *one, uint64_t born_us, struct outbox *o)
+static bool reconcile_unlisted(struct worker *w, struct spool_entry *entry,
+			       uint64_t keeper_started_us, struct outbox *outbox)
 {
-	if (one->unstarted || (one->state != SPOOLED_RUNNING && born_us < one->taken_us)) {
-		one->state = SPOOLED_TAKEN;
-		one->unstarted = true;
+	if (entry->unstarted ||
+	    (entry->state != SPOOL_RUNNING && keeper_started_us < entry->accepted_us)) {
+		entry->state = SPOOL_ACCEPTED;
+		entry->unstarted = true;
 		return false;
 	}
-	const bool ran = one->state !=
-			 SPOOLED_TAKEN; /* else it may have ended well, and its status is torn */
-	one->state = SPOOLED_LOST;
-	one->lost = true;
-	one->sync_us = w->now_us; /* the next agent need not find that out again */
-	one->ended_wall_us = w->wall_us;
-	snprintf(one->why, sizeof(one->why), "%s",
+	const bool ran = entry->state !=
+			 SPOOL_ACCEPTED; /* else it may have ended well, and its status is torn */
+	entry->state = SPOOL_LOST;
+	entry->lost = true;
+	entry->status_due_us = w->now_us; /* the next agent need not find that out again */
+	entry->ended_wall_us = w->wall_us;
+	snprintf(entry->reason, sizeof(entry->reason), "%s",
 		 ran ? "lost with the keeper" : "neither keeper nor spool knows its end");
-	buffer_clear(&one->order);
-	follow_more(&w->follow, one->attempt);
-	outbox_log(o, LOG_LEVEL_WARN, "job %s: job=%s attempt=%u",
-		   ran ? "lost with the keeper" : "ended unseen", id_text(one->attempt.job).s,
-		   one->attempt.number);
+	buffer_clear(&entry->assignment);
+	output_server_notify(&w->output_server, entry->attempt);
+	outbox_log(outbox, LOG_LEVEL_WARN, "job %s: job=%s attempt=%u",
+		   ran ? "lost with the keeper" : "ended unseen", id_text(entry->attempt.job).s,
+		   entry->attempt.number);
 	return true;
 }
 
 /* Returns whether the director needs to be told. */
-static bool update_self_test(struct worker *w, const struct self_test *test, struct outbox *o)
+static bool update_self_test(struct worker *w, const struct self_test *test, struct outbox *outbox)
 {
 	const bool changed = strcmp(w->self_test.detail, test->detail) != 0;
 
 	w->self_test = *test;
 	if (changed && test->detail[0] == '\0')
-		outbox_log(o, LOG_LEVEL_INFO, "job self-test: result=%s",
+		outbox_log(outbox, LOG_LEVEL_INFO, "job self-test: result=%s",
 			   self_test_result_name(test->result));
 	else if (changed)
-		outbox_log(o, test->result == SELF_TEST_FAILED ? LOG_LEVEL_ERROR : LOG_LEVEL_WARN,
+		outbox_log(outbox,
+			   test->result == SELF_TEST_FAILED ? LOG_LEVEL_ERROR : LOG_LEVEL_WARN,
 			   "job self-test: result=%s why=\"%s\"",
 			   self_test_result_name(test->result), test->detail);
 	return changed;
 }
 
-static void whole(struct worker *w, const struct keeper_said *said, struct outbox *o)
+static void handle_list_end(struct worker *w, const struct keeper_message *message,
+			    struct outbox *outbox)
 {
-	const bool retested = update_self_test(w, &said->whole.self_test, o);
+	const bool retested = update_self_test(w, &message->list_end.self_test, outbox);
 	bool lost = false,
-	     other = w->bond.obeys && (retested || w->can_hold != said->whole.can_hold);
+	     capabilities_changed = w->session.attached &&
+				    (retested || w->capabilities != message->list_end.capabilities);
 
-	if (w->spool.torn > 0)
-		outbox_log(o, LOG_LEVEL_WARN,
+	if (w->spool.torn_files > 0)
+		outbox_log(outbox, LOG_LEVEL_WARN,
 			   "spool was damaged: going on with what the keeper knows files=%u",
-			   w->spool.torn);
-	w->spool.torn = 0;
-	w->follow.keeper_tells = said->whole.version >= 2;
-	if (said->whole.version != KEEPER_VERSION)
-		outbox_log(o, LOG_LEVEL_WARN, "keeper is of another version: going on version=%u",
-			   said->whole.version);
-	w->keeper = KEEPER_KNOWN;
-	w->keeper_fails = 0;
+			   w->spool.torn_files);
+	w->spool.torn_files = 0;
+	w->output_server.keeper_notifies = message->list_end.version >= 2;
+	if (message->list_end.version != KEEPER_VERSION)
+		outbox_log(outbox, LOG_LEVEL_WARN,
+			   "keeper is of another version: going on version=%u",
+			   message->list_end.version);
+	w->keeper_state = KEEPER_READY;
+	w->keeper_failures = 0;
 	w->has_keeper = true;
-	w->can_hold = said->whole.can_hold;
-	w->keeper_inherited = said->whole.born_us < w->bond.began_us;
+	w->capabilities = message->list_end.capabilities;
+	w->keeper_inherited = message->list_end.started_us < w->session.started_us;
 	for (uint32_t i = 0; i < w->spool.count; i++) {
-		struct spooled *one = w->spool.at[i];
+		struct spool_entry *entry = w->spool.entries[i];
 
-		if (may_run(one) && !one->listed)
-			lost = settle(w, one, said->whole.born_us, o) || lost;
-		if (one->state == SPOOLED_LOST)
-			run_sweep(one, o);
+		if (may_be_running(entry) && !entry->listed)
+			lost = reconcile_unlisted(w, entry, message->list_end.started_us, outbox) ||
+			       lost;
+		if (entry->state == SPOOL_LOST)
+			attempt_clear_workdir(entry, outbox);
 	}
-	if (w->bond.lease_ends_us > said->whole.lease_ends_us)
-		keep_lease(w, o);
+	if (w->session.lease_expires_us > message->list_end.lease_expires_us)
+		keeper_client_send_lease(w, outbox);
 	if (lost ||
-	    other) /* the director learns it from our next ATTACH; of what is lost its on_lost decides */
-		bond_loosen(&w->bond, w->now_us);
-	outbox_log(o, LOG_LEVEL_DEBUG, "keeper told all: count=%u strays=%u pid=%d",
-		   said->whole.count, w->strays, (int)said->whole.pid);
+	    capabilities_changed) /* the director learns it from our next ATTACH; of what is lost its on_lost decides */
+		session_detach(&w->session, w->now_us);
+	outbox_log(outbox, LOG_LEVEL_DEBUG, "keeper told all: count=%u strays=%u pid=%d",
+		   message->list_end.count, w->stray_count, (int)message->list_end.pid);
 }
 
-static void refused(struct worker *w, struct spooled *one, const char *why, struct outbox *o)
+static void handle_refused(struct worker *w, struct spool_entry *entry, const char *reason,
+			   struct outbox *outbox)
 {
-	const bool gone = strcmp(why, KEEPER_WHY_DIRECTORY) == 0;
+	const bool no_workdir = strcmp(reason, KEEPER_WHY_DIRECTORY) == 0;
 
-	one->kept = false;
-	if (gone || ++one->refusals == REFUSALS_MAX) {
-		outbox_drop_lazy(o, spool_name(one->attempt, "").s);
-		one->code = gone ? CODE_NO_DIRECTORY : CODE_MACHINE;
-		run_refuse(w, one, why, o);
+	entry->in_keeper = false;
+	if (no_workdir || ++entry->refusals == REFUSALS_MAX) {
+		outbox_remove_lazy(outbox, spool_path(entry->attempt, "").s);
+		entry->code = no_workdir ? REFUSAL_NO_WORKDIR : REFUSAL_WORKER_FAULT;
+		attempt_refuse(w, entry, reason, outbox);
 		return;
 	}
-	one->state = SPOOLED_TAKEN;
-	one->unstarted = true;
-	one->retry_us = w->now_us + SPAWN_AGAIN_US;
-	outbox_log(o, LOG_LEVEL_WARN, "keeper did not start it: trying again job=%s why=\"%s\"",
-		   id_text(one->attempt.job).s, why);
+	entry->state = SPOOL_ACCEPTED;
+	entry->unstarted = true;
+	entry->next_spawn_us = w->now_us + SPAWN_RETRY_US;
+	outbox_log(outbox, LOG_LEVEL_WARN,
+		   "keeper did not start it: trying again job=%s why=\"%s\"",
+		   id_text(entry->attempt.job).s, reason);
 }
 
-static void heard(struct worker *w, struct bytes body, struct outbox *o)
+static void handle_message(struct worker *w, struct bytes body, struct outbox *outbox)
 {
-	struct keeper_said said;
-	struct spooled *one;
-	enum err err = keeper_get(body, &said);
+	struct keeper_message message;
+	struct spool_entry *entry;
+	enum err err = keeper_message_decode(body, &message);
 
 	if (err != OK) {
-		outbox_log(o, LOG_LEVEL_WARN, "keeper was not understood: ignoring err=\"%s\"",
+		outbox_log(outbox, LOG_LEVEL_WARN, "keeper was not understood: ignoring err=\"%s\"",
 			   err_text(err));
 		return;
 	}
 	/* It answers: asked again now, what it has told would count for nothing. */
-	if (w->keeper == KEEPER_ASKED)
-		w->keeper_us = w->now_us + ASK_AGAIN_US;
-	if (w->keeper == KEEPER_KNOWN && (said.word == KEEPER_HOLDS || said.word == KEEPER_WHOLE))
+	if (w->keeper_state == KEEPER_LISTING)
+		w->next_keeper_list_us = w->now_us + LIST_RETRY_US;
+	if (w->keeper_state == KEEPER_READY &&
+	    (message.type == KEEPER_RUNNING || message.type == KEEPER_LIST_END))
 		return; /* it was asked twice: this is older than what it was given since */
-	one = said.word == KEEPER_WHOLE ? NULL : spool_find(&w->spool, said.attempt);
-	switch (said.word) {
-	case KEEPER_HOLDS:
-		holds(w, &said, o);
+	entry = message.type == KEEPER_LIST_END ? NULL : spool_find(&w->spool, message.attempt);
+	switch (message.type) {
+	case KEEPER_RUNNING:
+		handle_running(w, &message, outbox);
 		break;
 	case KEEPER_EXITED:
-		exited(w, &said, o);
+		handle_exited(w, &message, outbox);
 		break;
-	case KEEPER_WHOLE:
-		whole(w, &said, o);
+	case KEEPER_LIST_END:
+		handle_list_end(w, &message, outbox);
 		break;
 	case KEEPER_SPAWNED:
-		if (one != NULL && one->state == SPOOLED_STARTING)
-			run_started(w, one, said.holds.pid, o);
+		if (entry != NULL && entry->state == SPOOL_STARTING)
+			attempt_started(w, entry, message.running.pid, outbox);
 		break;
 	case KEEPER_REFUSED:
-		if (one != NULL && one->state == SPOOLED_STARTING)
-			refused(w, one, said.refused.why, o);
+		if (entry != NULL && entry->state == SPOOL_STARTING)
+			handle_refused(w, entry, message.refused.reason, outbox);
 		break;
-	case KEEPER_WROTE:
-		follow_more(&w->follow, said.attempt);
+	case KEEPER_OUTPUT:
+		output_server_notify(&w->output_server, message.attempt);
 		break;
 	case KEEPER_LIST:
 	case KEEPER_LEASE:
@@ -526,28 +554,29 @@ static void heard(struct worker *w, struct bytes body, struct outbox *o)
 	case KEEPER_KILL:
 	case KEEPER_ACK:
 	case KEEPER_FOLLOW:
-		outbox_log(o, LOG_LEVEL_WARN, "keeper said an agent's word: ignoring");
+		outbox_log(outbox, LOG_LEVEL_WARN, "keeper said an agent's word: ignoring");
 		break;
 	}
 }
 
-void keep_event(struct worker *w, const struct event *e, struct outbox *o)
+void keeper_client_handle_event(struct worker *w, const struct event *event, struct outbox *outbox)
 {
-	if (e->keeper.body.len > 0) {
-		if (w->keeper != KEEPER_ABSENT)
-			heard(w, e->keeper.body, o);
+	if (event->keeper.body.len > 0) {
+		if (w->keeper_state != KEEPER_DISCONNECTED)
+			handle_message(w, event->keeper.body, outbox);
 		return;
 	}
-	if (e->keeper.up)
+	if (event->keeper.up)
 		return; /* it came because it was asked */
-	if (w->keeper == KEEPER_ABSENT)
+	if (w->keeper_state == KEEPER_DISCONNECTED)
 		return;
-	if (w->keeper == KEEPER_KNOWN)
-		outbox_log(o, LOG_LEVEL_WARN, "keeper was lost: asking for the next one");
-	w->follow.keeper_tells = false;
-	uint32_t doubles = w->keeper_fails < FAIL_DOUBLES ? w->keeper_fails : FAIL_DOUBLES;
-	w->keeper = KEEPER_ABSENT;
-	w->keeper_us = w->now_us + (FAIL_LOW_US << doubles);
-	w->keeper_fails++;
+	if (w->keeper_state == KEEPER_READY)
+		outbox_log(outbox, LOG_LEVEL_WARN, "keeper was lost: asking for the next one");
+	w->output_server.keeper_notifies = false;
+	uint32_t shift =
+		w->keeper_failures < BACKOFF_SHIFT_MAX ? w->keeper_failures : BACKOFF_SHIFT_MAX;
+	w->keeper_state = KEEPER_DISCONNECTED;
+	w->next_keeper_list_us = w->now_us + (BACKOFF_MIN_US << shift);
+	w->keeper_failures++;
 	w->has_keeper = false;
 }

@@ -6,375 +6,415 @@
 #include "core/proto/rpc.h"
 #include "sched/proto/keeper_protocol.h"
 
-#define LOOK_US     UINT64_C(50000)   /* between two looks where nobody says that there is more */
-#define SURE_US     UINT64_C(1000000) /* the same where the keeper does */
-#define VAIN_MAX    3u /* it may have been said to another reader; or its index can not be written */
-#define WAIT_US_MAX ((uint64_t)WAIT_MAX_MS * 1000)
+#define POLL_US          UINT64_C(50000) /* between two looks where nobody says that there is more */
+#define NOTIFIED_POLL_US UINT64_C(1000000) /* the same where the keeper does */
+#define EMPTY_WAKEUPS_MAX                                                                          \
+	3u /* it may have been said to another reader; or its index can not be written */
+#define WAIT_US_MAX ((uint64_t)LONG_POLL_MAX_MS * 1000)
 
-static const char *const names[READS] = {"out.index", "out", "err", "out.index"};
+static const char *const file_names[READ_COUNT] = {"out.index", "out", "err", "out.index"};
 
-void follow_init(struct follow *f, uint64_t *token)
+void output_server_init(struct output_server *server, uint64_t *last_token)
 {
-	f->token = token; /* no more: most of it is never touched */
+	server->last_token = last_token; /* no more: most of it is never touched */
 }
 
-static void end(struct follow *f, struct follower *r)
+static void free_reader(struct output_server *server, struct output_reader *reader)
 {
-	must(r->state != FOLLOWER_FREE);
-	must(f->used > 0);
-	if (r->state == FOLLOWER_READING)
-		f->reading--;
-	for (uint32_t i = 0; i < READS; i++)
-		buffer_fini(&r->got[i]);
-	*r = (struct follower){0};
-	f->used--;
+	must(reader->state != READER_FREE);
+	must(server->reader_count > 0);
+	if (reader->state == READER_READING)
+		server->reading_count--;
+	for (uint32_t i = 0; i < READ_COUNT; i++)
+		buffer_fini(&reader->buffers[i]);
+	*reader = (struct output_reader){0};
+	server->reader_count--;
 }
 
-void follow_fini(struct follow *f)
+void output_server_fini(struct output_server *server)
 {
-	for (uint32_t i = 0; i < FOLLOWERS_MAX; i++)
-		if (f->at[i].state != FOLLOWER_FREE)
-			end(f, &f->at[i]);
+	for (uint32_t i = 0; i < OUTPUT_REQUESTS_MAX; i++)
+		if (server->readers[i].state != READER_FREE)
+			free_reader(server, &server->readers[i]);
 }
 
 /* --- answers --- */
 
-static void answer(const struct peer *to, enum purpose purpose, uint64_t request, uint8_t code,
-		   struct bytes body, const char *why, struct outbox *o)
+static void send_response(const struct peer *to, enum link_purpose purpose, uint64_t request_id,
+			  uint8_t code, struct bytes body, const char *error, struct outbox *outbox)
 {
 	struct buffer out;
-	struct answer a = {.code = code, .body = body, .why = bytes_str(why)};
+	struct rpc_response response = {.code = code, .body = body, .error = bytes_str(error)};
 
 	buffer_init(&out, FRAME_MAX);
-	enum err err = answer_put(&a, &out);
+	enum err err = rpc_response_encode(&response, &out);
 	must(err == OK);
-	outbox_post(o, to, purpose, FRAME_ANSWER, request, buffer_bytes(&out));
+	outbox_frame(outbox, to, purpose, FRAME_RESPONSE, request_id, buffer_bytes(&out));
 	buffer_fini(&out);
 }
 
-static void refuse(const struct event *e, uint8_t code, const char *why, struct outbox *o)
+static void reject_request(const struct event *event, uint8_t code, const char *error,
+			   struct outbox *outbox)
 {
-	answer(&e->frame.peer, e->frame.purpose, e->frame.request, code, (struct bytes){0}, why, o);
+	send_response(&event->frame.peer, event->frame.purpose, event->frame.request_id, code,
+		      (struct bytes){0}, error, outbox);
 }
 
-static void fail(struct follow *f, struct follower *r, const char *why, struct outbox *o)
+static void fail_reader(struct output_server *server, struct output_reader *reader,
+			const char *error, struct outbox *outbox)
 {
-	answer(&r->peer, r->purpose, r->request, EXIT_OTHER, (struct bytes){0}, why, o);
-	end(f, r);
+	send_response(&reader->peer, reader->purpose, reader->request_id, EXIT_ERROR,
+		      (struct bytes){0}, error, outbox);
+	free_reader(server, reader);
 }
 
-static void give(struct follow *f, struct follower *r, const struct output_piece *piece,
-		 struct outbox *o)
+static void send_chunk(struct output_server *server, struct output_reader *reader,
+		       const struct output_chunk *chunk, struct outbox *outbox)
 {
 	struct buffer body;
 
 	buffer_init(&body, FRAME_MAX);
-	enum err err = answer_begin(&body);
+	enum err err = rpc_response_begin(&body);
 	if (err == OK)
-		err = output_piece_put(piece, &body);
+		err = output_chunk_encode(chunk, &body);
 	if (err == OK)
-		err = answer_end(&body);
+		err = rpc_response_end(&body);
 	must(err == OK);
-	outbox_post(o, &r->peer, r->purpose, FRAME_ANSWER, r->request, outbox_adopt(o, &body));
-	end(f, r);
+	outbox_frame(outbox, &reader->peer, reader->purpose, FRAME_RESPONSE, reader->request_id,
+		     outbox_adopt(outbox, &body));
+	free_reader(server, reader);
 }
 
 /* --- a question --- */
 
-void follow_call(struct follow *f, const struct event *e, struct outbox *o)
+void output_server_handle_request(struct output_server *server, const struct event *event,
+				  struct outbox *outbox)
 {
-	struct output_ask ask;
-	struct call call;
+	struct output_request request;
+	struct rpc_request rpc;
 	uint32_t i = 0;
 
-	if (call_get(e->frame.body, &call) != OK || output_ask_get(call.arguments, &ask) != OK) {
-		refuse(e, EXIT_USAGE, "the request could not be read", o);
+	if (rpc_request_decode(event->frame.body, &rpc) != OK ||
+	    output_request_decode(rpc.arguments, &request) != OK) {
+		reject_request(event, EXIT_USAGE, "the request could not be read", outbox);
 		return;
 	}
-	while (i < FOLLOWERS_MAX && f->at[i].state != FOLLOWER_FREE)
+	while (i < OUTPUT_REQUESTS_MAX && server->readers[i].state != READER_FREE)
 		i++;
-	if (i == FOLLOWERS_MAX) {
-		refuse(e, EXIT_NO_DIRECTOR, "too many are reading output here: try again", o);
+	if (i == OUTPUT_REQUESTS_MAX) {
+		reject_request(event, EXIT_NO_DIRECTOR,
+			       "too many are reading output here: try again", outbox);
 		return;
 	}
-	uint64_t wait_us = ask.wait_ms < WAIT_MAX_MS ? ask.wait_ms * 1000 : WAIT_US_MAX;
-	f->at[i] = (struct follower){.state = FOLLOWER_DUE,
-				     .peer = e->frame.peer,
-				     .purpose = e->frame.purpose,
-				     .request = e->frame.request,
-				     .ask = ask,
-				     .at = {ask.from[STREAM_OUT], ask.from[STREAM_ERR]},
-				     .ends_us = e->now_us + wait_us};
-	f->used++;
+	uint64_t wait_us =
+		request.wait_ms < LONG_POLL_MAX_MS ? request.wait_ms * 1000 : WAIT_US_MAX;
+	server->readers[i] = (struct output_reader){
+		.state = READER_DUE,
+		.peer = event->frame.peer,
+		.purpose = event->frame.purpose,
+		.request_id = event->frame.request_id,
+		.request = request,
+		.offset = {request.offset[STREAM_OUT], request.offset[STREAM_ERR]},
+		.deadline_us = event->now_us + wait_us};
+	server->reader_count++;
 }
 
 /* What is known of an attempt's output: nothing while it runs, then its end and sizes. False: there is none of it. */
-static bool find(struct spool *s, struct attempt a, bool *final, struct index_entry *end)
+static bool find_output(struct spool *spool, struct attempt attempt, bool *ended,
+			struct output_index_entry *final_entry)
 {
-	const struct spooled *one = spool_find(s, a);
-	const struct remains_one *left = one == NULL ? remains_find(&s->remains, a) : NULL;
+	const struct spool_entry *entry = spool_find(spool, attempt);
+	const struct retained_output *retained =
+		entry == NULL ? retained_outputs_find(&spool->retained, attempt) : NULL;
 
-	*end = (struct index_entry){0};
-	*final = one == NULL || one->state >= SPOOLED_CLOSING;
-	if (left != NULL)
-		*end = (struct index_entry){left->ended_wall_us, {left->size[0], left->size[1]}};
-	else if (one != NULL && *final)
-		*end = (struct index_entry){one->ended_wall_us, {one->out_size, one->err_size}};
-	return left != NULL || (one != NULL && one->state != SPOOLED_REFUSED);
+	*final_entry = (struct output_index_entry){0};
+	*ended = entry == NULL || entry->state >= SPOOL_CLOSING;
+	if (retained != NULL)
+		*final_entry = (struct output_index_entry){retained->ended_wall_us,
+							   {retained->size[0], retained->size[1]}};
+	else if (entry != NULL && *ended)
+		*final_entry = (struct output_index_entry){entry->ended_wall_us,
+							   {entry->out_size, entry->err_size}};
+	return retained != NULL || (entry != NULL && entry->state != SPOOL_REFUSED);
 }
 
-static void read_piece(struct follow *f, struct follower *r, uint32_t which, uint64_t at,
-		       uint32_t len, struct outbox *o)
+static void start_read(struct output_server *server, struct output_reader *reader, uint32_t part,
+		       uint64_t offset, uint32_t len, struct outbox *outbox)
 {
-	buffer_clear(&r->got[which]);
-	r->got[which].limit = len;
+	buffer_clear(&reader->buffers[part]);
+	reader->buffers[part].limit = len;
 	if (len == 0)
 		return;
-	r->token[which] = ++*f->token;
-	outbox_read(o, spool_name(r->ask.attempt, names[which]).s, at, len, r->token[which]);
+	reader->tokens[part] = ++*server->last_token;
+	outbox_read(outbox, spool_path(reader->request.attempt, file_names[part]).s, offset, len,
+		    reader->tokens[part]);
 }
 
-static void look(struct follow *f, struct follower *r, struct spool *s, struct outbox *o)
+static void start_reads(struct output_server *server, struct output_reader *reader,
+			struct spool *spool, struct outbox *outbox)
 {
-	must(r->state != FOLLOWER_READING);
-	if (!find(s, r->ask.attempt, &r->final, &r->end)) {
-		fail(f, r, "this worker has no output of that attempt (any more)", o);
+	must(reader->state != READER_READING);
+	if (!find_output(spool, reader->request.attempt, &reader->ended, &reader->final_entry)) {
+		fail_reader(server, reader, "this worker has no output of that attempt (any more)",
+			    outbox);
 		return;
 	}
-	r->state = FOLLOWER_READING;
-	r->missing = false;
-	f->reading++;
-	read_piece(f, r, READ_INDEX, r->ask.index_at, r->ask.index_at > 0 ? INDEX_PIECE : 0, o);
-	read_piece(f, r, READ_OUT, r->at[STREAM_OUT], r->ask.len[STREAM_OUT], o);
-	read_piece(f, r, READ_ERR, r->at[STREAM_ERR], r->ask.len[STREAM_ERR], o);
-	read_piece(f, r, READ_HEAD, 0, INDEX_HEAD, o);
+	reader->state = READER_READING;
+	reader->file_missing = false;
+	server->reading_count++;
+	start_read(server, reader, READ_INDEX, reader->request.index_offset,
+		   reader->request.index_offset > 0 ? OUTPUT_INDEX_CHUNK_MAX : 0, outbox);
+	start_read(server, reader, READ_OUT, reader->offset[STREAM_OUT],
+		   reader->request.len[STREAM_OUT], outbox);
+	start_read(server, reader, READ_ERR, reader->offset[STREAM_ERR],
+		   reader->request.len[STREAM_ERR], outbox);
+	start_read(server, reader, READ_HEADER, 0, OUTPUT_INDEX_HEADER_SIZE, outbox);
 }
 
 /* --- its bytes --- */
 
 /* Leaves of what was read what is there: true when all of it lay in a cut, and what stands behind it is to be read. */
-static bool take_cut(struct follower *r, uint32_t stream, const struct index_head *head)
+static bool skip_gap(struct output_reader *reader, uint32_t stream,
+		     const struct output_index_header *header)
 {
-	const struct cut *cut = &head->cut[stream];
-	struct buffer *got = &r->got[READ_OUT + stream];
+	const struct output_gap *gap = &header->gaps[stream];
+	struct buffer *data = &reader->buffers[READ_OUT + stream];
 
-	if (r->at[stream] >= cut->to || r->ask.len[stream] == 0)
+	if (reader->offset[stream] >= gap->to || reader->request.len[stream] == 0)
 		return false;
-	if (r->at[stream] >= cut->from) {
-		r->at[stream] = cut->to;
+	if (reader->offset[stream] >= gap->from) {
+		reader->offset[stream] = gap->to;
 		return true;
 	}
-	if (r->at[stream] + got->len > cut->from)
-		got->len = (size_t)(cut->from - r->at[stream]);
+	if (reader->offset[stream] + data->len > gap->from)
+		data->len = (size_t)(gap->from - reader->offset[stream]);
 	return false;
 }
 
 /* A file may end before its last byte was counted: the job emptied it (`> /dev/stdout`), or the power went. What is not there
  * is passed over like a cut. */
-static void pass_end(struct follower *r, uint32_t stream)
+static void skip_missing_tail(struct output_reader *reader, uint32_t stream)
 {
-	if (r->final && !r->missing && r->ask.len[stream] > 0 &&
-	    r->got[READ_OUT + stream].len == 0 && r->at[stream] < r->end.size[stream])
-		r->at[stream] = r->end.size[stream];
+	if (reader->ended && !reader->file_missing && reader->request.len[stream] > 0 &&
+	    reader->buffers[READ_OUT + stream].len == 0 &&
+	    reader->offset[stream] < reader->final_entry.size[stream])
+		reader->offset[stream] = reader->final_entry.size[stream];
 }
 
 /* Who wrote only in its last moments has no index: all was written about its end. */
-static void add_end(struct buffer *index, const struct index_entry *end)
+static void append_final_entry(struct buffer *index, const struct output_index_entry *final_entry)
 {
-	uint8_t entry[INDEX_ENTRY];
+	uint8_t entry[OUTPUT_INDEX_ENTRY_SIZE];
 
-	index_entry_put(end, entry);
-	enum err err = buffer_add(index, bytes_of(entry, sizeof(entry)));
+	output_index_entry_encode(final_entry, entry);
+	enum err err = buffer_append(index, bytes_of(entry, sizeof(entry)));
 	must(err == OK);
 }
 
 /* What is newer than the index has no place in the order yet: it comes with the next answer. */
-static void keep_to_index(struct follower *r)
+static void trim_to_index(struct output_reader *reader)
 {
-	struct buffer *index = &r->got[READ_INDEX];
+	struct buffer *index = &reader->buffers[READ_INDEX];
 
-	index->len -= index->len % INDEX_ENTRY;
-	if (r->final && index->len == 0 && r->ask.index_at == INDEX_HEAD)
-		add_end(index, &r->end);
-	if (index->len == 0 || (r->final && index->len < INDEX_PIECE))
+	index->len -= index->len % OUTPUT_INDEX_ENTRY_SIZE;
+	if (reader->ended && index->len == 0 &&
+	    reader->request.index_offset == OUTPUT_INDEX_HEADER_SIZE)
+		append_final_entry(index, &reader->final_entry);
+	if (index->len == 0 || (reader->ended && index->len < OUTPUT_INDEX_CHUNK_MAX))
 		return;
-	struct index_entry last = index_entry_get(index->at + index->len - INDEX_ENTRY);
-	for (uint32_t i = 0; i < STREAMS; i++) {
-		struct buffer *got = &r->got[READ_OUT + i];
-		uint64_t room = last.size[i] > r->at[i] ? last.size[i] - r->at[i] : 0;
+	struct output_index_entry last =
+		output_index_entry_decode(index->data + index->len - OUTPUT_INDEX_ENTRY_SIZE);
+	for (uint32_t i = 0; i < STREAM_COUNT; i++) {
+		struct buffer *data = &reader->buffers[READ_OUT + i];
+		uint64_t indexed_len =
+			last.size[i] > reader->offset[i] ? last.size[i] - reader->offset[i] : 0;
 
-		if (got->len > room)
-			got->len = (size_t)room;
+		if (data->len > indexed_len)
+			data->len = (size_t)indexed_len;
 	}
 }
 
-static void wait(struct follow *f, struct follower *r, uint64_t now_us, struct outbox *o)
+static void wait_for_output(struct output_server *server, struct output_reader *reader,
+			    uint64_t now_us, struct outbox *outbox)
 {
-	bool asks = f->keeper_tells && r->vain < VAIN_MAX;
-	struct keeper_said said = {.word = KEEPER_FOLLOW, .attempt = r->ask.attempt};
-	struct buffer word;
+	bool subscribe = server->keeper_notifies && reader->empty_wakeups < EMPTY_WAKEUPS_MAX;
+	struct keeper_message message = {.type = KEEPER_FOLLOW, .attempt = reader->request.attempt};
+	struct buffer encoded;
 
-	f->reading--;
-	r->state = FOLLOWER_WAITING;
-	r->vain = asks ? r->vain : 0;
-	r->next_us = now_us + (asks ? SURE_US : LOOK_US);
-	if (r->next_us > r->ends_us)
-		r->next_us = r->ends_us;
-	if (!asks)
+	server->reading_count--;
+	reader->state = READER_WAITING;
+	reader->empty_wakeups = subscribe ? reader->empty_wakeups : 0;
+	reader->next_poll_us = now_us + (subscribe ? NOTIFIED_POLL_US : POLL_US);
+	if (reader->next_poll_us > reader->deadline_us)
+		reader->next_poll_us = reader->deadline_us;
+	if (!subscribe)
 		return;
-	said.follow.out_size = r->ask.len[STREAM_OUT] > 0 ? r->at[STREAM_OUT] : UINT64_MAX;
-	said.follow.err_size = r->ask.len[STREAM_ERR] > 0 ? r->at[STREAM_ERR] : UINT64_MAX;
-	buffer_init(&word, KEEPER_FRAME_MAX);
-	enum err err = keeper_put(&said, &word);
+	message.follow.out_size =
+		reader->request.len[STREAM_OUT] > 0 ? reader->offset[STREAM_OUT] : UINT64_MAX;
+	message.follow.err_size =
+		reader->request.len[STREAM_ERR] > 0 ? reader->offset[STREAM_ERR] : UINT64_MAX;
+	buffer_init(&encoded, KEEPER_FRAME_MAX);
+	enum err err = keeper_message_encode(&message, &encoded);
 	must(err == OK);
-	outbox_keeper(o, buffer_bytes(&word));
-	buffer_fini(&word);
+	outbox_keeper(outbox, buffer_bytes(&encoded));
+	buffer_fini(&encoded);
 }
 
 /* The end of this stream: as the result has it, or where the file ended when nobody knows more. */
-static bool is_whole(const struct follower *r, uint32_t stream, uint64_t size)
+static bool is_at_eof(const struct output_reader *reader, uint32_t stream, uint64_t size)
 {
-	const struct buffer *got = &r->got[READ_OUT + stream];
+	const struct buffer *data = &reader->buffers[READ_OUT + stream];
 
-	if (r->ask.len[stream] == 0)
+	if (reader->request.len[stream] == 0)
 		return true;
-	return size > 0 ? r->at[stream] + got->len >= size : got->len < got->limit;
+	return size > 0 ? reader->offset[stream] + data->len >= size : data->len < data->limit;
 }
 
 /* All is read. */
-static void judge(struct follow *f, struct follower *r, uint64_t now_us, struct outbox *o)
+static void finish_reads(struct output_server *server, struct output_reader *reader,
+			 uint64_t now_us, struct outbox *outbox)
 {
-	struct output_piece piece = {.eof = r->final, .index = buffer_bytes(&r->got[READ_INDEX])};
-	struct index_head head = {0};
-	const uint64_t *size = r->end.size;
-	bool some = false;
+	struct output_chunk chunk = {.eof = reader->ended,
+				     .index = buffer_bytes(&reader->buffers[READ_INDEX])};
+	struct output_index_header header = {0};
+	const uint64_t *size = reader->final_entry.size;
+	bool progressed = false;
 
-	if (index_head_get(buffer_bytes(&r->got[READ_HEAD]), &head) != OK)
-		head = (struct index_head){0}; /* none: nothing was cut out */
-	bool out = take_cut(r, STREAM_OUT, &head), err = take_cut(r, STREAM_ERR, &head);
-	if ((out || err) && r->ask.old) {
-		fail(f, r,
-		     "the middle of it was cut out: ask with a program as new as the worker's", o);
+	if (output_index_header_decode(buffer_bytes(&reader->buffers[READ_HEADER]), &header) != OK)
+		header = (struct output_index_header){0}; /* none: nothing was cut out */
+	bool out_in_gap = skip_gap(reader, STREAM_OUT, &header),
+	     err_in_gap = skip_gap(reader, STREAM_ERR, &header);
+	if ((out_in_gap || err_in_gap) && reader->request.legacy) {
+		fail_reader(
+			server, reader,
+			"the middle of it was cut out: ask with a program as new as the worker's",
+			outbox);
 		return;
 	}
-	if (out || err) {
-		f->reading--;
-		r->state = FOLLOWER_DUE;
+	if (out_in_gap || err_in_gap) {
+		server->reading_count--;
+		reader->state = READER_DUE;
 		return;
 	}
-	pass_end(r, STREAM_OUT);
-	pass_end(r, STREAM_ERR);
-	keep_to_index(r);
-	piece.index = buffer_bytes(&r->got[READ_INDEX]);
-	for (uint32_t i = 0; i < STREAMS; i++) {
-		piece.at[i] = r->at[i];
-		piece.body[i] = buffer_bytes(&r->got[READ_OUT + i]);
-		piece.total[i] = piece.at[i] + piece.body[i].len;
-		if (size[i] > piece.total[i])
-			piece.total[i] = size[i];
-		some = some || piece.body[i].len > 0 || piece.at[i] != r->ask.from[i];
-		piece.eof = piece.eof && is_whole(r, i, size[i]);
+	skip_missing_tail(reader, STREAM_OUT);
+	skip_missing_tail(reader, STREAM_ERR);
+	trim_to_index(reader);
+	chunk.index = buffer_bytes(&reader->buffers[READ_INDEX]);
+	for (uint32_t i = 0; i < STREAM_COUNT; i++) {
+		chunk.offset[i] = reader->offset[i];
+		chunk.body[i] = buffer_bytes(&reader->buffers[READ_OUT + i]);
+		chunk.total[i] = chunk.offset[i] + chunk.body[i].len;
+		if (size[i] > chunk.total[i])
+			chunk.total[i] = size[i];
+		progressed = progressed || chunk.body[i].len > 0 ||
+			     chunk.offset[i] != reader->request.offset[i];
+		chunk.eof = chunk.eof && is_at_eof(reader, i, size[i]);
 	}
-	if (r->final && r->missing && !some && !piece.eof)
-		fail(f, r, "its output was removed from the worker's disk", o);
-	else if (some || r->final || now_us >= r->ends_us)
-		give(f, r, &piece, o);
+	if (reader->ended && reader->file_missing && !progressed && !chunk.eof)
+		fail_reader(server, reader, "its output was removed from the worker's disk",
+			    outbox);
+	else if (progressed || reader->ended || now_us >= reader->deadline_us)
+		send_chunk(server, reader, &chunk, outbox);
 	else
-		wait(f, r, now_us, o);
+		wait_for_output(server, reader, now_us, outbox);
 }
 
-static void take(struct follow *f, struct follower *r, uint32_t which, const struct event *e,
-		 struct outbox *o)
+static void complete_read(struct output_server *server, struct output_reader *reader, uint32_t part,
+			  const struct event *event, struct outbox *outbox)
 {
-	enum err err = e->read.err;
-	bool under_way = false;
+	enum err err = event->read.err;
+	bool pending = false;
 
-	r->token[which] = 0;
+	reader->tokens[part] = 0;
 	if (err == OK)
-		err = buffer_add(&r->got[which], e->read.body);
-	if (err != OK &&
-	    (which == READ_OUT || which == READ_ERR)) /* who wrote nothing has no file */
-		r->missing = r->missing || r->end.size[which - READ_OUT] > 0;
-	for (uint32_t i = 0; i < READS; i++)
-		under_way = under_way || r->token[i] != 0;
-	if (!under_way)
-		judge(f, r, e->now_us, o);
+		err = buffer_append(&reader->buffers[part], event->read.body);
+	if (err != OK && (part == READ_OUT || part == READ_ERR)) /* who wrote nothing has no file */
+		reader->file_missing =
+			reader->file_missing || reader->final_entry.size[part - READ_OUT] > 0;
+	for (uint32_t i = 0; i < READ_COUNT; i++)
+		pending = pending || reader->tokens[i] != 0;
+	if (!pending)
+		finish_reads(server, reader, event->now_us, outbox);
 }
 
-bool follow_read(struct follow *f, const struct event *e, struct outbox *o)
+bool output_server_handle_read(struct output_server *server, const struct event *event,
+			       struct outbox *outbox)
 {
-	for (uint32_t i = 0; i < FOLLOWERS_MAX && f->reading > 0; i++)
-		for (uint32_t which = 0; which < READS; which++)
-			if (f->at[i].state == FOLLOWER_READING &&
-			    f->at[i].token[which] == e->read.token) {
-				take(f, &f->at[i], which, e, o);
+	for (uint32_t i = 0; i < OUTPUT_REQUESTS_MAX && server->reading_count > 0; i++)
+		for (uint32_t part = 0; part < READ_COUNT; part++)
+			if (server->readers[i].state == READER_READING &&
+			    server->readers[i].tokens[part] == event->read.token) {
+				complete_read(server, &server->readers[i], part, event, outbox);
 				return true;
 			}
 	return false;
 }
 
-static uint64_t *crowded_find(struct follow *f, uint64_t link)
+static uint64_t *find_congested(struct output_server *server, uint64_t link)
 {
-	for (uint32_t i = 0; i < CROWDED_MAX; i++)
-		if (f->crowded[i] == link)
-			return &f->crowded[i];
+	for (uint32_t i = 0; i < CONGESTED_LINKS_MAX; i++)
+		if (server->congested_links[i] == link)
+			return &server->congested_links[i];
 	return NULL;
 }
 
-void follow_crowded(struct follow *f, uint64_t link, bool crowded)
+void output_server_set_congested(struct output_server *server, uint64_t link, bool congested)
 {
-	uint64_t *at = crowded_find(f, link);
+	uint64_t *slot = find_congested(server, link);
 
 	must(link != 0);
-	if (at == NULL && crowded)
-		at = crowded_find(f, 0);
-	if (at != NULL)
-		*at = crowded ? link : 0;
+	if (slot == NULL && congested)
+		slot = find_congested(server, 0);
+	if (slot != NULL)
+		*slot = congested ? link : 0;
 }
 
-void follow_link_down(struct follow *f, const struct peer *peer)
+void output_server_link_down(struct output_server *server, const struct peer *peer)
 {
-	for (uint32_t i = 0; i < FOLLOWERS_MAX && f->used > 0; i++)
-		if (f->at[i].state != FOLLOWER_FREE && f->at[i].peer.link == peer->link &&
-		    peer->link != 0)
-			end(f, &f->at[i]);
+	for (uint32_t i = 0; i < OUTPUT_REQUESTS_MAX && server->reader_count > 0; i++)
+		if (server->readers[i].state != READER_FREE &&
+		    server->readers[i].peer.link == peer->link && peer->link != 0)
+			free_reader(server, &server->readers[i]);
 }
 
-void follow_more(struct follow *f, struct attempt a)
+void output_server_notify(struct output_server *server, struct attempt a)
 {
-	for (uint32_t i = 0; i < FOLLOWERS_MAX && f->used > 0; i++) {
-		struct follower *r = &f->at[i];
+	for (uint32_t i = 0; i < OUTPUT_REQUESTS_MAX && server->reader_count > 0; i++) {
+		struct output_reader *reader = &server->readers[i];
 
 		/* Who is reading asks the keeper afterwards, and is told again. */
-		if (r->state != FOLLOWER_WAITING || !attempt_same(r->ask.attempt, a))
+		if (reader->state != READER_WAITING || !attempt_equal(reader->request.attempt, a))
 			continue;
-		r->state = FOLLOWER_DUE;
-		r->vain++;
+		reader->state = READER_DUE;
+		reader->empty_wakeups++;
 	}
 }
 
-void follow_turn(struct follow *f, uint64_t now_us, struct spool *s, struct outbox *o)
+void output_server_turn(struct output_server *server, uint64_t now_us, struct spool *spool,
+			struct outbox *outbox)
 {
-	for (uint32_t i = 0; i < FOLLOWERS_MAX && f->used > f->reading; i++) {
-		uint32_t at = (f->turn + 1 + i) % FOLLOWERS_MAX;
-		struct follower *r = &f->at[at];
+	for (uint32_t i = 0;
+	     i < OUTPUT_REQUESTS_MAX && server->reader_count > server->reading_count; i++) {
+		uint32_t index = (server->last_served + 1 + i) % OUTPUT_REQUESTS_MAX;
+		struct output_reader *reader = &server->readers[index];
 
-		if (r->state == FOLLOWER_WAITING && now_us >= r->next_us)
-			r->state = FOLLOWER_DUE;
-		if (r->state != FOLLOWER_DUE || f->reading == FOLLOW_READS_MAX ||
-		    (r->peer.link != 0 && crowded_find(f, r->peer.link) != NULL))
+		if (reader->state == READER_WAITING && now_us >= reader->next_poll_us)
+			reader->state = READER_DUE;
+		if (reader->state != READER_DUE || server->reading_count == OUTPUT_READS_MAX ||
+		    (reader->peer.link != 0 && find_congested(server, reader->peer.link) != NULL))
 			continue;
-		f->turn = at;
-		look(f, r, s, o);
+		server->last_served = index;
+		start_reads(server, reader, spool, outbox);
 	}
 }
 
-uint64_t follow_deadline_us(const struct follow *f)
+uint64_t output_server_deadline_us(const struct output_server *server)
 {
-	uint64_t least = UINT64_MAX;
+	uint64_t deadline_us = UINT64_MAX;
 
-	for (uint32_t i = 0; i < FOLLOWERS_MAX && f->used > 0; i++)
-		if (f->at[i].state == FOLLOWER_WAITING && f->at[i].next_us < least)
-			least = f->at[i].next_us;
-	return least;
+	for (uint32_t i = 0; i < OUTPUT_REQUESTS_MAX && server->reader_count > 0; i++)
+		if (server->readers[i].state == READER_WAITING &&
+		    server->readers[i].next_poll_us < deadline_us)
+			deadline_us = server->readers[i].next_poll_us;
+	return deadline_us;
 }

@@ -5,63 +5,66 @@
 
 #include "core/base/must.h"
 
-void remains_init(struct remains *p)
+void retained_outputs_init(struct retained_outputs *outputs)
 {
-	*p = (struct remains){0};
+	*outputs = (struct retained_outputs){0};
 }
 
-void remains_fini(struct remains *p)
+void retained_outputs_fini(struct retained_outputs *outputs)
 {
-	free(p->at);
-	*p = (struct remains){0};
+	free(outputs->items);
+	*outputs = (struct retained_outputs){0};
 }
 
-uint32_t remains_count(const struct remains *p)
+uint32_t retained_outputs_count(const struct retained_outputs *outputs)
 {
-	return p->end - p->first;
+	return outputs->end - outputs->first;
 }
 
-static void make_room(struct remains *p)
+static void reserve_one(struct retained_outputs *outputs)
 {
-	if (p->end < p->room)
+	if (outputs->end < outputs->capacity)
 		return;
-	if (p->first > p->room / 2) {
-		memmove(p->at, p->at + p->first, remains_count(p) * sizeof(*p->at));
-		p->end -= p->first;
-		p->first = 0;
+	if (outputs->first > outputs->capacity / 2) {
+		memmove(outputs->items, outputs->items + outputs->first,
+			retained_outputs_count(outputs) * sizeof(*outputs->items));
+		outputs->end -= outputs->first;
+		outputs->first = 0;
 		return;
 	}
-	p->room = p->room == 0 ? 16 : p->room * 2;
-	p->at = realloc(p->at, p->room * sizeof(*p->at));
-	must(p->at != NULL);
+	outputs->capacity = outputs->capacity == 0 ? 16 : outputs->capacity * 2;
+	outputs->items = realloc(outputs->items, outputs->capacity * sizeof(*outputs->items));
+	must(outputs->items != NULL);
 }
 
-void remains_add(struct remains *p, const struct remains_one *one)
+void retained_outputs_add(struct retained_outputs *outputs, const struct retained_output *output)
 {
-	make_room(p);
-	uint32_t i = p->end++;
-	for (; i > p->first && p->at[i - 1].ended_wall_us > one->ended_wall_us; i--)
-		p->at[i] = p->at[i - 1];
-	p->at[i] = *one;
-	p->bytes += one->bytes;
+	reserve_one(outputs);
+	uint32_t i = outputs->end++;
+	for (; i > outputs->first && outputs->items[i - 1].ended_wall_us > output->ended_wall_us;
+	     i--)
+		outputs->items[i] = outputs->items[i - 1];
+	outputs->items[i] = *output;
+	outputs->bytes += output->bytes;
 }
 
-const struct remains_one *remains_find(const struct remains *p, struct attempt a)
+const struct retained_output *retained_outputs_find(const struct retained_outputs *outputs,
+						    struct attempt a)
 {
-	for (uint32_t i = p->end; i > p->first; i--)
-		if (attempt_same(p->at[i - 1].attempt, a))
-			return &p->at[i - 1];
+	for (uint32_t i = outputs->end; i > outputs->first; i--)
+		if (attempt_equal(outputs->items[i - 1].attempt, a))
+			return &outputs->items[i - 1];
 	return NULL;
 }
 
-const struct remains_one *remains_oldest(const struct remains *p)
+const struct retained_output *retained_outputs_oldest(const struct retained_outputs *outputs)
 {
-	return remains_count(p) == 0 ? NULL : &p->at[p->first];
+	return retained_outputs_count(outputs) == 0 ? NULL : &outputs->items[outputs->first];
 }
 
-void remains_forget_oldest(struct remains *p)
+void retained_outputs_remove_oldest(struct retained_outputs *outputs)
 {
-	must(remains_count(p) > 0);
-	must(p->bytes >= p->at[p->first].bytes);
-	p->bytes -= p->at[p->first++].bytes;
+	must(retained_outputs_count(outputs) > 0);
+	must(outputs->bytes >= outputs->items[outputs->first].bytes);
+	outputs->bytes -= outputs->items[outputs->first++].bytes;
 }

@@ -7,29 +7,30 @@
 #include "sched/proto/output_index.h"
 #include "sched/proto/worker_protocol.h"
 
-struct remains_one {
+struct retained_output {
 	struct attempt attempt;
 	uint64_t ended_wall_us;
-	uint64_t size[STREAMS];
+	uint64_t size[STREAM_COUNT];
 	uint64_t bytes; /* on the disk, about */
 };
 
-struct remains {
-	struct remains_one *at;
+struct retained_outputs {
+	struct retained_output *items;
 	uint32_t first; /* the oldest; what stands before it is gone */
 	uint32_t end;
-	uint32_t room;
+	uint32_t capacity;
 	uint64_t bytes;
 };
 
-void remains_init(struct remains *p);
-void remains_fini(struct remains *p);
-uint32_t remains_count(const struct remains *p);
+void retained_outputs_init(struct retained_outputs *outputs);
+void retained_outputs_fini(struct retained_outputs *outputs);
+uint32_t retained_outputs_count(const struct retained_outputs *outputs);
 /* In its place by age. */
-void remains_add(struct remains *p, const struct remains_one *one);
-const struct remains_one *remains_find(const struct remains *p, struct attempt a);
+void retained_outputs_add(struct retained_outputs *outputs, const struct retained_output *output);
+const struct retained_output *retained_outputs_find(const struct retained_outputs *outputs,
+						    struct attempt a);
 /* NULL: there is none. */
-const struct remains_one *remains_oldest(const struct remains *p);
-void remains_forget_oldest(struct remains *p);
+const struct retained_output *retained_outputs_oldest(const struct retained_outputs *outputs);
+void retained_outputs_remove_oldest(struct retained_outputs *outputs);
 
 #endif

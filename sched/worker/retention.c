@@ -2,131 +2,142 @@
 #include "core/base/must.h"
 #include "sched/worker/internal.h"
 
-#define LOOK_US    UINT64_C(600000000)  /* ten minutes more or less of a week are nothing */
-#define DIRECTORY  (UINT64_C(16) << 10) /* order, status and names, in blocks */
-#define FULL_SHARE 8u                   /* that much of all goes when the disk is full */
-#define DROPS_MAX  64u                  /* in one turn */
-#define ROOM_US    UINT64_C(2000000)
-#define ROOM_MIN   (UINT64_C(256) << 20) /* left for jobs that run: they write faster than we look */
+#define RETENTION_INTERVAL_US                                                                      \
+	UINT64_C(600000000) /* ten minutes more or less of a week are nothing */
+#define DIRECTORY_OVERHEAD      (UINT64_C(16) << 10) /* order, status and names, in blocks */
+#define EVICT_DIVISOR           8u  /* that much of all goes when the disk is full */
+#define EVICTIONS_MAX           64u /* in one turn */
+#define SPACE_CHECK_INTERVAL_US UINT64_C(2000000)
+#define FREE_SPACE_MIN                                                                             \
+	(UINT64_C(256) << 20) /* left for jobs that run: they write faster than we look */
 
-uint64_t remains_bytes(const struct worker *w, const struct spooled *one)
+uint64_t output_retention_estimate_bytes(const struct worker *w, const struct spool_entry *entry)
 {
 	uint64_t max = w->max_output;
-	struct order order;
+	struct assignment assignment;
 
-	if (order_get(buffer_bytes(&one->order), &order) == OK && order.max_output > 0)
-		max = order.max_output;
-	return (one->out_size < max ? one->out_size : max) +
-	       (one->err_size < max ? one->err_size : max) + DIRECTORY;
+	if (assignment_decode(buffer_bytes(&entry->assignment), &assignment) == OK &&
+	    assignment.max_output > 0)
+		max = assignment.max_output;
+	return (entry->out_size < max ? entry->out_size : max) +
+	       (entry->err_size < max ? entry->err_size : max) + DIRECTORY_OVERHEAD;
 }
 
-static uint32_t drop_surplus(struct worker *w, uint64_t since_wall_us, uint64_t bytes_max,
-			     struct outbox *o)
+static uint32_t evict_outputs(struct worker *w, uint64_t cutoff_wall_us, uint64_t bytes_max,
+			      struct outbox *outbox)
 {
-	struct attempt a;
+	struct attempt attempt;
 	uint32_t count = 0;
 
-	while (count < DROPS_MAX && spool_surplus(&w->spool, since_wall_us, bytes_max, &a)) {
-		outbox_drop_lazy(o, spool_name(a, "").s);
+	while (count < EVICTIONS_MAX &&
+	       spool_evict_next(&w->spool, cutoff_wall_us, bytes_max, &attempt)) {
+		outbox_remove_lazy(outbox, spool_path(attempt, "").s);
 		count++;
 	}
 	return count;
 }
 
-static bool make_room(struct worker *w, uint64_t wanted, const char *how, struct outbox *o)
+static bool free_space(struct worker *w, uint64_t wanted, const char *disk_state,
+		       struct outbox *outbox)
 {
-	uint64_t bytes = spool_bytes(&w->spool);
+	uint64_t bytes = spool_retained_bytes(&w->spool);
 
-	wanted = wanted > bytes / FULL_SHARE ? wanted : bytes / FULL_SHARE;
+	wanted = wanted > bytes / EVICT_DIVISOR ? wanted : bytes / EVICT_DIVISOR;
 	uint32_t count =
-		bytes == 0 ? 0 : drop_surplus(w, 0, bytes > wanted ? bytes - wanted : 1, o);
+		bytes == 0 ? 0 : evict_outputs(w, 0, bytes > wanted ? bytes - wanted : 1, outbox);
 	if (count > 0)
-		outbox_log(o, LOG_LEVEL_WARN,
-			   "disk is %s: removed the oldest output of ended jobs count=%u", how,
-			   count);
+		outbox_log(outbox, LOG_LEVEL_WARN,
+			   "disk is %s: removed the oldest output of ended jobs count=%u",
+			   disk_state, count);
 	return count > 0;
 }
 
 /* Of one that the director knows the end of, but whose status finds no room here: what it wrote itself has that. The attempt stays
  * known. */
-static void drop_unstored(struct worker *w, struct outbox *o)
+static void drop_output_blocking_status(struct worker *w, struct outbox *outbox)
 {
-	for (uint32_t i = w->spool.rests; i < w->spool.count; i++) {
-		struct spooled *one = w->spool.at[i];
+	for (uint32_t i = w->spool.idle_count; i < w->spool.count; i++) {
+		struct spool_entry *entry = w->spool.entries[i];
 
-		if (one->state != SPOOLED_KEPT || one->token != 0 || one->sync_us == UINT64_MAX ||
-		    one->bytes == 0)
+		if (entry->state != SPOOL_ACKED || entry->write_token != 0 ||
+		    entry->status_due_us == UINT64_MAX || entry->disk_bytes == 0)
 			continue;
-		outbox_drop_lazy(o, spool_name(one->attempt, "").s);
-		one->bytes = 0; /* nothing that would count */
-		outbox_log(o, LOG_LEVEL_WARN,
+		outbox_remove_lazy(outbox, spool_path(entry->attempt, "").s);
+		entry->disk_bytes = 0; /* nothing that would count */
+		outbox_log(outbox, LOG_LEVEL_WARN,
 			   "disk is full: removed the output of a job that filled it job=%s",
-			   id_text(one->attempt.job).s);
+			   id_text(entry->attempt.job).s);
 	}
 }
 
-void remains_make_room(struct worker *w, struct outbox *o)
+void output_retention_handle_disk_full(struct worker *w, struct outbox *outbox)
 {
-	if (!make_room(w, 0, "full", o))
-		drop_unstored(w, o);
+	if (!free_space(w, 0, "full", outbox))
+		drop_output_blocking_status(w, outbox);
 }
 
 /* Jobs write past us, and fail when the disk is full: so room is made before. */
-static bool somebody_writes(const struct worker *w)
+static bool any_job_active(const struct worker *w)
 {
-	uint32_t i = w->spool.rests;
+	uint32_t i = w->spool.idle_count;
 
-	while (i < w->spool.count && !run_holds_slot(w->spool.at[i]))
+	while (i < w->spool.count && !attempt_uses_slot(w->spool.entries[i]))
 		i++;
 	return i < w->spool.count;
 }
 
-static void look_at_room(struct worker *w, struct outbox *o)
+static void check_free_space(struct worker *w, struct outbox *outbox)
 {
-	if (w->room_token != 0 || w->now_us < w->room_us || !somebody_writes(w))
+	if (w->space_check_token != 0 || w->now_us < w->next_space_check_us || !any_job_active(w))
 		return;
-	w->room_us = w->now_us + ROOM_US;
-	w->room_token = ++w->token;
-	outbox_read(o, "spool", 0, 0, w->room_token);
+	w->next_space_check_us = w->now_us + SPACE_CHECK_INTERVAL_US;
+	w->space_check_token = ++w->last_token;
+	outbox_read(outbox, "spool", 0, 0, w->space_check_token);
 }
 
-bool remains_read(struct worker *w, const struct event *e, struct outbox *o)
+bool output_retention_handle_read(struct worker *w, const struct event *event,
+				  struct outbox *outbox)
 {
-	if (w->room_token == 0 || e->read.token != w->room_token)
+	if (w->space_check_token == 0 || event->read.token != w->space_check_token)
 		return false;
-	w->room_token = 0;
+	w->space_check_token = 0;
 	/* Of a small disk no more than is kept at most. */
-	uint64_t min = w->spool_max > 0 && w->spool_max < ROOM_MIN ? w->spool_max : ROOM_MIN;
-	if (e->read.room > 0 && e->read.room < min)
-		(void)make_room(w, min - e->read.room, "nearly full", o);
+	uint64_t min =
+		w->spool_max > 0 && w->spool_max < FREE_SPACE_MIN ? w->spool_max : FREE_SPACE_MIN;
+	if (event->read.free_bytes > 0 && event->read.free_bytes < min)
+		(void)free_space(w, min - event->read.free_bytes, "nearly full", outbox);
 	return true;
 }
 
-uint64_t remains_deadline_us(const struct worker *w)
+uint64_t output_retention_deadline_us(const struct worker *w)
 {
-	bool looks = w->room_token == 0 && w->room_us < w->remains_us && somebody_writes(w);
+	bool space_check_first = w->space_check_token == 0 &&
+				 w->next_space_check_us < w->next_retention_us && any_job_active(w);
 
-	return looks ? w->room_us : w->remains_us;
+	return space_check_first ? w->next_space_check_us : w->next_retention_us;
 }
 
 /* Nobody saw the end of what was lost: its output is as old as our knowledge of that. */
-static void date_lost(struct worker *w)
+static void timestamp_lost_attempts(struct worker *w)
 {
 	for (uint32_t i = 0; i < w->spool.count; i++)
-		if (w->spool.at[i]->state == SPOOLED_LOST && w->spool.at[i]->ended_wall_us == 0)
-			w->spool.at[i]->ended_wall_us = w->wall_us;
+		if (w->spool.entries[i]->state == SPOOL_LOST &&
+		    w->spool.entries[i]->ended_wall_us == 0)
+			w->spool.entries[i]->ended_wall_us = w->wall_us;
 }
 
-void remains_turn(struct worker *w, struct outbox *o)
+void output_retention_turn(struct worker *w, struct outbox *outbox)
 {
-	uint64_t since = w->output_keep_us > 0 && w->wall_us > w->output_keep_us
-				 ? w->wall_us - w->output_keep_us
-				 : 0;
+	uint64_t cutoff_wall_us = w->output_keep_us > 0 && w->wall_us > w->output_keep_us
+					  ? w->wall_us - w->output_keep_us
+					  : 0;
 
-	look_at_room(w, o);
-	if (w->now_us < w->remains_us)
+	check_free_space(w, outbox);
+	if (w->now_us < w->next_retention_us)
 		return;
-	date_lost(w);
-	w->remains_us = drop_surplus(w, since, w->spool_max, o) == DROPS_MAX ? w->now_us
-									     : w->now_us + LOOK_US;
+	timestamp_lost_attempts(w);
+	w->next_retention_us =
+		evict_outputs(w, cutoff_wall_us, w->spool_max, outbox) == EVICTIONS_MAX
+			? w->now_us
+			: w->now_us + RETENTION_INTERVAL_US;
 }

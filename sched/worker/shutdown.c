@@ -4,50 +4,51 @@
 #include "core/base/must.h"
 #include "sched/worker/internal.h"
 
-void worker_restarts(struct worker *w, uint64_t now_us, struct outbox *o)
+void worker_prepare_restart(struct worker *w, uint64_t now_us, struct outbox *outbox)
 {
 	w->now_us = now_us;
-	w->restarts = true;
-	w->restarts_us = now_us;
-	w->granted = false;
-	if (w->bond.obeys)
-		w->bond.ask_us = now_us;
-	worker_turn(w, o);
+	w->restarting = true;
+	w->restart_requested_us = now_us;
+	w->restart_granted = false;
+	if (w->session.attached)
+		w->session.next_lease_request_us = now_us;
+	worker_turn(w, outbox);
 }
 
 /* What was ordered before that answer and has not begun is known to us alone until it is written. */
-bool worker_is_granted(const struct worker *w)
+bool worker_can_restart(const struct worker *w)
 {
 	for (uint32_t i = 0; i < w->spool.count; i++)
-		if (w->spool.at[i]->unstarted && w->spool.at[i]->token != 0)
+		if (w->spool.entries[i]->unstarted && w->spool.entries[i]->write_token != 0)
 			return false;
-	return w->granted;
+	return w->restart_granted;
 }
 
-void worker_leaves(struct worker *w)
+void worker_leave(struct worker *w)
 {
-	w->leaves = true;
+	w->leaving = true;
 }
 
-void worker_end(struct worker *w, uint64_t now_us, struct outbox *o)
+void worker_stop_jobs(struct worker *w, uint64_t now_us, struct outbox *outbox)
 {
 	w->now_us = now_us;
-	w->ends = true;
+	w->stopping = true;
 	for (uint32_t i = 0; i < w->spool.count; i++) {
-		struct spooled *one = w->spool.at[i];
+		struct spool_entry *entry = w->spool.entries[i];
 
-		if (!run_holds_slot(one) || one->unstarted || one->end_asked)
+		if (!attempt_uses_slot(entry) || entry->unstarted || entry->kill_requested)
 			continue;
-		one->end_asked = true;
-		snprintf(one->end_why, sizeof(one->end_why), "%s", KEEPER_WHY_STOPPED);
+		entry->kill_requested = true;
+		snprintf(entry->kill_reason, sizeof(entry->kill_reason), "%s", KEEPER_WHY_STOPPED);
 	}
-	run_turn(w, o);
+	attempts_turn(w, outbox);
 }
 
-bool worker_rests(const struct worker *w)
+bool worker_is_drained(const struct worker *w)
 {
 	for (uint32_t i = 0; i < w->spool.count; i++)
-		if (run_is_held(w->spool.at[i]) || w->spool.at[i]->state == SPOOLED_REFUSED)
+		if (attempt_is_held(w->spool.entries[i]) ||
+		    w->spool.entries[i]->state == SPOOL_REFUSED)
 			return false;
-	return w->bond.obeys;
+	return w->session.attached;
 }

@@ -6,61 +6,61 @@
 
 #include "core/base/must.h"
 
-void homes_fini(struct homes *h)
+void workdir_table_fini(struct workdir_table *table)
 {
-	free(h->at);
-	*h = (struct homes){0};
+	free(table->items);
+	*table = (struct workdir_table){0};
 }
 
-struct home *homes_find(const struct homes *h, struct id job, uint32_t run)
+struct workdir *workdir_table_find(const struct workdir_table *table, struct id job, uint32_t run)
 {
-	for (uint32_t i = 0; i < h->count; i++)
-		if (h->at[i].run == run && id_same(h->at[i].job, job))
-			return &h->at[i];
+	for (uint32_t i = 0; i < table->count; i++)
+		if (table->items[i].run == run && id_equal(table->items[i].job, job))
+			return &table->items[i];
 	return NULL;
 }
 
-struct home *homes_add(struct homes *h, struct id job, uint32_t run)
+struct workdir *workdir_table_add(struct workdir_table *table, struct id job, uint32_t run)
 {
-	struct home *one = homes_find(h, job, run);
+	struct workdir *workdir = workdir_table_find(table, job, run);
 
 	must(run > 0);
-	if (one)
-		return one;
-	if (h->count == h->room) {
-		h->room = h->room ? 2 * h->room : 16;
-		h->at = realloc(h->at, h->room * sizeof(*h->at));
-		must(h->at);
+	if (workdir)
+		return workdir;
+	if (table->count == table->capacity) {
+		table->capacity = table->capacity ? 2 * table->capacity : 16;
+		table->items = realloc(table->items, table->capacity * sizeof(*table->items));
+		must(table->items);
 	}
-	one = &h->at[h->count++];
-	*one = (struct home){.job = job, .run = run};
-	return one;
+	workdir = &table->items[table->count++];
+	*workdir = (struct workdir){.job = job, .run = run};
+	return workdir;
 }
 
-void homes_drop(struct homes *h, struct home *one)
+void workdir_table_remove(struct workdir_table *table, struct workdir *workdir)
 {
-	must(h->count > 0);
-	*one = h->at[--h->count];
+	must(table->count > 0);
+	*workdir = table->items[--table->count];
 }
 
-struct home *homes_surplus(const struct homes *h)
+struct workdir *workdir_table_find_excess(const struct workdir_table *table)
 {
-	struct home *oldest = NULL;
+	struct workdir *oldest = NULL;
 	uint32_t idle = 0;
 
-	for (uint32_t i = 0; i < h->count; i++) {
-		if (h->at[i].idle_us == 0)
+	for (uint32_t i = 0; i < table->count; i++) {
+		if (table->items[i].idle_since_us == 0)
 			continue;
 		idle++;
-		if (!oldest || h->at[i].idle_us < oldest->idle_us)
-			oldest = &h->at[i];
+		if (!oldest || table->items[i].idle_since_us < oldest->idle_since_us)
+			oldest = &table->items[i];
 	}
-	return idle > HOMES_IDLE_MAX ? oldest : NULL;
+	return idle > IDLE_WORKDIRS_MAX ? oldest : NULL;
 }
 
-struct spool_name home_name(struct id job, uint32_t run)
+struct spool_path workdir_path(struct id job, uint32_t run)
 {
-	struct spool_name out;
+	struct spool_path out;
 	int len = snprintf(out.s, sizeof(out.s), "spool/%s.%u", id_text(job).s, run);
 
 	must(len > 0);
@@ -68,7 +68,7 @@ struct spool_name home_name(struct id job, uint32_t run)
 	return out;
 }
 
-enum err home_parse(const char *name, struct id *job, uint32_t *run)
+enum err workdir_parse_name(const char *name, struct id *job, uint32_t *run)
 {
 	char text[ID_TEXT_LEN + 1];
 	struct id id;
@@ -79,7 +79,7 @@ enum err home_parse(const char *name, struct id *job, uint32_t *run)
 	memcpy(text, name, ID_TEXT_LEN);
 	text[ID_TEXT_LEN] = '\0';
 	if (id_parse(text, &id) != OK || sscanf(name + ID_TEXT_LEN, ".%u", &n) != 1 || n == 0 ||
-	    strcmp(home_name(id, n).s + strlen("spool/"), name) != 0)
+	    strcmp(workdir_path(id, n).s + strlen("spool/"), name) != 0)
 		return ERR_MALFORMED;
 	*job = id;
 	*run = n;

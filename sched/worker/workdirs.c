@@ -2,111 +2,117 @@
 #include "core/base/must.h"
 #include "sched/worker/internal.h"
 
-#define ASK_US UINT64_C(60000000)
+#define IDLE_REPORT_INTERVAL_US UINT64_C(60000000)
 
 /* A step of its job is here: from its order to its end. */
-static bool is_used(const struct worker *w, const struct home *home)
+static bool is_used(const struct worker *w, const struct workdir *workdir)
 {
-	for (uint32_t i = w->spool.rests; i < w->spool.count; i++) {
-		const struct spooled *one = w->spool.at[i];
+	for (uint32_t i = w->spool.idle_count; i < w->spool.count; i++) {
+		const struct spool_entry *entry = w->spool.entries[i];
 
-		if (id_same(one->attempt.job, home->job) && one->state <= SPOOLED_CLOSING)
+		if (id_equal(entry->attempt.job, workdir->job) && entry->state <= SPOOL_CLOSING)
 			return true;
 	}
 	return false;
 }
 
-const char *home_refusal(const struct worker *w, const struct order *order)
+const char *workdirs_refusal(const struct worker *w, const struct assignment *assignment)
 {
-	if (order->run == 0 || order->begins ||
-	    homes_find(&w->homes, order->attempt.job, order->run))
+	if (assignment->run == 0 || assignment->creates_workdir ||
+	    workdir_table_find(&w->workdirs, assignment->attempt.job, assignment->run))
 		return NULL;
 	return KEEPER_WHY_DIRECTORY;
 }
 
-void home_used(struct worker *w, struct id job, uint32_t run)
+void workdirs_mark_used(struct worker *w, struct id job, uint32_t run)
 {
-	homes_add(&w->homes, job, run)->idle_us = 0;
+	workdir_table_add(&w->workdirs, job, run)->idle_since_us = 0;
 }
 
-static void remove_home(struct worker *w, struct home *home, struct outbox *o)
+static void remove_workdir(struct worker *w, struct workdir *workdir, struct outbox *outbox)
 {
-	outbox_drop_lazy(o, home_name(home->job, home->run).s);
-	homes_drop(&w->homes, home);
+	outbox_remove_lazy(outbox, workdir_path(workdir->job, workdir->run).s);
+	workdir_table_remove(&w->workdirs, workdir);
 }
 
-void home_reported(struct worker *w, const struct reported *r, struct outbox *o)
+void workdirs_handle_report_ack(struct worker *w, const struct report_ack *ack,
+				struct outbox *outbox)
 {
-	for (uint32_t i = w->homes.count; r->over && i-- > 0;) {
-		struct home *home = &w->homes.at[i];
+	for (uint32_t i = w->workdirs.count; ack->release_workdir && i-- > 0;) {
+		struct workdir *workdir = &w->workdirs.items[i];
 
-		if (id_same(home->job, r->attempt.job) && home->run <= r->attempt.number &&
-		    !is_used(w, home))
-			remove_home(w, home, o);
+		if (id_equal(workdir->job, ack->attempt.job) &&
+		    workdir->run <= ack->attempt.number && !is_used(w, workdir))
+			remove_workdir(w, workdir, outbox);
 	}
 }
 
-static void ask(struct worker *w, const struct home *home, struct outbox *o)
+static void report_idle(struct worker *w, const struct workdir *workdir, struct outbox *outbox)
 {
-	struct report r = {.node = w->self,
-			   .attempt = {.job = home->job, .step = STEPS_MAX, .number = home->run},
-			   .kind = REPORT_KEEPS};
+	struct attempt_report report = {
+		.node = w->self,
+		.attempt = {.job = workdir->job, .step = STEPS_MAX, .number = workdir->run},
+		.kind = REPORT_IDLE_WORKDIR};
 
 	buffer_clear(&w->scratch);
-	enum err err = report_put(&r, &w->scratch);
+	enum err err = attempt_report_encode(&report, &w->scratch);
 	must(err == OK);
-	outbox_post(o, &w->bond.director, PURPOSE_RPC, FRAME_REPORT, 0, buffer_bytes(&w->scratch));
+	outbox_frame(outbox, &w->session.director, PURPOSE_RPC, FRAME_REPORT, 0,
+		     buffer_bytes(&w->scratch));
 }
 
-void home_turn(struct worker *w, struct outbox *o)
+void workdirs_turn(struct worker *w, struct outbox *outbox)
 {
-	struct home *surplus;
+	struct workdir *excess;
 
-	for (uint32_t i = 0; i < w->homes.count; i++) {
-		struct home *home = &w->homes.at[i];
+	for (uint32_t i = 0; i < w->workdirs.count; i++) {
+		struct workdir *workdir = &w->workdirs.items[i];
 
-		if (home->idle_us == 0 && !is_used(w, home)) {
-			home->idle_us = w->now_us;
-			home->ask_us = w->now_us + ASK_US;
+		if (workdir->idle_since_us == 0 && !is_used(w, workdir)) {
+			workdir->idle_since_us = w->now_us;
+			workdir->next_report_us = w->now_us + IDLE_REPORT_INTERVAL_US;
 		}
-		if (home->idle_us && w->now_us >= home->ask_us && w->bond.obeys &&
-		    worker_synced(w)) {
-			home->ask_us = w->now_us + ASK_US;
-			ask(w, home, o);
+		if (workdir->idle_since_us && w->now_us >= workdir->next_report_us &&
+		    w->session.attached && worker_epoch_is_synced(w)) {
+			workdir->next_report_us = w->now_us + IDLE_REPORT_INTERVAL_US;
+			report_idle(w, workdir, outbox);
 		}
 	}
-	while (keep_is_whole(w) && (surplus = homes_surplus(&w->homes))) {
-		if (is_used(w, surplus)) /* after a start all are taken for idle */
-			surplus->idle_us = 0;
+	while (keeper_client_is_ready(w) && (excess = workdir_table_find_excess(&w->workdirs))) {
+		if (is_used(w, excess)) /* after a start all are taken for idle */
+			excess->idle_since_us = 0;
 		else
-			remove_home(w, surplus, o);
+			remove_workdir(w, excess, outbox);
 	}
 }
 
-uint64_t home_deadline_us(const struct worker *w)
+uint64_t workdirs_deadline_us(const struct worker *w)
 {
-	uint64_t least = UINT64_MAX;
+	uint64_t deadline_us = UINT64_MAX;
 
-	for (uint32_t i = 0; i < w->homes.count && w->bond.obeys && worker_synced(w); i++)
-		if (w->homes.at[i].idle_us && w->homes.at[i].ask_us < least)
-			least = w->homes.at[i].ask_us;
-	return least;
+	for (uint32_t i = 0;
+	     i < w->workdirs.count && w->session.attached && worker_epoch_is_synced(w); i++)
+		if (w->workdirs.items[i].idle_since_us &&
+		    w->workdirs.items[i].next_report_us < deadline_us)
+			deadline_us = w->workdirs.items[i].next_report_us;
+	return deadline_us;
 }
 
-static void found(void *with, const char *name)
+static void load_workdir(void *context, const char *name)
 {
-	struct worker *w = with;
+	struct worker *w = context;
 	struct id job;
 	uint32_t run;
 
-	if (home_parse(name, &job, &run) != OK)
+	if (workdir_parse_name(name, &job, &run) != OK)
 		return;
-	homes_add(&w->homes, job, run)->idle_us = 1; /* asked about as soon as somebody is obeyed */
+	workdir_table_add(&w->workdirs, job, run)->idle_since_us =
+		1; /* asked about as soon as somebody is obeyed */
 }
 
-enum err home_read(struct worker *w, const struct disk *disk)
+enum err workdirs_load(struct worker *w, const struct disk_reader *disk)
 {
-	enum err err = disk->list(disk->self, "spool", found, w);
+	enum err err = disk->list(disk->self, "spool", load_workdir, w);
 
 	return err == ERR_NOT_FOUND ? OK : err;
 }

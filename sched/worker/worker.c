@@ -11,65 +11,67 @@
 
 #define SECOND_US UINT64_C(1000000)
 
-bool worker_synced(const struct worker *w)
+bool worker_epoch_is_synced(const struct worker *w)
 {
-	return w->epoch_token == 0 && id_same(w->spool.highest.store, w->bond.highest.store) &&
-	       epoch_cmp(w->spool.highest.epoch, w->bond.highest.epoch) == 0;
+	return w->epoch_token == 0 &&
+	       id_equal(w->spool.highest_fence.store, w->session.highest_fence.store) &&
+	       epoch_cmp(w->spool.highest_fence.epoch, w->session.highest_fence.epoch) == 0;
 }
 
-static void copy(char *to, size_t size, const char *from, const char *otherwise)
+static void copy_or_default(char *to, size_t size, const char *from, const char *fallback)
 {
-	snprintf(to, size, "%s", from == NULL || from[0] == '\0' ? otherwise : from);
+	snprintf(to, size, "%s", from == NULL || from[0] == '\0' ? fallback : from);
 }
 
-struct worker *worker_open(const struct worker_config *c, const struct disk *disk, uint64_t now_us,
-			   char why[200])
+struct worker *worker_open(const struct worker_config *config, const struct disk_reader *disk,
+			   uint64_t now_us, char error[200])
 {
-	must(c->slots > 0);
-	must(c->slots <= SLOTS_MAX);
-	must(c->root != NULL);
-	why[0] = '\0';
-	if (c->root[0] != '/' || strlen(c->root) >= ROOT_MAX) {
-		snprintf(why, 200,
+	must(config->slots > 0);
+	must(config->slots <= SLOTS_MAX);
+	must(config->data_dir != NULL);
+	error[0] = '\0';
+	if (config->data_dir[0] != '/' || strlen(config->data_dir) >= WORKER_DATA_DIR_MAX) {
+		snprintf(error, 200,
 			 "the data directory must be an absolute path of at most %u bytes",
-			 ROOT_MAX - 1);
+			 WORKER_DATA_DIR_MAX - 1);
 		return NULL;
 	}
 	struct worker *w = calloc(1, sizeof(*w));
 	must(w != NULL);
-	w->self = c->self;
-	w->boot = c->boot;
-	memcpy(w->machine_boot, c->machine_boot, sizeof(w->machine_boot));
-	w->level = c->level ? c->level : LEVEL_NOW;
-	w->slots = c->slots;
-	memcpy(w->name, c->name, sizeof(w->name));
-	memcpy(w->same, c->same, sizeof(w->same));
-	w->offers = c->offers;
-	w->kill_after_ms = c->kill_after_ms;
-	w->max_output = c->max_output;
-	w->output_keep_us = c->output_keep_s * SECOND_US;
-	w->spool_max = c->spool_max;
+	w->self = config->self;
+	w->boot = config->boot;
+	memcpy(w->machine_boot, config->machine_boot, sizeof(w->machine_boot));
+	w->schema_version = config->schema_version ? config->schema_version : SCHEMA_LATEST;
+	w->slots = config->slots;
+	memcpy(w->name, config->name, sizeof(w->name));
+	memcpy(w->shared_settings, config->shared_settings, sizeof(w->shared_settings));
+	w->accepting = config->accepting;
+	w->kill_after_ms = config->kill_after_ms;
+	w->max_output = config->max_output;
+	w->output_keep_us = config->output_keep_s * SECOND_US;
+	w->spool_max = config->spool_max;
 	w->now_us = now_us;
-	w->keeper_us = now_us;
-	copy(w->root, sizeof(w->root), c->root, "/");
-	copy(w->path, sizeof(w->path), c->path, "/usr/local/bin:/usr/bin:/bin");
-	copy(w->home, sizeof(w->home), c->home, "");
-	copy(w->lang, sizeof(w->lang), c->lang, "C.UTF-8");
-	copy(w->user, sizeof(w->user), c->user, "");
-	w->any_user = c->any_user;
+	w->next_keeper_list_us = now_us;
+	copy_or_default(w->data_dir, sizeof(w->data_dir), config->data_dir, "/");
+	copy_or_default(w->path, sizeof(w->path), config->path, "/usr/local/bin:/usr/bin:/bin");
+	copy_or_default(w->home, sizeof(w->home), config->home, "");
+	copy_or_default(w->lang, sizeof(w->lang), config->lang, "C.UTF-8");
+	copy_or_default(w->user, sizeof(w->user), config->user, "");
+	w->any_user = config->any_user;
 	buffer_init(&w->scratch, FRAME_MAX);
 	spool_init(&w->spool);
-	follow_init(&w->follow, &w->token);
-	if (spool_read(&w->spool, disk, w->machine_boot, why) != OK) {
+	output_server_init(&w->output_server, &w->last_token);
+	if (spool_load(&w->spool, disk, w->machine_boot, error) != OK) {
 		worker_close(w);
 		return NULL;
 	}
-	if (home_read(w, disk) != OK) {
-		snprintf(why, 200, "spool can not be listed");
+	if (workdirs_load(w, disk) != OK) {
+		snprintf(error, 200, "spool can not be listed");
 		worker_close(w);
 		return NULL;
 	}
-	bond_init(&w->bond, w->self, c->scheduler, c->lease_ms, c->seed, w->spool.highest, now_us);
+	session_init(&w->session, w->self, config->is_scheduler, config->lease_ms, config->seed,
+		     w->spool.highest_fence, now_us);
 	return w;
 }
 
@@ -77,25 +79,26 @@ void worker_close(struct worker *w)
 {
 	if (w == NULL)
 		return;
-	follow_fini(&w->follow);
-	homes_fini(&w->homes);
+	output_server_fini(&w->output_server);
+	workdir_table_fini(&w->workdirs);
 	spool_fini(&w->spool);
 	buffer_fini(&w->scratch);
 	free(w);
 }
 
-static uint32_t count_of(const struct worker *w, bool (*is)(const struct spooled *))
+static uint32_t count_attempts(const struct worker *w,
+			       bool (*predicate)(const struct spool_entry *))
 {
 	uint32_t count = 0;
 
-	for (uint32_t i = w->spool.rests; i < w->spool.count; i++)
-		count += is(w->spool.at[i]);
+	for (uint32_t i = w->spool.idle_count; i < w->spool.count; i++)
+		count += predicate(w->spool.entries[i]);
 	return count;
 }
 
-uint32_t worker_running(const struct worker *w)
+uint32_t worker_running_count(const struct worker *w)
 {
-	return count_of(w, run_holds_slot);
+	return count_attempts(w, attempt_uses_slot);
 }
 
 uint32_t worker_slots(const struct worker *w)
@@ -107,403 +110,415 @@ struct worker_health worker_health(const struct worker *w)
 {
 	return (struct worker_health){.registered = w->registered,
 				      .has_keeper = w->has_keeper,
-				      .can_hold = w->can_hold,
+				      .capabilities = w->capabilities,
 				      .self_test = w->self_test};
 }
 
-static bool holds(const struct worker *w)
+static bool holds_attempts(const struct worker *w)
 {
-	return count_of(w, run_is_held) > 0;
+	return count_attempts(w, attempt_is_held) > 0;
 }
 
 /* --- attaching --- */
 
-static enum held_state held_state(const struct spooled *one)
+static enum held_state held_state(const struct spool_entry *entry)
 {
-	if (one->state == SPOOLED_ENDED)
+	if (entry->state == SPOOL_ENDED)
 		return HELD_ENDED;
-	return one->state == SPOOLED_RUNNING || one->state == SPOOLED_CLOSING ? HELD_RUNNING
-									      : HELD_TAKEN;
+	return entry->state == SPOOL_RUNNING || entry->state == SPOOL_CLOSING ? HELD_RUNNING
+									      : HELD_ACCEPTED;
 }
 
-static void attach(struct worker *w, const struct peer *to, struct outbox *o)
+static void send_attach(struct worker *w, const struct peer *to, struct outbox *outbox)
 {
-	static const struct attach none;
-	struct attach *a = calloc(1, sizeof(*a));
+	static const struct attach_request none;
+	struct attach_request *request = calloc(1, sizeof(*request));
 
-	must(a != NULL);
-	must(keep_is_whole(w));
-	*a = none;
-	a->node = w->self;
-	a->boot = w->boot;
-	memcpy(a->machine_boot, w->machine_boot, sizeof(a->machine_boot));
-	a->highest = w->bond.highest;
-	if (w->offers && !w->restarts) {
-		a->slots = w->self_test.result == SELF_TEST_FAILED ? 0 : w->slots;
-		a->self_test = w->self_test;
+	must(request != NULL);
+	must(keeper_client_is_ready(w));
+	*request = none;
+	request->node = w->self;
+	request->boot = w->boot;
+	memcpy(request->machine_boot, w->machine_boot, sizeof(request->machine_boot));
+	request->highest_fence = w->session.highest_fence;
+	if (w->accepting && !w->restarting) {
+		request->slots = w->self_test.result == SELF_TEST_FAILED ? 0 : w->slots;
+		request->self_test = w->self_test;
 	}
-	a->whole = true;
-	a->level = w->level;
-	memcpy(a->same, w->same, sizeof(a->same));
+	request->complete = true;
+	request->schema_version = w->schema_version;
+	memcpy(request->shared_settings, w->shared_settings, sizeof(request->shared_settings));
 	for (uint32_t i = 0; i < w->spool.count; i++) {
-		const struct spooled *one = w->spool.at[i];
+		const struct spool_entry *entry = w->spool.entries[i];
 
-		if (one->state == SPOOLED_LOST)
-			memcpy(a->lost, one->why, sizeof(a->lost));
-		if (!run_is_held(one))
+		if (entry->state == SPOOL_LOST)
+			memcpy(request->lost_reason, entry->reason, sizeof(request->lost_reason));
+		if (!attempt_is_held(entry))
 			continue;
-		must(a->count < INVENTORY_MAX);
-		a->held[a->count++] =
-			(struct held){.attempt = one->attempt, .state = held_state(one)};
+		must(request->held_count < INVENTORY_MAX);
+		request->held[request->held_count++] = (struct held_attempt){
+			.attempt = entry->attempt, .state = held_state(entry)};
 	}
-	a->can_hold = w->can_hold;
-	a->serial = bond_ask(&w->bond, to, w->now_us);
+	request->capabilities = w->capabilities;
+	request->serial = session_begin_attach(&w->session, to, w->now_us);
 	buffer_clear(&w->scratch);
-	enum err err = attach_put(a, &w->scratch);
+	enum err err = attach_request_encode(request, &w->scratch);
 	must(err == OK);
-	outbox_post(o, to, PURPOSE_RPC, FRAME_ATTACH, 0, buffer_bytes(&w->scratch));
-	free(a);
+	outbox_frame(outbox, to, PURPOSE_RPC, FRAME_ATTACH, 0, buffer_bytes(&w->scratch));
+	free(request);
 }
 
-void worker_turn(struct worker *w, struct outbox *o)
+void worker_turn(struct worker *w, struct outbox *outbox)
 {
 	struct peer to;
-	bool fresh;
+	bool reuse_link;
 
-	if (bond_silent(&w->bond, w->now_us, &to)) {
-		outbox_log(o, LOG_LEVEL_WARN, "director does not answer: asking the others id=%s",
-			   id_text(to.id).s);
-		if (!id_same(to.id, w->self))
-			outbox_unlink(o, &to, PURPOSE_RPC);
+	if (session_check_timeout(&w->session, w->now_us, &to)) {
+		outbox_log(outbox, LOG_LEVEL_WARN,
+			   "director does not answer: asking the others id=%s", id_text(to.id).s);
+		if (!id_equal(to.id, w->self))
+			outbox_close_link(outbox, &to, PURPOSE_RPC);
 	}
-	while (keep_is_whole(w) && bond_next(&w->bond, w->now_us, &to, &fresh)) {
-		if (!fresh && !id_same(to.id, w->self))
-			outbox_unlink(o, &to, PURPOSE_RPC);
-		attach(w, &to, o);
+	while (keeper_client_is_ready(w) &&
+	       session_next_attach_target(&w->session, w->now_us, &to, &reuse_link)) {
+		if (!reuse_link && !id_equal(to.id, w->self))
+			outbox_close_link(outbox, &to, PURPOSE_RPC);
+		send_attach(w, &to, outbox);
 	}
-	if (bond_lease_due(&w->bond, w->now_us)) {
-		struct lease_ask ask = {.node = w->self,
-					.sent_us = w->now_us,
-					.load = load_now(&w->load),
-					.restarts = w->restarts};
+	if (session_take_lease_request(&w->session, w->now_us)) {
+		struct lease_request request = {.node = w->self,
+						.sent_us = w->now_us,
+						.load = host_load_permille(&w->load),
+						.restarting = w->restarting};
 
 		buffer_clear(&w->scratch);
-		enum err err = lease_ask_put(&ask, &w->scratch);
+		enum err err = lease_request_encode(&request, &w->scratch);
 		must(err == OK);
-		outbox_post(o, &w->bond.director, PURPOSE_RPC, FRAME_LEASE_ASK, 0,
-			    buffer_bytes(&w->scratch));
+		outbox_frame(outbox, &w->session.director, PURPOSE_RPC, FRAME_LEASE_REQUEST, 0,
+			     buffer_bytes(&w->scratch));
 	}
 }
 
 /* `over`: into the file that is there. */
-static void put_epoch(struct worker *w, bool over, struct outbox *o)
+static void write_epoch(struct worker *w, bool in_place, struct outbox *outbox)
 {
-	w->epoch_token = ++w->token;
-	w->epoch_over = over;
+	w->epoch_token = ++w->last_token;
+	w->epoch_in_place = in_place;
 	buffer_clear(&w->scratch);
-	enum err err = spool_epoch_put(&w->epoch_put, &w->scratch);
+	enum err err = spool_epoch_encode(&w->pending_fence, &w->scratch);
 	must(err == OK);
-	if (over) {
-		outbox_append(o, SPOOL_EPOCH, 0, buffer_bytes(&w->scratch), 0);
-		outbox_sync(o, SPOOL_EPOCH, w->epoch_token);
+	if (in_place) {
+		outbox_append(outbox, SPOOL_EPOCH_FILE, 0, buffer_bytes(&w->scratch), 0);
+		outbox_sync(outbox, SPOOL_EPOCH_FILE, w->epoch_token);
 	} else {
-		outbox_put(o, SPOOL_EPOCH, buffer_bytes(&w->scratch), w->epoch_token);
+		outbox_put(outbox, SPOOL_EPOCH_FILE, buffer_bytes(&w->scratch), w->epoch_token);
 	}
 }
 
 /* Invariant 3: what an older director says after this is refused, even by a later life of ours. */
-static void sync_epoch(struct worker *w, struct outbox *o)
+static void sync_epoch(struct worker *w, struct outbox *outbox)
 {
-	if (worker_synced(w) || w->epoch_token != 0)
+	if (worker_epoch_is_synced(w) || w->epoch_token != 0)
 		return;
-	w->epoch_put = w->bond.highest;
-	put_epoch(w, false, o);
+	w->pending_fence = w->session.highest_fence;
+	write_epoch(w, false, outbox);
 }
 
-static void report_all(struct worker *w, struct outbox *o)
+static void report_all(struct worker *w, struct outbox *outbox)
 {
 	for (uint32_t i = 0; i < w->spool.count; i++)
-		if (run_is_held(w->spool.at[i]))
-			run_report(w, w->spool.at[i], o);
+		if (attempt_is_held(w->spool.entries[i]))
+			attempt_send_report(w, w->spool.entries[i], outbox);
 }
 
-static void epoch_written(struct worker *w, enum err err, struct outbox *o)
+static void epoch_written(struct worker *w, enum err err, struct outbox *outbox)
 {
 	w->epoch_token = 0;
 	if (err == ERR_NO_SPACE)
-		remains_make_room(w, o);
+		output_retention_handle_disk_full(w, outbox);
 	/* A full disk has jobs that run, and they need a director. */
-	if (err == ERR_NO_SPACE && !w->epoch_over) {
-		put_epoch(w, true, o);
+	if (err == ERR_NO_SPACE && !w->epoch_in_place) {
+		write_epoch(w, true, outbox);
 		return;
 	}
 	if (err != OK) {
 		if (!w->epoch_failed)
-			outbox_log(o, LOG_LEVEL_ERROR,
+			outbox_log(outbox, LOG_LEVEL_ERROR,
 				   "epoch could not be spooled: obeying nobody until it is "
 				   "why=\"%s\"",
 				   err_text(err));
 		w->epoch_failed = true;
-		bond_loosen(&w->bond, w->now_us);
+		session_detach(&w->session, w->now_us);
 		return;
 	}
 	w->epoch_failed = false;
-	w->spool.highest = w->epoch_put;
-	sync_epoch(w, o);
-	if (worker_synced(w))
-		report_all(w, o);
+	w->spool.highest_fence = w->pending_fence;
+	sync_epoch(w, outbox);
+	if (worker_epoch_is_synced(w))
+		report_all(w, outbox);
 }
 
-static void log_director(struct worker *w, struct outbox *o)
+static void log_director(struct worker *w, struct outbox *outbox)
 {
-	struct id id = w->bond.director.id;
-	const char *name = bond_name(&w->bond, id);
+	struct id id = w->session.director.id;
+	const char *name = session_peer_name(&w->session, id);
 
-	if (id_same(w->director, id) && epoch_cmp(w->director_epoch, w->bond.highest.epoch) == 0)
+	if (id_equal(w->logged_director, id) &&
+	    epoch_cmp(w->logged_epoch, w->session.highest_fence.epoch) == 0)
 		return;
-	w->director = id;
-	w->director_epoch = w->bond.highest.epoch;
-	outbox_log(o, LOG_LEVEL_INFO, "director is %s: epoch=%llu",
+	w->logged_director = id;
+	w->logged_epoch = w->session.highest_fence.epoch;
+	outbox_log(outbox, LOG_LEVEL_INFO, "director is %s: epoch=%llu",
 		   name[0] == '\0' ? id_text(id).s : name,
-		   (unsigned long long)w->bond.highest.epoch.term);
+		   (unsigned long long)w->session.highest_fence.epoch.term);
 }
 
 /* What has not begun was shown to this director, and begins by its leave and under its epoch; what it gave up it says
  * before its first lease. */
-static void adopt(struct worker *w)
+static void adopt_unstarted(struct worker *w)
 {
 	for (uint32_t i = 0; i < w->spool.count; i++)
-		if (w->spool.at[i]->state <= SPOOLED_TAKEN)
-			w->spool.at[i]->epoch = w->bond.highest.epoch;
+		if (w->spool.entries[i]->state <= SPOOL_ACCEPTED)
+			w->spool.entries[i]->epoch = w->session.highest_fence.epoch;
 }
 
-static void attached(struct worker *w, const struct event *e, struct outbox *o)
+static void handle_attach_response(struct worker *w, const struct event *event,
+				   struct outbox *outbox)
 {
-	const struct peer *from = &e->frame.peer;
-	struct attached a;
+	const struct peer *from = &event->frame.peer;
+	struct attach_response response;
 
-	if (attached_get(e->frame.body, &a) != OK)
+	if (attach_response_decode(event->frame.body, &response) != OK)
 		return;
-	switch (bond_attached(&w->bond, from, &a, holds(w), w->now_us)) {
-	case BOND_IGNORED:
+	switch (session_handle_attach_response(&w->session, from, &response, holds_attempts(w),
+					       w->now_us)) {
+	case SESSION_IGNORED:
 		break;
-	case BOND_REFUSED:
-		outbox_log(o, LOG_LEVEL_DEBUG, "not attached: id=%s why=\"%s\"",
-			   id_text(from->id).s, a.why);
+	case SESSION_REFUSED:
+		outbox_log(outbox, LOG_LEVEL_DEBUG, "not attached: id=%s why=\"%s\"",
+			   id_text(from->id).s, response.reason);
 		break;
-	case BOND_AGAIN:
-		if (keep_is_whole(w))
-			attach(w, from, o);
+	case SESSION_RETRY:
+		if (keeper_client_is_ready(w))
+			send_attach(w, from, outbox);
 		else
-			bond_loosen(&w->bond, w->now_us);
+			session_detach(&w->session, w->now_us);
 		break;
-	case BOND_OBEYED:
-		adopt(w);
-		run_shown(w);
-		if (a.registered && !w->registered) {
+	case SESSION_ATTACHED:
+		adopt_unstarted(w);
+		attempts_inventory_accepted(w);
+		if (response.registered && !w->registered) {
 			w->registered = true;
-			outbox_log(o, LOG_LEVEL_INFO, "registered runner with database");
+			outbox_log(outbox, LOG_LEVEL_INFO, "registered runner with database");
 		}
-		log_director(w, o);
-		if (a.differs[0] != '\0')
-			outbox_log(o, LOG_LEVEL_WARN,
+		log_director(w, outbox);
+		if (response.config_diff[0] != '\0')
+			outbox_log(outbox, LOG_LEVEL_WARN,
 				   "incompatible with the director, it gives us no new jobs: "
 				   "why=\"%s\"",
-				   a.differs);
-		sync_epoch(w, o);
-		report_all(w, o);
+				   response.config_diff);
+		sync_epoch(w, outbox);
+		report_all(w, outbox);
 		break;
 	}
 }
 
-static void direct(struct worker *w, const struct event *e, struct outbox *o)
+static void handle_announce(struct worker *w, const struct event *event, struct outbox *outbox)
 {
-	struct direct d;
+	struct director_announce announce;
 	struct peer to;
 
-	if (direct_get(e->frame.body, &d) != OK ||
-	    !bond_direct(&w->bond, &e->frame.peer, d.fence, holds(w), &to))
+	if (director_announce_decode(event->frame.body, &announce) != OK ||
+	    !session_handle_announce(&w->session, &event->frame.peer, announce.fence,
+				     holds_attempts(w), &to))
 		return;
-	if (keep_is_whole(w))
-		attach(w, &to, o);
+	if (keeper_client_is_ready(w))
+		send_attach(w, &to, outbox);
 	else
-		bond_loosen(&w->bond, w->now_us);
+		session_detach(&w->session, w->now_us);
 }
 
 /* For the next question: what is told then is as old as this answer. */
-static void weigh(struct worker *w, struct outbox *o)
+static void sample_load(struct worker *w, struct outbox *outbox)
 {
-	w->cpu_token = ++w->token;
-	w->memory_token = ++w->token;
-	outbox_read(o, LOAD_CPU_FILE, 0, LOAD_TEXT_MAX, w->cpu_token);
-	outbox_read(o, LOAD_MEMORY_FILE, 0, LOAD_TEXT_MAX, w->memory_token);
+	w->cpu_token = ++w->last_token;
+	w->memory_token = ++w->last_token;
+	outbox_read(outbox, HOST_LOAD_CPU_FILE, 0, HOST_LOAD_TEXT_MAX, w->cpu_token);
+	outbox_read(outbox, HOST_LOAD_MEMORY_FILE, 0, HOST_LOAD_TEXT_MAX, w->memory_token);
 }
 
-static bool weighed(struct worker *w, const struct event *e)
+static bool handle_load_sample(struct worker *w, const struct event *event)
 {
-	if (e->read.token == w->cpu_token)
-		load_cpu(&w->load, e->read.body);
-	else if (e->read.token == w->memory_token)
-		load_memory(&w->load, e->read.body);
+	if (event->read.token == w->cpu_token)
+		host_load_update_cpu(&w->load, event->read.body);
+	else if (event->read.token == w->memory_token)
+		host_load_update_memory(&w->load, event->read.body);
 	else
 		return false;
 	return true;
 }
 
-static void lease(struct worker *w, const struct event *e, struct outbox *o)
+static void handle_lease_grant(struct worker *w, const struct event *event, struct outbox *outbox)
 {
-	struct lease l;
+	struct lease_grant grant;
 
-	if (lease_get(e->frame.body, &l) != OK || !bond_obeys(&w->bond, &e->frame.peer, l.fence))
+	if (lease_grant_decode(event->frame.body, &grant) != OK ||
+	    !session_is_current(&w->session, &event->frame.peer, grant.fence))
 		return;
-	w->granted = w->granted || (w->restarts && l.sent_us >= w->restarts_us);
-	if (bond_leased(&w->bond, &l, w->now_us))
-		keep_lease(w, o);
-	if (l.weighs)
-		weigh(w, o);
+	w->restart_granted =
+		w->restart_granted || (w->restarting && grant.sent_us >= w->restart_requested_us);
+	if (session_handle_lease_grant(&w->session, &grant, w->now_us))
+		keeper_client_send_lease(w, outbox);
+	if (grant.wants_load)
+		sample_load(w, outbox);
 	else
-		w->load = (struct load){0};
+		w->load = (struct host_load){0};
 }
 
-struct id worker_store(const struct worker *w)
+struct id worker_store_id(const struct worker *w)
 {
-	return w->bond.highest.store;
+	return w->session.highest_fence.store;
 }
 
 struct epoch worker_epoch(const struct worker *w)
 {
-	return w->bond.highest.epoch;
+	return w->session.highest_fence.epoch;
 }
 
-void worker_retired(struct worker *w, struct id store)
+void worker_set_retired_store(struct worker *w, struct id store)
 {
-	w->bond.retired = store;
+	w->session.retired_store = store;
 }
 
 /* Its offer is part of what is shown. */
-static void show_offer(struct worker *w, uint64_t now_us, struct outbox *o)
+static void advertise_slots(struct worker *w, uint64_t now_us, struct outbox *outbox)
 {
 	w->now_us = now_us;
-	if (w->bond.obeys && keep_is_whole(w)) {
-		struct peer to = w->bond.director;
-		attach(w, &to, o);
+	if (w->session.attached && keeper_client_is_ready(w)) {
+		struct peer to = w->session.director;
+		send_attach(w, &to, outbox);
 	}
 }
 
-void worker_offer(struct worker *w, uint64_t now_us, bool offers, struct outbox *o)
+void worker_set_accepting(struct worker *w, uint64_t now_us, bool accepting, struct outbox *outbox)
 {
-	if (w->offers == offers)
+	if (w->accepting == accepting)
 		return;
-	w->offers = offers;
-	show_offer(w, now_us, o);
+	w->accepting = accepting;
+	advertise_slots(w, now_us, outbox);
 }
 
-void worker_resize(struct worker *w, uint64_t now_us, uint32_t slots, struct outbox *o)
+void worker_set_slots(struct worker *w, uint64_t now_us, uint32_t slots, struct outbox *outbox)
 {
 	must(slots > 0);
 	must(slots <= SLOTS_MAX);
 	if (w->slots == slots)
 		return;
 	w->slots = slots;
-	if (w->offers)
-		show_offer(w, now_us, o);
+	if (w->accepting)
+		advertise_slots(w, now_us, outbox);
 }
 
 /* --- what comes in --- */
 
-static void frame(struct worker *w, const struct event *e, struct outbox *o)
+static void handle_frame(struct worker *w, const struct event *event, struct outbox *outbox)
 {
-	struct call call;
+	struct rpc_request request;
 
-	switch ((enum frame_type)e->frame.type) {
-	case FRAME_DIRECT:
-		direct(w, e, o);
+	switch ((enum frame_type)event->frame.type) {
+	case FRAME_ANNOUNCE:
+		handle_announce(w, event, outbox);
 		break;
-	case FRAME_ATTACHED:
-		attached(w, e, o);
+	case FRAME_ATTACH_RESPONSE:
+		handle_attach_response(w, event, outbox);
 		break;
-	case FRAME_ORDER:
-		run_order(w, e, o);
+	case FRAME_ASSIGNMENT:
+		attempt_handle_assignment(w, event, outbox);
 		break;
-	case FRAME_REPORTED:
-		run_reported(w, e, o);
+	case FRAME_REPORT_ACK:
+		attempt_handle_report_ack(w, event, outbox);
 		break;
 	case FRAME_LEASE:
-		lease(w, e, o);
+		handle_lease_grant(w, event, outbox);
 		break;
-	case FRAME_END:
-		run_end(w, e, o);
+	case FRAME_END_ATTEMPT:
+		attempt_handle_kill(w, event, outbox);
 		break;
-	case FRAME_CALL:
-		if (call_get(e->frame.body, &call) == OK && call.verb == CALL_OUTPUT)
-			follow_call(&w->follow, e, o);
+	case FRAME_REQUEST:
+		if (rpc_request_decode(event->frame.body, &request) == OK &&
+		    request.method == RPC_OUTPUT)
+			output_server_handle_request(&w->output_server, event, outbox);
 		break;
 	case FRAME_GOSSIP:
 	case FRAME_STORE:
 	case FRAME_ATTACH:
 	case FRAME_REPORT:
-	case FRAME_LEASE_ASK:
-	case FRAME_ANSWER:
+	case FRAME_LEASE_REQUEST:
+	case FRAME_RESPONSE:
 		break; /* not for a worker */
 	}
 }
 
-static void link_down(struct worker *w, const struct event *e, struct outbox *o)
+static void handle_link_down(struct worker *w, const struct event *event, struct outbox *outbox)
 {
-	follow_link_down(&w->follow, &e->link.peer);
-	if (e->link.purpose == PURPOSE_RPC && bond_link_down(&w->bond, &e->link.peer, w->now_us))
-		outbox_log(o, LOG_LEVEL_INFO, "director's stream fell: asking around id=%s",
-			   id_text(e->link.peer.id).s);
+	output_server_link_down(&w->output_server, &event->link.peer);
+	if (event->link.purpose == PURPOSE_RPC &&
+	    session_handle_link_down(&w->session, &event->link.peer, w->now_us))
+		outbox_log(outbox, LOG_LEVEL_INFO, "director's stream fell: asking around id=%s",
+			   id_text(event->link.peer.id).s);
 }
 
-void worker_step(struct worker *w, const struct event *e, struct outbox *o)
+void worker_step(struct worker *w, const struct event *event, struct outbox *outbox)
 {
-	w->now_us = e->now_us;
-	w->wall_us = e->wall_us;
-	if (e->kind == EVENT_TELL && e->tell.kind == TELL_MEMBER)
-		bond_member(&w->bond, &e->tell, w->now_us);
-	else if (e->kind == EVENT_LINK && !e->link.up)
-		link_down(w, e, o);
-	else if (e->kind == EVENT_FRAME)
-		frame(w, e, o);
-	else if (e->kind == EVENT_CROWDED)
-		follow_crowded(&w->follow, e->stream.conn, e->stream.crowded);
-	else if (e->kind == EVENT_KEEPER)
-		keep_event(w, e, o);
-	else if (e->kind == EVENT_DISK && e->disk.token != 0 && e->disk.token == w->epoch_token)
-		epoch_written(w, e->disk.err, o);
-	else if (e->kind == EVENT_DISK)
-		run_disk(w, e, o);
-	else if (e->kind == EVENT_READ && !weighed(w, e) && !remains_read(w, e, o) &&
-		 !follow_read(&w->follow, e, o))
-		run_read(w, e, o);
-	keep_on(w, o);
-	worker_turn(w, o);
-	run_turn(w, o);
-	home_turn(w, o);
-	remains_turn(w, o);
-	follow_turn(&w->follow, w->now_us, &w->spool, o);
+	w->now_us = event->now_us;
+	w->wall_us = event->wall_us;
+	if (event->kind == EVENT_NOTIFICATION && event->notification.kind == NOTIFY_MEMBER)
+		session_handle_member(&w->session, &event->notification, w->now_us);
+	else if (event->kind == EVENT_LINK && !event->link.up)
+		handle_link_down(w, event, outbox);
+	else if (event->kind == EVENT_FRAME)
+		handle_frame(w, event, outbox);
+	else if (event->kind == EVENT_CONGESTED)
+		output_server_set_congested(&w->output_server, event->stream.conn,
+					    event->stream.congested);
+	else if (event->kind == EVENT_KEEPER)
+		keeper_client_handle_event(w, event, outbox);
+	else if (event->kind == EVENT_DISK && event->disk.token != 0 &&
+		 event->disk.token == w->epoch_token)
+		epoch_written(w, event->disk.err, outbox);
+	else if (event->kind == EVENT_DISK)
+		attempt_handle_write(w, event, outbox);
+	else if (event->kind == EVENT_READ && !handle_load_sample(w, event) &&
+		 !output_retention_handle_read(w, event, outbox) &&
+		 !output_server_handle_read(&w->output_server, event, outbox))
+		attempt_handle_read(w, event, outbox);
+	keeper_client_turn(w, outbox);
+	worker_turn(w, outbox);
+	attempts_turn(w, outbox);
+	workdirs_turn(w, outbox);
+	output_retention_turn(w, outbox);
+	output_server_turn(&w->output_server, w->now_us, &w->spool, outbox);
 }
 
-static uint64_t least(uint64_t a, uint64_t b)
+static uint64_t min_u64(uint64_t a, uint64_t b)
 {
 	return a < b ? a : b;
 }
 
 uint64_t worker_deadline_us(const struct worker *w)
 {
-	uint64_t due = bond_deadline_us(&w->bond, keep_is_whole(w));
+	uint64_t due_us = session_deadline_us(&w->session, keeper_client_is_ready(w));
 
-	due = least(due, keep_deadline_us(w));
-	due = least(due, run_deadline_us(w));
-	due = least(due, home_deadline_us(w));
-	due = least(due, remains_deadline_us(w));
-	return least(due, follow_deadline_us(&w->follow));
+	due_us = min_u64(due_us, keeper_client_deadline_us(w));
+	due_us = min_u64(due_us, attempts_deadline_us(w));
+	due_us = min_u64(due_us, workdirs_deadline_us(w));
+	due_us = min_u64(due_us, output_retention_deadline_us(w));
+	return min_u64(due_us, output_server_deadline_us(&w->output_server));
 }
 
 bool worker_director(const struct worker *w, struct peer *out)
 {
-	if (w->bond.obeys)
-		*out = w->bond.director;
-	return w->bond.obeys;
+	if (w->session.attached)
+		*out = w->session.director;
+	return w->session.attached;
 }

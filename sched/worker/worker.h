@@ -35,10 +35,10 @@ struct worker_config {
 	uint64_t boot;            /* the agent's, ordered */
 	uint8_t machine_boot[16]; /* the kernel's boot id */
 	uint64_t seed;
-	bool scheduler; /* this node is a scheduler, too: it may attach to itself */
-	bool offers;    /* takes orders from the start (see worker_offer) */
-	uint32_t level; /* of the state, known by this program; 0: LEVEL_NOW */
-	uint32_t slots; /* 1..SLOTS_MAX */
+	bool is_scheduler;       /* this node is a scheduler, too: it may attach to itself */
+	bool accepting;          /* takes orders from the start (see worker_set_accepting) */
+	uint32_t schema_version; /* of the state, known by this program; 0: SCHEMA_LATEST */
+	uint32_t slots;          /* 1..SLOTS_MAX */
 	uint32_t lease_ms;
 	uint32_t kill_after_ms; /* for orders that name none */
 	uint64_t
@@ -46,9 +46,10 @@ struct worker_config {
 	uint64_t output_keep_s; /* output of attempts that ended earlier goes; 0: none for that */
 	uint64_t spool_max;     /* bytes of output kept of ended attempts; 0: any number */
 	char name[NAME_MAX_LEN + 1];
-	char same[SAME_MAX]; /* its settings that must be identical (sched/proto/config_compat.h) */
-	const char *root;    /* absolute data directory; copied */
-	const char *path;    /* PATH, HOME, LANG of the jobs; copied; NULL or "": chosen */
+	char shared_settings
+		[SHARED_SETTINGS_MAX]; /* its settings that must be identical (sched/proto/config_compat.h) */
+	const char *data_dir; /* absolute data directory; copied */
+	const char *path;     /* PATH, HOME, LANG of the jobs; copied; NULL or "": chosen */
 	const char *home;
 	const char *lang;
 	const char *user; /* jobs run as this user; NULL or "": the keeper's choice */
@@ -58,44 +59,44 @@ struct worker_config {
 struct worker;
 
 /* Reads the spool. NULL when it can not be used; `why` (200 bytes) then holds a sentence. */
-struct worker *worker_open(const struct worker_config *c, const struct disk *disk, uint64_t now_us,
-			   char why[200]);
+struct worker *worker_open(const struct worker_config *config, const struct disk_reader *disk,
+			   uint64_t now_us, char error[200]);
 void worker_close(struct worker *w);
-/* TELL_MEMBER, LINK, FRAME (direct, attached, order, reported, lease, end, call of CALL_OUTPUT), KEEPER, DISK, READ,
+/* NOTIFY_MEMBER, LINK, FRAME (direct, attached, order, reported, lease, end, call of RPC_OUTPUT), KEEPER, DISK, READ,
  * WAKE. */
-void worker_step(struct worker *w, const struct event *e, struct outbox *o);
+void worker_step(struct worker *w, const struct event *event, struct outbox *outbox);
 uint64_t worker_deadline_us(const struct worker *w);
 /* Whether it takes orders now: its offer is `slots`, or none. What runs goes on. */
 /* The store that it obeyed last; none: none yet. */
-struct id worker_store(const struct worker *w);
+struct id worker_store_id(const struct worker *w);
 /* The highest epoch that a director has shown it. */
 struct epoch worker_epoch(const struct worker *w);
 /* A person retired that store: another is followed, even though attempts of it are held. */
-void worker_retired(struct worker *w, struct id store);
-void worker_offer(struct worker *w, uint64_t now_us, bool offers, struct outbox *o);
+void worker_set_retired_store(struct worker *w, struct id store);
+void worker_set_accepting(struct worker *w, uint64_t now_us, bool accepting, struct outbox *outbox);
 /* The agent is about to end, and will be started again: what runs goes on. The director is told. */
-void worker_restarts(struct worker *w, uint64_t now_us, struct outbox *o);
+void worker_prepare_restart(struct worker *w, uint64_t now_us, struct outbox *outbox);
 /* It has answered; the lease lasts as long as it grants. */
-bool worker_is_granted(const struct worker *w);
+bool worker_can_restart(const struct worker *w);
 /* The node goes for good: nobody is asked for anything any more. */
-void worker_leaves(struct worker *w);
+void worker_leave(struct worker *w);
 /* All that runs is ended, and its on_lost decides. */
-void worker_end(struct worker *w, uint64_t now_us, struct outbox *o);
+void worker_stop_jobs(struct worker *w, uint64_t now_us, struct outbox *outbox);
 /* Nothing runs, and the director knows what became of all. */
-bool worker_rests(const struct worker *w);
+bool worker_is_drained(const struct worker *w);
 /* Another number of slots, 1..SLOTS_MAX. What runs beyond them goes on. */
-void worker_resize(struct worker *w, uint64_t now_us, uint32_t slots, struct outbox *o);
+void worker_set_slots(struct worker *w, uint64_t now_us, uint32_t slots, struct outbox *outbox);
 
 /* Whom it obeys now; false: nobody. */
 bool worker_director(const struct worker *w, struct peer *out);
 /* For status: attempts that hold a slot, and all slots. */
-uint32_t worker_running(const struct worker *w);
+uint32_t worker_running_count(const struct worker *w);
 uint32_t worker_slots(const struct worker *w);
 
 struct worker_health {
 	bool registered; /* with a director, at any time since the agent started */
 	bool has_keeper; /* the following two are known */
-	uint32_t can_hold;
+	uint32_t capabilities;
 	struct self_test self_test;
 };
 

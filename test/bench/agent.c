@@ -55,7 +55,7 @@ static void write_file(const struct agent *a, const char *name, struct bytes tex
 
 	snprintf(path, sizeof(path), "%s/%s", a->root, name);
 	FILE *f = fopen(path, "w");
-	if (f == NULL || fwrite(text.at, 1, text.len, f) != text.len || fclose(f) != 0)
+	if (f == NULL || fwrite(text.data, 1, text.len, f) != text.len || fclose(f) != 0)
 		give_up("%s can not be written", path);
 }
 
@@ -67,11 +67,11 @@ static void write_key(const struct agent *a)
 
 	if (!made) {
 		randombytes_buf(secret, sizeof(secret));
-		must(keyring_make(&ring, "bench", secret) == OK);
+		must(keyring_init(&ring, "bench", secret) == OK);
 		made = true;
 	}
 	buffer_init(&text, 4096);
-	must(keyring_put(&ring, &text) == OK);
+	must(keyring_encode(&ring, &text) == OK);
 	write_file(a, "keyring", buffer_bytes(&text));
 	write_file(a, "witan.conf", BYTES("\n"));
 	buffer_fini(&text);
@@ -94,7 +94,7 @@ void agent_start(struct agent *a, const char *witan, const char *root, bool foun
 	snprintf(data, sizeof(data), "--data_dir=%s", a->root);
 	snprintf(config, sizeof(config), "--config=%s/witan.conf", a->root);
 	snprintf(log, sizeof(log), "--log=file:%s/log", a->root);
-	a->port = ports_free(next_port); /* the one before may not listen yet */
+	a->port = ports_find_free(next_port); /* the one before may not listen yet */
 	next_port = (uint16_t)(a->port + 1);
 	snprintf(port, sizeof(port), "--private_port=%u", a->port);
 	for (size_t i = 0; args[i] != NULL; i++) {
@@ -126,7 +126,7 @@ void agent_end(struct agent *a)
 void agent_connect(const struct agent *a, struct client *c)
 {
 	static struct config config;
-	char why[CONFIG_WHY_MAX], path[PATH_MAX + 16];
+	char why[CONFIG_ERROR_MAX], path[PATH_MAX + 16];
 	double until = now_s() + PATIENCE_MS / 1e3;
 
 	config_init(&config);
@@ -196,15 +196,15 @@ void agent_cpu(const struct agent *a, double *agent, double *keeper)
 void submit_pack(const char *const *argv, uint32_t words, const char *key, bool noop,
 		 struct buffer *out)
 {
-	struct submit s = {.task.noop = noop};
+	struct submit_request s = {.spec.noop = noop};
 	struct buffer command;
 
 	snprintf(s.key, sizeof(s.key), "%s", key);
 	buffer_init(&command, JOB_TEXT_MAX);
-	must(texts_put(argv, words, &command) == OK);
-	s.task.command = buffer_bytes(&command);
+	must(string_array_encode(argv, words, &command) == OK);
+	s.spec.command = buffer_bytes(&command);
 	buffer_clear(out);
-	must(submit_put(&s, out) == OK);
+	must(submit_request_encode(&s, out) == OK);
 	buffer_fini(&command);
 }
 
@@ -213,9 +213,9 @@ void await_director(struct client *c, struct bytes submit)
 	double until = now_s() + PATIENCE_MS / 1e3;
 	struct bytes body;
 
-	while (client_call(c, CALL_SUBMIT, id_none, submit, PATIENCE_MS, &body) != 0) {
+	while (client_call(c, RPC_SUBMIT, id_none, submit, PATIENCE_MS, &body) != 0) {
 		if (now_s() > until)
-			give_up("no director: %s", c->why);
+			give_up("no director: %s", c->error);
 		usleep(20000);
 	}
 }

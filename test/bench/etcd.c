@@ -210,7 +210,7 @@ bool etcd_start(struct etcd *e, const char *directory)
 	if (system("command -v etcd >/dev/null 2>&1") != 0)
 		return false;
 	for (uint32_t i = 0; i < BENCH_VOTERS; i++)
-		port = (uint16_t)((e->port[i] = ports_free(port)) + 1);
+		port = (uint16_t)((e->port[i] = ports_find_free(port)) + 1);
 	for (uint32_t i = 0; i < BENCH_VOTERS; i++) {
 		e->pid[i] = fork();
 		if (e->pid[i] == 0)

@@ -64,7 +64,7 @@ bool gearman_start(struct gearman *g)
 	*g = (struct gearman){.server = 0};
 	if (access(SERVER, X_OK) != 0 || access(TOOL, X_OK) != 0)
 		return false;
-	snprintf(g->port, sizeof(g->port), "%u", ports_free(24730));
+	snprintf(g->port, sizeof(g->port), "%u", ports_find_free(24730));
 	g->server = begin(server, -1);
 	await_server(g); /* a worker that finds none ends */
 	for (int i = 0; i < 4; i++)

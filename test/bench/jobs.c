@@ -93,21 +93,22 @@ static double floor_of(const char *directory)
 /* A request's number leads to nothing but whether it was a submit: both are counted. */
 static void ask_end(struct client *c, struct id job, struct buffer *b)
 {
-	struct wait_ask ask = {.seen = SEEN_UNTIL_ENDED, .wait_ms = PATIENCE_MS};
+	struct job_wait_request ask = {.cursor = JOB_CURSOR_UNTIL_ENDED, .wait_ms = PATIENCE_MS};
 
-	id_print(job, ask.prefix);
+	id_format(job, ask.prefix);
 	buffer_clear(b);
-	must(wait_ask_put(&ask, b) == OK);
-	if (client_ask(c, CALL_JOB_WAIT, id_none, buffer_bytes(b)) == 0)
-		give_up("%s", c->why);
+	must(job_wait_request_encode(&ask, b) == OK);
+	if (client_send(c, RPC_JOB_WAIT, id_none, buffer_bytes(b)) == 0)
+		give_up("%s", c->error);
 }
 
-static void check_end(const struct answer *a)
+static void check_end(const struct rpc_response *a)
 {
-	struct job_news news;
+	struct job_status news;
 
-	if (job_news_get(a->body, &news) != OK || news.state != JOB_DONE || news.code != 0)
-		give_up("a job did not end well: %s", news.why);
+	if (job_status_decode(a->body, &news) != OK || news.state != JOB_DONE ||
+	    news.exit_code != 0)
+		give_up("a job did not end well: %s", news.reason);
 }
 
 static double run_many(struct client *c, struct bytes submit, uint32_t jobs, uint32_t flight)
@@ -115,30 +116,31 @@ static double run_many(struct client *c, struct bytes submit, uint32_t jobs, uin
 	static bool waits[1u << 16]; /* by request number: it asks for an end */
 	uint32_t begun = 0, ended = 0;
 	double began = now_s();
-	struct answer answer;
+	struct rpc_response answer;
 	struct buffer b;
 	uint64_t request;
 
 	buffer_init(&b, 256);
 	while (ended < jobs) {
 		for (; begun < jobs && begun < ended + flight; begun++) {
-			request = client_ask(c, CALL_SUBMIT, id_none, submit);
+			request = client_send(c, RPC_SUBMIT, id_none, submit);
 			if (request == 0)
-				give_up("%s", c->why);
+				give_up("%s", c->error);
 			waits[request % (1u << 16)] = false;
 		}
-		if (!client_answer(c, PATIENCE_MS, &request, &answer))
-			give_up("no answer: %s", c->why);
+		if (!client_receive(c, PATIENCE_MS, &request, &answer))
+			give_up("no answer: %s", c->error);
 		if (answer.code != 0)
-			give_up("refused: %.*s", (int)answer.why.len, (const char *)answer.why.at);
+			give_up("refused: %.*s", (int)answer.error.len,
+				(const char *)answer.error.data);
 		if (waits[request % (1u << 16)]) {
 			check_end(&answer);
 			ended++;
 			continue;
 		}
-		struct submitted done;
-		must(submitted_get(answer.body, &done) == OK);
-		waits[c->next % (1u << 16)] = true;
+		struct submit_response done;
+		must(submit_response_decode(answer.body, &done) == OK);
+		waits[c->next_request_id % (1u << 16)] = true;
 		ask_end(c, done.job, &b);
 	}
 	buffer_fini(&b);
@@ -268,13 +270,13 @@ static void start_alone(const struct place *p, const char *name, const char *slo
 /* Workers that offer slots. */
 static uint32_t count_workers(struct client *c)
 {
-	struct sheet_reader r;
+	struct listing_cursor r;
 	struct bytes body;
 
-	if (client_call(c, CALL_WORKERS, id_none, (struct bytes){0}, PATIENCE_MS, &body) != 0 ||
-	    sheet_open(body, &r) != OK)
+	if (client_call(c, RPC_WORKERS, id_none, (struct bytes){0}, PATIENCE_MS, &body) != 0 ||
+	    listing_cursor_init(body, &r) != OK)
 		return 0;
-	return r.rows;
+	return r.row_count;
 }
 
 /* Three schedulers are three voters: each commit stands on two disks of this machine. */

@@ -37,22 +37,22 @@ static void pack_submit(uint32_t number, struct buffer *out)
 	randombytes_buf(random, sizeof(random));
 	clock_gettime(CLOCK_REALTIME, &t);
 	if (keys)
-		job_key_make((uint64_t)t.tv_sec * 1000000 + (uint64_t)t.tv_nsec / 1000, random,
-			     key);
+		idempotency_key_generate((uint64_t)t.tv_sec * 1000000 + (uint64_t)t.tv_nsec / 1000,
+					 random, key);
 	submit_pack(words, 2, key, false, out);
 }
 
 static void ask(struct client *c, uint32_t number, struct buffer *arguments)
 {
 	pack_submit(number, arguments);
-	if (client_ask(c, CALL_SUBMIT, id_none, buffer_bytes(arguments)) == 0)
-		give_up("%s", c->why);
+	if (client_send(c, RPC_SUBMIT, id_none, buffer_bytes(arguments)) == 0)
+		give_up("%s", c->error);
 }
 
 static void submit_all(struct client *c, uint32_t count)
 {
 	struct buffer arguments;
-	struct answer answer;
+	struct rpc_response answer;
 	uint64_t request;
 	uint32_t asked = 1, answered = 1;
 
@@ -62,11 +62,11 @@ static void submit_all(struct client *c, uint32_t count)
 	while (answered < count) {
 		while (asked < count && asked < answered + UNDER_WAY)
 			ask(c, asked++, &arguments);
-		if (!client_answer(c, PATIENCE_MS, &request, &answer))
-			give_up("no answer: %s", c->why);
+		if (!client_receive(c, PATIENCE_MS, &request, &answer))
+			give_up("no answer: %s", c->error);
 		if (answer.code != 0)
-			give_up("a job was refused: %.*s", (int)answer.why.len,
-				(const char *)answer.why.at);
+			give_up("a job was refused: %.*s", (int)answer.error.len,
+				(const char *)answer.error.data);
 		answered++;
 	}
 	buffer_fini(&arguments);

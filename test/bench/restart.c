@@ -15,8 +15,8 @@
 enum { VALUE_LEN = 60, RUN_LEN = 256 << 10, KEYS = 100000 };
 
 struct writer {
-	struct shelf shelf;
-	struct opened opened;
+	struct data_dir shelf;
+	struct file_cache opened;
 	struct wal wal;
 	struct outbox *outbox;
 	const struct keyring *ring;
@@ -29,20 +29,20 @@ static void flush(struct writer *w)
 		const struct effect *e = outbox_at(w->outbox, i);
 
 		if (e->kind == EFFECT_APPEND)
-			shelf_append(&w->shelf, &w->opened, e->disk.file, e->disk.at, e->disk.body,
-				     e->disk.reserve);
-		else if (shelf_sync(&w->shelf, &w->opened, e->disk.file) != OK)
+			data_dir_append(&w->shelf, &w->opened, e->disk.file, e->disk.offset,
+					e->disk.body, e->disk.reserve);
+		else if (data_dir_sync(&w->shelf, &w->opened, e->disk.file) != OK)
 			bench_fail("the log can not be written");
 	}
 	outbox_clear(w->outbox);
 }
 
-static void put(struct writer *w, uint64_t index, enum entry_kind kind, struct bytes body)
+static void put(struct writer *w, uint64_t index, enum raft_entry_kind kind, struct bytes body)
 {
-	struct entry e = {index, 1, kind, body};
+	struct raft_entry e = {index, 1, kind, body};
 
-	wal_put_entry(&w->wal, &e);
-	if (wal_gathered(&w->wal) > RUN_LEN)
+	wal_append_entry(&w->wal, &e);
+	if (wal_pending_size(&w->wal) > RUN_LEN)
 		flush(w);
 }
 
@@ -52,17 +52,17 @@ static void put_voters(struct writer *w, struct id node)
 	struct buffer body;
 
 	voters_add(&v,
-		   (struct seat){
+		   (struct raft_member){
 			   .voter = w->wal.voter, .node = node, .scheduler = true, .votes = true});
 	buffer_init(&body, FRAME_MAX);
-	must(voters_put(&v, &body) == OK);
+	must(voters_encode(&v, &body) == OK);
 	put(w, 1, ENTRY_VOTERS, buffer_bytes(&body));
 	buffer_fini(&body);
 }
 
 static void put_batch(struct writer *w, uint64_t index, struct buffer *plain, struct buffer *sealed)
 {
-	struct wrap_place at = {w->wal.store, {1, 1}, index, 0};
+	struct encryption_context at = {w->wal.store, {1, 1}, index, 0};
 	uint8_t value[VALUE_LEN] = {0};
 	struct batch batch;
 	uint8_t key[BENCH_KEY_LEN];
@@ -72,8 +72,8 @@ static void put_batch(struct writer *w, uint64_t index, struct buffer *plain, st
 	must(batch_put(&batch, bench_key(index % KEYS, key), bytes_of(value, sizeof(value))) == OK);
 	buffer_clear(plain);
 	buffer_clear(sealed);
-	must(batch_pack(&batch, index, plain) == OK);
-	must(wrap_put(w->ring->store_key, &at, buffer_bytes(plain), sealed) == OK);
+	must(batch_encode(&batch, index, plain) == OK);
+	must(encryption_seal(w->ring->store_key, &at, buffer_bytes(plain), sealed) == OK);
 	put(w, index, ENTRY_BATCH, buffer_bytes(sealed));
 	batch_fini(&batch);
 }
@@ -82,16 +82,16 @@ void restart_prepare(const char *root, const struct keyring *ring, struct id nod
 {
 	struct writer w = {.ring = ring};
 	struct buffer plain, sealed;
-	char why[SHELF_WHY_MAX];
+	char why[DATA_DIR_ERROR_MAX];
 
-	if (shelf_open(&w.shelf, root, why) != OK)
+	if (data_dir_open(&w.shelf, root, why) != OK)
 		bench_fail("%s", why);
-	opened_init(&w.opened);
+	file_cache_init(&w.opened);
 	w.outbox = outbox_open();
 	wal_init(&w.wal);
-	wal_make(&w.wal, (struct id){{1}}, (struct id){{2}});
+	wal_create(&w.wal, (struct id){{1}}, (struct id){{2}});
 	w.wal.state.term = 1;
-	wal_put_state(&w.wal);
+	wal_append_state(&w.wal);
 	buffer_init(&plain, BATCH_MAX);
 	buffer_init(&sealed, FRAME_MAX);
 	put_voters(&w, node);
@@ -102,6 +102,6 @@ void restart_prepare(const char *root, const struct keyring *ring, struct id nod
 	buffer_fini(&sealed);
 	wal_fini(&w.wal);
 	outbox_close(w.outbox);
-	opened_fini(&w.opened);
-	shelf_close(&w.shelf);
+	file_cache_fini(&w.opened);
+	data_dir_close(&w.shelf);
 }

@@ -16,14 +16,14 @@ static bool sees(const char *socket, uint64_t members)
 	static struct config config;
 	struct client c;
 	struct bytes body;
-	char why[CONFIG_WHY_MAX];
+	char why[CONFIG_ERROR_MAX];
 	bool good;
 
 	config_init(&config);
 	if (config_set(&config, "socket", socket, ORIGIN_FLAG, why) != OK)
 		return false;
 	good = client_open(&c, &config) == 0 &&
-	       client_call(&c, CALL_STATUS, id_none, bytes_of("", 0), ANSWER_MS, &body) == 0 &&
+	       client_call(&c, RPC_STATUS, id_none, bytes_of("", 0), ANSWER_MS, &body) == 0 &&
 	       row_number(body, 0, "members") == members;
 	client_close(&c);
 	return good;

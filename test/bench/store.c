@@ -140,7 +140,7 @@ static void start_voters(const char *directory, const struct keyring *ring, stru
 	char seeds[96], root[PATH_MAX + 8], path[PATH_MAX + 24];
 
 	for (uint32_t i = 0; i < BENCH_VOTERS; i++)
-		next = (uint16_t)((port[i] = ports_free(next)) + 1);
+		next = (uint16_t)((port[i] = ports_find_free(next)) + 1);
 	snprintf(seeds, sizeof(seeds), "127.0.0.1:%u,127.0.0.1:%u,127.0.0.1:%u", port[0], port[1],
 		 port[2]);
 	for (uint32_t i = 0; i < BENCH_VOTERS; i++) {
@@ -184,7 +184,7 @@ static void measure_restart(const char *directory, const struct keyring *ring, s
 	for (uint32_t i = 0; i < RESTARTS; i++) {
 		uint64_t began = bench_now_us();
 
-		start.port = ports_free(19081);
+		start.port = ports_find_free(19081);
 		atomic_store(&s->ready, 0);
 		voter[0] = start_voter(&start);
 		await_ready(root, s);
@@ -290,7 +290,7 @@ int main(int argc, char **argv)
 	    mkdir(directory, 0700) != 0 || realpath(directory, root) == NULL)
 		bench_fail("usage: bench-store NEW-DIRECTORY [ROUNDS [MS]]");
 	randombytes_buf(secret, sizeof(secret));
-	must(keyring_make(&ring, "bench", secret) == OK);
+	must(keyring_init(&ring, "bench", secret) == OK);
 	measure_restart(root, &ring, s);
 	bool has_etcd = !getenv("NO_ETCD") && etcd_start(&etcd, root);
 	start_voters(root, &ring, s);

@@ -42,7 +42,7 @@ struct voter {
 
 static struct voter here;
 
-static enum err open_voter(const struct node_start *start, void **self, char why[200])
+static enum err open_voter(const struct node_options *start, void **self, char why[200])
 {
 	enum err err = node_open(start, &here.node, why);
 
@@ -93,7 +93,7 @@ static void step_voter(void *self, const struct event *event, struct outbox *out
 
 static bool leads(const struct voter *v)
 {
-	return v->node->life.directing;
+	return v->node->lifecycle.is_director;
 }
 
 static void tell_ready(const struct voter *v)
@@ -101,12 +101,12 @@ static void tell_ready(const struct voter *v)
 	_Atomic uint32_t *ready = &v->start->stage->ready;
 	uint32_t bit = 1u << v->start->number;
 	char survives[128];
-	struct store_figures f = store_figures(v->node->store);
-	bool is = leads(v) && f.applied == f.last;
+	struct store_stats f = embedded_stats(v->node->embedded);
+	bool is = leads(v) && f.applied == f.last_index;
 
 	if (is && !v->start->alone)
-		is = store_state(v->node->store) == STORE_COUPLED &&
-		     !strcmp(store_survives(v->node->store, survives),
+		is = embedded_state(v->node->embedded) == STORE_COUPLED &&
+		     !strcmp(embedded_fault_tolerance(v->node->embedded, survives),
 			     "tolerates the loss of any 1");
 
 	if (is)
@@ -137,7 +137,7 @@ static struct bytes next_batch(struct voter *v, uint64_t now_us)
 	err = batch_put(&v->batch, name, bytes_of(value, sizeof(value)));
 	must(err == OK);
 	buffer_clear(&v->packed);
-	err = batch_pack(&v->batch, now_us, &v->packed);
+	err = batch_encode(&v->batch, now_us, &v->packed);
 	must(err == OK);
 	return buffer_bytes(&v->packed);
 }
@@ -145,15 +145,15 @@ static struct bytes next_batch(struct voter *v, uint64_t now_us)
 /* One word of a director. False when the store takes no more now. */
 static bool commit_one(struct voter *v, uint64_t now_us, uint64_t wall_us, struct outbox *outbox)
 {
-	struct event e = {.kind = EVENT_TELL, .now_us = now_us, .wall_us = wall_us};
-	uint64_t before = store_figures(v->node->store).last, after;
+	struct event e = {.kind = EVENT_NOTIFICATION, .now_us = now_us, .wall_us = wall_us};
+	uint64_t before = embedded_stats(v->node->embedded).last_index, after;
 
-	e.tell.kind = TELL_COMMIT;
-	e.tell.batch.token = TOKENS + ++v->token;
-	e.tell.batch.epoch = v->node->life.epoch;
-	e.tell.batch.batch = next_batch(v, now_us);
+	e.notification.kind = NOTIFY_COMMIT;
+	e.notification.batch.token = TOKENS + ++v->token;
+	e.notification.batch.epoch = v->node->lifecycle.epoch;
+	e.notification.batch.batch = next_batch(v, now_us);
 	node_step(v->node, &e, outbox);
-	after = store_figures(v->node->store).last;
+	after = embedded_stats(v->node->embedded).last_index;
 	if (after == before)
 		return false;
 	must(v->count < STORE_PENDING_MAX);
@@ -164,7 +164,7 @@ static bool commit_one(struct voter *v, uint64_t now_us, uint64_t wall_us, struc
 
 static void take_committed(struct voter *v)
 {
-	uint64_t applied = store_figures(v->node->store).applied;
+	uint64_t applied = embedded_stats(v->node->embedded).applied;
 	struct load *l = &v->start->stage->load;
 	uint64_t now = bench_now_us();
 	bool measured = v->loaded && now >= v->began_us + l->warm_us;
@@ -239,7 +239,7 @@ static void write_log(void *self, enum log_level level, uint64_t wall_us, const 
 
 static void set(struct config *c, const char *name, const char *value)
 {
-	char why[CONFIG_WHY_MAX];
+	char why[CONFIG_ERROR_MAX];
 
 	if (config_set(c, name, value, ORIGIN_FLAG, why) != OK)
 		bench_fail("%s", why);
@@ -249,7 +249,7 @@ static void make_identity(uint32_t number, struct identity *me)
 {
 	uint8_t seed[32] = {(uint8_t)(number + 1)};
 
-	identity_make(me, seed);
+	identity_from_seed(me, seed);
 }
 
 struct id voter_id(uint32_t number)
@@ -262,7 +262,7 @@ struct id voter_id(uint32_t number)
 
 int voter_run(const struct voter_start *start)
 {
-	static const struct host_ops ops = {open_voter, close_voter, step_voter, turn_voter,
+	static const struct loop_ops ops = {open_voter, close_voter, step_voter, turn_voter,
 					    deadline_of_voter};
 	static struct config config;
 	struct identity me;
@@ -283,7 +283,7 @@ int voter_run(const struct voter_start *start)
 	FILE *log = fopen(path, "we");
 	if (log == NULL)
 		bench_fail("%s can not be written", path);
-	struct host_start host = {
+	struct loop_options host = {
 		.ops = &ops,
 		.config = &config,
 		.identity = &me,
@@ -293,8 +293,8 @@ int voter_run(const struct voter_start *start)
 		.addr = addr_v4(127, 0, 0, 1, start->port),
 		.roles = ROLE_SCHEDULER,
 		.dev = true,
-		.log_self = log,
+		.log_context = log,
 		.log = write_log,
 	};
-	return host_run(&host);
+	return loop_run(&host);
 }

@@ -12,7 +12,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct bytes packed = bytes_of(data, size);
 	struct kv *kv = kv_open(1 << 16);
 	size_t growth;
-	enum err checked = batch_check(packed, &growth);
+	enum err checked = batch_validate(packed, &growth);
 	enum err applied = batch_apply(packed, kv);
 
 	must(applied == checked || applied == ERR_FULL);

@@ -9,13 +9,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct beacon first, again;
 	struct buffer b;
 
-	if (beacon_get(bytes_of(data, size), &first) != OK)
+	if (beacon_decode(bytes_of(data, size), &first) != OK)
 		return 0;
 	must(first.addr.port != 0);
 	buffer_init(&b, BEACON_MAX_LEN);
-	must(beacon_put(&first, &b) == OK);
-	must(beacon_get(buffer_bytes(&b), &again) == OK);
-	must(addr_same(first.addr, again.addr));
+	must(beacon_encode(&first, &b) == OK);
+	must(beacon_decode(buffer_bytes(&b), &again) == OK);
+	must(addr_equal(first.addr, again.addr));
 	must(first.roles == again.roles);
 	must(first.alone == again.alone);
 	buffer_fini(&b);

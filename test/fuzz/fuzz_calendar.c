@@ -9,7 +9,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 #define NOW INT64_C(1797500000)
 
-static void look(const struct cron *c, const struct zone *z)
+static void look(const struct cron *c, const struct time_zone *z)
 {
 	int64_t at = NOW;
 
@@ -23,55 +23,55 @@ static void look(const struct cron *c, const struct zone *z)
 
 static void rows(struct bytes body)
 {
-	static struct calendar_row row;
-	struct service service;
-	struct fired_row fired;
+	static struct calendar_record row;
+	struct service_record service;
+	struct fired_record fired;
 	struct buffer one;
 
 	buffer_init(&one, FRAME_MAX);
-	if (calendar_get(body, &row) == OK) {
+	if (calendar_record_decode(body, &row) == OK) {
 		struct cron c = {.seconds = 1,
 				 .minutes = 1,
 				 .hours = 4,
 				 .days = 2,
 				 .months = 2,
 				 .weekdays = 127,
-				 .both = true};
+				 .day_and_weekday = true};
 
-		must(calendar_put(&row, &one) == OK);
+		must(calendar_record_encode(&row, &one) == OK);
 		look(&c, &row.zone);
 	}
 	buffer_clear(&one);
-	if (fired_get(body, &fired) == OK)
-		must(fired_put(&fired, &one) == OK);
+	if (fired_record_decode(body, &fired) == OK)
+		must(fired_record_encode(&fired, &one) == OK);
 	buffer_clear(&one);
-	if (service_get(body, &service) == OK)
-		must(service_put(&service, &one) == OK);
+	if (service_record_decode(body, &service) == OK)
+		must(service_record_encode(&service, &one) == OK);
 	buffer_fini(&one);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct bytes body = bytes_of(data, size);
-	char text[CRON_TEXT_MAX], why[CRON_WHY_MAX];
+	char text[CRON_TEXT_MAX], why[CRON_ERROR_MAX];
 	struct cron hourly = {.seconds = 1,
 			      .minutes = 1,
 			      .hours = 0xffffff,
 			      .days = ~1u,
 			      .months = 0x1ffe,
 			      .weekdays = 127,
-			      .both = true};
+			      .day_and_weekday = true};
 	struct cron c;
-	struct zone z;
+	struct time_zone z;
 
 	rows(body);
-	if (zone_read(body, NOW, &z) == OK)
+	if (timezone_parse(body, NOW, &z) == OK)
 		look(&hourly, &z);
 	if (size < sizeof(text) && !memchr(data, '\0', size)) {
 		memcpy(text, data, size);
 		text[size] = '\0';
 		if (cron_parse(text, &c, why) == OK)
-			look(&c, &zone_utc);
+			look(&c, &timezone_utc);
 		else
 			must(why[0] != '\0');
 	}

@@ -5,50 +5,50 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-static void call_again(const struct call *c, size_t size)
+static void call_again(const struct rpc_request *c, size_t size)
 {
-	struct call same;
+	struct rpc_request same;
 	struct buffer b;
 
 	must(c->arguments.len < size);
-	call_place(c->verb);
+	rpc_method_route(c->method);
 	buffer_init(&b, FRAME_MAX);
-	must(call_put(c, &b) == OK);
-	must(call_get(buffer_bytes(&b), &same) == OK);
-	must(same.verb == c->verb);
+	must(rpc_request_encode(c, &b) == OK);
+	must(rpc_request_decode(buffer_bytes(&b), &same) == OK);
+	must(same.method == c->method);
 	must(same.uid == c->uid);
 	must(same.hops == c->hops);
-	must(id_same(same.node, c->node));
-	must(bytes_same(same.arguments, c->arguments));
+	must(id_equal(same.node, c->node));
+	must(bytes_equal(same.arguments, c->arguments));
 	buffer_fini(&b);
 }
 
-static void answer_again(const struct answer *a, size_t size)
+static void answer_again(const struct rpc_response *a, size_t size)
 {
-	struct answer same;
+	struct rpc_response same;
 	struct buffer b;
 
-	must(a->body.len + a->why.len < size);
+	must(a->body.len + a->error.len < size);
 	buffer_init(&b, FRAME_MAX);
-	must(answer_put(a, &b) == OK);
-	must(answer_get(buffer_bytes(&b), &same) == OK);
+	must(rpc_response_encode(a, &b) == OK);
+	must(rpc_response_decode(buffer_bytes(&b), &same) == OK);
 	must(same.code == a->code);
-	must(bytes_same(same.body, a->body));
-	must(bytes_same(same.why, a->why));
+	must(bytes_equal(same.body, a->body));
+	must(bytes_equal(same.error, a->error));
 	buffer_fini(&b);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct bytes body = bytes_of(data, size);
-	struct call call;
-	struct answer answer;
+	struct rpc_request call;
+	struct rpc_response answer;
 
 	if (size > FRAME_MAX / 2)
 		return 0;
-	if (call_get(body, &call) == OK)
+	if (rpc_request_decode(body, &call) == OK)
 		call_again(&call, size);
-	if (answer_get(body, &answer) == OK)
+	if (rpc_response_decode(body, &answer) == OK)
 		answer_again(&answer, size);
 	return 0;
 }

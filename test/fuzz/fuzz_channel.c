@@ -20,18 +20,18 @@ static void begin(void)
 	if (ring.count)
 		return;
 	must(sodium_init() >= 0);
-	identity_make(&me, seed);
-	must(keyring_make(&ring, "fuzz", seed) == OK);
+	identity_from_seed(&me, seed);
+	must(keyring_init(&ring, "fuzz", seed) == OK);
 	must(channel_self_init(&self, &me, &ring) == OK);
 }
 
-static enum channel_got take_all(struct channel *c, struct bytes in, struct buffer *out)
+static enum channel_result take_all(struct channel *c, struct bytes in, struct buffer *out)
 {
 	struct frame frame;
-	enum channel_got got;
+	enum channel_result got;
 
-	while ((got = channel_take(c, &in, out, &frame)) == CHANNEL_GOT_FRAME ||
-	       got == CHANNEL_GOT_OPEN)
+	while ((got = channel_receive(c, &in, out, &frame)) == CHANNEL_GOT_FRAME ||
+	       got == CHANNEL_HANDSHAKE_DONE)
 		must(c->state == CHANNEL_OPEN);
 	must(got == CHANNEL_GOT_ERROR || in.len == 0);
 	return got;
@@ -41,9 +41,9 @@ static void feed(struct channel *c, struct bytes in, size_t step, struct buffer 
 {
 	for (size_t at = 0; at < in.len; at += step) {
 		size_t len = in.len - at < step ? in.len - at : step;
-		if (take_all(c, bytes_of(in.at + at, len), out) == CHANNEL_GOT_ERROR)
+		if (take_all(c, bytes_of(in.data + at, len), out) == CHANNEL_GOT_ERROR)
 			break;
-		must(c->state == CHANNEL_OPEN || c->record.room <= 2 * CHANNEL_HANDSHAKE_MAX);
+		must(c->state == CHANNEL_OPEN || c->record.capacity <= 2 * CHANNEL_HANDSHAKE_MAX);
 	}
 }
 
@@ -62,8 +62,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct bytes in = bytes_of(data + 2, size - 2);
 
 	struct hello theirs;
-	enum err err = hello_get(in, &theirs);
-	must(err != OK || id_same(theirs.id, id_of_key(theirs.key)));
+	enum err err = hello_decode(in, &theirs);
+	must(err != OK || id_equal(theirs.id, id_from_key(theirs.key)));
 
 	buffer_init(&to_a, 1 << 20);
 	buffer_init(&to_b, 4 << 20);
@@ -78,7 +78,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		take_all(&b, buffer_bytes(&to_b), &to_a);
 		must(b.state == CHANNEL_OPEN);
 		buffer_clear(&to_b);
-		must(channel_send_put(&a, in, &to_b) == OK);
+		must(channel_send_encoded(&a, in, &to_b) == OK);
 		feed(&b, buffer_bytes(&to_b), step, &to_a);
 	} else {
 		feed(how == 2 ? &a : &b, in, step, how == 2 ? &to_b : &to_a);

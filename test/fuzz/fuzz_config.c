@@ -10,17 +10,17 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	static struct config c, again;
 	static char value[8448];
-	char why[CONFIG_WHY_MAX] = "";
+	char why[CONFIG_ERROR_MAX] = "";
 
 	config_init(&c);
 	config_init(&again);
-	if (config_file(&c, "f", bytes_of(data, size), why) != OK) {
+	if (config_parse_file(&c, "f", bytes_of(data, size), why) != OK) {
 		must(why[0] != '\0');
 		return 0;
 	}
 	if (config_check(&c, why) != OK)
 		must(why[0] != '\0');
-	for (size_t i = 0; i < SETTINGS; i++) {
+	for (size_t i = 0; i < SETTING_COUNT; i++) {
 		const struct setting *s = config_setting((enum setting_id)i);
 
 		must(config_get(&c, s->name, value, sizeof(value)) == OK);

@@ -9,17 +9,17 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 static void question(struct bytes from)
 {
 	struct buffer texts, again, packed;
-	struct fetch f, g;
+	struct fetch_request f, g;
 
-	buffer_init(&texts, 2 * FETCH_ASK_MAX);
-	buffer_init(&again, 2 * FETCH_ASK_MAX);
-	buffer_init(&packed, 2 * FETCH_ASK_MAX);
-	if (fetch_get(from, &texts, &f) == OK) {
-		must(fetch_put(&f, &packed) == OK);
-		must(fetch_get(buffer_bytes(&packed), &again, &g) == OK);
+	buffer_init(&texts, 2 * FETCH_REQUEST_MAX);
+	buffer_init(&again, 2 * FETCH_REQUEST_MAX);
+	buffer_init(&packed, 2 * FETCH_REQUEST_MAX);
+	if (fetch_request_decode(from, &texts, &f) == OK) {
+		must(fetch_request_encode(&f, &packed) == OK);
+		must(fetch_request_decode(buffer_bytes(&packed), &again, &g) == OK);
 		must(strcmp(f.url, g.url) == 0);
-		must(bytes_same(f.body, g.body));
-		must(f.wants == g.wants);
+		must(bytes_equal(f.body, g.body));
+		must(f.path_count == g.path_count);
 	}
 	buffer_fini(&texts);
 	buffer_fini(&again);
@@ -28,14 +28,14 @@ static void question(struct bytes from)
 
 static void answer(struct bytes from)
 {
-	struct fetched_value v;
-	struct fetched f;
+	struct fetch_value v;
+	struct fetch_response f;
 
-	if (fetched_get(from, &f) != OK)
+	if (fetch_response_decode(from, &f) != OK)
 		return;
-	must(f.why.len <= FETCH_WHY_MAX);
-	while (fetched_next(&f, &v)) {
-		must(v.want < FETCH_WANTS_MAX);
+	must(f.error.len <= FETCH_ERROR_MAX);
+	while (fetch_response_next(&f, &v)) {
+		must(v.path_index < FETCH_PATHS_MAX);
 		must(v.text.len <= FETCH_VALUE_MAX);
 	}
 }

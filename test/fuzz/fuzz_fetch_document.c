@@ -7,23 +7,23 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	struct fetch question = {
-		.wants = 6,
-		.want = {"a", "a/b", "{}/{}", "{}", "[]/a", "@a"},
+	struct fetch_request question = {
+		.path_count = 6,
+		.paths = {"a", "a/b", "{}/{}", "{}", "[]/a", "@a"},
 	};
-	struct fetched_value v;
+	struct fetch_value v;
 	struct buffer body;
-	struct fetched f;
+	struct fetch_response f;
 
 	if (size == 0)
 		return 0;
-	question.form = data[0] % (FETCH_XML + 1);
+	question.format = data[0] % (FETCH_XML + 1);
 	buffer_init(&body, FRAME_MAX);
-	reader_answer(&question, 200, BYTES("a: 1\n"), bytes_of(data + 1, size - 1), &body);
-	must(fetched_get(buffer_bytes(&body), &f) == OK);
-	must((f.err == OK) == (f.why.len == 0));
-	while (fetched_next(&f, &v))
-		must(v.want < question.wants);
+	reader_build_response(&question, 200, BYTES("a: 1\n"), bytes_of(data + 1, size - 1), &body);
+	must(fetch_response_decode(buffer_bytes(&body), &f) == OK);
+	must((f.err == OK) == (f.error.len == 0));
+	while (fetch_response_next(&f, &v))
+		must(v.path_index < question.path_count);
 	buffer_fini(&body);
 	return 0;
 }

@@ -17,23 +17,23 @@ struct outcome {
 static struct outcome read_all(const uint8_t *data, size_t size, size_t step)
 {
 	struct outcome o = {0};
-	struct frames f;
+	struct frame_reader f;
 	struct frame frame;
 
-	frames_init(&f);
-	for (size_t at = 0; at < size && (o.err == OK || o.err == ERR_SHORT); at += step) {
+	frame_reader_init(&f);
+	for (size_t at = 0; at < size && (o.err == OK || o.err == ERR_TRUNCATED); at += step) {
 		struct bytes in = bytes_of(data + at, size - at < step ? size - at : step);
-		while ((o.err = frames_next(&f, &in, &frame)) == OK) {
+		while ((o.err = frame_reader_next(&f, &in, &frame)) == OK) {
 			o.frames++;
 			o.sum = o.sum * 31 + frame.type + frame.request + frame.body.len;
 			for (size_t i = 0; i < frame.body.len; i++)
-				o.sum = o.sum * 31 + frame.body.at[i];
+				o.sum = o.sum * 31 + frame.body.data[i];
 		}
-		must(o.err == ERR_SHORT || o.err == ERR_TOO_BIG);
-		must(f.held.room <= FRAME_HEAD + FRAME_MAX);
-		must(f.held.room <= 64 + 2 * size); /* never by a promise */
+		must(o.err == ERR_TRUNCATED || o.err == ERR_TOO_BIG);
+		must(f.buffered.capacity <= FRAME_HEADER_LEN + FRAME_MAX);
+		must(f.buffered.capacity <= 64 + 2 * size); /* never by a promise */
 	}
-	frames_fini(&f);
+	frame_reader_fini(&f);
 	return o;
 }
 

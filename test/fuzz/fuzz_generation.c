@@ -13,19 +13,19 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct buffer out;
 	enum err err;
 
-	if (generation_get(bytes_of(data, size), &g) != OK)
+	if (generation_decode(bytes_of(data, size), &g) != OK)
 		return 0;
 	buffer_init(&out, FRAME_MAX);
-	err = generation_put(&g, &out);
+	err = generation_encode(&g, &out);
 	must(err == OK);
-	err = generation_get(buffer_bytes(&out), &again);
+	err = generation_decode(buffer_bytes(&out), &again);
 	must(err == OK);
-	must(generation_relation(&g, &again) == RELATION_SAME);
-	must(generation_mark(&g) == generation_mark(&again));
-	must(again.ancestors == g.ancestors && again.voters.count == g.voters.count);
-	must(!generation_outlived(&g, g.store, generation_mark(&g)));
-	for (uint32_t i = 0; i < g.ancestors; i++)
-		must(generation_is_ancestor(&g, g.ancestor[i]));
+	must(generation_compare(&g, &again) == GENERATION_SAME);
+	must(generation_tag(&g) == generation_tag(&again));
+	must(again.ancestor_count == g.ancestor_count && again.voters.count == g.voters.count);
+	must(!generation_supersedes(&g, g.store, generation_tag(&g)));
+	for (uint32_t i = 0; i < g.ancestor_count; i++)
+		must(generation_has_ancestor(&g, g.ancestors[i]));
 	(void)generation_text(&g);
 	buffer_fini(&out);
 	return 0;

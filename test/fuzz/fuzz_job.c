@@ -12,11 +12,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 		struct buffer one, two;                                                            \
 		buffer_init(&one, FRAME_MAX);                                                      \
 		buffer_init(&two, FRAME_MAX);                                                      \
-		if (name##_get(body, &first) == OK) {                                              \
-			must(name##_put(&first, &one) == OK);                                      \
-			must(name##_get(buffer_bytes(&one), &second) == OK);                       \
-			must(name##_put(&second, &two) == OK);                                     \
-			must(bytes_same(buffer_bytes(&one), buffer_bytes(&two)));                  \
+		if (name##_decode(body, &first) == OK) {                                           \
+			must(name##_encode(&first, &one) == OK);                                   \
+			must(name##_decode(buffer_bytes(&one), &second) == OK);                    \
+			must(name##_encode(&second, &two) == OK);                                  \
+			must(bytes_equal(buffer_bytes(&one), buffer_bytes(&two)));                 \
 		}                                                                                  \
 		buffer_fini(&one);                                                                 \
 		buffer_fini(&two);                                                                 \
@@ -29,36 +29,36 @@ static void fuzz_home(struct bytes body)
 	uint32_t run;
 
 	if (body.len < sizeof(name))
-		memcpy(name, body.at, body.len);
-	if (home_parse(name, &job, &run) == OK)
-		must(strcmp(home_name(job, run).s, "spool/") > 0 && run > 0);
+		memcpy(name, body.data, body.len);
+	if (workdir_parse_name(name, &job, &run) == OK)
+		must(strcmp(workdir_path(job, run).s, "spool/") > 0 && run > 0);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct bytes body = bytes_of(data, size), name;
-	struct submit submit;
-	char prefix[JOB_NAME_LEN + 1];
+	struct submit_request submit;
+	char prefix[JOB_REF_LEN + 1];
 
 	if (size > FRAME_MAX / 4)
 		return 0;
 	AGAIN(job, job, body);
-	AGAIN(submit, submit, body);
-	AGAIN(submitted, submitted, body);
-	AGAIN(jobs_ask, jobs_ask, body);
-	AGAIN(wait_ask, wait_ask, body);
-	AGAIN(act_ask, act, body);
-	AGAIN(job_news, job_news, body);
-	AGAIN(key_record, key_record, body);
+	AGAIN(submit_request, submit, body);
+	AGAIN(submit_response, submitted, body);
+	AGAIN(job_list_request, jobs_ask, body);
+	AGAIN(job_wait_request, wait_ask, body);
+	AGAIN(job_action_request, act, body);
+	AGAIN(job_status, job_news, body);
+	AGAIN(idempotency_record, key_record, body);
 	AGAIN(worker_record, worker_record, body);
-	if (submit_get(body, &submit) == OK) {
+	if (submit_request_decode(body, &submit) == OK) {
 		uint64_t made_us;
 
-		(void)task_check(&submit.task);
-		(void)job_key_time(submit.key, &made_us);
+		(void)job_spec_validate(&submit.spec);
+		(void)idempotency_key_time(submit.key, &made_us);
 	}
-	if (job_name_get(body, prefix) == OK)
-		must(prefix[JOB_NAME_LEN] == '\0' || prefix[0]);
+	if (job_request_decode(body, prefix) == OK)
+		must(prefix[JOB_REF_LEN] == '\0' || prefix[0]);
 	(void)state_key_kind(body, &name);
 	fuzz_home(body);
 	return 0;

@@ -8,23 +8,24 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	char why[JOB_FILE_WHY_MAX] = "";
-	struct submit again;
+	char why[JOB_FILE_ERROR_MAX] = "";
+	struct submit_request again;
 	struct job_file f;
 	struct buffer b;
 
 	for (int check = 0; check < 2; check++) {
-		struct job_reading how = {.path = "f", .check = check, .hands_in = check};
+		struct job_file_options how = {
+			.path = "f", .validate_only = check, .allow_secrets = check};
 
-		if (job_file_read(bytes_of(data, size), &how, &f, why) != OK) {
+		if (job_file_parse(bytes_of(data, size), &how, &f, why) != OK) {
 			must(why[0] != '\0');
 			continue;
 		}
-		must(task_check(&f.submit.task) == NULL);
+		must(job_spec_validate(&f.submit.spec) == NULL);
 		buffer_init(&b, JOB_TEXT_MAX);
-		must(submit_put(&f.submit, &b) == OK);
-		must(submit_get(buffer_bytes(&b), &again) == OK);
-		must(task_steps(&again.task) == task_steps(&f.submit.task));
+		must(submit_request_encode(&f.submit, &b) == OK);
+		must(submit_request_decode(buffer_bytes(&b), &again) == OK);
+		must(job_spec_step_count(&again.spec) == job_spec_step_count(&f.submit.spec));
 		buffer_fini(&b);
 		job_file_fini(&f);
 	}

@@ -11,19 +11,19 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct bytes body;
 	size_t used;
-	struct keeper_said said, again;
+	struct keeper_message said, again;
 	struct buffer out;
 
-	if (keeper_unframe(bytes_of(data, size), &body, &used) == OK) {
+	if (keeper_frame_decode(bytes_of(data, size), &body, &used) == OK) {
 		must(used <= size);
 		must(body.len == used - 4);
 	}
-	if (keeper_get(bytes_of(data, size), &said) != OK)
+	if (keeper_message_decode(bytes_of(data, size), &said) != OK)
 		return 0;
 	buffer_init(&out, KEEPER_FRAME_MAX);
-	if (keeper_put(&said, &out) == OK) {
-		must(keeper_get(buffer_bytes(&out), &again) == OK);
-		must(again.word == said.word);
+	if (keeper_message_encode(&said, &out) == OK) {
+		must(keeper_message_decode(buffer_bytes(&out), &again) == OK);
+		must(again.type == said.type);
 	}
 	buffer_fini(&out);
 	return 0;

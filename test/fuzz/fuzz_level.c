@@ -6,13 +6,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	uint32_t n = level_get(bytes_of(data, size));
+	uint32_t n = schema_version_decode(bytes_of(data, size));
 	struct buffer row;
 
 	buffer_init(&row, 16);
 	must(n > 0);
-	must(level_put(n, &row) == OK);
-	must(level_get(buffer_bytes(&row)) == n);
+	must(schema_version_encode(n, &row) == OK);
+	must(schema_version_decode(buffer_bytes(&row)) == n);
 	buffer_fini(&row);
 	return 0;
 }

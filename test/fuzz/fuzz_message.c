@@ -9,28 +9,28 @@
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 /* What was read must be writable again, in the same bytes' worth or less. */
-static void write_again(const struct message *m)
+static void write_again(const struct swim_message *m)
 {
 	struct buffer b;
 	enum err err = OK;
 
 	buffer_init(&b, DATAGRAM_BODY_MAX);
 	if (m->type >= MESSAGE_PING && m->type <= MESSAGE_NACK)
-		err = message_put_probing(&b, m->type, &m->probing);
+		err = message_encode_probe(&b, m->type, &m->probe);
 	else if (m->type == MESSAGE_UPDATE)
-		err = message_put_update(&b, &m->update);
-	else if (m->type == MESSAGE_FACTS)
-		err = message_put_facts(&b, m->facts);
+		err = message_encode_update(&b, &m->update);
+	else if (m->type == MESSAGE_NODE_INFO)
+		err = message_encode_node_info(&b, m->node_info);
 	else if (m->type == MESSAGE_LEAVE)
-		err = message_put_leave(&b, &m->leave);
-	else if (m->type == MESSAGE_NEXT)
-		err = message_put_next(&b, m->summary.bits, m->summary.part);
-	else if (m->type == MESSAGE_NOTICE)
-		err = message_put_notice(&b, &m->notice);
-	else if (m->type == MESSAGE_RESPONSE)
-		err = message_put_response(&b, &m->response);
-	else if (m->type == MESSAGE_RECEIPT)
-		err = message_put_receipt(&b, &m->receipt);
+		err = message_encode_leave(&b, &m->leave);
+	else if (m->type == MESSAGE_SUMMARY_REQUEST)
+		err = message_encode_summary_request(&b, m->summary.bits, m->summary.part);
+	else if (m->type == MESSAGE_USER_EVENT)
+		err = message_encode_user_event(&b, &m->user_event);
+	else if (m->type == MESSAGE_QUERY_RESPONSE)
+		err = message_encode_response(&b, &m->response);
+	else if (m->type == MESSAGE_QUERY_RECEIPT)
+		err = message_encode_receipt(&b, &m->receipt);
 	if (err != OK)
 		__builtin_trap();
 	buffer_fini(&b);
@@ -39,18 +39,18 @@ static void write_again(const struct message *m)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct bytes body = bytes_of(data, size);
-	struct message m;
-	struct update u;
-	struct notices heard;
-	struct past past;
+	struct swim_message m;
+	struct member_update u;
+	struct user_event_queue heard;
+	struct saved_view past;
 
-	notices_init(&heard, 0);
-	if (notices_load(&heard, body) == OK && heard.count > NOTICES_MAX)
+	user_event_queue_init(&heard, 0);
+	if (user_event_queue_load(&heard, body) == OK && heard.count > USER_EVENTS_MAX)
 		__builtin_trap();
-	notices_fini(&heard);
-	if (past_get(body, &past) == OK)
-		past_fini(&past);
-	if (message_check(body) != OK)
+	user_event_queue_fini(&heard);
+	if (saved_view_decode(body, &past) == OK)
+		saved_view_fini(&past);
+	if (message_validate(body) != OK)
 		return 0;
 	while (message_next(&body, &m)) {
 		write_again(&m);

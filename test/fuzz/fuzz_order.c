@@ -15,11 +15,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 		struct buffer one, two;                                                            \
 		buffer_init(&one, FRAME_MAX);                                                      \
 		buffer_init(&two, FRAME_MAX);                                                      \
-		if (word##_get(body, &first) == OK) {                                              \
-			must(word##_put(&first, &one) == OK);                                      \
-			must(word##_get(buffer_bytes(&one), &second) == OK);                       \
-			must(word##_put(&second, &two) == OK);                                     \
-			must(bytes_same(buffer_bytes(&one), buffer_bytes(&two)));                  \
+		if (word##_decode(body, &first) == OK) {                                           \
+			must(word##_encode(&first, &one) == OK);                                   \
+			must(word##_decode(buffer_bytes(&one), &second) == OK);                    \
+			must(word##_encode(&second, &two) == OK);                                  \
+			must(bytes_equal(buffer_bytes(&one), buffer_bytes(&two)));                 \
 		}                                                                                  \
 		buffer_fini(&one);                                                                 \
 		buffer_fini(&two);                                                                 \
@@ -30,10 +30,10 @@ static void compare(const char *data, size_t size)
 {
 	char *worker = strndup(data, size / 2),
 	     *director = strndup(data + size / 2, size - size / 2);
-	char why[SAME_WHY_MAX];
+	char why[CONFIG_DIFF_MAX];
 
 	must(worker && director);
-	must(same_differs(worker, director, why) == (why[0] != '\0'));
+	must(config_compat_differs(worker, director, why) == (why[0] != '\0'));
 	free(worker);
 	free(director);
 }
@@ -44,15 +44,15 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 	if (size > FRAME_MAX / 4)
 		return 0;
-	AGAIN(attach, body);
-	AGAIN(attached, body);
-	AGAIN(order, body);
-	AGAIN(report, body);
-	AGAIN(reported, body);
-	AGAIN(lease_ask, body);
-	AGAIN(lease, body);
-	AGAIN(end, body);
-	AGAIN(direct, body);
+	AGAIN(attach_request, body);
+	AGAIN(attach_response, body);
+	AGAIN(assignment, body);
+	AGAIN(attempt_report, body);
+	AGAIN(report_ack, body);
+	AGAIN(lease_request, body);
+	AGAIN(lease_grant, body);
+	AGAIN(kill_request, body);
+	AGAIN(director_announce, body);
 	compare((const char *)data, size);
 	return 0;
 }

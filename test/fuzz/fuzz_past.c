@@ -10,23 +10,23 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	struct past first, again;
+	struct saved_view first, again;
 	struct buffer b;
 
-	if (past_get(bytes_of(data, size), &first) != OK) {
-		must(first.known == NULL && first.count == 0);
+	if (saved_view_decode(bytes_of(data, size), &first) != OK) {
+		must(first.peers == NULL && first.peer_count == 0);
 		return 0;
 	}
-	must(first.count <= KNOWN_MAX);
-	buffer_init(&b, 64 + KNOWN_MAX * 32);
-	must(past_put(&first, &b) == OK);
-	must(past_get(buffer_bytes(&b), &again) == OK);
-	must(again.reserved == first.reserved && again.version == first.version);
-	must(again.count == first.count);
-	for (uint32_t i = 0; i < again.count; i++)
-		must(addr_same(again.known[i], first.known[i]));
+	must(first.peer_count <= SAVED_PEERS_MAX);
+	buffer_init(&b, 64 + SAVED_PEERS_MAX * 32);
+	must(saved_view_encode(&first, &b) == OK);
+	must(saved_view_decode(buffer_bytes(&b), &again) == OK);
+	must(again.incarnation_limit == first.incarnation_limit && again.version == first.version);
+	must(again.peer_count == first.peer_count);
+	for (uint32_t i = 0; i < again.peer_count; i++)
+		must(addr_equal(again.peers[i], first.peers[i]));
 	buffer_fini(&b);
-	past_fini(&first);
-	past_fini(&again);
+	saved_view_fini(&first);
+	saved_view_fini(&again);
 	return 0;
 }

@@ -9,26 +9,27 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	struct message m, again;
+	struct raft_message m, again;
 	struct buffer out;
 	struct bytes entries;
 	enum err err;
 
-	if (message_get(bytes_of(data, size), &m) != OK)
+	if (raft_message_decode(bytes_of(data, size), &m) != OK)
 		return 0;
 	buffer_init(&out, 4 * FRAME_MAX);
-	err = message_put(&m, &out);
+	err = raft_message_encode(&m, &out);
 	must(err == OK);
-	if (m.kind == MESSAGE_APPEND) {
+	if (m.kind == RAFT_APPEND_ENTRIES) {
 		entries = m.append.entries;
 		for (uint32_t i = 0; i < m.append.count; i++) {
-			struct entry e = message_entry(&entries, m.append.prev + 1 + i);
+			struct raft_entry e =
+				raft_message_next_entry(&entries, m.append.prev_index + 1 + i);
 
-			err = message_put_entry(&e, &out);
+			err = raft_message_encode_entry(&e, &out);
 			must(err == OK);
 		}
 	}
-	err = message_get(buffer_bytes(&out), &again);
+	err = raft_message_decode(buffer_bytes(&out), &again);
 	must(err == OK);
 	must(again.kind == m.kind);
 	must(again.term == m.term);

@@ -11,43 +11,43 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 static void role(struct bytes packed)
 {
-	struct role_row row, again;
+	struct role_record row, again;
 	struct buffer b;
 
-	if (role_row_get(packed, &row) != OK)
+	if (role_record_decode(packed, &row) != OK)
 		return;
 	buffer_init(&b, 4096);
-	must(role_row_put(&row, &b) == OK);
-	must(role_row_get(buffer_bytes(&b), &again) == OK);
-	must(id_same(row.node, again.node) && row.took_ms == again.took_ms);
-	must(strcmp(row.from_name, again.from_name) == 0);
+	must(role_record_encode(&row, &b) == OK);
+	must(role_record_decode(buffer_bytes(&b), &again) == OK);
+	must(id_equal(row.node, again.node) && row.outage_ms == again.outage_ms);
+	must(strcmp(row.previous_name, again.previous_name) == 0);
 	buffer_fini(&b);
 }
 
 static void held(struct bytes packed)
 {
-	struct held_row row, again;
+	struct held_record row, again;
 	struct buffer b;
 
-	if (held_row_get(packed, &row) != OK)
+	if (held_record_decode(packed, &row) != OK)
 		return;
 	buffer_init(&b, 4096);
-	must(held_row_put(&row, &b) == OK);
-	must(held_row_get(buffer_bytes(&b), &again) == OK);
-	must(id_same(row.node, again.node) && row.until_us == again.until_us);
+	must(held_record_encode(&row, &b) == OK);
+	must(held_record_decode(buffer_bytes(&b), &again) == OK);
+	must(id_equal(row.node, again.node) && row.expires_us == again.expires_us);
 	buffer_fini(&b);
 }
 
 static void audit(struct bytes packed)
 {
-	struct audit_row row, again;
+	struct audit_record row, again;
 	struct buffer b;
 
-	if (audit_row_get(packed, &row) != OK)
+	if (audit_record_decode(packed, &row) != OK)
 		return;
 	buffer_init(&b, 4096);
-	must(audit_row_put(&row, &b) == OK);
-	must(audit_row_get(buffer_bytes(&b), &again) == OK);
+	must(audit_record_encode(&row, &b) == OK);
+	must(audit_record_decode(buffer_bytes(&b), &again) == OK);
 	must(row.uid == again.uid && strcmp(row.text, again.text) == 0);
 	buffer_fini(&b);
 }

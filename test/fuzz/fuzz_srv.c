@@ -8,12 +8,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	struct srv list[SRV_MAX];
+	struct dns_srv list[DNS_SRV_MAX];
 	uint32_t count = 0;
 
-	if (srv_get(bytes_of(data, size), list, &count) != OK)
+	if (dns_srv_decode(bytes_of(data, size), list, &count) != OK)
 		return 0;
-	must(count <= SRV_MAX);
+	must(count <= DNS_SRV_MAX);
 	for (uint32_t i = 0; i < count; i++) {
 		must(list[i].port != 0);
 		must(list[i].host[0] != '\0');

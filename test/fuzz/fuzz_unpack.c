@@ -16,8 +16,8 @@ static void inside(struct bytes part, struct bytes whole)
 {
 	if (part.len == 0)
 		return;
-	must(part.at >= whole.at);
-	must(part.at + part.len <= whole.at + whole.len);
+	must(part.data >= whole.data);
+	must(part.data + part.len <= whole.data + whole.len);
 }
 
 /* Takes whatever the bytes say to take: the first byte of each pair chooses, the rest is the message. */
@@ -29,11 +29,11 @@ static void take_anything(struct bytes choices, struct bytes from)
 	unpack_init(&u, from);
 	for (size_t i = 0; i < choices.len; i++) {
 		enum err before = unpack_err(&u);
-		size_t left = u.left.len;
+		size_t left = u.remaining.len;
 
-		switch (choices.at[i] % 12) {
+		switch (choices.data[i] % 12) {
 		case 0:
-			must(unpack_array(&u, 0) <= u.left.len);
+			must(unpack_array(&u, 0) <= u.remaining.len);
 			break;
 		case 1:
 			unpack_u64(&u);
@@ -70,9 +70,9 @@ static void take_anything(struct bytes choices, struct bytes from)
 			inside(unpack_raw(&u, SIZE_MAX), from);
 			break;
 		}
-		must(u.left.len <= left);
+		must(u.remaining.len <= left);
 		must(before == OK || unpack_err(&u) == before);
-		must(before == OK || u.left.len == left);
+		must(before == OK || u.remaining.len == left);
 	}
 }
 
@@ -96,15 +96,15 @@ static void compare(struct unpack *u, const msgpack_object *o)
 		break;
 	case MSGPACK_OBJECT_STR:
 		if (o->via.str.size > 0 && memchr(o->via.str.ptr, '\0', o->via.str.size) != NULL) {
-			unpack_rest(u, 1);
+			unpack_skip(u, 1);
 			break;
 		}
 		raw = unpack_text(u, SIZE_MAX);
-		must(bytes_same(raw, bytes_of(o->via.str.ptr, o->via.str.size)));
+		must(bytes_equal(raw, bytes_of(o->via.str.ptr, o->via.str.size)));
 		break;
 	case MSGPACK_OBJECT_BIN:
 		raw = unpack_bin(u, SIZE_MAX);
-		must(bytes_same(raw, bytes_of(o->via.bin.ptr, o->via.bin.size)));
+		must(bytes_equal(raw, bytes_of(o->via.bin.ptr, o->via.bin.size)));
 		break;
 	case MSGPACK_OBJECT_ARRAY:
 		must(unpack_array(u, 0) == o->via.array.size);
@@ -115,7 +115,7 @@ static void compare(struct unpack *u, const msgpack_object *o)
 	case MSGPACK_OBJECT_FLOAT32:
 	case MSGPACK_OBJECT_FLOAT64:
 	case MSGPACK_OBJECT_EXT:
-		unpack_rest(u, 1);
+		unpack_skip(u, 1);
 		break;
 	}
 	must(unpack_err(u) == OK);
@@ -127,7 +127,7 @@ static uint8_t choice(struct bytes *from)
 	if (from->len == 0)
 		return 0;
 	from->len--;
-	return *from->at++;
+	return *from->data++;
 }
 
 static void write_text(msgpack_packer *k, struct bytes *from, uint8_t kind)
@@ -138,15 +138,15 @@ static void write_text(msgpack_packer *k, struct bytes *from, uint8_t kind)
 		len = from->len;
 	if (kind == 4) {
 		msgpack_pack_str(k, len);
-		msgpack_pack_str_body(k, from->at, len);
+		msgpack_pack_str_body(k, from->data, len);
 	} else if (kind == 5) {
 		msgpack_pack_bin(k, len);
-		msgpack_pack_bin_body(k, from->at, len);
+		msgpack_pack_bin_body(k, from->data, len);
 	} else {
 		msgpack_pack_ext(k, len, (int8_t)len);
-		msgpack_pack_ext_body(k, from->at, len);
+		msgpack_pack_ext_body(k, from->data, len);
 	}
-	*from = bytes_of(from->at + len, from->len - len);
+	*from = bytes_of(from->data + len, from->len - len);
 }
 
 /* Writes any value with msgpack-c. */
@@ -193,7 +193,7 @@ static void take_what_is_written(struct bytes from)
 	msgpack_packer_init(&k, &written, msgpack_sbuffer_write);
 	write_value(&k, &from, 0);
 	unpack_init(&u, bytes_of(written.data, written.size));
-	unpack_rest(&u, 1);
+	unpack_skip(&u, 1);
 	must(unpack_done(&u));
 	msgpack_sbuffer_destroy(&written);
 }
@@ -222,7 +222,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	size_t used = 0;
 	msgpack_unpacked_init(&whole);
 	msgpack_unpack_return rc =
-		msgpack_unpack_next(&whole, (const char *)raw.at, raw.len, &used);
+		msgpack_unpack_next(&whole, (const char *)raw.data, raw.len, &used);
 	must(rc == MSGPACK_UNPACK_SUCCESS);
 	must(used == raw.len);
 	unpack_init(&u, raw);

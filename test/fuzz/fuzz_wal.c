@@ -15,7 +15,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 static enum err give(void *self, const char *name, struct buffer *out)
 {
 	(void)name;
-	return buffer_add(out, *(const struct bytes *)self);
+	return buffer_append(out, *(const struct bytes *)self);
 }
 
 static enum err list(void *self, const char *directory, void (*each)(void *with, const char *name),
@@ -31,7 +31,7 @@ static void mend(uint8_t *at, size_t len)
 {
 	memcpy(at, "witanwal\1\0\0\0\1\0\0\0", 16);
 	put_u32(at + 60, crc32c(0, bytes_of(at, 60)));
-	for (size_t i = WAL_HEAD_LEN; len - i >= WAL_RECORD_LEN;) {
+	for (size_t i = WAL_HEADER_LEN; len - i >= WAL_RECORD_HEADER_LEN;) {
 		size_t body = get_u32(at + i);
 
 		if (body < 5 || body > len - i - 8)
@@ -46,20 +46,20 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	uint8_t *copy = malloc(size + 1);
 	struct bytes file = bytes_of(copy, size);
-	struct disk disk = {&file, give, list};
+	struct disk_reader disk = {&file, give, list};
 	struct snapshot_reader reader;
 	struct wal w;
-	struct log log;
+	struct raft_log log;
 	char why[200] = "";
 
 	must(copy != NULL);
 	memcpy(copy, data, size);
-	if (size > WAL_HEAD_LEN && data[0] != 'w')
+	if (size > WAL_HEADER_LEN && data[0] != 'w')
 		mend(copy, size);
 	wal_init(&w);
 	log_init(&log);
-	if (wal_read(&w, &disk, &log, size % 3, size % 3, why) == OK)
-		must(log.base == size % 3);
+	if (wal_load(&w, &disk, &log, size % 3, size % 3, why) == OK)
+		must(log.base_index == size % 3);
 	else
 		must(why[0] != '\0');
 	wal_fini(&w);
@@ -67,7 +67,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 	snapshot_reader_init(&reader, NULL);
 	if (snapshot_read(&reader, file) == OK)
-		must(!reader.ended || reader.begun);
+		must(!reader.complete || reader.has_header);
 	snapshot_reader_fini(&reader);
 	free(copy);
 	return 0;

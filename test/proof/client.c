@@ -21,7 +21,7 @@ static struct bytes place_name(char out[16], uint64_t place)
 static bool find_first(const struct kv *map, struct bytes *key, struct bytes *value)
 {
 	return kv_next(map, bytes_str("q/"), key, value) == OK && key->len > 2 &&
-	       memcmp(key->at, "q/", 2) == 0;
+	       memcmp(key->data, "q/", 2) == 0;
 }
 
 static uint64_t place_of(struct bytes key)
@@ -29,21 +29,22 @@ static uint64_t place_of(struct bytes key)
 	char text[16] = "";
 
 	must(key.len < sizeof(text));
-	memcpy(text, key.at, key.len);
+	memcpy(text, key.data, key.len);
 	return strtoull(text + 2, NULL, 16);
 }
 
 /* What the map holds is where he begins. */
 static void open_desk(struct client *c, uint32_t at, struct epoch epoch)
 {
-	const struct kv *map = store_map(c->world->node[at].store);
+	const struct kv *map = embedded_map(c->world->node[at].store);
 	struct desk *d = &c->desk[at];
 	struct bytes key = bytes_str("q/"), value;
 
 	*d = (struct desk){.open = true, .epoch = epoch};
 	if (find_first(map, &key, &value))
 		d->head = d->tail = place_of(key);
-	while (kv_next(map, key, &key, &value) == OK && key.len > 2 && memcmp(key.at, "q/", 2) == 0)
+	while (kv_next(map, key, &key, &value) == OK && key.len > 2 &&
+	       memcmp(key.data, "q/", 2) == 0)
 		d->tail = place_of(key);
 	if (d->tail > 0)
 		d->tail++;
@@ -58,7 +59,7 @@ static bool knows(const struct kv *map, uint32_t session, uint32_t op)
 	char name[16];
 
 	return kv_get(map, row_name(name, session), &value) == OK && value.len == 16 &&
-	       get_u64(value.at) == op;
+	       get_u64(value.data) == op;
 }
 
 static void put_row(struct batch *b, uint32_t session, uint32_t op, uint64_t told)
@@ -76,13 +77,13 @@ static void put_row(struct batch *b, uint32_t session, uint32_t op, uint64_t tol
 /* What stands at a place: applied, or under way in one of the clients' puts. */
 static uint64_t value_at(const struct client *c, uint32_t at, uint64_t place)
 {
-	const struct kv *map = store_map(c->world->node[at].store);
+	const struct kv *map = embedded_map(c->world->node[at].store);
 	struct bytes value;
 	char name[16];
 
 	if (kv_get(map, place_name(name, place), &value) != OK || value.len != 8)
 		return 0;
-	return get_u64(value.at);
+	return get_u64(value.data);
 }
 
 /* The batch of a wish; false: there is nothing to change. */
@@ -106,7 +107,7 @@ static bool compute(struct client *c, uint32_t at, uint32_t session, uint32_t op
 		value = d->head < d->tail ? value_at(c, at, d->head) : 0;
 		if (value == 0)
 			return false;
-		err = batch_drop(b, place_name(name, d->head));
+		err = batch_delete(b, place_name(name, d->head));
 		d->head++;
 	}
 	must(err == OK);
@@ -148,7 +149,7 @@ static void end(struct client *c, uint32_t session, uint32_t op)
 /* A question's answer is read from the map as it is when the fence is answered. */
 static void answer(struct client *c, uint32_t session, uint32_t op, uint32_t at)
 {
-	const struct store *store = c->world->node[at].store;
+	const struct embedded_store *store = c->world->node[at].store;
 	struct session *s = &c->session[session];
 	struct op *wish = &c->history.ops[op];
 	struct bytes key, value;
@@ -157,18 +158,18 @@ static void answer(struct client *c, uint32_t session, uint32_t op, uint32_t at)
 		return;
 	if (wish->kind == OP_TAKE) {
 		/* Filled since: it is asked again, as a wish to take. */
-		if (find_first(store_map(store), &key, &value) || wish->position != 0)
+		if (find_first(embedded_map(store), &key, &value) || wish->position != 0)
 			return;
 	} else {
-		bool there = kv_get(store_map(store), bytes_str("r"), &value) == OK;
+		bool there = kv_get(embedded_map(store), bytes_str("r"), &value) == OK;
 
-		wish->value = there && value.len == 8 ? get_u64(value.at) : 0;
+		wish->value = there && value.len == 8 ? get_u64(value.data) : 0;
 	}
 	wish->position = store->applied;
 	end(c, session, op);
 }
 
-static void hear_answer(struct client *c, uint32_t at, const struct tell *t)
+static void hear_answer(struct client *c, uint32_t at, const struct notification *t)
 {
 	struct flight *f = find_flight(c, t->batch.token, at);
 	struct flight was;
@@ -178,7 +179,7 @@ static void hear_answer(struct client *c, uint32_t at, const struct tell *t)
 		return;
 	was = *f;
 	*f = (struct flight){0};
-	if (t->kind == TELL_FENCED) {
+	if (t->kind == NOTIFY_FENCED) {
 		if (t->batch.err == OK)
 			answer(c, was.session, was.op, at);
 		return;
@@ -196,41 +197,41 @@ static void hear_answer(struct client *c, uint32_t at, const struct tell *t)
 }
 
 /* Whatever is applied anywhere tells where a wish took effect. */
-static void hear_applied(struct client *c, const struct tell *t)
+static void hear_applied(struct client *c, const struct notification *t)
 {
 	struct batch_reader r;
 	struct bytes key, value;
 	bool drop;
 
-	if (batch_open(t->batch.batch, &r) != OK)
+	if (batch_reader_init(t->batch.batch, &r) != OK)
 		return;
-	while (batch_next(&r, &key, &value, &drop) == OK) {
+	while (batch_reader_next(&r, &key, &value, &drop) == OK) {
 		struct op *op;
 
-		if (key.len < 2 || memcmp(key.at, "s/", 2) != 0 || value.len != 16)
+		if (key.len < 2 || memcmp(key.data, "s/", 2) != 0 || value.len != 16)
 			continue;
-		must(get_u64(value.at) < c->history.count);
-		op = &c->history.ops[get_u64(value.at)];
+		must(get_u64(value.data) < c->history.count);
+		op = &c->history.ops[get_u64(value.data)];
 		if (op->position != 0 && op->position != t->batch.position)
 			world_breach(c->world, "one wish took effect twice");
 		op->position = t->batch.position;
-		op->value = get_u64(value.at + 8);
+		op->value = get_u64(value.data + 8);
 	}
 }
 
-static void hear(void *with, uint32_t at, const struct tell *t)
+static void hear(void *with, uint32_t at, const struct notification *t)
 {
 	struct client *c = with;
 
-	if (t->kind == TELL_APPLIED) {
+	if (t->kind == NOTIFY_APPLIED) {
 		hear_applied(c, t);
-	} else if (t->kind == TELL_COMMITTED || t->kind == TELL_FENCED) {
+	} else if (t->kind == NOTIFY_COMMITTED || t->kind == NOTIFY_FENCED) {
 		hear_answer(c, at, t);
-	} else if (t->kind == TELL_LEAD) {
-		if (!t->lead.serving)
+	} else if (t->kind == NOTIFY_LEADER) {
+		if (!t->leader.serving)
 			c->desk[at].open = false;
-		else if (!c->desk[at].open || epoch_cmp(c->desk[at].epoch, t->lead.epoch) != 0)
-			open_desk(c, at, t->lead.epoch);
+		else if (!c->desk[at].open || epoch_cmp(c->desk[at].epoch, t->leader.epoch) != 0)
+			open_desk(c, at, t->leader.epoch);
 	}
 }
 
@@ -300,7 +301,7 @@ static void ask(struct client *c, uint32_t session)
 		free += c->flight[i].token == 0;
 	if (at == NODES_MAX || !c->desk[at].open || free < 8)
 		return;
-	if (knows(store_map(w->node[at].store), session, s->op))
+	if (knows(embedded_map(w->node[at].store), session, s->op))
 		end(c, session, s->op);
 	else if (c->history.ops[s->op].kind == OP_READ)
 		ask_question(c, session, at);

@@ -20,7 +20,7 @@ static void say(const struct world *w, const char *what, uint32_t at)
 
 /* ---- what may be lost for good ---- */
 
-static bool sits(const struct world *w, const struct seat *seat)
+static bool sits(const struct world *w, const struct raft_member *seat)
 {
 	uint32_t at = world_who(w, seat->node);
 	const struct wnode *n;
@@ -28,7 +28,7 @@ static bool sits(const struct world *w, const struct seat *seat)
 	if (at == NODES_MAX)
 		return false;
 	n = &w->node[at];
-	return n->store != NULL && id_same(n->store->wal.voter, seat->voter) && !n->full &&
+	return n->store != NULL && id_equal(n->store->wal.voter, seat->voter) && !n->full &&
 	       n->paused_us <= w->now;
 }
 
@@ -46,14 +46,15 @@ static bool is_whole(const struct world *w)
 			if (w->cut[i][k])
 				return false;
 	r = &w->node[server].store->raft;
-	if (!raft_is_sure(r) || r->voters_index > r->commit || voters_count(&r->voters) < 3)
+	if (!raft_is_established_leader(r) || r->voters_index > r->commit_index ||
+	    voters_voting_count(&r->voters) < 3)
 		return false;
 	for (uint32_t i = 0; i < r->voters.count; i++)
-		if (r->voters.seat[i].votes && !sits(w, &r->voters.seat[i]))
+		if (r->voters.members[i].votes && !sits(w, &r->voters.members[i]))
 			return false;
 	for (uint32_t i = 0; i < r->follower_count; i++)
-		if (voters_votes(&r->voters, r->followers[i].voter) &&
-		    r->followers[i].match < r->voters_index)
+		if (voters_has_vote(&r->voters, r->followers[i].voter) &&
+		    r->followers[i].match_index < r->voters_index)
 			return false;
 	return true;
 }
@@ -111,12 +112,12 @@ static void leave(struct life *l, uint32_t at)
 
 /* ---- a disk put back, a disk copied ---- */
 
-static const struct seat *seat_of(const struct world *w, uint32_t at)
+static const struct raft_member *seat_of(const struct world *w, uint32_t at)
 {
 	const struct voters *v = &w->node[world_server(w)].store->raft.voters;
 	uint32_t place = voters_find(v, w->node[at].store->wal.voter);
 
-	return place == VOTERS_NONE ? NULL : &v->seat[place];
+	return place == VOTERS_NONE ? NULL : &v->members[place];
 }
 
 static void back_up(struct life *l)
@@ -125,8 +126,8 @@ static void back_up(struct life *l)
 		struct wnode *n = &l->w->node[i];
 
 		/* Who was the only voter then needs nobody to lead again (test/README.md). */
-		if (n->store == NULL || n->twin || !n->store->awake || n->backup_boot != 0 ||
-		    voters_count(&n->store->raft.voters) < 3)
+		if (n->store == NULL || n->twin || !n->store->boot_synced || n->backup_boot != 0 ||
+		    voters_voting_count(&n->store->raft.voters) < 3)
 			continue;
 		shelf_copy(&n->backup, &n->shelf);
 		n->backup_boot = n->store->wal.state.boot;
@@ -139,10 +140,10 @@ static void back_up(struct life *l)
 static bool same_votes(const struct voters *then, const struct voters *now)
 {
 	for (uint32_t i = 0; i < then->count; i++)
-		if (voters_votes(then, then->seat[i].voter) !=
-		    voters_votes(now, then->seat[i].voter))
+		if (voters_has_vote(then, then->members[i].voter) !=
+		    voters_has_vote(now, then->members[i].voter))
 			return false;
-	return voters_count(then) == voters_count(now);
+	return voters_voting_count(then) == voters_voting_count(now);
 }
 
 /* What was kept of a voter's earlier start is put back; it has started since, and that is recorded. One at a time, and it is
@@ -151,10 +152,10 @@ static void put_back(struct life *l, uint32_t at)
 {
 	struct world *w = l->w;
 	struct wnode *n = &w->node[at];
-	const struct seat *seat;
+	const struct raft_member *seat;
 
 	if (n->backup_boot == 0 || n->store == NULL || l->odd != NODES_MAX || !is_whole(w) ||
-	    !id_same(n->backup_voter, n->store->wal.voter))
+	    !id_equal(n->backup_voter, n->store->wal.voter))
 		return;
 	seat = seat_of(w, at);
 	if (seat == NULL || seat->boot <= n->backup_boot ||
@@ -204,7 +205,7 @@ static void settle_odd(struct life *l)
 {
 	struct world *w = l->w;
 	uint32_t last = w->count - 1;
-	const struct seat *seat;
+	const struct raft_member *seat;
 
 	if (w->node[last].twin && !w->node[last].left && l->twin_until <= w->now)
 		stop_copy(w, last);
@@ -213,7 +214,7 @@ static void settle_odd(struct life *l)
 		return;
 	seat = seat_of(w, l->odd);
 	for (uint32_t i = 0; i < w->forgetful_count; i++)
-		if (id_same(w->forgetful[i], w->node[l->odd].store->wal.voter) &&
+		if (id_equal(w->forgetful[i], w->node[l->odd].store->wal.voter) &&
 		    (seat == NULL || seat->boot != w->node[l->odd].store->wal.state.boot ||
 		     seat->nonce != w->node[l->odd].store->raft.nonce))
 			return;
@@ -472,8 +473,8 @@ static struct world *some_world(uint64_t seed, uint32_t nodes)
 	w->delay_max = rng_below(&rng, 2) == 0 ? 1000 : rng_below(&rng, 2) == 0 ? 40000 : 250000;
 	w->sync_max = rng_below(&rng, 2) == 0 ? 60000 : 500;
 	w->base.replace_after_ms = rng_below(&rng, 2) == 0 ? 1000 : 600000;
-	w->base.change_every_ms = 500;
-	w->base.voters = 3 + 2 * (uint32_t)rng_below(&rng, (nodes - 1) / 2);
+	w->base.change_interval_ms = 500;
+	w->base.target_voters = 3 + 2 * (uint32_t)rng_below(&rng, (nodes - 1) / 2);
 	if (rng_below(&rng, 3) == 0)
 		w->base.bootstrap_expect = schedulers;
 	else
@@ -496,7 +497,7 @@ static void check_alive(struct world *w)
 	if (!world_is_acked(w, token))
 		world_breach(w, "no commit after the faults stopped");
 	for (uint32_t i = 0; i < w->count; i++) {
-		const struct store *s = w->node[i].store;
+		const struct embedded_store *s = w->node[i].store;
 
 		if (s == NULL)
 			continue;
@@ -504,8 +505,8 @@ static void check_alive(struct world *w)
 		    (s->applied != w->node[leader].store->applied ||
 		     world_map_crc(s) != world_map_crc(w->node[leader].store)))
 			world_breach(w, "a standby stays behind");
-		if (!id_same(s->wal.store, w->node[leader].store->wal.store) &&
-		    wal_is_made(&s->wal))
+		if (!id_equal(s->wal.store, w->node[leader].store->wal.store) &&
+		    wal_exists(&s->wal))
 			world_breach(w, "two stores were born");
 		if (w->node[i].exits > 0)
 			world_breach(w, "a store failed");

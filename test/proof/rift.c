@@ -17,7 +17,7 @@ static void say(const struct world *w, const char *what, uint32_t at)
 		printf("[%8.3f] ---- %s %u\n", (double)w->now / 1e6, what, at);
 }
 
-static const struct store *store_of(const struct rift *r, uint32_t at)
+static const struct embedded_store *store_of(const struct rift *r, uint32_t at)
 {
 	return r->w->node[at].store;
 }
@@ -27,15 +27,15 @@ static bool part(struct rift *r)
 {
 	struct world *w = r->w;
 	const struct voters v = w->node[world_server(w)].store->raft.voters;
-	uint32_t votes[2] = {0}, schedulers[2] = {0}, half = voters_count(&v) / 2;
+	uint32_t votes[2] = {0}, schedulers[2] = {0}, half = voters_voting_count(&v) / 2;
 
 	for (uint32_t i = 0; i < w->count; i++)
 		r->side[i] = (int)rng_below(&w->rng, 2);
 	for (uint32_t i = 0; i < v.count; i++) {
-		uint32_t at = world_who(w, v.seat[i].node);
+		uint32_t at = world_who(w, v.members[i].node);
 		int side = r->side[at];
 
-		if (!v.seat[i].votes)
+		if (!v.members[i].votes)
 			continue;
 		if (votes[side] == half)
 			side = votes[1 - side] < half ? 1 - side : -1;
@@ -43,7 +43,7 @@ static bool part(struct rift *r)
 		if (side < 0)
 			continue;
 		votes[side]++;
-		schedulers[side] += v.seat[i].scheduler;
+		schedulers[side] += v.members[i].scheduler;
 	}
 	return schedulers[0] > 0 && schedulers[1] > 0;
 }
@@ -90,7 +90,7 @@ static void ask(struct world *w, uint32_t at, uint8_t verb, const char *const *n
 {
 	world_call(w, at, verb, false, 0, names);
 	world_run(w, 2500 * MS);
-	if (!w->told.came || w->told.code != EXIT_GOOD || w->node[at].store == NULL)
+	if (!w->told.came || w->told.code != EXIT_OK || w->node[at].store == NULL)
 		return;
 	world_call(w, at, verb, true, w->told.facts, names);
 	world_run(w, 2500 * MS);
@@ -104,20 +104,20 @@ static bool confirm(struct rift *r, int side)
 
 	for (int try = 0; try < TRIES && w->breach == NULL; try++) {
 		uint32_t at = (uint32_t)rng_below(&w->rng, w->count), count = 0;
-		const struct store *s = store_of(r, at);
+		const struct embedded_store *s = store_of(r, at);
 
-		if (r->side[at] != side || s == NULL || !store_is_scheduler(s))
+		if (r->side[at] != side || s == NULL || !embedded_is_scheduler(s))
 			continue;
 		for (uint32_t i = 0; i < s->raft.voters.count; i++) {
-			uint32_t who = world_who(w, s->raft.voters.seat[i].node);
+			uint32_t who = world_who(w, s->raft.voters.members[i].node);
 
-			if (r->side[who] == side || !s->raft.voters.seat[i].votes)
+			if (r->side[who] == side || !s->raft.voters.members[i].votes)
 				continue;
-			names[count] = id_print(w->node[who].id, name[count]);
+			names[count] = id_format(w->node[who].id, name[count]);
 			count++;
 		}
 		names[count] = NULL;
-		ask(w, at, CALL_CONFIRM_LOSS, names);
+		ask(w, at, RPC_CONFIRM_LOSS, names);
 		if (store_of(r, at)->wal.generation.number == 2) {
 			r->begun[side] = store_of(r, at)->wal.generation.id;
 			return true;
@@ -130,7 +130,7 @@ static uint32_t server_of(const struct rift *r, int side)
 {
 	for (uint32_t i = 0; i < r->w->count; i++)
 		if (r->w->node[i].serving &&
-		    id_same(store_of(r, i)->wal.generation.id, r->begun[side]))
+		    id_equal(store_of(r, i)->wal.generation.id, r->begun[side]))
 			return i;
 	return NODES_MAX;
 }
@@ -220,7 +220,7 @@ static void part_again(struct rift *r)
 	for (uint32_t i = 0; i < w->count; i++) {
 		const struct generation *g = &store_of(r, i)->wal.generation;
 
-		r->side[i] = id_same(g->id, r->begun[1]);
+		r->side[i] = id_equal(g->id, r->begun[1]);
 	}
 	for (uint32_t i = 0; i < w->count; i++)
 		world_kill(w, i);
@@ -241,7 +241,7 @@ static void retire(struct rift *r, int stays)
 	char id[ID_TEXT_LEN + 1];
 	const char *names[] = {id, NULL};
 
-	id_print(r->begun[1 - stays], id);
+	id_format(r->begun[1 - stays], id);
 	for (int try = 0; try < TRIES && w->breach == NULL; try++) {
 		uint32_t at = server_of(r, stays);
 
@@ -250,7 +250,7 @@ static void retire(struct rift *r, int stays)
 			continue;
 		}
 		say(w, "the other side is retired at", at);
-		ask(w, at, CALL_RETIRE, names);
+		ask(w, at, RPC_RETIRE, names);
 		if (store_of(r, at)->wal.generation.number == 3)
 			return;
 	}
@@ -268,14 +268,14 @@ static void check_one(struct rift *r, int stays)
 		world_breach(w, "nobody assigns after a side was retired");
 		return;
 	}
-	if (kv_get(store_map(store_of(r, server)), stays == 0 ? BYTES("left") : BYTES("right"),
+	if (kv_get(embedded_map(store_of(r, server)), stays == 0 ? BYTES("left") : BYTES("right"),
 		   &value) != OK)
 		world_breach(w, "what the side that stays acknowledged is lost");
 	for (uint32_t i = 0; i < w->count; i++) {
-		const struct store *s = store_of(r, i);
+		const struct embedded_store *s = store_of(r, i);
 
-		if (store_is_scheduler(s) &&
-		    (!id_same(s->wal.generation.id, store_of(r, server)->wal.generation.id) ||
+		if (embedded_is_scheduler(s) &&
+		    (!id_equal(s->wal.generation.id, store_of(r, server)->wal.generation.id) ||
 		     world_map_crc(s) != world_map_crc(store_of(r, server))))
 			world_breach(w, "a scheduler stays on the side that was retired");
 	}
@@ -323,8 +323,8 @@ const char *rift_run(uint64_t seed, bool loud, struct lives *sum)
 
 	r.w->loud |= loud;
 	r.w->base.confirm_after_ms = 1000;
-	r.w->base.change_every_ms = 500;
-	r.w->base.voters = seed / RIFT_EVERY % 2 == 0 ? 3 : 5;
+	r.w->base.change_interval_ms = 500;
+	r.w->base.target_voters = seed / RIFT_EVERY % 2 == 0 ? 3 : 5;
 	r.w->delay_max = rng_below(&r.w->rng, 2) == 0 ? 1000 : 40000;
 	live(&r);
 	if (r.w->loud && r.w->breach != NULL)

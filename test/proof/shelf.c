@@ -58,7 +58,7 @@ void shelf_write(struct wfile *f, uint64_t at, struct bytes body)
 		f->lost = false;
 	make_room(f, end + 1);
 	if (body.len > 0)
-		memcpy(f->cache + at, body.at, body.len);
+		memcpy(f->cache + at, body.data, body.len);
 	if (end > f->len)
 		f->len = end;
 	for (size_t s = (size_t)at / SECTOR; s * SECTOR < end; s++)
@@ -186,7 +186,7 @@ static enum err read_file(void *self, const char *name, struct buffer *out)
 {
 	struct wfile *f = shelf_find(self, name, false);
 
-	return f == NULL ? ERR_NOT_FOUND : buffer_add(out, bytes_of(f->cache, f->len));
+	return f == NULL ? ERR_NOT_FOUND : buffer_append(out, bytes_of(f->cache, f->len));
 }
 
 static int by_name(const void *a, const void *b)
@@ -211,7 +211,7 @@ static enum err list(void *self, const char *directory, void (*each)(void *with,
 	return OK;
 }
 
-struct disk shelf_disk(struct shelf *s)
+struct disk_reader shelf_disk(struct shelf *s)
 {
-	return (struct disk){s, read_file, list};
+	return (struct disk_reader){s, read_file, list};
 }

@@ -45,6 +45,6 @@ void shelf_copy(struct shelf *to, const struct shelf *from);
 void shelf_fini(struct shelf *s);
 
 /* The two hands of a struct disk whose self is the shelf. */
-struct disk shelf_disk(struct shelf *s);
+struct disk_reader shelf_disk(struct shelf *s);
 
 #endif

@@ -6,16 +6,18 @@
 /* Where the schedule's entry stands; what comes after it gets lost. */
 static uint64_t index_8;
 
-static bool drop_entries(struct world *w, uint32_t from, uint32_t to, const struct message *m)
+static bool drop_entries(struct world *w, uint32_t from, uint32_t to, const struct raft_message *m)
 {
 	(void)w, (void)from, (void)to;
-	return m->kind == MESSAGE_APPEND && m->append.count > 0;
+	return m->kind == RAFT_APPEND_ENTRIES && m->append.count > 0;
 }
 
-static bool drop_after_index(struct world *w, uint32_t from, uint32_t to, const struct message *m)
+static bool drop_after_index(struct world *w, uint32_t from, uint32_t to,
+			     const struct raft_message *m)
 {
 	(void)w, (void)from, (void)to;
-	return m->kind == MESSAGE_APPEND && m->append.count > 0 && m->append.prev >= index_8;
+	return m->kind == RAFT_APPEND_ENTRIES && m->append.count > 0 &&
+	       m->append.prev_index >= index_8;
 }
 
 static uint32_t holders(const struct world *w, uint64_t index, uint64_t term)
@@ -31,8 +33,8 @@ static uint32_t holders(const struct world *w, uint64_t index, uint64_t term)
 /* Five that bore their store together, with all of the log in memory and in one file; who serves. */
 static uint32_t five_voters(struct world *w)
 {
-	w->base.bootstrap_expect = w->base.voters = 5;
-	w->base.snapshot_every = w->base.wal_file = 4 << 20;
+	w->base.bootstrap_expect = w->base.target_voters = 5;
+	w->base.snapshot_every = w->base.wal_file_size = 4 << 20;
 	for (uint32_t i = 0; i < 5; i++)
 		world_up(w, i);
 	world_run(w, 6000 * MS);
@@ -55,7 +57,7 @@ void story_figure_8(struct world *w)
 			w->cut[a][i] = w->cut[i][a] = w->cut[b][i] = w->cut[i][b] = true;
 	world_commit_of(w, a, 300000);
 	world_run(w, 40 * MS);
-	index_8 = log_last(&w->node[a].store->raft.log);
+	index_8 = log_last_index(&w->node[a].store->raft.log);
 	old_term = raft_term(&w->node[a].store->raft);
 	expect(w, holders(w, index_8, old_term) == 2);
 	world_kill(w, a);
@@ -75,7 +77,7 @@ void story_figure_8(struct world *w)
 	again = story_leader(w);
 	expect(w, again == a || again == b);
 	expect(w, holders(w, index_8, old_term) >= 3);
-	expect(w, w->node[again].store->raft.commit < index_8);
+	expect(w, w->node[again].store->raft.commit_index < index_8);
 	/* (d) so the rival can still win, and what it had is what is committed. */
 	world_kill(w, a);
 	world_kill(w, b);
@@ -96,7 +98,7 @@ void story_figure_8(struct world *w)
 static uint32_t reached;
 
 static bool drop_entries_but_one(struct world *w, uint32_t from, uint32_t to,
-				 const struct message *m)
+				 const struct raft_message *m)
 {
 	return to != reached && drop_entries(w, from, to, m);
 }
@@ -116,13 +118,13 @@ void story_unverified_suffix(struct world *w)
 			w->cut[a][i] = w->cut[i][a] = w->cut[holder][i] = w->cut[i][holder] = true;
 	world_commit(w, a);
 	world_run(w, 40 * MS);
-	index = log_last(&w->node[holder].store->raft.log);
+	index = log_last_index(&w->node[holder].store->raft.log);
 	expect(w, index == w->committed_max + 1);
 	world_kill(w, a);
 	w->drop = drop_entries;
 	world_run(w, 2500 * MS);
 	b = story_leader(w);
-	expect(w, b != NODES_MAX && log_last(&w->node[b].store->raft.log) == index);
+	expect(w, b != NODES_MAX && log_last_index(&w->node[b].store->raft.log) == index);
 	for (uint32_t i = 0; i < 5; i++)
 		if (i != a && i != b && i != holder)
 			reached = i;
@@ -132,10 +134,10 @@ void story_unverified_suffix(struct world *w)
 	/* It is on two of five, whatever stands there at a third. */
 	expect(w, story_leader(w) == b);
 	expect(w, holders(w, index, raft_term(&w->node[b].store->raft)) == 2);
-	expect(w, w->node[b].store->raft.commit < index);
+	expect(w, w->node[b].store->raft.commit_index < index);
 	w->drop = NULL;
 	world_run(w, 1000 * MS);
-	expect(w, w->node[b].store->raft.commit >= index);
+	expect(w, w->node[b].store->raft.commit_index >= index);
 }
 
 /* ---- votes ---- */
@@ -168,7 +170,7 @@ void story_disruptive_server(struct world *w)
 
 void story_vote_under_leader(struct world *w)
 {
-	struct message m = story_vote_wish(100);
+	struct raft_message m = story_vote_wish(100);
 	uint64_t term;
 
 	if (!story_settle(w))
@@ -191,21 +193,21 @@ static bool lonely(struct world *w)
 	world_kill(w, 1);
 	world_kill(w, 2);
 	world_run(w, 3000 * MS);
-	return !raft_leads(&w->node[0].store->raft);
+	return !raft_is_leader(&w->node[0].store->raft);
 }
 
 static uint32_t told;
 
-static bool count_votes(struct world *w, uint32_t from, uint32_t to, const struct message *m)
+static bool count_votes(struct world *w, uint32_t from, uint32_t to, const struct raft_message *m)
 {
 	(void)w, (void)from, (void)to;
-	told += m->kind == MESSAGE_VOTED && m->voted.granted;
+	told += m->kind == RAFT_REQUEST_VOTE_RESPONSE && m->vote_response.granted;
 	return false;
 }
 
 void story_lost_vote(struct world *w)
 {
-	struct message m = story_vote_wish(100);
+	struct raft_message m = story_vote_wish(100);
 	uint32_t before;
 
 	expect(w, lonely(w));
@@ -231,7 +233,7 @@ void story_lost_vote(struct world *w)
 
 void story_early_vote(struct world *w)
 {
-	struct message m = story_vote_wish(100);
+	struct raft_message m = story_vote_wish(100);
 	uint32_t before;
 
 	expect(w, lonely(w));
@@ -258,7 +260,7 @@ void story_short_log(struct world *w)
 	w->cut[1][2] = true;
 	for (int i = 0; i < 50; i++) {
 		world_run(w, 100 * MS);
-		expect(w, !raft_leads(&w->node[2].store->raft));
+		expect(w, !raft_is_leader(&w->node[2].store->raft));
 	}
 	world_heal(w);
 	world_run(w, 3000 * MS);
@@ -278,7 +280,7 @@ void story_deaf_leader(struct world *w)
 	token = world_commit(w, 0);
 	for (int i = 0; i < 400 && gone == 0; i++) {
 		world_run(w, 5 * MS);
-		if (!raft_leads(&w->node[0].store->raft))
+		if (!raft_is_leader(&w->node[0].store->raft))
 			gone = (uint64_t)i * 5;
 	}
 	expect(w, gone > 0 && gone <= 1300);
@@ -304,7 +306,7 @@ void story_mute_leader(struct world *w)
 	fence = world_fence(w, 0);
 	world_run(w, 1500 * MS);
 	expect(w, world_server(w) == 1 || world_server(w) == 2);
-	expect(w, !raft_leads(&w->node[0].store->raft));
+	expect(w, !raft_is_leader(&w->node[0].store->raft));
 	expect(w, w->fenced == fence && w->fenced_err != OK);
 	story_commit(w, world_server(w), 5);
 	expect(w, w->acked == 5);

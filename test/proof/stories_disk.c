@@ -7,14 +7,14 @@ static struct buffer late[8];
 static uint32_t late_count;
 
 /* Keeps what is shipped to node 2. */
-static bool keep_pieces(struct world *w, uint32_t from, uint32_t to, const struct message *m)
+static bool keep_pieces(struct world *w, uint32_t from, uint32_t to, const struct raft_message *m)
 {
 	(void)w, (void)from;
-	if (m->kind == MESSAGE_SNAPSHOT && to == 2 && late_count < 8) {
+	if (m->kind == RAFT_INSTALL_SNAPSHOT && to == 2 && late_count < 8) {
 		enum err err;
 
 		buffer_init(&late[late_count], FRAME_MAX);
-		err = message_put(m, &late[late_count++]);
+		err = raft_message_encode(m, &late[late_count++]);
 		must(err == OK);
 	}
 	return false;
@@ -30,7 +30,7 @@ void story_stale_snapshot(struct world *w)
 		return;
 	world_kill(w, 2);
 	story_commit(w, 0, 400);
-	expect(w, w->node[0].store->raft.log.base > 50);
+	expect(w, w->node[0].store->raft.log.base_index > 50);
 	w->drop = keep_pieces;
 	world_up(w, 2);
 	world_run(w, 3000 * MS);
@@ -38,15 +38,15 @@ void story_stale_snapshot(struct world *w)
 	expect(w, late_count > 0 && world_said(&w->node[2], "snapshot installed"));
 	w->base.snapshot_every = 4 << 20;
 	story_commit(w, 0, 30);
-	last = log_last(&w->node[2].store->raft.log);
+	last = log_last_index(&w->node[2].store->raft.log);
 	applied = w->node[2].store->applied;
-	expect(w, applied == last && w->node[2].store->raft.log.base < last);
+	expect(w, applied == last && w->node[2].store->raft.log.base_index < last);
 	for (uint32_t i = 0; i < late_count; i++)
 		world_resend(w, 0, 2, buffer_bytes(&late[i]));
 	world_run(w, 20 * MS);
 	for (uint32_t i = 0; i < late_count; i++)
 		buffer_fini(&late[i]);
-	expect(w, log_last(&w->node[2].store->raft.log) >= last);
+	expect(w, log_last_index(&w->node[2].store->raft.log) >= last);
 	expect(w, w->node[2].store->applied >= applied);
 	world_run(w, 500 * MS);
 	expect(w, world_map_crc(w->node[2].store) == world_map_crc(w->node[0].store));
@@ -62,7 +62,7 @@ void story_foreign_tail(struct world *w)
 	if (!story_settle(w))
 		return;
 	world_cut(w, 0, true, true);
-	before = log_last(&w->node[0].store->raft.log);
+	before = log_last_index(&w->node[0].store->raft.log);
 	for (int i = 0; i < 600; i++) {
 		world_commit(w, 0);
 		if (i % 10 == 0)
@@ -72,8 +72,9 @@ void story_foreign_tail(struct world *w)
 	next = world_server(w);
 	expect(w, next == 1 || next == 2);
 	story_commit(w, next, 300);
-	expect(w, w->node[next].store->raft.log.base > before);
-	expect(w, w->node[next].store->snapshot.index < log_last(&w->node[0].store->raft.log));
+	expect(w, w->node[next].store->raft.log.base_index > before);
+	expect(w,
+	       w->node[next].store->snapshot.index < log_last_index(&w->node[0].store->raft.log));
 	w->node[0].slow_us = 30 * MS;
 	world_heal(w);
 	for (int i = 0; i < 5000 && !world_said(&w->node[0], "snapshot installed"); i++)
@@ -88,12 +89,12 @@ void story_foreign_tail(struct world *w)
 
 		story_commit(w, world_server(w), 3);
 		world_run(w, 200 * MS);
-		stored = w->node[0].store->raft.stored;
-		expect(w, stored == log_last(&w->node[next].store->raft.log));
+		stored = w->node[0].store->raft.synced_index;
+		expect(w, stored == log_last_index(&w->node[next].store->raft.log));
 		world_kill(w, 0);
 		world_up(w, 0);
 		expect(w, w->breach == NULL);
-		expect(w, log_last(&w->node[0].store->raft.log) >= stored);
+		expect(w, log_last_index(&w->node[0].store->raft.log) >= stored);
 		world_run(w, 3000 * MS);
 	}
 }
@@ -113,7 +114,8 @@ void story_slow_leader(struct world *w)
 	story_commit(w, 0, 50);
 	expect(w, w->acked == 50);
 	expect(w, w->now - began < 900 * MS);
-	expect(w, w->node[0].store->raft.stored < log_last(&w->node[0].store->raft.log));
+	expect(w,
+	       w->node[0].store->raft.synced_index < log_last_index(&w->node[0].store->raft.log));
 	world_kill(w, 0);
 	world_run(w, 2000 * MS);
 	next = world_server(w);
@@ -197,10 +199,10 @@ void story_rolled_back(struct world *w)
 	expect(w, w->node[world_server(w)].store->applied >= 20);
 }
 
-static bool drop_hellos(struct world *w, uint32_t from, uint32_t to, const struct message *m)
+static bool drop_hellos(struct world *w, uint32_t from, uint32_t to, const struct raft_message *m)
 {
 	(void)w, (void)from, (void)to;
-	return m->kind == MESSAGE_HELLO || m->kind == MESSAGE_HELLOED;
+	return m->kind == RAFT_HELLO || m->kind == RAFT_HELLO_RESPONSE;
 }
 
 /* The founder's disk is put back to when nobody else voted: it leads at once, alone, and with each start in a higher term under
@@ -219,7 +221,7 @@ static void put_founder_back(struct world *w, int starts, bool hellos)
 	for (uint32_t i = 0; i < 3; i++)
 		world_up(w, i);
 	world_run(w, 5000 * MS);
-	expect(w, world_server(w) == 0 && voters_count(&w->node[0].store->raft.voters) == 3);
+	expect(w, world_server(w) == 0 && voters_voting_count(&w->node[0].store->raft.voters) == 3);
 	story_commit(w, 0, 40);
 	world_stop(w, 0);
 	shelf_copy(&w->node[0].shelf, &then);
@@ -286,7 +288,7 @@ void story_cloned(struct world *w)
 /* One follower hears the copy of a voter first, and only then the true one, which leads: it follows all the same. */
 void story_copy_heard_first(struct world *w)
 {
-	struct message copy = {.kind = MESSAGE_PREVOTED, .nonce = 77};
+	struct raft_message copy = {.kind = RAFT_PRE_VOTE_RESPONSE, .nonce = 77};
 
 	if (!story_settle(w))
 		return;
@@ -317,7 +319,7 @@ void story_copied_learner(struct world *w)
 	for (uint32_t i = 0; i < 4; i++)
 		world_up(w, i);
 	world_run(w, 8000 * MS);
-	expect(w, world_server(w) == 0 && !raft_votes(&w->node[3].store->raft));
+	expect(w, world_server(w) == 0 && !raft_is_voter(&w->node[3].store->raft));
 	world_stop(w, 3);
 	world_twin(w, 4, 3);
 	world_up(w, 4);

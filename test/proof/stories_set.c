@@ -6,7 +6,7 @@ static uint32_t seated(const struct world *w, uint32_t by, uint32_t who)
 	const struct voters *v = &w->node[by].store->raft.voters;
 	uint32_t at = voters_find_node(v, w->node[who].id);
 
-	return at != VOTERS_NONE && v->seat[at].votes;
+	return at != VOTERS_NONE && v->members[at].votes;
 }
 
 static uint32_t outsider(const struct world *w)
@@ -23,7 +23,7 @@ void story_leader_leaves(struct world *w)
 	uint32_t next;
 
 	w->base.replace_after_ms = 2000;
-	w->base.change_every_ms = 500;
+	w->base.change_interval_ms = 500;
 	if (!story_settle(w))
 		return;
 	story_commit(w, 0, 20);
@@ -39,7 +39,7 @@ void story_leader_leaves(struct world *w)
 	next = world_server(w);
 	expect(w, next != NODES_MAX);
 	expect(w, !seated(w, next, 0));
-	expect(w, voters_count(&w->node[next].store->raft.voters) == 3);
+	expect(w, voters_voting_count(&w->node[next].store->raft.voters) == 3);
 	/* The new set bears the loss of one. */
 	world_kill(w, next);
 	world_run(w, 3000 * MS);
@@ -54,7 +54,7 @@ void story_removed_server(struct world *w)
 	uint64_t term;
 
 	w->base.replace_after_ms = 5000;
-	w->base.change_every_ms = 1000;
+	w->base.change_interval_ms = 1000;
 	if (!story_settle(w))
 		return;
 	gone = outsider(w) == 1 ? 2 : 1;
@@ -64,7 +64,7 @@ void story_removed_server(struct world *w)
 			world_tell_member(w, i, gone, MEMBER_DEAD);
 	world_run(w, 10000 * MS);
 	expect(w, !seated(w, 0, gone));
-	expect(w, voters_count(&w->node[0].store->raft.voters) == 3);
+	expect(w, voters_voting_count(&w->node[0].store->raft.voters) == 3);
 	term = raft_term(&w->node[0].store->raft);
 	world_heal(w);
 	for (int i = 0; i < 100; i++) {
@@ -78,8 +78,8 @@ static uint32_t open_changes(const struct raft *r)
 {
 	uint32_t n = 0;
 
-	for (uint64_t i = r->commit + 1; i <= log_last(&r->log); i++)
-		n += log_at(&r->log, i).kind == ENTRY_VOTERS;
+	for (uint64_t i = r->commit_index + 1; i <= log_last_index(&r->log); i++)
+		n += log_entry_at(&r->log, i).kind == ENTRY_VOTERS;
 	return n;
 }
 
@@ -91,7 +91,7 @@ void story_unknown_member(struct world *w)
 	uint64_t index;
 
 	w->base.replace_after_ms = 3000;
-	w->base.change_every_ms = 500;
+	w->base.change_interval_ms = 500;
 	w->node[0].founder = true;
 	for (uint32_t i = 0; i < 3; i++)
 		world_up(w, i);
@@ -108,7 +108,7 @@ void story_unknown_member(struct world *w)
 	expect(w, world_server(w) != NODES_MAX);
 	v = &w->node[world_server(w)].store->raft.voters;
 	expect(w, voters_find_node(v, w->node[2].id) == VOTERS_NONE);
-	expect(w, voters_count(v) == 3);
+	expect(w, voters_voting_count(v) == 3);
 	index = w->node[world_server(w)].store->raft.voters_index;
 	world_run(w, 10000 * MS);
 	expect(w, w->node[world_server(w)].store->raft.voters_index == index);
@@ -120,7 +120,7 @@ void story_witness_alone(struct world *w)
 	uint32_t server;
 
 	w->base.replace_after_ms = 2000;
-	w->base.change_every_ms = 500;
+	w->base.change_interval_ms = 500;
 	if (!story_settle(w))
 		return;
 	world_kill(w, 1);
@@ -136,21 +136,22 @@ void story_witness_alone(struct world *w)
 	server = world_server(w);
 	expect(w, server == 0 || server == 1);
 	expect(w, w->node[server].store->applied >= 20);
-	expect(w, kv_count(store_map(w->node[server].store)) > 0);
+	expect(w, kv_count(embedded_map(w->node[server].store)) > 0);
 }
 
 /* What is acknowledged is said as the first version said it. */
-static bool speak_as_before(struct world *w, uint32_t from, uint32_t to, const struct message *m)
+static bool speak_as_before(struct world *w, uint32_t from, uint32_t to,
+			    const struct raft_message *m)
 {
-	struct message old = *m;
+	struct raft_message old = *m;
 	struct buffer body;
 	enum err err;
 
-	if (m->kind != MESSAGE_APPENDED || m->appended.last == UINT64_MAX)
+	if (m->kind != RAFT_APPEND_ENTRIES_RESPONSE || m->append_response.last_index == UINT64_MAX)
 		return false;
-	old.appended.last = UINT64_MAX;
+	old.append_response.last_index = UINT64_MAX;
 	buffer_init(&body, FRAME_MAX);
-	err = message_put(&old, &body);
+	err = raft_message_encode(&old, &body);
 	must(err == OK);
 	world_resend(w, from, to, buffer_bytes(&body));
 	buffer_fini(&body);
@@ -163,7 +164,7 @@ void story_first_version(struct world *w)
 	uint32_t gone = 0;
 
 	w->base.replace_after_ms = 2000;
-	w->base.change_every_ms = 500;
+	w->base.change_interval_ms = 500;
 	w->drop = speak_as_before;
 	w->node[0].founder = true;
 	for (uint32_t i = 0; i < w->count; i++)
@@ -175,20 +176,20 @@ void story_first_version(struct world *w)
 		expect(w, world_server(w) == 0 && !voters_is_joint(v));
 		if (i != 5000)
 			continue;
-		expect(w, voters_count(v) == 3);
+		expect(w, voters_voting_count(v) == 3);
 		gone = outsider(w) == 1 ? 2 : 1;
 		world_kill(w, gone);
 	}
 	expect(w, !seated(w, 0, gone));
-	expect(w, voters_count(&w->node[0].store->raft.voters) == 3);
+	expect(w, voters_voting_count(&w->node[0].store->raft.voters) == 3);
 }
 
 /* Who votes gets no entries, only heartbeats. */
 static bool drop_entries_to_voters(struct world *w, uint32_t from, uint32_t to,
-				   const struct message *m)
+				   const struct raft_message *m)
 {
 	(void)w, (void)from;
-	return to < 3 && m->kind == MESSAGE_APPEND && m->append.count > 0;
+	return to < 3 && m->kind == RAFT_APPEND_ENTRIES && m->append.count > 0;
 }
 
 /* A leader whose entries do not get through, though his heartbeats do, and two newcomers, one after the other: he begins one
@@ -197,13 +198,13 @@ void story_double_change(struct world *w)
 {
 	uint32_t most = 0;
 
-	w->base.change_every_ms = 200;
+	w->base.change_interval_ms = 200;
 	w->node[0].founder = true;
 	for (uint32_t i = 0; i < 3; i++)
 		world_up(w, i);
 	world_run(w, 5000 * MS);
 	expect(w, world_server(w) == 0);
-	expect(w, voters_count(&w->node[0].store->raft.voters) == 3);
+	expect(w, voters_voting_count(&w->node[0].store->raft.voters) == 3);
 	w->drop = drop_entries_to_voters;
 	world_up(w, 3);
 	for (int i = 0; i < 5000; i++) {
@@ -212,7 +213,7 @@ void story_double_change(struct world *w)
 		if (i == 2000)
 			world_up(w, 4);
 		world_run(w, MS);
-		expect(w, raft_leads(r));
+		expect(w, raft_is_leader(r));
 		if (open_changes(r) > most)
 			most = open_changes(r);
 	}
@@ -226,9 +227,9 @@ void story_double_change(struct world *w)
 /* One voter gets nothing of a joint set. */
 static uint32_t not_told;
 
-static bool drop_joint(struct world *w, uint32_t from, uint32_t to, const struct message *m)
+static bool drop_joint(struct world *w, uint32_t from, uint32_t to, const struct raft_message *m)
 {
-	return to == not_told && m->kind == MESSAGE_APPEND && m->append.count > 0 &&
+	return to == not_told && m->kind == RAFT_APPEND_ENTRIES && m->append.count > 0 &&
 	       voters_is_joint(&w->node[from].store->raft.voters);
 }
 
@@ -241,7 +242,7 @@ void story_half_a_swap(struct world *w)
 	uint64_t index;
 
 	w->base.replace_after_ms = 3000;
-	w->base.change_every_ms = 500;
+	w->base.change_interval_ms = 500;
 	if (!story_settle(w))
 		return;
 	r = &w->node[0].store->raft;
@@ -254,12 +255,12 @@ void story_half_a_swap(struct world *w)
 	world_kill(w, gone);
 	for (int i = 0; i < 10000 && !voters_is_joint(&r->voters); i++)
 		world_run(w, MS);
-	expect(w, voters_is_joint(&r->voters) && r->commit < r->voters_index);
+	expect(w, voters_is_joint(&r->voters) && r->commit_index < r->voters_index);
 	index = r->voters_index;
 	world_cut(w, stays, true, true);
 	for (int i = 0; i < 300; i++) {
 		world_run(w, MS);
-		expect(w, r->commit < index);
+		expect(w, r->commit_index < index);
 	}
 	world_cut(w, 0, true, true);
 	world_cut(w, spare, true, true);
@@ -268,7 +269,7 @@ void story_half_a_swap(struct world *w)
 	world_up(w, gone);
 	world_run(w, 4000 * MS);
 	expect(w, world_server(w) == stays || world_server(w) == gone);
-	expect(w, !raft_leads(r));
+	expect(w, !raft_is_leader(r));
 	story_commit(w, world_server(w), 5);
 	expect(w, w->acked == 5);
 	world_heal(w);
@@ -278,16 +279,17 @@ void story_half_a_swap(struct world *w)
 
 /* ---- births ---- */
 
-static bool drop_birth(struct world *w, uint32_t from, uint32_t to, const struct message *m)
+static bool drop_birth(struct world *w, uint32_t from, uint32_t to, const struct raft_message *m)
 {
 	(void)w;
-	return from == 0 && to != 0 && m->kind != MESSAGE_HELLO && m->kind != MESSAGE_PROPOSE;
+	return from == 0 && to != 0 && m->kind != RAFT_HELLO && m->kind != RAFT_BOOTSTRAP_PROPOSE;
 }
 
-static bool drop_acceptance(struct world *w, uint32_t from, uint32_t to, const struct message *m)
+static bool drop_acceptance(struct world *w, uint32_t from, uint32_t to,
+			    const struct raft_message *m)
 {
 	(void)w, (void)from;
-	return to == 0 && m->kind == MESSAGE_ACCEPTED;
+	return to == 0 && m->kind == RAFT_BOOTSTRAP_ACCEPT;
 }
 
 /* All three accepted, of which the proposer knows, or does not, and it dies: the others are born without it, and when it
@@ -301,7 +303,8 @@ static void lose_proposer(struct world *w, bool knows)
 	world_run(w, 2500 * MS);
 	expect(w, w->node[0].store->raft.voters.count == (knows ? 3 : 0));
 	for (uint32_t i = 1; i < 3; i++)
-		expect(w, w->node[i].store->awake && w->node[i].store->raft.voters.count == 0);
+		expect(w,
+		       w->node[i].store->boot_synced && w->node[i].store->raft.voters.count == 0);
 	world_kill(w, 0);
 	w->drop = NULL;
 	world_run(w, 6000 * MS);
@@ -324,10 +327,10 @@ void story_proposer_unheard(struct world *w)
 	lose_proposer(w, false);
 }
 
-static bool drop_proposal(struct world *w, uint32_t from, uint32_t to, const struct message *m)
+static bool drop_proposal(struct world *w, uint32_t from, uint32_t to, const struct raft_message *m)
 {
 	(void)w;
-	return from == 0 && to == 2 && m->kind == MESSAGE_PROPOSE;
+	return from == 0 && to == 2 && m->kind == RAFT_BOOTSTRAP_PROPOSE;
 }
 
 /* One of three accepted; the proposer and the third, of whom nobody knows whether he did, are gone for good. Nothing is born
@@ -343,7 +346,7 @@ void story_birth_ended(struct world *w)
 		world_up(w, i);
 	world_run(w, 2000 * MS);
 	store = w->node[1].store->wal.store;
-	expect(w, !id_is_none(store) && !wal_is_made(&w->node[2].store->wal));
+	expect(w, !id_is_none(store) && !wal_exists(&w->node[2].store->wal));
 	for (uint32_t i = 0; i < 3; i += 2) {
 		world_kill(w, i);
 		w->node[i].left = true;
@@ -354,23 +357,24 @@ void story_birth_ended(struct world *w)
 	world_run(w, 15000 * MS);
 	expect(w, world_server(w) == NODES_MAX);
 	expect(w, world_said(&w->node[1], "`witan director confirm-loss n0 n2` ends it"));
-	world_call(w, 1, CALL_CONFIRM_LOSS, false, 0, one);
+	world_call(w, 1, RPC_CONFIRM_LOSS, false, 0, one);
 	world_run(w, 3000 * MS);
-	expect(w, w->told.came && w->told.code != EXIT_GOOD);
+	expect(w, w->told.came && w->told.code != EXIT_OK);
 	for (int acts = 0; acts < 2; acts++) {
-		world_call(w, 1, CALL_CONFIRM_LOSS, acts == 1, w->told.facts, both);
+		world_call(w, 1, RPC_CONFIRM_LOSS, acts == 1, w->told.facts, both);
 		world_run(w, 3000 * MS);
-		expect(w, w->told.came && w->told.code == EXIT_GOOD);
+		expect(w, w->told.came && w->told.code == EXIT_OK);
 	}
 	world_run(w, 5000 * MS);
 	expect(w, world_server(w) != NODES_MAX);
-	expect(w, !id_same(store, w->node[1].store->wal.store));
+	expect(w, !id_equal(store, w->node[1].store->wal.store));
 }
 
 /* A no is for ever: who refused a birth accepts it neither when it holds nothing again, nor after another start. */
 void story_refused_for_ever(struct world *w)
 {
-	struct message first = {.kind = MESSAGE_PROPOSE}, second, end = {.kind = MESSAGE_WITHDRAWN};
+	struct raft_message first = {.kind = RAFT_BOOTSTRAP_PROPOSE}, second,
+			    end = {.kind = RAFT_BOOTSTRAP_WITHDRAW};
 
 	w->base.bootstrap_expect = 3;
 	world_up(w, 2);
@@ -379,21 +383,21 @@ void story_refused_for_ever(struct world *w)
 	first.propose.nonce = w->node[2].store->raft.nonce;
 	first.propose.count = 3;
 	for (uint32_t i = 0; i < 3; i++)
-		first.propose.node[i] = w->node[i].id;
+		first.propose.nodes[i] = w->node[i].id;
 	second = first;
 	second.store.b[0] = 0xbb;
-	second.propose.node[0] = w->node[1].id;
-	second.propose.node[1] = w->node[0].id;
+	second.propose.nodes[0] = w->node[1].id;
+	second.propose.nodes[1] = w->node[0].id;
 	world_inject_birth(w, 0, 2, &first);
 	world_run(w, 100 * MS);
-	expect(w, wal_is_made(&w->node[2].store->wal));
+	expect(w, wal_exists(&w->node[2].store->wal));
 	world_inject_birth(w, 1, 2, &second);
 	world_inject_birth(w, 0, 2, &end);
 	for (int life = 0; life < 2; life++) {
 		world_run(w, 100 * MS);
 		world_inject_birth(w, 1, 2, &second);
 		world_run(w, 100 * MS);
-		expect(w, !wal_is_made(&w->node[2].store->wal));
+		expect(w, !wal_exists(&w->node[2].store->wal));
 		world_kill(w, 2);
 		world_up(w, 2);
 	}
@@ -402,7 +406,7 @@ void story_refused_for_ever(struct world *w)
 /* Two propose a birth: who accepted the first refuses the second, over a crash too. */
 void story_second_proposal(struct world *w)
 {
-	struct message m = {.kind = MESSAGE_PROPOSE};
+	struct raft_message m = {.kind = RAFT_BOOTSTRAP_PROPOSE};
 	struct id store;
 
 	w->base.bootstrap_expect = 3;
@@ -412,21 +416,21 @@ void story_second_proposal(struct world *w)
 	m.propose.nonce = w->node[2].store->raft.nonce;
 	m.propose.count = 3;
 	for (uint32_t i = 0; i < 3; i++)
-		m.propose.node[i] = w->node[i].id;
+		m.propose.nodes[i] = w->node[i].id;
 	world_inject_birth(w, 0, 2, &m);
 	world_run(w, 100 * MS);
-	expect(w, wal_is_made(&w->node[2].store->wal));
+	expect(w, wal_exists(&w->node[2].store->wal));
 	store = w->node[2].store->wal.store;
 	expect(w, store.b[0] == 0xaa);
 	for (int life = 0; life < 2; life++) {
 		m.store.b[0] = 0xbb;
-		m.propose.node[0] = w->node[1].id;
-		m.propose.node[1] = w->node[0].id;
+		m.propose.nodes[0] = w->node[1].id;
+		m.propose.nodes[1] = w->node[0].id;
 		world_inject_birth(w, 1, 2, &m);
 		world_run(w, 100 * MS);
-		expect(w, id_same(w->node[2].store->wal.store, store));
+		expect(w, id_equal(w->node[2].store->wal.store, store));
 		expect(w, w->node[2].store->wal.proposal_count == 3);
-		expect(w, id_same(w->node[2].store->wal.proposal[0], w->node[0].id));
+		expect(w, id_equal(w->node[2].store->wal.proposal[0], w->node[0].id));
 		world_kill(w, 2);
 		world_up(w, 2);
 		world_run(w, 100 * MS);

@@ -84,18 +84,18 @@ uint32_t story_leader(const struct world *w)
 	uint32_t best = NODES_MAX;
 
 	for (uint32_t i = 0; i < w->count; i++)
-		if (w->node[i].store != NULL && raft_leads(&w->node[i].store->raft) &&
+		if (w->node[i].store != NULL && raft_is_leader(&w->node[i].store->raft) &&
 		    (best == NODES_MAX ||
 		     raft_term(&w->node[i].store->raft) > raft_term(&w->node[best].store->raft)))
 			best = i;
 	return best;
 }
 
-struct message story_vote_wish(uint64_t term)
+struct raft_message story_vote_wish(uint64_t term)
 {
-	struct message m = {.kind = MESSAGE_VOTE, .boot = 1000, .nonce = 1, .term = term};
+	struct raft_message m = {.kind = RAFT_REQUEST_VOTE, .boot = 1000, .nonce = 1, .term = term};
 
-	m.vote.last = 1000000;
+	m.vote.last_index = 1000000;
 	m.vote.last_term = term - 1;
 	return m;
 }

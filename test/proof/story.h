@@ -65,6 +65,6 @@ void story_birth_ended(struct world *w);
 bool story_settle(struct world *w); /* node 0 founds, all start; false: a breach */
 void story_commit(struct world *w, uint32_t at, int count);
 uint32_t story_leader(const struct world *w); /* of the highest term, serving or not */
-struct message story_vote_wish(uint64_t term);
+struct raft_message story_vote_wish(uint64_t term);
 
 #endif

@@ -11,12 +11,12 @@ void world_breach(struct world *w, const char *what)
 			(unsigned long long)w->steps, (unsigned long long)(w->now / 1000), what);
 }
 
-uint32_t world_map_crc(const struct store *s)
+uint32_t world_map_crc(const struct embedded_store *s)
 {
 	struct bytes key = {NULL, 0}, value;
 	uint32_t crc = 1;
 
-	while (kv_next(store_map(s), key, &key, &value) == OK)
+	while (kv_next(embedded_map(s), key, &key, &value) == OK)
 		crc = crc32c(crc32c(crc, key), value);
 	return crc == 0 ? 1 : crc;
 }
@@ -27,13 +27,13 @@ void watch_commit(struct world *w, uint32_t at)
 	struct wnode *n = &w->node[at];
 	const struct raft *r = &n->store->raft;
 
-	if (r->commit < n->checked)
-		n->checked = r->log.base; /* a new start */
-	if (n->checked < r->log.base)
-		n->checked = r->log.base;
-	for (; n->checked < r->commit && !w->apart; n->checked++) {
+	if (r->commit_index < n->checked)
+		n->checked = r->log.base_index; /* a new start */
+	if (n->checked < r->log.base_index)
+		n->checked = r->log.base_index;
+	for (; n->checked < r->commit_index && !w->apart; n->checked++) {
 		uint64_t i = n->checked + 1;
-		struct entry e = log_at(&r->log, i);
+		struct raft_entry e = log_entry_at(&r->log, i);
 		struct wcommitted c = {e.term, crc32c(0, e.body), e.kind};
 
 		must(i < INDEX_MAX);
@@ -52,7 +52,7 @@ static void check_leader(struct world *w, uint32_t at)
 	const struct raft *r = &w->node[at].store->raft;
 	uint64_t term = raft_term(r);
 
-	if (!raft_leads(r) || w->apart)
+	if (!raft_is_leader(r) || w->apart)
 		return;
 	for (uint32_t i = w->leaders; i-- > 0;)
 		if (w->leader[i].term == term) {
@@ -63,7 +63,7 @@ static void check_leader(struct world *w, uint32_t at)
 	must(w->leaders < TERMS_MAX);
 	w->leader[w->leaders].term = term;
 	w->leader[w->leaders++].who = at;
-	for (uint64_t i = r->log.base + 1; i <= w->committed_max; i++)
+	for (uint64_t i = r->log.base_index + 1; i <= w->committed_max; i++)
 		if (w->committed[i].term != 0 && w->committed[i].term < term &&
 		    log_term(&r->log, i) != w->committed[i].term) {
 			world_breach(w, "leader completeness: a committed entry is missing");
@@ -83,9 +83,9 @@ static void note_fact(struct world *w, const struct wfact *new)
 }
 
 /* True when the very entry was seen before, anywhere. */
-static bool check_fact(struct world *w, const struct log *log, uint64_t index)
+static bool check_fact(struct world *w, const struct raft_log *log, uint64_t index)
 {
-	struct entry e = log_at(log, index);
+	struct raft_entry e = log_entry_at(log, index);
 	struct wfact new = {index, e.term, log_term(log, index - 1), e.kind, crc32c(0, e.body), 0};
 
 	for (uint32_t at = w->fact_at[index]; at != 0; at = w->facts[at - 1].next) {
@@ -107,14 +107,14 @@ static bool check_fact(struct world *w, const struct log *log, uint64_t index)
 static void check_log(struct world *w, uint32_t at)
 {
 	struct wnode *n = &w->node[at];
-	const struct log *log = &n->store->raft.log;
-	uint64_t last = log_last(log), term = log_last_term(log), low;
+	const struct raft_log *log = &n->store->raft.log;
+	uint64_t last = log_last_index(log), term = log_last_term(log), low;
 
 	if (w->apart || (n->seen == last && n->seen_term == term))
 		return;
 	must(last < INDEX_MAX);
-	low = n->seen <= last && log_term(log, n->seen) == n->seen_term ? n->seen : log->base;
-	for (uint64_t i = last; i > low && i > log->base; i--)
+	low = n->seen <= last && log_term(log, n->seen) == n->seen_term ? n->seen : log->base_index;
+	for (uint64_t i = last; i > low && i > log->base_index; i--)
 		(void)check_fact(w, log, i);
 	n->seen = last;
 	n->seen_term = term;
@@ -123,16 +123,16 @@ static void check_log(struct world *w, uint32_t at)
 /* Invariant 6, as far as it is about what a start reads back. */
 static void check_state(struct world *w, struct wnode *n)
 {
-	const struct store *s = n->store;
+	const struct embedded_store *s = n->store;
 	const struct wal_state *state = &s->wal.state;
 
-	if (id_same(n->highest_voter, s->wal.voter) && s->awake) {
+	if (id_equal(n->highest_voter, s->wal.voter) && s->boot_synced) {
 		if (state->term < n->highest_term)
 			world_breach(w, "a term went back");
 		if (state->boot < n->highest_boot)
 			world_breach(w, "a boot count went back");
 	}
-	if (s->awake && s->raft.state_synced == s->raft.state_puts) {
+	if (s->boot_synced && s->raft.state_synced_seq == s->raft.state_seq) {
 		n->highest_voter = s->wal.voter;
 		n->highest_term = state->term;
 		n->highest_boot = state->boot;
@@ -142,8 +142,8 @@ static void check_state(struct world *w, struct wnode *n)
 /* Looked for anew: what the node remembers is what is to be checked. */
 static uint64_t last_set(const struct raft *r)
 {
-	for (uint64_t i = log_last(&r->log); i > r->log.base; i--)
-		if (log_at(&r->log, i).kind == ENTRY_VOTERS)
+	for (uint64_t i = log_last_index(&r->log); i > r->log.base_index; i--)
+		if (log_entry_at(&r->log, i).kind == ENTRY_VOTERS)
 			return i;
 	return r->base_voters_index;
 }
@@ -151,7 +151,7 @@ static uint64_t last_set(const struct raft *r)
 void watch_node(struct world *w, uint32_t at)
 {
 	struct wnode *n = &w->node[at];
-	const struct store *s = n->store;
+	const struct embedded_store *s = n->store;
 
 	watch_commit(w, at);
 	check_log(w, at);
@@ -159,7 +159,7 @@ void watch_node(struct world *w, uint32_t at)
 	check_state(w, n);
 	if (w->steps % 16 == 0 && last_set(&s->raft) != s->raft.voters_index)
 		world_breach(w, "the set is not the last one in the log");
-	if (w->steps % 64 == 0 && !w->apart && store_is_scheduler(s) && s->applied > 0 &&
+	if (w->steps % 64 == 0 && !w->apart && embedded_is_scheduler(s) && s->applied > 0 &&
 	    s->fault == OK) {
 		uint32_t crc = world_map_crc(s);
 
@@ -171,16 +171,16 @@ void watch_node(struct world *w, uint32_t at)
 }
 
 /* A granted vote is a promise: one for each voter and term, over all starts. */
-void watch_vote(struct world *w, const struct message *m)
+void watch_vote(struct world *w, const struct raft_message *m)
 {
-	if (m->kind != MESSAGE_VOTED || !m->voted.granted)
+	if (m->kind != RAFT_REQUEST_VOTE_RESPONSE || !m->vote_response.granted)
 		return;
 	for (uint32_t i = 0; i < w->forgetful_count; i++)
-		if (id_same(w->forgetful[i], m->from))
+		if (id_equal(w->forgetful[i], m->from))
 			return;
 	for (uint32_t i = 0; i < w->votes; i++)
-		if (id_same(w->vote[i].voter, m->from) && w->vote[i].term == m->term) {
-			if (!id_same(w->vote[i].candidate, m->to))
+		if (id_equal(w->vote[i].voter, m->from) && w->vote[i].term == m->term) {
+			if (!id_equal(w->vote[i].candidate, m->to))
 				world_breach(w, "two votes in one term");
 			return;
 		}

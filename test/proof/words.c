@@ -4,19 +4,19 @@
 uint64_t world_put(struct world *w, uint32_t at, const struct batch *b)
 {
 	struct wnode *n = &w->node[at];
-	struct event e = {.kind = EVENT_TELL};
+	struct event e = {.kind = EVENT_NOTIFICATION};
 	struct buffer packed;
 	uint64_t token = ++w->next_token;
 	enum err err;
 
 	must(n->store != NULL);
 	buffer_init(&packed, BATCH_MAX);
-	err = batch_pack(b, w->now, &packed);
+	err = batch_encode(b, w->now, &packed);
 	must(err == OK);
-	e.tell.kind = TELL_COMMIT;
-	e.tell.batch.token = token;
-	e.tell.batch.epoch = n->epoch;
-	e.tell.batch.batch = buffer_bytes(&packed);
+	e.notification.kind = NOTIFY_COMMIT;
+	e.notification.batch.token = token;
+	e.notification.batch.epoch = n->epoch;
+	e.notification.batch.batch = buffer_bytes(&packed);
 	world_step(w, at, &e);
 	buffer_fini(&packed);
 	return token;
@@ -51,30 +51,30 @@ uint64_t world_commit(struct world *w, uint32_t at)
 
 uint64_t world_fence(struct world *w, uint32_t at)
 {
-	struct event e = {.kind = EVENT_TELL};
+	struct event e = {.kind = EVENT_NOTIFICATION};
 
-	e.tell.kind = TELL_FENCE;
-	e.tell.batch.token = ++w->next_token;
+	e.notification.kind = NOTIFY_FENCE;
+	e.notification.batch.token = ++w->next_token;
 	world_step(w, at, &e);
-	return e.tell.batch.token;
+	return e.notification.batch.token;
 }
 
 void world_give_up(struct world *w, uint32_t at, bool leaves)
 {
-	struct event e = {.kind = EVENT_TELL};
+	struct event e = {.kind = EVENT_NOTIFICATION};
 
-	e.tell.kind = TELL_GIVE_UP;
-	e.tell.give.leaves = leaves;
+	e.notification.kind = NOTIFY_RELEASE_VOTE;
+	e.notification.vote_release.leaving = leaves;
 	w->node[at].given = false;
 	world_step(w, at, &e);
 }
 
 void world_resign(struct world *w, uint32_t at, struct id to)
 {
-	struct event e = {.kind = EVENT_TELL};
+	struct event e = {.kind = EVENT_NOTIFICATION};
 
-	e.tell.kind = TELL_RESIGN;
-	e.tell.lead.who = to;
+	e.notification.kind = NOTIFY_TRANSFER_LEADER;
+	e.notification.leader.node_id = to;
 	world_step(w, at, &e);
 }
 
@@ -82,7 +82,7 @@ void world_call(struct world *w, uint32_t at, uint8_t verb, bool acts, uint64_t 
 		const char *const *names)
 {
 	struct event e = {.kind = EVENT_FRAME};
-	struct call call = {.verb = verb};
+	struct rpc_request call = {.method = verb};
 	struct buffer arguments, body;
 	struct pack p;
 	uint32_t count = 0;
@@ -100,38 +100,38 @@ void world_call(struct world *w, uint32_t at, uint8_t verb, bool acts, uint64_t 
 	for (uint32_t i = 0; i < count; i++)
 		pack_str(&p, names[i]);
 	call.arguments = buffer_bytes(&arguments);
-	err = call_put(&call, &body);
+	err = rpc_request_encode(&call, &body);
 	must(err == OK);
 	memset(&w->told, 0, sizeof(w->told));
 	e.frame.purpose = PURPOSE_LOCAL;
-	e.frame.type = FRAME_CALL;
-	e.frame.request = 1;
+	e.frame.type = FRAME_REQUEST;
+	e.frame.request_id = 1;
 	e.frame.body = buffer_bytes(&body);
 	world_step(w, at, &e);
 	buffer_fini(&arguments);
 	buffer_fini(&body);
 }
 
-void world_inject(struct world *w, uint32_t from, uint32_t to, struct message *m)
+void world_inject(struct world *w, uint32_t from, uint32_t to, struct raft_message *m)
 {
-	const struct store *s = w->node[to].store;
+	const struct embedded_store *s = w->node[to].store;
 	uint32_t seat = voters_find_node(&s->raft.voters, w->node[from].id);
 
 	must(seat != VOTERS_NONE);
 	m->store = s->wal.store;
-	m->generation = s->wal.state.generation;
-	m->from = s->raft.voters.seat[seat].voter;
+	m->generation_tag = s->wal.state.generation;
+	m->from = s->raft.voters.members[seat].voter;
 	m->to = s->wal.voter;
 	world_inject_birth(w, from, to, m);
 }
 
-void world_inject_birth(struct world *w, uint32_t from, uint32_t to, const struct message *m)
+void world_inject_birth(struct world *w, uint32_t from, uint32_t to, const struct raft_message *m)
 {
 	struct buffer body;
 	enum err err;
 
 	buffer_init(&body, FRAME_MAX);
-	err = message_put(m, &body);
+	err = raft_message_encode(m, &body);
 	must(err == OK);
 	world_resend(w, from, to, buffer_bytes(&body));
 	buffer_fini(&body);

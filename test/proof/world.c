@@ -33,7 +33,7 @@ static void queue_copy(struct world *w, const struct wevent *e, struct bytes bod
 	copy->body = (uint8_t *)(copy + 1);
 	copy->len = body.len;
 	if (body.len > 0)
-		memcpy(copy->body, body.at, body.len);
+		memcpy(copy->body, body.data, body.len);
 	queue_put(w, copy);
 }
 
@@ -64,7 +64,7 @@ static struct wevent *queue_take(struct world *w)
 uint32_t world_who(const struct world *w, struct id id)
 {
 	for (uint32_t i = 0; i < w->count; i++)
-		if (id_same(w->node[i].id, id))
+		if (id_equal(w->node[i].id, id))
 			return i;
 	return NODES_MAX;
 }
@@ -75,7 +75,7 @@ static uint32_t reach(struct world *w, struct id id)
 	uint32_t to = world_who(w, id);
 
 	for (uint32_t i = 0; i < w->count; i++)
-		if (w->node[i].twin && id_same(w->node[i].id, id) && w->node[i].store != NULL &&
+		if (w->node[i].twin && id_equal(w->node[i].id, id) && w->node[i].store != NULL &&
 		    (w->node[to].store == NULL || rng_below(&w->rng, 2) == 0))
 			to = i;
 	return to;
@@ -84,17 +84,17 @@ static uint32_t reach(struct world *w, struct id id)
 /* What a store says to a person. */
 static void do_answer(struct world *w, const struct effect *e)
 {
-	struct answer a;
+	struct rpc_response a;
 	struct unpack u;
-	enum err err = answer_get(e->post.body, &a);
+	enum err err = rpc_response_decode(e->frame.body, &a);
 
 	must(err == OK);
 	w->told.came = true;
 	w->told.code = a.code;
 	w->told.facts = 0;
-	snprintf(w->told.text, sizeof(w->told.text), "%.*s", (int)a.why.len,
-		 (const char *)a.why.at);
-	if (a.code == EXIT_GOOD) {
+	snprintf(w->told.text, sizeof(w->told.text), "%.*s", (int)a.error.len,
+		 (const char *)a.error.data);
+	if (a.code == EXIT_OK) {
 		unpack_init(&u, a.body);
 		must(unpack_array(&u, 2) == 2);
 		w->told.facts = unpack_u64(&u);
@@ -107,9 +107,9 @@ static void do_answer(struct world *w, const struct effect *e)
 
 static void do_post(struct world *w, uint32_t from, const struct effect *e)
 {
-	struct wevent v = {.kind = W_FRAME, .from = from, .to = reach(w, e->post.peer.id)};
-	struct message m;
-	enum err err = message_get(e->post.body, &m);
+	struct wevent v = {.kind = W_FRAME, .from = from, .to = reach(w, e->frame.peer.id)};
+	struct raft_message m;
+	enum err err = raft_message_decode(e->frame.body, &m);
 	int copies = 1;
 
 	must(v.to < NODES_MAX);
@@ -122,7 +122,7 @@ static void do_post(struct world *w, uint32_t from, const struct effect *e)
 		copies = 2;
 	while (copies-- > 0) {
 		v.at = w->now + rng_between(&w->rng, w->delay_min, w->delay_max);
-		queue_copy(w, &v, e->post.body);
+		queue_copy(w, &v, e->frame.body);
 	}
 }
 
@@ -134,13 +134,13 @@ static void do_disk(struct world *w, uint32_t at, const struct effect *e)
 	struct wevent v = {.kind = W_DISK, .to = at, .life = n->life, .act = e->kind};
 
 	v.token = e->disk.token;
-	v.offset = e->disk.at;
+	v.offset = e->disk.offset;
 	v.wanted = e->disk.len;
 	snprintf(v.name, sizeof(v.name), "%s", e->disk.file);
-	snprintf(v.name_to, sizeof(v.name_to), "%s", e->kind == EFFECT_MOVE ? e->disk.to : "");
+	snprintf(v.name_to, sizeof(v.name_to), "%s", e->kind == EFFECT_RENAME ? e->disk.to : "");
 	if (n->lane_us < w->now)
 		n->lane_us = w->now;
-	if (e->kind != EFFECT_APPEND && e->kind != EFFECT_DROP)
+	if (e->kind != EFFECT_APPEND && e->kind != EFFECT_REMOVE)
 		n->lane_us += rng_between(&w->rng, w->sync_min, w->sync_max) + n->slow_us;
 	v.at = n->lane_us;
 	queue_copy(w, &v, e->disk.body);
@@ -185,18 +185,18 @@ static struct bytes act_on_disk(struct wnode *n, struct wevent *v)
 		shelf_write(f, 0, bytes_of(v->body, v->len));
 		shelf_sync(f);
 		break;
-	case EFFECT_CUT:
+	case EFFECT_TRUNCATE:
 		must(f != NULL);
 		shelf_cut(f, v->offset);
 		break;
-	case EFFECT_DROP:
+	case EFFECT_REMOVE:
 		/* What nobody waits for may come back when the power goes. */
 		if (f != NULL && v->token != 0)
 			shelf_clear(f);
 		else if (f != NULL)
 			f->removed = true;
 		break;
-	case EFFECT_MOVE:
+	case EFFECT_RENAME:
 		shelf_move(&n->shelf, v->name, v->name_to);
 		break;
 	default:
@@ -206,7 +206,7 @@ static struct bytes act_on_disk(struct wnode *n, struct wevent *v)
 	return bytes_of(NULL, 0);
 }
 
-static void hear_committed(struct world *w, const struct tell *t)
+static void hear_committed(struct world *w, const struct notification *t)
 {
 	if (t->batch.err == OK) {
 		must(t->batch.position < INDEX_MAX);
@@ -217,31 +217,31 @@ static void hear_committed(struct world *w, const struct tell *t)
 		return;
 	}
 	w->committed_err = t->batch.err;
-	w->unknown += t->batch.err == ERR_UNKNOWN;
+	w->unknown += t->batch.err == ERR_OUTCOME_UNKNOWN;
 }
 
-static void do_tell(struct world *w, uint32_t at, const struct tell *t)
+static void do_tell(struct world *w, uint32_t at, const struct notification *t)
 {
 	struct wnode *n = &w->node[at];
 
-	if (t->kind == TELL_LEAD) {
-		n->serving = t->lead.serving;
-		n->apart = t->lead.apart;
-		n->epoch = t->lead.epoch;
-	} else if (t->kind == TELL_COMMITTED) {
+	if (t->kind == NOTIFY_LEADER) {
+		n->serving = t->leader.serving;
+		n->apart = t->leader.split_brain;
+		n->epoch = t->leader.epoch;
+	} else if (t->kind == NOTIFY_COMMITTED) {
 		hear_committed(w, t);
-	} else if (t->kind == TELL_FENCED) {
+	} else if (t->kind == NOTIFY_FENCED) {
 		w->fenced = t->batch.token;
 		w->fenced_err = t->batch.err;
-	} else if (t->kind == TELL_APPLIED) {
+	} else if (t->kind == NOTIFY_APPLIED) {
 		if (t->batch.position <= n->applied)
 			world_breach(w, "applied twice or out of order");
 		n->applied = t->batch.position;
-	} else if (t->kind == TELL_RESTORED) {
+	} else if (t->kind == NOTIFY_RESTORED) {
 		n->applied = t->batch.position;
-	} else if (t->kind == TELL_GIVEN_UP) {
+	} else if (t->kind == NOTIFY_VOTE_RELEASED) {
 		n->given = true;
-	} else if (t->kind == TELL_FAULT) {
+	} else if (t->kind == NOTIFY_FAULT) {
 		n->faults++;
 	}
 	if (w->hear != NULL)
@@ -273,16 +273,16 @@ static void drain(struct world *w, uint32_t at)
 		const struct effect *e = outbox_at(w->outbox, i);
 
 		switch ((int)e->kind) {
-		case EFFECT_POST:
-			if (e->post.type == FRAME_ANSWER)
+		case EFFECT_FRAME:
+			if (e->frame.type == FRAME_RESPONSE)
 				do_answer(w, e);
 			else
 				do_post(w, at, e);
 			break;
-		case EFFECT_TELL:
+		case EFFECT_NOTIFY:
 			/* What it applied is committed: it is checked before it is believed. */
 			watch_commit(w, at);
-			do_tell(w, at, &e->tell);
+			do_tell(w, at, &e->notification);
 			break;
 		case EFFECT_LOG:
 			keep_log(n, e->log.text);
@@ -308,17 +308,17 @@ void world_step(struct world *w, uint32_t at, struct event *e)
 
 	w->steps++;
 	e->now_us = w->now;
-	store_step(n->store, e, w->outbox);
+	embedded_step(n->store, e, w->outbox);
 	/* Some turns gather more than one step. */
 	if (rng_below(&w->rng, 8) == 0) {
 		drain(w, at);
 		n->wake_us = w->now + rng_below(&w->rng, 50);
 		return;
 	}
-	store_turn(n->store, w->now, w->now, w->outbox);
+	embedded_turn(n->store, w->now, w->now, w->outbox);
 	drain(w, at);
 	watch_node(w, at);
-	n->wake_us = store_deadline_us(n->store);
+	n->wake_us = embedded_deadline_us(n->store);
 }
 
 /* Of two machines with one identity the views know one. */
@@ -329,23 +329,23 @@ static uint8_t machine(const struct world *w, uint32_t at)
 
 void world_tell_member(struct world *w, uint32_t to, uint32_t about, enum member_state state)
 {
-	struct event e = {.kind = EVENT_TELL};
+	struct event e = {.kind = EVENT_NOTIFICATION};
 	struct wnode *n = &w->node[about];
-	struct facts facts = {.id = n->id, .boot = n->life};
+	struct node_info facts = {.id = n->id, .boot = n->life};
 
-	if (w->node[to].store == NULL || id_same(n->id, w->node[to].id))
+	if (w->node[to].store == NULL || id_equal(n->id, w->node[to].id))
 		return;
 	facts.roles = n->scheduler ? ROLE_SCHEDULER : ROLE_WORKER;
-	facts.machine[0] = machine(w, about);
+	facts.machine_hash[0] = machine(w, about);
 	snprintf(facts.name, sizeof(facts.name), "n%u", about);
 	facts.addr = addr_v4(10, 0, 0, machine(w, about), 8081);
-	e.tell.kind = TELL_MEMBER;
-	e.tell.member.state = state;
-	e.tell.member.facts = &facts;
-	e.tell.member.view = VIEW_ALL;
+	e.notification.kind = NOTIFY_MEMBER;
+	e.notification.member.state = state;
+	e.notification.member.info = &facts;
+	e.notification.member.view = VIEW_ALL;
 	world_step(w, to, &e);
 	if (n->scheduler && w->node[to].scheduler) {
-		e.tell.member.view = VIEW_SCHEDULERS;
+		e.notification.member.view = VIEW_SCHEDULERS;
 		world_step(w, to, &e);
 	}
 }
@@ -360,8 +360,8 @@ static enum member_state state_of(const struct world *w, uint32_t at)
 bool world_start(struct world *w, uint32_t at, char why[200])
 {
 	struct wnode *n = &w->node[at];
-	struct store_config cfg = w->base;
-	struct disk disk = shelf_disk(&n->shelf);
+	struct embedded_config cfg = w->base;
+	struct disk_reader disk = shelf_disk(&n->shelf);
 
 	must(n->store == NULL);
 	cfg.self = n->id;
@@ -379,7 +379,7 @@ bool world_start(struct world *w, uint32_t at, char why[200])
 	n->checked = 0;
 	n->seen = n->seen_term = 0;
 	n->serving = false;
-	n->store = store_open(&cfg, &disk, w->now, why);
+	n->store = embedded_open(&cfg, &disk, w->now, why);
 	if (n->store == NULL) {
 		n->down_us = w->now;
 		return false;
@@ -413,7 +413,7 @@ void world_stop(struct world *w, uint32_t at)
 
 	if (n->store == NULL)
 		return;
-	store_close(n->store);
+	embedded_close(n->store);
 	n->store = NULL;
 	n->serving = false;
 	n->paused_us = 0;
@@ -597,20 +597,21 @@ bool world_is_acked(const struct world *w, uint64_t token)
 static void show_node(const struct world *w, uint32_t at)
 {
 	static const char *const roles[] = {"follower", "precandidate", "candidate", "leader"};
-	const struct store *s = w->node[at].store;
+	const struct embedded_store *s = w->node[at].store;
 	const struct raft *r = &s->raft;
 
 	printf("%2u %-12s term %" PRIu64 " log %" PRIu64 "-%" PRIu64 " commit %" PRIu64
 	       " stored %" PRIu64 " verified %" PRIu64 " applied %" PRIu64 " boot %" PRIu64
 	       "%s%s%s set %" PRIu64 ":",
-	       at, roles[r->role], raft_term(r), r->log.base, log_last(&r->log), r->commit,
-	       r->stored, r->verified, s->applied, s->wal.state.boot, s->awake ? "" : " asleep",
-	       s->full ? " full" : "", w->node[at].scheduler ? "" : " worker", r->voters_index);
+	       at, roles[r->role], raft_term(r), r->log.base_index, log_last_index(&r->log),
+	       r->commit_index, r->synced_index, r->verified_index, s->applied, s->wal.state.boot,
+	       s->boot_synced ? "" : " asleep", s->disk_full ? " full" : "",
+	       w->node[at].scheduler ? "" : " worker", r->voters_index);
 	for (uint32_t i = 0; i < r->voters.count; i++) {
-		const struct seat *seat = &r->voters.seat[i];
+		const struct raft_member *seat = &r->voters.members[i];
 		uint32_t who = world_who(w, seat->node);
 		bool same = who < NODES_MAX && w->node[who].store != NULL &&
-			    id_same(w->node[who].store->wal.voter, seat->voter);
+			    id_equal(w->node[who].store->wal.voter, seat->voter);
 
 		printf(" %u%s%s", who, seat->votes ? "" : "-", same ? "" : "?");
 	}
@@ -652,7 +653,7 @@ struct world *world_open(uint64_t seed, uint32_t count, uint32_t schedulers)
 	w->acked_at = calloc(INDEX_MAX, sizeof(*w->acked_at));
 	must(w->committed != NULL && w->fact_at != NULL);
 	must(w->map_crc != NULL && w->acked_at != NULL);
-	err = keyring_make(&w->keys, "test", secret);
+	err = keyring_init(&w->keys, "test", secret);
 	must(err == OK);
 	for (uint32_t i = 0; i < count; i++) {
 		w->node[i].id.b[0] = (uint8_t)(i + 1);
@@ -660,7 +661,7 @@ struct world *world_open(uint64_t seed, uint32_t count, uint32_t schedulers)
 		w->node[i].scheduler = i < schedulers;
 	}
 	w->base.heartbeat_ms = 50;
-	w->base.wal_file = 16384;
+	w->base.wal_file_size = 16384;
 	w->base.snapshot_every = 6000;
 	return w;
 }
@@ -668,7 +669,7 @@ struct world *world_open(uint64_t seed, uint32_t count, uint32_t schedulers)
 void world_close(struct world *w)
 {
 	for (uint32_t i = 0; i < w->count; i++) {
-		store_close(w->node[i].store);
+		embedded_close(w->node[i].store);
 		free(w->node[i].logs);
 		shelf_fini(&w->node[i].shelf);
 		shelf_fini(&w->node[i].backup);

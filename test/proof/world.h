@@ -29,7 +29,7 @@ enum { NODES_MAX = 12, INDEX_MAX = 100000, TERMS_MAX = 5000, VOTES_MAX = 4096 };
 
 struct wnode {
 	struct id id;
-	struct store *store; /* NULL: down */
+	struct embedded_store *store; /* NULL: down */
 	struct shelf shelf;
 	struct shelf backup; /* what a person kept of it, by the way */
 	uint64_t backup_boot;
@@ -99,7 +99,7 @@ struct world {
 	uint32_t loss, twice; /* of 1000 */
 	uint64_t delay_min, delay_max, sync_min, sync_max;
 	struct keyring keys;
-	struct store_config base;
+	struct embedded_config base;
 	struct outbox *outbox;
 	/* What the watch knows. */
 	struct wcommitted *committed; /* by index */
@@ -126,10 +126,11 @@ struct world {
 	uint64_t *acked_at; /* by token: position, 0 none */
 	uint64_t fenced;    /* token of the last fence answered */
 	enum err fenced_err, committed_err;
-	void (*hear)(void *with, uint32_t at, const struct tell *t); /* every word of a store */
+	void (*hear)(void *with, uint32_t at,
+		     const struct notification *t); /* every word of a store */
 	void *with;
 	/* True: this message gets lost. */
-	bool (*drop)(struct world *w, uint32_t from, uint32_t to, const struct message *m);
+	bool (*drop)(struct world *w, uint32_t from, uint32_t to, const struct raft_message *m);
 	/* What a person was answered last. */
 	struct {
 		bool came;
@@ -173,11 +174,11 @@ void world_give_up(struct world *w, uint32_t at, bool leaves);
 void world_resign(struct world *w, uint32_t at, struct id to);
 bool world_is_acked(const struct world *w, uint64_t token);
 /* A message as if from the voter of node `from`, in its start `boot` and `nonce`. */
-void world_inject(struct world *w, uint32_t from, uint32_t to, struct message *m);
-void world_inject_birth(struct world *w, uint32_t from, uint32_t to, const struct message *m);
+void world_inject(struct world *w, uint32_t from, uint32_t to, struct raft_message *m);
+void world_inject_birth(struct world *w, uint32_t from, uint32_t to, const struct raft_message *m);
 void world_resend(struct world *w, uint32_t from, uint32_t to, struct bytes frame);
 
-/* A person's word at the node (CALL_CONFIRM_LOSS, CALL_RETIRE), about these names, NULL at the end. The answer comes later,
+/* A person's word at the node (RPC_CONFIRM_LOSS, RPC_RETIRE), about these names, NULL at the end. The answer comes later,
  * into w->told. */
 void world_call(struct world *w, uint32_t at, uint8_t verb, bool acts, uint64_t facts,
 		const char *const *names);
@@ -188,13 +189,13 @@ uint32_t world_who(const struct world *w, struct id id);
 bool world_said(const struct wnode *n, const char *text);
 /* One line for each node: what its raft holds; - after a seat: a learner, ?: not the one that lives there now. */
 void world_show(const struct world *w);
-uint32_t world_map_crc(const struct store *s);
+uint32_t world_map_crc(const struct embedded_store *s);
 
 /* ---- watch.c ---- */
 void world_breach(struct world *w, const char *what);
 void watch_commit(struct world *w, uint32_t at);
 void watch_node(struct world *w, uint32_t at);
-void watch_vote(struct world *w, const struct message *m);
+void watch_vote(struct world *w, const struct raft_message *m);
 /* What this voter promised nobody can know any more. */
 void watch_doubt(struct world *w, struct id voter);
 void watch_forget(struct world *w, uint32_t at); /* its disk is not what it was */

@@ -5,12 +5,12 @@
 #include "sched/job/dependency.h"
 #include "test/sim/sim.h"
 
-static bool still_waits(const struct job *is, const struct after *after)
+static bool still_waits(const struct job *is, const struct job_dependency *after)
 {
-	for (uint32_t i = 0; i < after_count(is->task.after); i++) {
-		struct after left = after_at(is->task.after, i);
+	for (uint32_t i = 0; i < dependencies_count(is->spec.dependencies); i++) {
+		struct job_dependency left = dependencies_at(is->spec.dependencies, i);
 
-		if (left.ok == after->ok && strcmp(left.job, after->job) == 0)
+		if (left.must_succeed == after->must_succeed && strcmp(left.job, after->job) == 0)
 			return true;
 	}
 	return false;
@@ -20,8 +20,8 @@ void after_changed(struct sim *s, const struct job *was, const struct job *is)
 {
 	bool failed = false;
 
-	for (uint32_t i = 0; i < after_count(was->task.after); i++) {
-		struct after after = after_at(was->task.after, i);
+	for (uint32_t i = 0; i < dependencies_count(was->spec.dependencies); i++) {
+		struct job_dependency after = dependencies_at(was->spec.dependencies, i);
 		struct job of;
 		struct id id;
 		enum err err = id_parse(after.job, &id);
@@ -33,15 +33,15 @@ void after_changed(struct sim *s, const struct job *was, const struct job *is)
 				  id_text(was->id).s);
 			return;
 		}
-		failed |= after.ok && job_is_ended(of.state) && !job_went_well(&of);
+		failed |= after.must_succeed && job_state_is_ended(of.state) && !job_succeeded(&of);
 		if (!still_waits(is, &after) &&
-		    (!job_is_ended(of.state) || (after.ok && !job_went_well(&of))))
+		    (!job_state_is_ended(of.state) || (after.must_succeed && !job_succeeded(&of))))
 			sim_break(s, "a job begins after those that it waits for",
 				  "job %s waits no longer for %s%s, which is %s",
-				  id_text(was->id).s, after.ok ? "the success of " : "", after.job,
-				  job_state_name(of.state));
+				  id_text(was->id).s, after.must_succeed ? "the success of " : "",
+				  after.job, job_state_name(of.state));
 	}
-	if (is->state == JOB_CANCELLED && strstr(is->why, "had to go well") && !failed)
+	if (is->state == JOB_CANCELLED && strstr(is->reason, "had to go well") && !failed)
 		sim_break(s, "a job is given up only when what it waits for went wrong",
-			  "job %s: %s", id_text(was->id).s, is->why);
+			  "job %s: %s", id_text(was->id).s, is->reason);
 }

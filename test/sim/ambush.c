@@ -27,11 +27,11 @@ static void cut_off(struct sim *s, const struct host *h, const struct host *but)
 void ambush_look(struct sim *s, struct host *h)
 {
 	const struct worker *w = h->node->worker;
-	uint64_t ask_us = w ? w->bond.ask_us : UINT64_MAX;
+	uint64_t ask_us = w ? w->session.next_lease_request_us : UINT64_MAX;
 	bool asked = ask_us != UINT64_MAX && ask_us > h->ask_us;
 
 	h->ask_us = ask_us;
-	if (!asked || !s->ambush || worker_running(w) == 0)
+	if (!asked || !s->ambush || worker_running_count(w) == 0)
 		return;
 	s->ambush = false;
 	sim_later(s, 0, (struct happening){.kind = HAPPEN_CHAOS, .a = CHAOS_AMBUSH, .b = h->index});

@@ -11,7 +11,7 @@
 #define ELEMENTS_LONG 4u /* of jobs with steps */
 #define KEPT_FEW      6u
 
-bool array_write(struct rng *dice, struct task *task)
+bool array_write(struct rng *dice, struct job_spec *task)
 {
 	uint32_t step = (uint32_t)rng_between(dice, 1, 3);
 
@@ -20,17 +20,17 @@ bool array_write(struct rng *dice, struct task *task)
 	task->array.first = (uint32_t)rng_below(dice, 3);
 	task->array.last = task->array.first + step * (uint32_t)rng_below(dice, ELEMENTS_MOST);
 	task->array.step = step;
-	task->array.parallel = (uint32_t)rng_below(dice, 4);
+	task->array.max_parallel = (uint32_t)rng_below(dice, 4);
 	return true;
 }
 
-bool array_shorten(struct rng *dice, struct task *task)
+bool array_shorten(struct rng *dice, struct job_spec *task)
 {
-	struct array *a = &task->array;
+	struct job_array *a = &task->array;
 
 	if (rng_below(dice, 3) != 0)
 		return false;
-	if (array_count(a) > ELEMENTS_LONG)
+	if (job_array_count(a) > ELEMENTS_LONG)
 		a->last = a->first + (ELEMENTS_LONG - 1) * a->step;
 	return true;
 }
@@ -48,45 +48,46 @@ void array_born(struct sim *s, const struct job *element)
 
 	if (!job_is_element(element))
 		return;
-	if (!truth_job(s, element->array, &array)) {
+	if (!truth_job(s, element->array_id, &array)) {
 		sim_break(s, "an element has an array", "job %s has none", id_text(element->id).s);
 		return;
 	}
-	for (uint32_t i = array.task.array.first; i <= array.task.array.last;
-	     i += array.task.array.step)
-		under_way +=
-			truth_job(s, array_element(array.id, i), &one) && !job_is_ended(one.state);
-	if (array.task.array.parallel > 0 && under_way > array.task.array.parallel)
+	for (uint32_t i = array.spec.array.first; i <= array.spec.array.last;
+	     i += array.spec.array.step)
+		under_way += truth_job(s, job_array_element_id(array.id, i), &one) &&
+			     !job_state_is_ended(one.state);
+	if (array.spec.array.max_parallel > 0 && under_way > array.spec.array.max_parallel)
 		sim_break(s, "an array has no more elements under way than it says",
 			  "%u of array %s, and it says %u", under_way, id_text(array.id).s,
-			  array.task.array.parallel);
+			  array.spec.array.max_parallel);
 }
 
 void array_changed(struct sim *s, const struct job *was, const struct job *is)
 {
-	const struct array *a = &is->task.array;
-	uint32_t good = is->tally.good, bad = is->tally.bad;
+	const struct job_array *a = &is->spec.array;
+	uint32_t good = is->progress.succeeded, bad = is->progress.failed;
 
-	if (is->tally.next < was->tally.next || good < was->tally.good || bad < was->tally.bad)
+	if (is->progress.next_index < was->progress.next_index || good < was->progress.succeeded ||
+	    bad < was->progress.failed)
 		sim_break(s, "what is counted of an array stays counted", "array %s",
 			  id_text(is->id).s);
-	if (job_is_ended(was->state) || !job_is_ended(is->state))
+	if (job_state_is_ended(was->state) || !job_state_is_ended(is->state))
 		return;
 	for (uint32_t i = a->first; i <= a->last; i += a->step) {
 		struct job one;
 
-		if (!truth_job(s, array_element(is->id, i), &one))
+		if (!truth_job(s, job_array_element_id(is->id, i), &one))
 			continue;
-		if (!job_is_ended(one.state))
+		if (!job_state_is_ended(one.state))
 			sim_break(s, "an array ends after its elements", "array %s, element %u: %s",
 				  id_text(is->id).s, i, job_state_name(one.state));
 		good += one.state == JOB_DONE;
 		bad += one.state != JOB_DONE;
 	}
-	if (is->state != JOB_CANCELLED && good + bad != array_count(a))
+	if (is->state != JOB_CANCELLED && good + bad != job_array_count(a))
 		sim_break(s, "each element of an array is counted once",
-			  "array %s has %u: %u done, %u failed", id_text(is->id).s, array_count(a),
-			  good, bad);
+			  "array %s has %u: %u done, %u failed", id_text(is->id).s,
+			  job_array_count(a), good, bad);
 	if (is->state != JOB_CANCELLED && (is->state == JOB_FAILED) != (bad > 0))
 		sim_break(s, "an array ends as its elements did", "array %s is %s: %u failed",
 			  id_text(is->id).s, job_state_name(is->state), bad);

@@ -89,7 +89,7 @@ static bool all_are_in(struct sim *s)
 		if (!h->node)
 			return false;
 		if ((h->config.role & ROLE_SCHEDULER) &&
-		    id_is_none(store_where(h->node->store).store))
+		    id_is_none(embedded_identity(h->node->embedded).store))
 			return false;
 	}
 	return true;

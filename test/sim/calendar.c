@@ -47,27 +47,28 @@ static uint32_t percentile(const uint32_t lags[LAGS], uint64_t all, uint64_t per
 void calendar_committed(struct sim *s, struct host *h, struct bytes name, struct bytes value)
 {
 	struct times *t = s->times;
-	struct fired_row fired;
+	struct fired_record fired;
 	char text[NAME_MAX_LEN + 1] = "";
 	int64_t *last;
 
 	if (!t || value.len == 0)
 		return;
-	enum err err = fired_get(value, &fired);
+	enum err err = fired_record_decode(value, &fired);
 	must(err == OK && name.len < sizeof(text));
-	memcpy(text, name.at, name.len);
+	memcpy(text, name.data, name.len);
 	last = &t->last[strtoul(text + 1, NULL, 10)];
 	if (id_is_none(fired.job)) {
-		t->missed += fired.why[0] != '\0';
+		t->missed += fired.reason[0] != '\0';
 		return; /* it was put */
 	}
 	if (*last) {
 		t->jobs++;
-		t->doubled += fired.at <= *last;
-		t->missed += fired.at > *last ? (uint64_t)(fired.at - *last) / EVERY_S - 1 : 0;
-		note(t->accepted, host_wall_us(s, h), fired.at);
+		t->doubled += fired.time_s <= *last;
+		t->missed +=
+			fired.time_s > *last ? (uint64_t)(fired.time_s - *last) / EVERY_S - 1 : 0;
+		note(t->accepted, host_wall_us(s, h), fired.time_s);
 	}
-	*last = fired.at;
+	*last = fired.time_s;
 }
 
 void calendar_born(struct sim *s, struct host *h, const struct job *job)
@@ -77,9 +78,9 @@ void calendar_born(struct sim *s, struct host *h, const struct job *job)
 	char text[24];
 	uint64_t us;
 
-	if (!s->times || job->number > 1)
+	if (!s->times || job->attempt > 1)
 		return;
-	env = memmem(job->task.env.at, job->task.env.len, mark, strlen(mark));
+	env = memmem(job->spec.env.data, job->spec.env.len, mark, strlen(mark));
 	must(env);
 	snprintf(text, sizeof(text), "%.20s", (const char *)env + strlen(mark));
 	enum err err = text_to_time(text, &us);
@@ -90,32 +91,32 @@ void calendar_born(struct sim *s, struct host *h, const struct job *job)
 
 static void put_service(struct sim *s, struct host *h)
 {
-	struct service_ask a = {.name = "tick", .text = BYTES("[job]\nrun = work 1 0\n")};
+	struct service_request a = {.name = "tick", .text = BYTES("[job]\nrun = work 1 0\n")};
 	struct buffer b;
 
 	buffer_init(&b, FRAME_MAX);
-	enum err err = service_ask_put(&a, &b);
+	enum err err = service_request_encode(&a, &b);
 	must(err == OK);
-	person_asks(s, h, CALL_SERVICE_PUT, &b);
+	person_asks(s, h, RPC_SERVICE_PUT, &b);
 	buffer_fini(&b);
 }
 
 /* Spread over the seconds, as a calendar of many hands is. */
 static void put_entry(struct sim *s, struct host *h, uint32_t i)
 {
-	struct calendar_row row = {.zone_name = "UTC",
-				   .service = "tick",
-				   .settings = BYTES("\x90"),
-				   .catchup = s->times->faults ? CATCHUP_ALL : CATCHUP_LAST};
+	struct calendar_record row = {.zone_name = "UTC",
+				      .service = "tick",
+				      .settings = BYTES("\x90"),
+				      .catchup = s->times->faults ? CATCHUP_ALL : CATCHUP_LAST};
 	char name[16];
 	struct buffer b;
 
 	snprintf(name, sizeof(name), "e%u", i);
 	snprintf(row.cron, sizeof(row.cron), "%u/%u * * * * *", i % EVERY_S, EVERY_S);
 	buffer_init(&b, FRAME_MAX);
-	enum err err = calendar_ask_put(name, &row, &b);
+	enum err err = calendar_put_request_encode(name, &row, &b);
 	must(err == OK);
-	person_asks(s, h, CALL_CALENDAR_PUT, &b);
+	person_asks(s, h, RPC_CALENDAR_PUT, &b);
 	buffer_fini(&b);
 }
 

@@ -51,10 +51,10 @@ void change_begin(struct sim *s, uint64_t until_us)
 /* One of its steps that run beside each other is there. */
 static bool holds_a_step(const struct job *job, struct id node)
 {
-	struct strand each[STEPS_MAX];
-	uint32_t n = job->strands.len ? block_strands(job, each) : 0;
+	struct parallel_step each[STEPS_MAX];
+	uint32_t n = job->parallel_steps.len ? parallel_steps_list(job, each) : 0;
 
-	while (n > 0 && !id_same(each[n - 1].worker, node))
+	while (n > 0 && !id_equal(each[n - 1].worker, node))
 		n--;
 	return n > 0;
 }
@@ -62,14 +62,15 @@ static bool holds_a_step(const struct job *job, struct id node)
 /* By what the director has applied: of a job that was just accepted its user may not have heard. */
 static bool holds_a_job(const struct host *director, const struct host *h)
 {
-	const struct kv *map = store_map(director->node->store);
+	const struct kv *map = embedded_map(director->node->embedded);
 	struct bytes key = {0}, value, name;
 
 	while (kv_next(map, key, &key, &value) == OK) {
 		struct job job;
-		if (state_key_kind(key, &name) == STATE_JOB && job_get(value, &job) == OK &&
-		    !job_is_ended(job.state) &&
-		    (id_same(job.worker, h->identity.id) || id_same(job.home, h->identity.id) ||
+		if (state_key_kind(key, &name) == STATE_JOB && job_decode(value, &job) == OK &&
+		    !job_state_is_ended(job.state) &&
+		    (id_equal(job.worker, h->identity.id) ||
+		     id_equal(job.workdir_worker, h->identity.id) ||
 		     holds_a_step(&job, h->identity.id)))
 			return true;
 	}
@@ -83,11 +84,12 @@ static bool can_go(struct sim *s, const struct host *h)
 
 	if (!director || !h->node || !(h->config.role & ROLE_SCHEDULER))
 		return false;
-	r = &director->node->store->raft;
-	if (voters_is_joint(&r->voters) || r->voters_index > r->commit || holds_a_job(director, h))
+	r = &director->node->embedded->raft;
+	if (voters_is_joint(&r->voters) || r->voters_index > r->commit_index ||
+	    holds_a_job(director, h))
 		return false;
 	return voters_find_node(&r->voters, h->identity.id) == VOTERS_NONE ||
-	       voters_count(&r->voters) >= 3;
+	       voters_voting_count(&r->voters) >= 3;
 }
 
 static void go(struct sim *s, struct host *h)
@@ -127,7 +129,8 @@ static bool has_left(const struct sim *s)
 {
 	for (uint32_t i = 0; i < s->hosts; i++) {
 		const struct host *h = &s->host[i];
-		if (h->away_until_us == UINT64_MAX || (h->node && h->node->life.ending.leaves))
+		if (h->away_until_us == UINT64_MAX ||
+		    (h->node && h->node->lifecycle.shutdown.leave))
 			return true;
 	}
 	return false;

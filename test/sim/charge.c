@@ -92,7 +92,7 @@ void charge_turn(struct sim *s, struct host *h)
 	c->due = false;
 	c->turning = true;
 	for (size_t i = 0; i < count; i++) {
-		if (wire_knocks(s, &waits[i]) && accepts++ >= ACCEPTS_TURN_MAX) {
+		if (wire_knocks(s, &waits[i]) && accepts++ >= ACCEPTS_PER_TURN) {
 			keep(c, &waits[i]); /* in the kernel's queue */
 			continue;
 		}

@@ -22,24 +22,24 @@ static void check_order(struct sim *s, struct host *h)
 {
 	const struct node *n = h->node;
 
-	for (enum view v = 0; v < VIEWS; v++) {
-		if (!n->view[v])
+	for (enum view v = 0; v < VIEW_COUNT; v++) {
+		if (!n->views[v])
 			continue;
-		uint64_t ver = swim_shown(n->view[v]);
+		uint64_t ver = swim_printed_version(n->views[v]);
 		if (ver < h->ver[v])
 			sim_break(s, "5: ver never goes back", "host %u, view %s: %llu after %llu",
 				  h->index, view_name(v), (unsigned long long)ver,
 				  (unsigned long long)h->ver[v]);
 		h->ver[v] = ver;
 	}
-	if (n->life.state < LIFE_UP || n->life.state == LIFE_OVER)
+	if (n->lifecycle.state < LIFECYCLE_RUNNING || n->lifecycle.state == LIFECYCLE_STOPPED)
 		return;
-	if (n->facts.boot <= h->boot && h->put_back)
+	if (n->info.boot <= h->boot && h->put_back)
 		return; /* it will hear of it */
-	if (n->facts.boot < h->boot || (n->facts.boot == h->boot && h->life != h->boot_life))
+	if (n->info.boot < h->boot || (n->info.boot == h->boot && h->life != h->boot_life))
 		sim_break(s, "5: boots never go back", "host %u: %llu after %llu", h->index,
-			  (unsigned long long)n->facts.boot, (unsigned long long)h->boot);
-	h->boot = n->facts.boot;
+			  (unsigned long long)n->info.boot, (unsigned long long)h->boot);
+	h->boot = n->info.boot;
 	h->boot_life = h->life;
 	h->put_back = false;
 }
@@ -47,16 +47,16 @@ static void check_order(struct sim *s, struct host *h)
 /* 5: what was promised with a term, a vote or a start is on the disk. */
 static void check_voter(struct sim *s, struct host *h)
 {
-	const struct store *store = h->node->store;
+	const struct embedded_store *store = h->node->embedded;
 
-	if (!wal_is_made(&store->wal))
+	if (!wal_exists(&store->wal))
 		return;
-	if (store->awake && store->wal.state.boot <= h->voter_boot && h->voter_life != h->life &&
-	    id_same(store->wal.voter, h->voter))
+	if (store->boot_synced && store->wal.state.boot <= h->voter_boot &&
+	    h->voter_life != h->life && id_equal(store->wal.voter, h->voter))
 		sim_break(s, "5: a voter's starts are counted", "host %u: start %llu after %llu",
 			  h->index, (unsigned long long)store->wal.state.boot,
 			  (unsigned long long)h->voter_boot);
-	if (store->awake) {
+	if (store->boot_synced) {
 		h->voter = store->wal.voter;
 		h->voter_boot = store->wal.state.boot;
 		h->voter_life = h->life;
@@ -66,16 +66,16 @@ static void check_voter(struct sim *s, struct host *h)
 /* A leader counts for entries of its own term only (the thesis' figure 3.7): what it counts for others can be overwritten. */
 static void check_counting(struct sim *s, struct host *h)
 {
-	const struct raft *r = &h->node->store->raft;
-	bool leads = wal_is_made(&h->node->store->wal) && raft_leads(r);
+	const struct raft *r = &h->node->embedded->raft;
+	bool leads = wal_exists(&h->node->embedded->wal) && raft_is_leader(r);
 
-	if (leads && h->led_term == raft_term(r) && r->commit > h->led_commit &&
-	    log_term(&r->log, r->commit) != raft_term(r))
+	if (leads && h->led_term == raft_term(r) && r->commit_index > h->led_commit &&
+	    log_term(&r->log, r->commit_index) != raft_term(r))
 		sim_break(s, "2: a leader counts for its own term only",
 			  "host %u, in term %llu, position %llu", h->index,
-			  (unsigned long long)raft_term(r), (unsigned long long)r->commit);
+			  (unsigned long long)raft_term(r), (unsigned long long)r->commit_index);
 	h->led_term = leads ? raft_term(r) : 0;
-	h->led_commit = r->commit;
+	h->led_commit = r->commit_index;
 }
 
 /* A machine that slept since it was elected finds the answers to its first entry when it wakes, and directs for the moment it
@@ -91,9 +91,9 @@ static bool is_outlived(const struct sim *s, const struct host *h)
 /* 1: one director in an epoch, for ever; and whoever begins to serve has all that was acknowledged. */
 static void check_directors(struct sim *s, struct host *h)
 {
-	const struct life *life = &h->node->life;
+	const struct lifecycle *life = &h->node->lifecycle;
 	struct reign *r = &s->reign[life->epoch.term % REIGNS];
-	bool serving = life->directing;
+	bool serving = life->is_director;
 	bool began = serving && (!h->directed || epoch_cmp(life->epoch, h->epoch) != 0);
 
 	h->directed = serving;
@@ -117,7 +117,7 @@ static void check_directors(struct sim *s, struct host *h)
 /* 2: every job that its user was told of is in this director's state. */
 void check_promises(struct sim *s, struct host *h)
 {
-	const struct kv *map = store_map(h->node->store);
+	const struct kv *map = embedded_map(h->node->embedded);
 	struct bytes record;
 	struct id id;
 
@@ -145,26 +145,26 @@ static void check_bounds(struct sim *s, struct host *h)
 	if (++h->steps > STEPS_SECOND + STEPS_OTHER * s->hosts)
 		sim_break(s, "7: a node does not spin", "host %u: %u steps within a second",
 			  h->index, h->steps);
-	if (n->queue_room > OUTBOX_EFFECTS_MAX || n->post_room > OUTBOX_EFFECTS_MAX)
+	if (n->event_capacity > OUTBOX_EFFECTS_MAX || n->link_effect_capacity > OUTBOX_EFFECTS_MAX)
 		sim_break(s, "7: queues are bounded", "host %u", h->index);
 	if (s->queued > (size_t)QUEUE_HOST * s->hosts)
 		sim_break(s, "7: queues are bounded", "%zu things wait to happen", s->queued);
-	if (n->store->raft.log.size > 2u * LOG_MEMORY_MAX ||
-	    n->store->commits.count > STORE_PENDING_MAX)
+	if (n->embedded->raft.log.size > 2u * LOG_MEMORY_MAX ||
+	    n->embedded->commits.count > STORE_PENDING_MAX)
 		sim_break(s, "7: queues are bounded", "host %u: its log", h->index);
 }
 
 /* How many of the steps that the record has beside each other run, in the attempt that it has of each. */
 static uint32_t count_beside(const struct sim *s, struct id id)
 {
-	struct strand each[STEPS_MAX];
+	struct parallel_step each[STEPS_MAX];
 	uint32_t n = 0, count = 0;
 	struct job job;
 
-	if (truth_job(s, id, &job) && job.strands.len)
-		n = block_strands(&job, each);
+	if (truth_job(s, id, &job) && job.parallel_steps.len)
+		n = parallel_steps_list(&job, each);
 	for (uint32_t i = 0; i < n; i++)
-		count += household_runs(s, (struct attempt){id, each[i].step, each[i].number});
+		count += household_runs(s, (struct attempt){id, each[i].step, each[i].attempt});
 	return count;
 }
 
@@ -210,9 +210,9 @@ struct counted {
 static void count_up(void *with, const struct member *m)
 {
 	struct counted *c = with;
-	struct host *h = host_of_id(c->s, m->card->id);
+	struct host *h = host_of_id(c->s, m->info->id);
 
-	if (h && h->node && m->state == MEMBER_ALIVE && m->card->tags == h->node->facts.tags)
+	if (h && h->node && m->state == MEMBER_ALIVE && m->info->revision == h->node->info.revision)
 		c->up++;
 	else
 		c->wrong = true;
@@ -235,12 +235,13 @@ uint32_t check_views_agree(struct sim *s)
 	for (uint32_t i = 0; i < s->hosts; i++) {
 		const struct node *n = s->host[i].node;
 		struct counted all = {.s = s}, few = {.s = s};
-		if (!n || n->life.state < LIFE_UP || swim_size(n->view[VIEW_ALL]) != up)
+		if (!n || n->lifecycle.state < LIFECYCLE_RUNNING ||
+		    swim_size(n->views[VIEW_ALL]) != up)
 			continue;
-		swim_each(n->view[VIEW_ALL], count_up, &all);
+		swim_for_each(n->views[VIEW_ALL], count_up, &all);
 		bool good = !all.wrong && all.up == up;
-		if (n->view[VIEW_SCHEDULERS]) {
-			swim_each(n->view[VIEW_SCHEDULERS], count_up, &few);
+		if (n->views[VIEW_SCHEDULERS]) {
+			swim_for_each(n->views[VIEW_SCHEDULERS], count_up, &few);
 			good = good && !few.wrong && few.up == schedulers;
 		}
 		agree += good;
@@ -254,8 +255,8 @@ struct host *check_director(struct sim *s)
 
 	for (uint32_t i = 0; i < s->hosts; i++) {
 		struct node *n = s->host[i].node;
-		if (n && n->life.directing &&
-		    (!best || epoch_cmp(n->life.epoch, best->node->life.epoch) > 0))
+		if (n && n->lifecycle.is_director &&
+		    (!best || epoch_cmp(n->lifecycle.epoch, best->node->lifecycle.epoch) > 0))
 			best = &s->host[i];
 	}
 	return best;
@@ -266,10 +267,10 @@ bool check_is_held(const struct sim *s, const struct job *job)
 	bool gone = true; /* with a new disk it is another, too */
 
 	for (uint32_t i = 0; i < s->hosts; i++)
-		if (id_same(s->host[i].identity.id, job->home))
+		if (id_equal(s->host[i].identity.id, job->workdir_worker))
 			gone = s->host[i].away_until_us == UINT64_MAX;
-	return gone && !id_is_none(job->home) && job->state == JOB_QUEUED &&
-	       job->task.on_lost == ON_LOST_HOLD;
+	return gone && !id_is_none(job->workdir_worker) && job->state == JOB_QUEUED &&
+	       job->spec.on_lost == ON_LOST_HOLD;
 }
 
 /* 2: an accepted job is never lost, and ends. */
@@ -288,11 +289,11 @@ static bool jobs_ended(struct sim *s, char why[200])
 				  "job %s is not in the state", id_text(id).s);
 			return false;
 		}
-		if (!job_is_ended(job.state) && !check_is_held(s, &job)) {
+		if (!job_state_is_ended(job.state) && !check_is_held(s, &job)) {
 			snprintf(why, 200,
 				 "job %s is still %s at %.8s: attempt %u, on_lost %d, %.72s",
 				 id_text(id).s, job_state_name(job.state), id_text(job.worker).s,
-				 job.number, (int)job.task.on_lost, job.why);
+				 job.attempt, (int)job.spec.on_lost, job.reason);
 			return false;
 		}
 	}

@@ -86,7 +86,7 @@ static void tag_of(const struct sum *key, struct bytes extra, const uint8_t *sea
 {
 	struct sum sum = *key;
 
-	add(&sum, extra.at, extra.len);
+	add(&sum, extra.data, extra.len);
 	add(&sum, sealed, len);
 	put_u64(tag, stir(sum.word[0], sum.word[1]));
 	put_u64(tag + 8, stir(sum.word[2], sum.word[3]));
@@ -95,9 +95,9 @@ static void tag_of(const struct sum *key, struct bytes extra, const uint8_t *sea
 static int put(uint8_t *to, unsigned long long *to_len, struct bytes plain, struct bytes extra,
 	       struct bytes nonce, const uint8_t *key)
 {
-	struct sum sum = sum_of(key, 32, nonce.at, nonce.len);
+	struct sum sum = sum_of(key, 32, nonce.data, nonce.len);
 
-	pad(to, plain.at, plain.len, &sum);
+	pad(to, plain.data, plain.len, &sum);
 	tag_of(&sum, extra, to, plain.len, to + plain.len);
 	if (to_len)
 		*to_len = plain.len + TAG;
@@ -107,16 +107,16 @@ static int put(uint8_t *to, unsigned long long *to_len, struct bytes plain, stru
 static int get(uint8_t *to, unsigned long long *to_len, struct bytes sealed, struct bytes extra,
 	       struct bytes nonce, const uint8_t *key)
 {
-	struct sum sum = sum_of(key, 32, nonce.at, nonce.len);
+	struct sum sum = sum_of(key, 32, nonce.data, nonce.len);
 	uint8_t tag[TAG];
 
 	if (sealed.len < TAG)
 		return -1;
 	size_t len = sealed.len - TAG;
-	tag_of(&sum, extra, sealed.at, len, tag);
-	if (memcmp(tag, sealed.at + len, TAG) != 0)
+	tag_of(&sum, extra, sealed.data, len, tag);
+	if (memcmp(tag, sealed.data + len, TAG) != 0)
 		return -1;
-	pad(to, sealed.at, len, &sum);
+	pad(to, sealed.data, len, &sum);
 	if (to_len)
 		*to_len = len;
 	return 0;

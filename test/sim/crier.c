@@ -64,7 +64,7 @@ static void say(struct sim *s, struct host *at, const char *text, uint32_t wait_
 	pack_str(&p, text);
 	pack_u64(&p, wait_ms);
 	must(pack_err(&p) == OK);
-	person_asks(s, at, CALL_NOTICE, &arguments);
+	person_asks(s, at, RPC_USER_EVENT, &arguments);
 	buffer_fini(&arguments);
 }
 

@@ -29,7 +29,7 @@
 
 static void set(struct config *c, const char *name, const char *value)
 {
-	char why[CONFIG_WHY_MAX];
+	char why[CONFIG_ERROR_MAX];
 	enum err err = config_set(c, name, value, ORIGIN_FLAG, why);
 
 	must(err == OK);
@@ -38,19 +38,20 @@ static void set(struct config *c, const char *name, const char *value)
 /* What its view would have told. */
 static void tell(struct sim *s, struct host *h, const struct host *about, enum member_state state)
 {
-	struct event e = {.kind = EVENT_TELL, .now_us = s->now_us, .wall_us = host_wall_us(s, h)};
+	struct event e = {
+		.kind = EVENT_NOTIFICATION, .now_us = s->now_us, .wall_us = host_wall_us(s, h)};
 
-	if (!h->node || h->node->life.state != LIFE_UP || !about->node)
+	if (!h->node || h->node->lifecycle.state != LIFECYCLE_RUNNING || !about->node)
 		return;
-	e.tell.kind = TELL_MEMBER;
-	e.tell.member.view = VIEW_ALL;
-	e.tell.member.state = state;
-	e.tell.member.facts = &about->node->facts;
+	e.notification.kind = NOTIFY_MEMBER;
+	e.notification.member.view = VIEW_ALL;
+	e.notification.member.state = state;
+	e.notification.member.info = &about->node->info;
 	h->node->now_us = e.now_us;
 	h->node->wall_us = e.wall_us;
-	h->node->out = s->outbox;
-	node_delivered(h->node, &e);
-	h->node->out = NULL;
+	h->node->outbox = s->outbox;
+	node_deliver(h->node, &e);
+	h->node->outbox = NULL;
 	host_turn(s, h);
 	charge_alone(s, h);
 }
@@ -75,8 +76,8 @@ static uint32_t attached(struct sim *s)
 	struct host *h = check_director(s);
 	uint32_t count = 0;
 
-	for (uint32_t i = 0; h && i < h->node->director->crew.count; i++)
-		count += h->node->director->crew.hand[i]->accepted;
+	for (uint32_t i = 0; h && i < h->node->director->workers.count; i++)
+		count += h->node->director->workers.entries[i]->accepted;
 	return count;
 }
 
@@ -84,7 +85,7 @@ static uint64_t term(struct sim *s)
 {
 	struct host *h = check_director(s);
 
-	return h ? h->node->life.epoch.term : 0;
+	return h ? h->node->lifecycle.epoch.term : 0;
 }
 
 /* How soon: 0 is not within ATTACH_US. */

@@ -172,8 +172,8 @@ static bool votes(struct sim *s, const struct host *h)
 {
 	const struct host *director = check_director(s);
 
-	return !director ||
-	       voters_find_node(&director->node->store->raft.voters, h->identity.id) != VOTERS_NONE;
+	return !director || voters_find_node(&director->node->embedded->raft.voters,
+					     h->identity.id) != VOTERS_NONE;
 }
 
 static void begin(struct sim *s, struct trouble *t)

@@ -212,18 +212,18 @@ static void write_at(struct file *f, uint64_t at, struct bytes b, bool remember)
 		buffer_init(&u->was, file_limit);
 		if (at < length) {
 			uint64_t have = length - at < b.len ? length - at : b.len;
-			enum err err = buffer_add(&u->was, bytes_of(f->live.at + at, have));
+			enum err err = buffer_append(&u->was, bytes_of(f->live.data + at, have));
 			must(err == OK);
 		}
 	}
 	if (at + b.len > length) {
-		uint8_t *room = buffer_room(&f->live, (size_t)(at + b.len - length));
+		uint8_t *room = buffer_reserve(&f->live, (size_t)(at + b.len - length));
 		must(room);
 		memset(room, 0, (size_t)(at + b.len - length));
 		f->live.len = (size_t)(at + b.len);
 	}
 	if (b.len)
-		memcpy(f->live.at + at, b.at, b.len);
+		memcpy(f->live.data + at, b.data, b.len);
 }
 
 void files_append(struct files *f, const char *name, struct bytes body)
@@ -274,9 +274,9 @@ void disk_put_back(struct host *h, uint64_t lives)
 
 	if (file == NULL || file->live.len >= sizeof(text))
 		return;
-	memcpy(text, file->live.at, file->live.len);
+	memcpy(text, file->live.data, file->live.len);
 	uint64_t boot = strtoull(text, NULL, 10),
-		 back = lives << 16; /* net/node/node_open.c, next_boot */
+		 back = lives << 16; /* net/node/node_open.c, next_boot_number */
 	int len = snprintf(text, sizeof(text), "%llu\n",
 			   (unsigned long long)(boot > back ? boot - back : 0));
 	files_put(h->files, "node/boot", bytes_of(text, (size_t)len));
@@ -370,7 +370,7 @@ static enum err perform(struct files *f, const struct operation *op)
 		else
 			files_put(f, op->name, bytes_of(op->bytes, op->size));
 		return OK;
-	case EFFECT_CUT:
+	case EFFECT_TRUNCATE:
 		file = file_find(f, op->name);
 		if (file)
 			file->broken = false;
@@ -379,12 +379,12 @@ static enum err perform(struct files *f, const struct operation *op)
 			file->live.len = (size_t)op->at;
 		}
 		return OK;
-	case EFFECT_DROP:
+	case EFFECT_REMOVE:
 		drop(f, op->name);
 		return OK;
-	case EFFECT_EMPTY: /* children that are not there leave nothing */
+	case EFFECT_CLEAR_DIR: /* children that are not there leave nothing */
 		return OK;
-	case EFFECT_MOVE:
+	case EFFECT_RENAME:
 		move(f, op->name, op->to);
 		return OK;
 	default:
@@ -432,13 +432,13 @@ void disk_effect(struct sim *s, struct host *h, const struct effect *e)
 	}
 	struct operation *op = &l->op[l->count++];
 	*op = (struct operation){.kind = e->kind,
-				 .at = e->disk.at,
+				 .at = e->disk.offset,
 				 .token = e->disk.token,
 				 .len = e->disk.len,
 				 .lazy = e->disk.lazy,
 				 .asked_us = s->now_us};
 	strcpy(op->name, e->disk.file);
-	if (e->kind == EFFECT_MOVE)
+	if (e->kind == EFFECT_RENAME)
 		strcpy(op->to, e->disk.to);
 	if (e->kind == EFFECT_APPEND || e->kind == EFFECT_PUT) {
 		op->bytes = sim_copy(e->disk.body);
@@ -456,12 +456,12 @@ static void answer_read(struct sim *s, struct host *h, const struct operation *o
 
 	e.read.token = op->token;
 	e.read.err = f ? OK : ERR_NOT_FOUND;
-	e.read.room = op->len == 0 && h->files->full;
+	e.read.free_bytes = op->len == 0 && h->files->full;
 	if (f && op->at < f->live.len) {
 		uint64_t have = f->live.len - op->at;
 		e.read.body.len = have < op->len ? (size_t)have : op->len;
-		copy = sim_copy(bytes_of(f->live.at + op->at, e.read.body.len));
-		e.read.body.at = copy;
+		copy = sim_copy(bytes_of(f->live.data + op->at, e.read.body.len));
+		e.read.body.data = copy;
 	}
 	host_tell(s, h, &e);
 	free(copy);
@@ -532,11 +532,11 @@ static void undo_one(struct sim *s, struct file *f, struct undo *u)
 		return;
 	}
 	if (u->was.len)
-		memcpy(f->live.at + u->at, u->was.at, u->was.len);
+		memcpy(f->live.data + u->at, u->was.data, u->was.len);
 	if (f->live.len == u->at + u->len)
 		f->live.len = (size_t)u->length;
 	else if (u->at + u->len <= f->live.len && u->at + u->was.len < u->at + u->len)
-		memset(f->live.at + u->at + u->was.len, 0, u->len - u->was.len);
+		memset(f->live.data + u->at + u->was.len, 0, u->len - u->was.len);
 }
 
 /* False: it is gone. */
@@ -583,7 +583,7 @@ static enum err read_whole(void *self, const char *name, struct buffer *out)
 	struct host *h = self;
 	struct file *f = file_find(h->files, name);
 
-	return f ? buffer_add(out, buffer_bytes(&f->live)) : ERR_NOT_FOUND;
+	return f ? buffer_append(out, buffer_bytes(&f->live)) : ERR_NOT_FOUND;
 }
 
 static enum err list(void *self, const char *directory, void (*each)(void *with, const char *name),
@@ -610,7 +610,7 @@ static enum err list(void *self, const char *directory, void (*each)(void *with,
 	return OK;
 }
 
-struct disk disk_of(struct host *h)
+struct disk_reader disk_of(struct host *h)
 {
-	return (struct disk){.self = h, .read = read_whole, .list = list};
+	return (struct disk_reader){.self = h, .read = read_whole, .list = list};
 }

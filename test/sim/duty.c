@@ -36,7 +36,7 @@ void duty_ask(struct sim *s, struct host *at, const char *act, const char *node,
 	pack_bool(&p, limit_ms > 0);
 	pack_u64(&p, limit_ms);
 	must(pack_err(&p) == OK);
-	person_asks(s, at, CALL_WORKER, &arguments);
+	person_asks(s, at, RPC_WORKER_ADMIN, &arguments);
 	buffer_fini(&arguments);
 }
 
@@ -53,7 +53,7 @@ void duty_stop(struct sim *s, struct host *h, uint64_t limit_ms)
 	pack_bool(&p, true);
 	pack_u64(&p, limit_ms);
 	must(pack_err(&p) == OK);
-	person_asks(s, h, CALL_STOP, &arguments);
+	person_asks(s, h, RPC_STOP, &arguments);
 	buffer_fini(&arguments);
 }
 

@@ -104,12 +104,12 @@ static struct epoch epoch_of(const char *const *env)
 static void step(struct sim *s, struct host *h, struct event *e);
 
 /* The directory that steps share: it is there when a file is in it. False when a step was to find it. */
-static bool make_home(struct host *h, const struct spawn *how, const char *directory)
+static bool make_home(struct host *h, const struct spawn_request *how, const char *directory)
 {
 	char name[FILE_NAME_MAX + 1];
 
 	snprintf(name, sizeof(name), "%s/made", directory);
-	if (how->goes_on && !files_have(h->files, name))
+	if (how->require_directory && !files_have(h->files, name))
 		return false;
 	files_append(h->files, name, BYTES("by a step"));
 	return true;
@@ -124,7 +124,7 @@ static uint64_t begin_us(int32_t pid)
 }
 
 /* The child is there, and does nothing yet. */
-static void spawn(struct sim *s, struct host *h, const struct spawn *how)
+static void spawn(struct sim *s, struct host *h, const struct spawn_request *how)
 {
 	struct household *w = h->household;
 	size_t root = strlen(s->root) + 1;
@@ -137,7 +137,7 @@ static void spawn(struct sim *s, struct host *h, const struct spawn *how)
 	struct child *c = &w->child[w->children++];
 	*c = (struct child){.pid = w->next_pid++,
 			    .token = how->token,
-			    .by_us = how->by_us,
+			    .by_us = how->start_deadline_us,
 			    .attempt = attempt_of(how->env),
 			    .epoch = epoch_of(how->env)};
 	truth_starts(s, h, &c->attempt, c->epoch);
@@ -148,7 +148,7 @@ static void spawn(struct sim *s, struct host *h, const struct spawn *how)
 		c->code = 0;
 	if (strtoul(value_of(how->env, "WITAN_INDEX"), NULL, 10) % 3 == 1)
 		c->code = 0;
-	c->homeless = how->fresh && strlen(how->directory) > root &&
+	c->homeless = how->create_directory && strlen(how->directory) > root &&
 		      !strstr(how->directory, "/work") && !make_home(h, how, how->directory + root);
 	sim_later(s, begin_us(c->pid),
 		  (struct happening){.kind = HAPPEN_BEGUN,
@@ -176,7 +176,7 @@ static void begun(struct sim *s, struct host *h, int32_t pid)
 
 	if (c->homeless) {
 		e.spawned.err = ERR_IO;
-		e.spawned.why = KEEPER_WHY_DIRECTORY;
+		e.spawned.reason = KEEPER_WHY_DIRECTORY;
 		*c = w->child[--w->children];
 	} else if (host_now_us(s, h) >= c->by_us) {
 		die_later(s, h, c, 0, SIGKILL);
@@ -185,8 +185,8 @@ static void begun(struct sim *s, struct host *h, int32_t pid)
 		w->started++;
 		truth_born(s, h, &c->attempt, c->epoch);
 		check_jobs(s, c->attempt.job);
-		files_append(h->files, spool_name(c->attempt, "out").s, BYTES("begun\n"));
-		files_append(h->files, spool_name(c->attempt, "err").s, (struct bytes){0});
+		files_append(h->files, spool_path(c->attempt, "out").s, BYTES("begun\n"));
+		files_append(h->files, spool_path(c->attempt, "err").s, (struct bytes){0});
 		die_later(s, h, c, c->ms * 1000, c->code << 8);
 	}
 	step(s, h, &e);
@@ -302,7 +302,7 @@ void keeper_effect(struct sim *s, struct host *h, const struct effect *e)
 	if (!w->keeper) {
 		struct keeper_config c = {.now_us = host_now_us(s, h) + BIRTH_US,
 					  .cgroup = "",
-					  .can_hold = HOLDS_MEMORY | HOLDS_SECRETS};
+					  .capabilities = EXEC_CAP_MEMORY | EXEC_CAP_SECRETS};
 		w->keeper = keeper_open(&c);
 		w->life++;
 		w->wake_at = UINT64_MAX;
@@ -357,7 +357,7 @@ static void child_ends(struct sim *s, struct host *h, const struct happening *wh
 	e.exited.status = (int32_t)what->b;
 	e.exited.clean = c->pid % 2 == 0;
 	if (e.exited.clean)
-		files_drop(h->files, spool_name(c->attempt, "").s);
+		files_drop(h->files, spool_path(c->attempt, "").s);
 	truth_ended(s, &c->attempt, c->told && what->b == 0 ? SIGTERM : (int32_t)what->b);
 	*c = w->child[--w->children];
 	if (w->keeper)
@@ -441,7 +441,7 @@ uint32_t household_running(const struct sim *s, struct id job)
 		for (size_t c = 0; c < w->children; c++)
 			count += w->child[c].runs &&
 				 s->host[i].frozen_until + THAW_US <= s->now_us &&
-				 id_same(w->child[c].attempt.job, job);
+				 id_equal(w->child[c].attempt.job, job);
 	}
 	return count;
 }
@@ -453,7 +453,7 @@ bool household_runs(const struct sim *s, struct attempt a)
 
 		for (size_t c = 0; c < w->children; c++)
 			if (w->child[c].runs && s->host[i].frozen_until + THAW_US <= s->now_us &&
-			    attempt_same(w->child[c].attempt, a))
+			    attempt_equal(w->child[c].attempt, a))
 				return true;
 	}
 	return false;

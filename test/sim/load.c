@@ -24,7 +24,7 @@
 enum want { WANT_JOB, WANT_AGAIN, WANT_ACT, WANT_CANCEL, WANT_END, WANT_NOTHING };
 
 struct user {
-	struct submit submit;
+	struct submit_request submit;
 	uint8_t argv[64];
 	size_t argv_len;
 	uint8_t *env;
@@ -34,7 +34,7 @@ struct user {
 	bool again, cancels, waits;
 	uint32_t acts;    /* still to come */
 	uint32_t retries; /* of what failed in the end */
-	enum job_act act;
+	enum job_action act;
 	enum want want;
 	uint64_t seen;   /* of the news */
 	uint64_t stream; /* 0: not asking now */
@@ -42,7 +42,7 @@ struct user {
 	bool accepted;
 	uint32_t at; /* host that is always asked; 0: any */
 	struct id job;
-	struct frames frames;
+	struct frame_reader frames;
 };
 
 struct load {
@@ -67,7 +67,7 @@ void load_label(struct host *h)
 
 bool load_may_run(struct bytes on, const struct host *h)
 {
-	return !bytes_same(on, asked[h->index % 2 ? 2 : 1]);
+	return !bytes_equal(on, asked[h->index % 2 ? 2 : 1]);
 }
 
 void load_begin(struct sim *s, struct load_wish wish)
@@ -88,7 +88,7 @@ void load_close(struct sim *s)
 	if (!s->load)
 		return;
 	for (uint32_t i = 0; i < s->load->users; i++) {
-		frames_fini(&s->load->user[i].frames);
+		frame_reader_fini(&s->load->user[i].frames);
 		free(s->load->user[i].env);
 		buffer_fini(&s->load->user[i].steps);
 		buffer_fini(&s->load->user[i].after);
@@ -152,7 +152,7 @@ static struct user *user_add(struct sim *s)
 	}
 	struct user *u = &l->user[l->users++];
 	memset(u, 0, sizeof(*u));
-	frames_init(&u->frames);
+	frame_reader_init(&u->frames);
 	buffer_init(&u->steps, JOB_TEXT_MAX);
 	buffer_init(&u->after, JOB_TEXT_MAX);
 	return u;
@@ -166,7 +166,7 @@ static void write_key(struct sim *s, struct user *u)
 	if (s->load->wish.own_keys || rng_below(&s->rng, 2))
 		snprintf(u->submit.key, sizeof(u->submit.key), "order-%u", s->load->users);
 	else
-		job_key_make(WALL_BASE_US + s->now_us, random, u->submit.key);
+		idempotency_key_generate(WALL_BASE_US + s->now_us, random, u->submit.key);
 }
 
 static void write_work(struct sim *s, struct user *u, uint64_t work_ms, uint64_t code)
@@ -184,12 +184,12 @@ static void write_work(struct sim *s, struct user *u, uint64_t work_ms, uint64_t
 	snprintf(number, sizeof(number), "%llu", (unsigned long long)code);
 	buffer_init(&argv, sizeof(u->argv));
 	buffer_init(&env, JOB_TEXT_MAX);
-	enum err err = texts_put(words, 3, &argv);
+	enum err err = string_array_encode(words, 3, &argv);
 	must(err == OK);
-	err = texts_put(name, s->load->wish.weight ? 1 : 0, &env);
+	err = string_array_encode(name, s->load->wish.weight ? 1 : 0, &env);
 	must(err == OK);
 	u->argv_len = argv.len;
-	memcpy(u->argv, argv.at, argv.len);
+	memcpy(u->argv, argv.data, argv.len);
 	u->env_len = env.len;
 	u->env = sim_copy(buffer_bytes(&env));
 	buffer_fini(&argv);
@@ -201,7 +201,7 @@ static void write_work(struct sim *s, struct user *u, uint64_t work_ms, uint64_t
 static void write_after(struct sim *s, struct user *u)
 {
 	struct rng *dice = &s->load->ties;
-	struct after after[2];
+	struct job_dependency after[2];
 	uint32_t count = 0;
 
 	if (rng_below(dice, 4) != 0)
@@ -209,11 +209,11 @@ static void write_after(struct sim *s, struct user *u)
 	for (uint32_t i = 0; i < 2; i++) {
 		const struct user *of = &s->load->user[rng_below(dice, s->load->users)];
 
-		after[count].ok = rng_below(dice, 2) == 0;
+		after[count].must_succeed = rng_below(dice, 2) == 0;
 		if (of->accepted)
-			id_print(of->job, after[count++].job);
+			id_format(of->job, after[count++].job);
 	}
-	enum err err = after_put(after, count, &u->after);
+	enum err err = dependencies_encode(after, count, &u->after);
 	must(err == OK);
 }
 
@@ -224,7 +224,7 @@ void load_one(struct sim *s, uint32_t at, uint64_t work_ms, uint64_t code, enum 
 	write_key(s, u);
 	write_work(s, u, work_ms, code);
 	u->at = at;
-	u->submit.task.on_lost = on_lost;
+	u->submit.spec.on_lost = on_lost;
 	try_later(s, s->load->users - 1, 0);
 }
 
@@ -239,21 +239,21 @@ static void next(struct sim *s)
 	/* Most are short; some outlive a fail-over, a few a lease. */
 	uint64_t top = rng_below(&s->rng, 4) == 0 ? l->wish.long_ms : 3000;
 	uint64_t ms = rng_between(&s->rng, 1, top);
-	bool array = array_write(&l->ties, &u->submit.task);
+	bool array = array_write(&l->ties, &u->submit.spec);
 	/* Of some arrays each element is over at once: then workers are given more than they have slots for. */
 	write_work(s, u, array ? ms % (ms % 2 ? 16 : 2000) : ms, rng_below(&s->rng, 8) == 0);
-	u->submit.task.on_lost = rng_below(&s->rng, 2)
+	u->submit.spec.on_lost = rng_below(&s->rng, 2)
 					 ? ON_LOST_RESTART
 					 : (enum on_lost)rng_below(&s->rng, ON_LOST_HOLD + 1);
-	u->submit.task.priority = (uint32_t)rng_below(&s->rng, 3);
+	u->submit.spec.priority = (uint32_t)rng_below(&s->rng, 3);
 	u->again = rng_below(&s->rng, 8) == 0;
 	u->cancels = rng_below(&s->rng, 10) == 0;
 	u->at = l->wish.at;
 	u->waits = rng_below(&s->rng, 3) == 0;
 	if (l->wish.picky)
-		u->submit.task.on = asked[l->users % 3];
+		u->submit.spec.constraints = asked[l->users % 3];
 	if (rng_below(&l->dice, 2)) {
-		plan_write(&l->dice, s->wall_jumps ? 0 : WALL_BASE_US + s->now_us, &u->submit.task,
+		plan_write(&l->dice, s->wall_jumps ? 0 : WALL_BASE_US + s->now_us, &u->submit.spec,
 			   &u->steps);
 		u->acts = (uint32_t)rng_below(&l->dice, 4);
 		u->retries = (uint32_t)rng_below(&l->dice, 3);
@@ -262,7 +262,7 @@ static void next(struct sim *s)
 	}
 	write_after(s, u);
 	if (array) { /* somebody looks after it, too */
-		if (!array_shorten(&l->ties, &u->submit.task))
+		if (!array_shorten(&l->ties, &u->submit.spec))
 			buffer_clear(&u->steps);
 		u->retries = 1;
 		u->waits = true;
@@ -275,42 +275,42 @@ static void next(struct sim *s)
 
 static uint8_t arguments_put(const struct user *u, struct buffer *out)
 {
-	struct submit s = u->submit;
-	struct wait_ask w = {.seen = u->seen, .wait_ms = WAIT_MS};
-	struct act_ask act = {.act = u->act};
+	struct submit_request s = u->submit;
+	struct job_wait_request w = {.cursor = u->seen, .wait_ms = WAIT_MS};
+	struct job_action_request act = {.action = u->act};
 	enum err err;
 
 	switch (u->want) {
 	case WANT_JOB:
 	case WANT_AGAIN:
-		s.task.steps = buffer_bytes(&u->steps);
+		s.spec.steps = buffer_bytes(&u->steps);
 		if (u->steps.len == 0)
-			s.task.command = bytes_of(u->argv, u->argv_len);
-		s.task.env = bytes_of(u->env, u->env_len);
-		s.task.after = buffer_bytes(&u->after);
-		err = submit_put(&s, out);
+			s.spec.command = bytes_of(u->argv, u->argv_len);
+		s.spec.env = bytes_of(u->env, u->env_len);
+		s.spec.dependencies = buffer_bytes(&u->after);
+		err = submit_request_encode(&s, out);
 		must(err == OK);
-		return CALL_SUBMIT;
+		return RPC_SUBMIT;
 	case WANT_ACT:
-		id_print(u->job, act.prefix);
-		if (u->act == ACT_SKIP && u->asked % 2) /* else the current one */
+		id_format(u->job, act.prefix);
+		if (u->act == JOB_ACTION_SKIP && u->asked % 2) /* else the current one */
 			snprintf(act.step, sizeof(act.step), "%u",
 				 (unsigned)(u->asked / 2 % 4) + 1);
-		err = act_put(&act, out);
+		err = job_action_request_encode(&act, out);
 		must(err == OK);
-		return CALL_JOB_ACT;
+		return RPC_JOB_ACTION;
 	case WANT_CANCEL:
-		err = job_name_put(id_text(u->job).s, out);
+		err = job_request_encode(id_text(u->job).s, out);
 		must(err == OK);
-		return CALL_JOB_CANCEL;
+		return RPC_JOB_CANCEL;
 	case WANT_END:
 	case WANT_NOTHING:
 		break;
 	}
-	id_print(u->job, w.prefix);
-	err = wait_ask_put(&w, out);
+	id_format(u->job, w.prefix);
+	err = job_wait_request_encode(&w, out);
 	must(err == OK);
-	return CALL_JOB_WAIT;
+	return RPC_JOB_WAIT;
 }
 
 static void ask(struct sim *s, uint32_t i)
@@ -327,16 +327,17 @@ static void ask(struct sim *s, uint32_t i)
 	}
 	buffer_init(&arguments, FRAME_MAX);
 	buffer_init(&body, FRAME_MAX);
-	buffer_init(&out, FRAME_MAX + FRAME_HEAD);
-	struct call call = {.verb = arguments_put(u, &arguments)};
+	buffer_init(&out, FRAME_MAX + FRAME_HEADER_LEN);
+	struct rpc_request call = {.method = arguments_put(u, &arguments)};
 	call.arguments = buffer_bytes(&arguments);
-	enum err err = call_put(&call, &body);
+	enum err err = rpc_request_encode(&call, &body);
 	must(err == OK);
-	struct frame f = {.type = FRAME_CALL, .request = ++u->asked, .body = buffer_bytes(&body)};
-	err = frame_put(&f, &out);
+	struct frame f = {
+		.type = FRAME_REQUEST, .request = ++u->asked, .body = buffer_bytes(&body)};
+	err = frame_encode(&f, &out);
 	must(err == OK);
-	frames_fini(&u->frames);
-	frames_init(&u->frames);
+	frame_reader_fini(&u->frames);
+	frame_reader_init(&u->frames);
 	u->stream = wire_local(s, h);
 	uint64_t stream = u->stream;
 	wire_local_write(s, stream, buffer_bytes(&out));
@@ -394,16 +395,16 @@ static void go_on(struct sim *s, struct user *u)
 	try_later(s, (uint32_t)(u - s->load->user), in_us);
 }
 
-static void told_accepted(struct sim *s, struct user *u, const struct answer *a)
+static void told_accepted(struct sim *s, struct user *u, const struct rpc_response *a)
 {
-	struct submitted done;
+	struct submit_response done;
 	struct job job;
 
-	if (submitted_get(a->body, &done) != OK) {
+	if (submit_response_decode(a->body, &done) != OK) {
 		sim_break(s, "a call is answered", "a submit was answered with nonsense");
 		return;
 	}
-	if (u->want == WANT_AGAIN && !id_same(u->job, done.job))
+	if (u->want == WANT_AGAIN && !id_equal(u->job, done.job))
 		sim_break(s, "2: one key is one job", "%s is job %s and job %s", u->submit.key,
 			  id_text(u->job).s, id_text(done.job).s);
 	if (!truth_job(s, done.job, &job) || done.position > truth_position(s))
@@ -420,7 +421,7 @@ static void told_cancelled(struct sim *s, struct user *u)
 	struct job job;
 
 	if (!truth_job(s, u->job, &job) ||
-	    (job.state != JOB_CANCELLING && job.state != JOB_CANCELLED && !job.tally.cancelled))
+	    (job.state != JOB_CANCELLING && job.state != JOB_CANCELLED && !job.progress.cancelled))
 		sim_break(s, "2: cancelled means committed", "job %s was cancelled, and is %s",
 			  id_text(u->job).s, job_state_name(job.state));
 	go_on(s, u);
@@ -428,11 +429,11 @@ static void told_cancelled(struct sim *s, struct user *u)
 
 static bool is_cared_for(const struct user *u)
 {
-	return u->steps.len > 0 || u->submit.task.array.step > 0;
+	return u->steps.len > 0 || u->submit.spec.array.step > 0;
 }
 
 /* What stands still is resumed, and what failed tried again or passed over: true when he asks for that now. */
-static bool takes_care(struct sim *s, struct user *u, const struct job_news *n)
+static bool takes_care(struct sim *s, struct user *u, const struct job_status *n)
 {
 	bool failed = n->state == JOB_FAILED || n->state == JOB_ABORTED;
 
@@ -440,7 +441,9 @@ static bool takes_care(struct sim *s, struct user *u, const struct job_news *n)
 		return false;
 	if (failed)
 		u->retries--;
-	u->act = !failed ? ACT_RESUME : rng_below(&s->load->dice, 3) ? ACT_RETRY : ACT_SKIP;
+	u->act = !failed                        ? JOB_ACTION_RESUME
+		 : rng_below(&s->load->dice, 3) ? JOB_ACTION_RETRY
+						: JOB_ACTION_SKIP;
 	u->want = WANT_ACT;
 	try_later(s, (uint32_t)(u - s->load->user), rng_between(&s->load->dice, 1, 3000000));
 	return true;
@@ -462,53 +465,53 @@ void load_care(struct sim *s)
 	}
 }
 
-static void told_news(struct sim *s, struct user *u, const struct answer *a)
+static void told_news(struct sim *s, struct user *u, const struct rpc_response *a)
 {
-	struct job_news n;
+	struct job_status n;
 	struct job job;
 
-	if (job_news_get(a->body, &n) != OK || !id_same(n.job, u->job)) {
+	if (job_status_decode(a->body, &n) != OK || !id_equal(n.job, u->job)) {
 		sim_break(s, "a call is answered", "a wait was answered with nonsense");
 		return;
 	}
-	u->seen = n.seen;
+	u->seen = n.cursor;
 	if (takes_care(s, u, &n))
 		return;
-	if (!job_is_ended(n.state)) {
+	if (!job_state_is_ended(n.state)) {
 		try_later(s, (uint32_t)(u - s->load->user), 1000);
 		return;
 	}
 	bool known = truth_job(s, u->job, &job);
 	bool moved = is_cared_for(u) && known &&
 		     job.state != n.state; /* by a word of his that came late */
-	if (!known ||
-	    (!moved && (job.state != n.state || job.code != n.code || job.number != n.number)))
+	if (!known || (!moved && (job.state != n.state || job.exit_code != n.exit_code ||
+				  job.attempt != n.attempt)))
 		sim_break(s, "2: one result, and no other is told",
 			  "of job %s was told: %s, code %d", id_text(u->job).s,
-			  job_state_name(n.state), n.code);
+			  job_state_name(n.state), n.exit_code);
 	go_on(s, u);
 }
 
 /* "no job …": somebody says that there is none. */
 static bool is_denied(struct bytes why)
 {
-	return why.len > 6 && memcmp(why.at, "no job", 6) == 0;
+	return why.len > 6 && memcmp(why.data, "no job", 6) == 0;
 }
 
 /* What may be answered instead: it is asked for again. */
-static bool told_to_try(struct sim *s, struct user *u, const struct answer *a)
+static bool told_to_try(struct sim *s, struct user *u, const struct rpc_response *a)
 {
 	struct job job;
 
-	if (a->code == EXIT_NO_DIRECTOR || a->code == EXIT_TIMEOUT || a->code == EXIT_NOBODY)
+	if (a->code == EXIT_NO_DIRECTOR || a->code == EXIT_TIMEOUT || a->code == EXIT_UNAVAILABLE)
 		return true;
-	if (u->want == WANT_ACT && a->code == EXIT_OTHER && !is_denied(a->why)) {
+	if (u->want == WANT_ACT && a->code == EXIT_ERROR && !is_denied(a->error)) {
 		u->act = plan_act(&s->load->dice);
 		go_on(s, u); /* its state does not allow it */
 		return false;
 	}
-	if (u->want == WANT_CANCEL && a->code == EXIT_OTHER && truth_job(s, u->job, &job) &&
-	    job_is_ended(job.state)) {
+	if (u->want == WANT_CANCEL && a->code == EXIT_ERROR && truth_job(s, u->job, &job) &&
+	    job_state_is_ended(job.state)) {
 		go_on(s, u);
 		return false;
 	}
@@ -517,7 +520,7 @@ static bool told_to_try(struct sim *s, struct user *u, const struct answer *a)
 		  : u->want == WANT_ACT  ? "an act"
 		  : u->want == WANT_END  ? "a wait"
 					 : "a submit",
-		  id_text(u->job).s, a->code, (int)a->why.len, (const char *)a->why.at);
+		  id_text(u->job).s, a->code, (int)a->error.len, (const char *)a->error.data);
 	return false;
 }
 
@@ -533,21 +536,21 @@ void load_read(struct sim *s, uint64_t stream, struct bytes bytes)
 {
 	struct user *u = user_of(s, stream);
 	struct frame f;
-	struct answer a;
+	struct rpc_response a;
 
 	if (!u) {
 		wire_local_close(s, stream); /* of who switched over, and reads no more */
 		return;
 	}
-	if (frames_next(&u->frames, &bytes, &f) != OK)
+	if (frame_reader_next(&u->frames, &bytes, &f) != OK)
 		return;
-	if (f.type != FRAME_ANSWER || answer_get(f.body, &a) != OK) {
+	if (f.type != FRAME_RESPONSE || rpc_response_decode(f.body, &a) != OK) {
 		sim_break(s, "a call is answered", "a host answered with nonsense");
 		return;
 	}
 	wire_local_close(s, stream);
 	u->stream = 0;
-	if (a.code != EXIT_GOOD) {
+	if (a.code != EXIT_OK) {
 		if (told_to_try(s, u, &a))
 			try_later(s, (uint32_t)(u - s->load->user), RETRY_US);
 	} else if (u->want <= WANT_AGAIN) {

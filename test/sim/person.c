@@ -19,19 +19,19 @@ struct person {
 	bool acts;
 	uint64_t facts;
 	uint64_t stream; /* 0: waits, or has nothing to say */
-	struct frames frames;
+	struct frame_reader frames;
 };
 
 static void ask(struct sim *s)
 {
 	struct person *p = s->person;
-	struct call call = {.verb = CALL_CONFIRM_LOSS};
+	struct rpc_request call = {.method = RPC_CONFIRM_LOSS};
 	struct buffer arguments, body, out;
 	struct pack pack;
 
 	buffer_init(&arguments, FRAME_MAX);
 	buffer_init(&body, FRAME_MAX);
-	buffer_init(&out, FRAME_MAX + FRAME_HEAD);
+	buffer_init(&out, FRAME_MAX + FRAME_HEADER_LEN);
 	pack_init(&pack, &arguments);
 	pack_array(&pack, 3);
 	pack_bool(&pack, p->acts);
@@ -40,13 +40,13 @@ static void ask(struct sim *s)
 	for (uint32_t i = 0; i < p->count; i++)
 		pack_str(&pack, id_text(p->lost[i]).s);
 	call.arguments = buffer_bytes(&arguments);
-	enum err err = call_put(&call, &body);
+	enum err err = rpc_request_encode(&call, &body);
 	must(err == OK);
-	struct frame f = {.type = FRAME_CALL, .request = 1, .body = buffer_bytes(&body)};
-	err = frame_put(&f, &out);
+	struct frame f = {.type = FRAME_REQUEST, .request = 1, .body = buffer_bytes(&body)};
+	err = frame_encode(&f, &out);
 	must(err == OK);
-	frames_fini(&p->frames);
-	frames_init(&p->frames);
+	frame_reader_fini(&p->frames);
+	frame_reader_init(&p->frames);
 	p->stream = wire_local(s, p->at);
 	wire_local_write(s, p->stream, buffer_bytes(&out));
 	buffer_fini(&arguments);
@@ -83,21 +83,21 @@ void person_happens(struct sim *s)
 bool person_read(struct sim *s, uint64_t stream, struct bytes bytes)
 {
 	struct person *p = s->person;
-	struct answer a;
+	struct rpc_response a;
 	struct frame f;
 	struct unpack u;
 
 	if (!p || p->stream != stream)
 		return false;
-	if (frames_next(&p->frames, &bytes, &f) != OK)
+	if (frame_reader_next(&p->frames, &bytes, &f) != OK)
 		return true;
-	enum err err = answer_get(f.body, &a);
+	enum err err = rpc_response_decode(f.body, &a);
 	must(err == OK);
 	wire_local_close(s, stream);
 	p->stream = 0;
-	if (a.code == EXIT_GOOD && p->acts)
+	if (a.code == EXIT_OK && p->acts)
 		return true;
-	p->acts = a.code == EXIT_GOOD;
+	p->acts = a.code == EXIT_OK;
 	if (p->acts) {
 		unpack_init(&u, a.body);
 		(void)unpack_array(&u, 2);
@@ -118,6 +118,6 @@ void person_gone(struct sim *s, uint64_t stream)
 void person_close(struct sim *s)
 {
 	if (s->person)
-		frames_fini(&s->person->frames);
+		frame_reader_fini(&s->person->frames);
 	free(s->person);
 }

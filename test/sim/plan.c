@@ -10,7 +10,7 @@
 #define STEPS_OF_PLAN 4u
 
 /* `work MS CODE GOOD`: from attempt GOOD on it ends well. Elements of an array do not pause: nobody would resume each. */
-static void write_step(struct rng *dice, uint32_t i, bool pauses, struct step *step,
+static void write_step(struct rng *dice, uint32_t i, bool pauses, struct job_step *step,
 		       struct buffer *command)
 {
 	char ms[24], number[8], good[8];
@@ -19,35 +19,35 @@ static void write_step(struct rng *dice, uint32_t i, bool pauses, struct step *s
 	static const uint8_t elsewhere[] = "\x91\xabrole=worker";
 	bool fails = rng_below(dice, 4) == 0;
 
-	step->pause = rng_below(dice, 8) == 0 && pauses;
-	step->beside = i > 0 && !step->pause && rng_below(dice, 3) == 0;
+	step->pause_before = rng_below(dice, 8) == 0 && pauses;
+	step->with_previous = i > 0 && !step->pause_before && rng_below(dice, 3) == 0;
 	/* Beside others some live on while the directory of those is lost. */
 	snprintf(ms, sizeof(ms), "%u",
-		 (unsigned)rng_between(dice, 1, step->beside && i % 2 ? 30000 : 4000));
+		 (unsigned)rng_between(dice, 1, step->with_previous && i % 2 ? 30000 : 4000));
 	snprintf(number, sizeof(number), "%u", fails ? 1 + i : 0);
 	snprintf(good, sizeof(good), "%u", (unsigned)rng_between(dice, 2, 5));
 	snprintf(step->name, sizeof(step->name), "s%u", i);
 	step->retries = (uint32_t)rng_below(dice, 4);
 	step->backoff_ms = backoff_ms[rng_below(dice, 3)];
-	if (rng_below(dice, step->beside ? 2 : 6) == 0)
-		step->on = bytes_of(elsewhere, sizeof(elsewhere) - 1);
+	if (rng_below(dice, step->with_previous ? 2 : 6) == 0)
+		step->constraints = bytes_of(elsewhere, sizeof(elsewhere) - 1);
 	buffer_clear(command);
-	enum err err = texts_put(words, 4, command);
+	enum err err = string_array_encode(words, 4, command);
 	must(err == OK);
 	step->command = buffer_bytes(command);
 }
 
-void plan_write(struct rng *dice, uint64_t wall_us, struct task *task, struct buffer *steps)
+void plan_write(struct rng *dice, uint64_t wall_us, struct job_spec *task, struct buffer *steps)
 {
 	uint32_t count = (uint32_t)rng_between(dice, 1, STEPS_OF_PLAN);
 	struct buffer command[STEPS_OF_PLAN];
-	struct step step[STEPS_OF_PLAN] = {{.name = ""}};
+	struct job_step step[STEPS_OF_PLAN] = {{.name = ""}};
 
 	for (uint32_t i = 0; i < count; i++) {
 		buffer_init(&command[i], 256);
 		write_step(dice, i, task->array.step == 0, &step[i], &command[i]);
 	}
-	enum err err = steps_put(step, count, steps);
+	enum err err = job_steps_encode(step, count, steps);
 	must(err == OK);
 	for (uint32_t i = 0; i < count; i++)
 		buffer_fini(&command[i]);
@@ -56,10 +56,11 @@ void plan_write(struct rng *dice, uint64_t wall_us, struct task *task, struct bu
 		task->not_before_us = wall_us + rng_between(dice, 1, 20000000);
 }
 
-enum job_act plan_act(struct rng *dice)
+enum job_action plan_act(struct rng *dice)
 {
-	static const enum job_act acts[] = {ACT_STOP,  ACT_STOP, ACT_ABORT,  ACT_RESUME,
-					    ACT_RETRY, ACT_SKIP, ACT_ARCHIVE};
+	static const enum job_action acts[] = {
+		JOB_ACTION_STOP,  JOB_ACTION_STOP, JOB_ACTION_ABORT,  JOB_ACTION_RESUME,
+		JOB_ACTION_RETRY, JOB_ACTION_SKIP, JOB_ACTION_ARCHIVE};
 
 	return acts[rng_below(dice, sizeof(acts) / sizeof(*acts))];
 }

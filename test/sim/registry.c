@@ -25,9 +25,9 @@ static void list(const struct sim *s, struct buffer *out)
 
 		if (s->host[i].node == NULL)
 			continue;
-		enum err err = buffer_add(out, bytes_str(one.s));
+		enum err err = buffer_append(out, bytes_str(one.s));
 		must(err == OK);
-		err = buffer_add(out, BYTES("\n"));
+		err = buffer_append(out, BYTES("\n"));
 		must(err == OK);
 	}
 }
@@ -36,18 +36,18 @@ void registry_answers(struct sim *s, struct host *h, const struct happening *wha
 {
 	struct event e = {.kind = EVENT_FETCHED};
 	struct buffer texts, lines, body;
-	struct fetch question;
+	struct fetch_request question;
 
-	buffer_init(&texts, 2 * FETCH_ASK_MAX);
+	buffer_init(&texts, 2 * FETCH_REQUEST_MAX);
 	buffer_init(&lines, FETCH_BODY_MAX);
 	buffer_init(&body, FRAME_MAX);
-	enum err err = fetch_get(bytes_of(what->bytes, what->len), &texts, &question);
+	enum err err = fetch_request_decode(bytes_of(what->bytes, what->len), &texts, &question);
 	must(err == OK);
 	list(s, &lines);
 	if (s->registry_away)
-		reader_fail(ERR_REFUSED, "ended with code 1: nobody answers", &body);
+		reader_build_error(ERR_REFUSED, "ended with code 1: nobody answers", &body);
 	else
-		reader_answer(&question, 0, BYTES(""), buffer_bytes(&lines), &body);
+		reader_build_response(&question, 0, BYTES(""), buffer_bytes(&lines), &body);
 	e.fetched.token = what->a;
 	e.fetched.body = buffer_bytes(&body);
 	host_tell(s, h, &e);

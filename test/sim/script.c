@@ -277,7 +277,7 @@ static bool name_of(const struct sim *s, struct id id, char out[16])
 		return true;
 	}
 	for (uint32_t i = 0; i < load_offered(s); i++)
-		if (load_job(s, i, &job) && id_same(job, id)) {
+		if (load_job(s, i, &job) && id_equal(job, id)) {
 			snprintf(out, 16, "job%u", i + 1);
 			return true;
 		}
@@ -393,7 +393,7 @@ static void write_jobs(const struct sim *s, FILE *to)
 		else
 			fprintf(to, "[%llu.000] 0 job%u: %s in attempt %u on %s\n",
 				(unsigned long long)(s->now_us / 1000000), i + 1,
-				job_state_name(job.state), job.number, id_text(job.worker).s);
+				job_state_name(job.state), job.attempt, id_text(job.worker).s);
 	}
 }
 
@@ -409,7 +409,7 @@ static void rewrite(const struct script *p, const char *path, const char *lines)
 
 static void prepare(const struct script *p, struct sim *s)
 {
-	char whom[16], name[64], value[128], why[CONFIG_WHY_MAX];
+	char whom[16], name[64], value[128], why[CONFIG_ERROR_MAX];
 
 	sim_found(s, p->founder);
 	for (size_t i = 0; i < p->settings; i++) {

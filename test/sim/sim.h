@@ -119,7 +119,7 @@ struct host {
 	/* what the checks remember over crashes */
 	bool full;
 	bool was_full; /* the disk, in this life: its `ver` may go back once, for gossip goes on without */
-	uint64_t ver[VIEWS];
+	uint64_t ver[VIEW_COUNT];
 	uint64_t boot, boot_life;
 	bool put_back;      /* its disk: until it has begun again above `boot` */
 	bool again;         /* its last life ended to begin again */
@@ -134,8 +134,8 @@ struct host {
 	uint64_t ask_us;               /* when it asks for its lease next */
 	uint64_t led_term, led_commit; /* led_term 0: it does not lead */
 	uint64_t looked;               /* positions held against the truth */
-	uint64_t view_sum[VIEWS];
-	struct seen *seen[VIEWS]; /* [hosts) */
+	uint64_t view_sum[VIEW_COUNT];
+	struct seen *seen[VIEW_COUNT]; /* [hosts) */
 	uint64_t second;
 	uint32_t steps; /* in that second */
 };
@@ -157,8 +157,8 @@ struct sim {
 	uint32_t hosts;
 	struct keyring ring;
 	struct outbox *outbox;
-	struct cards *cards; /* facts, shared by all */
-	struct table host_by_id;
+	struct node_info_cache *cards; /* facts, shared by all */
+	struct id_map host_by_id;
 	char root[32];
 
 	/* the queue */
@@ -235,7 +235,7 @@ void host_renew(struct sim *s, struct host *h, const uint8_t seed[32]);
 void host_freeze(struct sim *s, struct host *h, uint64_t for_us);
 /* SIGSTOP of the agent, and SIGCONT later: keeper and children go on. */
 void host_pause(struct sim *s, struct host *h, uint64_t for_us);
-void host_signal(struct sim *s, struct host *h, enum signal signal);
+void host_signal(struct sim *s, struct host *h, enum node_signal signal);
 /* Gives an event to the host's node, now, and carries out what comes of it. */
 void host_tell(struct sim *s, struct host *h, struct event *e);
 /* What happens to it, and the end of a turn: of a host whose steps take time. */
@@ -337,7 +337,7 @@ void disk_ended(struct host *h);
 /* The agent's operations under way: some are done, the rest not. True: all are. */
 bool disk_killed(struct sim *s, struct host *h);
 void disk_power_lost(struct sim *s, struct host *h); /* what was not synced is gone, or torn */
-struct disk disk_of(struct host *h);
+struct disk_reader disk_of(struct host *h);
 /* At once and for good: what a child writes, what a test plants. */
 void files_append(struct files *f, const char *name, struct bytes body);
 void files_put(struct files *f, const char *name, struct bytes body);
@@ -376,9 +376,9 @@ void after_changed(struct sim *s, const struct job *was, const struct job *is);
 
 /* --- array.c --- */
 /* False: it shall be none. */
-bool array_write(struct rng *dice, struct task *task);
+bool array_write(struct rng *dice, struct job_spec *task);
 /* So that each element may have steps; false: it shall have none. */
-bool array_shorten(struct rng *dice, struct task *task);
+bool array_shorten(struct rng *dice, struct job_spec *task);
 /* How many records its director keeps. */
 void array_vary(const struct sim *s, struct host *h);
 /* A child of this job was born. */
@@ -411,8 +411,8 @@ void load_care(struct sim *s);
 
 /* --- plan.c --- */
 /* A job with steps. `wall_us` 0: no clock is to be trusted, and it begins at once. */
-void plan_write(struct rng *dice, uint64_t wall_us, struct task *task, struct buffer *steps);
-enum job_act plan_act(struct rng *dice);
+void plan_write(struct rng *dice, uint64_t wall_us, struct job_spec *task, struct buffer *steps);
+enum job_action plan_act(struct rng *dice);
 
 /* --- person.c --- */
 /* A person at `at` confirms the loss of these hosts ("1,3"); what is refused is tried again each second. */

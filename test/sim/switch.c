@@ -14,17 +14,17 @@ static bool is_there(const struct sim *s, const struct host *h)
 
 void person_asks(struct sim *s, struct host *h, uint8_t verb, const struct buffer *arguments)
 {
-	struct call call = {.verb = verb, .arguments = buffer_bytes(arguments)};
+	struct rpc_request call = {.method = verb, .arguments = buffer_bytes(arguments)};
 	struct buffer body, out;
 
 	if (!is_there(s, h))
 		return;
 	buffer_init(&body, FRAME_MAX);
-	buffer_init(&out, FRAME_MAX + FRAME_HEAD);
-	enum err err = call_put(&call, &body);
+	buffer_init(&out, FRAME_MAX + FRAME_HEADER_LEN);
+	enum err err = rpc_request_encode(&call, &body);
 	must(err == OK);
-	struct frame f = {.type = FRAME_CALL, .request = 1, .body = buffer_bytes(&body)};
-	err = frame_put(&f, &out);
+	struct frame f = {.type = FRAME_REQUEST, .request = 1, .body = buffer_bytes(&body)};
+	err = frame_encode(&f, &out);
 	must(err == OK);
 	wire_local_write(s, wire_local(s, h), buffer_bytes(&out));
 	buffer_fini(&body);
@@ -45,7 +45,7 @@ void switch_over(struct sim *s, struct host *h, const char *to)
 	pack_bool(&p, true);
 	pack_bool(&p, false);
 	must(pack_err(&p) == OK);
-	person_asks(s, h, CALL_SWITCH_OVER, &arguments);
+	person_asks(s, h, RPC_SWITCH_OVER, &arguments);
 	buffer_fini(&arguments);
 }
 
@@ -59,7 +59,7 @@ void drill(struct sim *s, struct host *h)
 	pack_init(&p, &arguments);
 	pack_array(&p, 0);
 	must(pack_err(&p) == OK);
-	person_asks(s, h, CALL_DRILL, &arguments);
+	person_asks(s, h, RPC_DRILL, &arguments);
 	buffer_fini(&arguments);
 }
 
@@ -69,6 +69,6 @@ void leave(struct sim *s, struct host *h)
 	struct buffer none;
 
 	buffer_init(&none, 0);
-	person_asks(s, h, CALL_LEAVE, &none);
+	person_asks(s, h, RPC_LEAVE, &none);
 	buffer_fini(&none);
 }

@@ -40,7 +40,7 @@ struct truth {
 	struct kv *map;
 	struct birth *birth;
 	size_t births, birth_room;
-	struct table newest;           /* of each job: its place among the births */
+	struct id_map newest;          /* of each job: its place among the births */
 	uint64_t first_term, first_us; /* of the latest epoch that had a child born */
 	struct buffer plain;
 };
@@ -51,7 +51,7 @@ struct truth *truth_open(void)
 
 	must(t);
 	t->map = kv_open(STATE_MAX);
-	table_init(&t->newest, 1u << 28);
+	id_map_init(&t->newest, 1u << 28);
 	buffer_init(&t->plain, FRAME_MAX);
 	return t;
 }
@@ -59,7 +59,7 @@ struct truth *truth_open(void)
 void truth_close(struct truth *t)
 {
 	kv_close(t->map);
-	table_fini(&t->newest);
+	id_map_fini(&t->newest);
 	buffer_fini(&t->plain);
 	free(t->at);
 	free(t->birth);
@@ -73,26 +73,26 @@ static struct job as_step(const struct job *job, uint32_t step)
 {
 	struct job one = *job;
 
-	if (job->strands.len)
-		(void)block_look(&one, step);
+	if (job->parallel_steps.len)
+		(void)parallel_select_step(&one, step);
 	return one;
 }
 
 static bool runs_beside(const struct job *job, const struct attempt *a)
 {
-	struct strand s;
+	struct parallel_step s;
 
-	return strand_find(job->strands, a->step, &s) && s.number == a->number;
+	return parallel_steps_find(job->parallel_steps, a->step, &s) && s.attempt == a->number;
 }
 
 /* --- what really ran --- */
 
 static struct birth *birth_of(struct truth *t, const struct attempt *a)
 {
-	uint32_t newest = table_find(&t->newest, a->job);
+	uint32_t newest = id_map_find(&t->newest, a->job);
 
-	for (size_t i = newest == TABLE_NONE ? 0 : newest + 1; i > 0; i = t->birth[i - 1].before)
-		if (attempt_same(t->birth[i - 1].attempt, *a))
+	for (size_t i = newest == ID_MAP_NONE ? 0 : newest + 1; i > 0; i = t->birth[i - 1].before)
+		if (attempt_equal(t->birth[i - 1].attempt, *a))
 			return &t->birth[i - 1];
 	return NULL;
 }
@@ -120,8 +120,8 @@ void truth_born(struct sim *s, struct host *h, const struct attempt *a, struct e
 	if (truth_job(s, a->job, &all))
 		job = as_step(&all, a->step);
 	else
-		job = all = (struct job){.number = 0};
-	if (job.number < a->number || (job.number == a->number && job.step < a->step)) {
+		job = all = (struct job){.attempt = 0};
+	if (job.attempt < a->number || (job.attempt == a->number && job.step < a->step)) {
 		sim_break(s, "2: no order before its assignment is committed",
 			  "host %u began attempt %u of job %s", h->index, a->number,
 			  id_text(a->job).s);
@@ -129,24 +129,24 @@ void truth_born(struct sim *s, struct host *h, const struct attempt *a, struct e
 	}
 	calendar_born(s, h, &job);
 	array_born(s, &job);
-	if (job.task.after.len > 0)
+	if (job.spec.dependencies.len > 0)
 		sim_break(s, "a job begins after those that it waits for",
 			  "host %u began job %s, which waits", h->index, id_text(a->job).s);
-	if (!attempt_same(job_attempt(&job), *a) || !job_is_held(job.state))
+	if (!attempt_equal(job_attempt(&job), *a) || !job_state_is_assigned(job.state))
 		sim_break(s, "2: what was given up does not begin",
 			  "host %u began attempt %u of job %s, which is %s in attempt %u", h->index,
-			  a->number, id_text(a->job).s, job_state_name(job.state), job.number);
-	first = all.strands.len ? all.step : a->step; /* of its block */
+			  a->number, id_text(a->job).s, job_state_name(job.state), job.attempt);
+	first = all.parallel_steps.len ? all.step : a->step; /* of its block */
 	for (uint32_t i = 0; i < first; i++) {
-		enum step_state before = stepped_get(job.stepped, i).state;
+		enum step_state before = step_results_at(job.step_results, i).state;
 
-		if (before != STEP_GOOD && before != STEP_SKIPPED)
+		if (before != STEP_SUCCEEDED && before != STEP_SKIPPED)
 			sim_break(s, "2: a step begins after those before it ended well",
 				  "host %u began step %u of job %s, and step %u is %s", h->index,
 				  a->step, id_text(a->job).s, i, step_state_name(before));
 	}
-	for (size_t i = 0; job.task.on_lost == ON_LOST_FAIL && i < t->births; i++)
-		if (id_same(t->birth[i].attempt.job, a->job) && !t->birth[i].recorded &&
+	for (size_t i = 0; job.spec.on_lost == ON_LOST_FAIL && i < t->births; i++)
+		if (id_equal(t->birth[i].attempt.job, a->job) && !t->birth[i].recorded &&
 		    (t->birth[i].attempt.step == a->step ||
 		     !runs_beside(&all, &t->birth[i].attempt)))
 			sim_break(s, "2: on_lost=fail begins at most once",
@@ -162,11 +162,11 @@ void truth_born(struct sim *s, struct host *h, const struct attempt *a, struct e
 		t->birth = realloc(t->birth, t->birth_room * sizeof(*t->birth));
 		must(t->birth);
 	}
-	uint32_t before = table_take(&t->newest, a->job);
-	enum err err = table_add(&t->newest, a->job, (uint32_t)t->births);
+	uint32_t before = id_map_remove(&t->newest, a->job);
+	enum err err = id_map_add(&t->newest, a->job, (uint32_t)t->births);
 	must(err == OK);
 	t->birth[t->births++] = (struct birth){
-		.attempt = *a, .host = h->index, .before = before == TABLE_NONE ? 0 : before + 1};
+		.attempt = *a, .host = h->index, .before = before == ID_MAP_NONE ? 0 : before + 1};
 }
 
 void truth_gone(struct sim *s, const struct attempt *a)
@@ -222,25 +222,26 @@ static void check_end(struct sim *s, struct attempt a, int32_t recorded)
 static void check_result(struct sim *s, const struct job *was, const struct job *is)
 {
 	struct attempt a = job_attempt(was);
-	struct stepped step = stepped_get(is->stepped, was->step);
+	struct step_result step = step_results_at(is->step_results, was->step);
 	bool skipped = step.state == STEP_SKIPPED;
 	bool result = is->state == JOB_DONE || is->state == JOB_EXECUTED ||
-		      (is->state == JOB_FAILED && is->code != EXIT_RUN_FAILED);
+		      (is->state == JOB_FAILED && is->exit_code != EXIT_RUN_FAILED);
 
-	if (job_is_ended(was->state) || skipped)
+	if (job_state_is_ended(was->state) || skipped)
 		return;
 	if ((was->state == JOB_ABORTING || was->state == JOB_CANCELLING) && !birth_of(s->truth, &a))
 		return; /* its end was wished before it began */
-	if (step.state != STEP_WAITS && step.number == was->number && job_is_held(was->state))
-		check_end(s, a, step.code);
-	else if (result || is->tries > was->tries)
-		check_end(s, a, is->code);
+	if (step.state != STEP_PENDING && step.attempt == was->attempt &&
+	    job_state_is_assigned(was->state))
+		check_end(s, a, step.exit_code);
+	else if (result || is->failed_tries > was->failed_tries)
+		check_end(s, a, is->exit_code);
 }
 
 static void begun_by_hand(struct truth *t, struct id job)
 {
 	for (size_t i = 0; i < t->births; i++)
-		if (id_same(t->birth[i].attempt.job, job))
+		if (id_equal(t->birth[i].attempt.job, job))
 			t->birth[i].recorded = true;
 }
 
@@ -248,8 +249,8 @@ static uint32_t count_skipped(const struct job *job)
 {
 	uint32_t count = 0;
 
-	for (uint32_t i = 0; i < task_steps(&job->task); i++)
-		count += stepped_get(job->stepped, i).state == STEP_SKIPPED;
+	for (uint32_t i = 0; i < job_spec_step_count(&job->spec); i++)
+		count += step_results_at(job->step_results, i).state == STEP_SKIPPED;
 	return count;
 }
 
@@ -257,9 +258,9 @@ static uint32_t count_skipped(const struct job *job)
 static void check_ended(struct sim *s, const struct job *was, const struct job *is)
 {
 	bool passed = count_skipped(is) > count_skipped(was);
-	bool same = is->code == was->code && is->signal == was->signal &&
-		    is->number == was->number && is->ended_us == was->ended_us &&
-		    id_same(is->worker, was->worker);
+	bool same = is->exit_code == was->exit_code && is->signal == was->signal &&
+		    is->attempt == was->attempt && is->ended_us == was->ended_us &&
+		    id_equal(is->worker, was->worker);
 
 	/* An element does not wait: its array does. */
 	bool again = is->state == JOB_QUEUED || (job_is_element(is) && is->state == JOB_EXECUTING);
@@ -270,11 +271,12 @@ static void check_ended(struct sim *s, const struct job *was, const struct job *
 	    (is->state == JOB_DONE && was->state != JOB_DONE && (same || passed)) ||
 	    (is->state == JOB_EXECUTED && passed && was->state != JOB_DONE) ||
 	    (is->state == JOB_CANCELLED && was->state == JOB_EXECUTED) ||
-	    (again && job_may_move(was->state, JOB_QUEUED)))
+	    (again && job_can_transition(was->state, JOB_QUEUED)))
 		return;
 	sim_break(s, "2: a result never changes",
 		  "job %s was %s with code %d, and became %s with code %d", id_text(is->id).s,
-		  job_state_name(was->state), was->code, job_state_name(is->state), is->code);
+		  job_state_name(was->state), was->exit_code, job_state_name(is->state),
+		  is->exit_code);
 }
 
 /* 3: what is given up without a result has surely ended: wherever it ran, it does not run. A person may give up what
@@ -283,44 +285,46 @@ static void check_lost(struct sim *s, const struct job *was, const struct job *i
 {
 	struct attempt a = job_attempt(was);
 	const struct birth *b = birth_of(s->truth, &a);
-	bool result = is->code != EXIT_RUN_FAILED && job_is_ended(is->state) &&
+	bool result = is->exit_code != EXIT_RUN_FAILED && job_state_is_ended(is->state) &&
 		      is->state != JOB_CANCELLED && is->state != JOB_ABORTED;
-	bool by_hand = is->state == JOB_CANCELLED && was->task.on_lost == ON_LOST_HOLD;
+	bool by_hand = is->state == JOB_CANCELLED && was->spec.on_lost == ON_LOST_HOLD;
 
-	if (!job_is_held(was->state) || job_is_held(is->state) || result || by_hand || !b)
+	if (!job_state_is_assigned(was->state) || job_state_is_assigned(is->state) || result ||
+	    by_hand || !b)
 		return;
 	if (!b->ended && !b->gone && household_running(s, a.job) > 0)
 		sim_break(s, "3: unreachable is not dead",
 			  "job %s became %s (%s) while attempt %u runs on host %u",
-			  id_text(a.job).s, job_state_name(is->state), is->why, a.number, b->host);
+			  id_text(a.job).s, job_state_name(is->state), is->reason, a.number,
+			  b->host);
 }
 
 /* The same for steps that run beside each other: each has its own result, or has surely ended without one. */
 static void check_strands(struct sim *s, const struct job *was, const struct job *is)
 {
-	struct strand each[STEPS_MAX];
-	uint32_t n = block_strands(was, each);
+	struct parallel_step each[STEPS_MAX];
+	uint32_t n = parallel_steps_list(was, each);
 
 	for (uint32_t i = 0; i < n; i++) {
-		struct attempt a = {was->id, each[i].step, each[i].number};
-		struct stepped step = stepped_get(is->stepped, a.step);
+		struct attempt a = {was->id, each[i].step, each[i].attempt};
+		struct step_result step = step_results_at(is->step_results, a.step);
 		const struct birth *b = birth_of(s->truth, &a);
 		struct job one = as_step(is, a.step);
-		bool by_hand = one.state == JOB_CANCELLED && was->task.on_lost == ON_LOST_HOLD;
+		bool by_hand = one.state == JOB_CANCELLED && was->spec.on_lost == ON_LOST_HOLD;
 
-		if (!job_is_held(each[i].state) || step.state == STEP_SKIPPED)
+		if (!job_state_is_assigned(each[i].state) || step.state == STEP_SKIPPED)
 			continue;
-		if (step.number == a.number && step.state != STEP_WAITS) {
+		if (step.attempt == a.number && step.state != STEP_PENDING) {
 			if (b || each[i].state == JOB_EXECUTING || each[i].state == JOB_STOPPING)
-				check_end(s, a, step.code);
+				check_end(s, a, step.exit_code);
 			continue;
 		}
-		if ((job_is_held(one.state) && one.number == a.number) || by_hand || !b)
+		if ((job_state_is_assigned(one.state) && one.attempt == a.number) || by_hand || !b)
 			continue;
 		if (!b->ended && !b->gone && household_runs(s, a))
 			sim_break(s, "3: unreachable is not dead",
 				  "job %s became %s (%s) while attempt %u runs on host %u",
-				  id_text(a.job).s, job_state_name(is->state), is->why, a.number,
+				  id_text(a.job).s, job_state_name(is->state), is->reason, a.number,
 				  b->host);
 	}
 }
@@ -329,7 +333,7 @@ static void check_asked(struct sim *s, const struct job *is)
 {
 	const struct host *h = host_of_id(s, is->worker);
 
-	if (h && is->state == JOB_EXECUTING && !load_may_run(job_on(is, is->step), h))
+	if (h && is->state == JOB_EXECUTING && !load_may_run(job_step_constraints(is, is->step), h))
 		sim_break(s, "a worker has what its jobs ask for", "job %s runs on host %u",
 			  id_text(is->id).s, h->index);
 }
@@ -342,29 +346,29 @@ static void check_duty(struct sim *s, const struct job *is)
 	struct bytes row;
 
 	if (kv_get(s->truth->map, state_key_bytes(&key), &row) != OK ||
-	    worker_record_get(row, &w) != OK)
+	    worker_record_decode(row, &w) != OK)
 		sim_break(s, "nothing is assigned to a worker that is not registered",
 			  "job %s is %s, attempt %u, on %s", id_text(is->id).s,
-			  job_state_name(is->state), is->number, id_text(is->worker).s);
-	else if (w.duty.disabled || w.duty.drains)
+			  job_state_name(is->state), is->attempt, id_text(is->worker).s);
+	else if (w.admin.disabled || w.admin.draining)
 		sim_break(s, "nothing is assigned to a worker that is disabled or drains",
-			  "job %s, attempt %u, on %s", id_text(is->id).s, is->number, w.name);
+			  "job %s, attempt %u, on %s", id_text(is->id).s, is->attempt, w.name);
 }
 
 /* An attempt begins at a worker on which the job had none. Whose steps share a directory there has begun, and ends there. */
 static bool is_new_there(const struct job *was, const struct job *is)
 {
-	bool goes_on = job_is_held(was->state) && id_same(was->worker, is->worker);
+	bool goes_on = job_state_is_assigned(was->state) && id_equal(was->worker, is->worker);
 
-	return job_is_held(is->state) && !goes_on &&
-	       !(was->run > 0 && id_same(was->home, is->worker));
+	return job_state_is_assigned(is->state) && !goes_on &&
+	       !(was->workdir_attempt > 0 && id_equal(was->workdir_worker, is->worker));
 }
 
 /* Wherever a step of it begins: that one has what it asks for, and may get something new. */
 static void check_places(struct sim *s, const struct job *was, const struct job *is)
 {
-	struct strand each[STEPS_MAX] = {{.step = is->step}};
-	uint32_t n = is->strands.len ? block_strands(is, each) : 1;
+	struct parallel_step each[STEPS_MAX] = {{.step = is->step}};
+	uint32_t n = is->parallel_steps.len ? parallel_steps_list(is, each) : 1;
 
 	for (uint32_t i = 0; i < n; i++) {
 		struct job now = as_step(is, each[i].step), before = {.state = JOB_QUEUED};
@@ -372,7 +376,7 @@ static void check_places(struct sim *s, const struct job *was, const struct job 
 		if (was)
 			before = as_step(was, each[i].step);
 		check_asked(s, &now);
-		if (was ? is_new_there(&before, &now) : job_is_held(now.state))
+		if (was ? is_new_there(&before, &now) : job_state_is_assigned(now.state))
 			check_duty(s, &now);
 	}
 }
@@ -385,21 +389,21 @@ static void check_record(struct sim *s, struct bytes key, struct bytes value, bo
 
 	if (state_key_kind(key, &name) != STATE_JOB)
 		return;
-	known = kv_get(s->truth->map, key, &before) == OK && job_get(before, &was) == OK;
+	known = kv_get(s->truth->map, key, &before) == OK && job_decode(before, &was) == OK;
 	if (drop) {
-		if (known && !job_is_ended(was.state))
+		if (known && !job_state_is_ended(was.state))
 			sim_break(s, "2: an accepted job is never lost",
 				  "job %s was deleted while it was %s", id_text(was.id).s,
 				  job_state_name(was.state));
 		return;
 	}
-	if (job_get(value, &is) != OK) {
+	if (job_decode(value, &is) != OK) {
 		sim_break(s, "a record can be read", "a job's record can not");
 		return;
 	}
-	if (!known && (is.number > 1 || job_is_ended(is.state)))
+	if (!known && (is.attempt > 1 || job_state_is_ended(is.state)))
 		sim_break(s, "2: a job comes to be waiting, or with its first attempt",
-			  "job %s came to be with attempt %u", id_text(is.id).s, is.number);
+			  "job %s came to be with attempt %u", id_text(is.id).s, is.attempt);
 	check_places(s, known ? &was : NULL, &is);
 	if (!known)
 		return;
@@ -408,12 +412,12 @@ static void check_record(struct sim *s, struct bytes key, struct bytes value, bo
 		array_changed(s, &was, &is);
 		return;
 	}
-	if (is.number < was.number || is.number > was.number + 1)
+	if (is.attempt < was.attempt || is.attempt > was.attempt + 1)
 		sim_break(s, "5: attempts are counted one by one", "job %s: %u after %u",
-			  id_text(is.id).s, is.number, was.number);
-	if (job_is_ended(was.state))
+			  id_text(is.id).s, is.attempt, was.attempt);
+	if (job_state_is_ended(was.state))
 		check_ended(s, &was, &is);
-	if (was.strands.len) {
+	if (was.parallel_steps.len) {
 		check_strands(s, &was, &is);
 		return;
 	}
@@ -424,16 +428,16 @@ static void check_record(struct sim *s, struct bytes key, struct bytes value, bo
 /* An attempt of it that was not there before; `was` NULL: nor was the job. */
 static bool begins_one(const struct job *was, const struct job *is)
 {
-	struct strand each[STEPS_MAX] = {{.step = is->step}};
-	uint32_t n = is->strands.len ? block_strands(is, each) : 1;
+	struct parallel_step each[STEPS_MAX] = {{.step = is->step}};
+	uint32_t n = is->parallel_steps.len ? parallel_steps_list(is, each) : 1;
 
 	for (uint32_t i = 0; i < n; i++) {
-		struct job now = as_step(is, each[i].step), before = {.number = 0};
+		struct job now = as_step(is, each[i].step), before = {.attempt = 0};
 
 		if (was)
 			before = as_step(was, each[i].step);
-		if (job_is_held(now.state) &&
-		    !attempt_same(job_attempt(&before), job_attempt(&now)))
+		if (job_state_is_assigned(now.state) &&
+		    !attempt_equal(job_attempt(&before), job_attempt(&now)))
 			return true;
 	}
 	return false;
@@ -449,15 +453,15 @@ static void check_held(struct sim *s, struct bytes batch)
 	struct job was, is;
 
 	if (kv_get(s->truth->map, state_key_bytes(&held), &value) != OK ||
-	    batch_open(batch, &r) != OK)
+	    batch_reader_init(batch, &r) != OK)
 		return;
-	while (batch_next(&r, &key, &value, &drop) == OK) {
+	while (batch_reader_next(&r, &key, &value, &drop) == OK) {
 		enum state_kind kind = state_key_kind(key, &name);
 
 		lifts = lifts || (kind == STATE_HELD && drop);
-		if (kind != STATE_JOB || drop || job_get(value, &is) != OK)
+		if (kind != STATE_JOB || drop || job_decode(value, &is) != OK)
 			continue;
-		known = kv_get(s->truth->map, key, &before) == OK && job_get(before, &was) == OK;
+		known = kv_get(s->truth->map, key, &before) == OK && job_decode(before, &was) == OK;
 		begins = begins || begins_one(known ? &was : NULL, &is);
 	}
 	if (begins && !lifts)
@@ -466,7 +470,8 @@ static void check_held(struct sim *s, struct bytes batch)
 }
 
 /* 7 of the store: what counts as committed stands on the disks of a majority. Asked only while every voter is up. */
-static void check_synced(struct sim *s, const struct store *store, uint64_t index, uint64_t term)
+static void check_synced(struct sim *s, const struct embedded_store *store, uint64_t index,
+			 uint64_t term)
 {
 	const struct voters *v = &store->raft.voters;
 	bool has[STORE_REPLICAS_MAX];
@@ -475,25 +480,25 @@ static void check_synced(struct sim *s, const struct store *store, uint64_t inde
 	if (index <= store->raft.voters_index)
 		return; /* another set may have decided */
 	for (uint32_t i = 0; i < v->count; i++) {
-		const struct host *h = host_of_id(s, v->seat[i].node);
+		const struct host *h = host_of_id(s, v->members[i].node);
 		if (!h || !h->node)
 			return;
-		const struct raft *r = &h->node->store->raft;
-		has[i] = id_same(v->seat[i].voter, r->wal->voter) && r->stored >= index &&
-			 (index <= r->log.base || log_term(&r->log, index) == term);
-		have += has[i] && voters_votes(v, v->seat[i].voter);
+		const struct raft *r = &h->node->embedded->raft;
+		has[i] = id_equal(v->members[i].voter, r->wal->voter) && r->synced_index >= index &&
+			 (index <= r->log.base_index || log_term(&r->log, index) == term);
+		have += has[i] && voters_has_vote(v, v->members[i].voter);
 	}
-	if (!voters_agree(v, has))
+	if (!voters_have_quorum(v, has))
 		sim_break(s, "2: acknowledged is on the disks of a majority",
 			  "position %llu: on %u of %u", (unsigned long long)index, have,
-			  voters_count(v));
+			  voters_voting_count(v));
 }
 
-static void remember(struct sim *s, struct host *h, const struct entry *e)
+static void remember(struct sim *s, struct host *h, const struct raft_entry *e)
 {
 	struct truth *t = s->truth;
-	const struct store *store = h->node->store;
-	struct wrap_place at = {store->wal.store, generation_epoch(e->term), e->index, 0};
+	const struct embedded_store *store = h->node->embedded;
+	struct encryption_context at = {store->wal.store, generation_epoch(e->term), e->index, 0};
 	struct batch_reader r;
 	struct bytes key, value, name;
 	bool drop;
@@ -516,12 +521,12 @@ static void remember(struct sim *s, struct host *h, const struct entry *e)
 	if (e->kind != ENTRY_BATCH)
 		return;
 	buffer_clear(&t->plain);
-	enum err err = wrap_get(s->ring.store_key, &at, e->body, &t->plain);
+	enum err err = encryption_open(s->ring.store_key, &at, e->body, &t->plain);
 	must(err == OK);
 	check_held(s, buffer_bytes(&t->plain));
-	err = batch_open(buffer_bytes(&t->plain), &r);
+	err = batch_reader_init(buffer_bytes(&t->plain), &r);
 	must(err == OK);
-	while (batch_next(&r, &key, &value, &drop) == OK) {
+	while (batch_reader_next(&r, &key, &value, &drop) == OK) {
 		check_record(s, key, value, drop);
 		if (state_key_kind(key, &name) == STATE_FIRED)
 			calendar_committed(s, h, name, value);
@@ -532,14 +537,14 @@ static void remember(struct sim *s, struct host *h, const struct entry *e)
 
 static void check_store(struct sim *s, struct host *h)
 {
-	const struct store *store = h->node->store;
+	const struct embedded_store *store = h->node->embedded;
 	struct truth *t = s->truth;
 
-	if (!wal_is_made(&store->wal) || store->raft.voters.count == 0)
+	if (!wal_exists(&store->wal) || store->raft.voters.count == 0)
 		return;
 	if (id_is_none(t->store))
 		t->store = store->wal.store;
-	else if (!id_same(t->store, store->wal.store))
+	else if (!id_equal(t->store, store->wal.store))
 		sim_break(s, "one store is born", "host %u is in store %s, others in %s", h->index,
 			  id_text(store->wal.store).s, id_text(t->store).s);
 }
@@ -547,7 +552,7 @@ static void check_store(struct sim *s, struct host *h)
 /* 1: at one position stands one batch. */
 void truth_look(struct sim *s, struct host *h)
 {
-	const struct store *store = h->node->store;
+	const struct embedded_store *store = h->node->embedded;
 	struct truth *t = s->truth;
 
 	check_store(s, h);
@@ -556,11 +561,11 @@ void truth_look(struct sim *s, struct host *h)
 	for (uint64_t i = h->looked + 1; !s->broken && i <= store->applied; i++) {
 		if (!log_has(&store->raft.log, i))
 			continue; /* of a snapshot */
-		struct entry e = log_at(&store->raft.log, i);
+		struct raft_entry e = log_entry_at(&store->raft.log, i);
 		if (i == t->count + 1)
 			remember(s, h, &e);
 		else if (i > t->count || t->at[i - 1].term != e.term ||
-			 (log_is_held(&store->raft.log, i) &&
+			 (log_is_resident(&store->raft.log, i) &&
 			  t->at[i - 1].sum != crc32c(0, e.body)))
 			sim_break(s, "1: one batch at one position",
 				  "host %u applied another at %llu: term %llu", h->index,
@@ -576,16 +581,16 @@ void truth_look(struct sim *s, struct host *h)
 /* The whole of a scheduler's map, when it has all. */
 void truth_compare(struct sim *s, struct host *h)
 {
-	const struct kv *map = store_map(h->node->store);
+	const struct kv *map = embedded_map(h->node->embedded);
 	struct bytes key = {0}, value, mine;
 	size_t seen = 0;
 
-	if (!(h->config.role & ROLE_SCHEDULER) || h->node->store->applied != s->truth->count)
+	if (!(h->config.role & ROLE_SCHEDULER) || h->node->embedded->applied != s->truth->count)
 		return;
 	while (kv_next(map, key, &key, &value) == OK) {
 		seen++;
 		if (kv_get(s->truth->map, key, &mine) != OK || mine.len != value.len ||
-		    memcmp(mine.at, value.at, value.len) != 0)
+		    memcmp(mine.data, value.data, value.len) != 0)
 			break;
 	}
 	if (seen != kv_count(s->truth->map) || kv_count(map) != seen)
@@ -601,7 +606,7 @@ bool truth_job(const struct sim *s, struct id id, struct job *job)
 	struct bytes record;
 
 	return kv_get(s->truth->map, state_key_bytes(&key), &record) == OK &&
-	       job_get(record, job) == OK;
+	       job_decode(record, job) == OK;
 }
 
 uint64_t truth_position(const struct sim *s)
@@ -616,7 +621,7 @@ bool truth_is_born(const struct sim *s)
 
 void truth_vary(const struct sim *s, struct host *h)
 {
-	struct store *store = h->node->store;
+	struct embedded_store *store = h->node->embedded;
 
 	array_vary(s, h);
 	if (!s->snapshot_every)

@@ -11,7 +11,7 @@
 static void look_at(struct sim *s, struct host *h, struct seen *seen, const struct member *m,
 		    enum view v)
 {
-	const struct host *who = host_of_id(s, m->card->id);
+	const struct host *who = host_of_id(s, m->info->id);
 	bool gone = m->state == MEMBER_DEAD || m->state == MEMBER_LEFT;
 
 	if (!who)
@@ -36,9 +36,10 @@ static void look_at(struct sim *s, struct host *h, struct seen *seen, const stru
 		sim_break(s, "5: nobody knows a life that did not begin",
 			  "host %u, view %s: member %u in boot %llu", h->index, view_name(v),
 			  who->index, (unsigned long long)m->boot);
-	const struct swim *own = who->node ? who->node->view[v] : NULL;
-	if (own && who->node->life.state >= LIFE_UP && m->boot == who->node->facts.boot &&
-	    m->incarnation > swim_find(own, m->card->id)->incarnation)
+	const struct swim *own = who->node ? who->node->views[v] : NULL;
+	if (own && who->node->lifecycle.state >= LIFECYCLE_RUNNING &&
+	    m->boot == who->node->info.boot &&
+	    m->incarnation > swim_find(own, m->info->id)->incarnation)
 		sim_break(s, "5: nobody but the member raises its incarnation",
 			  "host %u, view %s: member %u at %llu", h->index, view_name(v), who->index,
 			  (unsigned long long)m->incarnation);
@@ -57,7 +58,7 @@ struct once {
 static void count_once(void *with, const struct member *m)
 {
 	struct once *o = with;
-	struct host *h = host_of_id(o->s, m->card->id);
+	struct host *h = host_of_id(o->s, m->info->id);
 
 	if (h && o->met[h->index]++)
 		o->twice = true;
@@ -65,12 +66,12 @@ static void count_once(void *with, const struct member *m)
 
 static void check_view(struct sim *s, struct host *h, enum view v)
 {
-	const struct swim *view = h->node->view[v];
+	const struct swim *view = h->node->views[v];
 	struct once once = {.s = s};
 
-	if (!view || view->members.sum + view->members.gone.count == h->view_sum[v])
+	if (!view || view->members.digest + view->members.tombstones.count == h->view_sum[v])
 		return;
-	h->view_sum[v] = view->members.sum + view->members.gone.count;
+	h->view_sum[v] = view->members.digest + view->members.tombstones.count;
 	if (!h->seen[v])
 		h->seen[v] = calloc(s->hosts, sizeof(*h->seen[v]));
 	must(h->seen[v]);
@@ -79,7 +80,7 @@ static void check_view(struct sim *s, struct host *h, enum view v)
 		if (m)
 			look_at(s, h, &h->seen[v][i], m, v);
 	}
-	swim_each(view, count_once, &once);
+	swim_for_each(view, count_once, &once);
 	if (once.twice)
 		sim_break(s, "4: a view shows one identity once", "host %u, view %s", h->index,
 			  view_name(v));
@@ -87,13 +88,13 @@ static void check_view(struct sim *s, struct host *h, enum view v)
 
 void check_views(struct sim *s, struct host *h)
 {
-	for (enum view v = 0; s->hosts <= VIEWS_LOOKED && v < VIEWS; v++)
+	for (enum view v = 0; s->hosts <= VIEWS_LOOKED && v < VIEW_COUNT; v++)
 		check_view(s, h, v);
 }
 
 void views_vary(const struct sim *s, struct host *h)
 {
-	for (enum view v = 0; s->dead_keep_ms && v < VIEWS; v++)
-		if (h->node->view[v])
-			h->node->view[v]->dead_keep_ms = s->dead_keep_ms;
+	for (enum view v = 0; s->dead_keep_ms && v < VIEW_COUNT; v++)
+		if (h->node->views[v])
+			h->node->views[v]->dead_retention_ms = s->dead_keep_ms;
 }

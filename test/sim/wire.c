@@ -37,7 +37,7 @@ struct stream {
 	bool used;
 	bool local;
 	bool accepted;
-	enum door door;
+	enum listener_kind door;
 	uint64_t number; /* never the same twice */
 };
 
@@ -80,7 +80,7 @@ static void forge(struct sim *s, struct host *from, struct host *to, const struc
 	free(kept->bytes);
 	*kept = (struct old_packet){.to = to->index,
 				    .from = addr_with_port(from->addr, port),
-				    .door = e->send.door,
+				    .door = e->send.listener,
 				    .bytes = sim_copy(e->send.body),
 				    .len = e->send.body.len};
 	uint64_t bit = rng_below(&s->rng, kept->len * 8);
@@ -106,7 +106,7 @@ static void packet_to(struct sim *s, struct host *from, struct host *to, const s
 			  (struct happening){.kind = HAPPEN_PACKET,
 					     .host = to->index,
 					     .life = to->life,
-					     .a = e->send.door,
+					     .a = e->send.listener,
 					     .from = addr_with_port(from->addr, port),
 					     .bytes = sim_copy(e->send.body),
 					     .len = e->send.body.len});
@@ -115,14 +115,15 @@ static void packet_to(struct sim *s, struct host *from, struct host *to, const s
 
 void wire_packet(struct sim *s, struct host *from, const struct effect *e)
 {
-	if (e->send.door == DOOR_MULTICAST) {
+	if (e->send.listener == LISTENER_MULTICAST) {
 		from->beacons++;
 		for (uint32_t i = 0; i < s->hosts; i++)
 			packet_to(s, from, &s->host[i], e, 54327);
 		return;
 	}
 	struct host *to = host_of_addr(s, e->send.to);
-	uint16_t step = e->send.door == DOOR_SCHEDULERS ? VIEW_PORT_STEP : 2 * VIEW_PORT_STEP;
+	uint16_t step =
+		e->send.listener == LISTENER_SCHEDULERS ? VIEW_PORT_STEP : 2 * VIEW_PORT_STEP;
 	if (to && e->send.to.port == to->addr.port + step)
 		packet_to(s, from, to, e, (uint16_t)(from->addr.port + step));
 }
@@ -264,14 +265,14 @@ void wire_dial(struct sim *s, struct host *from, const struct effect *e)
 	sim_later(s, silent ? DIAL_US : delay(s) + delay(s), h);
 }
 
-static bool door_of(const struct host *h, uint16_t port, enum door *door)
+static bool door_of(const struct host *h, uint16_t port, enum listener_kind *door)
 {
-	*door = port == h->addr.port                    ? DOOR_RPC
-		: port == h->addr.port + VIEW_PORT_STEP ? DOOR_SCHEDULERS
-							: DOOR_ALL;
-	if (*door == DOOR_SCHEDULERS)
+	*door = port == h->addr.port                    ? LISTENER_RPC
+		: port == h->addr.port + VIEW_PORT_STEP ? LISTENER_SCHEDULERS
+							: LISTENER_ALL;
+	if (*door == LISTENER_SCHEDULERS)
 		return h->config.role & ROLE_SCHEDULER;
-	return *door == DOOR_RPC || port == h->addr.port + 2 * VIEW_PORT_STEP;
+	return *door == LISTENER_RPC || port == h->addr.port + 2 * VIEW_PORT_STEP;
 }
 
 static void dialed(struct sim *s, const struct happening *what)
@@ -279,7 +280,7 @@ static void dialed(struct sim *s, const struct happening *what)
 	struct host *from = &s->host[what->host - 1];
 	struct host *to = host_of_addr(s, what->from);
 	struct event e = {.kind = EVENT_DIALED};
-	enum door door = DOOR_RPC;
+	enum listener_kind door = LISTENER_RPC;
 
 	e.stream.conn = what->a;
 	if (!to || is_cut(s, from->index, to->index) || is_cut(s, to->index, from->index))
@@ -310,7 +311,7 @@ static void accepted(struct sim *s, struct stream *t)
 		return;
 	t->accepted = true;
 	e.stream.conn = at->conn;
-	e.stream.door = t->door;
+	e.stream.listener = t->door;
 	e.stream.from = addr_with_port(s->host[t->end[0].host - 1].addr, 40000);
 	host_tell(s, &s->host[at->host - 1], &e);
 }
@@ -468,12 +469,12 @@ uint64_t wire_local(struct sim *s, struct host *h)
 
 	must(h->node);
 	t->local = t->accepted = true;
-	t->door = DOOR_LOCAL;
+	t->door = LISTENER_LOCAL;
 	t->end[0] = (struct side){
 		.host = h->index, .life = h->life, .conn = h->next_conn++, .open = true};
 	t->end[1] = (struct side){.host = h->index, .open = true};
 	e.stream.conn = t->end[0].conn;
-	e.stream.door = DOOR_LOCAL;
+	e.stream.listener = LISTENER_LOCAL;
 	e.stream.uid = 1000;
 	uint64_t number = t->number;
 	host_adds(h, t->end[0].conn, number);

@@ -62,7 +62,7 @@ uint8_t *sim_copy(struct bytes b)
 
 	must(copy);
 	if (b.len)
-		memcpy(copy, b.at, b.len);
+		memcpy(copy, b.data, b.len);
 	return copy;
 }
 
@@ -93,15 +93,15 @@ struct host *host_of_addr(struct sim *s, struct addr addr)
 {
 	uint32_t n = (uint32_t)addr.ip[2] << 8 | addr.ip[3];
 
-	return n >= 1 && n <= s->hosts && addr_same_ip(s->host[n - 1].addr, addr) ? &s->host[n - 1]
-										  : NULL;
+	return n >= 1 && n <= s->hosts && addr_ip_equal(s->host[n - 1].addr, addr) ? &s->host[n - 1]
+										   : NULL;
 }
 
 struct host *host_of_id(struct sim *s, struct id id)
 {
-	uint32_t slot = table_find(&s->host_by_id, id);
+	uint32_t slot = id_map_find(&s->host_by_id, id);
 
-	return slot == TABLE_NONE ? NULL : &s->host[slot];
+	return slot == ID_MAP_NONE ? NULL : &s->host[slot];
 }
 
 uint64_t host_wall_us(const struct sim *s, const struct host *h)
@@ -181,7 +181,7 @@ static void logged(struct sim *s, struct host *h, const struct effect *e)
 
 static void verify(struct sim *s, struct host *h, const struct effect *e)
 {
-	bool good = identity_check(e->verify.key, e->verify.body, e->verify.signature);
+	bool good = identity_verify(e->verify.key, e->verify.body, e->verify.signature);
 
 	sim_later(s, VERIFY_US,
 		  (struct happening){.kind = HAPPEN_VERIFIED,
@@ -210,10 +210,10 @@ static void carry_out(struct sim *s, struct host *h, const struct effect *e)
 	case EFFECT_APPEND:
 	case EFFECT_SYNC:
 	case EFFECT_PUT:
-	case EFFECT_CUT:
-	case EFFECT_DROP:
-	case EFFECT_EMPTY:
-	case EFFECT_MOVE:
+	case EFFECT_TRUNCATE:
+	case EFFECT_REMOVE:
+	case EFFECT_CLEAR_DIR:
+	case EFFECT_RENAME:
 	case EFFECT_READ:
 		disk_effect(s, h, e);
 		break;
@@ -239,24 +239,24 @@ static void carry_out(struct sim *s, struct host *h, const struct effect *e)
 	case EFFECT_READY:
 		h->ready = true;
 		break;
-	case EFFECT_REJOIN: /* no switch here forgets anybody */
+	case EFFECT_MULTICAST_REJOIN: /* no switch here forgets anybody */
 		break;
 	case EFFECT_EXIT:
-		if (e->code == EXIT_GOOD && h->node->life.ending.leaves)
+		if (e->exit_code == EXIT_OK && h->node->lifecycle.shutdown.leave)
 			h->away_until_us = UINT64_MAX;
-		if (e->code != EXIT_ABORTED)
+		if (e->exit_code != EXIT_ABORTED)
 			disk_ended(h);
 		host_kill(s, h);
-		h->again = e->code == EXIT_AGAIN;
+		h->again = e->exit_code == EXIT_RESTART;
 		if (h->again)
 			sim_later(s, 10000,
 				  (struct happening){.kind = HAPPEN_START, .host = h->index});
 		break;
 	case EFFECT_DATAGRAM:
 	case EFFECT_BEACON:
-	case EFFECT_POST:
-	case EFFECT_UNLINK:
-	case EFFECT_TELL:
+	case EFFECT_FRAME:
+	case EFFECT_CLOSE_LINK:
+	case EFFECT_NOTIFY:
 	case EFFECT_SPAWN:
 	case EFFECT_KILL:
 	case EFFECT_AGENT:
@@ -330,9 +330,9 @@ void host_turn(struct sim *s, struct host *h)
 
 void host_start(struct sim *s, struct host *h)
 {
-	struct disk disk = disk_of(h);
+	struct disk_reader disk = disk_of(h);
 	char why[200] = "";
-	struct node_start start = {
+	struct node_options start = {
 		.config = &h->config,
 		.identity = &h->identity,
 		.keyring = &s->ring,
@@ -341,10 +341,10 @@ void host_start(struct sim *s, struct host *h)
 		.now_us = host_now_us(s, h),
 		.wall_us = host_wall_us(s, h),
 		.root = s->root,
-		.cards = s->cards,
+		.info_cache = s->cards,
 		.addr = h->addr,
-		.level = h->level,
-		.again = h->again,
+		.schema_version = h->level,
+		.self_restarted = h->again,
 	};
 
 	if (h->node || s->now_us < h->away_until_us)
@@ -358,8 +358,8 @@ void host_start(struct sim *s, struct host *h)
 	h->wake_at = UINT64_MAX;
 	h->stopped_until = 0;
 	h->ready = h->again = false;
-	put_u32(start.machine, h->index);
-	memcpy(start.machine_boot, h->machine_boot, sizeof(start.machine_boot));
+	put_u32(start.machine_id, h->index);
+	memcpy(start.kernel_boot_id, h->machine_boot, sizeof(start.kernel_boot_id));
 	rng_fill(&s->rng, start.random, sizeof(start.random));
 	enum err err = node_open(&start, &h->node, why);
 	if (err == ERR_VERSION) { /* a program too old for what a newer one left */
@@ -392,7 +392,7 @@ static void end(struct sim *s, struct host *h, bool silent)
 	h->lease_us = 0;
 	h->led_term = 0;
 	h->looked = 0;
-	for (enum view v = 0; v < VIEWS; v++) {
+	for (enum view v = 0; v < VIEW_COUNT; v++) {
 		if (h->was_full)
 			h->ver[v] = 0;
 		free(h->seen[v]);
@@ -439,14 +439,14 @@ void host_renew(struct sim *s, struct host *h, const uint8_t seed[32])
 	host_power(s, h);
 	files_close(h->files);
 	h->files = files_open();
-	(void)table_take(&s->host_by_id, h->identity.id);
-	identity_make(&h->identity, seed);
-	enum err err = table_add(&s->host_by_id, h->identity.id, h->index - 1);
+	(void)id_map_remove(&s->host_by_id, h->identity.id);
+	identity_from_seed(&h->identity, seed);
+	enum err err = id_map_add(&s->host_by_id, h->identity.id, h->index - 1);
 	must(err == OK);
 	h->boot = h->voter_boot = 0;
 	h->epoch = h->born = (struct epoch){0};
 	h->full = h->was_full = false;
-	for (enum view v = 0; v < VIEWS; v++) {
+	for (enum view v = 0; v < VIEW_COUNT; v++) {
 		h->ver[v] = 0;
 		for (uint32_t i = 0; i < s->hosts; i++)
 			if (s->host[i].seen[v])
@@ -462,7 +462,7 @@ void host_freeze(struct sim *s, struct host *h, uint64_t for_us)
 	sim_later(s, for_us + THAW_US, (struct happening){.kind = HAPPEN_THAWED, .host = h->index});
 }
 
-void host_signal(struct sim *s, struct host *h, enum signal signal)
+void host_signal(struct sim *s, struct host *h, enum node_signal signal)
 {
 	struct event e = {.kind = EVENT_SIGNAL, .signal = signal};
 
@@ -487,7 +487,7 @@ void host_happens(struct sim *s, struct host *h, struct happening *what)
 		break;
 	case HAPPEN_PACKET:
 		e.kind = EVENT_PACKET;
-		e.packet.door = (enum door)what->a;
+		e.packet.listener = (enum listener_kind)what->a;
 		e.packet.from = what->from;
 		e.packet.body = bytes_of(what->bytes, what->len);
 		s->forging = what->b && h->node;
@@ -504,7 +504,7 @@ void host_happens(struct sim *s, struct host *h, struct happening *what)
 	case HAPPEN_VERIFIED:
 		e.kind = EVENT_VERIFIED;
 		e.verified.token = what->a;
-		e.verified.good = what->b;
+		e.verified.valid = what->b;
 		host_tell(s, h, &e);
 		break;
 	case HAPPEN_RESOLVED:
@@ -607,7 +607,7 @@ bool sim_run(struct sim *s, uint64_t until_us)
 static void host_make(struct sim *s, struct host *h, uint32_t index, bool scheduler)
 {
 	uint8_t seed[32];
-	char why[CONFIG_WHY_MAX];
+	char why[CONFIG_ERROR_MAX];
 
 	h->index = index;
 	h->clock_us = h->clock_from_us = s->now_us;
@@ -617,7 +617,7 @@ static void host_make(struct sim *s, struct host *h, uint32_t index, bool schedu
 	h->files = files_open();
 	h->household = household_open();
 	rng_fill(&s->rng, seed, sizeof(seed));
-	identity_make(&h->identity, seed);
+	identity_from_seed(&h->identity, seed);
 	rng_fill(&s->rng, h->machine_boot, sizeof(h->machine_boot));
 	config_init(&h->config);
 	enum err err = config_set(&h->config, "role", scheduler ? "scheduler" : "worker",
@@ -642,20 +642,20 @@ struct sim *sim_open(uint64_t seed, uint32_t hosts, uint32_t schedulers)
 	s->delay_max_us = 600;
 	rng_init(&s->rng, seed);
 	rng_fill(&s->rng, secret, sizeof(secret));
-	enum err err = keyring_make(&s->ring, "sim", secret);
+	enum err err = keyring_init(&s->ring, "sim", secret);
 	must(err == OK);
 	strcpy(s->root, "/sim");
 	s->outbox = outbox_open();
-	s->cards = cards_open();
+	s->cards = node_info_cache_open();
 	s->hosts = hosts;
 	s->host = calloc(hosts, sizeof(*s->host));
 	s->cut = calloc((size_t)(hosts + 1) * (hosts + 1), 1);
 	must(s->host);
 	must(s->cut);
-	table_init(&s->host_by_id, HOSTS_MAX);
+	id_map_init(&s->host_by_id, HOSTS_MAX);
 	for (uint32_t i = 0; i < hosts; i++) {
 		host_make(s, &s->host[i], i + 1, i < schedulers);
-		err = table_add(&s->host_by_id, s->host[i].identity.id, i);
+		err = id_map_add(&s->host_by_id, s->host[i].identity.id, i);
 		must(err == OK);
 	}
 	s->truth = truth_open();
@@ -677,7 +677,7 @@ void sim_close(struct sim *s)
 {
 	for (uint32_t i = 0; i < s->hosts; i++) {
 		node_close(s->host[i].node);
-		for (enum view v = 0; v < VIEWS; v++)
+		for (enum view v = 0; v < VIEW_COUNT; v++)
 			free(s->host[i].seen[v]);
 		files_close(s->host[i].files);
 		household_close(s->host[i].household);
@@ -693,10 +693,10 @@ void sim_close(struct sim *s)
 	person_close(s);
 	crier_close(s);
 	truth_close(s->truth);
-	table_fini(&s->host_by_id);
+	id_map_fini(&s->host_by_id);
 	free(s->reign);
 	outbox_close(s->outbox);
-	cards_close(s->cards);
+	node_info_cache_close(s->cards);
 	free(s->queue);
 	free(s->host);
 	free(s->cut);

@@ -36,18 +36,19 @@ static void step(struct alone *a, struct event *e)
 	atomic_store(a->counts, false);
 }
 
-static void say(struct alone *a, struct id from, enum message_type type, const struct probing *p)
+static void say(struct alone *a, struct id from, enum swim_message_type type,
+		const struct swim_probe_message *p)
 {
 	const struct swim *s = a->swim;
-	struct digest d = {s->members.sum, s->log.version, swim_size(s), true};
+	struct view_digest d = {s->members.digest, s->log.version, swim_size(s), true};
 	struct event e = {.kind = EVENT_DATAGRAM};
 	struct buffer body;
 
 	buffer_init(&body, DATAGRAM_BODY_MAX);
-	enum err err = message_put_probing(&body, type, p);
+	enum err err = message_encode_probe(&body, type, p);
 	must(err == OK);
 	if (type == MESSAGE_PING)
-		err = message_put_digest(&body, &d);
+		err = message_encode_digest(&body, &d);
 	must(err == OK);
 	e.datagram.view = s->view;
 	e.datagram.sender = from;
@@ -62,9 +63,9 @@ static void say(struct alone *a, struct id from, enum message_type type, const s
 static void answer(struct alone *a)
 {
 	struct event saved = {.kind = EVENT_DISK};
-	struct probing ping[PINGS_MAX];
+	struct swim_probe_message ping[PINGS_MAX];
 	uint32_t pings = 0;
-	struct message m;
+	struct swim_message m;
 
 	for (size_t i = 0; i < outbox_count(a->out); i++) {
 		const struct effect *e = outbox_at(a->out, i);
@@ -74,7 +75,7 @@ static void answer(struct alone *a)
 			saved.disk.token = e->disk.token;
 		while (message_next(&body, &m))
 			if (m.type == MESSAGE_PING && pings < PINGS_MAX)
-				ping[pings++] = m.probing;
+				ping[pings++] = m.probe;
 	}
 	a->now_us += pings > 0 ? TRIP_US : 0;
 	for (uint32_t i = 0; i < pings; i++)
@@ -86,7 +87,7 @@ static void answer(struct alone *a)
 static void live(struct alone *a, uint64_t until_us)
 {
 	uint64_t asked_us = a->now_us;
-	struct probing ping = {.seq = 1, .target = a->identity[0].id};
+	struct swim_probe_message ping = {.seq = 1, .target = a->identity[0].id};
 
 	while (a->now_us < until_us) {
 		uint64_t due_us = swim_deadline_us(a->swim);
@@ -104,20 +105,21 @@ static void live(struct alone *a, uint64_t until_us)
 	}
 }
 
-static struct facts facts_of(const struct identity *who, uint32_t i)
+static struct node_info facts_of(const struct identity *who, uint32_t i)
 {
-	struct facts f = {.id = who->id, .boot = 1, .addr = world_addr(i), .roles = ROLE_WORKER};
+	struct node_info f = {
+		.id = who->id, .boot = 1, .addr = world_addr(i), .roles = ROLE_WORKER};
 
-	memcpy(f.key, who->public_key, sizeof(f.key));
+	memcpy(f.public_key, who->public_key, sizeof(f.public_key));
 	return f;
 }
 
 static void begin(struct alone *a)
 {
-	struct facts f = facts_of(&a->identity[0], 0);
+	struct node_info f = facts_of(&a->identity[0], 0);
 	struct swim_config config = {.view = VIEW_ALL,
 				     .identity = a->identity,
-				     .facts = &f,
+				     .info = &f,
 				     .cluster = BYTES("test"),
 				     .seed = 1};
 
@@ -127,11 +129,12 @@ static void begin(struct alone *a)
 	a->swim = swim_open(&config, BYTES(""), a->now_us);
 	for (uint32_t i = 1; i < a->members; i++) {
 		f = facts_of(&a->identity[i], i);
-		uint32_t slot = members_add(&a->swim->members, card_keep(a->swim->cards, &f), 0,
-					    false, &a->swim->rng, a->now_us);
+		uint32_t slot = member_table_add(&a->swim->members,
+						 node_info_cache_intern(a->swim->info_cache, &f), 0,
+						 false, &a->swim->rng, a->now_us);
 		must(slot == i);
 	}
-	timer_at(a->swim, TIMER_PROBE, a->now_us);
+	arm_timer(a->swim, TIMER_PROBE, a->now_us);
 }
 
 /* For a process of its own, which is followed from its stop on. */

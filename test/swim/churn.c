@@ -55,10 +55,10 @@ static bool is_here(struct world *w, struct id id)
 	const struct ghosts *g = w->with;
 
 	for (uint32_t i = 0; i < REAL; i++)
-		if (id_same(w->config.identity[i].id, id))
+		if (id_equal(w->config.identity[i].id, id))
 			return true;
 	for (uint32_t i = g->first; i < g->count; i++)
-		if (id_same(g->at[i].id, id))
+		if (id_equal(g->at[i].id, id))
 			return g->at[i].here;
 	return false;
 }
@@ -73,16 +73,16 @@ static uint32_t any_real(struct world *w, uint32_t but)
 }
 
 static void answer(struct world *w, uint32_t to, uint32_t home, struct id self,
-		   const struct message *m)
+		   const struct swim_message *m)
 {
-	struct probing p = {.seq = m->probing.seq, .target = m->probing.target};
-	bool there = m->type == MESSAGE_PING ? id_same(p.target, self) : is_here(w, p.target);
+	struct swim_probe_message p = {.seq = m->probe.seq, .target = m->probe.target};
+	bool there = m->type == MESSAGE_PING ? id_equal(p.target, self) : is_here(w, p.target);
 	struct buffer body;
 
 	if (m->type == MESSAGE_PING && !there)
 		return;
 	buffer_init(&body, DATAGRAM_BODY_MAX);
-	enum err err = message_put_probing(&body, there ? MESSAGE_ACK : MESSAGE_NACK, &p);
+	enum err err = message_encode_probe(&body, there ? MESSAGE_ACK : MESSAGE_NACK, &p);
 	must(err == OK);
 	world_say(w, to, self, home, buffer_bytes(&body));
 	buffer_fini(&body);
@@ -95,21 +95,23 @@ static void hand_on(struct world *w, uint32_t from, uint32_t home, struct id sel
 	uint32_t to = any_real(w, from);
 	const struct swim *like = w->node[to].swim;
 	struct buffer on, back;
-	struct message m;
+	struct swim_message m;
 
 	buffer_init(&on, DATAGRAM_BODY_MAX);
 	buffer_init(&back, DATAGRAM_BODY_MAX);
 	for (struct bytes left = body; message_next(&left, &m); body = left) {
-		struct digest d = {like->members.sum, like->log.version, swim_size(like), false};
+		struct view_digest d = {like->members.digest, like->log.version, swim_size(like),
+					false};
 		enum err err = OK;
 
 		if (m.type == MESSAGE_PING || m.type == MESSAGE_PING_REQ)
 			answer(w, from, home, self, &m);
-		else if (m.type == MESSAGE_DIGEST && m.digest.ask && m.digest.sum != d.sum)
-			err = message_put_digest(&back, &d);
-		else if (m.type == MESSAGE_UPDATE || m.type == MESSAGE_FACTS ||
+		else if (m.type == MESSAGE_DIGEST && m.digest.wants_reply && m.digest.sum != d.sum)
+			err = message_encode_digest(&back, &d);
+		else if (m.type == MESSAGE_UPDATE || m.type == MESSAGE_NODE_INFO ||
 			 m.type == MESSAGE_LEAVE)
-			err = buffer_add(&on, bytes_of(body.at, (size_t)(left.at - body.at)));
+			err = buffer_append(&on,
+					    bytes_of(body.data, (size_t)(left.data - body.data)));
 		must(err == OK);
 	}
 	if (on.len > 0)
@@ -152,26 +154,26 @@ static void come(struct world *w)
 {
 	struct ghosts *g = w->with;
 	uint32_t n = g->count++;
-	struct facts f = {.boot = 1, .addr = world_addr(home_of(n)), .roles = ROLE_WORKER};
+	struct node_info f = {.boot = 1, .addr = world_addr(home_of(n)), .roles = ROLE_WORKER};
 	struct identity me;
 	uint8_t key[32] = {[31] = 1};
 	struct buffer body, packed;
 
 	must(n < ALL_MAX);
 	put_u64(key + 8, n);
-	identity_make(&me, key);
+	identity_from_seed(&me, key);
 	f.id = me.id;
-	memcpy(f.key, me.public_key, sizeof(f.key));
-	g->at[n] = (struct ghost){me.id, facts_digest(&f), true};
+	memcpy(f.public_key, me.public_key, sizeof(f.public_key));
+	g->at[n] = (struct ghost){me.id, node_info_digest(&f), true};
 	g->here++;
-	struct update u = {.id = me.id, .boot = 1, .facts = g->at[n].facts};
-	buffer_init(&packed, FACTS_MAX);
+	struct member_update u = {.id = me.id, .boot = 1, .info_digest = g->at[n].facts};
+	buffer_init(&packed, NODE_INFO_MAX);
 	buffer_init(&body, DATAGRAM_BODY_MAX);
-	enum err err = facts_put(&f, &packed);
+	enum err err = node_info_encode(&f, &packed);
 	must(err == OK);
-	err = message_put_update(&body, &u);
+	err = message_encode_update(&body, &u);
 	must(err == OK);
-	err = message_put_facts(&body, buffer_bytes(&packed));
+	err = message_encode_node_info(&body, buffer_bytes(&packed));
 	must(err == OK);
 	buffer_fini(&packed);
 	tell(w, n, &body);
@@ -183,19 +185,19 @@ static void go(struct world *w)
 	static const uint8_t signature[64];
 	struct ghosts *g = w->with;
 	uint32_t n = g->first++;
-	struct leave l = {g->at[n].id, 1, 0, signature};
-	struct update u = {.id = l.id,
-			   .boot = 1,
-			   .state = MEMBER_DEAD,
-			   .facts = g->at[n].facts,
-			   .accuser = g->at[g->first].id};
+	struct member_leave l = {g->at[n].id, 1, 0, signature};
+	struct member_update u = {.id = l.id,
+				  .boot = 1,
+				  .state = MEMBER_DEAD,
+				  .info_digest = g->at[n].facts,
+				  .accuser = g->at[g->first].id};
 	struct buffer body;
 
 	must(g->at[n].here);
 	g->at[n].here = false;
 	g->here--;
 	buffer_init(&body, DATAGRAM_BODY_MAX);
-	enum err err = n % 2 ? message_put_leave(&body, &l) : message_put_update(&body, &u);
+	enum err err = n % 2 ? message_encode_leave(&body, &l) : message_encode_update(&body, &u);
 	must(err == OK);
 	tell(w, n, &body);
 }
@@ -204,9 +206,11 @@ static void go(struct world *w)
 
 static bool is_within(const struct swim *s)
 {
-	return members_count(&s->members) <= MEMBERS_MAX && s->members.top <= MEMBERS_MAX &&
-	       s->rumors.count <= 2 * MEMBERS_MAX && s->newcomers.count <= NEWCOMERS_MAX &&
-	       s->members.floors_room <= FLOORS_MAX && s->past.count <= KNOWN_MAX;
+	return member_table_count(&s->members) <= MEMBERS_MAX &&
+	       s->members.slot_count <= MEMBERS_MAX && s->broadcasts.count <= 2 * MEMBERS_MAX &&
+	       s->pending.count <= PENDING_MEMBERS_MAX &&
+	       s->members.floor_capacity <= REAPED_MEMBERS_MAX &&
+	       s->saved.peer_count <= SAVED_PEERS_MAX;
 }
 
 /* As many ask us as we ask. */
@@ -214,16 +218,16 @@ static void ping(struct world *w, uint32_t to)
 {
 	struct ghosts *g = w->with;
 	const struct swim *like = w->node[any_real(w, to)].swim;
-	struct digest d = {like->members.sum, like->log.version, swim_size(like), true};
-	struct probing p = {.seq = 1, .target = w->config.identity[to].id};
+	struct view_digest d = {like->members.digest, like->log.version, swim_size(like), true};
+	struct swim_probe_message p = {.seq = 1, .target = w->config.identity[to].id};
 	struct buffer body;
 
 	if (g->here == 0)
 		return;
 	buffer_init(&body, DATAGRAM_BODY_MAX);
-	enum err err = message_put_probing(&body, MESSAGE_PING, &p);
+	enum err err = message_encode_probe(&body, MESSAGE_PING, &p);
 	must(err == OK);
-	err = message_put_digest(&body, &d);
+	err = message_encode_digest(&body, &d);
 	must(err == OK);
 	uint32_t n = g->first + (uint32_t)rng_below(&w->rng, g->here);
 	world_say(w, to, g->at[n].id, home_of(n), buffer_bytes(&body));
@@ -248,7 +252,7 @@ static bool agree(const struct world *w)
 
 	for (uint32_t i = 0; i < REAL; i++)
 		if (swim_size(w->node[i].swim) != g->here + REAL ||
-		    w->node[i].swim->members.sum != w->node[0].swim->members.sum)
+		    w->node[i].swim->members.digest != w->node[0].swim->members.digest)
 			return false;
 	return true;
 }
@@ -282,7 +286,7 @@ bool churn(const struct stable *t, const struct swim_config *config, uint64_t se
 {
 	struct ghosts g = {.at = calloc(ALL_MAX, sizeof(*g.at))};
 	struct swim_config ours = *config;
-	ours.dead_keep_ms = 3600000; /* as those who left */
+	ours.dead_retention_ms = 3600000; /* as those who left */
 	struct world *w = world_open(REAL + HOMES, &ours, seed);
 	bool good = true;
 

@@ -16,7 +16,7 @@
 #define DELAY_MAX 1.0 /* s */
 #define LIVES     5u
 
-static char words[NOTICE_MAX - 6]; /* an event's number is the length of its text */
+static char words[USER_EVENT_SIZE_MAX - 6]; /* an event's number is the length of its text */
 
 struct ears {
 	uint8_t *times; /* [event * nodes + node] */
@@ -24,16 +24,16 @@ struct ears {
 	uint64_t heard; /* of the flood, by all */
 };
 
-static void listen(struct world *w, uint32_t at, const struct tell *t)
+static void listen(struct world *w, uint32_t at, const struct notification *t)
 {
 	struct ears *e = w->with;
 
-	if (t->kind != TELL_NOTICE)
+	if (t->kind != NOTIFY_USER_EVENT)
 		return;
 	e->heard++;
 	if (e->times == NULL)
 		return;
-	size_t which = t->notice.text.len - 1;
+	size_t which = t->user_event.payload.len - 1;
 	must(which < SAID);
 	e->times[which * w->count + at]++;
 	e->last_us[which] = w->now_us;
@@ -62,14 +62,14 @@ bool events(const struct stable *t, const struct swim_config *config, uint64_t s
 		w->node[i].deaf = t->deaf;
 	w->bytes = 0;
 	for (uint32_t i = 0; i < SAID; i++) {
-		struct notice n = {.name = BYTES("deploy"), .text = bytes_of(words, i + 1)};
+		struct user_event n = {.name = BYTES("deploy"), .payload = bytes_of(words, i + 1)};
 		enum err err = world_hail(w, (uint32_t)rng_below(&w->rng, w->count), &n);
 
 		must(err == OK);
 		e.said_us[i] = w->now_us;
 		world_run(w, w->now_us + APART_US);
 	}
-	world_run(w, w->now_us + NOTICE_LIFE_MS * UINT64_C(1000));
+	world_run(w, w->now_us + USER_EVENT_TTL_MS * UINT64_C(1000));
 	for (uint32_t i = 0; i < SAID * w->count; i++) {
 		missed += e.times[i] == 0;
 		again += e.times[i] > 1;
@@ -90,7 +90,8 @@ bool events(const struct stable *t, const struct swim_config *config, uint64_t s
 static void say_all(struct world *w)
 {
 	for (uint32_t i = 0; i < w->count; i++) {
-		struct notice n = {.name = BYTES("deploy"), .text = bytes_of(words, sizeof(words))};
+		struct user_event n = {.name = BYTES("deploy"),
+				       .payload = bytes_of(words, sizeof(words))};
 
 		if (w->node[i].swim != NULL && world_hail(w, i, &n) != OK)
 			continue;

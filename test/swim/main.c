@@ -13,25 +13,25 @@
 #include "test/swim/scale.h"
 #include "test/swim/stable.h"
 
-#define OURS_OFF (SWIM_IDEAS & ~(SWIM_HEALTH | SWIM_CONFIRM | SWIM_BUDDY))
+#define OURS_OFF (SWIM_ALL_FEATURES & ~(SWIM_LHA_PROBE | SWIM_LHA_SUSPICION | SWIM_BUDDY))
 
 /* The first five are the paper's; memberlist's own extensions are on in all of them. */
 static const struct plan plans[] = {
-	{"swim", 5, 1, SWIM_IDEAS},
-	{"probe", 5, 1, SWIM_IDEAS & ~SWIM_HEALTH},
-	{"suspicion", 5, 6, SWIM_IDEAS & ~SWIM_CONFIRM},
-	{"buddy", 5, 1, SWIM_IDEAS & ~SWIM_BUDDY},
+	{"swim", 5, 1, SWIM_ALL_FEATURES},
+	{"probe", 5, 1, SWIM_ALL_FEATURES & ~SWIM_LHA_PROBE},
+	{"suspicion", 5, 6, SWIM_ALL_FEATURES & ~SWIM_LHA_SUSPICION},
+	{"buddy", 5, 1, SWIM_ALL_FEATURES & ~SWIM_BUDDY},
 	{"lifeguard", 5, 6, OURS_OFF},
 	{"ours", 0, 0, 0},
-	{"without-health", 0, 0, SWIM_HEALTH},
-	{"without-confirm", 0, 0, SWIM_CONFIRM},
+	{"without-health", 0, 0, SWIM_LHA_PROBE},
+	{"without-confirm", 0, 0, SWIM_LHA_SUSPICION},
 	{"without-buddy", 0, 0, SWIM_BUDDY},
-	{"without-clock", 0, 0, SWIM_CLOCK},
-	{"without-insist", 0, 0, SWIM_INSIST},
-	{"without-digest", 0, 0, SWIM_DIGEST},
-	{"without-witness", 0, 0, SWIM_WITNESS},
-	{"without-check", 0, 0, SWIM_CHECK},
-	{"without-trip", 0, 0, SWIM_TRIP},
+	{"without-clock", 0, 0, SWIM_PAUSE_DETECTION},
+	{"without-insist", 0, 0, SWIM_REPROBE},
+	{"without-digest", 0, 0, SWIM_DIGEST_SYNC},
+	{"without-witness", 0, 0, SWIM_NACK_CONFIRM},
+	{"without-check", 0, 0, SWIM_VERIFY_SUSPECT},
+	{"without-trip", 0, 0, SWIM_ADAPTIVE_TIMEOUT},
 };
 
 static int usage(const char *name)
@@ -60,7 +60,7 @@ static const struct identity *identities(uint32_t count)
 		uint8_t key[32] = {0};
 
 		put_u64(key, i + 1);
-		identity_make(&all[i], key);
+		identity_from_seed(&all[i], key);
 	}
 	return all;
 }

@@ -44,13 +44,13 @@ static uint32_t compare(const struct world *w, double *off, uint32_t *told)
 	*told = 0;
 	for (uint32_t i = 0; i < w->count; i++) {
 		for (uint32_t k = 0; k < i; k++) {
-			const struct point *a = &w->node[i].swim->stand.point;
-			const struct point *b = &w->node[k].swim->stand.point;
+			const struct vivaldi_coordinate *a = &w->node[i].swim->vivaldi.coordinate;
+			const struct vivaldi_coordinate *b = &w->node[k].swim->vivaldi.coordinate;
 			double is = 2.0 * (double)(way_us(w, i, k) + WORLD_DELAY_US);
-			double wrong = (double)point_trip_us(a, b) - is;
+			double wrong = (double)vivaldi_rtt_us(a, b) - is;
 
 			off[pairs] = (wrong < 0 ? -wrong : wrong) / is;
-			*told += off[pairs] * is <= point_off_us(a, b);
+			*told += off[pairs] * is <= vivaldi_error_us(a, b);
 			pairs++;
 		}
 	}

@@ -132,9 +132,9 @@ static struct world *grow(const struct paper *p, const struct plan *plan)
 {
 	struct swim_config config = {.view = VIEW_ALL,
 				     .identity = p->identity,
-				     .alpha = plan->alpha,
-				     .beta = plan->beta,
-				     .without = plan->without};
+				     .suspicion_mult = plan->alpha,
+				     .suspicion_max_mult = plan->beta,
+				     .disabled_features = plan->without};
 	struct world *w = world_grown(MEMBERS, &config, p->seed, QUIET_US);
 
 	must(world_agrees(w));

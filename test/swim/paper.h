@@ -14,7 +14,7 @@
 struct plan {
 	const char *name;
 	uint32_t alpha, beta; /* 0: the default */
-	uint32_t without;     /* enum swim_idea */
+	uint32_t without;     /* enum swim_feature */
 };
 
 struct paper {

@@ -31,7 +31,7 @@ static size_t memory(void)
 }
 
 /* As long as those of a machine in a cloud. */
-static void make_real(struct facts *f, uint32_t i)
+static void make_real(struct node_info *f, uint32_t i)
 {
 	snprintf(f->name, sizeof(f->name), "ip-10-0-%u-%u", (unsigned)(i >> 8),
 		 (unsigned)(i & 255));
@@ -42,21 +42,21 @@ static void make_real(struct facts *f, uint32_t i)
 /* What one node keeps of what each of the others signed. */
 static double facts_bytes(const struct world *w, uint32_t members)
 {
-	struct card **card = calloc(members, sizeof(struct card *));
+	struct cached_node_info **card = calloc(members, sizeof(struct cached_node_info *));
 	size_t before = memory();
-	struct cards *box = cards_open();
-	struct facts facts;
+	struct node_info_cache *box = node_info_cache_open();
+	struct node_info facts;
 
 	must(card != NULL);
 	for (uint32_t i = 0; i < members; i++) {
-		card_facts(swim_self(w->node[i].swim)->card, &facts);
+		node_info_cache_expand(swim_self(w->node[i].swim)->info, &facts);
 		make_real(&facts, i);
-		card[i] = card_keep(box, &facts);
+		card[i] = node_info_cache_intern(box, &facts);
 	}
 	size_t used = memory() - before;
 	for (uint32_t i = 0; i < members; i++)
-		card_drop(box, card[i]);
-	cards_close(box);
+		node_info_cache_release(box, card[i]);
+	node_info_cache_close(box);
 	free(card);
 	return (double)used / members;
 }

@@ -11,7 +11,7 @@
 #define DELAY_MIN_US (WORLD_DELAY_US - 250u)
 #define DELAY_MAX_US (WORLD_DELAY_US + 250u)
 #define WORK_US      200u /* a node's time for a message that waited; eight share a processor */
-#define DIAL_US      (HANDSHAKE_MAX_MS * UINT64_C(1000))
+#define DIAL_US      (HANDSHAKE_TIMEOUT_MS * UINT64_C(1000))
 #define DISK_US      1000u
 #define VERIFY_US    100u
 
@@ -33,9 +33,9 @@ enum thread {
 };
 
 static const struct {
-	enum timer timer;
+	enum swim_timer timer;
 	enum thread thread;
-} turns[3] = {{TIMER_ANSWER, PROBER}, {TIMER_PROBE, PROBER}, {TIMER_GOSSIP, GOSSIPER}};
+} turns[3] = {{TIMER_PROBE_TIMEOUT, PROBER}, {TIMER_PROBE, PROBER}, {TIMER_GOSSIP, GOSSIPER}};
 
 /* --- the queue of what is on its way --- */
 
@@ -86,7 +86,7 @@ static struct parcel *parcel_new(uint32_t to, const struct event *e, struct byte
 	p->next = NULL;
 	p->waited = false;
 	if (body.len > 0)
-		memcpy(p->body, body.at, body.len);
+		memcpy(p->body, body.data, body.len);
 	if (e->kind == EVENT_DATAGRAM)
 		p->event.datagram.body = bytes_of(p->body, body.len);
 	else if (e->kind == EVENT_FRAME)
@@ -174,7 +174,7 @@ static void carry_datagram(struct world *w, uint32_t from, const struct effect *
 	event.datagram.from = addr_with_port(world_addr(from), e->send.to.port);
 	event.datagram.sender = w->config.identity[from].id;
 	event.datagram.boot = 1;
-	depart(w, from, e->send.body.at[0] == MESSAGE_NACK ? OTHERS : w->turn,
+	depart(w, from, e->send.body.data[0] == MESSAGE_NACK ? OTHERS : w->turn,
 	       parcel_new(to, &event, e->send.body), w->now_us + way(w, from, to));
 }
 
@@ -192,19 +192,19 @@ void world_say(struct world *w, uint32_t to, struct id sender, uint32_t home, st
 /* A stream needs several packets each way before it carries anything: of those that lose much hardly one comes to be. */
 static void carry_post(struct world *w, uint32_t from, const struct effect *e)
 {
-	uint32_t to = e->post.peer.link != 0 ? (uint32_t)e->post.peer.link - 1
-					     : at_addr(w, e->post.peer.addr);
+	uint32_t to = e->frame.peer.link != 0 ? (uint32_t)e->frame.peer.link - 1
+					      : at_addr(w, e->frame.peer.addr);
 	struct event event = {.kind = EVENT_FRAME};
 
 	w->messages++;
-	w->bytes += e->post.body.len;
+	w->bytes += e->frame.body.len;
 	if (w->node[to].swim == NULL && w->elsewhere != NULL)
 		w->elsewhere(w, from, e, &to);
 	bool dead = w->node[to].swim == NULL;
 	if (dead || is_lost(w, from, to) || is_lost(w, to, from)) {
 		event.kind = EVENT_LINK;
-		event.link.peer = e->post.peer;
-		event.link.purpose = e->post.purpose;
+		event.link.peer = e->frame.peer;
+		event.link.purpose = e->frame.purpose;
 		event.link.broken = dead && !w->node[to].host_dead;
 		parcel_put(w, parcel_new(from, &event, BYTES("")),
 			   w->now_us + (event.link.broken ? 2 * delay(w) : DIAL_US));
@@ -213,19 +213,19 @@ static void carry_post(struct world *w, uint32_t from, const struct effect *e)
 	event.frame.peer = (struct peer){.id = w->config.identity[from].id,
 					 .addr = addr_with_port(world_addr(from), 10081),
 					 .link = from + 1};
-	event.frame.purpose = e->post.purpose;
-	event.frame.type = e->post.type;
-	event.frame.request = e->post.request;
+	event.frame.purpose = e->frame.purpose;
+	event.frame.type = e->frame.type;
+	event.frame.request_id = e->frame.request_id;
 	event.frame.boot = 1;
-	depart(w, from, OTHERS, parcel_new(to, &event, e->post.body),
+	depart(w, from, OTHERS, parcel_new(to, &event, e->frame.body),
 	       w->now_us + 3 * way(w, from, to));
 }
 
 static void carry_tell(struct world *w, uint32_t at, const struct effect *e)
 {
 	if (w->told != NULL)
-		w->told(w, at, &e->tell);
-	if (e->tell.kind != TELL_MEMBER || e->tell.member.state != MEMBER_DEAD)
+		w->told(w, at, &e->notification);
+	if (e->notification.kind != NOTIFY_MEMBER || e->notification.member.state != MEMBER_DEAD)
 		return;
 	if (w->deaths == w->deaths_room) {
 		w->deaths_room = w->deaths_room == 0 ? 1024 : 2 * w->deaths_room;
@@ -233,7 +233,7 @@ static void carry_tell(struct world *w, uint32_t at, const struct effect *e)
 		must(w->death != NULL);
 	}
 	w->death[w->deaths++] =
-		(struct death){w->now_us, at, at_addr(w, e->tell.member.facts->addr)};
+		(struct death){w->now_us, at, at_addr(w, e->notification.member.info->addr)};
 }
 
 static void carry_log(struct world *w, const struct effect *e)
@@ -250,9 +250,9 @@ static void carry(struct world *w, uint32_t from, const struct effect *e)
 
 	if (e->kind == EFFECT_DATAGRAM) {
 		carry_datagram(w, from, e);
-	} else if (e->kind == EFFECT_POST) {
+	} else if (e->kind == EFFECT_FRAME) {
 		carry_post(w, from, e);
-	} else if (e->kind == EFFECT_TELL) {
+	} else if (e->kind == EFFECT_NOTIFY) {
 		carry_tell(w, from, e);
 	} else if (e->kind == EFFECT_LOG) {
 		carry_log(w, e);
@@ -263,7 +263,7 @@ static void carry(struct world *w, uint32_t from, const struct effect *e)
 		must(e->kind == EFFECT_VERIFY); /* nobody lies here */
 		answer.kind = EVENT_VERIFIED;
 		answer.verified.token = e->verify.token;
-		answer.verified.good = true;
+		answer.verified.valid = true;
 		parcel_put(w, parcel_new(from, &answer, BYTES("")), w->now_us + VERIFY_US);
 	}
 }
@@ -273,7 +273,7 @@ static void carry(struct world *w, uint32_t from, const struct effect *e)
 static enum thread whose_turn(const struct world *w, const struct swim *s, const struct event *e)
 {
 	for (uint32_t i = 0; e->kind == EVENT_WAKE && i < 3; i++)
-		if (s->timer[turns[i].timer] <= w->now_us)
+		if (s->timers[turns[i].timer] <= w->now_us)
 			return turns[i].thread;
 	return OTHERS;
 }
@@ -281,7 +281,7 @@ static enum thread whose_turn(const struct world *w, const struct swim *s, const
 static void stall(struct world *w, struct node *n)
 {
 	for (uint32_t i = 0; w->threads && i < 3; i++) {
-		uint64_t *timer = &n->swim->timer[turns[i].timer];
+		uint64_t *timer = &n->swim->timers[turns[i].timer];
 
 		if (!(n->at_door & 1u << turns[i].thread))
 			continue;
@@ -298,15 +298,15 @@ static void go_on(struct world *w, uint32_t i)
 	bool probed = n->stalled_us[0] != NEVER;
 
 	for (uint32_t k = 0; k < PROBES_MAX; k++) {
-		struct probe *p = &n->swim->probe[k];
+		struct probe *p = &n->swim->probes[k];
 
-		if (p->seq != 0 && p->indirect_us != NEVER && p->end_us <= w->now_us)
-			p->end_us = w->now_us + 1;
+		if (p->seq != 0 && p->indirect_us != NEVER && p->deadline_us <= w->now_us)
+			p->deadline_us = w->now_us + 1;
 	}
 	for (uint32_t k = 0; k < 3; k++) {
 		if (n->stalled_us[k] != NEVER)
-			timer_at(n->swim, turns[k].timer,
-				 k > 0 && probed ? w->now_us + 2 : n->stalled_us[k]);
+			arm_timer(n->swim, turns[k].timer,
+				  k > 0 && probed ? w->now_us + 2 : n->stalled_us[k]);
 		n->stalled_us[k] = NEVER;
 	}
 	n->at_door = 0;
@@ -332,9 +332,9 @@ static void tell(struct world *w, uint32_t i, struct event *e)
 	carry_all(w, i);
 }
 
-enum err world_hail(struct world *w, uint32_t i, struct notice *n)
+enum err world_hail(struct world *w, uint32_t i, struct user_event *n)
 {
-	enum err err = swim_hail(w->node[i].swim, n, w->now_us, w->out);
+	enum err err = swim_send_user_event(w->node[i].swim, n, w->now_us, w->out);
 
 	carry_all(w, i);
 	return err;
@@ -384,7 +384,7 @@ void world_run(struct world *w, uint64_t until_us)
 			arrive(w, p);
 		} else if (wake_us < until_us) {
 			w->now_us = wake_us > w->now_us ? wake_us : w->now_us;
-			bool due = heap_take(&w->due, w->now_us, &who);
+			bool due = heap_pop_due(&w->due, w->now_us, &who);
 			must(due);
 			tell(w, who, &(struct event){.kind = EVENT_WAKE});
 		} else {
@@ -403,8 +403,8 @@ struct world *world_open(uint32_t count, const struct swim_config *config, uint6
 	must(w != NULL);
 	w->count = count;
 	w->config = *config;
-	w->cards = cards_open();
-	w->config.cards = w->cards;
+	w->cards = node_info_cache_open();
+	w->config.info_cache = w->cards;
 	w->config.cluster = BYTES("test");
 	w->node = calloc(count, sizeof(*w->node));
 	w->size_logged = calloc(count + 1, sizeof(*w->size_logged));
@@ -432,7 +432,7 @@ void world_close(struct world *w)
 	}
 	for (uint32_t i = 0; i < w->parcels; i++)
 		free(w->heap[i]);
-	cards_close(w->cards);
+	node_info_cache_close(w->cards);
 	outbox_close(w->out);
 	heap_fini(&w->due);
 	free(w->heap);
@@ -445,18 +445,18 @@ void world_close(struct world *w)
 void world_start(struct world *w, uint32_t i)
 {
 	struct swim_config config = w->config;
-	struct facts facts = {.id = w->config.identity[i].id,
-			      .boot = 1,
-			      .addr = world_addr(i),
-			      .roles = ROLE_WORKER,
-			      .zone = "zone-a",
-			      .version = WITAN_VERSION};
+	struct node_info facts = {.id = w->config.identity[i].id,
+				  .boot = 1,
+				  .addr = world_addr(i),
+				  .roles = ROLE_WORKER,
+				  .zone = "zone-a",
+				  .version = WITAN_VERSION};
 
 	must(w->node[i].swim == NULL);
-	memcpy(facts.key, w->config.identity[i].public_key, sizeof(facts.key));
+	memcpy(facts.public_key, w->config.identity[i].public_key, sizeof(facts.public_key));
 	snprintf(facts.name, sizeof(facts.name), "n%u", (unsigned)i);
 	config.identity = &w->config.identity[i];
-	config.facts = &facts;
+	config.info = &facts;
 	config.seed = rng_next(&w->rng);
 	w->node[i].swim = swim_open(&config, BYTES(""), w->now_us);
 	w->node[i].stalled_us[0] = w->node[i].stalled_us[1] = w->node[i].stalled_us[2] = NEVER;
@@ -465,11 +465,11 @@ void world_start(struct world *w, uint32_t i)
 
 void world_join(struct world *w, uint32_t i, uint32_t with)
 {
-	struct event e = {.kind = EVENT_TELL};
+	struct event e = {.kind = EVENT_NOTIFICATION};
 
-	e.tell.kind = TELL_CANDIDATE;
-	e.tell.candidate.view = w->config.view;
-	e.tell.candidate.addr = world_addr(with);
+	e.notification.kind = NOTIFY_CANDIDATE;
+	e.notification.candidate.view = w->config.view;
+	e.notification.candidate.addr = world_addr(with);
 	tell(w, i, &e);
 }
 
@@ -478,7 +478,7 @@ void world_kill(struct world *w, uint32_t i, bool host)
 	swim_close(w->node[i].swim);
 	w->node[i].swim = NULL;
 	w->node[i].host_dead = host;
-	heap_drop(&w->due, i);
+	heap_remove(&w->due, i);
 }
 
 void world_block(struct world *w, uint32_t i)
@@ -515,7 +515,7 @@ void world_reseed(struct world *w, uint64_t seed)
 		if (s == NULL)
 			continue;
 		rng_init(&s->rng, rng_next(&w->rng));
-		s->members.cursor = s->members.living.count;
+		s->members.probe_cursor = s->members.live.count;
 	}
 }
 
@@ -543,44 +543,45 @@ static void *copy_of(const void *from, size_t len)
 }
 
 /* `all` becomes the view of node `i`, whose slot is `i`; whom it probes first its own dice will say. */
-static void know_all(struct world *w, uint32_t i, const struct members *all)
+static void know_all(struct world *w, uint32_t i, const struct member_table *all)
 {
 	struct swim *s = w->node[i].swim;
-	struct members *t = &s->members;
+	struct member_table *t = &s->members;
 
-	members_fini(t, w->cards);
+	member_table_fini(t, w->cards);
 	*t = *all;
-	t->at = copy_of(all->at, all->room * sizeof(*all->at));
-	t->living.at = copy_of(all->living.at, all->living.room * sizeof(*all->living.at));
-	t->by_id.cell = copy_of(all->by_id.cell, all->by_id.room * sizeof(*all->by_id.cell));
-	for (uint32_t k = 0; k < t->top; k++)
-		t->at[k].card->refs++;
+	t->entries = copy_of(all->entries, all->capacity * sizeof(*all->entries));
+	t->live.slots = copy_of(all->live.slots, all->live.capacity * sizeof(*all->live.slots));
+	t->by_id.cells = copy_of(all->by_id.cells, all->by_id.capacity * sizeof(*all->by_id.cells));
+	for (uint32_t k = 0; k < t->slot_count; k++)
+		t->entries[k].info->refs++;
 
-	uint32_t last = t->living.at[--t->living.count], gap = t->at[i].place;
-	t->living.at[gap] = last;
-	t->at[last].place = gap;
-	t->at[i].place = SLOT_NONE;
-	t->cursor = t->living.count;
-	s->self = i;
-	timer_at(s, TIMER_PROBE, w->now_us + rng_below(&w->rng, s->probe_every_ms * 1000));
+	uint32_t last = t->live.slots[--t->live.count], gap = t->entries[i].list_index;
+	t->live.slots[gap] = last;
+	t->entries[last].list_index = gap;
+	t->entries[i].list_index = SLOT_NONE;
+	t->probe_cursor = t->live.count;
+	s->self_slot = i;
+	arm_timer(s, TIMER_PROBE, w->now_us + rng_below(&w->rng, s->probe_interval_ms * 1000));
 	enum err err = heap_set(&w->due, i, swim_deadline_us(s));
 	must(err == OK);
 }
 
 void world_acquaint(struct world *w, uint32_t count)
 {
-	struct members all;
+	struct member_table all;
 
-	members_init(&all);
+	member_table_init(&all);
 	for (uint32_t i = 0; i < count; i++) {
-		const struct card *card = swim_self(w->node[i].swim)->card;
-		uint32_t slot = members_add(&all, card_find(w->cards, card->id, card->digest), 0,
-					    false, &w->rng, w->now_us);
+		const struct cached_node_info *card = swim_self(w->node[i].swim)->info;
+		uint32_t slot = member_table_add(
+			&all, node_info_cache_acquire(w->cards, card->id, card->digest), 0, false,
+			&w->rng, w->now_us);
 		must(slot == i);
 	}
 	for (uint32_t i = 0; i < count; i++)
 		know_all(w, i, &all);
-	members_fini(&all, w->cards);
+	member_table_fini(&all, w->cards);
 }
 
 /* --- what can be seen --- */
@@ -599,8 +600,8 @@ bool world_agrees(const struct world *w)
 		if (s == NULL)
 			continue;
 		first = first == NULL ? s : first;
-		if (swim_size(s) != living || s->members.sum != first->members.sum ||
-		    s->members.suspects > 0)
+		if (swim_size(s) != living || s->members.digest != first->members.digest ||
+		    s->members.suspect_count > 0)
 			return false;
 	}
 	return true;

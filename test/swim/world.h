@@ -46,7 +46,7 @@ struct world {
 	struct swim_config config; /* of every swim, but for identity, facts and seed */
 	bool threads;  /* who is blocked while it sends sends no more, as a program with threads */
 	uint32_t turn; /* which thread's it is: it says what is said now */
-	struct cards *cards;
+	struct node_info_cache *cards;
 	struct outbox *out;
 	struct heap due;
 	struct rng rng;
@@ -60,7 +60,8 @@ struct world {
 	bool *size_logged;        /* by any node, for each size up to count */
 	/* What is sent to one that is no swim; NULL: lost. True: `*to` is to have it. */
 	bool (*elsewhere)(struct world *w, uint32_t from, const struct effect *e, uint32_t *to);
-	void (*told)(struct world *w, uint32_t at, const struct tell *t); /* NULL: nobody listens */
+	void (*told)(struct world *w, uint32_t at,
+		     const struct notification *t); /* NULL: nobody listens */
 	/* How much longer the way between the two is than within a room; NULL: no longer. */
 	uint64_t (*way_us)(const struct world *w, uint32_t from, uint32_t to);
 	void *with; /* their own */
@@ -79,7 +80,7 @@ void world_block(struct world *w, uint32_t i);
 void world_release(struct world *w, uint32_t i, uint64_t until_us);
 void world_run(struct world *w, uint64_t until_us);
 /* A person there says something. */
-MUST_USE enum err world_hail(struct world *w, uint32_t i, struct notice *n);
+MUST_USE enum err world_hail(struct world *w, uint32_t i, struct user_event *n);
 /* A datagram of one that is no swim. */
 void world_say(struct world *w, uint32_t to, struct id sender, uint32_t home, struct bytes body);
 struct addr world_addr(uint32_t i);

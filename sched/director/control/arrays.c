@@ -13,191 +13,199 @@
 #include "core/base/text.h"
 #include "sched/director/control/internal.h"
 
-#define FAILED_SHOWN 1000u /* indexes looked at for a table */
-#define FOLD_MAX     2048u /* records that one batch deletes, 2 ms: above what four batches can end */
+#define FAILED_INDEXES_MAX 1000u /* indexes looked at for a table */
+#define FOLD_MAX           2048u /* records that one batch deletes, 2 ms: above what four batches can end */
 
 /* --- an element begins --- */
 
 /* What it finds in its environment beside the array's own. */
-static void put_env(const struct job *array, uint32_t index, struct buffer *out)
+static void encode_element_env(const struct job *array, uint32_t index, struct buffer *out)
 {
-	char job[64], number[32];
-	struct bytes left = {0};
+	char array_var[64], index_var[32];
+	struct bytes inherited = {0};
 	struct unpack u;
 	struct pack p;
 	uint32_t n = 0;
 
-	if (array->task.env.len > 0) {
-		unpack_init(&u, array->task.env);
+	if (array->spec.env.len > 0) {
+		unpack_init(&u, array->spec.env);
 		n = unpack_array(&u, 0);
-		left = u.left;
+		inherited = u.remaining;
 	}
-	snprintf(job, sizeof(job), "WITAN_ARRAY=%s", id_text(array->id).s);
-	snprintf(number, sizeof(number), "WITAN_INDEX=%" PRIu32, index);
+	snprintf(array_var, sizeof(array_var), "WITAN_ARRAY=%s", id_text(array->id).s);
+	snprintf(index_var, sizeof(index_var), "WITAN_INDEX=%" PRIu32, index);
 	pack_init(&p, out);
-	pack_array(&p, n + ARRAY_ENV);
-	pack_str(&p, job);
-	pack_str(&p, number);
-	if (left.len > 0)
-		pack_raw(&p, left);
+	pack_array(&p, n + ARRAY_ENV_COUNT);
+	pack_str(&p, array_var);
+	pack_str(&p, index_var);
+	if (inherited.len > 0)
+		pack_raw(&p, inherited);
 	must(pack_err(&p) == OK);
 }
 
 /* On `h`; or it waits for its turn itself, where several of its steps begin together, or where it was before. */
-static struct flight *begin(struct director *d, struct elements *x, struct entry *e, struct hand *h,
-			    struct job *job)
+static struct pending_batch *start_or_queue(struct director *d, struct array_state *elements,
+					    struct job_entry *entry, struct worker_entry *worker,
+					    struct job *job)
 {
-	if (!block_is_wide(job) && (job->number == 0 || !job_shares(job)))
-		return director_assign(d, e, h, job);
-	x->rests = true;
-	return director_stage(d, e, job);
+	if (!job_in_parallel_block(job) && (job->attempt == 0 || !job_has_shared_workdir(job)))
+		return attempts_assign(d, entry, worker, job);
+	elements->paused = true;
+	return txn_stage_job(d, entry, job);
 }
 
 /* One that failed begins again. */
-static struct flight *begin_again(struct director *d, struct elements *x, struct hand *h)
+static struct pending_batch *retry_element(struct director *d, struct array_state *elements,
+					   struct worker_entry *worker)
 {
-	struct entry *e = x->again.oldest;
+	struct job_entry *entry = elements->to_retry.oldest;
 	struct job job;
 	enum err err;
 
-	while (e && !entry_is_settled(e)) /* a person skips one of its steps just now */
-		e = e->newer;
-	if (!e) {
-		x->rests = true;
+	while (entry &&
+	       !job_entry_is_committed(entry)) /* a person skips one of its steps just now */
+		entry = entry->newer;
+	if (!entry) {
+		elements->paused = true;
 		return NULL;
 	}
-	err = director_read(d, e, &job);
+	err = txn_read_job(d, entry, &job);
 	must(err == OK);
-	jobs_retry(d, &job);
-	return begin(d, x, e, h, &job);
+	steps_retry_job(d, &job);
+	return start_or_queue(d, elements, entry, worker, &job);
 }
 
-static struct flight *begin_next(struct director *d, struct elements *x, const struct job *array,
-				 uint32_t index, struct hand *h)
+static struct pending_batch *create_element(struct director *d, struct array_state *elements,
+					    const struct job *array, uint32_t index,
+					    struct worker_entry *worker)
 {
-	struct job job = {.id = array_element(array->id, index),
+	struct job job = {.id = job_array_element_id(array->id, index),
 			  .uid = array->uid,
-			  .submitted_us = director_stamp(d),
-			  .task = array->task,
-			  .array = array->id,
-			  .index = index};
-	struct flight *flight;
+			  .submitted_us = txn_stamp(d),
+			  .spec = array->spec,
+			  .array_id = array->id,
+			  .array_index = index};
+	struct pending_batch *batch;
 	struct buffer env;
 
 	buffer_init(&env, JOB_TEXT_MAX + 256); /* the array's own, and two short ones */
-	put_env(array, index, &env);
-	job.task.env = buffer_bytes(&env);
-	job.task.array = (struct array){0};
-	job.task.not_before_us = 0;
-	job.task.keep = false;
+	encode_element_env(array, index, &env);
+	job.spec.env = buffer_bytes(&env);
+	job.spec.array = (struct job_array){0};
+	job.spec.not_before_us = 0;
+	job.spec.keep = false;
 	job.state = JOB_QUEUED;
-	flight = begin(d, x, ledger_note(&d->ledger, &job), h, &job);
+	batch = start_or_queue(d, elements, job_index_update(&d->jobs, &job), worker, &job);
 	buffer_fini(&env);
-	return flight;
+	return batch;
 }
 
-struct flight *array_begin(struct director *d, struct entry *e, struct hand *h,
-			   const struct job *array)
+struct pending_batch *arrays_start_element(struct director *d, struct job_entry *entry,
+					   struct worker_entry *worker, const struct job *array)
 {
-	struct elements *x = ledger_elements(&d->ledger, e);
-	struct flight *flight = NULL;
+	struct array_state *elements = job_index_as_array(&d->jobs, entry);
+	struct pending_batch *batch = NULL;
 	uint32_t index;
 
-	must(x);
-	if (x->again.count > 0)
-		flight = begin_again(d, x, h);
-	else if (ledger_next_index(&d->ledger, x, &index))
-		flight = begin_next(d, x, array, index, h);
-	ledger_turned(&d->ledger, x, director_stamp(d));
-	if (!flight)
-		arrays_due(&d->ledger.arrays, x);
-	return flight;
+	must(elements);
+	if (elements->to_retry.count > 0)
+		batch = retry_element(d, elements, worker);
+	else if (job_index_next_element(&d->jobs, elements, &index))
+		batch = create_element(d, elements, array, index, worker);
+	job_index_requeue_array(&d->jobs, elements, txn_stamp(d));
+	if (!batch)
+		array_index_mark_dirty(&d->jobs.arrays, elements);
+	return batch;
 }
 
 /* --- the whole --- */
 
 /* Who of them is under way is ended, as far as that can be said now. */
-static void cancel_elements(struct director *d, const struct elements *x)
+static void cancel_elements(struct director *d, const struct array_state *elements)
 {
-	for (struct entry *e = x->under_way.oldest, *next; e; e = next) {
+	for (struct job_entry *entry = elements->active.oldest, *next; entry; entry = next) {
 		struct job job;
 
-		next = e->newer;
-		if (e->state == JOB_CANCELLING || !entry_is_settled(e) ||
-		    director_read(d, e, &job) != OK)
+		next = entry->newer;
+		if (entry->state == JOB_CANCELLING || !job_entry_is_committed(entry) ||
+		    txn_read_job(d, entry, &job) != OK)
 			continue;
-		if (job.strands.len > 0)
-			block_act(&job, ACT_CANCEL, director_stamp(d), director_room(d));
+		if (job.parallel_steps.len > 0)
+			parallel_apply_action(&job, JOB_ACTION_CANCEL, txn_stamp(d),
+					      txn_step_buffers(d));
 		else
-			job_cancel(&job, "its array was cancelled", director_stamp(d));
-		jobs_promise_end(director_stage(d, e, &job), e);
+			job_cancel(&job, "its array was cancelled", txn_stamp(d));
+		attempts_cancel_on_commit(txn_stage_job(d, entry, &job), entry);
 	}
 }
 
-struct array_counts array_count_all(const struct director *d, const struct entry *e,
-				    const struct job *array)
+struct array_counts arrays_count_elements(const struct director *d, const struct job_entry *entry,
+					  const struct job *array)
 {
-	const struct elements *x = ledger_elements(&d->ledger, e);
-	struct array_counts c = {.all = array_count(&array->task.array)};
+	const struct array_state *elements = job_index_as_array(&d->jobs, entry);
+	struct array_counts counts = {.total = job_array_count(&array->spec.array)};
 
-	must(x);
-	c.run = x->under_way.count;
-	c.good = array->tally.good + x->kept[KEPT_GOOD].count;
-	c.bad = array->tally.bad + x->kept[KEPT_BAD].count;
-	c.wait = c.all - c.good - c.bad - c.run;
-	return c;
+	must(elements);
+	counts.running = elements->active.count;
+	counts.succeeded = array->progress.succeeded + elements->ended[ELEMENT_SUCCEEDED].count;
+	counts.failed = array->progress.failed + elements->ended[ELEMENT_FAILED].count;
+	counts.waiting = counts.total - counts.succeeded - counts.failed - counts.running;
+	return counts;
 }
 
-static void end(struct director *d, struct entry *e, struct job *job)
+static void finish_array(struct director *d, struct job_entry *entry, struct job *job)
 {
-	struct array_counts c = array_count_all(d, e, job);
-	char why[JOB_WHY_MAX];
+	struct array_counts counts = arrays_count_elements(d, entry, job);
+	char reason[JOB_REASON_MAX];
 
-	if (job->tally.cancelled) {
-		job_cancel(job, "cancelled", director_stamp(d));
-	} else if (c.bad == 0) {
-		job_complete(job, "", director_stamp(d));
+	if (job->progress.cancelled) {
+		job_cancel(job, "cancelled", txn_stamp(d));
+	} else if (counts.failed == 0) {
+		job_complete_array(job, "", txn_stamp(d));
 	} else {
-		snprintf(why, sizeof(why), "%" PRIu32 " of %" PRIu32 " failed", c.bad, c.all);
-		job_fail(job, why, director_stamp(d));
+		snprintf(reason, sizeof(reason), "%" PRIu32 " of %" PRIu32 " failed", counts.failed,
+			 counts.total);
+		job_fail(job, reason, txn_stamp(d));
 	}
-	(void)director_stage(d, e, job);
+	(void)txn_stage_job(d, entry, job);
 }
 
 void arrays_turn(struct director *d)
 {
-	struct elements *x;
+	struct array_state *elements;
 
-	while (d->flights.bytes < FLIGHTS_MAX * FLIGHT_BYTES &&
-	       (x = arrays_next(&d->ledger.arrays))) {
-		struct entry *e = x->entry;
+	while (d->batches.unsent_bytes < PENDING_BATCHES_MAX * BATCH_FLUSH_BYTES &&
+	       (elements = array_index_pop_dirty(&d->jobs.arrays))) {
+		struct job_entry *entry = elements->entry;
 		struct job job;
 		uint32_t index;
 
-		if (!e || !entry_is_settled(e) || e->ended || director_read(d, e, &job) != OK)
+		if (!entry || !job_entry_is_committed(entry) || entry->ended ||
+		    txn_read_job(d, entry, &job) != OK)
 			continue; /* it is due again when it is settled */
-		if (x->tally.cancelled)
-			cancel_elements(d, x);
-		else if (e->state != JOB_QUEUED || x->again.count > 0 ||
-			 ledger_next_index(&d->ledger, x, &index))
+		if (elements->progress.cancelled)
+			cancel_elements(d, elements);
+		else if (entry->state != JOB_QUEUED || elements->to_retry.count > 0 ||
+			 job_index_next_element(&d->jobs, elements, &index))
 			continue;
-		if (x->under_way.count == 0 && x->changing == 0)
-			end(d, e, &job);
+		if (elements->active.count == 0 && elements->pending_writes == 0)
+			finish_array(d, entry, &job);
 		else
-			ledger_turned(&d->ledger, x, x->turned);
+			job_index_requeue_array(&d->jobs, elements, elements->served_us);
 	}
 }
 
 /* --- what history has no room for --- */
 
 /* The first index from which on an element may not have begun, as the store has it. */
-static uint32_t committed_next(const struct director *d, const struct elements *x)
+static uint32_t first_uncommitted_index(const struct director *d,
+					const struct array_state *elements)
 {
-	uint32_t next = x->tally.next;
+	uint32_t next = elements->progress.next_index;
 	struct bytes record;
 
-	for (; next <= x->array.last; next += x->array.step) {
-		struct state_key key = state_key_job(array_element(x->job, next));
+	for (; next <= elements->range.last; next += elements->range.step) {
+		struct state_key key = state_key_job(job_array_element_id(elements->job, next));
 
 		if (kv_get(d->map, state_key_bytes(&key), &record) != OK)
 			break;
@@ -206,140 +214,154 @@ static uint32_t committed_next(const struct director *d, const struct elements *
 }
 
 /* The oldest of this kind go into the tally. NULL: none can now. */
-static struct flight *fold(struct director *d, struct elements *x, enum kept kind, uint32_t most)
+static struct pending_batch *fold_into_tally(struct director *d, struct array_state *elements,
+					     enum element_outcome kind, uint32_t max)
 {
-	struct entry *gone[FOLD_MAX];
-	struct flight *flight;
+	struct job_entry *folded[FOLD_MAX];
+	struct pending_batch *batch;
 	uint32_t count = 0;
 	struct job array, job;
 
-	if (!x->entry || !entry_is_settled(x->entry) || director_read(d, x->entry, &array) != OK)
+	if (!elements->entry || !job_entry_is_committed(elements->entry) ||
+	    txn_read_job(d, elements->entry, &array) != OK)
 		return NULL;
-	array.tally.next = committed_next(d, x);
-	for (struct entry *e = x->kept[kind].oldest; e && count < most; e = e->newer)
-		if (entry_is_settled(e) && director_read(d, e, &job) == OK &&
-		    job.index < array.tally.next)
-			gone[count++] = e;
+	array.progress.next_index = first_uncommitted_index(d, elements);
+	for (struct job_entry *entry = elements->ended[kind].oldest; entry && count < max;
+	     entry = entry->newer)
+		if (job_entry_is_committed(entry) && txn_read_job(d, entry, &job) == OK &&
+		    job.array_index < array.progress.next_index)
+			folded[count++] = entry;
 	if (count == 0)
 		return NULL;
-	*(kind == KEPT_GOOD ? &array.tally.good : &array.tally.bad) += count;
-	flight = director_stage(d, x->entry, &array);
-	x->folding = flight->token;
-	ledger_turned(&d->ledger, x, x->turned);
+	*(kind == ELEMENT_SUCCEEDED ? &array.progress.succeeded : &array.progress.failed) += count;
+	batch = txn_stage_job(d, elements->entry, &array);
+	elements->prune_token = batch->token;
+	job_index_requeue_array(&d->jobs, elements, elements->served_us);
 	for (uint32_t i = 0; i < count; i++) {
-		struct state_key key = state_key_job(gone[i]->id);
+		struct state_key key = state_key_job(folded[i]->id);
 
-		flight_drop(&d->flights, flight, state_key_bytes(&key));
-		flight_changes(flight, gone[i]->id);
-		ledger_busy(&d->ledger, gone[i], flight->token);
+		pending_batch_delete(&d->batches, batch, state_key_bytes(&key));
+		pending_batch_add_job(batch, folded[i]->id);
+		job_index_set_pending(&d->jobs, folded[i], batch->token);
 	}
-	return flight;
+	return batch;
 }
 
 uint64_t arrays_sweep(struct director *d)
 {
-	struct flight *flight = NULL;
+	struct pending_batch *batch = NULL;
 
-	for (enum kept kind = KEPT_GOOD; kind < KEPT && !flight; kind++) {
-		const struct shelf *s = &d->ledger.arrays.shelf[kind];
-		uint32_t over =
-			s->count > d->config.elements_max ? s->count - d->config.elements_max : 0;
-		uint32_t left = SWEEP_MAX;
+	for (enum element_outcome kind = ELEMENT_SUCCEEDED; kind < ELEMENT_OUTCOME_COUNT && !batch;
+	     kind++) {
+		const struct array_history *retained = &d->jobs.arrays.history[kind];
+		uint32_t excess = retained->element_count > d->config.elements_max
+					  ? retained->element_count - d->config.elements_max
+					  : 0;
+		uint32_t left = SWEEP_PER_TURN;
 
-		for (struct elements *x = s->first; x && !flight && left > 0;
-		     x = x->after[kind], left--) {
-			bool old = x->kept[kind].oldest->ended_us +
-					   d->config.history_keep_s * UINT64_C(1000000) <
-				   d->wall_us;
+		for (struct array_state *elements = retained->first; elements && !batch && left > 0;
+		     elements = elements->after[kind], left--) {
+			bool expired = elements->ended[kind].oldest->ended_us +
+					       d->config.history_keep_s * UINT64_C(1000000) <
+				       d->wall_us;
 
-			if (old || over > 0)
-				flight = fold(d, x, kind, old || over > FOLD_MAX ? FOLD_MAX : over);
+			if (expired || excess > 0)
+				batch = fold_into_tally(d, elements, kind,
+							expired || excess > FOLD_MAX ? FOLD_MAX
+										     : excess);
 		}
 	}
-	return flight ? flight->token : 0;
+	return batch ? batch->token : 0;
 }
 
-bool array_is_bare(struct director *d, struct entry *e, uint64_t *token)
+bool arrays_purge_elements(struct director *d, struct job_entry *entry, uint64_t *token)
 {
-	struct elements *x = ledger_elements(&d->ledger, e);
-	struct flight *flight = NULL;
+	struct array_state *elements = job_index_as_array(&d->jobs, entry);
+	struct pending_batch *batch = NULL;
 
-	if (!x || x->under_way.count + x->again.count + x->kept[KEPT_GOOD].count +
-				  x->kept[KEPT_BAD].count ==
-			  0)
+	if (!elements || elements->active.count + elements->to_retry.count +
+					 elements->ended[ELEMENT_SUCCEEDED].count +
+					 elements->ended[ELEMENT_FAILED].count ==
+				 0)
 		return true;
-	for (enum kept kind = KEPT_GOOD; kind < KEPT && !flight; kind++)
-		if (x->kept[kind].count > 0)
-			flight = fold(d, x, kind, FOLD_MAX);
-	*token = flight ? flight->token : *token;
+	for (enum element_outcome kind = ELEMENT_SUCCEEDED; kind < ELEMENT_OUTCOME_COUNT && !batch;
+	     kind++)
+		if (elements->ended[kind].count > 0)
+			batch = fold_into_tally(d, elements, kind, FOLD_MAX);
+	*token = batch ? batch->token : *token;
 	return false;
 }
 
 /* --- clients --- */
 
-const char *array_whole_refusal(const struct director *d, const struct entry *e,
-				const struct job *job, enum job_act act)
+const char *check_array_action(const struct director *d, const struct job_entry *entry,
+			       const struct job *job, enum job_action action)
 {
-	const bool lives = !job_is_ended(job->state);
+	const bool active = !job_state_is_ended(job->state);
 
 	if (!job_is_array(job))
 		return NULL;
-	if (act == ACT_SKIP || (act == ACT_ABORT && lives))
+	if (action == JOB_ACTION_SKIP || (action == JOB_ACTION_ABORT && active))
 		return "an array is stopped or cancelled as a whole; abort or skip one of its "
 		       "elements: ID.INDEX";
-	if (act == ACT_RETRY && lives && array_count_all(d, e, job).bad > 0)
+	if (action == JOB_ACTION_RETRY && active && arrays_count_elements(d, entry, job).failed > 0)
 		return "the array has not ended: retry all that failed when it has, or one of them "
 		       "now: ID.INDEX";
 	return NULL;
 }
 
-const char *array_act_refusal(const struct director *d, const struct entry *e, enum job_act act)
+const char *check_element_action(const struct director *d, const struct job_entry *entry,
+				 enum job_action action)
 {
-	const struct elements *x = ledger_array(&d->ledger, e);
+	const struct array_state *elements = job_index_parent_array(&d->jobs, entry);
 
-	if (x && e->ended && (act == ACT_ARCHIVE || !x->entry || x->entry->ended))
+	if (elements && entry->ended &&
+	    (action == JOB_ACTION_ARCHIVE || !elements->entry || elements->entry->ended))
 		return "it is an element of an array that has ended: do that with the whole array";
 	return NULL;
 }
 
-void array_cancel(struct director *d, struct entry *e, struct job *job, const struct reply *to,
-		  struct outbox *o)
+void cancel_array(struct director *d, struct job_entry *entry, struct job *job,
+		  const struct reply_target *reply, struct outbox *outbox)
 {
-	struct flight *flight;
+	struct pending_batch *batch;
 
 	must(job_is_array(job));
-	if (job->tally.cancelled) {
-		call_answer(o, to, EXIT_GOOD, (struct bytes){0}, "");
+	if (job->progress.cancelled) {
+		reply_send(outbox, reply, EXIT_OK, (struct bytes){0}, "");
 		return;
 	}
-	job->tally.cancelled = true;
-	flight = director_stage(d, e, job);
-	flight_promise(flight,
-		       &(struct promise){.kind = PROMISE_GOOD, .about = job->id, .to = *to});
+	job->progress.cancelled = true;
+	batch = txn_stage_job(d, entry, job);
+	pending_batch_on_commit(batch, &(struct commit_action){.kind = ON_COMMIT_REPLY_OK,
+							       .subject = job->id,
+							       .reply = *reply});
 }
 
-const char *array_state(const struct director *d, const struct entry *e, const struct job *array)
+const char *array_state_text(const struct director *d, const struct job_entry *entry,
+			     const struct job *array)
 {
-	struct array_counts c = array_count_all(d, e, array);
+	struct array_counts counts = arrays_count_elements(d, entry, array);
 
-	if (!job_is_ended(array->state) && array->tally.cancelled)
+	if (!job_state_is_ended(array->state) && array->progress.cancelled)
 		return job_state_name(JOB_CANCELLING);
-	return job_state_name(array->state == JOB_QUEUED && c.wait < c.all ? JOB_EXECUTING
-									   : array->state);
+	return job_state_name(array->state == JOB_QUEUED && counts.waiting < counts.total
+				      ? JOB_EXECUTING
+				      : array->state);
 }
 
-const char *array_why(const struct director *d, const struct entry *e, const struct job *array,
-		      char out[WHY_MAX])
+const char *arrays_progress_text(const struct director *d, const struct job_entry *entry,
+				 const struct job *array, char out[REASON_TEXT_MAX])
 {
-	struct array_counts c = array_count_all(d, e, array);
+	struct array_counts counts = arrays_count_elements(d, entry, array);
 
-	snprintf(out, WHY_MAX,
-		 "%" PRIu32 " wait, %" PRIu32 " run, %" PRIu32 " done, %" PRIu32 " failed", c.wait,
-		 c.run, c.good, c.bad);
+	snprintf(out, REASON_TEXT_MAX,
+		 "%" PRIu32 " wait, %" PRIu32 " run, %" PRIu32 " done, %" PRIu32 " failed",
+		 counts.waiting, counts.running, counts.succeeded, counts.failed);
 	return out;
 }
 
-static int by_number(const void *a, const void *b)
+static int compare_u32(const void *a, const void *b)
 {
 	uint32_t x = *(const uint32_t *)a, y = *(const uint32_t *)b;
 
@@ -347,32 +369,33 @@ static int by_number(const void *a, const void *b)
 }
 
 /* `3, 17-19`: of those whose records are there, the first ones. */
-const char *array_failed(const struct director *d, const struct entry *e, const struct job *array,
-			 char out[WHY_MAX])
+const char *failed_indexes_text(const struct director *d, const struct job_entry *entry,
+				const struct job *array, char out[REASON_TEXT_MAX])
 {
-	const struct elements *x = ledger_elements(&d->ledger, e);
-	uint32_t index[FAILED_SHOWN], count = 0, step = array->task.array.step;
-	size_t at = 0;
+	const struct array_state *elements = job_index_as_array(&d->jobs, entry);
+	uint32_t indexes[FAILED_INDEXES_MAX], count = 0, step = array->spec.array.step;
+	size_t len = 0;
 	struct job job;
 
-	for (const struct entry *f = x->kept[KEPT_BAD].oldest; f && count < FAILED_SHOWN;
-	     f = f->newer)
-		if (director_read(d, f, &job) == OK)
-			index[count++] = job.index;
+	for (const struct job_entry *element = elements->ended[ELEMENT_FAILED].oldest;
+	     element && count < FAILED_INDEXES_MAX; element = element->newer)
+		if (txn_read_job(d, element, &job) == OK)
+			indexes[count++] = job.array_index;
 	if (count > 1)
-		qsort(index, count, sizeof(index[0]), by_number);
+		qsort(indexes, count, sizeof(indexes[0]), compare_u32);
 	out[0] = '\0';
-	for (uint32_t i = 0, to; i < count; i = to + 1) {
-		for (to = i; to + 1 < count && index[to + 1] == index[to] + step;)
-			to++;
-		if (at > WHY_MAX - 32) {
-			snprintf(out + at, WHY_MAX - at, ", …");
+	for (uint32_t i = 0, last; i < count; i = last + 1) {
+		for (last = i; last + 1 < count && indexes[last + 1] == indexes[last] + step;)
+			last++;
+		if (len > REASON_TEXT_MAX - 32) {
+			snprintf(out + len, REASON_TEXT_MAX - len, ", …");
 			break;
 		}
-		at += (size_t)snprintf(out + at, WHY_MAX - at, "%s%" PRIu32, i ? ", " : "",
-				       index[i]);
-		if (to > i)
-			at += (size_t)snprintf(out + at, WHY_MAX - at, "-%" PRIu32, index[to]);
+		len += (size_t)snprintf(out + len, REASON_TEXT_MAX - len, "%s%" PRIu32,
+					i ? ", " : "", indexes[i]);
+		if (last > i)
+			len += (size_t)snprintf(out + len, REASON_TEXT_MAX - len, "-%" PRIu32,
+						indexes[last]);
 	}
 	return out;
 }

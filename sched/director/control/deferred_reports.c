@@ -5,44 +5,44 @@
 #include "core/base/must.h"
 #include "sched/director/control/internal.h"
 
-void later_put(struct director *d, const struct event *e)
+void defer_report(struct director *d, const struct event *event)
 {
-	struct later *one = &d->later[d->laters];
+	struct deferred_report *deferred = &d->later[d->laters];
 	enum err err;
 
-	if (d->laters == LATER_MAX)
+	if (d->laters == DEFERRED_REPORTS_MAX)
 		return;
 	d->laters++;
-	one->peer = e->frame.peer;
-	buffer_init(&one->report, FRAME_MAX);
-	err = buffer_add(&one->report, e->frame.body);
+	deferred->peer = event->frame.peer;
+	buffer_init(&deferred->body, FRAME_MAX);
+	err = buffer_append(&deferred->body, event->frame.body);
 	must(err == OK); /* it came in a frame */
 }
 
 /* Each of the jobs that are settled now: what changes one of them puts the rest off again. */
-void later_hear(struct director *d, struct outbox *o)
+void reports_process_deferred(struct director *d, struct outbox *outbox)
 {
 	uint32_t count = d->laters;
 
 	for (uint32_t i = 0; i < count; i++) {
-		struct later one = d->later[0];
-		struct event e = {.kind = EVENT_FRAME,
-				  .now_us = d->now_us,
-				  .wall_us = d->wall_us,
-				  .frame = {.peer = one.peer,
-					    .purpose = PURPOSE_RPC,
-					    .type = FRAME_REPORT,
-					    .body = buffer_bytes(&one.report)}};
+		struct deferred_report deferred = d->later[0];
+		struct event event = {.kind = EVENT_FRAME,
+				      .now_us = d->now_us,
+				      .wall_us = d->wall_us,
+				      .frame = {.peer = deferred.peer,
+						.purpose = PURPOSE_RPC,
+						.type = FRAME_REPORT,
+						.body = buffer_bytes(&deferred.body)}};
 
 		d->laters--;
 		memmove(d->later, d->later + 1, d->laters * sizeof(*d->later));
-		work_report(d, &e, o);
-		buffer_fini(&one.report);
+		reports_handle(d, &event, outbox);
+		buffer_fini(&deferred.body);
 	}
 }
 
-void later_forget(struct director *d)
+void reports_drop_deferred(struct director *d)
 {
 	while (d->laters > 0)
-		buffer_fini(&d->later[--d->laters].report);
+		buffer_fini(&d->later[--d->laters].body);
 }

@@ -12,123 +12,128 @@
 
 /* --- who is meant --- */
 
-bool after_resolve(struct director *d, struct task *task, struct buffer *after,
-		   const struct reply *to, struct outbox *o)
+bool resolve_dependencies(struct director *d, struct job_spec *spec, struct buffer *encoded,
+			  const struct reply_target *reply, struct outbox *outbox)
 {
-	uint32_t count = after_count(task->after);
-	struct after all[AFTER_MAX];
+	uint32_t count = dependencies_count(spec->dependencies);
+	struct job_dependency dependencies[DEPENDENCIES_MAX];
 	enum err err;
 
 	for (uint32_t i = 0; i < count; i++) {
-		const struct entry *e;
+		const struct job_entry *entry;
 
-		all[i] = after_at(task->after, i);
-		e = call_find(d, all[i].job, to, o);
-		if (!e)
+		dependencies[i] = dependencies_at(spec->dependencies, i);
+		entry = job_lookup(d, dependencies[i].job, reply, outbox);
+		if (!entry)
 			return false;
-		id_print(e->id, all[i].job);
+		id_format(entry->id, dependencies[i].job);
 	}
-	err = after_put(all, count, after);
+	err = dependencies_encode(dependencies, count, encoded);
 	must(err == OK); /* 64 ids */
-	task->after = buffer_bytes(after);
+	spec->dependencies = buffer_bytes(encoded);
 	return true;
 }
 
 /* --- how it is --- */
 
-enum awaited_is { AWAITED_LIVES, AWAITED_FULFILS, AWAITED_FAILS };
+enum prerequisite_status { PREREQUISITE_PENDING, PREREQUISITE_MET, PREREQUISITE_FAILED };
 
 /* `why`: a sentence when it fails. */
-static enum awaited_is look_at(const struct director *d, const struct after *after,
-			       char why[JOB_WHY_MAX])
+static enum prerequisite_status check_prerequisite(const struct director *d,
+						   const struct job_dependency *dependency,
+						   char reason[JOB_REASON_MAX])
 {
-	struct entry *e;
+	struct job_entry *entry;
 	struct job job;
 	struct id id;
-	enum err err = id_parse(after->job, &id);
+	enum err err = id_parse(dependency->job, &id);
 
 	must(err == OK);
-	e = ledger_find(&d->ledger, id);
-	if (e && (!e->ended || !entry_is_settled(e)))
-		return AWAITED_LIVES; /* or its end is not committed yet */
-	if (!after->ok)
-		return AWAITED_FULFILS;
-	if (!e || director_read(d, e, &job) != OK) {
-		snprintf(why, JOB_WHY_MAX, "nobody knows any more how job %.8s ended", after->job);
-		return AWAITED_FAILS;
+	entry = job_index_find(&d->jobs, id);
+	if (entry && (!entry->ended || !job_entry_is_committed(entry)))
+		return PREREQUISITE_PENDING; /* or its end is not committed yet */
+	if (!dependency->must_succeed)
+		return PREREQUISITE_MET;
+	if (!entry || txn_read_job(d, entry, &job) != OK) {
+		snprintf(reason, JOB_REASON_MAX, "nobody knows any more how job %.8s ended",
+			 dependency->job);
+		return PREREQUISITE_FAILED;
 	}
-	if (job_went_well(&job))
-		return AWAITED_FULFILS;
-	snprintf(why, JOB_WHY_MAX, "job %.8s, which had to go well before it, %s", after->job,
+	if (job_succeeded(&job))
+		return PREREQUISITE_MET;
+	snprintf(reason, JOB_REASON_MAX, "job %.8s, which had to go well before it, %s",
+		 dependency->job,
 		 job.state == JOB_FAILED      ? "failed"
 		 : job.state == JOB_ABORTED   ? "was aborted"
 		 : job.state == JOB_CANCELLED ? "was cancelled"
 					      : "did not");
-	return AWAITED_FAILS;
+	return PREREQUISITE_FAILED;
 }
 
-static void decide(struct director *d, struct entry *e)
+static void evaluate_dependent(struct director *d, struct job_entry *entry)
 {
-	struct after left[AFTER_MAX];
+	struct job_dependency remaining[DEPENDENCIES_MAX];
 	uint32_t count, kept = 0;
-	char why[JOB_WHY_MAX] = "";
-	struct buffer after;
+	char reason[JOB_REASON_MAX] = "";
+	struct buffer encoded;
 	struct job job;
-	enum err err = director_read(d, e, &job);
+	enum err err = txn_read_job(d, entry, &job);
 
 	must(err == OK); /* who waits was read from the map */
-	count = after_count(job.task.after);
-	for (uint32_t i = 0; i < count && !why[0]; i++) {
-		left[kept] = after_at(job.task.after, i);
-		kept += look_at(d, &left[kept], why) == AWAITED_LIVES;
+	count = dependencies_count(job.spec.dependencies);
+	for (uint32_t i = 0; i < count && !reason[0]; i++) {
+		remaining[kept] = dependencies_at(job.spec.dependencies, i);
+		kept += check_prerequisite(d, &remaining[kept], reason) == PREREQUISITE_PENDING;
 	}
-	if (!why[0] && kept == count)
+	if (!reason[0] && kept == count)
 		return;
-	buffer_init(&after, JOB_TEXT_MAX);
-	if (why[0]) {
-		job_cancel(&job, why, director_stamp(d));
+	buffer_init(&encoded, JOB_TEXT_MAX);
+	if (reason[0]) {
+		job_cancel(&job, reason, txn_stamp(d));
 	} else {
-		err = after_put(left, kept, &after);
+		err = dependencies_encode(remaining, kept, &encoded);
 		must(err == OK);
-		job.task.after = buffer_bytes(&after);
+		job.spec.dependencies = buffer_bytes(&encoded);
 		if (kept == 0 && job.state == JOB_PENDING)
 			job_release(&job);
 	}
-	(void)director_stage(d, e, &job);
-	buffer_fini(&after);
+	(void)txn_stage_job(d, entry, &job);
+	buffer_fini(&encoded);
 }
 
-void after_turn(struct director *d)
+void dependencies_turn(struct director *d)
 {
 	struct id id;
 
-	for (uint32_t left = SWEEP_MAX; left > 0 && d->flights.bytes < FLIGHTS_MAX * FLIGHT_BYTES &&
-					sequels_next(&d->ledger.sequels, &id);
+	for (uint32_t left = SWEEP_PER_TURN;
+	     left > 0 && d->batches.unsent_bytes < PENDING_BATCHES_MAX * BATCH_FLUSH_BYTES &&
+	     dependency_index_pop_dirty(&d->jobs.dependencies, &id);
 	     left--) {
-		struct entry *e = ledger_find(&d->ledger, id);
+		struct job_entry *entry = job_index_find(&d->jobs, id);
 
-		must(e);
-		if (entry_is_settled(e)) /* else it is due again when it is */
-			decide(d, e);
+		must(entry);
+		if (job_entry_is_committed(entry)) /* else it is due again when it is */
+			evaluate_dependent(d, entry);
 	}
 }
 
-const char *after_why(const struct director *d, const struct job *job, char out[WHY_MAX])
+const char *wait_reason_pending(const struct director *d, const struct job *job,
+				char out[REASON_TEXT_MAX])
 {
-	uint32_t count = after_count(job->task.after);
-	const struct entry *e;
-	struct after first;
+	uint32_t count = dependencies_count(job->spec.dependencies);
+	const struct job_entry *entry;
+	struct job_dependency first;
 	struct id id;
-	size_t at;
+	size_t len;
 
 	out[0] = '\0';
 	if (count == 0)
 		return out;
-	first = after_at(job->task.after, 0);
-	e = id_parse(first.job, &id) == OK ? ledger_find(&d->ledger, id) : NULL;
-	at = (size_t)snprintf(out, WHY_MAX, "waits for job %.8s (%s)", first.job,
-			      e ? job_state_name(e->state) : "gone");
+	first = dependencies_at(job->spec.dependencies, 0);
+	entry = id_parse(first.job, &id) == OK ? job_index_find(&d->jobs, id) : NULL;
+	len = (size_t)snprintf(out, REASON_TEXT_MAX, "waits for job %.8s (%s)", first.job,
+			       entry ? job_state_name(entry->state) : "gone");
 	if (count > 1)
-		snprintf(out + at, WHY_MAX - at, " and %u more", count - 1);
+		snprintf(out + len, REASON_TEXT_MAX - len, " and %u more", count - 1);
 	return out;
 }

@@ -18,23 +18,25 @@
 #include "sched/director/model/audit.h"
 #include "sched/director/model/role_monitor.h"
 
-#define HANDING_MAX_US UINT64_C(3000000) /* nobody took it by then: we go on */
-#define OFFER_US       UINT64_C(700000)  /* above the time the store gives one transfer */
+#define HANDOVER_TIMEOUT_US UINT64_C(3000000) /* nobody took it by then: we go on */
+#define TRANSFER_RETRY_US   UINT64_C(700000)  /* above the time the store gives one transfer */
 
-static const char APART[] = "two generations met: look at `witan store`, then retire one";
+static const char SPLIT_BRAIN_ERROR[] =
+	"two generations met: look at `witan store`, then retire one";
 static const char STOPPED[] = "no director now: ask again";
 
 /* --- who --- */
 
-const char *role_name(const struct director *d, struct id id, char out[NAME_MAX_LEN + 1])
+const char *failover_node_name(const struct director *d, struct id id, char out[NAME_MAX_LEN + 1])
 {
-	const struct hand *h = id_is_none(id) ? NULL : crew_find(&d->crew, id);
+	const struct worker_entry *worker =
+		id_is_none(id) ? NULL : worker_table_find(&d->workers, id);
 
 	if (id_is_none(id))
 		out[0] = '\0';
-	else if (h && h->name[0])
-		hand_name(h, out);
-	else if (d->has_role && id_same(id, d->role.node)) /* it may be long gone */
+	else if (worker && worker->name[0])
+		worker_entry_name(worker, out);
+	else if (d->has_role && id_equal(id, d->role.node)) /* it may be long gone */
 		memcpy(out, d->role.name, sizeof(d->role.name));
 	else
 		snprintf(out, NAME_MAX_LEN + 1, "%s", id_text(id).s);
@@ -43,143 +45,145 @@ const char *role_name(const struct director *d, struct id id, char out[NAME_MAX_
 
 static bool is_self(const struct director *d, struct id id)
 {
-	return id_same(id, d->config.self);
+	return id_equal(id, d->config.self);
 }
 
-const struct standby *role_standby(const struct director *d, struct id id)
+const struct standby *failover_find_standby(const struct director *d, struct id id)
 {
 	for (uint32_t i = 0; i < d->standbys; i++)
-		if (id_same(d->standby[i].node, id))
+		if (id_equal(d->standby[i].node, id))
 			return &d->standby[i];
 	return NULL;
 }
 
-bool role_may_take(const struct standby *s)
+bool failover_standby_is_ready(const struct standby *standby)
 {
-	return s && s->votes && s->heard && s->current;
+	return standby && standby->is_voter && standby->reachable && standby->caught_up;
 }
 
 /* The first that could take it over now; NULL: nobody. */
-const struct standby *role_any_standby(const struct director *d)
+const struct standby *failover_ready_standby(const struct director *d)
 {
 	for (uint32_t i = 0; i < d->standbys; i++)
-		if (role_may_take(&d->standby[i]))
+		if (failover_standby_is_ready(&d->standby[i]))
 			return &d->standby[i];
 	return NULL;
 }
 
-uint32_t role_own_attempts(const struct director *d)
+uint32_t failover_local_attempts(const struct director *d)
 {
-	const struct hand *h = crew_find(&d->crew, d->config.self);
+	const struct worker_entry *worker = worker_table_find(&d->workers, d->config.self);
 
-	return h ? h->used : 0;
+	return worker ? worker->used_slots : 0;
 }
 
 /* --- the rows --- */
 
-void role_note(struct director *d, enum state_kind kind, struct bytes value)
+void failover_apply_record(struct director *d, enum state_kind kind, struct bytes value)
 {
 	if (kind == STATE_ROLE)
-		d->has_role = role_row_get(value, &d->role) == OK;
+		d->has_role = role_record_decode(value, &d->role) == OK;
 	else if (kind == STATE_HELD)
-		d->is_held = held_row_get(value, &d->held) == OK;
+		d->is_held = held_record_decode(value, &d->held) == OK;
 }
 
-void role_load(struct director *d)
+void failover_load(struct director *d)
 {
 	struct state_key role = state_key_role(), held = state_key_held();
 	struct bytes value;
 
 	d->has_role = d->is_held = false;
 	if (kv_get(d->map, state_key_bytes(&role), &value) == OK)
-		role_note(d, STATE_ROLE, value);
+		failover_apply_record(d, STATE_ROLE, value);
 	if (kv_get(d->map, state_key_bytes(&held), &value) == OK)
-		role_note(d, STATE_HELD, value);
+		failover_apply_record(d, STATE_HELD, value);
 }
 
-void role_put_audit(struct director *d, struct flight *flight, uint32_t uid, struct id node,
-		    const char *what, const char *text)
+void txn_audit(struct director *d, struct pending_batch *batch, uint32_t uid, struct id node,
+	       const char *action, const char *text)
 {
-	struct state_key key = audit_key(director_stamp(d));
-	struct audit_row row = {.uid = uid, .node = id_is_none(node) ? d->config.self : node};
+	struct state_key key = audit_key(txn_stamp(d));
+	struct audit_record record = {.uid = uid, .node = id_is_none(node) ? d->config.self : node};
 	struct bytes oldest;
 	enum err err;
 
-	snprintf(row.what, sizeof(row.what), "%s", what);
-	snprintf(row.text, sizeof(row.text), "%s", text);
+	snprintf(record.action, sizeof(record.action), "%s", action);
+	snprintf(record.text, sizeof(record.text), "%s", text);
 	buffer_clear(&d->record);
-	err = audit_row_put(&row, &d->record);
+	err = audit_record_encode(&record, &d->record);
 	must(err == OK);
-	flight_put(&d->flights, flight, state_key_bytes(&key), buffer_bytes(&d->record));
-	if (audit_oldest(d->map, &oldest))
-		flight_drop(&d->flights, flight, oldest);
+	pending_batch_put(&d->batches, batch, state_key_bytes(&key), buffer_bytes(&d->record));
+	if (audit_find_evictable(d->map, &oldest))
+		pending_batch_delete(&d->batches, batch, oldest);
 }
 
-void role_generation(struct director *d, const struct tell *t)
+void failover_handle_generation(struct director *d, const struct notification *notification)
 {
-	struct state_key key = audit_key(t->generation.wall_us);
-	struct audit_row row = {.uid = t->generation.uid, .node = t->generation.node};
-	struct flight *flight;
+	struct state_key key = audit_key(notification->generation.wall_us);
+	struct audit_record record = {.uid = notification->generation.uid,
+				      .node = notification->generation.node};
+	struct pending_batch *batch;
 	struct bytes value;
 	enum err err;
 
-	d->retired = t->generation.retired;
+	d->retired = notification->generation.retired;
 	if (!d->serving || kv_get(d->map, state_key_bytes(&key), &value) == OK)
 		return;
-	snprintf(row.what, sizeof(row.what), "%s",
-		 t->generation.retires ? "store retire" : "confirm-loss");
-	snprintf(row.text, sizeof(row.text), "%.*s", (int)t->generation.text.len,
-		 (const char *)t->generation.text.at);
-	flight = flights_open(&d->flights);
+	snprintf(record.action, sizeof(record.action), "%s",
+		 notification->generation.is_retirement ? "store retire" : "confirm-loss");
+	snprintf(record.text, sizeof(record.text), "%.*s", (int)notification->generation.text.len,
+		 (const char *)notification->generation.text.data);
+	batch = pending_batches_current(&d->batches);
 	buffer_clear(&d->record);
-	err = audit_row_put(&row, &d->record);
+	err = audit_record_encode(&record, &d->record);
 	must(err == OK);
-	flight_put(&d->flights, flight, state_key_bytes(&key), buffer_bytes(&d->record));
+	pending_batch_put(&d->batches, batch, state_key_bytes(&key), buffer_bytes(&d->record));
 }
 
-const char *role_refusal(const struct director *d)
+const char *failover_check_writable(const struct director *d)
 {
-	return d->apart ? APART : NULL;
+	return d->apart ? SPLIT_BRAIN_ERROR : NULL;
 }
 
 /* The role is ours from now on: the row, and the end of any mark, in one batch. */
 static void stage_role(struct director *d)
 {
-	struct flight *flight = flights_open(&d->flights);
+	struct pending_batch *batch = pending_batches_current(&d->batches);
 	struct state_key role = state_key_role(), held = state_key_held();
 	enum err err;
 
 	must(d->role_due);
 	d->role_due = false;
 	buffer_clear(&d->record);
-	err = role_row_put(&d->next, &d->record);
+	err = role_record_encode(&d->next, &d->record);
 	must(err == OK);
-	flight_put(&d->flights, flight, state_key_bytes(&role), buffer_bytes(&d->record));
-	flight_drop(&d->flights, flight, state_key_bytes(&held));
-	flight_promise(flight, &(struct promise){.kind = PROMISE_ROLE});
+	pending_batch_put(&d->batches, batch, state_key_bytes(&role), buffer_bytes(&d->record));
+	pending_batch_delete(&d->batches, batch, state_key_bytes(&held));
+	pending_batch_on_commit(batch, &(struct commit_action){.kind = ON_COMMIT_ROLE_RECORDED});
 }
 
 /* Writes `next`: how the role came to us. */
-static void take_on(struct director *d, enum role_how how, struct id from, bool asked)
+static void assume_role(struct director *d, enum role_cause how, struct id from, bool manual)
 {
-	bool lost = d->lost_us != 0 && d->lost_us <= d->now_us;
+	bool loss_known = d->lost_us != 0 && d->lost_us <= d->now_us;
 
-	d->next = (struct role_row){.node = d->config.self,
-				    .epoch = d->fence.epoch,
-				    .since_us = director_stamp(d),
-				    .how = how,
-				    .from = from,
-				    .took_ms = lost ? (d->now_us - d->lost_us) / 1000 : 0,
-				    .asked = asked};
-	role_name(d, d->config.self, d->next.name);
-	role_name(d, from, d->next.from_name);
+	d->next =
+		(struct role_record){.node = d->config.self,
+				     .epoch = d->fence.epoch,
+				     .since_us = txn_stamp(d),
+				     .cause = how,
+				     .previous = from,
+				     .outage_ms = loss_known ? (d->now_us - d->lost_us) / 1000 : 0,
+				     .by_operator = manual};
+	failover_node_name(d, d->config.self, d->next.name);
+	failover_node_name(d, from, d->next.previous_name);
 	d->role_due = true;
 	d->holding = false;
 }
 
 /* --- it came --- */
 
-void role_begin(struct director *d, struct outbox *o)
+void failover_start(struct director *d, struct outbox *outbox)
 {
 	bool ours = d->has_role && is_self(d, d->role.node);
 	char text[ROLE_HELD_TEXT_MAX];
@@ -191,26 +195,28 @@ void role_begin(struct director *d, struct outbox *o)
 	if (d->ends)
 		return; /* it leads once more in its last moments: nothing is taken on */
 	if (d->holding) {
-		outbox_log(o, LOG_LEVEL_WARN, "role is kept for another: %s",
+		outbox_log(outbox, LOG_LEVEL_WARN, "role is kept for another: %s",
 			   role_held_text(&d->held, text));
 	} else if (d->is_held) {
-		take_on(d, !d->has_role || ours ? HOW_RETURNED : HOW_SWITCHED_OVER,
-			d->has_role && !ours ? d->role.node : d->led_by, d->held.asked);
+		assume_role(d,
+			    !d->has_role || ours ? ROLE_CAUSE_RETURNED : ROLE_CAUSE_SWITCHED_OVER,
+			    d->has_role && !ours ? d->role.node : d->led_by, d->held.by_operator);
 	} else if (ours) {
 		/* Elected again: the role did not move. */
 		d->next = d->role;
 		d->next.epoch = d->fence.epoch;
 		d->role_due = true;
 	} else {
-		take_on(d, d->has_role ? HOW_FAILED_OVER : HOW_FOUNDED,
-			d->has_role ? d->role.node : id_none, false);
+		assume_role(d, d->has_role ? ROLE_CAUSE_FAILED_OVER : ROLE_CAUSE_FOUNDED,
+			    d->has_role ? d->role.node : id_none, false);
 	}
 	d->lost_us = 0;
 }
 
 /* --- it goes --- */
 
-static void put_names(struct director *d, const char *to, const char *from, uint64_t took_us)
+static void encode_switchover_result(struct director *d, const char *to, const char *from,
+				     uint64_t took_us)
 {
 	struct pack p;
 
@@ -223,413 +229,435 @@ static void put_names(struct director *d, const char *to, const char *from, uint
 	must(pack_err(&p) == OK);
 }
 
-static void answer_move(struct director *d, uint8_t code, const char *why, struct outbox *o)
+static void answer_handover(struct director *d, uint8_t code, const char *reason,
+			    struct outbox *outbox)
 {
 	struct bytes body = {0};
 
-	if (!d->move.calls)
+	if (!d->move.reply_pending)
 		return;
-	if (code == EXIT_GOOD)
+	if (code == EXIT_OK)
 		body = buffer_bytes(&d->body);
-	call_answer(o, &d->move.reply, code, body, why);
-	d->move.calls = false;
+	reply_send(outbox, &d->move.reply, code, body, reason);
+	d->move.reply_pending = false;
 }
 
-static void told_stopped(struct outbox *o)
+static void notify_stopped(struct outbox *outbox)
 {
-	struct tell t = {.kind = TELL_STOPPED};
+	struct notification notification = {.kind = NOTIFY_STOPPED};
 
-	outbox_tell(o, &t);
+	outbox_notify(outbox, &notification);
 }
 
-static void forget_move(struct director *d)
+static void clear_handover(struct director *d)
 {
-	struct hand *own = crew_find(&d->crew, d->config.self);
+	struct worker_entry *local_worker = worker_table_find(&d->workers, d->config.self);
 
-	if (d->move.state != MOVE_NONE && own) /* perhaps it waited first */
-		hand_rested(own);
-	d->move = (struct move){0};
+	if (d->move.phase != HANDOVER_NONE && local_worker) /* perhaps it waited first */
+		worker_entry_end_backoff(local_worker);
+	d->move = (struct handover){0};
 }
 
-static void end_move(struct director *d, struct outbox *o)
+static void end_handover(struct director *d, struct outbox *outbox)
 {
-	bool stops = d->move.stops;
+	bool for_shutdown = d->move.for_shutdown;
 
-	must(!d->move.calls);
-	forget_move(d);
-	if (stops)
-		told_stopped(o);
+	must(!d->move.reply_pending);
+	clear_handover(d);
+	if (for_shutdown)
+		notify_stopped(outbox);
 }
 
-static void offer(struct director *d, struct outbox *o)
+static void request_transfer(struct director *d, struct outbox *outbox)
 {
-	struct tell t = {.kind = TELL_RESIGN, .lead = {.who = d->move.to}};
+	struct notification notification = {.kind = NOTIFY_TRANSFER_LEADER,
+					    .leader = {.node_id = d->move.target}};
 
-	d->move.again_us = d->now_us + OFFER_US;
-	outbox_tell(o, &t);
+	d->move.retry_us = d->now_us + TRANSFER_RETRY_US;
+	outbox_notify(outbox, &notification);
 }
 
-static void stage_mark(struct director *d)
+static void stage_marker(struct director *d)
 {
-	struct move *m = &d->move;
-	struct flight *flight = flights_open(&d->flights);
+	struct handover *handover = &d->move;
+	struct pending_batch *batch = pending_batches_current(&d->batches);
 	struct state_key held = state_key_held();
-	char text[AUDIT_TEXT_MAX], own[NAME_MAX_LEN + 1];
+	char text[AUDIT_TEXT_MAX], own_name[NAME_MAX_LEN + 1];
 	enum err err;
 
-	must(m->state == MOVE_MARKS);
+	must(handover->phase == HANDOVER_MARKING);
 	buffer_clear(&d->record);
-	err = held_row_put(&m->mark, &d->record);
+	err = held_record_encode(&handover->marker, &d->record);
 	must(err == OK);
-	flight_put(&d->flights, flight, state_key_bytes(&held), buffer_bytes(&d->record));
-	if (m->mark.asked) {
-		snprintf(text, sizeof(text), "%s -> %s", role_name(d, d->config.self, own),
-			 m->mark.name);
-		role_put_audit(d, flight, m->uid, m->reply.peer.id, "switch-over", text);
+	pending_batch_put(&d->batches, batch, state_key_bytes(&held), buffer_bytes(&d->record));
+	if (handover->marker.by_operator) {
+		snprintf(text, sizeof(text), "%s -> %s",
+			 failover_node_name(d, d->config.self, own_name), handover->marker.name);
+		txn_audit(d, batch, handover->uid, handover->reply.peer.id, "switch-over", text);
 	}
-	flight_promise(flight, &(struct promise){.kind = PROMISE_MARK});
+	pending_batch_on_commit(batch, &(struct commit_action){.kind = ON_COMMIT_HAND_OVER});
 }
 
 /* From now on nothing new is assigned. `for_us`: the role is kept for us. */
-void role_begin_marks(struct director *d, struct id meant, uint64_t keep_us)
+void start_marking(struct director *d, struct id target, uint64_t ttl_us)
 {
-	struct move *m = &d->move;
-	uint64_t stamp = director_stamp(d);
+	struct handover *handover = &d->move;
+	uint64_t stamp = txn_stamp(d);
 
-	m->state = MOVE_MARKS;
-	m->until_us = d->now_us + HANDING_MAX_US;
-	m->mark.node = meant;
-	m->mark.since_us = stamp;
-	m->mark.until_us = keep_us ? stamp + keep_us : 0;
-	m->mark.votes = d->keeps_vote;
-	m->mark.boot = is_self(d, meant) ? d->config.boot : 0;
-	role_name(d, meant, m->mark.name);
-	stage_mark(d);
+	handover->phase = HANDOVER_MARKING;
+	handover->deadline_us = d->now_us + HANDOVER_TIMEOUT_US;
+	handover->marker.node = target;
+	handover->marker.since_us = stamp;
+	handover->marker.expires_us = ttl_us ? stamp + ttl_us : 0;
+	handover->marker.is_voter = d->keeps_vote;
+	handover->marker.boot = is_self(d, target) ? d->config.boot : 0;
+	failover_node_name(d, target, handover->marker.name);
+	stage_marker(d);
 }
 
-static void begin_hands(struct director *d, struct outbox *o)
+static void start_transfer(struct director *d, struct outbox *outbox)
 {
-	struct move *m = &d->move;
+	struct handover *handover = &d->move;
 
-	m->state = MOVE_HANDS;
-	m->until_us = d->now_us + HANDING_MAX_US;
-	if (m->stops && !role_any_standby(d))
-		end_move(d, o); /* nobody to take it: it is ours when we come back */
+	handover->phase = HANDOVER_TRANSFERRING;
+	handover->deadline_us = d->now_us + HANDOVER_TIMEOUT_US;
+	if (handover->for_shutdown && !failover_ready_standby(d))
+		end_handover(d, outbox); /* nobody to take it: it is ours when we come back */
 	else
-		offer(d, o);
+		request_transfer(d, outbox);
 }
 
 /* Nobody took it: the mark is lifted, we go on. */
-static void go_on(struct director *d, struct outbox *o)
+static void abandon_handover(struct director *d, struct outbox *outbox)
 {
 	bool ours = d->has_role && is_self(d, d->role.node);
-	char why[160];
+	char reason[160];
 
 	if (!d->serving) {
-		answer_move(d, EXIT_NO_DIRECTOR, STOPPED, o);
-		end_move(d, o);
+		answer_handover(d, EXIT_NO_DIRECTOR, STOPPED, outbox);
+		end_handover(d, outbox);
 		return;
 	}
-	snprintf(why, sizeof(why), "%.64s did not take the role over: nothing has changed",
-		 d->move.mark.name);
-	outbox_log(o, LOG_LEVEL_WARN, "role was not handed over: to=%s", d->move.mark.name);
-	answer_move(d, EXIT_OTHER, why, o);
+	snprintf(reason, sizeof(reason), "%.64s did not take the role over: nothing has changed",
+		 d->move.marker.name);
+	outbox_log(outbox, LOG_LEVEL_WARN, "role was not handed over: to=%s", d->move.marker.name);
+	answer_handover(d, EXIT_ERROR, reason, outbox);
 	if (ours)
 		d->next = d->role;
 	else /* it was held for another, and a person ended that */
-		take_on(d, HOW_SWITCHED_OVER, d->role.node, d->move.mark.asked);
+		assume_role(d, ROLE_CAUSE_SWITCHED_OVER, d->role.node, d->move.marker.by_operator);
 	d->next.epoch = d->fence.epoch;
 	d->role_due = true;
-	end_move(d, o);
+	end_handover(d, outbox);
 }
 
-void role_committed(struct director *d, const struct promise *p, struct outbox *o)
+void failover_committed(struct director *d, const struct commit_action *action,
+			struct outbox *outbox)
 {
-	char own[NAME_MAX_LEN + 1];
+	char own_name[NAME_MAX_LEN + 1];
 
-	if (p->kind == PROMISE_MARK) {
-		if (d->move.state == MOVE_MARKS)
-			begin_hands(d, o);
+	if (action->kind == ON_COMMIT_HAND_OVER) {
+		if (d->move.phase == HANDOVER_MARKING)
+			start_transfer(d, outbox);
 		return;
 	}
-	outbox_log(o, LOG_LEVEL_INFO,
+	outbox_log(outbox, LOG_LEVEL_INFO,
 		   "role taken on: how=%s from=%s epoch=%" PRIu64 ".%" PRIu64 " took_ms=%" PRIu64,
-		   role_how_name(d->role.how), d->role.from_name[0] ? d->role.from_name : "nobody",
-		   d->role.epoch.generation, d->role.epoch.term, d->role.took_ms);
+		   role_cause_name(d->role.cause),
+		   d->role.previous_name[0] ? d->role.previous_name : "nobody",
+		   d->role.epoch.generation, d->role.epoch.term, d->role.outage_ms);
 	if (!d->role_called)
 		return;
 	d->role_called = false;
-	put_names(d, role_name(d, d->config.self, own), d->role.from_name, 0);
-	call_answer(o, &d->role_reply, EXIT_GOOD, buffer_bytes(&d->body), "");
+	encode_switchover_result(d, failover_node_name(d, d->config.self, own_name),
+				 d->role.previous_name, 0);
+	reply_send(outbox, &d->role_reply, EXIT_OK, buffer_bytes(&d->body), "");
 }
 
 /* Decided anew: after a pause, with the next batch. */
-void role_broken(struct director *d, const struct promise *p)
+void failover_rolled_back(struct director *d, const struct commit_action *action)
 {
-	if (p->kind == PROMISE_MARK && d->move.state == MOVE_MARKS)
-		d->move.again_us = d->now_us;
-	else if (p->kind == PROMISE_ROLE)
+	if (action->kind == ON_COMMIT_HAND_OVER && d->move.phase == HANDOVER_MARKING)
+		d->move.retry_us = d->now_us;
+	else if (action->kind == ON_COMMIT_ROLE_RECORDED)
 		d->role_due = true;
 }
 
-void role_stop(struct director *d, struct outbox *o)
+void failover_stop(struct director *d, struct outbox *outbox)
 {
 	if (d->role_called)
-		call_answer(o, &d->role_reply, EXIT_NO_DIRECTOR, (struct bytes){0}, STOPPED);
+		reply_send(outbox, &d->role_reply, EXIT_NO_DIRECTOR, (struct bytes){0}, STOPPED);
 	d->role_called = false;
 	d->role_due = false;
 	d->holding = false;
 	d->standbys = 0;
 	d->standbys_told = false;
-	if (d->move.state == MOVE_NONE)
+	if (d->move.phase == HANDOVER_NONE)
 		return;
-	if (d->move.state == MOVE_HANDS && !d->move.stops)
+	if (d->move.phase == HANDOVER_TRANSFERRING && !d->move.for_shutdown)
 		return; /* who took it is to be told yet */
-	answer_move(d, EXIT_NO_DIRECTOR, STOPPED, o);
-	end_move(d, o);
+	answer_handover(d, EXIT_NO_DIRECTOR, STOPPED, outbox);
+	end_handover(d, outbox);
 }
 
-void role_led(struct director *d, const struct tell *t, struct outbox *o)
+void failover_handle_leader(struct director *d, const struct notification *notification,
+			    struct outbox *outbox)
 {
-	char to[NAME_MAX_LEN + 1], own[NAME_MAX_LEN + 1];
-	uint64_t took_us = d->now_us - d->move.began_us;
-	bool meant = id_same(t->lead.who, d->move.to);
+	char leader_name[NAME_MAX_LEN + 1], own_name[NAME_MAX_LEN + 1];
+	uint64_t took_us = d->now_us - d->move.started_us;
+	bool is_target = id_equal(notification->leader.node_id, d->move.target);
 
-	if (t->lead.self && t->lead.lost_us)
-		d->lost_us = t->lead.lost_us;
-	if (id_is_none(t->lead.who) || (t->lead.self && !t->lead.serving))
+	if (notification->leader.is_self && notification->leader.previous_contact_us)
+		d->lost_us = notification->leader.previous_contact_us;
+	if (id_is_none(notification->leader.node_id) ||
+	    (notification->leader.is_self && !notification->leader.serving))
 		return;
-	if (!t->lead.self) {
-		d->led_by = t->lead.who;
+	if (!notification->leader.is_self) {
+		d->led_by = notification->leader.node_id;
 		d->lost_us = 0;
 	}
-	if (d->move.state != MOVE_HANDS)
+	if (d->move.phase != HANDOVER_TRANSFERRING)
 		return;
 	must(!d->serving);
-	if (t->lead.self) {
-		answer_move(d, EXIT_OTHER, "the role came back: nothing has changed", o);
-	} else if (!meant) {
-		answer_move(d, EXIT_OTHER, "another took the role over: see `witan director`", o);
+	if (notification->leader.is_self) {
+		answer_handover(d, EXIT_ERROR, "the role came back: nothing has changed", outbox);
+	} else if (!is_target) {
+		answer_handover(d, EXIT_ERROR, "another took the role over: see `witan director`",
+				outbox);
 	} else {
-		outbox_log(o, LOG_LEVEL_INFO, "role handed over: to=%s took_ms=%" PRIu64,
-			   role_name(d, t->lead.who, to), took_us / 1000);
-		put_names(d, role_name(d, t->lead.who, to), role_name(d, d->config.self, own),
-			  took_us);
-		answer_move(d, EXIT_GOOD, "", o);
+		outbox_log(outbox, LOG_LEVEL_INFO, "role handed over: to=%s took_ms=%" PRIu64,
+			   failover_node_name(d, notification->leader.node_id, leader_name),
+			   took_us / 1000);
+		encode_switchover_result(
+			d, failover_node_name(d, notification->leader.node_id, leader_name),
+			failover_node_name(d, d->config.self, own_name), took_us);
+		answer_handover(d, EXIT_OK, "", outbox);
 	}
-	end_move(d, o);
+	end_handover(d, outbox);
 }
 
-void role_told_standbys(struct director *d, const struct tell *t)
+void failover_handle_standbys(struct director *d, const struct notification *notification)
 {
 	d->standbys_told = true;
-	d->standbys = t->standbys.count;
+	d->standbys = notification->standbys.count;
 	must(d->standbys <= STORE_REPLICAS_MAX);
 	for (uint32_t i = 0; i < d->standbys; i++)
-		d->standby[i] = t->standbys.list[i];
-	d->keeps_vote = t->standbys.quorum;
+		d->standby[i] = notification->standbys.list[i];
+	d->keeps_vote = notification->standbys.has_quorum;
 }
 
 /* --- the node is to end --- */
 
-void role_told_stop(struct director *d, const struct tell *t, struct outbox *o)
+void failover_handle_shutdown(struct director *d, const struct notification *notification,
+			      struct outbox *outbox)
 {
-	struct move *m = &d->move;
-	const struct standby *to = role_any_standby(d);
+	struct handover *handover = &d->move;
+	const struct standby *standby = failover_ready_standby(d);
 
 	d->ends = true;
-	if (m->state == MOVE_WAITS) {
-		answer_move(d, EXIT_NO_DIRECTOR, "the director is being stopped: ask again", o);
-		end_move(d, o);
+	if (handover->phase == HANDOVER_WAITING) {
+		answer_handover(d, EXIT_NO_DIRECTOR, "the director is being stopped: ask again",
+				outbox);
+		end_handover(d, outbox);
 	}
 	if (!d->serving) {
-		told_stopped(o);
+		notify_stopped(outbox);
 		return;
 	}
-	if (m->state != MOVE_NONE) {
-		m->stops = true; /* after that */
+	if (handover->phase != HANDOVER_NONE) {
+		handover->for_shutdown = true; /* after that */
 		return;
 	}
 	if (d->role_due)
 		stage_role(d);
-	*m = (struct move){.stops = true, .began_us = d->now_us};
+	*handover = (struct handover){.for_shutdown = true, .started_us = d->now_us};
 	if (d->holding) {
-		begin_hands(d, o); /* it is another's, and stays so */
-	} else if (!t->stop.hand_over) {
-		role_begin_marks(d, d->config.self, d->config.hold_timeout_s * UINT64_C(1000000));
-	} else if (to) {
-		m->to = to->node;
-		role_begin_marks(d, to->node, ROLE_MARK_MAX_US);
+		start_transfer(d, outbox); /* it is another's, and stays so */
+	} else if (!notification->stop.hand_over) {
+		start_marking(d, d->config.self, d->config.hold_timeout_s * UINT64_C(1000000));
+	} else if (standby) {
+		handover->target = standby->node;
+		start_marking(d, standby->node, HANDOVER_MARKER_TTL_US);
 	} else {
-		end_move(d, o);
+		end_handover(d, outbox);
 	}
 }
 
 /* --- a turn --- */
 
 /* The one that it is held for has come back, in a later life than the one that ended. */
-static bool is_back(const struct director *d)
+static bool held_node_is_back(const struct director *d)
 {
-	const struct hand *h = crew_find(&d->crew, d->held.node);
-	bool later = d->held.boot == 0 || (h && h->has_facts && h->life > d->held.boot);
+	const struct worker_entry *worker = worker_table_find(&d->workers, d->held.node);
+	bool restarted = d->held.boot == 0 ||
+			 (worker && worker->has_node_info && worker->gossip_boot > d->held.boot);
 
-	return later && role_may_take(role_standby(d, d->held.node));
+	return restarted && failover_standby_is_ready(failover_find_standby(d, d->held.node));
 }
 
 /* Why the role need not be kept any longer; NULL: it is. */
-static const char *over(const struct director *d)
+static const char *hold_end_reason(const struct director *d)
 {
-	const struct standby *s = role_standby(d, d->held.node);
-	const struct hand *h = crew_find(&d->crew, d->held.node);
-	bool here = h && h->has_facts && h->member <= MEMBER_SUSPECT;
-	uint64_t keep_us = d->held.until_us - d->held.since_us;
+	const struct standby *standby = failover_find_standby(d, d->held.node);
+	const struct worker_entry *worker = worker_table_find(&d->workers, d->held.node);
+	bool alive = worker && worker->has_node_info && worker->member_state <= MEMBER_SUSPECT;
+	uint64_t ttl_us = d->held.expires_us - d->held.since_us;
 
 	/* One that only became a learner, because everybody was stopped, is still meant. */
-	if (d->held.votes && d->standbys_told && !s && !here)
+	if (d->held.is_voter && d->standbys_told && !standby && !alive)
 		return "it was replaced as voter";
 	/* By the clock of one machine or by the time that has passed here, whichever is first: clocks may differ. */
-	if (d->held.until_us &&
-	    (d->wall_us >= d->held.until_us || d->now_us >= d->began_us + keep_us))
+	if (d->held.expires_us &&
+	    (d->wall_us >= d->held.expires_us || d->now_us >= d->began_us + ttl_us))
 		return "it did not come back in time";
 	return NULL;
 }
 
-void role_end_holding(struct director *d, const char *why, bool asked, struct outbox *o)
+void end_hold(struct director *d, const char *reason, bool manual, struct outbox *outbox)
 {
-	outbox_log(o, LOG_LEVEL_WARN, "role is kept no longer: for=%s why=\"%s\"", d->held.name,
-		   why);
-	take_on(d, HOW_SWITCHED_OVER, d->has_role ? d->role.node : d->held.node, asked);
+	outbox_log(outbox, LOG_LEVEL_WARN, "role is kept no longer: for=%s why=\"%s\"",
+		   d->held.name, reason);
+	assume_role(d, ROLE_CAUSE_SWITCHED_OVER, d->has_role ? d->role.node : d->held.node, manual);
 }
 
-static void hold(struct director *d, struct outbox *o)
+static void check_hold(struct director *d, struct outbox *outbox)
 {
-	const char *why;
+	const char *reason;
 
 	must(d->is_held);
-	why = over(d);
-	if (why) {
-		role_end_holding(d, why, false, o);
-	} else if (d->hold_us <= d->now_us && is_back(d)) {
-		struct tell t = {.kind = TELL_RESIGN, .lead = {.who = d->held.node}};
+	reason = hold_end_reason(d);
+	if (reason) {
+		end_hold(d, reason, false, outbox);
+	} else if (d->hold_us <= d->now_us && held_node_is_back(d)) {
+		struct notification notification = {.kind = NOTIFY_TRANSFER_LEADER,
+						    .leader = {.node_id = d->held.node}};
 
-		d->hold_us = d->now_us + OFFER_US;
-		outbox_log(o, LOG_LEVEL_INFO, "role goes back: to=%s", d->held.name);
-		outbox_tell(o, &t);
+		d->hold_us = d->now_us + TRANSFER_RETRY_US;
+		outbox_log(outbox, LOG_LEVEL_INFO, "role goes back: to=%s", d->held.name);
+		outbox_notify(outbox, &notification);
 	}
 }
 
 /* Waits for our own worker: what it has goes on, and nothing is added. */
-static void wait_for_own(struct director *d, struct outbox *o)
+static void wait_for_local_jobs(struct director *d, struct outbox *outbox)
 {
-	struct hand *h = crew_find(&d->crew, d->config.self);
+	struct worker_entry *worker = worker_table_find(&d->workers, d->config.self);
 
-	if (!role_may_take(role_standby(d, d->move.to))) {
-		answer_move(d, EXIT_OTHER, "uncoupled: the standby is not up to date any more", o);
-		end_move(d, o);
-	} else if (role_own_attempts(d) == 0) {
-		role_begin_marks(d, d->move.to, ROLE_MARK_MAX_US);
-	} else if (d->now_us >= d->move.until_us) {
-		answer_move(d, EXIT_TIMEOUT, "the director's own worker still runs something", o);
-		end_move(d, o);
-	} else if (h) {
-		h->rests = true;
+	if (!failover_standby_is_ready(failover_find_standby(d, d->move.target))) {
+		answer_handover(d, EXIT_ERROR, "uncoupled: the standby is not up to date any more",
+				outbox);
+		end_handover(d, outbox);
+	} else if (failover_local_attempts(d) == 0) {
+		start_marking(d, d->move.target, HANDOVER_MARKER_TTL_US);
+	} else if (d->now_us >= d->move.deadline_us) {
+		answer_handover(d, EXIT_TIMEOUT, "the director's own worker still runs something",
+				outbox);
+		end_handover(d, outbox);
+	} else if (worker) {
+		worker->backing_off = true;
 	}
 }
 
-void role_work(struct director *d, struct outbox *o)
+void failover_turn(struct director *d, struct outbox *outbox)
 {
-	struct move *m = &d->move;
-	bool rests = d->retry_us > d->now_us; /* a batch was refused a moment ago */
+	struct handover *handover = &d->move;
+	bool backing_off = d->retry_us > d->now_us; /* a batch was refused a moment ago */
 
-	if (m->state == MOVE_WAITS)
-		wait_for_own(d, o);
-	if (m->state == MOVE_MARKS && m->again_us && !rests) {
-		m->again_us = 0;
-		stage_mark(d);
+	if (handover->phase == HANDOVER_WAITING)
+		wait_for_local_jobs(d, outbox);
+	if (handover->phase == HANDOVER_MARKING && handover->retry_us && !backing_off) {
+		handover->retry_us = 0;
+		stage_marker(d);
 	}
-	if (m->state >= MOVE_MARKS && !m->stops && d->now_us >= m->until_us)
-		go_on(d, o);
-	else if (m->state == MOVE_HANDS && m->stops && d->serving && !role_any_standby(d))
-		end_move(d, o); /* the last one went: it is ours when we come back */
-	else if (m->state == MOVE_HANDS && d->serving && d->now_us >= m->again_us)
-		offer(d, o);
+	if (handover->phase >= HANDOVER_MARKING && !handover->for_shutdown &&
+	    d->now_us >= handover->deadline_us)
+		abandon_handover(d, outbox);
+	else if (handover->phase == HANDOVER_TRANSFERRING && handover->for_shutdown && d->serving &&
+		 !failover_ready_standby(d))
+		end_handover(d, outbox); /* the last one went: it is ours when we come back */
+	else if (handover->phase == HANDOVER_TRANSFERRING && d->serving &&
+		 d->now_us >= handover->retry_us)
+		request_transfer(d, outbox);
 	if (!d->serving)
 		return;
-	if (d->holding && m->state == MOVE_NONE)
-		hold(d, o);
-	if (d->role_due && !rests && m->state == MOVE_NONE)
+	if (d->holding && handover->phase == HANDOVER_NONE)
+		check_hold(d, outbox);
+	if (d->role_due && !backing_off && handover->phase == HANDOVER_NONE)
 		stage_role(d);
 }
 
-static void sooner(uint64_t *at, uint64_t us)
+static void sooner(uint64_t *deadline_us, uint64_t us)
 {
-	*at = us < *at ? us : *at;
+	*deadline_us = us < *deadline_us ? us : *deadline_us;
 }
 
-uint64_t role_due_us(const struct director *d)
+uint64_t failover_deadline_us(const struct director *d)
 {
-	const struct move *m = &d->move;
-	uint64_t at = UINT64_MAX;
+	const struct handover *handover = &d->move;
+	uint64_t deadline_us = UINT64_MAX;
 
-	if (m->state != MOVE_NONE && !m->stops)
-		at = m->until_us;
+	if (handover->phase != HANDOVER_NONE && !handover->for_shutdown)
+		deadline_us = handover->deadline_us;
 	if (!d->serving)
-		return at;
-	if (m->state == MOVE_HANDS)
-		sooner(&at, m->again_us);
-	if (d->holding && m->state == MOVE_NONE) {
-		if (d->held.until_us)
-			sooner(&at, d->began_us + (d->held.until_us - d->held.since_us));
-		if (is_back(d))
-			sooner(&at, d->hold_us);
+		return deadline_us;
+	if (handover->phase == HANDOVER_TRANSFERRING)
+		sooner(&deadline_us, handover->retry_us);
+	if (d->holding && handover->phase == HANDOVER_NONE) {
+		if (d->held.expires_us)
+			sooner(&deadline_us, d->began_us + (d->held.expires_us - d->held.since_us));
+		if (held_node_is_back(d))
+			sooner(&deadline_us, d->hold_us);
 	}
-	return at;
+	return deadline_us;
 }
 
-bool role_assigns(const struct director *d)
+bool failover_may_assign(const struct director *d)
 {
-	return !d->holding && !d->apart && !d->ends && d->move.state < MOVE_MARKS;
+	return !d->holding && !d->apart && !d->ends && d->move.phase < HANDOVER_MARKING;
 }
 
-bool role_commits(const struct director *d)
+bool failover_may_commit(const struct director *d)
 {
-	return d->move.state != MOVE_HANDS;
+	return d->move.phase != HANDOVER_TRANSFERRING;
 }
 
-const char *role_why(const struct director *d, const struct entry *e, char out[WHY_MAX])
+const char *wait_reason_queued(const struct director *d, const struct job_entry *entry,
+			       char out[REASON_TEXT_MAX])
 {
-	struct want want;
+	struct placement_requirements requirements;
 
-	e = entry_waiting(e);
-	if (!e->line) {
-		snprintf(out, WHY_MAX, "it is being ended");
+	entry = job_entry_queued_step(entry);
+	if (!entry->flow) {
+		snprintf(out, REASON_TEXT_MAX, "it is being ended");
 		return out;
 	}
-	want = class_want(e->line->class);
+	requirements = placement_class_requirements(entry->flow->job_class);
 	if (d->apart) {
-		snprintf(out, WHY_MAX, "%s", APART);
+		snprintf(out, REASON_TEXT_MAX, "%s", SPLIT_BRAIN_ERROR);
 		return out;
 	}
 	if (d->holding)
 		return role_held_text(&d->held, out);
-	if (e->homing && role_assigns(d))
-		return jobs_home_why(d, e, out);
-	if (!role_assigns(d)) {
-		snprintf(out, WHY_MAX, "the role of the director is moving");
+	if (entry->pinned && failover_may_assign(d))
+		return pinned_reason(d, entry, out);
+	if (!failover_may_assign(d)) {
+		snprintf(out, REASON_TEXT_MAX, "the role of the director is moving");
 	} else {
-		struct said *said = d->said;
+		struct wait_reason_cache *cache = d->said;
 
-		if (said->class != e->line->class->number || said->now_us != d->now_us)
-			place_why(&d->crew, &want, said->why);
-		said->class = e->line->class->number;
-		said->now_us = d->now_us;
-		memcpy(out, said->why, sizeof(said->why));
+		if (cache->class_number != entry->flow->job_class->serial ||
+		    cache->computed_us != d->now_us)
+			placement_pending_reason(&d->workers, &requirements, cache->reason);
+		cache->class_number = entry->flow->job_class->serial;
+		cache->computed_us = d->now_us;
+		memcpy(out, cache->reason, sizeof(cache->reason));
 	}
 	return out;
 }
 
-void role_link_down(struct director *d, uint64_t link)
+void failover_link_down(struct director *d, uint64_t link)
 {
-	if (d->move.state == MOVE_WAITS && d->move.calls && d->move.reply.peer.link == link)
-		forget_move(d);
+	if (d->move.phase == HANDOVER_WAITING && d->move.reply_pending &&
+	    d->move.reply.peer.link == link)
+		clear_handover(d);
 }

@@ -9,91 +9,92 @@
 #include "core/base/must.h"
 #include "sched/director/control/internal.h"
 
-#define BRIEF_US  UINT64_C(20000)
-#define BEHIND_US UINT64_C(100000)
+#define SHORT_JOB_US         UINT64_C(20000)
+#define PREASSIGN_TIMEOUT_US UINT64_C(100000)
 
 /* A worker without slots drains, and ends what goes on there. */
-static bool has_slot(const struct hand *h, const struct entry *e)
+static bool has_slot(const struct worker_entry *worker, const struct job_entry *entry)
 {
-	uint32_t ordered = h->used - h->behind - !e->behind;
+	uint32_t sent = worker->used_slots - worker->preassigned - !entry->preassigned;
 
-	return h->slots == 0 || ordered < h->slots;
+	return worker->slots == 0 || sent < worker->slots;
 }
 
-bool behind_passes(struct director *d, struct entry *e)
+bool preassign_claim_slot(struct director *d, struct job_entry *entry)
 {
-	struct hand *h = e->hand;
+	struct worker_entry *worker = entry->worker;
 
-	if (has_slot(h, e)) {
-		h->behind -= e->behind;
-		e->behind = false;
-		h->behind_us = d->now_us;
+	if (has_slot(worker, entry)) {
+		worker->preassigned -= entry->preassigned;
+		entry->preassigned = false;
+		worker->preassign_progress_us = d->now_us;
 		return true;
 	}
-	if (!e->behind) {
-		if (h->behind++ == 0)
-			h->behind_us = d->now_us;
-		e->behind = true;
-		if (h->behind_us + BEHIND_US < d->due_us)
-			d->due_us = h->behind_us + BEHIND_US;
+	if (!entry->preassigned) {
+		if (worker->preassigned++ == 0)
+			worker->preassign_progress_us = d->now_us;
+		entry->preassigned = true;
+		if (worker->preassign_progress_us + PREASSIGN_TIMEOUT_US < d->due_us)
+			d->due_us = worker->preassign_progress_us + PREASSIGN_TIMEOUT_US;
 	}
 	return false;
 }
 
 /* Who was assigned first, and is not just being changed: what is said of it then decides. */
-static struct entry *first_behind(const struct hand *h)
+static struct job_entry *oldest_preassigned(const struct worker_entry *worker)
 {
-	struct entry *first = NULL;
+	struct job_entry *first = NULL;
 
-	for (struct entry *e = h->jobs; e; e = e->hand_newer)
-		first = e->behind && entry_is_settled(e) ? e : first;
+	for (struct job_entry *entry = worker->jobs; entry; entry = entry->worker_next)
+		first = entry->preassigned && job_entry_is_committed(entry) ? entry : first;
 	return first;
 }
 
-void behind_ended(struct director *d, struct hand *h, uint64_t took_us, struct outbox *o)
+void start_preassigned(struct director *d, struct worker_entry *worker, uint64_t took_us,
+		       struct outbox *outbox)
 {
-	if (took_us >= BRIEF_US)
-		h->brief = 0;
-	else if (h->brief < h->slots)
-		h->brief++;
-	while (h->behind > 0 && hand_takes_new(&d->crew, h)) {
-		struct entry *e = first_behind(h);
+	if (took_us >= SHORT_JOB_US)
+		worker->short_attempts = 0;
+	else if (worker->short_attempts < worker->slots)
+		worker->short_attempts++;
+	while (worker->preassigned > 0 && worker_entry_is_schedulable(&d->workers, worker)) {
+		struct job_entry *entry = oldest_preassigned(worker);
 
-		if (!e || !has_slot(h, e))
+		if (!entry || !has_slot(worker, entry))
 			return;
-		work_order(d, e, o);
-		if (e->behind)
+		worker_command_start(d, entry, outbox);
+		if (entry->preassigned)
 			return;
 	}
 }
 
-void behind_due(struct director *d, struct hand *h)
+void preassign_expire(struct director *d, struct worker_entry *worker)
 {
-	if (h->behind == 0)
+	if (worker->preassigned == 0)
 		return;
-	if (d->now_us < h->behind_us + BEHIND_US) {
-		if (h->behind_us + BEHIND_US < d->due_us)
-			d->due_us = h->behind_us + BEHIND_US;
+	if (d->now_us < worker->preassign_progress_us + PREASSIGN_TIMEOUT_US) {
+		if (worker->preassign_progress_us + PREASSIGN_TIMEOUT_US < d->due_us)
+			d->due_us = worker->preassign_progress_us + PREASSIGN_TIMEOUT_US;
 		return;
 	}
-	h->brief = 0;
-	for (struct entry *e = h->jobs, *next; e; e = next) {
+	worker->short_attempts = 0;
+	for (struct job_entry *entry = worker->jobs, *next; entry; entry = next) {
 		struct job job;
 
-		next = e->hand_newer;
-		if (!e->behind || !entry_is_settled(e) || e->state != JOB_EXECUTING ||
-		    director_read(d, e, &job) != OK)
+		next = entry->worker_next;
+		if (!entry->preassigned || !job_entry_is_committed(entry) ||
+		    entry->state != JOB_EXECUTING || txn_read_job(d, entry, &job) != OK)
 			continue;
 		job_requeue(&job, "no slot was free in time");
-		(void)director_stage(d, e, &job);
+		(void)txn_stage_job(d, entry, &job);
 	}
-	if (h->behind > 0 && d->now_us + BEHIND_US < d->due_us)
-		d->due_us = d->now_us + BEHIND_US;
+	if (worker->preassigned > 0 && d->now_us + PREASSIGN_TIMEOUT_US < d->due_us)
+		d->due_us = d->now_us + PREASSIGN_TIMEOUT_US;
 }
 
-void behind_forget(struct hand *h)
+void preassign_reset(struct worker_entry *worker)
 {
-	for (struct entry *e = h->jobs; e; e = e->hand_newer)
-		e->behind = false;
-	h->behind = 0;
+	for (struct job_entry *entry = worker->jobs; entry; entry = entry->worker_next)
+		entry->preassigned = false;
+	worker->preassigned = 0;
 }

@@ -10,21 +10,23 @@
 /* A clock that is set back by less is not looked at. */
 #define CLOCK_SLACK_US UINT64_C(1000000)
 /* Nobody tells us that the clock was set: while jobs wait for it we look this often. */
-#define LOOK_US UINT64_C(1000000)
+#define CLOCK_POLL_US UINT64_C(1000000)
 /* What was meant to begin so long ago is a mistake, and no submit that waited for a director. */
-#define LATE_US (KEY_KEEP_S * UINT64_C(1000000))
+#define START_TIME_PAST_MAX_US (GENERATED_KEY_TTL_S * UINT64_C(1000000))
 
 /* --- what is taken on --- */
 
-const char *jobs_refusal(const struct director *d, const struct task *task, uint8_t *code)
+const char *admission_check_spec(const struct director *d, const struct job_spec *spec,
+				 uint8_t *code)
 {
 	*code = EXIT_USAGE;
-	if (task->not_before_us && task->not_before_us + LATE_US < d->wall_us)
+	if (spec->not_before_us && spec->not_before_us + START_TIME_PAST_MAX_US < d->wall_us)
 		return "the time at which it is to begin has passed";
 	*code = EXIT_NO_DIRECTOR;
-	if ((task_is_new(task) && d->level.state < LEVEL_STEPS) ||
-	    (task_is_wide(task) && d->level.state < LEVEL_BLOCKS) ||
-	    ((task->after.len > 0 || task->array.step > 0) && d->level.state < LEVEL_ARRAYS))
+	if ((job_spec_has_extensions(spec) && d->level.committed < SCHEMA_STEPS) ||
+	    (job_spec_has_parallel_steps(spec) && d->level.committed < SCHEMA_PARALLEL_STEPS) ||
+	    ((spec->dependencies.len > 0 || spec->array.step > 0) &&
+	     d->level.committed < SCHEMA_ARRAYS))
 		return "not all nodes run a version that knows this kind of job: upgrade them, "
 		       "then try again";
 	return NULL;
@@ -33,205 +35,218 @@ const char *jobs_refusal(const struct director *d, const struct task *task, uint
 /* --- from one attempt to the next --- */
 
 /* The worker that has just ended an attempt may be given the next one of the same job, even while it takes no others. */
-static bool may_go_on(const struct director *d, const struct hand *h)
+static bool may_continue(const struct director *d, const struct worker_entry *worker)
 {
-	return role_assigns(d) && h && hand_is_sure(h) && !hand_is_overdue(d, h);
+	return failover_may_assign(d) && worker && worker_entry_is_reconciled(worker) &&
+	       !worker_admin_drain_expired(d, worker);
 }
 
-struct flight *jobs_finish(struct director *d, struct entry *e, struct job *job,
-			   const struct report *r)
+struct pending_batch *steps_finish_attempt(struct director *d, struct job_entry *entry,
+					   struct job *job, const struct attempt_report *report)
 {
-	struct hand *h = e->hand;
-	bool goes_on = job_finish(job, r, director_stamp(d), &d->stepped);
-	struct flight *flight;
+	struct worker_entry *worker = entry->worker;
+	bool continues = job_finish_attempt(job, report, txn_stamp(d), &d->stepped);
+	struct pending_batch *batch;
 
-	if (goes_on && !may_go_on(d, h)) {
+	if (continues && !may_continue(d, worker)) {
 		job_requeue(job, "its next step waits for the worker");
-		goes_on = false;
+		continues = false;
 	}
-	if (goes_on)
-		job->worker_boot = h->boot;
+	if (continues)
+		job->worker_boot = worker->boot;
 	if (job->state == JOB_SCHEDULED) /* not by our stamps, which never go back */
-		job->due_us = d->wall_us + job_pause_us(job);
-	flight = director_stage(d, e, job);
-	if (goes_on)
-		flight_promise(flight, &(struct promise){.kind = PROMISE_ORDER,
-							 .about = job->id,
-							 .attempt = job_attempt(job)});
-	return flight;
+		job->due_us = d->wall_us + job_retry_backoff_us(job);
+	batch = txn_stage_job(d, entry, job);
+	if (continues)
+		pending_batch_on_commit(batch,
+					&(struct commit_action){.kind = ON_COMMIT_START_ATTEMPT,
+								.subject = job->id,
+								.attempt = job_attempt(job)});
+	return batch;
 }
 
-bool jobs_is_over(const struct director *d, struct attempt run, struct id node, bool *known)
+bool steps_workdir_is_obsolete(const struct director *d, struct attempt run, struct id node,
+			       bool *known)
 {
-	const struct entry *e = ledger_find(&d->ledger, run.job);
+	const struct job_entry *entry = job_index_find(&d->jobs, run.job);
 	struct job job;
 
-	*known = !e || entry_is_settled(e);
-	if (!e || !*known || director_read(d, e, &job) != OK)
+	*known = !entry || job_entry_is_committed(entry);
+	if (!entry || !*known || txn_read_job(d, entry, &job) != OK)
 		return *known;
-	return job.state == JOB_DONE || job.state == JOB_CANCELLED || !id_same(job.home, node) ||
-	       job.run != run.number;
+	return job.state == JOB_DONE || job.state == JOB_CANCELLED ||
+	       !id_equal(job.workdir_worker, node) || job.workdir_attempt != run.number;
 }
 
 /* --- every turn --- */
 
-static bool has_room(const struct director *d)
+static bool txn_has_capacity(const struct director *d)
 {
-	return d->flights.bytes < FLIGHTS_MAX * FLIGHT_BYTES;
+	return d->batches.unsent_bytes < PENDING_BATCHES_MAX * BATCH_FLUSH_BYTES;
 }
 
-static void begin_due(struct director *d, struct entry *e)
+static void release_scheduled(struct director *d, struct job_entry *entry)
 {
-	struct flight *flight;
+	struct pending_batch *batch;
 	struct job job;
-	enum err err = director_read(d, e, &job);
+	enum err err = txn_read_job(d, entry, &job);
 
 	must(err == OK); /* what waits was read from the map */
-	job_due(&job);
-	flight = director_stage(d, e, &job);
-	if (entry_whole(e)->fresh)
-		director_accept(d, entry_whole(e)->fresh, flight);
+	job_mark_due(&job);
+	batch = txn_stage_job(d, entry, &job);
+	if (job_entry_root(entry)->pending_submit)
+		admission_accept(d, job_entry_root(entry)->pending_submit, batch);
 }
 
 /* It would wait for longer than it was meant to. */
-static bool waits_too_long(const struct director *d, const struct entry *e)
+static bool retry_delay_is_inflated(const struct director *d, const struct job_entry *entry)
 {
 	struct job job;
 
-	return e->retries && director_read(d, e, &job) == OK &&
-	       job.due_us > d->wall_us + job_pause_us(&job) + CLOCK_SLACK_US;
+	return entry->is_retry && txn_read_job(d, entry, &job) == OK &&
+	       job.due_us > d->wall_us + job_retry_backoff_us(&job) + CLOCK_SLACK_US;
 }
 
-void jobs_settled(struct director *d, const struct entry *e)
+void steps_job_settled(struct director *d, const struct job_entry *entry)
 {
-	sequels_again(&d->ledger.sequels, e->id);
-	if (e->ended)
-		sequels_ended(&d->ledger.sequels, e->id);
-	if (ledger_elements(&d->ledger, e))
-		arrays_due(&d->ledger.arrays, ledger_elements(&d->ledger, e));
-	for (e = e->strand ? e->strand : e; e; e = e->strand)
-		if (e->state == JOB_SCHEDULED && waits_too_long(d, e))
+	dependency_index_mark_dirty(&d->jobs.dependencies, entry->id);
+	if (entry->ended)
+		dependency_index_job_ended(&d->jobs.dependencies, entry->id);
+	if (job_index_as_array(&d->jobs, entry))
+		array_index_mark_dirty(&d->jobs.arrays, job_index_as_array(&d->jobs, entry));
+	for (entry = entry->next_step ? entry->next_step : entry; entry; entry = entry->next_step)
+		if (entry->state == JOB_SCHEDULED && retry_delay_is_inflated(d, entry))
 			d->ahead_us = UINT64_MAX; /* it was set back while this was on its way */
 }
 
 /* The clock was set back, or ours is behind that of the director before: who waits for the next try of a step goes on at
  * once, for one a little early harms nobody. */
-static void look_at_clock(struct director *d)
+static void check_clock_jump(struct director *d)
 {
-	uint64_t ahead_us = d->wall_us > d->now_us ? d->wall_us - d->now_us : 0;
-	bool back = ahead_us + CLOCK_SLACK_US < d->ahead_us;
+	uint64_t offset_us = d->wall_us > d->now_us ? d->wall_us - d->now_us : 0;
+	bool jumped_back = offset_us + CLOCK_SLACK_US < d->ahead_us;
 
-	d->ahead_us = ahead_us;
-	for (uint32_t i = d->ledger.schedule.count; back && i > 0; i--) {
-		struct entry *e = entry_of_due(d->ledger.schedule.heap[i]);
+	d->ahead_us = offset_us;
+	for (uint32_t i = d->jobs.timers.count; jumped_back && i > 0; i--) {
+		struct job_entry *entry = job_entry_from_timer(d->jobs.timers.nodes[i]);
 
-		if (waits_too_long(d, e)) {
-			begin_due(d, e);
-			i = d->ledger.schedule.count + 1; /* the heap has moved */
+		if (retry_delay_is_inflated(d, entry)) {
+			release_scheduled(d, entry);
+			i = d->jobs.timers.count + 1; /* the heap has moved */
 		}
 	}
 }
 
-static bool is_lost(const struct director *d, const struct hand *h)
+static bool worker_is_lost(const struct director *d, const struct worker_entry *worker)
 {
-	return hand_is_overdue(d, h) ||
-	       (!h->attached && d->now_us >= hand_lease_over_us(h, d->config.lease_ms));
+	return worker_admin_drain_expired(d, worker) ||
+	       (!worker->attached &&
+		d->now_us >= worker_entry_lease_expiry_us(worker, d->config.lease_ms));
 }
 
 /* Whoever waits for a worker that is lost: `on_lost` decides. */
-static void lose_awaited(struct director *d, struct hand *h)
+static void lose_pinned_jobs(struct director *d, struct worker_entry *worker)
 {
-	char name[NAME_MAX_LEN + 1], why[JOB_WHY_MAX];
-	struct place_in_queue *next;
+	char name[NAME_MAX_LEN + 1], reason[JOB_REASON_MAX];
+	struct queue_node *next;
 
-	snprintf(why, sizeof(why), "worker %.64s was lost, and its directory with it",
-		 hand_name(h, name));
-	for (struct place_in_queue *p = hand_awaited(h); p; p = next) {
-		struct entry *e = (struct entry *)p;
+	snprintf(reason, sizeof(reason), "worker %.64s was lost, and its directory with it",
+		 worker_entry_name(worker, name));
+	for (struct queue_node *node = worker_entry_first_pinned(worker); node; node = next) {
+		struct job_entry *entry = (struct job_entry *)node;
 		struct job job;
 
-		next = queue_after(h->homing, p);
-		while (next && ((struct entry *)next)->whole == e->whole && e->whole)
-			next = queue_after(h->homing, next); /* they go as one */
-		if (e->on_lost == ON_LOST_HOLD || director_read(d, e, &job) != OK)
+		next = job_queue_next(worker->pinned_jobs, node);
+		while (next && ((struct job_entry *)next)->parent == entry->parent && entry->parent)
+			next = job_queue_next(worker->pinned_jobs, next); /* they go as one */
+		if (entry->on_lost == ON_LOST_HOLD || txn_read_job(d, entry, &job) != OK)
 			continue;
-		job_lose(&job, LOST_HOME, why, director_stamp(d), &d->stepped);
-		(void)director_stage(d, e, &job);
+		job_mark_lost(&job, JOB_LOSS_WORKER, reason, txn_stamp(d), &d->stepped);
+		(void)txn_stage_job(d, entry, &job);
 	}
 }
 
-const char *jobs_home_why(const struct director *d, const struct entry *e, char out[WHY_MAX])
+const char *pinned_reason(const struct director *d, const struct job_entry *entry,
+			  char out[REASON_TEXT_MAX])
 {
-	const struct hand *h = crew_find(&d->crew, e->worker);
-	const char *bar = h ? hand_bar(&d->crew, h) : "not known";
+	const struct worker_entry *worker = worker_table_find(&d->workers, entry->worker_id);
+	const char *obstacle =
+		worker ? worker_entry_reject_reason(&d->workers, worker) : "not known";
 	char name[NAME_MAX_LEN + 1];
 
-	snprintf(out, WHY_MAX, "worker %s, which has its directory, is %s",
-		 h ? hand_name(h, name) : "", bar ? bar : "free: its turn comes next");
+	snprintf(out, REASON_TEXT_MAX, "worker %s, which has its directory, is %s",
+		 worker ? worker_entry_name(worker, name) : "",
+		 obstacle ? obstacle : "free: its turn comes next");
 	return out;
 }
 
 /* The limits of groups hold for who comes back, too. */
-static bool has_slot(const struct director *d, const struct place_in_queue *p)
+static bool groups_have_capacity(const struct director *d, const struct queue_node *node)
 {
-	return !group_is_full(((const struct entry *)p)->line->class->group) &&
-	       !group_is_full(d->crew.group[0]);
+	return !worker_group_is_full(((const struct job_entry *)node)->flow->job_class->group) &&
+	       !worker_group_is_full(d->workers.groups[0]);
 }
 
 /* Jobs that go on where their directory is: they come before all others there. */
-static void assign_awaited(struct director *d)
+static void assign_pinned_jobs(struct director *d)
 {
-	struct hand **at = &d->crew.homes, *h;
+	struct worker_entry **at = &d->workers.pinned, *worker;
 
-	while ((h = *at)) {
-		struct place_in_queue *first;
+	while ((worker = *at)) {
+		struct queue_node *first;
 
-		while ((first = hand_awaited(h)) && role_assigns(d) && has_slot(d, first) &&
-		       hand_may_go_on(&d->crew, h) && !hand_is_overdue(d, h) && has_room(d)) {
-			struct entry *e = (struct entry *)first;
+		while ((first = worker_entry_first_pinned(worker)) && failover_may_assign(d) &&
+		       groups_have_capacity(d, first) &&
+		       worker_entry_can_run_pinned(&d->workers, worker) &&
+		       !worker_admin_drain_expired(d, worker) && txn_has_capacity(d)) {
+			struct job_entry *entry = (struct job_entry *)first;
 			struct job job;
-			enum err err = director_read(d, e, &job);
+			enum err err = txn_read_job(d, entry, &job);
 
 			must(err == OK);
-			(void)director_assign(d, e, h, &job);
+			(void)attempts_assign(d, entry, worker, &job);
 		}
-		if (first && is_lost(d, h))
-			lose_awaited(d, h);
-		if (hand_awaited(h)) {
-			at = &h->homes_next;
+		if (first && worker_is_lost(d, worker))
+			lose_pinned_jobs(d, worker);
+		if (worker_entry_first_pinned(worker)) {
+			at = &worker->pinned_next;
 			continue;
 		}
-		*at = h->homes_next;
-		h->in_homes = false;
+		*at = worker->pinned_next;
+		worker->in_pinned_list = false;
 	}
 }
 
-void jobs_turn(struct director *d)
+void steps_turn(struct director *d)
 {
-	struct appointment *a;
+	struct timer_node *timer;
 
-	look_at_clock(d);
-	while ((a = schedule_first(&d->ledger.schedule)) && a->due_us <= d->wall_us && has_room(d))
-		begin_due(d, entry_of_due(a));
-	assign_awaited(d);
+	check_clock_jump(d);
+	while ((timer = timer_heap_first(&d->jobs.timers)) && timer->due_us <= d->wall_us &&
+	       txn_has_capacity(d))
+		release_scheduled(d, job_entry_from_timer(timer));
+	assign_pinned_jobs(d);
 }
 
-uint64_t jobs_due_us(const struct director *d)
+uint64_t steps_deadline_us(const struct director *d)
 {
-	const struct appointment *a = schedule_first(&d->ledger.schedule);
-	uint64_t at = UINT64_MAX;
+	const struct timer_node *timer = timer_heap_first(&d->jobs.timers);
+	uint64_t deadline_us = UINT64_MAX;
 
-	if (a)
-		at = d->now_us + (a->due_us <= d->wall_us            ? 0
-				  : a->due_us - d->wall_us > LOOK_US ? LOOK_US
-								     : a->due_us - d->wall_us);
-	for (const struct hand *h = d->crew.homes; h; h = h->homes_next) {
-		uint64_t over_us = hand_lease_over_us(h, d->config.lease_ms);
+	if (timer)
+		deadline_us = d->now_us + (timer->due_us <= d->wall_us ? 0
+					   : timer->due_us - d->wall_us > CLOCK_POLL_US
+						   ? CLOCK_POLL_US
+						   : timer->due_us - d->wall_us);
+	for (const struct worker_entry *worker = d->workers.pinned; worker;
+	     worker = worker->pinned_next) {
+		uint64_t expiry_us = worker_entry_lease_expiry_us(worker, d->config.lease_ms);
 
-		if (hand_awaited(h) && !h->attached && over_us > d->now_us && over_us < at)
-			at = over_us;
+		if (worker_entry_first_pinned(worker) && !worker->attached &&
+		    expiry_us > d->now_us && expiry_us < deadline_us)
+			deadline_us = expiry_us;
 	}
-	return at;
+	return deadline_us;
 }
 
 /* --- what a person wants --- */
@@ -239,152 +254,159 @@ uint64_t jobs_due_us(const struct director *d)
 /* By its name, or its number from 1; none: the current one. The number of steps when there is none of that name. */
 static uint32_t find_step(const struct job *job, const char *name)
 {
-	uint32_t count = task_steps(&job->task), number;
+	uint32_t count = job_spec_step_count(&job->spec), number;
 
 	if (!name[0])
 		return job->step;
 	for (uint32_t i = 0; i < count; i++) {
-		struct step s = task_step(&job->task, i);
+		struct job_step step = job_spec_step(&job->spec, i);
 
-		if (strcmp(s.name, name) == 0)
+		if (strcmp(step.name, name) == 0)
 			return i;
 	}
 	return text_to_u32(name, &number) == OK && number > 0 && number <= count ? number - 1
 										 : count;
 }
 
-static const char *skip(struct director *d, struct job *job, const char *name)
+static const char *skip_step(struct director *d, struct job *job, const char *name)
 {
 	uint32_t step = find_step(job, name);
 
-	if (step == task_steps(&job->task))
+	if (step == job_spec_step_count(&job->spec))
 		return "the job has no such step: see `witan job show`";
-	if (job->strands.len == 0)
-		return job_skip(job, step, director_stamp(d), &d->stepped);
+	if (job->parallel_steps.len == 0)
+		return job_skip(job, step, txn_stamp(d), &d->stepped);
 	if (!name[0])
 		return "several of its steps are under way: say which";
-	return block_skip(job, step, director_stamp(d), director_room(d));
+	return parallel_skip_step(job, step, txn_stamp(d), txn_step_buffers(d));
 }
 
 /* Where its steps share a directory it would wait in vain. */
-static bool has_lost_home(const struct director *d, const struct job *job)
+static bool workdir_is_lost(const struct director *d, const struct job *job)
 {
-	const struct hand *h = crew_find(&d->crew, job->home);
+	const struct worker_entry *worker = worker_table_find(&d->workers, job->workdir_worker);
 
-	if (id_is_none(job->home) || job->task.on_lost == ON_LOST_HOLD)
-		return job_lost_home(job);
-	return !h || is_lost(d, h);
+	if (id_is_none(job->workdir_worker) || job->spec.on_lost == ON_LOST_HOLD)
+		return job_workdir_is_lost(job);
+	return !worker || worker_is_lost(d, worker);
 }
 
-void jobs_retry(struct director *d, struct job *job)
+void steps_retry_job(struct director *d, struct job *job)
 {
-	if (has_lost_home(d, job))
-		job_begin_anew(job, &d->stepped);
-	if (job->strands.len > 0)
-		block_act(job, ACT_RETRY, director_stamp(d), director_room(d));
+	if (workdir_is_lost(d, job))
+		job_reset_steps(job, &d->stepped);
+	if (job->parallel_steps.len > 0)
+		parallel_apply_action(job, JOB_ACTION_RETRY, txn_stamp(d), txn_step_buffers(d));
 	else
 		job_retry(job);
 	if (job_is_array(job))
-		job->tally.retried_us = director_stamp(d);
+		job->progress.retried_us = txn_stamp(d);
 }
 
 /* A sentence when it can not be. */
-static const char *act(struct director *d, struct job *job, const struct act_ask *ask)
+static const char *apply_action(struct director *d, struct job *job,
+				const struct job_action_request *args)
 {
-	if (ask->act == ACT_SKIP)
-		return skip(d, job, ask->step);
-	if (ask->act == ACT_RETRY) {
-		jobs_retry(d, job);
+	if (args->action == JOB_ACTION_SKIP)
+		return skip_step(d, job, args->step);
+	if (args->action == JOB_ACTION_RETRY) {
+		steps_retry_job(d, job);
 		return NULL;
 	}
-	if (job->strands.len > 0) {
-		block_act(job, ask->act, director_stamp(d), director_room(d));
+	if (job->parallel_steps.len > 0) {
+		parallel_apply_action(job, args->action, txn_stamp(d), txn_step_buffers(d));
 		return NULL;
 	}
-	switch (ask->act) {
-	case ACT_STOP:
+	switch (args->action) {
+	case JOB_ACTION_STOP:
 		job_stop(job);
 		break;
-	case ACT_ABORT:
+	case JOB_ACTION_ABORT:
 		job_abort(job);
 		break;
-	case ACT_RESUME:
+	case JOB_ACTION_RESUME:
 		job_resume(job);
 		break;
-	case ACT_ARCHIVE:
+	case JOB_ACTION_ARCHIVE:
 		job_archive(job);
 		break;
-	case ACT_RETRY:
-	case ACT_SKIP:
-	case ACT_CANCEL:
-	case ACTS:
+	case JOB_ACTION_RETRY:
+	case JOB_ACTION_SKIP:
+	case JOB_ACTION_CANCEL:
+	case JOB_ACTION_COUNT:
 		must(false); /* done elsewhere */
 	}
 	return NULL;
 }
 
-void jobs_promise_end(struct flight *flight, const struct entry *e)
+void attempts_cancel_on_commit(struct pending_batch *batch, const struct job_entry *entry)
 {
-	for (e = e->strand ? e->strand : e; e; e = e->strand)
-		if (e->state == JOB_ABORTING || e->state == JOB_CANCELLING)
-			flight_promise(flight, &(struct promise){.kind = PROMISE_END,
-								 .about = e->id,
-								 .attempt = entry_attempt(e)});
+	for (entry = entry->next_step ? entry->next_step : entry; entry; entry = entry->next_step)
+		if (entry->state == JOB_ABORTING || entry->state == JOB_CANCELLING)
+			pending_batch_on_commit(
+				batch,
+				&(struct commit_action){.kind = ON_COMMIT_END_ATTEMPT,
+							.subject = entry->id,
+							.attempt = job_entry_attempt(entry)});
 }
 
-void jobs_act(struct director *d, struct entry *e, const struct act_ask *ask,
-	      const struct reply *to, struct outbox *o)
+void run_action(struct director *d, struct job_entry *entry, const struct job_action_request *args,
+		const struct reply_target *reply, struct outbox *outbox)
 {
-	struct flight *flight;
-	char text[WHY_MAX];
-	const char *why, *unknown, *whole;
+	struct pending_batch *batch;
+	char text[REASON_TEXT_MAX];
+	const char *reason, *unreachable, *array_refusal;
 	struct job job;
 
-	must(entry_is_settled(e));
-	if (director_read(d, e, &job) != OK) {
-		call_refuse(d, to, EXIT_OTHER, "the job is no longer known", o);
+	must(job_entry_is_committed(entry));
+	if (txn_read_job(d, entry, &job) != OK) {
+		reply_refuse(d, reply, EXIT_ERROR, "the job is no longer known", outbox);
 		return;
 	}
-	why = act_refusal(ask->act, job.state);
-	unknown = why && why[0] ? NULL : hand_refusal(d, e, text);
-	why = unknown ? unknown : why; /* who knows whether it is so already */
-	whole = array_whole_refusal(d, e, &job, ask->act);
-	why = whole ? whole : why;
-	if (why && !why[0]) {
-		call_answer(o, to, EXIT_GOOD, (struct bytes){0}, "");
+	reason = job_action_check(args->action, job.state);
+	unreachable = reason && reason[0] ? NULL : wait_reason_unreachable(d, entry, text);
+	reason = unreachable ? unreachable : reason; /* who knows whether it is so already */
+	array_refusal = check_array_action(d, entry, &job, args->action);
+	reason = array_refusal ? array_refusal : reason;
+	if (reason && !reason[0]) {
+		reply_send(outbox, reply, EXIT_OK, (struct bytes){0}, "");
 		return;
 	}
-	why = why ? why : array_act_refusal(d, e, ask->act);
-	if (!why)
-		why = act(d, &job, ask);
-	if (why) {
-		call_refuse(d, to, EXIT_OTHER, why, o);
+	reason = reason ? reason : check_element_action(d, entry, args->action);
+	if (!reason)
+		reason = apply_action(d, &job, args);
+	if (reason) {
+		reply_refuse(d, reply, EXIT_ERROR, reason, outbox);
 		return;
 	}
-	flight = director_stage(d, e, &job);
-	flight_promise(flight, &(struct promise){.kind = PROMISE_GOOD, .about = job.id, .to = *to});
-	jobs_promise_end(flight, e);
+	batch = txn_stage_job(d, entry, &job);
+	pending_batch_on_commit(batch, &(struct commit_action){.kind = ON_COMMIT_REPLY_OK,
+							       .subject = job.id,
+							       .reply = *reply});
+	attempts_cancel_on_commit(batch, entry);
 }
 
-void jobs_call(struct director *d, const struct call *c, const struct reply *to, struct outbox *o)
+void rpc_handle_job_action(struct director *d, const struct rpc_request *request,
+			   const struct reply_target *reply, struct outbox *outbox)
 {
-	struct act_ask ask;
-	struct entry *e;
+	struct job_action_request args;
+	struct job_entry *entry;
 
-	if (act_get(c->arguments, &ask) != OK || ask.act == ACT_CANCEL) {
-		call_refuse(d, to, EXIT_USAGE, "the question can not be read", o);
+	if (job_action_request_decode(request->arguments, &args) != OK ||
+	    args.action == JOB_ACTION_CANCEL) {
+		reply_refuse(d, reply, EXIT_USAGE, "the question can not be read", outbox);
 		return;
 	}
-	if (d->level.state < LEVEL_STEPS) {
-		call_refuse(
-			d, to, EXIT_NO_DIRECTOR,
+	if (d->level.committed < SCHEMA_STEPS) {
+		reply_refuse(
+			d, reply, EXIT_NO_DIRECTOR,
 			"not all nodes run a version that knows this: upgrade them, then try again",
-			o);
+			outbox);
 		return;
 	}
-	e = call_find(d, ask.prefix, to, o);
-	if (e && entry_is_settled(e))
-		jobs_act(d, e, &ask, to, o);
-	else if (e)
-		call_put_off(d, e, &ask, to, o);
+	entry = job_lookup(d, args.prefix, reply, outbox);
+	if (entry && job_entry_is_committed(entry))
+		run_action(d, entry, &args, reply, outbox);
+	else if (entry)
+		deferred_actions_add(d, entry, &args, reply, outbox);
 }

@@ -15,184 +15,197 @@
 #include "core/base/text.h"
 #include "sched/director/control/internal.h"
 
-#define LOOK_US UINT64_C(10000000) /* at deadlines by the wall clock, which may jump */
+#define CLOCK_POLL_US UINT64_C(10000000) /* at deadlines by the wall clock, which may jump */
 
 /* --- the row --- */
 
-void hand_stage(struct director *d, struct hand *h, struct flight *flight)
+void worker_registry_stage(struct director *d, struct worker_entry *worker,
+			   struct pending_batch *batch)
 {
-	struct state_key key = state_key_worker(h->id);
-	struct worker_record w = {.registered_us = h->registered_us, .duty = h->duty};
+	struct state_key key = state_key_worker(worker->id);
+	struct worker_record record = {.registered_us = worker->registered_us,
+				       .admin = worker->admin};
 	enum err err;
 
-	memcpy(w.name, h->name, sizeof(w.name));
-	memcpy(w.machine_boot, h->machine_boot, sizeof(w.machine_boot));
+	memcpy(record.name, worker->name, sizeof(record.name));
+	memcpy(record.machine_boot, worker->machine_boot, sizeof(record.machine_boot));
 	buffer_clear(&d->record);
-	err = worker_record_put(&w, &d->record);
+	err = worker_record_encode(&record, &d->record);
 	must(err == OK);
-	flight_put(&d->flights, flight, state_key_bytes(&key), buffer_bytes(&d->record));
-	h->changing++;
+	pending_batch_put(&d->batches, batch, state_key_bytes(&key), buffer_bytes(&d->record));
+	worker->pending_writes++;
 }
 
-static void removed(struct director *d, struct hand *h)
+static void unregister(struct director *d, struct worker_entry *worker)
 {
-	h->registered = false;
-	h->registered_us = 0;
-	h->duty = (struct duty){0};
-	if (h->attached) /* it came while its row went: it registers anew */
-		h->again = d->again = true;
-	crew_forget(&d->crew, h);
+	worker->registered = false;
+	worker->registered_us = 0;
+	worker->admin = (struct worker_admin_state){0};
+	if (worker->attached) /* it came while its row went: it registers anew */
+		worker->must_reattach = d->again = true;
+	worker_table_remove_if_unused(&d->workers, worker);
 }
 
-void hand_note(struct director *d, struct bytes name, struct bytes row)
+void worker_registry_apply(struct director *d, struct bytes name, struct bytes value)
 {
-	struct worker_record w;
-	struct hand *h;
+	struct worker_record record;
+	struct worker_entry *worker;
 	struct id id;
 
-	memcpy(id.b, name.at, sizeof(id.b));
-	h = crew_find(&d->crew, id);
-	if (row.len == 0) {
-		if (h)
-			removed(d, h);
+	memcpy(id.b, name.data, sizeof(id.b));
+	worker = worker_table_find(&d->workers, id);
+	if (value.len == 0) {
+		if (worker)
+			unregister(d, worker);
 		return;
 	}
-	if (id_is_none(id) || worker_record_get(row, &w) != OK)
+	if (id_is_none(id) || worker_record_decode(value, &record) != OK)
 		return;
-	h = h ? h : crew_add(&d->crew, id);
-	if (!h)
+	worker = worker ? worker : worker_table_add(&d->workers, id);
+	if (!worker)
 		return;
-	for (struct entry *e = h->registered ? NULL : h->jobs; e; e = e->hand_newer)
-		e->ghost = true;
-	h->registered = true;
-	if (!h->has_facts)
-		memcpy(h->name, w.name, sizeof(h->name));
-	if (h->changing > 0)
+	for (struct job_entry *entry = worker->registered ? NULL : worker->jobs; entry;
+	     entry = entry->worker_next)
+		entry->stale = true;
+	worker->registered = true;
+	if (!worker->has_node_info)
+		memcpy(worker->name, record.name, sizeof(worker->name));
+	if (worker->pending_writes > 0)
 		return; /* what we know is newer */
-	h->registered_us = w.registered_us;
-	h->duty = w.duty;
-	memcpy(h->machine_boot, w.machine_boot, sizeof(h->machine_boot));
+	worker->registered_us = record.registered_us;
+	worker->admin = record.admin;
+	memcpy(worker->machine_boot, record.machine_boot, sizeof(worker->machine_boot));
 }
 
-void hand_settled(struct director *d, struct id id, bool good)
+void worker_registry_batch_done(struct director *d, struct id id, bool committed)
 {
 	struct state_key key = state_key_worker(id);
-	struct hand *h = crew_find(&d->crew, id);
-	struct bytes row;
+	struct worker_entry *worker = worker_table_find(&d->workers, id);
+	struct bytes value;
 
-	if (!h)
+	if (!worker)
 		return;
-	must(h->changing > 0);
-	h->changing--;
+	must(worker->pending_writes > 0);
+	worker->pending_writes--;
 	d->hands_us = d->now_us;
-	if (!h->registered)
-		crew_forget(&d->crew, h);
-	else if (!good && h->changing == 0 && kv_get(d->map, state_key_bytes(&key), &row) == OK)
-		hand_note(d, bytes_of(id.b, sizeof(id.b)), row);
+	if (!worker->registered)
+		worker_table_remove_if_unused(&d->workers, worker);
+	else if (!committed && worker->pending_writes == 0 &&
+		 kv_get(d->map, state_key_bytes(&key), &value) == OK)
+		worker_registry_apply(d, bytes_of(id.b, sizeof(id.b)), value);
 }
 
 /* --- what is due --- */
 
-bool hand_is_overdue(const struct director *d, const struct hand *h)
+bool worker_admin_drain_expired(const struct director *d, const struct worker_entry *worker)
 {
-	return h->duty.drains && h->duty.until_us && d->wall_us >= h->duty.until_us;
+	return worker->admin.draining && worker->admin.drain_deadline_us &&
+	       d->wall_us >= worker->admin.drain_deadline_us;
 }
 
-static void look_again(struct director *d, uint64_t in_us)
+static void schedule_check(struct director *d, uint64_t delay_us)
 {
-	uint64_t at_us = d->now_us + (in_us < LOOK_US ? in_us : LOOK_US);
+	uint64_t at_us = d->now_us + (delay_us < CLOCK_POLL_US ? delay_us : CLOCK_POLL_US);
 
 	if (at_us < d->hands_us)
 		d->hands_us = at_us;
 }
 
 /* Their worker's time is up: what runs there ends, and its on_lost says what becomes of it. */
-static void end_all(struct director *d, const struct hand *h, struct outbox *o)
+static void end_drained_attempts(struct director *d, const struct worker_entry *worker,
+				 struct outbox *outbox)
 {
-	for (const struct entry *e = h->jobs; e; e = e->hand_newer)
-		if (entry_is_settled(e))
-			work_drain(d, e, o);
+	for (const struct job_entry *entry = worker->jobs; entry; entry = entry->worker_next)
+		if (job_entry_is_committed(entry))
+			worker_command_drain(d, entry, outbox);
 		else
-			look_again(d, 100000);
+			schedule_check(d, 100000);
 }
 
 /* The longer lease of a restart is over: a later loss is found out as soon as any other. */
-static void end_grace(struct director *d, struct hand *h)
+static void expire_restart_grace(struct director *d, struct worker_entry *worker)
 {
-	struct flight *flight;
+	struct pending_batch *batch;
 
-	if (d->now_us < h->grace_us) {
-		look_again(d, h->grace_us - d->now_us);
+	if (d->now_us < worker->grace_until_us) {
+		schedule_check(d, worker->grace_until_us - d->now_us);
 		return;
 	}
-	flight = flights_open(&d->flights);
-	h->duty.grace_ms = 0;
-	hand_stage(d, h, flight);
-	flight_promise(flight, &(struct promise){.kind = PROMISE_WORKER, .about = h->id});
+	batch = pending_batches_current(&d->batches);
+	worker->admin.restart_grace_ms = 0;
+	worker_registry_stage(d, worker, batch);
+	pending_batch_on_commit(batch, &(struct commit_action){.kind = ON_COMMIT_WORKER_UPDATED,
+							       .subject = worker->id});
 }
 
-void hands_due(struct director *d, struct outbox *o)
+void worker_admin_turn(struct director *d, struct outbox *outbox)
 {
 	d->hands_us = UINT64_MAX;
-	for (uint32_t i = 0; i < d->crew.count; i++) {
-		struct hand *h = d->crew.hand[i];
+	for (uint32_t i = 0; i < d->workers.count; i++) {
+		struct worker_entry *worker = d->workers.entries[i];
 
-		if (hand_is_overdue(d, h))
-			end_all(d, h, o);
-		else if (h->duty.drains && h->duty.until_us)
-			look_again(d, h->duty.until_us - d->wall_us);
-		if (h->duty.grace_ms > 0 && h->registered && h->changing == 0)
-			end_grace(d, h);
+		if (worker_admin_drain_expired(d, worker))
+			end_drained_attempts(d, worker, outbox);
+		else if (worker->admin.draining && worker->admin.drain_deadline_us)
+			schedule_check(d, worker->admin.drain_deadline_us - d->wall_us);
+		if (worker->admin.restart_grace_ms > 0 && worker->registered &&
+		    worker->pending_writes == 0)
+			expire_restart_grace(d, worker);
 	}
 }
 
 /* --- the restart of an agent --- */
 
-bool hand_restarts(struct director *d, struct hand *h, uint64_t sent_us)
+bool stage_restart_grace(struct director *d, struct worker_entry *worker, uint64_t sent_us)
 {
-	struct flight *flight;
+	struct pending_batch *batch;
 
-	if (d->level.state < LEVEL_DUTY || d->config.restart_grace_ms <= d->config.lease_ms)
+	if (d->level.committed < SCHEMA_ADMIN_STATE ||
+	    d->config.restart_grace_ms <= d->config.lease_ms)
 		return false;
-	flight = flights_open(&d->flights);
-	h->restarts = true;
-	h->duty.grace_ms = d->config.restart_grace_ms;
-	hand_stage(d, h, flight);
-	flight_promise(flight, &(struct promise){.kind = PROMISE_GRACE,
-						 .about = h->id,
-						 .to = {.peer = h->peer, .request = sent_us}});
+	batch = pending_batches_current(&d->batches);
+	worker->restarting = true;
+	worker->admin.restart_grace_ms = d->config.restart_grace_ms;
+	worker_registry_stage(d, worker, batch);
+	pending_batch_on_commit(batch, &(struct commit_action){.kind = ON_COMMIT_GRANT_GRACE,
+							       .subject = worker->id,
+							       .reply = {.peer = worker->peer,
+									 .request_id = sent_us}});
 	return true;
 }
 
 /* --- jobs whose worker is away --- */
 
-const char *hand_refusal(const struct director *d, const struct entry *e, char why[WHY_MAX])
+const char *wait_reason_unreachable(const struct director *d, const struct job_entry *entry,
+				    char reason[REASON_TEXT_MAX])
 {
 	char name[NAME_MAX_LEN + 1];
-	uint64_t over_us;
+	uint64_t expiry_us;
 
-	e = entry_away(e);
-	if (!e)
+	entry = job_entry_unreachable_step(entry);
+	if (!entry)
 		return NULL;
-	if (!e->hand) {
-		snprintf(why, WHY_MAX, "the job is unknown: its worker can not be reached");
-		return why;
+	if (!entry->worker) {
+		snprintf(reason, REASON_TEXT_MAX,
+			 "the job is unknown: its worker can not be reached");
+		return reason;
 	}
-	hand_name(e->hand, name);
-	over_us = hand_lease_over_us(e->hand, d->config.lease_ms);
-	if (entry_is_ghost(e))
-		snprintf(why, WHY_MAX,
+	worker_entry_name(entry->worker, name);
+	expiry_us = worker_entry_lease_expiry_us(entry->worker, d->config.lease_ms);
+	if (job_entry_is_stale(entry))
+		snprintf(reason, REASON_TEXT_MAX,
 			 "worker %.64s was removed and came back with it: `witan node restore`, or "
 			 "discard, decides",
 			 name);
-	else if (e->on_lost == ON_LOST_HOLD || over_us <= d->now_us)
-		snprintf(why, WHY_MAX, "the job is unknown until its worker %.64s is back", name);
+	else if (entry->on_lost == ON_LOST_HOLD || expiry_us <= d->now_us)
+		snprintf(reason, REASON_TEXT_MAX,
+			 "the job is unknown until its worker %.64s is back", name);
 	else
-		snprintf(why, WHY_MAX,
+		snprintf(reason, REASON_TEXT_MAX,
 			 "the job is unknown: its worker %.64s can not be reached, and is lost in "
 			 "%" PRIu64 " s",
-			 name, (over_us - d->now_us) / 1000000 + 1);
-	return why;
+			 name, (expiry_us - d->now_us) / 1000000 + 1);
+	return reason;
 }
 
 /* --- WORKER: [act, node, has deadline, deadline_ms] -> [name, jobs, drains] --- */
@@ -208,153 +221,162 @@ struct ask {
 static enum err ask_get(struct bytes arguments, struct ask *out)
 {
 	struct unpack u;
-	struct ask w = {.timed = false};
+	struct ask args = {.timed = false};
 	uint32_t n;
 
 	unpack_init(&u, arguments);
 	n = unpack_array(&u, 4);
-	unpack_str(&u, w.act, sizeof(w.act));
-	unpack_str(&u, w.node, sizeof(w.node));
-	w.timed = unpack_bool(&u);
-	w.deadline_ms = unpack_u64(&u);
+	unpack_str(&u, args.act, sizeof(args.act));
+	unpack_str(&u, args.node, sizeof(args.node));
+	args.timed = unpack_bool(&u);
+	args.deadline_ms = unpack_u64(&u);
 	if (unpack_err(&u) == OK)
-		unpack_rest(&u, n - 4);
+		unpack_skip(&u, n - 4);
 	if (unpack_err(&u) == OK &&
-	    (!unpack_done(&u) || w.node[0] == '\0' || w.deadline_ms > DRAIN_MAX_MS))
-		unpack_refuse(&u, ERR_MALFORMED);
+	    (!unpack_done(&u) || args.node[0] == '\0' || args.deadline_ms > DRAIN_MAX_MS))
+		unpack_fail(&u, ERR_MALFORMED);
 	if (unpack_err(&u) == OK)
-		*out = w;
+		*out = args;
 	return unpack_err(&u);
 }
 
-static bool duty_same(const struct duty *a, const struct duty *b)
+static bool admin_state_equal(const struct worker_admin_state *a,
+			      const struct worker_admin_state *b)
 {
-	return a->disabled == b->disabled && a->drains == b->drains && a->until_us == b->until_us;
+	return a->disabled == b->disabled && a->draining == b->draining &&
+	       a->drain_deadline_us == b->drain_deadline_us;
 }
 
 /* Each changes the duty, or says why not. */
 
-static const char *look(struct director *d, struct hand *h, const struct ask *w, char why[WHY_MAX])
+static const char *look(struct director *d, struct worker_entry *worker, const struct ask *args,
+			char reason[REASON_TEXT_MAX])
 {
-	(void)d, (void)h, (void)w, (void)why;
+	(void)d, (void)worker, (void)args, (void)reason;
 	return NULL;
 }
 
-static const char *drain(struct director *d, struct hand *h, const struct ask *w, char why[WHY_MAX])
+static const char *drain(struct director *d, struct worker_entry *worker, const struct ask *args,
+			 char reason[REASON_TEXT_MAX])
 {
-	(void)why;
-	h->duty.drains = true;
-	if (w->timed) /* else one that was set before stays */
-		h->duty.until_us = d->wall_us + w->deadline_ms * 1000;
+	(void)reason;
+	worker->admin.draining = true;
+	if (args->timed) /* else one that was set before stays */
+		worker->admin.drain_deadline_us = d->wall_us + args->deadline_ms * 1000;
 	return NULL;
 }
 
-static const char *disable(struct director *d, struct hand *h, const struct ask *w,
-			   char why[WHY_MAX])
+static const char *disable(struct director *d, struct worker_entry *worker, const struct ask *args,
+			   char reason[REASON_TEXT_MAX])
 {
-	(void)d, (void)w, (void)why;
-	h->duty.disabled = true;
+	(void)d, (void)args, (void)reason;
+	worker->admin.disabled = true;
 	return NULL;
 }
 
-static const char *enable(struct director *d, struct hand *h, const struct ask *w,
-			  char why[WHY_MAX])
+static const char *enable(struct director *d, struct worker_entry *worker, const struct ask *args,
+			  char reason[REASON_TEXT_MAX])
 {
-	(void)d, (void)w, (void)why;
-	h->duty = (struct duty){.grace_ms = h->duty.grace_ms};
+	(void)d, (void)args, (void)reason;
+	worker->admin =
+		(struct worker_admin_state){.restart_grace_ms = worker->admin.restart_grace_ms};
 	return NULL;
 }
 
 /* Only what holds may be left there then: it waits for its worker, or for a person. */
-static const char *remove_it(struct director *d, struct hand *h, const struct ask *w,
-			     char why[WHY_MAX])
+static const char *remove_it(struct director *d, struct worker_entry *worker,
+			     const struct ask *args, char reason[REASON_TEXT_MAX])
 {
-	uint64_t over_us = hand_lease_over_us(h, d->config.lease_ms);
+	uint64_t expiry_us = worker_entry_lease_expiry_us(worker, d->config.lease_ms);
 	char name[NAME_MAX_LEN + 1];
 
-	(void)w;
-	hand_name(h, name);
-	if (h->attached)
-		snprintf(why, WHY_MAX,
+	(void)args;
+	worker_entry_name(worker, name);
+	if (worker->attached)
+		snprintf(reason, REASON_TEXT_MAX,
 			 "%.64s is connected: end its node first, by `witan node leave` there",
 			 name);
-	else if (h->used > 0 && d->now_us < over_us)
-		snprintf(why, WHY_MAX,
+	else if (worker->used_slots > 0 && d->now_us < expiry_us)
+		snprintf(reason, REASON_TEXT_MAX,
 			 "%u jobs may still run on %.64s: their lease is over in %" PRIu64 " s",
-			 h->used, name, (over_us - d->now_us) / 1000000 + 1);
+			 worker->used_slots, name, (expiry_us - d->now_us) / 1000000 + 1);
 	else
 		return NULL;
-	return why;
+	return reason;
 }
 
 /* The worker's own word, when its node leaves for good: the list is rid of it. */
-static const char *leave(struct director *d, struct hand *h, const struct ask *w, char why[WHY_MAX])
+static const char *leave(struct director *d, struct worker_entry *worker, const struct ask *args,
+			 char reason[REASON_TEXT_MAX])
 {
 	(void)d;
-	if (id_same(w->by, h->id))
+	if (id_equal(args->by, worker->id))
 		return NULL;
-	snprintf(why, WHY_MAX, "only the node itself says that it leaves");
-	return why;
+	snprintf(reason, REASON_TEXT_MAX, "only the node itself says that it leaves");
+	return reason;
 }
 
 /* Those that a person decided about count from now on, or are given up. False: there are none. */
-bool hand_decide(struct director *d, struct hand *h)
+bool worker_admin_resolve_stale(struct director *d, struct worker_entry *worker)
 {
-	uint32_t ghosts = 0;
+	uint32_t stale_count = 0;
 
-	for (struct entry *e = h->jobs, *next; e && h->decided != DECIDED_NOTHING; e = next) {
+	for (struct job_entry *entry = worker->jobs, *next;
+	     entry && worker->stale_decision != STALE_JOBS_UNDECIDED; entry = next) {
 		struct job job;
 
-		next = e->hand_newer;
-		const bool settled = entry_is_settled(e);
-		if (!entry_is_ghost(e) || (settled && director_read(d, e, &job) != OK))
+		next = entry->worker_next;
+		const bool settled = job_entry_is_committed(entry);
+		if (!job_entry_is_stale(entry) || (settled && txn_read_job(d, entry, &job) != OK))
 			continue;
-		ghosts++;
+		stale_count++;
 		if (!settled)
 			continue; /* one of several steps of a job: when the first is committed */
-		if (h->decided == DECIDED_RESTORE)
-			job.assigned_us = director_stamp(d);
+		if (worker->stale_decision == STALE_JOBS_RESTORE)
+			job.assigned_us = txn_stamp(d);
 		else
 			job_fail(&job,
 				 "its worker was removed, and what it came back with discarded",
-				 director_stamp(d));
-		(void)director_stage(d, e, &job);
+				 txn_stamp(d));
+		(void)txn_stage_job(d, entry, &job);
 	}
-	if (ghosts == 0)
-		h->decided = DECIDED_NOTHING;
+	if (stale_count == 0)
+		worker->stale_decision = STALE_JOBS_UNDECIDED;
 	else
-		h->again = d->again = true; /* its inventory, shown anew, is held against that */
-	return ghosts > 0;
+		worker->must_reattach = d->again =
+			true; /* its inventory, shown anew, is held against that */
+	return stale_count > 0;
 }
 
-static const char *decide(struct director *d, struct hand *h, enum decided what, char why[WHY_MAX])
+static const char *decide(struct director *d, struct worker_entry *worker,
+			  enum stale_job_decision what, char reason[REASON_TEXT_MAX])
 {
-	h->decided = what;
-	if (hand_decide(d, h))
+	worker->stale_decision = what;
+	if (worker_admin_resolve_stale(d, worker))
 		return NULL;
-	snprintf(why, WHY_MAX, "no job is left there from before a removal");
-	return why;
+	snprintf(reason, REASON_TEXT_MAX, "no job is left there from before a removal");
+	return reason;
 }
 
-static const char *restore(struct director *d, struct hand *h, const struct ask *w,
-			   char why[WHY_MAX])
+static const char *restore(struct director *d, struct worker_entry *worker, const struct ask *args,
+			   char reason[REASON_TEXT_MAX])
 {
-	(void)w;
-	return decide(d, h, DECIDED_RESTORE, why);
+	(void)args;
+	return decide(d, worker, STALE_JOBS_RESTORE, reason);
 }
 
-static const char *discard(struct director *d, struct hand *h, const struct ask *w,
-			   char why[WHY_MAX])
+static const char *discard(struct director *d, struct worker_entry *worker, const struct ask *args,
+			   char reason[REASON_TEXT_MAX])
 {
-	(void)w;
-	return decide(d, h, DECIDED_DISCARD, why);
+	(void)args;
+	return decide(d, worker, STALE_JOBS_DISCARD, reason);
 }
 
 static const struct act {
 	const char *word;
 	bool always; /* there is something to commit whether the duty changed or not */
-	const char *(*act)(struct director *d, struct hand *h, const struct ask *w,
-			   char why[WHY_MAX]);
+	const char *(*act)(struct director *d, struct worker_entry *worker, const struct ask *args,
+			   char reason[REASON_TEXT_MAX]);
 } acts[] = {
 	{"look", false, look},      {"drain", false, drain},     {"disable", false, disable},
 	{"enable", false, enable},  {"remove", true, remove_it}, {"restore", true, restore},
@@ -369,15 +391,15 @@ static const struct act *find_act(const char *word)
 	return NULL;
 }
 
-static void refuse(struct director *d, const struct reply *to, uint8_t code, const char *why,
-		   struct outbox *o)
+static void refuse(struct director *d, const struct reply_target *reply, uint8_t code,
+		   const char *reason, struct outbox *outbox)
 {
-	d->figures.refused++;
-	call_answer(o, to, code, (struct bytes){0}, why);
+	d->stats.refused++;
+	reply_send(outbox, reply, code, (struct bytes){0}, reason);
 }
 
-static void answer(struct director *d, const struct hand *h, const struct reply *to,
-		   struct outbox *o)
+static void send_status(struct director *d, const struct worker_entry *worker,
+			const struct reply_target *reply, struct outbox *outbox)
 {
 	char name[NAME_MAX_LEN + 1];
 	struct pack p;
@@ -385,107 +407,113 @@ static void answer(struct director *d, const struct hand *h, const struct reply 
 	buffer_clear(&d->body);
 	pack_init(&p, &d->body);
 	pack_array(&p, 3);
-	pack_str(&p, hand_name(h, name));
-	pack_u64(&p, h->used);
-	pack_bool(&p, h->duty.drains);
+	pack_str(&p, worker_entry_name(worker, name));
+	pack_u64(&p, worker->used_slots);
+	pack_bool(&p, worker->admin.draining);
 	must(pack_err(&p) == OK);
-	call_answer(o, to, EXIT_GOOD, buffer_bytes(&d->body), "");
+	reply_send(outbox, reply, EXIT_OK, buffer_bytes(&d->body), "");
 }
 
-static void put_audit(struct director *d, const struct hand *h, const struct ask *w, uint32_t uid,
-		      const struct reply *to, struct flight *flight)
+static void audit_action(struct director *d, const struct worker_entry *worker,
+			 const struct ask *args, uint32_t uid, const struct reply_target *reply,
+			 struct pending_batch *batch)
 {
 	char text[AUDIT_TEXT_MAX], name[NAME_MAX_LEN + 1];
 
-	snprintf(text, sizeof(text), "%s %s%s%s", hand_name(h, name), id_text(h->id).s,
-		 w->timed ? " deadline=" : "",
-		 w->timed ? text_duration(w->deadline_ms * 1000).s : "");
-	role_put_audit(d, flight, uid, to->peer.id, w->act, text);
+	snprintf(text, sizeof(text), "%s %s%s%s", worker_entry_name(worker, name),
+		 id_text(worker->id).s, args->timed ? " deadline=" : "",
+		 args->timed ? text_duration(args->deadline_ms * 1000).s : "");
+	txn_audit(d, batch, uid, reply->peer.id, args->act, text);
 }
 
-static void commit(struct director *d, struct hand *h, const struct ask *w, uint32_t uid,
-		   const struct reply *to)
+static void commit(struct director *d, struct worker_entry *worker, const struct ask *args,
+		   uint32_t uid, const struct reply_target *reply)
 {
-	struct state_key key = state_key_worker(h->id);
-	struct flight *flight = flights_open(&d->flights);
+	struct state_key key = state_key_worker(worker->id);
+	struct pending_batch *batch = pending_batches_current(&d->batches);
 
-	if (strcmp(w->act, "remove") == 0 || strcmp(w->act, "leave") == 0) {
-		flight_drop(&d->flights, flight, state_key_bytes(&key));
-		h->changing++;
+	if (strcmp(args->act, "remove") == 0 || strcmp(args->act, "leave") == 0) {
+		pending_batch_delete(&d->batches, batch, state_key_bytes(&key));
+		worker->pending_writes++;
 	} else {
-		hand_stage(d, h, flight);
+		worker_registry_stage(d, worker, batch);
 	}
-	put_audit(d, h, w, uid, to, flight);
-	flight_promise(flight,
-		       &(struct promise){.kind = PROMISE_WORKER, .about = h->id, .to = *to});
+	audit_action(d, worker, args, uid, reply, batch);
+	pending_batch_on_commit(batch, &(struct commit_action){.kind = ON_COMMIT_WORKER_UPDATED,
+							       .subject = worker->id,
+							       .reply = *reply});
 }
 
 /* The one worker that is meant; NULL when the call is answered. */
-static struct hand *find(struct director *d, const char *node, const struct reply *to,
-			 struct outbox *o)
+static struct worker_entry *find_worker(struct director *d, const char *node,
+					const struct reply_target *reply, struct outbox *outbox)
 {
-	struct hand *h = NULL;
-	char why[WHY_MAX];
-	uint32_t count = crew_named(&d->crew, node, hand_counts, &h);
+	struct worker_entry *worker = NULL;
+	char reason[REASON_TEXT_MAX];
+	uint32_t count =
+		worker_table_find_by_name(&d->workers, node, worker_entry_is_listed, &worker);
 
 	if (count == 1)
-		return h;
+		return worker;
 	if (count == 0)
-		snprintf(why, sizeof(why), "no worker is called %.64s: see `witan workers`", node);
-	else
-		snprintf(why, sizeof(why), "more than one worker is called %.64s: give its id",
+		snprintf(reason, sizeof(reason), "no worker is called %.64s: see `witan workers`",
 			 node);
-	refuse(d, to, EXIT_USAGE, why, o);
+	else
+		snprintf(reason, sizeof(reason),
+			 "more than one worker is called %.64s: give its id", node);
+	refuse(d, reply, EXIT_USAGE, reason, outbox);
 	return NULL;
 }
 
-void hand_call(struct director *d, const struct call *c, const struct reply *to, struct outbox *o)
+void rpc_handle_worker_action(struct director *d, const struct rpc_request *request,
+			      const struct reply_target *reply, struct outbox *outbox)
 {
-	const struct act *act;
-	char text[WHY_MAX];
-	const char *why;
-	struct duty was;
-	struct hand *h;
-	struct ask w;
+	const struct act *action;
+	char text[REASON_TEXT_MAX];
+	const char *reason;
+	struct worker_admin_state was;
+	struct worker_entry *worker;
+	struct ask args;
 
-	if (ask_get(c->arguments, &w) != OK || !(act = find_act(w.act))) {
-		refuse(d, to, EXIT_USAGE, "the question can not be read", o);
+	if (ask_get(request->arguments, &args) != OK || !(action = find_act(args.act))) {
+		refuse(d, reply, EXIT_USAGE, "the question can not be read", outbox);
 		return;
 	}
-	h = find(d, w.node, to, o);
-	if (!h)
+	worker = find_worker(d, args.node, reply, outbox);
+	if (!worker)
 		return;
-	if (d->level.state < LEVEL_DUTY && act->act != look) {
-		refuse(d, to, EXIT_NO_DIRECTOR,
+	if (d->level.committed < SCHEMA_ADMIN_STATE && action->act != look) {
+		refuse(d, reply, EXIT_NO_DIRECTOR,
 		       "not before every scheduler is of this version: see `witan director -o "
 		       "wide`",
-		       o);
+		       outbox);
 		return;
 	}
-	w.by = to->peer.id;
-	was = h->duty;
-	why = act->act(d, h, &w, text);
-	if (why)
-		refuse(d, to, EXIT_OTHER, why, o);
-	else if (!act->always && duty_same(&was, &h->duty))
-		answer(d, h, to, o);
+	args.by = reply->peer.id;
+	was = worker->admin;
+	reason = action->act(d, worker, &args, text);
+	if (reason)
+		refuse(d, reply, EXIT_ERROR, reason, outbox);
+	else if (!action->always && admin_state_equal(&was, &worker->admin))
+		send_status(d, worker, reply, outbox);
 	else
-		commit(d, h, &w, c->uid, to);
+		commit(d, worker, &args, request->uid, reply);
 }
 
-void hand_committed(struct director *d, const struct promise *p, struct outbox *o)
+void rpc_workers_committed(struct director *d, const struct commit_action *action,
+			   struct outbox *outbox)
 {
-	const struct hand *h;
-	struct lease lease = {.fence = d->fence,
-			      .sent_us = p->to.request,
-			      .lease_ms = d->config.restart_grace_ms};
+	const struct worker_entry *worker;
+	struct lease_grant lease = {.fence = d->fence,
+				    .sent_us = action->reply.request_id,
+				    .lease_ms = d->config.restart_grace_ms};
 
-	hand_settled(d, p->about, true);
-	h = crew_find(&d->crew, p->about);
-	if (p->kind == PROMISE_GRACE)
-		work_grace(d, p->about, &lease, o);
-	else if (p->to.request && h)
-		answer(d, h, &p->to, o);
-	else if (p->to.request)
-		call_answer(o, &p->to, EXIT_GOOD, (struct bytes){0}, ""); /* removed */
+	worker_registry_batch_done(d, action->subject, true);
+	worker = worker_table_find(&d->workers, action->subject);
+	if (action->kind == ON_COMMIT_GRANT_GRACE)
+		leases_grant_restart_grace(d, action->subject, &lease, outbox);
+	else if (action->reply.request_id && worker)
+		send_status(d, worker, &action->reply, outbox);
+	else if (action->reply.request_id)
+		reply_send(outbox, &action->reply, EXIT_OK, (struct bytes){0}, ""); /* removed */
 }

@@ -6,12 +6,13 @@
 #include "core/base/must.h"
 #include "sched/director/control/internal.h"
 
-#define DIRECT_AGAIN_US UINT64_C(1000000)
-#define WHY_DRAINED     "its worker is drained" /* of an attempt ended for that: its on_lost decides */
+#define ANNOUNCE_RETRY_US UINT64_C(1000000)
+#define WHY_DRAINED       "its worker is drained" /* of an attempt ended for that: its on_lost decides */
 
-static void post(struct outbox *o, const struct hand *h, uint8_t type, const struct buffer *body)
+static void post(struct outbox *outbox, const struct worker_entry *worker, uint8_t type,
+		 const struct buffer *body)
 {
-	outbox_post(o, &h->peer, PURPOSE_RPC, type, 0, buffer_bytes(body));
+	outbox_frame(outbox, &worker->peer, PURPOSE_RPC, type, 0, buffer_bytes(body));
 }
 
 /* What can not fail: the bodies of our own frames fit their buffer. */
@@ -22,699 +23,755 @@ static void sure(enum err err)
 
 /* --- words to a worker --- */
 
-void work_direct(struct director *d, struct hand *h, struct outbox *o)
+void announce_to_worker(struct director *d, struct worker_entry *worker, struct outbox *outbox)
 {
-	struct direct direct = {.fence = d->fence};
+	struct director_announce message = {.fence = d->fence};
 
 	must(d->serving);
-	if (!h->linked)
-		h->peer = (struct peer){.id = h->id, .addr = h->addr};
+	if (!worker->linked)
+		worker->peer = (struct peer){.id = worker->id, .addr = worker->addr};
 	buffer_clear(&d->body);
-	sure(direct_put(&direct, &d->body));
-	post(o, h, FRAME_DIRECT, &d->body);
+	sure(director_announce_encode(&message, &d->body));
+	post(outbox, worker, FRAME_ANNOUNCE, &d->body);
 }
 
-void work_direct_all(struct director *d, struct outbox *o)
+void announce_to_all(struct director *d, struct outbox *outbox)
 {
 	d->directs = true;
 	d->direct_after = (struct id){0};
-	work_direct_on(d, o);
+	continue_broadcast(d, outbox);
 }
 
 /* It lives, and does not obey us yet. */
-static bool is_to_be_told(const struct hand *h)
+static bool announce_is_needed(const struct worker_entry *worker)
 {
-	bool there = h->has_facts ? h->member == MEMBER_ALIVE : h->linked;
+	bool alive = worker->has_node_info ? worker->member_state == MEMBER_ALIVE : worker->linked;
 
-	return !h->attached && there && (h->is_worker || h->registered);
+	return !worker->attached && alive && (worker->is_worker || worker->registered);
 }
 
 /* A few in a turn: those told first attach, and get work, while the others are being told. */
-void work_direct_on(struct director *d, struct outbox *o)
+void continue_broadcast(struct director *d, struct outbox *outbox)
 {
-	uint32_t left = DIRECTS_TURN;
+	uint32_t left = ANNOUNCEMENTS_PER_TURN;
 
-	for (uint32_t i = crew_after(&d->crew, d->direct_after); i < d->crew.count; i++) {
-		struct hand *h = d->crew.hand[i];
+	for (uint32_t i = worker_table_upper_bound(&d->workers, d->direct_after);
+	     i < d->workers.count; i++) {
+		struct worker_entry *worker = d->workers.entries[i];
 
-		if (!is_to_be_told(h))
+		if (!announce_is_needed(worker))
 			continue;
 		if (left-- == 0)
 			return;
-		work_direct(d, h, o);
-		d->direct_after = h->id;
+		announce_to_worker(d, worker, outbox);
+		d->direct_after = worker->id;
 	}
 	d->directs = false;
 }
 
-void work_direct_again(struct director *d, struct outbox *o)
+void retry_announcements(struct director *d, struct outbox *outbox)
 {
-	uint32_t left = DIRECTS_TURN;
+	uint32_t left = ANNOUNCEMENTS_PER_TURN;
 
-	for (uint32_t i = 0; i < d->crew.count; i++) {
-		struct hand *h = d->crew.hand[i];
+	for (uint32_t i = 0; i < d->workers.count; i++) {
+		struct worker_entry *worker = d->workers.entries[i];
 
-		if (!h->untold)
+		if (!worker->needs_announcement)
 			continue;
 		if (left-- == 0)
 			return;
-		h->untold = false;
-		if (is_to_be_told(h))
-			work_direct(d, h, o);
+		worker->needs_announcement = false;
+		if (announce_is_needed(worker))
+			announce_to_worker(d, worker, outbox);
 	}
 	d->told_us = 0;
 }
 
 /* At workers that are silent, and at leases. */
-static void look_again(struct director *d, uint64_t at_us)
+static void leases_schedule_check(struct director *d, uint64_t at_us)
 {
 	if (at_us < d->due_us)
 		d->due_us = at_us;
 }
 
 /* From now the hand may hold a lease that began with what is sent. */
-void work_lease_begins(struct director *d, struct hand *h)
+void leases_extend(struct director *d, struct worker_entry *worker)
 {
-	hand_lease(h, d->now_us);
-	look_again(d, hand_lease_over_us(h, d->config.lease_ms));
+	worker_entry_renew_lease(worker, d->now_us);
+	leases_schedule_check(d, worker_entry_lease_expiry_us(worker, d->config.lease_ms));
 }
 
-static void wake_rested(struct director *d, const struct hand *h)
+static void schedule_backoff_end(struct director *d, const struct worker_entry *worker)
 {
-	if (h->rest_us > d->now_us && (!d->rest_us || h->rest_us < d->rest_us))
-		d->rest_us = h->rest_us;
+	if (worker->backoff_until_us > d->now_us &&
+	    (!d->rest_us || worker->backoff_until_us < d->rest_us))
+		d->rest_us = worker->backoff_until_us;
 }
 
 /* It never began there: another attempt, unless too many were refused. */
-static void refuse(struct director *d, struct entry *e, const struct report *r,
-		   const struct peer *peer)
+static void attempts_handle_refusal(struct director *d, struct job_entry *entry,
+				    const struct attempt_report *report, const struct peer *peer)
 {
-	char why[JOB_WHY_MAX];
-	struct flight *flight;
+	char reason[JOB_REASON_MAX];
+	struct pending_batch *batch;
 	struct job job;
 
-	if (director_read(d, e, &job) != OK)
+	if (txn_read_job(d, entry, &job) != OK)
 		return;
-	if (e->hand) {
-		hand_rest(e->hand, r->code == CODE_MACHINE ? r->why : "", d->now_us);
-		wake_rested(d, e->hand);
+	if (entry->worker) {
+		worker_entry_start_backoff(
+			entry->worker, report->code == REFUSAL_WORKER_FAULT ? report->reason : "",
+			d->now_us);
+		schedule_backoff_end(d, entry->worker);
 	}
-	snprintf(why, sizeof(why), "a worker refused it: %.100s", r->why[0] ? r->why : "no reason");
-	job.refusals += r->code != CODE_MACHINE;
+	snprintf(reason, sizeof(reason), "a worker refused it: %.100s",
+		 report->reason[0] ? report->reason : "no reason");
+	job.rejections += report->code != REFUSAL_WORKER_FAULT;
 	if (job.state == JOB_CANCELLING || job.state == JOB_ABORTING)
-		job_lose(&job, r->code == CODE_NO_DIRECTORY ? LOST_HOME : LOST_ATTEMPT, why,
-			 director_stamp(d), &d->stepped);
-	else if (job.refusals >= JOB_REFUSALS_MAX)
-		job_fail(&job, why, director_stamp(d));
-	else if (r->code == CODE_NO_DIRECTORY)
-		job_lose(&job, LOST_HOME, why, director_stamp(d), &d->stepped);
+		job_mark_lost(&job,
+			      report->code == REFUSAL_NO_WORKDIR ? JOB_LOSS_WORKER
+								 : JOB_LOSS_ATTEMPT,
+			      reason, txn_stamp(d), &d->stepped);
+	else if (job.rejections >= JOB_REFUSALS_MAX)
+		job_fail(&job, reason, txn_stamp(d));
+	else if (report->code == REFUSAL_NO_WORKDIR)
+		job_mark_lost(&job, JOB_LOSS_WORKER, reason, txn_stamp(d), &d->stepped);
 	else
-		job_requeue(&job, why);
-	flight = director_stage(d, e, &job);
-	flight_promise(flight, &(struct promise){.kind = PROMISE_REPORTED,
-						 .attempt = r->attempt,
-						 .to.peer = *peer});
+		job_requeue(&job, reason);
+	batch = txn_stage_job(d, entry, &job);
+	pending_batch_on_commit(batch, &(struct commit_action){.kind = ON_COMMIT_ACK_REPORT,
+							       .attempt = report->attempt,
+							       .reply.peer = *peer});
 }
 
-void work_order(struct director *d, struct entry *e, struct outbox *o)
+void worker_command_start(struct director *d, struct job_entry *entry, struct outbox *outbox)
 {
-	struct hand *h = e->hand;
-	struct order order;
-	struct step step;
+	struct worker_entry *worker = entry->worker;
+	struct assignment assignment;
+	struct job_step step;
 	struct job job;
-	const char *why;
+	const char *reason;
 
-	if (!h || !h->accepted || h->again ||
-	    (e->state != JOB_EXECUTING && e->state != JOB_STOPPING) ||
-	    director_read(d, e, &job) != OK)
+	if (!worker || !worker->accepted || worker->must_reattach ||
+	    (entry->state != JOB_EXECUTING && entry->state != JOB_STOPPING) ||
+	    txn_read_job(d, entry, &job) != OK)
 		return; /* it attaches again, and then its inventory decides */
-	must(job.state == e->state);
-	must(id_same(job.worker, h->id));
-	if (!behind_passes(d, e))
+	must(job.state == entry->state);
+	must(id_equal(job.worker, worker->id));
+	if (!preassign_claim_slot(d, entry))
 		return;
-	step = task_step(&job.task, job.step);
-	order = (struct order){
+	step = job_spec_step(&job.spec, job.step);
+	assignment = (struct assignment){
 		.fence = d->fence,
-		.serial = h->serial,
+		.serial = worker->attach_serial,
 		.attempt = job_attempt(&job),
-		.on_lost = job.task.on_lost,
-		.kill_after_ms = job.task.kill_after_ms,
-		.timeout_ms = step.timeout_ms ? step.timeout_ms : job.task.timeout_ms,
-		.max_output = job.task.max_output,
+		.on_lost = job.spec.on_lost,
+		.kill_after_ms = job.spec.kill_after_ms,
+		.timeout_ms = step.timeout_ms ? step.timeout_ms : job.spec.timeout_ms,
+		.max_output = job.spec.max_output,
 		.command = step.command,
-		.env = job.task.env,
-		.run = job.task.directory[0] || !id_same(job.worker, job.home) ? 0 : job.run,
-		.begins = !job_has_begun(&job),
-		.noop = job.task.noop,
-		.terms = job.task.terms};
-	if (job_roams(&job, job.step))
-		order.run = 0; /* a directory of its own, wherever it lands */
-	why = terms_refusal(&order.terms, h->can_hold);
-	if (why) { /* an older program would run it without them */
-		struct report r = {.attempt = order.attempt, .kind = REPORT_REFUSED};
-		snprintf(r.why, sizeof(r.why), "%s", why);
-		refuse(d, e, &r, &h->peer);
+		.env = job.spec.env,
+		.run = job.spec.directory[0] || !id_equal(job.worker, job.workdir_worker)
+			       ? 0
+			       : job.workdir_attempt,
+		.creates_workdir = !job_workdir_exists(&job),
+		.noop = job.spec.noop,
+		.options = job.spec.exec_options};
+	if (job_step_has_own_placement(&job, job.step))
+		assignment.run = 0; /* a directory of its own, wherever it lands */
+	reason = exec_options_reject_reason(&assignment.options, worker->capabilities);
+	if (reason) { /* an older program would run it without them */
+		struct attempt_report report = {.attempt = assignment.attempt,
+						.kind = REPORT_REFUSED};
+		snprintf(report.reason, sizeof(report.reason), "%s", reason);
+		attempts_handle_refusal(d, entry, &report, &worker->peer);
 		return;
 	}
-	memcpy(order.user, job.task.user, sizeof(order.user));
-	memcpy(order.directory, job.task.directory, sizeof(order.directory));
+	memcpy(assignment.user, job.spec.user, sizeof(assignment.user));
+	memcpy(assignment.directory, job.spec.directory, sizeof(assignment.directory));
 	buffer_clear(&d->body);
-	sure(order_put(&order, &d->body));
-	post(o, h, FRAME_ORDER, &d->body);
-	work_lease_begins(d, h);
-	d->figures.assigned++;
+	sure(assignment_encode(&assignment, &d->body));
+	post(outbox, worker, FRAME_ASSIGNMENT, &d->body);
+	leases_extend(d, worker);
+	d->stats.assigned++;
 }
 
-static void end_attempt(struct director *d, const struct hand *h, struct attempt attempt,
-			bool force, const char *why, struct outbox *o)
+static void worker_command_end(struct director *d, const struct worker_entry *worker,
+			       struct attempt attempt, bool force, const char *reason,
+			       struct outbox *outbox)
 {
-	struct end end = {.fence = d->fence, .attempt = attempt, .force = force};
+	struct kill_request end = {.fence = d->fence, .attempt = attempt, .force = force};
 
-	if (!h->accepted)
+	if (!worker->accepted)
 		return;
-	snprintf(end.why, sizeof(end.why), "%s", why);
+	snprintf(end.reason, sizeof(end.reason), "%s", reason);
 	buffer_clear(&d->body);
-	sure(end_put(&end, &d->body));
-	post(o, h, FRAME_END, &d->body);
+	sure(kill_request_encode(&end, &d->body));
+	post(outbox, worker, FRAME_END_ATTEMPT, &d->body);
 }
 
-void work_end(struct director *d, const struct entry *e, bool force, struct outbox *o)
+void worker_command_cancel(struct director *d, const struct job_entry *entry, bool force,
+			   struct outbox *outbox)
 {
-	if (e->hand && (e->state == JOB_ABORTING || e->state == JOB_CANCELLING))
-		end_attempt(d, e->hand, entry_attempt(e), force,
-			    e->state == JOB_ABORTING ? "aborted" : "cancelled", o);
+	if (entry->worker && (entry->state == JOB_ABORTING || entry->state == JOB_CANCELLING))
+		worker_command_end(d, entry->worker, job_entry_attempt(entry), force,
+				   entry->state == JOB_ABORTING ? "aborted" : "cancelled", outbox);
 }
 
-void work_drain(struct director *d, const struct entry *e, struct outbox *o)
+void worker_command_drain(struct director *d, const struct job_entry *entry, struct outbox *outbox)
 {
-	if (e->hand && (e->state == JOB_EXECUTING || e->state == JOB_STOPPING))
-		end_attempt(d, e->hand, entry_attempt(e), false, WHY_DRAINED, o);
+	if (entry->worker && (entry->state == JOB_EXECUTING || entry->state == JOB_STOPPING))
+		worker_command_end(d, entry->worker, job_entry_attempt(entry), false, WHY_DRAINED,
+				   outbox);
 }
 
-static void acknowledge(struct director *d, const struct peer *to, struct attempt attempt,
-			bool over, struct outbox *o)
+static void acknowledge(struct director *d, const struct peer *peer, struct attempt attempt,
+			bool release_workdir, struct outbox *outbox)
 {
-	struct reported reported = {.fence = d->fence, .attempt = attempt, .over = over};
+	struct report_ack reported = {
+		.fence = d->fence, .attempt = attempt, .release_workdir = release_workdir};
 
 	buffer_clear(&d->body);
-	sure(reported_put(&reported, &d->body));
-	outbox_post(o, to, PURPOSE_RPC, FRAME_REPORTED, 0, buffer_bytes(&d->body));
+	sure(report_ack_encode(&reported, &d->body));
+	outbox_frame(outbox, peer, PURPOSE_RPC, FRAME_REPORT_ACK, 0, buffer_bytes(&d->body));
 }
 
-void work_reported(struct director *d, const struct promise *p, struct outbox *o)
+void reports_committed(struct director *d, const struct commit_action *action,
+		       struct outbox *outbox)
 {
-	const struct entry *e = ledger_find(&d->ledger, p->attempt.job);
+	const struct job_entry *entry = job_index_find(&d->jobs, action->attempt.job);
 
-	acknowledge(d, &p->to.peer, p->attempt,
-		    e && e->shares && (e->state == JOB_DONE || e->state == JOB_CANCELLED), o);
+	acknowledge(d, &action->reply.peer, action->attempt,
+		    entry && entry->has_workdir &&
+			    (entry->state == JOB_DONE || entry->state == JOB_CANCELLED),
+		    outbox);
 }
 
-static void attached(struct director *d, const struct peer *to, uint64_t serial, const char *why,
-		     struct outbox *o)
+static void send_response(struct director *d, const struct peer *peer, uint64_t serial,
+			  const char *reason, struct outbox *outbox)
 {
-	const struct hand *h = crew_find(&d->crew, to->id);
-	struct attached a = {.fence = d->fence,
-			     .accepted = why[0] == '\0',
-			     .registered = why[0] == '\0',
-			     .lease_ms = d->config.lease_ms,
-			     .serial = serial};
+	const struct worker_entry *worker = worker_table_find(&d->workers, peer->id);
+	struct attach_response response = {.fence = d->fence,
+					   .accepted = reason[0] == '\0',
+					   .registered = reason[0] == '\0',
+					   .lease_ms = d->config.lease_ms,
+					   .serial = serial};
 
-	snprintf(a.why, sizeof(a.why), "%s", why);
-	if (a.accepted && h && h->differs)
-		snprintf(a.differs, sizeof(a.differs), "%s", h->differs);
+	snprintf(response.reason, sizeof(response.reason), "%s", reason);
+	if (response.accepted && worker && worker->config_mismatch)
+		snprintf(response.config_diff, sizeof(response.config_diff), "%s",
+			 worker->config_mismatch);
 	buffer_clear(&d->body);
-	sure(attached_put(&a, &d->body));
-	outbox_post(o, to, PURPOSE_RPC, FRAME_ATTACHED, 0, buffer_bytes(&d->body));
+	sure(attach_response_encode(&response, &d->body));
+	outbox_frame(outbox, peer, PURPOSE_RPC, FRAME_ATTACH_RESPONSE, 0, buffer_bytes(&d->body));
 }
 
 /* --- attempts that surely ended without a result --- */
 
 /* What becomes of one: the record is staged; NULL when nothing does. `gone`: the attempt is known to be nowhere; else only its
  * lease is over, and one that holds may still run. */
-static struct flight *lose(struct director *d, struct entry *e, enum lost lost, const char *why,
-			   bool gone)
+static struct pending_batch *attempts_lose(struct director *d, struct job_entry *entry,
+					   enum job_loss scope, const char *reason,
+					   bool confirmed_gone)
 {
 	struct job job;
 
-	must(entry_is_settled(e));
-	if ((e->on_lost == ON_LOST_HOLD && !gone) || director_read(d, e, &job) != OK)
+	must(job_entry_is_committed(entry));
+	if ((entry->on_lost == ON_LOST_HOLD && !confirmed_gone) ||
+	    txn_read_job(d, entry, &job) != OK)
 		return NULL;
-	job_lose(&job, lost, why, director_stamp(d), &d->stepped);
-	d->figures.lost++;
-	return director_stage(d, e, &job);
+	job_mark_lost(&job, scope, reason, txn_stamp(d), &d->stepped);
+	d->stats.lost++;
+	return txn_stage_job(d, entry, &job);
 }
 
-static void lease_over(struct director *d, struct hand *h, struct outbox *o)
+static void expire_lease(struct director *d, struct worker_entry *worker, struct outbox *outbox)
 {
-	char name[NAME_MAX_LEN + 1], why[JOB_WHY_MAX];
-	uint64_t before = d->figures.lost;
-	uint64_t later_us = 0;
+	char name[NAME_MAX_LEN + 1], reason[JOB_REASON_MAX];
+	uint64_t lost_before = d->stats.lost;
+	uint64_t recheck_in_us = 0;
 
-	snprintf(why, sizeof(why), "worker %.64s was lost and its lease is over",
-		 hand_name(h, name));
-	for (struct entry *e = h->jobs, *next; e; e = next) {
-		next = e->hand_newer;
-		if (entry_is_settled(e))
-			(void)lose(d, e, LOST_HOME, why, false);
+	snprintf(reason, sizeof(reason), "worker %.64s was lost and its lease is over",
+		 worker_entry_name(worker, name));
+	for (struct job_entry *entry = worker->jobs, *next; entry; entry = next) {
+		next = entry->worker_next;
+		if (job_entry_is_committed(entry))
+			(void)attempts_lose(d, entry, JOB_LOSS_WORKER, reason, false);
 		else /* of a block each step is a change of its own */
-			later_us = e->whole ? 10000 : 1000000;
+			recheck_in_us = entry->parent ? 10000 : 1000000;
 	}
-	if (later_us)
-		look_again(d, d->now_us + later_us);
-	if (d->figures.lost > before)
-		outbox_log(o, LOG_LEVEL_WARN,
+	if (recheck_in_us)
+		leases_schedule_check(d, d->now_us + recheck_in_us);
+	if (d->stats.lost > lost_before)
+		outbox_log(outbox, LOG_LEVEL_WARN,
 			   "worker was lost, its lease is over: id=%s name=%s jobs=%" PRIu64,
-			   id_text(h->id).s, name, d->figures.lost - before);
+			   id_text(worker->id).s, name, d->stats.lost - lost_before);
 }
 
-static void disconnect(struct director *d, struct hand *h, const char *why, struct outbox *o)
+static void disconnect(struct director *d, struct worker_entry *worker, const char *reason,
+		       struct outbox *outbox)
 {
 	char name[NAME_MAX_LEN + 1];
 
-	if (!h->attached)
+	if (!worker->attached)
 		return;
-	hand_detach(h);
-	outbox_log(o, LOG_LEVEL_INFO, "worker disconnected: id=%s name=%s jobs=%u why=\"%s\"",
-		   id_text(h->id).s, hand_name(h, name), h->used, why);
-	for (const struct entry *e = h->jobs; e; e = e->hand_newer)
-		director_notify(d, e, o);
+	worker_entry_detach(worker);
+	outbox_log(outbox, LOG_LEVEL_INFO, "worker disconnected: id=%s name=%s jobs=%u why=\"%s\"",
+		   id_text(worker->id).s, worker_entry_name(worker, name), worker->used_slots,
+		   reason);
+	for (const struct job_entry *entry = worker->jobs; entry; entry = entry->worker_next)
+		job_watch_notify(d, entry, outbox);
 }
 
-void work_due(struct director *d, struct outbox *o)
+void liveness_turn(struct director *d, struct outbox *outbox)
 {
 	d->due_us = UINT64_MAX;
-	for (uint32_t i = 0; i < d->crew.count; i++) {
-		struct hand *h = d->crew.hand[i];
-		uint64_t over_us = hand_lease_over_us(h, d->config.lease_ms);
-		uint64_t silent_us = hand_silent_us(h, d->config.lease_ms);
+	for (uint32_t i = 0; i < d->workers.count; i++) {
+		struct worker_entry *worker = d->workers.entries[i];
+		uint64_t expiry_us = worker_entry_lease_expiry_us(worker, d->config.lease_ms);
+		uint64_t timeout_us = worker_entry_contact_deadline_us(worker, d->config.lease_ms);
 
-		if (h->attached && d->now_us >= silent_us) {
-			outbox_unlink(o, &h->peer, PURPOSE_RPC);
-			h->linked = false;
-			disconnect(d, h, "it asked for no lease", o);
+		if (worker->attached && d->now_us >= timeout_us) {
+			outbox_close_link(outbox, &worker->peer, PURPOSE_RPC);
+			worker->linked = false;
+			disconnect(d, worker, "it asked for no lease", outbox);
 		}
-		if (h->attached)
-			look_again(d, silent_us);
-		behind_due(d, h);
-		if (h->used > 0 && d->now_us >= over_us)
-			lease_over(d, h, o);
-		else if (h->used > 0)
-			look_again(d, over_us);
+		if (worker->attached)
+			leases_schedule_check(d, timeout_us);
+		preassign_expire(d, worker);
+		if (worker->used_slots > 0 && d->now_us >= expiry_us)
+			expire_lease(d, worker, outbox);
+		else if (worker->used_slots > 0)
+			leases_schedule_check(d, expiry_us);
 	}
 }
 
 /* --- attach --- */
 
-static const struct held *find_held(const struct attach *a, struct attempt attempt)
+static const struct held_attempt *find_in_inventory(const struct attach_request *attach,
+						    struct attempt attempt)
 {
-	for (uint32_t i = 0; i < a->count; i++)
-		if (attempt_same(a->held[i].attempt, attempt))
-			return &a->held[i];
+	for (uint32_t i = 0; i < attach->held_count; i++)
+		if (attempt_equal(attach->held[i].attempt, attempt))
+			return &attach->held[i];
 	return NULL;
 }
 
 /* One attempt that the state says is with this worker, against what the worker says. */
-static void compare(struct director *d, struct hand *h, struct entry *e, const struct attach *a,
-		    bool new_machine, struct outbox *o)
+static void reconcile_attempt(struct director *d, struct worker_entry *worker,
+			      struct job_entry *entry, const struct attach_request *attach,
+			      bool rebooted, struct outbox *outbox)
 {
-	const struct held *held = find_held(a, entry_attempt(e));
-	bool same_agent = a->boot == e->worker_boot;
+	const struct held_attempt *item = find_in_inventory(attach, job_entry_attempt(entry));
+	bool same_agent = attach->boot == entry->worker_boot;
 	/* Sent by an agent before this one, and read late? Or its disk was put back, and its lives are counted anew. */
-	bool earlier = a->boot < e->worker_boot && a->boot != h->present;
-	char why[JOB_WHY_MAX];
+	bool from_earlier_boot =
+		attach->boot < entry->worker_boot && attach->boot != worker->confirmed_boot;
+	char reason[JOB_REASON_MAX];
 
-	if (!entry_is_settled(e)) {
-		h->again = true;
-	} else if (held) {
-		e->heard = true;
-		if ((e->state == JOB_CANCELLING || e->state == JOB_ABORTING) &&
-		    held->state != HELD_ENDED)
-			work_end(d, e, false, o);
-		else if (hand_is_overdue(d, h) && held->state != HELD_ENDED)
-			work_drain(d, e, o);
-	} else if (!a->whole && (!new_machine || same_agent)) {
+	if (!job_entry_is_committed(entry)) {
+		worker->must_reattach = true;
+	} else if (item) {
+		entry->acknowledged = true;
+		if ((entry->state == JOB_CANCELLING || entry->state == JOB_ABORTING) &&
+		    item->state != HELD_ENDED)
+			worker_command_cancel(d, entry, false, outbox);
+		else if (worker_admin_drain_expired(d, worker) && item->state != HELD_ENDED)
+			worker_command_drain(d, entry, outbox);
+	} else if (!attach->complete && (!rebooted || same_agent)) {
 		return; /* an inventory that is not whole proves nothing */
-	} else if (earlier) {
-		h->doubted = true;
-	} else if (!e->heard && same_agent) {
+	} else if (from_earlier_boot) {
+		worker->inventory_unconfirmed = true;
+	} else if (!entry->acknowledged && same_agent) {
 		/* The agent that it was assigned to never had it, or showed this before another director ordered it: what is said
 		 * again, the order with the same number or the end, it answers when it obeys us. */
-		work_order(d, e, o);
-		work_end(d, e, false, o);
+		worker_command_start(d, entry, outbox);
+		worker_command_cancel(d, entry, false, outbox);
 	} else {
-		snprintf(why, sizeof(why), "its worker does not have the attempt any more%s%.80s",
-			 a->lost[0] ? ": " : "", a->lost);
-		(void)lose(d, e, new_machine ? LOST_HOME : LOST_ATTEMPT, why, true);
+		snprintf(reason, sizeof(reason),
+			 "its worker does not have the attempt any more%s%.80s",
+			 attach->lost_reason[0] ? ": " : "", attach->lost_reason);
+		(void)attempts_lose(d, entry, rebooted ? JOB_LOSS_WORKER : JOB_LOSS_ATTEMPT, reason,
+				    true);
 	}
 }
 
 /* What the worker holds and the state knows nothing of, or gave up: a result is acknowledged when it is reported. */
-static void end_strays(struct director *d, struct hand *h, const struct attach *a, struct outbox *o)
+static void kill_stray_attempts(struct director *d, struct worker_entry *worker,
+				const struct attach_request *attach, struct outbox *outbox)
 {
-	for (uint32_t i = 0; i < a->count; i++) {
-		const struct held *held = &a->held[i];
-		const struct entry *e = ledger_find_step(&d->ledger, held->attempt);
+	for (uint32_t i = 0; i < attach->held_count; i++) {
+		const struct held_attempt *item = &attach->held[i];
+		const struct job_entry *entry = job_index_find_step(&d->jobs, item->attempt);
 
-		if (held->state == HELD_ENDED ||
-		    (e && e->hand == h && attempt_same(entry_attempt(e), held->attempt)))
+		if (item->state == HELD_ENDED ||
+		    (entry && entry->worker == worker &&
+		     attempt_equal(job_entry_attempt(entry), item->attempt)))
 			continue;
-		if (e && !entry_is_settled(e)) {
-			h->again = true;
+		if (entry && !job_entry_is_committed(entry)) {
+			worker->must_reattach = true;
 			continue;
 		}
-		end_attempt(d, h, held->attempt, true, "given up", o);
+		worker_command_end(d, worker, item->attempt, true, "given up", outbox);
 	}
 }
 
-static void compare_all(struct director *d, struct hand *h, const struct attach *a,
-			bool new_machine, struct outbox *o)
+static void reconcile_inventory(struct director *d, struct worker_entry *worker,
+				const struct attach_request *attach, bool rebooted,
+				struct outbox *outbox)
 {
-	(void)hand_decide(d, h); /* what is left of that */
-	for (struct entry *e = h->jobs, *next; e; e = next) {
-		next = e->hand_newer;
-		compare(d, h, e, a, new_machine, o);
+	(void)worker_admin_resolve_stale(d, worker); /* what is left of that */
+	for (struct job_entry *entry = worker->jobs, *next; entry; entry = next) {
+		next = entry->worker_next;
+		reconcile_attempt(d, worker, entry, attach, rebooted, outbox);
 	}
-	end_strays(d, h, a, o);
-	d->again |= h->again;
-	for (const struct entry *e = h->jobs; e; e = e->hand_newer)
-		director_notify(d, e, o);
+	kill_stray_attempts(d, worker, attach, outbox);
+	d->again |= worker->must_reattach;
+	for (const struct job_entry *entry = worker->jobs; entry; entry = entry->worker_next)
+		job_watch_notify(d, entry, outbox);
 }
 
 /* Until then it gets no lease: what it holds could be what was given up. */
-void work_again(struct director *d, struct outbox *o)
+void announce_reattach_flagged(struct director *d, struct outbox *outbox)
 {
 	must(d->serving);
 	d->again = false;
-	for (uint32_t i = 0; i < d->crew.count; i++) {
-		struct hand *h = d->crew.hand[i];
+	for (uint32_t i = 0; i < d->workers.count; i++) {
+		struct worker_entry *worker = d->workers.entries[i];
 
-		if (!h->again)
+		if (!worker->must_reattach)
 			continue;
-		hand_detach(h);
-		work_direct(d, h, o);
+		worker_entry_detach(worker);
+		announce_to_worker(d, worker, outbox);
 	}
 }
 
 /* The worker's record, new or changed, is committed before the worker hears that it is registered. */
-static void register_hand(struct director *d, struct hand *h, const struct peer *peer, bool answer)
+static void stage_registration(struct director *d, struct worker_entry *worker,
+			       const struct peer *peer, bool respond)
 {
-	struct flight *flight = flights_open(&d->flights);
+	struct pending_batch *batch = pending_batches_current(&d->batches);
 
-	if (h->registered_us == 0)
-		h->registered_us = director_stamp(d);
-	hand_stage(d, h, flight);
-	flight_promise(flight, &(struct promise){.kind = answer ? PROMISE_ATTACHED : PROMISE_WORKER,
-						 .about = h->id,
-						 .to.peer = *peer});
+	if (worker->registered_us == 0)
+		worker->registered_us = txn_stamp(d);
+	worker_registry_stage(d, worker, batch);
+	pending_batch_on_commit(batch,
+				&(struct commit_action){.kind = respond ? ON_COMMIT_ACK_ATTACH
+									: ON_COMMIT_WORKER_UPDATED,
+							.subject = worker->id,
+							.reply.peer = *peer});
 }
 
-void work_registered(struct director *d, const struct promise *p, struct outbox *o)
+void attach_registration_committed(struct director *d, const struct commit_action *action,
+				   struct outbox *outbox)
 {
-	struct hand *h = crew_find(&d->crew, p->about);
+	struct worker_entry *worker = worker_table_find(&d->workers, action->subject);
 	char name[NAME_MAX_LEN + 1];
 
-	if (!h || !h->attached || !h->registered || h->peer.link != p->to.peer.link)
+	if (!worker || !worker->attached || !worker->registered ||
+	    worker->peer.link != action->reply.peer.link)
 		return; /* perhaps it left in the same batch */
-	h->accepted = true;
-	attached(d, &p->to.peer, h->serial, "", o);
-	outbox_log(o, LOG_LEVEL_INFO, "worker registered: id=%s name=%s slots=%u", id_text(h->id).s,
-		   hand_name(h, name), h->slots);
-	if (h->holds) { /* of a life before it was removed, or of another store: now that can be looked at */
-		hand_detach(h);
-		work_direct(d, h, o);
+	worker->accepted = true;
+	send_response(d, &action->reply.peer, worker->attach_serial, "", outbox);
+	outbox_log(outbox, LOG_LEVEL_INFO, "worker registered: id=%s name=%s slots=%u",
+		   id_text(worker->id).s, worker_entry_name(worker, name), worker->slots);
+	if (worker->attached_with_attempts) { /* of a life before it was removed, or of another store: now that can be looked at */
+		worker_entry_detach(worker);
+		announce_to_worker(d, worker, outbox);
 	}
 }
 
 /* What must be identical, and is not: what runs there goes on, nothing new begins. */
-static void compare_settings(struct director *d, struct hand *h, const struct attach *a,
-			     struct outbox *o)
+static void compare_settings(struct director *d, struct worker_entry *worker,
+			     const struct attach_request *attach, struct outbox *outbox)
 {
-	char why[SAME_WHY_MAX], name[NAME_MAX_LEN + 1];
-	bool differs = same_differs(a->same, d->config.same, why);
+	char reason[CONFIG_DIFF_MAX], name[NAME_MAX_LEN + 1];
+	bool differs =
+		config_compat_differs(attach->shared_settings, d->config.compat_settings, reason);
 
-	crew_differs(&d->crew, h, why);
+	worker_table_set_config_mismatch(&d->workers, worker, reason);
 	if (differs)
-		outbox_log(o, LOG_LEVEL_WARN,
+		outbox_log(outbox, LOG_LEVEL_WARN,
 			   "worker is incompatible, it gets no new jobs: id=%s name=%s why=\"%s\"",
-			   id_text(h->id).s, hand_name(h, name), why);
+			   id_text(worker->id).s, worker_entry_name(worker, name), reason);
 }
 
 /* A sentence when this worker is not to be obeyed by, or NULL. */
-static const char *refusal(const struct director *d, const struct hand *h, const struct attach *a)
+static const char *check_attach(const struct director *d, const struct worker_entry *worker,
+				const struct attach_request *attach)
 {
-	bool foreign = !id_is_none(a->highest.store) && !id_is_none(d->fence.store) &&
-		       !id_same(a->highest.store, d->fence.store);
+	bool foreign = !id_is_none(attach->highest_fence.store) && !id_is_none(d->fence.store) &&
+		       !id_equal(attach->highest_fence.store, d->fence.store);
 
-	if (foreign && a->count > 0 && !id_same(a->highest.store, d->retired))
+	if (foreign && attach->held_count > 0 && !id_equal(attach->highest_fence.store, d->retired))
 		return "it holds attempts of another store";
-	if (!foreign && epoch_cmp(a->highest.epoch, d->fence.epoch) > 0)
+	if (!foreign && epoch_cmp(attach->highest_fence.epoch, d->fence.epoch) > 0)
 		return "it has seen a later director";
-	if (a->boot < h->life)
+	if (attach->boot < worker->gossip_boot)
 		return "its data directory was copied or put back: a later life of this node is "
 		       "known";
 	return NULL;
 }
 
-void work_attach(struct director *d, const struct event *e, struct outbox *o)
+void attach_handle_request(struct director *d, const struct event *event, struct outbox *outbox)
 {
-	const struct peer *peer = &e->frame.peer;
+	const struct peer *peer = &event->frame.peer;
 	char name[NAME_MAX_LEN + 1];
-	bool new_machine, registered, known;
-	struct attach a;
-	struct hand *h;
-	const char *why;
+	bool rebooted, registered, unchanged;
+	struct attach_request attach;
+	struct worker_entry *worker;
+	const char *reason;
 
-	if (attach_get(e->frame.body, &a) != OK || !id_same(a.node, peer->id)) {
-		d->figures.malformed++;
+	if (attach_request_decode(event->frame.body, &attach) != OK ||
+	    !id_equal(attach.node, peer->id)) {
+		d->stats.malformed++;
 		return;
 	}
-	h = crew_add(&d->crew, a.node);
-	if (h && h->boot == a.boot && a.serial < h->serial)
+	worker = worker_table_add(&d->workers, attach.node);
+	if (worker && worker->boot == attach.boot && attach.serial < worker->attach_serial)
 		return; /* overtaken on another stream by a later one */
-	why = h ? refusal(d, h, &a) : "there are too many workers";
-	if (why) {
-		attached(d, peer, a.serial, why, o);
-		if (!h || h->refused != why) /* it asks every second */
-			outbox_log(o, LOG_LEVEL_WARN, "worker refused: id=%s name=%s why=\"%s\"",
-				   id_text(a.node).s, h ? hand_name(h, name) : "-", why);
-		if (h)
-			h->refused = why;
+	reason = worker ? check_attach(d, worker, &attach) : "there are too many workers";
+	if (reason) {
+		send_response(d, peer, attach.serial, reason, outbox);
+		if (!worker || worker->attach_error != reason) /* it asks every second */
+			outbox_log(outbox, LOG_LEVEL_WARN,
+				   "worker refused: id=%s name=%s why=\"%s\"",
+				   id_text(attach.node).s,
+				   worker ? worker_entry_name(worker, name) : "-", reason);
+		if (worker)
+			worker->attach_error = reason;
 		return;
 	}
-	h->refused = NULL;
-	registered = h->registered;
-	known = h->accepted && h->boot == a.boot && h->slots == a.slots; /* no news to anybody */
-	new_machine = registered && memcmp(h->machine_boot, a.machine_boot, 16) != 0;
-	hand_attach(h, &a, peer, d->now_us);
-	compare_settings(d, h, &a, o);
-	look_again(d, hand_silent_us(h, d->config.lease_ms));
-	memcpy(h->machine_boot, a.machine_boot, sizeof(h->machine_boot));
-	if (!registered || new_machine)
-		register_hand(d, h, peer, !registered);
+	worker->attach_error = NULL;
+	registered = worker->registered;
+	unchanged = worker->accepted && worker->boot == attach.boot &&
+		    worker->slots == attach.slots; /* no news to anybody */
+	rebooted = registered && memcmp(worker->machine_boot, attach.machine_boot, 16) != 0;
+	worker_entry_attach(worker, &attach, peer, d->now_us);
+	compare_settings(d, worker, &attach, outbox);
+	leases_schedule_check(d, worker_entry_contact_deadline_us(worker, d->config.lease_ms));
+	memcpy(worker->machine_boot, attach.machine_boot, sizeof(worker->machine_boot));
+	if (!registered || rebooted)
+		stage_registration(d, worker, peer, !registered);
 	if (!registered)
 		return;
-	h->accepted = true;
-	attached(d, peer, a.serial, "", o);
-	if (!known)
-		outbox_log(o, LOG_LEVEL_INFO, "worker connected: id=%s name=%s slots=%u holds=%u",
-			   id_text(h->id).s, hand_name(h, name), h->slots, a.count);
-	h->renewed |= new_machine;
-	compare_all(d, h, &a, h->renewed, o);
-	h->renewed &= !hand_is_sure(h); /* else it shows itself once more */
+	worker->accepted = true;
+	send_response(d, peer, attach.serial, "", outbox);
+	if (!unchanged)
+		outbox_log(outbox, LOG_LEVEL_INFO,
+			   "worker connected: id=%s name=%s slots=%u holds=%u",
+			   id_text(worker->id).s, worker_entry_name(worker, name), worker->slots,
+			   attach.held_count);
+	worker->machine_rebooted |= rebooted;
+	reconcile_inventory(d, worker, &attach, worker->machine_rebooted, outbox);
+	worker->machine_rebooted &=
+		!worker_entry_is_reconciled(worker); /* else it shows itself once more */
 }
 
 /* --- reports --- */
 
-static void finish(struct director *d, struct entry *e, const struct report *r,
-		   const struct peer *peer)
+static void record_result(struct director *d, struct job_entry *entry,
+			  const struct attempt_report *report, const struct peer *peer)
 {
-	struct flight *flight;
+	struct pending_batch *batch;
 	struct job job;
 
-	if (director_read(d, e, &job) != OK)
+	if (txn_read_job(d, entry, &job) != OK)
 		return;
-	flight = jobs_finish(d, e, &job, r);
-	flight_promise(flight, &(struct promise){.kind = PROMISE_REPORTED,
-						 .attempt = r->attempt,
-						 .to.peer = *peer});
-	d->figures.finished++;
+	batch = steps_finish_attempt(d, entry, &job, report);
+	pending_batch_on_commit(batch, &(struct commit_action){.kind = ON_COMMIT_ACK_REPORT,
+							       .attempt = report->attempt,
+							       .reply.peer = *peer});
+	d->stats.finished++;
 }
 
-static bool is_drained(const struct report *r)
+static bool is_drained(const struct attempt_report *report)
 {
-	return r->kind == REPORT_ENDED && strncmp(r->why, WHY_DRAINED, strlen(WHY_DRAINED)) == 0;
+	return report->kind == REPORT_ENDED &&
+	       strncmp(report->reason, WHY_DRAINED, strlen(WHY_DRAINED)) == 0;
 }
 
 /* It was ended because its worker's time was up. One that had not begun (the worker adds that) is not lost: it waits again,
  * whatever its on_lost. */
-static void give_back(struct director *d, struct entry *e, const struct report *r,
-		      const struct peer *peer)
+static void record_drained(struct director *d, struct job_entry *entry,
+			   const struct attempt_report *report, const struct peer *peer)
 {
-	char why[JOB_WHY_MAX], name[NAME_MAX_LEN + 1];
-	bool began = strcmp(r->why, WHY_DRAINED) == 0;
-	struct flight *flight = NULL;
+	char reason[JOB_REASON_MAX], name[NAME_MAX_LEN + 1];
+	bool started = strcmp(report->reason, WHY_DRAINED) == 0;
+	struct pending_batch *batch = NULL;
 	struct job job;
 
-	snprintf(why, sizeof(why), "worker %.64s was drained, its deadline is over",
-		 hand_name(e->hand, name));
-	if (began) {
-		flight = lose(d, e, LOST_HOME, why, true);
-	} else if (director_read(d, e, &job) == OK) {
-		job_requeue(&job, why);
-		flight = director_stage(d, e, &job);
+	snprintf(reason, sizeof(reason), "worker %.64s was drained, its deadline is over",
+		 worker_entry_name(entry->worker, name));
+	if (started) {
+		batch = attempts_lose(d, entry, JOB_LOSS_WORKER, reason, true);
+	} else if (txn_read_job(d, entry, &job) == OK) {
+		job_requeue(&job, reason);
+		batch = txn_stage_job(d, entry, &job);
 	}
-	if (flight)
-		flight_promise(flight, &(struct promise){.kind = PROMISE_REPORTED,
-							 .attempt = r->attempt,
-							 .to.peer = *peer});
+	if (batch)
+		pending_batch_on_commit(batch, &(struct commit_action){.kind = ON_COMMIT_ACK_REPORT,
+								       .attempt = report->attempt,
+								       .reply.peer = *peer});
 }
 
-void work_rested(struct director *d)
+void attempts_expire_backoff(struct director *d)
 {
 	d->rest_us = 0;
-	for (uint32_t i = 0; i < d->crew.count; i++) {
-		struct hand *h = d->crew.hand[i];
+	for (uint32_t i = 0; i < d->workers.count; i++) {
+		struct worker_entry *worker = d->workers.entries[i];
 
-		if (!h->rests)
+		if (!worker->backing_off)
 			continue;
-		if (d->now_us >= h->rest_us)
-			hand_rested(h);
+		if (d->now_us >= worker->backoff_until_us)
+			worker_entry_end_backoff(worker);
 		else
-			wake_rested(d, h);
+			schedule_backoff_end(d, worker);
 	}
 }
 
-void work_report(struct director *d, const struct event *event, struct outbox *o)
+void reports_handle(struct director *d, const struct event *event, struct outbox *outbox)
 {
 	const struct peer *peer = &event->frame.peer;
-	struct report r;
-	struct entry *e;
-	struct hand *h;
+	struct attempt_report report;
+	struct job_entry *entry;
+	struct worker_entry *worker;
 
-	if (report_get(event->frame.body, &r) != OK || !id_same(r.node, peer->id)) {
-		d->figures.malformed++;
+	if (attempt_report_decode(event->frame.body, &report) != OK ||
+	    !id_equal(report.node, peer->id)) {
+		d->stats.malformed++;
 		return;
 	}
-	h = crew_find(&d->crew, r.node);
-	if (h)
-		h->heard_us = d->now_us;
-	if (r.kind == REPORT_KEEPS) {
-		bool known, over = jobs_is_over(d, r.attempt, r.node, &known);
+	worker = worker_table_find(&d->workers, report.node);
+	if (worker)
+		worker->last_contact_us = d->now_us;
+	if (report.kind == REPORT_IDLE_WORKDIR) {
+		bool known, release_workdir = steps_workdir_is_obsolete(d, report.attempt,
+									report.node, &known);
 
 		if (known)
-			acknowledge(d, peer, r.attempt, over, o);
+			acknowledge(d, peer, report.attempt, release_workdir, outbox);
 		return;
 	}
-	e = ledger_find_step(&d->ledger, r.attempt);
-	if (e && e->whole && !entry_is_settled(e) && r.kind >= REPORT_ENDED)
-		later_put(d, event);
-	if (e && (!entry_is_settled(e) || d->flights.bytes > FRESH_BYTES))
+	entry = job_index_find_step(&d->jobs, report.attempt);
+	if (entry && entry->parent && !job_entry_is_committed(entry) && report.kind >= REPORT_ENDED)
+		defer_report(d, event);
+	if (entry &&
+	    (!job_entry_is_committed(entry) || d->batches.unsent_bytes > PENDING_BYTES_MAX))
 		return; /* the worker repeats it until it is acknowledged */
-	if (h && r.kind == REPORT_STARTED)
-		h->rest_ms = 0;
-	if (e && e->hand && e->hand == h && attempt_same(entry_attempt(e), r.attempt)) {
-		e->heard = r.kind != REPORT_REFUSED;
-		if (entry_is_ghost(e))
+	if (worker && report.kind == REPORT_STARTED)
+		worker->backoff_ms = 0;
+	if (entry && entry->worker && entry->worker == worker &&
+	    attempt_equal(job_entry_attempt(entry), report.attempt)) {
+		entry->acknowledged = report.kind != REPORT_REFUSED;
+		if (job_entry_is_stale(entry))
 			return; /* the worker keeps it, and says it again, until a person has decided */
-		if (is_drained(&r) && (e->state == JOB_EXECUTING || e->state == JOB_STOPPING))
-			give_back(d, e, &r, peer);
-		else if (r.kind == REPORT_STARTED)
-			e->ended_us = r.began_wall_us;
-		else if (r.kind == REPORT_ENDED)
-			finish(d, e, &r, peer);
-		else if (r.kind == REPORT_REFUSED)
-			refuse(d, e, &r, peer);
-		if (r.kind == REPORT_ENDED)
-			behind_ended(d, h, r.ended_wall_us - r.began_wall_us, o);
+		if (is_drained(&report) &&
+		    (entry->state == JOB_EXECUTING || entry->state == JOB_STOPPING))
+			record_drained(d, entry, &report, peer);
+		else if (report.kind == REPORT_STARTED)
+			entry->ended_us = report.started_wall_us;
+		else if (report.kind == REPORT_ENDED)
+			record_result(d, entry, &report, peer);
+		else if (report.kind == REPORT_REFUSED)
+			attempts_handle_refusal(d, entry, &report, peer);
+		if (report.kind == REPORT_ENDED)
+			start_preassigned(d, worker, report.ended_wall_us - report.started_wall_us,
+					  outbox);
 		return;
 	}
-	if (r.kind != REPORT_ENDED && r.kind != REPORT_REFUSED)
+	if (report.kind != REPORT_ENDED && report.kind != REPORT_REFUSED)
 		return;
-	if (e && attempt_same(entry_attempt(e), r.attempt) && job_is_ended(e->state))
-		d->figures.repeats++;
+	if (entry && attempt_equal(job_entry_attempt(entry), report.attempt) &&
+	    job_state_is_ended(entry->state))
+		d->stats.duplicates++;
 	else
-		d->figures.late++;
+		d->stats.late++;
 	/* Recorded before, or given up before: either way there is nothing to record now. */
-	acknowledge(d, peer, r.attempt, false, o);
+	acknowledge(d, peer, report.attempt, false, outbox);
 }
 
 /* --- leases --- */
 
-void work_lease_ask(struct director *d, const struct event *e, struct outbox *o)
+void leases_handle_request(struct director *d, const struct event *event, struct outbox *outbox)
 {
-	struct lease_ask ask;
-	struct hand *h;
+	struct lease_request request;
+	struct worker_entry *worker;
 
-	if (lease_ask_get(e->frame.body, &ask) != OK || !id_same(ask.node, e->frame.peer.id)) {
-		d->figures.malformed++;
+	if (lease_request_decode(event->frame.body, &request) != OK ||
+	    !id_equal(request.node, event->frame.peer.id)) {
+		d->stats.malformed++;
 		return;
 	}
-	h = crew_find(&d->crew, ask.node);
-	if (!h || !h->attached || h->peer.link != e->frame.peer.link) {
+	worker = worker_table_find(&d->workers, request.node);
+	if (!worker || !worker->attached || worker->peer.link != event->frame.peer.link) {
 		/* Only who is attached is known to hold nothing that was given up. Nor does who was answered on one
 		 * stream and asks on another get a lease: it attaches anew, then both mean the same stream. */
-		if (h)
-			work_direct(d, h, o);
+		if (worker)
+			announce_to_worker(d, worker, outbox);
 		return;
 	}
-	h->heard_us = d->now_us;
-	h->load = ask.load;
-	if (h->doubted) { /* who asks lives: what it shows anew is true now */
-		h->present = h->boot;
-		hand_detach(h);
-		work_direct(d, h, o);
+	worker->last_contact_us = d->now_us;
+	worker->load = request.load;
+	if (worker->inventory_unconfirmed) { /* who asks lives: what it shows anew is true now */
+		worker->confirmed_boot = worker->boot;
+		worker_entry_detach(worker);
+		announce_to_worker(d, worker, outbox);
 		return;
 	}
-	if (h->again || (ask.restarts && hand_restarts(d, h, ask.sent_us)))
+	if (worker->must_reattach ||
+	    (request.restarting && stage_restart_grace(d, worker, request.sent_us)))
 		return;
-	crew_ask(&d->crew, h, ask.sent_us);
+	worker_table_request_lease(&d->workers, worker, request.sent_us);
 	d->asking = true;
 }
 
-void work_fence(struct director *d, struct outbox *o)
+void start_fence(struct director *d, struct outbox *outbox)
 {
-	struct tell t = {.kind = TELL_FENCE, .batch = {.epoch = d->fence.epoch}};
+	struct notification notification = {.kind = NOTIFY_FENCE,
+					    .batch = {.epoch = d->fence.epoch}};
 
-	t.batch.token = ++d->fence_token;
-	crew_fence(&d->crew, t.batch.token);
-	call_fence(d, t.batch.token);
+	notification.batch.token = ++d->fence_token;
+	worker_table_set_lease_fence(&d->workers, notification.batch.token);
+	job_lookup_fence_started(d, notification.batch.token);
 	d->asking = false;
-	outbox_tell(o, &t);
+	outbox_notify(outbox, &notification);
 }
 
-void work_fenced(struct director *d, uint64_t token, enum err err, struct outbox *o)
+void leases_fence_done(struct director *d, uint64_t token, enum err err, struct outbox *outbox)
 {
-	bool weighs = groups_weigh(&d->crew);
-	struct hand *h;
+	bool wants_load = worker_groups_need_load(&d->workers);
+	struct worker_entry *worker;
 
 	must(token != 0);
-	while (d->serving && (h = crew_fenced(&d->crew, token))) {
-		struct lease lease = {.fence = d->fence,
-				      .sent_us = h->asked_us,
-				      .lease_ms = d->config.lease_ms,
-				      .weighs = weighs};
+	while (d->serving && (worker = worker_table_pop_fenced(&d->workers, token))) {
+		struct lease_grant lease = {.fence = d->fence,
+					    .sent_us = worker->lease_requested_us,
+					    .lease_ms = d->config.lease_ms,
+					    .wants_load = wants_load};
 
 		if (err != OK)
 			continue; /* it asks again */
-		must(h->attached);
+		must(worker->attached);
 		buffer_clear(&d->body);
-		sure(lease_put(&lease, &d->body));
-		post(o, h, FRAME_LEASE, &d->body);
-		work_lease_begins(d, h);
+		sure(lease_grant_encode(&lease, &d->body));
+		post(outbox, worker, FRAME_LEASE, &d->body);
+		leases_extend(d, worker);
 	}
 }
 
-void work_grace(struct director *d, struct id worker, const struct lease *lease, struct outbox *o)
+void leases_grant_restart_grace(struct director *d, struct id worker_id,
+				const struct lease_grant *lease, struct outbox *outbox)
 {
-	struct hand *h = crew_find(&d->crew, worker);
+	struct worker_entry *worker = worker_table_find(&d->workers, worker_id);
 
-	if (!h || !h->attached)
+	if (!worker || !worker->attached)
 		return;
 	buffer_clear(&d->body);
-	sure(lease_put(lease, &d->body));
-	post(o, h, FRAME_LEASE, &d->body);
-	hand_grace(h, d->now_us);
-	look_again(d, hand_lease_over_us(h, d->config.lease_ms));
+	sure(lease_grant_encode(lease, &d->body));
+	post(outbox, worker, FRAME_LEASE, &d->body);
+	worker_entry_renew_grace(worker, d->now_us);
+	leases_schedule_check(d, worker_entry_lease_expiry_us(worker, d->config.lease_ms));
 }
 
 /* --- links and members --- */
@@ -722,70 +779,73 @@ void work_grace(struct director *d, struct id worker, const struct lease *lease,
 /* Whom we told that we direct we told on the stream that we knew of, or on whichever the link table found; such a one
  * may have been dead for long, and the word with it. So it is told anew: at once, and then, for a dial that fails falls
  * as well, after a pause; until it attaches, or its node is known to be gone. */
-static void fell(struct director *d, struct hand *h, const struct event *e, struct outbox *o)
+static void handle_link_down(struct director *d, struct worker_entry *worker,
+			     const struct event *event, struct outbox *outbox)
 {
-	bool known = h->linked && h->peer.link == e->link.peer.link;
+	bool is_current_link = worker->linked && worker->peer.link == event->link.peer.link;
 
-	if (known) {
-		h->linked = false;
-		h->peer.link = 0;
+	if (is_current_link) {
+		worker->linked = false;
+		worker->peer.link = 0;
 	}
-	if (known && h->attached) {
-		disconnect(d, h, e->link.broken ? "its connection broke" : "its connection ended",
-			   o);
-	} else if (!d->serving || !is_to_be_told(h)) {
+	if (is_current_link && worker->attached) {
+		disconnect(d, worker,
+			   event->link.broken ? "its connection broke" : "its connection ended",
+			   outbox);
+	} else if (!d->serving || !announce_is_needed(worker)) {
 		return;
-	} else if (known) {
-		work_direct(d, h, o);
+	} else if (is_current_link) {
+		announce_to_worker(d, worker, outbox);
 	} else {
-		h->untold = true;
-		d->told_us = d->told_us ? d->told_us : d->now_us + DIRECT_AGAIN_US;
+		worker->needs_announcement = true;
+		d->told_us = d->told_us ? d->told_us : d->now_us + ANNOUNCE_RETRY_US;
 	}
 }
 
-void work_link(struct director *d, const struct event *e, struct outbox *o)
+void liveness_handle_link(struct director *d, const struct event *event, struct outbox *outbox)
 {
-	const struct peer *peer = &e->link.peer;
-	struct hand *h = crew_find(&d->crew, peer->id);
+	const struct peer *peer = &event->link.peer;
+	struct worker_entry *worker = worker_table_find(&d->workers, peer->id);
 
-	if (!e->link.up) {
-		waiters_unlink(&d->waiters, peer->link);
-		role_link_down(d, peer->link);
+	if (!event->link.up) {
+		waiters_remove_link(&d->waiters, peer->link);
+		failover_link_down(d, peer->link);
 	}
-	if (!h || e->link.purpose != PURPOSE_RPC)
+	if (!worker || event->link.purpose != PURPOSE_RPC)
 		return;
-	if (!e->link.up) {
-		fell(d, h, e, o);
-	} else if (!h->attached && (h->is_worker || h->registered)) {
-		h->peer = *peer;
-		h->linked = true;
+	if (!event->link.up) {
+		handle_link_down(d, worker, event, outbox);
+	} else if (!worker->attached && (worker->is_worker || worker->registered)) {
+		worker->peer = *peer;
+		worker->linked = true;
 		if (d->serving)
-			work_direct(d, h, o);
+			announce_to_worker(d, worker, outbox);
 	}
 }
 
-void work_member(struct director *d, const struct event *e, struct outbox *o)
+void liveness_handle_member(struct director *d, const struct event *event, struct outbox *outbox)
 {
-	const struct facts *facts = e->tell.member.facts;
-	struct hand *h = crew_find(&d->crew, facts->id);
-	bool was;
+	const struct node_info *info = event->notification.member.info;
+	struct worker_entry *worker = worker_table_find(&d->workers, info->id);
+	bool was_alive;
 
-	if (e->tell.member.view != VIEW_ALL)
+	if (event->notification.member.view != VIEW_ALL)
 		return;
-	if (!h)
-		h = crew_add(&d->crew, facts->id); /* a scheduler may have a worker of its own */
-	if (!h)
+	if (!worker)
+		worker = worker_table_add(&d->workers,
+					  info->id); /* a scheduler may have a worker of its own */
+	if (!worker)
 		return;
-	was = h->has_facts && h->member == MEMBER_ALIVE;
-	if (d->serving && e->tell.member.state == MEMBER_DEAD && h->member != MEMBER_DEAD &&
-	    h->used > 0 &&
-	    h->heard_us < d->began_us) /* it never came to us: nothing was said yet */
-		outbox_log(o, LOG_LEVEL_INFO,
+	was_alive = worker->has_node_info && worker->member_state == MEMBER_ALIVE;
+	if (d->serving && event->notification.member.state == MEMBER_DEAD &&
+	    worker->member_state != MEMBER_DEAD && worker->used_slots > 0 &&
+	    worker->last_contact_us < d->began_us) /* it never came to us: nothing was said yet */
+		outbox_log(outbox, LOG_LEVEL_INFO,
 			   "worker disconnected: id=%s name=%s jobs=%u why=\"its node failed\"",
-			   id_text(h->id).s, facts->name, h->used);
-	if (hand_member(h, e->tell.member.state, facts))
-		d->crew.version++;
-	if (d->serving && (h->is_worker || h->registered) && h->member == MEMBER_ALIVE && !was &&
-	    !h->attached)
-		work_direct(d, h, o);
+			   id_text(worker->id).s, info->name, worker->used_slots);
+	if (worker_entry_update_member(worker, event->notification.member.state, info))
+		d->workers.version++;
+	if (d->serving && (worker->is_worker || worker->registered) &&
+	    worker->member_state == MEMBER_ALIVE && !was_alive && !worker->attached)
+		announce_to_worker(d, worker, outbox);
 }

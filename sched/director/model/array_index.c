@@ -5,155 +5,162 @@
 
 #include "core/base/must.h"
 
-void arrays_init(struct arrays *a)
+void array_index_init(struct array_index *index)
 {
-	*a = (struct arrays){0};
-	table_init(&a->by_id, 2 * JOBS_MAX);
+	*index = (struct array_index){0};
+	id_map_init(&index->by_id, 2 * JOBS_MAX);
 }
 
-void arrays_fini(struct arrays *a)
+void array_index_fini(struct array_index *index)
 {
-	for (uint32_t i = 0; i < a->room; i++)
-		free(a->at[i]);
-	free(a->at);
-	free(a->free);
-	table_fini(&a->by_id);
-	arrays_init(a);
+	for (uint32_t i = 0; i < index->capacity; i++)
+		free(index->slots[i]);
+	free(index->slots);
+	free(index->free_slots);
+	id_map_fini(&index->by_id);
+	array_index_init(index);
 }
 
-static void grow(struct arrays *a)
+static void grow_slots(struct array_index *index)
 {
-	uint32_t room = a->room ? 2 * a->room : 16;
+	uint32_t capacity = index->capacity ? 2 * index->capacity : 16;
 
-	a->at = realloc(a->at, room * sizeof(*a->at));
-	a->free = realloc(a->free, room * sizeof(*a->free));
-	must(a->at && a->free);
-	for (uint32_t i = room; i > a->room; i--) {
-		a->at[i - 1] = NULL;
+	index->slots = realloc(index->slots, capacity * sizeof(*index->slots));
+	index->free_slots = realloc(index->free_slots, capacity * sizeof(*index->free_slots));
+	must(index->slots && index->free_slots);
+	for (uint32_t i = capacity; i > index->capacity; i--) {
+		index->slots[i - 1] = NULL;
 		if (i > 1)
-			a->free[a->frees++] = i - 1;
+			index->free_slots[index->free_count++] = i - 1;
 	}
-	a->room = room;
+	index->capacity = capacity;
 }
 
-uint32_t arrays_place(struct arrays *a, struct id job)
+uint32_t array_index_find_or_add(struct array_index *index, struct id job)
 {
-	uint32_t place = table_find(&a->by_id, job);
+	uint32_t slot = id_map_find(&index->by_id, job);
 	enum err err;
 
-	if (place != TABLE_NONE)
-		return place;
-	if (a->frees == 0)
-		grow(a);
-	place = a->free[--a->frees];
-	err = table_add(&a->by_id, job, place);
+	if (slot != ID_MAP_NONE)
+		return slot;
+	if (index->free_count == 0)
+		grow_slots(index);
+	slot = index->free_slots[--index->free_count];
+	err = id_map_add(&index->by_id, job, slot);
 	must(err == OK);
-	a->at[place] = calloc(1, sizeof(*a->at[place]));
-	must(a->at[place]);
-	a->at[place]->job = job;
-	return place;
+	index->slots[slot] = calloc(1, sizeof(*index->slots[slot]));
+	must(index->slots[slot]);
+	index->slots[slot]->job = job;
+	return slot;
 }
 
 /* --- due --- */
 
-void arrays_due(struct arrays *a, struct elements *x)
+void array_index_mark_dirty(struct array_index *index, struct array_state *array)
 {
-	if (!x->due.waits)
-		aged_add(&a->due_first, &a->due_last, &x->due, 0);
+	if (!array->dirty_node.linked)
+		stamp_list_insert(&index->due_first, &index->due_last, &array->dirty_node, 0);
 }
 
-static void due_no_more(struct arrays *a, struct elements *x)
+static void clear_dirty(struct array_index *index, struct array_state *array)
 {
-	if (x->due.waits)
-		aged_drop(&a->due_first, &a->due_last, &x->due);
+	if (array->dirty_node.linked)
+		stamp_list_remove(&index->due_first, &index->due_last, &array->dirty_node);
 }
 
-struct elements *arrays_next(struct arrays *a)
+struct array_state *array_index_pop_dirty(struct array_index *index)
 {
-	struct place_in_queue *first = a->due_first;
+	struct queue_node *first = index->due_first;
 
 	if (!first)
 		return NULL;
-	aged_drop(&a->due_first, &a->due_last, first);
-	return (struct elements *)((char *)first - offsetof(struct elements, due));
+	stamp_list_remove(&index->due_first, &index->due_last, first);
+	return (struct array_state *)((char *)first - offsetof(struct array_state, dirty_node));
 }
 
-void arrays_let_go(struct arrays *a, uint32_t place)
+void array_index_remove_if_unused(struct array_index *index, uint32_t slot)
 {
-	struct elements *x = a->at[place];
+	struct array_state *array = index->slots[slot];
 
-	if (x->entry || x->under_way.count || x->again.count || x->kept[KEPT_GOOD].count ||
-	    x->kept[KEPT_BAD].count)
+	if (array->entry || array->active.count || array->to_retry.count ||
+	    array->ended[ELEMENT_SUCCEEDED].count || array->ended[ELEMENT_FAILED].count)
 		return;
-	due_no_more(a, x);
-	(void)table_take(&a->by_id, x->job);
-	free(x);
-	a->at[place] = NULL;
-	a->free[a->frees++] = place;
+	clear_dirty(index, array);
+	(void)id_map_remove(&index->by_id, array->job);
+	free(array);
+	index->slots[slot] = NULL;
+	index->free_slots[index->free_count++] = slot;
 }
 
 /* --- lists --- */
 
-struct entries *elements_list(struct elements *x, enum job_state state, uint64_t ended_us)
+struct job_list *array_state_list_for(struct array_state *array, enum job_state state,
+				      uint64_t ended_us)
 {
-	if (!job_is_ended(state))
-		return &x->under_way;
+	if (!job_state_is_ended(state))
+		return &array->active;
 	if (state == JOB_DONE)
-		return &x->kept[KEPT_GOOD];
-	if (state != JOB_CANCELLED && ended_us < x->tally.retried_us && !x->tally.cancelled)
-		return &x->again;
-	return &x->kept[KEPT_BAD];
+		return &array->ended[ELEMENT_SUCCEEDED];
+	if (state != JOB_CANCELLED && ended_us < array->progress.retried_us &&
+	    !array->progress.cancelled)
+		return &array->to_retry;
+	return &array->ended[ELEMENT_FAILED];
 }
 
 /* On the shelf exactly while it has some. */
-static void mend_shelf(struct arrays *a, struct elements *x, enum kept kind)
+static void sync_history(struct array_index *index, struct array_state *array,
+			 enum element_outcome outcome)
 {
-	struct shelf *s = &a->shelf[kind];
-	bool has = x->kept[kind].count > 0;
+	struct array_history *history = &index->history[outcome];
+	bool in_history = array->ended[outcome].count > 0;
 
-	if (has == x->has[kind])
+	if (in_history == array->in_history[outcome])
 		return;
-	x->has[kind] = has;
-	if (has) {
-		x->before[kind] = s->last;
-		x->after[kind] = NULL;
-		*(s->last ? &s->last->after[kind] : &s->first) = x;
-		s->last = x;
+	array->in_history[outcome] = in_history;
+	if (in_history) {
+		array->before[outcome] = history->last;
+		array->after[outcome] = NULL;
+		*(history->last ? &history->last->after[outcome] : &history->first) = array;
+		history->last = array;
 	} else {
-		*(x->before[kind] ? &x->before[kind]->after[kind] : &s->first) = x->after[kind];
-		*(x->after[kind] ? &x->after[kind]->before[kind] : &s->last) = x->before[kind];
+		*(array->before[outcome] ? &array->before[outcome]->after[outcome]
+					 : &history->first) = array->after[outcome];
+		*(array->after[outcome] ? &array->after[outcome]->before[outcome]
+					: &history->last) = array->before[outcome];
 	}
 }
 
-void arrays_moved(struct arrays *a, struct elements *x, const struct entries *list, int32_t by)
+void array_index_list_changed(struct array_index *index, struct array_state *array,
+			      const struct job_list *list, int32_t delta)
 {
-	for (enum kept kind = KEPT_GOOD; kind < KEPT; kind++)
-		if (list == &x->kept[kind]) {
-			a->shelf[kind].count += (uint32_t)by;
-			mend_shelf(a, x, kind);
+	for (enum element_outcome outcome = ELEMENT_SUCCEEDED; outcome < ELEMENT_OUTCOME_COUNT;
+	     outcome++)
+		if (list == &array->ended[outcome]) {
+			index->history[outcome].element_count += (uint32_t)delta;
+			sync_history(index, array, outcome);
 		}
-	if (list == &x->under_way)
-		a->under_way += (uint32_t)by;
-	if (x->under_way.count == 0 || x->tally.cancelled)
-		arrays_due(a, x);
+	if (list == &array->active)
+		index->active_count += (uint32_t)delta;
+	if (array->active.count == 0 || array->progress.cancelled)
+		array_index_mark_dirty(index, array);
 }
 
 /* --- the array --- */
 
-void elements_told(struct elements *x, const struct job *job)
+void array_state_update(struct array_state *array, const struct job *job)
 {
-	must((job->tally.retried_us == x->tally.retried_us &&
-	      job->tally.cancelled == x->tally.cancelled) ||
-	     x->again.count + x->kept[KEPT_BAD].count == 0);
-	x->array = job->task.array;
-	x->tally = job->tally;
-	if (x->next < x->tally.next)
-		x->next = x->tally.next;
+	must((job->progress.retried_us == array->progress.retried_us &&
+	      job->progress.cancelled == array->progress.cancelled) ||
+	     array->to_retry.count + array->ended[ELEMENT_FAILED].count == 0);
+	array->range = job->spec.array;
+	array->progress = job->progress;
+	if (array->next_index < array->progress.next_index)
+		array->next_index = array->progress.next_index;
 }
 
-bool elements_may_begin(const struct elements *x)
+bool array_state_can_start(const struct array_state *array)
 {
-	return !x->tally.cancelled && !x->rests &&
-	       (x->again.count > 0 || x->next <= x->array.last) &&
-	       (x->array.parallel == 0 || x->under_way.count < x->array.parallel);
+	return !array->progress.cancelled && !array->paused &&
+	       (array->to_retry.count > 0 || array->next_index <= array->range.last) &&
+	       (array->range.max_parallel == 0 || array->active.count < array->range.max_parallel);
 }

@@ -18,66 +18,69 @@
 #include "sched/director/model/queue.h"
 #include "sched/job/job.h"
 
-struct entry;
+struct job_entry;
 
-struct entries {
-	struct entry *oldest, *newest;
+struct job_list {
+	struct job_entry *oldest, *newest;
 	uint32_t count;
 };
 
-enum kept { KEPT_GOOD, KEPT_BAD, KEPT };
+enum element_outcome { ELEMENT_SUCCEEDED, ELEMENT_FAILED, ELEMENT_OUTCOME_COUNT };
 
 /* Of one array. */
-struct elements {
+struct array_state {
 	struct id job;
-	struct entry *entry; /* the array's own; NULL: only elements of it are known yet */
-	struct array array;
-	struct array_tally tally; /* as its record says, or will */
-	uint32_t next;            /* the first index that may not have begun */
-	uint32_t changing;        /* elements whose record a batch in flight changes */
-	bool rests; /* one of them was made to wait itself: no other begins before that is committed */
-	uint64_t turned; /* when it last had a turn */
+	struct job_entry *entry; /* the array's own; NULL: only elements of it are known yet */
+	struct job_array range;
+	struct array_progress progress; /* as its record says, or will */
+	uint32_t next_index;            /* the first index that may not have begun */
+	uint32_t pending_writes;        /* elements whose record a batch in flight changes */
+	bool paused; /* one of them was made to wait itself: no other begins before that is committed */
+	uint64_t served_us; /* when it last had a turn */
 	uint64_t
-		folding; /* the batch that takes ended ones into the tally: others begin meanwhile */
-	struct entries under_way, again,
-		kept[KEPT]; /* `again`: failed, and are to begin once more */
-	struct elements *before[KEPT], *after[KEPT]; /* that have some */
-	bool has[KEPT];
-	struct place_in_queue due;
+		prune_token; /* the batch that takes ended ones into the tally: others begin meanwhile */
+	struct job_list active, to_retry,
+		ended[ELEMENT_OUTCOME_COUNT]; /* `again`: failed, and are to begin once more */
+	struct array_state *before[ELEMENT_OUTCOME_COUNT],
+		*after[ELEMENT_OUTCOME_COUNT]; /* that have some */
+	bool in_history[ELEMENT_OUTCOME_COUNT];
+	struct queue_node dirty_node;
 };
 
-struct shelf {
-	struct elements *first, *last;
-	uint32_t count; /* of elements */
+struct array_history {
+	struct array_state *first, *last;
+	uint32_t element_count; /* of elements */
 };
 
-struct arrays {
-	struct table by_id;
-	struct elements **at; /* [0] is nobody's */
-	uint32_t *free;       /* places in it */
-	uint32_t room, frees;
-	struct shelf shelf[KEPT];
-	struct place_in_queue *due_first, *due_last;
-	uint32_t under_way;
+struct array_index {
+	struct id_map by_id;
+	struct array_state **slots; /* [0] is nobody's */
+	uint32_t *free_slots;       /* places in it */
+	uint32_t capacity, free_count;
+	struct array_history history[ELEMENT_OUTCOME_COUNT];
+	struct queue_node *due_first, *due_last;
+	uint32_t active_count;
 };
 
-void arrays_init(struct arrays *a);
-void arrays_fini(struct arrays *a);
+void array_index_init(struct array_index *index);
+void array_index_fini(struct array_index *index);
 /* The place of an array's elements; it is made when there is none. */
-uint32_t arrays_place(struct arrays *a, struct id job);
+uint32_t array_index_find_or_add(struct array_index *index, struct id job);
 /* Forgets the array when nothing is left of it. */
-void arrays_let_go(struct arrays *a, uint32_t place);
-void arrays_due(struct arrays *a, struct elements *x);
+void array_index_remove_if_unused(struct array_index *index, uint32_t slot);
+void array_index_mark_dirty(struct array_index *index, struct array_state *array);
 /* Takes the next one that is due; NULL: none is. */
-struct elements *arrays_next(struct arrays *a);
+struct array_state *array_index_pop_dirty(struct array_index *index);
 
 /* Where an element belongs that is so. */
-struct entries *elements_list(struct elements *x, enum job_state state, uint64_t ended_us);
+struct job_list *array_state_list_for(struct array_state *array, enum job_state state,
+				      uint64_t ended_us);
 /* One came into this list of its, or left it. */
-void arrays_moved(struct arrays *a, struct elements *x, const struct entries *list, int32_t by);
+void array_index_list_changed(struct array_index *index, struct array_state *array,
+			      const struct job_list *list, int32_t delta);
 /* The array's record says so. When `retried_us` changes nobody may stand in `again` or among the bad ones. */
-void elements_told(struct elements *x, const struct job *job);
+void array_state_update(struct array_state *array, const struct job *job);
 /* One more may begin now, as far as the array is concerned. */
-bool elements_may_begin(const struct elements *x);
+bool array_state_can_start(const struct array_state *array);
 
 #endif

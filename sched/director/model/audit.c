@@ -8,38 +8,38 @@
 
 enum { AUDIT_FIELDS = 4 };
 
-enum err audit_row_put(const struct audit_row *a, struct buffer *out)
+enum err audit_record_encode(const struct audit_record *record, struct buffer *out)
 {
 	struct pack p;
 
 	pack_init(&p, out);
 	pack_array(&p, AUDIT_FIELDS);
-	pack_u64(&p, a->uid);
-	pack_id(&p, a->node);
-	pack_str(&p, a->what);
-	pack_str(&p, a->text);
+	pack_u64(&p, record->uid);
+	pack_id(&p, record->node);
+	pack_str(&p, record->action);
+	pack_str(&p, record->text);
 	return pack_err(&p);
 }
 
-enum err audit_row_get(struct bytes packed, struct audit_row *out)
+enum err audit_record_decode(struct bytes encoded, struct audit_record *out)
 {
-	struct audit_row a;
+	struct audit_record record;
 	struct unpack u;
 	uint32_t n;
 
-	unpack_init(&u, packed);
+	unpack_init(&u, encoded);
 	n = unpack_array(&u, AUDIT_FIELDS);
-	a.uid = unpack_u32(&u);
-	a.node = unpack_id(&u);
-	unpack_str(&u, a.what, sizeof(a.what));
-	unpack_str(&u, a.text, sizeof(a.text));
+	record.uid = unpack_u32(&u);
+	record.node = unpack_id(&u);
+	unpack_str(&u, record.action, sizeof(record.action));
+	unpack_str(&u, record.text, sizeof(record.text));
 	if (unpack_err(&u) == OK)
-		unpack_rest(&u, n - AUDIT_FIELDS);
+		unpack_skip(&u, n - AUDIT_FIELDS);
 	if (unpack_err(&u) == OK && !unpack_done(&u))
-		unpack_refuse(&u, ERR_MALFORMED);
+		unpack_fail(&u, ERR_MALFORMED);
 	if (unpack_err(&u) != OK)
 		return unpack_err(&u);
-	*out = a;
+	*out = record;
 	return OK;
 }
 
@@ -58,59 +58,59 @@ uint64_t audit_stamp(struct bytes name)
 
 	must(name.len == 8);
 	for (int i = 0; i < 8; i++)
-		stamp = stamp << 8 | name.at[i];
+		stamp = stamp << 8 | name.data[i];
 	return stamp;
 }
 
 /* Goes through all rows, oldest first; they are few. */
-static bool next_row(const struct kv *map, struct bytes *key, struct bytes *value,
-		     struct bytes *name)
+static bool next_record(const struct kv *map, struct bytes *key, struct bytes *value,
+			struct bytes *name)
 {
 	return kv_next(map, *key, key, value) == OK && state_key_kind(*key, name) == STATE_AUDIT;
 }
 
-static struct bytes before_all(void)
+static struct bytes key_prefix(void)
 {
 	return BYTES("audit/");
 }
 
-bool audit_oldest(const struct kv *map, struct bytes *key)
+bool audit_find_evictable(const struct kv *map, struct bytes *key)
 {
-	struct bytes at = before_all(), value, name;
+	struct bytes cursor = key_prefix(), value, name;
 	uint32_t count = 0;
 
-	while (next_row(map, &at, &value, &name))
+	while (next_record(map, &cursor, &value, &name))
 		if (count++ == 0)
-			*key = at;
+			*key = cursor;
 	return count >= AUDIT_MAX;
 }
 
-const char *const audit_names[] = {"WHEN", "UID", "NODE", "WHAT", "TEXT", NULL};
+const char *const audit_columns[] = {"WHEN", "UID", "NODE", "WHAT", "TEXT", NULL};
 
-struct found {
+struct stamped_record {
 	uint64_t stamp_us;
 	struct bytes value;
 };
 
-void audit_sheet(const struct kv *map, uint32_t limit, struct sheet *s)
+void audit_write_listing(const struct kv *map, uint32_t limit, struct listing_builder *listing)
 {
-	struct found *found = calloc(AUDIT_MAX + 1, sizeof(*found));
-	struct bytes at = before_all(), value, name;
+	struct stamped_record *records = calloc(AUDIT_MAX + 1, sizeof(*records));
+	struct bytes cursor = key_prefix(), value, name;
 	uint32_t count = 0;
 
-	must(found);
-	while (count <= AUDIT_MAX && next_row(map, &at, &value, &name))
-		found[count++] = (struct found){audit_stamp(name), value};
+	must(records);
+	while (count <= AUDIT_MAX && next_record(map, &cursor, &value, &name))
+		records[count++] = (struct stamped_record){audit_stamp(name), value};
 	for (uint32_t i = count; i > 0 && (limit == 0 || count - i < limit); i--) {
-		struct audit_row a;
+		struct audit_record record;
 
-		if (audit_row_get(found[i - 1].value, &a) != OK)
+		if (audit_record_decode(records[i - 1].value, &record) != OK)
 			continue;
-		sheet_text(s, text_time(found[i - 1].stamp_us).s);
-		sheet_u64(s, a.uid);
-		sheet_text(s, id_text(a.node).s);
-		sheet_text(s, a.what);
-		sheet_text(s, a.text);
+		listing_text(listing, text_time(records[i - 1].stamp_us).s);
+		listing_u64(listing, record.uid);
+		listing_text(listing, id_text(record.node).s);
+		listing_text(listing, record.action);
+		listing_text(listing, record.text);
 	}
-	free(found);
+	free(records);
 }

@@ -15,25 +15,25 @@
 #include "sched/job/codec.h"
 #include "sched/state/kv.h"
 
-struct audit_row {
+struct audit_record {
 	uint32_t uid;
 	struct id node;
-	char what[AUDIT_WHAT_MAX];
+	char action[AUDIT_ACTION_MAX];
 	char text[AUDIT_TEXT_MAX];
 };
 
-MUST_USE enum err audit_row_put(const struct audit_row *a, struct buffer *out);
-MUST_USE enum err audit_row_get(struct bytes packed, struct audit_row *out);
+MUST_USE enum err audit_record_encode(const struct audit_record *record, struct buffer *out);
+MUST_USE enum err audit_record_decode(struct bytes encoded, struct audit_record *out);
 
 struct state_key audit_key(uint64_t stamp_us);
 /* The stamp behind the prefix of such a key. */
 uint64_t audit_stamp(struct bytes name);
 /* The key of the oldest row, when one more would be too many: false, none has to go. */
-bool audit_oldest(const struct kv *map, struct bytes *key);
+bool audit_find_evictable(const struct kv *map, struct bytes *key);
 
 /* --- AUDIT: [limit] -> sheet, newest first --- */
-extern const char *const audit_names[];
+extern const char *const audit_columns[];
 /* `limit` 0: all. Rows that can not be read are left out. */
-void audit_sheet(const struct kv *map, uint32_t limit, struct sheet *s);
+void audit_write_listing(const struct kv *map, uint32_t limit, struct listing_builder *listing);
 
 #endif

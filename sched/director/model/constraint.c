@@ -2,56 +2,57 @@
 
 #include "core/base/limits.h"
 
-void on_first(struct on_reader *r, struct bytes packed)
+void constraint_reader_init(struct constraint_reader *reader, struct bytes constraints)
 {
-	unpack_init(&r->u, packed);
-	r->left = packed.len ? unpack_array(&r->u, 0) : 0;
+	unpack_init(&reader->u, constraints);
+	reader->remaining = constraints.len ? unpack_array(&reader->u, 0) : 0;
 }
 
-bool on_next(struct on_reader *r, struct on *out)
+bool constraint_reader_next(struct constraint_reader *reader, struct selector *out)
 {
 	struct bytes text;
 
-	if (r->left == 0)
+	if (reader->remaining == 0)
 		return false;
-	r->left--;
-	text = unpack_text(&r->u, JOB_TEXT_MAX);
-	*out = on_read(text);
-	return unpack_err(&r->u) == OK;
+	reader->remaining--;
+	text = unpack_text(&reader->u, JOB_TEXT_MAX);
+	*out = selector_parse(text);
+	return unpack_err(&reader->u) == OK;
 }
 
-static struct bearer bearer(const struct hand *h)
+static struct selector_node attributes_of(const struct worker_entry *worker)
 {
-	return (struct bearer){
-		.id = h->id,
-		.name = h->name,
-		.zone = h->zone,
-		.labels = h->labels ? h->labels : "",
-		.is_scheduler = h->is_scheduler,
+	return (struct selector_node){
+		.id = worker->id,
+		.name = worker->name,
+		.zone = worker->zone,
+		.labels = worker->labels ? worker->labels : "",
+		.is_scheduler = worker->is_scheduler,
 	};
 }
 
-bool on_value(const struct hand *h, struct bytes name, struct bytes *value)
+bool constraint_attribute(const struct worker_entry *worker, struct bytes name, struct bytes *value)
 {
-	const struct bearer b = bearer(h);
+	const struct selector_node attributes = attributes_of(worker);
 
-	return bearer_value(&b, name, value);
+	return selector_node_value(&attributes, name, value);
 }
 
-bool on_holds(const struct hand *h, const struct on *on)
+bool constraint_matches(const struct worker_entry *worker, const struct selector *constraint)
 {
-	const struct bearer b = bearer(h);
+	const struct selector_node attributes = attributes_of(worker);
 
-	return h->has_facts && bearer_holds(&b, on);
+	return worker->has_node_info && selector_matches(&attributes, constraint);
 }
 
-bool on_fails(const struct hand *h, struct bytes packed, struct on *out)
+bool constraint_find_unmet(const struct worker_entry *worker, struct bytes constraints,
+			   struct selector *out)
 {
-	struct on_reader r;
+	struct constraint_reader reader;
 
-	on_first(&r, packed);
-	while (on_next(&r, out))
-		if (!on_holds(h, out))
+	constraint_reader_init(&reader, constraints);
+	while (constraint_reader_next(&reader, out))
+		if (!constraint_matches(worker, out))
 			return true;
 	return false;
 }

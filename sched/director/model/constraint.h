@@ -9,17 +9,19 @@
 #include "core/config/selector.h"
 #include "sched/director/model/worker_table.h"
 
-/* Goes through a packed array of text: on_first, then on_next until it is false. Borrows. */
-struct on_reader {
+/* Goes through a packed array of text: constraint_reader_init, then constraint_reader_next until it is false. Borrows. */
+struct constraint_reader {
 	struct unpack u;
-	uint32_t left;
+	uint32_t remaining;
 };
-void on_first(struct on_reader *r, struct bytes packed);
-bool on_next(struct on_reader *r, struct on *out);
+void constraint_reader_init(struct constraint_reader *reader, struct bytes constraints);
+bool constraint_reader_next(struct constraint_reader *reader, struct selector *out);
 /* What the worker has under that name, and false when it has none. A node's is its name. */
-bool on_value(const struct hand *h, struct bytes name, struct bytes *value);
-bool on_holds(const struct hand *h, const struct on *on);
+bool constraint_attribute(const struct worker_entry *worker, struct bytes name,
+			  struct bytes *value);
+bool constraint_matches(const struct worker_entry *worker, const struct selector *constraint);
 /* The first that does not hold; false: all do. */
-bool on_fails(const struct hand *h, struct bytes packed, struct on *out);
+bool constraint_find_unmet(const struct worker_entry *worker, struct bytes constraints,
+			   struct selector *out);
 
 #endif

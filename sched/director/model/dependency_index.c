@@ -7,137 +7,141 @@
 #include "core/base/must.h"
 #include "sched/job/dependency.h"
 
-_Static_assert(offsetof(struct sequel, job) == 0, "found by the id in front");
-_Static_assert(offsetof(struct awaited, job) == 0, "and so is who is awaited");
+_Static_assert(offsetof(struct dependent, job) == 0, "found by the id in front");
+_Static_assert(offsetof(struct prerequisite, job) == 0, "and so is who is awaited");
 
-static int by_id(const void *a, const void *b)
+static int compare_ids(const void *a, const void *b)
 {
 	return id_cmp(*(const struct id *)a, *(const struct id *)b);
 }
 
-static void *find(void *const *root, struct id id)
+static void *tree_find(void *const *root, struct id id)
 {
-	void *const *found = tfind(&id, root, by_id);
+	void *const *found = tfind(&id, root, compare_ids);
 
 	return found ? *found : NULL;
 }
 
-static void put(void **root, void *one)
+static void tree_insert(void **root, void *item)
 {
-	void *added = tsearch(one, root, by_id);
+	void *added = tsearch(item, root, compare_ids);
 
-	must(added && *(void **)added == one);
+	must(added && *(void **)added == item);
 }
 
 /* --- due --- */
 
-static void make_due(struct sequels *s, struct sequel *q)
+static void mark_dirty(struct dependency_index *index, struct dependent *dependent)
 {
-	if (!q->due.waits)
-		aged_add(&s->due_first, &s->due_last, &q->due, 0);
+	if (!dependent->dirty_node.linked)
+		stamp_list_insert(&index->due_first, &index->due_last, &dependent->dirty_node, 0);
 }
 
 /* --- ties --- */
 
-static void tie(struct sequels *s, struct sequel *q, struct id job)
+static void add_edge(struct dependency_index *index, struct dependent *dependent, struct id job)
 {
-	struct tie *t = &q->tie[q->ties++];
-	struct awaited *a = find(&s->awaited, job);
+	struct dependency_edge *edge = &dependent->edges[dependent->edge_count++];
+	struct prerequisite *prerequisite = tree_find(&index->prerequisites, job);
 
-	if (!a) {
-		a = malloc(sizeof(*a));
-		must(a);
-		*a = (struct awaited){.job = job};
-		put(&s->awaited, a);
+	if (!prerequisite) {
+		prerequisite = malloc(sizeof(*prerequisite));
+		must(prerequisite);
+		*prerequisite = (struct prerequisite){.job = job};
+		tree_insert(&index->prerequisites, prerequisite);
 	}
-	*t = (struct tie){.sequel = q, .awaited = a, .older = a->newest};
-	*(a->newest ? &a->newest->newer : &a->oldest) = t;
-	a->newest = t;
+	*edge = (struct dependency_edge){.dependent = dependent,
+					 .prerequisite = prerequisite,
+					 .older = prerequisite->newest};
+	*(prerequisite->newest ? &prerequisite->newest->newer : &prerequisite->oldest) = edge;
+	prerequisite->newest = edge;
 }
 
-static void untie(struct sequels *s, struct tie *t)
+static void remove_edge(struct dependency_index *index, struct dependency_edge *edge)
 {
-	struct awaited *a = t->awaited;
+	struct prerequisite *prerequisite = edge->prerequisite;
 
-	*(t->older ? &t->older->newer : &a->oldest) = t->newer;
-	*(t->newer ? &t->newer->older : &a->newest) = t->older;
-	if (a->oldest)
+	*(edge->older ? &edge->older->newer : &prerequisite->oldest) = edge->newer;
+	*(edge->newer ? &edge->newer->older : &prerequisite->newest) = edge->older;
+	if (prerequisite->oldest)
 		return;
-	tdelete(a, &s->awaited, by_id);
-	free(a);
+	tdelete(prerequisite, &index->prerequisites, compare_ids);
+	free(prerequisite);
 }
 
-static void drop(struct sequels *s, struct sequel *q)
+static void remove_dependent(struct dependency_index *index, struct dependent *dependent)
 {
-	if (q->due.waits)
-		aged_drop(&s->due_first, &s->due_last, &q->due);
-	while (q->ties > 0)
-		untie(s, &q->tie[--q->ties]);
-	tdelete(q, &s->all, by_id);
-	free(q);
-	s->count--;
+	if (dependent->dirty_node.linked)
+		stamp_list_remove(&index->due_first, &index->due_last, &dependent->dirty_node);
+	while (dependent->edge_count > 0)
+		remove_edge(index, &dependent->edges[--dependent->edge_count]);
+	tdelete(dependent, &index->dependents, compare_ids);
+	free(dependent);
+	index->count--;
 }
 
-void sequels_set(struct sequels *s, struct id job, struct bytes after)
+void dependency_index_set(struct dependency_index *index, struct id job, struct bytes dependencies)
 {
-	struct sequel *q = s->count ? find(&s->all, job) : NULL;
-	uint32_t count = after_count(after);
+	struct dependent *dependent = index->count ? tree_find(&index->dependents, job) : NULL;
+	uint32_t count = dependencies_count(dependencies);
 
-	if (q)
-		drop(s, q);
+	if (dependent)
+		remove_dependent(index, dependent);
 	if (count == 0)
 		return;
-	q = malloc(sizeof(*q) + count * sizeof(q->tie[0]));
-	must(q);
-	*q = (struct sequel){.job = job};
+	dependent = malloc(sizeof(*dependent) + count * sizeof(dependent->edges[0]));
+	must(dependent);
+	*dependent = (struct dependent){.job = job};
 	for (uint32_t i = 0; i < count; i++) {
-		struct after one = after_at(after, i);
-		struct id awaited;
+		struct job_dependency dependency = dependencies_at(dependencies, i);
+		struct id prerequisite;
 
-		if (id_parse(one.job, &awaited) == OK)
-			tie(s, q, awaited);
+		if (id_parse(dependency.job, &prerequisite) == OK)
+			add_edge(index, dependent, prerequisite);
 	}
-	put(&s->all, q);
-	s->count++;
-	make_due(s, q);
+	tree_insert(&index->dependents, dependent);
+	index->count++;
+	mark_dirty(index, dependent);
 }
 
-void sequels_ended(struct sequels *s, struct id job)
+void dependency_index_job_ended(struct dependency_index *index, struct id job)
 {
-	const struct awaited *a = s->count ? find(&s->awaited, job) : NULL;
+	const struct prerequisite *prerequisite =
+		index->count ? tree_find(&index->prerequisites, job) : NULL;
 
-	for (const struct tie *t = a ? a->oldest : NULL; t; t = t->newer)
-		make_due(s, t->sequel);
+	for (const struct dependency_edge *edge = prerequisite ? prerequisite->oldest : NULL; edge;
+	     edge = edge->newer)
+		mark_dirty(index, edge->dependent);
 }
 
-void sequels_again(struct sequels *s, struct id job)
+void dependency_index_mark_dirty(struct dependency_index *index, struct id job)
 {
-	struct sequel *q = s->count ? find(&s->all, job) : NULL;
+	struct dependent *dependent = index->count ? tree_find(&index->dependents, job) : NULL;
 
-	if (q)
-		make_due(s, q);
+	if (dependent)
+		mark_dirty(index, dependent);
 }
 
-bool sequels_await(const struct sequels *s, struct id job)
+bool dependency_index_has_dependents(const struct dependency_index *index, struct id job)
 {
-	return s->count && find(&s->awaited, job);
+	return index->count && tree_find(&index->prerequisites, job);
 }
 
-bool sequels_next(struct sequels *s, struct id *job)
+bool dependency_index_pop_dirty(struct dependency_index *index, struct id *job)
 {
-	struct place_in_queue *first = s->due_first;
+	struct queue_node *first = index->due_first;
 
 	if (!first)
 		return false;
-	aged_drop(&s->due_first, &s->due_last, first);
-	*job = ((struct sequel *)((char *)first - offsetof(struct sequel, due)))->job;
+	stamp_list_remove(&index->due_first, &index->due_last, first);
+	*job = ((struct dependent *)((char *)first - offsetof(struct dependent, dirty_node)))->job;
 	return true;
 }
 
-void sequels_fini(struct sequels *s)
+void dependency_index_fini(struct dependency_index *index)
 {
-	while (s->all)
-		drop(s, *(struct sequel **)s->all);
-	must(!s->awaited);
-	must(s->count == 0);
+	while (index->dependents)
+		remove_dependent(index, *(struct dependent **)index->dependents);
+	must(!index->prerequisites);
+	must(index->count == 0);
 }

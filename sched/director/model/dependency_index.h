@@ -14,40 +14,40 @@
 #include "core/base/id.h"
 #include "sched/director/model/queue.h"
 
-struct tie {
-	struct sequel *sequel;
-	struct awaited *awaited;
-	struct tie *older, *newer; /* to the same */
+struct dependency_edge {
+	struct dependent *dependent;
+	struct prerequisite *prerequisite;
+	struct dependency_edge *older, *newer; /* to the same */
 };
 
-struct sequel {
+struct dependent {
 	struct id job;
-	struct place_in_queue due;
-	uint32_t ties;
-	struct tie tie[];
+	struct queue_node dirty_node;
+	uint32_t edge_count;
+	struct dependency_edge edges[];
 };
 
-struct awaited {
+struct prerequisite {
 	struct id job;
-	struct tie *oldest, *newest;
+	struct dependency_edge *oldest, *newest;
 };
 
-struct sequels {
-	void *all;     /* <search.h>, by id */
-	void *awaited; /* the same */
-	struct place_in_queue *due_first, *due_last;
+struct dependency_index {
+	void *dependents;    /* <search.h>, by id */
+	void *prerequisites; /* the same */
+	struct queue_node *due_first, *due_last;
 	uint32_t count;
 };
 
-void sequels_fini(struct sequels *s);
+void dependency_index_fini(struct dependency_index *index);
 /* Whom a job waits for from now on, instead of those before (sched/job/dependency.h); it is due. */
-void sequels_set(struct sequels *s, struct id job, struct bytes after);
+void dependency_index_set(struct dependency_index *index, struct id job, struct bytes dependencies);
 /* A job has ended, or is gone: whoever waits for it is due. */
-void sequels_ended(struct sequels *s, struct id job);
+void dependency_index_job_ended(struct dependency_index *index, struct id job);
 /* It could not be decided about: it is due again. */
-void sequels_again(struct sequels *s, struct id job);
-bool sequels_await(const struct sequels *s, struct id job);
+void dependency_index_mark_dirty(struct dependency_index *index, struct id job);
+bool dependency_index_has_dependents(const struct dependency_index *index, struct id job);
 /* Takes the next one that is due; false: none is. */
-bool sequels_next(struct sequels *s, struct id *job);
+bool dependency_index_pop_dirty(struct dependency_index *index, struct id *job);
 
 #endif

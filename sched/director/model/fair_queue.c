@@ -8,234 +8,247 @@
 #include "core/base/must.h"
 #include "sched/director/model/worker_group.h"
 
-_Static_assert(offsetof(struct line, place) == 0, "a line is found from its place");
-_Static_assert(offsetof(struct submitter, place) == 0, "and so is a submitter");
+_Static_assert(offsetof(struct job_flow, node) == 0, "a line is found from its place");
+_Static_assert(offsetof(struct submitter, node) == 0, "and so is a submitter");
 
 /* --- invariant 1 --- */
 
 /* In the list exactly when it should be, at its age. */
-static void mend_place(struct ages *list, struct place_in_queue *p, bool stands, uint64_t age)
+static void sync_node(struct stamp_list *list, struct queue_node *node, bool ready, uint64_t stamp)
 {
-	if (p->waits && (!stands || p->age != age))
-		aged_drop(&list->oldest, &list->newest, p);
-	if (stands && !p->waits)
-		aged_add(&list->oldest, &list->newest, p, age);
+	if (node->linked && (!ready || node->stamp != stamp))
+		stamp_list_remove(&list->oldest, &list->newest, node);
+	if (ready && !node->linked)
+		stamp_list_insert(&list->oldest, &list->newest, node, stamp);
 }
 
-static void mend(struct turns *t, struct line *l)
+static void sync_flow(struct fair_queue *queue, struct job_flow *flow)
 {
-	struct submitter *s = l->submitter;
-	bool stands = l->jobs.oldest && !l->class->blocked;
+	struct submitter *submitter = flow->submitter;
+	bool ready = flow->jobs.oldest && !flow->job_class->blocked;
 
-	mend_place(&s->lines, &l->place, stands, stands ? l->jobs.oldest->age : 0);
-	mend_place(&t->ring[s->priority], &s->place, s->lines.oldest != NULL, s->place.age);
+	sync_node(&submitter->flows, &flow->node, ready, ready ? flow->jobs.oldest->stamp : 0);
+	sync_node(&queue->ready[submitter->priority], &submitter->node,
+		  submitter->flows.oldest != NULL, submitter->node.stamp);
 }
 
 /* --- classes, submitters, lines --- */
 
-static int by_content(const void *a, const void *b)
+static int compare_classes(const void *a, const void *b)
 {
-	const struct class *x = a, *y = b;
+	const struct job_class *x = a, *y = b;
 	int order = strcmp(x->group->name, y->group->name);
 
 	if (order == 0)
-		order = bytes_cmp(x->on, y->on);
-	return order ? order : (x->needs > y->needs) - (x->needs < y->needs);
+		order = bytes_cmp(x->constraints, y->constraints);
+	return order ? order
+		     : (x->required_capabilities > y->required_capabilities) -
+			       (x->required_capabilities < y->required_capabilities);
 }
 
-static struct class *find_class(struct turns *t, const char *group, struct bytes on, uint32_t needs)
+static struct job_class *find_or_add_class(struct fair_queue *queue, const char *group,
+					   struct bytes constraints, uint32_t required_capabilities)
 {
-	struct class key = {.group = group_want(t->crew, group), .on = on, .needs = needs}, *c;
-	struct class **found = tfind(&key, &t->classes, by_content);
+	struct job_class key = {.group = worker_group_ref(queue->workers, group),
+				.constraints = constraints,
+				.required_capabilities = required_capabilities},
+			 *job_class;
+	struct job_class **found = tfind(&key, &queue->classes, compare_classes);
 
 	if (found) {
-		group_unwant(t->crew, key.group);
+		worker_group_unref(queue->workers, key.group);
 		return *found;
 	}
-	c = malloc(sizeof(*c) + on.len);
-	must(c);
-	*c = key;
-	c->number = ++t->made;
-	c->on = bytes_of(c + 1, on.len);
-	if (on.len)
-		memcpy(c + 1, on.at, on.len);
-	found = tsearch(c, &t->classes, by_content);
-	must(found && *found == c);
-	return c;
+	job_class = malloc(sizeof(*job_class) + constraints.len);
+	must(job_class);
+	*job_class = key;
+	job_class->serial = ++queue->last_class_serial;
+	job_class->constraints = bytes_of(job_class + 1, constraints.len);
+	if (constraints.len)
+		memcpy(job_class + 1, constraints.data, constraints.len);
+	found = tsearch(job_class, &queue->classes, compare_classes);
+	must(found && *found == job_class);
+	return job_class;
 }
 
-static void drop_class(struct turns *t, struct class *c)
+static void free_class(struct fair_queue *queue, struct job_class *job_class)
 {
-	must(!c->lines);
-	turns_wake(t, c);
-	tdelete(c, &t->classes, by_content);
-	group_unwant(t->crew, c->group);
-	free(c);
+	must(!job_class->flows);
+	fair_queue_unblock(queue, job_class);
+	tdelete(job_class, &queue->classes, compare_classes);
+	worker_group_unref(queue->workers, job_class->group);
+	free(job_class);
 }
 
 /* Who is new had no turn yet, but comes behind those who have waited. */
-static struct submitter *find_submitter(struct turns *t, uint32_t uid, uint32_t priority)
+static struct submitter *find_or_add_submitter(struct fair_queue *queue, uint32_t uid,
+					       uint32_t priority)
 {
-	struct submitter *s = t->submitters[priority];
+	struct submitter *submitter = queue->submitters[priority];
 
-	while (s && s->uid != uid)
-		s = s->next;
-	if (s)
-		return s;
-	s = malloc(sizeof(*s));
-	must(s);
-	*s = (struct submitter){.place.age = ++t->served,
-				.uid = uid,
-				.priority = priority,
-				.next = t->submitters[priority]};
-	t->submitters[priority] = s;
-	return s;
+	while (submitter && submitter->uid != uid)
+		submitter = submitter->next;
+	if (submitter)
+		return submitter;
+	submitter = malloc(sizeof(*submitter));
+	must(submitter);
+	*submitter = (struct submitter){.node.stamp = ++queue->round_stamp,
+					.uid = uid,
+					.priority = priority,
+					.next = queue->submitters[priority]};
+	queue->submitters[priority] = submitter;
+	return submitter;
 }
 
-static void drop_submitter(struct turns *t, struct submitter *s)
+static void free_submitter(struct fair_queue *queue, struct submitter *submitter)
 {
-	struct submitter **at = &t->submitters[s->priority];
+	struct submitter **index = &queue->submitters[submitter->priority];
 
-	must(!s->place.waits);
-	while (*at != s)
-		at = &(*at)->next;
-	*at = s->next;
-	free(s);
+	must(!submitter->node.linked);
+	while (*index != submitter)
+		index = &(*index)->next;
+	*index = submitter->next;
+	free(submitter);
 }
 
-static void drop_line(struct turns *t, struct line *l)
+static void free_flow(struct fair_queue *queue, struct job_flow *flow)
 {
-	struct line **at = &l->class->lines;
+	struct job_flow **index = &flow->job_class->flows;
 
-	must(!l->place.waits);
-	while (*at != l)
-		at = &(*at)->next;
-	*at = l->next;
-	if (--l->submitter->known == 0)
-		drop_submitter(t, l->submitter);
-	if (!l->class->lines)
-		drop_class(t, l->class);
-	free(l);
+	must(!flow->node.linked);
+	while (*index != flow)
+		index = &(*index)->next;
+	*index = flow->next;
+	if (--flow->submitter->ref_count == 0)
+		free_submitter(queue, flow->submitter);
+	if (!flow->job_class->flows)
+		free_class(queue, flow->job_class);
+	free(flow);
 }
 
-struct line *turns_know(struct turns *t, const char *group, struct bytes on, uint32_t needs,
-			uint32_t uid, uint32_t priority)
+struct job_flow *fair_queue_ref_flow(struct fair_queue *queue, const char *group,
+				     struct bytes constraints, uint32_t required_capabilities,
+				     uint32_t uid, uint32_t priority)
 {
-	struct class *c = find_class(t, group, on, needs);
-	struct line *l = c->lines;
+	struct job_class *job_class =
+		find_or_add_class(queue, group, constraints, required_capabilities);
+	struct job_flow *flow = job_class->flows;
 
 	must(priority <= JOB_PRIORITY_MAX);
-	while (l && (l->submitter->uid != uid || l->submitter->priority != priority))
-		l = l->next;
-	if (!l) {
-		l = malloc(sizeof(*l));
-		must(l);
-		*l = (struct line){.submitter = find_submitter(t, uid, priority),
-				   .class = c,
-				   .next = c->lines};
-		l->submitter->known++;
-		c->lines = l;
+	while (flow && (flow->submitter->uid != uid || flow->submitter->priority != priority))
+		flow = flow->next;
+	if (!flow) {
+		flow = malloc(sizeof(*flow));
+		must(flow);
+		*flow = (struct job_flow){.submitter = find_or_add_submitter(queue, uid, priority),
+					  .job_class = job_class,
+					  .next = job_class->flows};
+		flow->submitter->ref_count++;
+		job_class->flows = flow;
 	}
-	l->known++;
-	return l;
+	flow->ref_count++;
+	return flow;
 }
 
-void turns_forget(struct turns *t, struct line *l)
+void fair_queue_unref_flow(struct fair_queue *queue, struct job_flow *flow)
 {
-	must(l->known > 0);
-	if (--l->known == 0)
-		drop_line(t, l);
+	must(flow->ref_count > 0);
+	if (--flow->ref_count == 0)
+		free_flow(queue, flow);
 }
 
 /* --- jobs --- */
 
-void turns_add(struct turns *t, struct line *l, struct place_in_queue *p, uint64_t age)
+void fair_queue_add(struct fair_queue *queue, struct job_flow *flow, struct queue_node *node,
+		    uint64_t stamp)
 {
-	aged_add(&l->jobs.oldest, &l->jobs.newest, p, age);
-	mend(t, l);
-	t->count++;
+	stamp_list_insert(&flow->jobs.oldest, &flow->jobs.newest, node, stamp);
+	sync_flow(queue, flow);
+	queue->count++;
 }
 
-void turns_leave(struct turns *t, struct line *l, struct place_in_queue *p)
+void fair_queue_remove(struct fair_queue *queue, struct job_flow *flow, struct queue_node *node)
 {
-	must(t->count > 0);
-	aged_drop(&l->jobs.oldest, &l->jobs.newest, p);
-	mend(t, l);
-	if (--t->count == 0)
-		turns_wake_all(t);
+	must(queue->count > 0);
+	stamp_list_remove(&flow->jobs.oldest, &flow->jobs.newest, node);
+	sync_flow(queue, flow);
+	if (--queue->count == 0)
+		fair_queue_unblock_all(queue);
 }
 
-struct place_in_queue *turns_first(const struct turns *t)
+struct queue_node *fair_queue_first(const struct fair_queue *queue)
 {
-	for (uint32_t i = 0; t->count > 0 && i <= JOB_PRIORITY_MAX; i++)
-		if (t->ring[JOB_PRIORITY_MAX - i].oldest) {
-			const struct submitter *s = (void *)t->ring[JOB_PRIORITY_MAX - i].oldest;
-			const struct line *l = (void *)s->lines.oldest;
+	for (uint32_t i = 0; queue->count > 0 && i <= JOB_PRIORITY_MAX; i++)
+		if (queue->ready[JOB_PRIORITY_MAX - i].oldest) {
+			const struct submitter *submitter =
+				(void *)queue->ready[JOB_PRIORITY_MAX - i].oldest;
+			const struct job_flow *flow = (void *)submitter->flows.oldest;
 
-			return l->jobs.oldest;
+			return flow->jobs.oldest;
 		}
 	return NULL;
 }
 
-void turns_serve(struct turns *t, struct line *l)
+void fair_queue_mark_served(struct fair_queue *queue, struct job_flow *flow)
 {
-	struct submitter *s = l->submitter;
+	struct submitter *submitter = flow->submitter;
 
-	if (s->place.waits)
-		mend_place(&t->ring[s->priority], &s->place, true, ++t->served);
+	if (submitter->node.linked)
+		sync_node(&queue->ready[submitter->priority], &submitter->node, true,
+			  ++queue->round_stamp);
 	else
-		s->place.age = ++t->served;
+		submitter->node.stamp = ++queue->round_stamp;
 }
 
 /* --- classes that find no worker --- */
 
-void turns_block(struct turns *t, struct class *c, bool limited)
+void fair_queue_block(struct fair_queue *queue, struct job_class *job_class, bool group_full)
 {
-	must(!c->blocked);
-	c->blocked = true;
-	c->limited = limited;
-	c->before = NULL;
-	c->after = t->blocked;
-	if (c->after)
-		c->after->before = c;
-	t->blocked = c;
-	for (struct line *l = c->lines; l; l = l->next)
-		mend(t, l);
+	must(!job_class->blocked);
+	job_class->blocked = true;
+	job_class->group_full = group_full;
+	job_class->before = NULL;
+	job_class->after = queue->blocked;
+	if (job_class->after)
+		job_class->after->before = job_class;
+	queue->blocked = job_class;
+	for (struct job_flow *flow = job_class->flows; flow; flow = flow->next)
+		sync_flow(queue, flow);
 }
 
-void turns_wake(struct turns *t, struct class *c)
+void fair_queue_unblock(struct fair_queue *queue, struct job_class *job_class)
 {
-	if (!c->blocked)
+	if (!job_class->blocked)
 		return;
-	c->blocked = false;
-	*(c->before ? &c->before->after : &t->blocked) = c->after;
-	if (c->after)
-		c->after->before = c->before;
-	for (struct line *l = c->lines; l; l = l->next)
-		mend(t, l);
+	job_class->blocked = false;
+	*(job_class->before ? &job_class->before->after : &queue->blocked) = job_class->after;
+	if (job_class->after)
+		job_class->after->before = job_class->before;
+	for (struct job_flow *flow = job_class->flows; flow; flow = flow->next)
+		sync_flow(queue, flow);
 }
 
-void turns_wake_all(struct turns *t)
+void fair_queue_unblock_all(struct fair_queue *queue)
 {
-	while (t->blocked)
-		turns_wake(t, t->blocked);
+	while (queue->blocked)
+		fair_queue_unblock(queue, queue->blocked);
 }
 
 /* --- the whole --- */
 
-void turns_init(struct turns *t, struct crew *crew)
+void fair_queue_init(struct fair_queue *queue, struct worker_table *workers)
 {
-	*t = (struct turns){.crew = crew};
+	*queue = (struct fair_queue){.workers = workers};
 }
 
-void turns_fini(struct turns *t)
+void fair_queue_fini(struct fair_queue *queue)
 {
-	while (t->classes) {
-		struct line *l = (*(struct class **)t->classes)->lines;
+	while (queue->classes) {
+		struct job_flow *flow = (*(struct job_class **)queue->classes)->flows;
 
-		l->jobs.oldest = NULL;
-		mend(t, l);
-		drop_line(t, l);
+		flow->jobs.oldest = NULL;
+		sync_flow(queue, flow);
+		free_flow(queue, flow);
 	}
-	turns_init(t, t->crew);
+	fair_queue_init(queue, queue->workers);
 }

@@ -28,69 +28,71 @@
 #include "sched/director/model/queue.h"
 #include "sched/director/model/worker_table.h"
 
-struct ages {
-	struct place_in_queue *oldest, *newest;
+struct stamp_list {
+	struct queue_node *oldest, *newest;
 };
 
-struct class
-{
-	struct group *group;
-	struct bytes on; /* packed array of text: sched/director/model/constraint.h */
+struct job_class {
+	struct worker_group *group;
+	struct bytes constraints; /* packed array of text: sched/director/model/constraint.h */
 	uint32_t
-		needs; /* what its workers must be able to hold a job to: sched/proto/exec_options.h */
-	uint64_t number; /* from 1; no other of these turns ever has it */
-	struct line *lines;
+		required_capabilities; /* what its workers must be able to hold a job to: sched/proto/exec_options.h */
+	uint64_t serial; /* from 1; no other of these turns ever has it */
+	struct job_flow *flows;
 	bool blocked;
-	bool limited;                 /* for its group is full */
-	struct class *before, *after; /* that are blocked */
+	bool group_full;                  /* for its group is full */
+	struct job_class *before, *after; /* that are blocked */
 };
 
-struct line {
-	struct place_in_queue place; /* first; as old as its oldest job */
-	struct ages jobs;
+struct job_flow {
+	struct queue_node node; /* first; as old as its oldest job */
+	struct stamp_list jobs;
 	struct submitter *submitter;
-	struct class *class;
-	struct line *next; /* of the class */
-	uint32_t known;    /* jobs that wait or may come back */
+	struct job_class *job_class;
+	struct job_flow *next; /* of the class */
+	uint32_t ref_count;    /* jobs that wait or may come back */
 };
 
 struct submitter {
-	struct place_in_queue place; /* first; as old as his last turn */
-	struct ages lines;
+	struct queue_node node; /* first; as old as his last turn */
+	struct stamp_list flows;
 	uint32_t uid;
 	uint32_t priority;
-	uint32_t known;         /* lines */
+	uint32_t ref_count;     /* lines */
 	struct submitter *next; /* of the priority */
 };
 
-struct turns {
-	struct crew *crew; /* who knows the groups */
-	struct ages ring[JOB_PRIORITY_MAX + 1];
+struct fair_queue {
+	struct worker_table *workers; /* who knows the groups */
+	struct stamp_list ready[JOB_PRIORITY_MAX + 1];
 	struct submitter *submitters[JOB_PRIORITY_MAX + 1];
-	void *classes; /* <search.h>, by what they ask */
-	uint64_t made; /* of them, so far */
-	struct class *blocked;
-	uint64_t served;  /* turns, so far */
-	uint64_t version; /* of the crew, when it was last looked at */
-	uint32_t count;   /* jobs that wait */
+	void *classes;              /* <search.h>, by what they ask */
+	uint64_t last_class_serial; /* of them, so far */
+	struct job_class *blocked;
+	uint64_t round_stamp;   /* turns, so far */
+	uint64_t table_version; /* of the crew, when it was last looked at */
+	uint32_t count;         /* jobs that wait */
 };
 
-void turns_init(struct turns *t, struct crew *crew);
+void fair_queue_init(struct fair_queue *queue, struct worker_table *workers);
 /* Whoever waits need not be there any more. */
-void turns_fini(struct turns *t);
-/* Where such a job belongs, until turns_forget. */
-struct line *turns_know(struct turns *t, const char *group, struct bytes on, uint32_t needs,
-			uint32_t uid, uint32_t priority);
-void turns_forget(struct turns *t, struct line *l);
+void fair_queue_fini(struct fair_queue *queue);
+/* Where such a job belongs, until fair_queue_unref_flow. */
+struct job_flow *fair_queue_ref_flow(struct fair_queue *queue, const char *group,
+				     struct bytes constraints, uint32_t required_capabilities,
+				     uint32_t uid, uint32_t priority);
+void fair_queue_unref_flow(struct fair_queue *queue, struct job_flow *flow);
 /* A job that comes back (its worker was lost) goes to where its age belongs. */
-void turns_add(struct turns *t, struct line *l, struct place_in_queue *p, uint64_t age);
-void turns_leave(struct turns *t, struct line *l, struct place_in_queue *p);
+void fair_queue_add(struct fair_queue *queue, struct job_flow *flow, struct queue_node *node,
+		    uint64_t stamp);
+void fair_queue_remove(struct fair_queue *queue, struct job_flow *flow, struct queue_node *node);
 /* Whose turn it is; NULL when nobody waits whose class is not blocked. */
-struct place_in_queue *turns_first(const struct turns *t);
+struct queue_node *fair_queue_first(const struct fair_queue *queue);
 /* The submitter had his turn. */
-void turns_serve(struct turns *t, struct line *l);
-void turns_block(struct turns *t, struct class *c, bool limited);
-void turns_wake(struct turns *t, struct class *c); /* harmless when it is not blocked */
-void turns_wake_all(struct turns *t);
+void fair_queue_mark_served(struct fair_queue *queue, struct job_flow *flow);
+void fair_queue_block(struct fair_queue *queue, struct job_class *job_class, bool group_full);
+void fair_queue_unblock(struct fair_queue *queue,
+			struct job_class *job_class); /* harmless when it is not blocked */
+void fair_queue_unblock_all(struct fair_queue *queue);
 
 #endif

@@ -8,692 +8,727 @@
 #include "sched/job/codec.h"
 #include "sched/job/parallel_steps.h"
 
-#define TABLE_ROOM_MIN 64u
-#define SLAB_ENTRIES   64u
+#define TABLE_CAPACITY_MIN 64u
+#define SLAB_ENTRIES       64u
 
-struct slab {
-	struct slab *next;
-	struct entry entry[SLAB_ENTRIES];
+struct job_slab {
+	struct job_slab *next;
+	struct job_entry entries[SLAB_ENTRIES];
 };
 
-_Static_assert(offsetof(struct entry, queued) == 0, "an entry is found from its place");
+_Static_assert(offsetof(struct job_entry, queue_node) == 0, "an entry is found from its place");
 
-void ledger_init(struct ledger *l, struct crew *crew)
+void job_index_init(struct job_index *index, struct worker_table *workers)
 {
-	*l = (struct ledger){.crew = crew};
-	arrays_init(&l->arrays);
-	turns_init(&l->turns, crew);
+	*index = (struct job_index){.workers = workers};
+	array_index_init(&index->arrays);
+	fair_queue_init(&index->fair_queue, workers);
 }
 
-void ledger_fini(struct ledger *l)
+void job_index_fini(struct job_index *index)
 {
-	turns_fini(&l->turns);
-	while (l->slabs) {
-		struct slab *next = l->slabs->next;
+	fair_queue_fini(&index->fair_queue);
+	while (index->slabs) {
+		struct job_slab *next = index->slabs->next;
 
-		free(l->slabs);
-		l->slabs = next;
+		free(index->slabs);
+		index->slabs = next;
 	}
-	free(l->table);
-	schedule_fini(&l->schedule);
-	sequels_fini(&l->sequels);
-	arrays_fini(&l->arrays);
-	ledger_init(l, l->crew);
+	free(index->table);
+	timer_heap_fini(&index->timers);
+	dependency_index_fini(&index->dependencies);
+	array_index_fini(&index->arrays);
+	job_index_init(index, index->workers);
 }
 
 /* --- the table: linear probing, never more than half full --- */
 
-static size_t slot_of(const struct ledger *l, struct id id)
+static size_t find_slot(const struct job_index *index, struct id id)
 {
-	size_t at = (size_t)id_hash(id) & (l->room - 1);
+	size_t slot = (size_t)id_hash(id) & (index->capacity - 1);
 
-	must(l->room > 0);
-	while (l->table[at] && !id_same(l->table[at]->id, id))
-		at = (at + 1) & (l->room - 1);
-	return at;
+	must(index->capacity > 0);
+	while (index->table[slot] && !id_equal(index->table[slot]->id, id))
+		slot = (slot + 1) & (index->capacity - 1);
+	return slot;
 }
 
-static void grow(struct ledger *l)
+static void grow_table(struct job_index *index)
 {
-	struct entry **old = l->table;
-	size_t room = l->room;
+	struct job_entry **old = index->table;
+	size_t old_capacity = index->capacity;
 
-	l->room = room ? room * 2 : TABLE_ROOM_MIN;
-	l->table = calloc(l->room, sizeof(*l->table));
-	must(l->table);
-	for (size_t i = 0; i < room; i++)
+	index->capacity = old_capacity ? old_capacity * 2 : TABLE_CAPACITY_MIN;
+	index->table = calloc(index->capacity, sizeof(*index->table));
+	must(index->table);
+	for (size_t i = 0; i < old_capacity; i++)
 		if (old[i])
-			l->table[slot_of(l, old[i]->id)] = old[i];
+			index->table[find_slot(index, old[i]->id)] = old[i];
 	free(old);
 }
 
 /* Those that were pushed on by the one that leaves move back. */
-static void table_drop(struct ledger *l, struct id id)
+static void remove_from_table(struct job_index *index, struct id id)
 {
-	size_t hole = slot_of(l, id), mask = l->room - 1;
+	size_t hole = find_slot(index, id), mask = index->capacity - 1;
 
-	must(l->table[hole]);
-	for (size_t at = (hole + 1) & mask; l->table[at]; at = (at + 1) & mask) {
-		size_t home = (size_t)id_hash(l->table[at]->id) & mask;
+	must(index->table[hole]);
+	for (size_t slot = (hole + 1) & mask; index->table[slot]; slot = (slot + 1) & mask) {
+		size_t ideal = (size_t)id_hash(index->table[slot]->id) & mask;
 
-		if (((at - home) & mask) >= ((at - hole) & mask)) {
-			l->table[hole] = l->table[at];
-			hole = at;
+		if (((slot - ideal) & mask) >= ((slot - hole) & mask)) {
+			index->table[hole] = index->table[slot];
+			hole = slot;
 		}
 	}
-	l->table[hole] = NULL;
-	l->count--;
+	index->table[hole] = NULL;
+	index->count--;
 }
 
-struct entry *ledger_find(const struct ledger *l, struct id job)
+struct job_entry *job_index_find(const struct job_index *index, struct id job)
 {
-	return l->room ? l->table[slot_of(l, job)] : NULL;
+	return index->capacity ? index->table[find_slot(index, job)] : NULL;
 }
 
-struct entry *ledger_find_step(const struct ledger *l, struct attempt a)
+struct job_entry *job_index_find_step(const struct job_index *index, struct attempt attempt)
 {
-	struct entry *e = ledger_find(l, a.job), *s = e ? e->strand : NULL;
+	struct job_entry *entry = job_index_find(index, attempt.job),
+			 *step = entry ? entry->next_step : NULL;
 
-	while (s && s->step != a.step)
-		s = s->strand;
-	return s ? s : e;
+	while (step && step->step != attempt.step)
+		step = step->next_step;
+	return step ? step : entry;
 }
 
-static struct entry *take_spare(struct ledger *l)
+static struct job_entry *alloc_entry(struct job_index *index)
 {
-	struct entry *e = l->spare;
+	struct job_entry *entry = index->free_entries;
 
-	if (!e) {
-		struct slab *slab = malloc(sizeof(*slab));
+	if (!entry) {
+		struct job_slab *slab = malloc(sizeof(*slab));
 
 		must(slab);
-		slab->next = l->slabs;
-		l->slabs = slab;
+		slab->next = index->slabs;
+		index->slabs = slab;
 		for (uint32_t i = 0; i < SLAB_ENTRIES; i++) {
-			slab->entry[i].newer = e;
-			e = &slab->entry[i];
+			slab->entries[i].newer = entry;
+			entry = &slab->entries[i];
 		}
 	}
-	l->spare = e->newer;
-	memset(e, 0, sizeof(*e));
-	return e;
+	index->free_entries = entry->newer;
+	memset(entry, 0, sizeof(*entry));
+	return entry;
 }
 
-static struct entry *make(struct ledger *l, struct id id)
+static struct job_entry *create_entry(struct job_index *index, struct id id)
 {
-	struct entry *e = take_spare(l);
+	struct job_entry *entry = alloc_entry(index);
 
-	if (2 * (l->count + 1) > l->room)
-		grow(l);
-	e->id = id;
-	l->table[slot_of(l, id)] = e;
-	l->count++;
-	return e;
+	if (2 * (index->count + 1) > index->capacity)
+		grow_table(index);
+	entry->id = id;
+	index->table[find_slot(index, id)] = entry;
+	index->count++;
+	return entry;
 }
 
 /* --- lists --- */
 
-struct elements *ledger_elements(const struct ledger *l, const struct entry *e)
+struct array_state *job_index_as_array(const struct job_index *index, const struct job_entry *entry)
 {
-	struct elements *x = e->array ? l->arrays.at[e->array] : NULL;
+	struct array_state *array =
+		entry->array_slot ? index->arrays.slots[entry->array_slot] : NULL;
 
-	return x && x->entry == e ? x : NULL;
+	return array && array->entry == entry ? array : NULL;
 }
 
-struct elements *ledger_array(const struct ledger *l, const struct entry *e)
+struct array_state *job_index_parent_array(const struct job_index *index,
+					   const struct job_entry *entry)
 {
-	struct elements *x = e->array ? l->arrays.at[e->array] : NULL;
+	struct array_state *array =
+		entry->array_slot ? index->arrays.slots[entry->array_slot] : NULL;
 
-	return x && x->entry != e ? x : NULL;
+	return array && array->entry != entry ? array : NULL;
 }
 
-static struct entries *list_of(struct ledger *l, const struct entry *e)
+static struct job_list *list_of(struct job_index *index, const struct job_entry *entry)
 {
-	struct elements *x = ledger_array(l, e);
+	struct array_state *array = job_index_parent_array(index, entry);
 
-	if (x)
-		return elements_list(x, e->state, e->ended_us);
-	return job_is_ended(e->state) ? &l->ended : &l->active;
+	if (array)
+		return array_state_list_for(array, entry->state, entry->ended_us);
+	return job_state_is_ended(entry->state) ? &index->ended : &index->active;
 }
 
-static void list_add(struct ledger *l, struct entry *e)
+static void list_add(struct job_index *index, struct job_entry *entry)
 {
-	struct entries *list = list_of(l, e);
-	struct elements *x = ledger_array(l, e);
+	struct job_list *list = list_of(index, entry);
+	struct array_state *array = job_index_parent_array(index, entry);
 
-	e->newer = NULL;
-	e->older = list->newest;
-	*(e->older ? &e->older->newer : &list->oldest) = e;
-	list->newest = e;
+	entry->newer = NULL;
+	entry->older = list->newest;
+	*(entry->older ? &entry->older->newer : &list->oldest) = entry;
+	list->newest = entry;
 	list->count++;
-	if (x)
-		arrays_moved(&l->arrays, x, list, 1);
+	if (array)
+		array_index_list_changed(&index->arrays, array, list, 1);
 }
 
-static void list_drop(struct ledger *l, struct entry *e)
+static void list_remove(struct job_index *index, struct job_entry *entry)
 {
-	struct entries *list = list_of(l, e);
-	struct elements *x = ledger_array(l, e);
+	struct job_list *list = list_of(index, entry);
+	struct array_state *array = job_index_parent_array(index, entry);
 
 	must(list->count > 0);
-	*(e->older ? &e->older->newer : &list->oldest) = e->newer;
-	*(e->newer ? &e->newer->older : &list->newest) = e->older;
-	e->older = e->newer = NULL;
+	*(entry->older ? &entry->older->newer : &list->oldest) = entry->newer;
+	*(entry->newer ? &entry->newer->older : &list->newest) = entry->older;
+	entry->older = entry->newer = NULL;
 	list->count--;
-	if (x)
-		arrays_moved(&l->arrays, x, list, -1);
+	if (array)
+		array_index_list_changed(&index->arrays, array, list, -1);
 }
 
-static void hand_leave(struct ledger *l, struct entry *e)
+static void release_worker_slot(struct job_index *index, struct job_entry *entry)
 {
-	struct hand *h = e->hand;
+	struct worker_entry *worker = entry->worker;
 
-	if (!h)
+	if (!worker)
 		return;
-	must(h->used > 0);
-	group_left(l->crew, e->line->class->group);
-	*(e->hand_older ? &e->hand_older->hand_newer : &h->jobs) = e->hand_newer;
-	if (e->hand_newer)
-		e->hand_newer->hand_older = e->hand_older;
-	e->hand_older = e->hand_newer = NULL;
-	e->hand = NULL;
-	h->used--;
-	h->behind -= e->behind;
-	e->behind = false;
+	must(worker->used_slots > 0);
+	worker_group_remove_active(index->workers, entry->flow->job_class->group);
+	*(entry->worker_prev ? &entry->worker_prev->worker_next : &worker->jobs) =
+		entry->worker_next;
+	if (entry->worker_next)
+		entry->worker_next->worker_prev = entry->worker_prev;
+	entry->worker_prev = entry->worker_next = NULL;
+	entry->worker = NULL;
+	worker->used_slots--;
+	worker->preassigned -= entry->preassigned;
+	entry->preassigned = false;
 }
 
-static void hand_join(struct ledger *l, struct entry *e)
+static void occupy_worker_slot(struct job_index *index, struct job_entry *entry)
 {
-	struct hand *h = crew_add(l->crew, e->worker);
+	struct worker_entry *worker = worker_table_add(index->workers, entry->worker_id);
 
-	if (!h)
+	if (!worker)
 		return;
-	e->hand = h;
-	e->hand_newer = h->jobs;
-	if (h->jobs)
-		h->jobs->hand_older = e;
-	h->jobs = e;
-	h->used++;
-	group_joined(l->crew, e->line->class->group);
+	entry->worker = worker;
+	entry->worker_next = worker->jobs;
+	if (worker->jobs)
+		worker->jobs->worker_prev = entry;
+	worker->jobs = entry;
+	worker->used_slots++;
+	worker_group_add_active(index->workers, entry->flow->job_class->group);
 }
 
 /* An array lets its submitter's other jobs pass after each element. */
-static uint64_t age_of(const struct ledger *l, const struct entry *e)
+static uint64_t queue_stamp(const struct job_index *index, const struct job_entry *entry)
 {
-	const struct elements *x = ledger_elements(l, e);
+	const struct array_state *array = job_index_as_array(index, entry);
 
-	return x && x->turned ? x->turned : e->submitted_us;
+	return array && array->served_us ? array->served_us : entry->submitted_us;
 }
 
 /* For its turn, or, where its steps share a directory, for the worker that has it. */
-static void wait(struct ledger *l, struct entry *e)
+static void enqueue(struct job_index *index, struct job_entry *entry)
 {
-	struct hand *h = id_is_none(e->worker) ? NULL : crew_add(l->crew, e->worker);
+	struct worker_entry *worker = id_is_none(entry->worker_id)
+					      ? NULL
+					      : worker_table_add(index->workers, entry->worker_id);
 
-	e->homing = h != NULL;
-	if (h)
-		queue_add(crew_queue(l->crew, h), &e->queued, e->priority, e->submitted_us);
+	entry->pinned = worker != NULL;
+	if (worker)
+		job_queue_add(worker_table_pinned_queue(index->workers, worker), &entry->queue_node,
+			      entry->priority, entry->submitted_us);
 	else
-		turns_add(&l->turns, e->line, &e->queued, age_of(l, e));
+		fair_queue_add(&index->fair_queue, entry->flow, &entry->queue_node,
+			       queue_stamp(index, entry));
 }
 
-static void wait_no_more(struct ledger *l, struct entry *e)
+static void stop_waiting(struct job_index *index, struct job_entry *entry)
 {
-	schedule_leave(&l->schedule, &e->due);
-	if (!e->queued.waits)
+	timer_heap_remove(&index->timers, &entry->timer);
+	if (!entry->queue_node.linked)
 		return;
-	if (e->homing)
-		queue_leave(crew_find(l->crew, e->worker)->homing, &e->queued);
+	if (entry->pinned)
+		job_queue_remove(worker_table_find(index->workers, entry->worker_id)->pinned_jobs,
+				 &entry->queue_node);
 	else
-		turns_leave(&l->turns, e->line, &e->queued);
-	e->homing = false;
+		fair_queue_remove(&index->fair_queue, entry->flow, &entry->queue_node);
+	entry->pinned = false;
 }
 
-static void line_leave(struct ledger *l, struct entry *e)
+static void leave_flow(struct job_index *index, struct job_entry *entry)
 {
-	wait_no_more(l, e);
-	if (e->line)
-		turns_forget(&l->turns, e->line);
-	e->line = NULL;
+	stop_waiting(index, entry);
+	if (entry->flow)
+		fair_queue_unref_flow(&index->fair_queue, entry->flow);
+	entry->flow = NULL;
 }
 
 /* For its turn: a job, or an array while one of its elements may begin. */
-static bool is_waiting(const struct ledger *l, const struct entry *e)
+static bool is_placeable(const struct job_index *index, const struct job_entry *entry)
 {
-	const struct elements *x = ledger_elements(l, e);
+	const struct array_state *array = job_index_as_array(index, entry);
 
-	return e->state == JOB_QUEUED &&
-	       (x ? elements_may_begin(x) && (e->busy == 0 || e->busy == x->folding)
-		  : e->busy == 0);
+	return entry->state == JOB_QUEUED &&
+	       (array ? array_state_can_start(array) && (entry->pending_token == 0 ||
+							 entry->pending_token == array->prune_token)
+		      : entry->pending_token == 0);
 }
 
 /* Holds invariants 3 to 6 after anything changed. */
-static void arrange(struct ledger *l, struct entry *e)
+static void reindex(struct job_index *index, struct job_entry *entry)
 {
-	bool wide = !e->whole && e->strand;
-	bool waits = !wide && is_waiting(l, e);
-	bool held = !wide && job_is_held(e->state);
-	bool due = !wide && e->state == JOB_SCHEDULED && e->busy == 0;
+	bool parallel = !entry->parent && entry->next_step;
+	bool placeable = !parallel && is_placeable(index, entry);
+	bool assigned = !parallel && job_state_is_assigned(entry->state);
+	bool scheduled = !parallel && entry->state == JOB_SCHEDULED && entry->pending_token == 0;
 
-	if (!waits && !due)
-		wait_no_more(l, e);
-	else if (waits && !e->queued.waits)
-		wait(l, e);
-	else if (due && e->due.at == 0)
-		schedule_add(&l->schedule, &e->due, e->ended_us);
-	if (e->hand && (!held || !id_same(e->hand->id, e->worker)))
-		hand_leave(l, e);
-	if (!e->hand && held)
-		hand_join(l, e);
-	if (job_is_ended(e->state))
-		line_leave(l, e);
+	if (!placeable && !scheduled)
+		stop_waiting(index, entry);
+	else if (placeable && !entry->queue_node.linked)
+		enqueue(index, entry);
+	else if (scheduled && entry->timer.index == 0)
+		timer_heap_add(&index->timers, &entry->timer, entry->ended_us);
+	if (entry->worker && (!assigned || !id_equal(entry->worker->id, entry->worker_id)))
+		release_worker_slot(index, entry);
+	if (!entry->worker && assigned)
+		occupy_worker_slot(index, entry);
+	if (job_state_is_ended(entry->state))
+		leave_flow(index, entry);
 }
 
-static void arrange_all(struct ledger *l, struct entry *e)
+static void reindex_with_steps(struct job_index *index, struct job_entry *entry)
 {
-	for (arrange(l, e), e = e->strand; e; e = e->strand)
-		arrange(l, e);
+	for (reindex(index, entry), entry = entry->next_step; entry; entry = entry->next_step)
+		reindex(index, entry);
 }
 
 /* Jobs, not those of their steps that run beside each other. */
-static void count_queued(struct ledger *l, const struct entry *e, enum job_state to)
+static void update_queued_count(struct job_index *index, const struct job_entry *entry,
+				enum job_state to)
 {
-	if (e->whole)
+	if (entry->parent)
 		return;
-	l->queued += to == JOB_QUEUED;
-	l->queued -= e->state == JOB_QUEUED;
+	index->queued_count += to == JOB_QUEUED;
+	index->queued_count -= entry->state == JOB_QUEUED;
 }
 
 /* What the record says of its elements. When a retry is written down, or taken back, or the array is
  * cancelled, those that failed stand elsewhere. */
-static void tell_elements(struct ledger *l, struct elements *x, const struct job *job)
+static void update_array(struct job_index *index, struct array_state *array, const struct job *job)
 {
-	struct entries *const lists[] = {&x->again, &x->kept[KEPT_BAD]};
-	struct entry *loose = NULL;
+	struct job_list *const lists[] = {&array->to_retry, &array->ended[ELEMENT_FAILED]};
+	struct job_entry *detached = NULL;
 
-	for (int i = 0; i < 2 && (job->tally.retried_us != x->tally.retried_us ||
-				  job->tally.cancelled != x->tally.cancelled);
+	for (int i = 0; i < 2 && (job->progress.retried_us != array->progress.retried_us ||
+				  job->progress.cancelled != array->progress.cancelled);
 	     i++)
 		while (lists[i]->newest) {
-			struct entry *e = lists[i]->newest;
+			struct job_entry *entry = lists[i]->newest;
 
-			list_drop(l, e);
-			e->newer = loose;
-			loose = e;
+			list_remove(index, entry);
+			entry->newer = detached;
+			detached = entry;
 		}
-	elements_told(x, job);
-	while (loose) {
-		struct entry *e = loose;
+	array_state_update(array, job);
+	while (detached) {
+		struct job_entry *entry = detached;
 
-		loose = e->newer;
-		list_add(l, e);
+		detached = entry->newer;
+		list_add(index, entry);
 	}
-	arrays_due(&l->arrays, x);
+	array_index_mark_dirty(&index->arrays, array);
 }
 
-static void take_over_array(struct ledger *l, struct entry *e, const struct job *job)
+static void link_to_array(struct job_index *index, struct job_entry *entry, const struct job *job)
 {
-	struct elements *x;
+	struct array_state *array;
 
 	if (!job_is_array(job) && !job_is_element(job))
 		return;
-	e->array = arrays_place(&l->arrays, job_is_array(job) ? job->id : job->array);
-	x = l->arrays.at[e->array];
+	entry->array_slot = array_index_find_or_add(&index->arrays,
+						    job_is_array(job) ? job->id : job->array_id);
+	array = index->arrays.slots[entry->array_slot];
 	if (!job_is_array(job))
 		return;
-	x->entry = e;
-	tell_elements(l, x, job);
+	array->entry = entry;
+	update_array(index, array, job);
 }
 
-static void take_over(struct ledger *l, struct entry *e, const struct job *job)
+static void copy_from_record(struct job_index *index, struct job_entry *entry,
+			     const struct job *job)
 {
-	const struct hand *h = job_is_held(job->state) ? crew_find(l->crew, job->worker) : NULL;
+	const struct worker_entry *worker = job_state_is_assigned(job->state)
+						    ? worker_table_find(index->workers, job->worker)
+						    : NULL;
 
-	if (!e->line && !job_is_ended(job->state)) {
-		e->roams = job_roams(job, job->step);
-		e->line = turns_know(&l->turns, job_group(job, job->step), job_on(job, job->step),
-				     task_needs(&job->task), job->uid, job->task.priority);
+	if (!entry->flow && !job_state_is_ended(job->state)) {
+		entry->own_placement = job_step_has_own_placement(job, job->step);
+		entry->flow = fair_queue_ref_flow(
+			&index->fair_queue, job_step_group(job, job->step),
+			job_step_constraints(job, job->step),
+			job_spec_required_capabilities(&job->spec), job->uid, job->spec.priority);
 	}
-	if (e->number != job->number || e->step != job->step)
-		e->heard = false;
-	count_queued(l, e, job->state);
-	e->state = job->state;
-	e->ended = job_is_ended(job->state);
-	e->on_lost = (uint8_t)job->task.on_lost;
-	e->priority = (uint8_t)job->task.priority;
-	e->step = job->step;
-	e->number = job->number;
-	e->worker = job->state != JOB_QUEUED ? job->worker : e->roams ? id_none : job->home;
-	e->shares = job->run > 0;
-	e->retries = job->tries > 0;
-	e->worker_boot = job->worker_boot;
-	e->submitted_us = job->submitted_us;
-	e->ended_us = job->state == JOB_SCHEDULED ? job->due_us : job->ended_us;
-	e->ghost = h && job->assigned_us < h->registered_us;
-	take_over_array(l, e, job);
+	if (entry->attempt != job->attempt || entry->step != job->step)
+		entry->acknowledged = false;
+	update_queued_count(index, entry, job->state);
+	entry->state = job->state;
+	entry->ended = job_state_is_ended(job->state);
+	entry->on_lost = (uint8_t)job->spec.on_lost;
+	entry->priority = (uint8_t)job->spec.priority;
+	entry->step = job->step;
+	entry->attempt = job->attempt;
+	entry->worker_id = job->state != JOB_QUEUED ? job->worker
+			   : entry->own_placement   ? id_none
+						    : job->workdir_worker;
+	entry->has_workdir = job->workdir_attempt > 0;
+	entry->is_retry = job->failed_tries > 0;
+	entry->worker_boot = job->worker_boot;
+	entry->submitted_us = job->submitted_us;
+	entry->ended_us = job->state == JOB_SCHEDULED ? job->due_us : job->ended_us;
+	entry->stale = worker && job->assigned_us < worker->registered_us;
+	link_to_array(index, entry, job);
 }
 
-static void drop(struct ledger *l, struct entry *e)
+static void free_entry(struct job_index *index, struct job_entry *entry)
 {
-	hand_leave(l, e);
-	line_leave(l, e);
-	count_queued(l, e, JOB_NONE);
-	e->newer = l->spare;
-	l->spare = e;
+	release_worker_slot(index, entry);
+	leave_flow(index, entry);
+	update_queued_count(index, entry, JOB_NONE);
+	entry->newer = index->free_entries;
+	index->free_entries = entry;
 }
 
 /* The entries of steps that run beside each other, in their order: those that were there stay. */
-static void note_strands(struct ledger *l, struct entry *e, const struct job *job)
+static void update_step_entries(struct job_index *index, struct job_entry *entry,
+				const struct job *job)
 {
-	struct strand each[STEPS_MAX];
-	bool wide = (e->strand || job->task.steps.len > 0) && !job_is_ended(job->state) &&
-		    !job_is_array(job) && block_is_wide(job);
-	uint32_t n = wide && (job->strands.len || job->state == JOB_QUEUED)
-			     ? block_strands(job, each)
+	struct parallel_step steps[STEPS_MAX];
+	bool parallel = (entry->next_step || job->spec.steps.len > 0) &&
+			!job_state_is_ended(job->state) && !job_is_array(job) &&
+			job_in_parallel_block(job);
+	uint32_t n = parallel && (job->parallel_steps.len || job->state == JOB_QUEUED)
+			     ? parallel_steps_list(job, steps)
 			     : 0;
-	struct entry **at = &e->strand;
+	struct job_entry **cursor = &entry->next_step;
 
 	for (uint32_t i = 0; i < n; i++) {
-		struct job one = *job;
+		struct job view = *job;
 
-		block_as(&one, &each[i]);
-		while (*at && (*at)->step < one.step) {
-			struct entry *gone = *at;
+		parallel_view_step(&view, &steps[i]);
+		while (*cursor && (*cursor)->step < view.step) {
+			struct job_entry *obsolete = *cursor;
 
-			*at = gone->strand;
-			drop(l, gone);
+			*cursor = obsolete->next_step;
+			free_entry(index, obsolete);
 		}
-		if (!*at || (*at)->step != one.step) {
-			struct entry *s = take_spare(l);
+		if (!*cursor || (*cursor)->step != view.step) {
+			struct job_entry *step = alloc_entry(index);
 
-			s->id = e->id;
-			s->whole = e;
-			s->busy = e->busy;
-			s->strand = *at;
-			*at = s;
+			step->id = entry->id;
+			step->parent = entry;
+			step->pending_token = entry->pending_token;
+			step->next_step = *cursor;
+			*cursor = step;
 		}
-		wait_no_more(l, *at);
-		take_over(l, *at, &one);
-		at = &(*at)->strand;
+		stop_waiting(index, *cursor);
+		copy_from_record(index, *cursor, &view);
+		cursor = &(*cursor)->next_step;
 	}
-	while (*at) {
-		struct entry *gone = *at;
+	while (*cursor) {
+		struct job_entry *obsolete = *cursor;
 
-		*at = gone->strand;
-		drop(l, gone);
+		*cursor = obsolete->next_step;
+		free_entry(index, obsolete);
 	}
 }
 
 /* Whom it waits for, and who waits for it. */
-static void note_sequels(struct ledger *l, const struct job *job)
+static void update_dependencies(struct job_index *index, const struct job *job)
 {
-	const struct bytes nobody = {0};
-	bool ended = job_is_ended(job->state);
+	const struct bytes none = {0};
+	bool ended = job_state_is_ended(job->state);
 
-	sequels_set(&l->sequels, job->id, ended ? nobody : job->task.after);
+	dependency_index_set(&index->dependencies, job->id, ended ? none : job->spec.dependencies);
 	if (ended)
-		sequels_ended(&l->sequels, job->id);
+		dependency_index_job_ended(&index->dependencies, job->id);
 }
 
 /* It stands in another list than it will. */
-static bool moves(struct ledger *l, const struct entry *e, const struct job *job)
+static bool changes_list(struct job_index *index, const struct job_entry *entry,
+			 const struct job *job)
 {
-	struct elements *x = ledger_array(l, e);
+	struct array_state *array = job_index_parent_array(index, entry);
 
-	return x ? elements_list(x, job->state, job->ended_us) != list_of(l, e)
-		 : job_is_ended(job->state) != e->ended;
+	return array ? array_state_list_for(array, job->state, job->ended_us) !=
+			       list_of(index, entry)
+		     : job_state_is_ended(job->state) != entry->ended;
 }
 
 /* Of an element something has changed: its array may begin another, or not any more. */
-static void arrange_array(struct ledger *l, const struct entry *e)
+static void reindex_parent_array(struct job_index *index, const struct job_entry *entry)
 {
-	struct elements *x = ledger_array(l, e);
+	struct array_state *array = job_index_parent_array(index, entry);
 
-	if (x && x->entry)
-		arrange(l, x->entry);
+	if (array && array->entry)
+		reindex(index, array->entry);
 }
 
-struct entry *ledger_note(struct ledger *l, const struct job *job)
+struct job_entry *job_index_update(struct job_index *index, const struct job *job)
 {
-	struct entry *e = ledger_find(l, job->id);
-	bool stays = e && !moves(l, e, job);
+	struct job_entry *entry = job_index_find(index, job->id);
+	bool same_list = entry && !changes_list(index, entry, job);
 
-	if (!e)
-		e = make(l, job->id);
-	else if (!stays)
-		list_drop(l, e);
-	wait_no_more(l, e);
-	if (e->line && e->step != job->step &&
-	    (job_roams(job, e->step) || job_roams(job, job->step))) {
-		hand_leave(l, e);
-		line_leave(l, e);
+	if (!entry)
+		entry = create_entry(index, job->id);
+	else if (!same_list)
+		list_remove(index, entry);
+	stop_waiting(index, entry);
+	if (entry->flow && entry->step != job->step &&
+	    (job_step_has_own_placement(job, entry->step) ||
+	     job_step_has_own_placement(job, job->step))) {
+		release_worker_slot(index, entry);
+		leave_flow(index, entry);
 	}
-	take_over(l, e, job);
-	note_strands(l, e, job);
-	if (!stays)
-		list_add(l, e);
-	arrange_all(l, e);
-	arrange_array(l, e);
-	note_sequels(l, job);
-	return e;
+	copy_from_record(index, entry, job);
+	update_step_entries(index, entry, job);
+	if (!same_list)
+		list_add(index, entry);
+	reindex_with_steps(index, entry);
+	reindex_parent_array(index, entry);
+	update_dependencies(index, job);
+	return entry;
 }
 
-void ledger_busy(struct ledger *l, struct entry *e, uint64_t token)
+void job_index_set_pending(struct job_index *index, struct job_entry *entry, uint64_t token)
 {
-	struct elements *x = ledger_array(l, e);
+	struct array_state *array = job_index_parent_array(index, entry);
 
-	must(token == 0 || e->busy == 0);
-	must(!e->whole);
-	if (x) {
-		x->changing += (token != 0);
-		x->changing -= (e->busy != 0);
-		if (x->changing == 0) {
-			x->rests = false;
-			arrays_due(&l->arrays, x);
+	must(token == 0 || entry->pending_token == 0);
+	must(!entry->parent);
+	if (array) {
+		array->pending_writes += (token != 0);
+		array->pending_writes -= (entry->pending_token != 0);
+		if (array->pending_writes == 0) {
+			array->paused = false;
+			array_index_mark_dirty(&index->arrays, array);
 		}
 	}
-	for (struct entry *s = e; s; s = s->strand)
-		s->busy = token;
-	arrange_all(l, e);
+	for (struct job_entry *step = entry; step; step = step->next_step)
+		step->pending_token = token;
+	reindex_with_steps(index, entry);
 	if (token == 0)
-		arrange_array(l, e); /* it rested until then */
+		reindex_parent_array(index, entry); /* it rested until then */
 }
 
-static void forget_array(struct ledger *l, struct entry *e)
+static void unlink_from_array(struct job_index *index, struct job_entry *entry)
 {
-	struct elements *x = l->arrays.at[e->array];
+	struct array_state *array = index->arrays.slots[entry->array_slot];
 
-	if (x->entry == e) {
-		x->entry = NULL;
+	if (array->entry == entry) {
+		array->entry = NULL;
 	} else {
-		x->changing -= (e->busy != 0);
-		if (!e->ended)
-			x->next = x->tally.next; /* it never began: its index is free */
-		arrange_array(l, e);
-		arrays_due(&l->arrays, x);
+		array->pending_writes -= (entry->pending_token != 0);
+		if (!entry->ended)
+			array->next_index =
+				array->progress.next_index; /* it never began: its index is free */
+		reindex_parent_array(index, entry);
+		array_index_mark_dirty(&index->arrays, array);
 	}
-	arrays_let_go(&l->arrays, e->array);
+	array_index_remove_if_unused(&index->arrays, entry->array_slot);
 }
 
-void ledger_forget(struct ledger *l, struct entry *e)
+void job_index_remove(struct job_index *index, struct job_entry *entry)
 {
-	must(!e->fresh && !e->whole);
-	sequels_set(&l->sequels, e->id, (struct bytes){0});
-	sequels_ended(&l->sequels, e->id);
-	while (e->strand) {
-		struct entry *gone = e->strand;
+	must(!entry->pending_submit && !entry->parent);
+	dependency_index_set(&index->dependencies, entry->id, (struct bytes){0});
+	dependency_index_job_ended(&index->dependencies, entry->id);
+	while (entry->next_step) {
+		struct job_entry *obsolete = entry->next_step;
 
-		e->strand = gone->strand;
-		drop(l, gone);
+		entry->next_step = obsolete->next_step;
+		free_entry(index, obsolete);
 	}
-	list_drop(l, e);
-	table_drop(l, e->id);
-	if (e->array)
-		forget_array(l, e);
-	drop(l, e);
+	list_remove(index, entry);
+	remove_from_table(index, entry->id);
+	if (entry->array_slot)
+		unlink_from_array(index, entry);
+	free_entry(index, entry);
 }
 
 /* --- arrays --- */
 
-void ledger_turned(struct ledger *l, struct elements *x, uint64_t turned)
+void job_index_requeue_array(struct job_index *index, struct array_state *array, uint64_t served_us)
 {
-	must(x->entry);
-	x->turned = turned;
-	wait_no_more(l, x->entry);
-	arrange(l, x->entry);
+	must(array->entry);
+	array->served_us = served_us;
+	stop_waiting(index, array->entry);
+	reindex(index, array->entry);
 }
 
-bool ledger_next_index(const struct ledger *l, struct elements *x, uint32_t *index)
+bool job_index_next_element(const struct job_index *index, struct array_state *array,
+			    uint32_t *element)
 {
-	while (x->next <= x->array.last && ledger_find(l, array_element(x->job, x->next)))
-		x->next += x->array.step;
-	*index = x->next;
-	return x->next <= x->array.last;
+	while (array->next_index <= array->range.last &&
+	       job_index_find(index, job_array_element_id(array->job, array->next_index)))
+		array->next_index += array->range.step;
+	*element = array->next_index;
+	return array->next_index <= array->range.last;
 }
 
-void ledger_unheard(struct ledger *l)
+void job_index_clear_acknowledged(struct job_index *index)
 {
-	for (struct entry *e = l->active.oldest; e; e = e->newer)
-		for (struct entry *s = e; s; s = s->strand)
-			s->heard = false;
-	for (uint32_t i = 1; i < l->arrays.room; i++)
-		for (struct entry *e = l->arrays.at[i] ? l->arrays.at[i]->under_way.oldest : NULL;
-		     e; e = e->newer)
-			e->heard = false;
+	for (struct job_entry *entry = index->active.oldest; entry; entry = entry->newer)
+		for (struct job_entry *step = entry; step; step = step->next_step)
+			step->acknowledged = false;
+	for (uint32_t i = 1; i < index->arrays.capacity; i++)
+		for (struct job_entry *entry =
+			     index->arrays.slots[i] ? index->arrays.slots[i]->active.oldest : NULL;
+		     entry; entry = entry->newer)
+			entry->acknowledged = false;
 }
 
 /* --- reading it all --- */
 
-static int by_age(const void *a, const void *b)
+static int compare_by_time(const void *a, const void *b)
 {
-	const struct entry *x = *(struct entry *const *)a, *y = *(struct entry *const *)b;
-	uint64_t at = x->ended ? x->ended_us : x->submitted_us;
-	uint64_t bt = y->ended ? y->ended_us : y->submitted_us;
+	const struct job_entry *x = *(struct job_entry *const *)a,
+			       *y = *(struct job_entry *const *)b;
+	uint64_t x_us = x->ended ? x->ended_us : x->submitted_us;
+	uint64_t y_us = y->ended ? y->ended_us : y->submitted_us;
 
-	if (at != bt)
-		return at < bt ? -1 : 1;
+	if (x_us != y_us)
+		return x_us < y_us ? -1 : 1;
 	return id_cmp(x->id, y->id);
 }
 
 /* Entries in the table, in none of the orders yet. */
-static uint32_t read_all(struct ledger *l, const struct kv *map)
+static uint32_t load_entries(struct job_index *index, const struct kv *map)
 {
-	struct state_key first = {.at = "job/", .len = 4};
+	struct state_key first = {.data = "job/", .len = 4};
 	struct bytes key = state_key_bytes(&first), value, name;
-	uint32_t bad = 0;
+	uint32_t unreadable = 0;
 
 	while (kv_next(map, key, &key, &value) == OK && state_key_kind(key, &name) == STATE_JOB) {
 		struct job job;
-		struct entry *e;
+		struct job_entry *entry;
 
-		if (job_get(value, &job) != OK ||
-		    memcmp(job.id.b, name.at, sizeof(job.id.b)) != 0) {
-			bad++;
+		if (job_decode(value, &job) != OK ||
+		    memcmp(job.id.b, name.data, sizeof(job.id.b)) != 0) {
+			unreadable++;
 			continue;
 		}
-		e = make(l, job.id);
-		take_over(l, e, &job);
-		note_strands(l, e, &job);
-		note_sequels(l, &job);
+		entry = create_entry(index, job.id);
+		copy_from_record(index, entry, &job);
+		update_step_entries(index, entry, &job);
+		update_dependencies(index, &job);
 	}
-	return bad;
+	return unreadable;
 }
 
-void ledger_load(struct ledger *l, const struct kv *map, uint32_t *bad)
+void job_index_load(struct job_index *index, const struct kv *map, uint32_t *unreadable)
 {
-	struct entry **all;
+	struct job_entry **sorted;
 	size_t n = 0;
 
-	for (uint32_t i = 0; i < l->crew->count; i++) {
-		l->crew->hand[i]->jobs = NULL;
-		l->crew->hand[i]->used = 0;
-		l->crew->hand[i]->behind = 0;
-		free(l->crew->hand[i]->homing);
-		l->crew->hand[i]->homing = NULL;
+	for (uint32_t i = 0; i < index->workers->count; i++) {
+		index->workers->entries[i]->jobs = NULL;
+		index->workers->entries[i]->used_slots = 0;
+		index->workers->entries[i]->preassigned = 0;
+		free(index->workers->entries[i]->pinned_jobs);
+		index->workers->entries[i]->pinned_jobs = NULL;
 	}
-	for (uint32_t i = 0; i < l->crew->groups; i++)
-		l->crew->group[i]->active = 0;
-	ledger_fini(l);
-	*bad = read_all(l, map);
-	all = calloc(l->count + 1, sizeof(struct entry *));
-	must(all);
-	for (size_t i = 0; i < l->room; i++)
-		if (l->table[i])
-			all[n++] = l->table[i];
-	must(n == l->count);
-	qsort(all, n, sizeof(struct entry *), by_age);
+	for (uint32_t i = 0; i < index->workers->group_count; i++)
+		index->workers->groups[i]->active_jobs = 0;
+	job_index_fini(index);
+	*unreadable = load_entries(index, map);
+	sorted = calloc(index->count + 1, sizeof(struct job_entry *));
+	must(sorted);
+	for (size_t i = 0; i < index->capacity; i++)
+		if (index->table[i])
+			sorted[n++] = index->table[i];
+	must(n == index->count);
+	qsort(sorted, n, sizeof(struct job_entry *), compare_by_time);
 	for (size_t i = 0; i < n; i++) {
-		list_add(l, all[i]);
-		arrange_all(l, all[i]);
-		arrange_array(l, all[i]);
+		list_add(index, sorted[i]);
+		reindex_with_steps(index, sorted[i]);
+		reindex_parent_array(index, sorted[i]);
 	}
-	free(all);
+	free(sorted);
 }
 
-struct entry *entry_of_due(struct appointment *a)
+struct job_entry *job_entry_from_timer(struct timer_node *timer)
 {
-	return a ? (struct entry *)((char *)a - offsetof(struct entry, due)) : NULL;
+	return timer ? (struct job_entry *)((char *)timer - offsetof(struct job_entry, timer))
+		     : NULL;
 }
 
-struct attempt entry_attempt(const struct entry *e)
+struct attempt job_entry_attempt(const struct job_entry *entry)
 {
-	return (struct attempt){.job = e->id, .step = e->step, .number = e->number};
+	return (struct attempt){.job = entry->id, .step = entry->step, .number = entry->attempt};
 }
 
-struct entry *entry_whole(struct entry *e)
+struct job_entry *job_entry_root(struct job_entry *entry)
 {
-	return e->whole ? e->whole : e;
+	return entry->parent ? entry->parent : entry;
 }
 
-const struct entry *entry_that(const struct entry *e, bool (*is)(const struct entry *))
+const struct job_entry *job_entry_find_step(const struct job_entry *entry,
+					    bool (*predicate)(const struct job_entry *))
 {
-	const struct entry *s = e->whole ? NULL : e->strand;
+	const struct job_entry *step = entry->parent ? NULL : entry->next_step;
 
-	if (!s)
-		return is(e) ? e : NULL;
-	while (s && !is(s))
-		s = s->strand;
-	return s;
+	if (!step)
+		return predicate(entry) ? entry : NULL;
+	while (step && !predicate(step))
+		step = step->next_step;
+	return step;
 }
 
-static bool is_queued(const struct entry *e)
+static bool is_queued(const struct job_entry *entry)
 {
-	return e->state == JOB_QUEUED;
+	return entry->state == JOB_QUEUED;
 }
 
-const struct entry *entry_waiting(const struct entry *e)
+const struct job_entry *job_entry_queued_step(const struct job_entry *entry)
 {
-	const struct entry *s = entry_that(e, is_queued);
+	const struct job_entry *step = job_entry_find_step(entry, is_queued);
 
-	return s ? s : e;
+	return step ? step : entry;
 }
 
-bool entry_is_settled(const struct entry *e)
+bool job_entry_is_committed(const struct job_entry *entry)
 {
-	return e->busy == 0 && !(e->whole ? e->whole : e)->fresh;
+	return entry->pending_token == 0 &&
+	       !(entry->parent ? entry->parent : entry)->pending_submit;
 }
 
-static bool is_away(const struct entry *e)
+static bool is_unreachable(const struct job_entry *entry)
 {
-	return job_is_held(e->state) && (!e->hand || !e->hand->attached || e->ghost);
+	return job_state_is_assigned(entry->state) &&
+	       (!entry->worker || !entry->worker->attached || entry->stale);
 }
 
-const struct entry *entry_away(const struct entry *e)
+const struct job_entry *job_entry_unreachable_step(const struct job_entry *entry)
 {
-	return entry_that(e, is_away);
+	return job_entry_find_step(entry, is_unreachable);
 }
 
-bool entry_is_unknown(const struct entry *e)
+bool job_entry_is_unknown(const struct job_entry *entry)
 {
-	return entry_away(e) != NULL;
+	return job_entry_unreachable_step(entry) != NULL;
 }
 
-static bool is_ghost(const struct entry *e)
+static bool is_stale(const struct job_entry *entry)
 {
-	return e->state == JOB_EXECUTING && e->hand && e->hand->registered && e->ghost;
+	return entry->state == JOB_EXECUTING && entry->worker && entry->worker->registered &&
+	       entry->stale;
 }
 
-bool entry_is_ghost(const struct entry *e)
+bool job_entry_is_stale(const struct job_entry *entry)
 {
-	return entry_that(e, is_ghost) != NULL;
+	return job_entry_find_step(entry, is_stale) != NULL;
 }

@@ -22,96 +22,101 @@
 #include "sched/job/job.h"
 #include "sched/state/kv.h"
 
-struct fresh; /* sched/director/control/internal.h */
+struct pending_submit; /* sched/director/control/internal.h */
 
-struct entry {
-	struct place_in_queue queued; /* first: an entry is found from its place */
-	struct line *line; /* where it waits for its turn, or may again; NULL: it has ended */
-	struct appointment due;
+struct job_entry {
+	struct queue_node queue_node; /* first: an entry is found from its place */
+	struct job_flow *flow; /* where it waits for its turn, or may again; NULL: it has ended */
+	struct timer_node timer;
 	struct id id;
-	struct id worker; /* of a job that waits: the one that it must go on at, or none */
+	struct id worker_id; /* of a job that waits: the one that it must go on at, or none */
 	uint64_t worker_boot;
 	uint64_t submitted_us;
 	uint64_t ended_us; /* scheduled: it is due; under way: it began, if its worker told us */
-	uint64_t busy;
-	struct fresh *fresh;
-	struct hand *hand;
-	struct entry *hand_older, *hand_newer;
-	struct entry *older, *newer; /* in its list */
-	struct entry *whole;         /* of one step of a block: its job's; else NULL */
-	struct entry *
-		strand; /* the job's first step of a block that is under way; of such a step: the next */
+	uint64_t pending_token;
+	struct pending_submit *pending_submit;
+	struct worker_entry *worker;
+	struct job_entry *worker_prev, *worker_next;
+	struct job_entry *older, *newer; /* in its list */
+	struct job_entry *parent;        /* of one step of a block: its job's; else NULL */
+	struct job_entry *
+		next_step; /* the job's first step of a block that is under way; of such a step: the next */
 	enum job_state state;
 	uint32_t step;
-	uint32_t number;
+	uint32_t attempt;
 	uint8_t on_lost; /* enum on_lost */
 	uint8_t priority;
-	bool heard;   /* its worker said, to this director, that it has the attempt */
-	bool ended;   /* which list */
-	bool shares;  /* its steps share a directory */
-	bool retries; /* scheduled: for the next try of a step */
-	bool homing;  /* it waits in the queue of `worker` */
-	bool behind;  /* assigned, and its order waits for a slot */
-	bool roams;   /* this step asks for a worker of its own */
-	bool ghost; /* assigned before its worker was registered: that one was removed meanwhile */
-	uint32_t array; /* the place of its array's elements; 0: it has to do with none */
+	bool acknowledged;  /* its worker said, to this director, that it has the attempt */
+	bool ended;         /* which list */
+	bool has_workdir;   /* its steps share a directory */
+	bool is_retry;      /* scheduled: for the next try of a step */
+	bool pinned;        /* it waits in the queue of `worker` */
+	bool preassigned;   /* assigned, and its order waits for a slot */
+	bool own_placement; /* this step asks for a worker of its own */
+	bool stale; /* assigned before its worker was registered: that one was removed meanwhile */
+	uint32_t array_slot; /* the place of its array's elements; 0: it has to do with none */
 };
 
-struct slab;
+struct job_slab;
 
-struct ledger {
-	struct slab *
+struct job_index {
+	struct job_slab *
 		slabs; /* where entries lie: hundreds of thousands cost their own size and no more */
-	struct entry *spare;  /* free ones, by `newer` */
-	struct entry **table; /* open addressing by id */
-	size_t room;          /* a power of two, or 0 */
+	struct job_entry *free_entries; /* free ones, by `newer` */
+	struct job_entry **table;       /* open addressing by id */
+	size_t capacity;                /* a power of two, or 0 */
 	size_t count;
-	struct turns turns;
-	uint32_t queued; /* jobs in that state */
-	struct schedule schedule;
-	struct sequels sequels;
-	struct entries active; /* by submit, but for who came back; no elements of arrays */
-	struct entries ended;  /* by end; the same */
-	struct arrays arrays;
-	struct crew *crew;
+	struct fair_queue fair_queue;
+	uint32_t queued_count; /* jobs in that state */
+	struct timer_heap timers;
+	struct dependency_index dependencies;
+	struct job_list active; /* by submit, but for who came back; no elements of arrays */
+	struct job_list ended;  /* by end; the same */
+	struct array_index arrays;
+	struct worker_table *workers;
 };
 
-void ledger_init(struct ledger *l, struct crew *crew);
-void ledger_fini(struct ledger *l);
-struct entry *ledger_find(const struct ledger *l, struct id job);
+void job_index_init(struct job_index *index, struct worker_table *workers);
+void job_index_fini(struct job_index *index);
+struct job_entry *job_index_find(const struct job_index *index, struct id job);
 /* What stands for that step: its own entry where it runs beside others, else its job's; NULL: there is no such job. */
-struct entry *ledger_find_step(const struct ledger *l, struct attempt a);
+struct job_entry *job_index_find_step(const struct job_index *index, struct attempt attempt);
 /* Takes over what the record says; makes the entry when there is none. */
-struct entry *ledger_note(struct ledger *l, const struct job *job);
-void ledger_forget(struct ledger *l, struct entry *e);
+struct job_entry *job_index_update(struct job_index *index, const struct job *job);
+void job_index_remove(struct job_index *index, struct job_entry *entry);
 /* Sets `busy` (0: settled), which may take the job out of the queue or let it in. */
-void ledger_busy(struct ledger *l, struct entry *e, uint64_t token);
+void job_index_set_pending(struct job_index *index, struct job_entry *entry, uint64_t token);
 /* Forgets all and reads the map anew. Counts the records it can not read in `bad`. */
-void ledger_load(struct ledger *l, const struct kv *map, uint32_t *bad);
+void job_index_load(struct job_index *index, const struct kv *map, uint32_t *unreadable);
 /* What is known of the elements of an array; NULL: it is none. */
-struct elements *ledger_elements(const struct ledger *l, const struct entry *e);
+struct array_state *job_index_as_array(const struct job_index *index,
+				       const struct job_entry *entry);
 /* The array whose element it is; NULL: it is nobody's. */
-struct elements *ledger_array(const struct ledger *l, const struct entry *e);
+struct array_state *job_index_parent_array(const struct job_index *index,
+					   const struct job_entry *entry);
 /* The array had its turn, or something about its elements has changed: it waits where it belongs now. */
-void ledger_turned(struct ledger *l, struct elements *x, uint64_t turned);
+void job_index_requeue_array(struct job_index *index, struct array_state *array,
+			     uint64_t served_us);
 /* The next index that has not begun; false: there is none. */
-bool ledger_next_index(const struct ledger *l, struct elements *x, uint32_t *index);
+bool job_index_next_element(const struct job_index *index, struct array_state *array,
+			    uint32_t *element);
 /* Nothing was heard of any attempt yet, by this director. */
-void ledger_unheard(struct ledger *l);
-struct entry *entry_of_due(struct appointment *a);
-struct attempt entry_attempt(const struct entry *e);
+void job_index_clear_acknowledged(struct job_index *index);
+struct job_entry *job_entry_from_timer(struct timer_node *timer);
+struct attempt job_entry_attempt(const struct job_entry *entry);
 /* The job's, of whichever of its steps this is. */
-struct entry *entry_whole(struct entry *e);
+struct job_entry *job_entry_root(struct job_entry *entry);
 /* The first of a job's attempts, if it has more than one, that is so; else the job's own if it is; else NULL. */
-const struct entry *entry_that(const struct entry *e, bool (*is)(const struct entry *));
+const struct job_entry *job_entry_find_step(const struct job_entry *entry,
+					    bool (*predicate)(const struct job_entry *));
 /* What waits of it for a worker: the first of several steps, or itself. */
-const struct entry *entry_waiting(const struct entry *e);
+const struct job_entry *job_entry_queued_step(const struct job_entry *entry);
 /* Nothing of it is under way to the store. */
-bool entry_is_settled(const struct entry *e);
+bool job_entry_is_committed(const struct job_entry *entry);
 /* Its worker can not be reached now, or is another than it was: the attempt that is so, or NULL. */
-const struct entry *entry_away(const struct entry *e);
-bool entry_is_unknown(const struct entry *e);
+const struct job_entry *job_entry_unreachable_step(const struct job_entry *entry);
+bool job_entry_is_unknown(const struct job_entry *entry);
 /* Its worker was removed and has come back: a person says whether its result counts. */
-bool entry_is_ghost(const struct entry *e);
+bool job_entry_is_stale(const struct job_entry *entry);
 
 #endif

@@ -5,139 +5,144 @@
 #include "core/base/limits.h"
 #include "core/base/must.h"
 
-_Static_assert(FLIGHT_BYTES + JOB_RECORD_MAX + 4096 <= BATCH_MAX,
+_Static_assert(BATCH_FLUSH_BYTES + JOB_RECORD_MAX + 4096 <= BATCH_MAX,
 	       "what is added to a batch that is still open fits");
 
-void flights_init(struct flights *f)
+void pending_batches_init(struct pending_batches *batches)
 {
-	*f = (struct flights){0};
+	*batches = (struct pending_batches){0};
 }
 
-void flights_fini(struct flights *f)
+void pending_batches_fini(struct pending_batches *batches)
 {
-	struct flight *flight;
+	struct pending_batch *pending;
 
-	while ((flight = flights_pop(f)))
-		flight_free(flight);
+	while ((pending = pending_batches_pop(batches)))
+		pending_batch_free(pending);
 }
 
-struct flight *flights_open(struct flights *f)
+struct pending_batch *pending_batches_current(struct pending_batches *batches)
 {
-	struct flight *flight = f->last;
+	struct pending_batch *pending = batches->last;
 
-	if (flight && !flight->sent && flight->batch.ops.len < FLIGHT_BYTES)
-		return flight;
-	flight = calloc(1, sizeof(*flight));
-	must(flight);
-	flight->token = ++f->token;
-	batch_init(&flight->batch);
-	*(f->last ? &f->last->next : &f->first) = flight;
-	f->last = flight;
-	return flight;
+	if (pending && !pending->sent && pending->batch.ops.len < BATCH_FLUSH_BYTES)
+		return pending;
+	pending = calloc(1, sizeof(*pending));
+	must(pending);
+	pending->token = ++batches->last_token;
+	batch_init(&pending->batch);
+	*(batches->last ? &batches->last->next : &batches->first) = pending;
+	batches->last = pending;
+	return pending;
 }
 
-struct flight *flights_next(const struct flights *f)
+struct pending_batch *pending_batches_next_unsent(const struct pending_batches *batches)
 {
-	struct flight *flight = f->first;
+	struct pending_batch *pending = batches->first;
 
-	if (f->sent >= FLIGHTS_MAX)
+	if (batches->in_flight >= PENDING_BATCHES_MAX)
 		return NULL;
-	while (flight && flight->sent)
-		flight = flight->next;
-	return flight;
+	while (pending && pending->sent)
+		pending = pending->next;
+	return pending;
 }
 
-void flights_sent(struct flights *f, struct flight *flight)
+void pending_batches_mark_sent(struct pending_batches *batches, struct pending_batch *pending)
 {
-	must(!flight->sent);
-	must(f->bytes >= flight->batch.ops.len);
-	flight->sent = true;
-	f->sent++;
-	f->bytes -= flight->batch.ops.len;
+	must(!pending->sent);
+	must(batches->unsent_bytes >= pending->batch.ops.len);
+	pending->sent = true;
+	batches->in_flight++;
+	batches->unsent_bytes -= pending->batch.ops.len;
 }
 
-static void leave(struct flights *f, struct flight *flight, struct flight *before)
+static void remove_batch(struct pending_batches *batches, struct pending_batch *pending,
+			 struct pending_batch *before)
 {
-	*(before ? &before->next : &f->first) = flight->next;
-	if (f->last == flight)
-		f->last = before;
-	flight->next = NULL;
-	if (flight->sent)
-		f->sent--;
+	*(before ? &before->next : &batches->first) = pending->next;
+	if (batches->last == pending)
+		batches->last = before;
+	pending->next = NULL;
+	if (pending->sent)
+		batches->in_flight--;
 	else
-		f->bytes -= flight->batch.ops.len;
+		batches->unsent_bytes -= pending->batch.ops.len;
 }
 
-struct flight *flights_take(struct flights *f, uint64_t token)
+struct pending_batch *pending_batches_take(struct pending_batches *batches, uint64_t token)
 {
-	struct flight *before = NULL;
+	struct pending_batch *before = NULL;
 
-	for (struct flight *at = f->first; at; before = at, at = at->next) {
-		if (at->token != token || !at->sent)
+	for (struct pending_batch *index = batches->first; index;
+	     before = index, index = index->next) {
+		if (index->token != token || !index->sent)
 			continue;
-		leave(f, at, before);
-		return at;
+		remove_batch(batches, index, before);
+		return index;
 	}
 	return NULL;
 }
 
-struct flight *flights_pop(struct flights *f)
+struct pending_batch *pending_batches_pop(struct pending_batches *batches)
 {
-	struct flight *flight = f->first;
+	struct pending_batch *pending = batches->first;
 
-	if (flight)
-		leave(f, flight, NULL);
-	return flight;
+	if (pending)
+		remove_batch(batches, pending, NULL);
+	return pending;
 }
 
-void flight_free(struct flight *flight)
+void pending_batch_free(struct pending_batch *pending)
 {
-	if (!flight)
+	if (!pending)
 		return;
-	batch_fini(&flight->batch);
-	free(flight->job);
-	free(flight->promise);
-	free(flight);
+	batch_fini(&pending->batch);
+	free(pending->jobs);
+	free(pending->actions);
+	free(pending);
 }
 
-void flight_put(struct flights *f, struct flight *flight, struct bytes key, struct bytes value)
+void pending_batch_put(struct pending_batches *batches, struct pending_batch *pending,
+		       struct bytes key, struct bytes value)
 {
-	size_t before = flight->batch.ops.len;
-	enum err err = batch_put(&flight->batch, key, value);
+	size_t old_len = pending->batch.ops.len;
+	enum err err = batch_put(&pending->batch, key, value);
 
 	must(err == OK);
-	must(!flight->sent);
-	f->bytes += flight->batch.ops.len - before;
+	must(!pending->sent);
+	batches->unsent_bytes += pending->batch.ops.len - old_len;
 }
 
-void flight_drop(struct flights *f, struct flight *flight, struct bytes key)
+void pending_batch_delete(struct pending_batches *batches, struct pending_batch *pending,
+			  struct bytes key)
 {
-	size_t before = flight->batch.ops.len;
-	enum err err = batch_drop(&flight->batch, key);
+	size_t old_len = pending->batch.ops.len;
+	enum err err = batch_delete(&pending->batch, key);
 
 	must(err == OK);
-	must(!flight->sent);
-	f->bytes += flight->batch.ops.len - before;
+	must(!pending->sent);
+	batches->unsent_bytes += pending->batch.ops.len - old_len;
 }
 
-void flight_changes(struct flight *flight, struct id job)
+void pending_batch_add_job(struct pending_batch *pending, struct id job)
 {
-	if (flight->jobs == flight->jobs_room) {
-		flight->jobs_room = flight->jobs_room ? 2 * flight->jobs_room : 16;
-		flight->job = realloc(flight->job, flight->jobs_room * sizeof(struct id));
-		must(flight->job);
+	if (pending->job_count == pending->job_capacity) {
+		pending->job_capacity = pending->job_capacity ? 2 * pending->job_capacity : 16;
+		pending->jobs = realloc(pending->jobs, pending->job_capacity * sizeof(struct id));
+		must(pending->jobs);
 	}
-	flight->job[flight->jobs++] = job;
+	pending->jobs[pending->job_count++] = job;
 }
 
-void flight_promise(struct flight *flight, const struct promise *p)
+void pending_batch_on_commit(struct pending_batch *pending, const struct commit_action *action)
 {
-	must(!flight->sent);
-	if (flight->promises == flight->promises_room) {
-		flight->promises_room = flight->promises_room ? 2 * flight->promises_room : 16;
-		flight->promise =
-			realloc(flight->promise, flight->promises_room * sizeof(struct promise));
-		must(flight->promise);
+	must(!pending->sent);
+	if (pending->action_count == pending->action_capacity) {
+		pending->action_capacity =
+			pending->action_capacity ? 2 * pending->action_capacity : 16;
+		pending->actions = realloc(pending->actions,
+					   pending->action_capacity * sizeof(struct commit_action));
+		must(pending->actions);
 	}
-	flight->promise[flight->promises++] = *p;
+	pending->actions[pending->action_count++] = *action;
 }

@@ -3,7 +3,7 @@
  *
  * Invariants:
  *  1. A promise is kept only after its batch is committed and applied here; when the batch failed, it is never kept.
- *  2. Batches leave in the order in which they were opened, at most FLIGHTS_MAX at one time. */
+ *  2. Batches leave in the order in which they were opened, at most PENDING_BATCHES_MAX at one time. */
 #ifndef SCHED_DIRECTOR_MODEL_PENDING_BATCH_H
 #define SCHED_DIRECTOR_MODEL_PENDING_BATCH_H
 
@@ -16,70 +16,72 @@
 #include "sched/state/batch.h"
 
 /* Where an answer goes. */
-struct reply {
+struct reply_target {
 	struct peer peer;
-	enum purpose purpose;
-	uint64_t request;
+	enum link_purpose purpose;
+	uint64_t request_id;
 	uint32_t uid; /* who asked */
 };
 
-enum promise_kind {
-	PROMISE_SUBMITTED, /* answer the client: [job id, position] */
-	PROMISE_GOOD,      /* answer the client: done */
-	PROMISE_ORDER,     /* the job's worker begins */
-	PROMISE_END,       /* the job's worker ends it */
-	PROMISE_REPORTED,  /* the worker may forget the attempt */
-	PROMISE_ATTACHED,  /* the worker's registration stands */
-	PROMISE_ROLE,      /* our row stands: who asked for it is answered */
-	PROMISE_MARK,      /* leadership may go */
-	PROMISE_DRILL,     /* we may fall silent */
-	PROMISE_WORKER,    /* a worker's row stands: who asked for it is answered */
-	PROMISE_GRACE,     /* the same; its agent may be started again in peace */
+enum commit_action_kind {
+	ON_COMMIT_REPLY_SUBMITTED, /* answer the client: [job id, position] */
+	ON_COMMIT_REPLY_OK,        /* answer the client: done */
+	ON_COMMIT_START_ATTEMPT,   /* the job's worker begins */
+	ON_COMMIT_END_ATTEMPT,     /* the job's worker ends it */
+	ON_COMMIT_ACK_REPORT,      /* the worker may forget the attempt */
+	ON_COMMIT_ACK_ATTACH,      /* the worker's registration stands */
+	ON_COMMIT_ROLE_RECORDED,   /* our row stands: who asked for it is answered */
+	ON_COMMIT_HAND_OVER,       /* leadership may go */
+	ON_COMMIT_START_DRILL,     /* we may fall silent */
+	ON_COMMIT_WORKER_UPDATED,  /* a worker's row stands: who asked for it is answered */
+	ON_COMMIT_GRANT_GRACE,     /* the same; its agent may be started again in peace */
 };
 
-struct promise {
-	enum promise_kind kind;
-	struct id about; /* a job; ATTACHED, WORKER, GRACE: a worker */
+struct commit_action {
+	enum commit_action_kind kind;
+	struct id subject; /* a job; ATTACHED, WORKER, GRACE: a worker */
 	struct attempt attempt;
-	struct reply to;
+	struct reply_target reply;
 };
 
-struct flight {
+struct pending_batch {
 	uint64_t token;
 	struct batch batch;
-	struct id *job; /* whose records it changes */
-	uint32_t jobs, jobs_room;
-	struct promise *promise;
-	uint32_t promises, promises_room;
+	struct id *jobs; /* whose records it changes */
+	uint32_t job_count, job_capacity;
+	struct commit_action *actions;
+	uint32_t action_count, action_capacity;
 	bool sent;
-	struct flight *next;
+	struct pending_batch *next;
 };
 
-struct flights {
-	struct flight *first; /* oldest */
-	struct flight *last;
-	uint32_t sent;
-	uint64_t token; /* of the last one opened; never used again */
-	size_t bytes;   /* waiting to be sent */
+struct pending_batches {
+	struct pending_batch *first; /* oldest */
+	struct pending_batch *last;
+	uint32_t in_flight;
+	uint64_t last_token; /* of the last one opened; never used again */
+	size_t unsent_bytes; /* waiting to be sent */
 };
 
-void flights_init(struct flights *f);
-void flights_fini(struct flights *f);
+void pending_batches_init(struct pending_batches *batches);
+void pending_batches_fini(struct pending_batches *batches);
 /* The batch under construction; a new one when there is none or the last is sent or large enough. */
-struct flight *flights_open(struct flights *f);
+struct pending_batch *pending_batches_current(struct pending_batches *batches);
 /* The next to be sent; NULL when there is none, or the window is full. */
-struct flight *flights_next(const struct flights *f);
-void flights_sent(struct flights *f, struct flight *flight);
+struct pending_batch *pending_batches_next_unsent(const struct pending_batches *batches);
+void pending_batches_mark_sent(struct pending_batches *batches, struct pending_batch *pending);
 /* Takes the one with this token out; NULL when it is unknown (a batch of an epoch before). The caller frees it. */
-struct flight *flights_take(struct flights *f, uint64_t token);
+struct pending_batch *pending_batches_take(struct pending_batches *batches, uint64_t token);
 /* Takes the oldest out, or NULL. */
-struct flight *flights_pop(struct flights *f);
-void flight_free(struct flight *flight);
+struct pending_batch *pending_batches_pop(struct pending_batches *batches);
+void pending_batch_free(struct pending_batch *pending);
 
 /* A record into the batch. Its bounds hold that it fits: must. */
-void flight_put(struct flights *f, struct flight *flight, struct bytes key, struct bytes value);
-void flight_drop(struct flights *f, struct flight *flight, struct bytes key);
-void flight_changes(struct flight *flight, struct id job);
-void flight_promise(struct flight *flight, const struct promise *p);
+void pending_batch_put(struct pending_batches *batches, struct pending_batch *pending,
+		       struct bytes key, struct bytes value);
+void pending_batch_delete(struct pending_batches *batches, struct pending_batch *pending,
+			  struct bytes key);
+void pending_batch_add_job(struct pending_batch *pending, struct id job);
+void pending_batch_on_commit(struct pending_batch *pending, const struct commit_action *action);
 
 #endif

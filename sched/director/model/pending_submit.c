@@ -5,41 +5,43 @@
 
 #include "core/base/must.h"
 
-static int by_key(const void *a, const void *b)
+static int compare_keys(const void *a, const void *b)
 {
-	return strcmp(((const struct fresh *)a)->key, ((const struct fresh *)b)->key);
+	return strcmp(((const struct pending_submit *)a)->key,
+		      ((const struct pending_submit *)b)->key);
 }
 
-void freshes_add(struct freshes *all, struct fresh *f)
+void pending_submits_add(struct pending_submits *submits, struct pending_submit *submit)
 {
-	struct fresh **added = f->key[0] ? tsearch(f, &all->keys, by_key) : &f;
+	struct pending_submit **added =
+		submit->key[0] ? tsearch(submit, &submits->by_key, compare_keys) : &submit;
 
-	must(added && *added == f);
-	f->before = all->last;
-	f->next = NULL;
-	*(f->before ? &f->before->next : &all->first) = f;
-	all->last = f;
-	all->count++;
-	all->bytes += f->record.len;
+	must(added && *added == submit);
+	submit->before = submits->last;
+	submit->next = NULL;
+	*(submit->before ? &submit->before->next : &submits->first) = submit;
+	submits->last = submit;
+	submits->count++;
+	submits->bytes += submit->record.len;
 }
 
-void freshes_drop(struct freshes *all, struct fresh *f)
+void pending_submits_remove(struct pending_submits *submits, struct pending_submit *submit)
 {
-	must(all->count > 0);
-	must(all->bytes >= f->record.len);
-	if (f->key[0])
-		tdelete(f, &all->keys, by_key);
-	*(f->before ? &f->before->next : &all->first) = f->next;
-	*(f->next ? &f->next->before : &all->last) = f->before;
-	all->count--;
-	all->bytes -= f->record.len;
+	must(submits->count > 0);
+	must(submits->bytes >= submit->record.len);
+	if (submit->key[0])
+		tdelete(submit, &submits->by_key, compare_keys);
+	*(submit->before ? &submit->before->next : &submits->first) = submit->next;
+	*(submit->next ? &submit->next->before : &submits->last) = submit->before;
+	submits->count--;
+	submits->bytes -= submit->record.len;
 }
 
-bool freshes_have(const struct freshes *all, const char *key)
+bool pending_submits_has_key(const struct pending_submits *submits, const char *key)
 {
-	struct fresh like;
+	struct pending_submit probe;
 
-	must(strlen(key) < sizeof(like.key));
-	memcpy(like.key, key, strlen(key) + 1);
-	return tfind(&like, &all->keys, by_key) != NULL;
+	must(strlen(key) < sizeof(probe.key));
+	memcpy(probe.key, key, strlen(key) + 1);
+	return tfind(&probe, &submits->by_key, compare_keys) != NULL;
 }

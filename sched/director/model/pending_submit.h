@@ -6,29 +6,30 @@
 #include "core/base/limits.h"
 #include "sched/director/model/pending_batch.h"
 
-struct fresh {
+struct pending_submit {
 	struct id job;
 	char key[JOB_KEY_MAX + 1];
-	uint64_t key_until_us;
+	uint64_t key_expires_us;
 	uint64_t digest;
-	struct reply reply;
+	struct reply_target reply;
 	struct buffer record;
-	char entry[NAME_MAX_LEN + 1]; /* of the calendar, which began it; "": a client did */
-	uint64_t token;               /* of its batch; 0: none yet */
-	struct fresh *before, *next;
+	char calendar_name[NAME_MAX_LEN +
+			   1]; /* of the calendar, which began it; "": a client did */
+	uint64_t batch_token;  /* of its batch; 0: none yet */
+	struct pending_submit *before, *next;
 };
 
 /* All zero: there are none. */
-struct freshes {
-	struct fresh *first, *last;
-	void *keys; /* <search.h> */
+struct pending_submits {
+	struct pending_submit *first, *last;
+	void *by_key; /* <search.h> */
 	uint32_t count;
 	size_t bytes; /* of their records */
 };
 
 /* From now on its key stays as it is, and so does its record. No other has the same key. */
-void freshes_add(struct freshes *all, struct fresh *f);
-void freshes_drop(struct freshes *all, struct fresh *f);
-bool freshes_have(const struct freshes *all, const char *key);
+void pending_submits_add(struct pending_submits *submits, struct pending_submit *submit);
+void pending_submits_remove(struct pending_submits *submits, struct pending_submit *submit);
+bool pending_submits_has_key(const struct pending_submits *submits, const char *key);
 
 #endif

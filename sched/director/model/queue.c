@@ -4,18 +4,18 @@
 
 #include "core/base/must.h"
 
-void queue_init(struct queue *q)
+void job_queue_init(struct job_queue *queue)
 {
-	*q = (struct queue){0};
+	*queue = (struct job_queue){0};
 }
 
 /* Behind whom `age` belongs; NULL: at the head. What is new stands near the newest, what comes back near the oldest: both
  * ends are looked at in turns. */
-static struct place_in_queue *find_before(struct place_in_queue *old, struct place_in_queue *new,
-					  uint64_t age)
+static struct queue_node *find_predecessor(struct queue_node *old, struct queue_node *new,
+					   uint64_t stamp)
 {
-	while (new &&age < new->age) {
-		if (age < old->age)
+	while (new &&stamp < new->stamp) {
+		if (stamp < old->stamp)
 			return old->older;
 		old = old->newer;
 		new = new->older;
@@ -23,65 +23,66 @@ static struct place_in_queue *find_before(struct place_in_queue *old, struct pla
 	return new;
 }
 
-void aged_add(struct place_in_queue **oldest, struct place_in_queue **newest,
-	      struct place_in_queue *p, uint64_t age)
+void stamp_list_insert(struct queue_node **oldest, struct queue_node **newest,
+		       struct queue_node *node, uint64_t stamp)
 {
-	must(!p->waits);
-	p->age = age;
-	p->waits = true;
-	p->older = find_before(*oldest, *newest, age);
-	p->newer = p->older ? p->older->newer : *oldest;
-	*(p->older ? &p->older->newer : oldest) = p;
-	*(p->newer ? &p->newer->older : newest) = p;
-	must(!p->older || p->older->age <= p->age);
-	must(!p->newer || p->newer->age >= p->age);
+	must(!node->linked);
+	node->stamp = stamp;
+	node->linked = true;
+	node->older = find_predecessor(*oldest, *newest, stamp);
+	node->newer = node->older ? node->older->newer : *oldest;
+	*(node->older ? &node->older->newer : oldest) = node;
+	*(node->newer ? &node->newer->older : newest) = node;
+	must(!node->older || node->older->stamp <= node->stamp);
+	must(!node->newer || node->newer->stamp >= node->stamp);
 }
 
-void aged_drop(struct place_in_queue **oldest, struct place_in_queue **newest,
-	       struct place_in_queue *p)
+void stamp_list_remove(struct queue_node **oldest, struct queue_node **newest,
+		       struct queue_node *node)
 {
-	must(p->waits);
-	*(p->older ? &p->older->newer : oldest) = p->newer;
-	*(p->newer ? &p->newer->older : newest) = p->older;
-	p->older = p->newer = NULL;
-	p->waits = false;
+	must(node->linked);
+	*(node->older ? &node->older->newer : oldest) = node->newer;
+	*(node->newer ? &node->newer->older : newest) = node->older;
+	node->older = node->newer = NULL;
+	node->linked = false;
 }
 
-void queue_add(struct queue *q, struct place_in_queue *p, uint32_t priority, uint64_t age)
+void job_queue_add(struct job_queue *queue, struct queue_node *node, uint32_t priority,
+		   uint64_t stamp)
 {
 	must(priority <= JOB_PRIORITY_MAX);
-	p->priority = priority;
-	aged_add(&q->oldest[priority], &q->newest[priority], p, age);
-	q->count++;
+	node->priority = priority;
+	stamp_list_insert(&queue->oldest[priority], &queue->newest[priority], node, stamp);
+	queue->count++;
 }
 
-void queue_leave(struct queue *q, struct place_in_queue *p)
+void job_queue_remove(struct job_queue *queue, struct queue_node *node)
 {
-	if (!p->waits)
+	if (!node->linked)
 		return;
-	must(q->count > 0);
-	aged_drop(&q->oldest[p->priority], &q->newest[p->priority], p);
-	q->count--;
+	must(queue->count > 0);
+	stamp_list_remove(&queue->oldest[node->priority], &queue->newest[node->priority], node);
+	queue->count--;
 }
 
-struct place_in_queue *queue_first(const struct queue *q)
+struct queue_node *job_queue_first(const struct job_queue *queue)
 {
-	if (q->count == 0)
+	if (queue->count == 0)
 		return NULL;
 	for (uint32_t priority = JOB_PRIORITY_MAX; priority > 0; priority--)
-		if (q->oldest[priority])
-			return q->oldest[priority];
-	must(q->oldest[0]);
-	return q->oldest[0];
+		if (queue->oldest[priority])
+			return queue->oldest[priority];
+	must(queue->oldest[0]);
+	return queue->oldest[0];
 }
 
-struct place_in_queue *queue_after(const struct queue *q, const struct place_in_queue *p)
+struct queue_node *job_queue_next(const struct job_queue *queue, const struct queue_node *node)
 {
-	must(p->waits);
-	if (p->newer)
-		return p->newer;
-	for (uint32_t priority = p->priority; priority-- > 0;)
-		if (q->oldest[priority])
-			return q->oldest[priority];
+	must(node->linked);
+	if (node->newer)
+		return node->newer;
+	for (uint32_t priority = node->priority; priority-- > 0;)
+		if (queue->oldest[priority])
+			return queue->oldest[priority];
 	return NULL;
 }

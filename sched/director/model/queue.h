@@ -11,33 +11,35 @@
 #include "core/base/limits.h"
 
 /* Embedded in what waits. All zero: waits nowhere. */
-struct place_in_queue {
-	struct place_in_queue *older;
-	struct place_in_queue *newer;
-	uint64_t age; /* stamp of the submit: smaller is older */
+struct queue_node {
+	struct queue_node *older;
+	struct queue_node *newer;
+	uint64_t stamp; /* stamp of the submit: smaller is older */
 	uint32_t priority;
-	bool waits;
+	bool linked;
 };
 
-struct queue {
-	struct place_in_queue *oldest[JOB_PRIORITY_MAX + 1];
-	struct place_in_queue *newest[JOB_PRIORITY_MAX + 1];
+struct job_queue {
+	struct queue_node *oldest[JOB_PRIORITY_MAX + 1];
+	struct queue_node *newest[JOB_PRIORITY_MAX + 1];
 	uint32_t count;
 };
 
 /* A list by age alone, which is its two ends; who is of one age stays in the order in which they came. */
-void aged_add(struct place_in_queue **oldest, struct place_in_queue **newest,
-	      struct place_in_queue *p, uint64_t age);
-void aged_drop(struct place_in_queue **oldest, struct place_in_queue **newest,
-	       struct place_in_queue *p);
+void stamp_list_insert(struct queue_node **oldest, struct queue_node **newest,
+		       struct queue_node *node, uint64_t stamp);
+void stamp_list_remove(struct queue_node **oldest, struct queue_node **newest,
+		       struct queue_node *node);
 
-void queue_init(struct queue *q);
+void job_queue_init(struct job_queue *queue);
 /* A job that comes back (its worker was lost) goes to where its age belongs. */
-void queue_add(struct queue *q, struct place_in_queue *p, uint32_t priority, uint64_t age);
-void queue_leave(struct queue *q, struct place_in_queue *p); /* harmless when it does not wait */
+void job_queue_add(struct job_queue *queue, struct queue_node *node, uint32_t priority,
+		   uint64_t stamp);
+void job_queue_remove(struct job_queue *queue,
+		      struct queue_node *node); /* harmless when it does not wait */
 /* Whose turn it is: the oldest of the highest priority; NULL when nobody waits. */
-struct place_in_queue *queue_first(const struct queue *q);
+struct queue_node *job_queue_first(const struct job_queue *queue);
 /* Whose turn comes after that; NULL: nobody's. */
-struct place_in_queue *queue_after(const struct queue *q, const struct place_in_queue *p);
+struct queue_node *job_queue_next(const struct job_queue *queue, const struct queue_node *node);
 
 #endif

@@ -5,110 +5,110 @@
 
 enum { ROLE_FIELDS = 10, HELD_FIELDS = 7 };
 
-const char *role_how_name(enum role_how how)
+const char *role_cause_name(enum role_cause cause)
 {
-	static const char *const names[HOWS] = {
-		[HOW_FOUNDED] = "founded",
-		[HOW_FAILED_OVER] = "failed-over",
-		[HOW_SWITCHED_OVER] = "switched-over",
-		[HOW_RETURNED] = "returned",
+	static const char *const names[ROLE_CAUSE_COUNT] = {
+		[ROLE_CAUSE_FOUNDED] = "founded",
+		[ROLE_CAUSE_FAILED_OVER] = "failed-over",
+		[ROLE_CAUSE_SWITCHED_OVER] = "switched-over",
+		[ROLE_CAUSE_RETURNED] = "returned",
 	};
 
-	must(how < HOWS);
-	return names[how];
+	must(cause < ROLE_CAUSE_COUNT);
+	return names[cause];
 }
 
-enum err role_row_put(const struct role_row *r, struct buffer *out)
+enum err role_record_encode(const struct role_record *role, struct buffer *out)
 {
 	struct pack p;
 
-	must(r->how < HOWS);
+	must(role->cause < ROLE_CAUSE_COUNT);
 	pack_init(&p, out);
 	pack_array(&p, ROLE_FIELDS);
-	pack_id(&p, r->node);
-	pack_u64(&p, r->epoch.generation);
-	pack_u64(&p, r->epoch.term);
-	pack_u64(&p, r->since_us);
-	pack_u64(&p, r->how);
-	pack_id(&p, r->from);
-	pack_u64(&p, r->took_ms);
-	pack_bool(&p, r->asked);
-	pack_str(&p, r->name);
-	pack_str(&p, r->from_name);
+	pack_id(&p, role->node);
+	pack_u64(&p, role->epoch.generation);
+	pack_u64(&p, role->epoch.term);
+	pack_u64(&p, role->since_us);
+	pack_u64(&p, role->cause);
+	pack_id(&p, role->previous);
+	pack_u64(&p, role->outage_ms);
+	pack_bool(&p, role->by_operator);
+	pack_str(&p, role->name);
+	pack_str(&p, role->previous_name);
 	return pack_err(&p);
 }
 
 static enum err close_row(struct unpack *u, uint32_t count, uint32_t known)
 {
 	if (unpack_err(u) == OK)
-		unpack_rest(u, count - known);
+		unpack_skip(u, count - known);
 	if (unpack_err(u) == OK && !unpack_done(u))
-		unpack_refuse(u, ERR_MALFORMED);
+		unpack_fail(u, ERR_MALFORMED);
 	return unpack_err(u);
 }
 
-enum err role_row_get(struct bytes packed, struct role_row *out)
+enum err role_record_decode(struct bytes record, struct role_record *out)
 {
-	struct role_row r;
+	struct role_record role;
 	struct unpack u;
-	uint32_t n, how;
+	uint32_t n, cause;
 
-	unpack_init(&u, packed);
+	unpack_init(&u, record);
 	n = unpack_array(&u, ROLE_FIELDS);
-	r.node = unpack_id(&u);
-	r.epoch.generation = unpack_u64(&u);
-	r.epoch.term = unpack_u64(&u);
-	r.since_us = unpack_u64(&u);
-	how = unpack_u32(&u);
-	r.from = unpack_id(&u);
-	r.took_ms = unpack_u64(&u);
-	r.asked = unpack_bool(&u);
-	unpack_str(&u, r.name, sizeof(r.name));
-	unpack_str(&u, r.from_name, sizeof(r.from_name));
-	if (how >= HOWS || id_is_none(r.node))
-		unpack_refuse(&u, ERR_MALFORMED);
+	role.node = unpack_id(&u);
+	role.epoch.generation = unpack_u64(&u);
+	role.epoch.term = unpack_u64(&u);
+	role.since_us = unpack_u64(&u);
+	cause = unpack_u32(&u);
+	role.previous = unpack_id(&u);
+	role.outage_ms = unpack_u64(&u);
+	role.by_operator = unpack_bool(&u);
+	unpack_str(&u, role.name, sizeof(role.name));
+	unpack_str(&u, role.previous_name, sizeof(role.previous_name));
+	if (cause >= ROLE_CAUSE_COUNT || id_is_none(role.node))
+		unpack_fail(&u, ERR_MALFORMED);
 	if (close_row(&u, n, ROLE_FIELDS) != OK)
 		return unpack_err(&u);
-	r.how = (enum role_how)how;
-	*out = r;
+	role.cause = (enum role_cause)cause;
+	*out = role;
 	return OK;
 }
 
-enum err held_row_put(const struct held_row *h, struct buffer *out)
+enum err held_record_encode(const struct held_record *held, struct buffer *out)
 {
 	struct pack p;
 
 	pack_init(&p, out);
 	pack_array(&p, HELD_FIELDS);
-	pack_id(&p, h->node);
-	pack_u64(&p, h->since_us);
-	pack_u64(&p, h->until_us);
-	pack_bool(&p, h->votes);
-	pack_str(&p, h->name);
-	pack_bool(&p, h->asked);
-	pack_u64(&p, h->boot);
+	pack_id(&p, held->node);
+	pack_u64(&p, held->since_us);
+	pack_u64(&p, held->expires_us);
+	pack_bool(&p, held->is_voter);
+	pack_str(&p, held->name);
+	pack_bool(&p, held->by_operator);
+	pack_u64(&p, held->boot);
 	return pack_err(&p);
 }
 
-enum err held_row_get(struct bytes packed, struct held_row *out)
+enum err held_record_decode(struct bytes record, struct held_record *out)
 {
-	struct held_row h;
+	struct held_record held;
 	struct unpack u;
 	uint32_t n;
 
-	unpack_init(&u, packed);
+	unpack_init(&u, record);
 	n = unpack_array(&u, HELD_FIELDS);
-	h.node = unpack_id(&u);
-	h.since_us = unpack_u64(&u);
-	h.until_us = unpack_u64(&u);
-	h.votes = unpack_bool(&u);
-	unpack_str(&u, h.name, sizeof(h.name));
-	h.asked = unpack_bool(&u);
-	h.boot = unpack_u64(&u);
-	if (id_is_none(h.node))
-		unpack_refuse(&u, ERR_MALFORMED);
+	held.node = unpack_id(&u);
+	held.since_us = unpack_u64(&u);
+	held.expires_us = unpack_u64(&u);
+	held.is_voter = unpack_bool(&u);
+	unpack_str(&u, held.name, sizeof(held.name));
+	held.by_operator = unpack_bool(&u);
+	held.boot = unpack_u64(&u);
+	if (id_is_none(held.node))
+		unpack_fail(&u, ERR_MALFORMED);
 	if (close_row(&u, n, HELD_FIELDS) != OK)
 		return unpack_err(&u);
-	*out = h;
+	*out = held;
 	return OK;
 }

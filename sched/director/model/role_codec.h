@@ -18,40 +18,40 @@
 #include "core/base/limits.h"
 
 /* How the role came to who has it. */
-enum role_how {
-	HOW_FOUNDED,     /* the first of this store */
-	HOW_FAILED_OVER, /* elected after the one before was lost */
-	HOW_SWITCHED_OVER,
-	HOW_RETURNED, /* it was held for it, and it came back */
-	HOWS,
+enum role_cause {
+	ROLE_CAUSE_FOUNDED,     /* the first of this store */
+	ROLE_CAUSE_FAILED_OVER, /* elected after the one before was lost */
+	ROLE_CAUSE_SWITCHED_OVER,
+	ROLE_CAUSE_RETURNED, /* it was held for it, and it came back */
+	ROLE_CAUSE_COUNT,
 };
-const char *role_how_name(enum role_how how);
+const char *role_cause_name(enum role_cause cause);
 
-struct role_row {
+struct role_record {
 	struct id node;
 	struct epoch epoch;
 	uint64_t since_us; /* when the role moved; being elected again does not change it */
-	enum role_how how;
-	struct id from; /* none: founded */
-	uint64_t took_ms;
-	bool asked; /* a person moved it: a preference does not move it back */
+	enum role_cause cause;
+	struct id previous; /* none: founded */
+	uint64_t outage_ms;
+	bool by_operator; /* a person moved it: a preference does not move it back */
 	char name[NAME_MAX_LEN + 1];
-	char from_name[NAME_MAX_LEN + 1];
+	char previous_name[NAME_MAX_LEN + 1];
 };
 
-struct held_row {
+struct held_record {
 	struct id node;
 	uint64_t since_us;
-	uint64_t until_us; /* 0: for ever */
-	bool votes;        /* it kept its vote when it stopped */
+	uint64_t expires_us; /* 0: for ever */
+	bool is_voter;       /* it kept its vote when it stopped */
 	char name[NAME_MAX_LEN + 1];
-	bool asked;    /* a person moves it */
-	uint64_t boot; /* its start that ends: a later one is to have the role; 0: any */
+	bool by_operator; /* a person moves it */
+	uint64_t boot;    /* its start that ends: a later one is to have the role; 0: any */
 };
 
-MUST_USE enum err role_row_put(const struct role_row *r, struct buffer *out);
-MUST_USE enum err role_row_get(struct bytes packed, struct role_row *out);
-MUST_USE enum err held_row_put(const struct held_row *h, struct buffer *out);
-MUST_USE enum err held_row_get(struct bytes packed, struct held_row *out);
+MUST_USE enum err role_record_encode(const struct role_record *role, struct buffer *out);
+MUST_USE enum err role_record_decode(struct bytes record, struct role_record *out);
+MUST_USE enum err held_record_encode(const struct held_record *held, struct buffer *out);
+MUST_USE enum err held_record_decode(struct bytes record, struct held_record *out);
 
 #endif

@@ -8,14 +8,14 @@
 #include "core/base/text.h"
 #include "sched/job/codec.h"
 
-#define PATIENCE_US UINT64_C(100000)  /* a hand-over is done by then */
-#define ROW_US      UINT64_C(1000000) /* a director that wrote no row by then writes none */
-#define ANSWER_US   UINT64_C(300000)  /* followers of a new leader have answered by then */
-#define REMIND_US   UINT64_C(60000000)
+#define HANDOVER_GRACE_US    UINT64_C(100000)  /* a hand-over is done by then */
+#define RECORD_TIMEOUT_US    UINT64_C(1000000) /* a director that wrote no row by then writes none */
+#define FOLLOWER_TIMEOUT_US  UINT64_C(300000)  /* followers of a new leader have answered by then */
+#define REMINDER_INTERVAL_US UINT64_C(60000000)
 
 const char *role_state_name(enum role_state state)
 {
-	static const char *const names[ROLE_STATES] = {
+	static const char *const names[ROLE_STATE_COUNT] = {
 		[ROLE_EMPTY] = "empty",
 		[ROLE_COUPLED] = "coupled",
 		[ROLE_UNCOUPLED] = "uncoupled",
@@ -28,319 +28,343 @@ const char *role_state_name(enum role_state state)
 		[ROLE_FAULT] = "fault",
 	};
 
-	must(state < ROLE_STATES);
+	must(state < ROLE_STATE_COUNT);
 	return names[state];
 }
 
-#define TO(state) (1u << ROLE_##state)
-#define DIRECTED  (TO(COUPLED) | TO(UNCOUPLED) | TO(SWITCHED_OVER) | TO(FAILED_OVER) | TO(HELD))
+#define TO(state)     (1u << ROLE_##state)
+#define WITH_DIRECTOR (TO(COUPLED) | TO(UNCOUPLED) | TO(SWITCHED_OVER) | TO(FAILED_OVER) | TO(HELD))
 
-static const unsigned moves[ROLE_STATES] = {
+static const unsigned transitions[ROLE_STATE_COUNT] = {
 	[ROLE_EMPTY] = TO(NO_DIRECTOR) | TO(FAULT),
-	[ROLE_COUPLED] = DIRECTED | TO(NO_DIRECTOR) | TO(FAULT) | TO(EMPTY),
-	[ROLE_UNCOUPLED] = DIRECTED | TO(NO_DIRECTOR) | TO(FAULT) | TO(EMPTY),
-	[ROLE_SWITCHED_OVER] = DIRECTED | TO(NO_DIRECTOR) | TO(FAULT) | TO(EMPTY),
-	[ROLE_FAILED_OVER] = DIRECTED | TO(NO_DIRECTOR) | TO(FAULT) | TO(EMPTY),
-	[ROLE_HELD] = DIRECTED | TO(NO_DIRECTOR) | TO(FAULT) | TO(EMPTY),
-	[ROLE_NO_DIRECTOR] = DIRECTED | TO(NO_QUORUM) | TO(FAULT) | TO(EMPTY),
+	[ROLE_COUPLED] = WITH_DIRECTOR | TO(NO_DIRECTOR) | TO(FAULT) | TO(EMPTY),
+	[ROLE_UNCOUPLED] = WITH_DIRECTOR | TO(NO_DIRECTOR) | TO(FAULT) | TO(EMPTY),
+	[ROLE_SWITCHED_OVER] = WITH_DIRECTOR | TO(NO_DIRECTOR) | TO(FAULT) | TO(EMPTY),
+	[ROLE_FAILED_OVER] = WITH_DIRECTOR | TO(NO_DIRECTOR) | TO(FAULT) | TO(EMPTY),
+	[ROLE_HELD] = WITH_DIRECTOR | TO(NO_DIRECTOR) | TO(FAULT) | TO(EMPTY),
+	[ROLE_NO_DIRECTOR] = WITH_DIRECTOR | TO(NO_QUORUM) | TO(FAULT) | TO(EMPTY),
 	[ROLE_NO_QUORUM] = TO(NO_DIRECTOR) | TO(LOSS_UNCONFIRMED) | TO(FAULT) | TO(EMPTY),
 	[ROLE_LOSS_UNCONFIRMED] = TO(NO_DIRECTOR) | TO(FAULT) | TO(EMPTY),
 	[ROLE_FAULT] = TO(NO_DIRECTOR) | TO(EMPTY),
 };
 
-bool role_may_move(enum role_state from, enum role_state to)
+bool role_can_transition(enum role_state from, enum role_state to)
 {
-	must(from < ROLE_STATES);
-	must(to < ROLE_STATES);
-	return from != to && (moves[from] >> to & 1) != 0;
+	must(from < ROLE_STATE_COUNT);
+	must(to < ROLE_STATE_COUNT);
+	return from != to && (transitions[from] >> to & 1) != 0;
 }
 
-enum role_state role_step(enum role_state from, enum role_state to)
+enum role_state role_next_state(enum role_state from, enum role_state to)
 {
 	must(from != to);
-	if (role_may_move(from, to))
+	if (role_can_transition(from, to))
 		return to;
-	if (to == ROLE_LOSS_UNCONFIRMED && role_may_move(from, ROLE_NO_QUORUM))
+	if (to == ROLE_LOSS_UNCONFIRMED && role_can_transition(from, ROLE_NO_QUORUM))
 		return ROLE_NO_QUORUM;
-	must(role_may_move(from, ROLE_NO_DIRECTOR));
+	must(role_can_transition(from, ROLE_NO_DIRECTOR));
 	return ROLE_NO_DIRECTOR;
 }
 
-void role_init(struct role_watch *r, uint32_t confirm_after_ms, uint64_t now_us)
+void role_monitor_init(struct role_monitor *monitor, uint32_t confirm_after_ms, uint64_t now_us)
 {
-	*r = (struct role_watch){.confirm_after_ms = confirm_after_ms,
-				 .since_us = now_us,
-				 .now_us = now_us,
-				 .directed_us = now_us,
-				 .deadline_us = UINT64_MAX};
+	*monitor = (struct role_monitor){.confirm_after_ms = confirm_after_ms,
+					 .state_since_us = now_us,
+					 .now_us = now_us,
+					 .director_seen_us = now_us,
+					 .deadline_us = UINT64_MAX};
 }
 
 /* --- what is so --- */
 
-static void read_rows(struct role_watch *r, const struct role_seen *seen)
+static void load_records(struct role_monitor *monitor, const struct role_observation *observed)
 {
 	struct state_key role = state_key_role(), held = state_key_held();
 	struct bytes value;
 
-	if (r->looked && r->position == seen->position)
+	if (monitor->records_loaded && monitor->position == observed->position)
 		return;
-	r->looked = true;
-	r->position = seen->position;
-	r->has_row = kv_get(seen->map, state_key_bytes(&role), &value) == OK &&
-		     role_row_get(value, &r->row) == OK;
-	r->is_held = kv_get(seen->map, state_key_bytes(&held), &value) == OK &&
-		     held_row_get(value, &r->held) == OK;
+	monitor->records_loaded = true;
+	monitor->position = observed->position;
+	monitor->has_record = kv_get(observed->map, state_key_bytes(&role), &value) == OK &&
+			      role_record_decode(value, &monitor->record) == OK;
+	monitor->is_held = kv_get(observed->map, state_key_bytes(&held), &value) == OK &&
+			   held_record_decode(value, &monitor->held) == OK;
 }
 
-static void note(struct role_watch *r, const struct role_seen *seen)
+static void apply_observation(struct role_monitor *monitor, const struct role_observation *observed)
 {
-	if (seen->store == STORE_EMPTY) {
-		r->has_row = r->is_held = r->looked = false;
-		r->director = id_none;
-		r->directed_us = seen->now_us;
+	if (observed->store == STORE_EMPTY) {
+		monitor->has_record = monitor->is_held = monitor->records_loaded = false;
+		monitor->director = id_none;
+		monitor->director_seen_us = observed->now_us;
 		return;
 	}
-	read_rows(r, seen);
-	if (seen->store != STORE_NO_QUORUM)
-		r->no_quorum_us = 0;
-	else if (r->no_quorum_us == 0)
-		r->no_quorum_us = seen->now_us;
-	if (epoch_cmp(seen->epoch, r->epoch) != 0) {
-		r->epoch = seen->epoch;
-		r->epoch_us = seen->now_us;
+	load_records(monitor, observed);
+	if (observed->store != STORE_NO_QUORUM)
+		monitor->no_quorum_since_us = 0;
+	else if (monitor->no_quorum_since_us == 0)
+		monitor->no_quorum_since_us = observed->now_us;
+	if (epoch_cmp(observed->epoch, monitor->epoch) != 0) {
+		monitor->epoch = observed->epoch;
+		monitor->epoch_since_us = observed->now_us;
 	}
-	r->director = seen->director;
-	if (seen->store == STORE_COUPLED || seen->store == STORE_UNCOUPLED)
-		r->directed_us = seen->now_us;
+	monitor->director = observed->director;
+	if (observed->store == STORE_COUPLED || observed->store == STORE_UNCOUPLED)
+		monitor->director_seen_us = observed->now_us;
 }
 
-static bool has_director(const struct role_watch *r)
+static bool has_director(const struct role_monitor *monitor)
 {
-	return (DIRECTED >> r->state & 1) != 0;
+	return (WITH_DIRECTOR >> monitor->state & 1) != 0;
 }
 
 /* A mark for whom the role is handed to is gone in a moment, and no state of its own. */
-bool role_is_kept(const struct role_watch *r)
+bool role_monitor_is_held_for_other(const struct role_monitor *monitor)
 {
-	return r->is_held && !id_same(r->held.node, r->director);
+	return monitor->is_held && !id_equal(monitor->held.node, monitor->director);
 }
 
-static bool is_held_for_another(const struct role_watch *r, const struct role_seen *seen)
+static bool is_held_for_stopped_node(const struct role_monitor *monitor,
+				     const struct role_observation *observed)
 {
-	return r->is_held && r->held.boot != 0 && !id_same(r->held.node, seen->director);
+	return monitor->is_held && monitor->held.boot != 0 &&
+	       !id_equal(monitor->held.node, observed->director);
 }
 
-static bool is_current(const struct role_watch *r)
+static bool record_is_current(const struct role_monitor *monitor)
 {
-	return r->has_row && epoch_cmp(r->row.epoch, r->epoch) == 0;
+	return monitor->has_record && epoch_cmp(monitor->record.epoch, monitor->epoch) == 0;
 }
 
 /* A director has just begun, its first batch and its followers' answers are on their way: until when what was stays. */
-static uint64_t settles_us(const struct role_watch *r, const struct role_seen *seen)
+static uint64_t settle_deadline_us(const struct role_monitor *monitor,
+				   const struct role_observation *observed)
 {
-	if (is_held_for_another(r, seen))
+	if (is_held_for_stopped_node(monitor, observed))
 		return 0;
-	if (!is_current(r))
-		return r->epoch_us + ROW_US;
-	return seen->store == STORE_UNCOUPLED ? r->epoch_us + ANSWER_US : 0;
+	if (!record_is_current(monitor))
+		return monitor->epoch_since_us + RECORD_TIMEOUT_US;
+	return observed->store == STORE_UNCOUPLED ? monitor->epoch_since_us + FOLLOWER_TIMEOUT_US
+						  : 0;
 }
 
-static enum role_state directed(const struct role_watch *r, const struct role_seen *seen)
+static enum role_state state_with_director(const struct role_monitor *monitor,
+					   const struct role_observation *observed)
 {
-	if (seen->now_us < settles_us(r, seen))
-		return r->state;
-	if (is_held_for_another(r, seen))
+	if (observed->now_us < settle_deadline_us(monitor, observed))
+		return monitor->state;
+	if (is_held_for_stopped_node(monitor, observed))
 		return ROLE_HELD;
-	if (seen->store == STORE_UNCOUPLED)
+	if (observed->store == STORE_UNCOUPLED)
 		return ROLE_UNCOUPLED;
-	if (is_current(r) && r->row.how == HOW_FAILED_OVER)
+	if (record_is_current(monitor) && monitor->record.cause == ROLE_CAUSE_FAILED_OVER)
 		return ROLE_FAILED_OVER;
-	if (is_current(r) && r->row.how == HOW_SWITCHED_OVER)
+	if (record_is_current(monitor) && monitor->record.cause == ROLE_CAUSE_SWITCHED_OVER)
 		return ROLE_SWITCHED_OVER;
 	return ROLE_COUPLED;
 }
 
-static enum role_state wanted(const struct role_watch *r, const struct role_seen *seen)
+static enum role_state target_state(const struct role_monitor *monitor,
+				    const struct role_observation *observed)
 {
-	switch (seen->store) {
+	switch (observed->store) {
 	case STORE_EMPTY:
 		return ROLE_EMPTY;
 	case STORE_FAULT:
 		return ROLE_FAULT;
 	case STORE_COUPLED:
 	case STORE_UNCOUPLED:
-		return directed(r, seen);
+		return state_with_director(monitor, observed);
 	case STORE_NO_QUORUM:
-		return seen->now_us >= r->no_quorum_us + r->confirm_after_ms * UINT64_C(1000)
+		return observed->now_us >= monitor->no_quorum_since_us +
+						   monitor->confirm_after_ms * UINT64_C(1000)
 			       ? ROLE_LOSS_UNCONFIRMED
 			       : ROLE_NO_QUORUM;
 	case STORE_NO_DIRECTOR:
 		break;
 	}
-	if (has_director(r) && seen->now_us < r->directed_us + PATIENCE_US)
-		return r->state;
+	if (has_director(monitor) &&
+	    observed->now_us < monitor->director_seen_us + HANDOVER_GRACE_US)
+		return monitor->state;
 	return ROLE_NO_DIRECTOR;
 }
 
 /* --- what is said --- */
 
-const char *role_held_text(const struct held_row *h, char out[ROLE_HELD_TEXT_MAX])
+const char *role_held_text(const struct held_record *held, char out[ROLE_HELD_TEXT_MAX])
 {
-	if (h->boot == 0)
+	if (held->boot == 0)
 		snprintf(out, ROLE_HELD_TEXT_MAX, "the role goes to %s: nothing new is assigned",
-			 h->name);
+			 held->name);
 	else
 		snprintf(out, ROLE_HELD_TEXT_MAX,
 			 "held for %s since %s: nothing new is assigned; `witan director "
 			 "switch-over` "
 			 "ends that",
-			 h->name, text_time(h->since_us).s);
+			 held->name, text_time(held->since_us).s);
 	return out;
 }
 
-static const char *name_of(const struct role_watch *r, char out[NAME_MAX_LEN + 1])
+static const char *director_name(const struct role_monitor *monitor, char out[NAME_MAX_LEN + 1])
 {
-	bool known = r->has_row && id_same(r->row.node, r->director);
+	bool known = monitor->has_record && id_equal(monitor->record.node, monitor->director);
 
 	snprintf(out, NAME_MAX_LEN + 1, "%s",
-		 known                     ? r->row.name
-		 : id_is_none(r->director) ? "nobody"
-					   : id_text(r->director).s);
+		 known                           ? monitor->record.name
+		 : id_is_none(monitor->director) ? "nobody"
+						 : id_text(monitor->director).s);
 	return out;
 }
 
 /* Why it is in the state that it moves to now. */
-static const char *why_of(const struct role_watch *r, enum role_state to,
-			  const struct role_seen *seen, char out[200])
+static const char *transition_reason(const struct role_monitor *monitor, enum role_state to,
+				     const struct role_observation *observed, char out[200])
 {
 	switch (to) {
 	case ROLE_COUPLED:
 	case ROLE_SWITCHED_OVER:
 	case ROLE_FAILED_OVER:
-		if (has_director(r) && r->state == ROLE_UNCOUPLED)
+		if (has_director(monitor) && monitor->state == ROLE_UNCOUPLED)
 			return "a standby is up to date";
-		if (!r->has_row)
+		if (!monitor->has_record)
 			return "a director serves";
-		snprintf(out, 200, "%s%s%s", role_how_name(r->row.how),
-			 r->row.from_name[0] ? " from " : "", r->row.from_name);
+		snprintf(out, 200, "%s%s%s", role_cause_name(monitor->record.cause),
+			 monitor->record.previous_name[0] ? " from " : "",
+			 monitor->record.previous_name);
 		return out;
 	case ROLE_UNCOUPLED:
-		if (has_director(r) || !is_current(r))
+		if (has_director(monitor) || !record_is_current(monitor))
 			return "no standby is up to date";
-		snprintf(out, 200, "%s%s%s; no standby is up to date", role_how_name(r->row.how),
-			 r->row.from_name[0] ? " from " : "", r->row.from_name);
+		snprintf(out, 200, "%s%s%s; no standby is up to date",
+			 role_cause_name(monitor->record.cause),
+			 monitor->record.previous_name[0] ? " from " : "",
+			 monitor->record.previous_name);
 		return out;
 	case ROLE_HELD:
-		snprintf(out, 200, "%s was stopped", r->held.name);
+		snprintf(out, 200, "%s was stopped", monitor->held.name);
 		return out;
 	case ROLE_NO_DIRECTOR:
 	case ROLE_NO_QUORUM:
-		return seen->why;
+		return observed->reason;
 	case ROLE_LOSS_UNCONFIRMED:
 		return "a person may confirm the loss: witan director confirm-loss";
 	case ROLE_EMPTY:
 		return "no store here";
 	case ROLE_FAULT:
-	case ROLE_STATES:
+	case ROLE_STATE_COUNT:
 		break;
 	}
 	return "the store failed";
 }
 
 /* How long nobody directed: what the new director wrote, or what was seen here. */
-static uint64_t took_ms(const struct role_watch *r, enum role_state to, uint64_t nobody_us)
+static uint64_t outage_ms(const struct role_monitor *monitor, enum role_state to,
+			  uint64_t leaderless_us)
 {
-	bool stays = has_director(r) && (r->state == ROLE_UNCOUPLED || to == ROLE_UNCOUPLED);
+	bool same_director =
+		has_director(monitor) && (monitor->state == ROLE_UNCOUPLED || to == ROLE_UNCOUPLED);
 
-	if ((DIRECTED >> to & 1) != 0 && to != ROLE_HELD && is_current(r) && !stays)
-		return r->row.took_ms;
-	return nobody_us / 1000;
+	if ((WITH_DIRECTOR >> to & 1) != 0 && to != ROLE_HELD && record_is_current(monitor) &&
+	    !same_director)
+		return monitor->record.outage_ms;
+	return leaderless_us / 1000;
 }
 
-static void say(const struct role_watch *r, enum role_state to, uint64_t nobody_us,
-		const struct role_seen *seen, struct outbox *o)
+static void log_transition(const struct role_monitor *monitor, enum role_state to,
+			   uint64_t leaderless_us, const struct role_observation *observed,
+			   struct outbox *outbox)
 {
-	bool bad = to == ROLE_NO_QUORUM || to == ROLE_LOSS_UNCONFIRMED || to == ROLE_HELD;
-	char why[200], name[NAME_MAX_LEN + 1];
+	bool warn = to == ROLE_NO_QUORUM || to == ROLE_LOSS_UNCONFIRMED || to == ROLE_HELD;
+	char reason[200], name[NAME_MAX_LEN + 1];
 
-	outbox_log(o, bad ? LOG_LEVEL_WARN : LOG_LEVEL_INFO,
+	outbox_log(outbox, warn ? LOG_LEVEL_WARN : LOG_LEVEL_INFO,
 		   "state moved: from=%s to=%s director=%s epoch=%" PRIu64 ".%" PRIu64
 		   " why=\"%s\" took_ms=%" PRIu64 " lasted_ms=%" PRIu64,
-		   role_state_name(r->state), role_state_name(to), name_of(r, name),
-		   r->epoch.generation, r->epoch.term, why_of(r, to, seen, why),
-		   took_ms(r, to, nobody_us), (seen->now_us - r->since_us) / 1000);
+		   role_state_name(monitor->state), role_state_name(to),
+		   director_name(monitor, name), monitor->epoch.generation, monitor->epoch.term,
+		   transition_reason(monitor, to, observed, reason),
+		   outage_ms(monitor, to, leaderless_us),
+		   (observed->now_us - monitor->state_since_us) / 1000);
 }
 
-static void move(struct role_watch *r, enum role_state to, uint64_t nobody_us,
-		 const struct role_seen *seen, struct outbox *o)
+static void transition(struct role_monitor *monitor, enum role_state to, uint64_t leaderless_us,
+		       const struct role_observation *observed, struct outbox *outbox)
 {
-	must(role_may_move(r->state, to));
-	say(r, to, nobody_us, seen, o);
-	r->state = to;
-	r->since_us = seen->now_us;
-	r->acting = r->row.node;
+	must(role_can_transition(monitor->state, to));
+	log_transition(monitor, to, leaderless_us, observed, outbox);
+	monitor->state = to;
+	monitor->state_since_us = observed->now_us;
+	monitor->logged_director = monitor->record.node;
 }
 
 /* The role went from one to another within one state. */
-static void move_within(struct role_watch *r, const struct role_seen *seen, struct outbox *o)
+static void log_director_change(struct role_monitor *monitor,
+				const struct role_observation *observed, struct outbox *outbox)
 {
-	bool directed = has_director(r) && r->state != ROLE_HELD && is_current(r);
+	bool serving =
+		has_director(monitor) && monitor->state != ROLE_HELD && record_is_current(monitor);
 
-	if (!directed || id_same(r->acting, r->row.node))
+	if (!serving || id_equal(monitor->logged_director, monitor->record.node))
 		return;
-	say(r, r->state, 0, seen, o);
-	r->since_us = seen->now_us;
-	r->acting = r->row.node;
+	log_transition(monitor, monitor->state, 0, observed, outbox);
+	monitor->state_since_us = observed->now_us;
+	monitor->logged_director = monitor->record.node;
 }
 
-static void remind(struct role_watch *r, const struct role_seen *seen, struct outbox *o)
+static void log_held_reminder(struct role_monitor *monitor, const struct role_observation *observed,
+			      struct outbox *outbox)
 {
 	char text[ROLE_HELD_TEXT_MAX];
 
-	if (r->state != ROLE_HELD) {
-		r->remind_us = 0;
-	} else if (r->remind_us <= seen->now_us) {
-		r->remind_us = seen->now_us + REMIND_US;
-		outbox_log(o, LOG_LEVEL_WARN, "role is kept: %s", role_held_text(&r->held, text));
+	if (monitor->state != ROLE_HELD) {
+		monitor->next_reminder_us = 0;
+	} else if (monitor->next_reminder_us <= observed->now_us) {
+		monitor->next_reminder_us = observed->now_us + REMINDER_INTERVAL_US;
+		outbox_log(outbox, LOG_LEVEL_WARN, "role is kept: %s",
+			   role_held_text(&monitor->held, text));
 	}
 }
 
-static uint64_t next_look_us(const struct role_watch *r, const struct role_seen *seen)
+static uint64_t next_deadline_us(const struct role_monitor *monitor,
+				 const struct role_observation *observed)
 {
-	uint64_t at = r->remind_us ? r->remind_us : UINT64_MAX;
-	uint64_t look = UINT64_MAX;
+	uint64_t reminder_us = monitor->next_reminder_us ? monitor->next_reminder_us : UINT64_MAX;
+	uint64_t check_us = UINT64_MAX;
 
-	if (seen->store == STORE_NO_DIRECTOR && has_director(r))
-		look = r->directed_us + PATIENCE_US;
-	else if (seen->store == STORE_NO_QUORUM && r->state == ROLE_NO_QUORUM)
-		look = r->no_quorum_us + r->confirm_after_ms * UINT64_C(1000);
-	else if ((seen->store == STORE_COUPLED || seen->store == STORE_UNCOUPLED) &&
-		 settles_us(r, seen) > seen->now_us)
-		look = settles_us(r, seen);
-	return look < at ? look : at;
+	if (observed->store == STORE_NO_DIRECTOR && has_director(monitor))
+		check_us = monitor->director_seen_us + HANDOVER_GRACE_US;
+	else if (observed->store == STORE_NO_QUORUM && monitor->state == ROLE_NO_QUORUM)
+		check_us = monitor->no_quorum_since_us + monitor->confirm_after_ms * UINT64_C(1000);
+	else if ((observed->store == STORE_COUPLED || observed->store == STORE_UNCOUPLED) &&
+		 settle_deadline_us(monitor, observed) > observed->now_us)
+		check_us = settle_deadline_us(monitor, observed);
+	return check_us < reminder_us ? check_us : reminder_us;
 }
 
-void role_turn(struct role_watch *r, const struct role_seen *given, struct outbox *o)
+void role_monitor_turn(struct role_monitor *monitor, const struct role_observation *observation,
+		       struct outbox *outbox)
 {
-	struct role_seen seen = *given;
-	uint64_t nobody_us;
+	struct role_observation observed = *observation;
+	uint64_t leaderless_us;
 	enum role_state to;
 
-	if (seen.now_us < r->now_us)
-		seen.now_us = r->now_us;
-	r->now_us = seen.now_us;
-	must(seen.now_us >= r->directed_us);
-	nobody_us = seen.now_us - r->directed_us;
-	note(r, &seen);
-	to = wanted(r, &seen);
-	while (r->state != to)
-		move(r, role_step(r->state, to), nobody_us, &seen, o);
-	move_within(r, &seen, o);
-	remind(r, &seen, o);
-	r->deadline_us = next_look_us(r, &seen);
+	if (observed.now_us < monitor->now_us)
+		observed.now_us = monitor->now_us;
+	monitor->now_us = observed.now_us;
+	must(observed.now_us >= monitor->director_seen_us);
+	leaderless_us = observed.now_us - monitor->director_seen_us;
+	apply_observation(monitor, &observed);
+	to = target_state(monitor, &observed);
+	while (monitor->state != to)
+		transition(monitor, role_next_state(monitor->state, to), leaderless_us, &observed,
+			   outbox);
+	log_director_change(monitor, &observed, outbox);
+	log_held_reminder(monitor, &observed, outbox);
+	monitor->deadline_us = next_deadline_us(monitor, &observed);
 }
 
-uint64_t role_deadline_us(const struct role_watch *r)
+uint64_t role_monitor_deadline_us(const struct role_monitor *monitor)
 {
-	return r->deadline_us;
+	return monitor->deadline_us;
 }

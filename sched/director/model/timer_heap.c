@@ -5,62 +5,63 @@
 
 #include "core/base/must.h"
 
-void schedule_fini(struct schedule *s)
+void timer_heap_fini(struct timer_heap *heap)
 {
-	free(s->heap);
-	*s = (struct schedule){0};
+	free(heap->nodes);
+	*heap = (struct timer_heap){0};
 }
 
-static void put(struct schedule *s, struct appointment *a, uint32_t at)
+static void set_node(struct timer_heap *heap, struct timer_node *node, uint32_t index)
 {
-	s->heap[at] = a;
-	a->at = at;
+	heap->nodes[index] = node;
+	node->index = index;
 }
 
 /* `a` goes to where it belongs, from the free place `at`. */
-static void settle(struct schedule *s, struct appointment *a, uint32_t at)
+static void sift(struct timer_heap *heap, struct timer_node *node, uint32_t index)
 {
-	for (; at > 1 && a->due_us < s->heap[at / 2]->due_us; at /= 2)
-		put(s, s->heap[at / 2], at);
-	for (uint32_t next; (next = 2 * at) <= s->count; at = next) {
-		if (next < s->count && s->heap[next + 1]->due_us < s->heap[next]->due_us)
-			next++;
-		if (a->due_us <= s->heap[next]->due_us)
+	for (; index > 1 && node->due_us < heap->nodes[index / 2]->due_us; index /= 2)
+		set_node(heap, heap->nodes[index / 2], index);
+	for (uint32_t child; (child = 2 * index) <= heap->count; index = child) {
+		if (child < heap->count &&
+		    heap->nodes[child + 1]->due_us < heap->nodes[child]->due_us)
+			child++;
+		if (node->due_us <= heap->nodes[child]->due_us)
 			break;
-		put(s, s->heap[next], at);
+		set_node(heap, heap->nodes[child], index);
 	}
-	put(s, a, at);
+	set_node(heap, node, index);
 }
 
-void schedule_add(struct schedule *s, struct appointment *a, uint64_t due_us)
+void timer_heap_add(struct timer_heap *heap, struct timer_node *node, uint64_t due_us)
 {
-	must(a->at == 0);
+	must(node->index == 0);
 	must(due_us > 0);
-	if (s->count + 1 >= s->room) {
-		s->room = s->room ? 2 * s->room : 64;
-		s->heap = realloc(s->heap, s->room * sizeof(struct appointment *));
-		must(s->heap);
+	if (heap->count + 1 >= heap->capacity) {
+		heap->capacity = heap->capacity ? 2 * heap->capacity : 64;
+		heap->nodes = realloc(heap->nodes, heap->capacity * sizeof(struct timer_node *));
+		must(heap->nodes);
 	}
-	a->due_us = due_us;
-	s->count++;
-	settle(s, a, s->count);
+	node->due_us = due_us;
+	heap->count++;
+	sift(heap, node, heap->count);
 }
 
-void schedule_leave(struct schedule *s, struct appointment *a)
+void timer_heap_remove(struct timer_heap *heap, struct timer_node *node)
 {
-	uint32_t at = a->at;
-	struct appointment *last;
+	uint32_t index = node->index;
+	struct timer_node *last;
 
-	if (at == 0)
+	if (index == 0)
 		return;
-	must(s->heap[at] == a);
-	last = s->heap[s->count--];
-	if (last != a)
-		settle(s, last, at);
-	*a = (struct appointment){0};
+	must(heap->nodes[index] == node);
+	last = heap->nodes[heap->count--];
+	if (last != node)
+		sift(heap, last, index);
+	*node = (struct timer_node){0};
 }
 
-struct appointment *schedule_first(const struct schedule *s)
+struct timer_node *timer_heap_first(const struct timer_heap *heap)
 {
-	return s->count ? s->heap[1] : NULL;
+	return heap->count ? heap->nodes[1] : NULL;
 }

@@ -8,20 +8,20 @@
 #include <stdint.h>
 
 /* Embedded in what waits. All zero: waits for nothing. */
-struct appointment {
+struct timer_node {
 	uint64_t due_us;
-	uint32_t at; /* its place in the heap, from 1 */
+	uint32_t index; /* its place in the heap, from 1 */
 };
 
-struct schedule {
-	struct appointment **heap; /* from 1 */
-	uint32_t count, room;
+struct timer_heap {
+	struct timer_node **nodes; /* from 1 */
+	uint32_t count, capacity;
 };
 
-void schedule_fini(struct schedule *s);
-void schedule_add(struct schedule *s, struct appointment *a, uint64_t due_us);
-void schedule_leave(struct schedule *s,
-		    struct appointment *a); /* does nothing for one that does not wait */
-struct appointment *schedule_first(const struct schedule *s); /* or NULL */
+void timer_heap_fini(struct timer_heap *heap);
+void timer_heap_add(struct timer_heap *heap, struct timer_node *node, uint64_t due_us);
+void timer_heap_remove(struct timer_heap *heap,
+		       struct timer_node *node); /* does nothing for one that does not wait */
+struct timer_node *timer_heap_first(const struct timer_heap *heap); /* or NULL */
 
 #endif

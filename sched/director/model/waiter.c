@@ -7,20 +7,20 @@
 
 void waiters_init(struct waiters *w)
 {
-	*w = (struct waiters){.due_us = UINT64_MAX};
+	*w = (struct waiters){.next_deadline_us = UINT64_MAX};
 }
 
 static struct waiter **bucket_of(struct waiters *w, struct id job)
 {
-	return &w->bucket[id_hash(job) % WAITER_BUCKETS];
+	return &w->buckets[id_hash(job) % WAITER_BUCKETS];
 }
 
-static struct waiter *take(struct waiters *w, struct waiter **at)
+static struct waiter *take(struct waiters *w, struct waiter **index)
 {
-	struct waiter *waiter = *at;
+	struct waiter *waiter = *index;
 
 	must(w->count > 0);
-	*at = waiter->next;
+	*index = waiter->next;
 	waiter->next = NULL;
 	w->count--;
 	return waiter;
@@ -28,66 +28,67 @@ static struct waiter *take(struct waiters *w, struct waiter **at)
 
 enum err waiters_add(struct waiters *w, const struct waiter *waiter)
 {
-	struct waiter **bucket = bucket_of(w, waiter->job), *own;
-	uint32_t same = 0;
+	struct waiter **bucket = bucket_of(w, waiter->job), *copy;
+	uint32_t same_job = 0;
 
-	for (struct waiter *at = *bucket; at; at = at->next)
-		same += id_same(at->job, waiter->job);
-	if (w->count >= WAITERS_MAX || same >= WAITERS_JOB_MAX)
+	for (struct waiter *index = *bucket; index; index = index->next)
+		same_job += id_equal(index->job, waiter->job);
+	if (w->count >= WAITERS_MAX || same_job >= WAITERS_PER_JOB_MAX)
 		return ERR_FULL;
-	own = malloc(sizeof(*own));
-	must(own);
-	*own = *waiter;
-	own->next = *bucket;
-	*bucket = own;
+	copy = malloc(sizeof(*copy));
+	must(copy);
+	*copy = *waiter;
+	copy->next = *bucket;
+	*bucket = copy;
 	w->count++;
-	if (own->until_us < w->due_us)
-		w->due_us = own->until_us;
+	if (copy->deadline_us < w->next_deadline_us)
+		w->next_deadline_us = copy->deadline_us;
 	return OK;
 }
 
 bool waiters_has(const struct waiters *w, struct id job)
 {
-	for (struct waiter *at = w->bucket[id_hash(job) % WAITER_BUCKETS]; at; at = at->next)
-		if (id_same(at->job, job))
+	for (struct waiter *index = w->buckets[id_hash(job) % WAITER_BUCKETS]; index;
+	     index = index->next)
+		if (id_equal(index->job, job))
 			return true;
 	return false;
 }
 
-struct waiter *waiters_take(struct waiters *w, struct id job, uint64_t seen)
+struct waiter *waiters_take_changed(struct waiters *w, struct id job, uint64_t cursor)
 {
-	for (struct waiter **at = bucket_of(w, job); *at; at = &(*at)->next)
-		if (id_same((*at)->job, job) && job_seen_differs(seen, (*at)->seen))
-			return take(w, at);
+	for (struct waiter **index = bucket_of(w, job); *index; index = &(*index)->next)
+		if (id_equal((*index)->job, job) && job_cursor_changed(cursor, (*index)->cursor))
+			return take(w, index);
 	return NULL;
 }
 
 /* Looks at all only when someone's time is over, or was and he has gone. */
-struct waiter *waiters_take_due(struct waiters *w, uint64_t now_us)
+struct waiter *waiters_take_expired(struct waiters *w, uint64_t now_us)
 {
-	uint64_t due_us = UINT64_MAX;
+	uint64_t next_deadline_us = UINT64_MAX;
 
-	if (now_us < w->due_us)
+	if (now_us < w->next_deadline_us)
 		return NULL;
 	for (uint32_t i = 0; i < WAITER_BUCKETS; i++) {
-		for (struct waiter **at = &w->bucket[i]; *at; at = &(*at)->next) {
-			if ((*at)->until_us <= now_us)
-				return take(w, at);
-			if ((*at)->until_us < due_us)
-				due_us = (*at)->until_us;
+		for (struct waiter **index = &w->buckets[i]; *index; index = &(*index)->next) {
+			if ((*index)->deadline_us <= now_us)
+				return take(w, index);
+			if ((*index)->deadline_us < next_deadline_us)
+				next_deadline_us = (*index)->deadline_us;
 		}
 	}
-	w->due_us = due_us;
+	w->next_deadline_us = next_deadline_us;
 	return NULL;
 }
 
 struct waiter *waiters_take_any(struct waiters *w)
 {
 	for (uint32_t i = 0; w->count > 0 && i < WAITER_BUCKETS; i++)
-		if (w->bucket[i])
-			return take(w, &w->bucket[i]);
+		if (w->buckets[i])
+			return take(w, &w->buckets[i]);
 	must(w->count == 0);
-	w->due_us = UINT64_MAX;
+	w->next_deadline_us = UINT64_MAX;
 	return NULL;
 }
 
@@ -99,18 +100,18 @@ void waiters_fini(struct waiters *w)
 		free(waiter);
 }
 
-void waiters_unlink(struct waiters *w, uint64_t link)
+void waiters_remove_link(struct waiters *w, uint64_t link)
 {
 	if (link == 0 || w->count == 0)
 		return;
 	for (uint32_t i = 0; i < WAITER_BUCKETS; i++) {
-		struct waiter **at = &w->bucket[i];
+		struct waiter **index = &w->buckets[i];
 
-		while (*at) {
-			if ((*at)->reply.peer.link == link)
-				free(take(w, at));
+		while (*index) {
+			if ((*index)->reply.peer.link == link)
+				free(take(w, index));
 			else
-				at = &(*at)->next;
+				index = &(*index)->next;
 		}
 	}
 }

@@ -10,16 +10,16 @@
 
 struct waiter {
 	struct id job;
-	struct reply reply;
-	uint64_t seen; /* see job_seen */
-	uint64_t until_us;
+	struct reply_target reply;
+	uint64_t cursor; /* see job_cursor */
+	uint64_t deadline_us;
 	struct waiter *next;
 };
 
 struct waiters {
-	struct waiter *bucket[WAITER_BUCKETS];
+	struct waiter *buckets[WAITER_BUCKETS];
 	uint32_t count;
-	uint64_t due_us; /* no waiter's time is over before; UINT64_MAX: none waits */
+	uint64_t next_deadline_us; /* no waiter's time is over before; UINT64_MAX: none waits */
 };
 
 void waiters_init(struct waiters *w);
@@ -28,11 +28,11 @@ void waiters_fini(struct waiters *w);
 MUST_USE enum err waiters_add(struct waiters *w, const struct waiter *waiter);
 bool waiters_has(const struct waiters *w, struct id job);
 /* Each takes one out, to be freed by the caller; NULL when there is none (left). */
-struct waiter *waiters_take(struct waiters *w, struct id job,
-			    uint64_t seen); /* saw other than that */
-struct waiter *waiters_take_due(struct waiters *w, uint64_t now_us);
+struct waiter *waiters_take_changed(struct waiters *w, struct id job,
+				    uint64_t cursor); /* saw other than that */
+struct waiter *waiters_take_expired(struct waiters *w, uint64_t now_us);
 struct waiter *waiters_take_any(struct waiters *w);
 /* Forgets those on a stream that is gone. */
-void waiters_unlink(struct waiters *w, uint64_t link);
+void waiters_remove_link(struct waiters *w, uint64_t link);
 
 #endif

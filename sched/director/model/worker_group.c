@@ -12,108 +12,108 @@
 #include "sched/director/model/constraint.h"
 #include "sched/job/spec.h"
 
-enum { ROW_FIELDS = 4 };
+enum { RECORD_FIELDS = 4 };
 
 /* --- the row --- */
 
-static const char *const policies[POLICIES] = {
+static const char *const policy_names[POLICY_COUNT] = {
 	[POLICY_ROUND_ROBIN] = "round-robin",
 	[POLICY_FIXED_PRIORITY] = "fixed-priority",
 	[POLICY_LEAST_LOADED] = "least-loaded",
 	[POLICY_AFFINITY] = "affinity",
 };
 
-const char *policy_name(enum policy policy)
+const char *group_policy_name(enum group_policy policy)
 {
-	must(policy < POLICIES);
-	return policies[policy];
+	must(policy < POLICY_COUNT);
+	return policy_names[policy];
 }
 
-bool policy_parse(const char *name, enum policy *out)
+bool group_policy_parse(const char *name, enum group_policy *out)
 {
-	for (enum policy p = 0; p < POLICIES; p++)
-		if (strcmp(policies[p], name) == 0) {
-			*out = p;
+	for (enum group_policy policy = 0; policy < POLICY_COUNT; policy++)
+		if (strcmp(policy_names[policy], name) == 0) {
+			*out = policy;
 			return true;
 		}
 	return false;
 }
 
-static void put_array(struct pack *p, struct bytes packed)
+static void encode_array(struct pack *p, struct bytes encoded)
 {
-	if (packed.len)
-		pack_raw(p, packed);
+	if (encoded.len)
+		pack_raw(p, encoded);
 	else
 		pack_array(p, 0);
 }
 
-enum err group_row_put(const struct group_row *row, struct buffer *out)
+enum err group_record_encode(const struct group_record *record, struct buffer *out)
 {
 	struct pack p;
 
-	must(row->policy < POLICIES);
+	must(record->policy < POLICY_COUNT);
 	pack_init(&p, out);
-	pack_array(&p, ROW_FIELDS);
-	pack_u64(&p, row->policy);
-	pack_u64(&p, row->max_active);
-	put_array(&p, row->on);
-	put_array(&p, row->members);
+	pack_array(&p, RECORD_FIELDS);
+	pack_u64(&p, record->policy);
+	pack_u64(&p, record->max_active);
+	encode_array(&p, record->constraints);
+	encode_array(&p, record->members);
 	return pack_end(&p);
 }
 
-static struct bytes get_members(struct unpack *u)
+static struct bytes decode_members(struct unpack *u)
 {
-	struct bytes from = u->left;
+	struct bytes start = u->remaining;
 	uint32_t n = unpack_array(u, 0);
 
-	if (n > 2 * GROUP_SEATS_MAX || n % 2 != 0)
-		unpack_refuse(u, ERR_MALFORMED);
+	if (n > 2 * GROUP_MEMBERS_MAX || n % 2 != 0)
+		unpack_fail(u, ERR_MALFORMED);
 	for (uint32_t i = 0; i < n && unpack_err(u) == OK; i += 2) {
 		if (unpack_text(u, NAME_MAX_LEN).len == 0)
-			unpack_refuse(u, ERR_MALFORMED);
+			unpack_fail(u, ERR_MALFORMED);
 		(void)unpack_u32(u);
 	}
 	if (unpack_err(u) != OK)
 		return (struct bytes){0};
-	from.len -= u->left.len;
-	return from;
+	start.len -= u->remaining.len;
+	return start;
 }
 
-enum err group_row_get(struct bytes packed, struct group_row *out)
+enum err group_record_decode(struct bytes encoded, struct group_record *out)
 {
-	struct group_row row = {0};
+	struct group_record record = {0};
 	struct unpack u;
 	uint32_t n, policy;
 
-	unpack_init(&u, packed);
-	n = unpack_array(&u, ROW_FIELDS);
+	unpack_init(&u, encoded);
+	n = unpack_array(&u, RECORD_FIELDS);
 	policy = unpack_u32(&u);
-	if (policy >= POLICIES)
-		unpack_refuse(&u, ERR_MALFORMED);
-	row.max_active = unpack_u32(&u);
-	row.on = texts_get(&u, 0);
-	row.members = get_members(&u);
+	if (policy >= POLICY_COUNT)
+		unpack_fail(&u, ERR_MALFORMED);
+	record.max_active = unpack_u32(&u);
+	record.constraints = string_array_decode(&u, 0);
+	record.members = decode_members(&u);
 	if (unpack_err(&u) == OK)
-		unpack_rest(&u, n - ROW_FIELDS);
+		unpack_skip(&u, n - RECORD_FIELDS);
 	if (unpack_err(&u) == OK && !unpack_done(&u))
-		unpack_refuse(&u, ERR_MALFORMED);
+		unpack_fail(&u, ERR_MALFORMED);
 	if (unpack_err(&u) != OK)
 		return unpack_err(&u);
-	row.policy = (enum policy)policy;
-	*out = row;
+	record.policy = (enum group_policy)policy;
+	*out = record;
 	return OK;
 }
 
 /* `name` or `name:priority`; without a number it has `priority`. */
-static enum err put_member(struct pack *p, struct bytes item, uint32_t *priority)
+static enum err encode_member(struct pack *p, struct bytes item, uint32_t *priority)
 {
-	struct bytes number, name = bytes_until(item, ':', &number);
+	struct bytes number, name = bytes_split(item, ':', &number);
 	char text[16];
 
 	if (name.len == 0 || name.len > NAME_MAX_LEN || number.len >= sizeof(text))
 		return ERR_MALFORMED;
 	if (name.len < item.len) {
-		memcpy(text, number.at, number.len);
+		memcpy(text, number.data, number.len);
 		text[number.len] = '\0';
 		if (text_to_u32(text, priority) != OK)
 			return ERR_MALFORMED;
@@ -123,65 +123,65 @@ static enum err put_member(struct pack *p, struct bytes item, uint32_t *priority
 	return OK;
 }
 
-enum err group_members_put(const char *text, enum policy policy, struct buffer *out)
+enum err group_members_encode(const char *text, enum group_policy policy, struct buffer *out)
 {
-	bool falls = policy == POLICY_FIXED_PRIORITY;
+	bool descending = policy == POLICY_FIXED_PRIORITY;
 	uint32_t count = 0, priority;
-	const char *at = text;
+	const char *cursor = text;
 	struct bytes item;
 	struct pack p;
 
-	while (config_item(&at, &item))
+	while (config_next_item(&cursor, &item))
 		count++;
-	if (count > GROUP_SEATS_MAX)
+	if (count > GROUP_MEMBERS_MAX)
 		return ERR_TOO_BIG;
-	priority = falls ? count : 0;
+	priority = descending ? count : 0;
 	pack_init(&p, out);
 	pack_array(&p, 2 * count);
-	for (at = text; config_item(&at, &item);) {
-		if (put_member(&p, item, &priority) != OK)
+	for (cursor = text; config_next_item(&cursor, &item);) {
+		if (encode_member(&p, item, &priority) != OK)
 			return ERR_MALFORMED;
-		priority = falls && priority > 0 ? priority - 1 : 0;
+		priority = descending && priority > 0 ? priority - 1 : 0;
 	}
 	return pack_end(&p);
 }
 
-const char *group_name_check(const char *name)
+const char *group_name_validate(const char *name)
 {
 	size_t len = strlen(name);
 
 	if (len == 0 || len > NAME_MAX_LEN)
 		return "a group's name has 1 to 64 characters";
-	for (const char *at = name; *at; at++)
-		if (!isalnum((unsigned char)*at) && !strchr("-_.", *at))
+	for (const char *c = name; *c; c++)
+		if (!isalnum((unsigned char)*c) && !strchr("-_.", *c))
 			return "a group's name has only letters, digits, `-`, `_` and `.`";
 	return NULL;
 }
 
-const char *group_row_check(const char *name, const struct group_row *row)
+const char *group_record_validate(const char *name, const struct group_record *record)
 {
-	bool some = row->members.len > 1 || row->on.len > 1;
+	bool selects_workers = record->members.len > 1 || record->constraints.len > 1;
 
-	if (strcmp(name, GROUP_ALL) == 0 && some)
+	if (strcmp(name, GROUP_ALL) == 0 && selects_workers)
 		return "all workers are in the group `all`: only its policy and limit can be set";
-	if (row->members.len > 1 && row->on.len > 1)
+	if (record->members.len > 1 && record->constraints.len > 1)
 		return "a group has members, or what they must have, not both";
-	return group_name_check(name);
+	return group_name_validate(name);
 }
 
 /* --- the groups that are known --- */
 
 /* Index of the first behind `all` whose name is not below; `all` is 0. */
-static uint32_t search(const struct crew *r, const char *name)
+static uint32_t lower_bound(const struct worker_table *table, const char *name)
 {
-	uint32_t low = 1, high = r->groups;
+	uint32_t low = 1, high = table->group_count;
 
 	if (!name[0] || strcmp(name, GROUP_ALL) == 0)
 		return 0;
 	while (low < high) {
 		uint32_t middle = low + (high - low) / 2;
 
-		if (strcmp(r->group[middle]->name, name) < 0)
+		if (strcmp(table->groups[middle]->name, name) < 0)
 			low = middle + 1;
 		else
 			high = middle;
@@ -189,153 +189,159 @@ static uint32_t search(const struct crew *r, const char *name)
 	return low;
 }
 
-struct group *group_find(const struct crew *r, const char *name)
+struct worker_group *worker_group_find(const struct worker_table *table, const char *name)
 {
-	uint32_t at = search(r, name);
+	uint32_t index = lower_bound(table, name);
 
-	if (at == 0)
-		return r->group[0];
-	return at < r->groups && strcmp(r->group[at]->name, name) == 0 ? r->group[at] : NULL;
+	if (index == 0)
+		return table->groups[0];
+	return index < table->group_count && strcmp(table->groups[index]->name, name) == 0
+		       ? table->groups[index]
+		       : NULL;
 }
 
-static struct group *make(struct crew *r, uint32_t at, const char *name)
+static struct worker_group *insert_group(struct worker_table *table, uint32_t index,
+					 const char *name)
 {
-	struct group *g = calloc(1, sizeof(*g));
+	struct worker_group *group = calloc(1, sizeof(*group));
 
-	must(g);
-	must(at <= r->groups);
-	r->group = realloc(r->group, (r->groups + 1) * sizeof(struct group *));
-	must(r->group);
-	memmove(&r->group[at + 1], &r->group[at], (r->groups - at) * sizeof(struct group *));
-	r->group[at] = g;
-	r->groups++;
-	snprintf(g->name, sizeof(g->name), "%s", name);
-	buffer_init(&g->packed, JOB_TEXT_MAX);
-	return g;
+	must(group);
+	must(index <= table->group_count);
+	table->groups =
+		realloc(table->groups, (table->group_count + 1) * sizeof(struct worker_group *));
+	must(table->groups);
+	memmove(&table->groups[index + 1], &table->groups[index],
+		(table->group_count - index) * sizeof(struct worker_group *));
+	table->groups[index] = group;
+	table->group_count++;
+	snprintf(group->name, sizeof(group->name), "%s", name);
+	buffer_init(&group->encoded, JOB_TEXT_MAX);
+	return group;
 }
 
-static void release(struct group *g)
+static void free_group(struct worker_group *group)
 {
-	buffer_fini(&g->packed);
-	free(g->seat);
-	free(g);
+	buffer_fini(&group->encoded);
+	free(group->members);
+	free(group);
 }
 
-static void drop_unknown(struct crew *r, struct group *g)
+static void remove_if_unused(struct worker_table *table, struct worker_group *group)
 {
-	uint32_t at = search(r, g->name);
+	uint32_t index = lower_bound(table, group->name);
 
-	if (at == 0 || g->is_set || g->wants > 0)
+	if (index == 0 || group->has_record || group->ref_count > 0)
 		return;
-	must(r->group[at] == g);
-	r->groups--;
-	memmove(&r->group[at], &r->group[at + 1], (r->groups - at) * sizeof(struct group *));
-	release(g);
+	must(table->groups[index] == group);
+	table->group_count--;
+	memmove(&table->groups[index], &table->groups[index + 1],
+		(table->group_count - index) * sizeof(struct worker_group *));
+	free_group(group);
 }
 
-void groups_init(struct crew *r)
+void worker_groups_init(struct worker_table *table)
 {
-	must(r->groups == 0);
-	make(r, 0, GROUP_ALL);
-	r->version = 1;
+	must(table->group_count == 0);
+	insert_group(table, 0, GROUP_ALL);
+	table->version = 1;
 }
 
-void groups_fini(struct crew *r)
+void worker_groups_fini(struct worker_table *table)
 {
-	for (uint32_t i = 0; i < r->groups; i++)
-		release(r->group[i]);
-	free(r->group);
-	r->group = NULL;
-	r->groups = 0;
+	for (uint32_t i = 0; i < table->group_count; i++)
+		free_group(table->groups[i]);
+	free(table->groups);
+	table->groups = NULL;
+	table->group_count = 0;
 }
 
-struct group *group_want(struct crew *r, const char *name)
+struct worker_group *worker_group_ref(struct worker_table *table, const char *name)
 {
-	struct group *g = group_find(r, name);
+	struct worker_group *group = worker_group_find(table, name);
 
-	if (!g)
-		g = make(r, search(r, name), name);
-	g->wants++;
-	return g;
+	if (!group)
+		group = insert_group(table, lower_bound(table, name), name);
+	group->ref_count++;
+	return group;
 }
 
-void group_unwant(struct crew *r, struct group *g)
+void worker_group_unref(struct worker_table *table, struct worker_group *group)
 {
-	must(g->wants > 0);
-	g->wants--;
-	drop_unknown(r, g);
+	must(group->ref_count > 0);
+	group->ref_count--;
+	remove_if_unused(table, group);
 }
 
-void group_set(struct crew *r, const char *name, struct bytes row)
+void worker_group_set(struct worker_table *table, const char *name, struct bytes record)
 {
-	struct group *g = group_find(r, name);
-	struct group_row read = {0};
+	struct worker_group *group = worker_group_find(table, name);
+	struct group_record decoded = {0};
 
-	if (row.len && group_row_get(row, &read) != OK)
+	if (record.len && group_record_decode(record, &decoded) != OK)
 		return;
-	if (!g && !row.len)
+	if (!group && !record.len)
 		return;
-	if (!g)
-		g = make(r, search(r, name), name);
-	r->version++;
-	buffer_clear(&g->packed);
-	g->is_set = row.len > 0;
-	g->row = read;
-	if (row.len) {
-		enum err err = buffer_add(&g->packed, row);
+	if (!group)
+		group = insert_group(table, lower_bound(table, name), name);
+	table->version++;
+	buffer_clear(&group->encoded);
+	group->has_record = record.len > 0;
+	group->record = decoded;
+	if (record.len) {
+		enum err err = buffer_append(&group->encoded, record);
 
-		must(err == OK); /* group_row_get holds it to its bounds */
-		err = group_row_get(buffer_bytes(&g->packed), &g->row);
+		must(err == OK); /* group_record_decode holds it to its bounds */
+		err = group_record_decode(buffer_bytes(&group->encoded), &group->record);
 		must(err == OK);
 	}
-	drop_unknown(r, g);
+	remove_if_unused(table, group);
 }
 
-void group_joined(struct crew *r, struct group *g)
+void worker_group_add_active(struct worker_table *table, struct worker_group *group)
 {
-	g->active++;
-	if (g != r->group[0])
-		r->group[0]->active++;
+	group->active_jobs++;
+	if (group != table->groups[0])
+		table->groups[0]->active_jobs++;
 }
 
-void group_left(struct crew *r, struct group *g)
+void worker_group_remove_active(struct worker_table *table, struct worker_group *group)
 {
-	must(g->active > 0);
-	g->active--;
-	if (g != r->group[0])
-		r->group[0]->active--;
+	must(group->active_jobs > 0);
+	group->active_jobs--;
+	if (group != table->groups[0])
+		table->groups[0]->active_jobs--;
 }
 
-bool groups_weigh(const struct crew *r)
+bool worker_groups_need_load(const struct worker_table *table)
 {
-	for (uint32_t i = 0; i < r->groups; i++)
-		if (r->group[i]->row.policy == POLICY_LEAST_LOADED)
+	for (uint32_t i = 0; i < table->group_count; i++)
+		if (table->groups[i]->record.policy == POLICY_LEAST_LOADED)
 			return true;
 	return false;
 }
 
-bool group_is_full(const struct group *g)
+bool worker_group_is_full(const struct worker_group *group)
 {
-	return g->row.max_active > 0 && g->active >= g->row.max_active;
+	return group->record.max_active > 0 && group->active_jobs >= group->record.max_active;
 }
 
 /* --- who is in it --- */
 
-struct member {
+struct listed_member {
 	struct bytes name;
 	uint32_t priority;
 };
 
-static uint32_t read_members(struct bytes packed, struct member out[GROUP_SEATS_MAX])
+static uint32_t read_members(struct bytes encoded, struct listed_member out[GROUP_MEMBERS_MAX])
 {
 	struct unpack u;
 	uint32_t n;
 
-	if (!packed.len)
+	if (!encoded.len)
 		return 0;
-	unpack_init(&u, packed);
+	unpack_init(&u, encoded);
 	n = unpack_array(&u, 0) / 2;
-	must(n <= GROUP_SEATS_MAX);
+	must(n <= GROUP_MEMBERS_MAX);
 	for (uint32_t i = 0; i < n; i++) {
 		out[i].name = unpack_text(&u, NAME_MAX_LEN);
 		out[i].priority = unpack_u32(&u);
@@ -343,51 +349,54 @@ static uint32_t read_members(struct bytes packed, struct member out[GROUP_SEATS_
 	return n;
 }
 
-static bool is_named(const struct hand *h, struct bytes name)
+static bool has_name_or_id(const struct worker_entry *worker, struct bytes name)
 {
-	return bytes_same(bytes_str(h->name), name) ||
-	       (name.len == ID_TEXT_LEN && bytes_same(bytes_str(id_text(h->id).s), name));
+	return bytes_equal(bytes_str(worker->name), name) ||
+	       (name.len == ID_TEXT_LEN && bytes_equal(bytes_str(id_text(worker->id).s), name));
 }
 
-static void sit_down(struct group *g, struct hand *h, uint32_t priority)
+static void add_member(struct worker_group *group, struct worker_entry *worker, uint32_t priority)
 {
-	g->seat[g->seats++] = (struct seat){h, priority};
-	if (priority > g->top)
-		g->top = priority;
+	group->members[group->member_count++] = (struct group_member){worker, priority};
+	if (priority > group->max_priority)
+		group->max_priority = priority;
 }
 
-void group_arrange(const struct crew *r, struct group *g)
+void worker_group_refresh(const struct worker_table *table, struct worker_group *group)
 {
-	struct member member[GROUP_SEATS_MAX];
-	uint32_t members;
-	struct on failed;
+	struct listed_member listed[GROUP_MEMBERS_MAX];
+	uint32_t listed_count;
+	struct selector failed;
 
-	if (g->version == r->version)
+	if (group->table_version == table->version)
 		return;
-	members = read_members(g->row.members, member);
-	free(g->seat);
+	listed_count = read_members(group->record.members, listed);
+	free(group->members);
 	/* A hand sits once, however often it is named. */
-	g->seat = calloc(r->count + 1, sizeof(*g->seat));
-	must(g->seat);
-	g->seats = 0;
-	g->top = 0;
-	g->version = r->version;
-	for (uint32_t i = 0; i < members; i++)
-		for (uint32_t k = 0; k < r->count; k++)
-			if (is_named(r->hand[k], member[i].name) && !group_seat(r, g, r->hand[k]))
-				sit_down(g, r->hand[k], member[i].priority);
-	if (members > 0 || (!g->is_set && g != r->group[0]))
+	group->members = calloc(table->count + 1, sizeof(*group->members));
+	must(group->members);
+	group->member_count = 0;
+	group->max_priority = 0;
+	group->table_version = table->version;
+	for (uint32_t i = 0; i < listed_count; i++)
+		for (uint32_t k = 0; k < table->count; k++)
+			if (has_name_or_id(table->entries[k], listed[i].name) &&
+			    !worker_group_find_member(table, group, table->entries[k]))
+				add_member(group, table->entries[k], listed[i].priority);
+	if (listed_count > 0 || (!group->has_record && group != table->groups[0]))
 		return;
-	for (uint32_t k = 0; k < r->count; k++)
-		if (!on_fails(r->hand[k], g->row.on, &failed))
-			sit_down(g, r->hand[k], 0);
+	for (uint32_t k = 0; k < table->count; k++)
+		if (!constraint_find_unmet(table->entries[k], group->record.constraints, &failed))
+			add_member(group, table->entries[k], 0);
 }
 
-const struct seat *group_seat(const struct crew *r, struct group *g, const struct hand *h)
+const struct group_member *worker_group_find_member(const struct worker_table *table,
+						    struct worker_group *group,
+						    const struct worker_entry *worker)
 {
-	group_arrange(r, g);
-	for (uint32_t i = 0; i < g->seats; i++)
-		if (g->seat[i].hand == h)
-			return &g->seat[i];
+	worker_group_refresh(table, group);
+	for (uint32_t i = 0; i < group->member_count; i++)
+		if (group->members[i].worker == worker)
+			return &group->members[i];
 	return NULL;
 }

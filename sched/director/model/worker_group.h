@@ -26,86 +26,89 @@
 
 #define GROUP_ALL "all"
 
-enum policy {
+enum group_policy {
 	POLICY_ROUND_ROBIN,
 	POLICY_FIXED_PRIORITY,
 	POLICY_LEAST_LOADED,
 	POLICY_AFFINITY,
-	POLICIES,
+	POLICY_COUNT,
 };
 
 /* `group/NAME`: [policy, most active jobs, [name=value, …], [member, priority, …]]. Bytes borrow. */
-struct group_row {
-	enum policy policy;
-	uint32_t max_active;  /* 0: no limit */
-	struct bytes on;      /* packed array of text */
-	struct bytes members; /* packed array of names or ids, each with its priority */
+struct group_record {
+	enum group_policy policy;
+	uint32_t max_active;      /* 0: no limit */
+	struct bytes constraints; /* packed array of text */
+	struct bytes members;     /* packed array of names or ids, each with its priority */
 };
 
 /* What of a row was said, or-ed: the rest stays as it is. */
-enum group_says {
-	GROUP_POLICY = 1,
-	GROUP_WHO = 2, /* members and `on` */
-	GROUP_MAX_ACTIVE = 4,
-	GROUP_WHOLE = 7,
+enum group_fields {
+	GROUP_FIELD_POLICY = 1,
+	GROUP_FIELD_MEMBERS = 2, /* members and `on` */
+	GROUP_FIELD_MAX_ACTIVE = 4,
+	GROUP_FIELDS_ALL = 7,
 };
 
 /* A worker in a group. */
-struct seat {
-	struct hand *hand;
+struct group_member {
+	struct worker_entry *worker;
 	uint32_t priority;
 };
 
-struct group {
+struct worker_group {
 	char name[NAME_MAX_LEN + 1];
-	bool is_set; /* it has a row; `all` needs none */
-	struct buffer packed;
-	struct group_row row; /* borrows from `packed` */
-	struct id turn;       /* who was chosen last, */
-	uint32_t at;          /* and the seat where he was found */
-	bool turned;          /* since that was last committed */
-	uint32_t active;      /* jobs that hold a slot; of `all`: all jobs */
-	uint32_t wants;       /* classes that name it: sched/director/model/fair_queue.h */
+	bool has_record; /* it has a row; `all` needs none */
+	struct buffer encoded;
+	struct group_record record;   /* borrows from `packed` */
+	struct id last_selected;      /* who was chosen last, */
+	uint32_t last_selected_index; /* and the seat where he was found */
+	bool last_selected_dirty;     /* since that was last committed */
+	uint32_t active_jobs;         /* jobs that hold a slot; of `all`: all jobs */
+	uint32_t ref_count;           /* classes that name it: sched/director/model/fair_queue.h */
 	/* as the crew is in that version */
-	struct seat *seat; /* in the order of turns: as listed, or by id */
-	uint32_t seats;
-	uint64_t version;
-	uint32_t top; /* the highest priority of any */
+	struct group_member *members; /* in the order of turns: as listed, or by id */
+	uint32_t member_count;
+	uint64_t table_version;
+	uint32_t max_priority; /* the highest priority of any */
 };
 
-MUST_USE enum err group_row_put(const struct group_row *row, struct buffer *out);
+MUST_USE enum err group_record_encode(const struct group_record *record, struct buffer *out);
 /* Borrows. */
-MUST_USE enum err group_row_get(struct bytes packed, struct group_row *out);
+MUST_USE enum err group_record_decode(struct bytes encoded, struct group_record *out);
 /* `a,b:10,c:5` as members; one without a number has 0, or, where priorities are fixed, one less than the one before it.
  * ERR_MALFORMED, ERR_TOO_BIG. */
-MUST_USE enum err group_members_put(const char *text, enum policy policy, struct buffer *out);
+MUST_USE enum err group_members_encode(const char *text, enum group_policy policy,
+				       struct buffer *out);
 /* A sentence when that can be no group's name, NULL when it can. */
-const char *group_name_check(const char *name);
+const char *group_name_validate(const char *name);
 /* The same of what a group is set to. */
-const char *group_row_check(const char *name, const struct group_row *row);
-const char *policy_name(enum policy policy);
+const char *group_record_validate(const char *name, const struct group_record *record);
+const char *group_policy_name(enum group_policy policy);
 /* False: there is no such policy. */
-bool policy_parse(const char *name, enum policy *out);
+bool group_policy_parse(const char *name, enum group_policy *out);
 
-void groups_init(struct crew *r);
-void groups_fini(struct crew *r);
+void worker_groups_init(struct worker_table *table);
+void worker_groups_fini(struct worker_table *table);
 /* "" is `all`. NULL: nobody knows it. */
-struct group *group_find(const struct crew *r, const char *name);
+struct worker_group *worker_group_find(const struct worker_table *table, const char *name);
 /* It is named once more, and made if nobody knew it; once less. */
-struct group *group_want(struct crew *r, const char *name);
-void group_unwant(struct crew *r, struct group *g);
+struct worker_group *worker_group_ref(struct worker_table *table, const char *name);
+void worker_group_unref(struct worker_table *table, struct worker_group *group);
 /* As its row is now; empty: it has none. A row that can not be read sets nothing. */
-void group_set(struct crew *r, const char *name, struct bytes row);
+void worker_group_set(struct worker_table *table, const char *name, struct bytes record);
 /* A job takes a slot in it, or leaves it. */
-void group_joined(struct crew *r, struct group *g);
-void group_left(struct crew *r, struct group *g);
+void worker_group_add_active(struct worker_table *table, struct worker_group *group);
+void worker_group_remove_active(struct worker_table *table, struct worker_group *group);
 /* Some group wants to know the workers' loads. */
-bool groups_weigh(const struct crew *r);
+bool worker_groups_need_load(const struct worker_table *table);
 /* Its limit is reached. */
-bool group_is_full(const struct group *g);
+bool worker_group_is_full(const struct worker_group *group);
 /* Brings the seats up to the crew's version. */
-void group_arrange(const struct crew *r, struct group *g);
+void worker_group_refresh(const struct worker_table *table, struct worker_group *group);
 /* Its seat there; NULL: it is not in the group. */
-const struct seat *group_seat(const struct crew *r, struct group *g, const struct hand *h);
+const struct group_member *worker_group_find_member(const struct worker_table *table,
+						    struct worker_group *group,
+						    const struct worker_entry *worker);
 
 #endif

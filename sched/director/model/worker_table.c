@@ -9,500 +9,547 @@
 #include "core/base/text.h"
 #include "sched/director/model/worker_group.h"
 
-#define LEASE_GRACE_US 200000u
+#define LEASE_MARGIN_US 200000u
 
-void crew_init(struct crew *r, const uint8_t fingerprint[16])
+void worker_table_init(struct worker_table *table, const uint8_t fingerprint[16])
 {
-	*r = (struct crew){0};
-	memcpy(r->fingerprint, fingerprint, sizeof(r->fingerprint));
-	groups_init(r);
+	*table = (struct worker_table){0};
+	memcpy(table->fingerprint, fingerprint, sizeof(table->fingerprint));
+	worker_groups_init(table);
 }
 
-void crew_fini(struct crew *r)
+void worker_table_fini(struct worker_table *table)
 {
-	groups_fini(r);
-	for (uint32_t i = 0; i < r->count; i++) {
-		free(r->hand[i]->homing);
-		free(r->hand[i]->labels);
-		free(r->hand[i]->differs);
-		free(r->hand[i]->self_test);
-		free(r->hand[i]->lacks);
-		free(r->hand[i]);
+	worker_groups_fini(table);
+	for (uint32_t i = 0; i < table->count; i++) {
+		free(table->entries[i]->pinned_jobs);
+		free(table->entries[i]->labels);
+		free(table->entries[i]->config_mismatch);
+		free(table->entries[i]->self_test_detail);
+		free(table->entries[i]->shortage);
+		free(table->entries[i]);
 	}
-	free(r->hand);
-	*r = (struct crew){0};
+	free(table->entries);
+	*table = (struct worker_table){0};
 }
 
 /* Index of the first hand whose id is not below `id`. */
-static uint32_t search(const struct crew *r, struct id id)
+static uint32_t lower_bound(const struct worker_table *table, struct id id)
 {
-	uint32_t low = 0, high = r->count;
+	uint32_t low = 0, high = table->count;
 
 	while (low < high) {
 		uint32_t middle = low + (high - low) / 2;
 
-		if (id_cmp(r->hand[middle]->id, id) < 0)
+		if (id_cmp(table->entries[middle]->id, id) < 0)
 			low = middle + 1;
 		else
 			high = middle;
 	}
-	must(low <= r->count);
+	must(low <= table->count);
 	return low;
 }
 
-struct hand *crew_find(const struct crew *r, struct id id)
+struct worker_entry *worker_table_find(const struct worker_table *table, struct id id)
 {
-	uint32_t at = search(r, id);
+	uint32_t index = lower_bound(table, id);
 
-	return at < r->count && id_same(r->hand[at]->id, id) ? r->hand[at] : NULL;
+	return index < table->count && id_equal(table->entries[index]->id, id)
+		       ? table->entries[index]
+		       : NULL;
 }
 
 /* Of who is gone the name is still spoken of; as long as there is room. */
-static void make_room(struct crew *r)
+static void evict_if_full(struct worker_table *table)
 {
-	for (uint32_t i = r->count; r->count == CREW_MAX && i-- > 0;)
-		crew_forget(r, r->hand[i]);
+	for (uint32_t i = table->count; table->count == WORKER_TABLE_MAX && i-- > 0;)
+		worker_table_remove_if_unused(table, table->entries[i]);
 }
 
-struct hand *crew_add(struct crew *r, struct id id)
+struct worker_entry *worker_table_add(struct worker_table *table, struct id id)
 {
-	uint32_t at = search(r, id);
-	struct hand *h;
+	uint32_t index = lower_bound(table, id);
+	struct worker_entry *worker;
 
 	must(!id_is_none(id));
-	if (at < r->count && id_same(r->hand[at]->id, id))
-		return r->hand[at];
-	make_room(r);
-	if (r->count == CREW_MAX)
+	if (index < table->count && id_equal(table->entries[index]->id, id))
+		return table->entries[index];
+	evict_if_full(table);
+	if (table->count == WORKER_TABLE_MAX)
 		return NULL;
-	at = search(r, id);
-	if (r->count == r->room) {
-		r->room = r->room ? r->room * 2 : 16;
-		r->hand = realloc(r->hand, r->room * sizeof(*r->hand));
-		must(r->hand);
+	index = lower_bound(table, id);
+	if (table->count == table->capacity) {
+		table->capacity = table->capacity ? table->capacity * 2 : 16;
+		table->entries = realloc(table->entries, table->capacity * sizeof(*table->entries));
+		must(table->entries);
 	}
-	h = calloc(1, sizeof(*h));
-	must(h);
-	h->id = id;
-	memmove(&r->hand[at + 1], &r->hand[at], (r->count - at) * sizeof(struct hand *));
-	r->hand[at] = h;
-	r->count++;
-	r->version++;
-	return h;
+	worker = calloc(1, sizeof(*worker));
+	must(worker);
+	worker->id = id;
+	memmove(&table->entries[index + 1], &table->entries[index],
+		(table->count - index) * sizeof(struct worker_entry *));
+	table->entries[index] = worker;
+	table->count++;
+	table->version++;
+	return worker;
 }
 
-static bool is_known(const struct hand *h)
+static bool is_in_use(const struct worker_entry *worker)
 {
-	bool there = h->has_facts && (h->member == MEMBER_ALIVE || h->member == MEMBER_SUSPECT);
+	bool is_live = worker->has_node_info && (worker->member_state == MEMBER_ALIVE ||
+						 worker->member_state == MEMBER_SUSPECT);
 
-	return h->registered || h->attached || h->linked || h->used > 0 || h->changing > 0 ||
-	       h->in_line || h->in_homes || there;
+	return worker->registered || worker->attached || worker->linked || worker->used_slots > 0 ||
+	       worker->pending_writes > 0 || worker->in_lease_queue || worker->in_pinned_list ||
+	       is_live;
 }
 
-void crew_forget(struct crew *r, struct hand *h)
+void worker_table_remove_if_unused(struct worker_table *table, struct worker_entry *worker)
 {
-	uint32_t at = search(r, h->id);
+	uint32_t index = lower_bound(table, worker->id);
 
-	must(r->hand[at] == h);
-	if (is_known(h))
+	must(table->entries[index] == worker);
+	if (is_in_use(worker))
 		return;
-	r->count--;
-	memmove(&r->hand[at], &r->hand[at + 1], (r->count - at) * sizeof(struct hand *));
-	r->version++;
-	free(h->homing);
-	free(h->labels);
-	free(h->differs);
-	free(h->self_test);
-	free(h->lacks);
-	free(h);
+	table->count--;
+	memmove(&table->entries[index], &table->entries[index + 1],
+		(table->count - index) * sizeof(struct worker_entry *));
+	table->version++;
+	free(worker->pinned_jobs);
+	free(worker->labels);
+	free(worker->config_mismatch);
+	free(worker->self_test_detail);
+	free(worker->shortage);
+	free(worker);
 }
 
-uint32_t crew_named(const struct crew *r, const char *text, bool (*counts)(const struct hand *),
-		    struct hand **out)
+uint32_t worker_table_find_by_name(const struct worker_table *table, const char *text,
+				   bool (*filter)(const struct worker_entry *),
+				   struct worker_entry **out)
 {
 	uint32_t count = 0;
 
 	must(text[0] != '\0');
 	for (int by_id = 0; by_id < 2 && count == 0; by_id++)
-		for (uint32_t i = 0; i < r->count; i++) {
-			struct hand *h = r->hand[i];
-			bool is = by_id ? strncmp(id_text(h->id).s, text, strlen(text)) == 0
-					: strcmp(h->name, text) == 0;
+		for (uint32_t i = 0; i < table->count; i++) {
+			struct worker_entry *worker = table->entries[i];
+			bool matches =
+				by_id ? strncmp(id_text(worker->id).s, text, strlen(text)) == 0
+				      : strcmp(worker->name, text) == 0;
 
-			if (is && (!counts || counts(h)) && count++ == 0)
-				*out = h;
+			if (matches && (!filter || filter(worker)) && count++ == 0)
+				*out = worker;
 		}
 	return count;
 }
 
-uint32_t crew_after(const struct crew *r, struct id after)
+uint32_t worker_table_upper_bound(const struct worker_table *table, struct id after)
 {
-	uint32_t at = search(r, after);
+	uint32_t index = lower_bound(table, after);
 
-	return at < r->count && id_same(r->hand[at]->id, after) ? at + 1 : at;
+	return index < table->count && id_equal(table->entries[index]->id, after) ? index + 1
+										  : index;
 }
 
 /* --- the line of those who ask for a lease --- */
 
-static void line_leave(struct crew *r, struct hand *h)
+static void lease_queue_remove(struct worker_table *table, struct worker_entry *worker)
 {
-	must(h->in_line);
-	*(h->line_before ? &h->line_before->line_after : &r->line_first) = h->line_after;
-	*(h->line_after ? &h->line_after->line_before : &r->line_last) = h->line_before;
-	h->line_before = h->line_after = NULL;
-	h->in_line = false;
+	must(worker->in_lease_queue);
+	*(worker->line_before ? &worker->line_before->line_after : &table->line_first) =
+		worker->line_after;
+	*(worker->line_after ? &worker->line_after->line_before : &table->line_last) =
+		worker->line_before;
+	worker->line_before = worker->line_after = NULL;
+	worker->in_lease_queue = false;
 }
 
-void crew_ask(struct crew *r, struct hand *h, uint64_t asked_us)
+void worker_table_request_lease(struct worker_table *table, struct worker_entry *worker,
+				uint64_t lease_requested_us)
 {
-	if (h->in_line)
-		line_leave(r, h);
-	h->asks = true;
-	h->asked_us = asked_us;
-	h->ask_fence = 0;
-	h->in_line = true;
-	h->line_before = r->line_last;
-	*(r->line_last ? &r->line_last->line_after : &r->line_first) = h;
-	r->line_last = h;
+	if (worker->in_lease_queue)
+		lease_queue_remove(table, worker);
+	worker->wants_lease = true;
+	worker->lease_requested_us = lease_requested_us;
+	worker->lease_fence = 0;
+	worker->in_lease_queue = true;
+	worker->line_before = table->line_last;
+	*(table->line_last ? &table->line_last->line_after : &table->line_first) = worker;
+	table->line_last = worker;
 }
 
-void crew_fence(struct crew *r, uint64_t token)
+void worker_table_set_lease_fence(struct worker_table *table, uint64_t token)
 {
 	must(token != 0);
-	for (struct hand *h = r->line_last; h && h->ask_fence == 0; h = h->line_before)
-		h->ask_fence = token;
+	for (struct worker_entry *worker = table->line_last; worker && worker->lease_fence == 0;
+	     worker = worker->line_before)
+		worker->lease_fence = token;
 }
 
 /* Who stopped asking, or waited for a fence that never ended, leaves the line: he asks again. */
-struct hand *crew_fenced(struct crew *r, uint64_t token)
+struct worker_entry *worker_table_pop_fenced(struct worker_table *table, uint64_t token)
 {
-	struct hand *h;
+	struct worker_entry *worker;
 
-	while ((h = r->line_first) && h->ask_fence != 0 && h->ask_fence <= token) {
-		bool his = h->asks && h->ask_fence == token;
+	while ((worker = table->line_first) && worker->lease_fence != 0 &&
+	       worker->lease_fence <= token) {
+		bool confirmed = worker->wants_lease && worker->lease_fence == token;
 
-		line_leave(r, h);
-		h->asks = false;
-		if (his)
-			return h;
+		lease_queue_remove(table, worker);
+		worker->wants_lease = false;
+		if (confirmed)
+			return worker;
 	}
 	return NULL;
 }
 
-bool crew_knows(const struct crew *r, uint32_t level, bool all)
+bool worker_table_supports_schema(const struct worker_table *table, uint32_t schema_version,
+				  bool require_all_attached)
 {
-	for (uint32_t i = 0; i < r->count; i++) {
-		const struct hand *h = r->hand[i];
-		bool comes =
-			!h->attached && h->has_facts && h->is_worker && h->member == MEMBER_ALIVE;
+	for (uint32_t i = 0; i < table->count; i++) {
+		const struct worker_entry *worker = table->entries[i];
+		bool expected = !worker->attached && worker->has_node_info && worker->is_worker &&
+				worker->member_state == MEMBER_ALIVE;
 
-		if ((h->attached && h->level < level) || (all && comes))
+		if ((worker->attached && worker->schema_version < schema_version) ||
+		    (require_all_attached && expected))
 			return false;
 	}
 	return true;
 }
 
-struct queue *crew_queue(struct crew *r, struct hand *h)
+struct job_queue *worker_table_pinned_queue(struct worker_table *table, struct worker_entry *worker)
 {
-	if (!h->in_homes) {
-		h->homes_next = r->homes;
-		r->homes = h;
-		h->in_homes = true;
+	if (!worker->in_pinned_list) {
+		worker->pinned_next = table->pinned;
+		table->pinned = worker;
+		worker->in_pinned_list = true;
 	}
-	if (!h->homing) {
-		h->homing = malloc(sizeof(*h->homing));
-		must(h->homing);
-		queue_init(h->homing);
+	if (!worker->pinned_jobs) {
+		worker->pinned_jobs = malloc(sizeof(*worker->pinned_jobs));
+		must(worker->pinned_jobs);
+		job_queue_init(worker->pinned_jobs);
 	}
-	return h->homing;
+	return worker->pinned_jobs;
 }
 
-struct place_in_queue *hand_awaited(const struct hand *h)
+struct queue_node *worker_entry_first_pinned(const struct worker_entry *worker)
 {
-	return h->homing ? queue_first(h->homing) : NULL;
+	return worker->pinned_jobs ? job_queue_first(worker->pinned_jobs) : NULL;
 }
 
-static bool is_as_told(const struct hand *h, const struct facts *facts)
+static bool attributes_match(const struct worker_entry *worker, const struct node_info *info)
 {
-	return h->has_facts && h->is_scheduler == ((facts->roles & ROLE_SCHEDULER) != 0) &&
-	       strcmp(h->name, facts->name) == 0 && strcmp(h->zone, facts->zone) == 0 &&
-	       strcmp(h->labels ? h->labels : "", facts->labels) == 0;
+	return worker->has_node_info &&
+	       worker->is_scheduler == ((info->roles & ROLE_SCHEDULER) != 0) &&
+	       strcmp(worker->name, info->name) == 0 && strcmp(worker->zone, info->zone) == 0 &&
+	       strcmp(worker->labels ? worker->labels : "", info->labels) == 0;
 }
 
-bool hand_member(struct hand *h, enum member_state state, const struct facts *facts)
+bool worker_entry_update_member(struct worker_entry *worker, enum member_state state,
+				const struct node_info *info)
 {
-	bool changed = !is_as_told(h, facts);
+	bool changed = !attributes_match(worker, info);
 
-	must(id_same(h->id, facts->id));
-	h->member = state;
-	h->has_facts = true;
-	h->life = facts->boot;
-	h->is_worker = (facts->roles & ROLE_WORKER) != 0;
-	h->is_scheduler = (facts->roles & ROLE_SCHEDULER) != 0;
-	h->addr = facts->addr;
-	snprintf(h->name, sizeof(h->name), "%s", facts->name);
-	snprintf(h->version, sizeof(h->version), "%s", facts->version);
-	memcpy(h->fingerprint, facts->fingerprint, sizeof(h->fingerprint));
+	must(id_equal(worker->id, info->id));
+	worker->member_state = state;
+	worker->has_node_info = true;
+	worker->gossip_boot = info->boot;
+	worker->is_worker = (info->roles & ROLE_WORKER) != 0;
+	worker->is_scheduler = (info->roles & ROLE_SCHEDULER) != 0;
+	worker->addr = info->addr;
+	snprintf(worker->name, sizeof(worker->name), "%s", info->name);
+	snprintf(worker->version, sizeof(worker->version), "%s", info->version);
+	memcpy(worker->fingerprint, info->fingerprint, sizeof(worker->fingerprint));
 	if (!changed)
 		return false;
-	memcpy(h->zone, facts->zone, sizeof(h->zone));
-	free(h->labels);
-	h->labels = facts->labels[0] ? strdup(facts->labels) : NULL;
-	must(h->labels || !facts->labels[0]);
+	memcpy(worker->zone, info->zone, sizeof(worker->zone));
+	free(worker->labels);
+	worker->labels = info->labels[0] ? strdup(info->labels) : NULL;
+	must(worker->labels || !info->labels[0]);
 	return true;
 }
 
-void crew_differs(struct crew *r, struct hand *h, const char *why)
+void worker_table_set_config_mismatch(struct worker_table *table, struct worker_entry *worker,
+				      const char *reason)
 {
-	free(h->differs);
-	h->differs = why[0] ? strdup(why) : NULL;
-	must(h->differs || !why[0]);
-	if (why[0])
-		snprintf(r->incompatible, sizeof(r->incompatible), "incompatible (%s)", why);
+	free(worker->config_mismatch);
+	worker->config_mismatch = reason[0] ? strdup(reason) : NULL;
+	must(worker->config_mismatch || !reason[0]);
+	if (reason[0])
+		snprintf(table->incompatible_reason, sizeof(table->incompatible_reason),
+			 "incompatible (%s)", reason);
 }
 
-void hand_attach(struct hand *h, const struct attach *a, const struct peer *peer, uint64_t now_us)
+void worker_entry_attach(struct worker_entry *worker, const struct attach_request *attach,
+			 const struct peer *peer, uint64_t now_us)
 {
-	must(id_same(h->id, a->node));
-	must(a->slots <= SLOTS_MAX);
-	h->attached = true;
-	h->accepted = false;
-	h->linked = peer->link != 0;
-	h->peer = *peer;
-	h->boot = a->boot;
-	h->serial = a->serial;
-	h->slots = a->slots;
-	h->holds = a->count > 0;
-	h->tells = a->same[0] != '\0';
-	h->can_hold = a->can_hold;
-	h->unhealthy = a->self_test.result == SELF_TEST_FAILED;
-	free(h->self_test);
-	h->self_test = h->unhealthy || a->self_test.result == SELF_TEST_DEGRADED
-			       ? strdup(a->self_test.detail)
-			       : NULL;
-	h->had_room = 0; /* it may be free for others now */
-	h->brief = 0;
-	h->level = a->level;
-	h->heard_us = now_us;
-	h->lease_from_us = now_us;
-	h->asks = false;
-	hand_rested(h);
-	h->restarts = false;
-	h->untold = false;
-	h->again = false;
-	h->doubted = false;
+	must(id_equal(worker->id, attach->node));
+	must(attach->slots <= SLOTS_MAX);
+	worker->attached = true;
+	worker->accepted = false;
+	worker->linked = peer->link != 0;
+	worker->peer = *peer;
+	worker->boot = attach->boot;
+	worker->attach_serial = attach->serial;
+	worker->slots = attach->slots;
+	worker->attached_with_attempts = attach->held_count > 0;
+	worker->reports_config = attach->shared_settings[0] != '\0';
+	worker->capabilities = attach->capabilities;
+	worker->unhealthy = attach->self_test.result == SELF_TEST_FAILED;
+	free(worker->self_test_detail);
+	worker->self_test_detail =
+		worker->unhealthy || attach->self_test.result == SELF_TEST_DEGRADED
+			? strdup(attach->self_test.detail)
+			: NULL;
+	worker->last_availability = 0; /* it may be free for others now */
+	worker->short_attempts = 0;
+	worker->schema_version = attach->schema_version;
+	worker->last_contact_us = now_us;
+	worker->lease_start_us = now_us;
+	worker->wants_lease = false;
+	worker_entry_end_backoff(worker);
+	worker->restarting = false;
+	worker->needs_announcement = false;
+	worker->must_reattach = false;
+	worker->inventory_unconfirmed = false;
 }
 
-void hand_detach(struct hand *h)
+void worker_entry_detach(struct worker_entry *worker)
 {
-	h->attached = false;
-	h->accepted = false;
-	h->asks = false;
-	h->again = false;
+	worker->attached = false;
+	worker->accepted = false;
+	worker->wants_lease = false;
+	worker->must_reattach = false;
 }
 
-bool hand_is_sure(const struct hand *h)
+bool worker_entry_is_reconciled(const struct worker_entry *worker)
 {
-	return h->accepted && !h->again && !h->doubted;
+	return worker->accepted && !worker->must_reattach && !worker->inventory_unconfirmed;
 }
 
-enum hand_state hand_state(const struct crew *r, const struct hand *h)
+enum worker_status worker_entry_status(const struct worker_table *table,
+				       const struct worker_entry *worker)
 {
 	static const uint8_t none[16];
 
-	if (!h->attached || !h->registered)
-		return HAND_DISCONNECTED;
-	if (h->differs)
-		return HAND_INCOMPATIBLE;
-	if (!h->tells && h->has_facts && memcmp(r->fingerprint, none, sizeof(none)) != 0 &&
-	    memcmp(r->fingerprint, h->fingerprint, sizeof(none)) != 0)
-		return HAND_INCOMPATIBLE;
-	if (h->level < r->level)
-		return HAND_INCOMPATIBLE;
-	if (h->unhealthy && !h->duty.drains)
-		return HAND_UNHEALTHY;
-	return h->slots == 0 || h->duty.drains ? HAND_DRAINING : HAND_CONNECTED;
+	if (!worker->attached || !worker->registered)
+		return WORKER_STATUS_DISCONNECTED;
+	if (worker->config_mismatch)
+		return WORKER_STATUS_INCOMPATIBLE;
+	if (!worker->reports_config && worker->has_node_info &&
+	    memcmp(table->fingerprint, none, sizeof(none)) != 0 &&
+	    memcmp(table->fingerprint, worker->fingerprint, sizeof(none)) != 0)
+		return WORKER_STATUS_INCOMPATIBLE;
+	if (worker->schema_version < table->schema_version)
+		return WORKER_STATUS_INCOMPATIBLE;
+	if (worker->unhealthy && !worker->admin.draining)
+		return WORKER_STATUS_UNHEALTHY;
+	return worker->slots == 0 || worker->admin.draining ? WORKER_STATUS_DRAINING
+							    : WORKER_STATUS_CONNECTED;
 }
 
-bool hand_is_drained(const struct hand *h)
+bool worker_entry_is_drained(const struct worker_entry *worker)
 {
-	return h->duty.drains && h->used == 0 && !hand_awaited(h);
+	return worker->admin.draining && worker->used_slots == 0 &&
+	       !worker_entry_first_pinned(worker);
 }
 
-const char *hand_why(const struct crew *r, const struct hand *h, char out[HAND_WHY_MAX])
+const char *worker_entry_status_reason(const struct worker_table *table,
+				       const struct worker_entry *worker,
+				       char out[WORKER_ENTRY_REASON_MAX])
 {
-	enum hand_state state = hand_state(r, h);
+	enum worker_status state = worker_entry_status(table, worker);
 
 	out[0] = '\0';
-	if (state == HAND_INCOMPATIBLE)
-		snprintf(out, HAND_WHY_MAX, "%s",
-			 h->differs ? h->differs
-				    : "its program is older than the others': upgrade it");
-	else if (h->duty.drains && !hand_is_drained(h) && h->duty.until_us)
-		snprintf(out, HAND_WHY_MAX, "drains until %s", text_time(h->duty.until_us).s);
-	else if (state == HAND_DISCONNECTED && h->restarts)
-		snprintf(out, HAND_WHY_MAX, "its agent is being started again");
-	else if (state == HAND_DISCONNECTED && h->used > 0)
-		snprintf(out, HAND_WHY_MAX, "its jobs are unknown until it is back");
-	else if (state == HAND_CONNECTED && h->has_facts && h->member != MEMBER_ALIVE)
-		snprintf(out, HAND_WHY_MAX, "it does not answer: no new jobs until it does");
-	else if (h->lacks)
-		snprintf(out, HAND_WHY_MAX, "%s", h->lacks);
-	else if (state != HAND_DISCONNECTED && h->self_test)
-		snprintf(out, HAND_WHY_MAX, "%s", h->self_test);
+	if (state == WORKER_STATUS_INCOMPATIBLE)
+		snprintf(out, WORKER_ENTRY_REASON_MAX, "%s",
+			 worker->config_mismatch
+				 ? worker->config_mismatch
+				 : "its program is older than the others': upgrade it");
+	else if (worker->admin.draining && !worker_entry_is_drained(worker) &&
+		 worker->admin.drain_deadline_us)
+		snprintf(out, WORKER_ENTRY_REASON_MAX, "drains until %s",
+			 text_time(worker->admin.drain_deadline_us).s);
+	else if (state == WORKER_STATUS_DISCONNECTED && worker->restarting)
+		snprintf(out, WORKER_ENTRY_REASON_MAX, "its agent is being started again");
+	else if (state == WORKER_STATUS_DISCONNECTED && worker->used_slots > 0)
+		snprintf(out, WORKER_ENTRY_REASON_MAX, "its jobs are unknown until it is back");
+	else if (state == WORKER_STATUS_CONNECTED && worker->has_node_info &&
+		 worker->member_state != MEMBER_ALIVE)
+		snprintf(out, WORKER_ENTRY_REASON_MAX,
+			 "it does not answer: no new jobs until it does");
+	else if (worker->shortage)
+		snprintf(out, WORKER_ENTRY_REASON_MAX, "%s", worker->shortage);
+	else if (state != WORKER_STATUS_DISCONNECTED && worker->self_test_detail)
+		snprintf(out, WORKER_ENTRY_REASON_MAX, "%s", worker->self_test_detail);
 	return out;
 }
 
-const char *hand_state_name(enum hand_state state)
+const char *worker_status_name(enum worker_status state)
 {
-	static const char *const name[] = {
-		[HAND_DISCONNECTED] = "disconnected", [HAND_CONNECTED] = "connected",
-		[HAND_INCOMPATIBLE] = "incompatible", [HAND_UNHEALTHY] = "unhealthy",
-		[HAND_DRAINING] = "draining",
+	static const char *const names[] = {
+		[WORKER_STATUS_DISCONNECTED] = "disconnected",
+		[WORKER_STATUS_CONNECTED] = "connected",
+		[WORKER_STATUS_INCOMPATIBLE] = "incompatible",
+		[WORKER_STATUS_UNHEALTHY] = "unhealthy",
+		[WORKER_STATUS_DRAINING] = "draining",
 	};
 
-	must(state <= HAND_DRAINING);
-	return name[state];
+	must(state <= WORKER_STATUS_DRAINING);
+	return names[state];
 }
 
-bool hand_counts(const struct hand *h)
+bool worker_entry_is_listed(const struct worker_entry *worker)
 {
-	bool decided =
-		h->duty.disabled || h->duty.drains; /* a person must see that, to take it back */
+	bool has_admin_state = worker->admin.disabled ||
+			       worker->admin.draining; /* a person must see that, to take it back */
 
-	return (h->registered || h->attached) &&
-	       (!h->is_scheduler || h->slots > 0 || h->used > 0 || h->unhealthy || decided);
+	return (worker->registered || worker->attached) &&
+	       (!worker->is_scheduler || worker->slots > 0 || worker->used_slots > 0 ||
+		worker->unhealthy || has_admin_state);
 }
 
-static bool is_ready(const struct hand *h)
+static bool is_ready(const struct worker_entry *worker)
 {
-	return hand_is_sure(h) && !h->rests && !h->restarts && !h->changing &&
-	       (!h->has_facts || h->member == MEMBER_ALIVE);
+	return worker_entry_is_reconciled(worker) && !worker->backing_off && !worker->restarting &&
+	       !worker->pending_writes &&
+	       (!worker->has_node_info || worker->member_state == MEMBER_ALIVE);
 }
 
-bool hand_takes_new(const struct crew *r, const struct hand *h)
+bool worker_entry_is_schedulable(const struct worker_table *table,
+				 const struct worker_entry *worker)
 {
-	return hand_state(r, h) == HAND_CONNECTED && !h->duty.disabled && is_ready(h);
+	return worker_entry_status(table, worker) == WORKER_STATUS_CONNECTED &&
+	       !worker->admin.disabled && is_ready(worker);
 }
 
-bool hand_is_free(const struct crew *r, const struct hand *h)
+bool worker_entry_has_free_slot(const struct worker_table *table, const struct worker_entry *worker)
 {
-	return h->used < h->slots && hand_takes_new(r, h);
+	return worker->used_slots < worker->slots && worker_entry_is_schedulable(table, worker);
 }
 
-bool hand_takes_behind(const struct crew *r, const struct hand *h)
+bool worker_entry_can_preassign(const struct worker_table *table, const struct worker_entry *worker)
 {
-	uint32_t most = h->slots < BEHIND_MAX ? h->slots : BEHIND_MAX;
+	uint32_t max = worker->slots < PREASSIGNED_MAX ? worker->slots : PREASSIGNED_MAX;
 
-	return h->brief >= h->slots && h->used < h->slots + most && hand_takes_new(r, h);
+	return worker->short_attempts >= worker->slots &&
+	       worker->used_slots < worker->slots + max &&
+	       worker_entry_is_schedulable(table, worker);
 }
 
 /* Whoever drains, or is disabled, gets nothing new: but what has begun there ends there. */
-bool hand_may_go_on(const struct crew *r, const struct hand *h)
+bool worker_entry_can_run_pinned(const struct worker_table *table,
+				 const struct worker_entry *worker)
 {
-	enum hand_state state = hand_state(r, h);
+	enum worker_status state = worker_entry_status(table, worker);
 
-	if (hand_is_free(r, h))
+	if (worker_entry_has_free_slot(table, worker))
 		return true;
-	if (!is_ready(h))
+	if (!is_ready(worker))
 		return false;
-	if (state == HAND_INCOMPATIBLE) /* of other settings, not of an older program */
-		return h->differs && h->level >= r->level && h->used < h->slots;
-	return (state == HAND_DRAINING && h->used == 0) ||
-	       (state == HAND_CONNECTED && h->duty.disabled && h->used < h->slots);
+	if (state == WORKER_STATUS_INCOMPATIBLE) /* of other settings, not of an older program */
+		return worker->config_mismatch && worker->schema_version >= table->schema_version &&
+		       worker->used_slots < worker->slots;
+	return (state == WORKER_STATUS_DRAINING && worker->used_slots == 0) ||
+	       (state == WORKER_STATUS_CONNECTED && worker->admin.disabled &&
+		worker->used_slots < worker->slots);
 }
 
-const char *hand_bar(const struct crew *r, const struct hand *h)
+const char *worker_entry_reject_reason(const struct worker_table *table,
+				       const struct worker_entry *worker)
 {
 	static const char full[] = "full", refused[] = "resting after a refusal",
 			  silent[] = "not heard of", disabled[] = "disabled",
 			  restarts[] = "being started again";
-	enum hand_state state = hand_state(r, h);
+	enum worker_status state = worker_entry_status(table, worker);
 
-	if (hand_is_free(r, h))
+	if (worker_entry_has_free_slot(table, worker))
 		return NULL;
-	if (state == HAND_INCOMPATIBLE && h->differs)
-		return r->incompatible;
-	if (state != HAND_CONNECTED)
-		return hand_state_name(state);
-	if (h->duty.disabled)
+	if (state == WORKER_STATUS_INCOMPATIBLE && worker->config_mismatch)
+		return table->incompatible_reason;
+	if (state != WORKER_STATUS_CONNECTED)
+		return worker_status_name(state);
+	if (worker->admin.disabled)
 		return disabled;
-	if (h->used >= h->slots)
+	if (worker->used_slots >= worker->slots)
 		return full;
-	if (h->restarts)
+	if (worker->restarting)
 		return restarts;
-	if (h->lacks)
-		return h->lacks;
-	return h->rests ? refused : silent;
+	if (worker->shortage)
+		return worker->shortage;
+	return worker->backing_off ? refused : silent;
 }
 
-void hand_rest(struct hand *h, const char *lacks, uint64_t now_us)
+void worker_entry_start_backoff(struct worker_entry *worker, const char *shortage, uint64_t now_us)
 {
-	uint32_t rest_ms = DIRECTOR_RETRY_MS;
-	char text[HAND_WHY_MAX];
+	uint32_t backoff_ms = DIRECTOR_RETRY_MS;
+	char text[WORKER_ENTRY_REASON_MAX];
 
-	if (h->rests)
+	if (worker->backing_off)
 		return; /* what was on its way to it */
-	if (lacks[0]) {
-		rest_ms = h->rest_ms ? 2 * h->rest_ms : rest_ms;
-		h->rest_ms = rest_ms < REST_MAX_MS ? rest_ms : REST_MAX_MS;
-		rest_ms = h->rest_ms;
-		snprintf(text, sizeof(text), "resting (%s)", lacks);
-		h->lacks = strdup(text);
-		must(h->lacks);
+	if (shortage[0]) {
+		backoff_ms = worker->backoff_ms ? 2 * worker->backoff_ms : backoff_ms;
+		worker->backoff_ms =
+			backoff_ms < WORKER_BACKOFF_MAX_MS ? backoff_ms : WORKER_BACKOFF_MAX_MS;
+		backoff_ms = worker->backoff_ms;
+		snprintf(text, sizeof(text), "resting (%s)", shortage);
+		worker->shortage = strdup(text);
+		must(worker->shortage);
 	}
-	h->rests = true;
-	h->rest_us = now_us + rest_ms * UINT64_C(1000);
+	worker->backing_off = true;
+	worker->backoff_until_us = now_us + backoff_ms * UINT64_C(1000);
 }
 
-void hand_rested(struct hand *h)
+void worker_entry_end_backoff(struct worker_entry *worker)
 {
-	h->rests = false;
-	free(h->lacks);
-	h->lacks = NULL;
+	worker->backing_off = false;
+	free(worker->shortage);
+	worker->shortage = NULL;
 }
 
-uint32_t hand_load(const struct hand *h)
+uint32_t worker_entry_load(const struct worker_entry *worker)
 {
-	uint32_t load = h->slots ? h->used * 1000 / h->slots : 1000;
+	uint32_t load = worker->slots ? worker->used_slots * 1000 / worker->slots : 1000;
 
-	load = load > h->load ? load : h->load;
+	load = load > worker->load ? load : worker->load;
 	return load < 1000 ? load : 1000;
 }
 
-const char *hand_name(const struct hand *h, char out[NAME_MAX_LEN + 1])
+const char *worker_entry_name(const struct worker_entry *worker, char out[NAME_MAX_LEN + 1])
 {
-	if (h->name[0])
-		snprintf(out, NAME_MAX_LEN + 1, "%s", h->name);
+	if (worker->name[0])
+		snprintf(out, NAME_MAX_LEN + 1, "%s", worker->name);
 	else
-		snprintf(out, NAME_MAX_LEN + 1, "%s", id_text(h->id).s);
+		snprintf(out, NAME_MAX_LEN + 1, "%s", id_text(worker->id).s);
 	return out;
 }
 
-uint64_t hand_silent_us(const struct hand *h, uint32_t lease_ms)
+uint64_t worker_entry_contact_deadline_us(const struct worker_entry *worker, uint32_t lease_ms)
 {
 	must(lease_ms > 0);
-	return h->heard_us + (uint64_t)lease_ms * 1000 / 2;
+	return worker->last_contact_us + (uint64_t)lease_ms * 1000 / 2;
 }
 
-uint64_t hand_lease_over_us(const struct hand *h, uint32_t lease_ms)
+uint64_t worker_entry_lease_expiry_us(const struct worker_entry *worker, uint32_t lease_ms)
 {
-	uint64_t over_us = h->lease_from_us + (uint64_t)lease_ms * 1100 + LEASE_GRACE_US;
+	uint64_t expiry_us = worker->lease_start_us + (uint64_t)lease_ms * 1100 + LEASE_MARGIN_US;
 
 	must(lease_ms > 0);
-	return over_us > h->grace_us ? over_us : h->grace_us;
+	return expiry_us > worker->grace_until_us ? expiry_us : worker->grace_until_us;
 }
 
-void hand_grace(struct hand *h, uint64_t now_us)
+void worker_entry_renew_grace(struct worker_entry *worker, uint64_t now_us)
 {
-	uint64_t over_us = now_us + (uint64_t)h->duty.grace_ms * 1100 + LEASE_GRACE_US;
+	uint64_t expiry_us =
+		now_us + (uint64_t)worker->admin.restart_grace_ms * 1100 + LEASE_MARGIN_US;
 
-	if (h->duty.grace_ms > 0 && over_us > h->grace_us)
-		h->grace_us = over_us;
+	if (worker->admin.restart_grace_ms > 0 && expiry_us > worker->grace_until_us)
+		worker->grace_until_us = expiry_us;
 }
 
-void hand_lease(struct hand *h, uint64_t now_us)
+void worker_entry_renew_lease(struct worker_entry *worker, uint64_t now_us)
 {
-	must(now_us >= h->lease_from_us);
-	h->lease_from_us = now_us;
+	must(now_us >= worker->lease_start_us);
+	worker->lease_start_us = now_us;
 }

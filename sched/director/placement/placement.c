@@ -10,366 +10,414 @@
 
 /* --- what keeps a worker from a job --- */
 
-struct want class_want(const struct class *c)
+struct placement_requirements placement_class_requirements(const struct job_class *job_class)
 {
-	return (struct want){.group = c->group, .on = c->on, .needs = c->needs, .behind = true};
+	return (struct placement_requirements){.group = job_class->group,
+					       .constraints = job_class->constraints,
+					       .required_capabilities =
+						       job_class->required_capabilities,
+					       .allow_preassign = true};
 }
 
 /* The full are most, where many jobs wait: they cost one look. */
-enum room place_room(const struct crew *r, const struct hand *h)
+enum worker_availability placement_availability(const struct worker_table *table,
+						const struct worker_entry *worker)
 {
-	if (hand_is_free(r, h))
-		return ROOM_SLOT;
-	return hand_takes_behind(r, h) ? ROOM_BEHIND : ROOM_NONE;
+	if (worker_entry_has_free_slot(table, worker))
+		return AVAILABLE_SLOT;
+	return worker_entry_can_preassign(table, worker) ? AVAILABLE_PREASSIGN : AVAILABLE_NONE;
 }
 
 /* Of those who are not here nobody knows. */
-static bool can_hold(const struct hand *h, const struct want *w)
+static bool has_capabilities(const struct worker_entry *worker,
+			     const struct placement_requirements *req)
 {
-	return !h->attached || (w->needs & ~h->can_hold) == 0;
+	return !worker->attached || (req->required_capabilities & ~worker->capabilities) == 0;
 }
 
-enum bar place_bar(const struct crew *r, const struct hand *h, const struct want *w)
+enum placement_reject placement_check(const struct worker_table *table,
+				      const struct worker_entry *worker,
+				      const struct placement_requirements *req)
 {
-	struct on failed;
+	struct selector failed;
 
-	if (w->group != r->group[0] && !group_seat(r, w->group, h))
-		return BAR_GROUP;
-	if (on_fails(h, w->on, &failed))
-		return BAR_ON;
-	if (!can_hold(h, w))
-		return BAR_TERMS;
-	return place_room(r, h) > (w->behind ? ROOM_NONE : ROOM_BEHIND) ? BAR_NONE : BAR_HAND;
+	if (req->group != table->groups[0] && !worker_group_find_member(table, req->group, worker))
+		return PLACEMENT_NOT_IN_GROUP;
+	if (constraint_find_unmet(worker, req->constraints, &failed))
+		return PLACEMENT_CONSTRAINT_FAILED;
+	if (!has_capabilities(worker, req))
+		return PLACEMENT_MISSING_CAPABILITY;
+	return placement_availability(table, worker) >
+			       (req->allow_preassign ? AVAILABLE_NONE : AVAILABLE_PREASSIGN)
+		       ? PLACEMENT_OK
+		       : PLACEMENT_WORKER_UNAVAILABLE;
 }
 
 /* --- who is chosen --- */
 
 /* Where to begin: behind who was chosen last, or where that one would stand. */
-static uint32_t find_turn(struct group *g)
+static uint32_t round_robin_start(struct worker_group *group)
 {
-	bool listed = g->row.members.len > 1;
+	bool listed = group->record.members.len > 1;
 
-	if (g->at < g->seats && id_same(g->seat[g->at].hand->id, g->turn))
-		return g->at + 1;
-	for (g->at = 0; g->at < g->seats; g->at++) {
-		int order = id_cmp(g->seat[g->at].hand->id, g->turn);
+	if (group->last_selected_index < group->member_count &&
+	    id_equal(group->members[group->last_selected_index].worker->id, group->last_selected))
+		return group->last_selected_index + 1;
+	for (group->last_selected_index = 0; group->last_selected_index < group->member_count;
+	     group->last_selected_index++) {
+		int order = id_cmp(group->members[group->last_selected_index].worker->id,
+				   group->last_selected);
 
 		if (order == 0)
-			return g->at + 1;
+			return group->last_selected_index + 1;
 		if (order > 0 && !listed)
-			return g->at;
+			return group->last_selected_index;
 	}
 	return 0;
 }
 
 /* Rendezvous hashing: each worker draws a number for the key, and the highest has it. Who comes or goes moves only the keys
  * that it wins or had. */
-static uint64_t draw(struct bytes key, struct id id)
+static uint64_t rendezvous_hash(struct bytes key, struct id id)
 {
-	uint64_t h = 0xcbf29ce484222325u ^ id_hash(id);
+	uint64_t hash = 0xcbf29ce484222325u ^ id_hash(id);
 
 	for (size_t i = 0; i < key.len; i++)
-		h = (h ^ key.at[i]) * 0x100000001b3u;
-	h = (h ^ (h >> 32)) * 0xd6e8feb86659fd93u;
-	h = (h ^ (h >> 32)) * 0xd6e8feb86659fd93u;
-	return h ^ (h >> 32);
+		hash = (hash ^ key.data[i]) * 0x100000001b3u;
+	hash = (hash ^ (hash >> 32)) * 0xd6e8feb86659fd93u;
+	hash = (hash ^ (hash >> 32)) * 0xd6e8feb86659fd93u;
+	return hash ^ (hash >> 32);
 }
 
 /* Higher is better; equal where only the turn decides. */
-static uint64_t merit(const struct want *w, const struct hand *h)
+static uint64_t score_worker(const struct placement_requirements *req,
+			     const struct worker_entry *worker)
 {
-	if (w->key.len)
-		return draw(w->key, h->id);
-	return w->group->row.policy == POLICY_LEAST_LOADED ? 1000 - hand_load(h) : 0;
+	if (req->affinity_key.len)
+		return rendezvous_hash(req->affinity_key, worker->id);
+	return req->group->record.policy == POLICY_LEAST_LOADED ? 1000 - worker_entry_load(worker)
+								: 0;
 }
 
-static struct hand *pick(const struct crew *r, const struct want *w, enum room least)
+static struct worker_entry *select_worker(const struct worker_table *table,
+					  const struct placement_requirements *req,
+					  enum worker_availability min_availability)
 {
-	struct group *g = w->group;
-	bool by_turn = !w->key.len && g->row.policy != POLICY_LEAST_LOADED;
-	const struct seat *best = NULL;
-	struct on failed;
-	uint64_t most = 0;
-	uint32_t from;
+	struct worker_group *group = req->group;
+	bool round_robin = !req->affinity_key.len && group->record.policy != POLICY_LEAST_LOADED;
+	const struct group_member *best = NULL;
+	struct selector failed;
+	uint64_t best_score = 0;
+	uint32_t start;
 
-	group_arrange(r, g);
-	from = find_turn(g);
-	for (uint32_t i = 0; i < g->seats; i++) {
-		const struct seat *s = &g->seat[(from + i) % g->seats];
-		uint64_t own;
+	worker_group_refresh(table, group);
+	start = round_robin_start(group);
+	for (uint32_t i = 0; i < group->member_count; i++) {
+		const struct group_member *member =
+			&group->members[(start + i) % group->member_count];
+		uint64_t score;
 
-		if (best && s->priority < best->priority)
+		if (best && member->priority < best->priority)
 			continue;
-		if (place_room(r, s->hand) < least || !can_hold(s->hand, w) ||
-		    on_fails(s->hand, w->on, &failed))
-			continue; /* as place_bar says it, the cheapest first */
-		own = merit(w, s->hand);
-		if (best && s->priority == best->priority && own <= most)
+		if (placement_availability(table, member->worker) < min_availability ||
+		    !has_capabilities(member->worker, req) ||
+		    constraint_find_unmet(member->worker, req->constraints, &failed))
+			continue; /* as placement_check says it, the cheapest first */
+		score = score_worker(req, member->worker);
+		if (best && member->priority == best->priority && score <= best_score)
 			continue;
-		best = s;
-		most = own;
-		if (by_turn && s->priority == g->top)
+		best = member;
+		best_score = score;
+		if (round_robin && member->priority == group->max_priority)
 			break; /* nobody can come before */
 	}
-	return best ? best->hand : NULL;
+	return best ? best->worker : NULL;
 }
 
 /* Behind another only where nobody has a slot. */
-struct hand *place_pick(const struct crew *r, const struct want *w)
+struct worker_entry *placement_select(const struct worker_table *table,
+				      const struct placement_requirements *req)
 {
-	struct hand *h = pick(r, w, ROOM_SLOT);
+	struct worker_entry *worker = select_worker(table, req, AVAILABLE_SLOT);
 
-	return h || !w->behind ? h : pick(r, w, ROOM_BEHIND);
+	return worker || !req->allow_preassign ? worker
+					       : select_worker(table, req, AVAILABLE_PREASSIGN);
 }
 
-void place_took(struct group *g, const struct hand *h)
+void placement_record_choice(struct worker_group *group, const struct worker_entry *worker)
 {
-	g->turn = h->id;
-	g->turned = true;
+	group->last_selected = worker->id;
+	group->last_selected_dirty = true;
 }
 
-uint32_t place_look(const struct crew *r, struct turns *t)
+uint32_t placement_unblock(const struct worker_table *table, struct fair_queue *queue)
 {
-	uint32_t free = 0;
+	uint32_t available_count = 0;
 
-	if (t->version != r->version)
-		turns_wake_all(t);
-	t->version = r->version;
-	for (struct class *c = t->blocked, *next; c; c = next) {
-		next = c->after;
-		if (c->limited && !group_is_full(c->group))
-			turns_wake(t, c);
+	if (queue->table_version != table->version)
+		fair_queue_unblock_all(queue);
+	queue->table_version = table->version;
+	for (struct job_class *job_class = queue->blocked, *next; job_class; job_class = next) {
+		next = job_class->after;
+		if (job_class->group_full && !worker_group_is_full(job_class->group))
+			fair_queue_unblock(queue, job_class);
 	}
-	for (uint32_t i = 0; i < r->count; i++) {
-		struct hand *h = r->hand[i];
-		enum room had = h->had_room, room = place_room(r, h);
+	for (uint32_t i = 0; i < table->count; i++) {
+		struct worker_entry *worker = table->entries[i];
+		enum worker_availability previous = worker->last_availability,
+					 current = placement_availability(table, worker);
 
-		h->had_room = (uint8_t)room;
-		free += room != ROOM_NONE;
-		if (room <= had)
+		worker->last_availability = (uint8_t)current;
+		available_count += current != AVAILABLE_NONE;
+		if (current <= previous)
 			continue;
-		for (struct class *c = t->blocked, *next; c; c = next) {
-			struct want w = class_want(c);
+		for (struct job_class *job_class = queue->blocked, *next; job_class;
+		     job_class = next) {
+			struct placement_requirements req = placement_class_requirements(job_class);
 
-			next = c->after;
-			if (!c->limited && place_bar(r, h, &w) == BAR_NONE)
-				turns_wake(t, c);
+			next = job_class->after;
+			if (!job_class->group_full &&
+			    placement_check(table, worker, &req) == PLACEMENT_OK)
+				fair_queue_unblock(queue, job_class);
 		}
 	}
-	return free;
+	return available_count;
 }
 
 /* --- in words --- */
 
-struct words {
-	char *out; /* PLACE_WHY_MAX */
+struct reason_buffer {
+	char *out; /* PLACEMENT_REASON_MAX */
 	size_t len;
 };
 
-__attribute__((format(printf, 2, 3))) static void say(struct words *w, const char *format, ...)
+__attribute__((format(printf, 2, 3))) static void append(struct reason_buffer *text,
+							 const char *format, ...)
 {
-	va_list with;
+	va_list args;
 	int len;
 
-	if (w->len >= PLACE_WHY_MAX - 1)
+	if (text->len >= PLACEMENT_REASON_MAX - 1)
 		return;
-	va_start(with, format);
-	len = vsnprintf(w->out + w->len, PLACE_WHY_MAX - w->len, format, with);
-	va_end(with);
+	va_start(args, format);
+	len = vsnprintf(text->out + text->len, PLACEMENT_REASON_MAX - text->len, format, args);
+	va_end(args);
 	must(len >= 0);
-	w->len += (size_t)len;
+	text->len += (size_t)len;
 }
 
-static void say_on(struct words *w, const struct on *on)
+static void append_constraint(struct reason_buffer *text, const struct selector *constraint)
 {
-	say(w, "%.*s%s%.*s", (int)on->name.len, (const char *)on->name.at, on->differs ? "!=" : "=",
-	    (int)on->value.len, (const char *)on->value.at);
+	append(text, "%.*s%s%.*s", (int)constraint->name.len, (const char *)constraint->name.data,
+	       constraint->negated ? "!=" : "=", (int)constraint->value.len,
+	       (const char *)constraint->value.data);
 }
 
-const char *place_bar_text(const struct crew *r, const struct hand *h, const struct want *w,
-			   char out[PLACE_WHY_MAX])
+const char *placement_reject_reason(const struct worker_table *table,
+				    const struct worker_entry *worker,
+				    const struct placement_requirements *req,
+				    char out[PLACEMENT_REASON_MAX])
 {
-	struct words words = {.out = out};
+	struct reason_buffer text = {.out = out};
 	struct bytes value;
-	struct on on;
+	struct selector constraint;
 
 	out[0] = '\0';
-	switch (place_bar(r, h, w)) {
-	case BAR_NONE:
+	switch (placement_check(table, worker, req)) {
+	case PLACEMENT_OK:
 		break;
-	case BAR_GROUP:
-		say(&words, "not in group %s", w->group->name);
+	case PLACEMENT_NOT_IN_GROUP:
+		append(&text, "not in group %s", req->group->name);
 		break;
-	case BAR_ON:
-		if (!on_fails(h, w->on, &on))
+	case PLACEMENT_CONSTRAINT_FAILED:
+		if (!constraint_find_unmet(worker, req->constraints, &constraint))
 			break;
-		if (!h->has_facts)
-			say(&words, "its labels are not known yet");
-		else if (on_value(h, on.name, &value))
-			say(&words, "%.*s is %.*s", (int)on.name.len, (const char *)on.name.at,
-			    (int)value.len, (const char *)value.at);
+		if (!worker->has_node_info)
+			append(&text, "its labels are not known yet");
+		else if (constraint_attribute(worker, constraint.name, &value))
+			append(&text, "%.*s is %.*s", (int)constraint.name.len,
+			       (const char *)constraint.name.data, (int)value.len,
+			       (const char *)value.data);
 		else
-			say(&words, "has no %.*s", (int)on.name.len, (const char *)on.name.at);
+			append(&text, "has no %.*s", (int)constraint.name.len,
+			       (const char *)constraint.name.data);
 		break;
-	case BAR_TERMS:
-		say(&words, "can not hold a job to its limits");
+	case PLACEMENT_MISSING_CAPABILITY:
+		append(&text, "can not hold a job to its limits");
 		break;
-	case BAR_HAND:
-		say(&words, "%s", hand_bar(r, h));
+	case PLACEMENT_WORKER_UNAVAILABLE:
+		append(&text, "%s", worker_entry_reject_reason(table, worker));
 		break;
 	}
 	return out;
 }
 
 /* How many are kept by what. */
-struct census {
-	uint32_t seated; /* in the group */
-	uint32_t fit;    /* of them, who have what is asked for */
-	uint32_t known;  /* and can hold a job to its limits */
+struct worker_counts {
+	uint32_t in_group; /* in the group */
+	uint32_t matching; /* of them, who have what is asked for */
+	uint32_t capable;  /* and can hold a job to its limits */
 	uint32_t free, used, slots;
-	const char *bar[8];
-	uint32_t barred[8];
-	uint32_t bars;
+	const char *reasons[8];
+	uint32_t reason_workers[8];
+	uint32_t reason_count;
 };
 
-static void count_hand(const struct crew *r, const struct hand *h, struct census *c)
+static void count_capable_worker(const struct worker_table *table,
+				 const struct worker_entry *worker, struct worker_counts *counts)
 {
-	const char *bar = hand_bar(r, h);
+	const char *reason = worker_entry_reject_reason(table, worker);
 	uint32_t i = 0;
 
-	c->known++;
-	c->used += h->used;
-	c->slots += h->slots;
-	c->free += bar == NULL;
-	while (bar && i < c->bars && strcmp(c->bar[i], bar) != 0)
+	counts->capable++;
+	counts->used += worker->used_slots;
+	counts->slots += worker->slots;
+	counts->free += reason == NULL;
+	while (reason && i < counts->reason_count && strcmp(counts->reasons[i], reason) != 0)
 		i++;
-	if (!bar || i == sizeof(c->bar) / sizeof(*c->bar))
+	if (!reason || i == sizeof(counts->reasons) / sizeof(*counts->reasons))
 		return;
-	c->bar[i] = bar;
-	c->barred[i]++;
-	c->bars += i == c->bars;
+	counts->reasons[i] = reason;
+	counts->reason_workers[i]++;
+	counts->reason_count += i == counts->reason_count;
 }
 
 /* Those in the group who have what is asked for. */
-static struct census count(const struct crew *r, const struct want *w)
+static struct worker_counts count_workers(const struct worker_table *table,
+					  const struct placement_requirements *req)
 {
-	struct census c = {0};
-	struct on failed;
+	struct worker_counts counts = {0};
+	struct selector failed;
 
-	group_arrange(r, w->group);
-	for (uint32_t i = 0; i < w->group->seats; i++) {
-		const struct hand *h = w->group->seat[i].hand;
+	worker_group_refresh(table, req->group);
+	for (uint32_t i = 0; i < req->group->member_count; i++) {
+		const struct worker_entry *worker = req->group->members[i].worker;
 
-		if (!hand_counts(h))
+		if (!worker_entry_is_listed(worker))
 			continue;
-		c.seated++;
-		if (on_fails(h, w->on, &failed))
+		counts.in_group++;
+		if (constraint_find_unmet(worker, req->constraints, &failed))
 			continue;
-		c.fit++;
-		if (can_hold(h, w))
-			count_hand(r, h, &c);
+		counts.matching++;
+		if (has_capabilities(worker, req))
+			count_capable_worker(table, worker, &counts);
 	}
-	return c;
+	return counts;
 }
 
 /* What the workers have instead, each value once, as far as there is room. */
-static void say_seen(const struct want *w, struct bytes name, struct words *words)
+static void append_seen_values(const struct placement_requirements *req, struct bytes name,
+			       struct reason_buffer *text)
 {
 	struct bytes seen[8], value;
 	uint32_t count = 0;
 
-	for (uint32_t i = 0; i < w->group->seats; i++) {
-		const struct hand *h = w->group->seat[i].hand;
-		bool known = !hand_counts(h) || !on_value(h, name, &value);
+	for (uint32_t i = 0; i < req->group->member_count; i++) {
+		const struct worker_entry *worker = req->group->members[i].worker;
+		bool skip = !worker_entry_is_listed(worker) ||
+			    !constraint_attribute(worker, name, &value);
 
-		for (uint32_t k = 0; k < count && !known; k++)
-			known = bytes_same(seen[k], value);
-		if (known)
+		for (uint32_t k = 0; k < count && !skip; k++)
+			skip = bytes_equal(seen[k], value);
+		if (skip)
 			continue;
 		if (count == sizeof(seen) / sizeof(*seen)) {
-			say(words, ", …");
+			append(text, ", …");
 			return;
 		}
 		seen[count] = value;
-		say(words, "%s%.*s", count ? ", " : "; seen: ", (int)value.len,
-		    (const char *)value.at);
+		append(text, "%s%.*s", count ? ", " : "; seen: ", (int)value.len,
+		       (const char *)value.data);
 		count++;
 	}
 	if (count == 0)
-		say(words, "; none has any %.*s", (int)name.len, (const char *)name.at);
+		append(text, "; none has any %.*s", (int)name.len, (const char *)name.data);
 }
 
-static bool anybody_has(const struct want *w, const struct on *on)
+static bool any_member_matches(const struct placement_requirements *req,
+			       const struct selector *constraint)
 {
-	for (uint32_t i = 0; i < w->group->seats; i++)
-		if (hand_counts(w->group->seat[i].hand) && on_holds(w->group->seat[i].hand, on))
+	for (uint32_t i = 0; i < req->group->member_count; i++)
+		if (worker_entry_is_listed(req->group->members[i].worker) &&
+		    constraint_matches(req->group->members[i].worker, constraint))
 			return true;
 	return false;
 }
 
-static void say_nobody_has(const struct crew *r, const struct want *w, struct words *words)
+static void append_unmet_constraint(const struct worker_table *table,
+				    const struct placement_requirements *req,
+				    struct reason_buffer *text)
 {
-	struct on_reader reader;
-	const char *before = "";
-	struct on on;
+	struct constraint_reader reader;
+	const char *separator = "";
+	struct selector constraint;
 
-	say(words, "no worker ");
-	if (w->group != r->group[0])
-		say(words, "in group %s ", w->group->name);
-	say(words, "has ");
-	for (on_first(&reader, w->on); on_next(&reader, &on);)
-		if (!anybody_has(w, &on)) {
-			say_on(words, &on);
-			say_seen(w, on.name, words);
+	append(text, "no worker ");
+	if (req->group != table->groups[0])
+		append(text, "in group %s ", req->group->name);
+	append(text, "has ");
+	for (constraint_reader_init(&reader, req->constraints);
+	     constraint_reader_next(&reader, &constraint);)
+		if (!any_member_matches(req, &constraint)) {
+			append_constraint(text, &constraint);
+			append_seen_values(req, constraint.name, text);
 			return;
 		}
-	for (on_first(&reader, w->on); on_next(&reader, &on); before = " and ") {
-		say(words, "%s", before);
-		say_on(words, &on);
+	for (constraint_reader_init(&reader, req->constraints);
+	     constraint_reader_next(&reader, &constraint); separator = " and ") {
+		append(text, "%s", separator);
+		append_constraint(text, &constraint);
 	}
 }
 
-static void say_state(const struct census *c, bool any, struct words *w)
+static void append_availability(const struct worker_counts *counts, bool unconstrained,
+				struct reason_buffer *text)
 {
-	const char *which = any ? "" : " that may run it";
+	const char *qualifier = unconstrained ? "" : " that may run it";
 
-	if (c->free > 0) {
-		say(w, "its turn comes next");
-	} else if (c->bars == 1 && strcmp(c->bar[0], "full") == 0) {
-		say(w, "every worker%s is full: %u of %u slots used", which, c->used, c->slots);
+	if (counts->free > 0) {
+		append(text, "its turn comes next");
+	} else if (counts->reason_count == 1 && strcmp(counts->reasons[0], "full") == 0) {
+		append(text, "every worker%s is full: %u of %u slots used", qualifier, counts->used,
+		       counts->slots);
 	} else {
-		for (uint32_t i = 0; i < c->bars; i++)
-			say(w, "%s%u %s", i ? ", " : "", c->barred[i], c->bar[i]);
-		if (c->fit > c->known)
-			say(w, ", %u unable to hold it to its limits", c->fit - c->known);
-		say(w, "; no worker%s is free", which);
+		for (uint32_t i = 0; i < counts->reason_count; i++)
+			append(text, "%s%u %s", i ? ", " : "", counts->reason_workers[i],
+			       counts->reasons[i]);
+		if (counts->matching > counts->capable)
+			append(text, ", %u unable to hold it to its limits",
+			       counts->matching - counts->capable);
+		append(text, "; no worker%s is free", qualifier);
 	}
 }
 
-const char *place_why(const struct crew *r, const struct want *w, char out[PLACE_WHY_MAX])
+const char *placement_pending_reason(const struct worker_table *table,
+				     const struct placement_requirements *req,
+				     char out[PLACEMENT_REASON_MAX])
 {
-	const struct group *g = w->group, *all = r->group[0];
-	struct words words = {.out = out};
-	struct census c = count(r, w);
+	const struct worker_group *group = req->group, *all = table->groups[0];
+	struct reason_buffer text = {.out = out};
+	struct worker_counts counts = count_workers(table, req);
 
 	out[0] = '\0';
-	if (g != all && !g->is_set)
-		say(&words, "there is no group %s", g->name);
-	else if (group_is_full(all))
-		say(&words, "the cluster runs as many jobs as it may: %" PRIu32,
-		    all->row.max_active);
-	else if (group_is_full(g))
-		say(&words, "group %s runs as many jobs as it may: %" PRIu32, g->name,
-		    g->row.max_active);
-	else if (c.seated == 0 && g == all)
-		say(&words, "no worker has registered yet");
-	else if (c.seated == 0)
-		say(&words, "no worker is in group %s", g->name);
-	else if (c.fit == 0)
-		say_nobody_has(r, w, &words);
-	else if (c.known == 0)
-		say(&words, "no worker that may run it can hold it to its limits: see job_cgroup");
+	if (group != all && !group->has_record)
+		append(&text, "there is no group %s", group->name);
+	else if (worker_group_is_full(all))
+		append(&text, "the cluster runs as many jobs as it may: %" PRIu32,
+		       all->record.max_active);
+	else if (worker_group_is_full(group))
+		append(&text, "group %s runs as many jobs as it may: %" PRIu32, group->name,
+		       group->record.max_active);
+	else if (counts.in_group == 0 && group == all)
+		append(&text, "no worker has registered yet");
+	else if (counts.in_group == 0)
+		append(&text, "no worker is in group %s", group->name);
+	else if (counts.matching == 0)
+		append_unmet_constraint(table, req, &text);
+	else if (counts.capable == 0)
+		append(&text,
+		       "no worker that may run it can hold it to its limits: see job_cgroup");
 	else
-		say_state(&c, g == all && w->on.len == 0, &words);
+		append_availability(&counts, group == all && req->constraints.len == 0, &text);
 	return out;
 }

@@ -1,6 +1,6 @@
 /* Which worker runs a job, and why none does. The same code decides and explains.
  *
- * First `place_bar` says of each worker what keeps it from the job; then the group's policy chooses among those whom nothing
+ * First `placement_check` says of each worker what keeps it from the job; then the group's policy chooses among those whom nothing
  * keeps: the highest priority first, and inside one priority by policy, in turn where that finds no difference.
  *
  * Credit flow: nobody is given more than the slots it offered. */
@@ -12,51 +12,59 @@
 #include "sched/director/model/worker_group.h"
 #include "sched/director/model/worker_table.h"
 
-#define PLACE_WHY_MAX 160u
+#define PLACEMENT_REASON_MAX 160u
 
 /* What a worker has for one job more. */
-enum room {
-	ROOM_NONE,
-	ROOM_BEHIND, /* behind another that is soon over (sched/director/control/preassign.c) */
-	ROOM_SLOT,
+enum worker_availability {
+	AVAILABLE_NONE,
+	AVAILABLE_PREASSIGN, /* behind another that is soon over (sched/director/control/preassign.c) */
+	AVAILABLE_SLOT,
 };
 
 /* What a job, or one step of it, asks of its worker. */
-struct want {
-	struct group *group; /* never NULL: r->group[0] is that of all */
-	struct bytes on;     /* packed array of text, sched/director/model/constraint.h */
+struct placement_requirements {
+	struct worker_group *group; /* never NULL: r->group[0] is that of all */
+	struct bytes constraints;   /* packed array of text, sched/director/model/constraint.h */
 	uint32_t
-		needs; /* a set of what it must be able to hold a job to, sched/proto/exec_options.h */
-	struct bytes key; /* jobs of one key go to the same worker; empty: none */
-	bool behind;      /* it may stand behind another */
+		required_capabilities; /* a set of what it must be able to hold a job to, sched/proto/exec_options.h */
+	struct bytes affinity_key; /* jobs of one key go to the same worker; empty: none */
+	bool allow_preassign;      /* it may stand behind another */
 };
 
-enum bar {
-	BAR_NONE,
-	BAR_GROUP, /* it is not in the group */
-	BAR_ON,    /* it has not what is asked for */
-	BAR_TERMS, /* it can not hold a job to its limits */
-	BAR_HAND,  /* it takes nothing new now, whatever it is: hand_bar says why */
+enum placement_reject {
+	PLACEMENT_OK,
+	PLACEMENT_NOT_IN_GROUP,       /* it is not in the group */
+	PLACEMENT_CONSTRAINT_FAILED,  /* it has not what is asked for */
+	PLACEMENT_MISSING_CAPABILITY, /* it can not hold a job to its limits */
+	PLACEMENT_WORKER_UNAVAILABLE, /* it takes nothing new now, whatever it is: worker_entry_reject_reason says why */
 };
 
 /* What the jobs of a class ask for, but for their key. */
-struct want class_want(const struct class *c);
+struct placement_requirements placement_class_requirements(const struct job_class *job_class);
 
-enum room place_room(const struct crew *r, const struct hand *h);
+enum worker_availability placement_availability(const struct worker_table *table,
+						const struct worker_entry *worker);
 /* May this worker take this job now, and if not, what keeps it? */
-enum bar place_bar(const struct crew *r, const struct hand *h, const struct want *w);
+enum placement_reject placement_check(const struct worker_table *table,
+				      const struct worker_entry *worker,
+				      const struct placement_requirements *req);
 /* That in words. Into `out`, returned; "" when nothing keeps it. */
-const char *place_bar_text(const struct crew *r, const struct hand *h, const struct want *w,
-			   char out[PLACE_WHY_MAX]);
+const char *placement_reject_reason(const struct worker_table *table,
+				    const struct worker_entry *worker,
+				    const struct placement_requirements *req,
+				    char out[PLACEMENT_REASON_MAX]);
 /* Who takes it now; NULL: nobody can. */
-struct hand *place_pick(const struct crew *r, const struct want *w);
+struct worker_entry *placement_select(const struct worker_table *table,
+				      const struct placement_requirements *req);
 /* It was chosen: the next one's turn. */
-void place_took(struct group *g, const struct hand *h);
+void placement_record_choice(struct worker_group *group, const struct worker_entry *worker);
 /* Why it waits, in words. Into `out`, returned. */
-const char *place_why(const struct crew *r, const struct want *w, char out[PLACE_WHY_MAX]);
+const char *placement_pending_reason(const struct worker_table *table,
+				     const struct placement_requirements *req,
+				     char out[PLACEMENT_REASON_MAX]);
 
 /* Before jobs are given out: wakes what can go on, since a worker or a group has room again. Answers how many
  * workers are free. */
-uint32_t place_look(const struct crew *r, struct turns *t);
+uint32_t placement_unblock(const struct worker_table *table, struct fair_queue *queue);
 
 #endif

@@ -13,9 +13,9 @@
 #include "sched/director/control/internal.h"
 #include "sched/job/service.h"
 
-#define SECOND_US     UINT64_C(1000000)
-#define ZONES_EVERY_S 43200 /* the files change a few times a year */
-#define ZONE_FILE_MAX (64u << 10)
+#define SECOND_US              UINT64_C(1000000)
+#define ZONE_RELOAD_INTERVAL_S 43200 /* the files change a few times a year */
+#define ZONE_FILE_MAX          (64u << 10)
 
 static void sure(enum err err)
 {
@@ -24,97 +24,102 @@ static void sure(enum err err)
 
 /* --- rows --- */
 
-static bool read_row(const struct director *d, const char *name, struct calendar_row *out)
+static bool calendar_records_read(const struct director *d, const char *name,
+				  struct calendar_record *out)
 {
 	struct state_key key = state_key_named(STATE_CALENDAR, name);
-	struct bytes row;
+	struct bytes record;
 
-	return kv_get(d->map, state_key_bytes(&key), &row) == OK && calendar_get(row, out) == OK;
+	return kv_get(d->map, state_key_bytes(&key), &record) == OK &&
+	       calendar_record_decode(record, out) == OK;
 }
 
-static bool read_fired(const struct director *d, const char *name, struct fired_row *out)
+static bool calendar_records_read_fired(const struct director *d, const char *name,
+					struct fired_record *out)
 {
 	struct state_key key = state_key_named(STATE_FIRED, name);
-	struct bytes row;
+	struct bytes record;
 
-	return kv_get(d->map, state_key_bytes(&key), &row) == OK && fired_get(row, out) == OK;
+	return kv_get(d->map, state_key_bytes(&key), &record) == OK &&
+	       fired_record_decode(record, out) == OK;
 }
 
-static void stage_row(struct director *d, struct flight *flight, const char *name,
-		      const struct calendar_row *row)
+static void calendar_records_stage(struct director *d, struct pending_batch *batch,
+				   const char *name, const struct calendar_record *record)
 {
 	struct state_key key = state_key_named(STATE_CALENDAR, name);
 
 	buffer_clear(&d->record);
-	sure(calendar_put(row, &d->record));
-	flight_put(&d->flights, flight, state_key_bytes(&key), buffer_bytes(&d->record));
+	sure(calendar_record_encode(record, &d->record));
+	pending_batch_put(&d->batches, batch, state_key_bytes(&key), buffer_bytes(&d->record));
 }
 
-static void stage_fired(struct director *d, struct flight *flight, const char *name,
-			const struct fired_row *row)
+static void calendar_records_stage_fired(struct director *d, struct pending_batch *batch,
+					 const char *name, const struct fired_record *record)
 {
 	struct state_key key = state_key_named(STATE_FIRED, name);
 
 	buffer_clear(&d->record);
-	sure(fired_put(row, &d->record));
-	flight_put(&d->flights, flight, state_key_bytes(&key), buffer_bytes(&d->record));
+	sure(fired_record_encode(record, &d->record));
+	pending_batch_put(&d->batches, batch, state_key_bytes(&key), buffer_bytes(&d->record));
 }
 
 /* --- clocks --- */
 
 /* Those that are new, and twice a day all of them. */
-static void read_zones(struct director *d, struct outbox *o)
+static void read_zones(struct director *d, struct outbox *outbox)
 {
 	char path[FILE_NAME_MAX];
 
 	if (d->now_us >= d->zones_us) {
 		d->zones_read = 0;
-		d->zones_us = d->now_us + ZONES_EVERY_S * SECOND_US;
+		d->zones_us = d->now_us + ZONE_RELOAD_INTERVAL_S * SECOND_US;
 	}
-	for (uint32_t left = ZONES_TURN; left > 0 && d->zones_read < d->agenda.zones; left--) {
-		const char *name = d->agenda.zone[d->zones_read++].name;
+	for (uint32_t left = TIMEZONE_READS_PER_TURN;
+	     left > 0 && d->zones_read < d->next_runs.zone_count; left--) {
+		const char *name = d->next_runs.zones[d->zones_read++].name;
 
 		if (!strcmp(name, "UTC"))
 			continue;
 		snprintf(path, sizeof(path), "/usr/share/zoneinfo/%s", name);
-		outbox_read(o, path, 0, ZONE_FILE_MAX, d->zones_read);
+		outbox_read(outbox, path, 0, ZONE_FILE_MAX, d->zones_read);
 	}
 }
 
 /* A file that is missing here leaves the clock as it stands in the entry's row. */
-void calendar_read(struct director *d, const struct event *e)
+void calendar_runner_handle_zone_file(struct director *d, const struct event *event)
 {
-	uint64_t i = e->read.token - 1;
-	struct zone is;
+	uint64_t i = event->read.token - 1;
+	struct time_zone zone;
 
-	if (!d->serving || i >= d->agenda.zones || e->read.err != OK ||
-	    zone_read(e->read.body, (int64_t)(d->wall_us / SECOND_US), &is) != OK)
+	if (!d->serving || i >= d->next_runs.zone_count || event->read.err != OK ||
+	    timezone_parse(event->read.body, (int64_t)(d->wall_us / SECOND_US), &zone) != OK)
 		return;
-	agenda_set_zone(&d->agenda, (uint32_t)i, &is);
+	next_runs_set_zone(&d->next_runs, (uint32_t)i, &zone);
 }
 
 /* --- what is committed --- */
 
-void calendar_applied(struct director *d, enum state_kind kind, struct bytes name,
-		      struct bytes value, struct outbox *o)
+void calendar_records_apply(struct director *d, enum state_kind kind, struct bytes name,
+			    struct bytes value, struct outbox *outbox)
 {
-	struct calendar_row row;
-	struct fired_row fired;
+	struct calendar_record record;
+	struct fired_record fired;
 
 	if (!d->serving)
 		return;
 	if (kind == STATE_CALENDAR && value.len == 0)
-		agenda_drop(&d->agenda, name);
-	else if (kind == STATE_CALENDAR &&
-		 (calendar_get(value, &row) != OK || agenda_note(&d->agenda, name, &row) != OK))
-		outbox_log(o, LOG_LEVEL_ERROR,
+		next_runs_remove(&d->next_runs, name);
+	else if (kind == STATE_CALENDAR && (calendar_record_decode(value, &record) != OK ||
+					    next_runs_set(&d->next_runs, name, &record) != OK))
+		outbox_log(outbox, LOG_LEVEL_ERROR,
 			   "calendar entry could not be read and was left alone: name=%.*s",
-			   (int)name.len, (const char *)name.at);
-	else if (kind == STATE_FIRED && fired_get(value, &fired) == OK)
-		agenda_fired(&d->agenda, name, &fired);
+			   (int)name.len, (const char *)name.data);
+	else if (kind == STATE_FIRED && fired_record_decode(value, &fired) == OK)
+		next_runs_apply_fired(&d->next_runs, name, &fired);
 }
 
-void calendar_begin(struct director *d, struct outbox *o)
+void calendar_records_load(struct director *d, struct outbox *outbox)
 {
 	static const enum state_kind kinds[] = {STATE_CALENDAR, STATE_FIRED};
 	struct bytes key, value, name;
@@ -127,431 +132,450 @@ void calendar_begin(struct director *d, struct outbox *o)
 		key = state_key_bytes(&first);
 		while (kv_next(d->map, key, &key, &value) == OK &&
 		       state_key_kind(key, &name) == kinds[i])
-			calendar_applied(d, kinds[i], name, value, o);
+			calendar_records_apply(d, kinds[i], name, value, outbox);
 	}
 }
 
 /* Why such a job can not be begun now; NULL: it can. */
-static const char *refusal_of(const struct director *d, const struct task *task,
-			      char why[JOB_FILE_WHY_MAX], uint8_t *code)
+static const char *calendar_runner_check_job(const struct director *d, const struct job_spec *spec,
+					     char reason[JOB_FILE_ERROR_MAX], uint8_t *code)
 {
 	*code = EXIT_USAGE;
-	if (task->after.len > 0)
+	if (spec->dependencies.len > 0)
 		return "what begins again and again can not wait for one job: leave out `after`";
-	return call_refusal(d, task, why, code);
+	return admission_check_job(d, spec, reason, code);
 }
 
 /* --- a time has come --- */
 
-static void deal_with(struct director *d, struct agenda_item *one, struct id job, const char *why,
-		      struct outbox *o)
+static void skip_run(struct director *d, struct next_run *item, struct id job, const char *reason,
+		     struct outbox *outbox)
 {
-	struct flight *flight = flights_open(&d->flights);
-	struct fired_row row = {.at = one->next, .job = job}, before = {0};
+	struct pending_batch *batch = pending_batches_current(&d->batches);
+	struct fired_record record = {.time_s = item->next_s, .job = job}, previous = {0};
 
-	snprintf(row.why, sizeof(row.why), "%s", why);
-	if (!read_fired(d, one->name, &before) || strcmp(before.why, row.why) != 0)
-		outbox_log(o, LOG_LEVEL_WARN, "calendar entry begins no job: name=%s why=\"%s\"",
-			   one->name, row.why);
-	stage_fired(d, flight, one->name, &row);
-	one->token = flight->token;
+	snprintf(record.reason, sizeof(record.reason), "%s", reason);
+	if (!calendar_records_read_fired(d, item->name, &previous) ||
+	    strcmp(previous.reason, record.reason) != 0)
+		outbox_log(outbox, LOG_LEVEL_WARN,
+			   "calendar entry begins no job: name=%s why=\"%s\"", item->name,
+			   record.reason);
+	calendar_records_stage_fired(d, batch, item->name, &record);
+	item->batch_token = batch->token;
 }
 
-void calendar_stage(struct director *d, const struct fresh *f, struct flight *flight)
+void calendar_records_stage_run(struct director *d, const struct pending_submit *pending,
+				struct pending_batch *batch)
 {
-	struct agenda_item *one = agenda_find(&d->agenda, bytes_str(f->entry));
-	struct fired_row row = {.job = f->job};
+	struct next_run *item = next_runs_find(&d->next_runs, bytes_str(pending->calendar_name));
+	struct fired_record record = {.job = pending->job};
 
-	must(one && !one->token);
-	row.at = one->next;
-	stage_fired(d, flight, one->name, &row);
-	one->token = flight->token;
+	must(item && !item->batch_token);
+	record.time_s = item->next_s;
+	calendar_records_stage_fired(d, batch, item->name, &record);
+	item->batch_token = batch->token;
 }
 
-static enum err job_of(struct director *d, const struct agenda_item *one, struct job_file *out,
-		       uint32_t *uid, char why[JOB_FILE_WHY_MAX])
+static enum err build_job(struct director *d, const struct next_run *item, struct job_file *out,
+			  uint32_t *uid, char reason[JOB_FILE_ERROR_MAX])
 {
-	char when[64];
-	struct job_reading how = {.path = one->name, .env = when};
-	struct calendar_row row;
+	char scheduled_var[64];
+	struct job_file_options options = {.path = item->name, .env = scheduled_var};
+	struct calendar_record record;
 	uint32_t owner;
 	enum err err;
 
-	if (!read_row(d, one->name, &row)) {
-		snprintf(why, JOB_FILE_WHY_MAX, "its row can not be read");
+	if (!calendar_records_read(d, item->name, &record)) {
+		snprintf(reason, JOB_FILE_ERROR_MAX, "its row can not be read");
 		return ERR_NOT_FOUND;
 	}
-	*uid = row.uid;
-	how.settings = row.settings;
-	snprintf(when, sizeof(when), "WITAN_SCHEDULED=%s",
-		 text_time((uint64_t)one->next * SECOND_US).s);
-	err = row.service[0] ? service_job(d, row.service, &how, out, &owner, why)
-			     : job_file_read(row.text, &how, out, why);
-	if (err == OK && !out->submit.task.name[0])
-		memcpy(out->submit.task.name, one->name, sizeof(one->name));
+	*uid = record.uid;
+	options.settings = record.settings;
+	snprintf(scheduled_var, sizeof(scheduled_var), "WITAN_SCHEDULED=%s",
+		 text_time((uint64_t)item->next_s * SECOND_US).s);
+	err = record.service[0]
+		      ? service_records_build_job(d, record.service, &options, out, &owner, reason)
+		      : job_file_parse(record.text, &options, out, reason);
+	if (err == OK && !out->submit.spec.name[0])
+		memcpy(out->submit.spec.name, item->name, sizeof(item->name));
 	return err;
 }
 
 /* False: there is no room for its job now. */
-static bool begin_one(struct director *d, struct agenda_item *one, struct outbox *o)
+static bool start_run(struct director *d, struct next_run *item, struct outbox *outbox)
 {
-	const struct entry *before = ledger_find(&d->ledger, one->job);
-	char why[JOB_FILE_WHY_MAX];
+	const struct job_entry *previous = job_index_find(&d->jobs, item->last_job);
+	char reason[JOB_FILE_ERROR_MAX];
 	const char *refusal;
-	struct job_file f;
+	struct job_file file;
 	uint32_t uid;
 	uint8_t code;
-	bool begun;
+	bool started;
 
-	if (one->alone && before && !job_is_ended(before->state)) {
-		deal_with(d, one, one->job, "the job before it had not ended", o);
+	if (item->no_overlap && previous && !job_state_is_ended(previous->state)) {
+		skip_run(d, item, item->last_job, "the job before it had not ended", outbox);
 		return true;
 	}
-	if (job_of(d, one, &f, &uid, why) != OK) {
-		deal_with(d, one, id_none, why, o);
+	if (build_job(d, item, &file, &uid, reason) != OK) {
+		skip_run(d, item, id_none, reason, outbox);
 		return true;
 	}
-	refusal = refusal_of(d, &f.submit.task, why, &code);
+	refusal = calendar_runner_check_job(d, &file.submit.spec, reason, &code);
 	if (refusal) {
-		deal_with(d, one, id_none, refusal, o);
-		job_file_fini(&f);
+		skip_run(d, item, id_none, refusal, outbox);
+		job_file_fini(&file);
 		return true;
 	}
-	f.submit.key[0] = '\0'; /* entry and time are its key */
-	begun = call_begin(d, &f.submit, uid);
-	if (begun)
-		memcpy(d->fresh.last->entry, one->name, sizeof(one->name));
-	job_file_fini(&f);
-	return begun;
+	file.submit.key[0] = '\0'; /* entry and time are its key */
+	started = admission_add_calendar_job(d, &file.submit, uid);
+	if (started)
+		memcpy(d->pending_submits.last->calendar_name, item->name, sizeof(item->name));
+	job_file_fini(&file);
+	return started;
 }
 
-void calendar_turn(struct director *d, struct outbox *o)
+void calendar_runner_turn(struct director *d, struct outbox *outbox)
 {
-	struct agenda_item *one;
+	struct next_run *item;
 
-	read_zones(d, o);
-	for (uint32_t left = CALENDAR_TURN; left > 0; left--) {
-		one = agenda_take(&d->agenda, d->wall_us);
-		if (!one)
+	read_zones(d, outbox);
+	for (uint32_t left = CALENDAR_RUNS_PER_TURN; left > 0; left--) {
+		item = next_runs_pop_due(&d->next_runs, d->wall_us);
+		if (!item)
 			return;
-		if (begin_one(d, one, o))
+		if (start_run(d, item, outbox))
 			continue;
-		agenda_put_off(&d->agenda, one, d->wall_us + SECOND_US);
+		next_runs_postpone(&d->next_runs, item, d->wall_us + SECOND_US);
 		return;
 	}
 }
 
-uint64_t calendar_due_us(const struct director *d)
+uint64_t calendar_runner_deadline_us(const struct director *d)
 {
-	uint64_t due_us = d->zones_read < d->agenda.zones ? 0 : agenda_due_us(&d->agenda);
+	uint64_t due_us =
+		d->zones_read < d->next_runs.zone_count ? 0 : next_runs_deadline_us(&d->next_runs);
 
-	if (due_us == UINT64_MAX || d->retry_us || d->flights.sent >= FLIGHTS_MAX ||
-	    !role_commits(d))
+	if (due_us == UINT64_MAX || d->retry_us || d->batches.in_flight >= PENDING_BATCHES_MAX ||
+	    !failover_may_commit(d))
 		return UINT64_MAX; /* whatever ends that makes a turn */
 	return due_us > d->wall_us ? d->now_us + (due_us - d->wall_us) : d->now_us;
 }
 
 /* --- clients --- */
 
-const char *calendar_user(const struct director *d, const char *service)
+const char *find_calendar_user(const struct director *d, const char *service)
 {
-	struct calendar_row row;
+	struct calendar_record record;
 
-	for (uint32_t i = 0; i < d->agenda.count; i++) {
-		const char *name = agenda_name(&d->agenda, i);
+	for (uint32_t i = 0; i < d->next_runs.count; i++) {
+		const char *name = next_runs_name_at(&d->next_runs, i);
 
-		if (read_row(d, name, &row) && !strcmp(row.service, service))
+		if (calendar_records_read(d, name, &record) && !strcmp(record.service, service))
 			return name;
 	}
 	return NULL;
 }
 
-bool calendar_runs(const struct director *d, const char *service, struct bytes text,
-		   char why[RUNS_WHY_MAX])
+bool check_calendar_users(const struct director *d, const char *service, struct bytes text,
+			  char reason[SERVICE_ERROR_MAX])
 {
-	char wrong[JOB_FILE_WHY_MAX];
-	struct calendar_row row;
-	struct job_file f;
+	char error[JOB_FILE_ERROR_MAX];
+	struct calendar_record record;
+	struct job_file file;
 
-	for (uint32_t i = 0; i < d->agenda.count; i++) {
-		struct job_reading how = {.path = ""};
-		const char *name = agenda_name(&d->agenda, i);
+	for (uint32_t i = 0; i < d->next_runs.count; i++) {
+		struct job_file_options options = {.path = ""};
+		const char *name = next_runs_name_at(&d->next_runs, i);
 
-		if (!read_row(d, name, &row) || strcmp(row.service, service) != 0)
+		if (!calendar_records_read(d, name, &record) ||
+		    strcmp(record.service, service) != 0)
 			continue;
-		how.settings = row.settings;
-		if (job_file_read(text, &how, &f, wrong) != OK) {
-			snprintf(why, RUNS_WHY_MAX, "%s in the calendar could not run it%s", name,
-				 wrong);
+		options.settings = record.settings;
+		if (job_file_parse(text, &options, &file, error) != OK) {
+			snprintf(reason, SERVICE_ERROR_MAX, "%s in the calendar could not run it%s",
+				 name, error);
 			return false;
 		}
-		job_file_fini(&f);
+		job_file_fini(&file);
 	}
 	return true;
 }
 
-static void answer_none(struct director *d, const char *name, const struct reply *to,
-			struct outbox *o)
+static void refuse_not_found(struct director *d, const char *name, const struct reply_target *reply,
+			     struct outbox *outbox)
 {
-	char why[NAME_MAX_LEN + 64];
+	char reason[NAME_MAX_LEN + 64];
 
-	snprintf(why, sizeof(why),
+	snprintf(reason, sizeof(reason),
 		 "nothing is called %s in the calendar: see `witan calendar list`", name);
-	call_refuse(d, to, EXIT_OTHER, why, o);
+	reply_refuse(d, reply, EXIT_ERROR, reason, outbox);
 }
 
 /* A sentence with the exit code when this user may not change it now. */
-static const char *denial(const struct director *d, const struct calendar_row *old, uint32_t uid,
-			  uint8_t *code)
+static const char *check_change(const struct director *d, const struct calendar_record *old,
+				uint32_t uid, uint8_t *code)
 {
 	*code = EXIT_NO_DIRECTOR;
-	if (d->level.state < LEVEL_SERVICES)
+	if (d->level.committed < SCHEMA_SERVICES)
 		return "not every scheduler knows the calendar yet: upgrade the others, then ask "
 		       "again";
-	if (role_refusal(d))
-		return role_refusal(d);
+	if (failover_check_writable(d))
+		return failover_check_writable(d);
 	if (!old && kv_size(d->map) >= d->config.state_max)
 		return "the state is full: try again in 60 s";
 	*code = EXIT_DENIED;
 	if (old && uid != 0 && uid != old->uid)
 		return "it belongs to another user: only that one and root may change it";
-	*code = EXIT_OTHER;
-	if (!old && d->agenda.count >= CALENDAR_MAX)
+	*code = EXIT_ERROR;
+	if (!old && d->next_runs.count >= CALENDAR_MAX)
 		return "there are too many entries in the calendar: remove one first";
 	return NULL;
 }
 
 /* What the entry would run, were its time now. */
-static const char *wrong(const struct director *d, const char *name, const struct calendar_row *row,
-			 uint8_t *code, char why[JOB_FILE_WHY_MAX])
+static const char *validate_entry(const struct director *d, const char *name,
+				  const struct calendar_record *record, uint8_t *code,
+				  char reason[JOB_FILE_ERROR_MAX])
 {
-	struct job_reading how = {.path = name, .settings = row->settings};
-	struct job_file f;
+	struct job_file_options options = {.path = name, .settings = record->settings};
+	struct job_file file;
 	struct cron cron;
-	uint32_t owner = row->uid;
+	uint32_t owner = record->uid;
 	enum err err;
 
 	*code = EXIT_USAGE;
-	if (cron_parse(row->cron, &cron, why) != OK)
-		return why;
-	err = row->service[0] ? service_job(d, row->service, &how, &f, &owner, why)
-			      : job_file_read(row->text, &how, &f, why);
+	if (cron_parse(record->cron, &cron, reason) != OK)
+		return reason;
+	err = record->service[0] ? service_records_build_job(d, record->service, &options, &file,
+							     &owner, reason)
+				 : job_file_parse(record->text, &options, &file, reason);
 	if (err != OK)
-		return why;
-	const char *refusal = refusal_of(d, &f.submit.task, why, code);
-	bool chooses = f.submit.task.user[0] && owner != 0;
-	job_file_fini(&f);
+		return reason;
+	const char *refusal = calendar_runner_check_job(d, &file.submit.spec, reason, code);
+	bool chooses = file.submit.spec.user[0] && owner != 0;
+	job_file_fini(&file);
 	if (refusal)
 		return refusal;
 	*code = EXIT_DENIED;
 	return chooses ? "only root may choose the user that a job runs as" : NULL;
 }
 
-static bool is_same_time(const struct calendar_row *a, const struct calendar_row *b)
+static bool has_same_schedule(const struct calendar_record *a, const struct calendar_record *b)
 {
 	return !strcmp(a->cron, b->cron) && !strcmp(a->zone_name, b->zone_name);
 }
 
 /* Times count from now on, unless they are the same as before. */
-static void put(struct director *d, const struct call *c, const struct reply *to, struct outbox *o)
+static void rpc_handle_calendar_put(struct director *d, const struct rpc_request *request,
+				    const struct reply_target *reply, struct outbox *outbox)
 {
-	struct fired_row fired = {0};
-	struct calendar_row row, old;
-	char name[NAME_MAX_LEN + 1], text[JOB_FILE_WHY_MAX];
-	struct flight *flight;
-	const char *why;
+	struct fired_record fired = {0};
+	struct calendar_record record, old;
+	char name[NAME_MAX_LEN + 1], text[JOB_FILE_ERROR_MAX];
+	struct pending_batch *batch;
+	const char *reason;
 	uint8_t code;
 
-	if (calendar_ask_get(c->arguments, name, &row) != OK) {
-		call_refuse(d, to, EXIT_USAGE, "the entry can not be read, or is too large", o);
+	if (calendar_put_request_decode(request->arguments, name, &record) != OK) {
+		reply_refuse(d, reply, EXIT_USAGE, "the entry can not be read, or is too large",
+			     outbox);
 		return;
 	}
-	bool is_there = read_row(d, name, &old);
-	row.uid = c->uid;
-	row.put_us = director_stamp(d);
-	row.paused = is_there && old.paused;
-	why = denial(d, is_there ? &old : NULL, c->uid, &code);
-	if (!why)
-		why = wrong(d, name, &row, &code, text);
-	if (why) {
-		call_refuse(d, to, code, why, o);
+	bool exists = calendar_records_read(d, name, &old);
+	record.uid = request->uid;
+	record.updated_us = txn_stamp(d);
+	record.paused = exists && old.paused;
+	reason = check_change(d, exists ? &old : NULL, request->uid, &code);
+	if (!reason)
+		reason = validate_entry(d, name, &record, &code, text);
+	if (reason) {
+		reply_refuse(d, reply, code, reason, outbox);
 		return;
 	}
-	flight = flights_open(&d->flights);
-	flight_promise(flight, &(struct promise){.kind = PROMISE_GOOD, .to = *to});
-	stage_row(d, flight, name, &row);
-	if (!read_fired(d, name, &fired) || !is_there || !is_same_time(&old, &row)) {
-		fired.at = (int64_t)(d->wall_us / SECOND_US);
-		fired.why[0] = '\0';
-		stage_fired(d, flight, name, &fired);
+	batch = pending_batches_current(&d->batches);
+	pending_batch_on_commit(
+		batch, &(struct commit_action){.kind = ON_COMMIT_REPLY_OK, .reply = *reply});
+	calendar_records_stage(d, batch, name, &record);
+	if (!calendar_records_read_fired(d, name, &fired) || !exists ||
+	    !has_same_schedule(&old, &record)) {
+		fired.time_s = (int64_t)(d->wall_us / SECOND_US);
+		fired.reason[0] = '\0';
+		calendar_records_stage_fired(d, batch, name, &fired);
 	}
-	role_put_audit(d, flight, c->uid, to->peer.id, "calendar put", name);
+	txn_audit(d, batch, request->uid, reply->peer.id, "calendar put", name);
 }
 
 /* Removed, paused or resumed. */
-static void change(struct director *d, const struct call *c, const struct reply *to,
-		   struct outbox *o)
+static void rpc_handle_calendar_change(struct director *d, const struct rpc_request *request,
+				       const struct reply_target *reply, struct outbox *outbox)
 {
 	struct state_key key, fired_key;
-	struct fired_row fired = {0};
-	struct calendar_row row;
+	struct fired_record fired = {0};
+	struct calendar_record record;
 	char name[NAME_MAX_LEN + 1];
-	struct flight *flight;
-	const char *why;
+	struct pending_batch *batch;
+	const char *reason;
 	uint8_t code;
 	bool paused;
 
-	if (calendar_name_get(c->arguments, name, &paused) != OK) {
-		call_refuse(d, to, EXIT_USAGE, "the question can not be read", o);
+	if (calendar_request_decode(request->arguments, name, &paused) != OK) {
+		reply_refuse(d, reply, EXIT_USAGE, "the question can not be read", outbox);
 		return;
 	}
-	if (!read_row(d, name, &row)) {
-		answer_none(d, name, to, o);
+	if (!calendar_records_read(d, name, &record)) {
+		refuse_not_found(d, name, reply, outbox);
 		return;
 	}
-	why = denial(d, &row, c->uid, &code);
-	if (why) {
-		call_refuse(d, to, code, why, o);
+	reason = check_change(d, &record, request->uid, &code);
+	if (reason) {
+		reply_refuse(d, reply, code, reason, outbox);
 		return;
 	}
-	flight = flights_open(&d->flights);
-	flight_promise(flight, &(struct promise){.kind = PROMISE_GOOD, .to = *to});
-	if (c->verb == CALL_CALENDAR_REMOVE) {
+	batch = pending_batches_current(&d->batches);
+	pending_batch_on_commit(
+		batch, &(struct commit_action){.kind = ON_COMMIT_REPLY_OK, .reply = *reply});
+	if (request->method == RPC_CALENDAR_REMOVE) {
 		key = state_key_named(STATE_CALENDAR, name);
 		fired_key = state_key_named(STATE_FIRED, name);
-		flight_drop(&d->flights, flight, state_key_bytes(&key));
-		flight_drop(&d->flights, flight, state_key_bytes(&fired_key));
-	} else if (paused != row.paused) {
-		row.paused = paused;
-		stage_row(d, flight, name, &row);
-		if (!paused && read_fired(d, name, &fired)) {
-			fired.at =
+		pending_batch_delete(&d->batches, batch, state_key_bytes(&key));
+		pending_batch_delete(&d->batches, batch, state_key_bytes(&fired_key));
+	} else if (paused != record.paused) {
+		record.paused = paused;
+		calendar_records_stage(d, batch, name, &record);
+		if (!paused && calendar_records_read_fired(d, name, &fired)) {
+			fired.time_s =
 				(int64_t)(d->wall_us / SECOND_US); /* what was left out stays so */
-			stage_fired(d, flight, name, &fired);
+			calendar_records_stage_fired(d, batch, name, &fired);
 		}
 	}
-	role_put_audit(d, flight, c->uid, to->peer.id,
-		       c->verb == CALL_CALENDAR_REMOVE ? "calendar remove"
-		       : paused                        ? "calendar pause"
-						       : "calendar resume",
-		       name);
+	txn_audit(d, batch, request->uid, reply->peer.id,
+		  request->method == RPC_CALENDAR_REMOVE ? "calendar remove"
+		  : paused                               ? "calendar pause"
+							 : "calendar resume",
+		  name);
 }
 
 /* 2026-12-18 02:30:00 +0100 */
-static void sheet_local(struct sheet *s, int64_t at, const struct zone *z)
+static void add_local_time_cell(struct listing_builder *listing, int64_t unix_s,
+				const struct time_zone *zone)
 {
-	int32_t offset = zone_span(z, at).offset, minutes = (offset < 0 ? -offset : offset) / 60;
-	int64_t local = at + offset, day = local / DAY_SECONDS, of_day = local % DAY_SECONDS;
-	struct civil date = civil_of(day);
+	int32_t offset = timezone_span(zone, unix_s).offset,
+		minutes = (offset < 0 ? -offset : offset) / 60;
+	int64_t local = unix_s + offset, day = local / DAY_SECONDS, of_day = local % DAY_SECONDS;
+	struct civil_date date = civil_from_days(day);
 
-	sheet_format(s, "%" PRId64 "-%02u-%02u %02d:%02d:%02d %c%02d%02d", date.year, date.month,
-		     date.day, (int)(of_day / 3600), (int)(of_day / 60 % 60), (int)(of_day % 60),
-		     offset < 0 ? '-' : '+', minutes / 60, minutes % 60);
+	listing_format(listing, "%" PRId64 "-%02u-%02u %02d:%02d:%02d %c%02d%02d", date.year,
+		       date.month, date.day, (int)(of_day / 3600), (int)(of_day / 60 % 60),
+		       (int)(of_day % 60), offset < 0 ? '-' : '+', minutes / 60, minutes % 60);
 }
 
-static void sheet_settings(struct sheet *s, struct bytes settings)
+static void add_settings_cell(struct listing_builder *listing, struct bytes settings)
 {
 	char line[512] = "";
 	struct unpack u;
-	size_t at = 0;
+	size_t len = 0;
 	uint32_t n;
 
 	unpack_init(&u, settings);
 	n = unpack_array(&u, 0);
-	for (uint32_t i = 0; i < n && at < sizeof(line); i++) {
-		struct bytes one = unpack_text(&u, JOB_TEXT_MAX);
+	for (uint32_t i = 0; i < n && len < sizeof(line); i++) {
+		struct bytes item = unpack_text(&u, JOB_TEXT_MAX);
 
-		at += (size_t)snprintf(line + at, sizeof(line) - at, "%s%.*s", i ? " " : "",
-				       (int)one.len, (const char *)one.at);
+		len += (size_t)snprintf(line + len, sizeof(line) - len, "%s%.*s", i ? " " : "",
+					(int)item.len, (const char *)item.data);
 	}
-	sheet_text(s, line);
+	listing_text(listing, line);
 }
 
-static void sheet_file(struct sheet *s, struct bytes text)
+static void add_file_cell(struct listing_builder *listing, struct bytes text)
 {
-	char *copy = text.len ? strndup((const char *)text.at, text.len) : NULL;
+	char *copy = text.len ? strndup((const char *)text.data, text.len) : NULL;
 
 	if (copy)
-		sheet_text(s, copy);
+		listing_text(listing, copy);
 	else
-		sheet_nil(s);
+		listing_nil(listing);
 	free(copy);
 }
 
-static void sheet_row(const struct director *d, struct sheet *s, const struct agenda_item *one,
-		      bool whole)
+static void add_entry_row(const struct director *d, struct listing_builder *listing,
+			  const struct next_run *item, bool with_file)
 {
-	const struct zone *z = &d->agenda.zone[one->zone].zone;
-	struct fired_row fired = {0};
-	struct calendar_row row;
+	const struct time_zone *zone = &d->next_runs.zones[item->zone_index].zone;
+	struct fired_record fired = {0};
+	struct calendar_record record;
 
-	if (!read_row(d, one->name, &row))
+	if (!calendar_records_read(d, item->name, &record))
 		return;
-	(void)read_fired(d, one->name, &fired);
-	sheet_text(s, one->name);
-	if (one->paused)
-		sheet_text(s, "paused");
+	(void)calendar_records_read_fired(d, item->name, &fired);
+	listing_text(listing, item->name);
+	if (item->paused)
+		listing_text(listing, "paused");
 	else
-		sheet_local(s, one->next, z);
-	if (id_is_none(fired.job) && !fired.why[0])
-		sheet_nil(s);
+		add_local_time_cell(listing, item->next_s, zone);
+	if (id_is_none(fired.job) && !fired.reason[0])
+		listing_nil(listing);
 	else
-		sheet_local(s, fired.at, z);
-	sheet_text(s, row.cron);
-	sheet_text(s, row.zone_name);
-	if (row.service[0])
-		sheet_format(s, "service:%s", row.service);
+		add_local_time_cell(listing, fired.time_s, zone);
+	listing_text(listing, record.cron);
+	listing_text(listing, record.zone_name);
+	if (record.service[0])
+		listing_format(listing, "service:%s", record.service);
 	else
-		sheet_text(s, "a job file");
-	sheet_text(s, fired.why);
+		listing_text(listing, "a job file");
+	listing_text(listing, fired.reason);
 	if (id_is_none(fired.job))
-		sheet_nil(s);
+		listing_nil(listing);
 	else
-		sheet_text(s, id_text(fired.job).s);
-	sheet_settings(s, row.settings);
-	sheet_text(s, catchup_names[row.catchup]);
-	sheet_bool(s, !row.alone);
-	sheet_bool(s, row.paused);
-	sheet_text(s, text_time(row.put_us).s);
-	sheet_u64(s, row.uid);
-	sheet_file(s, whole ? row.text : (struct bytes){0});
+		listing_text(listing, id_text(fired.job).s);
+	add_settings_cell(listing, record.settings);
+	listing_text(listing, catchup_names[record.catchup]);
+	listing_bool(listing, !record.no_overlap);
+	listing_bool(listing, record.paused);
+	listing_text(listing, text_time(record.updated_us).s);
+	listing_u64(listing, record.uid);
+	add_file_cell(listing, with_file ? record.text : (struct bytes){0});
 }
 
-static void list(struct director *d, const struct call *c, const struct reply *to, struct outbox *o)
+static void rpc_handle_calendar_list(struct director *d, const struct rpc_request *request,
+				     const struct reply_target *reply, struct outbox *outbox)
 {
-	const struct agenda_item *one = NULL;
+	const struct next_run *item = NULL;
 	char name[NAME_MAX_LEN + 1];
-	struct sheet s;
+	struct listing_builder listing;
 	bool paused;
 
-	if (c->verb == CALL_CALENDAR && calendar_name_get(c->arguments, name, &paused) != OK) {
-		call_refuse(d, to, EXIT_USAGE, "the question can not be read", o);
+	if (request->method == RPC_CALENDAR &&
+	    calendar_request_decode(request->arguments, name, &paused) != OK) {
+		reply_refuse(d, reply, EXIT_USAGE, "the question can not be read", outbox);
 		return;
 	}
-	if (c->verb == CALL_CALENDAR && !(one = agenda_find(&d->agenda, bytes_str(name)))) {
-		answer_none(d, name, to, o);
+	if (request->method == RPC_CALENDAR &&
+	    !(item = next_runs_find(&d->next_runs, bytes_str(name)))) {
+		refuse_not_found(d, name, reply, outbox);
 		return;
 	}
-	sheet_init(&s, calendar_names, FRAME_MAX - 4096);
-	for (uint32_t i = 0; !one && i < d->agenda.count; i++)
-		sheet_row(d, &s, &d->agenda.at[d->agenda.by_name[i]], false);
-	if (one)
-		sheet_row(d, &s, one, true);
+	listing_init(&listing, calendar_columns, FRAME_MAX - 4096);
+	for (uint32_t i = 0; !item && i < d->next_runs.count; i++)
+		add_entry_row(d, &listing, &d->next_runs.slots[d->next_runs.by_name[i]], false);
+	if (item)
+		add_entry_row(d, &listing, item, true);
 	buffer_clear(&d->body);
-	if (sheet_put(&s, &d->body) == OK)
-		call_answer(o, to, EXIT_GOOD, buffer_bytes(&d->body), "");
+	if (listing_encode(&listing, &d->body) == OK)
+		reply_send(outbox, reply, EXIT_OK, buffer_bytes(&d->body), "");
 	else
-		call_refuse(d, to, EXIT_OTHER, "the table is too large: ask for one entry", o);
-	sheet_fini(&s);
+		reply_refuse(d, reply, EXIT_ERROR, "the table is too large: ask for one entry",
+			     outbox);
+	listing_fini(&listing);
 }
 
-void calendar_call(struct director *d, const struct call *c, const struct reply *to,
-		   struct outbox *o)
+void rpc_handle_calendar(struct director *d, const struct rpc_request *request,
+			 const struct reply_target *reply, struct outbox *outbox)
 {
-	if (c->verb == CALL_CALENDAR_PUT)
-		put(d, c, to, o);
-	else if (c->verb == CALL_CALENDAR_REMOVE || c->verb == CALL_CALENDAR_PAUSE)
-		change(d, c, to, o);
+	if (request->method == RPC_CALENDAR_PUT)
+		rpc_handle_calendar_put(d, request, reply, outbox);
+	else if (request->method == RPC_CALENDAR_REMOVE || request->method == RPC_CALENDAR_PAUSE)
+		rpc_handle_calendar_change(d, request, reply, outbox);
 	else
-		list(d, c, to, o);
+		rpc_handle_calendar_list(d, request, reply, outbox);
 }

@@ -11,217 +11,238 @@
 
 /* --- the state --- */
 
-struct want group_wanted(const struct entry *e, const struct task *task)
+struct placement_requirements assign_requirements(const struct job_entry *entry,
+						  const struct job_spec *spec)
 {
-	const struct class *c = e->line->class;
-	struct want w = class_want(c);
+	const struct job_class *job_class = entry->flow->job_class;
+	struct placement_requirements requirements = placement_class_requirements(job_class);
 
-	w.behind = task->on_lost == ON_LOST_RESTART;
-	w.key = bytes_str(task->affinity);
-	if (!w.key.len && c->group->row.policy == POLICY_AFFINITY)
-		w.key = bytes_str(task->name);
-	return w;
+	requirements.allow_preassign = spec->on_lost == ON_LOST_RESTART;
+	requirements.affinity_key = bytes_str(spec->affinity);
+	if (!requirements.affinity_key.len && job_class->group->record.policy == POLICY_AFFINITY)
+		requirements.affinity_key = bytes_str(spec->name);
+	return requirements;
 }
 
-void group_put_turns(struct director *d, struct flight *flight)
+void group_records_stage_cursors(struct director *d, struct pending_batch *batch)
 {
-	for (uint32_t i = 0; i < d->crew.groups; i++) {
-		struct group *g = d->crew.group[i];
-		struct state_key key = state_key_turn(i ? g->name : "");
+	for (uint32_t i = 0; i < d->workers.group_count; i++) {
+		struct worker_group *group = d->workers.groups[i];
+		struct state_key key = state_key_round_robin(i ? group->name : "");
 
-		if (g->turned)
-			flight_put(&d->flights, flight, state_key_bytes(&key),
-				   bytes_of(g->turn.b, sizeof(g->turn.b)));
-		g->turned = false;
+		if (group->last_selected_dirty)
+			pending_batch_put(
+				&d->batches, batch, state_key_bytes(&key),
+				bytes_of(group->last_selected.b, sizeof(group->last_selected.b)));
+		group->last_selected_dirty = false;
 	}
 }
 
-static void name_of(struct bytes name, char out[NAME_MAX_LEN + 1])
+static void copy_name(struct bytes name, char out[NAME_MAX_LEN + 1])
 {
-	snprintf(out, NAME_MAX_LEN + 1, "%.*s", (int)name.len, (const char *)name.at);
+	snprintf(out, NAME_MAX_LEN + 1, "%.*s", (int)name.len, (const char *)name.data);
 }
 
-void group_note(struct director *d, enum state_kind kind, struct bytes name, struct bytes value)
+void group_records_apply(struct director *d, enum state_kind kind, struct bytes name,
+			 struct bytes value)
 {
 	char text[NAME_MAX_LEN + 1];
-	struct group *g;
+	struct worker_group *group;
 
-	name_of(name, text);
+	copy_name(name, text);
 	if (kind == STATE_GROUP) {
-		group_set(&d->crew, text, value);
+		worker_group_set(&d->workers, text, value);
 		return;
 	}
-	g = group_find(&d->crew, text);
+	group = worker_group_find(&d->workers, text);
 	/* Who directs has decided more since that batch left. */
-	if (g && !d->serving && value.len == sizeof(g->turn.b))
-		memcpy(g->turn.b, value.at, value.len);
+	if (group && !d->serving && value.len == sizeof(group->last_selected.b))
+		memcpy(group->last_selected.b, value.data, value.len);
 }
 
-void group_load(struct director *d)
+void group_records_load(struct director *d)
 {
 	static const struct {
 		enum state_kind kind;
 		struct bytes before;
 	} rows[] = {{STATE_GROUP, {(const uint8_t *)"group/", 6}},
-		    {STATE_GROUP_TURN, {(const uint8_t *)"turn/", 5}}};
-	struct state_key turn = state_key_turn("");
+		    {STATE_GROUP_ROUND_ROBIN, {(const uint8_t *)"turn/", 5}}};
+	struct state_key cursor_key = state_key_round_robin("");
 	struct bytes key, value, name;
 
-	for (uint32_t i = d->crew.groups; i-- > 0;)
-		if (d->crew.group[i]->is_set)
-			group_set(&d->crew, d->crew.group[i]->name, (struct bytes){0});
-	if (kv_get(d->map, state_key_bytes(&turn), &value) == OK)
-		group_note(d, STATE_TURN, (struct bytes){0}, value);
+	for (uint32_t i = d->workers.group_count; i-- > 0;)
+		if (d->workers.groups[i]->has_record)
+			worker_group_set(&d->workers, d->workers.groups[i]->name,
+					 (struct bytes){0});
+	if (kv_get(d->map, state_key_bytes(&cursor_key), &value) == OK)
+		group_records_apply(d, STATE_ROUND_ROBIN, (struct bytes){0}, value);
 	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++)
 		for (key = rows[i].before; kv_next(d->map, key, &key, &value) == OK &&
 					   state_key_kind(key, &name) == rows[i].kind;)
-			group_note(d, rows[i].kind, name, value);
+			group_records_apply(d, rows[i].kind, name, value);
 }
 
-const char *group_refusal(const struct director *d, const struct task *task, char why[WHY_MAX])
+const char *admission_check_group(const struct director *d, const struct job_spec *spec,
+				  char reason[REASON_TEXT_MAX])
 {
-	const struct group *g = group_find(&d->crew, task->group);
+	const struct worker_group *group = worker_group_find(&d->workers, spec->group);
 
-	if (g && (g->is_set || g == d->crew.group[0]))
+	if (group && (group->has_record || group == d->workers.groups[0]))
 		return NULL;
-	snprintf(why, WHY_MAX, "there is no group %s: see `witan group list`", task->group);
-	return why;
+	snprintf(reason, REASON_TEXT_MAX, "there is no group %s: see `witan group list`",
+		 spec->group);
+	return reason;
 }
 
 /* --- who takes a job, and who not --- */
 
-static const char *const workers_names[] = {"ANSWER", "WORKER", "TAKES IT", "WHY",
-					    "SLOTS",  "LOAD",   "PRIORITY", "+ID",
-					    "+STATE", "+FITS",  NULL};
+static const char *const candidate_columns[] = {"ANSWER", "WORKER", "TAKES IT", "WHY",
+						"SLOTS",  "LOAD",   "PRIORITY", "+ID",
+						"+STATE", "+FITS",  NULL};
 
-static bool may_begin(const struct director *d, const struct want *w)
+static bool may_start(const struct director *d, const struct placement_requirements *requirements)
 {
-	return role_assigns(d) && !group_is_full(w->group) && !group_is_full(d->crew.group[0]);
+	return failover_may_assign(d) && !worker_group_is_full(requirements->group) &&
+	       !worker_group_is_full(d->workers.groups[0]);
 }
 
-static void worker_row(struct director *d, struct sheet *s, const struct want *w,
-		       const struct hand *h, bool next, bool fits)
+static void add_candidate_cells(struct director *d, struct listing_builder *listing,
+				const struct placement_requirements *requirements,
+				const struct worker_entry *worker, bool next, bool fits)
 {
-	const struct seat *seat = group_seat(&d->crew, w->group, h);
-	char name[NAME_MAX_LEN + 1], why[PLACE_WHY_MAX];
+	const struct group_member *member =
+		worker_group_find_member(&d->workers, requirements->group, worker);
+	char name[NAME_MAX_LEN + 1], reason[PLACEMENT_REASON_MAX];
 
-	place_bar_text(&d->crew, h, w, why);
-	sheet_text(s, hand_name(h, name));
-	sheet_text(s, next ? "next" : why[0] ? "no" : "yes");
-	sheet_text(s, why);
-	sheet_format(s, "%u/%u", h->used - h->behind, h->slots);
-	sheet_format(s, "%u%%", hand_load(h) / 10);
-	if (seat)
-		sheet_u64(s, seat->priority);
+	placement_reject_reason(&d->workers, worker, requirements, reason);
+	listing_text(listing, worker_entry_name(worker, name));
+	listing_text(listing, next ? "next" : reason[0] ? "no" : "yes");
+	listing_text(listing, reason);
+	listing_format(listing, "%u/%u", worker->used_slots - worker->preassigned, worker->slots);
+	listing_format(listing, "%u%%", worker_entry_load(worker) / 10);
+	if (member)
+		listing_u64(listing, member->priority);
 	else
-		sheet_nil(s);
-	sheet_text(s, id_text(h->id).s);
-	sheet_hand_state(d, s, h);
-	sheet_bool(s, fits);
+		listing_nil(listing);
+	listing_text(listing, id_text(worker->id).s);
+	rpc_workers_add_state_cell(d, listing, worker);
+	listing_bool(listing, fits);
 }
 
 /* One row for each worker, those whom it may run on, now or later, first. `answer` stands in all of them. */
-static void answer_workers(struct director *d, const struct want *w, const char *answer,
-			   const struct reply *to, struct outbox *o)
+static void rpc_explain_candidates(struct director *d,
+				   const struct placement_requirements *requirements,
+				   const char *summary, const struct reply_target *reply,
+				   struct outbox *outbox)
 {
-	const struct hand *next = may_begin(d, w) ? place_pick(&d->crew, w) : NULL;
-	uint32_t left = JOBS_SHEET_MAX;
-	struct sheet s;
+	const struct worker_entry *next =
+		may_start(d, requirements) ? placement_select(&d->workers, requirements) : NULL;
+	uint32_t left = JOB_LISTING_ROWS_MAX;
+	struct listing_builder listing;
 
-	sheet_init(&s, workers_names, FRAME_MAX / 2);
-	for (uint32_t i = 0; i < 2 * d->crew.count && left > 0; i++) {
-		const struct hand *h = d->crew.hand[i % d->crew.count];
-		enum bar bar = place_bar(&d->crew, h, w);
-		bool fits = bar == BAR_NONE || bar == BAR_HAND;
+	listing_init(&listing, candidate_columns, FRAME_MAX / 2);
+	for (uint32_t i = 0; i < 2 * d->workers.count && left > 0; i++) {
+		const struct worker_entry *worker = d->workers.entries[i % d->workers.count];
+		enum placement_reject rejection =
+			placement_check(&d->workers, worker, requirements);
+		bool fits = rejection == PLACEMENT_OK || rejection == PLACEMENT_WORKER_UNAVAILABLE;
 
-		if (!hand_counts(h) || fits != (i < d->crew.count))
+		if (!worker_entry_is_listed(worker) || fits != (i < d->workers.count))
 			continue;
 		left--;
-		sheet_text(&s, answer);
-		worker_row(d, &s, w, h, h == next, fits);
+		listing_text(&listing, summary);
+		add_candidate_cells(d, &listing, requirements, worker, worker == next, fits);
 	}
-	if (left == JOBS_SHEET_MAX) {
-		sheet_text(&s, answer);
+	if (left == JOB_LISTING_ROWS_MAX) {
+		listing_text(&listing, summary);
 		for (int i = 0; i < 9; i++)
-			sheet_nil(&s);
+			listing_nil(&listing);
 	}
-	sheet_answer(d, to, &s, o);
+	reply_listing(d, reply, &listing, outbox);
 }
 
 /* Where it would run if it were the next. */
-static void plan(struct director *d, const struct call *c, const struct reply *to, struct outbox *o)
+static void rpc_handle_plan(struct director *d, const struct rpc_request *request,
+			    const struct reply_target *reply, struct outbox *outbox)
 {
-	char why[WHY_MAX], name[NAME_MAX_LEN + 1], answer[WHY_MAX + NAME_MAX_LEN + 32];
-	struct entry e = {0};
+	char reason[REASON_TEXT_MAX], name[NAME_MAX_LEN + 1],
+		summary[REASON_TEXT_MAX + NAME_MAX_LEN + 32];
+	struct job_entry entry = {0};
 	const char *refusal;
-	struct hand *h;
-	struct submit s;
-	struct want w;
+	struct worker_entry *worker;
+	struct submit_request submit;
+	struct placement_requirements requirements;
 	struct job job;
 
-	if (submit_get(c->arguments, &s) != OK) {
-		call_refuse(d, to, EXIT_USAGE, "the job can not be read, or is larger than 64 KiB",
-			    o);
+	if (submit_request_decode(request->arguments, &submit) != OK) {
+		reply_refuse(d, reply, EXIT_USAGE,
+			     "the job can not be read, or is larger than 64 KiB", outbox);
 		return;
 	}
-	refusal = task_check(&s.task);
-	refusal = refusal ? refusal : group_refusal(d, &s.task, why);
+	refusal = job_spec_validate(&submit.spec);
+	refusal = refusal ? refusal : admission_check_group(d, &submit.spec, reason);
 	if (refusal) {
-		call_refuse(d, to, EXIT_USAGE, refusal, o);
+		reply_refuse(d, reply, EXIT_USAGE, refusal, outbox);
 		return;
 	}
-	job = (struct job){.task = s.task}; /* at its first step */
-	e.line = turns_know(&d->ledger.turns, job_group(&job, 0), job_on(&job, 0),
-			    task_needs(&s.task), c->uid, s.task.priority);
-	w = group_wanted(&e, &s.task);
-	h = may_begin(d, &w) ? place_pick(&d->crew, &w) : NULL;
-	if (h)
-		snprintf(answer, sizeof(answer), "it would run on %s", hand_name(h, name));
+	job = (struct job){.spec = submit.spec}; /* at its first step */
+	entry.flow = fair_queue_ref_flow(
+		&d->jobs.fair_queue, job_step_group(&job, 0), job_step_constraints(&job, 0),
+		job_spec_required_capabilities(&submit.spec), request->uid, submit.spec.priority);
+	requirements = assign_requirements(&entry, &submit.spec);
+	worker = may_start(d, &requirements) ? placement_select(&d->workers, &requirements) : NULL;
+	if (worker)
+		snprintf(summary, sizeof(summary), "it would run on %s",
+			 worker_entry_name(worker, name));
 	else
-		snprintf(answer, sizeof(answer), "it would wait: %s", role_why(d, &e, why));
-	answer_workers(d, &w, answer, to, o);
-	turns_forget(&d->ledger.turns, e.line);
+		snprintf(summary, sizeof(summary), "it would wait: %s",
+			 wait_reason_queued(d, &entry, reason));
+	rpc_explain_candidates(d, &requirements, summary, reply, outbox);
+	fair_queue_unref_flow(&d->jobs.fair_queue, entry.flow);
 }
 
 /* `unit on b1, lint on b2, docs is scheduled` */
-static void say_strands(const struct entry *e, const struct job *job, char *out, size_t size)
+static void describe_parallel_steps(const struct job_entry *entry, const struct job *job, char *out,
+				    size_t size)
 {
-	char step[STEP_TEXT_MAX], name[NAME_MAX_LEN + 1];
-	size_t at = 0;
+	char step[STEP_LABEL_MAX], name[NAME_MAX_LEN + 1];
+	size_t len = 0;
 
 	out[0] = '\0';
-	for (e = e->strand; e && at < size; e = e->strand) {
-		const char *comma = at ? ", " : "";
+	for (entry = entry->next_step; entry && len < size; entry = entry->next_step) {
+		const char *comma = len ? ", " : "";
 
-		job_step_text(job, e->step, step);
-		if (e->hand)
-			at += (size_t)snprintf(out + at, size - at, "%s%s on %s%s", comma, step,
-					       hand_name(e->hand, name),
-					       entry_is_unknown(e) ? " (not reached)" : "");
-		else if (!job_is_ended(e->state))
-			at += (size_t)snprintf(out + at, size - at, "%s%s is %s", comma, step,
-					       job_state_name(e->state));
+		job_step_label(job, entry->step, step);
+		if (entry->worker)
+			len += (size_t)snprintf(out + len, size - len, "%s%s on %s%s", comma, step,
+						worker_entry_name(entry->worker, name),
+						job_entry_is_unknown(entry) ? " (not reached)"
+									    : "");
+		else if (!job_state_is_ended(entry->state))
+			len += (size_t)snprintf(out + len, size - len, "%s%s is %s", comma, step,
+						job_state_name(entry->state));
 	}
 }
 
-static void say_where(const struct director *d, const struct entry *e, const struct job *job,
-		      char *out, size_t size)
+static void describe_job(const struct director *d, const struct job_entry *entry,
+			 const struct job *job, char *out, size_t size)
 {
-	char why[WHY_MAX], name[NAME_MAX_LEN + 1];
-	const char *away;
+	char reason[REASON_TEXT_MAX], name[NAME_MAX_LEN + 1];
+	const char *unreachable;
 
 	if (job->state == JOB_QUEUED)
-		snprintf(out, size, "it waits: %s", role_why(d, e, why));
-	else if (e->strand && !job_is_ended(job->state))
-		say_strands(e, job, out, size);
+		snprintf(out, size, "it waits: %s", wait_reason_queued(d, entry, reason));
+	else if (entry->next_step && !job_state_is_ended(job->state))
+		describe_parallel_steps(entry, job, out, size);
 	else if (job->state == JOB_PENDING)
-		snprintf(out, size, "it %s", after_why(d, job, why));
-	else if (e->hand && (away = hand_refusal(d, e, why)))
+		snprintf(out, size, "it %s", wait_reason_pending(d, job, reason));
+	else if (entry->worker && (unreachable = wait_reason_unreachable(d, entry, reason)))
 		snprintf(out, size, "it is %s on %s, attempt %" PRIu32 "; %s",
-			 job_state_name(job->state), hand_name(e->hand, name), job->number, away);
-	else if (e->hand)
+			 job_state_name(job->state), worker_entry_name(entry->worker, name),
+			 job->attempt, unreachable);
+	else if (entry->worker)
 		snprintf(out, size, "it is %s on %s, attempt %" PRIu32, job_state_name(job->state),
-			 hand_name(e->hand, name), job->number);
+			 worker_entry_name(entry->worker, name), job->attempt);
 	else if (job->state == JOB_DONE || job->state == JOB_EXECUTED)
 		snprintf(out, size, "it has ended well");
 	else if (job->state == JOB_FAILED || job->state == JOB_ABORTED)
@@ -229,243 +250,260 @@ static void say_where(const struct director *d, const struct entry *e, const str
 			 "it has %s%s%s: see `witan logs` and `witan job show`; `witan job retry` "
 			 "begins it again",
 			 job->state == JOB_FAILED ? "failed" : "been aborted",
-			 job->state == JOB_FAILED && job->why[0] ? ", " : "",
-			 job->state == JOB_FAILED ? job->why : "");
+			 job->state == JOB_FAILED && job->reason[0] ? ", " : "",
+			 job->state == JOB_FAILED ? job->reason : "");
 	else if (job->state == JOB_CANCELLED)
-		snprintf(out, size, "it was given up: %s", job->why);
+		snprintf(out, size, "it was given up: %s", job->reason);
 	else
 		snprintf(out, size, "it is %s%s%s", job_state_name(job->state),
-			 job->why[0] ? ": " : "", job->why);
+			 job->reason[0] ? ": " : "", job->reason);
 }
 
-static void why(struct director *d, const struct call *c, const struct reply *to, struct outbox *o)
+static void rpc_handle_why(struct director *d, const struct rpc_request *request,
+			   const struct reply_target *reply, struct outbox *outbox)
 {
-	static const char *const names[] = {"ANSWER", NULL};
-	char prefix[JOB_NAME_LEN + 1], answer[WHY_MAX + NAME_MAX_LEN + 128];
-	const struct entry *waits;
-	struct entry *e;
-	struct sheet s;
-	struct want w;
+	static const char *const columns[] = {"ANSWER", NULL};
+	char prefix[JOB_REF_LEN + 1], summary[REASON_TEXT_MAX + NAME_MAX_LEN + 128];
+	const struct job_entry *waiting;
+	struct job_entry *entry;
+	struct listing_builder listing;
+	struct placement_requirements requirements;
 	struct job job;
 
-	if (job_name_get(c->arguments, prefix) != OK) {
-		call_refuse(d, to, EXIT_USAGE, "the question can not be read", o);
+	if (job_request_decode(request->arguments, prefix) != OK) {
+		reply_refuse(d, reply, EXIT_USAGE, "the question can not be read", outbox);
 		return;
 	}
-	e = call_find(d, prefix, to, o);
-	if (!e)
+	entry = job_lookup(d, prefix, reply, outbox);
+	if (!entry)
 		return;
-	if (director_read(d, e, &job) != OK) {
-		call_refuse(d, to, EXIT_OTHER, "the job is no longer known", o);
-		return;
-	}
-	say_where(d, e, &job, answer, sizeof(answer));
-	waits = entry_waiting(e);
-	if (waits->state == JOB_QUEUED && waits->line && !waits->homing) {
-		w = group_wanted(waits, &job.task);
-		answer_workers(d, &w, answer, to, o);
+	if (txn_read_job(d, entry, &job) != OK) {
+		reply_refuse(d, reply, EXIT_ERROR, "the job is no longer known", outbox);
 		return;
 	}
-	sheet_init(&s, names, FRAME_MAX / 2);
-	sheet_text(&s, answer);
-	sheet_answer(d, to, &s, o);
+	describe_job(d, entry, &job, summary, sizeof(summary));
+	waiting = job_entry_queued_step(entry);
+	if (waiting->state == JOB_QUEUED && waiting->flow && !waiting->pinned) {
+		requirements = assign_requirements(waiting, &job.spec);
+		rpc_explain_candidates(d, &requirements, summary, reply, outbox);
+		return;
+	}
+	listing_init(&listing, columns, FRAME_MAX / 2);
+	listing_text(&listing, summary);
+	reply_listing(d, reply, &listing, outbox);
 }
 
 /* --- what people set --- */
 
-static void sheet_members(const struct group *g, bool is_all, struct sheet *s)
+static void add_members_cell(const struct worker_group *group, bool is_all,
+			     struct listing_builder *listing)
 {
 	char text[1024] = "";
-	size_t at = 0;
+	size_t len = 0;
 	struct unpack u;
-	struct on_reader r;
-	struct on on;
+	struct constraint_reader reader;
+	struct selector constraint;
 
 	if (is_all) {
-		sheet_text(s, "all workers");
+		listing_text(listing, "all workers");
 		return;
 	}
-	for (on_first(&r, g->row.on); on_next(&r, &on) && at < sizeof(text);)
-		at += (size_t)snprintf(text + at, sizeof(text) - at, "%s%.*s%s%.*s", at ? "," : "",
-				       (int)on.name.len, (const char *)on.name.at,
-				       on.differs ? "!=" : "=", (int)on.value.len,
-				       (const char *)on.value.at);
-	unpack_init(&u, g->row.members);
-	for (uint32_t n = g->row.members.len ? unpack_array(&u, 0) / 2 : 0;
-	     n > 0 && at < sizeof(text); n--) {
+	for (constraint_reader_init(&reader, group->record.constraints);
+	     constraint_reader_next(&reader, &constraint) && len < sizeof(text);)
+		len += (size_t)snprintf(text + len, sizeof(text) - len, "%s%.*s%s%.*s",
+					len ? "," : "", (int)constraint.name.len,
+					(const char *)constraint.name.data,
+					constraint.negated ? "!=" : "=", (int)constraint.value.len,
+					(const char *)constraint.value.data);
+	unpack_init(&u, group->record.members);
+	for (uint32_t n = group->record.members.len ? unpack_array(&u, 0) / 2 : 0;
+	     n > 0 && len < sizeof(text); n--) {
 		struct bytes name = unpack_text(&u, NAME_MAX_LEN);
 
-		at += (size_t)snprintf(text + at, sizeof(text) - at, "%s%.*s:%" PRIu32,
-				       at ? "," : "", (int)name.len, (const char *)name.at,
-				       unpack_u32(&u));
+		len += (size_t)snprintf(text + len, sizeof(text) - len, "%s%.*s:%" PRIu32,
+					len ? "," : "", (int)name.len, (const char *)name.data,
+					unpack_u32(&u));
 	}
-	sheet_text(s, text);
+	listing_text(listing, text);
 }
 
-static void groups(struct director *d, const struct reply *to, struct outbox *o)
+static void rpc_handle_group_list(struct director *d, const struct reply_target *reply,
+				  struct outbox *outbox)
 {
-	static const char *const names[] = {"NAME",   "POLICY", "MEMBERS",    "WORKERS",
-					    "ACTIVE", "MOST",   "+LAST TURN", NULL};
+	static const char *const columns[] = {"NAME",   "POLICY", "MEMBERS",    "WORKERS",
+					      "ACTIVE", "MOST",   "+LAST TURN", NULL};
 	char name[NAME_MAX_LEN + 1];
-	struct sheet s;
+	struct listing_builder listing;
 
-	sheet_init(&s, names, FRAME_MAX / 2);
-	for (uint32_t i = 0; i < d->crew.groups; i++) {
-		struct group *g = d->crew.group[i];
+	listing_init(&listing, columns, FRAME_MAX / 2);
+	for (uint32_t i = 0; i < d->workers.group_count; i++) {
+		struct worker_group *group = d->workers.groups[i];
 		uint32_t workers = 0;
 
-		if (i > 0 && !g->is_set)
+		if (i > 0 && !group->has_record)
 			continue;
-		group_arrange(&d->crew, g);
-		for (uint32_t k = 0; k < g->seats; k++)
-			workers += hand_counts(g->seat[k].hand);
-		sheet_text(&s, g->name);
-		sheet_text(&s, policy_name(g->row.policy));
-		sheet_members(g, i == 0, &s);
-		sheet_u64(&s, workers);
-		sheet_u64(&s, g->active);
-		if (g->row.max_active)
-			sheet_u64(&s, g->row.max_active);
+		worker_group_refresh(&d->workers, group);
+		for (uint32_t k = 0; k < group->member_count; k++)
+			workers += worker_entry_is_listed(group->members[k].worker);
+		listing_text(&listing, group->name);
+		listing_text(&listing, group_policy_name(group->record.policy));
+		add_members_cell(group, i == 0, &listing);
+		listing_u64(&listing, workers);
+		listing_u64(&listing, group->active_jobs);
+		if (group->record.max_active)
+			listing_u64(&listing, group->record.max_active);
 		else
-			sheet_nil(&s);
-		sheet_text(&s, role_name(d, g->turn, name));
+			listing_nil(&listing);
+		listing_text(&listing, failover_node_name(d, group->last_selected, name));
 	}
-	sheet_answer(d, to, &s, o);
+	reply_listing(d, reply, &listing, outbox);
 }
 
-static void show(struct director *d, const char *name, const struct reply *to, struct outbox *o)
+static void show_group(struct director *d, const char *name, const struct reply_target *reply,
+		       struct outbox *outbox)
 {
-	struct want w = {.group = group_find(&d->crew, name)};
-	char answer[WHY_MAX];
-	size_t at;
+	struct placement_requirements requirements = {.group =
+							      worker_group_find(&d->workers, name)};
+	char summary[REASON_TEXT_MAX];
+	size_t len;
 
-	at = (size_t)snprintf(answer, sizeof(answer), "%s, %" PRIu32 " active jobs",
-			      policy_name(w.group->row.policy), w.group->active);
-	if (w.group->row.max_active)
-		snprintf(answer + at, sizeof(answer) - at, " of %" PRIu32, w.group->row.max_active);
-	answer_workers(d, &w, answer, to, o);
+	len = (size_t)snprintf(summary, sizeof(summary), "%s, %" PRIu32 " active jobs",
+			       group_policy_name(requirements.group->record.policy),
+			       requirements.group->active_jobs);
+	if (requirements.group->record.max_active)
+		snprintf(summary + len, sizeof(summary) - len, " of %" PRIu32,
+			 requirements.group->record.max_active);
+	rpc_explain_candidates(d, &requirements, summary, reply, outbox);
 }
 
 /* A row, or its end; both are answered when they are committed, and stand in the audit. */
-static void change(struct director *d, const struct call *c, const char *name, struct bytes row,
-		   const struct reply *to, struct outbox *o)
+static void stage_change(struct director *d, const struct rpc_request *request, const char *name,
+			 struct bytes record, const struct reply_target *reply,
+			 struct outbox *outbox)
 {
-	struct state_key key = state_key_group(name), turn = state_key_turn(name);
-	const char *refusal = role_refusal(d);
-	struct flight *flight;
+	struct state_key key = state_key_group(name), cursor_key = state_key_round_robin(name);
+	const char *refusal = failover_check_writable(d);
+	struct pending_batch *batch;
 
 	if (refusal) {
-		call_refuse(d, to, EXIT_NO_DIRECTOR, refusal, o);
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR, refusal, outbox);
 		return;
 	}
-	flight = flights_open(&d->flights);
-	if (row.len) {
-		flight_put(&d->flights, flight, state_key_bytes(&key), row);
+	batch = pending_batches_current(&d->batches);
+	if (record.len) {
+		pending_batch_put(&d->batches, batch, state_key_bytes(&key), record);
 	} else {
-		flight_drop(&d->flights, flight, state_key_bytes(&key));
+		pending_batch_delete(&d->batches, batch, state_key_bytes(&key));
 		if (strcmp(name, GROUP_ALL) != 0)
-			flight_drop(&d->flights, flight, state_key_bytes(&turn));
+			pending_batch_delete(&d->batches, batch, state_key_bytes(&cursor_key));
 	}
-	role_put_audit(d, flight, c->uid, to->peer.id, row.len ? "group set" : "group remove",
-		       name);
-	flight_promise(flight, &(struct promise){.kind = PROMISE_GOOD, .to = *to});
+	txn_audit(d, batch, request->uid, reply->peer.id, record.len ? "group set" : "group remove",
+		  name);
+	pending_batch_on_commit(
+		batch, &(struct commit_action){.kind = ON_COMMIT_REPLY_OK, .reply = *reply});
 }
 
 /* What was not said stays as it is. A sentence when that can not be. */
-static const char *complete(const struct group_row *is, uint32_t says, struct group_row *row)
+static const char *merge_update(const struct group_record *current, uint32_t fields,
+				struct group_record *record)
 {
-	const bool was = is->policy == POLICY_FIXED_PRIORITY;
-	const bool will = says & GROUP_POLICY ? row->policy == POLICY_FIXED_PRIORITY : was;
+	const bool was_fixed = current->policy == POLICY_FIXED_PRIORITY;
+	const bool will_be_fixed =
+		fields & GROUP_FIELD_POLICY ? record->policy == POLICY_FIXED_PRIORITY : was_fixed;
 
 	/* who hands in the members numbers them, as the policy wants it */
-	if (will && ((says & GROUP_WHO) ? !(says & GROUP_POLICY) : !was))
+	if (will_be_fixed &&
+	    ((fields & GROUP_FIELD_MEMBERS) ? !(fields & GROUP_FIELD_POLICY) : !was_fixed))
 		return "fixed-priority goes by the order of the members: say policy and members";
-	if (!(says & GROUP_POLICY))
-		row->policy = is->policy;
-	if (!(says & GROUP_WHO)) {
-		row->members = is->members;
-		row->on = is->on;
+	if (!(fields & GROUP_FIELD_POLICY))
+		record->policy = current->policy;
+	if (!(fields & GROUP_FIELD_MEMBERS)) {
+		record->members = current->members;
+		record->constraints = current->constraints;
 	}
-	if (!(says & GROUP_MAX_ACTIVE))
-		row->max_active = is->max_active;
+	if (!(fields & GROUP_FIELD_MAX_ACTIVE))
+		record->max_active = current->max_active;
 	return NULL;
 }
 
-static void set(struct director *d, const struct call *c, const char *name, struct bytes packed,
-		uint32_t says, const struct reply *to, struct outbox *o)
+static void set_group(struct director *d, const struct rpc_request *request, const char *name,
+		      struct bytes packed, uint32_t fields, const struct reply_target *reply,
+		      struct outbox *outbox)
 {
-	const struct group *is = group_find(&d->crew, name);
-	const char *wrong = NULL;
-	struct group_row row;
+	const struct worker_group *current = worker_group_find(&d->workers, name);
+	const char *error = NULL;
+	struct group_record record;
 
-	if (group_row_get(packed, &row) != OK) {
-		call_refuse(d, to, EXIT_USAGE, "the group can not be read", o);
+	if (group_record_decode(packed, &record) != OK) {
+		reply_refuse(d, reply, EXIT_USAGE, "the group can not be read", outbox);
 		return;
 	}
-	if (is && is->is_set && says != GROUP_WHOLE) {
-		wrong = complete(&is->row, says, &row);
+	if (current && current->has_record && fields != GROUP_FIELDS_ALL) {
+		error = merge_update(&current->record, fields, &record);
 		buffer_clear(&d->record);
-		if (!wrong && group_row_put(&row, &d->record) != OK)
-			wrong = "that is too long for a group";
+		if (!error && group_record_encode(&record, &d->record) != OK)
+			error = "that is too long for a group";
 		packed = buffer_bytes(&d->record);
 	}
-	wrong = wrong ? wrong : group_row_check(name, &row);
-	if (!wrong && d->crew.groups > GROUP_ROWS_MAX)
-		wrong = "there are too many groups";
-	if (wrong)
-		call_refuse(d, to, EXIT_USAGE, wrong, o);
-	else if (d->level.state < LEVEL_GROUPS)
-		call_refuse(
-			d, to, EXIT_OTHER,
+	error = error ? error : group_record_validate(name, &record);
+	if (!error && d->workers.group_count > WORKER_GROUPS_MAX)
+		error = "there are too many groups";
+	if (error)
+		reply_refuse(d, reply, EXIT_USAGE, error, outbox);
+	else if (d->level.committed < SCHEMA_GROUPS)
+		reply_refuse(
+			d, reply, EXIT_ERROR,
 			"groups need a newer version on every scheduler: see `witan director -o "
 			"wide`",
-			o);
+			outbox);
 	else
-		change(d, c, name, packed, to, o);
+		stage_change(d, request, name, packed, reply, outbox);
 }
 
-void group_call(struct director *d, const struct call *c, const struct reply *to, struct outbox *o)
+void rpc_handle_group(struct director *d, const struct rpc_request *request,
+		      const struct reply_target *reply, struct outbox *outbox)
 {
 	char name[NAME_MAX_LEN + 1];
-	uint32_t n, read = 1, says = GROUP_WHOLE;
-	struct bytes row = {0};
-	const struct group *g;
+	uint32_t n, read = 1, fields = GROUP_FIELDS_ALL;
+	struct bytes record = {0};
+	const struct worker_group *group;
 	struct unpack u;
 
-	if (c->verb == CALL_PLAN) {
-		plan(d, c, to, o);
+	if (request->method == RPC_PLAN) {
+		rpc_handle_plan(d, request, reply, outbox);
 		return;
 	}
-	if (c->verb == CALL_WHY) {
-		why(d, c, to, o);
+	if (request->method == RPC_JOB_EXPLAIN) {
+		rpc_handle_why(d, request, reply, outbox);
 		return;
 	}
-	if (c->verb == CALL_GROUPS) {
-		groups(d, to, o);
+	if (request->method == RPC_GROUPS) {
+		rpc_handle_group_list(d, reply, outbox);
 		return;
 	}
-	unpack_init(&u, c->arguments);
-	n = unpack_array(&u, c->verb == CALL_GROUP_SET ? 2 : 1);
+	unpack_init(&u, request->arguments);
+	n = unpack_array(&u, request->method == RPC_GROUP_SET ? 2 : 1);
 	unpack_str(&u, name, sizeof(name));
-	if (c->verb == CALL_GROUP_SET) {
-		row = unpack_bin(&u, JOB_TEXT_MAX);
+	if (request->method == RPC_GROUP_SET) {
+		record = unpack_bin(&u, JOB_TEXT_MAX);
 		read = n > 2 ? 3 : 2;
 		if (n > 2)
-			says = unpack_u32(&u);
+			fields = unpack_u32(&u);
 	}
 	if (unpack_err(&u) == OK)
-		unpack_rest(&u, n - read);
+		unpack_skip(&u, n - read);
 	if (unpack_err(&u) != OK) {
-		call_refuse(d, to, EXIT_USAGE, "the question can not be read", o);
+		reply_refuse(d, reply, EXIT_USAGE, "the question can not be read", outbox);
 		return;
 	}
-	g = group_find(&d->crew, name);
-	if (c->verb == CALL_GROUP_SET)
-		set(d, c, name, row, says, to, o);
-	else if (!g || (!g->is_set && g != d->crew.group[0]))
-		call_refuse(d, to, EXIT_USAGE, "there is no such group: see `witan group list`", o);
-	else if (c->verb == CALL_GROUP)
-		show(d, name, to, o);
+	group = worker_group_find(&d->workers, name);
+	if (request->method == RPC_GROUP_SET)
+		set_group(d, request, name, record, fields, reply, outbox);
+	else if (!group || (!group->has_record && group != d->workers.groups[0]))
+		reply_refuse(d, reply, EXIT_USAGE, "there is no such group: see `witan group list`",
+			     outbox);
+	else if (request->method == RPC_GROUP)
+		show_group(d, name, reply, outbox);
 	else
-		change(d, c, name, row, to, o);
+		stage_change(d, request, name, record, reply, outbox);
 }

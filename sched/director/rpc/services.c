@@ -10,17 +10,19 @@
 #include "sched/job/job_file.h"
 #include "sched/job/service.h"
 
-static const char *const service_names[] = {"NAME", "PARAMETERS", "STEPS", "PUT", "UID", NULL};
+static const char *const service_columns[] = {"NAME", "PARAMETERS", "STEPS", "PUT", "UID", NULL};
 
-static bool find(const struct director *d, const char *name, struct service *out)
+static bool service_records_read(const struct director *d, const char *name,
+				 struct service_record *out)
 {
 	struct state_key key = state_key_named(STATE_SERVICE, name);
-	struct bytes row;
+	struct bytes record;
 
-	return kv_get(d->map, state_key_bytes(&key), &row) == OK && service_get(row, out) == OK;
+	return kv_get(d->map, state_key_bytes(&key), &record) == OK &&
+	       service_record_decode(record, out) == OK;
 }
 
-static uint32_t count(const struct director *d)
+static uint32_t service_records_count(const struct director *d)
 {
 	struct bytes key = BYTES("service/"), value, name;
 	uint32_t n = 0;
@@ -32,267 +34,279 @@ static uint32_t count(const struct director *d)
 }
 
 /* A sentence with the exit code when this user may not put or remove it now. */
-static const char *denial(const struct director *d, const char *name, uint32_t uid, uint8_t *code)
+static const char *check_change(const struct director *d, const char *name, uint32_t uid,
+				uint8_t *code)
 {
-	struct service old;
-	bool is_there = find(d, name, &old);
+	struct service_record old;
+	bool exists = service_records_read(d, name, &old);
 
 	*code = EXIT_NO_DIRECTOR;
-	if (d->level.state < LEVEL_SERVICES)
+	if (d->level.committed < SCHEMA_SERVICES)
 		return "not every scheduler knows services yet: upgrade the others, then ask again";
-	if (role_refusal(d))
-		return role_refusal(d);
-	if (!is_there && kv_size(d->map) >= d->config.state_max)
+	if (failover_check_writable(d))
+		return failover_check_writable(d);
+	if (!exists && kv_size(d->map) >= d->config.state_max)
 		return "the state is full: try again in 60 s";
 	*code = EXIT_DENIED;
-	if (is_there && uid != 0 && uid != old.uid)
+	if (exists && uid != 0 && uid != old.uid)
 		return "it belongs to another user: only that one and root may change it";
-	*code = EXIT_OTHER;
-	if (!is_there && count(d) >= SERVICES_MAX)
+	*code = EXIT_ERROR;
+	if (!exists && service_records_count(d) >= SERVICES_MAX)
 		return "there are too many services: remove one first";
 	return NULL;
 }
 
-static struct flight *promise_good(struct director *d, const struct reply *to)
+static struct pending_batch *open_acknowledged_batch(struct director *d,
+						     const struct reply_target *reply)
 {
-	struct flight *flight = flights_open(&d->flights);
+	struct pending_batch *batch = pending_batches_current(&d->batches);
 
-	flight_promise(flight, &(struct promise){.kind = PROMISE_GOOD, .to = *to});
-	return flight;
+	pending_batch_on_commit(
+		batch, &(struct commit_action){.kind = ON_COMMIT_REPLY_OK, .reply = *reply});
+	return batch;
 }
 
-static void put(struct director *d, const struct call *c, const struct service_ask *ask,
-		const struct reply *to, struct outbox *o)
+static void put_service(struct director *d, const struct rpc_request *request,
+			const struct service_request *args, const struct reply_target *reply,
+			struct outbox *outbox)
 {
-	struct service service = {.uid = c->uid, .put_us = director_stamp(d), .text = ask->text};
-	struct job_reading how = {.path = ask->name, .check = true};
-	struct state_key key = state_key_named(STATE_SERVICE, ask->name);
-	char why[RUNS_WHY_MAX];
-	struct flight *flight;
+	struct service_record service = {
+		.uid = request->uid, .updated_us = txn_stamp(d), .text = args->text};
+	struct job_file_options options = {.path = args->name, .validate_only = true};
+	struct state_key key = state_key_named(STATE_SERVICE, args->name);
+	char reason[SERVICE_ERROR_MAX];
+	struct pending_batch *batch;
 	const char *refusal;
-	struct job_file f;
+	struct job_file file;
 	uint8_t code;
 	enum err err;
 
-	if (job_file_read(ask->text, &how, &f, why) != OK) {
-		call_refuse(d, to, EXIT_USAGE, why, o);
+	if (job_file_parse(args->text, &options, &file, reason) != OK) {
+		reply_refuse(d, reply, EXIT_USAGE, reason, outbox);
 		return;
 	}
-	if (!calendar_runs(d, ask->name, ask->text, why)) {
-		job_file_fini(&f);
-		call_refuse(d, to, EXIT_OTHER, why, o);
+	if (!check_calendar_users(d, args->name, args->text, reason)) {
+		job_file_fini(&file);
+		reply_refuse(d, reply, EXIT_ERROR, reason, outbox);
 		return;
 	}
-	refusal = jobs_refusal(d, &f.submit.task, &code);
-	if (!refusal && f.submit.task.user[0] && c->uid != 0) {
+	refusal = admission_check_spec(d, &file.submit.spec, &code);
+	if (!refusal && file.submit.spec.user[0] && request->uid != 0) {
 		refusal = "only root may choose the user that a job runs as";
 		code = EXIT_DENIED;
 	}
-	job_file_fini(&f);
+	job_file_fini(&file);
 	if (refusal) {
-		call_refuse(d, to, code, refusal, o);
+		reply_refuse(d, reply, code, refusal, outbox);
 		return;
 	}
-	flight = promise_good(d, to);
+	batch = open_acknowledged_batch(d, reply);
 	buffer_clear(&d->record);
-	err = service_put(&service, &d->record);
+	err = service_record_encode(&service, &d->record);
 	must(err == OK);
-	flight_put(&d->flights, flight, state_key_bytes(&key), buffer_bytes(&d->record));
-	role_put_audit(d, flight, c->uid, to->peer.id, "service put", ask->name);
+	pending_batch_put(&d->batches, batch, state_key_bytes(&key), buffer_bytes(&d->record));
+	txn_audit(d, batch, request->uid, reply->peer.id, "service put", args->name);
 }
 
-static void drop(struct director *d, const struct call *c, const char *name, const struct reply *to,
-		 struct outbox *o)
+static void remove_service(struct director *d, const struct rpc_request *request, const char *name,
+			   const struct reply_target *reply, struct outbox *outbox)
 {
 	struct state_key key = state_key_named(STATE_SERVICE, name);
-	const char *user = calendar_user(d, name);
-	char why[NAME_MAX_LEN + 64];
-	struct flight *flight;
+	const char *user = find_calendar_user(d, name);
+	char reason[NAME_MAX_LEN + 64];
+	struct pending_batch *batch;
 
 	if (user) {
-		snprintf(why, sizeof(why), "%s in the calendar runs it: remove that first", user);
-		call_refuse(d, to, EXIT_OTHER, why, o);
+		snprintf(reason, sizeof(reason), "%s in the calendar runs it: remove that first",
+			 user);
+		reply_refuse(d, reply, EXIT_ERROR, reason, outbox);
 		return;
 	}
-	flight = promise_good(d, to);
-	flight_drop(&d->flights, flight, state_key_bytes(&key));
-	role_put_audit(d, flight, c->uid, to->peer.id, "service remove", name);
+	batch = open_acknowledged_batch(d, reply);
+	pending_batch_delete(&d->batches, batch, state_key_bytes(&key));
+	txn_audit(d, batch, request->uid, reply->peer.id, "service remove", name);
 }
 
-static void answer_none(struct director *d, const char *name, const struct reply *to,
-			struct outbox *o)
+static void refuse_not_found(struct director *d, const char *name, const struct reply_target *reply,
+			     struct outbox *outbox)
 {
-	char why[NAME_MAX_LEN + 64];
+	char reason[NAME_MAX_LEN + 64];
 
-	snprintf(why, sizeof(why), "no service %s: see `witan service list`", name);
-	call_refuse(d, to, EXIT_OTHER, why, o);
+	snprintf(reason, sizeof(reason), "no service %s: see `witan service list`", name);
+	reply_refuse(d, reply, EXIT_ERROR, reason, outbox);
 }
 
-static void change(struct director *d, const struct call *c, const struct reply *to,
-		   struct outbox *o)
+static void rpc_handle_service_change(struct director *d, const struct rpc_request *request,
+				      const struct reply_target *reply, struct outbox *outbox)
 {
-	struct service_ask ask;
-	struct service old;
-	const char *why;
+	struct service_request args;
+	struct service_record old;
+	const char *reason;
 	uint8_t code;
 
-	if (service_ask_get(c->arguments, &ask) != OK) {
-		call_refuse(
-			d, to, EXIT_USAGE,
+	if (service_request_decode(request->arguments, &args) != OK) {
+		reply_refuse(
+			d, reply, EXIT_USAGE,
 			"a service has a name of letters, digits and . _ -, and a job file of at "
 			"most 64 KiB",
-			o);
+			outbox);
 		return;
 	}
-	why = denial(d, ask.name, c->uid, &code);
-	if (why)
-		call_refuse(d, to, code, why, o);
-	else if (c->verb == CALL_SERVICE_PUT)
-		put(d, c, &ask, to, o);
-	else if (find(d, ask.name, &old))
-		drop(d, c, ask.name, to, o);
+	reason = check_change(d, args.name, request->uid, &code);
+	if (reason)
+		reply_refuse(d, reply, code, reason, outbox);
+	else if (request->method == RPC_SERVICE_PUT)
+		put_service(d, request, &args, reply, outbox);
+	else if (service_records_read(d, args.name, &old))
+		remove_service(d, request, args.name, reply, outbox);
 	else
-		answer_none(d, ask.name, to, o);
+		refuse_not_found(d, args.name, reply, outbox);
 }
 
 /* The row itself. */
-static void show(struct director *d, const struct call *c, const struct reply *to, struct outbox *o)
+static void rpc_handle_service_show(struct director *d, const struct rpc_request *request,
+				    const struct reply_target *reply, struct outbox *outbox)
 {
-	struct service_ask ask;
+	struct service_request args;
 	struct state_key key;
-	struct bytes row;
+	struct bytes record;
 
-	if (service_ask_get(c->arguments, &ask) != OK) {
-		call_refuse(d, to, EXIT_USAGE, "the question can not be read", o);
+	if (service_request_decode(request->arguments, &args) != OK) {
+		reply_refuse(d, reply, EXIT_USAGE, "the question can not be read", outbox);
 		return;
 	}
-	key = state_key_named(STATE_SERVICE, ask.name);
-	if (kv_get(d->map, state_key_bytes(&key), &row) == OK)
-		call_answer(o, to, EXIT_GOOD, row, "");
+	key = state_key_named(STATE_SERVICE, args.name);
+	if (kv_get(d->map, state_key_bytes(&key), &record) == OK)
+		reply_send(outbox, reply, EXIT_OK, record, "");
 	else
-		answer_none(d, ask.name, to, o);
+		refuse_not_found(d, args.name, reply, outbox);
 }
 
-static void sheet_row(struct sheet *s, struct bytes name, const struct service *service)
+static void add_service_row(struct listing_builder *listing, struct bytes name,
+			    const struct service_record *service)
 {
-	char why[JOB_FILE_WHY_MAX], text[512] = "";
-	struct job_reading how = {.path = "", .check = true};
-	struct job_file f;
-	size_t at = 0;
+	char reason[JOB_FILE_ERROR_MAX], text[512] = "";
+	struct job_file_options options = {.path = "", .validate_only = true};
+	struct job_file file;
+	size_t len = 0;
 
-	sheet_format(s, "%.*s", (int)name.len, (const char *)name.at);
-	if (job_file_read(service->text, &how, &f, why) != OK) {
-		sheet_format(s, "can not be read%.200s", why); /* a later version's */
-		sheet_nil(s);
+	listing_format(listing, "%.*s", (int)name.len, (const char *)name.data);
+	if (job_file_parse(service->text, &options, &file, reason) != OK) {
+		listing_format(listing, "can not be read%.200s", reason); /* a later version's */
+		listing_nil(listing);
 	} else {
-		for (uint32_t i = 0; i < f.parameters.count && at < sizeof(text); i++)
-			at += (size_t)snprintf(text + at, sizeof(text) - at, "%s%s", i ? " " : "",
-					       f.parameters.at[i].name);
-		sheet_text(s, text);
-		sheet_u64(s, task_steps(&f.submit.task));
-		job_file_fini(&f);
+		for (uint32_t i = 0; i < file.parameters.count && len < sizeof(text); i++)
+			len += (size_t)snprintf(text + len, sizeof(text) - len, "%s%s",
+						i ? " " : "", file.parameters.items[i].name);
+		listing_text(listing, text);
+		listing_u64(listing, job_spec_step_count(&file.submit.spec));
+		job_file_fini(&file);
 	}
-	sheet_text(s, text_time(service->put_us).s);
-	sheet_u64(s, service->uid);
+	listing_text(listing, text_time(service->updated_us).s);
+	listing_u64(listing, service->uid);
 }
 
-static void list(struct director *d, const struct reply *to, struct outbox *o)
+static void rpc_handle_service_list(struct director *d, const struct reply_target *reply,
+				    struct outbox *outbox)
 {
 	struct bytes key = BYTES("service/"), value, name;
-	struct service service;
-	struct sheet s;
+	struct service_record service;
+	struct listing_builder listing;
 
-	sheet_init(&s, service_names, FRAME_MAX / 2);
+	listing_init(&listing, service_columns, FRAME_MAX / 2);
 	while (kv_next(d->map, key, &key, &value) == OK &&
 	       state_key_kind(key, &name) == STATE_SERVICE)
-		if (service_get(value, &service) == OK)
-			sheet_row(&s, name, &service);
+		if (service_record_decode(value, &service) == OK)
+			add_service_row(&listing, name, &service);
 	buffer_clear(&d->body);
-	if (sheet_put(&s, &d->body) == OK)
-		call_answer(o, to, EXIT_GOOD, buffer_bytes(&d->body), "");
+	if (listing_encode(&listing, &d->body) == OK)
+		reply_send(outbox, reply, EXIT_OK, buffer_bytes(&d->body), "");
 	else
-		call_refuse(d, to, EXIT_OTHER, "the table is too large", o);
-	sheet_fini(&s);
+		reply_refuse(d, reply, EXIT_ERROR, "the table is too large", outbox);
+	listing_fini(&listing);
 }
 
-enum err service_job(const struct director *d, const char *name, struct job_reading *how,
-		     struct job_file *out, uint32_t *uid, char why[JOB_FILE_WHY_MAX])
+enum err service_records_build_job(const struct director *d, const char *name,
+				   struct job_file_options *options, struct job_file *out,
+				   uint32_t *uid, char reason[JOB_FILE_ERROR_MAX])
 {
-	struct service service;
-	struct task *task;
+	struct service_record service;
+	struct job_spec *spec;
 
-	if (!find(d, name, &service)) {
-		snprintf(why, JOB_FILE_WHY_MAX, "no service %s: see `witan service list`", name);
+	if (!service_records_read(d, name, &service)) {
+		snprintf(reason, JOB_FILE_ERROR_MAX, "no service %s: see `witan service list`",
+			 name);
 		return ERR_NOT_FOUND;
 	}
-	how->path = name;
-	if (job_file_read(service.text, how, out, why) != OK)
+	options->path = name;
+	if (job_file_parse(service.text, options, out, reason) != OK)
 		return ERR_USAGE;
 	*uid = service.uid;
-	task = &out->submit.task;
-	memcpy(task->service, name, strlen(name) + 1);
-	if (!task->name[0])
-		memcpy(task->name, name, strlen(name) + 1);
+	spec = &out->submit.spec;
+	memcpy(spec->service, name, strlen(name) + 1);
+	if (!spec->name[0])
+		memcpy(spec->name, name, strlen(name) + 1);
 	return OK;
 }
 
 /* Of the call without its key: each command makes its own, but the file's may name the job. */
-static uint64_t digest_of(struct director *d, struct service_submit s, uint32_t uid)
+static uint64_t request_digest(struct director *d, struct service_submit_request args, uint32_t uid)
 {
 	enum err err;
 
-	s.key[0] = '\0';
+	args.key[0] = '\0';
 	buffer_clear(&d->body);
-	err = service_submit_put(&s, &d->body);
+	err = service_submit_request_encode(&args, &d->body);
 	must(err == OK);
-	return submit_digest(buffer_bytes(&d->body), uid);
+	return idempotency_digest(buffer_bytes(&d->body), uid);
 }
 
-static void submit(struct director *d, const struct call *c, const struct reply *to,
-		   struct outbox *o)
+static void rpc_handle_service_submit(struct director *d, const struct rpc_request *request,
+				      const struct reply_target *reply, struct outbox *outbox)
 {
-	struct asker by = {.uid = c->uid, .to = *to};
-	struct job_reading how = {0};
-	char why[JOB_FILE_WHY_MAX];
-	struct service_submit s;
-	struct job_file f;
-	uint64_t made_us;
+	struct submit_origin origin = {.uid = request->uid, .reply = *reply};
+	struct job_file_options options = {0};
+	char reason[JOB_FILE_ERROR_MAX];
+	struct service_submit_request args;
+	struct job_file file;
+	uint64_t created_us;
 
-	if (service_submit_get(c->arguments, &s) != OK) {
-		call_refuse(d, to, EXIT_USAGE, "the question can not be read", o);
+	if (service_submit_request_decode(request->arguments, &args) != OK) {
+		reply_refuse(d, reply, EXIT_USAGE, "the question can not be read", outbox);
 		return;
 	}
-	how.settings = s.settings;
-	if (service_job(d, s.name, &how, &f, &by.owner, why) != OK) {
-		call_refuse(d, to, EXIT_USAGE, why, o);
+	options.settings = args.settings;
+	if (service_records_build_job(d, args.name, &options, &file, &origin.author_uid, reason) !=
+	    OK) {
+		reply_refuse(d, reply, EXIT_USAGE, reason, outbox);
 		return;
 	}
 	/* A person's key wins; then the file's, which says which runs are one; then the one the command made for its repeats. */
-	if (!f.submit.key[0] || (s.key[0] && !job_key_time(s.key, &made_us)))
-		memcpy(f.submit.key, s.key, sizeof(s.key));
-	if (s.not_before_us)
-		f.submit.task.not_before_us = s.not_before_us;
-	by.digest = digest_of(d, s, c->uid);
-	call_submit(d, &f.submit, &by, o);
-	job_file_fini(&f);
+	if (!file.submit.key[0] || (args.key[0] && !idempotency_key_time(args.key, &created_us)))
+		memcpy(file.submit.key, args.key, sizeof(args.key));
+	if (args.not_before_us)
+		file.submit.spec.not_before_us = args.not_before_us;
+	origin.digest = request_digest(d, args, request->uid);
+	rpc_submit_job(d, &file.submit, &origin, outbox);
+	job_file_fini(&file);
 }
 
-void service_call(struct director *d, const struct call *c, const struct reply *to,
-		  struct outbox *o)
+void rpc_handle_service(struct director *d, const struct rpc_request *request,
+			const struct reply_target *reply, struct outbox *outbox)
 {
-	switch (c->verb) {
-	case CALL_SERVICE_PUT:
-	case CALL_SERVICE_REMOVE:
-		change(d, c, to, o);
+	switch (request->method) {
+	case RPC_SERVICE_PUT:
+	case RPC_SERVICE_REMOVE:
+		rpc_handle_service_change(d, request, reply, outbox);
 		break;
-	case CALL_SERVICES:
-		list(d, to, o);
+	case RPC_SERVICES:
+		rpc_handle_service_list(d, reply, outbox);
 		break;
-	case CALL_SERVICE:
-		show(d, c, to, o);
+	case RPC_SERVICE:
+		rpc_handle_service_show(d, request, reply, outbox);
 		break;
-	case CALL_SERVICE_SUBMIT:
-		submit(d, c, to, o);
+	case RPC_SERVICE_SUBMIT:
+		rpc_handle_service_submit(d, request, reply, outbox);
 		break;
 	default:
 		never("a call that is no service's");

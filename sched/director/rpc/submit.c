@@ -13,67 +13,70 @@
 
 static const char STOPPED[] = "no director now: ask again";
 
-void call_answer(struct outbox *o, const struct reply *to, uint8_t code, struct bytes body,
-		 const char *why)
+void reply_send(struct outbox *outbox, const struct reply_target *reply, uint8_t code,
+		struct bytes body, const char *reason)
 {
-	struct answer answer = {.code = code, .body = body, .why = bytes_str(why)};
-	struct buffer b;
+	struct rpc_response response = {.code = code, .body = body, .error = bytes_str(reason)};
+	struct buffer frame;
 	enum err err;
 
-	must(code == EXIT_GOOD || why[0]);
-	buffer_init(&b, FRAME_MAX);
-	err = answer_put(&answer, &b);
+	must(code == EXIT_OK || reason[0]);
+	buffer_init(&frame, FRAME_MAX);
+	err = rpc_response_encode(&response, &frame);
 	must(err == OK);
-	outbox_post(o, &to->peer, to->purpose, FRAME_ANSWER, to->request, buffer_bytes(&b));
-	buffer_fini(&b);
+	outbox_frame(outbox, &reply->peer, reply->purpose, FRAME_RESPONSE, reply->request_id,
+		     buffer_bytes(&frame));
+	buffer_fini(&frame);
 }
 
-void call_refuse(struct director *d, const struct reply *to, uint8_t code, const char *why,
-		 struct outbox *o)
+void reply_refuse(struct director *d, const struct reply_target *reply, uint8_t code,
+		  const char *reason, struct outbox *outbox)
 {
-	d->figures.refused++;
-	call_answer(o, to, code, (struct bytes){0}, why);
+	d->stats.refused++;
+	reply_send(outbox, reply, code, (struct bytes){0}, reason);
 }
 
 /* --- submit --- */
 
-void fresh_drop(struct director *d, struct id job)
+void admission_drop_pending(struct director *d, struct id job)
 {
-	struct entry *e = ledger_find(&d->ledger, job);
-	struct fresh *f = e ? e->fresh : NULL;
+	struct job_entry *entry = job_index_find(&d->jobs, job);
+	struct pending_submit *pending = entry ? entry->pending_submit : NULL;
 
-	if (!f)
+	if (!pending)
 		return;
-	freshes_drop(&d->fresh, f);
-	e->fresh = NULL;
-	buffer_fini(&f->record);
-	free(f);
+	pending_submits_remove(&d->pending_submits, pending);
+	entry->pending_submit = NULL;
+	buffer_fini(&pending->record);
+	free(pending);
 }
 
-static struct id draw_id(struct director *d)
+static struct id generate_job_id(struct director *d)
 {
 	uint8_t random[16];
 	struct id id;
 
 	do {
 		rng_fill(&d->rng, random, sizeof(random));
-		id = id_of_random(random);
-	} while (ledger_find(&d->ledger, id));
+		id = id_from_random(random);
+	} while (job_index_find(&d->jobs, id));
 	return id;
 }
 
 /* A sentence when there is no room for one more job. */
-static const char *no_room(const struct director *d, char out[REFUSAL_MAX])
+static const char *admission_check_capacity(const struct director *d, char out[REFUSAL_MAX])
 {
-	if (d->ledger.active.count >= d->config.jobs_max)
+	if (d->jobs.active.count >= d->config.jobs_max)
 		snprintf(out, REFUSAL_MAX, "the queue is full (%u jobs): try again in 10 s",
-			 d->ledger.active.count);
-	else if (kv_size(d->map) + d->flights.bytes + d->fresh.bytes >= d->config.state_max)
+			 d->jobs.active.count);
+	else if (kv_size(d->map) + d->batches.unsent_bytes + d->pending_submits.bytes >=
+		 d->config.state_max)
 		snprintf(out, REFUSAL_MAX, "the state is full (%zu MiB): try again in 60 s",
 			 kv_size(d->map) >> 20);
-	else if (d->fresh.count >= FRESH_MAX || d->fresh.bytes >= FRESH_BYTES)
+	else if (d->pending_submits.count >= PENDING_SUBMITS_MAX ||
+		 d->pending_submits.bytes >= PENDING_BYTES_MAX)
 		snprintf(out, REFUSAL_MAX, "too many submits at once: try again in 1 s");
-	else if (d->keys_known >= KEYS_TABLE_MAX)
+	else if (d->keys_known >= IDEMPOTENCY_KEYS_MAX)
 		snprintf(out, REFUSAL_MAX, "too many idempotency keys are kept: try again in 60 s");
 	else
 		return NULL;
@@ -81,247 +84,264 @@ static const char *no_room(const struct director *d, char out[REFUSAL_MAX])
 }
 
 /* Whether a key is known, or can not be: true when the call is answered with that. */
-static bool answered_by_key(struct director *d, const struct submit *s, uint64_t digest,
-			    uint64_t *until_us, const struct reply *to, struct outbox *o)
+static bool answer_from_key(struct director *d, const struct submit_request *submit,
+			    uint64_t digest, uint64_t *key_expiry_us,
+			    const struct reply_target *reply, struct outbox *outbox)
 {
-	struct state_key key = state_key_key(s->key);
+	struct state_key key = state_key_idempotency(submit->key);
 	uint64_t now_us = d->wall_us > d->stamp_us ? d->wall_us : d->stamp_us;
-	uint64_t keep_us = KEY_KEEP_S * UINT64_C(1000000), made_us = 0;
-	bool ours = job_key_time(s->key, &made_us);
-	struct key_record record;
+	uint64_t keep_us = GENERATED_KEY_TTL_S * UINT64_C(1000000), created_us = 0;
+	bool timestamped = idempotency_key_time(submit->key, &created_us);
+	struct idempotency_record record;
 	struct bytes value;
 
 	/* From then on one of ours is too old by itself. */
-	*until_us = ours ? made_us + keep_us : now_us + KEY_KEEP_OWN_S * UINT64_C(1000000);
-	if (freshes_have(&d->fresh, s->key)) {
-		call_refuse(d, to, EXIT_NO_DIRECTOR,
-			    "the same submit is being committed: ask again", o);
+	*key_expiry_us =
+		timestamped ? created_us + keep_us : now_us + USER_KEY_TTL_S * UINT64_C(1000000);
+	if (pending_submits_has_key(&d->pending_submits, submit->key)) {
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR,
+			     "the same submit is being committed: ask again", outbox);
 	} else if (kv_get(d->map, state_key_bytes(&key), &value) == OK &&
-		   key_record_get(value, &record) == OK && record.until_us > now_us) {
-		struct submitted known = {.job = record.job, .position = d->position};
+		   idempotency_record_decode(value, &record) == OK && record.expires_us > now_us) {
+		struct submit_response response = {.job = record.job, .position = d->position};
 		enum err err;
 
 		if (record.digest != digest) {
-			call_refuse(d, to, EXIT_USAGE,
-				    "this idempotency key was used for another job", o);
+			reply_refuse(d, reply, EXIT_USAGE,
+				     "this idempotency key was used for another job", outbox);
 			return true;
 		}
 		buffer_clear(&d->body);
-		err = submitted_put(&known, &d->body);
+		err = submit_response_encode(&response, &d->body);
 		must(err == OK);
-		d->figures.repeats++;
-		call_answer(o, to, EXIT_GOOD, buffer_bytes(&d->body), "");
-	} else if (ours && (made_us + keep_us <= now_us || made_us > now_us + keep_us)) {
+		d->stats.duplicates++;
+		reply_send(outbox, reply, EXIT_OK, buffer_bytes(&d->body), "");
+	} else if (timestamped &&
+		   (created_us + keep_us <= now_us || created_us > now_us + keep_us)) {
 		if (!d->clocks_told)
-			outbox_log(o, LOG_LEVEL_WARN,
+			outbox_log(outbox, LOG_LEVEL_WARN,
 				   "a submit comes from another time, by its clock or ours: "
 				   "ahead_s=%lld; `witan doctor` says whose is wrong",
-				   ((long long)made_us - (long long)now_us) / 1000000);
+				   ((long long)created_us - (long long)now_us) / 1000000);
 		d->clocks_told = true;
-		call_refuse(d, to, EXIT_CONFIG,
-			    "the submit's key is too old to know whether it was accepted before "
-			    "(or the clocks of client and director differ)",
-			    o);
+		reply_refuse(d, reply, EXIT_CONFIG,
+			     "the submit's key is too old to know whether it was accepted before "
+			     "(or the clocks of client and director differ)",
+			     outbox);
 	} else {
 		return false;
 	}
 	return true;
 }
 
-static void take_on(struct director *d, const struct submit *s, uint32_t uid, uint64_t digest,
-		    uint64_t until_us, const struct reply *to)
+static void admission_add_job(struct director *d, const struct submit_request *submit, uint32_t uid,
+			      uint64_t digest, uint64_t key_expiry_us,
+			      const struct reply_target *reply)
 {
-	struct fresh *f = calloc(1, sizeof(*f));
-	struct job job = {
-		.id = draw_id(d), .uid = uid, .submitted_us = director_stamp(d), .task = s->task};
-	struct entry *e;
+	struct pending_submit *pending = calloc(1, sizeof(*pending));
+	struct job job = {.id = generate_job_id(d),
+			  .uid = uid,
+			  .submitted_us = txn_stamp(d),
+			  .spec = submit->spec};
+	struct job_entry *entry;
 	enum err err;
 
-	must(f);
-	if (job.task.kill_after_ms == 0)
-		job.task.kill_after_ms = d->config.kill_after_ms;
-	if (job.task.max_output == 0)
-		job.task.max_output = d->config.max_output;
+	must(pending);
+	if (job.spec.kill_after_ms == 0)
+		job.spec.kill_after_ms = d->config.kill_after_ms;
+	if (job.spec.max_output == 0)
+		job.spec.max_output = d->config.max_output;
 	job_submit(&job);
-	f->job = job.id;
-	memcpy(f->key, s->key, sizeof(f->key));
-	f->key_until_us = until_us;
-	f->digest = digest;
-	f->reply = *to;
-	buffer_init(&f->record, JOB_RECORD_MAX);
-	err = job_put(&job, &f->record);
+	pending->job = job.id;
+	memcpy(pending->key, submit->key, sizeof(pending->key));
+	pending->key_expires_us = key_expiry_us;
+	pending->digest = digest;
+	pending->reply = *reply;
+	buffer_init(&pending->record, JOB_RECORD_MAX);
+	err = job_encode(&job, &pending->record);
 	must(err == OK);
-	freshes_add(&d->fresh, f);
-	e = ledger_note(&d->ledger, &job);
-	e->fresh = f;
+	pending_submits_add(&d->pending_submits, pending);
+	entry = job_index_update(&d->jobs, &job);
+	entry->pending_submit = pending;
 }
 
-const char *call_refusal(const struct director *d, const struct task *task, char text[WHY_MAX],
-			 uint8_t *code)
+const char *admission_check_job(const struct director *d, const struct job_spec *spec,
+				char text[REASON_TEXT_MAX], uint8_t *code)
 {
-	const char *why = jobs_refusal(d, task, code);
+	const char *reason = admission_check_spec(d, spec, code);
 
-	if (why)
-		return why;
+	if (reason)
+		return reason;
 	*code = EXIT_USAGE;
-	return group_refusal(d, task, text);
+	return admission_check_group(d, spec, text);
 }
 
-bool call_begin(struct director *d, const struct submit *s, uint32_t uid)
+bool admission_add_calendar_job(struct director *d, const struct submit_request *submit,
+				uint32_t uid)
 {
-	struct submit mine = *s;
+	struct submit_request copy = *submit;
 	char text[REFUSAL_MAX];
 
-	must(s->task.after.len == 0);
-	if (role_refusal(d) || no_room(d, text))
+	must(submit->spec.dependencies.len == 0);
+	if (failover_check_writable(d) || admission_check_capacity(d, text))
 		return false;
-	if (mine.task.kill_after_ms > d->config.lease_ms / 2)
-		mine.task.kill_after_ms = d->config.lease_ms / 2;
-	take_on(d, &mine, uid, 0, 0, &(struct reply){0});
+	if (copy.spec.kill_after_ms > d->config.lease_ms / 2)
+		copy.spec.kill_after_ms = d->config.lease_ms / 2;
+	admission_add_job(d, &copy, uid, 0, 0, &(struct reply_target){0});
 	return true;
 }
 
-void call_submit(struct director *d, const struct submit *s, const struct asker *by,
-		 struct outbox *o)
+void rpc_submit_job(struct director *d, const struct submit_request *submit,
+		    const struct submit_origin *origin, struct outbox *outbox)
 {
-	const struct reply *to = &by->to;
-	uint64_t until_us = 0;
+	const struct reply_target *reply = &origin->reply;
+	uint64_t key_expiry_us = 0;
 	char text[REFUSAL_MAX];
-	const char *why = task_check(&s->task);
-	struct submit mine = *s;
-	struct buffer after;
+	const char *reason = job_spec_validate(&submit->spec);
+	struct submit_request copy = *submit;
+	struct buffer dependencies;
 	uint8_t code;
 
-	if (!why && s->task.kill_after_ms > d->config.lease_ms / 2) {
+	if (!reason && submit->spec.kill_after_ms > d->config.lease_ms / 2) {
 		snprintf(text, sizeof(text), "kill_after is longer than half a lease (%u ms)",
 			 d->config.lease_ms / 2);
-		why = text;
+		reason = text;
 	}
-	if (why) {
-		call_refuse(d, to, EXIT_USAGE, why, o);
+	if (reason) {
+		reply_refuse(d, reply, EXIT_USAGE, reason, outbox);
 		return;
 	}
-	if (s->task.user[0] && by->owner != 0) {
-		call_refuse(d, to, EXIT_DENIED, "only root may choose the user that a job runs as",
-			    o);
+	if (submit->spec.user[0] && origin->author_uid != 0) {
+		reply_refuse(d, reply, EXIT_DENIED,
+			     "only root may choose the user that a job runs as", outbox);
 		return;
 	}
-	if (s->key[0] && answered_by_key(d, s, by->digest, &until_us, to, o))
+	if (submit->key[0] &&
+	    answer_from_key(d, submit, origin->digest, &key_expiry_us, reply, outbox))
 		return;
-	why = call_refusal(d, &s->task, text, &code);
-	if (why) {
-		call_refuse(d, to, code, why, o);
+	reason = admission_check_job(d, &submit->spec, text, &code);
+	if (reason) {
+		reply_refuse(d, reply, code, reason, outbox);
 		return;
 	}
-	why = role_refusal(d) ? role_refusal(d) : no_room(d, text);
-	buffer_init(&after, JOB_TEXT_MAX);
-	if (why)
-		call_refuse(d, to, EXIT_NO_DIRECTOR, why, o);
-	else if (after_resolve(d, &mine.task, &after, to, o))
-		take_on(d, &mine, by->uid, by->digest, until_us, to);
-	buffer_fini(&after);
+	reason = failover_check_writable(d) ? failover_check_writable(d)
+					    : admission_check_capacity(d, text);
+	buffer_init(&dependencies, JOB_TEXT_MAX);
+	if (reason)
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR, reason, outbox);
+	else if (resolve_dependencies(d, &copy.spec, &dependencies, reply, outbox))
+		admission_add_job(d, &copy, origin->uid, origin->digest, key_expiry_us, reply);
+	buffer_fini(&dependencies);
 }
 
-static void submit(struct director *d, const struct call *c, const struct reply *to,
-		   struct outbox *o)
+static void rpc_handle_submit(struct director *d, const struct rpc_request *request,
+			      const struct reply_target *reply, struct outbox *outbox)
 {
-	struct submit s;
+	struct submit_request submit;
 
-	if (submit_get(c->arguments, &s) != OK)
-		call_refuse(d, to, EXIT_USAGE, "the job can not be read, or is larger than 64 KiB",
-			    o);
+	if (submit_request_decode(request->arguments, &submit) != OK)
+		reply_refuse(d, reply, EXIT_USAGE,
+			     "the job can not be read, or is larger than 64 KiB", outbox);
 	else
-		call_submit(d, &s,
-			    &(struct asker){.uid = c->uid,
-					    .owner = c->uid,
-					    .digest = submit_digest(c->arguments, c->uid),
-					    .to = *to},
-			    o);
+		rpc_submit_job(d, &submit,
+			       &(struct submit_origin){.uid = request->uid,
+						       .author_uid = request->uid,
+						       .digest = idempotency_digest(
+							       request->arguments, request->uid),
+						       .reply = *reply},
+			       outbox);
 }
 
-void call_submitted(struct director *d, const struct promise *p, struct outbox *o)
+void rpc_submit_committed(struct director *d, const struct commit_action *action,
+			  struct outbox *outbox)
 {
-	struct submitted s = {.job = p->about, .position = d->position};
+	struct submit_response response = {.job = action->subject, .position = d->position};
 	enum err err;
 
 	buffer_clear(&d->body);
-	err = submitted_put(&s, &d->body);
+	err = submit_response_encode(&response, &d->body);
 	must(err == OK);
-	d->figures.submitted++;
-	call_answer(o, &p->to, EXIT_GOOD, buffer_bytes(&d->body), "");
+	d->stats.submitted++;
+	reply_send(outbox, &action->reply, EXIT_OK, buffer_bytes(&d->body), "");
 }
 
 /* --- which job --- */
 
 /* Hexadecimal digits of a UUID's beginning, dashes where they may stand. Half a byte at the end is in the high bits. */
-static bool parse_prefix(const char *text, struct id *low, uint32_t *digits)
+static bool parse_prefix(const char *text, struct id *prefix, uint32_t *digits)
 {
-	*low = id_none;
+	*prefix = id_none;
 	*digits = 0;
-	for (const char *at = text; *at; at++) {
+	for (const char *p = text; *p; p++) {
 		static const char hex[] = "0123456789abcdef";
-		const char *digit = strchr(hex, *at | 0x20);
+		const char *digit = strchr(hex, *p | 0x20);
 
-		if (*at == '-' && at != text)
+		if (*p == '-' && p != text)
 			continue;
 		if (!digit || *digits == 32)
 			return false;
-		low->b[*digits / 2] |= (uint8_t)((unsigned)(digit - hex) << (*digits % 2 ? 0 : 4));
+		prefix->b[*digits / 2] |=
+			(uint8_t)((unsigned)(digit - hex) << (*digits % 2 ? 0 : 4));
 		++*digits;
 	}
 	return *digits > 0;
 }
 
-static bool begins_with(struct id id, struct id low, uint32_t digits)
+static bool id_has_prefix(struct id id, struct id prefix, uint32_t digits)
 {
-	return memcmp(id.b, low.b, digits / 2) == 0 &&
-	       (digits % 2 == 0 || (id.b[digits / 2] & 0xf0) == low.b[digits / 2]);
+	return memcmp(id.b, prefix.b, digits / 2) == 0 &&
+	       (digits % 2 == 0 || (id.b[digits / 2] & 0xf0) == prefix.b[digits / 2]);
 }
 
 /* The first committed job with that prefix behind the key `after`. Elements of arrays, which can be many, are named by
  * their index, or whole. */
-static bool next_job(const struct director *d, struct bytes after, struct id low, uint32_t digits,
-		     struct id *out)
+static bool next_match(const struct director *d, struct bytes after, struct id prefix,
+		       uint32_t digits, struct id *out)
 {
 	struct bytes value, name;
-	const struct entry *e;
+	const struct job_entry *entry;
 
 	do {
 		if (kv_next(d->map, after, &after, &value) != OK ||
 		    state_key_kind(after, &name) != STATE_JOB)
 			return false;
-		memcpy(out->b, name.at, sizeof(out->b));
-		if (!begins_with(*out, low, digits))
+		memcpy(out->b, name.data, sizeof(out->b));
+		if (!id_has_prefix(*out, prefix, digits))
 			return false;
-		e = ledger_find(&d->ledger, *out);
-	} while (e && ledger_array(&d->ledger, e));
+		entry = job_index_find(&d->jobs, *out);
+	} while (entry && job_index_parent_array(&d->jobs, entry));
 	return true;
 }
 
 /* How many committed jobs a prefix names: 0, 1, or 2 for more. */
-static uint32_t count_jobs(const struct director *d, struct id low, uint32_t digits, struct id *one)
+static uint32_t count_matches(const struct director *d, struct id prefix, uint32_t digits,
+			      struct id *match)
 {
-	struct state_key key = state_key_job(low), own;
+	struct state_key key = state_key_job(prefix), match_key;
 	struct bytes value;
 	struct id other;
 
 	/* The whole id, or one with its last digit missing: the key itself may be there. Any shorter one sorts before
 	 * all keys that begin with it. */
 	if (digits >= 31 && kv_get(d->map, state_key_bytes(&key), &value) == OK) {
-		*one = low;
+		*match = prefix;
 	} else {
-		key.len -= sizeof(low) - (digits + 1) / 2;
-		if (digits == 32 || !next_job(d, state_key_bytes(&key), low, digits, one))
+		key.len -= sizeof(prefix) - (digits + 1) / 2;
+		if (digits == 32 || !next_match(d, state_key_bytes(&key), prefix, digits, match))
 			return 0;
 	}
-	own = state_key_job(*one);
-	return digits < 32 && next_job(d, state_key_bytes(&own), low, digits, &other) ? 2 : 1;
+	match_key = state_key_job(*match);
+	return digits < 32 && next_match(d, state_key_bytes(&match_key), prefix, digits, &other)
+		       ? 2
+		       : 1;
 }
 
-static void doubt(struct director *d, const char *name, const struct reply *to, struct outbox *o)
+static void defer_not_found(struct director *d, const char *name, const struct reply_target *reply,
+			    struct outbox *outbox)
 {
-	if (d->doubts == PUT_OFF_MAX) {
-		call_refuse(d, to, EXIT_NO_DIRECTOR, "too many questions at once: ask again", o);
+	if (d->doubts == DEFERRED_REQUESTS_MAX) {
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR, "too many questions at once: ask again",
+			     outbox);
 		return;
 	}
 	if (d->doubts == d->doubts_room) {
@@ -329,98 +349,100 @@ static void doubt(struct director *d, const char *name, const struct reply *to, 
 		d->doubt = realloc(d->doubt, d->doubts_room * sizeof(*d->doubt));
 		must(d->doubt);
 	}
-	struct doubt *one = &d->doubt[d->doubts++];
-	*one = (struct doubt){.reply = *to};
-	snprintf(one->name, sizeof(one->name), "%s", name);
+	struct deferred_not_found *deferred = &d->doubt[d->doubts++];
+	*deferred = (struct deferred_not_found){.reply = *reply};
+	snprintf(deferred->name, sizeof(deferred->name), "%s", name);
 	d->asking = true;
 }
 
 /* ID.INDEX: the element, while its record is there. */
-static struct entry *find_element(struct director *d, const char *name, const char *dot,
-				  const struct reply *to, struct outbox *o)
+static struct job_entry *find_element(struct director *d, const char *name, const char *dot,
+				      const struct reply_target *reply, struct outbox *outbox)
 {
-	char array[JOB_NAME_LEN + 1] = "", why[REFUSAL_MAX] = "";
-	const struct elements *x;
-	struct entry *e;
+	char array[JOB_REF_LEN + 1] = "", reason[REFUSAL_MAX] = "";
+	const struct array_state *elements;
+	struct job_entry *entry;
 	struct job job;
 	uint32_t index;
 
 	memcpy(array, name, (size_t)(dot - name));
-	e = call_find(d, array, to, o);
-	if (!e)
+	entry = job_lookup(d, array, reply, outbox);
+	if (!entry)
 		return NULL;
-	x = ledger_elements(&d->ledger, e);
-	if (!x)
-		snprintf(why, sizeof(why), "job %.8s is no array", array);
-	else if (text_to_u32(dot + 1, &index) != OK || !array_has(&x->array, index))
-		snprintf(why, sizeof(why), "array %.8s has no element %.9s: it has %s", array,
-			 dot + 1, array_text(&x->array).s);
-	else if (!(e = ledger_find(&d->ledger, array_element(x->job, index))) ||
-		 director_read(d, e, &job) != OK)
-		snprintf(why, sizeof(why), "element %s of array %.8s %s", dot + 1, array,
-			 index < x->tally.next ? "has ended, and history has no room for more of it"
-					       : "has not begun yet");
-	if (!why[0])
-		return e;
-	call_refuse(d, to, EXIT_OTHER, why, o);
+	elements = job_index_as_array(&d->jobs, entry);
+	if (!elements)
+		snprintf(reason, sizeof(reason), "job %.8s is no array", array);
+	else if (text_to_u32(dot + 1, &index) != OK || !job_array_contains(&elements->range, index))
+		snprintf(reason, sizeof(reason), "array %.8s has no element %.9s: it has %s", array,
+			 dot + 1, job_array_text(&elements->range).s);
+	else if (!(entry = job_index_find(&d->jobs, job_array_element_id(elements->job, index))) ||
+		 txn_read_job(d, entry, &job) != OK)
+		snprintf(reason, sizeof(reason), "element %s of array %.8s %s", dot + 1, array,
+			 index < elements->progress.next_index
+				 ? "has ended, and history has no room for more of it"
+				 : "has not begun yet");
+	if (!reason[0])
+		return entry;
+	reply_refuse(d, reply, EXIT_ERROR, reason, outbox);
 	return NULL;
 }
 
 /* The one job that a prefix names; NULL when the call is answered: none, or more than one. */
-struct entry *call_find(struct director *d, const char *prefix, const struct reply *to,
-			struct outbox *o)
+struct job_entry *job_lookup(struct director *d, const char *prefix,
+			     const struct reply_target *reply, struct outbox *outbox)
 {
 	const char *dot = strchr(prefix, '.');
-	char why[REFUSAL_MAX];
-	struct entry *e = NULL;
-	struct id low, one;
+	char reason[REFUSAL_MAX];
+	struct job_entry *entry = NULL;
+	struct id lowest, match;
 	uint32_t digits, count;
 
 	if (dot)
-		return find_element(d, prefix, dot, to, o);
-	if (!parse_prefix(prefix, &low, &digits)) {
-		call_refuse(d, to, EXIT_USAGE, "this is no job id, nor the beginning of one", o);
+		return find_element(d, prefix, dot, reply, outbox);
+	if (!parse_prefix(prefix, &lowest, &digits)) {
+		reply_refuse(d, reply, EXIT_USAGE, "this is no job id, nor the beginning of one",
+			     outbox);
 		return NULL;
 	}
-	count = count_jobs(d, low, digits, &one);
+	count = count_matches(d, lowest, digits, &match);
 	if (count > 1) {
-		snprintf(why, sizeof(why), "more than one job begins with %.36s: give more of it",
-			 prefix);
-		call_refuse(d, to, EXIT_USAGE, why, o);
+		snprintf(reason, sizeof(reason),
+			 "more than one job begins with %.36s: give more of it", prefix);
+		reply_refuse(d, reply, EXIT_USAGE, reason, outbox);
 		return NULL;
 	}
 	if (count == 1)
-		e = ledger_find(&d->ledger, one);
-	if (!e)
-		doubt(d, prefix, to, o);
-	return e;
+		entry = job_index_find(&d->jobs, match);
+	if (!entry)
+		defer_not_found(d, prefix, reply, outbox);
+	return entry;
 }
 
-void call_fence(struct director *d, uint64_t token)
+void job_lookup_fence_started(struct director *d, uint64_t token)
 {
 	must(token != 0);
 	for (uint32_t i = 0; i < d->doubts; i++)
-		if (d->doubt[i].token == 0)
-			d->doubt[i].token = token;
+		if (d->doubt[i].fence_token == 0)
+			d->doubt[i].fence_token = token;
 }
 
 /* Nobody has directed since the question came: what is not here is nowhere. */
-void call_fenced(struct director *d, uint64_t token, enum err err, struct outbox *o)
+void job_lookup_fence_done(struct director *d, uint64_t token, enum err err, struct outbox *outbox)
 {
-	char why[REFUSAL_MAX];
+	char reason[REFUSAL_MAX];
 	uint32_t kept = 0;
 
 	must(token != 0);
 	for (uint32_t i = 0; i < d->doubts; i++) {
-		struct doubt one = d->doubt[i];
+		struct deferred_not_found deferred = d->doubt[i];
 
-		snprintf(why, sizeof(why), "no job %.36s", one.name);
-		if (one.token != token)
-			d->doubt[kept++] = one;
+		snprintf(reason, sizeof(reason), "no job %.36s", deferred.name);
+		if (deferred.fence_token != token)
+			d->doubt[kept++] = deferred;
 		else if (err == OK)
-			call_refuse(d, &one.reply, EXIT_OTHER, why, o);
+			reply_refuse(d, &deferred.reply, EXIT_ERROR, reason, outbox);
 		else
-			call_refuse(d, &one.reply, EXIT_NO_DIRECTOR, STOPPED, o);
+			reply_refuse(d, &deferred.reply, EXIT_NO_DIRECTOR, STOPPED, outbox);
 	}
 	d->doubts = kept;
 }
@@ -428,9 +450,9 @@ void call_fenced(struct director *d, uint64_t token, enum err err, struct outbox
 /* --- news --- */
 
 /* In d->record. */
-static struct bytes step_names(struct director *d, const struct task *task)
+static struct bytes encode_step_names(struct director *d, const struct job_spec *spec)
 {
-	uint32_t count = task_steps(task);
+	uint32_t count = job_spec_step_count(spec);
 	struct pack p;
 
 	if (count == 1)
@@ -439,100 +461,108 @@ static struct bytes step_names(struct director *d, const struct task *task)
 	pack_init(&p, &d->record);
 	pack_array(&p, count);
 	for (uint32_t i = 0; i < count; i++)
-		pack_str(&p, task_step(task, i).name);
+		pack_str(&p, job_spec_step(spec, i).name);
 	must(pack_err(&p) == OK);
 	return buffer_bytes(&d->record);
 }
 
-void call_news(struct director *d, const struct entry *e, const struct reply *to, struct outbox *o)
+void job_watch_send_status(struct director *d, const struct job_entry *entry,
+			   const struct reply_target *reply, struct outbox *outbox)
 {
-	struct job_news n = {.job = e->id, .unknown = entry_is_unknown(e)};
-	char text[WHY_MAX];
+	struct job_status status = {.job = entry->id, .unknown = job_entry_is_unknown(entry)};
+	char text[REASON_TEXT_MAX];
 	struct job job;
 	enum err err;
 
-	if (director_read(d, e, &job) != OK) {
-		call_answer(o, to, EXIT_OTHER, (struct bytes){0}, "the job is no longer known");
+	if (txn_read_job(d, entry, &job) != OK) {
+		reply_send(outbox, reply, EXIT_ERROR, (struct bytes){0},
+			   "the job is no longer known");
 		return;
 	}
-	n.state = job.state;
-	n.worker = job.worker;
-	n.step = job.step;
-	n.number = job.number;
-	n.code = job.code;
-	n.signal = job.signal;
-	n.out_size = job.out_size;
-	n.err_size = job.err_size;
-	n.out_tail = job.out_tail;
-	n.err_tail = job.err_tail;
-	n.seen = director_seen(d, e, &job);
-	n.steps = task_steps(&job.task);
-	n.stepped = job.stepped;
-	n.strands = job.strands;
-	n.names = step_names(d, &job.task);
-	n.array = job_is_array(&job);
+	status.state = job.state;
+	status.worker = job.worker;
+	status.step = job.step;
+	status.attempt = job.attempt;
+	status.exit_code = job.exit_code;
+	status.signal = job.signal;
+	status.out_size = job.out_size;
+	status.err_size = job.err_size;
+	status.out_tail = job.out_tail;
+	status.err_tail = job.err_tail;
+	status.cursor = job_watch_version(d, entry, &job);
+	status.step_count = job_spec_step_count(&job.spec);
+	status.step_results = job.step_results;
+	status.parallel_steps = job.parallel_steps;
+	status.step_names = encode_step_names(d, &job.spec);
+	status.is_array = job_is_array(&job);
 	if (!id_is_none(job.worker))
-		role_name(d, job.worker, n.where);
-	memcpy(n.why, job.why, sizeof(n.why));
-	if (job.state == JOB_QUEUED && !n.why[0])
-		snprintf(n.why, sizeof(n.why), "%.127s", role_why(d, e, text));
+		failover_node_name(d, job.worker, status.worker_name);
+	memcpy(status.reason, job.reason, sizeof(status.reason));
+	if (job.state == JOB_QUEUED && !status.reason[0])
+		snprintf(status.reason, sizeof(status.reason), "%.127s",
+			 wait_reason_queued(d, entry, text));
 	if (job.state == JOB_PENDING)
-		snprintf(n.why, sizeof(n.why), "%.127s", after_why(d, &job, text));
-	if (job.state == JOB_QUEUED && job_is_array(&job) && array_count_all(d, e, &job).run > 0)
-		snprintf(n.why, sizeof(n.why), "%.127s", array_why(d, e, &job, text));
-	n.held = job.state == JOB_QUEUED && !role_assigns(d);
+		snprintf(status.reason, sizeof(status.reason), "%.127s",
+			 wait_reason_pending(d, &job, text));
+	if (job.state == JOB_QUEUED && job_is_array(&job) &&
+	    arrays_count_elements(d, entry, &job).running > 0)
+		snprintf(status.reason, sizeof(status.reason), "%.127s",
+			 arrays_progress_text(d, entry, &job, text));
+	status.held = job.state == JOB_QUEUED && !failover_may_assign(d);
 	buffer_clear(&d->body);
-	err = job_news_put(&n, &d->body);
+	err = job_status_encode(&status, &d->body);
 	must(err == OK);
-	call_answer(o, to, EXIT_GOOD, buffer_bytes(&d->body), "");
+	reply_send(outbox, reply, EXIT_OK, buffer_bytes(&d->body), "");
 }
 
-static void wait(struct director *d, const struct call *c, const struct reply *to, struct outbox *o)
+static void rpc_handle_job_wait(struct director *d, const struct rpc_request *request,
+				const struct reply_target *reply, struct outbox *outbox)
 {
-	struct wait_ask ask;
+	struct job_wait_request args;
 	struct waiter waiter;
-	struct entry *e;
+	struct job_entry *entry;
 	struct job job;
-	uint64_t seen;
+	uint64_t version;
 
-	if (wait_ask_get(c->arguments, &ask) != OK) {
-		call_refuse(d, to, EXIT_USAGE, "the question can not be read", o);
+	if (job_wait_request_decode(request->arguments, &args) != OK) {
+		reply_refuse(d, reply, EXIT_USAGE, "the question can not be read", outbox);
 		return;
 	}
-	e = call_find(d, ask.prefix, to, o);
-	if (!e)
+	entry = job_lookup(d, args.prefix, reply, outbox);
+	if (!entry)
 		return;
-	if (director_read(d, e, &job) != OK) {
-		call_refuse(d, to, EXIT_OTHER, "the job is no longer known", o);
-		return;
-	}
-	seen = director_seen(d, e, &job);
-	if (ask.wait_ms == 0 || job_seen_differs(seen, ask.seen)) {
-		call_news(d, e, to, o);
+	if (txn_read_job(d, entry, &job) != OK) {
+		reply_refuse(d, reply, EXIT_ERROR, "the job is no longer known", outbox);
 		return;
 	}
-	if (ask.wait_ms > WAIT_MAX_MS)
-		ask.wait_ms = WAIT_MAX_MS;
-	waiter = (struct waiter){.job = e->id,
-				 .reply = *to,
-				 .seen = ask.seen,
-				 .until_us = d->now_us + ask.wait_ms * UINT64_C(1000)};
+	version = job_watch_version(d, entry, &job);
+	if (args.wait_ms == 0 || job_cursor_changed(version, args.cursor)) {
+		job_watch_send_status(d, entry, reply, outbox);
+		return;
+	}
+	if (args.wait_ms > LONG_POLL_MAX_MS)
+		args.wait_ms = LONG_POLL_MAX_MS;
+	waiter = (struct waiter){.job = entry->id,
+				 .reply = *reply,
+				 .cursor = args.cursor,
+				 .deadline_us = d->now_us + args.wait_ms * UINT64_C(1000)};
 	if (waiters_add(&d->waiters, &waiter) != OK)
-		call_refuse(d, to, EXIT_NO_DIRECTOR, "too many clients wait: ask again in 1 s", o);
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR, "too many clients wait: ask again in 1 s",
+			     outbox);
 }
 
-void call_waiters_due(struct director *d, struct outbox *o)
+void job_watch_turn(struct director *d, struct outbox *outbox)
 {
 	struct waiter *waiter;
 
-	while ((waiter = waiters_take_due(&d->waiters, d->now_us))) {
-		const struct entry *e = ledger_find(&d->ledger, waiter->job);
+	while ((waiter = waiters_take_expired(&d->waiters, d->now_us))) {
+		const struct job_entry *entry = job_index_find(&d->jobs, waiter->job);
 
-		if (e)
-			call_news(d, e, &waiter->reply, o);
+		if (entry)
+			job_watch_send_status(d, entry, &waiter->reply, outbox);
 		else
-			call_answer(o, &waiter->reply, EXIT_OTHER, (struct bytes){0},
-				    "the job is no longer known");
+			reply_send(outbox, &waiter->reply, EXIT_ERROR, (struct bytes){0},
+				   "the job is no longer known");
 		free(waiter);
 	}
 }
@@ -540,93 +570,101 @@ void call_waiters_due(struct director *d, struct outbox *o)
 /* --- cancel --- */
 
 /* One that holds and whose worker does not come back is given up by a person's second word only. */
-static bool may_give_up(const struct director *d, const struct entry *e)
+static bool may_abandon(const struct director *d, const struct job_entry *entry)
 {
-	return e->state == JOB_CANCELLING && entry_is_unknown(e) && e->hand &&
-	       d->now_us >= hand_lease_over_us(e->hand, d->config.lease_ms);
+	return entry->state == JOB_CANCELLING && job_entry_is_unknown(entry) && entry->worker &&
+	       d->now_us >= worker_entry_lease_expiry_us(entry->worker, d->config.lease_ms);
 }
 
 /* What is being cancelled is told so once more, or given up. True: something was. */
-static bool give_up(struct director *d, const struct entry *e, struct job *job, struct outbox *o)
+static bool repeat_cancel(struct director *d, const struct job_entry *entry, struct job *job,
+			  struct outbox *outbox)
 {
-	bool given = false;
+	bool abandoned = false;
 
-	for (e = e->strand ? e->strand : e; e; e = e->strand) {
-		if (!may_give_up(d, e)) {
-			work_end(d, e, false, o);
+	for (entry = entry->next_step ? entry->next_step : entry; entry; entry = entry->next_step) {
+		if (!may_abandon(d, entry)) {
+			worker_command_cancel(d, entry, false, outbox);
 			continue;
 		}
-		given = true;
-		if (e->whole)
-			block_give_up(job, e->step, director_stamp(d), director_room(d));
+		abandoned = true;
+		if (entry->parent)
+			parallel_force_cancel_step(job, entry->step, txn_stamp(d),
+						   txn_step_buffers(d));
 		else
-			job_give_up(job, "", director_stamp(d));
-		snprintf(job->why, sizeof(job->why), "cancelled; its worker never came back");
+			job_force_cancel(job, "", txn_stamp(d));
+		snprintf(job->reason, sizeof(job->reason), "cancelled; its worker never came back");
 	}
-	return given;
+	return abandoned;
 }
 
-static void cancel_settled(struct director *d, struct entry *e, const struct reply *to,
-			   struct outbox *o)
+static void run_cancel(struct director *d, struct job_entry *entry,
+		       const struct reply_target *reply, struct outbox *outbox)
 {
-	struct flight *flight;
-	char why[JOB_WHY_MAX];
+	struct pending_batch *batch;
+	char reason[JOB_REASON_MAX];
 	struct job job;
-	bool ends;
+	bool already_cancelling;
 
-	must(entry_is_settled(e));
-	if (director_read(d, e, &job) != OK) {
-		call_refuse(d, to, EXIT_OTHER, "the job is no longer known", o);
+	must(job_entry_is_committed(entry));
+	if (txn_read_job(d, entry, &job) != OK) {
+		reply_refuse(d, reply, EXIT_ERROR, "the job is no longer known", outbox);
 		return;
 	}
-	ends = job.state == JOB_CANCELLING;
+	already_cancelling = job.state == JOB_CANCELLING;
 	if (job.state == JOB_CANCELLED ||
-	    (job.state == JOB_CANCELLING && !give_up(d, e, &job, o))) {
-		call_answer(o, to, EXIT_GOOD, (struct bytes){0}, "");
+	    (job.state == JOB_CANCELLING && !repeat_cancel(d, entry, &job, outbox))) {
+		reply_send(outbox, reply, EXIT_OK, (struct bytes){0}, "");
 		return;
 	}
-	if (!ends && act_refusal(ACT_CANCEL, job.state)) {
-		call_refuse(d, to, EXIT_OTHER, act_refusal(ACT_CANCEL, job.state), o);
+	if (!already_cancelling && job_action_check(JOB_ACTION_CANCEL, job.state)) {
+		reply_refuse(d, reply, EXIT_ERROR, job_action_check(JOB_ACTION_CANCEL, job.state),
+			     outbox);
 		return;
 	}
-	if (job_is_array(&job) && !job_is_ended(job.state)) {
-		array_cancel(d, e, &job, to, o);
+	if (job_is_array(&job) && !job_state_is_ended(job.state)) {
+		cancel_array(d, entry, &job, reply, outbox);
 		return;
 	}
-	snprintf(why, sizeof(why), "cancelled by uid %" PRIu32, to->uid);
-	if (!ends && job.strands.len > 0)
-		block_act(&job, ACT_CANCEL, director_stamp(d), director_room(d));
-	else if (!ends)
-		job_cancel(&job, why, director_stamp(d));
-	flight = director_stage(d, e, &job);
-	flight_promise(flight, &(struct promise){.kind = PROMISE_GOOD, .about = job.id, .to = *to});
-	jobs_promise_end(flight, e);
+	snprintf(reason, sizeof(reason), "cancelled by uid %" PRIu32, reply->uid);
+	if (!already_cancelling && job.parallel_steps.len > 0)
+		parallel_apply_action(&job, JOB_ACTION_CANCEL, txn_stamp(d), txn_step_buffers(d));
+	else if (!already_cancelling)
+		job_cancel(&job, reason, txn_stamp(d));
+	batch = txn_stage_job(d, entry, &job);
+	pending_batch_on_commit(batch, &(struct commit_action){.kind = ON_COMMIT_REPLY_OK,
+							       .subject = job.id,
+							       .reply = *reply});
+	attempts_cancel_on_commit(batch, entry);
 }
 
-static void cancel(struct director *d, const struct call *c, const struct reply *to,
-		   struct outbox *o)
+static void rpc_handle_job_cancel(struct director *d, const struct rpc_request *request,
+				  const struct reply_target *reply, struct outbox *outbox)
 {
-	char prefix[JOB_NAME_LEN + 1];
-	struct entry *e;
+	char prefix[JOB_REF_LEN + 1];
+	struct job_entry *entry;
 
-	if (job_name_get(c->arguments, prefix) != OK) {
-		call_refuse(d, to, EXIT_USAGE, "the question can not be read", o);
+	if (job_request_decode(request->arguments, prefix) != OK) {
+		reply_refuse(d, reply, EXIT_USAGE, "the question can not be read", outbox);
 		return;
 	}
-	e = call_find(d, prefix, to, o);
-	if (!e)
+	entry = job_lookup(d, prefix, reply, outbox);
+	if (!entry)
 		return;
-	if (entry_is_settled(e))
-		cancel_settled(d, e, to, o);
+	if (job_entry_is_committed(entry))
+		run_cancel(d, entry, reply, outbox);
 	else
-		call_put_off(d, e, &(struct act_ask){.act = ACT_CANCEL}, to, o);
+		deferred_actions_add(d, entry,
+				     &(struct job_action_request){.action = JOB_ACTION_CANCEL},
+				     reply, outbox);
 }
 
-void call_put_off(struct director *d, const struct entry *e, const struct act_ask *ask,
-		  const struct reply *to, struct outbox *o)
+void deferred_actions_add(struct director *d, const struct job_entry *entry,
+			  const struct job_action_request *args, const struct reply_target *reply,
+			  struct outbox *outbox)
 {
-	if (d->wishes == PUT_OFF_MAX) {
-		call_refuse(d, to, EXIT_NO_DIRECTOR, "the job is changing: ask again", o);
+	if (d->wishes == DEFERRED_REQUESTS_MAX) {
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR, "the job is changing: ask again", outbox);
 		return;
 	}
 	if (d->wishes == d->wishes_room) {
@@ -634,25 +672,27 @@ void call_put_off(struct director *d, const struct entry *e, const struct act_as
 		d->wish = realloc(d->wish, d->wishes_room * sizeof(*d->wish));
 		must(d->wish);
 	}
-	d->wish[d->wishes++] = (struct wish){.job = e->id, .ask = *ask, .reply = *to};
+	d->wish[d->wishes++] =
+		(struct deferred_action){.job = entry->id, .args = *args, .reply = *reply};
 }
 
-void call_wishes(struct director *d, struct outbox *o)
+void deferred_actions_run(struct director *d, struct outbox *outbox)
 {
 	uint32_t kept = 0, count = d->wishes;
 
 	for (uint32_t i = 0; i < count; i++) {
-		struct wish wish = d->wish[i];
-		struct entry *e = ledger_find(&d->ledger, wish.job);
+		struct deferred_action deferred = d->wish[i];
+		struct job_entry *entry = job_index_find(&d->jobs, deferred.job);
 
-		if (!e)
-			call_refuse(d, &wish.reply, EXIT_OTHER, "the job is no longer known", o);
-		else if (entry_is_settled(e) && wish.ask.act == ACT_CANCEL)
-			cancel_settled(d, e, &wish.reply, o);
-		else if (entry_is_settled(e))
-			jobs_act(d, e, &wish.ask, &wish.reply, o);
+		if (!entry)
+			reply_refuse(d, &deferred.reply, EXIT_ERROR, "the job is no longer known",
+				     outbox);
+		else if (job_entry_is_committed(entry) && deferred.args.action == JOB_ACTION_CANCEL)
+			run_cancel(d, entry, &deferred.reply, outbox);
+		else if (job_entry_is_committed(entry))
+			run_action(d, entry, &deferred.args, &deferred.reply, outbox);
 		else
-			d->wish[kept++] = wish;
+			d->wish[kept++] = deferred;
 	}
 	must(d->wishes == count);
 	d->wishes = kept;
@@ -660,122 +700,125 @@ void call_wishes(struct director *d, struct outbox *o)
 
 /* --- the door --- */
 
-void call_stop(struct director *d, struct outbox *o)
+void admission_stop(struct director *d, struct outbox *outbox)
 {
 	struct waiter *waiter;
 
-	while (d->fresh.first) {
-		struct id job = d->fresh.first->job;
+	while (d->pending_submits.first) {
+		struct id job = d->pending_submits.first->job;
 
-		if (!d->fresh.first->entry[0])
-			call_answer(o, &d->fresh.first->reply, EXIT_NO_DIRECTOR, (struct bytes){0},
-				    STOPPED);
-		fresh_drop(d, job);
-		director_reload(d, job);
+		if (!d->pending_submits.first->calendar_name[0])
+			reply_send(outbox, &d->pending_submits.first->reply, EXIT_NO_DIRECTOR,
+				   (struct bytes){0}, STOPPED);
+		admission_drop_pending(d, job);
+		txn_reload_job(d, job);
 	}
 	for (uint32_t i = 0; i < d->wishes; i++)
-		call_answer(o, &d->wish[i].reply, EXIT_NO_DIRECTOR, (struct bytes){0}, STOPPED);
+		reply_send(outbox, &d->wish[i].reply, EXIT_NO_DIRECTOR, (struct bytes){0}, STOPPED);
 	d->wishes = 0;
 	for (uint32_t i = 0; i < d->doubts; i++)
-		call_answer(o, &d->doubt[i].reply, EXIT_NO_DIRECTOR, (struct bytes){0}, STOPPED);
+		reply_send(outbox, &d->doubt[i].reply, EXIT_NO_DIRECTOR, (struct bytes){0},
+			   STOPPED);
 	d->doubts = 0;
 	while ((waiter = waiters_take_any(&d->waiters))) {
-		call_answer(o, &waiter->reply, EXIT_NO_DIRECTOR, (struct bytes){0}, STOPPED);
+		reply_send(outbox, &waiter->reply, EXIT_NO_DIRECTOR, (struct bytes){0}, STOPPED);
 		free(waiter);
 	}
 }
 
-static void show(struct director *d, const struct call *c, const struct reply *to, struct outbox *o)
+static void rpc_handle_job_show(struct director *d, const struct rpc_request *request,
+				const struct reply_target *reply, struct outbox *outbox)
 {
-	char prefix[JOB_NAME_LEN + 1];
-	struct entry *e;
+	char prefix[JOB_REF_LEN + 1];
+	struct job_entry *entry;
 
-	if (job_name_get(c->arguments, prefix) != OK) {
-		call_refuse(d, to, EXIT_USAGE, "the question can not be read", o);
+	if (job_request_decode(request->arguments, prefix) != OK) {
+		reply_refuse(d, reply, EXIT_USAGE, "the question can not be read", outbox);
 		return;
 	}
-	e = call_find(d, prefix, to, o);
-	if (e && c->verb == CALL_JOB_STEPS)
-		sheet_steps(d, to, e, o);
-	else if (e)
-		sheet_job(d, to, e, o);
+	entry = job_lookup(d, prefix, reply, outbox);
+	if (entry && request->method == RPC_JOB_STEPS)
+		show_steps(d, reply, entry, outbox);
+	else if (entry)
+		show_job(d, reply, entry, outbox);
 }
 
-void call_step(struct director *d, const struct event *e, struct outbox *o)
+void rpc_dispatch_request(struct director *d, const struct event *event, struct outbox *outbox)
 {
-	struct reply to = {
-		.peer = e->frame.peer, .purpose = e->frame.purpose, .request = e->frame.request};
-	struct call c;
+	struct reply_target reply = {.peer = event->frame.peer,
+				     .purpose = event->frame.purpose,
+				     .request_id = event->frame.request_id};
+	struct rpc_request request;
 
-	if (call_get(e->frame.body, &c) != OK) {
-		d->figures.malformed++;
-		call_refuse(d, &to, EXIT_USAGE, "the call can not be read", o);
+	if (rpc_request_decode(event->frame.body, &request) != OK) {
+		d->stats.malformed++;
+		reply_refuse(d, &reply, EXIT_USAGE, "the call can not be read", outbox);
 		return;
 	}
-	to.uid = c.uid;
+	reply.uid = request.uid;
 	if (!d->serving) {
-		call_refuse(d, &to, EXIT_NO_DIRECTOR, STOPPED, o);
+		reply_refuse(d, &reply, EXIT_NO_DIRECTOR, STOPPED, outbox);
 		return;
 	}
-	switch (c.verb) {
-	case CALL_SUBMIT:
-		submit(d, &c, &to, o);
+	switch (request.method) {
+	case RPC_SUBMIT:
+		rpc_handle_submit(d, &request, &reply, outbox);
 		break;
-	case CALL_JOB_WAIT:
-		wait(d, &c, &to, o);
+	case RPC_JOB_WAIT:
+		rpc_handle_job_wait(d, &request, &reply, outbox);
 		break;
-	case CALL_JOB_CANCEL:
-		cancel(d, &c, &to, o);
+	case RPC_JOB_CANCEL:
+		rpc_handle_job_cancel(d, &request, &reply, outbox);
 		break;
-	case CALL_JOB_ACT:
-		jobs_call(d, &c, &to, o);
+	case RPC_JOB_ACTION:
+		rpc_handle_job_action(d, &request, &reply, outbox);
 		break;
-	case CALL_JOB:
-	case CALL_JOB_STEPS:
-		show(d, &c, &to, o);
+	case RPC_JOB:
+	case RPC_JOB_STEPS:
+		rpc_handle_job_show(d, &request, &reply, outbox);
 		break;
-	case CALL_JOBS:
-		sheet_jobs(d, &to, c.arguments, o);
+	case RPC_JOBS:
+		rpc_handle_job_list(d, &reply, request.arguments, outbox);
 		break;
-	case CALL_WORKERS:
-		sheet_workers(d, &to, o);
+	case RPC_WORKERS:
+		rpc_handle_worker_list(d, &reply, outbox);
 		break;
-	case CALL_WORKER:
-		hand_call(d, &c, &to, o);
+	case RPC_WORKER_ADMIN:
+		rpc_handle_worker_action(d, &request, &reply, outbox);
 		break;
-	case CALL_SWITCH_OVER:
-		role_call(d, &c, &to, o);
+	case RPC_SWITCH_OVER:
+		rpc_handle_switchover(d, &request, &reply, outbox);
 		break;
-	case CALL_AUDIT:
-		role_audit(d, &c, &to, o);
+	case RPC_AUDIT:
+		rpc_handle_audit(d, &request, &reply, outbox);
 		break;
-	case CALL_DRILL:
-		drill_call(d, &c, &to, o);
+	case RPC_DRILL:
+		rpc_handle_drill(d, &request, &reply, outbox);
 		break;
-	case CALL_SERVICE_PUT:
-	case CALL_SERVICES:
-	case CALL_SERVICE:
-	case CALL_SERVICE_REMOVE:
-	case CALL_SERVICE_SUBMIT:
-		service_call(d, &c, &to, o);
+	case RPC_SERVICE_PUT:
+	case RPC_SERVICES:
+	case RPC_SERVICE:
+	case RPC_SERVICE_REMOVE:
+	case RPC_SERVICE_SUBMIT:
+		rpc_handle_service(d, &request, &reply, outbox);
 		break;
-	case CALL_CALENDAR_PUT:
-	case CALL_CALENDARS:
-	case CALL_CALENDAR:
-	case CALL_CALENDAR_REMOVE:
-	case CALL_CALENDAR_PAUSE:
-		calendar_call(d, &c, &to, o);
+	case RPC_CALENDAR_PUT:
+	case RPC_CALENDARS:
+	case RPC_CALENDAR:
+	case RPC_CALENDAR_REMOVE:
+	case RPC_CALENDAR_PAUSE:
+		rpc_handle_calendar(d, &request, &reply, outbox);
 		break;
-	case CALL_PLAN:
-	case CALL_WHY:
-	case CALL_GROUPS:
-	case CALL_GROUP:
-	case CALL_GROUP_SET:
-	case CALL_GROUP_REMOVE:
-		group_call(d, &c, &to, o);
+	case RPC_PLAN:
+	case RPC_JOB_EXPLAIN:
+	case RPC_GROUPS:
+	case RPC_GROUP:
+	case RPC_GROUP_SET:
+	case RPC_GROUP_REMOVE:
+		rpc_handle_group(d, &request, &reply, outbox);
 		break;
 	default:
-		call_refuse(d, &to, EXIT_USAGE, "the director does not know this call", o);
+		reply_refuse(d, &reply, EXIT_USAGE, "the director does not know this call", outbox);
 		break;
 	}
 }

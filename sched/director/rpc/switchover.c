@@ -8,7 +8,7 @@
 #include "sched/director/control/internal.h"
 #include "sched/director/model/audit.h"
 
-#define WAIT_MAX_US (WAIT_MAX_MS * UINT64_C(1000))
+#define WAIT_MAX_US (LONG_POLL_MAX_MS * UINT64_C(1000))
 
 /* --- SWITCH_OVER: [to, wait, force, preferred] --- */
 
@@ -30,168 +30,179 @@ static enum err ask_get(struct bytes arguments, struct ask *out)
 	a.force = unpack_bool(&u);
 	a.preferred = unpack_bool(&u);
 	if (unpack_err(&u) == OK)
-		unpack_rest(&u, n - 4);
+		unpack_skip(&u, n - 4);
 	if (unpack_err(&u) == OK && !unpack_done(&u))
-		unpack_refuse(&u, ERR_MALFORMED);
+		unpack_fail(&u, ERR_MALFORMED);
 	if (unpack_err(&u) == OK)
 		*out = a;
 	return unpack_err(&u);
 }
 
 /* A node by its name or the beginning of its id. False, and why, when there is not exactly one. */
-static bool find_node(const struct director *d, const char *text, struct hand **out, char why[160])
+static bool find_node(const struct director *d, const char *text, struct worker_entry **out,
+		      char reason[160])
 {
 	uint32_t count = 0;
 
 	for (int by_id = 0; by_id < 2 && count == 0; by_id++)
-		for (uint32_t i = 0; i < d->crew.count; i++) {
-			struct hand *h = d->crew.hand[i];
-			bool is = by_id ? strncmp(id_text(h->id).s, text, strlen(text)) == 0
-					: h->has_facts && strcmp(h->name, text) == 0;
+		for (uint32_t i = 0; i < d->workers.count; i++) {
+			struct worker_entry *worker = d->workers.entries[i];
+			bool is = by_id ? strncmp(id_text(worker->id).s, text, strlen(text)) == 0
+					: worker->has_node_info && strcmp(worker->name, text) == 0;
 
 			if (is && count++ == 0)
-				*out = h;
+				*out = worker;
 		}
 	if (count == 0)
-		snprintf(why, 160, "no node is called %.64s: see `witan members`", text);
+		snprintf(reason, 160, "no node is called %.64s: see `witan members`", text);
 	else if (count > 1)
-		snprintf(why, 160, "more than one node is called %.64s: give its id", text);
+		snprintf(reason, 160, "more than one node is called %.64s: give its id", text);
 	return count == 1;
 }
 
 /* Why the role can not go there; NULL: it can. */
-static const char *unfit(const struct director *d, const struct hand *h, char why[160])
+static const char *check_target(const struct director *d, const struct worker_entry *worker,
+				char reason[160])
 {
-	const struct standby *s = role_standby(d, h->id);
+	const struct standby *standby = failover_find_standby(d, worker->id);
 	char name[NAME_MAX_LEN + 1];
 
-	hand_name(h, name);
-	if (role_may_take(s))
+	worker_entry_name(worker, name);
+	if (failover_standby_is_ready(standby))
 		return NULL;
-	if (id_same(h->id, d->config.self))
-		snprintf(why, 160, "%s is the director already", name);
-	else if (h->has_facts && !h->is_scheduler)
-		snprintf(why, 160, "%s is a worker: only a scheduler can direct", name);
-	else if (!s || !s->heard)
-		snprintf(why, 160, "%s can not be reached now", name);
-	else if (!s->votes)
-		snprintf(why, 160, "%s does not vote yet: see `witan director`", name);
+	if (id_equal(worker->id, d->config.self))
+		snprintf(reason, 160, "%s is the director already", name);
+	else if (worker->has_node_info && !worker->is_scheduler)
+		snprintf(reason, 160, "%s is a worker: only a scheduler can direct", name);
+	else if (!standby || !standby->reachable)
+		snprintf(reason, 160, "%s can not be reached now", name);
+	else if (!standby->is_voter)
+		snprintf(reason, 160, "%s does not vote yet: see `witan director`", name);
 	else
-		snprintf(why, 160, "%s is not up to date: see `witan director`", name);
-	return why;
+		snprintf(reason, 160, "%s is not up to date: see `witan director`", name);
+	return reason;
 }
 
-static void refuse(struct director *d, const struct reply *to, uint8_t code, const char *why,
-		   struct outbox *o)
+static void refuse(struct director *d, const struct reply_target *reply, uint8_t code,
+		   const char *reason, struct outbox *outbox)
 {
-	d->figures.refused++;
-	call_answer(o, to, code, (struct bytes){0}, why);
+	d->stats.refused++;
+	reply_send(outbox, reply, code, (struct bytes){0}, reason);
 }
 
 /* Who leads while the role is held for another takes it on. */
-static void take_on_asked(struct director *d, const struct call *c, const struct reply *to,
-			  struct outbox *o)
+static void failover_override_hold(struct director *d, const struct rpc_request *request,
+				   const struct reply_target *reply, struct outbox *outbox)
 {
-	char text[AUDIT_TEXT_MAX], own[NAME_MAX_LEN + 1];
+	char text[AUDIT_TEXT_MAX], own_name[NAME_MAX_LEN + 1];
 
 	must(d->holding);
-	snprintf(text, sizeof(text), "%s -> %s", d->held.name, role_name(d, d->config.self, own));
-	role_end_holding(d, "a person switched over", true, o);
-	role_put_audit(d, flights_open(&d->flights), c->uid, to->peer.id, "switch-over", text);
-	d->role_reply = *to;
+	snprintf(text, sizeof(text), "%s -> %s", d->held.name,
+		 failover_node_name(d, d->config.self, own_name));
+	end_hold(d, "a person switched over", true, outbox);
+	txn_audit(d, pending_batches_current(&d->batches), request->uid, reply->peer.id,
+		  "switch-over", text);
+	d->role_reply = *reply;
 	d->role_called = true;
 }
 
-static void begin_switch(struct director *d, const struct call *c, const struct ask *ask,
-			 struct id node, const struct reply *to, struct outbox *o)
+static void start_switchover(struct director *d, const struct rpc_request *request,
+			     const struct ask *args, struct id node,
+			     const struct reply_target *reply, struct outbox *outbox)
 {
-	struct move *m = &d->move;
-	char why[160];
+	struct handover *handover = &d->move;
+	char reason[160];
 
-	if (role_own_attempts(d) > 0 && !ask->force && !ask->wait) {
-		snprintf(why, sizeof(why),
+	if (failover_local_attempts(d) > 0 && !args->force && !args->wait) {
+		snprintf(reason, sizeof(reason),
 			 "the director's own worker runs %u: --wait waits for it, --force lets it "
 			 "go "
 			 "on",
-			 role_own_attempts(d));
-		refuse(d, to, EXIT_OTHER, why, o);
+			 failover_local_attempts(d));
+		refuse(d, reply, EXIT_ERROR, reason, outbox);
 		return;
 	}
-	*m = (struct move){.calls = true,
-			   .to = node,
-			   .reply = *to,
-			   .uid = c->uid,
-			   .began_us = d->now_us,
-			   .until_us = d->now_us + WAIT_MAX_US,
-			   .mark.asked = !ask->preferred};
-	if (role_own_attempts(d) > 0 && !ask->force)
-		m->state = MOVE_WAITS;
+	*handover = (struct handover){.reply_pending = true,
+				      .target = node,
+				      .reply = *reply,
+				      .uid = request->uid,
+				      .started_us = d->now_us,
+				      .deadline_us = d->now_us + WAIT_MAX_US,
+				      .marker.by_operator = !args->preferred};
+	if (failover_local_attempts(d) > 0 && !args->force)
+		handover->phase = HANDOVER_WAITING;
 	else
-		role_begin_marks(d, node, ROLE_MARK_MAX_US);
+		start_marking(d, node, HANDOVER_MARKER_TTL_US);
 }
 
-void role_call(struct director *d, const struct call *c, const struct reply *to, struct outbox *o)
+void rpc_handle_switchover(struct director *d, const struct rpc_request *request,
+			   const struct reply_target *reply, struct outbox *outbox)
 {
-	const struct standby *any = role_any_standby(d);
-	struct hand *h = NULL;
+	const struct standby *ready = failover_ready_standby(d);
+	struct worker_entry *worker = NULL;
 	char text[160];
-	const char *why;
-	struct ask ask;
+	const char *reason;
+	struct ask args;
 
-	if (ask_get(c->arguments, &ask) != OK) {
-		refuse(d, to, EXIT_USAGE, "the question can not be read", o);
+	if (ask_get(request->arguments, &args) != OK) {
+		refuse(d, reply, EXIT_USAGE, "the question can not be read", outbox);
 		return;
 	}
 	if (d->ends) {
-		refuse(d, to, EXIT_NO_DIRECTOR, "the director is being stopped: ask again", o);
+		refuse(d, reply, EXIT_NO_DIRECTOR, "the director is being stopped: ask again",
+		       outbox);
 		return;
 	}
-	if (d->move.state != MOVE_NONE || d->role_due || d->role_called) {
-		refuse(d, to, EXIT_NO_DIRECTOR, "the role is moving already: ask again", o);
+	if (d->move.phase != HANDOVER_NONE || d->role_due || d->role_called) {
+		refuse(d, reply, EXIT_NO_DIRECTOR, "the role is moving already: ask again", outbox);
 		return;
 	}
-	if (ask.preferred && (d->holding || d->config.preferred || d->role.asked)) {
-		refuse(d, to, EXIT_OTHER, "a preference does not count now", o);
+	if (args.preferred && (d->holding || d->config.preferred || d->role.by_operator)) {
+		refuse(d, reply, EXIT_ERROR, "a preference does not count now", outbox);
 		return;
 	}
-	if (ask.to[0] && !find_node(d, ask.to, &h, text)) {
-		refuse(d, to, EXIT_USAGE, text, o);
+	if (args.to[0] && !find_node(d, args.to, &worker, text)) {
+		refuse(d, reply, EXIT_USAGE, text, outbox);
 		return;
 	}
-	if (d->holding && (!h || id_same(h->id, d->config.self))) {
-		take_on_asked(d, c, to, o);
+	if (d->holding && (!worker || id_equal(worker->id, d->config.self))) {
+		failover_override_hold(d, request, reply, outbox);
 		return;
 	}
-	why = h ? unfit(d, h, text) : any ? NULL : "uncoupled: no standby is up to date";
-	if (why)
-		refuse(d, to, EXIT_OTHER, why, o);
+	reason = worker  ? check_target(d, worker, text)
+		 : ready ? NULL
+			 : "uncoupled: no standby is up to date";
+	if (reason)
+		refuse(d, reply, EXIT_ERROR, reason, outbox);
 	else
-		begin_switch(d, c, &ask, h ? h->id : any->node, to, o);
+		start_switchover(d, request, &args, worker ? worker->id : ready->node, reply,
+				 outbox);
 }
 
 /* --- AUDIT: [limit] --- */
 
-void role_audit(struct director *d, const struct call *c, const struct reply *to, struct outbox *o)
+void rpc_handle_audit(struct director *d, const struct rpc_request *request,
+		      const struct reply_target *reply, struct outbox *outbox)
 {
 	struct unpack u;
-	struct sheet s;
+	struct listing_builder listing;
 	uint32_t n, limit;
 
-	unpack_init(&u, c->arguments);
+	unpack_init(&u, request->arguments);
 	n = unpack_array(&u, 1);
 	limit = unpack_u32(&u);
 	if (unpack_err(&u) == OK)
-		unpack_rest(&u, n - 1);
+		unpack_skip(&u, n - 1);
 	if (unpack_err(&u) != OK) {
-		refuse(d, to, EXIT_USAGE, "the question can not be read", o);
+		refuse(d, reply, EXIT_USAGE, "the question can not be read", outbox);
 		return;
 	}
-	sheet_init(&s, audit_names, FRAME_MAX / 2);
-	audit_sheet(d->map, limit, &s);
+	listing_init(&listing, audit_columns, FRAME_MAX / 2);
+	audit_write_listing(d->map, limit, &listing);
 	buffer_clear(&d->body);
-	if (sheet_put(&s, &d->body) == OK)
-		call_answer(o, to, EXIT_GOOD, buffer_bytes(&d->body), "");
+	if (listing_encode(&listing, &d->body) == OK)
+		reply_send(outbox, reply, EXIT_OK, buffer_bytes(&d->body), "");
 	else
-		refuse(d, to, EXIT_OTHER, "the table is too large: ask for fewer rows", o);
-	sheet_fini(&s);
+		refuse(d, reply, EXIT_ERROR, "the table is too large: ask for fewer rows", outbox);
+	listing_fini(&listing);
 }

@@ -17,20 +17,20 @@
 #include "core/base/must.h"
 #include "sched/keeper/os/file_owner.h"
 
-#define MODE_GOOD  0755
-#define MODE_SPENT 0700
+#define MODE_USABLE 0755
+#define MODE_STALE  0700
 #define KILL_ROUNDS                                                                                \
 	10000         /* over a list of who is in a group: against what forks as fast as it can */
 #define BUSY_TRIES 50 /* of a millisecond: the killed are gone within one or two */
 
-static bool is_spent(const char *path)
+static bool is_stale(const char *path)
 {
 	struct stat st;
 
-	return stat(path, &st) == 0 && (st.st_mode & 0777) == MODE_SPENT;
+	return stat(path, &st) == 0 && (st.st_mode & 0777) == MODE_STALE;
 }
 
-static int remove_spent(const char *path)
+static int remove_stale(const char *path)
 {
 	for (int i = 0; i < BUSY_TRIES; i++) {
 		if (rmdir(path) == 0 || errno == ENOENT)
@@ -46,7 +46,7 @@ static int remove_spent(const char *path)
 int cgroup_create(const char *path)
 {
 	const uid_t owner = file_owner_set(geteuid());
-	int result = mkdir(path, MODE_GOOD);
+	int result = mkdir(path, MODE_USABLE);
 
 	file_owner_set(owner);
 	return result;
@@ -56,43 +56,43 @@ int cgroup_open(const char *path)
 {
 	must(path[0] != '\0');
 
-	if (is_spent(path) && remove_spent(path) < 0)
+	if (is_stale(path) && remove_stale(path) < 0)
 		return -1;
 	if (cgroup_create(path) < 0 && errno != EEXIST)
 		return -1;
 	/* Whatever our umask is: the mode means something. */
-	if (chmod(path, MODE_GOOD) < 0)
+	if (chmod(path, MODE_USABLE) < 0)
 		return -1;
 	return open(path, O_DIRECTORY | O_RDONLY | O_CLOEXEC);
 }
 
-bool cgroup_takes_clones(int fd)
+bool cgroup_is_v2(int fd)
 {
 	struct statfs fs;
 
 	return fstatfs(fd, &fs) == 0 && fs.f_type == CGROUP2_SUPER_MAGIC;
 }
 
-void cgroup_spend(const char *path)
+void cgroup_mark_stale(const char *path)
 {
-	(void)!chmod(path, MODE_SPENT);
+	(void)!chmod(path, MODE_STALE);
 }
 
 bool cgroup_write(int cgroup_fd, const char *file, const char *format, ...)
 {
 	char text[64];
-	va_list list;
+	va_list args;
 
-	va_start(list, format);
-	int len = vsnprintf(text, sizeof(text), format, list);
-	va_end(list);
+	va_start(args, format);
+	int len = vsnprintf(text, sizeof(text), format, args);
+	va_end(args);
 	int fd = openat(cgroup_fd, file, O_WRONLY | O_APPEND | O_CLOEXEC);
 	if (fd < 0)
 		return false;
 	bool written = write(fd, text, (size_t)len) == len;
-	int saved = errno;
+	int saved_errno = errno;
 	close(fd);
-	errno = saved;
+	errno = saved_errno;
 	return written;
 }
 
@@ -112,24 +112,24 @@ bool cgroup_read(const char *cgroup, const char *file, char *out, size_t size)
 }
 
 /* Who forks meanwhile is in the next list. */
-static void kill_listed(const char *cgroup)
+static void kill_members(const char *cgroup)
 {
 	char text[4096];
 
 	for (int i = 0; i < KILL_ROUNDS; i++) {
-		bool any = false;
+		bool killed_any = false;
 
 		if (!cgroup_read(cgroup, "cgroup.procs", text, sizeof(text)))
 			return;
-		for (char *at = text, *end; *at != '\0'; at = end + strspn(end, "\n")) {
-			long pid = strtol(at, &end, 10);
+		for (char *cursor = text, *end; *cursor != '\0'; cursor = end + strspn(end, "\n")) {
+			long pid = strtol(cursor, &end, 10);
 
-			if (end == at || (*end != '\n' && *end != '\0'))
+			if (end == cursor || (*end != '\n' && *end != '\0'))
 				break;
 			if (*end == '\n' && pid > 1) /* else the number may be cut */
-				any = kill((pid_t)pid, SIGKILL) == 0 || any;
+				killed_any = kill((pid_t)pid, SIGKILL) == 0 || killed_any;
 		}
-		if (!any)
+		if (!killed_any)
 			return;
 	}
 }
@@ -141,7 +141,7 @@ void cgroup_kill(const char *cgroup)
 	if (cgroup[0] == '\0')
 		return;
 	if (!cgroup_read(cgroup, "cgroup.events", text, sizeof(text))) {
-		kill_listed(cgroup);
+		kill_members(cgroup);
 		return;
 	}
 	if (strstr(text, "populated 0") != NULL)
@@ -150,7 +150,7 @@ void cgroup_kill(const char *cgroup)
 	int fd = open(path, O_WRONLY | O_CLOEXEC);
 	if (fd < 0)
 		return;
-	cgroup_spend(
+	cgroup_mark_stale(
 		cgroup); /* first: a mark without a kill costs a new group, a kill without a mark
 				 the next attempt */
 	if (write(fd, "1", 1) < 0) {

@@ -20,9 +20,9 @@ int cgroup_create(const char *path);
  * in it: EBUSY when they take longer. */
 int cgroup_open(const char *path);
 /* Whether a child can be cloned into it. */
-bool cgroup_takes_clones(int fd);
+bool cgroup_is_v2(int fd);
 /* It is not used again as it is. Takes one that is not there. */
-void cgroup_spend(const char *path);
+void cgroup_mark_stale(const char *path);
 /* Kills whoever is in it. Takes "". */
 void cgroup_kill(const char *path);
 

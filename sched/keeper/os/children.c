@@ -23,169 +23,171 @@
 #include "sched/keeper/os/spawn_pool.h"
 #include "sched/proto/exec_options.h"
 
-#define SWEEP_US                                                                                   \
+#define SWEEP_INTERVAL_US                                                                          \
 	UINT64_C(200000) /* between two looks at what ended children left, while others run */
-#define WEIGH_US                                                                                   \
+#define MEMORY_CHECK_INTERVAL_US                                                                   \
 	UINT64_C(100000) /* the same where we have to see ourselves how much memory one has */
-#define BRIEF_US                                                                                   \
+#define PUMP_THREAD_DELAY_US                                                                       \
 	UINT64_C(                                                                                  \
 		20000) /* who is silent for so long may be so for ever: then a thread waits for it */
-#define NAMES     3u   /* entries of its environment that tell whose child a process is */
-#define NAME_ROOM 64u
-#define WOKEN_MAX 4096u /* bytes of the kernel's words about output taken at one time */
+#define MARKER_COUNT     3u /* entries of its environment that tell whose child a process is */
+#define MARKER_SIZE      64u
+#define INOTIFY_READ_MAX 4096u /* bytes of the kernel's words about output taken at one time */
 
 struct child {
 	struct child *next;
 	uint64_t token; /* of its SPAWN */
 	int32_t pid;
-	uint64_t began_us;
-	struct pump pump;
-	struct output output;
-	bool bounded;
-	bool starved;    /* its memory was used up */
-	uint64_t memory; /* it may have; 0: all */
+	uint64_t started_us;
+	struct output_pump pump;
+	struct output_watch output;
+	bool has_limits;
+	bool oom_killed;       /* its memory was used up */
+	uint64_t memory_limit; /* it may have; 0: all */
 	char cgroup[KEEPER_TEXT_MAX];
-	char name[NAMES][NAME_ROOM]; /* "WITAN_JOB=…" */
+	char markers[MARKER_COUNT][MARKER_SIZE]; /* "WITAN_JOB=…" */
 };
 
 struct children {
 	struct child *first; /* who has begun */
 	struct launcher *launcher;
-	struct starts *starts;
-	struct controllers controllers;
-	int watches;       /* of their output */
-	uint64_t weigh_us; /* UINT64_MAX: nobody */
-	uint64_t sweep_us;
+	struct spawn_pool *spawn_pool;
+	struct cgroup_controllers controllers;
+	int inotify_fd;                /* of their output */
+	uint64_t next_memory_check_us; /* UINT64_MAX: nobody */
+	uint64_t next_sweep_us;
 	struct os_error error;          /* of the last SPAWNED event */
 	char environment[JOB_TEXT_MAX]; /* scratch */
 };
 
-struct children *children_open(const char *user, const char *cgroup, const char **why)
+struct children *children_open(const char *user, const char *cgroup, const char **error)
 {
 	struct children *c = calloc(1, sizeof(*c));
-	char self[4096] = "";
+	char proc_cgroup[4096] = "";
 	int fd = open("/proc/self/cgroup", O_RDONLY | O_CLOEXEC);
-	ssize_t len = fd < 0 ? 0 : read(fd, self, sizeof(self) - 1);
+	ssize_t len = fd < 0 ? 0 : read(fd, proc_cgroup, sizeof(proc_cgroup) - 1);
 
 	must(c != NULL);
 	if (fd >= 0)
 		close(fd);
-	self[len > 0 ? len : 0] = '\0';
-	controllers_find(&c->controllers, cgroup, "/sys/fs/cgroup", self);
-	c->launcher = launcher_open(user, &c->controllers, why);
-	c->watches = output_open();
-	c->weigh_us = UINT64_MAX;
-	c->sweep_us = UINT64_MAX;
+	proc_cgroup[len > 0 ? len : 0] = '\0';
+	controllers_init(&c->controllers, cgroup, "/sys/fs/cgroup", proc_cgroup);
+	c->launcher = launcher_open(user, &c->controllers, error);
+	c->inotify_fd = output_watch_open_inotify();
+	c->next_memory_check_us = UINT64_MAX;
+	c->next_sweep_us = UINT64_MAX;
 	if (c->launcher == NULL) {
 		children_close(c);
 		return NULL;
 	}
-	c->starts = starts_open(c->launcher);
+	c->spawn_pool = spawn_pool_open(c->launcher);
 	return c;
 }
 
 struct self_test children_self_test(struct children *c, char *cgroup, const char *data_dir)
 {
-	return trial_run(c->launcher, &c->controllers, cgroup, data_dir);
+	return self_test_run(c->launcher, &c->controllers, cgroup, data_dir);
 }
 
-uint32_t children_can_hold(const struct children *c)
+uint32_t children_capabilities(const struct children *c)
 {
-	return controllers_hold(&c->controllers) | HOLDS_MEMORY | HOLDS_SECRETS;
+	return controllers_capabilities(&c->controllers) | EXEC_CAP_MEMORY | EXEC_CAP_SECRETS;
 }
 
 void children_close(struct children *c)
 {
 	if (c == NULL)
 		return;
-	starts_close(c->starts);
+	spawn_pool_close(c->spawn_pool);
 	while (c->first != NULL) {
 		struct child *next = c->first->next;
 
-		pump_close(&c->first->pump);
+		output_pump_close(&c->first->pump);
 		free(c->first);
 		c->first = next;
 	}
 	launcher_close(c->launcher);
-	controllers_leave(&c->controllers);
-	if (c->watches >= 0)
-		close(c->watches);
+	controllers_fini(&c->controllers);
+	if (c->inotify_fd >= 0)
+		close(c->inotify_fd);
 	free(c);
 }
 
 /* --- starting --- */
 
 /* Its memory is ours to see to, more than by setting the limit. */
-static bool is_weighed(const struct children *c, const struct child *child)
+static bool needs_memory_check(const struct children *c, const struct child *child)
 {
-	return child->memory != 0 && !(c->controllers.inside & HOLDS_MEMORY);
+	return child->memory_limit != 0 && !(c->controllers.v2_capabilities & EXEC_CAP_MEMORY);
 }
 
-static struct child *make_child(const struct spawn *spawn)
+static struct child *create_child(const struct spawn_request *spawn)
 {
-	static const char *const names[NAMES] = {"WITAN_JOB=", "WITAN_STEP=", "WITAN_ATTEMPT="};
+	static const char *const prefixes[MARKER_COUNT] = {
+		"WITAN_JOB=", "WITAN_STEP=", "WITAN_ATTEMPT="};
 	struct child *child = calloc(1, sizeof(*child));
 
 	must(child != NULL);
 	child->token = spawn->token;
-	output_begin(&child->output, spawn->out, spawn->err, spawn->max_output);
-	child->bounded = is_bounded(spawn);
-	child->memory = spawn->memory;
+	output_watch_init(&child->output, spawn->stdout_path, spawn->stderr_path,
+			  spawn->max_output);
+	child->has_limits = resource_limits_requested(spawn);
+	child->memory_limit = spawn->memory;
 	snprintf(child->cgroup, sizeof(child->cgroup), "%s", spawn->cgroup);
-	for (uint32_t i = 0; i < NAMES; i++)
+	for (uint32_t i = 0; i < MARKER_COUNT; i++)
 		for (const char *const *entry = spawn->env; *entry != NULL; entry++)
-			if (strncmp(*entry, names[i], strlen(names[i])) == 0)
-				snprintf(child->name[i], NAME_ROOM, "%s", *entry);
+			if (strncmp(*entry, prefixes[i], strlen(prefixes[i])) == 0)
+				snprintf(child->markers[i], MARKER_SIZE, "%s", *entry);
 	return child;
 }
 
-void children_spawn(struct children *c, const struct spawn *spawn, uint64_t now_us)
+void children_spawn(struct children *c, const struct spawn_request *spawn, uint64_t now_us)
 {
-	struct child *child = make_child(spawn);
-	struct spawn lasting = *spawn;
+	struct child *child = create_child(spawn);
+	struct spawn_request request = *spawn;
 
-	lasting.out = child->output.path[STREAM_OUT];
-	lasting.err = child->output.path[STREAM_ERR];
-	starts_begin(c->starts, &lasting, child, now_us);
+	request.stdout_path = child->output.paths[STREAM_OUT];
+	request.stderr_path = child->output.paths[STREAM_ERR];
+	spawn_pool_submit(c->spawn_pool, &request, child, now_us);
 }
 
-int children_look_ms(const struct children *c, uint64_t now_us)
+int children_poll_timeout_ms(const struct children *c, uint64_t now_us)
 {
-	return starts_look_ms(c->starts, now_us);
+	return spawn_pool_poll_timeout_ms(c->spawn_pool, now_us);
 }
 
-static void begun(struct children *c, struct child *child, const struct launched *launched,
-		  uint64_t now_us)
+static void add_running_child(struct children *c, struct child *child,
+			      const struct launch_result *result, uint64_t now_us)
 {
-	child->pid = launched->pid;
-	child->pump = launched->pump;
-	child->began_us = now_us;
-	child->output.look_us = now_us + INDEX_APART_US;
-	if (is_weighed(c, child) && c->weigh_us == UINT64_MAX)
-		c->weigh_us = 0;
+	child->pid = result->pid;
+	child->pump = result->pump;
+	child->started_us = now_us;
+	child->output.next_check_us = now_us + OUTPUT_INDEX_INTERVAL_US;
+	if (needs_memory_check(c, child) && c->next_memory_check_us == UINT64_MAX)
+		c->next_memory_check_us = 0;
 	child->next = c->first;
 	c->first = child;
 }
 
-bool children_started(struct children *c, struct event *out)
+bool children_next_spawned(struct children *c, struct event *out)
 {
-	struct launched launched;
+	struct launch_result result;
 	struct child *child;
-	void *with;
+	void *context;
 
-	if (!starts_next(c->starts, out->now_us, &launched, &with))
+	if (!spawn_pool_take_result(c->spawn_pool, out->now_us, &result, &context))
 		return false;
-	child = with;
+	child = context;
 	out->kind = EVENT_SPAWNED;
 	out->spawned.token = child->token;
-	out->spawned.pid = launched.pid;
-	out->spawned.err = launched.err;
-	out->spawned.errnum = launched.errnum;
-	out->spawned.why = launched.why;
-	c->error = launched.error;
-	out->spawned.call = c->error.text[0] ? c->error.text : NULL;
-	if (launched.err == OK)
-		begun(c, child, &launched, out->now_us);
+	out->spawned.pid = result.pid;
+	out->spawned.err = result.err;
+	out->spawned.errnum = result.errnum;
+	out->spawned.reason = result.reason;
+	c->error = result.error;
+	out->spawned.failed_call = c->error.text[0] ? c->error.text : NULL;
+	if (result.err == OK)
+		add_running_child(c, child, &result, out->now_us);
 	else
 		free(child);
 	return true;
@@ -194,18 +196,18 @@ bool children_started(struct children *c, struct event *out)
 /* --- ending --- */
 
 /* Nothing of it is on the disk any more. */
-static bool put_by(const struct child *child, const uint64_t size[STREAMS])
+static bool recycle_directory(const struct child *child, const uint64_t size[STREAM_COUNT])
 {
-	const char *out = child->output.path[STREAM_OUT];
+	const char *out = child->output.paths[STREAM_OUT];
 	char directory[KEEPER_TEXT_MAX];
 
-	if (size[STREAM_OUT] + size[STREAM_ERR] > 0 || child->output.end.count > 0)
+	if (size[STREAM_OUT] + size[STREAM_ERR] > 0 || child->output.index.count > 0)
 		return false;
 	snprintf(directory, sizeof(directory), "%.*s", (int)(strrchr(out, '/') - out), out);
-	return stock_put_unused(directory);
+	return dir_pool_put_unused(directory);
 }
 
-static struct child *find(struct children *c, int32_t pid)
+static struct child *find_child(struct children *c, int32_t pid)
 {
 	struct child *child = c->first;
 
@@ -216,82 +218,86 @@ static struct child *find(struct children *c, int32_t pid)
 
 void children_kill(struct children *c, int32_t pid, int signal)
 {
-	const struct child *child = find(c, pid);
-	struct processes all;
+	const struct child *child = find_child(c, pid);
+	struct procfs_snapshot processes;
 
 	if (child == NULL)
 		return;
 	if (signal == SIGKILL)
 		cgroup_kill(child->cgroup);
 	kill(-pid, signal);
-	processes_init(&all);
-	processes_mark(&all, pid);
-	for (uint32_t i = 0; i < all.count; i++) /* the group has it already */
-		if (all.at[i].marked && getpgid(all.at[i].pid) != pid)
-			kill(all.at[i].pid, signal);
-	processes_fini(&all);
+	procfs_snapshot_init(&processes);
+	procfs_mark_tree(&processes, pid);
+	for (uint32_t i = 0; i < processes.count; i++) /* the group has it already */
+		if (processes.items[i].marked && getpgid(processes.items[i].pid) != pid)
+			kill(processes.items[i].pid, signal);
+	procfs_snapshot_fini(&processes);
 }
 
-enum owner { OWNER_NOBODY, OWNER_RUNS, OWNER_ENDED };
+enum owner { OWNER_UNKNOWN, OWNER_RUNNING, OWNER_ENDED };
 
 /* Whose child this process of ours is, that none of us started. */
-static enum owner owner_of(struct children *c, const struct process *p)
+static enum owner orphan_owner(struct children *c, const struct procfs_process *process)
 {
-	size_t len = process_environment(p->pid, c->environment, sizeof(c->environment));
-	bool named = memmem(c->environment, len, "WITAN_ATTEMPT=", 14) != NULL;
+	size_t len = procfs_read_environment(process->pid, c->environment, sizeof(c->environment));
+	bool has_markers = memmem(c->environment, len, "WITAN_ATTEMPT=", 14) != NULL;
 
 	for (const struct child *child = c->first; child != NULL; child = child->next) {
-		bool same = true;
+		bool matches = true;
 
-		if (p->session == child->pid)
-			return OWNER_RUNS;
-		for (uint32_t i = 0; i < NAMES; i++)
-			same = same && (child->name[i][0] == '\0' ||
-					environment_has(c->environment, len, child->name[i]));
-		if (same && named)
-			return OWNER_RUNS;
+		if (process->session == child->pid)
+			return OWNER_RUNNING;
+		for (uint32_t i = 0; i < MARKER_COUNT; i++)
+			matches = matches &&
+				  (child->markers[i][0] == '\0' ||
+				   procfs_environment_has(c->environment, len, child->markers[i]));
+		if (matches && has_markers)
+			return OWNER_RUNNING;
 	}
-	return named ? OWNER_ENDED : OWNER_NOBODY;
+	return has_markers ? OWNER_ENDED : OWNER_UNKNOWN;
 }
 
 /* When the first of those began that run. UINT64_MAX: none does; 0: one is not seen. */
-static uint64_t first_began(const struct children *c, const struct processes *all)
+static uint64_t oldest_start_ticks(const struct children *c,
+				   const struct procfs_snapshot *processes)
 {
-	uint64_t first = UINT64_MAX;
+	uint64_t oldest = UINT64_MAX;
 
 	for (const struct child *child = c->first; child != NULL; child = child->next) {
 		uint32_t i = 0;
 
-		while (i < all->count && all->at[i].pid != child->pid)
+		while (i < processes->count && processes->items[i].pid != child->pid)
 			i++;
-		if (i == all->count)
+		if (i == processes->count)
 			return 0;
-		first = all->at[i].began < first ? all->at[i].began : first;
+		oldest = processes->items[i].start_ticks < oldest ? processes->items[i].start_ticks
+								  : oldest;
 	}
-	return first;
+	return oldest;
 }
 
 /* Kills what ended attempts left to us; who hides even his environment, once all that run began after him. True when there was
  * any: what it leaves in turn becomes ours when it dies. */
-static bool sweep(struct children *c)
+static bool kill_orphans(struct children *c)
 {
-	struct processes all;
+	struct procfs_snapshot processes;
 	bool any = false;
 
-	if (starts_look_ms(c->starts, 0) >= 0)
+	if (spawn_pool_poll_timeout_ms(c->spawn_pool, 0) >= 0)
 		return true; /* what one of them started could be taken for left behind */
-	processes_init_ours(&all);
-	const uint64_t first = first_began(c, &all);
-	for (uint32_t i = 0; i < all.count; i++) {
-		const struct process *p = &all.at[i];
+	procfs_snapshot_init_children(&processes);
+	const uint64_t oldest = oldest_start_ticks(c, &processes);
+	for (uint32_t i = 0; i < processes.count; i++) {
+		const struct procfs_process *process = &processes.items[i];
 
-		if (p->parent != getpid() || find(c, p->pid) != NULL)
+		if (process->parent != getpid() || find_child(c, process->pid) != NULL)
 			continue;
-		enum owner owner = owner_of(c, p);
-		if (owner == OWNER_ENDED || (owner == OWNER_NOBODY && p->began < first))
-			any = kill(p->pid, SIGKILL) == 0 || any;
+		enum owner owner = orphan_owner(c, process);
+		if (owner == OWNER_ENDED ||
+		    (owner == OWNER_UNKNOWN && process->start_ticks < oldest))
+			any = kill(process->pid, SIGKILL) == 0 || any;
 	}
-	processes_fini(&all);
+	procfs_snapshot_fini(&processes);
 	return any;
 }
 
@@ -302,7 +308,7 @@ static bool has_children(void)
 	return waitid(P_ALL, 0, &info, WEXITED | WNOHANG | WNOWAIT) == 0;
 }
 
-static void forget(struct children *c, struct child *child)
+static void remove_child(struct children *c, struct child *child)
 {
 	struct child **at = &c->first;
 
@@ -311,7 +317,7 @@ static void forget(struct children *c, struct child *child)
 	*at = child->next;
 	free(child);
 	if (c->first == NULL)
-		c->weigh_us = UINT64_MAX;
+		c->next_memory_check_us = UINT64_MAX;
 }
 
 bool children_reap(struct children *c, uint64_t now_us, struct event *out)
@@ -321,9 +327,9 @@ bool children_reap(struct children *c, uint64_t now_us, struct event *out)
 
 	/* While it is not yet waited for, its number is nobody else's: only so is the group's kill safe. */
 	while (waitid(P_ALL, 0, &info, WEXITED | WNOHANG | WNOWAIT) == 0 && info.si_pid > 0) {
-		struct child *child = find(c, info.si_pid);
+		struct child *child = find_child(c, info.si_pid);
 
-		if (child == NULL && starts_have(c->starts, info.si_pid))
+		if (child == NULL && spawn_pool_has_pid(c->spawn_pool, info.si_pid))
 			return false; /* that it began is told first */
 		if (child != NULL) {
 			kill(-child->pid, SIGKILL);
@@ -335,24 +341,25 @@ bool children_reap(struct children *c, uint64_t now_us, struct event *out)
 			info.si_pid = 0;
 			continue;
 		}
-		uint64_t size[STREAMS] = {0};
-		if (pump_close(&child->pump))
-			output_end(&child->output, c->watches, size);
+		uint64_t size[STREAM_COUNT] = {0};
+		if (output_pump_close(&child->pump))
+			output_watch_finish(&child->output, c->inotify_fd, size);
 		out->kind = EVENT_EXITED;
 		out->exited.pid = child->pid;
 		out->exited.status = status;
 		out->exited.out_size = size[STREAM_OUT];
 		out->exited.err_size = size[STREAM_ERR];
-		out->exited.starved =
-			child->starved ||
-			(child->memory != 0 && bounds_starved(&c->controllers, child->cgroup));
-		out->exited.clean = put_by(child, size);
-		out->exited.lost = child->pump.lost;
-		if (child->bounded)
-			bounds_clear(&c->controllers, child->cgroup);
-		forget(c, child);
-		if (c->sweep_us == UINT64_MAX && has_children())
-			c->sweep_us = c->first == NULL ? now_us : now_us + SWEEP_US;
+		out->exited.oom_killed =
+			child->oom_killed ||
+			(child->memory_limit != 0 &&
+			 resource_limits_oom_killed(&c->controllers, child->cgroup));
+		out->exited.clean = recycle_directory(child, size);
+		out->exited.output_lost = child->pump.output_lost;
+		if (child->has_limits)
+			resource_limits_reset(&c->controllers, child->cgroup);
+		remove_child(c, child);
+		if (c->next_sweep_us == UINT64_MAX && has_children())
+			c->next_sweep_us = c->first == NULL ? now_us : now_us + SWEEP_INTERVAL_US;
 		return true;
 	}
 	return false;
@@ -360,87 +367,89 @@ bool children_reap(struct children *c, uint64_t now_us, struct event *out)
 
 /* What the kernel does not end as a whole when its memory is used up: version 1 of cgroups kills one process of it, and
  * without a controller nobody does. So it happens a moment later. */
-static void weigh(struct children *c, uint64_t now_us)
+static void check_memory(struct children *c, uint64_t now_us)
 {
-	const bool held = controllers_hold(&c->controllers) & HOLDS_MEMORY;
-	struct processes all = {0};
+	const bool kernel_enforces = controllers_capabilities(&c->controllers) & EXEC_CAP_MEMORY;
+	struct procfs_snapshot processes = {0};
 	bool any = false;
 
-	if (!held)
-		processes_init(&all);
+	if (!kernel_enforces)
+		procfs_snapshot_init(&processes);
 	for (struct child *child = c->first; child != NULL; child = child->next) {
-		if (!is_weighed(c, child) || child->starved)
+		if (!needs_memory_check(c, child) || child->oom_killed)
 			continue;
 		any = true;
-		if (held) {
-			child->starved = bounds_starved(&c->controllers, child->cgroup);
+		if (kernel_enforces) {
+			child->oom_killed =
+				resource_limits_oom_killed(&c->controllers, child->cgroup);
 		} else {
-			processes_mark(&all, child->pid);
-			child->starved = processes_memory(&all) > child->memory;
+			procfs_mark_tree(&processes, child->pid);
+			child->oom_killed = procfs_marked_memory(&processes) > child->memory_limit;
 		}
-		if (child->starved)
+		if (child->oom_killed)
 			children_kill(c, child->pid, SIGKILL);
 	}
-	processes_fini(&all);
-	c->weigh_us = any ? now_us + WEIGH_US : UINT64_MAX;
+	procfs_snapshot_fini(&processes);
+	c->next_memory_check_us = any ? now_us + MEMORY_CHECK_INTERVAL_US : UINT64_MAX;
 }
 
 void children_sweep(struct children *c, uint64_t now_us)
 {
-	if (now_us >= c->weigh_us)
-		weigh(c, now_us);
-	if (now_us < c->sweep_us)
+	if (now_us >= c->next_memory_check_us)
+		check_memory(c, now_us);
+	if (now_us < c->next_sweep_us)
 		return;
-	bool again = sweep(c) || (c->first == NULL && has_children());
-	c->sweep_us = again ? now_us + SWEEP_US : UINT64_MAX;
+	bool again = kill_orphans(c) || (c->first == NULL && has_children());
+	c->next_sweep_us = again ? now_us + SWEEP_INTERVAL_US : UINT64_MAX;
 }
 
 /* --- output --- */
 
-int children_watches(const struct children *c)
+int children_inotify_fd(const struct children *c)
 {
-	return c->watches;
+	return c->inotify_fd;
 }
 
-void children_woken(struct children *c, uint64_t now_us)
+void children_read_inotify(struct children *c, uint64_t now_us)
 {
-	uint8_t said[WOKEN_MAX];
-	struct inotify_event one;
-	ssize_t len = read(c->watches, said, sizeof(said));
+	uint8_t events[INOTIFY_READ_MAX];
+	struct inotify_event event;
+	ssize_t len = read(c->inotify_fd, events, sizeof(events));
 
-	for (ssize_t at = 0; at + (ssize_t)sizeof(one) <= len;
-	     at += (ssize_t)(sizeof(one) + one.len)) {
-		memcpy(&one, said + at, sizeof(one));
-		struct child *child = one.mask & IN_MODIFY ? c->first : NULL;
+	for (ssize_t offset = 0; offset + (ssize_t)sizeof(event) <= len;
+	     offset += (ssize_t)(sizeof(event) + event.len)) {
+		memcpy(&event, events + offset, sizeof(event));
+		struct child *child = event.mask & IN_MODIFY ? c->first : NULL;
 
-		while (child != NULL && !output_woken(&child->output, one.wd, now_us))
+		while (child != NULL && !output_watch_notify(&child->output, event.wd, now_us))
 			child = child->next;
 	}
 }
 
 /* Most are over before they cost a thread: who has written nothing is looked at after 4, 8 and 16 ms, then has one. False: later. */
-static bool may_look(struct child *child, uint64_t now_us)
+static bool start_pump_if_needed(struct child *child, uint64_t now_us)
 {
-	uint64_t age_us = now_us - child->began_us;
+	uint64_t age_us = now_us - child->started_us;
 
-	if (child->pump.runs ||
-	    ((age_us >= BRIEF_US || !pump_is_silent(&child->pump)) && pump_run(&child->pump)))
+	if (child->pump.running ||
+	    ((age_us >= PUMP_THREAD_DELAY_US || !output_pump_is_empty(&child->pump)) &&
+	     output_pump_start(&child->pump)))
 		return true;
-	child->output.look_us = now_us + age_us;
+	child->output.next_check_us = now_us + age_us;
 	return false;
 }
 
-bool children_wrote(struct children *c, uint64_t now_us, struct event *out)
+bool children_next_output(struct children *c, uint64_t now_us, struct event *out)
 {
 	for (struct child *child = c->first; child != NULL; child = child->next) {
-		if (now_us >= child->output.look_us && !may_look(child, now_us))
+		if (now_us >= child->output.next_check_us && !start_pump_if_needed(child, now_us))
 			continue;
-		if (!output_look(&child->output, c->watches, now_us))
+		if (!output_watch_check(&child->output, c->inotify_fd, now_us))
 			continue;
-		out->kind = EVENT_WROTE;
+		out->kind = EVENT_CHILD_OUTPUT;
 		out->exited.pid = child->pid;
-		out->exited.out_size = child->output.end.last.size[STREAM_OUT];
-		out->exited.err_size = child->output.end.last.size[STREAM_ERR];
+		out->exited.out_size = child->output.index.last.size[STREAM_OUT];
+		out->exited.err_size = child->output.index.last.size[STREAM_ERR];
 		return true;
 	}
 	return false;
@@ -448,12 +457,13 @@ bool children_wrote(struct children *c, uint64_t now_us, struct event *out)
 
 uint64_t children_deadline_us(const struct children *c)
 {
-	uint64_t least = c->weigh_us < c->sweep_us ? c->weigh_us : c->sweep_us;
+	uint64_t deadline_us = c->next_memory_check_us < c->next_sweep_us ? c->next_memory_check_us
+									  : c->next_sweep_us;
 
 	for (const struct child *child = c->first; child != NULL; child = child->next)
-		if (child->output.look_us < least)
-			least = child->output.look_us;
-	return least;
+		if (child->output.next_check_us < deadline_us)
+			deadline_us = child->output.next_check_us;
+	return deadline_us;
 }
 
 static void clear_cgroups(const char *cgroup)
@@ -469,33 +479,34 @@ static void clear_cgroups(const char *cgroup)
 		if (len <= 0 || (size_t)len >= sizeof(path))
 			continue;
 		cgroup_kill(path);
-		cgroup_spend(path); /* nobody knows any more whose limits it has */
+		cgroup_mark_stale(path); /* nobody knows any more whose limits it has */
 	}
 	if (directory != NULL)
 		closedir(directory);
 }
 
-uint32_t children_clear(const char *node, const char *cgroup)
+uint32_t children_kill_leftovers(const char *node, const char *cgroup)
 {
 	static char environment[JOB_TEXT_MAX];
-	char entry[NAME_ROOM];
-	struct processes all;
+	char entry[MARKER_SIZE];
+	struct procfs_snapshot processes;
 	uint32_t killed = 0;
 
 	clear_cgroups(cgroup);
 	if (node[0] == '\0')
 		return 0;
 	snprintf(entry, sizeof(entry), "WITAN_NODE=%s", node);
-	processes_init(&all);
-	for (uint32_t i = 0; i < all.count; i++) {
-		const struct process *p = &all.at[i];
+	procfs_snapshot_init(&processes);
+	for (uint32_t i = 0; i < processes.count; i++) {
+		const struct procfs_process *process = &processes.items[i];
 		size_t len = 0;
 
-		if (p->pid != getpid() && p->pid != getppid())
-			len = process_environment(p->pid, environment, sizeof(environment));
-		if (len > 0 && environment_has(environment, len, entry))
-			killed += kill(p->pid, SIGKILL) == 0;
+		if (process->pid != getpid() && process->pid != getppid())
+			len = procfs_read_environment(process->pid, environment,
+						      sizeof(environment));
+		if (len > 0 && procfs_environment_has(environment, len, entry))
+			killed += kill(process->pid, SIGKILL) == 0;
 	}
-	processes_fini(&all);
+	procfs_snapshot_fini(&processes);
 	return killed;
 }

@@ -34,9 +34,10 @@
 #include "sched/keeper/os/socket.h"
 #include "sched/proto/keeper_protocol.h"
 
-#define OUT_MAX  (4u << 20)  /* words an agent has not read; then it is dropped and comes again */
-#define READ_MAX (64u << 10) /* bytes taken at one time */
-#define START_MS 2           /* the word of a start waits so long for that of its end */
+#define SEND_BUFFER_MAX                                                                            \
+	(4u << 20) /* words an agent has not read; then it is dropped and comes again */
+#define READ_MAX    (64u << 10) /* bytes taken at one time */
+#define COALESCE_MS 2           /* the word of a start waits so long for that of its end */
 
 struct options {
 	const char *socket;
@@ -48,7 +49,7 @@ struct options {
 	char data_dir[KEEPER_TEXT_MAX];
 };
 
-struct doors {
+struct keeper_daemon {
 	struct keeper *keeper;
 	struct children *children;
 	struct outbox *outbox;
@@ -61,11 +62,11 @@ struct doors {
 	int timer_fd;
 	struct buffer in;
 	struct buffer out;
-	bool waits; /* all of `out` may go with what comes next */
-	bool over;
+	bool coalescing; /* all of `out` may go with what comes next */
+	bool exiting;
 };
 
-static struct event event_of(enum event_kind kind)
+static struct event make_event(enum event_kind kind)
 {
 	return (struct event){.kind = kind, .now_us = clock_now_us(), .wall_us = clock_wall_us()};
 }
@@ -77,52 +78,52 @@ static void log_line(enum log_level level, const char *text)
 	fprintf(stderr, "witan keeper: %s: %s\n", log_level_name(level), text);
 }
 
-static void queue(struct doors *d, struct bytes word, bool may_wait)
+static void queue_message(struct keeper_daemon *d, struct bytes message, bool may_coalesce)
 {
 	if (d->agent_fd < 0)
 		return;
-	d->waits = may_wait && (d->waits || d->out.len == 0);
-	if (keeper_frame(word, &d->out) != OK)
+	d->coalescing = may_coalesce && (d->coalescing || d->out.len == 0);
+	if (keeper_frame_encode(message, &d->out) != OK)
 		shutdown(d->agent_fd, SHUT_RDWR); /* it does not read: it may come again */
 }
 
 /* One event to the core, and what it asks for. */
-static void feed(struct doors *d, const struct event *e)
+static void dispatch(struct keeper_daemon *d, const struct event *event)
 {
-	keeper_step(d->keeper, e, d->outbox);
+	keeper_step(d->keeper, event, d->outbox);
 	for (size_t i = 0; i < outbox_count(d->outbox); i++) {
-		const struct effect *f = outbox_at(d->outbox, i);
+		const struct effect *effect = outbox_at(d->outbox, i);
 
-		if (f->kind == EFFECT_SPAWN)
-			children_spawn(d->children, &f->spawn, e->now_us);
-		else if (f->kind == EFFECT_KILL)
-			children_kill(d->children, f->kill.pid, f->kill.signal);
-		else if (f->kind == EFFECT_AGENT)
-			queue(d, f->send.body, e->kind == EVENT_SPAWNED);
-		else if (f->kind == EFFECT_LOG)
-			log_line(f->log.level, f->log.text);
-		else if (f->kind == EFFECT_EXIT)
-			d->over = true;
+		if (effect->kind == EFFECT_SPAWN)
+			children_spawn(d->children, &effect->spawn, event->now_us);
+		else if (effect->kind == EFFECT_KILL)
+			children_kill(d->children, effect->kill.pid, effect->kill.signal);
+		else if (effect->kind == EFFECT_AGENT)
+			queue_message(d, effect->send.body, event->kind == EVENT_SPAWNED);
+		else if (effect->kind == EFFECT_LOG)
+			log_line(effect->log.level, effect->log.text);
+		else if (effect->kind == EFFECT_EXIT)
+			d->exiting = true;
 	}
 	outbox_clear(d->outbox);
 }
 
-static void started(struct doors *d)
+static void collect_spawned(struct keeper_daemon *d)
 {
-	struct event e = event_of(EVENT_SPAWNED);
+	struct event event = make_event(EVENT_SPAWNED);
 
-	while (children_started(d->children, &e)) {
-		feed(d, &e);
-		e = event_of(EVENT_SPAWNED);
+	while (children_next_spawned(d->children, &event)) {
+		dispatch(d, &event);
+		event = make_event(EVENT_SPAWNED);
 	}
 }
 
-static void stop(struct doors *d)
+static void request_stop(struct keeper_daemon *d)
 {
-	struct event e = event_of(EVENT_SIGNAL);
+	struct event event = make_event(EVENT_SIGNAL);
 
-	e.signal = SIGNAL_STOP;
-	feed(d, &e);
+	event.signal = SIGNAL_STOP;
+	dispatch(d, &event);
 }
 
 /* --- the agent --- */
@@ -134,19 +135,19 @@ static ino_t inode_of(const char *path)
 	return stat(path, &st) == 0 ? st.st_ino : 0;
 }
 
-static bool owns_socket(const struct doors *d)
+static bool owns_socket(const struct keeper_daemon *d)
 {
 	return inode_of(d->socket) == d->socket_inode;
 }
 
 /* A keeper is requested although one runs. If the data directory was emptied, no agent can reach us again: exit, so that
  * systemd can start the successor. Any other request is refused. */
-static void successor_requested(struct doors *d)
+static void handle_activation(struct keeper_daemon *d)
 {
 	if (d->agent_fd < 0 && !owns_socket(d)) {
 		close(d->activation_fd);
 		d->activation_fd = -1;
-		stop(d);
+		request_stop(d);
 		return;
 	}
 	log_line(LOG_LEVEL_WARN, "start request refused: this keeper serves another node");
@@ -155,9 +156,9 @@ static void successor_requested(struct doors *d)
 		close(fd);
 }
 
-static void agent_gone(struct doors *d)
+static void disconnect_agent(struct keeper_daemon *d)
 {
-	struct event e = event_of(EVENT_AGENT);
+	struct event event = make_event(EVENT_AGENT);
 
 	if (d->agent_fd < 0)
 		return;
@@ -165,10 +166,10 @@ static void agent_gone(struct doors *d)
 	d->agent_fd = -1;
 	buffer_clear(&d->in);
 	buffer_clear(&d->out);
-	feed(d, &e);
+	dispatch(d, &event);
 }
 
-static void agent_comes(struct doors *d)
+static void accept_agent(struct keeper_daemon *d)
 {
 	int fd = accept4(d->listen_fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
 
@@ -178,8 +179,8 @@ static void agent_comes(struct doors *d)
 		log_line(LOG_LEVEL_WARN, "a stranger called: refused");
 		close(fd);
 		/* The node was restarted as another user, and needs a keeper of that user. */
-		if (d->agent_fd < 0 && keeper_running(d->keeper) == 0)
-			stop(d);
+		if (d->agent_fd < 0 && keeper_running_count(d->keeper) == 0)
+			request_stop(d);
 		return;
 	}
 	if (d->agent_fd >= 0) { /* the newest wins; nobody went, so nobody is told */
@@ -188,61 +189,62 @@ static void agent_comes(struct doors *d)
 		buffer_clear(&d->out);
 	}
 	d->agent_fd = fd;
-	struct event e = event_of(EVENT_AGENT);
-	e.agent.up = true;
-	feed(d, &e);
+	struct event event = make_event(EVENT_AGENT);
+	event.agent.up = true;
+	dispatch(d, &event);
 }
 
 /* Words already complete in d->in. False when the agent talks nonsense. */
-static bool take_words(struct doors *d)
+static bool dispatch_messages(struct keeper_daemon *d)
 {
 	struct bytes body;
-	size_t used, done = 0;
+	size_t consumed, offset = 0;
 	enum err err;
 
 	for (;;) {
-		err = keeper_unframe(bytes_of(d->in.at + done, d->in.len - done), &body, &used);
+		err = keeper_frame_decode(bytes_of(d->in.data + offset, d->in.len - offset), &body,
+					  &consumed);
 		if (err != OK)
 			break;
-		struct event e = event_of(EVENT_AGENT);
-		e.agent.up = true;
-		e.agent.body = body;
-		feed(d, &e);
-		done += used;
+		struct event event = make_event(EVENT_AGENT);
+		event.agent.up = true;
+		event.agent.body = body;
+		dispatch(d, &event);
+		offset += consumed;
 	}
-	buffer_skip(&d->in, done);
-	return err == ERR_SHORT;
+	buffer_consume(&d->in, offset);
+	return err == ERR_TRUNCATED;
 }
 
-static void agent_reads(struct doors *d)
+static void read_from_agent(struct keeper_daemon *d)
 {
-	uint8_t *to = buffer_room(&d->in, READ_MAX);
+	uint8_t *space = buffer_reserve(&d->in, READ_MAX);
 
-	must(to != NULL);
-	ssize_t got = recv(d->agent_fd, to, READ_MAX, 0);
-	if (got < 0 && (errno == EAGAIN || errno == EINTR))
+	must(space != NULL);
+	ssize_t received = recv(d->agent_fd, space, READ_MAX, 0);
+	if (received < 0 && (errno == EAGAIN || errno == EINTR))
 		return;
-	if (got <= 0) {
-		agent_gone(d);
+	if (received <= 0) {
+		disconnect_agent(d);
 		return;
 	}
-	d->in.len += (size_t)got;
-	if (!take_words(d)) {
+	d->in.len += (size_t)received;
+	if (!dispatch_messages(d)) {
 		log_line(LOG_LEVEL_WARN, "the agent's bytes made no sense: closed");
-		agent_gone(d);
+		disconnect_agent(d);
 	}
 }
 
-static void agent_writes(struct doors *d)
+static void flush_to_agent(struct keeper_daemon *d)
 {
 	while (d->agent_fd >= 0 && d->out.len > 0) {
-		ssize_t put = send(d->agent_fd, d->out.at, d->out.len, MSG_NOSIGNAL);
+		ssize_t sent = send(d->agent_fd, d->out.data, d->out.len, MSG_NOSIGNAL);
 
-		if (put > 0) {
-			buffer_skip(&d->out, (size_t)put);
+		if (sent > 0) {
+			buffer_consume(&d->out, (size_t)sent);
 		} else {
 			if (errno != EAGAIN && errno != EINTR)
-				agent_gone(d);
+				disconnect_agent(d);
 			return;
 		}
 	}
@@ -250,121 +252,125 @@ static void agent_writes(struct doors *d)
 
 /* --- signals and time --- */
 
-static void signals(struct doors *d)
+static void handle_signals(struct keeper_daemon *d)
 {
 	struct signalfd_siginfo info;
-	struct event e;
+	struct event event;
 
 	while (read(d->signal_fd, &info, sizeof(info)) == (ssize_t)sizeof(info))
 		if (info.ssi_signo != (uint32_t)SIGCHLD)
-			stop(d);
-	e = event_of(EVENT_EXITED);
-	while (children_reap(d->children, e.now_us, &e)) {
-		feed(d, &e);
-		e = event_of(EVENT_EXITED);
+			request_stop(d);
+	event = make_event(EVENT_EXITED);
+	while (children_reap(d->children, event.now_us, &event)) {
+		dispatch(d, &event);
+		event = make_event(EVENT_EXITED);
 	}
 }
 
-static uint64_t least(uint64_t a, uint64_t b)
+static uint64_t min_u64(uint64_t a, uint64_t b)
 {
 	return a < b ? a : b;
 }
 
-static void arm(struct doors *d)
+static void arm_timer(struct keeper_daemon *d)
 {
-	uint64_t due = least(keeper_deadline_us(d->keeper), children_deadline_us(d->children));
+	uint64_t due_us = min_u64(keeper_deadline_us(d->keeper), children_deadline_us(d->children));
 	struct itimerspec when = {0};
 
-	if (due != UINT64_MAX) {
-		due = due == 0 ? 1 : due; /* zero would disarm; the past fires at once */
-		when.it_value.tv_sec = (time_t)(due / 1000000u);
-		when.it_value.tv_nsec = (long)(due % 1000000u) * 1000;
+	if (due_us != UINT64_MAX) {
+		due_us = due_us == 0 ? 1 : due_us; /* zero would disarm; the past fires at once */
+		when.it_value.tv_sec = (time_t)(due_us / 1000000u);
+		when.it_value.tv_nsec = (long)(due_us % 1000000u) * 1000;
 	}
 	timerfd_settime(d->timer_fd, TFD_TIMER_ABSTIME, &when, NULL);
 }
 
-static void woken(struct doors *d)
+static void handle_timer(struct keeper_daemon *d)
 {
-	struct event e = event_of(EVENT_WAKE);
+	struct event event = make_event(EVENT_WAKE);
 	uint64_t count;
 
 	(void)!read(d->timer_fd, &count, sizeof(count));
-	children_sweep(d->children, e.now_us);
-	feed(d, &e);
+	children_sweep(d->children, event.now_us);
+	dispatch(d, &event);
 }
 
-static void output(struct doors *d, bool woken)
+static void collect_output(struct keeper_daemon *d, bool inotify_ready)
 {
-	struct event e = event_of(EVENT_WROTE);
+	struct event event = make_event(EVENT_CHILD_OUTPUT);
 
-	if (woken)
-		children_woken(d->children, e.now_us);
-	while (children_wrote(d->children, e.now_us, &e))
-		feed(d, &e);
+	if (inotify_ready)
+		children_read_inotify(d->children, event.now_us);
+	while (children_next_output(d->children, event.now_us, &event))
+		dispatch(d, &event);
 }
 
-static void turn(struct doors *d)
+static void poll_once(struct keeper_daemon *d)
 {
-	const bool waits = d->waits && d->out.len > 0, writes = !waits && d->out.len > 0;
-	const int look_ms = children_look_ms(d->children, clock_now_us());
+	const bool coalescing = d->coalescing && d->out.len > 0,
+		   wants_write = !coalescing && d->out.len > 0;
+	const int spawn_poll_ms = children_poll_timeout_ms(d->children, clock_now_us());
 	struct pollfd fds[] = {
 		{.fd = d->signal_fd, .events = POLLIN},
 		{.fd = d->timer_fd, .events = POLLIN},
 		{.fd = d->listen_fd, .events = POLLIN},
-		{.fd = d->agent_fd, .events = (short)(writes ? POLLIN | POLLOUT : POLLIN)},
-		{.fd = children_watches(d->children), .events = POLLIN},
+		{.fd = d->agent_fd, .events = (short)(wants_write ? POLLIN | POLLOUT : POLLIN)},
+		{.fd = children_inotify_fd(d->children), .events = POLLIN},
 		{.fd = d->activation_fd, .events = POLLIN},
 	};
 
-	arm(d);
-	if (poll(fds, sizeof(fds) / sizeof(fds[0]), waits ? START_MS : look_ms) < 0)
+	arm_timer(d);
+	if (poll(fds, sizeof(fds) / sizeof(fds[0]), coalescing ? COALESCE_MS : spawn_poll_ms) < 0)
 		return;
-	if (look_ms >= 0)
-		started(d);
-	if (fds[0].revents || look_ms >= 0) /* who ended while others began was left for later */
-		signals(d);
+	if (spawn_poll_ms >= 0)
+		collect_spawned(d);
+	if (fds[0].revents ||
+	    spawn_poll_ms >= 0) /* who ended while others began was left for later */
+		handle_signals(d);
 	if (fds[1].revents)
-		woken(d);
+		handle_timer(d);
 	if (fds[1].revents || fds[4].revents)
-		output(d, fds[4].revents != 0);
+		collect_output(d, fds[4].revents != 0);
 	if (fds[3].revents & (POLLIN | POLLHUP | POLLERR) && d->agent_fd >= 0)
-		agent_reads(d);
+		read_from_agent(d);
 	if (fds[2].revents)
-		agent_comes(d);
+		accept_agent(d);
 	if (fds[5].revents)
-		successor_requested(d);
-	if (waits || !d->waits)
-		agent_writes(d);
+		handle_activation(d);
+	if (coalescing || !d->coalescing)
+		flush_to_agent(d);
 }
 
 /* --- start --- */
 
 /* The trial launch, and the fallbacks that came before it. */
-static struct self_test self_test(struct doors *d, const struct options *o,
-				  struct delegation *cgroup)
+static struct self_test run_self_test(struct keeper_daemon *d, const struct options *options,
+				      struct delegation *cgroup)
 {
-	struct self_test test = children_self_test(d->children, cgroup->path, o->data_dir);
+	struct self_test test = children_self_test(d->children, cgroup->path, options->data_dir);
 
 	if (test.result == SELF_TEST_FAILED || test.result == SELF_TEST_DEGRADED)
 		return test;
 	if (cgroup->error.text[0] != '\0')
-		return self_test_of(SELF_TEST_DEGRADED, TRIAL_NO_CGROUPS, cgroup->error.text);
-	if (o->unit_error[0] != '\0')
+		return self_test_of(SELF_TEST_DEGRADED, SELF_TEST_NO_CGROUPS, cgroup->error.text);
+	if (options->unit_error[0] != '\0')
 		return self_test_of(SELF_TEST_DEGRADED, "jobs run in the agent's unit",
-				    o->unit_error);
+				    options->unit_error);
 	return test;
 }
 
-static bool doors_open(struct doors *d, const struct options *o, struct delegation *cgroup)
+static bool daemon_init(struct keeper_daemon *d, const struct options *options,
+			struct delegation *cgroup)
 {
 	sigset_t set;
 	struct rlimit files;
-	const char *why;
+	const char *error;
 
 	/* First: it keeps the limits as they were given to us. */
-	d->children = children_open(o->user, cgroup->path, &why);
+	d->children = children_open(options->user, cgroup->path, &error);
 	if (d->children == NULL) {
-		fprintf(stderr, "witan keeper: jobs can not run as `%s`: %s\n", o->user, why);
+		fprintf(stderr, "witan keeper: jobs can not run as `%s`: %s\n", options->user,
+			error);
 		return false;
 	}
 	if (getrlimit(RLIMIT_NOFILE, &files) == 0) {
@@ -388,20 +394,20 @@ static bool doors_open(struct doors *d, const struct options *o, struct delegati
 	must(d->signal_fd >= 0);
 	must(d->timer_fd >= 0);
 	d->outbox = outbox_open();
-	const struct self_test test = self_test(d, o, cgroup);
-	d->keeper =
-		keeper_open(&(struct keeper_config){.now_us = clock_now_us(),
-						    .pid = getpid(),
-						    .cgroup = cgroup->path,
-						    .self_test = test,
-						    .can_hold = children_can_hold(d->children)});
+	const struct self_test test = run_self_test(d, options, cgroup);
+	d->keeper = keeper_open(
+		&(struct keeper_config){.now_us = clock_now_us(),
+					.pid = getpid(),
+					.cgroup = cgroup->path,
+					.self_test = test,
+					.capabilities = children_capabilities(d->children)});
 	d->agent_fd = -1;
 	buffer_init(&d->in, KEEPER_FRAME_MAX + 4 + READ_MAX);
-	buffer_init(&d->out, OUT_MAX);
+	buffer_init(&d->out, SEND_BUFFER_MAX);
 	return true;
 }
 
-static void doors_close(struct doors *d)
+static void daemon_fini(struct keeper_daemon *d)
 {
 	if (d->agent_fd >= 0)
 		close(d->agent_fd);
@@ -416,7 +422,7 @@ static void doors_close(struct doors *d)
 }
 
 /* Our own descriptors from now on are 0 to 2 and the listener: what the agent had open is not ours to keep. */
-static void close_others(int keep)
+static void close_inherited_fds(int keep)
 {
 	if (keep < 0) {
 		syscall(SYS_close_range, 3u, ~0u, 0u);
@@ -428,12 +434,12 @@ static void close_others(int keep)
 }
 
 /* Beside the socket, for whoever has to end us: the agent that listened first is not who answers. */
-static void write_pid(const char *socket, bool stands)
+static void update_pid_file(const char *socket, bool running)
 {
 	char path[KEEPER_TEXT_MAX], text[32];
 
 	snprintf(path, sizeof(path), "%s.pid", socket);
-	if (!stands) {
+	if (!running) {
 		unlink(path);
 		return;
 	}
@@ -447,7 +453,7 @@ static void write_pid(const char *socket, bool stands)
 
 /* Into the background: the agent waits for its child, which is gone at once, and we are nobody's. A log beside the
  * socket, since what we were started with may be a pipe that somebody reads to its end. */
-static bool into_background(const struct options *o)
+static bool daemonize(const struct options *options)
 {
 	char path[KEEPER_TEXT_MAX];
 	pid_t pid = fork();
@@ -456,7 +462,7 @@ static bool into_background(const struct options *o)
 		_exit(pid < 0 ? 1 : 0);
 	setsid();
 	int null_fd = open("/dev/null", O_RDWR);
-	snprintf(path, sizeof(path), "%s.log", o->socket);
+	snprintf(path, sizeof(path), "%s.log", options->socket);
 	int log_fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_APPEND | O_NOFOLLOW, 0640);
 	if (null_fd < 0 || dup2(null_fd, 0) < 0 || dup2(null_fd, 1) < 0)
 		return false;
@@ -468,9 +474,9 @@ static bool into_background(const struct options *o)
 	return chdir("/") == 0;
 }
 
-static bool options_read(int argc, char **argv, struct options *o)
+static bool parse_options(int argc, char **argv, struct options *options)
 {
-	static const struct option known[] = {
+	static const struct option long_options[] = {
 		{"socket", required_argument, NULL, 's'},
 		{"node", required_argument, NULL, 'n'},
 		{"cgroup", required_argument, NULL, 'c'},
@@ -482,29 +488,30 @@ static bool options_read(int argc, char **argv, struct options *o)
 	char socket[KEEPER_TEXT_MAX];
 	int c;
 
-	*o = (struct options){
+	*options = (struct options){
 		.node = "", .cgroup = "none", .user = "", .unit_error = "", .listen_fd = -1};
 	optind = 1;
-	while ((c = getopt_long(argc, argv, "", known, NULL)) != -1) {
+	while ((c = getopt_long(argc, argv, "", long_options, NULL)) != -1) {
 		if (c == 's')
-			o->socket = optarg;
+			options->socket = optarg;
 		else if (c == 'n')
-			o->node = optarg;
+			options->node = optarg;
 		else if (c == 'c')
-			o->cgroup = optarg;
+			options->cgroup = optarg;
 		else if (c == 'u')
-			o->user = optarg;
+			options->user = optarg;
 		else if (c == 'e')
-			o->unit_error = optarg;
+			options->unit_error = optarg;
 		else if (c == 'l')
-			o->listen_fd = (int)strtol(optarg, NULL, 10);
+			options->listen_fd = (int)strtol(optarg, NULL, 10);
 		else
 			return false;
 	}
-	if (o->socket == NULL || optind != argc || strlen(o->socket) >= KEEPER_TEXT_MAX - 8)
+	if (options->socket == NULL || optind != argc ||
+	    strlen(options->socket) >= KEEPER_TEXT_MAX - 8)
 		return false;
-	snprintf(socket, sizeof(socket), "%s", o->socket);
-	snprintf(o->data_dir, sizeof(o->data_dir), "%s", dirname(socket));
+	snprintf(socket, sizeof(socket), "%s", options->socket);
+	snprintf(options->data_dir, sizeof(options->data_dir), "%s", dirname(socket));
 	return true;
 }
 
@@ -515,32 +522,33 @@ static int usage(void)
 	return 64;
 }
 
-static int serve(struct options *o, struct delegation cgroup, int activation_fd)
+static int serve(struct options *options, struct delegation cgroup, int activation_fd)
 {
-	struct doors d = {.listen_fd = o->listen_fd,
-			  .activation_fd = activation_fd,
-			  .socket = o->socket,
-			  .socket_inode = inode_of(o->socket)};
+	struct keeper_daemon d = {.listen_fd = options->listen_fd,
+				  .activation_fd = activation_fd,
+				  .socket = options->socket,
+				  .socket_inode = inode_of(options->socket)};
 
 	fcntl(d.listen_fd, F_SETFD, FD_CLOEXEC);
 	fcntl(d.listen_fd, F_SETFL, O_NONBLOCK);
-	if (o->user[0] == '\0' && geteuid() == 0 && getpwnam("witan") != NULL)
-		o->user = "witan"; /* root runs nobody's jobs when it has a choice */
-	uint32_t killed = children_clear(o->node, cgroup.path); /* before anybody is answered */
+	if (options->user[0] == '\0' && geteuid() == 0 && getpwnam("witan") != NULL)
+		options->user = "witan"; /* root runs nobody's jobs when it has a choice */
+	uint32_t killed = children_kill_leftovers(options->node,
+						  cgroup.path); /* before anybody is answered */
 	if (killed > 0)
 		fprintf(stderr, "witan keeper: killed what an earlier keeper left: count=%u\n",
 			killed);
-	if (!doors_open(&d, o, &cgroup))
+	if (!daemon_init(&d, options, &cgroup))
 		return 78;
-	write_pid(o->socket, true);
-	while (!d.over)
-		turn(&d);
-	agent_writes(&d);
+	update_pid_file(options->socket, true);
+	while (!d.exiting)
+		poll_once(&d);
+	flush_to_agent(&d);
 	if (owns_socket(&d)) { /* else the files are a successor's */
-		write_pid(o->socket, false);
-		unlink(o->socket);
+		update_pid_file(options->socket, false);
+		unlink(options->socket);
 	}
-	doors_close(&d);
+	daemon_fini(&d);
 	return 0;
 }
 
@@ -548,39 +556,41 @@ static int service_main(void)
 {
 	static struct keeper_service service;
 	struct os_error error;
-	struct options o;
+	struct options options;
 
 	if (!keeper_service_accept(&service, &error)) {
 		fprintf(stderr, "witan keeper: cannot accept a node's start request: %s\n",
 			error.text);
 		return 1;
 	}
-	if (!options_read(service.argc, service.argv, &o))
+	if (!parse_options(service.argc, service.argv, &options))
 		return usage();
-	o.listen_fd = service.listen_fd;
-	file_owner_adopt(o.data_dir);
-	return serve(&o, strcmp(o.cgroup, "auto") == 0 ? service.cgroup : delegation_find(o.cgroup),
+	options.listen_fd = service.listen_fd;
+	file_owner_adopt(options.data_dir);
+	return serve(&options,
+		     strcmp(options.cgroup, "auto") == 0 ? service.cgroup
+							 : delegation_find(options.cgroup),
 		     service.activation_fd);
 }
 
 int keeper_main(int argc, char **argv)
 {
-	struct options o;
+	struct options options;
 
 	if (argc == 2 && strcmp(argv[1], "--service") == 0)
 		return service_main();
-	if (!options_read(argc, argv, &o))
+	if (!parse_options(argc, argv, &options))
 		return usage();
-	close_others(o.listen_fd);
-	file_owner_adopt(o.data_dir);
-	if (o.listen_fd >= 0 && !into_background(&o))
+	close_inherited_fds(options.listen_fd);
+	file_owner_adopt(options.data_dir);
+	if (options.listen_fd >= 0 && !daemonize(&options))
 		return 1;
-	if (o.listen_fd < 0)
-		o.listen_fd = keeper_listen(o.socket);
-	if (o.listen_fd < 0) {
-		fprintf(stderr, "witan keeper: can not listen at %s: %s\n", o.socket,
-			strerror(-o.listen_fd));
+	if (options.listen_fd < 0)
+		options.listen_fd = keeper_listen(options.socket);
+	if (options.listen_fd < 0) {
+		fprintf(stderr, "witan keeper: can not listen at %s: %s\n", options.socket,
+			strerror(-options.listen_fd));
 		return 1;
 	}
-	return serve(&o, delegation_find(o.cgroup), -1);
+	return serve(&options, delegation_find(options.cgroup), -1);
 }

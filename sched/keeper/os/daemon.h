@@ -15,12 +15,12 @@
 int keeper_main(int argc, char **argv);
 
 /* How one is started. */
-struct keeper_start {
-	const char *root;    /* its agent's data directory */
-	const char *program; /* the path of this very binary; NULL: /proc/self/exe */
-	const char *node;    /* its agent's id */
-	const char *user;    /* whom jobs run as; NULL or "": its own choice */
-	const char *cgroup;  /* NULL: auto */
+struct keeper_start_options {
+	const char *data_dir; /* its agent's data directory */
+	const char *program;  /* the path of this very binary; NULL: /proc/self/exe */
+	const char *node;     /* its agent's id */
+	const char *user;     /* whom jobs run as; NULL or "": its own choice */
+	const char *cgroup;   /* NULL: auto */
 	const char *
 		service; /* the systemd socket that starts it; NULL, "" or unreachable: it is started as our child */
 	/* Requests to `service` since a keeper last answered; the caller resets it then. */
@@ -30,6 +30,6 @@ struct keeper_start {
 /* A connected, non-blocking, close-on-exec stream socket to the keeper of that data directory, which is started when none
  * listens. Blocks for a few milliseconds at most. Negative errno when it can not be done. A keeper that is just ending
  * still takes a call, which then falls before it is answered: call again. */
-int keeper_connect(struct keeper_start *s);
+int keeper_connect(struct keeper_start_options *options);
 
 #endif

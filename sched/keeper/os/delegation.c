@@ -40,12 +40,12 @@ static bool find_own_group(char out[KEEPER_TEXT_MAX])
 	bool found = false;
 
 	while (file != NULL && !found && fgets(line, sizeof(line), file) != NULL) {
-		const char *at = strstr(line, prefix);
+		const char *match = strstr(line, prefix);
 
 		line[strcspn(line, "\n")] = '\0';
-		if (at == NULL || at - line > 5)
+		if (match == NULL || match - line > 5)
 			continue;
-		int len = snprintf(out, KEEPER_TEXT_MAX, "%s%s", mount, at + strlen(prefix));
+		int len = snprintf(out, KEEPER_TEXT_MAX, "%s%s", mount, match + strlen(prefix));
 		found = len > 0 && (size_t)len < PARENT_PATH_MAX;
 	}
 	if (file != NULL)
@@ -83,7 +83,7 @@ static bool create_configured(const char *path, struct delegation *d)
 	snprintf(d->path, sizeof(d->path), "%s", path);
 	snprintf(parent, sizeof(parent), "%s", path);
 	if (cgroup_create(path) == 0)
-		controllers_hand_down(dirname(parent));
+		controllers_enable(dirname(parent));
 	else if (errno != EEXIST)
 		return os_error_set(&d->error, "mkdir", path);
 	return access(path, W_OK) == 0 || os_error_set(&d->error, "access", path);

@@ -11,111 +11,111 @@
 #include "sched/keeper/os/file_owner.h"
 #include "sched/proto/keeper_protocol.h"
 
-#define STOCK_MAX 64u
-#define DIRECTORY (O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
+#define POOL_MAX       64u
+#define OPEN_DIRECTORY (O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
 
-struct stock_name {
+struct pool_name {
 	char s[32];
 };
 
-static struct stock_name stock_name(unsigned number)
+static struct pool_name pool_name(unsigned number)
 {
-	struct stock_name n;
+	struct pool_name name;
 
-	snprintf(n.s, sizeof(n.s), ".stock.%u.old", number);
-	return n;
+	snprintf(name.s, sizeof(name.s), ".stock.%u.old", number);
+	return name;
 }
 
 /* Calls `each` for every entry of a directory just opened, until it says false. */
-static bool walk(int directory, bool (*each)(int directory, const char *name))
+static bool for_each_entry(int dir_fd, bool (*visit)(int dir_fd, const char *name))
 {
-	_Alignas(struct dirent64) char some[1024];
+	_Alignas(struct dirent64) char entries[1024];
 	ssize_t len;
 
-	while ((len = getdents64(directory, some, sizeof(some))) > 0)
-		for (ssize_t at = 0; at < len;) {
-			const struct dirent64 *entry = (const void *)(some + at);
+	while ((len = getdents64(dir_fd, entries, sizeof(entries))) > 0)
+		for (ssize_t offset = 0; offset < len;) {
+			const struct dirent64 *entry = (const void *)(entries + offset);
 
-			at += entry->d_reclen;
+			offset += entry->d_reclen;
 			if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0 &&
-			    !each(directory, entry->d_name))
+			    !visit(dir_fd, entry->d_name))
 				return false;
 		}
 	return len == 0;
 }
 
-static bool never(int directory, const char *name)
+static bool reject_entry(int dir_fd, const char *name)
 {
-	(void)directory;
+	(void)dir_fd;
 	(void)name;
 	return false;
 }
 
-static bool is_empty(int directory, const char *name)
+static bool is_empty(int dir_fd, const char *name)
 {
-	int within = openat(directory, name, DIRECTORY);
-	bool empty = within >= 0 && walk(within, never);
+	int fd = openat(dir_fd, name, OPEN_DIRECTORY);
+	bool empty = fd >= 0 && for_each_entry(fd, reject_entry);
 
-	if (within >= 0)
-		close(within);
+	if (fd >= 0)
+		close(fd);
 	return empty;
 }
 
 /* Nobody else has it open: neither a reader, nor what an earlier job left somewhere with its output in hand. */
-static bool is_alone(int fd)
+static bool is_only_opener(int fd)
 {
 	return fcntl(fd, F_SETLEASE, F_WRLCK) == 0 && fcntl(fd, F_SETLEASE, F_UNLCK) == 0;
 }
 
 /* A file of output as we made it, with `size` bytes at most. */
-static bool may_stay(int fd, off_t size)
+static bool truncate_if_reusable(int fd, off_t max_size)
 {
-	struct stat s;
+	struct stat st;
 
-	return fd >= 0 && fstat(fd, &s) == 0 && S_ISREG(s.st_mode) && s.st_nlink == 1 &&
-	       s.st_uid == file_owner() && s.st_size <= size && is_alone(fd) &&
-	       (s.st_size == 0 || ftruncate(fd, 0) == 0);
+	return fd >= 0 && fstat(fd, &st) == 0 && S_ISREG(st.st_mode) && st.st_nlink == 1 &&
+	       st.st_uid == file_owner() && st.st_size <= max_size && is_only_opener(fd) &&
+	       (st.st_size == 0 || ftruncate(fd, 0) == 0);
 }
 
-static bool may_be_kept(const char *name)
+static bool is_reusable_name(const char *name)
 {
 	return strcmp(name, "out") == 0 || strcmp(name, "err") == 0 || strcmp(name, "status") == 0;
 }
 
-static bool keep_file(int directory, const char *name, off_t size)
+static bool reuse_file(int dir_fd, const char *name, off_t max_size)
 {
-	int fd = openat(directory, name, O_WRONLY | O_NONBLOCK | O_NOFOLLOW | O_CLOEXEC);
-	bool stays = may_stay(fd, size);
+	int fd = openat(dir_fd, name, O_WRONLY | O_NONBLOCK | O_NOFOLLOW | O_CLOEXEC);
+	bool reused = truncate_if_reusable(fd, max_size);
 
 	if (fd >= 0)
 		close(fd);
-	return stays;
+	return reused;
 }
 
 /* Its output, empty, and its own directory, empty, may stay; all else goes. */
-static bool empty_one(int directory, const char *name)
+static bool clear_entry(int dir_fd, const char *name)
 {
 	if (strcmp(name, "work") == 0)
-		return is_empty(directory, name);
-	return (may_be_kept(name) && keep_file(directory, name, INT64_MAX)) ||
-	       unlinkat(directory, name, 0) == 0;
+		return is_empty(dir_fd, name);
+	return (is_reusable_name(name) && reuse_file(dir_fd, name, INT64_MAX)) ||
+	       unlinkat(dir_fd, name, 0) == 0;
 }
 
-static bool is_untouched(int directory, const char *name)
+static bool is_untouched(int dir_fd, const char *name)
 {
-	return may_be_kept(name) ? keep_file(directory, name, 0)
-				 : strcmp(name, "work") == 0 && is_empty(directory, name);
+	return is_reusable_name(name) ? reuse_file(dir_fd, name, 0)
+				      : strcmp(name, "work") == 0 && is_empty(dir_fd, name);
 }
 
 /* Made by us, and for us alone: one that steps share is their user's. */
-static bool is_ours(int directory)
+static bool is_private(int dir_fd)
 {
-	struct stat s;
+	struct stat st;
 
-	return fstat(directory, &s) == 0 && s.st_uid == file_owner() && (s.st_mode & 066) == 0;
+	return fstat(dir_fd, &st) == 0 && st.st_uid == file_owner() && (st.st_mode & 066) == 0;
 }
 
-static bool is_attempt(const char *name)
+static bool is_attempt_name(const char *name)
 {
 	const char *dot = strchr(name, '.');
 
@@ -123,46 +123,46 @@ static bool is_attempt(const char *name)
 }
 
 /* Opens `name` for the walk; true when `each` was content with all that is in it. */
-static bool holds_only(int directory, const char *name, bool (*each)(int, const char *))
+static bool all_entries_pass(int dir_fd, const char *name, bool (*visit)(int, const char *))
 {
-	int within = openat(directory, name, DIRECTORY);
-	bool content = within >= 0 && is_ours(within) && walk(within, each);
+	int fd = openat(dir_fd, name, OPEN_DIRECTORY);
+	bool passed = fd >= 0 && is_private(fd) && for_each_entry(fd, visit);
 
-	if (within >= 0)
-		close(within);
-	return content;
+	if (fd >= 0)
+		close(fd);
+	return passed;
 }
 
-bool stock_put(int directory, const char *name)
+bool dir_pool_put(int dir_fd, const char *name)
 {
 	static unsigned next; /* of this process: where one is there already there are enough */
 
-	if (!is_attempt(name) || !holds_only(directory, name, empty_one) ||
-	    renameat2(directory, name, directory, stock_name(next % STOCK_MAX).s,
-		      RENAME_NOREPLACE) != 0)
+	if (!is_attempt_name(name) || !all_entries_pass(dir_fd, name, clear_entry) ||
+	    renameat2(dir_fd, name, dir_fd, pool_name(next % POOL_MAX).s, RENAME_NOREPLACE) != 0)
 		return false;
 	next++;
 	return true;
 }
 
 /* The keeper's own, behind the agent's: the last one is the first to be used again. */
-static unsigned own;
+static unsigned keeper_stack_depth;
 
-static bool put_own(int directory, const char *name)
+static bool push_keeper_stack(int dir_fd, const char *name)
 {
-	while (own < STOCK_MAX) {
-		int bad = renameat(directory, name, directory, stock_name(STOCK_MAX + own).s);
+	while (keeper_stack_depth < POOL_MAX) {
+		int result =
+			renameat(dir_fd, name, dir_fd, pool_name(POOL_MAX + keeper_stack_depth).s);
 
-		if (bad != 0 && errno != ENOTEMPTY && errno != EEXIST)
+		if (result != 0 && errno != ENOTEMPTY && errno != EEXIST)
 			return false;
-		own++; /* what is there an earlier keeper left: it is ours now */
-		if (bad == 0)
+		keeper_stack_depth++; /* what is there an earlier keeper left: it is ours now */
+		if (result == 0)
 			return true;
 	}
 	return false;
 }
 
-bool stock_put_unused(const char *path)
+bool dir_pool_put_unused(const char *path)
 {
 	char parent[KEEPER_TEXT_MAX];
 
@@ -171,32 +171,33 @@ bool stock_put_unused(const char *path)
 	if (name == NULL)
 		return false;
 	*name++ = '\0';
-	int directory = open(parent, O_PATH | O_DIRECTORY | O_CLOEXEC);
-	bool put = directory >= 0 && is_attempt(name) &&
-		   holds_only(directory, name, is_untouched) && put_own(directory, name);
-	if (directory >= 0)
-		close(directory);
-	return put;
+	int dir_fd = open(parent, O_PATH | O_DIRECTORY | O_CLOEXEC);
+	bool pooled = dir_fd >= 0 && is_attempt_name(name) &&
+		      all_entries_pass(dir_fd, name, is_untouched) &&
+		      push_keeper_stack(dir_fd, name);
+	if (dir_fd >= 0)
+		close(dir_fd);
+	return pooled;
 }
 
-static bool take(const char *to, unsigned number)
+static bool take_numbered(const char *path, unsigned number)
 {
 	char from[KEEPER_TEXT_MAX];
-	const char *last = strrchr(to, '/');
-	int len = snprintf(from, sizeof(from), "%.*s/%s", (int)(last ? last - to : 0), to,
-			   stock_name(number).s);
+	const char *slash = strrchr(path, '/');
+	int len = snprintf(from, sizeof(from), "%.*s/%s", (int)(slash ? slash - path : 0), path,
+			   pool_name(number).s);
 
-	return len > 0 && (size_t)len < sizeof(from) && rename(from, to) == 0;
+	return len > 0 && (size_t)len < sizeof(from) && rename(from, path) == 0;
 }
 
-bool stock_take(const char *to)
+bool dir_pool_take(const char *to)
 {
 	static unsigned next;
 
-	while (own > 0) /* an agent that starts sweeps them */
-		if (take(to, STOCK_MAX + --own))
+	while (keeper_stack_depth > 0) /* an agent that starts sweeps them */
+		if (take_numbered(to, POOL_MAX + --keeper_stack_depth))
 			return true;
-	if (!take(to, next % STOCK_MAX))
+	if (!take_numbered(to, next % POOL_MAX))
 		return false;
 	next++;
 	return true;

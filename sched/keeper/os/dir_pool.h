@@ -11,11 +11,11 @@
 
 /* `name` in the open `directory` is put by. False: it is no attempt's directory as we made it, or enough are there; it stays as
  * it is, with some of its files removed. */
-bool stock_put(int directory, const char *name);
+bool dir_pool_put(int dir_fd, const char *name);
 /* The keeper's: the attempt's directory at `path` is put by, if its output and its own directory are empty and nothing else is
  * there. False: it stays as it is. */
-bool stock_put_unused(const char *path);
+bool dir_pool_put_unused(const char *path);
 /* Gives one the absolute path `to`. False: there is none. */
-bool stock_take(const char *to);
+bool dir_pool_take(const char *to);
 
 #endif

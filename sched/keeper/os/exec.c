@@ -32,16 +32,17 @@
 #include "sched/proto/exec_options.h"
 #include "sched/proto/keeper_protocol.h"
 
-#define GROUPS_MAX     1024
-#define START_MAX_US   UINT64_C(5000000) /* from its birth to its exec */
-#define CANDIDATES     64u               /* places of PATH that are tried */
-#define CANDIDATES_LEN 16384u
-#define ENV_MAX        (ARGV_MAX + 64u)
-#define DYING_MS       50    /* most take one */
-#define HIGH_FD        64    /* of ours while a child is made: above those that it is given */
-#define FILES_SOFT     1024u /* what programs that use select() can bear; they may raise it */
+#define GROUPS_MAX          1024
+#define EXEC_TIMEOUT_US     UINT64_C(5000000) /* from its birth to its exec */
+#define PATH_CANDIDATES_MAX 64u               /* places of PATH that are tried */
+#define CANDIDATE_TEXT_MAX  16384u
+#define ENV_MAX             (ARGV_MAX + 64u)
+#define EXIT_WAIT_MS        50    /* most take one */
+#define HIGH_FD             64    /* of ours while a child is made: above those that it is given */
+#define NOFILE_SOFT_MAX     1024u /* what programs that use select() can bear; they may raise it */
 
-static_assert(SECRET_FD + SECRETS_MAX < HIGH_FD, "a secret's place is not where another waits");
+static_assert(SECRET_FIRST_FD + SECRETS_MAX < HIGH_FD,
+	      "a secret's place is not where another waits");
 
 /* Whom a child becomes. */
 struct user {
@@ -54,64 +55,64 @@ struct user {
 };
 
 /* How far it came. */
-enum stage { AT_ITS_PROCESS, AT_ITS_DIRECTORY, AT_ITS_PROGRAM };
+enum stage { STAGE_SETUP, STAGE_CHDIR, STAGE_EXEC };
 
 /* What a child says between vfork and exec; in shared memory, for clone3 shares none. */
-struct said {
+struct child_status {
 	_Atomic int32_t pid;
 	int errnum; /* what went wrong */
-	enum stage at;
+	enum stage stage;
 	const char *call, *path; /* valid in the parent, too */
 };
 
 struct launcher {
-	struct user usual;
-	const struct controllers *controllers;
+	struct user default_user;
+	const struct cgroup_controllers *controllers;
 	int null_fd;
-	pid_t self;
-	struct rlimit files; /* as we found it */
+	pid_t keeper_pid;
+	struct rlimit nofile; /* as we found it */
 };
 
 /* All that the child does is decided before it exists: after vfork it only makes system calls. */
-struct plan {
-	const struct spawn *spawn;
-	const struct controllers *controllers;
+struct launch_plan {
+	const struct spawn_request *spawn;
+	const struct cgroup_controllers *controllers;
 	struct user user;
-	char asked[NAME_MAX_LEN + 1]; /* who was looked up last, */
-	struct user found;
-	const char *unfound; /* or why he can not be had */
-	struct said *said;
+	char lookup_name[NAME_MAX_LEN + 1]; /* who was looked up last, */
+	struct user lookup_user;
+	const char *lookup_error; /* or why he can not be had */
+	struct child_status *status;
 	struct os_error error;
 	int null_fd;
-	struct pump pump;
-	int write_fd[STREAMS];     /* of what it writes */
-	int cgroup_fd;             /* -1: none, or the child is not cloned into it */
-	int join[CONTROLLERS + 1]; /* groups it puts itself in; -1: none */
-	int secret[SECRETS_MAX];
-	uint32_t secrets;
-	bool changes; /* it becomes another user than we are */
-	pid_t keeper;
-	uint64_t by_us; /* it has called exec, or never does */
-	struct rlimit files;
-	const char *candidate[CANDIDATES + 1];
+	struct output_pump pump;
+	int write_fds[STREAM_COUNT];        /* of what it writes */
+	int cgroup_fd;                      /* -1: none, or the child is not cloned into it */
+	int join_fds[CONTROLLER_COUNT + 1]; /* groups it puts itself in; -1: none */
+	int secret_fds[SECRETS_MAX];
+	uint32_t secret_count;
+	bool switches_user; /* it becomes another user than we are */
+	pid_t keeper_pid;
+	uint64_t deadline_us; /* it has called exec, or never does */
+	struct rlimit nofile;
+	const char *candidates[PATH_CANDIDATES_MAX + 1];
 	const char *env[ENV_MAX + 3];
-	char own_env[2][KEEPER_TEXT_MAX + 8];
-	char text[CANDIDATES_LEN];
+	char user_env[2][KEEPER_TEXT_MAX + 8];
+	char candidate_text[CANDIDATE_TEXT_MAX];
 };
 
 /* --- users --- */
 
-static const char unanswered[] = "the directory of users does not answer";
+static const char lookup_unavailable[] = "the directory of users does not answer";
 
 /* What getpwnam_r may say of one that there is not, or never can be read; anything else is its own trouble. */
-static bool is_absence(int errnum)
+static bool is_no_such_user(int errnum)
 {
 	return errnum == 0 || errnum == ENOENT || errnum == ESRCH || errnum == EBADF ||
 	       errnum == EPERM || errnum == ERANGE;
 }
 
 /* By name, or ours when that is "". NULL, or why not. A directory server may be asked, and be long. */
-static const char *user_find(const char *name, struct user *out)
+static const char *resolve_user(const char *name, struct user *out)
 {
 	struct passwd entry, *found = NULL;
 	char text[16384];
@@ -122,7 +123,8 @@ static const char *user_find(const char *name, struct user *out)
 				   ? getpwuid_r(geteuid(), &entry, text, sizeof(text), &found)
 				   : getpwnam_r(name, &entry, text, sizeof(text), &found);
 	if (found == NULL && name[0] != '\0')
-		return is_absence(errnum) ? "there is no user of that name here" : unanswered;
+		return is_no_such_user(errnum) ? "there is no user of that name here"
+					       : lookup_unavailable;
 	if (found != NULL) {
 		if (strlen(found->pw_name) >= sizeof(user.name) ||
 		    strlen(found->pw_dir) >= sizeof(user.home))
@@ -141,189 +143,197 @@ static const char *user_find(const char *name, struct user *out)
 	return NULL;
 }
 
-struct launcher *launcher_open(const char *user, const struct controllers *controllers,
-			       const char **why)
+struct launcher *launcher_open(const char *user, const struct cgroup_controllers *controllers,
+			       const char **error)
 {
-	struct launcher *l = calloc(1, sizeof(*l));
+	struct launcher *launcher = calloc(1, sizeof(*launcher));
 
-	must(l != NULL);
-	*why = user_find(user, &l->usual);
-	if (*why != NULL) {
-		free(l);
+	must(launcher != NULL);
+	*error = resolve_user(user, &launcher->default_user);
+	if (*error != NULL) {
+		free(launcher);
 		return NULL;
 	}
-	l->controllers = controllers;
-	l->self = getpid();
-	l->null_fd = open("/dev/null", O_RDONLY | O_CLOEXEC);
-	must(l->null_fd >= 0);
-	must(getrlimit(RLIMIT_NOFILE, &l->files) == 0);
-	if (l->files.rlim_cur > FILES_SOFT)
-		l->files.rlim_cur = FILES_SOFT;
-	return l;
+	launcher->controllers = controllers;
+	launcher->keeper_pid = getpid();
+	launcher->null_fd = open("/dev/null", O_RDONLY | O_CLOEXEC);
+	must(launcher->null_fd >= 0);
+	must(getrlimit(RLIMIT_NOFILE, &launcher->nofile) == 0);
+	if (launcher->nofile.rlim_cur > NOFILE_SOFT_MAX)
+		launcher->nofile.rlim_cur = NOFILE_SOFT_MAX;
+	return launcher;
 }
 
-void launcher_close(struct launcher *l)
+void launcher_close(struct launcher *launcher)
 {
-	if (l == NULL)
+	if (launcher == NULL)
 		return;
-	close(l->null_fd);
-	free(l);
+	close(launcher->null_fd);
+	free(launcher);
 }
 
-struct plan *plan_open(void)
+struct launch_plan *launch_plan_open(void)
 {
-	struct plan *p = calloc(1, sizeof(*p));
+	struct launch_plan *plan = calloc(1, sizeof(*plan));
 
-	must(p != NULL);
-	p->said = mmap(NULL, sizeof(*p->said), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS,
-		       -1, 0);
-	must(p->said != MAP_FAILED);
-	return p;
+	must(plan != NULL);
+	plan->status = mmap(NULL, sizeof(*plan->status), PROT_READ | PROT_WRITE,
+			    MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	must(plan->status != MAP_FAILED);
+	return plan;
 }
 
-int32_t plan_pid(const struct plan *p)
+int32_t launch_plan_pid(const struct launch_plan *plan)
 {
-	return p->said->pid;
+	return plan->status->pid;
 }
 
-void plan_close(struct plan *p)
+void launch_plan_close(struct launch_plan *plan)
 {
-	if (p == NULL)
+	if (plan == NULL)
 		return;
-	munmap(p->said, sizeof(*p->said));
-	free(p);
+	munmap(plan->status, sizeof(*plan->status));
+	free(plan);
 }
 
 /* --- the child, until exec: system calls only --- */
 
-static _Noreturn void give_up(const struct plan *p, enum stage at, const char *call,
-			      const char *path)
+static _Noreturn void child_fail(const struct launch_plan *plan, enum stage stage, const char *call,
+				 const char *path)
 {
-	p->said->call = call;
-	p->said->path = path;
-	p->said->at = at;
-	p->said->errnum = errno;
+	plan->status->call = call;
+	plan->status->path = path;
+	plan->status->stage = stage;
+	plan->status->errnum = errno;
 	_exit(127);
 }
 
-static void require(const struct plan *p, const char *call, long result)
+static void child_check(const struct launch_plan *plan, const char *call, long result)
 {
 	if (result < 0)
-		give_up(p, AT_ITS_PROCESS, call, "");
+		child_fail(plan, STAGE_SETUP, call, "");
 }
 
 /* No right of ours outlives this, but where root itself was asked for. Raw calls: the C library would signal its other
  * threads, which a vforked child has none of. */
-static void become(const struct plan *p)
+static void child_drop_privileges(const struct launch_plan *plan)
 {
-	struct __user_cap_header_struct head = {.version = _LINUX_CAPABILITY_VERSION_3};
+	struct __user_cap_header_struct header = {.version = _LINUX_CAPABILITY_VERSION_3};
 	const struct __user_cap_data_struct none[2] = {{0}};
-	const struct user *u = &p->user;
+	const struct user *user = &plan->user;
 
-	if (u->uid == 0)
+	if (user->uid == 0)
 		return;
-	if (p->changes) {
-		for (int right = 0; prctl(PR_CAPBSET_DROP, right, 0, 0, 0) == 0; right++)
+	if (plan->switches_user) {
+		for (int capability = 0; prctl(PR_CAPBSET_DROP, capability, 0, 0, 0) == 0;
+		     capability++)
 			;
-		require(p, "setgroups", syscall(SYS_setgroups, (size_t)u->group_count, u->groups));
-		require(p, "setresgid", syscall(SYS_setresgid, u->gid, u->gid, u->gid));
-		require(p, "setresuid", syscall(SYS_setresuid, u->uid, u->uid, u->uid));
+		child_check(plan, "setgroups",
+			    syscall(SYS_setgroups, (size_t)user->group_count, user->groups));
+		child_check(plan, "setresgid",
+			    syscall(SYS_setresgid, user->gid, user->gid, user->gid));
+		child_check(plan, "setresuid",
+			    syscall(SYS_setresuid, user->uid, user->uid, user->uid));
 	}
-	require(p, "capset", syscall(SYS_capset, &head, none));
+	child_check(plan, "capset", syscall(SYS_capset, &header, none));
 }
 
-static void join(const struct plan *p)
+static void child_join_cgroups(const struct launch_plan *plan)
 {
-	for (uint32_t i = 0; i < CONTROLLERS + 1; i++)
-		if (p->join[i] >= 0 && write(p->join[i], "0", 1) != 1)
-			give_up(p, AT_ITS_PROCESS, "write cgroup.procs in",
-				i < CONTROLLERS ? p->controllers->apart[i] : p->spawn->cgroup);
+	for (uint32_t i = 0; i < CONTROLLER_COUNT + 1; i++)
+		if (plan->join_fds[i] >= 0 && write(plan->join_fds[i], "0", 1) != 1)
+			child_fail(plan, STAGE_SETUP, "write cgroup.procs in",
+				   i < CONTROLLER_COUNT ? plan->controllers->v1_paths[i]
+							: plan->spawn->cgroup);
 }
 
-static void take_files(const struct plan *p)
+static void child_set_up_fds(const struct launch_plan *plan)
 {
-	require(p, "dup2", dup2(p->null_fd, 0));
-	require(p, "dup2", dup2(p->write_fd[STREAM_OUT], 1));
-	require(p, "dup2", dup2(p->write_fd[STREAM_ERR], 2));
-	for (uint32_t i = 0; i < p->secrets; i++)
-		require(p, "dup2", dup2(p->secret[i], (int)(SECRET_FD + i)));
-	require(p, "close_range", syscall(SYS_close_range, SECRET_FD + p->secrets, ~0u, 0u));
+	child_check(plan, "dup2", dup2(plan->null_fd, 0));
+	child_check(plan, "dup2", dup2(plan->write_fds[STREAM_OUT], 1));
+	child_check(plan, "dup2", dup2(plan->write_fds[STREAM_ERR], 2));
+	for (uint32_t i = 0; i < plan->secret_count; i++)
+		child_check(plan, "dup2", dup2(plan->secret_fds[i], (int)(SECRET_FIRST_FD + i)));
+	child_check(plan, "close_range",
+		    syscall(SYS_close_range, SECRET_FIRST_FD + plan->secret_count, ~0u, 0u));
 }
 
-static void limit(const struct plan *p)
+static void child_set_rlimits(const struct launch_plan *plan)
 {
 	struct rlimit core;
 
-	require(p, "getrlimit", getrlimit(RLIMIT_CORE, &core));
+	child_check(plan, "getrlimit", getrlimit(RLIMIT_CORE, &core));
 	core.rlim_cur = 0; /* who wants one raises it */
-	require(p, "setrlimit", setrlimit(RLIMIT_CORE, &core));
-	require(p, "setrlimit", setrlimit(RLIMIT_NOFILE, &p->files));
+	child_check(plan, "setrlimit", setrlimit(RLIMIT_CORE, &core));
+	child_check(plan, "setrlimit", setrlimit(RLIMIT_NOFILE, &plan->nofile));
 }
 
 /* Until it has called exec somebody waits for it: a path on a file system that does not answer may not keep him for ever, nor may what
  * hung begin when nobody counts on it any more. The timer ends with exec. */
-static void set_alarm(const struct plan *p)
+static void child_arm_timeout(const struct launch_plan *plan)
 {
 	struct sigevent kill = {.sigev_notify = SIGEV_SIGNAL, .sigev_signo = SIGKILL};
-	const struct itimerspec by = {.it_value = {.tv_sec = (time_t)(p->by_us / 1000000),
-						   .tv_nsec = (long)(p->by_us % 1000000) * 1000}};
+	const struct itimerspec expiry = {
+		.it_value = {.tv_sec = (time_t)(plan->deadline_us / 1000000),
+			     .tv_nsec = (long)(plan->deadline_us % 1000000) * 1000}};
 	int timer;
 
 	if (syscall(SYS_timer_create, CLOCK_BOOTTIME, &kill, &timer) == 0)
-		(void)syscall(SYS_timer_settime, timer, TIMER_ABSTIME, &by, NULL);
+		(void)syscall(SYS_timer_settime, timer, TIMER_ABSTIME, &expiry, NULL);
 }
 
-static _Noreturn void child(const struct plan *p)
+static _Noreturn void child_main(const struct launch_plan *plan)
 {
 	sigset_t none;
-	int worst = ENOENT;
+	int errnum = ENOENT;
 
-	p->said->pid = (int32_t)syscall(SYS_getpid);
+	plan->status->pid = (int32_t)syscall(SYS_getpid);
 	sigemptyset(&none);
-	set_alarm(p);
-	require(p, "setsid", setsid());
-	join(p);
-	take_files(p);
-	limit(p);
+	child_arm_timeout(plan);
+	child_check(plan, "setsid", setsid());
+	child_join_cgroups(plan);
+	child_set_up_fds(plan);
+	child_set_rlimits(plan);
 	/* Its own directory may lie where only we can go; any other it must be able to enter itself. */
-	if (p->spawn->fresh && chdir(p->spawn->directory) < 0)
-		give_up(p, AT_ITS_DIRECTORY, "chdir", p->spawn->directory);
-	become(p);
-	if (!p->spawn->fresh && chdir(p->spawn->directory) < 0)
-		give_up(p, AT_ITS_DIRECTORY, "chdir", p->spawn->directory);
+	if (plan->spawn->create_directory && chdir(plan->spawn->directory) < 0)
+		child_fail(plan, STAGE_CHDIR, "chdir", plan->spawn->directory);
+	child_drop_privileges(plan);
+	if (!plan->spawn->create_directory && chdir(plan->spawn->directory) < 0)
+		child_fail(plan, STAGE_CHDIR, "chdir", plan->spawn->directory);
 	umask(022);
 	/* after the change of user, which clears it; and our parent may have died before */
-	require(p, "prctl", prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0));
-	require(p, "prctl", prctl(PR_SET_PDEATHSIG, SIGKILL));
-	if (getppid() != p->keeper)
+	child_check(plan, "prctl", prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0));
+	child_check(plan, "prctl", prctl(PR_SET_PDEATHSIG, SIGKILL));
+	if (getppid() != plan->keeper_pid)
 		_exit(127);
 	sigprocmask(SIG_SETMASK, &none, NULL);
 	/* In a VM the timer's interrupt can be late enough for exec to cancel an alarm that is already due. */
-	if (clock_now_us() >= p->by_us)
-		kill(p->said->pid, SIGKILL);
-	for (uint32_t i = 0; p->candidate[i] != NULL; i++) {
-		execve(p->candidate[i], (char *const *)p->spawn->argv, (char *const *)p->env);
+	if (clock_now_us() >= plan->deadline_us)
+		kill(plan->status->pid, SIGKILL);
+	for (uint32_t i = 0; plan->candidates[i] != NULL; i++) {
+		execve(plan->candidates[i], (char *const *)plan->spawn->argv,
+		       (char *const *)plan->env);
 		if (errno != ENOENT && errno != ENOTDIR)
-			worst = errno;
+			errnum = errno;
 	}
-	errno = worst;
-	give_up(p, AT_ITS_PROGRAM, "execve", p->spawn->argv[0]);
+	errno = errnum;
+	child_fail(plan, STAGE_EXEC, "execve", plan->spawn->argv[0]);
 }
 
 /* Their own frames: what is live here may not be changed by the child that shares the stack. */
-static __attribute__((noinline)) pid_t start_vfork(const struct plan *p)
+static __attribute__((noinline)) pid_t start_vfork(const struct launch_plan *plan)
 {
 	pid_t pid = vfork();
 
 	if (pid == 0)
-		child(p);
+		child_main(plan);
 	return pid;
 }
 
 /* The system call itself: a wrapper would return in the child, which then writes over where the parent has to return to. Under
  * ASan, and on processors that we do not know, the child gets a copy of us instead, which is three times the work: what ASan
  * marks in its frames would stay marked in ours. */
-static inline __attribute__((always_inline)) long clone_into(struct clone_args *args)
+static inline __attribute__((always_inline)) long raw_clone3(struct clone_args *args)
 {
 #if defined(__SANITIZE_ADDRESS__) || !(defined(__x86_64__) || defined(__aarch64__))
 	long result = syscall(SYS_clone3, args, sizeof(*args));
@@ -349,15 +359,15 @@ static inline __attribute__((always_inline)) long clone_into(struct clone_args *
 #endif
 }
 
-static __attribute__((noinline)) pid_t start_in_cgroup(const struct plan *p)
+static __attribute__((noinline)) pid_t start_in_cgroup(const struct launch_plan *plan)
 {
 	struct clone_args args = {.flags = CLONE_VFORK | CLONE_INTO_CGROUP,
 				  .exit_signal = SIGCHLD,
-				  .cgroup = (unsigned int)p->cgroup_fd};
-	long pid = clone_into(&args);
+				  .cgroup = (unsigned int)plan->cgroup_fd};
+	long pid = raw_clone3(&args);
 
 	if (pid == 0)
-		child(p);
+		child_main(plan);
 	if (pid >= 0)
 		return (pid_t)pid;
 	errno = (int)-pid;
@@ -366,7 +376,7 @@ static __attribute__((noinline)) pid_t start_in_cgroup(const struct plan *p)
 
 /* --- before and after --- */
 
-static const char *path_of(const char *const *env)
+static const char *search_path(const char *const *env)
 {
 	for (; *env != NULL; env++)
 		if (strncmp(*env, "PATH=", 5) == 0)
@@ -375,120 +385,125 @@ static const char *path_of(const char *const *env)
 }
 
 /* Which files are tried in turn: the name itself when it has a slash, else what PATH makes of it. */
-static void find_candidates(struct plan *p)
+static void find_candidates(struct launch_plan *plan)
 {
-	const char *name = p->spawn->argv[0];
-	const char *path = path_of(p->spawn->env);
+	const char *name = plan->spawn->argv[0];
+	const char *path = search_path(plan->spawn->env);
 	size_t used = 0;
 	uint32_t count = 0;
 
 	if (strchr(name, '/') != NULL) {
-		p->candidate[0] = name;
-		p->candidate[1] = NULL;
+		plan->candidates[0] = name;
+		plan->candidates[1] = NULL;
 		return;
 	}
-	while (count < CANDIDATES && name[0] != '\0') {
+	while (count < PATH_CANDIDATES_MAX && name[0] != '\0') {
 		size_t len = strcspn(path, ":");
-		int size = snprintf(p->text + used, sizeof(p->text) - used, "%.*s/%s",
-				    len == 0 ? 1 : (int)len, len == 0 ? "." : path, name);
+		int size =
+			snprintf(plan->candidate_text + used, sizeof(plan->candidate_text) - used,
+				 "%.*s/%s", len == 0 ? 1 : (int)len, len == 0 ? "." : path, name);
 
-		if (size < 0 || (size_t)size >= sizeof(p->text) - used)
+		if (size < 0 || (size_t)size >= sizeof(plan->candidate_text) - used)
 			break;
-		p->candidate[count++] = p->text + used;
+		plan->candidates[count++] = plan->candidate_text + used;
 		used += (size_t)size + 1;
 		if (path[len] == '\0')
 			break;
 		path += len + 1;
 	}
-	p->candidate[count] = NULL;
+	plan->candidates[count] = NULL;
 }
 
 /* What the order and the worker leave open of it the user decides. */
-static bool fill_environment(struct plan *p)
+static bool fill_environment(struct launch_plan *plan)
 {
 	const char *const names[] = {"HOME=", "USER="};
-	const char *const values[] = {p->user.home, p->user.name};
+	const char *const values[] = {plan->user.home, plan->user.name};
 	uint32_t count = 0;
 	bool found[2] = {false, false};
 
-	for (const char *const *entry = p->spawn->env; *entry != NULL; entry++) {
+	for (const char *const *entry = plan->spawn->env; *entry != NULL; entry++) {
 		if (count == ENV_MAX) {
 			errno = E2BIG;
-			return os_error_set(&p->error, "environment", "");
+			return os_error_set(&plan->error, "environment", "");
 		}
 		for (uint32_t i = 0; i < 2; i++)
 			found[i] = found[i] || strncmp(*entry, names[i], strlen(names[i])) == 0;
-		p->env[count++] = *entry;
+		plan->env[count++] = *entry;
 	}
 	for (uint32_t i = 0; i < 2; i++) {
 		if (found[i] || values[i][0] == '\0')
 			continue;
-		snprintf(p->own_env[i], sizeof(p->own_env[i]), "%s%s", names[i], values[i]);
-		p->env[count++] = p->own_env[i];
+		snprintf(plan->user_env[i], sizeof(plan->user_env[i]), "%s%s", names[i], values[i]);
+		plan->env[count++] = plan->user_env[i];
 	}
-	p->env[count] = NULL;
+	plan->env[count] = NULL;
 	return true;
 }
 
 /* In memory, for this user alone, and not to be changed: gone with the last who has it open. */
-static int make_secret(const struct plan *p, const struct secret *secret)
+static int create_secret_fd(const struct launch_plan *plan, const struct secret *secret)
 {
 	const int seals = F_SEAL_SEAL | F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_WRITE;
-	int low = memfd_create(secret->name, MFD_CLOEXEC | MFD_ALLOW_SEALING);
-	int fd = low < 0 ? -1 : fcntl(low, F_DUPFD_CLOEXEC, HIGH_FD);
+	int low_fd = memfd_create(secret->name, MFD_CLOEXEC | MFD_ALLOW_SEALING);
+	int fd = low_fd < 0 ? -1 : fcntl(low_fd, F_DUPFD_CLOEXEC, HIGH_FD);
 
-	if (low >= 0)
-		close(low);
+	if (low_fd >= 0)
+		close(low_fd);
 	if (fd >= 0 &&
-	    write(fd, secret->value.at, secret->value.len) == (ssize_t)secret->value.len &&
+	    write(fd, secret->value.data, secret->value.len) == (ssize_t)secret->value.len &&
 	    fcntl(fd, F_ADD_SEALS, seals) == 0 && fchmod(fd, 0400) == 0 &&
-	    (!p->changes || fchown(fd, p->user.uid, p->user.gid) == 0))
+	    (!plan->switches_user || fchown(fd, plan->user.uid, plan->user.gid) == 0))
 		return fd;
 	if (fd >= 0)
 		close(fd);
 	return -1;
 }
 
-static bool make_secrets(struct plan *p)
+static bool create_secret_fds(struct launch_plan *plan)
 {
-	struct secret secret[SECRETS_MAX];
-	uint32_t count = secrets_read(p->spawn->secrets, secret);
+	struct secret secrets[SECRETS_MAX];
+	uint32_t count = secrets_list(plan->spawn->secrets, secrets);
 
-	for (; p->secrets < count; p->secrets++) {
-		p->secret[p->secrets] = make_secret(p, &secret[p->secrets]);
-		if (p->secret[p->secrets] < 0)
-			return os_error_set(&p->error, "memfd for secret", secret[p->secrets].name);
+	for (; plan->secret_count < count; plan->secret_count++) {
+		plan->secret_fds[plan->secret_count] =
+			create_secret_fd(plan, &secrets[plan->secret_count]);
+		if (plan->secret_fds[plan->secret_count] < 0)
+			return os_error_set(&plan->error, "memfd for secret",
+					    secrets[plan->secret_count].name);
 	}
 	return true;
 }
 
-static bool make_groups(struct plan *p)
+static bool prepare_cgroups(struct launch_plan *plan)
 {
-	const char *cgroup = p->spawn->cgroup;
-	const bool bounded = is_bounded(p->spawn);
+	const char *cgroup = plan->spawn->cgroup;
+	const bool has_limits = resource_limits_requested(plan->spawn);
 
 	if (cgroup[0] == '\0')
 		return true;
-	if (bounded)
-		bounds_clear(p->controllers, cgroup);
+	if (has_limits)
+		resource_limits_reset(plan->controllers, cgroup);
 	int fd = cgroup_open(cgroup);
 	if (fd < 0)
-		return os_error_set(&p->error, "mkdir", cgroup);
-	if (bounded && !bounds_begin(p->controllers, p->spawn, fd, p->join, &p->error)) {
+		return os_error_set(&plan->error, "mkdir", cgroup);
+	if (has_limits && !resource_limits_apply(plan->controllers, plan->spawn, fd, plan->join_fds,
+						 &plan->error)) {
 		close(fd);
 		return false;
 	}
-	if (cgroup_takes_clones(fd)) {
-		p->cgroup_fd = fd;
+	if (cgroup_is_v2(fd)) {
+		plan->cgroup_fd = fd;
 		return true;
 	}
-	p->join[CONTROLLERS] = openat(fd, "cgroup.procs", O_WRONLY | O_CLOEXEC);
+	plan->join_fds[CONTROLLER_COUNT] = openat(fd, "cgroup.procs", O_WRONLY | O_CLOEXEC);
 	close(fd);
-	return p->join[CONTROLLERS] >= 0 || os_error_set(&p->error, "open cgroup.procs in", cgroup);
+	return plan->join_fds[CONTROLLER_COUNT] >= 0 ||
+	       os_error_set(&plan->error, "open cgroup.procs in", cgroup);
 }
 
 /* The data directory's part of the path `data/spool/attempt/out`. */
-static size_t data_len(const char *out)
+static size_t data_dir_length(const char *out)
 {
 	size_t len = strlen(out);
 
@@ -500,49 +515,50 @@ static size_t data_len(const char *out)
 
 /* Whoever owns what is beneath us must get there: by name, for nothing can be listed. What lies above the data directory is not
  * ours to open. */
-static void open_way(const char *directory, size_t data)
+static void allow_traversal(const char *directory, size_t data_dir_len)
 {
 	char path[KEEPER_TEXT_MAX];
 	struct stat st;
 	char *end;
 
 	snprintf(path, sizeof(path), "%s", directory);
-	while ((end = strrchr(path, '/')) != NULL && end != path && (size_t)(end - path) >= data) {
+	while ((end = strrchr(path, '/')) != NULL && end != path &&
+	       (size_t)(end - path) >= data_dir_len) {
 		*end = '\0';
 		if (stat(path, &st) == 0 && !(st.st_mode & S_IXOTH))
 			(void)!chmod(path, (st.st_mode & 07777) | S_IXOTH);
 	}
 }
 
-static bool make_one(const char *path, struct os_error *error)
+static bool ensure_directory(const char *path, struct os_error *error)
 {
 	return mkdir(path, 0700) == 0 || errno == EEXIST || os_error_set(error, "mkdir", path);
 }
 
 /* The directory that `path` is to be in; and what that is in, where somebody removed the whole spool. Its agent may write there,
  * too, but nobody waits for that. */
-static bool make_parent(const char *path, bool stock, struct os_error *error)
+static bool ensure_parent(const char *path, bool use_pool, struct os_error *error)
 {
 	char parent[KEEPER_TEXT_MAX];
-	const char *last = strrchr(path, '/');
+	const char *slash = strrchr(path, '/');
 
-	must(last != NULL);
-	must((size_t)(last - path) < sizeof(parent));
-	memcpy(parent, path, (size_t)(last - path));
-	parent[last - path] = '\0';
-	if ((stock && stock_take(parent)) || make_one(parent, error))
+	must(slash != NULL);
+	must((size_t)(slash - path) < sizeof(parent));
+	memcpy(parent, path, (size_t)(slash - path));
+	parent[slash - path] = '\0';
+	if ((use_pool && dir_pool_take(parent)) || ensure_directory(parent, error))
 		return true;
-	char *above = errno == ENOENT ? strrchr(parent, '/') : NULL;
-	if (above == NULL)
+	char *parent_slash = errno == ENOENT ? strrchr(parent, '/') : NULL;
+	if (parent_slash == NULL)
 		return false;
-	*above = '\0';
-	bool made = make_one(parent, error);
-	*above = '/';
-	return made && make_one(parent, error);
+	*parent_slash = '\0';
+	bool created = ensure_directory(parent, error);
+	*parent_slash = '/';
+	return created && ensure_directory(parent, error);
 }
 
 /* `mode`: what anybody may do in it. */
-static bool is_his(const char *directory, uid_t uid, mode_t *mode)
+static bool is_directory_owned_by(const char *directory, uid_t uid, mode_t *mode)
 {
 	struct stat st;
 
@@ -553,91 +569,96 @@ static bool is_his(const char *directory, uid_t uid, mode_t *mode)
 }
 
 /* Where a step goes on, and somebody removed it: in an empty one it would do what nobody asked for. */
-static bool is_missing(const struct spawn *s)
+static bool is_workdir_missing(const struct spawn_request *spawn)
 {
 	struct stat st;
 
-	return s->goes_on && lstat(s->directory, &st) != 0 && errno == ENOENT;
+	return spawn->require_directory && lstat(spawn->directory, &st) != 0 && errno == ENOENT;
 }
 
 /* One that is used again stays only with its user: another's rights in it are not to be known. */
-static bool make_directory(struct plan *p)
+static bool prepare_workdir(struct launch_plan *plan)
 {
-	const struct spawn *s = p->spawn;
+	const struct spawn_request *spawn = plan->spawn;
 	mode_t mode;
 
-	if (!s->fresh)
+	if (!spawn->create_directory)
 		return true;
-	if (!p->changes && is_his(s->directory, p->user.uid, &mode) && mode == 0700)
+	if (!plan->switches_user &&
+	    is_directory_owned_by(spawn->directory, plan->user.uid, &mode) && mode == 0700)
 		return true;
-	if (!make_parent(s->directory, false, &p->error))
+	if (!ensure_parent(spawn->directory, false, &plan->error))
 		return false;
-	if (p->changes)
-		open_way(s->directory, data_len(s->out));
-	if (mkdir(s->directory, 0700) < 0) {
+	if (plan->switches_user)
+		allow_traversal(spawn->directory, data_dir_length(spawn->stdout_path));
+	if (mkdir(spawn->directory, 0700) < 0) {
 		if (errno != EEXIST)
-			return os_error_set(&p->error, "mkdir", s->directory);
-		if (is_his(s->directory, p->user.uid, &mode)) /* revoke what it granted others */
-			return chmod(s->directory, 0700) == 0 ||
-			       os_error_set(&p->error, "chmod", s->directory);
-		if (rmdir(s->directory) < 0 || mkdir(s->directory, 0700) < 0)
-			return os_error_set(&p->error, "recreate", s->directory);
+			return os_error_set(&plan->error, "mkdir", spawn->directory);
+		if (is_directory_owned_by(spawn->directory, plan->user.uid,
+					  &mode)) /* revoke what it granted others */
+			return chmod(spawn->directory, 0700) == 0 ||
+			       os_error_set(&plan->error, "chmod", spawn->directory);
+		if (rmdir(spawn->directory) < 0 || mkdir(spawn->directory, 0700) < 0)
+			return os_error_set(&plan->error, "recreate", spawn->directory);
 	}
-	return (!p->changes && p->user.uid == file_owner()) ||
-	       chown(s->directory, p->user.uid, p->user.gid) == 0 ||
-	       os_error_set(&p->error, "chown", s->directory);
+	return (!plan->switches_user && plan->user.uid == file_owner()) ||
+	       chown(spawn->directory, plan->user.uid, plan->user.gid) == 0 ||
+	       os_error_set(&plan->error, "chown", spawn->directory);
 }
 
-static bool prepare(struct plan *p)
+static bool prepare_resources(struct launch_plan *plan)
 {
-	find_candidates(p);
-	if (!fill_environment(p) || !make_parent(p->spawn->out, true, &p->error) ||
-	    !make_directory(p))
+	find_candidates(plan);
+	if (!fill_environment(plan) ||
+	    !ensure_parent(plan->spawn->stdout_path, true, &plan->error) || !prepare_workdir(plan))
 		return false;
-	if (!pump_open(&p->pump, (const char *const[]){p->spawn->out, p->spawn->err}, p->user.uid,
-		       p->write_fd))
-		return os_error_set(&p->error, "create output pipes", "");
-	return make_secrets(p) && make_groups(p);
+	if (!output_pump_open(
+		    &plan->pump,
+		    (const char *const[]){plan->spawn->stdout_path, plan->spawn->stderr_path},
+		    plan->user.uid, plan->write_fds))
+		return os_error_set(&plan->error, "create output pipes", "");
+	return create_secret_fds(plan) && prepare_cgroups(plan);
 }
 
-static void release(const struct plan *p)
+static void close_child_fds(const struct launch_plan *plan)
 {
-	int kept = errno;
+	int saved_errno = errno;
 
-	for (uint32_t i = 0; i < STREAMS; i++)
-		if (p->write_fd[i] >= 0)
-			close(p->write_fd[i]);
-	if (p->cgroup_fd >= 0)
-		close(p->cgroup_fd);
-	for (uint32_t i = 0; i < CONTROLLERS + 1; i++)
-		if (p->join[i] >= 0)
-			close(p->join[i]);
-	for (uint32_t i = 0; i < p->secrets; i++)
-		close(p->secret[i]);
-	errno = kept;
+	for (uint32_t i = 0; i < STREAM_COUNT; i++)
+		if (plan->write_fds[i] >= 0)
+			close(plan->write_fds[i]);
+	if (plan->cgroup_fd >= 0)
+		close(plan->cgroup_fd);
+	for (uint32_t i = 0; i < CONTROLLER_COUNT + 1; i++)
+		if (plan->join_fds[i] >= 0)
+			close(plan->join_fds[i]);
+	for (uint32_t i = 0; i < plan->secret_count; i++)
+		close(plan->secret_fds[i]);
+	errno = saved_errno;
 }
 
 /* So that whoever reads the output sees it, too. */
-static void tell_user(const struct plan *p, int errnum)
+static void write_error_to_job(const struct launch_plan *plan, int errnum)
 {
 	char line[512];
-	int len =
-		snprintf(line, sizeof(line), "witan: %.200s: %s\n",
-			 p->said->at == AT_ITS_DIRECTORY ? p->spawn->directory : p->spawn->argv[0],
-			 strerror(errnum));
+	int len = snprintf(line, sizeof(line), "witan: %.200s: %s\n",
+			   plan->status->stage == STAGE_CHDIR ? plan->spawn->directory
+							      : plan->spawn->argv[0],
+			   strerror(errnum));
 
-	if (len > 0 && write(p->write_fd[STREAM_ERR], line, (size_t)len) < 0)
+	if (len > 0 && write(plan->write_fds[STREAM_ERR], line, (size_t)len) < 0)
 		return; /* the reason is in the report, too */
 }
 
-static struct launched failed(enum err err, int errnum)
+static struct launch_result failure(enum err err, int errnum)
 {
-	return (struct launched){.err = err, .errnum = errnum};
+	return (struct launch_result){.err = err, .errnum = errnum};
 }
 
-static struct launched call_failed(enum err err, int errnum, const char *call, const char *path)
+static struct launch_result call_failure(enum err err, int errnum, const char *call,
+					 const char *path)
 {
-	struct launched result = failed(err, errnum);
+	struct launch_result result = failure(err, errnum);
 
 	errno = errnum;
 	os_error_set(&result.error, call, path);
@@ -646,11 +667,11 @@ static struct launched call_failed(enum err err, int errnum, const char *call, c
 
 /* The alarm ended it, before it had called exec or a moment after that. vfork returns when its memory is gone, and that is some time
  * before it can be waited for: it is looked for. */
-static bool is_late(pid_t pid, uint64_t by_us)
+static bool was_killed_by_timeout(pid_t pid, uint64_t deadline_us)
 {
 	siginfo_t info = {0};
 
-	for (int i = 0; i < DYING_MS && clock_now_us() >= by_us; i++) {
+	for (int i = 0; i < EXIT_WAIT_MS && clock_now_us() >= deadline_us; i++) {
 		if (waitid(P_PID, (id_t)pid, &info, WEXITED | WNOHANG | WNOWAIT) == 0 &&
 		    info.si_pid == pid)
 			return info.si_code == CLD_KILLED && info.si_status == SIGKILL;
@@ -659,107 +680,113 @@ static bool is_late(pid_t pid, uint64_t by_us)
 	return false;
 }
 
-static struct launched start(struct plan *p)
+static struct launch_result start_child(struct launch_plan *plan)
 {
-	const uint64_t most_us = clock_now_us() + START_MAX_US;
+	const uint64_t latest_us = clock_now_us() + EXEC_TIMEOUT_US;
 
-	p->by_us = p->spawn->by_us < most_us ? p->spawn->by_us : most_us;
-	pid_t pid = p->cgroup_fd >= 0 ? start_in_cgroup(p) : start_vfork(p);
-	const int errnum = p->said->errnum;
+	plan->deadline_us = plan->spawn->start_deadline_us < latest_us
+				    ? plan->spawn->start_deadline_us
+				    : latest_us;
+	pid_t pid = plan->cgroup_fd >= 0 ? start_in_cgroup(plan) : start_vfork(plan);
+	const int errnum = plan->status->errnum;
 	int status;
 
 	if (pid < 0)
-		return p->cgroup_fd >= 0 ? call_failed(ERR_IO, errno, "clone3", p->spawn->cgroup)
-					 : call_failed(ERR_IO, errno, "vfork", "");
-	if (errnum == 0 && !is_late(pid, p->by_us))
-		return (struct launched){.pid = pid};
+		return plan->cgroup_fd >= 0
+			       ? call_failure(ERR_IO, errno, "clone3", plan->spawn->cgroup)
+			       : call_failure(ERR_IO, errno, "vfork", "");
+	if (errnum == 0 && !was_killed_by_timeout(pid, plan->deadline_us))
+		return (struct launch_result){.pid = pid};
 	if (waitpid(pid, &status, 0) != pid)
-		return call_failed(ERR_IO, errno, "waitpid", "");
+		return call_failure(ERR_IO, errno, "waitpid", "");
 	if (errnum == 0)
-		return call_failed(ERR_IO, ETIMEDOUT, "execve", p->spawn->argv[0]);
-	tell_user(p, errnum);
+		return call_failure(ERR_IO, ETIMEDOUT, "execve", plan->spawn->argv[0]);
+	write_error_to_job(plan, errnum);
 	const enum err exec_err = errnum == ENOENT ? ERR_NOT_FOUND : ERR_DENIED;
-	return call_failed(p->said->at == AT_ITS_PROGRAM ? exec_err : ERR_IO, errnum, p->said->call,
-			   p->said->path);
+	return call_failure(plan->status->stage == STAGE_EXEC ? exec_err : ERR_IO, errnum,
+			    plan->status->call, plan->status->path);
 }
 
-struct launched launch(struct plan *p)
+struct launch_result launch_run(struct launch_plan *plan)
 {
-	struct launched result = start(p);
+	struct launch_result result = start_child(plan);
 
-	release(p);
-	result.pump = p->pump;
+	close_child_fds(plan);
+	result.pump = plan->pump;
 	if (result.err != OK)
-		pump_close(&result.pump);
+		output_pump_close(&result.pump);
 	return result;
 }
 
-static bool is_usual(const struct launcher *l, const char *user)
+static bool is_default_user(const struct launcher *launcher, const char *user)
 {
-	return user[0] == '\0' || strcmp(user, l->usual.name) == 0;
+	return user[0] == '\0' || strcmp(user, launcher->default_user.name) == 0;
 }
 
-bool launch_knows(const struct launcher *l, const struct plan *p, const char *user)
+bool launch_user_is_cached(const struct launcher *launcher, const struct launch_plan *plan,
+			   const char *user)
 {
-	return is_usual(l, user) || strcmp(user, p->asked) == 0;
+	return is_default_user(launcher, user) || strcmp(user, plan->lookup_name) == 0;
 }
 
-void launch_ask(struct plan *p, const char *user)
+void launch_set_lookup_user(struct launch_plan *plan, const char *user)
 {
-	snprintf(p->asked, sizeof(p->asked), "%s", user);
+	snprintf(plan->lookup_name, sizeof(plan->lookup_name), "%s", user);
 }
 
-void launch_look_up(struct plan *p)
+void launch_lookup_user(struct launch_plan *plan)
 {
-	p->unfound = user_find(p->asked, &p->found);
+	plan->lookup_error = resolve_user(plan->lookup_name, &plan->lookup_user);
 }
 
 /* NULL: it can not run as the user it names; and there may be one the next time. */
-static const struct user *user_of(const struct launcher *l, const char *user, struct plan *p)
+static const struct user *cached_user(const struct launcher *launcher, const char *user,
+				      struct launch_plan *plan)
 {
-	if (is_usual(l, user))
-		return &l->usual;
-	must(launch_knows(l, p, user));
-	if (p->unfound == NULL)
-		return &p->found;
-	p->asked[0] = '\0';
+	if (is_default_user(launcher, user))
+		return &launcher->default_user;
+	must(launch_user_is_cached(launcher, plan, user));
+	if (plan->lookup_error == NULL)
+		return &plan->lookup_user;
+	plan->lookup_name[0] = '\0';
 	return NULL;
 }
 
-bool launch_prepare(struct launcher *l, const struct spawn *spawn, struct plan *p,
-		    struct launched *out)
+bool launch_prepare(struct launcher *launcher, const struct spawn_request *spawn,
+		    struct launch_plan *plan, struct launch_result *out)
 {
-	const struct user *user = user_of(l, spawn->user, p);
+	const struct user *user = cached_user(launcher, spawn->user, plan);
 
 	must(spawn->argv[0] != NULL);
-	if (user == NULL && p->unfound == unanswered) {
-		*out = failed(ERR_IO, ETIMEDOUT);
+	if (user == NULL && plan->lookup_error == lookup_unavailable) {
+		*out = failure(ERR_IO, ETIMEDOUT);
 		return false;
 	}
-	if (user == NULL || is_missing(spawn)) {
-		*out = user == NULL ? failed(ERR_DENIED, EPERM) : failed(ERR_IO, ENOENT);
-		out->why = user == NULL ? p->unfound : KEEPER_WHY_DIRECTORY;
+	if (user == NULL || is_workdir_missing(spawn)) {
+		*out = user == NULL ? failure(ERR_DENIED, EPERM) : failure(ERR_IO, ENOENT);
+		out->reason = user == NULL ? plan->lookup_error : KEEPER_WHY_DIRECTORY;
 		return false;
 	}
-	*p->said = (struct said){0};
-	p->spawn = spawn;
-	p->controllers = l->controllers;
-	p->user = *user;
-	p->null_fd = l->null_fd;
-	p->pump = (struct pump){.from = {-1, -1}, .to = {-1, -1}, .stop = -1};
-	p->write_fd[STREAM_OUT] = p->write_fd[STREAM_ERR] = -1;
-	p->cgroup_fd = -1;
-	for (uint32_t i = 0; i < CONTROLLERS + 1; i++)
-		p->join[i] = -1;
-	p->secrets = 0;
-	p->changes = user->uid != geteuid();
-	p->keeper = l->self;
-	p->files = l->files;
-	if (prepare(p))
+	*plan->status = (struct child_status){0};
+	plan->spawn = spawn;
+	plan->controllers = launcher->controllers;
+	plan->user = *user;
+	plan->null_fd = launcher->null_fd;
+	plan->pump =
+		(struct output_pump){.pipe_fds = {-1, -1}, .file_fds = {-1, -1}, .stop_fd = -1};
+	plan->write_fds[STREAM_OUT] = plan->write_fds[STREAM_ERR] = -1;
+	plan->cgroup_fd = -1;
+	for (uint32_t i = 0; i < CONTROLLER_COUNT + 1; i++)
+		plan->join_fds[i] = -1;
+	plan->secret_count = 0;
+	plan->switches_user = user->uid != geteuid();
+	plan->keeper_pid = launcher->keeper_pid;
+	plan->nofile = launcher->nofile;
+	if (prepare_resources(plan))
 		return true;
-	*out = failed(ERR_IO, errno);
-	out->error = p->error;
-	release(p);
-	pump_close(&p->pump);
+	*out = failure(ERR_IO, errno);
+	out->error = plan->error;
+	close_child_fds(plan);
+	output_pump_close(&plan->pump);
 	return false;
 }

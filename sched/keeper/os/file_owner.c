@@ -12,14 +12,14 @@ uid_t file_owner_set(uid_t uid)
 	struct __user_cap_header_struct header = {.version = _LINUX_CAPABILITY_VERSION_3};
 	struct __user_cap_data_struct capabilities[2];
 	const uid_t previous = file_owner();
-	const int saved = errno;
+	const int saved_errno = errno;
 
 	if (uid != previous && syscall(SYS_capget, &header, capabilities) == 0) {
 		setfsuid(uid);
 		/* setfsuid clears root's file capabilities, such as CAP_CHOWN. */
 		(void)syscall(SYS_capset, &header, capabilities);
 	}
-	errno = saved;
+	errno = saved_errno;
 	return previous;
 }
 
@@ -35,8 +35,8 @@ void file_owner_adopt(const char *directory)
 
 uid_t file_owner(void)
 {
-	const uid_t self = geteuid();
+	const uid_t euid = geteuid();
 
 	/* Only root changes it, and a unit's system call filter may forbid setfsuid. */
-	return self == 0 ? (uid_t)setfsuid((uid_t)-1) : self;
+	return euid == 0 ? (uid_t)setfsuid((uid_t)-1) : euid;
 }

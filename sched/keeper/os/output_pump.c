@@ -10,83 +10,87 @@
 
 #include "core/base/must.h"
 
-#define PIECE      (1u << 20)  /* moved at one time, at most */
-#define STACK      (64u << 10) /* of a thread that calls nobody */
-#define ROOM_MS    100         /* between two looks whether a full disk has room again */
-#define ROOM_LOOKS 600u        /* so many, then what is written is lost */
+#define SPLICE_MAX         (1u << 20)  /* moved at one time, at most */
+#define THREAD_STACK_SIZE  (64u << 10) /* of a thread that calls nobody */
+#define DISK_FULL_RETRY_MS 100         /* between two looks whether a full disk has room again */
+#define DISK_FULL_RETRIES  600u        /* so many, then what is written is lost */
 
-enum moved { MOVED_SOME, MOVED_ALL, MOVED_LAST, MOVED_FULL };
+enum transfer_result { TRANSFER_PROGRESS, TRANSFER_DRAINED, TRANSFER_EOF, TRANSFER_DISK_FULL };
 
-static void close_all(int fds[STREAMS])
+static void close_all(int fds[STREAM_COUNT])
 {
-	int kept = errno;
+	int saved_errno = errno;
 
-	for (uint32_t i = 0; i < STREAMS; i++) {
+	for (uint32_t i = 0; i < STREAM_COUNT; i++) {
 		if (fds[i] >= 0)
 			close(fds[i]);
 		fds[i] = -1;
 	}
-	errno = kept;
+	errno = saved_errno;
 }
 
-bool pump_open(struct pump *p, const char *const path[STREAMS], uid_t uid, int write[STREAMS])
+bool output_pump_open(struct output_pump *p, const char *const paths[STREAM_COUNT], uid_t uid,
+		      int write_fds[STREAM_COUNT])
 {
-	*p = (struct pump){
-		.path = {path[0], path[1]}, .from = {-1, -1}, .to = {-1, -1}, .stop = -1};
-	write[STREAM_OUT] = write[STREAM_ERR] = -1;
-	for (uint32_t i = 0; i < STREAMS; i++) {
+	*p = (struct output_pump){.paths = {paths[0], paths[1]},
+				  .pipe_fds = {-1, -1},
+				  .file_fds = {-1, -1},
+				  .stop_fd = -1};
+	write_fds[STREAM_OUT] = write_fds[STREAM_ERR] = -1;
+	for (uint32_t i = 0; i < STREAM_COUNT; i++) {
 		int ends[2];
 
 		if (pipe2(ends, O_CLOEXEC) != 0)
 			goto fail;
-		p->from[i] = ends[0];
-		write[i] = ends[1];
+		p->pipe_fds[i] = ends[0];
+		write_fds[i] = ends[1];
 		if (uid != geteuid() && fchown(ends[1], uid, (gid_t)-1) != 0)
 			goto fail;
 	}
 	return true;
 fail:
-	close_all(write);
-	close_all(p->from);
+	close_all(write_fds);
+	close_all(p->pipe_fds);
 	return false;
 }
 
-static bool open_file(struct pump *p, uint32_t i)
+static bool open_file(struct output_pump *p, uint32_t stream)
 {
-	if (p->to[i] >= 0)
+	if (p->file_fds[stream] >= 0)
 		return true;
-	p->to[i] = open(p->path[i], O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0640);
-	if (p->to[i] >= 0)
-		(void)lseek(p->to[i], 0, SEEK_END);
-	return p->to[i] >= 0;
+	p->file_fds[stream] =
+		open(p->paths[stream], O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0640);
+	if (p->file_fds[stream] >= 0)
+		(void)lseek(p->file_fds[stream], 0, SEEK_END);
+	return p->file_fds[stream] >= 0;
 }
 
 /* The rest goes nowhere: the child must not wait for ever. Where somebody removed its directory that is as he wished. */
-static enum moved give_up(struct pump *p, uint32_t i)
+static enum transfer_result discard_stream(struct output_pump *p, uint32_t stream)
 {
 	const bool removed = errno == ENOENT;
-	int nowhere = open("/dev/null", O_WRONLY | O_CLOEXEC);
+	int null_fd = open("/dev/null", O_WRONLY | O_CLOEXEC);
 
-	if (nowhere < 0)
-		return MOVED_FULL;
-	if (p->to[i] >= 0)
-		close(p->to[i]);
-	p->to[i] = nowhere;
-	p->lost = p->lost || !removed;
-	return MOVED_SOME;
+	if (null_fd < 0)
+		return TRANSFER_DISK_FULL;
+	if (p->file_fds[stream] >= 0)
+		close(p->file_fds[stream]);
+	p->file_fds[stream] = null_fd;
+	p->output_lost = p->output_lost || !removed;
+	return TRANSFER_PROGRESS;
 }
 
 /* Where the file system can not splice. */
-static ssize_t copy(int from, int to, size_t most)
+static ssize_t copy_bytes(int from, int to, size_t budget)
 {
-	struct pollfd some = {.fd = from, .events = POLLIN};
+	struct pollfd readable = {.fd = from, .events = POLLIN};
 	uint8_t bytes[4096];
 
-	if (poll(&some, 1, 0) == 0) {
+	if (poll(&readable, 1, 0) == 0) {
 		errno = EAGAIN;
 		return -1;
 	}
-	ssize_t len = read(from, bytes, most < sizeof(bytes) ? most : sizeof(bytes));
+	ssize_t len = read(from, bytes, budget < sizeof(bytes) ? budget : sizeof(bytes));
 	if (len > 0 && write(to, bytes, (size_t)len) != len) {
 		errno = EIO;
 		return -1;
@@ -95,108 +99,110 @@ static ssize_t copy(int from, int to, size_t most)
 }
 
 /* At most `most`, which is less by that afterwards. */
-static enum moved move(struct pump *p, uint32_t i, size_t *most)
+static enum transfer_result transfer(struct output_pump *p, uint32_t stream, size_t *budget)
 {
 	ssize_t len = -1;
 
-	if (open_file(p, i))
-		len = splice(p->from[i], NULL, p->to[i], NULL, *most, SPLICE_F_NONBLOCK);
+	if (open_file(p, stream))
+		len = splice(p->pipe_fds[stream], NULL, p->file_fds[stream], NULL, *budget,
+			     SPLICE_F_NONBLOCK);
 	if (len < 0 && errno == EINVAL)
-		len = copy(p->from[i], p->to[i], *most);
-	*most -= len > 0 ? (size_t)len : 0;
+		len = copy_bytes(p->pipe_fds[stream], p->file_fds[stream], *budget);
+	*budget -= len > 0 ? (size_t)len : 0;
 	if (len >= 0)
-		return len > 0 ? MOVED_SOME : MOVED_LAST;
+		return len > 0 ? TRANSFER_PROGRESS : TRANSFER_EOF;
 	if (errno == EAGAIN || errno == EINTR)
-		return MOVED_ALL;
-	return errno == ENOSPC || errno == EDQUOT ? MOVED_FULL : give_up(p, i);
+		return TRANSFER_DRAINED;
+	return errno == ENOSPC || errno == EDQUOT ? TRANSFER_DISK_FULL : discard_stream(p, stream);
 }
 
-static void *carry(void *self)
+static void *pump_thread(void *arg)
 {
-	struct pump *p = self;
-	struct pollfd fds[STREAMS + 1] = {{.fd = p->from[STREAM_OUT], .events = POLLIN},
-					  {.fd = p->from[STREAM_ERR], .events = POLLIN},
-					  {.fd = p->stop, .events = POLLIN}};
+	struct output_pump *p = arg;
+	struct pollfd fds[STREAM_COUNT + 1] = {{.fd = p->pipe_fds[STREAM_OUT], .events = POLLIN},
+					       {.fd = p->pipe_fds[STREAM_ERR], .events = POLLIN},
+					       {.fd = p->stop_fd, .events = POLLIN}};
 
-	uint32_t waits = 0;
+	uint32_t retries = 0;
 
-	while (fds[STREAMS].revents == 0) {
+	while (fds[STREAM_COUNT].revents == 0) {
 		bool full = false;
 
-		for (uint32_t i = 0; i < STREAMS; i++) {
-			size_t most = PIECE;
-			enum moved moved = fds[i].revents ? move(p, i, &most) : MOVED_ALL;
+		for (uint32_t i = 0; i < STREAM_COUNT; i++) {
+			size_t budget = SPLICE_MAX;
+			enum transfer_result result =
+				fds[i].revents ? transfer(p, i, &budget) : TRANSFER_DRAINED;
 
-			if (moved == MOVED_FULL && waits >= ROOM_LOOKS)
-				moved = give_up(p, i);
-			full = full || moved == MOVED_FULL;
-			if (moved == MOVED_LAST)
+			if (result == TRANSFER_DISK_FULL && retries >= DISK_FULL_RETRIES)
+				result = discard_stream(p, i);
+			full = full || result == TRANSFER_DISK_FULL;
+			if (result == TRANSFER_EOF)
 				fds[i].fd = -1; /* nobody can write there any more */
 		}
-		waits = full ? waits + 1 : 0;
+		retries = full ? retries + 1 : 0;
 		if (full)
-			(void)poll(&fds[STREAMS], 1, ROOM_MS);
+			(void)poll(&fds[STREAM_COUNT], 1, DISK_FULL_RETRY_MS);
 		else
-			(void)poll(fds, STREAMS + 1, -1);
+			(void)poll(fds, STREAM_COUNT + 1, -1);
 	}
 	return NULL;
 }
 
-bool pump_run(struct pump *p)
+bool output_pump_start(struct output_pump *p)
 {
-	pthread_attr_t small;
+	pthread_attr_t attr;
 
-	if (p->runs)
+	if (p->running)
 		return true;
-	for (uint32_t i = 0; i < STREAMS; i++)
+	for (uint32_t i = 0; i < STREAM_COUNT; i++)
 		(void)open_file(p, i); /* so that they can be watched; else when something comes */
-	p->stop = eventfd(0, EFD_CLOEXEC);
-	if (p->stop < 0)
+	p->stop_fd = eventfd(0, EFD_CLOEXEC);
+	if (p->stop_fd < 0)
 		return false;
-	pthread_attr_init(&small);
-	(void)pthread_attr_setstacksize(&small, STACK);
-	p->runs = pthread_create(&p->thread, &small, carry, p) == 0;
-	pthread_attr_destroy(&small);
-	if (!p->runs)
-		close(p->stop);
-	return p->runs;
+	pthread_attr_init(&attr);
+	(void)pthread_attr_setstacksize(&attr, THREAD_STACK_SIZE);
+	p->running = pthread_create(&p->thread, &attr, pump_thread, p) == 0;
+	pthread_attr_destroy(&attr);
+	if (!p->running)
+		close(p->stop_fd);
+	return p->running;
 }
 
-bool pump_is_silent(const struct pump *p)
+bool output_pump_is_empty(const struct output_pump *p)
 {
-	struct pollfd fds[STREAMS] = {{.fd = p->from[STREAM_OUT], .events = POLLIN},
-				      {.fd = p->from[STREAM_ERR], .events = POLLIN}};
+	struct pollfd fds[STREAM_COUNT] = {{.fd = p->pipe_fds[STREAM_OUT], .events = POLLIN},
+					   {.fd = p->pipe_fds[STREAM_ERR], .events = POLLIN}};
 
-	return poll(fds, STREAMS, 0) == 0 || !((fds[0].revents | fds[1].revents) & POLLIN);
+	return poll(fds, STREAM_COUNT, 0) == 0 || !((fds[0].revents | fds[1].revents) & POLLIN);
 }
 
 /* What stands in the pipe now, and no more: somebody whom the child left behind may write on for ever. */
-static void take_rest(struct pump *p, uint32_t i)
+static void drain_pipe(struct output_pump *p, uint32_t stream)
 {
-	enum moved moved = MOVED_SOME;
-	int waiting = 0;
-	int err = ioctl(p->from[i], FIONREAD, &waiting);
+	enum transfer_result result = TRANSFER_PROGRESS;
+	int pending = 0;
+	int err = ioctl(p->pipe_fds[stream], FIONREAD, &pending);
 
 	must(err == 0);
-	for (size_t left = (size_t)waiting; left > 0 && moved == MOVED_SOME;)
-		moved = move(p, i, &left);
-	p->lost = p->lost || moved == MOVED_FULL;
+	for (size_t left = (size_t)pending; left > 0 && result == TRANSFER_PROGRESS;)
+		result = transfer(p, stream, &left);
+	p->output_lost = p->output_lost || result == TRANSFER_DISK_FULL;
 }
 
-bool pump_close(struct pump *p)
+bool output_pump_close(struct output_pump *p)
 {
-	if (p->runs) {
-		int err = eventfd_write(p->stop, 1);
+	if (p->running) {
+		int err = eventfd_write(p->stop_fd, 1);
 		must(err == 0);
 		err = pthread_join(p->thread, NULL);
 		must(err == 0);
-		close(p->stop);
-		p->runs = false;
+		close(p->stop_fd);
+		p->running = false;
 	}
-	for (uint32_t i = 0; i < STREAMS && p->from[i] >= 0; i++)
-		take_rest(p, i);
-	const bool files = p->to[STREAM_OUT] >= 0 || p->to[STREAM_ERR] >= 0;
-	close_all(p->from);
-	close_all(p->to);
-	return files;
+	for (uint32_t i = 0; i < STREAM_COUNT && p->pipe_fds[i] >= 0; i++)
+		drain_pipe(p, i);
+	const bool has_files = p->file_fds[STREAM_OUT] >= 0 || p->file_fds[STREAM_ERR] >= 0;
+	close_all(p->pipe_fds);
+	close_all(p->file_fds);
+	return has_files;
 }

@@ -14,23 +14,25 @@
 #include "sched/proto/output_index.h"
 
 /* It must stay where it is while it runs. */
-struct pump {
-	const char *path[STREAMS];      /* borrowed */
-	int from[STREAMS], to[STREAMS]; /* pipe and file; -1: closed, or not made yet */
-	int stop;
-	bool runs;
-	bool lost; /* the disk did not take all of it */
+struct output_pump {
+	const char *paths[STREAM_COUNT]; /* borrowed */
+	int pipe_fds[STREAM_COUNT],
+		file_fds[STREAM_COUNT]; /* pipe and file; -1: closed, or not made yet */
+	int stop_fd;
+	bool running;
+	bool output_lost; /* the disk did not take all of it */
 	pthread_t thread;
 };
 
 /* `write` gets the ends that the child is to have, which are the caller's to close; `uid`: who may open them once more. False: errno
  * says why, and nothing is open. */
-bool pump_open(struct pump *p, const char *const path[STREAMS], uid_t uid, int write[STREAMS]);
+bool output_pump_open(struct output_pump *p, const char *const paths[STREAM_COUNT], uid_t uid,
+		      int write_fds[STREAM_COUNT]);
 /* From now on what comes is moved at once. Done again, it does nothing. False: not now, for lack of something. */
-bool pump_run(struct pump *p);
+bool output_pump_start(struct output_pump *p);
 /* Nothing has come that was not moved yet. */
-bool pump_is_silent(const struct pump *p);
+bool output_pump_is_empty(const struct output_pump *p);
 /* What was written until now is in the files when it returns, as far as there is room. False: there are none. */
-bool pump_close(struct pump *p);
+bool output_pump_close(struct output_pump *p);
 
 #endif

@@ -11,155 +11,158 @@
 #include "core/base/must.h"
 #include "core/os/clock.h"
 
-#define UNWATCHED_US UINT64_C(50000) /* between two looks where the kernel does not watch */
-#define BLOCK        UINT64_C(4096)
-#define SLACK        8u /* an eighth more than is kept may stand before the next cut */
+#define FALLBACK_POLL_US UINT64_C(50000) /* between two looks where the kernel does not watch */
+#define HOLE_ALIGNMENT   UINT64_C(4096)
+#define SLACK_DIVISOR    8u /* an eighth more than is kept may stand before the next cut */
 
-int output_open(void)
+int output_watch_open_inotify(void)
 {
 	return inotify_init1(IN_CLOEXEC | IN_NONBLOCK);
 }
 
-void output_begin(struct output *o, const char *out, const char *err, uint64_t max)
+void output_watch_init(struct output_watch *w, const char *out_path, const char *err_path,
+		       uint64_t max_output)
 {
-	*o = (struct output){.max = max, .watch = {-1, -1}, .look_us = UINT64_MAX};
-	snprintf(o->path[STREAM_OUT], sizeof(o->path[0]), "%s", out);
-	snprintf(o->path[STREAM_ERR], sizeof(o->path[0]), "%s", err);
+	*w = (struct output_watch){
+		.max_output = max_output, .wds = {-1, -1}, .next_check_us = UINT64_MAX};
+	snprintf(w->paths[STREAM_OUT], sizeof(w->paths[0]), "%s", out_path);
+	snprintf(w->paths[STREAM_ERR], sizeof(w->paths[0]), "%s", err_path);
 }
 
 /* --- the index --- */
 
-static void write_index(struct output *o, const void *bytes, size_t len, uint64_t at)
+static void write_index(struct output_watch *w, const void *bytes, size_t len, uint64_t offset)
 {
 	char path[KEEPER_TEXT_MAX + 8];
-	uint8_t head[INDEX_HEAD];
+	uint8_t header[OUTPUT_INDEX_HEADER_SIZE];
 
-	snprintf(path, sizeof(path), "%s.index", o->path[STREAM_OUT]);
+	snprintf(path, sizeof(path), "%s.index", w->paths[STREAM_OUT]);
 	int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0640);
 	if (fd < 0)
 		return; /* the output was removed, or the disk is full: it is read without an index */
-	index_head_put(&o->head, head);
-	if (!o->indexed)
-		o->indexed = pwrite(fd, head, sizeof(head), 0) == (ssize_t)sizeof(head);
-	if (o->indexed && pwrite(fd, bytes, len, (off_t)at) != (ssize_t)len)
-		o->indexed = false; /* said anew with the next entry */
+	output_index_header_encode(&w->header, header);
+	if (!w->has_index)
+		w->has_index = pwrite(fd, header, sizeof(header), 0) == (ssize_t)sizeof(header);
+	if (w->has_index && pwrite(fd, bytes, len, (off_t)offset) != (ssize_t)len)
+		w->has_index = false; /* said anew with the next entry */
 	close(fd);
 }
 
-static void note(struct output *o, const uint64_t size[STREAMS])
+static void record_sizes(struct output_watch *w, const uint64_t size[STREAM_COUNT])
 {
-	uint8_t entry[INDEX_ENTRY];
-	uint64_t at = index_note(&o->end, clock_wall_us(), size);
+	uint8_t entry[OUTPUT_INDEX_ENTRY_SIZE];
+	uint64_t offset = output_index_record(&w->index, clock_wall_us(), size);
 
-	index_entry_put(&o->end.last, entry);
-	write_index(o, entry, sizeof(entry), at);
+	output_index_entry_encode(&w->index.last, entry);
+	write_index(w, entry, sizeof(entry), offset);
 }
 
 /* --- the middle --- */
 
 /* Head and tail are kept, half each. Every offset stays; and the cut is said before it is made, so that nobody takes what
  * is gone for zeros that were written. */
-static void cut_middle(struct output *o, uint32_t which, uint64_t size, uint64_t slack)
+static void enforce_max_output(struct output_watch *w, uint32_t stream, uint64_t size,
+			       uint64_t slack)
 {
-	struct cut *cut = &o->head.cut[which];
-	uint64_t kept = size - (cut->to - cut->from);
-	uint8_t head[INDEX_HEAD];
+	struct output_gap *gap = &w->header.gaps[stream];
+	uint64_t retained = size - (gap->to - gap->from);
+	uint8_t header[OUTPUT_INDEX_HEADER_SIZE];
 
-	if (o->max == 0 || kept <= o->max + slack + 2 * BLOCK)
+	if (w->max_output == 0 || retained <= w->max_output + slack + 2 * HOLE_ALIGNMENT)
 		return;
-	const struct cut before = *cut;
-	cut->from = (o->max / 2 + BLOCK - 1) / BLOCK * BLOCK;
-	cut->to = (size - o->max / 2) / BLOCK * BLOCK;
-	must(cut->to > cut->from);
-	index_head_put(&o->head, head);
-	write_index(o, head, sizeof(head), 0);
-	int fd = o->indexed ? open(o->path[which], O_WRONLY | O_CLOEXEC | O_NOFOLLOW) : -1;
+	const struct output_gap previous = *gap;
+	gap->from = (w->max_output / 2 + HOLE_ALIGNMENT - 1) / HOLE_ALIGNMENT * HOLE_ALIGNMENT;
+	gap->to = (size - w->max_output / 2) / HOLE_ALIGNMENT * HOLE_ALIGNMENT;
+	must(gap->to > gap->from);
+	output_index_header_encode(&w->header, header);
+	write_index(w, header, sizeof(header), 0);
+	int fd = w->has_index ? open(w->paths[stream], O_WRONLY | O_CLOEXEC | O_NOFOLLOW) : -1;
 	if (fd < 0) {
-		*cut = before; /* tried again at the next look */
+		*gap = previous; /* tried again at the next look */
 		return;
 	}
-	uint64_t from = before.to > cut->from ? before.to : cut->from;
+	uint64_t from = previous.to > gap->from ? previous.to : gap->from;
 	(void)!fallocate(fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, (off_t)from,
-			 (off_t)(cut->to - from));
+			 (off_t)(gap->to - from));
 	close(fd);
 }
 
 /* --- looking --- */
 
 /* True when there is more than at the last look. A file that was made shorter has not grown before it is as long again. */
-static bool measure(const struct output *o, uint64_t size[STREAMS])
+static bool read_sizes(const struct output_watch *w, uint64_t size[STREAM_COUNT])
 {
-	bool more = false;
+	bool grew = false;
 
-	for (uint32_t i = 0; i < STREAMS; i++) {
+	for (uint32_t i = 0; i < STREAM_COUNT; i++) {
 		struct stat st;
 
-		size[i] = o->end.last.size[i];
-		if (stat(o->path[i], &st) == 0 && st.st_size > 0 &&
+		size[i] = w->index.last.size[i];
+		if (stat(w->paths[i], &st) == 0 && st.st_size > 0 &&
 		    (uint64_t)st.st_size > size[i]) {
 			size[i] = (uint64_t)st.st_size;
-			more = true;
+			grew = true;
 		}
 	}
-	return more;
+	return grew;
 }
 
-static bool watch(struct output *o, int watches)
+static bool add_watches(struct output_watch *w, int inotify_fd)
 {
-	for (uint32_t i = 0; i < STREAMS; i++)
-		if (o->watch[i] < 0)
-			o->watch[i] =
-				inotify_add_watch(watches, o->path[i], IN_MODIFY | IN_ONESHOT);
-	return o->watch[STREAM_OUT] >= 0 && o->watch[STREAM_ERR] >= 0;
+	for (uint32_t i = 0; i < STREAM_COUNT; i++)
+		if (w->wds[i] < 0)
+			w->wds[i] =
+				inotify_add_watch(inotify_fd, w->paths[i], IN_MODIFY | IN_ONESHOT);
+	return w->wds[STREAM_OUT] >= 0 && w->wds[STREAM_ERR] >= 0;
 }
 
-static void unwatch(struct output *o, int watches)
+static void remove_watches(struct output_watch *w, int inotify_fd)
 {
-	for (uint32_t i = 0; i < STREAMS; i++)
-		if (o->watch[i] >= 0)
-			inotify_rm_watch(watches, o->watch[i]);
-	o->watch[STREAM_OUT] = o->watch[STREAM_ERR] = -1;
+	for (uint32_t i = 0; i < STREAM_COUNT; i++)
+		if (w->wds[i] >= 0)
+			inotify_rm_watch(inotify_fd, w->wds[i]);
+	w->wds[STREAM_OUT] = w->wds[STREAM_ERR] = -1;
 }
 
-bool output_woken(struct output *o, int32_t watch, uint64_t now_us)
+bool output_watch_notify(struct output_watch *w, int32_t wd, uint64_t now_us)
 {
-	for (uint32_t i = 0; i < STREAMS; i++) {
-		if (o->watch[i] != watch)
+	for (uint32_t i = 0; i < STREAM_COUNT; i++) {
+		if (w->wds[i] != wd)
 			continue;
-		o->watch[i] = -1; /* the kernel said it once */
-		o->look_us = now_us;
+		w->wds[i] = -1; /* the kernel said it once */
+		w->next_check_us = now_us;
 		return true;
 	}
 	return false;
 }
 
-bool output_look(struct output *o, int watches, uint64_t now_us)
+bool output_watch_check(struct output_watch *w, int inotify_fd, uint64_t now_us)
 {
-	uint64_t size[STREAMS];
+	uint64_t size[STREAM_COUNT];
 
-	if (now_us < o->look_us)
+	if (now_us < w->next_check_us)
 		return false;
-	bool more = measure(o, size);
-	if (!more) { /* once more behind the watch: what came in between would not wake us */
-		bool watched = watch(o, watches);
-		more = measure(o, size);
-		o->look_us = watched ? UINT64_MAX : now_us + UNWATCHED_US;
+	bool grew = read_sizes(w, size);
+	if (!grew) { /* once more behind the watch: what came in between would not wake us */
+		bool watched = add_watches(w, inotify_fd);
+		grew = read_sizes(w, size);
+		w->next_check_us = watched ? UINT64_MAX : now_us + FALLBACK_POLL_US;
 	}
-	if (!more)
+	if (!grew)
 		return false;
-	o->look_us = now_us + INDEX_APART_US;
-	note(o, size);
-	for (uint32_t i = 0; i < STREAMS; i++)
-		cut_middle(o, i, size[i], o->max / SLACK);
+	w->next_check_us = now_us + OUTPUT_INDEX_INTERVAL_US;
+	record_sizes(w, size);
+	for (uint32_t i = 0; i < STREAM_COUNT; i++)
+		enforce_max_output(w, i, size[i], w->max_output / SLACK_DIVISOR);
 	return true;
 }
 
-void output_end(struct output *o, int watches, uint64_t size[STREAMS])
+void output_watch_finish(struct output_watch *w, int inotify_fd, uint64_t size[STREAM_COUNT])
 {
 	/* What came and went between two looks needs no index. */
-	if (measure(o, size) && o->end.count > 0)
-		note(o, size);
-	for (uint32_t i = 0; i < STREAMS; i++)
-		cut_middle(o, i, size[i], 0);
-	unwatch(o, watches);
+	if (read_sizes(w, size) && w->index.count > 0)
+		record_sizes(w, size);
+	for (uint32_t i = 0; i < STREAM_COUNT; i++)
+		enforce_max_output(w, i, size[i], 0);
+	remove_watches(w, inotify_fd);
 }

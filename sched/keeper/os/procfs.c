@@ -9,7 +9,7 @@
 
 #include "core/base/must.h"
 
-#define FIRST_ROOM 256u
+#define INITIAL_CAPACITY 256u
 
 static size_t read_file(const char *path, char *out, size_t size)
 {
@@ -19,78 +19,82 @@ static size_t read_file(const char *path, char *out, size_t size)
 	if (fd < 0)
 		return 0;
 	while (len < size) {
-		ssize_t got = read(fd, out + len, size - len);
+		ssize_t received = read(fd, out + len, size - len);
 
-		if (got <= 0)
+		if (received <= 0)
 			break;
-		len += (size_t)got;
+		len += (size_t)received;
 	}
 	close(fd);
 	return len;
 }
 
 /* `pid (any name) state parent group session …`, and 15 fields later when it began */
-static bool read_process(int32_t pid, struct process *out)
+static bool read_process(int32_t pid, struct procfs_process *out)
 {
 	char path[64], text[512];
-	unsigned long long began;
+	unsigned long long start_ticks;
 	int parent, session;
 
 	snprintf(path, sizeof(path), "/proc/%d/stat", (int)pid);
 	size_t len = read_file(path, text, sizeof(text) - 1);
 	text[len] = '\0';
-	const char *after = strrchr(text, ')');
-	if (after == NULL || sscanf(after + 1,
-				    " %*c %d %*d %d %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s "
-				    "%*s %*s %*s %*s %llu",
-				    &parent, &session, &began) != 3)
+	const char *name_end = strrchr(text, ')');
+	if (name_end == NULL || sscanf(name_end + 1,
+				       " %*c %d %*d %d %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s "
+				       "%*s %*s %*s %*s %llu",
+				       &parent, &session, &start_ticks) != 3)
 		return false;
-	*out = (struct process){.pid = pid, .parent = parent, .session = session, .began = began};
+	*out = (struct procfs_process){
+		.pid = pid, .parent = parent, .session = session, .start_ticks = start_ticks};
 	return true;
 }
 
-static void add(struct processes *p, int32_t pid)
+static void add_process(struct procfs_snapshot *snapshot, int32_t pid)
 {
-	if (p->count == p->room) {
-		p->room = p->room == 0 ? FIRST_ROOM : p->room * 2;
-		p->at = realloc(p->at, p->room * sizeof(*p->at));
-		must(p->at != NULL);
+	if (snapshot->count == snapshot->capacity) {
+		snapshot->capacity =
+			snapshot->capacity == 0 ? INITIAL_CAPACITY : snapshot->capacity * 2;
+		snapshot->items =
+			realloc(snapshot->items, snapshot->capacity * sizeof(*snapshot->items));
+		must(snapshot->items != NULL);
 	}
-	p->count += read_process(pid, &p->at[p->count]);
+	snapshot->count += read_process(pid, &snapshot->items[snapshot->count]);
 }
 
-void processes_init(struct processes *p)
+void procfs_snapshot_init(struct procfs_snapshot *snapshot)
 {
 	DIR *directory = opendir("/proc");
 	struct dirent *entry;
 
-	*p = (struct processes){0};
-	while (directory != NULL && p->count < PROCESSES_MAX &&
+	*snapshot = (struct procfs_snapshot){0};
+	while (directory != NULL && snapshot->count < PROCFS_PROCESSES_MAX &&
 	       (entry = readdir(directory)) != NULL) {
 		int32_t pid = (int32_t)strtol(entry->d_name, NULL, 10);
 
 		if (pid > 0)
-			add(p, pid);
+			add_process(snapshot, pid);
 	}
 	if (directory != NULL)
 		closedir(directory);
 }
 
 /* Of one thread: who was started by it, or left to it. */
-static void add_children(struct processes *p, const char *thread)
+static void add_children(struct procfs_snapshot *snapshot, const char *thread)
 {
 	char path[64];
 	int pid;
 
 	snprintf(path, sizeof(path), "/proc/self/task/%.20s/children", thread);
 	FILE *children = fopen(path, "re");
-	while (children != NULL && p->count < PROCESSES_MAX && fscanf(children, "%d", &pid) == 1)
-		add(p, pid);
+	while (children != NULL && snapshot->count < PROCFS_PROCESSES_MAX &&
+	       fscanf(children, "%d", &pid) == 1)
+		add_process(snapshot, pid);
 	if (children != NULL)
 		fclose(children);
 }
 
-void processes_init_ours(struct processes *p)
+void procfs_snapshot_init_children(struct procfs_snapshot *snapshot)
 {
 	DIR *threads = opendir("/proc/self/task");
 	struct dirent *entry;
@@ -98,60 +102,62 @@ void processes_init_ours(struct processes *p)
 	if (threads == NULL || access("/proc/thread-self/children", F_OK) != 0) {
 		if (threads != NULL)
 			closedir(threads);
-		processes_init(p); /* a kernel without that list */
+		procfs_snapshot_init(snapshot); /* a kernel without that list */
 		return;
 	}
-	*p = (struct processes){0};
+	*snapshot = (struct procfs_snapshot){0};
 	while ((entry = readdir(threads)) != NULL)
 		if (entry->d_name[0] != '.')
-			add_children(p, entry->d_name);
+			add_children(snapshot, entry->d_name);
 	closedir(threads);
 }
 
-void processes_fini(struct processes *p)
+void procfs_snapshot_fini(struct procfs_snapshot *snapshot)
 {
-	free(p->at);
-	*p = (struct processes){0};
+	free(snapshot->items);
+	*snapshot = (struct procfs_snapshot){0};
 }
 
-static bool is_marked(const struct processes *p, int32_t pid)
+static bool is_marked(const struct procfs_snapshot *snapshot, int32_t pid)
 {
-	for (uint32_t i = 0; i < p->count; i++)
-		if (p->at[i].pid == pid)
-			return p->at[i].marked;
+	for (uint32_t i = 0; i < snapshot->count; i++)
+		if (snapshot->items[i].pid == pid)
+			return snapshot->items[i].marked;
 	return false;
 }
 
-void processes_mark(struct processes *p, int32_t pid)
+void procfs_mark_tree(struct procfs_snapshot *snapshot, int32_t pid)
 {
-	bool more = true;
+	bool changed = true;
 
 	must(pid > 1);
-	for (uint32_t i = 0; i < p->count; i++)
-		p->at[i].marked = p->at[i].pid == pid || p->at[i].session == pid;
-	while (more) { /* a child may stand before its parent where numbers wrapped */
-		more = false;
-		for (uint32_t i = 0; i < p->count; i++) {
-			struct process *one = &p->at[i];
+	for (uint32_t i = 0; i < snapshot->count; i++)
+		snapshot->items[i].marked =
+			snapshot->items[i].pid == pid || snapshot->items[i].session == pid;
+	while (changed) { /* a child may stand before its parent where numbers wrapped */
+		changed = false;
+		for (uint32_t i = 0; i < snapshot->count; i++) {
+			struct procfs_process *process = &snapshot->items[i];
 
-			if (!one->marked && one->parent > 1 && is_marked(p, one->parent))
-				more = one->marked = true;
+			if (!process->marked && process->parent > 1 &&
+			    is_marked(snapshot, process->parent))
+				changed = process->marked = true;
 		}
 	}
 }
 
-uint64_t processes_memory(const struct processes *p)
+uint64_t procfs_marked_memory(const struct procfs_snapshot *snapshot)
 {
 	const uint64_t page = (uint64_t)sysconf(_SC_PAGESIZE);
 	uint64_t pages = 0;
 
-	for (uint32_t i = 0; i < p->count; i++) {
+	for (uint32_t i = 0; i < snapshot->count; i++) {
 		unsigned long long resident, shared;
 		char path[64], text[128];
 
-		if (!p->at[i].marked)
+		if (!snapshot->items[i].marked)
 			continue;
-		snprintf(path, sizeof(path), "/proc/%d/statm", (int)p->at[i].pid);
+		snprintf(path, sizeof(path), "/proc/%d/statm", (int)snapshot->items[i].pid);
 		text[read_file(path, text, sizeof(text) - 1)] = '\0';
 		if (sscanf(text, "%*u %llu %llu", &resident, &shared) == 2 && resident > shared)
 			pages += resident - shared;
@@ -159,7 +165,7 @@ uint64_t processes_memory(const struct processes *p)
 	return pages * page;
 }
 
-size_t process_environment(int32_t pid, char *out, size_t size)
+size_t procfs_read_environment(int32_t pid, char *out, size_t size)
 {
 	char path[64];
 
@@ -167,18 +173,19 @@ size_t process_environment(int32_t pid, char *out, size_t size)
 	return read_file(path, out, size);
 }
 
-bool environment_has(const char *environment, size_t len, const char *entry)
+bool procfs_environment_has(const char *environment, size_t len, const char *entry)
 {
-	const size_t want = strlen(entry) + 1;
-	size_t at = 0;
+	const size_t entry_size = strlen(entry) + 1;
+	size_t offset = 0;
 
-	while (at < len) {
-		const char *end = memchr(environment + at, '\0', len - at);
-		size_t size = end == NULL ? len - at : (size_t)(end - environment) - at + 1;
+	while (offset < len) {
+		const char *end = memchr(environment + offset, '\0', len - offset);
+		size_t size = end == NULL ? len - offset : (size_t)(end - environment) - offset + 1;
 
-		if (end != NULL && size == want && memcmp(environment + at, entry, size) == 0)
+		if (end != NULL && size == entry_size &&
+		    memcmp(environment + offset, entry, size) == 0)
 			return true;
-		at += size;
+		offset += size;
 	}
 	return false;
 }

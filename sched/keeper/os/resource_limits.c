@@ -14,30 +14,30 @@
 #include "sched/keeper/os/file_owner.h"
 #include "sched/proto/exec_options.h"
 
-#define PERIOD_US 100000u /* in which a share of the cpu is counted: the kernel's own default */
+#define CPU_PERIOD_US 100000u /* in which a share of the cpu is counted: the kernel's own default */
 
 static const struct {
 	const char *name;
-	uint32_t holds;
+	uint32_t capability;
 	const char *call; /* for error messages */
-} known[CONTROLLERS] = {
-	[CONTROLLER_MEMORY] = {"memory", HOLDS_MEMORY, "write memory limit"},
-	[CONTROLLER_CPU] = {"cpu", HOLDS_CPU, "write cpu limit"},
-	[CONTROLLER_PROCESSES] = {"pids", HOLDS_PROCESSES, "write pids limit"},
+} controller_info[CONTROLLER_COUNT] = {
+	[CONTROLLER_MEMORY] = {"memory", EXEC_CAP_MEMORY, "write memory limit"},
+	[CONTROLLER_CPU] = {"cpu", EXEC_CAP_CPU, "write cpu limit"},
+	[CONTROLLER_PROCESSES] = {"pids", EXEC_CAP_PROCESSES, "write pids limit"},
 };
 
 /* --- which there are --- */
 
 /* Among words that are separated by any of `marks`. */
-static bool has_word(const char *text, const char *marks, const char *word)
+static bool has_token(const char *text, const char *separators, const char *token)
 {
 	while (*text != '\0') {
-		size_t len = strcspn(text, marks);
+		size_t len = strcspn(text, separators);
 
-		if (len == strlen(word) && strncmp(text, word, len) == 0)
+		if (len == strlen(token) && strncmp(text, token, len) == 0)
 			return true;
 		text += len;
-		text += strspn(text, marks);
+		text += strspn(text, separators);
 	}
 	return false;
 }
@@ -52,36 +52,39 @@ static bool may_enable_controllers(const char *cgroup)
 	       (cgroup_read(cgroup, "cgroup.procs", text, sizeof(text)) && text[0] == '\0');
 }
 
-uint32_t controllers_hand_down(const char *cgroup)
+uint32_t controllers_enable(const char *cgroup)
 {
 	char text[256];
-	uint32_t set = 0;
+	uint32_t capabilities = 0;
 	int fd = open(cgroup, O_DIRECTORY | O_RDONLY | O_CLOEXEC);
 
 	if (fd < 0)
 		return 0;
 	const uid_t owner = file_owner_set(geteuid()); /* the writes create files in the children */
 	if (may_enable_controllers(cgroup))
-		for (uint32_t i = 0; i < CONTROLLERS; i++)
-			(void)cgroup_write(fd, "cgroup.subtree_control", "+%s ", known[i].name);
+		for (uint32_t i = 0; i < CONTROLLER_COUNT; i++)
+			(void)cgroup_write(fd, "cgroup.subtree_control", "+%s ",
+					   controller_info[i].name);
 	file_owner_set(owner);
 	close(fd);
 	cgroup_read(cgroup, "cgroup.subtree_control", text, sizeof(text));
-	for (uint32_t i = 0; i < CONTROLLERS; i++)
-		set |= has_word(text, "+ \n", known[i].name) ? known[i].holds : 0;
-	return set;
+	for (uint32_t i = 0; i < CONTROLLER_COUNT; i++)
+		capabilities |= has_token(text, "+ \n", controller_info[i].name)
+					? controller_info[i].capability
+					: 0;
+	return capabilities;
 }
 
 /* Version 1: `number:controller,controller:/our/group` on a line. */
-static bool find_apart(const char *mounts, const char *self, const char *name, char *out,
-		       size_t size)
+static bool find_v1_cgroup(const char *mounts, const char *proc_cgroup, const char *name, char *out,
+			   size_t size)
 {
-	for (const char *line = self; line != NULL && *line != '\0';) {
+	for (const char *line = proc_cgroup; line != NULL && *line != '\0';) {
 		const char *end = strchr(line, '\n');
-		char words[64], path[KEEPER_TEXT_MAX];
+		char names[64], path[KEEPER_TEXT_MAX];
 
-		if (sscanf(line, "%*u:%63[^:]:%500[^\n]", words, path) == 2 &&
-		    has_word(words, ",", name)) {
+		if (sscanf(line, "%*u:%63[^:]:%500[^\n]", names, path) == 2 &&
+		    has_token(names, ",", name)) {
 			int len = snprintf(out, size, "%s/%s%s", mounts, name,
 					   strcmp(path, "/") == 0 ? "" : path);
 			return len > 0 && (size_t)len < size;
@@ -91,32 +94,33 @@ static bool find_apart(const char *mounts, const char *self, const char *name, c
 	return false;
 }
 
-void controllers_find(struct controllers *c, const char *slots, const char *mounts,
-		      const char *self)
+void controllers_init(struct cgroup_controllers *c, const char *slots_dir, const char *mounts,
+		      const char *proc_cgroup)
 {
-	const char *name = strrchr(slots, '/');
+	const char *name = strrchr(slots_dir, '/');
 
-	*c = (struct controllers){0};
+	*c = (struct cgroup_controllers){0};
 	if (name == NULL)
 		return;
-	c->inside = controllers_hand_down(slots);
-	for (uint32_t i = 0; i < CONTROLLERS; i++) {
-		char own[KEEPER_TEXT_MAX];
+	c->v2_capabilities = controllers_enable(slots_dir);
+	for (uint32_t i = 0; i < CONTROLLER_COUNT; i++) {
+		char path[KEEPER_TEXT_MAX];
 
-		if ((c->inside & known[i].holds) ||
-		    !find_apart(mounts, self, known[i].name, own, sizeof(own)) ||
-		    strlen(own) + strlen(name) + 32 > sizeof(c->apart[i]))
+		if ((c->v2_capabilities & controller_info[i].capability) ||
+		    !find_v1_cgroup(mounts, proc_cgroup, controller_info[i].name, path,
+				    sizeof(path)) ||
+		    strlen(path) + strlen(name) + 32 > sizeof(c->v1_paths[i]))
 			continue;
-		strcat(own, name);
-		if (cgroup_create(own) == 0 || (errno == EEXIST && access(own, W_OK) == 0))
-			memcpy(c->apart[i], own, sizeof(own));
+		strcat(path, name);
+		if (cgroup_create(path) == 0 || (errno == EEXIST && access(path, W_OK) == 0))
+			memcpy(c->v1_paths[i], path, sizeof(path));
 	}
 }
 
-void controllers_leave(const struct controllers *c)
+void controllers_fini(const struct cgroup_controllers *c)
 {
-	for (uint32_t i = 0; i < CONTROLLERS; i++) {
-		DIR *directory = c->apart[i][0] == '\0' ? NULL : opendir(c->apart[i]);
+	for (uint32_t i = 0; i < CONTROLLER_COUNT; i++) {
+		DIR *directory = c->v1_paths[i][0] == '\0' ? NULL : opendir(c->v1_paths[i]);
 		struct dirent *entry;
 
 		while (directory != NULL && (entry = readdir(directory)) != NULL)
@@ -124,132 +128,137 @@ void controllers_leave(const struct controllers *c)
 				unlinkat(dirfd(directory), entry->d_name, AT_REMOVEDIR);
 		if (directory != NULL)
 			closedir(directory);
-		if (c->apart[i][0] != '\0')
-			rmdir(c->apart[i]);
+		if (c->v1_paths[i][0] != '\0')
+			rmdir(c->v1_paths[i]);
 	}
 }
 
-uint32_t controllers_hold(const struct controllers *c)
+uint32_t controllers_capabilities(const struct cgroup_controllers *c)
 {
-	uint32_t set = c->inside;
+	uint32_t capabilities = c->v2_capabilities;
 
-	for (uint32_t i = 0; i < CONTROLLERS; i++)
-		set |= c->apart[i][0] != '\0' ? known[i].holds : 0;
-	return set;
+	for (uint32_t i = 0; i < CONTROLLER_COUNT; i++)
+		capabilities |= c->v1_paths[i][0] != '\0' ? controller_info[i].capability : 0;
+	return capabilities;
 }
 
 /* --- one child --- */
 
-bool is_bounded(const struct spawn *s)
+bool resource_limits_requested(const struct spawn_request *spawn)
 {
-	return s->memory != 0 || s->cpu_percent != 0 || s->processes != 0;
+	return spawn->memory != 0 || spawn->cpu_percent != 0 || spawn->processes != 0;
 }
 
-static bool is_wanted(const struct spawn *s, enum controller which)
+static bool has_limit(const struct spawn_request *spawn, enum cgroup_controller controller)
 {
-	return which == CONTROLLER_MEMORY ? s->memory != 0
-	       : which == CONTROLLER_CPU  ? s->cpu_percent != 0
-					  : s->processes != 0;
+	return controller == CONTROLLER_MEMORY ? spawn->memory != 0
+	       : controller == CONTROLLER_CPU  ? spawn->cpu_percent != 0
+					       : spawn->processes != 0;
 }
 
 /* The slot's group in the tree of a controller of version 1. */
-static void path_of(const struct controllers *c, uint32_t which, const char *cgroup,
-		    char out[KEEPER_TEXT_MAX])
+static void v1_slot_path(const struct cgroup_controllers *c, uint32_t controller,
+			 const char *cgroup, char out[KEEPER_TEXT_MAX])
 {
 	const char *slot = strrchr(cgroup, '/');
 
 	must(slot != NULL);
-	int len = snprintf(out, KEEPER_TEXT_MAX, "%s%s", c->apart[which], slot);
+	int len = snprintf(out, KEEPER_TEXT_MAX, "%s%s", c->v1_paths[controller], slot);
 	must(len > 0);
 	must(len < (int)KEEPER_TEXT_MAX);
 }
 
-void bounds_clear(const struct controllers *c, const char *cgroup)
+void resource_limits_reset(const struct cgroup_controllers *c, const char *cgroup)
 {
 	char path[KEEPER_TEXT_MAX];
 
 	if (cgroup[0] == '\0')
 		return;
-	if (c->inside != 0)
-		cgroup_spend(cgroup);
-	for (uint32_t i = 0; i < CONTROLLERS; i++) {
-		if (c->apart[i][0] == '\0')
+	if (c->v2_capabilities != 0)
+		cgroup_mark_stale(cgroup);
+	for (uint32_t i = 0; i < CONTROLLER_COUNT; i++) {
+		if (c->v1_paths[i][0] == '\0')
 			continue;
-		path_of(c, i, cgroup, path);
-		cgroup_spend(path);
+		v1_slot_path(c, i, cgroup, path);
+		cgroup_mark_stale(path);
 	}
 }
 
-static unsigned long long quota_us(const struct spawn *s)
+static unsigned long long quota_us(const struct spawn_request *spawn)
 {
-	return (unsigned long long)s->cpu_percent * (PERIOD_US / 100);
+	return (unsigned long long)spawn->cpu_percent * (CPU_PERIOD_US / 100);
 }
 
 /* All processes of a group go when one has to: half a job is none. Without swap, or the limit would only make it slow. */
-static bool set_inside(const struct spawn *s, enum controller which, int group)
+static bool set_v2_limit(const struct spawn_request *spawn, enum cgroup_controller controller,
+			 int cgroup_fd)
 {
-	if (which == CONTROLLER_CPU)
-		return cgroup_write(group, "cpu.max", "%llu %u", quota_us(s), PERIOD_US);
-	if (which == CONTROLLER_PROCESSES)
-		return cgroup_write(group, "pids.max", "%u", s->processes);
-	(void)cgroup_write(group, "memory.oom.group", "1");
-	(void)cgroup_write(group, "memory.swap.max", "0"); /* not there where there is no swap */
-	return cgroup_write(group, "memory.max", "%llu", (unsigned long long)s->memory);
+	if (controller == CONTROLLER_CPU)
+		return cgroup_write(cgroup_fd, "cpu.max", "%llu %u", quota_us(spawn),
+				    CPU_PERIOD_US);
+	if (controller == CONTROLLER_PROCESSES)
+		return cgroup_write(cgroup_fd, "pids.max", "%u", spawn->processes);
+	(void)cgroup_write(cgroup_fd, "memory.oom.group", "1");
+	(void)cgroup_write(cgroup_fd, "memory.swap.max",
+			   "0"); /* not there where there is no swap */
+	return cgroup_write(cgroup_fd, "memory.max", "%llu", (unsigned long long)spawn->memory);
 }
 
-static bool set_apart(const struct spawn *s, enum controller which, int group)
+static bool set_v1_limit(const struct spawn_request *spawn, enum cgroup_controller controller,
+			 int cgroup_fd)
 {
-	if (which == CONTROLLER_CPU)
-		return cgroup_write(group, "cpu.cfs_period_us", "%u", PERIOD_US) &&
-		       cgroup_write(group, "cpu.cfs_quota_us", "%llu", quota_us(s));
-	if (which == CONTROLLER_PROCESSES)
-		return cgroup_write(group, "pids.max", "%u", s->processes);
-	if (!cgroup_write(group, "memory.limit_in_bytes", "%llu", (unsigned long long)s->memory))
+	if (controller == CONTROLLER_CPU)
+		return cgroup_write(cgroup_fd, "cpu.cfs_period_us", "%u", CPU_PERIOD_US) &&
+		       cgroup_write(cgroup_fd, "cpu.cfs_quota_us", "%llu", quota_us(spawn));
+	if (controller == CONTROLLER_PROCESSES)
+		return cgroup_write(cgroup_fd, "pids.max", "%u", spawn->processes);
+	if (!cgroup_write(cgroup_fd, "memory.limit_in_bytes", "%llu",
+			  (unsigned long long)spawn->memory))
 		return false;
-	(void)cgroup_write(group, "memory.memsw.limit_in_bytes", "%llu",
-			   (unsigned long long)s->memory);
+	(void)cgroup_write(cgroup_fd, "memory.memsw.limit_in_bytes", "%llu",
+			   (unsigned long long)spawn->memory);
 	return true;
 }
 
-bool bounds_begin(const struct controllers *c, const struct spawn *s, int group,
-		  int join[CONTROLLERS], struct os_error *error)
+bool resource_limits_apply(const struct cgroup_controllers *c, const struct spawn_request *spawn,
+			   int cgroup_fd, int join_fds[CONTROLLER_COUNT], struct os_error *error)
 {
 	char path[KEEPER_TEXT_MAX];
 
-	for (uint32_t i = 0; i < CONTROLLERS; i++) {
-		if (!is_wanted(s, i))
+	for (uint32_t i = 0; i < CONTROLLER_COUNT; i++) {
+		if (!has_limit(spawn, i))
 			continue;
-		if (c->inside & known[i].holds) {
-			if (!set_inside(s, i, group))
-				return os_error_set(error, known[i].call, s->cgroup);
+		if (c->v2_capabilities & controller_info[i].capability) {
+			if (!set_v2_limit(spawn, i, cgroup_fd))
+				return os_error_set(error, controller_info[i].call, spawn->cgroup);
 			continue;
 		}
-		if (c->apart[i][0] == '\0')
+		if (c->v1_paths[i][0] == '\0')
 			continue; /* held by other means, or never promised */
-		path_of(c, i, s->cgroup, path);
+		v1_slot_path(c, i, spawn->cgroup, path);
 		int fd = cgroup_open(path);
 		if (fd < 0)
 			return os_error_set(error, "mkdir", path);
-		bool good = set_apart(s, i, fd);
-		if (good)
-			join[i] = openat(fd, "cgroup.procs", O_WRONLY | O_CLOEXEC);
+		bool applied = set_v1_limit(spawn, i, fd);
+		if (applied)
+			join_fds[i] = openat(fd, "cgroup.procs", O_WRONLY | O_CLOEXEC);
 		close(fd);
-		if (join[i] < 0)
-			return os_error_set(error, known[i].call, path);
+		if (join_fds[i] < 0)
+			return os_error_set(error, controller_info[i].call, path);
 	}
 	return true;
 }
 
-bool bounds_starved(const struct controllers *c, const char *cgroup)
+bool resource_limits_oom_killed(const struct cgroup_controllers *c, const char *cgroup)
 {
-	const bool inside = c->inside & HOLDS_MEMORY;
+	const bool is_v2 = c->v2_capabilities & EXEC_CAP_MEMORY;
 	char path[KEEPER_TEXT_MAX], text[512];
 
-	if (cgroup[0] == '\0' || (!inside && c->apart[CONTROLLER_MEMORY][0] == '\0'))
+	if (cgroup[0] == '\0' || (!is_v2 && c->v1_paths[CONTROLLER_MEMORY][0] == '\0'))
 		return false;
-	if (!inside)
-		path_of(c, CONTROLLER_MEMORY, cgroup, path);
-	cgroup_read(inside ? cgroup : path, inside ? "memory.events" : "memory.oom_control", text,
+	if (!is_v2)
+		v1_slot_path(c, CONTROLLER_MEMORY, cgroup, path);
+	cgroup_read(is_v2 ? cgroup : path, is_v2 ? "memory.events" : "memory.oom_control", text,
 		    sizeof(text));
 	const char *kills = strstr(text, "oom_kill ");
 	return kills != NULL && strtoul(kills + strlen("oom_kill "), NULL, 10) > 0;

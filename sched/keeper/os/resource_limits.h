@@ -16,35 +16,40 @@
 #include "core/machine/effect.h"
 #include "sched/keeper/os_error.h"
 
-enum controller { CONTROLLER_MEMORY, CONTROLLER_CPU, CONTROLLER_PROCESSES, CONTROLLERS };
+enum cgroup_controller {
+	CONTROLLER_MEMORY,
+	CONTROLLER_CPU,
+	CONTROLLER_PROCESSES,
+	CONTROLLER_COUNT
+};
 
-struct controllers {
+struct cgroup_controllers {
 	uint32_t
-		inside; /* those that a slot's own group has: HOLDS_… of sched/proto/exec_options.h */
-	char apart[CONTROLLERS]
-		  [KEEPER_TEXT_MAX]; /* version 1: where its groups are made; "" : not */
+		v2_capabilities; /* those that a slot's own group has: HOLDS_… of sched/proto/exec_options.h */
+	char v1_paths[CONTROLLER_COUNT]
+		     [KEEPER_TEXT_MAX]; /* version 1: where its groups are made; "" : not */
 };
 
 /* Version 2: enable the controllers for the children of this group, unless it has processes of its own. Returns those that
  * are enabled. */
-uint32_t controllers_hand_down(const char *cgroup);
+uint32_t controllers_enable(const char *cgroup);
 /* What there is for slots in directory `slots` ("": none). `mounts` is /sys/fs/cgroup, and `self` what
  * /proc/self/cgroup says. */
-void controllers_find(struct controllers *c, const char *slots, const char *mounts,
-		      const char *self);
+void controllers_init(struct cgroup_controllers *c, const char *slots_dir, const char *mounts,
+		      const char *proc_cgroup);
 /* Removes what was made for them. */
-void controllers_leave(const struct controllers *c);
+void controllers_fini(const struct cgroup_controllers *c);
 /* What they can hold a child to: a set. */
-uint32_t controllers_hold(const struct controllers *c);
+uint32_t controllers_capabilities(const struct cgroup_controllers *c);
 
-bool is_bounded(const struct spawn *s);
-/* Before bounds_begin, and after the end: the slot's group is not used again as it is. */
-void bounds_clear(const struct controllers *c, const char *cgroup);
+bool resource_limits_requested(const struct spawn_request *spawn);
+/* Before resource_limits_apply, and after the end: the slot's group is not used again as it is. */
+void resource_limits_reset(const struct cgroup_controllers *c, const char *cgroup);
 /* The bounds are set on the slot's group, which is open as `group`, and on those made for it elsewhere: a child that
  * writes 0 to each of `join` (-1: none) is in them. False, with errno: they can not all be held. */
-bool bounds_begin(const struct controllers *c, const struct spawn *s, int group,
-		  int join[CONTROLLERS], struct os_error *error);
+bool resource_limits_apply(const struct cgroup_controllers *c, const struct spawn_request *spawn,
+			   int cgroup_fd, int join_fds[CONTROLLER_COUNT], struct os_error *error);
 /* Whether the kernel killed something in there because the memory was used up. */
-bool bounds_starved(const struct controllers *c, const char *cgroup);
+bool resource_limits_oom_killed(const struct cgroup_controllers *c, const char *cgroup);
 
 #endif

@@ -21,7 +21,7 @@ struct path {
 	char s[KEEPER_TEXT_MAX + 32];
 };
 
-static struct path join(const char *directory, const char *name)
+static struct path join_path(const char *directory, const char *name)
 {
 	struct path path = {""};
 
@@ -51,58 +51,60 @@ static enum outcome await_exit(pid_t pid, struct os_error *error)
 	return TRIAL_FAILED;
 }
 
-static enum outcome launch_and_wait(struct launcher *launcher, const struct spawn *spawn,
+static enum outcome launch_and_wait(struct launcher *launcher, const struct spawn_request *spawn,
 				    struct os_error *error)
 {
-	struct plan *plan = plan_open();
-	struct launched launched;
+	struct launch_plan *plan = launch_plan_open();
+	struct launch_result result;
 
-	if (launch_prepare(launcher, spawn, plan, &launched))
-		launched = launch(plan);
-	plan_close(plan);
-	*error = launched.error;
-	if (launched.err == ERR_NOT_FOUND)
+	if (launch_prepare(launcher, spawn, plan, &result))
+		result = launch_run(plan);
+	launch_plan_close(plan);
+	*error = result.error;
+	if (result.err == ERR_NOT_FOUND)
 		return TRIAL_WORKED; /* an image without coreutils: all steps before exec succeeded */
-	if (launched.err != OK)
-		return os_error_is_transient(launched.errnum) ? TRIAL_INCONCLUSIVE : TRIAL_FAILED;
-	enum outcome outcome = await_exit(launched.pid, error);
-	pump_close(&launched.pump);
+	if (result.err != OK)
+		return os_error_is_transient(result.errnum) ? TRIAL_INCONCLUSIVE : TRIAL_FAILED;
+	enum outcome outcome = await_exit(result.pid, error);
+	output_pump_close(&result.pump);
 	return outcome;
 }
 
-static enum outcome try_once(struct launcher *launcher, const struct controllers *controllers,
-			     const char *cgroup, const char *data_dir, struct os_error *error)
+static enum outcome try_once(struct launcher *launcher,
+			     const struct cgroup_controllers *controllers, const char *cgroup,
+			     const char *data_dir, struct os_error *error)
 {
-	const struct path work = join(data_dir, "spool/.trial/work"),
-			  out = join(data_dir, "spool/.trial/out"),
-			  err = join(data_dir, "spool/.trial/err"),
-			  slot = join(cgroup, "slot-trial");
-	const uint32_t limits = controllers_hold(controllers);
-	const struct spawn spawn = {.argv = (const char *const[]){"true", NULL},
-				    .env = (const char *const[]){NULL},
-				    .directory = work.s,
-				    .user = "",
-				    .out = out.s,
-				    .err = err.s,
-				    .cgroup = slot.s,
-				    .by_us = UINT64_MAX,
-				    .fresh = true,
-				    .memory = limits & HOLDS_MEMORY ? TRIAL_MEMORY : 0,
-				    .cpu_percent = limits & HOLDS_CPU ? TRIAL_CPU : 0,
-				    .processes = limits & HOLDS_PROCESSES ? TRIAL_PROCESSES : 0};
+	const struct path work = join_path(data_dir, "spool/.trial/work"),
+			  out = join_path(data_dir, "spool/.trial/out"),
+			  err = join_path(data_dir, "spool/.trial/err"),
+			  slot = join_path(cgroup, "slot-trial");
+	const uint32_t limits = controllers_capabilities(controllers);
+	const struct spawn_request spawn = {
+		.argv = (const char *const[]){"true", NULL},
+		.env = (const char *const[]){NULL},
+		.directory = work.s,
+		.user = "",
+		.stdout_path = out.s,
+		.stderr_path = err.s,
+		.cgroup = slot.s,
+		.start_deadline_us = UINT64_MAX,
+		.create_directory = true,
+		.memory = limits & EXEC_CAP_MEMORY ? TRIAL_MEMORY : 0,
+		.cpu_percent = limits & EXEC_CAP_CPU ? TRIAL_CPU : 0,
+		.processes = limits & EXEC_CAP_PROCESSES ? TRIAL_PROCESSES : 0};
 	enum outcome outcome = launch_and_wait(launcher, &spawn, error);
 
 	unlink(out.s);
 	unlink(err.s);
-	unlink(join(data_dir, "spool/.trial/status").s); /* a reused directory may have one */
+	unlink(join_path(data_dir, "spool/.trial/status").s); /* a reused directory may have one */
 	rmdir(work.s);
-	rmdir(join(data_dir, "spool/.trial").s);
+	rmdir(join_path(data_dir, "spool/.trial").s);
 	rmdir(slot.s);
 	return outcome;
 }
 
-struct self_test trial_run(struct launcher *launcher, struct controllers *controllers, char *cgroup,
-			   const char *data_dir)
+struct self_test self_test_run(struct launcher *launcher, struct cgroup_controllers *controllers,
+			       char *cgroup, const char *data_dir)
 {
 	struct self_test test = {.result = SELF_TEST_PASSED};
 	struct os_error error;
@@ -110,14 +112,14 @@ struct self_test trial_run(struct launcher *launcher, struct controllers *contro
 
 	while ((outcome = try_once(launcher, controllers, cgroup, data_dir, &error)) ==
 	       TRIAL_FAILED) {
-		if (controllers_hold(controllers) != 0) {
-			controllers_leave(controllers);
-			*controllers = (struct controllers){0};
+		if (controllers_capabilities(controllers) != 0) {
+			controllers_fini(controllers);
+			*controllers = (struct cgroup_controllers){0};
 			test = self_test_of(SELF_TEST_DEGRADED, "jobs run without kernel limits",
 					    error.text);
 		} else if (cgroup[0] != '\0') {
 			cgroup[0] = '\0';
-			test = self_test_of(SELF_TEST_DEGRADED, TRIAL_NO_CGROUPS, error.text);
+			test = self_test_of(SELF_TEST_DEGRADED, SELF_TEST_NO_CGROUPS, error.text);
 		} else {
 			return self_test_of(SELF_TEST_FAILED, "cannot start jobs", error.text);
 		}

@@ -5,11 +5,11 @@
 #include "sched/keeper/os/exec.h"
 #include "sched/proto/self_test.h"
 
-#define TRIAL_NO_CGROUPS "jobs run without cgroups"
+#define SELF_TEST_NO_CGROUPS "jobs run without cgroups"
 
 /* Try with every limit, then without limits, then without a cgroup. What had to be given up is cleared in `controllers`
  * (the launcher's) and `cgroup` (the parent of the slots, or ""). Blocks; call before any job starts. */
-struct self_test trial_run(struct launcher *launcher, struct controllers *controllers, char *cgroup,
-			   const char *data_dir);
+struct self_test self_test_run(struct launcher *launcher, struct cgroup_controllers *controllers,
+			       char *cgroup, const char *data_dir);
 
 #endif

@@ -43,14 +43,14 @@ static bool send_request(int fd, char *const *argv, int listen_fd)
 bool keeper_service_request(const char *socket_path, char *const *argv, int listen_fd,
 			    struct os_error *error)
 {
-	struct sockaddr_un to = {.sun_family = AF_UNIX};
+	struct sockaddr_un address = {.sun_family = AF_UNIX};
 	int fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 	bool sent = true;
 
 	if (fd < 0)
 		return os_error_set(error, "socket", "");
-	snprintf(to.sun_path, sizeof(to.sun_path), "%s", socket_path);
-	if (connect(fd, (const struct sockaddr *)&to, sizeof(to)) != 0)
+	snprintf(address.sun_path, sizeof(address.sun_path), "%s", socket_path);
+	if (connect(fd, (const struct sockaddr *)&address, sizeof(address)) != 0)
 		sent = os_error_set(error, "connect", socket_path);
 	else if (!send_request(fd, argv, listen_fd))
 		sent = os_error_set(error, "sendmsg", socket_path);
@@ -58,16 +58,16 @@ bool keeper_service_request(const char *socket_path, char *const *argv, int list
 	return sent;
 }
 
-static bool take_groups(int fd)
+static bool adopt_peer_groups(int fd)
 {
 	socklen_t size = NGROUPS_MAX * sizeof(gid_t);
 	gid_t *groups = malloc(size);
 
 	must(groups != NULL);
-	bool taken = getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, groups, &size) == 0 &&
-		     setgroups(size / sizeof(gid_t), groups) == 0;
+	bool adopted = getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, groups, &size) == 0 &&
+		       setgroups(size / sizeof(gid_t), groups) == 0;
 	free(groups);
-	return taken;
+	return adopted;
 }
 
 static bool become_peer(int fd, struct delegation *cgroup, struct os_error *error)
@@ -80,7 +80,7 @@ static bool become_peer(int fd, struct delegation *cgroup, struct os_error *erro
 	*cgroup = delegation_claim(peer.uid, peer.gid);
 	if (geteuid() != 0 && geteuid() == peer.uid)
 		return true; /* the unit was given a User= */
-	if (!take_groups(fd))
+	if (!adopt_peer_groups(fd))
 		return os_error_set(error, "setgroups", "");
 	for (int cap = 0; peer.uid != 0 && prctl(PR_CAPBSET_DROP, cap, 0, 0, 0) == 0; cap++)
 		;
@@ -95,10 +95,10 @@ bool keeper_service_decode(struct keeper_service *service, size_t len)
 	if (len == 0 || service->text[len - 1] != '\0')
 		return false;
 	service->argc = 0;
-	for (char *at = service->text; at < service->text + len; at += strlen(at) + 1) {
+	for (char *arg = service->text; arg < service->text + len; arg += strlen(arg) + 1) {
 		if (service->argc == KEEPER_SERVICE_ARGS_MAX)
 			return false;
-		service->argv[service->argc++] = at;
+		service->argv[service->argc++] = arg;
 	}
 	service->argv[service->argc] = NULL;
 	return true;

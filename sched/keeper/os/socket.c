@@ -18,15 +18,15 @@
 #include "sched/keeper/os/daemon.h"
 #include "sched/keeper/os/service.h"
 
-#define BACKLOG   4
-#define LISTEN_AT 3 /* the descriptor a started keeper finds its listener at */
+#define BACKLOG             4
+#define INHERITED_LISTEN_FD 3 /* the descriptor a started keeper finds its listener at */
 /* Then the keeper's unit is taken to be broken, or in use by another node. */
 #define UNANSWERED_MAX 3u
 
 extern char **environ;
 
 /* A socket's path has room for 107 bytes, a data directory may be longer: the way through /proc is short. */
-static int address(const char *path, struct sockaddr_un *out)
+static int make_address(const char *path, struct sockaddr_un *out)
 {
 	char directory[KEEPER_TEXT_MAX], name[KEEPER_TEXT_MAX];
 
@@ -47,27 +47,28 @@ static int address(const char *path, struct sockaddr_un *out)
 	return fd;
 }
 
-static int connect_to(const struct sockaddr_un *to)
+static int connect_to(const struct sockaddr_un *address)
 {
 	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 
 	if (fd < 0)
 		return -errno;
-	if (connect(fd, (const struct sockaddr *)to, sizeof(*to)) == 0)
+	if (connect(fd, (const struct sockaddr *)address, sizeof(*address)) == 0)
 		return fd;
 	int err = -errno;
 	close(fd);
 	return err;
 }
 
-static int listen_at(const struct sockaddr_un *at)
+static int listen_at(const struct sockaddr_un *address)
 {
 	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 
 	if (fd < 0)
 		return -errno;
 	fchmod(fd, 0600); /* before bind: the file is made with it */
-	if (bind(fd, (const struct sockaddr *)at, sizeof(*at)) == 0 && listen(fd, BACKLOG) == 0)
+	if (bind(fd, (const struct sockaddr *)address, sizeof(*address)) == 0 &&
+	    listen(fd, BACKLOG) == 0)
 		return fd;
 	int err = -errno;
 	close(fd);
@@ -76,31 +77,31 @@ static int listen_at(const struct sockaddr_un *at)
 
 int keeper_dial(const char *path)
 {
-	struct sockaddr_un to;
-	int directory = address(path, &to);
+	struct sockaddr_un address;
+	int directory = make_address(path, &address);
 
 	if (directory < 0)
 		return directory;
-	int fd = connect_to(&to);
+	int fd = connect_to(&address);
 	close(directory);
 	return fd;
 }
 
 int keeper_listen(const char *path)
 {
-	struct sockaddr_un at;
-	int directory = address(path, &at);
+	struct sockaddr_un address;
+	int directory = make_address(path, &address);
 
 	if (directory < 0)
 		return directory;
-	int fd = connect_to(&at);
+	int fd = connect_to(&address);
 	if (fd >= 0) {
 		close(fd);
 		fd = -EADDRINUSE;
 	} else {
 		if (fd == -ECONNREFUSED)
 			unlink(path);
-		fd = listen_at(&at);
+		fd = listen_at(&address);
 	}
 	close(directory);
 	return fd;
@@ -126,7 +127,7 @@ static int start_child(const char *program, char *const *argv, int listen_fd)
 
 	posix_spawn_file_actions_init(&actions);
 	/* dup2 onto itself takes close-on-exec away, too */
-	posix_spawn_file_actions_adddup2(&actions, listen_fd, LISTEN_AT);
+	posix_spawn_file_actions_adddup2(&actions, listen_fd, INHERITED_LISTEN_FD);
 	int err = posix_spawn(&pid, program, &actions, NULL, argv, environ);
 	posix_spawn_file_actions_destroy(&actions);
 	if (err != 0)
@@ -136,9 +137,9 @@ static int start_child(const char *program, char *const *argv, int listen_fd)
 	return WIFEXITED(status) && WEXITSTATUS(status) == 0 ? 0 : -ECHILD;
 }
 
-static int start(struct keeper_start *s, const char *path, int listen_fd)
+static int start_keeper(struct keeper_start_options *options, const char *path, int listen_fd)
 {
-	const char *cgroup = s->cgroup == NULL ? "auto" : s->cgroup;
+	const char *cgroup = options->cgroup == NULL ? "auto" : options->cgroup;
 	char text[5][KEEPER_TEXT_MAX + 16];
 	char *request[] = {(char *)"keeper", text[0], text[1], text[2], text[3], NULL};
 	char *argv[] = {(char *)"witan", (char *)"keeper",     text[0], text[1], text[2],
@@ -146,26 +147,27 @@ static int start(struct keeper_start *s, const char *path, int listen_fd)
 	struct os_error error = {""};
 
 	snprintf(text[0], sizeof(text[0]), "--socket=%s", path);
-	snprintf(text[1], sizeof(text[1]), "--node=%s", s->node);
-	snprintf(text[2], sizeof(text[2]), "--user=%s", s->user == NULL ? "" : s->user);
+	snprintf(text[1], sizeof(text[1]), "--node=%s", options->node);
+	snprintf(text[2], sizeof(text[2]), "--user=%s", options->user == NULL ? "" : options->user);
 	snprintf(text[3], sizeof(text[3]), "--cgroup=%s", cgroup);
 	/* A configured cgroup was delegated to the agent; a process in another unit could not move jobs into it. */
-	if (s->service != NULL && s->service[0] != '\0' && cgroup[0] != '/') {
-		if (s->unanswered++ >= UNANSWERED_MAX)
+	if (options->service != NULL && options->service[0] != '\0' && cgroup[0] != '/') {
+		if (options->unanswered++ >= UNANSWERED_MAX)
 			snprintf(error.text, sizeof(error.text),
 				 "the keeper's unit does not answer; see journalctl -u "
 				 "'witan-keeper@*'");
-		else if (keeper_service_request(s->service, request, listen_fd, &error))
+		else if (keeper_service_request(options->service, request, listen_fd, &error))
 			return 0;
 	}
 	snprintf(text[4], sizeof(text[4]), "--unit-error=%s", error.text);
-	return start_child(s->program == NULL ? "/proc/self/exe" : s->program, argv, listen_fd);
+	return start_child(options->program == NULL ? "/proc/self/exe" : options->program, argv,
+			   listen_fd);
 }
 
-int keeper_connect(struct keeper_start *s)
+int keeper_connect(struct keeper_start_options *options)
 {
 	char path[KEEPER_TEXT_MAX];
-	int len = snprintf(path, sizeof(path), "%s/%s", s->root, KEEPER_SOCKET);
+	int len = snprintf(path, sizeof(path), "%s/%s", options->data_dir, KEEPER_SOCKET);
 
 	if (len < 0 || (size_t)len >= sizeof(path) - 8)
 		return -ENAMETOOLONG;
@@ -177,7 +179,7 @@ int keeper_connect(struct keeper_start *s)
 		return listen_fd;
 	/* It listens already, so the connection stands before the keeper does. */
 	fd = keeper_dial(path);
-	int err = fd < 0 ? fd : start(s, path, listen_fd);
+	int err = fd < 0 ? fd : start_keeper(options, path, listen_fd);
 	close(listen_fd);
 	if (err < 0 && fd >= 0)
 		close(fd);

@@ -9,69 +9,69 @@
 
 #include "core/base/must.h"
 
-#define THREADS_USUAL  4u
-#define THREADS_MAX    64u             /* so many may hang */
-#define HANGS_US       UINT64_C(50000) /* who takes so long may take for ever */
-#define LOOK_MS        2
-#define LOOK_UP_MAX_US UINT64_C(5000000) /* then its user can not be had here */
-#define STACK                                                                                      \
+#define THREADS_BASE      4u
+#define THREADS_MAX       64u             /* so many may hang */
+#define STALL_US          UINT64_C(50000) /* who takes so long may take for ever */
+#define POLL_MS           2
+#define LOOKUP_TIMEOUT_US UINT64_C(5000000) /* then its user can not be had here */
+#define THREAD_STACK_SIZE                                                                          \
 	(256u << 10) /* a child uses it, too, until it has called exec; and who looks up users */
 
 /* One that is to begin. */
-struct start {
-	struct start *next;
-	struct spawn spawn;
-	void *with;
-	struct launched result;
+struct spawn_task {
+	struct spawn_task *next;
+	struct spawn_request spawn;
+	void *context;
+	struct launch_result result;
 	char text[]; /* of `spawn`, behind its two lists */
 };
 
-struct line {
-	struct start *first, **last;
+struct task_queue {
+	struct spawn_task *first, **last;
 };
 
-struct thread {
+struct spawn_thread {
 	pthread_t id;
-	sem_t go;
-	struct plan *plan;
-	struct start *one; /* what it is at; NULL: nothing, or it is to end */
-	bool looks_up;     /* his user, before anything else; then it does not touch `one` */
-	bool astray;       /* nobody waits for that any more */
-	uint64_t since_us; /* it looks up */
-	atomic_bool over;  /* it has its result */
+	sem_t wakeup;
+	struct launch_plan *plan;
+	struct spawn_task *task; /* what it is at; NULL: nothing, or it is to end */
+	bool in_lookup;          /* his user, before anything else; then it does not touch `one` */
+	bool abandoned;          /* nobody waits for that any more */
+	uint64_t started_us;     /* it looks up */
+	atomic_bool done;        /* it has its result */
 };
 
-struct starts {
+struct spawn_pool {
 	struct launcher *launcher;
-	struct thread at[THREADS_MAX];
-	uint32_t threads;
-	struct line waiting, failed; /* the latter before there was a child */
-	uint32_t count;              /* under way */
-	uint64_t moved_us;           /* when one last began, or was over */
+	struct spawn_thread threads[THREADS_MAX];
+	uint32_t thread_count;
+	struct task_queue waiting, failed; /* the latter before there was a child */
+	uint32_t task_count;               /* under way */
+	uint64_t last_progress_us;         /* when one last began, or was over */
 };
 
-static void put(struct line *l, struct start *one)
+static void enqueue(struct task_queue *l, struct spawn_task *task)
 {
-	one->next = NULL;
-	*l->last = one;
-	l->last = &one->next;
+	task->next = NULL;
+	*l->last = task;
+	l->last = &task->next;
 }
 
-static struct start *take(struct line *l)
+static struct spawn_task *dequeue(struct task_queue *l)
 {
-	struct start *one = l->first;
+	struct spawn_task *task = l->first;
 
-	if (one == NULL)
+	if (task == NULL)
 		return NULL;
-	l->first = one->next;
+	l->first = task->next;
 	if (l->first == NULL)
 		l->last = &l->first;
-	return one;
+	return task;
 }
 
 /* --- a copy of what is asked for --- */
 
-static size_t size_of(const char *const *list, size_t *count)
+static size_t strings_size(const char *const *list, size_t *count)
 {
 	size_t size = 0;
 
@@ -80,260 +80,269 @@ static size_t size_of(const char *const *list, size_t *count)
 	return size;
 }
 
-static char *copy(const char *text, char **at)
+static char *copy_string(const char *text, char **cursor)
 {
 	size_t size = strlen(text) + 1;
-	char *to = memcpy(*at, text, size);
+	char *to = memcpy(*cursor, text, size);
 
-	*at += size;
+	*cursor += size;
 	return to;
 }
 
-static const char *const *copy_list(const char *const *list, size_t count, const char **to,
-				    char **at)
+static const char *const *copy_strings(const char *const *list, size_t count, const char **to,
+				       char **cursor)
 {
 	for (size_t i = 0; i < count; i++)
-		to[i] = copy(list[i], at);
+		to[i] = copy_string(list[i], cursor);
 	to[count] = NULL;
 	return to;
 }
 
-static struct start *copy_of(const struct spawn *s)
+static struct spawn_task *create_task(const struct spawn_request *spawn)
 {
-	size_t arguments, entries;
-	size_t size = size_of(s->argv, &arguments) + size_of(s->env, &entries) +
-		      strlen(s->directory) + strlen(s->user) + strlen(s->cgroup) + 3 +
-		      s->secrets.len;
-	size_t lists = (arguments + entries + 2) * sizeof(char *);
-	struct start *one = malloc(sizeof(*one) + lists + size);
+	size_t argc, env_count;
+	size_t size = strings_size(spawn->argv, &argc) + strings_size(spawn->env, &env_count) +
+		      strlen(spawn->directory) + strlen(spawn->user) + strlen(spawn->cgroup) + 3 +
+		      spawn->secrets.len;
+	size_t pointers_size = (argc + env_count + 2) * sizeof(char *);
+	struct spawn_task *task = malloc(sizeof(*task) + pointers_size + size);
 
-	must(one != NULL);
-	const char **list = (const char **)(void *)one->text;
-	char *at = one->text + lists;
-	one->spawn = *s;
-	one->spawn.argv = copy_list(s->argv, arguments, list, &at);
-	one->spawn.env = copy_list(s->env, entries, list + arguments + 1, &at);
-	one->spawn.directory = copy(s->directory, &at);
-	one->spawn.user = copy(s->user, &at);
-	one->spawn.cgroup = copy(s->cgroup, &at);
-	if (s->secrets.len > 0)
-		one->spawn.secrets =
-			bytes_of(memcpy(at, s->secrets.at, s->secrets.len), s->secrets.len);
-	return one;
+	must(task != NULL);
+	const char **list = (const char **)(void *)task->text;
+	char *cursor = task->text + pointers_size;
+	task->spawn = *spawn;
+	task->spawn.argv = copy_strings(spawn->argv, argc, list, &cursor);
+	task->spawn.env = copy_strings(spawn->env, env_count, list + argc + 1, &cursor);
+	task->spawn.directory = copy_string(spawn->directory, &cursor);
+	task->spawn.user = copy_string(spawn->user, &cursor);
+	task->spawn.cgroup = copy_string(spawn->cgroup, &cursor);
+	if (spawn->secrets.len > 0)
+		task->spawn.secrets =
+			bytes_of(memcpy(cursor, spawn->secrets.data, spawn->secrets.len),
+				 spawn->secrets.len);
+	return task;
 }
 
 /* --- threads --- */
 
-static void go(struct thread *t)
+static void wake_thread(struct spawn_thread *thread)
 {
-	int err = sem_post(&t->go);
+	int err = sem_post(&thread->wakeup);
 
 	must(err == 0);
 }
 
-static void *stand(void *self)
+static void *thread_main(void *arg)
 {
-	struct thread *t = self;
+	struct spawn_thread *thread = arg;
 
 	for (;;) {
-		while (sem_wait(&t->go) != 0)
+		while (sem_wait(&thread->wakeup) != 0)
 			must(errno == EINTR);
-		if (t->looks_up)
-			launch_look_up(t->plan);
-		else if (t->one != NULL)
-			t->one->result = launch(t->plan);
+		if (thread->in_lookup)
+			launch_lookup_user(thread->plan);
+		else if (thread->task != NULL)
+			thread->task->result = launch_run(thread->plan);
 		else
 			return NULL;
-		atomic_store_explicit(&t->over, true, memory_order_release);
+		atomic_store_explicit(&thread->done, true, memory_order_release);
 	}
 }
 
 /* NULL: not now, for lack of something. */
-static struct thread *begin_thread(struct starts *s)
+static struct spawn_thread *start_thread(struct spawn_pool *pool)
 {
-	struct thread *t = &s->at[s->threads];
-	pthread_attr_t small;
+	struct spawn_thread *thread = &pool->threads[pool->thread_count];
+	pthread_attr_t attr;
 
-	if (t->plan == NULL) {
-		t->plan = plan_open();
-		sem_init(&t->go, 0, 0);
+	if (thread->plan == NULL) {
+		thread->plan = launch_plan_open();
+		sem_init(&thread->wakeup, 0, 0);
 	}
-	pthread_attr_init(&small);
-	(void)pthread_attr_setstacksize(&small, STACK);
-	bool begun = pthread_create(&t->id, &small, stand, t) == 0;
-	pthread_attr_destroy(&small);
-	s->threads += begun;
-	return begun ? t : NULL;
+	pthread_attr_init(&attr);
+	(void)pthread_attr_setstacksize(&attr, THREAD_STACK_SIZE);
+	bool started = pthread_create(&thread->id, &attr, thread_main, thread) == 0;
+	pthread_attr_destroy(&attr);
+	pool->thread_count += started;
+	return started ? thread : NULL;
 }
 
-static struct thread *find_thread(struct starts *s, uint64_t now_us)
+static struct spawn_thread *acquire_thread(struct spawn_pool *pool, uint64_t now_us)
 {
-	for (uint32_t i = 0; i < s->threads; i++)
-		if (s->at[i].one == NULL && !s->at[i].astray)
-			return &s->at[i];
-	if (s->threads < THREADS_USUAL ||
-	    (s->threads < THREADS_MAX && now_us >= s->moved_us + HANGS_US))
-		return begin_thread(s);
+	for (uint32_t i = 0; i < pool->thread_count; i++)
+		if (pool->threads[i].task == NULL && !pool->threads[i].abandoned)
+			return &pool->threads[i];
+	if (pool->thread_count < THREADS_BASE ||
+	    (pool->thread_count < THREADS_MAX && now_us >= pool->last_progress_us + STALL_US))
+		return start_thread(pool);
 	return NULL;
 }
 
 /* He was asked for, and nobody answers yet; and some threads are for those who need not be asked for. */
-static bool is_in_vain(const struct starts *s, const char *user)
+static bool should_skip_lookup(const struct spawn_pool *pool, const char *user)
 {
 	uint32_t busy = 0;
 
-	for (uint32_t i = 0; i < s->threads; i++) {
-		busy += s->at[i].looks_up;
-		if (s->at[i].astray && launch_knows(s->launcher, s->at[i].plan, user))
+	for (uint32_t i = 0; i < pool->thread_count; i++) {
+		busy += pool->threads[i].in_lookup;
+		if (pool->threads[i].abandoned &&
+		    launch_user_is_cached(pool->launcher, pool->threads[i].plan, user))
 			return true;
 	}
-	return busy >= THREADS_MAX - THREADS_USUAL;
+	return busy >= THREADS_MAX - THREADS_BASE;
 }
 
-static void begin(struct starts *s, struct thread *t, struct start *one, uint64_t now_us)
+static void assign_task(struct spawn_pool *pool, struct spawn_thread *thread,
+			struct spawn_task *task, uint64_t now_us)
 {
-	const bool asks = !launch_knows(s->launcher, t->plan, one->spawn.user);
+	const bool needs_lookup =
+		!launch_user_is_cached(pool->launcher, thread->plan, task->spawn.user);
 
-	if (asks && is_in_vain(s, one->spawn.user)) {
-		one->result = (struct launched){.err = ERR_IO, .errnum = ETIMEDOUT};
-		put(&s->failed, one);
+	if (needs_lookup && should_skip_lookup(pool, task->spawn.user)) {
+		task->result = (struct launch_result){.err = ERR_IO, .errnum = ETIMEDOUT};
+		enqueue(&pool->failed, task);
 		return;
 	}
-	t->one = one;
-	t->since_us = now_us;
-	t->looks_up = asks;
-	if (t->looks_up)
-		launch_ask(t->plan, one->spawn.user);
-	if (t->looks_up || launch_prepare(s->launcher, &one->spawn, t->plan, &one->result)) {
-		go(t);
+	thread->task = task;
+	thread->started_us = now_us;
+	thread->in_lookup = needs_lookup;
+	if (thread->in_lookup)
+		launch_set_lookup_user(thread->plan, task->spawn.user);
+	if (thread->in_lookup ||
+	    launch_prepare(pool->launcher, &task->spawn, thread->plan, &task->result)) {
+		wake_thread(thread);
 		return;
 	}
-	t->one = NULL;
-	put(&s->failed, one);
+	thread->task = NULL;
+	enqueue(&pool->failed, task);
 }
 
-static void go_on(struct starts *s, uint64_t now_us)
+static void dispatch_waiting(struct spawn_pool *pool, uint64_t now_us)
 {
-	while (s->waiting.first != NULL) {
-		struct thread *t = find_thread(s, now_us);
+	while (pool->waiting.first != NULL) {
+		struct spawn_thread *thread = acquire_thread(pool, now_us);
 
-		if (t == NULL && s->threads > 0)
+		if (thread == NULL && pool->thread_count > 0)
 			return;
-		struct start *one = take(&s->waiting);
-		s->moved_us = now_us;
-		one->result = (struct launched){.err = ERR_IO, .errnum = EAGAIN};
-		if (t == NULL)
-			put(&s->failed, one);
+		struct spawn_task *task = dequeue(&pool->waiting);
+		pool->last_progress_us = now_us;
+		task->result = (struct launch_result){.err = ERR_IO, .errnum = EAGAIN};
+		if (thread == NULL)
+			enqueue(&pool->failed, task);
 		else
-			begin(s, t, one, now_us);
+			assign_task(pool, thread, task, now_us);
 	}
 }
 
-struct starts *starts_open(struct launcher *launcher)
+struct spawn_pool *spawn_pool_open(struct launcher *launcher)
 {
-	struct starts *s = calloc(1, sizeof(*s));
+	struct spawn_pool *pool = calloc(1, sizeof(*pool));
 
-	must(s != NULL);
-	s->launcher = launcher;
-	s->waiting.last = &s->waiting.first;
-	s->failed.last = &s->failed.first;
-	return s;
+	must(pool != NULL);
+	pool->launcher = launcher;
+	pool->waiting.last = &pool->waiting.first;
+	pool->failed.last = &pool->failed.first;
+	return pool;
 }
 
-void starts_close(struct starts *s)
+void spawn_pool_close(struct spawn_pool *pool)
 {
-	if (s == NULL)
+	if (pool == NULL)
 		return;
-	must(s->count == 0);
-	for (uint32_t i = 0; i < s->threads; i++)
-		if (s->at[i].astray)
+	must(pool->task_count == 0);
+	for (uint32_t i = 0; i < pool->thread_count; i++)
+		if (pool->threads[i].abandoned)
 			return; /* it may come back, and the process ends now */
-	for (uint32_t i = 0; i < THREADS_MAX && s->at[i].plan != NULL; i++) {
-		if (i < s->threads) {
-			go(&s->at[i]);
-			int err = pthread_join(s->at[i].id, NULL);
+	for (uint32_t i = 0; i < THREADS_MAX && pool->threads[i].plan != NULL; i++) {
+		if (i < pool->thread_count) {
+			wake_thread(&pool->threads[i]);
+			int err = pthread_join(pool->threads[i].id, NULL);
 			must(err == 0);
 		}
-		plan_close(s->at[i].plan);
-		sem_destroy(&s->at[i].go);
+		launch_plan_close(pool->threads[i].plan);
+		sem_destroy(&pool->threads[i].wakeup);
 	}
-	free(s);
+	free(pool);
 }
 
-void starts_begin(struct starts *s, const struct spawn *spawn, void *with, uint64_t now_us)
+void spawn_pool_submit(struct spawn_pool *pool, const struct spawn_request *spawn, void *context,
+		       uint64_t now_us)
 {
-	struct start *one = copy_of(spawn);
+	struct spawn_task *task = create_task(spawn);
 
-	one->with = with;
-	put(&s->waiting, one);
-	s->count++;
-	go_on(s, now_us);
+	task->context = context;
+	enqueue(&pool->waiting, task);
+	pool->task_count++;
+	dispatch_waiting(pool, now_us);
 }
 
 /* Nobody says who its user is: it goes elsewhere, and the thread is waited for by nobody. */
-static struct start *give_up(struct thread *t)
+static struct spawn_task *abandon_lookup(struct spawn_thread *thread)
 {
-	struct start *one = t->one;
+	struct spawn_task *task = thread->task;
 
-	one->result = (struct launched){.err = ERR_IO, .errnum = ETIMEDOUT};
-	t->one = NULL;
-	t->astray = true;
-	return one;
+	task->result = (struct launch_result){.err = ERR_IO, .errnum = ETIMEDOUT};
+	thread->task = NULL;
+	thread->abandoned = true;
+	return task;
 }
 
-static struct start *take_result(struct starts *s, uint64_t now_us)
+static struct spawn_task *take_finished(struct spawn_pool *pool, uint64_t now_us)
 {
-	for (uint32_t i = 0; i < s->threads; i++) {
-		struct thread *t = &s->at[i];
-		struct start *one = t->one;
-		bool over = atomic_load_explicit(&t->over, memory_order_acquire);
+	for (uint32_t i = 0; i < pool->thread_count; i++) {
+		struct spawn_thread *thread = &pool->threads[i];
+		struct spawn_task *task = thread->task;
+		bool done = atomic_load_explicit(&thread->done, memory_order_acquire);
 
-		if (one != NULL && !over && t->looks_up && now_us >= t->since_us + LOOK_UP_MAX_US)
-			return give_up(t);
-		if (!over)
+		if (task != NULL && !done && thread->in_lookup &&
+		    now_us >= thread->started_us + LOOKUP_TIMEOUT_US)
+			return abandon_lookup(thread);
+		if (!done)
 			continue;
-		atomic_store_explicit(&t->over, false, memory_order_relaxed);
-		if (t->looks_up && one != NULL) {
-			begin(s, t, one, now_us);
+		atomic_store_explicit(&thread->done, false, memory_order_relaxed);
+		if (thread->in_lookup && task != NULL) {
+			assign_task(pool, thread, task, now_us);
 			continue;
 		}
-		if (t->looks_up) /* too late, and old when it is next wanted */
-			launch_ask(t->plan, "");
-		t->looks_up = t->astray = false;
-		t->one = NULL;
-		if (one != NULL)
-			return one;
+		if (thread->in_lookup) /* too late, and old when it is next wanted */
+			launch_set_lookup_user(thread->plan, "");
+		thread->in_lookup = thread->abandoned = false;
+		thread->task = NULL;
+		if (task != NULL)
+			return task;
 	}
-	return take(&s->failed);
+	return dequeue(&pool->failed);
 }
 
-bool starts_next(struct starts *s, uint64_t now_us, struct launched *out, void **with)
+bool spawn_pool_take_result(struct spawn_pool *pool, uint64_t now_us, struct launch_result *out,
+			    void **context)
 {
-	struct start *one = take_result(s, now_us);
+	struct spawn_task *task = take_finished(pool, now_us);
 
-	if (one != NULL)
-		s->moved_us = now_us;
-	go_on(s, now_us);
-	if (one == NULL)
+	if (task != NULL)
+		pool->last_progress_us = now_us;
+	dispatch_waiting(pool, now_us);
+	if (task == NULL)
 		return false;
-	*out = one->result;
-	*with = one->with;
-	free(one);
-	s->count--;
+	*out = task->result;
+	*context = task->context;
+	free(task);
+	pool->task_count--;
 	return true;
 }
 
-int starts_look_ms(const struct starts *s, uint64_t now_us)
+int spawn_pool_poll_timeout_ms(const struct spawn_pool *pool, uint64_t now_us)
 {
-	if (s->count == 0)
+	if (pool->task_count == 0)
 		return -1;
-	return now_us < s->moved_us + HANGS_US ? LOOK_MS : (int)(HANGS_US / 1000);
+	return now_us < pool->last_progress_us + STALL_US ? POLL_MS : (int)(STALL_US / 1000);
 }
 
-bool starts_have(const struct starts *s, int32_t pid)
+bool spawn_pool_has_pid(const struct spawn_pool *pool, int32_t pid)
 {
-	for (uint32_t i = 0; i < s->threads; i++)
-		if (s->at[i].one != NULL && !s->at[i].looks_up && plan_pid(s->at[i].plan) == pid)
+	for (uint32_t i = 0; i < pool->thread_count; i++)
+		if (pool->threads[i].task != NULL && !pool->threads[i].in_lookup &&
+		    launch_plan_pid(pool->threads[i].plan) == pid)
 			return true;
 	return false;
 }

@@ -10,21 +10,23 @@
 
 #include "sched/keeper/os/exec.h"
 
-struct starts;
+struct spawn_pool;
 
 /* `launcher` is borrowed. */
-struct starts *starts_open(struct launcher *launcher);
+struct spawn_pool *spawn_pool_open(struct launcher *launcher);
 /* When none is under way. */
-void starts_close(struct starts *s);
+void spawn_pool_close(struct spawn_pool *pool);
 
 /* Begins now or when a thread is free. `with` comes back with the result. The names of its files must stay until then; the rest
  * of `spawn` is copied. */
-void starts_begin(struct starts *s, const struct spawn *spawn, void *with, uint64_t now_us);
+void spawn_pool_submit(struct spawn_pool *pool, const struct spawn_request *spawn, void *context,
+		       uint64_t now_us);
 /* The result of one; false when there is none (for now). */
-bool starts_next(struct starts *s, uint64_t now_us, struct launched *out, void **with);
+bool spawn_pool_take_result(struct spawn_pool *pool, uint64_t now_us, struct launch_result *out,
+			    void **context);
 /* When to ask for that again, in milliseconds; -1: none is under way. */
-int starts_look_ms(const struct starts *s, uint64_t now_us);
+int spawn_pool_poll_timeout_ms(const struct spawn_pool *pool, uint64_t now_us);
 /* This child of ours is one of those under way. */
-bool starts_have(const struct starts *s, int32_t pid);
+bool spawn_pool_has_pid(const struct spawn_pool *pool, int32_t pid);
 
 #endif

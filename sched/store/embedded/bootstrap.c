@@ -5,7 +5,7 @@
  *     EMPTY --PROPOSE heard (accept)-----------> PROPOSED --the leader's first entries, or the same--> BORN
  *     EMPTY --HELLO of a leader (adopt)-> ADOPTED --entries or a snapshot--> BORN
  *     PROPOSED --anybody refused (withdraw)----> EMPTY
- *     PROPOSED --a person: who is silent is lost (birth_end)--> EMPTY
+ *     PROPOSED --a person: who is silent is lost (bootstrap_abort)--> EMPTY
  *
  * Each of the N says yes or no once and for ever: yes is in its wal, and the question names the start in which it held
  * nothing, so that a no, a restart or a lost disk in between can not become a yes. So the store is born the moment all have
@@ -21,421 +21,431 @@
 #include "core/proto/rpc.h"
 #include "sched/store/embedded/internal.h"
 
-#define MARK         "store-born"
-#define HELLO_US     500000u
-#define SAID_FRESH   (4u * HELLO_US)
-#define EMPTY_LOG_US 60000000u
-#define WARM_US      5000000u
-#define PATIENCE_US  3000000u  /* with a proposer that says nothing more */
-#define WAITS_US     10000000u /* then people are told for whom a birth waits */
+#define FOUNDED_FILE          "store-born"
+#define HELLO_INTERVAL_US     500000u
+#define HELLO_MAX_AGE_US      (4u * HELLO_INTERVAL_US)
+#define WAIT_LOG_INTERVAL_US  60000000u
+#define KEEPALIVE_INTERVAL_US 5000000u
+#define PROPOSER_TIMEOUT_US   3000000u  /* with a proposer that says nothing more */
+#define STALL_LOG_DELAY_US    10000000u /* then people are told for whom a birth waits */
 
-static bool is_empty(const struct store *s)
+static bool is_empty(const struct embedded_store *s)
 {
-	return !wal_is_made(&s->wal);
+	return !wal_exists(&s->wal);
 }
 
 /* A wal, but nothing in it yet. */
-bool birth_is_blank(const struct store *s)
+bool bootstrap_is_blank(const struct embedded_store *s)
 {
-	return !is_empty(s) && log_last(&s->raft.log) == 0 && s->raft.voters.count == 0;
+	return !is_empty(s) && log_last_index(&s->raft.log) == 0 && s->raft.voters.count == 0;
 }
 
-static bool is_proposed(const struct store *s)
+static bool bootstrap_has_proposal(const struct embedded_store *s)
 {
-	return birth_is_blank(s) && s->wal.proposal_count > 0;
+	return bootstrap_is_blank(s) && s->wal.proposal_count > 0;
 }
 
-static bool proposes(const struct store *s)
+static bool is_proposer(const struct embedded_store *s)
 {
-	return is_proposed(s) && id_same(s->wal.proposal[0], s->cfg.self);
+	return bootstrap_has_proposal(s) && id_equal(s->wal.proposal[0], s->cfg.self);
 }
 
-static struct id draw(struct store *s)
+static struct id random_id(struct embedded_store *s)
 {
 	uint8_t random[16];
 
 	rng_fill(&s->rng, random, sizeof(random));
-	return id_of_random(random);
+	return id_from_random(random);
 }
 
-static void make_wal(struct store *s, struct id store)
+static void bootstrap_create_wal(struct embedded_store *s, struct id store)
 {
-	wal_make(&s->wal, store, draw(s));
-	s->raft.state_puts++;
-	s->awake = false;
+	wal_create(&s->wal, store, random_id(s));
+	s->raft.state_seq++;
+	s->boot_synced = false;
 	s->hello_owed = false;
 }
 
-void birth_forget(struct store *s, struct outbox *o)
+void bootstrap_discard_wal(struct embedded_store *s, struct outbox *outbox)
 {
-	must(birth_is_blank(s));
-	wal_forget(&s->wal, o);
-	s->awake = false;
+	must(bootstrap_is_blank(s));
+	wal_delete(&s->wal, outbox);
+	s->boot_synced = false;
 	s->refused = false;
 	s->hello_owed = false;
 	/* A run of the forgotten wal may be under way: its answer is not ours any more. */
-	s->run_token = 0;
+	s->wal_token = 0;
 	s->raft.writing = false;
-	s->raft.state_puts = s->raft.state_sent = s->raft.state_synced = 0;
-	s->raft.sent_last = s->raft.stored = 0;
+	s->raft.state_seq = s->raft.state_writing_seq = s->raft.state_synced_seq = 0;
+	s->raft.writing_index = s->raft.synced_index = 0;
 	s->raft.nonce = rng_next(&s->rng); /* what was refused in between stays refused */
 	s->raft.role = RAFT_FOLLOWER;
 	s->raft.leader = id_none;
-	s->raft.deadline_us = UINT64_MAX;
+	s->raft.election_deadline_us = UINT64_MAX;
 }
 
 /* The first entry, the same wherever it is: who the members are. */
-static void bear(struct store *s, const struct voters *first)
+static void write_first_entry(struct embedded_store *s, const struct voters *initial)
 {
-	struct entry e = {.index = 1, .term = 1, .kind = ENTRY_VOTERS};
+	struct raft_entry entry = {.index = 1, .term = 1, .kind = ENTRY_VOTERS};
 	struct buffer body;
 	enum err err;
 
-	must(log_last(&s->raft.log) == 0);
+	must(log_last_index(&s->raft.log) == 0);
 	buffer_init(&body, FRAME_MAX);
-	err = voters_put(first, &body);
+	err = voters_encode(initial, &body);
 	must(err == OK);
-	e.body = buffer_bytes(&body);
+	entry.body = buffer_bytes(&body);
 	if (s->wal.state.term == 0)
 		s->wal.state.term = 1;
-	wal_put_state(&s->wal);
-	s->raft.state_puts++;
-	log_append(&s->raft.log, &e, 0);
-	wal_put_entry(&s->wal, &e);
+	wal_append_state(&s->wal);
+	s->raft.state_seq++;
+	log_append(&s->raft.log, &entry, 0);
+	wal_append_entry(&s->wal, &entry);
 	buffer_fini(&body);
-	replicate_set_voters(&s->raft);
-	raft_arm(&s->raft);
+	replicate_reload_voters(&s->raft);
+	raft_reset_election_timer(&s->raft);
 }
 
-void birth_open(struct store *s, const struct disk *disk)
+void bootstrap_init(struct embedded_store *s, const struct disk_reader *disk)
 {
-	struct buffer mark;
+	struct buffer contents;
 
-	buffer_init(&mark, 4096);
-	s->marked = disk->read(disk->self, MARK, &mark) != ERR_NOT_FOUND;
-	buffer_fini(&mark);
-	s->patience_us = s->now_us + PATIENCE_US;
+	buffer_init(&contents, 4096);
+	s->marked = disk->read(disk->self, FOUNDED_FILE, &contents) != ERR_NOT_FOUND;
+	buffer_fini(&contents);
+	s->patience_us = s->now_us + PROPOSER_TIMEOUT_US;
 	/* Who accepts votes for the proposer in the first term, which is nobody else's. */
 	s->accepted_voter[0] = s->wal.state.term == 1 ? s->wal.state.vote : id_none;
 	s->accepted[0] = !id_is_none(s->accepted_voter[0]);
 }
 
-static struct seat seat_of(struct id voter, struct id node)
+static struct raft_member initial_voter(struct id voter, struct id node)
 {
-	return (struct seat){.voter = voter, .node = node, .scheduler = true, .votes = true};
+	return (struct raft_member){.voter = voter, .node = node, .scheduler = true, .votes = true};
 }
 
-static void found(struct store *s)
+static void bootstrap_alone(struct embedded_store *s)
 {
-	struct voters first = {.count = 0};
+	struct voters initial = {.count = 0};
 
-	make_wal(s, draw(s));
-	voters_add(&first, seat_of(s->wal.voter, s->cfg.self));
-	bear(s, &first);
+	bootstrap_create_wal(s, random_id(s));
+	voters_add(&initial, initial_voter(s->wal.voter, s->cfg.self));
+	write_first_entry(s, &initial);
 }
 
 /* ---- messages ---- */
 
-static void post(struct store *s, const struct peer *to, struct message *m, struct outbox *o)
+static void embedded_send(struct embedded_store *s, const struct peer *to, struct raft_message *msg,
+			  struct outbox *outbox)
 {
 	enum err err;
 
-	m->generation = generation_mark(lineage_own(s));
+	msg->generation_tag = generation_tag(embedded_generation(s));
 	if (!is_empty(s)) {
-		m->from = s->wal.voter;
-		m->boot = s->wal.state.boot;
-		m->term = s->wal.state.term;
-		if (id_is_none(m->store))
-			m->store = s->wal.store;
+		msg->from = s->wal.voter;
+		msg->boot = s->wal.state.boot;
+		msg->term = s->wal.state.term;
+		if (id_is_none(msg->store))
+			msg->store = s->wal.store;
 	}
-	m->nonce = s->raft.nonce;
+	msg->nonce = s->raft.nonce;
 	buffer_clear(&s->scratch);
-	err = message_put(m, &s->scratch);
+	err = raft_message_encode(msg, &s->scratch);
 	must(err == OK);
-	outbox_post(o, to, PURPOSE_STORE, FRAME_STORE, 0, buffer_bytes(&s->scratch));
+	outbox_frame(outbox, to, PURPOSE_STORE, FRAME_STORE, 0, buffer_bytes(&s->scratch));
 }
 
-static void post_kind(struct store *s, const struct peer *to, enum message_kind kind,
-		      struct id store, struct outbox *o)
+static void send_simple(struct embedded_store *s, const struct peer *to,
+			enum raft_message_kind kind, struct id store, struct outbox *outbox)
 {
-	struct message m = {.kind = kind, .store = store};
+	struct raft_message msg = {.kind = kind, .store = store};
 
-	post(s, to, &m, o);
+	embedded_send(s, to, &msg, outbox);
 }
 
-static struct message hello(const struct store *s, enum message_kind kind)
+static struct raft_message make_hello(const struct embedded_store *s, enum raft_message_kind kind)
 {
 	const struct raft *r = &s->raft;
-	struct message m = {.kind = kind};
+	struct raft_message msg = {.kind = kind};
 
-	m.hello.holding = is_empty(s)      ? HOLDING_NOTHING
-			  : is_proposed(s) ? HOLDING_PROPOSAL
-					   : HOLDING_STORE;
-	m.hello.scheduler = store_is_scheduler(s);
-	m.hello.leads = raft_leads(r);
-	m.hello.level = s->cfg.level;
-	m.hello.state = level_of(s->kv);
-	m.hello.commit = r->commit;
-	m.hello.commit_term = log_term(&r->log, r->commit);
-	return m;
+	msg.hello.replica = is_empty(s)                 ? REPLICA_EMPTY
+			    : bootstrap_has_proposal(s) ? REPLICA_PROPOSED
+							: REPLICA_PRESENT;
+	msg.hello.scheduler = embedded_is_scheduler(s);
+	msg.hello.is_leader = raft_is_leader(r);
+	msg.hello.supported_schema = s->cfg.schema_version;
+	msg.hello.current_schema = schema_version_read(s->kv);
+	msg.hello.commit_index = r->commit_index;
+	msg.hello.commit_term = log_term(&r->log, r->commit_index);
+	return msg;
 }
 
-static void answer_hello(struct store *s, const struct peer *to, struct outbox *o)
+static void send_hello_response(struct embedded_store *s, const struct peer *to,
+				struct outbox *outbox)
 {
-	struct message m = hello(s, MESSAGE_HELLOED);
+	struct raft_message msg = make_hello(s, RAFT_HELLO_RESPONSE);
 
-	post(s, to, &m, o);
+	embedded_send(s, to, &msg, outbox);
 }
 
-static void say_hello(struct store *s, struct known *k, struct outbox *o)
+static void hello_send(struct embedded_store *s, struct known_node *known, struct outbox *outbox)
 {
-	struct message m = hello(s, MESSAGE_HELLO);
-	struct peer to = raft_peer(&s->raft, k->node);
+	struct raft_message msg = make_hello(s, RAFT_HELLO);
+	struct peer to = raft_peer(&s->raft, known->node);
 
-	k->hello_us = s->now_us;
-	post(s, &to, &m, o);
+	known->hello_sent_us = s->now_us;
+	embedded_send(s, &to, &msg, outbox);
 }
 
-static void say_foreign(struct store *s, const struct peer *from, const struct message *m,
-			struct outbox *o)
+static void report_foreign_store(struct embedded_store *s, const struct peer *from,
+				 const struct raft_message *msg, struct outbox *outbox)
 {
-	s->refusals++;
-	if (m->generation == 1)
-		s->lineage.foreign = generation_first(m->store);
-	lineage_mismatch(s, from, m, o);
+	s->rejected++;
+	if (msg->generation_tag == 1)
+		s->generations.foreign = generation_first(msg->store);
+	generation_sync_handle_mismatch(s, from, msg, outbox);
 	if (s->foreign_said)
 		return;
 	s->foreign_said = true;
-	outbox_log(o, LOG_LEVEL_ERROR,
+	outbox_log(outbox, LOG_LEVEL_ERROR,
 		   "two stores of one cluster met: ours=%s theirs=%s at=%s; they never merge: "
 		   "`witan store` shows what each holds, `witan store retire` ends one",
-		   id_text(s->wal.store).s, id_text(m->store).s, id_text(from->id).s);
+		   id_text(s->wal.store).s, id_text(msg->store).s, id_text(from->id).s);
 }
 
 /* What we would be given we could not read. A worker that holds no copy needs none: it is not asked to be a witness. */
-static bool is_too_old(struct store *s, const struct message *m, struct outbox *o)
+static bool exit_if_schema_unsupported(struct embedded_store *s, const struct raft_message *msg,
+				       struct outbox *outbox)
 {
-	char why[200];
+	char error[200];
 
-	if ((!store_is_scheduler(s) && is_empty(s)) ||
-	    (!is_empty(s) && !id_same(m->store, s->wal.store)) ||
-	    level_fits(m->hello.state, s->cfg.level, why) == OK)
+	if ((!embedded_is_scheduler(s) && is_empty(s)) ||
+	    (!is_empty(s) && !id_equal(msg->store, s->wal.store)) ||
+	    schema_version_check(msg->hello.current_schema, s->cfg.schema_version, error) == OK)
 		return false;
 	s->fault = ERR_VERSION;
-	outbox_log(o, LOG_LEVEL_ERROR, "%s", why);
-	outbox_exit(o, EXIT_CONFIG);
+	outbox_log(outbox, LOG_LEVEL_ERROR, "%s", error);
+	outbox_exit(outbox, EXIT_CONFIG);
 	return true;
 }
 
 /* A wal for the store that is offered, of its generation: which has to be known first. */
-static bool adopts(struct store *s, const struct peer *from, const struct message *m,
-		   struct outbox *o)
+static bool join_offered_store(struct embedded_store *s, const struct peer *from,
+			       const struct raft_message *msg, struct outbox *outbox)
 {
-	const struct generation *known = &s->lineage.known;
+	const struct generation *latest = &s->generations.latest;
 
-	if (m->generation > 1 ? generation_mark(known) != m->generation
-			      : known->number > 1 && id_same(known->store, m->store)) {
-		lineage_mismatch(s, from, m, o);
+	if (msg->generation_tag > 1 ? generation_tag(latest) != msg->generation_tag
+				    : latest->number > 1 && id_equal(latest->store, msg->store)) {
+		generation_sync_handle_mismatch(s, from, msg, outbox);
 		return false;
 	}
-	make_wal(s, m->store);
-	if (m->generation > 1) {
-		s->wal.generation = *known;
-		s->wal.state.generation = known->number;
-		s->wal.state.term = generation_first_term(known->number);
-		wal_put_generation(&s->wal);
-		wal_put_state(&s->wal);
-		s->raft.state_puts++;
+	bootstrap_create_wal(s, msg->store);
+	if (msg->generation_tag > 1) {
+		s->wal.generation = *latest;
+		s->wal.state.generation = latest->number;
+		s->wal.state.term = generation_first_term(latest->number);
+		wal_append_generation(&s->wal);
+		wal_append_state(&s->wal);
+		s->raft.state_seq++;
 	}
 	return true;
 }
 
-static void step_hello(struct store *s, const struct peer *from, const struct message *m,
-		       struct outbox *o)
+static void handle_hello(struct embedded_store *s, const struct peer *from,
+			 const struct raft_message *msg, struct outbox *outbox)
 {
-	bool offered = m->hello.leads && m->hello.holding == HOLDING_STORE && !id_is_none(m->store);
-	struct known *k = roster_find(&s->roster, from->id);
+	bool offered = msg->hello.is_leader && msg->hello.replica == REPLICA_PRESENT &&
+		       !id_is_none(msg->store);
+	struct known_node *known = known_nodes_find(&s->known_nodes, from->id);
 
-	if (k != NULL)
-		k->level = m->hello.level;
-	if (starts_lack(s, from, m, o) || (offered && is_too_old(s, m, o)))
+	if (known != NULL)
+		known->schema_version = msg->hello.supported_schema;
+	if (clone_detect_rollback(s, from, msg, outbox) ||
+	    (offered && exit_if_schema_unsupported(s, msg, outbox)))
 		return;
-	if (offered && !is_empty(s) && !id_same(m->store, s->wal.store)) {
-		if (!birth_is_blank(s) || is_proposed(s)) {
-			if (!is_proposed(s))
-				say_foreign(s, from, m, o);
-			answer_hello(s, from, o);
+	if (offered && !is_empty(s) && !id_equal(msg->store, s->wal.store)) {
+		if (!bootstrap_is_blank(s) || bootstrap_has_proposal(s)) {
+			if (!bootstrap_has_proposal(s))
+				report_foreign_store(s, from, msg, outbox);
+			send_hello_response(s, from, outbox);
 			return;
 		}
-		birth_forget(s, o);
+		bootstrap_discard_wal(s, outbox);
 	}
 	if (offered && is_empty(s)) {
-		if (!adopts(s, from, m, o))
+		if (!join_offered_store(s, from, msg, outbox))
 			return;
 		s->hello_owed = true;
 		s->hello_to = *from;
 		return;
 	}
-	if (is_empty(s) || s->awake)
-		answer_hello(s, from, o);
+	if (is_empty(s) || s->boot_synced)
+		send_hello_response(s, from, outbox);
 }
 
-static void step_helloed(struct store *s, const struct peer *from, const struct message *m,
-			 struct outbox *o)
+static void handle_hello_response(struct embedded_store *s, const struct peer *from,
+				  const struct raft_message *msg, struct outbox *outbox)
 {
-	struct known *k = roster_find(&s->roster, from->id);
+	struct known_node *known = known_nodes_find(&s->known_nodes, from->id);
 
-	if (k == NULL || starts_lack(s, from, m, o))
+	if (known == NULL || clone_detect_rollback(s, from, msg, outbox))
 		return;
-	k->said_us = s->now_us;
-	k->empty = m->hello.holding == HOLDING_NOTHING;
-	k->nonce = m->nonce;
-	k->level = m->hello.level;
-	if (is_empty(s) || k->empty)
+	known->hello_response_us = s->now_us;
+	known->empty = msg->hello.replica == REPLICA_EMPTY;
+	known->nonce = msg->nonce;
+	known->schema_version = msg->hello.supported_schema;
+	if (is_empty(s) || known->empty)
 		return;
-	if (id_same(m->store, s->wal.store)) {
-		k->voter = m->from;
-		starts_heard_hello(s, from, m, o);
-	} else if (m->hello.holding == HOLDING_STORE && !birth_is_blank(s)) {
-		say_foreign(s, from, m, o);
+	if (id_equal(msg->store, s->wal.store)) {
+		known->voter = msg->from;
+		clone_handle_hello_response(s, from, msg, outbox);
+	} else if (msg->hello.replica == REPLICA_PRESENT && !bootstrap_is_blank(s)) {
+		report_foreign_store(s, from, msg, outbox);
 	}
 }
 
-static uint32_t place_in_proposal(const struct store *s, struct id node)
+static uint32_t proposal_slot(const struct embedded_store *s, struct id node)
 {
 	for (uint32_t i = 0; i < s->wal.proposal_count; i++)
-		if (id_same(s->wal.proposal[i], node))
+		if (id_equal(s->wal.proposal[i], node))
 			return i;
 	return STORE_REPLICAS_MAX;
 }
 
-static void begin(struct store *s, struct id store, const struct id *nodes, uint32_t count)
+static void persist_proposal(struct embedded_store *s, struct id store, const struct id *nodes,
+			     uint32_t count)
 {
-	make_wal(s, store);
+	bootstrap_create_wal(s, store);
 	s->wal.proposal_count = count;
 	memcpy(s->wal.proposal, nodes, count * sizeof(struct id));
-	wal_put_proposal(&s->wal);
+	wal_append_proposal(&s->wal);
 	memset(s->accepted, 0, sizeof(s->accepted));
 	memset(s->declined, 0, sizeof(s->declined));
-	s->patience_us = s->now_us + PATIENCE_US;
-	s->empty_us = s->now_us + WAITS_US;
+	s->patience_us = s->now_us + PROPOSER_TIMEOUT_US;
+	s->empty_us = s->now_us + STALL_LOG_DELAY_US;
 }
 
 /* Its sender has synced the same proposal. The first voter id is the only one. */
-static void note_accepted(struct store *s, const struct peer *from, struct id voter)
+static void record_acceptance(struct embedded_store *s, const struct peer *from, struct id voter)
 {
-	uint32_t at = place_in_proposal(s, from->id);
+	uint32_t slot = proposal_slot(s, from->id);
 
-	if (!is_proposed(s) || at == STORE_REPLICAS_MAX || id_is_none(voter) || s->accepted[at])
+	if (!bootstrap_has_proposal(s) || slot == STORE_REPLICAS_MAX || id_is_none(voter) ||
+	    s->accepted[slot])
 		return;
-	s->accepted[at] = true;
-	s->declined[at] = false;
-	s->accepted_voter[at] = voter;
+	s->accepted[slot] = true;
+	s->declined[slot] = false;
+	s->accepted_voter[slot] = voter;
 }
 
-static bool may_accept(const struct store *s, const struct peer *from, const struct message *m)
+static bool may_accept(const struct embedded_store *s, const struct peer *from,
+		       const struct raft_message *msg)
 {
 	bool named = false;
 
-	for (uint32_t i = 0; i < m->propose.count; i++)
-		named |= id_same(m->propose.node[i], s->cfg.self);
-	return named && store_is_scheduler(s) && is_empty(s) && !id_is_none(m->store) &&
-	       id_same(m->propose.node[0], from->id) &&
-	       m->propose.count == s->cfg.bootstrap_expect &&
-	       (m->propose.nonce == s->raft.nonce || m->propose.nonce == UINT64_MAX);
+	for (uint32_t i = 0; i < msg->propose.count; i++)
+		named |= id_equal(msg->propose.nodes[i], s->cfg.self);
+	return named && embedded_is_scheduler(s) && is_empty(s) && !id_is_none(msg->store) &&
+	       id_equal(msg->propose.nodes[0], from->id) &&
+	       msg->propose.count == s->cfg.bootstrap_expect &&
+	       (msg->propose.nonce == s->raft.nonce || msg->propose.nonce == UINT64_MAX);
 }
 
-static void step_propose(struct store *s, const struct peer *from, const struct message *m,
-			 struct outbox *o)
+static void handle_propose(struct embedded_store *s, const struct peer *from,
+			   const struct raft_message *msg, struct outbox *outbox)
 {
-	bool did = !is_empty(s) && id_same(m->store, s->wal.store) && s->wal.proposal_count > 0;
+	bool already_accepted =
+		!is_empty(s) && id_equal(msg->store, s->wal.store) && s->wal.proposal_count > 0;
 
-	if (!did && !may_accept(s, from, m)) {
-		post_kind(s, from, MESSAGE_REFUSED, m->store, o);
+	if (!already_accepted && !may_accept(s, from, msg)) {
+		send_simple(s, from, RAFT_BOOTSTRAP_REJECT, msg->store, outbox);
 		return;
 	}
-	if (!did) {
-		begin(s, m->store, m->propose.node, m->propose.count);
+	if (!already_accepted) {
+		persist_proposal(s, msg->store, msg->propose.nodes, msg->propose.count);
 		s->wal.state.term = 1;
-		s->wal.state.vote = m->from;
-		wal_put_state(&s->wal);
+		s->wal.state.vote = msg->from;
+		wal_append_state(&s->wal);
 	}
-	note_accepted(s, from, m->from);
-	if (s->awake) /* else birth_turn answers when it is durable */
-		post_kind(s, from, MESSAGE_ACCEPTED, s->wal.store, o);
+	record_acceptance(s, from, msg->from);
+	if (s->boot_synced) /* else bootstrap_turn answers when it is durable */
+		send_simple(s, from, RAFT_BOOTSTRAP_ACCEPT, s->wal.store, outbox);
 }
 
-static void step_accepted(struct store *s, const struct peer *from, const struct message *m,
-			  struct outbox *o)
+static void handle_accept(struct embedded_store *s, const struct peer *from,
+			  const struct raft_message *msg, struct outbox *outbox)
 {
-	if (is_empty(s) || !id_same(m->store, s->wal.store))
+	if (is_empty(s) || !id_equal(msg->store, s->wal.store))
 		/* Ours once, and nothing came of it. */
-		post_kind(s, from, MESSAGE_WITHDRAWN, m->store, o);
+		send_simple(s, from, RAFT_BOOTSTRAP_WITHDRAW, msg->store, outbox);
 	else
-		note_accepted(s, from, m->from);
+		record_acceptance(s, from, msg->from);
 }
 
 /* To the proposer it is an end; the others only learn for whom they need not wait. */
-static void step_refused(struct store *s, const struct peer *from)
+static void handle_reject(struct embedded_store *s, const struct peer *from)
 {
-	uint32_t at = place_in_proposal(s, from->id);
+	uint32_t slot = proposal_slot(s, from->id);
 
-	if (!is_proposed(s) || at == STORE_REPLICAS_MAX || s->accepted[at])
+	if (!bootstrap_has_proposal(s) || slot == STORE_REPLICAS_MAX || s->accepted[slot])
 		return;
-	s->declined[at] = true;
-	s->refused |= proposes(s);
+	s->declined[slot] = true;
+	s->refused |= is_proposer(s);
 }
 
 /* By the proposer; or by a person, at one of the others, who then speaks to our voter. */
-static void step_withdrawn(struct store *s, const struct peer *from, const struct message *m,
-			   struct outbox *o)
+static void handle_withdraw(struct embedded_store *s, const struct peer *from,
+			    const struct raft_message *msg, struct outbox *outbox)
 {
-	if (is_proposed(s) &&
-	    (id_same(from->id, s->wal.proposal[0]) || id_same(m->to, s->wal.voter)))
-		birth_forget(s, o);
+	if (bootstrap_has_proposal(s) &&
+	    (id_equal(from->id, s->wal.proposal[0]) || id_equal(msg->to, s->wal.voter)))
+		bootstrap_discard_wal(s, outbox);
 }
 
-void birth_step(struct store *s, const struct peer *from, const struct message *m, struct outbox *o)
+void bootstrap_step(struct embedded_store *s, const struct peer *from,
+		    const struct raft_message *msg, struct outbox *outbox)
 {
-	bool ours = !is_empty(s) && id_same(m->store, s->wal.store);
+	bool ours = !is_empty(s) && id_equal(msg->store, s->wal.store);
 
-	switch (m->kind) {
-	case MESSAGE_HELLO:
-		step_hello(s, from, m, o);
+	switch (msg->kind) {
+	case RAFT_HELLO:
+		handle_hello(s, from, msg, outbox);
 		break;
-	case MESSAGE_HELLOED:
-		step_helloed(s, from, m, o);
+	case RAFT_HELLO_RESPONSE:
+		handle_hello_response(s, from, msg, outbox);
 		break;
-	case MESSAGE_PROPOSE:
-		step_propose(s, from, m, o);
+	case RAFT_BOOTSTRAP_PROPOSE:
+		handle_propose(s, from, msg, outbox);
 		break;
-	case MESSAGE_ACCEPTED:
-		step_accepted(s, from, m, o);
+	case RAFT_BOOTSTRAP_ACCEPT:
+		handle_accept(s, from, msg, outbox);
 		break;
-	case MESSAGE_REFUSED:
+	case RAFT_BOOTSTRAP_REJECT:
 		if (ours)
-			step_refused(s, from);
+			handle_reject(s, from);
 		break;
-	case MESSAGE_WITHDRAWN:
+	case RAFT_BOOTSTRAP_WITHDRAW:
 		if (ours)
-			step_withdrawn(s, from, m, o);
+			handle_withdraw(s, from, msg, outbox);
 		break;
-	case MESSAGE_PREVOTE:
-	case MESSAGE_PREVOTED:
-	case MESSAGE_VOTE:
-	case MESSAGE_VOTED:
-	case MESSAGE_APPEND:
-	case MESSAGE_APPENDED:
-	case MESSAGE_SNAPSHOT:
-	case MESSAGE_SNAPSHOTTED:
-	case MESSAGE_TRANSFER:
-	case MESSAGE_GIVE_UP:
-	case MESSAGE_GIVEN_UP:
-	case MESSAGE_COPIED:
-	case MESSAGE_GENERATION:
-	case MESSAGE_ASK:
-	case MESSAGE_SAY:
-	case MESSAGE_REPORT:
+	case RAFT_PRE_VOTE:
+	case RAFT_PRE_VOTE_RESPONSE:
+	case RAFT_REQUEST_VOTE:
+	case RAFT_REQUEST_VOTE_RESPONSE:
+	case RAFT_APPEND_ENTRIES:
+	case RAFT_APPEND_ENTRIES_RESPONSE:
+	case RAFT_INSTALL_SNAPSHOT:
+	case RAFT_INSTALL_SNAPSHOT_RESPONSE:
+	case RAFT_TIMEOUT_NOW:
+	case RAFT_LEAVE:
+	case RAFT_LEAVE_RESPONSE:
+	case RAFT_CLONE_NOTICE:
+	case RAFT_GENERATION:
+	case RAFT_PROBE:
+	case RAFT_PROBE_RESPONSE:
+	case RAFT_LOG_REPORT:
 		must(false); /* not about birth */
 	}
 }
@@ -443,269 +453,283 @@ void birth_step(struct store *s, const struct peer *from, const struct message *
 /* ---- by N together ---- */
 
 /* The N lowest live schedulers, when we are the lowest of them. */
-static bool gather(const struct store *s, struct id out[STORE_REPLICAS_MAX])
+static bool select_initial_nodes(const struct embedded_store *s, struct id out[STORE_REPLICAS_MAX])
 {
 	uint32_t count = 0;
 
 	out[count++] = s->cfg.self;
-	for (uint32_t i = 0; i < s->roster.count && count < s->cfg.bootstrap_expect; i++) {
-		const struct known *k = &s->roster.known[i];
+	for (uint32_t i = 0; i < s->known_nodes.count && count < s->cfg.bootstrap_expect; i++) {
+		const struct known_node *known = &s->known_nodes.nodes[i];
 
-		if (!known_is_scheduler(k) || !known_is_alive(k) || id_same(k->node, s->cfg.self))
+		if (!known_node_is_scheduler(known) || !known_node_is_alive(known) ||
+		    id_equal(known->node, s->cfg.self))
 			continue;
-		if (id_cmp(k->node, s->cfg.self) < 0)
+		if (id_cmp(known->node, s->cfg.self) < 0)
 			return false;
-		out[count++] = k->node;
+		out[count++] = known->node;
 	}
 	return count == s->cfg.bootstrap_expect;
 }
 
 /* Asks the N what they hold; proposes when all have just said: nothing. */
-static void ask_around(struct store *s, struct outbox *o)
+static void try_begin_proposal(struct embedded_store *s, struct outbox *outbox)
 {
 	struct id nodes[STORE_REPLICAS_MAX];
 	uint32_t n = s->cfg.bootstrap_expect;
-	bool all = true;
+	bool all_empty = true;
 
-	if (n == 0 || n > STORE_REPLICAS_MAX || !store_is_scheduler(s) || !gather(s, nodes))
+	if (n == 0 || n > STORE_REPLICAS_MAX || !embedded_is_scheduler(s) ||
+	    !select_initial_nodes(s, nodes))
 		return;
 	for (uint32_t i = 1; i < n; i++) {
-		struct known *k = roster_find(&s->roster, nodes[i]);
+		struct known_node *known = known_nodes_find(&s->known_nodes, nodes[i]);
 
-		if (!k->empty || k->said_us == 0 || k->said_us + SAID_FRESH <= s->now_us)
-			all = false;
-		s->said_empty[i] = k->nonce;
-		say_hello(s, k, o);
+		if (!known->empty || known->hello_response_us == 0 ||
+		    known->hello_response_us + HELLO_MAX_AGE_US <= s->now_us)
+			all_empty = false;
+		s->said_empty[i] = known->nonce;
+		hello_send(s, known, outbox);
 	}
-	if (all)
-		begin(s, draw(s), nodes, n);
+	if (all_empty)
+		persist_proposal(s, random_id(s), nodes, n);
 }
 
-static void withdraw(struct store *s, struct outbox *o)
+static void withdraw_proposal(struct embedded_store *s, struct outbox *outbox)
 {
 	for (uint32_t i = 0; i < s->wal.proposal_count; i++) {
 		struct peer to = raft_peer(&s->raft, s->wal.proposal[i]);
-		struct known *k = roster_find(&s->roster, s->wal.proposal[i]);
-		struct message m = {.kind = MESSAGE_WITHDRAWN};
+		struct known_node *known = known_nodes_find(&s->known_nodes, s->wal.proposal[i]);
+		struct raft_message msg = {.kind = RAFT_BOOTSTRAP_WITHDRAW};
 
-		if (k != NULL)
-			k->said_us = 0; /* who forgets it must say anew that it holds nothing */
+		if (known != NULL)
+			known->hello_response_us =
+				0; /* who forgets it must say anew that it holds nothing */
 		if (s->accepted[i])
-			m.to = s->accepted_voter[i];
-		if (!id_same(to.id, s->cfg.self))
-			post(s, &to, &m, o);
+			msg.to = s->accepted_voter[i];
+		if (!id_equal(to.id, s->cfg.self))
+			embedded_send(s, &to, &msg, outbox);
 	}
-	birth_forget(s, o);
+	bootstrap_discard_wal(s, outbox);
 }
 
 /* Also by one that accepted, when the proposer is silent: then it only asks who did the same. */
-static void propose(struct store *s, struct outbox *o)
+static void send_proposal(struct embedded_store *s, struct outbox *outbox)
 {
-	struct message m = {.kind = MESSAGE_PROPOSE};
+	struct raft_message msg = {.kind = RAFT_BOOTSTRAP_PROPOSE};
 
-	m.propose.count = s->wal.proposal_count;
-	memcpy(m.propose.node, s->wal.proposal, sizeof(m.propose.node));
+	msg.propose.count = s->wal.proposal_count;
+	memcpy(msg.propose.nodes, s->wal.proposal, sizeof(msg.propose.nodes));
 	for (uint32_t i = 0; i < s->wal.proposal_count; i++) {
 		struct peer to = raft_peer(&s->raft, s->wal.proposal[i]);
 
-		m.propose.nonce = proposes(s) ? s->said_empty[i] : 0;
-		if (!s->accepted[i] && !id_same(to.id, s->cfg.self))
-			post(s, &to, &m, o);
+		msg.propose.nonce = is_proposer(s) ? s->said_empty[i] : 0;
+		if (!s->accepted[i] && !id_equal(to.id, s->cfg.self))
+			embedded_send(s, &to, &msg, outbox);
 	}
 }
 
 /* All N have synced it: the store is born. */
-static void bear_together(struct store *s)
+static void finish_if_all_accepted(struct embedded_store *s)
 {
-	struct voters first = {.count = 0};
+	struct voters initial = {.count = 0};
 
 	for (uint32_t i = 0; i < s->wal.proposal_count; i++) {
 		struct id node = s->wal.proposal[i];
-		bool self = id_same(node, s->cfg.self);
+		bool self = id_equal(node, s->cfg.self);
 
 		if (!self && !s->accepted[i])
 			return;
-		voters_add(&first, seat_of(self ? s->wal.voter : s->accepted_voter[i], node));
+		voters_add(&initial,
+			   initial_voter(self ? s->wal.voter : s->accepted_voter[i], node));
 	}
-	bear(s, &first);
+	write_first_entry(s, &initial);
 }
 
 /* ---- a birth that waits ---- */
 
-bool birth_waits(const struct store *s)
+bool bootstrap_is_stalled(const struct embedded_store *s)
 {
-	return is_proposed(s) && s->awake && s->patience_us <= s->now_us;
+	return bootstrap_has_proposal(s) && s->boot_synced && s->patience_us <= s->now_us;
 }
 
-bool birth_misses(const struct store *s, uint32_t at)
+bool bootstrap_is_missing(const struct embedded_store *s, uint32_t slot)
 {
-	struct id node = s->wal.proposal[at];
+	struct id node = s->wal.proposal[slot];
 
-	return !id_same(node, s->cfg.self) && !s->declined[at] &&
-	       (!s->accepted[at] || !lineage_holds(s, node));
+	return !id_equal(node, s->cfg.self) && !s->declined[slot] &&
+	       (!s->accepted[slot] || !embedded_sees_alive(s, node));
 }
 
-void birth_end(struct store *s, struct outbox *o)
+void bootstrap_abort(struct embedded_store *s, struct outbox *outbox)
 {
-	must(birth_waits(s));
-	withdraw(s, o);
+	must(bootstrap_is_stalled(s));
+	withdraw_proposal(s, outbox);
 }
 
-static void say_waits(struct store *s, struct outbox *o)
+static void log_stalled(struct embedded_store *s, struct outbox *outbox)
 {
 	char names[STORE_REPLICAS_MAX * (NAME_MAX_LEN + 1) + 1] = "";
 
 	for (uint32_t i = 0; i < s->wal.proposal_count; i++) {
-		const struct known *k = roster_look(&s->roster, s->wal.proposal[i]);
+		const struct known_node *known =
+			known_nodes_find_const(&s->known_nodes, s->wal.proposal[i]);
 		size_t len = strlen(names);
 
-		if (birth_misses(s, i))
+		if (bootstrap_is_missing(s, i))
 			snprintf(names + len, sizeof(names) - len, " %s",
-				 k != NULL && k->name[0] != '\0' ? k->name
-								 : id_text(s->wal.proposal[i]).s);
+				 known != NULL && known->name[0] != '\0'
+					 ? known->name
+					 : id_text(s->wal.proposal[i]).s);
 	}
 	if (names[0] != '\0')
-		outbox_log(o, LOG_LEVEL_WARN,
+		outbox_log(outbox, LOG_LEVEL_WARN,
 			   "the birth of store %s waits for:%s; when that is gone for good, "
 			   "`witan director confirm-loss%s` ends it",
 			   id_text(s->wal.store).s, names, names);
 }
 
-uint32_t birth_level(const struct store *s)
+uint32_t common_schema_version(const struct embedded_store *s)
 {
-	uint32_t least = s->cfg.level;
+	uint32_t min = s->cfg.schema_version;
 
 	for (uint32_t i = 0; i < s->raft.voters.count; i++) {
-		const struct seat *seat = &s->raft.voters.seat[i];
-		const struct known *k = roster_look(&s->roster, seat->node);
-		uint32_t level = k == NULL ? 0 : k->level;
+		const struct raft_member *member = &s->raft.voters.members[i];
+		const struct known_node *known =
+			known_nodes_find_const(&s->known_nodes, member->node);
+		uint32_t schema_version = known == NULL ? 0 : known->schema_version;
 
-		if (!id_same(seat->node, s->cfg.self) && level < least)
-			least = level;
+		if (!id_equal(member->node, s->cfg.self) && schema_version < min)
+			min = schema_version;
 	}
-	for (uint32_t i = 0; i < s->roster.count; i++) {
-		const struct known *k = &s->roster.known[i];
+	for (uint32_t i = 0; i < s->known_nodes.count; i++) {
+		const struct known_node *known = &s->known_nodes.nodes[i];
 
-		if (known_is_scheduler(k) && known_is_alive(k) && !id_same(k->node, s->cfg.self) &&
-		    k->level < least)
-			least = k->level;
+		if (known_node_is_scheduler(known) && known_node_is_alive(known) &&
+		    !id_equal(known->node, s->cfg.self) && known->schema_version < min)
+			min = known->schema_version;
 	}
-	return least;
+	return min;
 }
 
 /* ---- the turn ---- */
 
 /* The leader looks for schedulers that do not follow yet, for lost ones that came back under another voter id, for those
  * that have not said yet which level they know, and for a witness when it needs one. */
-static void look_out(struct store *s, struct outbox *o)
+static void invite_nodes(struct embedded_store *s, struct outbox *outbox)
 {
-	struct sitter sitters[STORE_MEMBERS_MAX];
-	uint32_t count = seats_gather(s, sitters);
-	struct voters set = voters_settled(&s->raft.voters);
-	uint32_t draft = plan_draft(&set, sitters, count, seats_wish(s));
+	struct membership_candidate candidates[STORE_MEMBERS_MAX];
+	uint32_t count = membership_candidates(s, candidates);
+	struct voters set = voters_leave_joint(&s->raft.voters);
+	uint32_t witness =
+		membership_plan_pick_witness(&set, candidates, count, membership_policy(s));
 
 	for (uint32_t i = 0; i < count; i++) {
-		const struct follower *f;
-		struct known *k = roster_find(&s->roster, sitters[i].node);
-		uint32_t at = voters_find_node(&s->raft.voters, sitters[i].node);
+		const struct raft_progress *follower;
+		struct known_node *known = known_nodes_find(&s->known_nodes, candidates[i].node);
+		uint32_t slot = voters_find_node(&s->raft.voters, candidates[i].node);
 
-		if (k == NULL || sitters[i].self || !sitters[i].alive)
+		if (known == NULL || candidates[i].self || !candidates[i].alive)
 			continue;
-		f = at == VOTERS_NONE ? NULL
-				      : raft_follower(&s->raft, s->raft.voters.seat[at].voter);
-		if (f != NULL && id_is_none(k->voter) && f->match > 0)
-			k->voter = f->voter;
-		if (f != NULL && f->heard_us + s->raft.cfg.election_max_us > s->now_us &&
-		    !id_is_none(k->voter) && k->level != 0)
+		follower =
+			slot == VOTERS_NONE
+				? NULL
+				: raft_find_progress(&s->raft, s->raft.voters.members[slot].voter);
+		if (follower != NULL && id_is_none(known->voter) && follower->match_index > 0)
+			known->voter = follower->voter;
+		if (follower != NULL &&
+		    follower->last_contact_us + s->raft.cfg.election_max_us > s->now_us &&
+		    !id_is_none(known->voter) && known->schema_version != 0)
 			continue;
-		if (!sitters[i].scheduler && i != draft && f == NULL)
+		if (!candidates[i].scheduler && i != witness && follower == NULL)
 			continue;
-		say_hello(s, k, o);
+		hello_send(s, known, outbox);
 	}
 }
 
 /* Voters keep streams to one another: votes that must dial first come late. */
-static void keep_warm(struct store *s, struct outbox *o)
+static void send_keepalives(struct embedded_store *s, struct outbox *outbox)
 {
-	s->warm_us = s->now_us + WARM_US;
+	s->warm_us = s->now_us + KEEPALIVE_INTERVAL_US;
 	for (uint32_t i = 0; i < s->raft.voters.count; i++) {
-		const struct seat *seat = &s->raft.voters.seat[i];
-		struct known *k = roster_find(&s->roster, seat->node);
+		const struct raft_member *member = &s->raft.voters.members[i];
+		struct known_node *known = known_nodes_find(&s->known_nodes, member->node);
 
-		if (k != NULL && seat->votes && known_is_alive(k) &&
-		    !id_same(seat->node, s->cfg.self) && !id_same(seat->node, s->raft.leader_node))
-			say_hello(s, k, o);
+		if (known != NULL && member->votes && known_node_is_alive(known) &&
+		    !id_equal(member->node, s->cfg.self) &&
+		    !id_equal(member->node, s->raft.leader_node))
+			hello_send(s, known, outbox);
 	}
 }
 
-static void say_empty(struct store *s, struct outbox *o)
+static void log_waiting(struct embedded_store *s, struct outbox *outbox)
 {
-	if (!store_is_scheduler(s) || s->empty_us > s->now_us)
+	if (!embedded_is_scheduler(s) || s->empty_us > s->now_us)
 		return;
-	s->empty_us = s->now_us + EMPTY_LOG_US;
-	if (birth_waits(s))
-		say_waits(s, o);
+	s->empty_us = s->now_us + WAIT_LOG_INTERVAL_US;
+	if (bootstrap_is_stalled(s))
+		log_stalled(s, outbox);
 	else
-		outbox_log(o, LOG_LEVEL_INFO, "waiting for a director: no store here");
+		outbox_log(outbox, LOG_LEVEL_INFO, "waiting for a director: no store here");
 }
 
-static void act(struct store *s, struct outbox *o)
+static void send_periodic(struct embedded_store *s, struct outbox *outbox)
 {
 	if (is_empty(s)) {
-		ask_around(s, o);
-	} else if (is_proposed(s) && s->awake) {
+		try_begin_proposal(s, outbox);
+	} else if (bootstrap_has_proposal(s) && s->boot_synced) {
 		struct peer to = raft_peer(&s->raft, s->wal.proposal[0]);
 
-		if (proposes(s) || birth_waits(s))
-			propose(s, o);
-		if (!proposes(s))
-			post_kind(s, &to, MESSAGE_ACCEPTED, s->wal.store, o);
-	} else if (raft_is_sure(&s->raft)) {
-		look_out(s, o);
+		if (is_proposer(s) || bootstrap_is_stalled(s))
+			send_proposal(s, outbox);
+		if (!is_proposer(s))
+			send_simple(s, &to, RAFT_BOOTSTRAP_ACCEPT, s->wal.store, outbox);
+	} else if (raft_is_established_leader(&s->raft)) {
+		invite_nodes(s, outbox);
 	}
 }
 
-void birth_turn(struct store *s, struct outbox *o)
+void bootstrap_turn(struct embedded_store *s, struct outbox *outbox)
 {
 	/* An earlier start was offered a store, and nothing came of it. */
-	if (birth_is_blank(s) && !is_proposed(s) && s->wal.state.boot > 1)
-		birth_forget(s, o);
+	if (bootstrap_is_blank(s) && !bootstrap_has_proposal(s) && s->wal.state.boot > 1)
+		bootstrap_discard_wal(s, outbox);
 	if (is_empty(s) && s->cfg.founder && !s->marked)
-		found(s);
-	if (!is_empty(s) && s->cfg.founder && !s->marked && s->awake && !birth_is_blank(s)) {
+		bootstrap_alone(s);
+	if (!is_empty(s) && s->cfg.founder && !s->marked && s->boot_synced &&
+	    !bootstrap_is_blank(s)) {
 		struct id_text text = id_text(s->wal.store);
 
-		outbox_put(o, MARK, bytes_str(text.s), 0);
+		outbox_put(outbox, FOUNDED_FILE, bytes_str(text.s), 0);
 		s->marked = true;
 	}
-	if (s->refused && proposes(s))
-		withdraw(s, o);
-	if (is_proposed(s) && s->awake)
-		bear_together(s);
-	if (s->hello_owed && s->awake) {
+	if (s->refused && is_proposer(s))
+		withdraw_proposal(s, outbox);
+	if (bootstrap_has_proposal(s) && s->boot_synced)
+		finish_if_all_accepted(s);
+	if (s->hello_owed && s->boot_synced) {
 		s->hello_owed = false;
-		answer_hello(s, &s->hello_to, o);
+		send_hello_response(s, &s->hello_to, outbox);
 	}
-	if (is_empty(s) || birth_is_blank(s))
-		say_empty(s, o);
-	if (raft_votes(&s->raft) && s->awake && s->warm_us <= s->now_us)
-		keep_warm(s, o);
+	if (is_empty(s) || bootstrap_is_blank(s))
+		log_waiting(s, outbox);
+	if (raft_is_voter(&s->raft) && s->boot_synced && s->warm_us <= s->now_us)
+		send_keepalives(s, outbox);
 	if (s->hello_us <= s->now_us) {
-		s->hello_us = s->now_us + HELLO_US;
-		act(s, o);
+		s->hello_us = s->now_us + HELLO_INTERVAL_US;
+		send_periodic(s, outbox);
 	}
 }
 
-uint64_t birth_deadline_us(const struct store *s)
+uint64_t bootstrap_deadline_us(const struct embedded_store *s)
 {
-	bool empty = (is_empty(s) || birth_is_blank(s)) && store_is_scheduler(s);
-	bool asks =
-		(empty && s->cfg.bootstrap_expect > 0) || is_proposed(s) || raft_leads(&s->raft);
-	uint64_t at = empty ? s->empty_us : UINT64_MAX;
+	bool empty = (is_empty(s) || bootstrap_is_blank(s)) && embedded_is_scheduler(s);
+	bool sends = (empty && s->cfg.bootstrap_expect > 0) || bootstrap_has_proposal(s) ||
+		     raft_is_leader(&s->raft);
+	uint64_t deadline_us = empty ? s->empty_us : UINT64_MAX;
 
-	if (asks && s->hello_us < at)
-		at = s->hello_us;
-	if (raft_votes(&s->raft) && s->awake && s->warm_us < at)
-		at = s->warm_us;
-	return at;
+	if (sends && s->hello_us < deadline_us)
+		deadline_us = s->hello_us;
+	if (raft_is_voter(&s->raft) && s->boot_synced && s->warm_us < deadline_us)
+		deadline_us = s->warm_us;
+	return deadline_us;
 }

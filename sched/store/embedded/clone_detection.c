@@ -11,225 +11,233 @@
 #include "core/base/must.h"
 #include "sched/store/embedded/internal.h"
 
-#define LATE_US 10000000u /* no message of an earlier start is under way for so long */
-#define TELL_US 1000000u
+#define MESSAGE_DELAY_MAX_US 10000000u /* no message of an earlier start is under way for so long */
+#define NOTICE_INTERVAL_US   1000000u
 
-static struct start *look_up(struct store *s, struct id voter)
+static struct voter_boot *find_boot(struct embedded_store *s, struct id voter)
 {
 	for (uint32_t i = 0; i < s->start_count; i++)
-		if (id_same(s->starts[i].voter, voter))
+		if (id_equal(s->starts[i].voter, voter))
 			return &s->starts[i];
 	return NULL;
 }
 
-bool starts_is_copied(const struct store *s, struct id voter)
+bool clone_is_detected(const struct embedded_store *s, struct id voter)
 {
 	for (uint32_t i = 0; i < s->start_count; i++)
-		if (id_same(s->starts[i].voter, voter))
-			return s->starts[i].copied;
+		if (id_equal(s->starts[i].voter, voter))
+			return s->starts[i].cloned;
 	return false;
 }
 
-static struct start *learn(struct store *s, struct id voter, uint64_t boot, uint64_t nonce)
+static struct voter_boot *add_boot(struct embedded_store *s, struct id voter, uint64_t boot,
+				   uint64_t nonce)
 {
 	if (s->start_count == 2 * STORE_REPLICAS_MAX)
 		s->start_count = 0; /* all are learnt again; what is in the set stands there */
-	s->starts[s->start_count] =
-		(struct start){.voter = voter, .boot = boot, .nonce = nonce, .since_us = s->now_us};
+	s->starts[s->start_count] = (struct voter_boot){
+		.voter = voter, .boot = boot, .nonce = nonce, .first_seen_us = s->now_us};
 	return &s->starts[s->start_count++];
 }
 
 /* What is known of a voter: what we heard ourselves, or what the set holds, whichever is later. */
-static struct start *known_start(struct store *s, struct id voter)
+static struct voter_boot *latest_boot(struct embedded_store *s, struct id voter)
 {
-	uint32_t at = voters_find(&s->raft.voters, voter);
-	const struct seat *seat = at == VOTERS_NONE ? NULL : &s->raft.voters.seat[at];
-	struct start *known = look_up(s, voter);
+	uint32_t slot = voters_find(&s->raft.voters, voter);
+	const struct raft_member *member =
+		slot == VOTERS_NONE ? NULL : &s->raft.voters.members[slot];
+	struct voter_boot *known = find_boot(s, voter);
 
-	if (seat == NULL || seat->boot == 0)
+	if (member == NULL || member->boot == 0)
 		return known;
 	if (known == NULL)
-		return learn(s, voter, seat->boot, seat->nonce);
+		return add_boot(s, voter, member->boot, member->nonce);
 	/* Of two starts with one count the recorded one is the true one. */
-	if (known->boot < seat->boot ||
-	    (known->boot == seat->boot && known->nonce != seat->nonce)) {
-		known->boot = seat->boot;
-		known->nonce = seat->nonce;
-		known->since_us = s->now_us;
-		known->copied = false;
+	if (known->boot < member->boot ||
+	    (known->boot == member->boot && known->nonce != member->nonce)) {
+		known->boot = member->boot;
+		known->nonce = member->nonce;
+		known->first_seen_us = s->now_us;
+		known->cloned = false;
 	}
 	return known;
 }
 
 /* A leader was elected, and what it sends is true whatever we think of its voter: that we heard a copy of it first, say. It is
  * followed from the start that is recorded, or a later one; and from one start in a term. */
-static bool is_led_by(const struct store *s, const struct message *m)
+static bool is_from_valid_leader(const struct embedded_store *s, const struct raft_message *msg)
 {
 	const struct raft *r = &s->raft;
-	uint32_t at = voters_find(&r->voters, m->from);
-	const struct seat *seat = at == VOTERS_NONE ? NULL : &r->voters.seat[at];
+	uint32_t slot = voters_find(&r->voters, msg->from);
+	const struct raft_member *member = slot == VOTERS_NONE ? NULL : &r->voters.members[slot];
 
-	if ((m->kind != MESSAGE_APPEND && m->kind != MESSAGE_SNAPSHOT) || seat == NULL ||
-	    m->term < raft_term(r) || m->boot < seat->boot ||
-	    (m->boot == seat->boot && m->nonce != seat->nonce))
+	if ((msg->kind != RAFT_APPEND_ENTRIES && msg->kind != RAFT_INSTALL_SNAPSHOT) ||
+	    member == NULL || msg->term < raft_term(r) || msg->boot < member->boot ||
+	    (msg->boot == member->boot && msg->nonce != member->nonce))
 		return false;
-	if (m->term > raft_term(r) || id_is_none(r->leader))
+	if (msg->term > raft_term(r) || id_is_none(r->leader))
 		return true;
-	return id_same(r->leader, m->from) && m->nonce == r->leader_nonce;
+	return id_equal(r->leader, msg->from) && msg->nonce == r->leader_nonce;
 }
 
-static void say_copied(struct store *s, struct start *known, uint64_t boot, struct outbox *o)
+static void mark_cloned(struct embedded_store *s, struct voter_boot *known, uint64_t boot,
+			struct outbox *outbox)
 {
-	known->copied = true;
-	raft_discount(&s->raft, known->voter);
-	outbox_log(o, LOG_LEVEL_ERROR,
+	known->cloned = true;
+	raft_reset_progress(&s->raft, known->voter);
+	outbox_log(outbox, LOG_LEVEL_ERROR,
 		   "log copied or restored: voter=%s boot=%" PRIu64 " recorded=%" PRIu64
 		   "; it does not vote, and joins anew",
 		   id_text(known->voter).s, boot, known->boot);
 }
 
-void starts_forgot(struct store *s, struct outbox *o)
+void clone_check_lost_entries(struct embedded_store *s, struct outbox *outbox)
 {
-	struct start *known = look_up(s, s->raft.forgot);
+	struct voter_boot *known = find_boot(s, s->raft.rolled_back_voter);
 
-	s->raft.forgot = id_none;
-	if (known != NULL && !known->copied)
-		say_copied(s, known, known->boot, o);
+	s->raft.rolled_back_voter = id_none;
+	if (known != NULL && !known->cloned)
+		mark_cloned(s, known, known->boot, outbox);
 }
 
 /* It is out of the set: nobody needs what it holds. */
-static void tell_copied(struct store *s, const struct peer *from, struct start *known,
-			const struct message *m, struct outbox *o)
+static void send_clone_notice(struct embedded_store *s, const struct peer *from,
+			      struct voter_boot *known, const struct raft_message *msg,
+			      struct outbox *outbox)
 {
-	struct message told = {.kind = MESSAGE_COPIED};
+	struct raft_message notice = {.kind = RAFT_CLONE_NOTICE};
 
-	if (!raft_is_sure(&s->raft) || s->raft.voters_index > s->raft.commit ||
-	    voters_find(&s->raft.voters, m->from) != VOTERS_NONE || known->told_us > s->now_us)
+	if (!raft_is_established_leader(&s->raft) || s->raft.voters_index > s->raft.commit_index ||
+	    voters_find(&s->raft.voters, msg->from) != VOTERS_NONE ||
+	    known->next_notify_us > s->now_us)
 		return;
-	known->told_us = s->now_us + TELL_US;
-	told.copied.boot = m->boot;
-	told.copied.nonce = m->nonce;
-	raft_post(&s->raft, from, m->from, &told, o);
+	known->next_notify_us = s->now_us + NOTICE_INTERVAL_US;
+	notice.clone.boot = msg->boot;
+	notice.clone.nonce = msg->nonce;
+	raft_send(&s->raft, from, msg->from, &notice, outbox);
 }
 
-void starts_heard_hello(struct store *s, const struct peer *from, const struct message *m,
-			struct outbox *o)
+void clone_handle_hello_response(struct embedded_store *s, const struct peer *from,
+				 const struct raft_message *msg, struct outbox *outbox)
 {
-	struct start *known = look_up(s, m->from);
+	struct voter_boot *known = find_boot(s, msg->from);
 
-	if (known != NULL && known->copied)
-		tell_copied(s, from, known, m, o);
+	if (known != NULL && known->cloned)
+		send_clone_notice(s, from, known, msg, outbox);
 }
 
-bool starts_is_true(struct store *s, const struct peer *from, const struct message *m,
-		    struct outbox *o)
+bool clone_check_sender(struct embedded_store *s, const struct peer *from,
+			const struct raft_message *msg, struct outbox *outbox)
 {
-	struct start *known = known_start(s, m->from);
+	struct voter_boot *known = latest_boot(s, msg->from);
 
 	if (known == NULL) {
-		(void)learn(s, m->from, m->boot, m->nonce);
+		(void)add_boot(s, msg->from, msg->boot, msg->nonce);
 		return true;
 	}
-	if (is_led_by(s, m))
+	if (is_from_valid_leader(s, msg))
 		return true;
-	if (known->copied) {
-		tell_copied(s, from, known, m, o);
+	if (known->cloned) {
+		send_clone_notice(s, from, known, msg, outbox);
 		return false;
 	}
-	if (m->boot > known->boot) {
-		known->boot = m->boot;
-		known->nonce = m->nonce;
-		known->since_us = s->now_us;
+	if (msg->boot > known->boot) {
+		known->boot = msg->boot;
+		known->nonce = msg->nonce;
+		known->first_seen_us = s->now_us;
 		return true;
 	}
-	if (m->boot == known->boot && m->nonce == known->nonce)
+	if (msg->boot == known->boot && msg->nonce == known->nonce)
 		return true;
 	/* A late message of an earlier start is no news; the same count from two starts is, and so is an earlier start
 	 * that speaks long after. */
-	if (m->boot == known->boot || known->since_us + LATE_US < s->now_us)
-		say_copied(s, known, m->boot, o);
+	if (msg->boot == known->boot || known->first_seen_us + MESSAGE_DELAY_MAX_US < s->now_us)
+		mark_cloned(s, known, msg->boot, outbox);
 	return false;
 }
 
 /* Our own id from another start: somebody else runs on a copy of our log. */
-void starts_heard_self(struct store *s, const struct peer *from, const struct message *m,
-		       struct outbox *o)
+void clone_handle_own_id(struct embedded_store *s, const struct peer *from,
+			 const struct raft_message *msg, struct outbox *outbox)
 {
-	if (s->twin_said || m->nonce == s->raft.nonce)
+	if (s->twin_said || msg->nonce == s->raft.nonce)
 		return;
 	s->twin_said = true;
-	outbox_log(o, LOG_LEVEL_ERROR,
+	outbox_log(outbox, LOG_LEVEL_ERROR,
 		   "log copied or restored: our own voter=%s speaks from node=%s too: stop one of "
 		   "the two",
-		   id_text(m->from).s, id_text(from->id).s);
+		   id_text(msg->from).s, id_text(from->id).s);
 }
 
 /* ---- our own log was put back ---- */
 
 /* The only voter leads without asking anybody, also when its disk was put back to a time before the others voted. But nobody
  * else can have led since, nor committed what it lacks: who shows that he did, or follows one who did, knows better. */
-static bool leads_alone(const struct store *s)
+static bool is_sole_voter_leader(const struct embedded_store *s)
 {
-	return raft_leads(&s->raft) && voters_is_alone(&s->raft.voters, s->wal.voter);
+	return raft_is_leader(&s->raft) && voters_is_sole_voter(&s->raft.voters, s->wal.voter);
 }
 
-bool starts_lack(struct store *s, const struct peer *from, const struct message *m,
-		 struct outbox *o)
+bool clone_detect_rollback(struct embedded_store *s, const struct peer *from,
+			   const struct raft_message *msg, struct outbox *outbox)
 {
-	const struct log *log = &s->raft.log;
+	const struct raft_log *log = &s->raft.log;
 
-	if (!leads_alone(s) || !id_same(m->store, s->wal.store) || m->hello.commit < log->base ||
-	    log_term(log, m->hello.commit) == m->hello.commit_term)
+	if (!is_sole_voter_leader(s) || !id_equal(msg->store, s->wal.store) ||
+	    msg->hello.commit_index < log->base_index ||
+	    log_term(log, msg->hello.commit_index) == msg->hello.commit_term)
 		return false;
-	if (m->hello.leads) {
-		store_set_aside(s, "log copied or restored: another leads", o);
+	if (msg->hello.is_leader) {
+		quarantine_begin(s, "log copied or restored: another leads", outbox);
 	} else if (!s->twin_said) {
 		s->twin_said = true;
-		outbox_log(o, LOG_LEVEL_ERROR,
+		outbox_log(outbox, LOG_LEVEL_ERROR,
 			   "log copied or restored: node=%s holds committed entries that are not "
 			   "here, up to %" PRIu64 "; it is left alone",
-			   id_text(from->id).s, m->hello.commit);
+			   id_text(from->id).s, msg->hello.commit_index);
 	}
 	return true;
 }
 
-bool starts_are_two(struct store *s, const struct message *m, struct outbox *o)
+bool clone_detect_second_leader(struct embedded_store *s, const struct raft_message *msg,
+				struct outbox *outbox)
 {
-	if (!leads_alone(s) || m->term < raft_term(&s->raft) ||
-	    (m->kind != MESSAGE_APPEND && m->kind != MESSAGE_SNAPSHOT))
+	if (!is_sole_voter_leader(s) || msg->term < raft_term(&s->raft) ||
+	    (msg->kind != RAFT_APPEND_ENTRIES && msg->kind != RAFT_INSTALL_SNAPSHOT))
 		return false;
-	store_set_aside(s, "log copied or restored: another leads", o);
+	quarantine_begin(s, "log copied or restored: another leads", outbox);
 	return true;
 }
 
 /* ---- recorded ---- */
 
-bool starts_record(struct store *s, struct voters *next)
+bool clone_record_boots(struct embedded_store *s, struct voters *next)
 {
-	bool any = false;
+	bool changed = false;
 
 	*next = s->raft.voters;
 	for (uint32_t i = 0; i < next->count; i++) {
-		struct seat *seat = &next->seat[i];
-		const struct start *known = look_up(s, seat->voter);
-		bool self = id_same(seat->voter, s->wal.voter);
+		struct raft_member *member = &next->members[i];
+		const struct voter_boot *known = find_boot(s, member->voter);
+		bool self = id_equal(member->voter, s->wal.voter);
 		uint64_t boot = self ? s->wal.state.boot : known != NULL ? known->boot : 0;
 		uint64_t nonce = self ? s->raft.nonce : known != NULL ? known->nonce : 0;
 
-		if (boot <= seat->boot || (known != NULL && known->copied))
+		if (boot <= member->boot || (known != NULL && known->cloned))
 			continue;
-		seat->boot = boot;
-		seat->nonce = nonce;
-		any = true;
+		member->boot = boot;
+		member->nonce = nonce;
+		changed = true;
 	}
-	return any;
+	return changed;
 }
 
 /* The leader says so of this very start: the set does without us. */
-void starts_step(struct store *s, const struct message *m, struct outbox *o)
+void clone_handle_notice(struct embedded_store *s, const struct raft_message *msg,
+			 struct outbox *outbox)
 {
-	if (m->term < raft_term(&s->raft) || raft_leads(&s->raft) ||
-	    m->copied.boot != s->wal.state.boot || m->copied.nonce != s->raft.nonce)
+	if (msg->term < raft_term(&s->raft) || raft_is_leader(&s->raft) ||
+	    msg->clone.boot != s->wal.state.boot || msg->clone.nonce != s->raft.nonce)
 		return;
-	store_set_aside(s, "log copied or restored", o);
+	quarantine_begin(s, "log copied or restored", outbox);
 }

@@ -9,20 +9,20 @@
 #include "core/base/bytes.h"
 #include "core/base/id.h"
 
-#define WRAP_OVERHEAD 40u
+#define ENCRYPTION_OVERHEAD 40u
 
-struct wrap_place {
+struct encryption_context {
 	struct id store;
 	struct epoch epoch;
-	uint64_t number; /* the position in the log; for a snapshot the position it was taken at */
-	uint64_t piece;  /* 0: a batch; else a snapshot's piece, from 1 */
+	uint64_t index; /* the position in the log; for a snapshot the position it was taken at */
+	uint64_t chunk; /* 0: a batch; else a snapshot's piece, from 1 */
 };
 
 /* Appended to `out`. */
-MUST_USE enum err wrap_put(const uint8_t key[32], const struct wrap_place *at, struct bytes plain,
-			   struct buffer *out);
-/* ERR_FORGED: another key, another place, or touched. */
-MUST_USE enum err wrap_get(const uint8_t key[32], const struct wrap_place *at, struct bytes sealed,
-			   struct buffer *out);
+MUST_USE enum err encryption_seal(const uint8_t key[32], const struct encryption_context *context,
+				  struct bytes plaintext, struct buffer *out);
+/* ERR_AUTH: another key, another place, or touched. */
+MUST_USE enum err encryption_open(const uint8_t key[32], const struct encryption_context *context,
+				  struct bytes sealed, struct buffer *out);
 
 #endif

@@ -15,536 +15,556 @@
 #include "core/base/must.h"
 #include "sched/store/embedded/internal.h"
 
-#define KNOWN_FILE "node/generation"
-#define REPORT_US  250000u
-#define ASK_US     100000u
-#define ASK_FOR_US 2000000u
-#define SHOW_US    100000u
-#define RETRY_US   1000000u
+#define GENERATION_FILE    "node/generation"
+#define REPORT_INTERVAL_US 250000u
+#define PROBE_INTERVAL_US  100000u
+#define PROBE_TIMEOUT_US   2000000u
+#define SYNC_INTERVAL_US   100000u
+#define WRITE_RETRY_US     1000000u
 
-const struct generation *lineage_own(const struct store *s)
+const struct generation *embedded_generation(const struct embedded_store *s)
 {
-	return wal_is_made(&s->wal) ? &s->wal.generation : &s->lineage.known;
+	return wal_exists(&s->wal) ? &s->wal.generation : &s->generations.latest;
 }
 
 /* ---- saying ---- */
 
-void lineage_post(struct store *s, const struct peer *to, struct message *m, struct outbox *o)
+void generation_sync_send(struct embedded_store *s, const struct peer *to, struct raft_message *msg,
+			  struct outbox *outbox)
 {
-	const struct generation *own = lineage_own(s);
+	const struct generation *own = embedded_generation(s);
 	enum err err;
 
-	m->store = own->store;
-	m->generation = generation_mark(own);
-	if (wal_is_made(&s->wal)) {
-		m->from = s->wal.voter;
-		m->boot = s->wal.state.boot;
-		m->term = s->wal.state.term;
+	msg->store = own->store;
+	msg->generation_tag = generation_tag(own);
+	if (wal_exists(&s->wal)) {
+		msg->from = s->wal.voter;
+		msg->boot = s->wal.state.boot;
+		msg->term = s->wal.state.term;
 	}
-	m->nonce = s->raft.nonce;
+	msg->nonce = s->raft.nonce;
 	buffer_clear(&s->scratch);
-	err = message_put(m, &s->scratch);
+	err = raft_message_encode(msg, &s->scratch);
 	must(err == OK);
-	outbox_post(o, to, PURPOSE_STORE, FRAME_STORE, 0, buffer_bytes(&s->scratch));
+	outbox_frame(outbox, to, PURPOSE_STORE, FRAME_STORE, 0, buffer_bytes(&s->scratch));
 }
 
-static void show(struct store *s, const struct peer *to, struct outbox *o)
+static void send_generation(struct embedded_store *s, const struct peer *to, struct outbox *outbox)
 {
-	struct message m = {.kind = MESSAGE_GENERATION};
+	struct raft_message msg = {.kind = RAFT_GENERATION};
 	struct buffer record;
 	enum err err;
 
 	buffer_init(&record, FRAME_MAX);
-	err = generation_put(lineage_own(s), &record);
+	err = generation_encode(embedded_generation(s), &record);
 	must(err == OK);
-	m.record = buffer_bytes(&record);
-	lineage_post(s, to, &m, o);
+	msg.record = buffer_bytes(&record);
+	generation_sync_send(s, to, &msg, outbox);
 	buffer_fini(&record);
 }
 
-static void ask(struct store *s, const struct peer *to, struct outbox *o)
+static void send_probe(struct embedded_store *s, const struct peer *to, struct outbox *outbox)
 {
-	struct message m = {.kind = MESSAGE_ASK};
+	struct raft_message msg = {.kind = RAFT_PROBE};
 
-	lineage_post(s, to, &m, o);
+	generation_sync_send(s, to, &msg, outbox);
 }
 
-void store_meet(struct store *s, const struct peer *peer, const struct store_where *theirs,
-		struct outbox *o)
+void embedded_sync_generation(struct embedded_store *s, const struct peer *peer,
+			      const struct embedded_identity *theirs, struct outbox *outbox)
 {
-	const struct generation *own = lineage_own(s);
+	const struct generation *own = embedded_generation(s);
 
-	if (generation_is_ours(own, theirs->store, theirs->mark) || s->fault != OK ||
-	    store_is_moving(s))
+	if (generation_matches(own, theirs->store, theirs->generation_tag) || s->fault != OK ||
+	    quarantine_in_progress(s))
 		return;
-	if (theirs->mark > 1 && !generation_outlived(own, theirs->store, theirs->mark))
-		ask(s, peer, o);
+	if (theirs->generation_tag > 1 &&
+	    !generation_supersedes(own, theirs->store, theirs->generation_tag))
+		send_probe(s, peer, outbox);
 	if (own->number > 1)
-		show(s, peer, o);
+		send_generation(s, peer, outbox);
 }
 
-struct id store_side(const struct store *s)
+struct id embedded_generation_id(const struct embedded_store *s)
 {
-	return lineage_own(s)->id;
+	return embedded_generation(s)->id;
 }
 
-bool store_is_retired(const struct store *s, struct id store)
+bool embedded_is_retired(const struct embedded_store *s, struct id store)
 {
-	const struct generation *own = lineage_own(s);
+	const struct generation *own = embedded_generation(s);
 
-	return !id_is_none(store) && !id_same(own->store, store) &&
-	       generation_is_ancestor(own, store);
+	return !id_is_none(store) && !id_equal(own->store, store) &&
+	       generation_has_ancestor(own, store);
 }
 
-bool store_is_apart(const struct store *s, const struct store_where *theirs)
+bool embedded_is_diverged(const struct embedded_store *s, const struct embedded_identity *theirs)
 {
-	const struct generation *own = lineage_own(s);
+	const struct generation *own = embedded_generation(s);
 
-	return own->number > 1 && theirs->mark > 1 && id_same(own->store, theirs->store) &&
-	       !generation_is_ours(own, theirs->store, theirs->mark) &&
-	       !generation_outlived(own, theirs->store, theirs->mark);
+	return own->number > 1 && theirs->generation_tag > 1 &&
+	       id_equal(own->store, theirs->store) &&
+	       !generation_matches(own, theirs->store, theirs->generation_tag) &&
+	       !generation_supersedes(own, theirs->store, theirs->generation_tag);
 }
 
-void store_directed(struct store *s, const struct peer *from, struct id store, uint64_t generation,
-		    struct outbox *o)
+void embedded_observe_director(struct embedded_store *s, const struct peer *from, struct id store,
+			       uint64_t generation, struct outbox *outbox)
 {
-	const struct generation *own = lineage_own(s);
+	const struct generation *own = embedded_generation(s);
 
-	if (s->fault != OK || store_is_moving(s) || id_same(from->id, s->cfg.self))
+	if (s->fault != OK || quarantine_in_progress(s) || id_equal(from->id, s->cfg.self))
 		return;
 	if (generation > 1 && generation > own->number)
-		ask(s, from, o);
-	else if (generation < own->number && id_same(store, own->store))
-		show(s, from, o);
+		send_probe(s, from, outbox);
+	else if (generation < own->number && id_equal(store, own->store))
+		send_generation(s, from, outbox);
 }
 
 /* The same for a message of another generation: these come many at a time. */
-void lineage_mismatch(struct store *s, const struct peer *from, const struct message *m,
-		      struct outbox *o)
+void generation_sync_handle_mismatch(struct embedded_store *s, const struct peer *from,
+				     const struct raft_message *msg, struct outbox *outbox)
 {
-	struct store_where theirs = {.store = m->store, .mark = m->generation};
-	struct known *k = roster_find(&s->roster, from->id);
-	uint64_t *shown = k == NULL ? &s->lineage.show_us : &k->shown_us;
+	struct embedded_identity theirs = {.store = msg->store,
+					   .generation_tag = msg->generation_tag};
+	struct known_node *known = known_nodes_find(&s->known_nodes, from->id);
+	uint64_t *next_sync_us =
+		known == NULL ? &s->generations.next_sync_us : &known->next_generation_sync_us;
 
-	if (*shown > s->now_us)
+	if (*next_sync_us > s->now_us)
 		return;
-	*shown = s->now_us + SHOW_US;
-	store_meet(s, from, &theirs, o);
+	*next_sync_us = s->now_us + SYNC_INTERVAL_US;
+	embedded_sync_generation(s, from, &theirs, outbox);
 }
 
 /* ---- knowing ---- */
 
-static void write_known(struct store *s, struct outbox *o)
+static void persist_latest(struct embedded_store *s, struct outbox *outbox)
 {
 	struct buffer record;
 	enum err err;
 
 	buffer_init(&record, FRAME_MAX);
-	err = generation_put(&s->lineage.known, &record);
+	err = generation_encode(&s->generations.latest, &record);
 	must(err == OK);
-	s->lineage.known_token = store_errand(s, ERRAND_KNOWN);
-	outbox_put(o, KNOWN_FILE, buffer_bytes(&record), s->lineage.known_token);
+	s->generations.write_token = embedded_new_disk_token(s, DISK_OP_GENERATION_WRITE);
+	outbox_put(outbox, GENERATION_FILE, buffer_bytes(&record), s->generations.write_token);
 	buffer_fini(&record);
 }
 
-void lineage_written(struct store *s, enum err err, struct outbox *o)
+void generation_sync_handle_write(struct embedded_store *s, enum err err, struct outbox *outbox)
 {
-	s->lineage.known_token = 0;
+	s->generations.write_token = 0;
 	if (err == OK)
 		return;
-	outbox_log(o, LOG_LEVEL_ERROR, "generation could not be written: why=\"%s\"",
+	outbox_log(outbox, LOG_LEVEL_ERROR, "generation could not be written: why=\"%s\"",
 		   err_text(err));
-	s->lineage.known_us = s->now_us + RETRY_US;
+	s->generations.write_retry_us = s->now_us + WRITE_RETRY_US;
 }
 
-static void know(struct store *s, const struct generation *g, struct outbox *o)
+static void set_latest(struct embedded_store *s, const struct generation *gen,
+		       struct outbox *outbox)
 {
-	if (id_same(s->lineage.known.id, g->id))
+	if (id_equal(s->generations.latest.id, gen->id))
 		return;
-	s->lineage.known = *g;
-	write_known(s, o);
-	outbox_log(o, LOG_LEVEL_WARN, "generation heard: %s", generation_text(g).s);
+	s->generations.latest = *gen;
+	persist_latest(s, outbox);
+	outbox_log(outbox, LOG_LEVEL_WARN, "generation heard: %s", generation_text(gen).s);
 }
 
-static void forget_reports(struct store *s)
+static void reset_reports(struct embedded_store *s)
 {
-	memset(s->lineage.reported, 0, sizeof(s->lineage.reported));
-	s->lineage.report_us = s->now_us;
+	memset(s->generations.reported, 0, sizeof(s->generations.reported));
+	s->generations.next_report_us = s->now_us;
 }
 
-void lineage_adopt(struct store *s, const struct generation *g, struct outbox *o)
+void generation_sync_adopt(struct embedded_store *s, const struct generation *gen,
+			   struct outbox *outbox)
 {
 	struct wal *w = &s->wal;
 
-	must(id_same(g->ancestor[0], w->generation.id));
-	must(generation_seats(g, w->voter));
-	w->generation = *g;
-	wal_put_generation(w);
-	if (w->rival.number > 0 && generation_is_ancestor(g, w->rival.id)) {
+	must(id_equal(gen->ancestors[0], w->generation.id));
+	must(generation_has_voter(gen, w->voter));
+	w->generation = *gen;
+	wal_append_generation(w);
+	if (w->rival.number > 0 && generation_has_ancestor(gen, w->rival.id)) {
 		w->rival = (struct generation){.number = 0};
-		wal_put_rival(w);
+		wal_append_rival(w);
 	}
-	raft_least(&s->raft, generation_first_term(g->number), 0);
+	raft_set_election_floor(&s->raft, generation_first_term(gen->number), 0);
 	raft_begin_generation(&s->raft);
-	forget_reports(s);
-	know(s, g, o);
-	outbox_log(o, LOG_LEVEL_WARN, "generation adopted: %s voters=%u", generation_text(g).s,
-		   voters_count(&g->voters));
+	reset_reports(s);
+	set_latest(s, gen, outbox);
+	outbox_log(outbox, LOG_LEVEL_WARN, "generation adopted: %s voters=%u",
+		   generation_text(gen).s, voters_voting_count(&gen->voters));
 }
 
 /* ---- being shown one ---- */
 
-static void meet_rival(struct store *s, const struct peer *from, const struct generation *g,
-		       struct outbox *o)
+static void record_rival(struct embedded_store *s, const struct peer *from,
+			 const struct generation *gen, struct outbox *outbox)
 {
 	struct wal *w = &s->wal;
 
-	if (!id_same(g->store, w->store)) {
-		s->lineage.foreign = *g; /* another store altogether: birth.c says so */
+	if (!id_equal(gen->store, w->store)) {
+		s->generations.foreign = *gen; /* another store altogether: birth.c says so */
 		return;
 	}
-	if (w->rival.number > 0 && generation_relation(&w->rival, g) != RELATION_OLDER)
+	if (w->rival.number > 0 && generation_compare(&w->rival, gen) != GENERATION_OLDER)
 		return;
-	w->rival = *g;
-	wal_put_rival(w);
-	outbox_log(o, LOG_LEVEL_ERROR,
+	w->rival = *gen;
+	wal_append_rival(w);
+	outbox_log(outbox, LOG_LEVEL_ERROR,
 		   "two generations met, nothing is assigned: ours=\"%s\" theirs=\"%s\" at=%s; "
 		   "`witan store` shows what each holds, `witan store retire` ends one",
-		   generation_text(&w->generation).s, generation_text(g).s, id_text(from->id).s);
-	show(s, from, o);
+		   generation_text(&w->generation).s, generation_text(gen).s, id_text(from->id).s);
+	send_generation(s, from, outbox);
 }
 
-static void be_outlived(struct store *s, const struct generation *g, struct outbox *o)
+static void handle_descendant(struct embedded_store *s, const struct generation *gen,
+			      struct outbox *outbox)
 {
-	char why[256];
+	char reason[256];
 
-	know(s, g, o);
-	if (!wal_is_made(&s->wal))
+	set_latest(s, gen, outbox);
+	if (!wal_exists(&s->wal))
 		return;
-	if (id_same(g->ancestor[0], s->wal.generation.id) && generation_seats(g, s->wal.voter)) {
-		lineage_adopt(s, g, o);
-		return;
-	}
-	if (birth_is_blank(s)) {
-		birth_forget(s, o);
+	if (id_equal(gen->ancestors[0], s->wal.generation.id) &&
+	    generation_has_voter(gen, s->wal.voter)) {
+		generation_sync_adopt(s, gen, outbox);
 		return;
 	}
-	snprintf(why, sizeof(why), "it ended with generation %s", generation_text(g).s);
-	store_set_aside(s, why, o);
+	if (bootstrap_is_blank(s)) {
+		bootstrap_discard_wal(s, outbox);
+		return;
+	}
+	snprintf(reason, sizeof(reason), "it ended with generation %s", generation_text(gen).s);
+	quarantine_begin(s, reason, outbox);
 }
 
-static void hear(struct store *s, const struct peer *from, const struct message *m,
-		 struct outbox *o)
+static void handle_generation(struct embedded_store *s, const struct peer *from,
+			      const struct raft_message *msg, struct outbox *outbox)
 {
-	const struct generation *own = lineage_own(s);
-	struct generation g;
-	enum err err = generation_get(m->record, &g);
+	const struct generation *own = embedded_generation(s);
+	struct generation gen;
+	enum err err = generation_decode(msg->record, &gen);
 
 	must(err == OK);
 	if (own->number == 0) {
-		know(s, &g, o);
+		set_latest(s, &gen, outbox);
 		return;
 	}
-	switch (generation_relation(own, &g)) {
-	case RELATION_SAME:
+	switch (generation_compare(own, &gen)) {
+	case GENERATION_SAME:
 		break;
-	case RELATION_NEWER:
-		lineage_mismatch(s, from, m, o);
+	case GENERATION_NEWER:
+		generation_sync_handle_mismatch(s, from, msg, outbox);
 		break;
-	case RELATION_OLDER:
-		be_outlived(s, &g, o);
+	case GENERATION_OLDER:
+		handle_descendant(s, &gen, outbox);
 		break;
-	case RELATION_APART:
-		if (wal_is_made(&s->wal))
-			meet_rival(s, from, &g, o);
-		else if (!s->lineage.rival_said)
+	case GENERATION_DIVERGED:
+		if (wal_exists(&s->wal))
+			record_rival(s, from, &gen, outbox);
+		else if (!s->generations.rival_logged)
 			outbox_log(
-				o, LOG_LEVEL_ERROR,
+				outbox, LOG_LEVEL_ERROR,
 				"two generations met: known=\"%s\" theirs=\"%s\" at=%s; this node "
 				"stays with the first",
-				generation_text(own).s, generation_text(&g).s, id_text(from->id).s);
-		s->lineage.rival_said = true;
+				generation_text(own).s, generation_text(&gen).s,
+				id_text(from->id).s);
+		s->generations.rival_logged = true;
 		break;
 	}
 }
 
-static void answer(struct store *s, const struct peer *to, uint64_t token, struct outbox *o)
+static void send_probe_response(struct embedded_store *s, const struct peer *to, uint64_t token,
+				struct outbox *outbox)
 {
-	struct message m = {.kind = MESSAGE_SAY};
+	struct raft_message msg = {.kind = RAFT_PROBE_RESPONSE};
 	const struct raft *r = &s->raft;
 
-	m.say.token = token;
-	m.say.last = log_last(&r->log);
-	m.say.last_term = log_last_term(&r->log);
-	m.say.scheduler = store_is_scheduler(s);
-	m.say.led = store_lost_us(s) == 0;
+	msg.probe_response.token = token;
+	msg.probe_response.last_index = log_last_index(&r->log);
+	msg.probe_response.last_term = log_last_term(&r->log);
+	msg.probe_response.scheduler = embedded_is_scheduler(s);
+	msg.probe_response.has_leader = embedded_quorum_lost_us(s) == 0;
 	for (uint32_t i = 0; i < r->voters.count; i++) {
-		struct id node = r->voters.seat[i].node;
+		struct id node = r->voters.members[i].node;
 
-		if (lineage_holds(s, node))
-			m.say.here[m.say.count++] = node;
+		if (embedded_sees_alive(s, node))
+			msg.probe_response.alive[msg.probe_response.count++] = node;
 	}
-	lineage_post(s, to, &m, o);
+	generation_sync_send(s, to, &msg, outbox);
 }
 
-bool lineage_holds(const struct store *s, struct id node)
+bool embedded_sees_alive(const struct embedded_store *s, struct id node)
 {
-	const struct known *k = roster_look(&s->roster, node);
+	const struct known_node *known = known_nodes_find_const(&s->known_nodes, node);
 
-	for (int v = 0; v < VIEWS && k != NULL; v++)
-		if (k->seen[v] && (k->state[v] == MEMBER_ALIVE || k->state[v] == MEMBER_SUSPECT))
+	for (int view = 0; view < VIEW_COUNT && known != NULL; view++)
+		if (known->seen[view] &&
+		    (known->state[view] == MEMBER_ALIVE || known->state[view] == MEMBER_SUSPECT))
 			return true;
 	return false;
 }
 
-static void take_report(struct store *s, const struct peer *from, const struct message *m)
+static void handle_log_report(struct embedded_store *s, const struct peer *from,
+			      const struct raft_message *msg)
 {
-	const struct voters *v = &s->wal.generation.voters;
-	uint32_t at = voters_find(v, m->from);
+	const struct voters *set = &s->wal.generation.voters;
+	uint32_t slot = voters_find(set, msg->from);
 
-	if (at == VOTERS_NONE || !id_same(v->seat[at].node, from->id))
+	if (slot == VOTERS_NONE || !id_equal(set->members[slot].node, from->id))
 		return;
-	s->lineage.reported[at] = true;
-	s->lineage.report_term[at] = m->report.last_term;
-	s->lineage.report_index[at] = m->report.last;
+	s->generations.reported[slot] = true;
+	s->generations.report_term[slot] = msg->report.last_term;
+	s->generations.report_index[slot] = msg->report.last_index;
 }
 
-static void take_say(struct store *s, const struct message *m)
+static void handle_probe_response(struct embedded_store *s, const struct raft_message *msg)
 {
-	struct lineage *l = &s->lineage;
+	struct generation_sync *state = &s->generations;
 
-	if (!l->asks || id_is_none(m->from) || voters_find(&s->raft.voters, m->from) == VOTERS_NONE)
+	if (!state->probing || id_is_none(msg->from) ||
+	    voters_find(&s->raft.voters, msg->from) == VOTERS_NONE)
 		return;
-	if (m->say.led)
-		l->ask_until_us = s->now_us;
-	for (uint32_t i = 0; i < l->saids; i++)
-		if (id_same(l->said[i], m->from))
+	if (msg->probe_response.has_leader)
+		state->probe_deadline_us = s->now_us;
+	for (uint32_t i = 0; i < state->responder_count; i++)
+		if (id_equal(state->responders[i], msg->from))
 			return;
-	if (l->saids < STORE_REPLICAS_MAX)
-		l->said[l->saids++] = m->from;
+	if (state->responder_count < STORE_REPLICAS_MAX)
+		state->responders[state->responder_count++] = msg->from;
 }
 
-void lineage_step(struct store *s, const struct peer *from, const struct message *m,
-		  struct outbox *o)
+void generation_sync_step(struct embedded_store *s, const struct peer *from,
+			  const struct raft_message *msg, struct outbox *outbox)
 {
-	if (m->kind == MESSAGE_GENERATION) {
-		hear(s, from, m, o);
+	if (msg->kind == RAFT_GENERATION) {
+		handle_generation(s, from, msg, outbox);
 		return;
 	}
-	if (!generation_is_ours(lineage_own(s), m->store, m->generation)) {
-		if (m->kind == MESSAGE_ASK && lineage_own(s)->number > 1)
-			show(s, from, o);
+	if (!generation_matches(embedded_generation(s), msg->store, msg->generation_tag)) {
+		if (msg->kind == RAFT_PROBE && embedded_generation(s)->number > 1)
+			send_generation(s, from, outbox);
 		else
-			lineage_mismatch(s, from, m, o);
+			generation_sync_handle_mismatch(s, from, msg, outbox);
 		return;
 	}
-	if (!wal_is_made(&s->wal) || !s->awake)
+	if (!wal_exists(&s->wal) || !s->boot_synced)
 		return;
-	if (m->kind == MESSAGE_ASK) {
-		answer(s, from, m->ask.token, o);
-	} else if (m->kind == MESSAGE_SAY) {
-		take_say(s, m);
-		loss_said(s, from, m);
-	} else if (m->kind == MESSAGE_REPORT) {
-		take_report(s, from, m);
+	if (msg->kind == RAFT_PROBE) {
+		send_probe_response(s, from, msg->probe.token, outbox);
+	} else if (msg->kind == RAFT_PROBE_RESPONSE) {
+		handle_probe_response(s, msg);
+		quorum_recovery_handle_probe_response(s, from, msg);
+	} else if (msg->kind == RAFT_LOG_REPORT) {
+		handle_log_report(s, from, msg);
 	}
 }
 
 /* ---- the turn ---- */
 
 /* Nobody led in our generation yet, as far as our log knows. */
-static bool is_unbegun(const struct store *s)
+static bool awaits_first_leader(const struct embedded_store *s)
 {
 	return generation_of_term(log_last_term(&s->raft.log)) < s->wal.generation.number &&
-	       generation_seats(&s->wal.generation, s->wal.voter);
+	       generation_has_voter(&s->wal.generation, s->wal.voter);
 }
 
-static bool is_settled(const struct store *s)
+static bool is_fully_synced(const struct embedded_store *s)
 {
-	return s->awake && s->raft.state_synced == s->raft.state_puts &&
-	       s->raft.stored == log_last(&s->raft.log);
+	return s->boot_synced && s->raft.state_synced_seq == s->raft.state_seq &&
+	       s->raft.synced_index == log_last_index(&s->raft.log);
 }
 
-static void tell_survivors(struct store *s, struct outbox *o)
+static void send_log_reports(struct embedded_store *s, struct outbox *outbox)
 {
-	const struct generation *g = &s->wal.generation;
+	const struct generation *gen = &s->wal.generation;
 
-	s->lineage.report_us = s->now_us + REPORT_US;
-	for (uint32_t i = 0; i < g->voters.count; i++) {
-		struct message m = {.kind = MESSAGE_REPORT};
-		struct peer to = raft_peer(&s->raft, g->voters.seat[i].node);
+	s->generations.next_report_us = s->now_us + REPORT_INTERVAL_US;
+	for (uint32_t i = 0; i < gen->voters.count; i++) {
+		struct raft_message msg = {.kind = RAFT_LOG_REPORT};
+		struct peer to = raft_peer(&s->raft, gen->voters.members[i].node);
 
-		if (id_same(g->voters.seat[i].voter, s->wal.voter))
+		if (id_equal(gen->voters.members[i].voter, s->wal.voter))
 			continue;
-		if (!s->lineage.reported[i])
-			show(s, &to, o);
-		m.report.last = log_last(&s->raft.log);
-		m.report.last_term = log_last_term(&s->raft.log);
-		lineage_post(s, &to, &m, o);
+		if (!s->generations.reported[i])
+			send_generation(s, &to, outbox);
+		msg.report.last_index = log_last_index(&s->raft.log);
+		msg.report.last_term = log_last_term(&s->raft.log);
+		generation_sync_send(s, &to, &msg, outbox);
 	}
 }
 
 /* What is least voted for: the best of all, once all have told; before that only what a leader of this generation wrote. */
-static void weigh(struct store *s)
+static void update_election_floor(struct embedded_store *s)
 {
-	const struct lineage *l = &s->lineage;
-	const struct voters *v = &s->wal.generation.voters;
-	uint64_t term = log_last_term(&s->raft.log), index = log_last(&s->raft.log);
-	bool all = is_settled(s);
+	const struct generation_sync *state = &s->generations;
+	const struct voters *set = &s->wal.generation.voters;
+	uint64_t term = log_last_term(&s->raft.log), index = log_last_index(&s->raft.log);
+	bool all_reported = is_fully_synced(s);
 
-	for (uint32_t i = 0; i < v->count; i++) {
-		if (id_same(v->seat[i].voter, s->wal.voter))
+	for (uint32_t i = 0; i < set->count; i++) {
+		if (id_equal(set->members[i].voter, s->wal.voter))
 			continue;
-		all = all && l->reported[i];
-		if (l->reported[i] && (l->report_term[i] > term ||
-				       (l->report_term[i] == term && l->report_index[i] > index))) {
-			term = l->report_term[i];
-			index = l->report_index[i];
+		all_reported = all_reported && state->reported[i];
+		if (state->reported[i] &&
+		    (state->report_term[i] > term ||
+		     (state->report_term[i] == term && state->report_index[i] > index))) {
+			term = state->report_term[i];
+			index = state->report_index[i];
 		}
 	}
-	if (all)
-		raft_least(&s->raft, term, index);
+	if (all_reported)
+		raft_set_election_floor(&s->raft, term, index);
 	else
-		raft_least(&s->raft, generation_first_term(s->wal.generation.number), 0);
+		raft_set_election_floor(&s->raft, generation_first_term(s->wal.generation.number),
+					0);
 }
 
-static void turn_begin(struct store *s, struct outbox *o)
+static void prepare_first_election(struct embedded_store *s, struct outbox *outbox)
 {
-	if (!is_unbegun(s)) {
-		raft_least(&s->raft, 0, 0);
+	if (!awaits_first_leader(s)) {
+		raft_set_election_floor(&s->raft, 0, 0);
 		return;
 	}
-	if (is_settled(s) && s->lineage.report_us <= s->now_us)
-		tell_survivors(s, o);
-	weigh(s);
+	if (is_fully_synced(s) && s->generations.next_report_us <= s->now_us)
+		send_log_reports(s, outbox);
+	update_election_floor(s);
 }
 
-static bool all_said(const struct store *s)
+static bool all_voters_responded(const struct embedded_store *s)
 {
 	for (uint32_t i = 0; i < s->raft.voters.count; i++) {
-		struct id voter = s->raft.voters.seat[i].voter;
-		bool said = id_same(voter, s->wal.voter) || !voters_votes(&s->raft.voters, voter);
+		struct id voter = s->raft.voters.members[i].voter;
+		bool responded =
+			id_equal(voter, s->wal.voter) || !voters_has_vote(&s->raft.voters, voter);
 
-		for (uint32_t k = 0; k < s->lineage.saids && !said; k++)
-			said = id_same(s->lineage.said[k], voter);
-		if (!said)
+		for (uint32_t j = 0; j < s->generations.responder_count && !responded; j++)
+			responded = id_equal(s->generations.responders[j], voter);
+		if (!responded)
 			return false;
 	}
 	return true;
 }
 
-static void ask_all(struct store *s, struct outbox *o)
+static void probe_all(struct embedded_store *s, struct outbox *outbox)
 {
-	for (uint32_t i = 0; i < s->roster.count; i++) {
-		const struct known *k = &s->roster.known[i];
-		struct peer to = {.id = k->node, .addr = k->addr};
+	for (uint32_t i = 0; i < s->known_nodes.count; i++) {
+		const struct known_node *known = &s->known_nodes.nodes[i];
+		struct peer to = {.id = known->node, .addr = known->addr};
 
-		if (!id_same(k->node, s->cfg.self) &&
-		    ((known_is_scheduler(k) && known_is_alive(k)) ||
-		     voters_find_node(&s->raft.voters, k->node) != VOTERS_NONE))
-			ask(s, &to, o);
+		if (!id_equal(known->node, s->cfg.self) &&
+		    ((known_node_is_scheduler(known) && known_node_is_alive(known)) ||
+		     voters_find_node(&s->raft.voters, known->node) != VOTERS_NONE))
+			send_probe(s, &to, outbox);
 	}
 }
 
 /* A voter that starts may be one that was lost: it votes only when nobody knew better. Who hears a leader, or one that did a
  * moment ago, need not ask on: a majority of this very generation was there then, and a loss is confirmed only when none was
  * for long. */
-static void turn_asks(struct store *s, struct outbox *o)
+static void run_boot_probe(struct embedded_store *s, struct outbox *outbox)
 {
-	struct lineage *l = &s->lineage;
+	struct generation_sync *state = &s->generations;
 
-	if (!l->asks || !s->awake)
+	if (!state->probing || !s->boot_synced)
 		return;
-	if (l->ask_until_us == 0)
-		l->ask_until_us = s->now_us + ASK_FOR_US;
-	if (l->ask_until_us <= s->now_us || all_said(s) || !id_is_none(s->raft.leader)) {
-		l->asks = false;
-		raft_mute(&s->raft, false);
+	if (state->probe_deadline_us == 0)
+		state->probe_deadline_us = s->now_us + PROBE_TIMEOUT_US;
+	if (state->probe_deadline_us <= s->now_us || all_voters_responded(s) ||
+	    !id_is_none(s->raft.leader)) {
+		state->probing = false;
+		raft_pause_voting(&s->raft, false);
 		return;
 	}
-	if (l->ask_us <= s->now_us) {
-		l->ask_us = s->now_us + ASK_US;
-		ask_all(s, o);
+	if (state->next_probe_us <= s->now_us) {
+		state->next_probe_us = s->now_us + PROBE_INTERVAL_US;
+		probe_all(s, outbox);
 	}
 }
 
-void lineage_turn(struct store *s, struct outbox *o)
+void generation_sync_turn(struct embedded_store *s, struct outbox *outbox)
 {
-	struct lineage *l = &s->lineage;
+	struct generation_sync *state = &s->generations;
 
-	if (l->known_us != 0 && l->known_us <= s->now_us) {
-		l->known_us = 0;
-		write_known(s, o);
+	if (state->write_retry_us != 0 && state->write_retry_us <= s->now_us) {
+		state->write_retry_us = 0;
+		persist_latest(s, outbox);
 	}
-	if (!wal_is_made(&s->wal))
+	if (!wal_exists(&s->wal))
 		return;
 	/* An end that came between hearing of it and acting on it. */
-	if (!l->looked && generation_relation(&s->wal.generation, &l->known) == RELATION_OLDER) {
-		struct generation known = l->known;
+	if (!state->checked_at_boot &&
+	    generation_compare(&s->wal.generation, &state->latest) == GENERATION_OLDER) {
+		struct generation latest = state->latest;
 
-		be_outlived(s, &known, o);
+		handle_descendant(s, &latest, outbox);
 	}
-	l->looked = true;
-	if (!wal_is_made(&s->wal))
+	state->checked_at_boot = true;
+	if (!wal_exists(&s->wal))
 		return;
-	turn_asks(s, o);
-	turn_begin(s, o);
+	run_boot_probe(s, outbox);
+	prepare_first_election(s, outbox);
 }
 
-uint64_t lineage_deadline_us(const struct store *s)
+uint64_t generation_sync_deadline_us(const struct embedded_store *s)
 {
-	const struct lineage *l = &s->lineage;
-	uint64_t at = l->known_us == 0 ? UINT64_MAX : l->known_us;
+	const struct generation_sync *state = &s->generations;
+	uint64_t deadline_us = state->write_retry_us == 0 ? UINT64_MAX : state->write_retry_us;
 
-	if (!wal_is_made(&s->wal) || !s->awake)
-		return at;
-	if (l->asks && l->ask_us < at)
-		at = l->ask_us;
-	if (l->asks && l->ask_until_us < at)
-		at = l->ask_until_us;
-	if (is_unbegun(s) && is_settled(s) && l->report_us < at)
-		at = l->report_us;
-	return at;
+	if (!wal_exists(&s->wal) || !s->boot_synced)
+		return deadline_us;
+	if (state->probing && state->next_probe_us < deadline_us)
+		deadline_us = state->next_probe_us;
+	if (state->probing && state->probe_deadline_us < deadline_us)
+		deadline_us = state->probe_deadline_us;
+	if (awaits_first_leader(s) && is_fully_synced(s) && state->next_report_us < deadline_us)
+		deadline_us = state->next_report_us;
+	return deadline_us;
 }
 
-void lineage_open(struct store *s, const struct disk *disk)
+void generation_sync_init(struct embedded_store *s, const struct disk_reader *disk)
 {
 	struct buffer record;
-	struct generation g;
+	struct generation gen;
 
 	buffer_init(&record, FRAME_MAX);
-	if (disk->read(disk->self, KNOWN_FILE, &record) == OK &&
-	    generation_get(buffer_bytes(&record), &g) == OK)
-		s->lineage.known = g;
+	if (disk->read(disk->self, GENERATION_FILE, &record) == OK &&
+	    generation_decode(buffer_bytes(&record), &gen) == OK)
+		s->generations.latest = gen;
 	buffer_fini(&record);
-	if (!wal_is_made(&s->wal))
+	if (!wal_exists(&s->wal))
 		return;
-	s->lineage.asks = raft_votes(&s->raft) && !voters_is_alone(&s->raft.voters, s->wal.voter);
-	raft_mute(&s->raft, s->lineage.asks);
-	weigh(s);
+	s->generations.probing =
+		raft_is_voter(&s->raft) && !voters_is_sole_voter(&s->raft.voters, s->wal.voter);
+	raft_pause_voting(&s->raft, s->generations.probing);
+	update_election_floor(s);
 }
 
-void lineage_tell(struct store *s, struct outbox *o)
+void notify_generation(struct embedded_store *s, struct outbox *outbox)
 {
-	const struct generation *g = &s->wal.generation;
-	struct generation_text text = generation_text(g);
-	struct tell t = {.kind = TELL_GENERATION};
+	const struct generation *gen = &s->wal.generation;
+	struct generation_text text = generation_text(gen);
+	struct notification notification = {.kind = NOTIFY_GENERATION};
 
-	if (g->number <= 1)
+	if (gen->number <= 1)
 		return;
-	t.generation.uid = g->uid;
-	t.generation.node = g->node;
-	t.generation.wall_us = g->wall_us;
-	t.generation.retires = !id_is_none(g->retired);
-	t.generation.retired = g->retired;
-	t.generation.text = bytes_str(text.s);
-	outbox_tell(o, &t);
+	notification.generation.uid = gen->uid;
+	notification.generation.node = gen->node;
+	notification.generation.wall_us = gen->wall_us;
+	notification.generation.is_retirement = !id_is_none(gen->retired);
+	notification.generation.retired = gen->retired;
+	notification.generation.text = bytes_str(text.s);
+	outbox_notify(outbox, &notification);
 }
 
 /* The state was set aside: what was asked and told for it is nobody's any more. */
-void lineage_forget(struct store *s)
+void generation_sync_reset(struct embedded_store *s)
 {
-	s->lineage.asks = false;
-	s->lineage.saids = 0;
-	forget_reports(s);
+	s->generations.probing = false;
+	s->generations.responder_count = 0;
+	reset_reports(s);
 }

@@ -12,129 +12,129 @@
 #include "sched/store/store.h"
 
 /* What a disk or read token is about; the count above it tells an old answer from a new one. */
-enum errand {
-	ERRAND_RUN = 1,
-	ERRAND_SNAPSHOT,
-	ERRAND_RECEIVE,
-	ERRAND_READ,
-	ERRAND_ASIDE,
-	ERRAND_KNOWN,
-	ERRAND_RECALL,
+enum embedded_disk_op {
+	DISK_OP_WAL_WRITE = 1,
+	DISK_OP_SNAPSHOT_WRITE,
+	DISK_OP_SNAPSHOT_RECEIVE,
+	DISK_OP_SNAPSHOT_READ,
+	DISK_OP_QUARANTINE,
+	DISK_OP_GENERATION_WRITE,
+	DISK_OP_WAL_READBACK,
 };
 
 /* A director's word under way. */
-struct pending {
+struct commit_request {
 	uint64_t token;
-	uint64_t at; /* commit: its index; fence: its round */
+	uint64_t wait_for; /* commit: its index; fence: its round */
 	uint64_t term;
 	size_t growth;
 	struct buffer
-		plain; /* commit: as it came, so that its own leader need not open what it sealed */
+		plaintext; /* commit: as it came, so that its own leader need not open what it sealed */
 };
 
 /* First in, first out, bounded by STORE_PENDING_MAX. */
-struct pendings {
-	struct pending *ring;
+struct commit_queue {
+	struct commit_request *ring;
 	uint32_t head;
 	uint32_t count;
 };
 
 /* A snapshot on its way to one follower: one piece at a time. */
-struct shipment {
+struct snapshot_send {
 	struct id voter; /* none: unused */
 	uint64_t index;
 	uint64_t offset;
-	uint64_t token; /* of the read under way; 0: none */
-	uint64_t tried_us;
-	uint64_t shipped; /* index of the last one installed there */
+	uint64_t read_token; /* of the read under way; 0: none */
+	uint64_t last_read_us;
+	uint64_t installed_index; /* index of the last one installed there */
 };
 
 /* One voter's start, as heard or as recorded. */
-struct start {
+struct voter_boot {
 	struct id voter;
 	uint64_t boot;
 	uint64_t nonce;
-	uint64_t since_us;
-	uint64_t told_us; /* not told again before that it was copied */
-	bool copied;      /* two starts at once: none is listened to */
+	uint64_t first_seen_us;
+	uint64_t next_notify_us; /* not told again before that it was copied */
+	bool cloned;             /* two starts at once: none is listened to */
 };
 
 /* A vote that is to be given up. */
-struct parting {
+struct vote_release {
 	struct id node;
-	bool leaves;       /* for good; else it only stops */
-	bool ours;         /* asked for here: answered by a TELL; else by a message */
-	bool needed;       /* leader: the set must do without it */
-	bool asked;        /* the others know */
-	struct peer from;  /* who asked */
-	struct id voter;   /* its */
-	uint64_t until_us; /* then it was in vain */
-	uint64_t ask_us;   /* when to ask again */
+	bool permanent;        /* for good; else it only stops */
+	bool local;            /* asked for here: answered by a TELL; else by a message */
+	bool needs_change;     /* leader: the set must do without it */
+	bool announced;        /* the others know */
+	struct peer requester; /* who asked */
+	struct id voter;       /* its */
+	uint64_t deadline_us;  /* then it was in vain */
+	uint64_t next_send_us; /* when to ask again */
 };
 
 /* Generations, as this node knows them. */
-struct lineage {
-	struct generation known;   /* the last one heard of; nodes without a store know it, too */
+struct generation_sync {
+	struct generation latest;  /* the last one heard of; nodes without a store know it, too */
 	struct generation foreign; /* of another store of this cluster; number 0: none was met */
-	bool looked;               /* whether what we know outlives what we live in */
-	uint64_t known_token;      /* of its write; 0: none is under way */
-	uint64_t known_us;         /* when to write it again; 0: it is written */
-	bool rival_said;           /* a node without a store met two */
-	uint64_t show_us;          /* not before then are strangers shown ours again */
+	bool checked_at_boot;      /* whether what we know outlives what we live in */
+	uint64_t write_token;      /* of its write; 0: none is under way */
+	uint64_t write_retry_us;   /* when to write it again; 0: it is written */
+	bool rival_logged;         /* a node without a store met two */
+	uint64_t next_sync_us;     /* not before then are strangers shown ours again */
 	/* Where the survivors' logs end, by seat of the generation. */
 	bool reported[STORE_REPLICAS_MAX];
 	uint64_t report_term[STORE_REPLICAS_MAX];
 	uint64_t report_index[STORE_REPLICAS_MAX];
-	uint64_t report_us; /* when to tell ours again */
+	uint64_t next_report_us; /* when to tell ours again */
 	/* a start asks */
-	bool asks;
-	uint64_t ask_us;
-	uint64_t ask_until_us; /* 0: not begun */
-	struct id said[STORE_REPLICAS_MAX];
-	uint32_t saids;
+	bool probing;
+	uint64_t next_probe_us;
+	uint64_t probe_deadline_us; /* 0: not begun */
+	struct id responders[STORE_REPLICAS_MAX];
+	uint32_t responder_count;
 };
 
 /* What one node said when a person wanted to confirm a loss. */
-struct answerer {
+struct recovery_response {
 	struct id node;
 	struct id voter;
-	uint64_t last;
+	uint64_t last_index;
 	uint64_t last_term;
-	bool led;
-	uint32_t count;
-	struct id here[STORE_REPLICAS_MAX];
+	bool has_leader;
+	uint32_t alive_count;
+	struct id alive[STORE_REPLICAS_MAX];
 };
 
-/*     NONE --loss_call--> ASKS --(all said, or 2 s) refused, or the question: answered--> NONE
- *                         ASKS --act, and nothing changed (loss_turn)--> BEGINS --somebody leads, or 10 s--> NONE */
-enum inquiry_state {
-	INQUIRY_NONE,
-	INQUIRY_ASKS,
-	INQUIRY_BEGINS,
+/*     NONE --quorum_recovery_handle_request--> ASKS --(all said, or 2 s) refused, or the question: answered--> NONE
+ *                         ASKS --act, and nothing changed (quorum_recovery_turn)--> BEGINS --somebody leads, or 10 s--> NONE */
+enum recovery_phase {
+	RECOVERY_IDLE,
+	RECOVERY_PROBING,
+	RECOVERY_ELECTING,
 };
 
-struct inquiry {
-	enum inquiry_state state;
-	bool retires;
-	bool acts;
-	uint64_t facts; /* acts: what the person was told */
-	struct peer to;
-	enum purpose purpose;
-	uint64_t request;
+struct quorum_recovery {
+	enum recovery_phase phase;
+	bool is_retire;
+	bool confirmed;
+	uint64_t preview_digest; /* acts: what the person was told */
+	struct peer client;
+	enum link_purpose purpose;
+	uint64_t request_id;
 	uint32_t uid;
-	uint64_t token;
-	uint64_t ask_us;
-	uint64_t until_us;
-	uint32_t names;
-	char name[STORE_REPLICAS_MAX][NAME_MAX_LEN + 1];
-	uint32_t saids;
-	struct answerer said[2 * STORE_REPLICAS_MAX];
+	uint64_t probe_token;
+	uint64_t next_probe_us;
+	uint64_t deadline_us;
+	uint32_t name_count;
+	char names[STORE_REPLICAS_MAX][NAME_MAX_LEN + 1];
+	uint32_t response_count;
+	struct recovery_response responses[2 * STORE_REPLICAS_MAX];
 };
 
-struct store {
-	struct store_config cfg;
+struct embedded_store {
+	struct embedded_config cfg;
 	struct rng rng;
-	struct roster roster;
+	struct known_nodes known_nodes;
 	struct wal wal;
 	struct raft raft;
 	struct kv *kv;
@@ -142,19 +142,19 @@ struct store {
 	uint64_t applied_term;
 	uint64_t now_us;
 	uint64_t wall_us;
-	uint64_t errands; /* counts tokens */
-	uint64_t run_token;
+	uint64_t disk_op_count; /* counts tokens */
+	uint64_t wal_token;
 	enum err fault;
-	bool full; /* the disk: the run is tried again */
-	uint64_t retry_us;
-	bool awake;    /* this start's boot count is synced: we may speak */
-	bool restored; /* RESTORED is owed to the director */
-	bool marked;   /* the birth's mark is on the disk */
-	bool ready_said;
+	bool disk_full; /* the disk: the run is tried again */
+	uint64_t wal_retry_us;
+	bool boot_synced;      /* this start's boot count is synced: we may speak */
+	bool restored_pending; /* RESTORED is owed to the director */
+	bool marked;           /* the birth's mark is on the disk */
+	bool ready_logged;
 	bool foreign_said;
 	uint64_t empty_us; /* when to say again that there is no store */
 
-	struct tell lead; /* as last told */
+	struct notification lead; /* as last told */
 	bool lead_told;
 	struct id old_director; /* and of what epoch: as last logged */
 	struct epoch old_epoch;
@@ -162,9 +162,9 @@ struct store {
 	uint64_t say_lost_us; /* when to say so; UINT64_MAX: there is nothing to say */
 	bool lost_said;
 	uint64_t old_lost_us; /* when it was last heard, or this start; 0: it leads still */
-	struct pendings commits;
-	struct pendings fences;
-	size_t growth; /* of the commits under way */
+	struct commit_queue commits;
+	struct commit_queue fences;
+	size_t pending_growth; /* of the commits under way */
 
 	/* birth and hello */
 	bool accepted[STORE_REPLICAS_MAX]; /* by place in the wal's proposal */
@@ -186,7 +186,7 @@ struct store {
 	uint64_t votes_us;
 	uint64_t
 		pair_us; /* since when two could vote while a third is waited for; 0: they could not */
-	struct parting partings[STORE_REPLICAS_MAX];
+	struct vote_release partings[STORE_REPLICAS_MAX];
 	uint32_t parting_count;
 
 	/* standbys, while we lead */
@@ -198,7 +198,7 @@ struct store {
 	uint64_t mark[2]; /* what was committed at mark_us, and the time before */
 
 	/* snapshots */
-	struct snapshot_head snapshot; /* the newest whole one; index 0: none */
+	struct snapshot_header snapshot; /* the newest whole one; index 0: none */
 	uint64_t snapshot_size;
 	bool snapshot_read; /* at start, and not known to be durable: what it replaces stays */
 	uint64_t read_token;
@@ -214,150 +214,165 @@ struct store {
 	uint64_t receive_token;
 	struct peer receive_from;
 	struct id receive_voter;
-	struct shipment shipments[STORE_REPLICAS_MAX];
+	struct snapshot_send shipments[STORE_REPLICAS_MAX];
 	uint64_t no_room_us; /* no snapshot is begun before that; 0: the last one found room */
 	uint64_t stale_snapshots[16]; /* files to drop at the first turn */
 	uint32_t stale_count;
 
-	struct lineage lineage;
-	struct inquiry inquiry;
-	uint64_t lost_us; /* since when no majority is heard; 0: one is */
+	struct generation_sync generations;
+	struct quorum_recovery recovery;
+	uint64_t quorum_lost_us; /* since when no majority is heard; 0: one is */
 
 	/* a state being set aside: until the disk answers there is no other */
 	uint64_t aside_token; /* 0: none is */
 	uint32_t aside_tries;
 	char aside[64]; /* the folder's new name */
 
-	uint64_t recall_token; /* entries being read back from the log; 0: none are */
+	uint64_t readback_token; /* entries being read back from the log; 0: none are */
 
-	struct start starts[2 * STORE_REPLICAS_MAX];
+	struct voter_boot starts[2 * STORE_REPLICAS_MAX];
 	uint32_t start_count;
 	bool twin_said;
-	uint64_t refusals;
+	uint64_t rejected;
 	uint64_t malformed;
 	struct buffer scratch;
-	struct buffer plain;
+	struct buffer plaintext;
 };
 
-bool store_is_scheduler(const struct store *s);
-uint64_t store_errand(struct store *s, enum errand what);
+bool embedded_is_scheduler(const struct embedded_store *s);
+uint64_t embedded_new_disk_token(struct embedded_store *s, enum embedded_disk_op op);
 
 /* commits.c: the director's words, and what is applied */
-void commits_take(struct store *s, const struct tell *t, struct outbox *o);
-void fences_take(struct store *s, const struct tell *t, struct outbox *o);
-void commits_forget(struct store *s);
-void commits_settle(struct store *s, struct outbox *o); /* answers what can be answered */
-void commits_apply(struct store *s, struct outbox *o);
-void commits_tell_lead(struct store *s, struct outbox *o);
-void commits_say_lost(struct store *s, struct outbox *o);
-bool commits_serves(const struct store *s);
+void commits_propose(struct embedded_store *s, const struct notification *notification,
+		     struct outbox *outbox);
+void commits_fence(struct embedded_store *s, const struct notification *notification,
+		   struct outbox *outbox);
+void commits_fini(struct embedded_store *s);
+void commits_resolve_pending(struct embedded_store *s,
+			     struct outbox *outbox); /* answers what can be answered */
+void commits_apply(struct embedded_store *s, struct outbox *outbox);
+void leadership_notify(struct embedded_store *s, struct outbox *outbox);
+void leadership_log_loss(struct embedded_store *s, struct outbox *outbox);
+bool embedded_is_serving(const struct embedded_store *s);
 
 /* Tells that nobody leads here: there is no store any more. */
-void commits_tell_nobody(struct store *s, struct outbox *o);
+void leadership_reset(struct embedded_store *s, struct outbox *outbox);
 
 /* aside.c: a state that does not count any more */
 /* Stops at once; the folder gets a dated name, and this node goes on as one that holds nothing. `why` is for people. */
-void store_set_aside(struct store *s, const char *why, struct outbox *o);
-bool store_is_moving(const struct store *s);
-void aside_moved(struct store *s, enum err err, struct outbox *o);
+void quarantine_begin(struct embedded_store *s, const char *reason, struct outbox *outbox);
+bool quarantine_in_progress(const struct embedded_store *s);
+void quarantine_handle_rename(struct embedded_store *s, enum err err, struct outbox *outbox);
 
 /* lineage.c: generations, shown and heard */
-const struct generation *lineage_own(const struct store *s);
-void lineage_open(struct store *s, const struct disk *disk);
-void lineage_turn(struct store *s, struct outbox *o);
-void lineage_step(struct store *s, const struct peer *from, const struct message *m,
-		  struct outbox *o);
+const struct generation *embedded_generation(const struct embedded_store *s);
+void generation_sync_init(struct embedded_store *s, const struct disk_reader *disk);
+void generation_sync_turn(struct embedded_store *s, struct outbox *outbox);
+void generation_sync_step(struct embedded_store *s, const struct peer *from,
+			  const struct raft_message *msg, struct outbox *outbox);
 /* A message of another generation came: whoever is behind is shown why. */
-void lineage_mismatch(struct store *s, const struct peer *from, const struct message *m,
-		      struct outbox *o);
+void generation_sync_handle_mismatch(struct embedded_store *s, const struct peer *from,
+				     const struct raft_message *msg, struct outbox *outbox);
 /* With our head, whatever we are. */
-void lineage_post(struct store *s, const struct peer *to, struct message *m, struct outbox *o);
+void generation_sync_send(struct embedded_store *s, const struct peer *to, struct raft_message *msg,
+			  struct outbox *outbox);
 /* `g` is a child of ours and seats us. */
-void lineage_adopt(struct store *s, const struct generation *g, struct outbox *o);
+void generation_sync_adopt(struct embedded_store *s, const struct generation *gen,
+			   struct outbox *outbox);
 /* Alive or suspect in any view. */
-bool lineage_holds(const struct store *s, struct id node);
-void lineage_written(struct store *s, enum err err, struct outbox *o);
+bool embedded_sees_alive(const struct embedded_store *s, struct id node);
+void generation_sync_handle_write(struct embedded_store *s, enum err err, struct outbox *outbox);
 /* The director hears how its generation began. */
-void lineage_tell(struct store *s, struct outbox *o);
-void lineage_forget(struct store *s);
-uint64_t lineage_deadline_us(const struct store *s);
+void notify_generation(struct embedded_store *s, struct outbox *outbox);
+void generation_sync_reset(struct embedded_store *s);
+uint64_t generation_sync_deadline_us(const struct embedded_store *s);
 
 /* loss.c: a person confirms a loss, or retires a generation */
-void loss_call(struct store *s, const struct event *e, struct outbox *o);
-void loss_said(struct store *s, const struct peer *from, const struct message *m);
-void loss_turn(struct store *s, struct outbox *o);
-uint64_t loss_deadline_us(const struct store *s);
+void quorum_recovery_handle_request(struct embedded_store *s, const struct event *event,
+				    struct outbox *outbox);
+void quorum_recovery_handle_probe_response(struct embedded_store *s, const struct peer *from,
+					   const struct raft_message *msg);
+void quorum_recovery_turn(struct embedded_store *s, struct outbox *outbox);
+uint64_t quorum_recovery_deadline_us(const struct embedded_store *s);
 
 /* birth.c: how a store comes to be here, and how others hear of it */
 /* A wal of which nothing came: a birth, or an offer; it may be forgotten without a trace. */
-bool birth_is_blank(const struct store *s);
+bool bootstrap_is_blank(const struct embedded_store *s);
 /* It was accepted, and somebody who must accept it, or could have, does not answer. */
-bool birth_waits(const struct store *s);
+bool bootstrap_is_stalled(const struct embedded_store *s);
 /* That one is of whom nothing is known: it did not say that it holds nothing, nor does it live and hold it. */
-bool birth_misses(const struct store *s, uint32_t at);
+bool bootstrap_is_missing(const struct embedded_store *s, uint32_t slot);
 /* A person says that those who do not answer are lost for good: it never was, here and where it was accepted. */
-void birth_end(struct store *s, struct outbox *o);
-void birth_forget(struct store *s, struct outbox *o);
-void birth_open(struct store *s, const struct disk *disk);
-void birth_turn(struct store *s, struct outbox *o);
-void birth_step(struct store *s, const struct peer *from, const struct message *m,
-		struct outbox *o);
-uint64_t birth_deadline_us(const struct store *s);
+void bootstrap_abort(struct embedded_store *s, struct outbox *outbox);
+void bootstrap_discard_wal(struct embedded_store *s, struct outbox *outbox);
+void bootstrap_init(struct embedded_store *s, const struct disk_reader *disk);
+void bootstrap_turn(struct embedded_store *s, struct outbox *outbox);
+void bootstrap_step(struct embedded_store *s, const struct peer *from,
+		    const struct raft_message *msg, struct outbox *outbox);
+uint64_t bootstrap_deadline_us(const struct embedded_store *s);
 /* The least level that all members and all schedulers alive have announced; 0: somebody has not yet. */
-uint32_t birth_level(const struct store *s);
+uint32_t common_schema_version(const struct embedded_store *s);
 
 /* seats.c: who should sit */
-uint32_t seats_gather(const struct store *s, struct sitter out[STORE_MEMBERS_MAX]);
-struct wish seats_wish(const struct store *s);
-void seats_turn(struct store *s, struct outbox *o);
+uint32_t membership_candidates(const struct embedded_store *s,
+			       struct membership_candidate out[STORE_MEMBERS_MAX]);
+struct membership_policy membership_policy(const struct embedded_store *s);
+void membership_turn(struct embedded_store *s, struct outbox *outbox);
 
 /* parting.c: a vote that is to be given up */
-void parting_take(struct store *s, const struct tell *t, struct outbox *o);
-void parting_step(struct store *s, const struct peer *from, const struct message *m,
-		  struct outbox *o);
-void parting_turn(struct store *s, struct outbox *o);
-uint64_t parting_deadline_us(const struct store *s);
-const struct parting *parting_of(const struct store *s, struct id node); /* NULL: it stays */
+void leave_begin(struct embedded_store *s, const struct notification *notification,
+		 struct outbox *outbox);
+void leave_step(struct embedded_store *s, const struct peer *from, const struct raft_message *msg,
+		struct outbox *outbox);
+void leave_turn(struct embedded_store *s, struct outbox *outbox);
+uint64_t leave_deadline_us(const struct embedded_store *s);
+const struct vote_release *leave_find(const struct embedded_store *s,
+				      struct id node); /* NULL: it stays */
 
 /* starts.c: whose voice counts */
-bool starts_is_true(struct store *s, const struct peer *from, const struct message *m,
-		    struct outbox *o);
-bool starts_is_copied(const struct store *s, struct id voter);
+bool clone_check_sender(struct embedded_store *s, const struct peer *from,
+			const struct raft_message *msg, struct outbox *outbox);
+bool clone_is_detected(const struct embedded_store *s, struct id voter);
 /* Who learns says nothing by itself: it is told when it says hello. */
-void starts_heard_hello(struct store *s, const struct peer *from, const struct message *m,
-			struct outbox *o);
-void starts_heard_self(struct store *s, const struct peer *from, const struct message *m,
-		       struct outbox *o);
+void clone_handle_hello_response(struct embedded_store *s, const struct peer *from,
+				 const struct raft_message *msg, struct outbox *outbox);
+void clone_handle_own_id(struct embedded_store *s, const struct peer *from,
+			 const struct raft_message *msg, struct outbox *outbox);
 /* A hello shows that we lead alone on a log that was put back: true when its sender is not to be dealt with. */
-bool starts_lack(struct store *s, const struct peer *from, const struct message *m,
-		 struct outbox *o);
+bool clone_detect_rollback(struct embedded_store *s, const struct peer *from,
+			   const struct raft_message *msg, struct outbox *outbox);
 /* So does another leader's message. */
-bool starts_are_two(struct store *s, const struct message *m, struct outbox *o);
+bool clone_detect_second_leader(struct embedded_store *s, const struct raft_message *msg,
+				struct outbox *outbox);
 /* The set with what was heard of starts since; false: nothing. */
-bool starts_record(struct store *s, struct voters *next);
+bool clone_record_boots(struct embedded_store *s, struct voters *next);
 /* What raft found of a start that lacks what it should have. */
-void starts_forgot(struct store *s, struct outbox *o);
-void starts_step(struct store *s, const struct message *m, struct outbox *o);
+void clone_check_lost_entries(struct embedded_store *s, struct outbox *outbox);
+void clone_handle_notice(struct embedded_store *s, const struct raft_message *msg,
+			 struct outbox *outbox);
 
 /* recall.c: what a witness that leads holds only on its disk */
-void recall_turn(struct store *s, struct outbox *o);
-void recall_read(struct store *s, const struct event *e);
+void wal_readback_turn(struct embedded_store *s, struct outbox *outbox);
+void wal_readback_handle_read(struct embedded_store *s, const struct event *event);
 
 /* ship.c: snapshots taken, shipped, received */
-void ship_turn(struct store *s, struct outbox *o);
-void ship_step(struct store *s, const struct peer *from, const struct message *m, struct outbox *o);
-void ship_read(struct store *s, const struct event *e, struct outbox *o);
-void ship_synced(struct store *s, uint64_t token, struct outbox *o);
-uint64_t ship_deadline_us(const struct store *s);
-void ship_forget(struct store *s);
+void snapshot_transfer_turn(struct embedded_store *s, struct outbox *outbox);
+void snapshot_transfer_step(struct embedded_store *s, const struct peer *from,
+			    const struct raft_message *msg, struct outbox *outbox);
+void snapshot_transfer_handle_read(struct embedded_store *s, const struct event *event,
+				   struct outbox *outbox);
+void snapshot_transfer_handle_sync(struct embedded_store *s, uint64_t token, struct outbox *outbox);
+uint64_t snapshot_transfer_deadline_us(const struct embedded_store *s);
+void snapshot_transfer_end_receive(struct embedded_store *s);
 /* The disk is full: what was being written is given up, and tried again after a while. */
-void ship_found_no_room(struct store *s, struct outbox *o);
+void snapshot_transfer_handle_disk_full(struct embedded_store *s, struct outbox *outbox);
 
 /* standby.c: who could take over */
-void standby_turn(struct store *s, struct outbox *o);
+void standby_turn(struct embedded_store *s, struct outbox *outbox);
 /* It has all that was committed a moment ago: what is on its way does not count. We lead. */
-bool standby_is_current(const struct store *s, const struct follower *f);
+bool standby_is_caught_up(const struct embedded_store *s, const struct raft_progress *follower);
 
-void store_fail(struct store *s, enum err err, const char *why, struct outbox *o);
+void embedded_fail(struct embedded_store *s, enum err err, const char *reason,
+		   struct outbox *outbox);
 
 #endif

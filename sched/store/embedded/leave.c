@@ -1,6 +1,6 @@
 /* A node that ends in order asks what becomes of its vote.
  *
- * It asks the leader, again and again, until it is answered or GIVE_UP_MAX_MS have passed; a leader asks itself. Who leaves
+ * It asks the leader, again and again, until it is answered or VOTE_RELEASE_TIMEOUT_MS have passed; a leader asks itself. Who leaves
  * loses its seat, and another takes its vote at once. Who only stops keeps its vote, unless the others would be no quorum
  * without it: then it becomes a learner first. Every member hears of it, so that whoever leads next can tell one that
  * stopped from one that left: both look the same in the views. */
@@ -9,212 +9,229 @@
 #include "core/base/must.h"
 #include "sched/store/embedded/internal.h"
 
-#define ASK_US 200000u
+#define RESEND_INTERVAL_US 200000u
 
-const struct parting *parting_of(const struct store *s, struct id node)
+const struct vote_release *leave_find(const struct embedded_store *s, struct id node)
 {
 	for (uint32_t i = 0; i < s->parting_count; i++)
-		if (id_same(s->partings[i].node, node))
+		if (id_equal(s->partings[i].node, node))
 			return &s->partings[i];
 	return NULL;
 }
 
-static struct parting *take_up(struct store *s, struct id node)
+static struct vote_release *find_or_add(struct embedded_store *s, struct id node)
 {
 	for (uint32_t i = 0; i < s->parting_count; i++)
-		if (id_same(s->partings[i].node, node))
+		if (id_equal(s->partings[i].node, node))
 			return &s->partings[i];
 	if (s->parting_count == STORE_REPLICAS_MAX)
 		return NULL;
-	s->partings[s->parting_count] = (struct parting){.node = node};
+	s->partings[s->parting_count] = (struct vote_release){.node = node};
 	return &s->partings[s->parting_count++];
 }
 
-static void tell_given_up(const struct store *s, const struct parting *p, enum gave_up gave,
-			  struct outbox *o)
+static void notify_result(const struct embedded_store *s, const struct vote_release *release,
+			  enum vote_release_result result, struct outbox *outbox)
 {
-	struct tell t = {.kind = TELL_GIVEN_UP};
+	struct notification notification = {.kind = NOTIFY_VOTE_RELEASED};
 
-	t.give.node = id_same(p->node, s->cfg.self) ? id_none : p->node;
-	t.give.leaves = p->leaves;
-	t.give.gave = gave;
-	outbox_tell(o, &t);
+	notification.vote_release.node =
+		id_equal(release->node, s->cfg.self) ? id_none : release->node;
+	notification.vote_release.leaving = release->permanent;
+	notification.vote_release.result = result;
+	outbox_notify(outbox, &notification);
 }
 
-static void note(struct store *s, struct id node, bool leaves)
+static void record_departure(struct embedded_store *s, struct id node, bool permanent)
 {
-	struct known *k = roster_find(&s->roster, node);
+	struct known_node *known = known_nodes_find(&s->known_nodes, node);
 
-	if (k == NULL)
+	if (known == NULL)
 		return;
-	k->leaves = leaves;
-	k->stops = !leaves;
+	known->leaving = permanent;
+	known->stopping = !permanent;
 }
 
-void parting_take(struct store *s, const struct tell *t, struct outbox *o)
+void leave_begin(struct embedded_store *s, const struct notification *notification,
+		 struct outbox *outbox)
 {
-	struct id node = id_is_none(t->give.node) ? s->cfg.self : t->give.node;
-	struct parting full = {.node = node, .leaves = t->give.leaves}, *p = take_up(s, node);
+	struct id node = id_is_none(notification->vote_release.node)
+				 ? s->cfg.self
+				 : notification->vote_release.node;
+	struct vote_release rejected = {.node = node,
+					.permanent = notification->vote_release.leaving},
+			    *release = find_or_add(s, node);
 
-	if (p == NULL) {
-		tell_given_up(s, &full, GAVE_NOT, o);
-		return;
-	}
-	p->leaves = t->give.leaves;
-	p->ours = true;
-	p->ask_us = 0;
-	p->until_us = s->now_us + GIVE_UP_MAX_MS * 1000u;
-}
-
-static void answer(struct store *s, const struct parting *p, enum gave_up gave, struct outbox *o)
-{
-	struct message m = {.kind = MESSAGE_GIVEN_UP};
-
-	if (p->ours) {
-		tell_given_up(s, p, gave, o);
+	if (release == NULL) {
+		notify_result(s, &rejected, VOTE_RELEASE_FAILED, outbox);
 		return;
 	}
-	m.give.gave = gave;
-	raft_post(&s->raft, &p->from, p->voter, &m, o);
+	release->permanent = notification->vote_release.leaving;
+	release->local = true;
+	release->next_send_us = 0;
+	release->deadline_us = s->now_us + VOTE_RELEASE_TIMEOUT_MS * 1000u;
+}
+
+static void respond(struct embedded_store *s, const struct vote_release *release,
+		    enum vote_release_result result, struct outbox *outbox)
+{
+	struct raft_message msg = {.kind = RAFT_LEAVE_RESPONSE};
+
+	if (release->local) {
+		notify_result(s, release, result, outbox);
+		return;
+	}
+	msg.leave.result = result;
+	raft_send(&s->raft, &release->requester, release->voter, &msg, outbox);
 }
 
 /* The others would be no majority that answers, of either set. */
-static bool is_needed(const struct store *s, struct id node)
+static bool is_needed_for_quorum(const struct embedded_store *s, struct id node)
 {
-	bool yes[STORE_REPLICAS_MAX];
+	bool agrees[STORE_REPLICAS_MAX];
 
 	for (uint32_t i = 0; i < s->raft.voters.count; i++) {
-		const struct seat *seat = &s->raft.voters.seat[i];
+		const struct raft_member *member = &s->raft.voters.members[i];
 
-		yes[i] = !id_same(seat->node, node) && raft_hears(&s->raft, seat->voter);
+		agrees[i] = !id_equal(member->node, node) &&
+			    raft_is_responsive(&s->raft, member->voter);
 	}
-	return !voters_agree(&s->raft.voters, yes);
+	return !voters_have_quorum(&s->raft.voters, agrees);
 }
 
-static bool is_voter(const struct store *s, struct id node)
+static bool is_voter(const struct embedded_store *s, struct id node)
 {
 	for (uint32_t i = 0; i < s->raft.voters.count; i++) {
-		const struct seat *seat = &s->raft.voters.seat[i];
+		const struct raft_member *member = &s->raft.voters.members[i];
 
-		if (id_same(seat->node, node) && (seat->votes || seat->voted))
+		if (id_equal(member->node, node) && (member->votes || member->votes_in_old))
 			return true;
 	}
 	return false;
 }
 
 /* What has become of it; false: not known yet. */
-static bool is_over(struct store *s, struct parting *p, enum gave_up *gave)
+static bool try_finish(struct embedded_store *s, struct vote_release *release,
+		       enum vote_release_result *result)
 {
-	bool self = id_same(p->node, s->cfg.self), leads = raft_leads(&s->raft);
-	bool settled = s->raft.voters_index <= s->raft.commit && !voters_is_joint(&s->raft.voters);
+	bool self = id_equal(release->node, s->cfg.self), is_leader = raft_is_leader(&s->raft);
+	bool config_committed =
+		s->raft.voters_index <= s->raft.commit_index && !voters_is_joint(&s->raft.voters);
 
-	*gave = p->needed || p->asked ? GAVE_VOTE : GAVE_NOTHING;
-	if (!wal_is_made(&s->wal) || s->raft.voters.count == 0)
+	*result = release->needs_change || release->announced ? VOTE_RELEASE_DONE
+							      : VOTE_RELEASE_NOT_NEEDED;
+	if (!wal_exists(&s->wal) || s->raft.voters.count == 0)
 		return true;
 	/* A leader hands over first. */
-	if (!is_voter(s, p->node) && settled && !(self && leads))
+	if (!is_voter(s, release->node) && config_committed && !(self && is_leader))
 		return true;
 	/* Who only stops, and is all there is, need not wait for one to vote in its place. */
-	if (p->until_us <= s->now_us || (!p->leaves && s->raft.voters.count == 1)) {
-		*gave = GAVE_NOT;
+	if (release->deadline_us <= s->now_us ||
+	    (!release->permanent && s->raft.voters.count == 1)) {
+		*result = VOTE_RELEASE_FAILED;
 		return true;
 	}
-	if (!leads || !raft_is_sure(&s->raft) || p->needed)
+	if (!is_leader || !raft_is_established_leader(&s->raft) || release->needs_change)
 		return false;
-	*gave = GAVE_NOTHING;
-	p->needed = p->leaves || is_needed(s, p->node);
-	return !p->needed;
+	*result = VOTE_RELEASE_NOT_NEEDED;
+	release->needs_change = release->permanent || is_needed_for_quorum(s, release->node);
+	return !release->needs_change;
 }
 
-static void ask(struct store *s, struct parting *p, struct outbox *o)
+static void announce(struct embedded_store *s, struct vote_release *release, struct outbox *outbox)
 {
-	struct message m = {.kind = MESSAGE_GIVE_UP};
+	struct raft_message msg = {.kind = RAFT_LEAVE};
 
-	p->ask_us = s->now_us + ASK_US;
-	p->asked = true;
-	m.give.leaves = p->leaves;
+	release->next_send_us = s->now_us + RESEND_INTERVAL_US;
+	release->announced = true;
+	msg.leave.permanent = release->permanent;
 	for (uint32_t i = 0; i < s->raft.voters.count; i++) {
-		const struct seat *seat = &s->raft.voters.seat[i];
-		struct peer to = raft_peer(&s->raft, seat->node);
+		const struct raft_member *member = &s->raft.voters.members[i];
+		struct peer to = raft_peer(&s->raft, member->node);
 
-		if (!id_same(seat->voter, s->wal.voter))
-			raft_post(&s->raft, &to, seat->voter, &m, o);
+		if (!id_equal(member->voter, s->wal.voter))
+			raft_send(&s->raft, &to, member->voter, &msg, outbox);
 	}
 }
 
-void parting_turn(struct store *s, struct outbox *o)
+void leave_turn(struct embedded_store *s, struct outbox *outbox)
 {
 	for (uint32_t i = 0; i < s->parting_count;) {
-		struct parting *p = &s->partings[i];
-		enum gave_up gave;
+		struct vote_release *release = &s->partings[i];
+		enum vote_release_result result;
 
-		if (is_over(s, p, &gave)) {
-			struct parting over = *p;
+		if (try_finish(s, release, &result)) {
+			struct vote_release finished = *release;
 
-			if (gave != GAVE_NOT)
-				note(s, p->node, p->leaves);
-			*p = s->partings[--s->parting_count];
-			answer(s, &over, gave, o);
+			if (result != VOTE_RELEASE_FAILED)
+				record_departure(s, release->node, release->permanent);
+			*release = s->partings[--s->parting_count];
+			respond(s, &finished, result, outbox);
 			continue;
 		}
 		/* A leader that goes tells the others too, once. */
-		if (id_same(p->node, s->cfg.self) && s->awake && p->ask_us <= s->now_us &&
-		    !(p->asked && raft_leads(&s->raft)))
-			ask(s, p, o);
+		if (id_equal(release->node, s->cfg.self) && s->boot_synced &&
+		    release->next_send_us <= s->now_us &&
+		    !(release->announced && raft_is_leader(&s->raft)))
+			announce(s, release, outbox);
 		i++;
 	}
 }
 
 /* One that goes asks us. Only a leader answers; the others know it then. */
-static void step_give_up(struct store *s, const struct peer *from, const struct message *m)
+static void handle_leave(struct embedded_store *s, const struct peer *from,
+			 const struct raft_message *msg)
 {
-	struct parting *p;
+	struct vote_release *release;
 
-	note(s, from->id, m->give.leaves);
-	if (!raft_leads(&s->raft) || (p = take_up(s, from->id)) == NULL || p->ours)
+	record_departure(s, from->id, msg->leave.permanent);
+	if (!raft_is_leader(&s->raft) || (release = find_or_add(s, from->id)) == NULL ||
+	    release->local)
 		return;
-	p->leaves = m->give.leaves;
-	p->from = *from;
-	p->voter = m->from;
-	if (p->until_us == 0)
-		p->until_us = s->now_us + GIVE_UP_MAX_MS * 1000u;
+	release->permanent = msg->leave.permanent;
+	release->requester = *from;
+	release->voter = msg->from;
+	if (release->deadline_us == 0)
+		release->deadline_us = s->now_us + VOTE_RELEASE_TIMEOUT_MS * 1000u;
 }
 
-static void step_given_up(struct store *s, const struct message *m, struct outbox *o)
+static void handle_leave_response(struct embedded_store *s, const struct raft_message *msg,
+				  struct outbox *outbox)
 {
-	const struct parting *mine = parting_of(s, s->cfg.self);
-	struct parting over;
+	const struct vote_release *own = leave_find(s, s->cfg.self);
+	struct vote_release finished;
 
-	if (mine == NULL || !mine->asked || m->term < raft_term(&s->raft))
+	if (own == NULL || !own->announced || msg->term < raft_term(&s->raft))
 		return;
-	over = *mine;
-	s->partings[mine - s->partings] = s->partings[s->parting_count - 1];
+	finished = *own;
+	s->partings[own - s->partings] = s->partings[s->parting_count - 1];
 	s->parting_count--;
-	tell_given_up(s, &over, m->give.gave, o);
+	notify_result(s, &finished, msg->leave.result, outbox);
 }
 
-void parting_step(struct store *s, const struct peer *from, const struct message *m,
-		  struct outbox *o)
+void leave_step(struct embedded_store *s, const struct peer *from, const struct raft_message *msg,
+		struct outbox *outbox)
 {
-	if (m->kind == MESSAGE_GIVE_UP)
-		step_give_up(s, from, m);
+	if (msg->kind == RAFT_LEAVE)
+		handle_leave(s, from, msg);
 	else
-		step_given_up(s, m, o);
+		handle_leave_response(s, msg, outbox);
 }
 
-uint64_t parting_deadline_us(const struct store *s)
+uint64_t leave_deadline_us(const struct embedded_store *s)
 {
-	uint64_t at = UINT64_MAX;
+	uint64_t deadline_us = UINT64_MAX;
 
 	for (uint32_t i = 0; i < s->parting_count; i++) {
-		const struct parting *p = &s->partings[i];
-		bool asks = id_same(p->node, s->cfg.self) && s->awake && !raft_leads(&s->raft);
-		uint64_t next = asks ? p->ask_us : p->until_us;
+		const struct vote_release *release = &s->partings[i];
+		bool resends = id_equal(release->node, s->cfg.self) && s->boot_synced &&
+			       !raft_is_leader(&s->raft);
+		uint64_t next_us = resends ? release->next_send_us : release->deadline_us;
 
-		if (p->until_us < next)
-			next = p->until_us;
-		if (next < at)
-			at = next;
+		if (release->deadline_us < next_us)
+			next_us = release->deadline_us;
+		if (next_us < deadline_us)
+			deadline_us = next_us;
 	}
-	return at;
+	return deadline_us;
 }

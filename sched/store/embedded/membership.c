@@ -11,156 +11,170 @@
 #include "sched/state/schema_version.h"
 #include "sched/store/embedded/internal.h"
 
-#define PATIENCE_US 60000000u /* for a third voter, until two are better than one */
+#define THIRD_VOTER_WAIT_US 60000000u /* for a third voter, until two are better than one */
 
-struct wish seats_wish(const struct store *s)
+struct membership_policy membership_policy(const struct embedded_store *s)
 {
-	return (struct wish){s->cfg.voters, s->cfg.spread,
-			     s->pair_us == 0 || s->pair_us + PATIENCE_US > s->now_us, false};
+	return (struct membership_policy){
+		s->cfg.target_voters, s->cfg.spread,
+		s->pair_us == 0 || s->pair_us + THIRD_VOTER_WAIT_US > s->now_us, false};
 }
 
-static bool follows_closely(const struct store *s, struct id voter)
+static bool is_caught_up(const struct embedded_store *s, struct id voter)
 {
 	const struct raft *r = &s->raft;
-	const struct follower *f = raft_look(r, voter);
+	const struct raft_progress *follower = raft_find_progress_const(r, voter);
 
-	return f != NULL && f->match >= r->lead_index &&
-	       f->match + APPEND_ENTRIES_MAX >= log_last(&r->log) &&
-	       f->heard_us + r->cfg.election_min_us > s->now_us;
+	return follower != NULL && follower->match_index >= r->term_start_index &&
+	       follower->match_index + APPEND_ENTRIES_MAX >= log_last_index(&r->log) &&
+	       follower->last_contact_us + r->cfg.election_min_us > s->now_us;
 }
 
-static struct sitter sitter_of(const struct store *s, const struct known *k, uint32_t level)
+static struct membership_candidate candidate_from_gossip(const struct embedded_store *s,
+							 const struct known_node *known,
+							 uint32_t schema_version)
 {
-	struct sitter one = {.node = k->node,
-			     .voter = k->voter,
-			     .zone = k->zone,
-			     .scheduler = known_is_scheduler(k),
-			     .alive = known_is_alive(k)};
-	uint64_t patience = (uint64_t)s->cfg.replace_after_ms * 1000;
-	bool left = k->state[VIEW_ALL] == MEMBER_LEFT || k->state[VIEW_SCHEDULERS] == MEMBER_LEFT;
+	struct membership_candidate candidate = {.node = known->node,
+						 .voter = known->voter,
+						 .zone = known->zone,
+						 .scheduler = known_node_is_scheduler(known),
+						 .alive = known_node_is_alive(known)};
+	uint64_t replace_after_us = (uint64_t)s->cfg.replace_after_ms * 1000;
+	bool left = known->state[VIEW_ALL] == MEMBER_LEFT ||
+		    known->state[VIEW_SCHEDULERS] == MEMBER_LEFT;
 
-	memcpy(one.machine, k->machine, sizeof(one.machine));
+	memcpy(candidate.machine, known->machine, sizeof(candidate.machine));
 	/* A worker too old for the state is no witness; a scheduler is told, and stops. */
-	if (!one.scheduler && k->level != 0 && k->level < level)
-		one.alive = false;
-	one.heard = raft_hears(&s->raft, k->voter);
-	one.gone = !one.alive && k->since_us != 0 && s->now_us - k->since_us >= patience;
-	one.left = k->leaves || (left && !one.alive && !k->stops);
-	one.stops = k->stops;
-	one.caught_up = one.alive && follows_closely(s, k->voter);
-	one.copied = starts_is_copied(s, k->voter);
-	return one;
+	if (!candidate.scheduler && known->schema_version != 0 &&
+	    known->schema_version < schema_version)
+		candidate.alive = false;
+	candidate.responsive = raft_is_responsive(&s->raft, known->voter);
+	candidate.expired = !candidate.alive && known->down_since_us != 0 &&
+			    s->now_us - known->down_since_us >= replace_after_us;
+	candidate.left = known->leaving || (left && !candidate.alive && !known->stopping);
+	candidate.stopping = known->stopping;
+	candidate.caught_up = candidate.alive && is_caught_up(s, known->voter);
+	candidate.cloned = clone_is_detected(s, known->voter);
+	return candidate;
 }
 
-static struct sitter unseen(const struct store *s, const struct seat *seat)
+static struct membership_candidate candidate_from_member(const struct embedded_store *s,
+							 const struct raft_member *member)
 {
-	uint64_t patience = (uint64_t)s->cfg.replace_after_ms * 1000;
+	uint64_t replace_after_us = (uint64_t)s->cfg.replace_after_ms * 1000;
 
-	struct sitter one = {.node = seat->node,
-			     .voter = seat->voter,
-			     .zone = "",
-			     .scheduler = seat->scheduler,
-			     .heard = raft_hears(&s->raft, seat->voter),
-			     .gone = s->now_us - s->raft.since_us >= patience};
+	struct membership_candidate candidate = {
+		.node = member->node,
+		.voter = member->voter,
+		.zone = "",
+		.scheduler = member->scheduler,
+		.responsive = raft_is_responsive(&s->raft, member->voter),
+		.expired = s->now_us - s->raft.leader_since_us >= replace_after_us};
 
 	/* Not known: so no other's. */
-	memcpy(one.machine, seat->node.b, sizeof(one.machine));
-	return one;
+	memcpy(candidate.machine, member->node.b, sizeof(candidate.machine));
+	return candidate;
 }
 
 /* Every known node as one that could sit; ourselves first. */
-uint32_t seats_gather(const struct store *s, struct sitter out[STORE_MEMBERS_MAX])
+uint32_t membership_candidates(const struct embedded_store *s,
+			       struct membership_candidate out[STORE_MEMBERS_MAX])
 {
-	uint32_t count = 0, level = level_of(s->kv);
-	struct sitter *me = &out[count++];
+	uint32_t count = 0, schema_version = schema_version_read(s->kv);
+	struct membership_candidate *self = &out[count++];
 
-	*me = (struct sitter){.node = s->cfg.self,
-			      .voter = s->wal.voter,
-			      .zone = s->cfg.zone,
-			      .scheduler = store_is_scheduler(s),
-			      .self = true,
-			      .alive = true,
-			      .heard = true,
-			      .caught_up = true};
-	memcpy(me->machine, s->cfg.machine, sizeof(me->machine));
-	for (uint32_t i = 0; i < s->roster.count && count < STORE_MEMBERS_MAX; i++)
-		if (!id_same(s->roster.known[i].node, s->cfg.self))
-			out[count++] = sitter_of(s, &s->roster.known[i], level);
+	*self = (struct membership_candidate){.node = s->cfg.self,
+					      .voter = s->wal.voter,
+					      .zone = s->cfg.zone,
+					      .scheduler = embedded_is_scheduler(s),
+					      .self = true,
+					      .alive = true,
+					      .responsive = true,
+					      .caught_up = true};
+	memcpy(self->machine, s->cfg.machine, sizeof(self->machine));
+	for (uint32_t i = 0; i < s->known_nodes.count && count < STORE_MEMBERS_MAX; i++)
+		if (!id_equal(s->known_nodes.nodes[i].node, s->cfg.self))
+			out[count++] =
+				candidate_from_gossip(s, &s->known_nodes.nodes[i], schema_version);
 	/* Members no view speaks of any more. */
 	for (uint32_t i = 0; i < s->raft.voters.count && count < STORE_MEMBERS_MAX; i++) {
-		const struct seat *seat = &s->raft.voters.seat[i];
+		const struct raft_member *member = &s->raft.voters.members[i];
 
-		if (roster_look(&s->roster, seat->node) == NULL &&
-		    !id_same(seat->node, s->cfg.self))
-			out[count++] = unseen(s, seat);
+		if (known_nodes_find_const(&s->known_nodes, member->node) == NULL &&
+		    !id_equal(member->node, s->cfg.self))
+			out[count++] = candidate_from_member(s, member);
 	}
 	for (uint32_t i = 0; i < count; i++) {
-		const struct parting *p = parting_of(s, out[i].node);
+		const struct vote_release *release = leave_find(s, out[i].node);
 
-		out[i].left |= p != NULL && p->leaves;
-		out[i].parts |= p != NULL && !p->leaves && p->needed;
+		out[i].left |= release != NULL && release->permanent;
+		out[i].must_demote |=
+			release != NULL && !release->permanent && release->needs_change;
 	}
 	return count;
 }
 
 /* A majority that we hear now: none that needs the silent should come to be. */
-static bool stands(const struct store *s, const struct voters *next)
+static bool has_responsive_quorum(const struct embedded_store *s, const struct voters *next)
 {
-	bool yes[STORE_REPLICAS_MAX];
+	bool agrees[STORE_REPLICAS_MAX];
 
 	for (uint32_t i = 0; i < next->count; i++)
-		yes[i] = raft_hears(&s->raft, next->seat[i].voter);
-	return voters_agree(next, yes);
+		agrees[i] = raft_is_responsive(&s->raft, next->members[i].voter);
+	return voters_have_quorum(next, agrees);
 }
 
 /* ---- in words ---- */
 
-static void name_of(const struct store *s, struct id node, char out[NAME_MAX_LEN + 1])
+static void format_node_name(const struct embedded_store *s, struct id node,
+			     char out[NAME_MAX_LEN + 1])
 {
-	const struct known *k = roster_look(&s->roster, node);
+	const struct known_node *known = known_nodes_find_const(&s->known_nodes, node);
 
 	snprintf(out, NAME_MAX_LEN + 1, "%s",
-		 k != NULL && k->name[0] != '\0' ? k->name : id_text(node).s);
+		 known != NULL && known->name[0] != '\0' ? known->name : id_text(node).s);
 }
 
-static const char *standing(const struct voters *v, const struct seat *seat)
+static const char *member_status(const struct voters *set, const struct raft_member *member)
 {
-	uint32_t at = voters_find(v, seat->voter);
+	uint32_t slot = voters_find(set, member->voter);
 
-	if (at == VOTERS_NONE || v->seat[at].goes)
+	if (slot == VOTERS_NONE || set->members[slot].outgoing)
 		return "dismissed";
-	if (!v->seat[at].votes)
+	if (!set->members[slot].votes)
 		return "learner";
-	return seat->scheduler ? "voter" : "witness";
+	return member->scheduler ? "voter" : "witness";
 }
 
-static void add_moves(const struct store *s, const struct voters *of, const struct voters *from,
-		      const struct voters *to, bool only_gone, char *text, size_t room)
+static void append_changes(const struct embedded_store *s, const struct voters *members,
+			   const struct voters *from, const struct voters *to, bool only_removed,
+			   char *text, size_t capacity)
 {
-	for (uint32_t i = 0; i < of->count; i++) {
-		const char *was = standing(from, &of->seat[i]), *is = standing(to, &of->seat[i]);
+	for (uint32_t i = 0; i < members->count; i++) {
+		const char *before = member_status(from, &members->members[i]),
+			   *after = member_status(to, &members->members[i]);
 		size_t len = strlen(text);
 		char name[NAME_MAX_LEN + 1];
 
-		if (was == is || (only_gone && strcmp(is, "dismissed") != 0))
+		if (before == after || (only_removed && strcmp(after, "dismissed") != 0))
 			continue;
-		name_of(s, of->seat[i].node, name);
-		snprintf(text + len, room - len, " %s=%s", is, name);
+		format_node_name(s, members->members[i].node, name);
+		snprintf(text + len, capacity - len, " %s=%s", after, name);
 	}
 }
 
-static void log_change(const struct store *s, const struct voters *from, const struct voters *to,
-		       const char *why, struct outbox *o)
+static void log_change(const struct embedded_store *s, const struct voters *from,
+		       const struct voters *to, const char *reason, struct outbox *outbox)
 {
-	char moves[512] = "";
+	char changes[512] = "";
 
-	add_moves(s, to, from, to, false, moves, sizeof(moves));
-	add_moves(s, from, from, to, true, moves, sizeof(moves));
-	outbox_log(o, LOG_LEVEL_INFO,
+	append_changes(s, to, from, to, false, changes, sizeof(changes));
+	append_changes(s, from, from, to, true, changes, sizeof(changes));
+	outbox_log(outbox, LOG_LEVEL_INFO,
 		   "store members changed: voters=%u learners=%u position=%llu%s%s why=\"%s\"",
-		   voters_count(to), to->count - voters_count(to),
-		   (unsigned long long)log_last(&s->raft.log), moves,
-		   voters_is_joint(&s->raft.voters) ? " by=joint" : "", why);
+		   voters_voting_count(to), to->count - voters_voting_count(to),
+		   (unsigned long long)log_last_index(&s->raft.log), changes,
+		   voters_is_joint(&s->raft.voters) ? " by=joint" : "", reason);
 }
 
 /* ---- the pace ---- */
@@ -168,16 +182,18 @@ static void log_change(const struct store *s, const struct voters *from, const s
 static bool votes_differ(const struct voters *a, const struct voters *b)
 {
 	for (uint32_t i = 0; i < a->count; i++)
-		if (voters_votes(b, a->seat[i].voter) != voters_votes(a, a->seat[i].voter))
+		if (voters_has_vote(b, a->members[i].voter) !=
+		    voters_has_vote(a, a->members[i].voter))
 			return true;
 	for (uint32_t i = 0; i < b->count; i++)
-		if (voters_votes(b, b->seat[i].voter) && !voters_votes(a, b->seat[i].voter))
+		if (voters_has_vote(b, b->members[i].voter) &&
+		    !voters_has_vote(a, b->members[i].voter))
 			return true;
 	return false;
 }
 
 /* Whoever leads next must keep the pace too: every member notes when who votes changed. */
-static void note_votes(struct store *s)
+static void track_voter_changes(struct embedded_store *s)
 {
 	if (s->votes_index == s->raft.voters_index)
 		return;
@@ -189,94 +205,101 @@ static void note_votes(struct store *s)
 	s->pair_us = 0;
 }
 
-static bool may_now(const struct store *s, const struct plan *p)
+static bool rate_limit_allows(const struct embedded_store *s, const struct membership_plan *plan)
 {
-	return !p->votes || p->urgent ||
-	       s->votes_us + (uint64_t)s->cfg.change_every_ms * 1000 <= s->now_us;
+	return !plan->changes_voters || plan->urgent ||
+	       s->votes_us + (uint64_t)s->cfg.change_interval_ms * 1000 <= s->now_us;
 }
 
 /* The change to make now: a start to record first, then who sits. */
-static bool look(struct store *s, struct plan *p)
+static bool next_change(struct embedded_store *s, struct membership_plan *plan)
 {
-	struct sitter sitters[STORE_MEMBERS_MAX];
-	struct wish wish = seats_wish(s);
+	struct membership_candidate candidates[STORE_MEMBERS_MAX];
+	struct membership_policy policy = membership_policy(s);
 	uint32_t count;
 	bool found;
 
-	if (starts_record(s, &p->next)) {
-		p->votes = false;
-		p->why = NULL;
+	if (clone_record_boots(s, &plan->next)) {
+		plan->changes_voters = false;
+		plan->reason = NULL;
 		return true;
 	}
-	count = seats_gather(s, sitters);
-	found = plan_next(&s->raft.voters, sitters, count, wish, p);
-	if (s->pair_us == 0 && wish.patient && !(found && p->votes)) {
-		struct plan hasty;
+	count = membership_candidates(s, candidates);
+	found = membership_plan_next(&s->raft.voters, candidates, count, policy, plan);
+	if (s->pair_us == 0 && policy.wait_for_third && !(found && plan->changes_voters)) {
+		struct membership_plan without_waiting;
 
-		wish.patient = false;
-		if (plan_next(&s->raft.voters, sitters, count, wish, &hasty) && hasty.votes)
+		policy.wait_for_third = false;
+		if (membership_plan_next(&s->raft.voters, candidates, count, policy,
+					 &without_waiting) &&
+		    without_waiting.changes_voters)
 			s->pair_us = s->now_us;
 	}
-	if (!found || (may_now(s, p) && stands(s, &p->next)))
+	if (!found || (rate_limit_allows(s, plan) && has_responsive_quorum(s, &plan->next)))
 		return found;
 	/* Who learns does not wait for it. */
-	wish.still = true;
-	return p->votes && plan_next(&s->raft.voters, sitters, count, wish, p);
+	policy.learners_only = true;
+	return plan->changes_voters &&
+	       membership_plan_next(&s->raft.voters, candidates, count, policy, plan);
 }
 
 /* A witness that leads hands over to a scheduler who votes; only where there is none it seats one. */
-static bool has_heir(const struct store *s)
+static bool has_transfer_target(const struct embedded_store *s)
 {
-	const struct voters *v = &s->raft.voters;
+	const struct voters *set = &s->raft.voters;
 
-	for (uint32_t i = 0; i < v->count; i++)
-		if (v->seat[i].votes && v->seat[i].scheduler &&
-		    raft_hears(&s->raft, v->seat[i].voter))
+	for (uint32_t i = 0; i < set->count; i++)
+		if (set->members[i].votes && set->members[i].scheduler &&
+		    raft_is_responsive(&s->raft, set->members[i].voter))
 			return true;
 	return false;
 }
 
 /* A new leader takes everybody for heard until it has waited for them. Who sits is not decided on that: one that is gone
  * would be counted on. */
-static bool presumes(const struct store *s)
+static bool has_unconfirmed_voter(const struct embedded_store *s)
 {
-	const struct voters *v = &s->raft.voters;
+	const struct voters *set = &s->raft.voters;
 
-	for (uint32_t i = 0; i < v->count; i++) {
-		const struct follower *f = raft_look(&s->raft, v->seat[i].voter);
+	for (uint32_t i = 0; i < set->count; i++) {
+		const struct raft_progress *follower =
+			raft_find_progress_const(&s->raft, set->members[i].voter);
 
-		if (v->seat[i].votes && f != NULL && f->heard_us <= s->raft.since_us &&
-		    raft_hears(&s->raft, f->voter))
+		if (set->members[i].votes && follower != NULL &&
+		    follower->last_contact_us <= s->raft.leader_since_us &&
+		    raft_is_responsive(&s->raft, follower->voter))
 			return true;
 	}
 	return false;
 }
 
-void seats_turn(struct store *s, struct outbox *o)
+void membership_turn(struct embedded_store *s, struct outbox *outbox)
 {
 	struct voters before;
-	struct plan p;
+	struct membership_plan plan;
 
-	note_votes(s);
-	if (!raft_leads(&s->raft) || !raft_may_change(&s->raft) || presumes(s) ||
-	    (s->raft.cfg.witness && has_heir(s))) {
+	track_voter_changes(s);
+	if (!raft_is_leader(&s->raft) || !raft_can_change_membership(&s->raft) ||
+	    has_unconfirmed_voter(s) || (s->raft.cfg.witness && has_transfer_target(s))) {
 		s->seats_round = 0;
 		return;
 	}
-	if (s->seats_round == 0 ? s->seats_us > s->now_us : raft_fenced(&s->raft) < s->seats_round)
+	if (s->seats_round == 0 ? s->seats_us > s->now_us
+				: raft_confirmed_round(&s->raft) < s->seats_round)
 		return;
 	s->seats_us = s->now_us + s->raft.cfg.heartbeat_us / 2;
-	if (!look(s, &p)) {
+	if (!next_change(s, &plan)) {
 		s->seats_round = 0;
 		return;
 	}
 	if (s->seats_round == 0) {
-		s->seats_round = raft_fence(&s->raft);
+		s->seats_round = raft_begin_fence(&s->raft);
 		return;
 	}
 	s->seats_round = 0;
 	before = s->raft.voters;
-	if (raft_change(&s->raft, &p.next) && p.why != NULL)
-		log_change(s, &before, voters_is_joint(&s->raft.voters) ? &p.next : &s->raft.voters,
-			   p.why, o);
+	if (raft_change_membership(&s->raft, &plan.next) && plan.reason != NULL)
+		log_change(s, &before,
+			   voters_is_joint(&s->raft.voters) ? &plan.next : &s->raft.voters,
+			   plan.reason, outbox);
 }

@@ -5,153 +5,159 @@
 #include "core/base/must.h"
 
 /* What a decision is made from. `seat` is by seat of `now`; a seat of whom nothing is known has no sitter. */
-struct room {
-	const struct voters *now;
-	const struct sitter *sitter;
+struct planner {
+	const struct voters *current;
+	const struct membership_candidate *candidates;
 	uint32_t count;
-	struct wish wish;
-	const struct sitter *of[STORE_REPLICAS_MAX];
-	bool one_machine; /* all live nodes are on one: machines do not tell them apart */
-	uint32_t draft;
+	struct membership_policy policy;
+	const struct membership_candidate *by_slot[STORE_REPLICAS_MAX];
+	bool single_machine; /* all live nodes are on one: machines do not tell them apart */
+	uint32_t witness;
 };
 
 /* A set being made: places in `now`. */
-struct choice {
+struct selection {
 	bool votes[STORE_REPLICAS_MAX];
 	uint32_t count;
 };
 
-static void room_open(struct room *r, const struct voters *now, const struct sitter *s,
-		      uint32_t count, struct wish wish)
+static void planner_init(struct planner *p, const struct voters *current,
+			 const struct membership_candidate *candidates, uint32_t count,
+			 struct membership_policy policy)
 {
-	const struct sitter *some = NULL;
+	const struct membership_candidate *previous = NULL;
 
-	must(wish.voters > 0);
-	must(!voters_is_joint(now));
-	*r = (struct room){.now = now, .sitter = s, .count = count, .wish = wish};
-	r->one_machine = true;
+	must(policy.target_voters > 0);
+	must(!voters_is_joint(current));
+	*p = (struct planner){
+		.current = current, .candidates = candidates, .count = count, .policy = policy};
+	p->single_machine = true;
 	for (uint32_t i = 0; i < count; i++) {
-		uint32_t at = 0;
+		uint32_t slot = 0;
 
-		while (at < now->count && !id_same(now->seat[at].node, s[i].node))
-			at++;
+		while (slot < current->count &&
+		       !id_equal(current->members[slot].node, candidates[i].node))
+			slot++;
 		/* A node that lost its log can have two seats for a while. */
-		for (; at < now->count; at++)
-			if (id_same(now->seat[at].node, s[i].node))
-				r->of[at] = &s[i];
-		if (!s[i].alive)
+		for (; slot < current->count; slot++)
+			if (id_equal(current->members[slot].node, candidates[i].node))
+				p->by_slot[slot] = &candidates[i];
+		if (!candidates[i].alive)
 			continue;
-		if (some != NULL && memcmp(some->machine, s[i].machine, 16) != 0)
-			r->one_machine = false;
-		some = &s[i];
+		if (previous != NULL && memcmp(previous->machine, candidates[i].machine, 16) != 0)
+			p->single_machine = false;
+		previous = &candidates[i];
 	}
 }
 
 /* The seat's voter is no more: its node has another id now. */
-static bool is_stale(const struct room *r, uint32_t at)
+static bool is_stale(const struct planner *p, uint32_t slot)
 {
-	const struct sitter *one = r->of[at];
+	const struct membership_candidate *candidate = p->by_slot[slot];
 
-	return one != NULL && !id_is_none(one->voter) &&
-	       !id_same(one->voter, r->now->seat[at].voter);
+	return candidate != NULL && !id_is_none(candidate->voter) &&
+	       !id_equal(candidate->voter, p->current->members[slot].voter);
 }
 
-static bool is_self(const struct room *r, uint32_t at)
+static bool is_self(const struct planner *p, uint32_t slot)
 {
-	return r->of[at] != NULL && r->of[at]->self && !is_stale(r, at);
+	return p->by_slot[slot] != NULL && p->by_slot[slot]->self && !is_stale(p, slot);
 }
 
 /* Its vote goes at once, whoever is there to take it. */
-static bool must_go(const struct room *r, uint32_t at)
+static bool must_lose_vote(const struct planner *p, uint32_t slot)
 {
-	const struct sitter *one = r->of[at];
+	const struct membership_candidate *candidate = p->by_slot[slot];
 
-	return one != NULL && (one->left || one->parts || one->copied);
+	return candidate != NULL &&
+	       (candidate->left || candidate->must_demote || candidate->cloned);
 }
 
 /* Its vote goes when there is another to take it. */
-static bool should_go(const struct room *r, uint32_t at)
+static bool should_be_replaced(const struct planner *p, uint32_t slot)
 {
-	const struct sitter *one = r->of[at];
+	const struct membership_candidate *candidate = p->by_slot[slot];
 
-	return is_stale(r, at) || (one != NULL && one->gone);
+	return is_stale(p, slot) || (candidate != NULL && candidate->expired);
 }
 
-static bool may_vote(const struct room *r, uint32_t at)
+static bool may_vote(const struct planner *p, uint32_t slot)
 {
-	const struct sitter *one = r->of[at];
+	const struct membership_candidate *candidate = p->by_slot[slot];
 
-	return one != NULL && one->alive && one->caught_up &&
-	       !(one->stops && !r->now->seat[at].votes) && !is_stale(r, at) && !must_go(r, at) &&
-	       !one->gone;
+	return candidate != NULL && candidate->alive && candidate->caught_up &&
+	       !(candidate->stopping && !p->current->members[slot].votes) && !is_stale(p, slot) &&
+	       !must_lose_vote(p, slot) && !candidate->expired;
 }
 
-static bool same_zone(const struct sitter *a, const struct sitter *b)
+static bool same_zone(const struct membership_candidate *a, const struct membership_candidate *b)
 {
 	return a->zone != NULL && b->zone != NULL && a->zone[0] != '\0' &&
 	       strcmp(a->zone, b->zone) == 0;
 }
 
 /* Another of the choice, before this place, is on the same machine. */
-static bool shares_machine(const struct room *r, const struct choice *c, uint32_t at, uint32_t end)
+static bool shares_machine(const struct planner *p, const struct selection *selection,
+			   uint32_t slot, uint32_t end)
 {
 	for (uint32_t i = 0; i < end; i++)
-		if (i != at && c->votes[i] && r->of[i] != NULL && r->of[at] != NULL &&
-		    memcmp(r->of[i]->machine, r->of[at]->machine, 16) == 0)
+		if (i != slot && selection->votes[i] && p->by_slot[i] != NULL &&
+		    p->by_slot[slot] != NULL &&
+		    memcmp(p->by_slot[i]->machine, p->by_slot[slot]->machine, 16) == 0)
 			return true;
 	return false;
 }
 
-static bool shares_zone(const struct room *r, const struct choice *c, uint32_t at)
+static bool shares_zone(const struct planner *p, const struct selection *selection, uint32_t slot)
 {
-	for (uint32_t i = 0; i < at; i++)
-		if (c->votes[i] && r->of[i] != NULL && r->of[at] != NULL &&
-		    same_zone(r->of[i], r->of[at]))
+	for (uint32_t i = 0; i < slot; i++)
+		if (selection->votes[i] && p->by_slot[i] != NULL && p->by_slot[slot] != NULL &&
+		    same_zone(p->by_slot[i], p->by_slot[slot]))
 			return true;
 	return false;
 }
 
 /* Two schedulers, so that one can follow the other; then machines, schedulers, zones: what comes first outweighs all that
  * follows. */
-static uint32_t worth(const struct room *r, const struct choice *c)
+static uint32_t score(const struct planner *p, const struct selection *selection)
 {
 	uint32_t machines = 0, schedulers = 0, zones = 0;
 
-	for (uint32_t i = 0; i < r->now->count; i++) {
-		if (!c->votes[i])
+	for (uint32_t i = 0; i < p->current->count; i++) {
+		if (!selection->votes[i])
 			continue;
-		machines += !shares_machine(r, c, i, i);
-		schedulers += r->now->seat[i].scheduler;
-		zones += !shares_zone(r, c, i);
+		machines += !shares_machine(p, selection, i, i);
+		schedulers += p->current->members[i].scheduler;
+		zones += !shares_zone(p, selection, i);
 	}
 	return (((schedulers < 2 ? schedulers : 2) * 32 + machines) * 32 + schedulers) * 32 + zones;
 }
 
-static void choose(struct choice *c, uint32_t at, bool votes)
+static void set_vote(struct selection *selection, uint32_t slot, bool votes)
 {
-	must(c->votes[at] != votes);
-	c->votes[at] = votes;
-	c->count += votes ? 1u : UINT32_MAX;
+	must(selection->votes[slot] != votes);
+	selection->votes[slot] = votes;
+	selection->count += votes ? 1u : UINT32_MAX;
 }
 
 /* The seat that makes the choice best by joining it; VOTERS_NONE: none can. */
-static uint32_t best_to_add(const struct room *r, const struct choice *c)
+static uint32_t best_to_add(const struct planner *p, const struct selection *selection)
 {
-	uint32_t best = VOTERS_NONE, most = 0;
+	uint32_t best = VOTERS_NONE, best_score = 0;
 
-	for (uint32_t i = 0; i < r->now->count; i++) {
-		struct choice with = *c;
+	for (uint32_t i = 0; i < p->current->count; i++) {
+		struct selection trial = *selection;
 
-		if (c->votes[i] || !may_vote(r, i) ||
-		    (r->wish.spread && shares_machine(r, c, i, r->now->count)))
+		if (selection->votes[i] || !may_vote(p, i) ||
+		    (p->policy.spread && shares_machine(p, selection, i, p->current->count)))
 			continue;
 		/* A witness beside a voter on one machine adds nothing. */
-		if (!r->now->seat[i].scheduler && !r->one_machine &&
-		    shares_machine(r, c, i, r->now->count))
+		if (!p->current->members[i].scheduler && !p->single_machine &&
+		    shares_machine(p, selection, i, p->current->count))
 			continue;
-		choose(&with, i, true);
-		if (worth(r, &with) > most) {
-			most = worth(r, &with);
+		set_vote(&trial, i, true);
+		if (score(p, &trial) > best_score) {
+			best_score = score(p, &trial);
 			best = i;
 		}
 	}
@@ -159,21 +165,21 @@ static uint32_t best_to_add(const struct room *r, const struct choice *c)
 }
 
 /* The seat that the choice misses least; never our own. */
-static uint32_t best_to_drop(const struct room *r, const struct choice *c)
+static uint32_t best_to_drop(const struct planner *p, const struct selection *selection)
 {
-	uint32_t best = VOTERS_NONE, most = 0;
+	uint32_t best = VOTERS_NONE, best_score = 0;
 
-	for (uint32_t i = 0; i < r->now->count; i++) {
-		struct choice without = *c;
-		uint32_t left;
+	for (uint32_t i = 0; i < p->current->count; i++) {
+		struct selection trial = *selection;
+		uint32_t drop_score;
 
-		if (!c->votes[i] || is_self(r, i))
+		if (!selection->votes[i] || is_self(p, i))
 			continue;
-		choose(&without, i, false);
-		left = 1 + worth(r, &without) + (should_go(r, i) ? 2u << 20 : 0) +
-		       (r->of[i] == NULL || !r->of[i]->alive ? 1u << 20 : 0);
-		if (left > most) {
-			most = left;
+		set_vote(&trial, i, false);
+		drop_score = 1 + score(p, &trial) + (should_be_replaced(p, i) ? 2u << 20 : 0) +
+			     (p->by_slot[i] == NULL || !p->by_slot[i]->alive ? 1u << 20 : 0);
+		if (drop_score > best_score) {
+			best_score = drop_score;
 			best = i;
 		}
 	}
@@ -181,316 +187,340 @@ static uint32_t best_to_drop(const struct room *r, const struct choice *c)
 }
 
 /* One for one, when that is better by what counts first. */
-static const char *exchange(const struct room *r, struct choice *c)
+static const char *improve_by_swap(const struct planner *p, struct selection *selection)
 {
-	struct choice best = *c;
-	uint32_t most = worth(r, c);
+	struct selection best = *selection;
+	uint32_t best_score = score(p, selection);
 
-	for (uint32_t out = 0; out < r->now->count; out++) {
-		struct choice with = *c;
+	for (uint32_t out = 0; out < p->current->count; out++) {
+		struct selection trial = *selection;
 		uint32_t in;
 
-		if (!c->votes[out] || is_self(r, out))
+		if (!selection->votes[out] || is_self(p, out))
 			continue;
-		choose(&with, out, false);
-		in = best_to_add(r, &with);
+		set_vote(&trial, out, false);
+		in = best_to_add(p, &trial);
 		if (in == VOTERS_NONE || in == out)
 			continue;
-		choose(&with, in, true);
-		if (worth(r, &with) > most) {
-			most = worth(r, &with);
-			best = with;
+		set_vote(&trial, in, true);
+		if (score(p, &trial) > best_score) {
+			best_score = score(p, &trial);
+			best = trial;
 		}
 	}
-	if (most == worth(r, c))
+	if (best_score == score(p, selection))
 		return NULL;
-	*c = best;
+	*selection = best;
 	return "a better place: machines, then schedulers, then zones";
 }
 
 /* The choice has a majority of voters that answer. */
-static bool is_heard(const struct room *r, const struct choice *c)
+static bool has_responsive_quorum(const struct planner *p, const struct selection *selection)
 {
-	uint32_t heard = 0;
+	uint32_t responsive = 0;
 
-	for (uint32_t i = 0; i < r->now->count; i++)
-		heard += c->votes[i] && r->of[i] != NULL && r->of[i]->heard;
-	return heard > c->count / 2;
+	for (uint32_t i = 0; i < p->current->count; i++)
+		responsive +=
+			selection->votes[i] && p->by_slot[i] != NULL && p->by_slot[i]->responsive;
+	return responsive > selection->count / 2;
 }
 
 /* With one scheduler left for good, witnesses would only be there to fail. */
-static bool is_lone_scheduler(const struct room *r, const struct choice *c)
+static bool is_lone_scheduler(const struct planner *p, const struct selection *selection)
 {
-	uint32_t chosen = 0, left = 0;
+	uint32_t chosen = 0, remaining = 0;
 
-	for (uint32_t i = 0; i < r->now->count; i++)
-		chosen += c->votes[i] && r->now->seat[i].scheduler;
-	for (uint32_t i = 0; i < r->count; i++)
-		left += r->sitter[i].scheduler && !r->sitter[i].left;
-	return chosen == 1 && left == 1;
+	for (uint32_t i = 0; i < p->current->count; i++)
+		chosen += selection->votes[i] && p->current->members[i].scheduler;
+	for (uint32_t i = 0; i < p->count; i++)
+		remaining += p->candidates[i].scheduler && !p->candidates[i].left;
+	return chosen == 1 && remaining == 1;
 }
 
-static void keep_only(const struct room *r, struct choice *c, bool heard, bool scheduler)
+static void keep_only(const struct planner *p, struct selection *selection, bool responsive,
+		      bool scheduler)
 {
-	for (uint32_t i = 0; i < r->now->count; i++)
-		if (c->votes[i] && ((heard && (r->of[i] == NULL || !r->of[i]->heard)) ||
-				    (scheduler && !r->now->seat[i].scheduler)))
-			choose(c, i, false);
+	for (uint32_t i = 0; i < p->current->count; i++)
+		if (selection->votes[i] &&
+		    ((responsive && (p->by_slot[i] == NULL || !p->by_slot[i]->responsive)) ||
+		     (scheduler && !p->current->members[i].scheduler)))
+			set_vote(selection, i, false);
 }
 
 /* One more candidate than those who could vote now is on its way. */
-static bool has_third(const struct room *r, const struct choice *c)
+static bool has_third_candidate(const struct planner *p, const struct selection *selection)
 {
-	for (uint32_t i = 0; i < r->count; i++) {
-		const struct sitter *one = &r->sitter[i];
+	for (uint32_t i = 0; i < p->count; i++) {
+		const struct membership_candidate *candidate = &p->candidates[i];
 		bool chosen = false;
 
-		for (uint32_t k = 0; k < r->now->count; k++)
-			chosen |= c->votes[k] && id_same(r->now->seat[k].node, one->node);
-		if (!chosen && one->alive && !one->left && !one->parts && !one->stops &&
-		    !one->copied && (one->scheduler || i == r->draft))
+		for (uint32_t j = 0; j < p->current->count; j++)
+			chosen |= selection->votes[j] &&
+				  id_equal(p->current->members[j].node, candidate->node);
+		if (!chosen && candidate->alive && !candidate->left && !candidate->must_demote &&
+		    !candidate->stopping && !candidate->cloned &&
+		    (candidate->scheduler || i == p->witness))
 			return true;
 	}
 	return false;
 }
 
 /* Who stays, whatever else happens; why, when somebody does not. */
-static const char *stay(const struct room *r, struct choice *c)
+static const char *keep_healthy_voters(const struct planner *p, struct selection *selection)
 {
-	const char *why = NULL;
+	const char *reason = NULL;
 
-	for (uint32_t i = 0; i < r->now->count; i++) {
-		if (!r->now->seat[i].votes)
+	for (uint32_t i = 0; i < p->current->count; i++) {
+		if (!p->current->members[i].votes)
 			continue;
-		if (must_go(r, i))
-			why = r->of[i]->left    ? "it left"
-			      : r->of[i]->parts ? "it stops, and its absence would end the quorum"
-						: "its log was copied or restored";
-		else if (!should_go(r, i))
-			choose(c, i, true);
+		if (must_lose_vote(p, i))
+			reason = p->by_slot[i]->left ? "it left"
+				 : p->by_slot[i]->must_demote
+					 ? "it stops, and its absence would end the quorum"
+					 : "its log was copied or restored";
+		else if (!should_be_replaced(p, i))
+			set_vote(selection, i, true);
 	}
-	return why;
+	return reason;
 }
 
 /* Those that are only dead keep their votes as long as nobody takes them. */
-static void keep_dead(const struct room *r, struct choice *c)
+static void keep_unreplaced_voters(const struct planner *p, struct selection *selection)
 {
-	for (uint32_t i = 0; i < r->now->count && c->count < r->wish.voters; i++)
-		if (r->now->seat[i].votes && !c->votes[i] && !must_go(r, i))
-			choose(c, i, true);
+	for (uint32_t i = 0; i < p->current->count && selection->count < p->policy.target_voters;
+	     i++)
+		if (p->current->members[i].votes && !selection->votes[i] && !must_lose_vote(p, i))
+			set_vote(selection, i, true);
 }
 
 /* Somebody loses the vote only because the views hold it dead. */
-static bool doubts(const struct room *r, const struct choice *c)
+static bool drops_expired_voter(const struct planner *p, const struct selection *selection)
 {
-	for (uint32_t i = 0; i < r->now->count; i++)
-		if (r->now->seat[i].votes && !c->votes[i] && !is_stale(r, i))
+	for (uint32_t i = 0; i < p->current->count; i++)
+		if (p->current->members[i].votes && !selection->votes[i] && !is_stale(p, i))
 			return true;
 	return false;
 }
 
 /* Who should vote; why it is not as it was, or NULL. */
-static const char *elect(const struct room *r, struct choice *c, bool *urgent)
+static const char *select_voters(const struct planner *p, struct selection *selection, bool *urgent)
 {
-	uint32_t before = voters_count(r->now), added = 0, at;
-	const char *parting = stay(r, c);
+	uint32_t before = voters_voting_count(p->current), added = 0, slot;
+	const char *removal_reason = keep_healthy_voters(p, selection);
 
-	while (c->count < r->wish.voters && (at = best_to_add(r, c)) != VOTERS_NONE) {
-		choose(c, at, true);
+	while (selection->count < p->policy.target_voters &&
+	       (slot = best_to_add(p, selection)) != VOTERS_NONE) {
+		set_vote(selection, slot, true);
 		added++;
 	}
-	keep_dead(r, c);
+	keep_unreplaced_voters(p, selection);
 	*urgent = true;
-	if (parting != NULL) {
-		if (is_lone_scheduler(r, c))
-			keep_only(r, c, false, true);
+	if (removal_reason != NULL) {
+		if (is_lone_scheduler(p, selection))
+			keep_only(p, selection, false, true);
 		/* Its going would leave no quorum: then the silent go with it. */
-		if (!is_heard(r, c))
-			keep_only(r, c, true, false);
-		return parting;
+		if (!has_responsive_quorum(p, selection))
+			keep_only(p, selection, true, false);
+		return removal_reason;
 	}
-	if (before == 1 && c->count == 2 && r->wish.voters > 2 && r->wish.patient &&
-	    has_third(r, c))
+	if (before == 1 && selection->count == 2 && p->policy.target_voters > 2 &&
+	    p->policy.wait_for_third && has_third_candidate(p, selection))
 		return NULL;
-	if (added > 0 && c->count == before + added)
+	if (added > 0 && selection->count == before + added)
 		return "the set grows";
 	if (added > 0) {
-		*urgent = !doubts(r, c);
+		*urgent = !drops_expired_voter(p, selection);
 		return *urgent ? "its log was lost" : "gone for too long";
 	}
 	*urgent = false;
-	if (before > r->wish.voters) {
-		while (c->count > r->wish.voters && (at = best_to_drop(r, c)) != VOTERS_NONE)
-			choose(c, at, false);
+	if (before > p->policy.target_voters) {
+		while (selection->count > p->policy.target_voters &&
+		       (slot = best_to_drop(p, selection)) != VOTERS_NONE)
+			set_vote(selection, slot, false);
 		return "more voters than are wished for";
 	}
-	return exchange(r, c);
+	return improve_by_swap(p, selection);
 }
 
 /* ---- learners ---- */
 
-static bool is_seated(const struct voters *v, struct id voter)
+static bool is_member(const struct voters *set, struct id voter)
 {
-	return voters_find(v, voter) != VOTERS_NONE;
+	return voters_find(set, voter) != VOTERS_NONE;
 }
 
-static void seat_learners(const struct room *r, struct voters *next)
+static void add_learners(const struct planner *p, struct voters *next)
 {
-	for (uint32_t i = 0; i < r->count && next->count < STORE_REPLICAS_MAX; i++) {
-		const struct sitter *one = &r->sitter[i];
+	for (uint32_t i = 0; i < p->count && next->count < STORE_REPLICAS_MAX; i++) {
+		const struct membership_candidate *candidate = &p->candidates[i];
 
-		if (!one->alive || one->gone || one->left || one->parts || one->copied ||
-		    id_is_none(one->voter) || (!one->scheduler && i != r->draft) ||
-		    is_seated(next, one->voter))
+		if (!candidate->alive || candidate->expired || candidate->left ||
+		    candidate->must_demote || candidate->cloned || id_is_none(candidate->voter) ||
+		    (!candidate->scheduler && i != p->witness) || is_member(next, candidate->voter))
 			continue;
-		voters_add(next, (struct seat){.voter = one->voter,
-					       .node = one->node,
-					       .scheduler = one->scheduler});
+		voters_add(next, (struct raft_member){.voter = candidate->voter,
+						      .node = candidate->node,
+						      .scheduler = candidate->scheduler});
 	}
 }
 
 /* A learner that is of no use any more: gone, another by now, or a witness that is not needed. */
-static bool is_useless(const struct room *r, const struct seat *seat, uint32_t at)
+static bool is_unneeded_learner(const struct planner *p, const struct raft_member *member,
+				uint32_t slot)
 {
-	const struct sitter *one = r->of[at];
-	bool drafted = r->draft != VOTERS_NONE && id_same(r->sitter[r->draft].node, seat->node);
+	const struct membership_candidate *candidate = p->by_slot[slot];
+	bool is_chosen_witness =
+		p->witness != VOTERS_NONE && id_equal(p->candidates[p->witness].node, member->node);
 
-	if (is_self(r, at))
+	if (is_self(p, slot))
 		return false;
-	return is_stale(r, at) || (one != NULL && (one->gone || one->left || one->copied)) ||
-	       (!seat->scheduler && !drafted);
+	return is_stale(p, slot) ||
+	       (candidate != NULL &&
+		(candidate->expired || candidate->left || candidate->cloned)) ||
+	       (!member->scheduler && !is_chosen_witness);
 }
 
 /* The set with the votes as chosen. */
-static void seat_voters(const struct room *r, const struct choice *c, struct voters *next)
+static void apply_selection(const struct planner *p, const struct selection *selection,
+			    struct voters *next)
 {
 	*next = (struct voters){0};
-	for (uint32_t i = 0; i < r->now->count; i++) {
-		struct seat seat = r->now->seat[i];
-		const struct sitter *one = r->of[i];
-		bool leaves = one != NULL && (one->left || one->copied || one->gone);
+	for (uint32_t i = 0; i < p->current->count; i++) {
+		struct raft_member member = p->current->members[i];
+		const struct membership_candidate *candidate = p->by_slot[i];
+		bool leaves = candidate != NULL &&
+			      (candidate->left || candidate->cloned || candidate->expired);
 
-		if (seat.votes && !c->votes[i] && (leaves || is_stale(r, i) || !seat.scheduler))
+		if (member.votes && !selection->votes[i] &&
+		    (leaves || is_stale(p, i) || !member.scheduler))
 			continue;
-		seat.votes = c->votes[i];
-		voters_add(next, seat);
+		member.votes = selection->votes[i];
+		voters_add(next, member);
 	}
 }
 
-static bool differs(const struct voters *a, const struct voters *b)
+static bool members_differ(const struct voters *a, const struct voters *b)
 {
 	for (uint32_t i = 0; i < a->count; i++)
-		if (!is_seated(b, a->seat[i].voter))
+		if (!is_member(b, a->members[i].voter))
 			return true;
 	return a->count != b->count;
 }
 
-bool plan_next(const struct voters *now, const struct sitter *s, uint32_t count, struct wish wish,
-	       struct plan *out)
+bool membership_plan_next(const struct voters *current,
+			  const struct membership_candidate *candidates, uint32_t count,
+			  struct membership_policy policy, struct membership_plan *out)
 {
-	struct plan p = {.next = {0}};
-	struct choice chosen = {.count = 0};
-	struct room r;
-	const char *why;
+	struct membership_plan plan = {.next = {0}};
+	struct selection chosen = {.count = 0};
+	struct planner planner;
+	const char *reason;
 
-	room_open(&r, now, s, count, wish);
-	r.draft = plan_draft(now, s, count, wish);
-	why = wish.still ? NULL : elect(&r, &chosen, &p.urgent);
-	if (why != NULL && chosen.count > 0) {
-		p.votes = true;
-		p.why = why;
-		seat_voters(&r, &chosen, &p.next);
-		*out = p;
+	planner_init(&planner, current, candidates, count, policy);
+	planner.witness = membership_plan_pick_witness(current, candidates, count, policy);
+	reason = policy.learners_only ? NULL : select_voters(&planner, &chosen, &plan.urgent);
+	if (reason != NULL && chosen.count > 0) {
+		plan.changes_voters = true;
+		plan.reason = reason;
+		apply_selection(&planner, &chosen, &plan.next);
+		*out = plan;
 		return true;
 	}
-	for (uint32_t i = 0; i < now->count; i++)
-		if (now->seat[i].votes || !is_useless(&r, &now->seat[i], i))
-			voters_add(&p.next, now->seat[i]);
-	seat_learners(&r, &p.next);
-	if (!differs(now, &p.next))
+	for (uint32_t i = 0; i < current->count; i++)
+		if (current->members[i].votes ||
+		    !is_unneeded_learner(&planner, &current->members[i], i))
+			voters_add(&plan.next, current->members[i]);
+	add_learners(&planner, &plan.next);
+	if (!members_differ(current, &plan.next))
 		return false;
-	p.urgent = true;
-	p.why = "who follows changed";
-	*out = p;
+	plan.urgent = true;
+	plan.reason = "who follows changed";
+	*out = plan;
 	return true;
 }
 
 /* ---- witnesses ---- */
 
-static bool votes_now(const struct room *r, const struct sitter *one)
+static bool is_current_voter(const struct planner *p, const struct membership_candidate *candidate)
 {
-	uint32_t at = voters_find(r->now, one->voter);
+	uint32_t slot = voters_find(p->current, candidate->voter);
 
-	return at != VOTERS_NONE && r->now->seat[at].votes;
+	return slot != VOTERS_NONE && p->current->members[slot].votes;
 }
 
 /* It votes, or is a scheduler that could soon. */
-static bool counts(const struct room *r, const struct sitter *one)
+static bool is_expected_voter(const struct planner *p, const struct membership_candidate *candidate)
 {
-	if (one->left || one->parts || one->gone)
+	if (candidate->left || candidate->must_demote || candidate->expired)
 		return false;
-	return votes_now(r, one) || (one->scheduler && one->alive && !one->stops);
+	return is_current_voter(p, candidate) ||
+	       (candidate->scheduler && candidate->alive && !candidate->stopping);
 }
 
 /* Its machine holds nobody that counts. */
-static bool has_own_machine(const struct room *r, const struct sitter *one)
+static bool has_own_machine(const struct planner *p, const struct membership_candidate *candidate)
 {
-	for (uint32_t i = 0; i < r->count; i++)
-		if (&r->sitter[i] != one && counts(r, &r->sitter[i]) &&
-		    memcmp(r->sitter[i].machine, one->machine, 16) == 0)
+	for (uint32_t i = 0; i < p->count; i++)
+		if (&p->candidates[i] != candidate && is_expected_voter(p, &p->candidates[i]) &&
+		    memcmp(p->candidates[i].machine, candidate->machine, 16) == 0)
 			return false;
 	return true;
 }
 
-static bool may_witness(const struct room *r, const struct sitter *one)
+static bool may_witness(const struct planner *p, const struct membership_candidate *candidate)
 {
-	if (one->scheduler || !one->alive || one->gone || one->left || one->parts || one->stops ||
-	    votes_now(r, one))
+	if (candidate->scheduler || !candidate->alive || candidate->expired || candidate->left ||
+	    candidate->must_demote || candidate->stopping || is_current_voter(p, candidate))
 		return false;
-	return has_own_machine(r, one) || (r->one_machine && !r->wish.spread);
+	return has_own_machine(p, candidate) || (p->single_machine && !p->policy.spread);
 }
 
-static uint32_t zone_worth(const struct room *r, const struct sitter *one)
+static uint32_t zone_score(const struct planner *p, const struct membership_candidate *candidate)
 {
-	for (uint32_t i = 0; i < r->count; i++)
-		if (&r->sitter[i] != one && counts(r, &r->sitter[i]) &&
-		    same_zone(&r->sitter[i], one))
+	for (uint32_t i = 0; i < p->count; i++)
+		if (&p->candidates[i] != candidate && is_expected_voter(p, &p->candidates[i]) &&
+		    same_zone(&p->candidates[i], candidate))
 			return 1;
 	return 2;
 }
 
-uint32_t plan_draft(const struct voters *now, const struct sitter *s, uint32_t count,
-		    struct wish wish)
+uint32_t membership_plan_pick_witness(const struct voters *current,
+				      const struct membership_candidate *candidates, uint32_t count,
+				      struct membership_policy policy)
 {
-	uint32_t have = 0, machines = 0, schedulers = 0, best = VOTERS_NONE, most = 0;
-	struct room r;
+	uint32_t expected = 0, machines = 0, schedulers = 0, best = VOTERS_NONE, best_score = 0;
+	struct planner planner;
 
-	room_open(&r, now, s, count, wish);
+	planner_init(&planner, current, candidates, count, policy);
 	for (uint32_t i = 0; i < count; i++) {
-		bool first = true;
+		bool first_on_machine = true;
 
-		schedulers += s[i].scheduler && !s[i].left && (s[i].alive || votes_now(&r, &s[i]));
-		if (!counts(&r, &s[i]))
+		schedulers += candidates[i].scheduler && !candidates[i].left &&
+			      (candidates[i].alive || is_current_voter(&planner, &candidates[i]));
+		if (!is_expected_voter(&planner, &candidates[i]))
 			continue;
-		for (uint32_t k = 0; k < i && !r.one_machine; k++)
-			first &= !counts(&r, &s[k]) || memcmp(s[k].machine, s[i].machine, 16) != 0;
-		machines += first;
-		have++;
+		for (uint32_t j = 0; j < i && !planner.single_machine; j++)
+			first_on_machine &=
+				!is_expected_voter(&planner, &candidates[j]) ||
+				memcmp(candidates[j].machine, candidates[i].machine, 16) != 0;
+		machines += first_on_machine;
+		expected++;
 	}
 	/* One scheduler alone has no need of witnesses; and of two, none is put behind a witness. */
-	if (schedulers < 2 || machines >= wish.voters || (have >= wish.voters && schedulers < 3))
+	if (schedulers < 2 || machines >= policy.target_voters ||
+	    (expected >= policy.target_voters && schedulers < 3))
 		return VOTERS_NONE;
 	for (uint32_t i = 0; i < count; i++) {
-		uint32_t fit;
+		uint32_t candidate_score;
 
-		if (!may_witness(&r, &s[i]))
+		if (!may_witness(&planner, &candidates[i]))
 			continue;
 		/* One that was drafted already is kept to. */
-		if (voters_find_node(now, s[i].node) != VOTERS_NONE)
+		if (voters_find_node(current, candidates[i].node) != VOTERS_NONE)
 			return i;
-		fit = zone_worth(&r, &s[i]);
-		if (fit > most) {
-			most = fit;
+		candidate_score = zone_score(&planner, &candidates[i]);
+		if (candidate_score > best_score) {
+			best_score = candidate_score;
 			best = i;
 		}
 	}

@@ -1,7 +1,7 @@
 /* A state that does not count any more: its generation has ended without this node, or it was put back from a copy. It is
  * not deleted: the folder gets a dated name beside the old one, and the node goes on as one that holds nothing.
  *
- *     store/ --store_set_aside--> (the disk gives it another name) --aside_moved--> empty, joins what it finds */
+ *     store/ --quarantine_begin--> (the disk gives it another name) --quarantine_handle_rename--> empty, joins what it finds */
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
@@ -9,9 +9,9 @@
 #include "core/base/must.h"
 #include "sched/store/embedded/internal.h"
 
-#define ASIDE_TRIES_MAX 8u /* names that were there already, each a second later */
+#define RENAME_ATTEMPTS_MAX 8u /* names that were there already, each a second later */
 
-static void move(struct store *s, struct outbox *o)
+static void rename_store_dir(struct embedded_store *s, struct outbox *outbox)
 {
 	time_t seconds = (time_t)(s->wall_us / 1000000) + s->aside_tries;
 	char name[64] = "store-aside-";
@@ -21,28 +21,28 @@ static void move(struct store *s, struct outbox *o)
 		memset(&tm, 0, sizeof(tm));
 	strftime(name + strlen(name), sizeof(name) - strlen(name), "%Y%m%d-%H%M%S", &tm);
 	snprintf(s->aside, sizeof(s->aside), "%s", name);
-	s->aside_token = store_errand(s, ERRAND_ASIDE);
-	outbox_move(o, "store", name, s->aside_token);
+	s->aside_token = embedded_new_disk_token(s, DISK_OP_QUARANTINE);
+	outbox_rename(outbox, "store", name, s->aside_token);
 }
 
 /* Everything that came of the files; what was asked of the disk for them is nobody's any more. */
-static void forget(struct store *s)
+static void reset_state(struct embedded_store *s)
 {
 	struct raft_config cfg = s->raft.cfg;
 	uint32_t file_max = s->wal.file_max;
 
-	snapshot_end(&s->writer);
-	ship_forget(s);
+	snapshot_writer_fini(&s->writer);
+	snapshot_transfer_end_receive(s);
 	s->compact_to = 0;
 	raft_fini(&s->raft);
 	wal_fini(&s->wal);
 	wal_init(&s->wal);
 	s->wal.file_max = file_max;
-	raft_init(&s->raft, &cfg, &s->rng, &s->roster, &s->wal);
+	raft_init(&s->raft, &cfg, &s->rng, &s->known_nodes, &s->wal);
 	s->raft.now_us = s->now_us;
 	kv_clear(s->kv);
 	s->applied = s->applied_term = 0;
-	s->restored = false;
+	s->restored_pending = false;
 	memset(&s->snapshot, 0, sizeof(s->snapshot));
 	s->snapshot_size = 0;
 	memset(s->shipments, 0, sizeof(s->shipments));
@@ -52,49 +52,49 @@ static void forget(struct store *s)
 	s->twin_said = false;
 	s->parting_count = 0;
 	s->seats_round = s->votes_index = s->pair_us = 0;
-	s->run_token = s->writer_token = s->receive_token = s->recall_token = 0;
-	s->full = false;
-	s->awake = false;
-	s->ready_said = false;
+	s->wal_token = s->writer_token = s->receive_token = s->readback_token = 0;
+	s->disk_full = false;
+	s->boot_synced = false;
+	s->ready_logged = false;
 	s->refused = false;
 	s->hello_owed = false;
-	s->lost_us = 0;
-	lineage_forget(s);
+	s->quorum_lost_us = 0;
+	generation_sync_reset(s);
 }
 
-void store_set_aside(struct store *s, const char *why, struct outbox *o)
+void quarantine_begin(struct embedded_store *s, const char *reason, struct outbox *outbox)
 {
-	struct tell empty = {.kind = TELL_RESTORED};
+	struct notification restored = {.kind = NOTIFY_RESTORED};
 
-	must(wal_is_made(&s->wal));
+	must(wal_exists(&s->wal));
 	must(s->aside_token == 0);
 	if (s->raft.role != RAFT_FOLLOWER)
-		raft_follow(&s->raft, raft_term(&s->raft), "set aside");
-	commits_settle(s, o); /* nobody is told that something was committed */
-	forget(s);
-	commits_tell_nobody(s, o);
-	if (store_is_scheduler(s))
-		outbox_tell(o, &empty);
+		raft_step_down(&s->raft, raft_term(&s->raft), "set aside");
+	commits_resolve_pending(s, outbox); /* nobody is told that something was committed */
+	reset_state(s);
+	leadership_reset(s, outbox);
+	if (embedded_is_scheduler(s))
+		outbox_notify(outbox, &restored);
 	s->aside_tries = 0;
-	move(s, o);
-	outbox_log(o, LOG_LEVEL_ERROR,
-		   "state set aside: folder=%s why=\"%s\"; this node joins anew", s->aside, why);
+	rename_store_dir(s, outbox);
+	outbox_log(outbox, LOG_LEVEL_ERROR,
+		   "state set aside: folder=%s why=\"%s\"; this node joins anew", s->aside, reason);
 }
 
-bool store_is_moving(const struct store *s)
+bool quarantine_in_progress(const struct embedded_store *s)
 {
 	return s->aside_token != 0;
 }
 
-void aside_moved(struct store *s, enum err err, struct outbox *o)
+void quarantine_handle_rename(struct embedded_store *s, enum err err, struct outbox *outbox)
 {
 	s->aside_token = 0;
-	if (err == ERR_EXISTS && ++s->aside_tries < ASIDE_TRIES_MAX) {
-		move(s, o);
+	if (err == ERR_EXISTS && ++s->aside_tries < RENAME_ATTEMPTS_MAX) {
+		rename_store_dir(s, outbox);
 		return;
 	}
 	if (err != OK) {
-		store_fail(s, err, "the state could not be set aside", o);
+		embedded_fail(s, err, "the state could not be set aside", outbox);
 		return;
 	}
 	s->hello_us = s->empty_us = s->now_us;

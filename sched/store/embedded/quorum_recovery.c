@@ -21,89 +21,93 @@
 #include "core/proto/rpc.h"
 #include "sched/store/embedded/internal.h"
 
-#define ASK_US    250000u
-#define ASKS_US   2000000u
-#define BEGINS_US 10000000u
-#define TEXT_MAX  2048u
+#define PROBE_INTERVAL_US 250000u
+#define PROBE_DURATION_US 2000000u
+#define ELECTION_WAIT_US  10000000u
+#define TEXT_MAX          2048u
 
 /* ---- the majority ---- */
 
-static bool is_led(const struct store *s)
+static bool has_recent_leader(const struct embedded_store *s)
 {
 	const struct raft *r = &s->raft;
 
-	return raft_leads(r) || (!id_is_none(r->leader) &&
-				 r->leader_heard_us + 3 * r->cfg.election_max_us > s->now_us);
+	return raft_is_leader(r) || (!id_is_none(r->leader) &&
+				     r->leader_contact_us + 3 * r->cfg.election_max_us > s->now_us);
 }
 
-uint64_t store_lost_us(const struct store *s)
+uint64_t embedded_quorum_lost_us(const struct embedded_store *s)
 {
-	if (s->raft.voters.count == 0 || is_led(s))
+	if (s->raft.voters.count == 0 || has_recent_leader(s))
 		return 0;
-	if (s->lost_us != 0)
-		return s->lost_us;
+	if (s->quorum_lost_us != 0)
+		return s->quorum_lost_us;
 	/* No turn came since: who only follows has nothing to wake for. */
-	return s->raft.leader_heard_us > 0 ? s->raft.leader_heard_us : s->now_us;
+	return s->raft.leader_contact_us > 0 ? s->raft.leader_contact_us : s->now_us;
 }
 
-static void watch_majority(struct store *s)
+static void track_quorum_loss(struct embedded_store *s)
 {
-	s->lost_us = store_lost_us(s);
+	s->quorum_lost_us = embedded_quorum_lost_us(s);
 }
 
 /* ---- words ---- */
 
-struct say {
+struct reply_text {
 	char s[TEXT_MAX];
 	size_t len;
 };
 
-static void say(struct say *t, const char *format, ...) __attribute__((format(printf, 2, 3)));
-static void say(struct say *t, const char *format, ...)
+static void append(struct reply_text *text, const char *format, ...)
+	__attribute__((format(printf, 2, 3)));
+static void append(struct reply_text *text, const char *format, ...)
 {
-	va_list more;
+	va_list args;
 	int n;
 
-	va_start(more, format);
-	n = vsnprintf(t->s + t->len, sizeof(t->s) - t->len, format, more);
-	va_end(more);
+	va_start(args, format);
+	n = vsnprintf(text->s + text->len, sizeof(text->s) - text->len, format, args);
+	va_end(args);
 	if (n > 0)
-		t->len = t->len + (size_t)n < sizeof(t->s) ? t->len + (size_t)n : sizeof(t->s) - 1;
+		text->len = text->len + (size_t)n < sizeof(text->s) ? text->len + (size_t)n
+								    : sizeof(text->s) - 1;
 }
 
 /* "name (id)", as far as it is known. */
-static void say_node(const struct store *s, struct say *t, struct id node)
+static void append_node(const struct embedded_store *s, struct reply_text *text, struct id node)
 {
-	const struct known *k = roster_look(&s->roster, node);
+	const struct known_node *known = known_nodes_find_const(&s->known_nodes, node);
 
-	if (k != NULL && k->name[0] != '\0')
-		say(t, "%s (%s)", k->name, id_text(node).s);
+	if (known != NULL && known->name[0] != '\0')
+		append(text, "%s (%s)", known->name, id_text(node).s);
 	else
-		say(t, "%s", id_text(node).s);
+		append(text, "%s", id_text(node).s);
 }
 
-static void answer(struct store *s, uint8_t code, struct bytes body, const char *why,
-		   struct outbox *o)
+static void respond(struct embedded_store *s, uint8_t code, struct bytes body, const char *reason,
+		    struct outbox *outbox)
 {
-	struct answer a = {.code = code, .body = body, .why = bytes_str(why)};
-	struct buffer b;
+	struct rpc_response response = {.code = code, .body = body, .error = bytes_str(reason)};
+	struct buffer encoded;
 	enum err err;
 
-	buffer_init(&b, FRAME_MAX);
-	err = answer_put(&a, &b);
+	buffer_init(&encoded, FRAME_MAX);
+	err = rpc_response_encode(&response, &encoded);
 	must(err == OK);
-	outbox_post(o, &s->inquiry.to, s->inquiry.purpose, FRAME_ANSWER, s->inquiry.request,
-		    buffer_bytes(&b));
-	buffer_fini(&b);
-	s->inquiry.state = INQUIRY_NONE;
+	outbox_frame(outbox, &s->recovery.client, s->recovery.purpose, FRAME_RESPONSE,
+		     s->recovery.request_id, buffer_bytes(&encoded));
+	buffer_fini(&encoded);
+	s->recovery.phase = RECOVERY_IDLE;
 }
 
-static void refuse(struct store *s, uint8_t code, const struct say *why, struct outbox *o)
+static void reject(struct embedded_store *s, uint8_t code, const struct reply_text *reason,
+		   struct outbox *outbox)
 {
-	answer(s, code, (struct bytes){0}, why->s, o);
+	respond(s, code, (struct bytes){0}, reason->s, outbox);
 }
 
-static void answer_text(struct store *s, uint64_t facts, const struct say *text, struct outbox *o)
+static void respond_with_text(struct embedded_store *s, uint64_t digest,
+			      const struct reply_text *text, struct outbox *outbox)
 {
 	struct buffer body;
 	struct pack p;
@@ -111,574 +115,598 @@ static void answer_text(struct store *s, uint64_t facts, const struct say *text,
 	buffer_init(&body, FRAME_MAX);
 	pack_init(&p, &body);
 	pack_array(&p, 2);
-	pack_u64(&p, facts);
+	pack_u64(&p, digest);
 	pack_str(&p, text->s);
-	answer(s, EXIT_GOOD, buffer_bytes(&body), "", o);
+	respond(s, EXIT_OK, buffer_bytes(&body), "", outbox);
 	buffer_fini(&body);
 }
 
 /* ---- what is known ---- */
 
-static const struct answerer *said_by(const struct store *s, struct id node)
+static const struct recovery_response *find_response(const struct embedded_store *s, struct id node)
 {
-	for (uint32_t i = 0; i < s->inquiry.saids; i++)
-		if (id_same(s->inquiry.said[i].node, node))
-			return &s->inquiry.said[i];
+	for (uint32_t i = 0; i < s->recovery.response_count; i++)
+		if (id_equal(s->recovery.responses[i].node, node))
+			return &s->recovery.responses[i];
 	return NULL;
 }
 
-static bool is_there(const struct store *s, const struct seat *seat)
+static bool has_responded(const struct embedded_store *s, const struct raft_member *member)
 {
-	const struct answerer *a = said_by(s, seat->node);
+	const struct recovery_response *response = find_response(s, member->node);
 
-	return id_same(seat->voter, s->wal.voter) || (a != NULL && id_same(a->voter, seat->voter));
+	return id_equal(member->voter, s->wal.voter) ||
+	       (response != NULL && id_equal(response->voter, member->voter));
 }
 
-static bool is_majority(const struct store *s, bool there)
+static bool forms_quorum(const struct embedded_store *s, bool responded)
 {
-	bool yes[STORE_REPLICAS_MAX];
+	bool agrees[STORE_REPLICAS_MAX];
 
 	for (uint32_t i = 0; i < s->raft.voters.count; i++)
-		yes[i] = is_there(s, &s->raft.voters.seat[i]) == there;
-	return voters_agree(&s->raft.voters, yes);
+		agrees[i] = has_responded(s, &s->raft.voters.members[i]) == responded;
+	return voters_have_quorum(&s->raft.voters, agrees);
 }
 
-static bool votes(const struct store *s, const struct seat *seat)
+static bool is_voter(const struct embedded_store *s, const struct raft_member *member)
 {
-	return voters_votes(&s->raft.voters, seat->voter);
+	return voters_has_vote(&s->raft.voters, member->voter);
 }
 
 /* A name, or at least four characters of an id. */
-static bool is_called(const struct store *s, const struct seat *seat, const char *name)
+static bool matches_name(const struct embedded_store *s, const struct raft_member *member,
+			 const char *name)
 {
-	const struct known *k = roster_look(&s->roster, seat->node);
+	const struct known_node *known = known_nodes_find_const(&s->known_nodes, member->node);
 	size_t len = strlen(name);
 
-	return (k != NULL && strcmp(k->name, name) == 0) ||
-	       (len >= 4 && strncmp(id_text(seat->node).s, name, len) == 0);
+	return (known != NULL && strcmp(known->name, name) == 0) ||
+	       (len >= 4 && strncmp(id_text(member->node).s, name, len) == 0);
 }
 
-static bool is_named(const struct store *s, const struct seat *seat)
+static bool is_named(const struct embedded_store *s, const struct raft_member *member)
 {
-	for (uint32_t i = 0; i < s->inquiry.names; i++)
-		if (is_called(s, seat, s->inquiry.name[i]))
+	for (uint32_t i = 0; i < s->recovery.name_count; i++)
+		if (matches_name(s, member, s->recovery.names[i]))
 			return true;
 	return false;
 }
 
-static uint64_t mix(uint64_t h, uint64_t more)
+static uint64_t mix(uint64_t hash, uint64_t value)
 {
-	h = (h ^ more) * UINT64_C(0x9e3779b97f4a7c15);
-	return h ^ (h >> 29);
+	hash = (hash ^ value) * UINT64_C(0x9e3779b97f4a7c15);
+	return hash ^ (hash >> 29);
 }
 
 /* What the person was told, as one number; never 0. */
-static uint64_t facts_of(const struct store *s)
+static uint64_t preview_digest(const struct embedded_store *s)
 {
-	uint64_t h = mix(id_hash(s->wal.generation.id), s->inquiry.retires);
+	uint64_t hash = mix(id_hash(s->wal.generation.id), s->recovery.is_retire);
 
 	for (uint32_t i = 0; i < s->raft.voters.count; i++) {
-		const struct seat *seat = &s->raft.voters.seat[i];
-		const struct answerer *a = said_by(s, seat->node);
+		const struct raft_member *member = &s->raft.voters.members[i];
+		const struct recovery_response *response = find_response(s, member->node);
 
-		if (!votes(s, seat))
+		if (!is_voter(s, member))
 			continue;
-		h = mix(h, id_hash(seat->voter));
-		h = mix(h, is_there(s, seat));
+		hash = mix(hash, id_hash(member->voter));
+		hash = mix(hash, has_responded(s, member));
 		/* Under a director the logs grow; when one is lost they do not. */
-		if (s->inquiry.retires || a == NULL)
+		if (s->recovery.is_retire || response == NULL)
 			continue;
-		h = mix(mix(h, a->last), a->last_term);
+		hash = mix(mix(hash, response->last_index), response->last_term);
 	}
-	if (!s->inquiry.retires)
-		h = mix(mix(h, log_last(&s->raft.log)), log_last_term(&s->raft.log));
-	return h == 0 ? 1 : h;
+	if (!s->recovery.is_retire)
+		hash = mix(mix(hash, log_last_index(&s->raft.log)), log_last_term(&s->raft.log));
+	return hash == 0 ? 1 : hash;
 }
 
 /* ---- refusals ---- */
 
-static bool refuse_early(struct store *s, struct outbox *o)
+static bool reject_if_not_applicable(struct embedded_store *s, struct outbox *outbox)
 {
-	uint64_t lost_us = store_lost_us(s), lost_ms = (s->now_us - lost_us) / 1000;
-	struct say t = {.len = 0};
+	uint64_t lost_us = embedded_quorum_lost_us(s), lost_ms = (s->now_us - lost_us) / 1000;
+	struct reply_text text = {.len = 0};
 
-	if (!s->inquiry.retires && birth_waits(s))
+	if (!s->recovery.is_retire && bootstrap_is_stalled(s))
 		return false;
-	if (!store_is_scheduler(s))
-		say(&t, "this node is no scheduler: ask a surviving one");
-	else if (!wal_is_made(&s->wal) || s->raft.voters.count == 0 || !s->awake)
-		say(&t, "no store here: ask a scheduler that has one");
-	else if (s->inquiry.retires)
+	if (!embedded_is_scheduler(s))
+		append(&text, "this node is no scheduler: ask a surviving one");
+	else if (!wal_exists(&s->wal) || s->raft.voters.count == 0 || !s->boot_synced)
+		append(&text, "no store here: ask a scheduler that has one");
+	else if (s->recovery.is_retire)
 		return false;
 	else if (lost_us == 0)
-		say(&t, "nothing is lost: a majority of the voters is there");
+		append(&text, "nothing is lost: a majority of the voters is there");
 	else if (lost_ms < s->cfg.confirm_after_ms)
-		say(&t,
-		    "the majority was lost %" PRIu64
-		    " s ago: a loss can be confirmed after %" PRIu32 " s",
-		    lost_ms / 1000, s->cfg.confirm_after_ms / 1000);
-	if (t.len == 0)
+		append(&text,
+		       "the majority was lost %" PRIu64
+		       " s ago: a loss can be confirmed after %" PRIu32 " s",
+		       lost_ms / 1000, s->cfg.confirm_after_ms / 1000);
+	if (text.len == 0)
 		return false;
-	refuse(s, EXIT_OTHER, &t, o);
+	reject(s, EXIT_ERROR, &text, outbox);
 	return true;
 }
 
 /* True when a voter that was named is held alive or suspect by somebody who was reached. */
-static bool is_seen(const struct store *s, const struct seat *seat, struct say *t)
+static bool is_seen_alive(const struct embedded_store *s, const struct raft_member *member,
+			  struct reply_text *text)
 {
-	bool seen = lineage_holds(s, seat->node);
+	bool seen = embedded_sees_alive(s, member->node);
 
 	if (seen) {
-		say_node(s, t, seat->node);
-		say(t, " is not seen as failed by this node");
+		append_node(s, text, member->node);
+		append(text, " is not seen as failed by this node");
 	}
-	for (uint32_t i = 0; i < s->inquiry.saids && !seen; i++) {
-		const struct answerer *a = &s->inquiry.said[i];
+	for (uint32_t i = 0; i < s->recovery.response_count && !seen; i++) {
+		const struct recovery_response *response = &s->recovery.responses[i];
 
-		for (uint32_t k = 0; k < a->count && !seen; k++)
-			seen = id_same(a->here[k], seat->node);
+		for (uint32_t j = 0; j < response->alive_count && !seen; j++)
+			seen = id_equal(response->alive[j], member->node);
 		if (!seen)
 			continue;
-		say_node(s, t, seat->node);
-		say(t, " is not seen as failed by ");
-		say_node(s, t, a->node);
+		append_node(s, text, member->node);
+		append(text, " is not seen as failed by ");
+		append_node(s, text, response->node);
 	}
 	if (seen)
-		say(t, ": switch it off, and wait until it is seen as failed");
+		append(text, ": switch it off, and wait until it is seen as failed");
 	return seen;
 }
 
-static bool refuse_names(const struct store *s, struct say *t)
+static bool has_invalid_name(const struct embedded_store *s, struct reply_text *text)
 {
-	for (uint32_t n = 0; n < s->inquiry.names; n++) {
-		uint32_t called = 0;
+	for (uint32_t n = 0; n < s->recovery.name_count; n++) {
+		uint32_t matches = 0;
 
 		for (uint32_t i = 0; i < s->raft.voters.count; i++)
-			called += votes(s, &s->raft.voters.seat[i]) &&
-				  is_called(s, &s->raft.voters.seat[i], s->inquiry.name[n]);
-		if (called == 1)
+			matches +=
+				is_voter(s, &s->raft.voters.members[i]) &&
+				matches_name(s, &s->raft.voters.members[i], s->recovery.names[n]);
+		if (matches == 1)
 			continue;
-		say(t, "`%s` names %s voter", s->inquiry.name[n],
-		    called == 0 ? "no" : "more than one");
+		append(text, "`%s` names %s voter", s->recovery.names[n],
+		       matches == 0 ? "no" : "more than one");
 		return true;
 	}
 	return false;
 }
 
 /* Every voter that does not answer must have been named, and no other. */
-static bool refuse_silent(const struct store *s, struct say *t)
+static bool names_mismatch_lost_voters(const struct embedded_store *s, struct reply_text *text)
 {
-	bool any = false;
+	bool mismatch = false;
 
 	for (uint32_t i = 0; i < s->raft.voters.count; i++) {
-		const struct seat *seat = &s->raft.voters.seat[i];
+		const struct raft_member *member = &s->raft.voters.members[i];
 
-		if (!votes(s, seat) || is_there(s, seat) || is_named(s, seat))
+		if (!is_voter(s, member) || has_responded(s, member) || is_named(s, member))
 			continue;
-		say(t, "%s", any ? ", " : "every voter that does not answer must be named: ");
-		say_node(s, t, seat->node);
-		any = true;
+		append(text, "%s",
+		       mismatch ? ", " : "every voter that does not answer must be named: ");
+		append_node(s, text, member->node);
+		mismatch = true;
 	}
-	for (uint32_t i = 0; i < s->raft.voters.count && !any; i++) {
-		const struct seat *seat = &s->raft.voters.seat[i];
+	for (uint32_t i = 0; i < s->raft.voters.count && !mismatch; i++) {
+		const struct raft_member *member = &s->raft.voters.members[i];
 
-		if (!votes(s, seat) || !is_named(s, seat))
+		if (!is_voter(s, member) || !is_named(s, member))
 			continue;
-		if (is_there(s, seat)) {
-			say_node(s, t, seat->node);
-			say(t, " answers: it is not lost");
-			any = true;
+		if (has_responded(s, member)) {
+			append_node(s, text, member->node);
+			append(text, " answers: it is not lost");
+			mismatch = true;
 		} else {
-			any = is_seen(s, seat, t);
+			mismatch = is_seen_alive(s, member, text);
 		}
 	}
-	return any;
+	return mismatch;
 }
 
-static bool refuse_loss(const struct store *s, struct say *t)
+static bool cannot_confirm_loss(const struct embedded_store *s, struct reply_text *text)
 {
-	for (uint32_t i = 0; i < s->inquiry.saids; i++)
-		if (s->inquiry.said[i].led) {
-			say_node(s, t, s->inquiry.said[i].node);
-			say(t, " hears a leader: nothing is lost");
+	for (uint32_t i = 0; i < s->recovery.response_count; i++)
+		if (s->recovery.responses[i].has_leader) {
+			append_node(s, text, s->recovery.responses[i].node);
+			append(text, " hears a leader: nothing is lost");
 			return true;
 		}
-	if (is_majority(s, true)) {
-		say(t, "nothing is lost: a majority of the voters answers");
+	if (forms_quorum(s, true)) {
+		append(text, "nothing is lost: a majority of the voters answers");
 		return true;
 	}
-	return refuse_names(s, t) || refuse_silent(s, t);
+	return has_invalid_name(s, text) || names_mismatch_lost_voters(s, text);
 }
 
 /* Whom the person wants to retire: the rival, or another store's. */
-static const struct generation *retired(const struct store *s)
+static const struct generation *find_retire_target(const struct embedded_store *s)
 {
-	const struct generation *could[] = {&s->wal.rival, &s->lineage.foreign};
-	const char *name = s->inquiry.name[0];
+	const struct generation *targets[] = {&s->wal.rival, &s->generations.foreign};
+	const char *name = s->recovery.names[0];
 
 	for (int i = 0; i < 2; i++)
-		if (could[i]->number > 0 && strlen(name) >= 4 &&
-		    (strncmp(id_text(could[i]->id).s, name, strlen(name)) == 0 ||
-		     strncmp(id_text(could[i]->store).s, name, strlen(name)) == 0) &&
-		    !generation_is_ancestor(&s->wal.generation, could[i]->id))
-			return could[i];
+		if (targets[i]->number > 0 && strlen(name) >= 4 &&
+		    (strncmp(id_text(targets[i]->id).s, name, strlen(name)) == 0 ||
+		     strncmp(id_text(targets[i]->store).s, name, strlen(name)) == 0) &&
+		    !generation_has_ancestor(&s->wal.generation, targets[i]->id))
+			return targets[i];
 	return NULL;
 }
 
-static bool refuse_retiring(const struct store *s, struct say *t)
+static bool cannot_retire(const struct embedded_store *s, struct reply_text *text)
 {
-	const char *name = s->inquiry.name[0];
+	const char *name = s->recovery.names[0];
 
-	if (s->inquiry.names != 1)
-		say(t,
-		    "name one: the id of the generation or store whose state is to be set aside");
+	if (s->recovery.name_count != 1)
+		append(text, "name one: the id of the generation or store whose state is to be set "
+			     "aside");
 	else if (strlen(name) >= 4 &&
 		 (strncmp(id_text(s->wal.generation.id).s, name, strlen(name)) == 0 ||
 		  (strncmp(id_text(s->wal.store).s, name, strlen(name)) == 0 &&
-		   retired(s) == NULL)))
-		say(t, "that is what this node lives in: retire it at a scheduler of the side that "
+		   find_retire_target(s) == NULL)))
+		append(text,
+		       "that is what this node lives in: retire it at a scheduler of the side that "
 		       "stays");
-	else if (retired(s) == NULL)
-		say(t, "no other generation or store `%s` was met here", name);
-	else if (!is_majority(s, true))
-		say(t, "no majority of the voters answers here: confirm a loss first");
-	return t->len > 0;
+	else if (find_retire_target(s) == NULL)
+		append(text, "no other generation or store `%s` was met here", name);
+	else if (!forms_quorum(s, true))
+		append(text, "no majority of the voters answers here: confirm a loss first");
+	return text->len > 0;
 }
 
 /* Whom a birth waits for, who must be lost for good: nobody can know whether it was born there. */
-static bool refuse_end(const struct store *s, struct say *t)
+static bool cannot_abort_bootstrap(const struct embedded_store *s, struct reply_text *text)
 {
-	for (uint32_t i = 0; i < s->inquiry.saids; i++)
-		if (s->inquiry.said[i].last > 0) {
-			say_node(s, t, s->inquiry.said[i].node);
-			say(t, " has the store: it was born, and comes here by itself");
+	for (uint32_t i = 0; i < s->recovery.response_count; i++)
+		if (s->recovery.responses[i].last_index > 0) {
+			append_node(s, text, s->recovery.responses[i].node);
+			append(text, " has the store: it was born, and comes here by itself");
 			return true;
 		}
 	for (uint32_t i = 0; i < s->wal.proposal_count; i++) {
-		struct seat seat = {.node = s->wal.proposal[i]};
+		struct raft_member member = {.node = s->wal.proposal[i]};
 
-		if (!birth_misses(s, i))
+		if (!bootstrap_is_missing(s, i))
 			continue;
-		if (!is_named(s, &seat)) {
-			say(t, "every node that the birth waits for must be named: ");
-			say_node(s, t, seat.node);
+		if (!is_named(s, &member)) {
+			append(text, "every node that the birth waits for must be named: ");
+			append_node(s, text, member.node);
 			return true;
 		}
-		if (is_seen(s, &seat, t))
+		if (is_seen_alive(s, &member, text))
 			return true;
 	}
 	return false;
 }
 
-static void decide_end(struct store *s, struct outbox *o)
+static void decide_bootstrap_abort(struct embedded_store *s, struct outbox *outbox)
 {
-	struct say t = {.len = 0};
-	uint64_t facts = facts_of(s);
+	struct reply_text text = {.len = 0};
+	uint64_t digest = preview_digest(s);
 
-	if (refuse_end(s, &t) || (s->inquiry.acts && facts != s->inquiry.facts)) {
-		if (t.len == 0)
-			say(&t, "what you were told has changed since: look again");
-		refuse(s, EXIT_OTHER, &t, o);
+	if (cannot_abort_bootstrap(s, &text) ||
+	    (s->recovery.confirmed && digest != s->recovery.preview_digest)) {
+		if (text.len == 0)
+			append(&text, "what you were told has changed since: look again");
+		reject(s, EXIT_ERROR, &text, outbox);
 		return;
 	}
-	say(&t, "the birth of store %s %s: ", id_text(s->wal.store).s,
-	    s->inquiry.acts ? "is ended" : "would be ended");
-	say(&t, "nothing was committed here, and this node waits for a store again");
-	if (s->inquiry.acts)
-		birth_end(s, o);
+	append(&text, "the birth of store %s %s: ", id_text(s->wal.store).s,
+	       s->recovery.confirmed ? "is ended" : "would be ended");
+	append(&text, "nothing was committed here, and this node waits for a store again");
+	if (s->recovery.confirmed)
+		bootstrap_abort(s, outbox);
 	else
-		say(&t,
-		    "\nSwitch the lost machines off before you confirm: the store may have been "
-		    "born there.");
-	answer_text(s, facts, &t, o);
+		append(&text,
+		       "\nSwitch the lost machines off before you confirm: the store may have been "
+		       "born there.");
+	respond_with_text(s, digest, &text, outbox);
 }
 
 /* ---- the question ---- */
 
-static void say_left(const struct store *s, struct say *t)
+static void describe_voters(const struct embedded_store *s, struct reply_text *text)
 {
-	say(t, "left:");
+	append(text, "left:");
 	for (uint32_t i = 0; i < s->raft.voters.count; i++) {
-		const struct seat *seat = &s->raft.voters.seat[i];
-		const struct answerer *a = said_by(s, seat->node);
+		const struct raft_member *member = &s->raft.voters.members[i];
+		const struct recovery_response *response = find_response(s, member->node);
 
-		if (!votes(s, seat) || a == NULL)
+		if (!is_voter(s, member) || response == NULL)
 			continue;
-		say(t, " ");
-		say_node(s, t, seat->node);
-		say(t, ", which holds entries up to %" PRIu64 ";", a->last);
+		append(text, " ");
+		append_node(s, text, member->node);
+		append(text, ", which holds entries up to %" PRIu64 ";", response->last_index);
 	}
-	say(t, " this node\nlost:");
+	append(text, " this node\nlost:");
 	for (uint32_t i = 0; i < s->raft.voters.count; i++)
-		if (votes(s, &s->raft.voters.seat[i]) && !is_there(s, &s->raft.voters.seat[i])) {
-			say(t, " ");
-			say_node(s, t, s->raft.voters.seat[i].node);
+		if (is_voter(s, &s->raft.voters.members[i]) &&
+		    !has_responded(s, &s->raft.voters.members[i])) {
+			append(text, " ");
+			append_node(s, text, s->raft.voters.members[i].node);
 		}
-	say(t, "\n");
+	append(text, "\n");
 }
 
-static uint64_t best_index(const struct store *s)
+static uint64_t best_surviving_index(const struct embedded_store *s)
 {
-	uint64_t index = log_last(&s->raft.log), term = log_last_term(&s->raft.log);
+	uint64_t index = log_last_index(&s->raft.log), term = log_last_term(&s->raft.log);
 
 	for (uint32_t i = 0; i < s->raft.voters.count; i++) {
-		const struct answerer *a = said_by(s, s->raft.voters.seat[i].node);
+		const struct recovery_response *response =
+			find_response(s, s->raft.voters.members[i].node);
 
-		if (a == NULL || !is_there(s, &s->raft.voters.seat[i]) || a->last_term < term ||
-		    (a->last_term == term && a->last <= index))
+		if (response == NULL || !has_responded(s, &s->raft.voters.members[i]) ||
+		    response->last_term < term ||
+		    (response->last_term == term && response->last_index <= index))
 			continue;
-		term = a->last_term;
-		index = a->last;
+		term = response->last_term;
+		index = response->last_index;
 	}
 	return index;
 }
 
-static void say_loss(const struct store *s, struct say *t)
+static void describe_loss(const struct embedded_store *s, struct reply_text *text)
 {
-	struct epoch e = generation_epoch(log_last_term(&s->raft.log));
+	struct epoch epoch = generation_epoch(log_last_term(&s->raft.log));
 
-	say(t,
-	    "this node holds entries up to %" PRIu64 ", the last of epoch %" PRIu64 ".%" PRIu64
-	    "; it last heard a majority %" PRIu64 " s ago\n",
-	    log_last(&s->raft.log), e.generation, e.term, (s->now_us - s->lost_us) / 1000000);
-	say_left(s, t);
-	if (is_majority(s, false))
-		say(t,
-		    "acknowledged entries after %" PRIu64
-		    " may be missing: the lost voters could acknowledge without those left\n",
-		    best_index(s));
+	append(text,
+	       "this node holds entries up to %" PRIu64 ", the last of epoch %" PRIu64 ".%" PRIu64
+	       "; it last heard a majority %" PRIu64 " s ago\n",
+	       log_last_index(&s->raft.log), epoch.generation, epoch.term,
+	       (s->now_us - s->quorum_lost_us) / 1000000);
+	describe_voters(s, text);
+	if (forms_quorum(s, false))
+		append(text,
+		       "acknowledged entries after %" PRIu64
+		       " may be missing: the lost voters could acknowledge without those left\n",
+		       best_surviving_index(s));
 	else
-		say(t, "no acknowledged entry is missing: none could be acknowledged without those "
+		append(text,
+		       "no acknowledged entry is missing: none could be acknowledged without those "
 		       "left\n");
-	say(t, "Switch the lost machines off before you confirm. When they return, they set their "
+	append(text,
+	       "Switch the lost machines off before you confirm. When they return, they set their "
 	       "state "
 	       "aside and join anew; but if they return together, cut off from all who know "
 	       "better, they "
 	       "are the old majority for the workers cut off with them.");
 }
 
-static void say_retiring(const struct store *s, struct say *t)
+static void describe_retirement(const struct embedded_store *s, struct reply_text *text)
 {
-	const struct generation *g = retired(s);
+	const struct generation *gen = find_retire_target(s);
 
-	say(t, "this side stays: generation %s, entries up to %" PRIu64 "\n",
-	    generation_text(&s->wal.generation).s, log_last(&s->raft.log));
-	say(t, "set aside: generation %s of store %s; what was acknowledged there is not here\n",
-	    generation_text(g).s, id_text(g->store).s);
-	say(t, "Its schedulers keep their state in a dated folder and join this side.");
+	append(text, "this side stays: generation %s, entries up to %" PRIu64 "\n",
+	       generation_text(&s->wal.generation).s, log_last_index(&s->raft.log));
+	append(text,
+	       "set aside: generation %s of store %s; what was acknowledged there is not here\n",
+	       generation_text(gen).s, id_text(gen->store).s);
+	append(text, "Its schedulers keep their state in a dated folder and join this side.");
 }
 
 /* ---- the act ---- */
 
-static struct generation next_generation(struct store *s)
+static struct generation next_generation(struct embedded_store *s)
 {
 	const struct generation *other;
 	uint8_t random[16];
-	struct generation g;
+	struct generation gen;
 
 	rng_fill(&s->rng, random, sizeof(random));
-	g = generation_after(&s->wal.generation, id_of_random(random));
+	gen = generation_child(&s->wal.generation, id_from_random(random));
 	for (uint32_t i = 0; i < s->raft.voters.count; i++) {
-		struct seat seat = s->raft.voters.seat[i];
-		bool self = id_same(seat.voter, s->wal.voter);
+		struct raft_member member = s->raft.voters.members[i];
+		bool self = id_equal(member.voter, s->wal.voter);
 
-		if (!self && !(votes(s, &seat) && is_there(s, &seat)))
+		if (!self && !(is_voter(s, &member) && has_responded(s, &member)))
 			continue;
-		seat.votes = true;
-		seat.voted = seat.goes = false;
-		voters_add(&g.voters, seat);
+		member.votes = true;
+		member.votes_in_old = member.outgoing = false;
+		voters_add(&gen.voters, member);
 	}
-	g.base_index = log_last(&s->raft.log);
-	g.base_term = log_last_term(&s->raft.log);
-	g.node = s->cfg.self;
-	g.uid = s->inquiry.uid;
-	g.wall_us = s->wall_us;
-	if (!s->inquiry.retires)
-		return g;
-	other = retired(s);
-	generation_retires(&g, other->id);
-	if (!id_same(other->store, g.store) && !id_same(other->store, other->id))
-		generation_retires(
-			&g,
+	gen.base_index = log_last_index(&s->raft.log);
+	gen.base_term = log_last_term(&s->raft.log);
+	gen.node = s->cfg.self;
+	gen.uid = s->recovery.uid;
+	gen.wall_us = s->wall_us;
+	if (!s->recovery.is_retire)
+		return gen;
+	other = find_retire_target(s);
+	generation_add_retired(&gen, other->id);
+	if (!id_equal(other->store, gen.store) && !id_equal(other->store, other->id))
+		generation_add_retired(
+			&gen,
 			other->store); /* its members of an earlier generation, and its workers */
-	return g;
+	return gen;
 }
 
-static void act(struct store *s, struct outbox *o)
+static void begin_generation(struct embedded_store *s, struct outbox *outbox)
 {
-	struct generation g = next_generation(s);
+	struct generation gen = next_generation(s);
 
-	if (!generation_seats(&g, s->wal.voter)) {
-		struct say t = {.len = 0};
+	if (!generation_has_voter(&gen, s->wal.voter)) {
+		struct reply_text text = {.len = 0};
 
-		say(&t, "this node has no seat yet: ask a scheduler that follows the store");
-		refuse(s, EXIT_OTHER, &t, o);
+		append(&text, "this node has no seat yet: ask a scheduler that follows the store");
+		reject(s, EXIT_ERROR, &text, outbox);
 		return;
 	}
-	outbox_log(o, LOG_LEVEL_WARN, "%s confirmed: uid=%" PRIu32 " voters=%u position=%" PRIu64,
-		   s->inquiry.retires ? "retirement" : "loss", g.uid, voters_count(&g.voters),
-		   g.base_index);
-	s->inquiry.state = INQUIRY_BEGINS;
-	s->inquiry.until_us = s->now_us + BEGINS_US;
-	lineage_adopt(s, &g, o);
+	outbox_log(outbox, LOG_LEVEL_WARN,
+		   "%s confirmed: uid=%" PRIu32 " voters=%u position=%" PRIu64,
+		   s->recovery.is_retire ? "retirement" : "loss", gen.uid,
+		   voters_voting_count(&gen.voters), gen.base_index);
+	s->recovery.phase = RECOVERY_ELECTING;
+	s->recovery.deadline_us = s->now_us + ELECTION_WAIT_US;
+	generation_sync_adopt(s, &gen, outbox);
 }
 
-static void decide(struct store *s, struct outbox *o)
+static void decide(struct embedded_store *s, struct outbox *outbox)
 {
-	struct say t = {.len = 0};
-	uint64_t facts;
+	struct reply_text text = {.len = 0};
+	uint64_t digest;
 
-	if (refuse_early(s, o))
+	if (reject_if_not_applicable(s, outbox))
 		return;
-	if (!s->inquiry.retires && birth_waits(s)) {
-		decide_end(s, o);
-		return;
-	}
-	if (s->inquiry.retires ? refuse_retiring(s, &t) : refuse_loss(s, &t)) {
-		refuse(s, EXIT_OTHER, &t, o);
+	if (!s->recovery.is_retire && bootstrap_is_stalled(s)) {
+		decide_bootstrap_abort(s, outbox);
 		return;
 	}
-	facts = facts_of(s);
-	if (!s->inquiry.acts) {
-		if (s->inquiry.retires)
-			say_retiring(s, &t);
+	if (s->recovery.is_retire ? cannot_retire(s, &text) : cannot_confirm_loss(s, &text)) {
+		reject(s, EXIT_ERROR, &text, outbox);
+		return;
+	}
+	digest = preview_digest(s);
+	if (!s->recovery.confirmed) {
+		if (s->recovery.is_retire)
+			describe_retirement(s, &text);
 		else
-			say_loss(s, &t);
-		answer_text(s, facts, &t, o);
-	} else if (facts != s->inquiry.facts) {
-		say(&t, "what you were told has changed since: look again");
-		refuse(s, EXIT_OTHER, &t, o);
+			describe_loss(s, &text);
+		respond_with_text(s, digest, &text, outbox);
+	} else if (digest != s->recovery.preview_digest) {
+		append(&text, "what you were told has changed since: look again");
+		reject(s, EXIT_ERROR, &text, outbox);
 	} else {
-		act(s, o);
+		begin_generation(s, outbox);
 	}
 }
 
-static void look_begun(struct store *s, struct outbox *o)
+static void respond_when_elected(struct embedded_store *s, struct outbox *outbox)
 {
-	const struct generation *g = &s->wal.generation;
-	bool led = generation_of_term(log_last_term(&s->raft.log)) == g->number &&
-		   !id_is_none(s->raft.leader);
-	struct say t = {.len = 0};
+	const struct generation *gen = &s->wal.generation;
+	bool has_leader = generation_of_term(log_last_term(&s->raft.log)) == gen->number &&
+			  !id_is_none(s->raft.leader);
+	struct reply_text text = {.len = 0};
 
-	if (!led && s->inquiry.until_us > s->now_us)
+	if (!has_leader && s->recovery.deadline_us > s->now_us)
 		return;
-	say(&t, "generation %" PRIu64 " %s: ", g->number,
-	    led ? "began" : "is made, but nobody leads it yet");
-	if (led) {
-		say_node(s, &t, s->raft.leader_node);
-		say(&t, " leads");
+	append(&text, "generation %" PRIu64 " %s: ", gen->number,
+	       has_leader ? "began" : "is made, but nobody leads it yet");
+	if (has_leader) {
+		append_node(s, &text, s->raft.leader_node);
+		append(&text, " leads");
 	} else {
-		say(&t, "every voter that is left must be reached");
+		append(&text, "every voter that is left must be reached");
 	}
-	answer_text(s, 0, &t, o);
+	respond_with_text(s, 0, &text, outbox);
 }
 
 /* ---- events ---- */
 
-void loss_said(struct store *s, const struct peer *from, const struct message *m)
+void quorum_recovery_handle_probe_response(struct embedded_store *s, const struct peer *from,
+					   const struct raft_message *msg)
 {
-	struct inquiry *q = &s->inquiry;
-	struct answerer *a;
+	struct quorum_recovery *recovery = &s->recovery;
+	struct recovery_response *response;
 
-	if (q->state != INQUIRY_ASKS || m->say.token != q->token || said_by(s, from->id) != NULL ||
-	    q->saids == 2 * STORE_REPLICAS_MAX)
+	if (recovery->phase != RECOVERY_PROBING ||
+	    msg->probe_response.token != recovery->probe_token ||
+	    find_response(s, from->id) != NULL ||
+	    recovery->response_count == 2 * STORE_REPLICAS_MAX)
 		return;
-	a = &q->said[q->saids++];
-	*a = (struct answerer){.node = from->id,
-			       .voter = m->from,
-			       .last = m->say.last,
-			       .last_term = m->say.last_term,
-			       .led = m->say.led,
-			       .count = m->say.count};
-	memcpy(a->here, m->say.here, sizeof(a->here));
+	response = &recovery->responses[recovery->response_count++];
+	*response = (struct recovery_response){.node = from->id,
+					       .voter = msg->from,
+					       .last_index = msg->probe_response.last_index,
+					       .last_term = msg->probe_response.last_term,
+					       .has_leader = msg->probe_response.has_leader,
+					       .alive_count = msg->probe_response.count};
+	memcpy(response->alive, msg->probe_response.alive, sizeof(response->alive));
 }
 
-static void ask_all(struct store *s, struct outbox *o)
+static void probe_all(struct embedded_store *s, struct outbox *outbox)
 {
-	for (uint32_t i = 0; i < s->roster.count; i++) {
-		const struct known *k = &s->roster.known[i];
-		struct message m = {.kind = MESSAGE_ASK, .ask.token = s->inquiry.token};
-		struct peer to = {.id = k->node, .addr = k->addr};
+	for (uint32_t i = 0; i < s->known_nodes.count; i++) {
+		const struct known_node *known = &s->known_nodes.nodes[i];
+		struct raft_message msg = {.kind = RAFT_PROBE,
+					   .probe.token = s->recovery.probe_token};
+		struct peer to = {.id = known->node, .addr = known->addr};
 
-		if (id_same(k->node, s->cfg.self) || said_by(s, k->node) != NULL ||
-		    (!known_is_scheduler(k) &&
-		     voters_find_node(&s->raft.voters, k->node) == VOTERS_NONE))
+		if (id_equal(known->node, s->cfg.self) || find_response(s, known->node) != NULL ||
+		    (!known_node_is_scheduler(known) &&
+		     voters_find_node(&s->raft.voters, known->node) == VOTERS_NONE))
 			continue;
-		lineage_post(s, &to, &m, o);
+		generation_sync_send(s, &to, &msg, outbox);
 	}
 }
 
-static bool take_arguments(struct inquiry *q, struct bytes arguments)
+static bool decode_arguments(struct quorum_recovery *recovery, struct bytes arguments)
 {
 	struct unpack u;
 	uint32_t fields, count;
 
 	unpack_init(&u, arguments);
 	fields = unpack_array(&u, 3);
-	q->acts = unpack_bool(&u);
-	q->facts = unpack_u64(&u);
+	recovery->confirmed = unpack_bool(&u);
+	recovery->preview_digest = unpack_u64(&u);
 	count = unpack_array(&u, 0);
 	if (count > STORE_REPLICAS_MAX)
 		return false;
-	q->names = count;
+	recovery->name_count = count;
 	for (uint32_t i = 0; i < count; i++)
-		unpack_str(&u, q->name[i], sizeof(q->name[i]));
+		unpack_str(&u, recovery->names[i], sizeof(recovery->names[i]));
 	if (unpack_err(&u) == OK)
-		unpack_rest(&u, fields - 3);
+		unpack_skip(&u, fields - 3);
 	return unpack_err(&u) == OK;
 }
 
-void loss_call(struct store *s, const struct event *e, struct outbox *o)
+void quorum_recovery_handle_request(struct embedded_store *s, const struct event *event,
+				    struct outbox *outbox)
 {
-	struct inquiry q = {.state = INQUIRY_ASKS,
-			    .to = e->frame.peer,
-			    .purpose = e->frame.purpose,
-			    .request = e->frame.request,
-			    .uid = e->frame.uid};
-	struct inquiry before = s->inquiry;
-	struct call call;
+	struct quorum_recovery recovery = {.phase = RECOVERY_PROBING,
+					   .client = event->frame.peer,
+					   .purpose = event->frame.purpose,
+					   .request_id = event->frame.request_id,
+					   .uid = event->frame.uid};
+	struct quorum_recovery before = s->recovery;
+	struct rpc_request request;
 
-	if (call_get(e->frame.body, &call) != OK ||
-	    (call.verb != CALL_CONFIRM_LOSS && call.verb != CALL_RETIRE))
+	if (rpc_request_decode(event->frame.body, &request) != OK ||
+	    (request.method != RPC_CONFIRM_LOSS && request.method != RPC_RETIRE))
 		return;
-	q.retires = call.verb == CALL_RETIRE;
-	if (before.state != INQUIRY_NONE || !take_arguments(&q, call.arguments)) {
-		const char *why = before.state != INQUIRY_NONE ? "somebody else confirms just now"
-							       : "the request could not be read";
+	recovery.is_retire = request.method == RPC_RETIRE;
+	if (before.phase != RECOVERY_IDLE || !decode_arguments(&recovery, request.arguments)) {
+		const char *reason = before.phase != RECOVERY_IDLE
+					     ? "somebody else confirms just now"
+					     : "the request could not be read";
 
-		s->inquiry = q;
-		answer(s, before.state != INQUIRY_NONE ? EXIT_OTHER : EXIT_USAGE, (struct bytes){0},
-		       why, o);
-		s->inquiry = before;
+		s->recovery = recovery;
+		respond(s, before.phase != RECOVERY_IDLE ? EXIT_ERROR : EXIT_USAGE,
+			(struct bytes){0}, reason, outbox);
+		s->recovery = before;
 		return;
 	}
-	q.token = rng_next(&s->rng);
-	q.token = q.token == 0 ? 1 : q.token;
-	q.ask_us = s->now_us;
-	q.until_us = s->now_us + ASKS_US;
-	s->inquiry = q;
-	(void)refuse_early(s, o);
+	recovery.probe_token = rng_next(&s->rng);
+	recovery.probe_token = recovery.probe_token == 0 ? 1 : recovery.probe_token;
+	recovery.next_probe_us = s->now_us;
+	recovery.deadline_us = s->now_us + PROBE_DURATION_US;
+	s->recovery = recovery;
+	(void)reject_if_not_applicable(s, outbox);
 }
 
-void loss_turn(struct store *s, struct outbox *o)
+void quorum_recovery_turn(struct embedded_store *s, struct outbox *outbox)
 {
-	struct inquiry *q = &s->inquiry;
+	struct quorum_recovery *recovery = &s->recovery;
 
-	watch_majority(s);
-	if (q->state == INQUIRY_BEGINS) {
-		look_begun(s, o);
-	} else if (q->state == INQUIRY_ASKS && q->until_us <= s->now_us) {
-		decide(s, o);
-	} else if (q->state == INQUIRY_ASKS && q->ask_us <= s->now_us) {
-		q->ask_us = s->now_us + ASK_US;
-		ask_all(s, o);
+	track_quorum_loss(s);
+	if (recovery->phase == RECOVERY_ELECTING) {
+		respond_when_elected(s, outbox);
+	} else if (recovery->phase == RECOVERY_PROBING && recovery->deadline_us <= s->now_us) {
+		decide(s, outbox);
+	} else if (recovery->phase == RECOVERY_PROBING && recovery->next_probe_us <= s->now_us) {
+		recovery->next_probe_us = s->now_us + PROBE_INTERVAL_US;
+		probe_all(s, outbox);
 	}
 }
 
-uint64_t loss_deadline_us(const struct store *s)
+uint64_t quorum_recovery_deadline_us(const struct embedded_store *s)
 {
-	const struct inquiry *q = &s->inquiry;
-	uint64_t at = q->state == INQUIRY_NONE ? UINT64_MAX : q->until_us;
+	const struct quorum_recovery *recovery = &s->recovery;
+	uint64_t deadline_us =
+		recovery->phase == RECOVERY_IDLE ? UINT64_MAX : recovery->deadline_us;
 
-	return q->state == INQUIRY_ASKS && q->ask_us < at ? q->ask_us : at;
+	return recovery->phase == RECOVERY_PROBING && recovery->next_probe_us < deadline_us
+		       ? recovery->next_probe_us
+		       : deadline_us;
 }

@@ -18,7 +18,7 @@
 #include "sched/state/kv.h"
 #include "sched/store/raft/voters.h"
 
-struct snapshot_head {
+struct snapshot_header {
 	struct id store;
 	struct epoch epoch; /* of the last entry in it */
 	uint64_t index;
@@ -34,49 +34,49 @@ struct snapshot_name snapshot_name(uint64_t index);
 /* ---- writing ---- */
 
 struct snapshot_writer {
-	struct snapshot_head head;
+	struct snapshot_header header;
 	struct kv *frozen; /* what is left to write; NULL: nothing is being written */
 	uint64_t offset;
-	uint32_t pieces;
-	bool waits; /* for its sync: the disk gets no more than a little at one time, for the log uses it too */
-	bool ended;
+	uint32_t chunk_count;
+	bool awaiting_sync; /* for its sync: the disk gets no more than a little at one time, for the log uses it too */
+	bool complete;
 };
 
-void snapshot_begin(struct snapshot_writer *w, const struct snapshot_head *head,
-		    const struct kv *kv);
+void snapshot_writer_init(struct snapshot_writer *w, const struct snapshot_header *header,
+			  const struct kv *kv);
 /* One piece more. Some, and the last, ask for a sync with `token`: until that has come, none is written. */
-void snapshot_write(struct snapshot_writer *w, const uint8_t key[32], uint64_t token,
-		    struct outbox *o);
-void snapshot_end(struct snapshot_writer *w); /* lets go of the frozen map */
+void snapshot_write_chunk(struct snapshot_writer *w, const uint8_t key[32], uint64_t token,
+			  struct outbox *outbox);
+void snapshot_writer_fini(struct snapshot_writer *w); /* lets go of the frozen map */
 
 /* ---- reading ---- */
 
 struct snapshot_reader {
-	const uint8_t *key; /* NULL: a witness, checks only */
-	struct kv *kv;      /* filled; NULL for a witness */
-	struct buffer left; /* the beginning of a record */
-	struct snapshot_head head;
-	uint32_t pieces;
-	bool begun;
-	bool ended;
+	const uint8_t *key;    /* NULL: a witness, checks only */
+	struct kv *kv;         /* filled; NULL for a witness */
+	struct buffer partial; /* the beginning of a record */
+	struct snapshot_header header;
+	uint32_t chunk_count;
+	bool has_header;
+	bool complete;
 };
 
 void snapshot_reader_init(struct snapshot_reader *r, const uint8_t *key);
 void snapshot_reader_fini(struct snapshot_reader *r);
 /* The file's next bytes. */
-MUST_USE enum err snapshot_read(struct snapshot_reader *r, struct bytes more);
+MUST_USE enum err snapshot_read(struct snapshot_reader *r, struct bytes data);
 
 /* ---- at start ---- */
 
-struct snapshot_found {
-	struct snapshot_head head; /* index 0: there is none */
-	struct kv *kv;             /* the caller's; NULL when none, and for a witness */
+struct snapshot_loaded {
+	struct snapshot_header header; /* index 0: there is none */
+	struct kv *kv;                 /* the caller's; NULL when none, and for a witness */
 	uint64_t size;
-	uint64_t other[16]; /* positions of files that are to go */
-	uint32_t others;
+	uint64_t stale[16]; /* positions of files that are to go */
+	uint32_t stale_count;
 };
 /* The newest whole one. */
-MUST_USE enum err snapshot_find(const struct disk *disk, const uint8_t *key,
-				struct snapshot_found *found, char why[200]);
+MUST_USE enum err snapshot_load_latest(const struct disk_reader *disk, const uint8_t *key,
+				       struct snapshot_loaded *loaded, char error[200]);
 
 #endif

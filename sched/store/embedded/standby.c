@@ -5,94 +5,97 @@
 #include "core/base/must.h"
 #include "sched/store/embedded/internal.h"
 
-static void move_marks(struct store *s)
+static void sample_commit_index(struct embedded_store *s)
 {
 	const struct raft *r = &s->raft;
 
 	if (!s->standbys_told)
-		s->mark[0] = s->mark[1] = r->lead_index; /* of this term at least */
+		s->mark[0] = s->mark[1] = r->term_start_index; /* of this term at least */
 	else if (s->mark_us + r->cfg.election_min_us > s->now_us)
 		return;
 	s->mark_us = s->now_us;
 	s->mark[1] = s->mark[0];
-	if (r->commit > s->mark[0])
-		s->mark[0] = r->commit;
+	if (r->commit_index > s->mark[0])
+		s->mark[0] = r->commit_index;
 }
 
-bool standby_is_current(const struct store *s, const struct follower *f)
+bool standby_is_caught_up(const struct embedded_store *s, const struct raft_progress *follower)
 {
-	must(raft_leads(&s->raft));
-	return f->match >= s->mark[1] && f->match >= s->raft.lead_index;
+	must(raft_is_leader(&s->raft));
+	return follower->match_index >= s->mark[1] &&
+	       follower->match_index >= s->raft.term_start_index;
 }
 
-static uint32_t gather(struct store *s, struct standby out[STORE_REPLICAS_MAX])
+static uint32_t collect_standbys(struct embedded_store *s, struct standby out[STORE_REPLICAS_MAX])
 {
 	const struct raft *r = &s->raft;
 	uint32_t count = 0;
 
 	for (uint32_t i = 0; i < r->voters.count; i++) {
-		const struct seat *seat = &r->voters.seat[i];
-		const struct follower *f = raft_follower(&s->raft, seat->voter);
+		const struct raft_member *member = &r->voters.members[i];
+		const struct raft_progress *follower = raft_find_progress(&s->raft, member->voter);
 
-		if (!seat->scheduler || f == NULL)
+		if (!member->scheduler || follower == NULL)
 			continue;
 		out[count++] = (struct standby){
-			.node = seat->node,
-			.votes = seat->votes && !seat->goes,
-			.heard = f->heard_us + r->cfg.election_min_us > s->now_us,
-			.current = standby_is_current(s, f),
+			.node = member->node,
+			.is_voter = member->votes && !member->outgoing,
+			.reachable = follower->last_contact_us + r->cfg.election_min_us > s->now_us,
+			.caught_up = standby_is_caught_up(s, follower),
 		};
 	}
 	return count;
 }
 
 /* Without us, those that are heard decide. */
-static bool is_quorum_without_us(struct store *s)
+static bool has_quorum_without_leader(struct embedded_store *s)
 {
 	struct raft *r = &s->raft;
-	bool heard[STORE_REPLICAS_MAX] = {false};
+	bool responsive[STORE_REPLICAS_MAX] = {false};
 
 	for (uint32_t i = 0; i < r->voters.count; i++) {
-		const struct follower *f = raft_follower(r, r->voters.seat[i].voter);
+		const struct raft_progress *follower =
+			raft_find_progress(r, r->voters.members[i].voter);
 
-		heard[i] = f != NULL && f->heard_us + r->cfg.election_max_us > s->now_us;
+		responsive[i] = follower != NULL &&
+				follower->last_contact_us + r->cfg.election_max_us > s->now_us;
 	}
-	return voters_agree(&r->voters, heard);
+	return voters_have_quorum(&r->voters, responsive);
 }
 
-static bool same(const struct standby *a, const struct standby *b)
+static bool same_standby(const struct standby *a, const struct standby *b)
 {
-	return id_same(a->node, b->node) && a->votes == b->votes && a->heard == b->heard &&
-	       a->current == b->current;
+	return id_equal(a->node, b->node) && a->is_voter == b->is_voter &&
+	       a->reachable == b->reachable && a->caught_up == b->caught_up;
 }
 
-void standby_turn(struct store *s, struct outbox *o)
+void standby_turn(struct embedded_store *s, struct outbox *outbox)
 {
-	struct standby now[STORE_REPLICAS_MAX];
-	struct tell t = {.kind = TELL_STANDBYS};
+	struct standby current[STORE_REPLICAS_MAX];
+	struct notification notification = {.kind = NOTIFY_STANDBYS};
 	bool changed = !s->standbys_told;
 	uint32_t count;
 	bool quorum;
 
-	if (!commits_serves(s)) {
+	if (!embedded_is_serving(s)) {
 		s->standbys_told = false;
 		return;
 	}
-	move_marks(s);
-	count = gather(s, now);
-	quorum = is_quorum_without_us(s);
+	sample_commit_index(s);
+	count = collect_standbys(s, current);
+	quorum = has_quorum_without_leader(s);
 	changed = changed || count != s->standby_count || quorum != s->standby_quorum;
 	for (uint32_t i = 0; i < count && !changed; i++)
-		changed = !same(&now[i], &s->standbys[i]);
+		changed = !same_standby(&current[i], &s->standbys[i]);
 	if (!changed)
 		return;
 	for (uint32_t i = 0; i < count; i++)
-		s->standbys[i] = now[i];
+		s->standbys[i] = current[i];
 	s->standby_count = count;
 	s->standby_quorum = quorum;
 	s->standbys_told = true;
-	t.standbys.quorum = quorum;
-	t.standbys.list = s->standbys;
-	t.standbys.count = count;
-	outbox_tell(o, &t);
+	notification.standbys.has_quorum = quorum;
+	notification.standbys.list = s->standbys;
+	notification.standbys.count = count;
+	outbox_notify(outbox, &notification);
 }

@@ -10,110 +10,112 @@
 #include "core/proto/node_info.h"
 #include "sched/store/embedded/internal.h"
 
-#define RETRY_FULL_US 1000000u
+#define DISK_FULL_RETRY_US 1000000u
 
-bool store_is_scheduler(const struct store *s)
+bool embedded_is_scheduler(const struct embedded_store *s)
 {
 	return (s->cfg.roles & ROLE_SCHEDULER) != 0;
 }
 
-uint64_t store_errand(struct store *s, enum errand what)
+uint64_t embedded_new_disk_token(struct embedded_store *s, enum embedded_disk_op op)
 {
-	return ++s->errands << 3 | (uint64_t)what;
+	return ++s->disk_op_count << 3 | (uint64_t)op;
 }
 
 /* ---- opening ---- */
 
-static void fill_defaults(struct store_config *c)
+static void fill_defaults(struct embedded_config *cfg)
 {
-	c->heartbeat_ms = c->heartbeat_ms == 0 ? 50 : c->heartbeat_ms;
-	c->election_min_ms = c->election_min_ms == 0 ? 300 : c->election_min_ms;
-	c->election_max_ms = c->election_max_ms == 0 ? 600 : c->election_max_ms;
-	c->replace_after_ms = c->replace_after_ms == 0 ? 600000 : c->replace_after_ms;
-	c->wal_file = c->wal_file == 0 ? WAL_FILE_MAX : c->wal_file;
-	c->change_every_ms = c->change_every_ms == 0 ? 60000 : c->change_every_ms;
-	c->voters = c->voters == 0 ? 3 : c->voters;
-	c->level = c->level == 0 ? LEVEL_NOW : c->level;
-	c->confirm_after_ms = c->confirm_after_ms == 0 ? 30000 : c->confirm_after_ms;
-	if (c->election_max_ms < c->election_min_ms)
-		c->election_max_ms = c->election_min_ms;
+	cfg->heartbeat_ms = cfg->heartbeat_ms == 0 ? 50 : cfg->heartbeat_ms;
+	cfg->election_min_ms = cfg->election_min_ms == 0 ? 300 : cfg->election_min_ms;
+	cfg->election_max_ms = cfg->election_max_ms == 0 ? 600 : cfg->election_max_ms;
+	cfg->replace_after_ms = cfg->replace_after_ms == 0 ? 600000 : cfg->replace_after_ms;
+	cfg->wal_file_size = cfg->wal_file_size == 0 ? WAL_FILE_MAX : cfg->wal_file_size;
+	cfg->change_interval_ms = cfg->change_interval_ms == 0 ? 60000 : cfg->change_interval_ms;
+	cfg->target_voters = cfg->target_voters == 0 ? 3 : cfg->target_voters;
+	cfg->schema_version = cfg->schema_version == 0 ? SCHEMA_LATEST : cfg->schema_version;
+	cfg->confirm_after_ms = cfg->confirm_after_ms == 0 ? 30000 : cfg->confirm_after_ms;
+	if (cfg->election_max_ms < cfg->election_min_ms)
+		cfg->election_max_ms = cfg->election_min_ms;
 }
 
-static void init(struct store *s, const struct store_config *cfg, uint64_t now_us)
+static void init(struct embedded_store *s, const struct embedded_config *cfg, uint64_t now_us)
 {
-	struct raft_config rc = {.node = cfg->self};
+	struct raft_config raft_cfg = {.node = cfg->self};
 
 	s->cfg = *cfg;
 	fill_defaults(&s->cfg);
 	s->now_us = now_us;
 	rng_init(&s->rng, cfg->seed);
 	wal_init(&s->wal);
-	rc.witness = !store_is_scheduler(s);
-	rc.heartbeat_us = (uint64_t)s->cfg.heartbeat_ms * 1000;
-	rc.election_min_us = (uint64_t)s->cfg.election_min_ms * 1000;
-	rc.election_max_us = (uint64_t)s->cfg.election_max_ms * 1000;
-	s->wal.file_max = s->cfg.wal_file;
-	raft_init(&s->raft, &rc, &s->rng, &s->roster, &s->wal);
+	raft_cfg.witness = !embedded_is_scheduler(s);
+	raft_cfg.heartbeat_us = (uint64_t)s->cfg.heartbeat_ms * 1000;
+	raft_cfg.election_min_us = (uint64_t)s->cfg.election_min_ms * 1000;
+	raft_cfg.election_max_us = (uint64_t)s->cfg.election_max_ms * 1000;
+	s->wal.file_max = s->cfg.wal_file_size;
+	raft_init(&s->raft, &raft_cfg, &s->rng, &s->known_nodes, &s->wal);
 	buffer_init(&s->scratch, FRAME_MAX);
-	buffer_init(&s->plain, FRAME_MAX);
+	buffer_init(&s->plaintext, FRAME_MAX);
 }
 
 /* What earlier lives left, then this start: a higher boot count, to be synced before we speak. */
-static enum err restore(struct store *s, const struct disk *disk, char why[200])
+static enum err restore(struct embedded_store *s, const struct disk_reader *disk, char error[200])
 {
-	const uint8_t *key = store_is_scheduler(s) ? s->cfg.keyring->store_key : NULL;
-	struct snapshot_found found;
-	enum err err = snapshot_find(disk, key, &found, why);
+	const uint8_t *key = embedded_is_scheduler(s) ? s->cfg.keyring->store_key : NULL;
+	struct snapshot_loaded found;
+	enum err err = snapshot_load_latest(disk, key, &found, error);
 
 	if (err != OK)
 		return err;
 	s->kv = found.kv == NULL ? kv_open(STATE_MAX) : found.kv;
-	err = wal_read(&s->wal, disk, &s->raft.log, found.head.index, found.head.epoch.term, why);
+	err = wal_load(&s->wal, disk, &s->raft.log, found.header.index, found.header.epoch.term,
+		       error);
 	if (err != OK)
 		return err;
-	memcpy(s->stale_snapshots, found.other, sizeof(found.other));
-	s->stale_count = found.others;
-	if (!wal_is_made(&s->wal)) {
-		if (found.head.index == 0)
+	memcpy(s->stale_snapshots, found.stale, sizeof(found.stale));
+	s->stale_count = found.stale_count;
+	if (!wal_exists(&s->wal)) {
+		if (found.header.index == 0)
 			return OK;
-		snprintf(why, 200,
+		snprintf(error, 200,
 			 "%s is there, but no log store/wal-*: remove store/ to let this node "
 			 "join anew",
-			 snapshot_name(found.head.index).s);
+			 snapshot_name(found.header.index).s);
 		return ERR_CORRUPT;
 	}
-	if (found.head.index != 0 && !id_same(found.head.store, s->wal.store)) {
-		snprintf(why, 200, "%s is of another store than store/wal-*",
-			 snapshot_name(found.head.index).s);
+	if (found.header.index != 0 && !id_equal(found.header.store, s->wal.store)) {
+		snprintf(error, 200, "%s is of another store than store/wal-*",
+			 snapshot_name(found.header.index).s);
 		return ERR_CORRUPT;
 	}
-	s->snapshot = found.head;
+	s->snapshot = found.header;
 	s->snapshot_size = found.size;
-	s->snapshot_read = found.head.index != 0;
-	s->applied = found.head.index;
-	s->applied_term = found.head.epoch.term;
-	s->restored = found.head.index != 0 && store_is_scheduler(s);
-	raft_restore(&s->raft, &found.head.voters, found.head.voters_index, s->now_us);
+	s->snapshot_read = found.header.index != 0;
+	s->applied = found.header.index;
+	s->applied_term = found.header.epoch.term;
+	s->restored_pending = found.header.index != 0 && embedded_is_scheduler(s);
+	raft_restore(&s->raft, &found.header.voters, found.header.voters_index, s->now_us);
 	s->wal.state.boot++;
-	wal_put_state(&s->wal);
-	s->raft.state_puts++;
+	wal_append_state(&s->wal);
+	s->raft.state_seq++;
 	return OK;
 }
 
-struct store *store_open(const struct store_config *cfg, const struct disk *disk, uint64_t now_us,
-			 char why[200])
+struct embedded_store *embedded_open(const struct embedded_config *cfg,
+				     const struct disk_reader *disk, uint64_t now_us,
+				     char error[200])
 {
-	struct store *s = calloc(1, sizeof(*s));
+	struct embedded_store *s = calloc(1, sizeof(*s));
 
 	must(s != NULL);
 	must(cfg->keyring != NULL);
 	init(s, cfg, now_us);
-	if (restore(s, disk, why) != OK) {
-		store_close(s);
+	if (restore(s, disk, error) != OK) {
+		embedded_close(s);
 		return NULL;
 	}
-	birth_open(s, disk);
-	lineage_open(s, disk);
+	bootstrap_init(s, disk);
+	generation_sync_init(s, disk);
 	s->hello_us = now_us;
 	s->empty_us = now_us;
 	s->old_lost_us = now_us;
@@ -121,348 +123,356 @@ struct store *store_open(const struct store_config *cfg, const struct disk *disk
 	return s;
 }
 
-void store_close(struct store *s)
+void embedded_close(struct embedded_store *s)
 {
 	if (s == NULL)
 		return;
-	snapshot_end(&s->writer);
+	snapshot_writer_fini(&s->writer);
 	kv_close(s->withering);
-	ship_forget(s);
+	snapshot_transfer_end_receive(s);
 	raft_fini(&s->raft);
 	wal_fini(&s->wal);
 	kv_close(s->kv);
 	buffer_fini(&s->scratch);
-	buffer_fini(&s->plain);
-	commits_forget(s);
+	buffer_fini(&s->plaintext);
+	commits_fini(s);
 	free(s);
 }
 
 /* ---- events ---- */
 
-static void tell_fault(enum err err, const char *why, struct outbox *o)
+static void notify_fault(enum err err, const char *reason, struct outbox *outbox)
 {
-	struct tell t = {.kind = TELL_FAULT};
+	struct notification notification = {.kind = NOTIFY_FAULT};
 
-	t.fault.err = err;
-	t.fault.why = bytes_str(why);
-	outbox_tell(o, &t);
+	notification.fault.err = err;
+	notification.fault.reason = bytes_str(reason);
+	outbox_notify(outbox, &notification);
 }
 
-void store_fail(struct store *s, enum err err, const char *why, struct outbox *o)
+void embedded_fail(struct embedded_store *s, enum err err, const char *reason,
+		   struct outbox *outbox)
 {
 	if (s->fault != OK)
 		return;
 	s->fault = err;
-	outbox_log(o, LOG_LEVEL_ERROR, "store failed: reason=\"%s: %s\"", why, err_text(err));
-	tell_fault(err, why, o);
-	outbox_exit(o, EXIT_FAILURE);
+	outbox_log(outbox, LOG_LEVEL_ERROR, "store failed: reason=\"%s: %s\"", reason,
+		   err_text(err));
+	notify_fault(err, reason, outbox);
+	outbox_exit(outbox, EXIT_FAILURE);
 }
 
-static bool is_for_us(struct store *s, const struct peer *from, const struct message *m,
-		      struct outbox *o)
+static bool admit_message(struct embedded_store *s, const struct peer *from,
+			  const struct raft_message *msg, struct outbox *outbox)
 {
-	uint32_t at = voters_find(&s->raft.voters, m->from);
+	uint32_t slot = voters_find(&s->raft.voters, msg->from);
 
-	if (!wal_is_made(&s->wal) || !s->awake || !id_same(m->store, s->wal.store) ||
-	    m->generation != generation_mark(&s->wal.generation) ||
-	    generation_of_term(m->term) != s->wal.generation.number ||
-	    !id_same(m->to, s->wal.voter) || id_is_none(m->from))
+	if (!wal_exists(&s->wal) || !s->boot_synced || !id_equal(msg->store, s->wal.store) ||
+	    msg->generation_tag != generation_tag(&s->wal.generation) ||
+	    generation_of_term(msg->term) != s->wal.generation.number ||
+	    !id_equal(msg->to, s->wal.voter) || id_is_none(msg->from))
 		return false;
-	if (id_same(m->from, s->wal.voter)) {
-		starts_heard_self(s, from, m, o);
+	if (id_equal(msg->from, s->wal.voter)) {
+		clone_handle_own_id(s, from, msg, outbox);
 		return false;
 	}
 	/* A seat's voter speaks from its own node. */
-	if (at != VOTERS_NONE && !id_same(s->raft.voters.seat[at].node, from->id))
+	if (slot != VOTERS_NONE && !id_equal(s->raft.voters.members[slot].node, from->id))
 		return false;
-	return starts_is_true(s, from, m, o) && !starts_are_two(s, m, o) &&
-	       raft_may_speak(&s->raft, m);
+	return clone_check_sender(s, from, msg, outbox) &&
+	       !clone_detect_second_leader(s, msg, outbox) && raft_accepts_sender(&s->raft, msg);
 }
 
-static void step_frame(struct store *s, const struct event *e, struct outbox *o)
+static void handle_frame(struct embedded_store *s, const struct event *event, struct outbox *outbox)
 {
-	const struct peer *from = &e->frame.peer;
-	struct message m;
+	const struct peer *from = &event->frame.peer;
+	struct raft_message msg;
 
-	if (e->frame.type != FRAME_STORE || id_same(from->id, s->cfg.self))
+	if (event->frame.type != FRAME_STORE || id_equal(from->id, s->cfg.self))
 		return;
-	if (message_get(e->frame.body, &m) != OK) {
+	if (raft_message_decode(event->frame.body, &msg) != OK) {
 		s->malformed++;
 		return;
 	}
-	if (m.kind >= MESSAGE_GENERATION) {
-		lineage_step(s, from, &m, o);
+	if (msg.kind >= RAFT_GENERATION) {
+		generation_sync_step(s, from, &msg, outbox);
 		return;
 	}
-	if (wal_is_made(&s->wal) && id_same(m.store, s->wal.store) && m.generation != 0 &&
-	    m.generation != generation_mark(&s->wal.generation)) {
-		lineage_mismatch(s, from, &m, o);
-		s->refusals++;
+	if (wal_exists(&s->wal) && id_equal(msg.store, s->wal.store) && msg.generation_tag != 0 &&
+	    msg.generation_tag != generation_tag(&s->wal.generation)) {
+		generation_sync_handle_mismatch(s, from, &msg, outbox);
+		s->rejected++;
 		return;
 	}
-	if (m.kind >= MESSAGE_HELLO && m.kind <= MESSAGE_WITHDRAWN) {
-		birth_step(s, from, &m, o);
+	if (msg.kind >= RAFT_HELLO && msg.kind <= RAFT_BOOTSTRAP_WITHDRAW) {
+		bootstrap_step(s, from, &msg, outbox);
 		return;
 	}
-	if (!is_for_us(s, from, &m, o)) {
-		s->refusals++;
+	if (!admit_message(s, from, &msg, outbox)) {
+		s->rejected++;
 		return;
 	}
-	if (m.kind == MESSAGE_SNAPSHOT || m.kind == MESSAGE_SNAPSHOTTED)
-		ship_step(s, from, &m, o);
-	else if (m.kind == MESSAGE_GIVE_UP || m.kind == MESSAGE_GIVEN_UP)
-		parting_step(s, from, &m, o);
-	else if (m.kind == MESSAGE_COPIED)
-		starts_step(s, &m, o);
+	if (msg.kind == RAFT_INSTALL_SNAPSHOT || msg.kind == RAFT_INSTALL_SNAPSHOT_RESPONSE)
+		snapshot_transfer_step(s, from, &msg, outbox);
+	else if (msg.kind == RAFT_LEAVE || msg.kind == RAFT_LEAVE_RESPONSE)
+		leave_step(s, from, &msg, outbox);
+	else if (msg.kind == RAFT_CLONE_NOTICE)
+		clone_handle_notice(s, &msg, outbox);
 	else
-		raft_step(&s->raft, from, &m, o);
-	starts_forgot(s, o);
+		raft_step(&s->raft, from, &msg, outbox);
+	clone_check_lost_entries(s, outbox);
 }
 
-static void step_full(struct store *s, struct outbox *o)
+static void handle_disk_full(struct embedded_store *s, struct outbox *outbox)
 {
-	s->retry_us = s->now_us + RETRY_FULL_US;
-	if (s->full)
+	s->wal_retry_us = s->now_us + DISK_FULL_RETRY_US;
+	if (s->disk_full)
 		return;
-	s->full = true;
-	raft_hold_back(&s->raft, true);
-	outbox_log(o, LOG_LEVEL_ERROR,
+	s->disk_full = true;
+	raft_set_disk_full(&s->raft, true);
+	outbox_log(outbox, LOG_LEVEL_ERROR,
 		   "disk full: the store stopped; it goes on when there is space");
-	tell_fault(ERR_NO_SPACE, "no space left for the store's log", o);
+	notify_fault(ERR_NO_SPACE, "no space left for the store's log", outbox);
 }
 
-static void step_run(struct store *s, enum err err, struct outbox *o)
+static void handle_wal_sync(struct embedded_store *s, enum err err, struct outbox *outbox)
 {
 	if (err == ERR_NO_SPACE) {
-		step_full(s, o);
+		handle_disk_full(s, outbox);
 		return;
 	}
-	s->run_token = 0;
-	raft_synced(&s->raft);
-	if (s->raft.state_synced == s->raft.state_puts)
-		s->awake = true;
-	if (s->full) {
-		s->full = false;
+	s->wal_token = 0;
+	raft_handle_sync(&s->raft);
+	if (s->raft.state_synced_seq == s->raft.state_seq)
+		s->boot_synced = true;
+	if (s->disk_full) {
+		s->disk_full = false;
 		s->no_room_us = 0;
-		raft_hold_back(&s->raft, false);
-		outbox_log(o, LOG_LEVEL_INFO, "disk has space again: the store goes on");
+		raft_set_disk_full(&s->raft, false);
+		outbox_log(outbox, LOG_LEVEL_INFO, "disk has space again: the store goes on");
 	}
 }
 
-static void step_disk(struct store *s, const struct event *e, struct outbox *o)
+static void handle_disk(struct embedded_store *s, const struct event *event, struct outbox *outbox)
 {
-	if (e->disk.token == 0)
+	if (event->disk.token == 0)
 		return;
-	if (e->disk.err != OK && e->disk.err != ERR_NO_SPACE && e->disk.token != s->aside_token &&
-	    e->disk.token != s->lineage.known_token) {
-		store_fail(s, e->disk.err, "what was written may be lost", o);
+	if (event->disk.err != OK && event->disk.err != ERR_NO_SPACE &&
+	    event->disk.token != s->aside_token &&
+	    event->disk.token != s->generations.write_token) {
+		embedded_fail(s, event->disk.err, "what was written may be lost", outbox);
 		return;
 	}
-	if (e->disk.token == s->lineage.known_token) {
-		lineage_written(s, e->disk.err, o);
-	} else if (e->disk.token == s->aside_token) {
-		aside_moved(s, e->disk.err, o);
-	} else if (e->disk.token == s->run_token) {
-		step_run(s, e->disk.err, o);
-	} else if (e->disk.err == OK) {
-		ship_synced(s, e->disk.token, o);
+	if (event->disk.token == s->generations.write_token) {
+		generation_sync_handle_write(s, event->disk.err, outbox);
+	} else if (event->disk.token == s->aside_token) {
+		quarantine_handle_rename(s, event->disk.err, outbox);
+	} else if (event->disk.token == s->wal_token) {
+		handle_wal_sync(s, event->disk.err, outbox);
+	} else if (event->disk.err == OK) {
+		snapshot_transfer_handle_sync(s, event->disk.token, outbox);
 	} else {
-		ship_found_no_room(s, o);
+		snapshot_transfer_handle_disk_full(s, outbox);
 	}
 }
 
-static void step_tell(struct store *s, const struct event *e, struct outbox *o)
+static void handle_notification(struct embedded_store *s, const struct event *event,
+				struct outbox *outbox)
 {
-	const struct tell *t = &e->tell;
+	const struct notification *notification = &event->notification;
 
-	switch (t->kind) {
-	case TELL_MEMBER:
-		if (id_same(t->member.facts->id, s->cfg.self))
-			memcpy(s->cfg.zone, t->member.facts->zone, sizeof(s->cfg.zone));
-		roster_take(&s->roster, t->member.view, t->member.state, t->member.facts,
-			    s->now_us);
+	switch (notification->kind) {
+	case NOTIFY_MEMBER:
+		if (id_equal(notification->member.info->id, s->cfg.self))
+			memcpy(s->cfg.zone, notification->member.info->zone, sizeof(s->cfg.zone));
+		known_nodes_update(&s->known_nodes, notification->member.view,
+				   notification->member.state, notification->member.info,
+				   s->now_us);
 		break;
-	case TELL_COMMIT:
-		commits_take(s, t, o);
+	case NOTIFY_COMMIT:
+		commits_propose(s, notification, outbox);
 		break;
-	case TELL_FENCE:
-		fences_take(s, t, o);
+	case NOTIFY_FENCE:
+		commits_fence(s, notification, outbox);
 		break;
-	case TELL_RESIGN:
-		if (raft_leads(&s->raft) && !raft_transfer(&s->raft, t->lead.who))
-			outbox_log(o, LOG_LEVEL_WARN,
+	case NOTIFY_TRANSFER_LEADER:
+		if (raft_is_leader(&s->raft) &&
+		    !raft_transfer_leadership(&s->raft, notification->leader.node_id))
+			outbox_log(outbox, LOG_LEVEL_WARN,
 				   "leadership kept: no voter of a scheduler is up to date");
 		break;
-	case TELL_GIVE_UP:
-		parting_take(s, t, o);
+	case NOTIFY_RELEASE_VOTE:
+		leave_begin(s, notification, outbox);
 		break;
-	case TELL_CANDIDATE:
-	case TELL_JOINED:
-	case TELL_NOTICE:
-	case TELL_RESPONSE:
-	case TELL_LEAD:
-	case TELL_COMMITTED:
-	case TELL_APPLIED:
-	case TELL_RESTORED:
-	case TELL_FENCED:
-	case TELL_GENERATION:
-	case TELL_FAULT:
-	case TELL_GIVEN_UP:
-	case TELL_STANDBYS:
-	case TELL_STOP:
-	case TELL_STOPPED:
-	case TELL_MUTE:
-	case TELL_OUTLIVED:
+	case NOTIFY_CANDIDATE:
+	case NOTIFY_JOINED:
+	case NOTIFY_USER_EVENT:
+	case NOTIFY_QUERY_RESPONSE:
+	case NOTIFY_LEADER:
+	case NOTIFY_COMMITTED:
+	case NOTIFY_APPLIED:
+	case NOTIFY_RESTORED:
+	case NOTIFY_FENCED:
+	case NOTIFY_GENERATION:
+	case NOTIFY_FAULT:
+	case NOTIFY_VOTE_RELEASED:
+	case NOTIFY_STANDBYS:
+	case NOTIFY_STOP:
+	case NOTIFY_STOPPED:
+	case NOTIFY_MUTE:
+	case NOTIFY_STALE_BOOT:
 		break;
 	}
 }
 
-static void set_now(struct store *s, uint64_t now_us)
+static void set_now(struct embedded_store *s, uint64_t now_us)
 {
 	if (now_us > s->now_us)
 		s->now_us = now_us;
 	s->raft.now_us = s->now_us;
 }
 
-void store_step(struct store *s, const struct event *e, struct outbox *o)
+void embedded_step(struct embedded_store *s, const struct event *event, struct outbox *outbox)
 {
-	set_now(s, e->now_us);
-	if (e->wall_us != 0)
-		s->wall_us = e->wall_us;
-	if (s->fault != OK ||
-	    (store_is_moving(s) && e->kind != EVENT_DISK && e->kind != EVENT_TELL))
+	set_now(s, event->now_us);
+	if (event->wall_us != 0)
+		s->wall_us = event->wall_us;
+	if (s->fault != OK || (quarantine_in_progress(s) && event->kind != EVENT_DISK &&
+			       event->kind != EVENT_NOTIFICATION))
 		return;
 	/* The other kinds are not for us. */
-	if (e->kind == EVENT_FRAME && e->frame.type == FRAME_CALL)
-		loss_call(s, e, o);
-	else if (e->kind == EVENT_FRAME)
-		step_frame(s, e, o);
-	else if (e->kind == EVENT_LINK && e->link.purpose == PURPOSE_STORE && !e->link.up &&
-		 e->link.broken)
-		raft_broken(&s->raft, e->link.peer.id);
-	else if (e->kind == EVENT_DISK)
-		step_disk(s, e, o);
-	else if (e->kind == EVENT_READ && e->read.token == s->recall_token)
-		recall_read(s, e);
-	else if (e->kind == EVENT_READ)
-		ship_read(s, e, o);
-	else if (e->kind == EVENT_TELL)
-		step_tell(s, e, o);
+	if (event->kind == EVENT_FRAME && event->frame.type == FRAME_REQUEST)
+		quorum_recovery_handle_request(s, event, outbox);
+	else if (event->kind == EVENT_FRAME)
+		handle_frame(s, event, outbox);
+	else if (event->kind == EVENT_LINK && event->link.purpose == PURPOSE_STORE &&
+		 !event->link.up && event->link.broken)
+		raft_handle_link_reset(&s->raft, event->link.peer.id);
+	else if (event->kind == EVENT_DISK)
+		handle_disk(s, event, outbox);
+	else if (event->kind == EVENT_READ && event->read.token == s->readback_token)
+		wal_readback_handle_read(s, event);
+	else if (event->kind == EVENT_READ)
+		snapshot_transfer_handle_read(s, event, outbox);
+	else if (event->kind == EVENT_NOTIFICATION)
+		handle_notification(s, event, outbox);
 }
 
 /* ---- the turn ---- */
 
-static void say_ready(struct store *s, struct outbox *o)
+static void log_ready(struct embedded_store *s, struct outbox *outbox)
 {
-	if (s->ready_said || s->raft.voters.count == 0 || !s->awake)
+	if (s->ready_logged || s->raft.voters.count == 0 || !s->boot_synced)
 		return;
-	s->ready_said = true;
-	outbox_log(o, LOG_LEVEL_INFO, "store ready: backend=embedded position=%" PRIu64,
-		   log_last(&s->raft.log));
+	s->ready_logged = true;
+	outbox_log(outbox, LOG_LEVEL_INFO, "store ready: backend=embedded position=%" PRIu64,
+		   log_last_index(&s->raft.log));
 }
 
-static void write_again(struct store *s, struct outbox *o)
+static void retry_wal_write(struct embedded_store *s, struct outbox *outbox)
 {
-	if (!s->full || s->retry_us > s->now_us || s->run_token == 0)
+	if (!s->disk_full || s->wal_retry_us > s->now_us || s->wal_token == 0)
 		return;
-	s->retry_us = s->now_us + RETRY_FULL_US;
-	wal_repeat(&s->wal, s->run_token, o);
+	s->wal_retry_us = s->now_us + DISK_FULL_RETRY_US;
+	wal_retry_flush(&s->wal, s->wal_token, outbox);
 }
 
-static void turn_raft(struct store *s, struct outbox *o)
+static void run_raft(struct embedded_store *s, struct outbox *outbox)
 {
-	bool wrote = s->raft.writing;
-	uint64_t token = wrote ? s->run_token : store_errand(s, ERRAND_RUN);
+	bool was_writing = s->raft.writing;
+	uint64_t token = was_writing ? s->wal_token : embedded_new_disk_token(s, DISK_OP_WAL_WRITE);
 
-	if (s->awake) {
-		raft_tick(&s->raft, o);
-		seats_turn(s, o);
+	if (s->boot_synced) {
+		raft_tick(&s->raft, outbox);
+		membership_turn(s, outbox);
 	}
-	raft_turn(&s->raft, s->awake, token, o);
-	if (s->raft.writing && !wrote)
-		s->run_token = token;
+	raft_turn(&s->raft, s->boot_synced, token, outbox);
+	if (s->raft.writing && !was_writing)
+		s->wal_token = token;
 }
 
-void store_turn(struct store *s, uint64_t now_us, uint64_t wall_us, struct outbox *o)
+void embedded_turn(struct embedded_store *s, uint64_t now_us, uint64_t wall_us,
+		   struct outbox *outbox)
 {
 	s->wall_us = wall_us;
 	set_now(s, now_us);
-	if (s->fault != OK || store_is_moving(s))
+	if (s->fault != OK || quarantine_in_progress(s))
 		return;
-	write_again(s, o);
-	lineage_turn(s, o);
-	loss_turn(s, o);
-	if (store_is_moving(s))
+	retry_wal_write(s, outbox);
+	generation_sync_turn(s, outbox);
+	quorum_recovery_turn(s, outbox);
+	if (quarantine_in_progress(s))
 		return;
-	birth_turn(s, o);
-	ship_turn(s, o);
-	parting_turn(s, o);
-	turn_raft(s, o);
-	recall_turn(s, o);
-	say_ready(s, o);
-	commits_apply(s, o);
-	commits_settle(s, o);
-	commits_tell_lead(s, o);
-	commits_say_lost(s, o);
-	standby_turn(s, o);
+	bootstrap_turn(s, outbox);
+	snapshot_transfer_turn(s, outbox);
+	leave_turn(s, outbox);
+	run_raft(s, outbox);
+	wal_readback_turn(s, outbox);
+	log_ready(s, outbox);
+	commits_apply(s, outbox);
+	commits_resolve_pending(s, outbox);
+	leadership_notify(s, outbox);
+	leadership_log_loss(s, outbox);
+	standby_turn(s, outbox);
 }
 
-static uint64_t least(uint64_t a, uint64_t b)
+static uint64_t earliest(uint64_t a, uint64_t b)
 {
 	return a < b ? a : b;
 }
 
-uint64_t store_deadline_us(const struct store *s)
+uint64_t embedded_deadline_us(const struct embedded_store *s)
 {
-	uint64_t at;
+	uint64_t deadline_us;
 
-	if (s->fault != OK || store_is_moving(s))
+	if (s->fault != OK || quarantine_in_progress(s))
 		return UINT64_MAX;
-	at = least(birth_deadline_us(s), ship_deadline_us(s));
-	at = least(at, least(lineage_deadline_us(s), loss_deadline_us(s)));
-	at = least(at, parting_deadline_us(s));
-	if (s->awake)
-		at = least(at, raft_deadline_us(&s->raft));
-	at = least(at, s->say_lost_us);
-	if (s->full)
-		at = least(at, s->retry_us);
-	if (!s->full && !s->raft.writing && wal_is_made(&s->wal) && wal_has_run(&s->wal))
-		at = s->now_us;
-	if (s->applied < s->raft.commit)
-		at = s->now_us;
-	return at;
+	deadline_us = earliest(bootstrap_deadline_us(s), snapshot_transfer_deadline_us(s));
+	deadline_us = earliest(deadline_us, earliest(generation_sync_deadline_us(s),
+						     quorum_recovery_deadline_us(s)));
+	deadline_us = earliest(deadline_us, leave_deadline_us(s));
+	if (s->boot_synced)
+		deadline_us = earliest(deadline_us, raft_deadline_us(&s->raft));
+	deadline_us = earliest(deadline_us, s->say_lost_us);
+	if (s->disk_full)
+		deadline_us = earliest(deadline_us, s->wal_retry_us);
+	if (!s->disk_full && !s->raft.writing && wal_exists(&s->wal) && wal_needs_flush(&s->wal))
+		deadline_us = s->now_us;
+	if (s->applied < s->raft.commit_index)
+		deadline_us = s->now_us;
+	return deadline_us;
 }
 
 /* ---- what it shows ---- */
 
-const struct kv *store_map(const struct store *s)
+const struct kv *embedded_map(const struct embedded_store *s)
 {
 	return s->kv;
 }
 
-struct store_where store_where(const struct store *s)
+struct embedded_identity embedded_identity(const struct embedded_store *s)
 {
-	const struct generation *own = lineage_own(s);
-	struct store_where w = {.mark = generation_mark(own)};
+	const struct generation *own = embedded_generation(s);
+	struct embedded_identity identity = {.generation_tag = generation_tag(own)};
 
 	if (own->number > 1)
-		w.store = own->store;
-	if (wal_is_made(&s->wal) && s->raft.voters.count > 0) {
-		w.store = s->wal.store;
-		w.epoch = generation_epoch(s->wal.state.term);
+		identity.store = own->store;
+	if (wal_exists(&s->wal) && s->raft.voters.count > 0) {
+		identity.store = s->wal.store;
+		identity.epoch = generation_epoch(s->wal.state.term);
 	}
-	return w;
+	return identity;
 }
 
-struct store_figures store_figures(const struct store *s)
+struct store_stats embedded_stats(const struct embedded_store *s)
 {
-	return (struct store_figures){
+	return (struct store_stats){
 		.applied = s->applied,
-		.committed = s->raft.commit,
-		.last = log_last(&s->raft.log),
+		.committed = s->raft.commit_index,
+		.last_index = log_last_index(&s->raft.log),
 		.elections = s->raft.elections,
-		.refused = s->refusals,
+		.rejected = s->rejected,
 		.malformed = s->malformed,
-		.runs = s->wal.runs,
+		.syncs = s->wal.flush_count,
 	};
 }

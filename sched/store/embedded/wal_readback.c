@@ -3,51 +3,53 @@
 #include "core/base/must.h"
 #include "sched/store/embedded/internal.h"
 
-static bool is_away(const struct log *l, uint64_t index)
+static bool is_evicted(const struct raft_log *log, uint64_t index)
 {
-	return log_has(l, index) && !log_is_held(l, index) && log_file(l, index) != 0;
+	return log_has(log, index) && !log_is_resident(log, index) && log_file(log, index) != 0;
 }
 
 /* Records that stand one after the other from this entry's on. */
-static uint32_t length_from(const struct log *l, uint64_t index)
+static uint32_t contiguous_len(const struct raft_log *log, uint64_t index)
 {
-	uint64_t from = log_place(l, index), to = from + wal_entry_len(log_len(l, index));
+	uint64_t from = log_file_offset(log, index),
+		 to = from + wal_entry_len(log_body_len(log, index));
 
-	for (index++; is_away(l, index) && log_file(l, index) == log_file(l, index - 1) &&
-		      log_place(l, index) == to &&
-		      to + wal_entry_len(log_len(l, index)) - from <= RECALL_MAX;
+	for (index++; is_evicted(log, index) && log_file(log, index) == log_file(log, index - 1) &&
+		      log_file_offset(log, index) == to &&
+		      to + wal_entry_len(log_body_len(log, index)) - from <= WAL_READBACK_MAX;
 	     index++)
-		to += wal_entry_len(log_len(l, index));
+		to += wal_entry_len(log_body_len(log, index));
 	return (uint32_t)(to - from);
 }
 
-void recall_turn(struct store *s, struct outbox *o)
+void wal_readback_turn(struct embedded_store *s, struct outbox *outbox)
 {
-	const struct log *l = &s->raft.log;
-	uint64_t index = s->raft.recall;
+	const struct raft_log *log = &s->raft.log;
+	uint64_t index = s->raft.readback_index;
 
-	s->raft.recall = 0;
-	if (!raft_leads(&s->raft) || index == 0 || s->recall_token != 0 || !is_away(l, index))
+	s->raft.readback_index = 0;
+	if (!raft_is_leader(&s->raft) || index == 0 || s->readback_token != 0 ||
+	    !is_evicted(log, index))
 		return;
-	s->recall_token = store_errand(s, ERRAND_RECALL);
-	outbox_read(o, wal_name(log_file(l, index)).s, log_place(l, index), length_from(l, index),
-		    s->recall_token);
+	s->readback_token = embedded_new_disk_token(s, DISK_OP_WAL_READBACK);
+	outbox_read(outbox, wal_name(log_file(log, index)).s, log_file_offset(log, index),
+		    contiguous_len(log, index), s->readback_token);
 }
 
-void recall_read(struct store *s, const struct event *e)
+void wal_readback_handle_read(struct embedded_store *s, const struct event *event)
 {
-	struct bytes left = e->read.body;
-	struct log *l = &s->raft.log;
-	struct entry one;
+	struct bytes records = event->read.body;
+	struct raft_log *log = &s->raft.log;
+	struct raft_entry entry;
 
-	must(e->read.token == s->recall_token);
-	s->recall_token = 0;
-	if (e->read.err != OK)
+	must(event->read.token == s->readback_token);
+	s->readback_token = 0;
+	if (event->read.err != OK)
 		return; /* it is asked for again as long as somebody lacks it */
-	while (wal_take_entry(&left, &one) == OK) {
-		if (!is_away(l, one.index) || log_term(l, one.index) != one.term ||
-		    log_len(l, one.index) != one.body.len)
+	while (wal_decode_entry(&records, &entry) == OK) {
+		if (!is_evicted(log, entry.index) || log_term(log, entry.index) != entry.term ||
+		    log_body_len(log, entry.index) != entry.body.len)
 			continue;
-		log_recall(l, one.index, one.body);
+		log_restore_body(log, entry.index, entry.body);
 	}
 }

@@ -271,41 +271,41 @@ static const uint32_t table[4][256] = {
 	},
 };
 
-static uint32_t by_table(uint32_t c, struct bytes bytes)
+static uint32_t crc_software(uint32_t crc, struct bytes bytes)
 {
 	size_t i = 0;
 
 	for (; i + 4 <= bytes.len; i += 4) {
-		c ^= get_u32(bytes.at + i);
-		c = table[3][c & 0xff] ^ table[2][(c >> 8) & 0xff] ^ table[1][(c >> 16) & 0xff] ^
-		    table[0][c >> 24];
+		crc ^= get_u32(bytes.data + i);
+		crc = table[3][crc & 0xff] ^ table[2][(crc >> 8) & 0xff] ^
+		      table[1][(crc >> 16) & 0xff] ^ table[0][crc >> 24];
 	}
 	for (; i < bytes.len; i++)
-		c = (c >> 8) ^ table[0][(c ^ bytes.at[i]) & 0xff];
-	return c;
+		crc = (crc >> 8) ^ table[0][(crc ^ bytes.data[i]) & 0xff];
+	return crc;
 }
 
 #ifdef __x86_64__
 /* The processor's own instruction: ten times as quick. */
-__attribute__((target("sse4.2"))) static uint32_t by_instruction(uint32_t c, struct bytes bytes)
+__attribute__((target("sse4.2"))) static uint32_t crc_sse42(uint32_t crc, struct bytes bytes)
 {
-	uint64_t wide = c;
+	uint64_t wide = crc;
 	size_t i = 0;
 
 	for (; i + 8 <= bytes.len; i += 8)
-		wide = __builtin_ia32_crc32di(wide, get_u64(bytes.at + i));
-	c = (uint32_t)wide;
+		wide = __builtin_ia32_crc32di(wide, get_u64(bytes.data + i));
+	crc = (uint32_t)wide;
 	for (; i < bytes.len; i++)
-		c = __builtin_ia32_crc32qi(c, bytes.at[i]);
-	return c;
+		crc = __builtin_ia32_crc32qi(crc, bytes.data[i]);
+	return crc;
 }
 #endif
 
-uint32_t crc32c(uint32_t before, struct bytes bytes)
+uint32_t crc32c(uint32_t seed, struct bytes bytes)
 {
 #ifdef __x86_64__
 	if (__builtin_cpu_supports("sse4.2"))
-		return ~by_instruction(~before, bytes);
+		return ~crc_sse42(~seed, bytes);
 #endif
-	return ~by_table(~before, bytes);
+	return ~crc_software(~seed, bytes);
 }

@@ -5,6 +5,6 @@
 #include "core/base/bytes.h"
 
 /* Of `bytes`, continued from `before` (0 at first). */
-uint32_t crc32c(uint32_t before, struct bytes bytes);
+uint32_t crc32c(uint32_t seed, struct bytes bytes);
 
 #endif

@@ -15,84 +15,86 @@ struct generation generation_first(struct id store)
 	return (struct generation){.number = 1, .id = store, .store = store};
 }
 
-struct generation generation_after(const struct generation *parent, struct id id)
+struct generation generation_child(const struct generation *parent, struct id id)
 {
-	struct generation g = {.number = parent->number + 1, .id = id, .store = parent->store};
-	uint32_t kept = parent->ancestors < GENERATION_ANCESTORS_MAX ? parent->ancestors
-								     : GENERATION_ANCESTORS_MAX - 1;
+	struct generation gen = {.number = parent->number + 1, .id = id, .store = parent->store};
+	uint32_t kept = parent->ancestor_count < GENERATION_ANCESTORS_MAX
+				? parent->ancestor_count
+				: GENERATION_ANCESTORS_MAX - 1;
 
 	must(parent->number > 0);
 	must(parent->number < GENERATION_MAX);
-	g.ancestor[0] = parent->id;
-	memcpy(g.ancestor + 1, parent->ancestor, kept * sizeof(struct id));
-	g.ancestors = kept + 1;
-	return g;
+	gen.ancestors[0] = parent->id;
+	memcpy(gen.ancestors + 1, parent->ancestors, kept * sizeof(struct id));
+	gen.ancestor_count = kept + 1;
+	return gen;
 }
 
-void generation_retires(struct generation *g, struct id other)
+void generation_add_retired(struct generation *gen, struct id other)
 {
-	uint32_t kept = g->ancestors < GENERATION_ANCESTORS_MAX ? g->ancestors
-								: GENERATION_ANCESTORS_MAX - 1;
+	uint32_t kept = gen->ancestor_count < GENERATION_ANCESTORS_MAX
+				? gen->ancestor_count
+				: GENERATION_ANCESTORS_MAX - 1;
 
-	must(g->ancestors > 0);
-	memmove(g->ancestor + 2, g->ancestor + 1, (kept - 1) * sizeof(struct id));
-	g->ancestor[1] = other;
-	g->retired = other;
-	g->ancestors = kept + 1;
+	must(gen->ancestor_count > 0);
+	memmove(gen->ancestors + 2, gen->ancestors + 1, (kept - 1) * sizeof(struct id));
+	gen->ancestors[1] = other;
+	gen->retired = other;
+	gen->ancestor_count = kept + 1;
 }
 
-bool generation_is_ancestor(const struct generation *g, struct id id)
+bool generation_has_ancestor(const struct generation *gen, struct id id)
 {
-	for (uint32_t i = 0; i < g->ancestors; i++)
-		if (id_same(g->ancestor[i], id))
+	for (uint32_t i = 0; i < gen->ancestor_count; i++)
+		if (id_equal(gen->ancestors[i], id))
 			return true;
 	return false;
 }
 
-static uint64_t mark_of(uint64_t number, struct id id)
+static uint64_t make_tag(uint64_t number, struct id id)
 {
-	uint64_t low = (UINT64_C(1) << GENERATION_MARK_BITS) - 1;
+	uint64_t number_mask = (UINT64_C(1) << GENERATION_TAG_BITS) - 1;
 
-	return number <= 1 ? number : (number & low) | (id_hash(id) & ~low);
+	return number <= 1 ? number : (number & number_mask) | (id_hash(id) & ~number_mask);
 }
 
-uint64_t generation_mark(const struct generation *g)
+uint64_t generation_tag(const struct generation *gen)
 {
-	return mark_of(g->number, g->id);
+	return make_tag(gen->number, gen->id);
 }
 
-bool generation_is_ours(const struct generation *g, struct id store, uint64_t mark)
+bool generation_matches(const struct generation *gen, struct id store, uint64_t tag)
 {
-	return id_same(g->store, store) && generation_mark(g) == mark;
+	return id_equal(gen->store, store) && generation_tag(gen) == tag;
 }
 
-bool generation_outlived(const struct generation *g, struct id store, uint64_t mark)
+bool generation_supersedes(const struct generation *gen, struct id store, uint64_t tag)
 {
-	uint64_t number = mark & ((UINT64_C(1) << GENERATION_MARK_BITS) - 1);
+	uint64_t number = tag & ((UINT64_C(1) << GENERATION_TAG_BITS) - 1);
 
 	if (number <= 1)
-		return (id_same(g->store, store) && g->number > 1) ||
-		       generation_is_ancestor(g, store);
-	for (uint32_t i = 0; i < g->ancestors; i++)
-		if (mark_of(number, g->ancestor[i]) == mark)
+		return (id_equal(gen->store, store) && gen->number > 1) ||
+		       generation_has_ancestor(gen, store);
+	for (uint32_t i = 0; i < gen->ancestor_count; i++)
+		if (make_tag(number, gen->ancestors[i]) == tag)
 			return true;
 	return false;
 }
 
-bool generation_seats(const struct generation *g, struct id voter)
+bool generation_has_voter(const struct generation *gen, struct id voter)
 {
-	return voters_find(&g->voters, voter) != VOTERS_NONE;
+	return voters_find(&gen->voters, voter) != VOTERS_NONE;
 }
 
-enum relation generation_relation(const struct generation *a, const struct generation *b)
+enum generation_relation generation_compare(const struct generation *a, const struct generation *b)
 {
-	if (id_same(a->id, b->id))
-		return RELATION_SAME;
-	if (generation_is_ancestor(b, a->id))
-		return RELATION_OLDER;
-	if (generation_is_ancestor(a, b->id))
-		return RELATION_NEWER;
-	return RELATION_APART;
+	if (id_equal(a->id, b->id))
+		return GENERATION_SAME;
+	if (generation_has_ancestor(b, a->id))
+		return GENERATION_OLDER;
+	if (generation_has_ancestor(a, b->id))
+		return GENERATION_NEWER;
+	return GENERATION_DIVERGED;
 }
 
 /* ---- terms ---- */
@@ -117,106 +119,107 @@ struct epoch generation_epoch(uint64_t term)
 
 /* ---- bytes ---- */
 
-enum err generation_put(const struct generation *g, struct buffer *out)
+enum err generation_encode(const struct generation *gen, struct buffer *out)
 {
 	struct bytes none = {0};
 	struct buffer voters;
 	struct pack p;
 	enum err err;
 
-	must(g->number > 0);
-	must(g->ancestors <= GENERATION_ANCESTORS_MAX);
+	must(gen->number > 0);
+	must(gen->ancestor_count <= GENERATION_ANCESTORS_MAX);
 	buffer_init(&voters, VOTERS_PACKED_MAX);
-	err = voters_put(&g->voters, &voters);
+	err = voters_encode(&gen->voters, &voters);
 	must(err == OK);
 	pack_init(&p, out);
 	pack_array(&p, FIELDS);
-	pack_u64(&p, g->number);
-	pack_id(&p, g->id);
-	pack_id(&p, g->store);
-	pack_array(&p, g->ancestors);
-	for (uint32_t i = 0; i < g->ancestors; i++)
-		pack_id(&p, g->ancestor[i]);
-	pack_bin(&p, g->voters.count == 0 ? none : buffer_bytes(&voters));
-	pack_u64(&p, g->base_index);
-	pack_u64(&p, g->base_term);
-	pack_id(&p, g->node);
-	pack_u64(&p, g->uid);
-	pack_u64(&p, g->wall_us);
-	pack_id(&p, g->retired);
+	pack_u64(&p, gen->number);
+	pack_id(&p, gen->id);
+	pack_id(&p, gen->store);
+	pack_array(&p, gen->ancestor_count);
+	for (uint32_t i = 0; i < gen->ancestor_count; i++)
+		pack_id(&p, gen->ancestors[i]);
+	pack_bin(&p, gen->voters.count == 0 ? none : buffer_bytes(&voters));
+	pack_u64(&p, gen->base_index);
+	pack_u64(&p, gen->base_term);
+	pack_id(&p, gen->node);
+	pack_u64(&p, gen->uid);
+	pack_u64(&p, gen->wall_us);
+	pack_id(&p, gen->retired);
 	buffer_fini(&voters);
 	return pack_err(&p);
 }
 
-static void get_ancestors(struct unpack *u, struct generation *g)
+static void decode_ancestors(struct unpack *u, struct generation *gen)
 {
 	uint32_t count = unpack_array(u, 0);
 
 	if (count > GENERATION_ANCESTORS_MAX) {
-		unpack_refuse(u, ERR_TOO_BIG);
+		unpack_fail(u, ERR_TOO_BIG);
 		return;
 	}
-	g->ancestors = count;
+	gen->ancestor_count = count;
 	for (uint32_t i = 0; i < count && unpack_err(u) == OK; i++) {
-		g->ancestor[i] = unpack_id(u);
-		if (unpack_err(u) == OK && id_is_none(g->ancestor[i]))
-			unpack_refuse(u, ERR_MALFORMED);
+		gen->ancestors[i] = unpack_id(u);
+		if (unpack_err(u) == OK && id_is_none(gen->ancestors[i]))
+			unpack_fail(u, ERR_MALFORMED);
 	}
 }
 
 /* The first has neither ancestors nor a set of its own; every later one has both, and is none of its ancestors. */
-static bool is_sound(const struct generation *g)
+static bool is_valid(const struct generation *gen)
 {
-	if (g->number == 0 || g->number > GENERATION_MAX || id_is_none(g->id) ||
-	    id_is_none(g->store))
+	if (gen->number == 0 || gen->number > GENERATION_MAX || id_is_none(gen->id) ||
+	    id_is_none(gen->store))
 		return false;
-	if (g->number == 1)
-		return id_same(g->id, g->store) && g->ancestors == 0 && g->voters.count == 0;
-	return g->ancestors > 0 && voters_count(&g->voters) > 0 && !voters_is_joint(&g->voters) &&
-	       !generation_is_ancestor(g, g->id);
+	if (gen->number == 1)
+		return id_equal(gen->id, gen->store) && gen->ancestor_count == 0 &&
+		       gen->voters.count == 0;
+	return gen->ancestor_count > 0 && voters_voting_count(&gen->voters) > 0 &&
+	       !voters_is_joint(&gen->voters) && !generation_has_ancestor(gen, gen->id);
 }
 
-enum err generation_get(struct bytes packed, struct generation *out)
+enum err generation_decode(struct bytes packed, struct generation *out)
 {
-	struct generation g = {0};
+	struct generation gen = {0};
 	struct unpack u;
 	struct bytes voters;
 	uint32_t fields;
 
 	unpack_init(&u, packed);
 	fields = unpack_array(&u, FIELDS);
-	g.number = unpack_u64(&u);
-	g.id = unpack_id(&u);
-	g.store = unpack_id(&u);
-	get_ancestors(&u, &g);
+	gen.number = unpack_u64(&u);
+	gen.id = unpack_id(&u);
+	gen.store = unpack_id(&u);
+	decode_ancestors(&u, &gen);
 	voters = unpack_bin(&u, VOTERS_PACKED_MAX);
-	g.base_index = unpack_u64(&u);
-	g.base_term = unpack_u64(&u);
-	g.node = unpack_id(&u);
-	g.uid = unpack_u32(&u);
-	g.wall_us = unpack_u64(&u);
-	g.retired = unpack_id(&u);
+	gen.base_index = unpack_u64(&u);
+	gen.base_term = unpack_u64(&u);
+	gen.node = unpack_id(&u);
+	gen.uid = unpack_u32(&u);
+	gen.wall_us = unpack_u64(&u);
+	gen.retired = unpack_id(&u);
 	if (unpack_err(&u) == OK)
-		unpack_rest(&u, fields - FIELDS);
-	if (unpack_err(&u) == OK && voters.len > 0 && voters_get(voters, &g.voters) != OK)
-		unpack_refuse(&u, ERR_MALFORMED);
-	if (unpack_err(&u) == OK && (!unpack_done(&u) || !is_sound(&g)))
-		unpack_refuse(&u, ERR_MALFORMED);
+		unpack_skip(&u, fields - FIELDS);
+	if (unpack_err(&u) == OK && voters.len > 0 && voters_decode(voters, &gen.voters) != OK)
+		unpack_fail(&u, ERR_MALFORMED);
+	if (unpack_err(&u) == OK && (!unpack_done(&u) || !is_valid(&gen)))
+		unpack_fail(&u, ERR_MALFORMED);
 	if (unpack_err(&u) == OK)
-		*out = g;
+		*out = gen;
 	return unpack_err(&u);
 }
 
-struct generation_text generation_text(const struct generation *g)
+struct generation_text generation_text(const struct generation *gen)
 {
-	struct generation_text t;
+	struct generation_text text;
 
-	if (g->number <= 1)
-		snprintf(t.s, sizeof(t.s), "1 %s (the store's birth)", id_text(g->id).s);
+	if (gen->number <= 1)
+		snprintf(text.s, sizeof(text.s), "1 %s (the store's birth)", id_text(gen->id).s);
 	else
-		snprintf(t.s, sizeof(t.s),
+		snprintf(text.s, sizeof(text.s),
 			 "%" PRIu64 " %s (of %s, confirmed %s at node %s by uid %" PRIu32 ")",
-			 g->number, id_text(g->id).s, id_text(g->ancestor[0]).s,
-			 text_time(g->wall_us).s, id_text(g->node).s, g->uid);
-	return t;
+			 gen->number, id_text(gen->id).s, id_text(gen->ancestors[0]).s,
+			 text_time(gen->wall_us).s, id_text(gen->node).s, gen->uid);
+	return text;
 }

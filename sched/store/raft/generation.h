@@ -22,16 +22,16 @@
 #include "sched/store/raft/voters.h"
 
 #define GENERATION_TERM_BITS 40u
-#define GENERATION_MARK_BITS 20u /* of a mark hold the number */
+#define GENERATION_TAG_BITS  20u /* of a mark hold the number */
 #define GENERATION_MAX                                                                             \
-	((UINT64_C(1) << GENERATION_MARK_BITS) - 1) /* so that its terms fit into 64 bits */
+	((UINT64_C(1) << GENERATION_TAG_BITS) - 1) /* so that its terms fit into 64 bits */
 
 struct generation {
 	uint64_t number; /* 0: none */
 	struct id id;
 	struct id store;
-	uint32_t ancestors;
-	struct id ancestor
+	uint32_t ancestor_count;
+	struct id ancestors
 		[GENERATION_ANCESTORS_MAX]; /* the parent first; then theirs, and what was retired */
 	struct voters voters;               /* who were left */
 	/* What was held where it was confirmed: beyond that, acknowledged entries may be missing. */
@@ -45,40 +45,40 @@ struct generation {
 
 struct generation generation_first(struct id store);
 /* The next one after `parent`, with its ancestors; the rest is the caller's. */
-struct generation generation_after(const struct generation *parent, struct id id);
+struct generation generation_child(const struct generation *parent, struct id id);
 /* One more that ends with it: what was retired. The oldest is forgotten when there is no room. */
-void generation_retires(struct generation *g, struct id other);
-bool generation_is_ancestor(const struct generation *g, struct id id);
+void generation_add_retired(struct generation *gen, struct id other);
+bool generation_has_ancestor(const struct generation *gen, struct id id);
 /* Number and id in one word, for the head of every message: the number below, above it a piece of the id, which of the
  * first is nothing. 0: none. */
-uint64_t generation_mark(const struct generation *g);
+uint64_t generation_tag(const struct generation *gen);
 /* What a mark of that store says is ours, or an ancestor of ours. */
-bool generation_is_ours(const struct generation *g, struct id store, uint64_t mark);
-bool generation_outlived(const struct generation *g, struct id store, uint64_t mark);
+bool generation_matches(const struct generation *gen, struct id store, uint64_t tag);
+bool generation_supersedes(const struct generation *gen, struct id store, uint64_t tag);
 /* Its voters hold this one. */
-bool generation_seats(const struct generation *g, struct id voter);
+bool generation_has_voter(const struct generation *gen, struct id voter);
 
-enum relation {
-	RELATION_SAME,
-	RELATION_OLDER, /* a is an ancestor of b */
-	RELATION_NEWER, /* b is an ancestor of a */
-	RELATION_APART, /* neither: two that a person must decide between */
+enum generation_relation {
+	GENERATION_SAME,
+	GENERATION_OLDER,    /* a is an ancestor of b */
+	GENERATION_NEWER,    /* b is an ancestor of a */
+	GENERATION_DIVERGED, /* neither: two that a person must decide between */
 };
-enum relation generation_relation(const struct generation *a, const struct generation *b);
+enum generation_relation generation_compare(const struct generation *a, const struct generation *b);
 
 /* ---- terms ---- */
 uint64_t generation_of_term(uint64_t term);
 uint64_t generation_first_term(uint64_t number); /* lower than any in which somebody leads */
 struct epoch generation_epoch(uint64_t term);
 
-MUST_USE enum err generation_put(const struct generation *g, struct buffer *out);
+MUST_USE enum err generation_encode(const struct generation *gen, struct buffer *out);
 /* On an error `out` is as it was. */
-MUST_USE enum err generation_get(struct bytes packed, struct generation *out);
+MUST_USE enum err generation_decode(struct bytes packed, struct generation *out);
 
 /* For people: number, id, when and where. */
 struct generation_text {
 	char s[192];
 };
-struct generation_text generation_text(const struct generation *g);
+struct generation_text generation_text(const struct generation *gen);
 
 #endif

@@ -6,41 +6,41 @@
 
 enum { WITNESSES_KNOWN_MAX = 64 };
 
-bool known_is_scheduler(const struct known *k)
+bool known_node_is_scheduler(const struct known_node *known)
 {
-	return (k->roles & ROLE_SCHEDULER) != 0;
+	return (known->roles & ROLE_SCHEDULER) != 0;
 }
 
-bool known_is_alive(const struct known *k)
+bool known_node_is_alive(const struct known_node *known)
 {
 	bool any = false;
 
-	for (int v = 0; v < VIEWS; v++) {
-		if (!k->seen[v])
+	for (int i = 0; i < VIEW_COUNT; i++) {
+		if (!known->seen[i])
 			continue;
-		if (k->state[v] != MEMBER_ALIVE && k->state[v] != MEMBER_SUSPECT)
+		if (known->state[i] != MEMBER_ALIVE && known->state[i] != MEMBER_SUSPECT)
 			return false;
 		any = true;
 	}
 	return any;
 }
 
-bool known_is_doubted(const struct known *k)
+bool known_node_is_suspected(const struct known_node *known)
 {
-	for (int v = 0; v < VIEWS; v++)
-		if (k->seen[v] && k->state[v] != MEMBER_ALIVE)
+	for (int i = 0; i < VIEW_COUNT; i++)
+		if (known->seen[i] && known->state[i] != MEMBER_ALIVE)
 			return true;
 	return false;
 }
 
-static uint32_t place(const struct roster *r, struct id node)
+static uint32_t lower_bound(const struct known_nodes *table, struct id node)
 {
-	uint32_t low = 0, high = r->count;
+	uint32_t low = 0, high = table->count;
 
 	while (low < high) {
 		uint32_t mid = low + (high - low) / 2;
 
-		if (id_cmp(r->known[mid].node, node) < 0)
+		if (id_cmp(table->nodes[mid].node, node) < 0)
 			low = mid + 1;
 		else
 			high = mid;
@@ -48,90 +48,94 @@ static uint32_t place(const struct roster *r, struct id node)
 	return low;
 }
 
-const struct known *roster_look(const struct roster *r, struct id node)
+const struct known_node *known_nodes_find_const(const struct known_nodes *table, struct id node)
 {
-	uint32_t at = place(r, node);
+	uint32_t slot = lower_bound(table, node);
 
-	return at < r->count && id_same(r->known[at].node, node) ? &r->known[at] : NULL;
+	return slot < table->count && id_equal(table->nodes[slot].node, node) ? &table->nodes[slot]
+									      : NULL;
 }
 
-struct known *roster_find(struct roster *r, struct id node)
+struct known_node *known_nodes_find(struct known_nodes *table, struct id node)
 {
-	uint32_t at = place(r, node);
+	uint32_t slot = lower_bound(table, node);
 
-	return at < r->count && id_same(r->known[at].node, node) ? &r->known[at] : NULL;
+	return slot < table->count && id_equal(table->nodes[slot].node, node) ? &table->nodes[slot]
+									      : NULL;
 }
 
-static void forget(struct roster *r, uint32_t at)
+static void remove_at(struct known_nodes *table, uint32_t slot)
 {
-	must(at < r->count);
-	memmove(&r->known[at], &r->known[at + 1], (r->count - at - 1) * sizeof(r->known[0]));
-	r->count--;
+	must(slot < table->count);
+	memmove(&table->nodes[slot], &table->nodes[slot + 1],
+		(table->count - slot - 1) * sizeof(table->nodes[0]));
+	table->count--;
 }
 
 /* Room for a scheduler is made by forgetting a worker; workers are many, and a few suffice. */
-static bool make_room(struct roster *r, bool scheduler)
+static bool reserve_slot(struct known_nodes *table, bool scheduler)
 {
-	uint32_t workers = 0, last = UINT32_MAX;
+	uint32_t workers = 0, last_worker = UINT32_MAX;
 
-	for (uint32_t i = 0; i < r->count; i++) {
-		if (known_is_scheduler(&r->known[i]))
+	for (uint32_t i = 0; i < table->count; i++) {
+		if (known_node_is_scheduler(&table->nodes[i]))
 			continue;
 		workers++;
-		last = i;
+		last_worker = i;
 	}
 	if (!scheduler)
-		return workers < WITNESSES_KNOWN_MAX && r->count < STORE_MEMBERS_MAX;
-	if (r->count < STORE_MEMBERS_MAX)
+		return workers < WITNESSES_KNOWN_MAX && table->count < STORE_MEMBERS_MAX;
+	if (table->count < STORE_MEMBERS_MAX)
 		return true;
-	if (last == UINT32_MAX)
+	if (last_worker == UINT32_MAX)
 		return false;
-	forget(r, last);
+	remove_at(table, last_worker);
 	return true;
 }
 
-void roster_take(struct roster *r, enum view view, enum member_state state,
-		 const struct facts *facts, uint64_t now_us)
+void known_nodes_update(struct known_nodes *table, enum view view, enum member_state state,
+			const struct node_info *info, uint64_t now_us)
 {
-	struct known *k = roster_find(r, facts->id);
+	struct known_node *known = known_nodes_find(table, info->id);
 	bool gone = state == MEMBER_DEAD || state == MEMBER_LEFT;
 
-	must(view < VIEWS);
-	if (k == NULL) {
-		uint32_t at;
+	must(view < VIEW_COUNT);
+	if (known == NULL) {
+		uint32_t slot;
 
-		if (gone || !make_room(r, (facts->roles & ROLE_SCHEDULER) != 0))
+		if (gone || !reserve_slot(table, (info->roles & ROLE_SCHEDULER) != 0))
 			return;
-		at = place(r, facts->id);
-		memmove(&r->known[at + 1], &r->known[at], (r->count - at) * sizeof(*k));
-		r->count++;
-		k = &r->known[at];
-		*k = (struct known){.node = facts->id};
+		slot = lower_bound(table, info->id);
+		memmove(&table->nodes[slot + 1], &table->nodes[slot],
+			(table->count - slot) * sizeof(*known));
+		table->count++;
+		known = &table->nodes[slot];
+		*known = (struct known_node){.node = info->id};
 	}
-	if (facts->boot < k->boot)
+	if (info->boot < known->boot)
 		return; /* of a life before: the other view knows of a later one */
-	if (facts->boot > k->boot) {
+	if (info->boot > known->boot) {
 		/* What the views said of the life before says nothing of this one. */
-		for (int v = 0; v < VIEWS; v++) {
-			k->seen[v] = false;
-			k->state[v] = MEMBER_ALIVE;
+		for (int i = 0; i < VIEW_COUNT; i++) {
+			known->seen[i] = false;
+			known->state[i] = MEMBER_ALIVE;
 		}
-		k->boot = facts->boot;
-		k->level = 0; /* it may be another program now */
-		k->leaves = k->stops = false;
+		known->boot = info->boot;
+		known->schema_version = 0; /* it may be another program now */
+		known->leaving = known->stopping = false;
 	}
-	k->addr = facts->addr;
-	k->roles = facts->roles;
-	memcpy(k->machine, facts->machine, sizeof(k->machine));
-	memcpy(k->name, facts->name, sizeof(k->name));
-	memcpy(k->zone, facts->zone, sizeof(k->zone));
-	k->seen[view] = true;
-	k->state[view] = state;
-	if (known_is_alive(k))
-		k->since_us = 0;
-	else if (k->since_us == 0)
-		k->since_us = now_us;
+	known->addr = info->addr;
+	known->roles = info->roles;
+	memcpy(known->machine, info->machine_hash, sizeof(known->machine));
+	memcpy(known->name, info->name, sizeof(known->name));
+	memcpy(known->zone, info->zone, sizeof(known->zone));
+	known->seen[view] = true;
+	known->state[view] = state;
+	if (known_node_is_alive(known))
+		known->down_since_us = 0;
+	else if (known->down_since_us == 0)
+		known->down_since_us = now_us;
 	/* A worker that went makes place for another one. */
-	if (!known_is_scheduler(k) && gone && id_is_none(k->voter))
-		forget(r, (uint32_t)(k - r->known));
+	if (!known_node_is_scheduler(known) && gone && id_is_none(known->voter))
+		remove_at(table, (uint32_t)(known - table->nodes));
 }

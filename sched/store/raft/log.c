@@ -5,186 +5,192 @@
 
 #include "core/base/must.h"
 
-void log_init(struct log *l)
+void log_init(struct raft_log *log)
 {
-	*l = (struct log){0};
+	*log = (struct raft_log){0};
 }
 
-static struct log_slot *slot(const struct log *l, uint64_t index)
+static struct log_slot *slot_at(const struct raft_log *log, uint64_t index)
 {
-	must(index > l->base);
-	must(index - l->base <= l->count);
-	return &l->slots[(l->head + (size_t)(index - l->base - 1)) & (l->room - 1)];
+	must(index > log->base_index);
+	must(index - log->base_index <= log->count);
+	return &log->slots[(log->head + (size_t)(index - log->base_index - 1)) &
+			   (log->capacity - 1)];
 }
 
-void log_fini(struct log *l)
+void log_fini(struct raft_log *log)
 {
-	log_reset(l, l->base, l->base_term);
-	free(l->slots);
-	*l = (struct log){0};
+	log_reset(log, log->base_index, log->base_term);
+	free(log->slots);
+	*log = (struct raft_log){0};
 }
 
-uint64_t log_last(const struct log *l)
+uint64_t log_last_index(const struct raft_log *log)
 {
-	return l->base + l->count;
+	return log->base_index + log->count;
 }
 
-uint64_t log_last_term(const struct log *l)
+uint64_t log_last_term(const struct raft_log *log)
 {
-	return log_term(l, log_last(l));
+	return log_term(log, log_last_index(log));
 }
 
-bool log_has(const struct log *l, uint64_t index)
+bool log_has(const struct raft_log *log, uint64_t index)
 {
-	return index > l->base && index <= log_last(l);
+	return index > log->base_index && index <= log_last_index(log);
 }
 
-uint64_t log_term(const struct log *l, uint64_t index)
+uint64_t log_term(const struct raft_log *log, uint64_t index)
 {
-	if (index == l->base)
-		return l->base_term;
-	return log_has(l, index) ? slot(l, index)->term : 0;
+	if (index == log->base_index)
+		return log->base_term;
+	return log_has(log, index) ? slot_at(log, index)->term : 0;
 }
 
-struct entry log_at(const struct log *l, uint64_t index)
+struct raft_entry log_entry_at(const struct raft_log *log, uint64_t index)
 {
-	const struct log_slot *s = slot(l, index);
+	const struct log_slot *slot = slot_at(log, index);
 
-	return (struct entry){index, s->term, s->kind, {s->bytes, s->bytes == NULL ? 0 : s->len}};
+	return (struct raft_entry){
+		index, slot->term, slot->kind, {slot->bytes, slot->bytes == NULL ? 0 : slot->len}};
 }
 
-bool log_is_held(const struct log *l, uint64_t index)
+bool log_is_resident(const struct raft_log *log, uint64_t index)
 {
-	return slot(l, index)->bytes != NULL;
+	return slot_at(log, index)->bytes != NULL;
 }
 
-size_t log_len(const struct log *l, uint64_t index)
+size_t log_body_len(const struct raft_log *log, uint64_t index)
 {
-	return slot(l, index)->len;
+	return slot_at(log, index)->len;
 }
 
-uint32_t log_file(const struct log *l, uint64_t index)
+uint32_t log_file(const struct raft_log *log, uint64_t index)
 {
-	return slot(l, index)->file;
+	return slot_at(log, index)->file;
 }
 
-uint32_t log_place(const struct log *l, uint64_t index)
+uint32_t log_file_offset(const struct raft_log *log, uint64_t index)
 {
-	return slot(l, index)->at;
+	return slot_at(log, index)->offset;
 }
 
-void log_set_file(struct log *l, uint64_t index, uint32_t file, uint32_t at)
+void log_set_location(struct raft_log *log, uint64_t index, uint32_t file, uint32_t offset)
 {
-	slot(l, index)->file = file;
-	slot(l, index)->at = at;
+	slot_at(log, index)->file = file;
+	slot_at(log, index)->offset = offset;
 }
 
-static void let_go(struct log *l, struct log_slot *s)
+static void free_body(struct raft_log *log, struct log_slot *slot)
 {
-	if (s->bytes == NULL)
+	if (slot->bytes == NULL)
 		return;
-	must(l->held >= s->len);
-	l->held -= s->len;
-	free(s->bytes);
-	s->bytes = NULL;
+	must(log->resident_size >= slot->len);
+	log->resident_size -= slot->len;
+	free(slot->bytes);
+	slot->bytes = NULL;
 }
 
-static void hold(struct log *l, struct log_slot *s, struct bytes body)
+static void copy_body(struct raft_log *log, struct log_slot *slot, struct bytes body)
 {
-	must(s->bytes == NULL && body.len == s->len);
-	s->bytes = malloc(body.len + 1);
-	must(s->bytes != NULL);
+	must(slot->bytes == NULL && body.len == slot->len);
+	slot->bytes = malloc(body.len + 1);
+	must(slot->bytes != NULL);
 	if (body.len > 0)
-		memcpy(s->bytes, body.at, body.len);
-	l->held += s->len;
+		memcpy(slot->bytes, body.data, body.len);
+	log->resident_size += slot->len;
 }
 
-void log_shed(struct log *l, size_t spare)
+void log_evict(struct raft_log *log, size_t headroom)
 {
-	if (l->tail_max == 0)
+	if (log->resident_max == 0)
 		return;
-	must(spare < l->tail_max);
-	if (l->tail <= l->base)
-		l->tail = l->base + 1;
-	for (; l->held > l->tail_max - spare && l->tail <= log_last(l); l->tail++)
-		if (slot(l, l->tail)->kind == ENTRY_BATCH)
-			let_go(l, slot(l, l->tail));
+	must(headroom < log->resident_max);
+	if (log->evict_next <= log->base_index)
+		log->evict_next = log->base_index + 1;
+	for (; log->resident_size > log->resident_max - headroom &&
+	       log->evict_next <= log_last_index(log);
+	     log->evict_next++)
+		if (slot_at(log, log->evict_next)->kind == ENTRY_BATCH)
+			free_body(log, slot_at(log, log->evict_next));
 }
 
-void log_recall(struct log *l, uint64_t index, struct bytes body)
+void log_restore_body(struct raft_log *log, uint64_t index, struct bytes body)
 {
-	hold(l, slot(l, index), body);
-	if (index < l->tail)
-		l->tail = index;
+	copy_body(log, slot_at(log, index), body);
+	if (index < log->evict_next)
+		log->evict_next = index;
 }
 
-static void grow(struct log *l)
+static void grow(struct raft_log *log)
 {
-	size_t room = l->room == 0 ? 64 : l->room * 2;
-	struct log_slot *slots = malloc(room * sizeof(*slots));
+	size_t capacity = log->capacity == 0 ? 64 : log->capacity * 2;
+	struct log_slot *slots = malloc(capacity * sizeof(*slots));
 
 	must(slots != NULL);
-	for (size_t i = 0; i < l->count; i++)
-		slots[i] = l->slots[(l->head + i) & (l->room - 1)];
-	free(l->slots);
-	l->slots = slots;
-	l->room = room;
-	l->head = 0;
+	for (size_t i = 0; i < log->count; i++)
+		slots[i] = log->slots[(log->head + i) & (log->capacity - 1)];
+	free(log->slots);
+	log->slots = slots;
+	log->capacity = capacity;
+	log->head = 0;
 }
 
-void log_append(struct log *l, const struct entry *e, uint32_t file)
+void log_append(struct raft_log *log, const struct raft_entry *entry, uint32_t file)
 {
-	struct log_slot *s;
+	struct log_slot *slot;
 
-	must(e->index == log_last(l) + 1);
-	must(e->term >= log_last_term(l));
-	must(e->body.len <= UINT32_MAX);
-	if (l->count == l->room)
-		grow(l);
-	l->count++;
-	s = slot(l, e->index);
-	*s = (struct log_slot){
-		.term = e->term, .len = (uint32_t)e->body.len, .file = file, .kind = e->kind};
-	hold(l, s, e->body);
-	l->size += e->body.len;
-	log_shed(l, l->tail_max / 4);
+	must(entry->index == log_last_index(log) + 1);
+	must(entry->term >= log_last_term(log));
+	must(entry->body.len <= UINT32_MAX);
+	if (log->count == log->capacity)
+		grow(log);
+	log->count++;
+	slot = slot_at(log, entry->index);
+	*slot = (struct log_slot){.term = entry->term,
+				  .len = (uint32_t)entry->body.len,
+				  .file = file,
+				  .kind = entry->kind};
+	copy_body(log, slot, entry->body);
+	log->size += entry->body.len;
+	log_evict(log, log->resident_max / 4);
 }
 
-void log_truncate(struct log *l, uint64_t from)
+void log_truncate(struct raft_log *log, uint64_t from)
 {
-	must(from > l->base);
-	while (log_last(l) >= from) {
-		struct log_slot *s = slot(l, log_last(l));
+	must(from > log->base_index);
+	while (log_last_index(log) >= from) {
+		struct log_slot *slot = slot_at(log, log_last_index(log));
 
-		l->size -= s->len;
-		let_go(l, s);
-		l->count--;
+		log->size -= slot->len;
+		free_body(log, slot);
+		log->count--;
 	}
-	if (l->tail > from)
-		l->tail = from;
+	if (log->evict_next > from)
+		log->evict_next = from;
 }
 
-void log_compact(struct log *l, uint64_t base)
+void log_compact(struct raft_log *log, uint64_t base)
 {
-	must(base >= l->base);
-	must(base <= log_last(l));
-	while (l->base < base) {
-		struct log_slot *s = slot(l, l->base + 1);
+	must(base >= log->base_index);
+	must(base <= log_last_index(log));
+	while (log->base_index < base) {
+		struct log_slot *slot = slot_at(log, log->base_index + 1);
 
-		l->base_term = s->term;
-		l->size -= s->len;
-		let_go(l, s);
-		l->head = (l->head + 1) & (l->room - 1);
-		l->base++;
-		l->count--;
+		log->base_term = slot->term;
+		log->size -= slot->len;
+		free_body(log, slot);
+		log->head = (log->head + 1) & (log->capacity - 1);
+		log->base_index++;
+		log->count--;
 	}
 }
 
-void log_reset(struct log *l, uint64_t base, uint64_t term)
+void log_reset(struct raft_log *log, uint64_t base, uint64_t term)
 {
-	log_truncate(l, l->base + 1);
-	must(l->size == 0);
-	l->base = base;
-	l->base_term = term;
-	l->tail = base + 1;
+	log_truncate(log, log->base_index + 1);
+	must(log->size == 0);
+	log->base_index = base;
+	log->base_term = term;
+	log->evict_next = base + 1;
 }

@@ -5,14 +5,14 @@
 #include "core/base/must.h"
 
 void raft_init(struct raft *r, const struct raft_config *cfg, struct rng *rng,
-	       const struct roster *roster, struct wal *wal)
+	       const struct known_nodes *known_nodes, struct wal *wal)
 {
-	*r = (struct raft){.cfg = *cfg, .rng = rng, .roster = roster, .wal = wal};
+	*r = (struct raft){.cfg = *cfg, .rng = rng, .known_nodes = known_nodes, .wal = wal};
 	log_init(&r->log);
-	r->log.tail_max = cfg->witness ? WITNESS_TAIL_MAX : 0;
+	r->log.resident_max = cfg->witness ? WITNESS_TAIL_MAX : 0;
 	buffer_init(&r->scratch, FRAME_MAX);
 	r->nonce = rng_next(rng);
-	r->deadline_us = UINT64_MAX;
+	r->election_deadline_us = UINT64_MAX;
 }
 
 void raft_fini(struct raft *r)
@@ -26,165 +26,168 @@ uint64_t raft_term(const struct raft *r)
 	return r->wal->state.term;
 }
 
-bool raft_votes(const struct raft *r)
+bool raft_is_voter(const struct raft *r)
 {
-	return wal_is_made(r->wal) && voters_votes(&r->voters, r->wal->voter);
+	return wal_exists(r->wal) && voters_has_vote(&r->voters, r->wal->voter);
 }
 
-bool raft_leads(const struct raft *r)
+bool raft_is_leader(const struct raft *r)
 {
 	return r->role == RAFT_LEADER;
 }
 
-bool raft_is_sure(const struct raft *r)
+bool raft_is_established_leader(const struct raft *r)
 {
-	return raft_leads(r) && r->commit >= r->lead_index;
+	return raft_is_leader(r) && r->commit_index >= r->term_start_index;
 }
 
 /* ---- sending ---- */
 
 struct peer raft_peer(const struct raft *r, struct id node)
 {
-	const struct known *k = roster_look(r->roster, node);
-	struct peer p = {.id = node};
+	const struct known_node *known = known_nodes_find_const(r->known_nodes, node);
+	struct peer peer = {.id = node};
 
-	if (k != NULL)
-		p.addr = k->addr;
-	return p;
+	if (known != NULL)
+		peer.addr = known->addr;
+	return peer;
 }
 
-void raft_post(struct raft *r, const struct peer *to, struct id voter, struct message *m,
-	       struct outbox *o)
+void raft_send(struct raft *r, const struct peer *to, struct id voter, struct raft_message *msg,
+	       struct outbox *outbox)
 {
 	enum err err;
 
-	m->store = r->wal->store;
-	m->generation = generation_mark(&r->wal->generation);
-	m->from = r->wal->voter;
-	m->to = voter;
-	m->boot = r->wal->state.boot;
-	m->nonce = r->nonce;
-	m->term = raft_term(r);
+	msg->store = r->wal->store;
+	msg->generation_tag = generation_tag(&r->wal->generation);
+	msg->from = r->wal->voter;
+	msg->to = voter;
+	msg->boot = r->wal->state.boot;
+	msg->nonce = r->nonce;
+	msg->term = raft_term(r);
 	buffer_clear(&r->scratch);
-	err = message_put(m, &r->scratch);
+	err = raft_message_encode(msg, &r->scratch);
 	must(err == OK);
 	/* An APPEND's entries stand in the log one after the other. */
-	for (uint32_t i = 0; m->kind == MESSAGE_APPEND && i < m->append.count; i++) {
-		struct entry e = log_at(&r->log, m->append.prev + 1 + i);
+	for (uint32_t i = 0; msg->kind == RAFT_APPEND_ENTRIES && i < msg->append.count; i++) {
+		struct raft_entry entry = log_entry_at(&r->log, msg->append.prev_index + 1 + i);
 
-		err = message_put_entry(&e, &r->scratch);
+		err = raft_message_encode_entry(&entry, &r->scratch);
 		must(err == OK);
 	}
-	outbox_post(o, to, PURPOSE_STORE, FRAME_STORE, 0, buffer_bytes(&r->scratch));
+	outbox_frame(outbox, to, PURPOSE_STORE, FRAME_STORE, 0, buffer_bytes(&r->scratch));
 }
 
-static void answer_vote(struct raft *r, const struct peer *to, const struct message *m,
-			bool granted, struct outbox *o)
+static void send_vote_response(struct raft *r, const struct peer *to,
+			       const struct raft_message *msg, bool granted, struct outbox *outbox)
 {
-	struct message a = {.kind = m->kind == MESSAGE_VOTE ? MESSAGE_VOTED : MESSAGE_PREVOTED};
+	struct raft_message response = {.kind = msg->kind == RAFT_REQUEST_VOTE
+							? RAFT_REQUEST_VOTE_RESPONSE
+							: RAFT_PRE_VOTE_RESPONSE};
 
-	a.voted.granted = granted;
-	a.voted.asked = m->kind == MESSAGE_VOTE ? m->term : m->term + 1;
-	raft_post(r, to, m->from, &a, o);
+	response.vote_response.granted = granted;
+	response.vote_response.requested_term =
+		msg->kind == RAFT_REQUEST_VOTE ? msg->term : msg->term + 1;
+	raft_send(r, to, msg->from, &response, outbox);
 }
 
 /* ---- terms and roles ---- */
 
-static void put_state(struct raft *r)
+static void persist_state(struct raft *r)
 {
-	wal_put_state(r->wal);
-	r->state_puts++;
+	wal_append_state(r->wal);
+	r->state_seq++;
 }
 
 static bool state_is_durable(const struct raft *r)
 {
-	return r->state_synced == r->state_puts;
+	return r->state_synced_seq == r->state_seq;
 }
 
 /* A witness waits twice as long: a scheduler should win. */
-void raft_arm(struct raft *r)
+void raft_reset_election_timer(struct raft *r)
 {
-	uint64_t wait = rng_between(r->rng, r->cfg.election_min_us, r->cfg.election_max_us);
+	uint64_t timeout_us = rng_between(r->rng, r->cfg.election_min_us, r->cfg.election_max_us);
 
-	if (!raft_votes(r) || r->held_back || r->mute) {
-		r->deadline_us = UINT64_MAX;
+	if (!raft_is_voter(r) || r->disk_full || r->voting_paused) {
+		r->election_deadline_us = UINT64_MAX;
 		return;
 	}
-	if (voters_is_alone(&r->voters, r->wal->voter) && r->role == RAFT_FOLLOWER)
-		wait = 0; /* nobody else to wait for */
-	r->deadline_us = r->now_us + wait * (r->cfg.witness ? 2 : 1);
+	if (voters_is_sole_voter(&r->voters, r->wal->voter) && r->role == RAFT_FOLLOWER)
+		timeout_us = 0; /* nobody else to wait for */
+	r->election_deadline_us = r->now_us + timeout_us * (r->cfg.witness ? 2 : 1);
 }
 
-static void become_follower(struct raft *r, const char *why)
+static void become_follower(struct raft *r, const char *reason)
 {
-	r->why = why;
+	r->change_reason = reason;
 	if (r->role == RAFT_LEADER) /* else it would count from before our own time */
-		r->leader_heard_us = r->now_us;
+		r->leader_contact_us = r->now_us;
 	r->role = RAFT_FOLLOWER;
 	r->leader = id_none;
 	r->leader_node = id_none;
-	r->leader_broken = false;
+	r->leader_link_reset = false;
 	r->transfer_to = id_none;
-	r->stands_by_transfer = false;
+	r->transfer_election = false;
 	r->leaving = false;
-	raft_arm(r);
+	raft_reset_election_timer(r);
 }
 
 /* Into a higher term, or down from a role of this one, with no leader known yet. */
-void raft_follow(struct raft *r, uint64_t term, const char *why)
+void raft_step_down(struct raft *r, uint64_t term, const char *reason)
 {
 	must(term >= raft_term(r));
 	if (term > raft_term(r)) {
 		r->wal->state.term = term;
 		r->wal->state.vote = id_none;
-		r->verified = 0;
+		r->verified_index = 0;
 		r->ack_due = false;
 		r->ack_round = 0;
 		r->vote_due = false;
-		put_state(r);
+		persist_state(r);
 	}
-	become_follower(r, why);
+	become_follower(r, reason);
 }
 
-bool raft_heed(struct raft *r, const struct peer *from, const struct message *m)
+bool raft_accept_leader(struct raft *r, const struct peer *from, const struct raft_message *msg)
 {
-	if (m->term < raft_term(r))
+	if (msg->term < raft_term(r))
 		return false;
-	if (m->term > raft_term(r) || r->role != RAFT_FOLLOWER) {
-		must(m->term > raft_term(r) || r->role != RAFT_LEADER);
-		raft_follow(r, m->term, "another leads");
+	if (msg->term > raft_term(r) || r->role != RAFT_FOLLOWER) {
+		must(msg->term > raft_term(r) || r->role != RAFT_LEADER);
+		raft_step_down(r, msg->term, "another leads");
 	}
-	must(id_is_none(r->leader) || id_same(r->leader, m->from));
+	must(id_is_none(r->leader) || id_equal(r->leader, msg->from));
 	if (id_is_none(r->leader)) {
-		r->leader = m->from;
+		r->leader = msg->from;
 		r->leader_node = from->id;
-		r->leader_nonce = m->nonce;
-		r->since_us = r->now_us;
+		r->leader_nonce = msg->nonce;
+		r->leader_since_us = r->now_us;
 	}
-	r->leader_heard_us = r->now_us;
-	r->leader_broken = false;
-	raft_arm(r);
+	r->leader_contact_us = r->now_us;
+	r->leader_link_reset = false;
+	raft_reset_election_timer(r);
 	return true;
 }
 
 /* The leader was heard within the shortest time anybody waits for one: nobody has a reason to stand. A reset link and the
  * views' doubt together are reason enough; neither alone is. */
-static bool leader_lives(const struct raft *r)
+static bool leader_is_alive(const struct raft *r)
 {
-	const struct known *k;
+	const struct known_node *known;
 
-	if (raft_leads(r))
+	if (raft_is_leader(r))
 		return true;
-	if (id_is_none(r->leader) || r->leader_heard_us + r->cfg.election_min_us <= r->now_us)
+	if (id_is_none(r->leader) || r->leader_contact_us + r->cfg.election_min_us <= r->now_us)
 		return false;
-	k = roster_look(r->roster, r->leader_node);
-	return !(r->leader_broken && k != NULL && known_is_doubted(k));
+	known = known_nodes_find_const(r->known_nodes, r->leader_node);
+	return !(r->leader_link_reset && known != NULL && known_node_is_suspected(known));
 }
 
-void raft_broken(struct raft *r, struct id node)
+void raft_handle_link_reset(struct raft *r, struct id node)
 {
-	if (r->role == RAFT_FOLLOWER && !id_is_none(r->leader) && id_same(r->leader_node, node))
-		r->leader_broken = true;
+	if (r->role == RAFT_FOLLOWER && !id_is_none(r->leader) && id_equal(r->leader_node, node))
+		r->leader_link_reset = true;
 }
 
 /* ---- standing for election ---- */
@@ -192,203 +195,210 @@ void raft_broken(struct raft *r, struct id node)
 static void clear_votes(struct raft *r)
 {
 	for (uint32_t i = 0; i < r->follower_count; i++)
-		r->followers[i].voted = r->followers[i].asked_vote = false;
-	r->votes_sent = false;
+		r->followers[i].vote_granted = r->followers[i].vote_answered = false;
+	r->vote_requests_sent = false;
 }
 
-static bool is_elected(const struct raft *r)
+static bool has_vote_quorum(const struct raft *r)
 {
-	bool yes[STORE_REPLICAS_MAX];
+	bool agrees[STORE_REPLICAS_MAX];
 
 	for (uint32_t i = 0; i < r->voters.count; i++) {
-		const struct follower *f = raft_look(r, r->voters.seat[i].voter);
+		const struct raft_progress *follower =
+			raft_find_progress_const(r, r->voters.members[i].voter);
 
-		yes[i] = f == NULL || f->voted;
+		agrees[i] = follower == NULL || follower->vote_granted;
 	}
-	return voters_agree(&r->voters, yes);
+	return voters_have_quorum(&r->voters, agrees);
 }
 
-static void ask_votes(struct raft *r, struct outbox *o)
+static void request_votes(struct raft *r, struct outbox *outbox)
 {
 	for (uint32_t i = 0; i < r->follower_count; i++) {
-		struct follower *f = &r->followers[i];
-		struct peer to = raft_peer(r, f->node);
-		struct message m = {.kind = r->role == RAFT_CANDIDATE ? MESSAGE_VOTE
-								      : MESSAGE_PREVOTE};
+		struct raft_progress *follower = &r->followers[i];
+		struct peer to = raft_peer(r, follower->node);
+		struct raft_message msg = {.kind = r->role == RAFT_CANDIDATE ? RAFT_REQUEST_VOTE
+									     : RAFT_PRE_VOTE};
 
-		if (f->asked_vote || !voters_votes(&r->voters, f->voter))
+		if (follower->vote_answered || !voters_has_vote(&r->voters, follower->voter))
 			continue;
-		m.vote.last = log_last(&r->log);
-		m.vote.last_term = log_last_term(&r->log);
-		m.vote.transfer = r->stands_by_transfer;
-		raft_post(r, &to, f->voter, &m, o);
+		msg.vote.last_index = log_last_index(&r->log);
+		msg.vote.last_term = log_last_term(&r->log);
+		msg.vote.transfer = r->transfer_election;
+		raft_send(r, &to, follower->voter, &msg, outbox);
 	}
-	r->votes_sent = true;
-	r->ask_again_us = r->now_us + 2 * r->cfg.heartbeat_us;
+	r->vote_requests_sent = true;
+	r->vote_retry_us = r->now_us + 2 * r->cfg.heartbeat_us;
 }
 
 /* Nothing in the log is of this generation yet: its set is the record's. */
-static bool is_unbegun(const struct raft *r)
+static bool generation_has_no_entries(const struct raft *r)
 {
 	return generation_of_term(log_last_term(&r->log)) < r->wal->state.generation;
 }
 
-static void lead(struct raft *r)
+static void become_leader(struct raft *r)
 {
 	must(r->role == RAFT_CANDIDATE);
 	must(state_is_durable(r));
 	r->role = RAFT_LEADER;
 	r->leader = r->wal->voter;
 	r->leader_node = r->cfg.node;
-	r->since_us = r->now_us;
-	r->deadline_us = UINT64_MAX;
-	r->verified = 0;
+	r->leader_since_us = r->now_us;
+	r->election_deadline_us = UINT64_MAX;
+	r->verified_index = 0;
 	r->ack_due = false;
 	r->transfer_to = id_none;
-	r->round_due = false;
-	r->quorum_us = r->now_us + r->cfg.election_max_us;
-	replicate_begin(r);
-	r->lead_index = log_last(&r->log) + 1;
+	r->fence_due = false;
+	r->check_quorum_us = r->now_us + r->cfg.election_max_us;
+	replicate_init_progress(r);
+	r->term_start_index = log_last_index(&r->log) + 1;
 	/* A generation's first entry says who its members are; it is as good as a no-op. */
-	if (is_unbegun(r) && generation_seats(&r->wal->generation, r->wal->voter))
-		replicate_put_voters(r, &r->voters);
+	if (generation_has_no_entries(r) &&
+	    generation_has_voter(&r->wal->generation, r->wal->voter))
+		replicate_append_voters(r, &r->voters);
 	else
 		raft_append(r, ENTRY_NOOP, (struct bytes){NULL, 0});
 }
 
-static void stand(struct raft *r)
+static void become_candidate(struct raft *r)
 {
-	must(raft_votes(r));
+	must(raft_is_voter(r));
 	r->role = RAFT_CANDIDATE;
 	r->leader = id_none;
 	r->leader_node = id_none;
 	r->wal->state.term++;
 	r->wal->state.vote = r->wal->voter;
-	r->verified = 0;
+	r->verified_index = 0;
 	r->ack_due = false;
 	r->vote_due = false;
-	put_state(r);
+	persist_state(r);
 	clear_votes(r);
-	raft_arm(r);
+	raft_reset_election_timer(r);
 	r->elections++;
 }
 
 /* Asks first whether standing would succeed, so that a node cut off does not raise the term. */
-static void sound_out(struct raft *r)
+static void become_precandidate(struct raft *r)
 {
 	if (r->role == RAFT_FOLLOWER && !id_is_none(r->leader))
-		r->why = "leader silent";
+		r->change_reason = "leader silent";
 	r->role = RAFT_PRECANDIDATE;
 	r->leader = id_none;
 	r->leader_node = id_none;
-	r->stands_by_transfer = false;
+	r->transfer_election = false;
 	clear_votes(r);
-	raft_arm(r);
+	raft_reset_election_timer(r);
 }
 
-static bool reaches(uint64_t term, uint64_t index, uint64_t least_term, uint64_t least_index)
+static bool is_at_least(uint64_t term, uint64_t index, uint64_t min_term, uint64_t min_index)
 {
-	return term > least_term || (term == least_term && index >= least_index);
+	return term > min_term || (term == min_term && index >= min_index);
 }
 
-static bool is_current(const struct raft *r, const struct message *m)
+static bool candidate_is_up_to_date(const struct raft *r, const struct raft_message *msg)
 {
-	return reaches(m->vote.last_term, m->vote.last, log_last_term(&r->log),
-		       log_last(&r->log)) &&
-	       reaches(m->vote.last_term, m->vote.last, r->least_term, r->least_index);
+	return is_at_least(msg->vote.last_term, msg->vote.last_index, log_last_term(&r->log),
+			   log_last_index(&r->log)) &&
+	       is_at_least(msg->vote.last_term, msg->vote.last_index, r->floor_term,
+			   r->floor_index);
 }
 
-static bool may_stand(const struct raft *r)
+static bool can_campaign(const struct raft *r)
 {
-	return raft_votes(r) && !r->held_back && !r->mute &&
-	       reaches(log_last_term(&r->log), log_last(&r->log), r->least_term, r->least_index);
+	return raft_is_voter(r) && !r->disk_full && !r->voting_paused &&
+	       is_at_least(log_last_term(&r->log), log_last_index(&r->log), r->floor_term,
+			   r->floor_index);
 }
 
-static void step_prevote(struct raft *r, const struct peer *from, const struct message *m,
-			 struct outbox *o)
+static void handle_pre_vote(struct raft *r, const struct peer *from, const struct raft_message *msg,
+			    struct outbox *outbox)
 {
-	if (r->mute)
+	if (r->voting_paused)
 		return;
-	bool lives = leader_lives(r), current = is_current(r, m);
-	uint64_t soon = r->now_us + rng_below(r->rng, 2 * r->cfg.heartbeat_us);
+	bool leader_alive = leader_is_alive(r), up_to_date = candidate_is_up_to_date(r, msg);
+	uint64_t soon_us = r->now_us + rng_below(r->rng, 2 * r->cfg.heartbeat_us);
 
-	answer_vote(r, from, m, m->term + 1 > raft_term(r) && current && !lives, o);
+	send_vote_response(r, from, msg,
+			   msg->term + 1 > raft_term(r) && up_to_date && !leader_alive, outbox);
 	/* It can not win without us, and not with us: whoever has more must stand, and need not wait. */
-	if (!lives && !current && r->role == RAFT_FOLLOWER && r->deadline_us != UINT64_MAX &&
-	    r->deadline_us > soon)
-		r->deadline_us = soon;
+	if (!leader_alive && !up_to_date && r->role == RAFT_FOLLOWER &&
+	    r->election_deadline_us != UINT64_MAX && r->election_deadline_us > soon_us)
+		r->election_deadline_us = soon_us;
 }
 
-static void step_vote(struct raft *r, const struct peer *from, const struct message *m,
-		      struct outbox *o)
+static void handle_request_vote(struct raft *r, const struct peer *from,
+				const struct raft_message *msg, struct outbox *outbox)
 {
 	struct wal_state *state = &r->wal->state;
 
-	if (r->mute)
+	if (r->voting_paused)
 		return;
-	if (m->term > raft_term(r)) {
-		if (leader_lives(r) && !m->vote.transfer)
+	if (msg->term > raft_term(r)) {
+		if (leader_is_alive(r) && !msg->vote.transfer)
 			return;
-		raft_follow(r, m->term, m->vote.transfer ? "handed over" : "an election");
+		raft_step_down(r, msg->term, msg->vote.transfer ? "handed over" : "an election");
 	}
-	if (m->term < raft_term(r) || !is_current(r, m) ||
-	    !(id_is_none(state->vote) || id_same(state->vote, m->from))) {
+	if (msg->term < raft_term(r) || !candidate_is_up_to_date(r, msg) ||
+	    !(id_is_none(state->vote) || id_equal(state->vote, msg->from))) {
 		if (state_is_durable(r))
-			answer_vote(r, from, m, false, o);
+			send_vote_response(r, from, msg, false, outbox);
 		return;
 	}
 	if (id_is_none(state->vote)) {
-		state->vote = m->from;
-		put_state(r);
+		state->vote = msg->from;
+		persist_state(r);
 	}
 	if (r->role == RAFT_PRECANDIDATE)
 		become_follower(r, "an election");
 	must(r->role == RAFT_FOLLOWER);
 	r->vote_due = true;
 	r->vote_to = *from;
-	r->vote_to_voter = m->from;
-	raft_arm(r);
+	r->vote_to_voter = msg->from;
+	raft_reset_election_timer(r);
 }
 
-static void step_voted(struct raft *r, const struct message *m)
+static void handle_vote_response(struct raft *r, const struct raft_message *msg)
 {
-	struct follower *f = raft_follower(r, m->from);
-	bool pre = m->kind == MESSAGE_PREVOTED;
+	struct raft_progress *follower = raft_find_progress(r, msg->from);
+	bool pre_vote = msg->kind == RAFT_PRE_VOTE_RESPONSE;
 
-	if (m->term > raft_term(r)) {
-		raft_follow(r, m->term, "a higher term");
+	if (msg->term > raft_term(r)) {
+		raft_step_down(r, msg->term, "a higher term");
 		/* Our term was old: ask again soon, with the right one. */
-		if (pre && r->deadline_us != UINT64_MAX)
-			r->deadline_us = r->now_us + rng_below(r->rng, r->cfg.heartbeat_us + 1);
+		if (pre_vote && r->election_deadline_us != UINT64_MAX)
+			r->election_deadline_us =
+				r->now_us + rng_below(r->rng, r->cfg.heartbeat_us + 1);
 		return;
 	}
-	if (f == NULL || r->role != (pre ? RAFT_PRECANDIDATE : RAFT_CANDIDATE) ||
-	    m->voted.asked != raft_term(r) + (pre ? 1 : 0))
+	if (follower == NULL || r->role != (pre_vote ? RAFT_PRECANDIDATE : RAFT_CANDIDATE) ||
+	    msg->vote_response.requested_term != raft_term(r) + (pre_vote ? 1 : 0))
 		return;
 	/* Who refuses a pre-vote because it heard the leader a moment ago is asked again: soon it will not have. */
-	f->asked_vote = !pre || m->voted.granted;
-	f->voted = m->voted.granted;
+	follower->vote_answered = !pre_vote || msg->vote_response.granted;
+	follower->vote_granted = msg->vote_response.granted;
 }
 
-static void step_transfer(struct raft *r, const struct peer *from, const struct message *m)
+static void handle_timeout_now(struct raft *r, const struct peer *from,
+			       const struct raft_message *msg)
 {
-	if (!raft_heed(r, from, m) || !may_stand(r))
+	if (!raft_accept_leader(r, from, msg) || !can_campaign(r))
 		return;
-	r->why = "handed over";
-	stand(r);
-	r->stands_by_transfer = true;
+	r->change_reason = "handed over";
+	become_candidate(r);
+	r->transfer_election = true;
 }
 
 /* It votes in our set; or in one before, which counts again if ours is cut off. */
 static bool is_known_voter(const struct raft *r, struct id voter)
 {
-	struct voters v = r->voters;
+	struct voters set = r->voters;
 	uint64_t index = r->voters_index;
 
-	while (!voters_votes(&v, voter)) {
-		if (index <= r->commit || index <= r->log.base)
+	while (!voters_has_vote(&set, voter)) {
+		if (index <= r->commit_index || index <= r->log.base_index)
 			return false;
-		v = raft_voters_at(r, index - 1, &index);
+		set = raft_voters_at(r, index - 1, &index);
 	}
 	return true;
 }
@@ -396,238 +406,243 @@ static bool is_known_voter(const struct raft *r, struct id voter)
 /* Thesis, 4.1: a follower listens to a leader, and votes for a candidate, that its own set does not know, because it may
  * only lack the set that seats them. But then it lacks entries: that set stands before a candidate's last entry, and
  * before the first entry of a leader's own term. One that shows nothing we lack has no vote: it was dismissed. */
-bool raft_may_speak(const struct raft *r, const struct message *m)
+bool raft_accepts_sender(const struct raft *r, const struct raft_message *msg)
 {
 	uint64_t term = log_last_term(&r->log);
 
-	if (m->kind == MESSAGE_PREVOTE || m->kind == MESSAGE_VOTE)
-		return is_known_voter(r, m->from) || m->vote.last_term > term ||
-		       (m->vote.last_term == term && m->vote.last > log_last(&r->log));
+	if (msg->kind == RAFT_PRE_VOTE || msg->kind == RAFT_REQUEST_VOTE)
+		return is_known_voter(r, msg->from) || msg->vote.last_term > term ||
+		       (msg->vote.last_term == term &&
+			msg->vote.last_index > log_last_index(&r->log));
 	/* Who led when it was dismissed leads until it has handed over. */
-	if (m->kind == MESSAGE_APPEND || m->kind == MESSAGE_SNAPSHOT || m->kind == MESSAGE_TRANSFER)
-		return is_known_voter(r, m->from) || m->term > term ||
-		       (m->term == raft_term(r) && id_same(m->from, r->leader));
+	if (msg->kind == RAFT_APPEND_ENTRIES || msg->kind == RAFT_INSTALL_SNAPSHOT ||
+	    msg->kind == RAFT_TIMEOUT_NOW)
+		return is_known_voter(r, msg->from) || msg->term > term ||
+		       (msg->term == raft_term(r) && id_equal(msg->from, r->leader));
 	return true;
 }
 
-void raft_step(struct raft *r, const struct peer *from, const struct message *m, struct outbox *o)
+void raft_step(struct raft *r, const struct peer *from, const struct raft_message *msg,
+	       struct outbox *outbox)
 {
-	switch (m->kind) {
-	case MESSAGE_PREVOTE:
-		step_prevote(r, from, m, o);
+	switch (msg->kind) {
+	case RAFT_PRE_VOTE:
+		handle_pre_vote(r, from, msg, outbox);
 		break;
-	case MESSAGE_VOTE:
-		step_vote(r, from, m, o);
+	case RAFT_REQUEST_VOTE:
+		handle_request_vote(r, from, msg, outbox);
 		break;
-	case MESSAGE_PREVOTED:
-	case MESSAGE_VOTED:
-		step_voted(r, m);
+	case RAFT_PRE_VOTE_RESPONSE:
+	case RAFT_REQUEST_VOTE_RESPONSE:
+		handle_vote_response(r, msg);
 		break;
-	case MESSAGE_APPEND:
-		replicate_append(r, from, m, o);
+	case RAFT_APPEND_ENTRIES:
+		replicate_handle_append(r, from, msg, outbox);
 		break;
-	case MESSAGE_APPENDED:
-		replicate_appended(r, m);
+	case RAFT_APPEND_ENTRIES_RESPONSE:
+		replicate_handle_append_response(r, msg);
 		break;
-	case MESSAGE_TRANSFER:
-		step_transfer(r, from, m);
+	case RAFT_TIMEOUT_NOW:
+		handle_timeout_now(r, from, msg);
 		break;
-	case MESSAGE_SNAPSHOT:
-	case MESSAGE_SNAPSHOTTED:
-	case MESSAGE_HELLO:
-	case MESSAGE_HELLOED:
-	case MESSAGE_PROPOSE:
-	case MESSAGE_ACCEPTED:
-	case MESSAGE_REFUSED:
-	case MESSAGE_WITHDRAWN:
-	case MESSAGE_GIVE_UP:
-	case MESSAGE_GIVEN_UP:
-	case MESSAGE_COPIED:
-	case MESSAGE_GENERATION:
-	case MESSAGE_ASK:
-	case MESSAGE_SAY:
-	case MESSAGE_REPORT:
+	case RAFT_INSTALL_SNAPSHOT:
+	case RAFT_INSTALL_SNAPSHOT_RESPONSE:
+	case RAFT_HELLO:
+	case RAFT_HELLO_RESPONSE:
+	case RAFT_BOOTSTRAP_PROPOSE:
+	case RAFT_BOOTSTRAP_ACCEPT:
+	case RAFT_BOOTSTRAP_REJECT:
+	case RAFT_BOOTSTRAP_WITHDRAW:
+	case RAFT_LEAVE:
+	case RAFT_LEAVE_RESPONSE:
+	case RAFT_CLONE_NOTICE:
+	case RAFT_GENERATION:
+	case RAFT_PROBE:
+	case RAFT_PROBE_RESPONSE:
+	case RAFT_LOG_REPORT:
 		must(false); /* not for raft */
 	}
 }
 
 /* ---- timers ---- */
 
-bool raft_hears(const struct raft *r, struct id voter)
+bool raft_is_responsive(const struct raft *r, struct id voter)
 {
-	const struct follower *f = raft_look(r, voter);
+	const struct raft_progress *follower = raft_find_progress_const(r, voter);
 
-	if (f == NULL)
-		return id_same(voter, r->wal->voter);
-	return f->heard_us + r->cfg.election_max_us > r->now_us;
+	if (follower == NULL)
+		return id_equal(voter, r->wal->voter);
+	return follower->last_contact_us + r->cfg.election_max_us > r->now_us;
 }
 
-static bool hears_majority(const struct raft *r)
+static bool has_responsive_quorum(const struct raft *r)
 {
-	bool yes[STORE_REPLICAS_MAX];
+	bool agrees[STORE_REPLICAS_MAX];
 
 	for (uint32_t i = 0; i < r->voters.count; i++)
-		yes[i] = raft_hears(r, r->voters.seat[i].voter);
-	return voters_agree(&r->voters, yes);
+		agrees[i] = raft_is_responsive(r, r->voters.members[i].voter);
+	return voters_have_quorum(&r->voters, agrees);
 }
 
 /* A witness leads only until a scheduler has what it has. */
 static void tick_leader(struct raft *r)
 {
-	if (r->quorum_us <= r->now_us) {
-		r->quorum_us = r->now_us + r->cfg.election_min_us;
-		if (!hears_majority(r)) {
-			raft_follow(r, raft_term(r), "no majority heard");
+	if (r->check_quorum_us <= r->now_us) {
+		r->check_quorum_us = r->now_us + r->cfg.election_min_us;
+		if (!has_responsive_quorum(r)) {
+			raft_step_down(r, raft_term(r), "no majority heard");
 			return;
 		}
 	}
-	if (!id_is_none(r->transfer_to) && r->transfer_until_us <= r->now_us)
+	if (!id_is_none(r->transfer_to) && r->transfer_deadline_us <= r->now_us)
 		r->transfer_to = id_none;
 	if (r->cfg.witness && id_is_none(r->transfer_to))
-		(void)raft_transfer(r, id_none);
+		(void)raft_transfer_leadership(r, id_none);
 }
 
-void raft_tick(struct raft *r, struct outbox *o)
+void raft_tick(struct raft *r, struct outbox *outbox)
 {
-	bool standing = r->role == RAFT_PRECANDIDATE || r->role == RAFT_CANDIDATE;
+	bool campaigning = r->role == RAFT_PRECANDIDATE || r->role == RAFT_CANDIDATE;
 
-	if (!wal_is_made(r->wal))
+	if (!wal_exists(r->wal))
 		return;
-	if (raft_leads(r)) {
+	if (raft_is_leader(r)) {
 		tick_leader(r);
 		return;
 	}
 	/* Both kinds of evidence: do not wait the whole time. */
-	if (r->role == RAFT_FOLLOWER && !id_is_none(r->leader) && !leader_lives(r) &&
-	    r->leader_broken && r->deadline_us > r->now_us + 2 * r->cfg.heartbeat_us &&
-	    r->deadline_us != UINT64_MAX)
-		r->deadline_us = r->now_us + rng_below(r->rng, 2 * r->cfg.heartbeat_us);
-	if (r->deadline_us <= r->now_us) {
+	if (r->role == RAFT_FOLLOWER && !id_is_none(r->leader) && !leader_is_alive(r) &&
+	    r->leader_link_reset && r->election_deadline_us > r->now_us + 2 * r->cfg.heartbeat_us &&
+	    r->election_deadline_us != UINT64_MAX)
+		r->election_deadline_us = r->now_us + rng_below(r->rng, 2 * r->cfg.heartbeat_us);
+	if (r->election_deadline_us <= r->now_us) {
 		/* A disk that is slower than the timer would else raise the term for ever. */
-		if (standing && !state_is_durable(r))
-			raft_arm(r);
-		else if (may_stand(r))
-			sound_out(r);
+		if (campaigning && !state_is_durable(r))
+			raft_reset_election_timer(r);
+		else if (can_campaign(r))
+			become_precandidate(r);
 		else
-			r->deadline_us = UINT64_MAX;
-	} else if (standing && r->votes_sent && r->ask_again_us <= r->now_us) {
-		ask_votes(r, o);
+			r->election_deadline_us = UINT64_MAX;
+	} else if (campaigning && r->vote_requests_sent && r->vote_retry_us <= r->now_us) {
+		request_votes(r, outbox);
 	}
 }
 
-static uint64_t least(uint64_t a, uint64_t b)
+static uint64_t earliest(uint64_t a, uint64_t b)
 {
 	return a < b ? a : b;
 }
 
 uint64_t raft_deadline_us(const struct raft *r)
 {
-	uint64_t at = r->deadline_us;
+	uint64_t deadline_us = r->election_deadline_us;
 
-	if (!wal_is_made(r->wal))
+	if (!wal_exists(r->wal))
 		return UINT64_MAX;
 	if (r->role == RAFT_PRECANDIDATE || r->role == RAFT_CANDIDATE)
-		return r->votes_sent ? least(at, r->ask_again_us) : at;
-	if (!raft_leads(r))
-		return at;
-	at = r->quorum_us;
+		return r->vote_requests_sent ? earliest(deadline_us, r->vote_retry_us)
+					     : deadline_us;
+	if (!raft_is_leader(r))
+		return deadline_us;
+	deadline_us = r->check_quorum_us;
 	if (!id_is_none(r->transfer_to))
-		at = least(at, r->transfer_until_us);
+		deadline_us = earliest(deadline_us, r->transfer_deadline_us);
 	for (uint32_t i = 0; i < r->follower_count; i++)
-		at = least(at, replicate_beat_us(r, &r->followers[i]));
-	return at;
+		deadline_us =
+			earliest(deadline_us, replicate_next_heartbeat_us(r, &r->followers[i]));
+	return deadline_us;
 }
 
 /* ---- the turn ---- */
 
-static void move_on(struct raft *r, struct outbox *o)
+static void advance_election(struct raft *r, struct outbox *outbox)
 {
 	if (r->role == RAFT_PRECANDIDATE) {
-		if (!r->votes_sent)
-			ask_votes(r, o);
-		if (is_elected(r))
-			stand(r);
+		if (!r->vote_requests_sent)
+			request_votes(r, outbox);
+		if (has_vote_quorum(r))
+			become_candidate(r);
 	}
 	/* Our own vote is a promise too: nobody is asked before it is durable. */
 	if (r->role == RAFT_CANDIDATE && state_is_durable(r)) {
-		if (!r->votes_sent)
-			ask_votes(r, o);
-		if (is_elected(r))
-			lead(r);
+		if (!r->vote_requests_sent)
+			request_votes(r, outbox);
+		if (has_vote_quorum(r))
+			become_leader(r);
 	}
 }
 
-static void keep_promises(struct raft *r, struct outbox *o)
+static void send_durable_responses(struct raft *r, struct outbox *outbox)
 {
-	struct message m = {.kind = MESSAGE_VOTED};
+	struct raft_message msg = {.kind = RAFT_REQUEST_VOTE_RESPONSE};
 
 	if (!state_is_durable(r))
 		return;
 	if (r->vote_due) {
-		m.voted.granted = true;
-		m.voted.asked = raft_term(r);
-		must(id_same(r->wal->state.vote, r->vote_to_voter));
-		raft_post(r, &r->vote_to, r->vote_to_voter, &m, o);
+		msg.vote_response.granted = true;
+		msg.vote_response.requested_term = raft_term(r);
+		must(id_equal(r->wal->state.vote, r->vote_to_voter));
+		raft_send(r, &r->vote_to, r->vote_to_voter, &msg, outbox);
 		r->vote_due = false;
 	}
-	replicate_ack(r, o);
+	replicate_send_ack(r, outbox);
 }
 
-static void write_run(struct raft *r, uint64_t token, struct outbox *o)
+static void flush_wal(struct raft *r, uint64_t token, struct outbox *outbox)
 {
-	uint64_t puts = r->state_puts, index;
-	uint32_t place;
-	size_t at = 0;
+	uint64_t state_seq = r->state_seq, index;
+	uint32_t offset;
+	size_t cursor = 0;
 
-	if (r->writing || !wal_has_run(r->wal))
+	if (r->writing || !wal_needs_flush(r->wal))
 		return;
 	r->writing = true;
-	r->sent_last = 0;
-	r->state_sent = r->state_synced;
-	if (!wal_flush(r->wal, token, o))
+	r->writing_index = 0;
+	r->state_writing_seq = r->state_synced_seq;
+	if (!wal_flush(r->wal, token, outbox))
 		return;
-	r->state_sent = puts;
-	r->sent_last = log_last(&r->log);
-	while (wal_sent_entry(r->wal, &at, &index, &place))
+	r->state_writing_seq = state_seq;
+	r->writing_index = log_last_index(&r->log);
+	while (wal_next_flushed_entry(r->wal, &cursor, &index, &offset))
 		if (log_has(&r->log, index))
-			log_set_file(&r->log, index, r->wal->file, place);
+			log_set_location(&r->log, index, r->wal->file, offset);
 }
 
-void raft_turn(struct raft *r, bool awake, uint64_t token, struct outbox *o)
+void raft_turn(struct raft *r, bool boot_synced, uint64_t token, struct outbox *outbox)
 {
-	if (!wal_is_made(r->wal))
+	if (!wal_exists(r->wal))
 		return;
-	if (awake)
-		move_on(r, o);
-	write_run(r, token, o);
-	if (!awake)
+	if (boot_synced)
+		advance_election(r, outbox);
+	flush_wal(r, token, outbox);
+	if (!boot_synced)
 		return;
-	if (raft_leads(r)) {
-		replicate_commit(r);
-		if (raft_leads(r))
-			replicate_all(r, o);
-		if (raft_leads(r))
-			replicate_commit(r);
+	if (raft_is_leader(r)) {
+		replicate_advance_commit(r);
+		if (raft_is_leader(r))
+			replicate_all(r, outbox);
+		if (raft_is_leader(r))
+			replicate_advance_commit(r);
 	}
-	keep_promises(r, o);
+	send_durable_responses(r, outbox);
 }
 
-void raft_synced(struct raft *r)
+void raft_handle_sync(struct raft *r)
 {
 	must(r->writing);
 	r->writing = false;
-	if (r->stored < r->sent_last)
-		r->stored = r->sent_last;
-	r->state_synced = r->state_sent;
-	must(r->stored <= log_last(&r->log));
+	if (r->synced_index < r->writing_index)
+		r->synced_index = r->writing_index;
+	r->state_synced_seq = r->state_writing_seq;
+	must(r->synced_index <= log_last_index(&r->log));
 }
 
-void raft_hold_back(struct raft *r, bool full)
+void raft_set_disk_full(struct raft *r, bool full)
 {
-	r->held_back = full;
+	r->disk_full = full;
 	if (full && r->role != RAFT_FOLLOWER)
-		raft_follow(r, raft_term(r), "disk full");
-	raft_arm(r);
+		raft_step_down(r, raft_term(r), "disk full");
+	raft_reset_election_timer(r);
 }
 
 void raft_begin_generation(struct raft *r)
@@ -636,26 +651,26 @@ void raft_begin_generation(struct raft *r)
 
 	must(number > r->wal->state.generation);
 	r->wal->state.generation = number;
-	raft_follow(r, generation_first_term(number), "a new generation");
-	replicate_set_voters(r);
-	raft_arm(r);
+	raft_step_down(r, generation_first_term(number), "a new generation");
+	replicate_reload_voters(r);
+	raft_reset_election_timer(r);
 }
 
-void raft_mute(struct raft *r, bool mute)
+void raft_pause_voting(struct raft *r, bool paused)
 {
-	if (r->mute == mute)
+	if (r->voting_paused == paused)
 		return;
-	r->mute = mute;
-	if (mute || r->role == RAFT_FOLLOWER)
-		raft_arm(r);
+	r->voting_paused = paused;
+	if (paused || r->role == RAFT_FOLLOWER)
+		raft_reset_election_timer(r);
 }
 
-void raft_least(struct raft *r, uint64_t term, uint64_t index)
+void raft_set_election_floor(struct raft *r, uint64_t term, uint64_t index)
 {
-	if (r->least_term == term && r->least_index == index)
+	if (r->floor_term == term && r->floor_index == index)
 		return;
-	r->least_term = term;
-	r->least_index = index;
+	r->floor_term = term;
+	r->floor_index = index;
 	if (r->role == RAFT_FOLLOWER)
-		raft_arm(r);
+		raft_reset_election_timer(r);
 }

@@ -5,37 +5,37 @@
 #include "sched/store/raft/generation.h"
 #include "sched/store/raft/voters.h"
 
-static uint32_t own_fields(const struct message *m)
+static uint32_t required_field_count(const struct raft_message *msg)
 {
-	switch (m->kind) {
-	case MESSAGE_PREVOTE:
-	case MESSAGE_VOTE:
-	case MESSAGE_SNAPSHOTTED:
-	case MESSAGE_HELLOED:
-	case MESSAGE_HELLO:
+	switch (msg->kind) {
+	case RAFT_PRE_VOTE:
+	case RAFT_REQUEST_VOTE:
+	case RAFT_INSTALL_SNAPSHOT_RESPONSE:
+	case RAFT_HELLO_RESPONSE:
+	case RAFT_HELLO:
 		return 3;
-	case MESSAGE_PREVOTED:
-	case MESSAGE_VOTED:
-	case MESSAGE_COPIED:
-	case MESSAGE_REPORT:
+	case RAFT_PRE_VOTE_RESPONSE:
+	case RAFT_REQUEST_VOTE_RESPONSE:
+	case RAFT_CLONE_NOTICE:
+	case RAFT_LOG_REPORT:
 		return 2;
-	case MESSAGE_SAY:
+	case RAFT_PROBE_RESPONSE:
 		return 6;
-	case MESSAGE_APPENDED:
+	case RAFT_APPEND_ENTRIES_RESPONSE:
 		return 4;
-	case MESSAGE_APPEND:
-	case MESSAGE_SNAPSHOT:
+	case RAFT_APPEND_ENTRIES:
+	case RAFT_INSTALL_SNAPSHOT:
 		return 5;
-	case MESSAGE_PROPOSE:
-	case MESSAGE_GIVE_UP:
-	case MESSAGE_GIVEN_UP:
-	case MESSAGE_GENERATION:
-	case MESSAGE_ASK:
+	case RAFT_BOOTSTRAP_PROPOSE:
+	case RAFT_LEAVE:
+	case RAFT_LEAVE_RESPONSE:
+	case RAFT_GENERATION:
+	case RAFT_PROBE:
 		return 1;
-	case MESSAGE_TRANSFER:
-	case MESSAGE_ACCEPTED:
-	case MESSAGE_REFUSED:
-	case MESSAGE_WITHDRAWN:
+	case RAFT_TIMEOUT_NOW:
+	case RAFT_BOOTSTRAP_ACCEPT:
+	case RAFT_BOOTSTRAP_REJECT:
+	case RAFT_BOOTSTRAP_WITHDRAW:
 		return 0;
 	}
 	must(false);
@@ -43,375 +43,376 @@ static uint32_t own_fields(const struct message *m)
 }
 
 /* Fields of a later version than the first: written always, read when they are there. */
-static uint32_t later_fields(enum message_kind kind)
+static uint32_t optional_field_count(enum raft_message_kind kind)
 {
-	if (kind == MESSAGE_APPENDED || kind == MESSAGE_PROPOSE)
+	if (kind == RAFT_APPEND_ENTRIES_RESPONSE || kind == RAFT_BOOTSTRAP_PROPOSE)
 		return 1;
-	return kind == MESSAGE_HELLO || kind == MESSAGE_HELLOED ? 4 : 0;
+	return kind == RAFT_HELLO || kind == RAFT_HELLO_RESPONSE ? 4 : 0;
 }
 
-enum { HEAD_FIELDS = 8, RECORD_MAX = 8192 };
+enum { HEADER_FIELDS = 8, RECORD_MAX = 8192 };
 
-static void put_own(struct pack *p, const struct message *m)
+static void encode_payload(struct pack *p, const struct raft_message *msg)
 {
-	switch (m->kind) {
-	case MESSAGE_PREVOTE:
-	case MESSAGE_VOTE:
-		pack_u64(p, m->vote.last);
-		pack_u64(p, m->vote.last_term);
-		pack_bool(p, m->vote.transfer);
+	switch (msg->kind) {
+	case RAFT_PRE_VOTE:
+	case RAFT_REQUEST_VOTE:
+		pack_u64(p, msg->vote.last_index);
+		pack_u64(p, msg->vote.last_term);
+		pack_bool(p, msg->vote.transfer);
 		break;
-	case MESSAGE_PREVOTED:
-	case MESSAGE_VOTED:
-		pack_bool(p, m->voted.granted);
-		pack_u64(p, m->voted.asked);
+	case RAFT_PRE_VOTE_RESPONSE:
+	case RAFT_REQUEST_VOTE_RESPONSE:
+		pack_bool(p, msg->vote_response.granted);
+		pack_u64(p, msg->vote_response.requested_term);
 		break;
-	case MESSAGE_APPEND:
-		pack_u64(p, m->append.prev);
-		pack_u64(p, m->append.prev_term);
-		pack_u64(p, m->append.commit);
-		pack_u64(p, m->append.round);
-		pack_array(p, m->append.count); /* the entries follow */
+	case RAFT_APPEND_ENTRIES:
+		pack_u64(p, msg->append.prev_index);
+		pack_u64(p, msg->append.prev_term);
+		pack_u64(p, msg->append.commit_index);
+		pack_u64(p, msg->append.round);
+		pack_array(p, msg->append.count); /* the entries follow */
 		break;
-	case MESSAGE_APPENDED:
-		pack_bool(p, m->appended.good);
-		pack_u64(p, m->appended.match);
-		pack_u64(p, m->appended.round);
-		pack_bool(p, m->appended.wants_snapshot);
-		pack_u64(p, m->appended.last);
+	case RAFT_APPEND_ENTRIES_RESPONSE:
+		pack_bool(p, msg->append_response.success);
+		pack_u64(p, msg->append_response.match_index);
+		pack_u64(p, msg->append_response.round);
+		pack_bool(p, msg->append_response.wants_snapshot);
+		pack_u64(p, msg->append_response.last_index);
 		break;
-	case MESSAGE_SNAPSHOT:
-		pack_u64(p, m->snapshot.index);
-		pack_u64(p, m->snapshot.index_term);
-		pack_u64(p, m->snapshot.offset);
-		pack_bool(p, m->snapshot.done);
-		pack_bin(p, m->snapshot.piece);
+	case RAFT_INSTALL_SNAPSHOT:
+		pack_u64(p, msg->snapshot.index);
+		pack_u64(p, msg->snapshot.index_term);
+		pack_u64(p, msg->snapshot.offset);
+		pack_bool(p, msg->snapshot.done);
+		pack_bin(p, msg->snapshot.chunk);
 		break;
-	case MESSAGE_SNAPSHOTTED:
-		pack_u64(p, m->snapshotted.index);
-		pack_u64(p, m->snapshotted.offset);
-		pack_bool(p, m->snapshotted.done);
+	case RAFT_INSTALL_SNAPSHOT_RESPONSE:
+		pack_u64(p, msg->snapshot_response.index);
+		pack_u64(p, msg->snapshot_response.offset);
+		pack_bool(p, msg->snapshot_response.done);
 		break;
-	case MESSAGE_HELLO:
-	case MESSAGE_HELLOED:
-		pack_u64(p, m->hello.holding);
-		pack_bool(p, m->hello.scheduler);
-		pack_bool(p, m->hello.leads);
-		pack_u64(p, m->hello.level);
-		pack_u64(p, m->hello.state);
-		pack_u64(p, m->hello.commit);
-		pack_u64(p, m->hello.commit_term);
+	case RAFT_HELLO:
+	case RAFT_HELLO_RESPONSE:
+		pack_u64(p, msg->hello.replica);
+		pack_bool(p, msg->hello.scheduler);
+		pack_bool(p, msg->hello.is_leader);
+		pack_u64(p, msg->hello.supported_schema);
+		pack_u64(p, msg->hello.current_schema);
+		pack_u64(p, msg->hello.commit_index);
+		pack_u64(p, msg->hello.commit_term);
 		break;
-	case MESSAGE_PROPOSE:
-		pack_array(p, m->propose.count);
-		for (uint32_t i = 0; i < m->propose.count; i++)
-			pack_id(p, m->propose.node[i]);
-		pack_u64(p, m->propose.nonce);
+	case RAFT_BOOTSTRAP_PROPOSE:
+		pack_array(p, msg->propose.count);
+		for (uint32_t i = 0; i < msg->propose.count; i++)
+			pack_id(p, msg->propose.nodes[i]);
+		pack_u64(p, msg->propose.nonce);
 		break;
-	case MESSAGE_GIVE_UP:
-		pack_bool(p, m->give.leaves);
+	case RAFT_LEAVE:
+		pack_bool(p, msg->leave.permanent);
 		break;
-	case MESSAGE_GIVEN_UP:
-		pack_u64(p, m->give.gave);
+	case RAFT_LEAVE_RESPONSE:
+		pack_u64(p, msg->leave.result);
 		break;
-	case MESSAGE_COPIED:
-		pack_u64(p, m->copied.boot);
-		pack_u64(p, m->copied.nonce);
+	case RAFT_CLONE_NOTICE:
+		pack_u64(p, msg->clone.boot);
+		pack_u64(p, msg->clone.nonce);
 		break;
-	case MESSAGE_GENERATION:
-		pack_bin(p, m->record);
+	case RAFT_GENERATION:
+		pack_bin(p, msg->record);
 		break;
-	case MESSAGE_ASK:
-		pack_u64(p, m->ask.token);
+	case RAFT_PROBE:
+		pack_u64(p, msg->probe.token);
 		break;
-	case MESSAGE_SAY:
-		pack_u64(p, m->say.token);
-		pack_u64(p, m->say.last);
-		pack_u64(p, m->say.last_term);
-		pack_bool(p, m->say.scheduler);
-		pack_bool(p, m->say.led);
-		pack_array(p, m->say.count);
-		for (uint32_t i = 0; i < m->say.count; i++)
-			pack_id(p, m->say.here[i]);
+	case RAFT_PROBE_RESPONSE:
+		pack_u64(p, msg->probe_response.token);
+		pack_u64(p, msg->probe_response.last_index);
+		pack_u64(p, msg->probe_response.last_term);
+		pack_bool(p, msg->probe_response.scheduler);
+		pack_bool(p, msg->probe_response.has_leader);
+		pack_array(p, msg->probe_response.count);
+		for (uint32_t i = 0; i < msg->probe_response.count; i++)
+			pack_id(p, msg->probe_response.alive[i]);
 		break;
-	case MESSAGE_REPORT:
-		pack_u64(p, m->report.last);
-		pack_u64(p, m->report.last_term);
+	case RAFT_LOG_REPORT:
+		pack_u64(p, msg->report.last_index);
+		pack_u64(p, msg->report.last_term);
 		break;
-	case MESSAGE_TRANSFER:
-	case MESSAGE_ACCEPTED:
-	case MESSAGE_REFUSED:
-	case MESSAGE_WITHDRAWN:
+	case RAFT_TIMEOUT_NOW:
+	case RAFT_BOOTSTRAP_ACCEPT:
+	case RAFT_BOOTSTRAP_REJECT:
+	case RAFT_BOOTSTRAP_WITHDRAW:
 		break;
 	}
 }
 
-enum err message_put(const struct message *m, struct buffer *out)
+enum err raft_message_encode(const struct raft_message *msg, struct buffer *out)
 {
 	struct pack p;
 
-	must(m->kind != MESSAGE_APPEND || m->append.count <= APPEND_ENTRIES_MAX);
+	must(msg->kind != RAFT_APPEND_ENTRIES || msg->append.count <= APPEND_ENTRIES_MAX);
 	pack_init(&p, out);
-	pack_array(&p, HEAD_FIELDS + own_fields(m) + later_fields(m->kind));
-	pack_u64(&p, m->kind);
-	pack_id(&p, m->store);
-	pack_u64(&p, m->generation);
-	pack_id(&p, m->from);
-	pack_id(&p, m->to);
-	pack_u64(&p, m->boot);
-	pack_u64(&p, m->nonce);
-	pack_u64(&p, m->term);
-	put_own(&p, m);
+	pack_array(&p, HEADER_FIELDS + required_field_count(msg) + optional_field_count(msg->kind));
+	pack_u64(&p, msg->kind);
+	pack_id(&p, msg->store);
+	pack_u64(&p, msg->generation_tag);
+	pack_id(&p, msg->from);
+	pack_id(&p, msg->to);
+	pack_u64(&p, msg->boot);
+	pack_u64(&p, msg->nonce);
+	pack_u64(&p, msg->term);
+	encode_payload(&p, msg);
 	return pack_err(&p);
 }
 
-enum err message_put_entry(const struct entry *e, struct buffer *out)
+enum err raft_message_encode_entry(const struct raft_entry *entry, struct buffer *out)
 {
 	struct pack p;
 
 	pack_init(&p, out);
 	pack_array(&p, 3);
-	pack_u64(&p, e->term);
-	pack_u64(&p, e->kind);
-	pack_bin(&p, e->body);
+	pack_u64(&p, entry->term);
+	pack_u64(&p, entry->kind);
+	pack_bin(&p, entry->body);
 	return pack_err(&p);
 }
 
-static struct entry get_entry(struct unpack *u)
+static struct raft_entry decode_entry(struct unpack *u)
 {
-	struct entry e = {0};
+	struct raft_entry entry = {0};
 	uint32_t n = unpack_array(u, 3);
 	uint8_t kind;
 
-	e.term = unpack_u64(u);
+	entry.term = unpack_u64(u);
 	kind = unpack_u8(u);
-	e.body = unpack_bin(u, FRAME_MAX);
+	entry.body = unpack_bin(u, FRAME_MAX);
 	if (unpack_err(u) != OK)
-		return e;
-	unpack_rest(u, n - 3);
-	if (!entry_is_whole(kind, e.body) || e.term == 0)
-		unpack_refuse(u, ERR_MALFORMED);
-	e.kind = (enum entry_kind)kind;
-	return e;
+		return entry;
+	unpack_skip(u, n - 3);
+	if (!raft_entry_is_valid(kind, entry.body) || entry.term == 0)
+		unpack_fail(u, ERR_MALFORMED);
+	entry.kind = (enum raft_entry_kind)kind;
+	return entry;
 }
 
-struct entry message_entry(struct bytes *entries, uint64_t index)
+struct raft_entry raft_message_next_entry(struct bytes *entries, uint64_t index)
 {
-	struct entry e;
+	struct raft_entry entry;
 	struct unpack u;
 
 	unpack_init(&u, *entries);
-	e = get_entry(&u);
+	entry = decode_entry(&u);
 	must(unpack_err(&u) == OK);
-	e.index = index;
-	*entries = u.left;
-	return e;
+	entry.index = index;
+	*entries = u.remaining;
+	return entry;
 }
 
 /* Terms never fall within a message, nor beneath the one before it, nor above the leader's. */
-static void get_entries(struct unpack *u, struct message *m)
+static void decode_entries(struct unpack *u, struct raft_message *msg)
 {
 	uint32_t count = unpack_array(u, 0);
-	uint64_t term = m->append.prev_term;
+	uint64_t term = msg->append.prev_term;
 
-	if (count > APPEND_ENTRIES_MAX || m->append.prev > UINT64_MAX / 2)
-		unpack_refuse(u, ERR_TOO_BIG);
-	m->append.count = count;
-	m->append.entries = u->left;
+	if (count > APPEND_ENTRIES_MAX || msg->append.prev_index > UINT64_MAX / 2)
+		unpack_fail(u, ERR_TOO_BIG);
+	msg->append.count = count;
+	msg->append.entries = u->remaining;
 	for (uint32_t i = 0; i < count && unpack_err(u) == OK; i++) {
-		struct entry e = get_entry(u);
+		struct raft_entry entry = decode_entry(u);
 
-		if (unpack_err(u) == OK && (e.term < term || e.term > m->term))
-			unpack_refuse(u, ERR_MALFORMED);
-		term = e.term;
+		if (unpack_err(u) == OK && (entry.term < term || entry.term > msg->term))
+			unpack_fail(u, ERR_MALFORMED);
+		term = entry.term;
 	}
 }
 
-static void get_propose(struct unpack *u, struct message *m)
+static void decode_propose(struct unpack *u, struct raft_message *msg)
 {
 	uint32_t count = unpack_array(u, 1);
 
 	if (count > STORE_REPLICAS_MAX) {
-		unpack_refuse(u, ERR_TOO_BIG);
+		unpack_fail(u, ERR_TOO_BIG);
 		return;
 	}
-	m->propose.count = count;
+	msg->propose.count = count;
 	for (uint32_t i = 0; i < count; i++)
-		m->propose.node[i] = unpack_id(u);
+		msg->propose.nodes[i] = unpack_id(u);
 }
 
-static void get_record(struct unpack *u, struct message *m)
+static void decode_generation(struct unpack *u, struct raft_message *msg)
 {
-	struct generation g;
+	struct generation gen;
 
-	m->record = unpack_bin(u, RECORD_MAX);
-	if (unpack_err(u) == OK && generation_get(m->record, &g) != OK)
-		unpack_refuse(u, ERR_MALFORMED);
+	msg->record = unpack_bin(u, RECORD_MAX);
+	if (unpack_err(u) == OK && generation_decode(msg->record, &gen) != OK)
+		unpack_fail(u, ERR_MALFORMED);
 }
 
-static void get_say(struct unpack *u, struct message *m)
+static void decode_probe_response(struct unpack *u, struct raft_message *msg)
 {
 	uint32_t count;
 
-	m->say.token = unpack_u64(u);
-	m->say.last = unpack_u64(u);
-	m->say.last_term = unpack_u64(u);
-	m->say.scheduler = unpack_bool(u);
-	m->say.led = unpack_bool(u);
+	msg->probe_response.token = unpack_u64(u);
+	msg->probe_response.last_index = unpack_u64(u);
+	msg->probe_response.last_term = unpack_u64(u);
+	msg->probe_response.scheduler = unpack_bool(u);
+	msg->probe_response.has_leader = unpack_bool(u);
 	count = unpack_array(u, 0);
 	if (count > STORE_REPLICAS_MAX) {
-		unpack_refuse(u, ERR_TOO_BIG);
+		unpack_fail(u, ERR_TOO_BIG);
 		return;
 	}
-	m->say.count = count;
+	msg->probe_response.count = count;
 	for (uint32_t i = 0; i < count; i++)
-		m->say.here[i] = unpack_id(u);
+		msg->probe_response.alive[i] = unpack_id(u);
 }
 
-static void get_own(struct unpack *u, struct message *m)
+static void decode_required(struct unpack *u, struct raft_message *msg)
 {
-	uint8_t holding, gave;
+	uint8_t replica, result;
 
-	switch (m->kind) {
-	case MESSAGE_PREVOTE:
-	case MESSAGE_VOTE:
-		m->vote.last = unpack_u64(u);
-		m->vote.last_term = unpack_u64(u);
-		m->vote.transfer = unpack_bool(u);
+	switch (msg->kind) {
+	case RAFT_PRE_VOTE:
+	case RAFT_REQUEST_VOTE:
+		msg->vote.last_index = unpack_u64(u);
+		msg->vote.last_term = unpack_u64(u);
+		msg->vote.transfer = unpack_bool(u);
 		break;
-	case MESSAGE_PREVOTED:
-	case MESSAGE_VOTED:
-		m->voted.granted = unpack_bool(u);
-		m->voted.asked = unpack_u64(u);
+	case RAFT_PRE_VOTE_RESPONSE:
+	case RAFT_REQUEST_VOTE_RESPONSE:
+		msg->vote_response.granted = unpack_bool(u);
+		msg->vote_response.requested_term = unpack_u64(u);
 		break;
-	case MESSAGE_APPEND:
-		m->append.prev = unpack_u64(u);
-		m->append.prev_term = unpack_u64(u);
-		m->append.commit = unpack_u64(u);
-		m->append.round = unpack_u64(u);
-		get_entries(u, m);
+	case RAFT_APPEND_ENTRIES:
+		msg->append.prev_index = unpack_u64(u);
+		msg->append.prev_term = unpack_u64(u);
+		msg->append.commit_index = unpack_u64(u);
+		msg->append.round = unpack_u64(u);
+		decode_entries(u, msg);
 		break;
-	case MESSAGE_APPENDED:
-		m->appended.good = unpack_bool(u);
-		m->appended.match = unpack_u64(u);
-		m->appended.round = unpack_u64(u);
-		m->appended.wants_snapshot = unpack_bool(u);
+	case RAFT_APPEND_ENTRIES_RESPONSE:
+		msg->append_response.success = unpack_bool(u);
+		msg->append_response.match_index = unpack_u64(u);
+		msg->append_response.round = unpack_u64(u);
+		msg->append_response.wants_snapshot = unpack_bool(u);
 		break;
-	case MESSAGE_SNAPSHOT:
-		m->snapshot.index = unpack_u64(u);
-		m->snapshot.index_term = unpack_u64(u);
-		m->snapshot.offset = unpack_u64(u);
-		m->snapshot.done = unpack_bool(u);
-		m->snapshot.piece = unpack_bin(u, SNAPSHOT_PIECE_MAX);
+	case RAFT_INSTALL_SNAPSHOT:
+		msg->snapshot.index = unpack_u64(u);
+		msg->snapshot.index_term = unpack_u64(u);
+		msg->snapshot.offset = unpack_u64(u);
+		msg->snapshot.done = unpack_bool(u);
+		msg->snapshot.chunk = unpack_bin(u, SNAPSHOT_CHUNK_MAX);
 		break;
-	case MESSAGE_SNAPSHOTTED:
-		m->snapshotted.index = unpack_u64(u);
-		m->snapshotted.offset = unpack_u64(u);
-		m->snapshotted.done = unpack_bool(u);
+	case RAFT_INSTALL_SNAPSHOT_RESPONSE:
+		msg->snapshot_response.index = unpack_u64(u);
+		msg->snapshot_response.offset = unpack_u64(u);
+		msg->snapshot_response.done = unpack_bool(u);
 		break;
-	case MESSAGE_HELLO:
-	case MESSAGE_HELLOED:
-		holding = unpack_u8(u);
-		if (holding > HOLDING_STORE)
-			unpack_refuse(u, ERR_MALFORMED);
-		m->hello.holding = (enum holding)holding;
-		m->hello.scheduler = unpack_bool(u);
-		m->hello.leads = unpack_bool(u);
+	case RAFT_HELLO:
+	case RAFT_HELLO_RESPONSE:
+		replica = unpack_u8(u);
+		if (replica > REPLICA_PRESENT)
+			unpack_fail(u, ERR_MALFORMED);
+		msg->hello.replica = (enum raft_replica_state)replica;
+		msg->hello.scheduler = unpack_bool(u);
+		msg->hello.is_leader = unpack_bool(u);
 		break;
-	case MESSAGE_PROPOSE:
-		get_propose(u, m);
+	case RAFT_BOOTSTRAP_PROPOSE:
+		decode_propose(u, msg);
 		break;
-	case MESSAGE_GIVE_UP:
-		m->give.leaves = unpack_bool(u);
+	case RAFT_LEAVE:
+		msg->leave.permanent = unpack_bool(u);
 		break;
-	case MESSAGE_GIVEN_UP:
-		gave = unpack_u8(u);
-		if (gave > GAVE_NOT)
-			unpack_refuse(u, ERR_MALFORMED);
-		m->give.gave = (enum gave_up)gave;
+	case RAFT_LEAVE_RESPONSE:
+		result = unpack_u8(u);
+		if (result > VOTE_RELEASE_FAILED)
+			unpack_fail(u, ERR_MALFORMED);
+		msg->leave.result = (enum vote_release_result)result;
 		break;
-	case MESSAGE_COPIED:
-		m->copied.boot = unpack_u64(u);
-		m->copied.nonce = unpack_u64(u);
+	case RAFT_CLONE_NOTICE:
+		msg->clone.boot = unpack_u64(u);
+		msg->clone.nonce = unpack_u64(u);
 		break;
-	case MESSAGE_GENERATION:
-		get_record(u, m);
+	case RAFT_GENERATION:
+		decode_generation(u, msg);
 		break;
-	case MESSAGE_ASK:
-		m->ask.token = unpack_u64(u);
+	case RAFT_PROBE:
+		msg->probe.token = unpack_u64(u);
 		break;
-	case MESSAGE_SAY:
-		get_say(u, m);
+	case RAFT_PROBE_RESPONSE:
+		decode_probe_response(u, msg);
 		break;
-	case MESSAGE_REPORT:
-		m->report.last = unpack_u64(u);
-		m->report.last_term = unpack_u64(u);
+	case RAFT_LOG_REPORT:
+		msg->report.last_index = unpack_u64(u);
+		msg->report.last_term = unpack_u64(u);
 		break;
-	case MESSAGE_TRANSFER:
-	case MESSAGE_ACCEPTED:
-	case MESSAGE_REFUSED:
-	case MESSAGE_WITHDRAWN:
+	case RAFT_TIMEOUT_NOW:
+	case RAFT_BOOTSTRAP_ACCEPT:
+	case RAFT_BOOTSTRAP_REJECT:
+	case RAFT_BOOTSTRAP_WITHDRAW:
 		break;
 	}
 }
 
 /* How many of the fields left it took. */
-static uint32_t get_later(struct unpack *u, uint32_t left, struct message *m)
+static uint32_t decode_optional(struct unpack *u, uint32_t remaining, struct raft_message *msg)
 {
-	if (m->kind == MESSAGE_APPENDED || m->kind == MESSAGE_PROPOSE) {
-		uint64_t more = left > 0 ? unpack_u64(u) : UINT64_MAX;
+	if (msg->kind == RAFT_APPEND_ENTRIES_RESPONSE || msg->kind == RAFT_BOOTSTRAP_PROPOSE) {
+		uint64_t value = remaining > 0 ? unpack_u64(u) : UINT64_MAX;
 
-		*(m->kind == MESSAGE_PROPOSE ? &m->propose.nonce : &m->appended.last) = more;
-		return left > 0 ? 1 : 0;
+		*(msg->kind == RAFT_BOOTSTRAP_PROPOSE ? &msg->propose.nonce
+						      : &msg->append_response.last_index) = value;
+		return remaining > 0 ? 1 : 0;
 	}
-	m->hello.level = left > 0 ? unpack_u32(u) : LEVEL_FIRST;
-	m->hello.state = left > 1 ? unpack_u32(u) : LEVEL_FIRST;
-	if (left < 4)
-		return left < 2 ? left : 2;
-	m->hello.commit = unpack_u64(u);
-	m->hello.commit_term = unpack_u64(u);
+	msg->hello.supported_schema = remaining > 0 ? unpack_u32(u) : SCHEMA_INITIAL;
+	msg->hello.current_schema = remaining > 1 ? unpack_u32(u) : SCHEMA_INITIAL;
+	if (remaining < 4)
+		return remaining < 2 ? remaining : 2;
+	msg->hello.commit_index = unpack_u64(u);
+	msg->hello.commit_term = unpack_u64(u);
 	return 4;
 }
 
-static bool is_known(uint8_t kind)
+static bool is_known_kind(uint8_t kind)
 {
-	return (kind >= MESSAGE_PREVOTE && kind <= MESSAGE_WITHDRAWN) ||
-	       (kind >= MESSAGE_GIVE_UP && kind <= MESSAGE_COPIED) ||
+	return (kind >= RAFT_PRE_VOTE && kind <= RAFT_BOOTSTRAP_WITHDRAW) ||
+	       (kind >= RAFT_LEAVE && kind <= RAFT_CLONE_NOTICE) ||
 
-	       (kind >= MESSAGE_GENERATION && kind <= MESSAGE_REPORT);
+	       (kind >= RAFT_GENERATION && kind <= RAFT_LOG_REPORT);
 }
 
-enum err message_get(struct bytes body, struct message *out)
+enum err raft_message_decode(struct bytes body, struct raft_message *out)
 {
-	struct message m = {0};
+	struct raft_message msg = {0};
 	struct unpack u;
-	uint32_t fields, taken;
+	uint32_t fields, consumed;
 	uint8_t kind;
 
 	unpack_init(&u, body);
-	fields = unpack_array(&u, HEAD_FIELDS);
+	fields = unpack_array(&u, HEADER_FIELDS);
 	kind = unpack_u8(&u);
-	m.store = unpack_id(&u);
-	m.generation = unpack_u64(&u);
-	m.from = unpack_id(&u);
-	m.to = unpack_id(&u);
-	m.boot = unpack_u64(&u);
-	m.nonce = unpack_u64(&u);
-	m.term = unpack_u64(&u);
-	if (!is_known(kind))
-		unpack_refuse(&u, ERR_MALFORMED);
+	msg.store = unpack_id(&u);
+	msg.generation_tag = unpack_u64(&u);
+	msg.from = unpack_id(&u);
+	msg.to = unpack_id(&u);
+	msg.boot = unpack_u64(&u);
+	msg.nonce = unpack_u64(&u);
+	msg.term = unpack_u64(&u);
+	if (!is_known_kind(kind))
+		unpack_fail(&u, ERR_MALFORMED);
 	if (unpack_err(&u) != OK)
 		return unpack_err(&u);
-	m.kind = (enum message_kind)kind;
-	taken = HEAD_FIELDS + own_fields(&m);
-	if (taken > fields)
-		unpack_refuse(&u, ERR_SHORT);
-	get_own(&u, &m);
-	if (later_fields(m.kind) > 0)
-		taken += get_later(&u, fields - taken, &m);
+	msg.kind = (enum raft_message_kind)kind;
+	consumed = HEADER_FIELDS + required_field_count(&msg);
+	if (consumed > fields)
+		unpack_fail(&u, ERR_TRUNCATED);
+	decode_required(&u, &msg);
+	if (optional_field_count(msg.kind) > 0)
+		consumed += decode_optional(&u, fields - consumed, &msg);
 	if (unpack_err(&u) == OK)
-		unpack_rest(&u, fields - taken);
+		unpack_skip(&u, fields - consumed);
 	if (unpack_err(&u) == OK)
-		*out = m;
+		*out = msg;
 	return unpack_err(&u);
 }

@@ -23,137 +23,139 @@
  *     anybody:   HELLO -> HELLOED       PROPOSE -> ACCEPTED | REFUSED     WITHDRAWN ->
  *                ASK -> SAY | GENERATION     GENERATION ->     REPORT ->
  */
-enum message_kind {
-	MESSAGE_PREVOTE = 1, /* would you vote for me? moves nobody's term */
-	MESSAGE_PREVOTED,
-	MESSAGE_VOTE,
-	MESSAGE_VOTED,
-	MESSAGE_APPEND,
-	MESSAGE_APPENDED,
-	MESSAGE_SNAPSHOT,
-	MESSAGE_SNAPSHOTTED,
-	MESSAGE_TRANSFER, /* stand for election now */
-	MESSAGE_HELLO,    /* from a leader: here is a store; without one: what have you? */
-	MESSAGE_HELLOED,
-	MESSAGE_PROPOSE, /* birth */
-	MESSAGE_ACCEPTED,
-	MESSAGE_REFUSED,
-	MESSAGE_WITHDRAWN,
-	MESSAGE_GIVE_UP = 32, /* a member goes: what becomes of its vote? */
-	MESSAGE_GIVEN_UP,     /* the leader's answer */
-	MESSAGE_COPIED, /* from the leader: your log was copied or put back, and you have no seat */
-	MESSAGE_GENERATION = 48, /* the record of mine */
-	MESSAGE_ASK,             /* what do you hold? */
-	MESSAGE_SAY,             /* that */
-	MESSAGE_REPORT,          /* where my log ends: before a generation's first election */
+enum raft_message_kind {
+	RAFT_PRE_VOTE = 1, /* would you vote for me? moves nobody's term */
+	RAFT_PRE_VOTE_RESPONSE,
+	RAFT_REQUEST_VOTE,
+	RAFT_REQUEST_VOTE_RESPONSE,
+	RAFT_APPEND_ENTRIES,
+	RAFT_APPEND_ENTRIES_RESPONSE,
+	RAFT_INSTALL_SNAPSHOT,
+	RAFT_INSTALL_SNAPSHOT_RESPONSE,
+	RAFT_TIMEOUT_NOW, /* stand for election now */
+	RAFT_HELLO,       /* from a leader: here is a store; without one: what have you? */
+	RAFT_HELLO_RESPONSE,
+	RAFT_BOOTSTRAP_PROPOSE, /* birth */
+	RAFT_BOOTSTRAP_ACCEPT,
+	RAFT_BOOTSTRAP_REJECT,
+	RAFT_BOOTSTRAP_WITHDRAW,
+	RAFT_LEAVE = 32,     /* a member goes: what becomes of its vote? */
+	RAFT_LEAVE_RESPONSE, /* the leader's answer */
+	RAFT_CLONE_NOTICE, /* from the leader: your log was copied or put back, and you have no seat */
+	RAFT_GENERATION = 48, /* the record of mine */
+	RAFT_PROBE,           /* what do you hold? */
+	RAFT_PROBE_RESPONSE,  /* that */
+	RAFT_LOG_REPORT,      /* where my log ends: before a generation's first election */
 };
 
-enum holding {
-	HOLDING_NOTHING,  /* no store here */
-	HOLDING_PROPOSAL, /* a birth was accepted */
-	HOLDING_STORE,    /* this very store, or another: message.store says which */
+enum raft_replica_state {
+	REPLICA_EMPTY,    /* no store here */
+	REPLICA_PROPOSED, /* a birth was accepted */
+	REPLICA_PRESENT,  /* this very store, or another: message.store says which */
 };
 
-struct message {
-	enum message_kind kind;
+struct raft_message {
+	enum raft_message_kind kind;
 	struct id store;
-	uint64_t generation; /* its mark (sched/store/raft/generation.h); 0: no store */
-	struct id from;      /* voter */
-	struct id to;        /* voter; none: whoever is there */
+	uint64_t generation_tag; /* its mark (sched/store/raft/generation.h); 0: no store */
+	struct id from;          /* voter */
+	struct id to;            /* voter; none: whoever is there */
 	uint64_t boot;
 	uint64_t nonce;
 	uint64_t term;
 	union {
 		struct {
-			uint64_t last;
+			uint64_t last_index;
 			uint64_t last_term;
 			bool transfer; /* the leader itself wants it */
 		} vote;
 		struct {
 			bool granted;
-			uint64_t asked; /* the term that was asked for */
-		} voted;
+			uint64_t requested_term; /* the term that was asked for */
+		} vote_response;
 		struct {
-			uint64_t prev;
+			uint64_t prev_index;
 			uint64_t prev_term;
-			uint64_t commit;
+			uint64_t commit_index;
 			uint64_t round; /* of the read fence */
 			uint32_t count;
-			struct bytes entries; /* count packed entries: message_entry takes one */
+			struct bytes
+				entries; /* count packed entries: raft_message_next_entry takes one */
 		} append;
 		struct {
-			bool good;
+			bool success;
 			uint64_t
-				match; /* good: equal and synced up to here. else: look from here */
+				match_index; /* good: equal and synced up to here. else: look from here */
 			uint64_t round;
 			bool wants_snapshot; /* a witness whose log grew long */
 			uint64_t
-				last; /* end of its log; UINT64_MAX: the first version does not say */
-		} appended;
+				last_index; /* end of its log; UINT64_MAX: the first version does not say */
+		} append_response;
 		struct {
 			uint64_t index;
 			uint64_t index_term;
 			uint64_t offset;
 			bool done;
-			struct bytes piece;
+			struct bytes chunk;
 		} snapshot;
 		struct {
 			uint64_t index;
 			uint64_t offset; /* wants the bytes from here */
 			bool done;       /* installed and synced */
-		} snapshotted;
+		} snapshot_response;
 		struct {
-			enum holding holding; /* HELLOED */
-			bool scheduler;       /* HELLOED */
-			bool leads;           /* HELLO: the sender leads this store */
-			uint32_t level;       /* known there; one that does not say: LEVEL_FIRST */
-			uint32_t state;       /* HELLO of a leader: the state's level */
+			enum raft_replica_state replica; /* HELLOED */
+			bool scheduler;                  /* HELLOED */
+			bool is_leader;                  /* HELLO: the sender leads this store */
+			uint32_t
+				supported_schema; /* known there; one that does not say: SCHEMA_INITIAL */
+			uint32_t current_schema; /* HELLO of a leader: the state's level */
 			/* The last entry known to be committed there; 0: none, or the sender does not say. */
-			uint64_t commit;
+			uint64_t commit_index;
 			uint64_t commit_term;
 		} hello;
 		struct {
 			uint32_t count;
-			struct id node[STORE_REPLICAS_MAX];
+			struct id nodes[STORE_REPLICAS_MAX];
 			/* Who is asked said in this start that it holds nothing, and accepts in no other. 0: it said
 			 * nothing; UINT64_MAX: the first version does not say. */
 			uint64_t nonce;
 		} propose;
 		struct {
-			bool leaves;       /* GIVE_UP: for good */
-			enum gave_up gave; /* GIVEN_UP */
-		} give;
+			bool permanent;                  /* GIVE_UP: for good */
+			enum vote_release_result result; /* GIVEN_UP */
+		} leave;
 		struct {
 			uint64_t boot; /* the start that is meant */
 			uint64_t nonce;
-		} copied;
+		} clone;
 		struct bytes record; /* GENERATION: packed, checked */
 		struct {
 			uint64_t token;
-		} ask;
+		} probe;
 		struct {
 			uint64_t token; /* of the question */
-			uint64_t last;
+			uint64_t last_index;
 			uint64_t last_term;
 			bool scheduler;
-			bool led; /* it leads, or hears a leader */
+			bool has_leader; /* it leads, or hears a leader */
 			uint32_t count;
-			struct id here
+			struct id alive
 				[STORE_REPLICAS_MAX]; /* voters' nodes that its views hold alive or suspect */
-		} say;
+		} probe_response;
 		struct {
-			uint64_t last;
+			uint64_t last_index;
 			uint64_t last_term;
 		} report;
 	};
 };
 
-/* Entries are put one by one after message_put of an APPEND that announces how many. */
-MUST_USE enum err message_put(const struct message *m, struct buffer *out);
-MUST_USE enum err message_put_entry(const struct entry *e, struct buffer *out);
+/* Entries are put one by one after raft_message_encode of an APPEND that announces how many. */
+MUST_USE enum err raft_message_encode(const struct raft_message *msg, struct buffer *out);
+MUST_USE enum err raft_message_encode_entry(const struct raft_entry *entry, struct buffer *out);
 /* Checks everything, each entry too; borrows. */
-MUST_USE enum err message_get(struct bytes body, struct message *out);
-/* Takes the next entry off `entries`, which message_get has checked; its index is the caller's. */
-struct entry message_entry(struct bytes *entries, uint64_t index);
+MUST_USE enum err raft_message_decode(struct bytes body, struct raft_message *out);
+/* Takes the next entry off `entries`, which raft_message_decode has checked; its index is the caller's. */
+struct raft_entry raft_message_next_entry(struct bytes *entries, uint64_t index);
 
 #endif

@@ -7,83 +7,84 @@
 
 /* ---- the set ---- */
 
-struct follower *raft_follower(struct raft *r, struct id voter)
+struct raft_progress *raft_find_progress(struct raft *r, struct id voter)
 {
 	for (uint32_t i = 0; i < r->follower_count; i++)
-		if (id_same(r->followers[i].voter, voter))
+		if (id_equal(r->followers[i].voter, voter))
 			return &r->followers[i];
 	return NULL;
 }
 
-const struct follower *raft_look(const struct raft *r, struct id voter)
+const struct raft_progress *raft_find_progress_const(const struct raft *r, struct id voter)
 {
 	for (uint32_t i = 0; i < r->follower_count; i++)
-		if (id_same(r->followers[i].voter, voter))
+		if (id_equal(r->followers[i].voter, voter))
 			return &r->followers[i];
 	return NULL;
 }
 
 /* Seats that stay keep what is known of them. */
-void replicate_seats(struct raft *r)
+void rebuild_progress(struct raft *r)
 {
-	struct follower next[STORE_REPLICAS_MAX];
+	struct raft_progress next[STORE_REPLICAS_MAX];
 	uint32_t count = 0;
 
 	for (uint32_t i = 0; i < r->voters.count; i++) {
-		const struct seat *s = &r->voters.seat[i];
-		const struct follower *old = raft_follower(r, s->voter);
+		const struct raft_member *member = &r->voters.members[i];
+		const struct raft_progress *old = raft_find_progress(r, member->voter);
 
-		if (id_same(s->voter, r->wal->voter))
+		if (id_equal(member->voter, r->wal->voter))
 			continue;
 		if (old != NULL)
 			next[count++] = *old;
 		else
-			next[count++] = (struct follower){.voter = s->voter,
-							  .node = s->node,
-							  .next = log_last(&r->log) + 1,
-							  .heard_us = r->now_us};
+			next[count++] =
+				(struct raft_progress){.voter = member->voter,
+						       .node = member->node,
+						       .next_index = log_last_index(&r->log) + 1,
+						       .last_contact_us = r->now_us};
 	}
 	memcpy(r->followers, next, count * sizeof(next[0]));
 	r->follower_count = count;
 }
 
-static struct voters last_voters(const struct raft *r, uint64_t from, uint64_t *voters_index)
+static struct voters find_last_voters(const struct raft *r, uint64_t from, uint64_t *voters_index)
 {
-	struct voters v = r->base_voters;
+	struct voters set = r->base_voters;
 
 	*voters_index = r->base_voters_index;
-	for (uint64_t i = from; i > r->log.base; i--) {
-		struct entry e = log_at(&r->log, i);
+	for (uint64_t i = from; i > r->log.base_index; i--) {
+		struct raft_entry entry = log_entry_at(&r->log, i);
 
-		if (e.kind == ENTRY_VOTERS) {
-			enum err err = voters_get(e.body, &v);
+		if (entry.kind == ENTRY_VOTERS) {
+			enum err err = voters_decode(entry.body, &set);
 
 			must(err == OK);
 			*voters_index = i;
 			break;
 		}
 	}
-	return v;
+	return set;
 }
 
 /* Behind the last set there is no other: a long log need not be looked through. */
 struct voters raft_voters_at(const struct raft *r, uint64_t index, uint64_t *voters_index)
 {
-	return last_voters(r, index < r->voters_index ? index : r->voters_index, voters_index);
+	return find_last_voters(r, index < r->voters_index ? index : r->voters_index, voters_index);
 }
 
 /* The last set in the log counts, committed or not; in a generation that nobody led yet, the one that began it. */
-void replicate_set_voters(struct raft *r)
+void replicate_reload_voters(struct raft *r)
 {
-	bool voted = raft_votes(r);
+	bool was_voter = raft_is_voter(r);
 
-	r->voters = last_voters(r, log_last(&r->log), &r->voters_index);
+	r->voters = find_last_voters(r, log_last_index(&r->log), &r->voters_index);
 	if (generation_of_term(log_last_term(&r->log)) < r->wal->state.generation &&
-	    generation_seats(&r->wal->generation, r->wal->voter))
+	    generation_has_voter(&r->wal->generation, r->wal->voter))
 		r->voters = r->wal->generation.voters;
-	replicate_seats(r);
-	if (!raft_leads(r) && voted != raft_votes(r))
-		raft_arm(r);
+	rebuild_progress(r);
+	if (!raft_is_leader(r) && was_voter != raft_is_voter(r))
+		raft_reset_election_timer(r);
 }
 
 void raft_restore(struct raft *r, const struct voters *base_voters, uint64_t base_voters_index,
@@ -92,48 +93,49 @@ void raft_restore(struct raft *r, const struct voters *base_voters, uint64_t bas
 	r->now_us = now_us;
 	r->base_voters = *base_voters;
 	r->base_voters_index = base_voters_index;
-	r->stored = log_last(&r->log);
-	r->commit = r->log.base;
-	replicate_set_voters(r);
-	raft_arm(r);
+	r->synced_index = log_last_index(&r->log);
+	r->commit_index = r->log.base_index;
+	replicate_reload_voters(r);
+	raft_reset_election_timer(r);
 }
 
-static void put_entry(struct raft *r, const struct entry *e)
+static void append_entry(struct raft *r, const struct raft_entry *entry)
 {
-	log_append(&r->log, e, 0);
-	wal_put_entry(r->wal, e);
-	if (e->kind == ENTRY_VOTERS)
-		replicate_set_voters(r);
+	log_append(&r->log, entry, 0);
+	wal_append_entry(r->wal, entry);
+	if (entry->kind == ENTRY_VOTERS)
+		replicate_reload_voters(r);
 }
 
-uint64_t raft_append(struct raft *r, enum entry_kind kind, struct bytes body)
+uint64_t raft_append(struct raft *r, enum raft_entry_kind kind, struct bytes body)
 {
-	struct entry e = {log_last(&r->log) + 1, raft_term(r), kind, body};
+	struct raft_entry entry = {log_last_index(&r->log) + 1, raft_term(r), kind, body};
 
-	must(raft_leads(r));
-	must(entry_is_whole((uint8_t)kind, body));
-	put_entry(r, &e);
-	return e.index;
+	must(raft_is_leader(r));
+	must(raft_entry_is_valid((uint8_t)kind, body));
+	append_entry(r, &entry);
+	return entry.index;
 }
 
-bool raft_has_room(const struct raft *r)
+bool raft_has_capacity(const struct raft *r)
 {
-	return r->log.held <= LOG_MEMORY_MAX && wal_gathered(r->wal) <= WAL_RUN_MAX;
+	return r->log.resident_size <= LOG_MEMORY_MAX &&
+	       wal_pending_size(r->wal) <= WAL_BUFFERED_MAX;
 }
 
-bool raft_may_change(const struct raft *r)
+bool raft_can_change_membership(const struct raft *r)
 {
-	return raft_is_sure(r) && r->voters_index <= r->commit && !voters_is_joint(&r->voters) &&
-	       id_is_none(r->transfer_to) && !r->leaving;
+	return raft_is_established_leader(r) && r->voters_index <= r->commit_index &&
+	       !voters_is_joint(&r->voters) && id_is_none(r->transfer_to) && !r->leaving;
 }
 
-void replicate_put_voters(struct raft *r, const struct voters *v)
+void replicate_append_voters(struct raft *r, const struct voters *set)
 {
 	struct buffer body;
 	enum err err;
 
 	buffer_init(&body, FRAME_MAX);
-	err = voters_put(v, &body);
+	err = voters_encode(set, &body);
 	must(err == OK);
 	raft_append(r, ENTRY_VOTERS, buffer_bytes(&body));
 	buffer_fini(&body);
@@ -141,442 +143,464 @@ void replicate_put_voters(struct raft *r, const struct voters *v)
 
 /* A program of the first version reads of a joint set the new one only. Who has no vote in that never counts votes; whoever has
  * one must read both. */
-static bool all_read_joint(const struct raft *r, const struct voters *to)
+static bool all_support_joint(const struct raft *r, const struct voters *to)
 {
 	for (uint32_t i = 0; i < to->count; i++) {
-		const struct follower *f = raft_look(r, to->seat[i].voter);
+		const struct raft_progress *follower =
+			raft_find_progress_const(r, to->members[i].voter);
 
-		if (to->seat[i].votes && f != NULL && !f->reads_joint)
+		if (to->members[i].votes && follower != NULL && !follower->supports_joint)
 			return false;
 	}
 	return true;
 }
 
 /* The set with one vote more, else with one less, a silent one's if there is one: so a majority that answers stays one. */
-static struct voters one_vote(const struct raft *r, const struct voters *to)
+static struct voters single_change_towards(const struct raft *r, const struct voters *to)
 {
 	struct voters next = r->voters;
-	uint32_t goes = VOTERS_NONE;
+	uint32_t demote = VOTERS_NONE;
 
 	for (uint32_t i = 0; i < next.count; i++) {
-		struct seat *seat = &next.seat[i];
-		bool wished = voters_votes(to, seat->voter);
+		struct raft_member *member = &next.members[i];
+		bool wanted = voters_has_vote(to, member->voter);
 
-		if (wished && !seat->votes) {
-			seat->votes = true;
+		if (wanted && !member->votes) {
+			member->votes = true;
 			return next;
 		}
-		if (!wished && seat->votes && (goes == VOTERS_NONE || !raft_hears(r, seat->voter)))
-			goes = i;
+		if (!wanted && member->votes &&
+		    (demote == VOTERS_NONE || !raft_is_responsive(r, member->voter)))
+			demote = i;
 	}
-	if (goes != VOTERS_NONE)
-		next.seat[goes].votes = false;
+	if (demote != VOTERS_NONE)
+		next.members[demote].votes = false;
 	return next;
 }
 
-bool raft_change(struct raft *r, const struct voters *to)
+bool raft_change_membership(struct raft *r, const struct voters *to)
 {
-	struct voters both;
+	struct voters intermediate;
 
-	must(raft_may_change(r));
-	must(voters_count(to) > 0);
-	if (voters_is_one_step(&r->voters, to)) {
-		replicate_put_voters(r, to);
+	must(raft_can_change_membership(r));
+	must(voters_voting_count(to) > 0);
+	if (voters_is_single_change(&r->voters, to)) {
+		replicate_append_voters(r, to);
 		return true;
 	}
-	if (!all_read_joint(r, to)) {
-		both = one_vote(r, to);
-		replicate_put_voters(r, &both);
+	if (!all_support_joint(r, to)) {
+		intermediate = single_change_towards(r, to);
+		replicate_append_voters(r, &intermediate);
 		return true;
 	}
-	if (!voters_join(&r->voters, to, &both))
+	if (!voters_enter_joint(&r->voters, to, &intermediate))
 		return false;
-	replicate_put_voters(r, &both);
+	replicate_append_voters(r, &intermediate);
 	return true;
 }
 
 /* ---- the leader ---- */
 
-void replicate_begin(struct raft *r)
+void replicate_init_progress(struct raft *r)
 {
 	for (uint32_t i = 0; i < r->follower_count; i++) {
-		struct follower *f = &r->followers[i];
+		struct raft_progress *follower = &r->followers[i];
 
-		*f = (struct follower){.voter = f->voter,
-				       .node = f->node,
-				       .next = log_last(&r->log) + 1,
-				       .heard_us = r->now_us};
+		*follower = (struct raft_progress){.voter = follower->voter,
+						   .node = follower->node,
+						   .next_index = log_last_index(&r->log) + 1,
+						   .last_contact_us = r->now_us};
 	}
 }
 
 /* 0: the first one is not in memory. */
-static uint32_t gather(const struct raft *r, uint64_t from)
+static uint32_t count_sendable(const struct raft *r, uint64_t from)
 {
 	size_t bytes = 0;
 	uint32_t count = 0;
 
-	for (uint64_t i = from; i <= log_last(&r->log) && count < APPEND_ENTRIES_MAX; i++) {
-		size_t more = log_len(&r->log, i) + 16;
+	for (uint64_t i = from; i <= log_last_index(&r->log) && count < APPEND_ENTRIES_MAX; i++) {
+		size_t entry_size = log_body_len(&r->log, i) + 16;
 
-		if ((count > 0 && bytes + more > APPEND_BYTES_MAX) || !log_is_held(&r->log, i))
+		if ((count > 0 && bytes + entry_size > APPEND_BYTES_MAX) ||
+		    !log_is_resident(&r->log, i))
 			break;
-		bytes += more;
+		bytes += entry_size;
 		count++;
 	}
 	return count;
 }
 
-static void send_append(struct raft *r, struct follower *f, uint32_t count, struct outbox *o)
+static void send_append(struct raft *r, struct raft_progress *follower, uint32_t count,
+			struct outbox *outbox)
 {
-	struct peer to = raft_peer(r, f->node);
-	struct message m = {.kind = MESSAGE_APPEND};
+	struct peer to = raft_peer(r, follower->node);
+	struct raft_message msg = {.kind = RAFT_APPEND_ENTRIES};
 
-	m.append.prev = f->next - 1;
-	m.append.prev_term = log_term(&r->log, f->next - 1);
-	m.append.commit = r->commit;
-	m.append.round = r->round;
-	m.append.count = count;
-	raft_post(r, &to, f->voter, &m, o);
-	f->sent_us = r->now_us;
-	f->next += count;
+	msg.append.prev_index = follower->next_index - 1;
+	msg.append.prev_term = log_term(&r->log, follower->next_index - 1);
+	msg.append.commit_index = r->commit_index;
+	msg.append.round = r->fence_round;
+	msg.append.count = count;
+	raft_send(r, &to, follower->voter, &msg, outbox);
+	follower->last_sent_us = r->now_us;
+	follower->next_index += count;
 	if (count > 0)
-		f->flight[f->flights++] = f->next - 1;
+		follower->inflight[follower->inflight_count++] = follower->next_index - 1;
 }
 
-bool replicate_is_silent(const struct raft *r, const struct follower *f)
+bool replicate_is_unresponsive(const struct raft *r, const struct raft_progress *follower)
 {
-	return f->heard_us + r->cfg.election_max_us <= r->now_us;
+	return follower->last_contact_us + r->cfg.election_max_us <= r->now_us;
 }
 
 /* One that does not answer is asked less often: it is dialled each time. */
-uint64_t replicate_beat_us(const struct raft *r, const struct follower *f)
+uint64_t replicate_next_heartbeat_us(const struct raft *r, const struct raft_progress *follower)
 {
-	return f->sent_us +
-	       (replicate_is_silent(r, f) ? r->cfg.election_min_us : r->cfg.heartbeat_us);
+	return follower->last_sent_us + (replicate_is_unresponsive(r, follower)
+						 ? r->cfg.election_min_us
+						 : r->cfg.heartbeat_us);
 }
 
 /* As long as nobody knows where its log leaves ours, one message is under way to it, and whatever else is sent stands on
  * the same place: were there a window, each refused message of it would call for another window. */
-static void replicate_one(struct raft *r, struct follower *f, struct outbox *o)
+static void replicate_one(struct raft *r, struct raft_progress *follower, struct outbox *outbox)
 {
-	bool silent = replicate_is_silent(r, f);
+	bool unresponsive = replicate_is_unresponsive(r, follower);
 	bool sent = false;
 
 	/* What was under way to one that does not answer is lost. It is sent nothing but heartbeats until it does. */
-	if (silent) {
-		f->flights = 0;
-		f->next = f->match + 1;
-		f->sure = false;
+	if (unresponsive) {
+		follower->inflight_count = 0;
+		follower->next_index = follower->match_index + 1;
+		follower->pipelining = false;
 	}
-	if (!f->sure && f->flights == 0)
-		f->probe = f->next - 1;
-	f->lacks = (f->sure ? f->next : f->probe + 1) <= r->log.base;
-	while (!f->lacks && !silent && f->flights < (f->sure ? APPEND_WINDOW_MAX : 1u) &&
-	       f->next <= log_last(&r->log)) {
-		uint32_t count = gather(r, f->next);
+	if (!follower->pipelining && follower->inflight_count == 0)
+		follower->probe_index = follower->next_index - 1;
+	follower->needs_snapshot =
+		(follower->pipelining ? follower->next_index : follower->probe_index + 1) <=
+		r->log.base_index;
+	while (!follower->needs_snapshot && !unresponsive &&
+	       follower->inflight_count < (follower->pipelining ? APPEND_WINDOW_MAX : 1u) &&
+	       follower->next_index <= log_last_index(&r->log)) {
+		uint32_t count = count_sendable(r, follower->next_index);
 
 		if (count == 0) {
-			r->recall = f->next;
+			r->readback_index = follower->next_index;
 			break;
 		}
-		send_append(r, f, count, o);
+		send_append(r, follower, count, outbox);
 		sent = true;
 	}
-	if (!sent && (r->round_due || replicate_beat_us(r, f) <= r->now_us)) {
+	if (!sent && (r->fence_due || replicate_next_heartbeat_us(r, follower) <= r->now_us)) {
 		/* One that lacks the base still hears that there is a leader. */
-		uint64_t next = f->next;
+		uint64_t next = follower->next_index;
 
-		if (f->lacks)
-			f->next = r->log.base + 1;
-		else if (!f->sure)
-			f->next = f->probe + 1;
-		send_append(r, f, 0, o);
-		f->next = next;
+		if (follower->needs_snapshot)
+			follower->next_index = r->log.base_index + 1;
+		else if (!follower->pipelining)
+			follower->next_index = follower->probe_index + 1;
+		send_append(r, follower, 0, outbox);
+		follower->next_index = next;
 	}
 }
 
-static void hand_on(struct raft *r, struct outbox *o)
+static void send_timeout_now(struct raft *r, struct outbox *outbox)
 {
-	struct follower *f = raft_follower(r, r->transfer_to);
-	struct message m = {.kind = MESSAGE_TRANSFER};
+	struct raft_progress *follower = raft_find_progress(r, r->transfer_to);
+	struct raft_message msg = {.kind = RAFT_TIMEOUT_NOW};
 
 	if (id_is_none(r->transfer_to) || r->transfer_sent)
 		return;
-	if (f != NULL && f->match == log_last(&r->log)) {
-		struct peer to = raft_peer(r, f->node);
+	if (follower != NULL && follower->match_index == log_last_index(&r->log)) {
+		struct peer to = raft_peer(r, follower->node);
 
-		raft_post(r, &to, f->voter, &m, o);
+		raft_send(r, &to, follower->voter, &msg, outbox);
 		r->transfer_sent = true;
 	}
 }
 
-void replicate_all(struct raft *r, struct outbox *o)
+void replicate_all(struct raft *r, struct outbox *outbox)
 {
-	if (r->round_due)
-		r->round++;
+	if (r->fence_due)
+		r->fence_round++;
 	for (uint32_t i = 0; i < r->follower_count; i++)
-		replicate_one(r, &r->followers[i], o);
-	r->round_due = false;
-	log_shed(&r->log, r->log.tail_max / 4);
-	hand_on(r, o);
+		replicate_one(r, &r->followers[i], outbox);
+	r->fence_due = false;
+	log_evict(&r->log, r->log.resident_max / 4);
+	send_timeout_now(r, outbox);
 }
 
 /* The highest value that a majority of the voters has reached. */
-static uint64_t majority(const struct raft *r, uint64_t own, size_t field)
+static uint64_t quorum_value(const struct raft *r, uint64_t own, size_t field_offset)
 {
 	uint64_t values[STORE_REPLICAS_MAX];
 
 	for (uint32_t i = 0; i < r->voters.count; i++) {
-		const struct follower *f = raft_look(r, r->voters.seat[i].voter);
+		const struct raft_progress *follower =
+			raft_find_progress_const(r, r->voters.members[i].voter);
 
 		values[i] = own;
-		if (f != NULL)
-			memcpy(&values[i], (const uint8_t *)f + field, sizeof(uint64_t));
+		if (follower != NULL)
+			memcpy(&values[i], (const uint8_t *)follower + field_offset,
+			       sizeof(uint64_t));
 	}
-	return voters_reached(&r->voters, values);
+	return voters_quorum_value(&r->voters, values);
 }
 
 /* A leader that has no seat in the set any more goes when that is committed (thesis, 4.2.2), and hands over first, so
  * that nobody waits for an election. */
-static void leave(struct raft *r)
+static void step_down_after_removal(struct raft *r)
 {
 	if (!r->leaving) {
 		r->leaving = true;
-		(void)raft_transfer(r, id_none);
+		(void)raft_transfer_leadership(r, id_none);
 	}
 	if (id_is_none(r->transfer_to))
-		raft_follow(r, raft_term(r), "left the set");
+		raft_step_down(r, raft_term(r), "left the set");
 }
 
 /* Only an entry of the own term is committed by counting (thesis, 3.6.2; figure 3.7): what stands before it is then
  * committed with it. */
-void replicate_commit(struct raft *r)
+void replicate_advance_commit(struct raft *r)
 {
-	uint64_t reached = majority(r, r->stored, offsetof(struct follower, match));
+	uint64_t quorum_index =
+		quorum_value(r, r->synced_index, offsetof(struct raft_progress, match_index));
 
-	if (reached > r->commit && log_term(&r->log, reached) == raft_term(r))
-		r->commit = reached;
-	must(r->commit <= log_last(&r->log));
-	if (r->voters_index > r->commit || !raft_is_sure(r))
+	if (quorum_index > r->commit_index && log_term(&r->log, quorum_index) == raft_term(r))
+		r->commit_index = quorum_index;
+	must(r->commit_index <= log_last_index(&r->log));
+	if (r->voters_index > r->commit_index || !raft_is_established_leader(r))
 		return;
 	/* Both majorities hold the joint set: the new one alone is next, whoever appended the joint one. */
 	if (voters_is_joint(&r->voters)) {
-		struct voters settled = voters_settled(&r->voters);
+		struct voters settled = voters_leave_joint(&r->voters);
 
-		replicate_put_voters(r, &settled);
-	} else if (!raft_votes(r)) {
-		leave(r);
+		replicate_append_voters(r, &settled);
+	} else if (!raft_is_voter(r)) {
+		step_down_after_removal(r);
 	}
 }
 
-uint64_t raft_fence(struct raft *r)
+uint64_t raft_begin_fence(struct raft *r)
 {
-	must(raft_leads(r));
-	r->round_due = true;
-	return r->round + 1;
+	must(raft_is_leader(r));
+	r->fence_due = true;
+	return r->fence_round + 1;
 }
 
-uint64_t raft_fenced(const struct raft *r)
+uint64_t raft_confirmed_round(const struct raft *r)
 {
-	must(raft_leads(r));
-	return majority(r, r->round, offsetof(struct follower, round));
+	must(raft_is_leader(r));
+	return quorum_value(r, r->fence_round, offsetof(struct raft_progress, acked_round));
 }
 
-void replicate_appended(struct raft *r, const struct message *m)
+void replicate_handle_append_response(struct raft *r, const struct raft_message *msg)
 {
-	struct follower *f = raft_follower(r, m->from);
-	uint32_t done = 0;
+	struct raft_progress *follower = raft_find_progress(r, msg->from);
+	uint32_t acked = 0;
 
-	if (m->term > raft_term(r)) {
-		raft_follow(r, m->term, "a higher term");
+	if (msg->term > raft_term(r)) {
+		raft_step_down(r, msg->term, "a higher term");
 		return;
 	}
-	if (m->term < raft_term(r) || !raft_leads(r) || f == NULL ||
-	    m->appended.match > log_last(&r->log))
+	if (msg->term < raft_term(r) || !raft_is_leader(r) || follower == NULL ||
+	    msg->append_response.match_index > log_last_index(&r->log))
 		return;
-	f->heard_us = r->now_us;
-	if (m->appended.round > f->round && m->appended.round <= r->round)
-		f->round = m->appended.round;
-	f->wants_snapshot = m->appended.wants_snapshot;
-	f->reads_joint = m->appended.last != UINT64_MAX;
-	if (!m->appended.good) {
+	follower->last_contact_us = r->now_us;
+	if (msg->append_response.round > follower->acked_round &&
+	    msg->append_response.round <= r->fence_round)
+		follower->acked_round = msg->append_response.round;
+	follower->wants_snapshot = msg->append_response.wants_snapshot;
+	follower->supports_joint = msg->append_response.last_index != UINT64_MAX;
+	if (!msg->append_response.success) {
 		/* It looks no farther back than what is equal, even if its own hint does. An old refusal says
 		 * nothing any more: what is asked now would be refused with less. */
-		uint64_t look = m->appended.match > f->match ? m->appended.match : f->match;
+		uint64_t hint = msg->append_response.match_index > follower->match_index
+					? msg->append_response.match_index
+					: follower->match_index;
 
 		/* What was acknowledged was synced and equal to ours, and nothing of it was cut in this term: its log
 		 * was put back. */
-		if (m->boot > f->boot && m->appended.last < f->match)
-			r->forgot = f->voter;
-		if (!f->sure && look >= f->probe && !f->lacks)
+		if (msg->boot > follower->match_boot &&
+		    msg->append_response.last_index < follower->match_index)
+			r->rolled_back_voter = follower->voter;
+		if (!follower->pipelining && hint >= follower->probe_index &&
+		    !follower->needs_snapshot)
 			return;
-		f->next = look + 1;
-		f->flights = 0;
-		f->sure = false;
+		follower->next_index = hint + 1;
+		follower->inflight_count = 0;
+		follower->pipelining = false;
 		return;
 	}
-	f->sure = true;
-	if (m->appended.match > f->match) {
-		f->match = m->appended.match;
-		f->boot = m->boot;
+	follower->pipelining = true;
+	if (msg->append_response.match_index > follower->match_index) {
+		follower->match_index = msg->append_response.match_index;
+		follower->match_boot = msg->boot;
 	}
-	if (f->next <= f->match)
-		f->next = f->match + 1;
-	while (done < f->flights && f->flight[done] <= f->match)
-		done++;
-	memmove(f->flight, f->flight + done, (f->flights - done) * sizeof(f->flight[0]));
-	f->flights -= done;
+	if (follower->next_index <= follower->match_index)
+		follower->next_index = follower->match_index + 1;
+	while (acked < follower->inflight_count &&
+	       follower->inflight[acked] <= follower->match_index)
+		acked++;
+	memmove(follower->inflight, follower->inflight + acked,
+		(follower->inflight_count - acked) * sizeof(follower->inflight[0]));
+	follower->inflight_count -= acked;
 }
 
-bool raft_transfer(struct raft *r, struct id node)
+bool raft_transfer_leadership(struct raft *r, struct id node)
 {
-	const struct follower *best = NULL;
+	const struct raft_progress *best = NULL;
 
-	must(raft_leads(r));
+	must(raft_is_leader(r));
 	for (uint32_t i = 0; i < r->follower_count; i++) {
-		const struct follower *f = &r->followers[i];
-		const struct seat *seat = &r->voters.seat[voters_find(&r->voters, f->voter)];
+		const struct raft_progress *follower = &r->followers[i];
+		const struct raft_member *member =
+			&r->voters.members[voters_find(&r->voters, follower->voter)];
 
-		if (!seat->votes || !seat->scheduler ||
-		    f->heard_us + r->cfg.election_min_us <= r->now_us)
+		if (!member->votes || !member->scheduler ||
+		    follower->last_contact_us + r->cfg.election_min_us <= r->now_us)
 			continue;
-		if (r->cfg.witness && !f->sure)
+		if (r->cfg.witness && !follower->pipelining)
 			continue; /* not heard since we lead: it may be the leader that died */
-		if (!id_is_none(node) && !id_same(node, f->node))
+		if (!id_is_none(node) && !id_equal(node, follower->node))
 			continue;
-		if (best == NULL || f->match > best->match)
-			best = f;
+		if (best == NULL || follower->match_index > best->match_index)
+			best = follower;
 	}
 	if (best == NULL)
 		return false;
 	r->transfer_to = best->voter;
-	r->transfer_until_us = r->now_us + r->cfg.election_max_us;
+	r->transfer_deadline_us = r->now_us + r->cfg.election_max_us;
 	r->transfer_sent = false;
 	return true;
 }
 
-void raft_discount(struct raft *r, struct id voter)
+void raft_reset_progress(struct raft *r, struct id voter)
 {
-	struct follower *f = raft_follower(r, voter);
+	struct raft_progress *follower = raft_find_progress(r, voter);
 
-	if (f == NULL)
+	if (follower == NULL)
 		return;
-	f->match = f->round = f->heard_us = 0;
-	f->voted = false;
+	follower->match_index = follower->acked_round = follower->last_contact_us = 0;
+	follower->vote_granted = false;
 }
 
 /* ---- the follower ---- */
 
 /* Voids `from` and what follows; a run under way must not make it count. */
-static void truncate(struct raft *r, uint64_t from)
+static void truncate_log(struct raft *r, uint64_t from)
 {
-	must(from > r->commit);
+	must(from > r->commit_index);
 	log_truncate(&r->log, from);
-	if (r->stored >= from)
-		r->stored = from - 1;
-	if (r->sent_last >= from)
-		r->sent_last = from - 1;
+	if (r->synced_index >= from)
+		r->synced_index = from - 1;
+	if (r->writing_index >= from)
+		r->writing_index = from - 1;
 	if (r->voters_index >= from)
-		replicate_set_voters(r);
+		replicate_reload_voters(r);
 }
 
-static void refuse(struct raft *r, const struct peer *from, const struct message *m, uint64_t look,
-		   struct outbox *o)
+static void reject_append(struct raft *r, const struct peer *from, const struct raft_message *msg,
+			  uint64_t hint, struct outbox *outbox)
 {
-	struct message a = {.kind = MESSAGE_APPENDED};
+	struct raft_message response = {.kind = RAFT_APPEND_ENTRIES_RESPONSE};
 
-	if (r->state_synced != r->state_puts)
+	if (r->state_synced_seq != r->state_seq)
 		return;
-	a.appended.match = look;
-	a.appended.last = log_last(&r->log);
-	raft_post(r, from, m->from, &a, o);
+	response.append_response.match_index = hint;
+	response.append_response.last_index = log_last_index(&r->log);
+	raft_send(r, from, msg->from, &response, outbox);
 }
 
 /* Where the leader should look next: before the whole term that does not fit, never before what is committed or known to
  * equal the leader's: it would take less for an old answer. */
-static uint64_t hint(const struct raft *r, uint64_t prev)
+static uint64_t conflict_hint(const struct raft *r, uint64_t prev)
 {
-	uint64_t least = r->verified > r->commit ? r->verified : r->commit;
-	uint64_t at = prev - 1, term;
+	uint64_t min_index =
+		r->verified_index > r->commit_index ? r->verified_index : r->commit_index;
+	uint64_t index = prev - 1, term;
 
-	if (at > log_last(&r->log))
-		return log_last(&r->log);
+	if (index > log_last_index(&r->log))
+		return log_last_index(&r->log);
 	term = log_term(&r->log, prev);
-	while (at > least && log_term(&r->log, at) == term)
-		at--;
-	return at;
+	while (index > min_index && log_term(&r->log, index) == term)
+		index--;
+	return index;
 }
 
-static void take_entries(struct raft *r, const struct message *m)
+static void append_new_entries(struct raft *r, const struct raft_message *msg)
 {
-	struct bytes entries = m->append.entries;
+	struct bytes entries = msg->append.entries;
 
-	for (uint32_t i = 0; i < m->append.count; i++) {
-		struct entry e = message_entry(&entries, m->append.prev + 1 + i);
+	for (uint32_t i = 0; i < msg->append.count; i++) {
+		struct raft_entry entry =
+			raft_message_next_entry(&entries, msg->append.prev_index + 1 + i);
 
-		if (e.index <= r->log.base)
+		if (entry.index <= r->log.base_index)
 			continue;
-		if (log_has(&r->log, e.index)) {
-			if (log_term(&r->log, e.index) == e.term)
+		if (log_has(&r->log, entry.index)) {
+			if (log_term(&r->log, entry.index) == entry.term)
 				continue;
-			truncate(r, e.index);
+			truncate_log(r, entry.index);
 		}
-		put_entry(r, &e);
+		append_entry(r, &entry);
 	}
 }
 
-void replicate_append(struct raft *r, const struct peer *from, const struct message *m,
-		      struct outbox *o)
+void replicate_handle_append(struct raft *r, const struct peer *from,
+			     const struct raft_message *msg, struct outbox *outbox)
 {
-	uint64_t prev = m->append.prev, end = prev + m->append.count;
+	uint64_t prev = msg->append.prev_index, end = prev + msg->append.count;
 
-	if (m->term < raft_term(r)) {
-		refuse(r, from, m, 0, o);
+	if (msg->term < raft_term(r)) {
+		reject_append(r, from, msg, 0, outbox);
 		return;
 	}
-	if (!raft_heed(r, from, m))
+	if (!raft_accept_leader(r, from, msg))
 		return;
-	if (r->held_back)
+	if (r->disk_full)
 		return; /* until the disk has space */
-	if (!raft_has_room(r))
+	if (!raft_has_capacity(r))
 		end = prev; /* only what it says of itself; the entries come again */
-	if (prev > log_last(&r->log) ||
-	    (prev >= r->log.base && log_term(&r->log, prev) != m->append.prev_term)) {
-		refuse(r, from, m, hint(r, prev), o);
+	if (prev > log_last_index(&r->log) ||
+	    (prev >= r->log.base_index && log_term(&r->log, prev) != msg->append.prev_term)) {
+		reject_append(r, from, msg, conflict_hint(r, prev), outbox);
 		return;
 	}
 	if (end > prev)
-		take_entries(r, m);
-	if (r->verified < end)
-		r->verified = end;
+		append_new_entries(r, msg);
+	if (r->verified_index < end)
+		r->verified_index = end;
 	/* Only up to what this message verified: a suffix beyond it may be another leader's. */
-	if (m->append.commit > r->commit && end > r->commit)
-		r->commit = m->append.commit < end ? m->append.commit : end;
-	r->ack_waits = end > prev && !(r->ack_due && !r->ack_waits);
+	if (msg->append.commit_index > r->commit_index && end > r->commit_index)
+		r->commit_index = msg->append.commit_index < end ? msg->append.commit_index : end;
+	r->ack_after_sync = end > prev && !(r->ack_due && !r->ack_after_sync);
 	r->ack_due = true;
 	r->ack_to = *from;
-	if (m->append.round > r->ack_round)
-		r->ack_round = m->append.round;
+	if (msg->append.round > r->ack_round)
+		r->ack_round = msg->append.round;
 }
 
-void replicate_ack(struct raft *r, struct outbox *o)
+void replicate_send_ack(struct raft *r, struct outbox *outbox)
 {
-	struct message m = {.kind = MESSAGE_APPENDED};
+	struct raft_message msg = {.kind = RAFT_APPEND_ENTRIES_RESPONSE};
 
 	if (!r->ack_due || r->role != RAFT_FOLLOWER || id_is_none(r->leader))
 		return;
-	if (r->ack_waits && r->stored < r->verified)
+	if (r->ack_after_sync && r->synced_index < r->verified_index)
 		return;
-	must(r->state_synced == r->state_puts);
-	m.appended.good = true;
-	m.appended.match = r->verified < r->stored ? r->verified : r->stored;
-	m.appended.round = r->ack_round;
-	m.appended.wants_snapshot = r->wants_snapshots;
-	m.appended.last = log_last(&r->log);
-	raft_post(r, &r->ack_to, r->leader, &m, o);
+	must(r->state_synced_seq == r->state_seq);
+	msg.append_response.success = true;
+	msg.append_response.match_index =
+		r->verified_index < r->synced_index ? r->verified_index : r->synced_index;
+	msg.append_response.round = r->ack_round;
+	msg.append_response.wants_snapshot = r->wants_snapshot;
+	msg.append_response.last_index = log_last_index(&r->log);
+	raft_send(r, &r->ack_to, r->leader, &msg, outbox);
 	/* Sent early for the heartbeat's sake: the entries' own is still owed. */
-	r->ack_due = r->stored < r->verified;
-	r->ack_waits = true;
+	r->ack_due = r->synced_index < r->verified_index;
+	r->ack_after_sync = true;
 }
 
 /* ---- snapshots ---- */
@@ -584,35 +608,35 @@ void replicate_ack(struct raft *r, struct outbox *o)
 void raft_compact(struct raft *r, uint64_t base)
 {
 	uint64_t index;
-	struct voters v = raft_voters_at(r, base, &index);
+	struct voters set = raft_voters_at(r, base, &index);
 
-	must(base <= r->commit);
-	if (r->stored < base)
-		r->stored = base; /* the snapshot is */
+	must(base <= r->commit_index);
+	if (r->synced_index < base)
+		r->synced_index = base; /* the snapshot is */
 	log_compact(&r->log, base);
-	r->base_voters = v;
+	r->base_voters = set;
 	r->base_voters_index = index;
 }
 
-void raft_install(struct raft *r, uint64_t index, uint64_t term, const struct voters *voters,
-		  uint64_t voters_index)
+void raft_install_snapshot(struct raft *r, uint64_t index, uint64_t term,
+			   const struct voters *voters, uint64_t voters_index)
 {
-	must(index > r->log.base);
+	must(index > r->log.base_index);
 	if (log_term(&r->log, index) == term) {
 		log_compact(&r->log, index);
 	} else {
 		log_reset(&r->log, index, term);
-		r->stored = index;
-		r->sent_last = index;
-		wal_put_base(r->wal, index, term);
+		r->synced_index = index;
+		r->writing_index = index;
+		wal_append_base(r->wal, index, term);
 	}
 	r->base_voters = *voters;
 	r->base_voters_index = voters_index;
-	if (r->stored < index)
-		r->stored = index;
-	if (r->commit < index)
-		r->commit = index;
-	if (r->verified < index)
-		r->verified = index;
-	replicate_set_voters(r);
+	if (r->synced_index < index)
+		r->synced_index = index;
+	if (r->commit_index < index)
+		r->commit_index = index;
+	if (r->verified_index < index)
+		r->verified_index = index;
+	replicate_reload_voters(r);
 }

@@ -5,223 +5,225 @@
 #include "core/base/must.h"
 #include "core/base/pack.h"
 
-uint32_t voters_find(const struct voters *v, struct id voter)
+uint32_t voters_find(const struct voters *set, struct id voter)
 {
-	for (uint32_t i = 0; i < v->count; i++)
-		if (id_same(v->seat[i].voter, voter))
+	for (uint32_t i = 0; i < set->count; i++)
+		if (id_equal(set->members[i].voter, voter))
 			return i;
 	return VOTERS_NONE;
 }
 
-uint32_t voters_find_node(const struct voters *v, struct id node)
+uint32_t voters_find_node(const struct voters *set, struct id node)
 {
-	for (uint32_t i = 0; i < v->count; i++)
-		if (id_same(v->seat[i].node, node))
+	for (uint32_t i = 0; i < set->count; i++)
+		if (id_equal(set->members[i].node, node))
 			return i;
 	return VOTERS_NONE;
 }
 
-uint32_t voters_count(const struct voters *v)
+uint32_t voters_voting_count(const struct voters *set)
 {
 	uint32_t n = 0;
 
-	for (uint32_t i = 0; i < v->count; i++)
-		n += v->seat[i].votes;
+	for (uint32_t i = 0; i < set->count; i++)
+		n += set->members[i].votes;
 	return n;
 }
 
-uint32_t voters_quorum(const struct voters *v)
+uint32_t voters_quorum(const struct voters *set)
 {
-	return voters_count(v) / 2 + 1;
+	return voters_voting_count(set) / 2 + 1;
 }
 
-static bool seat_votes(const struct seat *s)
+static bool member_votes(const struct raft_member *member)
 {
-	return s->votes || s->voted;
+	return member->votes || member->votes_in_old;
 }
 
-bool voters_votes(const struct voters *v, struct id voter)
+bool voters_has_vote(const struct voters *set, struct id voter)
 {
-	uint32_t at = voters_find(v, voter);
+	uint32_t slot = voters_find(set, voter);
 
-	return at != VOTERS_NONE && seat_votes(&v->seat[at]);
+	return slot != VOTERS_NONE && member_votes(&set->members[slot]);
 }
 
-bool voters_is_alone(const struct voters *v, struct id voter)
+bool voters_is_sole_voter(const struct voters *set, struct id voter)
 {
-	for (uint32_t i = 0; i < v->count; i++)
-		if (seat_votes(&v->seat[i]) != id_same(v->seat[i].voter, voter))
+	for (uint32_t i = 0; i < set->count; i++)
+		if (member_votes(&set->members[i]) != id_equal(set->members[i].voter, voter))
 			return false;
-	return voters_find(v, voter) != VOTERS_NONE;
+	return voters_find(set, voter) != VOTERS_NONE;
 }
 
-void voters_add(struct voters *v, struct seat seat)
+void voters_add(struct voters *set, struct raft_member member)
 {
-	must(v->count < STORE_REPLICAS_MAX);
-	must(voters_find(v, seat.voter) == VOTERS_NONE);
-	v->seat[v->count++] = seat;
+	must(set->count < STORE_REPLICAS_MAX);
+	must(voters_find(set, member.voter) == VOTERS_NONE);
+	set->members[set->count++] = member;
 }
 
 /* ---- majorities ---- */
 
-bool voters_agree(const struct voters *v, const bool yes[STORE_REPLICAS_MAX])
+bool voters_have_quorum(const struct voters *set, const bool agrees[STORE_REPLICAS_MAX])
 {
-	uint32_t now = 0, before = 0, of_now = 0, of_before = 0;
+	uint32_t new_votes = 0, old_votes = 0, new_size = 0, old_size = 0;
 
-	for (uint32_t i = 0; i < v->count; i++) {
-		now += v->seat[i].votes && yes[i];
-		of_now += v->seat[i].votes;
-		before += v->seat[i].voted && yes[i];
-		of_before += v->seat[i].voted;
+	for (uint32_t i = 0; i < set->count; i++) {
+		new_votes += set->members[i].votes && agrees[i];
+		new_size += set->members[i].votes;
+		old_votes += set->members[i].votes_in_old && agrees[i];
+		old_size += set->members[i].votes_in_old;
 	}
-	return now > of_now / 2 && (of_before == 0 || before > of_before / 2);
+	return new_votes > new_size / 2 && (old_size == 0 || old_votes > old_size / 2);
 }
 
-uint64_t voters_reached(const struct voters *v, const uint64_t value[STORE_REPLICAS_MAX])
+uint64_t voters_quorum_value(const struct voters *set, const uint64_t values[STORE_REPLICAS_MAX])
 {
 	uint64_t best = 0;
 
-	for (uint32_t i = 0; i < v->count; i++) {
-		bool yes[STORE_REPLICAS_MAX];
+	for (uint32_t i = 0; i < set->count; i++) {
+		bool agrees[STORE_REPLICAS_MAX];
 
-		for (uint32_t k = 0; k < v->count; k++)
-			yes[k] = value[k] >= value[i];
-		if (seat_votes(&v->seat[i]) && value[i] > best && voters_agree(v, yes))
-			best = value[i];
+		for (uint32_t j = 0; j < set->count; j++)
+			agrees[j] = values[j] >= values[i];
+		if (member_votes(&set->members[i]) && values[i] > best &&
+		    voters_have_quorum(set, agrees))
+			best = values[i];
 	}
 	return best;
 }
 
 /* ---- from one set to the next ---- */
 
-bool voters_is_one_step(const struct voters *a, const struct voters *b)
+bool voters_is_single_change(const struct voters *a, const struct voters *b)
 {
-	uint32_t differ = 0;
+	uint32_t changes = 0;
 
 	must(!voters_is_joint(a) && !voters_is_joint(b));
 	for (uint32_t i = 0; i < a->count; i++)
-		differ += a->seat[i].votes != voters_votes(b, a->seat[i].voter);
+		changes += a->members[i].votes != voters_has_vote(b, a->members[i].voter);
 	for (uint32_t i = 0; i < b->count; i++)
-		differ += b->seat[i].votes && voters_find(a, b->seat[i].voter) == VOTERS_NONE;
-	return differ <= 1;
+		changes +=
+			b->members[i].votes && voters_find(a, b->members[i].voter) == VOTERS_NONE;
+	return changes <= 1;
 }
 
-bool voters_is_joint(const struct voters *v)
+bool voters_is_joint(const struct voters *set)
 {
-	for (uint32_t i = 0; i < v->count; i++)
-		if (v->seat[i].voted)
+	for (uint32_t i = 0; i < set->count; i++)
+		if (set->members[i].votes_in_old)
 			return true;
 	return false;
 }
 
-bool voters_join(const struct voters *from, const struct voters *to, struct voters *out)
+bool voters_enter_joint(const struct voters *from, const struct voters *to, struct voters *out)
 {
-	struct voters both = *to;
+	struct voters joint = *to;
 
 	must(!voters_is_joint(from) && !voters_is_joint(to));
 	for (uint32_t i = 0; i < from->count; i++) {
-		uint32_t at = voters_find(&both, from->seat[i].voter);
+		uint32_t slot = voters_find(&joint, from->members[i].voter);
 
-		if (!from->seat[i].votes)
+		if (!from->members[i].votes)
 			continue;
-		if (at == VOTERS_NONE && both.count == STORE_REPLICAS_MAX)
+		if (slot == VOTERS_NONE && joint.count == STORE_REPLICAS_MAX)
 			return false;
-		if (at == VOTERS_NONE) {
-			at = both.count;
-			voters_add(&both, from->seat[i]);
-			both.seat[at].votes = false;
-			both.seat[at].goes = true;
+		if (slot == VOTERS_NONE) {
+			slot = joint.count;
+			voters_add(&joint, from->members[i]);
+			joint.members[slot].votes = false;
+			joint.members[slot].outgoing = true;
 		}
-		both.seat[at].voted = true;
+		joint.members[slot].votes_in_old = true;
 	}
-	must(voters_is_joint(&both));
-	*out = both;
+	must(voters_is_joint(&joint));
+	*out = joint;
 	return true;
 }
 
-struct voters voters_settled(const struct voters *v)
+struct voters voters_leave_joint(const struct voters *set)
 {
-	struct voters settled = {0};
+	struct voters result = {0};
 
-	for (uint32_t i = 0; i < v->count; i++) {
-		struct seat seat = v->seat[i];
+	for (uint32_t i = 0; i < set->count; i++) {
+		struct raft_member member = set->members[i];
 
-		seat.voted = false;
-		if (!seat.goes)
-			voters_add(&settled, seat);
+		member.votes_in_old = false;
+		if (!member.outgoing)
+			voters_add(&result, member);
 	}
-	return settled;
+	return result;
 }
 
 /* ---- packed ---- */
 
 /* The first version had the first four. */
-enum { SEAT_FIELDS = 8, SEAT_FIELDS_FIRST = 4 };
+enum { MEMBER_FIELDS = 8, MEMBER_FIELDS_V1 = 4 };
 
-enum err voters_put(const struct voters *v, struct buffer *out)
+enum err voters_encode(const struct voters *set, struct buffer *out)
 {
 	struct pack p;
 
 	pack_init(&p, out);
-	pack_array(&p, v->count);
-	for (uint32_t i = 0; i < v->count; i++) {
-		pack_array(&p, SEAT_FIELDS);
-		pack_id(&p, v->seat[i].voter);
-		pack_id(&p, v->seat[i].node);
-		pack_bool(&p, v->seat[i].scheduler);
-		pack_bool(&p, v->seat[i].votes);
-		pack_u64(&p, v->seat[i].boot);
-		pack_u64(&p, v->seat[i].nonce);
-		pack_bool(&p, v->seat[i].voted);
-		pack_bool(&p, v->seat[i].goes);
+	pack_array(&p, set->count);
+	for (uint32_t i = 0; i < set->count; i++) {
+		pack_array(&p, MEMBER_FIELDS);
+		pack_id(&p, set->members[i].voter);
+		pack_id(&p, set->members[i].node);
+		pack_bool(&p, set->members[i].scheduler);
+		pack_bool(&p, set->members[i].votes);
+		pack_u64(&p, set->members[i].boot);
+		pack_u64(&p, set->members[i].nonce);
+		pack_bool(&p, set->members[i].votes_in_old);
+		pack_bool(&p, set->members[i].outgoing);
 	}
 	return pack_err(&p);
 }
 
-enum err voters_get(struct bytes packed, struct voters *out)
+enum err voters_decode(struct bytes packed, struct voters *out)
 {
-	struct voters v = {0};
+	struct voters set = {0};
 	struct unpack u;
 	uint32_t count;
 
 	unpack_init(&u, packed);
 	count = unpack_array(&u, 1);
 	if (count > STORE_REPLICAS_MAX)
-		unpack_refuse(&u, ERR_TOO_BIG);
+		unpack_fail(&u, ERR_TOO_BIG);
 	for (uint32_t i = 0; i < count && unpack_err(&u) == OK; i++) {
-		uint32_t n = unpack_array(&u, SEAT_FIELDS_FIRST);
-		struct seat seat = {0};
+		uint32_t n = unpack_array(&u, MEMBER_FIELDS_V1);
+		struct raft_member member = {0};
 
-		seat.voter = unpack_id(&u);
-		seat.node = unpack_id(&u);
-		seat.scheduler = unpack_bool(&u);
-		seat.votes = unpack_bool(&u);
-		if (n >= SEAT_FIELDS) {
-			seat.boot = unpack_u64(&u);
-			seat.nonce = unpack_u64(&u);
-			seat.voted = unpack_bool(&u);
-			seat.goes = unpack_bool(&u);
+		member.voter = unpack_id(&u);
+		member.node = unpack_id(&u);
+		member.scheduler = unpack_bool(&u);
+		member.votes = unpack_bool(&u);
+		if (n >= MEMBER_FIELDS) {
+			member.boot = unpack_u64(&u);
+			member.nonce = unpack_u64(&u);
+			member.votes_in_old = unpack_bool(&u);
+			member.outgoing = unpack_bool(&u);
 		}
 		if (unpack_err(&u) != OK)
 			break;
-		unpack_rest(&u, n - (n >= SEAT_FIELDS ? SEAT_FIELDS : SEAT_FIELDS_FIRST));
-		if (id_is_none(seat.voter) || voters_find(&v, seat.voter) != VOTERS_NONE ||
-		    (seat.goes && (seat.votes || !seat.voted)))
-			unpack_refuse(&u, ERR_MALFORMED);
+		unpack_skip(&u, n - (n >= MEMBER_FIELDS ? MEMBER_FIELDS : MEMBER_FIELDS_V1));
+		if (id_is_none(member.voter) || voters_find(&set, member.voter) != VOTERS_NONE ||
+		    (member.outgoing && (member.votes || !member.votes_in_old)))
+			unpack_fail(&u, ERR_MALFORMED);
 		else
-			voters_add(&v, seat);
+			voters_add(&set, member);
 	}
-	if (unpack_err(&u) == OK && voters_count(&v) == 0)
-		unpack_refuse(&u, ERR_MALFORMED);
+	if (unpack_err(&u) == OK && voters_voting_count(&set) == 0)
+		unpack_fail(&u, ERR_MALFORMED);
 	if (unpack_err(&u) == OK)
-		*out = v;
+		*out = set;
 	return unpack_err(&u);
 }
 
-bool entry_is_whole(uint8_t kind, struct bytes body)
+bool raft_entry_is_valid(uint8_t kind, struct bytes body)
 {
-	struct voters v;
+	struct voters set;
 
 	return kind == ENTRY_NOOP || kind == ENTRY_BATCH ||
-	       (kind == ENTRY_VOTERS && voters_get(body, &v) == OK);
+	       (kind == ENTRY_VOTERS && voters_decode(body, &set) == OK);
 }

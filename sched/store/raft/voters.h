@@ -20,51 +20,53 @@
 #include "core/base/limits.h"
 #include "sched/store/raft/log.h"
 
-struct seat {
+struct raft_member {
 	struct id
 		voter; /* drawn when its wal was made: a node that lost its wal comes back as another */
 	struct id node;
-	bool scheduler; /* else a witness: never directs, sees sealed bytes only */
-	bool votes;     /* else a learner */
-	bool voted;     /* joint set: in the one before */
-	bool goes;      /* joint set: it has no seat in the new one */
-	uint64_t boot;  /* of its last start that a leader heard; 0: none yet */
-	uint64_t nonce; /* of that start */
+	bool scheduler;    /* else a witness: never directs, sees sealed bytes only */
+	bool votes;        /* else a learner */
+	bool votes_in_old; /* joint set: in the one before */
+	bool outgoing;     /* joint set: it has no seat in the new one */
+	uint64_t boot;     /* of its last start that a leader heard; 0: none yet */
+	uint64_t nonce;    /* of that start */
 };
 
 struct voters {
 	uint32_t count;
-	struct seat seat[STORE_REPLICAS_MAX];
+	struct raft_member members[STORE_REPLICAS_MAX];
 };
 
 #define VOTERS_NONE UINT32_MAX
 
-uint32_t voters_find(const struct voters *v, struct id voter); /* VOTERS_NONE: not there */
-uint32_t voters_find_node(const struct voters *v, struct id node);
-uint32_t voters_count(const struct voters *v); /* who vote; of a joint set: in the new one */
-uint32_t voters_quorum(const struct voters *v);
+uint32_t voters_find(const struct voters *set, struct id voter); /* VOTERS_NONE: not there */
+uint32_t voters_find_node(const struct voters *set, struct id node);
+uint32_t voters_voting_count(
+	const struct voters *set); /* who vote; of a joint set: in the new one */
+uint32_t voters_quorum(const struct voters *set);
 /* In either set of a joint one. */
-bool voters_votes(const struct voters *v, struct id voter);
+bool voters_has_vote(const struct voters *set, struct id voter);
 /* Nobody else votes. */
-bool voters_is_alone(const struct voters *v, struct id voter);
-void voters_add(struct voters *v, struct seat seat); /* there is room */
+bool voters_is_sole_voter(const struct voters *set, struct id voter);
+void voters_add(struct voters *set, struct raft_member member); /* there is room */
 
 /* By seat: who says yes. A majority does, of both sets of a joint one. */
-bool voters_agree(const struct voters *v, const bool yes[STORE_REPLICAS_MAX]);
+bool voters_have_quorum(const struct voters *set, const bool agrees[STORE_REPLICAS_MAX]);
 /* By seat: what each has reached. The highest that a majority has, of both sets of a joint one. */
-uint64_t voters_reached(const struct voters *v, const uint64_t value[STORE_REPLICAS_MAX]);
+uint64_t voters_quorum_value(const struct voters *set, const uint64_t values[STORE_REPLICAS_MAX]);
 
 /* The votes of at most one seat differ. */
-bool voters_is_one_step(const struct voters *a, const struct voters *b);
-bool voters_is_joint(const struct voters *v);
+bool voters_is_single_change(const struct voters *a, const struct voters *b);
+bool voters_is_joint(const struct voters *set);
 /* Both in one; false when they do not fit. */
-MUST_USE bool voters_join(const struct voters *from, const struct voters *to, struct voters *out);
+MUST_USE bool voters_enter_joint(const struct voters *from, const struct voters *to,
+				 struct voters *out);
 /* The new set of a joint one. */
-struct voters voters_settled(const struct voters *v);
+struct voters voters_leave_joint(const struct voters *set);
 
-MUST_USE enum err voters_put(const struct voters *v, struct buffer *out);
-MUST_USE enum err voters_get(struct bytes packed, struct voters *out);
+MUST_USE enum err voters_encode(const struct voters *set, struct buffer *out);
+MUST_USE enum err voters_decode(struct bytes packed, struct voters *out);
 /* A known kind of entry, and when it is a set, a good one: asked of everything from disk and wire. */
-bool entry_is_whole(uint8_t kind, struct bytes body);
+bool raft_entry_is_valid(uint8_t kind, struct bytes body);
 
 #endif

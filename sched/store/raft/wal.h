@@ -25,9 +25,9 @@
 #include "sched/store/raft/generation.h"
 #include "sched/store/raft/log.h"
 
-#define WAL_HEAD_LEN   64u
-#define WAL_RECORD_LEN 13u /* before the body */
-#define WAL_VERSION    1u
+#define WAL_HEADER_LEN        64u
+#define WAL_RECORD_HEADER_LEN 13u /* before the body */
+#define WAL_VERSION           1u
 
 enum wal_type {
 	WAL_STATE = 1, /* generation 8 | term 8 | vote 16 | boot 8 */
@@ -56,23 +56,23 @@ struct wal {
 	struct generation rival;      /* number 0: none was met */
 	struct id proposal[STORE_REPLICAS_MAX];
 	uint32_t proposal_count;
-	uint32_t first_file; /* the oldest that may be on the disk; 0: there is no wal */
-	uint32_t file;       /* being written */
-	uint64_t file_first; /* its first index */
-	uint64_t end;        /* its length; 0: its head is not yet written */
-	bool cut_due;        /* what stands after `end` was torn and must go first */
+	uint32_t first_file;       /* the oldest that may be on the disk; 0: there is no wal */
+	uint32_t file;             /* being written */
+	uint64_t file_first_index; /* its first index */
+	uint64_t end_offset;       /* its length; 0: its head is not yet written */
+	bool truncate_due;         /* what stands after `end` was torn and must go first */
 	/* The last file was read at start: what it holds may be in the page cache only, and is synced before anything
 	 * is written after it, so that the next run is the only one that can be torn. */
-	bool read_back;
-	uint32_t torn_file; /* a file whose first run was torn, and must go first; 0: none */
-	struct buffer run;  /* records not yet handed to the disk */
-	uint64_t run_first; /* lowest index among them; UINT64_MAX: none */
-	uint64_t next;      /* index after the last entry put */
-	bool fresh;         /* the run wants a file of its own */
-	struct buffer sent; /* the run under way, kept to be repeated when the disk was full */
-	uint64_t sent_at;
-	uint32_t file_max; /* bytes of one file */
-	uint64_t runs;     /* handed over so far */
+	bool resync_due;
+	uint32_t torn_file;    /* a file whose first run was torn, and must go first; 0: none */
+	struct buffer pending; /* records not yet handed to the disk */
+	uint64_t pending_first_index; /* lowest index among them; UINT64_MAX: none */
+	uint64_t next_index;          /* index after the last entry put */
+	bool fresh;                   /* the run wants a file of its own */
+	struct buffer inflight; /* the run under way, kept to be repeated when the disk was full */
+	uint64_t inflight_offset;
+	uint32_t file_max;    /* bytes of one file */
+	uint64_t flush_count; /* handed over so far */
 };
 
 struct wal_name {
@@ -83,51 +83,52 @@ struct wal_name wal_name(uint32_t file);
 void wal_init(struct wal *w);
 void wal_fini(struct wal *w);
 /* True when there is a wal: this node is a voter, or may become one. */
-bool wal_is_made(const struct wal *w);
+bool wal_exists(const struct wal *w);
 /* A new wal; nothing is written before the next flush. */
-void wal_make(struct wal *w, struct id store, struct id voter);
+void wal_create(struct wal *w, struct id store, struct id voter);
 /* Forgets a wal whose birth came to nothing; its files go. */
-void wal_forget(struct wal *w, struct outbox *o);
+void wal_delete(struct wal *w, struct outbox *outbox);
 
 /* Reads what is there. `log` holds the entries after it, those beneath `base` (a snapshot's index and term) left out.
  * ERR_CORRUPT, ERR_VERSION or ERR_IO with a sentence in `why` that names the file. */
-MUST_USE enum err wal_read(struct wal *w, const struct disk *disk, struct log *log, uint64_t base,
-			   uint64_t base_term, char why[200]);
+MUST_USE enum err wal_load(struct wal *w, const struct disk_reader *disk, struct raft_log *log,
+			   uint64_t base, uint64_t base_term, char error[200]);
 
 /* Records for the next run. */
-void wal_put_state(struct wal *w);
-void wal_put_entry(struct wal *w, const struct entry *e);
-void wal_put_base(struct wal *w, uint64_t index, uint64_t term);
-void wal_put_proposal(struct wal *w);
-void wal_put_generation(struct wal *w);
-void wal_put_rival(struct wal *w);
+void wal_append_state(struct wal *w);
+void wal_append_entry(struct wal *w, const struct raft_entry *entry);
+void wal_append_base(struct wal *w, uint64_t index, uint64_t term);
+void wal_append_proposal(struct wal *w);
+void wal_append_generation(struct wal *w);
+void wal_append_rival(struct wal *w);
 
-bool wal_has_run(const struct wal *w);
-/* Bytes gathered: beyond WAL_RUN_MAX the caller takes no more. */
-size_t wal_gathered(const struct wal *w);
+bool wal_needs_flush(const struct wal *w);
+/* Bytes gathered: beyond WAL_BUFFERED_MAX the caller takes no more. */
+size_t wal_pending_size(const struct wal *w);
 /* Hands one run to the disk: APPEND and SYNC with `token`; only when the run before has ended. False when something had
  * to be mended first: that alone was handed over with `token`, and the records wait for the next flush. */
-bool wal_flush(struct wal *w, uint64_t token, struct outbox *o);
+bool wal_flush(struct wal *w, uint64_t token, struct outbox *outbox);
 /* The same run once more, after the disk was full. */
-void wal_repeat(struct wal *w, uint64_t token, struct outbox *o);
+void wal_retry_flush(struct wal *w, uint64_t token, struct outbox *outbox);
 /* The next entry of the run that was handed over last, from `*at` on (first 0): its index, and the place of its record in
  * the file. False: there is no other. */
-bool wal_sent_entry(const struct wal *w, size_t *at, uint64_t *index, uint32_t *place);
+bool wal_next_flushed_entry(const struct wal *w, size_t *cursor, uint64_t *index,
+			    uint32_t *file_offset);
 /* Bytes of the record of an entry with a body of `len`. */
 size_t wal_entry_len(size_t len);
-/* The entry that a record holds, cut out of a file at its place; takes it off `records`. ERR_CORRUPT, ERR_SHORT. */
-MUST_USE enum err wal_take_entry(struct bytes *records, struct entry *out);
+/* The entry that a record holds, cut out of a file at its place; takes it off `records`. ERR_CORRUPT, ERR_TRUNCATED. */
+MUST_USE enum err wal_decode_entry(struct bytes *records, struct raft_entry *out);
 /* Drops the files before `file`. */
-void wal_drop_before(struct wal *w, uint32_t file, struct outbox *o);
+void wal_delete_before(struct wal *w, uint32_t file, struct outbox *outbox);
 
-/* One record at `at` of a file's bytes; OK, or ERR_SHORT (zeros, or the end), or ERR_CORRUPT. For wal_read and the
+/* One record at `at` of a file's bytes; OK, or ERR_TRUNCATED (zeros, or the end), or ERR_CORRUPT. For wal_load and the
  * fuzzer. */
 struct wal_record {
 	enum wal_type type;
-	uint32_t run;
+	uint32_t group_offset;
 	struct bytes body;
 	size_t len; /* on disk */
 };
-MUST_USE enum err wal_record_get(struct bytes file, size_t at, struct wal_record *out);
+MUST_USE enum err wal_record_decode(struct bytes file, size_t offset, struct wal_record *out);
 
 #endif

@@ -13,21 +13,22 @@
 struct cloudy {
 	struct world w;
 	struct buffer texts;
-	struct fetch asked; /* the question asked last; method NULL: none in the last step */
+	struct fetch_request
+		asked; /* the question asked last; method NULL: none in the last step */
 	uint64_t token;
 	uint32_t questions;
 };
 
 static inline void cloudy_look(struct cloudy *c)
 {
-	c->asked = (struct fetch){0};
+	c->asked = (struct fetch_request){0};
 	for (size_t i = 0; i < outbox_count(c->w.out); i++) {
 		const struct effect *e = outbox_at(c->w.out, i);
 
 		if (e->kind != EFFECT_FETCH)
 			continue;
 		assert_null(c->asked.method); /* one at a time */
-		assert_int_equal(fetch_get(e->fetch.body, &c->texts, &c->asked), OK);
+		assert_int_equal(fetch_request_decode(e->fetch.body, &c->texts, &c->asked), OK);
 		c->token = e->fetch.token;
 		c->questions++;
 	}
@@ -48,12 +49,12 @@ static inline bool cloudy_wait(struct cloudy *c, uint64_t most_us)
 	return false;
 }
 
-static inline void cloudy_open(struct cloudy *c, struct cloud cloud, uint8_t roles)
+static inline void cloudy_open(struct cloudy *c, struct discovery_provider cloud, uint8_t roles)
 {
 	memset(c, 0, sizeof(*c));
-	buffer_init(&c->texts, 2 * FETCH_ASK_MAX);
+	buffer_init(&c->texts, 2 * FETCH_REQUEST_MAX);
 	world_prepare(&c->w, "", false, roles);
-	c->w.config.cloud[c->w.config.clouds++] = cloud;
+	c->w.config.providers[c->w.config.provider_count++] = cloud;
 	world_begin(&c->w);
 }
 
@@ -79,16 +80,16 @@ static inline void cloudy_tell(struct cloudy *c, struct buffer *body)
 static inline void cloudy_answer(struct cloudy *c, enum err err, uint32_t status,
 				 const char *values)
 {
-	struct fetched f = {.err = err, .status = status};
+	struct fetch_response f = {.err = err, .status = status};
 	struct buffer packed, body;
 	uint32_t count = 0;
 	struct pack p;
 
-	buffer_init(&packed, FETCH_ANSWER_MAX);
+	buffer_init(&packed, FETCH_RESPONSE_MAX);
 	buffer_init(&body, FRAME_MAX);
 	pack_init(&p, &packed);
 	if (err != OK)
-		f.why = bytes_str(values);
+		f.error = bytes_str(values);
 	for (const char *at = values; err == OK && *at; count++) {
 		size_t len = strcspn(at, "\n");
 		const char *equals = memchr(at, '=', len);
@@ -96,11 +97,11 @@ static inline void cloudy_answer(struct cloudy *c, enum err err, uint32_t status
 
 		assert_non_null(equals);
 		assert_int_equal(sscanf(at, "%u=", &want), 1);
-		fetched_value_put(&p, want, bytes_of(equals + 1, len - (size_t)(equals + 1 - at)));
+		fetch_value_encode(&p, want, bytes_of(equals + 1, len - (size_t)(equals + 1 - at)));
 		at += len + (at[len] == '\n');
 	}
 	assert_int_equal(pack_end(&p), OK);
-	assert_int_equal(fetched_put(&f, count, buffer_bytes(&packed), &body), OK);
+	assert_int_equal(fetch_response_encode(&f, count, buffer_bytes(&packed), &body), OK);
 	cloudy_tell(c, &body);
 	buffer_fini(&packed);
 }
@@ -121,14 +122,15 @@ static inline void cloudy_document(struct cloudy *c, uint32_t status, const char
 	buffer_init(&document, FETCH_BODY_MAX);
 	buffer_init(&body, FRAME_MAX);
 	while (got > 0) {
-		uint8_t *at = buffer_room(&document, 4096);
+		uint8_t *at = buffer_reserve(&document, 4096);
 
 		assert_non_null(at);
 		got = fread(at, 1, 4096, from);
 		document.len += got;
 	}
 	fclose(from);
-	reader_answer(&c->asked, status, bytes_str(headers), buffer_bytes(&document), &body);
+	reader_build_response(&c->asked, status, bytes_str(headers), buffer_bytes(&document),
+			      &body);
 	cloudy_tell(c, &body);
 	buffer_fini(&document);
 }
@@ -146,9 +148,10 @@ static inline void cloudy_babble(struct cloudy *c, struct rng *rng, uint32_t tim
 
 		assert_true(c->asked.method || cloudy_wait(c, 700 * SECOND));
 		for (uint64_t n = rng_below(rng, 12); n > 0; n--)
-			len += (size_t)sprintf(values + len, "%u=%.256s\n",
-					       (unsigned int)rng_below(rng, c->asked.wants + 1),
-					       texts[rng_below(rng, count)]);
+			len += (size_t)sprintf(
+				values + len, "%u=%.256s\n",
+				(unsigned int)rng_below(rng, c->asked.path_count + 1),
+				texts[rng_below(rng, count)]);
 		cloudy_answer(c, rng_below(rng, 10) ? OK : ERR_TIMEOUT,
 			      statuses[rng_below(rng, 11)], values);
 	}

@@ -30,17 +30,17 @@ static struct aws_config config(void)
 		.scheduler_service = "",
 		.cluster = "",
 		.endpoint = "",
-		.metadata = HERE,
-		.key = "AKIDEXAMPLE",
-		.secret = "secret",
-		.token = "",
-		.role = "",
-		.identity = "",
-		.container_path = "",
-		.container_url = "",
-		.container_pass = "",
-		.container_pass_file = "",
-		.task = "",
+		.metadata_url = HERE,
+		.access_key_id = "AKIDEXAMPLE",
+		.secret_access_key = "secret",
+		.session_token = "",
+		.role_arn = "",
+		.web_identity_token_file = "",
+		.container_relative_uri = "",
+		.container_full_uri = "",
+		.container_token = "",
+		.container_token_file = "",
+		.task_metadata_uri = "",
 	};
 }
 
@@ -49,7 +49,7 @@ static struct aws_config config_keyless(void)
 {
 	struct aws_config a = config();
 
-	a.key = a.secret = "";
+	a.access_key_id = a.secret_access_key = "";
 	return a;
 }
 
@@ -79,7 +79,7 @@ static void asked(const char *method, const char *url, const char *headers)
 
 static bool body_has(const char *part)
 {
-	return memmem(c.asked.body.at, c.asked.body.len, part, strlen(part)) != NULL;
+	return memmem(c.asked.body.data, c.asked.body.len, part, strlen(part)) != NULL;
 }
 
 static void fails(enum err err, uint32_t status, const char *values, const char *sentence)
@@ -100,7 +100,7 @@ static void an_instance_that_hears_no_answer_is_told_of_the_hop_limit(void **sta
 	(void)state;
 	begin(config_keyless());
 	asked("PUT", HERE "/latest/api/token", "X-aws-ec2-metadata-token-ttl-seconds: 60");
-	assert_true(c.asked.direct);
+	assert_true(c.asked.no_proxy);
 	fails(ERR_TIMEOUT, 0, "timeout", "raise the instance's metadata hop limit to 2");
 	assert_true(cloudy_wait(&c, 10 * SECOND));
 	fails(ERR_UNREACHABLE, 0, "no route to host",
@@ -141,10 +141,10 @@ static void region_and_key_come_from_the_instance_and_are_kept(void **state)
 	cloudy_answer(&c, OK, 200, "4=Success\n0=ASIA1\n1=one\n2=session\n3=2026-11-21T01:00:00Z");
 	asked("POST", EC2,
 	      "Content-Type: application/x-www-form-urlencoded\nX-Amz-Security-Token: session");
-	assert_string_equal(c.asked.sign, "aws:amz:eu-central-1:ec2");
-	assert_string_equal(c.asked.user, "ASIA1");
-	assert_string_equal(c.asked.secret, "one");
-	assert_false(c.asked.direct);
+	assert_string_equal(c.asked.sigv4, "aws:amz:eu-central-1:ec2");
+	assert_string_equal(c.asked.access_key, "ASIA1");
+	assert_string_equal(c.asked.secret_key, "one");
+	assert_false(c.asked.no_proxy);
 	cloudy_answer(&c, OK, 200, "0=10.0.0.7");
 	assert_true(cloudy_wait(&c, 10 * SECOND));
 	asked("POST", EC2,
@@ -184,7 +184,7 @@ static void half_a_key_and_a_zone_for_a_region_are_refused_unasked(void **state)
 	struct aws_config a = config();
 
 	(void)state;
-	a.secret = "";
+	a.secret_access_key = "";
 	begin(a);
 	assert_null(c.asked.method);
 	assert_int_equal(c.questions, 0);
@@ -200,14 +200,14 @@ static void a_web_identity_becomes_a_key_of_its_role(void **state)
 	struct aws_config a = config_keyless();
 
 	(void)state;
-	a.role = "arn:aws:iam::123456789012:role/witan";
-	a.identity = "/var/run/secrets/eks.amazonaws.com/serviceaccount/token";
+	a.role_arn = "arn:aws:iam::123456789012:role/witan";
+	a.web_identity_token_file = "/var/run/secrets/eks.amazonaws.com/serviceaccount/token";
 	begin(a);
 	asked("POST", "https://sts.eu-central-1.amazonaws.com/",
 	      "Content-Type: application/x-www-form-urlencoded");
-	assert_string_equal(c.asked.file, a.identity);
-	assert_int_equal(c.asked.place, FETCH_IN_BODY);
-	assert_string_equal(c.asked.sign, "");
+	assert_string_equal(c.asked.file, a.web_identity_token_file);
+	assert_int_equal(c.asked.file_use, FETCH_FILE_IN_BODY);
+	assert_string_equal(c.asked.sigv4, "");
 	assert_true(body_has("&RoleArn=arn%3Aaws%3Aiam%3A%3A123456789012%3Arole%2Fwitan"
 			     "&WebIdentityToken="));
 	fails(OK, 403, "4=AccessDenied\n5=Not authorized to perform sts:AssumeRoleWithWebIdentity",
@@ -244,17 +244,17 @@ static void a_containers_pass_goes_to_no_stranger(void **state)
 	struct aws_config a = config_keyless();
 
 	(void)state;
-	a.container_pass_file = "/var/run/secrets/pods.eks.amazonaws.com/token";
+	a.container_token_file = "/var/run/secrets/pods.eks.amazonaws.com/token";
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		if (i > 0)
 			cloudy_close(&c);
-		a.container_url = cases[i].url;
+		a.container_full_uri = cases[i].url;
 		begin(a);
 		assert_int_equal(c.questions, cases[i].good);
 	}
 	asked("GET", "https://keys.example/v1", "Authorization: ");
-	assert_int_equal(c.asked.place, FETCH_IN_HEADER);
-	assert_string_equal(c.asked.file, a.container_pass_file);
+	assert_int_equal(c.asked.file_use, FETCH_FILE_IN_HEADER);
+	assert_string_equal(c.asked.file, a.container_token_file);
 	fails(OK, 400, "", "the key of the container's role: HTTP 400");
 }
 
@@ -393,8 +393,8 @@ static struct aws_config config_task(void)
 
 	a.region = a.tags = "";
 	a.service = "workers";
-	a.container_path = "/v2/credentials/1";
-	a.task = "http://169.254.170.2/v4/2";
+	a.container_relative_uri = "/v2/credentials/1";
+	a.task_metadata_uri = "http://169.254.170.2/v4/2";
 	return a;
 }
 
@@ -452,12 +452,12 @@ static void a_task_without_a_role_or_with_a_poor_one_is_told_so(void **state)
 	(void)state;
 	a.region = "eu-central-1";
 	a.cluster = "blue";
-	a.container_path = "";
+	a.container_relative_uri = "";
 	begin(a);
 	assert_string_equal(c.asked.url, HERE "/latest/api/token");
 	fails(ERR_TIMEOUT, 0, "timeout", "the task has no role: give it a task role");
 	cloudy_close(&c);
-	a.container_path = "/v2/credentials/1";
+	a.container_relative_uri = "/v2/credentials/1";
 	begin(a);
 	cloudy_answer(&c, OK, 200, "0=ASIA1\n1=one\n2=session\n3=2026-11-21T01:00:00Z");
 	fails(OK, 400, "2=com.amazonaws.ecs#AccessDeniedException\n5=User is not authorized",
@@ -528,8 +528,8 @@ static void whatever_is_answered_the_next_question_comes(void **state)
 			cloudy_close(&c);
 		a.service = life % 2 ? "workers" : "";
 		a.tags = life % 2 ? "" : "cluster=a";
-		a.container_path = life % 3 ? "/v2/credentials/1" : "";
-		a.task = life % 5 ? "http://169.254.170.2/v4/2" : "";
+		a.container_relative_uri = life % 3 ? "/v2/credentials/1" : "";
+		a.task_metadata_uri = life % 5 ? "http://169.254.170.2/v4/2" : "";
 		begin(a);
 		for (int step = 0; step < 60; step++) {
 			char values[512] = "";
@@ -574,17 +574,17 @@ static void keys_are_read_from_each_of_their_forms(void **state)
 	cloudy_answer(&c, OK, 200, "0=pass");
 	cloudy_answer(&c, OK, 200, "0=witan");
 	cloudy_document(&c, 200, "", "answers/aws-role-key.json");
-	assert_string_equal(c.asked.user, "ASIAEXAMPLE");
-	assert_string_equal(c.asked.secret, "secret/key+EXAMPLE");
+	assert_string_equal(c.asked.access_key, "ASIAEXAMPLE");
+	assert_string_equal(c.asked.secret_key, "secret/key+EXAMPLE");
 	assert_non_null(strstr(c.asked.headers, "X-Amz-Security-Token: session+token/EXAMPLE=="));
 	cloudy_close(&c);
-	a.role = "arn:aws:iam::123456789012:role/witan";
-	a.identity = "/token";
+	a.role_arn = "arn:aws:iam::123456789012:role/witan";
+	a.web_identity_token_file = "/token";
 	begin(a);
 	cloudy_document(&c, 200, "", "answers/aws-identity.xml");
 	assert_true(cloudy_wait(&c, 3 * SECOND));
-	assert_string_equal(c.asked.user, "ASIAEXAMPLE");
-	assert_string_equal(c.asked.secret, "secret/key+EXAMPLE");
+	assert_string_equal(c.asked.access_key, "ASIAEXAMPLE");
+	assert_string_equal(c.asked.secret_key, "secret/key+EXAMPLE");
 	assert_non_null(strstr(c.asked.headers, "X-Amz-Security-Token: session+token/EXAMPLE=="));
 }
 

@@ -31,13 +31,13 @@ static int prepare(void **state)
 		.scale_set = "",
 		.scheduler_scale_set = "",
 		.subscription = "8d10da13-8125-4ba9-a717-bf7490507b3d",
-		.group = "builds",
-		.client = "",
+		.resource_group = "builds",
+		.client_id = "",
 		.endpoint = "https://management.azure.com",
-		.metadata = "http://169.254.169.254",
-		.identity = "",
-		.tenant = "",
-		.authority = "https://login.microsoftonline.com/",
+		.metadata_url = "http://169.254.169.254",
+		.federated_token_file = "",
+		.tenant_id = "",
+		.authority_host = "https://login.microsoftonline.com/",
 	};
 	return 0;
 }
@@ -107,9 +107,9 @@ static void a_machine_without_an_identity_says_so(void **state)
 static void an_identity_of_a_pod_that_is_refused_says_why(void **state)
 {
 	(void)state;
-	config.identity = "/var/run/secrets/azure/tokens/azure-identity-token";
-	config.tenant = "contoso";
-	config.client = "5e29";
+	config.federated_token_file = "/var/run/secrets/azure/tokens/azure-identity-token";
+	config.tenant_id = "contoso";
+	config.client_id = "5e29";
 	begin();
 	answer(401, "", "exchange-refused");
 	assert_true(cloudy_logged(&c, "the identity of this pod is refused: AADSTS700213: No"));
@@ -119,7 +119,7 @@ static void an_identity_of_a_pod_that_is_refused_says_why(void **state)
 static void an_identity_of_a_pod_without_its_tenant_is_not_asked_with(void **state)
 {
 	(void)state;
-	config.identity = "token";
+	config.federated_token_file = "token";
 	cloudy_open(&c, azure_open(&config), ROLE_WORKER);
 	assert_false(cloudy_wait(&c, 2 * SECOND));
 	assert_int_equal(c.questions, 0);
@@ -128,19 +128,19 @@ static void an_identity_of_a_pod_without_its_tenant_is_not_asked_with(void **sta
 static void subscription_and_group_are_asked_for_once(void **state)
 {
 	(void)state;
-	config.subscription = config.group = "";
+	config.subscription = config.resource_group = "";
 	begin();
 	asked(METADATA "instance/compute?api-version=2021-02-01");
 	assert_string_equal(c.asked.headers, "Metadata: true");
-	assert_true(c.asked.direct);
+	assert_true(c.asked.no_proxy);
 	answer(200, "", "place");
 	asked(METADATA "identity/oauth2/token?api-version=2018-02-01"
 		       "&resource=https%3A%2F%2Fmanagement.azure.com%2F");
-	assert_true(c.asked.direct);
+	assert_true(c.asked.no_proxy);
 	answer(200, "", "token");
 	asked(PLAIN);
 	assert_string_equal(c.asked.headers, "Authorization: Bearer eyJ0eXAi.c3");
-	assert_false(c.asked.direct);
+	assert_false(c.asked.no_proxy);
 	answer(200, "", "none");
 	assert_true(cloudy_wait(&c, 61 * SECOND));
 	asked(PLAIN);
@@ -150,8 +150,8 @@ static void what_is_set_is_not_taken_from_the_machine(void **state)
 {
 	(void)state;
 	config.subscription = "";
-	config.group = "others";
-	config.client = "5e29 1";
+	config.resource_group = "others";
+	config.client_id = "5e29 1";
 	begin();
 	answer(200, "", "place");
 	assert_non_null(strstr(c.asked.url, "&client_id=5e29%201"));
@@ -162,16 +162,16 @@ static void what_is_set_is_not_taken_from_the_machine(void **state)
 static void a_pod_exchanges_its_own_token(void **state)
 {
 	(void)state;
-	config.identity = "/var/run/secrets/azure/tokens/azure-identity-token";
-	config.tenant = "contoso";
-	config.client = "5e29";
+	config.federated_token_file = "/var/run/secrets/azure/tokens/azure-identity-token";
+	config.tenant_id = "contoso";
+	config.client_id = "5e29";
 	begin();
 	asked("https://login.microsoftonline.com/contoso/oauth2/v2.0/token");
 	assert_string_equal(c.asked.method, "POST");
-	assert_string_equal(c.asked.file, config.identity);
-	assert_int_equal(c.asked.place, FETCH_IN_BODY);
-	assert_false(c.asked.direct);
-	assert_true(bytes_same(
+	assert_string_equal(c.asked.file, config.federated_token_file);
+	assert_int_equal(c.asked.file_use, FETCH_FILE_IN_BODY);
+	assert_false(c.asked.no_proxy);
+	assert_true(bytes_equal(
 		c.asked.body,
 		BYTES("grant_type=client_credentials&client_id=5e29"
 		      "&scope=https%3A%2F%2Fmanagement.azure.com%2F.default"

@@ -48,7 +48,7 @@ static void put(uint32_t fields, uint64_t format, struct addr a)
 
 static enum err got(struct beacon *out)
 {
-	return beacon_get(buffer_bytes(&b), out);
+	return beacon_decode(buffer_bytes(&b), out);
 }
 
 static void what_nobody_can_dial_is_refused(void **state)
@@ -81,10 +81,10 @@ static void every_cut_of_a_good_beacon_is_refused(void **state)
 	(void)state;
 	put(4, 1, addr_v4(10, 0, 0, 1, 8081));
 	all = buffer_bytes(&b);
-	assert_int_equal(beacon_get(all, &out), OK);
+	assert_int_equal(beacon_decode(all, &out), OK);
 	for (size_t len = 0; len < all.len; len++)
-		assert_int_not_equal(beacon_get(bytes_of(all.at, len), &out), OK);
-	assert_int_equal(buffer_add(&b, BYTES("x")), OK);
+		assert_int_not_equal(beacon_decode(bytes_of(all.data, len), &out), OK);
+	assert_int_equal(buffer_append(&b, BYTES("x")), OK);
 	assert_int_not_equal(got(&out), OK);
 }
 
@@ -113,7 +113,7 @@ static void what_a_later_version_adds_is_skipped(void **state)
 	(void)state;
 	put(6, 1, addr_v4(10, 0, 0, 1, 8081));
 	assert_int_equal(got(&out), OK);
-	assert_true(addr_same(out.addr, addr_v4(10, 0, 0, 1, 8081)));
+	assert_true(addr_equal(out.addr, addr_v4(10, 0, 0, 1, 8081)));
 	assert_int_equal(out.roles, ROLE_WORKER);
 	assert_true(out.alone);
 }
@@ -125,10 +125,10 @@ static void what_is_put_can_be_got(void **state)
 
 	(void)state;
 	memset(in.addr.ip, 0xfd, sizeof(in.addr.ip));
-	assert_int_equal(beacon_put(&in, &b), OK);
+	assert_int_equal(beacon_encode(&in, &b), OK);
 	assert_true(b.len <= BEACON_MAX_LEN);
 	assert_int_equal(got(&out), OK);
-	assert_true(addr_same(in.addr, out.addr));
+	assert_true(addr_equal(in.addr, out.addr));
 	assert_int_equal(out.roles, ROLE_SCHEDULER);
 	assert_false(out.alone);
 }

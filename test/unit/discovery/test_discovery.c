@@ -30,11 +30,11 @@ static void a_node_alone_by_choice_asks_nobody_and_never_wakes(void **state)
 
 static void events_of_others_are_passed_over(void **state)
 {
-	struct event e = {.kind = EVENT_TELL};
+	struct event e = {.kind = EVENT_NOTIFICATION};
 
 	(void)state;
 	world_open(&w, "10.0.0.2", true, ROLE_WORKER);
-	e.tell.kind = TELL_LEAD;
+	e.notification.kind = NOTIFY_LEADER;
 	world_step(&w, e);
 	world_step(&w, (struct event){.kind = EVENT_SIGNAL});
 	world_step(&w, (struct event){.kind = EVENT_RESOLVED});
@@ -50,7 +50,7 @@ static void mechanisms_run_side_by_side(void **state)
 	for (int i = 0; i < 20; i++) {
 		world_wake(&w);
 		beacons += world_count(&w, EFFECT_BEACON);
-		given += world_count(&w, EFFECT_TELL);
+		given += world_count(&w, EFFECT_NOTIFY);
 	}
 	assert_true(beacons > 3);
 	assert_true(given > 2);
@@ -58,26 +58,26 @@ static void mechanisms_run_side_by_side(void **state)
 
 static bool row_has(const char *mechanism, const char *target, const char *state_word)
 {
-	struct sheet s;
-	struct sheet_reader r;
+	struct listing_builder s;
+	struct listing_cursor r;
 	struct buffer packed;
-	struct cell cell[6];
+	struct listing_cell cell[6];
 	bool found = false;
 
 	buffer_init(&packed, 65536);
-	discovery_sheet(w.d, w.now_us, &s);
-	assert_int_equal(sheet_put(&s, &packed), OK);
-	assert_int_equal(sheet_open(buffer_bytes(&packed), &r), OK);
-	assert_int_equal(r.columns, 6);
-	for (uint32_t i = 0; i < r.rows; i++) {
+	discovery_list_status(w.d, w.now_us, &s);
+	assert_int_equal(listing_encode(&s, &packed), OK);
+	assert_int_equal(listing_cursor_init(buffer_bytes(&packed), &r), OK);
+	assert_int_equal(r.column_count, 6);
+	for (uint32_t i = 0; i < r.row_count; i++) {
 		for (size_t k = 0; k < 6; k++)
-			assert_int_equal(sheet_next(&r, &cell[k]), OK);
-		found = found || (bytes_same(cell[0].text, bytes_str(mechanism)) &&
-				  bytes_same(cell[1].text, bytes_str(target)) &&
-				  bytes_same(cell[2].text, bytes_str(state_word)));
+			assert_int_equal(listing_cursor_next(&r, &cell[k]), OK);
+		found = found || (bytes_equal(cell[0].text, bytes_str(mechanism)) &&
+				  bytes_equal(cell[1].text, bytes_str(target)) &&
+				  bytes_equal(cell[2].text, bytes_str(state_word)));
 	}
 	buffer_fini(&packed);
-	sheet_fini(&s);
+	listing_fini(&s);
 	return found;
 }
 
@@ -102,7 +102,7 @@ static void a_name_that_stands_for_nodes_is_asked_for_beside_the_seeds(void **st
 
 	(void)state;
 	world_prepare(&w, "seed", false, ROLE_WORKER);
-	w.config.names = "_witan._tcp.example.com";
+	w.config.dns_names = "_witan._tcp.example.com";
 	world_begin(&w);
 	assert_true(row_has("dns", "_witan._tcp.example.com", "trying"));
 	for (int i = 0; i < 2; i++) {
@@ -113,7 +113,7 @@ static void a_name_that_stands_for_nodes_is_asked_for_beside_the_seeds(void **st
 	}
 	assert_true(token[0] != token[1]);
 	e.resolved.token = token[0];
-	e.resolved.list = &one;
+	e.resolved.addrs = &one;
 	e.resolved.count = 1;
 	world_step(&w, e);
 	assert_true(world_given(&w, VIEW_ALL, one));
@@ -124,17 +124,17 @@ static void a_name_that_stands_for_nodes_is_asked_for_beside_the_seeds(void **st
 
 static void another_list_keeps_what_is_known_of_who_stays_in_it(void **state)
 {
-	struct discovery_config lists = {.seeds = "10.0.0.3,10.0.0.2", .survey_every_ms = 60000};
+	struct discovery_config lists = {.seeds = "10.0.0.3,10.0.0.2", .poll_interval_ms = 60000};
 
 	(void)state;
 	world_open(&w, "10.0.0.2,10.0.0.4", false, ROLE_WORKER);
 	world_joined(&w, addr_v4(10, 0, 0, 2, 8081), id_number(2));
-	discovery_change(w.d, &lists, w.now_us);
+	discovery_reload(w.d, &lists, w.now_us);
 	assert_true(row_has("static", "10.0.0.2:8081", "joined"));
 	assert_true(row_has("static", "10.0.0.3:8081", "trying"));
 	assert_false(row_has("static", "10.0.0.4:8081", "trying"));
 	lists.seeds = NULL;
-	discovery_change(w.d, &lists, w.now_us);
+	discovery_reload(w.d, &lists, w.now_us);
 	assert_int_equal(discovery_deadline_us(w.d), UINT64_MAX);
 }
 
@@ -148,30 +148,30 @@ static void the_settings_become_what_discovery_is_given(void **state)
 {
 	struct discovery_config d;
 	struct config c;
-	char why[CONFIG_WHY_MAX];
+	char why[CONFIG_ERROR_MAX];
 
 	(void)state;
 	config_init(&c);
 	d = discovery_configure(&c, nothing, id_number(1), addr_v4(10, 0, 0, 1, 8081), 5);
 	assert_true(d.multicast);
 	assert_null(d.seeds);
-	assert_null(d.names);
+	assert_null(d.dns_names);
 	assert_null(d.file);
-	assert_int_equal(d.groups, 1);
+	assert_int_equal(d.group_count, 1);
 	assert_int_equal(config_set(&c, "seeds", "a,b", ORIGIN_FLAG, why), OK);
 	assert_int_equal(config_set(&c, "role", "scheduler", ORIGIN_FLAG, why), OK);
 	d = discovery_configure(&c, nothing, id_number(1), addr_v4(10, 0, 0, 1, 8081), 5);
 	assert_string_equal(d.seeds, "a,b");
 	assert_int_equal(d.roles, ROLE_SCHEDULER);
-	assert_int_equal(d.port, 8081);
-	assert_int_equal(d.clouds, 0);
+	assert_int_equal(d.default_port, 8081);
+	assert_int_equal(d.provider_count, 0);
 }
 
 static void a_mechanism_that_asks_an_api_is_opened_when_it_is_wanted(void **state)
 {
 	struct discovery_config d;
 	struct config c;
-	char why[CONFIG_WHY_MAX];
+	char why[CONFIG_ERROR_MAX];
 
 	(void)state;
 	config_init(&c);
@@ -179,11 +179,11 @@ static void a_mechanism_that_asks_an_api_is_opened_when_it_is_wanted(void **stat
 	assert_int_equal(config_set(&c, "gcp_labels", "cluster=builds", ORIGIN_FLAG, why), OK);
 	d = discovery_configure(&c, nothing, id_number(1), addr_v4(10, 0, 0, 1, 8081), 5);
 	assert_false(d.multicast);
-	assert_int_equal(d.clouds, 1);
-	assert_string_equal(d.cloud[0].verbs->name, "gcp");
-	assert_string_equal(d.cloud[0].verbs->target(d.cloud[0].self),
+	assert_int_equal(d.provider_count, 1);
+	assert_string_equal(d.providers[0].ops->name, "gcp");
+	assert_string_equal(d.providers[0].ops->describe_target(d.providers[0].context),
 			    "cluster=builds in this project, zones: all");
-	d.cloud[0].verbs->close(d.cloud[0].self);
+	d.providers[0].ops->close(d.providers[0].context);
 }
 
 static const char *amazon(const char *name)
@@ -196,7 +196,7 @@ static void a_region_is_the_settings_or_else_the_environments(void **state)
 	static const char *const targets[] = {"cluster=a in eu-west-1", "cluster=a in us-east-1"};
 	struct discovery_config d;
 	struct config c;
-	char why[CONFIG_WHY_MAX];
+	char why[CONFIG_ERROR_MAX];
 
 	(void)state;
 	config_init(&c);
@@ -204,10 +204,11 @@ static void a_region_is_the_settings_or_else_the_environments(void **state)
 	assert_int_equal(config_set(&c, "aws_tags", "cluster=a", ORIGIN_FLAG, why), OK);
 	for (int i = 0; i < 2; i++) {
 		d = discovery_configure(&c, amazon, id_number(1), addr_v4(10, 0, 0, 1, 8081), 5);
-		assert_int_equal(d.clouds, 1);
-		assert_string_equal(d.cloud[0].verbs->name, "aws");
-		assert_string_equal(d.cloud[0].verbs->target(d.cloud[0].self), targets[i]);
-		d.cloud[0].verbs->close(d.cloud[0].self);
+		assert_int_equal(d.provider_count, 1);
+		assert_string_equal(d.providers[0].ops->name, "aws");
+		assert_string_equal(d.providers[0].ops->describe_target(d.providers[0].context),
+				    targets[i]);
+		d.providers[0].ops->close(d.providers[0].context);
 		assert_int_equal(config_set(&c, "aws_region", "us-east-1", ORIGIN_FLAG, why),
 				 i == 0 ? OK : ERR_USAGE);
 	}
@@ -224,14 +225,14 @@ static void a_pod_is_told_where_its_api_server_is(void **state)
 {
 	struct cloudy cloud = {0};
 	struct config c;
-	char why[CONFIG_WHY_MAX];
+	char why[CONFIG_ERROR_MAX];
 
 	(void)state;
 	config_init(&c);
 	assert_int_equal(config_set(&c, "discovery", "kubernetes", ORIGIN_FLAG, why), OK);
 	assert_int_equal(config_set(&c, "kubernetes_service", "all-pods", ORIGIN_FLAG, why), OK);
 	assert_int_equal(config_set(&c, "kubernetes_namespace", "lab", ORIGIN_FLAG, why), OK);
-	buffer_init(&cloud.texts, 2 * FETCH_ASK_MAX);
+	buffer_init(&cloud.texts, 2 * FETCH_REQUEST_MAX);
 	cloud.w.now_us = SECOND;
 	cloud.w.config = discovery_configure(&c, pod, id_number(1), addr_v4(10, 0, 0, 1, 8081), 5);
 	world_begin(&cloud.w);
@@ -239,7 +240,7 @@ static void a_pod_is_told_where_its_api_server_is(void **state)
 	assert_ptr_equal(strstr(cloud.asked.url, "https://[fd00::1]:443/apis/"), cloud.asked.url);
 	assert_string_equal(cloud.asked.file,
 			    "/var/run/secrets/kubernetes.io/serviceaccount/token");
-	assert_string_equal(cloud.asked.authority,
+	assert_string_equal(cloud.asked.ca_file,
 			    "/var/run/secrets/kubernetes.io/serviceaccount/ca.crt");
 	cloudy_close(&cloud);
 }

@@ -13,7 +13,7 @@ static struct cloudy c;
 static int fresh(void **state)
 {
 	(void)state;
-	cloudy_open(&c, exec_open("/bin/peers --all"), ROLE_SCHEDULER);
+	cloudy_open(&c, exec_provider_open("/bin/peers --all"), ROLE_SCHEDULER);
 	return !cloudy_wait(&c, 2 * SECOND);
 }
 

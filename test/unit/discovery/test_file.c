@@ -132,7 +132,7 @@ static void a_target_that_stays_keeps_what_is_known_of_it(void **state)
 
 static void what_was_being_read_of_the_file_before_is_not_taken(void **state)
 {
-	struct discovery_config lists = {.file = "/etc/witan/others", .survey_every_ms = 60000};
+	struct discovery_config lists = {.file = "/etc/witan/others", .poll_interval_ms = 60000};
 	struct event e = {.kind = EVENT_READ, .read.body = BYTES("10.0.0.3:7000")};
 	uint32_t given = 0;
 
@@ -141,7 +141,7 @@ static void what_was_being_read_of_the_file_before_is_not_taken(void **state)
 	while (world_count(&w, EFFECT_READ) == 0)
 		world_wake(&w);
 	e.read.token = outbox_at(w.out, 0)->disk.token;
-	discovery_change(w.d, &lists, w.now_us);
+	discovery_reload(w.d, &lists, w.now_us);
 	world_step(&w, e);
 	while (world_count(&w, EFFECT_READ) == 0) {
 		world_wake(&w);
@@ -150,48 +150,48 @@ static void what_was_being_read_of_the_file_before_is_not_taken(void **state)
 	assert_int_equal(given, 0);
 	assert_string_equal(outbox_at(w.out, 0)->disk.file, "/etc/witan/others");
 	lists.file = NULL;
-	discovery_change(w.d, &lists, w.now_us);
+	discovery_reload(w.d, &lists, w.now_us);
 	assert_int_equal(discovery_deadline_us(w.d), UINT64_MAX);
 }
 
 static void of_a_long_list_each_node_draws_its_own(void **state)
 {
-	static char text[FILE_LIST_MAX];
-	struct target mine[SEEDS_MAX], again[SEEDS_MAX], theirs[SEEDS_MAX];
+	static char text[SEED_FILE_SIZE_MAX];
+	struct host_spec mine[SEEDS_MAX], again[SEEDS_MAX], theirs[SEEDS_MAX];
 	uint32_t count, line, both = 0;
 	size_t len = 0;
 
 	(void)state;
 	for (int i = 0; i < 2000; i++)
 		len += (size_t)snprintf(text + len, sizeof(text) - len, "node-%d\n", i);
-	assert_int_equal(file_parse(bytes_of(text, len), 8081, 1, mine, &count, &line), OK);
+	assert_int_equal(seed_file_parse(bytes_of(text, len), 8081, 1, mine, &count, &line), OK);
 	assert_int_equal(count, SEEDS_MAX);
-	assert_int_equal(file_parse(bytes_of(text, len), 8081, 1, again, &count, &line), OK);
-	assert_int_equal(file_parse(bytes_of(text, len), 8081, 2, theirs, &count, &line), OK);
+	assert_int_equal(seed_file_parse(bytes_of(text, len), 8081, 1, again, &count, &line), OK);
+	assert_int_equal(seed_file_parse(bytes_of(text, len), 8081, 2, theirs, &count, &line), OK);
 	for (uint32_t i = 0; i < SEEDS_MAX; i++) {
-		assert_true(target_same(&mine[i], &again[i]));
+		assert_true(host_spec_equal(&mine[i], &again[i]));
 		for (uint32_t k = 0; k < SEEDS_MAX; k++)
-			both += target_same(&mine[i], &theirs[k]);
+			both += host_spec_equal(&mine[i], &theirs[k]);
 	}
 	assert_true(both < SEEDS_MAX / 4);
 }
 
 static void a_line_that_no_name_can_be_is_refused_by_its_number(void **state)
 {
-	struct target list[SEEDS_MAX];
+	struct host_spec list[SEEDS_MAX];
 	uint32_t count, line = 0;
 	char text[CONFIG_HOST_MAX + 8];
 
 	(void)state;
 	memset(text, 'a', sizeof(text));
 	text[0] = '\n';
-	assert_int_equal(file_parse(bytes_of(text, sizeof(text)), 1, 1, list, &count, &line),
+	assert_int_equal(seed_file_parse(bytes_of(text, sizeof(text)), 1, 1, list, &count, &line),
 			 ERR_MALFORMED);
 	assert_int_equal(line, 2);
-	assert_int_equal(file_parse(BYTES("a\nb\n\nc\0d\n"), 1, 1, list, &count, &line),
+	assert_int_equal(seed_file_parse(BYTES("a\nb\n\nc\0d\n"), 1, 1, list, &count, &line),
 			 ERR_MALFORMED);
 	assert_int_equal(line, 4);
-	assert_int_equal(file_parse(BYTES(""), 1, 1, list, &count, &line), ERR_NOT_FOUND);
+	assert_int_equal(seed_file_parse(BYTES(""), 1, 1, list, &count, &line), ERR_NOT_FOUND);
 }
 
 int main(void)

@@ -26,7 +26,7 @@ static int prepare(void **state)
 		.project = "lab-7",
 		.zones = "all",
 		.endpoint = "https://compute.googleapis.com",
-		.metadata = "http://169.254.169.254",
+		.metadata_url = "http://169.254.169.254",
 	};
 	return 0;
 }
@@ -81,7 +81,7 @@ static void a_server_that_is_not_googles_is_refused(void **state)
 	begin();
 	assert_string_equal(c.asked.url, METADATA "project/project-id");
 	assert_string_equal(c.asked.headers, GOOGLE);
-	assert_true(c.asked.direct);
+	assert_true(c.asked.no_proxy);
 	cloudy_answer(&c, OK, 200, "0=<html>Welcome to our hotel");
 	assert_null(c.asked.method);
 	assert_true(cloudy_logged(&c, "no Metadata-Flavor in its answer"));
@@ -151,7 +151,7 @@ static void a_token_is_used_until_a_minute_before_its_end(void **state)
 	begin_list();
 	until = c.w.now_us + 3539 * SECOND;
 	assert_string_equal(c.asked.headers, "Authorization: Bearer ya29.c.c0ASRK0Gb");
-	assert_false(c.asked.direct);
+	assert_false(c.asked.no_proxy);
 	answer(200, "", "instances-none.json");
 	while (cloudy_wait(&c, 61 * SECOND) && asks(API))
 		answer(200, "", "instances-none.json");

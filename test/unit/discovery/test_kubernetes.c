@@ -35,10 +35,10 @@ static int fresh(void **state)
 		.server = SERVER,
 		.token_file = "/run/account/token",
 		.ca_file = "/run/account/ca.crt",
-		.space = "lab",
+		.namespace_name = "lab",
 		.service = "all-pods",
 		.scheduler_service = "scheduler-pods",
-		.pods = "",
+		.pod_selector = "",
 	};
 	return 0;
 }
@@ -78,7 +78,7 @@ static void who_is_no_pod_is_told_what_to_give(void **state)
 static void without_the_namespace_nothing_is_asked(void **state)
 {
 	(void)state;
-	config.space = "";
+	config.namespace_name = "";
 	assert_true(begin());
 	assert_string_equal(c.asked.method, "READ");
 	assert_string_equal(c.asked.file, "/run/account/namespace");
@@ -125,7 +125,7 @@ static void a_token_that_is_not_accepted_is_named(void **state)
 	(void)state;
 	begin();
 	assert_string_equal(c.asked.file, "/run/account/token");
-	assert_int_equal(c.asked.place, FETCH_IN_HEADER);
+	assert_int_equal(c.asked.file_use, FETCH_FILE_IN_HEADER);
 	cloudy_answer(&c, OK, 401, MESSAGE("Unauthorized"));
 	assert_true(cloudy_logged(&c, SERVER " does not accept the token in /run/account/token: it "
 					     "has expired, or is meant for another audience"));
@@ -219,7 +219,7 @@ static void pods_are_found_by_their_labels(void **state)
 {
 	(void)state;
 	config.service = config.scheduler_service = "";
-	config.pods = "app=witan,tier!=test";
+	config.pod_selector = "app=witan,tier!=test";
 	begin();
 	assert_true(asks("/api/v1/namespaces/lab/pods?labelSelector=app%3Dwitan%2Ctier%21%3Dtest&"
 			 "fieldSelector=status.phase%21%3DSucceeded%2Cstatus.phase%21%3DFailed&"
@@ -289,8 +289,8 @@ static void who_is_alone_listens_from_the_lists_version_on(void **state)
 	listen();
 	assert_true(asks(SLICES));
 	assert_true(asks("&watch=1&resourceVersion=7"));
-	assert_true(c.asked.first_line);
-	assert_string_equal(c.asked.want[0], "type");
+	assert_true(c.asked.first_line_only);
+	assert_string_equal(c.asked.paths[0], "type");
 	cloudy_answer(&c, OK, 200, "0=ERROR"); /* expired: the list begins anew, too */
 	assert_true(cloudy_wait(&c, 8 * SECOND));
 	assert_true(asks("limit=50"));
@@ -308,7 +308,7 @@ static void whatever_is_answered_the_next_question_comes(void **state)
 	(void)state;
 	rng_init(&rng, 7);
 	for (int life = 0; life < 100; life++) {
-		config.space = life % 3 ? "lab" : "";
+		config.namespace_name = life % 3 ? "lab" : "";
 		config.scheduler_service = life % 2 ? "scheduler-pods" : "";
 		begin();
 		cloudy_babble(&c, &rng, 60, texts, sizeof(texts) / sizeof(texts[0]));
@@ -364,7 +364,7 @@ static void pods_are_read_page_by_page(void **state)
 {
 	(void)state;
 	config.service = config.scheduler_service = "";
-	config.pods = "app=witan";
+	config.pod_selector = "app=witan";
 	begin();
 	cloudy_document(&c, 200, "", "answers/kubernetes-pods.json");
 	assert_true(found(VIEW_SCHEDULERS, "10.244.2.9"));

@@ -51,12 +51,12 @@ static void switch_on(void)
 		.id = id_number((uint8_t)(lan.count + 1)),
 		.self = addr_of(lan.count),
 		.roles = ROLE_WORKER,
-		.port = 8081,
-		.seed = 1000 + lan.count,
-		.beacon_first_ms = 200,
-		.beacon_last_ms = 15000,
-		.retry_low_ms = 250,
-		.retry_high_ms = 10000,
+		.default_port = 8081,
+		.rng_seed = 1000 + lan.count,
+		.beacon_min_ms = 200,
+		.beacon_max_ms = 15000,
+		.retry_min_ms = 250,
+		.retry_max_ms = 10000,
 		.retry_joined_ms = 40000,
 	};
 
@@ -68,13 +68,13 @@ static void switch_on(void)
 
 static void member_tell(uint32_t to, uint32_t about)
 {
-	struct facts facts = {.id = id_number((uint8_t)(about + 1)), .addr = addr_of(about)};
-	struct event e = {.kind = EVENT_TELL, .now_us = lan.now_us};
+	struct node_info facts = {.id = id_number((uint8_t)(about + 1)), .addr = addr_of(about)};
+	struct event e = {.kind = EVENT_NOTIFICATION, .now_us = lan.now_us};
 
-	e.tell.kind = TELL_MEMBER;
-	e.tell.member.view = VIEW_ALL;
-	e.tell.member.state = MEMBER_ALIVE;
-	e.tell.member.facts = &facts;
+	e.notification.kind = NOTIFY_MEMBER;
+	e.notification.member.view = VIEW_ALL;
+	e.notification.member.state = MEMBER_ALIVE;
+	e.notification.member.info = &facts;
 	discovery_step(lan.node[to], &e, lan.out);
 }
 
@@ -101,8 +101,8 @@ static void carry(uint32_t from)
 	for (size_t i = 0; i < outbox_count(mine); i++) {
 		const struct effect *x = outbox_at(mine, i);
 
-		if (x->kind == EFFECT_TELL && lan.dials < DIALS_MAX) {
-			uint32_t to = (uint32_t)x->tell.candidate.addr.ip[3] - 1;
+		if (x->kind == EFFECT_NOTIFY && lan.dials < DIALS_MAX) {
+			uint32_t to = (uint32_t)x->notification.candidate.addr.ip[3] - 1;
 
 			lan.dials_to[to]++;
 			lan.dial[lan.dials++] = (struct dial){lan.now_us + lan.dial_us, from, to};

@@ -66,14 +66,14 @@ static void candidates_of_one_window_are_few_and_none_comes_twice(void **state)
 	(void)state;
 	for (uint8_t i = 0; i < 200; i++) {
 		world_beacon(&w, id_number(3), addr_v4(10, 0, 1, i % 100, 8081), ROLE_WORKER, true);
-		given += world_count(&w, EFFECT_TELL);
+		given += world_count(&w, EFFECT_NOTIFY);
 	}
 	assert_int_equal(given, 8);
 	w.now_us += SECOND;
 	world_beacon(&w, id_number(3), addr_v4(10, 0, 1, 50, 8081), ROLE_WORKER, true);
-	assert_int_equal(world_count(&w, EFFECT_TELL), 1);
+	assert_int_equal(world_count(&w, EFFECT_NOTIFY), 1);
 	world_beacon(&w, id_number(3), addr_v4(10, 0, 1, 50, 8081), ROLE_WORKER, true);
-	assert_int_equal(world_count(&w, EFFECT_TELL), 0);
+	assert_int_equal(world_count(&w, EFFECT_NOTIFY), 0);
 }
 
 static void who_is_alone_dials_whoever_is_heard(void **state)
@@ -104,7 +104,7 @@ static void a_link_local_address_is_dialled_through_the_interface_it_came_by(voi
 
 	(void)state;
 	buffer_init(&body, BEACON_MAX_LEN);
-	assert_int_equal(beacon_put(&b, &body), OK);
+	assert_int_equal(beacon_encode(&b, &body), OK);
 	e.beacon.sender = id_number(2);
 	e.beacon.from = a;
 	e.beacon.from.scope = 3;
@@ -123,13 +123,13 @@ static void a_beacon_says_where_and_whether_alone(void **state)
 	world_wake(&w);
 	assert_int_equal(outbox_count(w.out), 1);
 	assert_int_equal(outbox_at(w.out, 0)->kind, EFFECT_BEACON);
-	assert_int_equal(beacon_get(outbox_at(w.out, 0)->send.body, &b), OK);
-	assert_true(addr_same(b.addr, w.config.self));
+	assert_int_equal(beacon_decode(outbox_at(w.out, 0)->send.body, &b), OK);
+	assert_true(addr_equal(b.addr, w.config.self));
 	assert_int_equal(b.roles, ROLE_WORKER);
 	assert_true(b.alone);
 	member_now();
 	world_wake(&w);
-	assert_int_equal(beacon_get(outbox_at(w.out, 0)->send.body, &b), OK);
+	assert_int_equal(beacon_decode(outbox_at(w.out, 0)->send.body, &b), OK);
 	assert_false(b.alone);
 }
 
@@ -196,14 +196,14 @@ static void in_silence_the_groups_are_joined_anew(void **state)
 	member_now();
 	for (int i = 0; i < 60; i++) {
 		world_beacon(&w, id_number(2), other, ROLE_WORKER, false);
-		assert_int_equal(in_time(10 * SECOND, EFFECT_REJOIN), 0);
+		assert_int_equal(in_time(10 * SECOND, EFFECT_MULTICAST_REJOIN), 0);
 	}
 	/* Another node of this machine proves nothing of the switch. */
 	for (int i = 0; i < 60; i++) {
 		world_beacon(&w, id_number(3), here, ROLE_WORKER, false);
-		(void)in_time(SECOND, EFFECT_REJOIN);
+		(void)in_time(SECOND, EFFECT_MULTICAST_REJOIN);
 	}
-	assert_in_range(in_time(1200 * SECOND, EFFECT_REJOIN), 9, 10);
+	assert_in_range(in_time(1200 * SECOND, EFFECT_MULTICAST_REJOIN), 9, 10);
 }
 
 static void all_nodes_of_a_machine_join_the_groups_anew_at_one_moment(void **state)
@@ -214,7 +214,7 @@ static void all_nodes_of_a_machine_join_the_groups_anew_at_one_moment(void **sta
 		w.now_us += 7 * SECOND * i;
 		do
 			world_wake(&w);
-		while (world_count(&w, EFFECT_REJOIN) == 0);
+		while (world_count(&w, EFFECT_MULTICAST_REJOIN) == 0);
 		at[i] = w.now_us;
 		world_close(&w);
 		(void)worker(state);

@@ -14,65 +14,67 @@
 static struct cloudy c;
 static uint32_t closed;
 
-static struct fetch question(const char *url)
+static struct fetch_request question(const char *url)
 {
 	static const char *const wants[] = {"worker",  "scheduler",    "next",
 					    "missing", "@Retry-After", "bell"};
-	struct fetch f = fetch_plain("GET", url, 5000);
+	struct fetch_request f = fetch_request_make("GET", url, 5000);
 
-	f.form = FETCH_JSON;
+	f.format = FETCH_JSON;
 	for (size_t i = 0; i < sizeof(wants) / sizeof(wants[0]); i++)
-		fetch_want(&f, wants[i]);
+		fetch_request_add_path(&f, wants[i]);
 	return f;
 }
 
-static void ask(struct survey *s, const char *url)
+static void ask(struct poller *s, const char *url)
 {
-	struct fetch f = question(url);
+	struct fetch_request f = question(url);
 
-	survey_ask(s, &f);
+	poller_request(s, &f);
 }
 
-static void village_begin(void *self, struct survey *s)
+static void village_begin(void *self, struct poller *s)
 {
 	(void)self;
 	ask(s, "http://village/1");
 }
 
-static void village_answered(void *self, struct survey *s, struct fetched *f)
+static void village_answered(void *self, struct poller *s, struct fetch_response *f)
 {
-	struct fetch bell = question("http://village/bell");
-	struct fetched_value v;
+	struct fetch_request bell = question("http://village/bell");
+	struct fetch_value v;
 	bool more = false, rings = false;
 
 	(void)self;
-	if (f->status == 503 && survey_busy(s)) {
+	if (f->status == 503 && poller_try_backoff(s)) {
 		ask(s, "http://village/again");
 		return;
 	}
 	if (f->err != OK || f->status != 200) {
 		if (f->status == 429)
-			survey_pause(s, 90000);
-		while (fetched_next(f, &v))
-			if (v.want == 4)
-				survey_retry_after(s, v.text);
-		survey_fail_fetched(s, "list", f);
+			poller_delay(s, 90000);
+		while (fetch_response_next(f, &v))
+			if (v.path_index == 4)
+				poller_retry_after(s, v.text);
+		poller_fail_response(s, "list", f);
 		return;
 	}
-	while (fetched_next(f, &v)) {
-		more = more || v.want == 2;
-		rings = rings || v.want == 5;
-		if (v.want == 3)
-			survey_lack(s, "%.*s", (int)v.text.len, (const char *)v.text.at);
-		if (v.want < 2)
-			survey_found(s, v.text, v.want == 0 ? ROLE_WORKER : ROLE_SCHEDULER);
+	while (fetch_response_next(f, &v)) {
+		more = more || v.path_index == 2;
+		rings = rings || v.path_index == 5;
+		if (v.path_index == 3)
+			poller_mark_incomplete(s, "%.*s", (int)v.text.len,
+					       (const char *)v.text.data);
+		if (v.path_index < 2)
+			poller_add_address(s, v.text,
+					   v.path_index == 0 ? ROLE_WORKER : ROLE_SCHEDULER);
 	}
 	if (more)
 		ask(s, "http://village/2");
 	else if (rings)
-		survey_end_until(s, &bell);
+		poller_finish_and_watch(s, &bell);
 	else
-		survey_end(s);
+		poller_finish(s);
 }
 
 static const char *village_target(const void *self)
@@ -87,14 +89,14 @@ static void village_close(void *self)
 	closed++;
 }
 
-static const struct cloud_verbs village = {"village", village_begin, village_answered,
-					   village_target, village_close};
+static const struct provider_ops village = {"village", village_begin, village_answered,
+					    village_target, village_close};
 
 static int fresh(void **state)
 {
 	(void)state;
 	closed = 0;
-	cloudy_open(&c, (struct cloud){&village, NULL}, ROLE_SCHEDULER);
+	cloudy_open(&c, (struct discovery_provider){&village, NULL}, ROLE_SCHEDULER);
 	return 0;
 }
 
@@ -108,7 +110,7 @@ static int done(void **state)
 
 static uint32_t given(void)
 {
-	return world_count(&c.w, EFFECT_TELL);
+	return world_count(&c.w, EFFECT_NOTIFY);
 }
 
 static void join(void)
@@ -211,11 +213,11 @@ static void a_list_without_an_end_is_given_up(void **state)
 
 	(void)state;
 	for (; !cloudy_logged(&c, "village failed, trying on: a list without an end"); before++) {
-		assert_true(before <= SURVEY_ASKED_MAX);
+		assert_true(before <= POLLER_REQUESTS_MAX);
 		assert_true(cloudy_wait(&c, 2 * SECOND));
 		cloudy_answer(&c, OK, 200, "2=page");
 	}
-	assert_int_equal(before, SURVEY_ASKED_MAX);
+	assert_int_equal(before, POLLER_REQUESTS_MAX);
 }
 
 static void what_a_list_lacks_is_said_once_and_the_rest_used(void **state)
@@ -281,7 +283,7 @@ static void the_one_scheduler_of_ten_thousand_is_given_every_time(void **state)
 	free(list);
 	for (int i = 0; i < 2; i++) { /* the answer, and once before the next round */
 		assert_true(world_given(&c.w, VIEW_ALL, addr_v4(10, 1, 20, 1, 8081)));
-		assert_true(given() <= 2 * SURVEY_GIVEN_MAX + 1);
+		assert_true(given() <= 2 * POLLER_EMIT_MAX + 1);
 		world_wake(&c.w);
 	}
 }
@@ -298,10 +300,11 @@ static void a_fleet_spares_the_api(void **state)
 		cloudy_close(&c);
 		closed = 0;
 		memset(&c, 0, sizeof(c));
-		buffer_init(&c.texts, 2 * FETCH_ASK_MAX);
+		buffer_init(&c.texts, 2 * FETCH_REQUEST_MAX);
 		world_prepare(&c.w, "", false, ROLE_WORKER);
-		c.w.config.seed = seed;
-		c.w.config.cloud[c.w.config.clouds++] = (struct cloud){&village, NULL};
+		c.w.config.rng_seed = seed;
+		c.w.config.providers[c.w.config.provider_count++] =
+			(struct discovery_provider){&village, NULL};
 		world_begin(&c.w);
 		began = c.w.now_us;
 		while (c.w.now_us < began + 10 * SECOND && cloudy_wait(&c, 10 * SECOND)) {
@@ -371,7 +374,7 @@ static void listen(void)
 	}
 	assert_true(cloudy_wait(&c, 3 * SECOND));
 	assert_string_equal(c.asked.url, "http://village/bell");
-	assert_true(c.asked.max_ms >= 12000);
+	assert_true(c.asked.timeout_ms >= 12000);
 }
 
 static void a_bell_brings_the_next_round_sooner(void **state)

@@ -44,7 +44,7 @@ static void resolved(uint64_t token, enum err err, const struct addr *list, uint
 
 	e.resolved.token = token;
 	e.resolved.err = err;
-	e.resolved.list = list;
+	e.resolved.addrs = list;
 	e.resolved.count = count;
 	world_step(&w, e);
 }
@@ -55,7 +55,7 @@ static void the_own_address_is_never_given(void **state)
 	world_open(&w, "10.0.0.1,10.0.0.1:9081,10.0.0.1:10081", false, ROLE_WORKER);
 	for (int i = 0; i < 20; i++) {
 		world_wake(&w);
-		assert_int_equal(world_count(&w, EFFECT_TELL), 0);
+		assert_int_equal(world_count(&w, EFFECT_NOTIFY), 0);
 	}
 }
 
@@ -167,16 +167,16 @@ static void after_a_join_it_is_asked_slowly_for_ever(void **state)
 
 static void a_seed_that_dialled_us_first_counts_as_joined(void **state)
 {
-	struct facts facts = {.id = id_number(2), .addr = addr_v4(10, 0, 0, 2, 8081)};
-	struct event e = {.kind = EVENT_TELL};
+	struct node_info facts = {.id = id_number(2), .addr = addr_v4(10, 0, 0, 2, 8081)};
+	struct event e = {.kind = EVENT_NOTIFICATION};
 
 	(void)state;
 	world_open(&w, "10.0.0.2", false, ROLE_WORKER);
 	world_wake(&w);
-	e.tell.kind = TELL_MEMBER;
-	e.tell.member.view = VIEW_ALL;
-	e.tell.member.state = MEMBER_ALIVE;
-	e.tell.member.facts = &facts;
+	e.notification.kind = NOTIFY_MEMBER;
+	e.notification.member.view = VIEW_ALL;
+	e.notification.member.state = MEMBER_ALIVE;
+	e.notification.member.info = &facts;
 	world_step(&w, e);
 	assert_true(discovery_deadline_us(w.d) >= w.now_us + 20 * SECOND);
 }
@@ -199,11 +199,11 @@ static void a_seed_that_turned_out_to_be_this_node_is_not_given_again(void **sta
 	(void)state;
 	world_open(&w, "192.168.0.9", false, ROLE_WORKER);
 	world_wake(&w);
-	assert_int_equal(world_count(&w, EFFECT_TELL), 1);
+	assert_int_equal(world_count(&w, EFFECT_NOTIFY), 1);
 	world_joined(&w, addr_v4(192, 168, 0, 9, 8081), id_number(1));
 	for (int i = 0; i < 10; i++) {
 		world_wake(&w);
-		assert_int_equal(world_count(&w, EFFECT_TELL), 0);
+		assert_int_equal(world_count(&w, EFFECT_NOTIFY), 0);
 	}
 }
 
@@ -300,7 +300,7 @@ static void of_many_addresses_a_few_are_given_and_in_time_all(void **state)
 		list[i] = addr_v4(10, 0, 1, i, 8081);
 	for (int round = 0; round < 60; round++) {
 		resolved(ask(), OK, list, 40);
-		assert_int_equal(world_count(&w, EFFECT_TELL), 4);
+		assert_int_equal(world_count(&w, EFFECT_NOTIFY), 4);
 		for (size_t i = 0; i < 16; i++)
 			given[i] = given[i] || world_given(&w, VIEW_ALL, list[i]);
 	}
@@ -354,8 +354,8 @@ static void one_round_of_the_longest_list_stays_within_its_bound(void **state)
 	w.now_us += 60 * SECOND; /* a paused node wakes late */
 	for (int i = 0; i < 10; i++) {
 		world_wake(&w);
-		if (world_count(&w, EFFECT_TELL) > most)
-			most = world_count(&w, EFFECT_TELL);
+		if (world_count(&w, EFFECT_NOTIFY) > most)
+			most = world_count(&w, EFFECT_NOTIFY);
 	}
 	assert_int_equal(most, 2 * SEEDS_MAX);
 }

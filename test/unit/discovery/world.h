@@ -36,17 +36,17 @@ static inline void world_prepare(struct world *w, const char *seeds, bool multic
 		.id = id_number(1),
 		.self = addr_v4(10, 0, 0, 1, 8081),
 		.roles = roles,
-		.port = 8081,
+		.default_port = 8081,
 		.seeds = seeds[0] ? seeds : NULL,
-		.seed = 7,
-		.group = {addr_v4(224, 2, 2, 3, 54327)},
-		.groups = 1,
-		.beacon_first_ms = 200,
-		.beacon_last_ms = 15000,
-		.retry_low_ms = 250,
-		.retry_high_ms = 10000,
+		.rng_seed = 7,
+		.groups = {addr_v4(224, 2, 2, 3, 54327)},
+		.group_count = 1,
+		.beacon_min_ms = 200,
+		.beacon_max_ms = 15000,
+		.retry_min_ms = 250,
+		.retry_max_ms = 10000,
 		.retry_joined_ms = 40000,
-		.survey_every_ms = 60000,
+		.poll_interval_ms = 60000,
 	};
 }
 
@@ -103,8 +103,9 @@ static inline bool world_given(const struct world *w, enum view view, struct add
 	for (size_t i = 0; i < outbox_count(w->out); i++) {
 		const struct effect *e = outbox_at(w->out, i);
 
-		if (e->kind == EFFECT_TELL && e->tell.kind == TELL_CANDIDATE &&
-		    e->tell.candidate.view == view && addr_same(e->tell.candidate.addr, a))
+		if (e->kind == EFFECT_NOTIFY && e->notification.kind == NOTIFY_CANDIDATE &&
+		    e->notification.candidate.view == view &&
+		    addr_equal(e->notification.candidate.addr, a))
 			return true;
 	}
 	return false;
@@ -112,12 +113,12 @@ static inline bool world_given(const struct world *w, enum view view, struct add
 
 static inline void world_joined(struct world *w, struct addr a, struct id id)
 {
-	struct event e = {.kind = EVENT_TELL};
+	struct event e = {.kind = EVENT_NOTIFICATION};
 
-	e.tell.kind = TELL_JOINED;
-	e.tell.candidate.view = VIEW_ALL;
-	e.tell.candidate.addr = a;
-	e.tell.candidate.id = id;
+	e.notification.kind = NOTIFY_JOINED;
+	e.notification.candidate.view = VIEW_ALL;
+	e.notification.candidate.addr = a;
+	e.notification.candidate.id = id;
 	world_step(w, e);
 }
 
@@ -129,7 +130,7 @@ static inline void world_beacon(struct world *w, struct id sender, struct addr a
 	struct buffer body;
 
 	buffer_init(&body, BEACON_MAX_LEN);
-	assert_int_equal(beacon_put(&b, &body), OK);
+	assert_int_equal(beacon_encode(&b, &body), OK);
 	e.beacon.sender = sender;
 	e.beacon.from = addr_with_port(a, 54327);
 	e.beacon.body = buffer_bytes(&body);

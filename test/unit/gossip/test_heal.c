@@ -248,18 +248,18 @@ static uint32_t graves;
 static bool see_grave(struct world *w, uint32_t to, struct event *e)
 {
 	struct bytes body = e->datagram.body;
-	struct message m;
+	struct swim_message m;
 
 	while (to == 5 && e->kind == EVENT_DATAGRAM && message_next(&body, &m))
 		graves += m.type == MESSAGE_UPDATE && m.update.state == MEMBER_DEAD &&
-			  m.update.incarnation == 7 && id_same(m.update.id, w->node[2].me.id);
+			  m.update.incarnation == 7 && id_equal(m.update.id, w->node[2].me.id);
 	return true;
 }
 
 static void who_missed_a_leave_is_told_also_when_it_is_forgotten(void **state)
 {
 	struct world *w = ten_of_twelve(96, 20000);
-	struct update u = {.id = w->node[2].me.id, .boot = 1, .incarnation = 7};
+	struct member_update u = {.id = w->node[2].me.id, .boot = 1, .incarnation = 7};
 	struct event e = {.kind = EVENT_DATAGRAM};
 	struct buffer body;
 	(void)state;
@@ -270,7 +270,7 @@ static void who_missed_a_leave_is_told_also_when_it_is_forgotten(void **state)
 	world_kill(w, 2);
 	world_run(w, 60 * SECOND);
 	buffer_init(&body, DATAGRAM_BODY_MAX);
-	assert_int_equal(message_put_update(&body, &u), OK);
+	assert_int_equal(message_encode_update(&body, &u), OK);
 	e.datagram.view = w->view;
 	e.datagram.from = addr_with_port(world_addr(5), 10081);
 	e.datagram.sender = w->node[5].me.id;

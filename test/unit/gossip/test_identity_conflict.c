@@ -141,8 +141,8 @@ static void one_whose_copy_is_heard_in_its_place_is_told_so(void **state)
 		world_run(w, 5 * SECOND);
 		assert_int_equal(w->node[1].cloned, 1);
 		assert_int_equal(w->node[1].outlived, 0);
-		assert_true(addr_same(swim_copy(w->node[1].swim), w->node[3].facts.addr));
-		assert_true(addr_is_none(swim_copy(w->node[3].swim)));
+		assert_true(addr_equal(swim_conflict_addr(w->node[1].swim), w->node[3].facts.addr));
+		assert_true(addr_is_none(swim_conflict_addr(w->node[3].swim)));
 		world_close(w);
 	}
 }
@@ -178,16 +178,16 @@ static void one_whose_copy_was_killed_begins_again_above_it(void **state)
 static void a_life_that_can_not_have_been_is_not_believed(void **state)
 {
 	struct world *w = grown(6, 0);
-	struct update u = {.id = w->node[1].me.id,
-			   .boot = LATER + BOOT_STEP_MAX + 1,
-			   .state = MEMBER_DEAD,
-			   .accuser = w->node[0].me.id};
+	struct member_update u = {.id = w->node[1].me.id,
+				  .boot = LATER + BOOT_STEP_MAX + 1,
+				  .state = MEMBER_DEAD,
+				  .accuser = w->node[0].me.id};
 	struct event e = {.kind = EVENT_DATAGRAM};
 	struct buffer b;
 	(void)state;
 
 	buffer_init(&b, 100);
-	assert_int_equal(message_put_update(&b, &u), OK);
+	assert_int_equal(message_encode_update(&b, &u), OK);
 	e.datagram.view = VIEW_ALL;
 	e.datagram.from = world_addr(0);
 	e.datagram.sender = w->node[0].me.id;

@@ -8,10 +8,12 @@
 static uint32_t add_one(struct world *w, uint32_t at, uint32_t n)
 {
 	struct swim *s = w->node[at].swim;
-	struct facts f = {.boot = 1, .addr = addr_v4(10, 9, (uint8_t)(n >> 8), (uint8_t)n, 8081)};
+	struct node_info f = {.boot = 1,
+			      .addr = addr_v4(10, 9, (uint8_t)(n >> 8), (uint8_t)n, 8081)};
 
 	put_u32(f.id.b, n + 1);
-	return members_add(&s->members, card_keep(s->cards, &f), 0, false, &s->rng, w->now_us);
+	return member_table_add(&s->members, node_info_cache_intern(s->info_cache, &f), 0, false,
+				&s->rng, w->now_us);
 }
 
 static void a_full_view_asks_for_nobody_s_facts(void **state)
@@ -28,8 +30,8 @@ static void a_full_view_asks_for_nobody_s_facts(void **state)
 	world_join(w, 1, 0);
 	world_run(w, SECOND / 2);
 	assert_int_equal(world_state(w, 0, 1), -1);
-	assert_int_equal(s->newcomers.count, 0);
-	assert_true(s->refused > 0);
+	assert_int_equal(s->pending.count, 0);
+	assert_true(s->rejected_count > 0);
 	world_close(w);
 }
 
@@ -41,16 +43,16 @@ static void tombstones_keep_nobody_out(void **state)
 	world_start(w, 0);
 	struct swim *s = w->node[0].swim;
 	for (uint32_t n = 0; n < MEMBERS_MAX - 1; n++)
-		members_set(&s->members, add_one(w, 0, n), MEMBER_DEAD, 1, 0, &s->rng,
-			    w->now_us + n);
-	assert_int_equal(members_count(&w->node[0].swim->members), MEMBERS_MAX);
+		member_table_set_state(&s->members, add_one(w, 0, n), MEMBER_DEAD, 1, 0, &s->rng,
+				       w->now_us + n);
+	assert_int_equal(member_table_count(&w->node[0].swim->members), MEMBERS_MAX);
 	world_run(w, SECOND);
 	world_start(w, 1);
 	world_start(w, 2);
 	world_join(w, 1, 0);
 	world_join(w, 2, 0);
 	assert_true(world_settle(w, 5 * SECOND) != UINT64_MAX);
-	uint32_t left = w->node[0].swim->members.gone.count;
+	uint32_t left = w->node[0].swim->members.tombstones.count;
 	assert_in_range(left, MEMBERS_MAX * 3 / 4, MEMBERS_MAX - 3);
 	world_close(w);
 }

@@ -13,55 +13,55 @@
 
 #define MS UINT64_C(1000)
 
-static struct view_log v;
-static struct members t;
-static struct cards *cards;
+static struct member_log v;
+static struct member_table t;
+static struct node_info_cache *cards;
 static struct outbox *out;
 static struct rng rng;
 static struct id self;
 static uint64_t now;
 
-static struct facts some_facts(uint32_t n)
+static struct node_info some_facts(uint32_t n)
 {
 	uint8_t seed[32] = {(uint8_t)(n + 1)};
 	struct identity me;
 
-	identity_make(&me, seed);
-	struct facts f = {.id = me.id,
-			  .boot = 1,
-			  .roles = ROLE_WORKER,
-			  .addr = addr_v4(10, 0, 0, (uint8_t)n, 8081)};
-	memcpy(f.key, me.public_key, sizeof(f.key));
+	identity_from_seed(&me, seed);
+	struct node_info f = {.id = me.id,
+			      .boot = 1,
+			      .roles = ROLE_WORKER,
+			      .addr = addr_v4(10, 0, 0, (uint8_t)n, 8081)};
+	memcpy(f.public_key, me.public_key, sizeof(f.public_key));
 	snprintf(f.name, sizeof(f.name), "n%u", (unsigned)n);
 	return f;
 }
 
 static void add(uint32_t n)
 {
-	struct facts f = some_facts(n);
+	struct node_info f = some_facts(n);
 
-	members_add(&t, card_keep(cards, &f), 0, n == 0, &rng, now);
+	member_table_add(&t, node_info_cache_intern(cards, &f), 0, n == 0, &rng, now);
 	if (n > 0)
-		view_log_join(&v, &f, now);
+		member_log_joined(&v, &f, now);
 }
 
 static void open_log(uint32_t members_max, uint64_t saved)
 {
-	members_init(&t);
-	cards = cards_open();
+	member_table_init(&t);
+	cards = node_info_cache_open();
 	out = outbox_open();
 	rng_init(&rng, 1);
 	now = 1000 * MS;
-	view_log_init(&v, VIEW_ALL, members_max, saved, now);
+	member_log_init(&v, VIEW_ALL, members_max, saved, now);
 	add(0);
-	self = t.at[0].card->id;
+	self = t.entries[0].info->id;
 }
 
 static void close_log(void)
 {
-	view_log_fini(&v);
-	members_fini(&t, cards);
-	cards_close(cards);
+	member_log_fini(&v);
+	member_table_fini(&t, cards);
+	node_info_cache_close(cards);
 	outbox_close(out);
 }
 
@@ -70,9 +70,9 @@ static const char *logged(uint64_t at)
 {
 	now = at;
 	outbox_clear(out);
-	if (!view_log_due(&v, now))
+	if (!member_log_begin_flush(&v, now))
 		return NULL;
-	while (!view_log_show(&v, &t, self, now, out))
+	while (!member_log_flush(&v, &t, self, now, out))
 		;
 	assert_int_equal(outbox_count(out), 1);
 	return outbox_at(out, 0)->log.text;
@@ -87,39 +87,39 @@ static void begins(const char *text, const char *with)
 
 static void fails(uint32_t n, uint32_t before, uint32_t doubted)
 {
-	struct facts f = some_facts(n);
+	struct node_info f = some_facts(n);
 
-	view_log_failed(&v, &f, 2345, 3, before, doubted, 1000 * MS, now, out);
+	member_log_failed(&v, &f, 2345, 3, before, doubted, 1000 * MS, now, out);
 }
 
 static void nothing_is_shown_before_the_disk_holds_it(void **state)
 {
 	(void)state;
 	open_log(256, 0);
-	assert_true(view_log_due(&v, now));
-	assert_true(view_log_version_to_save(&v) == 1);
+	assert_true(member_log_begin_flush(&v, now));
+	assert_true(member_log_version_to_save(&v) == 1);
 	add(1); /* while the disk is busy */
-	assert_false(view_log_show(&v, &t, self, now, out));
+	assert_false(member_log_flush(&v, &t, self, now, out));
 	assert_int_equal(outbox_count(out), 0);
-	assert_true(view_log_version_to_save(&v) >= 2);
-	assert_true(view_log_show(&v, &t, self, now, out));
+	assert_true(member_log_version_to_save(&v) >= 2);
+	assert_true(member_log_flush(&v, &t, self, now, out));
 	assert_int_equal(outbox_count(out), 1);
 	close_log();
 }
 
 static void a_storm_of_changes_can_not_keep_a_block_from_being_shown(void **state)
 {
-	struct facts f = some_facts(9);
+	struct node_info f = some_facts(9);
 	uint32_t rounds = 0;
 	(void)state;
 
 	open_log(256, 0);
-	assert_true(view_log_due(&v, now));
+	assert_true(member_log_begin_flush(&v, now));
 	do {
 		for (int i = 0; i < 20; i++)
-			view_log_again(&v, &f, now);
+			member_log_restarted(&v, &f, now);
 		assert_true(++rounds < 30);
-	} while (!view_log_show(&v, &t, self, now, out));
+	} while (!member_log_flush(&v, &t, self, now, out));
 	close_log();
 }
 
@@ -134,7 +134,7 @@ static void changes_that_come_together_are_shown_together(void **state)
 	add(2);
 	assert_null(logged(began + 99 * MS));
 	begins(logged(began + 100 * MS), "all: +2\nMembers {size:3, ver:3} [\n");
-	assert_true(view_log_deadline_us(&v) == UINT64_MAX);
+	assert_true(member_log_deadline_us(&v) == UINT64_MAX);
 	close_log();
 }
 
@@ -185,13 +185,13 @@ static void the_block_is_of_exactly_this_form(void **state)
 
 static void a_name_can_not_break_the_line(void **state)
 {
-	struct facts f = some_facts(1);
+	struct node_info f = some_facts(1);
 	(void)state;
 
 	open_log(256, 0);
 	logged(now);
 	snprintf(f.name, sizeof(f.name), "x\n\033[31mMembers {");
-	view_log_join(&v, &f, now);
+	member_log_joined(&v, &f, now);
 	const char *text = logged(now + 100 * MS);
 	assert_null(strchr(text, '\033'));
 	begins(strchr(text, '\n') + 1, "Members {size:");
@@ -204,9 +204,9 @@ static void a_larger_version_is_shown_once_more_after_a_quiet_second(void **stat
 	open_log(256, 4);
 	assert_non_null(strstr(logged(now), "ver:5}"));
 	uint64_t began = now;
-	view_log_agree(&v, 3, now); /* smaller: nothing */
-	assert_true(view_log_deadline_us(&v) == UINT64_MAX);
-	view_log_agree(&v, 9, now);
+	member_log_adopt_version(&v, 3, now); /* smaller: nothing */
+	assert_true(member_log_deadline_us(&v) == UINT64_MAX);
+	member_log_adopt_version(&v, 9, now);
 	assert_null(logged(began + 999 * MS));
 	const char *text = logged(began + 1000 * MS);
 	begins(text, "all: version agreed\nMembers {size:1, ver:9} [\n");
@@ -230,7 +230,7 @@ static void above_the_limit_only_changes_are_listed_and_the_whole_follows_when_q
 	begins(text, "all: the whole list\nMembers {size:6, ver:6} [\n");
 	assert_non_null(strstr(text, " this"));
 	assert_null(strstr(text, "only changes"));
-	assert_true(view_log_deadline_us(&v) == UINT64_MAX);
+	assert_true(member_log_deadline_us(&v) == UINT64_MAX);
 	close_log();
 }
 

@@ -36,11 +36,11 @@ static struct id an_id(uint8_t n)
 static void an_accusation_of_an_earlier_version_is_understood(void **state)
 {
 	static const uint8_t type = MESSAGE_UPDATE;
-	struct message m;
+	struct swim_message m;
 	struct pack p;
 	(void)state;
 
-	assert_int_equal(buffer_add(&b, bytes_of(&type, 1)), OK);
+	assert_int_equal(buffer_append(&b, bytes_of(&type, 1)), OK);
 	pack_init(&p, &b);
 	pack_array(&p, 6);
 	pack_id(&p, an_id(2));
@@ -52,67 +52,67 @@ static void an_accusation_of_an_earlier_version_is_understood(void **state)
 	assert_int_equal(pack_err(&p), OK);
 
 	struct bytes body = buffer_bytes(&b);
-	assert_int_equal(message_check(body), OK);
+	assert_int_equal(message_validate(body), OK);
 	assert_true(message_next(&body, &m));
-	assert_true(id_same(m.update.accuser, an_id(6)));
-	assert_int_equal(m.update.accusers, 0);
-	assert_false(m.update.closed);
+	assert_true(id_equal(m.update.accuser, an_id(6)));
+	assert_int_equal(m.update.accuser_count, 0);
+	assert_false(m.update.port_closed);
 	assert_false(message_next(&body, &m));
 }
 
 /* Earlier versions say that they are there, and no more. */
 static void an_ack_may_say_where_its_sender_stands(void **state)
 {
-	struct probing ack = {.seq = 7, .target = an_id(1)};
-	struct message m;
+	struct swim_probe_message ack = {.seq = 7, .target = an_id(1)};
+	struct swim_message m;
 	(void)state;
 
-	assert_int_equal(message_put_probing(&b, MESSAGE_ACK, &ack), OK);
-	ack.placed = true;
-	ack.point = (struct point){{-40000, 3, 0}, 200, -5, 900};
-	assert_int_equal(message_put_probing(&b, MESSAGE_ACK, &ack), OK);
+	assert_int_equal(message_encode_probe(&b, MESSAGE_ACK, &ack), OK);
+	ack.has_coordinate = true;
+	ack.coordinate = (struct vivaldi_coordinate){{-40000, 3, 0}, 200, -5, 900};
+	assert_int_equal(message_encode_probe(&b, MESSAGE_ACK, &ack), OK);
 
 	struct bytes body = buffer_bytes(&b);
-	assert_int_equal(message_check(body), OK);
+	assert_int_equal(message_validate(body), OK);
 	assert_true(message_next(&body, &m));
-	assert_false(m.probing.placed);
+	assert_false(m.probe.has_coordinate);
 	assert_true(message_next(&body, &m));
-	assert_true(m.probing.placed);
-	assert_memory_equal(&m.probing.point, &ack.point, sizeof(ack.point));
+	assert_true(m.probe.has_coordinate);
+	assert_memory_equal(&m.probe.coordinate, &ack.coordinate, sizeof(ack.coordinate));
 	assert_false(message_next(&body, &m));
 }
 
 static void one_of_each(void)
 {
 	static const uint8_t signature[64] = {9};
-	struct probing p = {.seq = 77, .target = an_id(1), .timeout_ms = 500};
-	struct update u = {.id = an_id(2),
-			   .boot = 3,
-			   .incarnation = 4,
-			   .state = MEMBER_DEAD,
-			   .facts = 5,
-			   .accuser = an_id(6),
-			   .after_ms = 2300,
-			   .accusers = 3};
-	struct leave l = {an_id(3), 1, 2, signature};
-	struct digest d = {11, 12, 13, true};
+	struct swim_probe_message p = {.seq = 77, .target = an_id(1), .timeout_ms = 500};
+	struct member_update u = {.id = an_id(2),
+				  .boot = 3,
+				  .incarnation = 4,
+				  .state = MEMBER_DEAD,
+				  .info_digest = 5,
+				  .accuser = an_id(6),
+				  .suspected_ms = 2300,
+				  .accuser_count = 3};
+	struct member_leave l = {an_id(3), 1, 2, signature};
+	struct view_digest d = {11, 12, 13, true};
 	struct id asked[2] = {an_id(4), an_id(5)};
 	struct summary_writer w;
 
 	buffer_clear(&b);
-	for (enum message_type t = MESSAGE_PING; t <= MESSAGE_NACK; t++)
-		assert_int_equal(message_put_probing(&b, t, &p), OK);
-	assert_int_equal(message_put_update(&b, &u), OK);
-	assert_int_equal(message_put_facts(&b, BYTES("facts")), OK);
-	assert_int_equal(message_put_ask(&b, asked, 2), OK);
-	assert_int_equal(message_put_leave(&b, &l), OK);
-	assert_int_equal(message_put_digest(&b, &d), OK);
+	for (enum swim_message_type t = MESSAGE_PING; t <= MESSAGE_NACK; t++)
+		assert_int_equal(message_encode_probe(&b, t, &p), OK);
+	assert_int_equal(message_encode_update(&b, &u), OK);
+	assert_int_equal(message_encode_node_info(&b, BYTES("facts")), OK);
+	assert_int_equal(message_encode_info_request(&b, asked, 2), OK);
+	assert_int_equal(message_encode_leave(&b, &l), OK);
+	assert_int_equal(message_encode_digest(&b, &d), OK);
 	summary_begin(&w, &b, 2, 3, 2);
 	summary_add(&w, &u);
 	u.state = MEMBER_ALIVE;
 	summary_add(&w, &u);
 	assert_int_equal(summary_end(&w), OK);
-	assert_int_equal(message_put_next(&b, 2, 3), OK);
+	assert_int_equal(message_encode_summary_request(&b, 2, 3), OK);
 }
 
 static void a_body_cut_anywhere_but_between_messages_is_refused_whole(void **state)
@@ -121,13 +121,13 @@ static void a_body_cut_anywhere_but_between_messages_is_refused_whole(void **sta
 	(void)state;
 
 	one_of_each();
-	assert_int_equal(message_check(buffer_bytes(&b)), OK);
+	assert_int_equal(message_validate(buffer_bytes(&b)), OK);
 	for (size_t len = 1; len < b.len; len++) {
 		/* In memory of its own, so that reading past the end is seen. */
 		uint8_t *cut = malloc(len);
 
-		memcpy(cut, b.at, len);
-		ends += message_check(bytes_of(cut, len)) == OK;
+		memcpy(cut, b.data, len);
+		ends += message_validate(bytes_of(cut, len)) == OK;
 		free(cut);
 	}
 	assert_int_equal(ends, 10); /* after each of eleven messages but the last */
@@ -135,20 +135,21 @@ static void a_body_cut_anywhere_but_between_messages_is_refused_whole(void **sta
 
 static void refuse(const char *what, const uint8_t *at, size_t len)
 {
-	if (message_check(bytes_of(at, len)) == OK)
+	if (message_validate(bytes_of(at, len)) == OK)
 		fail_msg("accepted: %s", what);
 }
 
 static void what_is_out_of_bounds_is_refused(void **state)
 {
-	static const uint8_t bits_9[] = {MESSAGE_NEXT, 0x92, 9, 0};
-	static const uint8_t part_beyond[] = {MESSAGE_NEXT, 0x92, 2, 4};
-	static const uint8_t no_ids[] = {MESSAGE_ASK, 0x91, 0xc4, 0};
-	static const uint8_t half_an_id[] = {MESSAGE_ASK, 0x91, 0xc4, 8, 1, 2, 3, 4, 5, 6, 7, 8};
+	static const uint8_t bits_9[] = {MESSAGE_SUMMARY_REQUEST, 0x92, 9, 0};
+	static const uint8_t part_beyond[] = {MESSAGE_SUMMARY_REQUEST, 0x92, 2, 4};
+	static const uint8_t no_ids[] = {MESSAGE_INFO_REQUEST, 0x91, 0xc4, 0};
+	static const uint8_t half_an_id[] = {
+		MESSAGE_INFO_REQUEST, 0x91, 0xc4, 8, 1, 2, 3, 4, 5, 6, 7, 8};
 	static const uint8_t huge_array[] = {MESSAGE_PING, 0xdd, 0x0f, 0xff, 0xff, 0xff};
-	static const uint8_t no_facts[] = {MESSAGE_FACTS, 0x91, 0xc4, 0};
+	static const uint8_t no_facts[] = {MESSAGE_NODE_INFO, 0x91, 0xc4, 0};
 	static const uint8_t unknown_without_array[] = {200, 5};
-	struct update u = {.id = an_id(1), .incarnation = INCARNATION_MAX};
+	struct member_update u = {.id = an_id(1), .incarnation = INCARNATION_MAX};
 	(void)state;
 
 	refuse("bits", bits_9, sizeof(bits_9));
@@ -159,34 +160,34 @@ static void what_is_out_of_bounds_is_refused(void **state)
 	refuse("no facts", no_facts, sizeof(no_facts));
 	refuse("unknown", unknown_without_array, sizeof(unknown_without_array));
 
-	assert_int_equal(message_put_update(&b, &u), OK);
-	assert_int_equal(message_check(buffer_bytes(&b)), OK);
-	uint8_t *incarnation = memchr(b.at, 0xcf, b.len); /* eight bytes, the highest first */
+	assert_int_equal(message_encode_update(&b, &u), OK);
+	assert_int_equal(message_validate(buffer_bytes(&b)), OK);
+	uint8_t *incarnation = memchr(b.data, 0xcf, b.len); /* eight bytes, the highest first */
 	assert_non_null(incarnation);
 	incarnation[8] = 1;
-	assert_int_not_equal(message_check(buffer_bytes(&b)), OK);
+	assert_int_not_equal(message_validate(buffer_bytes(&b)), OK);
 }
 
 static void a_state_that_does_not_exist_is_refused(void **state)
 {
-	struct update u = {.id = an_id(1), .boot = 1, .state = MEMBER_LEFT};
+	struct member_update u = {.id = an_id(1), .boot = 1, .state = MEMBER_LEFT};
 	(void)state;
 
-	assert_int_equal(message_put_update(&b, &u), OK);
-	assert_int_equal(b.at[b.len - 2], MEMBER_LEFT);
-	b.at[b.len - 2] = MEMBER_LEFT + 1;
-	assert_int_not_equal(message_check(buffer_bytes(&b)), OK);
+	assert_int_equal(message_encode_update(&b, &u), OK);
+	assert_int_equal(b.data[b.len - 2], MEMBER_LEFT);
+	b.data[b.len - 2] = MEMBER_LEFT + 1;
+	assert_int_not_equal(message_validate(buffer_bytes(&b)), OK);
 }
 
 static void what_does_not_fit_is_not_there_at_all(void **state)
 {
 	struct buffer small;
-	struct update u = {.id = an_id(1), .boot = 1, .facts = UINT64_MAX};
+	struct member_update u = {.id = an_id(1), .boot = 1, .info_digest = UINT64_MAX};
 	(void)state;
 
 	for (size_t limit = 0; limit < 30; limit++) {
 		buffer_init(&small, limit);
-		assert_int_equal(message_put_update(&small, &u), ERR_FULL);
+		assert_int_equal(message_encode_update(&small, &u), ERR_FULL);
 		assert_int_equal(small.len, 0);
 		buffer_fini(&small);
 	}
@@ -194,67 +195,69 @@ static void what_does_not_fit_is_not_there_at_all(void **state)
 
 static void what_was_written_is_read(void **state)
 {
-	struct message m;
-	struct update u;
+	struct swim_message m;
+	struct member_update u;
 	(void)state;
 
 	one_of_each();
 	struct bytes left = buffer_bytes(&b);
-	for (enum message_type t = MESSAGE_PING; t <= MESSAGE_NACK; t++) {
+	for (enum swim_message_type t = MESSAGE_PING; t <= MESSAGE_NACK; t++) {
 		assert_true(message_next(&left, &m));
 		assert_int_equal(m.type, t);
-		assert_int_equal(m.probing.seq, 77);
-		assert_true(id_same(m.probing.target, an_id(1)));
-		assert_int_equal(m.probing.timeout_ms, t == MESSAGE_PING_REQ ? 500 : 0);
+		assert_int_equal(m.probe.seq, 77);
+		assert_true(id_equal(m.probe.target, an_id(1)));
+		assert_int_equal(m.probe.timeout_ms, t == MESSAGE_PING_REQ ? 500 : 0);
 	}
 	assert_true(message_next(&left, &m));
-	assert_true(id_same(m.update.id, an_id(2)) && id_same(m.update.accuser, an_id(6)));
-	assert_true(m.update.boot == 3 && m.update.incarnation == 4 && m.update.facts == 5);
-	assert_true(m.update.state == MEMBER_DEAD && m.update.after_ms == 2300 &&
-		    m.update.accusers == 3);
+	assert_true(id_equal(m.update.id, an_id(2)) && id_equal(m.update.accuser, an_id(6)));
+	assert_true(m.update.boot == 3 && m.update.incarnation == 4 && m.update.info_digest == 5);
+	assert_true(m.update.state == MEMBER_DEAD && m.update.suspected_ms == 2300 &&
+		    m.update.accuser_count == 3);
 	assert_true(message_next(&left, &m));
-	assert_true(bytes_same(m.facts, BYTES("facts")));
+	assert_true(bytes_equal(m.node_info, BYTES("facts")));
 	assert_true(message_next(&left, &m));
-	assert_int_equal(m.ask.len, 32);
+	assert_int_equal(m.requested_ids.len, 32);
 	assert_true(message_next(&left, &m));
-	assert_true(id_same(m.leave.id, an_id(3)) && m.leave.signature[0] == 9);
+	assert_true(id_equal(m.leave.id, an_id(3)) && m.leave.signature[0] == 9);
 	assert_true(message_next(&left, &m));
 	assert_true(m.digest.sum == 11 && m.digest.version == 12 && m.digest.size == 13 &&
-		    m.digest.ask);
+		    m.digest.wants_reply);
 	assert_true(message_next(&left, &m));
 	assert_true(m.summary.bits == 2 && m.summary.part == 3 && m.summary.count == 2);
 	assert_true(summary_next(&m.summary, &u) && u.state == MEMBER_DEAD);
 	assert_true(summary_next(&m.summary, &u) && u.state == MEMBER_ALIVE);
 	assert_false(summary_next(&m.summary, &u));
 	assert_true(message_next(&left, &m));
-	assert_true(m.type == MESSAGE_NEXT && m.summary.part == 3);
+	assert_true(m.type == MESSAGE_SUMMARY_REQUEST && m.summary.part == 3);
 	assert_false(message_next(&left, &m));
 }
 
 static void a_later_version_may_add_fields_and_types(void **state)
 {
-	static const uint8_t later[] = {MESSAGE_NEXT, 0x93,         1,    1, 0xa1, 'x', 99, 0x91,
-					0xc0,         MESSAGE_NEXT, 0x92, 0, 0};
+	static const uint8_t later[] = {
+		MESSAGE_SUMMARY_REQUEST, 0x93, 1, 1, 0xa1, 'x', 99, 0x91, 0xc0,
+		MESSAGE_SUMMARY_REQUEST, 0x92, 0, 0};
 	struct bytes left = bytes_of(later, sizeof(later));
-	struct message m;
+	struct swim_message m;
 	(void)state;
 
-	assert_int_equal(message_check(left), OK);
-	assert_true(message_next(&left, &m) && m.type == MESSAGE_NEXT && m.summary.bits == 1);
+	assert_int_equal(message_validate(left), OK);
+	assert_true(message_next(&left, &m) && m.type == MESSAGE_SUMMARY_REQUEST &&
+		    m.summary.bits == 1);
 	assert_true(message_next(&left, &m) && m.type == MESSAGE_UNKNOWN);
-	assert_true(message_next(&left, &m) && m.type == MESSAGE_NEXT);
+	assert_true(message_next(&left, &m) && m.type == MESSAGE_SUMMARY_REQUEST);
 	assert_false(message_next(&left, &m));
 }
 
 static void the_text_of_a_leave_is_fixed(void **state)
 {
-	struct leave l = {an_id(7), 0x0102, 0x0304, NULL};
+	struct member_leave l = {an_id(7), 0x0102, 0x0304, NULL};
 	(void)state;
 
-	assert_int_equal(leave_text(&l, BYTES("cluster"), &b), OK);
+	assert_int_equal(message_leave_signed_bytes(&l, BYTES("cluster"), &b), OK);
 	assert_int_equal(b.len, 13 + 7 + 16 + 8 + 8);
-	assert_memory_equal(b.at, "witan-leave-1cluster\x07\x01\x02\x03", 24);
-	assert_memory_equal(b.at + 36, "\x02\x01\0\0\0\0\0\0\x04\x03\0\0\0\0\0\0", 16);
+	assert_memory_equal(b.data, "witan-leave-1cluster\x07\x01\x02\x03", 24);
+	assert_memory_equal(b.data + 36, "\x02\x01\0\0\0\0\0\0\x04\x03\0\0\0\0\0\0", 16);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)

@@ -12,38 +12,38 @@
 
 #define ZONES 100u
 
-static struct facts signed_facts(uint32_t n)
+static struct node_info signed_facts(uint32_t n)
 {
 	uint8_t seed[32] = {1, (uint8_t)n};
 	struct identity me;
 
-	identity_make(&me, seed);
-	struct facts f = {.id = me.id,
-			  .boot = 1,
-			  .tags = 2,
-			  .roles = ROLE_WORKER,
-			  .addr = addr_v4(10, 0, 0, (uint8_t)n, 8081),
-			  .machine = {3},
-			  .labels = "disk=ssd,gpu=a100",
-			  .version = "0.1.0",
-			  .fingerprint = {4}};
-	memcpy(f.key, me.public_key, sizeof(f.key));
+	identity_from_seed(&me, seed);
+	struct node_info f = {.id = me.id,
+			      .boot = 1,
+			      .revision = 2,
+			      .roles = ROLE_WORKER,
+			      .addr = addr_v4(10, 0, 0, (uint8_t)n, 8081),
+			      .machine_hash = {3},
+			      .labels = "disk=ssd,gpu=a100",
+			      .version = "0.1.0",
+			      .fingerprint = {4}};
+	memcpy(f.public_key, me.public_key, sizeof(f.public_key));
 	snprintf(f.name, sizeof(f.name), "n%u", (unsigned)n);
 	snprintf(f.zone, sizeof(f.zone), "zone-%u", (unsigned)n);
-	enum err err = facts_sign(&f, me.secret_key, BYTES("test"));
+	enum err err = node_info_sign(&f, me.secret_key, BYTES("test"));
 	assert_int_equal(err, OK);
 	return f;
 }
 
-static void assert_same_facts(const struct facts *a, const struct facts *b)
+static void assert_same_facts(const struct node_info *a, const struct node_info *b)
 {
 	struct buffer x, y;
 
-	buffer_init(&x, FACTS_MAX);
-	buffer_init(&y, FACTS_MAX);
-	assert_int_equal(facts_put(a, &x), OK);
-	assert_int_equal(facts_put(b, &y), OK);
-	assert_true(bytes_same(buffer_bytes(&x), buffer_bytes(&y)));
+	buffer_init(&x, NODE_INFO_MAX);
+	buffer_init(&y, NODE_INFO_MAX);
+	assert_int_equal(node_info_encode(a, &x), OK);
+	assert_int_equal(node_info_encode(b, &y), OK);
+	assert_true(bytes_equal(buffer_bytes(&x), buffer_bytes(&y)));
 	buffer_fini(&x);
 	buffer_fini(&y);
 }
@@ -51,44 +51,44 @@ static void assert_same_facts(const struct facts *a, const struct facts *b)
 /* More zones than are remembered: the signature of each is over its own. */
 static void what_was_signed_comes_back_to_the_byte(void **state)
 {
-	struct cards *cards = cards_open();
-	struct card *card[ZONES];
-	struct facts f, back;
+	struct node_info_cache *cards = node_info_cache_open();
+	struct cached_node_info *card[ZONES];
+	struct node_info f, back;
 	(void)state;
 
 	for (uint32_t i = 0; i < ZONES; i++) {
 		f = signed_facts(i);
-		card[i] = card_keep(cards, &f);
+		card[i] = node_info_cache_intern(cards, &f);
 	}
 	for (uint32_t i = 0; i < ZONES; i++) {
 		f = signed_facts(i);
-		card_facts(card[i], &back);
+		node_info_cache_expand(card[i], &back);
 		assert_same_facts(&f, &back);
-		card_drop(cards, card[i]);
+		node_info_cache_release(cards, card[i]);
 	}
-	cards_close(cards);
+	node_info_cache_close(cards);
 }
 
 static void what_members_have_in_common_is_kept_once(void **state)
 {
-	struct cards *cards = cards_open();
-	struct facts f[3] = {signed_facts(0), signed_facts(1), signed_facts(2)};
-	struct card *card[3];
-	struct facts back;
+	struct node_info_cache *cards = node_info_cache_open();
+	struct node_info f[3] = {signed_facts(0), signed_facts(1), signed_facts(2)};
+	struct cached_node_info *card[3];
+	struct node_info back;
 	(void)state;
 
 	memcpy(f[1].zone, f[0].zone, sizeof(f[1].zone));
 	for (uint32_t i = 0; i < 3; i++)
-		card[i] = card_keep(cards, &f[i]);
-	assert_ptr_equal(card[0]->breed, card[1]->breed);
-	assert_ptr_not_equal(card[0]->breed, card[2]->breed);
+		card[i] = node_info_cache_intern(cards, &f[i]);
+	assert_ptr_equal(card[0]->shared, card[1]->shared);
+	assert_ptr_not_equal(card[0]->shared, card[2]->shared);
 
-	card_drop(cards, card[0]); /* the other holds it still */
-	card_facts(card[1], &back);
+	node_info_cache_release(cards, card[0]); /* the other holds it still */
+	node_info_cache_expand(card[1], &back);
 	assert_string_equal(back.zone, "zone-0");
-	card_drop(cards, card[1]);
-	card_drop(cards, card[2]);
-	cards_close(cards);
+	node_info_cache_release(cards, card[1]);
+	node_info_cache_release(cards, card[2]);
+	node_info_cache_close(cards);
 }
 
 int main(void)

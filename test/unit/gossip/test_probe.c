@@ -21,7 +21,7 @@ static void who_is_answered_by_nobody_accuses_nobody_until_it_is_alone(void **st
 	for (uint32_t i = 0; i < 20; i++) {
 		world_run(w, SECOND);
 		assert_int_equal(swim_size(deaf), 8);
-		assert_int_equal(deaf->members.suspects, 0);
+		assert_int_equal(deaf->members.suspect_count, 0);
 	}
 	assert_int_equal(world_state(w, 0, 3), MEMBER_DEAD);
 	world_run(w, 30 * SECOND);
@@ -117,7 +117,7 @@ static bool on_a_bad_line(struct world *w, uint32_t to, struct event *e)
 	struct id from = e->kind == EVENT_FRAME ? e->frame.peer.id : e->datagram.sender;
 	bool carried = e->kind == EVENT_DATAGRAM || e->kind == EVENT_FRAME;
 
-	if (!carried || (to != 3 && !id_same(from, w->node[3].me.id)))
+	if (!carried || (to != 3 && !id_equal(from, w->node[3].me.id)))
 		return true;
 	return rng_below(&w->rng, 100) >= 80;
 }
@@ -162,8 +162,8 @@ static void a_ping_that_was_answered_wakes_nobody_again(void **state)
 
 		world_run(w, SECOND / 100);
 		for (uint32_t k = 0; k < PROBES_MAX; k++)
-			asking |= s->probe[k].seq != 0;
-		assert_true(asking == (s->timer[TIMER_ANSWER] != NEVER));
+			asking |= s->probes[k].seq != 0;
+		assert_true(asking == (s->timers[TIMER_PROBE_TIMEOUT] != NEVER));
 		calm += !asking;
 	}
 	assert_true(calm > 900);
@@ -175,17 +175,17 @@ static void no_incarnation_is_used_before_the_disk_holds_it(void **state)
 {
 	struct world *w = world_grown(3, 37);
 	const struct swim *accused = w->node[0].swim;
-	struct update u = {.id = w->node[0].me.id,
-			   .boot = w->node[0].boot,
-			   .incarnation = 5000,
-			   .state = MEMBER_SUSPECT,
-			   .accuser = w->node[1].me.id};
+	struct member_update u = {.id = w->node[0].me.id,
+				  .boot = w->node[0].boot,
+				  .incarnation = 5000,
+				  .state = MEMBER_SUSPECT,
+				  .accuser = w->node[1].me.id};
 	struct event e = {.kind = EVENT_DATAGRAM};
 	struct buffer body;
 	(void)state;
 
 	buffer_init(&body, DATAGRAM_BODY_MAX);
-	assert_int_equal(message_put_update(&body, &u), OK);
+	assert_int_equal(message_encode_update(&body, &u), OK);
 	e.datagram.view = w->view;
 	e.datagram.from = addr_with_port(world_addr(1), 10081);
 	e.datagram.sender = w->node[1].me.id;

@@ -9,46 +9,46 @@
 
 static void before_anybody_answered_patience_is_the_longest(void **state)
 {
-	struct trip t = {0};
+	struct rtt_estimator t = {0};
 	(void)state;
 
-	assert_int_equal(trip_patience_ms(&t, 500), 500);
+	assert_int_equal(rtt_timeout_ms(&t, 500), 500);
 }
 
 static void quick_answers_do_not_bring_it_below_a_fifth(void **state)
 {
-	struct trip t = {0};
+	struct rtt_estimator t = {0};
 	(void)state;
 
 	for (int i = 0; i < 100; i++)
-		trip_took(&t, i % 2 ? 200 : 900);
-	assert_int_equal(trip_patience_ms(&t, 500), 100);
+		rtt_add_sample(&t, i % 2 ? 200 : 900);
+	assert_int_equal(rtt_timeout_ms(&t, 500), 100);
 }
 
 static void far_members_are_given_the_time_they_need(void **state)
 {
-	struct trip t = {0};
+	struct rtt_estimator t = {0};
 	(void)state;
 
 	for (int i = 0; i < 100; i++)
-		trip_took(&t, i % 2 ? 1000 : 101000); /* half of them in another town */
-	assert_in_range(trip_patience_ms(&t, 500), 200, 300);
+		rtt_add_sample(&t, i % 2 ? 1000 : 101000); /* half of them in another town */
+	assert_in_range(rtt_timeout_ms(&t, 500), 200, 300);
 	for (int i = 0; i < 100; i++)
-		trip_took(&t, 3000000);
-	assert_int_equal(trip_patience_ms(&t, 500), 500);
+		rtt_add_sample(&t, 3000000);
+	assert_int_equal(rtt_timeout_ms(&t, 500), 500);
 }
 
 static void one_late_answer_is_soon_forgotten(void **state)
 {
-	struct trip t = {0};
+	struct rtt_estimator t = {0};
 	(void)state;
 
-	trip_took(&t, 500);
-	trip_took(&t, UINT64_MAX);
-	assert_int_equal(trip_patience_ms(&t, 500), 500);
+	rtt_add_sample(&t, 500);
+	rtt_add_sample(&t, UINT64_MAX);
+	assert_int_equal(rtt_timeout_ms(&t, 500), 500);
 	for (int i = 0; i < 60; i++)
-		trip_took(&t, 500);
-	assert_int_equal(trip_patience_ms(&t, 500), 100);
+		rtt_add_sample(&t, 500);
+	assert_int_equal(rtt_timeout_ms(&t, 500), 100);
 }
 
 int main(void)

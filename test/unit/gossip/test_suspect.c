@@ -15,24 +15,24 @@ static struct id an_id(uint8_t n)
 
 static void an_echo_of_the_first_accuser_changes_nothing(void **state)
 {
-	struct suspicion *s = suspicion_open(doubt_of(100, 4, 6, 1000), an_id(1), 0, 5);
+	struct suspicion *s = suspicion_open(suspicion_params_for(100, 4, 6, 1000), an_id(1), 0, 5);
 	uint64_t before = suspicion_deadline_us(s);
 	(void)state;
 
 	assert_false(suspicion_confirm(s, an_id(1), 0));
 	assert_true(suspicion_deadline_us(s) == before);
-	assert_int_equal(suspicion_accusers(s), 1);
+	assert_int_equal(suspicion_accuser_count(s), 1);
 	suspicion_close(s);
 }
 
 static void each_new_accuser_brings_the_end_nearer_and_the_third_brings_it_to_the_shortest(
 	void **state)
 {
-	struct doubt d = doubt_of(100, 4, 6, 1000);
+	struct suspicion_params d = suspicion_params_for(100, 4, 6, 1000);
 	struct suspicion *s = suspicion_open(d, an_id(1), 0, 0);
 	(void)state;
 
-	assert_int_equal(d.wanted, 3);
+	assert_int_equal(d.confirmations_needed, 3);
 	assert_true(suspicion_deadline_us(s) == d.max_ms * UINT64_C(1000));
 	for (uint8_t i = 2; i <= 4; i++) {
 		uint64_t before = suspicion_deadline_us(s);
@@ -42,20 +42,20 @@ static void each_new_accuser_brings_the_end_nearer_and_the_third_brings_it_to_th
 	}
 	assert_true(suspicion_deadline_us(s) == d.min_ms * UINT64_C(1000));
 	assert_false(suspicion_confirm(s, an_id(9), 0));
-	assert_int_equal(suspicion_accusers(s), 4);
-	assert_true(id_same(suspicion_last(s), an_id(4)));
+	assert_int_equal(suspicion_accuser_count(s), 4);
+	assert_true(id_equal(suspicion_last_accuser(s), an_id(4)));
 	suspicion_close(s);
 }
 
 static void witnesses_count_as_accusers_but_not_twice(void **state)
 {
-	struct doubt d = doubt_of(100, 4, 6, 1000);
+	struct suspicion_params d = suspicion_params_for(100, 4, 6, 1000);
 	struct suspicion *s = suspicion_open(d, an_id(1), 1, 0);
 	uint64_t before = suspicion_deadline_us(s);
 	(void)state;
 
 	assert_true(before < d.max_ms * UINT64_C(1000));
-	assert_int_equal(suspicion_accusers(s), 2);
+	assert_int_equal(suspicion_accuser_count(s), 2);
 	assert_false(suspicion_confirm(s, an_id(2), 1)); /* it may have had the same one ask */
 	assert_true(suspicion_deadline_us(s) == before);
 	assert_true(suspicion_confirm(s, an_id(1), 3)); /* a second try found more */
@@ -65,26 +65,26 @@ static void witnesses_count_as_accusers_but_not_twice(void **state)
 
 static void a_closed_port_ends_it_sooner_once_it_is_confirmed(void **state)
 {
-	struct doubt d = doubt_of(100, 4, 6, 1000);
+	struct suspicion_params d = suspicion_params_for(100, 4, 6, 1000);
 	struct suspicion *s = suspicion_open(d, an_id(1), 0, 0);
 	uint64_t before = suspicion_deadline_us(s);
 	(void)state;
 
-	assert_true(suspicion_closed(s));
+	assert_true(suspicion_mark_port_closed(s));
 	assert_true(suspicion_deadline_us(s) == before); /* one alone may have been sent astray */
-	assert_false(suspicion_closed(s));
+	assert_false(suspicion_mark_port_closed(s));
 	assert_true(suspicion_confirm(s, an_id(2), 3));
-	assert_true(suspicion_deadline_us(s) == d.closed_ms * UINT64_C(1000));
+	assert_true(suspicion_deadline_us(s) == d.port_closed_ms * UINT64_C(1000));
 	suspicion_close(s);
 }
 
 static void with_nobody_left_to_confirm_the_shortest_time_counts_at_once(void **state)
 {
-	struct doubt d = doubt_of(2, 4, 6, 1000);
+	struct suspicion_params d = suspicion_params_for(2, 4, 6, 1000);
 	struct suspicion *s = suspicion_open(d, an_id(1), 0, 0);
 	(void)state;
 
-	assert_int_equal(d.wanted, 0);
+	assert_int_equal(d.confirmations_needed, 0);
 	assert_true(suspicion_deadline_us(s) == d.min_ms * UINT64_C(1000));
 	assert_false(suspicion_confirm(s, an_id(2), 0));
 	suspicion_close(s);
@@ -92,7 +92,7 @@ static void with_nobody_left_to_confirm_the_shortest_time_counts_at_once(void **
 
 static void after_our_own_pause_there_is_time_again(void **state)
 {
-	struct doubt d = doubt_of(2, 4, 6, 1000);
+	struct suspicion_params d = suspicion_params_for(2, 4, 6, 1000);
 	struct suspicion *s = suspicion_open(d, an_id(1), 0, 0);
 	uint64_t late = 10 * suspicion_deadline_us(s);
 	(void)state;
@@ -106,10 +106,10 @@ static void the_paper_s_figures_come_out(void **state)
 {
 	(void)state;
 	/* alpha 5, 128 members, 1 s: 10.54 s. The line between powers of two has no error at 128. */
-	assert_int_equal(doubt_of(128, 5, 1, 1000).min_ms, 10535);
-	assert_int_equal(doubt_of(8, 5, 6, 1000).min_ms, 5000);
-	assert_int_equal(doubt_of(128, 5, 6, 1000).max_ms, 6 * 10535);
-	assert_int_equal(doubt_of(3, 4, 6, 1000).wanted, 1);
+	assert_int_equal(suspicion_params_for(128, 5, 1, 1000).min_ms, 10535);
+	assert_int_equal(suspicion_params_for(8, 5, 6, 1000).min_ms, 5000);
+	assert_int_equal(suspicion_params_for(128, 5, 6, 1000).max_ms, 6 * 10535);
+	assert_int_equal(suspicion_params_for(3, 4, 6, 1000).confirmations_needed, 1);
 }
 
 static void the_logarithm_is_right_within_three_percent_and_never_falls(void **state)

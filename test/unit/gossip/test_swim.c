@@ -107,10 +107,10 @@ static void a_leaver_is_left_and_not_failed(void **state)
 
 	swim_leave(w->node[4].swim, w->now_us, w->out);
 	world_carry(w, 4);
-	assert_false(swim_left(w->node[4].swim));
-	for (int i = 0; i < 20 && !swim_left(w->node[4].swim); i++)
+	assert_false(swim_has_left(w->node[4].swim));
+	for (int i = 0; i < 20 && !swim_has_left(w->node[4].swim); i++)
 		world_run(w, SECOND / 10);
-	assert_true(swim_left(w->node[4].swim));
+	assert_true(swim_has_left(w->node[4].swim));
 	world_kill(w, 4);
 	assert_true(world_settle(w, SECOND) != UINT64_MAX);
 	world_run(w, 3 * SECOND);
@@ -127,7 +127,7 @@ static bool spoil_signatures(struct world *w, uint32_t to, struct event *e)
 {
 	(void)w, (void)to;
 	if (e->kind == EVENT_VERIFIED)
-		e->verified.good = false;
+		e->verified.valid = false;
 	return true;
 }
 
@@ -202,11 +202,11 @@ static uint32_t warned;
 static bool see_warning(struct world *w, uint32_t to, struct event *e)
 {
 	struct bytes body = e->datagram.body;
-	struct message m;
+	struct swim_message m;
 
 	if (to == 3 && e->kind == EVENT_DATAGRAM && message_next(&body, &m) &&
 	    m.type == MESSAGE_UPDATE && m.update.state == MEMBER_SUSPECT &&
-	    id_same(m.update.id, w->node[3].me.id))
+	    id_equal(m.update.id, w->node[3].me.id))
 		warned += message_next(&body, &m) && m.type == MESSAGE_PING;
 	return true;
 }
@@ -268,23 +268,23 @@ static uint32_t last_seq;
 static bool see_seq(struct world *w, uint32_t to, struct event *e)
 {
 	struct bytes body = e->datagram.body;
-	struct message m;
+	struct swim_message m;
 
 	(void)w;
 	if (to == 1 && e->kind == EVENT_DATAGRAM && message_next(&body, &m) &&
 	    m.type == MESSAGE_PING)
-		last_seq = m.probing.seq;
+		last_seq = m.probe.seq;
 	return true;
 }
 
 static void say_ack(struct world *w, uint32_t sender, uint32_t target, uint32_t seq)
 {
-	struct probing ack = {.seq = seq, .target = w->node[target].me.id};
+	struct swim_probe_message ack = {.seq = seq, .target = w->node[target].me.id};
 	struct event e = {.kind = EVENT_DATAGRAM};
 	struct buffer b;
 
 	buffer_init(&b, 100);
-	assert_int_equal(message_put_probing(&b, MESSAGE_ACK, &ack), OK);
+	assert_int_equal(message_encode_probe(&b, MESSAGE_ACK, &ack), OK);
 	e.datagram.view = VIEW_ALL;
 	e.datagram.from = world_addr(sender);
 	e.datagram.sender = w->node[sender].me.id;
@@ -443,12 +443,12 @@ static void who_goes_on_from_one_member_to_the_next_meets_all_but_itself(void **
 
 	(void)state;
 	for (uint32_t i = 0; i <= 7; i++) {
-		assert_true(swim_next(swim, at, 0, &at));
-		assert_false(id_same(at, self));
-		assert_int_equal(id_same(at, first), i == 7);
+		assert_true(swim_next_member(swim, at, 0, &at));
+		assert_false(id_equal(at, self));
+		assert_int_equal(id_equal(at, first), i == 7);
 		first = i == 0 ? at : first;
 	}
-	assert_false(swim_next(swim, self, ROLE_SCHEDULER | ROLE_WORKER, &at));
+	assert_false(swim_next_member(swim, self, ROLE_SCHEDULER | ROLE_WORKER, &at));
 	world_close(w);
 }
 
@@ -491,7 +491,7 @@ static bool garble(struct world *w, uint32_t to, struct event *e)
 {
 	(void)to;
 	if (e->kind == EVENT_DATAGRAM && e->datagram.body.len > 0) {
-		uint8_t *at = (uint8_t *)(uintptr_t)e->datagram.body.at;
+		uint8_t *at = (uint8_t *)(uintptr_t)e->datagram.body.data;
 		uint64_t bit = rng_below(&w->rng, 8 * e->datagram.body.len);
 
 		at[bit / 8] ^= (uint8_t)(1u << bit % 8);
@@ -530,7 +530,7 @@ static void a_damaged_file_is_told_and_left_out(void **state)
 	struct world *w = world_open(1, 19);
 	(void)state;
 
-	assert_int_equal(buffer_add(&w->node[0].disk, BYTES("rubbish")), OK);
+	assert_int_equal(buffer_append(&w->node[0].disk, BYTES("rubbish")), OK);
 	world_start(w, 0);
 	world_run(w, SECOND);
 	assert_int_equal(w->node[0].damaged, 1);
@@ -551,12 +551,12 @@ static void what_is_said_of_an_earlier_life_does_not_touch_the_next(void **state
 	world_run(w, 2 * SECOND);
 	buffer_init(&b, 1000);
 	for (uint8_t of = MEMBER_ALIVE; of <= MEMBER_LEFT; of++) {
-		struct update u = {.id = w->node[1].me.id,
-				   .boot = 1,
-				   .incarnation = 5000,
-				   .state = of,
-				   .accuser = w->node[0].me.id};
-		assert_int_equal(message_put_update(&b, &u), OK);
+		struct member_update u = {.id = w->node[1].me.id,
+					  .boot = 1,
+					  .incarnation = 5000,
+					  .state = of,
+					  .accuser = w->node[0].me.id};
+		assert_int_equal(message_encode_update(&b, &u), OK);
 	}
 	e.datagram.view = VIEW_ALL;
 	e.datagram.from = world_addr(0);
@@ -670,14 +670,14 @@ static void new_tags_reach_everybody(void **state)
 	(void)state;
 
 	struct node *n = &w->node[2];
-	n->facts.tags++;
+	n->facts.revision++;
 	snprintf(n->facts.zone, sizeof(n->facts.zone), "north");
-	assert_int_equal(facts_sign(&n->facts, n->me.secret_key, BYTES("test")), OK);
-	swim_retag(n->swim, &n->facts, w->now_us, w->out);
+	assert_int_equal(node_info_sign(&n->facts, n->me.secret_key, BYTES("test")), OK);
+	swim_update_node_info(n->swim, &n->facts, w->now_us, w->out);
 	world_carry(w, 2);
 	world_run(w, 3 * SECOND);
 	for (uint32_t i = 0; i < 5; i++)
-		assert_string_equal(swim_facts(w->node[i].swim, n->me.id)->zone, "north");
+		assert_string_equal(swim_node_info(w->node[i].swim, n->me.id)->zone, "north");
 	assert_int_equal(swim_version(w->node[0].swim), 5);
 	world_close(w);
 }

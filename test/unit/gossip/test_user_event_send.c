@@ -7,12 +7,12 @@
 
 static uint32_t heard[NODES], answered[NODES];
 
-static void count(struct world *w, uint32_t at, const struct tell *t)
+static void count(struct world *w, uint32_t at, const struct notification *t)
 {
-	if (t->kind == TELL_NOTICE)
+	if (t->kind == NOTIFY_USER_EVENT)
 		heard[at]++;
-	for (uint32_t i = 0; t->kind == TELL_RESPONSE && i < w->count; i++)
-		answered[i] += id_same(t->response.from, w->node[i].me.id);
+	for (uint32_t i = 0; t->kind == NOTIFY_QUERY_RESPONSE && i < w->count; i++)
+		answered[i] += id_equal(t->query_response.from, w->node[i].me.id);
 }
 
 static struct world *grown(uint32_t nodes)
@@ -32,10 +32,11 @@ static struct world *grown(uint32_t nodes)
 	return w;
 }
 
-static enum err hail(struct world *w, uint32_t at, uint32_t wait_ms, struct notice *out)
+static enum err hail(struct world *w, uint32_t at, uint32_t wait_ms, struct user_event *out)
 {
-	*out = (struct notice){.name = BYTES("deploy"), .text = BYTES("1.4"), .wait_ms = wait_ms};
-	enum err err = swim_hail(w->node[at].swim, out, w->now_us, w->out);
+	*out = (struct user_event){
+		.name = BYTES("deploy"), .payload = BYTES("1.4"), .wait_ms = wait_ms};
+	enum err err = swim_send_user_event(w->node[at].swim, out, w->now_us, w->out);
 	world_carry(w, at);
 	return err;
 }
@@ -43,7 +44,7 @@ static enum err hail(struct world *w, uint32_t at, uint32_t wait_ms, struct noti
 static void each_hears_an_event_once_though_half_is_lost(void **state)
 {
 	struct world *w = grown(NODES);
-	struct notice n;
+	struct user_event n;
 	(void)state;
 
 	w->loss_permille = 500;
@@ -59,7 +60,7 @@ static void each_hears_an_event_once_though_half_is_lost(void **state)
 static void who_is_started_again_hears_nothing_twice(void **state)
 {
 	struct world *w = grown(5);
-	struct notice n;
+	struct user_event n;
 	(void)state;
 
 	assert_int_equal(hail(w, 0, 0, &n), OK);
@@ -78,10 +79,12 @@ static void who_is_started_again_hears_nothing_twice(void **state)
 	world_close(w);
 }
 
-static void respond(struct world *w, uint32_t at, const struct notice *n)
+static void respond(struct world *w, uint32_t at, const struct user_event *n)
 {
-	struct response r = {
-		.asker = n->origin, .boot = n->boot, .time = n->time, .text = BYTES("well")};
+	struct query_response r = {.origin = n->origin,
+				   .boot = n->boot,
+				   .lamport_time = n->lamport_time,
+				   .payload = BYTES("well")};
 
 	swim_respond(w->node[at].swim, &r, n->wait_ms, w->now_us, w->out);
 	world_carry(w, at);
@@ -90,7 +93,7 @@ static void respond(struct world *w, uint32_t at, const struct notice *n)
 static void answers_arrive_though_half_is_lost(void **state)
 {
 	struct world *w = grown(NODES);
-	struct notice n;
+	struct user_event n;
 	(void)state;
 
 	w->loss_permille = 500;
@@ -106,7 +109,7 @@ static void answers_arrive_though_half_is_lost(void **state)
 static void who_is_cut_off_from_the_asker_answers_through_another(void **state)
 {
 	struct world *w = grown(5);
-	struct notice n;
+	struct user_event n;
 	(void)state;
 
 	world_cut(w, 4, 0, true);
@@ -129,7 +132,7 @@ static uint64_t detected(bool flood, uint64_t *joined)
 {
 	struct world *w = grown(40);
 	uint64_t began = w->now_us;
-	struct notice n;
+	struct user_event n;
 
 	world_kill(w, 7);
 	while (world_state(w, 0, 7) != MEMBER_DEAD) {

@@ -13,7 +13,7 @@
 #define FIRST 4u /* honest ones begin here, where there are liars */
 
 /* A street: each house is a millisecond from the next. */
-static struct stand street[COUNT];
+static struct vivaldi street[COUNT];
 static struct rng rng;
 
 static uint32_t trip_us(uint32_t a, uint32_t b)
@@ -29,7 +29,7 @@ static int set_up(void **state)
 		struct id id;
 
 		rng_fill(&rng, &id, sizeof(id));
-		stand_init(&street[i], id);
+		vivaldi_init(&street[i], id);
 	}
 	return 0;
 }
@@ -39,22 +39,24 @@ static void ask(uint32_t rounds, uint32_t liars)
 {
 	for (uint32_t n = 0; n < rounds * COUNT; n++) {
 		uint32_t who = n % COUNT, whom = (uint32_t)rng_below(&rng, COUNT);
-		struct point there = street[whom].point;
+		struct vivaldi_coordinate there = street[whom].coordinate;
 
 		if (who == whom || who < liars)
 			continue;
 		if (whom < liars)
-			there = (struct point){{POINT_FAR_US, -POINT_FAR_US, (int32_t)n},
-					       POINT_FAR_US,
-					       -POINT_FAR_US,
-					       10};
-		stand_learn(&street[who], &there, trip_us(who, whom));
+			there = (struct vivaldi_coordinate){
+				{VIVALDI_MAX_US, -VIVALDI_MAX_US, (int32_t)n},
+				VIVALDI_MAX_US,
+				-VIVALDI_MAX_US,
+				10};
+		vivaldi_update(&street[who], &there, trip_us(who, whom));
 	}
 }
 
 static void assert_near(uint32_t a, uint32_t b, uint32_t off_us)
 {
-	uint32_t is = trip_us(a, b), told = point_trip_us(&street[a].point, &street[b].point);
+	uint32_t is = trip_us(a, b),
+		 told = vivaldi_rtt_us(&street[a].coordinate, &street[b].coordinate);
 
 	assert_in_range(told, is > off_us ? is - off_us : 0, is + off_us);
 }
@@ -63,7 +65,8 @@ static void who_has_met_nobody_may_be_anywhere(void **state)
 {
 	(void)state;
 
-	assert_true(point_off_us(&street[0].point, &street[1].point) >= POINT_UNSURE_US);
+	assert_true(vivaldi_error_us(&street[0].coordinate, &street[1].coordinate) >=
+		    VIVALDI_INITIAL_ERROR_US);
 }
 
 static void trips_that_nobody_made_are_told(void **state)
@@ -73,7 +76,7 @@ static void trips_that_nobody_made_are_told(void **state)
 	ask(200, 0);
 	for (uint32_t i = 0; i + 1 < COUNT; i++)
 		assert_near(0, i + 1, 1000);
-	assert_in_range(point_off_us(&street[0].point, &street[19].point), 1, 2000);
+	assert_in_range(vivaldi_error_us(&street[0].coordinate, &street[19].coordinate), 1, 2000);
 }
 
 static void one_late_answer_moves_nobody_far(void **state)
@@ -81,7 +84,7 @@ static void one_late_answer_moves_nobody_far(void **state)
 	(void)state;
 
 	ask(200, 0);
-	stand_learn(&street[0], &street[1].point, 5000000);
+	vivaldi_update(&street[0], &street[1].coordinate, 5000000);
 	assert_near(0, 10, 1500);
 }
 
@@ -91,8 +94,9 @@ static void a_new_way_is_learnt_all_the_same(void **state)
 
 	ask(200, 0);
 	for (int i = 0; i < 60; i++)
-		stand_learn(&street[0], &street[10].point, 300000);
-	assert_in_range(point_trip_us(&street[0].point, &street[10].point), 290000, 310000);
+		vivaldi_update(&street[0], &street[10].coordinate, 300000);
+	assert_in_range(vivaldi_rtt_us(&street[0].coordinate, &street[10].coordinate), 290000,
+			310000);
 }
 
 static void those_who_lie_keep_nobody_from_the_truth(void **state)
@@ -104,7 +108,7 @@ static void those_who_lie_keep_nobody_from_the_truth(void **state)
 		assert_near(i, i + 8, 4000);
 }
 
-static enum err read_back(const int64_t field[6], struct point *out)
+static enum err read_back(const int64_t field[6], struct vivaldi_coordinate *out)
 {
 	struct buffer b;
 	struct pack p;
@@ -118,7 +122,7 @@ static enum err read_back(const int64_t field[6], struct point *out)
 	pack_u64(&p, 1); /* of a later version */
 	assert_int_equal(pack_err(&p), OK);
 	unpack_init(&u, buffer_bytes(&b));
-	point_get(&u, out);
+	vivaldi_coordinate_decode(&u, out);
 	enum err err = unpack_done(&u) ? OK : unpack_err(&u);
 	buffer_fini(&b);
 	return err;
@@ -126,13 +130,13 @@ static enum err read_back(const int64_t field[6], struct point *out)
 
 static void what_is_out_of_this_world_is_refused(void **state)
 {
-	struct point p;
+	struct vivaldi_coordinate p;
 	(void)state;
 
 	assert_int_equal(read_back((const int64_t[]){-5, 6, 7, 8, -9, 10}, &p), OK);
-	assert_int_equal(p.at_us[0], -5);
-	assert_int_equal(p.adjust_us, -9);
-	assert_int_equal(read_back((const int64_t[]){POINT_FAR_US + 1, 0, 0, 0, 0, 10}, &p),
+	assert_int_equal(p.position_us[0], -5);
+	assert_int_equal(p.adjustment_us, -9);
+	assert_int_equal(read_back((const int64_t[]){VIVALDI_MAX_US + 1, 0, 0, 0, 0, 10}, &p),
 			 ERR_MALFORMED);
 	assert_int_equal(read_back((const int64_t[]){0, 0, INT64_MIN, 0, 0, 10}, &p),
 			 ERR_MALFORMED);

@@ -32,10 +32,10 @@ struct parcel {
 struct node {
 	uint32_t home; /* whose address it has: its own */
 	struct identity me;
-	struct facts facts;
+	struct node_info facts;
 	struct swim *swim; /* NULL: not running */
 	uint64_t boot;
-	uint64_t outlived;  /* TELL_OUTLIVED, of whatever life */
+	uint64_t outlived;  /* NOTIFY_STALE_BOOT, of whatever life */
 	uint64_t frozen_us; /* runs no step before */
 	uint32_t life;
 	struct buffer disk, heard; /* two files */
@@ -45,7 +45,7 @@ struct node {
 	uint32_t isolated;
 	uint32_t failures;        /* lines `member failed` */
 	uint32_t damaged, cloned; /* lines that say so */
-	uint32_t joined;          /* TELL_JOINED */
+	uint32_t joined;          /* NOTIFY_JOINED */
 	uint64_t last_version;    /* shown */
 };
 
@@ -53,7 +53,7 @@ struct world {
 	struct node *node;
 	uint32_t count;
 	enum view view;
-	struct cards *cards;
+	struct node_info_cache *cards;
 	bool own_cards; /* each swim keeps facts, and has them verified, for itself */
 	struct outbox *out;
 	struct heap due; /* when each node is to be woken */
@@ -72,8 +72,9 @@ struct world {
 	uint32_t alpha;
 	uint32_t dead_keep_ms;
 	uint32_t log_members_max;
-	bool (*forge)(struct world *w, uint32_t to, struct event *e);     /* false: drop */
-	void (*told)(struct world *w, uint32_t at, const struct tell *t); /* NULL: nobody listens */
+	bool (*forge)(struct world *w, uint32_t to, struct event *e); /* false: drop */
+	void (*told)(struct world *w, uint32_t at,
+		     const struct notification *t); /* NULL: nobody listens */
 };
 
 static inline void world_hash(struct world *w, const void *at, size_t len)
@@ -164,7 +165,7 @@ static inline struct world *world_open(uint32_t count, uint64_t seed)
 	w->mute = UINT32_MAX;
 	w->node = calloc(count, sizeof(*w->node));
 	w->cut = calloc((size_t)count * count, sizeof(*w->cut));
-	w->cards = cards_open();
+	w->cards = node_info_cache_open();
 	w->out = outbox_open();
 	heap_init(&w->due, count);
 	rng_init(&w->rng, seed);
@@ -177,12 +178,12 @@ static inline struct world *world_open(uint32_t count, uint64_t seed)
 
 		put_u64(key, i + 1);
 		w->node[i].home = i;
-		identity_make(&w->node[i].me, key);
+		identity_from_seed(&w->node[i].me, key);
 		buffer_init(&w->node[i].disk, 1 << 20);
 		buffer_init(&w->node[i].heard, 1 << 20);
-		w->node[i].facts = (struct facts){
+		w->node[i].facts = (struct node_info){
 			.id = w->node[i].me.id, .addr = world_addr(i), .roles = ROLE_WORKER};
-		memcpy(w->node[i].facts.key, w->node[i].me.public_key, 32);
+		memcpy(w->node[i].facts.public_key, w->node[i].me.public_key, 32);
 		snprintf(w->node[i].facts.name, sizeof(w->node[i].facts.name), "n%u", (unsigned)i);
 	}
 	return w;
@@ -198,7 +199,7 @@ static inline void world_close(struct world *w)
 	}
 	while (w->parcels > 0)
 		free(parcel_take(w).body);
-	cards_close(w->cards);
+	node_info_cache_close(w->cards);
 	outbox_close(w->out);
 	heap_fini(&w->due);
 	free(w->heap);
@@ -215,7 +216,7 @@ static inline void send_to(struct world *w, uint32_t to, uint64_t delay_us, stru
 	struct parcel p = {.at_us = w->now_us + delay_us, .to = to, .life = w->node[to].life};
 
 	p.body = malloc(body.len + 1);
-	memcpy(p.body, body.at, body.len);
+	memcpy(p.body, body.data, body.len);
 	if (e.kind == EVENT_DATAGRAM)
 		e.datagram.body = bytes_of(p.body, body.len);
 	else if (e.kind == EVENT_FRAME)
@@ -239,7 +240,7 @@ static inline void carry_datagram(struct world *w, uint32_t from, const struct e
 	assert_true(e->send.body.len <= DATAGRAM_BODY_MAX);
 	w->datagrams++;
 	w->bytes += e->send.body.len;
-	world_hash(w, e->send.body.at, e->send.body.len);
+	world_hash(w, e->send.body.data, e->send.body.len);
 	if (to == UINT32_MAX || lost || w->cut[from * w->count + to] || from == w->mute ||
 	    to == w->mute || w->node[to].swim == NULL)
 		return;
@@ -259,27 +260,27 @@ static inline uint32_t stream_to(const struct world *w, const struct peer *peer)
 	if (peer->link != 0 || to == UINT32_MAX || w->node[to].swim != NULL)
 		return to;
 	for (uint32_t i = 0; i < w->count; i++)
-		if (w->node[i].swim != NULL && id_same(w->node[i].me.id, peer->id))
+		if (w->node[i].swim != NULL && id_equal(w->node[i].me.id, peer->id))
 			return i;
 	return to;
 }
 
 static inline void carry_post(struct world *w, uint32_t from, const struct effect *e)
 {
-	uint32_t to = stream_to(w, &e->post.peer);
+	uint32_t to = stream_to(w, &e->frame.peer);
 	struct event event = {.kind = EVENT_FRAME};
 
-	assert_true(e->post.body.len <= FRAME_MAX);
+	assert_true(e->frame.body.len <= FRAME_MAX);
 	w->frames++;
-	w->bytes += e->post.body.len;
-	world_hash(w, e->post.body.at, e->post.body.len);
+	w->bytes += e->frame.body.len;
+	world_hash(w, e->frame.body.data, e->frame.body.len);
 	bool gone = to == UINT32_MAX || w->node[to].swim == NULL;
-	bool another = !gone && !id_is_none(e->post.peer.id) &&
-		       !id_same(e->post.peer.id, w->node[to].me.id);
+	bool another = !gone && !id_is_none(e->frame.peer.id) &&
+		       !id_equal(e->frame.peer.id, w->node[to].me.id);
 	if (gone || another || w->cut[from * w->count + to] || w->cut[to * w->count + from]) {
 		event.kind = EVENT_LINK;
-		event.link.peer = e->post.peer;
-		event.link.purpose = e->post.purpose;
+		event.link.peer = e->frame.peer;
+		event.link.purpose = e->frame.purpose;
 		event.link.broken = w->refuse && gone;
 		send_to(w, from, event.link.broken || another ? 1000 : SECOND, event,
 			(struct bytes){(const uint8_t *)"", 0});
@@ -287,15 +288,15 @@ static inline void carry_post(struct world *w, uint32_t from, const struct effec
 	}
 	event.frame.peer = (struct peer){w->node[from].me.id,
 					 addr_with_port(world_home(w, from), 40000), from + 1};
-	if (e->post.peer.link == 0)
+	if (e->frame.peer.link == 0)
 		event.frame.peer.addr.port = 40000;
 	else
 		event.frame.peer.addr = addr_with_port(world_home(w, from), 10081);
-	event.frame.purpose = e->post.purpose;
-	event.frame.type = e->post.type;
-	event.frame.request = e->post.request;
+	event.frame.purpose = e->frame.purpose;
+	event.frame.type = e->frame.type;
+	event.frame.request_id = e->frame.request_id;
 	event.frame.boot = w->node[from].boot;
-	send_to(w, to, 3 * world_delay(w), event, e->post.body);
+	send_to(w, to, 3 * world_delay(w), event, e->frame.body);
 }
 
 static inline void carry_log(struct node *n, const struct effect *e)
@@ -329,17 +330,17 @@ static inline void carry(struct world *w, uint32_t from, const struct effect *e)
 	case EFFECT_DATAGRAM:
 		carry_datagram(w, from, e);
 		break;
-	case EFFECT_POST:
+	case EFFECT_FRAME:
 		carry_post(w, from, e);
 		break;
 	case EFFECT_PUT:
-		if (strcmp(e->disk.file, HEARD_FILE) == 0) {
+		if (strcmp(e->disk.file, SEEN_EVENTS_FILE) == 0) {
 			buffer_clear(&n->heard);
-			assert_int_equal(buffer_add(&n->heard, e->disk.body), OK);
+			assert_int_equal(buffer_append(&n->heard, e->disk.body), OK);
 			break;
 		}
 		buffer_clear(&n->disk);
-		assert_int_equal(buffer_add(&n->disk, e->disk.body), OK);
+		assert_int_equal(buffer_append(&n->disk, e->disk.body), OK);
 		answer.kind = EVENT_DISK;
 		answer.disk.token = e->disk.token;
 		send_to(w, from, 1000, answer, nothing);
@@ -348,20 +349,20 @@ static inline void carry(struct world *w, uint32_t from, const struct effect *e)
 		w->verifies++;
 		answer.kind = EVENT_VERIFIED;
 		answer.verified.token = e->verify.token;
-		answer.verified.good =
-			identity_check(e->verify.key, e->verify.body, e->verify.signature);
+		answer.verified.valid =
+			identity_verify(e->verify.key, e->verify.body, e->verify.signature);
 		send_to(w, from, 100, answer, nothing);
 		break;
 	case EFFECT_LOG:
 		world_hash(w, e->log.text, strlen(e->log.text));
 		carry_log(n, e);
 		break;
-	case EFFECT_TELL:
-		n->joined += e->tell.kind == TELL_JOINED;
+	case EFFECT_NOTIFY:
+		n->joined += e->notification.kind == NOTIFY_JOINED;
 		if (w->told != NULL)
-			w->told(w, from, &e->tell);
-		if (e->tell.kind == TELL_OUTLIVED)
-			n->outlived = e->tell.outlived.boot;
+			w->told(w, from, &e->notification);
+		if (e->notification.kind == NOTIFY_STALE_BOOT)
+			n->outlived = e->notification.stale_boot.boot;
 		break;
 	default:
 		fail();
@@ -407,30 +408,30 @@ static inline void world_start(struct world *w, uint32_t i)
 	n->life++;
 	n->facts.boot = n->boot;
 	n->facts.addr = world_home(w, i);
-	buffer_init(&packed, FACTS_MAX);
-	assert_int_equal(facts_sign(&n->facts, n->me.secret_key, BYTES("test")), OK);
+	buffer_init(&packed, NODE_INFO_MAX);
+	assert_int_equal(node_info_sign(&n->facts, n->me.secret_key, BYTES("test")), OK);
 	buffer_fini(&packed);
 	struct swim_config config = {.view = w->view,
 				     .identity = &n->me,
-				     .facts = &n->facts,
+				     .info = &n->facts,
 				     .cluster = BYTES("test"),
-				     .heard = buffer_bytes(&n->heard),
+				     .seen_events = buffer_bytes(&n->heard),
 				     .seed = rng_next(&w->rng),
-				     .alpha = w->alpha,
-				     .dead_keep_ms = w->dead_keep_ms,
+				     .suspicion_mult = w->alpha,
+				     .dead_retention_ms = w->dead_keep_ms,
 				     .log_members_max = w->log_members_max,
-				     .cards = w->own_cards ? NULL : w->cards};
+				     .info_cache = w->own_cards ? NULL : w->cards};
 	n->swim = swim_open(&config, buffer_bytes(&n->disk), w->now_us);
 	world_tell(w, i, (struct event){.kind = EVENT_WAKE});
 }
 
 static inline void world_join(struct world *w, uint32_t i, uint32_t with)
 {
-	struct event e = {.kind = EVENT_TELL};
+	struct event e = {.kind = EVENT_NOTIFICATION};
 
-	e.tell.kind = TELL_CANDIDATE;
-	e.tell.candidate.view = w->view;
-	e.tell.candidate.addr = world_home(w, with);
+	e.notification.kind = NOTIFY_CANDIDATE;
+	e.notification.candidate.view = w->view;
+	e.notification.candidate.addr = world_home(w, with);
 	world_tell(w, i, e);
 }
 
@@ -508,7 +509,7 @@ static inline void world_run(struct world *w, uint64_t for_us)
 			deliver(w, p);
 		} else if (next < end) {
 			w->now_us = next > w->now_us ? next : w->now_us;
-			assert_true(heap_take(&w->due, w->now_us, &who));
+			assert_true(heap_pop_due(&w->due, w->now_us, &who));
 			world_tell(w, who, (struct event){.kind = EVENT_WAKE});
 		} else {
 			break;

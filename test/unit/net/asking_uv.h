@@ -11,7 +11,7 @@
 struct asking {
 	struct world *world;
 	struct fetcher *door;
-	struct fetched answer; /* the last */
+	struct fetch_response answer; /* the last */
 	char shown[1024];
 };
 
@@ -43,55 +43,56 @@ static inline void asking_close(struct asking *a)
 	world_close(a->world);
 }
 
-static inline struct fetch asking_for(const char *url)
+static inline struct fetch_request asking_for(const char *url)
 {
-	return (struct fetch){.method = "GET",
-			      .url = url,
-			      .headers = "",
-			      .file = "",
-			      .authority = "",
-			      .sign = "",
-			      .user = "",
-			      .secret = "",
-			      .form = FETCH_JSON,
-			      .max_ms = 8000,
-			      .wants = 2,
-			      .want = {"a", "@Retry-After"}};
+	return (struct fetch_request){.method = "GET",
+				      .url = url,
+				      .headers = "",
+				      .file = "",
+				      .ca_file = "",
+				      .sigv4 = "",
+				      .access_key = "",
+				      .secret_key = "",
+				      .format = FETCH_JSON,
+				      .timeout_ms = 8000,
+				      .path_count = 2,
+				      .paths = {"a", "@Retry-After"}};
 }
 
-static inline void asking_put(struct asking *a, const struct fetch *f, uint64_t token)
+static inline void asking_put(struct asking *a, const struct fetch_request *f, uint64_t token)
 {
 	struct effect e = {.kind = EFFECT_FETCH};
 	struct buffer body;
 
-	buffer_init(&body, FETCH_ASK_MAX);
-	assert_int_equal(fetch_put(f, &body), OK);
+	buffer_init(&body, FETCH_REQUEST_MAX);
+	assert_int_equal(fetch_request_encode(f, &body), OK);
 	e.fetch.token = token;
 	e.fetch.body = buffer_bytes(&body);
-	fetcher_effect(a->door, &e);
+	fetcher_submit(a->door, &e);
 	buffer_fini(&body);
 }
 
 /* The next answer from event `from` on, as "@Retry-After=7 a=1", or the sentence. */
-static inline const char *asking_told(struct asking *a, const struct fetch *f, uint32_t from)
+static inline const char *asking_told(struct asking *a, const struct fetch_request *f,
+				      uint32_t from)
 {
 	struct event *e = world_until(a->world, EVENT_FETCHED, from);
-	struct fetched_value v;
+	struct fetch_value v;
 	size_t len = 0;
 
-	assert_int_equal(fetched_get(e->fetched.body, &a->answer), OK);
-	snprintf(a->shown, sizeof(a->shown), "%.*s", (int)a->answer.why.len,
-		 (const char *)a->answer.why.at);
-	while (fetched_next(&a->answer, &v)) {
+	assert_int_equal(fetch_response_decode(e->fetched.body, &a->answer), OK);
+	snprintf(a->shown, sizeof(a->shown), "%.*s", (int)a->answer.error.len,
+		 (const char *)a->answer.error.data);
+	while (fetch_response_next(&a->answer, &v)) {
 		len += (size_t)snprintf(a->shown + len, sizeof(a->shown) - len, "%s%s=%.*s",
-					len ? " " : "", f->want[v.want], (int)v.text.len,
-					(const char *)v.text.at);
+					len ? " " : "", f->paths[v.path_index], (int)v.text.len,
+					(const char *)v.text.data);
 		assert_true(len < sizeof(a->shown));
 	}
 	return a->shown;
 }
 
-static inline const char *asking(struct asking *a, const struct fetch *f)
+static inline const char *asking(struct asking *a, const struct fetch_request *f)
 {
 	const uint32_t from = a->world->count;
 

@@ -28,7 +28,7 @@
 struct seen {
 	enum event_kind kind;
 	struct peer peer;
-	enum purpose purpose;
+	enum link_purpose purpose;
 	bool up, broken;
 	uint8_t type;
 	uint64_t request;
@@ -41,7 +41,7 @@ struct side {
 	struct world *world;
 	struct identity identity;
 	struct keyring ring;
-	struct strangers strangers;
+	struct reject_log strangers;
 	struct links *links;
 	struct outbox *outbox;
 	struct addr addr;
@@ -88,7 +88,7 @@ static void deliver(void *with, const struct event *e)
 		seen->peer = e->frame.peer;
 		seen->purpose = e->frame.purpose;
 		seen->type = e->frame.type;
-		seen->request = e->frame.request;
+		seen->request = e->frame.request_id;
 		seen->len = e->frame.body.len;
 		seen->uid = e->frame.uid;
 	}
@@ -107,20 +107,20 @@ static void open_side(struct world *w, uint32_t n, const char *cluster, uint8_t 
 	uint8_t bytes[32];
 	struct links_config c = {.identity = &s->identity,
 				 .keyring = &s->ring,
-				 .strangers = &s->strangers,
-				 .with = s,
+				 .reject_log = &s->strangers,
+				 .context = s,
 				 .version_min = s->version_min,
 				 .version_max = s->version_max,
-				 .hello = fill_hello,
+				 .fill_hello = fill_hello,
 				 .deliver = deliver};
 
 	memset(bytes, (int)n + 1, sizeof(bytes));
 	s->world = w;
-	identity_make(&s->identity, bytes);
+	identity_from_seed(&s->identity, bytes);
 	memcpy(c.random, bytes, sizeof(bytes));
 	memset(bytes, key, sizeof(bytes));
-	assert_int_equal(keyring_make(&s->ring, cluster, bytes), OK);
-	strangers_init(&s->strangers);
+	assert_int_equal(keyring_init(&s->ring, cluster, bytes), OK);
+	reject_log_init(&s->strangers);
 	s->addr = addr_v4(10, 0, 0, (uint8_t)(n + 1), 8080);
 	s->hello = (struct hello){.roles = ROLE_SCHEDULER | ROLE_WORKER, .port = 8080, .boot = n};
 	links_close(s->links);
@@ -164,12 +164,12 @@ static void raw(struct side *s, enum event_kind kind, uint64_t conn, enum err er
 	links_step(s->links, &e, s->outbox);
 }
 
-static uint64_t accept_from(struct side *s, struct addr from, enum door door, uint32_t uid)
+static uint64_t accept_from(struct side *s, struct addr from, enum listener_kind door, uint32_t uid)
 {
 	struct event e = {.kind = EVENT_ACCEPTED, .now_us = s->world->now_us};
 
 	e.stream.conn = ++s->accepted;
-	e.stream.door = door;
+	e.stream.listener = door;
 	e.stream.from = from;
 	e.stream.uid = uid;
 	links_step(s->links, &e, s->outbox);
@@ -202,14 +202,15 @@ static void cut(struct world *w, struct side *s, uint64_t conn)
 static void connect_to(struct world *w, struct side *s, uint64_t conn, struct addr to)
 {
 	for (uint32_t n = 0; n < SIDES; n++) {
-		if (!addr_same(w->side[n].addr, to))
+		if (!addr_equal(w->side[n].addr, to))
 			continue;
 		struct wire *x = &w->wire[w->wires++];
 		assert_true(w->wires <= WIRES_MAX);
 		x->side[0] = (uint32_t)(s - w->side);
 		x->side[1] = n;
 		x->conn[0] = conn;
-		x->conn[1] = accept_from(&w->side[n], addr_with_port(s->addr, 50000), DOOR_RPC, 0);
+		x->conn[1] =
+			accept_from(&w->side[n], addr_with_port(s->addr, 50000), LISTENER_RPC, 0);
 		raw(s, EVENT_DIALED, conn, OK, (struct bytes){0});
 		return;
 	}
@@ -223,7 +224,7 @@ static void carry_output(struct world *w, struct side *s, const struct effect *e
 	struct side *peer = other_end(w, s, e->stream.conn, &there);
 	uint8_t *copy = malloc(e->stream.body.len);
 
-	memcpy(copy, e->stream.body.at, e->stream.body.len);
+	memcpy(copy, e->stream.body.data, e->stream.body.len);
 	if (w->corrupt)
 		copy[e->stream.body.len / 2] ^= 4;
 	if (peer != NULL)
@@ -279,32 +280,32 @@ static void wake(struct world *w)
 	pump(w);
 }
 
-static void post_len(struct side *s, struct peer to, enum purpose purpose, uint8_t type,
+static void post_len(struct side *s, struct peer to, enum link_purpose purpose, uint8_t type,
 		     uint64_t request, size_t len)
 {
-	struct effect e = {.kind = EFFECT_POST};
+	struct effect e = {.kind = EFFECT_FRAME};
 
-	e.post.peer = to;
-	e.post.purpose = purpose;
-	e.post.type = type;
-	e.post.request = request;
-	e.post.body = bytes_of(body_room, len);
-	links_post(s->links, s->world->now_us, &e, s->outbox);
+	e.frame.peer = to;
+	e.frame.purpose = purpose;
+	e.frame.type = type;
+	e.frame.request_id = request;
+	e.frame.body = bytes_of(body_room, len);
+	links_send(s->links, s->world->now_us, &e, s->outbox);
 }
 
-static void post(struct side *s, struct peer to, enum purpose purpose, uint8_t type,
+static void post(struct side *s, struct peer to, enum link_purpose purpose, uint8_t type,
 		 uint64_t request)
 {
 	post_len(s, to, purpose, type, request, 4);
 }
 
-static void unlink_peer(struct side *s, struct peer to, enum purpose purpose)
+static void unlink_peer(struct side *s, struct peer to, enum link_purpose purpose)
 {
-	struct effect e = {.kind = EFFECT_UNLINK};
+	struct effect e = {.kind = EFFECT_CLOSE_LINK};
 
-	e.post.peer = to;
-	e.post.purpose = purpose;
-	links_unlink(s->links, &e, s->outbox);
+	e.frame.peer = to;
+	e.frame.purpose = purpose;
+	links_disconnect(s->links, &e, s->outbox);
 }
 
 static struct peer peer_of(const struct side *s)
@@ -321,13 +322,13 @@ static void assert_link(const struct seen *seen, const struct side *peer, bool u
 {
 	assert_int_equal(seen->kind, EVENT_LINK);
 	assert_int_equal(seen->up, up);
-	assert_true(id_same(seen->peer.id, peer->identity.id));
+	assert_true(id_equal(seen->peer.id, peer->identity.id));
 }
 
 /* a and b have a stream of this purpose that a dialled; what was seen is forgotten. */
-static void join(struct world *w, struct side *a, struct side *b, enum purpose purpose)
+static void join(struct world *w, struct side *a, struct side *b, enum link_purpose purpose)
 {
-	post(a, peer_of(b), purpose, FRAME_CALL, 0);
+	post(a, peer_of(b), purpose, FRAME_REQUEST, 0);
 	pump(w);
 	assert_int_equal(a->count, 1);
 	assert_link(&a->seen[0], b, true);

@@ -33,8 +33,8 @@ static int done(void **state)
 static const char *text(void)
 {
 	assert_int_equal(metrics_print(&m, &b), OK);
-	assert_int_equal(buffer_add(&b, bytes_of("", 1)), OK);
-	return (const char *)b.at;
+	assert_int_equal(buffer_append(&b, bytes_of("", 1)), OK);
+	return (const char *)b.data;
 }
 
 static void a_buffer_too_small_is_told(void **state)

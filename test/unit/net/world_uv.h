@@ -57,9 +57,9 @@ static void world_tell(void *self, struct event *e)
 		uint8_t *copy = malloc(body->len);
 
 		assert_non_null(copy);
-		memcpy(copy, body->at, body->len);
+		memcpy(copy, body->data, body->len);
 		w->body[w->count] = copy;
-		body->at = copy;
+		body->data = copy;
 	}
 	w->event[w->count++] = *e;
 }
@@ -71,9 +71,9 @@ static void world_later(void *self, const struct event *e)
 	world_tell(self, &copy);
 }
 
-static inline struct sink world_sink(struct world *w)
+static inline struct event_sink world_sink(struct world *w)
 {
-	return (struct sink){w, world_tell, world_later, &w->metrics};
+	return (struct event_sink){w, world_tell, world_later, &w->metrics};
 }
 
 static void world_late(uv_timer_t *timer)

@@ -19,20 +19,20 @@
 static const uint8_t no_fingerprint[16];
 
 /* Worker `n` is called w`n`. */
-static inline struct hand *hand(struct crew *crew, uint8_t n, uint32_t slots, const char *zone,
-				const char *labels)
+static inline struct worker_entry *hand(struct worker_table *crew, uint8_t n, uint32_t slots,
+					const char *zone, const char *labels)
 {
-	struct hand *h = crew_add(crew, (struct id){{n}});
-	struct attach a = {.node = h->id, .slots = slots};
-	struct facts facts = {.id = h->id, .roles = ROLE_WORKER};
+	struct worker_entry *h = worker_table_add(crew, (struct id){{n}});
+	struct attach_request a = {.node = h->id, .slots = slots};
+	struct node_info facts = {.id = h->id, .roles = ROLE_WORKER};
 
 	snprintf(facts.name, sizeof(facts.name), "w%u", n);
 	snprintf(facts.zone, sizeof(facts.zone), "%s", zone);
 	snprintf(facts.labels, sizeof(facts.labels), "%s", labels);
-	if (hand_member(h, MEMBER_ALIVE, &facts))
+	if (worker_entry_update_member(h, MEMBER_ALIVE, &facts))
 		crew->version++;
 	h->registered = true;
-	hand_attach(h, &a, &(struct peer){.id = h->id, .link = n}, 0);
+	worker_entry_attach(h, &a, &(struct peer){.id = h->id, .link = n}, 0);
 	h->accepted = true;
 	return h;
 }
@@ -52,42 +52,45 @@ static inline struct bytes on(const char *text)
 		word[count++] = at;
 	buffer_fini(b);
 	buffer_init(b, JOB_TEXT_MAX);
-	assert_int_equal(texts_put(word, count, b), OK);
+	assert_int_equal(string_array_encode(word, count, b), OK);
 	return count ? buffer_bytes(b) : (struct bytes){0};
 }
 
-static inline struct group *group(struct crew *crew, const char *name, enum policy policy,
-				  const char *members, const char *labels, uint32_t max_active)
+static inline struct worker_group *group(struct worker_table *crew, const char *name,
+					 enum group_policy policy, const char *members,
+					 const char *labels, uint32_t max_active)
 {
-	struct group_row row = {.policy = policy, .max_active = max_active, .on = on(labels)};
+	struct group_record row = {
+		.policy = policy, .max_active = max_active, .constraints = on(labels)};
 	struct buffer packed, b;
 
 	buffer_init(&b, JOB_TEXT_MAX);
 	buffer_init(&packed, JOB_TEXT_MAX);
-	assert_int_equal(group_members_put(members, policy, &b), OK);
+	assert_int_equal(group_members_encode(members, policy, &b), OK);
 	row.members = buffer_bytes(&b);
-	assert_int_equal(group_row_put(&row, &packed), OK);
-	group_set(crew, name, buffer_bytes(&packed));
+	assert_int_equal(group_record_encode(&row, &packed), OK);
+	worker_group_set(crew, name, buffer_bytes(&packed));
 	buffer_fini(&b);
 	buffer_fini(&packed);
-	return group_find(crew, name);
+	return worker_group_find(crew, name);
 }
 
 /* Who is chosen `count` times, as their numbers in a row; nobody's job ends. */
-static inline const char *picks(struct crew *crew, const struct want *w, uint32_t count)
+static inline const char *picks(struct worker_table *crew, const struct placement_requirements *w,
+				uint32_t count)
 {
 	static char text[64];
 
 	text[0] = '\0';
 	for (uint32_t i = 0; i < count; i++) {
-		struct hand *h = place_pick(crew, w);
+		struct worker_entry *h = placement_select(crew, w);
 
 		snprintf(text + i, sizeof(text) - i, "%u", h ? h->id.b[0] : 0);
 		if (!h)
 			continue;
-		assert_int_equal(place_bar(crew, h, w), BAR_NONE);
-		place_took(w->group, h);
-		h->used++;
+		assert_int_equal(placement_check(crew, h, w), PLACEMENT_OK);
+		placement_record_choice(w->group, h);
+		h->used_slots++;
 	}
 	return text;
 }

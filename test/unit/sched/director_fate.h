@@ -9,7 +9,7 @@ static bool read_job(struct world *w, struct id id, struct job *out)
 	struct state_key key = state_key_job(id);
 	struct bytes value;
 
-	return kv_get(w->kv, state_key_bytes(&key), &value) == OK && job_get(value, out) == OK;
+	return kv_get(w->kv, state_key_bytes(&key), &value) == OK && job_decode(value, out) == OK;
 }
 
 /* A worker whose lease is over ends what it runs, and one that is attached asks for the next. */

@@ -27,9 +27,9 @@ static void world_release(struct world *w, enum store_mode mode)
 
 static void world_member(struct world *w, int i, enum member_state state)
 {
-	struct facts facts = {.id = w->worker[i].id, .roles = ROLE_WORKER};
-	struct tell t = {.kind = TELL_MEMBER,
-			 .member = {.view = VIEW_ALL, .state = state, .facts = &facts}};
+	struct node_info facts = {.id = w->worker[i].id, .roles = ROLE_WORKER};
+	struct notification t = {.kind = NOTIFY_MEMBER,
+				 .member = {.view = VIEW_ALL, .state = state, .info = &facts}};
 
 	snprintf(facts.name, sizeof(facts.name), "w%d", i);
 	for (int d = 0; d < DIRECTORS; d++)
@@ -44,28 +44,28 @@ static struct id submit_good(struct world *w, enum on_lost on_lost)
 
 static uint64_t wait_for(struct world *w, struct id job, uint64_t seen, uint32_t wait_ms)
 {
-	struct wait_ask question = {.seen = seen, .wait_ms = wait_ms};
+	struct job_wait_request question = {.cursor = seen, .wait_ms = wait_ms};
 	struct buffer b;
 	enum err err;
 
-	id_print(job, question.prefix);
+	id_format(job, question.prefix);
 	buffer_init(&b, 256);
-	err = wait_ask_put(&question, &b);
-	return ask(w, CALL_JOB_WAIT, 0, err, &b);
+	err = job_wait_request_encode(&question, &b);
+	return ask(w, RPC_JOB_WAIT, 0, err, &b);
 }
 
-static struct job_news news_of(struct world *w, uint64_t request)
+static struct job_status news_of(struct world *w, uint64_t request)
 {
 	struct heard_answer *a = answer_of(w, request);
-	struct job_news n;
+	struct job_status n;
 
 	assert_true(a->came);
-	assert_int_equal(a->code, EXIT_GOOD);
-	assert_int_equal(job_news_get(bytes_of(a->body, a->len), &n), OK);
+	assert_int_equal(a->code, EXIT_OK);
+	assert_int_equal(job_status_decode(bytes_of(a->body, a->len), &n), OK);
 	return n;
 }
 
-static struct job_news look(struct world *w, struct id job)
+static struct job_status look(struct world *w, struct id job)
 {
 	return news_of(w, wait_for(w, job, 0, 0));
 }
@@ -76,7 +76,7 @@ static void end_job(struct world *w, int i, struct id job, int32_t code)
 	struct fake *f = &w->worker[i];
 
 	for (uint32_t k = 0; k < f->count; k++) {
-		if (!id_same(f->held[k].attempt.job, job))
+		if (!id_equal(f->held[k].attempt.job, job))
 			continue;
 		f->held[k].state = HELD_ENDED;
 		fake_report(w, f, f->held[k].attempt, REPORT_ENDED, code);
@@ -101,7 +101,7 @@ static struct heard_answer *decide_until(struct world *w, const char *act, const
 	pack_str(&p, node);
 	pack_bool(&p, timed);
 	pack_u64(&p, deadline_ms);
-	return answer_of(w, ask(w, CALL_WORKER, 1000, pack_err(&p), &b));
+	return answer_of(w, ask(w, RPC_WORKER_ADMIN, 1000, pack_err(&p), &b));
 }
 
 static struct heard_answer *decide(struct world *w, const char *act, const char *node)
@@ -114,7 +114,7 @@ static void say_leave(struct world *w, int i)
 {
 	struct fake *f = &w->worker[i];
 	struct peer peer = fake_peer(f);
-	struct call call = {.verb = CALL_WORKER};
+	struct rpc_request call = {.method = RPC_WORKER_ADMIN};
 	struct buffer arguments, b;
 	struct pack p;
 
@@ -127,27 +127,28 @@ static void say_leave(struct world *w, int i)
 	pack_bool(&p, false);
 	pack_u64(&p, 0);
 	call.arguments = buffer_bytes(&arguments);
-	assert_int_equal(call_put(&call, &b), OK);
-	world_frame(w, w->leader, &peer, FRAME_CALL, 0, &b);
+	assert_int_equal(rpc_request_encode(&call, &b), OK);
+	world_frame(w, w->leader, &peer, FRAME_REQUEST, 0, &b);
 	world_pump(w);
 	buffer_fini(&arguments);
 	buffer_fini(&b);
 }
 
-/* `says`: enum group_says; 0: a program of before it. */
-static struct heard_answer *change_group(struct world *w, const char *name, enum policy policy,
-					 const char *members, uint32_t max_active, uint32_t says)
+/* `says`: enum group_fields; 0: a program of before it. */
+static struct heard_answer *change_group(struct world *w, const char *name,
+					 enum group_policy policy, const char *members,
+					 uint32_t max_active, uint32_t says)
 {
-	struct group_row row = {.policy = policy, .max_active = max_active};
+	struct group_record row = {.policy = policy, .max_active = max_active};
 	struct buffer packed, listed, b;
 	struct pack p;
 
 	buffer_init(&packed, JOB_TEXT_MAX);
 	buffer_init(&listed, JOB_TEXT_MAX);
 	buffer_init(&b, JOB_TEXT_MAX);
-	assert_int_equal(group_members_put(members, policy, &listed), OK);
+	assert_int_equal(group_members_encode(members, policy, &listed), OK);
 	row.members = buffer_bytes(&listed);
-	assert_int_equal(group_row_put(&row, &packed), OK);
+	assert_int_equal(group_record_encode(&row, &packed), OK);
 	pack_init(&p, &b);
 	pack_array(&p, says ? 3 : 2);
 	pack_str(&p, name);
@@ -156,10 +157,10 @@ static struct heard_answer *change_group(struct world *w, const char *name, enum
 		pack_u64(&p, says);
 	buffer_fini(&packed);
 	buffer_fini(&listed);
-	return answer_of(w, ask(w, CALL_GROUP_SET, 0, pack_err(&p), &b));
+	return answer_of(w, ask(w, RPC_GROUP_SET, 0, pack_err(&p), &b));
 }
 
-static struct heard_answer *set_group(struct world *w, const char *name, enum policy policy,
+static struct heard_answer *set_group(struct world *w, const char *name, enum group_policy policy,
 				      const char *members, uint32_t max_active)
 {
 	return change_group(w, name, policy, members, max_active, 0);

@@ -47,45 +47,47 @@ struct papers {
 static void draw_steps(struct walk *k, uint32_t count, struct papers *p)
 {
 	const struct bytes on[] = {BYTES("\x91\xa7node=w1"), BYTES("\x91\xa7node=w2")};
-	struct step step[4] = {0};
+	struct job_step step[4] = {0};
 
 	for (uint32_t i = 0; i < count; i++) {
-		step[i] = (struct step){.name = {(char)('a' + i)},
-					.command = buffer_bytes(&p->command),
-					.beside = i > 0 && one_in(k, 2),
-					.retries = below(k, 3),
-					.backoff_ms = 1000 * below(k, 2)};
-		step[i].pause = !step[i].beside && one_in(k, 8);
+		step[i] = (struct job_step){.name = {(char)('a' + i)},
+					    .command = buffer_bytes(&p->command),
+					    .with_previous = i > 0 && one_in(k, 2),
+					    .retries = below(k, 3),
+					    .backoff_ms = 1000 * below(k, 2)};
+		step[i].pause_before = !step[i].with_previous && one_in(k, 8);
 		if (one_in(k, 5))
-			step[i].on = on[below(k, 2)];
+			step[i].constraints = on[below(k, 2)];
 	}
-	assert_int_equal(steps_put(step, count, &p->steps), OK);
+	assert_int_equal(job_steps_encode(step, count, &p->steps), OK);
 }
 
 static void draw_after(struct walk *k, struct papers *p)
 {
 	uint32_t count = 1 + below(k, 2);
-	struct after after[2];
+	struct job_dependency after[2];
 
 	for (uint32_t i = 0; i < count; i++) {
-		after[i].ok = one_in(k, 2);
-		id_print(k->job[below(k, k->count)].id, after[i].job);
+		after[i].must_succeed = one_in(k, 2);
+		id_format(k->job[below(k, k->count)].id, after[i].job);
 	}
-	assert_int_equal(after_put(after, count, &p->after), OK);
+	assert_int_equal(dependencies_encode(after, count, &p->after), OK);
 }
 
-static struct task draw_task(struct walk *k, struct papers *p)
+static struct job_spec draw_task(struct walk *k, struct papers *p)
 {
-	struct task t = {.on_lost = (enum on_lost)below(k, 3),
-			 .keep = one_in(k, 5),
-			 .priority = below(k, 2)};
+	struct job_spec t = {.on_lost = (enum on_lost)below(k, 3),
+			     .keep = one_in(k, 5),
+			     .priority = below(k, 2)};
 	uint32_t steps = below(k, 5);
 
 	if (one_in(k, 8))
 		t.not_before_us = k->w->wall_us + below(k, 20) * SECOND;
 	if (one_in(k, 3))
-		t.array = (struct array){
-			.first = 1, .last = 1 + below(k, 6), .step = 1, .parallel = below(k, 3)};
+		t.array = (struct job_array){.first = 1,
+					     .last = 1 + below(k, 6),
+					     .step = 1,
+					     .max_parallel = below(k, 3)};
 	if (one_in(k, 5))
 		snprintf(t.group, sizeof(t.group), "g");
 	if (k->count > 0 && one_in(k, 4))
@@ -95,7 +97,7 @@ static struct task draw_task(struct walk *k, struct papers *p)
 	else
 		t.command = buffer_bytes(&p->command);
 	t.steps = buffer_bytes(&p->steps);
-	t.after = buffer_bytes(&p->after);
+	t.dependencies = buffer_bytes(&p->after);
 	return t;
 }
 
@@ -103,7 +105,7 @@ static void a_job_comes(struct walk *k)
 {
 	const char *argv[] = {"true"};
 	struct papers p;
-	struct submit s = {0};
+	struct submit_request s = {0};
 	struct buffer b;
 	uint64_t request;
 	enum err err;
@@ -112,13 +114,13 @@ static void a_job_comes(struct walk *k)
 	buffer_init(&p.steps, JOB_TEXT_MAX);
 	buffer_init(&p.after, JOB_TEXT_MAX);
 	buffer_init(&b, JOB_TEXT_MAX);
-	assert_int_equal(texts_put(argv, 1, &p.command), OK);
-	s.task = draw_task(k, &p);
-	err = submit_put(&s, &b);
-	request = ask(k->w, CALL_SUBMIT, 0, err, &b);
-	if (answer_of(k->w, request)->came && answer_of(k->w, request)->code == EXIT_GOOD)
+	assert_int_equal(string_array_encode(argv, 1, &p.command), OK);
+	s.spec = draw_task(k, &p);
+	err = submit_request_encode(&s, &b);
+	request = ask(k->w, RPC_SUBMIT, 0, err, &b);
+	if (answer_of(k->w, request)->came && answer_of(k->w, request)->code == EXIT_OK)
 		k->job[k->count < JOBS ? k->count++ : below(k, JOBS)] = (struct known){
-			.id = submitted_id(k->w, request), .elements = s.task.array.last};
+			.id = submitted_id(k->w, request), .elements = s.spec.array.last};
 	buffer_fini(&p.command);
 	buffer_fini(&p.steps);
 	buffer_fini(&p.after);
@@ -127,18 +129,18 @@ static void a_job_comes(struct walk *k)
 static void a_person_acts(struct walk *k)
 {
 	static const char *const steps[] = {"", "a", "b", "c", "d"};
-	enum job_act what = (enum job_act)below(k, ACTS);
+	enum job_action what = (enum job_action)below(k, JOB_ACTION_COUNT);
 	struct known *one;
 
 	if (k->count == 0)
 		return;
 	one = &k->job[below(k, k->count)];
 	if (one->elements > 0 && !one_in(k, 3)) {
-		act(k->w, array_element(one->id, 1 + below(k, one->elements)), what, "");
+		act(k->w, job_array_element_id(one->id, 1 + below(k, one->elements)), what, "");
 		return;
 	}
 	one->asked = true;
-	if (what == ACT_CANCEL)
+	if (what == JOB_ACTION_CANCEL)
 		cancel(k->w, one->id);
 	else
 		act(k->w, one->id, what, steps[below(k, 5)]);
@@ -152,14 +154,14 @@ static uint64_t say_name(struct walk *k, uint8_t verb, const char *name, bool is
 	enum err err;
 
 	buffer_init(&b, 256);
-	err = calendar_name_put(name, is, &b);
+	err = calendar_request_encode(name, is, &b);
 	return ask(k->w, verb, 0, err, &b);
 }
 
 static void a_group_changes(struct walk *k)
 {
 	static const char *const members[] = {"w0", "w1,w2"};
-	enum policy policy = (enum policy)below(k, POLICIES);
+	enum group_policy policy = (enum group_policy)below(k, POLICY_COUNT);
 
 	if (one_in(k, 2))
 		set_group(k->w, "all", policy, "", below(k, 5));
@@ -175,30 +177,30 @@ static void the_calendar_changes(struct walk *k)
 	static const char *const files[] = {
 		"[job]\nrun = a\narray = 1-3\n", "[job]\nrun = b\n",
 		"[step a]\nrun = a\n[step b]\nrun = b\n[step c]\nrun = c\nbeside = yes\n"};
-	struct calendar_row row = {.catchup = (enum catchup)below(k, 3),
-				   .alone = one_in(k, 2),
-				   .settings = BYTES("\x90"),
-				   .text = bytes_str(files[below(k, 3)]),
-				   .zone_name = "UTC"};
+	struct calendar_record row = {.catchup = (enum catchup)below(k, 3),
+				      .no_overlap = one_in(k, 2),
+				      .settings = BYTES("\x90"),
+				      .text = bytes_str(files[below(k, 3)]),
+				      .zone_name = "UTC"};
 	const char *name = entries[below(k, 3)];
 	struct buffer b;
 	enum err err;
 
 	if (one_in(k, 2)) {
-		say_name(k, one_in(k, 2) ? CALL_CALENDAR_PAUSE : CALL_CALENDAR_REMOVE, name,
+		say_name(k, one_in(k, 2) ? RPC_CALENDAR_PAUSE : RPC_CALENDAR_REMOVE, name,
 			 one_in(k, 2));
 		return;
 	}
 	snprintf(row.cron, sizeof(row.cron), "%s", cron[below(k, 3)]);
 	buffer_init(&b, FRAME_MAX);
-	err = calendar_ask_put(name, &row, &b);
-	ask(k->w, CALL_CALENDAR_PUT, 0, err, &b);
+	err = calendar_put_request_encode(name, &row, &b);
+	ask(k->w, RPC_CALENDAR_PUT, 0, err, &b);
 }
 
 static void somebody_looks(struct walk *k)
 {
-	static const uint8_t verbs[] = {CALL_JOB,    CALL_JOB_STEPS, CALL_WHY,  CALL_WORKERS,
-					CALL_GROUPS, CALL_CALENDARS, CALL_AUDIT};
+	static const uint8_t verbs[] = {RPC_JOB,    RPC_JOB_STEPS, RPC_JOB_EXPLAIN, RPC_WORKERS,
+					RPC_GROUPS, RPC_CALENDARS, RPC_AUDIT};
 	struct id job = k->count > 0 ? k->job[below(k, k->count)].id : id_none;
 
 	by_prefix(k->w, verbs[below(k, sizeof(verbs))], id_text(job).s);
@@ -238,13 +240,14 @@ static void a_worker_goes_or_comes(struct walk *k)
 static void a_restart_is_announced(struct walk *k)
 {
 	struct fake *f = &k->w->worker[k->i];
-	struct lease_ask question = {.node = f->id, .sent_us = k->w->now_us, .restarts = true};
+	struct lease_request question = {
+		.node = f->id, .sent_us = k->w->now_us, .restarting = true};
 	struct buffer b;
 	enum err err;
 
 	buffer_init(&b, FRAME_MAX);
-	err = lease_ask_put(&question, &b);
-	fake_say(k->w, f, FRAME_LEASE_ASK, err, &b);
+	err = lease_request_encode(&question, &b);
+	fake_say(k->w, f, FRAME_LEASE_REQUEST, err, &b);
 	world_pump(k->w);
 	if (one_in(k, 2))
 		restart(k->w, k->i, false);
@@ -252,9 +255,9 @@ static void a_restart_is_announced(struct walk *k)
 
 static void a_job_ends(struct walk *k)
 {
-	static const int32_t codes[] = {0, CODE_MACHINE, CODE_NO_DIRECTORY};
+	static const int32_t codes[] = {0, REFUSAL_WORKER_FAULT, REFUSAL_NO_WORKDIR};
 	struct fake *f = &k->w->worker[k->i];
-	struct held *held = f->count > 0 ? &f->held[below(k, f->count)] : NULL;
+	struct held_attempt *held = f->count > 0 ? &f->held[below(k, f->count)] : NULL;
 	struct attempt attempt;
 
 	if (!held || held->state != HELD_RUNNING)
@@ -313,11 +316,11 @@ static void introduce(struct walk *k)
 	for (int i = 0; i < WORKERS; i++)
 		world_member(k->w, i, MEMBER_ALIVE);
 	for (int i = 0; i < DIRECTORS; i++) {
-		struct facts facts = {
+		struct node_info facts = {
 			.id = world_id((uint8_t)(0xd0 + i)), .roles = ROLE_SCHEDULER, .boot = 1};
-		struct tell t = {
-			.kind = TELL_MEMBER,
-			.member = {.view = VIEW_ALL, .state = MEMBER_ALIVE, .facts = &facts}};
+		struct notification t = {
+			.kind = NOTIFY_MEMBER,
+			.member = {.view = VIEW_ALL, .state = MEMBER_ALIVE, .info = &facts}};
 
 		snprintf(facts.name, sizeof(facts.name), "d%d", i);
 		for (int d = 0; d < DIRECTORS; d++)
@@ -344,8 +347,8 @@ static void the_role_is_handed_over(struct walk *k)
 {
 	struct world *w = k->w;
 	struct standby other = {world_id((uint8_t)(0xd0 + 1 - w->leader)), true, true, true};
-	struct tell t = {.kind = TELL_STANDBYS,
-			 .standbys = {.list = &other, .count = 1, .quorum = true}};
+	struct notification t = {.kind = NOTIFY_STANDBYS,
+				 .standbys = {.list = &other, .count = 1, .has_quorum = true}};
 	struct buffer b;
 	struct pack p;
 
@@ -358,7 +361,7 @@ static void the_role_is_handed_over(struct walk *k)
 	pack_bool(&p, one_in(k, 2));
 	pack_bool(&p, false);
 	w->nobody_takes = one_in(k, 3);
-	ask(w, CALL_SWITCH_OVER, 0, pack_err(&p), &b);
+	ask(w, RPC_SWITCH_OVER, 0, pack_err(&p), &b);
 	w->nobody_takes = false;
 }
 

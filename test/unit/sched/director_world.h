@@ -49,7 +49,7 @@ struct fake {
 	uint32_t slots;
 	uint32_t can_hold; /* 0: a program that knows of no limits */
 	bool connected, attached, mute, whole, spool_lost;
-	struct held held[HELD_MAX];
+	struct held_attempt held[HELD_MAX];
 	uint32_t count;
 	uint64_t lease_us; /* its own end */
 	uint32_t leases, attaches, directs;
@@ -121,22 +121,22 @@ static void world_collect(struct world *w, int from)
 		struct bytes body = {0};
 
 		reads += e->kind == EFFECT_READ;
-		if (e->kind == EFFECT_POST)
-			body = e->post.body;
-		else if (e->kind == EFFECT_TELL && e->tell.kind == TELL_COMMIT)
-			body = e->tell.batch.batch;
-		else if (e->kind == EFFECT_TELL)
+		if (e->kind == EFFECT_FRAME)
+			body = e->frame.body;
+		else if (e->kind == EFFECT_NOTIFY && e->notification.kind == NOTIFY_COMMIT)
+			body = e->notification.batch.batch;
+		else if (e->kind == EFFECT_NOTIFY)
 			body = (struct bytes){0};
 		else
 			continue;
 		*n = (struct note){.from = from, .effect = *e, .body = malloc(body.len + 1)};
 		assert_non_null(n->body);
 		if (body.len)
-			memcpy(n->body, body.at, body.len);
-		if (e->kind == EFFECT_POST)
-			n->effect.post.body = bytes_of(n->body, body.len);
-		else if (e->tell.kind == TELL_COMMIT)
-			n->effect.tell.batch.batch = bytes_of(n->body, body.len);
+			memcpy(n->body, body.data, body.len);
+		if (e->kind == EFFECT_FRAME)
+			n->effect.frame.body = bytes_of(n->body, body.len);
+		else if (e->notification.kind == NOTIFY_COMMIT)
+			n->effect.notification.batch.batch = bytes_of(n->body, body.len);
 		w->last++;
 		assert_true(w->last - w->first < NOTES);
 	}
@@ -155,9 +155,9 @@ static void world_step(struct world *w, int to, struct event *e)
 	world_collect(w, to);
 }
 
-static void world_tell(struct world *w, int to, const struct tell *t)
+static void world_tell(struct world *w, int to, const struct notification *t)
 {
-	struct event e = {.kind = EVENT_TELL, .tell = *t};
+	struct event e = {.kind = EVENT_NOTIFICATION, .notification = *t};
 
 	world_step(w, to, &e);
 }
@@ -169,7 +169,7 @@ static void world_frame(struct world *w, int to, const struct peer *peer, uint8_
 			  .frame = {.peer = *peer,
 				    .purpose = PURPOSE_RPC,
 				    .type = type,
-				    .request = request,
+				    .request_id = request,
 				    .body = buffer_bytes(body)}};
 
 	world_step(w, to, &e);
@@ -195,29 +195,29 @@ static void fake_say(struct world *w, struct fake *f, uint8_t type, enum err err
 
 static void fake_attach(struct world *w, struct fake *f)
 {
-	struct attach a = {.node = f->id,
-			   .boot = f->boot,
-			   .serial = ++f->serial,
-			   .slots = f->slots,
-			   .whole = f->whole,
-			   .level = LEVEL_NOW,
-			   .count = f->spool_lost ? 0 : f->count,
-			   .can_hold = f->can_hold};
+	struct attach_request a = {.node = f->id,
+				   .boot = f->boot,
+				   .serial = ++f->serial,
+				   .slots = f->slots,
+				   .complete = f->whole,
+				   .schema_version = SCHEMA_LATEST,
+				   .held_count = f->spool_lost ? 0 : f->count,
+				   .capabilities = f->can_hold};
 	struct buffer b;
 	enum err err;
 
 	memcpy(a.machine_boot, f->machine_boot, 16);
-	memcpy(a.held, f->held, a.count * sizeof(struct held));
+	memcpy(a.held, f->held, a.held_count * sizeof(struct held_attempt));
 	buffer_init(&b, FRAME_MAX);
-	err = attach_put(&a, &b);
+	err = attach_request_encode(&a, &b);
 	fake_say(w, f, FRAME_ATTACH, err, &b);
 	f->attaches++;
 }
 
-static struct held *fake_find(struct fake *f, struct attempt attempt)
+static struct held_attempt *fake_find(struct fake *f, struct attempt attempt)
 {
 	for (uint32_t i = 0; i < f->count; i++)
-		if (attempt_same(f->held[i].attempt, attempt))
+		if (attempt_equal(f->held[i].attempt, attempt))
 			return &f->held[i];
 	return NULL;
 }
@@ -225,36 +225,36 @@ static struct held *fake_find(struct fake *f, struct attempt attempt)
 static void fake_report(struct world *w, struct fake *f, struct attempt attempt,
 			enum report_kind kind, int32_t code)
 {
-	struct report r = {.node = f->id,
-			   .attempt = attempt,
-			   .kind = kind,
-			   .code = code,
-			   .began_wall_us = w->wall_us,
-			   .ended_wall_us = w->wall_us + (w->brief ? 1000 : SECOND),
-			   .out_size = 2,
-			   .out_tail = BYTES("ok")};
+	struct attempt_report r = {.node = f->id,
+				   .attempt = attempt,
+				   .kind = kind,
+				   .code = code,
+				   .started_wall_us = w->wall_us,
+				   .ended_wall_us = w->wall_us + (w->brief ? 1000 : SECOND),
+				   .out_size = 2,
+				   .out_tail = BYTES("ok")};
 	struct buffer b;
 	enum err err;
 
-	if (kind == REPORT_REFUSED && code == CODE_MACHINE)
-		snprintf(r.why, sizeof(r.why), "no space");
+	if (kind == REPORT_REFUSED && code == REFUSAL_WORKER_FAULT)
+		snprintf(r.reason, sizeof(r.reason), "no space");
 	buffer_init(&b, FRAME_MAX);
-	err = report_put(&r, &b);
+	err = attempt_report_encode(&r, &b);
 	fake_say(w, f, FRAME_REPORT, err, &b);
 }
 
 static void fake_ask(struct world *w, struct fake *f)
 {
-	struct lease_ask ask = {.node = f->id, .sent_us = w->now_us};
+	struct lease_request ask = {.node = f->id, .sent_us = w->now_us};
 	struct buffer b;
 	enum err err;
 
 	buffer_init(&b, FRAME_MAX);
-	err = lease_ask_put(&ask, &b);
-	fake_say(w, f, FRAME_LEASE_ASK, err, &b);
+	err = lease_request_encode(&ask, &b);
+	fake_say(w, f, FRAME_LEASE_REQUEST, err, &b);
 }
 
-static void world_check_order(struct world *w, const struct fake *f, const struct order *o)
+static void world_check_order(struct world *w, const struct fake *f, const struct assignment *o)
 {
 	struct state_key key = state_key_job(o->attempt.job);
 	uint32_t running = 0;
@@ -262,12 +262,12 @@ static void world_check_order(struct world *w, const struct fake *f, const struc
 	struct job job;
 
 	assert_int_equal(kv_get(w->kv, state_key_bytes(&key), &value), OK);
-	assert_int_equal(job_get(value, &job), OK);
-	if (job.strands.len)
-		assert_true(block_look(&job, o->attempt.step));
+	assert_int_equal(job_decode(value, &job), OK);
+	if (job.parallel_steps.len)
+		assert_true(parallel_select_step(&job, o->attempt.step));
 	assert_true(job.state == JOB_EXECUTING || job.state == JOB_STOPPING);
-	assert_true(attempt_same(job_attempt(&job), o->attempt));
-	assert_true(id_same(job.worker, f->id));
+	assert_true(attempt_equal(job_attempt(&job), o->attempt));
+	assert_true(id_equal(job.worker, f->id));
 	assert_int_equal(o->fence.epoch.term, w->term);
 	for (uint32_t i = 0; i < f->count; i++)
 		running += f->held[i].state != HELD_ENDED;
@@ -276,64 +276,64 @@ static void world_check_order(struct world *w, const struct fake *f, const struc
 
 static void fake_hear(struct world *w, struct fake *f, const struct effect *e)
 {
-	struct order order;
-	struct reported reported;
-	struct attached attached;
-	struct lease lease;
-	struct end end;
-	struct held *held;
+	struct assignment order;
+	struct report_ack reported;
+	struct attach_response attached;
+	struct lease_grant lease;
+	struct kill_request end;
+	struct held_attempt *held;
 
-	if (!f->connected || (e->post.peer.link && e->post.peer.link != f->link))
+	if (!f->connected || (e->frame.peer.link && e->frame.peer.link != f->link))
 		return;
-	switch (e->post.type) {
-	case FRAME_DIRECT:
+	switch (e->frame.type) {
+	case FRAME_ANNOUNCE:
 		f->directs++;
 		if (!f->mute)
 			fake_attach(w, f);
 		break;
-	case FRAME_ATTACHED:
-		assert_int_equal(attached_get(e->post.body, &attached), OK);
+	case FRAME_ATTACH_RESPONSE:
+		assert_int_equal(attach_response_decode(e->frame.body, &attached), OK);
 		if (attached.serial != f->serial)
 			break; /* it has attached anew since */
 		f->attached = attached.accepted;
-		memcpy(f->refused, attached.why, sizeof(f->refused));
+		memcpy(f->refused, attached.reason, sizeof(f->refused));
 		break;
-	case FRAME_ORDER:
-		assert_int_equal(order_get(e->post.body, &order), OK);
+	case FRAME_ASSIGNMENT:
+		assert_int_equal(assignment_decode(e->frame.body, &order), OK);
 		if (!f->attached || order.serial != f->serial)
 			break; /* sent before that */
 		f->ordered = order.attempt;
 		f->run = order.run;
-		f->begins = order.begins;
+		f->begins = order.creates_workdir;
 		w->orders++;
 		if (fake_find(f, order.attempt))
 			break;
 		f->begun++;
 		assert_true(f->count < HELD_MAX);
-		f->held[f->count++] = (struct held){
+		f->held[f->count++] = (struct held_attempt){
 			order.attempt,
-			w->leases && f->lease_us <= w->now_us ? HELD_TAKEN : HELD_RUNNING};
+			w->leases && f->lease_us <= w->now_us ? HELD_ACCEPTED : HELD_RUNNING};
 		world_check_order(w, f, &order);
-		fake_report(w, f, order.attempt, REPORT_TAKEN, 0);
+		fake_report(w, f, order.attempt, REPORT_ACCEPTED, 0);
 		break;
-	case FRAME_REPORTED:
-		assert_int_equal(reported_get(e->post.body, &reported), OK);
+	case FRAME_REPORT_ACK:
+		assert_int_equal(report_ack_decode(e->frame.body, &reported), OK);
 		w->reported++;
-		f->over += reported.over;
+		f->over += reported.release_workdir;
 		held = fake_find(f, reported.attempt);
 		if (held)
 			*held = f->held[--f->count];
 		break;
 	case FRAME_LEASE:
-		assert_int_equal(lease_get(e->post.body, &lease), OK);
+		assert_int_equal(lease_grant_decode(e->frame.body, &lease), OK);
 		f->leases++;
 		f->lease_us = lease.sent_us + lease.lease_ms * 1000u;
 		for (uint32_t i = 0; i < f->count && f->lease_us > w->now_us; i++)
-			if (f->held[i].state == HELD_TAKEN)
+			if (f->held[i].state == HELD_ACCEPTED)
 				f->held[i].state = HELD_RUNNING;
 		break;
-	case FRAME_END:
-		assert_int_equal(end_get(e->post.body, &end), OK);
+	case FRAME_END_ATTEMPT:
+		assert_int_equal(kill_request_decode(e->frame.body, &end), OK);
 		w->ends++;
 		held = fake_find(f, end.attempt);
 		if (!held) /* it never had that */
@@ -344,7 +344,7 @@ static void fake_hear(struct world *w, struct fake *f, const struct effect *e)
 		}
 		break;
 	default:
-		fail_msg("frame %u to a worker", e->post.type);
+		fail_msg("frame %u to a worker", e->frame.type);
 	}
 }
 
@@ -352,14 +352,15 @@ static void fake_hear(struct world *w, struct fake *f, const struct effect *e)
 static bool world_beside(const struct world *w, struct attempt a, struct attempt b)
 {
 	struct state_key key = state_key_job(a.job);
-	struct strand one, other;
+	struct parallel_step one, other;
 	struct bytes value;
 	struct job job;
 
-	return kv_get(w->kv, state_key_bytes(&key), &value) == OK && job_get(value, &job) == OK &&
-	       a.step != b.step && strand_find(job.strands, a.step, &one) &&
-	       strand_find(job.strands, b.step, &other) && one.number == a.number &&
-	       other.number == b.number;
+	return kv_get(w->kv, state_key_bytes(&key), &value) == OK &&
+	       job_decode(value, &job) == OK && a.step != b.step &&
+	       parallel_steps_find(job.parallel_steps, a.step, &one) &&
+	       parallel_steps_find(job.parallel_steps, b.step, &other) && one.attempt == a.number &&
+	       other.attempt == b.number;
 }
 
 /* No job runs at two workers at one moment. */
@@ -369,12 +370,12 @@ static void world_check(struct world *w)
 		for (uint32_t i = 0; i < w->worker[a].count; i++)
 			for (int b = a + 1; b < WORKERS; b++)
 				for (uint32_t j = 0; j < w->worker[b].count; j++) {
-					const struct held *x = &w->worker[a].held[i];
-					const struct held *y = &w->worker[b].held[j];
+					const struct held_attempt *x = &w->worker[a].held[i];
+					const struct held_attempt *y = &w->worker[b].held[j];
 
 					assert_false(x->state == HELD_RUNNING &&
 						     y->state == HELD_RUNNING &&
-						     id_same(x->attempt.job, y->attempt.job) &&
+						     id_equal(x->attempt.job, y->attempt.job) &&
 						     !world_beside(w, x->attempt, y->attempt));
 				}
 }
@@ -383,19 +384,20 @@ static void world_check(struct world *w)
 
 static void world_commit(struct world *w, struct note *n, enum store_mode mode)
 {
-	struct tell t = {.kind = TELL_COMMITTED, .batch = {.token = n->effect.tell.batch.token}};
-	struct tell applied = n->effect.tell;
+	struct notification t = {.kind = NOTIFY_COMMITTED,
+				 .batch = {.token = n->effect.notification.batch.token}};
+	struct notification applied = n->effect.notification;
 
-	applied.kind = TELL_APPLIED;
+	applied.kind = NOTIFY_APPLIED;
 	w->commits++;
 	if (mode == STORE_GOOD && n->from != w->leader)
 		t.batch.err = ERR_FENCED;
 	else if (mode == STORE_FORGETS || mode == STORE_UNSURE)
-		t.batch.err = ERR_UNKNOWN;
+		t.batch.err = ERR_OUTCOME_UNKNOWN;
 	else if (mode == STORE_FULL)
 		t.batch.err = ERR_FULL;
 	if (t.batch.err == OK || mode == STORE_UNSURE) {
-		assert_int_equal(batch_apply(n->effect.tell.batch.batch, w->kv), OK);
+		assert_int_equal(batch_apply(n->effect.notification.batch.batch, w->kv), OK);
 		applied.batch.position = t.batch.position = ++w->position;
 		if (t.batch.err != OK)
 			world_tell(w, n->from, &t);
@@ -408,23 +410,24 @@ static void world_commit(struct world *w, struct note *n, enum store_mode mode)
 
 static void world_hear(struct world *w, const struct effect *e)
 {
-	struct heard_answer *a = &w->answer[e->post.request % ANSWERS];
-	struct answer answer;
+	struct heard_answer *a = &w->answer[e->frame.request_id % ANSWERS];
+	struct rpc_response answer;
 
-	assert_int_equal(e->post.type, FRAME_ANSWER);
-	assert_int_equal(answer_get(e->post.body, &answer), OK);
+	assert_int_equal(e->frame.type, FRAME_RESPONSE);
+	assert_int_equal(rpc_response_decode(e->frame.body, &answer), OK);
 	assert_false(a->came); /* a call is answered once */
 	a->came = true;
 	a->code = answer.code;
 	a->len = answer.body.len;
 	if (a->len > sizeof(a->body)) {
 		buffer_clear(&w->large);
-		assert_int_equal(buffer_add(&w->large, answer.body), OK);
+		assert_int_equal(buffer_append(&w->large, answer.body), OK);
 		a->len = 0;
 	}
 	if (a->len)
-		memcpy(a->body, answer.body.at, a->len);
-	snprintf(a->why, sizeof(a->why), "%.*s", (int)answer.why.len, (const char *)answer.why.at);
+		memcpy(a->body, answer.body.data, a->len);
+	snprintf(a->why, sizeof(a->why), "%.*s", (int)answer.error.len,
+		 (const char *)answer.error.data);
 }
 
 static void world_lead(struct world *w, int leader);
@@ -438,7 +441,7 @@ static void world_offer(struct world *w, int from, struct id who)
 	w->offers++;
 	if (w->nobody_takes || from != w->leader || !w->director[other])
 		return;
-	if (id_is_none(who) || id_same(who, world_id((uint8_t)(0xd0 + other))))
+	if (id_is_none(who) || id_equal(who, world_id((uint8_t)(0xd0 + other))))
 		world_lead(w, other);
 }
 
@@ -451,28 +454,30 @@ static void world_deliver(struct world *w, struct note *n)
 		world_fail_over(w);
 		return;
 	}
-	if (e->kind == EFFECT_TELL && e->tell.kind == TELL_COMMIT && w->store == STORE_SLOW) {
+	if (e->kind == EFFECT_NOTIFY && e->notification.kind == NOTIFY_COMMIT &&
+	    w->store == STORE_SLOW) {
 		w->slow[w->slow_count++] = *n;
 		assert_true(w->slow_count < 64);
 		n->body = NULL;
-	} else if (e->kind == EFFECT_TELL && e->tell.kind == TELL_COMMIT) {
+	} else if (e->kind == EFFECT_NOTIFY && e->notification.kind == NOTIFY_COMMIT) {
 		world_commit(w, n, w->store);
-	} else if (e->kind == EFFECT_TELL && e->tell.kind == TELL_FENCE && !w->fences_rest) {
-		struct tell t = {.kind = TELL_FENCED,
-				 .batch = {.token = e->tell.batch.token,
-					   .err = n->from == w->leader ? OK : ERR_FENCED}};
+	} else if (e->kind == EFFECT_NOTIFY && e->notification.kind == NOTIFY_FENCE &&
+		   !w->fences_rest) {
+		struct notification t = {.kind = NOTIFY_FENCED,
+					 .batch = {.token = e->notification.batch.token,
+						   .err = n->from == w->leader ? OK : ERR_FENCED}};
 		world_tell(w, n->from, &t);
-	} else if (e->kind == EFFECT_TELL && e->tell.kind == TELL_RESIGN) {
-		world_offer(w, n->from, e->tell.lead.who);
-	} else if (e->kind == EFFECT_TELL && e->tell.kind == TELL_STOPPED) {
+	} else if (e->kind == EFFECT_NOTIFY && e->notification.kind == NOTIFY_TRANSFER_LEADER) {
+		world_offer(w, n->from, e->notification.leader.node_id);
+	} else if (e->kind == EFFECT_NOTIFY && e->notification.kind == NOTIFY_STOPPED) {
 		w->stopped++;
-	} else if (e->kind == EFFECT_TELL && e->tell.kind == TELL_MUTE) {
+	} else if (e->kind == EFFECT_NOTIFY && e->notification.kind == NOTIFY_MUTE) {
 		w->muted++;
-	} else if (e->kind == EFFECT_POST) {
+	} else if (e->kind == EFFECT_FRAME) {
 		bool found = false;
 
 		for (int i = 0; i < WORKERS; i++) {
-			if (!id_same(w->worker[i].id, e->post.peer.id))
+			if (!id_equal(w->worker[i].id, e->frame.peer.id))
 				continue;
 			found = true;
 			fake_hear(w, &w->worker[i], e);
@@ -566,13 +571,13 @@ static void world_lead(struct world *w, int leader)
 	w->leader = leader;
 	w->term++;
 	for (int i = 0; i < DIRECTORS; i++) {
-		struct tell t = {.kind = TELL_LEAD,
-				 .lead = {.epoch = {1, w->term},
-					  .who = world_id((uint8_t)(0xd0 + leader)),
-					  .self = i == leader,
-					  .serving = i == leader,
-					  .store = world_id(0x55),
-					  .level = w->level}};
+		struct notification t = {.kind = NOTIFY_LEADER,
+					 .leader = {.epoch = {1, w->term},
+						    .node_id = world_id((uint8_t)(0xd0 + leader)),
+						    .is_self = i == leader,
+						    .serving = i == leader,
+						    .store = world_id(0x55),
+						    .schema_version = w->level}};
 
 		world_tell(w, i, &t);
 	}
@@ -651,15 +656,16 @@ static uint64_t ask(struct world *w, uint8_t verb, uint32_t uid, enum err err,
 		    struct buffer *arguments)
 {
 	struct peer peer = {.id = world_id(0xcc), .link = 900};
-	struct call call = {.verb = verb, .uid = uid, .arguments = buffer_bytes(arguments)};
+	struct rpc_request call = {
+		.method = verb, .uid = uid, .arguments = buffer_bytes(arguments)};
 	uint64_t request = ++w->request;
 	struct buffer b;
 
 	assert_int_equal(err, OK);
 	buffer_init(&b, FRAME_MAX);
-	assert_int_equal(call_put(&call, &b), OK);
+	assert_int_equal(rpc_request_encode(&call, &b), OK);
 	w->answer[request % ANSWERS] = (struct heard_answer){0};
-	world_frame(w, w->leader, &peer, FRAME_CALL, request, &b);
+	world_frame(w, w->leader, &peer, FRAME_REQUEST, request, &b);
 	buffer_fini(&b);
 	buffer_fini(arguments);
 	world_pump(w);
@@ -682,19 +688,19 @@ static uint64_t submit(struct world *w, struct wanted want)
 {
 	const char *argv[] = {want.program ? want.program : "true"};
 	struct buffer command, b;
-	struct submit s = {.task = {.on_lost = want.on_lost, .priority = want.priority}};
+	struct submit_request s = {.spec = {.on_lost = want.on_lost, .priority = want.priority}};
 	enum err err;
 	uint64_t request;
 
 	buffer_init(&command, JOB_TEXT_MAX);
 	buffer_init(&b, JOB_TEXT_MAX);
-	assert_int_equal(texts_put(argv, 1, &command), OK);
-	s.task.command = buffer_bytes(&command);
-	s.task.terms.bounds.memory = want.memory;
+	assert_int_equal(string_array_encode(argv, 1, &command), OK);
+	s.spec.command = buffer_bytes(&command);
+	s.spec.exec_options.limits.memory = want.memory;
 	snprintf(s.key, sizeof(s.key), "%s", want.key ? want.key : "");
-	snprintf(s.task.user, sizeof(s.task.user), "%s", want.user ? want.user : "");
-	err = submit_put(&s, &b);
-	request = ask(w, CALL_SUBMIT, 1000, err, &b);
+	snprintf(s.spec.user, sizeof(s.spec.user), "%s", want.user ? want.user : "");
+	err = submit_request_encode(&s, &b);
+	request = ask(w, RPC_SUBMIT, 1000, err, &b);
 	buffer_fini(&command);
 	return request;
 }
@@ -702,11 +708,11 @@ static uint64_t submit(struct world *w, struct wanted want)
 static struct id submitted_id(struct world *w, uint64_t request)
 {
 	struct heard_answer *a = answer_of(w, request);
-	struct submitted s;
+	struct submit_response s;
 
 	assert_true(a->came);
-	assert_int_equal(a->code, EXIT_GOOD);
-	assert_int_equal(submitted_get(bytes_of(a->body, a->len), &s), OK);
+	assert_int_equal(a->code, EXIT_OK);
+	assert_int_equal(submit_response_decode(bytes_of(a->body, a->len), &s), OK);
 	return s.job;
 }
 
@@ -716,13 +722,13 @@ static uint64_t by_prefix(struct world *w, uint8_t verb, const char *prefix)
 	enum err err;
 
 	buffer_init(&b, 256);
-	err = job_name_put(prefix, &b);
+	err = job_request_encode(prefix, &b);
 	return ask(w, verb, 0, err, &b);
 }
 
 static uint64_t cancel(struct world *w, struct id job)
 {
-	return by_prefix(w, CALL_JOB_CANCEL, id_text(job).s);
+	return by_prefix(w, RPC_JOB_CANCEL, id_text(job).s);
 }
 
 #endif

@@ -35,19 +35,19 @@ struct world {
 	pid_t keeper;
 	int fd;
 	struct buffer in;
-	struct keeper_said heard;
+	struct keeper_message heard;
 };
 
-static void say(struct world *w, const struct keeper_said *said)
+static void say(struct world *w, const struct keeper_message *said)
 {
 	struct buffer body, frame;
 
 	buffer_init(&body, KEEPER_FRAME_MAX);
 	buffer_init(&frame, KEEPER_FRAME_MAX + 4);
-	assert_int_equal(keeper_put(said, &body), OK);
-	assert_int_equal(keeper_frame(buffer_bytes(&body), &frame), OK);
+	assert_int_equal(keeper_message_encode(said, &body), OK);
+	assert_int_equal(keeper_frame_encode(buffer_bytes(&body), &frame), OK);
 	/* a keeper that dies right now is seen by the next hear() */
-	ssize_t sent = send(w->fd, frame.at, frame.len, MSG_NOSIGNAL);
+	ssize_t sent = send(w->fd, frame.data, frame.len, MSG_NOSIGNAL);
 	assert_true(sent == (ssize_t)frame.len || sent < 0);
 	buffer_fini(&body);
 	buffer_fini(&frame);
@@ -59,9 +59,9 @@ static bool hear(struct world *w)
 	struct bytes body;
 	size_t used;
 
-	while (keeper_unframe(buffer_bytes(&w->in), &body, &used) == ERR_SHORT) {
+	while (keeper_frame_decode(buffer_bytes(&w->in), &body, &used) == ERR_TRUNCATED) {
 		struct pollfd p = {.fd = w->fd, .events = POLLIN};
-		uint8_t *to = buffer_room(&w->in, 4096);
+		uint8_t *to = buffer_reserve(&w->in, 4096);
 
 		assert_int_equal(poll(&p, 1, WAIT_MS), 1);
 		ssize_t got = recv(w->fd, to, 4096, 0);
@@ -69,16 +69,16 @@ static bool hear(struct world *w)
 			return false;
 		w->in.len += (size_t)got;
 	}
-	assert_int_equal(keeper_get(body, &w->heard), OK);
-	buffer_skip(&w->in, used);
+	assert_int_equal(keeper_message_decode(body, &w->heard), OK);
+	buffer_consume(&w->in, used);
 	return true;
 }
 
-static void hear_until(struct world *w, enum keeper_word word)
+static void hear_until(struct world *w, enum keeper_message_type word)
 {
 	do
 		assert_true(hear(w));
-	while (w->heard.word != word);
+	while (w->heard.type != word);
 }
 
 /* "WITAN_NODE=" and an id of this run alone: a keeper that starts ends what it finds of its node's. */
@@ -88,9 +88,9 @@ static void connect_agent(struct world *w)
 {
 	buffer_clear(&w->in);
 	w->fd = keeper_connect(
-		&(struct keeper_start){.root = w->root, .node = strchr(node, '=') + 1});
+		&(struct keeper_start_options){.data_dir = w->root, .node = strchr(node, '=') + 1});
 	assert_true(w->fd >= 0);
-	say(w, &(struct keeper_said){.word = KEEPER_LIST});
+	say(w, &(struct keeper_message){.type = KEEPER_LIST});
 }
 
 /* A keeper that is dying still takes a call: then another one is made. */
@@ -101,12 +101,12 @@ static void list_agent(struct world *w)
 	for (uint32_t i = 0; i < 50 && !whole; i++) {
 		connect_agent(w);
 		while (!whole && hear(w))
-			whole = w->heard.word == KEEPER_WHOLE;
+			whole = w->heard.type == KEEPER_LIST_END;
 		if (!whole)
 			close(w->fd);
 	}
 	assert_true(whole);
-	w->keeper = w->heard.whole.pid;
+	w->keeper = w->heard.list_end.pid;
 }
 
 static struct attempt attempt_of(uint8_t job)
@@ -131,7 +131,7 @@ static struct bytes texts(struct buffer *b, const char *const *list)
 }
 
 static void spawn_on(struct world *w, uint8_t job, const char *const *words, uint64_t max_output,
-		     enum on_lost on_lost, const struct terms *terms)
+		     enum on_lost on_lost, const struct exec_options *terms)
 {
 	struct buffer argv, env;
 	char name[4][128], id[32];
@@ -142,19 +142,19 @@ static void spawn_on(struct world *w, uint8_t job, const char *const *words, uin
 			 (const char *[]){"work", "out", "err", "note"}[i], job);
 	const char *const pairs[] = {"PATH=/usr/bin:/bin", node, "WITAN_STEP=0",
 				     "WITAN_ATTEMPT=1",    id,   NULL};
-	say(w, &(struct keeper_said){.word = KEEPER_SPAWN,
-				     .attempt = attempt_of(job),
-				     .spawn = {.on_lost = on_lost,
-					       .kill_after_ms = 10000,
-					       .max_output = max_output,
-					       .argv = texts(&argv, words),
-					       .env = texts(&env, pairs),
-					       .directory = name[0],
-					       .user = "",
-					       .out = name[1],
-					       .err = name[2],
-					       .fresh = true,
-					       .terms = *terms}});
+	say(w, &(struct keeper_message){.type = KEEPER_SPAWN,
+					.attempt = attempt_of(job),
+					.spawn = {.on_lost = on_lost,
+						  .kill_after_ms = 10000,
+						  .max_output = max_output,
+						  .argv = texts(&argv, words),
+						  .env = texts(&env, pairs),
+						  .directory = name[0],
+						  .user = "",
+						  .out_path = name[1],
+						  .err_path = name[2],
+						  .create_workdir = true,
+						  .options = *terms}});
 	buffer_fini(&argv);
 	buffer_fini(&env);
 }
@@ -162,7 +162,7 @@ static void spawn_on(struct world *w, uint8_t job, const char *const *words, uin
 static void spawn_with(struct world *w, uint8_t job, const char *const *words, uint64_t max_output,
 		       enum on_lost on_lost)
 {
-	spawn_on(w, job, words, max_output, on_lost, &(struct terms){0});
+	spawn_on(w, job, words, max_output, on_lost, &(struct exec_options){0});
 }
 
 static void spawn_shell(struct world *w, uint8_t job, const char *script)
@@ -172,9 +172,9 @@ static void spawn_shell(struct world *w, uint8_t job, const char *script)
 
 static void kill_job(struct world *w, uint8_t job, bool force)
 {
-	say(w, &(struct keeper_said){.word = KEEPER_KILL,
-				     .attempt = attempt_of(job),
-				     .kill = {.force = force, .why = "cancelled"}});
+	say(w, &(struct keeper_message){.type = KEEPER_KILL,
+					.attempt = attempt_of(job),
+					.kill = {.force = force, .reason = "cancelled"}});
 }
 
 /* A job says through this that it stands: opening for reading returns when it has opened for writing, and the end of
@@ -225,11 +225,12 @@ static int tear_down(void **state)
 	char command[128];
 
 	kill(w->keeper, SIGTERM);
-	say(w, &(struct keeper_said){.word = KEEPER_LIST}); /* every end once more, to be taken */
+	say(w,
+	    &(struct keeper_message){.type = KEEPER_LIST}); /* every end once more, to be taken */
 	while (w->fd >= 0 && hear(w))
-		if (w->heard.word == KEEPER_EXITED)
-			say(w,
-			    &(struct keeper_said){.word = KEEPER_ACK, .attempt = w->heard.attempt});
+		if (w->heard.type == KEEPER_EXITED)
+			say(w, &(struct keeper_message){.type = KEEPER_ACK,
+							.attempt = w->heard.attempt});
 	close(w->fd);
 	waitpid(w->keeper, NULL, 0); /* ours: we are the subreaper */
 	snprintf(command, sizeof(command), "rm -rf %s", w->root);

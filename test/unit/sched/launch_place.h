@@ -11,7 +11,7 @@
 struct place {
 	char root[64];
 	char directory[128], out[128], err[128];
-	struct controllers controllers;
+	struct cgroup_controllers controllers;
 	struct launcher *launcher;
 };
 
@@ -38,19 +38,19 @@ static void place_close(struct place *p)
 }
 
 /* A child there, that may begin whenever. */
-static struct spawn place_spawn(const struct place *p, const char *const *argv)
+static struct spawn_request place_spawn(const struct place *p, const char *const *argv)
 {
 	static const char *const env[] = {NULL};
 
-	return (struct spawn){.argv = argv,
-			      .env = env,
-			      .directory = p->directory,
-			      .user = "",
-			      .out = p->out,
-			      .err = p->err,
-			      .cgroup = "",
-			      .by_us = UINT64_MAX,
-			      .fresh = true};
+	return (struct spawn_request){.argv = argv,
+				      .env = env,
+				      .directory = p->directory,
+				      .user = "",
+				      .stdout_path = p->out,
+				      .stderr_path = p->err,
+				      .cgroup = "",
+				      .start_deadline_us = UINT64_MAX,
+				      .create_directory = true};
 }
 
 #endif

@@ -17,7 +17,7 @@ static inline struct world *open_world(uint64_t seed, uint32_t count, uint32_t s
 	struct world *w = world_open(seed, count, schedulers);
 
 	if (change_every_ms > 0)
-		w->base.change_every_ms = change_every_ms;
+		w->base.change_interval_ms = change_every_ms;
 	w->node[0].founder = true;
 	return w;
 }
@@ -67,7 +67,7 @@ static inline bool votes(const struct world *w, uint32_t node)
 {
 	uint32_t at = voters_find_node(set(w), w->node[node].id);
 
-	return at != VOTERS_NONE && set(w)->seat[at].votes;
+	return at != VOTERS_NONE && set(w)->members[at].votes;
 }
 
 #endif

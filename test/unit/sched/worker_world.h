@@ -93,7 +93,7 @@ static void queue(struct world *w, const struct event *e, struct bytes body)
 	if (w->keeper_late && e->kind == EVENT_KEEPER) {
 		must(w->lates < QUEUE_MAX);
 		buffer_init(&w->late[w->lates], FRAME_MAX);
-		must(buffer_add(&w->late[w->lates++], body) == OK);
+		must(buffer_append(&w->late[w->lates++], body) == OK);
 		return;
 	}
 	uint32_t i = w->last++ % QUEUE_MAX;
@@ -101,7 +101,7 @@ static void queue(struct world *w, const struct event *e, struct bytes body)
 	must(w->last - w->first < QUEUE_MAX);
 	w->queue[i] = *e;
 	buffer_init(&w->body[i], FRAME_MAX);
-	must(buffer_add(&w->body[i], body) == OK);
+	must(buffer_append(&w->body[i], body) == OK);
 }
 
 static struct file *file_find(struct world *w, const char *name)
@@ -141,7 +141,7 @@ static enum err disk_read(void *with, const char *name, struct buffer *out)
 {
 	struct file *f = file_find(with, name);
 
-	return f == NULL ? ERR_NOT_FOUND : buffer_add(out, buffer_bytes(&f->bytes));
+	return f == NULL ? ERR_NOT_FOUND : buffer_append(out, buffer_bytes(&f->bytes));
 }
 
 static enum err disk_list(void *with, const char *directory,
@@ -196,13 +196,13 @@ static void keeper_does(struct world *w)
 			      f->send.body);
 		} else if (f->kind == EFFECT_SPAWN) {
 			snprintf(w->directory, sizeof(w->directory), "%s", f->spawn.directory);
-			if (f->spawn.fresh && !strstr(w->directory, "/work") &&
-			    !make_home(w, f->spawn.goes_on)) {
+			if (f->spawn.create_directory && !strstr(w->directory, "/work") &&
+			    !make_home(w, f->spawn.require_directory)) {
 				back[count++] =
 					(struct event){.kind = EVENT_SPAWNED,
 						       .spawned = {.token = f->spawn.token,
 								   .err = ERR_IO,
-								   .why = KEEPER_WHY_DIRECTORY}};
+								   .reason = KEEPER_WHY_DIRECTORY}};
 				continue;
 			}
 			w->spawns++;
@@ -251,8 +251,8 @@ static void to_keeper(struct world *w, struct bytes body)
 {
 	struct event e = {.kind = EVENT_AGENT};
 
-	if (body.len == 0) {                        /* it is let go */
-		must(keeper_count(w->keeper) == 0); /* so it ends */
+	if (body.len == 0) {                                /* it is let go */
+		must(keeper_attempt_count(w->keeper) == 0); /* so it ends */
 		keeper_close(w->keeper);
 		w->keeper = NULL;
 		return;
@@ -261,7 +261,7 @@ static void to_keeper(struct world *w, struct bytes body)
 		w->keepers++;
 		w->keeper = keeper_open(&(struct keeper_config){.now_us = w->now_us,
 								.cgroup = "",
-								.can_hold = w->can_hold,
+								.capabilities = w->can_hold,
 								.self_test = w->self_test});
 		e.agent.up = true;
 		keeper_gets(w, &e);
@@ -288,21 +288,21 @@ static void read_for(struct world *w, const struct effect *f)
 	struct file *file = file_find(w, f->disk.file);
 	struct event e = {.kind = EVENT_READ, .read.token = f->disk.token};
 	struct bytes all = file == NULL ? BYTES("") : buffer_bytes(&file->bytes);
-	size_t at = f->disk.at < all.len ? (size_t)f->disk.at : all.len;
+	size_t at = f->disk.offset < all.len ? (size_t)f->disk.offset : all.len;
 	size_t len = all.len - at < f->disk.len ? all.len - at : f->disk.len;
 
 	e.read.err = file == NULL ? ERR_NOT_FOUND : OK;
-	e.read.room = f->disk.len == 0 ? w->room : 0;
-	queue(w, &e, bytes_of(all.at + at, len));
+	e.read.free_bytes = f->disk.len == 0 ? w->room : 0;
+	queue(w, &e, bytes_of(all.data + at, len));
 }
 
 static void note_serial(struct world *w, const struct said *s)
 {
-	struct attach a;
+	struct attach_request a;
 
 	if (s->type != FRAME_ATTACH)
 		return;
-	must(attach_get(buffer_bytes(&s->body), &a) == OK);
+	must(attach_request_decode(buffer_bytes(&s->body), &a) == OK);
 	w->serial[s->to.b[0]] = a.serial;
 }
 
@@ -311,10 +311,10 @@ static void write_over(struct file *file, const struct effect *f)
 {
 	size_t len = f->disk.body.len, more = len > file->bytes.len ? len - file->bytes.len : 0;
 
-	must(f->disk.at == 0);
-	must(buffer_room(&file->bytes, more) != NULL);
+	must(f->disk.offset == 0);
+	must(buffer_reserve(&file->bytes, more) != NULL);
 	file->bytes.len += more;
-	memcpy(file->bytes.at, f->disk.body.at, len);
+	memcpy(file->bytes.data, f->disk.body.data, len);
 }
 
 static void worker_does(struct world *w)
@@ -322,31 +322,31 @@ static void worker_does(struct world *w)
 	for (size_t i = 0; i < outbox_count(w->outbox); i++) {
 		const struct effect *f = outbox_at(w->outbox, i);
 
-		if (f->kind == EFFECT_POST) {
+		if (f->kind == EFFECT_FRAME) {
 			must(w->posts < POSTS_MAX);
 			struct said *s = &w->post[w->posts++];
-			*s = (struct said){.to = f->post.peer.id,
-					   .type = f->post.type,
-					   .request = f->post.request};
+			*s = (struct said){.to = f->frame.peer.id,
+					   .type = f->frame.type,
+					   .request = f->frame.request_id};
 			buffer_init(&s->body, FRAME_MAX);
-			must(buffer_add(&s->body, f->post.body) == OK);
+			must(buffer_append(&s->body, f->frame.body) == OK);
 			note_serial(w, s);
 		} else if (f->kind == EFFECT_PUT) {
 			struct file *file = file_make(w, f->disk.file);
 			buffer_clear(&file->bytes);
-			must(buffer_add(&file->bytes, f->disk.body) == OK);
+			must(buffer_append(&file->bytes, f->disk.body) == OK);
 			w->synced += !f->disk.lazy;
 			complete(w, f->disk.token);
 		} else if (f->kind == EFFECT_APPEND) {
 			write_over(file_make(w, f->disk.file), f);
 		} else if (f->kind == EFFECT_SYNC) {
 			complete(w, f->disk.token);
-		} else if (f->kind == EFFECT_EMPTY) {
+		} else if (f->kind == EFFECT_CLEAR_DIR) {
 			snprintf(w->emptied, sizeof(w->emptied), "%s", f->disk.file);
-		} else if (f->kind == EFFECT_DROP) {
+		} else if (f->kind == EFFECT_REMOVE) {
 			file_drop(w, f->disk.file);
 			complete(w, f->disk.token);
-		} else if (f->kind == EFFECT_UNLINK) {
+		} else if (f->kind == EFFECT_CLOSE_LINK) {
 			w->unlinks++;
 		} else if (f->kind == EFFECT_READ) {
 			read_for(w, f);
@@ -442,12 +442,12 @@ static void begin(struct world *w)
 	struct worker_config c = {.self = self,
 				  .boot = 1,
 				  .seed = 3,
-				  .offers = true,
+				  .accepting = true,
 				  .slots = 2,
 				  .lease_ms = LEASE_MS,
 				  .kill_after_ms = 1000,
-				  .root = "/data"};
-	struct disk disk = {.self = w, .read = disk_read, .list = disk_list};
+				  .data_dir = "/data"};
+	struct disk_reader disk = {.self = w, .read = disk_read, .list = disk_list};
 	char why[200];
 
 	memset(c.machine_boot, w->machine_boot, sizeof(c.machine_boot));
@@ -462,7 +462,7 @@ static struct world *world_make(void)
 	must(w != NULL);
 	w->now_us = 100 * SECOND;
 	w->pid = 100;
-	w->can_hold = HOLDS_MEMORY | HOLDS_SECRETS;
+	w->can_hold = EXEC_CAP_MEMORY | EXEC_CAP_SECRETS;
 	w->outbox = outbox_open();
 	w->keeper_outbox = outbox_open();
 	begin(w);
@@ -529,12 +529,12 @@ static struct fence fence_of(uint64_t term)
 
 static void meet(struct world *w, struct id who, const char *name)
 {
-	struct facts f = {
+	struct node_info f = {
 		.id = who, .roles = ROLE_SCHEDULER, .addr = addr_v4(10, 0, 0, who.b[0], 81)};
 	struct event e = {
-		.kind = EVENT_TELL,
-		.tell = {.kind = TELL_MEMBER,
-			 .member = {.view = VIEW_ALL, .state = MEMBER_ALIVE, .facts = &f}}};
+		.kind = EVENT_NOTIFICATION,
+		.notification = {.kind = NOTIFY_MEMBER,
+				 .member = {.view = VIEW_ALL, .state = MEMBER_ALIVE, .info = &f}}};
 
 	snprintf(f.name, sizeof(f.name), "%s", name);
 	step(w, &e);
@@ -547,7 +547,7 @@ static void frame(struct world *w, struct id from, uint8_t type, struct buffer *
 				.frame = {.peer = {.id = from, .link = from.b[0]},
 					  .purpose = PURPOSE_RPC,
 					  .type = type,
-					  .request = 5,
+					  .request_id = 5,
 					  .body = buffer_bytes(body)}});
 	buffer_fini(body);
 	settle(w);
@@ -563,12 +563,12 @@ static void frame(struct world *w, struct id from, uint8_t type, struct buffer *
 
 static void say_attached(struct world *w, struct id from, uint64_t term)
 {
-	SAY(w, from, FRAME_ATTACHED, attached_put,
-	    &(struct attached){.fence = fence_of(term),
-			       .serial = w->serial[from.b[0]],
-			       .accepted = true,
-			       .registered = true,
-			       .lease_ms = LEASE_MS});
+	SAY(w, from, FRAME_ATTACH_RESPONSE, attach_response_encode,
+	    &(struct attach_response){.fence = fence_of(term),
+				      .serial = w->serial[from.b[0]],
+				      .accepted = true,
+				      .registered = true,
+				      .lease_ms = LEASE_MS});
 }
 
 static const struct said *last_post(struct world *w, uint8_t type)
@@ -590,13 +590,14 @@ static uint32_t count_posts(struct world *w, uint8_t type)
 
 static void say_lease(struct world *w, struct id from, uint64_t term)
 {
-	struct lease_ask ask;
-	const struct said *s = last_post(w, FRAME_LEASE_ASK);
+	struct lease_request ask;
+	const struct said *s = last_post(w, FRAME_LEASE_REQUEST);
 
 	must(s != NULL);
-	must(lease_ask_get(buffer_bytes(&s->body), &ask) == OK);
-	SAY(w, from, FRAME_LEASE, lease_put,
-	    &(struct lease){.fence = fence_of(term), .sent_us = ask.sent_us, .lease_ms = LEASE_MS});
+	must(lease_request_decode(buffer_bytes(&s->body), &ask) == OK);
+	SAY(w, from, FRAME_LEASE, lease_grant_encode,
+	    &(struct lease_grant){
+		    .fence = fence_of(term), .sent_us = ask.sent_us, .lease_ms = LEASE_MS});
 }
 
 static struct attempt job(uint8_t number)
@@ -606,50 +607,53 @@ static struct attempt job(uint8_t number)
 
 static void say_order(struct world *w, struct id from, uint64_t term, uint8_t number)
 {
-	SAY(w, from, FRAME_ORDER, order_put,
-	    &(struct order){.fence = fence_of(term),
-			    .serial = w->serial[from.b[0]],
-			    .attempt = job(number),
-			    .command = BYTES("\x91\xa4true"),
-			    .env = BYTES("\x91\xa3"
-					 "A=1")});
+	SAY(w, from, FRAME_ASSIGNMENT, assignment_encode,
+	    &(struct assignment){.fence = fence_of(term),
+				 .serial = w->serial[from.b[0]],
+				 .attempt = job(number),
+				 .command = BYTES("\x91\xa4true"),
+				 .env = BYTES("\x91\xa3"
+					      "A=1")});
 }
 
 static void say_end(struct world *w, struct id from, uint64_t term, uint8_t number)
 {
-	SAY(w, from, FRAME_END, end_put,
-	    &(struct end){.fence = fence_of(term), .attempt = job(number), .why = "cancelled"});
+	SAY(w, from, FRAME_END_ATTEMPT, kill_request_encode,
+	    &(struct kill_request){
+		    .fence = fence_of(term), .attempt = job(number), .reason = "cancelled"});
 }
 
 static void say_reported(struct world *w, struct id from, uint64_t term, uint8_t number)
 {
-	SAY(w, from, FRAME_REPORTED, reported_put,
-	    &(struct reported){.fence = fence_of(term), .attempt = job(number)});
+	SAY(w, from, FRAME_REPORT_ACK, report_ack_encode,
+	    &(struct report_ack){.fence = fence_of(term), .attempt = job(number)});
 }
 
 static void say_direct(struct world *w, struct id from, uint64_t term)
 {
-	SAY(w, from, FRAME_DIRECT, direct_put, &(struct direct){.fence = fence_of(term)});
+	SAY(w, from, FRAME_ANNOUNCE, director_announce_encode,
+	    &(struct director_announce){.fence = fence_of(term)});
 }
 
-static struct attach last_attach(struct world *w)
+static struct attach_request last_attach(struct world *w)
 {
-	struct attach a;
+	struct attach_request a;
 	const struct said *s = last_post(w, FRAME_ATTACH);
 
 	must(s != NULL);
-	must(attach_get(buffer_bytes(&s->body), &a) == OK);
+	must(attach_request_decode(buffer_bytes(&s->body), &a) == OK);
 	return a;
 }
 
 /* The last report of a job; kind -1: none. */
-static int reported_kind(struct world *w, uint8_t number, struct report *out)
+static int reported_kind(struct world *w, uint8_t number, struct attempt_report *out)
 {
 	for (uint32_t i = w->posts; i > 0; i--) {
 		const struct said *s = &w->post[i - 1];
 
-		if (s->type == FRAME_REPORT && report_get(buffer_bytes(&s->body), out) == OK &&
-		    attempt_same(out->attempt, job(number)))
+		if (s->type == FRAME_REPORT &&
+		    attempt_report_decode(buffer_bytes(&s->body), out) == OK &&
+		    attempt_equal(out->attempt, job(number)))
 			return (int)out->kind;
 	}
 	return -1;
@@ -667,8 +671,8 @@ static void child_writes(struct world *w, const char *file, struct bytes more)
 {
 	struct buffer *all = &file_make(w, file)->bytes;
 
-	must(buffer_add(all, more) == OK);
-	keeper_gets(w, &(struct event){.kind = EVENT_WROTE,
+	must(buffer_append(all, more) == OK);
+	keeper_gets(w, &(struct event){.kind = EVENT_CHILD_OUTPUT,
 				       .exited = {.pid = w->pid, .out_size = all->len}});
 	settle(w);
 }

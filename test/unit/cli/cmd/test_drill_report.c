@@ -20,24 +20,24 @@ static struct buffer sheet_of(const struct line *lines, size_t count)
 {
 	static const char *const names[] = {"ID",   "NAME",     "STATE", "ATTEMPT",
 					    "CODE", "+UNKNOWN", NULL};
-	struct sheet s;
+	struct listing_builder s;
 	struct buffer b;
 
-	sheet_init(&s, names, 64u << 10);
+	listing_init(&s, names, 64u << 10);
 	for (size_t i = 0; i < count; i++) {
-		sheet_text(&s, lines[i].id);
-		sheet_text(&s, "");
-		sheet_text(&s, lines[i].state);
-		sheet_u64(&s, lines[i].attempt);
+		listing_text(&s, lines[i].id);
+		listing_text(&s, "");
+		listing_text(&s, lines[i].state);
+		listing_u64(&s, lines[i].attempt);
 		if (lines[i].code < 0)
-			sheet_nil(&s);
+			listing_nil(&s);
 		else
-			sheet_u64(&s, (uint64_t)lines[i].code);
-		sheet_bool(&s, strstr(lines[i].state, "(unknown)") != NULL);
+			listing_u64(&s, (uint64_t)lines[i].code);
+		listing_bool(&s, strstr(lines[i].state, "(unknown)") != NULL);
 	}
 	buffer_init(&b, 64u << 10);
-	must(sheet_put(&s, &b) == OK);
-	sheet_fini(&s);
+	must(listing_encode(&s, &b) == OK);
+	listing_fini(&s);
 	return b;
 }
 
@@ -51,10 +51,12 @@ static struct bytes look(void *with, const char *id)
 	return buffer_bytes(&elsewhere);
 }
 
-static struct tally tally(const struct line *before, size_t n, const struct line *after, size_t m)
+static struct drill_report tally(const struct line *before, size_t n, const struct line *after,
+				 size_t m)
 {
 	struct buffer was = sheet_of(before, n), is = sheet_of(after, m);
-	struct tally t = tally_of(buffer_bytes(&was), buffer_bytes(&is), look, NULL);
+	struct drill_report t =
+		drill_report_build(buffer_bytes(&was), buffer_bytes(&is), look, NULL);
 
 	buffer_fini(&was);
 	buffer_fini(&is);
@@ -65,10 +67,10 @@ static const struct line one[] = {{"a", "executing", 1, -1}};
 
 static void what_is_no_listing_counts_nothing(void **state)
 {
-	struct tally t = tally_of(BYTES("\xff"), BYTES(""), look, NULL);
+	struct drill_report t = drill_report_build(BYTES("\xff"), BYTES(""), look, NULL);
 
 	(void)state;
-	assert_int_equal(t.ran_on + t.lost + t.twice + t.unknown, 0);
+	assert_int_equal(t.survived + t.lost + t.restarted + t.unknown, 0);
 }
 
 static void one_that_nobody_knows_any_more_is_lost(void **state)
@@ -81,10 +83,10 @@ static void one_that_a_full_listing_leaves_out_is_asked_for(void **state)
 {
 	(void)state;
 	elsewhere = sheet_of(one, 1);
-	struct tally t = tally(one, 1, NULL, 0);
+	struct drill_report t = tally(one, 1, NULL, 0);
 	buffer_fini(&elsewhere);
 	assert_int_equal(t.lost, 0);
-	assert_int_equal(t.ran_on, 1);
+	assert_int_equal(t.survived, 1);
 }
 
 static void one_that_was_given_up_is_lost_and_one_that_failed_by_itself_is_not(void **state)
@@ -94,7 +96,7 @@ static void one_that_was_given_up_is_lost_and_one_that_failed_by_itself_is_not(v
 	(void)state;
 	assert_int_equal(tally(one, 1, given_up, 1).lost, 1);
 	assert_int_equal(tally(one, 1, failed, 1).lost, 0);
-	assert_int_equal(tally(one, 1, failed, 1).ran_on, 1);
+	assert_int_equal(tally(one, 1, failed, 1).survived, 1);
 }
 
 static void one_that_begins_again_counts_twice(void **state)
@@ -104,9 +106,9 @@ static void one_that_begins_again_counts_twice(void **state)
 			  first[] = {{"a", "executing", 1, -1}};
 
 	(void)state;
-	assert_int_equal(tally(one, 1, again, 1).twice, 1);
-	assert_int_equal(tally(one, 1, queued, 1).twice, 1); /* it ran, and waits anew */
-	assert_int_equal(tally(queued, 1, first, 1).twice, 0);
+	assert_int_equal(tally(one, 1, again, 1).restarted, 1);
+	assert_int_equal(tally(one, 1, queued, 1).restarted, 1); /* it ran, and waits anew */
+	assert_int_equal(tally(queued, 1, first, 1).restarted, 0);
 }
 
 static void one_whose_worker_is_not_back_is_not_yet_known(void **state)
@@ -115,7 +117,7 @@ static void one_whose_worker_is_not_back_is_not_yet_known(void **state)
 
 	(void)state;
 	assert_int_equal(tally(one, 1, unknown, 1).unknown, 1);
-	assert_int_equal(tally(unknown, 1, one, 1).ran_on, 1);
+	assert_int_equal(tally(unknown, 1, one, 1).survived, 1);
 }
 
 static void each_is_counted_once_whatever_the_order(void **state)
@@ -129,11 +131,11 @@ static void each_is_counted_once_whatever_the_order(void **state)
 				     {"c", "executing", 1, -1},
 				     {"b", "executing", 2, -1},
 				     {"a", "executing", 1, -1}};
-	struct tally t = tally(before, 4, after, 5);
+	struct drill_report t = tally(before, 4, after, 5);
 
 	(void)state;
-	assert_int_equal(t.ran_on, 3);
-	assert_int_equal(t.lost + t.twice + t.unknown, 0);
+	assert_int_equal(t.survived, 3);
+	assert_int_equal(t.lost + t.restarted + t.unknown, 0);
 }
 
 int main(void)

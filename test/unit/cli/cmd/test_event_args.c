@@ -8,7 +8,7 @@
 #include "cli/cmd/event_args.h"
 #include "core/proto/rpc.h"
 
-static struct typed t;
+static struct event_args t;
 
 static int typed(int query, ...)
 {
@@ -20,7 +20,7 @@ static int typed(int query, ...)
 	while ((words[count] = va_arg(list, char *)))
 		count++;
 	va_end(list);
-	return typed_read(&t, query, count, words);
+	return event_args_read(&t, query, count, words);
 }
 
 static void what_makes_no_sense_is_refused(void **state)
@@ -40,24 +40,24 @@ static void what_makes_no_sense_is_refused(void **state)
 static void words_behind_the_name_are_its_text(void **state)
 {
 	(void)state;
-	assert_int_equal(typed(false, "deploy", "1.4", "begins", NULL), EXIT_GOOD);
-	assert_true(bytes_same(t.is.name, BYTES("deploy")));
-	assert_true(bytes_same(t.is.text, BYTES("1.4 begins")));
-	assert_false(notice_is_query(&t.is));
-	assert_int_equal(typed(false, "deploy", "--", "--all", NULL), EXIT_GOOD);
-	assert_true(bytes_same(t.is.text, BYTES("--all")));
+	assert_int_equal(typed(false, "deploy", "1.4", "begins", NULL), EXIT_OK);
+	assert_true(bytes_equal(t.event.name, BYTES("deploy")));
+	assert_true(bytes_equal(t.event.payload, BYTES("1.4 begins")));
+	assert_false(user_event_is_query(&t.event));
+	assert_int_equal(typed(false, "deploy", "--", "--all", NULL), EXIT_OK);
+	assert_true(bytes_equal(t.event.payload, BYTES("--all")));
 }
 
 static void a_query_is_for_whom_it_names_and_waits(void **state)
 {
 	(void)state;
 	assert_int_equal(typed(true, "disk", "--on", "disk=ssd", "--on=zone!=a", "/srv", NULL),
-			 EXIT_GOOD);
-	assert_true(bytes_same(t.is.on, BYTES("disk=ssd,zone!=a")));
-	assert_true(bytes_same(t.is.text, BYTES("/srv")));
-	assert_int_equal(t.is.wait_ms, 5000);
-	assert_int_equal(typed(true, "disk", "--timeout=1500ms", NULL), EXIT_GOOD);
-	assert_int_equal(t.is.wait_ms, 1500);
+			 EXIT_OK);
+	assert_true(bytes_equal(t.event.selector, BYTES("disk=ssd,zone!=a")));
+	assert_true(bytes_equal(t.event.payload, BYTES("/srv")));
+	assert_int_equal(t.event.wait_ms, 5000);
+	assert_int_equal(typed(true, "disk", "--timeout=1500ms", NULL), EXIT_OK);
+	assert_int_equal(t.event.wait_ms, 1500);
 }
 
 int main(void)

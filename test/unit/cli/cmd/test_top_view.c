@@ -12,29 +12,30 @@
 #include "core/base/must.h"
 
 /* A listing of text; it lasts for the test. */
-static struct grid listing(struct buffer *packed, const char *const *names, const char *const *cell)
+static struct table listing(struct buffer *packed, const char *const *names,
+			    const char *const *cell)
 {
-	struct sheet s;
-	struct grid g;
+	struct listing_builder s;
+	struct table g;
 
 	buffer_init(packed, 64u << 10);
-	sheet_init(&s, names, 64u << 10);
+	listing_init(&s, names, 64u << 10);
 	for (; *cell; cell++)
-		sheet_text(&s, *cell);
-	must(sheet_put(&s, packed) == OK);
-	sheet_fini(&s);
-	must(grid_read(buffer_bytes(packed), &g) == OK);
+		listing_text(&s, *cell);
+	must(listing_encode(&s, packed) == OK);
+	listing_fini(&s);
+	must(table_decode(buffer_bytes(packed), &g) == OK);
 	return g;
 }
 
-static void assert_head(const struct glance *g, const char *expected)
+static void assert_head(const struct top_view *g, const char *expected)
 {
 	char *text;
 	size_t size;
 	FILE *to = open_memstream(&text, &size);
 
 	must(to);
-	glance_head(g, to);
+	top_view_print_summary(g, to);
 	fclose(to);
 	assert_string_equal(text, expected);
 	free(text);
@@ -42,7 +43,7 @@ static void assert_head(const struct glance *g, const char *expected)
 
 static void what_nobody_answered_is_not_made_up(void **state)
 {
-	const struct glance g = {0};
+	const struct top_view g = {0};
 
 	(void)state;
 	assert_head(&g, "who directs is not known here\n"
@@ -57,7 +58,7 @@ static const char *const director[] = {"DIRECTOR NAME", "STATE", "SINCE", "SURVI
 static void slots_of_who_is_away_do_not_count(void **state)
 {
 	struct buffer b[3];
-	struct glance g = {
+	struct top_view g = {
 		.members = listing(&b[0], members,
 				   (const char *const[]){"1", "a", "worker", "alive", "2", "b",
 							 "worker", "dead", NULL}),
@@ -72,9 +73,9 @@ static void slots_of_who_is_away_do_not_count(void **state)
 	(void)state;
 	assert_head(&g, "s directs since noon: coupled, survives 1\n"
 			"1 of 2 nodes alive; 1 of 2 slots used\n");
-	grid_fini(&g.members);
-	grid_fini(&g.workers);
-	grid_fini(&g.director);
+	table_fini(&g.members);
+	table_fini(&g.workers);
+	table_fini(&g.director);
 	for (int i = 0; i < 3; i++)
 		buffer_fini(&b[i]);
 }
@@ -84,7 +85,7 @@ static void a_node_is_put_together_from_all_listings(void **state)
 	static const char *const expected[] = {"a", "director", "alive", "-",         "-",   "-",
 					       "b", "worker",   "alive", "connected", "1/2", "0s"};
 	struct buffer b[4];
-	struct glance g = {
+	struct top_view g = {
 		.members = listing(&b[0], members,
 				   (const char *const[]){"1", "a", "scheduler", "alive", "2", "b",
 							 "worker", "alive", "3", "c", "worker",
@@ -95,26 +96,26 @@ static void a_node_is_put_together_from_all_listings(void **state)
 				    (const char *const[]){"a", "coupled", "noon", "survives 1", "1",
 							  "director", NULL}),
 	};
-	struct sheet s;
-	struct grid nodes;
+	struct listing_builder s;
+	struct table nodes;
 	char text[32];
 
 	(void)state;
-	sheet_init(&s, glance_columns, 64u << 10);
+	listing_init(&s, top_view_columns, 64u << 10);
 	buffer_init(&b[3], 64u << 10);
-	glance_nodes(&g, 2, &s);
-	assert_int_equal(sheet_put(&s, &b[3]), OK);
-	assert_int_equal(grid_read(buffer_bytes(&b[3]), &nodes), OK);
-	assert_int_equal(nodes.rows, 2);
+	top_view_list_nodes(&g, 2, &s);
+	assert_int_equal(listing_encode(&s, &b[3]), OK);
+	assert_int_equal(table_decode(buffer_bytes(&b[3]), &nodes), OK);
+	assert_int_equal(nodes.row_count, 2);
 	for (uint32_t i = 0; i < 12; i++) {
-		grid_cell_text(&nodes.cell[i], text, sizeof(text));
+		table_cell_text(&nodes.cells[i], text, sizeof(text));
 		assert_string_equal(text, expected[i]);
 	}
-	sheet_fini(&s);
-	grid_fini(&nodes);
-	grid_fini(&g.members);
-	grid_fini(&g.workers);
-	grid_fini(&g.director);
+	listing_fini(&s);
+	table_fini(&nodes);
+	table_fini(&g.members);
+	table_fini(&g.workers);
+	table_fini(&g.director);
 	for (int i = 0; i < 4; i++)
 		buffer_fini(&b[i]);
 }

@@ -16,7 +16,8 @@
 #include "core/proto/rpc.h"
 
 /* What `with` prints on stdout, and its exit code. */
-static int printed(int (*with)(enum show_form form), enum show_form form, char *out, size_t size)
+static int printed(int (*with)(enum output_format form), enum output_format form, char *out,
+		   size_t size)
 {
 	int ends[2], was = dup(STDOUT_FILENO);
 
@@ -34,34 +35,34 @@ static int printed(int (*with)(enum show_form form), enum show_form form, char *
 	return code;
 }
 
-static int one_is_bad(enum show_form form)
+static int one_is_bad(enum output_format form)
 {
 	struct findings f;
 
 	findings_init(&f, form);
-	finding_good(&f, "keys", "cluster %s", "blue");
-	finding_bad(&f, "node", "start it", "it does not run");
-	finding_unknown(&f, "director", "nobody to ask");
-	return findings_end(&f);
+	finding_ok(&f, "keys", "cluster %s", "blue");
+	finding_failed(&f, "node", "start it", "it does not run");
+	finding_skipped(&f, "director", "nobody to ask");
+	return findings_finish(&f);
 }
 
-static int none_is_bad(enum show_form form)
+static int none_is_bad(enum output_format form)
 {
 	struct findings f;
 
 	findings_init(&f, form);
-	finding_good(&f, "keys", "cluster %s", "blue");
-	finding_unknown(&f, "director", "nobody to ask");
-	return findings_end(&f);
+	finding_ok(&f, "keys", "cluster %s", "blue");
+	finding_skipped(&f, "director", "nobody to ask");
+	return findings_finish(&f);
 }
 
-static int a_name_drives_the_terminal(enum show_form form)
+static int a_name_drives_the_terminal(enum output_format form)
 {
 	struct findings f;
 
 	findings_init(&f, form);
-	finding_bad(&f, "h\033[2J", "\033c", "\033]0;x\007");
-	return findings_end(&f);
+	finding_failed(&f, "h\033[2J", "\033c", "\033]0;x\007");
+	return findings_finish(&f);
 }
 
 static void one_bad_line_is_exit_code_1_and_has_its_fix(void **state)
@@ -69,7 +70,7 @@ static void one_bad_line_is_exit_code_1_and_has_its_fix(void **state)
 	char out[1024];
 
 	(void)state;
-	assert_int_equal(printed(one_is_bad, SHOW_TABLE, out, sizeof(out)), EXIT_OTHER);
+	assert_int_equal(printed(one_is_bad, FORMAT_TABLE, out, sizeof(out)), EXIT_ERROR);
 	assert_string_equal(out, "keys                        ok: cluster blue\n"
 				 "node                        it does not run           start it\n"
 				 "director                    not checked: nobody to ask\n");
@@ -80,7 +81,7 @@ static void what_could_not_be_checked_is_no_fault(void **state)
 	char out[1024];
 
 	(void)state;
-	assert_int_equal(printed(none_is_bad, SHOW_TABLE, out, sizeof(out)), EXIT_GOOD);
+	assert_int_equal(printed(none_is_bad, FORMAT_TABLE, out, sizeof(out)), EXIT_OK);
 }
 
 static void programs_read_true_false_and_null(void **state)
@@ -88,7 +89,7 @@ static void programs_read_true_false_and_null(void **state)
 	char out[1024];
 
 	(void)state;
-	assert_int_equal(printed(one_is_bad, SHOW_JSONL, out, sizeof(out)), EXIT_OTHER);
+	assert_int_equal(printed(one_is_bad, FORMAT_JSONL, out, sizeof(out)), EXIT_ERROR);
 	assert_non_null(strstr(out, "\"check\":\"keys\",\"ok\":true,"));
 	assert_non_null(strstr(out, "\"check\":\"node\",\"ok\":false,\"state\":\"it does not run\","
 				    "\"fix\":\"start it\""));
@@ -100,7 +101,7 @@ static void what_comes_from_elsewhere_can_not_drive_a_terminal(void **state)
 	char out[1024];
 
 	(void)state;
-	(void)printed(a_name_drives_the_terminal, SHOW_TABLE, out, sizeof(out));
+	(void)printed(a_name_drives_the_terminal, FORMAT_TABLE, out, sizeof(out));
 	assert_null(strchr(out, '\033'));
 	assert_null(strchr(out, '\007'));
 }
@@ -110,9 +111,9 @@ static void a_sentence_is_cut_before_what_helps(void **state)
 	char two[] = "/etc/x: permission denied: run as root", none[] = "a:b";
 
 	(void)state;
-	assert_string_equal(finding_cut(two), "run as root");
+	assert_string_equal(finding_split_fix(two), "run as root");
 	assert_string_equal(two, "/etc/x: permission denied");
-	assert_string_equal(finding_cut(none), "");
+	assert_string_equal(finding_split_fix(none), "");
 	assert_string_equal(none, "a:b");
 }
 

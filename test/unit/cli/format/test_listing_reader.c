@@ -12,7 +12,7 @@
 
 struct listing {
 	struct buffer packed;
-	struct grid grid;
+	struct table grid;
 };
 
 /* Rows of id, state, since_s, incarnation: "a alive 3 1". */
@@ -20,9 +20,9 @@ static void list(struct listing *l, const char *const *rows, bool ids)
 {
 	const char *const names[] = {ids ? "id" : "target", "state", "since_s", "+incarnation",
 				     NULL};
-	struct sheet s;
+	struct listing_builder s;
 
-	sheet_init(&s, names, 4096);
+	listing_init(&s, names, 4096);
 	for (; *rows; rows++) {
 		char cell[4][16];
 
@@ -30,19 +30,19 @@ static void list(struct listing *l, const char *const *rows, bool ids)
 			sscanf(*rows, "%15s %15s %15s %15s", cell[0], cell[1], cell[2], cell[3]),
 			4);
 		for (int i = 0; i < 4; i++)
-			sheet_text(&s, cell[i]);
+			listing_text(&s, cell[i]);
 	}
 	buffer_init(&l->packed, 4096);
-	assert_int_equal(sheet_put(&s, &l->packed), OK);
-	assert_int_equal(grid_read(buffer_bytes(&l->packed), &l->grid), OK);
-	sheet_fini(&s);
+	assert_int_equal(listing_encode(&s, &l->packed), OK);
+	assert_int_equal(table_decode(buffer_bytes(&l->packed), &l->grid), OK);
+	listing_fini(&s);
 }
 
-static void note(void *with, enum grid_change change, const struct grid *g, uint32_t row)
+static void note(void *with, enum table_change change, const struct table *g, uint32_t row)
 {
 	char *said = with, id[16];
 
-	(void)grid_cell_text(grid_cell(g, row, 0), id, sizeof(id));
+	(void)table_cell_text(table_cell(g, row, 0), id, sizeof(id));
 	snprintf(said + strlen(said), 64 - strlen(said), "%c%s ", "+~-"[change], id);
 }
 
@@ -54,10 +54,10 @@ static void differ(const char *const *before, const char *const *now, bool ids, 
 
 	list(&a, before, ids);
 	list(&b, now, ids);
-	grid_compare(&a.grid, &b.grid, wide, note, said);
+	table_diff(&a.grid, &b.grid, wide, note, said);
 	assert_string_equal(said, wanted);
-	grid_fini(&a.grid);
-	grid_fini(&b.grid);
+	table_fini(&a.grid);
+	table_fini(&b.grid);
 	buffer_fini(&a.packed);
 	buffer_fini(&b.packed);
 }
@@ -95,28 +95,28 @@ static void without_an_id_one_that_differs_is_another(void **state)
 static void a_sheet_cut_short_is_refused(void **state)
 {
 	struct listing a;
-	struct grid g;
+	struct table g;
 
 	(void)state;
 	list(&a, first, true);
 	for (size_t len = 0; len < a.packed.len; len++)
-		assert_int_not_equal(grid_read(bytes_of(a.packed.at, len), &g), OK);
-	grid_fini(&a.grid);
+		assert_int_not_equal(table_decode(bytes_of(a.packed.data, len), &g), OK);
+	table_fini(&a.grid);
 	buffer_fini(&a.packed);
 }
 
 static uint32_t namer_of(const char *const *columns)
 {
 	struct listing l;
-	struct sheet s;
+	struct listing_builder s;
 
-	sheet_init(&s, columns, 4096);
+	listing_init(&s, columns, 4096);
 	buffer_init(&l.packed, 4096);
-	assert_int_equal(sheet_put(&s, &l.packed), OK);
-	sheet_fini(&s);
-	assert_int_equal(grid_read(buffer_bytes(&l.packed), &l.grid), OK);
-	uint32_t column = grid_namer(&l.grid);
-	grid_fini(&l.grid);
+	assert_int_equal(listing_encode(&s, &l.packed), OK);
+	listing_fini(&s);
+	assert_int_equal(table_decode(buffer_bytes(&l.packed), &l.grid), OK);
+	uint32_t column = table_name_column(&l.grid);
+	table_fini(&l.grid);
 	buffer_fini(&l.packed);
 	return column;
 }

@@ -16,15 +16,16 @@
 
 static void shown_as(struct bytes text, const char *json)
 {
-	struct cell cell = {.kind = CELL_TEXT, .text = text};
-	struct grid g = {.name = {BYTES("OUT")}, .columns = 1, .rows = 1, .cell = &cell};
+	struct listing_cell cell = {.kind = CELL_TEXT, .text = text};
+	struct table g = {
+		.names = {BYTES("OUT")}, .column_count = 1, .row_count = 1, .cells = &cell};
 	FILE *terminal = stdout;
 	char *got = NULL;
 	size_t len = 0;
 
 	stdout = open_memstream(&got, &len);
 	assert_non_null(stdout);
-	show_json_row(&g, 0);
+	render_json_row(&g, 0);
 	fclose(stdout);
 	stdout = terminal;
 	assert_string_equal(got, json);
@@ -44,7 +45,7 @@ static void json_is_whole_whatever_a_command_writes(void **state)
 }
 
 /* What a terminal of that width shows; 0: a pipe does. */
-static char *table_at(unsigned short columns, const struct grid *g)
+static char *table_at(unsigned short columns, const struct table *g)
 {
 	const struct winsize size = {.ws_row = 24, .ws_col = columns};
 	int master = posix_openpt(O_RDWR | O_NOCTTY), kept = dup(STDOUT_FILENO), fds[2];
@@ -61,7 +62,7 @@ static char *table_at(unsigned short columns, const struct grid *g)
 	dup2(slave, STDOUT_FILENO);
 	stdout = open_memstream(&got, &len);
 	assert_non_null(stdout);
-	show_grid(g, SHOW_TABLE, false);
+	render_table(g, FORMAT_TABLE, false);
 	fclose(stdout);
 	stdout = terminal;
 	dup2(kept, STDOUT_FILENO);
@@ -78,17 +79,17 @@ static char *table_at(unsigned short columns, const struct grid *g)
 
 static void a_table_that_is_too_wide_has_short_ids_that_differ(void **state)
 {
-	struct cell cell[] = {
+	struct listing_cell cell[] = {
 		{.kind = CELL_TEXT, .text = BYTES(ONE)},
 		{.kind = CELL_TEXT, .text = BYTES("gr\xc3\xbcn")},
 		{.kind = CELL_U64, .number = 7},
 		{.kind = CELL_TEXT, .text = BYTES("9ce67dc0-5b8c-4874-8082-69fd36674f48")},
 		{.kind = CELL_TEXT, .text = BYTES("blue")},
 		{.kind = CELL_U64, .number = 8}};
-	struct grid g = {.name = {BYTES("ID"), BYTES("NAME"), BYTES("CODE")},
-			 .columns = 3,
-			 .rows = 2,
-			 .cell = cell};
+	struct table g = {.names = {BYTES("ID"), BYTES("NAME"), BYTES("CODE")},
+			  .column_count = 3,
+			  .row_count = 2,
+			  .cells = cell};
 	char *got;
 
 	(void)state;
@@ -104,7 +105,7 @@ static void a_table_that_is_too_wide_has_short_ids_that_differ(void **state)
 	got = table_at(40, &g);
 	assert_non_null(strstr(got, "\n3ce67dc0-5b8c-48  gr"));
 	free(got);
-	g.cut = true;
+	g.truncate_lines = true;
 	got = table_at(21, &g);
 	assert_string_equal(got, "ID                NAM\n"
 				 "3ce67dc0-5b8c-48  gr\xc3\xbc\n"

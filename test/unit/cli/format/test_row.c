@@ -14,21 +14,21 @@
 static struct buffer two_rows(void)
 {
 	static const char *const names[] = {"name", "members", "+wide", "gone", NULL};
-	struct sheet s;
+	struct listing_builder s;
 	struct buffer b;
 
-	sheet_init(&s, names, 4096);
-	sheet_text(&s, "a");
-	sheet_u64(&s, 2);
-	sheet_bool(&s, true);
-	sheet_nil(&s);
-	sheet_text(&s, "b");
-	sheet_u64(&s, UINT64_MAX);
-	sheet_bool(&s, false);
-	sheet_nil(&s);
+	listing_init(&s, names, 4096);
+	listing_text(&s, "a");
+	listing_u64(&s, 2);
+	listing_bool(&s, true);
+	listing_nil(&s);
+	listing_text(&s, "b");
+	listing_u64(&s, UINT64_MAX);
+	listing_bool(&s, false);
+	listing_nil(&s);
 	buffer_init(&b, 4096);
-	must(sheet_put(&s, &b) == OK);
-	sheet_fini(&s);
+	must(listing_encode(&s, &b) == OK);
+	listing_fini(&s);
 	return b;
 }
 
@@ -89,15 +89,15 @@ static void every_kind_of_cell_is_read(void **state)
 
 static void only_what_is_nil_is_filled(void **state)
 {
-	const struct row_cell fill[] = {{"name", "c"}, {"gone", "here"}, {"gon", "x"}, {0}};
+	const struct row_default fill[] = {{"name", "c"}, {"gone", "here"}, {"gon", "x"}, {0}};
 	struct buffer b = two_rows(), out;
 	char text[32];
 
 	(void)state;
 	buffer_init(&out, 4096);
-	assert_int_not_equal(row_fill(BYTES("\xff"), fill, &out), OK);
+	assert_int_not_equal(row_fill_defaults(BYTES("\xff"), fill, &out), OK);
 	assert_int_equal(out.len, 0);
-	assert_int_equal(row_fill(buffer_bytes(&b), fill, &out), OK);
+	assert_int_equal(row_fill_defaults(buffer_bytes(&b), fill, &out), OK);
 	assert_true(row_text(buffer_bytes(&out), 0, "name", text, sizeof(text)));
 	assert_string_equal(text, "a");
 	assert_true(row_text(buffer_bytes(&out), 0, "gone", text, sizeof(text)));

@@ -37,10 +37,10 @@ static void a_line_in_pieces_is_one_line(void **state)
 
 	(void)state;
 	open_paper(&p);
-	buffer_init(&begun, MANY_LINE_MAX);
-	many_lines("a", &begun, BYTES("on"), p.to);
-	many_lines("a", &begun, BYTES("e\n\ntw"), p.to);
-	many_lines("a", &begun, BYTES("o"), p.to);
+	buffer_init(&begun, EXEC_LINE_MAX);
+	exec_output_lines("a", &begun, BYTES("on"), p.to);
+	exec_output_lines("a", &begun, BYTES("e\n\ntw"), p.to);
+	exec_output_lines("a", &begun, BYTES("o"), p.to);
 	buffer_fini(&begun);
 	assert_written(&p, "a: one\na: \n");
 }
@@ -52,27 +52,27 @@ static void a_last_line_without_an_end_gets_one(void **state)
 
 	(void)state;
 	open_paper(&p);
-	buffer_init(&begun, MANY_LINE_MAX);
-	many_last("a", &begun, p.to);
-	many_lines("a", &begun, BYTES("x"), p.to);
-	many_last("a", &begun, p.to);
-	many_last("a", &begun, p.to);
+	buffer_init(&begun, EXEC_LINE_MAX);
+	exec_output_flush("a", &begun, p.to);
+	exec_output_lines("a", &begun, BYTES("x"), p.to);
+	exec_output_flush("a", &begun, p.to);
+	exec_output_flush("a", &begun, p.to);
 	buffer_fini(&begun);
 	assert_written(&p, "a: x\n");
 }
 
 static void a_line_that_never_ends_is_broken(void **state)
 {
-	static char half[MANY_LINE_MAX / 2 + 1];
+	static char half[EXEC_LINE_MAX / 2 + 1];
 	struct buffer begun;
 	struct paper p;
 
 	(void)state;
 	memset(half, 'x', sizeof(half));
 	open_paper(&p);
-	buffer_init(&begun, MANY_LINE_MAX);
-	many_lines("a", &begun, bytes_of(half, sizeof(half)), p.to);
-	many_lines("a", &begun, bytes_of(half, sizeof(half)), p.to);
+	buffer_init(&begun, EXEC_LINE_MAX);
+	exec_output_lines("a", &begun, bytes_of(half, sizeof(half)), p.to);
+	exec_output_lines("a", &begun, bytes_of(half, sizeof(half)), p.to);
 	assert_int_equal(begun.len, sizeof(half));
 	buffer_fini(&begun);
 	fclose(p.to);
@@ -82,15 +82,15 @@ static void a_line_that_never_ends_is_broken(void **state)
 
 static void the_sum_names_who_failed_and_how(void **state)
 {
-	static const struct many nodes[] = {
+	static const struct exec_result nodes[] = {
 		{"a", 0, ""}, {"b", 125, "disconnected"}, {"c", 3, ""}, {"d", 0, ""}};
 	struct paper p;
 
 	(void)state;
 	open_paper(&p);
-	many_sum(nodes, 4, p.to);
-	many_sum(nodes, 1, p.to);
-	many_sum(nodes + 2, 2, p.to);
+	exec_output_summary(nodes, 4, p.to);
+	exec_output_summary(nodes, 1, p.to);
+	exec_output_summary(nodes + 2, 2, p.to);
 	assert_written(&p, "4 nodes: 2 ok, 2 failed: b (disconnected), c (exit 3)\n"
 			   "1 node: 1 ok\n"
 			   "2 nodes: 1 ok, 1 failed: c (exit 3)\n");

@@ -17,47 +17,47 @@ static const struct id job = {{1}}, node = {{2}};
 struct stand {
 	struct client client;
 	int node;
-	struct submit what;
-	struct many is;
-	struct errand errand;
+	struct submit_request what;
+	struct exec_result is;
+	struct exec_task errand;
 	struct buffer body;
 };
 
 static void answer(struct stand *s, uint64_t request, uint8_t code)
 {
-	const struct answer a = {.code = code, .body = buffer_bytes(&s->body)};
+	const struct rpc_response a = {.code = code, .body = buffer_bytes(&s->body)};
 
-	assert_true(errand_take(&s->errand, request, &a));
+	assert_true(exec_task_handle_response(&s->errand, request, &a));
 	buffer_clear(&s->body);
 }
 
 /* All of stdout comes with it, and of stderr nothing. */
 static void answer_news(struct stand *s, enum job_state state, const char *out, const char *err)
 {
-	const struct job_news news = {.job = job,
-				      .state = state,
-				      .worker = node,
-				      .number = 1,
-				      .steps = 1,
-				      .seen = 1,
-				      .out_size = strlen(out),
-				      .err_size = strlen(err),
-				      .out_tail = bytes_str(out)};
+	const struct job_status news = {.job = job,
+					.state = state,
+					.worker = node,
+					.attempt = 1,
+					.step_count = 1,
+					.cursor = 1,
+					.out_size = strlen(out),
+					.err_size = strlen(err),
+					.out_tail = bytes_str(out)};
 
-	assert_int_equal(job_news_put(&news, &s->body), OK);
-	answer(s, s->errand.asked, EXIT_GOOD);
+	assert_int_equal(job_status_encode(&news, &s->body), OK);
+	answer(s, s->errand.job_request_id, EXIT_OK);
 }
 
 static void answer_output(struct stand *s, struct bytes out, struct bytes err)
 {
-	const uint64_t *from = s->errand.wanted.from;
-	const struct output_piece piece = {.eof = true,
-					   .at = {from[STREAM_OUT], from[STREAM_ERR]},
+	const uint64_t *from = s->errand.output_request.offset;
+	const struct output_chunk piece = {.eof = true,
+					   .offset = {from[STREAM_OUT], from[STREAM_ERR]},
 					   .total = {out.len, err.len},
 					   .body = {out, err}};
 
-	assert_int_equal(output_piece_put(&piece, &s->body), OK);
-	answer(s, s->errand.output, EXIT_GOOD);
+	assert_int_equal(output_chunk_encode(&piece, &s->body), OK);
+	answer(s, s->errand.output_request_id, EXIT_OK);
 }
 
 static int begin(void **state)
@@ -65,25 +65,25 @@ static int begin(void **state)
 	static struct stand s;
 	static const char *const words[] = {"true"};
 	static struct buffer command;
-	const struct submitted done = {.job = job};
+	const struct submit_response done = {.job = job};
 	int pair[2];
 
 	must(socketpair(AF_UNIX, SOCK_STREAM, 0, pair) == 0);
-	s = (struct stand){.client = {.fd = pair[0], .next = 1}, .node = pair[1]};
+	s = (struct stand){.client = {.fd = pair[0], .next_request_id = 1}, .node = pair[1]};
 	buffer_init(&s.client.out, FRAME_MAX);
 	buffer_init(&s.body, FRAME_MAX);
 	buffer_init(&command, 256);
-	must(texts_put(words, 1, &command) == OK);
-	s.what.task.command = buffer_bytes(&command);
-	errand_init(&s.errand, &s.is, node, &s.what, true);
-	errand_ask(&s.errand, &s.client);
-	must(submitted_put(&done, &s.body) == OK);
-	answer(&s, s.errand.asked, EXIT_GOOD);
+	must(string_array_encode(words, 1, &command) == OK);
+	s.what.spec.command = buffer_bytes(&command);
+	exec_task_init(&s.errand, &s.is, node, &s.what, true);
+	exec_task_send(&s.errand, &s.client);
+	must(submit_response_encode(&done, &s.body) == OK);
+	answer(&s, s.errand.job_request_id, EXIT_OK);
 	buffer_fini(&command);
-	errand_ask(&s.errand, &s.client);
+	exec_task_send(&s.errand, &s.client);
 	answer_news(&s, JOB_EXECUTING, "", "");
-	errand_ask(&s.errand, &s.client);
-	must(s.errand.output != 0);
+	exec_task_send(&s.errand, &s.client);
+	must(s.errand.output_request_id != 0);
 	*state = &s;
 	return 0;
 }
@@ -92,7 +92,7 @@ static int end(void **state)
 {
 	struct stand *s = *state;
 
-	errand_fini(&s->errand);
+	exec_task_fini(&s->errand);
 	buffer_fini(&s->body);
 	client_close(&s->client);
 	close(s->node);
@@ -101,22 +101,22 @@ static int end(void **state)
 
 static void assert_kept(const struct stand *s, uint32_t stream, struct bytes text)
 {
-	assert_true(bytes_same(buffer_bytes(&s->errand.text[stream]), text));
+	assert_true(bytes_equal(buffer_bytes(&s->errand.output[stream]), text));
 }
 
 static void output_that_came_with_the_result_is_not_taken_again(void **state)
 {
 	struct stand *s = *state;
 
-	errand_ask(&s->errand, &s->client);
+	exec_task_send(&s->errand, &s->client);
 	answer_news(s, JOB_DONE, "one\n", "wrong\n");
 	assert_kept(s, STREAM_OUT, BYTES("one\n"));
-	assert_false(s->errand.over);
+	assert_false(s->errand.done);
 	answer_output(s, BYTES("one\n"), BYTES("wrong\n"));
 	assert_kept(s, STREAM_OUT, BYTES("one\n"));
 	assert_kept(s, STREAM_ERR, BYTES("wrong\n"));
-	assert_true(s->errand.over);
-	assert_int_equal(s->is.code, EXIT_GOOD);
+	assert_true(s->errand.done);
+	assert_int_equal(s->is.code, EXIT_OK);
 }
 
 /* A cluster whose clocks differ takes jobs all the same; who may have been accepted is not handed in as another. */
@@ -124,43 +124,43 @@ static void a_clock_that_is_off_keeps_no_job_out(void **state)
 {
 	struct stand *s = *state;
 
-	errand_fini(&s->errand);
-	s->what.task.command = BYTES("\x91\xa4true");
-	errand_init(&s->errand, &s->is, node, &s->what, true);
-	errand_ask(&s->errand, &s->client);
+	exec_task_fini(&s->errand);
+	s->what.spec.command = BYTES("\x91\xa4true");
+	exec_task_init(&s->errand, &s->is, node, &s->what, true);
+	exec_task_send(&s->errand, &s->client);
 	assert_int_equal(s->errand.key[0], 't');
-	answer(s, s->errand.asked, EXIT_CONFIG);
+	answer(s, s->errand.job_request_id, EXIT_CONFIG);
 	assert_int_equal(s->errand.key[0], 'k');
-	assert_false(s->errand.over);
-	errand_ask(&s->errand, &s->client);
-	answer(s, s->errand.asked, EXIT_CONFIG);
-	assert_int_equal(s->errand.is->code, EXIT_RUN_FAILED);
+	assert_false(s->errand.done);
+	exec_task_send(&s->errand, &s->client);
+	answer(s, s->errand.job_request_id, EXIT_CONFIG);
+	assert_int_equal(s->errand.result->code, EXIT_RUN_FAILED);
 }
 
 static void output_is_asked_for_again_while_its_worker_may_come_back(void **state)
 {
 	struct stand *s = *state;
 
-	errand_ask(&s->errand, &s->client);
+	exec_task_send(&s->errand, &s->client);
 	answer_news(s, JOB_DONE, "", "wrong\n");
-	answer(s, s->errand.output, EXIT_NOBODY);
-	assert_false(s->errand.over);
-	s->errand.again_ms = 0;
-	errand_ask(&s->errand, &s->client);
+	answer(s, s->errand.output_request_id, EXIT_UNAVAILABLE);
+	assert_false(s->errand.done);
+	s->errand.retry_at_ms = 0;
+	exec_task_send(&s->errand, &s->client);
 	answer_output(s, BYTES(""), BYTES("wrong\n"));
 	assert_kept(s, STREAM_ERR, BYTES("wrong\n"));
-	assert_true(s->errand.over);
-	assert_int_equal(s->is.code, EXIT_GOOD);
+	assert_true(s->errand.done);
+	assert_int_equal(s->is.code, EXIT_OK);
 }
 
 static void a_good_job_without_all_of_its_output_is_no_success(void **state)
 {
 	struct stand *s = *state;
 
-	errand_ask(&s->errand, &s->client);
+	exec_task_send(&s->errand, &s->client);
 	answer_news(s, JOB_DONE, "", "wrong\n");
-	answer(s, s->errand.output, EXIT_OTHER);
-	assert_true(s->errand.over);
+	answer(s, s->errand.output_request_id, EXIT_ERROR);
+	assert_true(s->errand.done);
 	assert_int_equal(s->is.code, EXIT_RUN_FAILED);
 }
 
@@ -168,18 +168,18 @@ static void a_good_job_without_all_of_its_output_is_no_success(void **state)
 static void one_that_its_worker_refused_waits_again(void **state)
 {
 	struct stand *s = *state;
-	const struct job_news refused = {
-		.job = job, .state = JOB_QUEUED, .number = 1, .steps = 1, .seen = 2};
+	const struct job_status refused = {
+		.job = job, .state = JOB_QUEUED, .attempt = 1, .step_count = 1, .cursor = 2};
 
-	errand_ask(&s->errand, &s->client);
-	assert_int_equal(job_news_put(&refused, &s->body), OK);
-	answer(s, s->errand.asked, EXIT_GOOD);
-	errand_ask(&s->errand, &s->client);
-	assert_int_equal(s->errand.output, 0);
-	assert_int_equal(s->errand.number, 0);
+	exec_task_send(&s->errand, &s->client);
+	assert_int_equal(job_status_encode(&refused, &s->body), OK);
+	answer(s, s->errand.job_request_id, EXIT_OK);
+	exec_task_send(&s->errand, &s->client);
+	assert_int_equal(s->errand.output_request_id, 0);
+	assert_int_equal(s->errand.attempt, 0);
 	answer_news(s, JOB_EXECUTING, "", "");
-	errand_ask(&s->errand, &s->client);
-	assert_int_not_equal(s->errand.output, 0);
+	exec_task_send(&s->errand, &s->client);
+	assert_int_not_equal(s->errand.output_request_id, 0);
 }
 
 static void output_may_hold_any_byte(void **state)
@@ -192,19 +192,19 @@ static void output_may_hold_any_byte(void **state)
 
 static void output_that_is_too_much_to_keep_is_said_to_be_cut(void **state)
 {
-	static const uint8_t much[PIECE_MAX / 2];
+	static const uint8_t much[OUTPUT_CHUNK_MAX / 2];
 	struct stand *s = *state;
 
-	for (size_t len = 0; len <= MANY_LINE_MAX; len += sizeof(much)) {
+	for (size_t len = 0; len <= EXEC_LINE_MAX; len += sizeof(much)) {
 		answer_output(s, bytes_of(much, sizeof(much)), BYTES(""));
-		s->errand.again_ms = 0;
-		errand_ask(&s->errand, &s->client);
+		s->errand.retry_at_ms = 0;
+		exec_task_send(&s->errand, &s->client);
 	}
 	answer_news(s, JOB_DONE, "", "");
-	assert_true(s->errand.over);
-	assert_int_equal(s->errand.text[STREAM_OUT].len, MANY_LINE_MAX);
-	assert_non_null(strstr(s->is.why, "the rest is left out"));
-	assert_int_equal(s->is.code, EXIT_GOOD);
+	assert_true(s->errand.done);
+	assert_int_equal(s->errand.output[STREAM_OUT].len, EXEC_LINE_MAX);
+	assert_non_null(strstr(s->is.reason, "the rest is left out"));
+	assert_int_equal(s->is.code, EXIT_OK);
 }
 
 #define FRESH(test) cmocka_unit_test_setup_teardown(test, begin, end)

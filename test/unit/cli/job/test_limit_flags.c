@@ -14,55 +14,55 @@ static void what_is_no_size_no_number_and_no_name_is_refused(void **state)
 	static const char *const cores[] = {"",      "0",  "0.00", ".5",  "1.",
 					    "1.234", "-1", "1,5",  "9999"};
 	static const char *const names[] = {"A", "=x", "A-B=x", "1A=x", "A=/nobody/has/this"};
-	struct secrets secrets = {0};
-	struct bounds b = {0};
+	struct secret_list secrets = {0};
+	struct resource_limits b = {0};
 
 	(void)state;
 	for (size_t i = 0; i < sizeof(sizes) / sizeof(*sizes); i++)
-		assert_int_equal(set_memory(&b, sizes[i]), EXIT_USAGE);
+		assert_int_equal(limit_flag_memory(&b, sizes[i]), EXIT_USAGE);
 	for (size_t i = 0; i < sizeof(cores) / sizeof(*cores); i++)
-		assert_int_equal(set_cpu(&b, cores[i]), EXIT_USAGE);
+		assert_int_equal(limit_flag_cpu(&b, cores[i]), EXIT_USAGE);
 	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
-		assert_int_equal(add_secret(&secrets, names[i]), EXIT_USAGE);
-	assert_int_equal(set_processes(&b, "0"), EXIT_USAGE);
-	secrets_wipe(&secrets);
+		assert_int_equal(secret_list_add(&secrets, names[i]), EXIT_USAGE);
+	assert_int_equal(limit_flag_processes(&b, "0"), EXIT_USAGE);
+	secret_list_wipe(&secrets);
 }
 
 static void sizes_are_binary_and_cores_have_two_digits_behind_the_point(void **state)
 {
-	struct bounds b;
+	struct resource_limits b;
 
 	(void)state;
-	assert_int_equal(set_memory(&b, "512M"), EXIT_GOOD);
+	assert_int_equal(limit_flag_memory(&b, "512M"), EXIT_OK);
 	assert_int_equal(b.memory, 512u << 20);
-	assert_int_equal(set_memory(&b, "2GiB"), EXIT_GOOD);
+	assert_int_equal(limit_flag_memory(&b, "2GiB"), EXIT_OK);
 	assert_true(b.memory == 2ull << 30);
-	assert_int_equal(set_cpu(&b, "1.5"), EXIT_GOOD);
+	assert_int_equal(limit_flag_cpu(&b, "1.5"), EXIT_OK);
 	assert_int_equal(b.cpu_percent, 150);
-	assert_int_equal(set_cpu(&b, "0.05"), EXIT_GOOD);
+	assert_int_equal(limit_flag_cpu(&b, "0.05"), EXIT_OK);
 	assert_int_equal(b.cpu_percent, 5);
-	assert_int_equal(set_cpu(&b, "12"), EXIT_GOOD);
+	assert_int_equal(limit_flag_cpu(&b, "12"), EXIT_OK);
 	assert_int_equal(b.cpu_percent, 1200);
 }
 
 static void a_secret_is_its_files_bytes_and_no_other_has_its_name(void **state)
 {
-	struct secrets secrets = {0};
+	struct secret_list secrets = {0};
 	struct secret back[SECRETS_MAX];
 	struct buffer packed;
 
 	(void)state;
 	buffer_init(&packed, JOB_TEXT_MAX);
-	assert_int_equal(secrets_put(&secrets, &packed), OK);
+	assert_int_equal(secret_list_encode(&secrets, &packed), OK);
 	assert_int_equal(packed.len, 0);
-	assert_int_equal(add_secret(&secrets, "A=/dev/null"), EXIT_GOOD);
-	assert_int_equal(add_secret(&secrets, "A=/dev/null"), EXIT_USAGE);
-	assert_int_equal(add_secret(&secrets, "B=/proc/sys/kernel/ostype"), EXIT_GOOD);
-	assert_int_equal(secrets_put(&secrets, &packed), OK);
-	secrets_wipe(&secrets);
-	assert_int_equal(secrets_read(buffer_bytes(&packed), back), 2);
+	assert_int_equal(secret_list_add(&secrets, "A=/dev/null"), EXIT_OK);
+	assert_int_equal(secret_list_add(&secrets, "A=/dev/null"), EXIT_USAGE);
+	assert_int_equal(secret_list_add(&secrets, "B=/proc/sys/kernel/ostype"), EXIT_OK);
+	assert_int_equal(secret_list_encode(&secrets, &packed), OK);
+	secret_list_wipe(&secrets);
+	assert_int_equal(secrets_list(buffer_bytes(&packed), back), 2);
 	assert_int_equal(back[0].value.len, 0);
-	assert_true(bytes_same(back[1].value, BYTES("Linux\n")));
+	assert_true(bytes_equal(back[1].value, BYTES("Linux\n")));
 	buffer_fini(&packed);
 }
 

@@ -27,22 +27,22 @@ struct reading {
 struct world {
 	struct rng rng;
 	struct spool spool;
-	struct spooled *one;
-	struct follow follow;
+	struct spool_entry *one;
+	struct output_server follow;
 	struct outbox *outbox;
 	uint64_t token, now_us, max;
-	struct buffer file[STREAMS], index;
-	struct index_end end;
-	struct index_head head;
+	struct buffer file[STREAM_COUNT], index;
+	struct output_index_writer end;
+	struct output_index_header head;
 	struct reading reading[READS_UNDER_WAY];
 	uint32_t readings;
-	struct weave weave;
-	struct output_ask ask[WEAVE_WINDOW + 1];
-	uint64_t request[WEAVE_WINDOW + 1], next;
+	struct output_merge weave;
+	struct output_request ask[MERGE_WINDOW + 1];
+	uint64_t request[MERGE_WINDOW + 1], next;
 	struct buffer answer[64];
 	uint64_t answers_to[64];
 	uint32_t answers;
-	uint64_t at[STREAMS];
+	uint64_t at[STREAM_COUNT];
 	bool ended;
 };
 
@@ -59,51 +59,52 @@ static void print(void *with, uint32_t stream, uint64_t wall_us, struct bytes b)
 
 	(void)wall_us;
 	for (size_t i = 0; i < b.len; i++)
-		assert_int_equal(b.at[i], byte_at(stream, w->at[stream]++));
+		assert_int_equal(b.data[i], byte_at(stream, w->at[stream]++));
 }
 
 static void print_cut(void *with, uint32_t stream, uint64_t bytes)
 {
 	struct world *w = with;
 
-	assert_true(w->at[stream] >= w->head.cut[stream].from);
+	assert_true(w->at[stream] >= w->head.gaps[stream].from);
 	w->at[stream] += bytes;
-	assert_true(w->at[stream] <= w->head.cut[stream].to);
+	assert_true(w->at[stream] <= w->head.gaps[stream].to);
 }
 
 /* As sched/keeper/os/output_watch.c does it. */
 static void look_at_it(struct world *w, bool last)
 {
-	uint64_t size[STREAMS] = {w->file[0].len, w->file[1].len};
-	uint8_t entry[INDEX_ENTRY], head[INDEX_HEAD];
+	uint64_t size[STREAM_COUNT] = {w->file[0].len, w->file[1].len};
+	uint8_t entry[OUTPUT_INDEX_ENTRY_SIZE], head[OUTPUT_INDEX_HEADER_SIZE];
 
 	if ((size[0] > w->end.last.size[0] || size[1] > w->end.last.size[1]) &&
 	    !(last && w->end.count == 0)) {
-		uint64_t at = index_note(&w->end, w->now_us, size);
-		index_entry_put(&w->end.last, entry);
-		if (w->index.len < at + INDEX_ENTRY) {
-			must(buffer_room(&w->index, at + INDEX_ENTRY - w->index.len) != NULL);
-			w->index.len = at + INDEX_ENTRY;
+		uint64_t at = output_index_record(&w->end, w->now_us, size);
+		output_index_entry_encode(&w->end.last, entry);
+		if (w->index.len < at + OUTPUT_INDEX_ENTRY_SIZE) {
+			must(buffer_reserve(&w->index,
+					    at + OUTPUT_INDEX_ENTRY_SIZE - w->index.len) != NULL);
+			w->index.len = at + OUTPUT_INDEX_ENTRY_SIZE;
 		}
-		memcpy(w->index.at + at, entry, sizeof(entry));
-		index_head_put(&w->head, head);
-		memcpy(w->index.at, head, sizeof(head));
+		memcpy(w->index.data + at, entry, sizeof(entry));
+		output_index_header_encode(&w->head, head);
+		memcpy(w->index.data, head, sizeof(head));
 	}
-	for (uint32_t s = 0; s < STREAMS; s++) {
-		struct cut *cut = &w->head.cut[s];
+	for (uint32_t s = 0; s < STREAM_COUNT; s++) {
+		struct output_gap *cut = &w->head.gaps[s];
 		uint64_t kept = size[s] - (cut->to - cut->from);
 
 		if (w->max == 0 || kept <= w->max + (last ? 0 : w->max / 8) + 2 * BLOCK)
 			continue;
 		cut->from = (w->max / 2 + BLOCK - 1) / BLOCK * BLOCK;
 		cut->to = (size[s] - w->max / 2) / BLOCK * BLOCK;
-		index_head_put(&w->head, head);
-		if (w->index.len < INDEX_HEAD) {
-			must(buffer_room(&w->index, INDEX_HEAD) != NULL);
-			w->index.len = INDEX_HEAD;
+		output_index_header_encode(&w->head, head);
+		if (w->index.len < OUTPUT_INDEX_HEADER_SIZE) {
+			must(buffer_reserve(&w->index, OUTPUT_INDEX_HEADER_SIZE) != NULL);
+			w->index.len = OUTPUT_INDEX_HEADER_SIZE;
 		}
-		memcpy(w->index.at, head, sizeof(head));
-		memset(w->file[s].at + cut->from, 0, cut->to - cut->from);
+		memcpy(w->index.data, head, sizeof(head));
+		memset(w->file[s].data + cut->from, 0, cut->to - cut->from);
 	}
 }
 
@@ -111,7 +112,7 @@ static void writes(struct world *w)
 {
 	uint32_t s = (uint32_t)rng_below(&w->rng, 2);
 	size_t len = (size_t)rng_below(&w->rng, rng_below(&w->rng, 3) ? 3000 : 200000);
-	uint8_t *to = buffer_room(&w->file[s], len);
+	uint8_t *to = buffer_reserve(&w->file[s], len);
 
 	if (to == NULL || w->ended)
 		return;
@@ -126,11 +127,11 @@ static void ends(struct world *w)
 		return;
 	look_at_it(w, true);
 	w->ended = true;
-	w->one->state = rng_below(&w->rng, 2) ? SPOOLED_KEPT : SPOOLED_ENDED;
+	w->one->state = rng_below(&w->rng, 2) ? SPOOL_ACKED : SPOOL_ENDED;
 	w->one->out_size = w->file[0].len;
 	w->one->err_size = w->file[1].len;
 	w->one->ended_wall_us = w->now_us;
-	follow_more(&w->follow, attempt);
+	output_server_notify(&w->follow, attempt);
 }
 
 static void does(struct world *w)
@@ -141,13 +142,13 @@ static void does(struct world *w)
 		if (f->kind == EFFECT_READ) {
 			must(w->readings < READS_UNDER_WAY);
 			struct reading *r = &w->reading[w->readings++];
-			*r = (struct reading){f->disk.token, f->disk.at, f->disk.len, ""};
+			*r = (struct reading){f->disk.token, f->disk.offset, f->disk.len, ""};
 			snprintf(r->file, sizeof(r->file), "%s", strrchr(f->disk.file, '/') + 1);
-		} else if (f->kind == EFFECT_POST) {
+		} else if (f->kind == EFFECT_FRAME) {
 			must(w->answers < 64);
-			w->answers_to[w->answers] = f->post.request;
+			w->answers_to[w->answers] = f->frame.request_id;
 			buffer_init(&w->answer[w->answers], FRAME_MAX);
-			must(buffer_add(&w->answer[w->answers++], f->post.body) == OK);
+			must(buffer_append(&w->answer[w->answers++], f->frame.body) == OK);
 		}
 	}
 	outbox_clear(w->outbox);
@@ -168,36 +169,37 @@ static void read_one(struct world *w)
 	if (from->len == 0)
 		e.read.err = ERR_NOT_FOUND;
 	else
-		e.read.body = bytes_of(from->at + (len ? r.at : 0), len);
-	must(follow_read(&w->follow, &e, w->outbox));
+		e.read.body = bytes_of(from->data + (len ? r.at : 0), len);
+	must(output_server_handle_read(&w->follow, &e, w->outbox));
 	does(w);
 }
 
 static void asks(struct world *w)
 {
-	for (uint32_t i = 0; i <= WEAVE_WINDOW; i++) {
+	for (uint32_t i = 0; i <= MERGE_WINDOW; i++) {
 		struct buffer packed, body;
 
 		if (w->request[i] != 0)
 			continue;
-		if (!weave_ask(&w->weave, w->ended ? 0 : 2000, &w->ask[i]))
+		if (!merge_next_request(&w->weave, w->ended ? 0 : 2000, &w->ask[i]))
 			return;
 		w->request[i] = ++w->next;
 		buffer_init(&packed, 256);
 		buffer_init(&body, 512);
-		must(output_ask_put(&w->ask[i], &packed) == OK);
-		must(call_put(&(struct call){.verb = CALL_OUTPUT,
-					     .node = {{9}},
-					     .arguments = buffer_bytes(&packed)},
-			      &body) == OK);
-		follow_call(&w->follow,
-			    &(struct event){.kind = EVENT_FRAME,
-					    .now_us = w->now_us,
-					    .frame = {.peer = {.link = 1},
-						      .type = FRAME_CALL,
-						      .request = w->next,
-						      .body = buffer_bytes(&body)}},
-			    w->outbox);
+		must(output_request_encode(&w->ask[i], &packed) == OK);
+		must(rpc_request_encode(&(struct rpc_request){.method = RPC_OUTPUT,
+							      .node = {{9}},
+							      .arguments = buffer_bytes(&packed)},
+					&body) == OK);
+		output_server_handle_request(
+			&w->follow,
+			&(struct event){.kind = EVENT_FRAME,
+					.now_us = w->now_us,
+					.frame = {.peer = {.link = 1},
+						  .type = FRAME_REQUEST,
+						  .request_id = w->next,
+						  .body = buffer_bytes(&body)}},
+			w->outbox);
 		buffer_fini(&packed);
 		buffer_fini(&body);
 		does(w);
@@ -206,9 +208,9 @@ static void asks(struct world *w)
 
 static void takes(struct world *w)
 {
-	const struct weave_print printing = {w, print, print_cut};
-	struct output_piece piece;
-	struct answer a;
+	const struct merge_sink printing = {w, print, print_cut};
+	struct output_chunk piece;
+	struct rpc_response a;
 
 	if (w->answers == 0)
 		return;
@@ -217,48 +219,48 @@ static void takes(struct world *w)
 	w->answers--;
 	memmove(w->answer, w->answer + 1, w->answers * sizeof(body));
 	memmove(w->answers_to, w->answers_to + 1, w->answers * sizeof(request));
-	for (uint32_t i = 0; i <= WEAVE_WINDOW; i++)
+	for (uint32_t i = 0; i <= MERGE_WINDOW; i++)
 		if (w->request[i] == request) {
 			w->request[i] = 0;
-			must(answer_get(buffer_bytes(&body), &a) == OK);
-			assert_int_equal(a.code, EXIT_GOOD);
-			must(output_piece_get(a.body, &w->ask[i], &piece) == OK);
-			bool seeks = w->weave.seeks;
+			must(rpc_response_decode(buffer_bytes(&body), &a) == OK);
+			assert_int_equal(a.code, EXIT_OK);
+			must(output_chunk_decode(a.body, &w->ask[i], &piece) == OK);
+			bool seeks = w->weave.seeking;
 			if (rng_below(&w->rng, 30) == 0)
-				weave_failed(&w->weave, &w->ask[i]);
+				merge_handle_failure(&w->weave, &w->ask[i]);
 			else
-				weave_take(&w->weave, &w->ask[i], &piece, &printing);
-			if (seeks && !w->weave.seeks)
-				memcpy(w->at, w->weave.began, sizeof(w->at));
+				merge_handle_response(&w->weave, &w->ask[i], &piece, &printing);
+			if (seeks && !w->weave.seeking)
+				memcpy(w->at, w->weave.start_offset, sizeof(w->at));
 		}
 	buffer_fini(&body);
 }
 
 static void walk(uint64_t seed)
 {
-	struct weave_from from = {.last = UINT64_MAX};
-	bool wants[STREAMS] = {true, true};
+	struct merge_start from = {.tail_bytes = UINT64_MAX};
+	bool wants[STREAM_COUNT] = {true, true};
 	struct world *w = calloc(1, sizeof(*w));
 
 	must(w != NULL);
 	rng_init(&w->rng, seed);
 	w->now_us = 1000000;
 	w->max = rng_below(&w->rng, 3) ? UINT64_C(16384) << rng_below(&w->rng, 6) : 0;
-	for (uint32_t s = 0; s < STREAMS; s++)
+	for (uint32_t s = 0; s < STREAM_COUNT; s++)
 		buffer_init(&w->file[s], 8u << 20);
 	buffer_init(&w->index, 8u << 20);
 	spool_init(&w->spool);
-	w->one = spool_make(&w->spool, attempt);
-	w->one->state = SPOOLED_RUNNING;
-	follow_init(&w->follow, &w->token);
+	w->one = spool_add(&w->spool, attempt);
+	w->one->state = SPOOL_RUNNING;
+	output_server_init(&w->follow, &w->token);
 	w->outbox = outbox_open();
 	if (rng_below(&w->rng, 3) == 0)
-		from.last = rng_below(&w->rng, 300000);
+		from.tail_bytes = rng_below(&w->rng, 300000);
 	else if (rng_below(&w->rng, 3) == 0)
 		from.since_us = 1000000 + rng_below(&w->rng, 3000000);
 	if (rng_below(&w->rng, 3) == 0)
 		wants[rng_below(&w->rng, 2)] = false;
-	weave_init(&w->weave, attempt, &from, wants[0], wants[1]);
+	merge_init(&w->weave, attempt, &from, wants[0], wants[1]);
 	uint64_t steps = rng_below(&w->rng, 300);
 	uint32_t i = 0;
 	for (; i < 6000 && !w->weave.eof; i++) {
@@ -266,7 +268,7 @@ static void walk(uint64_t seed)
 			ends(w);
 		if (rng_below(&w->rng, 500) == 0) { /* the reader's node was started again */
 			memset(w->request, 0, sizeof(w->request));
-			weave_forget(&w->weave);
+			merge_reset_requests(&w->weave);
 		}
 		switch (rng_below(&w->rng, 8)) {
 		case 0:
@@ -275,7 +277,7 @@ static void walk(uint64_t seed)
 		case 1:
 			if (!w->ended)
 				look_at_it(w, false);
-			follow_more(&w->follow, attempt);
+			output_server_notify(&w->follow, attempt);
 			break;
 		case 2:
 		case 3:
@@ -289,18 +291,18 @@ static void walk(uint64_t seed)
 			break;
 		default:
 			w->now_us += rng_below(&w->rng, 20000);
-			follow_turn(&w->follow, w->now_us, &w->spool, w->outbox);
+			output_server_turn(&w->follow, w->now_us, &w->spool, w->outbox);
 			does(w);
 		}
 	}
 	assert_true(w->weave.eof);
-	for (uint32_t s = 0; s < STREAMS; s++)
+	for (uint32_t s = 0; s < STREAM_COUNT; s++)
 		if (wants[s])
 			assert_int_equal(w->at[s], w->file[s].len);
 	while (w->answers > 0)
 		buffer_fini(&w->answer[--w->answers]);
-	weave_fini(&w->weave);
-	follow_fini(&w->follow);
+	merge_fini(&w->weave);
+	output_server_fini(&w->follow);
 	spool_fini(&w->spool);
 	outbox_close(w->outbox);
 	buffer_fini(&w->index);

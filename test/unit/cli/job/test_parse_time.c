@@ -24,7 +24,7 @@ static uint64_t seconds_from_noon(const char *text)
 {
 	uint64_t at = 0;
 
-	assert_int_equal(when_parse(text, NOON, &at), OK);
+	assert_int_equal(parse_start_time(text, NOON, &at), OK);
 	assert_true(at >= NOON);
 	return (at - NOON) / SECOND;
 }
@@ -48,7 +48,7 @@ static void what_is_no_time_is_refused(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < sizeof(bad) / sizeof(*bad); i++)
-		assert_int_equal(when_parse(bad[i], NOON, &at), ERR_MALFORMED);
+		assert_int_equal(parse_start_time(bad[i], NOON, &at), ERR_MALFORMED);
 	assert_int_equal(at, 7);
 }
 
@@ -69,7 +69,7 @@ static void a_day_is_of_this_machines_zone_or_of_utc(void **state)
 	assert_int_equal(seconds_from_noon("2026-12-20T14:00"), 3600);
 	assert_int_equal(seconds_from_noon("2026-12-20 14:00:01"), 3601);
 	assert_int_equal(seconds_from_noon("2026-12-20T14:00:00Z"), 7200);
-	assert_int_equal(when_parse("2026-12-20T12:00", NOON, &at), OK);
+	assert_int_equal(parse_start_time("2026-12-20T12:00", NOON, &at), OK);
 	assert_true(at < NOON); /* whoever asked is told that it has passed */
 }
 
@@ -87,7 +87,7 @@ static void tomorrows_time_is_the_one_typed_where_todays_is_left_out(void **stat
 
 	setenv("TZ", "AAA0BBB,J351/10,J360/10", 1);
 	tzset();
-	assert_int_equal(when_parse("10:30", now, &at), OK);
+	assert_int_equal(parse_start_time("10:30", now, &at), OK);
 	assert_int_equal(at / SECOND, 1797586200); /* 2026-12-18T09:30:00Z */
 	(void)berlin(state);
 }

@@ -17,7 +17,7 @@ static struct buffer text_of(const char *text, size_t limit)
 	struct buffer b;
 
 	buffer_init(&b, limit);
-	must(buffer_add(&b, bytes_str(text)) == OK);
+	must(buffer_append(&b, bytes_str(text)) == OK);
 	return b;
 }
 
@@ -26,9 +26,9 @@ static void set_gives(const char *before, const char *section, const char *key, 
 {
 	struct buffer b = text_of(before, 1u << 20);
 
-	assert_int_equal(conf_set(&b, section, key, value), OK);
-	assert_int_equal(buffer_add(&b, bytes_of("", 1)), OK);
-	assert_string_equal((const char *)b.at, after);
+	assert_int_equal(config_edit_set(&b, section, key, value), OK);
+	assert_int_equal(buffer_append(&b, bytes_of("", 1)), OK);
+	assert_string_equal((const char *)b.data, after);
 	buffer_fini(&b);
 }
 
@@ -37,9 +37,9 @@ static void without_room_nothing_changes(void **state)
 	struct buffer b = text_of("[node]\nrole = worker\n", 23);
 
 	(void)state;
-	assert_int_equal(conf_set(&b, "node", "role", "scheduler"), ERR_FULL);
+	assert_int_equal(config_edit_set(&b, "node", "role", "scheduler"), ERR_FULL);
 	assert_int_equal(b.len, strlen("[node]\nrole = worker\n"));
-	assert_memory_equal(b.at, "[node]\nrole = worker\n", b.len);
+	assert_memory_equal(b.data, "[node]\nrole = worker\n", b.len);
 	buffer_fini(&b);
 }
 
@@ -50,7 +50,7 @@ static void a_value_beyond_a_line_is_refused(void **state)
 
 	(void)state;
 	memset(value, 'v', sizeof(value) - 1);
-	assert_int_equal(conf_set(&b, "node", "name", value), ERR_TOO_BIG);
+	assert_int_equal(config_edit_set(&b, "node", "name", value), ERR_TOO_BIG);
 	assert_int_equal(b.len, strlen("[node]\n"));
 	buffer_fini(&b);
 }
@@ -116,9 +116,9 @@ static void twice_is_as_once(void **state)
 	size_t once;
 
 	(void)state;
-	assert_int_equal(conf_set(&b, "node", "role", "worker"), OK);
+	assert_int_equal(config_edit_set(&b, "node", "role", "worker"), OK);
 	once = b.len;
-	assert_int_equal(conf_set(&b, "node", "role", "worker"), OK);
+	assert_int_equal(config_edit_set(&b, "node", "role", "worker"), OK);
 	assert_int_equal(b.len, once);
 	buffer_fini(&b);
 }
@@ -127,23 +127,24 @@ static void twice_is_as_once(void **state)
 static void every_setting_can_be_set_in_the_default_file(void **state)
 {
 	static struct config read, initial;
-	char why[CONFIG_WHY_MAX];
+	char why[CONFIG_ERROR_MAX];
 	struct buffer b;
 
 	(void)state;
 	config_init(&initial);
 	buffer_init(&b, 1u << 20);
 	assert_int_equal(config_write_default(&b), OK);
-	for (enum setting_id s = 0; s < SETTINGS; s++) {
+	for (enum setting_id s = 0; s < SETTING_COUNT; s++) {
 		const struct setting *setting = config_setting(s);
 		char value[4096];
 
 		assert_int_equal(config_get(&initial, setting->name, value, sizeof(value)), OK);
 		if (value[0])
-			assert_int_equal(conf_set(&b, setting->section, setting->name, value), OK);
+			assert_int_equal(
+				config_edit_set(&b, setting->section, setting->name, value), OK);
 	}
 	config_init(&read);
-	if (config_file(&read, "witan.conf", buffer_bytes(&b), why) != OK)
+	if (config_parse_file(&read, "witan.conf", buffer_bytes(&b), why) != OK)
 		fail_msg("%s", why);
 	assert_int_equal(read.origin[SETTING_private_port], ORIGIN_FILE);
 	assert_int_equal(read.private_port, 8081);

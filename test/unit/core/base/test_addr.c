@@ -101,20 +101,21 @@ static void the_member_log_has_brackets_around_both_families(void **state)
 static void a_mapped_address_is_the_ipv4_address_it_is(void **state)
 {
 	(void)state;
-	assert_true(addr_same(a("[::ffff:10.0.0.1]:80"), a("10.0.0.1:80")));
-	assert_true(addr_same(addr_unmapped(a("[::fffe:10.0.0.1]:80")), a("[::fffe:10.0.0.1]:80")));
+	assert_true(addr_equal(a("[::ffff:10.0.0.1]:80"), a("10.0.0.1:80")));
+	assert_true(
+		addr_equal(addr_unmapped(a("[::fffe:10.0.0.1]:80")), a("[::fffe:10.0.0.1]:80")));
 }
 
 static void addresses_are_same_in_all_or_not_at_all(void **state)
 {
 	(void)state;
-	assert_true(addr_same(a("10.0.0.1:80"), addr_v4(10, 0, 0, 1, 80)));
-	assert_false(addr_same(a("10.0.0.1:80"), a("10.0.0.1:81")));
-	assert_true(addr_same_ip(a("10.0.0.1:80"), a("10.0.0.1:81")));
-	assert_false(addr_same_ip(a("10.0.0.1:80"), a("10.0.0.2:80")));
-	assert_false(addr_same(a("fe80::1%1"), a("fe80::1%2")));
-	assert_false(addr_same(a("0.0.0.0:80"), a("[::]:80")));
-	assert_true(addr_same(addr_with_port(a("fd00::1"), 9), a("[fd00::1]:9")));
+	assert_true(addr_equal(a("10.0.0.1:80"), addr_v4(10, 0, 0, 1, 80)));
+	assert_false(addr_equal(a("10.0.0.1:80"), a("10.0.0.1:81")));
+	assert_true(addr_ip_equal(a("10.0.0.1:80"), a("10.0.0.1:81")));
+	assert_false(addr_ip_equal(a("10.0.0.1:80"), a("10.0.0.2:80")));
+	assert_false(addr_equal(a("fe80::1%1"), a("fe80::1%2")));
+	assert_false(addr_equal(a("0.0.0.0:80"), a("[::]:80")));
+	assert_true(addr_equal(addr_with_port(a("fd00::1"), 9), a("[fd00::1]:9")));
 }
 
 static void addresses_stand_in_the_order_of_numbers(void **state)
@@ -183,19 +184,19 @@ static void what_is_no_range_is_refused(void **state)
 static void a_range_has_what_shares_its_bits_and_nothing_else(void **state)
 {
 	(void)state;
-	assert_true(cidr_has(c("10.0.0.0/8"), a("10.9.8.7:6")));
-	assert_true(cidr_has(c("10.1.2.3/8"), a("10.9.8.7:6")));
-	assert_false(cidr_has(c("10.0.0.0/8"), a("11.0.0.0")));
-	assert_true(cidr_has(c("172.16.0.0/12"), a("172.31.0.1")));
-	assert_false(cidr_has(c("172.16.0.0/12"), a("172.32.0.1")));
-	assert_true(cidr_has(c("10.0.0.1"), a("10.0.0.1")));
-	assert_false(cidr_has(c("10.0.0.1"), a("10.0.0.0")));
-	assert_true(cidr_has(c("0.0.0.0/0"), a("255.1.1.1")));
-	assert_false(cidr_has(c("0.0.0.0/0"), a("::1")));
-	assert_false(cidr_has(c("::/0"), a("1.1.1.1")));
-	assert_true(cidr_has(c("fe80::/10"), a("febf::1%3")));
-	assert_false(cidr_has(c("fe80::/10"), a("fec0::1")));
-	assert_false(cidr_has((struct cidr){0}, (struct addr){0}));
+	assert_true(cidr_contains(c("10.0.0.0/8"), a("10.9.8.7:6")));
+	assert_true(cidr_contains(c("10.1.2.3/8"), a("10.9.8.7:6")));
+	assert_false(cidr_contains(c("10.0.0.0/8"), a("11.0.0.0")));
+	assert_true(cidr_contains(c("172.16.0.0/12"), a("172.31.0.1")));
+	assert_false(cidr_contains(c("172.16.0.0/12"), a("172.32.0.1")));
+	assert_true(cidr_contains(c("10.0.0.1"), a("10.0.0.1")));
+	assert_false(cidr_contains(c("10.0.0.1"), a("10.0.0.0")));
+	assert_true(cidr_contains(c("0.0.0.0/0"), a("255.1.1.1")));
+	assert_false(cidr_contains(c("0.0.0.0/0"), a("::1")));
+	assert_false(cidr_contains(c("::/0"), a("1.1.1.1")));
+	assert_true(cidr_contains(c("fe80::/10"), a("febf::1%3")));
+	assert_false(cidr_contains(c("fe80::/10"), a("fec0::1")));
+	assert_false(cidr_contains((struct cidr){0}, (struct addr){0}));
 }
 
 int main(void)

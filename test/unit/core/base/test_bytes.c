@@ -14,15 +14,15 @@ static void a_buffer_refuses_what_is_beyond_its_limit_and_keeps_what_it_has(void
 
 	(void)state;
 	buffer_init(&b, 10);
-	assert_int_equal(buffer_add(&b, BYTES("12345678")), OK);
-	assert_int_equal(buffer_add(&b, BYTES("abc")), ERR_FULL);
-	assert_true(bytes_same(buffer_bytes(&b), BYTES("12345678")));
-	assert_null(buffer_room(&b, 3));
-	assert_null(buffer_room(&b, SIZE_MAX));
-	assert_int_equal(buffer_add(&b, BYTES("ab")), OK);
-	assert_int_equal(buffer_add(&b, BYTES("c")), ERR_FULL);
+	assert_int_equal(buffer_append(&b, BYTES("12345678")), OK);
+	assert_int_equal(buffer_append(&b, BYTES("abc")), ERR_FULL);
+	assert_true(bytes_equal(buffer_bytes(&b), BYTES("12345678")));
+	assert_null(buffer_reserve(&b, 3));
+	assert_null(buffer_reserve(&b, SIZE_MAX));
+	assert_int_equal(buffer_append(&b, BYTES("ab")), OK);
+	assert_int_equal(buffer_append(&b, BYTES("c")), ERR_FULL);
 	assert_int_equal(b.len, 10);
-	assert_true(b.room <= 10);
+	assert_true(b.capacity <= 10);
 	buffer_fini(&b);
 }
 
@@ -32,8 +32,8 @@ static void a_buffer_without_room_takes_nothing_but_nothing(void **state)
 
 	(void)state;
 	buffer_init(&b, 0);
-	assert_int_equal(buffer_add(&b, BYTES("")), OK);
-	assert_int_equal(buffer_add(&b, BYTES("x")), ERR_FULL);
+	assert_int_equal(buffer_append(&b, BYTES("")), OK);
+	assert_int_equal(buffer_append(&b, BYTES("x")), ERR_FULL);
 	assert_int_equal(buffer_bytes(&b).len, 0);
 	buffer_fini(&b);
 }
@@ -44,21 +44,21 @@ static void a_buffer_grows_lazily_and_never_past_its_limit(void **state)
 
 	(void)state;
 	buffer_init(&b, 100000);
-	assert_int_equal(b.room, 0);
+	assert_int_equal(b.capacity, 0);
 	for (uint32_t i = 0; i < 25000; i++) {
-		uint8_t *at = buffer_room(&b, 4);
+		uint8_t *at = buffer_reserve(&b, 4);
 
 		assert_non_null(at);
 		put_u32(at, i);
 		b.len += 4;
-		assert_true(b.room <= 100000);
-		assert_true(b.room < 4 * b.len + 64);
+		assert_true(b.capacity <= 100000);
+		assert_true(b.capacity < 4 * b.len + 64);
 	}
 	for (uint32_t i = 0; i < 25000; i++)
-		assert_int_equal(get_u32(b.at + 4 * (size_t)i), i);
-	assert_null(buffer_room(&b, 1));
+		assert_int_equal(get_u32(b.data + 4 * (size_t)i), i);
+	assert_null(buffer_reserve(&b, 1));
 	buffer_fini(&b);
-	assert_null(b.at);
+	assert_null(b.data);
 	buffer_fini(&b);
 }
 
@@ -68,16 +68,16 @@ static void what_is_skipped_is_gone_and_the_rest_moves_up(void **state)
 
 	(void)state;
 	buffer_init(&b, 100);
-	buffer_skip(&b, 0);
-	assert_int_equal(buffer_add(&b, BYTES("hello world")), OK);
-	buffer_skip(&b, 6);
-	assert_true(bytes_same(buffer_bytes(&b), BYTES("world")));
-	buffer_skip(&b, 5);
+	buffer_consume(&b, 0);
+	assert_int_equal(buffer_append(&b, BYTES("hello world")), OK);
+	buffer_consume(&b, 6);
+	assert_true(bytes_equal(buffer_bytes(&b), BYTES("world")));
+	buffer_consume(&b, 5);
 	assert_int_equal(b.len, 0);
-	assert_int_equal(buffer_add(&b, BYTES("again")), OK);
+	assert_int_equal(buffer_append(&b, BYTES("again")), OK);
 	buffer_clear(&b);
 	assert_int_equal(b.len, 0);
-	assert_true(b.room > 0);
+	assert_true(b.capacity > 0);
 	buffer_fini(&b);
 }
 
@@ -90,9 +90,9 @@ static void slices_are_ordered_as_their_bytes_and_a_prefix_comes_first(void **st
 	assert_true(bytes_cmp(BYTES("\xff"), BYTES("a")) > 0);
 	assert_int_equal(bytes_cmp(BYTES("same"), bytes_str("same")), 0);
 	assert_int_equal(bytes_cmp(bytes_of(NULL, 0), BYTES("")), 0);
-	assert_true(bytes_same(bytes_of(NULL, 0), BYTES("")));
-	assert_false(bytes_same(BYTES("a"), BYTES("ab")));
-	assert_false(bytes_same(BYTES("ab"), BYTES("ac")));
+	assert_true(bytes_equal(bytes_of(NULL, 0), BYTES("")));
+	assert_false(bytes_equal(BYTES("a"), BYTES("ab")));
+	assert_false(bytes_equal(BYTES("ab"), BYTES("ac")));
 }
 
 static void fixed_integers_are_little_endian(void **state)
@@ -116,11 +116,11 @@ static void a_text_is_split_at_the_first_mark(void **state)
 	struct bytes rest;
 
 	(void)state;
-	assert_true(bytes_same(bytes_until(BYTES("a=b=c"), '=', &rest), BYTES("a")));
-	assert_true(bytes_same(rest, BYTES("b=c")));
-	assert_true(bytes_same(bytes_until(BYTES("a"), '=', &rest), BYTES("a")));
+	assert_true(bytes_equal(bytes_split(BYTES("a=b=c"), '=', &rest), BYTES("a")));
+	assert_true(bytes_equal(rest, BYTES("b=c")));
+	assert_true(bytes_equal(bytes_split(BYTES("a"), '=', &rest), BYTES("a")));
 	assert_int_equal(rest.len, 0);
-	assert_int_equal(bytes_until(BYTES(""), '=', &rest).len, 0);
+	assert_int_equal(bytes_split(BYTES(""), '=', &rest).len, 0);
 }
 
 int main(void)

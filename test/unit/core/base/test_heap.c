@@ -14,13 +14,13 @@ static void nothing_is_due_in_an_empty_heap(void **state)
 
 	(void)state;
 	heap_init(&h, 10);
-	assert_false(heap_take(&h, UINT64_MAX, &slot));
+	assert_false(heap_pop_due(&h, UINT64_MAX, &slot));
 	assert_int_equal(slot, 42);
 	assert_true(heap_deadline_us(&h) == UINT64_MAX);
-	heap_drop(&h, 9);
+	heap_remove(&h, 9);
 	assert_int_equal(heap_set(&h, 3, UINT64_MAX), OK);
 	assert_int_equal(h.count, 0);
-	assert_int_equal(h.room, 0);
+	assert_int_equal(h.capacity, 0);
 	heap_fini(&h);
 }
 
@@ -36,12 +36,12 @@ static void what_is_not_due_stays_and_equal_deadlines_come_by_slot(void **state)
 	for (int i = 0; i < 5; i++)
 		assert_int_equal(heap_set(&h, slots[i], 100), OK);
 	assert_true(heap_deadline_us(&h) == 100);
-	assert_false(heap_take(&h, 99, &slot));
+	assert_false(heap_pop_due(&h, 99, &slot));
 	for (int i = 0; i < 5; i++) {
-		assert_true(heap_take(&h, 100, &slot));
+		assert_true(heap_pop_due(&h, 100, &slot));
 		assert_int_equal(slot, order[i]);
 	}
-	assert_false(heap_take(&h, 100, &slot));
+	assert_false(heap_pop_due(&h, 100, &slot));
 	heap_fini(&h);
 	heap_fini(&h);
 }
@@ -61,9 +61,9 @@ static void a_deadline_moves_both_ways_and_drops(void **state)
 	assert_true(heap_deadline_us(&h) == 1000);
 	assert_int_equal(heap_set(&h, 0, UINT64_MAX), OK);
 	assert_true(heap_deadline_us(&h) == 1001);
-	heap_drop(&h, 1);
-	heap_drop(&h, 1);
-	assert_true(heap_take(&h, 2000, &slot));
+	heap_remove(&h, 1);
+	heap_remove(&h, 1);
+	assert_true(heap_pop_due(&h, 2000, &slot));
 	assert_int_equal(slot, 2);
 	assert_int_equal(h.count, 47);
 	heap_fini(&h);
@@ -103,12 +103,12 @@ static void any_use_leaves_what_an_array_would_hold(void **state)
 			assert_int_equal(heap_set(&h, slot, deadline[slot]), OK);
 		} else if (rng_below(&r, 2) == 0) {
 			deadline[slot] = UINT64_MAX;
-			heap_drop(&h, slot);
+			heap_remove(&h, slot);
 		} else {
 			uint64_t now = rng_below(&r, 500);
 			bool due = least(deadline, &first) <= now;
 
-			assert_int_equal(heap_take(&h, now, &got), due);
+			assert_int_equal(heap_pop_due(&h, now, &got), due);
 			if (due) {
 				assert_int_equal(got, first);
 				deadline[got] = UINT64_MAX;

@@ -44,20 +44,20 @@ static void an_id_printed_is_the_id_read_in_either_case(void **state)
 	assert_int_equal(id.b[15], 0xff);
 	assert_string_equal(id_text(id).s, TEXT);
 	assert_int_equal(id_parse("00112233-4455-6677-8899-AABBCCDDEEFF", &again), OK);
-	assert_true(id_same(id, again));
+	assert_true(id_equal(id, again));
 }
 
 static void the_id_of_a_key_is_a_version_8_uuid_that_never_changes(void **state)
 {
 	uint8_t key[32] = {0};
-	struct id id = id_of_key(key);
+	struct id id = id_from_key(key);
 
 	(void)state;
 	assert_int_equal(id.b[6] >> 4, 8);
 	assert_int_equal(id.b[8] >> 6, 2);
 	assert_string_equal(id_text(id).s, "ff0f2249-2f44-8ac4-84b3-0ae58d0e8daa");
 	key[31] = 1;
-	assert_false(id_same(id, id_of_key(key)));
+	assert_false(id_equal(id, id_from_key(key)));
 }
 
 static void a_random_id_is_a_version_4_uuid(void **state)
@@ -66,10 +66,10 @@ static void a_random_id_is_a_version_4_uuid(void **state)
 
 	(void)state;
 	memset(random, 0xff, sizeof(random));
-	assert_string_equal(id_text(id_of_random(random)).s,
+	assert_string_equal(id_text(id_from_random(random)).s,
 			    "ffffffff-ffff-4fff-bfff-ffffffffffff");
 	memset(random, 0, sizeof(random));
-	assert_string_equal(id_text(id_of_random(random)).s,
+	assert_string_equal(id_text(id_from_random(random)).s,
 			    "00000000-0000-4000-8000-000000000000");
 }
 
@@ -83,7 +83,7 @@ static void ids_are_ordered_as_they_are_printed(void **state)
 	assert_int_equal(id_cmp(low, low), 0);
 	assert_true(id_is_none(id_none));
 	assert_false(id_is_none(high));
-	assert_false(id_same(low, high));
+	assert_false(id_equal(low, high));
 	assert_int_equal(id_hash(low), 1);
 }
 

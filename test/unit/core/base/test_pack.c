@@ -25,22 +25,22 @@ static void five_hostile_bytes_reserve_nothing(void **state)
 
 	(void)state;
 	assert_int_equal(unpack_array(&u, 0), 0);
-	assert_int_equal(unpack_err(&u), ERR_SHORT);
+	assert_int_equal(unpack_err(&u), ERR_TRUNCATED);
 	u = OPEN("\xdd\x0f\xff\xff\xff");
-	unpack_rest(&u, 1);
-	assert_int_equal(unpack_err(&u), ERR_SHORT);
+	unpack_skip(&u, 1);
+	assert_int_equal(unpack_err(&u), ERR_TRUNCATED);
 	u = OPEN("\xdf\xff\xff\xff\xff");
-	unpack_rest(&u, 1);
-	assert_int_equal(unpack_err(&u), ERR_SHORT);
+	unpack_skip(&u, 1);
+	assert_int_equal(unpack_err(&u), ERR_TRUNCATED);
 	u = OPEN("\xc6\xff\xff\xff\xff");
 	assert_int_equal(unpack_bin(&u, SIZE_MAX).len, 0);
-	assert_int_equal(unpack_err(&u), ERR_SHORT);
+	assert_int_equal(unpack_err(&u), ERR_TRUNCATED);
 	u = OPEN("\xdb\xff\xff\xff\xff");
 	assert_int_equal(unpack_text(&u, SIZE_MAX).len, 0);
-	assert_int_equal(unpack_err(&u), ERR_SHORT);
+	assert_int_equal(unpack_err(&u), ERR_TRUNCATED);
 	u = OPEN("\xc9\xff\xff\xff\xff\x01");
-	unpack_rest(&u, 1);
-	assert_int_equal(unpack_err(&u), ERR_SHORT);
+	unpack_skip(&u, 1);
+	assert_int_equal(unpack_err(&u), ERR_TRUNCATED);
 }
 
 static void the_first_thing_wrong_sticks(void **state)
@@ -55,7 +55,7 @@ static void the_first_thing_wrong_sticks(void **state)
 	assert_int_equal(unpack_i64(&u), 0);
 	assert_false(unpack_bool(&u));
 	assert_int_equal(unpack_bin(&u, 9).len, 0);
-	assert_non_null(unpack_text(&u, 9).at);
+	assert_non_null(unpack_text(&u, 9).data);
 	unpack_str(&u, text, sizeof(text));
 	assert_string_equal(text, "");
 	assert_true(id_is_none(unpack_id(&u)));
@@ -63,8 +63,8 @@ static void the_first_thing_wrong_sticks(void **state)
 	assert_false(unpack_nil(&u));
 	assert_int_equal(unpack_raw(&u, 9).len, 0);
 	/* As a decoder writes it when the array itself was bad: the count wraps. */
-	unpack_rest(&u, unpack_array(&u, 3) - 3);
-	unpack_refuse(&u, ERR_VERSION);
+	unpack_skip(&u, unpack_array(&u, 3) - 3);
+	unpack_fail(&u, ERR_VERSION);
 	assert_int_equal(unpack_err(&u), ERR_MALFORMED);
 	assert_false(unpack_done(&u));
 }
@@ -78,7 +78,7 @@ static void an_array_with_too_few_fields_is_refused(void **state)
 	assert_int_equal(unpack_err(&u), ERR_MALFORMED);
 	u = OPEN("\x93\x01\x02");
 	assert_int_equal(unpack_array(&u, 3), 0);
-	assert_int_equal(unpack_err(&u), ERR_SHORT);
+	assert_int_equal(unpack_err(&u), ERR_TRUNCATED);
 	u = OPEN("\xc0");
 	assert_int_equal(unpack_array(&u, 0), 0);
 	assert_int_equal(unpack_err(&u), ERR_MALFORMED);
@@ -188,12 +188,12 @@ static void nesting_is_skipped_to_its_depth_and_refused_beyond(void **state)
 	memset(deep, 0x91, sizeof(deep));
 	deep[PACK_DEPTH_MAX] = 0xc0;
 	struct unpack u = open_bytes(bytes_of(deep, PACK_DEPTH_MAX + 1));
-	unpack_rest(&u, 1);
+	unpack_skip(&u, 1);
 	assert_true(unpack_done(&u));
 	deep[PACK_DEPTH_MAX] = 0x91;
 	deep[PACK_DEPTH_MAX + 1] = 0xc0;
 	u = open_bytes(bytes_of(deep, PACK_DEPTH_MAX + 2));
-	unpack_rest(&u, 1);
+	unpack_skip(&u, 1);
 	assert_int_equal(unpack_err(&u), ERR_TOO_BIG);
 }
 
@@ -213,15 +213,15 @@ static void every_kind_of_value_is_skipped_whole(void **state)
 
 	(void)state;
 	struct unpack u = open_bytes(bytes_of(all, BYTES_ALL));
-	unpack_rest(&u, VALUES);
+	unpack_skip(&u, VALUES);
 	assert_true(unpack_done(&u));
 	for (size_t cut = 0; cut < BYTES_ALL; cut++) {
 		u = open_bytes(bytes_of(all, cut));
-		unpack_rest(&u, VALUES);
-		assert_int_equal(unpack_err(&u), ERR_SHORT);
+		unpack_skip(&u, VALUES);
+		assert_int_equal(unpack_err(&u), ERR_TRUNCATED);
 	}
 	u = OPEN("\xc1");
-	unpack_rest(&u, 1);
+	unpack_skip(&u, 1);
 	assert_int_equal(unpack_err(&u), ERR_MALFORMED);
 }
 
@@ -232,14 +232,14 @@ static void a_full_buffer_makes_the_pack_bad_and_its_end_takes_it_back(void **st
 
 	(void)state;
 	buffer_init(&b, 8);
-	assert_int_equal(buffer_add(&b, BYTES("head")), OK);
+	assert_int_equal(buffer_append(&b, BYTES("head")), OK);
 	pack_init(&p, &b);
 	pack_array(&p, 2);
 	pack_str(&p, "too long for it");
 	pack_u64(&p, 1);
 	assert_int_equal(pack_err(&p), ERR_FULL);
 	assert_int_equal(pack_end(&p), ERR_FULL);
-	assert_true(bytes_same(buffer_bytes(&b), BYTES("head")));
+	assert_true(bytes_equal(buffer_bytes(&b), BYTES("head")));
 	buffer_fini(&b);
 }
 
@@ -284,18 +284,18 @@ static void what_is_packed_is_what_is_unpacked(void **state)
 		assert_true(unpack_i64(&u) == signed_edges[i]);
 	assert_true(unpack_bool(&u));
 	assert_false(unpack_bool(&u));
-	assert_false(unpack_nil(&(struct unpack){.left = BYTES("\x01")}));
+	assert_false(unpack_nil(&(struct unpack){.remaining = BYTES("\x01")}));
 	assert_true(unpack_nil(&u));
-	assert_true(bytes_same(unpack_bin(&u, 2), BYTES("\0\1")));
+	assert_true(bytes_equal(unpack_bin(&u, 2), BYTES("\0\1")));
 	assert_int_equal(unpack_bin(&u, 0).len, 0);
-	assert_true(bytes_same(unpack_text(&u, 4), BYTES("text")));
+	assert_true(bytes_equal(unpack_text(&u, 4), BYTES("text")));
 	assert_int_equal(unpack_text(&u, 0).len, 0);
-	assert_true(id_same(unpack_id(&u), id));
-	assert_true(addr_same(unpack_addr(&u), addr_v4(10, 0, 0, 1, 8081)));
-	assert_true(addr_same(unpack_addr(&u), v6));
+	assert_true(id_equal(unpack_id(&u), id));
+	assert_true(addr_equal(unpack_addr(&u), addr_v4(10, 0, 0, 1, 8081)));
+	assert_true(addr_equal(unpack_addr(&u), v6));
 	assert_true(addr_is_none(unpack_addr(&u)));
 	assert_int_equal(unpack_err(&u), OK);
-	assert_true(bytes_same(unpack_raw(&u, 4), BYTES("\x92\x01\xa1x")));
+	assert_true(bytes_equal(unpack_raw(&u, 4), BYTES("\x92\x01\xa1x")));
 	assert_true(unpack_done(&u));
 	buffer_fini(&b);
 }
@@ -309,7 +309,7 @@ static void an_address_is_its_bytes_and_a_little_endian_port(void **state)
 	buffer_init(&b, 64);
 	pack_init(&p, &b);
 	pack_addr(&p, addr_v4(10, 0, 0, 1, 0x1234));
-	assert_true(bytes_same(buffer_bytes(&b), BYTES("\xc4\x06\x0a\0\0\x01\x34\x12")));
+	assert_true(bytes_equal(buffer_bytes(&b), BYTES("\xc4\x06\x0a\0\0\x01\x34\x12")));
 	buffer_fini(&b);
 }
 
@@ -329,7 +329,7 @@ static void fields_of_a_later_version_are_skipped(void **state)
 	(void)state;
 	uint32_t n = unpack_array(&u, 1);
 	assert_int_equal(unpack_u8(&u), 7);
-	unpack_rest(&u, n - 1);
+	unpack_skip(&u, n - 1);
 	assert_int_equal(unpack_err(&u), OK);
 	assert_int_equal(unpack_u8(&u), 9);
 	assert_true(unpack_done(&u));

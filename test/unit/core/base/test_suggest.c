@@ -14,22 +14,22 @@ static const char *const words[] = {"members", "workers", "private_port", "log",
 static void a_word_too_far_from_all_has_no_neighbour(void **state)
 {
 	(void)state;
-	assert_null(nearest("", words));
-	assert_null(nearest("zebra", words));
-	assert_null(nearest("xyz", words));
-	assert_null(nearest("kill", words));
-	assert_null(nearest("aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa", words));
+	assert_null(suggest_closest("", words));
+	assert_null(suggest_closest("zebra", words));
+	assert_null(suggest_closest("xyz", words));
+	assert_null(suggest_closest("kill", words));
+	assert_null(suggest_closest("aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa", words));
 }
 
 static void a_slip_finds_its_word(void **state)
 {
 	(void)state;
-	assert_string_equal(nearest("membres", words), "members");
-	assert_string_equal(nearest("wrokers", words), "workers");
-	assert_string_equal(nearest("worker", words), "workers");
-	assert_string_equal(nearest("private-prot", words), "private_port");
-	assert_string_equal(nearest("PrivatePort", words), "private_port");
-	assert_string_equal(nearest("lgo", words), "log");
+	assert_string_equal(suggest_closest("membres", words), "members");
+	assert_string_equal(suggest_closest("wrokers", words), "workers");
+	assert_string_equal(suggest_closest("worker", words), "workers");
+	assert_string_equal(suggest_closest("private-prot", words), "private_port");
+	assert_string_equal(suggest_closest("PrivatePort", words), "private_port");
+	assert_string_equal(suggest_closest("lgo", words), "log");
 }
 
 int main(void)

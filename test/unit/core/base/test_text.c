@@ -129,7 +129,7 @@ static void cleaned(const char *from, const char *to, bool lines)
 	char text[64];
 
 	strcpy(text, from);
-	text_clean(text, lines);
+	text_sanitize(text, lines);
 	assert_string_equal(text, to);
 }
 

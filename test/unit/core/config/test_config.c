@@ -13,7 +13,7 @@
 #include "core/proto/node_info.h"
 
 static struct config c;
-static char why[CONFIG_WHY_MAX];
+static char why[CONFIG_ERROR_MAX];
 
 static int fresh(void **state)
 {
@@ -185,7 +185,7 @@ static void what_is_printed_can_be_set_again(void **state)
 	assert_int_equal(set("advertise_ip", "FD00::1"), OK);
 	assert_int_equal(set("log_level", "debug"), OK);
 	config_init(&other);
-	for (size_t i = 0; i < SETTINGS; i++) {
+	for (size_t i = 0; i < SETTING_COUNT; i++) {
 		const char *name = config_setting((enum setting_id)i)->name;
 		char value[8448];
 
@@ -213,7 +213,7 @@ static void a_value_is_got_by_name_or_alias(void **state)
 static void every_setting_is_found_by_its_own_name_in_a_known_section(void **state)
 {
 	(void)state;
-	for (size_t i = 0; i < SETTINGS; i++) {
+	for (size_t i = 0; i < SETTING_COUNT; i++) {
 		const struct setting *s = config_setting((enum setting_id)i);
 
 		assert_ptr_equal(config_find(s->name), s);
@@ -229,13 +229,13 @@ static void items_of_a_list_come_one_by_one(void **state)
 	struct bytes item;
 
 	(void)state;
-	assert_true(config_item(&at, &item));
-	assert_true(bytes_same(item, BYTES("a")));
-	assert_true(config_item(&at, &item));
-	assert_true(bytes_same(item, BYTES("b=c")));
-	assert_false(config_item(&at, &item));
+	assert_true(config_next_item(&at, &item));
+	assert_true(bytes_equal(item, BYTES("a")));
+	assert_true(config_next_item(&at, &item));
+	assert_true(bytes_equal(item, BYTES("b=c")));
+	assert_false(config_next_item(&at, &item));
 	at = "";
-	assert_false(config_item(&at, &item));
+	assert_false(config_next_item(&at, &item));
 }
 
 int main(void)

@@ -10,7 +10,7 @@
 #include "core/config/config.h"
 
 static struct config c;
-static char why[CONFIG_WHY_MAX];
+static char why[CONFIG_ERROR_MAX];
 
 static int fresh(void **state)
 {
@@ -77,7 +77,7 @@ static void none_stands_alone_and_leaves_no_seed_unused(void **state)
 	config_init(&c);
 	set("discovery", "none");
 	assert_int_equal(config_check(&c, why), OK);
-	assert_int_equal(config_file(&c, "f", BYTES("[discovery]\nseeds = a\n"), why), OK);
+	assert_int_equal(config_parse_file(&c, "f", BYTES("[discovery]\nseeds = a\n"), why), OK);
 	refused("--discovery: discovery = none leaves seeds (f:2) unused: drop one");
 }
 
@@ -209,16 +209,16 @@ static void a_group_that_is_none_is_refused(void **state)
 
 static void beacons_go_to_the_groups_given_else_to_that_of_the_own_family(void **state)
 {
-	struct addr group[MULTICAST_GROUPS], six = {.family = ADDR_V6, .ip = {0xfd, [15] = 1}};
+	struct addr group[MULTICAST_GROUPS_MAX], six = {.family = ADDR_V6, .ip = {0xfd, [15] = 1}};
 
 	(void)state;
-	assert_int_equal(config_groups(&c, addr_v4(10, 0, 0, 1, 8081), group), 1);
+	assert_int_equal(config_multicast_groups(&c, addr_v4(10, 0, 0, 1, 8081), group), 1);
 	assert_string_equal(addr_text(group[0]).s, "224.2.2.3:54327");
-	assert_int_equal(config_groups(&c, six, group), 1);
+	assert_int_equal(config_multicast_groups(&c, six, group), 1);
 	assert_string_equal(addr_text(group[0]).s, "[ff15::7769:7461:6e]:54327");
 	set("multicast_group", "ff15::1,224.1.2.3");
 	set("multicast_port", "7");
-	assert_int_equal(config_groups(&c, six, group), 2);
+	assert_int_equal(config_multicast_groups(&c, six, group), 2);
 	assert_string_equal(addr_text(group[0]).s, "[ff15::1]:7");
 	assert_string_equal(addr_text(group[1]).s, "224.1.2.3:7");
 }
@@ -258,7 +258,7 @@ static void times_that_contradict_each_other_are_refused(void **state)
 	set("probe_timeout_ms", "1000");
 	refused("--probe_timeout_ms: probe_timeout_ms = 1000 is not below probe_every_ms = 1000");
 	config_init(&c);
-	assert_int_equal(config_file(&c, "f", BYTES("[jobs]\nlease_s = 19\n"), why), OK);
+	assert_int_equal(config_parse_file(&c, "f", BYTES("[jobs]\nlease_s = 19\n"), why), OK);
 	refused("f:2: kill_after_s = 10 is more than half of lease_s = 19");
 	config_init(&c);
 	assert_int_equal(config_set(&c, "heartbeat_ms", "101", ORIGIN_ENVIRONMENT, why), OK);
@@ -311,9 +311,9 @@ static void what_others_are_told_is_the_advertised_address_with_our_port(void **
 	struct addr self = addr_v4(10, 0, 0, 1, 8081);
 
 	(void)state;
-	assert_true(addr_same(config_advertised(&c, self), self));
+	assert_true(addr_equal(config_advertised(&c, self), self));
 	set("advertise_ip", "192.0.2.7");
-	assert_true(addr_same(config_advertised(&c, self), addr_v4(192, 0, 2, 7, 8081)));
+	assert_true(addr_equal(config_advertised(&c, self), addr_v4(192, 0, 2, 7, 8081)));
 }
 
 static void a_data_directory_too_deep_for_its_socket_is_refused(void **state)
@@ -373,22 +373,22 @@ static void the_fingerprint_sees_what_must_be_the_same_and_nothing_else(void **s
 static void a_reload_takes_what_it_may_and_names_the_rest(void **state)
 {
 	struct config again;
-	struct config_news news;
+	struct config_changes news;
 
 	(void)state;
 	config_init(&again);
 	assert_int_equal(config_set(&again, "log_level", "debug", ORIGIN_FILE, why), OK);
 	config_reload(&c, &again, &news);
-	assert_string_equal(news.changed, "log_level");
-	assert_string_equal(news.restart, "");
+	assert_string_equal(news.applied, "log_level");
+	assert_string_equal(news.need_restart, "");
 	assert_int_equal(c.log_level, again.log_level);
 	assert_int_equal(c.origin[SETTING_log_level], ORIGIN_FILE);
 	assert_int_equal(config_set(&again, "zone", "z", ORIGIN_FILE, why), OK);
 	assert_int_equal(config_set(&again, "voters", "5", ORIGIN_FILE, why), OK);
 	assert_int_equal(config_set(&again, "name", "n", ORIGIN_FILE, why), OK);
 	config_reload(&c, &again, &news);
-	assert_string_equal(news.changed, "zone");
-	assert_string_equal(news.restart, "name voters");
+	assert_string_equal(news.applied, "zone");
+	assert_string_equal(news.need_restart, "name voters");
 	assert_string_equal(c.zone, "z");
 	assert_int_equal(c.voters, 3);
 }
@@ -396,7 +396,7 @@ static void a_reload_takes_what_it_may_and_names_the_rest(void **state)
 static void a_value_that_reads_the_same_has_not_changed(void **state)
 {
 	struct config again;
-	struct config_news news;
+	struct config_changes news;
 
 	(void)state;
 	config_init(&again);
@@ -404,8 +404,8 @@ static void a_value_that_reads_the_same_has_not_changed(void **state)
 	assert_int_equal(config_set(&again, "name", "b", ORIGIN_FLAG, why), OK);
 	set("name", "b");
 	config_reload(&c, &again, &news);
-	assert_string_equal(news.changed, "");
-	assert_string_equal(news.restart, "");
+	assert_string_equal(news.applied, "");
+	assert_string_equal(news.need_restart, "");
 }
 
 int main(void)

@@ -10,7 +10,7 @@
 #include "core/config/config.h"
 
 static struct config c;
-static char why[CONFIG_WHY_MAX];
+static char why[CONFIG_ERROR_MAX];
 static char *rest[16];
 static int rest_count;
 
@@ -33,14 +33,14 @@ static enum err flags(const char *first, ...)
 	for (const char *a = first; a; a = va_arg(args, const char *))
 		argv[argc++] = (char *)(uintptr_t)a;
 	va_end(args);
-	return config_flags(&c, argc, argv, rest, &rest_count, why);
+	return config_parse_flags(&c, argc, argv, rest, &rest_count, why);
 }
 
 static enum err env(const char *one)
 {
 	const char *const list[] = {"PATH=/bin", one, NULL};
 
-	return config_env(&c, list, why);
+	return config_parse_env(&c, list, why);
 }
 
 static void a_bad_flag_is_refused_by_its_name(void **state)
@@ -66,9 +66,9 @@ static void a_flag_nobody_knows_is_left_and_gets_its_sentence(void **state)
 	(void)state;
 	assert_int_equal(flags("--seedz=a", NULL), OK);
 	assert_int_equal(rest_count, 1);
-	config_unknown(rest[0], why);
+	config_error_unknown_flag(rest[0], why);
 	assert_string_equal(why, "no flag --seedz: did you mean --seeds?");
-	config_unknown("--colour", why);
+	config_error_unknown_flag("--colour", why);
 	assert_string_equal(why, "no flag --colour: --help lists them");
 }
 
@@ -141,7 +141,8 @@ static void the_stronger_source_wins_in_whatever_order_they_are_read(void **stat
 	(void)state;
 	assert_int_equal(flags("--slots=4", NULL), OK);
 	assert_int_equal(env("WITAN_SLOTS=3"), OK);
-	assert_int_equal(config_file(&c, "f", BYTES("[node]\nslots = 2\nzone = z\n"), why), OK);
+	assert_int_equal(config_parse_file(&c, "f", BYTES("[node]\nslots = 2\nzone = z\n"), why),
+			 OK);
 	assert_int_equal(env("WITAN_ZONE=y"), OK);
 	assert_int_equal(c.slots, 4);
 	assert_int_equal(c.origin[SETTING_slots], ORIGIN_FLAG);
@@ -152,7 +153,7 @@ static void the_stronger_source_wins_in_whatever_order_they_are_read(void **stat
 static void a_stronger_list_replaces_the_weaker_one(void **state)
 {
 	(void)state;
-	assert_int_equal(config_file(&c, "f", BYTES("[discovery]\nseeds = a\n"), why), OK);
+	assert_int_equal(config_parse_file(&c, "f", BYTES("[discovery]\nseeds = a\n"), why), OK);
 	assert_int_equal(flags("--seeds=b", NULL), OK);
 	assert_string_equal(c.seeds, "b");
 }
@@ -171,14 +172,14 @@ static void help_names_every_flag(void **state)
 	(void)state;
 	buffer_init(&b, 65536);
 	assert_int_equal(config_help(&b), OK);
-	assert_int_equal(buffer_add(&b, bytes_of("", 1)), OK);
-	for (size_t i = 0; i < SETTINGS; i++) {
+	assert_int_equal(buffer_append(&b, bytes_of("", 1)), OK);
+	for (size_t i = 0; i < SETTING_COUNT; i++) {
 		char flag[64] = "--";
 
 		strcat(flag, config_setting((enum setting_id)i)->name);
-		assert_non_null(strstr((const char *)b.at, flag));
+		assert_non_null(strstr((const char *)b.data, flag));
 	}
-	assert_non_null(strstr((const char *)b.at,
+	assert_non_null(strstr((const char *)b.data,
 			       "--private_port=N                 P: calls between nodes"));
 	buffer_fini(&b);
 }

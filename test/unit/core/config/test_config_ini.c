@@ -12,7 +12,7 @@
 #include "core/config/config.h"
 
 static struct config c;
-static char why[CONFIG_WHY_MAX];
+static char why[CONFIG_ERROR_MAX];
 
 static int fresh(void **state)
 {
@@ -24,7 +24,7 @@ static int fresh(void **state)
 
 static enum err file(const char *text)
 {
-	return config_file(&c, "w.conf", bytes_str(text), why);
+	return config_parse_file(&c, "w.conf", bytes_str(text), why);
 }
 
 static void refused(const char *text, const char *sentence)
@@ -89,7 +89,8 @@ static void a_long_line_is_taken_whole(void **state)
 static void a_nul_is_refused(void **state)
 {
 	(void)state;
-	assert_int_equal(config_file(&c, "w.conf", BYTES("[node]\nname = a\0b\n"), why), ERR_USAGE);
+	assert_int_equal(config_parse_file(&c, "w.conf", BYTES("[node]\nname = a\0b\n"), why),
+			 ERR_USAGE);
 	assert_string_equal(why, "w.conf:2: a NUL byte: this is not a text file");
 }
 
@@ -120,44 +121,44 @@ static void a_list_grows_over_several_lines(void **state)
 
 static void a_value_remembers_its_line(void **state)
 {
-	struct sheet s;
+	struct listing_builder s;
 	struct buffer packed;
-	struct sheet_reader r;
-	struct cell cell[4];
+	struct listing_cursor r;
+	struct listing_cell cell[4];
 	bool found = false;
 
 	(void)state;
 	assert_int_equal(file("[network]\nprivate_port = 7000\n"), OK);
 	config_show(&c, &s);
 	buffer_init(&packed, 1u << 20);
-	assert_int_equal(sheet_put(&s, &packed), OK);
-	assert_int_equal(sheet_open(buffer_bytes(&packed), &r), OK);
-	assert_int_equal(r.rows, SETTINGS);
-	for (size_t i = 0; i < SETTINGS; i++) {
+	assert_int_equal(listing_encode(&s, &packed), OK);
+	assert_int_equal(listing_cursor_init(buffer_bytes(&packed), &r), OK);
+	assert_int_equal(r.row_count, SETTING_COUNT);
+	for (size_t i = 0; i < SETTING_COUNT; i++) {
 		for (size_t k = 0; k < 4; k++)
-			assert_int_equal(sheet_next(&r, &cell[k]), OK);
-		if (bytes_same(cell[0].text, BYTES("private_port"))) {
+			assert_int_equal(listing_cursor_next(&r, &cell[k]), OK);
+		if (bytes_equal(cell[0].text, BYTES("private_port"))) {
 			found = true;
-			assert_true(bytes_same(cell[1].text, BYTES("7000")));
-			assert_true(bytes_same(cell[2].text, BYTES("w.conf:2")));
+			assert_true(bytes_equal(cell[1].text, BYTES("7000")));
+			assert_true(bytes_equal(cell[2].text, BYTES("w.conf:2")));
 		} else {
-			assert_true(bytes_same(cell[2].text, BYTES("default")));
+			assert_true(bytes_equal(cell[2].text, BYTES("default")));
 		}
 	}
 	assert_true(found);
 	buffer_fini(&packed);
-	sheet_fini(&s);
+	listing_fini(&s);
 }
 
 static void a_secret_is_never_shown(void **state)
 {
-	struct setting s = {.marks = SECRET};
+	struct setting s = {.flags = SECRET};
 
 	(void)state;
-	assert_string_equal(config_shown(&s, "hunter2"), "(secret)");
-	assert_string_equal(config_shown(&s, ""), "");
-	s.marks = PLAIN;
-	assert_string_equal(config_shown(&s, "a"), "a");
+	assert_string_equal(config_redact(&s, "hunter2"), "(secret)");
+	assert_string_equal(config_redact(&s, ""), "");
+	s.flags = PLAIN;
+	assert_string_equal(config_redact(&s, "a"), "a");
 }
 
 static char *slurp(const char *path)
@@ -181,8 +182,8 @@ static void the_shipped_file_is_what_the_table_says(void **state)
 	(void)state;
 	buffer_init(&b, 65536);
 	assert_int_equal(config_write_default(&b), OK);
-	assert_int_equal(buffer_add(&b, bytes_of("", 1)), OK);
-	assert_string_equal((const char *)b.at, shipped);
+	assert_int_equal(buffer_append(&b, bytes_of("", 1)), OK);
+	assert_string_equal((const char *)b.data, shipped);
 	buffer_fini(&b);
 	free(shipped);
 }
@@ -198,7 +199,7 @@ static void the_shipped_file_with_every_comment_taken_away_is_the_defaults(void 
 		if (*p == '#' && (p == text || p[-1] == '\n') && p[1] != ' ')
 			*p = ' ';
 	assert_int_equal(file(text), OK);
-	for (size_t i = 0; i < SETTINGS; i++) {
+	for (size_t i = 0; i < SETTING_COUNT; i++) {
 		const struct setting *s = config_setting((enum setting_id)i);
 
 		assert_memory_equal((char *)&c + s->offset, (char *)&plain + s->offset, s->size);

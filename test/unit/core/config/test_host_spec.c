@@ -8,7 +8,7 @@
 
 #include "core/config/host_spec.h"
 
-static struct target t;
+static struct host_spec t;
 
 static void what_nobody_can_be_asked_by_is_refused(void **state)
 {
@@ -32,20 +32,20 @@ static void what_nobody_can_be_asked_by_is_refused(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++)
-		assert_int_equal(target_parse(bad[i], 8081, &t), ERR_MALFORMED);
+		assert_int_equal(host_spec_parse(bad[i], 8081, &t), ERR_MALFORMED);
 	memset(longest, 'a', sizeof(longest));
 	longest[CONFIG_HOST_MAX + 1] = '\0';
-	assert_int_equal(target_parse(longest, 8081, &t), ERR_MALFORMED);
+	assert_int_equal(host_spec_parse(longest, 8081, &t), ERR_MALFORMED);
 	longest[CONFIG_HOST_MAX] = '\0';
-	assert_int_equal(target_parse(longest, 8081, &t), OK);
+	assert_int_equal(host_spec_parse(longest, 8081, &t), OK);
 }
 
 static void is_read_as(const char *text, const char *name, uint16_t port, const char *printed)
 {
-	assert_int_equal(target_parse(text, 8081, &t), OK);
+	assert_int_equal(host_spec_parse(text, 8081, &t), OK);
 	assert_string_equal(t.name, name);
 	assert_int_equal(t.port, port);
-	assert_string_equal(target_text(&t).s, printed);
+	assert_string_equal(host_spec_text(&t).s, printed);
 }
 
 static void addresses_names_and_services_are_told_apart(void **state)
@@ -58,22 +58,22 @@ static void addresses_names_and_services_are_told_apart(void **state)
 		   "nodes.example.com.:7000");
 	is_read_as("_witan._tcp.example.com", "_witan._tcp.example.com", 0,
 		   "_witan._tcp.example.com");
-	assert_true(target_is_service(&t));
+	assert_true(host_spec_is_srv(&t));
 }
 
 static void the_same_target_is_the_same_port_too(void **state)
 {
-	struct target other;
+	struct host_spec other;
 
 	(void)state;
-	assert_int_equal(target_parse("b:7000", 8081, &t), OK);
-	assert_int_equal(target_parse("b", 7000, &other), OK);
-	assert_true(target_same(&t, &other));
-	assert_int_equal(target_parse("b", 7001, &other), OK);
-	assert_false(target_same(&t, &other));
-	assert_int_equal(target_parse("10.0.0.1", 7000, &t), OK);
-	assert_int_equal(target_parse("10.0.0.2", 7000, &other), OK);
-	assert_false(target_same(&t, &other));
+	assert_int_equal(host_spec_parse("b:7000", 8081, &t), OK);
+	assert_int_equal(host_spec_parse("b", 7000, &other), OK);
+	assert_true(host_spec_equal(&t, &other));
+	assert_int_equal(host_spec_parse("b", 7001, &other), OK);
+	assert_false(host_spec_equal(&t, &other));
+	assert_int_equal(host_spec_parse("10.0.0.1", 7000, &t), OK);
+	assert_int_equal(host_spec_parse("10.0.0.2", 7000, &other), OK);
+	assert_false(host_spec_equal(&t, &other));
 }
 
 int main(void)

@@ -16,11 +16,11 @@ static enum err print_entry(void *file, const struct ini_entry *e)
 	if (e->kind == INI_INVALID)
 		fprintf(file, "%u!", e->line);
 	else if (e->kind == INI_SECTION)
-		fprintf(file, "%u[%.*s]", e->line, (int)e->name.len, (const char *)e->name.at);
+		fprintf(file, "%u[%.*s]", e->line, (int)e->name.len, (const char *)e->name.data);
 	else
-		fprintf(file, "%u<%.*s|%.*s>", e->line, (int)e->name.len, (const char *)e->name.at,
-			(int)e->value.len, (const char *)e->value.at);
-	return bytes_same(e->name, BYTES("stop")) ? ERR_USAGE : OK;
+		fprintf(file, "%u<%.*s|%.*s>", e->line, (int)e->name.len,
+			(const char *)e->name.data, (int)e->value.len, (const char *)e->value.data);
+	return bytes_equal(e->name, BYTES("stop")) ? ERR_USAGE : OK;
 }
 
 static enum err expect(struct bytes text, const char *expected)

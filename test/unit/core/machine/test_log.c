@@ -14,7 +14,7 @@ static void cleaned(const char *from, const char *to)
 	char text[64];
 
 	strcpy(text, from);
-	log_clean(text);
+	log_sanitize(text);
 	assert_string_equal(text, to);
 }
 

@@ -40,8 +40,8 @@ static void what_is_put_is_copied(void **state)
 	assert_int_equal(outbox_count(o), 2);
 	assert_int_equal(outbox_at(o, 0)->kind, EFFECT_APPEND);
 	assert_string_equal(outbox_at(o, 0)->disk.file, "store/wal-1");
-	assert_true(bytes_same(outbox_at(o, 0)->disk.body, BYTES("body")));
-	assert_int_equal(outbox_at(o, 0)->disk.at, 7);
+	assert_true(bytes_equal(outbox_at(o, 0)->disk.body, BYTES("body")));
+	assert_int_equal(outbox_at(o, 0)->disk.offset, 7);
 	assert_int_equal(outbox_at(o, 0)->disk.reserve, 100);
 	assert_int_equal(outbox_at(o, 1)->disk.token, 9);
 	assert_string_equal(outbox_at(o, 1)->disk.file, "store/wal-1");
@@ -54,20 +54,20 @@ static void bytes_and_effects_never_move_while_the_turn_lasts(void **state)
 
 	outbox_datagram(o, VIEW_ALL, addr_v4(10, 0, 0, 1, 1), BYTES("first"));
 	const struct effect *first = outbox_at(o, 0);
-	const uint8_t *at = first->send.body.at;
+	const uint8_t *at = first->send.body.data;
 	for (int i = 0; i < 5000; i++) {
 		memset(body, i, sizeof(body));
 		outbox_output(o, 1, bytes_of(body, (size_t)(i * 7) % (i % 100 == 0 ? 30000 : 500)));
 	}
 	assert_ptr_equal(outbox_at(o, 0), first);
-	assert_ptr_equal(first->send.body.at, at);
-	assert_true(bytes_same(first->send.body, BYTES("first")));
+	assert_ptr_equal(first->send.body.data, at);
+	assert_true(bytes_equal(first->send.body, BYTES("first")));
 	for (int i = 0; i < 5000; i++) {
 		struct bytes kept = outbox_at(o, (size_t)i + 1)->stream.body;
 
 		assert_int_equal(kept.len, (size_t)(i * 7) % (i % 100 == 0 ? 30000 : 500));
 		for (size_t j = 0; j < kept.len; j++)
-			if (kept.at[j] != (uint8_t)i)
+			if (kept.data[j] != (uint8_t)i)
 				fail();
 	}
 }
@@ -77,14 +77,14 @@ static void a_cleared_box_is_empty_and_has_all_its_room(void **state)
 	struct outbox *o = *state;
 
 	for (int turn = 0; turn < 3; turn++) {
-		assert_true(outbox_room(o));
-		while (outbox_room(o))
+		assert_true(outbox_has_space(o));
+		while (outbox_has_space(o))
 			outbox_hangup(o, 1);
 		assert_true(outbox_count(o) > OUTBOX_EFFECTS_MAX / 2);
 		outbox_clear(o);
 		assert_int_equal(outbox_count(o), 0);
 	}
-	assert_true(outbox_room(o));
+	assert_true(outbox_has_space(o));
 }
 
 static void half_of_the_bytes_is_the_end_of_room_and_the_other_half_still_fits(void **state)
@@ -93,16 +93,16 @@ static void half_of_the_bytes_is_the_end_of_room_and_the_other_half_still_fits(v
 	uint8_t *body = calloc(1, FRAME_MAX);
 
 	for (uint32_t i = 0; i < OUTBOX_BYTES_MAX / 2 / FRAME_MAX; i++) {
-		assert_true(outbox_room(o));
+		assert_true(outbox_has_space(o));
 		outbox_output(o, 1, bytes_of(body, FRAME_MAX));
 	}
 	outbox_output(o, 1, bytes_of(body, 1));
-	assert_false(outbox_room(o));
+	assert_false(outbox_has_space(o));
 	for (uint32_t i = 1; i < OUTBOX_BYTES_MAX / 2 / FRAME_MAX; i++)
 		outbox_output(o, 1, bytes_of(body, FRAME_MAX));
 	free(body);
 	outbox_clear(o);
-	assert_true(outbox_room(o));
+	assert_true(outbox_has_space(o));
 }
 
 static void the_whole_bound_of_small_items_fits(void **state)
@@ -121,37 +121,38 @@ static void an_empty_body_is_no_null(void **state)
 	struct outbox *o = *state;
 
 	outbox_keeper(o, bytes_of(NULL, 0));
-	assert_non_null(last(o)->send.body.at);
+	assert_non_null(last(o)->send.body.data);
 	assert_int_equal(last(o)->send.body.len, 0);
 }
 
 static void a_word_between_siblings_is_copied_deep(void **state)
 {
 	struct outbox *o = *state;
-	struct facts facts = {.name = "a", .boot = 4};
+	struct node_info facts = {.name = "a", .boot = 4};
 	char why[] = "disk full", batch[] = "batch";
-	struct tell member = {.kind = TELL_MEMBER,
-			      .member = {.view = VIEW_ALL, .state = MEMBER_DEAD, .facts = &facts}};
-	struct tell fault = {.kind = TELL_FAULT,
-			     .fault = {.err = ERR_NO_SPACE, .why = bytes_str(why)}};
-	struct tell commit = {.kind = TELL_COMMIT,
-			      .batch = {.token = 3, .batch = bytes_str(batch)}};
-	struct tell done = {.kind = TELL_COMMITTED,
-			    .batch = {.token = 3, .err = ERR_FENCED, .batch = {NULL, 99}}};
+	struct notification member = {
+		.kind = NOTIFY_MEMBER,
+		.member = {.view = VIEW_ALL, .state = MEMBER_DEAD, .info = &facts}};
+	struct notification fault = {.kind = NOTIFY_FAULT,
+				     .fault = {.err = ERR_NO_SPACE, .reason = bytes_str(why)}};
+	struct notification commit = {.kind = NOTIFY_COMMIT,
+				      .batch = {.token = 3, .batch = bytes_str(batch)}};
+	struct notification done = {.kind = NOTIFY_COMMITTED,
+				    .batch = {.token = 3, .err = ERR_FENCED, .batch = {NULL, 99}}};
 
-	outbox_tell(o, &member);
-	outbox_tell(o, &fault);
-	outbox_tell(o, &commit);
-	outbox_tell(o, &done);
+	outbox_notify(o, &member);
+	outbox_notify(o, &fault);
+	outbox_notify(o, &commit);
+	outbox_notify(o, &done);
 	facts.name[0] = why[0] = batch[0] = 'x';
-	assert_string_equal(outbox_at(o, 0)->tell.member.facts->name, "a");
-	assert_int_equal(outbox_at(o, 0)->tell.member.facts->boot, 4);
-	assert_int_equal(outbox_at(o, 0)->tell.member.state, MEMBER_DEAD);
-	assert_true(bytes_same(outbox_at(o, 1)->tell.fault.why, BYTES("disk full")));
-	assert_int_equal(outbox_at(o, 1)->tell.fault.err, ERR_NO_SPACE);
-	assert_true(bytes_same(outbox_at(o, 2)->tell.batch.batch, BYTES("batch")));
-	assert_int_equal(outbox_at(o, 3)->tell.batch.err, ERR_FENCED);
-	assert_int_equal(outbox_at(o, 3)->tell.batch.batch.len, 0);
+	assert_string_equal(outbox_at(o, 0)->notification.member.info->name, "a");
+	assert_int_equal(outbox_at(o, 0)->notification.member.info->boot, 4);
+	assert_int_equal(outbox_at(o, 0)->notification.member.state, MEMBER_DEAD);
+	assert_true(bytes_equal(outbox_at(o, 1)->notification.fault.reason, BYTES("disk full")));
+	assert_int_equal(outbox_at(o, 1)->notification.fault.err, ERR_NO_SPACE);
+	assert_true(bytes_equal(outbox_at(o, 2)->notification.batch.batch, BYTES("batch")));
+	assert_int_equal(outbox_at(o, 3)->notification.batch.err, ERR_FENCED);
+	assert_int_equal(outbox_at(o, 3)->notification.batch.batch.len, 0);
 }
 
 static void a_spawn_is_copied_deep(void **state)
@@ -160,20 +161,20 @@ static void a_spawn_is_copied_deep(void **state)
 	char word[] = "hello", directory[] = "/tmp/x";
 	const char *argv[] = {"echo", word, NULL};
 	const char *env[] = {NULL};
-	struct spawn spawn = {.token = 5,
-			      .argv = argv,
-			      .env = env,
-			      .directory = directory,
-			      .user = "",
-			      .out = "/tmp/x/out",
-			      .err = "/tmp/x/err",
-			      .cgroup = ""};
+	struct spawn_request spawn = {.token = 5,
+				      .argv = argv,
+				      .env = env,
+				      .directory = directory,
+				      .user = "",
+				      .stdout_path = "/tmp/x/out",
+				      .stderr_path = "/tmp/x/err",
+				      .cgroup = ""};
 
 	outbox_spawn(o, &spawn);
 	memset(word, 'x', 5);
 	memset(directory, 'x', 5);
 	argv[0] = NULL;
-	const struct spawn *kept = &last(o)->spawn;
+	const struct spawn_request *kept = &last(o)->spawn;
 	assert_int_equal(kept->token, 5);
 	assert_string_equal(kept->argv[0], "echo");
 	assert_string_equal(kept->argv[1], "hello");
@@ -181,8 +182,8 @@ static void a_spawn_is_copied_deep(void **state)
 	assert_null(kept->env[0]);
 	assert_string_equal(kept->directory, "/tmp/x");
 	assert_string_equal(kept->user, "");
-	assert_string_equal(kept->out, "/tmp/x/out");
-	assert_string_equal(kept->err, "/tmp/x/err");
+	assert_string_equal(kept->stdout_path, "/tmp/x/out");
+	assert_string_equal(kept->stderr_path, "/tmp/x/err");
 	assert_string_equal(kept->cgroup, "");
 }
 
@@ -207,40 +208,40 @@ static void fill(struct outbox *o)
 {
 	struct peer peer = {.id = {{1}}, .addr = addr_v4(10, 0, 0, 1, 2), .link = 3};
 	const char *const none[] = {"x", NULL};
-	struct spawn spawn = {.argv = none,
-			      .env = none,
-			      .directory = "/d",
-			      .user = "u",
-			      .out = "/o",
-			      .err = "/e",
-			      .cgroup = "c",
-			      .max_output = 23,
-			      .fresh = true};
-	struct tell tell = {.kind = TELL_RESTORED};
+	struct spawn_request spawn = {.argv = none,
+				      .env = none,
+				      .directory = "/d",
+				      .user = "u",
+				      .stdout_path = "/o",
+				      .stderr_path = "/e",
+				      .cgroup = "c",
+				      .max_output = 23,
+				      .create_directory = true};
+	struct notification tell = {.kind = NOTIFY_RESTORED};
 	uint8_t key[32] = {1}, signature[64] = {2};
 
 	outbox_datagram(o, VIEW_ALL, peer.addr, BYTES("d"));
 	outbox_beacon(o, BYTES("b"));
-	outbox_rejoin(o);
-	outbox_post(o, &peer, PURPOSE_RPC, FRAME_CALL, 4, BYTES("p"));
-	outbox_unlink(o, &peer, PURPOSE_BULK);
+	outbox_multicast_rejoin(o);
+	outbox_frame(o, &peer, PURPOSE_RPC, FRAME_REQUEST, 4, BYTES("p"));
+	outbox_close_link(o, &peer, PURPOSE_BULK);
 	outbox_append(o, "f", 1, BYTES("a"), 2);
 	outbox_sync(o, "f", 3);
 	outbox_put(o, "g", BYTES("u"), 4);
-	outbox_cut(o, "f", 5, 6);
-	outbox_drop(o, "h", 7);
-	outbox_empty(o, "w");
-	outbox_move(o, "i", "j", 24);
+	outbox_truncate(o, "f", 5, 6);
+	outbox_remove(o, "h", 7);
+	outbox_clear_dir(o, "w");
+	outbox_rename(o, "i", "j", 24);
 	outbox_read(o, "f", 8, 9, 10);
 	outbox_verify(o, 14, key, signature, BYTES("v"));
 	outbox_resolve(o, 15, "seed", 16);
 	outbox_fetch(o, 25, BYTES("?"));
 	outbox_keeper(o, BYTES("k"));
 	outbox_log(o, LOG_LEVEL_WARN, "l");
-	outbox_tell(o, &tell);
+	outbox_notify(o, &tell);
 	outbox_ready(o, "r");
 	outbox_exit(o, 17);
-	outbox_packet(o, DOOR_ALL, peer.addr, BYTES("q"));
+	outbox_packet(o, LISTENER_ALL, peer.addr, BYTES("q"));
 	outbox_dial(o, 18, peer.addr);
 	outbox_output(o, 19, BYTES("o"));
 	outbox_hangup(o, 20);
@@ -257,49 +258,49 @@ static void every_kind_is_put_in_order_and_passed_on_as_it_is(void **state)
 	assert_int_equal(outbox_count(o), EFFECT_AGENT + 1);
 	for (size_t i = 0; i < outbox_count(o); i++) {
 		assert_int_equal(outbox_at(o, i)->kind, i);
-		outbox_pass(to, outbox_at(o, i));
+		outbox_add(to, outbox_at(o, i));
 	}
 	outbox_close(o);
 
 	assert_int_equal(outbox_at(to, EFFECT_DATAGRAM)->send.view, VIEW_ALL);
-	assert_true(bytes_same(outbox_at(to, EFFECT_BEACON)->send.body, BYTES("b")));
-	assert_true(bytes_same(outbox_at(to, EFFECT_FETCH)->fetch.body, BYTES("?")));
-	const struct effect *e = outbox_at(to, EFFECT_POST);
-	assert_int_equal(e->post.peer.link, 3);
-	assert_int_equal(e->post.purpose, PURPOSE_RPC);
-	assert_int_equal(e->post.type, FRAME_CALL);
-	assert_int_equal(e->post.request, 4);
-	assert_true(bytes_same(e->post.body, BYTES("p")));
-	assert_int_equal(outbox_at(to, EFFECT_UNLINK)->post.purpose, PURPOSE_BULK);
+	assert_true(bytes_equal(outbox_at(to, EFFECT_BEACON)->send.body, BYTES("b")));
+	assert_true(bytes_equal(outbox_at(to, EFFECT_FETCH)->fetch.body, BYTES("?")));
+	const struct effect *e = outbox_at(to, EFFECT_FRAME);
+	assert_int_equal(e->frame.peer.link, 3);
+	assert_int_equal(e->frame.purpose, PURPOSE_RPC);
+	assert_int_equal(e->frame.type, FRAME_REQUEST);
+	assert_int_equal(e->frame.request_id, 4);
+	assert_true(bytes_equal(e->frame.body, BYTES("p")));
+	assert_int_equal(outbox_at(to, EFFECT_CLOSE_LINK)->frame.purpose, PURPOSE_BULK);
 	assert_string_equal(outbox_at(to, EFFECT_PUT)->disk.file, "g");
-	assert_int_equal(outbox_at(to, EFFECT_CUT)->disk.at, 5);
-	assert_string_equal(outbox_at(to, EFFECT_DROP)->disk.file, "h");
-	assert_string_equal(outbox_at(to, EFFECT_EMPTY)->disk.file, "w");
-	assert_string_equal(outbox_at(to, EFFECT_MOVE)->disk.file, "i");
-	assert_string_equal(outbox_at(to, EFFECT_MOVE)->disk.to, "j");
+	assert_int_equal(outbox_at(to, EFFECT_TRUNCATE)->disk.offset, 5);
+	assert_string_equal(outbox_at(to, EFFECT_REMOVE)->disk.file, "h");
+	assert_string_equal(outbox_at(to, EFFECT_CLEAR_DIR)->disk.file, "w");
+	assert_string_equal(outbox_at(to, EFFECT_RENAME)->disk.file, "i");
+	assert_string_equal(outbox_at(to, EFFECT_RENAME)->disk.to, "j");
 	assert_int_equal(outbox_at(to, EFFECT_READ)->disk.len, 9);
 	e = outbox_at(to, EFFECT_VERIFY);
 	assert_int_equal(e->verify.key[0], 1);
 	assert_int_equal(e->verify.signature[0], 2);
-	assert_true(bytes_same(e->verify.body, BYTES("v")));
+	assert_true(bytes_equal(e->verify.body, BYTES("v")));
 	assert_string_equal(outbox_at(to, EFFECT_RESOLVE)->resolve.name, "seed");
 	assert_int_equal(outbox_at(to, EFFECT_RESOLVE)->resolve.port, 16);
-	assert_true(bytes_same(outbox_at(to, EFFECT_KEEPER)->send.body, BYTES("k")));
+	assert_true(bytes_equal(outbox_at(to, EFFECT_KEEPER)->send.body, BYTES("k")));
 	assert_string_equal(outbox_at(to, EFFECT_LOG)->log.text, "l");
-	assert_int_equal(outbox_at(to, EFFECT_TELL)->tell.kind, TELL_RESTORED);
+	assert_int_equal(outbox_at(to, EFFECT_NOTIFY)->notification.kind, NOTIFY_RESTORED);
 	assert_string_equal(outbox_at(to, EFFECT_READY)->log.text, "r");
-	assert_int_equal(outbox_at(to, EFFECT_EXIT)->code, 17);
-	assert_int_equal(outbox_at(to, EFFECT_PACKET)->send.door, DOOR_ALL);
+	assert_int_equal(outbox_at(to, EFFECT_EXIT)->exit_code, 17);
+	assert_int_equal(outbox_at(to, EFFECT_PACKET)->send.listener, LISTENER_ALL);
 	assert_int_equal(outbox_at(to, EFFECT_DIAL)->stream.conn, 18);
-	assert_true(bytes_same(outbox_at(to, EFFECT_OUTPUT)->stream.body, BYTES("o")));
+	assert_true(bytes_equal(outbox_at(to, EFFECT_OUTPUT)->stream.body, BYTES("o")));
 	assert_int_equal(outbox_at(to, EFFECT_HANGUP)->stream.conn, 20);
-	assert_string_equal(outbox_at(to, EFFECT_SPAWN)->spawn.err, "/e");
+	assert_string_equal(outbox_at(to, EFFECT_SPAWN)->spawn.stderr_path, "/e");
 	assert_int_equal(outbox_at(to, EFFECT_SPAWN)->spawn.max_output, 23);
-	assert_true(outbox_at(to, EFFECT_SPAWN)->spawn.fresh);
+	assert_true(outbox_at(to, EFFECT_SPAWN)->spawn.create_directory);
 	assert_int_equal(outbox_at(to, EFFECT_KILL)->kill.pid, 21);
 	assert_int_equal(outbox_at(to, EFFECT_KILL)->kill.signal, 22);
 	assert_string_equal(outbox_at(to, EFFECT_KILL)->kill.cgroup, "c");
-	assert_true(bytes_same(outbox_at(to, EFFECT_AGENT)->send.body, BYTES("g")));
+	assert_true(bytes_equal(outbox_at(to, EFFECT_AGENT)->send.body, BYTES("g")));
 }
 
 #define T(test) cmocka_unit_test_setup_teardown(test, open_box, close_box)
@@ -310,13 +311,13 @@ static void what_is_adopted_is_not_copied(void **state)
 	struct buffer b;
 
 	buffer_init(&b, 1u << 20);
-	assert_non_null(buffer_room(&b, 100000));
-	memset(b.at, 7, 100000);
+	assert_non_null(buffer_reserve(&b, 100000));
+	memset(b.data, 7, 100000);
 	b.len = 100000;
-	const uint8_t *at = b.at;
+	const uint8_t *at = b.data;
 	outbox_output(o, 1, outbox_adopt(o, &b));
-	assert_null(b.at);
-	assert_ptr_equal(outbox_at(o, 0)->stream.body.at, at);
+	assert_null(b.data);
+	assert_ptr_equal(outbox_at(o, 0)->stream.body.data, at);
 	assert_int_equal(outbox_at(o, 0)->stream.body.len, 100000);
 	buffer_fini(&b);
 }

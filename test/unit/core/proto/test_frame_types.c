@@ -12,34 +12,34 @@
 static void a_type_that_is_not_in_the_table_has_no_sender(void **state)
 {
 	(void)state;
-	assert_int_equal(wire_senders(0), 0);
-	assert_int_equal(wire_senders(255), 0);
+	assert_int_equal(frame_allowed_senders(0), 0);
+	assert_int_equal(frame_allowed_senders(255), 0);
 }
 
 static void a_worker_may_not_send_what_only_a_scheduler_may(void **state)
 {
 	(void)state;
-	assert_int_equal(wire_senders(FRAME_ORDER) & FROM_WORKER, 0);
-	assert_int_equal(wire_senders(FRAME_LEASE) & FROM_WORKER, 0);
-	assert_int_equal(wire_senders(FRAME_END) & FROM_WORKER, 0);
-	assert_int_equal(wire_senders(FRAME_REPORTED) & FROM_WORKER, 0);
+	assert_int_equal(frame_allowed_senders(FRAME_ASSIGNMENT) & FROM_WORKER, 0);
+	assert_int_equal(frame_allowed_senders(FRAME_LEASE) & FROM_WORKER, 0);
+	assert_int_equal(frame_allowed_senders(FRAME_END_ATTEMPT) & FROM_WORKER, 0);
+	assert_int_equal(frame_allowed_senders(FRAME_REPORT_ACK) & FROM_WORKER, 0);
 }
 
 static void a_local_program_may_send_nothing_but_calls(void **state)
 {
 	(void)state;
 	for (unsigned type = 0; type < 256; type++) {
-		bool may = (wire_senders((uint8_t)type) & FROM_CLIENT) != 0;
+		bool may = (frame_allowed_senders((uint8_t)type) & FROM_CLIENT) != 0;
 
-		assert_int_equal(may, type == FRAME_CALL);
+		assert_int_equal(may, type == FRAME_REQUEST);
 	}
 }
 
 static void every_type_of_the_table_has_its_sender(void **state)
 {
 	(void)state;
-#define X(name, number, from) assert_int_equal(wire_senders(number), from);
-	WIRE_TYPES(X)
+#define X(name, number, from) assert_int_equal(frame_allowed_senders(number), from);
+	FRAME_TYPES(X)
 #undef X
 }
 

@@ -36,7 +36,7 @@ static void a_damaged_node_key_is_refused(void **state)
 	(void)state;
 	memset(&me, 0x5a, sizeof(me));
 	for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++)
-		assert_int_equal(identity_get(bytes_str(bad[i]), &me), ERR_MALFORMED);
+		assert_int_equal(identity_decode(bytes_str(bad[i]), &me), ERR_MALFORMED);
 	assert_int_equal(me.public_key[0], 0x5a);
 }
 
@@ -46,16 +46,16 @@ static void a_node_key_written_is_the_identity_read(void **state)
 	struct buffer file;
 
 	(void)state;
-	identity_make(&me, ones);
-	assert_true(id_same(me.id, id_of_key(me.public_key)));
+	identity_from_seed(&me, ones);
+	assert_true(id_equal(me.id, id_from_key(me.public_key)));
 	buffer_init(&file, 200);
-	assert_int_equal(identity_put(ones, &file), OK);
-	assert_true(bytes_same(buffer_bytes(&file), BYTES("witan-node-key 1\n" ONES "\n")));
-	assert_int_equal(identity_get(buffer_bytes(&file), &again), OK);
+	assert_int_equal(identity_encode(ones, &file), OK);
+	assert_true(bytes_equal(buffer_bytes(&file), BYTES("witan-node-key 1\n" ONES "\n")));
+	assert_int_equal(identity_decode(buffer_bytes(&file), &again), OK);
 	assert_memory_equal(&me, &again, sizeof(me));
 	buffer_fini(&file);
 	buffer_init(&file, 40);
-	assert_int_equal(identity_put(ones, &file), ERR_FULL);
+	assert_int_equal(identity_encode(ones, &file), ERR_FULL);
 	assert_int_equal(file.len, 0);
 	buffer_fini(&file);
 	identity_wipe(&again);
@@ -68,15 +68,15 @@ static void a_signature_holds_for_its_text_and_key_alone(void **state)
 	uint8_t signature[64], seed[32] = {3};
 
 	(void)state;
-	identity_make(&me, ones);
-	identity_make(&other, seed);
+	identity_from_seed(&me, ones);
+	identity_from_seed(&other, seed);
 	identity_sign(&me, BYTES("text"), signature);
-	assert_true(identity_check(me.public_key, BYTES("text"), signature));
-	assert_false(identity_check(me.public_key, BYTES("tex"), signature));
-	assert_false(identity_check(other.public_key, BYTES("text"), signature));
+	assert_true(identity_verify(me.public_key, BYTES("text"), signature));
+	assert_false(identity_verify(me.public_key, BYTES("tex"), signature));
+	assert_false(identity_verify(other.public_key, BYTES("text"), signature));
 	for (size_t i = 0; i < 64; i++) {
 		signature[i] ^= 1;
-		assert_false(identity_check(me.public_key, BYTES("text"), signature));
+		assert_false(identity_verify(me.public_key, BYTES("text"), signature));
 		signature[i] ^= 1;
 	}
 }
@@ -110,11 +110,12 @@ static void a_damaged_ring_is_refused(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
-		assert_int_equal(keyring_get(bytes_str(bad[i].text), &ring), bad[i].err);
+		assert_int_equal(keyring_decode(bytes_str(bad[i].text), &ring), bad[i].err);
 		assert_int_equal(ring.count, 77);
 	}
-	assert_int_equal(keyring_get(BYTES("witan-keyring 1\ncluster a\0b\nkey " ONES "\n"), &ring),
-			 ERR_MALFORMED);
+	assert_int_equal(
+		keyring_decode(BYTES("witan-keyring 1\ncluster a\0b\nkey " ONES "\n"), &ring),
+		ERR_MALFORMED);
 }
 
 static void more_keys_than_a_rotation_needs_are_refused(void **state)
@@ -123,17 +124,17 @@ static void more_keys_than_a_rotation_needs_are_refused(void **state)
 	struct keyring ring;
 
 	(void)state;
-	for (unsigned i = 0; i <= KEYS_MAX; i++) {
+	for (unsigned i = 0; i <= KEYRING_KEYS_MAX; i++) {
 		char line[80];
 
 		if (i > 0)
-			assert_int_equal(keyring_get(bytes_str(text), &ring), OK);
+			assert_int_equal(keyring_decode(bytes_str(text), &ring), OK);
 		memcpy(line, "key " ONES "\n", sizeof("key " ONES "\n"));
 		line[4] = (char)('a' + i);
 		strcat(text, line);
 	}
-	assert_int_equal(ring.count, KEYS_MAX);
-	assert_int_equal(keyring_get(bytes_str(text), &ring), ERR_FULL);
+	assert_int_equal(ring.count, KEYRING_KEYS_MAX);
+	assert_int_equal(keyring_decode(bytes_str(text), &ring), ERR_FULL);
 }
 
 static void a_ring_written_is_the_ring_read(void **state)
@@ -142,16 +143,16 @@ static void a_ring_written_is_the_ring_read(void **state)
 	struct buffer file;
 
 	(void)state;
-	assert_int_equal(keyring_make(&ring, "", ones), ERR_MALFORMED);
-	assert_int_equal(keyring_make(&ring, "home", ones), OK);
+	assert_int_equal(keyring_init(&ring, "", ones), ERR_MALFORMED);
+	assert_int_equal(keyring_init(&ring, "home", ones), OK);
 	assert_int_equal(ring.count, 1);
 	buffer_init(&file, 1000);
-	assert_int_equal(keyring_put(&ring, &file), OK);
-	assert_int_equal(keyring_get(buffer_bytes(&file), &again), OK);
+	assert_int_equal(keyring_encode(&ring, &file), OK);
+	assert_int_equal(keyring_decode(buffer_bytes(&file), &again), OK);
 	assert_memory_equal(&ring, &again, sizeof(ring));
 	buffer_fini(&file);
 	buffer_init(&file, 100);
-	assert_int_equal(keyring_put(&ring, &file), ERR_FULL);
+	assert_int_equal(keyring_encode(&ring, &file), ERR_FULL);
 	assert_int_equal(file.len, 0);
 	buffer_fini(&file);
 	keyring_wipe(&again);
@@ -164,20 +165,20 @@ static void a_rotation_never_changes_the_store_key(void **state)
 	struct buffer file;
 
 	(void)state;
-	assert_int_equal(keyring_get(BYTES("witan-keyring 1\ncluster a\nkey " ONES "\n"), &before),
-			 OK);
 	assert_int_equal(
-		keyring_get(BYTES("witan-keyring 1\ncluster a\nkey " TWOS "\nkey " ONES "\n"),
-			    &after),
+		keyring_decode(BYTES("witan-keyring 1\ncluster a\nkey " ONES "\n"), &before), OK);
+	assert_int_equal(
+		keyring_decode(BYTES("witan-keyring 1\ncluster a\nkey " TWOS "\nkey " ONES "\n"),
+			       &after),
 		OK);
-	assert_int_equal(after.key[1].id, before.key[0].id);
-	assert_int_not_equal(after.key[0].id, before.key[0].id);
+	assert_int_equal(after.keys[1].id, before.keys[0].id);
+	assert_int_not_equal(after.keys[0].id, before.keys[0].id);
 	assert_memory_equal(before.store_key, after.store_key, 32);
 	/* Now the old key goes. */
 	after.count = 1;
 	buffer_init(&file, 1000);
-	assert_int_equal(keyring_put(&after, &file), OK);
-	assert_int_equal(keyring_get(buffer_bytes(&file), &told), OK);
+	assert_int_equal(keyring_encode(&after, &file), OK);
+	assert_int_equal(keyring_decode(buffer_bytes(&file), &told), OK);
 	assert_int_equal(told.count, 1);
 	assert_memory_equal(before.store_key, told.store_key, 32);
 	buffer_fini(&file);
@@ -188,10 +189,10 @@ static void the_test_vectors_hold(void **state)
 	struct keyring ring;
 
 	(void)state;
-	assert_int_equal(keyring_make(&ring, "home", ones), OK);
-	assert_int_equal(ring.key[0].id, 0x2eb0fbe1);
+	assert_int_equal(keyring_init(&ring, "home", ones), OK);
+	assert_int_equal(ring.keys[0].id, 0x2eb0fbe1);
 	assert_memory_equal(ring.store_key, "\xd6\x6f\x87\xf5\xd4\x40\x13\x3d", 8);
-	assert_int_equal(keyring_tag("home"), 0x4de9e160);
+	assert_int_equal(keyring_cluster_tag("home"), 0x4de9e160);
 }
 
 static void a_key_is_found_by_what_travels_in_the_clear(void **state)
@@ -200,13 +201,13 @@ static void a_key_is_found_by_what_travels_in_the_clear(void **state)
 
 	(void)state;
 	assert_int_equal(
-		keyring_get(BYTES("witan-keyring 1\ncluster a\nkey " ONES "\nkey " TWOS "\n"),
-			    &ring),
+		keyring_decode(BYTES("witan-keyring 1\ncluster a\nkey " ONES "\nkey " TWOS "\n"),
+			       &ring),
 		OK);
-	assert_ptr_equal(keyring_find(&ring, ring.key[1].id), &ring.key[1]);
-	assert_null(keyring_find(&ring, ring.key[0].id ^ 1));
-	assert_int_equal(keyring_tag("a"), keyring_tag("a"));
-	assert_int_not_equal(keyring_tag("a"), keyring_tag("b"));
+	assert_ptr_equal(keyring_find(&ring, ring.keys[1].id), &ring.keys[1]);
+	assert_null(keyring_find(&ring, ring.keys[0].id ^ 1));
+	assert_int_equal(keyring_cluster_tag("a"), keyring_cluster_tag("a"));
+	assert_int_not_equal(keyring_cluster_tag("a"), keyring_cluster_tag("b"));
 }
 
 int main(void)

@@ -18,7 +18,7 @@ static struct invite make(const char *cluster, const char *address)
 
 	for (uint8_t i = 0; i < sizeof(secret); i++)
 		secret[i] = (uint8_t)(i * 7 + 1);
-	must(keyring_make(&invite.ring, cluster, secret) == OK);
+	must(keyring_init(&invite.ring, cluster, secret) == OK);
 	strcpy(invite.address, address);
 	return invite;
 }
@@ -52,7 +52,7 @@ static void every_single_mistyped_letter_is_refused(void **state)
 	char text[INVITE_TEXT_MAX];
 
 	(void)state;
-	assert_int_equal(invite_print(&invite, text), OK);
+	assert_int_equal(invite_format(&invite, text), OK);
 	for (size_t i = 4; text[i]; i++) {
 		char was = text[i];
 		text[i] = was == 'x' ? 'y' : 'x';
@@ -68,7 +68,7 @@ static void every_piece_of_one_is_refused(void **state)
 	char text[INVITE_TEXT_MAX];
 
 	(void)state;
-	assert_int_equal(invite_print(&invite, text), OK);
+	assert_int_equal(invite_format(&invite, text), OK);
 	for (size_t len = strlen(text); len-- > 0;) {
 		text[len] = '\0';
 		assert_int_not_equal(invite_parse(text, &out), OK);
@@ -85,13 +85,14 @@ static void what_is_printed_is_parsed(void **state)
 	(void)state;
 	for (size_t i = 0; i < sizeof(address) / sizeof(*address); i++) {
 		struct invite invite = make("a cluster", address[i]);
-		assert_int_equal(invite_print(&invite, text), OK);
+		assert_int_equal(invite_format(&invite, text), OK);
 		assert_memory_equal(text, "wi1-", 4);
 		assert_int_equal(invite_parse(text, &out), OK);
 		assert_string_equal(out.ring.cluster, "a cluster");
 		assert_string_equal(out.address, address[i]);
 		assert_int_equal(out.ring.count, 1);
-		assert_memory_equal(&out.ring.key[0], &invite.ring.key[0], sizeof(struct key));
+		assert_memory_equal(&out.ring.keys[0], &invite.ring.keys[0],
+				    sizeof(struct cluster_key));
 		assert_memory_equal(out.ring.store_key, invite.ring.store_key, 32);
 	}
 }
@@ -102,7 +103,7 @@ static void the_address_may_be_left_out_by_hand(void **state)
 	char text[INVITE_TEXT_MAX];
 
 	(void)state;
-	assert_int_equal(invite_print(&invite, text), OK);
+	assert_int_equal(invite_format(&invite, text), OK);
 	*strchr(text, '@') = '\0';
 	assert_int_equal(invite_parse(text, &out), OK);
 	assert_string_equal(out.address, "");
@@ -115,10 +116,10 @@ static void an_address_that_does_not_fit_is_refused(void **state)
 
 	(void)state;
 	memset(invite.address, 'a', sizeof(invite.address) - 1);
-	assert_int_equal(invite_print(&invite, text), ERR_TOO_BIG);
+	assert_int_equal(invite_format(&invite, text), ERR_TOO_BIG);
 
 	invite.address[0] = '\0';
-	assert_int_equal(invite_print(&invite, text), OK);
+	assert_int_equal(invite_format(&invite, text), OK);
 	size_t len = strlen(text);
 	memcpy(big, text, len);
 	big[len] = '@';
@@ -135,7 +136,7 @@ static void the_longest_cluster_name_fits(void **state)
 	(void)state;
 	memset(name, 'n', CLUSTER_ID_MAX_LEN);
 	struct invite invite = make(name, "");
-	assert_int_equal(invite_print(&invite, text), OK);
+	assert_int_equal(invite_format(&invite, text), OK);
 	assert_int_equal(invite_parse(text, &out), OK);
 	assert_string_equal(out.ring.cluster, name);
 }

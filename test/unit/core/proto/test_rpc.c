@@ -13,8 +13,8 @@ static const struct id someone = {{7}};
 
 static enum err get_call(struct bytes body)
 {
-	struct call got = {.uid = 4242};
-	enum err err = call_get(body, &got);
+	struct rpc_request got = {.uid = 4242};
+	enum err err = rpc_request_decode(body, &got);
 
 	if (err != OK)
 		assert_int_equal(got.uid, 4242);
@@ -27,7 +27,7 @@ static enum err get_call(struct bytes body)
 static void a_malformed_call_is_refused(void **state)
 {
 	(void)state;
-	assert_int_equal(get_call(BYTES("")), ERR_SHORT);
+	assert_int_equal(get_call(BYTES("")), ERR_TRUNCATED);
 	assert_int_equal(get_call(BYTES("\x95\x01" ID16 "\0\0\xc4\x01\x90")), OK);
 	/* too few fields; another kind; arguments that are no array, two of them, or cut */
 	assert_int_equal(get_call(BYTES("\x94\x01" ID16 "\0\xc4\x01\x90")), ERR_MALFORMED);
@@ -57,57 +57,58 @@ static void a_call_to_a_node_names_it(void **state)
 
 static void fields_of_a_later_version_are_skipped(void **state)
 {
-	struct answer answer;
+	struct rpc_response answer;
 
 	(void)state;
 	assert_int_equal(get_call(BYTES("\x96\x01" ID16 "\0\0\xc4\x01\x90\x81\x01\x02")), OK);
-	assert_int_equal(answer_get(BYTES("\x94\x00\xc4\x00\xa0\x92\x01\x02"), &answer), OK);
+	assert_int_equal(rpc_response_decode(BYTES("\x94\x00\xc4\x00\xa0\x92\x01\x02"), &answer),
+			 OK);
 }
 
 static void every_verb_travels(void **state)
 {
 	static const uint8_t verbs[] = {
 #define X(name, number, place) name,
-		CALL_VERBS(X)
+		RPC_METHODS(X)
 #undef X
 	};
 
 	(void)state;
 	for (size_t i = 0; i < sizeof(verbs); i++) {
-		struct call call = {.verb = verbs[i],
-				    .node = someone,
-				    .uid = 1000,
-				    .hops = 2,
-				    .arguments = BYTES("\x92\x01\xa1x")};
-		struct call got;
+		struct rpc_request call = {.method = verbs[i],
+					   .node = someone,
+					   .uid = 1000,
+					   .hops = 2,
+					   .arguments = BYTES("\x92\x01\xa1x")};
+		struct rpc_request got;
 		struct buffer b;
 
 		buffer_init(&b, 100);
-		assert_int_equal(call_put(&call, &b), OK);
-		assert_int_equal(call_get(buffer_bytes(&b), &got), OK);
-		assert_int_equal(got.verb, call.verb);
-		assert_true(id_same(got.node, someone));
+		assert_int_equal(rpc_request_encode(&call, &b), OK);
+		assert_int_equal(rpc_request_decode(buffer_bytes(&b), &got), OK);
+		assert_int_equal(got.method, call.method);
+		assert_true(id_equal(got.node, someone));
 		assert_int_equal(got.uid, 1000);
 		assert_int_equal(got.hops, 2);
-		assert_true(bytes_same(got.arguments, call.arguments));
+		assert_true(bytes_equal(got.arguments, call.arguments));
 		buffer_fini(&b);
 	}
-	assert_int_equal(call_place(CALL_STATUS), AT_HERE);
-	assert_int_equal(call_place(CALL_DIRECTOR), AT_SCHEDULER);
-	assert_int_equal(call_place(CALL_SUBMIT), AT_DIRECTOR);
-	assert_int_equal(call_place(CALL_OUTPUT), AT_NODE);
+	assert_int_equal(rpc_method_route(RPC_STATUS), ROUTE_LOCAL);
+	assert_int_equal(rpc_method_route(RPC_DIRECTOR_STATUS), ROUTE_SCHEDULER);
+	assert_int_equal(rpc_method_route(RPC_SUBMIT), ROUTE_DIRECTOR);
+	assert_int_equal(rpc_method_route(RPC_OUTPUT), ROUTE_NODE);
 }
 
 static void no_arguments_are_an_array_without_elements(void **state)
 {
-	struct call call = {.verb = CALL_STATUS}, got;
+	struct rpc_request call = {.method = RPC_STATUS}, got;
 	struct buffer b;
 
 	(void)state;
 	buffer_init(&b, 100);
-	assert_int_equal(call_put(&call, &b), OK);
-	assert_int_equal(call_get(buffer_bytes(&b), &got), OK);
-	assert_true(bytes_same(got.arguments, BYTES("\x90")));
+	assert_int_equal(rpc_request_encode(&call, &b), OK);
+	assert_int_equal(rpc_request_decode(buffer_bytes(&b), &got), OK);
+	assert_true(bytes_equal(got.arguments, BYTES("\x90")));
 	buffer_fini(&b);
 }
 
@@ -121,59 +122,60 @@ static void a_malformed_answer_is_refused(void **state)
 		{"\x93\x00\xa0\xa0", 4},         {"\x93\xcd\x01\x00\xc4\x00\xa0", 7},
 		{"\x93\x00\xc4\x00\xa0\x01", 6}, {"\x93\x00\xc4\x00\xa1\0", 6},
 	};
-	struct answer answer = {.code = 99};
+	struct rpc_response answer = {.code = 99};
 
 	(void)state;
 	for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
-		assert_int_not_equal(answer_get(bytes_of(bad[i].at, bad[i].len), &answer), OK);
+		assert_int_not_equal(rpc_response_decode(bytes_of(bad[i].at, bad[i].len), &answer),
+				     OK);
 		assert_int_equal(answer.code, 99);
 	}
 }
 
 static void a_sentence_too_long_is_cut_and_its_answer_arrives(void **state)
 {
-	char why[2 * ANSWER_WHY_MAX] = "";
-	struct answer answer = {EXIT_TIMEOUT, BYTES("body"), bytes_of(why, sizeof(why))}, got;
+	char why[2 * RPC_ERROR_MAX] = "";
+	struct rpc_response answer = {EXIT_TIMEOUT, BYTES("body"), bytes_of(why, sizeof(why))}, got;
 	struct buffer b;
 
 	(void)state;
 	memset(why, 'w', sizeof(why));
 	buffer_init(&b, 4096);
-	assert_int_equal(answer_put(&answer, &b), OK);
-	assert_int_equal(answer_get(buffer_bytes(&b), &got), OK);
+	assert_int_equal(rpc_response_encode(&answer, &b), OK);
+	assert_int_equal(rpc_response_decode(buffer_bytes(&b), &got), OK);
 	assert_int_equal(got.code, EXIT_TIMEOUT);
-	assert_true(bytes_same(got.body, BYTES("body")));
-	assert_int_equal(got.why.len, ANSWER_WHY_MAX);
+	assert_true(bytes_equal(got.body, BYTES("body")));
+	assert_int_equal(got.error.len, RPC_ERROR_MAX);
 	buffer_fini(&b);
 }
 
 static void a_full_buffer_is_left_as_it_was(void **state)
 {
-	struct answer answer = {0, BYTES("0123456789"), BYTES("")};
-	struct call call = {.verb = CALL_STATUS};
+	struct rpc_response answer = {0, BYTES("0123456789"), BYTES("")};
+	struct rpc_request call = {.method = RPC_STATUS};
 	struct buffer b;
 
 	(void)state;
 	buffer_init(&b, 10);
-	assert_int_equal(answer_put(&answer, &b), ERR_FULL);
-	assert_int_equal(call_put(&call, &b), ERR_FULL);
+	assert_int_equal(rpc_response_encode(&answer, &b), ERR_FULL);
+	assert_int_equal(rpc_request_encode(&call, &b), ERR_FULL);
 	assert_int_equal(b.len, 0);
 	buffer_fini(&b);
 }
 
 static void a_body_packed_in_place_is_read_as_any(void **state)
 {
-	struct answer got;
+	struct rpc_response got;
 	struct buffer b;
 
 	(void)state;
 	buffer_init(&b, 4096);
-	assert_int_equal(answer_begin(&b), OK);
-	assert_int_equal(buffer_add(&b, BYTES("\x91\x07")), OK);
-	assert_int_equal(answer_end(&b), OK);
-	assert_int_equal(answer_get(buffer_bytes(&b), &got), OK);
-	assert_int_equal(got.code, EXIT_GOOD);
-	assert_true(bytes_same(got.body, BYTES("\x91\x07")));
+	assert_int_equal(rpc_response_begin(&b), OK);
+	assert_int_equal(buffer_append(&b, BYTES("\x91\x07")), OK);
+	assert_int_equal(rpc_response_end(&b), OK);
+	assert_int_equal(rpc_response_decode(buffer_bytes(&b), &got), OK);
+	assert_int_equal(got.code, EXIT_OK);
+	assert_true(bytes_equal(got.body, BYTES("\x91\x07")));
 	buffer_fini(&b);
 }
 

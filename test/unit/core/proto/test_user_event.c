@@ -9,11 +9,11 @@
 #include "core/config/selector.h"
 #include "core/proto/user_event.h"
 
-static char long_text[NOTICE_MAX + 1];
+static char long_text[USER_EVENT_SIZE_MAX + 1];
 
-static struct notice an_event(const char *name)
+static struct user_event an_event(const char *name)
 {
-	return (struct notice){.origin = {{1}}, .name = bytes_str(name)};
+	return (struct user_event){.origin = {{1}}, .name = bytes_str(name)};
 }
 
 static void names_are_plain_words(void **state)
@@ -23,46 +23,47 @@ static void names_are_plain_words(void **state)
 	(void)state;
 
 	for (size_t i = 0; i < sizeof(wrong) / sizeof(*wrong); i++)
-		assert_non_null(notice_wrong(&(struct notice){.name = bytes_str(wrong[i])}));
+		assert_non_null(
+			user_event_validate(&(struct user_event){.name = bytes_str(wrong[i])}));
 	for (size_t i = 0; i < sizeof(right) / sizeof(*right); i++)
-		assert_null(notice_wrong(&(struct notice){.name = bytes_str(right[i])}));
+		assert_null(user_event_validate(&(struct user_event){.name = bytes_str(right[i])}));
 }
 
 static void all_texts_together_are_bounded(void **state)
 {
-	struct notice n = an_event("deploy");
+	struct user_event n = an_event("deploy");
 	(void)state;
 
-	memset(long_text, 'x', NOTICE_MAX);
-	n.text = bytes_of(long_text, NOTICE_MAX - 6);
-	assert_null(notice_wrong(&n));
-	n.on = BYTES("a=b");
-	assert_non_null(notice_wrong(&n));
+	memset(long_text, 'x', USER_EVENT_SIZE_MAX);
+	n.payload = bytes_of(long_text, USER_EVENT_SIZE_MAX - 6);
+	assert_null(user_event_validate(&n));
+	n.selector = BYTES("a=b");
+	assert_non_null(user_event_validate(&n));
 }
 
 static void the_largest_fits_the_smallest_datagram(void **state)
 {
-	struct notice n = an_event("deploy"), back;
+	struct user_event n = an_event("deploy"), back;
 	struct buffer b;
 	struct pack p;
 	struct unpack u;
 	(void)state;
 
 	n.boot = UINT64_MAX;
-	n.time = NOTICE_TIME_MAX;
+	n.lamport_time = USER_EVENT_TIME_MAX;
 	n.uid = n.age_ms = UINT32_MAX;
-	n.wait_ms = NOTICE_WAIT_MAX_MS;
-	n.on = BYTES("disk=ssd");
-	n.text = bytes_of(long_text, NOTICE_MAX - 6 - 8);
+	n.wait_ms = QUERY_WAIT_MAX_MS;
+	n.selector = BYTES("disk=ssd");
+	n.payload = bytes_of(long_text, USER_EVENT_SIZE_MAX - 6 - 8);
 	buffer_init(&b, 576 - SEAL_OVERHEAD - 1); /* packet_max at its lowest; the message's type */
 	pack_init(&p, &b);
-	notice_put(&p, &n);
+	user_event_encode(&p, &n);
 	assert_int_equal(pack_end(&p), OK);
 	unpack_init(&u, buffer_bytes(&b));
-	notice_get(&u, &back);
+	user_event_decode(&u, &back);
 	assert_true(unpack_done(&u));
-	assert_true(bytes_same(back.text, n.text));
-	assert_int_equal(back.time, n.time);
+	assert_true(bytes_equal(back.payload, n.payload));
+	assert_int_equal(back.lamport_time, n.lamport_time);
 	assert_int_equal(back.uid, n.uid);
 	buffer_fini(&b);
 }
@@ -73,7 +74,7 @@ static void what_nobody_may_type_is_not_heard(void **state)
 	struct buffer b;
 	struct pack p;
 	struct unpack u;
-	struct notice back;
+	struct user_event back;
 	(void)state;
 
 	buffer_init(&b, 1024);
@@ -87,24 +88,24 @@ static void what_nobody_may_type_is_not_heard(void **state)
 	pack_str(&p, "");
 	assert_int_equal(pack_end(&p), OK);
 	unpack_init(&u, buffer_bytes(&b));
-	notice_get(&u, &back);
+	user_event_decode(&u, &back);
 	assert_int_equal(unpack_err(&u), ERR_MALFORMED);
 	buffer_fini(&b);
 }
 
 static void a_list_holds_when_each_of_it_does(void **state)
 {
-	const struct bearer b = {
+	const struct selector_node b = {
 		.id = {{7}}, .name = "h1", .zone = "a", .labels = "disk=ssd,gpu=a100"};
 	(void)state;
 
-	assert_true(bearer_holds_all(&b, BYTES("")));
-	assert_true(bearer_holds_all(&b, BYTES("disk=ssd,node=h1,role=worker")));
-	assert_true(bearer_holds_all(&b, BYTES("disk!=hdd,cpu!=arm")));
-	assert_true(bearer_holds_all(&b, BYTES("node=07000000-0000-0000-0000-000000000000")));
-	assert_false(bearer_holds_all(&b, BYTES("disk=ssd,zone!=a")));
-	assert_false(bearer_holds_all(&b, BYTES("cpu=arm")));
-	assert_false(bearer_holds_all(&b, BYTES("role=scheduler")));
+	assert_true(selector_matches_all(&b, BYTES("")));
+	assert_true(selector_matches_all(&b, BYTES("disk=ssd,node=h1,role=worker")));
+	assert_true(selector_matches_all(&b, BYTES("disk!=hdd,cpu!=arm")));
+	assert_true(selector_matches_all(&b, BYTES("node=07000000-0000-0000-0000-000000000000")));
+	assert_false(selector_matches_all(&b, BYTES("disk=ssd,zone!=a")));
+	assert_false(selector_matches_all(&b, BYTES("cpu=arm")));
+	assert_false(selector_matches_all(&b, BYTES("role=scheduler")));
 }
 
 int main(void)

@@ -14,7 +14,7 @@
 #include "net/fetch/reader.h"
 
 static struct buffer packed;
-static struct fetched f;
+static struct fetch_response f;
 static char shown[4096];
 
 static int fresh(void **state)
@@ -35,31 +35,31 @@ static int done(void **state)
 static void answer(uint8_t form, const char *wants, uint32_t status, const char *headers,
 		   struct bytes document)
 {
-	struct fetch question = {.form = form};
+	struct fetch_request question = {.format = form};
 	char paths[512];
 
 	assert_true(strlen(wants) < sizeof(paths));
 	strcpy(paths, wants);
 	for (char *rest = paths, *path; (path = strsep(&rest, " ")) != NULL;)
-		question.want[question.wants++] = path;
-	reader_answer(&question, status, bytes_str(headers), document, &packed);
-	assert_int_equal(fetched_get(buffer_bytes(&packed), &f), OK);
+		question.paths[question.path_count++] = path;
+	reader_build_response(&question, status, bytes_str(headers), document, &packed);
+	assert_int_equal(fetch_response_decode(buffer_bytes(&packed), &f), OK);
 	assert_int_equal(f.status, status);
 }
 
 /* The same, as "0=a 1= 0=b". */
 static const char *values(uint8_t form, const char *wants, const char *document)
 {
-	struct fetched_value v;
+	struct fetch_value v;
 	size_t len = 0;
 
 	answer(form, wants, 200, "", bytes_str(document));
 	assert_int_equal(f.err, OK);
 	shown[0] = '\0';
-	while (fetched_next(&f, &v)) {
+	while (fetch_response_next(&f, &v)) {
 		len += (size_t)snprintf(shown + len, sizeof(shown) - len, "%s%u=%.*s",
-					len ? " " : "", v.want, (int)v.text.len,
-					(const char *)v.text.at);
+					len ? " " : "", v.path_index, (int)v.text.len,
+					(const char *)v.text.data);
 		assert_true(len < sizeof(shown));
 	}
 	return shown;
@@ -69,8 +69,8 @@ static void refused(uint8_t form, enum err err, const char *why, struct bytes do
 {
 	answer(form, "a", 200, "", document);
 	assert_int_equal(f.err, err);
-	assert_int_equal(f.values, 0);
-	snprintf(shown, sizeof(shown), "%.*s", (int)f.why.len, (const char *)f.why.at);
+	assert_int_equal(f.value_count, 0);
+	snprintf(shown, sizeof(shown), "%.*s", (int)f.error.len, (const char *)f.error.data);
 	assert_string_equal(shown, why);
 }
 
@@ -111,17 +111,17 @@ static void one_wrong_byte_refuses_the_whole_document(void **state)
 	for (size_t i = 0; i < sizeof(wrong) / sizeof(wrong[0]); i++) {
 		answer(FETCH_JSON, "a", 200, "", bytes_str(wrong[i]));
 		assert_int_equal(f.err, ERR_MALFORMED);
-		assert_int_equal(f.values, 0);
+		assert_int_equal(f.value_count, 0);
 	}
 	refused(FETCH_JSON, ERR_MALFORMED, "the answer is no JSON: line 2, column 7",
 		BYTES("{\"a\": \"s3cret\",\n \"b\": s3cret}"));
-	refused(FETCH_JSON, ERR_SHORT, "the answer is empty", BYTES(""));
+	refused(FETCH_JSON, ERR_TRUNCATED, "the answer is empty", BYTES(""));
 	refused(FETCH_JSON, ERR_MALFORMED, "the answer is no JSON: line 1, column 13",
 		BYTES("{\"a\":\"\\u0000\"}"));
 	refused(FETCH_XML, ERR_MALFORMED, "the answer is no XML: line 1, column 12",
 		BYTES("<a>s3cret</b>"));
 	refused(FETCH_XML, ERR_MALFORMED, "the answer is no XML: line 1, column 4", BYTES("<a>"));
-	refused(FETCH_XML, ERR_SHORT, "the answer is empty", BYTES(""));
+	refused(FETCH_XML, ERR_TRUNCATED, "the answer is empty", BYTES(""));
 	refused(FETCH_TEXT, ERR_MALFORMED, "a value has a zero byte inside", BYTES("one\nt\0o\n"));
 }
 
@@ -216,39 +216,39 @@ static void each_line_of_a_text_is_a_value(void **state)
 static void headers_are_found_whatever_their_case(void **state)
 {
 	const char *headers = "HTTP/1.1 200 OK\r\nretry-after:  30 \r\nRetry: 1\r\nX\r\n\r\n";
-	struct fetched_value v;
+	struct fetch_value v;
 
 	(void)state;
 	answer(FETCH_JSON, "a @Retry-After", 200, headers,
 	       BYTES("{\"a\": 1, \"@Retry-After\": 2}"));
-	assert_int_equal(f.values, 2);
-	assert_true(fetched_next(&f, &v));
-	assert_int_equal(v.want, 1);
-	assert_true(bytes_same(v.text, BYTES("30")));
+	assert_int_equal(f.value_count, 2);
+	assert_true(fetch_response_next(&f, &v));
+	assert_int_equal(v.path_index, 1);
+	assert_true(bytes_equal(v.text, BYTES("30")));
 }
 
 static void the_status_of_an_error_says_more_than_its_document(void **state)
 {
-	struct fetched_value v;
+	struct fetch_value v;
 
 	(void)state;
 	answer(FETCH_XML, "html/p @Retry-After", 503, "Retry-After: 9\n",
 	       BYTES("<html><p>busy</p><br></html>"));
 	assert_int_equal(f.err, OK);
-	assert_int_equal(f.values, 1);
-	assert_true(fetched_next(&f, &v));
-	assert_true(bytes_same(v.text, BYTES("9")));
+	assert_int_equal(f.value_count, 1);
+	assert_true(fetch_response_next(&f, &v));
+	assert_true(bytes_equal(v.text, BYTES("9")));
 	answer(FETCH_JSON, "error/code", 403, "", BYTES("{\"error\": {\"code\": 403}}"));
-	assert_int_equal(f.values, 1);
+	assert_int_equal(f.value_count, 1);
 }
 
 static void where_there_was_no_answer_there_is_a_sentence(void **state)
 {
 	(void)state;
-	reader_fail(ERR_TIMEOUT, "no answer in 5 s", &packed);
-	assert_int_equal(fetched_get(buffer_bytes(&packed), &f), OK);
+	reader_build_error(ERR_TIMEOUT, "no answer in 5 s", &packed);
+	assert_int_equal(fetch_response_decode(buffer_bytes(&packed), &f), OK);
 	assert_int_equal(f.err, ERR_TIMEOUT);
-	assert_true(bytes_same(f.why, BYTES("no answer in 5 s")));
+	assert_true(bytes_equal(f.error, BYTES("no answer in 5 s")));
 }
 
 #define test(name) cmocka_unit_test_setup_teardown(name, fresh, done)

@@ -10,57 +10,57 @@
 
 #include "net/node/event_history.h"
 
-static struct chronicle c;
+static struct event_history c;
 
 static int begin(void **state)
 {
 	(void)state;
-	chronicle_init(&c);
+	event_history_init(&c);
 	return 0;
 }
 
 static int end(void **state)
 {
 	(void)state;
-	chronicle_fini(&c);
+	event_history_fini(&c);
 	return 0;
 }
 
 static void told(uint8_t who, uint64_t now_us, enum member_state state)
 {
-	struct facts f = {.id = {{who}}, .addr = addr_v4(10, 0, 0, who, 8081)};
-	struct event e = {.kind = EVENT_TELL, .now_us = now_us, .wall_us = now_us};
+	struct node_info f = {.id = {{who}}, .addr = addr_v4(10, 0, 0, who, 8081)};
+	struct event e = {.kind = EVENT_NOTIFICATION, .now_us = now_us, .wall_us = now_us};
 
 	snprintf(f.name, sizeof(f.name), "h%u", who);
-	e.tell.kind = TELL_MEMBER;
-	e.tell.member.state = state;
-	e.tell.member.facts = &f;
-	chronicle_member(&c, &e);
+	e.notification.kind = NOTIFY_MEMBER;
+	e.notification.member.state = state;
+	e.notification.member.info = &f;
+	event_history_member_changed(&c, &e);
 }
 
 /* "what name" of each entry above `after`. */
 static void reads(uint64_t after, const char *wanted)
 {
-	struct sheet s;
+	struct listing_builder s;
 	struct buffer packed;
-	struct sheet_reader r;
-	struct cell cell[7];
+	struct listing_cursor r;
+	struct listing_cell cell[7];
 	char said[512] = "";
 
 	buffer_init(&packed, FRAME_MAX);
-	chronicle_sheet(&c, after, &s);
-	assert_int_equal(sheet_put(&s, &packed), OK);
-	assert_int_equal(sheet_open(buffer_bytes(&packed), &r), OK);
-	for (uint32_t row = 0; row < r.rows; row++) {
+	event_history_listing(&c, after, &s);
+	assert_int_equal(listing_encode(&s, &packed), OK);
+	assert_int_equal(listing_cursor_init(buffer_bytes(&packed), &r), OK);
+	for (uint32_t row = 0; row < r.row_count; row++) {
 		for (int i = 0; i < 7; i++)
-			assert_int_equal(sheet_next(&r, &cell[i]), OK);
-		assert_int_equal(cell[0].number, c.count - r.rows + row + 1);
+			assert_int_equal(listing_cursor_next(&r, &cell[i]), OK);
+		assert_int_equal(cell[0].number, c.last_number - r.row_count + row + 1);
 		snprintf(said + strlen(said), sizeof(said) - strlen(said), "%.*s %.*s, ",
-			 (int)cell[2].text.len, (const char *)cell[2].text.at,
-			 (int)cell[3].text.len, (const char *)cell[3].text.at);
+			 (int)cell[2].text.len, (const char *)cell[2].text.data,
+			 (int)cell[3].text.len, (const char *)cell[3].text.data);
 	}
 	assert_string_equal(said, wanted);
-	sheet_fini(&s);
+	listing_fini(&s);
 	buffer_fini(&packed);
 }
 
@@ -102,15 +102,15 @@ static void only_the_newest_are_kept(void **state)
 	struct event e = {.now_us = 1};
 
 	(void)state;
-	for (uint32_t i = 0; i < 3 * CHRONICLE_MAX; i++)
-		chronicle_note(&c, &e, "state", NULL, "%u", i);
-	assert_int_equal(c.room, CHRONICLE_MAX);
+	for (uint32_t i = 0; i < 3 * EVENT_HISTORY_MAX; i++)
+		event_history_add(&c, &e, "state", NULL, "%u", i);
+	assert_int_equal(c.capacity, EVENT_HISTORY_MAX);
 	told(2, 1, MEMBER_ALIVE);
-	reads(3 * CHRONICLE_MAX - 1, "state , joined h2, ");
-	struct sheet s;
-	chronicle_sheet(&c, 0, &s);
-	assert_int_equal(s.count, CHRONICLE_MAX);
-	sheet_fini(&s);
+	reads(3 * EVENT_HISTORY_MAX - 1, "state , joined h2, ");
+	struct listing_builder s;
+	event_history_listing(&c, 0, &s);
+	assert_int_equal(s.row_count, EVENT_HISTORY_MAX);
+	listing_fini(&s);
 }
 
 #define alone(test) cmocka_unit_test_setup_teardown(test, begin, end)

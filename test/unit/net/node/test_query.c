@@ -40,23 +40,24 @@ static int close_world(void **state)
 static void ask(struct world *w, uint64_t time, uint64_t link)
 {
 	struct event e = {.kind = EVENT_FRAME};
-	struct notice n = {.time = time, .wait_ms = 1000};
+	struct user_event n = {.lamport_time = time, .wait_ms = 1000};
 
 	e.frame.peer.link = link;
 	e.frame.purpose = PURPOSE_LOCAL;
-	e.frame.request = time;
-	struct query *q = queries_begin(&w->queries, &e);
+	e.frame.request_id = time;
+	struct query *q = queries_add(&w->queries, &e);
 	assert_non_null(q);
-	query_ask(q, a, "a");
-	query_ask(q, b, "b");
-	query_said(q, &n, SECOND);
+	query_add_target(q, a, "a");
+	query_add_target(q, b, "b");
+	query_start(q, &n, SECOND);
 }
 
 static void response(struct world *w, uint64_t time, struct id from, const char *text)
 {
-	const struct response r = {.time = time, .from = from, .text = bytes_str(text)};
+	const struct query_response r = {
+		.lamport_time = time, .from = from, .payload = bytes_str(text)};
 
-	queries_response(&w->queries, &r, SECOND + 500, w->out);
+	queries_handle_response(&w->queries, &r, SECOND + 500, w->out);
 }
 
 struct told {
@@ -70,24 +71,24 @@ static struct told told(struct world *w, size_t *at)
 {
 	const struct effect *e = outbox_at(w->out, (*at)++);
 	struct told t = {0};
-	struct sheet_reader rows;
-	struct answer answer;
+	struct listing_cursor rows;
+	struct rpc_response answer;
 	struct unpack u;
-	struct cell c;
+	struct listing_cell c;
 
-	assert_int_equal(e->kind, EFFECT_POST);
-	assert_int_equal(answer_get(e->post.body, &answer), OK);
-	assert_int_equal(answer.code, EXIT_GOOD);
+	assert_int_equal(e->kind, EFFECT_FRAME);
+	assert_int_equal(rpc_response_decode(e->frame.body, &answer), OK);
+	assert_int_equal(answer.code, EXIT_OK);
 	unpack_init(&u, answer.body);
 	assert_int_equal(unpack_array(&u, 3), 3);
 	t.asked = unpack_u64(&u);
 	t.over = unpack_bool(&u);
-	assert_int_equal(sheet_open(unpack_bin(&u, FRAME_MAX), &rows), OK);
-	for (uint32_t i = 0; sheet_next(&rows, &c) == OK; i++)
-		if (i % rows.columns < 2) {
-			strncat(t.rows, c.kind == CELL_NIL ? "-" : (const char *)c.text.at,
+	assert_int_equal(listing_cursor_init(unpack_bin(&u, FRAME_MAX), &rows), OK);
+	for (uint32_t i = 0; listing_cursor_next(&rows, &c) == OK; i++)
+		if (i % rows.column_count < 2) {
+			strncat(t.rows, c.kind == CELL_NIL ? "-" : (const char *)c.text.data,
 				c.kind == CELL_NIL ? 1 : c.text.len);
-			strcat(t.rows, i % rows.columns ? "," : " ");
+			strcat(t.rows, i % rows.column_count ? "," : " ");
 		}
 	return t;
 }
@@ -144,7 +145,7 @@ static void who_hung_up_is_told_no_more(void **state)
 
 	ask(w, 7, 1);
 	ask(w, 8, 2);
-	queries_gone(&w->queries, 1);
+	queries_client_closed(&w->queries, 1);
 	response(w, 7, a, "well");
 	assert_int_equal(outbox_count(w->out), 0);
 	response(w, 8, a, "well");
@@ -158,7 +159,7 @@ static void more_than_so_many_are_refused(void **state)
 
 	for (uint32_t i = 0; i < QUERIES_MAX; i++)
 		ask(w, i + 1, 1);
-	assert_null(queries_begin(&w->queries, &e));
+	assert_null(queries_add(&w->queries, &e));
 }
 
 int main(void)

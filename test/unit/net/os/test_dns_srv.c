@@ -18,7 +18,7 @@ static const uint8_t answer[] = {
 	0,    0,   0x1b, 0x58, 1,   'c', 0xc0, 15, /* c.x */
 };
 
-static struct srv list[SRV_MAX];
+static struct dns_srv list[DNS_SRV_MAX];
 
 static void an_answer_cut_anywhere_is_refused_whole(void **state)
 {
@@ -29,7 +29,7 @@ static void an_answer_cut_anywhere_is_refused_whole(void **state)
 		uint8_t *exact = test_malloc(len + 1); /* so that a byte too far is found */
 
 		memcpy(exact, answer, len);
-		assert_int_not_equal(srv_get(bytes_of(exact, len), list, &count), OK);
+		assert_int_not_equal(dns_srv_decode(bytes_of(exact, len), list, &count), OK);
 		test_free(exact);
 	}
 	assert_int_equal(count, 77);
@@ -43,7 +43,7 @@ static void a_name_that_points_to_itself_is_refused(void **state)
 	(void)state;
 	memcpy(loop, answer, sizeof(answer));
 	loop[sizeof(answer) - 1] = sizeof(answer) - 2;
-	assert_int_equal(srv_get(bytes_of(loop, sizeof(loop)), list, &count), ERR_MALFORMED);
+	assert_int_equal(dns_srv_decode(bytes_of(loop, sizeof(loop)), list, &count), ERR_MALFORMED);
 }
 
 static void records_bring_host_port_and_priority(void **state)
@@ -51,7 +51,7 @@ static void records_bring_host_port_and_priority(void **state)
 	uint32_t count;
 
 	(void)state;
-	assert_int_equal(srv_get(bytes_of(answer, sizeof(answer)), list, &count), OK);
+	assert_int_equal(dns_srv_decode(bytes_of(answer, sizeof(answer)), list, &count), OK);
 	assert_int_equal(count, 2);
 	assert_string_equal(list[0].host, "b.x");
 	assert_int_equal(list[0].port, 8081);
@@ -67,10 +67,10 @@ static void a_smaller_priority_comes_first_and_equals_by_lot(void **state)
 	(void)state;
 	for (uint32_t draw = 0; draw < 24; draw++) {
 		for (uint16_t i = 0; i < 4; i++) {
-			list[i] = (struct srv){.priority = i == 3 ? 1 : 2, .port = i};
+			list[i] = (struct dns_srv){.priority = i == 3 ? 1 : 2, .port = i};
 			random[i] = draw / (i + 1);
 		}
-		srv_sort(list, 4, random);
+		dns_srv_sort(list, 4, random);
 		assert_int_equal(list[0].port, 3);
 		first[list[1].port]++;
 	}

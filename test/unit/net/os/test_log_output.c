@@ -35,9 +35,9 @@ static int done(void **state)
 static const char *formatted(bool json, enum log_level level, const char *fields, const char *text)
 {
 	buffer_clear(&b);
-	assert_int_equal(journal_format(json, level, STAMP, fields, text, &b), OK);
-	assert_int_equal(buffer_add(&b, bytes_of("", 1)), OK);
-	return (const char *)b.at;
+	assert_int_equal(log_output_format(json, level, STAMP, fields, text, &b), OK);
+	assert_int_equal(buffer_append(&b, bytes_of("", 1)), OK);
+	return (const char *)b.data;
 }
 
 static void a_line_has_time_level_and_message(void **state)
@@ -107,27 +107,27 @@ static size_t slurp(char *out, size_t size)
 
 static void a_file_that_can_not_be_opened_is_refused(void **state)
 {
-	struct journal j;
+	struct log_output j;
 	char why[200];
 
 	(void)state;
-	assert_int_equal(journal_open(&j, "file:/nonexistent/x", false, LOG_LEVEL_INFO, why),
+	assert_int_equal(log_output_open(&j, "file:/nonexistent/x", false, LOG_LEVEL_INFO, why),
 			 ERR_IO);
 	assert_string_equal(why, "log = file:/nonexistent/x: No such file or directory");
 }
 
 static void a_file_gets_clean_entries_up_to_its_level(void **state)
 {
-	struct journal j;
+	struct log_output j;
 	char why[200], text[256];
 
 	(void)state;
-	assert_int_equal(journal_open(&j, to, false, LOG_LEVEL_INFO, why), OK);
-	journal_write(&j, LOG_LEVEL_INFO, STAMP, "", "a\033b");
-	journal_write(&j, LOG_LEVEL_DEBUG, STAMP, "", "not this");
-	journal_write(&j, LOG_LEVEL_WARN, STAMP, "", "last");
-	assert_int_equal(j.lost, 0);
-	journal_close(&j);
+	assert_int_equal(log_output_open(&j, to, false, LOG_LEVEL_INFO, why), OK);
+	log_output_write(&j, LOG_LEVEL_INFO, STAMP, "", "a\033b");
+	log_output_write(&j, LOG_LEVEL_DEBUG, STAMP, "", "not this");
+	log_output_write(&j, LOG_LEVEL_WARN, STAMP, "", "last");
+	assert_int_equal(j.dropped, 0);
+	log_output_close(&j);
 	(void)slurp(text, sizeof(text));
 	assert_string_equal(text, "2026-11-21T22:10:03.123Z info  a?b\n"
 				  "2026-11-21T22:10:03.123Z warn  last\n");
@@ -135,16 +135,16 @@ static void a_file_gets_clean_entries_up_to_its_level(void **state)
 
 static void a_rotated_file_is_opened_anew(void **state)
 {
-	struct journal j;
+	struct log_output j;
 	char why[200], text[256], old[80];
 
 	(void)state;
-	assert_int_equal(journal_open(&j, to, false, LOG_LEVEL_INFO, why), OK);
+	assert_int_equal(log_output_open(&j, to, false, LOG_LEVEL_INFO, why), OK);
 	(void)snprintf(old, sizeof(old), "%s.1", to + 5);
 	assert_int_equal(rename(to + 5, old), 0);
-	assert_int_equal(journal_reopen(&j), OK);
-	journal_write(&j, LOG_LEVEL_INFO, STAMP, "", "new");
-	journal_close(&j);
+	assert_int_equal(log_output_reopen(&j), OK);
+	log_output_write(&j, LOG_LEVEL_INFO, STAMP, "", "new");
+	log_output_close(&j);
 	(void)slurp(text, sizeof(text));
 	assert_string_equal(text, "2026-11-21T22:10:03.123Z info  new\n");
 	assert_int_equal(unlink(old), 0);
@@ -152,18 +152,18 @@ static void a_rotated_file_is_opened_anew(void **state)
 
 static void without_a_journal_auto_is_stderr_and_journal_is_refused(void **state)
 {
-	struct journal j;
+	struct log_output j;
 	char why[200];
 
 	(void)state;
 	if (access("/run/systemd/journal/socket", F_OK) == 0) /* a machine that has one */
 		skip();
 	assert_int_equal(setenv("JOURNAL_STREAM", "1:2", 1), 0);
-	assert_int_equal(journal_open(&j, "auto", false, LOG_LEVEL_INFO, why), OK);
-	assert_int_equal(j.to, JOURNAL_FILE);
+	assert_int_equal(log_output_open(&j, "auto", false, LOG_LEVEL_INFO, why), OK);
+	assert_int_equal(j.target, LOG_TARGET_FILE);
 	assert_int_equal(j.fd, STDERR_FILENO);
-	journal_close(&j);
-	assert_int_equal(journal_open(&j, "journal", false, LOG_LEVEL_INFO, why), ERR_IO);
+	log_output_close(&j);
+	assert_int_equal(log_output_open(&j, "journal", false, LOG_LEVEL_INFO, why), ERR_IO);
 	assert_string_equal(why,
 			    "log = journal, but there is no /run/systemd/journal/socket: use log "
 			    "= stderr");
@@ -171,14 +171,14 @@ static void without_a_journal_auto_is_stderr_and_journal_is_refused(void **state
 
 static void an_entry_nobody_takes_is_counted(void **state)
 {
-	struct journal j;
+	struct log_output j;
 	char why[200];
 
 	(void)state;
-	assert_int_equal(journal_open(&j, "file:/dev/full", false, LOG_LEVEL_INFO, why), OK);
-	journal_write(&j, LOG_LEVEL_INFO, STAMP, "", "x");
-	assert_int_equal(j.lost, 1);
-	journal_close(&j);
+	assert_int_equal(log_output_open(&j, "file:/dev/full", false, LOG_LEVEL_INFO, why), OK);
+	log_output_write(&j, LOG_LEVEL_INFO, STAMP, "", "x");
+	assert_int_equal(j.dropped, 1);
+	log_output_close(&j);
 }
 
 int main(void)

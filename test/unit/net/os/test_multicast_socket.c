@@ -11,7 +11,7 @@
 #include "net/os/multicast_socket.h"
 
 static struct config c;
-static struct group g[MULTICAST_DOORS];
+static struct multicast_group g[MULTICAST_SOCKETS_MAX];
 
 static const struct interface seen[] = {
 	{.name = "lo", .addr = {.family = ADDR_V4, .ip = {127, 0, 0, 1}}},
@@ -29,14 +29,14 @@ static int fresh(void **state)
 
 static void set(const char *name, const char *value)
 {
-	char why[CONFIG_WHY_MAX];
+	char why[CONFIG_ERROR_MAX];
 
 	assert_int_equal(config_set(&c, name, value, ORIGIN_FLAG, why), OK);
 }
 
 static uint32_t choose(struct addr ours, bool dev)
 {
-	return groups_choose(&c, ours, dev, seen, 4, g);
+	return multicast_groups_select(&c, ours, dev, seen, 4, g);
 }
 
 static void an_address_that_no_interface_has_chooses_none(void **state)
@@ -52,7 +52,7 @@ static void an_interface_that_is_not_there_can_not_be_joined(void **state)
 	(void)state;
 	set("multicast_interfaces", "nosuch0");
 	assert_int_equal(choose(addr_v4(10, 0, 0, 1, 8081), false), 1);
-	assert_int_equal(group_open(&g[0], 1, &fd), ENODEV);
+	assert_int_equal(multicast_socket_open(&g[0], 1, &fd), ENODEV);
 	assert_int_equal(fd, -1);
 }
 
@@ -61,7 +61,7 @@ static void without_a_wish_it_is_the_interface_of_the_private_address(void **sta
 	(void)state;
 	assert_int_equal(choose(addr_v4(10, 1, 0, 1, 8081), false), 1);
 	assert_string_equal(g[0].interface, "eth1");
-	assert_true(addr_same(g[0].source, addr_v4(10, 1, 0, 1, 0)));
+	assert_true(addr_equal(g[0].source, addr_v4(10, 1, 0, 1, 0)));
 	assert_int_equal(choose(seen[2].addr, false), 1);
 	assert_string_equal(g[0].interface, "eth0");
 	assert_int_equal(g[0].addr.family, ADDR_V6);

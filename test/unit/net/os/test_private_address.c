@@ -14,7 +14,7 @@ static uint32_t seen_count;
 static struct cidr ranges[4];
 static uint32_t range_count;
 static bool dev;
-static char text[SELECT_TEXT_MAX];
+static char text[PRIVATE_ADDRESS_TEXT_MAX];
 
 static int fresh(void **state)
 {
@@ -42,13 +42,13 @@ static void range(const char *cidr)
 
 static enum err pick(struct addr *out)
 {
-	struct select s = {.seen = seen,
-			   .seen_count = seen_count,
-			   .ranges = ranges,
-			   .range_count = range_count,
-			   .dev = dev};
+	struct private_address_input s = {.interfaces = seen,
+					  .interface_count = seen_count,
+					  .ranges = ranges,
+					  .range_count = range_count,
+					  .dev = dev};
 
-	return select_private(&s, out, text);
+	return private_address_select(&s, out, text);
 }
 
 static void refused(const char *sentence)
@@ -177,7 +177,7 @@ static void dev_takes_loopback_unless_a_selector_says_otherwise(void **state)
 static void a_list_too_long_for_its_text_is_cut_and_stays_a_text(void **state)
 {
 	static struct interface many[200];
-	struct select s = {.seen = many, .seen_count = 200};
+	struct private_address_input s = {.interfaces = many, .interface_count = 200};
 	struct addr out;
 
 	(void)state;
@@ -186,8 +186,8 @@ static void a_list_too_long_for_its_text_is_cut_and_stays_a_text(void **state)
 		many[i].addr = addr_v4(10, 0, 0, i, 0);
 		many[i].up = true;
 	}
-	assert_int_equal(select_private(&s, &out, text), ERR_REFUSED);
-	assert_int_equal(strlen(text), SELECT_TEXT_MAX - 1);
+	assert_int_equal(private_address_select(&s, &out, text), ERR_REFUSED);
+	assert_int_equal(strlen(text), PRIVATE_ADDRESS_TEXT_MAX - 1);
 }
 
 int main(void)

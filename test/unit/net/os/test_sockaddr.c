@@ -17,9 +17,9 @@ static void nothing_is_of_no_family(void **state)
 	struct sockaddr_un local = {.sun_family = AF_UNIX};
 	(void)state;
 
-	assert_int_equal(sockaddr_put((struct addr){0}, &s), 0);
-	assert_true(addr_is_none(sockaddr_get(NULL)));
-	assert_true(addr_is_none(sockaddr_get((struct sockaddr *)&local)));
+	assert_int_equal(sockaddr_from_addr((struct addr){0}, &s), 0);
+	assert_true(addr_is_none(sockaddr_to_addr(NULL)));
+	assert_true(addr_is_none(sockaddr_to_addr((struct sockaddr *)&local)));
 }
 
 static void what_goes_in_comes_out(void **state)
@@ -28,16 +28,16 @@ static void what_goes_in_comes_out(void **state)
 	struct addr v4 = addr_v4(10, 1, 2, 3, 8081), v6, near;
 	(void)state;
 
-	assert_int_equal(sockaddr_put(v4, &s), sizeof s.v4);
-	assert_true(addr_same(sockaddr_get(&s.any), v4));
+	assert_int_equal(sockaddr_from_addr(v4, &s), sizeof s.v4);
+	assert_true(addr_equal(sockaddr_to_addr(&s.any), v4));
 	assert_int_equal(addr_parse("fd00::5", 8081, &v6), OK);
-	assert_int_equal(sockaddr_put(v6, &s), sizeof s.v6);
-	assert_true(addr_same(sockaddr_get(&s.any), v6));
+	assert_int_equal(sockaddr_from_addr(v6, &s), sizeof s.v6);
+	assert_true(addr_equal(sockaddr_to_addr(&s.any), v6));
 	assert_int_equal(addr_parse("fe80::5", 8081, &near), OK);
 	near.scope = 3;
-	(void)sockaddr_put(near, &s);
+	(void)sockaddr_from_addr(near, &s);
 	assert_int_equal(s.v6.sin6_scope_id, 3);
-	assert_true(addr_same(sockaddr_get(&s.any), near));
+	assert_true(addr_equal(sockaddr_to_addr(&s.any), near));
 }
 
 static void only_a_near_address_has_a_scope(void **state)
@@ -47,9 +47,9 @@ static void only_a_near_address_has_a_scope(void **state)
 	(void)state;
 
 	assert_int_equal(addr_parse("fd00::5", 1, &far), OK);
-	(void)sockaddr_put(far, &s);
+	(void)sockaddr_from_addr(far, &s);
 	s.v6.sin6_scope_id = 3;
-	assert_true(addr_same(sockaddr_get(&s.any), far));
+	assert_true(addr_equal(sockaddr_to_addr(&s.any), far));
 }
 
 static void an_ipv4_address_in_ipv6_clothes_is_ipv4(void **state)
@@ -62,19 +62,19 @@ static void an_ipv4_address_in_ipv6_clothes_is_ipv4(void **state)
 	s.v6.sin6_family = AF_INET6;
 	s.v6.sin6_port = htons(5);
 	memcpy(&s.v6.sin6_addr, mapped, 16);
-	assert_true(addr_same(sockaddr_get(&s.any), addr_v4(10, 0, 0, 7, 5)));
+	assert_true(addr_equal(sockaddr_to_addr(&s.any), addr_v4(10, 0, 0, 7, 5)));
 }
 
 static void a_full_disk_is_told_from_a_broken_one(void **state)
 {
 	(void)state;
-	assert_int_equal(file_err(EIO), ERR_IO);
-	assert_int_equal(file_err(ENOSPC), ERR_NO_SPACE);
-	assert_int_equal(file_err(EDQUOT), ERR_NO_SPACE);
-	assert_int_equal(file_err(ENOENT), ERR_NOT_FOUND);
-	assert_int_equal(socket_err(ECONNREFUSED), ERR_REFUSED);
-	assert_int_equal(socket_err(ENETUNREACH), ERR_UNREACHABLE);
-	assert_int_equal(socket_err(0), OK);
+	assert_int_equal(err_from_file_errno(EIO), ERR_IO);
+	assert_int_equal(err_from_file_errno(ENOSPC), ERR_NO_SPACE);
+	assert_int_equal(err_from_file_errno(EDQUOT), ERR_NO_SPACE);
+	assert_int_equal(err_from_file_errno(ENOENT), ERR_NOT_FOUND);
+	assert_int_equal(err_from_socket_errno(ECONNREFUSED), ERR_REFUSED);
+	assert_int_equal(err_from_socket_errno(ENETUNREACH), ERR_UNREACHABLE);
+	assert_int_equal(err_from_socket_errno(0), OK);
 }
 
 int main(void)

@@ -14,9 +14,9 @@
 #define SECOND UINT64_C(1000000)
 
 struct world {
-	struct api *api;
+	struct router *api;
 	struct outbox *outbox;
-	struct api_map map;
+	struct router_view map;
 	uint64_t now_us;
 };
 
@@ -34,9 +34,9 @@ static int set_up(void **state)
 {
 	static struct world w;
 
-	w = (struct world){.api = api_open(1), .outbox = outbox_open(), .now_us = SECOND};
+	w = (struct world){.api = router_open(1), .outbox = outbox_open(), .now_us = SECOND};
 	w.map.self = node(1);
-	w.map.schedules = true;
+	w.map.is_scheduler = true;
 	*state = &w;
 	return 0;
 }
@@ -45,63 +45,63 @@ static int tear_down(void **state)
 {
 	struct world *w = *state;
 
-	api_close(w->api);
+	router_close(w->api);
 	outbox_close(w->outbox);
 	return 0;
 }
 
-static enum api_where route(struct world *w, const struct call *call)
+static enum router_target route(struct world *w, const struct rpc_request *call)
 {
 	struct event e = {.kind = EVENT_FRAME, .now_us = w->now_us};
 
 	e.frame.peer = (struct peer){.link = 9};
 	e.frame.purpose = PURPOSE_LOCAL;
-	e.frame.type = FRAME_CALL;
-	e.frame.request = 7;
+	e.frame.type = FRAME_REQUEST;
+	e.frame.request_id = 7;
 	outbox_clear(w->outbox);
-	return api_route(w->api, &e, call, &w->map, w->outbox);
+	return router_route(w->api, &e, call, &w->map, w->outbox);
 }
 
 /* One asks for the jobs, after so many hops. The frame that this brought, and to whom. */
 static const struct effect *ask(struct world *w, uint8_t hops)
 {
-	const struct call call = {.verb = CALL_JOBS, .hops = hops};
+	const struct rpc_request call = {.method = RPC_JOBS, .hops = hops};
 
-	assert_int_equal(route(w, &call), API_DONE);
+	assert_int_equal(route(w, &call), ROUTER_HANDLED);
 	assert_int_equal(outbox_count(w->outbox), 1);
 	return outbox_at(w->outbox, 0);
 }
 
 static void assert_refused(const struct effect *e, const char *why)
 {
-	struct answer a;
+	struct rpc_response a;
 
-	assert_int_equal(e->post.type, FRAME_ANSWER);
-	assert_int_equal(e->post.request, 7);
-	assert_int_equal(answer_get(e->post.body, &a), OK);
+	assert_int_equal(e->frame.type, FRAME_RESPONSE);
+	assert_int_equal(e->frame.request_id, 7);
+	assert_int_equal(rpc_response_decode(e->frame.body, &a), OK);
 	assert_int_equal(a.code, EXIT_NO_DIRECTOR);
-	assert_int_equal(a.why.len, strlen(why));
-	assert_memory_equal(a.why.at, why, a.why.len);
+	assert_int_equal(a.error.len, strlen(why));
+	assert_memory_equal(a.error.data, why, a.error.len);
 }
 
 static void assert_passed_on(const struct effect *e, uint8_t to, uint8_t hops)
 {
-	struct call c;
+	struct rpc_request c;
 
-	assert_int_equal(e->post.type, FRAME_CALL);
-	assert_true(id_same(e->post.peer.id, node(to)));
-	assert_int_equal(call_get(e->post.body, &c), OK);
+	assert_int_equal(e->frame.type, FRAME_REQUEST);
+	assert_true(id_equal(e->frame.peer.id, node(to)));
+	assert_int_equal(rpc_request_decode(e->frame.body, &c), OK);
 	assert_int_equal(c.hops, hops);
 }
 
-static void link_is(struct world *w, uint8_t n, enum purpose purpose, bool up)
+static void link_is(struct world *w, uint8_t n, enum link_purpose purpose, bool up)
 {
 	struct event e = {.kind = EVENT_LINK, .now_us = w->now_us};
 
 	e.link.peer = peer(n);
 	e.link.purpose = purpose;
 	e.link.up = up;
-	api_step(w->api, &e, w->outbox);
+	router_step(w->api, &e, w->outbox);
 }
 
 static void who_knows_neither_director_nor_anybody_says_that_there_is_none(void **state)
@@ -114,14 +114,14 @@ static void a_call_does_not_go_round_for_ever(void **state)
 	struct world *w = *state;
 
 	w->map.relay = peer(2);
-	assert_refused(ask(w, CALL_HOPS_MAX), "no director now");
+	assert_refused(ask(w, RPC_HOPS_MAX), "no director now");
 }
 
 static void who_knows_why_nobody_directs_says_it(void **state)
 {
 	struct world *w = *state;
 
-	w->map.why = "no quorum";
+	w->map.no_director_reason = "no quorum";
 	assert_refused(ask(w, 0), "no quorum");
 	w->map.relay = peer(2);
 	assert_passed_on(ask(w, 0), 2, 1);
@@ -142,14 +142,14 @@ static void who_knows_no_director_asks_through_another(void **state)
 static void a_scheduler_answers_for_another_unless_that_is_named(void **state)
 {
 	struct world *w = *state;
-	struct call call = {.verb = CALL_DIRECTOR};
+	struct rpc_request call = {.method = RPC_DIRECTOR_STATUS};
 
-	w->map.director = w->map.named = peer(3);
-	assert_int_equal(route(w, &call), API_HERE);
+	w->map.director = w->map.named_node = peer(3);
+	assert_int_equal(route(w, &call), ROUTER_LOCAL);
 	call.node = node(1);
-	assert_int_equal(route(w, &call), API_HERE);
+	assert_int_equal(route(w, &call), ROUTER_LOCAL);
 	call.node = node(3);
-	assert_int_equal(route(w, &call), API_DONE);
+	assert_int_equal(route(w, &call), ROUTER_HANDLED);
 	assert_passed_on(outbox_at(w->outbox, 0), 3, 1);
 }
 
@@ -159,10 +159,10 @@ static void answered(struct world *w, uint8_t n, uint64_t request)
 
 	e.frame.peer = peer(n);
 	e.frame.purpose = PURPOSE_RPC;
-	e.frame.type = FRAME_ANSWER;
-	e.frame.request = request;
+	e.frame.type = FRAME_RESPONSE;
+	e.frame.request_id = request;
 	outbox_clear(w->outbox);
-	api_step(w->api, &e, w->outbox);
+	router_step(w->api, &e, w->outbox);
 }
 
 /* A director may still hold a call of the node that was killed, and answer it to the one that started since. */
@@ -172,15 +172,15 @@ static void an_answer_to_an_earlier_life_is_nobodys(void **state)
 	uint64_t before, now;
 
 	w->map.director = peer(3);
-	before = ask(w, 0)->post.request;
-	api_close(w->api);
-	w->api = api_open(2);
-	now = ask(w, 0)->post.request;
+	before = ask(w, 0)->frame.request_id;
+	router_close(w->api);
+	w->api = router_open(2);
+	now = ask(w, 0)->frame.request_id;
 	answered(w, 3, before);
 	assert_int_equal(outbox_count(w->outbox), 0);
 	answered(w, 3, now);
 	assert_int_equal(outbox_count(w->outbox), 1);
-	assert_int_equal(outbox_at(w->outbox, 0)->post.request, 7);
+	assert_int_equal(outbox_at(w->outbox, 0)->frame.request_id, 7);
 }
 
 static void whoever_waits_for_a_node_that_goes_hears_of_it_once(void **state)
@@ -206,11 +206,11 @@ static void who_waits_for_a_director_that_has_a_successor_is_told_to_ask_again(v
 	w->map.director = peer(3);
 	ask(w, 0);
 	outbox_clear(w->outbox);
-	api_replaced(w->api, node(2), w->now_us);
-	assert_true(api_deadline_us(w->api) > 30 * SECOND);
-	api_replaced(w->api, node(3), w->now_us);
-	assert_int_equal(api_deadline_us(w->api), wake.now_us);
-	api_step(w->api, &wake, w->outbox);
+	router_director_replaced(w->api, node(2), w->now_us);
+	assert_true(router_deadline_us(w->api) > 30 * SECOND);
+	router_director_replaced(w->api, node(3), w->now_us);
+	assert_int_equal(router_deadline_us(w->api), wake.now_us);
+	router_step(w->api, &wake, w->outbox);
 	assert_int_equal(outbox_count(w->outbox), 1);
 	assert_refused(outbox_at(w->outbox, 0), "another node directs now: ask again");
 }
@@ -219,14 +219,14 @@ static void who_could_not_be_reached_is_away_until_it_is_heard_or_for_a_while(vo
 {
 	struct world *w = *state;
 
-	assert_false(api_is_away(w->api, node(2), w->now_us));
+	assert_false(router_is_unreachable(w->api, node(2), w->now_us));
 	link_is(w, 2, PURPOSE_RPC, false);
 	link_is(w, 3, PURPOSE_BULK, false);
-	assert_true(api_is_away(w->api, node(2), w->now_us));
+	assert_true(router_is_unreachable(w->api, node(2), w->now_us));
 	link_is(w, 2, PURPOSE_RPC, true);
-	assert_false(api_is_away(w->api, node(2), w->now_us));
-	assert_true(api_is_away(w->api, node(3), w->now_us));
-	assert_false(api_is_away(w->api, node(3), w->now_us + 10 * SECOND));
+	assert_false(router_is_unreachable(w->api, node(2), w->now_us));
+	assert_true(router_is_unreachable(w->api, node(3), w->now_us));
+	assert_false(router_is_unreachable(w->api, node(3), w->now_us + 10 * SECOND));
 }
 
 static void of_many_that_are_away_the_latest_are_known(void **state)
@@ -235,9 +235,9 @@ static void of_many_that_are_away_the_latest_are_known(void **state)
 
 	for (uint8_t n = 10; n < 100; n++, w->now_us++)
 		link_is(w, n, PURPOSE_RPC, false);
-	assert_false(api_is_away(w->api, node(10), w->now_us));
+	assert_false(router_is_unreachable(w->api, node(10), w->now_us));
 	for (uint8_t n = 90; n < 100; n++)
-		assert_true(api_is_away(w->api, node(n), w->now_us));
+		assert_true(router_is_unreachable(w->api, node(n), w->now_us));
 }
 
 int main(void)

@@ -12,7 +12,7 @@
 static const struct id friend = {{7}}, stranger = {{8}};
 
 struct world {
-	struct knocks knocks;
+	struct udp_checks knocks;
 	struct outbox *out;
 	uint64_t now_us;
 };
@@ -31,27 +31,28 @@ static int close_world(void **state)
 	struct world *w = *state;
 
 	outbox_close(w->out);
-	knocks_fini(&w->knocks);
+	udp_checks_fini(&w->knocks);
 	return 0;
 }
 
-static void ask(struct world *w, struct bytes arguments, enum purpose purpose, uint64_t request)
+static void ask(struct world *w, struct bytes arguments, enum link_purpose purpose,
+		uint64_t request)
 {
 	struct event e = {.kind = EVENT_FRAME, .now_us = w->now_us};
-	struct call call = {.verb = CALL_KNOCK, .arguments = arguments};
+	struct rpc_request call = {.method = RPC_UDP_CHECK, .arguments = arguments};
 
 	e.frame.peer = (struct peer){.addr = addr_v4(10, 0, 0, 5, 40000), .link = 3};
 	e.frame.purpose = purpose;
-	e.frame.request = request;
-	knocks_ask(&w->knocks, &e, &call, w->out);
+	e.frame.request_id = request;
+	udp_checks_start(&w->knocks, &e, &call, w->out);
 }
 
-static void ask_for(struct world *w, struct id who, enum purpose purpose, uint64_t request)
+static void ask_for(struct world *w, struct id who, enum link_purpose purpose, uint64_t request)
 {
 	struct buffer b;
 
 	buffer_init(&b, 128);
-	must(knock_put(VIEW_ALL, who, addr_v4(10, 0, 0, 99, 10081), &b) == OK);
+	must(udp_check_request_encode(VIEW_ALL, who, addr_v4(10, 0, 0, 99, 10081), &b) == OK);
 	ask(w, buffer_bytes(&b), purpose, request);
 	buffer_fini(&b);
 }
@@ -59,15 +60,15 @@ static void ask_for(struct world *w, struct id who, enum purpose purpose, uint64
 /* The answer under way to `request`: its exit code, or -1; `heard` as it says. */
 static int answered(struct world *w, uint64_t request, bool *heard)
 {
-	struct answer a;
+	struct rpc_response a;
 
 	for (size_t i = 0; i < outbox_count(w->out); i++) {
 		const struct effect *e = outbox_at(w->out, i);
-		if (e->kind != EFFECT_POST || e->post.request != request)
+		if (e->kind != EFFECT_FRAME || e->frame.request_id != request)
 			continue;
-		assert_int_equal(answer_get(e->post.body, &a), OK);
-		if (a.code == EXIT_GOOD)
-			assert_int_equal(knock_heard(a.body, heard), OK);
+		assert_int_equal(rpc_response_decode(e->frame.body, &a), OK);
+		if (a.code == EXIT_OK)
+			assert_int_equal(udp_check_response_decode(a.body, heard), OK);
 		return a.code;
 	}
 	return -1;
@@ -79,7 +80,7 @@ static uint32_t sent_to(struct world *w, struct addr to)
 
 	for (size_t i = 0; i < outbox_count(w->out); i++) {
 		const struct effect *e = outbox_at(w->out, i);
-		if (e->kind == EFFECT_DATAGRAM && addr_same(e->send.to, to)) {
+		if (e->kind == EFFECT_DATAGRAM && addr_equal(e->send.to, to)) {
 			assert_int_equal(e->send.body.len, 0);
 			count++;
 		}
@@ -89,9 +90,9 @@ static uint32_t sent_to(struct world *w, struct addr to)
 
 static void run_until_idle(struct world *w)
 {
-	for (uint64_t at; (at = knocks_deadline_us(&w->knocks)) != UINT64_MAX;) {
+	for (uint64_t at; (at = udp_checks_deadline_us(&w->knocks)) != UINT64_MAX;) {
 		w->now_us = at;
-		knocks_turn(&w->knocks, at, w->out);
+		udp_checks_turn(&w->knocks, at, w->out);
 	}
 }
 
@@ -104,7 +105,7 @@ static void what_is_no_request_is_refused(void **state)
 	assert_int_equal(answered(w, 1, &heard), EXIT_USAGE);
 	ask(w, BYTES("\x93\x01\xc4\x10\7\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\xc4\0"), PURPOSE_LOCAL, 2);
 	assert_int_equal(answered(w, 2, &heard), EXIT_USAGE);
-	assert_int_equal(knocks_deadline_us(&w->knocks), UINT64_MAX);
+	assert_int_equal(udp_checks_deadline_us(&w->knocks), UINT64_MAX);
 }
 
 static void too_many_at_one_time_are_refused(void **state)
@@ -112,11 +113,11 @@ static void too_many_at_one_time_are_refused(void **state)
 	struct world *w = *state;
 	bool heard;
 
-	for (uint32_t i = 0; i < KNOCKS_MAX; i++)
+	for (uint32_t i = 0; i < UDP_CHECKS_MAX; i++)
 		ask_for(w, friend, PURPOSE_LOCAL, i + 1);
 	assert_int_equal(outbox_count(w->out), 0);
 	ask_for(w, friend, PURPOSE_LOCAL, 99);
-	assert_int_equal(answered(w, 99, &heard), EXIT_OTHER);
+	assert_int_equal(answered(w, 99, &heard), EXIT_ERROR);
 	run_until_idle(w);
 	outbox_clear(w->out);
 	ask_for(w, friend, PURPOSE_LOCAL, 100);
@@ -139,12 +140,12 @@ static void silence_is_answered_in_the_end(void **state)
 	bool heard = true;
 
 	ask_for(w, friend, PURPOSE_LOCAL, 1);
-	knocks_hear(&w->knocks, VIEW_ALL, stranger, w->out);
-	knocks_hear(&w->knocks, VIEW_SCHEDULERS, friend, w->out);
+	udp_checks_receive(&w->knocks, VIEW_ALL, stranger, w->out);
+	udp_checks_receive(&w->knocks, VIEW_SCHEDULERS, friend, w->out);
 	assert_int_equal(answered(w, 1, &heard), -1);
 	run_until_idle(w);
-	assert_int_equal(w->now_us, 1000000 + KNOCK_MS * 1000);
-	assert_int_equal(answered(w, 1, &heard), EXIT_GOOD);
+	assert_int_equal(w->now_us, 1000000 + UDP_CHECK_DURATION_MS * 1000);
+	assert_int_equal(answered(w, 1, &heard), EXIT_OK);
 	assert_false(heard);
 }
 
@@ -154,11 +155,11 @@ static void a_knock_is_answered_at_once_and_ours_go_on(void **state)
 	bool heard = false;
 
 	ask_for(w, friend, PURPOSE_LOCAL, 1);
-	knocks_hear(&w->knocks, VIEW_ALL, friend, w->out);
-	assert_int_equal(answered(w, 1, &heard), EXIT_GOOD);
+	udp_checks_receive(&w->knocks, VIEW_ALL, friend, w->out);
+	assert_int_equal(answered(w, 1, &heard), EXIT_OK);
 	assert_true(heard);
 	outbox_clear(w->out);
-	knocks_hear(&w->knocks, VIEW_ALL, friend, w->out);
+	udp_checks_receive(&w->knocks, VIEW_ALL, friend, w->out);
 	run_until_idle(w);
 	assert_int_equal(answered(w, 1, &heard), -1);
 	assert_in_range(sent_to(w, addr_v4(10, 0, 0, 99, 10081)), 3, 10);

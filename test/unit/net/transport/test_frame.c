@@ -10,7 +10,7 @@
 #include "net/transport/frame.h"
 
 struct reading {
-	struct frames frames;
+	struct frame_reader frames;
 	struct buffer bytes;
 };
 
@@ -18,7 +18,7 @@ static int set_up(void **state)
 {
 	static struct reading r;
 
-	frames_init(&r.frames);
+	frame_reader_init(&r.frames);
 	buffer_init(&r.bytes, 4 * FRAME_MAX);
 	*state = &r;
 	return 0;
@@ -28,7 +28,7 @@ static int tear_down(void **state)
 {
 	struct reading *r = *state;
 
-	frames_fini(&r->frames);
+	frame_reader_fini(&r->frames);
 	buffer_fini(&r->bytes);
 	return 0;
 }
@@ -37,7 +37,7 @@ static void put(struct reading *r, uint8_t type, uint64_t request, struct bytes 
 {
 	struct frame f = {.type = type, .request = request, .body = body};
 
-	assert_int_equal(frame_put(&f, &r->bytes), OK);
+	assert_int_equal(frame_encode(&f, &r->bytes), OK);
 }
 
 static void one_byte_more_than_the_limit_is_refused(void **state)
@@ -45,17 +45,17 @@ static void one_byte_more_than_the_limit_is_refused(void **state)
 	struct reading *r = *state;
 	uint8_t *body = calloc(1, FRAME_MAX + 1);
 	struct frame f = {.type = 1, .body = bytes_of(body, FRAME_MAX + 1)};
-	uint8_t head[FRAME_HEAD] = {0};
+	uint8_t head[FRAME_HEADER_LEN] = {0};
 
-	assert_int_equal(frame_put(&f, &r->bytes), ERR_TOO_BIG);
+	assert_int_equal(frame_encode(&f, &r->bytes), ERR_TOO_BIG);
 	assert_int_equal(r->bytes.len, 0);
 
 	put_u32(head, FRAME_MAX + 1);
 	struct bytes in = bytes_of(head, sizeof(head));
-	assert_int_equal(frames_next(&r->frames, &in, &f), ERR_TOO_BIG);
+	assert_int_equal(frame_reader_next(&r->frames, &in, &f), ERR_TOO_BIG);
 	put(r, 1, 1, BYTES("good"));
 	in = buffer_bytes(&r->bytes);
-	assert_int_equal(frames_next(&r->frames, &in, &f), ERR_TOO_BIG); /* it sticks */
+	assert_int_equal(frame_reader_next(&r->frames, &in, &f), ERR_TOO_BIG); /* it sticks */
 	free(body);
 }
 
@@ -67,7 +67,8 @@ static void a_length_too_big_is_refused_at_its_fourth_byte(void **state)
 
 	for (unsigned i = 0; i < 4; i++) {
 		struct bytes in = bytes_of(&byte[i], 1);
-		assert_int_equal(frames_next(&r->frames, &in, &f), i < 3 ? ERR_SHORT : ERR_TOO_BIG);
+		assert_int_equal(frame_reader_next(&r->frames, &in, &f),
+				 i < 3 ? ERR_TRUNCATED : ERR_TOO_BIG);
 	}
 }
 
@@ -75,12 +76,12 @@ static void a_promised_length_takes_no_memory(void **state)
 {
 	struct reading *r = *state;
 	struct frame f;
-	uint8_t head[FRAME_HEAD] = {0};
+	uint8_t head[FRAME_HEADER_LEN] = {0};
 
 	put_u32(head, FRAME_MAX);
 	struct bytes in = bytes_of(head, sizeof(head));
-	assert_int_equal(frames_next(&r->frames, &in, &f), ERR_SHORT);
-	assert_true(r->frames.held.room <= 1024);
+	assert_int_equal(frame_reader_next(&r->frames, &in, &f), ERR_TRUNCATED);
+	assert_true(r->frames.buffered.capacity <= 1024);
 }
 
 static void a_frame_of_exactly_the_limit_passes(void **state)
@@ -97,18 +98,18 @@ static void a_frame_of_exactly_the_limit_passes(void **state)
 	unsigned frames = 0;
 	for (size_t at = 0; at < all.len; at += 60000) {
 		size_t len = all.len - at < 60000 ? all.len - at : 60000;
-		struct bytes in = bytes_of(all.at + at, len);
-		while (frames_next(&r->frames, &in, &f) == OK) {
+		struct bytes in = bytes_of(all.data + at, len);
+		while (frame_reader_next(&r->frames, &in, &f) == OK) {
 			frames++;
 			assert_int_equal(f.body.len, frames == 1 ? FRAME_MAX : 4);
 			if (frames == 1)
-				assert_memory_equal(f.body.at, body, FRAME_MAX);
-			assert_true(r->frames.held.room <= FRAME_HEAD + FRAME_MAX);
+				assert_memory_equal(f.body.data, body, FRAME_MAX);
+			assert_true(r->frames.buffered.capacity <= FRAME_HEADER_LEN + FRAME_MAX);
 		}
 		assert_int_equal(in.len, 0);
 	}
 	assert_int_equal(frames, 2);
-	assert_true(r->frames.held.room < 100000); /* given back */
+	assert_true(r->frames.buffered.capacity < 100000); /* given back */
 	free(body);
 }
 
@@ -126,15 +127,15 @@ static void frames_come_out_however_they_are_cut(void **state)
 
 		for (size_t at = 0; at < all.len; at += step) {
 			struct bytes in =
-				bytes_of(all.at + at, all.len - at < step ? all.len - at : step);
-			while (frames_next(&r->frames, &in, &f) == OK)
+				bytes_of(all.data + at, all.len - at < step ? all.len - at : step);
+			while (frame_reader_next(&r->frames, &in, &f) == OK)
 				n++;
 			assert_int_equal(in.len, 0);
 		}
 		assert_int_equal(n, 3);
 		assert_int_equal(f.type, 255);
 		assert_int_equal(f.request, 3);
-		assert_true(bytes_same(f.body, BYTES("three and some more")));
+		assert_true(bytes_equal(f.body, BYTES("three and some more")));
 	}
 }
 
@@ -145,7 +146,7 @@ static void the_format_is_what_it_was(void **state)
 	struct reading *r = *state;
 
 	put(r, 20, 0x0102030405060708, BYTES("ping"));
-	assert_true(bytes_same(buffer_bytes(&r->bytes), bytes_of(want, sizeof(want))));
+	assert_true(bytes_equal(buffer_bytes(&r->bytes), bytes_of(want, sizeof(want))));
 }
 
 int main(void)

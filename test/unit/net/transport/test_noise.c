@@ -147,7 +147,7 @@ static void assert_hex(struct bytes got, const char *want)
 	char hex[1024];
 
 	assert_true(got.len * 2 < sizeof(hex));
-	sodium_bin2hex(hex, sizeof(hex), got.at, got.len);
+	sodium_bin2hex(hex, sizeof(hex), got.data, got.len);
 	assert_string_equal(hex, want);
 }
 
@@ -160,12 +160,12 @@ static void pass(struct noise *from, struct noise *to, const char *payload, cons
 
 	buffer_init(&message, NOISE_MESSAGE_MAX);
 	buffer_init(&got, NOISE_MESSAGE_MAX);
-	assert_true(noise_is_turn(from));
-	assert_false(noise_is_turn(to));
+	assert_true(noise_is_our_turn(from));
+	assert_false(noise_is_our_turn(to));
 	assert_int_equal(noise_write(from, bytes_of(plain, len), &message), OK);
 	assert_hex(buffer_bytes(&message), sealed);
 	assert_int_equal(noise_read(to, buffer_bytes(&message), &got), OK);
-	assert_true(bytes_same(buffer_bytes(&got), bytes_of(plain, len)));
+	assert_true(bytes_equal(buffer_bytes(&got), bytes_of(plain, len)));
 	buffer_fini(&message);
 	buffer_fini(&got);
 }
@@ -176,9 +176,9 @@ static void pass_sealed(struct noise_cipher *from, struct noise_cipher *to, cons
 	uint8_t at[64];
 	size_t len = unhex(payload, at, sizeof(at));
 
-	noise_seal(from, at, bytes_of(at, len), (struct bytes){0});
-	assert_hex(bytes_of(at, len + NOISE_TAG), sealed);
-	assert_int_equal(noise_open(to, at, len + NOISE_TAG, (struct bytes){0}), OK);
+	noise_encrypt(from, at, bytes_of(at, len), (struct bytes){0});
+	assert_hex(bytes_of(at, len + NOISE_TAG_LEN), sealed);
+	assert_int_equal(noise_decrypt(to, at, len + NOISE_TAG_LEN, (struct bytes){0}), OK);
 	assert_hex(bytes_of(at, len), payload);
 }
 
@@ -197,8 +197,8 @@ static void the_published_vectors_hold(void **state)
 		pass(&a, &b, v->message[2].payload, v->message[2].sealed);
 		assert_true(noise_is_done(&a));
 		assert_true(noise_is_done(&b));
-		assert_memory_equal(a.peer, b.own.public_key, 32);
-		assert_memory_equal(b.peer, a.own.public_key, 32);
+		assert_memory_equal(a.peer_static, b.local_static.public_key, 32);
+		assert_memory_equal(b.peer_static, a.local_static.public_key, 32);
 
 		noise_split(&a, &a_out, &a_in);
 		noise_split(&b, &b_out, &b_in);
@@ -212,7 +212,7 @@ static void the_published_vectors_hold(void **state)
 /* By Python's hmac over hashlib.blake2b. */
 static void hmac_is_everybodys_hmac(void **state)
 {
-	uint8_t key[NOISE_HASH], mac[NOISE_HASH];
+	uint8_t key[NOISE_HASH_LEN], mac[NOISE_HASH_LEN];
 
 	(void)state;
 	for (unsigned i = 0; i < sizeof(key); i++)
@@ -251,7 +251,7 @@ static void any_changed_bit_of_a_handshake_is_refused(void **state)
 			changed[bit / 8] ^= (uint8_t)(1 << bit % 8);
 			assert_int_equal(
 				noise_read(message == 1 ? &a : &b, bytes_of(changed, len), &got),
-				ERR_FORGED);
+				ERR_AUTH);
 			buffer_fini(&got);
 			buffer_fini(&out);
 		}
@@ -271,7 +271,7 @@ static void every_cut_of_a_first_message_is_refused(void **state)
 		buffer_init(&got, NOISE_MESSAGE_MAX);
 		begin(&b, false, "");
 		assert_int_equal(noise_read(&b, bytes_of(bytes, cut), &got),
-				 cut < 48 ? ERR_SHORT : ERR_FORGED);
+				 cut < 48 ? ERR_TRUNCATED : ERR_AUTH);
 		buffer_fini(&got);
 	}
 }
@@ -288,7 +288,7 @@ static void a_key_of_small_order_is_refused(void **state)
 	buffer_init(&got, NOISE_MESSAGE_MAX);
 	begin(&a, true, "");
 	assert_int_equal(noise_write(&a, (struct bytes){0}, &out), OK);
-	assert_int_equal(noise_read(&a, bytes_of(answer, sizeof(answer)), &got), ERR_FORGED);
+	assert_int_equal(noise_read(&a, bytes_of(answer, sizeof(answer)), &got), ERR_AUTH);
 	buffer_fini(&out);
 	buffer_fini(&got);
 }
@@ -306,8 +306,8 @@ static void another_psk_or_prologue_is_refused(void **state)
 	begin(&c, false, "");
 	c.psk[0] ^= 1;
 	assert_int_equal(noise_write(&a, BYTES("x"), &out), OK);
-	assert_int_equal(noise_read(&b, buffer_bytes(&out), &got), ERR_FORGED);
-	assert_int_equal(noise_read(&c, buffer_bytes(&out), &got), ERR_FORGED);
+	assert_int_equal(noise_read(&b, buffer_bytes(&out), &got), ERR_AUTH);
+	assert_int_equal(noise_read(&c, buffer_bytes(&out), &got), ERR_AUTH);
 	assert_int_equal(got.len, 0);
 	buffer_fini(&out);
 	buffer_fini(&got);
@@ -319,16 +319,17 @@ static void transport_out_of_order_or_twice_is_refused(void **state)
 	uint8_t first[32] = "first", second[32] = "second", copy[32];
 
 	(void)state;
-	noise_seal(&out, first, bytes_of(first, 5), (struct bytes){0});
-	noise_seal(&out, second, bytes_of(second, 6), (struct bytes){0});
+	noise_encrypt(&out, first, bytes_of(first, 5), (struct bytes){0});
+	noise_encrypt(&out, second, bytes_of(second, 6), (struct bytes){0});
 	memcpy(copy, second, sizeof(copy));
-	assert_int_equal(noise_open(&in, copy, 6 + NOISE_TAG, (struct bytes){0}), ERR_FORGED);
+	assert_int_equal(noise_decrypt(&in, copy, 6 + NOISE_TAG_LEN, (struct bytes){0}), ERR_AUTH);
 	memcpy(copy, first, sizeof(copy));
-	assert_int_equal(noise_open(&in, copy, 5 + NOISE_TAG, (struct bytes){0}), OK);
+	assert_int_equal(noise_decrypt(&in, copy, 5 + NOISE_TAG_LEN, (struct bytes){0}), OK);
 	memcpy(copy, first, sizeof(copy));
-	assert_int_equal(noise_open(&in, copy, 5 + NOISE_TAG, (struct bytes){0}), ERR_FORGED);
-	assert_int_equal(noise_open(&in, second, 6 + NOISE_TAG, (struct bytes){0}), OK);
-	assert_int_equal(noise_open(&in, second, NOISE_TAG - 1, (struct bytes){0}), ERR_SHORT);
+	assert_int_equal(noise_decrypt(&in, copy, 5 + NOISE_TAG_LEN, (struct bytes){0}), ERR_AUTH);
+	assert_int_equal(noise_decrypt(&in, second, 6 + NOISE_TAG_LEN, (struct bytes){0}), OK);
+	assert_int_equal(noise_decrypt(&in, second, NOISE_TAG_LEN - 1, (struct bytes){0}),
+			 ERR_TRUNCATED);
 }
 
 static void a_new_key_is_new_and_the_nonce_goes_on(void **state)
@@ -340,10 +341,10 @@ static void a_new_key_is_new_and_the_nonce_goes_on(void **state)
 	out.nonce = in.nonce = old.nonce = 41;
 	noise_rekey(&out);
 	noise_rekey(&in);
-	noise_seal(&out, text, bytes_of(text, 4), (struct bytes){0});
+	noise_encrypt(&out, text, bytes_of(text, 4), (struct bytes){0});
 	memcpy(copy, text, sizeof(copy));
-	assert_int_equal(noise_open(&old, copy, 4 + NOISE_TAG, (struct bytes){0}), ERR_FORGED);
-	assert_int_equal(noise_open(&in, text, 4 + NOISE_TAG, (struct bytes){0}), OK);
+	assert_int_equal(noise_decrypt(&old, copy, 4 + NOISE_TAG_LEN, (struct bytes){0}), ERR_AUTH);
+	assert_int_equal(noise_decrypt(&in, text, 4 + NOISE_TAG_LEN, (struct bytes){0}), OK);
 	assert_int_equal(in.nonce, 42);
 }
 

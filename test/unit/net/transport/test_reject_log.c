@@ -10,7 +10,7 @@
 #define MINUTE UINT64_C(60000000)
 
 struct world {
-	struct strangers strangers;
+	struct reject_log strangers;
 	struct outbox *outbox;
 };
 
@@ -18,7 +18,7 @@ static int set_up(void **state)
 {
 	static struct world w;
 
-	strangers_init(&w.strangers);
+	reject_log_init(&w.strangers);
 	w.outbox = outbox_open();
 	*state = &w;
 	return 0;
@@ -32,14 +32,15 @@ static int tear_down(void **state)
 
 static bool met(struct world *w, uint64_t now_us, uint8_t last, enum err why)
 {
-	return strangers_met(&w->strangers, now_us, addr_v4(10, 0, 0, last, last), why, w->outbox);
+	return reject_log_report(&w->strangers, now_us, addr_v4(10, 0, 0, last, last), why,
+				 w->outbox);
 }
 
 static void a_datagram_that_does_not_open_says_nothing_of_its_sender(void **state)
 {
-	assert_false(met(*state, 5, 1, ERR_FORGED));
+	assert_false(met(*state, 5, 1, ERR_AUTH));
 	assert_false(met(*state, 5, 1, ERR_REPLAYED));
-	assert_false(met(*state, 5, 1, ERR_SHORT));
+	assert_false(met(*state, 5, 1, ERR_TRUNCATED));
 	assert_int_equal(outbox_count(((struct world *)*state)->outbox), 0);
 }
 
@@ -47,11 +48,11 @@ static void one_stranger_has_one_line_a_minute(void **state)
 {
 	struct world *w = *state;
 
-	assert_true(met(w, 5, 7, ERR_FOREIGN));
-	assert_false(met(w, 5 + MINUTE - 1, 7, ERR_FOREIGN));
-	assert_true(met(w, 5 + MINUTE, 7, ERR_FOREIGN));
-	assert_true(met(w, 6, 8, ERR_KEY));
-	assert_int_equal(w->strangers.silent, 1);
+	assert_true(met(w, 5, 7, ERR_WRONG_CLUSTER));
+	assert_false(met(w, 5 + MINUTE - 1, 7, ERR_WRONG_CLUSTER));
+	assert_true(met(w, 5 + MINUTE, 7, ERR_WRONG_CLUSTER));
+	assert_true(met(w, 6, 8, ERR_WRONG_KEY));
+	assert_int_equal(w->strangers.suppressed, 1);
 	assert_string_equal(outbox_at(w->outbox, 0)->log.text,
 			    "10.0.0.7 belongs to another cluster");
 	assert_string_equal(outbox_at(w->outbox, 2)->log.text,
@@ -64,9 +65,9 @@ static void another_port_is_the_same_stranger(void **state)
 	struct world *w = *state;
 	struct addr from = addr_v4(10, 0, 0, 7, 1);
 
-	assert_true(strangers_met(&w->strangers, 5, from, ERR_FOREIGN, w->outbox));
+	assert_true(reject_log_report(&w->strangers, 5, from, ERR_WRONG_CLUSTER, w->outbox));
 	from.port = 2;
-	assert_false(strangers_met(&w->strangers, 5, from, ERR_FOREIGN, w->outbox));
+	assert_false(reject_log_report(&w->strangers, 5, from, ERR_WRONG_CLUSTER, w->outbox));
 }
 
 static void made_up_addresses_do_not_fill_the_log(void **state)
@@ -76,10 +77,11 @@ static void made_up_addresses_do_not_fill_the_log(void **state)
 
 	for (unsigned i = 0; i < 10000; i++) {
 		struct addr from = addr_v4(1, 2, (uint8_t)(i >> 8), (uint8_t)i, 1);
-		lines += strangers_met(&w->strangers, MINUTE + i, from, ERR_FOREIGN, w->outbox);
+		lines += reject_log_report(&w->strangers, MINUTE + i, from, ERR_WRONG_CLUSTER,
+					   w->outbox);
 	}
-	assert_int_equal(lines, STRANGERS_MAX);
-	assert_int_equal(w->strangers.silent, 10000 - STRANGERS_MAX);
+	assert_int_equal(lines, REJECT_LOG_MAX);
+	assert_int_equal(w->strangers.suppressed, 10000 - REJECT_LOG_MAX);
 }
 
 int main(void)

@@ -23,7 +23,7 @@ static int set_up(void **state)
 {
 	static struct replay r;
 
-	replay_init(&r, REPLAY_MAX);
+	replay_init(&r, REPLAY_SENDERS_MAX);
 	*state = &r;
 	return 0;
 }

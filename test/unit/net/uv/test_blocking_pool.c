@@ -8,8 +8,8 @@
 #include "net/uv/external_file.h"
 #include "net/uv/resolve.h"
 
-static struct event *read_of(struct world *w, struct errands *all, const struct sink *sink,
-			     const char *path, uint32_t len)
+static struct event *read_of(struct world *w, struct blocking_pool *all,
+			     const struct event_sink *sink, const char *path, uint32_t len)
 {
 	struct effect e = {.kind = EFFECT_READ};
 	uint32_t from = w->count;
@@ -17,7 +17,7 @@ static struct event *read_of(struct world *w, struct errands *all, const struct 
 	e.disk.file = path;
 	e.disk.len = len;
 	e.disk.token = 7;
-	outside_read(all, sink, &e);
+	external_file_read(all, sink, &e);
 	struct event *said = world_until(w, EVENT_READ, from);
 	assert_int_equal(said->read.token, 7);
 	return said;
@@ -26,8 +26,8 @@ static struct event *read_of(struct world *w, struct errands *all, const struct 
 static void what_is_no_file_is_an_error_and_never_a_wait(void **state)
 {
 	struct world *w = world_open();
-	struct errands *all = errands_open(&w->loop);
-	struct sink sink = world_sink(w);
+	struct blocking_pool *all = blocking_pool_open(&w->loop);
+	struct event_sink sink = world_sink(w);
 	char pipe_path[64];
 	(void)state;
 
@@ -37,15 +37,15 @@ static void what_is_no_file_is_an_error_and_never_a_wait(void **state)
 	assert_int_equal(read_of(w, all, &sink, "/tmp", 9)->read.err, ERR_REFUSED);
 	assert_int_equal(read_of(w, all, &sink, pipe_path, 9)->read.err, ERR_REFUSED);
 	unlink(pipe_path);
-	errands_close(all);
+	blocking_pool_close(all);
 	world_close(w);
 }
 
 static void a_file_is_read_up_to_the_length_asked_for(void **state)
 {
 	struct world *w = world_open();
-	struct errands *all = errands_open(&w->loop);
-	struct sink sink = world_sink(w);
+	struct blocking_pool *all = blocking_pool_open(&w->loop);
+	struct event_sink sink = world_sink(w);
 	char path[64];
 	(void)state;
 
@@ -54,17 +54,17 @@ static void a_file_is_read_up_to_the_length_asked_for(void **state)
 	assert_non_null(f);
 	fputs("10.0.0.1\n", f);
 	fclose(f);
-	assert_true(bytes_same(read_of(w, all, &sink, path, 64)->read.body, BYTES("10.0.0.1\n")));
-	assert_true(bytes_same(read_of(w, all, &sink, path, 4)->read.body, BYTES("10.0")));
+	assert_true(bytes_equal(read_of(w, all, &sink, path, 64)->read.body, BYTES("10.0.0.1\n")));
+	assert_true(bytes_equal(read_of(w, all, &sink, path, 4)->read.body, BYTES("10.0")));
 	unlink(path);
-	errands_close(all);
+	blocking_pool_close(all);
 	world_close(w);
 }
 
 static void a_name_has_addresses_each_once_with_the_port(void **state)
 {
 	struct world *w = world_open();
-	struct errands *all = errands_open(&w->loop);
+	struct blocking_pool *all = blocking_pool_open(&w->loop);
 	struct effect e = {.kind = EFFECT_RESOLVE};
 	struct resolver r;
 	(void)state;
@@ -72,11 +72,11 @@ static void a_name_has_addresses_each_once_with_the_port(void **state)
 	resolver_init(&r, all, world_sink(w));
 	e.resolve.name = "127.0.0.9";
 	e.resolve.port = 8081;
-	resolver_effect(&r, &e);
+	resolver_submit(&r, &e);
 	struct event *said = world_until(w, EVENT_RESOLVED, 0);
 	assert_int_equal(said->resolved.err, OK);
 	assert_int_equal(said->resolved.count, 1);
-	errands_close(all);
+	blocking_pool_close(all);
 	world_close(w);
 }
 
@@ -85,14 +85,14 @@ static void a_name_has_addresses_each_once_with_the_port(void **state)
 static pthread_mutex_t gate = PTHREAD_MUTEX_INITIALIZER;
 static uint32_t done_in_time, done_late;
 
-static void hang(struct errand *e)
+static void hang(struct blocking_task *e)
 {
 	(void)e;
 	pthread_mutex_lock(&gate);
 	pthread_mutex_unlock(&gate);
 }
 
-static void done(struct errand *e, bool late)
+static void done(struct blocking_task *e, bool late)
 {
 	if (late)
 		__atomic_add_fetch(&done_late, 1, __ATOMIC_SEQ_CST);
@@ -101,36 +101,36 @@ static void done(struct errand *e, bool late)
 	free(e);
 }
 
-static void begin(struct errands *all, uint32_t count)
+static void begin(struct blocking_pool *all, uint32_t count)
 {
 	for (uint32_t i = 0; i < count; i++) {
-		struct errand *e = calloc(1, sizeof *e);
+		struct blocking_task *e = calloc(1, sizeof *e);
 
 		assert_non_null(e);
-		*e = (struct errand){.run = hang, .done = done};
-		errands_begin(all, e);
+		*e = (struct blocking_task){.run = hang, .done = done};
+		blocking_pool_submit(all, e);
 	}
 }
 
 static void an_end_does_not_wait_for_errands_that_hang(void **state)
 {
 	struct world *w = world_open();
-	struct errands *all = errands_open(&w->loop);
+	struct blocking_pool *all = blocking_pool_open(&w->loop);
 	(void)state;
 
-	begin(all, 10 * ERRANDS_MAX);
-	while (done_in_time < 10 * ERRANDS_MAX) {
+	begin(all, 10 * BLOCKING_THREADS_MAX);
+	while (done_in_time < 10 * BLOCKING_THREADS_MAX) {
 		assert_false(w->late);
 		uv_run(&w->loop, UV_RUN_ONCE);
 	}
 	pthread_mutex_lock(&gate);
-	begin(all, 10 * ERRANDS_MAX);
-	errands_close(all);
+	begin(all, 10 * BLOCKING_THREADS_MAX);
+	blocking_pool_close(all);
 	world_close(w);
 	pthread_mutex_unlock(&gate);
-	while (__atomic_load_n(&done_late, __ATOMIC_SEQ_CST) < 10 * ERRANDS_MAX)
+	while (__atomic_load_n(&done_late, __ATOMIC_SEQ_CST) < 10 * BLOCKING_THREADS_MAX)
 		sched_yield();
-	assert_int_equal(done_in_time, 10 * ERRANDS_MAX);
+	assert_int_equal(done_in_time, 10 * BLOCKING_THREADS_MAX);
 }
 
 int main(void)

@@ -11,22 +11,22 @@
 struct room {
 	struct world *w;
 	char path[64];
-	struct shelf shelf;
-	struct disk_door *disk;
+	struct data_dir shelf;
+	struct disk_driver *disk;
 	struct outbox *outbox;
 };
 
 static int room_open(void **state)
 {
 	struct room *r = calloc(1, sizeof *r);
-	char why[SHELF_WHY_MAX];
+	char why[DATA_DIR_ERROR_MAX];
 
 	assert_non_null(r);
 	r->w = world_open();
 	strcpy(r->path, "/tmp/witan-disk-XXXXXX");
 	assert_non_null(mkdtemp(r->path));
-	assert_int_equal(shelf_open(&r->shelf, r->path, why), OK);
-	r->disk = disk_open(&r->w->loop, &r->shelf, world_sink(r->w));
+	assert_int_equal(data_dir_open(&r->shelf, r->path, why), OK);
+	r->disk = disk_driver_open(&r->w->loop, &r->shelf, world_sink(r->w));
 	r->outbox = outbox_open();
 	*state = r;
 	return 0;
@@ -42,7 +42,7 @@ static int forget(const char *path, const struct stat *st, int flag, struct FTW 
 
 static void room_idle(struct room *r)
 {
-	while (disk_busy(r->disk)) {
+	while (disk_driver_is_busy(r->disk)) {
 		assert_false(r->w->late);
 		uv_run(&r->w->loop, UV_RUN_ONCE);
 	}
@@ -53,9 +53,9 @@ static int room_close(void **state)
 	struct room *r = *state;
 
 	room_idle(r);
-	disk_close(r->disk);
+	disk_driver_close(r->disk);
 	world_close(r->w);
-	shelf_close(&r->shelf);
+	data_dir_close(&r->shelf);
 	outbox_close(r->outbox);
 	assert_int_equal(nftw(r->path, forget, 16, FTW_DEPTH | FTW_PHYS), 0);
 	free(r);
@@ -66,8 +66,8 @@ static int room_close(void **state)
 static void room_turn(struct room *r)
 {
 	for (size_t i = 0; i < outbox_count(r->outbox); i++)
-		disk_effect(r->disk, outbox_at(r->outbox, i));
-	disk_flush(r->disk);
+		disk_driver_submit(r->disk, outbox_at(r->outbox, i));
+	disk_driver_flush(r->disk);
 	outbox_clear(r->outbox);
 }
 
@@ -84,19 +84,19 @@ static enum err room_done(struct room *r, uint64_t token)
 
 static void room_holds(struct room *r, const char *file, const char *text)
 {
-	struct disk disk = shelf_disk(&r->shelf);
+	struct disk_reader disk = data_dir_disk(&r->shelf);
 	struct buffer b;
 
 	buffer_init(&b, 1 << 20);
 	assert_int_equal(disk.read(disk.self, file, &b), OK);
 	assert_int_equal(b.len, strlen(text));
-	assert_memory_equal(b.at, text, b.len);
+	assert_memory_equal(b.data, text, b.len);
 	buffer_fini(&b);
 }
 
 static void room_lacks(struct room *r, const char *file)
 {
-	struct disk disk = shelf_disk(&r->shelf);
+	struct disk_reader disk = data_dir_disk(&r->shelf);
 	struct buffer b;
 
 	buffer_init(&b, 1 << 20);
@@ -109,27 +109,27 @@ static void room_lacks(struct room *r, const char *file)
 static void names_that_lead_elsewhere_are_no_names(void **state)
 {
 	(void)state;
-	assert_true(shelf_name_ok("store/wal-1"));
-	assert_true(shelf_name_ok("boot"));
-	assert_false(shelf_name_ok(""));
-	assert_false(shelf_name_ok("/etc/passwd"));
-	assert_false(shelf_name_ok("store/../../x"));
-	assert_false(shelf_name_ok("store//x"));
-	assert_false(shelf_name_ok("store/"));
-	assert_false(shelf_name_ok("./x"));
-	assert_false(shelf_name_ok(".x.new"));
+	assert_true(data_dir_name_is_valid("store/wal-1"));
+	assert_true(data_dir_name_is_valid("boot"));
+	assert_false(data_dir_name_is_valid(""));
+	assert_false(data_dir_name_is_valid("/etc/passwd"));
+	assert_false(data_dir_name_is_valid("store/../../x"));
+	assert_false(data_dir_name_is_valid("store//x"));
+	assert_false(data_dir_name_is_valid("store/"));
+	assert_false(data_dir_name_is_valid("./x"));
+	assert_false(data_dir_name_is_valid(".x.new"));
 }
 
 static void a_second_node_is_told_who_holds_the_directory(void **state)
 {
 	struct room *r = *state;
-	struct shelf second;
-	char why[SHELF_WHY_MAX];
-	char expected[SHELF_WHY_MAX];
+	struct data_dir second;
+	char why[DATA_DIR_ERROR_MAX];
+	char expected[DATA_DIR_ERROR_MAX];
 
 	snprintf(expected, sizeof expected, "data directory %s is in use by process %d", r->path,
 		 (int)getpid());
-	assert_int_equal(shelf_open(&second, r->path, why), ERR_EXISTS);
+	assert_int_equal(data_dir_open(&second, r->path, why), ERR_EXISTS);
 	assert_string_equal(why, expected);
 }
 
@@ -214,7 +214,7 @@ static struct stat room_stat(struct room *r, const char *file)
 {
 	struct stat st;
 
-	assert_int_equal(fstatat(r->shelf.root, file, &st, AT_SYMLINK_NOFOLLOW), 0);
+	assert_int_equal(fstatat(r->shelf.root_fd, file, &st, AT_SYMLINK_NOFOLLOW), 0);
 	return st;
 }
 
@@ -231,7 +231,7 @@ static void begin_file(struct room *r, const char *file, uint32_t reserve)
 static void room_that_is_set_aside_is_there_and_zero(void **state)
 {
 	struct room *r = *state;
-	struct disk disk = shelf_disk(&r->shelf);
+	struct disk_reader disk = data_dir_disk(&r->shelf);
 	struct buffer b;
 
 	begin_file(r, "store/wal-1", 1 << 20);
@@ -239,9 +239,9 @@ static void room_that_is_set_aside_is_there_and_zero(void **state)
 	buffer_init(&b, 2 << 20);
 	assert_int_equal(disk.read(disk.self, "store/wal-1", &b), OK);
 	assert_int_equal(b.len, 1 << 20);
-	assert_int_equal(b.at[0], 'x');
+	assert_int_equal(b.data[0], 'x');
 	for (size_t i = 1; i < b.len; i++)
-		assert_int_equal(b.at[i], 0);
+		assert_int_equal(b.data[i], 0);
 	buffer_fini(&b);
 }
 
@@ -305,7 +305,7 @@ static void a_cut_file_ends_there(void **state)
 	struct room *r = *state;
 
 	outbox_append(r->outbox, "store/wal", 0, BYTES("good torn"), 0);
-	outbox_cut(r->outbox, "store/wal", 4, 1);
+	outbox_truncate(r->outbox, "store/wal", 4, 1);
 	outbox_append(r->outbox, "store/wal", 4, BYTES(" again"), 0);
 	outbox_sync(r->outbox, "store/wal", 2);
 	room_turn(r);
@@ -322,8 +322,8 @@ static void a_dropped_directory_goes_with_all_in_it(void **state)
 	outbox_put(r->outbox, "spool/a/work/er/file", BYTES("x"), 0);
 	outbox_put(r->outbox, "spool/b", BYTES("stays"), 0);
 	outbox_append(r->outbox, "spool/a/out", 0, BYTES("x"), 0);
-	outbox_drop(r->outbox, "spool/a", 1);
-	outbox_drop(r->outbox, "spool/never", 2);
+	outbox_remove(r->outbox, "spool/a", 1);
+	outbox_remove(r->outbox, "spool/never", 2);
 	room_turn(r);
 	assert_int_equal(room_done(r, 1), OK);
 	assert_int_equal(room_done(r, 2), OK);
@@ -344,11 +344,11 @@ static void what_is_moved_has_the_new_name_and_the_old_one_is_free(void **state)
 
 	outbox_append(r->outbox, "store/wal", 0, BYTES("old"), 0);
 	outbox_sync(r->outbox, "store/wal", 1);
-	outbox_move(r->outbox, "store", "store-aside", 2);
+	outbox_rename(r->outbox, "store", "store-aside", 2);
 	outbox_append(r->outbox, "store/wal", 0, BYTES("new"), 0);
 	outbox_sync(r->outbox, "store/wal", 3);
-	outbox_move(r->outbox, "store", "store-aside", 4); /* has that name already */
-	outbox_move(r->outbox, "store/never", "store/more", 5);
+	outbox_rename(r->outbox, "store", "store-aside", 4); /* has that name already */
+	outbox_rename(r->outbox, "store/never", "store/more", 5);
 	room_turn(r);
 	assert_int_equal(room_done(r, 1), OK);
 	assert_int_equal(room_done(r, 2), OK);
@@ -377,7 +377,7 @@ static void a_tree_deeper_than_our_open_files_is_removed_too(void **state)
 		here = next;
 	}
 	close(here);
-	outbox_drop(r->outbox, "spool/a", 2);
+	outbox_remove(r->outbox, "spool/a", 2);
 	room_turn(r);
 	assert_int_equal(room_done(r, 2), OK);
 	snprintf(path, sizeof path, "%s/spool", r->path);
@@ -396,8 +396,8 @@ static void a_read_sees_what_was_asked_before_it(void **state)
 	room_turn(r);
 	while (world_count(r->w, EVENT_READ) < 4)
 		world_until(r->w, EVENT_READ, r->w->count);
-	assert_true(bytes_same(r->w->event[0].read.body, BYTES("234")));
-	assert_true(bytes_same(r->w->event[1].read.body, BYTES("89")));
+	assert_true(bytes_equal(r->w->event[0].read.body, BYTES("234")));
+	assert_true(bytes_equal(r->w->event[1].read.body, BYTES("89")));
 	assert_int_equal(r->w->event[2].read.err, OK);
 	assert_int_equal(r->w->event[2].read.body.len, 0);
 	assert_int_equal(r->w->event[3].read.err, ERR_NOT_FOUND);
@@ -418,7 +418,7 @@ static void each_name(void *with, const char *name)
 static void a_listing_is_in_byte_order_and_shows_no_leftovers(void **state)
 {
 	struct room *r = *state;
-	struct disk disk = shelf_disk(&r->shelf);
+	struct disk_reader disk = data_dir_disk(&r->shelf);
 	struct names names = {""};
 
 	outbox_put(r->outbox, "store/b", BYTES("x"), 0);
@@ -426,7 +426,7 @@ static void a_listing_is_in_byte_order_and_shows_no_leftovers(void **state)
 	outbox_put(r->outbox, "store/B", BYTES("x"), 1);
 	room_turn(r);
 	assert_int_equal(room_done(r, 1), OK);
-	int left = openat(r->shelf.root, "store/.c.new", O_CREAT | O_WRONLY, 0600);
+	int left = openat(r->shelf.root_fd, "store/.c.new", O_CREAT | O_WRONLY, 0600);
 	assert_true(left >= 0);
 	close(left);
 	assert_int_equal(disk.list(disk.self, "store", each_name, &names), OK);
@@ -438,19 +438,20 @@ static void a_listing_is_in_byte_order_and_shows_no_leftovers(void **state)
 static void a_start_sweeps_what_a_crash_left(void **state)
 {
 	struct room *r = *state;
-	char why[SHELF_WHY_MAX];
+	char why[DATA_DIR_ERROR_MAX];
 
 	outbox_put(r->outbox, "spool/a/order", BYTES("x"), 1);
 	room_turn(r);
 	assert_int_equal(room_done(r, 1), OK);
-	assert_int_equal(renameat(r->shelf.root, "spool/a", r->shelf.root, "spool/.a.old"), 0);
-	int hidden = openat(r->shelf.root, "spool/.profile", O_CREAT | O_WRONLY, 0600);
+	assert_int_equal(renameat(r->shelf.root_fd, "spool/a", r->shelf.root_fd, "spool/.a.old"),
+			 0);
+	int hidden = openat(r->shelf.root_fd, "spool/.profile", O_CREAT | O_WRONLY, 0600);
 	assert_true(hidden >= 0);
 	close(hidden);
-	shelf_close(&r->shelf);
-	assert_int_equal(shelf_open(&r->shelf, r->path, why), OK);
-	assert_int_equal(faccessat(r->shelf.root, "spool/.a.old", F_OK, 0), -1);
-	assert_int_equal(faccessat(r->shelf.root, "spool/.profile", F_OK, 0), 0);
+	data_dir_close(&r->shelf);
+	assert_int_equal(data_dir_open(&r->shelf, r->path, why), OK);
+	assert_int_equal(faccessat(r->shelf.root_fd, "spool/.a.old", F_OK, 0), -1);
+	assert_int_equal(faccessat(r->shelf.root_fd, "spool/.profile", F_OK, 0), 0);
 }
 
 #define in_a_room(test) cmocka_unit_test_setup_teardown(test, room_open, room_close)

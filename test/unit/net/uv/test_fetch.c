@@ -70,7 +70,7 @@ static int done(void **state)
 	return waitpid(-1, NULL, 0) > 0 ? 0 : errno - ECHILD; /* it ends by itself */
 }
 
-static struct fetch page(const char *path)
+static struct fetch_request page(const char *path)
 {
 	static char url[256];
 
@@ -79,7 +79,7 @@ static struct fetch page(const char *path)
 }
 
 /* The sentence, with the server's port as PORT. */
-static void fails(const struct fetch *f, enum err err, const char *why)
+static void fails(const struct fetch_request *f, enum err err, const char *why)
 {
 	char sentence[512], port[16];
 	const char *at = strstr(why, "PORT");
@@ -93,9 +93,9 @@ static void fails(const struct fetch *f, enum err err, const char *why)
 
 static void fails_at(const char *path, enum err err, const char *why)
 {
-	struct fetch f = page(path);
+	struct fetch_request f = page(path);
 
-	f.max_ms = strcmp(path, "/slow") == 0 ? 100 : 8000;
+	f.timeout_ms = strcmp(path, "/slow") == 0 ? 100 : 8000;
 	fails(&f, err, why);
 }
 
@@ -103,7 +103,7 @@ static void fails_at(const char *path, enum err err, const char *why)
 
 static void a_missing_program_is_named(void **state)
 {
-	struct fetch f = asking_for("http://127.0.0.1/");
+	struct fetch_request f = asking_for("http://127.0.0.1/");
 
 	(void)state;
 	asking_open(&a, "/nowhere/witan-fetch");
@@ -113,18 +113,18 @@ static void a_missing_program_is_named(void **state)
 	asking_close(&a);
 }
 
-static struct fetch command(const char *words)
+static struct fetch_request command(const char *words)
 {
-	struct fetch f = asking_for(words);
+	struct fetch_request f = asking_for(words);
 
 	f.method = "RUN";
-	f.form = FETCH_TEXT;
+	f.format = FETCH_TEXT;
 	return f;
 }
 
 static void a_program_that_dies_fails_its_questions_and_is_started_anew(void **state)
 {
-	struct fetch slow = page("/slow"), f = command("sh -c kill${IFS}-9${IFS}$PPID");
+	struct fetch_request slow = page("/slow"), f = command("sh -c kill${IFS}-9${IFS}$PPID");
 
 	(void)state;
 	asking_put(&a, &slow, 1);
@@ -137,7 +137,7 @@ static void a_program_that_dies_fails_its_questions_and_is_started_anew(void **s
 
 static void a_program_without_questions_is_let_go(void **state)
 {
-	struct fetch f = page("/good");
+	struct fetch_request f = page("/good");
 
 	(void)state;
 	assert_string_equal(asking(&a, &f), "@Retry-After=7 a=1");
@@ -180,7 +180,7 @@ static void the_program_ends_when_its_socket_does(void **state)
 
 static void a_program_that_hangs_is_replaced(void **state)
 {
-	struct fetch slow = page("/slow");
+	struct fetch_request slow = page("/slow");
 
 	(void)state;
 	for (uint64_t i = 0; i < FETCHES_MAX; i++)
@@ -198,7 +198,7 @@ static void a_program_that_hangs_is_replaced(void **state)
 
 static void a_server_that_is_not_there_is_named(void **state)
 {
-	struct fetch f = asking_for("http://127.0.0.1:1/?t=s3cret");
+	struct fetch_request f = asking_for("http://127.0.0.1:1/?t=s3cret");
 
 	(void)state;
 	fails(&f, ERR_UNREACHABLE, "connection refused: 127.0.0.1:1");
@@ -257,7 +257,7 @@ static void good_answers_come_in_many_ways(void **state)
 		{"/good", "@Retry-After=7 a=1"},  {"/continue", "a=2"},        {"/gzip", "a=3"},
 		{"/moved", "@Retry-After=7 a=1"}, {"/busy", "@Retry-After=9"},
 	};
-	struct fetch f;
+	struct fetch_request f;
 
 	(void)state;
 	for (size_t i = 0; i < sizeof(list) / sizeof(list[0]); i++) {
@@ -266,7 +266,7 @@ static void good_answers_come_in_many_ways(void **state)
 	}
 	assert_int_equal(a.answer.status, 503);
 	f = page("/watch");
-	f.first_line = true;
+	f.first_line_only = true;
 	assert_string_equal(asking(&a, &f), "a=4");
 }
 
@@ -274,19 +274,19 @@ static void what_a_question_says_is_sent(void **state)
 {
 	char file[] = "/tmp/test-fetch-XXXXXX", why[128];
 	int fd = mkstemp(file);
-	struct fetch f = page("/good");
+	struct fetch_request f = page("/good");
 
 	(void)state;
 	assert_int_equal(write(fd, " to=ken.\n", 9), 9);
 	f.headers = "X-One: 1\nAuthorization: Bearer ";
 	f.file = file;
-	f.place = FETCH_IN_HEADER;
+	f.file_use = FETCH_FILE_IN_HEADER;
 	assert_string_equal(asking(&a, &f), "@Retry-After=7 a=1");
 	assert_non_null(strstr(server.request, "GET /good HTTP/1.1\r\n"));
 	assert_non_null(
 		strstr(server.request, "\r\nX-One: 1\r\nAuthorization: Bearer to=ken.\r\n"));
 	f.method = "POST";
-	f.place = FETCH_IN_BODY;
+	f.file_use = FETCH_FILE_IN_BODY;
 	f.headers = "";
 	f.body = BYTES("x=1&t=");
 	assert_string_equal(asking(&a, &f), "@Retry-After=7 a=1");
@@ -294,7 +294,7 @@ static void what_a_question_says_is_sent(void **state)
 	assert_non_null(strstr(server.request, "\r\n\r\nx=1&t=to%3Dken."));
 	assert_int_equal(write(fd, "X-Two: 2", 8), 8);
 	close(fd);
-	f.place = FETCH_IN_HEADER;
+	f.file_use = FETCH_FILE_IN_HEADER;
 	snprintf(why, sizeof(why), "%s has more than one line", file);
 	fails(&f, ERR_MALFORMED, why);
 	unlink(file);
@@ -304,7 +304,7 @@ static void what_a_question_says_is_sent(void **state)
 
 static void a_proxy_that_refuses_is_told_from_the_server(void **state)
 {
-	struct fetch f = asking_for("https://10.0.0.1/");
+	struct fetch_request f = asking_for("https://10.0.0.1/");
 	char proxy[64];
 
 	(void)state;
@@ -316,12 +316,12 @@ static void a_proxy_that_refuses_is_told_from_the_server(void **state)
 
 static void nothing_of_our_own_goes_through_a_proxy(void **state)
 {
-	struct fetch f = page("/good");
+	struct fetch_request f = page("/good");
 
 	(void)state;
 	setenv("http_proxy", "http://127.0.0.2:1", 1);
 	fails(&f, ERR_UNREACHABLE, "connection refused: 127.0.0.1:PORT, by way of a proxy");
-	f.direct = true;
+	f.no_proxy = true;
 	assert_string_equal(asking(&a, &f), "@Retry-After=7 a=1");
 	unsetenv("http_proxy");
 }
@@ -330,7 +330,7 @@ static void nothing_of_our_own_goes_through_a_proxy(void **state)
 
 static void a_command_that_fails_says_its_last_word(void **state)
 {
-	struct fetch f = command("ls /nowhere");
+	struct fetch_request f = command("ls /nowhere");
 
 	(void)state;
 	fails(&f, ERR_REFUSED,
@@ -340,7 +340,7 @@ static void a_command_that_fails_says_its_last_word(void **state)
 	f = command(" ");
 	fails(&f, ERR_USAGE, "the command is empty");
 	f = command("tail -f /dev/null");
-	f.max_ms = 50;
+	f.timeout_ms = 50;
 	fails(&f, ERR_TIMEOUT, "did not end within 50 ms");
 	f = command("cat /dev/zero");
 	fails(&f, ERR_TOO_BIG, "printed more than 16 MiB");
@@ -348,7 +348,7 @@ static void a_command_that_fails_says_its_last_word(void **state)
 
 static void each_line_of_a_command_is_a_value(void **state)
 {
-	struct fetch f = command("printf 10.0.0.1\\n10.0.0.2");
+	struct fetch_request f = command("printf 10.0.0.1\\n10.0.0.2");
 
 	(void)state;
 	assert_string_equal(asking(&a, &f), "a=10.0.0.1 a=10.0.0.2");
@@ -377,7 +377,7 @@ static void what_a_command_leaves_behind_ends_with_it(void **state)
 	assert_true(dprintf(fd, "sleep 600 >/dev/null 2>&1 &\necho $!\n") > 0);
 	close(fd);
 	snprintf(line, sizeof(line), "sh %s", script);
-	struct fetch f = command(line);
+	struct fetch_request f = command(line);
 	assert_int_equal(sscanf(asking(&a, &f), "a=%d", &pid), 1);
 	assert_true(pid > 1);
 	for (int i = 0; i < 5000 && runs(pid); i++)
@@ -388,7 +388,7 @@ static void what_a_command_leaves_behind_ends_with_it(void **state)
 
 static void one_that_handles_is_given_names_and_a_text(void **state)
 {
-	struct fetch f = command("cat");
+	struct fetch_request f = command("cat");
 
 	(void)state;
 	f.method = "HANDLE";
@@ -405,13 +405,13 @@ static void one_that_handles_is_given_names_and_a_text(void **state)
 	assert_string_equal(asking(&a, &f), "a=No such file or directory");
 	assert_int_equal(a.answer.status, 127);
 	f.url = "tail -f /dev/null";
-	f.max_ms = 50;
+	f.timeout_ms = 50;
 	fails(&f, ERR_TIMEOUT, "did not end within 50 ms");
 }
 
 static void each_line_of_a_file_is_a_value(void **state)
 {
-	struct fetch f = command("namespace");
+	struct fetch_request f = command("namespace");
 
 	(void)state;
 	f.method = "READ";

@@ -157,8 +157,8 @@ static const char *told(const char *address, const char *answer, const char *tru
 
 	tls_open(&t, address, answer);
 	snprintf(url, sizeof(url), "https://" HOST ":%u/", t.port);
-	struct fetch f = asking_for(url);
-	f.authority = trusted;
+	struct fetch_request f = asking_for(url);
+	f.ca_file = trusted;
 	(void)asking(&a, &f);
 	*heard = tls_close(&t);
 	return a.shown;
@@ -176,7 +176,7 @@ static void a_stranger_learns_nothing(void **state)
 	paper_write(&stranger, other);
 	assert_non_null(
 		strstr(told(HOST, good, other, &heard), "certificate not trusted: " HOST ":"));
-	assert_int_equal(a.answer.err, ERR_FORGED);
+	assert_int_equal(a.answer.err, ERR_AUTH);
 	assert_int_equal(heard, 0);
 	paper_free(&stranger);
 	unlink(other);

@@ -22,7 +22,7 @@ struct fake {
 	uint32_t step; /* the script's own */
 	uint32_t wakes, turns;
 	uint64_t last_now_us;
-	struct host_start start;
+	struct loop_options start;
 	struct config config;
 	struct identity identity;
 	struct keyring keyring;
@@ -35,14 +35,14 @@ struct fake {
 
 static struct fake *the;
 
-static enum err fake_open(const struct node_start *start, void **self, char why[200])
+static enum err fake_open(const struct node_options *start, void **self, char why[200])
 {
 	assert_true(start->now_us > 0);
 	assert_true(start->wall_us > start->now_us);
 	assert_non_null(start->disk->read);
 	if (the->refuse) {
 		snprintf(why, 200, "the disk is of another cluster");
-		return ERR_FOREIGN;
+		return ERR_WRONG_CLUSTER;
 	}
 	*self = the;
 	return OK;
@@ -81,7 +81,7 @@ static uint64_t fake_deadline(const void *self)
 	return ((const struct fake *)self)->deadline_us;
 }
 
-static const struct host_ops fake_ops = {fake_open, fake_close, fake_step, fake_turn,
+static const struct loop_ops fake_ops = {fake_open, fake_close, fake_step, fake_turn,
 					 fake_deadline};
 
 static void fake_log(void *self, enum log_level level, uint64_t wall_us, const char *fields,
@@ -107,9 +107,9 @@ static int fake_begin(void **state)
 	snprintf(f->socket, sizeof f->socket, "%s/witan.sock", f->root);
 	config_init(&f->config);
 	f->config.discovery = DISCOVER_NONE;
-	identity_make(&f->identity, seed);
+	identity_from_seed(&f->identity, seed);
 	f->deadline_us = UINT64_MAX;
-	f->start = (struct host_start){
+	f->start = (struct loop_options){
 		.ops = &fake_ops,
 		.config = &f->config,
 		.identity = &f->identity,
@@ -120,7 +120,7 @@ static int fake_begin(void **state)
 		.addr = addr_v4(127, (uint8_t)(1 + (pid >> 16)), (uint8_t)(pid >> 8), (uint8_t)pid,
 				8081),
 		.roles = ROLE_SCHEDULER | ROLE_WORKER,
-		.log_self = f,
+		.log_context = f,
 		.log = fake_log,
 	};
 	*state = the = f;
@@ -157,7 +157,7 @@ static void told_nothing(struct fake *f, const struct event *e, struct outbox *o
 static int occupy(struct addr at, int type)
 {
 	union sockaddr_any where;
-	socklen_t len = sockaddr_put(at, &where);
+	socklen_t len = sockaddr_from_addr(at, &where);
 	int fd = socket(AF_INET, type, 0);
 
 	assert_int_equal(bind(fd, &where.any, len), 0);
@@ -172,11 +172,11 @@ static void a_port_in_use_ends_the_start_with_its_name(void **state)
 	int fd = occupy(addr_with_port(f->start.addr, 9081), SOCK_STREAM);
 
 	f->script = told_nothing;
-	assert_int_equal(host_run(&f->start), 1);
+	assert_int_equal(loop_run(&f->start), 1);
 	assert_string_equal(f->log, "port 9081 (gossip of schedulers) is in use");
 	close(fd);
 	fd = occupy(addr_with_port(f->start.addr, 10081), SOCK_DGRAM);
-	assert_int_equal(host_run(&f->start), 1);
+	assert_int_equal(loop_run(&f->start), 1);
 	assert_string_equal(f->log, "port 10081 (gossip of all nodes) is in use");
 	close(fd);
 	assert_int_not_equal(access(f->socket, F_OK), 0);
@@ -188,7 +188,7 @@ static void an_address_of_another_machine_ends_the_start(void **state)
 
 	f->script = told_nothing;
 	f->start.addr = addr_v4(192, 0, 2, 77, 8081);
-	assert_int_equal(host_run(&f->start), 1);
+	assert_int_equal(loop_run(&f->start), 1);
 	assert_string_equal(f->log, "address 192.0.2.77 is not one of this machine's");
 }
 
@@ -198,7 +198,7 @@ static void a_node_that_can_not_open_ends_with_its_sentence(void **state)
 
 	f->script = told_nothing;
 	f->refuse = true;
-	assert_int_equal(host_run(&f->start), 1);
+	assert_int_equal(loop_run(&f->start), 1);
 	assert_string_equal(f->log, "the disk is of another cluster");
 }
 
@@ -216,7 +216,7 @@ static void a_worker_leaves_the_schedulers_port_alone(void **state)
 
 	f->start.roles = ROLE_WORKER;
 	f->script = exit_at_once;
-	assert_int_equal(host_run(&f->start), 0);
+	assert_int_equal(loop_run(&f->start), 0);
 	close(fd);
 }
 
@@ -228,11 +228,11 @@ static void all_doors(struct fake *f, const struct event *e, struct outbox *o)
 	struct addr all = addr_with_port(f->start.addr, 10081);
 
 	if (f->step == 0 && e->kind == EVENT_WAKE) {
-		outbox_packet(o, DOOR_SCHEDULERS, all, BYTES("sealed"));
+		outbox_packet(o, LISTENER_SCHEDULERS, all, BYTES("sealed"));
 		f->step = 1;
 	} else if (f->step == 1 && e->kind == EVENT_PACKET) {
-		assert_int_equal(e->packet.door, DOOR_ALL);
-		assert_true(addr_same(e->packet.from, addr_with_port(all, 9081)));
+		assert_int_equal(e->packet.listener, LISTENER_ALL);
+		assert_true(addr_equal(e->packet.from, addr_with_port(all, 9081)));
 		outbox_dial(o, DIALLED | 1, f->start.addr);
 		f->step = 2;
 	} else if (f->step == 2 && e->kind == EVENT_DIALED) {
@@ -241,7 +241,7 @@ static void all_doors(struct fake *f, const struct event *e, struct outbox *o)
 		outbox_hangup(o, DIALLED | 1);
 		f->step = 3;
 	} else if (f->step == 3 && e->kind == EVENT_INPUT) {
-		assert_true(bytes_same(e->stream.body, BYTES("frame")));
+		assert_true(bytes_equal(e->stream.body, BYTES("frame")));
 		outbox_append(o, "store/wal", 0, BYTES("record"), 0);
 		outbox_sync(o, "store/wal", 5);
 		f->step = 4;
@@ -251,25 +251,25 @@ static void all_doors(struct fake *f, const struct event *e, struct outbox *o)
 		outbox_read(o, "store/wal", 0, 100, 6);
 		f->step = 5;
 	} else if (f->step == 5 && e->kind == EVENT_READ) {
-		assert_true(bytes_same(e->read.body, BYTES("record")));
+		assert_true(bytes_equal(e->read.body, BYTES("record")));
 		outbox_verify(o, 7, f->identity.public_key, none, BYTES("facts"));
 		f->step = 6;
 	} else if (f->step == 6 && e->kind == EVENT_VERIFIED) {
 		uint8_t signature[64];
 
 		assert_int_equal(e->verified.token, 7);
-		assert_false(e->verified.good);
+		assert_false(e->verified.valid);
 		identity_sign(&f->identity, BYTES("facts"), signature);
 		outbox_verify(o, 8, f->identity.public_key, signature, BYTES("facts"));
 		f->step = 7;
 	} else if (f->step == 7 && e->kind == EVENT_VERIFIED) {
-		assert_true(e->verified.good);
+		assert_true(e->verified.valid);
 		outbox_resolve(o, 9, "127.0.0.9", 8081);
 		f->step = 8;
 	} else if (f->step == 8 && e->kind == EVENT_RESOLVED) {
 		assert_int_equal(e->resolved.err, OK);
 		assert_int_equal(e->resolved.count, 1);
-		assert_true(addr_same(e->resolved.list[0], addr_v4(127, 0, 0, 9, 8081)));
+		assert_true(addr_equal(e->resolved.addrs[0], addr_v4(127, 0, 0, 9, 8081)));
 		outbox_resolve(o, 10, "", 8081);
 		outbox_dial(o, DIALLED | 2, addr_v4(255, 255, 255, 255, 1));
 		f->step = 9;
@@ -289,7 +289,7 @@ static void every_door_opens_and_the_exit_code_is_the_nodes(void **state)
 	char path[96], text[32] = "";
 
 	f->script = all_doors;
-	assert_int_equal(host_run(&f->start), 7);
+	assert_int_equal(loop_run(&f->start), 7);
 	assert_int_equal(f->step, 10);
 	assert_string_equal(f->log, "all doors seen: step=9");
 	/* What was asked for in the last turn is done. */
@@ -307,7 +307,7 @@ static void every_door_opens_and_the_exit_code_is_the_nodes(void **state)
 static void always_late(struct fake *f, const struct event *e, struct outbox *o)
 {
 	if (f->step == 0) {
-		outbox_packet(o, DOOR_ALL, addr_with_port(f->start.addr, 10081), BYTES("x"));
+		outbox_packet(o, LISTENER_ALL, addr_with_port(f->start.addr, 10081), BYTES("x"));
 		f->step = 1;
 	} else if (e->kind == EVENT_PACKET) {
 		outbox_exit(o, 0);
@@ -320,7 +320,7 @@ static void a_deadline_that_is_always_past_starves_no_socket(void **state)
 
 	f->script = always_late;
 	f->deadline_us = 0;
-	assert_int_equal(host_run(&f->start), 0);
+	assert_int_equal(loop_run(&f->start), 0);
 }
 
 static void wait_for_it(struct fake *f, const struct event *e, struct outbox *o)
@@ -339,7 +339,7 @@ static void the_deadline_wakes_the_node_once(void **state)
 	struct fake *f = *state;
 
 	f->script = wait_for_it;
-	assert_int_equal(host_run(&f->start), 0);
+	assert_int_equal(loop_run(&f->start), 0);
 	assert_int_equal(f->wakes, 2);
 	assert_true(f->turns <= 4);
 }
@@ -350,7 +350,7 @@ static void stop_nicely(struct fake *f, const struct event *e, struct outbox *o)
 {
 	if (e->kind == EVENT_WAKE) {
 		raise(SIGUSR1);
-	} else if (e->kind == EVENT_SIGNAL && e->signal == SIGNAL_MEMBERS) {
+	} else if (e->kind == EVENT_SIGNAL && e->signal == SIGNAL_LOG_MEMBERS) {
 		f->step = 1;
 		raise(SIGTERM);
 	} else if (e->kind == EVENT_SIGNAL && e->signal == SIGNAL_STOP) {
@@ -364,7 +364,7 @@ static void a_signal_is_the_operators_wish(void **state)
 	struct fake *f = *state;
 
 	f->script = stop_nicely;
-	assert_int_equal(host_run(&f->start), 0);
+	assert_int_equal(loop_run(&f->start), 0);
 }
 
 static bool reload_the_second_time(void *self, uint64_t wall_us)
@@ -393,7 +393,7 @@ static void settings_that_did_not_change_are_not_told(void **state)
 
 	f->script = hear_of_the_second;
 	f->start.reload = reload_the_second_time;
-	assert_int_equal(host_run(&f->start), 0);
+	assert_int_equal(loop_run(&f->start), 0);
 	assert_int_equal(f->step, 3);
 }
 
@@ -410,14 +410,14 @@ static void a_second_wish_to_stop_needs_no_consent(void **state)
 	struct fake *f = *state;
 
 	f->script = never_stop;
-	assert_int_equal(host_run(&f->start), 130);
+	assert_int_equal(loop_run(&f->start), 130);
 }
 
 static void an_address_of_this_machine_is_told_from_others(void **state)
 {
 	(void)state;
-	assert_true(interfaces_have(addr_v4(127, 0, 0, 1, 8081)));
-	assert_false(interfaces_have(addr_v4(192, 0, 2, 1, 8081)));
+	assert_true(interfaces_have_addr(addr_v4(127, 0, 0, 1, 8081)));
+	assert_false(interfaces_have_addr(addr_v4(192, 0, 2, 1, 8081)));
 }
 
 #define alone(test) cmocka_unit_test_setup_teardown(test, fake_begin, fake_end)

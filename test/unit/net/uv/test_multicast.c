@@ -8,7 +8,7 @@
 
 #include "net/uv/multicast.h"
 
-static struct tray tray;
+static struct recv_batch tray;
 
 struct heard {
 	char text[512];
@@ -32,9 +32,9 @@ static uint16_t own_port(void)
 
 static struct config config;
 
-static struct multicast_start start_on(const char *interface, struct heard *h)
+static struct multicast_options start_on(const char *interface, struct heard *h)
 {
-	char why[CONFIG_WHY_MAX], port[16];
+	char why[CONFIG_ERROR_MAX], port[16];
 
 	config_init(&config);
 	snprintf(port, sizeof port, "%u", own_port());
@@ -42,19 +42,21 @@ static struct multicast_start start_on(const char *interface, struct heard *h)
 	assert_int_equal(config_set(&config, "multicast_ttl", "0", ORIGIN_FLAG, why), OK);
 	assert_int_equal(config_set(&config, "multicast_interfaces", interface, ORIGIN_FLAG, why),
 			 OK);
-	return (struct multicast_start){
-		.config = &config, .ours = addr_v4(127, 0, 0, 5, 8081), .log_self = h, .log = hear};
+	return (struct multicast_options){.config = &config,
+					  .private_addr = addr_v4(127, 0, 0, 5, 8081),
+					  .log_context = h,
+					  .log = hear};
 }
 
 static void a_missing_interface_is_complained_about_once(void **state)
 {
 	struct world *w = world_open();
 	struct heard h = {0};
-	struct multicast_start start = start_on("nosuch0", &h);
+	struct multicast_options start = start_on("nosuch0", &h);
 	struct multicast *m = multicast_open(&w->loop, &start, &tray, world_sink(w));
 	(void)state;
 
-	assert_int_equal(multicast_working(m), 0);
+	assert_int_equal(multicast_socket_count(m), 0);
 	assert_string_equal(
 		h.text, "multicast failed, trying again: interface=nosuch0 group=224.2.2.3 join: "
 			"No such device");
@@ -69,21 +71,21 @@ static void nodes_of_one_machine_hear_each_other(void **state)
 {
 	struct world *one = world_open(), *two = world_open();
 	struct heard h = {0};
-	struct multicast_start start = start_on("lo", &h);
+	struct multicast_options start = start_on("lo", &h);
 	struct multicast *a = multicast_open(&one->loop, &start, &tray, world_sink(one));
 	struct multicast *b = multicast_open(&two->loop, &start, &tray, world_sink(two));
 	(void)state;
 
 	assert_string_equal(h.text, "");
-	assert_int_equal(multicast_working(a), 1);
+	assert_int_equal(multicast_socket_count(a), 1);
 	multicast_send(a, BYTES("beacon"));
 	struct event *e = world_until(two, EVENT_PACKET, 0);
-	assert_int_equal(e->packet.door, DOOR_MULTICAST);
-	assert_true(bytes_same(e->packet.body, BYTES("beacon")));
-	assert_true(addr_same_ip(e->packet.from, start.ours));
+	assert_int_equal(e->packet.listener, LISTENER_MULTICAST);
+	assert_true(bytes_equal(e->packet.body, BYTES("beacon")));
+	assert_true(addr_ip_equal(e->packet.from, start.private_addr));
 	/* Our own comes back, too. */
 	e = world_until(one, EVENT_PACKET, 0);
-	assert_true(bytes_same(e->packet.body, BYTES("beacon")));
+	assert_true(bytes_equal(e->packet.body, BYTES("beacon")));
 	multicast_close(a);
 	multicast_close(b);
 	world_close(one);
@@ -94,9 +96,9 @@ static void another_group_on_the_same_port_is_not_heard(void **state)
 {
 	struct world *w = world_open(), *deaf = world_open();
 	struct heard h = {0};
-	struct multicast_start ours = start_on("lo", &h), theirs = ours;
+	struct multicast_options ours = start_on("lo", &h), theirs = ours;
 	struct config other = config;
-	char why[CONFIG_WHY_MAX];
+	char why[CONFIG_ERROR_MAX];
 	(void)state;
 
 	assert_int_equal(config_set(&other, "multicast_group", "224.2.2.99", ORIGIN_FLAG, why), OK);
@@ -107,7 +109,7 @@ static void another_group_on_the_same_port_is_not_heard(void **state)
 	multicast_send(a, BYTES("ours"));
 	multicast_close(b);
 	struct event *e = world_until(w, EVENT_PACKET, 0);
-	assert_true(bytes_same(e->packet.body, BYTES("ours")));
+	assert_true(bytes_equal(e->packet.body, BYTES("ours")));
 	multicast_close(a);
 	world_close(w);
 	world_close(deaf);
@@ -167,8 +169,8 @@ static uint32_t reports(int tap)
 static void an_ipv6_group_is_heard_again_on_an_interface_that_is_made_anew(void **state)
 {
 	struct heard h = {0};
-	struct multicast_start start = start_on("wt0", &h);
-	char why[CONFIG_WHY_MAX];
+	struct multicast_options start = start_on("wt0", &h);
+	char why[CONFIG_ERROR_MAX];
 	(void)state;
 
 	assert_int_equal(
@@ -186,8 +188,8 @@ static void an_ipv6_group_is_heard_again_on_an_interface_that_is_made_anew(void 
 	uint32_t packets = w->count;
 	(void)reports(keep);
 	multicast_rejoin(m);
-	assert_int_equal(multicast_working(m), 0);
-	while (reports(keep) == 0 || multicast_working(m) == 0) {
+	assert_int_equal(multicast_socket_count(m), 0);
+	while (reports(keep) == 0 || multicast_socket_count(m) == 0) {
 		assert_false(w->late);
 		uv_run(&w->loop, UV_RUN_NOWAIT);
 	}
@@ -196,7 +198,7 @@ static void an_ipv6_group_is_heard_again_on_an_interface_that_is_made_anew(void 
 	/* The interface goes away: a complaint, not an end. */
 	close(keep);
 	h.lines = 0;
-	while (multicast_working(m) > 0) {
+	while (multicast_socket_count(m) > 0) {
 		assert_false(w->late);
 		uv_run(&w->loop, UV_RUN_ONCE);
 	}

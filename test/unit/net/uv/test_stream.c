@@ -27,16 +27,16 @@ static int pair_open(void **state)
 	p->w = world_open();
 	p->at = addr_v4(127, 0, 0, 1, 0);
 	p->streams = streams_open(&p->w->loop, addr_v4(127, 0, 0, 1, 0), world_sink(p->w));
-	assert_int_equal(streams_listen(p->streams, DOOR_RPC, &p->at), 0);
-	streams_start(p->streams);
+	assert_int_equal(streams_listen(p->streams, LISTENER_RPC, &p->at), 0);
+	streams_start_accepting(p->streams);
 	p->near = DIALLED | 1;
 	stream_dial(p->streams, p->near, p->at);
 	struct event *e = world_until(p->w, EVENT_DIALED, 0);
 	assert_int_equal(e->stream.err, OK);
 	assert_int_equal(e->stream.conn, p->near);
 	e = world_until(p->w, EVENT_ACCEPTED, 0);
-	assert_int_equal(e->stream.door, DOOR_RPC);
-	assert_true(addr_same_ip(e->stream.from, p->at));
+	assert_int_equal(e->stream.listener, LISTENER_RPC);
+	assert_true(addr_ip_equal(e->stream.from, p->at));
 	p->far = e->stream.conn;
 	*state = p;
 	return 0;
@@ -64,7 +64,7 @@ static enum err pair_gone(struct pair *p, uint64_t conn, struct buffer *out)
 	} while (e->stream.conn != conn);
 	for (uint32_t i = 0; out != NULL && i < p->w->count; i++)
 		if (p->w->event[i].kind == EVENT_INPUT && p->w->event[i].stream.conn == conn)
-			assert_int_equal(buffer_add(out, p->w->event[i].stream.body), OK);
+			assert_int_equal(buffer_append(out, p->w->event[i].stream.body), OK);
 	/* The last event of it. */
 	for (uint32_t i = from; i < p->w->count; i++)
 		assert_int_not_equal(p->w->event[i].stream.conn, conn);
@@ -76,7 +76,7 @@ static void a_port_in_use_is_said_to_be_in_use(void **state)
 	struct pair *p = *state;
 	struct addr same = p->at;
 
-	assert_int_equal(streams_listen(p->streams, DOOR_ALL, &same), EADDRINUSE);
+	assert_int_equal(streams_listen(p->streams, LISTENER_ALL, &same), EADDRINUSE);
 }
 
 static void an_address_of_another_machine_can_not_be_bound(void **state)
@@ -84,7 +84,7 @@ static void an_address_of_another_machine_can_not_be_bound(void **state)
 	struct pair *p = *state;
 	struct addr other = addr_v4(192, 0, 2, 1, 0);
 
-	assert_int_equal(streams_listen(p->streams, DOOR_ALL, &other), EADDRNOTAVAIL);
+	assert_int_equal(streams_listen(p->streams, LISTENER_ALL, &other), EADDRNOTAVAIL);
 }
 
 static void a_refused_dial_is_told_once_and_is_its_end(void **state)
@@ -93,13 +93,13 @@ static void a_refused_dial_is_told_once_and_is_its_end(void **state)
 	struct addr at = addr_v4(127, 0, 0, 1, 0);
 	struct streams *s = streams_open(&w->loop, at, world_sink(w));
 	union sockaddr_any where;
-	socklen_t len = sockaddr_put(at, &where);
+	socklen_t len = sockaddr_from_addr(at, &where);
 	int fd = socket(AF_INET, SOCK_STREAM, 0); /* bound, but it does not listen */
 	(void)state;
 
 	assert_int_equal(bind(fd, &where.any, len), 0);
 	assert_int_equal(getsockname(fd, &where.any, &len), 0);
-	stream_dial(s, DIALLED | 7, sockaddr_get(&where.any));
+	stream_dial(s, DIALLED | 7, sockaddr_to_addr(&where.any));
 	struct event *e = world_until(w, EVENT_DIALED, 0);
 	assert_int_equal(e->stream.err, ERR_REFUSED);
 	assert_int_equal(e->stream.conn, DIALLED | 7);
@@ -116,7 +116,7 @@ static void nothing_follows_a_refused_dial(void **state)
 	stream_dial(p->streams, DIALLED | 7, addr_v4(255, 255, 255, 255, 1));
 	struct event *e = world_until(p->w, EVENT_DIALED, before);
 	assert_int_not_equal(e->stream.err, OK);
-	stream_output(p->streams, DIALLED | 7, BYTES("lost"));
+	stream_write(p->streams, DIALLED | 7, BYTES("lost"));
 	stream_flush(p->streams);
 	stream_hangup(p->streams, DIALLED | 7);
 	stream_hangup(p->streams, p->near);
@@ -134,9 +134,9 @@ static void what_nobody_takes_closes_the_stream(void **state)
 	uint32_t sent = 0;
 
 	/* The loop does not run, so that the other end takes nothing. */
-	while (p->w->metrics.value[METRIC_STREAMS_OVERFLOWED] == 0) {
+	while (p->w->metrics.values[METRIC_STREAMS_OVERFLOWED] == 0) {
 		assert_true(++sent < 64);
-		stream_output(p->streams, p->near, bytes_of(block, 1 << 20));
+		stream_write(p->streams, p->near, bytes_of(block, 1 << 20));
 		stream_flush(p->streams);
 	}
 	assert_true(sent >= CHANNEL_QUEUE_MAX >> 20);
@@ -149,16 +149,16 @@ static void a_crowded_stream_is_told_before_it_is_too_late_and_when_it_is_over(v
 	struct pair *p = *state;
 	uint8_t *block = calloc(1, 1 << 20);
 
-	while (world_count(p->w, EVENT_CROWDED) == 0) {
-		stream_output(p->streams, p->near, bytes_of(block, 1 << 20));
+	while (world_count(p->w, EVENT_CONGESTED) == 0) {
+		stream_write(p->streams, p->near, bytes_of(block, 1 << 20));
 		stream_flush(p->streams);
-		assert_int_equal(p->w->metrics.value[METRIC_STREAMS_OVERFLOWED], 0);
+		assert_int_equal(p->w->metrics.values[METRIC_STREAMS_OVERFLOWED], 0);
 	}
-	struct event *e = world_until(p->w, EVENT_CROWDED, 0);
-	assert_true(e->stream.crowded);
+	struct event *e = world_until(p->w, EVENT_CONGESTED, 0);
+	assert_true(e->stream.congested);
 	assert_int_equal(e->stream.conn, p->near);
-	e = world_until(p->w, EVENT_CROWDED, (uint32_t)(e - p->w->event) + 1);
-	assert_false(e->stream.crowded);
+	e = world_until(p->w, EVENT_CONGESTED, (uint32_t)(e - p->w->event) + 1);
+	assert_false(e->stream.congested);
 	free(block);
 }
 
@@ -170,7 +170,7 @@ static void bytes_come_in_order_through_many_outputs(void **state)
 
 	for (int i = 0; i < 1000; i++) {
 		snprintf(text[i], sizeof text[i], "%07d", i);
-		stream_output(p->streams, p->near, bytes_of(text[i], 7));
+		stream_write(p->streams, p->near, bytes_of(text[i], 7));
 		if (i % 100 == 0)
 			stream_flush(p->streams);
 	}
@@ -179,7 +179,7 @@ static void bytes_come_in_order_through_many_outputs(void **state)
 	assert_int_equal(pair_gone(p, p->far, &got), ERR_CLOSED);
 	assert_int_equal(got.len, 7000);
 	for (int i = 0; i < 1000; i++)
-		assert_memory_equal(got.at + i * 7, text[i], 7);
+		assert_memory_equal(got.data + i * 7, text[i], 7);
 	assert_int_equal(pair_gone(p, p->near, NULL), OK);
 	buffer_fini(&got);
 }
@@ -193,14 +193,14 @@ static void a_hangup_lets_the_last_bytes_out_first(void **state)
 
 	for (size_t i = 0; i < size; i++)
 		block[i] = (uint8_t)(i * 7 + i / 256);
-	stream_output(p->streams, p->near, bytes_of(block, size));
+	stream_write(p->streams, p->near, bytes_of(block, size));
 	stream_hangup(p->streams, p->near);
-	stream_output(p->streams, p->near, BYTES("too late"));
+	stream_write(p->streams, p->near, BYTES("too late"));
 	stream_flush(p->streams);
 	buffer_init(&got, 16 << 20);
 	assert_int_equal(pair_gone(p, p->far, &got), ERR_CLOSED);
 	assert_int_equal(got.len, size);
-	assert_memory_equal(got.at, block, size);
+	assert_memory_equal(got.data, block, size);
 	for (uint32_t i = 0; i < p->w->count; i++)
 		if (p->w->event[i].kind == EVENT_INPUT)
 			assert_true(p->w->event[i].stream.body.len <= INPUT_MAX);
@@ -213,7 +213,7 @@ static void nothing_comes_in_after_a_hangup(void **state)
 	struct pair *p = *state;
 	uint32_t before = p->w->count;
 
-	stream_output(p->streams, p->far, BYTES("unread"));
+	stream_write(p->streams, p->far, BYTES("unread"));
 	stream_flush(p->streams);
 	stream_hangup(p->streams, p->near);
 	pair_gone(p, p->near, NULL);
@@ -240,7 +240,7 @@ static void many_streams_are_kept_apart(void **state)
 	while (world_count(p->w, EVENT_ACCEPTED) < 301 || world_count(p->w, EVENT_DIALED) < 301)
 		world_until(p->w, EVENT_ACCEPTED, p->w->count);
 	assert_int_equal(streams_count(p->streams), 602);
-	stream_output(p->streams, DIALLED | 200, BYTES("x"));
+	stream_write(p->streams, DIALLED | 200, BYTES("x"));
 	stream_flush(p->streams);
 	world_until(p->w, EVENT_INPUT, 0);
 	assert_int_equal(world_count(p->w, EVENT_INPUT), 1);
@@ -257,7 +257,7 @@ static void a_crowd_is_let_in_a_few_in_a_turn(void **state)
 		uv_run(&p->w->loop, UV_RUN_ONCE);
 		uint32_t now = world_count(p->w, EVENT_ACCEPTED);
 		/* What a turn left over comes by the timer, before the next turn's own. */
-		assert_true(now - before <= ACCEPTS_TURN_MAX + 1);
+		assert_true(now - before <= ACCEPTS_PER_TURN + 1);
 		before = now;
 	}
 }
@@ -286,14 +286,14 @@ static void a_local_program_is_known_by_its_user(void **state)
 	assert_non_null(mkdtemp(dir));
 	snprintf(path, sizeof path, "%s/sock", dir);
 	assert_int_equal(streams_listen_local(s, path), 0);
-	streams_start(s);
+	streams_start_accepting(s);
 	assert_int_equal(stat(path, &st), 0);
 	assert_int_equal(st.st_mode & 0777, 0660);
 	int fd = local_connect(path);
 	struct event *e = world_until(w, EVENT_ACCEPTED, 0);
-	assert_int_equal(e->stream.door, DOOR_LOCAL);
+	assert_int_equal(e->stream.listener, LISTENER_LOCAL);
 	assert_int_equal(e->stream.uid, getuid());
-	stream_output(s, e->stream.conn, BYTES("welcome"));
+	stream_write(s, e->stream.conn, BYTES("welcome"));
 	stream_flush(s);
 	assert_int_equal(read(fd, answer, sizeof answer), 7);
 	close(fd);

@@ -17,11 +17,11 @@
 
 #define NOW INT64_C(1797500000) /* December 2026 */
 
-static struct zone zone_of(const char *name)
+static struct time_zone zone_of(const char *name)
 {
 	static uint8_t text[1u << 16];
 	char path[256];
-	struct zone z;
+	struct time_zone z;
 	FILE *f;
 	size_t len;
 
@@ -31,7 +31,7 @@ static struct zone zone_of(const char *name)
 		fail_msg("%s: is tzdata installed?", path);
 	len = fread(text, 1, sizeof(text), f);
 	(void)fclose(f);
-	assert_int_equal(zone_read(bytes_of(text, len), NOW, &z), OK);
+	assert_int_equal(timezone_parse(bytes_of(text, len), NOW, &z), OK);
 	return z;
 }
 
@@ -45,7 +45,7 @@ static int64_t seconds(const char *utc)
 
 static struct cron cron_of(const char *text)
 {
-	char why[CRON_WHY_MAX] = "";
+	char why[CRON_ERROR_MAX] = "";
 	struct cron c;
 
 	if (cron_parse(text, &c, why) != OK)
@@ -73,7 +73,7 @@ static void what_is_no_time_is_refused_with_a_sentence(void **state)
 		{"1, * * * *", "`1,` is no minute: 0 to 59, with `-` `,` `/`"},
 		{"0 0 31 2 *", "that day never comes"},
 	};
-	char why[CRON_WHY_MAX];
+	char why[CRON_ERROR_MAX];
 	struct cron c;
 
 	(void)state;
@@ -126,7 +126,7 @@ static void the_next_time_is_by_the_clock_of_the_place(void **state)
 {
 	(void)state;
 	for (size_t i = 0; i < sizeof(table) / sizeof(*table); i++) {
-		struct zone z = zone_of(table[i].zone);
+		struct time_zone z = zone_of(table[i].zone);
 		struct cron c = cron_of(table[i].cron);
 		int64_t next = cron_next(&c, &z, seconds(table[i].after));
 
@@ -149,7 +149,7 @@ static void no_time_depends_on_where_one_looks_from(void **state)
 	rng_init(&rng, 4);
 	for (size_t k = 0; k < 4; k++)
 		for (size_t i = 0; i < 4; i++) {
-			struct zone z = zone_of(zones[k]);
+			struct time_zone z = zone_of(zones[k]);
 			struct cron c = cron_of(crons[i]);
 			int64_t at = NOW, next;
 
@@ -180,7 +180,7 @@ static void every_zone_is_as_the_c_library_has_it(void **state)
 	assert_non_null(list);
 	rng_init(&rng, 1);
 	while (fgets(line, sizeof(line), list)) {
-		struct zone z, again;
+		struct time_zone z, again;
 		struct buffer b;
 		struct unpack u;
 		struct pack p;
@@ -193,15 +193,15 @@ static void every_zone_is_as_the_c_library_has_it(void **state)
 		zones++;
 		buffer_init(&b, 1u << 16);
 		pack_init(&p, &b);
-		zone_put(&p, &z);
+		timezone_encode(&p, &z);
 		unpack_init(&u, buffer_bytes(&b));
-		zone_get(&u, &again);
+		timezone_decode(&u, &again);
 		assert_true(unpack_done(&u));
 		assert_memory_equal(&z, &again, sizeof(z));
 		buffer_fini(&b);
 		for (int i = 0; i < 300; i++) {
 			time_t at = NOW + (time_t)rng_below(&rng, UINT64_C(50) * 365 * DAY_SECONDS);
-			struct zone_span s = zone_span(&z, at), next = zone_span(&z, s.until);
+			struct tz_span s = timezone_span(&z, at), next = timezone_span(&z, s.until);
 			struct tm tm;
 
 			assert_non_null(localtime_r(&at, &tm));
@@ -211,7 +211,7 @@ static void every_zone_is_as_the_c_library_has_it(void **state)
 			assert_true(s.from <= at && at < s.until);
 			if (s.until != INT64_MAX) {
 				assert_int_equal(next.from, s.until);
-				assert_int_equal(next.before, s.offset);
+				assert_int_equal(next.previous_offset, s.offset);
 			}
 		}
 	}

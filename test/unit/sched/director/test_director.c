@@ -46,24 +46,24 @@ static void a_job_id_must_be_one_and_only_one(void **state)
 {
 	struct world *w = world_open(100);
 	struct id job = submit_good(w, ON_LOST_RESTART);
-	char prefix[JOB_NAME_LEN + 1];
+	char prefix[JOB_REF_LEN + 1];
 
 	(void)state;
-	assert_int_equal(answer_of(w, by_prefix(w, CALL_JOB, "xyz"))->code, EXIT_USAGE);
-	assert_int_equal(answer_of(w, by_prefix(w, CALL_JOB, ""))->code, EXIT_USAGE);
-	id_print(job, prefix);
-	assert_int_equal(answer_of(w, by_prefix(w, CALL_JOB, prefix))->code, EXIT_GOOD);
+	assert_int_equal(answer_of(w, by_prefix(w, RPC_JOB, "xyz"))->code, EXIT_USAGE);
+	assert_int_equal(answer_of(w, by_prefix(w, RPC_JOB, ""))->code, EXIT_USAGE);
+	id_format(job, prefix);
+	assert_int_equal(answer_of(w, by_prefix(w, RPC_JOB, prefix))->code, EXIT_OK);
 	for (size_t len = ID_TEXT_LEN - 1; len >= 1; len--) {
 		prefix[len] = '\0';
-		assert_int_equal(answer_of(w, by_prefix(w, CALL_JOB, prefix))->code, EXIT_GOOD);
+		assert_int_equal(answer_of(w, by_prefix(w, RPC_JOB, prefix))->code, EXIT_OK);
 	}
 	prefix[0] = prefix[0] == '0' ? '1' : '0';
-	assert_int_equal(answer_of(w, by_prefix(w, CALL_JOB, prefix))->code, EXIT_OTHER);
+	assert_int_equal(answer_of(w, by_prefix(w, RPC_JOB, prefix))->code, EXIT_ERROR);
 	for (int i = 0; i < 17; i++)
 		submit_good(w, ON_LOST_RESTART); /* more than there are first digits */
 	for (char digit = '0', found = 0;; digit = digit == '9' ? 'a' : (char)(digit + 1)) {
 		char one[2] = {digit, 0};
-		struct heard_answer *a = answer_of(w, by_prefix(w, CALL_JOB, one));
+		struct heard_answer *a = answer_of(w, by_prefix(w, RPC_JOB, one));
 
 		found |= a->code == EXIT_USAGE &&
 			 strncmp(a->why, "more than one job begins with ", 30) == 0;
@@ -79,15 +79,15 @@ static void a_worker_speaks_for_itself_only(void **state)
 {
 	struct world *w = world_open(100);
 	struct peer liar = {.id = world_id(0x66), .link = 5};
-	struct attach a = {.node = w->worker[0].id, .slots = 4, .whole = true};
+	struct attach_request a = {.node = w->worker[0].id, .slots = 4, .complete = true};
 	struct buffer b;
 
 	(void)state;
 	buffer_init(&b, FRAME_MAX);
-	assert_int_equal(attach_put(&a, &b), OK);
+	assert_int_equal(attach_request_encode(&a, &b), OK);
 	world_frame(w, 0, &liar, FRAME_ATTACH, 0, &b);
 	world_pump(w);
-	assert_int_equal(director_figures(w->director[0]).malformed, 1);
+	assert_int_equal(director_stats(w->director[0]).malformed, 1);
 	assert_int_equal(w->commits, 0);
 	buffer_fini(&b);
 	world_close(w);
@@ -117,7 +117,7 @@ static void a_job_is_accepted_assigned_run_and_recorded(void **state)
 {
 	struct world *w = world_open(100);
 	struct id job;
-	struct job_news n;
+	struct job_status n;
 
 	(void)state;
 	world_connect(w, 0);
@@ -132,8 +132,8 @@ static void a_job_is_accepted_assigned_run_and_recorded(void **state)
 	assert_int_equal(w->worker[0].count, 0);
 	n = look(w, job);
 	assert_int_equal(n.state, JOB_DONE);
-	assert_int_equal(n.number, 1);
-	assert_true(bytes_same(n.out_tail, BYTES("ok")));
+	assert_int_equal(n.attempt, 1);
+	assert_true(bytes_equal(n.out_tail, BYTES("ok")));
 	world_close(w);
 }
 
@@ -147,7 +147,7 @@ static void an_exit_code_is_kept_with_a_failed_job(void **state)
 	job = submit_good(w, ON_LOST_RESTART);
 	end_job(w, 0, job, 3);
 	assert_int_equal(look(w, job).state, JOB_FAILED);
-	assert_int_equal(look(w, job).code, 3);
+	assert_int_equal(look(w, job).exit_code, 3);
 	world_close(w);
 }
 
@@ -163,7 +163,7 @@ static void neither_answer_nor_order_leaves_before_the_commit(void **state)
 	assert_false(answer_of(w, request)->came);
 	assert_int_equal(w->orders, 0);
 	world_release(w, STORE_GOOD);
-	assert_int_equal(answer_of(w, request)->code, EXIT_GOOD);
+	assert_int_equal(answer_of(w, request)->code, EXIT_OK);
 	assert_int_equal(w->orders, 1);
 	world_close(w);
 }
@@ -197,7 +197,7 @@ static void no_worker_holds_more_than_it_offered_and_a_free_slot_is_used_at_once
 		job[i] = submit_good(w, ON_LOST_RESTART);
 	assert_int_equal(w->orders, 2);
 	assert_int_equal(look(w, job[2]).state, JOB_QUEUED);
-	assert_string_equal(look(w, job[2]).why, "every worker is full: 2 of 2 slots used");
+	assert_string_equal(look(w, job[2]).reason, "every worker is full: 2 of 2 slots used");
 	w->commits = 0;
 	end_job(w, 0, job[0], 0);
 	assert_int_equal(w->commits, 1); /* the result and the next assignment */
@@ -253,7 +253,7 @@ static void a_client_waits_for_the_end_and_no_longer_than_it_asked(void **state)
 	(void)state;
 	world_connect(w, 0);
 	job = submit_good(w, ON_LOST_RESTART);
-	request = wait_for(w, job, look(w, job).seen, 5000);
+	request = wait_for(w, job, look(w, job).cursor, 5000);
 	assert_false(answer_of(w, request)->came);
 	world_pass(w, 4 * SECOND);
 	assert_false(answer_of(w, request)->came);
@@ -277,14 +277,14 @@ static void the_same_key_gives_the_same_job(void **state)
 	(void)state;
 	first = submitted_id(w, submit(w, (struct wanted){.key = "k"}));
 	second = submitted_id(w, submit(w, (struct wanted){.key = "k"}));
-	assert_true(id_same(first, second));
+	assert_true(id_equal(first, second));
 	a = answer_of(w, submit(w, (struct wanted){.key = "k", .program = "false"}));
 	assert_int_equal(a->code, EXIT_USAGE);
 	assert_string_equal(a->why, "this idempotency key was used for another job");
 	world_fail_over(w);
 	second = submitted_id(w, submit(w, (struct wanted){.key = "k"}));
-	assert_true(id_same(first, second));
-	assert_int_equal(director_figures(w->director[1]).active, 1);
+	assert_true(id_equal(first, second));
+	assert_int_equal(director_stats(w->director[1]).active, 1);
 	world_close(w);
 }
 
@@ -299,8 +299,8 @@ static void a_key_under_way_is_not_taken_twice(void **state)
 	second = submit(w, (struct wanted){.key = "k"});
 	assert_int_equal(answer_of(w, second)->code, EXIT_NO_DIRECTOR);
 	world_release(w, STORE_GOOD);
-	assert_int_equal(answer_of(w, first)->code, EXIT_GOOD);
-	assert_int_equal(director_figures(w->director[0]).active, 1);
+	assert_int_equal(answer_of(w, first)->code, EXIT_OK);
+	assert_int_equal(director_stats(w->director[0]).active, 1);
 	world_close(w);
 }
 
@@ -315,11 +315,11 @@ static void a_key_of_the_command_line_is_refused_when_it_is_too_old_to_know(void
 	struct id job;
 
 	(void)state;
-	job_key_make(w->wall_us, random, key);
-	row = state_key_key(key);
+	idempotency_key_generate(w->wall_us, random, key);
+	row = state_key_idempotency(key);
 	job = submitted_id(w, submit(w, (struct wanted){.key = key}));
-	world_pass(w, (KEY_KEEP_S - 1) * (uint64_t)SECOND);
-	assert_true(id_same(submitted_id(w, submit(w, (struct wanted){.key = key})), job));
+	world_pass(w, (GENERATED_KEY_TTL_S - 1) * (uint64_t)SECOND);
+	assert_true(id_equal(submitted_id(w, submit(w, (struct wanted){.key = key})), job));
 	world_pass(w, 120 * SECOND); /* and by then it is forgotten */
 	world_pass(w, SECOND);
 	assert_int_equal(kv_get(w->kv, state_key_bytes(&row), &value), ERR_NOT_FOUND);
@@ -344,8 +344,8 @@ static void a_commit_of_unknown_outcome_is_answered_so_and_the_repeat_finds_the_
 	assert_int_equal(answer_of(w, request)->code, EXIT_NO_DIRECTOR);
 	w->store = STORE_GOOD;
 	job = submitted_id(w, submit(w, (struct wanted){.key = "k"}));
-	assert_int_equal(look(w, job).number, 1);
-	assert_int_equal(director_figures(w->director[0]).active, 1);
+	assert_int_equal(look(w, job).attempt, 1);
+	assert_int_equal(director_stats(w->director[0]).active, 1);
 	/* Its assignment was committed, its order was not sent: so the worker was asked, and then got it. */
 	assert_int_equal(w->worker[0].directs, 1);
 	assert_int_equal(w->orders, 1);
@@ -365,7 +365,7 @@ static void a_commit_that_was_lost_leaves_nothing_behind(void **state)
 	w->store = STORE_FORGETS;
 	request = submit(w, (struct wanted){.key = "k"});
 	assert_int_equal(answer_of(w, request)->code, EXIT_NO_DIRECTOR);
-	assert_int_equal(director_figures(w->director[0]).active, 0);
+	assert_int_equal(director_stats(w->director[0]).active, 0);
 	w->store = STORE_GOOD;
 	request = submit(w, (struct wanted){.key = "k"});
 	world_pass(w, 2 * SECOND); /* commits rest for a second after a failure */
@@ -389,41 +389,41 @@ static void an_epoch_that_ends_in_mid_commit_answers_ask_again_and_orders_nothin
 	assert_int_equal(answer_of(w, request)->code, EXIT_NO_DIRECTOR);
 	world_release(w, STORE_GOOD); /* fenced: it is the other's epoch */
 	assert_int_equal(w->orders, 0);
-	assert_int_equal(director_figures(w->director[0]).active, 0);
-	assert_false(director_figures(w->director[0]).serving);
+	assert_int_equal(director_stats(w->director[0]).active, 0);
+	assert_false(director_stats(w->director[0]).serving);
 	world_close(w);
 }
 
 static void a_worker_that_knows_of_no_limits_is_sent_no_order_that_has_some(void **state)
 {
 	struct world *w = world_open(100);
-	struct job_news n;
+	struct job_status n;
 
 	(void)state;
-	w->level = LEVEL_NOW;
+	w->level = SCHEMA_LATEST;
 	world_lead(w, 0);
 	world_connect(w, 0);
 	struct id job = submitted_id(w, submit(w, (struct wanted){.memory = 1u << 30}));
 	assert_int_equal(w->orders, 0);
 	n = look(w, job);
 	assert_int_equal(n.state, JOB_QUEUED);
-	w->worker[1].can_hold = HOLDS_MEMORY;
+	w->worker[1].can_hold = EXEC_CAP_MEMORY;
 	world_connect(w, 1);
 	world_pass(w, 5 * SECOND);
 	assert_int_equal(w->orders, 1);
 	n = look(w, job);
 	assert_int_equal(n.state, JOB_EXECUTING);
-	assert_true(id_same(n.worker, w->worker[1].id));
+	assert_true(id_equal(n.worker, w->worker[1].id));
 	world_close(w);
 }
 
 static void where_nobody_can_hold_a_job_to_its_limits_it_waits_and_says_why(void **state)
 {
 	struct world *w = world_open(100);
-	struct job_news n;
+	struct job_status n;
 
 	(void)state;
-	w->level = LEVEL_NOW;
+	w->level = SCHEMA_LATEST;
 	world_lead(w, 0);
 	world_connect(w, 0);
 	struct id job = submitted_id(w, submit(w, (struct wanted){.memory = 1u << 30}));
@@ -431,9 +431,9 @@ static void where_nobody_can_hold_a_job_to_its_limits_it_waits_and_says_why(void
 	assert_int_equal(w->orders, 0);
 	n = look(w, job);
 	assert_int_equal(n.state, JOB_QUEUED);
-	assert_string_equal(n.why,
+	assert_string_equal(n.reason,
 			    "no worker that may run it can hold it to its limits: see job_cgroup");
-	w->worker[0].can_hold = HOLDS_MEMORY; /* its next keeper can */
+	w->worker[0].can_hold = EXEC_CAP_MEMORY; /* its next keeper can */
 	fake_attach(w, &w->worker[0]);
 	world_pump(w);
 	assert_int_equal(look(w, job).state, JOB_EXECUTING);

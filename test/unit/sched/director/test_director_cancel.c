@@ -7,11 +7,11 @@ static void a_queued_job_is_cancelled_where_it_waits(void **state)
 	struct id job = submit_good(w, ON_LOST_RESTART);
 
 	(void)state;
-	assert_int_equal(answer_of(w, cancel(w, job))->code, EXIT_GOOD);
+	assert_int_equal(answer_of(w, cancel(w, job))->code, EXIT_OK);
 	assert_int_equal(look(w, job).state, JOB_CANCELLED);
 	world_connect(w, 0);
 	assert_int_equal(w->orders, 0);
-	assert_int_equal(answer_of(w, cancel(w, job))->code, EXIT_GOOD); /* twice is harmless */
+	assert_int_equal(answer_of(w, cancel(w, job))->code, EXIT_OK); /* twice is harmless */
 	world_close(w);
 }
 
@@ -23,10 +23,10 @@ static void a_running_job_is_ended_by_its_worker_and_then_cancelled(void **state
 	(void)state;
 	world_connect(w, 0);
 	job = submit_good(w, ON_LOST_RESTART);
-	assert_int_equal(answer_of(w, cancel(w, job))->code, EXIT_GOOD);
+	assert_int_equal(answer_of(w, cancel(w, job))->code, EXIT_OK);
 	assert_int_equal(w->ends, 1);
 	assert_int_equal(look(w, job).state, JOB_CANCELLED);
-	assert_int_equal(look(w, job).code, 143);
+	assert_int_equal(look(w, job).exit_code, 143);
 	assert_int_equal(w->reported, 1);
 	world_close(w);
 }
@@ -49,7 +49,7 @@ static void a_cancel_that_meets_a_commit_in_flight_waits_for_it(void **state)
 	request = cancel(w, job);
 	assert_false(answer_of(w, request)->came);
 	world_release(w, STORE_GOOD);
-	assert_int_equal(answer_of(w, request)->code, EXIT_OTHER);
+	assert_int_equal(answer_of(w, request)->code, EXIT_ERROR);
 	assert_string_equal(answer_of(w, request)->why, "the job has ended already");
 	assert_int_equal(look(w, job).state, JOB_DONE);
 	world_close(w);
@@ -64,7 +64,7 @@ static void a_job_that_ended_can_not_be_cancelled(void **state)
 	world_connect(w, 0);
 	job = submit_good(w, ON_LOST_RESTART);
 	end_job(w, 0, job, 0);
-	assert_int_equal(answer_of(w, cancel(w, job))->code, EXIT_OTHER);
+	assert_int_equal(answer_of(w, cancel(w, job))->code, EXIT_ERROR);
 	assert_int_equal(look(w, job).state, JOB_DONE);
 	world_close(w);
 }

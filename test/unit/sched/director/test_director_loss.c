@@ -22,36 +22,37 @@ static uint32_t count_posts(struct outbox *o)
 	uint32_t count = 0;
 
 	for (size_t i = 0; i < outbox_count(o); i++)
-		count += outbox_at(o, i)->kind == EFFECT_POST;
+		count += outbox_at(o, i)->kind == EFFECT_FRAME;
 	outbox_clear(o);
 	return count;
 }
 
 static void a_crowd_is_prompted_a_few_in_a_turn_and_each_once(void **state)
 {
-	enum { CROWD = 10 * DIRECTS_TURN + 5 };
+	enum { CROWD = 10 * ANNOUNCEMENTS_PER_TURN + 5 };
 	struct director_config config = {.self = {{9}}, .seed = 1};
 	struct kv *kv = kv_open(STATE_MAX);
 	struct director *d = director_open(&config, kv);
 	struct outbox *o = outbox_open();
-	struct facts facts = {.roles = ROLE_WORKER};
-	struct event e = {.kind = EVENT_TELL, .now_us = 1000};
+	struct node_info facts = {.roles = ROLE_WORKER};
+	struct event e = {.kind = EVENT_NOTIFICATION, .now_us = 1000};
 	uint32_t all = 0;
 
 	(void)state;
-	e.tell.kind = TELL_MEMBER;
-	e.tell.member.view = VIEW_ALL;
-	e.tell.member.facts = &facts;
+	e.notification.kind = NOTIFY_MEMBER;
+	e.notification.member.view = VIEW_ALL;
+	e.notification.member.info = &facts;
 	for (uint32_t i = 0; i < CROWD; i++) {
 		put_u32(facts.id.b, i + 1);
 		director_step(d, &e, o);
 	}
-	e.tell = (struct tell){.kind = TELL_LEAD,
-			       .lead = {.epoch = {1, 2}, .self = true, .serving = true}};
+	e.notification = (struct notification){
+		.kind = NOTIFY_LEADER,
+		.leader = {.epoch = {1, 2}, .is_self = true, .serving = true}};
 	director_step(d, &e, o);
 	while (director_deadline_us(d) <= e.now_us) {
 		uint32_t now = count_posts(o);
-		assert_true(now <= DIRECTS_TURN);
+		assert_true(now <= ANNOUNCEMENTS_PER_TURN);
 		all += now;
 		director_turn(d, e.now_us, e.now_us, o);
 	}
@@ -67,15 +68,16 @@ static void who_was_prompted_on_a_stream_that_was_dead_is_prompted_on_another(vo
 	struct kv *kv = kv_open(STATE_MAX);
 	struct director *d = director_open(&config, kv);
 	struct outbox *o = outbox_open();
-	struct facts facts = {.id = {{1}}, .roles = ROLE_WORKER};
-	struct event member = {.kind = EVENT_TELL, .now_us = 1000}, lead = member;
+	struct node_info facts = {.id = {{1}}, .roles = ROLE_WORKER};
+	struct event member = {.kind = EVENT_NOTIFICATION, .now_us = 1000}, lead = member;
 	struct event link = {.kind = EVENT_LINK, .now_us = 1000};
 
 	(void)state;
-	member.tell =
-		(struct tell){.kind = TELL_MEMBER, .member = {.view = VIEW_ALL, .facts = &facts}};
-	lead.tell = (struct tell){.kind = TELL_LEAD,
-				  .lead = {.epoch = {1, 2}, .self = true, .serving = true}};
+	member.notification = (struct notification){.kind = NOTIFY_MEMBER,
+						    .member = {.view = VIEW_ALL, .info = &facts}};
+	lead.notification = (struct notification){
+		.kind = NOTIFY_LEADER,
+		.leader = {.epoch = {1, 2}, .is_self = true, .serving = true}};
 	link.link.peer = (struct peer){.id = facts.id, .link = 7};
 	link.link.purpose = PURPOSE_RPC;
 	link.link.up = true;
@@ -97,7 +99,8 @@ static void who_was_prompted_on_a_stream_that_was_dead_is_prompted_on_another(vo
 		director_turn(d, link.now_us, WALL, o);
 		assert_int_equal(count_posts(o), 1);
 	}
-	member.tell.member.state = MEMBER_DEAD; /* nobody is there: it is told when it comes back */
+	member.notification.member.state =
+		MEMBER_DEAD; /* nobody is there: it is told when it comes back */
 	director_step(d, &member, o);
 	director_step(d, &link, o);
 	assert_int_equal(count_posts(o), 0);
@@ -124,7 +127,7 @@ static void what_runs_goes_on_under_a_new_director_and_is_not_run_again(void **s
 	assert_int_equal(w->orders, 1);
 	end_job(w, 0, job, 0);
 	assert_int_equal(look(w, job).state, JOB_DONE);
-	assert_int_equal(look(w, job).number, 1);
+	assert_int_equal(look(w, job).attempt, 1);
 	world_close(w);
 }
 
@@ -146,8 +149,8 @@ static void an_assignment_whose_order_was_never_sent_is_ordered_by_the_next_dire
 	assert_int_equal(w->orders, 1);
 	assert_int_equal(kv_next(w->kv, BYTES("job/"), &key, &value), OK);
 	assert_int_equal(state_key_kind(key, &name), STATE_JOB);
-	memcpy(job.b, name.at, 16);
-	assert_int_equal(look(w, job).number, 1); /* the same attempt, not another */
+	memcpy(job.b, name.data, 16);
+	assert_int_equal(look(w, job).attempt, 1); /* the same attempt, not another */
 	end_job(w, 0, job, 0);
 	assert_int_equal(look(w, job).state, JOB_DONE);
 	world_close(w);
@@ -170,8 +173,8 @@ static void a_result_recorded_but_not_acknowledged_is_acknowledged_again(void **
 	end_job(w, 0, job, 7);
 	assert_int_equal(w->reported, 1);
 	assert_int_equal(w->commits, 0);
-	assert_int_equal(director_figures(w->director[1]).repeats, 1);
-	assert_int_equal(look(w, job).code, 7);
+	assert_int_equal(director_stats(w->director[1]).duplicates, 1);
+	assert_int_equal(look(w, job).exit_code, 7);
 	world_close(w);
 }
 
@@ -180,7 +183,7 @@ static void a_result_recorded_but_not_acknowledged_is_acknowledged_again(void **
 static void a_job_whose_worker_is_cut_off_is_unknown_and_runs_nowhere_else(void **state)
 {
 	struct world *w = world_open(100);
-	struct job_news n;
+	struct job_status n;
 	uint64_t request;
 	struct id job;
 
@@ -188,19 +191,19 @@ static void a_job_whose_worker_is_cut_off_is_unknown_and_runs_nowhere_else(void 
 	world_connect(w, 0);
 	world_connect(w, 1);
 	job = submit_good(w, ON_LOST_RESTART);
-	request = wait_for(w, job, look(w, job).seen, 20000);
+	request = wait_for(w, job, look(w, job).cursor, 20000);
 	world_cut(w, 0);
 	n = news_of(w, request);
 	assert_int_equal(n.state, JOB_EXECUTING);
 	assert_true(n.unknown);
 	world_pass(w, LEASE_OVER_US - 1000);
 	assert_int_equal(w->orders, 1);
-	assert_int_equal(look(w, job).number, 1);
+	assert_int_equal(look(w, job).attempt, 1);
 	world_connect(w, 0);
 	assert_false(look(w, job).unknown);
 	end_job(w, 0, job, 0);
 	assert_int_equal(look(w, job).state, JOB_DONE);
-	assert_int_equal(look(w, job).number, 1);
+	assert_int_equal(look(w, job).attempt, 1);
 	world_close(w);
 }
 
@@ -227,20 +230,20 @@ static void when_the_lease_is_over_a_job_begins_again_elsewhere_as_attempt_two(v
 	lose_worker(w, 0);
 	world_pass(w, 2000);
 	assert_int_equal(w->worker[1].count, 1);
-	assert_int_equal(look(w, job).number, 2);
-	assert_int_equal(director_figures(w->director[0]).lost, 1);
+	assert_int_equal(look(w, job).attempt, 2);
+	assert_int_equal(director_stats(w->director[0]).lost, 1);
 	/* The first attempt's result comes late: acknowledged, and not recorded. */
 	w->commits = 0;
 	world_connect(w, 0);
 	end_job(w, 0, job, 9);
 	assert_int_equal(w->worker[0].count, 0);
 	assert_int_equal(w->commits, 0);
-	assert_int_equal(director_figures(w->director[0]).late, 1);
+	assert_int_equal(director_stats(w->director[0]).late, 1);
 	assert_int_equal(look(w, job).state, JOB_EXECUTING);
 	end_job(w, 1, job, 0);
 	assert_int_equal(look(w, job).state, JOB_DONE);
-	assert_int_equal(look(w, job).number, 2);
-	assert_int_equal(look(w, job).code, 0);
+	assert_int_equal(look(w, job).attempt, 2);
+	assert_int_equal(look(w, job).exit_code, 0);
 	world_close(w);
 }
 
@@ -257,10 +260,10 @@ static void a_new_director_counts_the_lease_from_when_it_began(void **state)
 	world_fail_over(w);
 	world_pass(w, LEASE_OVER_US - 1000);
 	world_connect(w, 1);
-	assert_int_equal(look(w, job).number, 1);
+	assert_int_equal(look(w, job).attempt, 1);
 	lose_worker(w, 0);
 	world_pass(w, 2000);
-	assert_int_equal(look(w, job).number, 2);
+	assert_int_equal(look(w, job).attempt, 2);
 	assert_int_equal(w->worker[1].count, 1);
 	world_close(w);
 }
@@ -302,14 +305,14 @@ static void a_lost_worker_fails_what_may_run_once_and_holds_what_holds(void **st
 	world_cut(w, 0);
 	world_pass(w, LEASE_OVER_US + 1000);
 	assert_int_equal(look(w, once).state, JOB_FAILED);
-	assert_int_equal(look(w, once).code, EXIT_RUN_FAILED);
+	assert_int_equal(look(w, once).exit_code, EXIT_RUN_FAILED);
 	assert_int_equal(look(w, hold).state, JOB_EXECUTING);
 	assert_true(look(w, hold).unknown);
 	/* It ran through the cut, and its result is recorded. */
 	world_connect(w, 0);
 	end_job(w, 0, hold, 0);
 	assert_int_equal(look(w, hold).state, JOB_DONE);
-	assert_int_equal(look(w, hold).number, 1);
+	assert_int_equal(look(w, hold).attempt, 1);
 	world_close(w);
 }
 
@@ -327,7 +330,7 @@ static void a_worker_that_asks_for_leases_is_never_lost(void **state)
 		world_pump(w);
 		assert_true(w->worker[0].lease_us == w->now_us + LEASE_MS * 1000u);
 	}
-	assert_int_equal(look(w, job).number, 1);
+	assert_int_equal(look(w, job).attempt, 1);
 	assert_false(look(w, job).unknown);
 	world_close(w);
 }
@@ -343,16 +346,17 @@ static void a_lease_is_not_answered_before_a_fence_that_began_after_the_question
 	world_pump(w);
 	assert_int_equal(w->worker[0].leases, 0);
 	world_tell(w, 0,
-		   &(struct tell){.kind = TELL_FENCED, .batch = {.token = 1, .err = ERR_FENCED}});
+		   &(struct notification){.kind = NOTIFY_FENCED,
+					  .batch = {.token = 1, .err = ERR_FENCED}});
 	world_pump(w);
 	assert_int_equal(w->worker[0].leases, 0);
 	fake_ask(w, &w->worker[0]); /* while its fence is under way another question comes */
 	world_pump(w);
 	fake_ask(w, &w->worker[0]);
-	world_tell(w, 0, &(struct tell){.kind = TELL_FENCED, .batch = {.token = 2}});
+	world_tell(w, 0, &(struct notification){.kind = NOTIFY_FENCED, .batch = {.token = 2}});
 	world_pump(w);
 	assert_int_equal(w->worker[0].leases, 0);
-	world_tell(w, 0, &(struct tell){.kind = TELL_FENCED, .batch = {.token = 3}});
+	world_tell(w, 0, &(struct notification){.kind = NOTIFY_FENCED, .batch = {.token = 3}});
 	world_pump(w);
 	assert_int_equal(w->worker[0].leases, 1);
 	world_close(w);
@@ -390,7 +394,7 @@ static void another_machine_boot_ends_the_doubt_at_once(void **state)
 	w->worker[0].count = 0;
 	w->worker[0].whole = false;
 	world_connect(w, 0);
-	assert_int_equal(look(w, job).number, 2);
+	assert_int_equal(look(w, job).attempt, 2);
 	assert_int_equal(w->worker[0].count, 1);
 	world_close(w);
 }
@@ -418,7 +422,7 @@ static void a_machine_that_began_anew_before_another_directed_proves_nothing(voi
 	world_lead(w, 1);
 	world_connect(w, 0);
 	job = submit_good(w, ON_LOST_RESTART);
-	assert_true(id_same(look(w, job).worker, f->id));
+	assert_true(id_equal(look(w, job).worker, f->id));
 	world_cut(w, 0);
 	world_lead(w, 0);
 	f->boot++; /* the agent alone, whose spool is torn */
@@ -426,7 +430,7 @@ static void a_machine_that_began_anew_before_another_directed_proves_nothing(voi
 	f->spool_lost = true;
 	world_connect(w, 0);
 	assert_int_equal(look(w, job).state, JOB_EXECUTING);
-	assert_int_equal(look(w, job).number, 1);
+	assert_int_equal(look(w, job).attempt, 1);
 	world_close(w);
 }
 
@@ -449,7 +453,7 @@ static void an_empty_inventory_proves_nothing_unless_it_is_whole(void **state)
 	w->worker[0].count = 0;
 	world_connect(w, 0);
 	assert_int_equal(look(w, job).state, JOB_FAILED);
-	assert_string_equal(look(w, job).why, "its worker does not have the attempt any more");
+	assert_string_equal(look(w, job).reason, "its worker does not have the attempt any more");
 	world_close(w);
 }
 
@@ -467,10 +471,10 @@ static void an_earlier_life_s_inventory_counts_once_that_life_asks_for_a_lease(v
 	w->worker[0].boot = 3;
 	w->worker[0].count = 0;
 	world_connect(w, 0);
-	assert_int_equal(look(w, job).number, 1);
+	assert_int_equal(look(w, job).attempt, 1);
 	fake_ask(w, &w->worker[0]);
 	world_pump(w);
-	assert_int_equal(look(w, job).number, 2);
+	assert_int_equal(look(w, job).attempt, 2);
 	world_close(w);
 }
 
@@ -499,7 +503,7 @@ static void who_was_believed_is_doubted_again_after_another_directed(void **stat
 	f->boot = 3; /* what that life sent, read late */
 	f->count = 0;
 	world_connect(w, 0);
-	assert_int_equal(look(w, job).number, 1);
+	assert_int_equal(look(w, job).attempt, 1);
 	world_close(w);
 }
 
@@ -511,7 +515,7 @@ static void what_a_worker_holds_and_nobody_wants_is_ended_by_force(void **state)
 	world_connect(w, 0);
 	world_cut(w, 0);
 	w->worker[0].held[w->worker[0].count++] =
-		(struct held){{.job = world_id(0x99), .number = 1}, HELD_RUNNING};
+		(struct held_attempt){{.job = world_id(0x99), .number = 1}, HELD_RUNNING};
 	world_connect(w, 0);
 	assert_int_equal(w->ends, 1);
 	assert_int_equal(w->worker[0].count, 0); /* ended, reported, acknowledged */
@@ -528,7 +532,7 @@ static void a_doubted_or_draining_worker_gets_no_new_job(void **state)
 	world_member(w, 0, MEMBER_SUSPECT);
 	job = submit_good(w, ON_LOST_RESTART);
 	assert_int_equal(w->orders, 0);
-	assert_string_equal(look(w, job).why, "1 not heard of; no worker is free");
+	assert_string_equal(look(w, job).reason, "1 not heard of; no worker is free");
 	world_member(w, 0, MEMBER_ALIVE);
 	assert_int_equal(w->orders, 1);
 	w->worker[1].slots = 0;
@@ -551,7 +555,7 @@ static void a_refused_attempt_goes_elsewhere_and_fails_in_the_end(void **state)
 		struct attempt attempt = {.job = job, .number = i};
 
 		assert_int_equal(look(w, job).state, JOB_EXECUTING);
-		assert_int_equal(look(w, job).number, i);
+		assert_int_equal(look(w, job).attempt, i);
 		w->worker[0].count = 0;
 		fake_report(w, &w->worker[0], attempt, REPORT_REFUSED, 0);
 		world_pump(w);
@@ -578,7 +582,7 @@ static void what_its_machine_lacks_is_not_the_job_s_fault(void **state)
 		if (f->count) {
 			f->count = 0;
 			refusals++;
-			fake_report(w, f, f->ordered, REPORT_REFUSED, CODE_MACHINE);
+			fake_report(w, f, f->ordered, REPORT_REFUSED, REFUSAL_WORKER_FAULT);
 			world_pump(w);
 		}
 		fake_ask(w, f);
@@ -586,7 +590,7 @@ static void what_its_machine_lacks_is_not_the_job_s_fault(void **state)
 	}
 	assert_in_range(refusals, JOB_REFUSALS_MAX + 1, 12); /* after 1 s, 2, 4 … 60, 60 */
 	assert_int_equal(look(w, job).state, JOB_QUEUED);
-	assert_string_equal(look(w, submit_good(w, ON_LOST_RESTART)).why,
+	assert_string_equal(look(w, submit_good(w, ON_LOST_RESTART)).reason,
 			    "1 resting (no space); no worker is free");
 	world_close(w);
 }
@@ -606,23 +610,23 @@ static void history_is_bounded_and_the_oldest_goes_first(void **state)
 		cancel(w, last);
 	}
 	world_pump(w);
-	assert_int_equal(director_figures(w->director[0]).ended, 20);
-	assert_int_equal(director_figures(w->director[1]).ended, 20);
+	assert_int_equal(director_stats(w->director[0]).ended, 20);
+	assert_int_equal(director_stats(w->director[1]).ended, 20);
 	assert_int_equal(look(w, last).state, JOB_CANCELLED);
-	assert_int_equal(answer_of(w, by_prefix(w, CALL_JOB, id_text(first).s))->code, EXIT_OTHER);
+	assert_int_equal(answer_of(w, by_prefix(w, RPC_JOB, id_text(first).s))->code, EXIT_ERROR);
 	world_close(w);
 }
 
 static void keys_are_forgotten_when_their_time_is_over(void **state)
 {
 	struct world *w = world_open(100);
-	struct state_key key = state_key_key("k");
+	struct state_key key = state_key_idempotency("k");
 	struct bytes value;
 
 	(void)state;
 	submitted_id(w, submit(w, (struct wanted){.key = "k"}));
 	assert_int_equal(kv_get(w->kv, state_key_bytes(&key), &value), OK);
-	world_pass(w, (KEY_KEEP_OWN_S - 10) * (uint64_t)SECOND);
+	world_pass(w, (USER_KEY_TTL_S - 10) * (uint64_t)SECOND);
 	world_pass(w, 5 * SECOND);
 	assert_int_equal(kv_get(w->kv, state_key_bytes(&key), &value), OK);
 	world_pass(w, 120 * SECOND);
@@ -631,20 +635,20 @@ static void keys_are_forgotten_when_their_time_is_over(void **state)
 	world_close(w);
 }
 
-static struct cell cell_at(const struct heard_answer *a, uint32_t row, const char *column)
+static struct listing_cell cell_at(const struct heard_answer *a, uint32_t row, const char *column)
 {
-	struct sheet_reader r;
-	struct cell cell = {0};
+	struct listing_cursor r;
+	struct listing_cell cell = {0};
 	uint32_t at = UINT32_MAX;
 
-	assert_int_equal(sheet_open(bytes_of(a->body, a->len), &r), OK);
-	for (uint32_t i = 0; i < r.columns; i++)
-		if (bytes_same(unpack_text(&r.names, 64), bytes_str(column)))
+	assert_int_equal(listing_cursor_init(bytes_of(a->body, a->len), &r), OK);
+	for (uint32_t i = 0; i < r.column_count; i++)
+		if (bytes_equal(unpack_text(&r.names, 64), bytes_str(column)))
 			at = i;
 	assert_true(at != UINT32_MAX);
-	assert_true(row < r.rows);
-	for (uint32_t i = 0; i <= row * r.columns + at; i++)
-		assert_int_equal(sheet_next(&r, &cell), OK);
+	assert_true(row < r.row_count);
+	for (uint32_t i = 0; i <= row * r.column_count + at; i++)
+		assert_int_equal(listing_cursor_next(&r, &cell), OK);
 	return cell;
 }
 
@@ -653,7 +657,7 @@ static void the_tables_show_jobs_and_workers(void **state)
 	struct world *w = world_open(100);
 	struct buffer b;
 	struct heard_answer *a;
-	struct jobs_ask all = {.all = true, .limit = 10};
+	struct job_list_request all = {.all = true, .limit = 10};
 	struct id job;
 	enum err err;
 
@@ -666,27 +670,28 @@ static void the_tables_show_jobs_and_workers(void **state)
 	end_job(w, 0, job, 4);
 	fake_report(w, &w->worker[0], w->worker[0].held[0].attempt, REPORT_STARTED, 0);
 	world_pump(w);
-	a = answer_of(w, by_prefix(w, CALL_JOB, id_text(w->worker[0].held[0].attempt.job).s));
-	assert_true(bytes_same(cell_at(a, 0, "BEGAN").text, bytes_str(text_time(w->wall_us).s)));
+	a = answer_of(w, by_prefix(w, RPC_JOB, id_text(w->worker[0].held[0].attempt.job).s));
+	assert_true(bytes_equal(cell_at(a, 0, "BEGAN").text, bytes_str(text_time(w->wall_us).s)));
 	world_cut(w, 0);
 	buffer_init(&b, 256);
-	err = jobs_ask_put(&all, &b);
-	a = answer_of(w, ask(w, CALL_JOBS, 0, err, &b));
-	assert_int_equal(a->code, EXIT_GOOD);
-	assert_true(bytes_same(cell_at(a, 0, "STATE").text, BYTES("executing (unknown)")));
-	assert_true(bytes_same(cell_at(a, 0, "WORKER").text, BYTES("w0")));
-	assert_true(bytes_same(cell_at(a, 2, "STATE").text, BYTES("failed")));
+	err = job_list_request_encode(&all, &b);
+	a = answer_of(w, ask(w, RPC_JOBS, 0, err, &b));
+	assert_int_equal(a->code, EXIT_OK);
+	assert_true(bytes_equal(cell_at(a, 0, "STATE").text, BYTES("executing (unknown)")));
+	assert_true(bytes_equal(cell_at(a, 0, "WORKER").text, BYTES("w0")));
+	assert_true(bytes_equal(cell_at(a, 2, "STATE").text, BYTES("failed")));
 	assert_int_equal(cell_at(a, 2, "CODE").number, 4);
 	buffer_clear(&b);
-	err = jobs_ask_put(&(struct jobs_ask){.failed = true, .limit = 10}, &b);
-	a = answer_of(w, ask(w, CALL_JOBS, 0, err, &b));
-	assert_true(bytes_same(cell_at(a, 0, "ID").text, bytes_str(id_text(job).s)));
-	a = answer_of(w, by_prefix(w, CALL_JOB, id_text(job).s));
-	assert_true(bytes_same(cell_at(a, 0, "COMMAND").text, BYTES("true")));
+	err = job_list_request_encode(&(struct job_list_request){.failed_only = true, .limit = 10},
+				      &b);
+	a = answer_of(w, ask(w, RPC_JOBS, 0, err, &b));
+	assert_true(bytes_equal(cell_at(a, 0, "ID").text, bytes_str(id_text(job).s)));
+	a = answer_of(w, by_prefix(w, RPC_JOB, id_text(job).s));
+	assert_true(bytes_equal(cell_at(a, 0, "COMMAND").text, BYTES("true")));
 	buffer_init(&b, 16);
-	a = answer_of(w, ask(w, CALL_WORKERS, 0, OK, &b));
-	assert_true(bytes_same(cell_at(a, 0, "STATE").text, BYTES("disconnected")));
-	assert_true(bytes_same(cell_at(a, 0, "SLOTS").text, BYTES("2/2")));
+	a = answer_of(w, ask(w, RPC_WORKERS, 0, OK, &b));
+	assert_true(bytes_equal(cell_at(a, 0, "STATE").text, BYTES("disconnected")));
+	assert_true(bytes_equal(cell_at(a, 0, "SLOTS").text, BYTES("2/2")));
 	assert_int_equal(cell_at(a, 0, "JOBS").number, 2);
 	world_close(w);
 }
@@ -695,30 +700,30 @@ static uint32_t count_in(struct bytes b, const char *word)
 {
 	uint32_t count = 0;
 
-	for (const uint8_t *at = b.at;
-	     (at = memmem(at, b.len - (size_t)(at - b.at), word, strlen(word))); at++)
+	for (const uint8_t *at = b.data;
+	     (at = memmem(at, b.len - (size_t)(at - b.data), word, strlen(word))); at++)
 		count++;
 	return count;
 }
 
 static void among_many_that_wait_those_that_run_and_have_ended_are_shown(void **state)
 {
-	struct world *w = world_open(2 * JOBS_SHEET_MAX);
-	struct jobs_ask all = {.all = true, .limit = JOBS_SHEET_MAX};
+	struct world *w = world_open(2 * JOB_LISTING_ROWS_MAX);
+	struct job_list_request all = {.all = true, .limit = JOB_LISTING_ROWS_MAX};
 	struct buffer b;
 	enum err err;
 
 	(void)state;
 	world_connect(w, 0);
 	end_job(w, 0, submit_good(w, ON_LOST_RESTART), 0);
-	for (uint32_t i = 0; i < JOBS_SHEET_MAX + 10; i++)
+	for (uint32_t i = 0; i < JOB_LISTING_ROWS_MAX + 10; i++)
 		submit_good(w, ON_LOST_RESTART);
 	buffer_init(&b, 256);
-	err = jobs_ask_put(&all, &b);
-	assert_int_equal(answer_of(w, ask(w, CALL_JOBS, 0, err, &b))->code, EXIT_GOOD);
+	err = job_list_request_encode(&all, &b);
+	assert_int_equal(answer_of(w, ask(w, RPC_JOBS, 0, err, &b))->code, EXIT_OK);
 	assert_int_equal(count_in(buffer_bytes(&w->large), "executing"), 2);
 	assert_int_equal(count_in(buffer_bytes(&w->large), "done"), 1);
-	assert_int_equal(count_in(buffer_bytes(&w->large), "queued"), JOBS_SHEET_MAX - 3);
+	assert_int_equal(count_in(buffer_bytes(&w->large), "queued"), JOB_LISTING_ROWS_MAX - 3);
 	world_close(w);
 }
 

@@ -27,12 +27,12 @@ static void check_ends(struct walk *k)
 
 		assert_true(read_job(k->w, known->id, &job)); /* accepted means durable */
 		if (known->on_lost == ON_LOST_FAIL)
-			assert_true(job.number <= 1);
+			assert_true(job.attempt <= 1);
 		if (known->end.state != JOB_NONE) {
 			assert_int_equal(job.state, known->end.state);
-			assert_int_equal(job.number, known->end.number);
-			assert_int_equal(job.code, known->end.code);
-		} else if (job_is_ended(job.state)) {
+			assert_int_equal(job.attempt, known->end.attempt);
+			assert_int_equal(job.exit_code, known->end.exit_code);
+		} else if (job_state_is_ended(job.state)) {
 			known->end = job;
 		}
 	}
@@ -41,7 +41,7 @@ static void check_ends(struct walk *k)
 static void end_some(struct walk *k, int i)
 {
 	struct fake *f = &k->w->worker[i];
-	struct held *held = f->count ? &f->held[rng_below(&k->rng, f->count)] : NULL;
+	struct held_attempt *held = f->count ? &f->held[rng_below(&k->rng, f->count)] : NULL;
 
 	if (!held || held->state != HELD_RUNNING)
 		return;
@@ -62,7 +62,7 @@ static void submit_one(struct walk *k)
 	request = submit(k->w, (struct wanted){.key = key,
 					       .on_lost = on_lost,
 					       .priority = (uint32_t)rng_below(&k->rng, 3)});
-	if (answer_of(k->w, request)->came && answer_of(k->w, request)->code == EXIT_GOOD)
+	if (answer_of(k->w, request)->came && answer_of(k->w, request)->code == EXIT_OK)
 		k->job[k->count++] =
 			(struct known){.id = submitted_id(k->w, request), .on_lost = on_lost};
 }
@@ -209,8 +209,8 @@ static bool dies_at(uint32_t at)
 	bool died = w->dies_at == 0;
 	assert_true(read_job(w, submitted_id(w, request), &job));
 	assert_int_equal(job.state, JOB_FAILED);
-	assert_int_equal(job.code, 1);
-	assert_int_equal(job.number, 1);
+	assert_int_equal(job.exit_code, 1);
+	assert_int_equal(job.attempt, 1);
 	assert_int_equal(f->begun + w->worker[1].begun, 1);
 	assert_int_equal(f->count, 0);
 	world_close(w);

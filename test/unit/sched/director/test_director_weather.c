@@ -20,9 +20,9 @@ enum { SEEDS = 200, STEPS = 300, STOPPED_MAX = 100 };
 
 static bool is_settled(const struct walk *k, struct id job)
 {
-	const struct entry *e = ledger_find(&k->w->director[k->w->leader]->ledger, job);
+	const struct job_entry *e = job_index_find(&k->w->director[k->w->leader]->jobs, job);
 
-	return !e || entry_is_settled(e);
+	return !e || job_entry_is_committed(e);
 }
 
 /* How it ended stands in the record for good, but for what a person says. */
@@ -42,54 +42,59 @@ static void check_ends(struct walk *k)
 		}
 		if (known->end.state != JOB_NONE) {
 			assert_int_equal(job.state, known->end.state);
-			assert_int_equal(job.number, known->end.number);
+			assert_int_equal(job.attempt, known->end.attempt);
 			assert_int_equal(job.ended_us, known->end.ended_us);
-		} else if (job_is_ended(job.state)) {
+		} else if (job_state_is_ended(job.state)) {
 			known->end = job;
 		}
 	}
 }
 
-static void check_entry(const struct ledger *warm, const struct entry *e, const struct entry *c)
+static void check_entry(const struct job_index *warm, const struct job_entry *e,
+			const struct job_entry *c)
 {
-	const struct elements *x = ledger_elements(warm, e);
+	const struct array_state *x = job_index_as_array(warm, e);
 
 	assert_non_null(c);
 	if (x) /* what rests does so in one of them only */
-		assert_true(e->queued.waits ==
-			    (e->state == JOB_QUEUED && e->busy == 0 && elements_may_begin(x)));
-	for (; !x && e && c; e = e->strand, c = c->strand) {
+		assert_true(e->queue_node.linked ==
+			    (e->state == JOB_QUEUED && e->pending_token == 0 &&
+			     array_state_can_start(x)));
+	for (; !x && e && c; e = e->next_step, c = c->next_step) {
 		assert_int_equal(e->step, c->step);
 		assert_int_equal(e->state, c->state);
-		assert_int_equal(e->queued.waits, c->queued.waits);
-		assert_int_equal(e->homing, c->homing);
-		assert_int_equal(e->strand != NULL, c->strand != NULL);
+		assert_int_equal(e->queue_node.linked, c->queue_node.linked);
+		assert_int_equal(e->pinned, c->pinned);
+		assert_int_equal(e->next_step != NULL, c->next_step != NULL);
 	}
 }
 
 static void check_director(const struct director *d, const struct director *cold)
 {
-	const struct ledger *l = &d->ledger, *c = &cold->ledger;
+	const struct job_index *l = &d->jobs, *c = &cold->jobs;
 
 	assert_int_equal(l->count, c->count);
-	assert_int_equal(l->queued, c->queued);
+	assert_int_equal(l->queued_count, c->queued_count);
 	assert_int_equal(l->ended.count, c->ended.count);
-	assert_int_equal(l->schedule.count, c->schedule.count);
-	assert_int_equal(l->sequels.count, c->sequels.count);
-	assert_int_equal(l->arrays.under_way, c->arrays.under_way);
-	for (enum kept kind = KEPT_GOOD; kind < KEPT; kind++)
-		assert_int_equal(l->arrays.shelf[kind].count, c->arrays.shelf[kind].count);
-	for (const struct entry *e = l->active.oldest; e; e = e->newer)
-		check_entry(l, e, ledger_find(c, e->id));
-	for (uint32_t i = 0; i < d->crew.groups; i++) {
-		const struct group *g = d->crew.group[i], *other = group_find(&cold->crew, g->name);
+	assert_int_equal(l->timers.count, c->timers.count);
+	assert_int_equal(l->dependencies.count, c->dependencies.count);
+	assert_int_equal(l->arrays.active_count, c->arrays.active_count);
+	for (enum element_outcome kind = ELEMENT_SUCCEEDED; kind < ELEMENT_OUTCOME_COUNT; kind++)
+		assert_int_equal(l->arrays.history[kind].element_count,
+				 c->arrays.history[kind].element_count);
+	for (const struct job_entry *e = l->active.oldest; e; e = e->newer)
+		check_entry(l, e, job_index_find(c, e->id));
+	for (uint32_t i = 0; i < d->workers.group_count; i++) {
+		const struct worker_group *g = d->workers.groups[i],
+					  *other = worker_group_find(&cold->workers, g->name);
 
-		assert_int_equal(g->active, other ? other->active : 0);
+		assert_int_equal(g->active_jobs, other ? other->active_jobs : 0);
 	}
-	for (uint32_t i = 0; i < d->crew.count; i++) {
-		const struct hand *h = d->crew.hand[i], *other = crew_find(&cold->crew, h->id);
+	for (uint32_t i = 0; i < d->workers.count; i++) {
+		const struct worker_entry *h = d->workers.entries[i],
+					  *other = worker_table_find(&cold->workers, h->id);
 
-		assert_int_equal(h->used, other ? other->used : 0);
+		assert_int_equal(h->used_slots, other ? other->used_slots : 0);
 	}
 }
 
@@ -98,7 +103,7 @@ static void check_what_is_derived(struct walk *k)
 	struct director *cold = world_director(k->w, (uint8_t)k->w->leader, 100);
 
 	for (int i = 0; i < DIRECTORS; i++)
-		if (!k->w->director[i]->flights.first && !k->w->director[i]->fresh.first)
+		if (!k->w->director[i]->batches.first && !k->w->director[i]->pending_submits.first)
 			check_director(k->w->director[i], cold);
 	director_close(cold);
 }
@@ -106,11 +111,11 @@ static void check_what_is_derived(struct walk *k)
 /* It holds no more than it may, whatever became of the jobs in it. */
 static void check_history(const struct world *w)
 {
-	const struct ledger *l = &w->director[w->leader]->ledger;
+	const struct job_index *l = &w->director[w->leader]->jobs;
 
 	assert_true(l->ended.count <= w->history_max);
-	for (enum kept kind = KEPT_GOOD; kind < KEPT; kind++)
-		assert_true(l->arrays.shelf[kind].count <= w->history_max);
+	for (enum element_outcome kind = ELEMENT_SUCCEEDED; kind < ELEMENT_OUTCOME_COUNT; kind++)
+		assert_true(l->arrays.history[kind].element_count <= w->history_max);
 }
 
 /* --- the walk --- */
@@ -158,13 +163,13 @@ static uint32_t left(struct world *w)
 	struct job job;
 
 	while (kv_next(w->kv, key, &key, &value) == OK && state_key_kind(key, &name) == STATE_JOB) {
-		assert_int_equal(job_get(value, &job), OK);
-		count += !job_is_ended(job.state);
+		assert_int_equal(job_decode(value, &job), OK);
+		count += !job_state_is_ended(job.state);
 		if ((job.state == JOB_STOPPED || job.state == JOB_STOPPING) && n < STOPPED_MAX)
 			stopped[n++] = job.id;
 	}
 	while (n > 0)
-		act(w, stopped[--n], ACT_RESUME, "");
+		act(w, stopped[--n], JOB_ACTION_RESUME, "");
 	return count;
 }
 
@@ -180,7 +185,7 @@ static void clear_up(struct walk *k)
 	set_group(w, "all", POLICY_ROUND_ROBIN, "", 0);
 	set_group(w, "g", POLICY_ROUND_ROBIN, "w1,w2", 0);
 	for (int i = 0; i < 3; i++) {
-		say_name(k, CALL_CALENDAR_REMOVE, entries[i], false);
+		say_name(k, RPC_CALENDAR_REMOVE, entries[i], false);
 		decide(w, "enable", id_text(w->worker[i].id).s);
 	}
 	w->wall_us += 3600ull * SECOND;
@@ -197,7 +202,7 @@ static struct world *open_world(uint64_t seed)
 {
 	struct world *w = world_open(100);
 
-	w->level = LEVEL_NOW;
+	w->level = SCHEMA_LATEST;
 	w->leases = true;
 	w->brief = seed % 2;
 	w->history_max = seed % 3 ? 1000 : 5;

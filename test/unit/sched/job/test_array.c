@@ -14,30 +14,30 @@ static void what_is_no_range_is_refused(void **state)
 	static const char *const wrong[] = {
 		"",    "-",   "5-",    "-5",   "5-1",          "1-2-3",   "1-5:0",          "1-5:",
 		"5:1", "a-b", "1-5:x", "1 -5", "1-1000000000", "1-5:1:1", "1-5:99999999999"};
-	struct array a = {.step = 7};
+	struct job_array a = {.step = 7};
 
 	(void)state;
 	for (size_t i = 0; i < sizeof(wrong) / sizeof(*wrong); i++)
-		assert_int_not_equal(array_parse(wrong[i], &a), OK);
+		assert_int_not_equal(job_array_parse(wrong[i], &a), OK);
 	assert_int_equal(a.step, 7);
 }
 
 static void a_range_ends_with_an_index_that_is_run(void **state)
 {
-	struct array a;
+	struct job_array a;
 
 	(void)state;
-	assert_int_equal(array_parse("0-35:10", &a), OK);
+	assert_int_equal(job_array_parse("0-35:10", &a), OK);
 	assert_int_equal(a.last, 30);
-	assert_int_equal(array_count(&a), 4);
-	assert_string_equal(array_text(&a).s, "0-30:10");
-	assert_true(array_has(&a, 20));
-	assert_false(array_has(&a, 25));
-	assert_false(array_has(&a, 40));
-	assert_int_equal(array_parse("7", &a), OK);
-	assert_int_equal(array_count(&a), 1);
-	assert_int_equal(array_parse("0-999999999", &a), OK);
-	assert_int_equal(array_count(&a), 1000000000);
+	assert_int_equal(job_array_count(&a), 4);
+	assert_string_equal(job_array_text(&a).s, "0-30:10");
+	assert_true(job_array_contains(&a, 20));
+	assert_false(job_array_contains(&a, 25));
+	assert_false(job_array_contains(&a, 40));
+	assert_int_equal(job_array_parse("7", &a), OK);
+	assert_int_equal(job_array_count(&a), 1);
+	assert_int_equal(job_array_parse("0-999999999", &a), OK);
+	assert_int_equal(job_array_count(&a), 1000000000);
 }
 
 static void each_element_has_an_id_of_its_own(void **state)
@@ -46,10 +46,13 @@ static void each_element_has_an_id_of_its_own(void **state)
 
 	(void)state;
 	for (uint32_t i = 0; i < 300; i++) {
-		assert_false(id_same(array_element(array, i), array_element(other, i)));
-		assert_true(id_same(array_element(array, i), array_element(array, i)));
+		assert_false(
+			id_equal(job_array_element_id(array, i), job_array_element_id(other, i)));
+		assert_true(
+			id_equal(job_array_element_id(array, i), job_array_element_id(array, i)));
 		for (uint32_t k = 0; k < i; k++)
-			assert_false(id_same(array_element(array, i), array_element(array, k)));
+			assert_false(id_equal(job_array_element_id(array, i),
+					      job_array_element_id(array, k)));
 	}
 }
 
@@ -68,7 +71,7 @@ static void bytes_that_are_no_range_are_refused(void **state)
 		struct unpack u;
 
 		unpack_init(&u, wrong[i]);
-		assert_int_equal(array_get(&u).step, 0);
+		assert_int_equal(job_array_decode(&u).step, 0);
 		assert_int_not_equal(unpack_err(&u), OK);
 	}
 }

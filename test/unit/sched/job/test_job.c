@@ -14,7 +14,7 @@
 static const struct {
 	const char *name;
 	const char *to; /* in the order of the enum */
-} life[JOB_STATES] = {
+} life[JOB_STATE_COUNT] = {
 	/*                            n p s q e S S f F a A x d c C */
 	[JOB_NONE] = {"none", "..............."},
 	[JOB_PENDING] = {"pending", "..xx..x....x..x"},
@@ -36,13 +36,13 @@ static const struct {
 static void the_table_of_moves_is_walked_whole(void **state)
 {
 	(void)state;
-	for (int from = 0; from < JOB_STATES; from++) {
+	for (int from = 0; from < JOB_STATE_COUNT; from++) {
 		assert_string_equal(job_state_name((enum job_state)from), life[from].name);
-		for (int to = 0; to < JOB_STATES; to++) {
+		for (int to = 0; to < JOB_STATE_COUNT; to++) {
 			bool may = life[from].to[to] == 'x';
 
-			assert_int_equal(job_may_move((enum job_state)from, (enum job_state)to),
-					 may);
+			assert_int_equal(
+				job_can_transition((enum job_state)from, (enum job_state)to), may);
 		}
 	}
 }
@@ -52,10 +52,11 @@ static void a_state_is_ended_or_held_or_neither_and_never_both(void **state)
 	uint32_t ended = 0, held = 0;
 
 	(void)state;
-	for (int s = 0; s < JOB_STATES; s++) {
-		assert_false(job_is_ended((enum job_state)s) && job_is_held((enum job_state)s));
-		ended += job_is_ended((enum job_state)s);
-		held += job_is_held((enum job_state)s);
+	for (int s = 0; s < JOB_STATE_COUNT; s++) {
+		assert_false(job_state_is_ended((enum job_state)s) &&
+			     job_state_is_assigned((enum job_state)s));
+		ended += job_state_is_ended((enum job_state)s);
+		held += job_state_is_assigned((enum job_state)s);
 	}
 	assert_int_equal(ended, 5);
 	assert_int_equal(held, 5);
@@ -65,17 +66,18 @@ static void a_state_is_ended_or_held_or_neither_and_never_both(void **state)
 static void every_state_leads_to_an_end(void **state)
 {
 	(void)state;
-	for (int from = JOB_PENDING; from < JOB_STATES; from++) {
-		bool reached[JOB_STATES] = {false}, ends = false;
+	for (int from = JOB_PENDING; from < JOB_STATE_COUNT; from++) {
+		bool reached[JOB_STATE_COUNT] = {false}, ends = false;
 
 		reached[from] = true;
-		for (int round = 0; round < JOB_STATES; round++)
-			for (int a = 0; a < JOB_STATES; a++)
-				for (int b = 0; b < JOB_STATES; b++)
-					reached[b] |= reached[a] && job_may_move((enum job_state)a,
+		for (int round = 0; round < JOB_STATE_COUNT; round++)
+			for (int a = 0; a < JOB_STATE_COUNT; a++)
+				for (int b = 0; b < JOB_STATE_COUNT; b++)
+					reached[b] |=
+						reached[a] && job_can_transition((enum job_state)a,
 										 (enum job_state)b);
-		for (int s = 0; s < JOB_STATES; s++)
-			ends |= reached[s] && job_is_ended((enum job_state)s);
+		for (int s = 0; s < JOB_STATE_COUNT; s++)
+			ends |= reached[s] && job_state_is_ended((enum job_state)s);
 		assert_true(ends);
 	}
 }
@@ -93,9 +95,10 @@ static struct job running(void)
 	return job;
 }
 
-static struct report ended(const struct job *job, int32_t code)
+static struct attempt_report ended(const struct job *job, int32_t code)
 {
-	return (struct report){.attempt = job_attempt(job), .kind = REPORT_ENDED, .code = code};
+	return (struct attempt_report){
+		.attempt = job_attempt(job), .kind = REPORT_ENDED, .code = code};
 }
 
 static void every_assignment_is_a_new_attempt(void **state)
@@ -103,40 +106,40 @@ static void every_assignment_is_a_new_attempt(void **state)
 	struct job job = running();
 
 	(void)state;
-	assert_int_equal(job.number, 1);
+	assert_int_equal(job.attempt, 1);
 	assert_int_equal(job.worker_boot, 5);
 	job_requeue(&job, "lost");
 	assert_int_equal(job.state, JOB_QUEUED);
 	assert_true(id_is_none(job.worker));
-	assert_string_equal(job.why, "lost");
+	assert_string_equal(job.reason, "lost");
 	job_assign(&job, (struct id){{3}}, 6, 200);
-	assert_int_equal(job.number, 2);
-	assert_string_equal(job.why, "");
+	assert_int_equal(job.attempt, 2);
+	assert_string_equal(job.reason, "");
 }
 
 static void a_good_end_archives_itself_and_a_bad_one_stays(void **state)
 {
 	struct job good = running(), bad = running(), killed = running();
-	struct report r = ended(&good, 0);
+	struct attempt_report r = ended(&good, 0);
 
 	(void)state;
-	job_finish(&good, &r, 7, NULL);
+	job_finish_attempt(&good, &r, 7, NULL);
 	assert_int_equal(good.state, JOB_DONE);
 	assert_int_equal(good.ended_us, 7);
 	r = ended(&bad, 3);
-	job_finish(&bad, &r, 7, NULL);
+	job_finish_attempt(&bad, &r, 7, NULL);
 	assert_int_equal(bad.state, JOB_FAILED);
-	assert_int_equal(bad.code, 3);
+	assert_int_equal(bad.exit_code, 3);
 	r = ended(&killed, 0);
 	r.signal = 9;
-	job_finish(&killed, &r, 7, NULL);
+	job_finish_attempt(&killed, &r, 7, NULL);
 	assert_int_equal(killed.state, JOB_FAILED);
 }
 
 static void a_cancel_ends_what_waits_and_asks_what_runs(void **state)
 {
 	struct job waits = queued(), runs = running(), lost = running();
-	struct report r;
+	struct attempt_report r;
 
 	(void)state;
 	job_cancel(&waits, "cancelled", 7);
@@ -145,13 +148,13 @@ static void a_cancel_ends_what_waits_and_asks_what_runs(void **state)
 	assert_int_equal(runs.state, JOB_CANCELLING);
 	assert_int_equal(runs.ended_us, 0);
 	r = ended(&runs, 0); /* it ended well before the word reached it: still cancelled */
-	job_finish(&runs, &r, 8, NULL);
+	job_finish_attempt(&runs, &r, 8, NULL);
 	assert_int_equal(runs.state, JOB_CANCELLED);
-	assert_string_equal(runs.why, "cancelled by uid 7");
+	assert_string_equal(runs.reason, "cancelled by uid 7");
 	job_cancel(&lost, "cancelled", 7);
-	job_give_up(&lost, "lost", 9);
+	job_force_cancel(&lost, "lost", 9);
 	assert_int_equal(lost.state, JOB_CANCELLED);
-	assert_string_equal(lost.why, "lost");
+	assert_string_equal(lost.reason, "lost");
 }
 
 static void a_failure_without_a_result_says_why(void **state)
@@ -161,13 +164,13 @@ static void a_failure_without_a_result_says_why(void **state)
 	(void)state;
 	job_fail(&job, "its worker was lost", 7);
 	assert_int_equal(job.state, JOB_FAILED);
-	assert_int_equal(job.code, EXIT_RUN_FAILED);
-	assert_string_equal(job.why, "its worker was lost");
+	assert_int_equal(job.exit_code, EXIT_RUN_FAILED);
+	assert_string_equal(job.reason, "its worker was lost");
 }
 
 /* What a person may do, written down independently: a column for each act; `x` it is done, `=` it is so already, `-` it is
  * refused with the reason. */
-static const char *const may[JOB_STATES] = {
+static const char *const may[JOB_STATE_COUNT] = {
 	/* cancel stop abort resume retry skip archive */
 	[JOB_NONE] = "-------",     [JOB_PENDING] = "xx-==x-",    [JOB_SCHEDULED] = "xx-==x-",
 	[JOB_QUEUED] = "xx-==x-",   [JOB_EXECUTING] = "xxx==x-",  [JOB_STOPPING] = "x=xx-x-",
@@ -179,37 +182,37 @@ static const char *const may[JOB_STATES] = {
 /* One step, in that state as if it had come there. */
 static struct job in_state(enum job_state state)
 {
-	struct job job = {.id = {{1}}, .state = state, .number = 1, .worker = {{2}}};
+	struct job job = {.id = {{1}}, .state = state, .attempt = 1, .worker = {{2}}};
 
 	job.due_us = state == JOB_SCHEDULED ? 5 : 0;
 	return job;
 }
 
-static void act(struct job *job, enum job_act act, struct buffer *room)
+static void act(struct job *job, enum job_action act, struct buffer *room)
 {
 	switch (act) {
-	case ACT_CANCEL:
+	case JOB_ACTION_CANCEL:
 		job_cancel(job, "cancelled", 9);
 		break;
-	case ACT_STOP:
+	case JOB_ACTION_STOP:
 		job_stop(job);
 		break;
-	case ACT_ABORT:
+	case JOB_ACTION_ABORT:
 		job_abort(job);
 		break;
-	case ACT_RESUME:
+	case JOB_ACTION_RESUME:
 		job_resume(job);
 		break;
-	case ACT_RETRY:
+	case JOB_ACTION_RETRY:
 		job_retry(job);
 		break;
-	case ACT_SKIP:
+	case JOB_ACTION_SKIP:
 		(void)job_skip(job, 0, 9, room);
 		break;
-	case ACT_ARCHIVE:
+	case JOB_ACTION_ARCHIVE:
 		job_archive(job);
 		break;
-	case ACTS:
+	case JOB_ACTION_COUNT:
 		fail();
 	}
 }
@@ -219,15 +222,16 @@ static void every_act_in_every_state_is_done_or_is_so_or_is_refused(void **state
 	struct buffer room;
 
 	(void)state;
-	buffer_init(&room, STEPPED_MAX);
-	for (int s = JOB_NONE; s < JOB_STATES; s++)
-		for (int a = 0; a < ACTS; a++) {
-			const char *why = act_refusal((enum job_act)a, (enum job_state)s);
+	buffer_init(&room, STEP_RESULTS_SIZE_MAX);
+	for (int s = JOB_NONE; s < JOB_STATE_COUNT; s++)
+		for (int a = 0; a < JOB_ACTION_COUNT; a++) {
+			const char *why = job_action_check((enum job_action)a, (enum job_state)s);
 			struct job job = in_state((enum job_state)s);
 
 			assert_int_equal(!why ? 'x' : !why[0] ? '=' : '-', may[s][a]);
 			if (!why)
-				act(&job, (enum job_act)a, &room); /* each move is in the table */
+				act(&job, (enum job_action)a,
+				    &room); /* each move is in the table */
 		}
 	buffer_fini(&room);
 }
@@ -241,7 +245,7 @@ static void what_waited_for_its_time_does_so_again_after_a_stop(void **state)
 	assert_int_equal(job.state, JOB_STOPPED);
 	job_resume(&job);
 	assert_int_equal(job.state, JOB_SCHEDULED);
-	job_due(&job);
+	job_mark_due(&job);
 	assert_int_equal(job.state, JOB_QUEUED);
 }
 
@@ -250,7 +254,7 @@ static void who_resumes_a_job_between_two_tries_has_waited_long_enough(void **st
 	struct job job = in_state(JOB_SCHEDULED);
 
 	(void)state;
-	job.tries = 1;
+	job.failed_tries = 1;
 	job_stop(&job);
 	job_resume(&job);
 	assert_int_equal(job.state, JOB_QUEUED);

@@ -13,19 +13,20 @@
 #include "sched/job/job_file.h"
 
 static struct job_file f;
-static char why[JOB_FILE_WHY_MAX];
+static char why[JOB_FILE_ERROR_MAX];
 
 static enum err read_with(const char *text, const char *const *settings, uint32_t count, bool check)
 {
 	struct buffer b;
-	struct job_reading how = {.path = "a.job", .check = check, .hands_in = true};
+	struct job_file_options how = {
+		.path = "a.job", .validate_only = check, .allow_secrets = true};
 	enum err err;
 
 	buffer_init(&b, JOB_TEXT_MAX);
-	assert_int_equal(texts_put(settings, count, &b), OK);
+	assert_int_equal(string_array_encode(settings, count, &b), OK);
 	how.settings = buffer_bytes(&b);
 	memset(why, 0, sizeof(why));
-	err = job_file_read(bytes_str(text), &how, &f, why);
+	err = job_file_parse(bytes_str(text), &how, &f, why);
 	buffer_fini(&b);
 	return err;
 }
@@ -59,7 +60,7 @@ static const char *words(struct bytes packed)
 		size_t at = strlen(out);
 
 		snprintf(out + at, sizeof(out) - at, "%s%.*s", i ? "|" : "", (int)w.len,
-			 (const char *)w.at);
+			 (const char *)w.data);
 	}
 	assert_int_equal(unpack_err(&u), OK);
 	return out;
@@ -125,9 +126,9 @@ static void a_command_is_split_as_a_shell_would(void **state)
 {
 	(void)state;
 	taken("[job]\nrun = find . -name '*.o' \"a  b\" c\\ d '' e'f'\"g\" \"\\\"\\x\" {} \\;\n");
-	assert_string_equal(words(f.submit.task.command),
+	assert_string_equal(words(f.submit.spec.command),
 			    "find|.|-name|*.o|a  b|c d||efg|\"\\x|{}|;");
-	assert_false(task_is_new(&f.submit.task));
+	assert_false(job_spec_has_extensions(&f.submit.spec));
 	job_file_fini(&f);
 }
 
@@ -140,10 +141,10 @@ static void a_parameter_is_one_word_whatever_is_in_it(void **state)
 				   "x\n[parameter db]\n",
 				   evil, 1, false),
 			 OK);
-	assert_string_equal(words(f.submit.task.command),
+	assert_string_equal(words(f.submit.spec.command),
 			    "dump|--file=a b'; rm -rf / $(id) `id` ${db}.sql|a b'; rm -rf / $(id) "
 			    "`id` ${db}|${db}");
-	assert_string_equal(words(f.submit.task.env), "db=a b'; rm -rf / $(id) `id` ${db}");
+	assert_string_equal(words(f.submit.spec.env), "db=a b'; rm -rf / $(id) `id` ${db}");
 	job_file_fini(&f);
 }
 
@@ -156,9 +157,9 @@ static void a_script_gets_its_parameters_as_environment_only(void **state)
 				   "$HOME # all\n[parameter db]\n",
 				   evil, 1, false),
 			 OK);
-	assert_string_equal(words(f.submit.task.command),
+	assert_string_equal(words(f.submit.spec.command),
 			    "/bin/sh|-euc|cd /srv ; make\necho \"${db}\" $HOME # all");
-	assert_string_equal(words(f.submit.task.env), "db=$(id)");
+	assert_string_equal(words(f.submit.spec.env), "db=$(id)");
 	job_file_fini(&f);
 }
 
@@ -183,7 +184,7 @@ static void settings_are_held_against_what_is_declared(void **state)
 		assert_string_equal(why, wrong[i].why);
 	}
 	assert_int_equal(read_with(text, NULL, 0, true), OK);
-	assert_string_equal(words(f.submit.task.command), "dump|a");
+	assert_string_equal(words(f.submit.spec.command), "dump|a");
 	job_file_fini(&f);
 	refused("[job]\nrun = ls\n[parameter PATH]\n",
 		"a.job:3: a parameter's name is at most 32 lower-case letters, digits and _, not "
@@ -194,20 +195,20 @@ static void settings_are_held_against_what_is_declared(void **state)
 
 static void steps_take_over_what_the_job_says_for_all(void **state)
 {
-	struct step s;
+	struct job_step s;
 
 	(void)state;
 	taken("[job]\nretries = 2\nbackoff = 1s\n[step a]\nrun = a\n[step b]\nrun = b\nretries = "
 	      "0\non = x=y\ntimeout = 3s\n");
-	assert_int_equal(task_steps(&f.submit.task), 2);
-	s = task_step(&f.submit.task, 0);
+	assert_int_equal(job_spec_step_count(&f.submit.spec), 2);
+	s = job_spec_step(&f.submit.spec, 0);
 	assert_string_equal(s.name, "a");
 	assert_int_equal(s.retries, 2);
 	assert_int_equal(s.backoff_ms, 1000);
-	s = task_step(&f.submit.task, 1);
+	s = job_spec_step(&f.submit.spec, 1);
 	assert_int_equal(s.retries, 0);
 	assert_int_equal(s.timeout_ms, 3000);
-	assert_string_equal(words(s.on), "x=y");
+	assert_string_equal(words(s.constraints), "x=y");
 	job_file_fini(&f);
 }
 
@@ -215,23 +216,23 @@ static void bounds_are_written_as_their_flags_are(void **state)
 {
 	(void)state;
 	taken("[job]\nrun = ls\nmemory = 512M\ncpu = 1.25\n");
-	assert_int_equal(f.submit.task.terms.bounds.memory, 512u << 20);
-	assert_int_equal(f.submit.task.terms.bounds.cpu_percent, 125);
+	assert_int_equal(f.submit.spec.exec_options.limits.memory, 512u << 20);
+	assert_int_equal(f.submit.spec.exec_options.limits.cpu_percent, 125);
 	job_file_fini(&f);
 }
 
 static void secrets_are_named_for_who_hands_the_job_in(void **state)
 {
 	const char text[] = "[job]\nrun = true\nsecret = DB=db.password\nsecret = KEY=/etc/key\n";
-	struct job_reading kept = {.path = "nightly"};
+	struct job_file_options kept = {.path = "nightly"};
 
 	(void)state;
 	taken(text);
 	assert_int_equal(f.secret_count, 2);
-	assert_string_equal((char *)f.secrets.at, "DB=db.password");
-	assert_string_equal((char *)f.secrets.at + 15, "KEY=/etc/key");
+	assert_string_equal((char *)f.secrets.data, "DB=db.password");
+	assert_string_equal((char *)f.secrets.data + 15, "KEY=/etc/key");
 	job_file_fini(&f);
-	assert_int_equal(job_file_read(bytes_str(text), &kept, &f, why), ERR_USAGE);
+	assert_int_equal(job_file_parse(bytes_str(text), &kept, &f, why), ERR_USAGE);
 	assert_non_null(strstr(why, "nightly:3: secret: a service or the calendar can hold none"));
 	refused("[job]\nrun = true\nsecret = A=x\nsecret = A=y\n",
 		"a.job:4: there is a secret A already");

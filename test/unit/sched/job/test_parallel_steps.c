@@ -25,25 +25,26 @@ struct fixture {
 static void begin(struct fixture *f, enum on_lost on_lost)
 {
 	const char *argv[] = {"true"};
-	struct step step[STEPS] = {{.name = "a"},
-				   {.name = "b", .retries = 1},
-				   {.name = "c", .beside = true},
-				   {.name = "d", .beside = true, .retries = 2, .backoff_ms = 10},
-				   {.name = "e"}};
+	struct job_step step[STEPS] = {
+		{.name = "a"},
+		{.name = "b", .retries = 1},
+		{.name = "c", .with_previous = true},
+		{.name = "d", .with_previous = true, .retries = 2, .backoff_ms = 10},
+		{.name = "e"}};
 
 	buffer_init(&f->command, JOB_TEXT_MAX);
 	buffer_init(&f->steps, JOB_TEXT_MAX);
-	buffer_init(&f->stepped, STEPPED_MAX);
-	buffer_init(&f->strands, STRANDS_MAX);
+	buffer_init(&f->stepped, STEP_RESULTS_SIZE_MAX);
+	buffer_init(&f->strands, PARALLEL_STEPS_SIZE_MAX);
 	buffer_init(&f->record[0], JOB_RECORD_MAX);
 	buffer_init(&f->record[1], JOB_RECORD_MAX);
 	f->commits = 0;
-	assert_int_equal(texts_put(argv, 1, &f->command), OK);
+	assert_int_equal(string_array_encode(argv, 1, &f->command), OK);
 	for (int i = 0; i < STEPS; i++)
 		step[i].command = buffer_bytes(&f->command);
-	assert_int_equal(steps_put(step, STEPS, &f->steps), OK);
+	assert_int_equal(job_steps_encode(step, STEPS, &f->steps), OK);
 	f->job = (struct job){.id = {{1}},
-			      .task = {.steps = buffer_bytes(&f->steps), .on_lost = on_lost}};
+			      .spec = {.steps = buffer_bytes(&f->steps), .on_lost = on_lost}};
 	job_submit(&f->job);
 }
 
@@ -63,21 +64,21 @@ static void commit(struct fixture *f, struct job *job)
 	struct buffer *record = &f->record[f->commits++ % 2];
 
 	buffer_clear(record);
-	assert_int_equal(job_put(job, record), OK);
-	assert_int_equal(job_get(buffer_bytes(record), &f->job), OK);
+	assert_int_equal(job_encode(job, record), OK);
+	assert_int_equal(job_decode(buffer_bytes(record), &f->job), OK);
 }
 
-static struct block_room room(struct fixture *f)
+static struct parallel_buffers room(struct fixture *f)
 {
-	return (struct block_room){&f->stepped, &f->strands};
+	return (struct parallel_buffers){&f->stepped, &f->strands};
 }
 
 static void commit_step(struct fixture *f, const struct job *one)
 {
 	struct job all = f->job;
 
-	if (one->beside)
-		block_join(&all, one, 7, room(f));
+	if (one->is_step_view)
+		parallel_merge_step(&all, one, 7, room(f));
 	else
 		all = *one;
 	commit(f, &all);
@@ -85,9 +86,9 @@ static void commit_step(struct fixture *f, const struct job *one)
 
 static void ends(struct fixture *f, struct job *one, int32_t code)
 {
-	struct report r = {.attempt = job_attempt(one), .kind = REPORT_ENDED, .code = code};
+	struct attempt_report r = {.attempt = job_attempt(one), .kind = REPORT_ENDED, .code = code};
 
-	(void)job_finish(one, &r, 7, &f->stepped);
+	(void)job_finish_attempt(one, &r, 7, &f->stepped);
 	if (one->state == JOB_SCHEDULED)
 		one->due_us = 9;
 }
@@ -104,12 +105,12 @@ static void happens(struct fixture *f, struct rng *dice, struct job *one)
 	if (one->state == JOB_QUEUED)
 		job_assign(one, worker((uint32_t)rng_below(dice, WORKERS)), 5, 7);
 	else if (one->state == JOB_SCHEDULED)
-		job_due(one);
+		job_mark_due(one);
 	else if (!runs)
 		ends(f, one, 143);
 	else if (rng_below(dice, 8) == 0)
-		job_lose(one, rng_below(dice, 2) ? LOST_HOME : LOST_ATTEMPT, "lost", 7,
-			 &f->stepped);
+		job_mark_lost(one, rng_below(dice, 2) ? JOB_LOSS_WORKER : JOB_LOSS_ATTEMPT, "lost",
+			      7, &f->stepped);
 	else if (rng_below(dice, 8) == 0)
 		job_requeue(one, "refused");
 	else
@@ -119,19 +120,20 @@ static void happens(struct fixture *f, struct rng *dice, struct job *one)
 /* Any one of what can go on. False: nothing can. */
 static bool go_on(struct fixture *f, struct rng *dice)
 {
-	struct strand each[STEPS_MAX] = {{.step = f->job.step, .state = f->job.state}};
-	bool wide = block_is_wide(&f->job) && (f->job.strands.len || f->job.state == JOB_QUEUED);
-	uint32_t n = wide ? block_strands(&f->job, each) : 1, from;
+	struct parallel_step each[STEPS_MAX] = {{.step = f->job.step, .state = f->job.state}};
+	bool wide = job_in_parallel_block(&f->job) &&
+		    (f->job.parallel_steps.len || f->job.state == JOB_QUEUED);
+	uint32_t n = wide ? parallel_steps_list(&f->job, each) : 1, from;
 	struct job one = f->job;
 
 	from = (uint32_t)rng_below(dice, n);
 	for (uint32_t i = 0; i < n; i++) {
-		const struct strand *s = &each[(from + i) % n];
+		const struct parallel_step *s = &each[(from + i) % n];
 
-		if (job_is_ended(s->state) || s->state == JOB_STOPPED)
+		if (job_state_is_ended(s->state) || s->state == JOB_STOPPED)
 			continue;
 		if (wide)
-			assert_true(block_look(&one, s->step));
+			assert_true(parallel_select_step(&one, s->step));
 		happens(f, dice, &one);
 		commit_step(f, &one);
 		return true;
@@ -139,26 +141,26 @@ static bool go_on(struct fixture *f, struct rng *dice)
 	return false;
 }
 
-static void person(struct fixture *f, enum job_act act)
+static void person(struct fixture *f, enum job_action act)
 {
 	struct job job = f->job;
 
-	if (act_refusal(act, job.state) || act == ACT_ARCHIVE)
+	if (job_action_check(act, job.state) || act == JOB_ACTION_ARCHIVE)
 		return;
-	if (act == ACT_SKIP) {
-		if (job.strands.len)
-			(void)block_skip(&job, 2, 7, room(f));
+	if (act == JOB_ACTION_SKIP) {
+		if (job.parallel_steps.len)
+			(void)parallel_skip_step(&job, 2, 7, room(f));
 		else
 			(void)job_skip(&job, 2, 7, &f->stepped);
-	} else if (job.strands.len) {
-		block_act(&job, act, 7, room(f));
-	} else if (act == ACT_STOP) {
+	} else if (job.parallel_steps.len) {
+		parallel_apply_action(&job, act, 7, room(f));
+	} else if (act == JOB_ACTION_STOP) {
 		job_stop(&job);
-	} else if (act == ACT_RESUME) {
+	} else if (act == JOB_ACTION_RESUME) {
 		job_resume(&job);
-	} else if (act == ACT_RETRY) {
+	} else if (act == JOB_ACTION_RETRY) {
 		job_retry(&job);
-	} else if (act == ACT_ABORT) {
+	} else if (act == JOB_ACTION_ABORT) {
 		job_abort(&job);
 	} else {
 		job_cancel(&job, "cancelled", 7);
@@ -181,22 +183,23 @@ static void whatever_happens_a_block_comes_to_its_end(void **state)
 		begin(&f, (enum on_lost)rng_below(&dice, 2));
 		for (int i = 0; i < 60; i++) {
 			if (rng_below(&dice, 6) == 0)
-				person(&f, (enum job_act)(1 + rng_below(&dice, ACTS - 1)));
+				person(&f, (enum job_action)(
+						   1 + rng_below(&dice, JOB_ACTION_COUNT - 1)));
 			else
 				(void)go_on(&f, &dice);
-			assert_true(f.job.number >= number);
-			number = f.job.number;
+			assert_true(f.job.attempt >= number);
+			number = f.job.attempt;
 		}
-		for (int i = 0; i < 400 && !job_is_ended(f.job.state); i++)
+		for (int i = 0; i < 400 && !job_state_is_ended(f.job.state); i++)
 			if (!go_on(&f, &dice))
-				person(&f, ACT_RESUME);
-		assert_true(job_is_ended(f.job.state));
+				person(&f, JOB_ACTION_RESUME);
+		assert_true(job_state_is_ended(f.job.state));
 		good += f.job.state == JOB_DONE;
 		failed += f.job.state == JOB_FAILED;
 		for (uint32_t i = 0; f.job.state == JOB_DONE && i < STEPS; i++) {
-			enum step_state was = stepped_get(f.job.stepped, i).state;
+			enum step_state was = step_results_at(f.job.step_results, i).state;
 
-			assert_true(was == STEP_GOOD || was == STEP_SKIPPED);
+			assert_true(was == STEP_SUCCEEDED || was == STEP_SKIPPED);
 		}
 		end(&f);
 	}
@@ -213,12 +216,12 @@ static void a_record_whose_state_is_not_that_of_its_steps_is_refused(void **stat
 	begin(&f, ON_LOST_RESTART);
 	f.job.step = 1;
 	one = f.job;
-	assert_true(block_look(&one, 2));
-	assert_false(block_look(&(struct job){.task = f.job.task, .step = 1}, 4));
+	assert_true(parallel_select_step(&one, 2));
+	assert_false(parallel_select_step(&(struct job){.spec = f.job.spec, .step = 1}, 4));
 	job_assign(&one, worker(0), 5, 7);
 	commit_step(&f, &one);
 	assert_int_equal(f.job.state, JOB_EXECUTING);
-	for (enum job_state s = JOB_PENDING; s < JOB_STATES; s++) {
+	for (enum job_state s = JOB_PENDING; s < JOB_STATE_COUNT; s++) {
 		struct buffer b;
 
 		if (s == JOB_DONE || s == JOB_CANCELLED)
@@ -226,10 +229,10 @@ static void a_record_whose_state_is_not_that_of_its_steps_is_refused(void **stat
 		wrong = f.job;
 		wrong.state = s;
 		buffer_init(&b, JOB_RECORD_MAX);
-		assert_int_equal(job_put(&wrong, &b), OK);
-		assert_int_equal(job_get(buffer_bytes(&b), &one) == OK, s == JOB_EXECUTING);
+		assert_int_equal(job_encode(&wrong, &b), OK);
+		assert_int_equal(job_decode(buffer_bytes(&b), &one) == OK, s == JOB_EXECUTING);
 		for (size_t len = b.len - 80; len < b.len; len++)
-			assert_int_not_equal(job_get(bytes_of(b.at, len), &one), OK);
+			assert_int_not_equal(job_decode(bytes_of(b.data, len), &one), OK);
 		buffer_fini(&b);
 	}
 	end(&f);

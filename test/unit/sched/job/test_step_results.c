@@ -9,14 +9,14 @@
 
 #include "sched/job/step_results.h"
 
-static const struct stepped largest = {.state = STEP_FAILED,
-				       .worker = {{0xff}},
-				       .number = UINT32_MAX,
-				       .code = INT32_MIN,
-				       .began_us = UINT64_MAX,
-				       .ended_us = UINT64_MAX,
-				       .out_size = UINT64_MAX,
-				       .err_size = UINT64_MAX};
+static const struct step_result largest = {.state = STEP_FAILED,
+					   .worker = {{0xff}},
+					   .attempt = UINT32_MAX,
+					   .exit_code = INT32_MIN,
+					   .started_us = UINT64_MAX,
+					   .ended_us = UINT64_MAX,
+					   .out_size = UINT64_MAX,
+					   .err_size = UINT64_MAX};
 
 static void what_no_director_writes_is_refused(void **state)
 {
@@ -30,7 +30,7 @@ static void what_no_director_writes_is_refused(void **state)
 	(void)state;
 	for (size_t i = 0; i < sizeof(bad) / sizeof(*bad); i++) {
 		unpack_init(&u, bad[i]);
-		assert_int_equal(stepped_take(&u).len, 0);
+		assert_int_equal(step_results_decode(&u).len, 0);
 		assert_int_not_equal(unpack_err(&u), OK);
 	}
 }
@@ -42,49 +42,49 @@ static void what_became_of_all_steps_fits_its_bound(void **state)
 	struct unpack u;
 
 	(void)state;
-	buffer_init(&room, STEPPED_MAX);
+	buffer_init(&room, STEP_RESULTS_SIZE_MAX);
 	for (uint32_t i = 0; i < STEPS_MAX; i++)
-		all = stepped_set(all, i, &largest, &room);
-	assert_int_equal(stepped_get(all, STEPS_MAX - 1).number, UINT32_MAX);
-	assert_int_equal(stepped_get(all, 0).code, INT32_MIN);
+		all = step_results_set(all, i, &largest, &room);
+	assert_int_equal(step_results_at(all, STEPS_MAX - 1).attempt, UINT32_MAX);
+	assert_int_equal(step_results_at(all, 0).exit_code, INT32_MIN);
 	unpack_init(&u, all);
-	assert_int_equal(stepped_take(&u).len, all.len);
+	assert_int_equal(step_results_decode(&u).len, all.len);
 	buffer_fini(&room);
 }
 
 static void a_step_that_nothing_became_of_waits(void **state)
 {
-	struct stepped good = {.state = STEP_GOOD, .number = 3, .code = 0};
+	struct step_result good = {.state = STEP_SUCCEEDED, .attempt = 3, .exit_code = 0};
 	struct buffer room;
 	struct bytes all;
 
 	(void)state;
-	buffer_init(&room, STEPPED_MAX);
-	all = stepped_set((struct bytes){0}, 2, &good, &room);
-	assert_int_equal(stepped_get(all, 1).state, STEP_WAITS);
-	assert_int_equal(stepped_get(all, 2).number, 3);
-	assert_int_equal(stepped_get(all, 9).state, STEP_WAITS);
+	buffer_init(&room, STEP_RESULTS_SIZE_MAX);
+	all = step_results_set((struct bytes){0}, 2, &good, &room);
+	assert_int_equal(step_results_at(all, 1).state, STEP_PENDING);
+	assert_int_equal(step_results_at(all, 2).attempt, 3);
+	assert_int_equal(step_results_at(all, 9).state, STEP_PENDING);
 	buffer_fini(&room);
 }
 
 static void who_begins_anew_knows_only_what_was_skipped(void **state)
 {
-	struct stepped good = {.state = STEP_GOOD, .number = 3};
-	struct stepped skipped = {.state = STEP_SKIPPED};
+	struct step_result good = {.state = STEP_SUCCEEDED, .attempt = 3};
+	struct step_result skipped = {.state = STEP_SKIPPED};
 	struct buffer room;
 	struct bytes all;
 
 	(void)state;
-	buffer_init(&room, STEPPED_MAX);
-	all = stepped_set((struct bytes){0}, 0, &good, &room);
-	assert_int_equal(stepped_anew(all, &room).len, 0);
-	all = stepped_set((struct bytes){0}, 0, &good, &room);
-	all = stepped_set(all, 1, &skipped, &room);
-	all = stepped_set(all, 2, &good, &room);
-	all = stepped_anew(all, &room);
-	assert_int_equal(stepped_get(all, 0).state, STEP_WAITS);
-	assert_int_equal(stepped_get(all, 1).state, STEP_SKIPPED);
-	assert_int_equal(stepped_get(all, 2).state, STEP_WAITS);
+	buffer_init(&room, STEP_RESULTS_SIZE_MAX);
+	all = step_results_set((struct bytes){0}, 0, &good, &room);
+	assert_int_equal(step_results_reset(all, &room).len, 0);
+	all = step_results_set((struct bytes){0}, 0, &good, &room);
+	all = step_results_set(all, 1, &skipped, &room);
+	all = step_results_set(all, 2, &good, &room);
+	all = step_results_reset(all, &room);
+	assert_int_equal(step_results_at(all, 0).state, STEP_PENDING);
+	assert_int_equal(step_results_at(all, 1).state, STEP_SKIPPED);
+	assert_int_equal(step_results_at(all, 2).state, STEP_PENDING);
 	buffer_fini(&room);
 }
 

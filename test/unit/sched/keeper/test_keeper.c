@@ -22,7 +22,7 @@ struct world {
 	uint32_t spawns, kills, words, exits;
 	int signal;
 	char cgroup[64];
-	struct keeper_said word; /* the last */
+	struct keeper_message word; /* the last */
 	uint64_t token;
 };
 
@@ -46,7 +46,7 @@ static void step(struct world *w, struct event e)
 			w->signal = f->kill.signal;
 		} else if (f->kind == EFFECT_AGENT) {
 			w->words++;
-			assert_int_equal(keeper_get(f->send.body, &w->word), OK);
+			assert_int_equal(keeper_message_decode(f->send.body, &w->word), OK);
 		} else if (f->kind == EFFECT_EXIT) {
 			w->exits++;
 		}
@@ -74,12 +74,12 @@ static int tear_down(void **state)
 	return 0;
 }
 
-static void hear(struct world *w, const struct keeper_said *said)
+static void hear(struct world *w, const struct keeper_message *said)
 {
 	struct buffer body;
 
 	buffer_init(&body, KEEPER_FRAME_MAX);
-	assert_int_equal(keeper_put(said, &body), OK);
+	assert_int_equal(keeper_message_encode(said, &body), OK);
 	step(w, (struct event){.kind = EVENT_AGENT,
 			       .agent = {.up = true, .body = buffer_bytes(&body)}});
 	buffer_fini(&body);
@@ -92,18 +92,18 @@ static struct attempt job(uint8_t number)
 
 static void ask_spawn(struct world *w, uint8_t number, enum on_lost on_lost, uint64_t timeout_ms)
 {
-	hear(w, &(struct keeper_said){.word = KEEPER_SPAWN,
-				      .attempt = job(number),
-				      .spawn = {.on_lost = on_lost,
-						.kill_after_ms = 4000,
-						.timeout_ms = timeout_ms,
-						.argv = BYTES("\x91\xa3run"),
-						.env = BYTES("\x91\xa3"
-							     "A=1"),
-						.directory = "/d",
-						.user = "",
-						.out = "/o",
-						.err = "/e"}});
+	hear(w, &(struct keeper_message){.type = KEEPER_SPAWN,
+					 .attempt = job(number),
+					 .spawn = {.on_lost = on_lost,
+						   .kill_after_ms = 4000,
+						   .timeout_ms = timeout_ms,
+						   .argv = BYTES("\x91\xa3run"),
+						   .env = BYTES("\x91\xa3"
+								"A=1"),
+						   .directory = "/d",
+						   .user = "",
+						   .out_path = "/o",
+						   .err_path = "/e"}});
 }
 
 static void start(struct world *w, uint8_t number, enum on_lost on_lost, uint64_t timeout_ms)
@@ -115,8 +115,9 @@ static void start(struct world *w, uint8_t number, enum on_lost on_lost, uint64_
 
 static void give_lease(struct world *w, uint64_t us, uint32_t lease_ms)
 {
-	hear(w, &(struct keeper_said){.word = KEEPER_LEASE,
-				      .lease = {.ends_us = w->now_us + us, .lease_ms = lease_ms}});
+	hear(w, &(struct keeper_message){
+			.type = KEEPER_LEASE,
+			.lease = {.expires_us = w->now_us + us, .lease_ms = lease_ms}});
 }
 
 static void exits(struct world *w, uint8_t number, int status)
@@ -127,9 +128,9 @@ static void exits(struct world *w, uint8_t number, int status)
 
 static void ask_kill(struct world *w, uint8_t number, bool force)
 {
-	hear(w, &(struct keeper_said){.word = KEEPER_KILL,
-				      .attempt = job(number),
-				      .kill = {.force = force, .why = "cancelled"}});
+	hear(w, &(struct keeper_message){.type = KEEPER_KILL,
+					 .attempt = job(number),
+					 .kill = {.force = force, .reason = "cancelled"}});
 }
 
 /* The clock stands at the next deadline. */
@@ -145,13 +146,13 @@ static void without_a_lease_or_after_its_end_nothing_starts(void **state)
 	struct world *w = *state;
 
 	ask_spawn(w, 1, ON_LOST_RESTART, 0);
-	assert_int_equal(w->word.word, KEEPER_REFUSED);
+	assert_int_equal(w->word.type, KEEPER_REFUSED);
 	give_lease(w, SECOND, 1000);
 	w->now_us += SECOND;
 	ask_spawn(w, 1, ON_LOST_FAIL, 0);
-	assert_int_equal(w->word.word, KEEPER_REFUSED);
+	assert_int_equal(w->word.type, KEEPER_REFUSED);
 	assert_int_equal(w->spawns, 0);
-	assert_int_equal(keeper_count(w->keeper), 0);
+	assert_int_equal(keeper_attempt_count(w->keeper), 0);
 	ask_spawn(w, 2, ON_LOST_HOLD, 0);
 	assert_int_equal(w->spawns, 1);
 }
@@ -171,16 +172,16 @@ static void an_attempt_is_spawned_once_until_its_end_is_acknowledged(void **stat
 
 	start(w, 1, ON_LOST_HOLD, 0);
 	ask_spawn(w, 1, ON_LOST_HOLD, 0);
-	assert_int_equal(w->word.word, KEEPER_SPAWNED);
-	hear(w, &(struct keeper_said){.word = KEEPER_ACK, .attempt = job(1)});
-	assert_int_equal(keeper_count(w->keeper), 1);
+	assert_int_equal(w->word.type, KEEPER_SPAWNED);
+	hear(w, &(struct keeper_message){.type = KEEPER_ACK, .attempt = job(1)});
+	assert_int_equal(keeper_attempt_count(w->keeper), 1);
 	exits(w, 1, 3 << 8);
 	ask_spawn(w, 1, ON_LOST_HOLD, 0);
-	assert_int_equal(w->word.word, KEEPER_EXITED);
+	assert_int_equal(w->word.type, KEEPER_EXITED);
 	assert_int_equal(w->word.exited.code, 3);
 	assert_int_equal(w->spawns, 1);
-	hear(w, &(struct keeper_said){.word = KEEPER_ACK, .attempt = job(1)});
-	assert_int_equal(keeper_count(w->keeper), 0);
+	hear(w, &(struct keeper_message){.type = KEEPER_ACK, .attempt = job(1)});
+	assert_int_equal(keeper_attempt_count(w->keeper), 0);
 }
 
 /* Else the next agent would take it for running, and a start that came to nothing for news of nobody. */
@@ -189,12 +190,12 @@ static void the_inventory_waits_for_who_is_just_starting(void **state)
 	struct world *w = *state;
 
 	ask_spawn(w, 1, ON_LOST_HOLD, 0);
-	hear(w, &(struct keeper_said){.word = KEEPER_LIST});
+	hear(w, &(struct keeper_message){.type = KEEPER_LIST});
 	assert_int_equal(w->words, 0);
 	step(w, (struct event){.kind = EVENT_SPAWNED, .spawned = {.token = w->token, .pid = 7}});
 	assert_int_equal(w->words, 3);
-	assert_int_equal(w->word.word, KEEPER_WHOLE);
-	assert_int_equal(w->word.whole.count, 1);
+	assert_int_equal(w->word.type, KEEPER_LIST_END);
+	assert_int_equal(w->word.list_end.count, 1);
 }
 
 static void who_starts_after_the_lease_is_killed_at_once(void **state)
@@ -207,7 +208,7 @@ static void who_starts_after_the_lease_is_killed_at_once(void **state)
 	step(w, (struct event){.kind = EVENT_SPAWNED, .spawned = {.token = w->token, .pid = 7}});
 	assert_int_equal(w->signal, SIGKILL);
 	step(w, (struct event){.kind = EVENT_EXITED, .exited = {.pid = 7, .status = SIGKILL}});
-	assert_string_equal(w->word.exited.why, "lease");
+	assert_string_equal(w->word.exited.reason, "lease");
 }
 
 static void the_lease_ends_nicely_first_and_then_for_good(void **state)
@@ -224,7 +225,7 @@ static void the_lease_ends_nicely_first_and_then_for_good(void **state)
 	assert_int_equal(w->now_us, end);
 	assert_int_equal(w->signal, SIGKILL);
 	exits(w, 1, SIGKILL);
-	assert_string_equal(w->word.exited.why, "lease");
+	assert_string_equal(w->word.exited.reason, "lease");
 }
 
 static void patience_is_at_most_half_a_lease(void **state)
@@ -287,9 +288,9 @@ static void a_timeout_is_kept_without_any_agent(void **state)
 	assert_int_equal(w->signal, SIGKILL);
 	exits(w, 1, SIGKILL);
 	step(w, (struct event){.kind = EVENT_AGENT, .agent.up = true});
-	hear(w, &(struct keeper_said){.word = KEEPER_LIST});
-	assert_int_equal(w->word.word, KEEPER_WHOLE);
-	assert_int_equal(w->word.whole.count, 1);
+	hear(w, &(struct keeper_message){.type = KEEPER_LIST});
+	assert_int_equal(w->word.type, KEEPER_LIST_END);
+	assert_int_equal(w->word.list_end.count, 1);
 }
 
 /* Many programs do that, and a backup that was cut off is none. */
@@ -303,7 +304,7 @@ static void who_was_told_to_end_and_says_all_is_well_has_not_ended_well(void **s
 	assert_int_equal(w->signal, SIGTERM);
 	exits(w, 1, 0);
 	assert_int_equal(w->word.exited.code, 128 + SIGTERM);
-	assert_string_equal(w->word.exited.why, "timeout");
+	assert_string_equal(w->word.exited.reason, "timeout");
 	ask_kill(w, 2, false);
 	exits(w, 2, 3 << 8);
 	assert_int_equal(w->word.exited.code, 3);
@@ -347,9 +348,9 @@ static void what_can_not_be_executed_ends_with_the_shells_codes(void **state)
 		     (struct event){
 			     .kind = EVENT_SPAWNED,
 			     .spawned = {.token = w->token, .err = list[i].err, .errnum = ENOENT}});
-		assert_int_equal(w->word.word, KEEPER_EXITED);
+		assert_int_equal(w->word.type, KEEPER_EXITED);
 		assert_int_equal(w->word.exited.code, list[i].code);
-		assert_non_null(strstr(w->word.exited.why, "No such file"));
+		assert_non_null(strstr(w->word.exited.reason, "No such file"));
 	}
 }
 
@@ -370,9 +371,9 @@ static void who_could_not_write_has_not_ended_well(void **state)
 	struct world *w = *state;
 
 	start(w, 1, ON_LOST_HOLD, 0);
-	step(w, (struct event){.kind = EVENT_EXITED, .exited = {.pid = 1001, .lost = true}});
+	step(w, (struct event){.kind = EVENT_EXITED, .exited = {.pid = 1001, .output_lost = true}});
 	assert_int_equal(w->word.exited.code, 74);
-	assert_non_null(strstr(w->word.exited.why, "disk is full"));
+	assert_non_null(strstr(w->word.exited.reason, "disk is full"));
 }
 
 static void it_ends_with_its_last_child_and_no_agent(void **state)
@@ -385,7 +386,7 @@ static void it_ends_with_its_last_child_and_no_agent(void **state)
 	exits(w, 1, 0);
 	assert_int_equal(w->exits, 0); /* its end is yet to be taken */
 	step(w, (struct event){.kind = EVENT_AGENT, .agent.up = true});
-	hear(w, &(struct keeper_said){.word = KEEPER_ACK, .attempt = job(1)});
+	hear(w, &(struct keeper_message){.type = KEEPER_ACK, .attempt = job(1)});
 	assert_int_equal(w->exits, 0);
 	step(w, (struct event){.kind = EVENT_AGENT});
 	assert_int_equal(w->exits, 1);
@@ -411,10 +412,10 @@ static void told_to_stop_it_ends_all_and_then_itself(void **state)
 	step(w, (struct event){.kind = EVENT_SIGNAL, .signal = SIGNAL_STOP});
 	assert_int_equal(w->signal, SIGTERM);
 	ask_spawn(w, 2, ON_LOST_HOLD, 0);
-	assert_int_equal(w->word.word, KEEPER_REFUSED);
+	assert_int_equal(w->word.type, KEEPER_REFUSED);
 	exits(w, 1, SIGTERM);
 	assert_int_equal(w->exits, 0);
-	hear(w, &(struct keeper_said){.word = KEEPER_ACK, .attempt = job(1)});
+	hear(w, &(struct keeper_message){.type = KEEPER_ACK, .attempt = job(1)});
 	assert_int_equal(w->exits, 1);
 }
 
@@ -422,21 +423,21 @@ static void beyond_its_bound_it_refuses(void **state)
 {
 	struct world *w = *state;
 
-	for (uint32_t i = 0; i <= KEPT_MAX; i++) {
-		struct keeper_said said = {.word = KEEPER_SPAWN,
-					   .attempt = {.job = {{1}}, .step = i, .number = 1},
-					   .spawn = {.on_lost = ON_LOST_HOLD,
-						     .argv = BYTES("\x91\xa3run"),
-						     .env = BYTES("\x91\xa3"
-								  "A=1"),
-						     .directory = "/d",
-						     .user = "",
-						     .out = "/o",
-						     .err = "/e"}};
+	for (uint32_t i = 0; i <= KEEPER_ATTEMPTS_MAX; i++) {
+		struct keeper_message said = {.type = KEEPER_SPAWN,
+					      .attempt = {.job = {{1}}, .step = i, .number = 1},
+					      .spawn = {.on_lost = ON_LOST_HOLD,
+							.argv = BYTES("\x91\xa3run"),
+							.env = BYTES("\x91\xa3"
+								     "A=1"),
+							.directory = "/d",
+							.user = "",
+							.out_path = "/o",
+							.err_path = "/e"}};
 		hear(w, &said);
 	}
-	assert_int_equal(w->spawns, KEPT_MAX);
-	assert_int_equal(w->word.word, KEEPER_REFUSED);
+	assert_int_equal(w->spawns, KEEPER_ATTEMPTS_MAX);
+	assert_int_equal(w->word.type, KEEPER_REFUSED);
 }
 
 #define WITH_KEEPER(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)

@@ -11,28 +11,28 @@
 
 #define LS BYTES("\x91\xa2ls")
 
-static enum err read(struct bytes packed, struct terms *out, struct bytes *command)
+static enum err read(struct bytes packed, struct exec_options *out, struct bytes *command)
 {
 	struct unpack u;
 
 	unpack_init(&u, packed);
-	terms_get(&u, out, command);
+	exec_options_decode(&u, out, command);
 	return unpack_err(&u) == OK && !unpack_done(&u) ? ERR_MALFORMED : unpack_err(&u);
 }
 
-static void write(const struct terms *t, struct buffer *b)
+static void write(const struct exec_options *t, struct buffer *b)
 {
 	struct pack p;
 
 	buffer_clear(b);
 	pack_init(&p, b);
-	terms_put(&p, t, LS);
+	exec_options_encode(&p, t, LS);
 	assert_int_equal(pack_err(&p), OK);
 }
 
 static void a_term_that_is_not_known_is_refused_and_not_skipped(void **state)
 {
-	struct terms in = {.bounds.processes = 5}, out;
+	struct exec_options in = {.limits.processes = 5}, out;
 	struct bytes command = {0};
 	struct buffer b;
 
@@ -40,10 +40,10 @@ static void a_term_that_is_not_known_is_refused_and_not_skipped(void **state)
 	buffer_init(&b, 4096);
 	write(&in, &b);
 	assert_int_equal(read(buffer_bytes(&b), &out, &command), OK);
-	assert_int_equal(b.at[b.len - 2], 4); /* the tag */
-	b.at[b.len - 2] = 99;
+	assert_int_equal(b.data[b.len - 2], 4); /* the tag */
+	b.data[b.len - 2] = 99;
 	assert_int_equal(read(buffer_bytes(&b), &out, &command), ERR_VERSION);
-	b.at[b.len - 2] = 1; /* again, with another type */
+	b.data[b.len - 2] = 1; /* again, with another type */
 	assert_int_equal(read(buffer_bytes(&b), &out, &command), ERR_MALFORMED);
 	buffer_fini(&b);
 }
@@ -51,7 +51,7 @@ static void a_term_that_is_not_known_is_refused_and_not_skipped(void **state)
 static void terms_without_a_command_and_a_command_without_terms_are_refused(void **state)
 {
 	struct bytes command = {0};
-	struct terms out;
+	struct exec_options out;
 
 	(void)state;
 	assert_int_equal(read(BYTES("\x92\x04\x05"), &out, &command), ERR_MALFORMED);
@@ -67,27 +67,29 @@ static void a_secret_has_a_name_that_a_variable_can_have_and_no_other_has_it(voi
 	struct unpack u;
 
 	(void)state;
-	assert_true(secret_is_named("DB_2"));
-	assert_false(secret_is_named("2DB"));
-	assert_false(secret_is_named("A=B"));
-	assert_false(secret_is_named("A/B"));
-	assert_false(secret_is_named(""));
+	assert_true(secret_name_is_valid("DB_2"));
+	assert_false(secret_name_is_valid("2DB"));
+	assert_false(secret_name_is_valid("A=B"));
+	assert_false(secret_name_is_valid("A/B"));
+	assert_false(secret_name_is_valid(""));
 	unpack_init(&u, BYTES("\x92\xa1=\xc4\x01x"));
-	assert_int_equal(secrets_get(&u).len, 0);
+	assert_int_equal(secrets_decode(&u).len, 0);
 	assert_int_equal(unpack_err(&u), ERR_MALFORMED);
 	unpack_init(&u, BYTES("\x94\xa1"
 			      "A\xc4\x01x\xa1"
 			      "A\xc4\x01y"));
-	assert_int_equal(secrets_get(&u).len, 0);
+	assert_int_equal(secrets_decode(&u).len, 0);
 	assert_int_equal(unpack_err(&u), ERR_MALFORMED);
 }
 
 static void all_terms_come_over(void **state)
 {
-	struct terms in = {.bounds = {.memory = 1u << 30, .cpu_percent = 150, .processes = 64},
-			   .secrets = BYTES("\x92\xa1"
-					    "A\xc4\x01x")},
-		     out;
+	struct exec_options in = {.limits = {.memory = 1u << 30,
+					     .cpu_percent = 150,
+					     .processes = 64},
+				  .secrets = BYTES("\x92\xa1"
+						   "A\xc4\x01x")},
+			    out;
 	struct secret secret[SECRETS_MAX];
 	struct bytes command = {0};
 	struct buffer b;
@@ -96,32 +98,34 @@ static void all_terms_come_over(void **state)
 	buffer_init(&b, 4096);
 	write(&in, &b);
 	for (size_t len = 0; len < b.len; len++)
-		assert_int_not_equal(read(bytes_of(b.at, len), &out, &command), OK);
+		assert_int_not_equal(read(bytes_of(b.data, len), &out, &command), OK);
 	assert_int_equal(read(buffer_bytes(&b), &out, &command), OK);
-	assert_true(bytes_same(command, LS));
-	assert_int_equal(out.bounds.memory, 1u << 30);
-	assert_int_equal(out.bounds.cpu_percent, 150);
-	assert_int_equal(out.bounds.processes, 64);
-	assert_int_equal(secrets_read(out.secrets, secret), 1);
+	assert_true(bytes_equal(command, LS));
+	assert_int_equal(out.limits.memory, 1u << 30);
+	assert_int_equal(out.limits.cpu_percent, 150);
+	assert_int_equal(out.limits.processes, 64);
+	assert_int_equal(secrets_list(out.secrets, secret), 1);
 	assert_string_equal(secret[0].name, "A");
-	assert_true(bytes_same(secret[0].value, BYTES("x")));
-	assert_string_equal(bounds_text(&out.bounds).s, "memory=1GiB cpu=1.50 processes=64");
+	assert_true(bytes_equal(secret[0].value, BYTES("x")));
+	assert_string_equal(resource_limits_text(&out.limits).s,
+			    "memory=1GiB cpu=1.50 processes=64");
 	buffer_fini(&b);
 }
 
 static void who_can_not_hold_a_term_refuses_and_says_which(void **state)
 {
-	const struct terms cpu = {.bounds.cpu_percent = 50}, none = {0},
-			   secret = {.withheld = true};
+	const struct exec_options cpu = {.limits.cpu_percent = 50}, none = {0},
+				  secret = {.secrets_omitted = true};
 
 	(void)state;
-	assert_string_equal(terms_refusal(&cpu, 0),
+	assert_string_equal(exec_options_reject_reason(&cpu, 0),
 			    "its program is older than the job's limits and secrets");
-	assert_string_equal(terms_refusal(&cpu, HOLDS_MEMORY | HOLDS_SECRETS),
+	assert_string_equal(exec_options_reject_reason(&cpu, EXEC_CAP_MEMORY | EXEC_CAP_SECRETS),
 			    "it can not limit a job's cpu: no cgroup there is ours");
-	assert_string_equal(terms_refusal(&secret, HOLDS_MEMORY), "it can not hand over secrets");
-	assert_null(terms_refusal(&cpu, HOLDS_CPU));
-	assert_null(terms_refusal(&none, 0));
+	assert_string_equal(exec_options_reject_reason(&secret, EXEC_CAP_MEMORY),
+			    "it can not hand over secrets");
+	assert_null(exec_options_reject_reason(&cpu, EXEC_CAP_CPU));
+	assert_null(exec_options_reject_reason(&none, 0));
 }
 
 int main(void)

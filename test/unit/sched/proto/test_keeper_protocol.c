@@ -24,36 +24,36 @@ static struct bytes texts(struct buffer *b, uint32_t count, const char *const *l
 	return buffer_bytes(b);
 }
 
-static struct keeper_said a_spawn(struct buffer *argv, struct buffer *env)
+static struct keeper_message a_spawn(struct buffer *argv, struct buffer *env)
 {
 	static const char *const words[] = {"echo", "two words"};
 
-	return (struct keeper_said){.word = KEEPER_SPAWN,
-				    .attempt = first,
-				    .spawn = {.on_lost = ON_LOST_FAIL,
-					      .kill_after_ms = 10,
-					      .timeout_ms = 20,
-					      .max_output = 30,
-					      .argv = texts(argv, 2, words),
-					      .env = texts(env, 0, NULL),
-					      .directory = "/d",
-					      .user = "",
-					      .out = "/o",
-					      .err = "/e",
-					      .fresh = true,
-					      .goes_on = true}};
+	return (struct keeper_message){.type = KEEPER_SPAWN,
+				       .attempt = first,
+				       .spawn = {.on_lost = ON_LOST_FAIL,
+						 .kill_after_ms = 10,
+						 .timeout_ms = 20,
+						 .max_output = 30,
+						 .argv = texts(argv, 2, words),
+						 .env = texts(env, 0, NULL),
+						 .directory = "/d",
+						 .user = "",
+						 .out_path = "/o",
+						 .err_path = "/e",
+						 .create_workdir = true,
+						 .require_workdir = true}};
 }
 
 static void a_spawn_without_a_command_is_refused(void **state)
 {
 	struct buffer argv, env, out;
-	struct keeper_said said = a_spawn(&argv, &env), got;
+	struct keeper_message said = a_spawn(&argv, &env), got;
 
 	(void)state;
 	buffer_init(&out, 4096);
 	said.spawn.argv = said.spawn.env;
-	assert_int_equal(keeper_put(&said, &out), OK);
-	assert_int_not_equal(keeper_get(buffer_bytes(&out), &got), OK);
+	assert_int_equal(keeper_message_encode(&said, &out), OK);
+	assert_int_not_equal(keeper_message_decode(buffer_bytes(&out), &got), OK);
 	buffer_fini(&out);
 	buffer_fini(&argv);
 	buffer_fini(&env);
@@ -62,13 +62,13 @@ static void a_spawn_without_a_command_is_refused(void **state)
 static void a_path_that_is_not_absolute_is_refused(void **state)
 {
 	struct buffer argv, env, out;
-	struct keeper_said said = a_spawn(&argv, &env), got;
+	struct keeper_message said = a_spawn(&argv, &env), got;
 
 	(void)state;
 	buffer_init(&out, 4096);
-	said.spawn.out = "o";
-	assert_int_equal(keeper_put(&said, &out), OK);
-	assert_int_equal(keeper_get(buffer_bytes(&out), &got), ERR_MALFORMED);
+	said.spawn.out_path = "o";
+	assert_int_equal(keeper_message_encode(&said, &out), OK);
+	assert_int_equal(keeper_message_decode(buffer_bytes(&out), &got), ERR_MALFORMED);
 	buffer_fini(&out);
 	buffer_fini(&argv);
 	buffer_fini(&env);
@@ -76,36 +76,36 @@ static void a_path_that_is_not_absolute_is_refused(void **state)
 
 static void an_unknown_word_is_a_newer_version(void **state)
 {
-	struct keeper_said got;
+	struct keeper_message got;
 
 	(void)state;
-	assert_int_equal(keeper_get(BYTES("\x91\x63"), &got), ERR_VERSION);
+	assert_int_equal(keeper_message_decode(BYTES("\x91\x63"), &got), ERR_VERSION);
 }
 
 static void an_attempt_number_of_zero_is_refused(void **state)
 {
 	struct buffer out;
-	struct keeper_said said = {.word = KEEPER_ACK, .attempt = first}, got;
+	struct keeper_message said = {.type = KEEPER_ACK, .attempt = first}, got;
 
 	(void)state;
 	buffer_init(&out, 4096);
 	said.attempt.number = 0;
-	assert_int_equal(keeper_put(&said, &out), OK);
-	assert_int_equal(keeper_get(buffer_bytes(&out), &got), ERR_MALFORMED);
+	assert_int_equal(keeper_message_encode(&said, &out), OK);
+	assert_int_equal(keeper_message_decode(buffer_bytes(&out), &got), ERR_MALFORMED);
 	buffer_fini(&out);
 }
 
 static void every_prefix_of_a_word_is_refused(void **state)
 {
 	struct buffer argv, env, out;
-	struct keeper_said said = a_spawn(&argv, &env), got;
+	struct keeper_message said = a_spawn(&argv, &env), got;
 
 	(void)state;
 	buffer_init(&out, 4096);
-	assert_int_equal(keeper_put(&said, &out), OK);
+	assert_int_equal(keeper_message_encode(&said, &out), OK);
 	for (size_t len = 0; len < out.len; len++)
-		assert_int_not_equal(keeper_get(bytes_of(out.at, len), &got), OK);
-	assert_int_equal(keeper_get(buffer_bytes(&out), &got), OK);
+		assert_int_not_equal(keeper_message_decode(bytes_of(out.data, len), &got), OK);
+	assert_int_equal(keeper_message_decode(buffer_bytes(&out), &got), OK);
 	buffer_fini(&out);
 	buffer_fini(&argv);
 	buffer_fini(&env);
@@ -114,23 +114,23 @@ static void every_prefix_of_a_word_is_refused(void **state)
 static void a_spawn_comes_back_as_it_was(void **state)
 {
 	struct buffer argv, env, out;
-	struct keeper_said said = a_spawn(&argv, &env), got;
+	struct keeper_message said = a_spawn(&argv, &env), got;
 
 	(void)state;
 	buffer_init(&out, 4096);
-	assert_int_equal(keeper_put(&said, &out), OK);
-	assert_int_equal(keeper_get(buffer_bytes(&out), &got), OK);
-	assert_int_equal(got.word, KEEPER_SPAWN);
-	assert_true(attempt_same(got.attempt, first));
+	assert_int_equal(keeper_message_encode(&said, &out), OK);
+	assert_int_equal(keeper_message_decode(buffer_bytes(&out), &got), OK);
+	assert_int_equal(got.type, KEEPER_SPAWN);
+	assert_true(attempt_equal(got.attempt, first));
 	assert_int_equal(got.spawn.on_lost, ON_LOST_FAIL);
 	assert_int_equal(got.spawn.timeout_ms, 20);
 	assert_int_equal(got.spawn.max_output, 30);
-	assert_true(bytes_same(got.spawn.argv, said.spawn.argv));
-	assert_true(bytes_same(got.spawn.env, said.spawn.env));
+	assert_true(bytes_equal(got.spawn.argv, said.spawn.argv));
+	assert_true(bytes_equal(got.spawn.env, said.spawn.env));
 	assert_string_equal(got.spawn.directory, "/d");
-	assert_string_equal(got.spawn.err, "/e");
-	assert_true(got.spawn.fresh);
-	assert_true(got.spawn.goes_on);
+	assert_string_equal(got.spawn.err_path, "/e");
+	assert_true(got.spawn.create_workdir);
+	assert_true(got.spawn.require_workdir);
 	buffer_fini(&out);
 	buffer_fini(&argv);
 	buffer_fini(&env);
@@ -139,21 +139,21 @@ static void a_spawn_comes_back_as_it_was(void **state)
 static void the_first_version_finds_no_words_where_there_are_terms(void **state)
 {
 	struct buffer argv, env, out;
-	struct keeper_said said = a_spawn(&argv, &env), got;
+	struct keeper_message said = a_spawn(&argv, &env), got;
 	struct unpack u;
 
 	(void)state;
-	said.spawn.terms.bounds.processes = 7;
+	said.spawn.options.limits.processes = 7;
 	buffer_init(&out, 4096);
-	assert_int_equal(keeper_put(&said, &out), OK);
+	assert_int_equal(keeper_message_encode(&said, &out), OK);
 	for (size_t len = 0; len < out.len; len++)
-		assert_int_not_equal(keeper_get(bytes_of(out.at, len), &got), OK);
-	assert_int_equal(keeper_get(buffer_bytes(&out), &got), OK);
-	assert_int_equal(got.spawn.terms.bounds.processes, 7);
-	assert_true(bytes_same(got.spawn.argv, said.spawn.argv));
+		assert_int_not_equal(keeper_message_decode(bytes_of(out.data, len), &got), OK);
+	assert_int_equal(keeper_message_decode(buffer_bytes(&out), &got), OK);
+	assert_int_equal(got.spawn.options.limits.processes, 7);
+	assert_true(bytes_equal(got.spawn.argv, said.spawn.argv));
 	unpack_init(&u, buffer_bytes(&out));
 	unpack_array(&u, 15);
-	unpack_rest(&u, 8); /* the word, attempt, four numbers */
+	unpack_skip(&u, 8); /* the word, attempt, four numbers */
 	assert_int_equal(unpack_array(&u, 0), 0);
 	assert_int_equal(unpack_err(&u), OK);
 	buffer_fini(&out);
@@ -163,40 +163,40 @@ static void the_first_version_finds_no_words_where_there_are_terms(void **state)
 
 static void an_end_comes_back_as_it_was(void **state)
 {
-	struct keeper_said got, said = {.word = KEEPER_EXITED,
-					.attempt = first,
-					.exited = {.code = 143,
-						   .signal = 15,
-						   .began_wall_us = 1,
-						   .ended_wall_us = 2,
-						   .out_size = 3,
-						   .err_size = 4,
-						   .why = "timeout",
-						   .clean = true}};
+	struct keeper_message got, said = {.type = KEEPER_EXITED,
+					   .attempt = first,
+					   .exited = {.code = 143,
+						      .signal = 15,
+						      .started_wall_us = 1,
+						      .ended_wall_us = 2,
+						      .out_size = 3,
+						      .err_size = 4,
+						      .reason = "timeout",
+						      .clean = true}};
 	struct buffer out;
 
 	(void)state;
 	buffer_init(&out, 4096);
-	assert_int_equal(keeper_put(&said, &out), OK);
-	assert_int_equal(keeper_get(buffer_bytes(&out), &got), OK);
+	assert_int_equal(keeper_message_encode(&said, &out), OK);
+	assert_int_equal(keeper_message_decode(buffer_bytes(&out), &got), OK);
 	assert_int_equal(got.exited.code, 143);
 	assert_int_equal(got.exited.signal, 15);
 	assert_int_equal(got.exited.err_size, 4);
-	assert_string_equal(got.exited.why, "timeout");
+	assert_string_equal(got.exited.reason, "timeout");
 	assert_true(got.exited.clean);
 	buffer_fini(&out);
 }
 
 static void a_keeper_of_an_older_program_left_something_of_every_end(void **state)
 {
-	struct keeper_said got = {.exited.clean = true};
+	struct keeper_message got = {.exited.clean = true};
 
 	(void)state;
 	/* [EXITED, job, 0, 1, code 7, signal 0, began, ended, sizes, why] */
-	assert_int_equal(keeper_get(BYTES("\x9b\x0e\xc4\x10"
-					  "0123456789abcdef"
-					  "\x00\x01\x07\x00\x01\x02\x00\x00\xa0"),
-				    &got),
+	assert_int_equal(keeper_message_decode(BYTES("\x9b\x0e\xc4\x10"
+						     "0123456789abcdef"
+						     "\x00\x01\x07\x00\x01\x02\x00\x00\xa0"),
+					       &got),
 			 OK);
 	assert_int_equal(got.exited.code, 7);
 	assert_false(got.exited.clean);
@@ -204,12 +204,12 @@ static void a_keeper_of_an_older_program_left_something_of_every_end(void **stat
 
 static void what_a_newer_keeper_adds_is_skipped(void **state)
 {
-	struct keeper_said got;
+	struct keeper_message got;
 
 	(void)state;
 	/* [LEASE, 5, 6, "x"] */
-	assert_int_equal(keeper_get(BYTES("\x94\x02\x05\x06\xa1x"), &got), OK);
-	assert_int_equal(got.lease.ends_us, 5);
+	assert_int_equal(keeper_message_decode(BYTES("\x94\x02\x05\x06\xa1x"), &got), OK);
+	assert_int_equal(got.lease.expires_us, 5);
 	assert_int_equal(got.lease.lease_ms, 6);
 }
 
@@ -219,8 +219,8 @@ static void a_frame_too_long_or_empty_is_refused_before_its_body_comes(void **st
 	size_t used;
 
 	(void)state;
-	assert_int_equal(keeper_unframe(BYTES("\0\0\0\0"), &body, &used), ERR_MALFORMED);
-	assert_int_equal(keeper_unframe(BYTES("\xff\xff\xff\xff"), &body, &used), ERR_TOO_BIG);
+	assert_int_equal(keeper_frame_decode(BYTES("\0\0\0\0"), &body, &used), ERR_MALFORMED);
+	assert_int_equal(keeper_frame_decode(BYTES("\xff\xff\xff\xff"), &body, &used), ERR_TOO_BIG);
 }
 
 static void a_frame_is_short_until_its_last_byte(void **state)
@@ -231,11 +231,12 @@ static void a_frame_is_short_until_its_last_byte(void **state)
 
 	(void)state;
 	buffer_init(&out, 64);
-	assert_int_equal(keeper_frame(BYTES("word"), &out), OK);
+	assert_int_equal(keeper_frame_encode(BYTES("word"), &out), OK);
 	for (size_t len = 0; len < out.len; len++)
-		assert_int_equal(keeper_unframe(bytes_of(out.at, len), &body, &used), ERR_SHORT);
-	assert_int_equal(keeper_unframe(buffer_bytes(&out), &body, &used), OK);
-	assert_true(bytes_same(body, BYTES("word")));
+		assert_int_equal(keeper_frame_decode(bytes_of(out.data, len), &body, &used),
+				 ERR_TRUNCATED);
+	assert_int_equal(keeper_frame_decode(buffer_bytes(&out), &body, &used), OK);
+	assert_true(bytes_equal(body, BYTES("word")));
 	assert_int_equal(used, 8);
 	buffer_fini(&out);
 }

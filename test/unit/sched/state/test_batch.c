@@ -16,8 +16,8 @@ static void fill(struct buffer *out)
 	batch_init(&b);
 	assert_int_equal(batch_put(&b, BYTES("a"), BYTES("one")), OK);
 	assert_int_equal(batch_put(&b, BYTES("b"), BYTES("")), OK);
-	assert_int_equal(batch_drop(&b, BYTES("c")), OK);
-	assert_int_equal(batch_pack(&b, 77, out), OK);
+	assert_int_equal(batch_delete(&b, BYTES("c")), OK);
+	assert_int_equal(batch_encode(&b, 77, out), OK);
 	batch_fini(&b);
 }
 
@@ -30,7 +30,7 @@ static void a_batch_cut_anywhere_is_refused_whole(void **state)
 	buffer_init(&packed, BATCH_MAX);
 	fill(&packed);
 	for (size_t len = 0; len < packed.len; len++) {
-		assert_int_not_equal(batch_apply(bytes_of(packed.at, len), kv), OK);
+		assert_int_not_equal(batch_apply(bytes_of(packed.data, len), kv), OK);
 		assert_int_equal(kv_count(kv), 0);
 	}
 	buffer_fini(&packed);
@@ -76,7 +76,7 @@ static void what_does_not_fit_leaves_the_batch_as_it_was(void **state)
 	assert_int_equal(batch_put(&b, BYTES("a"), BYTES("1")), OK);
 	assert_int_equal(batch_put(&b, BYTES("b"), bytes_of(big, sizeof(big))), ERR_FULL);
 	assert_int_equal(b.count, 1);
-	assert_int_equal(batch_pack(&b, 0, &packed), OK);
+	assert_int_equal(batch_encode(&b, 0, &packed), OK);
 	batch_fini(&b);
 	buffer_fini(&packed);
 }
@@ -92,22 +92,22 @@ static void what_was_put_is_read_back_and_applied_in_order(void **state)
 	(void)state;
 	buffer_init(&packed, BATCH_MAX);
 	fill(&packed);
-	assert_int_equal(batch_open(buffer_bytes(&packed), &r), OK);
-	assert_int_equal(r.stamp_us, 77);
+	assert_int_equal(batch_reader_init(buffer_bytes(&packed), &r), OK);
+	assert_int_equal(r.timestamp_us, 77);
 	assert_int_equal(r.count, 3);
-	assert_int_equal(batch_next(&r, &key, &value, &drop), OK);
-	assert_true(bytes_same(key, BYTES("a")) && bytes_same(value, BYTES("one")) && !drop);
-	assert_int_equal(batch_next(&r, &key, &value, &drop), OK);
-	assert_true(bytes_same(key, BYTES("b")) && value.len == 0 && !drop);
-	assert_int_equal(batch_next(&r, &key, &value, &drop), OK);
-	assert_true(bytes_same(key, BYTES("c")) && drop);
-	assert_int_equal(batch_next(&r, &key, &value, &drop), ERR_NOT_FOUND);
+	assert_int_equal(batch_reader_next(&r, &key, &value, &drop), OK);
+	assert_true(bytes_equal(key, BYTES("a")) && bytes_equal(value, BYTES("one")) && !drop);
+	assert_int_equal(batch_reader_next(&r, &key, &value, &drop), OK);
+	assert_true(bytes_equal(key, BYTES("b")) && value.len == 0 && !drop);
+	assert_int_equal(batch_reader_next(&r, &key, &value, &drop), OK);
+	assert_true(bytes_equal(key, BYTES("c")) && drop);
+	assert_int_equal(batch_reader_next(&r, &key, &value, &drop), ERR_NOT_FOUND);
 
 	assert_int_equal(kv_put(kv, BYTES("c"), BYTES("gone")), OK);
 	assert_int_equal(batch_apply(buffer_bytes(&packed), kv), OK);
 	assert_int_equal(kv_count(kv), 2);
 	assert_int_equal(kv_get(kv, BYTES("a"), &value), OK);
-	assert_true(bytes_same(value, BYTES("one")));
+	assert_true(bytes_equal(value, BYTES("one")));
 	buffer_fini(&packed);
 	kv_close(kv);
 }

@@ -29,10 +29,10 @@ static void what_would_pass_the_limit_is_refused_and_changes_nothing(void **stat
 	assert_int_equal(kv_put(kv, BYTES("k"), BYTES("")), ERR_FULL);
 	assert_int_equal(kv_put(kv, BYTES("key"), BYTES("12345678")), ERR_FULL);
 	assert_int_equal(kv_get(kv, BYTES("key"), &value), OK);
-	assert_true(bytes_same(value, BYTES("1234567")));
+	assert_true(bytes_equal(value, BYTES("1234567")));
 	assert_int_equal(kv_size(kv), 10);
-	assert_true(kv_has_room(kv, 0));
-	assert_false(kv_has_room(kv, 1));
+	assert_true(kv_has_space(kv, 0));
+	assert_false(kv_has_space(kv, 1));
 	kv_close(kv);
 }
 
@@ -44,7 +44,7 @@ static void an_absent_key_is_not_found_and_its_drop_is_nothing(void **state)
 	(void)state;
 	assert_int_equal(kv_get(kv, BYTES("a"), &value), ERR_NOT_FOUND);
 	assert_int_equal(kv_next(kv, BYTES(""), &key, &value), ERR_NOT_FOUND);
-	kv_drop(kv, BYTES("a"));
+	kv_delete(kv, BYTES("a"));
 	assert_int_equal(kv_count(kv), 0);
 	kv_close(kv);
 }
@@ -79,20 +79,20 @@ static void it_holds_what_a_plain_table_holds_in_order(void **state)
 		struct bytes key = number(n, text), value;
 
 		if (rng_below(&rng, 3) == 0 || (step > 12000 && step < 12400)) {
-			kv_drop(kv, key);
+			kv_delete(kv, key);
 			table[n] = 0;
 		} else {
 			assert_int_equal(kv_put(kv, key, value_of(step)), OK);
 			table[n] = step;
 		}
 		if (step == 10000) {
-			frozen = kv_freeze(kv);
+			frozen = kv_snapshot(kv);
 			memcpy(then, table, sizeof(then));
 		}
 		n = (uint32_t)rng_below(&rng, KEYS);
 		assert_int_equal(kv_get(kv, number(n, text), &value),
 				 table[n] == 0 ? ERR_NOT_FOUND : OK);
-		assert_true(table[n] == 0 || bytes_same(value, value_of(table[n])));
+		assert_true(table[n] == 0 || bytes_equal(value, value_of(table[n])));
 	}
 
 	for (int pass = 0; pass < 2; pass++) {
@@ -107,8 +107,8 @@ static void it_holds_what_a_plain_table_holds_in_order(void **state)
 			if (want[n] == 0)
 				continue;
 			assert_int_equal(kv_next(map, key, &key, &value), OK);
-			assert_true(bytes_same(key, number(n, text)));
-			assert_true(bytes_same(value, value_of(want[n])));
+			assert_true(bytes_equal(key, number(n, text)));
+			assert_true(bytes_equal(value, value_of(want[n])));
 			size += key.len + value.len;
 			seen++;
 		}
@@ -138,7 +138,7 @@ static void keys_that_begin_alike_or_end_in_zeros_stand_in_order(void **state)
 	enum { COUNT = sizeof(keys) / sizeof(keys[0]) };
 	struct kv *kv = kv_open(1 << 20);
 	struct bytes key = BYTES(""), value;
-	static const uint8_t large[ROWS_MAX];
+	static const uint8_t large[KV_PAGE_MAX];
 
 	(void)state;
 	/* Small values stand in one piece of the map, large ones in one each. */
@@ -149,7 +149,7 @@ static void keys_that_begin_alike_or_end_in_zeros_stand_in_order(void **state)
 		key = BYTES("");
 		for (size_t i = 0; i < COUNT; i++) {
 			assert_int_equal(kv_next(kv, key, &key, &value), OK);
-			assert_true(bytes_same(key, keys[i]));
+			assert_true(bytes_equal(key, keys[i]));
 			assert_int_equal(value.len, len);
 		}
 		assert_int_equal(kv_next(kv, key, &key, &value), ERR_NOT_FOUND);
@@ -169,7 +169,7 @@ static void a_key_borrowed_from_the_map_can_drop_itself(void **state)
 		assert_int_equal(kv_put(kv, number(n, text), BYTES("v")), OK);
 	}
 	while (kv_next(kv, BYTES(""), &key, &value) == OK)
-		kv_drop(kv, key);
+		kv_delete(kv, key);
 	assert_int_equal(kv_count(kv), 0);
 	assert_int_equal(kv_size(kv), 0);
 	kv_close(kv);
@@ -195,15 +195,15 @@ static void a_frozen_version_can_be_let_go_of_in_pieces(void **state)
 		assert_int_equal(kv_put(kv, number(n * 7 % 2000, text), value_of(n * 7 % 2000)),
 				 OK);
 	size = kv_size(kv);
-	withers = kv_freeze(kv);
-	shifts = kv_freeze(kv);
+	withers = kv_snapshot(kv);
+	shifts = kv_snapshot(kv);
 	for (uint32_t n = 0; n < 2000; n++) {
 		assert_int_equal(kv_put(kv, number(n, text), value_of(n + 1)), OK);
-		if (withers != NULL && kv_wither(withers, 3))
+		if (withers != NULL && kv_close_incremental(withers, 3))
 			withers = NULL;
-		(void)kv_shift(shifts, count_row, &bytes);
+		(void)kv_pop_page(shifts, count_row, &bytes);
 	}
-	while (kv_shift(shifts, count_row, &bytes))
+	while (kv_pop_page(shifts, count_row, &bytes))
 		;
 	assert_null(withers);
 	assert_int_equal(bytes, size);
@@ -211,7 +211,7 @@ static void a_frozen_version_can_be_let_go_of_in_pieces(void **state)
 	assert_int_equal(kv_size(shifts), 0);
 	for (uint32_t n = 0; n < 2000; n++) {
 		assert_int_equal(kv_get(kv, number(n, text), &value), OK);
-		assert_true(bytes_same(value, value_of(n + 1)));
+		assert_true(bytes_equal(value, value_of(n + 1)));
 	}
 	kv_close(shifts);
 	kv_close(kv);

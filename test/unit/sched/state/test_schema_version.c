@@ -14,7 +14,7 @@ static struct world *world_of(uint32_t first, uint32_t second)
 	for (uint8_t i = 0; i < DIRECTORS; i++) {
 		struct director_config config = {.self = world_id((uint8_t)(0xd0 + i)),
 						 .lease_ms = LEASE_MS,
-						 .level = level[i]};
+						 .schema_version = level[i]};
 
 		director_close(w->director[i]);
 		w->director[i] = director_open(&config, w->kv);
@@ -27,13 +27,13 @@ static struct world *world_of(uint32_t first, uint32_t second)
 /* What the store says of who is there. */
 static void announce(struct world *w, uint32_t level)
 {
-	struct tell t = {.kind = TELL_LEAD,
-			 .lead = {.epoch = {1, w->term},
-				  .who = world_id((uint8_t)(0xd0 + w->leader)),
-				  .self = true,
-				  .serving = true,
-				  .store = world_id(0x55),
-				  .level = level}};
+	struct notification t = {.kind = NOTIFY_LEADER,
+				 .leader = {.epoch = {1, w->term},
+					    .node_id = world_id((uint8_t)(0xd0 + w->leader)),
+					    .is_self = true,
+					    .serving = true,
+					    .store = world_id(0x55),
+					    .schema_version = level}};
 
 	world_tell(w, w->leader, &t);
 	world_pump(w);
@@ -48,18 +48,20 @@ static void put_raised(uint32_t level, struct buffer *out)
 	batch_init(&b);
 	buffer_init(&row, 16);
 	buffer_init(out, 256);
-	assert_int_equal(level_put(level, &row), OK);
-	assert_int_equal(batch_put(&b, level_key(), buffer_bytes(&row)), OK);
-	assert_int_equal(batch_pack(&b, WALL, out), OK);
+	assert_int_equal(schema_version_encode(level, &row), OK);
+	assert_int_equal(batch_put(&b, schema_version_key(), buffer_bytes(&row)), OK);
+	assert_int_equal(batch_encode(&b, WALL, out), OK);
 	buffer_fini(&row);
 	batch_fini(&b);
 }
 
 /* What it says in this step: its error line, and whether it ends, with which code. */
-static bool ends(struct world *w, const struct tell *t, char line[200], int *code)
+static bool ends(struct world *w, const struct notification *t, char line[200], int *code)
 {
-	struct event e = {
-		.kind = EVENT_TELL, .now_us = w->now_us, .wall_us = w->wall_us, .tell = *t};
+	struct event e = {.kind = EVENT_NOTIFICATION,
+			  .now_us = w->now_us,
+			  .wall_us = w->wall_us,
+			  .notification = *t};
 	bool over = false;
 
 	line[0] = '\0';
@@ -71,7 +73,7 @@ static bool ends(struct world *w, const struct tell *t, char line[200], int *cod
 			snprintf(line, 200, "%s", f->log.text);
 		if (f->kind == EFFECT_EXIT) {
 			over = true;
-			*code = f->code;
+			*code = f->exit_code;
 		}
 	}
 	outbox_clear(w->outbox);
@@ -83,11 +85,11 @@ static void a_state_newer_than_the_program_is_refused_with_a_sentence(void **sta
 	char why[200] = "";
 
 	(void)state;
-	assert_int_equal(level_fits(2, 1, why), ERR_VERSION);
+	assert_int_equal(schema_version_check(2, 1, why), ERR_VERSION);
 	assert_string_equal(why, too_new);
-	assert_int_equal(level_fits(UINT32_MAX, 1, why), ERR_VERSION);
-	assert_int_equal(level_fits(2, 2, why), OK);
-	assert_int_equal(level_fits(1, 2, why), OK);
+	assert_int_equal(schema_version_check(UINT32_MAX, 1, why), ERR_VERSION);
+	assert_int_equal(schema_version_check(2, 2, why), OK);
+	assert_int_equal(schema_version_check(1, 2, why), OK);
 }
 
 static void a_row_that_can_not_be_read_is_newer_than_all(void **state)
@@ -96,11 +98,11 @@ static void a_row_that_can_not_be_read_is_newer_than_all(void **state)
 			     rest[] = {0x91, 0x01, 0x02}, later[] = {0x92, 0x02, 0xa1, 'x'};
 
 	(void)state;
-	assert_int_equal(level_get((struct bytes){0}), UINT32_MAX);
-	assert_int_equal(level_get(bytes_of(zero, sizeof(zero))), UINT32_MAX);
-	assert_int_equal(level_get(bytes_of(text, sizeof(text))), UINT32_MAX);
-	assert_int_equal(level_get(bytes_of(rest, sizeof(rest))), UINT32_MAX);
-	assert_int_equal(level_get(bytes_of(later, sizeof(later))),
+	assert_int_equal(schema_version_decode((struct bytes){0}), UINT32_MAX);
+	assert_int_equal(schema_version_decode(bytes_of(zero, sizeof(zero))), UINT32_MAX);
+	assert_int_equal(schema_version_decode(bytes_of(text, sizeof(text))), UINT32_MAX);
+	assert_int_equal(schema_version_decode(bytes_of(rest, sizeof(rest))), UINT32_MAX);
+	assert_int_equal(schema_version_decode(bytes_of(later, sizeof(later))),
 			 2); /* fields of later versions */
 }
 
@@ -111,12 +113,12 @@ static void without_a_row_it_is_the_first(void **state)
 
 	(void)state;
 	buffer_init(&row, 16);
-	assert_int_equal(level_of(map), LEVEL_FIRST);
-	assert_int_equal(level_put(7, &row), OK);
-	assert_int_equal(kv_put(map, level_key(), buffer_bytes(&row)), OK);
-	assert_int_equal(level_of(map), 7);
+	assert_int_equal(schema_version_read(map), SCHEMA_INITIAL);
+	assert_int_equal(schema_version_encode(7, &row), OK);
+	assert_int_equal(kv_put(map, schema_version_key(), buffer_bytes(&row)), OK);
+	assert_int_equal(schema_version_read(map), 7);
 	assert_int_equal(row.len, 2);
-	assert_memory_equal(row.at, "\x91\x07", 2);
+	assert_memory_equal(row.data, "\x91\x07", 2);
 	buffer_fini(&row);
 	kv_close(map);
 }
@@ -129,14 +131,14 @@ static void it_is_not_raised_before_everyone_has_announced_it(void **state)
 	announce(w, 0);
 	announce(w, 1);
 	assert_int_equal(w->commits, 0);
-	assert_int_equal(level_of(w->kv), 1);
+	assert_int_equal(schema_version_read(w->kv), 1);
 	announce(w, 2);
 	assert_int_equal(w->commits, 1);
-	assert_int_equal(level_of(w->kv), 2);
+	assert_int_equal(schema_version_read(w->kv), 2);
 	announce(w, 1); /* an older one came: the level stays, and that one stops */
 	announce(w, 2);
 	assert_int_equal(w->commits, 1);
-	assert_int_equal(level_of(w->kv), 2);
+	assert_int_equal(schema_version_read(w->kv), 2);
 	world_close(w);
 }
 
@@ -146,10 +148,10 @@ static void nobody_raises_it_above_what_he_knows_himself(void **state)
 
 	(void)state;
 	announce(w, 3);
-	assert_int_equal(level_of(w->kv), 2);
+	assert_int_equal(schema_version_read(w->kv), 2);
 	world_lead(w, 1);
 	announce(w, 3);
-	assert_int_equal(level_of(w->kv), 3);
+	assert_int_equal(schema_version_read(w->kv), 3);
 	world_close(w);
 }
 
@@ -160,17 +162,17 @@ static void a_raise_of_unknown_outcome_is_tried_again(void **state)
 	(void)state;
 	w->store = STORE_FORGETS;
 	announce(w, 2);
-	assert_int_equal(level_of(w->kv), 1);
+	assert_int_equal(schema_version_read(w->kv), 1);
 	w->store = STORE_GOOD;
 	world_pass(w, 10 * SECOND);
-	assert_int_equal(level_of(w->kv), 2);
+	assert_int_equal(schema_version_read(w->kv), 2);
 	world_close(w);
 }
 
 static void a_standby_that_meets_a_raised_level_stops_before_it_acts(void **state)
 {
 	struct world *w = world_of(2, 1);
-	struct tell t = {.kind = TELL_APPLIED, .batch = {.epoch = {1, 2}, .position = 1}};
+	struct notification t = {.kind = NOTIFY_APPLIED, .batch = {.epoch = {1, 2}, .position = 1}};
 	char line[200];
 	struct buffer b;
 	int code = 0;
@@ -188,7 +190,7 @@ static void a_standby_that_meets_a_raised_level_stops_before_it_acts(void **stat
 	assert_int_equal(code, EXIT_CONFIG);
 	assert_false(ends(w, &t, line, &code)); /* once; and it hears nothing more */
 	world_lead(w, 1);
-	assert_false(director_figures(w->director[1]).serving);
+	assert_false(director_stats(w->director[1]).serving);
 	buffer_fini(&b);
 	world_close(w);
 }
@@ -210,23 +212,23 @@ static void a_row_of_an_unknown_kind_is_found_among_the_others(void **state)
 	put(map, "turn");
 	put(map, "held");
 	put(map, "worker/0123456789abcdef");
-	assert_false(state_find_strange(map, &key));
+	assert_false(state_key_find_unknown(map, &key));
 	put(map, "festival/daily");
-	assert_true(state_find_strange(map, &key));
-	kv_drop(map, BYTES("festival/daily"));
+	assert_true(state_key_find_unknown(map, &key));
+	kv_delete(map, BYTES("festival/daily"));
 	put(map, "job0");
-	assert_true(state_find_strange(map, &key));
-	assert_true(bytes_same(key, BYTES("job0")));
-	kv_drop(map, BYTES("job0"));
+	assert_true(state_key_find_unknown(map, &key));
+	assert_true(bytes_equal(key, BYTES("job0")));
+	kv_delete(map, BYTES("job0"));
 	put(map, "zone/");
-	assert_true(state_find_strange(map, &key));
+	assert_true(state_key_find_unknown(map, &key));
 	kv_close(map);
 }
 
 static void a_standby_that_meets_an_unknown_kind_of_row_stops_and_names_it(void **state)
 {
 	struct world *w = world_of(1, 1);
-	struct tell t = {.kind = TELL_APPLIED, .batch = {.epoch = {1, 2}, .position = 1}};
+	struct notification t = {.kind = NOTIFY_APPLIED, .batch = {.epoch = {1, 2}, .position = 1}};
 	char line[200];
 	struct batch b;
 	struct buffer packed;
@@ -236,7 +238,7 @@ static void a_standby_that_meets_an_unknown_kind_of_row_stops_and_names_it(void 
 	batch_init(&b);
 	buffer_init(&packed, 256);
 	assert_int_equal(batch_put(&b, BYTES("festival/\x01 and more of it"), BYTES("x")), OK);
-	assert_int_equal(batch_pack(&b, WALL, &packed), OK);
+	assert_int_equal(batch_encode(&b, WALL, &packed), OK);
 	t.batch.batch = buffer_bytes(&packed);
 	assert_true(ends(w, &t, line, &code));
 	assert_string_equal(
@@ -251,7 +253,7 @@ static void a_standby_that_meets_an_unknown_kind_of_row_stops_and_names_it(void 
 static void a_snapshot_of_a_newer_state_stops_it_too(void **state)
 {
 	struct world *w = world_of(2, 1);
-	struct tell t = {.kind = TELL_RESTORED, .batch = {.position = 5}};
+	struct notification t = {.kind = NOTIFY_RESTORED, .batch = {.position = 5}};
 	char line[200];
 	int code = 0;
 
@@ -261,10 +263,10 @@ static void a_snapshot_of_a_newer_state_stops_it_too(void **state)
 	director_close(w->director[1]); /* who would stop at the raise itself */
 	w->director[1] = NULL;
 	announce(w, 2);
-	assert_int_equal(level_of(w->kv), 2);
+	assert_int_equal(schema_version_read(w->kv), 2);
 
 	struct kv *empty = kv_open(1024);
-	struct director_config config = {.self = world_id(0xd1), .level = 1};
+	struct director_config config = {.self = world_id(0xd1), .schema_version = 1};
 	w->director[1] = director_open(&config, empty);
 	kv_move(empty, w->kv); /* the snapshot */
 	assert_true(ends(w, &t, line, &code));

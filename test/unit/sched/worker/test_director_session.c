@@ -10,7 +10,7 @@ static void between_the_question_and_its_answer_nothing_is_taken(void **state)
 	join(w, 4);
 	say_direct(w, bert, 5);
 	say_order(w, anna, 4, 1);
-	assert_int_equal(worker_running(w->worker), 0);
+	assert_int_equal(worker_running_count(w->worker), 0);
 	say_attached(w, bert, 5);
 	say_lease(w, bert, 5);
 	say_order(w, bert, 5, 1);
@@ -29,22 +29,22 @@ static void an_answer_older_than_what_was_taken_is_asked_anew(void **state)
 	say_order(w, anna, 4, 1);
 	forget_posts(w);
 	say_attached(w, bert, 5);
-	assert_int_equal(last_attach(w).count, 1);
+	assert_int_equal(last_attach(w).held_count, 1);
 	say_order(w, bert, 5, 2);
-	assert_int_equal(worker_running(w->worker), 1);
+	assert_int_equal(worker_running_count(w->worker), 1);
 	say_attached(w, bert, 5);
 	say_order(w, bert, 5, 2);
-	assert_int_equal(worker_running(w->worker), 2);
+	assert_int_equal(worker_running_count(w->worker), 2);
 	world_end(w);
 }
 
 static void what_was_ordered_before_the_last_attach_is_not_taken(void **state)
 {
 	struct world *w = world_make();
-	struct order order = {.fence = fence_of(4),
-			      .attempt = job(1),
-			      .command = BYTES("\x91\xa4true"),
-			      .env = BYTES("\x90")};
+	struct assignment order = {.fence = fence_of(4),
+				   .attempt = job(1),
+				   .command = BYTES("\x91\xa4true"),
+				   .env = BYTES("\x90")};
 
 	(void)state;
 	join(w, 4);
@@ -52,18 +52,18 @@ static void what_was_ordered_before_the_last_attach_is_not_taken(void **state)
 	/* asked again, it shows an inventory without that order: the director may give it to another from then on */
 	say_direct(w, anna, 4);
 	assert_true(w->serial[anna.b[0]] > order.serial);
-	SAY(w, anna, FRAME_ATTACHED, attached_put,
-	    &(struct attached){.fence = fence_of(4),
-			       .serial = order.serial,
-			       .accepted = true,
-			       .lease_ms = LEASE_MS});
-	SAY(w, anna, FRAME_ORDER, order_put, &order);
-	assert_int_equal(worker_running(w->worker), 0);
+	SAY(w, anna, FRAME_ATTACH_RESPONSE, attach_response_encode,
+	    &(struct attach_response){.fence = fence_of(4),
+				      .serial = order.serial,
+				      .accepted = true,
+				      .lease_ms = LEASE_MS});
+	SAY(w, anna, FRAME_ASSIGNMENT, assignment_encode, &order);
+	assert_int_equal(worker_running_count(w->worker), 0);
 	say_attached(w, anna, 4);
-	SAY(w, anna, FRAME_ORDER, order_put, &order);
-	assert_int_equal(worker_running(w->worker), 0);
+	SAY(w, anna, FRAME_ASSIGNMENT, assignment_encode, &order);
+	assert_int_equal(worker_running_count(w->worker), 0);
 	say_order(w, anna, 4, 1);
-	assert_int_equal(worker_running(w->worker), 1);
+	assert_int_equal(worker_running_count(w->worker), 1);
 	world_end(w);
 }
 
@@ -79,7 +79,7 @@ static void what_one_director_ordered_begins_under_the_epoch_of_the_next(void **
 	say_order(w, anna, 4, 1);
 	meet(w, bert, "bert");
 	say_direct(w, bert, 5);
-	assert_int_equal(last_attach(w).count, 1);
+	assert_int_equal(last_attach(w).held_count, 1);
 	say_attached(w, bert, 5);
 	assert_int_equal(w->spawns, 0);
 	say_lease(w, bert, 5);
@@ -91,9 +91,9 @@ static void what_one_director_ordered_begins_under_the_epoch_of_the_next(void **
 static void another_store_is_not_followed_while_attempts_are_held(void **state)
 {
 	struct world *w = world_make();
-	struct attached a = {.fence = {.store = other_store, .epoch = {1, 9}},
-			     .accepted = true,
-			     .lease_ms = LEASE_MS};
+	struct attach_response a = {.fence = {.store = other_store, .epoch = {1, 9}},
+				    .accepted = true,
+				    .lease_ms = LEASE_MS};
 
 	(void)state;
 	join(w, 4);
@@ -103,7 +103,7 @@ static void another_store_is_not_followed_while_attempts_are_held(void **state)
 	meet(w, bert, "bert");
 	pass(w, SECOND);
 	a.serial = w->serial[bert.b[0]];
-	SAY(w, bert, FRAME_ATTACHED, attached_put, &a);
+	SAY(w, bert, FRAME_ATTACH_RESPONSE, attach_response_encode, &a);
 	assert_null(strstr(w->log, "director is bert"));
 	world_end(w);
 }
@@ -111,9 +111,9 @@ static void another_store_is_not_followed_while_attempts_are_held(void **state)
 static void another_store_is_followed_when_ours_was_retired(void **state)
 {
 	struct world *w = world_make();
-	struct attached a = {.fence = {.store = other_store, .epoch = {2, 1}},
-			     .accepted = true,
-			     .lease_ms = LEASE_MS};
+	struct attach_response a = {.fence = {.store = other_store, .epoch = {2, 1}},
+				    .accepted = true,
+				    .lease_ms = LEASE_MS};
 
 	(void)state;
 	join(w, 4);
@@ -121,10 +121,10 @@ static void another_store_is_followed_when_ours_was_retired(void **state)
 	step(w, &(struct event){.kind = EVENT_LINK,
 				.link = {.peer = {.id = anna, .link = 1}, .purpose = PURPOSE_RPC}});
 	meet(w, bert, "bert");
-	worker_retired(w->worker, worker_store(w->worker));
+	worker_set_retired_store(w->worker, worker_store_id(w->worker));
 	pass(w, SECOND);
 	a.serial = w->serial[bert.b[0]];
-	SAY(w, bert, FRAME_ATTACHED, attached_put, &a);
+	SAY(w, bert, FRAME_ATTACH_RESPONSE, attach_response_encode, &a);
 	assert_non_null(strstr(w->log, "director is bert"));
 	world_end(w);
 }
@@ -172,10 +172,10 @@ static void a_lease_is_asked_for_five_times_in_its_length(void **state)
 	forget_posts(w);
 	for (uint32_t i = 0; i < 10; i++) {
 		pass(w, SECOND);
-		if (last_post(w, FRAME_LEASE_ASK) != NULL)
+		if (last_post(w, FRAME_LEASE_REQUEST) != NULL)
 			say_lease(w, anna, 4);
 	}
-	assert_int_equal(count_posts(w, FRAME_LEASE_ASK), 5);
+	assert_int_equal(count_posts(w, FRAME_LEASE_REQUEST), 5);
 	world_end(w);
 }
 
@@ -189,7 +189,7 @@ static void attached_once_more_a_lease_is_asked_for_at_once(void **state)
 	forget_posts(w);
 	say_attached(w, anna, 4);
 	pass(w, 1);
-	assert_int_equal(count_posts(w, FRAME_LEASE_ASK), 1);
+	assert_int_equal(count_posts(w, FRAME_LEASE_REQUEST), 1);
 	assert_int_equal(count_posts(w, FRAME_ATTACH), 0);
 	world_end(w);
 }
@@ -204,51 +204,51 @@ static void a_loss_while_it_attaches_is_said_by_another_inventory(void **state)
 	say_order(w, anna, 4, 1);
 	pass(w, (LEASE_MS - 1000) * UINT64_C(1000) - SECOND / 10);
 	say_direct(w, anna, 5);
-	assert_int_equal(last_attach(w).count, 1);
+	assert_int_equal(last_attach(w).held_count, 1);
 	pass(w, SECOND / 5);
 	assert_int_equal(w->signal, SIGTERM);
-	assert_int_equal(last_attach(w).count, 1);
+	assert_int_equal(last_attach(w).held_count, 1);
 	say_attached(w, anna, 5);
 	pass(w, SECOND);
-	assert_int_equal(last_attach(w).count, 0);
+	assert_int_equal(last_attach(w).held_count, 0);
 	world_end(w);
 }
 
 static void the_end_of_the_lease_ends_what_may_restart(void **state)
 {
 	struct world *w = world_make();
-	struct report r;
+	struct attempt_report r;
 
 	(void)state;
 	join(w, 4);
 	say_order(w, anna, 4, 1);
 	pass(w, (LEASE_MS - 1000) * UINT64_C(1000) + SECOND / 10);
 	assert_int_equal(w->signal, SIGTERM);
-	assert_int_equal(keeper_running(w->keeper), 0);
-	assert_int_equal(keeper_count(w->keeper), 0);
+	assert_int_equal(keeper_running_count(w->keeper), 0);
+	assert_int_equal(keeper_attempt_count(w->keeper), 0);
 	/* not the job's own end: it is missing in the inventory, after a restart too, and not begun again */
 	pass(w, SECOND);
-	assert_int_equal(last_attach(w).count, 0);
+	assert_int_equal(last_attach(w).held_count, 0);
 	restart(w);
 	join(w, 4);
 	pass(w, SECOND / 2); /* the keeper of before holds nothing, and makes room for the next */
-	assert_int_equal(last_attach(w).count, 0);
+	assert_int_equal(last_attach(w).held_count, 0);
 	say_order(w, anna, 4, 1);
 	assert_int_equal(w->spawns, 1);
 	assert_int_equal(reported_kind(w, 1, &r), REPORT_REFUSED);
-	assert_string_equal(r.why, "lease");
+	assert_string_equal(r.reason, "lease");
 	/* by a new director, whose epoch is not yet on the disk: said when it is, and its end when it may not restart */
 	say_direct(w, anna, 5);
 	w->disk_holds = true;
 	say_attached(w, anna, 5);
 	forget_posts(w);
-	SAY(w, anna, FRAME_ORDER, order_put,
-	    &(struct order){.fence = fence_of(5),
-			    .serial = w->serial[anna.b[0]],
-			    .attempt = job(1),
-			    .on_lost = ON_LOST_FAIL,
-			    .command = BYTES("\x91\xa4true"),
-			    .env = BYTES("\x90")});
+	SAY(w, anna, FRAME_ASSIGNMENT, assignment_encode,
+	    &(struct assignment){.fence = fence_of(5),
+				 .serial = w->serial[anna.b[0]],
+				 .attempt = job(1),
+				 .on_lost = ON_LOST_FAIL,
+				 .command = BYTES("\x91\xa4true"),
+				 .env = BYTES("\x90")});
 	assert_int_equal(reported_kind(w, 1, &r), -1);
 	release_disk(w);
 	assert_int_equal(reported_kind(w, 1, &r), REPORT_ENDED);
@@ -260,7 +260,7 @@ static void the_end_of_the_lease_ends_what_may_restart(void **state)
 static void an_end_reaches_the_child_and_its_reason_the_report(void **state)
 {
 	struct world *w = world_make();
-	struct report r;
+	struct attempt_report r;
 
 	(void)state;
 	join(w, 4);
@@ -269,14 +269,14 @@ static void an_end_reaches_the_child_and_its_reason_the_report(void **state)
 	assert_int_equal(w->signal, SIGTERM);
 	assert_int_equal(reported_kind(w, 1, &r), REPORT_ENDED);
 	assert_int_equal(r.signal, SIGTERM);
-	assert_string_equal(r.why, "cancelled");
+	assert_string_equal(r.reason, "cancelled");
 	world_end(w);
 }
 
 static void an_end_before_the_start_starts_nothing(void **state)
 {
 	struct world *w = world_make();
-	struct report r;
+	struct attempt_report r;
 
 	(void)state;
 	meet(w, anna, "anna");
@@ -287,7 +287,7 @@ static void an_end_before_the_start_starts_nothing(void **state)
 	say_lease(w, anna, 4);
 	assert_int_equal(w->spawns, 0);
 	assert_int_equal(reported_kind(w, 1, &r), REPORT_ENDED);
-	assert_string_equal(r.why, "cancelled before it began");
+	assert_string_equal(r.reason, "cancelled before it began");
 	world_end(w);
 }
 
@@ -311,12 +311,12 @@ static void a_worker_that_offers_nothing_shows_no_slot_and_takes_none(void **sta
 
 	(void)state;
 	join(w, 4);
-	worker_offer(w->worker, w->now_us, false, w->outbox);
+	worker_set_accepting(w->worker, w->now_us, false, w->outbox);
 	worker_does(w);
 	assert_int_equal(last_attach(w).slots, 0);
 	say_attached(w, anna, 4);
 	say_order(w, anna, 4, 1);
-	assert_int_equal(worker_running(w->worker), 0);
+	assert_int_equal(worker_running_count(w->worker), 0);
 	world_end(w);
 }
 
@@ -326,37 +326,38 @@ static void another_number_of_slots_is_shown_at_once(void **state)
 
 	(void)state;
 	join(w, 4);
-	worker_resize(w->worker, w->now_us, 1, w->outbox);
+	worker_set_slots(w->worker, w->now_us, 1, w->outbox);
 	worker_does(w);
 	assert_int_equal(last_attach(w).slots, 1);
 	say_attached(w, anna, 4);
 	say_order(w, anna, 4, 1);
 	say_order(w, anna, 4, 2);
-	assert_int_equal(worker_running(w->worker), 1);
+	assert_int_equal(worker_running_count(w->worker), 1);
 	world_end(w);
 }
 
 static uint32_t told_load(struct world *w)
 {
-	struct lease_ask ask;
+	struct lease_request ask;
 
-	must(lease_ask_get(buffer_bytes(&last_post(w, FRAME_LEASE_ASK)->body), &ask) == OK);
+	must(lease_request_decode(buffer_bytes(&last_post(w, FRAME_LEASE_REQUEST)->body), &ask) ==
+	     OK);
 	return ask.load;
 }
 
 static void it_tells_its_load_while_a_director_asks_for_it(void **state)
 {
 	struct world *w = world_make();
-	struct lease lease = {.fence = fence_of(4), .lease_ms = LEASE_MS};
+	struct lease_grant lease = {.fence = fence_of(4), .lease_ms = LEASE_MS};
 	struct file *f = file_make(w, "/proc/meminfo");
 
 	(void)state;
-	must(buffer_add(&f->bytes, BYTES("MemTotal: 100 kB\nMemAvailable: 40 kB\n")) == OK);
+	must(buffer_append(&f->bytes, BYTES("MemTotal: 100 kB\nMemAvailable: 40 kB\n")) == OK);
 	join(w, 4);
 	for (int weighs = 0; weighs < 2; weighs++) {
-		lease.weighs = weighs == 1;
+		lease.wants_load = weighs == 1;
 		lease.sent_us = w->now_us;
-		SAY(w, anna, FRAME_LEASE, lease_put, &lease);
+		SAY(w, anna, FRAME_LEASE, lease_grant_encode, &lease);
 		pass(w, LEASE_MS * 1000u / 4);
 		assert_int_equal(told_load(w), weighs ? 600 : 0);
 	}

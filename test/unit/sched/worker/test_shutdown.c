@@ -2,13 +2,13 @@
 #include "sched/proto/keeper_protocol.h"
 #include "test/unit/sched/worker_world.h"
 
-static struct lease_ask last_ask(struct world *w)
+static struct lease_request last_ask(struct world *w)
 {
-	struct lease_ask ask;
-	const struct said *s = last_post(w, FRAME_LEASE_ASK);
+	struct lease_request ask;
+	const struct said *s = last_post(w, FRAME_LEASE_REQUEST);
 
 	must(s != NULL);
-	must(lease_ask_get(buffer_bytes(&s->body), &ask) == OK);
+	must(lease_request_decode(buffer_bytes(&s->body), &ask) == OK);
 	return ask;
 }
 
@@ -18,14 +18,14 @@ static void a_restart_is_granted_by_an_answer_to_a_question_that_says_so(void **
 
 	(void)state;
 	join(w, 4);
-	assert_false(last_ask(w).restarts);
+	assert_false(last_ask(w).restarting);
 	pass(w, SECOND);
-	worker_restarts(w->worker, w->now_us, w->outbox);
+	worker_prepare_restart(w->worker, w->now_us, w->outbox);
 	worker_does(w);
-	assert_true(last_ask(w).restarts);
-	assert_false(worker_is_granted(w->worker));
+	assert_true(last_ask(w).restarting);
+	assert_false(worker_can_restart(w->worker));
 	say_lease(w, anna, 4);
-	assert_true(worker_is_granted(w->worker));
+	assert_true(worker_can_restart(w->worker));
 	world_end(w);
 }
 
@@ -38,12 +38,12 @@ static void an_order_that_nobody_else_knows_of_is_written_first(void **state)
 	w->disk_holds = true;
 	keeper_dies(w); /* so it does not begin */
 	say_order(w, anna, 4, 1);
-	worker_restarts(w->worker, w->now_us, w->outbox);
+	worker_prepare_restart(w->worker, w->now_us, w->outbox);
 	worker_does(w);
 	say_lease(w, anna, 4);
-	assert_false(worker_is_granted(w->worker));
+	assert_false(worker_can_restart(w->worker));
 	release_disk(w);
-	assert_true(worker_is_granted(w->worker));
+	assert_true(worker_can_restart(w->worker));
 	world_end(w);
 }
 
@@ -53,59 +53,59 @@ static void who_is_started_again_offers_nothing_to_a_new_director(void **state)
 
 	(void)state;
 	join(w, 4);
-	worker_restarts(w->worker, w->now_us, w->outbox);
+	worker_prepare_restart(w->worker, w->now_us, w->outbox);
 	worker_does(w);
 	meet(w, bert, "bert");
 	say_direct(w, bert, 5);
 	assert_int_equal(last_attach(w).slots, 0);
 	say_attached(w, bert, 5);
-	assert_true(last_ask(w).restarts); /* and it is told as well */
+	assert_true(last_ask(w).restarting); /* and it is told as well */
 	world_end(w);
 }
 
 static void what_runs_at_the_deadline_is_ended_and_missing_with_the_reason(void **state)
 {
 	struct world *w = world_make();
-	struct report r;
+	struct attempt_report r;
 
 	(void)state;
 	join(w, 4);
 	say_order(w, anna, 4, 1);
-	assert_int_equal(worker_running(w->worker), 1);
-	worker_end(w->worker, w->now_us, w->outbox);
+	assert_int_equal(worker_running_count(w->worker), 1);
+	worker_stop_jobs(w->worker, w->now_us, w->outbox);
 	worker_does(w);
 	settle(w);
 	assert_int_equal(w->signal, SIGTERM);
-	assert_false(worker_rests(w->worker));
+	assert_false(worker_is_drained(w->worker));
 	child_exits(w, w->pid, 0);
 	pass(w, SECOND);
 	assert_int_not_equal(reported_kind(w, 1, &r), REPORT_ENDED); /* its on_lost decides */
-	assert_int_equal(last_attach(w).count, 0);
-	assert_string_equal(last_attach(w).lost, KEEPER_WHY_STOPPED);
-	assert_false(worker_rests(w->worker));
+	assert_int_equal(last_attach(w).held_count, 0);
+	assert_string_equal(last_attach(w).lost_reason, KEEPER_WHY_STOPPED);
+	assert_false(worker_is_drained(w->worker));
 	say_attached(w, anna, 4);
-	assert_true(worker_rests(w->worker));
+	assert_true(worker_is_drained(w->worker));
 	world_end(w);
 }
 
 static void what_has_not_begun_is_given_back(void **state)
 {
 	struct world *w = world_make();
-	struct report r;
+	struct attempt_report r;
 
 	(void)state;
 	meet(w, anna, "anna");
 	pass(w, SECOND);
 	say_attached(w, anna, 4); /* no lease yet: nothing begins */
 	say_order(w, anna, 4, 1);
-	worker_end(w->worker, w->now_us, w->outbox);
+	worker_stop_jobs(w->worker, w->now_us, w->outbox);
 	worker_does(w);
 	settle(w);
 	assert_int_equal(reported_kind(w, 1, &r), REPORT_REFUSED);
-	assert_string_equal(r.why, "its worker is stopped");
-	assert_false(worker_rests(w->worker));
+	assert_string_equal(r.reason, "its worker is stopped");
+	assert_false(worker_is_drained(w->worker));
 	say_reported(w, anna, 4, 1);
-	assert_true(worker_rests(w->worker));
+	assert_true(worker_is_drained(w->worker));
 	assert_int_equal(w->spawns, 0);
 	world_end(w);
 }

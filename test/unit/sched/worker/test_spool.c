@@ -23,12 +23,13 @@ struct shelf {
 static enum err read(void *with, const char *file, struct buffer *out)
 {
 	struct shelf *s = with;
-	struct buffer *from = strcmp(file, SPOOL_EPOCH) == 0    ? &s->epoch
-			      : strstr(file, "/order") != NULL  ? &s->order
-			      : strstr(file, "/status") != NULL ? &s->status
-								: NULL;
+	struct buffer *from = strcmp(file, SPOOL_EPOCH_FILE) == 0 ? &s->epoch
+			      : strstr(file, "/order") != NULL    ? &s->order
+			      : strstr(file, "/status") != NULL   ? &s->status
+								  : NULL;
 
-	return from == NULL || from->len == 0 ? ERR_NOT_FOUND : buffer_add(out, buffer_bytes(from));
+	return from == NULL || from->len == 0 ? ERR_NOT_FOUND
+					      : buffer_append(out, buffer_bytes(from));
 }
 
 static enum err list(void *with, const char *directory, void (*each)(void *with, const char *name),
@@ -46,26 +47,26 @@ static enum err list(void *with, const char *directory, void (*each)(void *with,
 
 static void order_bytes(struct buffer *out)
 {
-	struct order o = {.fence = {.store = {{5}}, .epoch = {1, 4}},
-			  .attempt = first,
-			  .command = BYTES("\x91\xa1x"),
-			  .env = BYTES("\x90")};
+	struct assignment o = {.fence = {.store = {{5}}, .epoch = {1, 4}},
+			       .attempt = first,
+			       .command = BYTES("\x91\xa1x"),
+			       .env = BYTES("\x90")};
 
-	must(order_put(&o, out) == OK);
+	must(assignment_encode(&o, out) == OK);
 }
 
 static int set_up(void **state)
 {
 	static struct shelf s;
-	struct spooled one = {.attempt = first, .taken_us = 55};
+	struct spool_entry one = {.attempt = first, .accepted_us = 55};
 
 	buffer_init(&s.order, 4096);
 	buffer_init(&s.status, 4096);
 	buffer_init(&s.epoch, 4096);
-	buffer_init(&one.order, 4096);
-	order_bytes(&one.order);
-	must(spool_order_put(&one, boot, &s.order) == OK);
-	buffer_fini(&one.order);
+	buffer_init(&one.assignment, 4096);
+	order_bytes(&one.assignment);
+	must(spool_assignment_encode(&one, boot, &s.order) == OK);
+	buffer_fini(&one.assignment);
 	s.name = first_name;
 	*state = &s;
 	return 0;
@@ -84,10 +85,10 @@ static int tear_down(void **state)
 static enum err open_spool(struct spool *s, struct shelf *shelf, const uint8_t machine_boot[16],
 			   char why[200])
 {
-	struct disk disk = {.self = shelf, .read = read, .list = list};
+	struct disk_reader disk = {.self = shelf, .read = read, .list = list};
 
 	spool_init(s);
-	return spool_read(s, &disk, machine_boot, why);
+	return spool_load(s, &disk, machine_boot, why);
 }
 
 static void only_the_names_we_print_are_read(void **state)
@@ -104,10 +105,10 @@ static void only_the_names_we_print_are_read(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++)
-		assert_int_not_equal(spool_attempt(bad[i], &a), OK);
-	assert_int_equal(spool_attempt(first_name, &a), OK);
-	assert_true(attempt_same(a, first));
-	assert_string_equal(spool_name(first, "out").s,
+		assert_int_not_equal(spool_parse_name(bad[i], &a), OK);
+	assert_int_equal(spool_parse_name(first_name, &a), OK);
+	assert_true(attempt_equal(a, first));
+	assert_string_equal(spool_path(first, "out").s,
 			    "spool/ab000000-0000-0000-0000-000000000000.2.3/out");
 }
 
@@ -117,7 +118,7 @@ static void an_order_of_a_later_version_is_a_sentence_and_not_forgotten(void **s
 	struct spool s;
 	char why[200] = "";
 
-	shelf->order.at[1]++;
+	shelf->order.data[1]++;
 	assert_int_equal(open_spool(&s, shelf, boot, why), ERR_VERSION);
 	assert_non_null(strstr(why, "order can not be read"));
 	spool_fini(&s);
@@ -131,9 +132,9 @@ static void of_what_the_power_tore_only_the_keeper_can_know(void **state)
 
 	while (shelf->order.len-- > 1) {
 		assert_int_equal(open_spool(&s, shelf, boot, why), OK);
-		assert_int_equal(s.at[0]->state, SPOOLED_TAKEN);
-		assert_false(s.at[0]->unstarted);
-		assert_int_equal(s.at[0]->taken_us, 0);
+		assert_int_equal(s.entries[0]->state, SPOOL_ACCEPTED);
+		assert_false(s.entries[0]->unstarted);
+		assert_int_equal(s.entries[0]->accepted_us, 0);
 		spool_fini(&s);
 	}
 }
@@ -141,16 +142,17 @@ static void of_what_the_power_tore_only_the_keeper_can_know(void **state)
 static void every_prefix_of_a_status_is_refused(void **state)
 {
 	struct shelf *shelf = *state;
-	struct spooled one = {.attempt = first, .state = SPOOLED_ENDED, .why = "timeout"}, got;
+	struct spool_entry one = {.attempt = first, .state = SPOOL_ENDED, .reason = "timeout"}, got;
 
-	assert_int_equal(spool_status_put(&one, &shelf->status), OK);
+	assert_int_equal(spool_status_encode(&one, &shelf->status), OK);
 	memset(&got, 0, sizeof(got));
 	buffer_init(&got.out_tail, OUTPUT_TAIL_MAX);
 	buffer_init(&got.err_tail, OUTPUT_TAIL_MAX);
 	for (size_t len = 0; len < shelf->status.len; len++)
-		assert_int_not_equal(spool_status_get(bytes_of(shelf->status.at, len), &got), OK);
-	assert_int_equal(spool_status_get(buffer_bytes(&shelf->status), &got), OK);
-	assert_string_equal(got.why, "timeout");
+		assert_int_not_equal(spool_status_decode(bytes_of(shelf->status.data, len), &got),
+				     OK);
+	assert_int_equal(spool_status_decode(buffer_bytes(&shelf->status), &got), OK);
+	assert_string_equal(got.reason, "timeout");
 }
 
 static void an_order_without_a_status_is_taken_until_the_keeper_speaks(void **state)
@@ -160,9 +162,9 @@ static void an_order_without_a_status_is_taken_until_the_keeper_speaks(void **st
 
 	assert_int_equal(open_spool(&s, *state, boot, why), OK);
 	assert_int_equal(s.count, 1);
-	assert_int_equal(s.at[0]->state, SPOOLED_TAKEN);
-	assert_int_equal(s.at[0]->taken_us, 55);
-	assert_false(s.at[0]->unstarted);
+	assert_int_equal(s.entries[0]->state, SPOOL_ACCEPTED);
+	assert_int_equal(s.entries[0]->accepted_us, 55);
+	assert_false(s.entries[0]->unstarted);
 	spool_fini(&s);
 }
 
@@ -172,31 +174,31 @@ static void on_another_boot_of_the_machine_it_is_lost(void **state)
 	char why[200];
 
 	assert_int_equal(open_spool(&s, *state, later_boot, why), OK);
-	assert_int_equal(s.at[0]->state, SPOOLED_LOST);
+	assert_int_equal(s.entries[0]->state, SPOOL_LOST);
 	spool_fini(&s);
 }
 
 static void a_status_says_ended_or_kept_on_any_boot(void **state)
 {
 	struct shelf *shelf = *state;
-	struct spooled one = {.attempt = first, .state = SPOOLED_ENDED, .code = 7, .out_size = 9};
+	struct spool_entry one = {.attempt = first, .state = SPOOL_ENDED, .code = 7, .out_size = 9};
 	struct spool s;
 	char why[200];
 
 	buffer_init(&one.out_tail, 64);
-	assert_int_equal(buffer_add(&one.out_tail, BYTES("tail")), OK);
-	assert_int_equal(spool_status_put(&one, &shelf->status), OK);
+	assert_int_equal(buffer_append(&one.out_tail, BYTES("tail")), OK);
+	assert_int_equal(spool_status_encode(&one, &shelf->status), OK);
 	assert_int_equal(open_spool(&s, shelf, later_boot, why), OK);
-	assert_int_equal(s.at[0]->state, SPOOLED_ENDED);
-	assert_int_equal(s.at[0]->code, 7);
-	assert_true(bytes_same(buffer_bytes(&s.at[0]->out_tail), BYTES("tail")));
+	assert_int_equal(s.entries[0]->state, SPOOL_ENDED);
+	assert_int_equal(s.entries[0]->code, 7);
+	assert_true(bytes_equal(buffer_bytes(&s.entries[0]->out_tail), BYTES("tail")));
 	spool_fini(&s);
 
-	one.state = SPOOLED_KEPT;
+	one.state = SPOOL_ACKED;
 	buffer_clear(&shelf->status);
-	assert_int_equal(spool_status_put(&one, &shelf->status), OK);
+	assert_int_equal(spool_status_encode(&one, &shelf->status), OK);
 	assert_int_equal(open_spool(&s, shelf, boot, why), OK);
-	assert_int_equal(s.at[0]->state, SPOOLED_KEPT);
+	assert_int_equal(s.entries[0]->state, SPOOL_ACKED);
 	spool_fini(&s);
 	buffer_fini(&one.out_tail);
 }
@@ -209,12 +211,12 @@ static void the_epoch_comes_back_and_its_absence_is_none(void **state)
 	char why[200];
 
 	assert_int_equal(open_spool(&s, shelf, boot, why), OK);
-	assert_true(id_is_none(s.highest.store));
+	assert_true(id_is_none(s.highest_fence.store));
 	spool_fini(&s);
-	assert_int_equal(spool_epoch_put(&f, &shelf->epoch), OK);
+	assert_int_equal(spool_epoch_encode(&f, &shelf->epoch), OK);
 	assert_int_equal(open_spool(&s, shelf, boot, why), OK);
-	assert_int_equal(epoch_cmp(s.highest.epoch, f.epoch), 0);
-	assert_true(id_same(s.highest.store, f.store));
+	assert_int_equal(epoch_cmp(s.highest_fence.epoch, f.epoch), 0);
+	assert_true(id_equal(s.highest_fence.store, f.store));
 	spool_fini(&s);
 }
 
@@ -225,11 +227,11 @@ static void a_torn_epoch_is_none_and_counted(void **state)
 	struct spool s;
 	char why[200];
 
-	assert_int_equal(spool_epoch_put(&f, &shelf->epoch), OK);
+	assert_int_equal(spool_epoch_encode(&f, &shelf->epoch), OK);
 	while (shelf->epoch.len-- > 1) {
 		assert_int_equal(open_spool(&s, shelf, boot, why), OK);
-		assert_true(id_is_none(s.highest.store));
-		assert_int_equal(s.torn, 1);
+		assert_true(id_is_none(s.highest_fence.store));
+		assert_int_equal(s.torn_files, 1);
 		spool_fini(&s);
 	}
 }
@@ -241,23 +243,23 @@ static void an_epoch_may_stand_before_the_rest_of_a_longer_one(void **state)
 	struct spool s;
 	char why[200];
 
-	assert_int_equal(spool_epoch_put(&f, &shelf->epoch), OK);
-	assert_int_equal(buffer_add(&shelf->epoch, BYTES("\x01")), OK);
+	assert_int_equal(spool_epoch_encode(&f, &shelf->epoch), OK);
+	assert_int_equal(buffer_append(&shelf->epoch, BYTES("\x01")), OK);
 	assert_int_equal(open_spool(&s, shelf, boot, why), OK);
-	assert_int_equal(s.highest.epoch.term, 9);
-	assert_int_equal(s.torn, 0);
+	assert_int_equal(s.highest_fence.epoch.term, 9);
+	assert_int_equal(s.torn_files, 0);
 	spool_fini(&s);
 }
 
-static struct spooled *ended(struct spool *s, uint32_t step, uint64_t wall_us, uint64_t bytes)
+static struct spool_entry *ended(struct spool *s, uint32_t step, uint64_t wall_us, uint64_t bytes)
 {
-	struct spooled *one =
-		spool_make(s, (struct attempt){.job = {{1}}, .step = step, .number = 1});
+	struct spool_entry *one =
+		spool_add(s, (struct attempt){.job = {{1}}, .step = step, .number = 1});
 
-	one->state = SPOOLED_KEPT;
+	one->state = SPOOL_ACKED;
 	one->ended_wall_us = wall_us;
 	one->out_size = step;
-	one->bytes = bytes;
+	one->disk_bytes = bytes;
 	return one;
 }
 
@@ -269,16 +271,16 @@ static void beyond_a_number_only_the_output_of_the_oldest_remains(void **state)
 
 	(void)state;
 	spool_init(&s);
-	ended(&s, 0, 1, 0)->state = SPOOLED_ENDED; /* not yet told: it stays as it is */
-	for (uint32_t i = 1; i <= SPOOL_KEPT_MAX; i++)
+	ended(&s, 0, 1, 0)->state = SPOOL_ENDED; /* not yet told: it stays as it is */
+	for (uint32_t i = 1; i <= SPOOL_RETAINED_MAX; i++)
 		ended(&s, i, i, 1);
-	assert_false(spool_surplus(&s, 0, 0, &gone));
-	assert_int_equal(remains_count(&s.remains), 0);
-	ended(&s, SPOOL_KEPT_MAX + 1, SPOOL_KEPT_MAX + 1, 1)->state = SPOOLED_LOST;
-	assert_false(spool_surplus(&s, 0, 0, &gone));
-	assert_int_equal(s.count, SPOOL_KEPT_MAX + 1);
+	assert_false(spool_evict_next(&s, 0, 0, &gone));
+	assert_int_equal(retained_outputs_count(&s.retained), 0);
+	ended(&s, SPOOL_RETAINED_MAX + 1, SPOOL_RETAINED_MAX + 1, 1)->state = SPOOL_LOST;
+	assert_false(spool_evict_next(&s, 0, 0, &gone));
+	assert_int_equal(s.count, SPOOL_RETAINED_MAX + 1);
 	assert_null(spool_find(&s, second));
-	assert_int_equal(remains_find(&s.remains, second)->size[STREAM_OUT], 1);
+	assert_int_equal(retained_outputs_find(&s.retained, second)->size[STREAM_OUT], 1);
 	spool_fini(&s);
 }
 
@@ -289,12 +291,12 @@ static void of_who_wrote_nothing_nothing_remains(void **state)
 
 	(void)state;
 	spool_init(&s);
-	for (uint32_t i = 0; i <= SPOOL_KEPT_MAX; i++) /* the first wrote nothing */
+	for (uint32_t i = 0; i <= SPOOL_RETAINED_MAX; i++) /* the first wrote nothing */
 		ended(&s, i, i + 1, 1);
-	assert_true(spool_surplus(&s, 0, 0, &gone));
+	assert_true(spool_evict_next(&s, 0, 0, &gone));
 	assert_int_equal(gone.step, 0);
-	assert_false(spool_surplus(&s, 0, 0, &gone));
-	assert_int_equal(remains_count(&s.remains), 0);
+	assert_false(spool_evict_next(&s, 0, 0, &gone));
+	assert_int_equal(retained_outputs_count(&s.retained), 0);
 	spool_fini(&s);
 }
 
@@ -306,20 +308,20 @@ static void who_rests_is_known_and_can_be_woken(void **state)
 	(void)state;
 	spool_init(&s);
 	ended(&s, 1, 10, 5);
-	ended(&s, 2, 20, 6)->state = SPOOLED_ENDED;
+	ended(&s, 2, 20, 6)->state = SPOOL_ENDED;
 	ended(&s, 3, 30, 7);
-	spool_rest(&s);
-	assert_int_equal(s.rests, 2);
-	assert_int_equal(s.at[2]->attempt.step, 2);
-	struct spooled *one = spool_find(&s, oldest);
-	spool_wake(&s, one);
-	assert_int_equal(s.rests, 1);
-	assert_ptr_equal(s.at[1], one);
-	assert_int_equal(spool_bytes(&s), 12);
-	spool_rest(&s);
-	spool_forget(&s, one);
-	assert_int_equal(s.rests, 1);
-	assert_int_equal(spool_bytes(&s), 7);
+	spool_park_idle(&s);
+	assert_int_equal(s.idle_count, 2);
+	assert_int_equal(s.entries[2]->attempt.step, 2);
+	struct spool_entry *one = spool_find(&s, oldest);
+	spool_unpark(&s, one);
+	assert_int_equal(s.idle_count, 1);
+	assert_ptr_equal(s.entries[1], one);
+	assert_int_equal(spool_retained_bytes(&s), 12);
+	spool_park_idle(&s);
+	spool_remove(&s, one);
+	assert_int_equal(s.idle_count, 1);
+	assert_int_equal(spool_retained_bytes(&s), 7);
 	spool_fini(&s);
 }
 
@@ -332,12 +334,12 @@ static void the_oldest_output_goes_when_there_is_too_much(void **state)
 	spool_init(&s);
 	ended(&s, 1, 10, 500);
 	ended(&s, 2, 20, 500);
-	assert_false(spool_surplus(&s, 0, 1000, &gone));
+	assert_false(spool_evict_next(&s, 0, 1000, &gone));
 	ended(&s, 3, 30, 500);
-	assert_true(spool_surplus(&s, 0, 1000, &gone));
+	assert_true(spool_evict_next(&s, 0, 1000, &gone));
 	assert_int_equal(gone.step, 1);
-	assert_false(spool_surplus(&s, 0, 1000, &gone));
-	assert_int_equal(spool_bytes(&s), 1000);
+	assert_false(spool_evict_next(&s, 0, 1000, &gone));
+	assert_int_equal(spool_retained_bytes(&s), 1000);
 	spool_fini(&s);
 }
 
@@ -348,9 +350,9 @@ static void what_is_not_written_yet_does_not_go(void **state)
 
 	(void)state;
 	spool_init(&s);
-	ended(&s, 1, 10, 500)->token = 5;           /* its status is on its way */
-	ended(&s, 2, 0, 500)->state = SPOOLED_LOST; /* and nobody knows since when this is over */
-	assert_false(spool_surplus(&s, 100, 1, &gone));
+	ended(&s, 1, 10, 500)->write_token = 5;   /* its status is on its way */
+	ended(&s, 2, 0, 500)->state = SPOOL_LOST; /* and nobody knows since when this is over */
+	assert_false(spool_evict_next(&s, 100, 1, &gone));
 	spool_fini(&s);
 }
 
@@ -363,10 +365,10 @@ static void output_goes_when_it_is_too_old(void **state)
 	spool_init(&s);
 	ended(&s, 1, 10, 0);
 	ended(&s, 2, 20, 0);
-	assert_false(spool_surplus(&s, 10, 0, &gone));
-	assert_true(spool_surplus(&s, 20, 0, &gone));
+	assert_false(spool_evict_next(&s, 10, 0, &gone));
+	assert_true(spool_evict_next(&s, 20, 0, &gone));
 	assert_int_equal(gone.step, 1);
-	assert_false(spool_surplus(&s, 20, 0, &gone));
+	assert_false(spool_evict_next(&s, 20, 0, &gone));
 	spool_fini(&s);
 }
 

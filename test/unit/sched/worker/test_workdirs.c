@@ -8,14 +8,14 @@ static void say_step(struct world *w, uint32_t step, uint32_t run, bool begins)
 	struct attempt attempt = job(1);
 
 	attempt.step = step;
-	SAY(w, anna, FRAME_ORDER, order_put,
-	    &(struct order){.fence = fence_of(4),
-			    .serial = w->serial[anna.b[0]],
-			    .attempt = attempt,
-			    .command = BYTES("\x91\xa4true"),
-			    .env = BYTES("\x90"),
-			    .run = run,
-			    .begins = begins});
+	SAY(w, anna, FRAME_ASSIGNMENT, assignment_encode,
+	    &(struct assignment){.fence = fence_of(4),
+				 .serial = w->serial[anna.b[0]],
+				 .attempt = attempt,
+				 .command = BYTES("\x91\xa4true"),
+				 .env = BYTES("\x90"),
+				 .run = run,
+				 .creates_workdir = begins});
 }
 
 static void say_over(struct world *w, uint32_t step, uint32_t number, bool over)
@@ -24,27 +24,28 @@ static void say_over(struct world *w, uint32_t step, uint32_t number, bool over)
 
 	attempt.step = step;
 	attempt.number = number;
-	SAY(w, anna, FRAME_REPORTED, reported_put,
-	    &(struct reported){.fence = fence_of(4), .attempt = attempt, .over = over});
+	SAY(w, anna, FRAME_REPORT_ACK, report_ack_encode,
+	    &(struct report_ack){
+		    .fence = fence_of(4), .attempt = attempt, .release_workdir = over});
 }
 
 static bool is_there(struct world *w, uint32_t run)
 {
 	char name[FILE_NAME_MAX + 1];
 
-	snprintf(name, sizeof(name), "%.140s/made", home_name(job(1).job, run).s);
+	snprintf(name, sizeof(name), "%.140s/made", workdir_path(job(1).job, run).s);
 	return file_find(w, name) != NULL;
 }
 
 /* Whether it was asked to what end that directory is still there, since the posts were forgotten. */
 static bool asked(struct world *w, uint32_t run)
 {
-	struct report r;
+	struct attempt_report r;
 
 	for (uint32_t i = 0; i < w->posts; i++)
 		if (w->post[i].type == FRAME_REPORT &&
-		    report_get(buffer_bytes(&w->post[i].body), &r) == OK &&
-		    r.kind == REPORT_KEEPS && r.attempt.number == run)
+		    attempt_report_decode(buffer_bytes(&w->post[i].body), &r) == OK &&
+		    r.kind == REPORT_IDLE_WORKDIR && r.attempt.number == run)
 			return true;
 	return false;
 }
@@ -52,14 +53,14 @@ static bool asked(struct world *w, uint32_t run)
 static void a_step_whose_directory_is_not_here_is_refused(void **state)
 {
 	struct world *w = world_make();
-	struct report r;
+	struct attempt_report r;
 
 	(void)state;
 	join(w, 4);
 	say_step(w, 0, 7, false);
 	assert_int_equal(w->spawns, 0);
 	assert_int_equal(reported_kind(w, 1, &r), REPORT_REFUSED);
-	assert_int_equal(r.code, CODE_NO_DIRECTORY);
+	assert_int_equal(r.code, REFUSAL_NO_WORKDIR);
 	world_end(w);
 }
 
@@ -67,7 +68,7 @@ static void a_step_whose_directory_somebody_removed_is_refused(void **state)
 {
 	struct world *w = world_make();
 	struct attempt second = job(1);
-	struct report r = {0};
+	struct attempt_report r = {0};
 
 	(void)state;
 	second.step = 1;
@@ -81,10 +82,10 @@ static void a_step_whose_directory_somebody_removed_is_refused(void **state)
 	assert_int_equal(w->spawns, 1);
 	const struct said *s = last_post(w, FRAME_REPORT);
 	assert_non_null(s);
-	assert_int_equal(report_get(buffer_bytes(&s->body), &r), OK);
-	assert_true(attempt_same(r.attempt, second));
+	assert_int_equal(attempt_report_decode(buffer_bytes(&s->body), &r), OK);
+	assert_true(attempt_equal(r.attempt, second));
 	assert_int_equal(r.kind, REPORT_REFUSED);
-	assert_int_equal(r.code, CODE_NO_DIRECTORY);
+	assert_int_equal(r.code, REFUSAL_NO_WORKDIR);
 	world_end(w);
 }
 
@@ -97,7 +98,7 @@ static void steps_share_a_directory_that_outlives_them(void **state)
 	join(w, 4);
 	say_step(w, 0, 1, true);
 	memcpy(first, w->directory, sizeof(first));
-	assert_non_null(strstr(first, home_name(job(1).job, 1).s));
+	assert_non_null(strstr(first, workdir_path(job(1).job, 1).s));
 	child_exits(w, w->pid, 0);
 	say_over(w, 0, 1, false);
 	assert_true(is_there(w, 1));
@@ -138,21 +139,21 @@ static void a_directory_that_nobody_spoke_of_is_asked_about(void **state)
 
 static void of_those_that_are_idle_the_oldest_goes_above_a_bound(void **state)
 {
-	struct homes h = {0};
+	struct workdir_table h = {0};
 	struct id id = {{1}};
 
 	(void)state;
-	for (uint32_t i = 1; i <= HOMES_IDLE_MAX; i++)
-		homes_add(&h, id, i)->idle_us = 1000 - i;
-	assert_null(homes_surplus(&h));
-	homes_add(&h, id, 1000); /* in use */
-	assert_null(homes_surplus(&h));
-	homes_add(&h, id, 1001)->idle_us = 2000;
-	assert_int_equal(homes_surplus(&h)->run, HOMES_IDLE_MAX);
-	homes_drop(&h, homes_surplus(&h));
-	assert_null(homes_surplus(&h));
-	assert_null(homes_find(&h, id, HOMES_IDLE_MAX));
-	homes_fini(&h);
+	for (uint32_t i = 1; i <= IDLE_WORKDIRS_MAX; i++)
+		workdir_table_add(&h, id, i)->idle_since_us = 1000 - i;
+	assert_null(workdir_table_find_excess(&h));
+	workdir_table_add(&h, id, 1000); /* in use */
+	assert_null(workdir_table_find_excess(&h));
+	workdir_table_add(&h, id, 1001)->idle_since_us = 2000;
+	assert_int_equal(workdir_table_find_excess(&h)->run, IDLE_WORKDIRS_MAX);
+	workdir_table_remove(&h, workdir_table_find_excess(&h));
+	assert_null(workdir_table_find_excess(&h));
+	assert_null(workdir_table_find(&h, id, IDLE_WORKDIRS_MAX));
+	workdir_table_fini(&h);
 }
 
 static void only_names_that_we_print_are_homes(void **state)
@@ -162,13 +163,13 @@ static void only_names_that_we_print_are_homes(void **state)
 	char text[FILE_NAME_MAX];
 
 	(void)state;
-	snprintf(text, sizeof(text), "%s", home_name(job(1).job, 12).s + strlen("spool/"));
-	assert_int_equal(home_parse(text, &id, &run), OK);
-	assert_true(id_same(id, job(1).job));
+	snprintf(text, sizeof(text), "%s", workdir_path(job(1).job, 12).s + strlen("spool/"));
+	assert_int_equal(workdir_parse_name(text, &id, &run), OK);
+	assert_true(id_equal(id, job(1).job));
 	assert_int_equal(run, 12);
-	snprintf(text, sizeof(text), "%s", spool_name(job(1), "").s + strlen("spool/"));
-	assert_int_equal(home_parse(text, &id, &run), ERR_MALFORMED);
-	assert_int_equal(home_parse("epoch", &id, &run), ERR_MALFORMED);
+	snprintf(text, sizeof(text), "%s", spool_path(job(1), "").s + strlen("spool/"));
+	assert_int_equal(workdir_parse_name(text, &id, &run), ERR_MALFORMED);
+	assert_int_equal(workdir_parse_name("epoch", &id, &run), ERR_MALFORMED);
 }
 
 int main(void)

@@ -13,7 +13,7 @@ static void nobody_is_asked_before_the_keeper_told_all(void **state)
 	w->keeper_mute = false;
 	pass(w, SECOND * 2); /* it is asked again */
 	assert_int_equal(count_posts(w, FRAME_ATTACH), 1);
-	assert_true(last_attach(w).whole);
+	assert_true(last_attach(w).complete);
 	world_end(w);
 }
 
@@ -26,7 +26,7 @@ static void an_order_of_an_older_epoch_or_another_peer_is_not_taken(void **state
 	say_order(w, anna, 3, 1);
 	say_order(w, bert, 4, 2);
 	assert_int_equal(w->spawns, 0);
-	assert_int_equal(worker_running(w->worker), 0);
+	assert_int_equal(worker_running_count(w->worker), 0);
 	world_end(w);
 }
 
@@ -39,14 +39,14 @@ static void an_older_director_is_not_obeyed_even_after_a_restart(void **state)
 	restart(w);
 	join(w, 3);
 	say_order(w, anna, 3, 1);
-	assert_int_equal(worker_running(w->worker), 0);
+	assert_int_equal(worker_running_count(w->worker), 0);
 	world_end(w);
 }
 
 static void an_order_waits_for_the_disk_only_after_the_disk_failed(void **state)
 {
 	struct world *w = world_make();
-	struct report r;
+	struct attempt_report r;
 
 	(void)state;
 	join(w, 4);
@@ -63,8 +63,8 @@ static void an_order_waits_for_the_disk_only_after_the_disk_failed(void **state)
 	w->held[0].disk.err = ERR_NO_SPACE;
 	release_disk(w);
 	assert_int_equal(reported_kind(w, 2, &r), REPORT_REFUSED);
-	assert_string_equal(r.why, "its order could not be spooled: no space left on the disk");
-	assert_int_equal(r.code, CODE_MACHINE);
+	assert_string_equal(r.reason, "its order could not be spooled: no space left on the disk");
+	assert_int_equal(r.code, REFUSAL_WORKER_FAULT);
 	say_order(w, anna, 4, 3);
 	assert_int_equal(w->spawns, 2);
 	world_end(w);
@@ -73,7 +73,7 @@ static void an_order_waits_for_the_disk_only_after_the_disk_failed(void **state)
 static void nothing_is_obeyed_before_the_epoch_is_on_the_disk(void **state)
 {
 	struct world *w = world_make();
-	struct report r;
+	struct attempt_report r;
 
 	(void)state;
 	meet(w, anna, "anna");
@@ -93,7 +93,7 @@ static void nothing_is_obeyed_before_the_epoch_is_on_the_disk(void **state)
 static void on_a_full_disk_the_epoch_is_written_over_the_one_before(void **state)
 {
 	struct world *w = world_make();
-	struct report r;
+	struct attempt_report r;
 
 	(void)state;
 	join(w, 4);
@@ -108,7 +108,7 @@ static void on_a_full_disk_the_epoch_is_written_over_the_one_before(void **state
 	restart(w);
 	meet(w, anna, "anna");
 	pass(w, SECOND);
-	assert_int_equal(last_attach(w).highest.epoch.term, 5);
+	assert_int_equal(last_attach(w).highest_fence.epoch.term, 5);
 	world_end(w);
 }
 
@@ -140,7 +140,7 @@ static void an_epoch_that_can_not_be_written_is_told_once(void **state)
 static void a_result_says_that_its_output_was_removed(void **state)
 {
 	struct world *w = world_make();
-	struct report r;
+	struct attempt_report r;
 
 	(void)state;
 	join(w, 4);
@@ -150,7 +150,7 @@ static void a_result_says_that_its_output_was_removed(void **state)
 	child_exits(w, w->pid, 7);
 	assert_int_equal(reported_kind(w, 1, &r), REPORT_ENDED);
 	assert_int_equal(r.code, 7);
-	assert_string_equal(r.why, "its output was removed from the spool");
+	assert_string_equal(r.reason, "its output was removed from the spool");
 	world_end(w);
 }
 
@@ -163,7 +163,7 @@ static void nothing_starts_without_a_lease(void **state)
 	pass(w, SECOND);
 	say_attached(w, anna, 4);
 	say_order(w, anna, 4, 1);
-	assert_int_equal(worker_running(w->worker), 1);
+	assert_int_equal(worker_running_count(w->worker), 1);
 	assert_int_equal(w->spawns, 0);
 	say_lease(w, anna, 4);
 	assert_int_equal(w->spawns, 1);
@@ -190,7 +190,7 @@ static void the_same_order_twice_starts_once(void **state)
 static void without_a_free_slot_an_order_is_refused_until_that_is_heard(void **state)
 {
 	struct world *w = world_make();
-	struct report r;
+	struct attempt_report r;
 
 	(void)state;
 	join(w, 4);
@@ -198,8 +198,8 @@ static void without_a_free_slot_an_order_is_refused_until_that_is_heard(void **s
 		say_order(w, anna, 4, i);
 	assert_int_equal(w->spawns, 2);
 	assert_int_equal(reported_kind(w, 3, &r), REPORT_REFUSED);
-	assert_string_equal(r.why, "no free slot");
-	assert_int_equal(r.code, CODE_MACHINE);
+	assert_string_equal(r.reason, "no free slot");
+	assert_int_equal(r.code, REFUSAL_WORKER_FAULT);
 	forget_posts(w);
 	pass(w, 3 * SECOND);
 	assert_int_equal(reported_kind(w, 3, &r), REPORT_REFUSED);
@@ -213,17 +213,18 @@ static void without_a_free_slot_an_order_is_refused_until_that_is_heard(void **s
 static void a_result_is_repeated_until_it_is_heard(void **state)
 {
 	struct world *w = world_make();
-	struct report r;
+	struct attempt_report r;
 
 	(void)state;
 	join(w, 4);
 	say_order(w, anna, 4, 1);
-	must(buffer_add(&file_make(w, "spool/c8010000-0000-0000-0000-000000000000.0.1/out")->bytes,
-			BYTES("abc")) == OK);
+	must(buffer_append(
+		     &file_make(w, "spool/c8010000-0000-0000-0000-000000000000.0.1/out")->bytes,
+		     BYTES("abc")) == OK);
 	child_exits(w, w->pid, 7);
 	assert_int_equal(reported_kind(w, 1, &r), REPORT_ENDED);
 	assert_int_equal(r.code, 7);
-	assert_true(bytes_same(r.out_tail, BYTES("abc")));
+	assert_true(bytes_equal(r.out_tail, BYTES("abc")));
 	forget_posts(w);
 	pass(w, 3 * SECOND);
 	assert_int_equal(reported_kind(w, 1, &r), REPORT_ENDED);
@@ -245,19 +246,19 @@ static void a_keeper_remembers_an_end_until_the_spool_has_it(void **state)
 	join(w, 4);
 	say_order(w, anna, 4, 1);
 	child_exits(w, w->pid, 7);
-	assert_int_equal(keeper_count(w->keeper), 1);
+	assert_int_equal(keeper_attempt_count(w->keeper), 1);
 	w->disk_holds = true;
 	say_reported(w, anna, 4, 1);
-	assert_int_equal(keeper_count(w->keeper), 1);
+	assert_int_equal(keeper_attempt_count(w->keeper), 1);
 	release_disk(w);
-	assert_int_equal(keeper_count(w->keeper), 0);
+	assert_int_equal(keeper_attempt_count(w->keeper), 0);
 	world_end(w);
 }
 
 static void of_who_left_nothing_nothing_is_written(void **state)
 {
 	struct world *w = world_make();
-	struct report r;
+	struct attempt_report r;
 
 	(void)state;
 	join(w, 4);
@@ -267,9 +268,9 @@ static void of_who_left_nothing_nothing_is_written(void **state)
 		w, &(struct event){.kind = EVENT_EXITED, .exited = {.pid = w->pid, .clean = true}});
 	settle(w);
 	assert_int_equal(reported_kind(w, 1, &r), REPORT_ENDED);
-	assert_int_equal(keeper_count(w->keeper), 1);
+	assert_int_equal(keeper_attempt_count(w->keeper), 1);
 	say_reported(w, anna, 4, 1);
-	assert_int_equal(keeper_count(w->keeper), 0);
+	assert_int_equal(keeper_attempt_count(w->keeper), 0);
 	assert_int_equal(w->files, files);
 	say_order(w, anna, 4, 1); /* it is known all the same */
 	assert_int_equal(w->spawns, 1);
@@ -279,7 +280,7 @@ static void of_who_left_nothing_nothing_is_written(void **state)
 static void a_clean_end_that_nobody_hears_is_written_like_any(void **state)
 {
 	struct world *w = world_make();
-	struct report r;
+	struct attempt_report r;
 
 	(void)state;
 	join(w, 4);
@@ -287,7 +288,7 @@ static void a_clean_end_that_nobody_hears_is_written_like_any(void **state)
 	keeper_gets(
 		w, &(struct event){.kind = EVENT_EXITED, .exited = {.pid = w->pid, .clean = true}});
 	pass(w, 6 * SECOND);
-	assert_int_equal(keeper_count(w->keeper), 0);
+	assert_int_equal(keeper_attempt_count(w->keeper), 0);
 	keeper_dies(w);
 	restart(w);
 	join(w, 4);
@@ -306,12 +307,12 @@ static void the_keeper_remembers_an_end_until_it_is_stored(void **state)
 	child_exits(w, w->pid, 7);
 	w->disk_holds = true;
 	say_reported(w, anna, 4, 1);
-	assert_int_equal(keeper_count(w->keeper), 1);
+	assert_int_equal(keeper_attempt_count(w->keeper), 1);
 	w->held[0].disk.err = ERR_IO;
 	release_disk(w);
-	assert_int_equal(keeper_count(w->keeper), 1);
+	assert_int_equal(keeper_attempt_count(w->keeper), 1);
 	pass(w, 2 * SECOND);
-	assert_int_equal(keeper_count(w->keeper), 0);
+	assert_int_equal(keeper_attempt_count(w->keeper), 0);
 	world_end(w);
 }
 
@@ -325,7 +326,7 @@ static void who_filled_the_disk_makes_room_for_his_own_end(void **state)
 	(void)state;
 	join(w, 4);
 	say_order(w, anna, 4, 1);
-	must(buffer_add(&file_make(w, out)->bytes, BYTES("abc")) == OK);
+	must(buffer_append(&file_make(w, out)->bytes, BYTES("abc")) == OK);
 	child_exits(w, w->pid, 7);
 	pass(w, 6 * SECOND); /* nobody took it: it is stored, and read again */
 	restart(w);
@@ -351,7 +352,7 @@ static void room_is_made_before_jobs_that_run_find_none(void **state)
 	(void)state;
 	join(w, 4);
 	say_order(w, anna, 4, 1);
-	must(buffer_add(&file_make(w, out)->bytes, BYTES("abc")) == OK);
+	must(buffer_append(&file_make(w, out)->bytes, BYTES("abc")) == OK);
 	child_exits(w, w->pid, 0);
 	say_reported(w, anna, 4, 1);
 	w->room = 1u << 20;
@@ -372,18 +373,18 @@ static void room_is_made_before_jobs_that_run_find_none(void **state)
 static void a_job_without_a_process_ends_at_once_and_leaves_nothing(void **state)
 {
 	struct world *w = world_make();
-	struct report r;
+	struct attempt_report r;
 
 	(void)state;
 	join(w, 4);
 	uint32_t files = w->files;
-	SAY(w, anna, FRAME_ORDER, order_put,
-	    &(struct order){.fence = fence_of(4),
-			    .serial = w->serial[anna.b[0]],
-			    .attempt = job(1),
-			    .noop = true,
-			    .command = BYTES("\x91\xa4true"),
-			    .env = BYTES("\x90")});
+	SAY(w, anna, FRAME_ASSIGNMENT, assignment_encode,
+	    &(struct assignment){.fence = fence_of(4),
+				 .serial = w->serial[anna.b[0]],
+				 .attempt = job(1),
+				 .noop = true,
+				 .command = BYTES("\x91\xa4true"),
+				 .env = BYTES("\x90")});
 	assert_int_equal(reported_kind(w, 1, &r), REPORT_ENDED);
 	assert_int_equal(r.code, 0);
 	assert_int_equal(w->spawns, 0);
@@ -417,7 +418,7 @@ static void only_a_result_that_nobody_commits_waits_for_the_platter(void **state
 static void a_result_nobody_heard_survives_the_agent(void **state)
 {
 	struct world *w = world_make();
-	struct report r;
+	struct attempt_report r;
 
 	(void)state;
 	join(w, 4);
@@ -426,7 +427,7 @@ static void a_result_nobody_heard_survives_the_agent(void **state)
 	restart(w);
 	forget_posts(w);
 	join(w, 4);
-	assert_int_equal(last_attach(w).count, 1);
+	assert_int_equal(last_attach(w).held_count, 1);
 	assert_int_equal(reported_kind(w, 1, &r), REPORT_ENDED);
 	assert_int_equal(r.code, 7);
 	world_end(w);
@@ -435,14 +436,14 @@ static void a_result_nobody_heard_survives_the_agent(void **state)
 static void a_new_agent_finds_what_runs_and_starts_nothing_twice(void **state)
 {
 	struct world *w = world_make();
-	struct report r;
+	struct attempt_report r;
 
 	(void)state;
 	join(w, 4);
 	say_order(w, anna, 4, 1);
 	restart(w);
 	join(w, 4);
-	assert_int_equal(last_attach(w).count, 1);
+	assert_int_equal(last_attach(w).held_count, 1);
 	assert_int_equal(last_attach(w).held[0].state, HELD_RUNNING);
 	assert_int_equal(w->spawns, 1);
 	child_exits(w, w->pid, 0);
@@ -465,8 +466,8 @@ static void what_the_keeper_tells_slowly_is_not_lost(void **state)
 	w->now_us += 2 * SECOND; /* its words are on their way, and it would be asked again */
 	settle(w);
 	meet(w, anna, "anna");
-	assert_int_equal(last_attach(w).count, 2);
-	assert_string_equal(last_attach(w).lost, "");
+	assert_int_equal(last_attach(w).held_count, 2);
+	assert_string_equal(last_attach(w).lost_reason, "");
 	world_end(w);
 }
 
@@ -488,7 +489,7 @@ static void what_a_job_left_goes_though_another_agent_saw_it_begin(void **state)
 static void what_ended_while_the_agent_was_away_is_reported(void **state)
 {
 	struct world *w = world_make();
-	struct report r;
+	struct attempt_report r;
 
 	(void)state;
 	join(w, 4);
@@ -515,7 +516,7 @@ static void an_order_that_never_reached_the_keeper_starts_after_the_restart(void
 	restart(w);
 	assert_int_equal(w->spawns, 0);
 	join(w, 4);
-	assert_int_equal(last_attach(w).held[0].state, HELD_TAKEN);
+	assert_int_equal(last_attach(w).held[0].state, HELD_ACCEPTED);
 	assert_int_equal(w->spawns, 1);
 	world_end(w);
 }
@@ -539,7 +540,7 @@ static void an_order_that_has_begun_never_starts_again_though_its_result_was_tor
 	restart(w);
 	join(w, 4);
 	assert_int_equal(w->spawns, 1);
-	assert_int_equal(last_attach(w).count, 0);
+	assert_int_equal(last_attach(w).held_count, 0);
 	assert_non_null(
 		strstr(w->log, "spool was damaged: going on with what the keeper knows files=1"));
 	assert_non_null(strstr(w->log, "job ended unseen"));
@@ -553,7 +554,7 @@ static void an_order_that_has_begun_never_starts_again_though_its_result_was_tor
 static void what_the_keeper_lost_is_not_in_the_inventory_and_never_starts_again(void **state)
 {
 	struct world *w = world_make();
-	struct report r;
+	struct attempt_report r;
 
 	(void)state;
 	join(w, 4);
@@ -561,13 +562,13 @@ static void what_the_keeper_lost_is_not_in_the_inventory_and_never_starts_again(
 	keeper_dies(w);
 	forget_posts(w);
 	pass(w, SECOND);
-	assert_int_equal(last_attach(w).count, 0);
+	assert_int_equal(last_attach(w).held_count, 0);
 	say_attached(w, anna, 4);
 	say_lease(w, anna, 4);
 	say_order(w, anna, 4, 1);
 	assert_int_equal(w->spawns, 1);
 	assert_int_equal(reported_kind(w, 1, &r), REPORT_REFUSED);
-	assert_string_equal(r.why, "lost with the keeper");
+	assert_string_equal(r.reason, "lost with the keeper");
 	forget_posts(w);
 	pass(w, 3 * SECOND);
 	assert_int_equal(reported_kind(w, 1, &r), REPORT_REFUSED);
@@ -581,7 +582,7 @@ static void what_the_keeper_lost_is_not_in_the_inventory_and_never_starts_again(
 static void a_keeper_of_an_earlier_agent_keeps_what_runs_and_is_then_let_go(void **state)
 {
 	struct world *w = world_make();
-	struct report r;
+	struct attempt_report r;
 
 	(void)state;
 	join(w, 4);
@@ -618,7 +619,7 @@ static void a_keeper_of_an_earlier_agent_keeps_what_runs_and_is_then_let_go(void
 static void an_order_that_comes_while_the_keeper_is_changed_starts_once(void **state)
 {
 	struct world *w = world_make();
-	struct report r;
+	struct attempt_report r;
 
 	(void)state;
 	join(w, 4);
@@ -650,7 +651,7 @@ static void agent_and_keeper_both_killed_is_a_loss_too(void **state)
 	w->keeper = NULL;
 	restart(w);
 	join(w, 4);
-	assert_int_equal(last_attach(w).count, 0);
+	assert_int_equal(last_attach(w).held_count, 0);
 	assert_int_equal(w->spawns, 1);
 	world_end(w);
 }
@@ -669,7 +670,7 @@ static void after_the_machine_began_again_nothing_unfinished_is_held(void **stat
 	restart(w);
 	join(w, 4);
 	assert_string_equal(w->emptied, "spool/c8010000-0000-0000-0000-000000000000.0.1/work");
-	assert_int_equal(last_attach(w).count, 0);
+	assert_int_equal(last_attach(w).held_count, 0);
 	assert_int_equal(w->spawns, 1);
 	world_end(w);
 }
@@ -677,7 +678,7 @@ static void after_the_machine_began_again_nothing_unfinished_is_held(void **stat
 static void what_only_the_keeper_knows_is_shown_and_the_director_decides(void **state)
 {
 	struct world *w = world_make();
-	struct report r;
+	struct attempt_report r;
 
 	(void)state;
 	join(w, 4);
@@ -687,7 +688,7 @@ static void what_only_the_keeper_knows_is_shown_and_the_director_decides(void **
 	w->signal = 0;
 	forget_posts(w);
 	join(w, 4);
-	assert_int_equal(last_attach(w).count, 1);
+	assert_int_equal(last_attach(w).held_count, 1);
 	assert_int_equal(last_attach(w).held[0].state, HELD_RUNNING);
 	assert_int_equal(w->signal, 0);
 	child_exits(w, w->pid, 5);
@@ -700,7 +701,7 @@ static void what_only_the_keeper_knows_is_shown_and_the_director_decides(void **
 static void what_began_since_the_keeper_told_all_is_not_lost_when_it_tells_again(void **state)
 {
 	struct world *w = world_make();
-	struct report r;
+	struct attempt_report r;
 
 	(void)state;
 	join(w, 4);
@@ -713,7 +714,7 @@ static void what_began_since_the_keeper_told_all_is_not_lost_when_it_tells_again
 	settle(w);
 	assert_int_equal(w->spawns, 1);
 	assert_int_equal(reported_kind(w, 1, &r), REPORT_STARTED);
-	assert_int_equal(worker_running(w->worker), 1);
+	assert_int_equal(worker_running_count(w->worker), 1);
 	world_end(w);
 }
 

@@ -5,22 +5,22 @@
 	BYTES("\x92\xa2"                                                                           \
 	      "DB\xc4\x09swordfish")
 
-static void say_order_on(struct world *w, uint8_t number, const struct terms *terms)
+static void say_order_on(struct world *w, uint8_t number, const struct exec_options *terms)
 {
-	SAY(w, anna, FRAME_ORDER, order_put,
-	    &(struct order){.fence = fence_of(4),
-			    .serial = w->serial[anna.b[0]],
-			    .attempt = job(number),
-			    .command = BYTES("\x91\xa4true"),
-			    .env = BYTES("\x90"),
-			    .terms = *terms});
+	SAY(w, anna, FRAME_ASSIGNMENT, assignment_encode,
+	    &(struct assignment){.fence = fence_of(4),
+				 .serial = w->serial[anna.b[0]],
+				 .attempt = job(number),
+				 .command = BYTES("\x91\xa4true"),
+				 .env = BYTES("\x90"),
+				 .options = *terms});
 }
 
 static bool is_on_disk(const struct world *w, const char *text)
 {
 	for (uint32_t i = 0; i < w->files; i++)
 		if (w->file[i].bytes.len > 0 &&
-		    memmem(w->file[i].bytes.at, w->file[i].bytes.len, text, strlen(text)))
+		    memmem(w->file[i].bytes.data, w->file[i].bytes.len, text, strlen(text)))
 			return true;
 	return false;
 }
@@ -28,16 +28,16 @@ static bool is_on_disk(const struct world *w, const char *text)
 static void what_it_can_not_hold_it_refuses(void **state)
 {
 	struct world *w = world_make();
-	struct report r;
+	struct attempt_report r;
 
 	(void)state;
 	join(w, 4);
-	assert_int_equal(last_attach(w).can_hold, HOLDS_MEMORY | HOLDS_SECRETS);
-	say_order_on(w, 1, &(struct terms){.bounds.cpu_percent = 50});
+	assert_int_equal(last_attach(w).capabilities, EXEC_CAP_MEMORY | EXEC_CAP_SECRETS);
+	say_order_on(w, 1, &(struct exec_options){.limits.cpu_percent = 50});
 	assert_int_equal(reported_kind(w, 1, &r), REPORT_REFUSED);
-	assert_string_equal(r.why, "it can not limit a job's cpu: no cgroup there is ours");
+	assert_string_equal(r.reason, "it can not limit a job's cpu: no cgroup there is ours");
 	assert_int_equal(w->spawns, 0);
-	say_order_on(w, 2, &(struct terms){.bounds.memory = 1u << 30});
+	say_order_on(w, 2, &(struct exec_options){.limits.memory = 1u << 30});
 	assert_int_equal(w->spawns, 1);
 	world_end(w);
 }
@@ -45,13 +45,13 @@ static void what_it_can_not_hold_it_refuses(void **state)
 static void a_keeper_of_an_older_program_is_given_nothing_that_has_terms(void **state)
 {
 	struct world *w = world_make();
-	struct report r;
+	struct attempt_report r;
 
 	(void)state;
 	w->can_hold = 0;
 	keeper_dies(w);
 	join(w, 4);
-	say_order_on(w, 1, &(struct terms){.bounds.memory = 1u << 30});
+	say_order_on(w, 1, &(struct exec_options){.limits.memory = 1u << 30});
 	assert_int_equal(reported_kind(w, 1, &r), REPORT_REFUSED);
 	say_order(w, anna, 4, 2);
 	assert_int_equal(w->spawns, 1);
@@ -63,12 +63,12 @@ static void the_director_is_told_what_the_next_keeper_can_hold(void **state)
 	struct world *w = world_make();
 
 	(void)state;
-	w->can_hold = HOLDS_SECRETS;
+	w->can_hold = EXEC_CAP_SECRETS;
 	join(w, 4);
-	w->can_hold = HOLDS_SECRETS | HOLDS_CPU;
+	w->can_hold = EXEC_CAP_SECRETS | EXEC_CAP_CPU;
 	keeper_dies(w);
 	pass(w, SECOND);
-	assert_int_equal(last_attach(w).can_hold, HOLDS_SECRETS | HOLDS_CPU);
+	assert_int_equal(last_attach(w).capabilities, EXEC_CAP_SECRETS | EXEC_CAP_CPU);
 	world_end(w);
 }
 
@@ -95,8 +95,9 @@ static void a_secret_reaches_the_child_and_never_the_disk(void **state)
 	meet(w, anna, "anna");
 	pass(w, SECOND);
 	say_attached(w, anna, 4);
-	say_order_on(w, 1,
-		     &(struct terms){.secrets = SWORDFISH}); /* no lease: its order is written */
+	say_order_on(
+		w, 1,
+		&(struct exec_options){.secrets = SWORDFISH}); /* no lease: its order is written */
 	assert_true(is_on_disk(w, "true"));
 	assert_false(is_on_disk(w, "swordfish"));
 	say_lease(w, anna, 4);
@@ -108,18 +109,18 @@ static void a_secret_reaches_the_child_and_never_the_disk(void **state)
 static void a_secret_that_went_with_its_agent_is_no_reason_to_begin_without(void **state)
 {
 	struct world *w = world_make();
-	struct report r;
+	struct attempt_report r;
 
 	(void)state;
 	meet(w, anna, "anna");
 	pass(w, SECOND);
 	say_attached(w, anna, 4);
-	say_order_on(w, 1, &(struct terms){.secrets = SWORDFISH}); /* no lease: only taken */
+	say_order_on(w, 1, &(struct exec_options){.secrets = SWORDFISH}); /* no lease: only taken */
 	restart(w);
 	join(w, 4);
 	assert_int_equal(w->spawns, 0);
 	assert_int_equal(reported_kind(w, 1, &r), REPORT_REFUSED);
-	assert_string_equal(r.why, "its secrets went with the agent that had them");
+	assert_string_equal(r.reason, "its secrets went with the agent that had them");
 	world_end(w);
 }
 

@@ -18,9 +18,9 @@ static void ask_output(struct world *w, uint8_t number, uint64_t from, uint64_t 
 	pack_u64(&p, from);
 	pack_u64(&p, 0);
 	pack_u64(&p, wait_ms);
-	SAY(w, bert, FRAME_CALL, call_put,
-	    &(struct call){
-		    .verb = CALL_OUTPUT, .node = self, .arguments = buffer_bytes(&arguments)});
+	SAY(w, bert, FRAME_REQUEST, rpc_request_encode,
+	    &(struct rpc_request){
+		    .method = RPC_OUTPUT, .node = self, .arguments = buffer_bytes(&arguments)});
 	buffer_fini(&arguments);
 }
 
@@ -33,23 +33,23 @@ struct output {
 
 static bool answered(struct world *w, struct output *out)
 {
-	const struct said *s = last_post(w, FRAME_ANSWER);
-	struct answer a;
+	const struct said *s = last_post(w, FRAME_RESPONSE);
+	struct rpc_response a;
 	struct unpack u;
 
 	if (s == NULL)
 		return false;
 	must(s->request == 5);
-	must(answer_get(buffer_bytes(&s->body), &a) == OK);
+	must(rpc_response_decode(buffer_bytes(&s->body), &a) == OK);
 	out->code = a.code;
-	if (a.code != EXIT_GOOD)
+	if (a.code != EXIT_OK)
 		return true;
 	unpack_init(&u, a.body);
 	must(unpack_array(&u, 5) >= 5);
 	out->eof = unpack_bool(&u);
 	out->total = unpack_u64(&u);
 	unpack_u64(&u);
-	out->out = unpack_bin(&u, PIECE_MAX);
+	out->out = unpack_bin(&u, OUTPUT_CHUNK_MAX);
 	return true;
 }
 
@@ -65,7 +65,7 @@ static void output_of_an_unknown_attempt_is_a_sentence(void **state)
 	(void)state;
 	ask_output(w, 1, 0, 1000);
 	assert_true(answered(w, &out));
-	assert_int_equal(out.code, EXIT_OTHER);
+	assert_int_equal(out.code, EXIT_ERROR);
 	world_end(w);
 }
 
@@ -83,7 +83,7 @@ static void a_follower_is_held_until_bytes_come(void **state)
 	child_writes(w, OUT_FILE, BYTES("ab"));
 	assert_true(answered(w, &out));
 	assert_false(out.eof);
-	assert_true(bytes_same(out.out, BYTES("ab")));
+	assert_true(bytes_equal(out.out, BYTES("ab")));
 	assert_int_equal(out.total, 2);
 	world_end(w);
 }
@@ -112,7 +112,7 @@ static void the_end_of_output_comes_with_the_end_of_the_attempt(void **state)
 	(void)state;
 	join(w, 4);
 	say_order(w, anna, 4, 1);
-	must(buffer_add(&file_make(w, OUT_FILE)->bytes, BYTES("abc")) == OK);
+	must(buffer_append(&file_make(w, OUT_FILE)->bytes, BYTES("abc")) == OK);
 	ask_output(w, 1, 3, 20000);
 	assert_false(answered(w, &out));
 	child_exits(w, w->pid, 0);
@@ -125,72 +125,73 @@ static void the_end_of_output_comes_with_the_end_of_the_attempt(void **state)
 
 /* --- as this version asks --- */
 
-static void ask(struct world *w, const struct output_ask *question)
+static void ask(struct world *w, const struct output_request *question)
 {
-	struct output_ask q = *question;
+	struct output_request q = *question;
 	struct buffer arguments;
 
 	q.attempt = job(1);
 	buffer_init(&arguments, 256);
-	must(output_ask_put(&q, &arguments) == OK);
-	SAY(w, bert, FRAME_CALL, call_put,
-	    &(struct call){
-		    .verb = CALL_OUTPUT, .node = self, .arguments = buffer_bytes(&arguments)});
+	must(output_request_encode(&q, &arguments) == OK);
+	SAY(w, bert, FRAME_REQUEST, rpc_request_encode,
+	    &(struct rpc_request){
+		    .method = RPC_OUTPUT, .node = self, .arguments = buffer_bytes(&arguments)});
 	buffer_fini(&arguments);
 }
 
 /* The last answer, which lives in the world. */
-static bool got(struct world *w, const struct output_ask *question, struct output_piece *out)
+static bool got(struct world *w, const struct output_request *question, struct output_chunk *out)
 {
-	const struct said *s = last_post(w, FRAME_ANSWER);
-	struct answer a;
+	const struct said *s = last_post(w, FRAME_RESPONSE);
+	struct rpc_response a;
 
 	if (s == NULL)
 		return false;
-	must(answer_get(buffer_bytes(&s->body), &a) == OK);
-	return a.code == EXIT_GOOD && output_piece_get(a.body, question, out) == OK;
+	must(rpc_response_decode(buffer_bytes(&s->body), &a) == OK);
+	return a.code == EXIT_OK && output_chunk_decode(a.body, question, out) == OK;
 }
 
-static void write_index(struct world *w, const struct index_head *head, uint64_t out, uint64_t err)
+static void write_index(struct world *w, const struct output_index_header *head, uint64_t out,
+			uint64_t err)
 {
 	struct buffer *file = &file_make(w, INDEX_FILE)->bytes;
-	struct index_entry entry = {.wall_us = 1, .size = {out, err}};
-	uint8_t bytes[INDEX_HEAD + INDEX_ENTRY];
+	struct output_index_entry entry = {.wall_us = 1, .size = {out, err}};
+	uint8_t bytes[OUTPUT_INDEX_HEADER_SIZE + OUTPUT_INDEX_ENTRY_SIZE];
 
-	index_head_put(head, bytes);
-	index_entry_put(&entry, bytes + INDEX_HEAD);
+	output_index_header_encode(head, bytes);
+	output_index_entry_encode(&entry, bytes + OUTPUT_INDEX_HEADER_SIZE);
 	buffer_clear(file);
-	must(buffer_add(file, bytes_of(bytes, sizeof(bytes))) == OK);
+	must(buffer_append(file, bytes_of(bytes, sizeof(bytes))) == OK);
 }
 
-static const struct output_ask news = {
-	.len = {1000, 1000}, .index_at = INDEX_HEAD, .wait_ms = 20000};
+static const struct output_request news = {
+	.len = {1000, 1000}, .index_offset = OUTPUT_INDEX_HEADER_SIZE, .wait_ms = 20000};
 
 static void what_has_no_place_in_the_order_yet_is_held_back(void **state)
 {
 	struct world *w = world_make();
-	struct output_piece piece;
+	struct output_chunk piece;
 
 	(void)state;
 	join(w, 4);
 	say_order(w, anna, 4, 1);
-	write_index(w, &(struct index_head){0}, 2, 0);
-	must(buffer_add(&file_make(w, ERR_FILE)->bytes, BYTES("late")) == OK);
+	write_index(w, &(struct output_index_header){0}, 2, 0);
+	must(buffer_append(&file_make(w, ERR_FILE)->bytes, BYTES("late")) == OK);
 	child_writes(w, OUT_FILE, BYTES("abcd"));
 	ask(w, &news);
 	assert_true(got(w, &news, &piece));
-	assert_true(bytes_same(piece.body[STREAM_OUT], BYTES("ab")));
+	assert_true(bytes_equal(piece.body[STREAM_OUT], BYTES("ab")));
 	assert_int_equal(piece.body[STREAM_ERR].len, 0);
-	assert_int_equal(piece.index.len, INDEX_ENTRY);
+	assert_int_equal(piece.index.len, OUTPUT_INDEX_ENTRY_SIZE);
 	world_end(w);
 }
 
 static void a_cut_is_skipped_and_said(void **state)
 {
-	const struct index_head head = {.cut = {{2, 6}}};
-	struct output_ask question = news;
+	const struct output_index_header head = {.gaps = {{2, 6}}};
+	struct output_request question = news;
 	struct world *w = world_make();
-	struct output_piece piece;
+	struct output_chunk piece;
 	struct output old;
 
 	(void)state;
@@ -200,23 +201,23 @@ static void a_cut_is_skipped_and_said(void **state)
 	child_writes(w, OUT_FILE, BYTES("ab\0\0\0\0gh"));
 	ask(w, &question);
 	assert_true(got(w, &question, &piece));
-	assert_true(bytes_same(piece.body[STREAM_OUT], BYTES("ab")));
-	question.from[STREAM_OUT] = 2;
+	assert_true(bytes_equal(piece.body[STREAM_OUT], BYTES("ab")));
+	question.offset[STREAM_OUT] = 2;
 	ask(w, &question);
 	assert_true(got(w, &question, &piece));
-	assert_int_equal(piece.at[STREAM_OUT], 6);
-	assert_true(bytes_same(piece.body[STREAM_OUT], BYTES("gh")));
+	assert_int_equal(piece.offset[STREAM_OUT], 6);
+	assert_true(bytes_equal(piece.body[STREAM_OUT], BYTES("gh")));
 	ask_output(w, 1, 3, 0); /* who can not be told is refused, and gets no zeros */
 	assert_true(answered(w, &old));
-	assert_int_equal(old.code, EXIT_OTHER);
+	assert_int_equal(old.code, EXIT_ERROR);
 	world_end(w);
 }
 
 static void a_file_that_its_job_emptied_has_an_end(void **state)
 {
-	struct output_ask question = news;
+	struct output_request question = news;
 	struct world *w = world_make();
-	struct output_piece piece;
+	struct output_chunk piece;
 
 	(void)state;
 	join(w, 4);
@@ -227,12 +228,12 @@ static void a_file_that_its_job_emptied_has_an_end(void **state)
 	file_make(w, OUT_FILE)->bytes.len = 1;
 	ask(w, &question);
 	assert_true(got(w, &question, &piece));
-	assert_true(bytes_same(piece.body[STREAM_OUT], BYTES("a")));
+	assert_true(bytes_equal(piece.body[STREAM_OUT], BYTES("a")));
 	assert_false(piece.eof);
-	question.from[STREAM_OUT] = 1;
+	question.offset[STREAM_OUT] = 1;
 	ask(w, &question);
 	assert_true(got(w, &question, &piece));
-	assert_int_equal(piece.at[STREAM_OUT], 3);
+	assert_int_equal(piece.offset[STREAM_OUT], 3);
 	assert_true(piece.eof);
 	world_end(w);
 }
@@ -250,7 +251,7 @@ static void output_that_was_removed_is_a_sentence(void **state)
 	file_drop(w, OUT_FILE);
 	ask(w, &news);
 	assert_true(answered(w, &out));
-	assert_int_equal(out.code, EXIT_OTHER);
+	assert_int_equal(out.code, EXIT_ERROR);
 	world_end(w);
 }
 
@@ -262,12 +263,12 @@ static void a_crowd_of_readers_is_served_in_turn(void **state)
 	(void)state;
 	join(w, 4);
 	say_order(w, anna, 4, 1);
-	for (uint32_t i = 0; i < 3 * FOLLOW_READS_MAX; i++)
+	for (uint32_t i = 0; i < 3 * OUTPUT_READS_MAX; i++)
 		ask(w, &news);
 	child_writes(w, OUT_FILE, BYTES("abc"));
 	for (uint32_t i = 0; i < w->posts; i++)
-		answers += w->post[i].type == FRAME_ANSWER;
-	assert_int_equal(answers, 3 * FOLLOW_READS_MAX);
+		answers += w->post[i].type == FRAME_RESPONSE;
+	assert_int_equal(answers, 3 * OUTPUT_READS_MAX);
 	world_end(w);
 }
 
@@ -275,9 +276,9 @@ static void a_crowd_of_readers_is_served_in_turn(void **state)
 static void who_reads_through_a_crowded_stream_waits_for_it(void **state)
 {
 	struct world *w = world_make();
-	struct event crowded = {.kind = EVENT_CROWDED,
-				.stream = {.conn = bert.b[0], .crowded = true}};
-	struct output_piece piece;
+	struct event crowded = {.kind = EVENT_CONGESTED,
+				.stream = {.conn = bert.b[0], .congested = true}};
+	struct output_chunk piece;
 
 	(void)state;
 	join(w, 4);
@@ -287,7 +288,7 @@ static void who_reads_through_a_crowded_stream_waits_for_it(void **state)
 	child_writes(w, OUT_FILE, BYTES("abc"));
 	pass(w, SECOND);
 	assert_false(got(w, &news, &piece));
-	crowded.stream.crowded = false;
+	crowded.stream.congested = false;
 	step(w, &crowded);
 	settle(w);
 	assert_true(got(w, &news, &piece));

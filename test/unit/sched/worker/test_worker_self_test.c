@@ -17,8 +17,8 @@ static struct world *joined_with(enum self_test_result result)
 static void failed_worker_offers_no_slots_and_refuses_orders(void **state)
 {
 	struct world *w = joined_with(SELF_TEST_FAILED);
-	struct attach attach = last_attach(w);
-	struct report report;
+	struct attach_request attach = last_attach(w);
+	struct attempt_report report;
 
 	(void)state;
 	assert_int_equal(attach.slots, 0);
@@ -28,8 +28,8 @@ static void failed_worker_offers_no_slots_and_refuses_orders(void **state)
 	pass(w, 2000000);
 	assert_int_equal(w->spawns, 0);
 	assert_int_equal(reported_kind(w, 1, &report), REPORT_REFUSED);
-	assert_int_equal(report.code, CODE_MACHINE);
-	assert_string_equal(report.why, DETAIL);
+	assert_int_equal(report.code, REFUSAL_WORKER_FAULT);
+	assert_string_equal(report.reason, DETAIL);
 	world_end(w);
 }
 

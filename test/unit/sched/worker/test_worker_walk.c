@@ -38,33 +38,33 @@ static void look(struct walk *k)
 
 static void order(struct walk *k, uint8_t n)
 {
-	SAY(k->w, anna, FRAME_ORDER, order_put,
-	    &(struct order){.fence = fence_of(k->term),
-			    .serial = k->serial,
-			    .attempt = job(n),
-			    .on_lost = n % 2 ? ON_LOST_RESTART : ON_LOST_FAIL,
-			    .command = BYTES("\x91\xa4true"),
-			    .env = BYTES("\x91\xa3"
-					 "A=1")});
+	SAY(k->w, anna, FRAME_ASSIGNMENT, assignment_encode,
+	    &(struct assignment){.fence = fence_of(k->term),
+				 .serial = k->serial,
+				 .attempt = job(n),
+				 .on_lost = n % 2 ? ON_LOST_RESTART : ON_LOST_FAIL,
+				 .command = BYTES("\x91\xa4true"),
+				 .env = BYTES("\x91\xa3"
+					      "A=1")});
 }
 
 static void compare(struct walk *k, struct bytes body)
 {
-	static struct attach a;
+	static struct attach_request a;
 
-	must(attach_get(body, &a) == OK);
+	must(attach_request_decode(body, &a) == OK);
 	k->serial = a.serial;
-	SAY(k->w, anna, FRAME_ATTACHED, attached_put,
-	    &(struct attached){.fence = fence_of(k->term),
-			       .serial = a.serial,
-			       .accepted = true,
-			       .registered = true,
-			       .lease_ms = LEASE_MS});
+	SAY(k->w, anna, FRAME_ATTACH_RESPONSE, attach_response_encode,
+	    &(struct attach_response){.fence = fence_of(k->term),
+				      .serial = a.serial,
+				      .accepted = true,
+				      .registered = true,
+				      .lease_ms = LEASE_MS});
 	for (uint8_t n = 1; n <= k->count; n++) {
 		bool held = false;
 
-		for (uint32_t i = 0; i < a.count; i++)
-			held = held || attempt_same(a.held[i].attempt, job(n));
+		for (uint32_t i = 0; i < a.held_count; i++)
+			held = held || attempt_equal(a.held[i].attempt, job(n));
 		if (k->over[n] && held) {
 			say_reported(k->w, anna, k->term, n);
 			say_end(k->w, anna, k->term, n);
@@ -93,21 +93,21 @@ static void direct(struct walk *k)
 	w->posts = 0;
 	for (uint32_t i = 0; i < count; i++) {
 		struct bytes body = buffer_bytes(&post[i].body);
-		struct lease_ask ask;
-		struct report r;
+		struct lease_request ask;
+		struct attempt_report r;
 
-		if (k->deaf || !id_same(post[i].to, anna)) {
+		if (k->deaf || !id_equal(post[i].to, anna)) {
 			;
 		} else if (post[i].type == FRAME_ATTACH) {
 			compare(k, body);
-		} else if (post[i].type == FRAME_LEASE_ASK) {
-			must(lease_ask_get(body, &ask) == OK);
-			SAY(w, anna, FRAME_LEASE, lease_put,
-			    &(struct lease){.fence = fence_of(k->term),
-					    .sent_us = ask.sent_us,
-					    .lease_ms = LEASE_MS});
+		} else if (post[i].type == FRAME_LEASE_REQUEST) {
+			must(lease_request_decode(body, &ask) == OK);
+			SAY(w, anna, FRAME_LEASE, lease_grant_encode,
+			    &(struct lease_grant){.fence = fence_of(k->term),
+						  .sent_us = ask.sent_us,
+						  .lease_ms = LEASE_MS});
 		} else if (post[i].type == FRAME_REPORT) {
-			must(report_get(body, &r) == OK);
+			must(attempt_report_decode(body, &r) == OK);
 			uint8_t n = r.attempt.job.b[1];
 			k->heard[n] = k->heard[n] || r.kind != REPORT_REFUSED;
 			assert_true(r.kind != REPORT_ENDED || k->code[n] < 0 ||
@@ -228,8 +228,8 @@ static void walk(uint64_t seed)
 		look(&k);
 		direct(&k);
 	}
-	assert_int_equal(worker_running(k.w->worker), 0);
-	assert_true(worker_rests(k.w->worker));
+	assert_int_equal(worker_running_count(k.w->worker), 0);
+	assert_true(worker_is_drained(k.w->worker));
 	world_end(k.w);
 }
 

@@ -6,37 +6,37 @@ static struct world *upgraded(void)
 {
 	struct world *w = world_open(100);
 
-	w->level = LEVEL_NOW;
+	w->level = SCHEMA_LATEST;
 	world_lead(w, 0);
 	return w;
 }
 
 /* `plan`: a letter for each step, a capital one begins beside the step before it; "": one command. */
-static uint64_t hand_in(struct world *w, struct array array, const char *plan)
+static uint64_t hand_in(struct world *w, struct job_array array, const char *plan)
 {
 	const char *argv[] = {"true"};
-	struct submit s = {.task = {.array = array}};
+	struct submit_request s = {.spec = {.array = array}};
 	uint32_t count = (uint32_t)strlen(plan);
 	struct buffer command, steps, b;
-	struct step step[4] = {0};
+	struct job_step step[4] = {0};
 	uint64_t request;
 	enum err err;
 
 	buffer_init(&command, JOB_TEXT_MAX);
 	buffer_init(&steps, JOB_TEXT_MAX);
 	buffer_init(&b, JOB_TEXT_MAX);
-	assert_int_equal(texts_put(argv, 1, &command), OK);
+	assert_int_equal(string_array_encode(argv, 1, &command), OK);
 	for (uint32_t i = 0; i < count; i++)
-		step[i] = (struct step){.name = {plan[i]},
-					.command = buffer_bytes(&command),
-					.beside = plan[i] < 'a'};
+		step[i] = (struct job_step){.name = {plan[i]},
+					    .command = buffer_bytes(&command),
+					    .with_previous = plan[i] < 'a'};
 	if (count > 0)
-		assert_int_equal(steps_put(step, count, &steps), OK);
+		assert_int_equal(job_steps_encode(step, count, &steps), OK);
 	else
-		s.task.command = buffer_bytes(&command);
-	s.task.steps = buffer_bytes(&steps);
-	err = submit_put(&s, &b);
-	request = ask(w, CALL_SUBMIT, 1000, err, &b);
+		s.spec.command = buffer_bytes(&command);
+	s.spec.steps = buffer_bytes(&steps);
+	err = submit_request_encode(&s, &b);
+	request = ask(w, RPC_SUBMIT, 1000, err, &b);
 	buffer_fini(&command);
 	buffer_fini(&steps);
 	return request;
@@ -44,33 +44,33 @@ static uint64_t hand_in(struct world *w, struct array array, const char *plan)
 
 static struct id array_of(struct world *w, uint32_t count, uint32_t parallel)
 {
-	struct array a = {.first = 1, .last = count, .step = 1, .parallel = parallel};
+	struct job_array a = {.first = 1, .last = count, .step = 1, .max_parallel = parallel};
 
 	return submitted_id(w, hand_in(w, a, ""));
 }
 
-static struct heard_answer *act_at(struct world *w, struct id job, enum job_act act,
+static struct heard_answer *act_at(struct world *w, struct id job, enum job_action act,
 				   const char *step)
 {
-	struct act_ask question = {.act = act};
+	struct job_action_request question = {.action = act};
 	struct buffer b;
 	enum err err;
 
-	id_print(job, question.prefix);
+	id_format(job, question.prefix);
 	snprintf(question.step, sizeof(question.step), "%s", step);
 	buffer_init(&b, 256);
-	err = act_put(&question, &b);
-	return answer_of(w, ask(w, CALL_JOB_ACT, 0, err, &b));
+	err = job_action_request_encode(&question, &b);
+	return answer_of(w, ask(w, RPC_JOB_ACTION, 0, err, &b));
 }
 
-static struct heard_answer *act(struct world *w, struct id job, enum job_act act)
+static struct heard_answer *act(struct world *w, struct id job, enum job_action act)
 {
 	return act_at(w, job, act, "");
 }
 
 static void assert_counts(struct world *w, struct id array, const char *text)
 {
-	assert_string_equal(look(w, array).why, text);
+	assert_string_equal(look(w, array).reason, text);
 }
 
 /* Everything that runs ends, again and again, until nothing does. Answers how many ended; those with an index in `bad` failed. */
@@ -89,7 +89,7 @@ static uint32_t run_out(struct world *w, struct id array, uint32_t bad_from, uin
 				if (w->worker[i].held[k].state != HELD_RUNNING)
 					continue;
 				for (uint32_t n = bad_from; n < bad_to; n++)
-					if (id_same(job, array_element(array, n)))
+					if (id_equal(job, job_array_element_id(array, n)))
 						code = 1;
 				end_job(w, i, job, code);
 				some = true;
@@ -102,7 +102,7 @@ static uint32_t run_out(struct world *w, struct id array, uint32_t bad_from, uin
 
 static uint32_t records(const struct world *w)
 {
-	struct state_key first = {.at = "job/", .len = 4};
+	struct state_key first = {.data = "job/", .len = 4};
 	struct bytes key = state_key_bytes(&first), value, name;
 	uint32_t count = 0;
 
@@ -114,7 +114,7 @@ static uint32_t records(const struct world *w)
 static void an_array_waits_until_every_node_knows_what_it_is(void **state)
 {
 	struct world *w = world_open(100);
-	struct array a = {.first = 1, .last = 2, .step = 1};
+	struct job_array a = {.first = 1, .last = 2, .step = 1};
 
 	(void)state;
 	assert_int_equal(answer_of(w, hand_in(w, a, ""))->code, EXIT_NO_DIRECTOR);
@@ -132,7 +132,7 @@ static void an_element_comes_to_be_when_it_begins(void **state)
 	assert_int_equal(w->orders, 2);
 	assert_int_equal(records(w), 3);
 	assert_counts(w, array, "999998 wait, 2 run, 0 done, 0 failed");
-	end_job(w, 0, array_element(array, 1), 0);
+	end_job(w, 0, job_array_element_id(array, 1), 0);
 	assert_int_equal(w->orders, 3);
 	assert_counts(w, array, "999997 wait, 2 run, 1 done, 0 failed");
 	world_close(w);
@@ -179,7 +179,7 @@ static void an_array_lets_others_pass(void **state)
 	(void)state;
 	w->worker[0].slots = 1;
 	world_connect(w, 0);
-	end_job(w, 0, array_element(array, 1), 0);
+	end_job(w, 0, job_array_element_id(array, 1), 0);
 	assert_int_equal(look(w, job).state, JOB_EXECUTING);
 	end_job(w, 0, job, 0);
 	assert_counts(w, array, "998 wait, 1 run, 1 done, 0 failed");
@@ -189,7 +189,7 @@ static void an_array_lets_others_pass(void **state)
 static void those_that_failed_are_tried_again_together(void **state)
 {
 	struct world *w = upgraded();
-	struct job_news n;
+	struct job_status n;
 	struct id array;
 
 	(void)state;
@@ -199,9 +199,10 @@ static void those_that_failed_are_tried_again_together(void **state)
 	assert_int_equal(run_out(w, array, 5, 10), 60);
 	n = look(w, array);
 	assert_int_equal(n.state, JOB_FAILED);
-	assert_string_equal(n.why, "5 of 60 failed");
-	assert_int_equal(act(w, array_element(array, 5), ACT_RETRY)->code, EXIT_OTHER);
-	assert_int_equal(act(w, array, ACT_RETRY)->code, EXIT_GOOD);
+	assert_string_equal(n.reason, "5 of 60 failed");
+	assert_int_equal(act(w, job_array_element_id(array, 5), JOB_ACTION_RETRY)->code,
+			 EXIT_ERROR);
+	assert_int_equal(act(w, array, JOB_ACTION_RETRY)->code, EXIT_OK);
 	assert_int_equal(look(w, array).state, JOB_QUEUED);
 	assert_int_equal(run_out(w, array, 0, 0), 5);
 	assert_int_equal(look(w, array).state, JOB_DONE);
@@ -217,9 +218,9 @@ static void a_cancel_ends_what_runs_and_begins_nothing(void **state)
 	world_connect(w, 0);
 	array = array_of(w, 1000, 0);
 	w->worker[0].mute = true; /* it does not end them at once */
-	assert_int_equal(answer_of(w, cancel(w, array))->code, EXIT_GOOD);
+	assert_int_equal(answer_of(w, cancel(w, array))->code, EXIT_OK);
 	assert_int_equal(look(w, array).state, JOB_QUEUED);
-	assert_int_equal(look(w, array_element(array, 1)).state, JOB_CANCELLING);
+	assert_int_equal(look(w, job_array_element_id(array, 1)).state, JOB_CANCELLING);
 	world_fail_over(w); /* the next one goes on with it */
 	w->worker[0].mute = false;
 	world_connect(w, 0);
@@ -236,11 +237,11 @@ static void who_is_stopped_begins_nothing_until_he_is_resumed(void **state)
 	(void)state;
 	world_connect(w, 0);
 	array = array_of(w, 4, 0);
-	assert_int_equal(act(w, array, ACT_SKIP)->code, EXIT_OTHER);
-	assert_int_equal(act(w, array, ACT_STOP)->code, EXIT_GOOD);
+	assert_int_equal(act(w, array, JOB_ACTION_SKIP)->code, EXIT_ERROR);
+	assert_int_equal(act(w, array, JOB_ACTION_STOP)->code, EXIT_OK);
 	assert_int_equal(run_out(w, array, 0, 0), 2);
 	assert_int_equal(look(w, array).state, JOB_STOPPED);
-	assert_int_equal(act(w, array, ACT_RESUME)->code, EXIT_GOOD);
+	assert_int_equal(act(w, array, JOB_ACTION_RESUME)->code, EXIT_OK);
 	assert_int_equal(run_out(w, array, 0, 0), 2);
 	assert_int_equal(look(w, array).state, JOB_DONE);
 	world_close(w);
@@ -298,7 +299,7 @@ static void the_next_director_begins_where_the_last_one_was(void **state)
 	world_connect(w, 0);
 	array = array_of(w, 50, 0);
 	for (uint32_t i = 1; i <= 30; i++)
-		end_job(w, 0, array_element(array, i), i == 7);
+		end_job(w, 0, job_array_element_id(array, i), i == 7);
 	assert_int_equal(w->orders, 32);
 	world_fail_over(w);
 	world_connect(w, 0);
@@ -317,8 +318,9 @@ static void an_element_of_several_steps_is_tried_again_where_it_was(void **state
 
 	(void)state;
 	world_connect(w, 0);
-	array = submitted_id(w, hand_in(w, (struct array){.first = 1, .last = 2, .step = 1}, "ab"));
-	one = array_element(array, 1);
+	array = submitted_id(
+		w, hand_in(w, (struct job_array){.first = 1, .last = 2, .step = 1}, "ab"));
+	one = job_array_element_id(array, 1);
 	where = look(w, one).worker;
 	end_job(w, 0, one, 0);
 	assert_int_equal(look(w, one).step, 1);
@@ -327,10 +329,10 @@ static void an_element_of_several_steps_is_tried_again_where_it_was(void **state
 	assert_int_equal(look(w, array).state, JOB_FAILED);
 	for (int i = 1; i < WORKERS; i++)
 		world_connect(w, i);
-	assert_int_equal(act(w, array, ACT_RETRY)->code, EXIT_GOOD);
+	assert_int_equal(act(w, array, JOB_ACTION_RETRY)->code, EXIT_OK);
 	assert_int_equal(look(w, one).state, JOB_EXECUTING);
 	assert_int_equal(look(w, one).step, 1);
-	assert_true(id_same(look(w, one).worker, where));
+	assert_true(id_equal(look(w, one).worker, where));
 	assert_int_equal(run_out(w, array, 0, 0), 1);
 	assert_int_equal(look(w, array).state, JOB_DONE);
 	world_close(w);
@@ -338,7 +340,7 @@ static void an_element_of_several_steps_is_tried_again_where_it_was(void **state
 
 static void elements_whose_steps_run_beside_each_other_come_to_be_as_there_is_room(void **state)
 {
-	struct array a = {.first = 1, .last = 100, .step = 1};
+	struct job_array a = {.first = 1, .last = 100, .step = 1};
 	struct world *w = upgraded();
 	struct id array;
 
@@ -360,12 +362,12 @@ static void an_array_that_has_not_ended_says_what_can_be_done(void **state)
 	(void)state;
 	w->worker[0].slots = 1;
 	world_connect(w, 0);
-	assert_int_equal(act(w, array, ACT_RETRY)->code, EXIT_GOOD); /* nothing has failed */
-	end_job(w, 0, array_element(array, 1), 1);
-	assert_non_null(strstr(act(w, array, ACT_RETRY)->why, "ID.INDEX"));
-	assert_non_null(strstr(act(w, array, ACT_ABORT)->why, "ID.INDEX"));
-	assert_int_equal(act(w, array_element(array, 1), ACT_RETRY)->code, EXIT_GOOD);
-	assert_int_equal(act(w, array, ACT_RETRY)->code, EXIT_GOOD);
+	assert_int_equal(act(w, array, JOB_ACTION_RETRY)->code, EXIT_OK); /* nothing has failed */
+	end_job(w, 0, job_array_element_id(array, 1), 1);
+	assert_non_null(strstr(act(w, array, JOB_ACTION_RETRY)->why, "ID.INDEX"));
+	assert_non_null(strstr(act(w, array, JOB_ACTION_ABORT)->why, "ID.INDEX"));
+	assert_int_equal(act(w, job_array_element_id(array, 1), JOB_ACTION_RETRY)->code, EXIT_OK);
+	assert_int_equal(act(w, array, JOB_ACTION_RETRY)->code, EXIT_OK);
 	world_close(w);
 }
 
@@ -374,21 +376,21 @@ static void an_element_is_named_by_its_index(void **state)
 	struct world *w = upgraded();
 	struct id array = array_of(w, 3, 0), job = submit_good(w, ON_LOST_RESTART);
 	struct heard_answer *a;
-	char name[JOB_NAME_LEN + 1];
+	char name[JOB_REF_LEN + 1];
 
 	(void)state;
 	w->worker[0].slots = 1;
 	world_connect(w, 0);
 	snprintf(name, sizeof(name), "%.8s.1", id_text(array).s);
-	assert_int_equal(answer_of(w, by_prefix(w, CALL_JOB, name))->code, EXIT_GOOD);
+	assert_int_equal(answer_of(w, by_prefix(w, RPC_JOB, name))->code, EXIT_OK);
 	snprintf(name, sizeof(name), "%.8s.2", id_text(array).s);
-	a = answer_of(w, by_prefix(w, CALL_JOB, name));
-	assert_int_equal(a->code, EXIT_OTHER);
+	a = answer_of(w, by_prefix(w, RPC_JOB, name));
+	assert_int_equal(a->code, EXIT_ERROR);
 	assert_non_null(strstr(a->why, "has not begun yet"));
 	snprintf(name, sizeof(name), "%.8s.4", id_text(array).s);
-	assert_non_null(strstr(answer_of(w, by_prefix(w, CALL_JOB, name))->why, "it has 1-3"));
+	assert_non_null(strstr(answer_of(w, by_prefix(w, RPC_JOB, name))->why, "it has 1-3"));
 	snprintf(name, sizeof(name), "%.8s.1", id_text(job).s);
-	assert_non_null(strstr(answer_of(w, by_prefix(w, CALL_JOB, name))->why, "is no array"));
+	assert_non_null(strstr(answer_of(w, by_prefix(w, RPC_JOB, name))->why, "is no array"));
 	world_close(w);
 }
 
@@ -402,8 +404,8 @@ static void history_lets_go_of_an_array_that_was_cancelled_in_its_retry(void **s
 	world_connect(w, 0);
 	array = array_of(w, 10, 0);
 	assert_int_equal(run_out(w, array, 1, 11), 10);
-	assert_int_equal(act(w, array, ACT_RETRY)->code, EXIT_GOOD);
-	assert_int_equal(answer_of(w, cancel(w, array))->code, EXIT_GOOD);
+	assert_int_equal(act(w, array, JOB_ACTION_RETRY)->code, EXIT_OK);
+	assert_int_equal(answer_of(w, cancel(w, array))->code, EXIT_OK);
 	assert_int_equal(look(w, array).state, JOB_CANCELLED);
 	w->wall_us += 400 * UINT64_C(86400) * SECOND;
 	world_pass(w, 10 * SECOND);
@@ -435,18 +437,18 @@ static void an_element_that_a_person_changes_begins_again_after_that(void **stat
 
 	(void)state;
 	world_connect(w, 0);
-	array = submitted_id(w,
-			     hand_in(w, (struct array){.first = 1, .last = 1, .step = 1}, "abc"));
+	array = submitted_id(
+		w, hand_in(w, (struct job_array){.first = 1, .last = 1, .step = 1}, "abc"));
 	assert_int_equal(run_out(w, array, 1, 2), 1);
 	for (int i = 0; i < 2; i++)
 		other[i] = submit_good(w, ON_LOST_RESTART); /* both slots are taken */
-	assert_int_equal(act(w, array, ACT_RETRY)->code, EXIT_GOOD);
+	assert_int_equal(act(w, array, JOB_ACTION_RETRY)->code, EXIT_OK);
 	w->store = STORE_SLOW;
-	act_at(w, array_element(array, 1), ACT_SKIP, "c");
+	act_at(w, job_array_element_id(array, 1), JOB_ACTION_SKIP, "c");
 	end_job(w, 0, other[0], 0); /* a slot is free, while that is on its way */
 	world_pass(w, SECOND);
 	world_release(w, STORE_GOOD);
-	assert_int_equal(look(w, array_element(array, 1)).state, JOB_EXECUTING);
+	assert_int_equal(look(w, job_array_element_id(array, 1)).state, JOB_EXECUTING);
 	assert_int_equal(run_out(w, array, 0, 0), 3);
 	assert_int_equal(look(w, array).state, JOB_DONE);
 	world_close(w);

@@ -6,7 +6,7 @@ static struct world *upgraded(void)
 {
 	struct world *w = world_open(100);
 
-	w->level = LEVEL_NOW;
+	w->level = SCHEMA_LATEST;
 	world_lead(w, 0);
 	return w;
 }
@@ -15,9 +15,9 @@ static struct world *upgraded(void)
 static uint64_t hand_in(struct world *w, const struct id *jobs, uint32_t count, bool ok, int digits)
 {
 	const char *argv[] = {"true"};
-	struct after after[AFTER_MAX] = {{.ok = ok}};
+	struct job_dependency after[DEPENDENCIES_MAX] = {{.must_succeed = ok}};
 	struct buffer command, packed, b;
-	struct submit s = {0};
+	struct submit_request s = {0};
 	uint64_t request;
 	enum err err;
 
@@ -25,15 +25,15 @@ static uint64_t hand_in(struct world *w, const struct id *jobs, uint32_t count, 
 	buffer_init(&packed, JOB_TEXT_MAX);
 	buffer_init(&b, JOB_TEXT_MAX);
 	for (uint32_t i = 0; i < count; i++) {
-		after[i].ok = ok;
+		after[i].must_succeed = ok;
 		snprintf(after[i].job, sizeof(after[i].job), "%.*s", digits, id_text(jobs[i]).s);
 	}
-	assert_int_equal(texts_put(argv, 1, &command), OK);
-	assert_int_equal(after_put(after, count, &packed), OK);
-	s.task.command = buffer_bytes(&command);
-	s.task.after = buffer_bytes(&packed);
-	err = submit_put(&s, &b);
-	request = ask(w, CALL_SUBMIT, 1000, err, &b);
+	assert_int_equal(string_array_encode(argv, 1, &command), OK);
+	assert_int_equal(dependencies_encode(after, count, &packed), OK);
+	s.spec.command = buffer_bytes(&command);
+	s.spec.dependencies = buffer_bytes(&packed);
+	err = submit_request_encode(&s, &b);
+	request = ask(w, RPC_SUBMIT, 1000, err, &b);
 	buffer_fini(&command);
 	buffer_fini(&packed);
 	return request;
@@ -44,16 +44,16 @@ static struct id after_one(struct world *w, struct id job, bool ok)
 	return submitted_id(w, hand_in(w, &job, 1, ok, ID_TEXT_LEN));
 }
 
-static void act(struct world *w, struct id job, enum job_act act)
+static void act(struct world *w, struct id job, enum job_action act)
 {
-	struct act_ask question = {.act = act};
+	struct job_action_request question = {.action = act};
 	struct buffer b;
 	enum err err;
 
-	id_print(job, question.prefix);
+	id_format(job, question.prefix);
 	buffer_init(&b, 256);
-	err = act_put(&question, &b);
-	assert_int_equal(answer_of(w, ask(w, CALL_JOB_ACT, 0, err, &b))->code, EXIT_GOOD);
+	err = job_action_request_encode(&question, &b);
+	assert_int_equal(answer_of(w, ask(w, RPC_JOB_ACTION, 0, err, &b))->code, EXIT_OK);
 }
 
 static void who_names_a_job_that_is_not_there_is_refused(void **state)
@@ -63,9 +63,9 @@ static void who_names_a_job_that_is_not_there_is_refused(void **state)
 	struct heard_answer *a = answer_of(w, hand_in(w, &none, 1, false, 8));
 
 	(void)state;
-	assert_int_equal(a->code, EXIT_OTHER);
+	assert_int_equal(a->code, EXIT_ERROR);
 	assert_memory_equal(a->why, "no job ", 7);
-	assert_int_equal(director_figures(w->director[0]).active, 0);
+	assert_int_equal(director_stats(w->director[0]).active, 0);
 	world_close(w);
 }
 
@@ -83,7 +83,7 @@ static void a_job_begins_when_all_have_ended_and_says_until_then_for_whom_it_wai
 {
 	struct world *w = upgraded();
 	struct id first[2], last;
-	struct job_news n;
+	struct job_status n;
 	char why[64];
 
 	(void)state;
@@ -96,12 +96,12 @@ static void a_job_begins_when_all_have_ended_and_says_until_then_for_whom_it_wai
 	assert_int_equal(n.state, JOB_PENDING);
 	snprintf(why, sizeof(why), "waits for job %.8s (executing) and 1 more",
 		 id_text(first[0]).s);
-	assert_string_equal(n.why, why);
+	assert_string_equal(n.reason, why);
 	end_job(w, 0, first[0], 3);
 	n = look(w, last);
 	assert_int_equal(n.state, JOB_PENDING);
 	snprintf(why, sizeof(why), "waits for job %.8s (executing)", id_text(first[1]).s);
-	assert_string_equal(n.why, why);
+	assert_string_equal(n.reason, why);
 	end_job(w, 0, first[1], 0);
 	assert_int_equal(look(w, last).state, JOB_EXECUTING);
 	world_close(w);
@@ -111,7 +111,7 @@ static void only_success_lets_go_who_asks_for_it(void **state)
 {
 	struct world *w = upgraded();
 	struct id good, bad, after_good, after_bad, then;
-	struct job_news n;
+	struct job_status n;
 	char why[80];
 
 	(void)state;
@@ -128,7 +128,7 @@ static void only_success_lets_go_who_asks_for_it(void **state)
 	assert_int_equal(n.state, JOB_CANCELLED);
 	snprintf(why, sizeof(why), "job %.8s, which had to go well before it, failed",
 		 id_text(bad).s);
-	assert_string_equal(n.why, why);
+	assert_string_equal(n.reason, why);
 	assert_int_equal(look(w, then).state, JOB_EXECUTING); /* that has ended, however */
 	world_close(w);
 }
@@ -143,7 +143,7 @@ static void what_ended_long_ago_counts_as_it_ended(void **state)
 	good = submit_good(w, ON_LOST_RESTART);
 	bad = submit_good(w, ON_LOST_RESTART);
 	cancel(w, bad);
-	act(w, bad, ACT_ARCHIVE);
+	act(w, bad, JOB_ACTION_ARCHIVE);
 	assert_int_equal(look(w, bad).state, JOB_DONE);
 	world_connect(w, 0);
 	end_job(w, 0, good, 0);
@@ -165,7 +165,7 @@ static void a_retry_takes_nothing_back(void **state)
 	then = after_one(w, first, false);
 	end_job(w, 0, first, 1);
 	assert_int_equal(look(w, then).state, JOB_EXECUTING);
-	act(w, first, ACT_RETRY);
+	act(w, first, JOB_ACTION_RETRY);
 	assert_int_equal(look(w, first).state, JOB_QUEUED);
 	assert_int_equal(look(w, then).state, JOB_EXECUTING);
 	world_close(w);
@@ -180,13 +180,13 @@ static void who_is_stopped_while_he_waits_still_waits_when_he_is_resumed(void **
 	world_connect(w, 0);
 	first = submit_good(w, ON_LOST_RESTART);
 	then = after_one(w, first, false);
-	act(w, then, ACT_STOP);
-	act(w, then, ACT_RESUME);
+	act(w, then, JOB_ACTION_STOP);
+	act(w, then, JOB_ACTION_RESUME);
 	assert_int_equal(look(w, then).state, JOB_PENDING);
-	act(w, then, ACT_STOP);
+	act(w, then, JOB_ACTION_STOP);
 	end_job(w, 0, first, 0);
 	assert_int_equal(look(w, then).state, JOB_STOPPED);
-	act(w, then, ACT_RESUME);
+	act(w, then, JOB_ACTION_RESUME);
 	assert_int_equal(look(w, then).state, JOB_EXECUTING);
 	world_close(w);
 }
@@ -226,7 +226,7 @@ static void history_keeps_whom_somebody_waits_for(void **state)
 	world_release(w, STORE_GOOD);
 	for (int i = 0; i < 40; i++)
 		end_job(w, 0, submit_good(w, ON_LOST_RESTART), 0);
-	assert_int_equal(director_figures(w->director[0]).ended, 20);
+	assert_int_equal(director_stats(w->director[0]).ended, 20);
 	assert_int_equal(look(w, then).state, JOB_PENDING);
 	end_job(w, 0, two[1], 0);
 	assert_int_equal(look(w, then).state, JOB_EXECUTING);

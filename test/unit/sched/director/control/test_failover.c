@@ -13,9 +13,10 @@ static struct id node_of(int director)
 
 static void tell_life(struct world *w, struct id id, const char *name, uint8_t roles, uint64_t boot)
 {
-	struct facts facts = {.id = id, .roles = roles, .boot = boot};
-	struct tell t = {.kind = TELL_MEMBER,
-			 .member = {.view = VIEW_ALL, .state = MEMBER_ALIVE, .facts = &facts}};
+	struct node_info facts = {.id = id, .roles = roles, .boot = boot};
+	struct notification t = {
+		.kind = NOTIFY_MEMBER,
+		.member = {.view = VIEW_ALL, .state = MEMBER_ALIVE, .info = &facts}};
 
 	snprintf(facts.name, sizeof(facts.name), "%s", name);
 	for (int i = 0; i < DIRECTORS; i++)
@@ -36,8 +37,8 @@ static const struct is ready = {true, true, true};
 static void tell_standby(struct world *w, struct is is)
 {
 	struct standby other = {node_of(w->leader == 0 ? 1 : 0), is.votes, is.heard, is.current};
-	struct tell t = {.kind = TELL_STANDBYS,
-			 .standbys = {.list = &other, .count = 1, .quorum = true}};
+	struct notification t = {.kind = NOTIFY_STANDBYS,
+				 .standbys = {.list = &other, .count = 1, .has_quorum = true}};
 
 	world_tell(w, w->leader, &t);
 	world_pump(w);
@@ -45,7 +46,7 @@ static void tell_standby(struct world *w, struct is is)
 
 static void tell_nobody(struct world *w)
 {
-	struct tell t = {.kind = TELL_STANDBYS};
+	struct notification t = {.kind = NOTIFY_STANDBYS};
 
 	world_tell(w, w->leader, &t);
 	world_pump(w);
@@ -62,41 +63,41 @@ static struct world *world_of_two(void)
 	return w;
 }
 
-static struct role_row role_in(struct world *w)
+static struct role_record role_in(struct world *w)
 {
 	struct state_key key = state_key_role();
-	struct role_row row;
+	struct role_record row;
 	struct bytes value;
 
 	assert_int_equal(kv_get(w->kv, state_key_bytes(&key), &value), OK);
-	assert_int_equal(role_row_get(value, &row), OK);
+	assert_int_equal(role_record_decode(value, &row), OK);
 	return row;
 }
 
-static bool is_held(struct world *w, struct held_row *out)
+static bool is_held(struct world *w, struct held_record *out)
 {
 	struct state_key key = state_key_held();
 	struct bytes value;
 
 	if (kv_get(w->kv, state_key_bytes(&key), &value) != OK)
 		return false;
-	assert_int_equal(held_row_get(value, out), OK);
+	assert_int_equal(held_record_decode(value, out), OK);
 	return true;
 }
 
-static void expect_role(struct world *w, int who, enum role_how how, const char *from)
+static void expect_role(struct world *w, int who, enum role_cause how, const char *from)
 {
-	struct role_row row = role_in(w);
+	struct role_record row = role_in(w);
 
-	assert_true(id_same(row.node, node_of(who)));
+	assert_true(id_equal(row.node, node_of(who)));
 	assert_int_equal(row.epoch.term, w->term);
-	assert_int_equal(row.how, how);
-	assert_string_equal(row.from_name, from);
+	assert_int_equal(row.cause, how);
+	assert_string_equal(row.previous_name, from);
 }
 
 static void stop(struct world *w, bool hand_over)
 {
-	struct tell t = {.kind = TELL_STOP, .stop.hand_over = hand_over};
+	struct notification t = {.kind = NOTIFY_STOP, .stop.hand_over = hand_over};
 
 	world_tell(w, w->leader, &t);
 	world_pump(w);
@@ -119,7 +120,7 @@ static uint64_t switch_over(struct world *w, struct wanted_switch want)
 	pack_bool(&p, want.wait);
 	pack_bool(&p, want.force);
 	pack_bool(&p, want.preferred);
-	return ask(w, CALL_SWITCH_OVER, 1000, pack_err(&p), &b);
+	return ask(w, RPC_SWITCH_OVER, 1000, pack_err(&p), &b);
 }
 
 static void expect_refused(struct world *w, struct wanted_switch want, uint8_t code,
@@ -142,7 +143,7 @@ static void expect_moved(struct world *w, uint64_t request, const char *to, cons
 	struct unpack u;
 
 	assert_true(a->came);
-	assert_int_equal(a->code, EXIT_GOOD);
+	assert_int_equal(a->code, EXIT_OK);
 	unpack_init(&u, bytes_of(a->body, a->len));
 	assert_int_equal(unpack_array(&u, 3), 3);
 	unpack_str(&u, text[0], sizeof(text[0]));
@@ -174,21 +175,21 @@ static void a_switch_over_that_makes_no_sense_is_refused_with_the_reason(void **
 
 	(void)state;
 	buffer_init(&b, 16);
-	request = ask(w, CALL_SWITCH_OVER, 0, OK, &b);
+	request = ask(w, RPC_SWITCH_OVER, 0, OK, &b);
 	assert_int_equal(answer_of(w, request)->code, EXIT_USAGE);
-	expect_refused(w, (struct wanted_switch){0}, EXIT_OTHER, "uncoupled: no standby");
-	expect_refused(w, (struct wanted_switch){.to = "b"}, EXIT_OTHER, "b can not be reached");
+	expect_refused(w, (struct wanted_switch){0}, EXIT_ERROR, "uncoupled: no standby");
+	expect_refused(w, (struct wanted_switch){.to = "b"}, EXIT_ERROR, "b can not be reached");
 	tell_standby(w, (struct is){.heard = true});
-	expect_refused(w, (struct wanted_switch){.to = "b"}, EXIT_OTHER, "b does not vote yet");
+	expect_refused(w, (struct wanted_switch){.to = "b"}, EXIT_ERROR, "b does not vote yet");
 	tell_standby(w, (struct is){.heard = true, .votes = true});
-	expect_refused(w, (struct wanted_switch){.to = "b"}, EXIT_OTHER, "b is not up to date");
-	expect_refused(w, (struct wanted_switch){0}, EXIT_OTHER, "uncoupled");
+	expect_refused(w, (struct wanted_switch){.to = "b"}, EXIT_ERROR, "b is not up to date");
+	expect_refused(w, (struct wanted_switch){0}, EXIT_ERROR, "uncoupled");
 	tell_standby(w, (struct is){.current = true, .votes = true});
-	expect_refused(w, (struct wanted_switch){.to = "b"}, EXIT_OTHER, "b can not be reached");
+	expect_refused(w, (struct wanted_switch){.to = "b"}, EXIT_ERROR, "b can not be reached");
 	tell_standby(w, ready);
 	expect_refused(w, (struct wanted_switch){.to = "nobody"}, EXIT_USAGE, "no node is called");
-	expect_refused(w, (struct wanted_switch){.to = "w"}, EXIT_OTHER, "w is a worker");
-	expect_refused(w, (struct wanted_switch){.to = "a"}, EXIT_OTHER, "a is the director");
+	expect_refused(w, (struct wanted_switch){.to = "w"}, EXIT_ERROR, "w is a worker");
+	expect_refused(w, (struct wanted_switch){.to = "a"}, EXIT_ERROR, "a is the director");
 	tell_member(w, world_id(0xd9), "b", ROLE_SCHEDULER);
 	expect_refused(w, (struct wanted_switch){.to = "b"}, EXIT_USAGE, "more than one node");
 	world_close(w);
@@ -214,7 +215,7 @@ static void while_the_directors_own_worker_runs_something_it_is_refused(void **s
 	struct world *w = world_of_busy_director();
 
 	(void)state;
-	expect_refused(w, (struct wanted_switch){0}, EXIT_OTHER, "own worker runs 1: --wait");
+	expect_refused(w, (struct wanted_switch){0}, EXIT_ERROR, "own worker runs 1: --wait");
 	world_close(w);
 }
 
@@ -280,12 +281,12 @@ static void forced_it_moves_though_its_own_worker_runs_on(void **state)
 static void the_first_has_founded_and_the_next_one_after_a_loss_has_failed_over(void **state)
 {
 	struct world *w = world_of_two();
-	struct held_row held;
+	struct held_record held;
 
 	(void)state;
-	expect_role(w, 0, HOW_FOUNDED, "");
+	expect_role(w, 0, ROLE_CAUSE_FOUNDED, "");
 	world_fail_over(w);
-	expect_role(w, 1, HOW_FAILED_OVER, "a");
+	expect_role(w, 1, ROLE_CAUSE_FAILED_OVER, "a");
 	assert_false(is_held(w, &held));
 	world_close(w);
 }
@@ -300,7 +301,7 @@ static void who_is_elected_again_has_not_moved(void **state)
 	since_us = role_in(w).since_us;
 	world_pass(w, SECOND);
 	world_lead(w, 1);
-	expect_role(w, 1, HOW_FAILED_OVER, "a");
+	expect_role(w, 1, ROLE_CAUSE_FAILED_OVER, "a");
 	assert_int_equal(role_in(w).since_us, since_us);
 	world_close(w);
 }
@@ -312,10 +313,10 @@ static void a_row_that_was_not_committed_is_written_again(void **state)
 	(void)state;
 	w->store = STORE_FULL;
 	world_lead(w, 1);
-	assert_true(id_same(role_in(w).node, node_of(0)));
+	assert_true(id_equal(role_in(w).node, node_of(0)));
 	w->store = STORE_GOOD;
 	world_pass(w, 2 * SECOND);
-	expect_role(w, 1, HOW_FAILED_OVER, "a");
+	expect_role(w, 1, ROLE_CAUSE_FAILED_OVER, "a");
 	world_close(w);
 }
 
@@ -324,23 +325,23 @@ static void a_row_that_was_not_committed_is_written_again(void **state)
 static void switched_over_both_say_so_and_it_stands_in_the_audit(void **state)
 {
 	struct world *w = world_of_two();
-	struct held_row held;
-	struct sheet s;
+	struct held_record held;
+	struct listing_builder s;
 	uint64_t request;
 
 	(void)state;
 	tell_standby(w, ready);
 	request = switch_over(w, (struct wanted_switch){.to = "b"});
 	expect_moved(w, request, "b", "a");
-	expect_role(w, 1, HOW_SWITCHED_OVER, "a");
-	assert_true(role_in(w).asked);
+	expect_role(w, 1, ROLE_CAUSE_SWITCHED_OVER, "a");
+	assert_true(role_in(w).by_operator);
 	assert_false(is_held(w, &held));
 	submit(w, (struct wanted){.key = "after"});
 	assert_int_equal(w->orders, 1);
-	sheet_init(&s, audit_names, FRAME_MAX);
-	audit_sheet(w->kv, 0, &s);
-	assert_int_equal(s.count, 1);
-	sheet_fini(&s);
+	listing_init(&s, audit_columns, FRAME_MAX);
+	audit_write_listing(w->kv, 0, &s);
+	assert_int_equal(s.row_count, 1);
+	listing_fini(&s);
 	world_close(w);
 }
 
@@ -362,7 +363,7 @@ static void nothing_is_assigned_once_the_mark_is_on_its_way(void **state)
 static void when_nobody_takes_it_the_mark_is_lifted_and_all_goes_on(void **state)
 {
 	struct world *w = world_of_two();
-	struct held_row held;
+	struct held_record held;
 	uint64_t request;
 
 	(void)state;
@@ -371,12 +372,12 @@ static void when_nobody_takes_it_the_mark_is_lifted_and_all_goes_on(void **state
 	request = switch_over(w, (struct wanted_switch){0});
 	assert_false(answer_of(w, request)->came);
 	assert_true(is_held(w, &held));
-	assert_true(id_same(held.node, node_of(1)));
+	assert_true(id_equal(held.node, node_of(1)));
 	world_pass(w, 4 * SECOND);
-	assert_int_equal(answer_of(w, request)->code, EXIT_OTHER);
+	assert_int_equal(answer_of(w, request)->code, EXIT_ERROR);
 	assert_non_null(strstr(answer_of(w, request)->why, "b did not take the role"));
 	assert_false(is_held(w, &held));
-	expect_role(w, 0, HOW_FOUNDED, "");
+	expect_role(w, 0, ROLE_CAUSE_FOUNDED, "");
 	submit(w, (struct wanted){.key = "on"});
 	assert_int_equal(w->orders, 1);
 	world_close(w);
@@ -392,7 +393,7 @@ static void a_preference_does_not_undo_what_a_person_did(void **state)
 	assert_int_equal(w->leader, 1);
 	tell_standby(w, ready);
 	w->offers = 0;
-	expect_refused(w, (struct wanted_switch){.to = "a", .preferred = true}, EXIT_OTHER,
+	expect_refused(w, (struct wanted_switch){.to = "a", .preferred = true}, EXIT_ERROR,
 		       "a preference");
 	world_close(w);
 }
@@ -408,9 +409,9 @@ static void a_preference_takes_the_role_back_after_a_fail_over(void **state)
 	tell_standby(w, ready);
 	request = switch_over(
 		w, (struct wanted_switch){.to = id_text(node_of(0)).s, .preferred = true});
-	assert_int_equal(answer_of(w, request)->code, EXIT_GOOD);
+	assert_int_equal(answer_of(w, request)->code, EXIT_OK);
 	assert_int_equal(w->leader, 0);
-	assert_false(role_in(w).asked);
+	assert_false(role_in(w).by_operator);
 	world_close(w);
 }
 
@@ -420,7 +421,7 @@ static void a_preference_takes_the_role_back_after_a_fail_over(void **state)
 static struct world *world_held(void)
 {
 	struct world *w = world_of_two();
-	struct held_row held;
+	struct held_record held;
 
 	submit(w, (struct wanted){.key = "before"});
 	assert_int_equal(w->orders, 1);
@@ -429,7 +430,7 @@ static struct world *world_held(void)
 	assert_int_equal(w->stopped, 1);
 	assert_int_equal(w->leader, 1);
 	assert_true(is_held(w, &held));
-	assert_true(id_same(held.node, node_of(0)));
+	assert_true(id_equal(held.node, node_of(0)));
 	w->offers = 0;
 	return w;
 }
@@ -449,38 +450,38 @@ static void while_held_all_goes_on_but_new_assignments(void **state)
 	fake_ask(w, &w->worker[0]);
 	world_pump(w);
 	assert_int_equal(w->worker[0].leases, 1);
-	assert_int_equal(answer_of(w, cancel(w, job))->code, EXIT_GOOD);
-	assert_true(id_same(role_in(w).node, node_of(0)));
+	assert_int_equal(answer_of(w, cancel(w, job))->code, EXIT_OK);
+	assert_true(id_equal(role_in(w).node, node_of(0)));
 	world_close(w);
 }
 
 static void a_client_that_waits_is_told_for_whom_it_is_held(void **state)
 {
 	struct world *w = world_held();
-	struct wait_ask ask_for = {.wait_ms = 0};
-	struct job_news news;
+	struct job_wait_request ask_for = {.wait_ms = 0};
+	struct job_status news;
 	struct buffer b;
 	uint64_t request;
 
 	(void)state;
-	id_print(submitted_id(w, submit(w, (struct wanted){.key = "during"})), ask_for.prefix);
+	id_format(submitted_id(w, submit(w, (struct wanted){.key = "during"})), ask_for.prefix);
 	buffer_init(&b, 256);
-	assert_int_equal(wait_ask_put(&ask_for, &b), OK);
-	request = ask(w, CALL_JOB_WAIT, 0, OK, &b);
+	assert_int_equal(job_wait_request_encode(&ask_for, &b), OK);
+	request = ask(w, RPC_JOB_WAIT, 0, OK, &b);
 	assert_int_equal(
-		job_news_get(bytes_of(answer_of(w, request)->body, answer_of(w, request)->len),
-			     &news),
+		job_status_decode(bytes_of(answer_of(w, request)->body, answer_of(w, request)->len),
+				  &news),
 		OK);
 	assert_true(news.held);
-	assert_non_null(strstr(news.why, "held for a since "));
-	assert_non_null(strstr(news.why, "`witan director switch-over` ends that"));
+	assert_non_null(strstr(news.reason, "held for a since "));
+	assert_non_null(strstr(news.reason, "`witan director switch-over` ends that"));
 	world_close(w);
 }
 
 static void when_it_is_back_and_up_to_date_the_role_returns(void **state)
 {
 	struct world *w = world_held();
-	struct held_row held;
+	struct held_record held;
 
 	(void)state;
 	submit(w, (struct wanted){.key = "during"});
@@ -495,7 +496,7 @@ static void when_it_is_back_and_up_to_date_the_role_returns(void **state)
 	assert_int_equal(w->leader, 1);
 	tell_standby(w, ready);
 	assert_int_equal(w->leader, 0);
-	assert_int_equal(role_in(w).how, HOW_RETURNED);
+	assert_int_equal(role_in(w).cause, ROLE_CAUSE_RETURNED);
 	assert_false(is_held(w, &held));
 	world_connect(w, 0);
 	assert_int_equal(w->orders, 2);
@@ -522,15 +523,15 @@ static void a_transfer_back_that_fails_is_tried_again(void **state)
 static void it_ends_after_its_time_as_a_switch_over(void **state)
 {
 	struct world *w = world_held();
-	struct held_row held;
+	struct held_record held;
 
 	(void)state;
 	submit(w, (struct wanted){.key = "during"});
 	world_pass(w, 899 * SECOND);
 	assert_int_equal(w->orders, 1);
 	world_pass(w, 2 * SECOND);
-	expect_role(w, 1, HOW_SWITCHED_OVER, "a");
-	assert_false(role_in(w).asked);
+	expect_role(w, 1, ROLE_CAUSE_SWITCHED_OVER, "a");
+	assert_false(role_in(w).by_operator);
 	assert_false(is_held(w, &held));
 	world_connect(w, 0);
 	assert_true(w->orders >= 2); /* the one of before has begun again, too */
@@ -540,15 +541,15 @@ static void it_ends_after_its_time_as_a_switch_over(void **state)
 static void a_person_ends_it_by_a_switch_over(void **state)
 {
 	struct world *w = world_held();
-	struct held_row held;
+	struct held_record held;
 	uint64_t request;
 
 	(void)state;
 	submit(w, (struct wanted){.key = "during"});
 	request = switch_over(w, (struct wanted_switch){0});
 	expect_moved(w, request, "b", "a");
-	expect_role(w, 1, HOW_SWITCHED_OVER, "a");
-	assert_true(role_in(w).asked);
+	expect_role(w, 1, ROLE_CAUSE_SWITCHED_OVER, "a");
+	assert_true(role_in(w).by_operator);
 	assert_false(is_held(w, &held));
 	assert_int_equal(w->orders, 2);
 	world_close(w);
@@ -557,10 +558,11 @@ static void a_person_ends_it_by_a_switch_over(void **state)
 static void it_ends_when_the_stopped_one_was_replaced_as_voter(void **state)
 {
 	struct world *w = world_held();
-	struct facts facts = {.id = node_of(0), .roles = ROLE_SCHEDULER, .name = "a"};
-	struct tell t = {.kind = TELL_MEMBER,
-			 .member = {.view = VIEW_ALL, .state = MEMBER_LEFT, .facts = &facts}};
-	struct held_row held;
+	struct node_info facts = {.id = node_of(0), .roles = ROLE_SCHEDULER, .name = "a"};
+	struct notification t = {
+		.kind = NOTIFY_MEMBER,
+		.member = {.view = VIEW_ALL, .state = MEMBER_LEFT, .info = &facts}};
+	struct held_record held;
 
 	(void)state;
 	world_tell(w, 1, &t);
@@ -570,14 +572,14 @@ static void it_ends_when_the_stopped_one_was_replaced_as_voter(void **state)
 	assert_true(is_held(w, &held));
 	tell_nobody(w);
 	assert_false(is_held(w, &held));
-	expect_role(w, 1, HOW_SWITCHED_OVER, "a");
+	expect_role(w, 1, ROLE_CAUSE_SWITCHED_OVER, "a");
 	world_close(w);
 }
 
 static void who_leads_meanwhile_and_is_lost_loses_nothing_of_the_mark(void **state)
 {
 	struct world *w = world_held();
-	struct held_row held;
+	struct held_record held;
 
 	(void)state;
 	world_cut(w, 0);
@@ -587,7 +589,7 @@ static void who_leads_meanwhile_and_is_lost_loses_nothing_of_the_mark(void **sta
 	assert_int_equal(w->orders, 1);
 	assert_true(is_held(w, &held));
 	stop(w, false); /* it stops, too: the role is not its own to keep */
-	assert_true(is_held(w, &held) == false || id_same(held.node, node_of(0)));
+	assert_true(is_held(w, &held) == false || id_equal(held.node, node_of(0)));
 	assert_int_equal(w->stopped, 2);
 	world_close(w);
 }
@@ -595,21 +597,21 @@ static void who_leads_meanwhile_and_is_lost_loses_nothing_of_the_mark(void **sta
 static void handed_over_at_a_stop_it_is_not_held(void **state)
 {
 	struct world *w = world_of_two();
-	struct held_row held;
+	struct held_record held;
 
 	(void)state;
 	tell_standby(w, ready);
 	stop(w, true);
 	assert_int_equal(w->stopped, 1);
 	assert_false(is_held(w, &held));
-	expect_role(w, 1, HOW_SWITCHED_OVER, "a");
+	expect_role(w, 1, ROLE_CAUSE_SWITCHED_OVER, "a");
 	world_close(w);
 }
 
 static void alone_it_keeps_the_role_for_itself_and_ends_at_once(void **state)
 {
 	struct world *w = world_of_two();
-	struct held_row held;
+	struct held_record held;
 
 	(void)state;
 	stop(w, false);
@@ -621,7 +623,7 @@ static void alone_it_keeps_the_role_for_itself_and_ends_at_once(void **state)
 	director_close(w->director[0]);
 	w->director[0] = world_director(w, 0, 100);
 	world_lead(w, 0);
-	assert_int_equal(role_in(w).how, HOW_RETURNED);
+	assert_int_equal(role_in(w).cause, ROLE_CAUSE_RETURNED);
 	assert_false(is_held(w, &held));
 	world_close(w);
 }
@@ -629,7 +631,7 @@ static void alone_it_keeps_the_role_for_itself_and_ends_at_once(void **state)
 static void who_does_not_direct_may_end_at_once(void **state)
 {
 	struct world *w = world_of_two();
-	struct tell t = {.kind = TELL_STOP};
+	struct notification t = {.kind = NOTIFY_STOP};
 
 	(void)state;
 	world_tell(w, 1, &t);
@@ -644,25 +646,26 @@ static void who_does_not_direct_may_end_at_once(void **state)
 static void the_audit_is_bounded_and_the_oldest_row_goes(void **state)
 {
 	struct kv *map = kv_open(16u << 20);
-	struct audit_row row = {.uid = 7, .node = {{1}}, .what = "switch-over", .text = "a -> b"};
+	struct audit_record row = {
+		.uid = 7, .node = {{1}}, .action = "switch-over", .text = "a -> b"};
 	struct state_key first = audit_key(1);
 	struct bytes oldest;
 	struct buffer b;
 
 	(void)state;
 	buffer_init(&b, 1024);
-	assert_int_equal(audit_row_put(&row, &b), OK);
-	assert_false(audit_oldest(map, &oldest));
+	assert_int_equal(audit_record_encode(&row, &b), OK);
+	assert_false(audit_find_evictable(map, &oldest));
 	for (uint64_t stamp = 1; stamp <= AUDIT_MAX; stamp++) {
 		struct state_key key = audit_key(stamp);
 
-		assert_false(audit_oldest(map, &oldest));
+		assert_false(audit_find_evictable(map, &oldest));
 		assert_int_equal(kv_put(map, state_key_bytes(&key), buffer_bytes(&b)), OK);
 	}
-	assert_true(audit_oldest(map, &oldest));
-	assert_true(bytes_same(oldest, state_key_bytes(&first)));
+	assert_true(audit_find_evictable(map, &oldest));
+	assert_true(bytes_equal(oldest, state_key_bytes(&first)));
 	for (size_t len = 0; len < b.len; len++)
-		assert_int_not_equal(audit_row_get(bytes_of(b.at, len), &row), OK);
+		assert_int_not_equal(audit_record_decode(bytes_of(b.data, len), &row), OK);
 	buffer_fini(&b);
 	kv_close(map);
 }

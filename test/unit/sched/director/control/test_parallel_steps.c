@@ -4,11 +4,11 @@
 static const uint8_t on_w1[] = "\x91\xa7node=w1";
 
 /* One step, then three beside each other, then one. */
-static const struct step diamond[5] = {{.name = "build"},
-				       {.name = "unit"},
-				       {.name = "lint", .beside = true, .retries = 1},
-				       {.name = "docs", .beside = true},
-				       {.name = "deploy"}};
+static const struct job_step diamond[5] = {{.name = "build"},
+					   {.name = "unit"},
+					   {.name = "lint", .with_previous = true, .retries = 1},
+					   {.name = "docs", .with_previous = true},
+					   {.name = "deploy"}};
 
 static struct id hand_in_diamond(struct world *w, enum on_lost on_lost)
 {
@@ -29,7 +29,7 @@ static uint32_t holds(const struct world *w, int i, struct id job, uint32_t step
 	uint32_t count = 0;
 
 	for (uint32_t k = 0; k < f->count; k++) {
-		if (!id_same(f->held[k].attempt.job, job) || f->held[k].attempt.step != step)
+		if (!id_equal(f->held[k].attempt.job, job) || f->held[k].attempt.step != step)
 			continue;
 		*out = f->held[k].attempt;
 		count++;
@@ -62,7 +62,7 @@ static void blocks_wait_until_all_nodes_know_them(void **state)
 	struct heard_answer *a;
 
 	(void)state;
-	w->level = LEVEL_STEPS;
+	w->level = SCHEMA_STEPS;
 	world_lead(w, 0);
 	a = answer_of(w, hand_in(w, (struct plan){diamond, 5, ON_LOST_RESTART, 0, false}));
 	assert_int_equal(a->code, EXIT_NO_DIRECTOR);
@@ -79,10 +79,10 @@ static void a_skip_says_which_of_several(void **state)
 	world_slots(w, 0, 4);
 	job = hand_in_diamond(w, ON_LOST_RESTART);
 	end_step(w, 0, job, 0, 0);
-	act_refused(w, job, ACT_SKIP, "", "say which");
-	act_refused(w, job, ACT_SKIP, "lint", "runs");
-	act_refused(w, job, ACT_SKIP, "build", "ended well");
-	act_refused(w, job, ACT_SKIP, "paint", "no such step");
+	act_refused(w, job, JOB_ACTION_SKIP, "", "say which");
+	act_refused(w, job, JOB_ACTION_SKIP, "lint", "runs");
+	act_refused(w, job, JOB_ACTION_SKIP, "build", "ended well");
+	act_refused(w, job, JOB_ACTION_SKIP, "paint", "no such step");
 	world_close(w);
 }
 
@@ -134,9 +134,10 @@ static void with_one_slot_a_block_is_run_in_order(void **state)
 
 static void a_job_may_begin_with_a_block_and_steps_may_go_elsewhere(void **state)
 {
-	const struct step step[3] = {{.name = "a"},
-				     {.name = "b", .beside = true, .on = {on_w1, 9}},
-				     {.name = "c", .beside = true}};
+	const struct job_step step[3] = {
+		{.name = "a"},
+		{.name = "b", .with_previous = true, .constraints = {on_w1, 9}},
+		{.name = "c", .with_previous = true}};
 	struct world *w = upgraded();
 	struct id job;
 
@@ -191,21 +192,21 @@ static void one_that_fails_leaves_the_others_alone_and_is_begun_again_alone(void
 	end_step(w, 0, job, 0, 0);
 	end_step(w, 0, job, 1, 7);
 	state_is(w, job, JOB_FAILING, "");
-	act_refused(w, job, ACT_RETRY, "", "wait for that");
+	act_refused(w, job, JOB_ACTION_RETRY, "", "wait for that");
 	end_step(w, 0, job, 2, 5);
 	runs(w, 0, job, 2, true); /* its second try */
 	end_step(w, 0, job, 3, 0);
 	state_is(w, job, JOB_FAILING, "");
 	end_step(w, 0, job, 2, 0);
 	state_is(w, job, JOB_FAILED, "");
-	assert_int_equal(look(w, job).code, 7);
+	assert_int_equal(look(w, job).exit_code, 7);
 	assert_int_equal(w->ends, 0);
-	act_good(w, job, ACT_RETRY, "");
+	act_good(w, job, JOB_ACTION_RETRY, "");
 	assert_int_equal(w->worker[0].count, 1);
 	end_step(w, 0, job, 1, 0);
 	end_step(w, 0, job, 4, 0);
 	state_is(w, job, JOB_DONE, "");
-	assert_int_equal(look(w, job).code, 0);
+	assert_int_equal(look(w, job).exit_code, 0);
 	world_close(w);
 }
 
@@ -221,9 +222,9 @@ static void the_failed_one_may_be_skipped(void **state)
 	end_step(w, 0, job, 1, 7);
 	end_step(w, 0, job, 2, 0);
 	end_step(w, 0, job, 3, 0);
-	act_good(w, job, ACT_SKIP, "unit");
+	act_good(w, job, JOB_ACTION_SKIP, "unit");
 	state_is(w, job, JOB_FAILED, "");
-	act_good(w, job, ACT_RETRY, "");
+	act_good(w, job, JOB_ACTION_RETRY, "");
 	runs(w, 0, job, 4, true);
 	end_step(w, 0, job, 4, 0);
 	state_is(w, job, JOB_DONE, "");
@@ -241,18 +242,18 @@ static void a_stop_lets_run_what_runs_and_a_resume_goes_on(void **state)
 	world_slots(w, 0, 2);
 	job = hand_in_diamond(w, ON_LOST_RESTART);
 	end_step(w, 0, job, 0, 0);
-	act_good(w, job, ACT_STOP, "");
+	act_good(w, job, JOB_ACTION_STOP, "");
 	state_is(w, job, JOB_STOPPING, "");
 	end_step(w, 0, job, 1, 0);
 	runs(w, 0, job, 3, false);
 	end_step(w, 0, job, 2, 0);
 	state_is(w, job, JOB_STOPPED, "witan job resume");
-	act_good(w, job, ACT_RESUME, "");
+	act_good(w, job, JOB_ACTION_RESUME, "");
 	runs(w, 0, job, 3, true);
-	act_good(w, job, ACT_STOP, "");
+	act_good(w, job, JOB_ACTION_STOP, "");
 	end_step(w, 0, job, 3, 0);
 	state_is(w, job, JOB_STOPPED, "stopped before step deploy");
-	act_good(w, job, ACT_RESUME, "");
+	act_good(w, job, JOB_ACTION_RESUME, "");
 	end_step(w, 0, job, 4, 0);
 	state_is(w, job, JOB_DONE, "");
 	world_close(w);
@@ -268,11 +269,11 @@ static void an_abort_ends_all_and_a_retry_begins_what_is_not_done(void **state)
 	job = hand_in_diamond(w, ON_LOST_RESTART);
 	end_step(w, 0, job, 0, 0);
 	end_step(w, 0, job, 1, 0);
-	act_good(w, job, ACT_ABORT, "");
+	act_good(w, job, JOB_ACTION_ABORT, "");
 	state_is(w, job, JOB_ABORTED, "");
 	assert_int_equal(w->ends, 2);
 	assert_int_equal(w->worker[0].count, 0);
-	act_good(w, job, ACT_RETRY, "");
+	act_good(w, job, JOB_ACTION_RETRY, "");
 	runs(w, 0, job, 1, false);
 	end_step(w, 0, job, 2, 0);
 	end_step(w, 0, job, 3, 0);
@@ -308,7 +309,7 @@ static void one_that_rests_within_a_block_is_cancelled_at_once(void **state)
 	world_slots(w, 0, 2);
 	job = hand_in_diamond(w, ON_LOST_RESTART);
 	end_step(w, 0, job, 0, 0);
-	act_good(w, job, ACT_STOP, "");
+	act_good(w, job, JOB_ACTION_STOP, "");
 	end_step(w, 0, job, 1, 0);
 	end_step(w, 0, job, 2, 0);
 	state_is(w, job, JOB_STOPPED, "");
@@ -319,9 +320,10 @@ static void one_that_rests_within_a_block_is_cancelled_at_once(void **state)
 
 static void with_the_directory_all_is_lost_but_not_before_the_last_has_ended(void **state)
 {
-	const struct step step[3] = {{.name = "a"},
-				     {.name = "b", .beside = true, .on = {on_w1, 9}},
-				     {.name = "c", .beside = true}};
+	const struct job_step step[3] = {
+		{.name = "a"},
+		{.name = "b", .with_previous = true, .constraints = {on_w1, 9}},
+		{.name = "c", .with_previous = true}};
 	struct world *w = upgraded();
 	struct id job;
 
@@ -390,9 +392,9 @@ static void who_fails_when_lost_begins_no_step_without_the_directory(void **stat
 	world_connect(w, 0);
 	world_pass(w, 10000);
 	state_is(w, job, JOB_FAILED, "does not have the attempt");
-	assert_int_equal(look(w, job).code, EXIT_RUN_FAILED);
+	assert_int_equal(look(w, job).exit_code, EXIT_RUN_FAILED);
 	assert_int_equal(w->worker[1].count, 0);
-	act_good(w, job, ACT_RETRY, "");
+	act_good(w, job, JOB_ACTION_RETRY, "");
 	assert_int_equal(w->worker[0].count + w->worker[1].count, 1);
 	runs(w, w->worker[1].count ? 1 : 0, job, 0, true);
 	world_close(w);
@@ -452,10 +454,10 @@ static void a_person_restores_all_steps_of_a_job_at_one_time(void **state)
 	end_step(w, 0, job, 0, 0);
 	world_cut(w, 0);
 	world_pass(w, LEASE_OVER_US);
-	assert_int_equal(decide(w, "remove", "w0")->code, EXIT_GOOD);
+	assert_int_equal(decide(w, "remove", "w0")->code, EXIT_OK);
 	world_connect(w, 0);
 	assert_true(look(w, job).unknown);
-	assert_int_equal(decide(w, "restore", "w0")->code, EXIT_GOOD);
+	assert_int_equal(decide(w, "restore", "w0")->code, EXIT_OK);
 	assert_false(look(w, job).unknown);
 	world_close(w);
 }

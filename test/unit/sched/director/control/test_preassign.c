@@ -53,7 +53,7 @@ static void a_person_sees_that_it_waits(void **state)
 	(void)state;
 	assert_int_equal(look(w, job[SLOTS]).state,
 			 JOB_EXECUTING); /* given to the worker, not begun */
-	a = answer_of(w, by_prefix(w, CALL_JOB, id_text(job[SLOTS]).s));
+	a = answer_of(w, by_prefix(w, RPC_JOB, id_text(job[SLOTS]).s));
 	assert_non_null(memmem(a->body, a->len, "queued", 6));
 	assert_null(memmem(a->body, a->len, "executing", 9));
 	world_close(w);
@@ -73,7 +73,7 @@ static void the_next_one_begins_without_a_commit(void **state)
 		while (w->first < w->last) /* no turn of the director's, and no commit */
 			world_deliver(w, &w->note[w->first++ % NOTES]);
 		assert_int_equal(w->orders, orders + i + 1);
-		assert_true(id_same(w->worker[0].ordered.job, job[SLOTS + i]));
+		assert_true(id_equal(w->worker[0].ordered.job, job[SLOTS + i]));
 	}
 	assert_int_equal(running(&w->worker[0]), SLOTS);
 	world_close(w);
@@ -139,7 +139,7 @@ static void one_that_is_cancelled_never_begins(void **state)
 	for (int i = 0; i < JOBS - 1; i++) {
 		end_first(w, 0);
 		world_pump(w);
-		assert_false(id_same(w->worker[0].ordered.job, job[SLOTS]));
+		assert_false(id_equal(w->worker[0].ordered.job, job[SLOTS]));
 	}
 	world_close(w);
 }
@@ -180,7 +180,7 @@ static void who_directs_again_takes_nobody_for_waiting_who_runs(void **state)
 	world_connect(w, 0);
 	world_pass(w, SECOND / 5);
 	assert_int_equal(look(w, job[SLOTS]).state, JOB_EXECUTING);
-	assert_int_equal(look(w, job[SLOTS]).number, 1);
+	assert_int_equal(look(w, job[SLOTS]).attempt, 1);
 	world_close(w);
 }
 

@@ -32,18 +32,18 @@ static void an_act_that_the_state_does_not_allow_is_refused_with_the_reason(void
 	struct id job = three_steps(w, ON_LOST_RESTART);
 
 	(void)state;
-	act_refused(w, job, ACT_ABORT, "", "does not run");
-	act_refused(w, job, ACT_ARCHIVE, "", "has not ended");
-	act_refused(w, job, ACT_SKIP, "paint", "no such step");
+	act_refused(w, job, JOB_ACTION_ABORT, "", "does not run");
+	act_refused(w, job, JOB_ACTION_ARCHIVE, "", "has not ended");
+	act_refused(w, job, JOB_ACTION_SKIP, "paint", "no such step");
 	world_connect(w, 0);
-	act_refused(w, job, ACT_SKIP, "", "runs");
+	act_refused(w, job, JOB_ACTION_SKIP, "", "runs");
 	end_job(w, 0, job, 0);
-	act_refused(w, job, ACT_SKIP, "build", "ended well");
+	act_refused(w, job, JOB_ACTION_SKIP, "build", "ended well");
 	world_cut(w, 0);
-	act_refused(w, job, ACT_STOP, "", "can not be reached");
-	act_refused(w, job, ACT_RETRY, "", "can not be reached");
-	act_refused(w, job, ACT_RESUME, "", "can not be reached");
-	act_refused(w, job, ACT_ARCHIVE, "", "has not ended");
+	act_refused(w, job, JOB_ACTION_STOP, "", "can not be reached");
+	act_refused(w, job, JOB_ACTION_RETRY, "", "can not be reached");
+	act_refused(w, job, JOB_ACTION_RESUME, "", "can not be reached");
+	act_refused(w, job, JOB_ACTION_ARCHIVE, "", "has not ended");
 	world_close(w);
 }
 
@@ -79,8 +79,8 @@ static void steps_run_in_order_on_one_worker_in_one_directory(void **state)
 
 static void a_failed_step_is_tried_again_later_and_then_it_was_all(void **state)
 {
-	const struct step step[2] = {{.name = "flaky", .retries = 2, .backoff_ms = 1000},
-				     {.name = "last"}};
+	const struct job_step step[2] = {{.name = "flaky", .retries = 2, .backoff_ms = 1000},
+					 {.name = "last"}};
 	struct world *w = upgraded();
 	struct id job;
 
@@ -100,8 +100,8 @@ static void a_failed_step_is_tried_again_later_and_then_it_was_all(void **state)
 	world_pass(w, SECOND);
 	end_job(w, 0, job, 4);
 	state_is(w, job, JOB_FAILED, "");
-	assert_int_equal(look(w, job).code, 4);
-	act_good(w, job, ACT_RETRY, "");
+	assert_int_equal(look(w, job).exit_code, 4);
+	act_good(w, job, JOB_ACTION_RETRY, "");
 	assert_int_equal(w->worker[0].ordered.number, 4);
 	end_job(w, 0, job, 0);
 	end_job(w, 0, job, 0);
@@ -111,7 +111,7 @@ static void a_failed_step_is_tried_again_later_and_then_it_was_all(void **state)
 
 static void a_clock_that_is_set_back_does_not_keep_a_try_waiting(void **state)
 {
-	const struct step step[1] = {{.retries = 1, .backoff_ms = 1000}};
+	const struct job_step step[1] = {{.retries = 1, .backoff_ms = 1000}};
 	struct world *w = upgraded();
 	struct id job;
 
@@ -128,7 +128,8 @@ static void a_clock_that_is_set_back_does_not_keep_a_try_waiting(void **state)
 
 static void a_pause_waits_for_a_person_and_gives_the_slot_up(void **state)
 {
-	const struct step step[2] = {{.name = "build"}, {.name = "deploy", .pause = true}};
+	const struct job_step step[2] = {{.name = "build"},
+					 {.name = "deploy", .pause_before = true}};
 	struct world *w = upgraded();
 	struct id job;
 
@@ -139,8 +140,8 @@ static void a_pause_waits_for_a_person_and_gives_the_slot_up(void **state)
 	end_job(w, 0, job, 0);
 	state_is(w, job, JOB_STOPPED, "paused before step deploy: witan job resume ");
 	assert_int_equal(w->worker[0].over, 0);
-	act_good(w, job, ACT_RESUME, "");
-	act_good(w, job, ACT_RESUME, "");               /* its answer was lost */
+	act_good(w, job, JOB_ACTION_RESUME, "");
+	act_good(w, job, JOB_ACTION_RESUME, "");        /* its answer was lost */
 	assert_int_equal(w->worker[0].ordered.step, 1); /* where its directory is */
 	assert_int_equal(w->worker[0].run, 1);
 	end_job(w, 0, job, 0);
@@ -156,15 +157,15 @@ static void a_stop_ends_at_the_steps_border(void **state)
 	(void)state;
 	world_connect(w, 0);
 	job = three_steps(w, ON_LOST_RESTART);
-	act_good(w, job, ACT_STOP, "");
+	act_good(w, job, JOB_ACTION_STOP, "");
 	state_is(w, job, JOB_STOPPING, "");
-	act_good(w, job, ACT_RESUME, ""); /* taken back */
-	act_good(w, job, ACT_STOP, "");
+	act_good(w, job, JOB_ACTION_RESUME, ""); /* taken back */
+	act_good(w, job, JOB_ACTION_STOP, "");
 	end_job(w, 0, job, 0);
 	state_is(w, job, JOB_STOPPED, "stopped before step test");
 	assert_int_equal(w->worker[0].count, 0);
-	act_good(w, job, ACT_SKIP, "");
-	act_good(w, job, ACT_RESUME, "");
+	act_good(w, job, JOB_ACTION_SKIP, "");
+	act_good(w, job, JOB_ACTION_RESUME, "");
 	assert_int_equal(w->worker[0].ordered.step, 2);
 	end_job(w, 0, job, 0);
 	state_is(w, job, JOB_DONE, "");
@@ -180,10 +181,10 @@ static void an_abort_ends_the_step_and_a_retry_begins_it_again(void **state)
 	world_connect(w, 0);
 	job = three_steps(w, ON_LOST_RESTART);
 	end_job(w, 0, job, 0);
-	act_good(w, job, ACT_ABORT, "");
+	act_good(w, job, JOB_ACTION_ABORT, "");
 	state_is(w, job, JOB_ABORTED, "");
 	assert_int_equal(w->ends, 1);
-	act_good(w, job, ACT_RETRY, "");
+	act_good(w, job, JOB_ACTION_RETRY, "");
 	assert_int_equal(w->worker[0].ordered.step, 1);
 	assert_int_equal(w->worker[0].ordered.number, 2);
 	assert_int_equal(w->worker[0].run, 1);
@@ -198,20 +199,20 @@ static void what_is_left_may_be_skipped_whole(void **state)
 	(void)state;
 	world_connect(w, 0);
 	job = three_steps(w, ON_LOST_RESTART);
-	act_good(w, job, ACT_SKIP, "deploy");
+	act_good(w, job, JOB_ACTION_SKIP, "deploy");
 	end_job(w, 0, job, 0);
 	end_job(w, 0, job, 1);
 	state_is(w, job, JOB_FAILED, "");
-	act_good(w, job, ACT_SKIP, "2");
+	act_good(w, job, JOB_ACTION_SKIP, "2");
 	state_is(w, job, JOB_DONE, "skipped");
-	assert_int_equal(look(w, job).code, 0);
+	assert_int_equal(look(w, job).exit_code, 0);
 	world_close(w);
 }
 
 static void who_skips_a_step_does_not_skip_the_pause_behind_it(void **state)
 {
-	const struct step step[2] = {{.name = "build", .retries = 2, .backoff_ms = 3600000},
-				     {.name = "deploy", .pause = true}};
+	const struct job_step step[2] = {{.name = "build", .retries = 2, .backoff_ms = 3600000},
+					 {.name = "deploy", .pause_before = true}};
 	struct world *w = upgraded();
 	struct id job;
 
@@ -219,18 +220,18 @@ static void who_skips_a_step_does_not_skip_the_pause_behind_it(void **state)
 	world_connect(w, 0);
 	job = submitted_id(w, hand_in(w, (struct plan){.step = step, .steps = 2}));
 	end_job(w, 0, job, 1);
-	act_good(w, job, ACT_SKIP, "");
+	act_good(w, job, JOB_ACTION_SKIP, "");
 	state_is(w, job, JOB_STOPPED, "paused before step deploy");
 	assert_int_equal(w->worker[0].count, 0);
-	act_good(w, job, ACT_RESUME, "");
+	act_good(w, job, JOB_ACTION_RESUME, "");
 	assert_int_equal(w->worker[0].ordered.step, 1);
 	world_close(w);
 }
 
 static void who_skips_a_step_between_two_tries_does_not_wait_for_the_next(void **state)
 {
-	const struct step step[2] = {{.name = "build", .retries = 2, .backoff_ms = 3600000},
-				     {.name = "test"}};
+	const struct job_step step[2] = {{.name = "build", .retries = 2, .backoff_ms = 3600000},
+					 {.name = "test"}};
 	struct world *w = upgraded();
 	struct id job;
 
@@ -239,7 +240,7 @@ static void who_skips_a_step_between_two_tries_does_not_wait_for_the_next(void *
 	job = submitted_id(w, hand_in(w, (struct plan){.step = step, .steps = 2}));
 	end_job(w, 0, job, 1);
 	state_is(w, job, JOB_SCHEDULED, "try 1 of 3");
-	act_good(w, job, ACT_SKIP, "");
+	act_good(w, job, JOB_ACTION_SKIP, "");
 	assert_int_equal(w->worker[0].ordered.step, 1);
 	end_job(w, 0, job, 0);
 	state_is(w, job, JOB_DONE, "");
@@ -319,27 +320,27 @@ static void who_waits_for_a_lost_worker_begins_anew_or_fails(void **state)
 	again = three_steps(w, ON_LOST_RESTART);
 	once = three_steps(w, ON_LOST_FAIL);
 	holds = three_steps(w, ON_LOST_HOLD);
-	act_good(w, again, ACT_STOP, "");
-	act_good(w, once, ACT_STOP, "");
-	act_good(w, holds, ACT_STOP, "");
+	act_good(w, again, JOB_ACTION_STOP, "");
+	act_good(w, once, JOB_ACTION_STOP, "");
+	act_good(w, holds, JOB_ACTION_STOP, "");
 	end_job(w, 0, again, 0);
 	end_job(w, 0, once, 0);
 	end_job(w, 0, holds, 0);
 	world_connect(w, 1);
 	world_cut(w, 0);
-	act_good(w, again, ACT_RESUME, "");
-	act_good(w, once, ACT_RESUME, "");
-	act_good(w, holds, ACT_RESUME, "");
+	act_good(w, again, JOB_ACTION_RESUME, "");
+	act_good(w, once, JOB_ACTION_RESUME, "");
+	act_good(w, holds, JOB_ACTION_RESUME, "");
 	assert_int_equal(w->worker[1].count, 0);
 	world_pass(w, LEASE_OVER_US + 1000);
 	world_connect(w, 1);
 	assert_int_equal(w->worker[1].count, 1);
-	assert_true(id_same(w->worker[1].ordered.job, again));
+	assert_true(id_equal(w->worker[1].ordered.job, again));
 	assert_int_equal(w->worker[1].ordered.step, 0);
 	state_is(w, once, JOB_FAILED, "was lost");
 	state_is(w, holds, JOB_QUEUED, "resumed");
 	world_connect(w, 0);
-	assert_true(id_same(w->worker[0].ordered.job, holds));
+	assert_true(id_equal(w->worker[0].ordered.job, holds));
 	assert_int_equal(w->worker[0].ordered.step, 1);
 	world_close(w);
 }
@@ -361,12 +362,12 @@ static void a_retry_whose_directory_was_lost_begins_anew(void **state)
 	w->worker[0].count = 0; /* its keeper ended what ran */
 	state_is(w, lost, JOB_FAILED, "was lost");
 	world_connect(w, 1);
-	act_good(w, lost, ACT_RETRY, "");
-	assert_true(id_same(w->worker[1].ordered.job, lost));
+	act_good(w, lost, JOB_ACTION_RETRY, "");
+	assert_true(id_equal(w->worker[1].ordered.job, lost));
 	assert_int_equal(w->worker[1].ordered.step, 0);
 	assert_true(w->worker[1].begins);
-	act_good(w, failed, ACT_RETRY, "");
-	assert_true(id_same(w->worker[1].ordered.job, failed));
+	act_good(w, failed, JOB_ACTION_RETRY, "");
+	assert_true(id_equal(w->worker[1].ordered.job, failed));
 	assert_int_equal(w->worker[1].ordered.step, 0);
 	assert_true(w->worker[1].begins);
 	world_close(w);
@@ -397,9 +398,9 @@ static void a_change_of_director_goes_on_with_the_same_step(void **state)
 static struct id with_a_satellite(struct world *w)
 {
 	static const uint8_t there[] = "\x91\xa7node=w1";
-	const struct step step[3] = {
+	const struct job_step step[3] = {
 		{.name = "build"},
-		{.name = "sign", .on = {there, sizeof(there) - 1}},
+		{.name = "sign", .constraints = {there, sizeof(there) - 1}},
 		{.name = "deploy"},
 	};
 
@@ -433,8 +434,8 @@ static void a_step_runs_elsewhere_and_the_job_returns(void **state)
 static void a_step_that_asks_for_a_worker_has_its_own_directory_at_home_too(void **state)
 {
 	static const uint8_t here[] = "\x91\xa7node=w0";
-	const struct step step[2] = {{.name = "build"},
-				     {.name = "sign", .on = {here, sizeof(here) - 1}}};
+	const struct job_step step[2] = {{.name = "build"},
+					 {.name = "sign", .constraints = {here, sizeof(here) - 1}}};
 	struct world *w = upgraded();
 	struct id job;
 
@@ -534,14 +535,14 @@ static void a_job_waits_for_its_time_over_a_change_of_director(void **state)
 	job = submitted_id(w, hand_in(w, (struct plan){three, 1, 0, WALL + 30 * SECOND, false}));
 	world_pass(w, 10 * SECOND);
 	state_is(w, job, JOB_SCHEDULED, "");
-	assert_int_equal(director_figures(w->director[0]).running, 0);
+	assert_int_equal(director_stats(w->director[0]).running, 0);
 	world_fail_over(w);
 	world_connect(w, 0);
 	assert_int_equal(w->worker[0].count, 0);
 	w->wall_us += 25 * SECOND; /* the clock is set */
 	world_pass(w, SECOND);
 	assert_int_equal(w->worker[0].count, 1);
-	assert_int_equal(director_figures(w->director[1]).running, 1);
+	assert_int_equal(director_stats(w->director[1]).running, 1);
 	world_close(w);
 }
 
@@ -557,8 +558,8 @@ static void a_job_that_is_kept_is_archived_by_a_person(void **state)
 	end_job(w, 0, job, 0);
 	end_job(w, 0, other, 0);
 	state_is(w, job, JOB_EXECUTED, "");
-	act_good(w, job, ACT_ARCHIVE, "");
-	act_good(w, job, ACT_ARCHIVE, "");
+	act_good(w, job, JOB_ACTION_ARCHIVE, "");
+	act_good(w, job, JOB_ACTION_ARCHIVE, "");
 	state_is(w, job, JOB_DONE, "");
 	cancel(w, other);
 	state_is(w, other, JOB_CANCELLED, "");

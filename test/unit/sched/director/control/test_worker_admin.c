@@ -9,13 +9,13 @@ static const char same[] = "protocol=1 lease_s=10";
 /* The schedulers know what a row may say of a worker's duty, and the state may hold it. */
 static void raise_level(struct world *w)
 {
-	struct tell t = {.kind = TELL_LEAD,
-			 .lead = {.epoch = {1, w->term},
-				  .who = world_id((uint8_t)(0xd0 + w->leader)),
-				  .self = true,
-				  .serving = true,
-				  .store = world_id(0x55),
-				  .level = LEVEL_DUTY}};
+	struct notification t = {.kind = NOTIFY_LEADER,
+				 .leader = {.epoch = {1, w->term},
+					    .node_id = world_id((uint8_t)(0xd0 + w->leader)),
+					    .is_self = true,
+					    .serving = true,
+					    .store = world_id(0x55),
+					    .schema_version = SCHEMA_ADMIN_STATE}};
 
 	world_tell(w, w->leader, &t);
 	world_pump(w);
@@ -33,7 +33,7 @@ static struct world *world_of_level_one(int workers)
 						 .restart_grace_ms = 9 * LEASE_MS,
 						 .hold_timeout_s = 900};
 
-		memcpy(config.same, same, sizeof(same));
+		memcpy(config.compat_settings, same, sizeof(same));
 		director_close(w->director[i]);
 		w->director[i] = director_open(&config, w->kv);
 	}
@@ -59,7 +59,7 @@ static void decide_good(struct world *w, const char *act, const char *node)
 
 	assert_true(a->came);
 	assert_string_equal(a->why, "");
-	assert_int_equal(a->code, EXIT_GOOD);
+	assert_int_equal(a->code, EXIT_OK);
 }
 
 static void refuses(const struct heard_answer *a, uint8_t code, const char *why)
@@ -72,10 +72,10 @@ static void refuses(const struct heard_answer *a, uint8_t code, const char *why)
 /* The reason that a queued job shows. */
 static const char *why_of(struct world *w, struct id job)
 {
-	static struct job_news n;
+	static struct job_status n;
 
 	n = look(w, job);
-	return n.why;
+	return n.reason;
 }
 
 /* --- refusals --- */
@@ -91,9 +91,9 @@ static void what_is_no_worker_or_more_than_one_is_refused(void **state)
 		"more than one worker is called 1: give its id");
 	refuses(decide(w, "push", "w0"), EXIT_USAGE, "the question can not be read");
 	refuses(decide(w, "drain", ""), EXIT_USAGE, "the question can not be read");
-	refuses(decide(w, "remove", "w0"), EXIT_OTHER,
+	refuses(decide(w, "remove", "w0"), EXIT_ERROR,
 		"w0 is connected: end its node first, by `witan node leave` there");
-	refuses(decide(w, "restore", "w0"), EXIT_OTHER,
+	refuses(decide(w, "restore", "w0"), EXIT_ERROR,
 		"no job is left there from before a removal");
 	world_close(w);
 }
@@ -159,14 +159,14 @@ static void a_person_is_found_in_the_audit(void **state)
 {
 	struct world *w = world_of(1);
 	struct bytes key = BYTES("audit/"), value;
-	struct audit_row row;
+	struct audit_record row;
 
 	(void)state;
 	decide_until(w, "drain", "w0", true, 90000);
 	assert_int_equal(kv_next(w->kv, key, &key, &value), OK);
-	assert_int_equal(audit_row_get(value, &row), OK);
+	assert_int_equal(audit_record_decode(value, &row), OK);
 	assert_int_equal(row.uid, 1000);
-	assert_string_equal(row.what, "drain");
+	assert_string_equal(row.action, "drain");
 	assert_string_equal(row.text, "w0 10101010-1010-1010-1010-101010101010 deadline=90s");
 	world_close(w);
 }
@@ -177,17 +177,17 @@ static void a_person_is_found_in_the_audit(void **state)
 static void end_drained(struct world *w, int i, struct id job, const char *why)
 {
 	struct fake *f = &w->worker[i];
-	struct report r = {.node = f->id, .kind = REPORT_ENDED, .code = 143};
+	struct attempt_report r = {.node = f->id, .kind = REPORT_ENDED, .code = 143};
 	struct buffer b;
 
-	snprintf(r.why, sizeof(r.why), "%s", why);
+	snprintf(r.reason, sizeof(r.reason), "%s", why);
 	for (uint32_t k = 0; k < f->count; k++)
-		if (id_same(f->held[k].attempt.job, job)) {
+		if (id_equal(f->held[k].attempt.job, job)) {
 			f->held[k].state = HELD_ENDED;
 			r.attempt = f->held[k].attempt;
 		}
 	buffer_init(&b, FRAME_MAX);
-	fake_say(w, f, FRAME_REPORT, report_put(&r, &b), &b);
+	fake_say(w, f, FRAME_REPORT, attempt_report_encode(&r, &b), &b);
 	world_pump(w);
 }
 
@@ -211,7 +211,7 @@ static void at_its_deadline_what_runs_there_ends_and_on_lost_decides(void **stat
 	assert_int_equal(look(w, fails).state, JOB_FAILED);
 	assert_int_equal(w->worker[0].count, 0); /* acknowledged */
 	world_connect(w, 1);
-	assert_int_equal(look(w, restarts).number, 2);
+	assert_int_equal(look(w, restarts).attempt, 2);
 	world_close(w);
 }
 
@@ -257,20 +257,20 @@ static void a_later_director_keeps_the_deadline(void **state)
 static void attach_with(struct world *w, int i, const char *settings)
 {
 	struct fake *f = &w->worker[i];
-	struct attach a = {.node = f->id,
-			   .boot = f->boot,
-			   .serial = ++f->serial,
-			   .slots = f->slots,
-			   .whole = true,
-			   .level = LEVEL_NOW,
-			   .count = f->count};
+	struct attach_request a = {.node = f->id,
+				   .boot = f->boot,
+				   .serial = ++f->serial,
+				   .slots = f->slots,
+				   .complete = true,
+				   .schema_version = SCHEMA_LATEST,
+				   .held_count = f->count};
 	struct buffer b;
 
 	memcpy(a.machine_boot, f->machine_boot, 16);
-	memcpy(a.held, f->held, a.count * sizeof(struct held));
-	snprintf(a.same, sizeof(a.same), "%s", settings);
+	memcpy(a.held, f->held, a.held_count * sizeof(struct held_attempt));
+	snprintf(a.shared_settings, sizeof(a.shared_settings), "%s", settings);
 	buffer_init(&b, FRAME_MAX);
-	fake_say(w, f, FRAME_ATTACH, attach_put(&a, &b), &b);
+	fake_say(w, f, FRAME_ATTACH, attach_request_encode(&a, &b), &b);
 	world_pump(w);
 }
 
@@ -296,9 +296,10 @@ static void who_differs_in_what_must_be_identical_goes_on_and_gets_nothing_new(v
 static void an_earlier_life_of_a_worker_is_refused(void **state)
 {
 	struct world *w = world_of(1);
-	struct facts facts = {.id = w->worker[0].id, .boot = 7, .roles = ROLE_WORKER};
-	struct tell t = {.kind = TELL_MEMBER,
-			 .member = {.view = VIEW_ALL, .state = MEMBER_ALIVE, .facts = &facts}};
+	struct node_info facts = {.id = w->worker[0].id, .boot = 7, .roles = ROLE_WORKER};
+	struct notification t = {
+		.kind = NOTIFY_MEMBER,
+		.member = {.view = VIEW_ALL, .state = MEMBER_ALIVE, .info = &facts}};
 
 	(void)state;
 	world_tell(w, w->leader, &t);
@@ -325,7 +326,7 @@ static struct world *world_of_ghost(struct id *job)
 
 	*job = submit_good(w, ON_LOST_HOLD);
 	world_cut(w, 0);
-	refuses(decide(w, "remove", "w0"), EXIT_OTHER,
+	refuses(decide(w, "remove", "w0"), EXIT_ERROR,
 		"1 jobs may still run on w0: their lease is over in 12 s");
 	world_pass(w, LEASE_OVER_US);
 	decide_good(w, "remove", "w0");
@@ -355,7 +356,7 @@ static void a_ghost_neither_ends_nor_counts_until_it_is_restored(void **state)
 	assert_false(look(w, job).unknown);
 	end_job(w, 0, job, 3);
 	assert_int_equal(look(w, job).state, JOB_FAILED);
-	assert_int_equal(look(w, job).code, 3);
+	assert_int_equal(look(w, job).exit_code, 3);
 	world_close(w);
 }
 
@@ -387,7 +388,7 @@ static void who_leaves_for_good_is_struck_off_by_its_own_word_only(void **state)
 	struct world *w = world_of(2);
 
 	(void)state;
-	refuses(decide(w, "leave", "w0"), EXIT_OTHER, "only the node itself says that it leaves");
+	refuses(decide(w, "leave", "w0"), EXIT_ERROR, "only the node itself says that it leaves");
 	assert_true(is_registered(w, 0));
 	w->worker[0].mute = true; /* it attaches no more */
 	say_leave(w, 0);
@@ -420,11 +421,11 @@ static void who_comes_and_leaves_at_once_is_not_registered(void **state)
 static void announce_restart(struct world *w, int i)
 {
 	struct fake *f = &w->worker[i];
-	struct lease_ask a = {.node = f->id, .sent_us = w->now_us, .restarts = true};
+	struct lease_request a = {.node = f->id, .sent_us = w->now_us, .restarting = true};
 	struct buffer b;
 
 	buffer_init(&b, FRAME_MAX);
-	fake_say(w, f, FRAME_LEASE_ASK, lease_ask_put(&a, &b), &b);
+	fake_say(w, f, FRAME_LEASE_REQUEST, lease_request_encode(&a, &b), &b);
 	world_pump(w);
 	assert_true(f->lease_us == w->now_us + 9 * LEASE_MS * UINT64_C(1000));
 }
@@ -433,16 +434,16 @@ static void an_announced_restart_may_take_as_long_as_it_was_granted(void **state
 {
 	struct world *w = world_of(2);
 	struct id job = submit_good(w, ON_LOST_RESTART);
-	int at = id_same(look(w, job).worker, w->worker[0].id) ? 0 : 1;
+	int at = id_equal(look(w, job).worker, w->worker[0].id) ? 0 : 1;
 
 	(void)state;
 	announce_restart(w, at);
 	world_cut(w, at);
 	world_pass(w, 5 * LEASE_OVER_US);
-	assert_int_equal(look(w, job).number, 1);
+	assert_int_equal(look(w, job).attempt, 1);
 	world_fail_over(w); /* it knows, and counts from its own beginning */
 	world_pass(w, 8 * LEASE_OVER_US);
-	assert_int_equal(look(w, job).number, 1);
+	assert_int_equal(look(w, job).attempt, 1);
 	world_pass(w, 2 * LEASE_OVER_US);
 	assert_int_not_equal(look(w, job).state, JOB_EXECUTING);
 	world_close(w);

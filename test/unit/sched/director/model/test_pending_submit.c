@@ -13,36 +13,36 @@ enum { SUBMITS = 500 };
 
 static void a_key_is_known_as_long_as_its_submit_is_under_way(void **state)
 {
-	static struct fresh f[SUBMITS];
-	struct freshes all = {0};
+	static struct pending_submit f[SUBMITS];
+	struct pending_submits all = {0};
 	uint32_t left = SUBMITS;
 
 	(void)state;
-	assert_false(freshes_have(&all, "order-1"));
+	assert_false(pending_submits_has_key(&all, "order-1"));
 	for (uint32_t i = 0; i < SUBMITS; i++) {
 		if (i % 5 > 0) /* some have none */
 			snprintf(f[i].key, sizeof(f[i].key), "order-%u", i);
 		f[i].record.len = i;
-		freshes_add(&all, &f[i]);
+		pending_submits_add(&all, &f[i]);
 	}
 	assert_int_equal(all.count, SUBMITS);
 	for (uint32_t i = 0; i < SUBMITS; i += 3, left--)
-		freshes_drop(&all, &f[i]);
+		pending_submits_remove(&all, &f[i]);
 	for (uint32_t i = 1; i < SUBMITS; i++) {
 		char key[32];
 
 		snprintf(key, sizeof(key), "order-%u", i);
-		assert_int_equal(freshes_have(&all, key), i % 5 > 0 && i % 3 > 0);
+		assert_int_equal(pending_submits_has_key(&all, key), i % 5 > 0 && i % 3 > 0);
 	}
-	for (struct fresh *one = all.first, *next; one; one = next, left--) {
+	for (struct pending_submit *one = all.first, *next; one; one = next, left--) {
 		next = one->next;
 		assert_true(!next || next > one); /* in their order */
-		freshes_drop(&all, one);
+		pending_submits_remove(&all, one);
 	}
 	assert_int_equal(left, 0);
 	assert_int_equal(all.bytes, 0);
 	assert_null(all.last);
-	assert_null(all.keys);
+	assert_null(all.by_key);
 }
 
 int main(void)

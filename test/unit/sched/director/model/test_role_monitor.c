@@ -25,71 +25,71 @@
 	"97c4100a000000000000000000000000000000"                                                   \
 	"cf00060a24181e4000cf00060a244dc32900c3a161c205"
 
-static const struct role_row row_of_b = {.node = {{0xb}},
-					 .epoch = {1, 3},
-					 .since_us = 77,
-					 .how = HOW_FAILED_OVER,
-					 .from = {{0xa}},
-					 .took_ms = 430,
-					 .asked = true,
-					 .name = "b",
-					 .from_name = "a"};
-static const struct held_row held_for_a = {.node = {{0xa}},
-					   .since_us = 1700000000000000u,
-					   .until_us = 1700000900000000u,
-					   .votes = true,
-					   .name = "a",
-					   .boot = 5};
+static const struct role_record row_of_b = {.node = {{0xb}},
+					    .epoch = {1, 3},
+					    .since_us = 77,
+					    .cause = ROLE_CAUSE_FAILED_OVER,
+					    .previous = {{0xa}},
+					    .outage_ms = 430,
+					    .by_operator = true,
+					    .name = "b",
+					    .previous_name = "a"};
+static const struct held_record held_for_a = {.node = {{0xa}},
+					      .since_us = 1700000000000000u,
+					      .expires_us = 1700000900000000u,
+					      .is_voter = true,
+					      .name = "a",
+					      .boot = 5};
 
 static void a_row_that_is_cut_or_makes_no_sense_is_refused(void **state)
 {
-	struct role_row row, none = row_of_b;
-	struct held_row held;
+	struct role_record row, none = row_of_b;
+	struct held_record held;
 	struct buffer b;
 
 	(void)state;
 	buffer_init(&b, 1024);
-	assert_int_equal(role_row_put(&row_of_b, &b), OK);
+	assert_int_equal(role_record_encode(&row_of_b, &b), OK);
 	for (size_t len = 0; len < b.len; len++)
-		assert_int_not_equal(role_row_get(bytes_of(b.at, len), &row), OK);
+		assert_int_not_equal(role_record_decode(bytes_of(b.data, len), &row), OK);
 	none.node = id_none;
 	buffer_clear(&b);
-	assert_int_equal(role_row_put(&none, &b), OK);
-	assert_int_not_equal(role_row_get(buffer_bytes(&b), &row), OK);
+	assert_int_equal(role_record_encode(&none, &b), OK);
+	assert_int_not_equal(role_record_decode(buffer_bytes(&b), &row), OK);
 	buffer_clear(&b);
-	assert_int_equal(held_row_put(&held_for_a, &b), OK);
+	assert_int_equal(held_record_encode(&held_for_a, &b), OK);
 	for (size_t len = 0; len < b.len; len++)
-		assert_int_not_equal(held_row_get(bytes_of(b.at, len), &held), OK);
+		assert_int_not_equal(held_record_decode(bytes_of(b.data, len), &held), OK);
 	buffer_fini(&b);
 }
 
 static void a_row_comes_back_as_it_was_and_later_fields_are_skipped(void **state)
 {
-	struct role_row row;
-	struct held_row held;
+	struct role_record row;
+	struct held_record held;
 	struct buffer b;
 
 	(void)state;
 	buffer_init(&b, 1024);
-	assert_int_equal(role_row_put(&row_of_b, &b), OK);
-	b.at[0]++; /* one field more */
-	assert_int_equal(buffer_add(&b, BYTES("\xa1x")), OK);
-	assert_int_equal(role_row_get(buffer_bytes(&b), &row), OK);
-	assert_true(id_same(row.node, row_of_b.node));
-	assert_true(id_same(row.from, row_of_b.from));
+	assert_int_equal(role_record_encode(&row_of_b, &b), OK);
+	b.data[0]++; /* one field more */
+	assert_int_equal(buffer_append(&b, BYTES("\xa1x")), OK);
+	assert_int_equal(role_record_decode(buffer_bytes(&b), &row), OK);
+	assert_true(id_equal(row.node, row_of_b.node));
+	assert_true(id_equal(row.previous, row_of_b.previous));
 	assert_int_equal(row.epoch.term, 3);
-	assert_int_equal(row.how, HOW_FAILED_OVER);
-	assert_int_equal(row.took_ms, 430);
-	assert_true(row.asked);
+	assert_int_equal(row.cause, ROLE_CAUSE_FAILED_OVER);
+	assert_int_equal(row.outage_ms, 430);
+	assert_true(row.by_operator);
 	assert_string_equal(row.name, "b");
-	assert_string_equal(row.from_name, "a");
+	assert_string_equal(row.previous_name, "a");
 	buffer_clear(&b);
-	assert_int_equal(held_row_put(&held_for_a, &b), OK);
-	assert_int_equal(held_row_get(buffer_bytes(&b), &held), OK);
-	assert_int_equal(held.until_us, held_for_a.until_us);
-	assert_true(held.votes);
+	assert_int_equal(held_record_encode(&held_for_a, &b), OK);
+	assert_int_equal(held_record_decode(buffer_bytes(&b), &held), OK);
+	assert_int_equal(held.expires_us, held_for_a.expires_us);
+	assert_true(held.is_voter);
 	assert_int_equal(held.boot, 5);
-	assert_false(held.asked);
+	assert_false(held.by_operator);
 	assert_string_equal(held.name, "a");
 	buffer_fini(&b);
 }
@@ -101,14 +101,14 @@ static void the_bytes_are_those_of_the_page(void **state)
 
 	(void)state;
 	buffer_init(&b, 1024);
-	assert_int_equal(role_row_put(&row_of_b, &b), OK);
+	assert_int_equal(role_record_encode(&row_of_b, &b), OK);
 	for (size_t i = 0; i < b.len; i++)
-		snprintf(text + 2 * i, 3, "%02x", b.at[i]);
+		snprintf(text + 2 * i, 3, "%02x", b.data[i]);
 	assert_string_equal(text, ROLE_BYTES);
 	buffer_clear(&b);
-	assert_int_equal(held_row_put(&held_for_a, &b), OK);
+	assert_int_equal(held_record_encode(&held_for_a, &b), OK);
 	for (size_t i = 0; i < b.len; i++)
-		snprintf(text + 2 * i, 3, "%02x", b.at[i]);
+		snprintf(text + 2 * i, 3, "%02x", b.data[i]);
 	assert_string_equal(text, HELD_BYTES);
 	buffer_fini(&b);
 }
@@ -116,7 +116,7 @@ static void the_bytes_are_those_of_the_page(void **state)
 /* --- the table --- */
 
 /* As the diagram has it, by hand: rows from, columns to, in the order of the states. */
-static const char *const table[ROLE_STATES] = {
+static const char *const table[ROLE_STATE_COUNT] = {
 	/*        e c u s f h d q l f */
 	[ROLE_EMPTY] = "......d..f",
 	[ROLE_COUPLED] = "e.usfhd..f",
@@ -133,23 +133,23 @@ static const char *const table[ROLE_STATES] = {
 static void every_move_is_legal_or_not_as_the_diagram_says(void **state)
 {
 	(void)state;
-	for (enum role_state from = 0; from < ROLE_STATES; from++)
-		for (enum role_state to = 0; to < ROLE_STATES; to++)
-			if (role_may_move(from, to) != (table[from][to] != '.' && from != to))
+	for (enum role_state from = 0; from < ROLE_STATE_COUNT; from++)
+		for (enum role_state to = 0; to < ROLE_STATE_COUNT; to++)
+			if (role_can_transition(from, to) != (table[from][to] != '.' && from != to))
 				fail_msg("%s -> %s", role_state_name(from), role_state_name(to));
 }
 
 static void from_every_state_every_other_is_reached_by_legal_moves(void **state)
 {
 	(void)state;
-	for (enum role_state from = 0; from < ROLE_STATES; from++)
-		for (enum role_state to = 0; to < ROLE_STATES; to++) {
+	for (enum role_state from = 0; from < ROLE_STATE_COUNT; from++)
+		for (enum role_state to = 0; to < ROLE_STATE_COUNT; to++) {
 			enum role_state at = from;
 
 			for (int steps = 0; at != to; steps++) {
-				enum role_state next = role_step(at, to);
+				enum role_state next = role_next_state(at, to);
 
-				assert_true(role_may_move(at, next));
+				assert_true(role_can_transition(at, next));
 				assert_true(steps < 4);
 				at = next;
 			}
@@ -161,8 +161,8 @@ static void from_every_state_every_other_is_reached_by_legal_moves(void **state)
 struct world {
 	struct kv *map;
 	struct outbox *outbox;
-	struct role_watch role;
-	struct role_seen seen;
+	struct role_monitor role;
+	struct role_observation seen;
 	unsigned lines;
 	char line[512]; /* the last */
 };
@@ -173,16 +173,16 @@ static void put(struct world *w, struct state_key key, const struct buffer *b)
 	w->seen.position++;
 }
 
-static void put_role(struct world *w, struct id node, uint64_t term, enum role_how how)
+static void put_role(struct world *w, struct id node, uint64_t term, enum role_cause how)
 {
-	struct role_row row = row_of_b;
+	struct role_record row = row_of_b;
 	struct buffer b;
 
 	row.node = node;
 	row.epoch.term = term;
-	row.how = how;
+	row.cause = how;
 	buffer_init(&b, 1024);
-	assert_int_equal(role_row_put(&row, &b), OK);
+	assert_int_equal(role_record_encode(&row, &b), OK);
 	put(w, state_key_role(), &b);
 	buffer_fini(&b);
 }
@@ -192,7 +192,7 @@ static void put_held(struct world *w)
 	struct buffer b;
 
 	buffer_init(&b, 1024);
-	assert_int_equal(held_row_put(&held_for_a, &b), OK);
+	assert_int_equal(held_record_encode(&held_for_a, &b), OK);
 	put(w, state_key_held(), &b);
 	buffer_fini(&b);
 }
@@ -201,7 +201,7 @@ static enum role_state look(struct world *w, uint64_t later_us, enum store_state
 {
 	w->seen.now_us += later_us;
 	w->seen.store = store;
-	role_turn(&w->role, &w->seen, w->outbox);
+	role_monitor_turn(&w->role, &w->seen, w->outbox);
 	for (size_t i = 0; i < outbox_count(w->outbox); i++) {
 		const struct effect *e = outbox_at(w->outbox, i);
 
@@ -220,8 +220,8 @@ static struct world *world_open(void)
 	w = (struct world){.map = kv_open(1u << 20), .outbox = outbox_open()};
 	w.seen.now_us = SECOND;
 	w.seen.map = w.map;
-	w.seen.why = "leader silent";
-	role_init(&w.role, 30000, SECOND);
+	w.seen.reason = "leader silent";
+	role_monitor_init(&w.role, 30000, SECOND);
 	return &w;
 }
 
@@ -232,7 +232,7 @@ static struct world *coupled(void)
 
 	w->seen.epoch = (struct epoch){1, 2};
 	w->seen.director = (struct id){{0xa}};
-	put_role(w, w->seen.director, 2, HOW_FOUNDED);
+	put_role(w, w->seen.director, 2, ROLE_CAUSE_FOUNDED);
 	assert_int_equal(look(w, MS, STORE_COUPLED), ROLE_COUPLED);
 	return w;
 }
@@ -261,7 +261,7 @@ static void a_director_that_has_not_written_its_row_yet_changes_nothing(void **s
 	w->seen.epoch.term = 3;
 	w->seen.director = (struct id){{0xb}};
 	assert_int_equal(look(w, MS, STORE_COUPLED), ROLE_COUPLED);
-	put_role(w, w->seen.director, 3, HOW_FAILED_OVER);
+	put_role(w, w->seen.director, 3, ROLE_CAUSE_FAILED_OVER);
 	assert_int_equal(look(w, MS, STORE_COUPLED), ROLE_FAILED_OVER);
 	assert_non_null(strstr(w->line, "from=coupled to=failed-over"));
 	assert_non_null(strstr(w->line, "why=\"failed-over from a\" took_ms=430"));
@@ -276,7 +276,7 @@ static void one_that_never_writes_a_row_is_a_director_too(void **state)
 	w->seen.epoch.term = 3;
 	w->seen.director = (struct id){{0xb}};
 	assert_int_equal(look(w, MS, STORE_UNCOUPLED), ROLE_COUPLED);
-	assert_int_equal(role_deadline_us(&w->role), w->seen.now_us + SECOND);
+	assert_int_equal(role_monitor_deadline_us(&w->role), w->seen.now_us + SECOND);
 	assert_int_equal(look(w, SECOND, STORE_UNCOUPLED), ROLE_UNCOUPLED);
 	world_close(w);
 }
@@ -289,10 +289,10 @@ static void nobody_for_less_than_a_tenth_of_a_second_is_a_hand_over(void **state
 	(void)state;
 	w->seen.director = id_none;
 	assert_int_equal(look(w, 99 * MS, STORE_NO_DIRECTOR), ROLE_COUPLED);
-	assert_int_equal(role_deadline_us(&w->role), w->seen.now_us + MS);
+	assert_int_equal(role_monitor_deadline_us(&w->role), w->seen.now_us + MS);
 	w->seen.director = (struct id){{0xb}};
 	w->seen.epoch.term = 3;
-	put_role(w, w->seen.director, 3, HOW_SWITCHED_OVER);
+	put_role(w, w->seen.director, 3, ROLE_CAUSE_SWITCHED_OVER);
 	assert_int_equal(look(w, MS, STORE_COUPLED), ROLE_SWITCHED_OVER);
 	assert_int_equal(w->lines, lines + 1);
 	w->seen.director = id_none;
@@ -309,7 +309,7 @@ static void a_loss_may_be_confirmed_only_after_its_time(void **state)
 	w->seen.director = id_none;
 	assert_int_equal(look(w, SECOND, STORE_NO_QUORUM), ROLE_NO_QUORUM);
 	assert_int_equal(look(w, 29 * SECOND, STORE_NO_QUORUM), ROLE_NO_QUORUM);
-	assert_int_equal(role_deadline_us(&w->role), w->seen.now_us + SECOND);
+	assert_int_equal(role_monitor_deadline_us(&w->role), w->seen.now_us + SECOND);
 	assert_int_equal(look(w, SECOND, STORE_NO_QUORUM), ROLE_LOSS_UNCONFIRMED);
 	w->seen.director = (struct id){{0xa}};
 	assert_int_equal(look(w, SECOND, STORE_COUPLED), ROLE_COUPLED);
@@ -332,7 +332,7 @@ static void while_it_is_held_who_leads_is_said_once_a_minute(void **state)
 	assert_non_null(strstr(w->line, "held for a since 2023-11-14T22:13:20Z"));
 	assert_non_null(strstr(w->line, "`witan director switch-over` ends that"));
 	lines = w->lines;
-	assert_int_equal(role_deadline_us(&w->role), w->seen.now_us + 60 * SECOND);
+	assert_int_equal(role_monitor_deadline_us(&w->role), w->seen.now_us + 60 * SECOND);
 	(void)look(w, 59 * SECOND, STORE_COUPLED);
 	assert_int_equal(w->lines, lines);
 	(void)look(w, SECOND, STORE_COUPLED);
@@ -344,14 +344,14 @@ static void while_it_is_held_who_leads_is_said_once_a_minute(void **state)
 static void a_mark_for_whom_it_is_handed_to_is_no_state(void **state)
 {
 	struct world *w = coupled();
-	struct held_row held = held_for_a;
+	struct held_record held = held_for_a;
 	struct buffer b;
 
 	(void)state;
 	held.boot = 0;
 	held.node = (struct id){{0xb}};
 	buffer_init(&b, 1024);
-	assert_int_equal(held_row_put(&held, &b), OK);
+	assert_int_equal(held_record_encode(&held, &b), OK);
 	put(w, state_key_held(), &b);
 	buffer_fini(&b);
 	assert_int_equal(look(w, SECOND, STORE_COUPLED), ROLE_COUPLED);
@@ -368,7 +368,7 @@ static void a_second_switch_over_is_a_line_of_its_own(void **state)
 		lines = w->lines;
 		w->seen.director = (struct id){{(uint8_t)term}};
 		w->seen.epoch.term = term;
-		put_role(w, w->seen.director, term, HOW_SWITCHED_OVER);
+		put_role(w, w->seen.director, term, ROLE_CAUSE_SWITCHED_OVER);
 		assert_int_equal(look(w, SECOND, STORE_COUPLED), ROLE_SWITCHED_OVER);
 		assert_int_equal(w->lines, lines + 1);
 	}
@@ -382,7 +382,7 @@ static void the_last_standby_makes_it_coupled_or_not(void **state)
 
 	(void)state;
 	assert_int_equal(look(w, 298 * MS, STORE_UNCOUPLED), ROLE_COUPLED); /* it has just begun */
-	assert_int_equal(role_deadline_us(&w->role), w->seen.now_us + 2 * MS);
+	assert_int_equal(role_monitor_deadline_us(&w->role), w->seen.now_us + 2 * MS);
 	assert_int_equal(look(w, 2 * MS, STORE_UNCOUPLED), ROLE_UNCOUPLED);
 	assert_non_null(strstr(w->line, "why=\"no standby is up to date\""));
 	assert_int_equal(look(w, MS, STORE_COUPLED), ROLE_COUPLED);

@@ -12,7 +12,7 @@
 
 static struct waiter waiter(uint8_t job, uint64_t seen, uint64_t until_us)
 {
-	return (struct waiter){.job = {{job}}, .seen = seen, .until_us = until_us};
+	return (struct waiter){.job = {{job}}, .cursor = seen, .deadline_us = until_us};
 }
 
 static void one_job_has_no_more_than_its_share_and_all_no_more_than_theirs(void **state)
@@ -22,7 +22,7 @@ static void one_job_has_no_more_than_its_share_and_all_no_more_than_theirs(void 
 
 	(void)state;
 	waiters_init(&w);
-	for (uint32_t i = 0; i < WAITERS_JOB_MAX; i++)
+	for (uint32_t i = 0; i < WAITERS_PER_JOB_MAX; i++)
 		assert_int_equal(waiters_add(&w, &one), OK);
 	assert_int_equal(waiters_add(&w, &one), ERR_FULL);
 	for (uint32_t i = w.count; i < WAITERS_MAX; i++) {
@@ -37,7 +37,8 @@ static void one_job_has_no_more_than_its_share_and_all_no_more_than_theirs(void 
 
 static void only_who_saw_something_else_hears_the_news(void **state)
 {
-	uint64_t now = job_seen(&(struct job){.state = JOB_EXECUTING, .number = 1}, false, false);
+	uint64_t now =
+		job_cursor(&(struct job){.state = JOB_EXECUTING, .attempt = 1}, false, false);
 	struct waiter knows = waiter(1, now, 5), knew = waiter(1, JOB_QUEUED, 5),
 		      other = waiter(2, JOB_QUEUED, 5), *got;
 	struct waiters w;
@@ -47,11 +48,11 @@ static void only_who_saw_something_else_hears_the_news(void **state)
 	assert_int_equal(waiters_add(&w, &knows), OK);
 	assert_int_equal(waiters_add(&w, &knew), OK);
 	assert_int_equal(waiters_add(&w, &other), OK);
-	got = waiters_take(&w, knew.job, now);
+	got = waiters_take_changed(&w, knew.job, now);
 	assert_non_null(got);
-	assert_int_equal(got->seen, JOB_QUEUED);
+	assert_int_equal(got->cursor, JOB_QUEUED);
 	free(got);
-	assert_null(waiters_take(&w, knew.job, now));
+	assert_null(waiters_take_changed(&w, knew.job, now));
 	assert_true(waiters_has(&w, knew.job));
 	assert_int_equal(w.count, 2);
 	waiters_fini(&w);
@@ -64,16 +65,16 @@ static void whose_time_is_over_is_taken_and_the_next_time_is_known(void **state)
 
 	(void)state;
 	waiters_init(&w);
-	assert_true(w.due_us == UINT64_MAX);
+	assert_true(w.next_deadline_us == UINT64_MAX);
 	assert_int_equal(waiters_add(&w, &b), OK);
 	assert_int_equal(waiters_add(&w, &a), OK);
-	assert_int_equal(w.due_us, 10);
-	assert_null(waiters_take_due(&w, 9));
-	got = waiters_take_due(&w, 10);
-	assert_true(id_same(got->job, a.job));
+	assert_int_equal(w.next_deadline_us, 10);
+	assert_null(waiters_take_expired(&w, 9));
+	got = waiters_take_expired(&w, 10);
+	assert_true(id_equal(got->job, a.job));
 	free(got);
-	assert_null(waiters_take_due(&w, 10));
-	assert_int_equal(w.due_us, 20);
+	assert_null(waiters_take_expired(&w, 10));
+	assert_int_equal(w.next_deadline_us, 20);
 	waiters_fini(&w);
 }
 
@@ -88,11 +89,11 @@ static void a_stream_that_is_gone_takes_its_waiters_along(void **state)
 	waiters_init(&w);
 	assert_int_equal(waiters_add(&w, &a), OK);
 	assert_int_equal(waiters_add(&w, &b), OK);
-	waiters_unlink(&w, 0);
+	waiters_remove_link(&w, 0);
 	assert_int_equal(w.count, 2);
-	waiters_unlink(&w, 7);
+	waiters_remove_link(&w, 7);
 	assert_int_equal(w.count, 1);
-	waiters_unlink(&w, 8);
+	waiters_remove_link(&w, 8);
 	assert_int_equal(w.count, 0);
 	waiters_fini(&w);
 }

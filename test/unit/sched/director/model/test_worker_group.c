@@ -2,14 +2,14 @@
 
 #include "core/base/pack.h"
 
-static enum err row(const char *members, enum policy policy, struct buffer *out)
+static enum err row(const char *members, enum group_policy policy, struct buffer *out)
 {
 	buffer_init(out, JOB_TEXT_MAX);
-	return group_members_put(members, policy, out);
+	return group_members_encode(members, policy, out);
 }
 
 /* `name:priority` again and again. */
-static const char *members(const char *text, enum policy policy)
+static const char *members(const char *text, enum group_policy policy)
 {
 	static char out[256];
 	struct buffer b;
@@ -23,7 +23,7 @@ static const char *members(const char *text, enum policy policy)
 		struct bytes name = unpack_text(&u, NAME_MAX_LEN);
 
 		at += (size_t)snprintf(out + at, sizeof(out) - at, "%.*s:%u ", (int)name.len,
-				       (const char *)name.at, unpack_u32(&u));
+				       (const char *)name.data, unpack_u32(&u));
 	}
 	buffer_fini(&b);
 	return out;
@@ -32,7 +32,7 @@ static const char *members(const char *text, enum policy policy)
 static void what_names_no_member_is_refused(void **state)
 {
 	static const char *const wrong[] = {":5", "a:", "a:x", "a:-1", "a:99999999999", "a:1:2"};
-	char many[2 * GROUP_SEATS_MAX + 3];
+	char many[2 * GROUP_MEMBERS_MAX + 3];
 	struct buffer b;
 
 	(void)state;
@@ -59,21 +59,21 @@ static void priorities_fall_along_the_list_only_where_they_are_fixed(void **stat
 
 static void names_and_rows_without_sense_are_refused_in_words(void **state)
 {
-	struct group_row some = {.members = BYTES("\x92\xa1x\x00")}, both = some, any = {0};
+	struct group_record some = {.members = BYTES("\x92\xa1x\x00")}, both = some, any = {0};
 	char longer[NAME_MAX_LEN + 2];
 
 	(void)state;
-	both.on = on("a=b");
+	both.constraints = on("a=b");
 	memset(longer, 'x', sizeof(longer) - 1);
 	longer[sizeof(longer) - 1] = '\0';
-	assert_non_null(group_row_check("", &any));
-	assert_non_null(group_row_check("a b", &any));
-	assert_non_null(group_row_check("a/b", &any));
-	assert_non_null(group_row_check(longer, &any));
-	assert_non_null(group_row_check("all", &some));
-	assert_non_null(group_row_check("g", &both));
-	assert_null(group_row_check("all", &any));
-	assert_null(group_row_check("nightly-2.x_y", &some));
+	assert_non_null(group_record_validate("", &any));
+	assert_non_null(group_record_validate("a b", &any));
+	assert_non_null(group_record_validate("a/b", &any));
+	assert_non_null(group_record_validate(longer, &any));
+	assert_non_null(group_record_validate("all", &some));
+	assert_non_null(group_record_validate("g", &both));
+	assert_null(group_record_validate("all", &any));
+	assert_null(group_record_validate("nightly-2.x_y", &some));
 }
 
 static void a_row_that_can_not_be_read_sets_nothing(void **state)
@@ -88,68 +88,68 @@ static void a_row_that_can_not_be_read_sets_nothing(void **state)
 		{"\x94\x00\x00\x90\x92\xa0\x00", 7},     /* a member without a name */
 		{"\x94\x00\x00\x90\x92\xa1x\x00\x00", 9} /* something behind it */
 	};
-	struct crew crew;
+	struct worker_table crew;
 
 	(void)state;
-	crew_init(&crew, no_fingerprint);
+	worker_table_init(&crew, no_fingerprint);
 	for (size_t i = 0; i < sizeof(wrong) / sizeof(*wrong); i++) {
-		group_set(&crew, "g", bytes_of(wrong[i].at, wrong[i].len));
-		assert_null(group_find(&crew, "g"));
+		worker_group_set(&crew, "g", bytes_of(wrong[i].at, wrong[i].len));
+		assert_null(worker_group_find(&crew, "g"));
 	}
-	group_set(&crew, "g",
-		  BYTES("\x95\x02\x03\x90\x92\xa1x\x00\xc0")); /* and one that is newer */
-	assert_int_equal(group_find(&crew, "g")->row.policy, POLICY_LEAST_LOADED);
-	assert_int_equal(group_find(&crew, "g")->row.max_active, 3);
-	crew_fini(&crew);
+	worker_group_set(&crew, "g",
+			 BYTES("\x95\x02\x03\x90\x92\xa1x\x00\xc0")); /* and one that is newer */
+	assert_int_equal(worker_group_find(&crew, "g")->record.policy, POLICY_LEAST_LOADED);
+	assert_int_equal(worker_group_find(&crew, "g")->record.max_active, 3);
+	worker_table_fini(&crew);
 }
 
 static void a_group_lives_while_it_is_set_or_named(void **state)
 {
-	struct crew crew;
-	struct group *g;
+	struct worker_table crew;
+	struct worker_group *g;
 
 	(void)state;
-	crew_init(&crew, no_fingerprint);
+	worker_table_init(&crew, no_fingerprint);
 	hand(&crew, 1, 1, "", "");
-	assert_ptr_equal(group_find(&crew, ""), group_find(&crew, "all"));
-	g = group_want(&crew, "g");
-	assert_false(g->is_set);
-	group_arrange(&crew, g);
-	assert_int_equal(g->seats, 0); /* nobody is in a group that there is not */
+	assert_ptr_equal(worker_group_find(&crew, ""), worker_group_find(&crew, "all"));
+	g = worker_group_ref(&crew, "g");
+	assert_false(g->has_record);
+	worker_group_refresh(&crew, g);
+	assert_int_equal(g->member_count, 0); /* nobody is in a group that there is not */
 	assert_ptr_equal(group(&crew, "g", POLICY_ROUND_ROBIN, "", "", 0), g);
-	group_arrange(&crew, g);
-	assert_int_equal(g->seats, 1);
-	group_set(&crew, "g", (struct bytes){0});
-	assert_ptr_equal(group_find(&crew, "g"), g);
-	group_unwant(&crew, g);
-	assert_null(group_find(&crew, "g"));
-	group_set(&crew, "all", (struct bytes){0});
-	assert_non_null(group_find(&crew, "all"));
+	worker_group_refresh(&crew, g);
+	assert_int_equal(g->member_count, 1);
+	worker_group_set(&crew, "g", (struct bytes){0});
+	assert_ptr_equal(worker_group_find(&crew, "g"), g);
+	worker_group_unref(&crew, g);
+	assert_null(worker_group_find(&crew, "g"));
+	worker_group_set(&crew, "all", (struct bytes){0});
+	assert_non_null(worker_group_find(&crew, "all"));
 	for (char name[] = "c"; name[0] >= 'a'; name[0]--)
 		group(&crew, name, POLICY_AFFINITY, "", "", 0);
 	for (char name[] = "a"; name[0] <= 'c'; name[0]++)
-		assert_string_equal(group_find(&crew, name)->name, name);
-	assert_int_equal(crew.groups, 4);
-	crew_fini(&crew);
+		assert_string_equal(worker_group_find(&crew, name)->name, name);
+	assert_int_equal(crew.group_count, 4);
+	worker_table_fini(&crew);
 }
 
 static void who_gets_another_label_is_in_another_group(void **state)
 {
-	struct crew crew;
-	struct group *g;
+	struct worker_table crew;
+	struct worker_group *g;
 
 	(void)state;
-	crew_init(&crew, no_fingerprint);
+	worker_table_init(&crew, no_fingerprint);
 	hand(&crew, 1, 1, "", "disk=ssd");
 	hand(&crew, 2, 1, "", "disk=hdd");
 	g = group(&crew, "fast", POLICY_ROUND_ROBIN, "", "disk=ssd", 0);
-	assert_non_null(group_seat(&crew, g, crew.hand[0]));
-	assert_null(group_seat(&crew, g, crew.hand[1]));
+	assert_non_null(worker_group_find_member(&crew, g, crew.entries[0]));
+	assert_null(worker_group_find_member(&crew, g, crew.entries[1]));
 	hand(&crew, 2, 1, "", "disk=ssd");
-	assert_non_null(group_seat(&crew, g, crew.hand[1]));
+	assert_non_null(worker_group_find_member(&crew, g, crew.entries[1]));
 	hand(&crew, 1, 1, "", "");
-	assert_null(group_seat(&crew, g, crew.hand[0]));
-	crew_fini(&crew);
+	assert_null(worker_group_find_member(&crew, g, crew.entries[0]));
+	worker_table_fini(&crew);
 }
 
 int main(void)

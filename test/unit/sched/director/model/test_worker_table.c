@@ -24,201 +24,203 @@ static struct id id_number(uint32_t n)
 
 static void beyond_its_bound_only_who_is_gone_makes_room(void **state)
 {
-	struct crew crew;
+	struct worker_table crew;
 
 	(void)state;
-	crew_init(&crew, ours);
-	for (uint32_t i = 0; i < CREW_MAX; i++)
-		crew_add(&crew, id_number(i))->registered = true;
-	assert_null(crew_add(&crew, id_number(CREW_MAX)));
-	assert_non_null(crew_add(&crew, id_number(5)));
-	assert_int_equal(crew.count, CREW_MAX);
-	crew_find(&crew, id_number(7))->registered = false;
-	assert_non_null(crew_add(&crew, id_number(CREW_MAX)));
-	assert_null(crew_find(&crew, id_number(7)));
-	crew_fini(&crew);
+	worker_table_init(&crew, ours);
+	for (uint32_t i = 0; i < WORKER_TABLE_MAX; i++)
+		worker_table_add(&crew, id_number(i))->registered = true;
+	assert_null(worker_table_add(&crew, id_number(WORKER_TABLE_MAX)));
+	assert_non_null(worker_table_add(&crew, id_number(5)));
+	assert_int_equal(crew.count, WORKER_TABLE_MAX);
+	worker_table_find(&crew, id_number(7))->registered = false;
+	assert_non_null(worker_table_add(&crew, id_number(WORKER_TABLE_MAX)));
+	assert_null(worker_table_find(&crew, id_number(7)));
+	worker_table_fini(&crew);
 }
 
 static void who_does_not_answer_gets_nothing_and_that_is_shown(void **state)
 {
-	struct hand h = {.attached = true, .registered = true, .accepted = true, .slots = 4};
-	char why[HAND_WHY_MAX];
-	struct crew crew;
+	struct worker_entry h = {
+		.attached = true, .registered = true, .accepted = true, .slots = 4};
+	char why[WORKER_ENTRY_REASON_MAX];
+	struct worker_table crew;
 
 	(void)state;
-	crew_init(&crew, ours);
-	h.tells = h.has_facts = true;
-	for (h.member = MEMBER_ALIVE; h.member <= MEMBER_DEAD; h.member++) {
-		bool here = h.member == MEMBER_ALIVE;
+	worker_table_init(&crew, ours);
+	h.reports_config = h.has_node_info = true;
+	for (h.member_state = MEMBER_ALIVE; h.member_state <= MEMBER_DEAD; h.member_state++) {
+		bool here = h.member_state == MEMBER_ALIVE;
 
-		assert_int_equal(hand_is_free(&crew, &h), here);
-		assert_string_equal(hand_why(&crew, &h, why),
+		assert_int_equal(worker_entry_has_free_slot(&crew, &h), here);
+		assert_string_equal(worker_entry_status_reason(&crew, &h, why),
 				    here ? "" : "it does not answer: no new jobs until it does");
 	}
-	crew_fini(&crew);
+	worker_table_fini(&crew);
 }
 
 static void hands_stand_in_the_order_of_their_ids_once_each(void **state)
 {
-	struct crew crew;
+	struct worker_table crew;
 	struct rng rng;
 
 	(void)state;
 	rng_init(&rng, 1);
-	crew_init(&crew, ours);
+	worker_table_init(&crew, ours);
 	for (uint32_t i = 0; i < 2000; i++) {
 		struct id id = id_number((uint32_t)rng_below(&rng, 500));
 
-		assert_true(id_same(crew_add(&crew, id)->id, id));
-		assert_ptr_equal(crew_find(&crew, id), crew_add(&crew, id));
+		assert_true(id_equal(worker_table_add(&crew, id)->id, id));
+		assert_ptr_equal(worker_table_find(&crew, id), worker_table_add(&crew, id));
 	}
 	for (uint32_t i = 1; i < crew.count; i++)
-		assert_true(id_cmp(crew.hand[i - 1]->id, crew.hand[i]->id) < 0);
-	assert_int_equal(crew_after(&crew, crew.hand[7]->id), 8);
-	assert_int_equal(crew_after(&crew, id_none), 0);
-	assert_int_equal(crew_after(&crew, crew.hand[crew.count - 1]->id), crew.count);
-	assert_null(crew_find(&crew, id_number(9999)));
-	crew_fini(&crew);
+		assert_true(id_cmp(crew.entries[i - 1]->id, crew.entries[i]->id) < 0);
+	assert_int_equal(worker_table_upper_bound(&crew, crew.entries[7]->id), 8);
+	assert_int_equal(worker_table_upper_bound(&crew, id_none), 0);
+	assert_int_equal(worker_table_upper_bound(&crew, crew.entries[crew.count - 1]->id),
+			 crew.count);
+	assert_null(worker_table_find(&crew, id_number(9999)));
+	worker_table_fini(&crew);
 }
 
-static struct hand *attached(struct crew *crew, uint32_t n, uint32_t slots)
+static struct worker_entry *attached(struct worker_table *crew, uint32_t n, uint32_t slots)
 {
-	struct hand *h = crew_add(crew, id_number(n));
-	struct attach a = {.node = h->id, .slots = slots};
+	struct worker_entry *h = worker_table_add(crew, id_number(n));
+	struct attach_request a = {.node = h->id, .slots = slots};
 	struct peer peer = {.id = h->id, .link = n + 1};
 
 	h->registered = true;
-	hand_attach(h, &a, &peer, 1000);
+	worker_entry_attach(h, &a, &peer, 1000);
 	h->accepted = true;
 	return h;
 }
 
 static void a_hand_is_free_only_when_nothing_speaks_against_it(void **state)
 {
-	struct facts facts = {.id = id_number(1), .roles = ROLE_WORKER, .fingerprint = {1}};
-	struct crew crew;
-	struct hand *h;
+	struct node_info facts = {.id = id_number(1), .roles = ROLE_WORKER, .fingerprint = {1}};
+	struct worker_table crew;
+	struct worker_entry *h;
 
 	(void)state;
-	crew_init(&crew, ours);
+	worker_table_init(&crew, ours);
 	h = attached(&crew, 1, 1);
-	assert_true(hand_is_free(&crew, h));
-	assert_int_equal(hand_state(&crew, h), HAND_CONNECTED);
-	hand_member(h, MEMBER_SUSPECT, &facts);
-	assert_false(hand_is_free(&crew, h));
-	hand_member(h, MEMBER_ALIVE, &facts);
-	assert_true(hand_is_free(&crew, h));
-	h->rests = true;
-	assert_false(hand_is_free(&crew, h));
-	h->rests = false;
-	h->used = 1;
-	assert_false(hand_is_free(&crew, h));
-	h->used = 0;
+	assert_true(worker_entry_has_free_slot(&crew, h));
+	assert_int_equal(worker_entry_status(&crew, h), WORKER_STATUS_CONNECTED);
+	worker_entry_update_member(h, MEMBER_SUSPECT, &facts);
+	assert_false(worker_entry_has_free_slot(&crew, h));
+	worker_entry_update_member(h, MEMBER_ALIVE, &facts);
+	assert_true(worker_entry_has_free_slot(&crew, h));
+	h->backing_off = true;
+	assert_false(worker_entry_has_free_slot(&crew, h));
+	h->backing_off = false;
+	h->used_slots = 1;
+	assert_false(worker_entry_has_free_slot(&crew, h));
+	h->used_slots = 0;
 	h->accepted = false;
-	assert_false(hand_is_free(&crew, h));
+	assert_false(worker_entry_has_free_slot(&crew, h));
 	h->accepted = true;
 	facts.fingerprint[0] = 2;
-	hand_member(h, MEMBER_ALIVE, &facts);
-	assert_int_equal(hand_state(&crew, h), HAND_INCOMPATIBLE);
-	assert_false(hand_is_free(&crew, h));
+	worker_entry_update_member(h, MEMBER_ALIVE, &facts);
+	assert_int_equal(worker_entry_status(&crew, h), WORKER_STATUS_INCOMPATIBLE);
+	assert_false(worker_entry_has_free_slot(&crew, h));
 	facts.fingerprint[0] = 1;
-	hand_member(h, MEMBER_ALIVE, &facts);
+	worker_entry_update_member(h, MEMBER_ALIVE, &facts);
 	h->registered = false;
-	assert_int_equal(hand_state(&crew, h), HAND_DISCONNECTED);
+	assert_int_equal(worker_entry_status(&crew, h), WORKER_STATUS_DISCONNECTED);
 	h->registered = true;
 	h->slots = 0;
-	assert_int_equal(hand_state(&crew, h), HAND_DRAINING);
-	hand_detach(h);
-	assert_int_equal(hand_state(&crew, h), HAND_DISCONNECTED);
-	crew_fini(&crew);
+	assert_int_equal(worker_entry_status(&crew, h), WORKER_STATUS_DRAINING);
+	worker_entry_detach(h);
+	assert_int_equal(worker_entry_status(&crew, h), WORKER_STATUS_DISCONNECTED);
+	worker_table_fini(&crew);
 }
 
 static void a_schedulers_own_worker_counts_while_it_offers_or_runs_something(void **state)
 {
-	struct facts facts = {.id = id_number(1), .roles = ROLE_SCHEDULER | ROLE_WORKER};
-	struct crew crew;
-	struct hand *h;
+	struct node_info facts = {.id = id_number(1), .roles = ROLE_SCHEDULER | ROLE_WORKER};
+	struct worker_table crew;
+	struct worker_entry *h;
 
 	(void)state;
-	crew_init(&crew, ours);
+	worker_table_init(&crew, ours);
 	h = attached(&crew, 1, 0);
-	assert_true(hand_counts(h)); /* nobody said yet what it is */
-	hand_member(h, MEMBER_ALIVE, &facts);
-	assert_false(hand_counts(h));
-	h->used = 1;
-	assert_true(hand_counts(h));
-	h->used = 0;
+	assert_true(worker_entry_is_listed(h)); /* nobody said yet what it is */
+	worker_entry_update_member(h, MEMBER_ALIVE, &facts);
+	assert_false(worker_entry_is_listed(h));
+	h->used_slots = 1;
+	assert_true(worker_entry_is_listed(h));
+	h->used_slots = 0;
 	h->slots = 1;
-	assert_true(hand_counts(h));
+	assert_true(worker_entry_is_listed(h));
 	facts.roles = ROLE_WORKER;
 	h->slots = 0;
-	hand_member(h, MEMBER_ALIVE, &facts);
-	assert_true(hand_counts(h));
+	worker_entry_update_member(h, MEMBER_ALIVE, &facts);
+	assert_true(worker_entry_is_listed(h));
 	h->registered = h->attached = false;
-	assert_false(hand_counts(h));
-	crew_fini(&crew);
+	assert_false(worker_entry_is_listed(h));
+	worker_table_fini(&crew);
 }
 
 static void a_lease_is_over_a_tenth_and_a_little_later_than_it_says(void **state)
 {
-	struct crew crew;
-	struct hand *h;
+	struct worker_table crew;
+	struct worker_entry *h;
 
 	(void)state;
-	crew_init(&crew, ours);
+	worker_table_init(&crew, ours);
 	h = attached(&crew, 1, 1);
-	assert_int_equal(hand_lease_over_us(h, 60000), 1000 + 66200000);
-	hand_lease(h, 5000);
-	assert_int_equal(hand_lease_over_us(h, 60000), 5000 + 66200000);
-	crew_fini(&crew);
+	assert_int_equal(worker_entry_lease_expiry_us(h, 60000), 1000 + 66200000);
+	worker_entry_renew_lease(h, 5000);
+	assert_int_equal(worker_entry_lease_expiry_us(h, 60000), 5000 + 66200000);
+	worker_table_fini(&crew);
 }
 
 static void a_fence_answers_those_who_asked_before_it_began_and_nobody_else(void **state)
 {
-	struct crew crew;
-	struct hand *h[5];
+	struct worker_table crew;
+	struct worker_entry *h[5];
 
 	(void)state;
-	crew_init(&crew, ours);
+	worker_table_init(&crew, ours);
 	for (uint32_t i = 0; i < 5; i++)
 		h[i] = attached(&crew, i + 1, 1);
-	crew_ask(&crew, h[0], 10);
-	crew_ask(&crew, h[1], 10);
-	crew_ask(&crew, h[2], 10);
-	crew_ask(&crew, h[4], 10);
-	crew_fence(&crew, 7);
-	crew_ask(&crew, h[1], 20); /* again: the fence is no answer to that */
-	crew_ask(&crew, h[3], 20);
-	hand_detach(h[2]);
-	assert_null(crew_fenced(&crew, 6));
-	assert_ptr_equal(crew_fenced(&crew, 7), h[0]);
-	assert_ptr_equal(crew_fenced(&crew, 7), h[4]);
-	assert_null(crew_fenced(&crew, 7));
-	crew_fence(&crew, 8);
-	assert_ptr_equal(crew_fenced(&crew, 8), h[1]);
-	assert_int_equal(h[1]->asked_us, 20);
-	assert_ptr_equal(crew_fenced(&crew, 8), h[3]);
+	worker_table_request_lease(&crew, h[0], 10);
+	worker_table_request_lease(&crew, h[1], 10);
+	worker_table_request_lease(&crew, h[2], 10);
+	worker_table_request_lease(&crew, h[4], 10);
+	worker_table_set_lease_fence(&crew, 7);
+	worker_table_request_lease(&crew, h[1], 20); /* again: the fence is no answer to that */
+	worker_table_request_lease(&crew, h[3], 20);
+	worker_entry_detach(h[2]);
+	assert_null(worker_table_pop_fenced(&crew, 6));
+	assert_ptr_equal(worker_table_pop_fenced(&crew, 7), h[0]);
+	assert_ptr_equal(worker_table_pop_fenced(&crew, 7), h[4]);
+	assert_null(worker_table_pop_fenced(&crew, 7));
+	worker_table_set_lease_fence(&crew, 8);
+	assert_ptr_equal(worker_table_pop_fenced(&crew, 8), h[1]);
+	assert_int_equal(h[1]->lease_requested_us, 20);
+	assert_ptr_equal(worker_table_pop_fenced(&crew, 8), h[3]);
 	assert_null(crew.line_first);
 	assert_null(crew.line_last);
-	crew_fini(&crew);
+	worker_table_fini(&crew);
 }
 
 static void who_waits_for_a_fence_that_never_ended_asks_again(void **state)
 {
-	struct crew crew;
-	struct hand *h;
+	struct worker_table crew;
+	struct worker_entry *h;
 
 	(void)state;
-	crew_init(&crew, ours);
+	worker_table_init(&crew, ours);
 	h = attached(&crew, 1, 1);
-	crew_ask(&crew, h, 10);
-	crew_fence(&crew, 1);
-	assert_null(crew_fenced(&crew, 2));
-	assert_false(h->asks);
-	crew_ask(&crew, h, 20);
-	crew_fence(&crew, 3);
-	assert_ptr_equal(crew_fenced(&crew, 3), h);
-	crew_fini(&crew);
+	worker_table_request_lease(&crew, h, 10);
+	worker_table_set_lease_fence(&crew, 1);
+	assert_null(worker_table_pop_fenced(&crew, 2));
+	assert_false(h->wants_lease);
+	worker_table_request_lease(&crew, h, 20);
+	worker_table_set_lease_fence(&crew, 3);
+	assert_ptr_equal(worker_table_pop_fenced(&crew, 3), h);
+	worker_table_fini(&crew);
 }
 
 int main(void)

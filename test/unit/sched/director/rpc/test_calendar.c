@@ -14,13 +14,13 @@ static const char file[] = "[job]\nrun = greet ${who}\n[parameter who]\ndefault 
 /* Every scheduler knows what this program knows. */
 static void announce(struct world *w)
 {
-	struct tell t = {.kind = TELL_LEAD,
-			 .lead = {.epoch = {1, w->term},
-				  .who = world_id((uint8_t)(0xd0 + w->leader)),
-				  .self = true,
-				  .serving = true,
-				  .level = LEVEL_NOW,
-				  .store = world_id(0x55)}};
+	struct notification t = {.kind = NOTIFY_LEADER,
+				 .leader = {.epoch = {1, w->term},
+					    .node_id = world_id((uint8_t)(0xd0 + w->leader)),
+					    .is_self = true,
+					    .serving = true,
+					    .schema_version = SCHEMA_LATEST,
+					    .store = world_id(0x55)}};
 
 	world_tell(w, w->leader, &t);
 	world_pump(w);
@@ -37,19 +37,19 @@ static struct world *world_of_services(void)
 static const struct heard_answer *service(struct world *w, uint8_t verb, uint32_t uid,
 					  const char *name, const char *text)
 {
-	struct service_ask a = {.text = bytes_str(text)};
+	struct service_request a = {.text = bytes_str(text)};
 	struct buffer b;
 	enum err err;
 
 	snprintf(a.name, sizeof(a.name), "%s", name);
 	buffer_init(&b, FRAME_MAX);
-	err = service_ask_put(&a, &b);
+	err = service_request_encode(&a, &b);
 	return answer_of(w, ask(w, verb, uid, err, &b));
 }
 
 static uint64_t run_service(struct world *w, const char *key, const char *name, const char *set)
 {
-	struct service_submit s = {0};
+	struct service_submit_request s = {0};
 	struct buffer b, settings;
 	uint64_t request;
 	enum err err;
@@ -57,11 +57,11 @@ static uint64_t run_service(struct world *w, const char *key, const char *name, 
 	snprintf(s.key, sizeof(s.key), "%s", key);
 	snprintf(s.name, sizeof(s.name), "%s", name);
 	buffer_init(&settings, JOB_TEXT_MAX);
-	assert_int_equal(texts_put(&set, set ? 1 : 0, &settings), OK);
+	assert_int_equal(string_array_encode(&set, set ? 1 : 0, &settings), OK);
 	s.settings = buffer_bytes(&settings);
 	buffer_init(&b, FRAME_MAX);
-	err = service_submit_put(&s, &b);
-	request = ask(w, CALL_SERVICE_SUBMIT, 1000, err, &b);
+	err = service_submit_request_encode(&s, &b);
+	request = ask(w, RPC_SERVICE_SUBMIT, 1000, err, &b);
 	buffer_fini(&settings);
 	return request;
 }
@@ -70,7 +70,7 @@ static void good(const struct heard_answer *a)
 {
 	assert_true(a->came);
 	assert_string_equal(a->why, "");
-	assert_int_equal(a->code, EXIT_GOOD);
+	assert_int_equal(a->code, EXIT_OK);
 }
 
 static void refused(const struct heard_answer *a, uint8_t code, const char *why)
@@ -87,24 +87,24 @@ static void a_service_is_refused_with_a_sentence(void **state)
 	struct world *w = world_open(100);
 
 	(void)state;
-	refused(service(w, CALL_SERVICE_PUT, 7, "greet", file), EXIT_NO_DIRECTOR,
+	refused(service(w, RPC_SERVICE_PUT, 7, "greet", file), EXIT_NO_DIRECTOR,
 		"not every scheduler knows services yet: upgrade the others, then ask again");
 	announce(w);
-	refused(service(w, CALL_SERVICE_PUT, 7, "greet", "[job]\nrnu = x\n"), EXIT_USAGE,
+	refused(service(w, RPC_SERVICE_PUT, 7, "greet", "[job]\nrnu = x\n"), EXIT_USAGE,
 		"greet:2: no `rnu` under [job]: did you mean `run`?");
-	refused(service(w, CALL_SERVICE_PUT, 7, "greet", "[job]\nrun = x\nuser = root\n"),
+	refused(service(w, RPC_SERVICE_PUT, 7, "greet", "[job]\nrun = x\nuser = root\n"),
 		EXIT_DENIED, "only root may choose the user that a job runs as");
-	good(service(w, CALL_SERVICE_PUT, 7, "greet", file));
-	refused(service(w, CALL_SERVICE_PUT, 8, "greet", file), EXIT_DENIED,
+	good(service(w, RPC_SERVICE_PUT, 7, "greet", file));
+	refused(service(w, RPC_SERVICE_PUT, 8, "greet", file), EXIT_DENIED,
 		"it belongs to another user: only that one and root may change it");
-	refused(service(w, CALL_SERVICE_REMOVE, 8, "greet", ""), EXIT_DENIED,
+	refused(service(w, RPC_SERVICE_REMOVE, 8, "greet", ""), EXIT_DENIED,
 		"it belongs to another user: only that one and root may change it");
 	refused(answer_of(w, run_service(w, "k", "great", NULL)), EXIT_USAGE,
 		"no service great: see `witan service list`");
 	refused(answer_of(w, run_service(w, "k", "greet", "woh=me")), EXIT_USAGE,
 		"greet: no parameter `woh`: did you mean `who`?");
-	good(service(w, CALL_SERVICE_REMOVE, 7, "greet", ""));
-	refused(service(w, CALL_SERVICE, 7, "greet", ""), EXIT_OTHER,
+	good(service(w, RPC_SERVICE_REMOVE, 7, "greet", ""));
+	refused(service(w, RPC_SERVICE, 7, "greet", ""), EXIT_ERROR,
 		"no service greet: see `witan service list`");
 	world_close(w);
 }
@@ -116,7 +116,7 @@ static struct job job_of(struct world *w, struct id id)
 	struct job job;
 
 	assert_int_equal(kv_get(w->kv, state_key_bytes(&key), &value), OK);
-	assert_int_equal(job_get(value, &job), OK);
+	assert_int_equal(job_decode(value, &job), OK);
 	return job;
 }
 
@@ -124,21 +124,21 @@ static void a_service_runs_with_what_is_set_and_is_shown_as_it_was_written(void 
 {
 	struct world *w = world_of_services();
 	const struct heard_answer *a;
-	struct service shown;
+	struct service_record shown;
 	struct job job;
 	struct id id;
 
 	(void)state;
-	good(service(w, CALL_SERVICE_PUT, 7, "greet", file));
-	a = service(w, CALL_SERVICE, 9, "greet", "");
-	assert_int_equal(service_get(bytes_of(a->body, a->len), &shown), OK);
-	assert_true(bytes_same(shown.text, bytes_str(file)));
+	good(service(w, RPC_SERVICE_PUT, 7, "greet", file));
+	a = service(w, RPC_SERVICE, 9, "greet", "");
+	assert_int_equal(service_record_decode(bytes_of(a->body, a->len), &shown), OK);
+	assert_true(bytes_equal(shown.text, bytes_str(file)));
 	id = submitted_id(w, run_service(w, "k", "greet", "who=me; rm"));
 	job = job_of(w, id);
-	assert_true(bytes_same(job.task.command, BYTES("\x92\xa5greet\xa6me; rm")));
-	assert_string_equal(job.task.service, "greet");
+	assert_true(bytes_equal(job.spec.command, BYTES("\x92\xa5greet\xa6me; rm")));
+	assert_string_equal(job.spec.service, "greet");
 	assert_int_equal(job.uid, 1000);
-	assert_true(id_same(submitted_id(w, run_service(w, "k", "greet", "who=me; rm")), id));
+	assert_true(id_equal(submitted_id(w, run_service(w, "k", "greet", "who=me; rm")), id));
 	refused(answer_of(w, run_service(w, "k", "greet", NULL)), EXIT_USAGE,
 		"this idempotency key was used for another job");
 	world_close(w);
@@ -151,12 +151,12 @@ static void a_persons_key_wins_over_the_files_and_the_files_over_one_that_was_ma
 	struct id first;
 
 	(void)state;
-	job_key_make(WALL, (const uint8_t[16]){1}, made[0]);
-	job_key_make(WALL, (const uint8_t[16]){2}, made[1]);
-	good(service(w, CALL_SERVICE_PUT, 7, "tidy", "[job]\nrun = tidy\nkey = today\n"));
+	idempotency_key_generate(WALL, (const uint8_t[16]){1}, made[0]);
+	idempotency_key_generate(WALL, (const uint8_t[16]){2}, made[1]);
+	good(service(w, RPC_SERVICE_PUT, 7, "tidy", "[job]\nrun = tidy\nkey = today\n"));
 	first = submitted_id(w, run_service(w, made[0], "tidy", NULL));
-	assert_true(id_same(submitted_id(w, run_service(w, made[1], "tidy", NULL)), first));
-	assert_false(id_same(submitted_id(w, run_service(w, "again", "tidy", NULL)), first));
+	assert_true(id_equal(submitted_id(w, run_service(w, made[1], "tidy", NULL)), first));
+	assert_false(id_equal(submitted_id(w, run_service(w, "again", "tidy", NULL)), first));
 	world_close(w);
 }
 
@@ -170,18 +170,18 @@ struct entry_wish {
 
 static uint64_t ask_entry(struct world *w, struct entry_wish wish)
 {
-	struct calendar_row row = {.catchup = wish.catchup,
-				   .alone = wish.alone,
-				   .service = "greet",
-				   .settings = BYTES("\x90")};
+	struct calendar_record row = {.catchup = wish.catchup,
+				      .no_overlap = wish.alone,
+				      .service = "greet",
+				      .settings = BYTES("\x90")};
 	struct buffer b;
 	enum err err;
 
 	snprintf(row.cron, sizeof(row.cron), "%s", wish.cron);
 	snprintf(row.zone_name, sizeof(row.zone_name), "%s", wish.zone ? wish.zone : "UTC");
 	buffer_init(&b, FRAME_MAX);
-	err = calendar_ask_put(wish.name, &row, &b);
-	return ask(w, CALL_CALENDAR_PUT, 7, err, &b);
+	err = calendar_put_request_encode(wish.name, &row, &b);
+	return ask(w, RPC_CALENDAR_PUT, 7, err, &b);
 }
 
 static void put_entry(struct world *w, struct entry_wish wish)
@@ -195,15 +195,15 @@ static void pause_entry(struct world *w, const char *name, bool paused)
 	enum err err;
 
 	buffer_init(&b, FRAME_MAX);
-	err = calendar_name_put(name, paused, &b);
-	good(answer_of(w, ask(w, CALL_CALENDAR_PAUSE, 7, err, &b)));
+	err = calendar_request_encode(name, paused, &b);
+	good(answer_of(w, ask(w, RPC_CALENDAR_PAUSE, 7, err, &b)));
 }
 
 static struct world *world_of_entries(void)
 {
 	struct world *w = world_of_services();
 
-	good(service(w, CALL_SERVICE_PUT, 7, "greet", file));
+	good(service(w, RPC_SERVICE_PUT, 7, "greet", file));
 	return w;
 }
 
@@ -221,8 +221,8 @@ static uint32_t times_of(struct world *w, bool at[SECONDS_MAX])
 		char text[24];
 		uint64_t us;
 
-		assert_int_equal(job_get(value, &job), OK);
-		env = memmem(job.task.env.at, job.task.env.len, mark, strlen(mark));
+		assert_int_equal(job_decode(value, &job), OK);
+		env = memmem(job.spec.env.data, job.spec.env.len, mark, strlen(mark));
 		assert_non_null(env);
 		snprintf(text, sizeof(text), "%.20s", (const char *)env + strlen(mark));
 		assert_int_equal(text_to_time(text, &us), OK);
@@ -313,7 +313,7 @@ static void an_entry_that_is_alone_waits_for_its_job_s_end(void **state)
 {
 	static bool at[SECONDS_MAX];
 	struct world *w = world_of_entries();
-	struct fired_row fired;
+	struct fired_record fired;
 	struct state_key key = state_key_named(STATE_FIRED, "t");
 	struct bytes value;
 
@@ -323,8 +323,8 @@ static void an_entry_that_is_alone_waits_for_its_job_s_end(void **state)
 	world_pass(w, 4 * SECOND);
 	assert_int_equal(times_of(w, at), 1);
 	assert_int_equal(kv_get(w->kv, state_key_bytes(&key), &value), OK);
-	assert_int_equal(fired_get(value, &fired), OK);
-	assert_string_equal(fired.why, "the job before it had not ended");
+	assert_int_equal(fired_record_decode(value, &fired), OK);
+	assert_string_equal(fired.reason, "the job before it had not ended");
 	end_job(w, 0, fired.job, 0);
 	world_fail_over(w);
 	world_pass(w, 3 * SECOND);
@@ -408,7 +408,7 @@ static void a_service_that_the_calendar_runs_is_not_removed(void **state)
 
 	(void)state;
 	put_entry(w, (struct entry_wish){.name = "t", .cron = "@daily"});
-	refused(service(w, CALL_SERVICE_REMOVE, 7, "greet", ""), EXIT_OTHER,
+	refused(service(w, RPC_SERVICE_REMOVE, 7, "greet", ""), EXIT_ERROR,
 		"t in the calendar runs it: remove that first");
 	world_close(w);
 }
@@ -423,11 +423,11 @@ static void it_is_not_removed_either_when_another_entry_is_gone(void **state)
 	put_entry(w, (struct entry_wish){.name = "a", .cron = "@daily"});
 	put_entry(w, (struct entry_wish){.name = "b", .cron = "@daily"});
 	buffer_init(&b, FRAME_MAX);
-	err = calendar_name_put("a", false, &b);
-	good(answer_of(w, ask(w, CALL_CALENDAR_REMOVE, 7, err, &b)));
-	refused(service(w, CALL_SERVICE_REMOVE, 7, "greet", ""), EXIT_OTHER,
+	err = calendar_request_encode("a", false, &b);
+	good(answer_of(w, ask(w, RPC_CALENDAR_REMOVE, 7, err, &b)));
+	refused(service(w, RPC_SERVICE_REMOVE, 7, "greet", ""), EXIT_ERROR,
 		"b in the calendar runs it: remove that first");
-	refused(service(w, CALL_SERVICE_PUT, 7, "greet", needy), EXIT_OTHER,
+	refused(service(w, RPC_SERVICE_PUT, 7, "greet", needy), EXIT_ERROR,
 		"b in the calendar could not run it: who must be set: --set who=…");
 	world_close(w);
 }
@@ -438,7 +438,7 @@ static void a_service_stays_as_the_calendar_needs_it(void **state)
 
 	(void)state;
 	put_entry(w, (struct entry_wish){.name = "t", .cron = "@daily"});
-	refused(service(w, CALL_SERVICE_PUT, 7, "greet", needy), EXIT_OTHER,
+	refused(service(w, RPC_SERVICE_PUT, 7, "greet", needy), EXIT_ERROR,
 		"t in the calendar could not run it: who must be set: --set who=…");
 	world_close(w);
 }
@@ -446,12 +446,12 @@ static void a_service_stays_as_the_calendar_needs_it(void **state)
 /* As a director of an earlier version took it, which did not ask the calendar. */
 static void replace_service(struct world *w, const char *name, const char *text)
 {
-	const struct service service = {.uid = 7, .text = bytes_str(text)};
+	const struct service_record service = {.uid = 7, .text = bytes_str(text)};
 	struct state_key key = state_key_named(STATE_SERVICE, name);
 	struct buffer b;
 
 	buffer_init(&b, FRAME_MAX);
-	assert_int_equal(service_put(&service, &b), OK);
+	assert_int_equal(service_record_encode(&service, &b), OK);
 	assert_int_equal(kv_put(w->kv, state_key_bytes(&key), buffer_bytes(&b)), OK);
 	buffer_fini(&b);
 }
@@ -461,7 +461,7 @@ static void an_entry_whose_service_can_not_run_says_so_and_goes_on(void **state)
 	static bool at[SECONDS_MAX];
 	struct world *w = world_of_entries();
 	struct state_key key = state_key_named(STATE_FIRED, "t");
-	struct fired_row fired;
+	struct fired_record fired;
 	struct bytes value;
 
 	(void)state;
@@ -470,9 +470,9 @@ static void an_entry_whose_service_can_not_run_says_so_and_goes_on(void **state)
 	world_pass(w, 3 * SECOND);
 	assert_int_equal(times_of(w, at), 0);
 	assert_int_equal(kv_get(w->kv, state_key_bytes(&key), &value), OK);
-	assert_int_equal(fired_get(value, &fired), OK);
-	assert_string_equal(fired.why, "greet: who must be set: --set who=…");
-	good(service(w, CALL_SERVICE_PUT, 7, "greet", file));
+	assert_int_equal(fired_record_decode(value, &fired), OK);
+	assert_string_equal(fired.reason, "greet: who must be set: --set who=…");
+	good(service(w, RPC_SERVICE_PUT, 7, "greet", file));
 	world_pass(w, 2 * SECOND);
 	assert_int_equal(times_of(w, at), 2);
 	world_close(w);
@@ -484,16 +484,16 @@ static void each_time_zone_is_read_once_and_few_at_a_time(void **state)
 	char zone[16];
 
 	(void)state;
-	for (uint32_t i = 0; i < ZONES_MAX; i++) {
+	for (uint32_t i = 0; i < TIMEZONES_MAX; i++) {
 		snprintf(zone, sizeof(zone), "Zone-%u", i);
 		put_entry(w, (struct entry_wish){.name = zone, .cron = "@daily", .zone = zone});
 	}
-	assert_int_equal(w->reads, ZONES_MAX);
+	assert_int_equal(w->reads, TIMEZONES_MAX);
 	w->reads = 0;
 	world_fail_over(w);
 	world_pass(w, SECOND);
-	assert_int_equal(w->reads, ZONES_MAX);
-	assert_int_equal(w->reads_most, ZONES_TURN);
+	assert_int_equal(w->reads, TIMEZONES_MAX);
+	assert_int_equal(w->reads_most, TIMEZONE_READS_PER_TURN);
 	world_close(w);
 }
 

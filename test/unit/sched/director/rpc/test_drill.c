@@ -14,8 +14,8 @@ static struct id node_of(int director)
 static void tell_standby(struct world *w, bool current, bool quorum)
 {
 	struct standby other = {node_of(w->leader == 0 ? 1 : 0), true, true, current};
-	struct tell t = {.kind = TELL_STANDBYS,
-			 .standbys = {.list = &other, .count = 1, .quorum = quorum}};
+	struct notification t = {.kind = NOTIFY_STANDBYS,
+				 .standbys = {.list = &other, .count = 1, .has_quorum = quorum}};
 
 	world_tell(w, w->leader, &t);
 	world_pump(w);
@@ -27,10 +27,10 @@ static struct world *world_of_two(void)
 	struct world *w = world_open(100);
 
 	for (int n = 0; n < DIRECTORS; n++) {
-		struct facts facts = {.id = node_of(n), .roles = ROLE_SCHEDULER, .boot = 1};
-		struct tell t = {
-			.kind = TELL_MEMBER,
-			.member = {.view = VIEW_ALL, .state = MEMBER_ALIVE, .facts = &facts}};
+		struct node_info facts = {.id = node_of(n), .roles = ROLE_SCHEDULER, .boot = 1};
+		struct notification t = {
+			.kind = NOTIFY_MEMBER,
+			.member = {.view = VIEW_ALL, .state = MEMBER_ALIVE, .info = &facts}};
 
 		snprintf(facts.name, sizeof(facts.name), "%s", names[n]);
 		for (int i = 0; i < DIRECTORS; i++)
@@ -52,7 +52,7 @@ static uint64_t drill(struct world *w, const struct epoch *since)
 		pack_u64(&p, since->generation);
 		pack_u64(&p, since->term);
 	}
-	return ask(w, CALL_DRILL, 1000, pack_err(&p), &b);
+	return ask(w, RPC_DRILL, 1000, pack_err(&p), &b);
 }
 
 static void expect_refused(struct world *w, uint8_t code, const char *why)
@@ -73,10 +73,10 @@ static uint32_t audits(struct world *w)
 
 	while (kv_next(w->kv, key, &key, &value) == OK &&
 	       state_key_kind(key, &name) == STATE_AUDIT) {
-		struct audit_row row;
+		struct audit_record row;
 
-		assert_int_equal(audit_row_get(value, &row), OK);
-		assert_string_equal(row.what, "drill");
+		assert_int_equal(audit_record_decode(value, &row), OK);
+		assert_string_equal(row.action, "drill");
 		assert_string_equal(row.text, "a");
 		assert_int_equal(row.uid, 1000);
 		count++;
@@ -89,11 +89,11 @@ static void nobody_falls_silent_when_nobody_could_take_over(void **state)
 	struct world *w = world_of_two();
 
 	(void)state;
-	expect_refused(w, EXIT_OTHER, "uncoupled");
+	expect_refused(w, EXIT_ERROR, "uncoupled");
 	tell_standby(w, false, true);
-	expect_refused(w, EXIT_OTHER, "uncoupled");
+	expect_refused(w, EXIT_ERROR, "uncoupled");
 	tell_standby(w, true, false);
-	expect_refused(w, EXIT_OTHER, "no quorum");
+	expect_refused(w, EXIT_ERROR, "no quorum");
 	assert_int_equal(audits(w), 0);
 	world_close(w);
 }
@@ -110,7 +110,7 @@ static void a_question_that_can_not_be_read_is_no_drill(void **state)
 	pack_init(&p, &b);
 	pack_array(&p, 1);
 	pack_str(&p, "now");
-	assert_int_equal(answer_of(w, ask(w, CALL_DRILL, 0, pack_err(&p), &b))->code, EXIT_USAGE);
+	assert_int_equal(answer_of(w, ask(w, RPC_DRILL, 0, pack_err(&p), &b))->code, EXIT_USAGE);
 	assert_int_equal(w->muted, 0);
 	world_close(w);
 }
@@ -128,7 +128,7 @@ static void it_falls_silent_after_the_audit_is_committed_and_not_before(void **s
 	assert_int_equal(w->muted, 0);
 	world_release(w, STORE_GOOD);
 	assert_true(a->came);
-	assert_int_equal(a->code, EXIT_GOOD);
+	assert_int_equal(a->code, EXIT_OK);
 	assert_int_equal(w->muted, 1);
 	assert_int_equal(audits(w), 1);
 	world_close(w);
@@ -163,7 +163,7 @@ static void who_took_over_says_from_whom_and_how_long_it_took(void **state)
 	assert_int_equal(answer_of(w, drill(w, &before))->code, EXIT_NO_DIRECTOR); /* not yet */
 	world_fail_over(w);
 	a = answer_of(w, drill(w, &before));
-	assert_int_equal(a->code, EXIT_GOOD);
+	assert_int_equal(a->code, EXIT_OK);
 	unpack_init(&u, bytes_of(a->body, a->len));
 	assert_int_equal(unpack_array(&u, 3), 3);
 	unpack_str(&u, from, sizeof(from));
@@ -184,7 +184,7 @@ static void one_that_is_elected_again_has_not_moved_the_role(void **state)
 
 	(void)state;
 	world_lead(w, 0);
-	assert_int_equal(answer_of(w, drill(w, &before))->code, EXIT_OTHER);
+	assert_int_equal(answer_of(w, drill(w, &before))->code, EXIT_ERROR);
 	world_close(w);
 }
 

@@ -6,9 +6,10 @@
 /* What gossip says of worker `i`, called w`i`. */
 static void tell_labels(struct world *w, int i, const char *labels)
 {
-	struct facts facts = {.id = w->worker[i].id, .roles = ROLE_WORKER};
-	struct tell t = {.kind = TELL_MEMBER,
-			 .member = {.view = VIEW_ALL, .state = MEMBER_ALIVE, .facts = &facts}};
+	struct node_info facts = {.id = w->worker[i].id, .roles = ROLE_WORKER};
+	struct notification t = {
+		.kind = NOTIFY_MEMBER,
+		.member = {.view = VIEW_ALL, .state = MEMBER_ALIVE, .info = &facts}};
 
 	snprintf(facts.name, sizeof(facts.name), "w%d", i);
 	snprintf(facts.labels, sizeof(facts.labels), "%s", labels);
@@ -19,13 +20,13 @@ static void tell_labels(struct world *w, int i, const char *labels)
 
 static void announce(struct world *w, uint32_t level)
 {
-	struct tell t = {.kind = TELL_LEAD,
-			 .lead = {.epoch = {1, w->term},
-				  .who = world_id((uint8_t)(0xd0 + w->leader)),
-				  .self = true,
-				  .serving = true,
-				  .store = world_id(0x55),
-				  .level = level}};
+	struct notification t = {.kind = NOTIFY_LEADER,
+				 .leader = {.epoch = {1, w->term},
+					    .node_id = world_id((uint8_t)(0xd0 + w->leader)),
+					    .is_self = true,
+					    .serving = true,
+					    .store = world_id(0x55),
+					    .schema_version = level}};
 
 	world_tell(w, w->leader, &t);
 	world_pump(w);
@@ -41,7 +42,7 @@ static struct world *world_of(uint32_t slots)
 		tell_labels(w, i, i < 2 ? "disk=ssd" : "disk=hdd");
 		world_connect(w, i);
 	}
-	announce(w, LEVEL_GROUPS);
+	announce(w, SCHEMA_GROUPS);
 	return w;
 }
 
@@ -54,20 +55,20 @@ static uint64_t ask_for(struct world *w, uint8_t verb, struct asked a)
 {
 	const char *argv[] = {"true"};
 	struct buffer command, on, b;
-	struct submit s = {.task = {.priority = a.priority}};
+	struct submit_request s = {.spec = {.priority = a.priority}};
 	uint64_t request;
 	enum err err;
 
 	buffer_init(&command, JOB_TEXT_MAX);
 	buffer_init(&on, JOB_TEXT_MAX);
 	buffer_init(&b, JOB_TEXT_MAX);
-	assert_int_equal(texts_put(argv, 1, &command), OK);
-	assert_int_equal(texts_put(&a.on, a.on != NULL, &on), OK);
-	s.task.command = buffer_bytes(&command);
-	s.task.on = a.on ? buffer_bytes(&on) : (struct bytes){0};
-	snprintf(s.task.group, sizeof(s.task.group), "%s", a.group ? a.group : "");
-	snprintf(s.task.affinity, sizeof(s.task.affinity), "%s", a.affinity ? a.affinity : "");
-	err = submit_put(&s, &b);
+	assert_int_equal(string_array_encode(argv, 1, &command), OK);
+	assert_int_equal(string_array_encode(&a.on, a.on != NULL, &on), OK);
+	s.spec.command = buffer_bytes(&command);
+	s.spec.constraints = a.on ? buffer_bytes(&on) : (struct bytes){0};
+	snprintf(s.spec.group, sizeof(s.spec.group), "%s", a.group ? a.group : "");
+	snprintf(s.spec.affinity, sizeof(s.spec.affinity), "%s", a.affinity ? a.affinity : "");
+	err = submit_request_encode(&s, &b);
 	request = ask(w, verb, a.uid, err, &b);
 	buffer_fini(&command);
 	buffer_fini(&on);
@@ -76,15 +77,15 @@ static uint64_t ask_for(struct world *w, uint8_t verb, struct asked a)
 
 static struct id submit_for(struct world *w, struct asked a)
 {
-	return submitted_id(w, ask_for(w, CALL_SUBMIT, a));
+	return submitted_id(w, ask_for(w, RPC_SUBMIT, a));
 }
 
 static int runs_on(struct world *w, struct id job)
 {
-	struct job_news n = look(w, job);
+	struct job_status n = look(w, job);
 
 	for (int i = 0; i < WORKERS; i++)
-		if (n.state == JOB_EXECUTING && id_same(n.worker, w->worker[i].id))
+		if (n.state == JOB_EXECUTING && id_equal(n.worker, w->worker[i].id))
 			return i;
 	return -1;
 }
@@ -111,10 +112,10 @@ static void no_group_is_set_before_everybody_can_read_one(void **state)
 	struct world *w = world_open(100);
 
 	(void)state;
-	assert_int_equal(set_group(w, "g", POLICY_ROUND_ROBIN, "w0", 0)->code, EXIT_OTHER);
+	assert_int_equal(set_group(w, "g", POLICY_ROUND_ROBIN, "w0", 0)->code, EXIT_ERROR);
 	assert_int_equal(w->commits, 0);
-	announce(w, LEVEL_GROUPS);
-	assert_int_equal(set_group(w, "g", POLICY_ROUND_ROBIN, "w0", 0)->code, EXIT_GOOD);
+	announce(w, SCHEMA_GROUPS);
+	assert_int_equal(set_group(w, "g", POLICY_ROUND_ROBIN, "w0", 0)->code, EXIT_OK);
 	world_close(w);
 }
 
@@ -126,19 +127,19 @@ static void what_is_not_said_of_a_group_stays_as_it_is(void **state)
 
 	(void)state;
 	set_group(w, "build", POLICY_ROUND_ROBIN, "w2,w0", 0);
-	change_group(w, "build", POLICY_ROUND_ROBIN, "", 1, GROUP_MAX_ACTIVE);
+	change_group(w, "build", POLICY_ROUND_ROBIN, "", 1, GROUP_FIELD_MAX_ACTIVE);
 	assert_string_equal(one_by_one(w, build, 4), "CACA");
 	submit_for(w, build);
 	assert_int_equal(runs_on(w, submit_for(w, build)), -1);
-	change_group(w, "build", POLICY_ROUND_ROBIN, "w1", 0, GROUP_WHO);
+	change_group(w, "build", POLICY_ROUND_ROBIN, "w1", 0, GROUP_FIELD_MEMBERS);
 	assert_int_equal(runs_on(w, submit_for(w, build)), -1); /* one at a time, as before */
-	a = change_group(w, "build", POLICY_FIXED_PRIORITY, "", 0, GROUP_POLICY);
+	a = change_group(w, "build", POLICY_FIXED_PRIORITY, "", 0, GROUP_FIELD_POLICY);
 	assert_int_equal(a->code, EXIT_USAGE);
 	set_group(w, "build", POLICY_FIXED_PRIORITY, "w1,w0", 0);
-	a = change_group(w, "build", POLICY_ROUND_ROBIN, "w0,w1", 0, GROUP_WHO);
+	a = change_group(w, "build", POLICY_ROUND_ROBIN, "w0,w1", 0, GROUP_FIELD_MEMBERS);
 	assert_int_equal(a->code, EXIT_USAGE);
-	a = change_group(w, "build", POLICY_ROUND_ROBIN, "", 9, GROUP_MAX_ACTIVE);
-	assert_int_equal(a->code, EXIT_GOOD);
+	a = change_group(w, "build", POLICY_ROUND_ROBIN, "", 9, GROUP_FIELD_MAX_ACTIVE);
+	assert_int_equal(a->code, EXIT_OK);
 	world_close(w);
 }
 
@@ -148,10 +149,10 @@ static void a_job_of_a_group_that_there_is_not_is_refused(void **state)
 	struct heard_answer *a;
 
 	(void)state;
-	a = answer_of(w, ask_for(w, CALL_SUBMIT, (struct asked){.group = "build"}));
+	a = answer_of(w, ask_for(w, RPC_SUBMIT, (struct asked){.group = "build"}));
 	assert_int_equal(a->code, EXIT_USAGE);
 	assert_string_equal(a->why, "there is no group build: see `witan group list`");
-	assert_int_equal(answer_of(w, ask_for(w, CALL_PLAN, (struct asked){.group = "g"}))->code,
+	assert_int_equal(answer_of(w, ask_for(w, RPC_PLAN, (struct asked){.group = "g"}))->code,
 			 EXIT_USAGE);
 	world_close(w);
 }
@@ -183,10 +184,10 @@ static void turns_hold_while_the_store_is_slow(void **state)
 	(void)state;
 	w->store = STORE_SLOW;
 	for (int i = 0; i < 3; i++)
-		request[i] = ask_for(w, CALL_SUBMIT, (struct asked){0});
+		request[i] = ask_for(w, RPC_SUBMIT, (struct asked){0});
 	world_release(w, STORE_GOOD);
 	for (int i = 3; i < 6; i++)
-		request[i] = ask_for(w, CALL_SUBMIT, (struct asked){0});
+		request[i] = ask_for(w, RPC_SUBMIT, (struct asked){0});
 	for (int i = 0; i < 6; i++)
 		order[i] = (char)('A' + runs_on(w, submitted_id(w, request[i])));
 	assert_string_equal(order, "ABCABC");
@@ -215,7 +216,7 @@ static void who_waits_for_what_nobody_has_holds_up_nobody_and_runs_when_it_comes
 
 	(void)state;
 	stuck = submit_for(w, (struct asked){.on = "disk=nvme", .priority = 9});
-	assert_string_equal(look(w, stuck).why, "no worker has disk=nvme; seen: ssd, hdd");
+	assert_string_equal(look(w, stuck).reason, "no worker has disk=nvme; seen: ssd, hdd");
 	assert_string_equal(one_by_one(w, (struct asked){0}, 4), "ABCA");
 	job = submit_for(w, (struct asked){.on = "disk!=ssd"});
 	assert_int_equal(runs_on(w, job), 2);
@@ -233,7 +234,7 @@ static void who_found_all_full_gets_the_first_that_is_free(void **state)
 	(void)state;
 	for (int i = 0; i < 3; i++)
 		ssd[i] = submit_for(w, (struct asked){.on = "disk=ssd"});
-	assert_string_equal(look(w, ssd[2]).why,
+	assert_string_equal(look(w, ssd[2]).reason,
 			    "every worker that may run it is full: 2 of 2 slots used");
 	hdd = submit_for(w, (struct asked){0}); /* the third is still free for others */
 	assert_int_equal(runs_on(w, hdd), 2);
@@ -253,7 +254,7 @@ static void beyond_its_limit_a_groups_jobs_wait_and_others_do_not(void **state)
 	set_group(w, "g", POLICY_ROUND_ROBIN, "w0,w1,w2", 2);
 	for (int i = 0; i < 3; i++)
 		job[i] = submit_for(w, (struct asked){.group = "g"});
-	assert_string_equal(look(w, job[2]).why, "group g runs as many jobs as it may: 2");
+	assert_string_equal(look(w, job[2]).reason, "group g runs as many jobs as it may: 2");
 	other = submit_for(w, (struct asked){0});
 	assert_true(runs_on(w, other) >= 0);
 	end_job(w, runs_on(w, job[0]), job[0], 0);
@@ -261,7 +262,7 @@ static void beyond_its_limit_a_groups_jobs_wait_and_others_do_not(void **state)
 
 	set_group(w, "all", POLICY_ROUND_ROBIN, "", 3);
 	job[0] = submit_for(w, (struct asked){0});
-	assert_string_equal(look(w, job[0]).why, "the cluster runs as many jobs as it may: 3");
+	assert_string_equal(look(w, job[0]).reason, "the cluster runs as many jobs as it may: 3");
 	set_group(w, "all", POLICY_ROUND_ROBIN, "", 4);
 	assert_true(runs_on(w, job[0]) >= 0);
 	world_close(w);
@@ -300,16 +301,16 @@ static void plan_and_why_say_what_then_happens(void **state)
 	struct id job;
 
 	(void)state;
-	a = answer_of(w, ask_for(w, CALL_PLAN, (struct asked){.on = "disk=hdd"}));
-	assert_int_equal(a->code, EXIT_GOOD);
+	a = answer_of(w, ask_for(w, RPC_PLAN, (struct asked){.on = "disk=hdd"}));
+	assert_int_equal(a->code, EXIT_OK);
 	assert_true(says(a, "it would run on w2"));
 	assert_true(says(a, "disk is ssd"));
 	job = submit_for(w, (struct asked){.on = "disk=hdd"});
 	assert_int_equal(runs_on(w, job), 2);
-	a = answer_of(w, by_prefix(w, CALL_WHY, id_text(job).s));
+	a = answer_of(w, by_prefix(w, RPC_JOB_EXPLAIN, id_text(job).s));
 	assert_true(says(a, "it is executing on w2, attempt 1"));
 	job = submit_for(w, (struct asked){.on = "disk=hdd"});
-	a = answer_of(w, by_prefix(w, CALL_WHY, id_text(job).s));
+	a = answer_of(w, by_prefix(w, RPC_JOB_EXPLAIN, id_text(job).s));
 	assert_true(says(a, "it waits: every worker that may run it is full: 1 of 1 slots used"));
 	assert_true(says(a, "disk is ssd"));
 	world_close(w);
@@ -325,7 +326,7 @@ static void each_question_has_its_own_reason(void **state)
 		snprintf(on, sizeof(on), "disk=%d", i);
 		snprintf(why, sizeof(why), "it would wait: no worker has %s", on);
 		assert_true(
-			says(answer_of(w, ask_for(w, CALL_PLAN, (struct asked){.on = on})), why));
+			says(answer_of(w, ask_for(w, RPC_PLAN, (struct asked){.on = on})), why));
 	}
 	world_close(w);
 }

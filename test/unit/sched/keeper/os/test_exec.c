@@ -20,7 +20,7 @@ enum { LATE = 200 }; /* one of some hundred was */
 
 struct world {
 	struct place place;
-	struct plan *plan;
+	struct launch_plan *plan;
 };
 
 static int set_up(void **state)
@@ -29,7 +29,7 @@ static int set_up(void **state)
 
 	must(w != NULL);
 	place_open(&w->place);
-	w->plan = plan_open();
+	w->plan = launch_plan_open();
 	*state = w;
 	return 0;
 }
@@ -38,37 +38,38 @@ static int tear_down(void **state)
 {
 	struct world *w = *state;
 
-	plan_close(w->plan);
+	launch_plan_close(w->plan);
 	place_close(&w->place);
 	free(w);
 	return 0;
 }
 
-static struct launched start_by(struct world *w, const char *script, bool goes_on, uint64_t by_us)
+static struct launch_result start_by(struct world *w, const char *script, bool goes_on,
+				     uint64_t by_us)
 {
 	const char *const argv[] = {"/bin/sh", "-c", script, NULL};
-	struct spawn spawn = place_spawn(&w->place, argv);
-	struct launched launched;
+	struct spawn_request spawn = place_spawn(&w->place, argv);
+	struct launch_result launched;
 
-	spawn.by_us = by_us;
-	spawn.goes_on = goes_on;
+	spawn.start_deadline_us = by_us;
+	spawn.require_directory = goes_on;
 	if (launch_prepare(w->place.launcher, &spawn, w->plan, &launched))
-		launched = launch(w->plan);
+		launched = launch_run(w->plan);
 	return launched;
 }
 
-static struct launched start(struct world *w, const char *script, bool goes_on)
+static struct launch_result start(struct world *w, const char *script, bool goes_on)
 {
 	return start_by(w, script, goes_on, UINT64_MAX);
 }
 
-static int code_of(struct launched launched)
+static int code_of(struct launch_result launched)
 {
 	int status;
 
 	assert_int_equal(launched.err, OK);
 	assert_int_equal(waitpid(launched.pid, &status, 0), launched.pid);
-	pump_close(&launched.pump);
+	output_pump_close(&launched.pump);
 	return WEXITSTATUS(status);
 }
 
@@ -86,7 +87,7 @@ static void where_a_step_goes_on_the_directory_must_be_there(void **state)
 {
 	struct world *w = *state;
 
-	assert_string_equal(start(w, "exit 7", true).why, KEEPER_WHY_DIRECTORY);
+	assert_string_equal(start(w, "exit 7", true).reason, KEEPER_WHY_DIRECTORY);
 	assert_int_equal(access(w->place.directory, F_OK), -1);
 	assert_int_equal(code_of(start(w, ": >made", false)), 0);
 	assert_int_equal(code_of(start(w, "test -e made && exit 8", true)), 8);
@@ -98,7 +99,7 @@ static void what_is_too_late_is_never_said_to_have_begun(void **state)
 	struct world *w = *state;
 
 	for (int i = 0; i < LATE; i++) {
-		struct launched launched = start_by(w, "exit 7", false, clock_now_us() - 1);
+		struct launch_result launched = start_by(w, "exit 7", false, clock_now_us() - 1);
 
 		assert_int_equal(launched.err, ERR_IO);
 		assert_int_equal(launched.errnum, ETIMEDOUT);

@@ -12,7 +12,7 @@ static uint64_t now_us(void)
 
 static void ack(struct world *w, uint8_t job)
 {
-	say(w, &(struct keeper_said){.word = KEEPER_ACK, .attempt = attempt_of(job)});
+	say(w, &(struct keeper_message){.type = KEEPER_ACK, .attempt = attempt_of(job)});
 }
 
 static char *file_text(struct world *w, const char *name, char out[4096])
@@ -47,7 +47,7 @@ static void a_program_that_is_not_there_ends_with_127_and_says_so(void **state)
 	spawn_with(w, 1, (const char *const[]){"no-such-program", NULL}, 0, ON_LOST_HOLD);
 	hear_until(w, KEEPER_EXITED);
 	assert_int_equal(w->heard.exited.code, 127);
-	assert_string_equal(w->heard.exited.why,
+	assert_string_equal(w->heard.exited.reason,
 			    "could not be executed: No such file or directory");
 	assert_string_equal(file_text(w, "err1", text),
 			    "witan: no-such-program: No such file or directory\n");
@@ -69,7 +69,7 @@ static void without_a_lease_nothing_that_may_restart_is_started(void **state)
 
 	spawn_with(w, 1, (const char *const[]){"true", NULL}, 0, ON_LOST_RESTART);
 	assert_true(hear(w));
-	assert_int_equal(w->heard.word, KEEPER_REFUSED);
+	assert_int_equal(w->heard.type, KEEPER_REFUSED);
 }
 
 static void a_child_gets_its_words_and_environment_and_nothing_of_ours(void **state)
@@ -110,9 +110,9 @@ static void a_child_reads_its_secrets_and_can_not_change_them(void **state)
 			 "cat /dev/fd/3 /dev/fd/4 /dev/fd/3; echo y >/dev/fd/3; ls /proc/self/fd",
 			 NULL},
 		 0, ON_LOST_HOLD,
-		 &(struct terms){.secrets = BYTES("\x94\xa1"
-						  "A\xc4\x02x\n\xa1"
-						  "B\xc4\x02z\n")});
+		 &(struct exec_options){.secrets = BYTES("\x94\xa1"
+							 "A\xc4\x02x\n\xa1"
+							 "B\xc4\x02z\n")});
 	hear_until(w, KEEPER_EXITED);
 	assert_string_equal(file_text(w, "out1", text), "x\nz\nx\n0\n1\n2\n3\n4\n5\n");
 }
@@ -125,10 +125,10 @@ static void without_a_controller_too_much_memory_ends_a_child_all_the_same(void 
 	spawn_on(w, 1,
 		 (const char *const[]){"sh", "-c",
 				       "(head -c 50000000 /dev/zero; sleep 1000) | tail", NULL},
-		 0, ON_LOST_HOLD, &(struct terms){.bounds.memory = 20u << 20});
+		 0, ON_LOST_HOLD, &(struct exec_options){.limits.memory = 20u << 20});
 	hear_until(w, KEEPER_EXITED);
 	assert_int_equal(w->heard.exited.code, 128 + SIGKILL);
-	assert_string_equal(w->heard.exited.why, "killed: it needed more than 20MiB of memory");
+	assert_string_equal(w->heard.exited.reason, "killed: it needed more than 20MiB of memory");
 }
 
 static void a_user_that_is_not_there_is_said_in_a_sentence(void **state)
@@ -136,19 +136,19 @@ static void a_user_that_is_not_there_is_said_in_a_sentence(void **state)
 	struct world *w = *state;
 	struct buffer argv, env;
 
-	say(w, &(struct keeper_said){
-		       .word = KEEPER_SPAWN,
+	say(w, &(struct keeper_message){
+		       .type = KEEPER_SPAWN,
 		       .attempt = attempt_of(1),
 		       .spawn = {.on_lost = ON_LOST_HOLD,
 				 .argv = texts(&argv, (const char *const[]){"true", NULL}),
 				 .env = texts(&env, (const char *const[]){NULL}),
 				 .directory = "/",
 				 .user = "no-such-user",
-				 .out = "/dev/null",
-				 .err = "/dev/null"}});
+				 .out_path = "/dev/null",
+				 .err_path = "/dev/null"}});
 	hear_until(w, KEEPER_EXITED);
 	assert_int_equal(w->heard.exited.code, 126);
-	assert_string_equal(w->heard.exited.why, "there is no user of that name here");
+	assert_string_equal(w->heard.exited.reason, "there is no user of that name here");
 	buffer_fini(&argv);
 	buffer_fini(&env);
 }
@@ -183,13 +183,13 @@ static void the_next_agent_finds_what_runs_and_what_ended(void **state)
 	connect_agent(w);
 	do {
 		assert_true(hear(w));
-		holds |= w->heard.word == KEEPER_HOLDS && w->heard.attempt.job.b[0] == 1;
-		ended |= w->heard.word == KEEPER_EXITED && w->heard.attempt.job.b[0] == 2 &&
+		holds |= w->heard.type == KEEPER_RUNNING && w->heard.attempt.job.b[0] == 1;
+		ended |= w->heard.type == KEEPER_EXITED && w->heard.attempt.job.b[0] == 2 &&
 			 w->heard.exited.code == 5;
-	} while (w->heard.word != KEEPER_WHOLE);
+	} while (w->heard.type != KEEPER_LIST_END);
 	assert_true(holds);
 	assert_true(ended);
-	assert_int_equal(w->heard.whole.pid, keeper);
+	assert_int_equal(w->heard.list_end.pid, keeper);
 	ack(w, 2);
 	kill_job(w, 1, true);
 	hear_until(w, KEEPER_EXITED);
@@ -228,7 +228,7 @@ static void when_the_keeper_dies_its_children_do_and_the_next_one_knows_nothing(
 		;
 	close(w->fd);
 	list_agent(w);
-	assert_int_equal(w->heard.whole.count, 0);
+	assert_int_equal(w->heard.list_end.count, 0);
 	assert_int_not_equal(w->keeper, before);
 	pipe_ends(fd); /* the grandchild, too: the new keeper looked for it */
 	close(fd);
@@ -249,10 +249,11 @@ static void an_idle_keeper_ends_with_its_agent(void **state)
 	assert_int_not_equal(w->keeper, before);
 }
 
-static struct index_head index_of(struct world *w, struct index_entry *entry, uint32_t *count)
+static struct output_index_header index_of(struct world *w, struct output_index_entry *entry,
+					   uint32_t *count)
 {
-	uint8_t file[INDEX_HEAD + 16 * INDEX_ENTRY];
-	struct index_head head;
+	uint8_t file[OUTPUT_INDEX_HEADER_SIZE + 16 * OUTPUT_INDEX_ENTRY_SIZE];
+	struct output_index_header head;
 	char path[128];
 
 	snprintf(path, sizeof(path), "%s/out1.index", w->root);
@@ -260,18 +261,19 @@ static struct index_head index_of(struct world *w, struct index_entry *entry, ui
 	assert_true(fd >= 0);
 	ssize_t len = read(fd, file, sizeof(file));
 	close(fd);
-	assert_true(len >= (ssize_t)INDEX_HEAD);
-	assert_int_equal(index_head_get(bytes_of(file, (size_t)len), &head), OK);
-	*count = (uint32_t)((size_t)len - INDEX_HEAD) / INDEX_ENTRY;
+	assert_true(len >= (ssize_t)OUTPUT_INDEX_HEADER_SIZE);
+	assert_int_equal(output_index_header_decode(bytes_of(file, (size_t)len), &head), OK);
+	*count = (uint32_t)((size_t)len - OUTPUT_INDEX_HEADER_SIZE) / OUTPUT_INDEX_ENTRY_SIZE;
 	for (uint32_t i = 0; i < *count; i++)
-		entry[i] = index_entry_get(file + INDEX_HEAD + i * INDEX_ENTRY);
+		entry[i] = output_index_entry_decode(file + OUTPUT_INDEX_HEADER_SIZE +
+						     i * OUTPUT_INDEX_ENTRY_SIZE);
 	return head;
 }
 
 static void the_middle_of_too_much_output_is_cut_and_that_is_said(void **state)
 {
 	struct world *w = *state;
-	struct index_entry entry[16];
+	struct output_index_entry entry[16];
 	uint32_t count;
 	char path[128], text[4];
 
@@ -281,12 +283,12 @@ static void the_middle_of_too_much_output_is_cut_and_that_is_said(void **state)
 		   40960, ON_LOST_HOLD);
 	hear_until(w, KEEPER_EXITED);
 	assert_int_equal(w->heard.exited.out_size, 300004);
-	const struct index_head head = index_of(w, entry, &count);
-	const struct cut cut = head.cut[STREAM_OUT];
+	const struct output_index_header head = index_of(w, entry, &count);
+	const struct output_gap cut = head.gaps[STREAM_OUT];
 	assert_int_equal(cut.from, 20480);
 	assert_in_range(cut.to, 300004 - 20480 - 2 * 4096,
 			300004 - 20480); /* it may have been made before the end */
-	assert_int_equal(head.cut[STREAM_ERR].to, 0);
+	assert_int_equal(head.gaps[STREAM_ERR].to, 0);
 	snprintf(path, sizeof(path), "%s/out1", w->root);
 	int fd = open(path, O_RDONLY);
 	struct stat st;
@@ -303,16 +305,16 @@ static void the_middle_of_too_much_output_is_cut_and_that_is_said(void **state)
 
 static void follow(struct world *w, uint64_t out, uint64_t err)
 {
-	say(w, &(struct keeper_said){.word = KEEPER_FOLLOW,
-				     .attempt = attempt_of(1),
-				     .follow = {.out_size = out, .err_size = err}});
-	hear_until(w, KEEPER_WROTE);
+	say(w, &(struct keeper_message){.type = KEEPER_FOLLOW,
+					.attempt = attempt_of(1),
+					.follow = {.out_size = out, .err_size = err}});
+	hear_until(w, KEEPER_OUTPUT);
 }
 
 static void who_follows_is_told_of_more_and_the_index_has_the_order(void **state)
 {
 	struct world *w = *state;
-	struct index_entry entry[16];
+	struct output_index_entry entry[16];
 	uint32_t count;
 	char path[128], script[256];
 
@@ -345,8 +347,9 @@ static void a_lease_that_ends_kills_without_any_agent(void **state)
 
 	snprintf(script, sizeof(script),
 		 "exec 9>%s; trap '' TERM; echo x >&9; while :; do sleep 1000; done", path);
-	say(w, &(struct keeper_said){.word = KEEPER_LEASE,
-				     .lease = {.ends_us = now_us() + 300000, .lease_ms = 200}});
+	say(w,
+	    &(struct keeper_message){.type = KEEPER_LEASE,
+				     .lease = {.expires_us = now_us() + 300000, .lease_ms = 200}});
 	spawn_with(w, 1, (const char *const[]){"sh", "-c", script, NULL}, 0, ON_LOST_RESTART);
 	hear_until(w, KEEPER_SPAWNED);
 	close(w->fd);
@@ -355,7 +358,7 @@ static void a_lease_that_ends_kills_without_any_agent(void **state)
 	connect_agent(w);
 	hear_until(w, KEEPER_EXITED);
 	assert_int_equal(w->heard.exited.code, 128 + SIGKILL);
-	assert_string_equal(w->heard.exited.why, "lease");
+	assert_string_equal(w->heard.exited.reason, "lease");
 	close(fd);
 }
 
@@ -389,11 +392,12 @@ static void who_can_not_be_read_yet_holds_up_nobody_else(void **state)
 		hear_until(w, KEEPER_EXITED);
 		assert_int_equal(w->heard.attempt.job.b[0], job);
 	}
-	say(w, &(struct keeper_said){.word = KEEPER_LIST}); /* it is answered when all is known */
+	say(w,
+	    &(struct keeper_message){.type = KEEPER_LIST}); /* it is answered when all is known */
 	assert_int_equal(fcntl(fd, F_SETLEASE, F_UNLCK), 0);
 	close(fd);
-	hear_until(w, KEEPER_WHOLE);
-	assert_int_equal(w->heard.whole.count, 16);
+	hear_until(w, KEEPER_LIST_END);
+	assert_int_equal(w->heard.list_end.count, 16);
 }
 
 static void five_hundred_children_come_and_go(void **state)

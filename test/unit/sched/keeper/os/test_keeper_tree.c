@@ -94,7 +94,7 @@ static void a_killed_job_takes_its_whole_tree_with_it(void **state)
 	kill_job(w, 1, true);
 	hear_until(w, KEEPER_EXITED);
 	assert_int_equal(w->heard.exited.code, 128 + SIGKILL);
-	assert_string_equal(w->heard.exited.why, "cancelled");
+	assert_string_equal(w->heard.exited.reason, "cancelled");
 	pipe_ends(fd);
 	close(fd);
 }

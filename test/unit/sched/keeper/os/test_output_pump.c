@@ -16,8 +16,8 @@
 
 struct world {
 	char directory[32], out[48], err[48];
-	struct pump pump;
-	int write[STREAMS];
+	struct output_pump pump;
+	int write[STREAM_COUNT];
 };
 
 static int set_up(void **state)
@@ -46,7 +46,8 @@ static int tear_down(void **state)
 
 static void begin(struct world *w, const char *out)
 {
-	assert_true(pump_open(&w->pump, (const char *const[]){out, w->err}, geteuid(), w->write));
+	assert_true(output_pump_open(&w->pump, (const char *const[]){out, w->err}, geteuid(),
+				     w->write));
 }
 
 static void say(int fd, const char *text)
@@ -70,7 +71,7 @@ static void ends(struct world *w)
 {
 	close(w->write[STREAM_OUT]);
 	close(w->write[STREAM_ERR]);
-	pump_close(&w->pump);
+	output_pump_close(&w->pump);
 }
 
 static void assert_file(const char *path, const char *text)
@@ -90,14 +91,14 @@ static void what_is_written_by_name_keeps_its_place(void **state)
 
 	for (int threads = 0; threads < 2; threads++) {
 		begin(w, w->out);
-		assert_true(!threads || pump_run(&w->pump));
+		assert_true(!threads || output_pump_start(&w->pump));
 		say(w->write[STREAM_OUT], "a");
 		say_by_name(w->write[STREAM_OUT], "b");
 		say(w->write[STREAM_ERR], "x");
 		say(w->write[STREAM_OUT], "c");
 		say_by_name(w->write[STREAM_ERR], "y");
 		ends(w);
-		assert_false(w->pump.lost);
+		assert_false(w->pump.output_lost);
 		assert_file(w->out, threads ? "abcabc" : "abc");
 		assert_file(w->err, threads ? "xyxy" : "xy");
 	}
@@ -108,7 +109,7 @@ static void who_leaves_somebody_behind_that_could_write_ends_all_the_same(void *
 	struct world *w = *state;
 
 	begin(w, w->out);
-	assert_true(pump_run(&w->pump));
+	assert_true(output_pump_start(&w->pump));
 	int left = dup(w->write[STREAM_OUT]);
 	say(left, "a");
 	ends(w);
@@ -124,16 +125,16 @@ static void who_was_left_behind_and_writes_for_ever_holds_up_nobody(void **state
 	pid_t left = fork();
 	assert_true(left >= 0);
 	if (left == 0) {
-		close(w->pump.from[STREAM_OUT]);
+		close(w->pump.pipe_fds[STREAM_OUT]);
 		while (write(w->write[STREAM_OUT], "for ever", 8) > 0)
 			;
 		_exit(0);
 	}
-	while (pump_is_silent(&w->pump))
+	while (output_pump_is_empty(&w->pump))
 		;
 	ends(w);
 	assert_int_equal(waitpid(left, NULL, 0), left); /* nobody reads any more */
-	assert_false(w->pump.lost);
+	assert_false(w->pump.output_lost);
 }
 
 static void where_somebody_removed_the_directory_nothing_is_lost(void **state)
@@ -143,7 +144,7 @@ static void where_somebody_removed_the_directory_nothing_is_lost(void **state)
 	begin(w, "/nowhere/out");
 	say(w->write[STREAM_OUT], "a");
 	ends(w);
-	assert_false(w->pump.lost);
+	assert_false(w->pump.output_lost);
 }
 
 static void who_wrote_nothing_has_no_files(void **state)
@@ -153,7 +154,7 @@ static void who_wrote_nothing_has_no_files(void **state)
 	begin(w, w->out);
 	close(w->write[STREAM_OUT]);
 	close(w->write[STREAM_ERR]);
-	assert_false(pump_close(&w->pump));
+	assert_false(output_pump_close(&w->pump));
 	assert_int_equal(access(w->out, F_OK), -1);
 }
 
@@ -163,10 +164,10 @@ static void what_a_file_does_not_take_is_lost_and_holds_up_nobody(void **state)
 	struct world *w = *state;
 
 	begin(w, "/dev/full");
-	assert_true(pump_run(&w->pump));
+	assert_true(output_pump_start(&w->pump));
 	assert_int_equal(write(w->write[STREAM_OUT], much, sizeof(much)), sizeof(much));
 	ends(w);
-	assert_true(w->pump.lost);
+	assert_true(w->pump.output_lost);
 }
 
 int main(void)

@@ -76,22 +76,22 @@ static void holds(const struct tree *t, const char *path, const char *want)
 
 static void without_a_group_of_ours_nothing_can_be_held(void **state)
 {
-	struct controllers c;
+	struct cgroup_controllers c;
 
-	controllers_find(&c, "", in(*state, ""), "4:memory:/\n");
-	assert_int_equal(controllers_hold(&c), 0);
-	assert_false(bounds_starved(&c, ""));
+	controllers_init(&c, "", in(*state, ""), "4:memory:/\n");
+	assert_int_equal(controllers_capabilities(&c), 0);
+	assert_false(resource_limits_oom_killed(&c, ""));
 }
 
 /* As in a group that is not delegated to us. For a group that has processes see test/vm. */
 static void what_the_kernel_does_not_hand_down_can_not_be_held(void **state)
 {
-	struct controllers c;
+	struct cgroup_controllers c;
 
 	mkdir(in(*state, "unit"), 0755);
 	mkdir(in(*state, "unit/cgroup.subtree_control"), 0755); /* can not be written */
-	controllers_find(&c, in(*state, "unit"), in(*state, ""), "0::/unit\n");
-	assert_int_equal(controllers_hold(&c), 0);
+	controllers_init(&c, in(*state, "unit"), in(*state, ""), "0::/unit\n");
+	assert_int_equal(controllers_capabilities(&c), 0);
 }
 
 static void in_version_2_the_slots_own_group_is_limited(void **state)
@@ -99,8 +99,8 @@ static void in_version_2_the_slots_own_group_is_limited(void **state)
 	static const char *const files[] = {"memory.max", "memory.swap.max", "memory.oom.group",
 					    "cpu.max", "pids.max"};
 	struct tree *t = *state;
-	struct controllers c;
-	int join[CONTROLLERS] = {-1, -1, -1};
+	struct cgroup_controllers c;
+	int join[CONTROLLER_COUNT] = {-1, -1, -1};
 	char slot[256], name[64];
 
 	mkdir(in(t, "unit"), 0755);
@@ -110,13 +110,14 @@ static void in_version_2_the_slots_own_group_is_limited(void **state)
 		snprintf(name, sizeof(name), "unit/slot-0/%s", files[i]);
 		file(t, name, "");
 	}
-	controllers_find(&c, in(t, "unit"), in(t, ""), "0::/unit\n");
-	assert_int_equal(controllers_hold(&c), HOLDS_MEMORY | HOLDS_CPU | HOLDS_PROCESSES);
+	controllers_init(&c, in(t, "unit"), in(t, ""), "0::/unit\n");
+	assert_int_equal(controllers_capabilities(&c),
+			 EXEC_CAP_MEMORY | EXEC_CAP_CPU | EXEC_CAP_PROCESSES);
 	snprintf(slot, sizeof(slot), "%s", in(t, "unit/slot-0"));
 	int fd = open(slot, O_DIRECTORY | O_RDONLY);
-	assert_true(bounds_begin(
+	assert_true(resource_limits_apply(
 		&c,
-		&(struct spawn){
+		&(struct spawn_request){
 			.cgroup = slot, .memory = 512u << 20, .cpu_percent = 150, .processes = 64},
 		fd, join, &(struct os_error){0}));
 	close(fd);
@@ -127,16 +128,16 @@ static void in_version_2_the_slots_own_group_is_limited(void **state)
 	holds(t, "unit/slot-0/pids.max", "64");
 	assert_int_equal(join[CONTROLLER_MEMORY], -1);
 	file(t, "unit/slot-0/memory.events", "low 0\nmax 9\noom 1\noom_kill 0\n");
-	assert_false(bounds_starved(&c, slot));
+	assert_false(resource_limits_oom_killed(&c, slot));
 	file(t, "unit/slot-0/memory.events", "low 0\nmax 9\noom 1\noom_kill 2\n");
-	assert_true(bounds_starved(&c, slot));
+	assert_true(resource_limits_oom_killed(&c, slot));
 }
 
 /* systemd's hybrid layout: the tree is that of version 2, the controllers are elsewhere. */
 static void in_version_1_each_controller_has_its_group_elsewhere(void **state)
 {
 	struct tree *t = *state;
-	struct controllers c;
+	struct cgroup_controllers c;
 	const char *self = "8:pids:/\n4:memory:/ours\n1:cpu,cpuacct:/ours\n0::/ours\n";
 
 	mkdir(in(t, "unified"), 0755);
@@ -144,15 +145,16 @@ static void in_version_1_each_controller_has_its_group_elsewhere(void **state)
 	mkdir(in(t, "memory/ours"), 0755);
 	mkdir(in(t, "cpu"), 0755);
 	mkdir(in(t, "cpu/ours"), 0755);
-	controllers_find(&c, in(t, "unified"), t->root, self);
-	assert_int_equal(controllers_hold(&c), HOLDS_MEMORY | HOLDS_CPU); /* no pids is mounted */
-	assert_string_equal(c.apart[CONTROLLER_MEMORY], in(t, "memory/ours/unified"));
-	assert_string_equal(c.apart[CONTROLLER_CPU], in(t, "cpu/ours/unified"));
+	controllers_init(&c, in(t, "unified"), t->root, self);
+	assert_int_equal(controllers_capabilities(&c),
+			 EXEC_CAP_MEMORY | EXEC_CAP_CPU); /* no pids is mounted */
+	assert_string_equal(c.v1_paths[CONTROLLER_MEMORY], in(t, "memory/ours/unified"));
+	assert_string_equal(c.v1_paths[CONTROLLER_CPU], in(t, "cpu/ours/unified"));
 	mkdir(in(t, "memory/ours/unified/slot-3"), 0755);
 	file(t, "memory/ours/unified/slot-3/memory.oom_control", "under_oom 0\noom_kill 1\n");
-	assert_true(bounds_starved(&c, in(t, "unified/slot-3")));
+	assert_true(resource_limits_oom_killed(&c, in(t, "unified/slot-3")));
 	assert_int_equal(unlink(in(t, "memory/ours/unified/slot-3/memory.oom_control")), 0);
-	controllers_leave(&c);
+	controllers_fini(&c);
 	assert_int_equal(access(in(t, "memory/ours/unified"), F_OK), -1);
 	assert_int_equal(access(in(t, "memory/ours"), F_OK), 0);
 }
@@ -165,7 +167,7 @@ static void a_group_of_a_keeper_that_died_is_not_used_as_it_is(void **state)
 
 	mkdir(in(t, "slot-0"), 0755);
 	file(t, "slot-0/cgroup.events", "populated 0\n");
-	children_clear("", t->root);
+	children_kill_leftovers("", t->root);
 	assert_int_equal(stat(in(t, "slot-0"), &st), 0);
 	assert_int_equal(st.st_mode & 0777, 0700); /* spent: sched/keeper/os/cgroup.h */
 }

@@ -31,7 +31,7 @@ static int tear_down(void **state)
 
 static struct self_test run(char *cgroup, const char *data_dir)
 {
-	return trial_run(place.launcher, &place.controllers, cgroup, data_dir);
+	return self_test_run(place.launcher, &place.controllers, cgroup, data_dir);
 }
 
 static void passing_trial_leaves_an_empty_spool(void **state)
@@ -90,18 +90,18 @@ static void failure_in_the_child_names_call_and_end_of_path(void **state)
 	skip(); /* it turns vfork into fork, so the parent does not wait for the child's error */
 #endif
 #endif
-	struct spawn spawn = place_spawn(&place, (const char *const[]){"true", NULL});
-	struct plan *plan = plan_open();
-	struct launched launched;
+	struct spawn_request spawn = place_spawn(&place, (const char *const[]){"true", NULL});
+	struct launch_plan *plan = launch_plan_open();
+	struct launch_result launched;
 	char directory[256];
 
 	(void)state;
 	snprintf(directory, sizeof(directory), "/%0200d/last", 0);
 	spawn.directory = directory;
-	spawn.fresh = false;
+	spawn.create_directory = false;
 	assert_true(launch_prepare(place.launcher, &spawn, plan, &launched));
-	launched = launch(plan);
-	plan_close(plan);
+	launched = launch_run(plan);
+	launch_plan_close(plan);
 	assert_ptr_equal(strstr(launched.error.text, "chdir ...000"), launched.error.text);
 	assert_non_null(strstr(launched.error.text, "0/last: No such file or directory"));
 }

@@ -39,7 +39,7 @@ int getpwnam_r(const char *name, struct passwd *entry, char *text, size_t size, 
 
 struct world {
 	struct place place;
-	struct starts *starts;
+	struct spawn_pool *starts;
 	uint64_t now_us;
 };
 
@@ -50,7 +50,7 @@ static int set_up(void **state)
 	must(w != NULL);
 	must(sem_init(&answers, 0, 0) == 0);
 	place_open(&w->place);
-	w->starts = starts_open(w->place.launcher);
+	w->starts = spawn_pool_open(w->place.launcher);
 	w->now_us = clock_now_us();
 	*state = w;
 	return 0;
@@ -60,7 +60,7 @@ static int tear_down(void **state)
 {
 	struct world *w = *state;
 
-	starts_close(w->starts);
+	spawn_pool_close(w->starts);
 	place_close(&w->place);
 	sem_destroy(&answers);
 	free(w);
@@ -71,26 +71,26 @@ static int tear_down(void **state)
 static void begin(struct world *w, const char *user)
 {
 	static const char *const argv[] = {"/bin/true", NULL};
-	struct spawn spawn = place_spawn(&w->place, argv);
+	struct spawn_request spawn = place_spawn(&w->place, argv);
 
 	spawn.user = user;
-	starts_begin(w->starts, &spawn, (void *)(uintptr_t)user, w->now_us);
+	spawn_pool_submit(w->starts, &spawn, (void *)(uintptr_t)user, w->now_us);
 }
 
 /* Whose result comes next; its process is waited for. */
-static const char *next(struct world *w, struct launched *out)
+static const char *next(struct world *w, struct launch_result *out)
 {
 	int status;
 	void *with;
 
 	for (int i = 0; i < 10000; i++) {
-		if (!starts_next(w->starts, w->now_us, out, &with)) {
+		if (!spawn_pool_take_result(w->starts, w->now_us, out, &with)) {
 			poll(NULL, 0, 1);
 			continue;
 		}
 		if (out->err == OK) {
 			assert_int_equal(waitpid(out->pid, &status, 0), out->pid);
-			pump_close(&out->pump);
+			output_pump_close(&out->pump);
 		}
 		return with;
 	}
@@ -101,7 +101,7 @@ static const char *next(struct world *w, struct launched *out)
 static void who_waits_for_its_user_holds_up_nobody(void **state)
 {
 	struct world *w = *state;
-	struct launched launched;
+	struct launch_result launched;
 
 	begin(w, "slow");
 	begin(w, "");
@@ -115,33 +115,33 @@ static void who_waits_for_its_user_holds_up_nobody(void **state)
 static void a_user_that_nobody_tells_of_is_not_waited_for(void **state)
 {
 	struct world *w = *state;
-	struct launched launched;
+	struct launch_result launched;
 
 	begin(w, "slow");
 	w->now_us += 6 * SECOND;
 	assert_string_equal(next(w, &launched), "slow");
 	assert_int_equal(launched.err, ERR_IO);
 	assert_int_equal(launched.errnum, ETIMEDOUT);
-	assert_int_equal(starts_look_ms(w->starts, w->now_us), -1);
+	assert_int_equal(spawn_pool_poll_timeout_ms(w->starts, w->now_us), -1);
 	for (int i = 0; i < 5; i++) /* the others go on, and that thread when it is answered */
 		begin(w, "");
 	sem_post(&answers);
 	for (int i = 0; i < 5; i++)
 		assert_string_equal(next(w, &launched), "");
-	while (starts_next(w->starts, w->now_us, &launched, &(void *){NULL}))
+	while (spawn_pool_take_result(w->starts, w->now_us, &launched, &(void *){NULL}))
 		;
 }
 
 static void a_user_that_there_is_not_is_asked_for_again(void **state)
 {
 	struct world *w = *state;
-	struct launched launched;
+	struct launch_result launched;
 
 	for (int i = 0; i < 2; i++) {
 		begin(w, "nobody-knows");
 		sem_post(&answers);
 		assert_string_equal(next(w, &launched), "nobody-knows");
-		assert_string_equal(launched.why, "there is no user of that name here");
+		assert_string_equal(launched.reason, "there is no user of that name here");
 	}
 }
 
@@ -149,7 +149,7 @@ static void a_user_that_there_is_not_is_asked_for_again(void **state)
 static void a_directory_in_trouble_does_not_say_that_there_is_no_such_user(void **state)
 {
 	struct world *w = *state;
-	struct launched launched;
+	struct launch_result launched;
 
 	trouble = EIO;
 	begin(w, "somebody");
@@ -168,7 +168,7 @@ static void a_directory_in_trouble_does_not_say_that_there_is_no_such_user(void 
 static void an_answer_that_came_too_late_is_asked_for_again(void **state)
 {
 	struct world *w = *state;
-	struct launched launched;
+	struct launch_result launched;
 
 	begin(w, "nobody-knows");
 	w->now_us += 6 * SECOND;
@@ -176,21 +176,21 @@ static void an_answer_that_came_too_late_is_asked_for_again(void **state)
 	assert_int_equal(launched.errnum, ETIMEDOUT);
 	sem_post(&answers);
 	poll(NULL, 0, 50);
-	assert_false(starts_next(w->starts, w->now_us, &launched, &(void *){NULL}));
+	assert_false(spawn_pool_take_result(w->starts, w->now_us, &launched, &(void *){NULL}));
 	begin(w, "nobody-knows");
 	w->now_us += 6 * SECOND;
 	assert_string_equal(next(w, &launched), "nobody-knows");
 	assert_int_equal(launched.errnum, ETIMEDOUT); /* it was asked */
 	sem_post(&answers);
 	poll(NULL, 0, 50);
-	assert_false(starts_next(w->starts, w->now_us, &launched, &(void *){NULL}));
+	assert_false(spawn_pool_take_result(w->starts, w->now_us, &launched, &(void *){NULL}));
 }
 
 /* Not one thread more for each who is asked for in vain: the others would have none left. */
 static void a_directory_that_never_answers_takes_no_thread_for_each_start(void **state)
 {
 	struct world *w = *state;
-	struct launched launched;
+	struct launch_result launched;
 	char user[80][16];
 
 	for (int i = 0; i < 160; i++) { /* one user, then many */
@@ -208,7 +208,7 @@ static void a_directory_that_never_answers_takes_no_thread_for_each_start(void *
 	for (int i = 0; i < 160; i++)
 		sem_post(&answers);
 	poll(NULL, 0, 100);
-	while (starts_next(w->starts, w->now_us, &launched, &(void *){NULL}))
+	while (spawn_pool_take_result(w->starts, w->now_us, &launched, &(void *){NULL}))
 		;
 }
 

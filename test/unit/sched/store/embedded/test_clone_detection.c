@@ -16,8 +16,8 @@ static void the_set_holds_the_last_start_of_each_voter(void **state)
 	(void)state;
 	for (int round = 0; round < 3; round++) {
 		for (uint32_t i = 0; i < set(w)->count; i++) {
-			const struct seat *seat = &set(w)->seat[i];
-			const struct store *s = w->node[world_who(w, seat->node)].store;
+			const struct raft_member *seat = &set(w)->members[i];
+			const struct embedded_store *s = w->node[world_who(w, seat->node)].store;
 
 			assert_int_equal(seat->boot, s->wal.state.boot);
 			assert_int_equal(seat->nonce, s->raft.nonce);
@@ -68,7 +68,7 @@ static void a_log_that_was_put_back_votes_for_nobody(void **state)
 	applied = w->node[server(w)].store->applied;
 	assert_true(world_said(&w->node[2], "state set aside: folder=store-aside-"));
 	assert_true(votes(w, 2));
-	assert_int_equal(voters_count(set(w)), 3);
+	assert_int_equal(voters_voting_count(set(w)), 3);
 	assert_int_equal(w->node[2].store->applied, applied);
 	end(w);
 }
@@ -98,7 +98,7 @@ static void a_log_that_was_put_back_in_use_is_not_counted(void **state)
 	world_up(w, 1);
 	world_run(w, 30000 * MS);
 	assert_int_equal(voters_find(set(w), before), VOTERS_NONE);
-	assert_int_equal(voters_count(set(w)), 3);
+	assert_int_equal(voters_voting_count(set(w)), 3);
 	end(w);
 }
 
@@ -129,20 +129,21 @@ static void a_log_put_back_within_its_start_is_noticed_by_who_counted_on_it(void
 
 /* ---- who may speak ---- */
 
-static void say(struct world *w, uint32_t from, uint32_t to, struct id voter, struct message *m)
+static void say(struct world *w, uint32_t from, uint32_t to, struct id voter,
+		struct raft_message *m)
 {
-	const struct store *s = w->node[to].store;
+	const struct embedded_store *s = w->node[to].store;
 	struct event e = {.kind = EVENT_FRAME};
 	struct buffer body;
 
 	m->store = s->wal.store;
-	m->generation = generation_mark(&s->wal.generation);
+	m->generation_tag = generation_tag(&s->wal.generation);
 	m->from = voter;
 	m->to = s->wal.voter;
 	m->boot = 1;
 	m->nonce = 1;
 	buffer_init(&body, FRAME_MAX);
-	assert_int_equal(message_put(m, &body), OK);
+	assert_int_equal(raft_message_encode(m, &body), OK);
 	e.frame.peer.id = w->node[from].id;
 	e.frame.purpose = PURPOSE_STORE;
 	e.frame.type = FRAME_STORE;
@@ -162,7 +163,7 @@ static struct world *lonely(uint64_t seed)
 	world_kill(w, 1);
 	world_kill(w, 2);
 	world_run(w, 3000 * MS);
-	assert_false(raft_leads(raft_of(w, 0)));
+	assert_false(raft_is_leader(raft_of(w, 0)));
 	return w;
 }
 
@@ -170,16 +171,16 @@ static void a_stranger_that_holds_nothing_we_lack_moves_no_term(void **state)
 {
 	struct world *w = lonely(230);
 	const struct raft *r = raft_of(w, 0);
-	struct message m = {.kind = MESSAGE_VOTE, .term = raft_term(r) + 5};
+	struct raft_message m = {.kind = RAFT_REQUEST_VOTE, .term = raft_term(r) + 5};
 	uint64_t term = raft_term(r);
 
 	(void)state;
-	m.vote.last = log_last(&r->log);
+	m.vote.last_index = log_last_index(&r->log);
 	m.vote.last_term = log_last_term(&r->log);
 	say(w, 1, 0, stranger, &m);
 	assert_int_equal(raft_term(r), term);
 	/* A later set may seat one that holds more (thesis, 4.1). */
-	m.vote.last++;
+	m.vote.last_index++;
 	say(w, 1, 0, stranger, &m);
 	assert_int_equal(raft_term(r), term + 5);
 	end(w);
@@ -189,17 +190,17 @@ static void a_stranger_does_not_lead_in_a_term_we_have_entries_of(void **state)
 {
 	struct world *w = lonely(231);
 	const struct raft *r = raft_of(w, 0);
-	struct message m = {.kind = MESSAGE_APPEND, .term = log_last_term(&r->log)};
+	struct raft_message m = {.kind = RAFT_APPEND_ENTRIES, .term = log_last_term(&r->log)};
 
 	(void)state;
 	assert_int_equal(m.term, raft_term(r));
-	m.append.prev = log_last(&r->log);
+	m.append.prev_index = log_last_index(&r->log);
 	m.append.prev_term = log_last_term(&r->log);
 	say(w, 1, 0, stranger, &m);
 	assert_true(id_is_none(r->leader));
 	m.term++;
 	say(w, 1, 0, stranger, &m);
-	assert_true(id_same(r->leader, stranger));
+	assert_true(id_equal(r->leader, stranger));
 	end(w);
 }
 
@@ -207,13 +208,13 @@ static void a_seat_speaks_from_its_own_node_only(void **state)
 {
 	struct world *w = lonely(232);
 	const struct raft *r = raft_of(w, 0);
-	struct message m = {.kind = MESSAGE_APPEND, .term = raft_term(r) + 1};
+	struct raft_message m = {.kind = RAFT_APPEND_ENTRIES, .term = raft_term(r) + 1};
 	uint32_t at = voters_find_node(&r->voters, w->node[1].id);
 
 	(void)state;
-	m.append.prev = log_last(&r->log);
+	m.append.prev_index = log_last_index(&r->log);
 	m.append.prev_term = log_last_term(&r->log);
-	say(w, 2, 0, r->voters.seat[at].voter, &m);
+	say(w, 2, 0, r->voters.members[at].voter, &m);
 	assert_true(id_is_none(r->leader));
 	end(w);
 }

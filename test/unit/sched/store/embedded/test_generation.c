@@ -24,7 +24,7 @@ static void set_aside(struct world *w, uint32_t at)
 	struct event wake = {.kind = EVENT_WAKE};
 
 	watch_forget(w, at);
-	store_set_aside(w->node[at].store, "a test wants it", w->outbox);
+	quarantine_begin(w->node[at].store, "a test wants it", w->outbox);
 	world_step(w, at, &wake);
 }
 
@@ -36,14 +36,14 @@ static void a_state_set_aside_is_kept_under_a_dated_name_and_the_node_joins_anew
 	(void)state;
 	story_commit(w, 0, 20);
 	set_aside(w, 2);
-	assert_true(id_is_none(store_where(w->node[2].store).store));
-	assert_int_equal(kv_count(store_map(w->node[2].store)), 0);
+	assert_true(id_is_none(embedded_identity(w->node[2].store).store));
+	assert_int_equal(kv_count(embedded_map(w->node[2].store)), 0);
 	world_run(w, 10000 * MS);
 	assert_true(files_aside(&w->node[2]) > 0);
 	assert_true(world_said(&w->node[2], "state set aside: folder=store-aside-"));
-	assert_false(id_same(before, w->node[2].store->wal.voter));
+	assert_false(id_equal(before, w->node[2].store->wal.voter));
 	assert_int_equal(world_map_crc(w->node[2].store), world_map_crc(w->node[0].store));
-	assert_true(raft_votes(&w->node[2].store->raft));
+	assert_true(raft_is_voter(&w->node[2].store->raft));
 	end(w);
 }
 
@@ -54,11 +54,11 @@ static void a_founder_that_set_its_state_aside_founds_no_second_one(void **state
 	(void)state;
 	set_aside(w, 0);
 	world_run(w, 5000 * MS);
-	assert_int_equal(store_state(w->node[0].store), STORE_EMPTY);
+	assert_int_equal(embedded_state(w->node[0].store), STORE_EMPTY);
 	world_kill(w, 0);
 	world_up(w, 0);
 	world_run(w, 5000 * MS);
-	assert_int_equal(store_state(w->node[0].store), STORE_EMPTY);
+	assert_int_equal(embedded_state(w->node[0].store), STORE_EMPTY);
 	end(w);
 }
 
@@ -75,12 +75,12 @@ static void doubt(struct world *w, uint32_t at, uint32_t about)
 
 static bool refused(struct world *w, uint32_t at, const char *const *names, const char *why)
 {
-	world_call(w, at, CALL_CONFIRM_LOSS, false, 0, names);
+	world_call(w, at, RPC_CONFIRM_LOSS, false, 0, names);
 	world_run(w, 2500 * MS);
 	assert_true(w->told.came);
-	if (w->told.code == EXIT_GOOD || strstr(w->told.text, why) == NULL)
+	if (w->told.code == EXIT_OK || strstr(w->told.text, why) == NULL)
 		print_error("answered: %u %s\n", w->told.code, w->told.text);
-	return w->told.code != EXIT_GOOD && strstr(w->told.text, why) != NULL;
+	return w->told.code != EXIT_OK && strstr(w->told.text, why) != NULL;
 }
 
 /* Question and act; true when it was done. */
@@ -88,16 +88,16 @@ static bool say_yes(struct world *w, uint32_t at, uint8_t verb, const char *cons
 {
 	world_call(w, at, verb, false, 0, names);
 	world_run(w, 2500 * MS);
-	if (!w->told.came || w->told.code != EXIT_GOOD)
+	if (!w->told.came || w->told.code != EXIT_OK)
 		return false;
 	world_call(w, at, verb, true, w->told.facts, names);
 	world_run(w, 2200 * MS);
-	return !w->told.came || w->told.code == EXIT_GOOD;
+	return !w->told.came || w->told.code == EXIT_OK;
 }
 
 static void confirm(struct world *w, uint32_t at, const char *const *names)
 {
-	bool done = say_yes(w, at, CALL_CONFIRM_LOSS, names);
+	bool done = say_yes(w, at, RPC_CONFIRM_LOSS, names);
 
 	if (!done)
 		print_error("not confirmed: %s\n", w->told.text);
@@ -125,7 +125,7 @@ static void a_loss_is_refused_while_anything_speaks_against_it(void **state)
 	world_run(w, 40000 * MS);
 	assert_true(refused(w, 0, n1, "every voter that does not answer must be named: n2 ("));
 	assert_true(refused(w, 0, nobody, "must be named: n1 ("));
-	id_print(w->node[0].id, self);
+	id_format(w->node[0].id, self);
 	assert_true(refused(w, 0, (const char *const[]){"n1", "n2", self, NULL},
 			    "answers: it is not lost"));
 	assert_true(refused(w, 0, (const char *const[]){"n1", "n2", "n7", NULL},
@@ -135,7 +135,7 @@ static void a_loss_is_refused_while_anything_speaks_against_it(void **state)
 	assert_true(refused(w, 0, n12, "is not seen as failed by this node"));
 	doubt(w, 0, 2);
 	/* With other facts than those that were told. */
-	world_call(w, 0, CALL_CONFIRM_LOSS, true, 12345, n12);
+	world_call(w, 0, RPC_CONFIRM_LOSS, true, 12345, n12);
 	world_run(w, 2500 * MS);
 	assert_non_null(strstr(w->told.text, "has changed since"));
 	assert_int_equal(generation_at(w, 0), 1);
@@ -168,7 +168,8 @@ static void who_directed_for_long_counts_the_loss_from_its_own_end(void **state)
 	world_kill(w, 1);
 	world_run(w, 3000 * MS);
 	assert_int_equal(world_server(w), NODES_MAX);
-	assert_true(store_lost_us(w->node[0].store) + 3000 * MS >= w->node[0].store->now_us);
+	assert_true(embedded_quorum_lost_us(w->node[0].store) + 3000 * MS >=
+		    w->node[0].store->now_us);
 	end(w);
 }
 
@@ -180,14 +181,14 @@ static void one_of_two_goes_on_after_a_confirmed_loss_and_nothing_is_missing(voi
 	(void)state;
 	story_commit(w, 0, 50);
 	before = w->acked;
-	assert_int_equal(voters_count(&w->node[0].store->raft.voters), 2);
+	assert_int_equal(voters_voting_count(&w->node[0].store->raft.voters), 2);
 	world_kill(w, 0);
 	world_run(w, 35000 * MS);
 	assert_int_equal(world_server(w), NODES_MAX);
-	assert_true(store_lost_us(w->node[1].store) > 0);
-	world_call(w, 1, CALL_CONFIRM_LOSS, false, 0, n0);
+	assert_true(embedded_quorum_lost_us(w->node[1].store) > 0);
+	world_call(w, 1, RPC_CONFIRM_LOSS, false, 0, n0);
 	world_run(w, 2500 * MS);
-	assert_int_equal(w->told.code, EXIT_GOOD);
+	assert_int_equal(w->told.code, EXIT_OK);
 	assert_non_null(strstr(w->told.text, "no acknowledged entry is missing"));
 	assert_non_null(strstr(w->told.text, "Switch the lost machines off"));
 	confirm(w, 1, n0);
@@ -213,7 +214,7 @@ static void one_of_two_goes_on_after_a_confirmed_loss_and_nothing_is_missing(voi
 	assert_true(world_said(&w->node[0], "state set aside: folder=store-aside-"));
 	assert_true(files_aside(&w->node[0]) > 0);
 	assert_int_equal(generation_at(w, 0), 2);
-	assert_true(raft_votes(&w->node[0].store->raft));
+	assert_true(raft_is_voter(&w->node[0].store->raft));
 	assert_int_equal(world_map_crc(w->node[0].store), world_map_crc(w->node[1].store));
 	assert_int_equal(world_server(w), 1);
 	end(w);
@@ -224,10 +225,10 @@ static struct world *five_voters(uint64_t seed)
 	struct world *w = settled_at(seed, 5, 5, 0);
 
 	for (uint32_t i = 0; i < 5; i++)
-		w->node[i].store->cfg.voters = 5;
-	w->base.voters = 5;
+		w->node[i].store->cfg.target_voters = 5;
+	w->base.target_voters = 5;
 	world_run(w, 40000 * MS);
-	assert_int_equal(voters_count(&w->node[4].store->raft.voters), 5);
+	assert_int_equal(voters_voting_count(&w->node[4].store->raft.voters), 5);
 	story_commit(w, 0, 10);
 	return w;
 }
@@ -246,8 +247,8 @@ static void what_any_survivor_holds_is_kept(void **state)
 		world_commit(w, 0);
 		world_run(w, 5 * MS);
 	}
-	last = log_last(&w->node[4].store->raft.log);
-	assert_true(log_last(&w->node[3].store->raft.log) + 10 <= last);
+	last = log_last_index(&w->node[4].store->raft.log);
+	assert_true(log_last_index(&w->node[3].store->raft.log) + 10 <= last);
 	assert_true(w->committed_max + 1 >= last);
 	for (uint32_t i = 0; i < 3; i++)
 		world_kill(w, i);
@@ -256,7 +257,7 @@ static void what_any_survivor_holds_is_kept(void **state)
 	confirm(w, 3, (const char *const[]){"n0", "n1", "n2", NULL});
 	world_run(w, 3000 * MS);
 	assert_int_equal(world_server(w), 4);
-	assert_true(log_last(&w->node[3].store->raft.log) > last);
+	assert_true(log_last_index(&w->node[3].store->raft.log) > last);
 	end(w);
 }
 
@@ -268,26 +269,26 @@ static void nobody_is_elected_before_all_survivors_have_told(void **state)
 
 	(void)state;
 	for (uint32_t i = 0; i < 7; i++)
-		w->node[i].store->cfg.voters = 7;
-	w->base.voters = 7;
+		w->node[i].store->cfg.target_voters = 7;
+	w->base.target_voters = 7;
 	world_run(w, 60000 * MS);
-	assert_int_equal(voters_count(&w->node[6].store->raft.voters), 7);
+	assert_int_equal(voters_voting_count(&w->node[6].store->raft.voters), 7);
 	for (uint32_t i = 0; i < 7; i++)
 		w->cut[i][4] = w->cut[i][5] = i != 4 && i != 5;
 	for (int i = 0; i < 10; i++) {
 		world_commit(w, 0);
 		world_run(w, 5 * MS);
 	}
-	last = log_last(&w->node[6].store->raft.log);
+	last = log_last_index(&w->node[6].store->raft.log);
 	for (uint32_t i = 0; i < 4; i++)
 		world_kill(w, i);
 	world_heal(w);
 	world_run(w, 45000 * MS);
-	world_call(w, 4, CALL_CONFIRM_LOSS, false, 0,
+	world_call(w, 4, RPC_CONFIRM_LOSS, false, 0,
 		   (const char *const[]){"n0", "n1", "n2", "n3", NULL});
 	world_run(w, 2500 * MS);
-	assert_int_equal(w->told.code, EXIT_GOOD);
-	world_call(w, 4, CALL_CONFIRM_LOSS, true, w->told.facts,
+	assert_int_equal(w->told.code, EXIT_OK);
+	world_call(w, 4, RPC_CONFIRM_LOSS, true, w->told.facts,
 		   (const char *const[]){"n0", "n1", "n2", "n3", NULL});
 	world_run(w, 1900 * MS);
 	world_cut(w, 6, true, true); /* it has answered, and is not heard any more */
@@ -298,7 +299,7 @@ static void nobody_is_elected_before_all_survivors_have_told(void **state)
 	world_heal(w);
 	world_run(w, 5000 * MS);
 	assert_int_equal(world_server(w), 6);
-	assert_true(log_last(&w->node[4].store->raft.log) > last);
+	assert_true(log_last_index(&w->node[4].store->raft.log) > last);
 	end(w);
 }
 
@@ -310,11 +311,11 @@ static void one_that_only_followed_goes_on_alone(void **state)
 
 	(void)state;
 	story_commit(w, 0, 20);
-	assert_false(raft_votes(&w->node[3].store->raft));
+	assert_false(raft_is_voter(&w->node[3].store->raft));
 	for (uint32_t i = 0; i < 3; i++)
 		world_kill(w, i);
 	world_run(w, 40000 * MS);
-	world_call(w, 3, CALL_CONFIRM_LOSS, false, 0, all);
+	world_call(w, 3, RPC_CONFIRM_LOSS, false, 0, all);
 	world_run(w, 2500 * MS);
 	assert_non_null(strstr(w->told.text, "may be missing"));
 	confirm(w, 3, all);
@@ -337,7 +338,7 @@ static void a_lost_witness_sets_its_state_aside_too(void **state)
 
 	(void)state;
 	story_commit(w, 0, 20);
-	assert_true(raft_votes(&w->node[2].store->raft));
+	assert_true(raft_is_voter(&w->node[2].store->raft));
 	world_kill(w, 0);
 	world_run(w, 5000 * MS);
 	assert_int_equal(world_server(w), 1);
@@ -350,7 +351,7 @@ static void a_lost_witness_sets_its_state_aside_too(void **state)
 	world_up(w, 2);
 	world_run(w, 15000 * MS);
 	assert_true(world_said(&w->node[2], "state set aside"));
-	assert_int_equal(w->node[2].store->lineage.known.number, 2); /* nobody drafts it now */
+	assert_int_equal(w->node[2].store->generations.latest.number, 2); /* nobody drafts it now */
 	end(w);
 }
 
@@ -429,14 +430,14 @@ static void two_generations_of_one_parent_assign_nothing_until_one_is_retired(vo
 	world_run(w, 5000 * MS);
 	assert_true(w->node[0].apart);
 	/* Refusals. */
-	assert_false(say_yes(w, 0, CALL_RETIRE, n1));
+	assert_false(say_yes(w, 0, RPC_RETIRE, n1));
 	assert_non_null(strstr(w->told.text, "no other generation or store `n1`"));
-	id_print(w->node[0].store->wal.generation.id, id);
-	assert_false(say_yes(w, 0, CALL_RETIRE, names));
+	id_format(w->node[0].store->wal.generation.id, id);
+	assert_false(say_yes(w, 0, RPC_RETIRE, names));
 	assert_non_null(strstr(w->told.text, "retire it at a scheduler of the side that stays"));
 	/* The other side goes. */
-	id_print(w->node[1].store->wal.generation.id, id);
-	assert_true(say_yes(w, 0, CALL_RETIRE, names));
+	id_format(w->node[1].store->wal.generation.id, id);
+	assert_true(say_yes(w, 0, RPC_RETIRE, names));
 	world_run(w, 15000 * MS);
 	assert_true(world_said(&w->node[1], "state set aside"));
 	assert_int_equal(generation_at(w, 0), 3);
@@ -461,13 +462,13 @@ static void two_born_stores_become_one_when_one_is_retired(void **state)
 	world_run(w, 5000 * MS);
 	story_commit(w, 0, 10);
 	story_commit(w, 1, 10);
-	id_print(w->node[1].store->wal.store, id);
-	assert_true(say_yes(w, 0, CALL_RETIRE, names));
+	id_format(w->node[1].store->wal.store, id);
+	assert_true(say_yes(w, 0, RPC_RETIRE, names));
 	world_run(w, 15000 * MS);
 	assert_true(world_said(&w->node[1], "state set aside"));
-	assert_true(id_same(w->node[0].store->wal.store, w->node[1].store->wal.store));
+	assert_true(id_equal(w->node[0].store->wal.store, w->node[1].store->wal.store));
 	assert_int_equal(world_map_crc(w->node[1].store), world_map_crc(w->node[0].store));
-	assert_int_equal(voters_count(&w->node[0].store->raft.voters), 2);
+	assert_int_equal(voters_voting_count(&w->node[0].store->raft.voters), 2);
 	end(w);
 }
 
@@ -563,11 +564,11 @@ static void what_was_heard_before_a_crash_counts_at_the_next_start(void **state)
 
 	(void)state;
 	w->apart = true;
-	g = generation_after(&w->node[2].store->wal.generation, w->node[0].id);
-	voters_add(&g.voters, w->node[0].store->raft.voters.seat[0]);
+	g = generation_child(&w->node[2].store->wal.generation, w->node[0].id);
+	voters_add(&g.voters, w->node[0].store->raft.voters.members[0]);
 	world_kill(w, 2);
 	buffer_init(&record, 8192);
-	assert_int_equal(generation_put(&g, &record), OK);
+	assert_int_equal(generation_encode(&g, &record), OK);
 	f = shelf_find(&w->node[2].shelf, "node/generation", true);
 	shelf_write(f, 0, buffer_bytes(&record));
 	shelf_sync(f);
@@ -598,13 +599,13 @@ static void a_start_of_all_voters_together_does_not_wait(void **state)
 	end(w);
 }
 
-static bool drop_answers(struct world *w, uint32_t from, uint32_t to, const struct message *m)
+static bool drop_answers(struct world *w, uint32_t from, uint32_t to, const struct raft_message *m)
 {
 	(void)w, (void)from, (void)to;
-	return m->kind == MESSAGE_SAY;
+	return m->kind == RAFT_PROBE_RESPONSE;
 }
 
-static bool drop_leader(struct world *w, uint32_t from, uint32_t to, const struct message *m)
+static bool drop_leader(struct world *w, uint32_t from, uint32_t to, const struct raft_message *m)
 {
 	(void)w, (void)m;
 	return from == 0 && to == 1;
@@ -640,19 +641,20 @@ static void a_crash_at_any_step_of_the_change_leaves_one_generation_that_goes_on
 		struct world *w = five_voters(1000 + step);
 		uint32_t victim = 3 + step % 2;
 		char id[3][ID_TEXT_LEN + 1];
-		const char *ids[] = {id_print(w->node[0].id, id[0]), id_print(w->node[1].id, id[1]),
-				     id_print(w->node[2].id, id[2]), NULL};
+		const char *ids[] = {id_format(w->node[0].id, id[0]),
+				     id_format(w->node[1].id, id[1]),
+				     id_format(w->node[2].id, id[2]), NULL};
 		uint64_t facts;
 
 		for (uint32_t i = 0; i < 3; i++)
 			world_kill(w, i);
 		world_run(w, 40000 * MS);
-		world_call(w, 3, CALL_CONFIRM_LOSS, false, 0,
+		world_call(w, 3, RPC_CONFIRM_LOSS, false, 0,
 			   (const char *const[]){"n0", "n1", "n2", NULL});
 		world_run(w, 2500 * MS);
-		assert_int_equal(w->told.code, EXIT_GOOD);
+		assert_int_equal(w->told.code, EXIT_OK);
 		facts = w->told.facts;
-		world_call(w, 3, CALL_CONFIRM_LOSS, true, facts,
+		world_call(w, 3, RPC_CONFIRM_LOSS, true, facts,
 			   (const char *const[]){"n0", "n1", "n2", NULL});
 		/* The decision falls after two seconds; the writes take a fraction of a millisecond each. */
 		world_run(w, 1999 * MS + step * 100);
@@ -670,8 +672,8 @@ static void a_crash_at_any_step_of_the_change_leaves_one_generation_that_goes_on
 		}
 		assert_int_equal(generation_at(w, 3), 2);
 		assert_int_equal(generation_at(w, 4), 2);
-		assert_true(id_same(w->node[3].store->wal.generation.id,
-				    w->node[4].store->wal.generation.id));
+		assert_true(id_equal(w->node[3].store->wal.generation.id,
+				     w->node[4].store->wal.generation.id));
 		assert_int_not_equal(world_server(w), NODES_MAX);
 		story_commit(w, world_server(w), 5);
 		end(w);

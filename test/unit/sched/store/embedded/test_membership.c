@@ -10,7 +10,7 @@
 /* What a node was told of its vote. */
 struct told {
 	uint32_t count;
-	enum gave_up gave;
+	enum vote_release_result gave;
 	uint64_t at_us;
 	const struct world *w;
 };
@@ -57,25 +57,26 @@ static bool all_are_joint(struct world *w)
 }
 
 /* Once its set is joint, the leader learns nothing of what the others have. */
-static bool drop_answers(struct world *w, uint32_t from, uint32_t to, const struct message *m)
+static bool drop_answers(struct world *w, uint32_t from, uint32_t to, const struct raft_message *m)
 {
 	(void)from;
-	return to == old_leader && m->kind == MESSAGE_APPENDED && leader_is_joint(w);
+	return to == old_leader && m->kind == RAFT_APPEND_ENTRIES_RESPONSE && leader_is_joint(w);
 }
 
 /* ... but from who is in the new set only. */
 static uint32_t newcomer;
 
-static bool drop_old_answers(struct world *w, uint32_t from, uint32_t to, const struct message *m)
+static bool drop_old_answers(struct world *w, uint32_t from, uint32_t to,
+			     const struct raft_message *m)
 {
 	return from != newcomer && drop_answers(w, from, to, m);
 }
 
 /* Once its set is joint, nothing of it gets to the others. */
-static bool drop_entries(struct world *w, uint32_t from, uint32_t to, const struct message *m)
+static bool drop_entries(struct world *w, uint32_t from, uint32_t to, const struct raft_message *m)
 {
 	(void)to;
-	return from == old_leader && m->kind == MESSAGE_APPEND && m->append.count > 0 &&
+	return from == old_leader && m->kind == RAFT_APPEND_ENTRIES && m->append.count > 0 &&
 	       leader_is_joint(w);
 }
 
@@ -102,7 +103,7 @@ static void a_dead_voter_is_swapped_in_one_joint_change(void **state)
 	(void)state;
 	for (int i = 0; i < 10000; i++) {
 		world_run(w, MS);
-		assert_int_equal(voters_count(set(w)), 3);
+		assert_int_equal(voters_voting_count(set(w)), 3);
 		joint += voters_is_joint(set(w));
 	}
 	assert_true(joint > 0);
@@ -122,10 +123,10 @@ static void what_a_joint_set_commits_both_majorities_have(void **state)
 	newcomer = heir;
 	w->drop = drop_old_answers;
 	assert_true(until(w, 9000, leader_is_joint));
-	before = raft_of(w, old_leader)->commit;
+	before = raft_of(w, old_leader)->commit_index;
 	assert_true(raft_of(w, old_leader)->voters_index > before);
 	world_run(w, 300 * MS);
-	assert_int_equal(raft_of(w, old_leader)->commit, before);
+	assert_int_equal(raft_of(w, old_leader)->commit_index, before);
 	end(w);
 }
 
@@ -146,7 +147,7 @@ static void a_joint_set_that_a_dead_leader_left_is_ended_by_the_next(void **stat
 	assert_int_not_equal(server(w), old_leader);
 	assert_false(voters_is_joint(set(w)));
 	assert_true(votes(w, heir));
-	assert_int_equal(voters_count(set(w)), 3);
+	assert_int_equal(voters_voting_count(set(w)), 3);
 	world_up(w, old_leader);
 	story_commit(w, server(w), 10);
 	end(w);
@@ -169,7 +170,7 @@ static void a_joint_set_that_nobody_else_has_is_rolled_back(void **state)
 	world_heal(w);
 	world_run(w, 2000 * MS);
 	assert_false(voters_is_joint(&raft_of(w, old_leader)->voters));
-	assert_true(voters_votes(&raft_of(w, old_leader)->voters, raft_of(w, gone)->wal->voter));
+	assert_true(voters_has_vote(&raft_of(w, old_leader)->voters, raft_of(w, gone)->wal->voter));
 	assert_int_equal(raft_of(w, old_leader)->voters_index, raft_of(w, server(w))->voters_index);
 	end(w);
 }
@@ -183,9 +184,9 @@ static void one_becomes_three_without_being_two(void **state)
 	for (int i = 0; i < 5000; i++) {
 		world_run(w, MS);
 		if (world_server(w) != NODES_MAX)
-			assert_int_not_equal(voters_count(set(w)), 2);
+			assert_int_not_equal(voters_voting_count(set(w)), 2);
 	}
-	assert_int_equal(voters_count(set(w)), 3);
+	assert_int_equal(voters_voting_count(set(w)), 3);
 	end(w);
 }
 
@@ -211,10 +212,10 @@ static void a_better_place_is_not_taken_within_a_minute(void **state)
 	end(w);
 }
 
-static bool drop_appended(struct world *w, uint32_t from, uint32_t to, const struct message *m)
+static bool drop_appended(struct world *w, uint32_t from, uint32_t to, const struct raft_message *m)
 {
 	(void)w, (void)from;
-	return to == old_leader && m->kind == MESSAGE_APPENDED;
+	return to == old_leader && m->kind == RAFT_APPEND_ENTRIES_RESPONSE;
 }
 
 static void a_leader_that_can_not_prove_that_it_leads_changes_nothing(void **state)
@@ -228,7 +229,7 @@ static void a_leader_that_can_not_prove_that_it_leads_changes_nothing(void **sta
 	w->drop = drop_appended;
 	world_tell_member(w, 0, gone, MEMBER_LEFT);
 	world_run(w, 200 * MS);
-	assert_true(raft_leads(raft_of(w, 0)));
+	assert_true(raft_is_leader(raft_of(w, 0)));
 	assert_int_equal(raft_of(w, 0)->voters_index, index);
 	w->drop = NULL;
 	world_run(w, 1000 * MS);
@@ -239,29 +240,29 @@ static void a_leader_that_can_not_prove_that_it_leads_changes_nothing(void **sta
 
 /* ---- votes given up ---- */
 
-static void hear(void *with, uint32_t at, const struct tell *t)
+static void hear(void *with, uint32_t at, const struct notification *t)
 {
 	struct told *told = with;
 
 	(void)at;
-	if (t->kind != TELL_GIVEN_UP)
+	if (t->kind != NOTIFY_VOTE_RELEASED)
 		return;
 	told->count++;
-	told->gave = t->give.gave;
+	told->gave = t->vote_release.result;
 	told->at_us = told->w->now;
 }
 
 /* The node ends in order; how long it took to be told, in ms, at most six seconds. */
 static uint64_t give_up(struct world *w, uint32_t at, bool leaves, struct told *told)
 {
-	struct event e = {.kind = EVENT_TELL};
+	struct event e = {.kind = EVENT_NOTIFICATION};
 	uint64_t began = w->now;
 
 	*told = (struct told){.w = w};
 	w->hear = hear;
 	w->with = told;
-	e.tell.kind = TELL_GIVE_UP;
-	e.tell.give.leaves = leaves;
+	e.notification.kind = NOTIFY_RELEASE_VOTE;
+	e.notification.vote_release.leaving = leaves;
 	world_step(w, at, &e);
 	for (int i = 0; i < 6000 && told->count == 0; i++)
 		world_run(w, MS);
@@ -278,7 +279,7 @@ static void a_follower_that_leaves_is_replaced_before_it_goes(void **state)
 
 	(void)state;
 	assert_true(give_up(w, leaver, true, &told) < 500);
-	assert_int_equal(told.gave, GAVE_VOTE);
+	assert_int_equal(told.gave, VOTE_RELEASE_DONE);
 	assert_true(!sits(w, leaver) && votes(w, heir));
 	/* As long as it is still there it is not seated again. */
 	world_run(w, 3000 * MS);
@@ -294,7 +295,7 @@ static void one_that_stops_keeps_its_vote_while_the_others_are_a_quorum(void **s
 
 	(void)state;
 	assert_true(give_up(w, one, false, &told) < 500);
-	assert_int_equal(told.gave, GAVE_NOTHING);
+	assert_int_equal(told.gave, VOTE_RELEASE_NOT_NEEDED);
 	w->node[one].left = true; /* the views tell no difference */
 	world_kill(w, one);
 	world_run(w, 20000 * MS);
@@ -326,12 +327,12 @@ static void one_of_two_that_stops_gives_its_vote_up_and_has_it_again(void **stat
 	char text[128];
 
 	(void)state;
-	assert_int_equal(voters_count(set(w)), 2);
-	assert_string_equal(store_survives(w->node[0].store, text),
+	assert_int_equal(voters_voting_count(set(w)), 2);
+	assert_string_equal(embedded_fault_tolerance(w->node[0].store, text),
 			    "the loss of either stops commits until confirm-loss; nothing "
 			    "acknowledged can be lost");
 	assert_true(give_up(w, 1, false, &told) < 500);
-	assert_int_equal(told.gave, GAVE_VOTE);
+	assert_int_equal(told.gave, VOTE_RELEASE_DONE);
 	assert_true(sits(w, 1) && !votes(w, 1));
 	world_kill(w, 1);
 	world_run(w, 3000 * MS);
@@ -350,12 +351,12 @@ static void a_leader_that_leaves_hands_over_first(void **state)
 
 	(void)state;
 	assert_true(give_up(w, 0, true, &told) < 500);
-	assert_int_equal(told.gave, GAVE_VOTE);
-	assert_false(raft_leads(raft_of(w, 0)));
+	assert_int_equal(told.gave, VOTE_RELEASE_DONE);
+	assert_false(raft_is_leader(raft_of(w, 0)));
 	world_run(w, 100 * MS);
 	assert_int_not_equal(server(w), 0);
 	assert_false(sits(w, 0));
-	assert_int_equal(voters_count(set(w)), 3);
+	assert_int_equal(voters_voting_count(set(w)), 3);
 	end(w);
 }
 
@@ -366,11 +367,11 @@ static void a_leader_of_two_that_stops_leaves_the_other_alone(void **state)
 
 	(void)state;
 	assert_true(give_up(w, 0, false, &told) < 500);
-	assert_int_equal(told.gave, GAVE_VOTE);
+	assert_int_equal(told.gave, VOTE_RELEASE_DONE);
 	world_kill(w, 0);
 	world_run(w, 1000 * MS);
 	assert_int_equal(server(w), 1);
-	assert_int_equal(voters_count(set(w)), 1);
+	assert_int_equal(voters_voting_count(set(w)), 1);
 	story_commit(w, 1, 5);
 	end(w);
 }
@@ -383,9 +384,9 @@ static void the_only_voter_can_not_give_up(void **state)
 
 	(void)state;
 	assert_true(give_up(w, 0, false, &told) < 10); /* it comes back: nobody is waited for */
-	assert_int_equal(told.gave, GAVE_NOT);
+	assert_int_equal(told.gave, VOTE_RELEASE_FAILED);
 	took = give_up(w, 0, true, &told);
-	assert_int_equal(told.gave, GAVE_NOT);
+	assert_int_equal(told.gave, VOTE_RELEASE_FAILED);
 	assert_true(took >= 4900 && took <= 5100);
 	assert_int_equal(server(w), 0);
 	end(w);
@@ -402,7 +403,7 @@ static void without_a_leader_a_vote_is_not_given_up_and_nobody_waits_for_ever(vo
 	world_kill(w, 1);
 	world_run(w, 1000 * MS);
 	took = give_up(w, 2, true, &told);
-	assert_int_equal(told.gave, GAVE_NOT);
+	assert_int_equal(told.gave, VOTE_RELEASE_FAILED);
 	assert_true(took >= 4900 && took <= 5100);
 	end(w);
 }
@@ -414,7 +415,7 @@ static void who_has_no_vote_is_told_so_at_once(void **state)
 
 	(void)state;
 	assert_true(give_up(w, some(w, false), false, &told) < 10);
-	assert_int_equal(told.gave, GAVE_NOTHING);
+	assert_int_equal(told.gave, VOTE_RELEASE_NOT_NEEDED);
 	end(w);
 }
 
@@ -427,7 +428,7 @@ static void a_leader_that_is_not_answered_steps_down(void **state)
 	(void)state;
 	world_cut(w, 0, true, false);
 	world_run(w, 1000 * MS);
-	assert_false(raft_leads(raft_of(w, 0)));
+	assert_false(raft_is_leader(raft_of(w, 0)));
 	world_run(w, 2000 * MS);
 	assert_int_not_equal(server(w), 0);
 	story_commit(w, server(w), 5);
@@ -469,7 +470,7 @@ static void the_set_changes_while_a_snapshot_is_shipped(void **state)
 	struct told told;
 
 	(void)state;
-	w->base.snapshot_every = w->base.wal_file = 200000;
+	w->base.snapshot_every = w->base.wal_file_size = 200000;
 	for (uint32_t i = 0; i < 3; i++)
 		world_up(w, i);
 	world_run(w, 5000 * MS);
@@ -481,7 +482,7 @@ static void the_set_changes_while_a_snapshot_is_shipped(void **state)
 	world_up(w, 3);
 	assert_true(until(w, 5000, is_receiving));
 	give_up(w, some(w, true), true, &told);
-	assert_int_equal(told.gave, GAVE_VOTE);
+	assert_int_equal(told.gave, VOTE_RELEASE_DONE);
 	world_run(w, 5000 * MS);
 	assert_true(world_said(&w->node[3], "snapshot installed: position="));
 	assert_true(votes(w, 3));
@@ -494,13 +495,13 @@ static void the_set_changes_while_a_snapshot_is_shipped(void **state)
 static void a_witness_holds_a_tail_and_brings_a_scheduler_up_to_date_from_its_disk(void **state)
 {
 	struct world *w = open_world(250, 3, 2, 1000);
-	const struct log *log;
+	const struct raft_log *log;
 	size_t most = 0;
 
 	(void)state;
 	w->apart = true; /* the watch wants to see every body */
 	w->base.snapshot_every = 64 << 20;
-	w->base.wal_file = 3 << 20;
+	w->base.wal_file_size = 3 << 20;
 	start_all(w);
 	world_run(w, 5000 * MS);
 	assert_true(votes(w, 2));
@@ -509,7 +510,7 @@ static void a_witness_holds_a_tail_and_brings_a_scheduler_up_to_date_from_its_di
 	for (int i = 0; i < 24; i++) {
 		world_commit_of(w, 0, 300000 + (size_t)i);
 		world_run(w, 20 * MS);
-		most = log->held > most ? log->held : most;
+		most = log->resident_size > most ? log->resident_size : most;
 	}
 	assert_int_equal(w->acked, 24);
 	assert_true(log->size > 24 * 300000);
@@ -518,15 +519,15 @@ static void a_witness_holds_a_tail_and_brings_a_scheduler_up_to_date_from_its_di
 	world_kill(w, 2);
 	world_up(w, 2);
 	log = &raft_of(w, 2)->log;
-	assert_true(log->size > 24 * 300000 && log->held <= WITNESS_TAIL_MAX);
+	assert_true(log->size > 24 * 300000 && log->resident_size <= WITNESS_TAIL_MAX);
 	world_kill(w, 0);
 	world_up(w, 1);
 	for (int i = 0; i < 20000; i++) {
 		world_run(w, MS);
-		assert_true(log->held <= WITNESS_TAIL_MAX);
+		assert_true(log->resident_size <= WITNESS_TAIL_MAX);
 	}
 	assert_int_equal(server(w), 1);
-	assert_int_equal(w->node[1].store->applied, w->node[1].store->raft.commit);
+	assert_int_equal(w->node[1].store->applied, w->node[1].store->raft.commit_index);
 	story_commit(w, 1, 3);
 	assert_int_equal(w->acked, 27);
 	world_up(w, 0);

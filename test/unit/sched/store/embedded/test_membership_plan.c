@@ -13,10 +13,10 @@ enum { MAX = 8 };
 
 /* Nodes 1 to n on machines of their own, all alive and asked, none sitting yet but the first. */
 struct room {
-	struct sitter sitter[MAX];
+	struct membership_candidate sitter[MAX];
 	uint32_t count;
 	struct voters voters;
-	struct wish wish;
+	struct membership_policy wish;
 	const char *why; /* of the last change of votes */
 	bool urgent;
 };
@@ -31,10 +31,10 @@ static struct id name(uint8_t n)
 static void room_init(struct room *r, uint32_t schedulers, uint32_t workers)
 {
 	memset(r, 0, sizeof(*r));
-	r->wish.voters = 3;
-	r->wish.patient = true;
+	r->wish.target_voters = 3;
+	r->wish.wait_for_third = true;
 	for (uint32_t i = 0; i < schedulers + workers; i++) {
-		struct sitter *s = &r->sitter[r->count++];
+		struct membership_candidate *s = &r->sitter[r->count++];
 
 		s->node = name((uint8_t)(i + 1));
 		s->voter = name((uint8_t)(i + 101));
@@ -42,29 +42,29 @@ static void room_init(struct room *r, uint32_t schedulers, uint32_t workers)
 		s->zone = "";
 		s->scheduler = i < schedulers;
 		s->self = i == 0;
-		s->alive = s->heard = s->caught_up = true;
+		s->alive = s->responsive = s->caught_up = true;
 	}
-	voters_add(&r->voters, (struct seat){.voter = r->sitter[0].voter,
-					     .node = r->sitter[0].node,
-					     .scheduler = true,
-					     .votes = true});
+	voters_add(&r->voters, (struct raft_member){.voter = r->sitter[0].voter,
+						    .node = r->sitter[0].node,
+						    .scheduler = true,
+						    .votes = true});
 }
 
 /* One change, if there is one. */
 static bool change(struct room *r)
 {
-	struct plan p;
+	struct membership_plan p;
 
-	if (!plan_next(&r->voters, r->sitter, r->count, r->wish, &p))
+	if (!membership_plan_next(&r->voters, r->sitter, r->count, r->wish, &p))
 		return false;
-	assert_non_null(p.why);
-	assert_true(voters_count(&p.next) > 0);
-	if (p.votes) {
-		r->why = p.why;
+	assert_non_null(p.reason);
+	assert_true(voters_voting_count(&p.next) > 0);
+	if (p.changes_voters) {
+		r->why = p.reason;
 		r->urgent = p.urgent;
 	} else {
-		assert_true(voters_is_one_step(&r->voters, &p.next));
-		assert_int_equal(voters_count(&r->voters), voters_count(&p.next));
+		assert_true(voters_is_single_change(&r->voters, &p.next));
+		assert_int_equal(voters_voting_count(&r->voters), voters_voting_count(&p.next));
 	}
 	r->voters = p.next;
 	return true;
@@ -85,19 +85,19 @@ static uint32_t settle(struct room *r)
 	}
 }
 
-static struct sitter *node(struct room *r, uint8_t n)
+static struct membership_candidate *node(struct room *r, uint8_t n)
 {
 	return &r->sitter[n - 1];
 }
 
 static void die(struct room *r, uint8_t n)
 {
-	node(r, n)->alive = node(r, n)->heard = node(r, n)->caught_up = false;
+	node(r, n)->alive = node(r, n)->responsive = node(r, n)->caught_up = false;
 }
 
 static bool votes(const struct room *r, uint8_t n)
 {
-	return voters_votes(&r->voters, name((uint8_t)(n + 100)));
+	return voters_has_vote(&r->voters, name((uint8_t)(n + 100)));
 }
 
 static bool sits(const struct room *r, uint8_t n)
@@ -116,7 +116,7 @@ static bool vote(const struct room *r, const char *who)
 
 static bool only(const struct room *r, const char *who)
 {
-	return voters_count(&r->voters) == strlen(who) && vote(r, who);
+	return voters_voting_count(&r->voters) == strlen(who) && vote(r, who);
 }
 
 /* ---- refusals ---- */
@@ -152,7 +152,7 @@ static void patience_for_a_third_ends(void **state)
 	(void)state;
 	room_init(&r, 3, 0);
 	node(&r, 3)->caught_up = false;
-	r.wish.patient = false;
+	r.wish.wait_for_third = false;
 	assert_int_equal(settle(&r), 1);
 	assert_true(only(&r, "12"));
 }
@@ -189,7 +189,7 @@ static void a_voter_gone_for_long_stays_while_nobody_can_replace_it(void **state
 	room_init(&r, 3, 0);
 	settle(&r);
 	die(&r, 2);
-	node(&r, 2)->gone = true;
+	node(&r, 2)->expired = true;
 	assert_int_equal(settle(&r), 0);
 	assert_true(only(&r, "123"));
 }
@@ -243,10 +243,10 @@ static void who_learns_does_not_wait_for_who_votes(void **state)
 	node(&r, 4)->node = name(4);
 	node(&r, 4)->voter = name(104);
 	node(&r, 2)->left = true;
-	r.wish.still = true;
+	r.wish.learners_only = true;
 	assert_int_equal(settle(&r), 0);
 	assert_true(only(&r, "123") && sits(&r, 4));
-	r.wish.still = false;
+	r.wish.learners_only = false;
 	assert_int_equal(settle(&r), 1);
 	assert_true(only(&r, "134"));
 }
@@ -258,7 +258,7 @@ static void further_schedulers_only_learn(void **state)
 	(void)state;
 	room_init(&r, 5, 2);
 	settle(&r);
-	assert_int_equal(voters_count(&r.voters), 3);
+	assert_int_equal(voters_voting_count(&r.voters), 3);
 	assert_int_equal(r.voters.count, 5);
 }
 
@@ -268,13 +268,13 @@ static void five_are_five_when_wished(void **state)
 
 	(void)state;
 	room_init(&r, 5, 2);
-	r.wish.voters = 5;
+	r.wish.target_voters = 5;
 	settle(&r);
 	assert_true(only(&r, "12345"));
-	r.wish.voters = 3;
+	r.wish.target_voters = 3;
 	die(&r, 4);
 	assert_int_equal(settle(&r), 1);
-	assert_int_equal(voters_count(&r.voters), 3);
+	assert_int_equal(voters_voting_count(&r.voters), 3);
 	assert_true(votes(&r, 1) && !votes(&r, 4));
 	assert_false(r.urgent);
 }
@@ -319,7 +319,7 @@ static void one_machine_holds_three_voters_unless_they_must_be_spread(void **sta
 			r.sitter[i].machine[0] = 1;
 		r.wish.spread = spread == 1;
 		settle(&r);
-		assert_int_equal(voters_count(&r.voters), spread == 1 ? 1 : 3);
+		assert_int_equal(voters_voting_count(&r.voters), spread == 1 ? 1 : 3);
 	}
 }
 
@@ -352,7 +352,7 @@ static void a_better_place_is_taken_one_for_one(void **state)
 	die(&r, 4);
 	settle(&r);
 	assert_true(only(&r, "123"));
-	node(&r, 4)->alive = node(&r, 4)->heard = node(&r, 4)->caught_up = true;
+	node(&r, 4)->alive = node(&r, 4)->responsive = node(&r, 4)->caught_up = true;
 	assert_int_equal(settle(&r), 1);
 	assert_true(only(&r, "134"));
 	assert_true(sits(&r, 2));
@@ -370,7 +370,7 @@ static void a_third_scheduler_takes_the_witness_place_in_one_change(void **state
 	die(&r, 3);
 	settle(&r);
 	assert_true(votes(&r, 4) || votes(&r, 5));
-	node(&r, 3)->alive = node(&r, 3)->heard = node(&r, 3)->caught_up = true;
+	node(&r, 3)->alive = node(&r, 3)->responsive = node(&r, 3)->caught_up = true;
 	assert_int_equal(settle(&r), 1);
 	assert_true(only(&r, "123"));
 	assert_int_equal(r.voters.count, 3);
@@ -401,7 +401,7 @@ static void a_voter_gone_for_long_is_swapped_in_one_change(void **state)
 	room_init(&r, 4, 0);
 	settle(&r);
 	die(&r, 2);
-	node(&r, 2)->gone = true;
+	node(&r, 2)->expired = true;
 	assert_true(change(&r));
 	assert_true(only(&r, "134"));
 	assert_false(sits(&r, 2));
@@ -435,7 +435,7 @@ static void one_that_stops_becomes_a_learner(void **state)
 	(void)state;
 	room_init(&r, 2, 0);
 	settle(&r);
-	node(&r, 2)->parts = true;
+	node(&r, 2)->must_demote = true;
 	assert_true(change(&r));
 	assert_true(only(&r, "1"));
 	assert_true(sits(&r, 2));
@@ -448,12 +448,12 @@ static void one_that_is_about_to_stop_is_given_no_vote(void **state)
 
 	(void)state;
 	room_init(&r, 2, 0);
-	node(&r, 2)->stops = true;
+	node(&r, 2)->stopping = true;
 	assert_int_equal(settle(&r), 0);
 	assert_true(only(&r, "1"));
-	node(&r, 2)->stops = false;
+	node(&r, 2)->stopping = false;
 	assert_int_equal(settle(&r), 1);
-	node(&r, 2)->stops = true;
+	node(&r, 2)->stopping = true;
 	assert_false(change(&r));
 	assert_true(only(&r, "12"));
 }
@@ -466,13 +466,13 @@ static void the_silent_go_with_who_would_end_the_quorum(void **state)
 	room_init(&r, 3, 0);
 	settle(&r);
 	die(&r, 3);
-	node(&r, 2)->parts = true;
+	node(&r, 2)->must_demote = true;
 	assert_true(change(&r));
 	assert_true(only(&r, "1"));
 	assert_true(sits(&r, 2) && sits(&r, 3));
 	/* Both come back, in one change. */
-	node(&r, 2)->parts = false;
-	node(&r, 3)->alive = node(&r, 3)->heard = node(&r, 3)->caught_up = true;
+	node(&r, 2)->must_demote = false;
+	node(&r, 3)->alive = node(&r, 3)->responsive = node(&r, 3)->caught_up = true;
 	assert_int_equal(settle(&r), 1);
 	assert_true(only(&r, "123"));
 }
@@ -505,8 +505,8 @@ static void one_that_lost_its_log_sits_anew(void **state)
 	assert_int_equal(settle(&r), 1);
 	assert_true(r.urgent);
 	assert_int_equal(voters_find(&r.voters, name(103)), VOTERS_NONE);
-	assert_true(voters_votes(&r.voters, name(200)));
-	assert_int_equal(voters_count(&r.voters), 3);
+	assert_true(voters_has_vote(&r.voters, name(200)));
+	assert_int_equal(voters_voting_count(&r.voters), 3);
 }
 
 static void one_whose_log_was_copied_is_dismissed_at_once(void **state)
@@ -516,7 +516,7 @@ static void one_whose_log_was_copied_is_dismissed_at_once(void **state)
 	(void)state;
 	room_init(&r, 3, 0);
 	settle(&r);
-	node(&r, 3)->copied = true;
+	node(&r, 3)->cloned = true;
 	assert_true(change(&r));
 	assert_true(only(&r, "12"));
 	assert_false(sits(&r, 3));

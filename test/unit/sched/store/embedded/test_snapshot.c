@@ -12,12 +12,14 @@
 
 static const uint8_t key[32] = {1, 2, 3};
 
-static struct snapshot_head head(void)
+static struct snapshot_header head(void)
 {
-	struct snapshot_head h = {.store = {{5}}, .epoch = {1, 4}, .index = 900, .voters_index = 3};
+	struct snapshot_header h = {
+		.store = {{5}}, .epoch = {1, 4}, .index = 900, .voters_index = 3};
 
 	voters_add(&h.voters,
-		   (struct seat){.voter = {{6}}, .node = {{7}}, .scheduler = true, .votes = true});
+		   (struct raft_member){
+			   .voter = {{6}}, .node = {{7}}, .scheduler = true, .votes = true});
 	return h;
 }
 
@@ -37,24 +39,25 @@ static void fill(struct kv *kv, uint32_t count)
 /* The file as it would be on the disk; while it is written the map goes on. */
 static void write_all(struct kv *kv, struct buffer *file)
 {
-	struct snapshot_head h = head();
+	struct snapshot_header h = head();
 	struct snapshot_writer w = {.frozen = NULL};
 	struct outbox *o = outbox_open();
 
-	snapshot_begin(&w, &h, kv);
-	while (!w.ended) {
+	snapshot_writer_init(&w, &h, kv);
+	while (!w.complete) {
 		assert_int_equal(kv_put(kv, BYTES("later"), BYTES("change")), OK);
-		kv_drop(kv, BYTES("key000003"));
+		kv_delete(kv, BYTES("key000003"));
 		outbox_clear(o);
-		snapshot_write(&w, key, 1, o);
-		w.waits = false; /* the disk is quick */
+		snapshot_write_chunk(&w, key, 1, o);
+		w.awaiting_sync = false; /* the disk is quick */
 		for (size_t i = 0; i < outbox_count(o); i++)
 			if (outbox_at(o, i)->kind == EFFECT_APPEND) {
-				assert_int_equal(outbox_at(o, i)->disk.at, file->len);
-				assert_int_equal(buffer_add(file, outbox_at(o, i)->disk.body), OK);
+				assert_int_equal(outbox_at(o, i)->disk.offset, file->len);
+				assert_int_equal(buffer_append(file, outbox_at(o, i)->disk.body),
+						 OK);
 			}
 	}
-	snapshot_end(&w);
+	snapshot_writer_fini(&w);
 	outbox_close(o);
 }
 
@@ -66,11 +69,11 @@ static bool reads(struct bytes file, const uint8_t *with, size_t slice, size_t c
 
 	snapshot_reader_init(&r, with);
 	for (size_t at = 0; at < file.len && err == OK; at += slice)
-		err = snapshot_read(
-			&r, bytes_of(file.at + at, file.len - at < slice ? file.len - at : slice));
-	good = err == OK && r.ended && (with == NULL || kv_count(r.kv) == count);
+		err = snapshot_read(&r, bytes_of(file.data + at,
+						 file.len - at < slice ? file.len - at : slice));
+	good = err == OK && r.complete && (with == NULL || kv_count(r.kv) == count);
 	if (good)
-		assert_int_equal(r.head.index, 900);
+		assert_int_equal(r.header.index, 900);
 	snapshot_reader_fini(&r);
 	return good;
 }
@@ -86,10 +89,10 @@ static void a_touched_or_cut_snapshot_is_refused(void **state)
 	write_all(kv, &file);
 	assert_true(reads(buffer_bytes(&file), key, 4096, 5));
 	for (size_t i = 0; i < file.len; i += 7) {
-		file.at[i] ^= 0x10;
+		file.data[i] ^= 0x10;
 		assert_false(reads(buffer_bytes(&file), key, 4096, 5));
-		file.at[i] ^= 0x10;
-		assert_false(reads(bytes_of(file.at, i), key, 4096, 5));
+		file.data[i] ^= 0x10;
+		assert_false(reads(bytes_of(file.data, i), key, 4096, 5));
 	}
 	buffer_fini(&file);
 	kv_close(kv);
@@ -130,27 +133,29 @@ static void it_holds_the_map_as_it_was_when_begun_in_any_slices(void **state)
 
 static void a_sealed_batch_can_not_be_moved(void **state)
 {
-	struct wrap_place at = {{{1}}, {1, 2}, 3, 0}, other;
+	struct encryption_context at = {{{1}}, {1, 2}, 3, 0}, other;
 	struct buffer sealed, plain;
 
 	(void)state;
 	buffer_init(&sealed, 1000);
 	buffer_init(&plain, 1000);
-	assert_int_equal(wrap_put(key, &at, BYTES("batch"), &sealed), OK);
-	assert_int_equal(sealed.len, 5 + WRAP_OVERHEAD);
+	assert_int_equal(encryption_seal(key, &at, BYTES("batch"), &sealed), OK);
+	assert_int_equal(sealed.len, 5 + ENCRYPTION_OVERHEAD);
 	for (int i = 0; i < 5; i++) {
 		other = at;
 		other.store.b[3] ^= i == 0;
 		other.epoch.generation += i == 1;
 		other.epoch.term += i == 2;
-		other.number += i == 3;
-		other.piece += i == 4;
-		assert_int_equal(wrap_get(key, &other, buffer_bytes(&sealed), &plain), ERR_FORGED);
+		other.index += i == 3;
+		other.chunk += i == 4;
+		assert_int_equal(encryption_open(key, &other, buffer_bytes(&sealed), &plain),
+				 ERR_AUTH);
 		assert_int_equal(plain.len, 0);
 	}
-	assert_int_equal(wrap_get(key, &at, bytes_of(sealed.at, 39), &plain), ERR_SHORT);
-	assert_int_equal(wrap_get(key, &at, buffer_bytes(&sealed), &plain), OK);
-	assert_true(bytes_same(buffer_bytes(&plain), BYTES("batch")));
+	assert_int_equal(encryption_open(key, &at, bytes_of(sealed.data, 39), &plain),
+			 ERR_TRUNCATED);
+	assert_int_equal(encryption_open(key, &at, buffer_bytes(&sealed), &plain), OK);
+	assert_true(bytes_equal(buffer_bytes(&plain), BYTES("batch")));
 	buffer_fini(&sealed);
 	buffer_fini(&plain);
 }

@@ -18,8 +18,8 @@ static void schedulers_without_a_store_wait_and_never_make_one(void **state)
 	start_all(w);
 	world_run(w, 20000 * MS);
 	for (uint32_t i = 0; i < 3; i++) {
-		assert_int_equal(store_state(w->node[i].store), STORE_EMPTY);
-		assert_true(id_is_none(store_where(w->node[i].store).store));
+		assert_int_equal(embedded_state(w->node[i].store), STORE_EMPTY);
+		assert_true(id_is_none(embedded_identity(w->node[i].store).store));
 		assert_true(world_said(&w->node[i], "waiting for a director: no store here"));
 	}
 	end(w);
@@ -33,7 +33,7 @@ static void a_founder_that_lost_its_store_does_not_found_another(void **state)
 	world_wipe(w, 0);
 	world_up(w, 0);
 	world_run(w, 5000 * MS);
-	assert_int_equal(store_state(w->node[0].store), STORE_EMPTY);
+	assert_int_equal(embedded_state(w->node[0].store), STORE_EMPTY);
 	end(w);
 }
 
@@ -64,14 +64,14 @@ static void two_born_stores_never_merge_and_say_so(void **state)
 	world_up(w, 0);
 	world_up(w, 1);
 	world_run(w, 5000 * MS);
-	first = store_where(w->node[0].store).store;
-	second = store_where(w->node[1].store).store;
-	assert_false(id_same(first, second));
+	first = embedded_identity(w->node[0].store).store;
+	second = embedded_identity(w->node[1].store).store;
+	assert_false(id_equal(first, second));
 	assert_true(world_said(&w->node[0], "two stores of one cluster met"));
 	assert_true(world_said(&w->node[0], id_text(first).s));
 	assert_true(world_said(&w->node[0], id_text(second).s));
-	assert_int_equal(voters_count(&w->node[0].store->raft.voters), 1);
-	assert_int_equal(voters_count(&w->node[1].store->raft.voters), 1);
+	assert_int_equal(voters_voting_count(&w->node[0].store->raft.voters), 1);
+	assert_int_equal(voters_voting_count(&w->node[1].store->raft.voters), 1);
 	end(w);
 }
 
@@ -117,7 +117,7 @@ static void a_damaged_log_stops_the_start_and_names_the_file(void **state)
 	struct wfile *f;
 
 	(void)state;
-	w->base.wal_file = 1 << 20;
+	w->base.wal_file_size = 1 << 20;
 	w->base.snapshot_every = 1 << 20;
 	w->node[0].founder = true;
 	world_up(w, 0);
@@ -139,13 +139,13 @@ static void a_failed_sync_is_a_fault_and_the_end(void **state)
 
 	(void)state;
 	world_commit(w, 0);
-	e.disk.token = w->node[0].store->run_token;
+	e.disk.token = w->node[0].store->wal_token;
 	e.disk.err = ERR_IO;
 	assert_int_not_equal(e.disk.token, 0);
 	world_step(w, 0, &e);
 	assert_int_equal(w->node[0].faults, 1);
 	assert_int_equal(w->node[0].exits, 1);
-	assert_int_equal(store_state(w->node[0].store), STORE_FAULT);
+	assert_int_equal(embedded_state(w->node[0].store), STORE_FAULT);
 	world_run(w, 1000 * MS);
 	assert_int_equal(w->acked, 0);
 	end(w);
@@ -170,7 +170,7 @@ static void a_founder_alone_serves_at_once_and_after_a_crash_again(void **state)
 	world_up(w, 0);
 	world_run(w, 50 * MS);
 	assert_int_equal(world_server(w), 0);
-	assert_int_equal(kv_count(store_map(w->node[0].store)), 1);
+	assert_int_equal(kv_count(embedded_map(w->node[0].store)), 1);
 	assert_true(world_said(&w->node[0], "store ready: backend=embedded position="));
 	end(w);
 }
@@ -194,8 +194,8 @@ static void three_started_at_one_moment_bear_one_store(void **state)
 		server = world_server(w);
 		assert_int_not_equal(server, NODES_MAX);
 		for (uint32_t i = 0; i < 5; i++)
-			assert_true(id_same(store_where(w->node[i].store).store,
-					    store_where(w->node[server].store).store));
+			assert_true(id_equal(embedded_identity(w->node[i].store).store,
+					     embedded_identity(w->node[server].store).store));
 		end(w);
 	}
 }
@@ -206,10 +206,10 @@ static void end_births(struct world *w)
 	static const char *const names[] = {"n0", NULL};
 
 	for (uint32_t i = 1; i < w->count; i++)
-		for (int acts = 0; acts < 2 && birth_waits(w->node[i].store); acts++) {
-			world_call(w, i, CALL_CONFIRM_LOSS, acts == 1, w->told.facts, names);
+		for (int acts = 0; acts < 2 && bootstrap_is_stalled(w->node[i].store); acts++) {
+			world_call(w, i, RPC_CONFIRM_LOSS, acts == 1, w->told.facts, names);
 			world_run(w, 3000 * MS);
-			assert_int_equal(w->told.code, EXIT_GOOD);
+			assert_int_equal(w->told.code, EXIT_OK);
 		}
 }
 
@@ -236,8 +236,8 @@ static void a_proposer_lost_for_good_at_any_moment_does_not_stop_the_others(void
 		server = world_server(w);
 		assert_int_not_equal(server, NODES_MAX);
 		for (uint32_t i = 1; i < 5; i++)
-			assert_true(id_same(store_where(w->node[i].store).store,
-					    store_where(w->node[server].store).store));
+			assert_true(id_equal(embedded_identity(w->node[i].store).store,
+					     embedded_identity(w->node[server].store).store));
 		end(w);
 	}
 	assert_true(alone > 90);
@@ -252,15 +252,16 @@ static void three_schedulers_become_three_voters(void **state)
 
 	(void)state;
 	for (uint32_t i = 0; i < 3; i++)
-		assert_int_equal(voters_count(&w->node[i].store->raft.voters), 3);
-	assert_int_equal(store_state(w->node[0].store), STORE_COUPLED);
-	assert_string_equal(store_survives(w->node[0].store, text), "tolerates the loss of any 1");
-	assert_false(store_is_last(w->node[0].store));
+		assert_int_equal(voters_voting_count(&w->node[i].store->raft.voters), 3);
+	assert_int_equal(embedded_state(w->node[0].store), STORE_COUPLED);
+	assert_string_equal(embedded_fault_tolerance(w->node[0].store, text),
+			    "tolerates the loss of any 1");
+	assert_false(embedded_is_last_replica(w->node[0].store));
 	world_kill(w, 1);
 	world_kill(w, 2);
 	world_run(w, 10000 * MS);
-	assert_true(store_is_last(w->node[0].store));
-	assert_string_equal(store_survives(w->node[0].store, text),
+	assert_true(embedded_is_last_replica(w->node[0].store));
+	assert_string_equal(embedded_fault_tolerance(w->node[0].store, text),
 			    "no quorum: nothing is committed");
 	end(w);
 }
@@ -272,14 +273,14 @@ static void a_worker_is_drafted_as_witness_and_sees_only_sealed_bytes(void **sta
 	uint32_t witness = VOTERS_NONE;
 
 	(void)state;
-	assert_int_equal(voters_count(v), 3);
+	assert_int_equal(voters_voting_count(v), 3);
 	for (uint32_t i = 0; i < v->count; i++)
-		if (!v->seat[i].scheduler)
-			witness = world_who(w, v->seat[i].node);
+		if (!v->members[i].scheduler)
+			witness = world_who(w, v->members[i].node);
 	assert_true(witness == 2 || witness == 3);
 	story_commit(w, 0, 100);
-	assert_int_equal(kv_count(store_map(w->node[witness].store)), 0);
-	assert_true(log_last(&w->node[witness].store->raft.log) > 100);
+	assert_int_equal(kv_count(embedded_map(w->node[witness].store)), 0);
+	assert_true(log_last_index(&w->node[witness].store->raft.log) > 100);
 	for (int i = 0; i < FILES_MAX; i++) {
 		const struct wfile *f = &w->node[witness].shelf.file[i];
 
@@ -309,9 +310,9 @@ static void a_voter_that_lost_its_log_comes_back_as_another(void **state)
 	world_wipe(w, 2);
 	world_up(w, 2);
 	world_run(w, 5000 * MS);
-	assert_false(id_same(before, w->node[2].store->wal.voter));
+	assert_false(id_equal(before, w->node[2].store->wal.voter));
 	assert_int_equal(voters_find(&w->node[0].store->raft.voters, before), VOTERS_NONE);
-	assert_int_equal(voters_count(&w->node[0].store->raft.voters), 3);
+	assert_int_equal(voters_voting_count(&w->node[0].store->raft.voters), 3);
 	assert_int_equal(world_map_crc(w->node[0].store), world_map_crc(w->node[2].store));
 	end(w);
 }
@@ -324,12 +325,12 @@ static void a_voter_dead_for_long_is_replaced_and_does_not_disturb(void **state)
 
 	(void)state;
 	w->base.replace_after_ms = 5000;
-	w->base.change_every_ms = 1000;
+	w->base.change_interval_ms = 1000;
 	w->node[0].founder = true;
 	start_all(w);
 	world_run(w, 5000 * MS);
 	for (uint32_t i = 1; i < 4; i++)
-		if (raft_votes(&w->node[i].store->raft))
+		if (raft_is_voter(&w->node[i].store->raft))
 			gone = i;
 	/* It is only cut off, and goes on wanting to be elected. */
 	for (uint32_t i = 0; i < 4; i++)
@@ -340,7 +341,7 @@ static void a_voter_dead_for_long_is_replaced_and_does_not_disturb(void **state)
 	world_run(w, 10000 * MS);
 	assert_int_equal(voters_find_node(&w->node[0].store->raft.voters, w->node[gone].id),
 			 VOTERS_NONE);
-	assert_int_equal(voters_count(&w->node[0].store->raft.voters), 3);
+	assert_int_equal(voters_voting_count(&w->node[0].store->raft.voters), 3);
 	term = raft_term(&w->node[0].store->raft);
 	world_heal(w);
 	world_run(w, 5000 * MS);
@@ -374,11 +375,11 @@ static void a_dead_leader_is_replaced_and_nothing_acknowledged_is_lost(void **st
 static void a_leader_that_resigns_is_followed_within_a_tenth_of_a_second(void **state)
 {
 	struct world *w = settled_at(17, 3, 3, 0);
-	struct event e = {.kind = EVENT_TELL};
+	struct event e = {.kind = EVENT_NOTIFICATION};
 
 	(void)state;
-	e.tell.kind = TELL_RESIGN;
-	e.tell.lead.who = w->node[2].id;
+	e.notification.kind = NOTIFY_TRANSFER_LEADER;
+	e.notification.leader.node_id = w->node[2].id;
 	world_step(w, 0, &e);
 	world_run(w, 100 * MS);
 	assert_int_equal(world_server(w), 2);
@@ -395,7 +396,7 @@ static void a_full_disk_ends_leadership_until_there_is_space(void **state)
 	world_run(w, 2000 * MS);
 	assert_int_not_equal(world_server(w), 0);
 	assert_int_not_equal(world_server(w), NODES_MAX);
-	assert_int_equal(store_state(w->node[0].store), STORE_FAULT);
+	assert_int_equal(embedded_state(w->node[0].store), STORE_FAULT);
 	assert_int_equal(w->node[0].faults, 1);
 	assert_int_equal(w->node[0].exits, 0);
 	w->node[0].full = false;
@@ -418,7 +419,7 @@ static uint64_t until_another_serves(struct world *w)
 static void a_snapshot_without_room_is_tried_again_after_a_while(void **state)
 {
 	struct world *w = settled_at(25, 1, 1, 0);
-	const struct store *s = w->node[0].store;
+	const struct embedded_store *s = w->node[0].store;
 	struct event e = {.kind = EVENT_DISK};
 	uint64_t before = s->snapshot.index;
 	const char *said;
@@ -522,11 +523,11 @@ static void one_that_was_away_for_long_gets_a_snapshot(void **state)
 	(void)state;
 	world_kill(w, 2);
 	story_commit(w, 0, 400);
-	assert_true(w->node[0].store->raft.log.base > 100);
+	assert_true(w->node[0].store->raft.log.base_index > 100);
 	world_up(w, 2);
-	map = store_map(w->node[2].store);
+	map = embedded_map(w->node[2].store);
 	world_run(w, 4000 * MS);
-	assert_ptr_equal(store_map(w->node[2].store), map);
+	assert_ptr_equal(embedded_map(w->node[2].store), map);
 	assert_true(world_said(&w->node[2], "snapshot installed: position="));
 	assert_int_equal(world_map_crc(w->node[0].store), world_map_crc(w->node[2].store));
 	world_kill(w, 2);
@@ -539,17 +540,17 @@ static void one_that_was_away_for_long_gets_a_snapshot(void **state)
 static void the_sheet_has_a_row_for_each_member(void **state)
 {
 	struct world *w = settled_at(21, 3, 3, 0);
-	struct role_watch role = {.state = ROLE_COUPLED};
-	struct sheet sheet;
+	struct role_monitor role = {.state = ROLE_COUPLED};
+	struct listing_builder sheet;
 	struct buffer out;
 
 	(void)state;
-	sheet_init(&sheet, store_sheet_names, FRAME_MAX);
+	listing_init(&sheet, store_listing_columns, FRAME_MAX);
 	buffer_init(&out, FRAME_MAX);
-	store_sheet(w->node[0].store, &role, w->now, &sheet);
-	assert_int_equal(sheet_put(&sheet, &out), OK);
-	assert_int_equal(sheet.count, 3);
-	sheet_fini(&sheet);
+	embedded_listing(w->node[0].store, &role, w->now, &sheet);
+	assert_int_equal(listing_encode(&sheet, &out), OK);
+	assert_int_equal(sheet.row_count, 3);
+	listing_fini(&sheet);
 	buffer_fini(&out);
 	end(w);
 }

@@ -21,14 +21,14 @@ static struct id id_with(uint8_t n)
 
 static struct generation child(const struct generation *of, uint8_t n)
 {
-	struct generation g = generation_after(of, id_with(n));
+	struct generation g = generation_child(of, id_with(n));
 
-	voters_add(&g.voters, (struct seat){.voter = id_with(40),
-					    .node = id_with(50),
-					    .scheduler = true,
-					    .votes = true,
-					    .boot = 3,
-					    .nonce = 4});
+	voters_add(&g.voters, (struct raft_member){.voter = id_with(40),
+						   .node = id_with(50),
+						   .scheduler = true,
+						   .votes = true,
+						   .boot = 3,
+						   .nonce = 4});
 	g.base_index = 100;
 	g.base_term = 7;
 	g.node = id_with(50);
@@ -43,14 +43,14 @@ static void a_child_outlives_its_parent_and_all_before(void **state)
 			  third = child(&second, 3), other = child(&first, 4);
 
 	(void)state;
-	assert_int_equal(generation_relation(&first, &third), RELATION_OLDER);
-	assert_int_equal(generation_relation(&third, &first), RELATION_NEWER);
-	assert_int_equal(generation_relation(&second, &second), RELATION_SAME);
-	assert_int_equal(generation_relation(&second, &other), RELATION_APART);
-	assert_int_equal(generation_relation(&third, &other), RELATION_APART);
-	generation_retires(&third, other.id);
-	assert_int_equal(generation_relation(&other, &third), RELATION_OLDER);
-	assert_true(id_same(third.ancestor[0], second.id));
+	assert_int_equal(generation_compare(&first, &third), GENERATION_OLDER);
+	assert_int_equal(generation_compare(&third, &first), GENERATION_NEWER);
+	assert_int_equal(generation_compare(&second, &second), GENERATION_SAME);
+	assert_int_equal(generation_compare(&second, &other), GENERATION_DIVERGED);
+	assert_int_equal(generation_compare(&third, &other), GENERATION_DIVERGED);
+	generation_add_retired(&third, other.id);
+	assert_int_equal(generation_compare(&other, &third), GENERATION_OLDER);
+	assert_true(id_equal(third.ancestors[0], second.id));
 }
 
 static void a_mark_says_whose_it_is(void **state)
@@ -59,18 +59,18 @@ static void a_mark_says_whose_it_is(void **state)
 			  other = child(&first, 4), third = child(&second, 3);
 
 	(void)state;
-	assert_int_equal(generation_mark(&first), 1);
-	assert_int_equal(generation_mark(&second) & 0xfffff, 2);
-	assert_true(generation_mark(&second) != generation_mark(&other));
-	assert_true(generation_is_ours(&second, second.store, generation_mark(&second)));
-	assert_false(generation_is_ours(&second, id_with(9), generation_mark(&second)));
-	assert_false(generation_is_ours(&second, second.store, generation_mark(&other)));
-	assert_true(generation_outlived(&third, first.store, generation_mark(&second)));
-	assert_true(generation_outlived(&third, first.store, 1));
-	assert_false(generation_outlived(&third, first.store, generation_mark(&other)));
-	assert_false(generation_outlived(&third, id_with(9), 1));
-	generation_retires(&third, id_with(9)); /* another store, in its first generation */
-	assert_true(generation_outlived(&third, id_with(9), 1));
+	assert_int_equal(generation_tag(&first), 1);
+	assert_int_equal(generation_tag(&second) & 0xfffff, 2);
+	assert_true(generation_tag(&second) != generation_tag(&other));
+	assert_true(generation_matches(&second, second.store, generation_tag(&second)));
+	assert_false(generation_matches(&second, id_with(9), generation_tag(&second)));
+	assert_false(generation_matches(&second, second.store, generation_tag(&other)));
+	assert_true(generation_supersedes(&third, first.store, generation_tag(&second)));
+	assert_true(generation_supersedes(&third, first.store, 1));
+	assert_false(generation_supersedes(&third, first.store, generation_tag(&other)));
+	assert_false(generation_supersedes(&third, id_with(9), 1));
+	generation_add_retired(&third, id_with(9)); /* another store, in its first generation */
+	assert_true(generation_supersedes(&third, id_with(9), 1));
 }
 
 static void a_term_holds_its_generation(void **state)
@@ -95,9 +95,9 @@ static void ancestors_beyond_the_bound_are_forgotten_the_oldest_first(void **sta
 
 		g = next;
 	}
-	assert_int_equal(g.ancestors, GENERATION_ANCESTORS_MAX);
-	assert_true(generation_is_ancestor(&g, id_with(GENERATION_ANCESTORS_MAX + 5)));
-	assert_false(generation_is_ancestor(&g, id_with(1)));
+	assert_int_equal(g.ancestor_count, GENERATION_ANCESTORS_MAX);
+	assert_true(generation_has_ancestor(&g, id_with(GENERATION_ANCESTORS_MAX + 5)));
+	assert_false(generation_has_ancestor(&g, id_with(1)));
 }
 
 static void what_was_put_is_taken_again_and_no_shorter_piece_is(void **state)
@@ -106,17 +106,17 @@ static void what_was_put_is_taken_again_and_no_shorter_piece_is(void **state)
 	struct buffer out;
 
 	(void)state;
-	generation_retires(&g, id_with(9));
+	generation_add_retired(&g, id_with(9));
 	buffer_init(&out, 4096);
-	assert_int_equal(generation_put(&g, &out), OK);
+	assert_int_equal(generation_encode(&g, &out), OK);
 	for (size_t len = 0; len < out.len; len++)
-		assert_int_not_equal(generation_get(bytes_of(out.at, len), &back), OK);
-	assert_int_equal(generation_get(buffer_bytes(&out), &back), OK);
+		assert_int_not_equal(generation_decode(bytes_of(out.data, len), &back), OK);
+	assert_int_equal(generation_decode(buffer_bytes(&out), &back), OK);
 	assert_int_equal(back.number, 2);
-	assert_int_equal(back.ancestors, 2);
-	assert_true(id_same(back.retired, id_with(9)));
+	assert_int_equal(back.ancestor_count, 2);
+	assert_true(id_equal(back.retired, id_with(9)));
 	assert_int_equal(back.voters.count, 1);
-	assert_int_equal(back.voters.seat[0].boot, 3);
+	assert_int_equal(back.voters.members[0].boot, 3);
 	assert_int_equal(back.base_index, 100);
 	assert_int_equal(back.uid, 1000);
 	assert_int_equal(back.wall_us, 1700000000000000);
@@ -129,8 +129,8 @@ static void refused(struct generation g)
 	struct buffer out;
 
 	buffer_init(&out, 4096);
-	assert_int_equal(generation_put(&g, &out), OK);
-	assert_int_not_equal(generation_get(buffer_bytes(&out), &back), OK);
+	assert_int_equal(generation_encode(&g, &out), OK);
+	assert_int_not_equal(generation_decode(buffer_bytes(&out), &back), OK);
 	buffer_fini(&out);
 }
 
@@ -140,10 +140,10 @@ static void a_record_that_can_not_be_is_refused(void **state)
 
 	(void)state;
 	g = good;
-	g.ancestor[0] = g.id; /* its own parent */
+	g.ancestors[0] = g.id; /* its own parent */
 	refused(g);
 	g = good;
-	g.ancestors = 0;
+	g.ancestor_count = 0;
 	refused(g);
 	g = good;
 	g.number = GENERATION_MAX + 1;
@@ -167,9 +167,9 @@ static void the_bytes_are_these(void **state)
 
 	(void)state;
 	buffer_init(&out, 4096);
-	assert_int_equal(generation_put(&first, &out), OK);
-	assert_memory_equal(out.at, head, sizeof(head));
-	assert_memory_equal(out.at + sizeof(head) + 16, tail, sizeof(tail));
+	assert_int_equal(generation_encode(&first, &out), OK);
+	assert_memory_equal(out.data, head, sizeof(head));
+	assert_memory_equal(out.data + sizeof(head) + 16, tail, sizeof(tail));
 	buffer_fini(&out);
 }
 

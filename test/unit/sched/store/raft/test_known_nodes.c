@@ -10,37 +10,37 @@
 #include "core/proto/node_info.h"
 #include "sched/store/raft/known_nodes.h"
 
-static struct facts scheduler(uint64_t boot)
+static struct node_info scheduler(uint64_t boot)
 {
-	return (struct facts){.id = {{1}}, .roles = ROLE_SCHEDULER, .boot = boot, .name = "a"};
+	return (struct node_info){.id = {{1}}, .roles = ROLE_SCHEDULER, .boot = boot, .name = "a"};
 }
 
-static const struct known *take(struct roster *r, enum view view, enum member_state state,
-				uint64_t boot)
+static const struct known_node *take(struct known_nodes *r, enum view view, enum member_state state,
+				     uint64_t boot)
 {
-	struct facts f = scheduler(boot);
+	struct node_info f = scheduler(boot);
 
-	roster_take(r, view, state, &f, 1000);
-	return roster_look(r, f.id);
+	known_nodes_update(r, view, state, &f, 1000);
+	return known_nodes_find_const(r, f.id);
 }
 
 static void what_one_view_says_late_of_an_earlier_life_is_not_heard(void **state)
 {
-	static struct roster r;
-	const struct known *k;
+	static struct known_nodes r;
+	const struct known_node *k;
 
 	(void)state;
 	take(&r, VIEW_ALL, MEMBER_ALIVE, 5);
 	k = take(&r, VIEW_SCHEDULERS, MEMBER_DEAD, 4);
 	assert_int_equal(k->boot, 5);
-	assert_true(known_is_alive(k));
-	assert_false(known_is_doubted(k));
+	assert_true(known_node_is_alive(k));
+	assert_false(known_node_is_suspected(k));
 }
 
 static void who_left_and_is_back_in_one_view_is_back(void **state)
 {
-	static struct roster r;
-	const struct known *k;
+	static struct known_nodes r;
+	const struct known_node *k;
 
 	(void)state;
 	take(&r, VIEW_ALL, MEMBER_LEFT, 4);
@@ -48,11 +48,11 @@ static void who_left_and_is_back_in_one_view_is_back(void **state)
 	take(&r, VIEW_SCHEDULERS, MEMBER_ALIVE, 4);
 	take(&r, VIEW_ALL, MEMBER_LEFT, 4);
 	k = take(&r, VIEW_SCHEDULERS, MEMBER_LEFT, 4);
-	assert_false(known_is_alive(k));
+	assert_false(known_node_is_alive(k));
 	k = take(&r, VIEW_SCHEDULERS, MEMBER_ALIVE, 5);
-	assert_true(known_is_alive(k));
+	assert_true(known_node_is_alive(k));
 	assert_int_not_equal(k->state[VIEW_ALL], MEMBER_LEFT);
-	assert_int_equal(k->since_us, 0);
+	assert_int_equal(k->down_since_us, 0);
 }
 
 int main(void)

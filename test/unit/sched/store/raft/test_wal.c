@@ -23,7 +23,7 @@ struct shelf {
 	} file[FILES];
 	struct outbox *outbox;
 	struct wal wal;
-	struct log log;
+	struct raft_log log;
 };
 
 static struct buffer *shelf_file(struct shelf *s, const char *name, bool make)
@@ -44,7 +44,7 @@ static enum err shelf_read(void *self, const char *name, struct buffer *out)
 {
 	struct buffer *f = shelf_file(self, name, false);
 
-	return f == NULL ? ERR_NOT_FOUND : buffer_add(out, buffer_bytes(f));
+	return f == NULL ? ERR_NOT_FOUND : buffer_append(out, buffer_bytes(f));
 }
 
 static enum err shelf_list(void *self, const char *directory,
@@ -66,17 +66,17 @@ static void carry_out(struct shelf *s)
 		struct buffer *f = shelf_file(s, e->disk.file, e->kind == EFFECT_APPEND);
 
 		if (e->kind == EFFECT_APPEND) {
-			size_t end = (size_t)e->disk.at + e->disk.body.len;
+			size_t end = (size_t)e->disk.offset + e->disk.body.len;
 
 			if (end > f->len) {
-				assert_non_null(buffer_room(f, end - f->len));
-				memset(f->at + f->len, 0, end - f->len);
+				assert_non_null(buffer_reserve(f, end - f->len));
+				memset(f->data + f->len, 0, end - f->len);
 				f->len = end;
 			}
-			memcpy(f->at + e->disk.at, e->disk.body.at, e->disk.body.len);
-		} else if (e->kind == EFFECT_CUT) {
-			f->len = (size_t)e->disk.at;
-		} else if (e->kind == EFFECT_DROP && f != NULL) {
+			memcpy(f->data + e->disk.offset, e->disk.body.data, e->disk.body.len);
+		} else if (e->kind == EFFECT_TRUNCATE) {
+			f->len = (size_t)e->disk.offset;
+		} else if (e->kind == EFFECT_REMOVE && f != NULL) {
 			for (int k = 0; k < FILES; k++)
 				if (&s->file[k].bytes == f)
 					s->file[k].name[0] = '\0';
@@ -116,9 +116,9 @@ static void put(struct shelf *s, uint64_t index, uint64_t term)
 	char text[64];
 	int len = snprintf(text, sizeof(text), "entry %llu of term %llu", (unsigned long long)index,
 			   (unsigned long long)term);
-	struct entry e = {index, term, ENTRY_BATCH, bytes_of(text, (size_t)len)};
+	struct raft_entry e = {index, term, ENTRY_BATCH, bytes_of(text, (size_t)len)};
 
-	wal_put_entry(&s->wal, &e);
+	wal_append_entry(&s->wal, &e);
 }
 
 static void make(struct shelf *s)
@@ -126,26 +126,26 @@ static void make(struct shelf *s)
 	struct id store = {{1}}, voter = {{2}};
 
 	shelf_init(s);
-	wal_make(&s->wal, store, voter);
+	wal_create(&s->wal, store, voter);
 }
 
 static enum err read_again(struct shelf *s, uint64_t base, uint64_t base_term, char why[200])
 {
-	struct disk disk = {s, shelf_read, shelf_list};
+	struct disk_reader disk = {s, shelf_read, shelf_list};
 
 	why[0] = '\0';
 	wal_fini(&s->wal);
 	wal_init(&s->wal);
-	return wal_read(&s->wal, &disk, &s->log, base, base_term, why);
+	return wal_load(&s->wal, &disk, &s->log, base, base_term, why);
 }
 
 static size_t record_at(struct buffer *f, uint32_t number)
 {
 	struct wal_record r;
-	size_t at = WAL_HEAD_LEN;
+	size_t at = WAL_HEADER_LEN;
 
 	while (number-- > 0) {
-		assert_int_equal(wal_record_get(buffer_bytes(f), at, &r), OK);
+		assert_int_equal(wal_record_decode(buffer_bytes(f), at, &r), OK);
 		at += r.len;
 	}
 	return at;
@@ -165,7 +165,7 @@ static void a_bad_record_before_a_later_run_is_corruption(void **state)
 			put(&s, i, 1);
 			flush(&s);
 		}
-		s.file[0].bytes.at[record_at(&s.file[0].bytes, bad) + 15] ^= 1;
+		s.file[0].bytes.data[record_at(&s.file[0].bytes, bad) + 15] ^= 1;
 		assert_int_equal(read_again(&s, 0, 0, why), ERR_CORRUPT);
 		assert_non_null(strstr(why, "store/wal-00000001"));
 		shelf_fini(&s);
@@ -191,7 +191,7 @@ static void what_was_read_back_is_synced_before_anything_is_written(void **state
 	assert_int_equal(outbox_at(s.outbox, 0)->disk.token, 1);
 	carry_out(&s);
 	/* It found no room: once more the same. */
-	wal_repeat(&s.wal, 1, s.outbox);
+	wal_retry_flush(&s.wal, 1, s.outbox);
 	assert_int_equal(outbox_count(s.outbox), 1);
 	assert_int_equal(outbox_at(s.outbox, 0)->kind, EFFECT_SYNC);
 	carry_out(&s);
@@ -218,16 +218,16 @@ static void a_torn_last_run_is_cut_wherever_it_tore(void **state)
 			put(&s, i, 1);
 		flush(&s);
 		at = record_at(&s.file[0].bytes, torn);
-		s.file[0].bytes.at[at + 20] ^= 1;
+		s.file[0].bytes.data[at + 20] ^= 1;
 		assert_int_equal(read_again(&s, 0, 0, why), OK);
-		assert_int_equal(log_last(&s.log), torn - 2);
-		assert_int_equal(s.wal.end, at);
-		assert_true(s.wal.cut_due);
+		assert_int_equal(log_last_index(&s.log), torn - 2);
+		assert_int_equal(s.wal.end_offset, at);
+		assert_true(s.wal.truncate_due);
 		/* What stood after the tear is gone before anything is written there. */
 		put(&s, torn - 1, 2);
 		flush(&s);
 		assert_int_equal(read_again(&s, 0, 0, why), OK);
-		assert_int_equal(log_last(&s.log), torn - 1);
+		assert_int_equal(log_last_index(&s.log), torn - 1);
 		assert_int_equal(log_last_term(&s.log), 2);
 		shelf_fini(&s);
 	}
@@ -249,19 +249,19 @@ static void room_set_aside_is_not_cut_but_what_stands_in_it_is(void **state)
 		flush(&s);
 		file = &s.file[0].bytes;
 		end = file->len;
-		assert_non_null(buffer_room(file, 1 << 16));
-		memset(file->at + end, 0, 1 << 16);
+		assert_non_null(buffer_reserve(file, 1 << 16));
+		memset(file->data + end, 0, 1 << 16);
 		file->len += 1 << 16;
 		if (torn)
-			file->at[end + 5000] = 1;
+			file->data[end + 5000] = 1;
 		assert_int_equal(read_again(&s, 0, 0, why), OK);
-		assert_int_equal(log_last(&s.log), 1);
-		assert_int_equal(s.wal.end, end);
-		assert_int_equal(s.wal.cut_due, torn);
+		assert_int_equal(log_last_index(&s.log), 1);
+		assert_int_equal(s.wal.end_offset, end);
+		assert_int_equal(s.wal.truncate_due, torn);
 		put(&s, 2, 1);
 		flush(&s);
 		assert_int_equal(read_again(&s, 0, 0, why), OK);
-		assert_int_equal(log_last(&s.log), 2);
+		assert_int_equal(log_last_index(&s.log), 2);
 		shelf_fini(&s);
 	}
 }
@@ -275,9 +275,9 @@ static void a_first_run_that_never_was_is_no_wal(void **state)
 	make(&s);
 	put(&s, 1, 1);
 	flush(&s);
-	s.file[0].bytes.at[3] ^= 1;
+	s.file[0].bytes.data[3] ^= 1;
 	assert_int_equal(read_again(&s, 0, 0, why), OK);
-	assert_false(wal_is_made(&s.wal));
+	assert_false(wal_exists(&s.wal));
 	shelf_fini(&s);
 }
 
@@ -289,10 +289,10 @@ static void a_head_without_its_state_is_no_wal(void **state)
 	(void)state;
 	make(&s);
 	flush(&s);
-	for (size_t at = WAL_HEAD_LEN; at < s.file[0].bytes.len; at++)
-		s.file[0].bytes.at[at] = 0;
+	for (size_t at = WAL_HEADER_LEN; at < s.file[0].bytes.len; at++)
+		s.file[0].bytes.data[at] = 0;
 	assert_int_equal(read_again(&s, 0, 0, why), OK);
-	assert_false(wal_is_made(&s.wal));
+	assert_false(wal_exists(&s.wal));
 	shelf_fini(&s);
 }
 
@@ -314,7 +314,7 @@ static void a_missing_file_in_the_row_is_corruption(void **state)
 	assert_int_equal(read_again(&s, 0, 0, why), ERR_CORRUPT);
 	/* With a snapshot of what was in it, it is not missed. */
 	assert_int_equal(read_again(&s, 10, 1, why), OK);
-	assert_int_equal(log_last(&s.log), 12);
+	assert_int_equal(log_last_index(&s.log), 12);
 	shelf_fini(&s);
 }
 
@@ -327,7 +327,7 @@ static void a_newer_version_is_refused_by_name(void **state)
 	(void)state;
 	make(&s);
 	flush(&s);
-	h = s.file[0].bytes.at;
+	h = s.file[0].bytes.data;
 	put_u32(h + 8, 2);
 	put_u32(h + 60, crc32c(0, bytes_of(h, 60)));
 	assert_int_equal(read_again(&s, 0, 0, why), ERR_VERSION);
@@ -351,18 +351,18 @@ static void what_was_put_comes_back(void **state)
 	s.wal.state.term = 7;
 	s.wal.state.vote = candidate;
 	s.wal.state.boot = 3;
-	wal_put_state(&s.wal);
+	wal_append_state(&s.wal);
 	/* A later leader's entries make void what stood from there on, over the edges of files. */
 	put(&s, 5, 7);
 	put(&s, 6, 7);
 	flush(&s);
 	assert_int_equal(read_again(&s, 0, 0, why), OK);
-	assert_int_equal(log_last(&s.log), 6);
+	assert_int_equal(log_last_index(&s.log), 6);
 	assert_int_equal(log_term(&s.log, 4), 1);
 	assert_int_equal(log_term(&s.log, 5), 7);
 	assert_int_equal(s.wal.state.term, 7);
 	assert_int_equal(s.wal.state.boot, 3);
-	assert_true(id_same(s.wal.state.vote, candidate));
+	assert_true(id_equal(s.wal.state.vote, candidate));
 	assert_int_equal(s.wal.voter.b[0], 2);
 	shelf_fini(&s);
 }
@@ -378,10 +378,10 @@ static void what_followed_another_entry_than_the_snapshots_is_void(void **state)
 		put(&s, i, 1);
 	flush(&s);
 	assert_int_equal(read_again(&s, 6, 2, why), OK);
-	assert_int_equal(log_last(&s.log), 6);
+	assert_int_equal(log_last_index(&s.log), 6);
 	assert_int_equal(log_last_term(&s.log), 2);
 	assert_int_equal(read_again(&s, 6, 1, why), OK);
-	assert_int_equal(log_last(&s.log), 9);
+	assert_int_equal(log_last_index(&s.log), 9);
 	shelf_fini(&s);
 }
 
@@ -396,13 +396,13 @@ static void the_bytes_are_these(void **state)
 	assert_int_equal(crc32c(0, BYTES("123456789")), 0xe3069283);
 	make(&s);
 	flush(&s);
-	assert_memory_equal(s.file[0].bytes.at, "witanwal\1\0\0\0\1\0\0\0\1\0", 18);
-	assert_memory_equal(s.file[0].bytes.at + WAL_HEAD_LEN, record, 4);
-	assert_memory_equal(s.file[0].bytes.at + WAL_HEAD_LEN + 8, record + 8, 5);
-	assert_int_equal(get_u32(s.file[0].bytes.at + WAL_HEAD_LEN + 4),
+	assert_memory_equal(s.file[0].bytes.data, "witanwal\1\0\0\0\1\0\0\0\1\0", 18);
+	assert_memory_equal(s.file[0].bytes.data + WAL_HEADER_LEN, record, 4);
+	assert_memory_equal(s.file[0].bytes.data + WAL_HEADER_LEN + 8, record + 8, 5);
+	assert_int_equal(get_u32(s.file[0].bytes.data + WAL_HEADER_LEN + 4),
 			 crc32c(crc32c(0, bytes_of(record, 4)),
-				bytes_of(s.file[0].bytes.at + WAL_HEAD_LEN + 8, 0x2d)));
-	assert_int_equal(s.file[0].bytes.len, WAL_HEAD_LEN + 2 * (WAL_RECORD_LEN + 40));
+				bytes_of(s.file[0].bytes.data + WAL_HEADER_LEN + 8, 0x2d)));
+	assert_int_equal(s.file[0].bytes.len, WAL_HEADER_LEN + 2 * (WAL_RECORD_HEADER_LEN + 40));
 	shelf_fini(&s);
 }
 
