@@ -1,3 +1,4 @@
+/* Monotonic clock. */
 #include "cli/base/clock.h"
 
 #include <time.h>

@@ -1,4 +1,4 @@
-/* A clock for deadlines of programs: milliseconds that never go back. */
+/* Monotonic clock for the CLI's deadlines. */
 #ifndef CLI_BASE_CLOCK_H
 #define CLI_BASE_CLOCK_H
 

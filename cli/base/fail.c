@@ -1,4 +1,4 @@
-/* The one sentence that a command ends with when something is wrong. */
+/* Error reporting. */
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,7 +17,7 @@ int fail(int code, const char *format, ...)
 	len = vasprintf(&text, format, args);
 	va_end(args);
 	must(len >= 0);
-	text_sanitize(text, true); /* it may quote what others wrote */
+	text_sanitize(text, true); /* the message may quote untrusted text */
 	fprintf(stderr, "witan: %s\n", text);
 	free(text);
 	return code;

@@ -1,3 +1,4 @@
+/* Blocking whole-file I/O. */
 #include "cli/base/files.h"
 
 #include <errno.h>

@@ -1,4 +1,4 @@
-/* Small files of the program's own: keys, configuration, marks. */
+/* Blocking I/O on small files: keys, configuration, job files. */
 #ifndef CLI_BASE_FILES_H
 #define CLI_BASE_FILES_H
 
@@ -8,11 +8,12 @@
 #include "core/base/bytes.h"
 #include "core/base/err.h"
 
-/* The whole file appended to `out`. */
+/* Append the whole file to `out`. ERR_TOO_BIG if it exceeds the buffer's limit. */
 MUST_USE enum err file_read(const char *path, struct buffer *out);
-/* Written beside, synced, renamed: all or nothing. `group` (-1: leave) becomes the file's group. */
+/* Replace the file atomically: write PATH.new, sync it and rename it. A `group` of -1 keeps the
+ * default group. */
 MUST_USE enum err file_write(const char *path, struct bytes text, mode_t mode, gid_t group);
-/* With its parents, `mode` for what is made. */
+/* Like `mkdir -p`. Every directory that is created gets `mode`. */
 MUST_USE enum err directory_create(const char *path, mode_t mode);
 bool file_exists(const char *path);
 

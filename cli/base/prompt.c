@@ -1,3 +1,4 @@
+/* Interactive prompts. */
 #include "cli/base/prompt.h"
 
 #include <poll.h>

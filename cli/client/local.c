@@ -1,3 +1,4 @@
+/* RPC client for the local node's Unix socket. */
 #include "cli/client/local.h"
 
 #include <errno.h>
@@ -18,9 +19,9 @@
 #include "core/proto/frame_types.h"
 
 #define READ_CHUNK            65536u
-#define SEND_BATCH_MAX        65536u /* calls that may wait for each other */
-#define RECONNECT_INTERVAL_MS 50     /* between two tries to connect */
-#define RESPONSE_TIMEOUT_MS   10000  /* what a director may need that has just begun */
+#define SEND_BATCH_MAX        65536u /* flush once this many bytes are queued */
+#define RECONNECT_INTERVAL_MS 50
+#define RESPONSE_TIMEOUT_MS   10000  /* long enough for a newly elected director */
 
 bool client_is_retryable(int code)
 {
@@ -48,7 +49,6 @@ static int connect_to(const char *path)
 	return -1;
 }
 
-/* The socket that was named, else those of the installed nodes: a machine may have a scheduler or a worker. */
 int client_open(struct client *c, const struct config *config)
 {
 	static const char *const installed[] = {"/run/witan/scheduler.sock",
@@ -99,7 +99,7 @@ bool client_reconnect(struct client *c, int timeout_ms)
 		c->fd = connect_to(c->path);
 		if (c->fd >= 0 || monotonic_ms() >= deadline_ms || is_interrupted(c))
 			return c->fd >= 0;
-		poll(NULL, 0, RECONNECT_INTERVAL_MS); /* a signal ends it early: fine */
+		poll(NULL, 0, RECONNECT_INTERVAL_MS); /* a signal may shorten the pause */
 	}
 }
 
@@ -122,7 +122,7 @@ static void handle_disconnect(struct client *c)
 	snprintf(c->error, sizeof(c->error), "the node closed the connection");
 }
 
-/* False: the node has gone. */
+/* Returns false if the connection is lost. */
 static bool flush_requests(struct client *c)
 {
 	size_t sent = 0;
@@ -165,7 +165,7 @@ uint64_t client_send(struct client *c, enum rpc_method method, struct id node,
 	return 0;
 }
 
-/* What has come already, without reading more. */
+/* Decode the next response from data that has already been read. */
 static bool next_buffered_response(struct client *c, uint64_t *request_id,
 				   struct rpc_response *response)
 {
@@ -199,14 +199,14 @@ bool client_receive(struct client *c, int timeout_ms, uint64_t *request_id,
 			return true;
 		if (c->fd < 0 || !flush_requests(c))
 			return false;
-		buffer_clear(&c->in); /* the frame reader has copied what it still needs */
+		buffer_clear(&c->in); /* the frame reader has copied any partial frame */
 		c->in_consumed = 0;
 
 		int64_t remaining_ms = deadline_ms - monotonic_ms();
 		struct pollfd poll_fd = {.fd = c->fd, .events = POLLIN};
 		int ready = poll(&poll_fd, 1, remaining_ms > 0 ? (int)remaining_ms : 0);
 		if (ready < 0 && errno == EINTR)
-			return false; /* the caller looks at its signals */
+			return false; /* let the caller handle the signal */
 		if (ready == 0)
 			return false;
 		uint8_t *space = buffer_reserve(&c->in, READ_CHUNK);

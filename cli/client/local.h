@@ -1,5 +1,5 @@
-/* A program's end of the local socket: calls go out, answers come back, several may be under way. Blocking, with a
- * deadline; no loop. */
+/* Blocking RPC client for the local node's Unix socket. Requests can be pipelined. The node
+ * forwards those that it cannot serve itself. */
 #ifndef CLI_CLIENT_LOCAL_H
 #define CLI_CLIENT_LOCAL_H
 
@@ -12,45 +12,51 @@
 #include "core/proto/rpc.h"
 #include "net/transport/frame.h"
 
+/* How long to wait for an agent that may be restarting. */
 #define AGENT_RESTART_TIMEOUT_MS                                                                   \
-	15000 /* how long a node that went away is waited for: it may be starting again */
+	15000
 
 struct client {
+	/* If set, the client is not connected yet; the first request connects with this. */
 	const struct config
-		*lazy_config; /* whose node the first question calls; NULL: it is called */
+		*lazy_config;
 	int fd;
-	uint64_t next_request_id; /* request number */
-	struct buffer out;        /* calls that were not yet sent */
-	struct buffer in;         /* what came last */
-	size_t in_consumed;       /* of `in`, by the frame reader */
+	uint64_t next_request_id;
+	struct buffer out;        /* requests not yet written */
+	struct buffer in;         /* result of the last read */
+	size_t in_consumed;       /* bytes of `in` passed to the frame reader */
 	struct frame_reader frames;
 	char path[CONFIG_SOCKET_MAX + 1];
-	char error[200]; /* the sentence when something failed */
-	int error_code;  /* and its exit code, when nothing could be asked */
+	char error[200]; /* message for the last failure */
+	int error_code;  /* exit code for a failure to connect or send */
+	/* Optional. Once the flag is set, client_call() returns EXIT_INTERRUPTED. */
 	volatile sig_atomic_t
-		*interrupted; /* or NULL: client_call ends with EXIT_INTERRUPTED once it is set */
+		*interrupted;
 };
 
-/* What an answer says with this exit code may be otherwise in a moment: worth another try. */
+/* Whether a request that failed with this exit code may succeed when repeated. */
 bool client_is_retryable(int code);
 
-/* Takes the socket of `argv`'s settings (--socket, WITAN_SOCKET, the installed nodes'). 0, or the exit code. */
+/* Connect to the configured socket. If neither `socket` nor `data_dir` is set, also try the
+ * installed scheduler's and worker's. Returns the exit code, with `error` set on failure. */
 MUST_USE int client_open(struct client *c, const struct config *config);
 void client_close(struct client *c);
-/* Connects to the same socket again, for as long as wait_ms: the node may be starting. What was asked is forgotten. */
+/* Reconnect to the same socket, retrying for up to timeout_ms. Outstanding requests are dropped. */
 bool client_reconnect(struct client *c, int timeout_ms);
-/* A call for the node; its request number, or 0 when that has gone (`why` says so). It goes out when there is no answer to take: many
- * calls cost the node one look. */
+/* Queue a request and return its id, or 0 with `error` and `error_code` set. `node` addresses a
+ * particular node and may be id_none. Queued requests are written in one batch when
+ * client_receive() has to wait. */
 uint64_t client_send(struct client *c, enum rpc_method method, struct id node,
 		     struct bytes arguments);
-/* The next answer, whichever it is; it borrows until the next call. False: nothing within wait_ms, or the node has gone
- * (then c->fd is -1). */
+/* Wait for the next response to any request. It borrows from the client until the next receive.
+ * Returns false on timeout, on a signal, or if the connection is lost (`fd` is then -1). */
 bool client_receive(struct client *c, int timeout_ms, uint64_t *request_id,
 		    struct rpc_response *response);
-/* Asks and waits for that answer. The exit code, with `why` set when it is not 0. */
+/* Send a request and wait for its response, discarding all others. Returns the exit code, with
+ * `error` set on failure. `body` borrows from the client until the next receive. */
 MUST_USE int client_call(struct client *c, enum rpc_method method, struct id node,
 			 struct bytes arguments, int timeout_ms, struct bytes *body);
-/* The same for who wants nothing else meanwhile: it waits as long as any node may take, and says what went wrong. */
+/* Like client_call() with the default timeout, but prints the error. */
 MUST_USE int client_call_or_fail(struct client *c, enum rpc_method method, struct bytes arguments,
 				 struct bytes *body);
 /* A whole command: reads the settings and `-o FORM`, and lets `act` do the rest with the other words. The node is called by the

@@ -1,3 +1,4 @@
+/* RPC client for a node on another machine. */
 #include "cli/client/remote.h"
 
 #include <errno.h>
@@ -17,9 +18,9 @@
 #include "net/os/sockaddr.h"
 
 #define READ_CHUNK       65536u
-#define WRITE_TIMEOUT_MS 2000 /* for one request: it fits the kernel's buffer */
+#define WRITE_TIMEOUT_MS 2000 /* one request fits the socket buffer */
 
-/* True when there is something to do on `fd` before `until`. */
+/* Returns false if `fd` is not ready by the deadline. */
 static bool wait_ready(int fd, short events, int64_t deadline_ms)
 {
 	for (;;) {
@@ -33,7 +34,6 @@ static bool wait_ready(int fd, short events, int64_t deadline_ms)
 	}
 }
 
-/* Names: `host`, `host:port`. What has an address's form is one. */
 uint32_t remote_resolve(const char *text, uint16_t port, struct addr *out, uint32_t max)
 {
 	struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_ADDRCONFIG};
@@ -82,7 +82,8 @@ static enum connect_result result_from_errno(int errnum)
 	}
 }
 
-/* As a node does: peers know it by its private address. Where that is not ours any more, the kernel chooses. */
+/* Connect from the private address, as a node would. If that address is no longer local, the bind
+ * fails and the kernel chooses the source. */
 static void bind_source(int fd, struct addr from)
 {
 	union sockaddr_any source;
@@ -91,7 +92,7 @@ static void bind_source(int fd, struct addr from)
 	(void)bind(fd, &source.any, len);
 }
 
-/* Where the connection stands in `*fd`, -1 when there is none. */
+/* Sets *fd to the connected socket, or to -1 on failure. */
 static enum connect_result connect_to(struct addr from, struct addr to, int64_t deadline_ms,
 				      int *fd)
 {
@@ -147,7 +148,8 @@ static bool write_all(struct remote *r, struct bytes data, int64_t deadline_ms)
 	return true;
 }
 
-/* What the channel gives next: FRAME, OPEN, or ERROR when it closed or `until` came. `late` tells the two apart. */
+/* Read until the handshake completes or a frame arrives. Returns CHANNEL_GOT_ERROR if the
+ * connection fails or the deadline passes; *timed_out distinguishes the two. */
 static enum channel_result read_channel(struct remote *r, struct frame *frame, int64_t deadline_ms,
 					bool *timed_out)
 {
@@ -187,7 +189,7 @@ static enum channel_result read_channel(struct remote *r, struct frame *frame, i
 
 static bool send_hello(struct remote *r, const struct keyring *keyring, int64_t deadline_ms)
 {
-	/* A client of the wire is neither scheduler nor worker; but what may call is a node. */
+	/* The handshake has no client role, so present this process as a worker. */
 	struct hello hello = {.purpose = PURPOSE_RPC, .roles = ROLE_WORKER, .boot = 1};
 	uint8_t seed[32], ephemeral[32];
 	struct buffer out;

@@ -1,5 +1,6 @@
-/* A program's end of a channel to a node of another machine: for one that has a key, but is no member yet. Blocking,
- * with deadlines; no loop. It comes with an identity made for the occasion, and is forgotten with it. */
+/* Blocking RPC client for a node on another machine, over an encrypted channel. `join` and `doctor`
+ * use it because it needs only the cluster key, not a running local node. Each connection uses a
+ * throwaway identity. */
 #ifndef CLI_CLIENT_REMOTE_H
 #define CLI_CLIENT_REMOTE_H
 
@@ -11,47 +12,47 @@
 #include "core/proto/rpc.h"
 #include "net/transport/channel.h"
 
-/* How far we came: what to do next differs with each. */
+/* How far a connection attempt got. Each result calls for different advice. */
 enum connect_result {
 	CONNECT_OK,
-	CONNECT_UNKNOWN_HOST, /* the name has no address */
-	CONNECT_NO_ROUTE,     /* the network knows no way there */
-	CONNECT_HOST_UNREACHABLE, /* somebody on the way says so: the machine is off, or a firewall rejects */
-	CONNECT_REFUSED, /* the machine answers, the port does not: nobody listens, or a firewall rejects */
-	CONNECT_TIMEOUT,           /* nothing comes back: the machine is off, or a firewall drops */
-	CONNECT_HANDSHAKE_TIMEOUT, /* it takes the connection, and says nothing */
-	CONNECT_HANDSHAKE_REJECTED, /* it listens, but does not talk with our key */
+	CONNECT_UNKNOWN_HOST, /* the name does not resolve */
+	CONNECT_NO_ROUTE,
+	CONNECT_HOST_UNREACHABLE, /* the host is down, or a firewall rejects */
+	CONNECT_REFUSED, /* nothing listens, or a firewall rejects */
+	CONNECT_TIMEOUT,           /* the host is down, or a firewall drops */
+	CONNECT_HANDSHAKE_TIMEOUT, /* connected, but the peer sent nothing */
+	CONNECT_HANDSHAKE_REJECTED, /* the peer does not accept our key */
 };
 
 struct remote {
 	int fd;
-	struct addr addr; /* the one that answered */
+	struct addr addr; /* the peer */
 	struct identity identity;
 	struct channel_self self;
 	struct channel channel;
-	bool has_channel; /* channel and self are to be ended */
+	bool has_channel; /* `channel`, `self` and `identity` need cleanup */
 	struct buffer in;
 	size_t in_consumed;
-	uint64_t last_request_id; /* the last request's number */
-	char error[200];          /* the other side's sentence, or ours */
+	uint64_t last_request_id;
+	char error[200];          /* message for the last failure, local or remote */
 };
 
-/* `host[:port]` as an invite has it; several addresses of a name are all given, at most `max`. How many; 0: no such
- * name. */
+/* Resolve `host[:port]` into at most `max` addresses; `port` is the default. Returns their number,
+ * 0 if the text is invalid or does not resolve. */
 uint32_t remote_resolve(const char *text, uint16_t port, struct addr *out, uint32_t max);
-/* A bare connection, which is closed again: does the port answer? */
+/* Test whether a TCP port accepts connections, without a handshake. */
 enum connect_result remote_probe(struct addr to, int timeout_ms);
 
-/* Connects, from the address `from` where one is given, and shakes hands within wait_ms. On anything but CONNECT_OK
- * nothing is left open. */
+/* Connect and complete the handshake within timeout_ms. `from` is the source address, or zero for
+ * any. On failure nothing is left open. */
 enum connect_result remote_open(struct remote *r, const struct keyring *keyring, struct addr from,
 				struct addr to, int timeout_ms);
 void remote_close(struct remote *r);
-/* One call with its packed arguments (empty: none), and its answer's body, appended to `body`. `node`: of which other one,
- * where the verb wants that. The exit code, with `why` when it is not 0. */
+/* Send a request and append the response body to `body`. `node` addresses a particular node and may
+ * be id_none. Returns the exit code, with `error` set on failure. */
 MUST_USE int remote_call(struct remote *r, enum rpc_method method, struct id node,
 			 struct bytes arguments, int timeout_ms, struct buffer *body);
-/* The two halves of it, for who has something to do meanwhile. False: the connection is closed. */
+/* The two halves of remote_call(). remote_send() returns false if the connection is closed. */
 bool remote_send(struct remote *r, enum rpc_method method, struct id node, struct bytes arguments);
 MUST_USE int remote_receive(struct remote *r, int timeout_ms, struct buffer *body);
 

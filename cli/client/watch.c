@@ -1,3 +1,4 @@
+/* Polling for --watch and `events --follow`. */
 #include "cli/client/watch.h"
 
 #include <poll.h>
@@ -13,14 +14,14 @@
 #include "core/base/must.h"
 #include "core/base/text.h"
 
-#define POLL_INTERVAL_MS    500 /* the local node answers in 0.1 ms */
+#define POLL_INTERVAL_MS    500
 #define RESPONSE_TIMEOUT_MS 10000
 
 struct listing_watch {
 	struct bytes arguments;
-	struct buffer responses[2]; /* the last one and the one before; a grid borrows from them */
+	struct buffer responses[2]; /* double buffer; `previous` borrows from one */
 	struct table previous;
-	uint32_t next_slot; /* which of the two is overwritten */
+	uint32_t next_slot; /* the buffer to overwrite next */
 	enum output_format format;
 	bool full_screen;
 };
@@ -61,7 +62,7 @@ static void print_change(void *context, enum table_change change, const struct t
 	putchar('\n');
 }
 
-/* What does not fit is counted, and long lines are cut: else the top would scroll away. */
+/* Redraw the screen. Rows and lines are clipped so that the header does not scroll away. */
 static void draw(const struct table *table, enum output_format format)
 {
 	struct table visible = *table;
@@ -102,7 +103,7 @@ static int on_listing(void *context, struct bytes body)
 
 int watch_poll(struct client *c, enum rpc_method method, const struct watcher *w)
 {
-	struct pollfd reader = {.fd = STDOUT_FILENO}; /* may go while nothing changes */
+	struct pollfd reader = {.fd = STDOUT_FILENO}; /* detects a closed pipe while idle */
 	bool had_response = false, warned = false, reconnected = false;
 
 	for (;;) {

@@ -1,5 +1,4 @@
-/* A listing that is followed, until Ctrl-C or until nobody reads any more. On a terminal it is drawn anew when it differs;
- * elsewhere every row is a line at first, and then every change. */
+/* Repeated polling of an RPC, until the process is interrupted or stdout is closed. */
 #ifndef CLI_CLIENT_WATCH_H
 #define CLI_CLIENT_WATCH_H
 
@@ -11,16 +10,18 @@ bool watch_flag(int *argc, char **argv);
 
 struct watcher {
 	void *context;
-	/* Of the next question; `anew`: the node was away, and may have been started again. */
+	/* Return the arguments of the next request. If `reconnected`, the node may have
+	 * restarted. */
 	struct bytes (*next_arguments)(void *context, bool reconnected);
-	/* Prints what an answer has to say; the exit code. */
+	/* Print a response. Any result but EXIT_OK ends the watch. */
 	int (*on_response)(void *context, struct bytes body);
 };
 
-/* Asks that call twice a second. The exit code, after the sentence: the first answer must be good; later a node that restarts,
- * or a director that is being replaced, is waited for. */
+/* Call `method` twice a second. The first call must succeed; after that, an agent restart or a
+ * change of director is waited out. Prints errors and returns the exit code. */
 int watch_poll(struct client *c, enum rpc_method method, const struct watcher *w);
-/* A listing whose arguments stay. */
+/* Watch a listing. A table on a terminal is redrawn when it changes. Otherwise every row is printed
+ * once, followed by one line per change. */
 int watch_listing(struct client *c, enum rpc_method method, struct bytes arguments,
 		  enum output_format format);
 

@@ -1,3 +1,4 @@
+/* Decoding, lookup and comparison of listings. */
 #include "cli/format/listing_reader.h"
 
 #include <stdio.h>
@@ -30,7 +31,7 @@ enum err table_decode(struct bytes encoded, struct table *table)
 	must(table->cells);
 	for (size_t i = 0; i < (size_t)table->row_count * table->column_count; i++) {
 		err = listing_cursor_next(&reader, &table->cells[i]);
-		must(err == OK); /* checked when it was opened */
+		must(err == OK); /* listing_cursor_init() validated every cell */
 	}
 	return OK;
 }
@@ -94,9 +95,9 @@ uint32_t table_find_row(const struct table *table, const char *column, const cha
 	return row;
 }
 
-/* --- what differs --- */
+/* --- comparison --- */
 
-/* Columns that say no more than how late it is. */
+/* Columns that change merely because time passes. */
 static bool is_elapsed_time_column(struct bytes name)
 {
 	static const char *const names[] = {"since_s",    "AGE",      "LAST HEARD",
@@ -117,7 +118,7 @@ static bool cells_equal(const struct listing_cell *a, const struct listing_cell 
 struct diff {
 	const struct table *before, *after;
 	bool wide;
-	uint32_t id_column; /* column; TABLE_COLUMNS_MAX: none */
+	uint32_t id_column; /* TABLE_COLUMNS_MAX if there is none */
 };
 
 static bool rows_equal(const struct diff *diff, uint32_t old_row, uint32_t row)
@@ -155,7 +156,7 @@ uint32_t table_name_column(const struct table *table)
 	return id == TABLE_COLUMNS_MAX || table->wide_only[id] ? 0 : id;
 }
 
-/* Both are in nearly the same order: a row is looked for from where the last one was. */
+/* Both tables are in nearly the same order, so each search resumes at the previous match. */
 void table_diff(const struct table *before, const struct table *after, bool wide,
 		void (*on_change)(void *context, enum table_change change,
 				  const struct table *table, uint32_t row),

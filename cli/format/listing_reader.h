@@ -1,4 +1,5 @@
-/* A sheet (core/proto/listing.h) read whole, so that any cell can be looked at. */
+/* Random access to a listing (core/proto/listing.h). The table_* functions work on a decoded
+ * listing; the row_* functions read single cells straight from an encoded one. */
 #ifndef CLI_FORMAT_LISTING_READER_H
 #define CLI_FORMAT_LISTING_READER_H
 
@@ -12,35 +13,35 @@
 #define TABLE_COLUMNS_MAX 32u
 
 struct table {
-	struct bytes names[TABLE_COLUMNS_MAX]; /* without its '+' */
+	struct bytes names[TABLE_COLUMNS_MAX]; /* without the '+' prefix */
 	bool wide_only[TABLE_COLUMNS_MAX];
 	uint32_t column_count;
 	uint32_t row_count;
-	struct listing_cell *cells; /* row by row */
-	bool truncate_lines; /* a line that is longer than the terminal is wide ends with it */
+	struct listing_cell *cells; /* row-major */
+	bool truncate_lines; /* when rendering, clip lines to the terminal width */
 };
 
-/* Borrows `packed`. On an error there is nothing to end. */
+/* The table borrows from `encoded`. On failure there is nothing to free. */
 MUST_USE enum err table_decode(struct bytes encoded, struct table *table);
 void table_fini(struct table *table);
 const struct listing_cell *table_cell(const struct table *table, uint32_t row, uint32_t column);
-/* One cell for people, cleaned, into `out`; its length. */
+/* Format a cell for display: sanitized, truncated to fit, and "-" if empty. Returns the length. */
 int table_cell_text(const struct listing_cell *cell, char *out, size_t size);
 
-/* The same by its column's name, into `out`, returned; "" where there is no such column. */
+/* Like table_cell_text(), by column name. Returns `out`, which is "" if there is no such column. */
 const char *table_text(const struct table *table, uint32_t row, const char *column, char *out,
 		       size_t size);
-/* The first row that has this text there; `rows`: none. */
+/* The first row that has `text` in `column`, or row_count if there is none. */
 uint32_t table_find_row(const struct table *table, const char *column, const char *text);
 
-/* The column that names a row where one word is wanted: its `id`, else the first. */
+/* The column that `-o name` prints: the id if it is shown by default, otherwise the first. */
 uint32_t table_name_column(const struct table *table);
 
 enum table_change { TABLE_ROW_ADDED, TABLE_ROW_CHANGED, TABLE_ROW_REMOVED };
 
-/* Calls `each` for what differs: rows of `now` that are new or changed, then those of `before` that are gone. A row is known by
- * its `id`; where there is none, one that differs is another. That time has passed is no difference; nor, unless `wide`, is
- * what a wide table alone shows. */
+/* Report added and changed rows of `after`, then removed rows of `before`. Rows are matched by id;
+ * without an id column, a change counts as an addition and a removal. Elapsed-time columns are
+ * ignored, and so are wide-only columns unless `wide` is set. */
 void table_diff(const struct table *before, const struct table *after, bool wide,
 		void (*on_change)(void *context, enum table_change change,
 				  const struct table *table, uint32_t row),

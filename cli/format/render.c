@@ -1,3 +1,4 @@
+/* Table and JSON output. */
 #include "cli/format/render.h"
 
 #include <stdio.h>
@@ -14,7 +15,7 @@
 #include "core/proto/rpc.h"
 
 #define CELL_TEXT_MAX 1024u
-#define COLUMN_GAP    2u /* between two columns */
+#define COLUMN_GAP    2u
 #define SHORT_ID_LEN  8u
 
 int show_flag(int *argc, char **argv, enum output_format *format)
@@ -73,7 +74,7 @@ static void print_json_string(struct bytes text)
 	putchar('"');
 }
 
-/* A column's name as a key: `LAST HEARD` is last_heard. */
+/* The column `LAST HEARD` becomes the key "last_heard". */
 static void print_json_key(struct bytes name)
 {
 	putchar('"');
@@ -125,11 +126,11 @@ static void print_json(const struct table *table)
 
 struct layout {
 	const struct table *table;
-	uint32_t first_column; /* column */
+	uint32_t first_column;
 	bool wide;
-	uint32_t terminal_width;                /* of the terminal; 0: nobody counts */
+	uint32_t terminal_width;                /* 0 for unlimited */
 	uint32_t widths[TABLE_COLUMNS_MAX];     /* in characters */
-	uint32_t id_lengths[TABLE_COLUMNS_MAX]; /* so much is shown of ids; 0: all */
+	uint32_t id_lengths[TABLE_COLUMNS_MAX]; /* displayed prefix of ids; 0 for all */
 };
 
 static uint32_t utf8_length(const char *text)
@@ -147,7 +148,7 @@ static bool is_shown(const struct layout *layout, uint32_t column)
 	       (layout->wide || !layout->table->wide_only[column]);
 }
 
-/* Row 0 is the columns' names. */
+/* Row 0 is the header. */
 static void format_cell(const struct layout *layout, uint32_t row, uint32_t column,
 			char text[CELL_TEXT_MAX])
 {
@@ -165,7 +166,7 @@ static void format_cell(const struct layout *layout, uint32_t row, uint32_t colu
 		*c = (char)(*c == '_' ? ' ' : *c >= 'a' && *c <= 'z' ? *c - 32 : *c);
 }
 
-/* The width of a line. */
+/* Compute the column widths and return the width of a line. */
 static uint32_t measure_columns(struct layout *layout)
 {
 	uint32_t total = 0;
@@ -184,7 +185,8 @@ static uint32_t measure_columns(struct layout *layout)
 	return total ? total - COLUMN_GAP : 0;
 }
 
-/* So much of the ids in a column as tells them apart there; 0: it holds something else. */
+/* The shortest prefix, at least SHORT_ID_LEN, that distinguishes the ids in a column. Returns 0 if
+ * the column holds anything but ids. */
 static uint32_t unique_id_prefix_len(const struct table *table, uint32_t column)
 {
 	uint32_t len = 0;
@@ -214,7 +216,7 @@ static uint32_t unique_id_prefix_len(const struct table *table, uint32_t column)
 
 static void print_line(const struct layout *layout, uint32_t row)
 {
-	uint32_t position = 0, padding = 0; /* blanks of the last column are never printed */
+	uint32_t position = 0, padding = 0; /* padding is deferred to avoid trailing blanks */
 	char text[CELL_TEXT_MAX];
 
 	for (uint32_t i = layout->first_column; i < layout->table->column_count; i++) {
@@ -243,7 +245,8 @@ static void print_line(const struct layout *layout, uint32_t row)
 	putchar('\n');
 }
 
-/* From column `first` on. Where that is wider than the terminal, ids are as short as one may type them. */
+/* Print the columns from `first` on. Ids are abbreviated if the table is wider than the
+ * terminal. */
 static void print_columns(const struct table *table, uint32_t first, bool wide)
 {
 	struct layout layout = {.table = table,
@@ -260,7 +263,7 @@ static void print_columns(const struct table *table, uint32_t first, bool wide)
 		print_line(&layout, row);
 }
 
-/* One row, a line for each of its first columns. */
+/* Print the first `columns` cells of a row as `name value` lines. */
 static void print_fields(const struct table *table, uint32_t row, uint32_t columns)
 {
 	char text[CELL_TEXT_MAX];
@@ -287,7 +290,7 @@ void render_text(struct bytes text)
 		char *clean = strndup((const char *)text.data, text.len), *rest = clean, *piece;
 
 		must(clean);
-		while ((piece = strsep(&rest, "\t"))) { /* tabs do no harm */
+		while ((piece = strsep(&rest, "\t"))) { /* keep tabs */
 			text_sanitize(piece, true);
 			printf("%s%s", piece, rest ? "\t" : "");
 		}

@@ -1,4 +1,4 @@
-/* A sheet as a person or a program wants it: a table, JSON, JSON lines, or names only. */
+/* Prints listings on stdout in the format chosen with -o. */
 #ifndef CLI_FORMAT_RENDER_H
 #define CLI_FORMAT_RENDER_H
 
@@ -10,16 +10,18 @@ enum output_format { FORMAT_TABLE, FORMAT_WIDE, FORMAT_JSON, FORMAT_JSONL, FORMA
 
 /* Takes `-o FORM` or `--output FORM` out of argv, as far as a `--`; 0, or the exit code after the sentence. */
 int show_flag(int *argc, char **argv, enum output_format *format);
-/* Prints the packed sheet on stdout; the exit code. `upright`: one row as a list of `name  value` lines for people. */
+/* Print an encoded listing and return the exit code. With `vertical`, the table formats print one
+ * `name value` line per cell. */
 int render_listing(struct bytes encoded, enum output_format format, bool vertical);
-/* The same of a sheet whose first `lead` columns are equal in every row: for people they stand above the table, once. */
+/* Print a listing whose first `header_columns` columns are the same in every row. The table formats
+ * show those once, above the table. */
 int render_with_header(struct bytes encoded, enum output_format format, uint32_t header_columns);
-/* The same of what was read already; and one row as a JSON object, without a newline. */
+/* Print a decoded listing, or one row of it as a JSON object without a newline. */
 void render_table(const struct table *table, enum output_format format, bool vertical);
 void render_json_row(const struct table *table, uint32_t row);
-/* What somebody wrote, as it is; on a terminal it can not drive it. */
+/* Print untrusted text: verbatim to a file or pipe, without control characters to a terminal. */
 void render_text(struct bytes text);
-/* The sentence for a sheet that table_decode refuses; the exit code. */
+/* Report a response that cannot be decoded, and return the exit code. */
 int fail_bad_response(void);
 
 #endif

@@ -1,3 +1,4 @@
+/* Terminal size. */
 #include "cli/format/terminal.h"
 
 #include <sys/ioctl.h>

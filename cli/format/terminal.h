@@ -1,12 +1,12 @@
-/* How much of a listing a person sees at once. */
+/* Size of the terminal on stdout. */
 #ifndef CLI_FORMAT_TERMINAL_H
 #define CLI_FORMAT_TERMINAL_H
 
 #include <stdint.h>
 
-/* Of standard output; 24 where it does not say. */
+/* 24 if unknown. */
 uint32_t terminal_rows(void);
-/* The same; 0: it is no terminal, or does not say. */
+/* 0 if unknown or stdout is not a terminal. */
 uint32_t terminal_columns(void);
 
 #endif
