@@ -2,6 +2,7 @@
 #ifndef CLI_BASE_COMMAND_H
 #define CLI_BASE_COMMAND_H
 
+#include "cli/base/fail.h"
 #include "core/config/config.h"
 
 struct command {
@@ -54,11 +55,6 @@ int keeper_command(int argc, char **argv);
 int version_command(int argc, char **argv);
 int help_command(int argc, char **argv);
 
-/* One precise sentence on stderr, `witan: …`; returns `code`. */
-int fail(int code, const char *format, ...) __attribute__((format(printf, 2, 3)));
-/* The same sentence, kept for whoever says it. */
-int fail_into(char error[CONFIG_ERROR_MAX], int code, const char *format, ...)
-	__attribute__((format(printf, 3, 4)));
 /* Usage of a command, on stdout. */
 int usage_of(const char *command);
 

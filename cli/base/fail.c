@@ -1,9 +1,10 @@
 /* Error reporting. */
+#include "cli/base/fail.h"
+
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "cli/base/command.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
 

@@ -21,7 +21,7 @@
 #define READ_CHUNK            65536u
 #define SEND_BATCH_MAX        65536u /* flush once this many bytes are queued */
 #define RECONNECT_INTERVAL_MS 50
-#define RESPONSE_TIMEOUT_MS   10000  /* long enough for a newly elected director */
+#define RESPONSE_TIMEOUT_MS   10000 /* long enough for a newly elected director */
 
 bool client_is_retryable(int code)
 {
@@ -70,8 +70,7 @@ int client_open(struct client *c, const struct config *config)
 	if (c->fd >= 0)
 		return EXIT_OK;
 	if (errno == EACCES || errno == EPERM) {
-		snprintf(c->error, sizeof(c->error),
-			 "permission denied: sudo usermod -aG witan $USER, then log in again");
+		snprintf(c->error, sizeof(c->error), "permission denied: " FIX_JOIN_GROUP);
 		return c->error_code = EXIT_DENIED;
 	}
 	snprintf(c->error, sizeof(c->error), "no node answers at %s: is it running? (%s)", tried,

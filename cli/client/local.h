@@ -13,25 +13,22 @@
 #include "net/transport/frame.h"
 
 /* How long to wait for an agent that may be restarting. */
-#define AGENT_RESTART_TIMEOUT_MS                                                                   \
-	15000
+#define AGENT_RESTART_TIMEOUT_MS 15000
 
 struct client {
 	/* If set, the client is not connected yet; the first request connects with this. */
-	const struct config
-		*lazy_config;
+	const struct config *lazy_config;
 	int fd;
 	uint64_t next_request_id;
-	struct buffer out;        /* requests not yet written */
-	struct buffer in;         /* result of the last read */
-	size_t in_consumed;       /* bytes of `in` passed to the frame reader */
+	struct buffer out;  /* requests not yet written */
+	struct buffer in;   /* result of the last read */
+	size_t in_consumed; /* bytes of `in` passed to the frame reader */
 	struct frame_reader frames;
 	char path[CONFIG_SOCKET_MAX + 1];
 	char error[200]; /* message for the last failure */
 	int error_code;  /* exit code for a failure to connect or send */
 	/* Optional. Once the flag is set, client_call() returns EXIT_INTERRUPTED. */
-	volatile sig_atomic_t
-		*interrupted;
+	volatile sig_atomic_t *interrupted;
 };
 
 /* Whether a request that failed with this exit code may succeed when repeated. */

@@ -17,10 +17,10 @@ enum connect_result {
 	CONNECT_OK,
 	CONNECT_UNKNOWN_HOST, /* the name does not resolve */
 	CONNECT_NO_ROUTE,
-	CONNECT_HOST_UNREACHABLE, /* the host is down, or a firewall rejects */
-	CONNECT_REFUSED, /* nothing listens, or a firewall rejects */
-	CONNECT_TIMEOUT,           /* the host is down, or a firewall drops */
-	CONNECT_HANDSHAKE_TIMEOUT, /* connected, but the peer sent nothing */
+	CONNECT_HOST_UNREACHABLE,   /* the host is down, or a firewall rejects */
+	CONNECT_REFUSED,            /* nothing listens, or a firewall rejects */
+	CONNECT_TIMEOUT,            /* the host is down, or a firewall drops */
+	CONNECT_HANDSHAKE_TIMEOUT,  /* connected, but the peer sent nothing */
 	CONNECT_HANDSHAKE_REJECTED, /* the peer does not accept our key */
 };
 
@@ -34,7 +34,7 @@ struct remote {
 	struct buffer in;
 	size_t in_consumed;
 	uint64_t last_request_id;
-	char error[200];          /* message for the last failure, local or remote */
+	char error[200]; /* message for the last failure, local or remote */
 };
 
 /* Resolve `host[:port]` into at most `max` addresses; `port` is the default. Returns their number,

@@ -5,8 +5,8 @@
 #include "cli/base/command.h"
 #include "cli/client/local.h"
 #include "cli/client/watch.h"
+#include "cli/format/listing_reader.h"
 #include "cli/format/render.h"
-#include "cli/format/row.h"
 #include "core/base/must.h"
 #include "core/base/pack.h"
 

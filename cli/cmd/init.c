@@ -8,7 +8,7 @@
 
 #include "cli/base/command.h"
 #include "cli/base/files.h"
-#include "cli/format/row.h"
+#include "cli/format/listing_reader.h"
 #include "cli/setup/address.h"
 #include "cli/setup/install.h"
 #include "cli/setup/key_files.h"

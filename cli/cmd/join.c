@@ -12,7 +12,7 @@
 #include "cli/client/remote.h"
 #include "cli/doctor/hints.h"
 #include "cli/doctor/port_check.h"
-#include "cli/format/row.h"
+#include "cli/format/listing_reader.h"
 #include "cli/setup/address.h"
 #include "cli/setup/install.h"
 #include "cli/setup/key_files.h"

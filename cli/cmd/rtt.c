@@ -7,7 +7,6 @@
 #include "cli/base/command.h"
 #include "cli/client/local.h"
 #include "cli/format/listing_reader.h"
-#include "cli/format/row.h"
 #include "core/base/must.h"
 #include "core/base/pack.h"
 #include "core/base/suggest.h"

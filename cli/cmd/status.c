@@ -5,8 +5,8 @@
 
 #include "cli/base/command.h"
 #include "cli/client/local.h"
+#include "cli/format/listing_reader.h"
 #include "cli/format/render.h"
-#include "cli/format/row.h"
 #include "core/base/limits.h"
 #include "sched/proto/self_test.h"
 

@@ -7,8 +7,8 @@
 #include "cli/base/command.h"
 #include "cli/client/local.h"
 #include "cli/cmd/recovery.h"
+#include "cli/format/listing_reader.h"
 #include "cli/format/render.h"
-#include "cli/format/row.h"
 #include "core/base/must.h"
 #include "core/proto/listing.h"
 

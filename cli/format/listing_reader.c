@@ -1,6 +1,7 @@
 /* Decoding, lookup and comparison of listings. */
 #include "cli/format/listing_reader.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,8 +17,7 @@ enum err table_decode(struct bytes encoded, struct table *table)
 
 	if (err)
 		return err;
-	if (reader.column_count > TABLE_COLUMNS_MAX)
-		return ERR_TOO_BIG;
+	must(reader.column_count <= LISTING_COLUMNS_MAX);
 	*table = (struct table){.column_count = reader.column_count, .row_count = reader.row_count};
 	for (uint32_t i = 0; i < reader.column_count; i++) {
 		struct bytes name = unpack_text(&reader.names, NAME_MAX_LEN);
@@ -49,44 +49,77 @@ const struct listing_cell *table_cell(const struct table *table, uint32_t row, u
 	return &table->cells[(size_t)row * table->column_count + column];
 }
 
-int table_cell_text(const struct listing_cell *cell, char *out, size_t size)
+/* Returns false if the text was truncated. */
+static bool format_raw_cell(const struct listing_cell *cell, char *out, size_t size)
 {
+	int len = 0;
+
 	switch (cell->kind) {
+	case CELL_NIL:
+		out[0] = '\0';
+		break;
 	case CELL_TEXT:
-		snprintf(out, size, "%.*s", (int)cell->text.len, (const char *)cell->text.data);
-		text_sanitize(out, false);
+		len = snprintf(out, size, "%.*s", (int)cell->text.len,
+			       (const char *)cell->text.data);
 		break;
 	case CELL_U64:
-		snprintf(out, size, "%llu", (unsigned long long)cell->number);
+		len = snprintf(out, size, "%" PRIu64, cell->number);
 		break;
 	case CELL_BOOL:
-		snprintf(out, size, "%s", cell->number ? "yes" : "no");
-		break;
-	case CELL_NIL:
-		snprintf(out, size, "-");
+		len = snprintf(out, size, "%s", cell->number ? "yes" : "no");
 		break;
 	}
+	return len >= 0 && (size_t)len < size;
+}
+
+int table_cell_text(const struct listing_cell *cell, char *out, size_t size)
+{
+	(void)format_raw_cell(cell, out, size);
+	text_sanitize(out, false);
 	if (!out[0])
 		snprintf(out, size, "-");
 	return (int)strlen(out);
 }
 
+/* Returns column_count if there is no such column. */
+static uint32_t find_column(const struct table *table, const char *name)
+{
+	uint32_t i = 0;
+
+	while (i < table->column_count && !bytes_equal(table->names[i], bytes_str(name)))
+		i++;
+	return i;
+}
+
+bool table_has_column(const struct table *table, const char *column)
+{
+	return find_column(table, column) < table->column_count;
+}
+
+struct listing_cell table_get(const struct table *table, uint32_t row, const char *column)
+{
+	uint32_t index = find_column(table, column);
+
+	if (row >= table->row_count || index == table->column_count)
+		return (struct listing_cell){.kind = CELL_NIL};
+	return *table_cell(table, row, index);
+}
+
 const char *table_text(const struct table *table, uint32_t row, const char *column, char *out,
 		       size_t size)
 {
+	uint32_t index = find_column(table, column);
+
 	out[0] = '\0';
-	for (uint32_t i = 0; i < table->column_count; i++)
-		if (bytes_equal(table->names[i], bytes_str(column)))
-			table_cell_text(table_cell(table, row, i), out, size);
+	if (index < table->column_count)
+		table_cell_text(table_cell(table, row, index), out, size);
 	return out;
 }
 
 uint32_t table_find_row(const struct table *table, const char *column, const char *text)
 {
-	uint32_t index = 0, row = 0;
+	uint32_t index = find_column(table, column), row = 0;
 
-	while (index < table->column_count && !bytes_equal(table->names[index], bytes_str(column)))
-		index++;
 	if (index == table->column_count)
 		return table->row_count;
 	while (row < table->row_count &&
@@ -118,7 +151,7 @@ static bool cells_equal(const struct listing_cell *a, const struct listing_cell 
 struct diff {
 	const struct table *before, *after;
 	bool wide;
-	uint32_t id_column; /* TABLE_COLUMNS_MAX if there is none */
+	uint32_t id_column; /* LISTING_COLUMNS_MAX if there is none */
 };
 
 static bool rows_equal(const struct diff *diff, uint32_t old_row, uint32_t row)
@@ -134,7 +167,7 @@ static bool rows_equal(const struct diff *diff, uint32_t old_row, uint32_t row)
 
 static bool rows_correspond(const struct diff *diff, uint32_t old_row, uint32_t row)
 {
-	if (diff->id_column == TABLE_COLUMNS_MAX)
+	if (diff->id_column == LISTING_COLUMNS_MAX)
 		return rows_equal(diff, old_row, row);
 	return cells_equal(table_cell(diff->before, old_row, diff->id_column),
 			   table_cell(diff->after, row, diff->id_column));
@@ -146,14 +179,14 @@ static uint32_t find_id_column(const struct table *table)
 		if (bytes_equal(table->names[i], BYTES("id")) ||
 		    bytes_equal(table->names[i], BYTES("ID")))
 			return i;
-	return TABLE_COLUMNS_MAX;
+	return LISTING_COLUMNS_MAX;
 }
 
 uint32_t table_name_column(const struct table *table)
 {
 	uint32_t id = find_id_column(table);
 
-	return id == TABLE_COLUMNS_MAX || table->wide_only[id] ? 0 : id;
+	return id == LISTING_COLUMNS_MAX || table->wide_only[id] ? 0 : id;
 }
 
 /* Both tables are in nearly the same order, so each search resumes at the previous match. */
@@ -187,4 +220,104 @@ void table_diff(const struct table *before, const struct table *after, bool wide
 		if (!matched[old_row])
 			on_change(context, TABLE_ROW_REMOVED, before, old_row);
 	free(matched);
+}
+
+/* --- single cells of an encoded listing --- */
+
+static bool find_cell(struct bytes encoded, uint32_t row, const char *column,
+		      struct listing_cell *out)
+{
+	struct table table;
+
+	if (table_decode(encoded, &table) != OK)
+		return false;
+	bool found = row < table.row_count && table_has_column(&table, column);
+	*out = table_get(&table, row, column);
+	table_fini(&table);
+	return found;
+}
+
+bool row_text(struct bytes encoded, uint32_t row, const char *column, char *out, size_t size)
+{
+	struct listing_cell cell;
+
+	must(size > 0);
+	out[0] = '\0';
+	if (find_cell(encoded, row, column, &cell) && format_raw_cell(&cell, out, size))
+		return true;
+	out[0] = '\0';
+	return false;
+}
+
+uint64_t row_number(struct bytes encoded, uint32_t row, const char *column)
+{
+	char text[32];
+
+	return row_text(encoded, row, column, text, sizeof(text)) ? strtoull(text, NULL, 10) : 0;
+}
+
+struct id row_id(struct bytes encoded, uint32_t row, const char *column)
+{
+	char text[ID_TEXT_LEN + 1];
+	struct id id;
+
+	return row_text(encoded, row, column, text, sizeof(text)) && id_parse(text, &id) == OK
+		       ? id
+		       : id_none;
+}
+
+static const char *find_default(const struct row_default *defaults, const char *column)
+{
+	while (defaults->column != NULL && strcmp(defaults->column, column) != 0)
+		defaults++;
+	return defaults->column != NULL && defaults->text[0] ? defaults->text : NULL;
+}
+
+void row_copy_cell(struct bytes encoded, uint32_t row, const char *column,
+		   struct listing_builder *listing)
+{
+	char text[LOG_LINE_MAX];
+	struct listing_cell cell;
+
+	if (!find_cell(encoded, row, column, &cell) || cell.kind == CELL_NIL)
+		listing_nil(listing);
+	else if (cell.kind == CELL_U64)
+		listing_u64(listing, cell.number);
+	else if (cell.kind == CELL_BOOL)
+		listing_bool(listing, cell.number != 0);
+	else
+		listing_text(listing, format_raw_cell(&cell, text, sizeof(text)) ? text : "");
+}
+
+enum err row_fill_defaults(struct bytes encoded, const struct row_default *defaults,
+			   struct buffer *out)
+{
+	char name[LISTING_COLUMNS_MAX][NAME_MAX_LEN + 1];
+	const char *names[LISTING_COLUMNS_MAX + 1] = {0};
+	struct listing_cursor reader;
+	struct listing_builder listing;
+	enum err err = listing_cursor_init(encoded, &reader);
+
+	if (err == OK && reader.row_count == 0)
+		err = ERR_NOT_FOUND;
+	if (err != OK)
+		return err;
+	for (uint32_t i = 0; i < reader.column_count; i++) {
+		struct bytes text = unpack_text(&reader.names, NAME_MAX_LEN);
+		snprintf(name[i], sizeof(name[i]), "%.*s", (int)text.len, (const char *)text.data);
+		names[i] = name[i];
+	}
+	listing_init(&listing, names, FRAME_MAX);
+	for (uint32_t i = 0; i < reader.column_count; i++) {
+		const char *column = name[i] + (name[i][0] == '+'),
+			   *text = find_default(defaults, column);
+		struct listing_cell cell;
+		if (text != NULL && find_cell(encoded, 0, column, &cell) && cell.kind == CELL_NIL)
+			listing_text(&listing, text);
+		else
+			row_copy_cell(encoded, 0, column, &listing);
+	}
+	err = listing_encode(&listing, out);
+	listing_fini(&listing);
+	return err;
 }

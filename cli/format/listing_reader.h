@@ -8,23 +8,27 @@
 
 #include "core/base/bytes.h"
 #include "core/base/err.h"
+#include "core/base/id.h"
+#include "core/base/limits.h"
 #include "core/proto/listing.h"
 
-#define TABLE_COLUMNS_MAX 32u
-
 struct table {
-	struct bytes names[TABLE_COLUMNS_MAX]; /* without the '+' prefix */
-	bool wide_only[TABLE_COLUMNS_MAX];
+	struct bytes names[LISTING_COLUMNS_MAX]; /* without the '+' prefix */
+	bool wide_only[LISTING_COLUMNS_MAX];
 	uint32_t column_count;
 	uint32_t row_count;
 	struct listing_cell *cells; /* row-major */
-	bool truncate_lines; /* when rendering, clip lines to the terminal width */
+	bool truncate_lines;        /* when rendering, clip lines to the terminal width */
 };
 
 /* The table borrows from `encoded`. On failure there is nothing to free. */
 MUST_USE enum err table_decode(struct bytes encoded, struct table *table);
 void table_fini(struct table *table);
 const struct listing_cell *table_cell(const struct table *table, uint32_t row, uint32_t column);
+bool table_has_column(const struct table *table, const char *column);
+/* A cell by column name; nil if there is no such row or column. */
+struct listing_cell table_get(const struct table *table, uint32_t row, const char *column);
+
 /* Format a cell for display: sanitized, truncated to fit, and "-" if empty. Returns the length. */
 int table_cell_text(const struct listing_cell *cell, char *out, size_t size);
 
@@ -46,5 +50,27 @@ void table_diff(const struct table *before, const struct table *after, bool wide
 		void (*on_change)(void *context, enum table_change change,
 				  const struct table *table, uint32_t row),
 		void *context);
+
+/* Each row_* call decodes the whole listing. Use a table to iterate over many rows. */
+
+/* A cell as unsanitized text; nil becomes "". Returns false, with "" in `out`, if there is no such
+ * row or column or the text does not fit. */
+bool row_text(struct bytes encoded, uint32_t row, const char *column, char *out, size_t size);
+/* id_none if the cell is missing or not an id. */
+struct id row_id(struct bytes encoded, uint32_t row, const char *column);
+/* 0 if the cell is missing or not a number. */
+uint64_t row_number(struct bytes encoded, uint32_t row, const char *column);
+/* Append a copy of the cell to `listing`, or nil if it is missing. */
+void row_copy_cell(struct bytes encoded, uint32_t row, const char *column,
+		   struct listing_builder *listing);
+
+struct row_default {
+	const char *column; /* NULL ends the array */
+	const char *text;   /* "" leaves the cell nil */
+};
+
+/* Encode the first row into `out` as a listing of its own, with nil cells replaced by `defaults`. */
+MUST_USE enum err row_fill_defaults(struct bytes encoded, const struct row_default *defaults,
+				    struct buffer *out);
 
 #endif

@@ -128,9 +128,9 @@ struct layout {
 	const struct table *table;
 	uint32_t first_column;
 	bool wide;
-	uint32_t terminal_width;                /* 0 for unlimited */
-	uint32_t widths[TABLE_COLUMNS_MAX];     /* in characters */
-	uint32_t id_lengths[TABLE_COLUMNS_MAX]; /* displayed prefix of ids; 0 for all */
+	uint32_t terminal_width;                  /* 0 for unlimited */
+	uint32_t widths[LISTING_COLUMNS_MAX];     /* in characters */
+	uint32_t id_lengths[LISTING_COLUMNS_MAX]; /* displayed prefix of ids; 0 for all */
 };
 
 static uint32_t utf8_length(const char *text)

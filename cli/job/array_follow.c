@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cli/format/row.h"
+#include "cli/format/listing_reader.h"
 #include "core/base/limits.h"
 #include "core/base/must.h"
 #include "core/base/text.h"

@@ -1,0 +1,18 @@
+/* Error reporting. Exit codes are defined in core/proto/rpc.h. */
+#ifndef CLI_BASE_FAIL_H
+#define CLI_BASE_FAIL_H
+
+#include "core/config/config.h"
+#include "core/proto/rpc.h"
+
+/* Ends the message when access to the socket or the configuration is denied. `witan doctor` shows
+ * it separately, as the remedy. */
+#define FIX_JOIN_GROUP "sudo usermod -aG witan $USER, then log in again"
+
+/* Print `witan: MESSAGE` on stderr and return `code`. */
+int fail(int code, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* Store the message in `error`, for the caller to report, and return `code`. */
+int fail_into(char error[CONFIG_ERROR_MAX], int code, const char *format, ...)
+	__attribute__((format(printf, 3, 4)));
+
+#endif
