@@ -167,3 +167,21 @@ void vivaldi_coordinate_decode(struct unpack *u, struct vivaldi_coordinate *out)
 	out->error_us = decode_us(u, ERROR_MIN_US);
 	unpack_skip(u, n < FIELDS ? 0 : n - FIELDS);
 }
+
+enum err coordinate_response_encode(const struct vivaldi_coordinate *coordinate, struct buffer *out)
+{
+	struct pack p;
+
+	pack_init(&p, out);
+	vivaldi_coordinate_encode(&p, coordinate);
+	return pack_end(&p);
+}
+
+enum err coordinate_response_decode(struct bytes body, struct vivaldi_coordinate *out)
+{
+	struct unpack u;
+
+	unpack_init(&u, body);
+	vivaldi_coordinate_decode(&u, out);
+	return unpack_err(&u);
+}

@@ -46,4 +46,9 @@ uint32_t vivaldi_error_us(const struct vivaldi_coordinate *a, const struct vival
 void vivaldi_coordinate_encode(struct pack *p, const struct vivaldi_coordinate *coordinate);
 void vivaldi_coordinate_decode(struct unpack *u, struct vivaldi_coordinate *out);
 
+/* The body of an RPC_COORDINATE response: one coordinate. Trailing bytes are ignored. */
+MUST_USE enum err coordinate_response_encode(const struct vivaldi_coordinate *coordinate,
+					     struct buffer *out);
+MUST_USE enum err coordinate_response_decode(struct bytes body, struct vivaldi_coordinate *out);
+
 #endif

@@ -43,7 +43,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct member_update u;
 	struct user_event_queue heard;
 	struct saved_view past;
+	struct vivaldi_coordinate coordinate;
 
+	if (coordinate_response_decode(body, &coordinate) == OK && coordinate.height_us < 0)
+		__builtin_trap();
 	user_event_queue_init(&heard, 0);
 	if (user_event_queue_load(&heard, body) == OK && heard.count > USER_EVENTS_MAX)
 		__builtin_trap();

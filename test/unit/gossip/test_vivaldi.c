@@ -144,6 +144,26 @@ static void what_is_out_of_this_world_is_refused(void **state)
 	assert_int_equal(read_back((const int64_t[]){0, 0, 0, 0, 0, 0}, &p), ERR_MALFORMED);
 }
 
+static void coordinate_response_keeps_its_wire_format(void **state)
+{
+	static const uint8_t wire[] = {0x96, 0xfb, 6, 7, 8, 0xf7, 10};
+	const struct vivaldi_coordinate sent = {{-5, 6, 7}, 8, -9, 10};
+	struct vivaldi_coordinate received;
+	struct buffer body;
+	(void)state;
+
+	buffer_init(&body, 64);
+	assert_int_equal(coordinate_response_encode(&sent, &body), OK);
+	assert_int_equal(body.len, sizeof(wire));
+	assert_memory_equal(body.data, wire, sizeof(wire));
+	assert_int_equal(coordinate_response_decode(buffer_bytes(&body), &received), OK);
+	assert_memory_equal(&received, &sent, sizeof(sent));
+	for (size_t len = 0; len < sizeof(wire); len++)
+		assert_int_not_equal(coordinate_response_decode(bytes_of(wire, len), &received),
+				     OK);
+	buffer_fini(&body);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -153,6 +173,7 @@ int main(void)
 		cmocka_unit_test_setup(a_new_way_is_learnt_all_the_same, set_up),
 		cmocka_unit_test_setup(those_who_lie_keep_nobody_from_the_truth, set_up),
 		cmocka_unit_test(what_is_out_of_this_world_is_refused),
+		cmocka_unit_test(coordinate_response_keeps_its_wire_format),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
