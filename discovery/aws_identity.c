@@ -344,7 +344,15 @@ bool aws_identity_resolve(struct aws_identity *a, struct poller *poller)
 /* ---- answers ---- */
 
 /* What the paths of a question gave, in their order. */
-#define FIELD_COUNT 6
+enum {
+	FIELD_ACCESS_KEY_ID,
+	FIELD_SECRET_ACCESS_KEY,
+	FIELD_SESSION_TOKEN,
+	FIELD_EXPIRATION,
+	FIELD_CODE,
+	FIELD_MESSAGE,
+	FIELD_COUNT,
+};
 
 /* arn:aws:ecs:eu-central-1:123456789012:task/… */
 static void set_region_from_arn(struct aws_identity *a, struct bytes arn)
@@ -383,7 +391,9 @@ static bool apply_response(struct aws_identity *a, const struct bytes *values)
 	case AWS_IMDS_CREDENTIALS:
 	case AWS_CONTAINER_CREDENTIALS:
 	case AWS_WEB_IDENTITY:
-		a->refreshed = set_credentials(a, values[0], values[1], values[2], values[3]);
+		a->refreshed = set_credentials(
+			a, values[FIELD_ACCESS_KEY_ID], values[FIELD_SECRET_ACCESS_KEY],
+			values[FIELD_SESSION_TOKEN], values[FIELD_EXPIRATION]);
 		return a->refreshed;
 	}
 	if (is_region(a->region))
@@ -430,12 +440,12 @@ static void handle_error(const struct aws_identity *a, struct poller *poller,
 		poller_fail_response(poller, "the task's metadata", response);
 	else if (a->step < AWS_IMDS_CREDENTIALS)
 		handle_imds_error(a, poller, response);
-	else if (response->err != OK || values[4].len == 0)
+	else if (response->err != OK || values[FIELD_CODE].len == 0)
 		poller_fail_response(poller, principal, response);
 	else
-		poller_fail(poller, "%s: %.*s: %.*s%s", principal, (int)values[4].len,
-			    (const char *)values[4].data, (int)values[5].len,
-			    (const char *)values[5].data,
+		poller_fail(poller, "%s: %.*s: %.*s%s", principal, (int)values[FIELD_CODE].len,
+			    (const char *)values[FIELD_CODE].data, (int)values[FIELD_MESSAGE].len,
+			    (const char *)values[FIELD_MESSAGE].data,
 			    a->step == AWS_WEB_IDENTITY ? " (does its trust policy name this "
 							  "service account?)"
 							: "");

@@ -35,11 +35,11 @@ enum err beacon_decode(struct bytes body, struct beacon *out)
 	beacon.roles = unpack_u8(&u);
 	beacon.addr = unpack_addr(&u);
 	beacon.alone = unpack_bool(&u);
-	if (unpack_err(&u) == OK)
-		unpack_skip(&u, fields - 4);
-	if (unpack_err(&u) == OK && (!unpack_done(&u) || !candidate_is_dialable(beacon.addr)))
+	enum err err = unpack_end(&u, fields - 4);
+	if (err != OK)
+		return err;
+	if (!candidate_is_dialable(beacon.addr))
 		return ERR_MALFORMED;
-	if (unpack_err(&u) == OK)
-		*out = beacon;
-	return unpack_err(&u);
+	*out = beacon;
+	return OK;
 }

@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "core/base/grow.h"
 #include "core/base/limits.h"
 #include "core/base/must.h"
 
@@ -79,9 +80,7 @@ static uint32_t alloc_entry(struct broadcast_queue *queue)
 	if (queue->free_head == BROADCAST_NONE) {
 		uint32_t old_capacity = queue->capacity;
 
-		queue->capacity = old_capacity == 0 ? 8 : 2 * old_capacity;
-		queue->entries = realloc(queue->entries, queue->capacity * sizeof(*queue->entries));
-		must(queue->entries != NULL);
+		GROW(queue->entries, queue->capacity, old_capacity + 1, 8);
 		for (uint32_t i = queue->capacity; i > old_capacity; i--) {
 			queue->entries[i - 1].next = queue->free_head;
 			queue->free_head = i - 1;
@@ -114,8 +113,7 @@ static void grow_slot_index(struct broadcast_queue *queue, uint32_t slot)
 		return;
 	queue->slot_capacity = slot + slot / 2 + 8;
 	queue->by_slot =
-		realloc(queue->by_slot, 2 * queue->slot_capacity * sizeof(*queue->by_slot));
-	must(queue->by_slot != NULL);
+		grow_resize(queue->by_slot, 2 * queue->slot_capacity, sizeof(*queue->by_slot));
 	for (uint32_t i = 2 * old_capacity; i < 2 * queue->slot_capacity; i++)
 		queue->by_slot[i] = BROADCAST_NONE;
 }

@@ -8,6 +8,26 @@ const char *const swim_columns[] = {"view",  "address",  "id",           "name",
 				    "zone",  "state",    "since_s",      "+labels",      "+version",
 				    "+boot", "+machine", "+incarnation", "+fingerprint", NULL};
 
+uint32_t swim_size(const struct swim *s)
+{
+	return s->members.live.count + 1;
+}
+
+uint64_t swim_version(const struct swim *s)
+{
+	return s->log.version;
+}
+
+uint64_t swim_printed_version(const struct swim *s)
+{
+	return s->log.printed_version;
+}
+
+struct addr swim_member_addr(const struct swim *s, const struct member *member)
+{
+	return view_addr(s->view, member->info->addr);
+}
+
 const struct member *swim_find(const struct swim *s, struct id id)
 {
 	uint32_t slot = member_table_find(&s->members, id);

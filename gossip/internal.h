@@ -199,6 +199,11 @@ static inline void arm_timer(struct swim *s, enum swim_timer timer, uint64_t dea
 		s->timers[timer] = deadline_us;
 }
 
+/* --- inspect.c: accessors --- */
+
+/* The address at which `member` gossips in this view. */
+struct addr swim_member_addr(const struct swim *s, const struct member *member);
+
 /* --- send.c: packets and answers --- */
 
 /* What we hold of a member, to be told. */
@@ -208,7 +213,6 @@ MUST_USE enum err swim_encode_node_info(const struct cached_node_info *cached, s
 void packet_begin(struct swim *s);
 /* Rumors into what is left, then out. */
 void packet_send(struct swim *s, struct addr to);
-struct addr swim_member_addr(const struct swim *s, const struct member *member);
 /* To be told to everybody, beginning soon. */
 void swim_broadcast(struct swim *s, uint32_t slot, enum broadcast_kind kind);
 void send_gossip(struct swim *s);

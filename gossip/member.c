@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "core/base/grow.h"
 #include "core/base/limits.h"
 #include "core/base/must.h"
 #include "gossip/suspect.h"
@@ -75,8 +76,7 @@ static void slot_list_append(struct slot_list *list, uint32_t slot)
 {
 	if (list->count == list->capacity) {
 		list->capacity = next_capacity(list->capacity);
-		list->slots = realloc(list->slots, list->capacity * sizeof(*list->slots));
-		must(list->slots != NULL);
+		list->slots = grow_resize(list->slots, list->capacity, sizeof(*list->slots));
 	}
 	list->slots[list->count++] = slot;
 }
@@ -183,8 +183,8 @@ static uint32_t alloc_slot(struct member_table *table)
 		return table->free_slots.slots[--table->free_slots.count];
 	if (table->slot_count == table->capacity) {
 		table->capacity = next_capacity(table->capacity);
-		table->entries = realloc(table->entries, table->capacity * sizeof(*table->entries));
-		must(table->entries != NULL);
+		table->entries =
+			grow_resize(table->entries, table->capacity, sizeof(*table->entries));
 	}
 	return table->slot_count++;
 }
@@ -286,11 +286,7 @@ void member_table_raise_floor(struct member_table *table, struct id id, uint64_t
 	if (index == ID_MAP_NONE) {
 		if (table->floor_cursor == table->floor_capacity &&
 		    table->floor_capacity < REAPED_MEMBERS_MAX) {
-			table->floor_capacity =
-				table->floor_capacity == 0 ? 8 : 2 * table->floor_capacity;
-			table->floors = realloc(table->floors,
-						table->floor_capacity * sizeof(*table->floors));
-			must(table->floors != NULL);
+			GROW(table->floors, table->floor_capacity, table->floor_cursor + 1, 8);
 			for (uint32_t i = table->floor_cursor; i < table->floor_capacity; i++)
 				table->floors[i].id = id_none;
 		}

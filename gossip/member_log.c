@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/base/grow.h"
 #include "core/base/limits.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
@@ -65,11 +66,7 @@ static void list_change(struct member_log *log, const struct node_info *info, bo
 {
 	if (log->listed_count >= log->members_max)
 		return;
-	if (log->listed_count == log->listed_capacity) {
-		log->listed_capacity = log->listed_capacity == 0 ? 4 : 2 * log->listed_capacity;
-		log->listed = realloc(log->listed, log->listed_capacity * sizeof(*log->listed));
-		must(log->listed != NULL);
-	}
+	GROW(log->listed, log->listed_capacity, log->listed_count + 1, 4);
 	log->listed[log->listed_count++] =
 		(struct member_change){info->id, view_addr(log->view, info->addr), gone};
 }

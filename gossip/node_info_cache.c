@@ -18,9 +18,11 @@ struct shared_attributes {
 	char text[]; /* zone, version; each with its end */
 };
 
+SLIST_HEAD(bucket, cached_node_info);
+
 /* Chains, by id and digest: a member has one card, or for a moment two when its tags change. */
 struct node_info_cache {
-	struct cached_node_info **buckets;
+	struct bucket *buckets;
 	uint32_t capacity; /* a power of two, or 0 */
 	uint32_t count;
 	struct shared_attributes
@@ -111,8 +113,7 @@ static void release_shared(struct node_info_cache *cache, struct shared_attribut
 /* --- cards --- */
 
 /* Where the way to a card of this name begins. */
-static struct cached_node_info **bucket_for(const struct node_info_cache *cache, struct id id,
-					    uint64_t digest)
+static struct bucket *bucket_for(const struct node_info_cache *cache, struct id id, uint64_t digest)
 {
 	uint64_t hash = (id_hash(id) ^ digest) * 0x9e3779b97f4a7c15u;
 
@@ -122,10 +123,9 @@ static struct cached_node_info **bucket_for(const struct node_info_cache *cache,
 
 static void insert(struct node_info_cache *cache, struct cached_node_info *entry)
 {
-	struct cached_node_info **bucket = bucket_for(cache, entry->id, entry->digest);
+	struct bucket *bucket = bucket_for(cache, entry->id, entry->digest);
 
-	entry->next = *bucket;
-	*bucket = entry;
+	SLIST_INSERT_HEAD(bucket, entry, bucket_link);
 	cache->count++;
 }
 
@@ -135,12 +135,13 @@ static void grow(struct node_info_cache *cache)
 
 	grown.capacity = cache->capacity == 0 ? INITIAL_CAPACITY : 2 * cache->capacity;
 	grown.count = 0;
-	grown.buckets = calloc(grown.capacity, sizeof(struct cached_node_info *));
+	grown.buckets = calloc(grown.capacity, sizeof(*grown.buckets));
 	must(grown.buckets != NULL);
 	for (uint32_t i = 0; i < cache->capacity; i++) {
-		for (struct cached_node_info *entry = cache->buckets[i], *next; entry != NULL;
-		     entry = next) {
-			next = entry->next;
+		struct cached_node_info *entry;
+
+		while ((entry = SLIST_FIRST(&cache->buckets[i])) != NULL) {
+			SLIST_REMOVE_HEAD(&cache->buckets[i], bucket_link);
 			insert(&grown, entry);
 		}
 	}
@@ -153,10 +154,10 @@ struct cached_node_info *node_info_cache_acquire(struct node_info_cache *cache, 
 						 uint64_t digest)
 {
 	struct cached_node_info *entry =
-		cache->capacity == 0 ? NULL : *bucket_for(cache, id, digest);
+		cache->capacity == 0 ? NULL : SLIST_FIRST(bucket_for(cache, id, digest));
 
 	while (entry != NULL && (entry->digest != digest || !id_equal(entry->id, id)))
-		entry = entry->next;
+		entry = SLIST_NEXT(entry, bucket_link);
 	if (entry == NULL)
 		return NULL;
 	must(entry->refs > 0);
@@ -202,12 +203,9 @@ void node_info_cache_release(struct node_info_cache *cache, struct cached_node_i
 	must(entry->refs > 0);
 	if (--entry->refs > 0)
 		return;
-	struct cached_node_info **link = bucket_for(cache, entry->id, entry->digest);
-	while (*link != entry) {
-		must(*link != NULL);
-		link = &(*link)->next;
-	}
-	*link = entry->next;
+	struct bucket *bucket = bucket_for(cache, entry->id, entry->digest);
+	must(!SLIST_EMPTY(bucket));
+	SLIST_REMOVE(bucket, entry, cached_node_info, bucket_link);
 	cache->count--;
 	release_shared(cache, entry->shared);
 	free(entry);

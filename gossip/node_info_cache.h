@@ -7,13 +7,14 @@
 #define GOSSIP_NODE_INFO_CACHE_H
 
 #include <stdint.h>
+#include <sys/queue.h>
 
 #include "core/proto/node_info.h"
 
 struct shared_attributes;
 
 struct cached_node_info {
-	struct cached_node_info *next; /* in its chain */
+	SLIST_ENTRY(cached_node_info) bucket_link; /* in its chain */
 	struct shared_attributes *shared;
 	uint64_t digest; /* node_info_digest */
 	uint64_t boot;

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "core/base/grow.h"
 #include "core/base/limits.h"
 #include "core/base/must.h"
 #include "core/proto/node_info.h"
@@ -48,11 +49,7 @@ static struct pending_member *append_entry(struct pending_members *table, struct
 {
 	if (table->count == PENDING_MEMBERS_MAX)
 		return NULL;
-	if (table->count == table->capacity) {
-		table->capacity = table->capacity == 0 ? 4 : 2 * table->capacity;
-		table->entries = realloc(table->entries, table->capacity * sizeof(*table->entries));
-		must(table->entries != NULL);
-	}
+	GROW(table->entries, table->capacity, table->count + 1, 4);
 	enum err err = id_map_add(&table->by_id, id, table->count);
 	must(err == OK);
 	return &table->entries[table->count++];

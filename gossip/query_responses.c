@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/base/grow.h"
 #include "core/base/must.h"
 
 #define WINDOW_PER_MEMBER_US 250u /* the asker hears 4,000 answers a second and no more, */
@@ -36,11 +37,7 @@ bool query_responses_add(struct query_responses *queue, const struct query_respo
 
 	if (queue->count == QUERY_RESPONSES_MAX)
 		return false;
-	if (queue->count == queue->capacity) {
-		queue->capacity = queue->capacity ? 2 * queue->capacity : 2;
-		queue->entries = realloc(queue->entries, queue->capacity * sizeof(*queue->entries));
-		must(queue->entries != NULL);
-	}
+	GROW(queue->entries, queue->capacity, queue->count + 1, 2);
 	if (window_us > timeout_us / WINDOW_TIMEOUT_DIVISOR)
 		window_us = timeout_us / WINDOW_TIMEOUT_DIVISOR;
 	struct pending_response *entry = &queue->entries[queue->count++];

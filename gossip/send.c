@@ -4,11 +4,6 @@
 
 #define DEAD_GOSSIP_US 30000000u /* how long the dead are still told what happens: they may hear */
 
-struct addr swim_member_addr(const struct swim *s, const struct member *member)
-{
-	return view_addr(s->view, member->info->addr);
-}
-
 struct member_update swim_make_update(const struct swim *s, uint32_t slot)
 {
 	const struct member *member = member_table_at(&s->members, slot);

@@ -394,21 +394,6 @@ void swim_set_log_members_max(struct swim *s, uint32_t members_max)
 	s->log.members_max = members_max;
 }
 
-uint32_t swim_size(const struct swim *s)
-{
-	return s->members.live.count + 1;
-}
-
-uint64_t swim_version(const struct swim *s)
-{
-	return s->log.version;
-}
-
-uint64_t swim_printed_version(const struct swim *s)
-{
-	return s->log.printed_version;
-}
-
 void swim_log_members(struct swim *s, uint64_t now_us, struct outbox *outbox)
 {
 	s->now_us = now_us;

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/base/grow.h"
 #include "core/base/must.h"
 #include "gossip/message.h"
 
@@ -62,13 +63,10 @@ static struct user_event_entry *alloc_entry(struct user_event_queue *queue)
 {
 	struct user_event_entry *oldest;
 
-	if (queue->count == queue->capacity && queue->capacity < USER_EVENTS_MAX) {
-		queue->capacity = queue->capacity ? 2 * queue->capacity : 4;
-		queue->entries = realloc(queue->entries, queue->capacity * sizeof(*queue->entries));
-		must(queue->entries != NULL);
-	}
-	if (queue->count < queue->capacity)
+	if (queue->count < USER_EVENTS_MAX) {
+		GROW(queue->entries, queue->capacity, queue->count + 1, 4);
 		return &queue->entries[queue->count++];
+	}
 	oldest = queue->entries;
 	for (uint32_t i = 1; i < queue->count; i++)
 		if (queue->entries[i].created_us < oldest->created_us)
