@@ -1,3 +1,4 @@
+/* Parsing, formatting and comparison of IP addresses and CIDR ranges. */
 #include "core/base/addr.h"
 
 #include <arpa/inet.h>
@@ -6,7 +7,7 @@
 
 #include "core/base/must.h"
 
-/* The zeros behind a v4 address count too: addresses are made by the functions below, never by hand. */
+/* Compares all 16 bytes even for IPv4: the constructors in this file zero the unused ones. */
 bool addr_ip_equal(struct addr a, struct addr b)
 {
 	return a.family == b.family && memcmp(a.ip, b.ip, sizeof(a.ip)) == 0 && a.scope == b.scope;
@@ -73,7 +74,7 @@ struct addr addr_unmapped(struct addr a)
 	return addr_v4(a.ip[12], a.ip[13], a.ip[14], a.ip[15], a.port);
 }
 
-/* A number without sign, space or leading zero, within low..high. */
+/* Parse a decimal number in [min, max], without sign, spaces or leading zeros. */
 static enum err parse_number(const char *text, uint32_t min, uint32_t max, uint32_t *out)
 {
 	uint64_t v = 0;
@@ -92,7 +93,7 @@ static enum err parse_number(const char *text, uint32_t min, uint32_t max, uint3
 	return OK;
 }
 
-/* An IP address of either family; `ip` is ours to cut at the scope's '%'. */
+/* Parse an IPv4 or IPv6 address. Modifies `ip`, which is cut at the '%' of a scope. */
 static enum err parse_ip(char *ip, struct addr *out)
 {
 	struct addr a = {.family = ADDR_V6};
@@ -116,7 +117,8 @@ static enum err parse_ip(char *ip, struct addr *out)
 	return OK;
 }
 
-/* Finds the port in `text` and cuts it off, brackets too; NULL when there is none or it is malformed (then *ip is NULL). */
+/* Split `text` in place into *ip, without brackets, and the port, which is returned. Returns NULL
+ * if there is no port. If the brackets are malformed, *ip is NULL too. */
 static char *split_port(char *text, char **ip)
 {
 	char *colon = strchr(text, ':');
@@ -200,7 +202,7 @@ struct addr_text addr_member_text(struct addr a)
 	return text;
 }
 
-/* Zero but for the first `bits` bits. */
+/* Clear all but the first `bits` bits. */
 static void mask_ip(uint8_t ip[16], unsigned bits)
 {
 	for (unsigned i = 0; i < 16; i++) {

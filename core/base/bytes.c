@@ -1,3 +1,4 @@
+/* Byte slices and bounded, growable buffers. */
 #include "core/base/bytes.h"
 
 #include <stdlib.h>
@@ -5,7 +6,7 @@
 
 #include "core/base/must.h"
 
-#define BUFFER_INITIAL_CAPACITY 64u /* the first room: most messages fit */
+#define BUFFER_INITIAL_CAPACITY 64u /* enough for most messages */
 
 struct bytes bytes_of(const void *data, size_t len)
 {
@@ -91,7 +92,7 @@ uint8_t *buffer_reserve(struct buffer *b, size_t len)
 	return b->data + b->len;
 }
 
-/* Growing moves a buffer's bytes: what it is given must not be its own. */
+/* Growing may move the buffer's memory, so appended data must not point into it. */
 static bool points_into(const struct buffer *b, struct bytes data)
 {
 	uintptr_t address = (uintptr_t)data.data;

@@ -1,7 +1,7 @@
-/* Borrowed slice and owned buffer.
+/* Byte slices and bounded, growable buffers.
  *
- * struct bytes always borrows and lasts for the call; struct buffer always owns. A buffer grows up to the limit it was
- * made with and then refuses: what fills it can be hostile. */
+ * A `struct bytes` borrows its data, as an argument only for the call. A `struct buffer` owns its
+ * data. It never grows beyond its limit, because it may be filled from untrusted input. */
 #ifndef CORE_BASE_BYTES_H
 #define CORE_BASE_BYTES_H
 
@@ -21,7 +21,7 @@ struct bytes {
 struct buffer {
 	uint8_t *data;
 	size_t len;
-	size_t capacity; /* allocated */
+	size_t capacity; /* len <= capacity <= limit */
 	size_t limit;
 };
 
@@ -31,23 +31,26 @@ struct bytes bytes_of(const void *data, size_t len);
 struct bytes bytes_str(const char *text);
 bool bytes_equal(struct bytes a, struct bytes b);
 int bytes_cmp(struct bytes a, struct bytes b);
-/* What stands before the first `mark`, and in `rest` what stands behind it; without one all of it, and nothing. */
+/* Return the part before the first `separator` and set `rest` to the part after it. Without a
+ * separator, returns all of `text` and `rest` is empty. */
 struct bytes bytes_split(struct bytes text, uint8_t separator, struct bytes *rest);
 
-/* In place, holding nothing; it will never own more than `limit` bytes. */
+/* Initialize an empty buffer that may grow to `limit` bytes. Does not allocate. */
 void buffer_init(struct buffer *b, size_t limit);
 void buffer_fini(struct buffer *b);
 void buffer_clear(struct buffer *b);
-/* ERR_FULL beyond the limit, or without memory; the buffer is then unchanged. `more` is not of this buffer. */
+/* `data` must not point into the buffer. Returns ERR_FULL at the limit or when out of memory, and
+ * leaves the buffer unchanged. */
 MUST_USE enum err buffer_append(struct buffer *b, struct bytes data);
-/* Room for `len` more bytes at the end, to be written by the caller, who then adds to b->len. NULL beyond the limit. */
+/* Return space for `len` more bytes at the end. The caller fills it and advances b->len. Returns
+ * NULL at the limit or when out of memory. */
 uint8_t *buffer_reserve(struct buffer *b, size_t len);
-/* Drops the first `len` bytes. */
+/* Discard the first `len` bytes. */
 void buffer_consume(struct buffer *b, size_t len);
 struct bytes buffer_bytes(const struct buffer *b);
 
-/* Little-endian fixed integers: fixed formats are little-endian everywhere in witan. Here, not in bytes.c, for they stand
- * in the innermost loops: each becomes one instruction. */
+/* Fixed-width integers, which are little-endian in all of witan's formats. They are inline because
+ * inner loops use them, and each compiles to one instruction. */
 static inline void put_u16(uint8_t *data, uint16_t v)
 {
 	v = htole16(v);

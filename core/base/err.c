@@ -1,3 +1,4 @@
+/* Descriptions of the error codes. */
 #include "core/base/err.h"
 
 const char *err_text(enum err err)

@@ -1,4 +1,5 @@
-/* One list of what can go wrong with the world. A function returns an error or logs it, never both. */
+/* Error codes for external failures; bugs use must(). A function returns an error or logs it, never
+ * both. The numbers appear in encoded messages, so add new codes at the end. */
 #ifndef CORE_BASE_ERR_H
 #define CORE_BASE_ERR_H
 
@@ -39,7 +40,7 @@ enum err {
 enum { ERR_COUNT = ERR_LIST(X) };
 #undef X
 
-/* The sentence for an error; never NULL. */
+/* A short description of the error. Never NULL. */
 const char *err_text(enum err err);
 
 #define MUST_USE __attribute__((warn_unused_result))

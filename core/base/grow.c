@@ -1,3 +1,4 @@
+/* Growth of heap arrays. */
 #include "core/base/grow.h"
 
 #include <stdlib.h>

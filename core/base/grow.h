@@ -4,9 +4,9 @@
 
 #include <stddef.h>
 
-/* Make `items` hold at least `needed` elements. `capacity` starts at `initial` and doubles. New elements are not
- * initialized, and pointers into the array become invalid. The caller bounds `needed`; running out of memory aborts.
- * Arguments are evaluated more than once.
+/* Make `items` hold at least `needed` elements. `capacity` starts at `initial` and doubles. New
+ * elements are not initialized, and pointers into the array become invalid. The caller bounds
+ * `needed`; running out of memory aborts. Arguments are evaluated more than once.
  *
  *     GROW(queue->items, queue->capacity, queue->count + 1, 16);
  *     queue->items[queue->count++] = item; */
@@ -19,7 +19,8 @@
 		}                                                                                  \
 	} while (0)
 
-/* Double `capacity`, or `initial` if that is 0, until it reaches `needed`. The result is at most `max`. */
+/* Double `capacity`, or `initial` if that is 0, until it reaches `needed`. The result is at most
+ * `max`. */
 size_t grow_capacity(size_t capacity, size_t needed, size_t initial, size_t max);
 
 /* Resize an array to exactly `count` elements, at least one. Never returns NULL. */

@@ -1,3 +1,4 @@
+/* An indexed binary min-heap of deadlines. */
 #include "core/base/heap.h"
 
 #include <stdlib.h>
@@ -33,7 +34,7 @@ static void set_entry(struct heap *h, uint32_t index, struct heap_entry entry)
 	h->positions[entry.slot] = index + 1;
 }
 
-/* Puts `e` where it belongs, at `at` or above it. */
+/* Store `entry` at `index` or, if heap order requires it, closer to the root. */
 static void sift_up(struct heap *h, uint32_t index, struct heap_entry entry)
 {
 	while (index > 0 && is_earlier(entry, h->entries[(index - 1) / 2])) {
@@ -43,7 +44,7 @@ static void sift_up(struct heap *h, uint32_t index, struct heap_entry entry)
 	set_entry(h, index, entry);
 }
 
-/* Puts `e` where it belongs, at `at` or below it. */
+/* Store `entry` at `index` or, if heap order requires it, closer to the leaves. */
 static void sift_down(struct heap *h, uint32_t index, struct heap_entry entry)
 {
 	for (;;) {
@@ -67,7 +68,7 @@ static void sift(struct heap *h, uint32_t index, struct heap_entry entry)
 		sift_down(h, index, entry);
 }
 
-/* Room for `slot`; there are never more entries than slots. */
+/* Make `slot` a valid index. Both arrays share one capacity, as a slot has at most one entry. */
 static enum err grow(struct heap *h, uint32_t slot)
 {
 	uint32_t capacity = h->capacity == 0 ? INITIAL_CAPACITY : h->capacity;

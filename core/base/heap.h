@@ -1,7 +1,8 @@
-/* The timers inside a core: a heap of deadlines, one for each slot that has any.
+/* An indexed min-heap of deadlines, for the timers inside a core.
  *
- * The handle is the owner's own slot number (of its array, or of a table), so a timer is moved or dropped without being
- * looked for. Equal deadlines come in the order of their slots: the same in every run. */
+ * A timer is identified by a slot number that the caller chooses, usually an index into its own
+ * array, so it can be moved or removed without a search. Equal deadlines expire in slot order,
+ * which keeps runs deterministic. */
 #ifndef CORE_BASE_HEAP_H
 #define CORE_BASE_HEAP_H
 
@@ -16,23 +17,25 @@ struct heap_entry {
 };
 
 struct heap {
-	struct heap_entry
-		*entries;    /* the parent of entry i is entry (i - 1) / 2, and never later */
-	uint32_t *positions; /* of each slot: 1 + its entry's index, 0 when it has none */
+	/* entry i is never earlier than its parent, (i - 1) / 2 */
+	struct heap_entry *entries;
+	uint32_t *positions; /* per slot: the index of its entry + 1, or 0 if it has none */
 	uint32_t count;
-	uint32_t capacity; /* entries and places allocated */
-	uint32_t limit;    /* slots at most */
+	uint32_t capacity; /* of both arrays */
+	uint32_t limit;    /* maximum number of slots */
 };
 
-/* In place, holding nothing; slots are 0 … limit - 1. */
+/* Initialize an empty heap for the slots 0 to limit - 1. Does not allocate. */
 void heap_init(struct heap *h, uint32_t limit);
 void heap_fini(struct heap *h);
-/* The slot's deadline, new or moved; UINT64_MAX drops it. ERR_FULL without memory, never for a slot that has a deadline. */
+/* Set or change the slot's deadline; UINT64_MAX removes it. Returns ERR_FULL when out of memory,
+ * which cannot happen if the slot already has a deadline. */
 MUST_USE enum err heap_set(struct heap *h, uint32_t slot, uint64_t deadline_us);
-void heap_remove(struct heap *h, uint32_t slot); /* absent is fine */
-/* The earliest of all; UINT64_MAX when there is none. */
+void heap_remove(struct heap *h, uint32_t slot); /* the slot need not have a deadline */
+/* The earliest deadline, or UINT64_MAX if the heap is empty. */
 uint64_t heap_deadline_us(const struct heap *h);
-/* Removes the earliest that has come by `now_us` and answers its slot in `out`; false when none has. */
+/* Remove the earliest entry that is due at `now_us` and store its slot in `out`. Returns false if
+ * none is due. */
 bool heap_pop_due(struct heap *h, uint64_t now_us, uint32_t *out);
 
 #endif

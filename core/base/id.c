@@ -1,3 +1,4 @@
+/* 128-bit identifiers and their UUID text form. */
 #include "core/base/id.h"
 
 #include <sodium.h>
@@ -31,7 +32,7 @@ uint64_t id_hash(struct id id)
 	return get_u64(id.b);
 }
 
-/* RFC 9562: the version is the high half of byte 6, the variant the two high bits of byte 8. */
+/* RFC 9562: the version is the high nibble of byte 6, the variant the top two bits of byte 8. */
 static void set_uuid_version(struct id *id, uint8_t version)
 {
 	id->b[6] = (uint8_t)((id->b[6] & 0x0f) | (version << 4));
@@ -68,7 +69,6 @@ static int hex_value(char c)
 	return -1;
 }
 
-/* A dash stands before the bytes 4, 6, 8 and 10. */
 static bool has_dash_before(size_t byte)
 {
 	return byte == 4 || byte == 6 || byte == 8 || byte == 10;

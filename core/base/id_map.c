@@ -1,3 +1,6 @@
+/* A hash table with linear probing. The load factor is at most 3/4, so every probe sequence ends at
+ * an empty bucket. Removal shifts later entries back instead of leaving tombstones, so a long-lived
+ * map does not slow down. */
 #include "core/base/id_map.h"
 
 #include <stdlib.h>
@@ -6,9 +9,6 @@
 
 #define INITIAL_CAPACITY 16u
 #define CAPACITY_MAX     (1u << 30)
-
-/* Cells are probed one after another. At most three quarters are taken, so every probe ends at an empty one. Taking an id
- * out moves later ones of its run forward: no tombstones, and so no slow death of a table that lives long. */
 
 void id_map_init(struct id_map *map, uint32_t limit)
 {
@@ -24,13 +24,13 @@ void id_map_fini(struct id_map *map)
 	*map = (struct id_map){.limit = map->limit};
 }
 
-/* Where an id would like to be. Ids are random, but for those who make them: the product spreads what they choose. */
+/* Fibonacci hashing. Ids are normally random, but the multiplication also spreads chosen ones. */
 static uint32_t ideal_bucket(const struct id_map *map, struct id id)
 {
 	return (uint32_t)((id_hash(id) * 0x9e3779b97f4a7c15u) >> 32) & (map->capacity - 1);
 }
 
-/* The cell that holds the id, or the empty one where it belongs. */
+/* Return the bucket that holds `id`, or the empty one where it would be inserted. */
 static uint32_t probe(const struct id_map *map, struct id id)
 {
 	must(map->count < map->capacity);
@@ -98,7 +98,7 @@ uint32_t id_map_remove(struct id_map *map, struct id id)
 
 	for (uint32_t i = (hole + 1) & mask; map->buckets[i].slot != ID_MAP_NONE;
 	     i = (i + 1) & mask) {
-		/* It may move when the hole is not before its home on the way here. */
+		/* The entry may fill the hole only if the hole is on its probe sequence. */
 		uint32_t displacement = (i - ideal_bucket(map, map->buckets[i].id)) & mask;
 
 		if (displacement >= ((i - hole) & mask)) {

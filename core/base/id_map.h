@@ -1,8 +1,8 @@
-/* From an id to a slot number: an open hash table that grows as it fills.
+/* A growable hash map from an id to a slot number.
  *
- * The slot is an index into an array of the owner's; the table knows nothing of it. There is no walk: an order that
- * came from hashing would be no order; whoever needs one walks its own array. The same calls give the same table on every
- * machine and in every run. */
+ * A slot is an index into an array that the caller owns. There is deliberately no iterator, so that
+ * behaviour never depends on hash order: iterate over that array instead. The same calls produce
+ * the same map on every machine and in every run. */
 #ifndef CORE_BASE_ID_MAP_H
 #define CORE_BASE_ID_MAP_H
 
@@ -15,24 +15,24 @@
 
 struct id_map_bucket {
 	struct id id;
-	uint32_t slot; /* ID_MAP_NONE: empty */
+	uint32_t slot; /* ID_MAP_NONE if the bucket is empty */
 };
 
 struct id_map {
 	struct id_map_bucket *buckets;
-	uint32_t capacity; /* cells: a power of two, or 0 */
+	uint32_t capacity; /* number of buckets: a power of two, or 0 */
 	uint32_t count;
-	uint32_t limit; /* ids at most */
+	uint32_t limit; /* maximum number of ids */
 };
 
-/* In place, holding nothing. */
+/* Initialize an empty map. Does not allocate. */
 void id_map_init(struct id_map *map, uint32_t limit);
 void id_map_fini(struct id_map *map);
-/* ID_MAP_NONE when absent. */
+/* Return the id's slot, or ID_MAP_NONE. */
 uint32_t id_map_find(const struct id_map *map, struct id id);
-/* ERR_EXISTS when the id has a slot; ERR_FULL at the limit, or without memory. */
+/* Returns ERR_EXISTS if the id is present, and ERR_FULL at the limit or when out of memory. */
 MUST_USE enum err id_map_add(struct id_map *map, struct id id, uint32_t slot);
-/* Removes the id and answers its slot; ID_MAP_NONE when absent. */
+/* Remove the id and return its slot, or ID_MAP_NONE. */
 uint32_t id_map_remove(struct id_map *map, struct id id);
 
 #endif

@@ -1,3 +1,4 @@
+/* The handler for failed assertions. */
 #include "core/base/must.h"
 
 #include <stdio.h>

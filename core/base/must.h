@@ -1,14 +1,14 @@
-/* Assertions that stay on.
+/* Assertions that stay enabled in release builds.
  *
- * must(x) states what holds; when it does not, the program is wrong and goes on no further: it says where and aborts,
- * and the supervisor restarts us from what is on disk. One fact for each must. The world's faults (bad bytes, a full
- * disk, a dead peer) are never a must: they are an enum err. */
+ * A failed must() is a bug: it prints its location and aborts, and the supervisor restarts the node
+ * from its state on disk. Assert one condition per must(). External failures, such as bad input, a
+ * full disk or a dead peer, are an `enum err` instead. */
 #ifndef CORE_BASE_MUST_H
 #define CORE_BASE_MUST_H
 
 #define must(fact) ((fact) ? (void)0 : must_failed(#fact, __FILE__, __LINE__))
 
-/* Where no way leads. */
+/* Mark unreachable code. */
 #define never(why) must_failed(why, __FILE__, __LINE__)
 
 _Noreturn void must_failed(const char *condition, const char *file, int line);

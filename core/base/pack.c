@@ -1,3 +1,4 @@
+/* The msgpack writer: a thin layer over msgpack-c that appends to a bounded buffer. */
 #include "core/base/pack.h"
 
 #include <msgpack.h>

@@ -1,19 +1,18 @@
-/* Bounded msgpack: written with msgpack-c, read through our own cursor.
+/* Bounded msgpack encoding (pack_*) and decoding (unpack_*).
  *
- * msgpack-c's unpacker reserves gigabytes on five hostile bytes, so reading never uses it: the cursor takes what it is
- * asked to take, checks every count against the bytes that remain, and never allocates. The first thing wrong sticks:
- * after it every take answers zero or empty and unpack_err() says why. A decoder therefore takes all its fields and
- * asks once at its end.
+ * Encoding uses msgpack-c. Decoding does not, because five hostile bytes make its unpacker reserve
+ * gigabytes. The cursor here reads only the type it is asked for, checks every length against the
+ * remaining input and never allocates. Errors are sticky: after the first, every read returns zero
+ * or empty. A decoder therefore reads all its fields and checks once at the end.
  *
- * A record is an array with fixed order; trailing fields that the reader does not know are skipped, so that versions
- * can grow (unpack_array, then the known fields, then unpack_skip).
+ * A record is an array of fields in a fixed order. Decoders skip trailing fields that they do not
+ * know, so later versions can append more:
  *
- *     uint32_t n = unpack_array(&u, 3);          // at least 3 fields, or the cursor goes bad
+ *     uint32_t n = unpack_array(&u, 3);          // fails with fewer than 3 fields
  *     uint64_t seq = unpack_u64(&u);
  *     struct id target = unpack_id(&u);
  *     struct bytes name = unpack_text(&u, NAME_MAX_LEN);
- *     unpack_skip(&u, n - 3);
- *     return unpack_err(&u); */
+ *     return unpack_end(&u, n - 3); */
 #ifndef CORE_BASE_PACK_H
 #define CORE_BASE_PACK_H
 
@@ -32,11 +31,12 @@ struct unpack {
 
 void unpack_init(struct unpack *u, struct bytes input);
 enum err unpack_err(const struct unpack *u);
-/* Marks the cursor bad, for what only the caller can know to be wrong. Keeps the first error. */
+/* Record an error that the caller detected. An earlier error is kept. */
 void unpack_fail(struct unpack *u, enum err err);
-bool unpack_done(const struct unpack *u); /* nothing left, and nothing wrong */
+bool unpack_done(const struct unpack *u); /* all input was consumed without error */
 
-/* Count of an array's elements, at least `least`, and never more than the bytes that remain. */
+/* Read an array header and return the element count. Fails if the count is below `min_count` or
+ * above the number of remaining bytes. */
 uint32_t unpack_array(struct unpack *u, uint32_t min_count);
 uint64_t unpack_u64(struct unpack *u);
 uint32_t unpack_u32(struct unpack *u);
@@ -45,24 +45,26 @@ uint8_t unpack_u8(struct unpack *u);
 int64_t unpack_i64(struct unpack *u);
 bool unpack_bool(struct unpack *u);
 struct bytes unpack_bin(struct unpack *u, size_t max);
-/* UTF-8 is not checked here: text is cleaned when it is shown. No NUL inside. */
+/* Borrows from the input. Rejects NUL bytes, but does not validate UTF-8: text is sanitized when it
+ * is displayed. */
 struct bytes unpack_text(struct unpack *u, size_t max);
-/* Text copied into `out` of `size` bytes, always terminated; too long is ERR_TOO_BIG. */
+/* Copy a string into `out`, which is always NUL-terminated. ERR_TOO_BIG if it does not fit. */
 void unpack_str(struct unpack *u, char *out, size_t size);
 struct id unpack_id(struct unpack *u);
-/* Binary: ip (4 or 16 bytes), then port, little-endian; an empty one is ADDR_NONE. A mapped one comes out as IPv4. */
+/* A bin of the IP address (4 or 16 bytes) and the little-endian port; empty for ADDR_NONE.
+ * IPv4-mapped addresses become IPv4. */
 struct addr unpack_addr(struct unpack *u);
-/* True, and taken, when the next value is nil; else nothing happens. */
+/* If the next value is nil, consume it and return true. */
 bool unpack_nil(struct unpack *u);
-/* The bytes of the next whole element as they are, nested ones included, at most `max`: to be read later. */
+/* Return the next element, with everything nested in it, still encoded. At most `max` bytes. */
 struct bytes unpack_raw(struct unpack *u, size_t max);
-/* Skips `count` whole elements, nested ones included, to a depth of PACK_DEPTH_MAX. */
+/* Skip `count` elements, each nested at most PACK_DEPTH_MAX deep. */
 void unpack_skip(struct unpack *u, uint32_t count);
-/* Finish a top-level record: skip its `unknown` trailing fields and reject any bytes after it. Returns the first error.
- * After an error `unknown` is ignored, so `count - known` may wrap. */
+/* Finish a top-level record: skip its `unknown` trailing fields and reject any bytes after it.
+ * Returns the first error. After an error `unknown` is ignored, so `count - known` may wrap. */
 MUST_USE enum err unpack_end(struct unpack *u, uint32_t unknown);
 
-/* Writing. A pack appends to a buffer; when the buffer is full the pack goes bad and pack_err() says ERR_FULL. */
+/* An encoder that appends to a buffer. When the buffer is full, ERR_FULL sticks. */
 struct pack {
 	struct buffer *out;
 	enum err err;
@@ -71,7 +73,8 @@ struct pack {
 
 void pack_init(struct pack *p, struct buffer *buffer);
 enum err pack_err(const struct pack *p);
-/* The same at the end of a message: when it went bad, the buffer is cut back to where pack_init found it. */
+/* Finish a message and return the first error. On error, the buffer is restored to its length at
+ * pack_init(). */
 MUST_USE enum err pack_end(struct pack *p);
 void pack_array(struct pack *p, uint32_t count);
 void pack_u64(struct pack *p, uint64_t v);
@@ -83,7 +86,7 @@ void pack_text(struct pack *p, struct bytes v);
 void pack_str(struct pack *p, const char *v);
 void pack_id(struct pack *p, struct id v);
 void pack_addr(struct pack *p, struct addr v);
-/* One whole element that was packed elsewhere. */
+/* Append data that is already encoded. */
 void pack_raw(struct pack *p, struct bytes encoded);
 
 #endif

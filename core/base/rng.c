@@ -1,3 +1,4 @@
+/* A deterministic pseudo-random number generator. */
 #include "core/base/rng.h"
 
 #include "core/base/bytes.h"
@@ -5,7 +6,7 @@
 
 #include <string.h>
 
-/* splitmix64 (Steele, Lea, Flood 2014): spreads one number over the state, which must not be all zero. */
+/* splitmix64 (Steele, Lea, Flood 2014) expands the seed into a state that is not all zero. */
 static uint64_t splitmix64(uint64_t *seed)
 {
 	uint64_t z = *seed += 0x9e3779b97f4a7c15u;
@@ -49,7 +50,7 @@ uint64_t rng_below(struct rng *r, uint64_t bound)
 {
 	must(bound > 0);
 
-	/* The first 2^64 % bound values would make the low results likelier: they are thrown again. */
+	/* Reject the first 2^64 % bound values, which would cause modulo bias. */
 	uint64_t threshold = (0 - bound) % bound;
 	uint64_t v = rng_next(r);
 

@@ -1,5 +1,5 @@
-/* Randomness as a value: the same seed gives the same life. Production seeds it from the kernel, the simulator from one
- * number. xoshiro256**: fast and good enough for choices and spacing; never used for keys. */
+/* A deterministic pseudo-random number generator (xoshiro256**), for random choices and jitter.
+ * Never use it for keys. Production seeds it from the kernel, the simulator from the run's seed. */
 #ifndef CORE_BASE_RNG_H
 #define CORE_BASE_RNG_H
 

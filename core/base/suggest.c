@@ -1,3 +1,4 @@
+/* Spelling suggestions by edit distance. */
 #include "core/base/suggest.h"
 
 #include <ctype.h>
@@ -7,7 +8,7 @@
 
 #include "core/base/must.h"
 
-#define WORD_MAX 40u /* longer words are no slip of a known one */
+#define WORD_MAX 40u /* longer words get no suggestion */
 
 static char normalize(char c)
 {
@@ -19,7 +20,7 @@ static uint32_t min_u32(uint32_t a, uint32_t b)
 	return a < b ? a : b;
 }
 
-/* Damerau-Levenshtein with adjacent swaps, three rows at a time. */
+/* Damerau-Levenshtein distance with adjacent transpositions, keeping three rows of the matrix. */
 static uint32_t edit_distance(const char *a, size_t a_len, const char *b, size_t b_len)
 {
 	uint32_t rows[3][WORD_MAX + 1];
@@ -62,7 +63,7 @@ const char *suggest_closest(const char *word, const char *const *candidates)
 			continue;
 
 		uint32_t edits = edit_distance(word, len, *candidates, candidate_len);
-		/* A third of the letters may be wrong; but `kill` is no slip of `drill`. */
+		/* Allow about one edit in three letters, but do not suggest `drill` for `kill`. */
 		uint32_t max_edits = (uint32_t)(len > 6 ? len / 3 : len > 4 ? 2 : 1);
 
 		if (edits < best_edits && edits <= max_edits && edits < len) {

@@ -1,9 +1,9 @@
-/* The word somebody probably meant. */
+/* "Did you mean" suggestions for mistyped names. */
 #ifndef CORE_BASE_SUGGEST_H
 #define CORE_BASE_SUGGEST_H
 
-/* Of a NULL-terminated list, the word that takes the fewest letters changed, added, dropped or swapped; NULL when all
- * are too far away to be a slip of the fingers. '-' and '_' count as equal, and so do capitals. */
+/* Return the entry of the NULL-terminated `candidates` with the smallest edit distance to `word`,
+ * or NULL if none is close enough for a typo. Ignores case and treats '-' as '_'. */
 const char *suggest_closest(const char *word, const char *const *candidates);
 
 #endif

@@ -1,3 +1,4 @@
+/* Parsing and formatting of numbers, durations, sizes and times, and UTF-8 sanitizing. */
 #include "core/base/text.h"
 
 #include <inttypes.h>
@@ -12,7 +13,7 @@ struct unit {
 	uint64_t factor;
 };
 
-/* Largest first, the last is always 1. */
+/* Largest unit first. The last factor must be 1. */
 static const struct unit time_units[] = {
 	{"d", 86400000000u}, {"h", 3600000000u}, {"m", 60000000u},
 	{"s", 1000000u},     {"ms", 1000u},      {"us", 1u},
@@ -24,7 +25,7 @@ static const struct unit size_units[] = {
 
 #define COUNT(list) (sizeof(list) / sizeof((list)[0]))
 
-/* Decimal digits at the front; `rest` is what follows. */
+/* Parse the leading decimal digits and set `rest` to the text after them. */
 static enum err parse_digits(const char *text, uint64_t *out, const char **rest)
 {
 	uint64_t v = 0;
@@ -156,7 +157,7 @@ enum err text_to_time(const char *text, uint64_t *out_us)
 	}
 	day = tm.tm_mday;
 	seconds = timegm(&tm);
-	if (seconds < 0 || tm.tm_mday != day) /* the 31st of a shorter month */
+	if (seconds < 0 || tm.tm_mday != day) /* the day does not exist in that month */
 		return ERR_MALFORMED;
 	*out_us = (uint64_t)seconds * 1000000;
 	return OK;
@@ -198,7 +199,7 @@ size_t text_decode_utf8(struct bytes text, uint32_t *code_point)
 	return len;
 }
 
-/* C0, delete, C1, line and paragraph separators, and what overrides the direction of writing. */
+/* C0, DEL, C1, line and paragraph separators, and bidirectional overrides and isolates. */
 static bool is_control(uint32_t code_point)
 {
 	return code_point < 0x20 || (code_point >= 0x7f && code_point < 0xa0) ||

@@ -1,7 +1,7 @@
-/* What people type, read strictly, and what they are shown.
+/* Strict parsing of user input, and formatting for display.
  *
- * Reading takes the whole text or nothing: no space, no sign, no leading zero, no number without its unit. What is
- * printed here can be read here. */
+ * A parser accepts the whole text or nothing: no spaces, signs, leading zeros or missing units. It
+ * accepts everything that the matching formatter prints. */
 #ifndef CORE_BASE_TEXT_H
 #define CORE_BASE_TEXT_H
 
@@ -11,33 +11,36 @@
 #include "core/base/bytes.h"
 #include "core/base/err.h"
 
-/* ERR_MALFORMED: not of the form. ERR_TOO_BIG: more than the type holds. On an error `out` is as it was. */
+/* The parsers return ERR_MALFORMED for bad syntax and ERR_TOO_BIG on overflow, and then leave `out`
+ * unchanged. */
 MUST_USE enum err text_to_u64(const char *text, uint64_t *out);
 MUST_USE enum err text_to_u32(const char *text, uint32_t *out);
-/* yes no true false on off */
+/* Accepts yes, no, true, false, on and off. */
 MUST_USE enum err text_to_bool(const char *text, bool *out);
-/* A number and its unit: us ms s m h d. */
+/* A number followed by us, ms, s, m, h or d. */
 MUST_USE enum err text_to_duration(const char *text, uint64_t *out_us);
-/* A number, alone (bytes) or with its unit: KiB MiB GiB TiB. */
+/* A number of bytes, optionally followed by KiB, MiB, GiB or TiB. */
 MUST_USE enum err text_to_size(const char *text, uint64_t *out);
-/* 2026-11-21T23:55:06Z, fractions dropped; or, as HTTP writes it, Sat, 21 Nov 2026 23:55:06 GMT. From 1970 on. */
+/* Accepts 2026-11-21T23:55:06Z, dropping fractions of a second, and the HTTP format Sat, 21 Nov
+ * 2026 23:55:06 GMT. Rejects times before 1970. */
 MUST_USE enum err text_to_time(const char *text, uint64_t *out_us);
 
 struct text_short {
 	char s[32];
 };
 
-/* Exact, in the largest unit that divides it: 90s, 1500ms, 64MiB, 1000. */
+/* Format exactly, in the largest unit that divides the value: 90s, 1500ms, 64MiB, 1000. */
 struct text_short text_duration(uint64_t us);
 struct text_short text_size(uint64_t bytes);
 /* Wall clock in UTC, to the second: 2026-11-21T23:55:06Z. */
 struct text_short text_time(uint64_t wall_us);
 
-/* Bytes of the well-formed UTF-8 character that `text` begins with (Unicode, table 3-7), its number in `c`; 0: it is none. */
+/* Decode the first character of the non-empty `text`. Returns its length in bytes, or 0 if it is
+ * not well-formed UTF-8 (Unicode, table 3-7). */
 size_t text_decode_utf8(struct bytes text, uint32_t *code_point);
 
-/* In place: control characters, characters that turn the writing's direction and bytes that are no UTF-8 become '?', so
- * that a name from elsewhere can not drive a terminal. Newlines stay when `lines`. */
+/* Replace control characters, bidirectional overrides and invalid UTF-8 with '?', in place, so that
+ * untrusted text cannot control a terminal. */
 void text_sanitize(char *text, bool keep_newlines);
 
 #endif

@@ -1,3 +1,4 @@
+/* The bounded msgpack reader. See pack.h. */
 #include "core/base/pack.h"
 
 #include <string.h>
@@ -5,7 +6,7 @@
 #include "core/base/limits.h"
 #include "core/base/must.h"
 
-/* The first byte of a value says what it is (msgpack specification, "Formats"). */
+/* The first byte of a value gives its type (msgpack specification, "Formats"). */
 enum {
 	TAG_NIL = 0xc0,
 	TAG_FALSE = 0xc2,
@@ -51,7 +52,7 @@ bool unpack_done(const struct unpack *u)
 	return u->err == OK && u->remaining.len == 0;
 }
 
-/* The next `len` bytes; NULL when the cursor is or goes bad. */
+/* Return the next `len` bytes, or NULL on error. */
 static const uint8_t *consume(struct unpack *u, size_t len)
 {
 	if (u->err != OK)
@@ -66,7 +67,7 @@ static const uint8_t *consume(struct unpack *u, size_t len)
 	return data;
 }
 
-/* A big-endian number of `len` bytes; 0 when bad. */
+/* Returns 0 on error. */
 static uint64_t read_big_endian(struct unpack *u, size_t len)
 {
 	const uint8_t *data = consume(u, len);
@@ -78,7 +79,7 @@ static uint64_t read_big_endian(struct unpack *u, size_t len)
 	return v;
 }
 
-/* The byte that begins a value; TAG_NIL when the cursor is or goes bad (and then err says so). */
+/* Returns TAG_NIL on error, with u->err set. */
 static uint8_t read_tag(struct unpack *u)
 {
 	const uint8_t *data = consume(u, 1);
@@ -86,7 +87,7 @@ static uint8_t read_tag(struct unpack *u)
 	return data == NULL ? TAG_NIL : *data;
 }
 
-/* A value's length may never be more than the bytes that remain. */
+/* A length or element count cannot exceed the number of remaining bytes. */
 static uint32_t check_length(struct unpack *u, uint64_t count)
 {
 	if (u->err == OK && count > u->remaining.len)
@@ -133,7 +134,7 @@ uint32_t unpack_array(struct unpack *u, uint32_t min_count)
 	return u->err == OK ? count : 0;
 }
 
-/* Any integer. `negative` false: `v` is its value; true: `v` is its value in two's complement. */
+/* Read an integer of any width. If `negative` is set, the result is in two's complement. */
 static uint64_t read_integer(struct unpack *u, bool *negative)
 {
 	uint8_t tag = read_tag(u);
@@ -162,7 +163,6 @@ static uint64_t read_integer(struct unpack *u, bool *negative)
 	return 0;
 }
 
-/* An unsigned of at most `max`. */
 static uint64_t read_unsigned(struct unpack *u, uint64_t max)
 {
 	bool negative;
@@ -214,7 +214,7 @@ bool unpack_bool(struct unpack *u)
 	return u->err == OK && tag == TAG_TRUE;
 }
 
-/* `len` bytes, at most `max`; empty (never NULL) when bad. */
+/* Fails if `len` exceeds `max`. On error the result is empty, but its pointer is not NULL. */
 static struct bytes read_bytes(struct unpack *u, uint32_t len, size_t max)
 {
 	if (len > max)
@@ -285,7 +285,7 @@ struct addr unpack_addr(struct unpack *u)
 	return addr_unmapped(addr);
 }
 
-/* Skips the bytes of a number, float, bool, nil, bin, str or ext whose head is taken. False when it is none of them. */
+/* Skip the payload of a number, bool, nil, bin, str or ext. Returns false for other tags. */
 static bool skip_scalar(struct unpack *u, uint8_t tag)
 {
 	uint32_t len = 0;
@@ -310,7 +310,8 @@ static bool skip_scalar(struct unpack *u, uint8_t tag)
 	return true;
 }
 
-/* Elements inside an array or map whose head is taken: a map holds two for each of its entries. */
+/* Read the element count of an array or map; a map entry counts as two elements. Returns false for
+ * other tags. */
 static bool read_container_header(struct unpack *u, uint8_t tag, uint32_t *count)
 {
 	if (read_array_header(u, tag, count))

@@ -1,3 +1,4 @@
+/* The table of settings, lookup by name, and the error messages that all sources share. */
 #include "core/config/config.h"
 
 #include <ctype.h>
@@ -9,7 +10,7 @@
 #include "core/base/suggest.h"
 #include "core/config/config_set.h"
 
-/* Words of the CHOICE and SET settings; their order is that of the enums in the header. */
+/* The values of CHOICE and SET settings, in the order of their enums. */
 static const char *const words_role[] = {"scheduler", "worker", NULL};
 static const char *const words_discovery[] = {"multicast", "static", "none",       "aws",
 					      "gcp",       "azure",  "kubernetes", "exec",
@@ -60,7 +61,7 @@ static const struct {
 	const char *alias, *name;
 } aliases[] = {{"static_peers", "seeds"}};
 
-/* Settings that the design knows and this version does not. */
+/* Settings that are planned but not implemented. */
 static const char *const reserved_names[] = {"public_port", "public_bind_to_any"};
 
 #define COUNT(array) (sizeof(array) / sizeof(array)[0])
@@ -119,7 +120,8 @@ const char *const *config_names(void)
 	return names;
 }
 
-/* Behind the setting's name, where a flag's stands before it already: `--seeds: seeds: …` says it twice. */
+/* Skip the setting's name at the start of `text` if `location` is its flag, to avoid `--seeds:
+ * seeds: ...`. */
 static const char *strip_repeated_name(const char *location, const char *text)
 {
 	size_t len = strlen(location);

@@ -1,11 +1,14 @@
-/* Every setting of the program, in one table.
+/* The node's configuration. One table defines all settings.
  *
- * A line of CONFIG_SETTINGS generates the typed field in struct config, the flag (`--private_port=8081`, also
- * `--private-port 8081`), the environment name (WITAN_PRIVATE_PORT), the key in the file, its line in --help, in
- * conf/witan.conf and in `config show`. Precedence is flag, environment, file, default, in whatever order the sources
- * are read; a list given twice in one source grows, anything else given twice there is refused.
+ * Each entry of CONFIG_SETTINGS generates a typed field of struct config, a flag
+ * (`--private_port=8081` or `--private-port 8081`), an environment variable (WITAN_PRIVATE_PORT), a
+ * key in the file, and its lines in --help, conf/witan.conf and `witan config show`.
  *
- * Every refusal is one sentence: where, what is wrong, and the nearest right word. */
+ * Precedence is flag, environment, file, default, whatever order the sources are read in. Within
+ * one source, repeating a list appends to it; repeating anything else is an error.
+ *
+ * Functions that take `error` fail with ERR_USAGE and a one-line message: the location, the problem
+ * and, for a typo, a suggestion. */
 #ifndef CORE_CONFIG_CONFIG_H
 #define CORE_CONFIG_CONFIG_H
 
@@ -19,17 +22,28 @@
 #include "core/proto/listing.h"
 #include "core/proto/view.h"
 
-#define CONFIG_ERROR_MAX 512u /* a refusal, terminated */
+#define CONFIG_ERROR_MAX 512u /* size of an error message, including the NUL */
 
-/* Marks: SAME must be equal on all nodes (it is part of the fingerprint); RELOAD changes without a restart; SECRET is
- * never shown. */
+/* Setting flags. SHARED: must be equal on all nodes, and is part of the fingerprint. RELOAD: can
+ * change without a restart. SECRET: is never displayed. */
 enum { PLAIN = 0, SHARED = 1, RELOAD = 2, SECRET = 4 };
 
-/* Types: NUMBER low..high; SIZE bytes, `64MiB`; FLAG yes or no; TEXT of at most `high` bytes; CHOICE one word; SET words,
- * or-ed; LIST of texts, CIDRS of ranges, HOSTS of host[:port], each kept as one text with commas; IP one address, or
- * nothing.
+/* Setting types:
  *
- *        section    type    name               default          low  high             marks   help */
+ *   NUMBER  an integer from `min` to `max`
+ *   SIZE    bytes from `min` to `max`, such as `64MiB`
+ *   FLAG    yes or no
+ *   TEXT    a string of `min` to `max` bytes
+ *   CHOICE  one of a fixed set of values
+ *   SET     any number of a fixed set of values
+ *   LIST    strings, `max` bytes in total
+ *   CIDRS   up to `max` address ranges
+ *   HOSTS   up to `max` host[:port] entries
+ *   IP      one address, or empty
+ *
+ * LIST, CIDRS and HOSTS are stored as one comma-separated string.
+ *
+ * The columns are: section, type, name, default, min, max, flags, description. */
 /* clang-format off */
 #define CONFIG_SETTINGS(X)                                                                                                 \
 	X(node,      SET,    role,              "worker",          1, 0,                PLAIN,                             \
@@ -216,7 +230,7 @@ enum config_discovery {
 	DISCOVER_DNS = 256,
 	DISCOVER_FILE = 512,
 };
-/* There nodes are made anew rather than started again. */
+/* Platforms that usually replace a stopped node instead of restarting it. */
 #define DISCOVER_CLOUDS (DISCOVER_AWS | DISCOVER_GCP | DISCOVER_AZURE | DISCOVER_KUBERNETES)
 
 enum config_store { CONFIG_STORE_EMBEDDED };
@@ -224,7 +238,7 @@ enum config_on_stop { ON_STOP_AUTO, ON_STOP_HOLD, ON_STOP_HAND_OVER };
 enum config_in_process { IN_PROCESS_AUTO, IN_PROCESS_YES, IN_PROCESS_NO };
 enum config_log_format { LOG_FORMAT_TEXT, LOG_FORMAT_JSON };
 
-/* Where a value came from; a later one wins. */
+/* The source of a value, in order of increasing precedence. */
 enum config_origin { ORIGIN_DEFAULT, ORIGIN_FILE, ORIGIN_ENVIRONMENT, ORIGIN_FLAG };
 
 enum setting_id {
@@ -238,8 +252,8 @@ enum setting_id {
 #define CONFIG_FIELD_SIZE(name, high)   uint64_t name
 #define CONFIG_FIELD_FLAG(name, high)   bool name
 #define CONFIG_FIELD_TEXT(name, high)   char name[(high) + 1]
-#define CONFIG_FIELD_CHOICE(name, high) uint32_t name /* index of the word */
-#define CONFIG_FIELD_SET(name, high)    uint32_t name /* 1 << index, or-ed; role: as enum role */
+#define CONFIG_FIELD_CHOICE(name, high) uint32_t name /* index of the choice */
+#define CONFIG_FIELD_SET(name, high)    uint32_t name /* bit mask of choices */
 #define CONFIG_FIELD_LIST(name, high)   char name[(high) + 1]
 #define CONFIG_FIELD_CIDRS(name, high)  char name[(high)*48 + 1]
 #define CONFIG_FIELD_HOSTS(name, high)  char name[(high)*CONFIG_HOST_MAX + 1]
@@ -249,9 +263,9 @@ struct config {
 #define X(section, type, name, initial, low, high, marks, help) CONFIG_FIELD_##type(name, high);
 	CONFIG_SETTINGS(X)
 #undef X
-	uint8_t origin[SETTING_COUNT];  /* enum origin */
-	uint32_t line[SETTING_COUNT];   /* in the file, for ORIGIN_FILE */
-	char path[CONFIG_PATH_MAX + 1]; /* of the file read last */
+	uint8_t origin[SETTING_COUNT];  /* enum config_origin */
+	uint32_t line[SETTING_COUNT];   /* line number, for ORIGIN_FILE */
+	char path[CONFIG_PATH_MAX + 1]; /* the file that was parsed last */
 };
 
 enum setting_type {
@@ -272,7 +286,7 @@ struct setting {
 	const char *section;
 	const char *default_value;
 	const char *help;
-	const char *const *choices; /* CHOICE and SET, ends with NULL */
+	const char *const *choices; /* for CHOICE and SET; NULL-terminated */
 	uint64_t min;
 	uint64_t max;
 	size_t offset; /* of the field in struct config */
@@ -282,70 +296,74 @@ struct setting {
 };
 
 const struct setting *config_setting(enum setting_id id);
-/* By name or alias, '-' as good as '_'; NULL when there is none. */
+/* Look up a setting by name or alias, ignoring case and treating '-' as '_'. NULL if unknown. */
 const struct setting *config_find(const char *name);
 
-/* Every setting at its default. */
+/* Set every setting to its default. */
 void config_init(struct config *c);
-/* The text of a configuration file; `path` is for the sentences. ERR_USAGE and a sentence in `why`; what stood before
- * the bad line is then set already: the caller gives up. */
+/* Apply the text of a configuration file; `path` is recorded but not opened. On failure the lines
+ * before the bad one are already applied, so the caller must discard `c`. */
 MUST_USE enum err config_parse_file(struct config *c, const char *path, struct bytes text,
 				    char error[CONFIG_ERROR_MAX]);
-/* `environ` ends with NULL. */
+/* Apply the WITAN_* variables of the NULL-terminated `environ`. */
 MUST_USE enum err config_parse_env(struct config *c, const char *const *environ,
 				   char error[CONFIG_ERROR_MAX]);
-/* Takes the settings out of argv[0..argc); all else is left, in order, in `rest` (room for argc): words, flags that are
- * no setting (the command's own: it refuses with config_error_unknown_flag what it does not know), and `--` with all behind it. */
+/* Apply the flags in `argv` that are settings. Everything else is copied, in order, to `rest`,
+ * which must hold `argc` entries: positional arguments, other flags, and `--` with all that follows
+ * it. */
 MUST_USE enum err config_parse_flags(struct config *c, int argc, char *const *argv, char **rest,
 				     int *rest_count, char error[CONFIG_ERROR_MAX]);
-/* The sentence for a flag nobody knows: names the nearest setting. */
+/* Write the error message for an unknown flag, suggesting the closest setting. */
 void config_error_unknown_flag(const char *flag, char error[CONFIG_ERROR_MAX]);
-/* One setting, as from a flag (`witan scheduler` sets its role so). */
+/* Set one setting by name, with the precedence of `origin`. */
 MUST_USE enum err config_set(struct config *c, const char *name, const char *value,
 			     enum config_origin origin, char error[CONFIG_ERROR_MAX]);
-/* What concerns several settings at one time. Call once all sources are read. */
+/* Validate the rules that span several settings. Call after all sources are applied. */
 MUST_USE enum err config_check(const struct config *c, char error[CONFIG_ERROR_MAX]);
 
-/* The value as text that could be set again, appended to `out`. */
+/* Append the value to `out`, in a form that can be parsed again. */
 MUST_USE enum err config_format_value(const struct config *c, enum setting_id id,
 				      struct buffer *out);
-/* The same by name or alias, into `out`; ERR_NOT_FOUND, ERR_TOO_BIG. */
+/* Format a value by name or alias, as a string. Fails with ERR_NOT_FOUND or ERR_TOO_BIG. */
 MUST_USE enum err config_get(const struct config *c, const char *name, char *out, size_t size);
-/* Rows of name, value, origin; the sheet is initialised here and the caller's to end. Secrets are masked. */
+/* List each setting's name, value and origin, with secrets redacted. Initializes `listing`; the
+ * caller must finalize it. */
 void config_show(const struct config *c, struct listing_builder *listing);
-/* What may be shown of a value. */
+/* Return `value`, or a placeholder if the setting is secret. */
 const char *config_redact(const struct setting *setting, const char *value);
-/* Flags and their help, for --help. */
+/* Append all settings' flags and descriptions, for --help. */
 MUST_USE enum err config_help(struct buffer *out);
-/* The text of conf/witan.conf. */
+/* Append the text of conf/witan.conf. */
 MUST_USE enum err config_write_default(struct buffer *out);
-/* Of the settings marked SAME and the protocol version: nodes that differ must not share work. */
+/* Hash the SHARED settings and the protocol version. Nodes that differ must not share work. */
 void config_fingerprint(const struct config *c, uint8_t out[16]);
-/* The same as text, for who has to say what differs: `protocol=1 probe_every_ms=1000 …`. */
+/* The fingerprint's input as text, to report a mismatch: `protocol=1 probe_every_ms=1000 ...`. */
 void config_format_shared(const struct config *c, char out[SHARED_SETTINGS_MAX]);
-/* Names of settings, a blank between two; cut when too long. */
+/* Space-separated names of the settings that a reload found changed. Truncated if too long. */
 struct config_changes {
 	char applied[CONFIG_ERROR_MAX];
-	char need_restart[CONFIG_ERROR_MAX]; /* differ, and stay as they are until the next start */
+	char need_restart[CONFIG_ERROR_MAX]; /* these keep their old value until the next start */
 };
-/* Takes over from `fresh` what can change without a restart. */
+/* Copy the RELOAD settings from `updated`, and report all differences. */
 void config_reload(struct config *c, const struct config *updated, struct config_changes *changes);
 
-/* What follows from the settings. */
-/* enum config_discovery, or-ed: seeds imply static, dns_names dns, and a discovery_file file. */
+/* --- Derived values --- */
+/* The enabled mechanisms, as a mask of enum config_discovery. `seeds` implies static, `dns_names`
+ * implies dns, and `discovery_file` implies file. */
 uint32_t config_discovery(const struct config *c);
-/* A director that is stopped gives its role on, rather than have it kept. */
+/* True if a stopping director transfers its role instead of holding it. */
 bool config_hands_over(const struct config *c);
-/* The groups that beacons go to, with their port, for a node at `self`. Returns how many. */
+/* Get the beacon groups, with their port, for a node at `self`. Returns their number. */
 uint32_t config_multicast_groups(const struct config *c, struct addr self,
 				 struct addr out[MULTICAST_GROUPS_MAX]);
-/* `self` as others are to dial it: under advertise_ip where one is given. */
+/* The address that peers connect to: `self`, with advertise_ip if that is set. */
 struct addr config_advertised(const struct config *c, struct addr self);
 uint16_t config_gossip_port(const struct config *c, enum view view);
-/* Paths, into `out`. */
+/* The data directory and the local socket, with defaults applied. */
 void config_data_dir(const struct config *c, char out[CONFIG_PATH_MAX + 1]);
 void config_socket(const struct config *c, char out[CONFIG_SOCKET_MAX + 1]);
-/* Next item of a LIST, CIDRS or HOSTS text: `at` starts at the field and moves on. False after the last. */
+/* Iterate over a LIST, CIDRS or HOSTS value. `cursor` starts at the field. Returns false after the
+ * last item. */
 bool config_next_item(const char **cursor, struct bytes *item);
 
 #endif

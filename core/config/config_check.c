@@ -1,4 +1,4 @@
-/* What concerns several settings at one time, and what follows from them. */
+/* Validation of the rules that span several settings, and values derived from the settings. */
 #include <sodium.h>
 #include <stdio.h>
 #include <string.h>
@@ -8,10 +8,10 @@
 #include "core/config/config_set.h"
 #include "core/proto/node_info.h"
 
-#define PROTOCOL          "1" /* what nodes must have in common to share work */
+#define PROTOCOL          "1" /* nodes must agree on this to share work */
 #define VALUE_MAX         8448u
 #define WHERE_MAX         (CONFIG_PATH_MAX + 32u)
-#define INTERFACE_LEN_MAX 15u /* the kernel's */
+#define INTERFACE_LEN_MAX 15u /* IFNAMSIZ - 1 */
 #define GROUP_V4          "224.2.2.3"
 #define GROUP_V6          "ff15::7769:7461:6e"
 
@@ -27,7 +27,8 @@ static const char *origin_text(const struct config *c, enum setting_id id, char 
 	return out;
 }
 
-/* Begins a sentence: where the setting was given, nothing for a default. */
+/* The prefix of an error message: the file line, flag or variable that set the value. Empty for a
+ * default. */
 static const char *setting_location(const struct config *c, enum setting_id id, char out[WHERE_MAX])
 {
 	out[0] = '\0';
@@ -52,7 +53,7 @@ uint32_t config_discovery(const struct config *c)
 	       (c->discovery_file[0] ? (uint32_t)DISCOVER_FILE : 0u);
 }
 
-/* ERR_MALFORMED for what is no group. */
+/* Returns ERR_MALFORMED unless `item` is a multicast address without a port. */
 static enum err parse_multicast_group(struct bytes item, uint32_t port, struct addr *out)
 {
 	char text[ADDR_TEXT_LEN];
@@ -79,7 +80,7 @@ uint32_t config_multicast_groups(const struct config *c, struct addr self,
 	if (!*cursor)
 		cursor = self.family == ADDR_V6 ? GROUP_V6 : GROUP_V4;
 	while (config_next_item(&cursor, &item)) {
-		must(count < MULTICAST_GROUPS_MAX); /* checked */
+		must(count < MULTICAST_GROUPS_MAX); /* validated by check_multicast() */
 		must(parse_multicast_group(item, c->multicast_port, &out[count++]) == OK);
 	}
 	return count;
@@ -97,7 +98,7 @@ struct addr config_advertised(const struct config *c, struct addr self)
 
 	if (!c->advertise_ip[0])
 		return self;
-	must(addr_parse(c->advertise_ip, 0, &advertised) == OK); /* checked when it was set */
+	must(addr_parse(c->advertise_ip, 0, &advertised) == OK); /* validated when it was set */
 	return addr_with_port(advertised, self.port);
 }
 
@@ -128,7 +129,7 @@ static enum err check_ports(const struct config *c, char error[CONFIG_ERROR_MAX]
 	return OK;
 }
 
-/* A mechanism needs its setting, and `none` leaves none of them standing. */
+/* An enabled mechanism needs its `required` setting, and `discovery = none` forbids it. */
 static enum err check_mechanism(const struct config *c, uint32_t mechanism, const char *name,
 				enum setting_id required, const char *value, const char *syntax,
 				char error[CONFIG_ERROR_MAX])
@@ -201,7 +202,8 @@ static enum err check_discovery(const struct config *c, char error[CONFIG_ERROR_
 	return check_multicast(c, error);
 }
 
-/* The first must be less than `times` of the second. */
+/* Require a_value <= b_value. The error points at the setting whose source has higher
+ * precedence. */
 static enum err check_at_most(const struct config *c, enum setting_id a, uint64_t a_value,
 			      enum setting_id b, uint64_t b_value, const char *message,
 			      char error[CONFIG_ERROR_MAX])
@@ -264,7 +266,7 @@ static enum err check_log(const struct config *c, char error[CONFIG_ERROR_MAX])
 			    c->log);
 }
 
-/* Each item of a list is of the form name=value. */
+/* Every item of the list must have the form name=value. */
 static enum err check_pairs(const struct config *c, enum setting_id id, const char *list,
 			    char error[CONFIG_ERROR_MAX])
 {
@@ -303,7 +305,7 @@ static enum err check_endpoint(const struct config *c, enum setting_id id, const
 			    config_setting(id)->name, url);
 }
 
-/* What a name of ECS, or an ARN, is made of: it goes into a question as it is. */
+/* ECS names and ARNs go into API requests unescaped, so restrict their characters. */
 static enum err check_ecs_name(const struct config *c, enum setting_id id, const char *name,
 			       char error[CONFIG_ERROR_MAX])
 {
@@ -526,7 +528,7 @@ void config_socket(const struct config *c, char out[CONFIG_SOCKET_MAX + 1])
 		(void)snprintf(out, CONFIG_SOCKET_MAX + 1, "/run/witan/%s.sock", node_role_name(c));
 }
 
-/* A value as terminated text; every value fits. */
+/* Format a value into `b` and return it as a string. VALUE_MAX fits every value. */
 static const char *value_text(const struct config *c, enum setting_id id, struct buffer *b)
 {
 	buffer_clear(b);
@@ -626,7 +628,7 @@ static void add_name(char list[CONFIG_ERROR_MAX], const char *name)
 		(void)snprintf(list + len, CONFIG_ERROR_MAX - len, "%s%s", len ? " " : "", name);
 }
 
-/* Compared as text: behind the end of a shorter value there may be the rest of a longer one. */
+/* Values are compared as text, because a string field may hold stale bytes after its NUL. */
 void config_reload(struct config *c, const struct config *updated, struct config_changes *changes)
 {
 	struct buffer old_value, new_value;

@@ -1,4 +1,4 @@
-/* Flags and environment. */
+/* Settings from command-line flags and environment variables, and their --help text. */
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>
@@ -9,7 +9,7 @@
 
 #define NAME_SIZE 64u
 
-/* `--no_spread` */
+/* Find the boolean setting that a flag such as `--no_spread` turns off. */
 static const struct setting *find_negated_flag(const char *name)
 {
 	const struct setting *setting = NULL;
@@ -19,7 +19,8 @@ static const struct setting *find_negated_flag(const char *name)
 	return setting && setting->type == TYPE_FLAG ? setting : NULL;
 }
 
-/* One flag, at argv[*i]; moves *i on to the flag's value where that is the next argument. ERR_NOT_FOUND: no setting. */
+/* Apply the flag at argv[*i]. Advances *i if the value is the next argument. Returns ERR_NOT_FOUND
+ * if the flag is not a setting. */
 static enum err parse_flag(struct config *c, int argc, char *const *argv, int *i,
 			   char error[CONFIG_ERROR_MAX])
 {
@@ -89,7 +90,8 @@ void config_error_unknown_flag(const char *flag, char error[CONFIG_ERROR_MAX])
 		(void)config_error(error, "", "no flag --%s: --help lists them", name);
 }
 
-/* A WITAN_ name that is no setting is somebody else's (jobs get WITAN_JOB and more), unless it is a slip of ours. */
+/* Unknown WITAN_ variables are ignored, because jobs get WITAN_JOB and others. Reserved names and
+ * likely typos of a setting are errors. */
 static enum err check_unknown_variable(const char *variable, const char *name,
 				       char error[CONFIG_ERROR_MAX])
 {

@@ -1,4 +1,4 @@
-/* The configuration file: what core/ini reads, held against the table of settings. */
+/* Settings from the configuration file, and the text of the default file. */
 #include <stdio.h>
 #include <string.h>
 
@@ -16,7 +16,7 @@ static const char *const *sections(void)
 	return names;
 }
 
-/* Cut where it is longer than any that is known. */
+/* Copy `text` into a string, truncating it to fit. */
 static const char *copy_string(struct bytes text, char *out, size_t size)
 {
 	size_t len = text.len < size - 1 ? text.len : size - 1;
@@ -41,7 +41,7 @@ static enum err check_section(const char *name, const char *location, char *erro
 	return config_error(error, location, "no section [%s]", name);
 }
 
-/* A comment may stand behind a value, from a ; with a blank before it. */
+/* An inline comment starts at a `;` that begins the value or follows a blank. */
 static struct bytes without_comment(struct bytes value)
 {
 	for (size_t i = 0; i < value.len; i++) {

@@ -1,3 +1,4 @@
+/* Parsing, storing and formatting the value of one setting. */
 #include <stdio.h>
 #include <string.h>
 
@@ -9,7 +10,7 @@
 
 #define COUNT(array) (sizeof(array) / sizeof(array)[0])
 
-/* Words that the design knows and this version does not. */
+/* Values that are planned but not implemented. */
 static const struct {
 	const char *name, *choice;
 } reserved_choices[] = {
@@ -19,7 +20,6 @@ static const struct {
 	{"store", "memory"},
 };
 
-/* "one, two or three" would be prettier, and longer to look for. */
 static void join_choices(const char *const *choices, char out[160])
 {
 	size_t len = 0;
@@ -180,7 +180,7 @@ static enum err set_add(struct config_field *f, const char *item)
 	return OK;
 }
 
-/* Items between commas, blanks around them dropped. */
+/* Parse comma-separated items, ignoring the spaces around each. */
 static enum err parse_items(struct config_field *f, const char *value)
 {
 	bool empty = *value == '\0';

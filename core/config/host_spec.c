@@ -1,3 +1,4 @@
+/* Parsing and formatting of seed addresses, host names and SRV names. */
 #include "core/config/host_spec.h"
 
 #include <stdio.h>
@@ -26,11 +27,11 @@ enum err host_spec_parse(const char *text, uint16_t default_port, struct host_sp
 		return ERR_MALFORMED;
 	if (len == 0 || len > CONFIG_HOST_MAX || strspn(text, name_chars) != len)
 		return ERR_MALFORMED;
-	/* Only digits and dots that are no address: a name can not end so, a slip can. */
+	/* Only digits and dots: a mistyped IPv4 address, not a host name. */
 	if (strspn(text, "0123456789.") == len)
 		return ERR_MALFORMED;
 	if (text[0] == '_' && colon)
-		return ERR_MALFORMED; /* its records bring the port */
+		return ERR_MALFORMED; /* SRV records supply the port */
 	memcpy(spec.name, text, len);
 	spec.port = text[0] == '_' ? 0 : (uint16_t)port;
 	*out = spec;

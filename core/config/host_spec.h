@@ -1,5 +1,6 @@
-/* Whom a list names, in a setting or a file: `10.0.0.1`, `[fd00::1]:8081`, `node.example.com:8081`, or a service whose
- * records bring the port, `_witan._tcp.example.com`. A name may end with a dot. */
+/* One entry of a seed list or discovery file: `10.0.0.1`, `[fd00::1]:8081`,
+ * `node.example.com:8081`, or an SRV name such as `_witan._tcp.example.com`. A name may end with a
+ * dot. */
 #ifndef CORE_CONFIG_HOST_SPEC_H
 #define CORE_CONFIG_HOST_SPEC_H
 
@@ -9,16 +10,16 @@
 #include "core/base/limits.h"
 
 struct host_spec {
-	char name[CONFIG_HOST_MAX + 1]; /* to be resolved; empty: `addr` it is */
+	char name[CONFIG_HOST_MAX + 1]; /* the name to resolve; empty if `addr` is set */
 	struct addr addr;
-	uint16_t port; /* 0: a service */
+	uint16_t port; /* 0 for an SRV name */
 };
 
 struct host_spec_text {
 	char s[CONFIG_HOST_MAX + 8];
 };
 
-/* `port` where none is written. ERR_MALFORMED for all that is not of the form. */
+/* Returns ERR_MALFORMED for anything but the forms above. */
 MUST_USE enum err host_spec_parse(const char *text, uint16_t default_port, struct host_spec *out);
 bool host_spec_equal(const struct host_spec *a, const struct host_spec *b);
 bool host_spec_is_srv(const struct host_spec *spec);

@@ -1,3 +1,4 @@
+/* An adapter for inih that reports sections and line numbers, and never truncates. */
 #include "core/config/ini.h"
 
 #include <ini.h>
@@ -46,8 +47,8 @@ static struct bytes trim(struct bytes t)
 	return t;
 }
 
-/* inih truncates section names to 49 bytes, does not report empty or repeated sections and ignores text after the `]`.
- * All three matter in a job file, so headers are reported from here. */
+/* inih truncates section names to 49 bytes, does not report empty or repeated sections and ignores
+ * text after the `]`. All three matter in a job file, so headers are reported from here. */
 static void emit_section(struct parser *p)
 {
 	struct bytes rest;

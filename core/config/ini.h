@@ -4,8 +4,9 @@
  *     [section]
  *     name = value      (or name: value)
  *
- * A value is the rest of its line without the surrounding blanks: the caller decides what a `;` or `#` inside it means.
- * Indentation is ignored. Lines and names of any length are passed on whole. */
+ * A value is the rest of its line without the surrounding blanks: the caller decides what a `;` or
+ * `#` inside it means. Indentation is ignored. Lines and names of any length are passed on
+ * whole. */
 #ifndef CORE_CONFIG_INI_H
 #define CORE_CONFIG_INI_H
 

@@ -1,3 +1,4 @@
+/* Matching node selectors against a node's attributes and labels. */
 #include "core/config/selector.h"
 
 #include "core/config/config.h"

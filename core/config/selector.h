@@ -1,8 +1,8 @@
-/* Whom `--on` means: `name=value` or `name!=value`.
+/* Node selectors, as given to `--on`: `name=value` or `name!=value`.
  *
- *     node=NAME or ID    role=worker|scheduler    zone=ZONE    anything else: a label of the node's configuration
+ *     node=NAME or ID    role=worker|scheduler    zone=ZONE    any other name: a node label
  *
- * What a node does not have is equal to nothing: `disk!=ssd` holds where there is no label `disk`. */
+ * A missing attribute equals no value, so `disk!=ssd` matches a node without a `disk` label. */
 #ifndef CORE_CONFIG_SELECTOR_H
 #define CORE_CONFIG_SELECTOR_H
 
@@ -18,7 +18,7 @@ struct selector {
 	bool negated; /* != */
 };
 
-/* Who bears the labels. */
+/* The attributes of a node that a selector can test. */
 struct selector_node {
 	struct id id;
 	const char *name;
@@ -27,12 +27,13 @@ struct selector_node {
 	bool is_scheduler;
 };
 
-struct selector_node selector_node_from_info(const struct node_info *info); /* borrows */
+/* The result borrows from `info`. */
+struct selector_node selector_node_from_info(const struct node_info *info);
 struct selector selector_parse(struct bytes text);
-/* What it has under that name, and false when it has none. A node's is its name. */
+/* Look up an attribute or label; `node` gives the node's name. Returns false if it is not set. */
 bool selector_node_value(const struct selector_node *node, struct bytes name, struct bytes *value);
 bool selector_matches(const struct selector_node *node, const struct selector *selector);
-/* The same of all in a list, `disk=ssd,zone!=a`; an empty one holds. */
+/* True if every selector of a list such as `disk=ssd,zone!=a` matches, or the list is empty. */
 bool selector_matches_all(const struct selector_node *node, struct bytes list);
 
 #endif

@@ -1,3 +1,4 @@
+/* The system clocks, in microseconds. */
 #include "core/os/clock.h"
 
 #include <time.h>

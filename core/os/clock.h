@@ -1,10 +1,10 @@
-/* The machine's clocks, for who drives a core or talks to a person: a core is told the time. */
+/* The system clocks, for I/O drivers and the CLI. A core gets the time from its events instead. */
 #ifndef CORE_OS_CLOCK_H
 #define CORE_OS_CLOCK_H
 
 #include <stdint.h>
 
-uint64_t clock_now_us(void);  /* CLOCK_BOOTTIME: it goes on while the machine sleeps */
+uint64_t clock_now_us(void);  /* CLOCK_BOOTTIME, which keeps running during suspend */
 uint64_t clock_wall_us(void); /* CLOCK_REALTIME */
 
 #endif

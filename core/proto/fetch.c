@@ -1,3 +1,4 @@
+/* Codecs for the messages between the node and witan-fetch. */
 #include "core/proto/fetch.h"
 
 #include <string.h>
@@ -56,7 +57,8 @@ enum err fetch_request_encode(const struct fetch_request *request, struct buffer
 	return pack_end(&p);
 }
 
-/* Copies a text and ends it. Each was longer by its head in the packed form, so there is room for all ends. */
+/* Copy a string into `strings` and terminate it. Each encoded string has a header of at least one
+ * byte, so space for the whole message also covers the terminators. */
 static const char *decode_string(struct unpack *u, struct buffer *strings)
 {
 	struct bytes text = unpack_text(u, FETCH_REQUEST_MAX);

@@ -1,3 +1,4 @@
+/* Lookup in the table of frame types. */
 #include "core/proto/frame_types.h"
 
 uint8_t frame_allowed_senders(uint8_t type)

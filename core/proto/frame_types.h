@@ -1,8 +1,8 @@
-/* Every type of frame on a stream, in one table: number, and who may send it.
+/* The frame types used on streams: their wire numbers and permitted senders.
  *
- * A frame is type, request number and body. The body is one msgpack array unless said otherwise. Its codec stands beside
- * the core that owns the message. A frame whose sender's role is not listed is dropped and counted; a type that is not
- * in the table can not be built. */
+ * A frame has a type, a request id and a body. The body is one msgpack array unless noted, and its
+ * codec belongs to the module that owns the message. A frame from a sender that is not permitted is
+ * dropped and counted. A type that is not in the table cannot be sent. */
 #ifndef CORE_PROTO_FRAME_TYPES_H
 #define CORE_PROTO_FRAME_TYPES_H
 
@@ -16,21 +16,21 @@ enum frame_sender {
 	FROM_ANY = FROM_NODE | FROM_CLIENT,
 };
 
-/*        name            number  sent by         what it carries */
+/* The columns are: name, wire number, permitted senders. */
 #define FRAME_TYPES(X)                                                                             \
-	X(FRAME_GOSSIP, 1, FROM_NODE)  /* view, then gossip messages (gossip/message.h) */         \
+	X(FRAME_GOSSIP, 1, FROM_NODE)  /* a view, then messages (gossip/message.h) */              \
 	X(FRAME_STORE, 2, FROM_NODE)   /* one store message (sched/store/) */                      \
-	X(FRAME_ATTACH, 10, FROM_NODE) /* worker to scheduler (sched/proto/worker_protocol.h) */   \
+	X(FRAME_ATTACH, 10, FROM_NODE) /* 10 to 18: sched/proto/worker_protocol.h */               \
 	X(FRAME_ATTACH_RESPONSE, 11, FROM_SCHEDULER)                                               \
 	X(FRAME_ASSIGNMENT, 12, FROM_SCHEDULER)                                                    \
 	X(FRAME_REPORT, 13, FROM_NODE)                                                             \
 	X(FRAME_REPORT_ACK, 14, FROM_SCHEDULER)                                                    \
 	X(FRAME_LEASE_REQUEST, 15, FROM_NODE)                                                      \
 	X(FRAME_LEASE, 16, FROM_SCHEDULER)                                                         \
-	X(FRAME_END_ATTEMPT, 17, FROM_SCHEDULER) /* end an attempt: cancel, abort */               \
-	X(FRAME_ANNOUNCE, 18, FROM_SCHEDULER) /* a new director to every worker: attach to me */   \
-	X(FRAME_REQUEST, 20, FROM_ANY) /* a request: verb, where, arguments (core/proto/rpc.h) */  \
-	X(FRAME_RESPONSE, 21, FROM_NODE) /* its answer, or a piece of it */
+	X(FRAME_END_ATTEMPT, 17, FROM_SCHEDULER) /* cancel or abort an attempt */                  \
+	X(FRAME_ANNOUNCE, 18, FROM_SCHEDULER)    /* a new director asks workers to attach */       \
+	X(FRAME_REQUEST, 20, FROM_ANY)           /* core/proto/rpc.h */                            \
+	X(FRAME_RESPONSE, 21, FROM_NODE)         /* a response, or one part of it */
 
 enum frame_type {
 #define X(name, number, from) name = number,
@@ -38,16 +38,16 @@ enum frame_type {
 #undef X
 };
 
-/* Who may send this type, or-ed; 0 for an unknown one. */
+/* A mask of enum frame_sender; 0 for an unknown type. */
 uint8_t frame_allowed_senders(uint8_t type);
 
-/* What a stream is for; each has a connection of its own to a peer, so that bulk never delays a vote. */
+/* Each purpose has its own connection to a peer, so that bulk data never delays a vote. */
 enum link_purpose {
 	PURPOSE_GOSSIP = 1,
 	PURPOSE_RPC = 2,
 	PURPOSE_STORE = 3,
 	PURPOSE_BULK = 4,
-	PURPOSE_LOCAL = 5, /* the Unix socket: no channel, peer credentials */
+	PURPOSE_LOCAL = 5, /* the Unix socket: unencrypted, with peer credentials */
 };
 
 #endif

@@ -1,3 +1,4 @@
+/* Node keys, cluster keyrings and their file formats. */
 #include "core/proto/identity.h"
 
 #include <assert.h>
@@ -17,9 +18,10 @@ static_assert(crypto_sign_PUBLICKEYBYTES == 32, "identity.h says so");
 static_assert(crypto_sign_SECRETKEYBYTES == 64, "identity.h says so");
 static_assert(crypto_sign_BYTES == 64, "identity.h says so");
 
-/* --- lines of a key file --- */
+/* --- Key file syntax --- */
 
-/* Takes the next line of `file` into `line`, without its end; false when there is none, or it has no end. */
+/* Consume the next line of `file`, without its newline. Returns false if no complete line is
+ * left. */
 static bool next_line(struct bytes *file, struct bytes *line)
 {
 	const uint8_t *end = file->len == 0 ? NULL : memchr(file->data, '\n', file->len);
@@ -31,7 +33,7 @@ static bool next_line(struct bytes *file, struct bytes *line)
 	return true;
 }
 
-/* True, and cut off, when `line` begins with `word`. */
+/* If `line` starts with `prefix`, remove it and return true. */
 static bool strip_prefix(struct bytes *line, struct bytes prefix)
 {
 	if (line->len < prefix.len || !bytes_equal(bytes_of(line->data, prefix.len), prefix))
@@ -52,7 +54,7 @@ static enum err hex_decode(struct bytes text, uint8_t out[SECRET_LEN])
 	return len == SECRET_LEN ? OK : ERR_MALFORMED;
 }
 
-/* `word`, then the secret in hex, then the line's end. */
+/* Append one line: `prefix`, then the secret in hex. */
 static enum err secret_encode(struct buffer *out, struct bytes prefix,
 			      const uint8_t secret[SECRET_LEN])
 {
@@ -67,7 +69,7 @@ static enum err secret_encode(struct buffer *out, struct bytes prefix,
 	return err;
 }
 
-/* --- the node's own key --- */
+/* --- Node identity --- */
 
 void identity_from_seed(struct identity *identity, const uint8_t seed[32])
 {
@@ -122,9 +124,9 @@ bool identity_verify(const uint8_t public_key[32], struct bytes text, const uint
 	return crypto_sign_verify_detached(signature, text.data, text.len, public_key) == 0;
 }
 
-/* --- the cluster's keys --- */
+/* --- Cluster keyring --- */
 
-/* BLAKE2b of `text`, keyed or not, into `len` bytes. */
+/* The first `len` bytes of BLAKE2b-256 of `text`. `key` may be NULL. */
 static void hash(uint8_t *out, size_t len, struct bytes text, const uint8_t *key)
 {
 	uint8_t full[32];
@@ -200,7 +202,7 @@ static enum err add_key(struct keyring *ring, struct bytes hex)
 	return err;
 }
 
-/* The lines behind the cluster's: keys, then perhaps the store's. */
+/* Decode the lines after the cluster id: the keys, then an optional store key. */
 static enum err keys_decode(struct bytes file, struct keyring *ring)
 {
 	struct bytes line;

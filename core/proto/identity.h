@@ -1,8 +1,10 @@
-/* Who this node is, and which cluster it belongs to.
+/* The node's identity and the cluster's keyring.
  *
- * identity: the node's own Ed25519 key pair; its id derives from the public key. keyring: the cluster's id and keys:
- * `wire` seals datagrams and is the channel's psk, `store` seals batches (only schedulers hold it once certificates
- * bind roles; in this version it is derived for everybody). Both live in locked memory and are wiped. */
+ * The identity is an Ed25519 key pair; the node id is derived from its public key. The keyring
+ * holds the cluster id and the shared keys. A cluster key encrypts datagrams and is the pre-shared
+ * key of streams. The store key encrypts batches. Every node has it: restricting it to schedulers
+ * needs certificates that bind roles. The agent keeps both structs in locked memory; wipe them
+ * after use. */
 #ifndef CORE_PROTO_IDENTITY_H
 #define CORE_PROTO_IDENTITY_H
 
@@ -20,42 +22,44 @@ struct identity {
 	uint8_t secret_key[64];
 };
 
-#define KEYRING_KEYS_MAX 4u /* keys installed at one time: a rotation needs two */
+#define KEYRING_KEYS_MAX 4u /* a key rotation needs two */
 
 struct cluster_key {
-	uint32_t id; /* first 4 bytes of a hash of the key: travels in the clear */
+	uint32_t id; /* first 4 bytes of a hash of the key; sent unencrypted */
 	uint8_t secret[32];
 };
 
 struct keyring {
 	char cluster[CLUSTER_ID_MAX_LEN + 1];
-	struct cluster_key keys[KEYRING_KEYS_MAX]; /* [0] seals, all open */
+	struct cluster_key keys[KEYRING_KEYS_MAX]; /* keys[0] encrypts; all of them decrypt */
 	uint32_t count;
 	uint8_t store_key[32];
 };
 
-/* From 32 random bytes. */
+/* `seed` must be random. */
 void identity_from_seed(struct identity *identity, const uint8_t seed[32]);
-/* The file's form, 0600: text `witan-node-key 1\n<hex seed>\n`. */
+/* The node key file (mode 0600) is the text `witan-node-key 1\n<hex seed>\n`. */
 MUST_USE enum err identity_decode(struct bytes file, struct identity *identity);
 MUST_USE enum err identity_encode(const uint8_t seed[32], struct buffer *out);
 void identity_wipe(struct identity *identity);
 void identity_sign(const struct identity *identity, struct bytes text, uint8_t signature[64]);
 bool identity_verify(const uint8_t public_key[32], struct bytes text, const uint8_t signature[64]);
 
-/* The file's form, 0640: text `witan-keyring 1\ncluster <id>\nkey <hex>\n…store <hex>\n`. The first key seals. Without its
- * line the store key is derived from the last key, the oldest; keyring_encode always writes it, so that a rotation of the
- * others never changes it. */
+/* The keyring file (mode 0640) is the text `witan-keyring 1\ncluster <id>\nkey <hex>\n...store
+ * <hex>\n`. Without a `store` line, the store key is derived from the last key, which is the
+ * oldest. keyring_encode() always writes that line, so rotating the cluster keys never changes the
+ * store key. */
 MUST_USE enum err keyring_decode(struct bytes file, struct keyring *ring);
 MUST_USE enum err keyring_encode(const struct keyring *ring, struct buffer *out);
-/* A ring with one key made of 32 random bytes. */
+/* Create a keyring with the one random key `secret`. ERR_MALFORMED for an invalid cluster id. */
 MUST_USE enum err keyring_init(struct keyring *ring, const char *cluster, const uint8_t secret[32]);
-/* NULL when no such key is installed. */
+/* Returns NULL if no key has this id. */
 const struct cluster_key *keyring_find(const struct keyring *ring, uint32_t id);
 void keyring_wipe(struct keyring *ring);
-/* 1 to CLUSTER_ID_MAX_LEN bytes, no control byte, no '/', no '.' in front: it names a folder too. */
+/* A cluster id is also used as a directory name: 1 to CLUSTER_ID_MAX_LEN bytes, without control
+ * characters, '/' or a leading '.'. */
 bool keyring_is_valid_cluster_id(const char *cluster);
-/* 4-byte unkeyed hash of the cluster id: for one log line only. */
+/* A 4-byte unkeyed hash of the cluster id. Only for diagnostics, not for authentication. */
 uint32_t keyring_cluster_tag(const char *cluster);
 
 #endif

@@ -1,3 +1,4 @@
+/* The text form of an invite. */
 #include "core/proto/invite.h"
 
 #include <sodium.h>
@@ -12,7 +13,7 @@
 
 static const char digits[] = "123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz";
 
-/* base58: no digit that a person could take for another. Leading zero bytes become leading ones. */
+/* base58 has no characters that are easily confused. Leading zero bytes become leading '1's. */
 static enum err base58_encode(struct bytes in, char *out, size_t size)
 {
 	uint8_t number[RAW_MAX * 2] = {0};

@@ -1,7 +1,8 @@
-/* An invite admits a machine: `wi1-` + base58 of what it carries, with a checksum, then optionally `@address`.
+/* An invite is the token that `witan join` takes: `wi1-`, the base58 of a payload and its checksum,
+ * and an optional `@address`.
  *
- * In this version it carries the cluster's id and key themselves, so it is a secret; what it carries will change, the
- * word and the command will not. */
+ * The payload is the cluster id and the cluster key, so an invite is a secret. The prefix versions
+ * the payload, which can therefore change without changing the command. */
 #ifndef CORE_PROTO_INVITE_H
 #define CORE_PROTO_INVITE_H
 
@@ -10,13 +11,13 @@
 #define INVITE_TEXT_MAX 512u
 
 struct invite {
-	struct keyring ring;           /* its first key only */
+	struct keyring ring;           /* only the first key is encoded */
 	char address[INVITE_TEXT_MAX]; /* `host[:port]`, or "" */
 };
 
-/* Into `out`, terminated. */
+/* Write the invite as a string. ERR_TOO_BIG if the address does not fit. */
 MUST_USE enum err invite_format(const struct invite *invite, char out[INVITE_TEXT_MAX]);
-/* ERR_MALFORMED: not an invite, or mistyped (the checksum tells); ERR_VERSION: of a newer form. */
+/* Returns ERR_MALFORMED for other text or a bad checksum, and ERR_VERSION for a newer format. */
 MUST_USE enum err invite_parse(const char *text, struct invite *out);
 
 #endif

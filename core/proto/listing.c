@@ -1,3 +1,4 @@
+/* Encoding and decoding of listings. */
 #include "core/proto/listing.h"
 
 #include <stdarg.h>
@@ -8,7 +9,7 @@
 
 #define LISTING_FIELDS 2u
 
-/* --- writing --- */
+/* --- Writing --- */
 
 void listing_init(struct listing_builder *listing, const char *const *names, size_t limit)
 {
@@ -26,12 +27,12 @@ void listing_fini(struct listing_builder *listing)
 	buffer_fini(&listing->rows);
 }
 
-/* Before each cell: the first of a row opens it, the last completes it. */
+/* Call before writing each cell. Starts a row at its first cell and counts it at its last. */
 static struct pack *begin_cell(struct listing_builder *listing)
 {
 	must(listing->next_column < listing->column_count);
 
-	listing->pack.out = &listing->rows; /* the sheet may have been moved since it was made */
+	listing->pack.out = &listing->rows; /* the builder may have moved since listing_init() */
 	if (listing->next_column++ == 0)
 		pack_array(&listing->pack, listing->column_count);
 	if (listing->next_column == listing->column_count) {
@@ -91,9 +92,9 @@ enum err listing_encode(struct listing_builder *listing, struct buffer *out)
 	return pack_end(&p);
 }
 
-/* --- reading --- */
+/* --- Reading --- */
 
-/* One cell: what it is shows in its first byte, which the cursor is asked for kind by kind. */
+/* The msgpack tag determines the cell's kind. */
 static struct listing_cell decode_cell(struct unpack *u)
 {
 	struct listing_cell cell = {.kind = CELL_NIL, .text = BYTES("")};

@@ -1,3 +1,4 @@
+/* Validation, signing and encoding of node info. */
 #include "core/proto/node_info.h"
 
 #include <sodium.h>
@@ -9,9 +10,9 @@
 #define FIELDS           13u
 #define SIGNATURE_DOMAIN "witan-facts-1"
 #define ROLES_KNOWN      (ROLE_SCHEDULER | ROLE_WORKER)
-#define PORT_STEP_MAX    2000u /* the views' ports stand above P */
+#define PORT_STEP_MAX    2000u /* the gossip ports are up to this far above the private port */
 
-/* A newline in a name would forge a line of the member list; none of these texts needs a control byte. */
+/* Control characters are rejected: a newline in a name could forge a line of the member list. */
 static bool is_printable(const char *text)
 {
 	for (; *text != '\0'; text++)
@@ -34,7 +35,6 @@ static enum err validate(const struct node_info *info)
 	return is_printable(info->labels) && is_printable(info->version) ? OK : ERR_MALFORMED;
 }
 
-/* The fields before the signature. */
 static void encode_signed_fields(struct pack *p, const struct node_info *info)
 {
 	pack_id(p, info->id);
@@ -68,7 +68,7 @@ enum err node_info_signed_bytes(const struct node_info *info, struct bytes clust
 	return err;
 }
 
-/* Room for what is signed: the fields, the cluster's id, the head. */
+/* The limit covers the domain, the cluster id with its msgpack header, and the fields. */
 static void init_signed_buffer(struct buffer *b)
 {
 	buffer_init(b, NODE_INFO_MAX + CLUSTER_ID_MAX_LEN + sizeof(SIGNATURE_DOMAIN) + 5);
@@ -106,7 +106,7 @@ enum err node_info_encode(const struct node_info *info, struct buffer *out)
 	return pack_end(&p);
 }
 
-/* Exactly `len` bytes. */
+/* Read a bin of exactly `len` bytes. */
 static void decode_fixed(struct unpack *u, uint8_t *out, size_t len)
 {
 	struct bytes raw = unpack_bin(u, len);

@@ -1,3 +1,4 @@
+/* Codecs for the RPC request and response envelopes. */
 #include "core/proto/rpc.h"
 
 #include "core/base/limits.h"
@@ -7,7 +8,7 @@
 #define REQUEST_FIELDS  5u
 #define RESPONSE_FIELDS 3u
 
-/* -1 for an unknown verb. */
+/* Returns -1 for an unknown method. */
 static int find_route(uint8_t method)
 {
 	switch (method) {
@@ -29,7 +30,7 @@ enum rpc_route rpc_method_route(uint8_t method)
 	return (enum rpc_route)route;
 }
 
-/* One whole msgpack array and nothing else. */
+/* True if `encoded` is exactly one msgpack array. */
 static bool is_array(struct bytes encoded)
 {
 	struct unpack u;
@@ -99,7 +100,7 @@ enum err rpc_response_encode(const struct rpc_response *response, struct buffer 
 	return pack_end(&p);
 }
 
-/* [0, body as bin 32, ""]: the length is known last. */
+/* The start of [0, body as bin 32, ""]. rpc_response_end() fills in the length. */
 static const uint8_t ok_header[] = {0x93, EXIT_OK, 0xc6, 0, 0, 0, 0};
 
 enum err rpc_response_begin(struct buffer *out)

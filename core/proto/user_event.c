@@ -1,3 +1,4 @@
+/* Validation and encoding of user events and query responses. */
 #include "core/proto/user_event.h"
 
 #include <assert.h>

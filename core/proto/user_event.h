@@ -1,7 +1,8 @@
-/* A notice: a few words that a person has every node hear, once. An event is only heard; a query is answered, too.
+/* User events: short messages that an operator broadcasts by gossip, delivered once to each node. A
+ * query is a user event that the nodes respond to.
  *
- * (origin, boot, time) names one notice for ever: a node counts anew with each boot. What is typed, and what comes from
- * others, is held to the same rules: user_event_validate(). */
+ * (origin, boot, lamport_time) identifies an event; the boot is needed because the clock restarts
+ * with the node. user_event_validate() applies to both local input and events from peers. */
 #ifndef CORE_PROTO_USER_EVENT_H
 #define CORE_PROTO_USER_EVENT_H
 
@@ -15,25 +16,25 @@
 #include "core/base/pack.h"
 
 struct user_event {
-	struct id origin;      /* the node where it was said, */
-	uint64_t boot;         /* its life, */
-	uint64_t lamport_time; /* and Lamport's time: later than all that this node had heard */
-	uint32_t uid;          /* who said it there */
-	uint32_t age_ms;       /* since then, but for its time on the wire */
-	uint32_t wait_ms;      /* a query: how long answers are waited for; 0: an event */
+	struct id origin;      /* the node that first sent it */
+	uint64_t boot;         /* of the origin */
+	uint64_t lamport_time; /* later than every event that the origin had seen */
+	uint32_t uid;          /* the user who sent it, on the origin */
+	uint32_t age_ms;       /* time since it was first sent, not counting network transit */
+	uint32_t wait_ms;      /* how long a query waits for responses; 0 for a plain event */
 	struct bytes name;
-	struct bytes selector; /* whom it is for, as core/config/selector.h has it; empty: all */
+	struct bytes selector; /* the target nodes (core/config/selector.h); empty for all */
 	struct bytes payload;
 };
 
-/* What a node answers to a query. */
+/* One node's response to a query. */
 struct query_response {
-	struct id origin; /* with the next two: which query */
+	struct id origin; /* this and the next two fields identify the query */
 	uint64_t boot;
 	uint64_t lamport_time;
 	struct id from;
-	uint8_t code;   /* 0: well; else what the program that was to answer ended with */
-	bool truncated; /* there was more */
+	uint8_t code; /* 0 on success, else the exit code of the event handler */
+	bool truncated;
 	struct bytes payload;
 };
 
@@ -42,16 +43,17 @@ static inline bool user_event_is_query(const struct user_event *event)
 	return event->wait_ms > 0;
 }
 
-/* A sentence for who typed it; NULL when all is well. */
+/* Returns an error message for the user, or NULL if the event is valid. */
 const char *user_event_validate(const struct user_event *event);
 
-/* What an answer takes of a datagram beside its text. */
+/* Encoded size of a query response without its payload, at most. */
 #define QUERY_RESPONSE_OVERHEAD 72u
 
-/* One array each; the cursor, or the pack, says what went wrong. */
+/* Each is one msgpack array. Errors are left in `p` or `u`. Decoded values borrow from the
+ * input. */
 void user_event_encode(struct pack *p, const struct user_event *event);
-void user_event_decode(struct unpack *u, struct user_event *out); /* borrows */
+void user_event_decode(struct unpack *u, struct user_event *out);
 void query_response_encode(struct pack *p, const struct query_response *response);
-void query_response_decode(struct unpack *u, struct query_response *out); /* borrows */
+void query_response_decode(struct unpack *u, struct query_response *out);
 
 #endif

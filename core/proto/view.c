@@ -1,3 +1,4 @@
+/* The names of the views. */
 #include "core/proto/view.h"
 
 #include "core/base/must.h"
