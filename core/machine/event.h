@@ -161,6 +161,7 @@ struct event {
 			const char *reason; /* a sentence that says more; NULL: none */
 			const char *
 				failed_call; /* the failing system call, its path and its error; NULL: unknown */
+			bool workdir_missing;
 		} spawned;
 		struct {
 			int32_t pid;

@@ -42,7 +42,8 @@ static bool is_array(struct bytes encoded)
 
 enum err rpc_request_encode(const struct rpc_request *request, struct buffer *out)
 {
-	struct bytes arguments = request->arguments.len == 0 ? BYTES("\x90") : request->arguments;
+	struct bytes arguments =
+		request->arguments.len == 0 ? RPC_NO_ARGUMENTS : request->arguments;
 	struct pack p;
 
 	must(find_route(request->method) >= 0);

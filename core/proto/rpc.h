@@ -140,6 +140,9 @@ enum rpc_method {
 /* A request reaches the director in one hop, or in two just after the role has moved. */
 #define RPC_HOPS_MAX 3u
 
+/* An empty msgpack array. */
+#define RPC_NO_ARGUMENTS BYTES("\x90")
+
 struct rpc_request {
 	uint8_t method;
 	struct id node; /* the node that must serve it; id_none for any that can */
