@@ -7,21 +7,9 @@
 #include "sched/job/service.h"
 #include "sched/job/spec.h"
 
-enum { RECORD_FIELDS = 11, FIRED_FIELDS = 3, REQUEST_FIELDS = 2 };
+enum { RECORD_FIELDS = 11, FIRED_FIELDS = 3 };
 
 const char *const catchup_names[] = {"last", "none", "all", NULL};
-
-const char *const calendar_columns[] = {
-	"NAME",      "NEXT",     "LAST",     "CRON",    "TIMEZONE", "RUNS", "REASON", "+JOB",
-	"+SETTINGS", "+CATCHUP", "+OVERLAP", "+PAUSED", "+PUT",     "+UID", "+FILE",  NULL};
-
-static enum err close_array(struct unpack *u, uint32_t more)
-{
-	unpack_skip(u, more);
-	if (unpack_err(u) == OK && !unpack_done(u))
-		unpack_fail(u, ERR_MALFORMED);
-	return unpack_err(u);
-}
 
 bool calendar_zone_name_is_valid(const char *name)
 {
@@ -32,7 +20,7 @@ bool calendar_zone_name_is_valid(const char *name)
 		       len;
 }
 
-static void calendar_record_pack(struct pack *p, const struct calendar_record *record)
+void calendar_record_pack(struct pack *p, const struct calendar_record *record)
 {
 	must(record->settings.len > 0);
 	pack_array(p, RECORD_FIELDS);
@@ -49,7 +37,7 @@ static void calendar_record_pack(struct pack *p, const struct calendar_record *r
 	pack_text(p, record->text);
 }
 
-static void calendar_record_unpack(struct unpack *u, struct calendar_record *record)
+void calendar_record_unpack(struct unpack *u, struct calendar_record *record)
 {
 	uint32_t n = unpack_array(u, RECORD_FIELDS), catchup;
 
@@ -90,7 +78,7 @@ enum err calendar_record_decode(struct bytes encoded, struct calendar_record *ou
 
 	unpack_init(&u, encoded);
 	calendar_record_unpack(&u, &record);
-	if (close_array(&u, 0) != OK)
+	if (unpack_end(&u, 0) != OK)
 		return unpack_err(&u);
 	*out = record;
 	return OK;
@@ -121,75 +109,8 @@ enum err fired_record_decode(struct bytes encoded, struct fired_record *out)
 	unpack_str(&u, fired.reason, sizeof(fired.reason));
 	if (fired.time_s < 0 || fired.time_s > UINT32_MAX * INT64_C(8)) /* the year 3058 */
 		unpack_fail(&u, ERR_MALFORMED);
-	if (close_array(&u, n - FIRED_FIELDS) != OK)
+	if (unpack_end(&u, n - FIRED_FIELDS) != OK)
 		return unpack_err(&u);
 	*out = fired;
-	return OK;
-}
-
-enum err calendar_put_request_encode(const char *name, const struct calendar_record *record,
-				     struct buffer *out)
-{
-	struct pack p;
-
-	pack_init(&p, out);
-	pack_array(&p, REQUEST_FIELDS);
-	pack_str(&p, name);
-	calendar_record_pack(&p, record);
-	return pack_end(&p);
-}
-
-static void decode_name(struct unpack *u, char name[NAME_MAX_LEN + 1])
-{
-	unpack_str(u, name, NAME_MAX_LEN + 1);
-	if (unpack_err(u) == OK && !service_name_is_valid(name))
-		unpack_fail(u, ERR_MALFORMED);
-}
-
-enum err calendar_put_request_decode(struct bytes body, char name[NAME_MAX_LEN + 1],
-				     struct calendar_record *out)
-{
-	struct calendar_record record;
-	char text[NAME_MAX_LEN + 1];
-	struct unpack u;
-	uint32_t n;
-
-	unpack_init(&u, body);
-	n = unpack_array(&u, REQUEST_FIELDS);
-	decode_name(&u, text);
-	calendar_record_unpack(&u, &record);
-	if (close_array(&u, n - REQUEST_FIELDS) != OK)
-		return unpack_err(&u);
-	memcpy(name, text, sizeof(text));
-	*out = record;
-	return OK;
-}
-
-enum err calendar_request_encode(const char *name, bool paused, struct buffer *out)
-{
-	struct pack p;
-
-	pack_init(&p, out);
-	pack_array(&p, REQUEST_FIELDS);
-	pack_str(&p, name);
-	pack_bool(&p, paused);
-	return pack_end(&p);
-}
-
-enum err calendar_request_decode(struct bytes body, char name[NAME_MAX_LEN + 1], bool *paused)
-{
-	char text[NAME_MAX_LEN + 1];
-	struct unpack u;
-	uint32_t n;
-	bool yes;
-
-	unpack_init(&u, body);
-	n = unpack_array(&u, REQUEST_FIELDS);
-	decode_name(&u, text);
-	yes = unpack_bool(&u);
-	if (close_array(&u, n - REQUEST_FIELDS) != OK)
-		return unpack_err(&u);
-	memcpy(name, text, sizeof(text));
-	*paused = yes;
 	return OK;
 }

@@ -44,6 +44,9 @@ MUST_USE enum err calendar_record_encode(const struct calendar_record *record, s
 MUST_USE enum err calendar_record_decode(struct bytes encoded,
 					 struct calendar_record *out); /* borrows */
 
+/* The same, as one element of a larger message. */
+void calendar_record_pack(struct pack *p, const struct calendar_record *record);
+void calendar_record_unpack(struct unpack *u, struct calendar_record *record);
 /* A name that may stand in a path beneath the time zone files. */
 bool calendar_zone_name_is_valid(const char *name);
 
@@ -55,19 +58,8 @@ struct fired_record {
 MUST_USE enum err fired_record_encode(const struct fired_record *fired, struct buffer *out);
 MUST_USE enum err fired_record_decode(struct bytes encoded, struct fired_record *out);
 
-/* --- CALENDAR_PUT: [name, row]; uid, wall clock and paused are the director's to say --- */
-MUST_USE enum err calendar_put_request_encode(const char *name,
-					      const struct calendar_record *record,
-					      struct buffer *out);
-MUST_USE enum err calendar_put_request_decode(struct bytes body, char name[NAME_MAX_LEN + 1],
-					      struct calendar_record *out); /* borrows */
-
-/* --- CALENDARS, CALENDAR -> sheet; the last column has the job file, with all its lines, of one entry only --- */
+/* Moved; include these directly. */
+#include "sched/api/calendar.h"
 extern const char *const calendar_columns[];
-
-/* --- CALENDAR, CALENDAR_REMOVE, CALENDAR_PAUSE: [name, paused] --- */
-MUST_USE enum err calendar_request_encode(const char *name, bool paused, struct buffer *out);
-MUST_USE enum err calendar_request_decode(struct bytes body, char name[NAME_MAX_LEN + 1],
-					  bool *paused);
 
 #endif

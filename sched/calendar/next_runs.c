@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/base/grow.h"
 #include "core/base/must.h"
 
 #define SECOND_US UINT64_C(1000000)
@@ -72,10 +73,8 @@ static struct next_run *add_entry(struct next_runs *runs, struct bytes name)
 	if (runs->count == CALENDAR_MAX)
 		return NULL;
 	if (runs->count == runs->capacity) {
-		runs->capacity = runs->capacity ? 2 * runs->capacity : 16;
-		runs->slots = realloc(runs->slots, runs->capacity * sizeof(*runs->slots));
-		runs->by_name = realloc(runs->by_name, runs->capacity * sizeof(*runs->by_name));
-		must(runs->slots && runs->by_name);
+		GROW(runs->slots, runs->capacity, runs->count + 1, 16);
+		runs->by_name = grow_resize(runs->by_name, runs->capacity, sizeof(*runs->by_name));
 		memset(runs->slots + runs->count, 0,
 		       (runs->capacity - runs->count) * sizeof(*runs->slots));
 	}
@@ -116,8 +115,7 @@ static uint32_t find_or_add_zone(struct next_runs *runs, const char *name,
 		i++;
 	if (runs->zone_count < TIMEZONES_MAX) {
 		i = runs->zone_count++;
-		runs->zones = realloc(runs->zones, runs->zone_count * sizeof(*runs->zones));
-		must(runs->zones);
+		runs->zones = grow_resize(runs->zones, runs->zone_count, sizeof(*runs->zones));
 	}
 	if (i == TIMEZONES_MAX)
 		return i;

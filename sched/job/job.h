@@ -21,46 +21,10 @@
 #include "core/base/id.h"
 #include "core/base/limits.h"
 #include "sched/job/array.h"
+#include "sched/job/job_state.h"
 #include "sched/job/spec.h"
 #include "sched/job/step_results.h"
 #include "sched/proto/worker_protocol.h"
-
-/* Numbers are part of the record's form: none is ever used for another state.
- *
- *   (submit) --> PENDING --job_release, when those have ended that it waits for--> SCHEDULED, QUEUED, STOPPED
- *   (submit) --> SCHEDULED --job_mark_due--> QUEUED --job_assign--> EXECUTING --job_finish_attempt--> EXECUTED -> DONE
- *                   ^                     ^ ^                  | | | |  the last step was good    job_archive, or
- *                   |  a step is tried    | +---- job_requeue -+ | | |                            by itself
- *                   +- again, later ------|--- (lost, refused) --+ | |
- *                                         |                        | +-- a step failed --> FAILED --job_archive--> DONE
- *                              job_resume | job_retry              |                         |
- *                                         +--------- STOPPED <-----+ paused before a step    | job_retry: from that step
- *                                                       ^                                    +--> QUEUED
- *   EXECUTING --job_stop--> STOPPING --at the step's end+
- *   EXECUTING --job_abort--> ABORTING --its processes are gone--> ABORTED --job_retry--> QUEUED
- *   EXECUTING --job_cancel--> CANCELLING --the same--> CANCELLED --job_archive--> DONE
- *
- *   EXECUTING --a step failed, others of its block are left--> FAILING --they have ended--> FAILED
- *
- * What runs nowhere is cancelled, and skipped to its end, at once. */
-enum job_state {
-	JOB_NONE,
-	JOB_PENDING,
-	JOB_SCHEDULED,
-	JOB_QUEUED,
-	JOB_EXECUTING,
-	JOB_STOPPING,
-	JOB_STOPPED,
-	JOB_FAILING,
-	JOB_FAILED,
-	JOB_ABORTING,
-	JOB_ABORTED,
-	JOB_EXECUTED,
-	JOB_DONE,
-	JOB_CANCELLING,
-	JOB_CANCELLED,
-	JOB_STATE_COUNT,
-};
 
 #define JOB_REASON_MAX 128u
 
@@ -106,17 +70,11 @@ struct job {
 	uint32_t array_index;           /* which of them */
 };
 
-const char *job_state_name(enum job_state state);
-bool job_can_transition(enum job_state from, enum job_state to);
-/* No attempt is under way and none will begin by itself. */
-bool job_state_is_ended(enum job_state state);
 /* It stands for many, which run in its place: sched/job/array.h. */
 bool job_is_array(const struct job *job);
 bool job_is_element(const struct job *job);
 /* It has ended, with success. */
 bool job_succeeded(const struct job *job);
-/* An attempt may be under way on job->worker. */
-bool job_state_is_assigned(enum job_state state);
 struct attempt job_attempt(const struct job *job);
 
 /* The move must be legal. */

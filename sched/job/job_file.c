@@ -1,27 +1,14 @@
 #include "sched/job/job_file.h"
 
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/base/grow.h"
 #include "core/base/must.h"
 #include "core/base/suggest.h"
 #include "core/base/text.h"
 #include "sched/job/job_file_internal.h"
-
-enum err job_file_error(struct job_file_parser *parser, const char *format, ...)
-{
-	int len = snprintf(parser->error, JOB_FILE_ERROR_MAX, "%.200s:%u: ", parser->options->path,
-			   parser->error_line ? parser->error_line : parser->ini.line);
-	va_list args;
-
-	must(len > 0);
-	va_start(args, format);
-	(void)vsnprintf(parser->error + len, JOB_FILE_ERROR_MAX - (size_t)len, format, args);
-	va_end(args);
-	return ERR_USAGE;
-}
 
 /* --- kinds of values --- */
 
@@ -162,21 +149,6 @@ static enum err parse_constraints(struct job_file_parser *parser, const char *va
 		if (buffer_append(out, item) != OK || buffer_append(out, bytes_of("", 1)) != OK)
 			return job_file_error(parser, "on: too long");
 	}
-	return OK;
-}
-
-enum err job_file_add_env(struct job_file_parser *parser, const char *value)
-{
-	char *copy;
-
-	if (value[0] == '=' || !strchr(value, '='))
-		return job_file_error(parser, "env: NAME=value, not `%.64s`", value);
-	if (parser->env_count == ARGV_MAX)
-		return job_file_error(parser, "env: more than %u", ARGV_MAX);
-	copy = strdup(value);
-	parser->env = realloc(parser->env, (parser->env_count + 1) * sizeof(*parser->env));
-	must(copy && parser->env);
-	parser->env[parser->env_count++] = copy;
 	return OK;
 }
 
@@ -491,8 +463,7 @@ static struct step_draft *add_draft(struct job_file_parser *parser)
 	struct step_draft *draft;
 
 	parser->drafts =
-		realloc(parser->drafts, (parser->draft_count + 1) * sizeof(*parser->drafts));
-	must(parser->drafts);
+		grow_resize(parser->drafts, parser->draft_count + 1, sizeof(*parser->drafts));
 	draft = &parser->drafts[parser->draft_count++];
 	*draft = (struct step_draft){0};
 	buffer_init(&draft->run, JOB_TEXT_MAX);

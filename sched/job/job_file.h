@@ -23,8 +23,8 @@
 
 #include "core/base/bytes.h"
 #include "core/base/err.h"
-#include "sched/job/codec.h"
 #include "sched/job/parameter.h"
+#include "sched/job/submit_request.h"
 
 #define JOB_FILE_ERROR_MAX 512u
 
@@ -51,5 +51,8 @@ struct job_file_options {
 MUST_USE enum err job_file_parse(struct bytes text, const struct job_file_options *options,
 				 struct job_file *out, char error[JOB_FILE_ERROR_MAX]);
 void job_file_fini(struct job_file *file);
+
+/* Moved; include these directly. */
+#include "sched/job/codec.h"
 
 #endif

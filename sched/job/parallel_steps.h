@@ -40,12 +40,6 @@ struct parallel_step {
 
 #define PARALLEL_STEPS_SIZE_MAX (STEPS_MAX * 72u) /* bytes of all */
 
-/* What a change writes anew; the job borrows from it. */
-struct parallel_buffers {
-	struct buffer *step_results;
-	struct buffer *parallel_steps;
-};
-
 /* More than one step runs now, or would if the job did. */
 bool job_in_parallel_block(const struct job *job);
 /* Of a job that is wide, in the order of their steps; how many there are. */
@@ -60,23 +54,21 @@ bool parallel_select_step(struct job *job, uint32_t step);
 void parallel_view_step(
 	struct job *job,
 	const struct parallel_step *member); /* the same, for one of parallel_steps_list */
-/* What became of that, back into the whole as it was then. */
-void parallel_merge_step(struct job *job, const struct job *view, uint64_t stamp_us,
-			 struct parallel_buffers buffers);
+/* The index of the first step after the job's current block. */
+uint32_t parallel_block_end(const struct job *job);
+/* The state of a job whose block has these steps; JOB_EXECUTED if all of them succeeded. */
+enum job_state parallel_aggregate_state(enum job_state previous, const struct parallel_step *steps,
+					uint32_t n);
 
-/* A person's act on a job that has strands: only where job_action_check says NULL. */
-void parallel_apply_action(struct job *job, enum job_action action, uint64_t stamp_us,
-			   struct parallel_buffers buffers);
-/* As job_skip. */
-const char *parallel_skip_step(struct job *job, uint32_t step, uint64_t stamp_us,
-			       struct parallel_buffers buffers);
-/* A strand that is being cancelled, and whose worker never came back. */
-void parallel_force_cancel_step(struct job *job, uint32_t step, uint64_t stamp_us,
-				struct parallel_buffers buffers);
-
+/* Replace the contents of `out` with the encoded block and return them. */
+struct bytes parallel_steps_encode(bool restart_pending, const struct parallel_step *steps,
+				   uint32_t n, struct buffer *out);
 /* The strands of a record, each checked; borrowed. `anew`: as in struct job. */
 struct bytes parallel_steps_decode(struct unpack *u, bool *restart_pending);
 /* And they are what such a job's can be. */
 bool parallel_block_is_valid(const struct job *job);
+
+/* Moved; include these directly. */
+#include "sched/job/parallel_block.h"
 
 #endif

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/base/grow.h"
 #include "core/base/must.h"
 #include "core/base/suggest.h"
 #include "core/base/text.h"
@@ -71,8 +72,7 @@ struct parameter *parameter_add(struct parameters *params, struct bytes name,
 		(void)usage_error(error, "more than %u parameters", PARAMETERS_MAX);
 		return NULL;
 	}
-	params->items = realloc(params->items, (params->count + 1) * sizeof(*params->items));
-	must(params->items);
+	params->items = grow_resize(params->items, params->count + 1, sizeof(*params->items));
 	param = &params->items[params->count++];
 	*param = (struct parameter){0};
 	memcpy(param->name, name.data, name.len);

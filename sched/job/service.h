@@ -10,7 +10,6 @@
 #include "core/base/bytes.h"
 #include "core/base/err.h"
 #include "core/base/limits.h"
-#include "sched/job/codec.h"
 
 struct service_record {
 	uint32_t uid;
@@ -25,25 +24,8 @@ MUST_USE enum err service_record_decode(struct bytes record,
 /* A name that stands in the state, for services and entries of the calendar: letters, digits, and . _ - between them. */
 bool service_name_is_valid(const char *name);
 
-/* --- SERVICE_PUT: [name, text]; SERVICE, SERVICE_REMOVE: [name, ""] --- */
-struct service_request {
-	char name[NAME_MAX_LEN + 1];
-	struct bytes text;
-};
-MUST_USE enum err service_request_encode(const struct service_request *request, struct buffer *out);
-MUST_USE enum err service_request_decode(struct bytes body,
-					 struct service_request *out); /* borrows */
-
-/* --- SERVICE_SUBMIT: [key, name, settings, not before] -> as SUBMIT --- */
-struct service_submit_request {
-	char key[JOB_KEY_MAX + 1];
-	char name[NAME_MAX_LEN + 1];
-	struct bytes settings;  /* msgpack array of `name=value` */
-	uint64_t not_before_us; /* 0: as the file says */
-};
-MUST_USE enum err service_submit_request_encode(const struct service_submit_request *request,
-						struct buffer *out);
-MUST_USE enum err service_submit_request_decode(struct bytes body,
-						struct service_submit_request *out);
+/* Moved; include these directly. */
+#include "sched/api/services.h"
+#include "sched/job/codec.h"
 
 #endif

@@ -4,6 +4,7 @@
 
 #include "core/base/must.h"
 #include "sched/job/dependency.h"
+#include "sched/job/fields.h"
 
 enum {
 	BASE_FIELDS = 10, /* what every version knows */
@@ -63,13 +64,6 @@ struct bytes string_array_decode(struct unpack *u, uint32_t min_count)
 	return start;
 }
 
-static void encode_packed(struct pack *p, struct bytes packed)
-{
-	static const uint8_t none = 0x90;
-
-	pack_raw(p, packed.len ? packed : bytes_of(&none, 1));
-}
-
 /* --- steps --- */
 
 enum err job_steps_encode(const struct job_step *steps, uint32_t count, struct buffer *out)
@@ -86,13 +80,13 @@ enum err job_steps_encode(const struct job_step *steps, uint32_t count, struct b
 
 		pack_array(&p, STEP_FIELDS);
 		pack_str(&p, step->name);
-		encode_packed(&p, step->command);
+		field_encode_array(&p, step->command);
 		pack_u64(&p, step->timeout_ms);
 		pack_u64(&p, step->retries);
 		pack_u64(&p, step->backoff_ms);
 		pack_u64(&p, (step->pause_before ? FLAG_PAUSE_BEFORE : 0u) |
 				     (step->with_previous ? FLAG_WITH_PREVIOUS : 0u));
-		encode_packed(&p, step->constraints);
+		field_encode_array(&p, step->constraints);
 	}
 	return pack_end(&p);
 }
@@ -233,7 +227,7 @@ static void encode_extension(struct pack *p, const struct job_spec *spec, enum t
 {
 	switch (tag) {
 	case TAG_COMMAND:
-		encode_packed(p, spec->command);
+		field_encode_array(p, spec->command);
 		break;
 	case TAG_STEPS:
 		pack_raw(p, spec->steps);
@@ -242,7 +236,7 @@ static void encode_extension(struct pack *p, const struct job_spec *spec, enum t
 		pack_str(p, spec->group);
 		break;
 	case TAG_CONSTRAINTS:
-		encode_packed(p, spec->constraints);
+		field_encode_array(p, spec->constraints);
 		break;
 	case TAG_AFFINITY:
 		pack_str(p, spec->affinity);
@@ -383,8 +377,8 @@ void job_spec_encode(struct pack *p, const struct job_spec *spec)
 	bool extended = job_spec_has_extensions(spec);
 
 	must((spec->command.len > 0) != (spec->steps.len > 0));
-	encode_packed(p, extended ? none : spec->command);
-	encode_packed(p, spec->env);
+	field_encode_array(p, extended ? none : spec->command);
+	field_encode_array(p, spec->env);
 	pack_str(p, spec->name);
 	pack_str(p, spec->user);
 	pack_str(p, spec->directory);

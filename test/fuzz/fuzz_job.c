@@ -1,7 +1,11 @@
 /* A job's record, and what clients say about jobs: refused whole, or packed again to the same bytes. */
 #include "core/base/limits.h"
 #include "core/base/must.h"
+#include "sched/api/jobs.h"
 #include "sched/job/codec.h"
+#include "sched/job/idempotency.h"
+#include "sched/job/state_key.h"
+#include "sched/job/worker_record.h"
 #include "sched/worker/workdir_table.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -43,13 +47,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	if (size > FRAME_MAX / 4)
 		return 0;
 	AGAIN(job, job, body);
-	AGAIN(submit_request, submit, body);
-	AGAIN(submit_response, submitted, body);
-	AGAIN(job_list_request, jobs_ask, body);
-	AGAIN(job_wait_request, wait_ask, body);
-	AGAIN(job_action_request, act, body);
-	AGAIN(job_status, job_news, body);
-	AGAIN(idempotency_record, key_record, body);
+	AGAIN(submit_request, submit_request, body);
+	AGAIN(submit_response, submit_response, body);
+	AGAIN(job_list_request, job_list_request, body);
+	AGAIN(job_wait_request, job_wait_request, body);
+	AGAIN(job_action_request, job_action_request, body);
+	AGAIN(job_status, job_status, body);
+	AGAIN(idempotency_record, idempotency_record, body);
 	AGAIN(worker_record, worker_record, body);
 	if (submit_request_decode(body, &submit) == OK) {
 		uint64_t made_us;

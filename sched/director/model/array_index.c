@@ -3,6 +3,7 @@
 #include <stddef.h>
 #include <stdlib.h>
 
+#include "core/base/grow.h"
 #include "core/base/must.h"
 
 void array_index_init(struct array_index *index)
@@ -25,9 +26,9 @@ static void grow_slots(struct array_index *index)
 {
 	uint32_t capacity = index->capacity ? 2 * index->capacity : 16;
 
-	index->slots = realloc(index->slots, capacity * sizeof(*index->slots));
-	index->free_slots = realloc(index->free_slots, capacity * sizeof(*index->free_slots));
-	must(index->slots && index->free_slots);
+	index->slots = grow_resize(index->slots, capacity, sizeof(*index->slots));
+	index->free_slots = grow_resize(index->free_slots, capacity, sizeof(*index->free_slots));
+
 	for (uint32_t i = capacity; i > index->capacity; i--) {
 		index->slots[i - 1] = NULL;
 		if (i > 1)

@@ -83,4 +83,21 @@ void array_state_update(struct array_state *array, const struct job *job);
 /* One more may begin now, as far as the array is concerned. */
 bool array_state_can_start(const struct array_state *array);
 
+static inline bool array_index_has_dirty(const struct array_index *index)
+{
+	return index->due_first != NULL;
+}
+
+/* Iteration over the arrays in a history, in the order in which they should be pruned. */
+static inline struct array_state *array_history_first(const struct array_history *history)
+{
+	return history->first;
+}
+
+static inline struct array_state *array_history_next(const struct array_state *array,
+						     enum element_outcome outcome)
+{
+	return array->after[outcome];
+}
+
 #endif

@@ -33,11 +33,7 @@ enum err audit_record_decode(struct bytes encoded, struct audit_record *out)
 	record.node = unpack_id(&u);
 	unpack_str(&u, record.action, sizeof(record.action));
 	unpack_str(&u, record.text, sizeof(record.text));
-	if (unpack_err(&u) == OK)
-		unpack_skip(&u, n - AUDIT_FIELDS);
-	if (unpack_err(&u) == OK && !unpack_done(&u))
-		unpack_fail(&u, ERR_MALFORMED);
-	if (unpack_err(&u) != OK)
+	if (unpack_end(&u, n - AUDIT_FIELDS) != OK)
 		return unpack_err(&u);
 	*out = record;
 	return OK;
@@ -69,14 +65,9 @@ static bool next_record(const struct kv *map, struct bytes *key, struct bytes *v
 	return kv_next(map, *key, key, value) == OK && state_key_kind(*key, name) == STATE_AUDIT;
 }
 
-static struct bytes key_prefix(void)
-{
-	return BYTES("audit/");
-}
-
 bool audit_find_evictable(const struct kv *map, struct bytes *key)
 {
-	struct bytes cursor = key_prefix(), value, name;
+	struct bytes cursor = state_key_prefix(STATE_AUDIT), value, name;
 	uint32_t count = 0;
 
 	while (next_record(map, &cursor, &value, &name))
@@ -84,8 +75,6 @@ bool audit_find_evictable(const struct kv *map, struct bytes *key)
 			*key = cursor;
 	return count >= AUDIT_MAX;
 }
-
-const char *const audit_columns[] = {"WHEN", "UID", "NODE", "WHAT", "TEXT", NULL};
 
 struct stamped_record {
 	uint64_t stamp_us;
@@ -95,7 +84,7 @@ struct stamped_record {
 void audit_write_listing(const struct kv *map, uint32_t limit, struct listing_builder *listing)
 {
 	struct stamped_record *records = calloc(AUDIT_MAX + 1, sizeof(*records));
-	struct bytes cursor = key_prefix(), value, name;
+	struct bytes cursor = state_key_prefix(STATE_AUDIT), value, name;
 	uint32_t count = 0;
 
 	must(records);

@@ -12,7 +12,7 @@
 #include "core/base/id.h"
 #include "core/base/limits.h"
 #include "core/proto/listing.h"
-#include "sched/job/codec.h"
+#include "sched/job/state_key.h"
 #include "sched/state/kv.h"
 
 struct audit_record {
@@ -31,9 +31,10 @@ uint64_t audit_stamp(struct bytes name);
 /* The key of the oldest row, when one more would be too many: false, none has to go. */
 bool audit_find_evictable(const struct kv *map, struct bytes *key);
 
-/* --- AUDIT: [limit] -> sheet, newest first --- */
-extern const char *const audit_columns[];
 /* `limit` 0: all. Rows that can not be read are left out. */
 void audit_write_listing(const struct kv *map, uint32_t limit, struct listing_builder *listing);
+
+/* Moved; include these directly. */
+extern const char *const audit_columns[];
 
 #endif

@@ -50,4 +50,9 @@ bool dependency_index_has_dependents(const struct dependency_index *index, struc
 /* Takes the next one that is due; false: none is. */
 bool dependency_index_pop_dirty(struct dependency_index *index, struct id *job);
 
+static inline bool dependency_index_has_dirty(const struct dependency_index *index)
+{
+	return index->due_first != NULL;
+}
+
 #endif

@@ -7,6 +7,7 @@
 #include "sched/director/model/worker_group.h"
 #include "sched/job/codec.h"
 #include "sched/job/parallel_steps.h"
+#include "sched/job/state_key.h"
 
 #define TABLE_CAPACITY_MIN 64u
 #define SLAB_ENTRIES       64u
@@ -608,8 +609,7 @@ static int compare_by_time(const void *a, const void *b)
 /* Entries in the table, in none of the orders yet. */
 static uint32_t load_entries(struct job_index *index, const struct kv *map)
 {
-	struct state_key first = {.data = "job/", .len = 4};
-	struct bytes key = state_key_bytes(&first), value, name;
+	struct bytes key = state_key_prefix(STATE_JOB), value, name;
 	uint32_t unreadable = 0;
 
 	while (kv_next(map, key, &key, &value) == OK && state_key_kind(key, &name) == STATE_JOB) {

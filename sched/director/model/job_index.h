@@ -119,4 +119,36 @@ bool job_entry_is_unknown(const struct job_entry *entry);
 /* Its worker was removed and has come back: a person says whether its result counts. */
 bool job_entry_is_stale(const struct job_entry *entry);
 
+/* Iteration over a job_list, oldest first. Each returns NULL at the end. */
+static inline struct job_entry *job_list_first(const struct job_list *list)
+{
+	return list->oldest;
+}
+
+static inline struct job_entry *job_list_last(const struct job_list *list)
+{
+	return list->newest;
+}
+
+static inline struct job_entry *job_list_next(const struct job_entry *entry)
+{
+	return entry->newer;
+}
+
+static inline struct job_entry *job_list_prev(const struct job_entry *entry)
+{
+	return entry->older;
+}
+
+/* Iteration over the entries assigned to a worker, latest assignment first. */
+static inline struct job_entry *worker_jobs_first(const struct worker_entry *worker)
+{
+	return worker->jobs;
+}
+
+static inline struct job_entry *worker_jobs_next(const struct job_entry *entry)
+{
+	return entry->worker_next;
+}
+
 #endif

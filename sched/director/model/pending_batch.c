@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "core/base/grow.h"
 #include "core/base/limits.h"
 #include "core/base/must.h"
 
@@ -126,23 +127,13 @@ void pending_batch_delete(struct pending_batches *batches, struct pending_batch 
 
 void pending_batch_add_job(struct pending_batch *pending, struct id job)
 {
-	if (pending->job_count == pending->job_capacity) {
-		pending->job_capacity = pending->job_capacity ? 2 * pending->job_capacity : 16;
-		pending->jobs = realloc(pending->jobs, pending->job_capacity * sizeof(struct id));
-		must(pending->jobs);
-	}
+	GROW(pending->jobs, pending->job_capacity, pending->job_count + 1, 16);
 	pending->jobs[pending->job_count++] = job;
 }
 
 void pending_batch_on_commit(struct pending_batch *pending, const struct commit_action *action)
 {
 	must(!pending->sent);
-	if (pending->action_count == pending->action_capacity) {
-		pending->action_capacity =
-			pending->action_capacity ? 2 * pending->action_capacity : 16;
-		pending->actions = realloc(pending->actions,
-					   pending->action_capacity * sizeof(struct commit_action));
-		must(pending->actions);
-	}
+	GROW(pending->actions, pending->action_capacity, pending->action_count + 1, 16);
 	pending->actions[pending->action_count++] = *action;
 }

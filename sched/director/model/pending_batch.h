@@ -84,4 +84,9 @@ void pending_batch_delete(struct pending_batches *batches, struct pending_batch 
 void pending_batch_add_job(struct pending_batch *pending, struct id job);
 void pending_batch_on_commit(struct pending_batch *pending, const struct commit_action *action);
 
+static inline bool pending_batches_is_empty(const struct pending_batches *batches)
+{
+	return !batches->first;
+}
+
 #endif

@@ -11,6 +11,11 @@ static int compare_keys(const void *a, const void *b)
 		      ((const struct pending_submit *)b)->key);
 }
 
+void pending_submits_init(struct pending_submits *submits)
+{
+	*submits = (struct pending_submits){0};
+}
+
 void pending_submits_add(struct pending_submits *submits, struct pending_submit *submit)
 {
 	struct pending_submit **added =

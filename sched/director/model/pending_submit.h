@@ -27,9 +27,26 @@ struct pending_submits {
 	size_t bytes; /* of their records */
 };
 
+void pending_submits_init(struct pending_submits *submits);
 /* From now on its key stays as it is, and so does its record. No other has the same key. */
 void pending_submits_add(struct pending_submits *submits, struct pending_submit *submit);
 void pending_submits_remove(struct pending_submits *submits, struct pending_submit *submit);
 bool pending_submits_has_key(const struct pending_submits *submits, const char *key);
+
+/* Iteration in order of arrival. Each returns NULL at the end. */
+static inline struct pending_submit *pending_submits_first(const struct pending_submits *submits)
+{
+	return submits->first;
+}
+
+static inline struct pending_submit *pending_submits_last(const struct pending_submits *submits)
+{
+	return submits->last;
+}
+
+static inline struct pending_submit *pending_submits_next(const struct pending_submit *submit)
+{
+	return submit->next;
+}
 
 #endif

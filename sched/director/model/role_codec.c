@@ -38,15 +38,6 @@ enum err role_record_encode(const struct role_record *role, struct buffer *out)
 	return pack_err(&p);
 }
 
-static enum err close_row(struct unpack *u, uint32_t count, uint32_t known)
-{
-	if (unpack_err(u) == OK)
-		unpack_skip(u, count - known);
-	if (unpack_err(u) == OK && !unpack_done(u))
-		unpack_fail(u, ERR_MALFORMED);
-	return unpack_err(u);
-}
-
 enum err role_record_decode(struct bytes record, struct role_record *out)
 {
 	struct role_record role;
@@ -67,7 +58,7 @@ enum err role_record_decode(struct bytes record, struct role_record *out)
 	unpack_str(&u, role.previous_name, sizeof(role.previous_name));
 	if (cause >= ROLE_CAUSE_COUNT || id_is_none(role.node))
 		unpack_fail(&u, ERR_MALFORMED);
-	if (close_row(&u, n, ROLE_FIELDS) != OK)
+	if (unpack_end(&u, n - ROLE_FIELDS) != OK)
 		return unpack_err(&u);
 	role.cause = (enum role_cause)cause;
 	*out = role;
@@ -107,7 +98,7 @@ enum err held_record_decode(struct bytes record, struct held_record *out)
 	held.boot = unpack_u64(&u);
 	if (id_is_none(held.node))
 		unpack_fail(&u, ERR_MALFORMED);
-	if (close_row(&u, n, HELD_FIELDS) != OK)
+	if (unpack_end(&u, n - HELD_FIELDS) != OK)
 		return unpack_err(&u);
 	*out = held;
 	return OK;

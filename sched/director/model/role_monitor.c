@@ -6,34 +6,15 @@
 
 #include "core/base/must.h"
 #include "core/base/text.h"
-#include "sched/job/codec.h"
+#include "sched/job/state_key.h"
 
 #define HANDOVER_GRACE_US    UINT64_C(100000)  /* a hand-over is done by then */
 #define RECORD_TIMEOUT_US    UINT64_C(1000000) /* a director that wrote no row by then writes none */
 #define FOLLOWER_TIMEOUT_US  UINT64_C(300000)  /* followers of a new leader have answered by then */
 #define REMINDER_INTERVAL_US UINT64_C(60000000)
 
-const char *role_state_name(enum role_state state)
-{
-	static const char *const names[ROLE_STATE_COUNT] = {
-		[ROLE_EMPTY] = "empty",
-		[ROLE_COUPLED] = "coupled",
-		[ROLE_UNCOUPLED] = "uncoupled",
-		[ROLE_SWITCHED_OVER] = "switched-over",
-		[ROLE_FAILED_OVER] = "failed-over",
-		[ROLE_HELD] = "held",
-		[ROLE_NO_DIRECTOR] = "no-director",
-		[ROLE_NO_QUORUM] = "no-quorum",
-		[ROLE_LOSS_UNCONFIRMED] = "loss-unconfirmed",
-		[ROLE_FAULT] = "fault",
-	};
-
-	must(state < ROLE_STATE_COUNT);
-	return names[state];
-}
-
-#define TO(state)     (1u << ROLE_##state)
-#define WITH_DIRECTOR (TO(COUPLED) | TO(UNCOUPLED) | TO(SWITCHED_OVER) | TO(FAILED_OVER) | TO(HELD))
+#define TO(state)            (1u << ROLE_##state)
+#define WITH_DIRECTOR        (TO(COUPLED) | TO(UNCOUPLED) | TO(SWITCHED_OVER) | TO(FAILED_OVER) | TO(HELD))
 
 static const unsigned transitions[ROLE_STATE_COUNT] = {
 	[ROLE_EMPTY] = TO(NO_DIRECTOR) | TO(FAULT),

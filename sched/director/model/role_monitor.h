@@ -21,25 +21,11 @@
 #define SCHED_DIRECTOR_MODEL_ROLE_MONITOR_H
 
 #include "core/machine/outbox.h"
+#include "sched/api/role.h"
 #include "sched/director/model/role_codec.h"
 #include "sched/state/kv.h"
 #include "sched/store/store.h"
 
-enum role_state {
-	ROLE_EMPTY,            /* no store here yet */
-	ROLE_COUPLED,          /* a director, and a standby is up to date */
-	ROLE_UNCOUPLED,        /* a director, and none is: a fail-over waits until one is */
-	ROLE_SWITCHED_OVER,    /* as coupled; the role was moved */
-	ROLE_FAILED_OVER,      /* as coupled; the director before was lost */
-	ROLE_HELD,             /* kept for a director that was stopped: nothing new is assigned */
-	ROLE_NO_DIRECTOR,      /* nobody directs now */
-	ROLE_NO_QUORUM,        /* a majority of the voters can not be reached */
-	ROLE_LOSS_UNCONFIRMED, /* for so long that a person may confirm the loss */
-	ROLE_FAULT,
-	ROLE_STATE_COUNT,
-};
-
-const char *role_state_name(enum role_state state);
 bool role_can_transition(enum role_state from, enum role_state to);
 /* The next state on the way there: a legal move from `from`, which is not `to`. */
 enum role_state role_next_state(enum role_state from, enum role_state to);

@@ -3,6 +3,7 @@
 #include <stddef.h>
 #include <stdlib.h>
 
+#include "core/base/grow.h"
 #include "core/base/must.h"
 
 void timer_heap_fini(struct timer_heap *heap)
@@ -37,11 +38,7 @@ void timer_heap_add(struct timer_heap *heap, struct timer_node *node, uint64_t d
 {
 	must(node->index == 0);
 	must(due_us > 0);
-	if (heap->count + 1 >= heap->capacity) {
-		heap->capacity = heap->capacity ? 2 * heap->capacity : 64;
-		heap->nodes = realloc(heap->nodes, heap->capacity * sizeof(struct timer_node *));
-		must(heap->nodes);
-	}
+	GROW(heap->nodes, heap->capacity, heap->count + 2, 64);
 	node->due_us = due_us;
 	heap->count++;
 	sift(heap, node, heap->count);

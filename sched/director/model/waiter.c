@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "core/base/must.h"
-#include "sched/job/codec.h"
+#include "sched/api/jobs.h"
 
 void waiters_init(struct waiters *w)
 {

@@ -22,33 +22,8 @@
 #include "core/base/err.h"
 #include "core/base/id.h"
 #include "core/base/limits.h"
+#include "sched/api/groups.h"
 #include "sched/director/model/worker_table.h"
-
-#define GROUP_ALL "all"
-
-enum group_policy {
-	POLICY_ROUND_ROBIN,
-	POLICY_FIXED_PRIORITY,
-	POLICY_LEAST_LOADED,
-	POLICY_AFFINITY,
-	POLICY_COUNT,
-};
-
-/* `group/NAME`: [policy, most active jobs, [name=value, …], [member, priority, …]]. Bytes borrow. */
-struct group_record {
-	enum group_policy policy;
-	uint32_t max_active;      /* 0: no limit */
-	struct bytes constraints; /* packed array of text */
-	struct bytes members;     /* packed array of names or ids, each with its priority */
-};
-
-/* What of a row was said, or-ed: the rest stays as it is. */
-enum group_fields {
-	GROUP_FIELD_POLICY = 1,
-	GROUP_FIELD_MEMBERS = 2, /* members and `on` */
-	GROUP_FIELD_MAX_ACTIVE = 4,
-	GROUP_FIELDS_ALL = 7,
-};
 
 /* A worker in a group. */
 struct group_member {
@@ -72,21 +47,6 @@ struct worker_group {
 	uint64_t table_version;
 	uint32_t max_priority; /* the highest priority of any */
 };
-
-MUST_USE enum err group_record_encode(const struct group_record *record, struct buffer *out);
-/* Borrows. */
-MUST_USE enum err group_record_decode(struct bytes encoded, struct group_record *out);
-/* `a,b:10,c:5` as members; one without a number has 0, or, where priorities are fixed, one less than the one before it.
- * ERR_MALFORMED, ERR_TOO_BIG. */
-MUST_USE enum err group_members_encode(const char *text, enum group_policy policy,
-				       struct buffer *out);
-/* A sentence when that can be no group's name, NULL when it can. */
-const char *group_name_validate(const char *name);
-/* The same of what a group is set to. */
-const char *group_record_validate(const char *name, const struct group_record *record);
-const char *group_policy_name(enum group_policy policy);
-/* False: there is no such policy. */
-bool group_policy_parse(const char *name, enum group_policy *out);
 
 void worker_groups_init(struct worker_table *table);
 void worker_groups_fini(struct worker_table *table);

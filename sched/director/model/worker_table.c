@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/base/grow.h"
 #include "core/base/limits.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
@@ -78,11 +79,7 @@ struct worker_entry *worker_table_add(struct worker_table *table, struct id id)
 	if (table->count == WORKER_TABLE_MAX)
 		return NULL;
 	index = lower_bound(table, id);
-	if (table->count == table->capacity) {
-		table->capacity = table->capacity ? table->capacity * 2 : 16;
-		table->entries = realloc(table->entries, table->capacity * sizeof(*table->entries));
-		must(table->entries);
-	}
+	GROW(table->entries, table->capacity, table->count + 1, 16);
 	worker = calloc(1, sizeof(*worker));
 	must(worker);
 	worker->id = id;
@@ -231,6 +228,16 @@ struct job_queue *worker_table_pinned_queue(struct worker_table *table, struct w
 		job_queue_init(worker->pinned_jobs);
 	}
 	return worker->pinned_jobs;
+}
+
+void worker_table_unlist_pinned(struct worker_table *table, struct worker_entry *worker)
+{
+	struct worker_entry **link = &table->pinned;
+
+	while (*link != worker)
+		link = &(*link)->pinned_next;
+	*link = worker->pinned_next;
+	worker->in_pinned_list = false;
 }
 
 struct queue_node *worker_entry_first_pinned(const struct worker_entry *worker)
@@ -384,20 +391,6 @@ const char *worker_entry_status_reason(const struct worker_table *table,
 	else if (state != WORKER_STATUS_DISCONNECTED && worker->self_test_detail)
 		snprintf(out, WORKER_ENTRY_REASON_MAX, "%s", worker->self_test_detail);
 	return out;
-}
-
-const char *worker_status_name(enum worker_status state)
-{
-	static const char *const names[] = {
-		[WORKER_STATUS_DISCONNECTED] = "disconnected",
-		[WORKER_STATUS_CONNECTED] = "connected",
-		[WORKER_STATUS_INCOMPATIBLE] = "incompatible",
-		[WORKER_STATUS_UNHEALTHY] = "unhealthy",
-		[WORKER_STATUS_DRAINING] = "draining",
-	};
-
-	must(state <= WORKER_STATUS_DRAINING);
-	return names[state];
 }
 
 bool worker_entry_is_listed(const struct worker_entry *worker)

@@ -18,29 +18,15 @@
 #include "core/machine/event.h"
 #include "core/machine/notification.h"
 #include "core/proto/node_info.h"
+#include "sched/api/workers.h"
 #include "sched/director/model/queue.h"
-#include "sched/job/codec.h"
+#include "sched/job/worker_record.h"
 #include "sched/proto/worker_protocol.h"
 
 #define PREASSIGNED_MAX 16u /* orders of one worker that wait for a slot */
 
 struct job_entry;    /* sched/director/model/job_index.h */
 struct worker_group; /* sched/director/model/worker_group.h */
-
-/*                   worker_entry_attach, registration committed
- *   DISCONNECTED ----------------------------------> CONNECTED <-> DRAINING (a person wants it, or it offers no slot)
- *        ^                                               |
- *        +-------- worker_entry_detach (link down, silent) ------+    INCOMPATIBLE: connected, what must be identical differs
- *                                                             UNHEALTHY: connected, its self-test failed
- *
- * Beside the state, in the worker's row: disabled. Nothing new begins but where it is CONNECTED and not disabled. */
-enum worker_status {
-	WORKER_STATUS_DISCONNECTED,
-	WORKER_STATUS_CONNECTED,
-	WORKER_STATUS_INCOMPATIBLE,
-	WORKER_STATUS_UNHEALTHY,
-	WORKER_STATUS_DRAINING,
-};
 
 /* What a person said to do with the jobs that a worker came back with after its removal. */
 enum stale_job_decision {
@@ -171,7 +157,7 @@ void worker_entry_detach(struct worker_entry *worker);
 bool worker_entry_is_reconciled(const struct worker_entry *worker);
 enum worker_status worker_entry_status(const struct worker_table *table,
 				       const struct worker_entry *worker);
-const char *worker_status_name(enum worker_status state);
+
 /* Whether people are told of it: a scheduler's own worker that offers nothing is none to speak of. */
 bool worker_entry_is_listed(const struct worker_entry *worker);
 /* Drained: it may go. */
@@ -224,5 +210,19 @@ void worker_entry_renew_grace(struct worker_entry *worker, uint64_t now_us);
 uint32_t worker_table_find_by_name(const struct worker_table *table, const char *text,
 				   bool (*filter)(const struct worker_entry *),
 				   struct worker_entry **out);
+
+/* Iteration over the workers that may have pinned jobs. */
+static inline struct worker_entry *worker_table_first_pinned(const struct worker_table *table)
+{
+	return table->pinned;
+}
+
+static inline struct worker_entry *worker_table_next_pinned(const struct worker_entry *worker)
+{
+	return worker->pinned_next;
+}
+
+/* Take a worker whose pinned queue is empty off that list. */
+void worker_table_unlist_pinned(struct worker_table *table, struct worker_entry *worker);
 
 #endif

@@ -7,7 +7,11 @@
 
 #include <cmocka.h>
 
+#include "sched/api/jobs.h"
 #include "sched/job/codec.h"
+#include "sched/job/idempotency.h"
+#include "sched/job/state_key.h"
+#include "sched/job/worker_record.h"
 
 #define COMMAND BYTES("\x92\xa2ls\xa1/")
 #define ENV                                                                                        \

@@ -10,6 +10,7 @@
 #include "core/base/rng.h"
 #include "sched/director/model/job_index.h"
 #include "sched/job/codec.h"
+#include "sched/job/state_key.h"
 
 enum { JOBS = 300 };
 

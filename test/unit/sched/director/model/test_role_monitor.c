@@ -11,6 +11,7 @@
 #include "core/machine/outbox.h"
 #include "sched/director/model/role_monitor.h"
 #include "sched/job/codec.h"
+#include "sched/job/state_key.h"
 
 #define SECOND UINT64_C(1000000)
 #define MS     UINT64_C(1000)

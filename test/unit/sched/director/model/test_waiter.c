@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "sched/api/jobs.h"
 #include "sched/director/model/waiter.h"
 #include "sched/job/codec.h"
 

@@ -1,0 +1,19 @@
+/* Director API for calendar entries. */
+#ifndef SCHED_API_CALENDAR_H
+#define SCHED_API_CALENDAR_H
+
+#include "sched/calendar/calendar.h"
+
+/* --- CALENDAR_PUT: [name, row]; uid, wall clock and paused are the director's to say --- */
+MUST_USE enum err calendar_put_request_encode(const char *name,
+					      const struct calendar_record *record,
+					      struct buffer *out);
+MUST_USE enum err calendar_put_request_decode(struct bytes body, char name[NAME_MAX_LEN + 1],
+					      struct calendar_record *out); /* borrows */
+
+/* --- CALENDAR, CALENDAR_REMOVE, CALENDAR_PAUSE: [name, paused] --- */
+MUST_USE enum err calendar_request_encode(const char *name, bool paused, struct buffer *out);
+MUST_USE enum err calendar_request_decode(struct bytes body, char name[NAME_MAX_LEN + 1],
+					  bool *paused);
+
+#endif

@@ -1,0 +1,71 @@
+/* The columns of each director listing, in order. */
+#include "sched/api/columns.h"
+
+#include <stddef.h>
+
+/* A column that the default table omits. */
+#define WIDE(name) ("+" name)
+
+#define JOB_LIST_COLUMNS                                                                           \
+	COLUMN_ID, COLUMN_NAME, COLUMN_STATE, COLUMN_WORKER, COLUMN_ATTEMPT, COLUMN_CODE,          \
+		COLUMN_AGE, WIDE("REASON"), WIDE("SUBMITTED"), WIDE("PRIORITY"), WIDE("UID"),      \
+		WIDE(COLUMN_UNKNOWN), WIDE(COLUMN_STEP)
+
+const char *const job_list_columns[] = {JOB_LIST_COLUMNS, WIDE(COLUMN_ARRAY), NULL};
+const char *const job_list_array_columns[] = {JOB_LIST_COLUMNS, COLUMN_ARRAY, NULL};
+
+const char *const job_detail_columns[] = {
+	COLUMN_ID,   COLUMN_NAME, COLUMN_STATE, COLUMN_UNKNOWN, COLUMN_WORKER, COLUMN_ATTEMPT,
+	COLUMN_CODE, "SIGNAL",    "REASON",     "COMMAND",      "PRIORITY",    "ON LOST",
+	"UID",       "USER",      "TIMEOUT",    "SUBMITTED",    "ASSIGNED",    "BEGAN",
+	"ENDED",     "OUT BYTES", "ERR BYTES",  "LIMITS",       COLUMN_ARRAY,  "FAILED ELEMENTS",
+	NULL};
+
+const char *const job_step_columns[] = {COLUMN_STEP,   COLUMN_NAME,       COLUMN_STATE,
+					COLUMN_WORKER, COLUMN_ATTEMPT,    COLUMN_CODE,
+					"TOOK",        "COMMAND",         WIDE("BEGAN"),
+					WIDE("ENDED"), WIDE("OUT BYTES"), WIDE("ERR BYTES"),
+					NULL};
+
+const char *const worker_list_columns[] = {COLUMN_ID,
+					   COLUMN_NAME,
+					   "ADDRESS",
+					   COLUMN_STATE,
+					   COLUMN_SLOTS,
+					   "JOBS",
+					   COLUMN_LAST_HEARD,
+					   "VERSION",
+					   COLUMN_WHY,
+					   WIDE("ENABLED"),
+					   WIDE(COLUMN_LEASE_OVER),
+					   NULL};
+
+const char *const placement_columns[] = {
+	COLUMN_ANSWER, COLUMN_WORKER,   "TAKES IT",         COLUMN_WHY,        COLUMN_SLOTS, "LOAD",
+	"PRIORITY",    WIDE(COLUMN_ID), WIDE(COLUMN_STATE), WIDE(COLUMN_FITS), NULL};
+
+const char *const explanation_columns[] = {COLUMN_ANSWER, NULL};
+
+const char *const group_list_columns[] = {COLUMN_NAME, "POLICY", "MEMBERS",         "WORKERS",
+					  "ACTIVE",    "MOST",   WIDE("LAST TURN"), NULL};
+
+const char *const service_list_columns[] = {COLUMN_NAME, "PARAMETERS", "STEPS", "PUT", "UID", NULL};
+
+const char *const audit_columns[] = {"WHEN", "UID", "NODE", "WHAT", "TEXT", NULL};
+
+const char *const calendar_columns[] = {COLUMN_NAME,
+					"NEXT",
+					"LAST",
+					"CRON",
+					"TIMEZONE",
+					"RUNS",
+					"REASON",
+					WIDE("JOB"),
+					WIDE("SETTINGS"),
+					WIDE("CATCHUP"),
+					WIDE("OVERLAP"),
+					WIDE("PAUSED"),
+					WIDE("PUT"),
+					WIDE("UID"),
+					WIDE(COLUMN_FILE),
+					NULL};

@@ -1,0 +1,28 @@
+/* Director API for services. RPC_SERVICE responds with an encoded service_record. */
+#ifndef SCHED_API_SERVICES_H
+#define SCHED_API_SERVICES_H
+
+#include "sched/job/service.h"
+
+/* --- SERVICE_PUT: [name, text]; SERVICE, SERVICE_REMOVE: [name, ""] --- */
+struct service_request {
+	char name[NAME_MAX_LEN + 1];
+	struct bytes text;
+};
+MUST_USE enum err service_request_encode(const struct service_request *request, struct buffer *out);
+MUST_USE enum err service_request_decode(struct bytes body,
+					 struct service_request *out); /* borrows */
+
+/* --- SERVICE_SUBMIT: [key, name, settings, not before] -> as SUBMIT --- */
+struct service_submit_request {
+	char key[JOB_KEY_MAX + 1];
+	char name[NAME_MAX_LEN + 1];
+	struct bytes settings;  /* msgpack array of `name=value` */
+	uint64_t not_before_us; /* 0: as the file says */
+};
+MUST_USE enum err service_submit_request_encode(const struct service_submit_request *request,
+						struct buffer *out);
+MUST_USE enum err service_submit_request_decode(struct bytes body,
+						struct service_submit_request *out);
+
+#endif

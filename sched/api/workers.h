@@ -1,0 +1,69 @@
+/* Director API for workers: their status, and the RPC that administers them. */
+#ifndef SCHED_API_WORKERS_H
+#define SCHED_API_WORKERS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "core/base/bytes.h"
+#include "core/base/err.h"
+#include "core/base/limits.h"
+
+/* A worker's status as the director reports it. "Disabled" is a separate flag; new attempts start
+ * only on a worker that is connected and not disabled.
+ *
+ *                  attached and registered
+ *   DISCONNECTED --------------------------> CONNECTED, DRAINING, INCOMPATIBLE or UNHEALTHY
+ *        ^                                                      |
+ *        +---------- connection closed, or no contact ----------+ */
+enum worker_status {
+	WORKER_STATUS_DISCONNECTED,
+	WORKER_STATUS_CONNECTED,
+	WORKER_STATUS_INCOMPATIBLE, /* cluster-wide settings differ, or its version is too old */
+	WORKER_STATUS_UNHEALTHY,    /* its self-test failed */
+	WORKER_STATUS_DRAINING,     /* an operator is draining it, or it offers no slots */
+};
+
+const char *worker_status_name(enum worker_status status);
+
+/* --- RPC_WORKER_ADMIN: [action, node, has_deadline, deadline_ms] -> [name, jobs, draining] --- */
+
+enum worker_action {
+	WORKER_ACTION_QUERY, /* change nothing; used to poll a drain */
+	WORKER_ACTION_DRAIN,
+	WORKER_ACTION_DISABLE,
+	WORKER_ACTION_ENABLE,
+	WORKER_ACTION_REMOVE,
+	WORKER_ACTION_RESTORE, /* accept the jobs that a removed worker came back with */
+	WORKER_ACTION_DISCARD, /* treat those jobs as lost */
+	WORKER_ACTION_LEAVE,   /* sent by a node that is leaving the cluster */
+	WORKER_ACTION_COUNT,
+};
+
+/* The name used on the wire and in the audit log. */
+const char *worker_action_name(enum worker_action action);
+bool worker_action_parse(const char *name, enum worker_action *out);
+
+struct worker_admin_request {
+	enum worker_action action;
+	char node[NAME_MAX_LEN + 1]; /* name or id prefix; not empty */
+	bool has_deadline;
+	uint64_t deadline_ms; /* drain deadline from now, at most DRAIN_MAX_MS */
+};
+
+/* The response body is empty if the worker is no longer known. */
+struct worker_admin_response {
+	char name[NAME_MAX_LEN + 1];
+	uint64_t job_count;
+	bool draining;
+};
+
+MUST_USE enum err worker_admin_request_encode(const struct worker_admin_request *request,
+					      struct buffer *out);
+MUST_USE enum err worker_admin_request_decode(struct bytes body, struct worker_admin_request *out);
+MUST_USE enum err worker_admin_response_encode(const struct worker_admin_response *response,
+					       struct buffer *out);
+MUST_USE enum err worker_admin_response_decode(struct bytes body,
+					       struct worker_admin_response *out);
+
+#endif

@@ -1,0 +1,80 @@
+/* Generation of idempotency keys, and the codec for their records. */
+#include "sched/job/idempotency.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "core/base/must.h"
+#include "core/base/pack.h"
+
+enum { KEY_FIELDS = 3 };
+
+void idempotency_key_generate(uint64_t wall_us, const uint8_t random[16], char out[JOB_KEY_MAX + 1])
+{
+	size_t len = (size_t)snprintf(out, JOB_KEY_MAX + 1, "t%" PRIu64 "-", wall_us / 1000000);
+
+	must(len > 0);
+	must(len + 32 <= JOB_KEY_MAX);
+	for (int i = 0; i < 16; i++, len += 2)
+		snprintf(out + len, JOB_KEY_MAX + 1 - len, "%02x", random[i]);
+}
+
+bool idempotency_key_time(const char *key, uint64_t *created_us)
+{
+	uint64_t seconds = 0;
+	const char *cursor = key + 1;
+
+	if (key[0] != 't')
+		return false;
+	for (; *cursor >= '0' && *cursor <= '9' && cursor - key <= 11; cursor++)
+		seconds = seconds * 10 + (uint64_t)(*cursor - '0');
+	if (cursor == key + 1 || *cursor != '-' || strlen(cursor + 1) != 32 ||
+	    strspn(cursor + 1, "0123456789abcdef") != 32)
+		return false;
+	*created_us = seconds * 1000000;
+	return true;
+}
+
+/* FNV-1a, 64 bit: it tells a mistake from a repeat; a user who makes two equal on purpose cheats only himself. */
+uint64_t idempotency_digest(struct bytes body, uint32_t uid)
+{
+	uint64_t hash = 0xcbf29ce484222325u;
+	uint8_t uid_bytes[4];
+
+	put_u32(uid_bytes, uid);
+	for (size_t i = 0; i < sizeof(uid_bytes); i++)
+		hash = (hash ^ uid_bytes[i]) * 0x100000001b3u;
+	for (size_t i = 0; i < body.len; i++)
+		hash = (hash ^ body.data[i]) * 0x100000001b3u;
+	return hash;
+}
+
+enum err idempotency_record_encode(const struct idempotency_record *key, struct buffer *out)
+{
+	struct pack p;
+
+	pack_init(&p, out);
+	pack_array(&p, KEY_FIELDS);
+	pack_id(&p, key->job);
+	pack_u64(&p, key->digest);
+	pack_u64(&p, key->expires_us);
+	return pack_err(&p);
+}
+
+enum err idempotency_record_decode(struct bytes record, struct idempotency_record *out)
+{
+	struct unpack u;
+	struct idempotency_record key;
+	uint32_t n;
+
+	unpack_init(&u, record);
+	n = unpack_array(&u, KEY_FIELDS);
+	key.job = unpack_id(&u);
+	key.digest = unpack_u64(&u);
+	key.expires_us = unpack_u64(&u);
+	if (unpack_end(&u, n - KEY_FIELDS) != OK)
+		return unpack_err(&u);
+	*out = key;
+	return OK;
+}

@@ -1,0 +1,37 @@
+/* Idempotency keys, which let a client retry a submission without creating a second job.
+ *
+ * A generated key contains its creation time, so a retry that arrives after the key's record has
+ * expired is rejected rather than run again. Keys chosen by users are kept longer, but once expired
+ * they cannot be told from new ones. */
+#ifndef SCHED_JOB_IDEMPOTENCY_H
+#define SCHED_JOB_IDEMPOTENCY_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "core/base/bytes.h"
+#include "core/base/err.h"
+#include "core/base/id.h"
+#include "core/base/limits.h"
+
+/* Format a key as `tSECONDS-HEX`. */
+void idempotency_key_generate(uint64_t wall_us, const uint8_t random[16],
+			      char out[JOB_KEY_MAX + 1]);
+/* Extract the creation time. Returns false if the key is not a generated one. */
+bool idempotency_key_time(const char *key, uint64_t *created_us);
+
+/* Hash a request body and its sender. The director rejects a known key with a different digest. */
+uint64_t idempotency_digest(struct bytes body, uint32_t uid);
+
+/* Stored under `key/KEY`. */
+struct idempotency_record {
+	struct id job;
+	uint64_t digest;
+	uint64_t expires_us; /* wall clock */
+};
+
+MUST_USE enum err idempotency_record_encode(const struct idempotency_record *key,
+					    struct buffer *out);
+MUST_USE enum err idempotency_record_decode(struct bytes record, struct idempotency_record *out);
+
+#endif

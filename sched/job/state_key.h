@@ -1,0 +1,65 @@
+/* Keys of the replicated state. The prefix of a key identifies the kind of its record:
+ *
+ *     job/ID          sched/job/codec.h
+ *     worker/ID       sched/job/worker_record.h
+ *     key/KEY         sched/job/idempotency.h
+ *     service/NAME    sched/job/service.h
+ *     calendar/NAME   sched/calendar/calendar.h, as is fired/NAME
+ *     group/NAME      sched/api/groups.h
+ *     turn/NAME       id of the worker last selected in a group; `turn` for the group `all`
+ *     role, held      sched/director/model/role_codec.h
+ *     audit/STAMP     sched/director/model/audit.h
+ *     level           sched/state/schema_version.h
+ *
+ * An ID is 16 raw bytes. */
+#ifndef SCHED_JOB_STATE_KEY_H
+#define SCHED_JOB_STATE_KEY_H
+
+#include "core/base/bytes.h"
+#include "core/base/id.h"
+#include "core/base/limits.h"
+#include "sched/state/kv.h"
+
+#define STATE_KEY_MAX (8u + JOB_KEY_MAX)
+struct state_key {
+	uint8_t data[STATE_KEY_MAX];
+	size_t len;
+};
+enum state_kind {
+	STATE_OTHER,
+	STATE_JOB,
+	STATE_WORKER,
+	STATE_IDEMPOTENCY,
+	STATE_ROUND_ROBIN,
+	STATE_SCHEMA_VERSION,
+	STATE_ROLE,  /* sched/director/model/role_codec.h */
+	STATE_HELD,  /* the same */
+	STATE_AUDIT, /* sched/director/model/audit.h */
+	STATE_GROUP, /* sched/director/model/worker_group.h */
+	STATE_GROUP_ROUND_ROBIN,
+	STATE_SERVICE,  /* sched/job/service.h */
+	STATE_CALENDAR, /* sched/calendar/calendar.h */
+	STATE_FIRED,    /* the same */
+	STATE_KIND_COUNT,
+};
+
+struct state_key state_key_job(struct id job);
+struct state_key state_key_worker(struct id worker);
+struct state_key state_key_idempotency(const char *key);
+/* Of the group `all`, "", or of another. */
+struct state_key state_key_round_robin(const char *group);
+struct state_key state_key_group(const char *group);
+struct state_key state_key_role(void);
+struct state_key state_key_held(void);
+struct state_key state_key_audit(const uint8_t stamp[8]);
+/* Of a kind whose rows have names. */
+struct state_key state_key_named(enum state_kind kind, const char *name);
+struct bytes state_key_bytes(const struct state_key *key);
+/* Pass the prefix to kv_next to start iterating over the records of a kind. */
+struct bytes state_key_prefix(enum state_kind kind);
+/* Which kind a key is of, and what stands behind its prefix. */
+enum state_kind state_key_kind(struct bytes key, struct bytes *name);
+/* The first row of a kind that is not known; false: there is none. It does not look at every row of a known kind. */
+bool state_key_find_unknown(const struct kv *map, struct bytes *key);
+
+#endif
