@@ -19,17 +19,21 @@ void worker_table_init(struct worker_table *table, const uint8_t fingerprint[16]
 	worker_groups_init(table);
 }
 
+static void free_entry(struct worker_entry *worker)
+{
+	free(worker->pinned_jobs);
+	free(worker->labels);
+	free(worker->config_mismatch);
+	free(worker->self_test_detail);
+	free(worker->shortage);
+	free(worker);
+}
+
 void worker_table_fini(struct worker_table *table)
 {
 	worker_groups_fini(table);
-	for (uint32_t i = 0; i < table->count; i++) {
-		free(table->entries[i]->pinned_jobs);
-		free(table->entries[i]->labels);
-		free(table->entries[i]->config_mismatch);
-		free(table->entries[i]->self_test_detail);
-		free(table->entries[i]->shortage);
-		free(table->entries[i]);
-	}
+	for (uint32_t i = 0; i < table->count; i++)
+		free_entry(table->entries[i]);
 	free(table->entries);
 	*table = (struct worker_table){0};
 }
@@ -112,32 +116,44 @@ void worker_table_remove_if_unused(struct worker_table *table, struct worker_ent
 	memmove(&table->entries[index], &table->entries[index + 1],
 		(table->count - index) * sizeof(struct worker_entry *));
 	table->version++;
-	free(worker->pinned_jobs);
-	free(worker->labels);
-	free(worker->config_mismatch);
-	free(worker->self_test_detail);
-	free(worker->shortage);
-	free(worker);
+	free_entry(worker);
 }
 
-uint32_t worker_table_find_by_name(const struct worker_table *table, const char *text,
-				   bool (*filter)(const struct worker_entry *),
-				   struct worker_entry **out)
+static uint32_t match(const struct worker_table *table, const char *text, bool by_id,
+		      worker_filter *filter, struct worker_entry **out)
 {
 	uint32_t count = 0;
 
 	must(text[0] != '\0');
-	for (int by_id = 0; by_id < 2 && count == 0; by_id++)
-		for (uint32_t i = 0; i < table->count; i++) {
-			struct worker_entry *worker = table->entries[i];
-			bool matches =
-				by_id ? strncmp(id_text(worker->id).s, text, strlen(text)) == 0
-				      : strcmp(worker->name, text) == 0;
+	for (uint32_t i = 0; i < table->count; i++) {
+		struct worker_entry *worker = table->entries[i];
+		bool matches = by_id ? strncmp(id_text(worker->id).s, text, strlen(text)) == 0
+				     : strcmp(worker->name, text) == 0;
 
-			if (matches && (!filter || filter(worker)) && count++ == 0)
-				*out = worker;
-		}
+		if (matches && (!filter || filter(worker)) && count++ == 0)
+			*out = worker;
+	}
 	return count;
+}
+
+uint32_t worker_table_match_name(const struct worker_table *table, const char *text,
+				 worker_filter *filter, struct worker_entry **out)
+{
+	return match(table, text, false, filter, out);
+}
+
+uint32_t worker_table_match_id_prefix(const struct worker_table *table, const char *text,
+				      worker_filter *filter, struct worker_entry **out)
+{
+	return match(table, text, true, filter, out);
+}
+
+uint32_t worker_table_find_by_name(const struct worker_table *table, const char *text,
+				   worker_filter *filter, struct worker_entry **out)
+{
+	uint32_t count = worker_table_match_name(table, text, filter, out);
+
+	return count ? count : worker_table_match_id_prefix(table, text, filter, out);
 }
 
 uint32_t worker_table_upper_bound(const struct worker_table *table, struct id after)
@@ -422,6 +438,12 @@ bool worker_entry_has_free_slot(const struct worker_table *table, const struct w
 	return worker->used_slots < worker->slots && worker_entry_is_schedulable(table, worker);
 }
 
+bool worker_entry_is_full(const struct worker_table *table, const struct worker_entry *worker)
+{
+	return worker_entry_status(table, worker) == WORKER_STATUS_CONNECTED &&
+	       !worker->admin.disabled && worker->used_slots >= worker->slots;
+}
+
 bool worker_entry_can_preassign(const struct worker_table *table, const struct worker_entry *worker)
 {
 	uint32_t max = worker->slots < PREASSIGNED_MAX ? worker->slots : PREASSIGNED_MAX;
@@ -452,9 +474,6 @@ bool worker_entry_can_run_pinned(const struct worker_table *table,
 const char *worker_entry_reject_reason(const struct worker_table *table,
 				       const struct worker_entry *worker)
 {
-	static const char full[] = "full", refused[] = "resting after a refusal",
-			  silent[] = "not heard of", disabled[] = "disabled",
-			  restarts[] = "being started again";
 	enum worker_status state = worker_entry_status(table, worker);
 
 	if (worker_entry_has_free_slot(table, worker))
@@ -464,14 +483,14 @@ const char *worker_entry_reject_reason(const struct worker_table *table,
 	if (state != WORKER_STATUS_CONNECTED)
 		return worker_status_name(state);
 	if (worker->admin.disabled)
-		return disabled;
-	if (worker->used_slots >= worker->slots)
-		return full;
+		return "disabled";
+	if (worker_entry_is_full(table, worker))
+		return "full";
 	if (worker->restarting)
-		return restarts;
+		return "being started again";
 	if (worker->shortage)
 		return worker->shortage;
-	return worker->backing_off ? refused : silent;
+	return worker->backing_off ? "resting after a refusal" : "not heard of";
 }
 
 void worker_entry_start_backoff(struct worker_entry *worker, const char *shortage, uint64_t now_us)

@@ -173,6 +173,8 @@ bool worker_entry_is_schedulable(const struct worker_table *table,
 /* May take one more attempt now. */
 bool worker_entry_has_free_slot(const struct worker_table *table,
 				const struct worker_entry *worker);
+/* Connected and enabled, with every slot in use. */
+bool worker_entry_is_full(const struct worker_table *table, const struct worker_entry *worker);
 /* May be given one more than it has slots for, to begin when one of them is free: its jobs are over at once, so that is soon. */
 bool worker_entry_can_preassign(const struct worker_table *table,
 				const struct worker_entry *worker);
@@ -205,11 +207,18 @@ struct worker_entry *worker_table_pop_fenced(struct worker_table *table, uint64_
 void worker_entry_renew_lease(struct worker_entry *worker, uint64_t now_us);
 /* And one as long as its row says, for a restart. */
 void worker_entry_renew_grace(struct worker_entry *worker, uint64_t now_us);
-/* Whom a person means, by name or the beginning of an id, among those that `counts` (NULL: all): how many there are; `out` is
- * the first. */
+
+typedef bool worker_filter(const struct worker_entry *worker);
+
+/* Count the workers that match `text` and pass `filter` (NULL for all), and store the first in
+ * `out`. `text` must not be empty. */
+uint32_t worker_table_match_name(const struct worker_table *table, const char *text,
+				 worker_filter *filter, struct worker_entry **out);
+uint32_t worker_table_match_id_prefix(const struct worker_table *table, const char *text,
+				      worker_filter *filter, struct worker_entry **out);
+/* Match by name, or by id prefix if no name matches. */
 uint32_t worker_table_find_by_name(const struct worker_table *table, const char *text,
-				   bool (*filter)(const struct worker_entry *),
-				   struct worker_entry **out);
+				   worker_filter *filter, struct worker_entry **out);
 
 /* Iteration over the workers that may have pinned jobs. */
 static inline struct worker_entry *worker_table_first_pinned(const struct worker_table *table)

@@ -257,7 +257,8 @@ struct worker_counts {
 	uint32_t in_group; /* in the group */
 	uint32_t matching; /* of them, who have what is asked for */
 	uint32_t capable;  /* and can hold a job to its limits */
-	uint32_t free, used, slots;
+	uint32_t free, full;
+	uint32_t used, slots;
 	const char *reasons[8];
 	uint32_t reason_workers[8];
 	uint32_t reason_count;
@@ -273,6 +274,7 @@ static void count_capable_worker(const struct worker_table *table,
 	counts->used += worker->used_slots;
 	counts->slots += worker->slots;
 	counts->free += reason == NULL;
+	counts->full += worker_entry_is_full(table, worker);
 	while (reason && i < counts->reason_count && strcmp(counts->reasons[i], reason) != 0)
 		i++;
 	if (!reason || i == sizeof(counts->reasons) / sizeof(*counts->reasons))
@@ -377,7 +379,7 @@ static void append_availability(const struct worker_counts *counts, bool unconst
 
 	if (counts->free > 0) {
 		append(text, "its turn comes next");
-	} else if (counts->reason_count == 1 && strcmp(counts->reasons[0], "full") == 0) {
+	} else if (counts->full == counts->capable) {
 		append(text, "every worker%s is full: %u of %u slots used", qualifier, counts->used,
 		       counts->slots);
 	} else {
