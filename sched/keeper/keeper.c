@@ -1,3 +1,4 @@
+/* The keeper's state machine. Invariant numbers refer to keeper.h. */
 #include "sched/keeper/keeper.h"
 
 #include <signal.h>
@@ -11,24 +12,28 @@
 #include "sched/keeper/os_error.h"
 #include "sched/proto/keeper_protocol.h"
 
-#define CODE_NOT_EXECUTED 126 /* the shell's words for it */
+#define CODE_NOT_EXECUTED 126 /* 126, 127 and 128 + signal follow the shell's convention */
 #define CODE_NOT_FOUND    127
 #define CODE_SIGNALLED    128
 #define CODE_OUTPUT_LOST  74 /* EX_IOERR */
 #define REASON_SIZE       128u
 #define INITIAL_CAPACITY  16u
-#define TIMEOUT_MAX_MS    (UINT64_MAX / 2000) /* a longer one is none */
+#define TIMEOUT_MAX_MS    (UINT64_MAX / 2000) /* longer timeouts could overflow and are ignored */
 
-/*   SLOT_FREE --spawn--> SLOT_STARTING --spawned--> SLOT_RUNNING --terminate--> SLOT_TERMINATING --end_now--> SLOT_KILLED
- *       ^                     | can not be                |                          |                       |
- *       |                     v executed                  v exited                   v exited                v exited
- *       +------ack------- SLOT_ENDED <--------------------+--------------------------+-----------------------+ */
+/* Slot states:
+ *
+ *    FREE --SPAWN--> STARTING --exec--> RUNNING --SIGTERM--> TERMINATING --SIGKILL--> KILLED
+ *     ^                 | exec failed      | exited               | exited              | exited
+ *     |                 v                  v                      v                     v
+ *     +-----ACK------ ENDED <--------------+----------------------+---------------------+
+ *
+ * A spawn that is refused goes from STARTING straight back to FREE. */
 enum slot_state {
 	SLOT_FREE,
 	SLOT_STARTING,
 	SLOT_RUNNING,
-	SLOT_TERMINATING, /* SIGTERM went out */
-	SLOT_KILLED,      /* SIGKILL went out */
+	SLOT_TERMINATING, /* SIGTERM was sent */
+	SLOT_KILLED,      /* SIGKILL was sent */
 	SLOT_ENDED,
 };
 
@@ -38,19 +43,19 @@ struct slot {
 	enum on_lost on_lost;
 	int32_t pid;
 	uint32_t kill_after_ms;
-	uint64_t run_deadline_us;  /* when it is over; UINT64_MAX: never */
-	uint64_t kill_deadline_us; /* ENDING: when patience ends */
-	bool kill_requested;       /* while STARTING: end it as soon as it stands */
+	uint64_t run_deadline_us;  /* from the job's timeout; UINT64_MAX: none */
+	uint64_t kill_deadline_us; /* TERMINATING: when to send SIGKILL */
+	bool kill_requested;       /* STARTING: kill it as soon as it has a pid */
 	bool kill_force;
-	bool followed; /* the agent is told when there is more than it knows */
+	bool followed; /* notify the agent when the output grows */
 	int32_t code;
 	int32_t signal;
 	uint64_t started_wall_us;
 	uint64_t ended_wall_us;
 	uint64_t out_size;
 	uint64_t err_size;
-	uint64_t memory_limit; /* it may use; 0: all */
-	bool clean;            /* nothing of it is on the disk */
+	uint64_t memory_limit; /* bytes; 0: unlimited */
+	bool clean;            /* the attempt left no files */
 	char reason[REASON_SIZE];
 };
 
@@ -59,14 +64,15 @@ struct keeper {
 	int32_t pid;
 	uint32_t capabilities;
 	struct self_test self_test;
-	uint64_t lease_expires_us; /* 0: there was none */
+	uint64_t lease_expires_us; /* 0: no lease yet */
 	uint32_t lease_ms;
 	bool agent_connected;
-	bool list_requested; /* the agent waits for the inventory, which tells of nobody who is just starting */
+	/* LIST is answered once no slot is STARTING, because a spawn can still be refused. */
+	bool list_requested;
 	bool stopping;
-	bool exited;              /* EXIT went out */
-	uint64_t idle_since_us;   /* no agent since */
-	uint32_t idle_timeout_ms; /* how long that may last */
+	bool exited;            /* EFFECT_EXIT was emitted */
+	uint64_t idle_since_us; /* start of the wait for an agent */
+	uint32_t idle_timeout_ms;
 	struct slot *slots;
 	uint32_t slot_capacity;
 	char cgroup[KEEPER_TEXT_MAX - 32];
@@ -125,7 +131,7 @@ static struct slot *find_slot(struct keeper *k, struct attempt attempt)
 	return NULL;
 }
 
-/* A free place, cleared; NULL when KEEPER_ATTEMPTS_MAX are held. */
+/* Return a cleared slot, or NULL if KEEPER_ATTEMPTS_MAX are in use. May move the slot array. */
 static struct slot *allocate_slot(struct keeper *k)
 {
 	uint32_t i = 0;
@@ -145,7 +151,7 @@ static struct slot *allocate_slot(struct keeper *k)
 	return &k->slots[i];
 }
 
-/* --- words to the agent: lost when there is none, who comes next asks for all --- */
+/* --- Messages to the agent. Dropped while none is connected; the next one sends LIST. --- */
 
 static void send_to_agent(struct keeper *k, const struct keeper_message *message,
 			  struct outbox *outbox)
@@ -195,7 +201,7 @@ static void send_refused(struct keeper *k, struct attempt attempt, const char *r
 		      outbox);
 }
 
-/* --- ending --- */
+/* --- Termination --- */
 
 static void slot_cgroup_path(const struct keeper *k, const struct slot *slot,
 			     char out[KEEPER_TEXT_MAX])
@@ -245,7 +251,7 @@ static uint64_t grace_period_us(const struct slot *slot)
 	return (uint64_t)slot->kill_after_ms * 1000;
 }
 
-/* The agent's or the operator's wish, whatever state the attempt is in. */
+/* Terminate an attempt in any state, on a KILL from the agent or at keeper shutdown. */
 static void request_kill(struct keeper *k, struct slot *slot, bool force, const char *reason,
 			 uint64_t now_us, struct outbox *outbox)
 {
@@ -266,7 +272,8 @@ static bool needs_lease(const struct slot *slot)
 	return slot->on_lost != ON_LOST_HOLD;
 }
 
-/* SIGTERM goes out so early that kill_after has passed at the end: but never before half of the lease. */
+/* When to send SIGTERM so that the grace period ends as the lease expires. It is never sent more
+ * than half a lease early. */
 static uint64_t lease_sigterm_us(const struct keeper *k, const struct slot *slot)
 {
 	uint64_t half_lease_us = (uint64_t)k->lease_ms * 1000 / 2;
@@ -276,7 +283,7 @@ static uint64_t lease_sigterm_us(const struct keeper *k, const struct slot *slot
 	return k->lease_expires_us > lead_us ? k->lease_expires_us - lead_us : 0;
 }
 
-/* When this attempt is next to be looked at. */
+/* When the slot's next signal is due, or UINT64_MAX. */
 static uint64_t slot_deadline_us(const struct keeper *k, const struct slot *slot)
 {
 	uint64_t due_us = UINT64_MAX;
@@ -309,9 +316,10 @@ static void enforce_deadlines(struct keeper *k, uint64_t now_us, struct outbox *
 	}
 }
 
-/* --- starting --- */
+/* --- Process start and exit --- */
 
-/* A packed array of texts as C strings: one allocation holds pointers and text. */
+/* Convert a validated msgpack string array to a NULL-terminated list. Pointers and strings share
+ * one allocation, which the caller frees. */
 static const char **decode_strings(struct bytes packed)
 {
 	struct unpack u;
@@ -370,7 +378,7 @@ static void handle_spawn(struct keeper *k, const struct keeper_message *message,
 {
 	struct slot *slot = find_slot(k, message->attempt);
 
-	if (slot != NULL) { /* invariant 1: told again what became of it */
+	if (slot != NULL) { /* duplicate: repeat the outcome (invariant 1) */
 		if (slot->state == SLOT_ENDED)
 			send_exited(k, slot, outbox);
 		else if (slot->state != SLOT_STARTING)
@@ -411,8 +419,8 @@ static void handle_spawn(struct keeper *k, const struct keeper_message *message,
 	emit_spawn(k, slot, message, outbox);
 }
 
-/* What is wanting on this machine, which is not the job's fault: another worker may have it, or the job begins anew. NULL:
- * nothing. */
+/* If the spawn failed through no fault of the job, return the reason to refuse it with, so that it
+ * can run elsewhere or start over. Otherwise return NULL. */
 static const char *spawn_refusal(const struct event *event)
 {
 	int errnum = event->spawned.errnum;
@@ -466,14 +474,14 @@ static void handle_spawned(struct keeper *k, const struct event *event, struct o
 		request_kill(k, slot, slot->kill_force, slot->reason, event->now_us, outbox);
 }
 
-/* The kernel's doing, whoever else wished its end meanwhile. */
+/* An OOM kill overrides any earlier reason. */
 static void record_oom_kill(struct slot *slot)
 {
 	snprintf(slot->reason, sizeof(slot->reason), "killed: it needed more than %s of memory",
 		 text_size(slot->memory_limit).s);
 }
 
-/* What it was to write is not there: that is no good end. */
+/* A job whose output could not be stored has failed, even if it exited with 0. */
 static void record_output_loss(struct slot *slot)
 {
 	snprintf(slot->reason, sizeof(slot->reason),
@@ -492,13 +500,13 @@ static void handle_exited(struct keeper *k, const struct event *event, struct ou
 		    slot->state > SLOT_KILLED)
 			continue;
 		slot->state = SLOT_ENDED;
-		if (!k->agent_connected) /* it is kept for as long from now on */
+		if (!k->agent_connected) /* keep this result for the full linger time */
 			k->idle_since_us = event->now_us;
 		slot->signal = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
 		slot->code =
 			slot->signal != 0 ? CODE_SIGNALLED + slot->signal : WEXITSTATUS(status);
-		if (slot->code == 0 &&
-		    slot->reason[0] != '\0') /* many say that when they are told to end */
+		/* Many programs exit with 0 on SIGTERM. That must not count as success. */
+		if (slot->code == 0 && slot->reason[0] != '\0')
 			slot->code = CODE_SIGNALLED + SIGTERM;
 		slot->ended_wall_us = event->wall_us;
 		slot->out_size = event->exited.out_size;
@@ -536,7 +544,7 @@ static void handle_output(struct keeper *k, const struct event *event, struct ou
 	}
 }
 
-/* --- the agent's words --- */
+/* --- Messages from the agent --- */
 
 static void handle_follow(struct keeper *k, const struct keeper_message *message,
 			  struct outbox *outbox)
@@ -544,7 +552,7 @@ static void handle_follow(struct keeper *k, const struct keeper_message *message
 	struct slot *slot = find_slot(k, message->attempt);
 
 	if (slot == NULL || slot->state == SLOT_ENDED)
-		return; /* its end is told in any case */
+		return; /* EXITED wakes the readers anyway */
 	slot->followed = true;
 	if (slot->out_size > message->follow.out_size || slot->err_size > message->follow.err_size)
 		send_output_notice(k, slot, outbox);

@@ -1,3 +1,4 @@
+/* Formats and classifies system call errors. */
 #include "sched/keeper/os_error.h"
 
 #include <errno.h>

@@ -1,4 +1,4 @@
-/* A failed system call in words: "CALL PATH: REASON". */
+/* Error messages for failed system calls: "CALL PATH: REASON". */
 #ifndef SCHED_OS_ERROR_H
 #define SCHED_OS_ERROR_H
 

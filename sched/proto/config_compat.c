@@ -1,3 +1,4 @@
+/* Compares two `name=value` lists of settings. */
 #include "sched/proto/config_compat.h"
 
 #include <stdio.h>
@@ -5,10 +6,10 @@
 
 struct setting_span {
 	const char *text;
-	int name_len, value_len; /* lengths; a '=' between them */
+	int name_len, value_len; /* `text` points at NAME=VALUE */
 };
 
-/* The next one of the text; false after the last, and at what is none. */
+/* Parse the next setting and advance `text`. False at the end or on malformed input. */
 static bool next_setting(const char **text, struct setting_span *out)
 {
 	const char *start = *text + strspn(*text, " ");

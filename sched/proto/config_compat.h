@@ -1,6 +1,8 @@
-/* What must be identical where work is shared, and differs: settings marked `same`, and the protocol's version, each side's as
- * one text `name=value name=value …` (core/config/config.h). What only one side knows is no difference: two versions of the
- * program live in one cluster while it is upgraded. */
+/* Compatibility check between a worker and the director.
+ *
+ * Each side lists its protocol version and the settings that must match across the cluster as
+ * `name=value name=value ...` (core/config/config.h). Names that only one side knows are ignored,
+ * so that versions can be mixed during an upgrade. */
 #ifndef SCHED_PROTO_CONFIG_COMPAT_H
 #define SCHED_PROTO_CONFIG_COMPAT_H
 
@@ -8,7 +10,7 @@
 
 #define CONFIG_DIFF_MAX 160u
 
-/* True when they differ, with the settings and both values in `why`: `lease_s is 20, the director's 60`. */
+/* Return whether any setting differs. `diff` receives each such setting with both values, or "". */
 bool config_compat_differs(const char *worker, const char *director, char diff[CONFIG_DIFF_MAX]);
 
 #endif

@@ -1,3 +1,4 @@
+/* Parsing and encoding of resource limits and secrets. */
 #include "sched/proto/exec_options.h"
 
 #include <stdio.h>
@@ -6,10 +7,10 @@
 #include "core/base/must.h"
 #include "core/base/text.h"
 
-#define CORES_MAX 1024u /* cores */
+#define CORES_MAX 1024u
 
-/* Numbers are part of the form: none is ever used for another thing. */
-enum { TAG_COMMAND = 1, TAG_FIRST_OPTION }; /* and so on, in the order of enum term */
+/* Wire tags; never reuse a number. An option's tag is TAG_FIRST_OPTION + its enum value. */
+enum { TAG_COMMAND = 1, TAG_FIRST_OPTION };
 
 enum err resource_limits_parse_memory(const char *text, struct resource_limits *limits)
 {
@@ -69,7 +70,7 @@ struct resource_limits_text resource_limits_text(const struct resource_limits *l
 	return out;
 }
 
-/* --- one of them --- */
+/* --- Single options --- */
 
 bool exec_option_is_set(const struct exec_options *options, enum exec_option option)
 {
@@ -119,10 +120,10 @@ void exec_option_decode(struct unpack *u, enum exec_option option, struct exec_o
 	else
 		options->secrets_omitted = unpack_bool(u);
 	if (unpack_err(u) == OK && !exec_option_is_set(options, option))
-		unpack_fail(u, ERR_MALFORMED); /* one form for one meaning */
+		unpack_fail(u, ERR_MALFORMED); /* an unset option must be omitted */
 }
 
-/* --- all --- */
+/* --- Option sets --- */
 
 static uint32_t count_set(const struct exec_options *options)
 {
@@ -204,7 +205,7 @@ void exec_options_decode(struct unpack *u, struct exec_options *options, struct 
 		*command = nested_command;
 }
 
-/* --- secrets --- */
+/* --- Secrets --- */
 
 bool secret_name_is_valid(const char *name)
 {
@@ -255,6 +256,6 @@ uint32_t secrets_list(struct bytes packed, struct secret out[SECRETS_MAX])
 	must(count <= SECRETS_MAX);
 	for (uint32_t i = 0; i < count; i++)
 		decode_secret(&u, &out[i]);
-	must(unpack_done(&u)); /* secrets_decode has read them */
+	must(unpack_done(&u)); /* validated by secrets_decode() */
 	return count;
 }

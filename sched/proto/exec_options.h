@@ -1,10 +1,12 @@
-/* On which terms a command runs: within which bounds, and with which secrets. And their bytes.
+/* Execution options of a job: resource limits and secrets, and their encoding.
  *
- * They stand in an order, and in the keeper's word to start it, behind all that the first version knows, which skips what it
- * does not know. But nobody may run a command and skip its terms: so where there are any the command stands among
- * them, and where the first version looks for it there is none, which it refuses.
+ * Options are a trailing field of ASSIGNMENT and of the keeper's SPAWN. A version that predates
+ * them would skip the field and run the job without its limits. To prevent that, the command moves
+ * inside the options whenever one is set, and the original command field is left empty, which such
+ * a version rejects.
  *
- * Packed: tag and value, again and again, tags rising; no term: an empty array. An unknown tag is ERR_VERSION. */
+ * Encoding: one array of tag, value, tag, value, ... with ascending tags, empty if no option is
+ * set. An unknown tag is ERR_VERSION. */
 #ifndef SCHED_PROTO_EXEC_OPTIONS_H
 #define SCHED_PROTO_EXEC_OPTIONS_H
 
@@ -15,15 +17,15 @@
 #include "core/base/limits.h"
 #include "core/base/pack.h"
 
-/* A zero is no limit. */
+/* Zero means unlimited. */
 struct resource_limits {
 	uint64_t memory;      /* bytes */
-	uint32_t cpu_percent; /* of one core: 250 is two and a half */
+	uint32_t cpu_percent; /* 100 per core */
 	uint32_t processes;
 };
 
-/* As people type them: a size, where 512M is 512MiB; cores, with two digits at most behind the point. ERR_MALFORMED: neither, or
- * nothing; `b` is as it was. */
+/* Parse a size (512M means 512MiB), or a number of cores with at most two decimals. Invalid text or
+ * zero gives ERR_MALFORMED and leaves `limits` unchanged. */
 MUST_USE enum err resource_limits_parse_memory(const char *text, struct resource_limits *limits);
 MUST_USE enum err resource_limits_parse_cpu(const char *text, struct resource_limits *limits);
 
@@ -31,17 +33,17 @@ struct resource_limits_text {
 	char s[112];
 };
 
-/* For people: memory=512MiB cpu=1.50 processes=64; or "". */
+/* Format as "memory=512MiB cpu=1.50 processes=64", omitting unset limits. */
 struct resource_limits_text resource_limits_text(const struct resource_limits *limits);
 
 struct exec_options {
 	struct resource_limits limits;
 	struct bytes secrets; /* msgpack array: name, bytes, name, bytes… */
-	bool secrets_omitted; /* it has secrets, which are not written down here */
+	bool secrets_omitted; /* the job has secrets, but this copy does not contain them */
 };
 
-/* One of them, where it stands among others: in an order, in the word to a keeper, in a task. There each has a tag, in this
- * order; so none is ever put between two. */
+/* The wire tags in assignments, SPAWN messages and job specs derive from these values, so add new
+ * ones only at the end. */
 enum exec_option {
 	EXEC_OPTION_MEMORY,
 	EXEC_OPTION_CPU,
@@ -56,7 +58,7 @@ void exec_option_encode(struct pack *p, const struct exec_options *options,
 			enum exec_option option);
 void exec_option_decode(struct unpack *u, enum exec_option option, struct exec_options *options);
 
-/* What of it a machine can hold a command to: a set. */
+/* Capability bits: the options that a worker can enforce. */
 enum {
 	EXEC_CAP_MEMORY = 1,
 	EXEC_CAP_CPU = 2,
@@ -65,27 +67,28 @@ enum {
 };
 
 bool exec_options_any(const struct exec_options *options);
-/* The set that these terms need. */
+/* The EXEC_CAP_* bits that a worker needs for these options. */
 uint32_t exec_options_required_capabilities(const struct exec_options *options);
-/* Why a worker that can hold only to `can` does not take them; NULL: it does. */
+/* Why a worker with these capabilities cannot run the job (a static string), or NULL if it can. */
 const char *exec_options_reject_reason(const struct exec_options *options, uint32_t capabilities);
 
 void exec_options_encode(struct pack *p, const struct exec_options *options, struct bytes command);
-/* `command` is set when there are terms, else left as it is. Bytes borrow. */
+/* Sets `command` only if options are present. It and the secrets borrow from the input. */
 void exec_options_decode(struct unpack *u, struct exec_options *options, struct bytes *command);
 
-#define SECRET_FIRST_FD 3u /* the first is open there in the child, and so on in their order */
+#define SECRET_FIRST_FD 3u /* the job gets its secrets on consecutive descriptors from here */
 
 struct secret {
-	char name[NAME_MAX_LEN + 1]; /* of letters, digits and _ */
+	char name[NAME_MAX_LEN + 1];
 	struct bytes value;
 };
 
-/* Letters, digits and _, none of them first a digit: what stands in the name of a variable. */
+/* Whether `name` can be an environment variable: letters, digits and _, with no leading digit. */
 bool secret_name_is_valid(const char *name);
-/* All of an array of secrets, borrowed; at most SECRETS_MAX, each name once. */
+/* Validate an array of at most SECRETS_MAX uniquely named secrets. Returns it still encoded,
+ * borrowed from the input. */
 struct bytes secrets_decode(struct unpack *u);
-/* Those of an array that secrets_decode has read; their number. */
+/* Split an array that secrets_decode() has validated, and return the count. Values are borrowed. */
 uint32_t secrets_list(struct bytes packed, struct secret out[SECRETS_MAX]);
 
 #endif

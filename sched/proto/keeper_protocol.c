@@ -1,24 +1,25 @@
+/* Codec and framing for messages between the agent and the keeper. */
 #include "sched/proto/keeper_protocol.h"
 
 #include <string.h>
 
 #include "core/base/must.h"
 
-/* Fields after the word, by word; an attempt is three in a row. */
+/* Required fields after the message type. An attempt takes three consecutive fields. */
 enum {
 	ATTEMPT_FIELDS = 3,
 	LIST_FIELDS = 1, /* the agent's version */
 	LEASE_FIELDS = 2,
 	SPAWN_FIELDS = ATTEMPT_FIELDS + 11,
 	KILL_FIELDS = ATTEMPT_FIELDS + 2,
-	ACK_FIELDS = ATTEMPT_FIELDS, /* WROTE, too */
+	ACK_FIELDS = ATTEMPT_FIELDS, /* also for OUTPUT */
 	FOLLOW_FIELDS = ATTEMPT_FIELDS + 2,
 	RUNNING_FIELDS = ATTEMPT_FIELDS + 1,
 	LIST_END_FIELDS = 5,
 	REFUSED_FIELDS = ATTEMPT_FIELDS + 1,
 	EXITED_FIELDS = ATTEMPT_FIELDS + 7,
 	FRAME_HEADER_SIZE = 4,
-	WORKER_ENV_MAX = 32, /* entries that the worker adds to an order's environment, at most */
+	WORKER_ENV_MAX = 32, /* allowance for the variables that the worker adds to a job's own */
 };
 
 static uint32_t required_fields(enum keeper_message_type type)
@@ -50,7 +51,7 @@ static uint32_t required_fields(enum keeper_message_type type)
 	return UINT32_MAX;
 }
 
-/* What came after the first version: behind all others, and not there when that speaks. */
+/* The number of trailing fields that an older peer may omit. */
 static uint32_t optional_fields(enum keeper_message_type type)
 {
 	return type == KEEPER_SPAWN || type == KEEPER_LIST_END ? 2 : type == KEEPER_EXITED;
@@ -174,7 +175,7 @@ static int32_t decode_i32(struct unpack *u)
 	return 0;
 }
 
-/* An array of at least `least` texts, checked whole, as packed. */
+/* Validate an array of at least `min_count` strings and return it still encoded. */
 static struct bytes decode_string_array(struct unpack *u, uint32_t min_count)
 {
 	const struct bytes start = u->remaining;
@@ -199,8 +200,8 @@ static void decode_spawn(struct unpack *u, struct keeper_message *out)
 	out->spawn.kill_after_ms = unpack_u32(u);
 	out->spawn.timeout_ms = unpack_u64(u);
 	out->spawn.max_output = unpack_u64(u);
-	out->spawn.argv =
-		decode_string_array(u, 0); /* none where there are terms: decode_options */
+	/* empty if the options carry the command */
+	out->spawn.argv = decode_string_array(u, 0);
 	out->spawn.env = decode_string_array(u, 0);
 	out->spawn.directory = decode_string(u, out, 0);
 	out->spawn.user = decode_string(u, out, 1);
@@ -228,7 +229,7 @@ static void decode_options(struct unpack *u, struct keeper_message *out)
 		unpack_fail(u, ERR_MALFORMED);
 }
 
-/* Of `left` fields; says how many were known. */
+/* Decode the optional fields among the `remaining` ones. Returns how many were consumed. */
 static uint32_t decode_optional_fields(struct unpack *u, struct keeper_message *out,
 				       uint32_t remaining)
 {

@@ -1,20 +1,20 @@
-/* What the agent and its keeper say to each other, and its bytes.
+/* The protocol between the agent and its keeper.
  *
- *   agent                              keeper
- *   LIST                        ->
- *                               <-     HOLDS | EXITED for each attempt, then WHOLE
- *   LEASE {ends at}             ->
- *   SPAWN {attempt, command}    ->
- *                               <-     SPAWNED, or REFUSED when nothing was started (and is forgotten), or at once
- *                                      EXITED with 126 or 127 when it could not be executed
- *                               <-     EXITED {code}: kept, and told again to the next agent, until
- *   ACK                         ->
- *   KILL {attempt, force}       ->
- *   FOLLOW {attempt, sizes}     ->                     somebody reads its output and has so much of it
- *                               <-     WROTE           there is more: said once, then asked for again
+ *   agent                          keeper
+ *   LIST                      ->
+ *                             <-   RUNNING or EXITED for each attempt, then LIST_END
+ *   LEASE {expiry}            ->
+ *   SPAWN {attempt, command}  ->
+ *                             <-   SPAWNED; or REFUSED: not started and not recorded;
+ *                                  or EXITED with 126 or 127: it cannot be executed
+ *                             <-   EXITED {code}: repeated in every LIST until acknowledged
+ *   ACK                       ->
+ *   KILL {attempt, force}     ->
+ *   FOLLOW {attempt, sizes}   ->
+ *                             <-   OUTPUT: it grew beyond those sizes; sent once per FOLLOW
  *
- * On the socket a word is framed: length 4 (little-endian), body. A body is one msgpack array that begins with the word;
- * unknown trailing fields are skipped, an unknown word is ERR_VERSION. */
+ * A frame is a 4-byte little-endian length and a body. The body is a msgpack array that starts with
+ * the message type. Unknown trailing fields are skipped; an unknown type is ERR_VERSION. */
 #ifndef SCHED_PROTO_KEEPER_PROTOCOL_H
 #define SCHED_PROTO_KEEPER_PROTOCOL_H
 
@@ -26,7 +26,8 @@
 #include "core/base/limits.h"
 #include "sched/proto/worker_protocol.h"
 
-#define KEEPER_VERSION 2u /* 2: FOLLOW and WROTE; makes the place for output itself */
+/* Version 2 supports FOLLOW and OUTPUT, and creates the output directory itself. */
+#define KEEPER_VERSION 2u
 
 /* Reasons of an end that is not the job's own doing: it counts as lost, and its on_lost decides. */
 #define KEEPER_WHY_LEASE   "lease"
@@ -52,7 +53,7 @@ enum keeper_message_type {
 
 struct keeper_message {
 	enum keeper_message_type type;
-	struct attempt attempt; /* all but LIST, LEASE, WHOLE */
+	struct attempt attempt; /* unused in LIST, LEASE and LIST_END */
 	union {
 		struct {
 			uint64_t expires_us; /* CLOCK_BOOTTIME */
@@ -62,16 +63,16 @@ struct keeper_message {
 			enum on_lost on_lost;
 			uint32_t kill_after_ms;
 			uint64_t timeout_ms; /* 0: none */
-			uint64_t max_output; /* of each stream; 0: all is kept */
-			struct bytes
-				argv; /* msgpack array of text, checked: at least one, ARGV_MAX at most */
+			uint64_t max_output; /* bytes per stream; 0: unlimited */
+			/* msgpack array of at least one string */
+			struct bytes argv;
 			struct bytes env;
-			const char *directory; /* absolute; these four terminated, borrowed */
-			const char *user;      /* "": the keeper's choice */
+			const char *directory; /* Borrowed strings. The three paths are absolute. */
+			const char *user;      /* "": the keeper's default */
 			const char *out_path;
 			const char *err_path;
-			bool create_workdir;  /* the directory is to be made */
-			bool require_workdir; /* but must be there: an earlier step worked in it */
+			bool create_workdir;  /* create `directory` if necessary */
+			bool require_workdir; /* refuse if it is missing: an earlier step used it */
 			struct exec_options options;
 		} spawn;
 		struct {
@@ -80,15 +81,15 @@ struct keeper_message {
 		} kill;
 		struct {
 			int32_t pid;
-		} running; /* SPAWNED, too */
+		} running; /* also for SPAWNED */
 		struct {
 			uint32_t version;
 			uint64_t started_us; /* CLOCK_BOOTTIME at the keeper's start */
 			uint64_t lease_expires_us;
-			uint32_t count; /* of HOLDS and EXITED just told */
+			uint32_t count; /* attempts listed */
 			int32_t pid;    /* the keeper's own */
-			uint32_t
-				capabilities; /* a set (sched/proto/exec_options.h); none: a keeper that knows no terms */
+			/* EXEC_CAP_* bits; 0 from a keeper that predates them */
+			uint32_t capabilities;
 			struct self_test self_test;
 		} list_end;
 		struct {
@@ -100,23 +101,24 @@ struct keeper_message {
 		} refused;
 		struct {
 			int32_t code;   /* exit code, or 128 + signal */
-			int32_t signal; /* 0: ended by itself */
+			int32_t signal; /* 0: exited normally */
 			uint64_t started_wall_us;
 			uint64_t ended_wall_us;
 			uint64_t out_size;
 			uint64_t err_size;
-			const char *reason; /* "": by itself */
-			bool clean;         /* it wrote nothing, and nothing of it is on the disk */
+			const char *reason; /* "": the job ended on its own */
+			bool clean;         /* no output, and no files left */
 		} exited;
 	};
-	char text[4][KEEPER_TEXT_MAX]; /* get only: what the pointers above point to */
+	char text[4][KEEPER_TEXT_MAX]; /* backs the string pointers after decoding */
 };
 
 MUST_USE enum err keeper_message_encode(const struct keeper_message *message, struct buffer *out);
-MUST_USE enum err keeper_message_decode(struct bytes body,
-					struct keeper_message *out); /* borrows argv, env */
+/* argv, env and secrets borrow from `body`. Strings point into `out`. */
+MUST_USE enum err keeper_message_decode(struct bytes body, struct keeper_message *out);
 
-/* The stream's framing. keeper_frame_decode: ERR_TRUNCATED when more bytes are needed; `used` is what to skip. */
+/* Stream framing. Decoding returns ERR_SHORT until a whole frame is available; then `body` borrows
+ * from `in`, and `consumed` is the frame's total size. */
 MUST_USE enum err keeper_frame_encode(struct bytes body, struct buffer *out);
 MUST_USE enum err keeper_frame_decode(struct bytes in, struct bytes *body, size_t *consumed);
 

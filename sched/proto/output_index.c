@@ -1,11 +1,12 @@
+/* Output index codec and the rule for merging entries. */
 #include "sched/proto/output_index.h"
 
 #include "core/base/must.h"
 
 #define INDEX_VERSION     1u
-#define COARSEN_SHIFT_MAX 20u /* an hour: nobody runs so long */
+#define COARSEN_SHIFT_MAX 20u /* a merge window of over an hour; not reached in practice */
 
-/* How long the last entry takes in what is written after it. */
+/* For how long after its timestamp the last entry is extended instead of starting a new one. */
 static uint64_t merge_window_us(const struct output_index_writer *writer,
 				const uint64_t size[STREAM_COUNT])
 {

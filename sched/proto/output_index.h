@@ -1,14 +1,16 @@
-/* When an attempt wrote what: a file beside its output, kept by the keeper, so that two streams can be read in the order in
- * which they were written, and from a time on.
+/* The output index: a file in which the keeper records when an attempt's stdout and stderr grew.
+ * Readers use it to interleave the streams and to seek by time.
  *
- *     head    version 8 | cut of out: from 8, to 8 | cut of err: from 8, to 8
- *     entry   wall time in us 8 | size of out 8 | size of err 8                    little-endian, one after the other
+ *     header  version | stdout gap from, to | stderr gap from, to
+ *     entry   wall time in us | stdout size | stderr size          (repeated)
  *
- * An entry says: what each stream has grown by since the entry before was written about that time. The last entry may still
- * grow; those before it stand. What is cut out of a stream's middle (max_output) is said in the head before it is gone.
+ * Every field is a 64-bit little-endian integer. The bytes between two entries were written at
+ * about the time of the second. Only the last entry can still change. A gap is the range removed
+ * from the middle of a stream by max_output; it is recorded before the data is removed.
  *
- * Its size is bounded by what is told apart: two streams in turn at OUTPUT_INDEX_INTERVAL_US, one alone more coarsely, and both half
- * as finely after each OUTPUT_INDEX_COARSEN_ENTRIES entries. */
+ * The resolution bounds the file's size. It is OUTPUT_INDEX_INTERVAL_US while both streams grow and
+ * OUTPUT_INDEX_SINGLE_STREAM_US while only one does. Both intervals double every
+ * OUTPUT_INDEX_COARSEN_ENTRIES entries. */
 #ifndef SCHED_PROTO_OUTPUT_INDEX_H
 #define SCHED_PROTO_OUTPUT_INDEX_H
 
@@ -20,7 +22,7 @@
 
 #define OUTPUT_INDEX_HEADER_SIZE      40u
 #define OUTPUT_INDEX_ENTRY_SIZE       24u
-#define OUTPUT_INDEX_INTERVAL_US      UINT64_C(4000) /* promised are 5 ms */
+#define OUTPUT_INDEX_INTERVAL_US      UINT64_C(4000) /* the documented resolution is 5 ms */
 #define OUTPUT_INDEX_SINGLE_STREAM_US UINT64_C(50000)
 #define OUTPUT_INDEX_COARSEN_ENTRIES  32768u
 
@@ -28,7 +30,7 @@ enum { STREAM_OUT, STREAM_ERR, STREAM_COUNT };
 
 struct output_gap {
 	uint64_t from;
-	uint64_t to; /* 0: nothing is cut out */
+	uint64_t to; /* exclusive; 0: no gap */
 };
 
 struct output_index_header {
@@ -40,14 +42,14 @@ struct output_index_entry {
 	uint64_t size[STREAM_COUNT];
 };
 
-/* What a writer remembers. */
 struct output_index_writer {
 	uint64_t count;
 	struct output_index_entry last;
 	uint64_t previous_size[STREAM_COUNT]; /* sizes in the entry before the last */
 };
 
-/* Notes new sizes, of which one at least has grown, and says where in the file the last entry now belongs. */
+/* Record new sizes, of which at least one has grown and none has shrunk. Returns the file offset at
+ * which the caller must write `writer->last`. */
 uint64_t output_index_record(struct output_index_writer *writer, uint64_t wall_us,
 			     const uint64_t size[STREAM_COUNT]);
 

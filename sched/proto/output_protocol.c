@@ -1,3 +1,4 @@
+/* Codec for RPC_OUTPUT requests and responses. */
 #include "sched/proto/output_protocol.h"
 
 #include "core/base/must.h"
@@ -47,7 +48,8 @@ enum err output_request_decode(struct bytes body, struct output_request *out)
 		    (request.index_offset != 0 && request.index_offset < OUTPUT_INDEX_HEADER_SIZE))
 			unpack_fail(&u, ERR_TOO_BIG);
 	}
-	for (uint32_t i = 0; i < STREAM_COUNT; i++) /* no file is so long, and sums stay sums */
+	/* Bound the offsets so that adding a length cannot overflow. */
+	for (uint32_t i = 0; i < STREAM_COUNT; i++)
 		if (request.offset[i] > INT64_MAX || request.index_offset > INT64_MAX)
 			unpack_fail(&u, ERR_TOO_BIG);
 	if (unpack_err(&u) == OK)

@@ -1,12 +1,13 @@
-/* Who reads what an attempt wrote, and the bytes of question and answer (RPC_OUTPUT):
+/* The request and response of RPC_OUTPUT, which reads an attempt's output from its worker.
  *
- *   [job, step, number, from out, from err, wait_ms | index at, length out, length err]
- *     -> [eof, total out, total err, out, err | index, out begins at, err begins at]
+ *   [job, step, number, out offset, err offset, wait_ms | index offset, out length, err length]
+ *     -> [eof, out total, err total, out, err | index, out offset, err offset]
  *
- * An earlier version's question ends at the bar: it wants both streams, knows of no index, and can not be told of a cut.
- * What was cut out is skipped, and the answer says where its bytes begin. `index at` 0 wants no index: what is asked for is
- * known to be there. Any number of questions may be under way; each stands for itself, so a reader who comes back, at
- * whatever node, goes on where it was. */
+ * Legacy messages end at the bar. A legacy request reads both streams and supports neither the
+ * index nor gaps. Otherwise gaps are skipped, and the response gives the offsets of its data. An
+ * index offset of 0 requests no index, for ranges that are known to exist.
+ *
+ * Requests are stateless and may be pipelined, so a reader can resume through any node. */
 #ifndef SCHED_PROTO_OUTPUT_PROTOCOL_H
 #define SCHED_PROTO_OUTPUT_PROTOCOL_H
 
@@ -18,30 +19,30 @@
 #include "sched/proto/output_index.h"
 #include "sched/proto/worker_protocol.h"
 
-#define OUTPUT_INDEX_CHUNK_MAX (512u * OUTPUT_INDEX_ENTRY_SIZE) /* of the index, in one answer */
+#define OUTPUT_INDEX_CHUNK_MAX (512u * OUTPUT_INDEX_ENTRY_SIZE) /* index bytes per response */
 
 struct output_request {
 	struct attempt attempt;
 	uint64_t offset[STREAM_COUNT];
-	uint32_t len[STREAM_COUNT]; /* together at most OUTPUT_CHUNK_MAX; 0: not this stream */
-	uint64_t index_offset;      /* in its file, of the last entry known */
-	uint64_t wait_ms;           /* until there is more */
-	bool legacy;                /* an earlier version's */
+	uint32_t len[STREAM_COUNT]; /* at most OUTPUT_CHUNK_MAX in total; 0: skip the stream */
+	uint64_t index_offset;      /* file offset of the last entry that the reader has */
+	uint64_t wait_ms;           /* how long to wait for new output */
+	bool legacy;                /* set by the decoder */
 };
 
 struct output_chunk {
-	bool eof; /* the attempt has ended, and this is its last */
+	bool eof; /* the attempt has ended and this is the last chunk */
 	uint64_t total[STREAM_COUNT];
 	struct bytes body[STREAM_COUNT];
-	uint64_t offset
-		[STREAM_COUNT]; /* where the bodies begin: later than was asked for behind a cut */
-	struct bytes index;     /* whole entries */
+	/* of `body`; beyond the requested offset after a gap */
+	uint64_t offset[STREAM_COUNT];
+	struct bytes index; /* whole entries */
 };
 
 MUST_USE enum err output_request_encode(const struct output_request *request, struct buffer *out);
 MUST_USE enum err output_request_decode(struct bytes body, struct output_request *out);
 MUST_USE enum err output_chunk_encode(const struct output_chunk *p, struct buffer *out);
-/* Borrows. `ask`: what was asked; an earlier version's answer says less. */
+/* `out` borrows from `body`. `request` supplies the offsets that a legacy response lacks. */
 MUST_USE enum err output_chunk_decode(struct bytes body, const struct output_request *request,
 				      struct output_chunk *out);
 

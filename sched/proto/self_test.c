@@ -1,3 +1,4 @@
+/* Codec and names for self-test results. */
 #include "sched/proto/self_test.h"
 
 #include <stdio.h>

@@ -1,24 +1,26 @@
+/* Codecs for the messages between the director and a worker. */
 #include "sched/proto/worker_protocol.h"
 
 #include <string.h>
 
 #include "core/base/must.h"
 
-/* Bodies are msgpack arrays in the order of the struct's fields; an attempt is three fields in a row and a fence is
- * three (store, generation, term). Fields added later stand at the end and are skipped by older readers. */
+/* Each body is a msgpack array. An attempt takes three consecutive fields, and so does a fence
+ * (store, generation, term). The counts below are the required fields. Optional fields follow them,
+ * and older readers skip those. */
 
 enum {
 	FENCE_FIELDS = 3,
 	ATTEMPT_FIELDS = 3,
 	HELD_FIELDS = ATTEMPT_FIELDS + 1,
-	ATTACH_FIELDS = 4 + FENCE_FIELDS + 3,      /* and `same`, `lost` */
-	ATTACH_RESPONSE_FIELDS = FENCE_FIELDS + 5, /* and `differs` */
+	ATTACH_FIELDS = 4 + FENCE_FIELDS + 3,      /* optional: schema_version to self_test */
+	ATTACH_RESPONSE_FIELDS = FENCE_FIELDS + 5, /* optional: config_diff */
 	ASSIGNMENT_FIELDS = FENCE_FIELDS + ATTEMPT_FIELDS + 9,
-	WORKDIR_FIELDS = 2, /* behind them since level 2 */
+	WORKDIR_FIELDS = 2, /* run and creates_workdir; since schema version 2 */
 	REPORT_FIELDS = 1 + ATTEMPT_FIELDS + 10,
 	REPORT_ACK_FIELDS = FENCE_FIELDS + ATTEMPT_FIELDS,
-	LEASE_REQUEST_FIELDS = 2,              /* and `load`, `restarts` */
-	LEASE_GRANT_FIELDS = FENCE_FIELDS + 2, /* and `weighs` */
+	LEASE_REQUEST_FIELDS = 2,              /* optional: load, restarting */
+	LEASE_GRANT_FIELDS = FENCE_FIELDS + 2, /* optional: wants_load */
 	KILL_FIELDS = FENCE_FIELDS + ATTEMPT_FIELDS + 2,
 	ANNOUNCE_FIELDS = FENCE_FIELDS,
 };
@@ -64,7 +66,7 @@ static struct attempt decode_attempt(struct unpack *u)
 	return attempt;
 }
 
-/* A number that stands for an enum of `count` members. */
+/* Decode an enum value below `count`. */
 static uint8_t decode_enum(struct unpack *u, uint8_t count)
 {
 	uint8_t value = unpack_u8(u);
@@ -86,14 +88,14 @@ static int32_t decode_i32(struct unpack *u)
 	return (int32_t)value;
 }
 
-/* Begins to read one body; `known` fields at least. */
+/* Open an array of at least `known` fields and return its length. */
 static uint32_t decode_begin(struct unpack *u, struct bytes body, uint32_t known)
 {
 	unpack_init(u, body);
 	return unpack_array(u, known);
 }
 
-/* A text that came later than the `known` fields: "" where an older writer has none. What is left to count. */
+/* Decode a trailing string, or set "" if it is absent. Returns `count` less the field consumed. */
 static uint32_t decode_optional_string(struct unpack *u, uint32_t count, uint32_t known, char *out,
 				       size_t size)
 {
@@ -177,8 +179,7 @@ enum err attach_request_decode(struct bytes body, struct attach_request *out)
 	for (uint32_t i = 0; i < out->held_count && unpack_err(&u) == OK; i++)
 		decode_held(&u, &out->held[i]);
 	out->serial = unpack_u64(&u);
-	out->schema_version =
-		n > ATTACH_FIELDS ? unpack_u32(&u) : 1; /* the first version did not say it */
+	out->schema_version = n > ATTACH_FIELDS ? unpack_u32(&u) : 1;
 	n -= n > ATTACH_FIELDS;
 	out->capabilities = n > ATTACH_FIELDS ? unpack_u32(&u) : 0;
 	n -= n > ATTACH_FIELDS;
@@ -253,7 +254,8 @@ enum err assignment_encode(const struct assignment *assignment, struct buffer *o
 	return pack_err(&p);
 }
 
-/* An array of text, whole and nothing after it: what a worker turns into argv or env without asking again. */
+/* Check that `packed` is exactly one array of strings. The worker builds argv and the environment
+ * from it without checking again. */
 static void validate_string_array(struct unpack *u, struct bytes packed, uint32_t min_count)
 {
 	struct unpack inner;
@@ -373,8 +375,7 @@ enum err report_ack_decode(struct bytes body, struct report_ack *out)
 
 	out->fence = decode_fence(&u);
 	out->attempt = decode_attempt(&u);
-	out->release_workdir =
-		n > REPORT_ACK_FIELDS && unpack_bool(&u); /* the first version did not say it */
+	out->release_workdir = n > REPORT_ACK_FIELDS && unpack_bool(&u);
 	return close_body(&u, n, n > REPORT_ACK_FIELDS ? REPORT_ACK_FIELDS + 1 : REPORT_ACK_FIELDS);
 }
 

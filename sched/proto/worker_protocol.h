@@ -1,18 +1,20 @@
-/* What director and worker say to each other, and its bytes.
+/* The protocol between the director and a worker.
  *
- *   worker                               director
- *                                 <-     DIRECT                              a new director: attach to me
- *   ATTACH {inventory, slots}     ->
- *                                 <-     ATTACHED {accepted or why not, registered}
- *                                 <-     ORDER {attempt, command}            only after its assignment is committed
- *   REPORT {taken|started|ended|refused} ->
- *                                 <-     REPORTED {attempt}                  its result is committed: forget the attempt
- *   LEASE_ASK {sent at}           ->
- *                                 <-     LEASE {sent at}                     only after a fence begun later
- *                                 <-     END {attempt, force}                cancel or abort
+ *   worker                          director
+ *                              <-   ANNOUNCE                      asks the worker to attach
+ *   ATTACH {inventory, slots}  ->
+ *                              <-   ATTACH_RESPONSE {accepted or reason, registered}
+ *                              <-   ASSIGNMENT {attempt, command} only after it is committed
+ *   REPORT {accepted, started, ->
+ *           ended or refused}
+ *                              <-   REPORT_ACK {attempt}          the result is committed
+ *   LEASE_REQUEST {sent at}    ->
+ *                              <-   LEASE_GRANT {sent at}         only after a later store fence
+ *                              <-   KILL {attempt, force}         cancel, abort or drain
  *
- * Every word from a director carries store id and epoch; a worker refuses an older one and another store's. An attempt
- * is (job, step, number); the epoch is its fence, not part of its name. */
+ * Every message from a director carries a fencing token, `struct fence`. A worker rejects an older
+ * epoch or another store's id. An attempt is identified by (job, step, number); the epoch is not
+ * part of its identity. */
 #ifndef SCHED_PROTO_WORKER_PROTOCOL_H
 #define SCHED_PROTO_WORKER_PROTOCOL_H
 
@@ -44,11 +46,11 @@ enum on_lost {
 	ON_LOST_HOLD,
 };
 
-/* A worker's own state of one attempt it knows. */
+/* State of an attempt in a worker's inventory. */
 enum held_state {
-	HELD_ACCEPTED, /* in the spool, synced, not yet started */
+	HELD_ACCEPTED, /* not started yet */
 	HELD_RUNNING,
-	HELD_ENDED, /* result in the spool, not yet acknowledged */
+	HELD_ENDED, /* the result is not acknowledged yet */
 };
 
 struct held_attempt {
@@ -58,23 +60,23 @@ struct held_attempt {
 
 struct attach_request {
 	struct id node;
-	uint64_t boot; /* the agent's */
-	uint8_t machine_boot
-		[16]; /* kernel's boot id: another one ends every doubt about older attempts */
-	struct fence highest_fence; /* the worker's highest epoch, synced */
+	uint64_t boot; /* increases with each start of the agent */
+	/* The kernel's boot id. A change proves that all earlier attempts have stopped. */
+	uint8_t machine_boot[16];
+	struct fence highest_fence; /* highest epoch that the worker has seen */
 	uint32_t slots;
-	uint64_t
-		serial; /* of this ATTACH, in this boot: what was ordered before it is refused after it */
-	bool complete;           /* the inventory is complete: spool and keeper were both asked */
-	uint32_t schema_version; /* that its program knows (sched/state/schema_version.h) */
+	/* Increases with each ATTACH. Assignments that carry an earlier serial are rejected. */
+	uint64_t serial;
+	bool complete;           /* the inventory covers both the spool and the keeper */
+	uint32_t schema_version; /* highest supported (sched/state/schema_version.h) */
 	uint32_t held_count;
 	struct held_attempt held[INVENTORY_MAX];
-	uint32_t
-		capabilities; /* an attempt to these terms: a set; none: a program that knows of none */
-	char lost_reason
-		[128]; /* why the last one ended that is not among them any more; "": none did */
-	char shared_settings
-		[SHARED_SETTINGS_MAX]; /* its settings that must be identical (sched/proto/config_compat.h); "": an older program */
+	/* EXEC_CAP_* bits; 0 from a version that predates them */
+	uint32_t capabilities;
+	/* of the most recent lost attempt, or "" */
+	char lost_reason[128];
+	/* see config_compat.h; "" from older versions */
+	char shared_settings[SHARED_SETTINGS_MAX];
 	struct self_test
 		self_test; /* if it failed, `slots` is 0: an older director reads only that */
 };
@@ -84,10 +86,10 @@ struct attach_response {
 	bool accepted;
 	bool registered; /* the registration is committed: log `registered runner with database` */
 	uint32_t lease_ms;
-	uint64_t serial;  /* of the ATTACH that is answered */
+	uint64_t serial;  /* echoed from the request */
 	char reason[128]; /* when not accepted */
-	char config_diff
-		[CONFIG_DIFF_MAX]; /* accepted, and gets nothing new: these settings differ */
+	/* If not "", the worker is accepted but gets no new jobs because these settings differ. */
+	char config_diff[CONFIG_DIFF_MAX];
 };
 
 struct assignment {
@@ -98,28 +100,31 @@ struct assignment {
 	uint32_t kill_after_ms;
 	uint64_t timeout_ms; /* 0: none */
 	uint64_t max_output;
-	struct bytes command; /* msgpack array of text: argv */
-	struct bytes env;     /* msgpack array of text: NAME=value */
+	struct bytes command; /* msgpack array of strings: argv */
+	struct bytes env;     /* msgpack array of strings: NAME=value */
 	char user[NAME_MAX_LEN + 1];
-	char directory[256]; /* "" : a fresh one */
-	uint32_t
-		run; /* the steps of this job share one, named by the attempt that began it; 0: they do not */
-	bool creates_workdir; /* it is to be made; else it must be there */
-	bool noop;            /* nothing is started: it ends well at once */
+	char directory[256]; /* "": the worker provides a workdir */
+	/* Identifies the workdir that the job's steps share: the number of the attempt that created
+	 * it. 0: no shared workdir. */
+	uint32_t run;
+	bool creates_workdir; /* otherwise the shared workdir must already exist */
+	bool noop;            /* succeed immediately without starting a process */
 	struct exec_options options;
 };
 
 enum report_kind {
-	REPORT_ACCEPTED, /* spooled */
+	REPORT_ACCEPTED,
 	REPORT_STARTED,
 	REPORT_ENDED,
-	REPORT_REFUSED, /* never started here, never will be */
-	REPORT_IDLE_WORKDIR, /* no attempt: a directory that steps share is still here, of the run `number`; to what end? */
+	REPORT_REFUSED, /* not running here, and will not be started */
+	/* Asks whether an idle shared workdir is still needed. `attempt.number` holds its run. */
+	REPORT_IDLE_WORKDIR,
 };
 
-/* The `code` of a REFUSED whose directory is not here: the job begins again with its first step. */
+/* `code` of REPORT_REFUSED: the shared workdir is missing, so the job must start over. */
 #define REFUSAL_NO_WORKDIR 1
-/* And of one whose machine lacks something, be it space, memory or processes: that is not the job's fault. */
+/* `code` of REPORT_REFUSED: the worker is short of slots, disk space, memory or processes. This
+ * does not count against the job. */
 #define REFUSAL_WORKER_FAULT 2
 
 struct attempt_report {
@@ -127,34 +132,34 @@ struct attempt_report {
 	struct attempt attempt;
 	enum report_kind kind;
 	int32_t code;   /* exit code, or 128 + signal */
-	int32_t signal; /* 0: ended by itself */
+	int32_t signal; /* 0: exited normally */
 	uint64_t started_wall_us;
 	uint64_t ended_wall_us;
 	uint64_t out_size;
 	uint64_t err_size;
 	struct bytes out_tail; /* at most OUTPUT_TAIL_MAX */
 	struct bytes err_tail;
-	char reason[128]; /* REFUSED; or why it was ended: timeout, cancelled, lease */
+	char reason[128]; /* why it was refused or killed, or "" */
 };
 
 struct report_ack {
 	struct fence fence;
 	struct attempt attempt;
-	bool release_workdir; /* the directory that the job's steps share here, of this number's run or before, may go */
+	bool release_workdir; /* delete the job's shared workdirs with run <= attempt.number */
 };
 
 struct lease_request {
 	struct id node;
-	uint64_t sent_us; /* the worker's own clock, echoed */
-	uint32_t load;    /* thousandths of its processors or its memory in use; 0: not asked for */
-	bool restarting;  /* its agent ends and is started again: the lease is to last as long */
+	uint64_t sent_us; /* on the worker's clock; echoed in the grant */
+	uint32_t load;    /* host_load_permille(); 0 unless requested */
+	bool restarting;  /* the agent is about to restart and needs a longer lease */
 };
 
 struct lease_grant {
 	struct fence fence;
 	uint64_t sent_us;
 	uint32_t lease_ms;
-	bool wants_load; /* the next question is to tell the load */
+	bool wants_load; /* include the load in the next request */
 };
 
 struct kill_request {
@@ -176,11 +181,11 @@ MUST_USE enum err attach_response_encode(const struct attach_response *response,
 					 struct buffer *out);
 MUST_USE enum err attach_response_decode(struct bytes body, struct attach_response *out);
 MUST_USE enum err assignment_encode(const struct assignment *assignment, struct buffer *out);
-MUST_USE enum err assignment_decode(struct bytes body,
-				    struct assignment *out); /* borrows from body */
+/* `out` borrows from `body`. */
+MUST_USE enum err assignment_decode(struct bytes body, struct assignment *out);
 MUST_USE enum err attempt_report_encode(const struct attempt_report *report, struct buffer *out);
-MUST_USE enum err attempt_report_decode(struct bytes body,
-					struct attempt_report *out); /* borrows from body */
+/* `out` borrows from `body`. */
+MUST_USE enum err attempt_report_decode(struct bytes body, struct attempt_report *out);
 MUST_USE enum err report_ack_encode(const struct report_ack *ack, struct buffer *out);
 MUST_USE enum err report_ack_decode(struct bytes body, struct report_ack *out);
 MUST_USE enum err lease_request_encode(const struct lease_request *request, struct buffer *out);

@@ -1,16 +1,17 @@
-/* An attempt's way: order, spool, start, end, report, acknowledged. */
+/* The attempt lifecycle on a worker: accept, start, report, and record the result. spool.h has the
+ * state diagram. */
 #include <stdio.h>
 #include <string.h>
 
 #include "core/base/must.h"
 #include "sched/worker/internal.h"
 
-#define REPORT_RETRY_US UINT64_C(2000000) /* a report that needs an answer is said again */
-#define REASSIGN_WINDOW_US                                                                         \
-	UINT64_C(10000000) /* by then a director has ordered again what it misses */
-#define DISK_RETRY_US UINT64_C(1000000)
-#define SYNC_AFTER_US                                                                              \
-	UINT64_C(1000000) /* a result that no director has committed by then is synced here */
+#define REPORT_RETRY_US UINT64_C(2000000) /* until a final report is acknowledged */
+/* A director resends the assignments that an inventory lacks within this time. */
+#define REASSIGN_WINDOW_US UINT64_C(10000000)
+#define DISK_RETRY_US      UINT64_C(1000000)
+/* A result that is still unacknowledged after this long is synced to the spool. */
+#define SYNC_AFTER_US  UINT64_C(1000000)
 #define CODE_LOST      137
 #define CODE_UNSTARTED 143 /* as if SIGTERM had ended it */
 
@@ -24,7 +25,7 @@ bool attempt_is_held(const struct spool_entry *entry)
 	return entry->state <= SPOOL_ENDED;
 }
 
-/* --- reports --- */
+/* --- Reports --- */
 
 static enum report_kind report_kind_of(const struct spool_entry *entry)
 {
@@ -61,7 +62,7 @@ void attempt_send_report(struct worker *w, const struct spool_entry *entry, stru
 					.err_size = entry->err_size};
 
 	if (!w->session.attached || !worker_epoch_is_synced(w) || entry->state == SPOOL_WRITING)
-		return; /* told by the inventory, or when it is on the disk */
+		return; /* reported after attaching, or when the write completes */
 	if (report.kind == REPORT_ENDED) {
 		report.out_tail = buffer_bytes(&entry->out_tail);
 		report.err_tail = buffer_bytes(&entry->err_tail);
@@ -74,7 +75,7 @@ void attempt_send_report(struct worker *w, const struct spool_entry *entry, stru
 		     buffer_bytes(&w->scratch));
 }
 
-/* --- orders --- */
+/* --- Messages from the director --- */
 
 static uint32_t count_attempts(const struct worker *w,
 			       bool (*predicate)(const struct spool_entry *))
@@ -86,7 +87,8 @@ static uint32_t count_attempts(const struct worker *w,
 	return count;
 }
 
-/* What is wanting here for any order, or NULL. */
+/* Why the worker cannot take more work now, or NULL. A job that continues in its workdir here is
+ * admitted even when new jobs are not. */
 static const char *capacity_refusal(const struct worker *w, const struct assignment *assignment)
 {
 	if (!w->accepting && (assignment->run == 0 || assignment->creates_workdir))
@@ -98,7 +100,7 @@ static const char *capacity_refusal(const struct worker *w, const struct assignm
 	return NULL;
 }
 
-/* Why this order can not be taken here, or NULL. */
+/* Why this particular job cannot run here, or NULL. */
 static const char *job_refusal(const struct worker *w, const struct assignment *assignment)
 {
 	if (assignment->directory[0] != '\0' && assignment->directory[0] != '/')
@@ -132,7 +134,7 @@ static void write_assignment(struct worker *w, struct spool_entry *entry, struct
 			entry->write_token);
 }
 
-/* As it came, but for its secrets: they stay in memory until it begins. */
+/* Keep the encoded assignment. Secrets are split off so that they never reach the disk. */
 static void store_assignment(struct spool_entry *entry, struct assignment *assignment,
 			     struct bytes packed)
 {
@@ -147,12 +149,13 @@ static void store_assignment(struct spool_entry *entry, struct assignment *assig
 		assignment->options.secrets_omitted = true;
 		err = assignment_encode(assignment, &entry->assignment);
 	}
-	must(err == OK); /* assignment_decode bounds it */
+	must(err == OK); /* assignment_decode() has bounded the size */
 }
 
-/* It begins in this very turn if it can, and then its keeper remembers it; else its order is written. Only after the disk refused
- * something is the next one taken when it is written, so that a worker with a full disk sends work away instead of failing it; and
- * where the keeper is of an older program, which counts on the directory that the order is written to. */
+/* Normally the attempt starts in this turn and the keeper records it, so the assignment is written
+ * only if it has to wait. It is written first in two cases: after a disk error, so that a worker
+ * with a full disk refuses jobs instead of failing them; and for an old keeper, which relies on
+ * that write to create the attempt directory. */
 static void accept_assignment(struct worker *w, struct spool_entry *entry,
 			      struct assignment *assignment, struct bytes packed,
 			      struct outbox *outbox)
@@ -179,7 +182,8 @@ void attempt_give_back(struct worker *w, struct spool_entry *entry, const char *
 	attempt_refuse(w, entry, reason, outbox);
 }
 
-/* Where it stands; an end is said until it is heard, and not before the epoch it is said in is on the disk. */
+/* Report the current state again. A final state goes through the retry timer, which waits for the
+ * epoch to be synced and repeats until acknowledged. */
 static void repeat_report(struct worker *w, struct spool_entry *entry, struct outbox *outbox)
 {
 	if (entry->state >= SPOOL_ENDED) {
@@ -201,7 +205,7 @@ void attempt_handle_assignment(struct worker *w, const struct event *event, stru
 		return;
 	}
 	struct spool_entry *entry = spool_find(&w->spool, assignment.attempt);
-	if (entry != NULL) { /* seen: it is told where that stands, and never begun again */
+	if (entry != NULL) { /* duplicate: report its state, never start it again */
 		entry->restart_on_lost = assignment.on_lost == ON_LOST_RESTART;
 		repeat_report(w, entry, outbox);
 		return;
@@ -211,7 +215,7 @@ void attempt_handle_assignment(struct worker *w, const struct event *event, stru
 	const char *reason = no_capacity ? no_capacity : job_refusal(w, &assignment);
 	entry = spool_add(&w->spool, assignment.attempt);
 	if (entry == NULL)
-		return; /* cannot be: what is held, kept and refused is bounded below that */
+		return; /* not reached: held, finished and refused entries have lower bounds */
 	entry->epoch = assignment.fence.epoch;
 	entry->code = no_workdir ? REFUSAL_NO_WORKDIR : no_capacity ? REFUSAL_WORKER_FAULT : 0;
 	if (reason != NULL || no_workdir != NULL) {
@@ -247,7 +251,7 @@ void attempt_handle_kill(struct worker *w, const struct event *event, struct out
 	entry->kill_requested = true;
 }
 
-/* Its keeper may forget the end when this is written. */
+/* Write the status file; `lazy` skips the fsync. status_written() handles the completion. */
 static void write_status(struct worker *w, struct spool_entry *entry, bool lazy,
 			 struct outbox *outbox)
 {
@@ -260,12 +264,12 @@ static void write_status(struct worker *w, struct spool_entry *entry, bool lazy,
 					      buffer_bytes(&w->scratch), entry->write_token);
 }
 
-/* Its end is on the disk: nobody else need remember it. */
+/* Once the result is stored, the keeper may forget it. A failed write is retried. */
 static void status_written(struct worker *w, struct spool_entry *entry, enum err err,
 			   struct outbox *outbox)
 {
 	entry->status_due_us = err == OK ? UINT64_MAX : w->now_us + DISK_RETRY_US;
-	if (err != OK && !w->disk_failed) /* said once for all */
+	if (err != OK && !w->disk_failed) /* log once per run of failures */
 		outbox_log(
 			outbox, LOG_LEVEL_ERROR,
 			"result could not be spooled: trying again until it is job=%s why=\"%s\"",
@@ -288,7 +292,7 @@ void attempt_handle_report_ack(struct worker *w, const struct event *event, stru
 	if (entry->state == SPOOL_REFUSED) {
 		spool_remove(&w->spool, entry);
 	} else if (entry->state == SPOOL_ENDED && entry->unstarted && !entry->assignment_written) {
-		spool_remove(&w->spool, entry); /* it left nothing */
+		spool_remove(&w->spool, entry); /* it has no files */
 	} else if (entry->state == SPOOL_ENDED) {
 		entry->state = SPOOL_ACKED;
 		entry->next_report_us = UINT64_MAX;
@@ -296,7 +300,7 @@ void attempt_handle_report_ack(struct worker *w, const struct event *event, stru
 		buffer_fini(&entry->out_tail);
 		buffer_fini(&entry->err_tail);
 		if (entry->clean)
-			status_written(w, entry, OK, outbox); /* there is nothing to keep */
+			status_written(w, entry, OK, outbox); /* no status file is needed */
 		else
 			write_status(w, entry, true, outbox);
 	} else if (entry->state > SPOOL_ENDED) {
@@ -304,7 +308,7 @@ void attempt_handle_report_ack(struct worker *w, const struct event *event, stru
 	}
 }
 
-/* --- running --- */
+/* --- Start and exit --- */
 
 void attempt_started(struct worker *w, struct spool_entry *entry, int32_t pid,
 		     struct outbox *outbox)
@@ -314,11 +318,10 @@ void attempt_started(struct worker *w, struct spool_entry *entry, int32_t pid,
 
 	entry->state = SPOOL_RUNNING;
 	entry->unstarted = false;
-	entry->started_wall_us =
-		recovered ? 0
-			  : w->wall_us; /* only its keeper knows it then, and says so at its end */
-	if (entry->assignment_written &&
-	    entry->write_token == 0) { /* one that is found there alone has not begun */
+	/* The keeper reports the start time of a recovered attempt when it exits. */
+	entry->started_wall_us = recovered ? 0 : w->wall_us;
+	/* An assignment file without a status would suggest that the attempt never started. */
+	if (entry->assignment_written && entry->write_token == 0) {
 		outbox_remove_lazy(outbox, spool_path(entry->attempt, "order").s);
 		entry->assignment_written = false;
 	}
@@ -348,8 +351,8 @@ void attempt_clear_workdir(struct spool_entry *entry, struct outbox *outbox)
 	entry->owns_workdir = false;
 }
 
-/* Its tails are read: it is told at once. What the spool needs of it is written when the director has its result, or when
- * nobody took that for a while. */
+/* Report the result as soon as both output tails are read. The status file is written later: on the
+ * acknowledgement, or after SYNC_AFTER_US without one. */
 static void finish_if_tails_read(struct worker *w, struct spool_entry *entry, struct outbox *outbox)
 {
 	uint64_t duration_ms = entry->ended_wall_us > entry->started_wall_us
@@ -372,7 +375,9 @@ static void finish_if_tails_read(struct worker *w, struct spool_entry *entry, st
 		   (unsigned long long)(duration_ms % 1000),
 		   entry->reason[0] == '\0' ? "" : " why=\"", entry->reason,
 		   entry->reason[0] == '\0' ? "" : "\"");
-	if (entry->lost) { /* the inventory, shown anew, says so; the answer to an older one does not count */
+	/* A loss is reported by attaching again without the attempt. A response to an earlier
+	 * inventory must not count. */
+	if (entry->lost) {
 		write_status(w, entry, true, outbox);
 		session_inventory_changed(&w->session);
 		session_detach(&w->session, w->now_us);
@@ -393,7 +398,7 @@ void attempt_ended(struct worker *w, struct spool_entry *entry, struct outbox *o
 	finish_if_tails_read(w, entry, outbox);
 }
 
-/* The end was wished before it began. */
+/* End an attempt that was killed before it started. */
 static void end_unstarted(struct worker *w, struct spool_entry *entry, uint64_t wall_us,
 			  struct outbox *outbox)
 {
@@ -405,7 +410,7 @@ static void end_unstarted(struct worker *w, struct spool_entry *entry, uint64_t 
 	attempt_ended(w, entry, outbox);
 }
 
-/* --- disk --- */
+/* --- Disk completions --- */
 
 void attempt_handle_write(struct worker *w, const struct event *event, struct outbox *outbox)
 {
@@ -430,7 +435,7 @@ void attempt_handle_write(struct worker *w, const struct event *event, struct ou
 		attempt_give_back(w, entry, reason, outbox);
 	}
 	w->disk_failed = event->disk.err != OK;
-	if (event->disk.err == ERR_NO_SPACE) /* last: `one` may be what goes */
+	if (event->disk.err == ERR_NO_SPACE) /* must come last: eviction may free `entry` */
 		output_retention_handle_disk_full(w, outbox);
 }
 
@@ -449,17 +454,18 @@ void attempt_handle_read(struct worker *w, const struct event *event, struct out
 			snprintf(entry->reason, sizeof(entry->reason),
 				 "its output was removed from the spool");
 		if (event->read.err == OK && buffer_append(tail, event->read.body) != OK)
-			buffer_clear(
-				tail); /* more than was asked for: none is better than a wrong one */
+			/* An oversized read: no tail is better than a wrong one. */
+			buffer_clear(tail);
 		*(is_stdout ? &entry->out_token : &entry->err_token) = 0;
 		finish_if_tails_read(w, entry, outbox);
 		return;
 	}
 }
 
-/* --- every turn --- */
+/* --- Per-turn work --- */
 
-/* Its end is not on the disk yet, nor on its way there. */
+/* Whether the attempt has a result and no write in flight. status_due_us decides whether one is
+ * due. */
 static bool needs_status_write(const struct spool_entry *entry)
 {
 	return entry->state >= SPOOL_ENDED && entry->state <= SPOOL_LOST && entry->write_token == 0;
@@ -472,7 +478,7 @@ void attempts_inventory_accepted(struct worker *w)
 			w->spool.entries[i]->loss_reported_us = w->now_us;
 }
 
-/* One without a process measures all but the starting of one. */
+/* A no-op attempt succeeds at once. It measures scheduling overhead without process creation. */
 static void start_attempt(struct worker *w, struct spool_entry *entry, uint64_t wall_us,
 			  struct outbox *outbox)
 {

@@ -1,3 +1,4 @@
+/* Director selection, fencing and lease timing. worker.c sends the messages. */
 #include "sched/worker/director_session.h"
 
 #include <stdio.h>
@@ -7,10 +8,10 @@
 
 #define RETRY_MIN_US UINT64_C(100000)
 #define RETRY_MAX_US UINT64_C(500000)
-#define FAST_ROUNDS  10u /* tries; then it is slower */
-#define SLOW_FACTOR  4u  /* times as slow */
-#define ATTACH_TIMEOUT_US                                                                          \
-	UINT64_C(2000000) /* an ATTACH unanswered for so long is sent anew, on a new stream */
+#define FAST_ROUNDS  10u /* attach rounds before backing off */
+#define SLOW_FACTOR  4u  /* multiplies the delay after that */
+/* then ATTACH is resent on a new connection */
+#define ATTACH_TIMEOUT_US UINT64_C(2000000)
 
 static uint64_t after(uint64_t now_us, uint64_t delay_us)
 {
@@ -35,7 +36,8 @@ void session_init(struct director_session *s, struct id self, bool is_scheduler,
 				       .next_attach_us = now_us,
 				       .next_lease_request_us = UINT64_MAX,
 				       .started_us = now_us,
-				       .last_serial = now_us}; /* above those of an earlier life */
+				       /* exceeds the serials of earlier agents */
+				       .last_serial = now_us};
 	rng_init(&s->rng, seed);
 	if (is_scheduler)
 		s->peers[0] = (struct session_peer){.id = self, .alive = true};
@@ -49,7 +51,8 @@ static struct session_peer *find_peer(struct director_session *s, struct id id)
 	return NULL;
 }
 
-/* A free place, or one of a scheduler that is gone, or of one that we do not obey. */
+/* Use a free entry, else replace a dead scheduler, else, with `evict_alive`, any but this node. The
+ * director is never replaced. Returns NULL if there is no such entry. */
 static struct session_peer *add_peer(struct director_session *s, struct id id, bool evict_alive)
 {
 	struct session_peer *found = NULL;
@@ -74,7 +77,8 @@ static void clear_attached(struct director_session *s)
 	s->next_lease_request_us = UINT64_MAX;
 }
 
-/* Whoever was asked while we obeyed somebody else had no cause to answer: its stream is not doubted for that. */
+/* The other schedulers had no reason to respond while we had a director. Forget the requests to
+ * them, so that their connections are not closed as timed out. */
 void session_detach(struct director_session *s, uint64_t now_us)
 {
 	for (uint32_t i = 0; i < SCHEDULER_LINKS_MAX && s->attached; i++)
@@ -109,7 +113,7 @@ void session_handle_member(struct director_session *s, const struct notification
 	if (!alive)
 		scheduler->attach_sent_us = 0;
 	if (!was_alive && alive && !s->attached && s->next_attach_us > now_us)
-		s->next_attach_us = now_us; /* somebody new to ask */
+		s->next_attach_us = now_us; /* try the new scheduler immediately */
 }
 
 bool session_handle_link_down(struct director_session *s, const struct peer *peer, uint64_t now_us)
@@ -122,12 +126,12 @@ bool session_handle_link_down(struct director_session *s, const struct peer *pee
 	if (!s->attached || !id_equal(s->director.id, peer->id))
 		return false;
 	if (s->director.link != 0 && peer->link != 0 && s->director.link != peer->link)
-		return false; /* another stream with it */
+		return false; /* a different connection to the same node */
 	session_detach(s, now_us);
 	return true;
 }
 
-/* Whether a director with this fence may be followed at all. */
+/* Whether a director with this fence is acceptable (invariant 2). */
 static bool may_follow(const struct director_session *s, struct fence fence, bool holds_attempts)
 {
 	if (id_is_none(s->highest_fence.store))
@@ -146,14 +150,15 @@ bool session_handle_announce(struct director_session *s, const struct peer *from
 		return false;
 	if (s->attached && id_equal(s->director.id, from->id) &&
 	    epoch_cmp(fence.epoch, s->highest_fence.epoch) == 0)
-		clear_attached(s); /* it has forgotten us */
+		clear_attached(s); /* the director has dropped our session */
 	scheduler = find_peer(s, from->id);
 	if (scheduler == NULL)
 		scheduler = add_peer(s, from->id, true);
 	if (scheduler == NULL)
 		return false;
 	scheduler->alive = true;
-	/* Asked once more, should it have been asked: it may not have directed then. But on the stream of before. */
+	/* Attach even if a request is pending: the peer may not have been the director then. Use
+	 * our own connection, so that the two requests stay in order. */
 	*out = addr_is_none(scheduler->addr)
 		       ? *from
 		       : (struct peer){.id = scheduler->id, .addr = scheduler->addr};
@@ -172,7 +177,8 @@ enum session_attach_result session_handle_attach_response(struct director_sessio
 		return SESSION_IGNORED;
 	if (s->attached && id_equal(s->director.id, from->id) && response->accepted &&
 	    session_is_current(s, from, response->fence)) {
-		/* It was shown us once more: it means the stream that this came on, and has forgotten what we asked. */
+		/* A repeated response: the director now uses this connection and has dropped our
+		 * pending lease request. */
 		s->director = *from;
 		s->next_lease_request_us = now_us;
 		return SESSION_ATTACHED;
@@ -186,7 +192,7 @@ enum session_attach_result session_handle_attach_response(struct director_sessio
 		return SESSION_IGNORED;
 	if (s->attached && id_equal(s->highest_fence.store, response->fence.store) &&
 	    epoch_cmp(response->fence.epoch, s->highest_fence.epoch) == 0)
-		return SESSION_IGNORED; /* one director in one epoch, and we have it */
+		return SESSION_IGNORED; /* already attached to this epoch's only director */
 	if (scheduler->inventory_version != s->inventory_version) {
 		s->highest_fence = response->fence;
 		return SESSION_RETRY;
@@ -199,7 +205,7 @@ enum session_attach_result session_handle_attach_response(struct director_sessio
 	s->next_attach_us = UINT64_MAX;
 	s->attach_rounds = 0;
 	s->last_contact_us = now_us;
-	s->next_lease_request_us = now_us; /* a lease at once: without one nothing starts */
+	s->next_lease_request_us = now_us; /* nothing can start without a lease */
 	if (response->lease_ms > 0)
 		s->lease_ms = response->lease_ms;
 	return SESSION_ATTACHED;
@@ -217,7 +223,7 @@ bool session_handle_lease_grant(struct director_session *s, const struct lease_g
 				uint64_t now_us)
 {
 	if (grant->sent_us < s->started_us || grant->sent_us > now_us)
-		return false; /* not a question of this life */
+		return false; /* not a request from this agent process */
 	s->last_contact_us = now_us;
 	s->lease_granted = true;
 	uint64_t expires_us = grant->sent_us + (uint64_t)grant->lease_ms * 1000;
@@ -233,7 +239,7 @@ void session_inventory_changed(struct director_session *s)
 	s->inventory_version++;
 }
 
-/* --- what is due --- */
+/* --- Timers --- */
 
 static uint64_t contact_deadline_us(const struct director_session *s)
 {

@@ -1,3 +1,4 @@
+/* Parsers for /proc/stat and /proc/meminfo. */
 #include "sched/worker/host_load.h"
 
 #include <inttypes.h>
@@ -15,7 +16,7 @@ static void copy_text(struct bytes text, char out[HOST_LOAD_TEXT_MAX + 1])
 	out[len] = '\0';
 }
 
-/* cpu  user nice system idle iowait irq softirq steal … */
+/* The first line is `cpu user nice system idle iowait irq softirq steal ...`. */
 void host_load_update_cpu(struct host_load *load, struct bytes text)
 {
 	char line[HOST_LOAD_TEXT_MAX + 1];

@@ -1,4 +1,5 @@
-/* How much of this machine is in use, as the kernel tells it in /proc: processor time since the last look, and memory. */
+/* CPU and memory utilization of the host, for least-loaded placement. The caller reads the
+ * files. */
 #ifndef SCHED_WORKER_HOST_LOAD_H
 #define SCHED_WORKER_HOST_LOAD_H
 
@@ -8,19 +9,18 @@
 
 #define HOST_LOAD_CPU_FILE    "/proc/stat"
 #define HOST_LOAD_MEMORY_FILE "/proc/meminfo"
-#define HOST_LOAD_TEXT_MAX    256u /* of each: what we look for stands in its first lines */
+#define HOST_LOAD_TEXT_MAX    256u /* the fields we need are in the first lines */
 
 struct host_load {
-	uint64_t busy_ticks,
-		total_ticks;   /* ticks since the machine's start, when we last looked; 0: never */
-	uint32_t cpu_permille; /* thousandths in use */
+	uint64_t busy_ticks, total_ticks; /* since boot, at the last sample; 0: no sample */
+	uint32_t cpu_permille;            /* between the last two samples */
 	uint32_t memory_permille;
 };
 
-/* What can not be read changes nothing. */
+/* Update from the file's content. Text that cannot be parsed is ignored. */
 void host_load_update_cpu(struct host_load *load, struct bytes text);
 void host_load_update_memory(struct host_load *load, struct bytes text);
-/* Thousandths in use of what there is least of. */
+/* The higher of CPU and memory utilization, from 0 to 1000. */
 uint32_t host_load_permille(const struct host_load *load);
 
 #endif

@@ -1,11 +1,11 @@
-/* The worker's inside, shared by its files only:
+/* Private state of the worker, one state machine that is implemented in these files:
  *
- *   worker.c        what comes in, attaching, leases, deadlines
- *   worker_run.c    an attempt's way through spool and reports
- *   worker_home.c   directories that steps share
- *   worker_keep.c   the keeper's words
- *   worker_rest.c   how the agent ends
- *   worker_remains.c   how long output is kept */
+ *   worker.c         event dispatch, attaching, leases, deadlines
+ *   attempt.c        attempt lifecycle and reports
+ *   workdirs.c       workdirs shared by a job's steps
+ *   keeper_client.c  keeper connection and inventory reconciliation
+ *   shutdown.c       agent restart and shutdown
+ *   retention.c      eviction of old output */
 #ifndef SCHED_WORKER_INTERNAL_H
 #define SCHED_WORKER_INTERNAL_H
 
@@ -17,17 +17,22 @@
 #include "sched/worker/workdir_table.h"
 #include "sched/worker/worker.h"
 
-#define WORKER_DATA_DIR_MAX                                                                        \
-	384u /* a data directory's path: what stands beneath it must fit KEEPER_TEXT_MAX */
+/* spool paths below it must fit KEEPER_TEXT_MAX */
+#define WORKER_DATA_DIR_MAX 384u
 
-/*   KEEPER_DISCONNECTED --keep_ask--> KEEPER_LISTING --WHOLE--> KEEPER_READY
- *        ^------------- EVENT_KEEPER down ---+---------------+
- *        +------------- keeper_client_turn: one of an earlier agent holds nothing any more: let go, and it ends
+/* State of the keeper connection:
  *
- * So what an upgrade leaves running is kept by the keeper that it has, to its end, and what comes later by one of this
- * program. A keeper that failed its self-test is replaced in the same way, which repeats the test. */
+ *   DISCONNECTED --send LIST--> LISTING --LIST_END--> READY
+ *        ^                         |                    |
+ *        +---- connection lost ----+--------------------+
+ *        +---- replace_idle_keeper() -------------------+
+ *
+ * A keeper inherited from an earlier agent is disconnected once it is idle, and then exits. So
+ * after an upgrade, running jobs finish under the old keeper, which is then replaced by the new
+ * version. A keeper that failed its self-test is replaced in the same way, which repeats the
+ * test. */
 enum keeper_state {
-	KEEPER_DISCONNECTED, /* asked again at keeper_us */
+	KEEPER_DISCONNECTED, /* retried at next_keeper_list_us */
 	KEEPER_LISTING,
 	KEEPER_READY,
 };
@@ -38,16 +43,16 @@ struct worker {
 	uint8_t machine_boot[16];
 	uint32_t schema_version;
 	uint32_t slots;
-	char name[NAME_MAX_LEN + 1]; /* the node's, for its jobs to see */
+	char name[NAME_MAX_LEN + 1]; /* passed to jobs as WITAN_NODE_NAME */
 	char shared_settings[SHARED_SETTINGS_MAX];
 	bool accepting;
 	uint32_t kill_after_ms;
 	uint64_t max_output;
 	uint64_t output_keep_us;
 	uint64_t spool_max;
-	uint64_t next_retention_us;   /* when it is next looked what is too old or too much */
-	uint64_t next_space_check_us; /* and how much room there is, while jobs run */
-	uint64_t space_check_token;   /* of that question; 0: none */
+	uint64_t next_retention_us;
+	uint64_t next_space_check_us; /* only while jobs are active */
+	uint64_t space_check_token;   /* of the read in flight; 0: none */
 	char data_dir[WORKER_DATA_DIR_MAX];
 	char path[KEEPER_TEXT_MAX];
 	char home[KEEPER_TEXT_MAX];
@@ -60,36 +65,40 @@ struct worker {
 	struct output_server output_server;
 	struct workdir_table workdirs;
 	struct host_load load;
-	uint64_t cpu_token, memory_token; /* of the reads under way; 0: none */
+	uint64_t cpu_token, memory_token; /* of the latest load sample; 0: none */
 
 	uint64_t now_us;
 	uint64_t wall_us;
-	uint64_t last_token; /* of disk and reads: the last one used */
-	bool disk_failed;    /* the last time that the spool was written */
-	/* the highest epoch on the disk is spool.highest; while another is on its way nothing is done for it */
+	uint64_t last_token; /* tokens match disk completions to their requests */
+	bool disk_failed;    /* the last spool write failed */
+	/* The epoch write in flight; token 0: none. No attempt starts or is reported until it
+	 * completes. spool.highest_fence is the value on disk. */
 	uint64_t epoch_token;
 	struct fence pending_fence;
-	bool epoch_in_place; /* it is written over the one before, for the disk is full */
-	bool epoch_failed;   /* and that was said */
-	/* keeper */
+	bool epoch_in_place; /* overwriting the file, because the disk is full */
+	bool epoch_failed;   /* a write failure has been logged */
+	/* Keeper */
 	enum keeper_state keeper_state;
-	uint64_t next_keeper_list_us; /* ask it (again) */
+	uint64_t next_keeper_list_us;
 	uint32_t keeper_failures;
-	uint32_t
-		capabilities; /* the keeper: attempts to these terms (sched/proto/exec_options.h) */
+	/* the keeper's EXEC_CAP_* bits */
+	uint32_t capabilities;
 	struct self_test self_test; /* of the last keeper that answered */
-	bool has_keeper; /* one has answered and none was lost since; stays set while we replace it */
-	bool keeper_inherited; /* it lives since before this agent, and may be of another version */
-	uint64_t keeper_idle_since_us; /* to be replaced: since when it holds nothing; 0: it does */
-	uint32_t
-		stray_count; /* children it holds that the spool does not know: killed before we attach */
-	/* the agent's end */
-	bool restarting;      /* it is started again: what runs is to go on meanwhile */
-	bool restart_granted; /* the director has heard that */
+	/* A keeper has responded and has not been lost since. Stays set during a planned
+	 * replacement. */
+	bool has_keeper;
+	bool keeper_inherited;         /* it predates this agent and may be another version */
+	uint64_t keeper_idle_since_us; /* 0: busy, or not due for replacement */
+	/* Jobs that the keeper runs without a live spool entry. They are killed before
+	 * attaching. */
+	uint32_t stray_count;
+	/* Shutdown */
+	bool restarting;      /* jobs are to keep running across the restart */
+	bool restart_granted; /* the director has granted a lease for that */
 	uint64_t restart_requested_us;
-	bool stopping; /* what runs is ended, what has not begun given back */
-	bool leaving;  /* it attaches no more */
-	/* said once */
+	bool stopping; /* kill running attempts, give back unstarted ones */
+	bool leaving;  /* do not attach again */
+	/* Suppression of repeated log lines */
 	bool registered;
 	struct id logged_director;
 	struct epoch logged_epoch;
@@ -97,14 +106,14 @@ struct worker {
 	struct buffer scratch;
 };
 
-/* The epoch obeyed is on the disk. */
+/* Whether the session's highest epoch is durable. */
 bool worker_epoch_is_synced(const struct worker *w);
 
-/* What is due between us and the director. */
+/* Check the director timeout, and send the ATTACH and lease requests that are due. */
 void worker_turn(struct worker *w, struct outbox *outbox);
 
-/* --- worker_run.c --- */
-/* It never began, and is another's from now on. */
+/* --- attempt.c --- */
+/* Refuse an accepted attempt that has not started, without counting it against the job. */
 void attempt_give_back(struct worker *w, struct spool_entry *entry, const char *reason,
 		       struct outbox *outbox);
 void attempt_handle_assignment(struct worker *w, const struct event *event, struct outbox *outbox);
@@ -112,58 +121,59 @@ void attempt_handle_kill(struct worker *w, const struct event *event, struct out
 void attempt_handle_report_ack(struct worker *w, const struct event *event, struct outbox *outbox);
 void attempt_handle_write(struct worker *w, const struct event *event, struct outbox *outbox);
 void attempt_handle_read(struct worker *w, const struct event *event, struct outbox *outbox);
-/* Moves every attempt as far as it can go now, and repeats what is due. */
+/* Advance every active attempt, and repeat the reports and writes that are due. */
 void attempts_turn(struct worker *w, struct outbox *outbox);
 uint64_t attempts_deadline_us(const struct worker *w);
-/* Says where it stands to the director, when there is one. */
+/* Report the attempt's state. Does nothing while detached or before the epoch is synced. */
 void attempt_send_report(struct worker *w, const struct spool_entry *entry, struct outbox *outbox);
-/* A director has our inventory: it knows what is not in it. */
+/* Record that a director has accepted the inventory, and so knows of all lost attempts. */
 void attempts_inventory_accepted(struct worker *w);
-/* It did not begin here, and will not. */
+/* Report that the attempt has not started and never will. The caller sets `entry->code`. */
 void attempt_refuse(struct worker *w, struct spool_entry *entry, const char *reason,
 		    struct outbox *outbox);
 void attempt_started(struct worker *w, struct spool_entry *entry, int32_t pid,
 		     struct outbox *outbox);
-/* Its end is known (fields are set): its tails and status go to the disk, then it is reported. */
+/* Read the output tails, then report the result. The caller has set the result fields. */
 void attempt_ended(struct worker *w, struct spool_entry *entry, struct outbox *outbox);
-/* It runs no more: what it left in a directory of its own goes at once. */
+/* Empty the private workdir of an attempt that is no longer running. */
 void attempt_clear_workdir(struct spool_entry *entry, struct outbox *outbox);
 bool attempt_uses_slot(const struct spool_entry *entry);
-/* Part of the inventory. */
+/* Whether the attempt is listed in the inventory. */
 bool attempt_is_held(const struct spool_entry *entry);
 
-/* --- worker_home.c --- */
-/* What is there from earlier lives. */
+/* --- workdirs.c --- */
+/* Find the shared workdirs that earlier agents left in the spool. */
 MUST_USE enum err workdirs_load(struct worker *w, const struct disk_reader *disk);
-/* Why a step can not go on here, or NULL. */
+/* Why the step cannot continue its job here, or NULL. */
 const char *workdirs_refusal(const struct worker *w, const struct assignment *assignment);
-/* A step begins in it; it is made when it is not there. */
+/* Record that a step is starting in this workdir. The keeper creates the directory. */
 void workdirs_mark_used(struct worker *w, struct id job, uint32_t run);
 void workdirs_handle_report_ack(struct worker *w, const struct report_ack *ack,
 				struct outbox *outbox);
 void workdirs_turn(struct worker *w, struct outbox *outbox);
 uint64_t workdirs_deadline_us(const struct worker *w);
 
-/* --- worker_keep.c --- */
+/* --- keeper_client.c --- */
 void keeper_client_handle_event(struct worker *w, const struct event *event, struct outbox *outbox);
 void keeper_client_turn(struct worker *w, struct outbox *outbox);
 uint64_t keeper_client_deadline_us(const struct worker *w);
 void keeper_client_send_lease(struct worker *w, struct outbox *outbox);
 void keeper_client_spawn(struct worker *w, struct spool_entry *entry, struct outbox *outbox);
 void keeper_client_kill(struct worker *w, struct spool_entry *entry, struct outbox *outbox);
-/* It may forget the attempt. */
+/* Let the keeper forget the attempt. */
 void keeper_client_ack(struct worker *w, struct spool_entry *entry, struct outbox *outbox);
-/* The inventory is whole: schedulers may be shown it. */
+/* Whether the worker may attach and start jobs: the keeper's inventory is reconciled and the node
+ * is not leaving. */
 bool keeper_client_is_ready(const struct worker *w);
 
-/* --- worker_remains.c --- */
-/* What an attempt that ended takes of the disk, at most. */
+/* --- retention.c --- */
+/* Estimated disk usage of an ended attempt. */
 uint64_t output_retention_estimate_bytes(const struct worker *w, const struct spool_entry *entry);
-/* The disk is full: the oldest output goes before its time. */
+/* Evict the oldest output early. */
 void output_retention_handle_disk_full(struct worker *w, struct outbox *outbox);
 void output_retention_turn(struct worker *w, struct outbox *outbox);
 uint64_t output_retention_deadline_us(const struct worker *w);
-/* True when the READ was ours. */
+/* Returns false if the read is not the free-space check. */
 bool output_retention_handle_read(struct worker *w, const struct event *event,
 				  struct outbox *outbox);
 

@@ -1,4 +1,5 @@
-/* The worker and its keeper: what is said to it, and what its inventory means for the spool's. */
+/* The worker's side of the keeper protocol: sends requests, and reconciles the spool with the
+ * keeper's inventory. Invariant numbers refer to worker.h. */
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -9,12 +10,12 @@
 #define LIST_RETRY_US     UINT64_C(2000000)
 #define INHERITED_IDLE_US UINT64_C(1000000)
 #define RETEST_US         UINT64_C(10000000) /* between self-tests while they fail */
-#define EXIT_WAIT_US      UINT64_C(100000)   /* it has ended by then, and its socket is gone */
+#define EXIT_WAIT_US      UINT64_C(100000)   /* for the old keeper to exit and remove its socket */
 #define BACKOFF_MIN_US    UINT64_C(50000)
 #define BACKOFF_SHIFT_MAX 7u /* up to 6.4 s */
 #define SPAWN_RETRY_US    UINT64_C(500000)
 #define REFUSALS_MAX      3u                 /* then another worker may try */
-#define WORKER_ENV_MAX    (9u + SECRETS_MAX) /* entries of ours at most */
+#define WORKER_ENV_MAX    (9u + SECRETS_MAX) /* variables that the worker adds */
 
 static void send_to_keeper(struct worker *w, const struct keeper_message *message,
 			   struct outbox *outbox)
@@ -42,7 +43,7 @@ static void request_inventory(struct worker *w, struct outbox *outbox)
 	send_to_keeper(w, &(struct keeper_message){.type = KEEPER_LIST}, outbox);
 }
 
-/* The keeper has it, or is to have it. */
+/* Whether the keeper holds this attempt or is about to. */
 static bool needs_keeper(const struct spool_entry *entry)
 {
 	return entry->in_keeper || entry->state <= SPOOL_CLOSING;
@@ -54,8 +55,8 @@ static uint64_t replace_deadline_us(const struct worker *w)
 	return w->keeper_idle_since_us + (w->keeper_inherited ? INHERITED_IDLE_US : RETEST_US);
 }
 
-/* A keeper without children and ends to tell, that no agent holds on to, ends by itself. It is let go a while after the
- * last was acknowledged, so that it has heard that. */
+/* Disconnect from an idle keeper that is inherited or failed its self-test. With no jobs, results
+ * or agent, it exits. The delay lets it read the last ACK. */
 static void replace_idle_keeper(struct worker *w, struct outbox *outbox)
 {
 	bool replaceable = (w->keeper_inherited || w->self_test.result == SELF_TEST_FAILED) &&
@@ -125,7 +126,7 @@ void keeper_client_kill(struct worker *w, struct spool_entry *entry, struct outb
 		       outbox);
 }
 
-/* --- spawning --- */
+/* --- Spawning --- */
 
 static bool starts_with(struct bytes text, const char *name)
 {
@@ -134,14 +135,15 @@ static bool starts_with(struct bytes text, const char *name)
 	return text.len >= len && memcmp(text.data, name, len) == 0;
 }
 
-/* Which time of the calendar, or which element of an array it is, only the director knows. */
+/* The WITAN_ variables that the director sets, for calendar runs and array elements. */
 static bool is_director_variable(struct bytes entry)
 {
 	return starts_with(entry, "WITAN_SCHEDULED=") || starts_with(entry, "WITAN_INDEX=") ||
 	       starts_with(entry, "WITAN_ARRAY=");
 }
 
-/* The order's entries, but those that are ours to set; counted when `p` is NULL. Says whether `name` is among them. */
+/* Encode the assignment's variables, except reserved WITAN_ ones, and return their number. With `p`
+ * NULL, only count. If `found` is given, set it when an entry starts with `name`. */
 static uint32_t encode_job_env(struct pack *p, struct bytes env, const char *name, bool *found)
 {
 	struct unpack u;
@@ -193,13 +195,14 @@ static void env_add_default(struct worker_env *added, struct bytes env, const ch
 		env_add(added, "%s%s", name, value);
 }
 
-/* Small and known: who runs, where, and what the order gives; nothing of the agent's own. */
+/* Build the job's environment from its identity, defaults and the assignment's variables. The
+ * agent's environment is not inherited. */
 static void build_environment(const struct worker *w, const struct assignment *assignment,
 			      struct epoch epoch, const char *directory, struct buffer *out)
 {
 	struct secret secrets[SECRETS_MAX];
 	uint32_t secret_count = secrets_list(assignment->options.secrets, secrets);
-	struct worker_env added; /* large: what is not used of it is not touched */
+	struct worker_env added; /* large, so deliberately not zeroed */
 	struct pack p;
 
 	added.count = 0;
@@ -211,7 +214,7 @@ static void build_environment(const struct worker *w, const struct assignment *a
 	env_add(&added, "WITAN_NODE=%s", id_text(w->self).s);
 	env_add(&added, "WITAN_NODE_NAME=%s", w->name);
 	env_add_default(&added, assignment->env, "PATH=", w->path);
-	if (assignment->user[0] == '\0') /* else its user's: the keeper knows where that is */
+	if (assignment->user[0] == '\0') /* otherwise the keeper looks up that user's home */
 		env_add_default(&added, assignment->env,
 				"HOME=", w->home[0] == '\0' ? directory : w->home);
 	env_add_default(&added, assignment->env, "LANG=", w->lang);
@@ -239,7 +242,8 @@ static struct path absolute_path(const struct worker *w, struct spool_path name)
 	return out;
 }
 
-/* Why it can not begin as things are now; NULL: it can. Its secrets are put back into the order. */
+/* Restore the secrets in `assignment`. Returns why the attempt cannot start, or NULL. The keeper or
+ * the agent may have changed since it was accepted. */
 static const char *prepare_options(const struct worker *w, const struct spool_entry *entry,
 				   struct assignment *assignment)
 {
@@ -265,7 +269,7 @@ void keeper_client_spawn(struct worker *w, struct spool_entry *entry, struct out
 	must(entry->state == SPOOL_ACCEPTED);
 	must(w->keeper_state == KEEPER_READY);
 	enum err err = assignment_decode(buffer_bytes(&entry->assignment), &assignment);
-	must(err == OK); /* it was read when it came */
+	must(err == OK); /* validated on arrival */
 	const char *reason = prepare_options(w, entry, &assignment);
 	if (reason != NULL) {
 		outbox_remove_lazy(outbox, spool_path(entry->attempt, "").s);
@@ -312,7 +316,7 @@ void keeper_client_spawn(struct worker *w, struct spool_entry *entry, struct out
 	buffer_fini(&env);
 }
 
-/* --- its words --- */
+/* --- Messages from the keeper --- */
 
 static bool may_be_running(const struct spool_entry *entry)
 {
@@ -320,8 +324,9 @@ static bool may_be_running(const struct spool_entry *entry)
 	       entry->state == SPOOL_RUNNING;
 }
 
-/* The agent that had it begun died before its order was written, or somebody removed the spool. The keeper's word is as good: the
- * director is shown it, and decides. NULL: there is no room for more. */
+/* Add an attempt that only the keeper knows: an earlier agent started it without spooling it, or
+ * the spool was removed. It joins the inventory, and the director decides what happens to it.
+ * Returns NULL if the table is full. */
 static struct spool_entry *adopt_attempt(struct worker *w, struct attempt attempt,
 					 struct outbox *outbox)
 {
@@ -338,7 +343,8 @@ static struct spool_entry *adopt_attempt(struct worker *w, struct attempt attemp
 	return entry;
 }
 
-/* It runs something: ours, or a stray that is killed, for the spool knows that it has ended. */
+/* Handle a running attempt in the keeper's inventory. If the spool records it as ended, or cannot
+ * track it, it is a stray and is killed. */
 static void handle_running(struct worker *w, const struct keeper_message *message,
 			   struct outbox *outbox)
 {
@@ -363,7 +369,7 @@ static void handle_running(struct worker *w, const struct keeper_message *messag
 		       outbox);
 }
 
-/* Told again, or a stray's end. The keeper is let go of it when the spool has its status. */
+/* Handle a duplicate EXITED, or that of a stray. It is acknowledged once the status is stored. */
 static void handle_repeated_exit(struct worker *w, struct spool_entry *entry, struct outbox *outbox)
 {
 	if (entry->state == SPOOL_CLOSING)
@@ -380,11 +386,11 @@ static void handle_exited(struct worker *w, const struct keeper_message *message
 	struct spool_entry *entry = spool_find(&w->spool, message->attempt);
 
 	if (entry == NULL && w->keeper_state == KEEPER_READY && w->stray_count > 0)
-		w->stray_count--; /* there was no room for it when it was told of */
+		w->stray_count--; /* it was a stray because the table was full */
 	if (entry == NULL)
 		entry = adopt_attempt(w, message->attempt, outbox);
 	if (entry == NULL)
-		return; /* told again to the next agent */
+		return; /* the keeper repeats it in the next inventory */
 	entry->in_keeper = true;
 	if (!may_be_running(entry)) {
 		handle_repeated_exit(w, entry, outbox);
@@ -404,8 +410,10 @@ static void handle_exited(struct worker *w, const struct keeper_message *message
 	attempt_ended(w, entry, outbox);
 }
 
-/* What this keeper does not hold: never started when it lives since before the order was taken, or when no keeper was
- * ever asked; else it went with an earlier keeper, and is never started again (invariant 6). */
+/* Resolve an attempt that the keeper did not list, and return whether it is lost. It may still
+ * start if it was never sent to a keeper, or if this keeper predates its acceptance and so would
+ * know of a start. Otherwise it may have run under an earlier keeper and must not start again
+ * (invariant 6). */
 static bool reconcile_unlisted(struct worker *w, struct spool_entry *entry,
 			       uint64_t keeper_started_us, struct outbox *outbox)
 {
@@ -415,11 +423,11 @@ static bool reconcile_unlisted(struct worker *w, struct spool_entry *entry,
 		entry->unstarted = true;
 		return false;
 	}
-	const bool ran = entry->state !=
-			 SPOOL_ACCEPTED; /* else it may have ended well, and its status is torn */
+	/* If it was not seen running, it may have succeeded and left a torn status file. */
+	const bool ran = entry->state != SPOOL_ACCEPTED;
 	entry->state = SPOOL_LOST;
 	entry->lost = true;
-	entry->status_due_us = w->now_us; /* the next agent need not find that out again */
+	entry->status_due_us = w->now_us; /* record the loss for the next agent */
 	entry->ended_wall_us = w->wall_us;
 	snprintf(entry->reason, sizeof(entry->reason), "%s",
 		 ran ? "lost with the keeper" : "neither keeper nor spool knows its end");
@@ -482,8 +490,8 @@ static void handle_list_end(struct worker *w, const struct keeper_message *messa
 	}
 	if (w->session.lease_expires_us > message->list_end.lease_expires_us)
 		keeper_client_send_lease(w, outbox);
-	if (lost ||
-	    capabilities_changed) /* the director learns it from our next ATTACH; of what is lost its on_lost decides */
+	/* The next ATTACH informs the director, which applies on_lost to lost attempts. */
+	if (lost || capabilities_changed)
 		session_detach(&w->session, w->now_us);
 	outbox_log(outbox, LOG_LEVEL_DEBUG, "keeper told all: count=%u strays=%u pid=%d",
 		   message->list_end.count, w->stray_count, (int)message->list_end.pid);
@@ -520,12 +528,13 @@ static void handle_message(struct worker *w, struct bytes body, struct outbox *o
 			   err_text(err));
 		return;
 	}
-	/* It answers: asked again now, what it has told would count for nothing. */
+	/* The keeper is responding. Postpone the retry, which would discard the partial
+	 * inventory. */
 	if (w->keeper_state == KEEPER_LISTING)
 		w->next_keeper_list_us = w->now_us + LIST_RETRY_US;
 	if (w->keeper_state == KEEPER_READY &&
 	    (message.type == KEEPER_RUNNING || message.type == KEEPER_LIST_END))
-		return; /* it was asked twice: this is older than what it was given since */
+		return; /* response to a duplicate LIST; it may predate later spawns */
 	entry = message.type == KEEPER_LIST_END ? NULL : spool_find(&w->spool, message.attempt);
 	switch (message.type) {
 	case KEEPER_RUNNING:
@@ -567,7 +576,7 @@ void keeper_client_handle_event(struct worker *w, const struct event *event, str
 		return;
 	}
 	if (event->keeper.up)
-		return; /* it came because it was asked */
+		return; /* our LIST opened this connection */
 	if (w->keeper_state == KEEPER_DISCONNECTED)
 		return;
 	if (w->keeper_state == KEEPER_READY)

@@ -1,3 +1,4 @@
+/* Serves RPC_OUTPUT requests from the spool files. */
 #include "sched/worker/output_server.h"
 
 #include <string.h>
@@ -6,17 +7,19 @@
 #include "core/proto/rpc.h"
 #include "sched/proto/keeper_protocol.h"
 
-#define POLL_US          UINT64_C(50000) /* between two looks where nobody says that there is more */
-#define NOTIFIED_POLL_US UINT64_C(1000000) /* the same where the keeper does */
-#define EMPTY_WAKEUPS_MAX                                                                          \
-	3u /* it may have been said to another reader; or its index can not be written */
-#define WAIT_US_MAX ((uint64_t)LONG_POLL_MAX_MS * 1000)
+#define POLL_US          UINT64_C(50000)   /* without keeper notifications */
+#define NOTIFIED_POLL_US UINT64_C(1000000) /* safety net with notifications */
+/* Wakeups without new data before falling back to polling. The notification may have been for
+ * another reader, or the keeper may be unable to write the index. */
+#define EMPTY_WAKEUPS_MAX 3u
+#define WAIT_US_MAX       ((uint64_t)LONG_POLL_MAX_MS * 1000)
 
 static const char *const file_names[READ_COUNT] = {"out.index", "out", "err", "out.index"};
 
 void output_server_init(struct output_server *server, uint64_t *last_token)
 {
-	server->last_token = last_token; /* no more: most of it is never touched */
+	/* leave the large reader table untouched until it is used */
+	server->last_token = last_token;
 }
 
 static void free_reader(struct output_server *server, struct output_reader *reader)
@@ -38,7 +41,7 @@ void output_server_fini(struct output_server *server)
 			free_reader(server, &server->readers[i]);
 }
 
-/* --- answers --- */
+/* --- Responses --- */
 
 static void send_response(const struct peer *to, enum link_purpose purpose, uint64_t request_id,
 			  uint8_t code, struct bytes body, const char *error, struct outbox *outbox)
@@ -85,7 +88,7 @@ static void send_chunk(struct output_server *server, struct output_reader *reade
 	free_reader(server, reader);
 }
 
-/* --- a question --- */
+/* --- Requests --- */
 
 void output_server_handle_request(struct output_server *server, const struct event *event,
 				  struct outbox *outbox)
@@ -119,7 +122,8 @@ void output_server_handle_request(struct output_server *server, const struct eve
 	server->reader_count++;
 }
 
-/* What is known of an attempt's output: nothing while it runs, then its end and sizes. False: there is none of it. */
+/* Return whether the attempt is known here. If it has ended, `final_entry` receives its end time
+ * and output sizes; otherwise it is zeroed. */
 static bool find_output(struct spool *spool, struct attempt attempt, bool *ended,
 			struct output_index_entry *final_entry)
 {
@@ -171,9 +175,10 @@ static void start_reads(struct output_server *server, struct output_reader *read
 	start_read(server, reader, READ_HEADER, 0, OUTPUT_INDEX_HEADER_SIZE, outbox);
 }
 
-/* --- its bytes --- */
+/* --- Building a chunk --- */
 
-/* Leaves of what was read what is there: true when all of it lay in a cut, and what stands behind it is to be read. */
+/* Trim data that extends into the stream's gap. If the read started inside the gap, move the offset
+ * past it and return true: the caller must read again. */
 static bool skip_gap(struct output_reader *reader, uint32_t stream,
 		     const struct output_index_header *header)
 {
@@ -191,8 +196,8 @@ static bool skip_gap(struct output_reader *reader, uint32_t stream,
 	return false;
 }
 
-/* A file may end before its last byte was counted: the job emptied it (`> /dev/stdout`), or the power went. What is not there
- * is passed over like a cut. */
+/* A file can be shorter than its recorded size, after truncation (`> /dev/stdout`) or a power
+ * failure. Skip the missing range like a gap. */
 static void skip_missing_tail(struct output_reader *reader, uint32_t stream)
 {
 	if (reader->ended && !reader->file_missing && reader->request.len[stream] > 0 &&
@@ -201,7 +206,7 @@ static void skip_missing_tail(struct output_reader *reader, uint32_t stream)
 		reader->offset[stream] = reader->final_entry.size[stream];
 }
 
-/* Who wrote only in its last moments has no index: all was written about its end. */
+/* A job that wrote only just before exiting has no index. Date all its output at the exit. */
 static void append_final_entry(struct buffer *index, const struct output_index_entry *final_entry)
 {
 	uint8_t entry[OUTPUT_INDEX_ENTRY_SIZE];
@@ -211,7 +216,7 @@ static void append_final_entry(struct buffer *index, const struct output_index_e
 	must(err == OK);
 }
 
-/* What is newer than the index has no place in the order yet: it comes with the next answer. */
+/* Hold back data beyond the last index entry until a later response: its order is not known yet. */
 static void trim_to_index(struct output_reader *reader)
 {
 	struct buffer *index = &reader->buffers[READ_INDEX];
@@ -260,7 +265,7 @@ static void wait_for_output(struct output_server *server, struct output_reader *
 	buffer_fini(&encoded);
 }
 
-/* The end of this stream: as the result has it, or where the file ended when nobody knows more. */
+/* Whether the read reached the recorded `size` or, if that is unknown (0), the end of the file. */
 static bool is_at_eof(const struct output_reader *reader, uint32_t stream, uint64_t size)
 {
 	const struct buffer *data = &reader->buffers[READ_OUT + stream];
@@ -270,7 +275,7 @@ static bool is_at_eof(const struct output_reader *reader, uint32_t stream, uint6
 	return size > 0 ? reader->offset[stream] + data->len >= size : data->len < data->limit;
 }
 
-/* All is read. */
+/* All reads are complete: respond, read again past a gap, or wait for more output. */
 static void finish_reads(struct output_server *server, struct output_reader *reader,
 			 uint64_t now_us, struct outbox *outbox)
 {
@@ -281,7 +286,7 @@ static void finish_reads(struct output_server *server, struct output_reader *rea
 	bool progressed = false;
 
 	if (output_index_header_decode(buffer_bytes(&reader->buffers[READ_HEADER]), &header) != OK)
-		header = (struct output_index_header){0}; /* none: nothing was cut out */
+		header = (struct output_index_header){0}; /* no index, so no gaps */
 	bool out_in_gap = skip_gap(reader, STREAM_OUT, &header),
 	     err_in_gap = skip_gap(reader, STREAM_ERR, &header);
 	if ((out_in_gap || err_in_gap) && reader->request.legacy) {
@@ -328,7 +333,8 @@ static void complete_read(struct output_server *server, struct output_reader *re
 	reader->tokens[part] = 0;
 	if (err == OK)
 		err = buffer_append(&reader->buffers[part], event->read.body);
-	if (err != OK && (part == READ_OUT || part == READ_ERR)) /* who wrote nothing has no file */
+	/* A missing file is normal for an empty stream. */
+	if (err != OK && (part == READ_OUT || part == READ_ERR))
 		reader->file_missing =
 			reader->file_missing || reader->final_entry.size[part - READ_OUT] > 0;
 	for (uint32_t i = 0; i < READ_COUNT; i++)
@@ -382,7 +388,7 @@ void output_server_notify(struct output_server *server, struct attempt a)
 	for (uint32_t i = 0; i < OUTPUT_REQUESTS_MAX && server->reader_count > 0; i++) {
 		struct output_reader *reader = &server->readers[i];
 
-		/* Who is reading asks the keeper afterwards, and is told again. */
+		/* A READING reader misses nothing: it sends FOLLOW before it waits. */
 		if (reader->state != READER_WAITING || !attempt_equal(reader->request.attempt, a))
 			continue;
 		reader->state = READER_DUE;

@@ -1,14 +1,16 @@
-/* Who reads output here: questions (sched/proto/output_protocol.h), answered when bytes came, the attempt ended, or the asker's patience
- * did.
+/* The output server handles long-poll reads of job output (sched/proto/output_protocol.h). It
+ * responds when data is available, the attempt has ended, or the request's wait time is over.
  *
- *   DUE --its turn--> READING --all read--> (answered)
- *    ^                   | nothing yet
- *    +---more, or time---+--> WAITING
+ *   DUE --scheduled--> READING --reads complete--> (response)
+ *    ^                    | no data
+ *    |                    v
+ *    +--output, timer-- WAITING
  *
- * Readers are served in turn, OUTPUT_READS_MAX at one time: a hundred of them take no longer of a turn than four. While one
- * waits, the keeper says when there is more; a keeper of an earlier version does not, and the files are looked at.
+ * Readers are served round-robin, at most OUTPUT_READS_MAX at a time, which bounds the work per
+ * turn. The keeper wakes waiting readers; with a version 1 keeper the files are polled.
  *
- * All who ask through one node share its stream. While that is crowded they wait, and whoever came by another is served. */
+ * Readers behind one node share its connection. While that is congested they wait, and readers on
+ * other connections are served. */
 #ifndef SCHED_WORKER_OUTPUT_SERVER_H
 #define SCHED_WORKER_OUTPUT_SERVER_H
 
@@ -23,7 +25,8 @@
 
 enum output_reader_state { READER_FREE, READER_DUE, READER_READING, READER_WAITING };
 
-/* In the order in which they are read: what is cut out was said before it went, so that is looked at last. */
+/* In read order. A gap is recorded in the header before the data is removed, so reading the header
+ * last reveals any hole in the data just read. */
 enum { READ_INDEX, READ_OUT, READ_ERR, READ_HEADER, READ_COUNT };
 
 struct output_reader {
@@ -32,46 +35,46 @@ struct output_reader {
 	enum link_purpose purpose;
 	uint64_t request_id;
 	struct output_request request;
-	uint64_t offset[STREAM_COUNT]; /* read from here: as asked, or behind a cut */
+	uint64_t offset[STREAM_COUNT]; /* as requested, or moved past a gap */
 	uint64_t deadline_us;
-	uint64_t next_poll_us; /* WAITING */
+	uint64_t next_poll_us; /* while WAITING */
 	uint64_t tokens[READ_COUNT];
 	struct buffer buffers[READ_COUNT];
-	bool file_missing;                     /* a file of output was not there */
-	bool ended;                            /* the attempt had ended before the read, */
-	struct output_index_entry final_entry; /* then, with so much */
-	uint32_t
-		empty_wakeups; /* looks that found nothing though the keeper said that there is more */
+	bool file_missing;                     /* a non-empty stream's file could not be read */
+	bool ended;                            /* the attempt had ended before the reads began */
+	struct output_index_entry final_entry; /* if so, its end time and sizes */
+	/* notifications that yielded no data */
+	uint32_t empty_wakeups;
 };
 
-#define CONGESTED_LINKS_MAX                                                                        \
-	64u /* streams; of more it is not known, and who overfills one loses it */
+/* Further links get no backpressure, and are closed if their send buffer overflows. */
+#define CONGESTED_LINKS_MAX 64u
 
 struct output_server {
 	struct output_reader readers[OUTPUT_REQUESTS_MAX];
 	uint32_t reader_count;
 	uint32_t reading_count;
-	uint32_t last_served;                          /* who was served last */
-	uint64_t congested_links[CONGESTED_LINKS_MAX]; /* 0: free */
-	uint64_t *last_token;                          /* the worker's counter */
-	bool keeper_notifies;                          /* it says when there is more */
+	uint32_t last_served;                          /* round-robin position */
+	uint64_t congested_links[CONGESTED_LINKS_MAX]; /* 0: unused */
+	uint64_t *last_token;                          /* shared with the worker */
+	bool keeper_notifies;                          /* the keeper supports FOLLOW */
 };
 
-/* `f` is zeroed. */
+/* `server` must already be zeroed. */
 void output_server_init(struct output_server *server, uint64_t *last_token);
 void output_server_fini(struct output_server *server);
-/* FRAME_REQUEST with RPC_OUTPUT; whatever is wrong with it is answered. */
+/* Queue an RPC_OUTPUT request. A malformed or excess request gets an error response. */
 void output_server_handle_request(struct output_server *server, const struct event *event,
 				  struct outbox *outbox);
-/* True when the READ was ours. */
+/* Returns false if the read belongs to no reader. */
 bool output_server_handle_read(struct output_server *server, const struct event *event,
 			       struct outbox *outbox);
 void output_server_link_down(struct output_server *server, const struct peer *peer);
-/* Much waits to be written to the stream; or not any more. */
+/* Pause or resume the readers on a connection. */
 void output_server_set_congested(struct output_server *server, uint64_t link, bool congested);
-/* An attempt wrote more, or ended: whoever waits for it looks at once. */
+/* Wake the readers of an attempt that has produced output or ended. */
 void output_server_notify(struct output_server *server, struct attempt a);
-/* Reads what is due. */
+/* Start the reads that are due. */
 void output_server_turn(struct output_server *server, uint64_t now_us, struct spool *spool,
 			struct outbox *outbox);
 uint64_t output_server_deadline_us(const struct output_server *server);

@@ -1,3 +1,4 @@
+/* The retained output queue: a sorted array that is compacted when over half of it is unused. */
 #include "sched/worker/retained_output.h"
 
 #include <stdlib.h>

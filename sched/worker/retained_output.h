@@ -1,4 +1,5 @@
-/* Attempts that are over and told: only what they wrote is kept, until it is too old or too much. Oldest first. */
+/* Compact records of finished attempts whose output is still on disk, ordered by end time. The
+ * oldest is evicted first. */
 #ifndef SCHED_WORKER_RETAINED_OUTPUT_H
 #define SCHED_WORKER_RETAINED_OUTPUT_H
 
@@ -11,12 +12,12 @@ struct retained_output {
 	struct attempt attempt;
 	uint64_t ended_wall_us;
 	uint64_t size[STREAM_COUNT];
-	uint64_t bytes; /* on the disk, about */
+	uint64_t bytes; /* estimated disk usage */
 };
 
 struct retained_outputs {
 	struct retained_output *items;
-	uint32_t first; /* the oldest; what stands before it is gone */
+	uint32_t first; /* the live items are [first, end) */
 	uint32_t end;
 	uint32_t capacity;
 	uint64_t bytes;
@@ -25,11 +26,11 @@ struct retained_outputs {
 void retained_outputs_init(struct retained_outputs *outputs);
 void retained_outputs_fini(struct retained_outputs *outputs);
 uint32_t retained_outputs_count(const struct retained_outputs *outputs);
-/* In its place by age. */
+/* Insert a copy in order of end time. Invalidates pointers to items. */
 void retained_outputs_add(struct retained_outputs *outputs, const struct retained_output *output);
 const struct retained_output *retained_outputs_find(const struct retained_outputs *outputs,
 						    struct attempt a);
-/* NULL: there is none. */
+/* Returns NULL if the queue is empty. */
 const struct retained_output *retained_outputs_oldest(const struct retained_outputs *outputs);
 void retained_outputs_remove_oldest(struct retained_outputs *outputs);
 

@@ -1,15 +1,17 @@
-/* The output of attempts that are over: oldest first it goes when it is too old, too much, or the disk is full. */
+/* Output retention: evicts the output of finished attempts, oldest first, when it exceeds the age
+ * or size limit or the disk runs low. */
 #include "core/base/must.h"
 #include "sched/worker/internal.h"
 
-#define RETENTION_INTERVAL_US                                                                      \
-	UINT64_C(600000000) /* ten minutes more or less of a week are nothing */
-#define DIRECTORY_OVERHEAD      (UINT64_C(16) << 10) /* order, status and names, in blocks */
-#define EVICT_DIVISOR           8u  /* that much of all goes when the disk is full */
-#define EVICTIONS_MAX           64u /* in one turn */
+/* ten minutes; retention is measured in days */
+#define RETENTION_INTERVAL_US UINT64_C(600000000)
+/* The directory itself, and its assignment and status files. */
+#define DIRECTORY_OVERHEAD      (UINT64_C(16) << 10)
+#define EVICT_DIVISOR           8u  /* on a full disk, evict at least an eighth */
+#define EVICTIONS_MAX           64u /* per turn */
 #define SPACE_CHECK_INTERVAL_US UINT64_C(2000000)
-#define FREE_SPACE_MIN                                                                             \
-	(UINT64_C(256) << 20) /* left for jobs that run: they write faster than we look */
+/* Headroom for what running jobs write between two checks. */
+#define FREE_SPACE_MIN (UINT64_C(256) << 20)
 
 uint64_t output_retention_estimate_bytes(const struct worker *w, const struct spool_entry *entry)
 {
@@ -52,8 +54,8 @@ static bool free_space(struct worker *w, uint64_t wanted, const char *disk_state
 	return count > 0;
 }
 
-/* Of one that the director knows the end of, but whose status finds no room here: what it wrote itself has that. The attempt stays
- * known. */
+/* Delete the output of acknowledged attempts whose status file does not fit on the disk. Their
+ * entries stay in the table. */
 static void drop_output_blocking_status(struct worker *w, struct outbox *outbox)
 {
 	for (uint32_t i = w->spool.idle_count; i < w->spool.count; i++) {
@@ -63,7 +65,7 @@ static void drop_output_blocking_status(struct worker *w, struct outbox *outbox)
 		    entry->status_due_us == UINT64_MAX || entry->disk_bytes == 0)
 			continue;
 		outbox_remove_lazy(outbox, spool_path(entry->attempt, "").s);
-		entry->disk_bytes = 0; /* nothing that would count */
+		entry->disk_bytes = 0;
 		outbox_log(outbox, LOG_LEVEL_WARN,
 			   "disk is full: removed the output of a job that filled it job=%s",
 			   id_text(entry->attempt.job).s);
@@ -76,7 +78,8 @@ void output_retention_handle_disk_full(struct worker *w, struct outbox *outbox)
 		drop_output_blocking_status(w, outbox);
 }
 
-/* Jobs write past us, and fail when the disk is full: so room is made before. */
+/* Job output bypasses the agent, and jobs fail on a full disk. So free space is monitored while any
+ * job is active. */
 static bool any_job_active(const struct worker *w)
 {
 	uint32_t i = w->spool.idle_count;
@@ -101,7 +104,7 @@ bool output_retention_handle_read(struct worker *w, const struct event *event,
 	if (w->space_check_token == 0 || event->read.token != w->space_check_token)
 		return false;
 	w->space_check_token = 0;
-	/* Of a small disk no more than is kept at most. */
+	/* On a small disk, do not demand more headroom than spool_max. */
 	uint64_t min =
 		w->spool_max > 0 && w->spool_max < FREE_SPACE_MIN ? w->spool_max : FREE_SPACE_MIN;
 	if (event->read.free_bytes > 0 && event->read.free_bytes < min)
@@ -117,7 +120,7 @@ uint64_t output_retention_deadline_us(const struct worker *w)
 	return space_check_first ? w->next_space_check_us : w->next_retention_us;
 }
 
-/* Nobody saw the end of what was lost: its output is as old as our knowledge of that. */
+/* A lost attempt has no end time. Age its output from when the loss was noticed. */
 static void timestamp_lost_attempts(struct worker *w)
 {
 	for (uint32_t i = 0; i < w->spool.count; i++)

@@ -1,4 +1,4 @@
-/* How a worker's agent ends: it is started again, and its jobs do not notice; or its jobs end first. */
+/* Worker shutdown: either a restart that leaves jobs running, or a stop that terminates them. */
 #include <stdio.h>
 
 #include "core/base/must.h"
@@ -15,7 +15,7 @@ void worker_prepare_restart(struct worker *w, uint64_t now_us, struct outbox *ou
 	worker_turn(w, outbox);
 }
 
-/* What was ordered before that answer and has not begun is known to us alone until it is written. */
+/* Also waits for assignment writes: until then, an unstarted attempt exists only in memory. */
 bool worker_can_restart(const struct worker *w)
 {
 	for (uint32_t i = 0; i < w->spool.count; i++)

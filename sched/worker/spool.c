@@ -1,3 +1,4 @@
+/* The spool's attempt table, file formats and recovery at startup. */
 #include "sched/worker/spool.h"
 
 #include <stdio.h>
@@ -7,18 +8,18 @@
 #include "core/base/must.h"
 
 #define SPOOL_VERSION 1u
-#define ASSIGNMENT_SIZE_MAX                                                                        \
-	(3u * JOB_TEXT_MAX) /* a packed order: command, environment and little more */
-#define FILE_MAX (4u * JOB_TEXT_MAX)
+/* command, environment and options */
+#define ASSIGNMENT_SIZE_MAX (3u * JOB_TEXT_MAX)
+#define FILE_MAX            (4u * JOB_TEXT_MAX)
 
 enum {
 	ASSIGNMENT_FIELDS = 4,
 	STATUS_LEGACY_FIELDS = 11,
-	STATUS_FIELDS = 12, /* since there is a bound to all output */
+	STATUS_FIELDS = 12, /* adds disk_bytes */
 	EPOCH_FIELDS = 4,
 };
 
-/* How far an end has come, in the status file. */
+/* The state stored in a status file. */
 enum { STATUS_UNACKED, STATUS_ACKED, STATUS_LOST };
 
 void spool_init(struct spool *s)
@@ -49,7 +50,7 @@ void spool_fini(struct spool *s)
 
 struct spool_entry *spool_find(struct spool *s, struct attempt a)
 {
-	for (uint32_t i = s->count; i > 0; i--) /* mostly it is one of the newest */
+	for (uint32_t i = s->count; i > 0; i--) /* recent entries are the likeliest */
 		if (attempt_equal(s->entries[i - 1]->attempt, a))
 			return s->entries[i - 1];
 	return NULL;
@@ -106,8 +107,8 @@ static bool is_finished(const struct spool_entry *entry)
 	return entry->state == SPOOL_ACKED || entry->state == SPOOL_LOST;
 }
 
-/* Its status is written, so nobody else need remember it; it is known since when it is over; and nobody orders it again, which
- * would be its first time to us if we had forgotten it. */
+/* Whether the entry can be dropped safely: its status is written, its end time is known, and no
+ * director will resend its assignment, which would then be taken for a new one. */
 static bool may_forget(const struct spool_entry *entry)
 {
 	bool settled =
@@ -145,7 +146,7 @@ void spool_unpark(struct spool *s, struct spool_entry *entry)
 	s->entries[s->idle_count] = entry;
 }
 
-/* NULL: nobody may go. */
+/* Return the oldest idle entry, or NULL. Also totals all finished entries, idle or not. */
 static struct spool_entry *oldest_idle(const struct spool *s, uint32_t *finished_count,
 				       uint64_t *bytes)
 {
@@ -170,13 +171,13 @@ static void retain_output_only(struct spool *s, struct spool_entry *entry)
 	spool_remove(s, entry);
 }
 
-/* Nothing remains of one that wrote nothing. */
 static bool has_no_output(const struct spool_entry *entry)
 {
 	return entry->state == SPOOL_ACKED && entry->out_size + entry->err_size == 0;
 }
 
-/* Those beyond SPOOL_RETAINED_MAX; `all`: also who wrote nothing. */
+/* Move entries beyond SPOOL_RETAINED_MAX to `retained`. Without `include_empty`, stop at one that
+ * has no output, so that the caller can delete it instead. */
 static void trim_finished(struct spool *s, bool include_empty)
 {
 	uint64_t bytes;
@@ -235,7 +236,7 @@ bool spool_evict_next(struct spool *s, uint64_t cutoff_wall_us, uint64_t bytes_m
 	return true;
 }
 
-/* --- names --- */
+/* --- Paths --- */
 
 struct spool_path spool_path(struct attempt a, const char *name)
 {
@@ -262,12 +263,12 @@ enum err spool_parse_name(const char *name, struct attempt *out)
 	    attempt.number == 0)
 		return ERR_MALFORMED;
 	if (strcmp(spool_path(attempt, "").s + strlen("spool/"), name) != 0)
-		return ERR_MALFORMED; /* only what we print */
+		return ERR_MALFORMED; /* accept only the canonical form */
 	*out = attempt;
 	return OK;
 }
 
-/* --- files --- */
+/* --- File formats --- */
 
 static uint32_t decode_begin(struct unpack *u, struct bytes file, uint32_t fields)
 {
@@ -417,15 +418,15 @@ enum err spool_epoch_decode(struct bytes file, struct fence *out)
 	fence.epoch.term = unpack_u64(&u);
 	if (unpack_err(&u) == OK)
 		unpack_skip(&u, count - EPOCH_FIELDS);
-	if (unpack_err(&u) ==
-	    OK) /* what follows is left of a longer one that it was written over */
+	/* Trailing bytes are allowed: the record may have overwritten a longer one in place. */
+	if (unpack_err(&u) == OK)
 		*out = fence;
 	return unpack_err(&u);
 }
 
-/* --- at start --- */
+/* --- Recovery --- */
 
-/* A life before came first: the table is kept in the order of coming. */
+/* Arrival order is not stored, so loaded entries are ordered by end time. */
 static int compare_end_time(const void *a, const void *b)
 {
 	const struct spool_entry *const *x = a, *const *y = b;
@@ -467,14 +468,15 @@ static void fail_load(struct spool_loader *loader, const char *name, enum err er
 	snprintf(loader->error, 200, "%s can not be read: %s", name, err_text(err));
 }
 
-/* What the power left of one: bytes that make no sense, or none. Anything else that is wrong is a person's business. */
+/* Whether a power failure can explain the error: a missing or garbled file. Any other error needs
+ * an operator. */
 static bool is_torn(enum err err)
 {
 	return err == ERR_NOT_FOUND || err == ERR_TRUNCATED || err == ERR_MALFORMED ||
 	       err == ERR_TOO_BIG || err == ERR_CORRUPT;
 }
 
-/* One that is empty was made before there was anything to say. */
+/* An empty file is not damage: pooled directories contain empty files. */
 static void count_torn(struct spool_loader *loader, enum err err)
 {
 	loader->spool->torn_files +=
@@ -503,7 +505,8 @@ static enum err read_assignment(struct spool_loader *loader, struct spool_entry 
 	return err;
 }
 
-/* The status first: of thousands that are over nothing else is read. */
+/* Load one attempt directory. The status comes first, because the many finished attempts need no
+ * other file. */
 static void load_entry(void *context, const char *name)
 {
 	struct spool_loader *loader = context;
@@ -517,7 +520,7 @@ static void load_entry(void *context, const char *name)
 	bool ended = err == OK;
 	if (ended && is_finished(entry)) {
 		if (++loader->finished_count % SPOOL_RETAINED_MAX == 0)
-			sort_and_trim(loader->spool); /* few of them are in memory at one time */
+			sort_and_trim(loader->spool); /* bounds memory while loading */
 		return;
 	}
 	const char *file = "status";
@@ -529,11 +532,11 @@ static void load_entry(void *context, const char *name)
 	if (err != OK && !is_torn(err)) {
 		fail_load(loader, spool_path(attempt, file).s, err);
 	} else if (ended) {
-		entry->next_report_us = 0; /* not yet heard: said as soon as somebody is obeyed */
+		entry->next_report_us = 0; /* unacknowledged: report it once attached */
 	} else {
 		entry->state = same_boot ? SPOOL_ACCEPTED : SPOOL_LOST;
-		entry->owns_workdir |=
-			!entry->assignment_written; /* nobody knows: what is there is emptied */
+		/* unknown without the assignment, so clear it */
+		entry->owns_workdir |= !entry->assignment_written;
 		snprintf(entry->reason, sizeof(entry->reason), "%s",
 			 same_boot ? "" : "lost with the machine");
 	}

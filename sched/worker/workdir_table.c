@@ -1,3 +1,4 @@
+/* The table of shared workdirs: an unordered array. */
 #include "sched/worker/workdir_table.h"
 
 #include <stdio.h>

@@ -1,9 +1,10 @@
-/* The directories that jobs of several steps have on this worker: `spool/JOB.RUN`, made with the first step and
- * kept between them. RUN is the number of the attempt that began there: a job that begins anew gets another.
+/* The table of workdirs that the steps of a job share. The first step creates `spool/JOB.RUN`,
+ * where RUN is its attempt number, so a job that starts over gets a new directory.
  *
- * Nobody has to tell us that one may go, for the telling could get lost: while no step runs in it the director is asked,
- * at once after a start and then every minute, and what the director does not know of is removed. Above IDLE_WORKDIRS_MAX the
- * one that was idle longest goes unasked; its job begins anew should it come back. */
+ * Cleanup does not rely on a message from the director, which could be lost. The worker asks about
+ * each idle workdir at startup and every minute, and removes those that the director no longer
+ * needs. Beyond IDLE_WORKDIRS_MAX, the longest idle one is removed without asking; its job must
+ * then start over. */
 #ifndef SCHED_WORKER_WORKDIR_TABLE_H
 #define SCHED_WORKER_WORKDIR_TABLE_H
 
@@ -18,7 +19,7 @@ struct workdir {
 	struct id job;
 	uint32_t run;
 	uint64_t next_report_us;
-	uint64_t idle_since_us; /* since when; 0: a step is here */
+	uint64_t idle_since_us; /* 0: in use */
 };
 
 struct workdir_table {
@@ -28,15 +29,15 @@ struct workdir_table {
 
 void workdir_table_fini(struct workdir_table *table);
 struct workdir *workdir_table_find(const struct workdir_table *table, struct id job, uint32_t run);
-struct workdir *workdir_table_add(struct workdir_table *table, struct id job,
-				  uint32_t run); /* finds or makes */
+/* Return the existing entry or add one. Adding and removing invalidate entry pointers. */
+struct workdir *workdir_table_add(struct workdir_table *table, struct id job, uint32_t run);
 void workdir_table_remove(struct workdir_table *table, struct workdir *workdir);
-/* The longest idle one when there are too many; else NULL. */
+/* The longest idle workdir if more than IDLE_WORKDIRS_MAX are idle, else NULL. */
 struct workdir *workdir_table_find_excess(const struct workdir_table *table);
 
 /* "spool/JOB.RUN" */
 struct spool_path workdir_path(struct id job, uint32_t run);
-/* Of a directory's name beneath spool/; ERR_MALFORMED: it is another's. */
+/* Parse the directory name JOB.RUN. Anything else is ERR_MALFORMED. */
 MUST_USE enum err workdir_parse_name(const char *name, struct id *job, uint32_t *run);
 
 #endif

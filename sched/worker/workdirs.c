@@ -1,10 +1,11 @@
-/* The worker and the directories that steps share: made with an order, asked about while nobody uses them, removed. */
+/* Lifecycle of shared workdirs: tracks their use, asks the director about idle ones, and removes
+ * them. */
 #include "core/base/must.h"
 #include "sched/worker/internal.h"
 
 #define IDLE_REPORT_INTERVAL_US UINT64_C(60000000)
 
-/* A step of its job is here: from its order to its end. */
+/* Whether a step of the job has been accepted here and has not ended. */
 static bool is_used(const struct worker *w, const struct workdir *workdir)
 {
 	for (uint32_t i = w->spool.idle_count; i < w->spool.count; i++) {
@@ -79,7 +80,7 @@ void workdirs_turn(struct worker *w, struct outbox *outbox)
 		}
 	}
 	while (keeper_client_is_ready(w) && (excess = workdir_table_find_excess(&w->workdirs))) {
-		if (is_used(w, excess)) /* after a start all are taken for idle */
+		if (is_used(w, excess)) /* all workdirs are loaded as idle */
 			excess->idle_since_us = 0;
 		else
 			remove_workdir(w, excess, outbox);
@@ -106,8 +107,8 @@ static void load_workdir(void *context, const char *name)
 
 	if (workdir_parse_name(name, &job, &run) != OK)
 		return;
-	workdir_table_add(&w->workdirs, job, run)->idle_since_us =
-		1; /* asked about as soon as somebody is obeyed */
+	/* Load it as idle, so that it is reported as soon as the worker attaches. */
+	workdir_table_add(&w->workdirs, job, run)->idle_since_us = 1;
 }
 
 enum err workdirs_load(struct worker *w, const struct disk_reader *disk)

@@ -1,3 +1,5 @@
+/* The worker's event dispatch, attach handshake, epoch persistence and lease renewal. Invariant
+ * numbers refer to worker.h. */
 #include "sched/worker/worker.h"
 
 #include <stdio.h>
@@ -119,7 +121,7 @@ static bool holds_attempts(const struct worker *w)
 	return count_attempts(w, attempt_is_held) > 0;
 }
 
-/* --- attaching --- */
+/* --- Director session --- */
 
 static enum held_state held_state(const struct spool_entry *entry)
 {
@@ -199,7 +201,7 @@ void worker_turn(struct worker *w, struct outbox *outbox)
 	}
 }
 
-/* `over`: into the file that is there. */
+/* `in_place` overwrites the existing file, which is not atomic but needs no free space. */
 static void write_epoch(struct worker *w, bool in_place, struct outbox *outbox)
 {
 	w->epoch_token = ++w->last_token;
@@ -215,7 +217,7 @@ static void write_epoch(struct worker *w, bool in_place, struct outbox *outbox)
 	}
 }
 
-/* Invariant 3: what an older director says after this is refused, even by a later life of ours. */
+/* Persist the epoch, so that older directors stay fenced off after a restart (invariant 3). */
 static void sync_epoch(struct worker *w, struct outbox *outbox)
 {
 	if (worker_epoch_is_synced(w) || w->epoch_token != 0)
@@ -236,7 +238,7 @@ static void epoch_written(struct worker *w, enum err err, struct outbox *outbox)
 	w->epoch_token = 0;
 	if (err == ERR_NO_SPACE)
 		output_retention_handle_disk_full(w, outbox);
-	/* A full disk has jobs that run, and they need a director. */
+	/* Running jobs need lease renewals even when the disk is full. */
 	if (err == ERR_NO_SPACE && !w->epoch_in_place) {
 		write_epoch(w, true, outbox);
 		return;
@@ -273,8 +275,8 @@ static void log_director(struct worker *w, struct outbox *outbox)
 		   (unsigned long long)w->session.highest_fence.epoch.term);
 }
 
-/* What has not begun was shown to this director, and begins by its leave and under its epoch; what it gave up it says
- * before its first lease. */
+/* Unstarted attempts were in the inventory that this director accepted, so they start under its
+ * epoch. It kills those it has given up before it grants the first lease. */
 static void adopt_unstarted(struct worker *w)
 {
 	for (uint32_t i = 0; i < w->spool.count; i++)
@@ -338,7 +340,7 @@ static void handle_announce(struct worker *w, const struct event *event, struct 
 		session_detach(&w->session, w->now_us);
 }
 
-/* For the next question: what is told then is as old as this answer. */
+/* Sample the load for the next lease request. It will be one renewal interval old by then. */
 static void sample_load(struct worker *w, struct outbox *outbox)
 {
 	w->cpu_token = ++w->last_token;
@@ -390,7 +392,7 @@ void worker_set_retired_store(struct worker *w, struct id store)
 	w->session.retired_store = store;
 }
 
-/* Its offer is part of what is shown. */
+/* The slot count is part of ATTACH, so attach again. */
 static void advertise_slots(struct worker *w, uint64_t now_us, struct outbox *outbox)
 {
 	w->now_us = now_us;
@@ -419,7 +421,7 @@ void worker_set_slots(struct worker *w, uint64_t now_us, uint32_t slots, struct 
 		advertise_slots(w, now_us, outbox);
 }
 
-/* --- what comes in --- */
+/* --- Event dispatch --- */
 
 static void handle_frame(struct worker *w, const struct event *event, struct outbox *outbox)
 {

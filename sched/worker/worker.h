@@ -1,22 +1,26 @@
-/* The worker: takes a director's orders, has them run by its keeper, and reports what became of them.
+/* The worker accepts assignments from the director, runs them through the keeper, and reports the
+ * results.
  *
- * It is a core without I/O that composes four parts: bond (whom to obey, until when), spool (what was accepted, on our
- * own disk), the keeper's words (who runs), and follow (who reads output).
+ * It is a core without I/O, built from the director session, the spool, the keeper client and the
+ * output server.
  *
- *   ORDER -> keeper: spawn -> REPORT started -> exit -> REPORT ended, repeated until REPORTED -> only its output is kept
+ *   ASSIGNMENT -> spawn -> REPORT started -> exit -> REPORT ended -> REPORT_ACK -> output retained
  *
- * The keeper remembers what runs and how it ended until the spool has it too, so that nobody waits for the disk: see spool.h.
+ * The keeper remembers an attempt until the spool has its result, so the normal path never waits
+ * for the disk (see spool.h).
  *
  * Invariants:
- *  1. No attempt starts twice, whatever dies in between: the keeper or the spool knows of it.
- *  2. A result is reported until its commit is acknowledged, and until then it is with the keeper or in the spool.
- *  3. Nothing is obeyed but the one channel that accepted us last; the epoch it showed is synced before it is obeyed;
- *     an older one, or another store's while attempts of ours are held, is refused.
- *  4. Nothing starts without a lease that still runs, and the keeper knows that lease's end before it starts it.
- *  5. It attaches only after its keeper told all it holds.
- *  6. What its keeper lost, and what was ended by the lease or with the keeper, is never started again: it is missing
- *     in the inventory, so that its on_lost decides; a repeated order for it is refused when another attempt may begin, else
- *     answered with its end, code 137. */
+ *  1. No attempt starts twice, whichever process crashes: the keeper or the spool records it.
+ *  2. A result is reported until its commit is acknowledged. Until then the keeper or the spool
+ *     holds it.
+ *  3. Only the director that last accepted the worker is followed, and its epoch is synced before
+ *     the worker acts for it. An older epoch is rejected, and so is another store while attempts
+ *     are held.
+ *  4. Nothing starts without a valid lease, and the keeper knows the expiry before the start.
+ *  5. The worker attaches only after it has the keeper's complete inventory.
+ *  6. An attempt that vanished with a keeper, or was killed by lease expiry or shutdown, is never
+ *     started again. It is left out of the inventory, so its on_lost policy applies. A resent
+ *     assignment is refused if another attempt may start, and else reported as exit code 137. */
 #ifndef SCHED_WORKER_H
 #define SCHED_WORKER_H
 
@@ -32,64 +36,64 @@
 
 struct worker_config {
 	struct id self;
-	uint64_t boot;            /* the agent's, ordered */
+	uint64_t boot;            /* increases with each start of the agent */
 	uint8_t machine_boot[16]; /* the kernel's boot id */
 	uint64_t seed;
-	bool is_scheduler;       /* this node is a scheduler, too: it may attach to itself */
-	bool accepting;          /* takes orders from the start (see worker_set_accepting) */
-	uint32_t schema_version; /* of the state, known by this program; 0: SCHEMA_LATEST */
+	bool is_scheduler;       /* the worker may attach to its own node */
+	bool accepting;          /* initial value for worker_set_accepting() */
+	uint32_t schema_version; /* highest supported; 0: SCHEMA_LATEST */
 	uint32_t slots;          /* 1..SLOTS_MAX */
 	uint32_t lease_ms;
-	uint32_t kill_after_ms; /* for orders that name none */
-	uint64_t
-		max_output; /* bytes of each stream kept of an attempt, for orders that name none */
-	uint64_t output_keep_s; /* output of attempts that ended earlier goes; 0: none for that */
-	uint64_t spool_max;     /* bytes of output kept of ended attempts; 0: any number */
+	uint32_t kill_after_ms; /* default delay between SIGTERM and SIGKILL */
+	/* default limit, in bytes per stream */
+	uint64_t max_output;
+	uint64_t output_keep_s; /* maximum age of retained output; 0: unlimited */
+	uint64_t spool_max;     /* maximum bytes of retained output; 0: unlimited */
 	char name[NAME_MAX_LEN + 1];
-	char shared_settings
-		[SHARED_SETTINGS_MAX]; /* its settings that must be identical (sched/proto/config_compat.h) */
-	const char *data_dir; /* absolute data directory; copied */
-	const char *path;     /* PATH, HOME, LANG of the jobs; copied; NULL or "": chosen */
+	/* see sched/proto/config_compat.h */
+	char shared_settings[SHARED_SETTINGS_MAX];
+	const char *data_dir; /* absolute; copied */
+	const char *path; /* PATH, HOME and LANG for jobs. Copied; NULL or "" selects a default. */
 	const char *home;
 	const char *lang;
-	const char *user; /* jobs run as this user; NULL or "": the keeper's choice */
-	bool any_user;    /* or as whom an order names: we are root */
+	const char *user; /* default job user; NULL or "": the keeper chooses */
+	bool any_user;    /* the agent is root, so a job may name any user */
 };
 
 struct worker;
 
-/* Reads the spool. NULL when it can not be used; `why` (200 bytes) then holds a sentence. */
+/* Create the worker and load its spool. On failure, returns NULL with a message in `error`. */
 struct worker *worker_open(const struct worker_config *config, const struct disk_reader *disk,
 			   uint64_t now_us, char error[200]);
 void worker_close(struct worker *w);
-/* NOTIFY_MEMBER, LINK, FRAME (direct, attached, order, reported, lease, end, call of RPC_OUTPUT), KEEPER, DISK, READ,
- * WAKE. */
+/* Process one event: NOTIFY_MEMBER, LINK, FRAME (director messages and RPC_OUTPUT), CONGESTED,
+ * KEEPER, DISK, READ or WAKE. */
 void worker_step(struct worker *w, const struct event *event, struct outbox *outbox);
 uint64_t worker_deadline_us(const struct worker *w);
-/* Whether it takes orders now: its offer is `slots`, or none. What runs goes on. */
-/* The store that it obeyed last; none: none yet. */
+/* The store of the most recent director, or none. */
 struct id worker_store_id(const struct worker *w);
-/* The highest epoch that a director has shown it. */
+/* The highest director epoch seen. */
 struct epoch worker_epoch(const struct worker *w);
-/* A person retired that store: another is followed, even though attempts of it are held. */
+/* Record that an operator retired `store`, which allows switching to another store even while
+ * attempts are held. */
 void worker_set_retired_store(struct worker *w, struct id store);
 void worker_set_accepting(struct worker *w, uint64_t now_us, bool accepting, struct outbox *outbox);
-/* The agent is about to end, and will be started again: what runs goes on. The director is told. */
+/* Request a lease that keeps jobs running while the agent restarts. */
 void worker_prepare_restart(struct worker *w, uint64_t now_us, struct outbox *outbox);
-/* It has answered; the lease lasts as long as it grants. */
+/* Whether that lease was granted and all waiting assignments are spooled. */
 bool worker_can_restart(const struct worker *w);
-/* The node goes for good: nobody is asked for anything any more. */
+/* Stop attaching, because the node is leaving the cluster permanently. */
 void worker_leave(struct worker *w);
-/* All that runs is ended, and its on_lost decides. */
+/* Terminate running attempts, which then count as lost, and give back unstarted ones. */
 void worker_stop_jobs(struct worker *w, uint64_t now_us, struct outbox *outbox);
-/* Nothing runs, and the director knows what became of all. */
+/* Whether nothing is running and the director knows every outcome. */
 bool worker_is_drained(const struct worker *w);
-/* Another number of slots, 1..SLOTS_MAX. What runs beyond them goes on. */
+/* Set the slot count, 1..SLOTS_MAX. Running attempts beyond it continue. */
 void worker_set_slots(struct worker *w, uint64_t now_us, uint32_t slots, struct outbox *outbox);
 
-/* Whom it obeys now; false: nobody. */
+/* Get the current director. False while detached. */
 bool worker_director(const struct worker *w, struct peer *out);
-/* For status: attempts that hold a slot, and all slots. */
+/* The number of occupied slots, and of all slots. */
 uint32_t worker_running_count(const struct worker *w);
 uint32_t worker_slots(const struct worker *w);
 

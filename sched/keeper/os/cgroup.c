@@ -1,3 +1,4 @@
+/* Creation, reuse and killing of slot cgroups. */
 #include "sched/keeper/os/cgroup.h"
 
 #include <errno.h>
@@ -19,9 +20,9 @@
 
 #define MODE_USABLE 0755
 #define MODE_STALE  0700
-#define KILL_ROUNDS                                                                                \
-	10000         /* over a list of who is in a group: against what forks as fast as it can */
-#define BUSY_TRIES 50 /* of a millisecond: the killed are gone within one or two */
+/* Passes over cgroup.procs on v1. Bounds the race with a fork bomb. */
+#define KILL_ROUNDS 10000
+#define BUSY_TRIES  50 /* 1 ms apart; killed processes usually exit within 2 ms */
 
 static bool is_stale(const char *path)
 {
@@ -60,7 +61,7 @@ int cgroup_open(const char *path)
 		return -1;
 	if (cgroup_create(path) < 0 && errno != EEXIST)
 		return -1;
-	/* Whatever our umask is: the mode means something. */
+	/* The mode is the stale mark, so it must not depend on the umask. */
 	if (chmod(path, MODE_USABLE) < 0)
 		return -1;
 	return open(path, O_DIRECTORY | O_RDONLY | O_CLOEXEC);
@@ -111,7 +112,7 @@ bool cgroup_read(const char *cgroup, const char *file, char *out, size_t size)
 	return true;
 }
 
-/* Who forks meanwhile is in the next list. */
+/* cgroup v1: kill members until none is left. The next pass catches concurrent forks. */
 static void kill_members(const char *cgroup)
 {
 	char text[4096];
@@ -126,7 +127,8 @@ static void kill_members(const char *cgroup)
 
 			if (end == cursor || (*end != '\n' && *end != '\0'))
 				break;
-			if (*end == '\n' && pid > 1) /* else the number may be cut */
+			/* without a newline the pid may be truncated */
+			if (*end == '\n' && pid > 1)
 				killed_any = kill((pid_t)pid, SIGKILL) == 0 || killed_any;
 		}
 		if (!killed_any)
@@ -150,11 +152,11 @@ void cgroup_kill(const char *cgroup)
 	int fd = open(path, O_WRONLY | O_CLOEXEC);
 	if (fd < 0)
 		return;
-	cgroup_mark_stale(
-		cgroup); /* first: a mark without a kill costs a new group, a kill without a mark
-				 the next attempt */
+	/* Mark first. A mark without a kill only costs a new cgroup, but a kill without a mark
+	 * would kill the next attempt. */
+	cgroup_mark_stale(cgroup);
 	if (write(fd, "1", 1) < 0) {
-		/* gone with its last process: nothing is left to kill */
+		/* The cgroup was removed, so there is nothing left to kill. */
 	}
 	close(fd);
 }

@@ -1,13 +1,13 @@
-/* The cgroup of one slot: attempts run in it one after the other.
+/* Per-slot cgroups. Successive attempts in a slot reuse the same cgroup.
  *
- * A group that was killed once is spent. Since Linux 6.14 a fork compares the kill count of the group it began in with
- * that of the group it ends in; with CLONE_INTO_CGROUP the first is the parent's, so whoever is cloned into a group
- * that was ever killed is killed too (seen on 6.18). So only a group that holds somebody is killed, and a spent one is
- * removed and made anew before it is used again. That it is spent is kept on the group itself, in its mode, so that a
- * later keeper knows.
+ * A cgroup that has been killed is stale and cannot be reused. Since Linux 6.14, fork compares the
+ * kill counts of the source and the target cgroup. With CLONE_INTO_CGROUP the source is the
+ * parent's, so a process cloned into a cgroup that was ever killed is killed too (seen on 6.18).
+ * Therefore only populated cgroups are killed, and a stale one is recreated before use. The stale
+ * mark is the directory's mode, so a later keeper sees it too.
  *
- * Version 1 can neither clone into a group nor kill one: there the child puts itself in, and everybody in it is killed,
- * again and again until nobody is left. */
+ * cgroup v1 has neither CLONE_INTO_CGROUP nor cgroup.kill. There the child joins the cgroup itself,
+ * and members are killed one by one until it is empty. */
 #ifndef SCHED_KEEPER_OS_CGROUP_H
 #define SCHED_KEEPER_OS_CGROUP_H
 
@@ -16,14 +16,14 @@
 
 /* Like mkdir. The group belongs to our own user, not to the data directory's owner, as whom jobs may run. */
 int cgroup_create(const char *path);
-/* An open directory to clone into; -1 and errno when there is none. Waits a moment for those who are just being killed
- * in it: EBUSY when they take longer. */
+/* Open the cgroup's directory, creating it if it is missing or stale. Returns -1 with errno on
+ * failure. Waits briefly for killed processes to leave, then fails with EBUSY. */
 int cgroup_open(const char *path);
-/* Whether a child can be cloned into it. */
+/* Whether the cgroup is v2 and therefore supports CLONE_INTO_CGROUP. */
 bool cgroup_is_v2(int fd);
-/* It is not used again as it is. Takes one that is not there. */
+/* Make the next cgroup_open() recreate the cgroup. Does nothing if it does not exist. */
 void cgroup_mark_stale(const char *path);
-/* Kills whoever is in it. Takes "". */
+/* Send SIGKILL to every process in the cgroup. Does nothing for "". */
 void cgroup_kill(const char *path);
 
 /* Read an interface file, truncated to `size`. False, with "" in `out`, if it cannot be opened. */

@@ -1,3 +1,4 @@
+/* Job process management: spawning, signalling, reaping and orphan cleanup. */
 #include "sched/keeper/os/children.h"
 
 #include <dirent.h>
@@ -23,38 +24,38 @@
 #include "sched/keeper/os/spawn_pool.h"
 #include "sched/proto/exec_options.h"
 
-#define SWEEP_INTERVAL_US                                                                          \
-	UINT64_C(200000) /* between two looks at what ended children left, while others run */
-#define MEMORY_CHECK_INTERVAL_US                                                                   \
-	UINT64_C(100000) /* the same where we have to see ourselves how much memory one has */
-#define PUMP_THREAD_DELAY_US                                                                       \
-	UINT64_C(                                                                                  \
-		20000) /* who is silent for so long may be so for ever: then a thread waits for it */
-#define MARKER_COUNT     3u /* entries of its environment that tell whose child a process is */
+/* Between scans for orphans of ended attempts. */
+#define SWEEP_INTERVAL_US UINT64_C(200000)
+/* Between memory checks, where cgroup v2 does not enforce the limit. */
+#define MEMORY_CHECK_INTERVAL_US UINT64_C(100000)
+/* A child gets a pump thread at this age even if it has written nothing. */
+#define PUMP_THREAD_DELAY_US UINT64_C(20000)
+/* Markers are the environment entries that identify the attempt a process belongs to. */
+#define MARKER_COUNT     3u
 #define MARKER_SIZE      64u
-#define INOTIFY_READ_MAX 4096u /* bytes of the kernel's words about output taken at one time */
+#define INOTIFY_READ_MAX 4096u /* bytes per read */
 
 struct child {
 	struct child *next;
-	uint64_t token; /* of its SPAWN */
+	uint64_t token; /* from the SPAWN effect */
 	int32_t pid;
 	uint64_t started_us;
 	struct output_pump pump;
 	struct output_watch output;
 	bool has_limits;
-	bool oom_killed;       /* its memory was used up */
-	uint64_t memory_limit; /* it may have; 0: all */
+	bool oom_killed;
+	uint64_t memory_limit; /* bytes; 0: unlimited */
 	char cgroup[KEEPER_TEXT_MAX];
 	char markers[MARKER_COUNT][MARKER_SIZE]; /* "WITAN_JOB=…" */
 };
 
 struct children {
-	struct child *first; /* who has begun */
+	struct child *first; /* children that have called exec */
 	struct launcher *launcher;
 	struct spawn_pool *spawn_pool;
 	struct cgroup_controllers controllers;
-	int inotify_fd;                /* of their output */
-	uint64_t next_memory_check_us; /* UINT64_MAX: nobody */
+	int inotify_fd;                /* watches their output files */
+	uint64_t next_memory_check_us; /* UINT64_MAX: no child needs it */
 	uint64_t next_sweep_us;
 	struct os_error error;          /* of the last SPAWNED event */
 	char environment[JOB_TEXT_MAX]; /* scratch */
@@ -113,9 +114,9 @@ void children_close(struct children *c)
 	free(c);
 }
 
-/* --- starting --- */
+/* --- Spawning --- */
 
-/* Its memory is ours to see to, more than by setting the limit. */
+/* Whether the keeper has to poll to enforce this child's memory limit. */
 static bool needs_memory_check(const struct children *c, const struct child *child)
 {
 	return child->memory_limit != 0 && !(c->controllers.v2_capabilities & EXEC_CAP_MEMORY);
@@ -193,9 +194,9 @@ bool children_next_spawned(struct children *c, struct event *out)
 	return true;
 }
 
-/* --- ending --- */
+/* --- Killing and reaping --- */
 
-/* Nothing of it is on the disk any more. */
+/* Return an untouched attempt directory to the pool. True if the attempt now has no files. */
 static bool recycle_directory(const struct child *child, const uint64_t size[STREAM_COUNT])
 {
 	const char *out = child->output.paths[STREAM_OUT];
@@ -228,7 +229,7 @@ void children_kill(struct children *c, int32_t pid, int signal)
 	kill(-pid, signal);
 	procfs_snapshot_init(&processes);
 	procfs_mark_tree(&processes, pid);
-	for (uint32_t i = 0; i < processes.count; i++) /* the group has it already */
+	for (uint32_t i = 0; i < processes.count; i++) /* descendants outside the process group */
 		if (processes.items[i].marked && getpgid(processes.items[i].pid) != pid)
 			kill(processes.items[i].pid, signal);
 	procfs_snapshot_fini(&processes);
@@ -236,7 +237,7 @@ void children_kill(struct children *c, int32_t pid, int signal)
 
 enum owner { OWNER_UNKNOWN, OWNER_RUNNING, OWNER_ENDED };
 
-/* Whose child this process of ours is, that none of us started. */
+/* Determine which attempt an orphan belongs to, from its session or its environment. */
 static enum owner orphan_owner(struct children *c, const struct procfs_process *process)
 {
 	size_t len = procfs_read_environment(process->pid, c->environment, sizeof(c->environment));
@@ -257,7 +258,8 @@ static enum owner orphan_owner(struct children *c, const struct procfs_process *
 	return has_markers ? OWNER_ENDED : OWNER_UNKNOWN;
 }
 
-/* When the first of those began that run. UINT64_MAX: none does; 0: one is not seen. */
+/* Start time of the oldest running child: UINT64_MAX if there is none, 0 if a child is missing from
+ * the snapshot. */
 static uint64_t oldest_start_ticks(const struct children *c,
 				   const struct procfs_snapshot *processes)
 {
@@ -276,15 +278,16 @@ static uint64_t oldest_start_ticks(const struct children *c,
 	return oldest;
 }
 
-/* Kills what ended attempts left to us; who hides even his environment, once all that run began after him. True when there was
- * any: what it leaves in turn becomes ours when it dies. */
+/* Kill the orphans of ended attempts. An orphan of unknown origin is killed once it is older than
+ * every running child. Returns true if another pass is needed: the children of a killed orphan are
+ * reparented to the keeper in turn. */
 static bool kill_orphans(struct children *c)
 {
 	struct procfs_snapshot processes;
 	bool any = false;
 
 	if (spawn_pool_poll_timeout_ms(c->spawn_pool, 0) >= 0)
-		return true; /* what one of them started could be taken for left behind */
+		return true; /* a child that is being spawned would be mistaken for an orphan */
 	procfs_snapshot_init_children(&processes);
 	const uint64_t oldest = oldest_start_ticks(c, &processes);
 	for (uint32_t i = 0; i < processes.count; i++) {
@@ -325,12 +328,12 @@ bool children_reap(struct children *c, uint64_t now_us, struct event *out)
 	siginfo_t info = {0};
 	int status;
 
-	/* While it is not yet waited for, its number is nobody else's: only so is the group's kill safe. */
+	/* WNOWAIT leaves a zombie, so the pid cannot be reused before we kill its process group. */
 	while (waitid(P_ALL, 0, &info, WEXITED | WNOHANG | WNOWAIT) == 0 && info.si_pid > 0) {
 		struct child *child = find_child(c, info.si_pid);
 
 		if (child == NULL && spawn_pool_has_pid(c->spawn_pool, info.si_pid))
-			return false; /* that it began is told first */
+			return false; /* EVENT_SPAWNED must be delivered first */
 		if (child != NULL) {
 			kill(-child->pid, SIGKILL);
 			cgroup_kill(child->cgroup);
@@ -365,8 +368,8 @@ bool children_reap(struct children *c, uint64_t now_us, struct event *out)
 	return false;
 }
 
-/* What the kernel does not end as a whole when its memory is used up: version 1 of cgroups kills one process of it, and
- * without a controller nobody does. So it happens a moment later. */
+/* Kill the whole process tree of each job that exceeded its memory limit. cgroup v1 kills only one
+ * process, and without a memory controller the kernel kills none. */
 static void check_memory(struct children *c, uint64_t now_us)
 {
 	const bool kernel_enforces = controllers_capabilities(&c->controllers) & EXEC_CAP_MEMORY;
@@ -403,7 +406,7 @@ void children_sweep(struct children *c, uint64_t now_us)
 	c->next_sweep_us = again ? now_us + SWEEP_INTERVAL_US : UINT64_MAX;
 }
 
-/* --- output --- */
+/* --- Output --- */
 
 int children_inotify_fd(const struct children *c)
 {
@@ -426,7 +429,9 @@ void children_read_inotify(struct children *c, uint64_t now_us)
 	}
 }
 
-/* Most are over before they cost a thread: who has written nothing is looked at after 4, 8 and 16 ms, then has one. False: later. */
+/* Start the child's pump thread once it has written something or outlived PUMP_THREAD_DELAY_US;
+ * most jobs exit before that. Returns whether the pump runs. If not, the next check is at twice the
+ * child's age (4, 8, 16 ms, ...). */
 static bool start_pump_if_needed(struct child *child, uint64_t now_us)
 {
 	uint64_t age_us = now_us - child->started_us;
@@ -479,7 +484,7 @@ static void clear_cgroups(const char *cgroup)
 		if (len <= 0 || (size_t)len >= sizeof(path))
 			continue;
 		cgroup_kill(path);
-		cgroup_mark_stale(path); /* nobody knows any more whose limits it has */
+		cgroup_mark_stale(path); /* it may still have an earlier job's limits */
 	}
 	if (directory != NULL)
 		closedir(directory);

@@ -1,10 +1,11 @@
-/* Children as the kernel has them: started from the small keeper by vfork (clone3 where they go into a cgroup), ended
- * with all they left behind.
+/* The keeper's child processes: spawns them with vfork (clone3 into a cgroup), and kills them
+ * together with all their descendants.
  *
- * A child leads a session and process group of its own and gets SIGKILL when the keeper dies. The keeper is the
- * subreaper: what a child leaves behind becomes ours, is known by its session or by the WITAN_JOB, WITAN_STEP and
- * WITAN_ATTEMPT in its environment, and is killed when its attempt ends. What hides even that is killed by its cgroup,
- * or, without one, when the last attempt ends. */
+ * Each child leads its own session and process group, and gets SIGKILL when the keeper dies. The
+ * keeper is a subreaper, so orphans are reparented to it. An orphan is matched to its attempt by
+ * its session or by WITAN_JOB, WITAN_STEP and WITAN_ATTEMPT in its environment, and is killed when
+ * that attempt ends. One that hides both is killed through its cgroup or, without cgroups, once
+ * every attempt that could have started it has ended. */
 #ifndef SCHED_KEEPER_OS_CHILDREN_H
 #define SCHED_KEEPER_OS_CHILDREN_H
 
@@ -17,38 +18,42 @@
 
 struct children;
 
-/* `user`: whom jobs run as that name none; "": as we are. `cgroup`: the directory that slots' groups are in, or "". NULL,
- * with the reason in `why`, when no job could run so. */
+/* `user` is the default job user ("": the keeper's own). `cgroup` is the parent of the slot
+ * cgroups, or "". Returns NULL and a static message in `error` if jobs cannot run as `user`. */
 struct children *children_open(const char *user, const char *cgroup, const char **error);
-/* When nobody begins. */
+/* No spawn may be pending. */
 void children_close(struct children *c);
 
-/* Run the trial launch of trial_uv.h. Clears `cgroup` if jobs cannot use it. */
+/* Run the trial launch of self_test_run.h. Clears `cgroup` if jobs cannot use it. */
 struct self_test children_self_test(struct children *c, char *cgroup, const char *data_dir);
-/* The terms that a child can be held to: a set (sched/proto/exec_options.h). */
+/* The options that can be enforced here, as EXEC_CAP_* bits. */
 uint32_t children_capabilities(const struct children *c);
-/* Begins one. What could not be executed has its reason in its err file, too. */
+/* Spawn a child asynchronously. An exec failure is also written to the job's stderr file. */
 void children_spawn(struct children *c, const struct spawn_request *spawn, uint64_t now_us);
-/* One that has begun, or could not, as EVENT_SPAWNED; false when there is none (for now). */
+/* Fill `out` with the EVENT_SPAWNED of a finished spawn, successful or not. The caller sets
+ * `out->now_us`. False if none is ready. */
 bool children_next_spawned(struct children *c, struct event *out);
-/* When to ask for that again, in milliseconds; -1: nobody begins. */
+/* Delay until children_next_spawned() should be called again; -1 if no spawn is pending. */
 int children_poll_timeout_ms(const struct children *c, uint64_t now_us);
-/* To the whole tree of a child of ours. */
+/* Signal the child's whole process tree. An unknown pid is ignored. */
 void children_kill(struct children *c, int32_t pid, int signal);
-/* One ended child as EVENT_EXITED, what was left of it killed; false when there is none (for now, while others begin). */
+/* Reap one child, kill its remaining processes, and fill `out` with its EVENT_EXITED. False if none
+ * is ready. A child whose EVENT_SPAWNED is outstanding needs another call afterwards. */
 bool children_reap(struct children *c, uint64_t now_us, struct event *out);
 
-/* Ends what was left behind: looked for now and then while there is reason to. */
+/* Run the orphan scan and the memory check if they are due. */
 void children_sweep(struct children *c, uint64_t now_us);
-/* What the kernel says of their output, to be polled (-1: nothing), and to be taken when there is some. */
+/* The descriptor to poll for output activity, or -1. Call children_read_inotify() when it is
+ * readable. */
 int children_inotify_fd(const struct children *c);
 void children_read_inotify(struct children *c, uint64_t now_us);
-/* One child whose output has grown, as EVENT_CHILD_OUTPUT; false when there is none (for now). */
+/* Fill `out` with EVENT_CHILD_OUTPUT for a child whose output has grown. False if there is none. */
 bool children_next_output(struct children *c, uint64_t now_us, struct event *out);
 uint64_t children_deadline_us(const struct children *c);
 
-/* Kills what an earlier keeper of this node (its id as text) left: by environment, and by cgroup where `cgroup` (a
- * directory, or "") has groups of ours. Returns how many were found by environment. */
+/* Kill the jobs that an earlier keeper left behind: processes with WITAN_NODE=`node` in their
+ * environment, and members of the slot cgroups under `cgroup` (may be ""). Returns the number found
+ * by environment. */
 uint32_t children_kill_leftovers(const char *node, const char *cgroup);
 
 #endif

@@ -1,3 +1,4 @@
+/* The keeper process: startup, and the poll loop that drives the keeper core. */
 #include "sched/keeper/os/daemon.h"
 
 #include <errno.h>
@@ -34,10 +35,11 @@
 #include "sched/keeper/os/socket.h"
 #include "sched/proto/keeper_protocol.h"
 
-#define SEND_BUFFER_MAX                                                                            \
-	(4u << 20) /* words an agent has not read; then it is dropped and comes again */
-#define READ_MAX    (64u << 10) /* bytes taken at one time */
-#define COALESCE_MS 2           /* the word of a start waits so long for that of its end */
+/* An agent with this many unread bytes is disconnected. It then reconnects. */
+#define SEND_BUFFER_MAX (4u << 20)
+#define READ_MAX        (64u << 10) /* bytes per read */
+/* SPAWNED is delayed this long, so that a short job's EXITED can share the write. */
+#define COALESCE_MS 2
 
 struct options {
 	const char *socket;
@@ -45,7 +47,7 @@ struct options {
 	const char *cgroup;
 	const char *user;
 	const char *unit_error;
-	int listen_fd; /* -1: made here */
+	int listen_fd; /* -1: create the listener */
 	char data_dir[KEEPER_TEXT_MAX];
 };
 
@@ -57,12 +59,12 @@ struct keeper_daemon {
 	ino_t socket_inode;
 	int listen_fd;
 	int activation_fd; /* -1: not started by systemd */
-	int agent_fd;      /* -1: nobody */
+	int agent_fd;      /* -1: no agent is connected */
 	int signal_fd;
 	int timer_fd;
 	struct buffer in;
 	struct buffer out;
-	bool coalescing; /* all of `out` may go with what comes next */
+	bool coalescing; /* `out` holds only messages that may wait for COALESCE_MS */
 	bool exiting;
 };
 
@@ -71,7 +73,7 @@ static struct event make_event(enum event_kind kind)
 	return (struct event){.kind = kind, .now_us = clock_now_us(), .wall_us = clock_wall_us()};
 }
 
-/* --- effects --- */
+/* --- Effects --- */
 
 static void log_line(enum log_level level, const char *text)
 {
@@ -84,10 +86,10 @@ static void queue_message(struct keeper_daemon *d, struct bytes message, bool ma
 		return;
 	d->coalescing = may_coalesce && (d->coalescing || d->out.len == 0);
 	if (keeper_frame_encode(message, &d->out) != OK)
-		shutdown(d->agent_fd, SHUT_RDWR); /* it does not read: it may come again */
+		shutdown(d->agent_fd, SHUT_RDWR); /* the agent is not reading */
 }
 
-/* One event to the core, and what it asks for. */
+/* Pass one event to the core and execute its effects. */
 static void dispatch(struct keeper_daemon *d, const struct event *event)
 {
 	keeper_step(d->keeper, event, d->outbox);
@@ -126,7 +128,7 @@ static void request_stop(struct keeper_daemon *d)
 	dispatch(d, &event);
 }
 
-/* --- the agent --- */
+/* --- Agent connection --- */
 
 static ino_t inode_of(const char *path)
 {
@@ -183,7 +185,7 @@ static void accept_agent(struct keeper_daemon *d)
 			request_stop(d);
 		return;
 	}
-	if (d->agent_fd >= 0) { /* the newest wins; nobody went, so nobody is told */
+	if (d->agent_fd >= 0) { /* The newest connection wins. The core sees no disconnect. */
 		close(d->agent_fd);
 		buffer_clear(&d->in);
 		buffer_clear(&d->out);
@@ -194,7 +196,7 @@ static void accept_agent(struct keeper_daemon *d)
 	dispatch(d, &event);
 }
 
-/* Words already complete in d->in. False when the agent talks nonsense. */
+/* Dispatch the complete messages in d->in. False on a framing error. */
 static bool dispatch_messages(struct keeper_daemon *d)
 {
 	struct bytes body;
@@ -250,7 +252,7 @@ static void flush_to_agent(struct keeper_daemon *d)
 	}
 }
 
-/* --- signals and time --- */
+/* --- Signals and timers --- */
 
 static void handle_signals(struct keeper_daemon *d)
 {
@@ -278,7 +280,7 @@ static void arm_timer(struct keeper_daemon *d)
 	struct itimerspec when = {0};
 
 	if (due_us != UINT64_MAX) {
-		due_us = due_us == 0 ? 1 : due_us; /* zero would disarm; the past fires at once */
+		due_us = due_us == 0 ? 1 : due_us; /* zero would disarm the timer */
 		when.it_value.tv_sec = (time_t)(due_us / 1000000u);
 		when.it_value.tv_nsec = (long)(due_us % 1000000u) * 1000;
 	}
@@ -324,8 +326,8 @@ static void poll_once(struct keeper_daemon *d)
 		return;
 	if (spawn_poll_ms >= 0)
 		collect_spawned(d);
-	if (fds[0].revents ||
-	    spawn_poll_ms >= 0) /* who ended while others began was left for later */
+	/* Reaping is deferred during a spawn, so retry it even without a new SIGCHLD. */
+	if (fds[0].revents || spawn_poll_ms >= 0)
 		handle_signals(d);
 	if (fds[1].revents)
 		handle_timer(d);
@@ -341,9 +343,9 @@ static void poll_once(struct keeper_daemon *d)
 		flush_to_agent(d);
 }
 
-/* --- start --- */
+/* --- Startup --- */
 
-/* The trial launch, and the fallbacks that came before it. */
+/* Run the trial launch. Fallbacks taken earlier during startup also count as degraded. */
 static struct self_test run_self_test(struct keeper_daemon *d, const struct options *options,
 				      struct delegation *cgroup)
 {
@@ -366,7 +368,7 @@ static bool daemon_init(struct keeper_daemon *d, const struct options *options,
 	struct rlimit files;
 	const char *error;
 
-	/* First: it keeps the limits as they were given to us. */
+	/* Must come first: it records RLIMIT_NOFILE for the jobs before we raise it. */
 	d->children = children_open(options->user, cgroup->path, &error);
 	if (d->children == NULL) {
 		fprintf(stderr, "witan keeper: jobs can not run as `%s`: %s\n", options->user,
@@ -377,14 +379,14 @@ static bool daemon_init(struct keeper_daemon *d, const struct options *options,
 		files.rlim_cur = files.rlim_max;
 		setrlimit(RLIMIT_NOFILE, &files);
 	}
-	for (int n = 1; n < NSIG; n++) /* what our starter ignored our children would ignore, too */
+	for (int n = 1; n < NSIG; n++) /* jobs would inherit ignored signals */
 		signal(n, SIG_DFL);
 	sigemptyset(&set);
 	sigaddset(&set, SIGCHLD);
 	sigaddset(&set, SIGTERM);
 	sigaddset(&set, SIGINT);
-	sigaddset(&set,
-		  SIGPIPE); /* blocked, never read: a log that nobody reads is no reason to end */
+	/* Blocked but never read: a closed log pipe must not kill the keeper. */
+	sigaddset(&set, SIGPIPE);
 	sigprocmask(SIG_SETMASK, &set, NULL);
 	sigdelset(&set, SIGPIPE);
 	prctl(PR_SET_CHILD_SUBREAPER, 1);
@@ -421,7 +423,7 @@ static void daemon_fini(struct keeper_daemon *d)
 	children_close(d->children);
 }
 
-/* Our own descriptors from now on are 0 to 2 and the listener: what the agent had open is not ours to keep. */
+/* Close everything inherited from the agent except descriptors 0 to 2 and `keep` (-1: none). */
 static void close_inherited_fds(int keep)
 {
 	if (keep < 0) {
@@ -433,7 +435,8 @@ static void close_inherited_fds(int keep)
 	syscall(SYS_close_range, (unsigned)keep + 1, ~0u, 0u);
 }
 
-/* Beside the socket, for whoever has to end us: the agent that listened first is not who answers. */
+/* Write or remove SOCKET.pid. SO_PEERCRED cannot identify the keeper, because the agent created the
+ * listener. */
 static void update_pid_file(const char *socket, bool running)
 {
 	char path[KEEPER_TEXT_MAX], text[32];
@@ -451,8 +454,8 @@ static void update_pid_file(const char *socket, bool running)
 		close(fd);
 }
 
-/* Into the background: the agent waits for its child, which is gone at once, and we are nobody's. A log beside the
- * socket, since what we were started with may be a pipe that somebody reads to its end. */
+/* Detach from the agent, which waits for the intermediate process. Logs go to SOCKET.log: the
+ * inherited stderr may be a pipe whose reader waits for EOF. */
 static bool daemonize(const struct options *options)
 {
 	char path[KEEPER_TEXT_MAX];
@@ -532,9 +535,9 @@ static int serve(struct options *options, struct delegation cgroup, int activati
 	fcntl(d.listen_fd, F_SETFD, FD_CLOEXEC);
 	fcntl(d.listen_fd, F_SETFL, O_NONBLOCK);
 	if (options->user[0] == '\0' && geteuid() == 0 && getpwnam("witan") != NULL)
-		options->user = "witan"; /* root runs nobody's jobs when it has a choice */
-	uint32_t killed = children_kill_leftovers(options->node,
-						  cgroup.path); /* before anybody is answered */
+		options->user = "witan"; /* avoid running jobs as root */
+	/* This must finish before the first LIST is answered. */
+	uint32_t killed = children_kill_leftovers(options->node, cgroup.path);
 	if (killed > 0)
 		fprintf(stderr, "witan keeper: killed what an earlier keeper left: count=%u\n",
 			killed);

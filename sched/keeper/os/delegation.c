@@ -1,3 +1,4 @@
+/* Discovery and setup of the cgroup subtree that is delegated to the keeper. */
 #include "sched/keeper/os/delegation.h"
 
 #include <errno.h>

@@ -1,3 +1,5 @@
+/* The pool of reusable attempt directories. The agent fills numbers below POOL_MAX as a ring; the
+ * keeper uses the next POOL_MAX numbers as a stack. */
 #include "sched/keeper/os/dir_pool.h"
 
 #include <dirent.h>
@@ -26,7 +28,8 @@ static struct pool_name pool_name(unsigned number)
 	return name;
 }
 
-/* Calls `each` for every entry of a directory just opened, until it says false. */
+/* Call `visit` for each entry of a newly opened directory. Stops and returns false if `visit`
+ * returns false or reading fails. */
 static bool for_each_entry(int dir_fd, bool (*visit)(int dir_fd, const char *name))
 {
 	_Alignas(struct dirent64) char entries[1024];
@@ -61,13 +64,15 @@ static bool is_empty(int dir_fd, const char *name)
 	return empty;
 }
 
-/* Nobody else has it open: neither a reader, nor what an earlier job left somewhere with its output in hand. */
+/* A write lease is granted only if no other descriptor is open on the file, such as a reader's or
+ * one that an earlier job's orphan still holds. */
 static bool is_only_opener(int fd)
 {
 	return fcntl(fd, F_SETLEASE, F_WRLCK) == 0 && fcntl(fd, F_SETLEASE, F_UNLCK) == 0;
 }
 
-/* A file of output as we made it, with `size` bytes at most. */
+/* Truncate the file if it is a regular file of ours, has at most `max_size` bytes, and is neither
+ * linked nor open elsewhere. Returns whether it can be reused. */
 static bool truncate_if_reusable(int fd, off_t max_size)
 {
 	struct stat st;
@@ -92,7 +97,7 @@ static bool reuse_file(int dir_fd, const char *name, off_t max_size)
 	return reused;
 }
 
-/* Its output, empty, and its own directory, empty, may stay; all else goes. */
+/* Truncate a reusable file, keep an empty `work` directory, and unlink anything else. */
 static bool clear_entry(int dir_fd, const char *name)
 {
 	if (strcmp(name, "work") == 0)
@@ -107,7 +112,8 @@ static bool is_untouched(int dir_fd, const char *name)
 				      : strcmp(name, "work") == 0 && is_empty(dir_fd, name);
 }
 
-/* Made by us, and for us alone: one that steps share is their user's. */
+/* Whether we own the directory and others can neither list nor modify it. A shared workdir belongs
+ * to the job's user. */
 static bool is_private(int dir_fd)
 {
 	struct stat st;
@@ -122,7 +128,7 @@ static bool is_attempt_name(const char *name)
 	return dot != NULL && strchr(dot + 1, '.') != NULL; /* JOB.STEP.NUMBER */
 }
 
-/* Opens `name` for the walk; true when `each` was content with all that is in it. */
+/* Whether `name` is a private directory and `visit` accepts all its entries. */
 static bool all_entries_pass(int dir_fd, const char *name, bool (*visit)(int, const char *))
 {
 	int fd = openat(dir_fd, name, OPEN_DIRECTORY);
@@ -135,7 +141,7 @@ static bool all_entries_pass(int dir_fd, const char *name, bool (*visit)(int, co
 
 bool dir_pool_put(int dir_fd, const char *name)
 {
-	static unsigned next; /* of this process: where one is there already there are enough */
+	static unsigned next; /* ring position; if that name exists, the pool is full */
 
 	if (!is_attempt_name(name) || !all_entries_pass(dir_fd, name, clear_entry) ||
 	    renameat2(dir_fd, name, dir_fd, pool_name(next % POOL_MAX).s, RENAME_NOREPLACE) != 0)
@@ -144,7 +150,6 @@ bool dir_pool_put(int dir_fd, const char *name)
 	return true;
 }
 
-/* The keeper's own, behind the agent's: the last one is the first to be used again. */
 static unsigned keeper_stack_depth;
 
 static bool push_keeper_stack(int dir_fd, const char *name)
@@ -155,7 +160,7 @@ static bool push_keeper_stack(int dir_fd, const char *name)
 
 		if (result != 0 && errno != ENOTEMPTY && errno != EEXIST)
 			return false;
-		keeper_stack_depth++; /* what is there an earlier keeper left: it is ours now */
+		keeper_stack_depth++; /* an existing entry is an earlier keeper's: adopt it */
 		if (result == 0)
 			return true;
 	}
@@ -194,7 +199,7 @@ bool dir_pool_take(const char *to)
 {
 	static unsigned next;
 
-	while (keeper_stack_depth > 0) /* an agent that starts sweeps them */
+	while (keeper_stack_depth > 0) /* a restarted agent may have deleted entries */
 		if (take_numbered(to, POOL_MAX + --keeper_stack_depth))
 			return true;
 	if (!take_numbered(to, next % POOL_MAX))

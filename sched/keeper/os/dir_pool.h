@@ -1,21 +1,23 @@
-/* Directories of attempts, used again: to make one with its files and to remove it costs ext4 a quarter of a millisecond of
- * processor time, as much as the job's own process; to give it another name costs a twentieth of that.
+/* A pool of reusable attempt directories. On ext4, creating and removing a directory with its files
+ * takes about 0.25 ms of CPU time, as much as a short job itself. A rename takes a twentieth of
+ * that.
  *
- * The keeper puts by what a child has not touched, which is most of what short jobs leave; the agent what nobody needs any more,
- * emptied. The keeper takes it. They meet at names only, `.stock.N.old` beside the attempts, and a rename is one act, so neither
- * waits for the other. What is left is swept at the agent's next start. */
+ * The keeper adds directories that a job never touched, which is the usual case for short jobs. The
+ * agent adds expired ones after emptying them. Only the keeper takes from the pool. Entries are
+ * named `.stock.N.old` in the spool and move by atomic rename, so the two processes need no lock.
+ * The agent deletes leftovers at startup. */
 #ifndef SCHED_KEEPER_OS_DIR_POOL_H
 #define SCHED_KEEPER_OS_DIR_POOL_H
 
 #include <stdbool.h>
 
-/* `name` in the open `directory` is put by. False: it is no attempt's directory as we made it, or enough are there; it stays as
- * it is, with some of its files removed. */
+/* For the agent: empty the directory `name` and add it to the pool. False if it is not a reusable
+ * attempt directory or the pool is full; some of its files may be gone by then. */
 bool dir_pool_put(int dir_fd, const char *name);
-/* The keeper's: the attempt's directory at `path` is put by, if its output and its own directory are empty and nothing else is
- * there. False: it stays as it is. */
+/* For the keeper: add an attempt directory if it contains only empty output files and an empty
+ * workdir. Otherwise leave it unchanged and return false. */
 bool dir_pool_put_unused(const char *path);
-/* Gives one the absolute path `to`. False: there is none. */
+/* Rename a pooled directory to the absolute path `to`. False if none is available. */
 bool dir_pool_take(const char *to);
 
 #endif

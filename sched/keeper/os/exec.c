@@ -1,3 +1,5 @@
+/* Job process creation. The child shares the parent's memory and stack until exec, so the child_*
+ * functions must not allocate or take locks, and report back only through child_status. */
 #include "sched/keeper/os/exec.h"
 
 #include <assert.h>
@@ -33,20 +35,21 @@
 #include "sched/proto/keeper_protocol.h"
 
 #define GROUPS_MAX          1024
-#define EXEC_TIMEOUT_US     UINT64_C(5000000) /* from its birth to its exec */
-#define PATH_CANDIDATES_MAX 64u               /* places of PATH that are tried */
+#define EXEC_TIMEOUT_US     UINT64_C(5000000) /* from vfork to exec */
+#define PATH_CANDIDATES_MAX 64u
 #define CANDIDATE_TEXT_MAX  16384u
 #define ENV_MAX             (ARGV_MAX + 64u)
-#define EXIT_WAIT_MS        50    /* most take one */
-#define HIGH_FD             64    /* of ours while a child is made: above those that it is given */
-#define NOFILE_SOFT_MAX     1024u /* what programs that use select() can bear; they may raise it */
+#define EXIT_WAIT_MS        50 /* a killed child usually exits within 1 ms */
+/* Secrets are staged at or above this descriptor, clear of the child's dup2 targets. */
+#define HIGH_FD         64
+#define NOFILE_SOFT_MAX 1024u /* safe for select(); the job may raise it */
 
 static_assert(SECRET_FIRST_FD + SECRETS_MAX < HIGH_FD,
 	      "a secret's place is not where another waits");
 
-/* Whom a child becomes. */
+/* The identity that a job runs as. */
 struct user {
-	char name[NAME_MAX_LEN + 1]; /* "": a number without a name */
+	char name[NAME_MAX_LEN + 1]; /* "": the uid has no passwd entry */
 	char home[KEEPER_TEXT_MAX];
 	uid_t uid;
 	gid_t gid;
@@ -54,15 +57,16 @@ struct user {
 	int group_count;
 };
 
-/* How far it came. */
+/* Where the child failed. */
 enum stage { STAGE_SETUP, STAGE_CHDIR, STAGE_EXEC };
 
-/* What a child says between vfork and exec; in shared memory, for clone3 shares none. */
+/* Written by the child before exec. It is in a shared mapping because the clone3 fallback does not
+ * share memory. */
 struct child_status {
 	_Atomic int32_t pid;
-	int errnum; /* what went wrong */
+	int errnum; /* 0: no failure */
 	enum stage stage;
-	const char *call, *path; /* valid in the parent, too */
+	const char *call, *path; /* these pointers are also valid in the parent */
 };
 
 struct launcher {
@@ -70,29 +74,29 @@ struct launcher {
 	const struct cgroup_controllers *controllers;
 	int null_fd;
 	pid_t keeper_pid;
-	struct rlimit nofile; /* as we found it */
+	struct rlimit nofile; /* for jobs: the inherited limit, soft-capped */
 };
 
-/* All that the child does is decided before it exists: after vfork it only makes system calls. */
+/* Everything is computed in advance, so that the child only has to make system calls. */
 struct launch_plan {
 	const struct spawn_request *spawn;
 	const struct cgroup_controllers *controllers;
 	struct user user;
-	char lookup_name[NAME_MAX_LEN + 1]; /* who was looked up last, */
+	char lookup_name[NAME_MAX_LEN + 1]; /* key of the one-entry user cache */
 	struct user lookup_user;
-	const char *lookup_error; /* or why he can not be had */
+	const char *lookup_error; /* NULL if the lookup succeeded */
 	struct child_status *status;
 	struct os_error error;
 	int null_fd;
 	struct output_pump pump;
-	int write_fds[STREAM_COUNT];        /* of what it writes */
-	int cgroup_fd;                      /* -1: none, or the child is not cloned into it */
-	int join_fds[CONTROLLER_COUNT + 1]; /* groups it puts itself in; -1: none */
+	int write_fds[STREAM_COUNT];        /* the child's ends of the output pipes */
+	int cgroup_fd;                      /* for CLONE_INTO_CGROUP; -1: none */
+	int join_fds[CONTROLLER_COUNT + 1]; /* cgroup v1 cgroup.procs files to join; -1: none */
 	int secret_fds[SECRETS_MAX];
 	uint32_t secret_count;
-	bool switches_user; /* it becomes another user than we are */
+	bool switches_user; /* the job's uid differs from the keeper's */
 	pid_t keeper_pid;
-	uint64_t deadline_us; /* it has called exec, or never does */
+	uint64_t deadline_us; /* the child is killed unless it has called exec by then */
 	struct rlimit nofile;
 	const char *candidates[PATH_CANDIDATES_MAX + 1];
 	const char *env[ENV_MAX + 3];
@@ -100,18 +104,20 @@ struct launch_plan {
 	char candidate_text[CANDIDATE_TEXT_MAX];
 };
 
-/* --- users --- */
+/* --- Users --- */
 
 static const char lookup_unavailable[] = "the directory of users does not answer";
 
-/* What getpwnam_r may say of one that there is not, or never can be read; anything else is its own trouble. */
+/* Whether a getpwnam_r error is permanent: the entry is missing or can never be read. Other errors
+ * are failures of the name service. */
 static bool is_no_such_user(int errnum)
 {
 	return errnum == 0 || errnum == ENOENT || errnum == ESRCH || errnum == EBADF ||
 	       errnum == EPERM || errnum == ERANGE;
 }
 
-/* By name, or ours when that is "". NULL, or why not. A directory server may be asked, and be long. */
+/* Look up a user by name, or the keeper's own for "". Returns NULL on success, else a static
+ * message. May block on a directory server. */
 static const char *resolve_user(const char *name, struct user *out)
 {
 	struct passwd entry, *found = NULL;
@@ -196,7 +202,7 @@ void launch_plan_close(struct launch_plan *plan)
 	free(plan);
 }
 
-/* --- the child, until exec: system calls only --- */
+/* --- In the child, before exec: system calls only --- */
 
 static _Noreturn void child_fail(const struct launch_plan *plan, enum stage stage, const char *call,
 				 const char *path)
@@ -214,8 +220,8 @@ static void child_check(const struct launch_plan *plan, const char *call, long r
 		child_fail(plan, STAGE_SETUP, call, "");
 }
 
-/* No right of ours outlives this, but where root itself was asked for. Raw calls: the C library would signal its other
- * threads, which a vforked child has none of. */
+/* Switch user and drop all capabilities, unless the job runs as root. Uses raw system calls: the
+ * libc wrappers signal every other thread, and a vforked child has none of them. */
 static void child_drop_privileges(const struct launch_plan *plan)
 {
 	struct __user_cap_header_struct header = {.version = _LINUX_CAPABILITY_VERSION_3};
@@ -263,13 +269,14 @@ static void child_set_rlimits(const struct launch_plan *plan)
 	struct rlimit core;
 
 	child_check(plan, "getrlimit", getrlimit(RLIMIT_CORE, &core));
-	core.rlim_cur = 0; /* who wants one raises it */
+	core.rlim_cur = 0; /* a job that wants core dumps can raise it */
 	child_check(plan, "setrlimit", setrlimit(RLIMIT_CORE, &core));
 	child_check(plan, "setrlimit", setrlimit(RLIMIT_NOFILE, &plan->nofile));
 }
 
-/* Until it has called exec somebody waits for it: a path on a file system that does not answer may not keep him for ever, nor may what
- * hung begin when nobody counts on it any more. The timer ends with exec. */
+/* Have the kernel kill the child at the deadline; exec cancels the timer. An unresponsive file
+ * system must not block the spawning thread forever, and a delayed job must not start after the
+ * director has given it up. */
 static void child_arm_timeout(const struct launch_plan *plan)
 {
 	struct sigevent kill = {.sigev_notify = SIGEV_SIGNAL, .sigev_signo = SIGKILL};
@@ -294,14 +301,15 @@ static _Noreturn void child_main(const struct launch_plan *plan)
 	child_join_cgroups(plan);
 	child_set_up_fds(plan);
 	child_set_rlimits(plan);
-	/* Its own directory may lie where only we can go; any other it must be able to enter itself. */
+	/* Our own workdir may be below a directory that only the keeper can enter. A directory that
+	 * the job names must be accessible to the job's user. */
 	if (plan->spawn->create_directory && chdir(plan->spawn->directory) < 0)
 		child_fail(plan, STAGE_CHDIR, "chdir", plan->spawn->directory);
 	child_drop_privileges(plan);
 	if (!plan->spawn->create_directory && chdir(plan->spawn->directory) < 0)
 		child_fail(plan, STAGE_CHDIR, "chdir", plan->spawn->directory);
 	umask(022);
-	/* after the change of user, which clears it; and our parent may have died before */
+	/* Changing user clears PDEATHSIG, so set it afterwards. The keeper may be dead by then. */
 	child_check(plan, "prctl", prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0));
 	child_check(plan, "prctl", prctl(PR_SET_PDEATHSIG, SIGKILL));
 	if (getppid() != plan->keeper_pid)
@@ -320,7 +328,8 @@ static _Noreturn void child_main(const struct launch_plan *plan)
 	child_fail(plan, STAGE_EXEC, "execve", plan->spawn->argv[0]);
 }
 
-/* Their own frames: what is live here may not be changed by the child that shares the stack. */
+/* This and start_in_cgroup() need their own stack frames: the child shares the stack, and must not
+ * overwrite the caller's live variables. */
 static __attribute__((noinline)) pid_t start_vfork(const struct launch_plan *plan)
 {
 	pid_t pid = vfork();
@@ -330,9 +339,12 @@ static __attribute__((noinline)) pid_t start_vfork(const struct launch_plan *pla
 	return pid;
 }
 
-/* The system call itself: a wrapper would return in the child, which then writes over where the parent has to return to. Under
- * ASan, and on processors that we do not know, the child gets a copy of us instead, which is three times the work: what ASan
- * marks in its frames would stay marked in ours. */
+/* Call clone3 inline; returns the pid, 0 in the child, or a negative errno. The child would return
+ * from a wrapper function and then overwrite the parent's return address.
+ *
+ * Under ASan and on other architectures the child gets a copy of the address space instead, at
+ * three times the cost. With a shared stack, ASan's poisoning of the child's frames would persist
+ * in the parent. */
 static inline __attribute__((always_inline)) long raw_clone3(struct clone_args *args)
 {
 #if defined(__SANITIZE_ADDRESS__) || !(defined(__x86_64__) || defined(__aarch64__))
@@ -374,7 +386,7 @@ static __attribute__((noinline)) pid_t start_in_cgroup(const struct launch_plan 
 	return -1;
 }
 
-/* --- before and after --- */
+/* --- In the parent --- */
 
 static const char *search_path(const char *const *env)
 {
@@ -384,7 +396,7 @@ static const char *search_path(const char *const *env)
 	return "/usr/local/bin:/usr/bin:/bin";
 }
 
-/* Which files are tried in turn: the name itself when it has a slash, else what PATH makes of it. */
+/* List the paths to try with execve: argv[0] if it contains a slash, else one per PATH entry. */
 static void find_candidates(struct launch_plan *plan)
 {
 	const char *name = plan->spawn->argv[0];
@@ -414,7 +426,7 @@ static void find_candidates(struct launch_plan *plan)
 	plan->candidates[count] = NULL;
 }
 
-/* What the order and the worker leave open of it the user decides. */
+/* Copy the environment, and add HOME and USER from the passwd entry unless they are set. */
 static bool fill_environment(struct launch_plan *plan)
 {
 	const char *const names[] = {"HOME=", "USER="};
@@ -441,7 +453,8 @@ static bool fill_environment(struct launch_plan *plan)
 	return true;
 }
 
-/* In memory, for this user alone, and not to be changed: gone with the last who has it open. */
+/* Put a secret in a sealed memfd that only the job's user can read. It disappears with its last
+ * descriptor. Returns -1 on failure. */
 static int create_secret_fd(const struct launch_plan *plan, const struct secret *secret)
 {
 	const int seals = F_SEAL_SEAL | F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_WRITE;
@@ -502,7 +515,7 @@ static bool prepare_cgroups(struct launch_plan *plan)
 	       os_error_set(&plan->error, "open cgroup.procs in", cgroup);
 }
 
-/* The data directory's part of the path `data/spool/attempt/out`. */
+/* Length of DATA in the path `DATA/spool/ATTEMPT/out`. */
 static size_t data_dir_length(const char *out)
 {
 	size_t len = strlen(out);
@@ -513,8 +526,8 @@ static size_t data_dir_length(const char *out)
 	return len;
 }
 
-/* Whoever owns what is beneath us must get there: by name, for nothing can be listed. What lies above the data directory is not
- * ours to open. */
+/* Add search permission, but not read permission, to the workdir's ancestors so that the job's user
+ * can reach it by name. Nothing above the data directory is changed. */
 static void allow_traversal(const char *directory, size_t data_dir_len)
 {
 	char path[KEEPER_TEXT_MAX];
@@ -535,8 +548,8 @@ static bool ensure_directory(const char *path, struct os_error *error)
 	return mkdir(path, 0700) == 0 || errno == EEXIST || os_error_set(error, "mkdir", path);
 }
 
-/* The directory that `path` is to be in; and what that is in, where somebody removed the whole spool. Its agent may write there,
- * too, but nobody waits for that. */
+/* Create the parent of `path`, and the grandparent if the whole spool was removed. The agent may
+ * create them concurrently. */
 static bool ensure_parent(const char *path, bool use_pool, struct os_error *error)
 {
 	char parent[KEEPER_TEXT_MAX];
@@ -557,7 +570,7 @@ static bool ensure_parent(const char *path, bool use_pool, struct os_error *erro
 	return created && ensure_directory(parent, error);
 }
 
-/* `mode`: what anybody may do in it. */
+/* If true, `mode` receives the permission bits. */
 static bool is_directory_owned_by(const char *directory, uid_t uid, mode_t *mode)
 {
 	struct stat st;
@@ -568,7 +581,7 @@ static bool is_directory_owned_by(const char *directory, uid_t uid, mode_t *mode
 	return true;
 }
 
-/* Where a step goes on, and somebody removed it: in an empty one it would do what nobody asked for. */
+/* Whether the workdir of earlier steps was removed. The step must not run in an empty one. */
 static bool is_workdir_missing(const struct spawn_request *spawn)
 {
 	struct stat st;
@@ -576,7 +589,8 @@ static bool is_workdir_missing(const struct spawn_request *spawn)
 	return spawn->require_directory && lstat(spawn->directory, &st) != 0 && errno == ENOENT;
 }
 
-/* One that is used again stays only with its user: another's rights in it are not to be known. */
+/* Create the workdir. An existing one is reused only by the same user, because there is no telling
+ * what access another owner has kept. */
 static bool prepare_workdir(struct launch_plan *plan)
 {
 	const struct spawn_request *spawn = plan->spawn;
@@ -637,7 +651,7 @@ static void close_child_fds(const struct launch_plan *plan)
 	errno = saved_errno;
 }
 
-/* So that whoever reads the output sees it, too. */
+/* Write the failure to the job's stderr, where the submitter will see it. */
 static void write_error_to_job(const struct launch_plan *plan, int errnum)
 {
 	char line[512];
@@ -665,8 +679,8 @@ static struct launch_result call_failure(enum err err, int errnum, const char *c
 	return result;
 }
 
-/* The alarm ended it, before it had called exec or a moment after that. vfork returns when its memory is gone, and that is some time
- * before it can be waited for: it is looked for. */
+/* Whether the exec timer killed the child, before exec or just after. vfork returns when the child
+ * releases its memory, which is before it can be waited for, so this polls briefly. */
 static bool was_killed_by_timeout(pid_t pid, uint64_t deadline_us)
 {
 	siginfo_t info = {0};
@@ -739,7 +753,8 @@ void launch_lookup_user(struct launch_plan *plan)
 	plan->lookup_error = resolve_user(plan->lookup_name, &plan->lookup_user);
 }
 
-/* NULL: it can not run as the user it names; and there may be one the next time. */
+/* Return the resolved user, or NULL if the lookup failed. A failure is not cached, because the user
+ * may exist next time. */
 static const struct user *cached_user(const struct launcher *launcher, const char *user,
 				      struct launch_plan *plan)
 {

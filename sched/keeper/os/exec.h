@@ -1,5 +1,6 @@
-/* One exec: everything that stands between an order and a running child, done so that neither the keeper's file
- * descriptors, signal mask, capabilities nor user get into it. */
+/* Launches one job process: resolves the user, prepares directories, pipes, secrets and cgroups,
+ * then forks and execs. The keeper's descriptors, signal mask and privileges do not leak into the
+ * job. */
 #ifndef SCHED_KEEPER_OS_EXEC_H
 #define SCHED_KEEPER_OS_EXEC_H
 
@@ -12,42 +13,44 @@
 
 struct launcher;
 
-/* `user`: whom children run as that name none; "": as we are. NULL, with the reason in `why`, when they can not.
- * `controllers` are borrowed. */
+/* `user` is the default job user ("": the keeper's own). `controllers` is borrowed. Returns NULL
+ * and a static message in `error` if jobs cannot run as that user. */
 struct launcher *launcher_open(const char *user, const struct cgroup_controllers *controllers,
 			       const char **error);
 void launcher_close(struct launcher *launcher);
 
 struct launch_result {
 	int32_t pid;
-	enum err
-		err; /* ERR_NOT_FOUND, ERR_DENIED: could not be executed; ERR_IO: could not be set up */
+	/* ERR_NOT_FOUND, ERR_DENIED: cannot execute; ERR_IO: setup failed */
+	enum err err;
 	int32_t errnum;
-	const char *reason;    /* a sentence that says more; NULL: none */
+	const char *reason;    /* static explanation, or NULL */
 	struct os_error error; /* the failing call, if there was one */
-	struct output_pump
-		pump; /* of a child that runs: the caller's, and so are the names of its files */
+	/* On success the caller owns the pump. It borrows the spawn's output paths. */
+	struct output_pump pump;
 };
 
-/* All that is decided of a child before it exists. It is used again. */
+/* The prepared inputs of one launch. A plan is reusable and caches its last user lookup. */
 struct launch_plan;
 
 struct launch_plan *launch_plan_open(void);
 void launch_plan_close(struct launch_plan *plan);
-/* Of the child that it became, before it does anything; 0: none. In any thread. */
+/* The child's pid, which the child stores as its first action; 0 until then. Thread-safe. */
 int32_t launch_plan_pid(const struct launch_plan *plan);
 
-/* Whether `user` need not be looked up for this plan. */
+/* Whether launch_prepare() can be called for `user` without a lookup. */
 bool launch_user_is_cached(const struct launcher *launcher, const struct launch_plan *plan,
 			   const char *user);
-/* Who is looked up next. */
+/* Set the user that launch_lookup_user() resolves. "" clears the cache. */
 void launch_set_lookup_user(struct launch_plan *plan, const char *user);
-/* May block for as long as a directory server does; in any thread, while nobody else uses the plan. */
+/* May block on a directory server. Call from any thread that has exclusive use of the plan. */
 void launch_lookup_user(struct launch_plan *plan);
-/* Its files, its groups, its user, who is known. `spawn` must stay until it is launched. False: it can not be, and `out` says why. */
+/* Create the job's directories, pipes, secrets and cgroups. The user must be cached, and `spawn`
+ * must stay valid until launch_run() returns. On failure, returns false and fills `out`. */
 bool launch_prepare(struct launcher *launcher, const struct spawn_request *spawn,
 		    struct launch_plan *plan, struct launch_result *out);
-/* Blocks until the child has called exec, or could not. The child dies with the thread that this is called in. */
+/* Start the child and block until its exec succeeds or fails. The child is killed when the calling
+ * thread exits (PR_SET_PDEATHSIG). */
 struct launch_result launch_run(struct launch_plan *plan);
 
 #endif

@@ -1,3 +1,4 @@
+/* Selects the owner of new files through the file system uid and gid. */
 #include "sched/keeper/os/file_owner.h"
 
 #include <errno.h>

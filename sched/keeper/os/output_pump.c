@@ -1,3 +1,4 @@
+/* Moves job output from pipes to files. */
 #include "sched/keeper/os/output_pump.h"
 
 #include <errno.h>
@@ -10,10 +11,10 @@
 
 #include "core/base/must.h"
 
-#define SPLICE_MAX         (1u << 20)  /* moved at one time, at most */
-#define THREAD_STACK_SIZE  (64u << 10) /* of a thread that calls nobody */
-#define DISK_FULL_RETRY_MS 100         /* between two looks whether a full disk has room again */
-#define DISK_FULL_RETRIES  600u        /* so many, then what is written is lost */
+#define SPLICE_MAX         (1u << 20)  /* bytes per call */
+#define THREAD_STACK_SIZE  (64u << 10) /* the thread only makes system calls */
+#define DISK_FULL_RETRY_MS 100
+#define DISK_FULL_RETRIES  600u /* one minute; after that, output is discarded */
 
 enum transfer_result { TRANSFER_PROGRESS, TRANSFER_DRAINED, TRANSFER_EOF, TRANSFER_DISK_FULL };
 
@@ -65,7 +66,8 @@ static bool open_file(struct output_pump *p, uint32_t stream)
 	return p->file_fds[stream] >= 0;
 }
 
-/* The rest goes nowhere: the child must not wait for ever. Where somebody removed its directory that is as he wished. */
+/* Send the rest of the stream to /dev/null so that the job does not block forever. If errno is
+ * ENOENT, the directory was removed on purpose and the output does not count as lost. */
 static enum transfer_result discard_stream(struct output_pump *p, uint32_t stream)
 {
 	const bool removed = errno == ENOENT;
@@ -80,7 +82,7 @@ static enum transfer_result discard_stream(struct output_pump *p, uint32_t strea
 	return TRANSFER_PROGRESS;
 }
 
-/* Where the file system can not splice. */
+/* Fallback for file systems without splice. Returns what splice would. */
 static ssize_t copy_bytes(int from, int to, size_t budget)
 {
 	struct pollfd readable = {.fd = from, .events = POLLIN};
@@ -98,7 +100,7 @@ static ssize_t copy_bytes(int from, int to, size_t budget)
 	return len;
 }
 
-/* At most `most`, which is less by that afterwards. */
+/* Move up to `*budget` bytes from the pipe to the file, and subtract the amount moved. */
 static enum transfer_result transfer(struct output_pump *p, uint32_t stream, size_t *budget)
 {
 	ssize_t len = -1;
@@ -137,7 +139,7 @@ static void *pump_thread(void *arg)
 				result = discard_stream(p, i);
 			full = full || result == TRANSFER_DISK_FULL;
 			if (result == TRANSFER_EOF)
-				fds[i].fd = -1; /* nobody can write there any more */
+				fds[i].fd = -1; /* all writers have closed the pipe */
 		}
 		retries = full ? retries + 1 : 0;
 		if (full)
@@ -155,7 +157,7 @@ bool output_pump_start(struct output_pump *p)
 	if (p->running)
 		return true;
 	for (uint32_t i = 0; i < STREAM_COUNT; i++)
-		(void)open_file(p, i); /* so that they can be watched; else when something comes */
+		(void)open_file(p, i); /* inotify needs the files; transfer() retries on failure */
 	p->stop_fd = eventfd(0, EFD_CLOEXEC);
 	if (p->stop_fd < 0)
 		return false;
@@ -176,7 +178,7 @@ bool output_pump_is_empty(const struct output_pump *p)
 	return poll(fds, STREAM_COUNT, 0) == 0 || !((fds[0].revents | fds[1].revents) & POLLIN);
 }
 
-/* What stands in the pipe now, and no more: somebody whom the child left behind may write on for ever. */
+/* Move only the bytes that are in the pipe now: an orphan of the job could keep writing forever. */
 static void drain_pipe(struct output_pump *p, uint32_t stream)
 {
 	enum transfer_result result = TRANSFER_PROGRESS;

@@ -1,9 +1,9 @@
-/* What a child writes, on its way to its two files.
+/* Copies a job's stdout and stderr from pipes to spool files.
  *
- * It comes through pipes: a file could be opened once more by `echo >/dev/stderr`, which empties it, and all that was written before
- * would be gone. The kernel moves the bytes, a thread of the child's own waits for them: so a slow disk holds up nobody but who
- * writes, and no lease. On a full one the child waits, too, until the agent has made room, but for a minute at most. A child that is over at once never has a
- * thread: what it wrote is moved at its end; and who wrote nothing by then has no files. */
+ * Jobs get pipes because `echo >/dev/stderr` would reopen and truncate a file. One thread per job
+ * splices the data, so a slow disk blocks only the writer and never lease enforcement. If the disk
+ * is full, the job blocks until the agent frees space, for at most a minute. A very short job gets
+ * no thread: its pipes are drained at exit, and if they are empty no files are created. */
 #ifndef SCHED_KEEPER_OS_OUTPUT_PUMP_H
 #define SCHED_KEEPER_OS_OUTPUT_PUMP_H
 
@@ -13,26 +13,27 @@
 
 #include "sched/proto/output_index.h"
 
-/* It must stay where it is while it runs. */
+/* Must not be moved while its thread runs. */
 struct output_pump {
-	const char *paths[STREAM_COUNT]; /* borrowed */
-	int pipe_fds[STREAM_COUNT],
-		file_fds[STREAM_COUNT]; /* pipe and file; -1: closed, or not made yet */
+	const char *paths[STREAM_COUNT];                    /* borrowed */
+	int pipe_fds[STREAM_COUNT], file_fds[STREAM_COUNT]; /* -1: not open */
 	int stop_fd;
 	bool running;
-	bool output_lost; /* the disk did not take all of it */
+	bool output_lost; /* some output could not be stored */
 	pthread_t thread;
 };
 
-/* `write` gets the ends that the child is to have, which are the caller's to close; `uid`: who may open them once more. False: errno
- * says why, and nothing is open. */
+/* Create the pipes. `write_fds` receives the child's ends, which the caller closes. `uid` owns the
+ * pipes, so that the job can reopen them. On failure, returns false with errno and leaves nothing
+ * open. */
 bool output_pump_open(struct output_pump *p, const char *const paths[STREAM_COUNT], uid_t uid,
 		      int write_fds[STREAM_COUNT]);
-/* From now on what comes is moved at once. Done again, it does nothing. False: not now, for lack of something. */
+/* Start the thread unless it is running. False if resources are short; the caller may retry. */
 bool output_pump_start(struct output_pump *p);
-/* Nothing has come that was not moved yet. */
+/* Whether both pipes are empty. */
 bool output_pump_is_empty(const struct output_pump *p);
-/* What was written until now is in the files when it returns, as far as there is room. False: there are none. */
+/* Stop the thread, drain the pipes as far as disk space allows, and close everything. Returns
+ * whether any output file was opened. */
 bool output_pump_close(struct output_pump *p);
 
 #endif

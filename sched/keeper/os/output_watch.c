@@ -1,3 +1,4 @@
+/* Tracks the growth of a job's output files, writes their index and enforces max_output. */
 #include "sched/keeper/os/output_watch.h"
 
 #include <errno.h>
@@ -11,9 +12,10 @@
 #include "core/base/must.h"
 #include "core/os/clock.h"
 
-#define FALLBACK_POLL_US UINT64_C(50000) /* between two looks where the kernel does not watch */
+#define FALLBACK_POLL_US UINT64_C(50000) /* when inotify is unavailable */
 #define HOLE_ALIGNMENT   UINT64_C(4096)
-#define SLACK_DIVISOR    8u /* an eighth more than is kept may stand before the next cut */
+/* A running job may exceed max_output by an eighth before the next hole is punched. */
+#define SLACK_DIVISOR 8u
 
 int output_watch_open_inotify(void)
 {
@@ -29,7 +31,7 @@ void output_watch_init(struct output_watch *w, const char *out_path, const char 
 	snprintf(w->paths[STREAM_ERR], sizeof(w->paths[0]), "%s", err_path);
 }
 
-/* --- the index --- */
+/* --- Index --- */
 
 static void write_index(struct output_watch *w, const void *bytes, size_t len, uint64_t offset)
 {
@@ -39,12 +41,12 @@ static void write_index(struct output_watch *w, const void *bytes, size_t len, u
 	snprintf(path, sizeof(path), "%s.index", w->paths[STREAM_OUT]);
 	int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0640);
 	if (fd < 0)
-		return; /* the output was removed, or the disk is full: it is read without an index */
+		return; /* directory removed or disk full; readers work without an index */
 	output_index_header_encode(&w->header, header);
 	if (!w->has_index)
 		w->has_index = pwrite(fd, header, sizeof(header), 0) == (ssize_t)sizeof(header);
 	if (w->has_index && pwrite(fd, bytes, len, (off_t)offset) != (ssize_t)len)
-		w->has_index = false; /* said anew with the next entry */
+		w->has_index = false; /* rewrite the header with the next entry */
 	close(fd);
 }
 
@@ -57,10 +59,11 @@ static void record_sizes(struct output_watch *w, const uint64_t size[STREAM_COUN
 	write_index(w, entry, sizeof(entry), offset);
 }
 
-/* --- the middle --- */
+/* --- Output limit --- */
 
-/* Head and tail are kept, half each. Every offset stays; and the cut is said before it is made, so that nobody takes what
- * is gone for zeros that were written. */
+/* Keep the head and tail of the stream, half of max_output each, and punch a hole between them, so
+ * that offsets stay valid. The gap is recorded in the index first; otherwise a reader could mistake
+ * the hole for zeros that the job wrote. */
 static void enforce_max_output(struct output_watch *w, uint32_t stream, uint64_t size,
 			       uint64_t slack)
 {
@@ -78,7 +81,7 @@ static void enforce_max_output(struct output_watch *w, uint32_t stream, uint64_t
 	write_index(w, header, sizeof(header), 0);
 	int fd = w->has_index ? open(w->paths[stream], O_WRONLY | O_CLOEXEC | O_NOFOLLOW) : -1;
 	if (fd < 0) {
-		*gap = previous; /* tried again at the next look */
+		*gap = previous; /* retry at the next check */
 		return;
 	}
 	uint64_t from = previous.to > gap->from ? previous.to : gap->from;
@@ -87,9 +90,10 @@ static void enforce_max_output(struct output_watch *w, uint32_t stream, uint64_t
 	close(fd);
 }
 
-/* --- looking --- */
+/* --- Polling --- */
 
-/* True when there is more than at the last look. A file that was made shorter has not grown before it is as long again. */
+/* Read both file sizes and return whether either grew. Sizes never decrease, even if a file was
+ * truncated. */
 static bool read_sizes(const struct output_watch *w, uint64_t size[STREAM_COUNT])
 {
 	bool grew = false;
@@ -129,7 +133,7 @@ bool output_watch_notify(struct output_watch *w, int32_t wd, uint64_t now_us)
 	for (uint32_t i = 0; i < STREAM_COUNT; i++) {
 		if (w->wds[i] != wd)
 			continue;
-		w->wds[i] = -1; /* the kernel said it once */
+		w->wds[i] = -1; /* IN_ONESHOT removed the watch */
 		w->next_check_us = now_us;
 		return true;
 	}
@@ -143,7 +147,7 @@ bool output_watch_check(struct output_watch *w, int inotify_fd, uint64_t now_us)
 	if (now_us < w->next_check_us)
 		return false;
 	bool grew = read_sizes(w, size);
-	if (!grew) { /* once more behind the watch: what came in between would not wake us */
+	if (!grew) { /* Check again after adding the watches: a write in between raises no event. */
 		bool watched = add_watches(w, inotify_fd);
 		grew = read_sizes(w, size);
 		w->next_check_us = watched ? UINT64_MAX : now_us + FALLBACK_POLL_US;
@@ -159,7 +163,7 @@ bool output_watch_check(struct output_watch *w, int inotify_fd, uint64_t now_us)
 
 void output_watch_finish(struct output_watch *w, int inotify_fd, uint64_t size[STREAM_COUNT])
 {
-	/* What came and went between two looks needs no index. */
+	/* Output that first appears at exit needs no index. */
 	if (read_sizes(w, size) && w->index.count > 0)
 		record_sizes(w, size);
 	for (uint32_t i = 0; i < STREAM_COUNT; i++)

@@ -1,8 +1,8 @@
-/* The keeper's eye on what its children write, each to two files of its own (sched/keeper/os/output_pump.h brings it there).
+/* Watches the two files that output_pump.h writes for a job.
  *
- * A child that is silent is watched by the kernel (inotify) and costs nothing; one that writes is looked at every
- * OUTPUT_INDEX_INTERVAL_US, and pays for none of its writes. Each look that finds more notes it in the index (sched/proto/output_index.h), and cuts
- * out the middle of what is more than max_output. */
+ * An idle job has one-shot inotify watches and costs nothing. A job that is writing is polled every
+ * OUTPUT_INDEX_INTERVAL_US instead, which avoids inotify's cost per write. Growth is recorded in
+ * the index (sched/proto/output_index.h), and a stream that exceeds max_output loses its middle. */
 #ifndef SCHED_KEEPER_OS_OUTPUT_WATCH_H
 #define SCHED_KEEPER_OS_OUTPUT_WATCH_H
 
@@ -14,25 +14,26 @@
 
 struct output_watch {
 	char paths[STREAM_COUNT][KEEPER_TEXT_MAX];
-	uint64_t max_output;       /* of each stream; 0: all is kept */
-	int32_t wds[STREAM_COUNT]; /* -1: none */
-	uint64_t next_check_us;    /* UINT64_MAX: when the kernel says so */
-	bool has_index;            /* the file stands, with its head */
+	uint64_t max_output;       /* bytes per stream; 0: unlimited */
+	int32_t wds[STREAM_COUNT]; /* inotify watch descriptors; -1: none */
+	uint64_t next_check_us;    /* UINT64_MAX: waiting for inotify */
+	bool has_index;            /* the index header has been written */
 	struct output_index_writer index;
 	struct output_index_header header;
 };
 
-/* The kernel's end of all watches, to be polled; -1: it gives us none, and all are looked at now and then. */
+/* Open the inotify descriptor that all jobs share. On failure returns -1, with which the other
+ * functions fall back to polling. */
 int output_watch_open_inotify(void);
 
-/* The caller says when it is first looked at: look_us. */
+/* The caller schedules the first check by setting `next_check_us`. */
 void output_watch_init(struct output_watch *w, const char *out_path, const char *err_path,
 		       uint64_t max_output);
-/* What the kernel says: true when it was of this one, which is then due. */
+/* Handle an inotify event. If `wd` belongs to this job, make a check due and return true. */
 bool output_watch_notify(struct output_watch *w, int32_t wd, uint64_t now_us);
-/* Looks, when that is due; true when it has grown. */
+/* Check the files if that is due. Returns whether the output grew. */
 bool output_watch_check(struct output_watch *w, int inotify_fd, uint64_t now_us);
-/* The child has ended: the last look, with the final sizes. */
+/* Do the last check after the job has exited, and return the final sizes in `size`. */
 void output_watch_finish(struct output_watch *w, int inotify_fd, uint64_t size[STREAM_COUNT]);
 
 #endif

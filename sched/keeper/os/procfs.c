@@ -1,3 +1,4 @@
+/* Reads the process table from /proc. */
 #include "sched/keeper/os/procfs.h"
 
 #include <dirent.h>
@@ -29,7 +30,7 @@ static size_t read_file(const char *path, char *out, size_t size)
 	return len;
 }
 
-/* `pid (any name) state parent group session …`, and 15 fields later when it began */
+/* Parse /proc/PID/stat: `pid (comm) state ppid pgrp session`, 15 other fields, `starttime`. */
 static bool read_process(int32_t pid, struct procfs_process *out)
 {
 	char path[64], text[512];
@@ -79,7 +80,7 @@ void procfs_snapshot_init(struct procfs_snapshot *snapshot)
 		closedir(directory);
 }
 
-/* Of one thread: who was started by it, or left to it. */
+/* Add the processes that one thread started or adopted. */
 static void add_children(struct procfs_snapshot *snapshot, const char *thread)
 {
 	char path[64];
@@ -102,7 +103,7 @@ void procfs_snapshot_init_children(struct procfs_snapshot *snapshot)
 	if (threads == NULL || access("/proc/thread-self/children", F_OK) != 0) {
 		if (threads != NULL)
 			closedir(threads);
-		procfs_snapshot_init(snapshot); /* a kernel without that list */
+		procfs_snapshot_init(snapshot); /* the kernel lacks CONFIG_PROC_CHILDREN */
 		return;
 	}
 	*snapshot = (struct procfs_snapshot){0};
@@ -134,7 +135,7 @@ void procfs_mark_tree(struct procfs_snapshot *snapshot, int32_t pid)
 	for (uint32_t i = 0; i < snapshot->count; i++)
 		snapshot->items[i].marked =
 			snapshot->items[i].pid == pid || snapshot->items[i].session == pid;
-	while (changed) { /* a child may stand before its parent where numbers wrapped */
+	while (changed) { /* after pid wraparound a child can precede its parent */
 		changed = false;
 		for (uint32_t i = 0; i < snapshot->count; i++) {
 			struct procfs_process *process = &snapshot->items[i];

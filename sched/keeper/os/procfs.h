@@ -1,4 +1,4 @@
-/* What /proc says of the processes here: who descends from whom, and which attempt's environment they carry. */
+/* Process information from /proc: ancestry, memory use and environment. */
 #ifndef SCHED_KEEPER_OS_PROCFS_H
 #define SCHED_KEEPER_OS_PROCFS_H
 
@@ -6,37 +6,38 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define PROCFS_PROCESSES_MAX                                                                       \
-	65536u /* processes looked at in one go: above it the rest is not seen */
+/* further processes are left out of a snapshot */
+#define PROCFS_PROCESSES_MAX 65536u
 
 struct procfs_process {
 	int32_t pid;
 	int32_t parent;
 	int32_t session;
 	bool marked;
-	uint64_t start_ticks; /* in ticks since the machine's start */
+	uint64_t start_ticks; /* clock ticks since boot */
 };
 
 struct procfs_snapshot {
-	struct procfs_process *items; /* by pid, as /proc lists them */
+	struct procfs_process *items; /* in the order of /proc */
 	uint32_t count;
 	uint32_t capacity;
 };
 
-/* A picture of all processes; procfs_snapshot_fini() gives its memory back. */
+/* List all processes. Release the snapshot with procfs_snapshot_fini(). */
 void procfs_snapshot_init(struct procfs_snapshot *snapshot);
-/* At least our own children, without a look at everybody else's. */
+/* List only the caller's children, or all processes if the kernel does not support that. */
 void procfs_snapshot_init_children(struct procfs_snapshot *snapshot);
 void procfs_snapshot_fini(struct procfs_snapshot *snapshot);
-/* Marks `pid`, all its descendants, and all of its session. */
+/* Mark `pid`, the members of its session and their descendants. Clears all other marks. */
 void procfs_mark_tree(struct procfs_snapshot *snapshot, int32_t pid);
 
-/* Bytes that the marked ones have for themselves. */
+/* Resident, unshared memory of the marked processes, in bytes. */
 uint64_t procfs_marked_memory(const struct procfs_snapshot *snapshot);
 
-/* The environment of a process as it was at exec, entries separated by NUL; its length, 0 when it can not be read. */
+/* Read a process's environment as of exec, as NUL-terminated entries. Returns the length, or 0 if
+ * it is unreadable. */
 size_t procfs_read_environment(int32_t pid, char *out, size_t size);
-/* True when one of its entries is exactly `entry` ("NAME=value"). */
+/* Whether the environment contains exactly `entry` ("NAME=value"). */
 bool procfs_environment_has(const char *environment, size_t len, const char *entry);
 
 #endif

@@ -1,3 +1,4 @@
+/* Applies job limits through cgroup v2 or v1 controllers. */
 #include "sched/keeper/os/resource_limits.h"
 
 #include <dirent.h>
@@ -14,7 +15,7 @@
 #include "sched/keeper/os/file_owner.h"
 #include "sched/proto/exec_options.h"
 
-#define CPU_PERIOD_US 100000u /* in which a share of the cpu is counted: the kernel's own default */
+#define CPU_PERIOD_US 100000u /* CPU quota period; the kernel's default */
 
 static const struct {
 	const char *name;
@@ -26,9 +27,8 @@ static const struct {
 	[CONTROLLER_PROCESSES] = {"pids", EXEC_CAP_PROCESSES, "write pids limit"},
 };
 
-/* --- which there are --- */
+/* --- Controller discovery --- */
 
-/* Among words that are separated by any of `marks`. */
 static bool has_token(const char *text, const char *separators, const char *token)
 {
 	while (*text != '\0') {
@@ -75,7 +75,8 @@ uint32_t controllers_enable(const char *cgroup)
 	return capabilities;
 }
 
-/* Version 1: `number:controller,controller:/our/group` on a line. */
+/* Find our cgroup in the v1 hierarchy of controller `name`. Each line of `proc_cgroup` has the form
+ * `ID:CONTROLLER,CONTROLLER:/PATH`. */
 static bool find_v1_cgroup(const char *mounts, const char *proc_cgroup, const char *name, char *out,
 			   size_t size)
 {
@@ -142,7 +143,7 @@ uint32_t controllers_capabilities(const struct cgroup_controllers *c)
 	return capabilities;
 }
 
-/* --- one child --- */
+/* --- Per-job limits --- */
 
 bool resource_limits_requested(const struct spawn_request *spawn)
 {
@@ -156,7 +157,7 @@ static bool has_limit(const struct spawn_request *spawn, enum cgroup_controller 
 					       : spawn->processes != 0;
 }
 
-/* The slot's group in the tree of a controller of version 1. */
+/* Path of the slot's cgroup in a v1 controller's hierarchy. */
 static void v1_slot_path(const struct cgroup_controllers *c, uint32_t controller,
 			 const char *cgroup, char out[KEEPER_TEXT_MAX])
 {
@@ -189,7 +190,8 @@ static unsigned long long quota_us(const struct spawn_request *spawn)
 	return (unsigned long long)spawn->cpu_percent * (CPU_PERIOD_US / 100);
 }
 
-/* All processes of a group go when one has to: half a job is none. Without swap, or the limit would only make it slow. */
+/* An OOM kill takes the whole cgroup, because a partial job is useless. Swap is disabled; otherwise
+ * the memory limit would only slow the job down. */
 static bool set_v2_limit(const struct spawn_request *spawn, enum cgroup_controller controller,
 			 int cgroup_fd)
 {
@@ -199,8 +201,8 @@ static bool set_v2_limit(const struct spawn_request *spawn, enum cgroup_controll
 	if (controller == CONTROLLER_PROCESSES)
 		return cgroup_write(cgroup_fd, "pids.max", "%u", spawn->processes);
 	(void)cgroup_write(cgroup_fd, "memory.oom.group", "1");
-	(void)cgroup_write(cgroup_fd, "memory.swap.max",
-			   "0"); /* not there where there is no swap */
+	/* absent without swap support */
+	(void)cgroup_write(cgroup_fd, "memory.swap.max", "0");
 	return cgroup_write(cgroup_fd, "memory.max", "%llu", (unsigned long long)spawn->memory);
 }
 
@@ -234,7 +236,7 @@ bool resource_limits_apply(const struct cgroup_controllers *c, const struct spaw
 			continue;
 		}
 		if (c->v1_paths[i][0] == '\0')
-			continue; /* held by other means, or never promised */
+			continue; /* enforced by polling, or never advertised */
 		v1_slot_path(c, i, spawn->cgroup, path);
 		int fd = cgroup_open(path);
 		if (fd < 0)

@@ -1,11 +1,11 @@
-/* Holds a child, with all that it starts, to its memory, its cpu and its number of processes: through the kernel's
- * controllers.
+/* Enforces memory, CPU and process limits on a job's process tree with cgroup controllers.
  *
- * Version 2 of cgroups: the group that the child's slot has anyway. Version 1: each controller has a tree of its own, so a
- * group more for each, beneath our own group there, under the name of the directory that the slots' groups are in.
+ * On cgroup v2 the limits are set on the slot's cgroup. On v1 each controller has its own
+ * hierarchy, so the job gets an extra cgroup in each: OWN/NAME/slot-N, where OWN is the keeper's
+ * cgroup there and NAME is the last component of the slots' parent directory.
  *
- * Only who has bounds pays for them: groups are made anew before such a child and not used again after it, and whoever
- * has none goes into its slot's group as it is. */
+ * Cgroups are recreated before and after a job with limits. Jobs without limits reuse the slot's
+ * cgroup and pay nothing. */
 #ifndef SCHED_KEEPER_OS_RESOURCE_LIMITS_H
 #define SCHED_KEEPER_OS_RESOURCE_LIMITS_H
 
@@ -24,32 +24,33 @@ enum cgroup_controller {
 };
 
 struct cgroup_controllers {
-	uint32_t
-		v2_capabilities; /* those that a slot's own group has: HOLDS_… of sched/proto/exec_options.h */
-	char v1_paths[CONTROLLER_COUNT]
-		     [KEEPER_TEXT_MAX]; /* version 1: where its groups are made; "" : not */
+	/* EXEC_CAP_* bits of the controllers enabled for slot cgroups */
+	uint32_t v2_capabilities;
+	/* Parent of the slot cgroups in each v1 hierarchy; "" if not used. */
+	char v1_paths[CONTROLLER_COUNT][KEEPER_TEXT_MAX];
 };
 
-/* Version 2: enable the controllers for the children of this group, unless it has processes of its own. Returns those that
- * are enabled. */
+/* cgroup v2: enable the controllers for this cgroup's children, unless it has processes of its own.
+ * Returns the enabled ones as EXEC_CAP_* bits. */
 uint32_t controllers_enable(const char *cgroup);
-/* What there is for slots in directory `slots` ("": none). `mounts` is /sys/fs/cgroup, and `self` what
- * /proc/self/cgroup says. */
+/* Set up the controllers for slots under `slots_dir` ("": none). `mounts` is /sys/fs/cgroup, and
+ * `proc_cgroup` is the content of /proc/self/cgroup. */
 void controllers_init(struct cgroup_controllers *c, const char *slots_dir, const char *mounts,
 		      const char *proc_cgroup);
-/* Removes what was made for them. */
+/* Remove the v1 cgroups. */
 void controllers_fini(const struct cgroup_controllers *c);
-/* What they can hold a child to: a set. */
+/* The limits that the kernel can enforce, as EXEC_CAP_* bits. */
 uint32_t controllers_capabilities(const struct cgroup_controllers *c);
 
 bool resource_limits_requested(const struct spawn_request *spawn);
-/* Before resource_limits_apply, and after the end: the slot's group is not used again as it is. */
+/* Mark the slot's cgroups stale. Call before and after a job with limits. */
 void resource_limits_reset(const struct cgroup_controllers *c, const char *cgroup);
-/* The bounds are set on the slot's group, which is open as `group`, and on those made for it elsewhere: a child that
- * writes 0 to each of `join` (-1: none) is in them. False, with errno: they can not all be held. */
+/* Set the limits on the slot's cgroup, which is open as `cgroup_fd`, and on its v1 cgroups. The
+ * child joins the latter by writing "0" to each of `join_fds`, which the caller initializes to -1
+ * and closes. On failure, returns false and sets `error` and errno. */
 bool resource_limits_apply(const struct cgroup_controllers *c, const struct spawn_request *spawn,
 			   int cgroup_fd, int join_fds[CONTROLLER_COUNT], struct os_error *error);
-/* Whether the kernel killed something in there because the memory was used up. */
+/* Whether the OOM killer has killed a process in the slot's cgroup. */
 bool resource_limits_oom_killed(const struct cgroup_controllers *c, const char *cgroup);
 
 #endif

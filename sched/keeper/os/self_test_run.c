@@ -1,3 +1,4 @@
+/* The keeper's trial launch and its fallbacks. */
 #include "sched/keeper/os/self_test_run.h"
 
 #include <errno.h>

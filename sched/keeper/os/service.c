@@ -1,3 +1,4 @@
+/* Both sides of the handshake that starts the keeper in its own systemd unit. */
 #include "sched/keeper/os/service.h"
 
 #include <errno.h>

@@ -1,3 +1,4 @@
+/* Unix socket helpers shared by the keeper and the agent. */
 #include "sched/keeper/os/socket.h"
 
 #include <errno.h>
@@ -19,13 +20,14 @@
 #include "sched/keeper/os/service.h"
 
 #define BACKLOG             4
-#define INHERITED_LISTEN_FD 3 /* the descriptor a started keeper finds its listener at */
-/* Then the keeper's unit is taken to be broken, or in use by another node. */
+#define INHERITED_LISTEN_FD 3 /* must match --listen below */
+/* After this many unanswered requests, assume that the unit is broken or serves another node. */
 #define UNANSWERED_MAX 3u
 
 extern char **environ;
 
-/* A socket's path has room for 107 bytes, a data directory may be longer: the way through /proc is short. */
+/* sun_path holds only 107 bytes, so address the socket through /proc/self/fd. Returns a directory
+ * descriptor that must stay open while `out` is used, or a negative errno. */
 static int make_address(const char *path, struct sockaddr_un *out)
 {
 	char directory[KEEPER_TEXT_MAX], name[KEEPER_TEXT_MAX];
@@ -66,7 +68,7 @@ static int listen_at(const struct sockaddr_un *address)
 
 	if (fd < 0)
 		return -errno;
-	fchmod(fd, 0600); /* before bind: the file is made with it */
+	fchmod(fd, 0600); /* bind creates the file with this mode */
 	if (bind(fd, (const struct sockaddr *)address, sizeof(*address)) == 0 &&
 	    listen(fd, BACKLOG) == 0)
 		return fd;
@@ -126,13 +128,13 @@ static int start_child(const char *program, char *const *argv, int listen_fd)
 	int status;
 
 	posix_spawn_file_actions_init(&actions);
-	/* dup2 onto itself takes close-on-exec away, too */
+	/* dup2 clears close-on-exec here even if both descriptors are equal. */
 	posix_spawn_file_actions_adddup2(&actions, listen_fd, INHERITED_LISTEN_FD);
 	int err = posix_spawn(&pid, program, &actions, NULL, argv, environ);
 	posix_spawn_file_actions_destroy(&actions);
 	if (err != 0)
 		return -err;
-	if (waitpid(pid, &status, 0) != pid) /* it goes into the background at once */
+	if (waitpid(pid, &status, 0) != pid) /* the keeper daemonizes immediately */
 		return -errno;
 	return WIFEXITED(status) && WEXITSTATUS(status) == 0 ? 0 : -ECHILD;
 }
@@ -177,7 +179,7 @@ int keeper_connect(struct keeper_start_options *options)
 	int listen_fd = keeper_listen(path);
 	if (listen_fd < 0)
 		return listen_fd;
-	/* It listens already, so the connection stands before the keeper does. */
+	/* The listener exists, so we can connect before the keeper is running. */
 	fd = keeper_dial(path);
 	int err = fd < 0 ? fd : start_keeper(options, path, listen_fd);
 	close(listen_fd);

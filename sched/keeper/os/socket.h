@@ -1,15 +1,15 @@
-/* Where a keeper listens, and who may call. */
+/* The keeper's Unix socket. Paths may be longer than sun_path. */
 #ifndef SCHED_KEEPER_OS_SOCKET_H
 #define SCHED_KEEPER_OS_SOCKET_H
 
 #include <stdbool.h>
 
-/* A listening Unix socket (0600), instead of a stale one; -EADDRINUSE when a keeper answers there. Negative errno. A
- * path of any length: its directory is opened first. */
+/* Listen at `path` with mode 0600, replacing a stale socket. Returns the descriptor or a negative
+ * errno: -EADDRINUSE if a keeper is already listening. */
 int keeper_listen(const char *path);
-/* Connected, non-blocking; negative errno. */
+/* Return a connected, non-blocking socket, or a negative errno. */
 int keeper_dial(const char *path);
-/* Peer credentials: our own user, or root. */
+/* Whether the peer runs as our own user or as root. */
 bool keeper_peer_allowed(int fd);
 
 #endif

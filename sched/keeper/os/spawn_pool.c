@@ -1,3 +1,5 @@
+/* The spawn thread pool. The main thread hands work to a thread by posting `wakeup` and polls
+ * `done` for the result. Only the main thread touches the queues. */
 #include "sched/keeper/os/spawn_pool.h"
 
 #include <errno.h>
@@ -10,20 +12,20 @@
 #include "core/base/must.h"
 
 #define THREADS_BASE      4u
-#define THREADS_MAX       64u             /* so many may hang */
-#define STALL_US          UINT64_C(50000) /* who takes so long may take for ever */
+#define THREADS_MAX       64u             /* bounds the number of hung spawns */
+#define STALL_US          UINT64_C(50000) /* without progress for this long, add a thread */
 #define POLL_MS           2
-#define LOOKUP_TIMEOUT_US UINT64_C(5000000) /* then its user can not be had here */
-#define THREAD_STACK_SIZE                                                                          \
-	(256u << 10) /* a child uses it, too, until it has called exec; and who looks up users */
+#define LOOKUP_TIMEOUT_US UINT64_C(5000000) /* after that, the spawn fails with ETIMEDOUT */
+/* Also used by the vforked child and by NSS lookups. */
+#define THREAD_STACK_SIZE (256u << 10)
 
-/* One that is to begin. */
+/* A pending spawn, with its own copy of the request. */
 struct spawn_task {
 	struct spawn_task *next;
 	struct spawn_request spawn;
 	void *context;
 	struct launch_result result;
-	char text[]; /* of `spawn`, behind its two lists */
+	char text[]; /* the argv and env arrays, then the strings and secrets */
 };
 
 struct task_queue {
@@ -34,20 +36,20 @@ struct spawn_thread {
 	pthread_t id;
 	sem_t wakeup;
 	struct launch_plan *plan;
-	struct spawn_task *task; /* what it is at; NULL: nothing, or it is to end */
-	bool in_lookup;          /* his user, before anything else; then it does not touch `one` */
-	bool abandoned;          /* nobody waits for that any more */
-	uint64_t started_us;     /* it looks up */
-	atomic_bool done;        /* it has its result */
+	struct spawn_task *task; /* NULL: idle; a wakeup without work ends the thread */
+	bool in_lookup;          /* resolving the user; the thread does not touch `task` */
+	bool abandoned;          /* the lookup timed out but has not returned */
+	uint64_t started_us;
+	atomic_bool done;
 };
 
 struct spawn_pool {
 	struct launcher *launcher;
 	struct spawn_thread threads[THREADS_MAX];
 	uint32_t thread_count;
-	struct task_queue waiting, failed; /* the latter before there was a child */
-	uint32_t task_count;               /* under way */
-	uint64_t last_progress_us;         /* when one last began, or was over */
+	struct task_queue waiting, failed; /* `failed`: no child was created */
+	uint32_t task_count;               /* submitted, and the result not yet taken */
+	uint64_t last_progress_us;         /* when a task last started or finished */
 };
 
 static void enqueue(struct task_queue *l, struct spawn_task *task)
@@ -69,7 +71,7 @@ static struct spawn_task *dequeue(struct task_queue *l)
 	return task;
 }
 
-/* --- a copy of what is asked for --- */
+/* --- Copying the request --- */
 
 static size_t strings_size(const char *const *list, size_t *count)
 {
@@ -123,7 +125,7 @@ static struct spawn_task *create_task(const struct spawn_request *spawn)
 	return task;
 }
 
-/* --- threads --- */
+/* --- Threads --- */
 
 static void wake_thread(struct spawn_thread *thread)
 {
@@ -149,7 +151,7 @@ static void *thread_main(void *arg)
 	}
 }
 
-/* NULL: not now, for lack of something. */
+/* Returns NULL if the thread cannot be created. */
 static struct spawn_thread *start_thread(struct spawn_pool *pool)
 {
 	struct spawn_thread *thread = &pool->threads[pool->thread_count];
@@ -178,7 +180,8 @@ static struct spawn_thread *acquire_thread(struct spawn_pool *pool, uint64_t now
 	return NULL;
 }
 
-/* He was asked for, and nobody answers yet; and some threads are for those who need not be asked for. */
+/* Fail fast if a lookup of this user is already hung, or if another lookup would use the threads
+ * reserved for jobs that need none. */
 static bool should_skip_lookup(const struct spawn_pool *pool, const char *user)
 {
 	uint32_t busy = 0;
@@ -252,7 +255,7 @@ void spawn_pool_close(struct spawn_pool *pool)
 	must(pool->task_count == 0);
 	for (uint32_t i = 0; i < pool->thread_count; i++)
 		if (pool->threads[i].abandoned)
-			return; /* it may come back, and the process ends now */
+			return; /* leak the pool: the thread still uses it, and we are exiting */
 	for (uint32_t i = 0; i < THREADS_MAX && pool->threads[i].plan != NULL; i++) {
 		if (i < pool->thread_count) {
 			wake_thread(&pool->threads[i]);
@@ -276,7 +279,8 @@ void spawn_pool_submit(struct spawn_pool *pool, const struct spawn_request *spaw
 	dispatch_waiting(pool, now_us);
 }
 
-/* Nobody says who its user is: it goes elsewhere, and the thread is waited for by nobody. */
+/* Fail a task whose user lookup timed out, so that the job can run elsewhere. The thread is
+ * unavailable until the lookup returns. */
 static struct spawn_task *abandon_lookup(struct spawn_thread *thread)
 {
 	struct spawn_task *task = thread->task;
@@ -304,7 +308,8 @@ static struct spawn_task *take_finished(struct spawn_pool *pool, uint64_t now_us
 			assign_task(pool, thread, task, now_us);
 			continue;
 		}
-		if (thread->in_lookup) /* too late, and old when it is next wanted */
+		/* discard the late result; it would be stale when next used */
+		if (thread->in_lookup)
 			launch_set_lookup_user(thread->plan, "");
 		thread->in_lookup = thread->abandoned = false;
 		thread->task = NULL;

@@ -1,8 +1,10 @@
-/* Starts under way. Who starts a process stands still until that has called exec. Here threads do, and not the keeper: so several
- * begin at one time, and a program on a server that does not answer holds up neither leases nor other jobs.
+/* A thread pool that spawns job processes. vfork blocks its caller until exec, so threads let
+ * several jobs start at once, and a program on an unresponsive file server delays neither lease
+ * enforcement nor other jobs.
  *
- * Four threads are as quick as more. Another one is begun only when none of those has come back for a while; and all live as long as
- * we do, for with them their children would die. */
+ * More than four threads are no faster, so the pool grows beyond that only when all are stalled.
+ * Threads live as long as the pool, because PR_SET_PDEATHSIG kills a thread's children when it
+ * exits. */
 #ifndef SCHED_KEEPER_OS_SPAWN_POOL_H
 #define SCHED_KEEPER_OS_SPAWN_POOL_H
 
@@ -14,19 +16,19 @@ struct spawn_pool;
 
 /* `launcher` is borrowed. */
 struct spawn_pool *spawn_pool_open(struct launcher *launcher);
-/* When none is under way. */
+/* No spawn may be pending. */
 void spawn_pool_close(struct spawn_pool *pool);
 
-/* Begins now or when a thread is free. `with` comes back with the result. The names of its files must stay until then; the rest
- * of `spawn` is copied. */
+/* Queue a spawn. `context` is returned with the result. The output paths are borrowed, also by the
+ * resulting pump; the rest of `spawn` is copied. */
 void spawn_pool_submit(struct spawn_pool *pool, const struct spawn_request *spawn, void *context,
 		       uint64_t now_us);
-/* The result of one; false when there is none (for now). */
+/* Take the result of one finished spawn. False if none is ready. */
 bool spawn_pool_take_result(struct spawn_pool *pool, uint64_t now_us, struct launch_result *out,
 			    void **context);
-/* When to ask for that again, in milliseconds; -1: none is under way. */
+/* Delay until spawn_pool_take_result() should be called again; -1 if no spawn is pending. */
 int spawn_pool_poll_timeout_ms(const struct spawn_pool *pool, uint64_t now_us);
-/* This child of ours is one of those under way. */
+/* Whether `pid` belongs to a spawn whose result has not been taken. */
 bool spawn_pool_has_pid(const struct spawn_pool *pool, int32_t pid);
 
 #endif
