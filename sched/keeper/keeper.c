@@ -10,6 +10,7 @@
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "sched/keeper/os_error.h"
+#include "sched/proto/end_reason.h"
 #include "sched/proto/keeper_protocol.h"
 
 #define CODE_NOT_EXECUTED 126 /* 126, 127 and 128 + signal follow the shell's convention */
@@ -310,7 +311,8 @@ static void enforce_deadlines(struct keeper *k, uint64_t now_us, struct outbox *
 		if (slot->state == SLOT_RUNNING && now_us >= slot->run_deadline_us)
 			terminate(k, slot, "timeout", now_us + grace_period_us(slot), outbox);
 		else if (slot->state == SLOT_RUNNING)
-			terminate(k, slot, KEEPER_WHY_LEASE, k->lease_expires_us, outbox);
+			terminate(k, slot, end_reason_wire_text(END_REASON_LEASE_EXPIRED),
+				  k->lease_expires_us, outbox);
 		if (slot->state == SLOT_TERMINATING && now_us >= slot_deadline_us(k, slot))
 			kill_now(k, slot, outbox);
 	}
@@ -425,9 +427,10 @@ static const char *spawn_refusal(const struct event *event)
 {
 	int errnum = event->spawned.errnum;
 
-	if (event->spawned.reason != NULL &&
-	    strcmp(event->spawned.reason, KEEPER_WHY_DIRECTORY) == 0)
-		return KEEPER_WHY_DIRECTORY;
+	if (event->spawned.workdir_missing ||
+	    (event->spawned.reason != NULL &&
+	     end_reason_decode(event->spawned.reason) == END_REASON_NO_WORKDIR))
+		return end_reason_wire_text(END_REASON_NO_WORKDIR);
 	return event->spawned.err == ERR_IO && os_error_is_transient(errnum) ? strerror(errnum)
 									     : NULL;
 }
@@ -666,7 +669,9 @@ static void begin_shutdown(struct keeper *k, uint64_t now_us, struct outbox *out
 	k->stopping = true;
 	for (uint32_t i = 0; i < k->slot_capacity; i++)
 		if (k->slots[i].state != SLOT_FREE && k->slots[i].state != SLOT_ENDED)
-			request_kill(k, &k->slots[i], false, KEEPER_WHY_STOPPED, now_us, outbox);
+			request_kill(k, &k->slots[i], false,
+				     end_reason_wire_text(END_REASON_WORKER_STOPPED), now_us,
+				     outbox);
 }
 
 static uint64_t exit_deadline_us(const struct keeper *k)

@@ -263,6 +263,7 @@ static void decode_exited(struct unpack *u, struct keeper_message *out)
 	out->exited.out_size = unpack_u64(u);
 	out->exited.err_size = unpack_u64(u);
 	out->exited.reason = decode_string(u, out, 0);
+	out->exited.end_reason = end_reason_decode(out->exited.reason);
 }
 
 static void decode_payload(struct unpack *u, struct keeper_message *out)
@@ -302,6 +303,7 @@ static void decode_payload(struct unpack *u, struct keeper_message *out)
 		break;
 	case KEEPER_REFUSED:
 		out->refused.reason = decode_string(u, out, 0);
+		out->refused.end_reason = end_reason_decode(out->refused.reason);
 		break;
 	case KEEPER_EXITED:
 		decode_exited(u, out);

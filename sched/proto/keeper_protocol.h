@@ -24,17 +24,13 @@
 #include "core/base/bytes.h"
 #include "core/base/err.h"
 #include "core/base/limits.h"
+#include "sched/proto/end_reason.h"
 #include "sched/proto/worker_protocol.h"
 
 /* Version 2 supports FOLLOW and OUTPUT, and creates the output directory itself. */
-#define KEEPER_VERSION 2u
+#define KEEPER_VERSION       2u
 
-/* Reasons of an end that is not the job's own doing: it counts as lost, and its on_lost decides. */
-#define KEEPER_WHY_LEASE   "lease"
-#define KEEPER_WHY_STOPPED "the worker's machine or keeper was stopped"
-
-/* Why what goes on is refused: where is what the steps before it made? */
-#define KEEPER_WHY_DIRECTORY "the directory of its steps is not here any more"
+#define KEEPER_WHY_DIRECTORY end_reason_wire_text(END_REASON_NO_WORKDIR)
 
 enum keeper_message_type {
 	KEEPER_LIST = 1,
@@ -98,6 +94,7 @@ struct keeper_message {
 		} follow;
 		struct {
 			const char *reason;
+			enum end_reason end_reason; /* set from `reason` by the decoder */
 		} refused;
 		struct {
 			int32_t code;   /* exit code, or 128 + signal */
@@ -106,8 +103,9 @@ struct keeper_message {
 			uint64_t ended_wall_us;
 			uint64_t out_size;
 			uint64_t err_size;
-			const char *reason; /* "": the job ended on its own */
-			bool clean;         /* no output, and no files left */
+			const char *reason;         /* "": the job ended on its own */
+			enum end_reason end_reason; /* set from `reason` by the decoder */
+			bool clean;                 /* no output, and no files left */
 		} exited;
 	};
 	char text[4][KEEPER_TEXT_MAX]; /* backs the string pointers after decoding */

@@ -353,6 +353,7 @@ enum err attempt_report_decode(struct bytes body, struct attempt_report *out)
 	out->out_tail = unpack_bin(&u, OUTPUT_TAIL_MAX);
 	out->err_tail = unpack_bin(&u, OUTPUT_TAIL_MAX);
 	unpack_str(&u, out->reason, sizeof(out->reason));
+	out->end_reason = end_reason_decode(out->reason);
 	return close_body(&u, n, REPORT_FIELDS);
 }
 

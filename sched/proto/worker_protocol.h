@@ -26,6 +26,7 @@
 #include "core/base/limits.h"
 #include "core/base/pack.h"
 #include "sched/proto/config_compat.h"
+#include "sched/proto/end_reason.h"
 #include "sched/proto/exec_options.h"
 #include "sched/proto/self_test.h"
 
@@ -139,7 +140,8 @@ struct attempt_report {
 	uint64_t err_size;
 	struct bytes out_tail; /* at most OUTPUT_TAIL_MAX */
 	struct bytes err_tail;
-	char reason[128]; /* why it was refused or killed, or "" */
+	char reason[128];           /* why it was refused or killed, or "" */
+	enum end_reason end_reason; /* set from `reason` by the decoder */
 };
 
 struct report_ack {

@@ -405,8 +405,7 @@ static void end_unstarted(struct worker *w, struct spool_entry *entry, uint64_t 
 	entry->code = CODE_UNSTARTED;
 	entry->started_wall_us = wall_us;
 	entry->ended_wall_us = wall_us;
-	snprintf(entry->reason, sizeof(entry->reason), "%.*s before it began",
-		 (int)sizeof(entry->kill_reason), entry->kill_reason);
+	end_reason_format_unstarted(entry->reason, sizeof(entry->reason), entry->kill_reason);
 	attempt_ended(w, entry, outbox);
 }
 

@@ -405,8 +405,7 @@ static void handle_exited(struct worker *w, const struct keeper_message *message
 	entry->clean = message->exited.clean && !entry->assignment_written;
 	snprintf(entry->reason, sizeof(entry->reason), "%.*s", (int)sizeof(entry->reason) - 1,
 		 message->exited.reason);
-	entry->lost = strcmp(entry->reason, KEEPER_WHY_LEASE) == 0 ||
-		      strcmp(entry->reason, KEEPER_WHY_STOPPED) == 0;
+	entry->lost = end_reason_is_lost(message->exited.end_reason);
 	attempt_ended(w, entry, outbox);
 }
 
@@ -497,10 +496,11 @@ static void handle_list_end(struct worker *w, const struct keeper_message *messa
 		   message->list_end.count, w->stray_count, (int)message->list_end.pid);
 }
 
-static void handle_refused(struct worker *w, struct spool_entry *entry, const char *reason,
-			   struct outbox *outbox)
+static void handle_refused(struct worker *w, struct spool_entry *entry,
+			   const struct keeper_message *message, struct outbox *outbox)
 {
-	const bool no_workdir = strcmp(reason, KEEPER_WHY_DIRECTORY) == 0;
+	const bool no_workdir = message->refused.end_reason == END_REASON_NO_WORKDIR;
+	const char *reason = message->refused.reason;
 
 	entry->in_keeper = false;
 	if (no_workdir || ++entry->refusals == REFUSALS_MAX) {
@@ -552,7 +552,7 @@ static void handle_message(struct worker *w, struct bytes body, struct outbox *o
 		break;
 	case KEEPER_REFUSED:
 		if (entry != NULL && entry->state == SPOOL_STARTING)
-			handle_refused(w, entry, message.refused.reason, outbox);
+			handle_refused(w, entry, &message, outbox);
 		break;
 	case KEEPER_OUTPUT:
 		output_server_notify(&w->output_server, message.attempt);

@@ -39,7 +39,8 @@ void worker_stop_jobs(struct worker *w, uint64_t now_us, struct outbox *outbox)
 		if (!attempt_uses_slot(entry) || entry->unstarted || entry->kill_requested)
 			continue;
 		entry->kill_requested = true;
-		snprintf(entry->kill_reason, sizeof(entry->kill_reason), "%s", KEEPER_WHY_STOPPED);
+		snprintf(entry->kill_reason, sizeof(entry->kill_reason), "%s",
+			 end_reason_wire_text(END_REASON_WORKER_STOPPED));
 	}
 	attempts_turn(w, outbox);
 }

@@ -185,6 +185,7 @@ bool children_next_spawned(struct children *c, struct event *out)
 	out->spawned.err = result.err;
 	out->spawned.errnum = result.errnum;
 	out->spawned.reason = result.reason;
+	out->spawned.workdir_missing = result.workdir_missing;
 	c->error = result.error;
 	out->spawned.failed_call = c->error.text[0] ? c->error.text : NULL;
 	if (result.err == OK)

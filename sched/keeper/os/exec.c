@@ -32,7 +32,6 @@
 #include "sched/keeper/os/dir_pool.h"
 #include "sched/keeper/os/file_owner.h"
 #include "sched/proto/exec_options.h"
-#include "sched/proto/keeper_protocol.h"
 
 #define GROUPS_MAX          1024
 #define EXEC_TIMEOUT_US     UINT64_C(5000000) /* from vfork to exec */
@@ -777,9 +776,14 @@ bool launch_prepare(struct launcher *launcher, const struct spawn_request *spawn
 		*out = failure(ERR_IO, ETIMEDOUT);
 		return false;
 	}
-	if (user == NULL || is_workdir_missing(spawn)) {
-		*out = user == NULL ? failure(ERR_DENIED, EPERM) : failure(ERR_IO, ENOENT);
-		out->reason = user == NULL ? plan->lookup_error : KEEPER_WHY_DIRECTORY;
+	if (user == NULL) {
+		*out = failure(ERR_DENIED, EPERM);
+		out->reason = plan->lookup_error;
+		return false;
+	}
+	if (is_workdir_missing(spawn)) {
+		*out = failure(ERR_IO, ENOENT);
+		out->workdir_missing = true;
 		return false;
 	}
 	*plan->status = (struct child_status){0};

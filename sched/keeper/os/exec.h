@@ -24,6 +24,7 @@ struct launch_result {
 	/* ERR_NOT_FOUND, ERR_DENIED: cannot execute; ERR_IO: setup failed */
 	enum err err;
 	int32_t errnum;
+	bool workdir_missing;  /* the workdir of earlier steps is gone */
 	const char *reason;    /* static explanation, or NULL */
 	struct os_error error; /* the failing call, if there was one */
 	/* On success the caller owns the pump. It borrows the spawn's output paths. */

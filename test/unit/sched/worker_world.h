@@ -202,7 +202,7 @@ static void keeper_does(struct world *w)
 					(struct event){.kind = EVENT_SPAWNED,
 						       .spawned = {.token = f->spawn.token,
 								   .err = ERR_IO,
-								   .reason = KEEPER_WHY_DIRECTORY}};
+								   .workdir_missing = true}};
 				continue;
 			}
 			w->spawns++;

@@ -81,7 +81,8 @@ static void what_runs_at_the_deadline_is_ended_and_missing_with_the_reason(void 
 	pass(w, SECOND);
 	assert_int_not_equal(reported_kind(w, 1, &r), REPORT_ENDED); /* its on_lost decides */
 	assert_int_equal(last_attach(w).held_count, 0);
-	assert_string_equal(last_attach(w).lost_reason, KEEPER_WHY_STOPPED);
+	assert_string_equal(last_attach(w).lost_reason,
+			    end_reason_wire_text(END_REASON_WORKER_STOPPED));
 	assert_false(worker_is_drained(w->worker));
 	say_attached(w, anna, 4);
 	assert_true(worker_is_drained(w->worker));

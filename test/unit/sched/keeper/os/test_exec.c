@@ -87,7 +87,7 @@ static void where_a_step_goes_on_the_directory_must_be_there(void **state)
 {
 	struct world *w = *state;
 
-	assert_string_equal(start(w, "exit 7", true).reason, KEEPER_WHY_DIRECTORY);
+	assert_true(start(w, "exit 7", true).workdir_missing);
 	assert_int_equal(access(w->place.directory, F_OK), -1);
 	assert_int_equal(code_of(start(w, ": >made", false)), 0);
 	assert_int_equal(code_of(start(w, "test -e made && exit 8", true)), 8);

@@ -1,0 +1,42 @@
+/* The reasons for ending or refusing an attempt that affect what happens to its job.
+ *
+ * Messages and spool files carry a reason as a string. Most are only displayed, but keepers and
+ * nodes of version 0.1.0 compare the ones below, so those bytes are part of the wire and disk
+ * formats and must never change. The message decoders convert the string to this enum once, and all
+ * decisions use the enum. */
+#ifndef SCHED_PROTO_END_REASON_H
+#define SCHED_PROTO_END_REASON_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+/* The numeric values are never stored or sent. */
+enum end_reason {
+	/* No reason, or free text such as "timeout" or a system error. */
+	END_REASON_OTHER,
+	/* In the keeper's EXITED: killed because the lease expired. */
+	END_REASON_LEASE_EXPIRED,
+	/* In the keeper's EXITED: killed because the worker or its keeper was stopped. */
+	END_REASON_WORKER_STOPPED,
+	/* In the keeper's REFUSED: the workdir of the job's earlier steps is gone. */
+	END_REASON_NO_WORKDIR,
+	/* Sent by the director at a drain deadline and echoed in the REPORT. on_lost applies. */
+	END_REASON_DRAINED,
+	/* In the REPORT instead, if the attempt had not started. It is always requeued. */
+	END_REASON_DRAINED_UNSTARTED,
+};
+
+/* Classify a received reason. Unknown text is END_REASON_OTHER. */
+enum end_reason end_reason_decode(const char *text);
+/* The static string to send for `reason`, which must not be END_REASON_OTHER. */
+const char *end_reason_wire_text(enum end_reason reason);
+/* Write the reason to report for an attempt that was killed with `kill_reason` before it started.
+ * This turns END_REASON_DRAINED into END_REASON_DRAINED_UNSTARTED. Truncates to `size`. */
+void end_reason_format_unstarted(char *out, size_t size, const char *kill_reason);
+
+/* Whether the worker treats the attempt as lost instead of reporting its exit status. */
+bool end_reason_is_lost(enum end_reason reason);
+/* Whether a drain ended the attempt, started or not. */
+bool end_reason_is_drained(enum end_reason reason);
+
+#endif

@@ -1,0 +1,117 @@
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "sched/proto/end_reason.h"
+#include "sched/proto/keeper_protocol.h"
+#include "sched/proto/worker_protocol.h"
+
+/* The strings of version 0.1.0. Changing one breaks rolling upgrades. */
+static const struct {
+	const char *text;
+	enum end_reason reason;
+	bool lost, drained;
+} frozen[] = {
+	{"lease", END_REASON_LEASE_EXPIRED, true, false},
+	{"the worker's machine or keeper was stopped", END_REASON_WORKER_STOPPED, true, false},
+	{"the directory of its steps is not here any more", END_REASON_NO_WORKDIR, false, false},
+	{"its worker is drained", END_REASON_DRAINED, false, true},
+	{"its worker is drained before it began", END_REASON_DRAINED_UNSTARTED, false, true},
+};
+
+#define FROZEN_COUNT (sizeof(frozen) / sizeof(frozen[0]))
+
+static void wire_strings_are_frozen(void **state)
+{
+	(void)state;
+	for (size_t i = 0; i < FROZEN_COUNT; i++) {
+		assert_string_equal(end_reason_wire_text(frozen[i].reason), frozen[i].text);
+		assert_int_equal(end_reason_decode(frozen[i].text), frozen[i].reason);
+		assert_int_equal(end_reason_is_lost(frozen[i].reason), frozen[i].lost);
+		assert_int_equal(end_reason_is_drained(frozen[i].reason), frozen[i].drained);
+	}
+}
+
+static void other_text_has_no_effect(void **state)
+{
+	static const char *const texts[] = {"",
+					    "timeout",
+					    "no lease",
+					    "leas",
+					    "lease before it began",
+					    "its worker is",
+					    "cancelled before it began"};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++)
+		assert_int_equal(end_reason_decode(texts[i]), END_REASON_OTHER);
+	assert_false(end_reason_is_lost(END_REASON_OTHER));
+	assert_false(end_reason_is_drained(END_REASON_OTHER));
+}
+
+static void drained_with_any_suffix_is_unstarted(void **state)
+{
+	char text[128];
+
+	(void)state;
+	end_reason_format_unstarted(text, sizeof(text), end_reason_wire_text(END_REASON_DRAINED));
+	assert_string_equal(text, "its worker is drained before it began");
+	assert_int_equal(end_reason_decode("its worker is drained!"), END_REASON_DRAINED_UNSTARTED);
+}
+
+static void report_carries_text_and_decodes_to_enum(void **state)
+{
+	(void)state;
+	for (size_t i = 0; i < FROZEN_COUNT; i++) {
+		struct attempt_report sent = {.attempt.number = 1, .kind = REPORT_ENDED}, received;
+		const size_t len = strlen(frozen[i].text);
+		struct buffer body;
+
+		snprintf(sent.reason, sizeof(sent.reason), "%s", frozen[i].text);
+		buffer_init(&body, FRAME_MAX);
+		assert_int_equal(attempt_report_encode(&sent, &body), OK);
+		assert_memory_equal(body.data + body.len - len, frozen[i].text, len);
+		assert_int_equal(attempt_report_decode(buffer_bytes(&body), &received), OK);
+		assert_int_equal(received.end_reason, frozen[i].reason);
+		buffer_fini(&body);
+	}
+}
+
+/* Job id, step 0, attempt 1. */
+#define ATTEMPT                                                                                    \
+	"\xc4\x10"                                                                                 \
+	"0123456789abcdef"                                                                         \
+	"\x00\x01"
+
+static void keeper_messages_decode_to_enum(void **state)
+{
+	const struct bytes exited =
+		BYTES("\x9c\x0e" ATTEMPT "\xcc\x89\x09\x01\x02\x00\x00\xa5lease\xc2");
+	const struct bytes refused =
+		BYTES("\x95\x0d" ATTEMPT "\xd9\x2fthe directory of its steps is not here any more");
+	struct keeper_message message;
+
+	(void)state;
+	assert_int_equal(keeper_message_decode(exited, &message), OK);
+	assert_int_equal(message.exited.end_reason, END_REASON_LEASE_EXPIRED);
+	assert_int_equal(keeper_message_decode(refused, &message), OK);
+	assert_int_equal(message.refused.end_reason, END_REASON_NO_WORKDIR);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(wire_strings_are_frozen),
+		cmocka_unit_test(other_text_has_no_effect),
+		cmocka_unit_test(drained_with_any_suffix_is_unstarted),
+		cmocka_unit_test(report_carries_text_and_decodes_to_enum),
+		cmocka_unit_test(keeper_messages_decode_to_enum),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
