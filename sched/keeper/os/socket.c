@@ -4,27 +4,16 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <libgen.h>
-#include <spawn.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "core/base/limits.h"
-#include "core/base/must.h"
-#include "sched/keeper/os/daemon.h"
-#include "sched/keeper/os/service.h"
 
-#define BACKLOG             4
-#define INHERITED_LISTEN_FD 3 /* must match --listen below */
-/* After this many unanswered requests, assume that the unit is broken or serves another node. */
-#define UNANSWERED_MAX 3u
-
-extern char **environ;
+#define BACKLOG 4
 
 /* sun_path holds only 107 bytes, so address the socket through /proc/self/fd. Returns a directory
  * descriptor that must stay open while `out` is used, or a negative errno. */
@@ -117,73 +106,4 @@ bool keeper_peer_allowed(int fd)
 	if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &len) != 0)
 		return false;
 	return peer.uid == 0 || peer.uid == geteuid();
-}
-
-/* --- starting one --- */
-
-static int start_child(const char *program, char *const *argv, int listen_fd)
-{
-	posix_spawn_file_actions_t actions;
-	pid_t pid;
-	int status;
-
-	posix_spawn_file_actions_init(&actions);
-	/* dup2 clears close-on-exec here even if both descriptors are equal. */
-	posix_spawn_file_actions_adddup2(&actions, listen_fd, INHERITED_LISTEN_FD);
-	int err = posix_spawn(&pid, program, &actions, NULL, argv, environ);
-	posix_spawn_file_actions_destroy(&actions);
-	if (err != 0)
-		return -err;
-	if (waitpid(pid, &status, 0) != pid) /* the keeper daemonizes immediately */
-		return -errno;
-	return WIFEXITED(status) && WEXITSTATUS(status) == 0 ? 0 : -ECHILD;
-}
-
-static int start_keeper(struct keeper_start_options *options, const char *path, int listen_fd)
-{
-	const char *cgroup = options->cgroup == NULL ? "auto" : options->cgroup;
-	char text[5][KEEPER_TEXT_MAX + 16];
-	char *request[] = {(char *)"keeper", text[0], text[1], text[2], text[3], NULL};
-	char *argv[] = {(char *)"witan", (char *)"keeper",     text[0], text[1], text[2],
-			text[3],         (char *)"--listen=3", text[4], NULL};
-	struct os_error error = {""};
-
-	snprintf(text[0], sizeof(text[0]), "--socket=%s", path);
-	snprintf(text[1], sizeof(text[1]), "--node=%s", options->node);
-	snprintf(text[2], sizeof(text[2]), "--user=%s", options->user == NULL ? "" : options->user);
-	snprintf(text[3], sizeof(text[3]), "--cgroup=%s", cgroup);
-	/* A configured cgroup was delegated to the agent; a process in another unit could not move jobs into it. */
-	if (options->service != NULL && options->service[0] != '\0' && cgroup[0] != '/') {
-		if (options->unanswered++ >= UNANSWERED_MAX)
-			snprintf(error.text, sizeof(error.text),
-				 "the keeper's unit does not answer; see journalctl -u "
-				 "'witan-keeper@*'");
-		else if (keeper_service_request(options->service, request, listen_fd, &error))
-			return 0;
-	}
-	snprintf(text[4], sizeof(text[4]), "--unit-error=%s", error.text);
-	return start_child(options->program == NULL ? "/proc/self/exe" : options->program, argv,
-			   listen_fd);
-}
-
-int keeper_connect(struct keeper_start_options *options)
-{
-	char path[KEEPER_TEXT_MAX];
-	int len = snprintf(path, sizeof(path), "%s/%s", options->data_dir, KEEPER_SOCKET);
-
-	if (len < 0 || (size_t)len >= sizeof(path) - 8)
-		return -ENAMETOOLONG;
-	int fd = keeper_dial(path);
-	if (fd >= 0 || (fd != -ENOENT && fd != -ECONNREFUSED))
-		return fd;
-	int listen_fd = keeper_listen(path);
-	if (listen_fd < 0)
-		return listen_fd;
-	/* The listener exists, so we can connect before the keeper is running. */
-	fd = keeper_dial(path);
-	int err = fd < 0 ? fd : start_keeper(options, path, listen_fd);
-	close(listen_fd);
-	if (err < 0 && fd >= 0)
-		close(fd);
-	return err < 0 ? err : fd;
 }

@@ -24,6 +24,7 @@
 #include <unistd.h>
 
 #include "core/base/must.h"
+#include "sched/keeper/os/client.h"
 #include "sched/keeper/os/daemon.h"
 #include "sched/keeper/os/socket.h"
 #include "sched/proto/keeper_protocol.h"

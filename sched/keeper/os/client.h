@@ -1,0 +1,13 @@
+/* The agent's entry point to the keeper process. */
+#ifndef SCHED_KEEPER_OS_CLIENT_H
+#define SCHED_KEEPER_OS_CLIENT_H
+
+#include "sched/proto/keeper_start.h"
+
+/* Connect to the data directory's keeper, starting one if none is listening. Returns a
+ * non-blocking, close-on-exec stream socket, or a negative errno. Blocks for a few milliseconds at
+ * most. A keeper that is exiting may close the connection without a response; connect again in that
+ * case. */
+int keeper_connect(struct keeper_start_options *options);
+
+#endif

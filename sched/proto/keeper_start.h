@@ -1,0 +1,23 @@
+/* Where an agent finds its keeper, and the options that it starts one with. */
+#ifndef SCHED_PROTO_KEEPER_START_H
+#define SCHED_PROTO_KEEPER_START_H
+
+/* The socket's name in the data directory. The keeper also writes keeper.sock.pid and, unless it
+ * has its own systemd unit, keeper.sock.log. */
+#define KEEPER_SOCKET "keeper.sock"
+
+/* All strings are borrowed. */
+struct keeper_start_options {
+	const char *data_dir;
+	const char *program; /* path of the witan binary; NULL: /proc/self/exe */
+	const char *node;    /* node id as text */
+	const char *user;    /* default job user; NULL or "": the keeper chooses */
+	const char *cgroup;  /* NULL: auto */
+	/* The systemd socket that activates the keeper. If NULL, "" or unreachable, the agent
+	 * starts it directly. */
+	const char *service;
+	/* Requests to `service` since a keeper last answered; the caller resets it then. */
+	unsigned unanswered;
+};
+
+#endif
