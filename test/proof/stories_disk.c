@@ -73,8 +73,8 @@ void story_foreign_tail(struct world *w)
 	expect(w, next == 1 || next == 2);
 	story_commit(w, next, 300);
 	expect(w, w->node[next].store->raft.log.base_index > before);
-	expect(w,
-	       w->node[next].store->snapshot.index < log_last_index(&w->node[0].store->raft.log));
+	expect(w, w->node[next].store->compaction.snapshot.index <
+			  log_last_index(&w->node[0].store->raft.log));
 	w->node[0].slow_us = 30 * MS;
 	world_heal(w);
 	for (int i = 0; i < 5000 && !world_said(&w->node[0], "snapshot installed"); i++)

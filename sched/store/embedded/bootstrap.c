@@ -14,40 +14,23 @@
  *
  * PROPOSED and ADOPTED hold a wal, so a voter id and a store id, and no second store is accepted; but a store that was
  * only adopted, of which nothing came, gives way to one that lives. */
+#include "sched/store/embedded/bootstrap.h"
+
 #include <stdio.h>
 #include <string.h>
 
 #include "core/base/must.h"
-#include "core/proto/rpc.h"
 #include "sched/store/embedded/internal.h"
 
-#define FOUNDED_FILE          "store-born"
-#define HELLO_INTERVAL_US     500000u
-#define HELLO_MAX_AGE_US      (4u * HELLO_INTERVAL_US)
-#define WAIT_LOG_INTERVAL_US  60000000u
-#define KEEPALIVE_INTERVAL_US 5000000u
-#define PROPOSER_TIMEOUT_US   3000000u  /* with a proposer that says nothing more */
-#define STALL_LOG_DELAY_US    10000000u /* then people are told for whom a birth waits */
-
-static bool is_empty(const struct embedded_store *s)
-{
-	return !wal_exists(&s->wal);
-}
-
-/* A wal, but nothing in it yet. */
-bool bootstrap_is_blank(const struct embedded_store *s)
-{
-	return !is_empty(s) && log_last_index(&s->raft.log) == 0 && s->raft.voters.count == 0;
-}
-
-static bool bootstrap_has_proposal(const struct embedded_store *s)
-{
-	return bootstrap_is_blank(s) && s->wal.proposal_count > 0;
-}
+#define FOUNDED_FILE         "store-born"
+#define HELLO_MAX_AGE_US     (4u * HELLO_INTERVAL_US)
+#define WAIT_LOG_INTERVAL_US 60000000u
+#define PROPOSER_TIMEOUT_US  3000000u  /* with a proposer that says nothing more */
+#define STALL_LOG_DELAY_US   10000000u /* then people are told for whom a birth waits */
 
 static bool is_proposer(const struct embedded_store *s)
 {
-	return bootstrap_has_proposal(s) && id_equal(s->wal.proposal[0], s->cfg.self);
+	return embedded_has_proposal(s) && id_equal(s->wal.proposal[0], s->cfg.self);
 }
 
 static struct id random_id(struct embedded_store *s)
@@ -58,21 +41,21 @@ static struct id random_id(struct embedded_store *s)
 	return id_from_random(random);
 }
 
-static void bootstrap_create_wal(struct embedded_store *s, struct id store)
+void bootstrap_create_wal(struct embedded_store *s, struct id store)
 {
 	wal_create(&s->wal, store, random_id(s));
 	s->raft.state_seq++;
 	s->boot_synced = false;
-	s->hello_owed = false;
+	s->hello.response_due = false;
 }
 
 void bootstrap_discard_wal(struct embedded_store *s, struct outbox *outbox)
 {
-	must(bootstrap_is_blank(s));
+	must(embedded_is_blank(s));
 	wal_delete(&s->wal, outbox);
 	s->boot_synced = false;
-	s->refused = false;
-	s->hello_owed = false;
+	s->bootstrap.withdraw_due = false;
+	s->hello.response_due = false;
 	/* A run of the forgotten wal may be under way: its answer is not ours any more. */
 	s->wal_token = 0;
 	s->raft.writing = false;
@@ -112,12 +95,12 @@ void bootstrap_init(struct embedded_store *s, const struct disk_reader *disk)
 	struct buffer contents;
 
 	buffer_init(&contents, 4096);
-	s->marked = disk->read(disk->self, FOUNDED_FILE, &contents) != ERR_NOT_FOUND;
+	s->bootstrap.founded = disk->read(disk->self, FOUNDED_FILE, &contents) != ERR_NOT_FOUND;
 	buffer_fini(&contents);
-	s->patience_us = s->now_us + PROPOSER_TIMEOUT_US;
+	s->bootstrap.stall_deadline_us = s->now_us + PROPOSER_TIMEOUT_US;
 	/* Who accepts votes for the proposer in the first term, which is nobody else's. */
-	s->accepted_voter[0] = s->wal.state.term == 1 ? s->wal.state.vote : id_none;
-	s->accepted[0] = !id_is_none(s->accepted_voter[0]);
+	s->bootstrap.accepted_voter[0] = s->wal.state.term == 1 ? s->wal.state.vote : id_none;
+	s->bootstrap.accepted[0] = !id_is_none(s->bootstrap.accepted_voter[0]);
 }
 
 static struct raft_member initial_voter(struct id voter, struct id node)
@@ -136,174 +119,12 @@ static void bootstrap_alone(struct embedded_store *s)
 
 /* ---- messages ---- */
 
-static void embedded_send(struct embedded_store *s, const struct peer *to, struct raft_message *msg,
-			  struct outbox *outbox)
-{
-	enum err err;
-
-	msg->generation_tag = generation_tag(embedded_generation(s));
-	if (!is_empty(s)) {
-		msg->from = s->wal.voter;
-		msg->boot = s->wal.state.boot;
-		msg->term = s->wal.state.term;
-		if (id_is_none(msg->store))
-			msg->store = s->wal.store;
-	}
-	msg->nonce = s->raft.nonce;
-	buffer_clear(&s->scratch);
-	err = raft_message_encode(msg, &s->scratch);
-	must(err == OK);
-	outbox_frame(outbox, to, PURPOSE_STORE, FRAME_STORE, 0, buffer_bytes(&s->scratch));
-}
-
 static void send_simple(struct embedded_store *s, const struct peer *to,
 			enum raft_message_kind kind, struct id store, struct outbox *outbox)
 {
 	struct raft_message msg = {.kind = kind, .store = store};
 
 	embedded_send(s, to, &msg, outbox);
-}
-
-static struct raft_message make_hello(const struct embedded_store *s, enum raft_message_kind kind)
-{
-	const struct raft *r = &s->raft;
-	struct raft_message msg = {.kind = kind};
-
-	msg.hello.replica = is_empty(s)                 ? REPLICA_EMPTY
-			    : bootstrap_has_proposal(s) ? REPLICA_PROPOSED
-							: REPLICA_PRESENT;
-	msg.hello.scheduler = embedded_is_scheduler(s);
-	msg.hello.is_leader = raft_is_leader(r);
-	msg.hello.supported_schema = s->cfg.schema_version;
-	msg.hello.current_schema = schema_version_read(s->kv);
-	msg.hello.commit_index = r->commit_index;
-	msg.hello.commit_term = log_term(&r->log, r->commit_index);
-	return msg;
-}
-
-static void send_hello_response(struct embedded_store *s, const struct peer *to,
-				struct outbox *outbox)
-{
-	struct raft_message msg = make_hello(s, RAFT_HELLO_RESPONSE);
-
-	embedded_send(s, to, &msg, outbox);
-}
-
-static void hello_send(struct embedded_store *s, struct known_node *known, struct outbox *outbox)
-{
-	struct raft_message msg = make_hello(s, RAFT_HELLO);
-	struct peer to = raft_peer(&s->raft, known->node);
-
-	known->hello_sent_us = s->now_us;
-	embedded_send(s, &to, &msg, outbox);
-}
-
-static void report_foreign_store(struct embedded_store *s, const struct peer *from,
-				 const struct raft_message *msg, struct outbox *outbox)
-{
-	s->rejected++;
-	if (msg->generation_tag == 1)
-		s->generations.foreign = generation_first(msg->store);
-	generation_sync_handle_mismatch(s, from, msg, outbox);
-	if (s->foreign_said)
-		return;
-	s->foreign_said = true;
-	outbox_log(outbox, LOG_LEVEL_ERROR,
-		   "two stores of one cluster met: ours=%s theirs=%s at=%s; they never merge: "
-		   "`witan store` shows what each holds, `witan store retire` ends one",
-		   id_text(s->wal.store).s, id_text(msg->store).s, id_text(from->id).s);
-}
-
-/* What we would be given we could not read. A worker that holds no copy needs none: it is not asked to be a witness. */
-static bool exit_if_schema_unsupported(struct embedded_store *s, const struct raft_message *msg,
-				       struct outbox *outbox)
-{
-	char error[200];
-
-	if ((!embedded_is_scheduler(s) && is_empty(s)) ||
-	    (!is_empty(s) && !id_equal(msg->store, s->wal.store)) ||
-	    schema_version_check(msg->hello.current_schema, s->cfg.schema_version, error) == OK)
-		return false;
-	s->fault = ERR_VERSION;
-	outbox_log(outbox, LOG_LEVEL_ERROR, "%s", error);
-	outbox_exit(outbox, EXIT_CONFIG);
-	return true;
-}
-
-/* A wal for the store that is offered, of its generation: which has to be known first. */
-static bool join_offered_store(struct embedded_store *s, const struct peer *from,
-			       const struct raft_message *msg, struct outbox *outbox)
-{
-	const struct generation *latest = &s->generations.latest;
-
-	if (msg->generation_tag > 1 ? generation_tag(latest) != msg->generation_tag
-				    : latest->number > 1 && id_equal(latest->store, msg->store)) {
-		generation_sync_handle_mismatch(s, from, msg, outbox);
-		return false;
-	}
-	bootstrap_create_wal(s, msg->store);
-	if (msg->generation_tag > 1) {
-		s->wal.generation = *latest;
-		s->wal.state.generation = latest->number;
-		s->wal.state.term = generation_first_term(latest->number);
-		wal_append_generation(&s->wal);
-		wal_append_state(&s->wal);
-		s->raft.state_seq++;
-	}
-	return true;
-}
-
-static void handle_hello(struct embedded_store *s, const struct peer *from,
-			 const struct raft_message *msg, struct outbox *outbox)
-{
-	bool offered = msg->hello.is_leader && msg->hello.replica == REPLICA_PRESENT &&
-		       !id_is_none(msg->store);
-	struct known_node *known = known_nodes_find(&s->known_nodes, from->id);
-
-	if (known != NULL)
-		known->schema_version = msg->hello.supported_schema;
-	if (clone_detect_rollback(s, from, msg, outbox) ||
-	    (offered && exit_if_schema_unsupported(s, msg, outbox)))
-		return;
-	if (offered && !is_empty(s) && !id_equal(msg->store, s->wal.store)) {
-		if (!bootstrap_is_blank(s) || bootstrap_has_proposal(s)) {
-			if (!bootstrap_has_proposal(s))
-				report_foreign_store(s, from, msg, outbox);
-			send_hello_response(s, from, outbox);
-			return;
-		}
-		bootstrap_discard_wal(s, outbox);
-	}
-	if (offered && is_empty(s)) {
-		if (!join_offered_store(s, from, msg, outbox))
-			return;
-		s->hello_owed = true;
-		s->hello_to = *from;
-		return;
-	}
-	if (is_empty(s) || s->boot_synced)
-		send_hello_response(s, from, outbox);
-}
-
-static void handle_hello_response(struct embedded_store *s, const struct peer *from,
-				  const struct raft_message *msg, struct outbox *outbox)
-{
-	struct known_node *known = known_nodes_find(&s->known_nodes, from->id);
-
-	if (known == NULL || clone_detect_rollback(s, from, msg, outbox))
-		return;
-	known->hello_response_us = s->now_us;
-	known->empty = msg->hello.replica == REPLICA_EMPTY;
-	known->nonce = msg->nonce;
-	known->schema_version = msg->hello.supported_schema;
-	if (is_empty(s) || known->empty)
-		return;
-	if (id_equal(msg->store, s->wal.store)) {
-		known->voter = msg->from;
-		clone_handle_hello_response(s, from, msg, outbox);
-	} else if (msg->hello.replica == REPLICA_PRESENT && !bootstrap_is_blank(s)) {
-		report_foreign_store(s, from, msg, outbox);
-	}
 }
 
 static uint32_t proposal_slot(const struct embedded_store *s, struct id node)
@@ -321,10 +142,10 @@ static void persist_proposal(struct embedded_store *s, struct id store, const st
 	s->wal.proposal_count = count;
 	memcpy(s->wal.proposal, nodes, count * sizeof(struct id));
 	wal_append_proposal(&s->wal);
-	memset(s->accepted, 0, sizeof(s->accepted));
-	memset(s->declined, 0, sizeof(s->declined));
-	s->patience_us = s->now_us + PROPOSER_TIMEOUT_US;
-	s->empty_us = s->now_us + STALL_LOG_DELAY_US;
+	memset(s->bootstrap.accepted, 0, sizeof(s->bootstrap.accepted));
+	memset(s->bootstrap.rejected, 0, sizeof(s->bootstrap.rejected));
+	s->bootstrap.stall_deadline_us = s->now_us + PROPOSER_TIMEOUT_US;
+	s->bootstrap.next_log_us = s->now_us + STALL_LOG_DELAY_US;
 }
 
 /* Its sender has synced the same proposal. The first voter id is the only one. */
@@ -332,12 +153,12 @@ static void record_acceptance(struct embedded_store *s, const struct peer *from,
 {
 	uint32_t slot = proposal_slot(s, from->id);
 
-	if (!bootstrap_has_proposal(s) || slot == STORE_REPLICAS_MAX || id_is_none(voter) ||
-	    s->accepted[slot])
+	if (!embedded_has_proposal(s) || slot == STORE_REPLICAS_MAX || id_is_none(voter) ||
+	    s->bootstrap.accepted[slot])
 		return;
-	s->accepted[slot] = true;
-	s->declined[slot] = false;
-	s->accepted_voter[slot] = voter;
+	s->bootstrap.accepted[slot] = true;
+	s->bootstrap.rejected[slot] = false;
+	s->bootstrap.accepted_voter[slot] = voter;
 }
 
 static bool may_accept(const struct embedded_store *s, const struct peer *from,
@@ -347,8 +168,8 @@ static bool may_accept(const struct embedded_store *s, const struct peer *from,
 
 	for (uint32_t i = 0; i < msg->propose.count; i++)
 		named |= id_equal(msg->propose.nodes[i], s->cfg.self);
-	return named && embedded_is_scheduler(s) && is_empty(s) && !id_is_none(msg->store) &&
-	       id_equal(msg->propose.nodes[0], from->id) &&
+	return named && embedded_is_scheduler(s) && embedded_is_empty(s) &&
+	       !id_is_none(msg->store) && id_equal(msg->propose.nodes[0], from->id) &&
 	       msg->propose.count == s->cfg.bootstrap_expect &&
 	       (msg->propose.nonce == s->raft.nonce || msg->propose.nonce == UINT64_MAX);
 }
@@ -356,8 +177,8 @@ static bool may_accept(const struct embedded_store *s, const struct peer *from,
 static void handle_propose(struct embedded_store *s, const struct peer *from,
 			   const struct raft_message *msg, struct outbox *outbox)
 {
-	bool already_accepted =
-		!is_empty(s) && id_equal(msg->store, s->wal.store) && s->wal.proposal_count > 0;
+	bool already_accepted = !embedded_is_empty(s) && id_equal(msg->store, s->wal.store) &&
+				s->wal.proposal_count > 0;
 
 	if (!already_accepted && !may_accept(s, from, msg)) {
 		send_simple(s, from, RAFT_BOOTSTRAP_REJECT, msg->store, outbox);
@@ -377,7 +198,7 @@ static void handle_propose(struct embedded_store *s, const struct peer *from,
 static void handle_accept(struct embedded_store *s, const struct peer *from,
 			  const struct raft_message *msg, struct outbox *outbox)
 {
-	if (is_empty(s) || !id_equal(msg->store, s->wal.store))
+	if (embedded_is_empty(s) || !id_equal(msg->store, s->wal.store))
 		/* Ours once, and nothing came of it. */
 		send_simple(s, from, RAFT_BOOTSTRAP_WITHDRAW, msg->store, outbox);
 	else
@@ -389,17 +210,17 @@ static void handle_reject(struct embedded_store *s, const struct peer *from)
 {
 	uint32_t slot = proposal_slot(s, from->id);
 
-	if (!bootstrap_has_proposal(s) || slot == STORE_REPLICAS_MAX || s->accepted[slot])
+	if (!embedded_has_proposal(s) || slot == STORE_REPLICAS_MAX || s->bootstrap.accepted[slot])
 		return;
-	s->declined[slot] = true;
-	s->refused |= is_proposer(s);
+	s->bootstrap.rejected[slot] = true;
+	s->bootstrap.withdraw_due |= is_proposer(s);
 }
 
 /* By the proposer; or by a person, at one of the others, who then speaks to our voter. */
 static void handle_withdraw(struct embedded_store *s, const struct peer *from,
 			    const struct raft_message *msg, struct outbox *outbox)
 {
-	if (bootstrap_has_proposal(s) &&
+	if (embedded_has_proposal(s) &&
 	    (id_equal(from->id, s->wal.proposal[0]) || id_equal(msg->to, s->wal.voter)))
 		bootstrap_discard_wal(s, outbox);
 }
@@ -407,15 +228,9 @@ static void handle_withdraw(struct embedded_store *s, const struct peer *from,
 void bootstrap_step(struct embedded_store *s, const struct peer *from,
 		    const struct raft_message *msg, struct outbox *outbox)
 {
-	bool ours = !is_empty(s) && id_equal(msg->store, s->wal.store);
+	bool ours = !embedded_is_empty(s) && id_equal(msg->store, s->wal.store);
 
 	switch (msg->kind) {
-	case RAFT_HELLO:
-		handle_hello(s, from, msg, outbox);
-		break;
-	case RAFT_HELLO_RESPONSE:
-		handle_hello_response(s, from, msg, outbox);
-		break;
 	case RAFT_BOOTSTRAP_PROPOSE:
 		handle_propose(s, from, msg, outbox);
 		break;
@@ -439,6 +254,8 @@ void bootstrap_step(struct embedded_store *s, const struct peer *from,
 	case RAFT_INSTALL_SNAPSHOT:
 	case RAFT_INSTALL_SNAPSHOT_RESPONSE:
 	case RAFT_TIMEOUT_NOW:
+	case RAFT_HELLO:
+	case RAFT_HELLO_RESPONSE:
 	case RAFT_LEAVE:
 	case RAFT_LEAVE_RESPONSE:
 	case RAFT_CLONE_NOTICE:
@@ -487,7 +304,7 @@ static void try_begin_proposal(struct embedded_store *s, struct outbox *outbox)
 		if (!known->empty || known->hello_response_us == 0 ||
 		    known->hello_response_us + HELLO_MAX_AGE_US <= s->now_us)
 			all_empty = false;
-		s->said_empty[i] = known->nonce;
+		s->bootstrap.empty_nonce[i] = known->nonce;
 		hello_send(s, known, outbox);
 	}
 	if (all_empty)
@@ -504,8 +321,8 @@ static void withdraw_proposal(struct embedded_store *s, struct outbox *outbox)
 		if (known != NULL)
 			known->hello_response_us =
 				0; /* who forgets it must say anew that it holds nothing */
-		if (s->accepted[i])
-			msg.to = s->accepted_voter[i];
+		if (s->bootstrap.accepted[i])
+			msg.to = s->bootstrap.accepted_voter[i];
 		if (!id_equal(to.id, s->cfg.self))
 			embedded_send(s, &to, &msg, outbox);
 	}
@@ -522,8 +339,8 @@ static void send_proposal(struct embedded_store *s, struct outbox *outbox)
 	for (uint32_t i = 0; i < s->wal.proposal_count; i++) {
 		struct peer to = raft_peer(&s->raft, s->wal.proposal[i]);
 
-		msg.propose.nonce = is_proposer(s) ? s->said_empty[i] : 0;
-		if (!s->accepted[i] && !id_equal(to.id, s->cfg.self))
+		msg.propose.nonce = is_proposer(s) ? s->bootstrap.empty_nonce[i] : 0;
+		if (!s->bootstrap.accepted[i] && !id_equal(to.id, s->cfg.self))
 			embedded_send(s, &to, &msg, outbox);
 	}
 }
@@ -537,10 +354,11 @@ static void finish_if_all_accepted(struct embedded_store *s)
 		struct id node = s->wal.proposal[i];
 		bool self = id_equal(node, s->cfg.self);
 
-		if (!self && !s->accepted[i])
+		if (!self && !s->bootstrap.accepted[i])
 			return;
-		voters_add(&initial,
-			   initial_voter(self ? s->wal.voter : s->accepted_voter[i], node));
+		voters_add(
+			&initial,
+			initial_voter(self ? s->wal.voter : s->bootstrap.accepted_voter[i], node));
 	}
 	write_first_entry(s, &initial);
 }
@@ -549,15 +367,16 @@ static void finish_if_all_accepted(struct embedded_store *s)
 
 bool bootstrap_is_stalled(const struct embedded_store *s)
 {
-	return bootstrap_has_proposal(s) && s->boot_synced && s->patience_us <= s->now_us;
+	return embedded_has_proposal(s) && s->boot_synced &&
+	       s->bootstrap.stall_deadline_us <= s->now_us;
 }
 
 bool bootstrap_is_missing(const struct embedded_store *s, uint32_t slot)
 {
 	struct id node = s->wal.proposal[slot];
 
-	return !id_equal(node, s->cfg.self) && !s->declined[slot] &&
-	       (!s->accepted[slot] || !embedded_sees_alive(s, node));
+	return !id_equal(node, s->cfg.self) && !s->bootstrap.rejected[slot] &&
+	       (!s->bootstrap.accepted[slot] || !embedded_sees_alive(s, node));
 }
 
 void bootstrap_abort(struct embedded_store *s, struct outbox *outbox)
@@ -588,148 +407,49 @@ static void log_stalled(struct embedded_store *s, struct outbox *outbox)
 			   id_text(s->wal.store).s, names, names);
 }
 
-uint32_t common_schema_version(const struct embedded_store *s)
-{
-	uint32_t min = s->cfg.schema_version;
-
-	for (uint32_t i = 0; i < s->raft.voters.count; i++) {
-		const struct raft_member *member = &s->raft.voters.members[i];
-		const struct known_node *known =
-			known_nodes_find_const(&s->known_nodes, member->node);
-		uint32_t schema_version = known == NULL ? 0 : known->schema_version;
-
-		if (!id_equal(member->node, s->cfg.self) && schema_version < min)
-			min = schema_version;
-	}
-	for (uint32_t i = 0; i < s->known_nodes.count; i++) {
-		const struct known_node *known = &s->known_nodes.nodes[i];
-
-		if (known_node_is_scheduler(known) && known_node_is_alive(known) &&
-		    !id_equal(known->node, s->cfg.self) && known->schema_version < min)
-			min = known->schema_version;
-	}
-	return min;
-}
-
 /* ---- the turn ---- */
 
-/* The leader looks for schedulers that do not follow yet, for lost ones that came back under another voter id, for those
- * that have not said yet which level they know, and for a witness when it needs one. */
-static void invite_nodes(struct embedded_store *s, struct outbox *outbox)
+void bootstrap_log_waiting(struct embedded_store *s, struct outbox *outbox)
 {
-	struct membership_candidate candidates[STORE_MEMBERS_MAX];
-	uint32_t count = membership_candidates(s, candidates);
-	struct voters set = voters_leave_joint(&s->raft.voters);
-	uint32_t witness =
-		membership_plan_pick_witness(&set, candidates, count, membership_policy(s));
-
-	for (uint32_t i = 0; i < count; i++) {
-		const struct raft_progress *follower;
-		struct known_node *known = known_nodes_find(&s->known_nodes, candidates[i].node);
-		uint32_t slot = voters_find_node(&s->raft.voters, candidates[i].node);
-
-		if (known == NULL || candidates[i].self || !candidates[i].alive)
-			continue;
-		follower =
-			slot == VOTERS_NONE
-				? NULL
-				: raft_find_progress(&s->raft, s->raft.voters.members[slot].voter);
-		if (follower != NULL && id_is_none(known->voter) && follower->match_index > 0)
-			known->voter = follower->voter;
-		if (follower != NULL &&
-		    follower->last_contact_us + s->raft.cfg.election_max_us > s->now_us &&
-		    !id_is_none(known->voter) && known->schema_version != 0)
-			continue;
-		if (!candidates[i].scheduler && i != witness && follower == NULL)
-			continue;
-		hello_send(s, known, outbox);
-	}
-}
-
-/* Voters keep streams to one another: votes that must dial first come late. */
-static void send_keepalives(struct embedded_store *s, struct outbox *outbox)
-{
-	s->warm_us = s->now_us + KEEPALIVE_INTERVAL_US;
-	for (uint32_t i = 0; i < s->raft.voters.count; i++) {
-		const struct raft_member *member = &s->raft.voters.members[i];
-		struct known_node *known = known_nodes_find(&s->known_nodes, member->node);
-
-		if (known != NULL && member->votes && known_node_is_alive(known) &&
-		    !id_equal(member->node, s->cfg.self) &&
-		    !id_equal(member->node, s->raft.leader_node))
-			hello_send(s, known, outbox);
-	}
-}
-
-static void log_waiting(struct embedded_store *s, struct outbox *outbox)
-{
-	if (!embedded_is_scheduler(s) || s->empty_us > s->now_us)
+	if (!embedded_is_scheduler(s) || s->bootstrap.next_log_us > s->now_us)
 		return;
-	s->empty_us = s->now_us + WAIT_LOG_INTERVAL_US;
+	s->bootstrap.next_log_us = s->now_us + WAIT_LOG_INTERVAL_US;
 	if (bootstrap_is_stalled(s))
 		log_stalled(s, outbox);
 	else
 		outbox_log(outbox, LOG_LEVEL_INFO, "waiting for a director: no store here");
 }
 
-static void send_periodic(struct embedded_store *s, struct outbox *outbox)
+void bootstrap_send_round(struct embedded_store *s, struct outbox *outbox)
 {
-	if (is_empty(s)) {
+	if (embedded_is_empty(s)) {
 		try_begin_proposal(s, outbox);
-	} else if (bootstrap_has_proposal(s) && s->boot_synced) {
+	} else if (embedded_has_proposal(s) && s->boot_synced) {
 		struct peer to = raft_peer(&s->raft, s->wal.proposal[0]);
 
 		if (is_proposer(s) || bootstrap_is_stalled(s))
 			send_proposal(s, outbox);
 		if (!is_proposer(s))
 			send_simple(s, &to, RAFT_BOOTSTRAP_ACCEPT, s->wal.store, outbox);
-	} else if (raft_is_established_leader(&s->raft)) {
-		invite_nodes(s, outbox);
 	}
 }
 
 void bootstrap_turn(struct embedded_store *s, struct outbox *outbox)
 {
 	/* An earlier start was offered a store, and nothing came of it. */
-	if (bootstrap_is_blank(s) && !bootstrap_has_proposal(s) && s->wal.state.boot > 1)
+	if (embedded_is_blank(s) && !embedded_has_proposal(s) && s->wal.state.boot > 1)
 		bootstrap_discard_wal(s, outbox);
-	if (is_empty(s) && s->cfg.founder && !s->marked)
+	if (embedded_is_empty(s) && s->cfg.founder && !s->bootstrap.founded)
 		bootstrap_alone(s);
-	if (!is_empty(s) && s->cfg.founder && !s->marked && s->boot_synced &&
-	    !bootstrap_is_blank(s)) {
+	if (!embedded_is_empty(s) && s->cfg.founder && !s->bootstrap.founded && s->boot_synced &&
+	    !embedded_is_blank(s)) {
 		struct id_text text = id_text(s->wal.store);
 
 		outbox_put(outbox, FOUNDED_FILE, bytes_str(text.s), 0);
-		s->marked = true;
+		s->bootstrap.founded = true;
 	}
-	if (s->refused && is_proposer(s))
+	if (s->bootstrap.withdraw_due && is_proposer(s))
 		withdraw_proposal(s, outbox);
-	if (bootstrap_has_proposal(s) && s->boot_synced)
+	if (embedded_has_proposal(s) && s->boot_synced)
 		finish_if_all_accepted(s);
-	if (s->hello_owed && s->boot_synced) {
-		s->hello_owed = false;
-		send_hello_response(s, &s->hello_to, outbox);
-	}
-	if (is_empty(s) || bootstrap_is_blank(s))
-		log_waiting(s, outbox);
-	if (raft_is_voter(&s->raft) && s->boot_synced && s->warm_us <= s->now_us)
-		send_keepalives(s, outbox);
-	if (s->hello_us <= s->now_us) {
-		s->hello_us = s->now_us + HELLO_INTERVAL_US;
-		send_periodic(s, outbox);
-	}
-}
-
-uint64_t bootstrap_deadline_us(const struct embedded_store *s)
-{
-	bool empty = (is_empty(s) || bootstrap_is_blank(s)) && embedded_is_scheduler(s);
-	bool sends = (empty && s->cfg.bootstrap_expect > 0) || bootstrap_has_proposal(s) ||
-		     raft_is_leader(&s->raft);
-	uint64_t deadline_us = empty ? s->empty_us : UINT64_MAX;
-
-	if (sends && s->hello_us < deadline_us)
-		deadline_us = s->hello_us;
-	if (raft_is_voter(&s->raft) && s->boot_synced && s->warm_us < deadline_us)
-		deadline_us = s->warm_us;
-	return deadline_us;
 }

@@ -5,6 +5,8 @@
  *
  * A log that was put back within the very start that is recorded shows a count above it. It is noticed by the leader that
  * counted on what it lacks now; by a later leader it is not. */
+#include "sched/store/embedded/clone_detection.h"
+
 #include <inttypes.h>
 #include <string.h>
 
@@ -16,28 +18,28 @@
 
 static struct voter_boot *find_boot(struct embedded_store *s, struct id voter)
 {
-	for (uint32_t i = 0; i < s->start_count; i++)
-		if (id_equal(s->starts[i].voter, voter))
-			return &s->starts[i];
+	for (uint32_t i = 0; i < s->clones.count; i++)
+		if (id_equal(s->clones.boots[i].voter, voter))
+			return &s->clones.boots[i];
 	return NULL;
 }
 
 bool clone_is_detected(const struct embedded_store *s, struct id voter)
 {
-	for (uint32_t i = 0; i < s->start_count; i++)
-		if (id_equal(s->starts[i].voter, voter))
-			return s->starts[i].cloned;
+	for (uint32_t i = 0; i < s->clones.count; i++)
+		if (id_equal(s->clones.boots[i].voter, voter))
+			return s->clones.boots[i].cloned;
 	return false;
 }
 
 static struct voter_boot *add_boot(struct embedded_store *s, struct id voter, uint64_t boot,
 				   uint64_t nonce)
 {
-	if (s->start_count == 2 * STORE_REPLICAS_MAX)
-		s->start_count = 0; /* all are learnt again; what is in the set stands there */
-	s->starts[s->start_count] = (struct voter_boot){
+	if (s->clones.count == 2 * STORE_REPLICAS_MAX)
+		s->clones.count = 0; /* all are learnt again; what is in the set stands there */
+	s->clones.boots[s->clones.count] = (struct voter_boot){
 		.voter = voter, .boot = boot, .nonce = nonce, .first_seen_us = s->now_us};
-	return &s->starts[s->start_count++];
+	return &s->clones.boots[s->clones.count++];
 }
 
 /* What is known of a voter: what we heard ourselves, or what the set holds, whichever is later. */
@@ -160,9 +162,9 @@ bool clone_check_sender(struct embedded_store *s, const struct peer *from,
 void clone_handle_own_id(struct embedded_store *s, const struct peer *from,
 			 const struct raft_message *msg, struct outbox *outbox)
 {
-	if (s->twin_said || msg->nonce == s->raft.nonce)
+	if (s->clones.own_clone_logged || msg->nonce == s->raft.nonce)
 		return;
-	s->twin_said = true;
+	s->clones.own_clone_logged = true;
 	outbox_log(outbox, LOG_LEVEL_ERROR,
 		   "log copied or restored: our own voter=%s speaks from node=%s too: stop one of "
 		   "the two",
@@ -189,8 +191,8 @@ bool clone_detect_rollback(struct embedded_store *s, const struct peer *from,
 		return false;
 	if (msg->hello.is_leader) {
 		quarantine_begin(s, "log copied or restored: another leads", outbox);
-	} else if (!s->twin_said) {
-		s->twin_said = true;
+	} else if (!s->clones.own_clone_logged) {
+		s->clones.own_clone_logged = true;
 		outbox_log(outbox, LOG_LEVEL_ERROR,
 			   "log copied or restored: node=%s holds committed entries that are not "
 			   "here, up to %" PRIu64 "; it is left alone",

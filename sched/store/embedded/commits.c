@@ -1,11 +1,10 @@
 /* The director's words, and what is applied. */
+#include "sched/store/embedded/commits.h"
+
 #include <stdlib.h>
 
 #include "core/base/must.h"
 #include "sched/store/embedded/internal.h"
-
-#define LOSS_LOG_DELAY_US                                                                          \
-	UINT64_C(2000000) /* a fail-over takes a second: until then a lost leader is no news */
 
 /* ---- what is under way ---- */
 
@@ -64,20 +63,7 @@ static void notify_fenced(uint64_t token, struct epoch epoch, enum err err, stru
 	outbox_notify(outbox, &notification);
 }
 
-static struct epoch embedded_epoch(const struct embedded_store *s)
-{
-	if (!wal_exists(&s->wal))
-		return (struct epoch){0, 0};
-	return generation_epoch(s->wal.state.term);
-}
-
 /* ---- in ---- */
-
-bool embedded_is_serving(const struct embedded_store *s)
-{
-	return embedded_is_scheduler(s) && raft_is_established_leader(&s->raft) &&
-	       s->applied >= s->raft.term_start_index;
-}
 
 static enum err validate_commit(struct embedded_store *s, const struct notification *notification,
 				size_t *growth)
@@ -158,7 +144,7 @@ void commits_fence(struct embedded_store *s, const struct notification *notifica
 /* Leadership is gone: what was under way may or may not come to be. */
 static void fail_pending(struct embedded_store *s, struct outbox *outbox)
 {
-	struct epoch epoch = s->lead.leader.epoch;
+	struct epoch epoch = s->leadership.last.leader.epoch;
 
 	for (; s->commits.count > 0; queue_pop(&s->commits))
 		notify_committed(queue_front(&s->commits)->token, 0, epoch, ERR_OUTCOME_UNKNOWN,
@@ -173,8 +159,8 @@ void commits_resolve_pending(struct embedded_store *s, struct outbox *outbox)
 	uint64_t confirmed_round;
 
 	if (!raft_is_leader(&s->raft) ||
-	    (s->lead_told && s->lead.leader.is_self &&
-	     epoch_cmp(s->lead.leader.epoch, embedded_epoch(s)) != 0)) {
+	    (s->leadership.notified && s->leadership.last.leader.is_self &&
+	     epoch_cmp(s->leadership.last.leader.epoch, embedded_epoch(s)) != 0)) {
 		fail_pending(s, outbox);
 		return;
 	}
@@ -270,110 +256,4 @@ void commits_apply(struct embedded_store *s, struct outbox *outbox)
 		s->pending_growth -= pending->growth;
 		queue_pop(&s->commits);
 	}
-}
-
-static bool same_leadership(const struct notification *a, const struct notification *b)
-{
-	return epoch_cmp(a->leader.epoch, b->leader.epoch) == 0 &&
-	       id_equal(a->leader.node_id, b->leader.node_id) &&
-	       a->leader.is_self == b->leader.is_self && a->leader.serving == b->leader.serving &&
-	       a->leader.schema_version == b->leader.schema_version &&
-	       a->leader.split_brain == b->leader.split_brain;
-}
-
-/* A witness leads, but is no director. */
-static struct id current_director(const struct embedded_store *s)
-{
-	const struct raft *r = &s->raft;
-	uint32_t context = voters_find(&r->voters, r->leader);
-
-	if (id_is_none(r->leader) ||
-	    (context != VOTERS_NONE && !r->voters.members[context].scheduler))
-		return id_none;
-	return r->leader_node;
-}
-
-static void log_leader_change(struct embedded_store *s, const struct notification *notification,
-			      struct outbox *outbox)
-{
-	const char *reason = s->raft.change_reason == NULL ? "start" : s->raft.change_reason;
-	uint64_t elapsed_ms = s->old_lost_us == 0 ? 0 : (s->now_us - s->old_lost_us) / 1000;
-
-	outbox_log(outbox, LOG_LEVEL_INFO,
-		   "leadership moved: to=%s from=%s epoch=%llu.%llu why=\"%s\" after_ms=%llu",
-		   id_text(notification->leader.node_id).s,
-		   id_is_none(s->old_director) ? "nobody" : id_text(s->old_director).s,
-		   (unsigned long long)notification->leader.epoch.generation,
-		   (unsigned long long)notification->leader.epoch.term, reason,
-		   (unsigned long long)elapsed_ms);
-	s->old_director = notification->leader.node_id;
-	s->old_epoch = notification->leader.epoch;
-}
-
-/* A leader that is silent for a moment is no news: either it is heard again, or another leads soon, and that is said.
- * Only who votes says it: others are not told when they are left out. */
-void leadership_log_loss(struct embedded_store *s, struct outbox *outbox)
-{
-	if (s->now_us < s->say_lost_us)
-		return;
-	s->say_lost_us = UINT64_MAX;
-	if (!raft_is_voter(&s->raft))
-		return;
-	s->lost_said = true;
-	outbox_log(outbox, LOG_LEVEL_WARN, "leader lost: was=%s epoch=%llu.%llu why=\"%s\"",
-		   id_text(s->old_director).s, (unsigned long long)s->old_epoch.generation,
-		   (unsigned long long)s->old_epoch.term, s->old_why == NULL ? "" : s->old_why);
-}
-
-void leadership_reset(struct embedded_store *s, struct outbox *outbox)
-{
-	struct notification notification = {.kind = NOTIFY_LEADER};
-
-	if (!s->lead_told)
-		return;
-	s->lead = notification;
-	s->old_director = id_none;
-	s->old_lost_us = s->now_us;
-	s->say_lost_us = UINT64_MAX;
-	outbox_notify(outbox, &notification);
-}
-
-void leadership_notify(struct embedded_store *s, struct outbox *outbox)
-{
-	struct notification notification = {.kind = NOTIFY_LEADER};
-
-	if (!s->boot_synced)
-		return;
-	notification.leader.epoch = embedded_epoch(s);
-	notification.leader.store = s->wal.store;
-	notification.leader.node_id = current_director(s);
-	notification.leader.is_self = raft_is_leader(&s->raft) && embedded_is_scheduler(s);
-	notification.leader.serving = embedded_is_serving(s);
-	notification.leader.schema_version =
-		notification.leader.serving ? common_schema_version(s) : 0;
-	notification.leader.split_brain = s->wal.rival.number > 0;
-	notification.leader.previous_contact_us = s->old_lost_us;
-	if (s->lead_told && same_leadership(&notification, &s->lead))
-		return;
-	if (s->lead_told && !id_is_none(s->lead.leader.node_id) &&
-	    id_is_none(notification.leader.node_id)) {
-		s->old_lost_us = s->lead.leader.is_self ? s->now_us : s->raft.leader_contact_us;
-		s->old_why = s->raft.change_reason;
-		s->say_lost_us = s->now_us + LOSS_LOG_DELAY_US;
-	}
-	if (!id_is_none(notification.leader.node_id)) {
-		bool same = s->lead_told && !s->lost_said &&
-			    id_equal(notification.leader.node_id, s->old_director) &&
-			    epoch_cmp(notification.leader.epoch, s->old_epoch) == 0;
-		if (!same)
-			log_leader_change(s, &notification, outbox);
-		s->old_lost_us = 0;
-		s->say_lost_us = UINT64_MAX;
-		s->lost_said = false;
-	}
-	s->lead = notification;
-	s->lead_told = true;
-	outbox_notify(outbox, &notification);
-	if (notification.leader.serving)
-		notify_generation(s, outbox);
 }

@@ -9,6 +9,8 @@
  * An adopted generation is begun when a leader of it wrote its first entry. Before that each survivor tells the others
  * where its log ends, and that can not change any more, since nobody takes anything from an older generation; when all
  * have told, the best of them is the least that is voted for. So nothing is lost that any of them holds. */
+#include "sched/store/embedded/generation_sync.h"
+
 #include <stdio.h>
 #include <string.h>
 
@@ -22,31 +24,13 @@
 #define SYNC_INTERVAL_US   100000u
 #define WRITE_RETRY_US     1000000u
 
-const struct generation *embedded_generation(const struct embedded_store *s)
-{
-	return wal_exists(&s->wal) ? &s->wal.generation : &s->generations.latest;
-}
-
 /* ---- saying ---- */
 
 void generation_sync_send(struct embedded_store *s, const struct peer *to, struct raft_message *msg,
 			  struct outbox *outbox)
 {
-	const struct generation *own = embedded_generation(s);
-	enum err err;
-
-	msg->store = own->store;
-	msg->generation_tag = generation_tag(own);
-	if (wal_exists(&s->wal)) {
-		msg->from = s->wal.voter;
-		msg->boot = s->wal.state.boot;
-		msg->term = s->wal.state.term;
-	}
-	msg->nonce = s->raft.nonce;
-	buffer_clear(&s->scratch);
-	err = raft_message_encode(msg, &s->scratch);
-	must(err == OK);
-	outbox_frame(outbox, to, PURPOSE_STORE, FRAME_STORE, 0, buffer_bytes(&s->scratch));
+	msg->store = embedded_generation(s)->store;
+	embedded_send(s, to, msg, outbox);
 }
 
 static void send_generation(struct embedded_store *s, const struct peer *to, struct outbox *outbox)
@@ -234,7 +218,7 @@ static void handle_descendant(struct embedded_store *s, const struct generation 
 		generation_sync_adopt(s, gen, outbox);
 		return;
 	}
-	if (bootstrap_is_blank(s)) {
+	if (embedded_is_blank(s)) {
 		bootstrap_discard_wal(s, outbox);
 		return;
 	}
@@ -298,17 +282,6 @@ static void send_probe_response(struct embedded_store *s, const struct peer *to,
 	generation_sync_send(s, to, &msg, outbox);
 }
 
-bool embedded_sees_alive(const struct embedded_store *s, struct id node)
-{
-	const struct known_node *known = known_nodes_find_const(&s->known_nodes, node);
-
-	for (int view = 0; view < VIEW_COUNT && known != NULL; view++)
-		if (known->seen[view] &&
-		    (known->state[view] == MEMBER_ALIVE || known->state[view] == MEMBER_SUSPECT))
-			return true;
-	return false;
-}
-
 static void handle_log_report(struct embedded_store *s, const struct peer *from,
 			      const struct raft_message *msg)
 {
@@ -338,30 +311,30 @@ static void handle_probe_response(struct embedded_store *s, const struct raft_me
 		state->responders[state->responder_count++] = msg->from;
 }
 
-void generation_sync_step(struct embedded_store *s, const struct peer *from,
+bool generation_sync_step(struct embedded_store *s, const struct peer *from,
 			  const struct raft_message *msg, struct outbox *outbox)
 {
 	if (msg->kind == RAFT_GENERATION) {
 		handle_generation(s, from, msg, outbox);
-		return;
+		return false;
 	}
 	if (!generation_matches(embedded_generation(s), msg->store, msg->generation_tag)) {
 		if (msg->kind == RAFT_PROBE && embedded_generation(s)->number > 1)
 			send_generation(s, from, outbox);
 		else
 			generation_sync_handle_mismatch(s, from, msg, outbox);
-		return;
+		return false;
 	}
 	if (!wal_exists(&s->wal) || !s->boot_synced)
-		return;
+		return false;
 	if (msg->kind == RAFT_PROBE) {
 		send_probe_response(s, from, msg->probe.token, outbox);
 	} else if (msg->kind == RAFT_PROBE_RESPONSE) {
 		handle_probe_response(s, msg);
-		quorum_recovery_handle_probe_response(s, from, msg);
 	} else if (msg->kind == RAFT_LOG_REPORT) {
 		handle_log_report(s, from, msg);
 	}
+	return true;
 }
 
 /* ---- the turn ---- */
@@ -544,27 +517,16 @@ void generation_sync_init(struct embedded_store *s, const struct disk_reader *di
 	update_election_floor(s);
 }
 
-void notify_generation(struct embedded_store *s, struct outbox *outbox)
+struct embedded_identity embedded_identity(const struct embedded_store *s)
 {
-	const struct generation *gen = &s->wal.generation;
-	struct generation_text text = generation_text(gen);
-	struct notification notification = {.kind = NOTIFY_GENERATION};
+	const struct generation *own = embedded_generation(s);
+	struct embedded_identity identity = {.generation_tag = generation_tag(own)};
 
-	if (gen->number <= 1)
-		return;
-	notification.generation.uid = gen->uid;
-	notification.generation.node = gen->node;
-	notification.generation.wall_us = gen->wall_us;
-	notification.generation.is_retirement = !id_is_none(gen->retired);
-	notification.generation.retired = gen->retired;
-	notification.generation.text = bytes_str(text.s);
-	outbox_notify(outbox, &notification);
-}
-
-/* The state was set aside: what was asked and told for it is nobody's any more. */
-void generation_sync_reset(struct embedded_store *s)
-{
-	s->generations.probing = false;
-	s->generations.responder_count = 0;
-	reset_reports(s);
+	if (own->number > 1)
+		identity.store = own->store;
+	if (wal_exists(&s->wal) && s->raft.voters.count > 0) {
+		identity.store = s->wal.store;
+		identity.epoch = generation_epoch(s->wal.state.term);
+	}
+	return identity;
 }

@@ -4,6 +4,8 @@
  * loses its seat, and another takes its vote at once. Who only stops keeps its vote, unless the others would be no quorum
  * without it: then it becomes a learner first. Every member hears of it, so that whoever leads next can tell one that
  * stopped from one that left: both look the same in the views. */
+#include "sched/store/embedded/leave.h"
+
 #include <string.h>
 
 #include "core/base/must.h"
@@ -13,21 +15,21 @@
 
 const struct vote_release *leave_find(const struct embedded_store *s, struct id node)
 {
-	for (uint32_t i = 0; i < s->parting_count; i++)
-		if (id_equal(s->partings[i].node, node))
-			return &s->partings[i];
+	for (uint32_t i = 0; i < s->leave.count; i++)
+		if (id_equal(s->leave.releases[i].node, node))
+			return &s->leave.releases[i];
 	return NULL;
 }
 
 static struct vote_release *find_or_add(struct embedded_store *s, struct id node)
 {
-	for (uint32_t i = 0; i < s->parting_count; i++)
-		if (id_equal(s->partings[i].node, node))
-			return &s->partings[i];
-	if (s->parting_count == STORE_REPLICAS_MAX)
+	for (uint32_t i = 0; i < s->leave.count; i++)
+		if (id_equal(s->leave.releases[i].node, node))
+			return &s->leave.releases[i];
+	if (s->leave.count == STORE_REPLICAS_MAX)
 		return NULL;
-	s->partings[s->parting_count] = (struct vote_release){.node = node};
-	return &s->partings[s->parting_count++];
+	s->leave.releases[s->leave.count] = (struct vote_release){.node = node};
+	return &s->leave.releases[s->leave.count++];
 }
 
 static void notify_result(const struct embedded_store *s, const struct vote_release *release,
@@ -156,8 +158,8 @@ static void announce(struct embedded_store *s, struct vote_release *release, str
 
 void leave_turn(struct embedded_store *s, struct outbox *outbox)
 {
-	for (uint32_t i = 0; i < s->parting_count;) {
-		struct vote_release *release = &s->partings[i];
+	for (uint32_t i = 0; i < s->leave.count;) {
+		struct vote_release *release = &s->leave.releases[i];
 		enum vote_release_result result;
 
 		if (try_finish(s, release, &result)) {
@@ -165,7 +167,7 @@ void leave_turn(struct embedded_store *s, struct outbox *outbox)
 
 			if (result != VOTE_RELEASE_FAILED)
 				record_departure(s, release->node, release->permanent);
-			*release = s->partings[--s->parting_count];
+			*release = s->leave.releases[--s->leave.count];
 			respond(s, &finished, result, outbox);
 			continue;
 		}
@@ -204,8 +206,8 @@ static void handle_leave_response(struct embedded_store *s, const struct raft_me
 	if (own == NULL || !own->announced || msg->term < raft_term(&s->raft))
 		return;
 	finished = *own;
-	s->partings[own - s->partings] = s->partings[s->parting_count - 1];
-	s->parting_count--;
+	s->leave.releases[own - s->leave.releases] = s->leave.releases[s->leave.count - 1];
+	s->leave.count--;
 	notify_result(s, &finished, msg->leave.result, outbox);
 }
 
@@ -222,8 +224,8 @@ uint64_t leave_deadline_us(const struct embedded_store *s)
 {
 	uint64_t deadline_us = UINT64_MAX;
 
-	for (uint32_t i = 0; i < s->parting_count; i++) {
-		const struct vote_release *release = &s->partings[i];
+	for (uint32_t i = 0; i < s->leave.count; i++) {
+		const struct vote_release *release = &s->leave.releases[i];
 		bool resends = id_equal(release->node, s->cfg.self) && s->boot_synced &&
 			       !raft_is_leader(&s->raft);
 		uint64_t next_us = resends ? release->next_send_us : release->deadline_us;

@@ -4,6 +4,8 @@
  * the set better, are a minute apart: views flap. No pace is kept where nothing can flap: a set that grows up to what is
  * wished for, and a vote that can not be kept (its node left or stops, its log was lost, copied or put back). Learners
  * have no vote: they come and go at once. */
+#include "sched/store/embedded/membership.h"
+
 #include <stdio.h>
 #include <string.h>
 
@@ -17,7 +19,9 @@ struct membership_policy membership_policy(const struct embedded_store *s)
 {
 	return (struct membership_policy){
 		s->cfg.target_voters, s->cfg.spread,
-		s->pair_us == 0 || s->pair_us + THIRD_VOTER_WAIT_US > s->now_us, false};
+		s->membership.third_wait_started_us == 0 ||
+			s->membership.third_wait_started_us + THIRD_VOTER_WAIT_US > s->now_us,
+		false};
 }
 
 static bool is_caught_up(const struct embedded_store *s, struct id voter)
@@ -195,20 +199,21 @@ static bool votes_differ(const struct voters *a, const struct voters *b)
 /* Whoever leads next must keep the pace too: every member notes when who votes changed. */
 static void track_voter_changes(struct embedded_store *s)
 {
-	if (s->votes_index == s->raft.voters_index)
+	if (s->membership.seen_index == s->raft.voters_index)
 		return;
-	s->votes_index = s->raft.voters_index;
-	if (!votes_differ(&s->votes, &s->raft.voters))
+	s->membership.seen_index = s->raft.voters_index;
+	if (!votes_differ(&s->membership.last_voters, &s->raft.voters))
 		return;
-	s->votes = s->raft.voters;
-	s->votes_us = s->now_us;
-	s->pair_us = 0;
+	s->membership.last_voters = s->raft.voters;
+	s->membership.last_change_us = s->now_us;
+	s->membership.third_wait_started_us = 0;
 }
 
 static bool rate_limit_allows(const struct embedded_store *s, const struct membership_plan *plan)
 {
 	return !plan->changes_voters || plan->urgent ||
-	       s->votes_us + (uint64_t)s->cfg.change_interval_ms * 1000 <= s->now_us;
+	       s->membership.last_change_us + (uint64_t)s->cfg.change_interval_ms * 1000 <=
+		       s->now_us;
 }
 
 /* The change to make now: a start to record first, then who sits. */
@@ -226,14 +231,15 @@ static bool next_change(struct embedded_store *s, struct membership_plan *plan)
 	}
 	count = membership_candidates(s, candidates);
 	found = membership_plan_next(&s->raft.voters, candidates, count, policy, plan);
-	if (s->pair_us == 0 && policy.wait_for_third && !(found && plan->changes_voters)) {
+	if (s->membership.third_wait_started_us == 0 && policy.wait_for_third &&
+	    !(found && plan->changes_voters)) {
 		struct membership_plan without_waiting;
 
 		policy.wait_for_third = false;
 		if (membership_plan_next(&s->raft.voters, candidates, count, policy,
 					 &without_waiting) &&
 		    without_waiting.changes_voters)
-			s->pair_us = s->now_us;
+			s->membership.third_wait_started_us = s->now_us;
 	}
 	if (!found || (rate_limit_allows(s, plan) && has_responsive_quorum(s, &plan->next)))
 		return found;
@@ -281,22 +287,23 @@ void membership_turn(struct embedded_store *s, struct outbox *outbox)
 	track_voter_changes(s);
 	if (!raft_is_leader(&s->raft) || !raft_can_change_membership(&s->raft) ||
 	    has_unconfirmed_voter(s) || (s->raft.cfg.witness && has_transfer_target(s))) {
-		s->seats_round = 0;
+		s->membership.fence_round = 0;
 		return;
 	}
-	if (s->seats_round == 0 ? s->seats_us > s->now_us
-				: raft_confirmed_round(&s->raft) < s->seats_round)
+	if (s->membership.fence_round == 0
+		    ? s->membership.next_plan_us > s->now_us
+		    : raft_confirmed_round(&s->raft) < s->membership.fence_round)
 		return;
-	s->seats_us = s->now_us + s->raft.cfg.heartbeat_us / 2;
+	s->membership.next_plan_us = s->now_us + s->raft.cfg.heartbeat_us / 2;
 	if (!next_change(s, &plan)) {
-		s->seats_round = 0;
+		s->membership.fence_round = 0;
 		return;
 	}
-	if (s->seats_round == 0) {
-		s->seats_round = raft_begin_fence(&s->raft);
+	if (s->membership.fence_round == 0) {
+		s->membership.fence_round = raft_begin_fence(&s->raft);
 		return;
 	}
-	s->seats_round = 0;
+	s->membership.fence_round = 0;
 	before = s->raft.voters;
 	if (raft_change_membership(&s->raft, &plan.next) && plan.reason != NULL)
 		log_change(s, &before,

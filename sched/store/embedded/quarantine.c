@@ -2,6 +2,8 @@
  * not deleted: the folder gets a dated name beside the old one, and the node goes on as one that holds nothing.
  *
  *     store/ --quarantine_begin--> (the disk gives it another name) --quarantine_handle_rename--> empty, joins what it finds */
+#include "sched/store/embedded/quarantine.h"
+
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
@@ -13,16 +15,16 @@
 
 static void rename_store_dir(struct embedded_store *s, struct outbox *outbox)
 {
-	time_t seconds = (time_t)(s->wall_us / 1000000) + s->aside_tries;
+	time_t seconds = (time_t)(s->wall_us / 1000000) + s->quarantine.attempts;
 	char name[64] = "store-aside-";
 	struct tm tm;
 
 	if (gmtime_r(&seconds, &tm) == NULL)
 		memset(&tm, 0, sizeof(tm));
 	strftime(name + strlen(name), sizeof(name) - strlen(name), "%Y%m%d-%H%M%S", &tm);
-	snprintf(s->aside, sizeof(s->aside), "%s", name);
-	s->aside_token = embedded_new_disk_token(s, DISK_OP_QUARANTINE);
-	outbox_rename(outbox, "store", name, s->aside_token);
+	snprintf(s->quarantine.dir_name, sizeof(s->quarantine.dir_name), "%s", name);
+	s->quarantine.rename_token = embedded_new_disk_token(s, DISK_OP_QUARANTINE);
+	outbox_rename(outbox, "store", name, s->quarantine.rename_token);
 }
 
 /* Everything that came of the files; what was asked of the disk for them is nobody's any more. */
@@ -31,9 +33,9 @@ static void reset_state(struct embedded_store *s)
 	struct raft_config cfg = s->raft.cfg;
 	uint32_t file_max = s->wal.file_max;
 
-	snapshot_writer_fini(&s->writer);
+	snapshot_writer_fini(&s->compaction.writer);
 	snapshot_transfer_end_receive(s);
-	s->compact_to = 0;
+	s->compaction.target_index = 0;
 	raft_fini(&s->raft);
 	wal_fini(&s->wal);
 	wal_init(&s->wal);
@@ -43,23 +45,27 @@ static void reset_state(struct embedded_store *s)
 	kv_clear(s->kv);
 	s->applied = s->applied_term = 0;
 	s->restored_pending = false;
-	memset(&s->snapshot, 0, sizeof(s->snapshot));
-	s->snapshot_size = 0;
-	memset(s->shipments, 0, sizeof(s->shipments));
-	s->snapshot_read = false;
-	s->stale_count = 0;
-	s->start_count = 0;
-	s->twin_said = false;
-	s->parting_count = 0;
-	s->seats_round = s->votes_index = s->pair_us = 0;
-	s->wal_token = s->writer_token = s->receive_token = s->readback_token = 0;
+	memset(&s->compaction.snapshot, 0, sizeof(s->compaction.snapshot));
+	s->compaction.snapshot_size = 0;
+	memset(s->outgoing, 0, sizeof(s->outgoing));
+	s->compaction.unsynced = false;
+	s->compaction.stale_count = 0;
+	s->clones.count = 0;
+	s->clones.own_clone_logged = false;
+	s->leave.count = 0;
+	s->membership.fence_round = s->membership.seen_index = s->membership.third_wait_started_us =
+		0;
+	s->wal_token = s->compaction.writer_token = s->incoming.sync_token = s->readback_token = 0;
 	s->disk_full = false;
 	s->boot_synced = false;
 	s->ready_logged = false;
-	s->refused = false;
-	s->hello_owed = false;
+	s->bootstrap.withdraw_due = false;
+	s->hello.response_due = false;
 	s->quorum_lost_us = 0;
-	generation_sync_reset(s);
+	s->generations.probing = false;
+	s->generations.responder_count = 0;
+	memset(s->generations.reported, 0, sizeof(s->generations.reported));
+	s->generations.next_report_us = s->now_us;
 }
 
 void quarantine_begin(struct embedded_store *s, const char *reason, struct outbox *outbox)
@@ -67,7 +73,7 @@ void quarantine_begin(struct embedded_store *s, const char *reason, struct outbo
 	struct notification restored = {.kind = NOTIFY_RESTORED};
 
 	must(wal_exists(&s->wal));
-	must(s->aside_token == 0);
+	must(s->quarantine.rename_token == 0);
 	if (s->raft.role != RAFT_FOLLOWER)
 		raft_step_down(&s->raft, raft_term(&s->raft), "set aside");
 	commits_resolve_pending(s, outbox); /* nobody is told that something was committed */
@@ -75,21 +81,22 @@ void quarantine_begin(struct embedded_store *s, const char *reason, struct outbo
 	leadership_reset(s, outbox);
 	if (embedded_is_scheduler(s))
 		outbox_notify(outbox, &restored);
-	s->aside_tries = 0;
+	s->quarantine.attempts = 0;
 	rename_store_dir(s, outbox);
 	outbox_log(outbox, LOG_LEVEL_ERROR,
-		   "state set aside: folder=%s why=\"%s\"; this node joins anew", s->aside, reason);
+		   "state set aside: folder=%s why=\"%s\"; this node joins anew",
+		   s->quarantine.dir_name, reason);
 }
 
 bool quarantine_in_progress(const struct embedded_store *s)
 {
-	return s->aside_token != 0;
+	return s->quarantine.rename_token != 0;
 }
 
 void quarantine_handle_rename(struct embedded_store *s, enum err err, struct outbox *outbox)
 {
-	s->aside_token = 0;
-	if (err == ERR_EXISTS && ++s->aside_tries < RENAME_ATTEMPTS_MAX) {
+	s->quarantine.rename_token = 0;
+	if (err == ERR_EXISTS && ++s->quarantine.attempts < RENAME_ATTEMPTS_MAX) {
 		rename_store_dir(s, outbox);
 		return;
 	}
@@ -97,5 +104,5 @@ void quarantine_handle_rename(struct embedded_store *s, enum err err, struct out
 		embedded_fail(s, err, "the state could not be set aside", outbox);
 		return;
 	}
-	s->hello_us = s->empty_us = s->now_us;
+	s->join.next_round_us = s->bootstrap.next_log_us = s->now_us;
 }

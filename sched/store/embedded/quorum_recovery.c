@@ -11,6 +11,8 @@
  * The new generation is ours the moment it is synced here; the others take it when they are shown it (lineage.c).
  *
  * A birth that waits for somebody is ended in the same way: then nothing was born, and those who are left are empty again. */
+#include "sched/store/embedded/quorum_recovery.h"
+
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -25,31 +27,6 @@
 #define PROBE_DURATION_US 2000000u
 #define ELECTION_WAIT_US  10000000u
 #define TEXT_MAX          2048u
-
-/* ---- the majority ---- */
-
-static bool has_recent_leader(const struct embedded_store *s)
-{
-	const struct raft *r = &s->raft;
-
-	return raft_is_leader(r) || (!id_is_none(r->leader) &&
-				     r->leader_contact_us + 3 * r->cfg.election_max_us > s->now_us);
-}
-
-uint64_t embedded_quorum_lost_us(const struct embedded_store *s)
-{
-	if (s->raft.voters.count == 0 || has_recent_leader(s))
-		return 0;
-	if (s->quorum_lost_us != 0)
-		return s->quorum_lost_us;
-	/* No turn came since: who only follows has nothing to wake for. */
-	return s->raft.leader_contact_us > 0 ? s->raft.leader_contact_us : s->now_us;
-}
-
-static void track_quorum_loss(struct embedded_store *s)
-{
-	s->quorum_lost_us = embedded_quorum_lost_us(s);
-}
 
 /* ---- words ---- */
 
@@ -123,7 +100,7 @@ static void respond_with_text(struct embedded_store *s, uint64_t digest,
 
 /* ---- what is known ---- */
 
-static const struct recovery_response *find_response(const struct embedded_store *s, struct id node)
+static const struct probe_result *find_response(const struct embedded_store *s, struct id node)
 {
 	for (uint32_t i = 0; i < s->recovery.response_count; i++)
 		if (id_equal(s->recovery.responses[i].node, node))
@@ -133,7 +110,7 @@ static const struct recovery_response *find_response(const struct embedded_store
 
 static bool has_responded(const struct embedded_store *s, const struct raft_member *member)
 {
-	const struct recovery_response *response = find_response(s, member->node);
+	const struct probe_result *response = find_response(s, member->node);
 
 	return id_equal(member->voter, s->wal.voter) ||
 	       (response != NULL && id_equal(response->voter, member->voter));
@@ -185,7 +162,7 @@ static uint64_t preview_digest(const struct embedded_store *s)
 
 	for (uint32_t i = 0; i < s->raft.voters.count; i++) {
 		const struct raft_member *member = &s->raft.voters.members[i];
-		const struct recovery_response *response = find_response(s, member->node);
+		const struct probe_result *response = find_response(s, member->node);
 
 		if (!is_voter(s, member))
 			continue;
@@ -240,7 +217,7 @@ static bool is_seen_alive(const struct embedded_store *s, const struct raft_memb
 		append(text, " is not seen as failed by this node");
 	}
 	for (uint32_t i = 0; i < s->recovery.response_count && !seen; i++) {
-		const struct recovery_response *response = &s->recovery.responses[i];
+		const struct probe_result *response = &s->recovery.responses[i];
 
 		for (uint32_t j = 0; j < response->alive_count && !seen; j++)
 			seen = id_equal(response->alive[j], member->node);
@@ -411,7 +388,7 @@ static void describe_voters(const struct embedded_store *s, struct reply_text *t
 	append(text, "left:");
 	for (uint32_t i = 0; i < s->raft.voters.count; i++) {
 		const struct raft_member *member = &s->raft.voters.members[i];
-		const struct recovery_response *response = find_response(s, member->node);
+		const struct probe_result *response = find_response(s, member->node);
 
 		if (!is_voter(s, member) || response == NULL)
 			continue;
@@ -434,7 +411,7 @@ static uint64_t best_surviving_index(const struct embedded_store *s)
 	uint64_t index = log_last_index(&s->raft.log), term = log_last_term(&s->raft.log);
 
 	for (uint32_t i = 0; i < s->raft.voters.count; i++) {
-		const struct recovery_response *response =
+		const struct probe_result *response =
 			find_response(s, s->raft.voters.members[i].node);
 
 		if (response == NULL || !has_responded(s, &s->raft.voters.members[i]) ||
@@ -598,7 +575,7 @@ void quorum_recovery_handle_probe_response(struct embedded_store *s, const struc
 					   const struct raft_message *msg)
 {
 	struct quorum_recovery *recovery = &s->recovery;
-	struct recovery_response *response;
+	struct probe_result *response;
 
 	if (recovery->phase != RECOVERY_PROBING ||
 	    msg->probe_response.token != recovery->probe_token ||
@@ -606,12 +583,12 @@ void quorum_recovery_handle_probe_response(struct embedded_store *s, const struc
 	    recovery->response_count == 2 * STORE_REPLICAS_MAX)
 		return;
 	response = &recovery->responses[recovery->response_count++];
-	*response = (struct recovery_response){.node = from->id,
-					       .voter = msg->from,
-					       .last_index = msg->probe_response.last_index,
-					       .last_term = msg->probe_response.last_term,
-					       .has_leader = msg->probe_response.has_leader,
-					       .alive_count = msg->probe_response.count};
+	*response = (struct probe_result){.node = from->id,
+					  .voter = msg->from,
+					  .last_index = msg->probe_response.last_index,
+					  .last_term = msg->probe_response.last_term,
+					  .has_leader = msg->probe_response.has_leader,
+					  .alive_count = msg->probe_response.count};
 	memcpy(response->alive, msg->probe_response.alive, sizeof(response->alive));
 }
 
@@ -689,7 +666,7 @@ void quorum_recovery_turn(struct embedded_store *s, struct outbox *outbox)
 {
 	struct quorum_recovery *recovery = &s->recovery;
 
-	track_quorum_loss(s);
+	s->quorum_lost_us = embedded_quorum_lost_us(s);
 	if (recovery->phase == RECOVERY_ELECTING) {
 		respond_when_elected(s, outbox);
 	} else if (recovery->phase == RECOVERY_PROBING && recovery->deadline_us <= s->now_us) {

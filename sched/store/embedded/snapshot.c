@@ -301,7 +301,7 @@ enum err snapshot_read(struct snapshot_reader *r, struct bytes data)
 /* ---- at start ---- */
 
 struct snapshot_files {
-	uint64_t indexes[16];
+	uint64_t indexes[SNAPSHOT_FILES_MAX];
 	uint32_t count;
 };
 
@@ -314,8 +314,9 @@ static void collect_file(void *context, const char *name)
 
 	if (sscanf(name, "snapshot-%16" SCNx64 "%n", &index, &used) != 1 || name[used] != '\0')
 		return;
-	if (files->count == 16) {
-		memmove(files->indexes, files->indexes + 1, 15 * sizeof(files->indexes[0]));
+	if (files->count == SNAPSHOT_FILES_MAX) {
+		memmove(files->indexes, files->indexes + 1,
+			(SNAPSHOT_FILES_MAX - 1) * sizeof(files->indexes[0]));
 		files->count--;
 	}
 	files->indexes[files->count++] = index;

@@ -18,6 +18,9 @@
 #include "sched/state/kv.h"
 #include "sched/store/raft/voters.h"
 
+/* Snapshot files considered at boot. */
+#define SNAPSHOT_FILES_MAX 16u
+
 struct snapshot_header {
 	struct id store;
 	struct epoch epoch; /* of the last entry in it */
@@ -72,7 +75,7 @@ struct snapshot_loaded {
 	struct snapshot_header header; /* index 0: there is none */
 	struct kv *kv;                 /* the caller's; NULL when none, and for a witness */
 	uint64_t size;
-	uint64_t stale[16]; /* positions of files that are to go */
+	uint64_t stale[SNAPSHOT_FILES_MAX]; /* positions of files that are to go */
 	uint32_t stale_count;
 };
 /* The newest whole one. */

@@ -2,6 +2,8 @@
  *
  * Under load no follower ever has all that is committed: some of it is on its way. So it is held against what was
  * committed a moment ago, between one and two of the shortest election timeouts. */
+#include "sched/store/embedded/standby.h"
+
 #include "core/base/must.h"
 #include "sched/store/embedded/internal.h"
 
@@ -9,20 +11,21 @@ static void sample_commit_index(struct embedded_store *s)
 {
 	const struct raft *r = &s->raft;
 
-	if (!s->standbys_told)
-		s->mark[0] = s->mark[1] = r->term_start_index; /* of this term at least */
-	else if (s->mark_us + r->cfg.election_min_us > s->now_us)
+	if (!s->standbys.notified)
+		s->standbys.commit_samples[0] = s->standbys.commit_samples[1] =
+			r->term_start_index; /* of this term at least */
+	else if (s->standbys.sampled_us + r->cfg.election_min_us > s->now_us)
 		return;
-	s->mark_us = s->now_us;
-	s->mark[1] = s->mark[0];
-	if (r->commit_index > s->mark[0])
-		s->mark[0] = r->commit_index;
+	s->standbys.sampled_us = s->now_us;
+	s->standbys.commit_samples[1] = s->standbys.commit_samples[0];
+	if (r->commit_index > s->standbys.commit_samples[0])
+		s->standbys.commit_samples[0] = r->commit_index;
 }
 
 bool standby_is_caught_up(const struct embedded_store *s, const struct raft_progress *follower)
 {
 	must(raft_is_leader(&s->raft));
-	return follower->match_index >= s->mark[1] &&
+	return follower->match_index >= s->standbys.commit_samples[1] &&
 	       follower->match_index >= s->raft.term_start_index;
 }
 
@@ -73,29 +76,29 @@ void standby_turn(struct embedded_store *s, struct outbox *outbox)
 {
 	struct standby current[STORE_REPLICAS_MAX];
 	struct notification notification = {.kind = NOTIFY_STANDBYS};
-	bool changed = !s->standbys_told;
+	bool changed = !s->standbys.notified;
 	uint32_t count;
 	bool quorum;
 
 	if (!embedded_is_serving(s)) {
-		s->standbys_told = false;
+		s->standbys.notified = false;
 		return;
 	}
 	sample_commit_index(s);
 	count = collect_standbys(s, current);
 	quorum = has_quorum_without_leader(s);
-	changed = changed || count != s->standby_count || quorum != s->standby_quorum;
+	changed = changed || count != s->standbys.count || quorum != s->standbys.has_quorum;
 	for (uint32_t i = 0; i < count && !changed; i++)
-		changed = !same_standby(&current[i], &s->standbys[i]);
+		changed = !same_standby(&current[i], &s->standbys.list[i]);
 	if (!changed)
 		return;
 	for (uint32_t i = 0; i < count; i++)
-		s->standbys[i] = current[i];
-	s->standby_count = count;
-	s->standby_quorum = quorum;
-	s->standbys_told = true;
+		s->standbys.list[i] = current[i];
+	s->standbys.count = count;
+	s->standbys.has_quorum = quorum;
+	s->standbys.notified = true;
 	notification.standbys.has_quorum = quorum;
-	notification.standbys.list = s->standbys;
+	notification.standbys.list = s->standbys.list;
 	notification.standbys.count = count;
 	outbox_notify(outbox, &notification);
 }

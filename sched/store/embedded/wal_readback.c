@@ -1,5 +1,7 @@
 /* A witness holds the tail of its log in memory. When it leads, and a scheduler lacks older entries, they are read back from
  * the wal, a few at a time, sent, and let go again. */
+#include "sched/store/embedded/wal_readback.h"
+
 #include "core/base/must.h"
 #include "sched/store/embedded/internal.h"
 

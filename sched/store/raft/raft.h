@@ -214,7 +214,6 @@ void raft_reset_election_timer(struct raft *r);
 bool replicate_is_unresponsive(const struct raft *r, const struct raft_progress *follower);
 uint64_t replicate_next_heartbeat_us(const struct raft *r, const struct raft_progress *follower);
 void replicate_init_progress(struct raft *r);
-void rebuild_progress(struct raft *r);
 void replicate_all(struct raft *r, struct outbox *outbox);
 void replicate_advance_commit(struct raft *r);
 void replicate_handle_append(struct raft *r, const struct peer *from,

@@ -24,7 +24,7 @@ const struct raft_progress *raft_find_progress_const(const struct raft *r, struc
 }
 
 /* Seats that stay keep what is known of them. */
-void rebuild_progress(struct raft *r)
+static void rebuild_progress(struct raft *r)
 {
 	struct raft_progress next[STORE_REPLICAS_MAX];
 	uint32_t count = 0;

@@ -68,7 +68,6 @@ struct wal {
 	struct buffer pending; /* records not yet handed to the disk */
 	uint64_t pending_first_index; /* lowest index among them; UINT64_MAX: none */
 	uint64_t next_index;          /* index after the last entry put */
-	bool fresh;                   /* the run wants a file of its own */
 	struct buffer inflight; /* the run under way, kept to be repeated when the disk was full */
 	uint64_t inflight_offset;
 	uint32_t file_max;    /* bytes of one file */

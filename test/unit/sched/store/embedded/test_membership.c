@@ -461,7 +461,7 @@ static void leadership_moves_under_load_and_loses_nothing(void **state)
 
 static bool is_receiving(struct world *w)
 {
-	return w->node[3].store->receiving;
+	return w->node[3].store->incoming.active;
 }
 
 static void the_set_changes_while_a_snapshot_is_shipped(void **state)

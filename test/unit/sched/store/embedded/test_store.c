@@ -421,28 +421,28 @@ static void a_snapshot_without_room_is_tried_again_after_a_while(void **state)
 	struct world *w = settled_at(25, 1, 1, 0);
 	const struct embedded_store *s = w->node[0].store;
 	struct event e = {.kind = EVENT_DISK};
-	uint64_t before = s->snapshot.index;
+	uint64_t before = s->compaction.snapshot.index;
 	const char *said;
 
 	(void)state;
-	while (s->writer.frozen == NULL) {
+	while (s->compaction.writer.frozen == NULL) {
 		world_commit(w, 0);
 		world_run(w, 20);
 	}
-	e.disk.token = s->writer_token;
+	e.disk.token = s->compaction.writer_token;
 	e.disk.err = ERR_NO_SPACE;
 	world_step(w, 0, &e);
 	for (int i = 0; i < 80; i++) {
 		story_commit(w, 0, 1);
-		assert_null(s->writer.frozen);
+		assert_null(s->compaction.writer.frozen);
 	}
-	assert_int_equal(s->snapshot.index, before);
+	assert_int_equal(s->compaction.snapshot.index, before);
 	said = strstr(w->node[0].logs, "no space left for a snapshot");
 	assert_non_null(said);
 	assert_null(strstr(said + 1, "no space left for a snapshot"));
 	world_run(w, 30000 * MS);
 	story_commit(w, 0, 2);
-	assert_true(s->snapshot.index > before);
+	assert_true(s->compaction.snapshot.index > before);
 	end(w);
 }
 

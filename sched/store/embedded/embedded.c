@@ -1,5 +1,5 @@
 /* The store composes: it has no thought of its own. */
-#include "sched/store/store.h"
+#include "sched/store/embedded/embedded.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -11,16 +11,6 @@
 #include "sched/store/embedded/internal.h"
 
 #define DISK_FULL_RETRY_US 1000000u
-
-bool embedded_is_scheduler(const struct embedded_store *s)
-{
-	return (s->cfg.roles & ROLE_SCHEDULER) != 0;
-}
-
-uint64_t embedded_new_disk_token(struct embedded_store *s, enum embedded_disk_op op)
-{
-	return ++s->disk_op_count << 3 | (uint64_t)op;
-}
 
 /* ---- opening ---- */
 
@@ -72,8 +62,8 @@ static enum err restore(struct embedded_store *s, const struct disk_reader *disk
 		       error);
 	if (err != OK)
 		return err;
-	memcpy(s->stale_snapshots, found.stale, sizeof(found.stale));
-	s->stale_count = found.stale_count;
+	memcpy(s->compaction.stale, found.stale, sizeof(found.stale));
+	s->compaction.stale_count = found.stale_count;
 	if (!wal_exists(&s->wal)) {
 		if (found.header.index == 0)
 			return OK;
@@ -88,9 +78,9 @@ static enum err restore(struct embedded_store *s, const struct disk_reader *disk
 			 snapshot_name(found.header.index).s);
 		return ERR_CORRUPT;
 	}
-	s->snapshot = found.header;
-	s->snapshot_size = found.size;
-	s->snapshot_read = found.header.index != 0;
+	s->compaction.snapshot = found.header;
+	s->compaction.snapshot_size = found.size;
+	s->compaction.unsynced = found.header.index != 0;
 	s->applied = found.header.index;
 	s->applied_term = found.header.epoch.term;
 	s->restored_pending = found.header.index != 0 && embedded_is_scheduler(s);
@@ -101,34 +91,12 @@ static enum err restore(struct embedded_store *s, const struct disk_reader *disk
 	return OK;
 }
 
-struct embedded_store *embedded_open(const struct embedded_config *cfg,
-				     const struct disk_reader *disk, uint64_t now_us,
-				     char error[200])
-{
-	struct embedded_store *s = calloc(1, sizeof(*s));
-
-	must(s != NULL);
-	must(cfg->keyring != NULL);
-	init(s, cfg, now_us);
-	if (restore(s, disk, error) != OK) {
-		embedded_close(s);
-		return NULL;
-	}
-	bootstrap_init(s, disk);
-	generation_sync_init(s, disk);
-	s->hello_us = now_us;
-	s->empty_us = now_us;
-	s->old_lost_us = now_us;
-	s->say_lost_us = UINT64_MAX;
-	return s;
-}
-
 void embedded_close(struct embedded_store *s)
 {
 	if (s == NULL)
 		return;
-	snapshot_writer_fini(&s->writer);
-	kv_close(s->withering);
+	snapshot_writer_fini(&s->compaction.writer);
+	kv_close(s->compaction.old_map);
 	snapshot_transfer_end_receive(s);
 	raft_fini(&s->raft);
 	wal_fini(&s->wal);
@@ -140,27 +108,6 @@ void embedded_close(struct embedded_store *s)
 }
 
 /* ---- events ---- */
-
-static void notify_fault(enum err err, const char *reason, struct outbox *outbox)
-{
-	struct notification notification = {.kind = NOTIFY_FAULT};
-
-	notification.fault.err = err;
-	notification.fault.reason = bytes_str(reason);
-	outbox_notify(outbox, &notification);
-}
-
-void embedded_fail(struct embedded_store *s, enum err err, const char *reason,
-		   struct outbox *outbox)
-{
-	if (s->fault != OK)
-		return;
-	s->fault = err;
-	outbox_log(outbox, LOG_LEVEL_ERROR, "store failed: reason=\"%s: %s\"", reason,
-		   err_text(err));
-	notify_fault(err, reason, outbox);
-	outbox_exit(outbox, EXIT_FAILURE);
-}
 
 static bool admit_message(struct embedded_store *s, const struct peer *from,
 			  const struct raft_message *msg, struct outbox *outbox)
@@ -195,7 +142,8 @@ static void handle_frame(struct embedded_store *s, const struct event *event, st
 		return;
 	}
 	if (msg.kind >= RAFT_GENERATION) {
-		generation_sync_step(s, from, &msg, outbox);
+		if (generation_sync_step(s, from, &msg, outbox) && msg.kind == RAFT_PROBE_RESPONSE)
+			quorum_recovery_handle_probe_response(s, from, &msg);
 		return;
 	}
 	if (wal_exists(&s->wal) && id_equal(msg.store, s->wal.store) && msg.generation_tag != 0 &&
@@ -205,7 +153,7 @@ static void handle_frame(struct embedded_store *s, const struct event *event, st
 		return;
 	}
 	if (msg.kind >= RAFT_HELLO && msg.kind <= RAFT_BOOTSTRAP_WITHDRAW) {
-		bootstrap_step(s, from, &msg, outbox);
+		join_step(s, from, &msg, outbox);
 		return;
 	}
 	if (!admit_message(s, from, &msg, outbox)) {
@@ -232,7 +180,7 @@ static void handle_disk_full(struct embedded_store *s, struct outbox *outbox)
 	raft_set_disk_full(&s->raft, true);
 	outbox_log(outbox, LOG_LEVEL_ERROR,
 		   "disk full: the store stopped; it goes on when there is space");
-	notify_fault(ERR_NO_SPACE, "no space left for the store's log", outbox);
+	embedded_notify_fault(ERR_NO_SPACE, "no space left for the store's log", outbox);
 }
 
 static void handle_wal_sync(struct embedded_store *s, enum err err, struct outbox *outbox)
@@ -247,7 +195,7 @@ static void handle_wal_sync(struct embedded_store *s, enum err err, struct outbo
 		s->boot_synced = true;
 	if (s->disk_full) {
 		s->disk_full = false;
-		s->no_room_us = 0;
+		s->compaction.retry_us = 0;
 		raft_set_disk_full(&s->raft, false);
 		outbox_log(outbox, LOG_LEVEL_INFO, "disk has space again: the store goes on");
 	}
@@ -258,21 +206,24 @@ static void handle_disk(struct embedded_store *s, const struct event *event, str
 	if (event->disk.token == 0)
 		return;
 	if (event->disk.err != OK && event->disk.err != ERR_NO_SPACE &&
-	    event->disk.token != s->aside_token &&
+	    event->disk.token != s->quarantine.rename_token &&
 	    event->disk.token != s->generations.write_token) {
 		embedded_fail(s, event->disk.err, "what was written may be lost", outbox);
 		return;
 	}
 	if (event->disk.token == s->generations.write_token) {
 		generation_sync_handle_write(s, event->disk.err, outbox);
-	} else if (event->disk.token == s->aside_token) {
+	} else if (event->disk.token == s->quarantine.rename_token) {
 		quarantine_handle_rename(s, event->disk.err, outbox);
 	} else if (event->disk.token == s->wal_token) {
 		handle_wal_sync(s, event->disk.err, outbox);
 	} else if (event->disk.err == OK) {
+		compaction_handle_sync(s, event->disk.token, outbox);
 		snapshot_transfer_handle_sync(s, event->disk.token, outbox);
 	} else {
-		snapshot_transfer_handle_disk_full(s, outbox);
+		compaction_abort_snapshot(s, outbox);
+		snapshot_transfer_abort_receive(s, outbox);
+		compaction_back_off(s, outbox);
 	}
 }
 
@@ -403,7 +354,8 @@ void embedded_turn(struct embedded_store *s, uint64_t now_us, uint64_t wall_us,
 	quorum_recovery_turn(s, outbox);
 	if (quarantine_in_progress(s))
 		return;
-	bootstrap_turn(s, outbox);
+	join_turn(s, outbox);
+	compaction_turn(s, outbox);
 	snapshot_transfer_turn(s, outbox);
 	leave_turn(s, outbox);
 	run_raft(s, outbox);
@@ -427,13 +379,13 @@ uint64_t embedded_deadline_us(const struct embedded_store *s)
 
 	if (s->fault != OK || quarantine_in_progress(s))
 		return UINT64_MAX;
-	deadline_us = earliest(bootstrap_deadline_us(s), snapshot_transfer_deadline_us(s));
+	deadline_us = earliest(join_deadline_us(s), compaction_deadline_us(s));
 	deadline_us = earliest(deadline_us, earliest(generation_sync_deadline_us(s),
 						     quorum_recovery_deadline_us(s)));
 	deadline_us = earliest(deadline_us, leave_deadline_us(s));
 	if (s->boot_synced)
 		deadline_us = earliest(deadline_us, raft_deadline_us(&s->raft));
-	deadline_us = earliest(deadline_us, s->say_lost_us);
+	deadline_us = earliest(deadline_us, s->leadership.log_loss_us);
 	if (s->disk_full)
 		deadline_us = earliest(deadline_us, s->wal_retry_us);
 	if (!s->disk_full && !s->raft.writing && wal_exists(&s->wal) && wal_needs_flush(&s->wal))
@@ -450,29 +402,81 @@ const struct kv *embedded_map(const struct embedded_store *s)
 	return s->kv;
 }
 
-struct embedded_identity embedded_identity(const struct embedded_store *s)
+static void op_close(struct store *store)
 {
-	const struct generation *own = embedded_generation(s);
-	struct embedded_identity identity = {.generation_tag = generation_tag(own)};
-
-	if (own->number > 1)
-		identity.store = own->store;
-	if (wal_exists(&s->wal) && s->raft.voters.count > 0) {
-		identity.store = s->wal.store;
-		identity.epoch = generation_epoch(s->wal.state.term);
-	}
-	return identity;
+	embedded_close((struct embedded_store *)store);
 }
 
-struct store_stats embedded_stats(const struct embedded_store *s)
+static void op_step(struct store *store, const struct event *event, struct outbox *outbox)
 {
-	return (struct store_stats){
-		.applied = s->applied,
-		.committed = s->raft.commit_index,
-		.last_index = log_last_index(&s->raft.log),
-		.elections = s->raft.elections,
-		.rejected = s->rejected,
-		.malformed = s->malformed,
-		.syncs = s->wal.flush_count,
+	embedded_step((struct embedded_store *)store, event, outbox);
+}
+
+static void op_turn(struct store *store, uint64_t now_us, uint64_t wall_us, struct outbox *outbox)
+{
+	embedded_turn((struct embedded_store *)store, now_us, wall_us, outbox);
+}
+
+static uint64_t op_deadline_us(const struct store *store)
+{
+	return embedded_deadline_us((const struct embedded_store *)store);
+}
+
+static const struct kv *op_map(const struct store *store)
+{
+	return embedded_map((const struct embedded_store *)store);
+}
+
+static struct store_status op_status(const struct store *store)
+{
+	const struct embedded_store *s = (const struct embedded_store *)store;
+
+	return (struct store_status){
+		.state = embedded_state(s),
+		.reason = embedded_leader_change_reason(s),
+		.stats = embedded_stats(s),
 	};
+}
+
+static void op_describe(const struct store *store, uint64_t now_us, struct store_description *out)
+{
+	embedded_describe((const struct embedded_store *)store, now_us, out);
+}
+
+static const struct store_ops embedded_ops = {
+	.close = op_close,
+	.step = op_step,
+	.turn = op_turn,
+	.deadline_us = op_deadline_us,
+	.map = op_map,
+	.status = op_status,
+	.describe = op_describe,
+};
+
+struct embedded_store *embedded_open(const struct embedded_config *cfg,
+				     const struct disk_reader *disk, uint64_t now_us,
+				     char error[200])
+{
+	struct embedded_store *s = calloc(1, sizeof(*s));
+
+	must(s != NULL);
+	must(cfg->keyring != NULL);
+	s->base.ops = &embedded_ops;
+	init(s, cfg, now_us);
+	if (restore(s, disk, error) != OK) {
+		embedded_close(s);
+		return NULL;
+	}
+	bootstrap_init(s, disk);
+	generation_sync_init(s, disk);
+	s->join.next_round_us = now_us;
+	s->bootstrap.next_log_us = now_us;
+	s->leadership.lost_us = now_us;
+	s->leadership.log_loss_us = UINT64_MAX;
+	return s;
+}
+
+struct store *embedded_as_store(struct embedded_store *s)
+{
+	return &s->base;
 }

@@ -1,0 +1,46 @@
+/* Creates a new store, on the founder alone or on bootstrap_expect schedulers together. */
+#ifndef SCHED_STORE_EMBEDDED_BOOTSTRAP_H
+#define SCHED_STORE_EMBEDDED_BOOTSTRAP_H
+
+#include "sched/store/embedded/embedded.h"
+#include "sched/store/raft/raft_message.h"
+
+/* The arrays are indexed like wal.proposal, where slot 0 is the proposer. */
+struct bootstrap_state {
+	bool founded; /* the marker file exists: never found a store again */
+	bool accepted[STORE_REPLICAS_MAX];
+	struct id accepted_voter[STORE_REPLICAS_MAX];
+	bool rejected[STORE_REPLICAS_MAX];
+	/* On the proposer: the boot nonce under which each node reported being empty. */
+	uint64_t empty_nonce[STORE_REPLICAS_MAX];
+	bool withdraw_due;          /* our proposal was rejected */
+	uint64_t stall_deadline_us; /* after this, acceptors stop relying on the proposer */
+	uint64_t next_log_us;       /* next "waiting" log line */
+};
+
+/* Call after the WAL is loaded. */
+void bootstrap_init(struct embedded_store *s, const struct disk_reader *disk);
+/* Handle a RAFT_BOOTSTRAP_* message. */
+void bootstrap_step(struct embedded_store *s, const struct peer *from,
+		    const struct raft_message *msg, struct outbox *outbox);
+void bootstrap_turn(struct embedded_store *s, struct outbox *outbox);
+/* Send or resend the messages of the current phase. Call every HELLO_INTERVAL_US. */
+void bootstrap_send_round(struct embedded_store *s, struct outbox *outbox);
+/* Log, at most once a minute, what a scheduler without a store is waiting for. */
+void bootstrap_log_waiting(struct embedded_store *s, struct outbox *outbox);
+
+/* Create a blank WAL for `store`, with a new voter id. */
+void bootstrap_create_wal(struct embedded_store *s, struct id store);
+/* Delete a blank WAL, which makes the node empty again. */
+void bootstrap_discard_wal(struct embedded_store *s, struct outbox *outbox);
+
+/* True if this node holds a proposal that has not completed in time. */
+bool bootstrap_is_stalled(const struct embedded_store *s);
+/* True if the proposal waits for the node in `slot`: it has not answered, or it accepted and then
+ * failed. */
+bool bootstrap_is_missing(const struct embedded_store *s, uint32_t slot);
+/* Withdraw a stalled proposal everywhere. Safe only after an operator has confirmed that the
+ * missing nodes are permanently lost. */
+void bootstrap_abort(struct embedded_store *s, struct outbox *outbox);
+
+#endif

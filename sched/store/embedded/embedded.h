@@ -1,0 +1,83 @@
+/* The embedded store back end: Raft among the cluster's own nodes. This is its only public header.
+ * It has the constructor and the generation checks; everything else goes through store.h. The
+ * design is in sched/store/README.md.
+ *
+ * Invariants (test/proof/watch.c checks 1 to 6 after every step):
+ *   1. A term has at most one leader (election safety).
+ *   2. Two logs with the same term at an index are equal up to that index (log matching).
+ *   3. A committed entry is in the log of every later leader (leader completeness).
+ *   4. No two nodes apply different batches at one index (state machine safety).
+ *   5. An acknowledged batch is never lost.
+ *   6. Term, vote, commit index and boot count never regress. The commit index is not persisted;
+ *      for the others this also holds across crashes.
+ *   7. No vote or acknowledgement is sent before the state it promises is synced.
+ *   8. Only the founder, or a complete set of bootstrap_expect schedulers, creates a store. */
+#ifndef SCHED_STORE_EMBEDDED_EMBEDDED_H
+#define SCHED_STORE_EMBEDDED_EMBEDDED_H
+
+#include "core/machine/disk.h"
+#include "core/proto/identity.h"
+#include "sched/store/store.h"
+
+struct embedded_store;
+
+struct embedded_config {
+	struct id self;
+	/* Bit set of roles. Without ROLE_SCHEDULER the node can only be a witness. */
+	uint8_t roles;
+	bool founder; /* may create a single-voter store, once */
+	/* This many empty schedulers create a store together. 0 disables that. */
+	uint32_t bootstrap_expect;
+	uint8_t machine[16]; /* hash of the machine id */
+	char zone[NAME_MAX_LEN + 1];
+	bool spread;                   /* never put two voters on one machine */
+	const struct keyring *keyring; /* borrowed; must outlive the store */
+	uint64_t seed;                 /* from the kernel's entropy */
+
+	/* For the remaining fields, 0 selects the default in parentheses. */
+	uint32_t heartbeat_ms;       /* (50) */
+	uint32_t election_min_ms;    /* (300) */
+	uint32_t election_max_ms;    /* (600) */
+	uint32_t replace_after_ms;   /* a voter dead for this long is replaced (10 min) */
+	uint32_t change_interval_ms; /* between voter changes that are not urgent (1 min) */
+	uint32_t target_voters;      /* (3) */
+	uint32_t confirm_after_ms;   /* time without quorum before confirm-loss works (30 s) */
+	uint32_t wal_file_size;      /* bytes (WAL_FILE_MAX) */
+	uint64_t snapshot_every;     /* log bytes between snapshots (SNAPSHOT_THRESHOLD_BYTES) */
+	uint32_t schema_version;     /* the highest this node supports (SCHEMA_LATEST) */
+};
+
+/* Load the snapshot and the WAL from "store/". Returns NULL, with a message in `error`, if they are
+ * corrupt or do not belong together. */
+struct embedded_store *embedded_open(const struct embedded_config *cfg,
+				     const struct disk_reader *disk, uint64_t now_us,
+				     char error[200]);
+/* The same object as a `struct store`. store_close frees it. */
+struct store *embedded_as_store(struct embedded_store *s);
+
+/* The store and generation of a node, as exchanged in connection handshakes. Fields are zero while
+ * unknown. Nodes without a replica also learn of every generation after the first. */
+struct embedded_identity {
+	struct id store;
+	struct epoch epoch;
+	uint64_t generation_tag;
+};
+
+struct embedded_identity embedded_identity(const struct embedded_store *s);
+/* The id by which `witan store retire` names this side of a split. In the first generation it is
+ * the store id. */
+struct id embedded_generation_id(const struct embedded_store *s);
+
+/* Compare generations with a peer after a handshake, and exchange records if they differ. */
+void embedded_sync_generation(struct embedded_store *s, const struct peer *peer,
+			      const struct embedded_identity *theirs, struct outbox *outbox);
+/* Likewise when a director announces itself to the local worker with a generation number. */
+void embedded_observe_director(struct embedded_store *s, const struct peer *from, struct id store,
+			       uint64_t generation, struct outbox *outbox);
+/* True if an operator has retired `store` in favour of ours. */
+bool embedded_is_retired(const struct embedded_store *s, struct id store);
+/* True if the peer is in a generation of our store that is neither ours nor an ancestor of ours.
+ * Directors and workers must ignore each other across such a split. */
+bool embedded_is_diverged(const struct embedded_store *s, const struct embedded_identity *theirs);
+
+#endif

@@ -1,0 +1,52 @@
+#include "sched/store/embedded/hello.h"
+
+#include "sched/store/embedded/internal.h"
+
+#define KEEPALIVE_INTERVAL_US 5000000u
+
+static struct raft_message make_hello(const struct embedded_store *s, enum raft_message_kind kind)
+{
+	const struct raft *r = &s->raft;
+	struct raft_message msg = {.kind = kind};
+
+	msg.hello.replica = embedded_is_empty(s)       ? REPLICA_EMPTY
+			    : embedded_has_proposal(s) ? REPLICA_PROPOSED
+						       : REPLICA_PRESENT;
+	msg.hello.scheduler = embedded_is_scheduler(s);
+	msg.hello.is_leader = raft_is_leader(r);
+	msg.hello.supported_schema = s->cfg.schema_version;
+	msg.hello.current_schema = schema_version_read(s->kv);
+	msg.hello.commit_index = r->commit_index;
+	msg.hello.commit_term = log_term(&r->log, r->commit_index);
+	return msg;
+}
+
+void hello_send(struct embedded_store *s, struct known_node *known, struct outbox *outbox)
+{
+	struct raft_message msg = make_hello(s, RAFT_HELLO);
+	struct peer to = raft_peer(&s->raft, known->node);
+
+	known->hello_sent_us = s->now_us;
+	embedded_send(s, &to, &msg, outbox);
+}
+
+void hello_send_response(struct embedded_store *s, const struct peer *to, struct outbox *outbox)
+{
+	struct raft_message msg = make_hello(s, RAFT_HELLO_RESPONSE);
+
+	embedded_send(s, to, &msg, outbox);
+}
+
+void hello_send_keepalives(struct embedded_store *s, struct outbox *outbox)
+{
+	s->hello.next_keepalive_us = s->now_us + KEEPALIVE_INTERVAL_US;
+	for (uint32_t i = 0; i < s->raft.voters.count; i++) {
+		const struct raft_member *member = &s->raft.voters.members[i];
+		struct known_node *known = known_nodes_find(&s->known_nodes, member->node);
+
+		if (known != NULL && member->votes && known_node_is_alive(known) &&
+		    !id_equal(member->node, s->cfg.self) &&
+		    !id_equal(member->node, s->raft.leader_node))
+			hello_send(s, known, outbox);
+	}
+}

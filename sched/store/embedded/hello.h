@@ -1,0 +1,23 @@
+/* Sends HELLO messages. A hello and its response describe the sender's replica and schema version,
+ * and work between nodes that share no store yet. join.c handles the incoming ones. */
+#ifndef SCHED_STORE_EMBEDDED_HELLO_H
+#define SCHED_STORE_EMBEDDED_HELLO_H
+
+#include "sched/store/embedded/embedded.h"
+#include "sched/store/raft/known_nodes.h"
+
+#define HELLO_INTERVAL_US 500000u
+
+struct hello_sender {
+	uint64_t next_keepalive_us;
+	/* A response is waiting for the new WAL, and thus our voter id, to become durable. */
+	bool response_due;
+	struct peer response_to;
+};
+
+void hello_send(struct embedded_store *s, struct known_node *known, struct outbox *outbox);
+void hello_send_response(struct embedded_store *s, const struct peer *to, struct outbox *outbox);
+/* Keep the connections between voters open, so that an election need not dial first. */
+void hello_send_keepalives(struct embedded_store *s, struct outbox *outbox);
+
+#endif

@@ -1,0 +1,121 @@
+/* Low-level helpers shared by the modules of the embedded store. */
+#include "sched/store/embedded/internal.h"
+
+#include <stdlib.h>
+
+#include "core/base/must.h"
+#include "core/proto/node_info.h"
+
+bool embedded_is_scheduler(const struct embedded_store *s)
+{
+	return (s->cfg.roles & ROLE_SCHEDULER) != 0;
+}
+
+bool embedded_is_empty(const struct embedded_store *s)
+{
+	return !wal_exists(&s->wal);
+}
+
+bool embedded_is_blank(const struct embedded_store *s)
+{
+	return !embedded_is_empty(s) && log_last_index(&s->raft.log) == 0 &&
+	       s->raft.voters.count == 0;
+}
+
+bool embedded_has_proposal(const struct embedded_store *s)
+{
+	return embedded_is_blank(s) && s->wal.proposal_count > 0;
+}
+
+bool embedded_is_serving(const struct embedded_store *s)
+{
+	return embedded_is_scheduler(s) && raft_is_established_leader(&s->raft) &&
+	       s->applied >= s->raft.term_start_index;
+}
+
+struct epoch embedded_epoch(const struct embedded_store *s)
+{
+	if (!wal_exists(&s->wal))
+		return (struct epoch){0, 0};
+	return generation_epoch(s->wal.state.term);
+}
+
+const struct generation *embedded_generation(const struct embedded_store *s)
+{
+	return wal_exists(&s->wal) ? &s->wal.generation : &s->generations.latest;
+}
+
+bool embedded_sees_alive(const struct embedded_store *s, struct id node)
+{
+	const struct known_node *known = known_nodes_find_const(&s->known_nodes, node);
+
+	for (int view = 0; view < VIEW_COUNT && known != NULL; view++)
+		if (known->seen[view] &&
+		    (known->state[view] == MEMBER_ALIVE || known->state[view] == MEMBER_SUSPECT))
+			return true;
+	return false;
+}
+
+static bool has_recent_leader(const struct embedded_store *s)
+{
+	const struct raft *r = &s->raft;
+
+	return raft_is_leader(r) || (!id_is_none(r->leader) &&
+				     r->leader_contact_us + 3 * r->cfg.election_max_us > s->now_us);
+}
+
+uint64_t embedded_quorum_lost_us(const struct embedded_store *s)
+{
+	if (s->raft.voters.count == 0 || has_recent_leader(s))
+		return 0;
+	if (s->quorum_lost_us != 0)
+		return s->quorum_lost_us;
+	/* No turn came since: who only follows has nothing to wake for. */
+	return s->raft.leader_contact_us > 0 ? s->raft.leader_contact_us : s->now_us;
+}
+
+uint64_t embedded_new_disk_token(struct embedded_store *s, enum embedded_disk_op op)
+{
+	return ++s->disk_op_count << 3 | (uint64_t)op;
+}
+
+void embedded_send(struct embedded_store *s, const struct peer *to, struct raft_message *msg,
+		   struct outbox *outbox)
+{
+	enum err err;
+
+	msg->generation_tag = generation_tag(embedded_generation(s));
+	if (!embedded_is_empty(s)) {
+		msg->from = s->wal.voter;
+		msg->boot = s->wal.state.boot;
+		msg->term = s->wal.state.term;
+		if (id_is_none(msg->store))
+			msg->store = s->wal.store;
+	}
+	msg->nonce = s->raft.nonce;
+	buffer_clear(&s->scratch);
+	err = raft_message_encode(msg, &s->scratch);
+	must(err == OK);
+	outbox_frame(outbox, to, PURPOSE_STORE, FRAME_STORE, 0, buffer_bytes(&s->scratch));
+}
+
+void embedded_notify_fault(enum err err, const char *reason, struct outbox *outbox)
+{
+	struct notification notification = {.kind = NOTIFY_FAULT};
+
+	notification.fault.err = err;
+	notification.fault.reason = bytes_str(reason);
+	outbox_notify(outbox, &notification);
+}
+
+void embedded_fail(struct embedded_store *s, enum err err, const char *reason,
+		   struct outbox *outbox)
+{
+	if (s->fault != OK)
+		return;
+	s->fault = err;
+	outbox_log(outbox, LOG_LEVEL_ERROR, "store failed: reason=\"%s: %s\"", reason,
+		   err_text(err));
+	embedded_notify_fault(err, reason, outbox);
+	outbox_exit(outbox, EXIT_FAILURE);
+}

@@ -1,0 +1,190 @@
+#include "sched/store/embedded/join.h"
+
+#include "core/proto/rpc.h"
+#include "sched/store/embedded/internal.h"
+
+static void report_foreign_store(struct embedded_store *s, const struct peer *from,
+				 const struct raft_message *msg, struct outbox *outbox)
+{
+	s->rejected++;
+	if (msg->generation_tag == 1)
+		s->generations.foreign = generation_first(msg->store);
+	generation_sync_handle_mismatch(s, from, msg, outbox);
+	if (s->join.foreign_logged)
+		return;
+	s->join.foreign_logged = true;
+	outbox_log(outbox, LOG_LEVEL_ERROR,
+		   "two stores of one cluster met: ours=%s theirs=%s at=%s; they never merge: "
+		   "`witan store` shows what each holds, `witan store retire` ends one",
+		   id_text(s->wal.store).s, id_text(msg->store).s, id_text(from->id).s);
+}
+
+/* What we would be given we could not read. A worker that holds no copy needs none: it is not asked to be a witness. */
+static bool exit_if_schema_unsupported(struct embedded_store *s, const struct raft_message *msg,
+				       struct outbox *outbox)
+{
+	char error[200];
+
+	if ((!embedded_is_scheduler(s) && embedded_is_empty(s)) ||
+	    (!embedded_is_empty(s) && !id_equal(msg->store, s->wal.store)) ||
+	    schema_version_check(msg->hello.current_schema, s->cfg.schema_version, error) == OK)
+		return false;
+	s->fault = ERR_VERSION;
+	outbox_log(outbox, LOG_LEVEL_ERROR, "%s", error);
+	outbox_exit(outbox, EXIT_CONFIG);
+	return true;
+}
+
+/* A wal for the store that is offered, of its generation: which has to be known first. */
+static bool join_offered_store(struct embedded_store *s, const struct peer *from,
+			       const struct raft_message *msg, struct outbox *outbox)
+{
+	const struct generation *latest = &s->generations.latest;
+
+	if (msg->generation_tag > 1 ? generation_tag(latest) != msg->generation_tag
+				    : latest->number > 1 && id_equal(latest->store, msg->store)) {
+		generation_sync_handle_mismatch(s, from, msg, outbox);
+		return false;
+	}
+	bootstrap_create_wal(s, msg->store);
+	if (msg->generation_tag > 1) {
+		s->wal.generation = *latest;
+		s->wal.state.generation = latest->number;
+		s->wal.state.term = generation_first_term(latest->number);
+		wal_append_generation(&s->wal);
+		wal_append_state(&s->wal);
+		s->raft.state_seq++;
+	}
+	return true;
+}
+
+static void handle_hello(struct embedded_store *s, const struct peer *from,
+			 const struct raft_message *msg, struct outbox *outbox)
+{
+	bool offered = msg->hello.is_leader && msg->hello.replica == REPLICA_PRESENT &&
+		       !id_is_none(msg->store);
+	struct known_node *known = known_nodes_find(&s->known_nodes, from->id);
+
+	if (known != NULL)
+		known->schema_version = msg->hello.supported_schema;
+	if (clone_detect_rollback(s, from, msg, outbox) ||
+	    (offered && exit_if_schema_unsupported(s, msg, outbox)))
+		return;
+	if (offered && !embedded_is_empty(s) && !id_equal(msg->store, s->wal.store)) {
+		if (!embedded_is_blank(s) || embedded_has_proposal(s)) {
+			if (!embedded_has_proposal(s))
+				report_foreign_store(s, from, msg, outbox);
+			hello_send_response(s, from, outbox);
+			return;
+		}
+		bootstrap_discard_wal(s, outbox);
+	}
+	if (offered && embedded_is_empty(s)) {
+		if (!join_offered_store(s, from, msg, outbox))
+			return;
+		s->hello.response_due = true;
+		s->hello.response_to = *from;
+		return;
+	}
+	if (embedded_is_empty(s) || s->boot_synced)
+		hello_send_response(s, from, outbox);
+}
+
+static void handle_hello_response(struct embedded_store *s, const struct peer *from,
+				  const struct raft_message *msg, struct outbox *outbox)
+{
+	struct known_node *known = known_nodes_find(&s->known_nodes, from->id);
+
+	if (known == NULL || clone_detect_rollback(s, from, msg, outbox))
+		return;
+	known->hello_response_us = s->now_us;
+	known->empty = msg->hello.replica == REPLICA_EMPTY;
+	known->nonce = msg->nonce;
+	known->schema_version = msg->hello.supported_schema;
+	if (embedded_is_empty(s) || known->empty)
+		return;
+	if (id_equal(msg->store, s->wal.store)) {
+		known->voter = msg->from;
+		clone_handle_hello_response(s, from, msg, outbox);
+	} else if (msg->hello.replica == REPLICA_PRESENT && !embedded_is_blank(s)) {
+		report_foreign_store(s, from, msg, outbox);
+	}
+}
+
+void join_step(struct embedded_store *s, const struct peer *from, const struct raft_message *msg,
+	       struct outbox *outbox)
+{
+	if (msg->kind == RAFT_HELLO)
+		handle_hello(s, from, msg, outbox);
+	else if (msg->kind == RAFT_HELLO_RESPONSE)
+		handle_hello_response(s, from, msg, outbox);
+	else
+		bootstrap_step(s, from, msg, outbox);
+}
+
+/* The leader looks for schedulers that do not follow yet, for lost ones that came back under another voter id, for those
+ * that have not said yet which level they know, and for a witness when it needs one. */
+static void invite_nodes(struct embedded_store *s, struct outbox *outbox)
+{
+	struct membership_candidate candidates[STORE_MEMBERS_MAX];
+	uint32_t count = membership_candidates(s, candidates);
+	struct voters set = voters_leave_joint(&s->raft.voters);
+	uint32_t witness =
+		membership_plan_pick_witness(&set, candidates, count, membership_policy(s));
+
+	for (uint32_t i = 0; i < count; i++) {
+		const struct raft_progress *follower;
+		struct known_node *known = known_nodes_find(&s->known_nodes, candidates[i].node);
+		uint32_t slot = voters_find_node(&s->raft.voters, candidates[i].node);
+
+		if (known == NULL || candidates[i].self || !candidates[i].alive)
+			continue;
+		follower =
+			slot == VOTERS_NONE
+				? NULL
+				: raft_find_progress(&s->raft, s->raft.voters.members[slot].voter);
+		if (follower != NULL && id_is_none(known->voter) && follower->match_index > 0)
+			known->voter = follower->voter;
+		if (follower != NULL &&
+		    follower->last_contact_us + s->raft.cfg.election_max_us > s->now_us &&
+		    !id_is_none(known->voter) && known->schema_version != 0)
+			continue;
+		if (!candidates[i].scheduler && i != witness && follower == NULL)
+			continue;
+		hello_send(s, known, outbox);
+	}
+}
+
+void join_turn(struct embedded_store *s, struct outbox *outbox)
+{
+	bootstrap_turn(s, outbox);
+	if (s->hello.response_due && s->boot_synced) {
+		s->hello.response_due = false;
+		hello_send_response(s, &s->hello.response_to, outbox);
+	}
+	if (embedded_is_empty(s) || embedded_is_blank(s))
+		bootstrap_log_waiting(s, outbox);
+	if (raft_is_voter(&s->raft) && s->boot_synced && s->hello.next_keepalive_us <= s->now_us)
+		hello_send_keepalives(s, outbox);
+	if (s->join.next_round_us > s->now_us)
+		return;
+	s->join.next_round_us = s->now_us + HELLO_INTERVAL_US;
+	if (raft_is_established_leader(&s->raft))
+		invite_nodes(s, outbox);
+	else
+		bootstrap_send_round(s, outbox);
+}
+
+uint64_t join_deadline_us(const struct embedded_store *s)
+{
+	bool empty = (embedded_is_empty(s) || embedded_is_blank(s)) && embedded_is_scheduler(s);
+	bool sends = (empty && s->cfg.bootstrap_expect > 0) || embedded_has_proposal(s) ||
+		     raft_is_leader(&s->raft);
+	uint64_t deadline_us = empty ? s->bootstrap.next_log_us : UINT64_MAX;
+
+	if (sends && s->join.next_round_us < deadline_us)
+		deadline_us = s->join.next_round_us;
+	if (raft_is_voter(&s->raft) && s->boot_synced && s->hello.next_keepalive_us < deadline_us)
+		deadline_us = s->hello.next_keepalive_us;
+	return deadline_us;
+}

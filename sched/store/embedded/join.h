@@ -1,0 +1,20 @@
+/* Brings nodes into the store. A node joins when a leader invites it, and otherwise takes part in a
+ * bootstrap (bootstrap.h), which this module drives. */
+#ifndef SCHED_STORE_EMBEDDED_JOIN_H
+#define SCHED_STORE_EMBEDDED_JOIN_H
+
+#include "sched/store/embedded/embedded.h"
+#include "sched/store/raft/raft_message.h"
+
+struct join_state {
+	uint64_t next_round_us; /* next round of invitations or bootstrap messages */
+	bool foreign_logged;    /* a second store in this cluster was reported */
+};
+
+/* Handle RAFT_HELLO, RAFT_HELLO_RESPONSE or a RAFT_BOOTSTRAP_* message. */
+void join_step(struct embedded_store *s, const struct peer *from, const struct raft_message *msg,
+	       struct outbox *outbox);
+void join_turn(struct embedded_store *s, struct outbox *outbox);
+uint64_t join_deadline_us(const struct embedded_store *s);
+
+#endif

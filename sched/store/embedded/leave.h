@@ -1,0 +1,36 @@
+/* Releases the vote of a node that stops or leaves gracefully. */
+#ifndef SCHED_STORE_EMBEDDED_LEAVE_H
+#define SCHED_STORE_EMBEDDED_LEAVE_H
+
+#include "sched/store/embedded/embedded.h"
+#include "sched/store/raft/raft_message.h"
+
+struct vote_release {
+	struct id node;
+	bool permanent;    /* the node leaves the cluster rather than stops */
+	bool local;        /* requested by a notification rather than by `requester` */
+	bool needs_change; /* on the leader: the vote has to be removed */
+	bool announced;    /* RAFT_LEAVE was sent */
+	struct peer requester;
+	struct id voter; /* the requester's voter id */
+	uint64_t deadline_us;
+	uint64_t next_send_us;
+};
+
+struct leave_state {
+	struct vote_release releases[STORE_REPLICAS_MAX];
+	uint32_t count;
+};
+
+/* Handle NOTIFY_RELEASE_VOTE. NOTIFY_VOTE_RELEASED follows, whatever the outcome. */
+void leave_begin(struct embedded_store *s, const struct notification *notification,
+		 struct outbox *outbox);
+/* Handle RAFT_LEAVE or RAFT_LEAVE_RESPONSE. */
+void leave_step(struct embedded_store *s, const struct peer *from, const struct raft_message *msg,
+		struct outbox *outbox);
+void leave_turn(struct embedded_store *s, struct outbox *outbox);
+uint64_t leave_deadline_us(const struct embedded_store *s);
+/* The release in progress for `node`, or NULL. */
+const struct vote_release *leave_find(const struct embedded_store *s, struct id node);
+
+#endif

@@ -1,0 +1,19 @@
+/* Sets aside a replica that must no longer be used, without deleting it. */
+#ifndef SCHED_STORE_EMBEDDED_QUARANTINE_H
+#define SCHED_STORE_EMBEDDED_QUARANTINE_H
+
+#include "sched/store/embedded/embedded.h"
+
+struct quarantine_state {
+	uint64_t rename_token; /* 0 unless the rename is in progress */
+	uint32_t attempts;
+	char dir_name[64];
+};
+
+/* Step down, fail all pending requests, clear the map and rename "store/". `reason` is logged. */
+void quarantine_begin(struct embedded_store *s, const char *reason, struct outbox *outbox);
+/* True until the rename completes. No new replica may be created meanwhile. */
+bool quarantine_in_progress(const struct embedded_store *s);
+void quarantine_handle_rename(struct embedded_store *s, enum err err, struct outbox *outbox);
+
+#endif

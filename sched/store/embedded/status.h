@@ -1,0 +1,16 @@
+/* Computes the results of store_status and store_describe, which store.h documents. */
+#ifndef SCHED_STORE_EMBEDDED_STATUS_H
+#define SCHED_STORE_EMBEDDED_STATUS_H
+
+#include "sched/store/embedded/embedded.h"
+
+/* STORE_NO_QUORUM is reported after three maximum election timeouts without a leader. */
+enum store_state embedded_state(const struct embedded_store *s);
+struct store_stats embedded_stats(const struct embedded_store *s);
+/* Returns `out`. */
+const char *embedded_fault_tolerance(const struct embedded_store *s, char out[STORE_TOLERANCE_MAX]);
+bool embedded_is_last_replica(const struct embedded_store *s);
+void embedded_describe(const struct embedded_store *s, uint64_t now_us,
+		       struct store_description *out);
+
+#endif

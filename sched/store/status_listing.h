@@ -1,0 +1,30 @@
+/* The table that `witan director` prints, for any back end. */
+#ifndef SCHED_STORE_STATUS_LISTING_H
+#define SCHED_STORE_STATUS_LISTING_H
+
+#include "core/proto/listing.h"
+#include "sched/store/store.h"
+
+/* This many leading columns have the same value in every row. */
+#define STORE_LISTING_SHARED_COLUMNS 11u
+
+/* Column names, ending with NULL. They are also the JSON keys. */
+extern const char *const store_listing_columns[];
+
+/* The columns about the director role, which the store does not track. Strings are borrowed. */
+struct store_role_columns {
+	const char *state;
+	const char *held; /* "" unless the role is held for a stopped node */
+	/* The last change of director. The fields below are read only if this is set. */
+	bool has_change;
+	uint64_t since_us; /* wall clock */
+	const char *cause;
+	const char *previous_name; /* "" if there was no previous director */
+	uint64_t outage_ms;
+};
+
+/* Add one row per member. Without members, add one row that has only the shared columns. */
+void store_listing_add_rows(const struct store_description *store,
+			    const struct store_role_columns *role, struct listing_builder *listing);
+
+#endif
