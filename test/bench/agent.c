@@ -18,6 +18,7 @@
 #include "core/base/must.h"
 #include "core/proto/identity.h"
 #include "sched/job/codec.h"
+#include "sched/job/submit_request.h"
 
 #define PATIENCE_MS 30000
 #define AGENTS_MAX  8u

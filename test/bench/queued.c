@@ -13,6 +13,7 @@
 
 #include "core/base/must.h"
 #include "sched/job/codec.h"
+#include "sched/job/idempotency.h"
 #include "test/bench/agent.h"
 
 #define COUNT       100000u

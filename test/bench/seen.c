@@ -5,7 +5,7 @@
 #include <time.h>
 
 #include "cli/client/local.h"
-#include "cli/format/row.h"
+#include "cli/format/listing_reader.h"
 #include "core/base/id.h"
 
 #define ANSWER_MS 1000

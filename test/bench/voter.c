@@ -14,7 +14,7 @@
 #include "net/node/internal.h"
 #include "net/uv/loop.h"
 #include "sched/state/batch.h"
-#include "sched/store/store.h"
+#include "sched/store/embedded/status.h"
 #include "test/bench/bench.h"
 
 #define LOOK_EVERY_US 2000u               /* for a new load, while there is none */

@@ -7,7 +7,7 @@
 #include "core/base/must.h"
 #include "core/proto/node_info.h"
 #include "net/node/internal.h"
-#include "sched/store/store.h"
+#include "sched/store/embedded/status.h"
 #include "test/sim/sim.h"
 
 #define WEATHER_US UINT64_C(20000000)

@@ -7,6 +7,8 @@
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "core/proto/rpc.h"
+#include "sched/api/calendar.h"
+#include "sched/api/services.h"
 #include "sched/calendar/calendar.h"
 #include "sched/job/service.h"
 #include "test/sim/sim.h"

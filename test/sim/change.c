@@ -10,6 +10,7 @@
 #include "net/node/internal.h"
 #include "sched/job/codec.h"
 #include "sched/job/parallel_steps.h"
+#include "sched/job/state_key.h"
 #include "sched/store/embedded/internal.h"
 #include "test/sim/sim.h"
 

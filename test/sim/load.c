@@ -7,8 +7,10 @@
 #include "core/base/must.h"
 #include "core/proto/rpc.h"
 #include "net/transport/frame.h"
+#include "sched/api/jobs.h"
 #include "sched/job/codec.h"
 #include "sched/job/dependency.h"
+#include "sched/job/idempotency.h"
 #include "test/sim/sim.h"
 
 #define RETRY_US  UINT64_C(300000)

@@ -10,6 +10,8 @@
 #include "net/node/internal.h"
 #include "sched/job/codec.h"
 #include "sched/job/parallel_steps.h"
+#include "sched/job/state_key.h"
+#include "sched/job/worker_record.h"
 #include "sched/state/batch.h"
 #include "sched/store/embedded/internal.h"
 #include "sched/store/raft/crc.h"
