@@ -90,7 +90,7 @@ static void append_matches(const struct private_address_input *input, enum addre
 
 static void append_flag_hint(const struct interface *interface, char text[PRIVATE_ADDRESS_TEXT_MAX])
 {
-	append_text(text, ": add --private_ip_selector=%s/%d", addr_ip_text(interface->addr).s,
+	append_text(text, ": " PRIVATE_ADDRESS_FIX "%s/%d", addr_ip_text(interface->addr).s,
 		    interface->addr.family == ADDR_V4 ? 32 : 128);
 }
 
@@ -167,9 +167,8 @@ enum err private_address_select(const struct private_address_input *input, struc
 		return fail_with_candidates(
 			input, FILTER_NON_LOOPBACK, first,
 			"no private address, only public ones or ones that are down", text);
-	append_text(
-		text,
-		"no address but loopback: add --private_ip_selector=127.0.0.1/32 for a cluster on "
-		"this machine alone");
+	append_text(text,
+		    "no address but loopback: " PRIVATE_ADDRESS_FIX "127.0.0.1/32 for a cluster on "
+		    "this machine alone");
 	return ERR_REFUSED;
 }

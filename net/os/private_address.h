@@ -15,6 +15,8 @@
 #define PRIVATE_ADDRESS_TEXT_MAX 768u
 #define INTERFACE_NAME_MAX       16u
 
+#define PRIVATE_ADDRESS_FIX      "add --private_ip_selector="
+
 /* One address of an interface; an interface with three has three of these. */
 struct interface {
 	char name[INTERFACE_NAME_MAX];

@@ -8,30 +8,6 @@
 
 #define SEND_INTERVAL_US 200000u
 
-enum err udp_check_request_encode(enum view view, struct id peer, struct addr addr,
-				  struct buffer *out)
-{
-	struct pack p;
-
-	pack_init(&p, out);
-	pack_array(&p, 3);
-	pack_u64(&p, view);
-	pack_id(&p, peer);
-	pack_addr(&p, addr);
-	return pack_end(&p);
-}
-
-enum err udp_check_response_decode(struct bytes response, bool *received)
-{
-	struct unpack u;
-
-	unpack_init(&u, response);
-	uint32_t field_count = unpack_array(&u, 1);
-	*received = unpack_bool(&u);
-	unpack_skip(&u, field_count - (field_count > 0));
-	return unpack_err(&u);
-}
-
 static struct udp_check *find_free_slot(struct udp_checks *checks)
 {
 	if (!checks->slots)
