@@ -103,6 +103,7 @@ struct node {
 	const struct config *config;
 	const struct identity *identity;
 	const struct keyring *keyring;
+	uint32_t (*cpu_count)(void);
 
 	/* what we are */
 	struct node_info info;
@@ -150,7 +151,7 @@ void node_notify_self_member(struct node *n);
 void node_deliver(void *context, const struct event *event);
 
 /* As configured, or as many as cores. */
-uint32_t node_slots(const struct config *config);
+uint32_t node_slots(const struct node *n);
 
 /* reload.c */
 /* The configuration has changed: whom it concerns is told. */

@@ -19,6 +19,8 @@ struct node_options {
 	const struct disk_reader *disk;  /* used during node_open only */
 	uint64_t disk_size;              /* bytes it has room for in all; 0: not known */
 	const char *(*environment)(const char *name); /* NULL: none */
+	uint32_t (*cpu_count)(void);
+	uint32_t uid;
 	uint64_t seed;
 	uint8_t random[32];         /* the kernel's: keys and nonces come of it */
 	uint8_t machine_id[16];     /* of /etc/machine-id */

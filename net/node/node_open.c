@@ -2,7 +2,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "core/base/must.h"
 #include "core/base/text.h"
@@ -213,13 +212,13 @@ static void open_director(struct node *n, const struct node_options *options)
 	n->director = director_open(&config, embedded_map(n->embedded));
 }
 
-uint32_t node_slots(const struct config *config)
+uint32_t node_slots(const struct node *n)
 {
-	long cores = sysconf(_SC_NPROCESSORS_ONLN);
+	if (n->config->slots)
+		return n->config->slots;
 
-	if (config->slots)
-		return config->slots;
-	return cores < 1 ? 1 : cores > (long)SLOTS_MAX ? SLOTS_MAX : (uint32_t)cores;
+	uint32_t cpus = n->cpu_count ? n->cpu_count() : 1;
+	return cpus < SLOTS_MAX ? cpus : SLOTS_MAX;
 }
 
 static enum err open_worker(struct node *n, const struct node_options *options, char error[200])
@@ -232,7 +231,7 @@ static enum err open_worker(struct node *n, const struct node_options *options, 
 		.seed = derive_seed(options, 6),
 		.is_scheduler = n->views[VIEW_SCHEDULERS] != NULL,
 		.accepting = true,
-		.slots = node_slots(settings),
+		.slots = node_slots(n),
 		.lease_ms = settings->lease_s * 1000,
 		.kill_after_ms = settings->kill_after_s * 1000,
 		.max_output = settings->max_output,
@@ -240,7 +239,7 @@ static enum err open_worker(struct node *n, const struct node_options *options, 
 		.spool_max = settings->spool_max ? settings->spool_max : options->disk_size / 10,
 		.data_dir = options->root,
 		.user = settings->job_user,
-		.any_user = geteuid() == 0,
+		.any_user = options->uid == 0,
 	};
 
 	memcpy(config.machine_boot, options->kernel_boot_id, sizeof(config.machine_boot));
@@ -266,6 +265,7 @@ enum err node_open(const struct node_options *options, struct node **out, char e
 	n->config = options->config;
 	n->identity = options->identity;
 	n->keyring = options->keyring;
+	n->cpu_count = options->cpu_count;
 	n->now_us = options->now_us;
 	n->wall_us = options->wall_us;
 	n->effects = outbox_open();

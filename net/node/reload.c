@@ -29,7 +29,7 @@ void reload_apply(struct node *n, struct outbox *outbox)
 			swim_set_log_members_max(n->views[view], n->config->log_members_max);
 	discovery_reload(n->discovery, &lists, n->now_us);
 	if (n->worker)
-		worker_set_slots(n->worker, n->now_us, node_slots(n->config), outbox);
+		worker_set_slots(n->worker, n->now_us, node_slots(n), outbox);
 	node_dispatch_effects(n, COMPONENT_WORKER);
 	if (info_matches_config(n))
 		n->lifecycle.next_info_update_us = UINT64_MAX;

@@ -86,7 +86,7 @@ static void finish_load_queries(struct node *n, const struct event *event, struc
 	bool parsed = event->read.err == OK &&
 		      sscanf(loadavg, "%lf %lf %lf", &load1, &load5, &load15) == 3;
 	snprintf(text, sizeof(text), "load=%.2f,%.2f,%.2f slots=%u running=%u", load1, load5,
-		 load15, n->worker ? node_slots(n->config) : 0,
+		 load15, n->worker ? node_slots(n) : 0,
 		 n->worker ? worker_running_count(n->worker) : 0);
 	for (uint32_t i = 0; i < state->load_query_count; i++)
 		respond(n, &state->load_queries[i], parsed ? 0 : EXIT_ERROR,

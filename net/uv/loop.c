@@ -375,6 +375,13 @@ static const char *env_lookup(const char *name)
 	return getenv(name);
 }
 
+static uint32_t online_cpu_count(void)
+{
+	long count = sysconf(_SC_NPROCESSORS_ONLN);
+
+	return count < 1 ? 1 : (uint32_t)count;
+}
+
 static enum err open_node(struct event_loop *loop, char error[DRIVERS_ERROR_MAX])
 {
 	const struct loop_options *options = loop->options;
@@ -386,6 +393,8 @@ static enum err open_node(struct event_loop *loop, char error[DRIVERS_ERROR_MAX]
 		.disk = &disk,
 		.disk_size = data_dir_total_bytes(&loop->drivers.data_dir),
 		.environment = env_lookup,
+		.cpu_count = online_cpu_count,
+		.uid = geteuid(),
 		.now_us = clock_now_us(),
 		.wall_us = clock_wall_us(),
 		.root = options->root,
