@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/wait.h>
 
+#include "core/base/grow.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "sched/keeper/os_error.h"
@@ -142,10 +143,9 @@ static struct slot *allocate_slot(struct keeper *k)
 	if (i == KEEPER_ATTEMPTS_MAX)
 		return NULL;
 	if (i == k->slot_capacity) {
-		uint32_t capacity = k->slot_capacity == 0 ? INITIAL_CAPACITY : k->slot_capacity * 2;
-		k->slot_capacity = capacity < KEEPER_ATTEMPTS_MAX ? capacity : KEEPER_ATTEMPTS_MAX;
-		k->slots = realloc(k->slots, k->slot_capacity * sizeof(*k->slots));
-		must(k->slots != NULL);
+		k->slot_capacity = (uint32_t)grow_capacity(k->slot_capacity, i + 1,
+							   INITIAL_CAPACITY, KEEPER_ATTEMPTS_MAX);
+		k->slots = grow_resize(k->slots, k->slot_capacity, sizeof(*k->slots));
 		memset(&k->slots[i], 0, (k->slot_capacity - i) * sizeof(*k->slots));
 	}
 	k->slots[i] = (struct slot){.run_deadline_us = UINT64_MAX};

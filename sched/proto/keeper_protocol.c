@@ -335,11 +335,7 @@ enum err keeper_message_decode(struct bytes body, struct keeper_message *out)
 	}
 	decode_payload(&u, out);
 	known += decode_optional_fields(&u, out, count - 1 - known);
-	if (unpack_err(&u) == OK)
-		unpack_skip(&u, count - 1 - known);
-	if (unpack_err(&u) == OK && !unpack_done(&u))
-		unpack_fail(&u, ERR_MALFORMED);
-	return unpack_err(&u);
+	return unpack_end(&u, count - 1 - known);
 }
 
 enum err keeper_frame_encode(struct bytes body, struct buffer *out)

@@ -106,16 +106,6 @@ static uint32_t decode_optional_string(struct unpack *u, uint32_t count, uint32_
 	return count - 1;
 }
 
-/* Skips what a newer writer added and says whether all was well. Bytes after the array are refused. */
-static enum err close_body(struct unpack *u, uint32_t count, uint32_t known)
-{
-	if (unpack_err(u) == OK)
-		unpack_skip(u, count - known);
-	if (unpack_err(u) == OK && !unpack_done(u))
-		unpack_fail(u, ERR_MALFORMED);
-	return unpack_err(u);
-}
-
 enum err attach_request_encode(const struct attach_request *request, struct buffer *out)
 {
 	struct pack p;
@@ -192,7 +182,7 @@ enum err attach_request_decode(struct bytes body, struct attach_request *out)
 		self_test_decode(&u, &out->self_test);
 		n--;
 	}
-	return close_body(&u, n, ATTACH_FIELDS);
+	return unpack_end(&u, n - ATTACH_FIELDS);
 }
 
 enum err attach_response_encode(const struct attach_response *response, struct buffer *out)
@@ -224,7 +214,7 @@ enum err attach_response_decode(struct bytes body, struct attach_response *out)
 	out->serial = unpack_u64(&u);
 	n = decode_optional_string(&u, n, ATTACH_RESPONSE_FIELDS, out->config_diff,
 				   sizeof(out->config_diff));
-	return close_body(&u, n, ATTACH_RESPONSE_FIELDS);
+	return unpack_end(&u, n - ATTACH_RESPONSE_FIELDS);
 }
 
 enum err assignment_encode(const struct assignment *assignment, struct buffer *out)
@@ -310,7 +300,7 @@ enum err assignment_decode(struct bytes body, struct assignment *out)
 		validate_string_array(&u, out->command, 1);
 		validate_string_array(&u, out->env, 0);
 	}
-	return close_body(&u, n, known);
+	return unpack_end(&u, n - known);
 }
 
 enum err attempt_report_encode(const struct attempt_report *report, struct buffer *out)
@@ -354,7 +344,7 @@ enum err attempt_report_decode(struct bytes body, struct attempt_report *out)
 	out->err_tail = unpack_bin(&u, OUTPUT_TAIL_MAX);
 	unpack_str(&u, out->reason, sizeof(out->reason));
 	out->end_reason = end_reason_decode(out->reason);
-	return close_body(&u, n, REPORT_FIELDS);
+	return unpack_end(&u, n - REPORT_FIELDS);
 }
 
 enum err report_ack_encode(const struct report_ack *ack, struct buffer *out)
@@ -377,7 +367,8 @@ enum err report_ack_decode(struct bytes body, struct report_ack *out)
 	out->fence = decode_fence(&u);
 	out->attempt = decode_attempt(&u);
 	out->release_workdir = n > REPORT_ACK_FIELDS && unpack_bool(&u);
-	return close_body(&u, n, n > REPORT_ACK_FIELDS ? REPORT_ACK_FIELDS + 1 : REPORT_ACK_FIELDS);
+	return unpack_end(&u,
+			  n - REPORT_ACK_FIELDS - (n > REPORT_ACK_FIELDS));
 }
 
 enum err lease_request_encode(const struct lease_request *request, struct buffer *out)
@@ -404,7 +395,7 @@ enum err lease_request_decode(struct bytes body, struct lease_request *out)
 	n -= n > LEASE_REQUEST_FIELDS;
 	out->restarting = n > LEASE_REQUEST_FIELDS && unpack_bool(&u);
 	n -= n > LEASE_REQUEST_FIELDS;
-	return close_body(&u, n, LEASE_REQUEST_FIELDS);
+	return unpack_end(&u, n - LEASE_REQUEST_FIELDS);
 }
 
 enum err lease_grant_encode(const struct lease_grant *grant, struct buffer *out)
@@ -429,7 +420,7 @@ enum err lease_grant_decode(struct bytes body, struct lease_grant *out)
 	out->sent_us = unpack_u64(&u);
 	out->lease_ms = unpack_u32(&u);
 	out->wants_load = n > LEASE_GRANT_FIELDS && unpack_bool(&u);
-	return close_body(&u, n, LEASE_GRANT_FIELDS + (n > LEASE_GRANT_FIELDS));
+	return unpack_end(&u, n - LEASE_GRANT_FIELDS - (n > LEASE_GRANT_FIELDS));
 }
 
 enum err kill_request_encode(const struct kill_request *request, struct buffer *out)
@@ -454,7 +445,7 @@ enum err kill_request_decode(struct bytes body, struct kill_request *out)
 	out->attempt = decode_attempt(&u);
 	out->force = unpack_bool(&u);
 	unpack_str(&u, out->reason, sizeof(out->reason));
-	return close_body(&u, n, KILL_FIELDS);
+	return unpack_end(&u, n - KILL_FIELDS);
 }
 
 enum err director_announce_encode(const struct director_announce *announce, struct buffer *out)
@@ -473,5 +464,5 @@ enum err director_announce_decode(struct bytes body, struct director_announce *o
 	uint32_t n = decode_begin(&u, body, ANNOUNCE_FIELDS);
 
 	out->fence = decode_fence(&u);
-	return close_body(&u, n, ANNOUNCE_FIELDS);
+	return unpack_end(&u, n - ANNOUNCE_FIELDS);
 }

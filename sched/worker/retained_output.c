@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/base/grow.h"
 #include "core/base/must.h"
 
 void retained_outputs_init(struct retained_outputs *outputs)
@@ -33,9 +34,7 @@ static void reserve_one(struct retained_outputs *outputs)
 		outputs->first = 0;
 		return;
 	}
-	outputs->capacity = outputs->capacity == 0 ? 16 : outputs->capacity * 2;
-	outputs->items = realloc(outputs->items, outputs->capacity * sizeof(*outputs->items));
-	must(outputs->items != NULL);
+	GROW(outputs->items, outputs->capacity, outputs->end + 1, 16);
 }
 
 void retained_outputs_add(struct retained_outputs *outputs, const struct retained_output *output)

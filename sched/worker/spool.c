@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/base/grow.h"
 #include "core/base/must.h"
 
 #define SPOOL_VERSION 1u
@@ -61,11 +62,7 @@ struct spool_entry *spool_add(struct spool *s, struct attempt a)
 	must(spool_find(s, a) == NULL);
 	if (s->count == SPOOL_ENTRIES_MAX)
 		return NULL;
-	if (s->count == s->capacity) {
-		s->capacity = s->capacity == 0 ? 16 : s->capacity * 2;
-		s->entries = realloc(s->entries, s->capacity * sizeof(struct spool_entry *));
-		must(s->entries != NULL);
-	}
+	GROW(s->entries, s->capacity, s->count + 1, 16);
 	struct spool_entry *entry = calloc(1, sizeof(*entry));
 	must(entry != NULL);
 	entry->attempt = a;
@@ -280,15 +277,6 @@ static uint32_t decode_begin(struct unpack *u, struct bytes file, uint32_t field
 	return count;
 }
 
-static enum err close_file(struct unpack *u, uint32_t count, uint32_t fields)
-{
-	if (unpack_err(u) == OK)
-		unpack_skip(u, count - fields);
-	if (unpack_err(u) == OK && !unpack_done(u))
-		unpack_fail(u, ERR_MALFORMED);
-	return unpack_err(u);
-}
-
 enum err spool_assignment_encode(const struct spool_entry *entry, const uint8_t machine_boot[16],
 				 struct buffer *out)
 {
@@ -312,7 +300,7 @@ enum err spool_assignment_decode(struct bytes file, const uint8_t machine_boot[1
 	struct bytes boot = unpack_bin(&u, 16);
 	uint64_t accepted_us = unpack_u64(&u);
 	struct bytes packed = unpack_bin(&u, ASSIGNMENT_SIZE_MAX);
-	enum err err = close_file(&u, count, ASSIGNMENT_FIELDS);
+	enum err err = unpack_end(&u, count - ASSIGNMENT_FIELDS);
 
 	if (err == OK)
 		err = assignment_decode(packed, &assignment);
@@ -370,8 +358,8 @@ enum err spool_status_decode(struct bytes file, struct spool_entry *entry)
 	if (status > STATUS_LOST || code < INT32_MIN || code > INT32_MAX || signal < 0 ||
 	    signal > INT32_MAX)
 		unpack_fail(&u, ERR_MALFORMED);
-	enum err err =
-		close_file(&u, count, count < STATUS_FIELDS ? STATUS_LEGACY_FIELDS : STATUS_FIELDS);
+	enum err err = unpack_end(
+		&u, count - (count < STATUS_FIELDS ? STATUS_LEGACY_FIELDS : STATUS_FIELDS));
 	if (err != OK)
 		return err;
 	entry->disk_bytes = bytes;

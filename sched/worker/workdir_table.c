@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/base/grow.h"
 #include "core/base/must.h"
 
 void workdir_table_fini(struct workdir_table *table)
@@ -28,11 +29,7 @@ struct workdir *workdir_table_add(struct workdir_table *table, struct id job, ui
 	must(run > 0);
 	if (workdir)
 		return workdir;
-	if (table->count == table->capacity) {
-		table->capacity = table->capacity ? 2 * table->capacity : 16;
-		table->items = realloc(table->items, table->capacity * sizeof(*table->items));
-		must(table->items);
-	}
+	GROW(table->items, table->capacity, table->count + 1, 16);
 	workdir = &table->items[table->count++];
 	*workdir = (struct workdir){.job = job, .run = run};
 	return workdir;

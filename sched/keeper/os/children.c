@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/inotify.h>
+#include <sys/queue.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -36,7 +37,7 @@
 #define INOTIFY_READ_MAX 4096u /* bytes per read */
 
 struct child {
-	struct child *next;
+	LIST_ENTRY(child) link;
 	uint64_t token; /* from the SPAWN effect */
 	int32_t pid;
 	uint64_t started_us;
@@ -50,7 +51,7 @@ struct child {
 };
 
 struct children {
-	struct child *first; /* children that have called exec */
+	LIST_HEAD(, child) running; /* children that have called exec */
 	struct launcher *launcher;
 	struct spawn_pool *spawn_pool;
 	struct cgroup_controllers controllers;
@@ -69,6 +70,7 @@ struct children *children_open(const char *user, const char *cgroup, const char 
 	ssize_t len = fd < 0 ? 0 : read(fd, proc_cgroup, sizeof(proc_cgroup) - 1);
 
 	must(c != NULL);
+	LIST_INIT(&c->running);
 	if (fd >= 0)
 		close(fd);
 	proc_cgroup[len > 0 ? len : 0] = '\0';
@@ -100,12 +102,10 @@ void children_close(struct children *c)
 	if (c == NULL)
 		return;
 	spawn_pool_close(c->spawn_pool);
-	while (c->first != NULL) {
-		struct child *next = c->first->next;
-
-		output_pump_close(&c->first->pump);
-		free(c->first);
-		c->first = next;
+	for (struct child *child = LIST_FIRST(&c->running), *next; child != NULL; child = next) {
+		next = LIST_NEXT(child, link);
+		output_pump_close(&child->pump);
+		free(child);
 	}
 	launcher_close(c->launcher);
 	controllers_fini(&c->controllers);
@@ -166,8 +166,7 @@ static void add_running_child(struct children *c, struct child *child,
 	child->output.next_check_us = now_us + OUTPUT_INDEX_INTERVAL_US;
 	if (needs_memory_check(c, child) && c->next_memory_check_us == UINT64_MAX)
 		c->next_memory_check_us = 0;
-	child->next = c->first;
-	c->first = child;
+	LIST_INSERT_HEAD(&c->running, child, link);
 }
 
 bool children_next_spawned(struct children *c, struct event *out)
@@ -211,11 +210,14 @@ static bool recycle_directory(const struct child *child, const uint64_t size[STR
 
 static struct child *find_child(struct children *c, int32_t pid)
 {
-	struct child *child = c->first;
+	struct child *child;
 
-	while (child != NULL && child->pid != pid)
-		child = child->next;
-	return child;
+	LIST_FOREACH(child, &c->running, link)
+	{
+		if (child->pid == pid)
+			return child;
+	}
+	return NULL;
 }
 
 void children_kill(struct children *c, int32_t pid, int signal)
@@ -243,8 +245,10 @@ static enum owner orphan_owner(struct children *c, const struct procfs_process *
 {
 	size_t len = procfs_read_environment(process->pid, c->environment, sizeof(c->environment));
 	bool has_markers = memmem(c->environment, len, "WITAN_ATTEMPT=", 14) != NULL;
+	const struct child *child;
 
-	for (const struct child *child = c->first; child != NULL; child = child->next) {
+	LIST_FOREACH(child, &c->running, link)
+	{
 		bool matches = true;
 
 		if (process->session == child->pid)
@@ -265,8 +269,10 @@ static uint64_t oldest_start_ticks(const struct children *c,
 				   const struct procfs_snapshot *processes)
 {
 	uint64_t oldest = UINT64_MAX;
+	const struct child *child;
 
-	for (const struct child *child = c->first; child != NULL; child = child->next) {
+	LIST_FOREACH(child, &c->running, link)
+	{
 		uint32_t i = 0;
 
 		while (i < processes->count && processes->items[i].pid != child->pid)
@@ -314,13 +320,9 @@ static bool has_children(void)
 
 static void remove_child(struct children *c, struct child *child)
 {
-	struct child **at = &c->first;
-
-	while (*at != child)
-		at = &(*at)->next;
-	*at = child->next;
+	LIST_REMOVE(child, link);
 	free(child);
-	if (c->first == NULL)
+	if (LIST_EMPTY(&c->running))
 		c->next_memory_check_us = UINT64_MAX;
 }
 
@@ -363,7 +365,8 @@ bool children_reap(struct children *c, uint64_t now_us, struct event *out)
 			resource_limits_reset(&c->controllers, child->cgroup);
 		remove_child(c, child);
 		if (c->next_sweep_us == UINT64_MAX && has_children())
-			c->next_sweep_us = c->first == NULL ? now_us : now_us + SWEEP_INTERVAL_US;
+			c->next_sweep_us =
+				LIST_EMPTY(&c->running) ? now_us : now_us + SWEEP_INTERVAL_US;
 		return true;
 	}
 	return false;
@@ -375,11 +378,13 @@ static void check_memory(struct children *c, uint64_t now_us)
 {
 	const bool kernel_enforces = controllers_capabilities(&c->controllers) & EXEC_CAP_MEMORY;
 	struct procfs_snapshot processes = {0};
+	struct child *child;
 	bool any = false;
 
 	if (!kernel_enforces)
 		procfs_snapshot_init(&processes);
-	for (struct child *child = c->first; child != NULL; child = child->next) {
+	LIST_FOREACH(child, &c->running, link)
+	{
 		if (!needs_memory_check(c, child) || child->oom_killed)
 			continue;
 		any = true;
@@ -403,7 +408,7 @@ void children_sweep(struct children *c, uint64_t now_us)
 		check_memory(c, now_us);
 	if (now_us < c->next_sweep_us)
 		return;
-	bool again = kill_orphans(c) || (c->first == NULL && has_children());
+	bool again = kill_orphans(c) || (LIST_EMPTY(&c->running) && has_children());
 	c->next_sweep_us = again ? now_us + SWEEP_INTERVAL_US : UINT64_MAX;
 }
 
@@ -422,11 +427,16 @@ void children_read_inotify(struct children *c, uint64_t now_us)
 
 	for (ssize_t offset = 0; offset + (ssize_t)sizeof(event) <= len;
 	     offset += (ssize_t)(sizeof(event) + event.len)) {
-		memcpy(&event, events + offset, sizeof(event));
-		struct child *child = event.mask & IN_MODIFY ? c->first : NULL;
+		struct child *child;
 
-		while (child != NULL && !output_watch_notify(&child->output, event.wd, now_us))
-			child = child->next;
+		memcpy(&event, events + offset, sizeof(event));
+		if (!(event.mask & IN_MODIFY))
+			continue;
+		LIST_FOREACH(child, &c->running, link)
+		{
+			if (output_watch_notify(&child->output, event.wd, now_us))
+				break;
+		}
 	}
 }
 
@@ -447,7 +457,10 @@ static bool start_pump_if_needed(struct child *child, uint64_t now_us)
 
 bool children_next_output(struct children *c, uint64_t now_us, struct event *out)
 {
-	for (struct child *child = c->first; child != NULL; child = child->next) {
+	struct child *child;
+
+	LIST_FOREACH(child, &c->running, link)
+	{
 		if (now_us >= child->output.next_check_us && !start_pump_if_needed(child, now_us))
 			continue;
 		if (!output_watch_check(&child->output, c->inotify_fd, now_us))
@@ -465,10 +478,11 @@ uint64_t children_deadline_us(const struct children *c)
 {
 	uint64_t deadline_us = c->next_memory_check_us < c->next_sweep_us ? c->next_memory_check_us
 									  : c->next_sweep_us;
+	const struct child *child;
 
-	for (const struct child *child = c->first; child != NULL; child = child->next)
-		if (child->output.next_check_us < deadline_us)
-			deadline_us = child->output.next_check_us;
+	LIST_FOREACH(child, &c->running, link)
+	if (child->output.next_check_us < deadline_us)
+		deadline_us = child->output.next_check_us;
 	return deadline_us;
 }
 

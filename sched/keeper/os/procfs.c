@@ -8,6 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "core/base/grow.h"
 #include "core/base/must.h"
 
 #define INITIAL_CAPACITY 256u
@@ -53,13 +54,7 @@ static bool read_process(int32_t pid, struct procfs_process *out)
 
 static void add_process(struct procfs_snapshot *snapshot, int32_t pid)
 {
-	if (snapshot->count == snapshot->capacity) {
-		snapshot->capacity =
-			snapshot->capacity == 0 ? INITIAL_CAPACITY : snapshot->capacity * 2;
-		snapshot->items =
-			realloc(snapshot->items, snapshot->capacity * sizeof(*snapshot->items));
-		must(snapshot->items != NULL);
-	}
+	GROW(snapshot->items, snapshot->capacity, snapshot->count + 1, INITIAL_CAPACITY);
 	snapshot->count += read_process(pid, &snapshot->items[snapshot->count]);
 }
 

@@ -8,6 +8,7 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/queue.h>
 
 #include "core/base/must.h"
 
@@ -21,16 +22,14 @@
 
 /* A pending spawn, with its own copy of the request. */
 struct spawn_task {
-	struct spawn_task *next;
+	STAILQ_ENTRY(spawn_task) link;
 	struct spawn_request spawn;
 	void *context;
 	struct launch_result result;
 	char text[]; /* the argv and env arrays, then the strings and secrets */
 };
 
-struct task_queue {
-	struct spawn_task *first, **last;
-};
+STAILQ_HEAD(task_queue, spawn_task);
 
 struct spawn_thread {
 	pthread_t id;
@@ -52,22 +51,12 @@ struct spawn_pool {
 	uint64_t last_progress_us;         /* when a task last started or finished */
 };
 
-static void enqueue(struct task_queue *l, struct spawn_task *task)
+static struct spawn_task *dequeue(struct task_queue *queue)
 {
-	task->next = NULL;
-	*l->last = task;
-	l->last = &task->next;
-}
+	struct spawn_task *task = STAILQ_FIRST(queue);
 
-static struct spawn_task *dequeue(struct task_queue *l)
-{
-	struct spawn_task *task = l->first;
-
-	if (task == NULL)
-		return NULL;
-	l->first = task->next;
-	if (l->first == NULL)
-		l->last = &l->first;
+	if (task != NULL)
+		STAILQ_REMOVE_HEAD(queue, link);
 	return task;
 }
 
@@ -203,7 +192,7 @@ static void assign_task(struct spawn_pool *pool, struct spawn_thread *thread,
 
 	if (needs_lookup && should_skip_lookup(pool, task->spawn.user)) {
 		task->result = (struct launch_result){.err = ERR_IO, .errnum = ETIMEDOUT};
-		enqueue(&pool->failed, task);
+		STAILQ_INSERT_TAIL(&pool->failed, task, link);
 		return;
 	}
 	thread->task = task;
@@ -217,12 +206,12 @@ static void assign_task(struct spawn_pool *pool, struct spawn_thread *thread,
 		return;
 	}
 	thread->task = NULL;
-	enqueue(&pool->failed, task);
+	STAILQ_INSERT_TAIL(&pool->failed, task, link);
 }
 
 static void dispatch_waiting(struct spawn_pool *pool, uint64_t now_us)
 {
-	while (pool->waiting.first != NULL) {
+	while (!STAILQ_EMPTY(&pool->waiting)) {
 		struct spawn_thread *thread = acquire_thread(pool, now_us);
 
 		if (thread == NULL && pool->thread_count > 0)
@@ -231,7 +220,7 @@ static void dispatch_waiting(struct spawn_pool *pool, uint64_t now_us)
 		pool->last_progress_us = now_us;
 		task->result = (struct launch_result){.err = ERR_IO, .errnum = EAGAIN};
 		if (thread == NULL)
-			enqueue(&pool->failed, task);
+			STAILQ_INSERT_TAIL(&pool->failed, task, link);
 		else
 			assign_task(pool, thread, task, now_us);
 	}
@@ -243,8 +232,8 @@ struct spawn_pool *spawn_pool_open(struct launcher *launcher)
 
 	must(pool != NULL);
 	pool->launcher = launcher;
-	pool->waiting.last = &pool->waiting.first;
-	pool->failed.last = &pool->failed.first;
+	STAILQ_INIT(&pool->waiting);
+	STAILQ_INIT(&pool->failed);
 	return pool;
 }
 
@@ -274,7 +263,7 @@ void spawn_pool_submit(struct spawn_pool *pool, const struct spawn_request *spaw
 	struct spawn_task *task = create_task(spawn);
 
 	task->context = context;
-	enqueue(&pool->waiting, task);
+	STAILQ_INSERT_TAIL(&pool->waiting, task, link);
 	pool->task_count++;
 	dispatch_waiting(pool, now_us);
 }
