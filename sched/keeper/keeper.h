@@ -44,6 +44,7 @@ void keeper_close(struct keeper *k);
 /* Process one event: AGENT, SPAWNED, EXITED, CHILD_OUTPUT, WAKE, or SIGNAL (STOP terminates all
  * jobs). Effects: AGENT, SPAWN (at most one per step), KILL, LOG, EXIT. */
 void keeper_step(struct keeper *k, const struct event *event, struct outbox *outbox);
+/* When the keeper next needs EVENT_WAKE, or UINT64_MAX. */
 uint64_t keeper_deadline_us(const struct keeper *k);
 
 /* The number of attempts that have not ended, and the total including unacknowledged results. */

@@ -367,8 +367,7 @@ enum err report_ack_decode(struct bytes body, struct report_ack *out)
 	out->fence = decode_fence(&u);
 	out->attempt = decode_attempt(&u);
 	out->release_workdir = n > REPORT_ACK_FIELDS && unpack_bool(&u);
-	return unpack_end(&u,
-			  n - REPORT_ACK_FIELDS - (n > REPORT_ACK_FIELDS));
+	return unpack_end(&u, n - REPORT_ACK_FIELDS - (n > REPORT_ACK_FIELDS));
 }
 
 enum err lease_request_encode(const struct lease_request *request, struct buffer *out)

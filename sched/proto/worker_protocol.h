@@ -41,10 +41,11 @@ struct fence {
 	struct epoch epoch;
 };
 
+/* A job's policy for an attempt that ends without a result. */
 enum on_lost {
-	ON_LOST_RESTART,
+	ON_LOST_RESTART, /* start another attempt */
 	ON_LOST_FAIL,
-	ON_LOST_HOLD,
+	ON_LOST_HOLD, /* keeps running after the lease expires; the director waits for it */
 };
 
 /* State of an attempt in a worker's inventory. */
@@ -177,6 +178,7 @@ struct director_announce {
 
 bool attempt_equal(struct attempt a, struct attempt b);
 
+/* Encoders append to `out`. A decoder that fails may leave `out` partly written. */
 MUST_USE enum err attach_request_encode(const struct attach_request *request, struct buffer *out);
 MUST_USE enum err attach_request_decode(struct bytes body, struct attach_request *out);
 MUST_USE enum err attach_response_encode(const struct attach_response *response,

@@ -12,18 +12,8 @@
 #define DISK_RETRY_US      UINT64_C(1000000)
 /* A result that is still unacknowledged after this long is synced to the spool. */
 #define SYNC_AFTER_US  UINT64_C(1000000)
-#define CODE_LOST      137
+#define CODE_LOST      137 /* as if SIGKILL had ended it */
 #define CODE_UNSTARTED 143 /* as if SIGTERM had ended it */
-
-bool attempt_uses_slot(const struct spool_entry *entry)
-{
-	return entry->state <= SPOOL_RUNNING;
-}
-
-bool attempt_is_held(const struct spool_entry *entry)
-{
-	return entry->state <= SPOOL_ENDED;
-}
 
 /* --- Reports --- */
 
@@ -77,25 +67,15 @@ void attempt_send_report(struct worker *w, const struct spool_entry *entry, stru
 
 /* --- Messages from the director --- */
 
-static uint32_t count_attempts(const struct worker *w,
-			       bool (*predicate)(const struct spool_entry *))
-{
-	uint32_t count = 0;
-
-	for (uint32_t i = w->spool.idle_count; i < w->spool.count; i++)
-		count += predicate(w->spool.entries[i]);
-	return count;
-}
-
 /* Why the worker cannot take more work now, or NULL. A job that continues in its workdir here is
  * admitted even when new jobs are not. */
 static const char *capacity_refusal(const struct worker *w, const struct assignment *assignment)
 {
 	if (!w->accepting && (assignment->run == 0 || assignment->creates_workdir))
 		return "this worker takes no orders now";
-	if (count_attempts(w, attempt_uses_slot) >= w->slots)
+	if (spool_used_slots(&w->spool) >= w->slots)
 		return "no free slot";
-	if (count_attempts(w, attempt_is_held) >= SLOTS_MAX)
+	if (spool_held_count(&w->spool) >= SLOTS_MAX)
 		return "too many results are not yet acknowledged";
 	return NULL;
 }
@@ -215,7 +195,7 @@ void attempt_handle_assignment(struct worker *w, const struct event *event, stru
 	const char *reason = no_capacity ? no_capacity : job_refusal(w, &assignment);
 	entry = spool_add(&w->spool, assignment.attempt);
 	if (entry == NULL)
-		return; /* not reached: held, finished and refused entries have lower bounds */
+		return; /* not reached: other limits keep the table from filling up */
 	entry->epoch = assignment.fence.epoch;
 	entry->code = no_workdir ? REFUSAL_NO_WORKDIR : no_capacity ? REFUSAL_WORKER_FAULT : 0;
 	if (reason != NULL || no_workdir != NULL) {
@@ -239,7 +219,7 @@ void attempt_handle_kill(struct worker *w, const struct event *event, struct out
 			attempt_refuse(w, entry, "it is not here", outbox);
 		return;
 	}
-	if (!attempt_uses_slot(entry)) {
+	if (!spool_entry_uses_slot(entry)) {
 		repeat_report(w, entry, outbox);
 		return;
 	}
@@ -388,7 +368,7 @@ static void finish_if_tails_read(struct worker *w, struct spool_entry *entry, st
 
 void attempt_ended(struct worker *w, struct spool_entry *entry, struct outbox *outbox)
 {
-	must(attempt_uses_slot(entry));
+	must(spool_entry_uses_slot(entry));
 	entry->state = SPOOL_CLOSING;
 	entry->write_token = 0;
 	entry->disk_bytes = entry->clean ? 0 : output_retention_estimate_bytes(w, entry);

@@ -107,7 +107,12 @@ struct worker {
 };
 
 /* Whether the session's highest epoch is durable. */
-bool worker_epoch_is_synced(const struct worker *w);
+static inline bool worker_epoch_is_synced(const struct worker *w)
+{
+	return w->epoch_token == 0 &&
+	       id_equal(w->spool.highest_fence.store, w->session.highest_fence.store) &&
+	       epoch_cmp(w->spool.highest_fence.epoch, w->session.highest_fence.epoch) == 0;
+}
 
 /* Check the director timeout, and send the ATTACH and lease requests that are due. */
 void worker_turn(struct worker *w, struct outbox *outbox);
@@ -116,9 +121,11 @@ void worker_turn(struct worker *w, struct outbox *outbox);
 /* Refuse an accepted attempt that has not started, without counting it against the job. */
 void attempt_give_back(struct worker *w, struct spool_entry *entry, const char *reason,
 		       struct outbox *outbox);
+/* Handle a frame from the director. Malformed or stale frames are ignored. */
 void attempt_handle_assignment(struct worker *w, const struct event *event, struct outbox *outbox);
 void attempt_handle_kill(struct worker *w, const struct event *event, struct outbox *outbox);
 void attempt_handle_report_ack(struct worker *w, const struct event *event, struct outbox *outbox);
+/* Handle the completion of an assignment or status write, or of an output tail read. */
 void attempt_handle_write(struct worker *w, const struct event *event, struct outbox *outbox);
 void attempt_handle_read(struct worker *w, const struct event *event, struct outbox *outbox);
 /* Advance every active attempt, and repeat the reports and writes that are due. */
@@ -131,15 +138,13 @@ void attempts_inventory_accepted(struct worker *w);
 /* Report that the attempt has not started and never will. The caller sets `entry->code`. */
 void attempt_refuse(struct worker *w, struct spool_entry *entry, const char *reason,
 		    struct outbox *outbox);
+/* Record that the keeper is running the attempt, and report that. */
 void attempt_started(struct worker *w, struct spool_entry *entry, int32_t pid,
 		     struct outbox *outbox);
 /* Read the output tails, then report the result. The caller has set the result fields. */
 void attempt_ended(struct worker *w, struct spool_entry *entry, struct outbox *outbox);
 /* Empty the private workdir of an attempt that is no longer running. */
 void attempt_clear_workdir(struct spool_entry *entry, struct outbox *outbox);
-bool attempt_uses_slot(const struct spool_entry *entry);
-/* Whether the attempt is listed in the inventory. */
-bool attempt_is_held(const struct spool_entry *entry);
 
 /* --- workdirs.c --- */
 /* Find the shared workdirs that earlier agents left in the spool. */
@@ -148,29 +153,37 @@ MUST_USE enum err workdirs_load(struct worker *w, const struct disk_reader *disk
 const char *workdirs_refusal(const struct worker *w, const struct assignment *assignment);
 /* Record that a step is starting in this workdir. The keeper creates the directory. */
 void workdirs_mark_used(struct worker *w, struct id job, uint32_t run);
+/* Remove the unused workdirs that the acknowledgement releases. */
 void workdirs_handle_report_ack(struct worker *w, const struct report_ack *ack,
 				struct outbox *outbox);
+/* Report idle workdirs when due, and remove those beyond the limit. */
 void workdirs_turn(struct worker *w, struct outbox *outbox);
 uint64_t workdirs_deadline_us(const struct worker *w);
 
 /* --- keeper_client.c --- */
 void keeper_client_handle_event(struct worker *w, const struct event *event, struct outbox *outbox);
+/* Send LIST when due, which also reconnects, and replace an idle keeper. */
 void keeper_client_turn(struct worker *w, struct outbox *outbox);
 uint64_t keeper_client_deadline_us(const struct worker *w);
 void keeper_client_send_lease(struct worker *w, struct outbox *outbox);
+/* Send SPAWN for an ACCEPTED attempt, or refuse it if it can no longer run here. */
 void keeper_client_spawn(struct worker *w, struct spool_entry *entry, struct outbox *outbox);
 void keeper_client_kill(struct worker *w, struct spool_entry *entry, struct outbox *outbox);
 /* Let the keeper forget the attempt. */
 void keeper_client_ack(struct worker *w, struct spool_entry *entry, struct outbox *outbox);
 /* Whether the worker may attach and start jobs: the keeper's inventory is reconciled and the node
  * is not leaving. */
-bool keeper_client_is_ready(const struct worker *w);
+static inline bool keeper_client_is_ready(const struct worker *w)
+{
+	return w->keeper_state == KEEPER_READY && w->stray_count == 0 && !w->leaving;
+}
 
 /* --- retention.c --- */
 /* Estimated disk usage of an ended attempt. */
 uint64_t output_retention_estimate_bytes(const struct worker *w, const struct spool_entry *entry);
 /* Evict the oldest output early. */
 void output_retention_handle_disk_full(struct worker *w, struct outbox *outbox);
+/* Check free space and apply the age and size limits when due. */
 void output_retention_turn(struct worker *w, struct outbox *outbox);
 uint64_t output_retention_deadline_us(const struct worker *w);
 /* Returns false if the read is not the free-space check. */

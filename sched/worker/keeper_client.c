@@ -26,11 +26,6 @@ static void send_to_keeper(struct worker *w, const struct keeper_message *messag
 	outbox_keeper(outbox, buffer_bytes(&w->scratch));
 }
 
-bool keeper_client_is_ready(const struct worker *w)
-{
-	return w->keeper_state == KEEPER_READY && w->stray_count == 0 && !w->leaving;
-}
-
 static void request_inventory(struct worker *w, struct outbox *outbox)
 {
 	w->keeper_state = KEEPER_LISTING;

@@ -383,13 +383,14 @@ void output_server_link_down(struct output_server *server, const struct peer *pe
 			free_reader(server, &server->readers[i]);
 }
 
-void output_server_notify(struct output_server *server, struct attempt a)
+void output_server_notify(struct output_server *server, struct attempt attempt)
 {
 	for (uint32_t i = 0; i < OUTPUT_REQUESTS_MAX && server->reader_count > 0; i++) {
 		struct output_reader *reader = &server->readers[i];
 
 		/* A READING reader misses nothing: it sends FOLLOW before it waits. */
-		if (reader->state != READER_WAITING || !attempt_equal(reader->request.attempt, a))
+		if (reader->state != READER_WAITING ||
+		    !attempt_equal(reader->request.attempt, attempt))
 			continue;
 		reader->state = READER_DUE;
 		reader->empty_wakeups++;

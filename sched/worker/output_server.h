@@ -73,7 +73,7 @@ void output_server_link_down(struct output_server *server, const struct peer *pe
 /* Pause or resume the readers on a connection. */
 void output_server_set_congested(struct output_server *server, uint64_t link, bool congested);
 /* Wake the readers of an attempt that has produced output or ended. */
-void output_server_notify(struct output_server *server, struct attempt a);
+void output_server_notify(struct output_server *server, struct attempt attempt);
 /* Start the reads that are due. */
 void output_server_turn(struct output_server *server, uint64_t now_us, struct spool *spool,
 			struct outbox *outbox);

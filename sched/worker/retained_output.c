@@ -49,10 +49,10 @@ void retained_outputs_add(struct retained_outputs *outputs, const struct retaine
 }
 
 const struct retained_output *retained_outputs_find(const struct retained_outputs *outputs,
-						    struct attempt a)
+						    struct attempt attempt)
 {
 	for (uint32_t i = outputs->end; i > outputs->first; i--)
-		if (attempt_equal(outputs->items[i - 1].attempt, a))
+		if (attempt_equal(outputs->items[i - 1].attempt, attempt))
 			return &outputs->items[i - 1];
 	return NULL;
 }

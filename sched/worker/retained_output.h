@@ -29,7 +29,7 @@ uint32_t retained_outputs_count(const struct retained_outputs *outputs);
 /* Insert a copy in order of end time. Invalidates pointers to items. */
 void retained_outputs_add(struct retained_outputs *outputs, const struct retained_output *output);
 const struct retained_output *retained_outputs_find(const struct retained_outputs *outputs,
-						    struct attempt a);
+						    struct attempt attempt);
 /* Returns NULL if the queue is empty. */
 const struct retained_output *retained_outputs_oldest(const struct retained_outputs *outputs);
 void retained_outputs_remove_oldest(struct retained_outputs *outputs);

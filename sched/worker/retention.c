@@ -84,7 +84,7 @@ static bool any_job_active(const struct worker *w)
 {
 	uint32_t i = w->spool.idle_count;
 
-	while (i < w->spool.count && !attempt_uses_slot(w->spool.entries[i]))
+	while (i < w->spool.count && !spool_entry_uses_slot(w->spool.entries[i]))
 		i++;
 	return i < w->spool.count;
 }

@@ -36,7 +36,7 @@ void worker_stop_jobs(struct worker *w, uint64_t now_us, struct outbox *outbox)
 	for (uint32_t i = 0; i < w->spool.count; i++) {
 		struct spool_entry *entry = w->spool.entries[i];
 
-		if (!attempt_uses_slot(entry) || entry->unstarted || entry->kill_requested)
+		if (!spool_entry_uses_slot(entry) || entry->unstarted || entry->kill_requested)
 			continue;
 		entry->kill_requested = true;
 		snprintf(entry->kill_reason, sizeof(entry->kill_reason), "%s",
@@ -48,7 +48,7 @@ void worker_stop_jobs(struct worker *w, uint64_t now_us, struct outbox *outbox)
 bool worker_is_drained(const struct worker *w)
 {
 	for (uint32_t i = 0; i < w->spool.count; i++)
-		if (attempt_is_held(w->spool.entries[i]) ||
+		if (spool_entry_is_held(w->spool.entries[i]) ||
 		    w->spool.entries[i]->state == SPOOL_REFUSED)
 			return false;
 	return w->session.attached;

@@ -49,23 +49,42 @@ void spool_fini(struct spool *s)
 	*s = (struct spool){0};
 }
 
-struct spool_entry *spool_find(struct spool *s, struct attempt a)
+static uint32_t count_active(const struct spool *s, bool (*matches)(const struct spool_entry *))
+{
+	uint32_t count = 0;
+
+	for (uint32_t i = s->idle_count; i < s->count; i++)
+		count += matches(s->entries[i]);
+	return count;
+}
+
+uint32_t spool_used_slots(const struct spool *s)
+{
+	return count_active(s, spool_entry_uses_slot);
+}
+
+uint32_t spool_held_count(const struct spool *s)
+{
+	return count_active(s, spool_entry_is_held);
+}
+
+struct spool_entry *spool_find(struct spool *s, struct attempt attempt)
 {
 	for (uint32_t i = s->count; i > 0; i--) /* recent entries are the likeliest */
-		if (attempt_equal(s->entries[i - 1]->attempt, a))
+		if (attempt_equal(s->entries[i - 1]->attempt, attempt))
 			return s->entries[i - 1];
 	return NULL;
 }
 
-struct spool_entry *spool_add(struct spool *s, struct attempt a)
+struct spool_entry *spool_add(struct spool *s, struct attempt attempt)
 {
-	must(spool_find(s, a) == NULL);
+	must(spool_find(s, attempt) == NULL);
 	if (s->count == SPOOL_ENTRIES_MAX)
 		return NULL;
 	GROW(s->entries, s->capacity, s->count + 1, 16);
 	struct spool_entry *entry = calloc(1, sizeof(*entry));
 	must(entry != NULL);
-	entry->attempt = a;
+	entry->attempt = attempt;
 	entry->next_report_us = UINT64_MAX;
 	entry->status_due_us = UINT64_MAX;
 	buffer_init(&entry->assignment, ASSIGNMENT_SIZE_MAX);
@@ -235,11 +254,11 @@ bool spool_evict_next(struct spool *s, uint64_t cutoff_wall_us, uint64_t bytes_m
 
 /* --- Paths --- */
 
-struct spool_path spool_path(struct attempt a, const char *name)
+struct spool_path spool_path(struct attempt attempt, const char *name)
 {
 	struct spool_path out;
-	int len = snprintf(out.s, sizeof(out.s), "spool/%s.%u.%u%s%s", id_text(a.job).s, a.step,
-			   a.number, name[0] == '\0' ? "" : "/", name);
+	int len = snprintf(out.s, sizeof(out.s), "spool/%s.%u.%u%s%s", id_text(attempt.job).s,
+			   attempt.step, attempt.number, name[0] == '\0' ? "" : "/", name);
 
 	must(len > 0);
 	must((size_t)len < sizeof(out.s));

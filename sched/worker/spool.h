@@ -102,6 +102,18 @@ struct spool_entry {
 	uint64_t status_due_us;
 };
 
+/* Whether the attempt is waiting to start or running. */
+static inline bool spool_entry_uses_slot(const struct spool_entry *entry)
+{
+	return entry->state <= SPOOL_RUNNING;
+}
+
+/* Whether the attempt belongs in the inventory that is sent to the director. */
+static inline bool spool_entry_is_held(const struct spool_entry *entry)
+{
+	return entry->state <= SPOOL_ENDED;
+}
+
 struct spool {
 	/* Idle entries first, oldest first; then the active ones in arrival order. */
 	struct spool_entry **entries;
@@ -124,9 +136,13 @@ void spool_fini(struct spool *s);
 MUST_USE enum err spool_load(struct spool *s, const struct disk_reader *disk,
 			     const uint8_t machine_boot[16], char error[200]);
 
-struct spool_entry *spool_find(struct spool *s, struct attempt a);
+/* The number of entries that use a slot, and the number that are held. */
+uint32_t spool_used_slots(const struct spool *s);
+uint32_t spool_held_count(const struct spool *s);
+/* Returns NULL if the attempt is not in the table. The entry is valid until it is removed. */
+struct spool_entry *spool_find(struct spool *s, struct attempt attempt);
 /* Add an entry for an unknown attempt. The spool owns it. Returns NULL at SPOOL_ENTRIES_MAX. */
-struct spool_entry *spool_add(struct spool *s, struct attempt a);
+struct spool_entry *spool_add(struct spool *s, struct attempt attempt);
 void spool_remove(struct spool *s, struct spool_entry *entry);
 /* Move entries that have nothing left to do into the idle prefix. */
 void spool_park_idle(struct spool *s);
@@ -147,7 +163,7 @@ bool spool_evict_next(struct spool *s, uint64_t cutoff_wall_us, uint64_t bytes_m
 struct spool_path {
 	char s[FILE_NAME_MAX + 1];
 };
-struct spool_path spool_path(struct attempt a, const char *name);
+struct spool_path spool_path(struct attempt attempt, const char *name);
 /* Parse the directory name JOB.STEP.NUMBER. Anything else is ERR_MALFORMED. */
 MUST_USE enum err spool_parse_name(const char *name, struct attempt *out);
 

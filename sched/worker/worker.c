@@ -13,13 +13,6 @@
 
 #define SECOND_US UINT64_C(1000000)
 
-bool worker_epoch_is_synced(const struct worker *w)
-{
-	return w->epoch_token == 0 &&
-	       id_equal(w->spool.highest_fence.store, w->session.highest_fence.store) &&
-	       epoch_cmp(w->spool.highest_fence.epoch, w->session.highest_fence.epoch) == 0;
-}
-
 static void copy_or_default(char *to, size_t size, const char *from, const char *fallback)
 {
 	snprintf(to, size, "%s", from == NULL || from[0] == '\0' ? fallback : from);
@@ -88,19 +81,9 @@ void worker_close(struct worker *w)
 	free(w);
 }
 
-static uint32_t count_attempts(const struct worker *w,
-			       bool (*predicate)(const struct spool_entry *))
-{
-	uint32_t count = 0;
-
-	for (uint32_t i = w->spool.idle_count; i < w->spool.count; i++)
-		count += predicate(w->spool.entries[i]);
-	return count;
-}
-
 uint32_t worker_running_count(const struct worker *w)
 {
-	return count_attempts(w, attempt_uses_slot);
+	return spool_used_slots(&w->spool);
 }
 
 uint32_t worker_slots(const struct worker *w)
@@ -118,7 +101,7 @@ struct worker_health worker_health(const struct worker *w)
 
 static bool holds_attempts(const struct worker *w)
 {
-	return count_attempts(w, attempt_is_held) > 0;
+	return spool_held_count(&w->spool) > 0;
 }
 
 /* --- Director session --- */
@@ -155,7 +138,7 @@ static void send_attach(struct worker *w, const struct peer *to, struct outbox *
 
 		if (entry->state == SPOOL_LOST)
 			memcpy(request->lost_reason, entry->reason, sizeof(request->lost_reason));
-		if (!attempt_is_held(entry))
+		if (!spool_entry_is_held(entry))
 			continue;
 		must(request->held_count < INVENTORY_MAX);
 		request->held[request->held_count++] = (struct held_attempt){
@@ -229,7 +212,7 @@ static void sync_epoch(struct worker *w, struct outbox *outbox)
 static void report_all(struct worker *w, struct outbox *outbox)
 {
 	for (uint32_t i = 0; i < w->spool.count; i++)
-		if (attempt_is_held(w->spool.entries[i]))
+		if (spool_entry_is_held(w->spool.entries[i]))
 			attempt_send_report(w, w->spool.entries[i], outbox);
 }
 

@@ -69,6 +69,7 @@ void worker_close(struct worker *w);
 /* Process one event: NOTIFY_MEMBER, LINK, FRAME (director messages and RPC_OUTPUT), CONGESTED,
  * KEEPER, DISK, READ or WAKE. */
 void worker_step(struct worker *w, const struct event *event, struct outbox *outbox);
+/* When the worker next needs EVENT_WAKE, or UINT64_MAX. */
 uint64_t worker_deadline_us(const struct worker *w);
 /* The store of the most recent director, or none. */
 struct id worker_store_id(const struct worker *w);
@@ -77,6 +78,7 @@ struct epoch worker_epoch(const struct worker *w);
 /* Record that an operator retired `store`, which allows switching to another store even while
  * attempts are held. */
 void worker_set_retired_store(struct worker *w, struct id store);
+/* Offer all slots to the director, or none. Running attempts continue. */
 void worker_set_accepting(struct worker *w, uint64_t now_us, bool accepting, struct outbox *outbox);
 /* Request a lease that keeps jobs running while the agent restarts. */
 void worker_prepare_restart(struct worker *w, uint64_t now_us, struct outbox *outbox);

@@ -49,6 +49,7 @@ int children_inotify_fd(const struct children *c);
 void children_read_inotify(struct children *c, uint64_t now_us);
 /* Fill `out` with EVENT_CHILD_OUTPUT for a child whose output has grown. False if there is none. */
 bool children_next_output(struct children *c, uint64_t now_us, struct event *out);
+/* When children_sweep() or children_next_output() next has work, or UINT64_MAX. */
 uint64_t children_deadline_us(const struct children *c);
 
 /* Kill the jobs that an earlier keeper left behind: processes with WITAN_NODE=`node` in their
