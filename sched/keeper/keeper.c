@@ -427,9 +427,7 @@ static const char *spawn_refusal(const struct event *event)
 {
 	int errnum = event->spawned.errnum;
 
-	if (event->spawned.workdir_missing ||
-	    (event->spawned.reason != NULL &&
-	     end_reason_decode(event->spawned.reason) == END_REASON_NO_WORKDIR))
+	if (event->spawned.workdir_missing)
 		return end_reason_wire_text(END_REASON_NO_WORKDIR);
 	return event->spawned.err == ERR_IO && os_error_is_transient(errnum) ? strerror(errnum)
 									     : NULL;

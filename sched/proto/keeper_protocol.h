@@ -28,9 +28,7 @@
 #include "sched/proto/worker_protocol.h"
 
 /* Version 2 supports FOLLOW and OUTPUT, and creates the output directory itself. */
-#define KEEPER_VERSION       2u
-
-#define KEEPER_WHY_DIRECTORY end_reason_wire_text(END_REASON_NO_WORKDIR)
+#define KEEPER_VERSION 2u
 
 enum keeper_message_type {
 	KEEPER_LIST = 1,
@@ -115,8 +113,8 @@ MUST_USE enum err keeper_message_encode(const struct keeper_message *message, st
 /* argv, env and secrets borrow from `body`. Strings point into `out`. */
 MUST_USE enum err keeper_message_decode(struct bytes body, struct keeper_message *out);
 
-/* Stream framing. Decoding returns ERR_SHORT until a whole frame is available; then `body` borrows
- * from `in`, and `consumed` is the frame's total size. */
+/* Stream framing. Decoding returns ERR_TRUNCATED until a whole frame is available; then `body`
+ * borrows from `in`, and `consumed` is the frame's total size. */
 MUST_USE enum err keeper_frame_encode(struct bytes body, struct buffer *out);
 MUST_USE enum err keeper_frame_decode(struct bytes in, struct bytes *body, size_t *consumed);
 
