@@ -13,8 +13,8 @@
  *     before expiry, and its process tree gets SIGKILL at expiry, with or without an agent.
  *  3. A result is repeated to every agent that asks, until one acknowledges it.
  *  4. The lease expiry never moves backwards. */
-#ifndef SCHED_KEEPER_H
-#define SCHED_KEEPER_H
+#ifndef SCHED_KEEPER_KEEPER_H
+#define SCHED_KEEPER_KEEPER_H
 
 #include <stdbool.h>
 #include <stdint.h>

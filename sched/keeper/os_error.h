@@ -1,6 +1,6 @@
 /* Error messages for failed system calls: "CALL PATH: REASON". */
-#ifndef SCHED_OS_ERROR_H
-#define SCHED_OS_ERROR_H
+#ifndef SCHED_KEEPER_OS_ERROR_H
+#define SCHED_KEEPER_OS_ERROR_H
 
 #include <stdbool.h>
 
@@ -11,7 +11,8 @@ struct os_error {
 	char text[OS_ERROR_MAX]; /* "": no error */
 };
 
-/* Describe errno, which is preserved. `path` may be ""; a long one loses its beginning. Always returns false. */
+/* Describe errno, which is preserved. `path` may be ""; a long one loses its beginning. Always
+ * returns false. */
 bool os_error_set(struct os_error *error, const char *call, const char *path);
 /* Whether the machine is short of a resource or slow, so that a later attempt may succeed. */
 bool os_error_is_transient(int errnum);

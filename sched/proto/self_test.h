@@ -1,4 +1,5 @@
-/* The result of a keeper's trial launch, as the keeper sends it to the agent and the agent to the director. */
+/* The result of a keeper's trial launch, as the keeper sends it to the agent and the agent to the
+ * director. */
 #ifndef SCHED_PROTO_SELF_TEST_H
 #define SCHED_PROTO_SELF_TEST_H
 

@@ -79,8 +79,8 @@ struct attach_request {
 	char lost_reason[128];
 	/* see config_compat.h; "" from older versions */
 	char shared_settings[SHARED_SETTINGS_MAX];
-	struct self_test
-		self_test; /* if it failed, `slots` is 0: an older director reads only that */
+	/* If it failed, `slots` is 0, because an older director reads only that. */
+	struct self_test self_test;
 };
 
 struct attach_response {

@@ -16,8 +16,8 @@
  * page cache does. If the machine crashes, its attempts die too, which the new boot id proves
  * whatever the disk holds. A result that is not acknowledged within a second is synced, because it
  * may stand for hours of work that finished during a partition. */
-#ifndef SCHED_SPOOL_H
-#define SCHED_SPOOL_H
+#ifndef SCHED_WORKER_SPOOL_H
+#define SCHED_WORKER_SPOOL_H
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -79,7 +79,7 @@ struct spool_entry {
 	bool restart_on_lost;      /* LOST: refuse a resent assignment, to get a new attempt */
 	bool lost;                 /* killed by lease expiry or shutdown, or gone with its keeper */
 	bool unstarted;            /* no keeper can have started it */
-	bool assigned_this_boot;   /* a director that got no report may resend it */
+	bool assigned_this_boot;   /* accepted by this agent process; a director may resend it */
 	bool loss_settled;         /* LOST: the assignment will not be resent any more */
 	uint64_t loss_reported_us; /* LOST: when a director last accepted the inventory */
 	bool in_keeper;            /* the keeper holds it, or was sent SPAWN */

@@ -14,7 +14,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* Like mkdir. The group belongs to our own user, not to the data directory's owner, as whom jobs may run. */
+/* Like mkdir. The cgroup belongs to the keeper's user rather than to the data directory's owner,
+ * because jobs may run as that owner. */
 int cgroup_create(const char *path);
 /* Open the cgroup's directory, creating it if it is missing or stale. Returns -1 with errno on
  * failure. Waits briefly for killed processes to leave, then fails with EBUSY. */

@@ -481,8 +481,10 @@ uint64_t children_deadline_us(const struct children *c)
 	const struct child *child;
 
 	LIST_FOREACH(child, &c->running, link)
-	if (child->output.next_check_us < deadline_us)
-		deadline_us = child->output.next_check_us;
+	{
+		if (child->output.next_check_us < deadline_us)
+			deadline_us = child->output.next_check_us;
+	}
 	return deadline_us;
 }
 

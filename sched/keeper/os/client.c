@@ -48,7 +48,8 @@ static int start_keeper(struct keeper_start_options *options, const char *path, 
 	snprintf(text[1], sizeof(text[1]), "--node=%s", options->node);
 	snprintf(text[2], sizeof(text[2]), "--user=%s", options->user == NULL ? "" : options->user);
 	snprintf(text[3], sizeof(text[3]), "--cgroup=%s", cgroup);
-	/* A configured cgroup was delegated to the agent; a process in another unit could not move jobs into it. */
+	/* A configured cgroup was delegated to the agent; a process in another unit could not move
+	 * jobs into it. */
 	if (options->service != NULL && options->service[0] != '\0' && cgroup[0] != '/') {
 		if (options->unanswered++ >= UNANSWERED_MAX)
 			snprintf(error.text, sizeof(error.text),

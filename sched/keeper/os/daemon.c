@@ -142,8 +142,8 @@ static bool owns_socket(const struct keeper_daemon *d)
 	return inode_of(d->socket) == d->socket_inode;
 }
 
-/* A keeper is requested although one runs. If the data directory was emptied, no agent can reach us again: exit, so that
- * systemd can start the successor. Any other request is refused. */
+/* A keeper is requested although one runs. If the data directory was emptied, no agent can reach us
+ * again: exit, so that systemd can start the successor. Any other request is refused. */
 static void handle_activation(struct keeper_daemon *d)
 {
 	if (d->agent_fd < 0 && !owns_socket(d)) {

@@ -18,7 +18,8 @@
 /* Leaves space for the name of a slot. */
 #define PARENT_PATH_MAX (KEEPER_TEXT_MAX - 32)
 
-/* The v2 hierarchy, alone or beside v1, or else systemd's v1 hierarchy. `prefix` marks its line in /proc/self/cgroup. */
+/* The v2 hierarchy, alone or beside v1, or else systemd's v1 hierarchy. `prefix` marks its line in
+ * /proc/self/cgroup. */
 static const char *find_mount(const char **prefix)
 {
 	static const char *const mounts[] = {"/sys/fs/cgroup", "/sys/fs/cgroup/unified"};

@@ -1,13 +1,14 @@
 /* Finds and prepares the cgroup under which the keeper creates one cgroup per slot.
  *
- * On cgroup v2 a group can limit its children only while it has no process of its own. So the keeper's unit looks like this:
+ * On cgroup v2 a group can limit its children only while it has no process of its own. So the
+ * keeper's unit looks like this:
  *
  *     witan-keeper@worker.service    delegated, controllers enabled, no process
  *       keeper                       the keeper
  *       slot-0, slot-1, ...          jobs
  *
- * The agent's unit cannot have that shape: systemd before 254 starts a restarted agent in the unit's own group, which the
- * kernel refuses while jobs with limits still run below it. */
+ * The agent's unit cannot have that shape: systemd before 254 starts a restarted agent in the
+ * unit's own group, which the kernel refuses while jobs with limits still run below it. */
 #ifndef SCHED_KEEPER_OS_DELEGATION_H
 #define SCHED_KEEPER_OS_DELEGATION_H
 
@@ -23,10 +24,12 @@ struct delegation {
 
 /* For a keeper that the agent started. `setting` is job_cgroup: none, auto or a directory. */
 struct delegation delegation_find(const char *setting);
-/* For a keeper that is alone in a delegated unit: move into a leaf, and give the unit's group to that user. */
+/* For a keeper that is alone in a delegated unit: move into a leaf, and give the unit's group to
+ * that user. */
 struct delegation delegation_claim(uid_t uid, gid_t gid);
-/* For the agent. Version 0.1.0 enabled the cpu and pids controllers in the agent's own group. That makes it a threaded
- * domain, whose children can hold no process, not even systemd's ExecReload. Undo it. */
+/* For the agent. Version 0.1.0 enabled the cpu and pids controllers in the agent's own group. That
+ * makes it a threaded domain, whose children can hold no process, not even systemd's ExecReload.
+ * Undo it. */
 void delegation_repair(void);
 
 #endif

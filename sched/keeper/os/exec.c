@@ -314,7 +314,8 @@ static _Noreturn void child_main(const struct launch_plan *plan)
 	if (getppid() != plan->keeper_pid)
 		_exit(127);
 	sigprocmask(SIG_SETMASK, &none, NULL);
-	/* In a VM the timer's interrupt can be late enough for exec to cancel an alarm that is already due. */
+	/* In a VM the timer's interrupt can be late enough for exec to cancel an alarm that is
+	 * already due. */
 	if (clock_now_us() >= plan->deadline_us)
 		kill(plan->status->pid, SIGKILL);
 	for (uint32_t i = 0; plan->candidates[i] != NULL; i++) {

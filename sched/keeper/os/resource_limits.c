@@ -42,8 +42,9 @@ static bool has_token(const char *text, const char *separators, const char *toke
 	return false;
 }
 
-/* In a group that has processes the kernel refuses `memory`, but accepts `cpu` and `pids` by making the group a threaded
- * domain, whose children can hold no process (cgroup-v2.rst, "Threads"). Only the root, which has no type, is exempt. */
+/* In a group that has processes the kernel refuses `memory`, but accepts `cpu` and `pids` by making
+ * the group a threaded domain, whose children can hold no process (cgroup-v2.rst, "Threads"). Only
+ * the root, which has no type, is exempt. */
 static bool may_enable_controllers(const char *cgroup)
 {
 	char text[32];

@@ -63,7 +63,8 @@ static enum outcome launch_and_wait(struct launcher *launcher, const struct spaw
 	launch_plan_close(plan);
 	*error = result.error;
 	if (result.err == ERR_NOT_FOUND)
-		return TRIAL_WORKED; /* an image without coreutils: all steps before exec succeeded */
+		/* an image without coreutils: all steps before exec succeeded */
+		return TRIAL_WORKED;
 	if (result.err != OK)
 		return os_error_is_transient(result.errnum) ? TRIAL_INCONCLUSIVE : TRIAL_FAILED;
 	enum outcome outcome = await_exit(result.pid, error);

@@ -1,4 +1,5 @@
-/* The keeper's self-test: launch a trial process exactly as a job is launched, and fall back until that works. */
+/* The keeper's self-test: launch a trial process exactly as a job is launched, and fall back until
+ * that works. */
 #ifndef SCHED_KEEPER_OS_SELF_TEST_RUN_H
 #define SCHED_KEEPER_OS_SELF_TEST_RUN_H
 
@@ -7,8 +8,9 @@
 
 #define SELF_TEST_NO_CGROUPS "jobs run without cgroups"
 
-/* Try with every limit, then without limits, then without a cgroup. What had to be given up is cleared in `controllers`
- * (the launcher's) and `cgroup` (the parent of the slots, or ""). Blocks; call before any job starts. */
+/* Try with every limit, then without limits, then without a cgroup. What had to be given up is
+ * cleared in `controllers` (the launcher's) and `cgroup` (the parent of the slots, or ""). Blocks;
+ * call before any job starts. */
 struct self_test self_test_run(struct launcher *launcher, struct cgroup_controllers *controllers,
 			       char *cgroup, const char *data_dir);
 

@@ -1,9 +1,10 @@
 /* Starts the keeper in a systemd unit of its own, by socket activation.
  *
- * The agent connects to witan-keeper@ROLE.socket and sends one message: the keeper's command line, with the listener
- * that the keeper is to serve attached. systemd starts `witan keeper --service` as root. Before it reads the message, it
- * claims the unit's cgroup and takes the user and groups that the kernel reports for the agent. So the keeper has the
- * settings and the identity of a child of the agent, but neither its cgroup nor its sandbox. */
+ * The agent connects to witan-keeper@ROLE.socket and sends one message: the keeper's command line,
+ * with the listener that the keeper is to serve attached. systemd starts `witan keeper --service`
+ * as root. Before it reads the message, it claims the unit's cgroup and takes the user and groups
+ * that the kernel reports for the agent. So the keeper has the settings and the identity of a child
+ * of the agent, but neither its cgroup nor its sandbox. */
 #ifndef SCHED_KEEPER_OS_SERVICE_H
 #define SCHED_KEEPER_OS_SERVICE_H
 
@@ -26,12 +27,14 @@ struct keeper_service {
 	char text[KEEPER_SERVICE_TEXT_MAX];
 };
 
-/* The agent's side. Does not block; if the unit then fails to start, `listen_fd`'s connections are reset. */
+/* The agent's side. Does not block; if the unit then fails to start, `listen_fd`'s connections are
+ * reset. */
 bool keeper_service_request(const char *socket_path, char *const *argv, int listen_fd,
 			    struct os_error *error);
 /* The keeper's side. */
 bool keeper_service_accept(struct keeper_service *out, struct os_error *error);
-/* Fill `argc` and `argv` from the first `len` bytes of `text`: NUL-terminated arguments. False if they are malformed. */
+/* Fill `argc` and `argv` from the first `len` bytes of `text`: NUL-terminated arguments. False if
+ * they are malformed. */
 bool keeper_service_decode(struct keeper_service *service, size_t len);
 
 #endif
