@@ -1,5 +1,5 @@
-/* How others are found: each mechanism of the configuration by itself, tried as a node would live through it (net/uv/check_discovery.h),
- * whether one runs here or not. */
+/* Doctor's discovery checks. Each configured mechanism is run on its own, with the node's code
+ * (net/uv/discovery_check.h), whether or not a node is running. */
 #include <stdio.h>
 #include <string.h>
 
@@ -9,24 +9,23 @@
 #include "core/base/must.h"
 #include "net/uv/discovery_check.h"
 
-#define LIST_TIMEOUT_MS 1000 /* what is at hand; names are waited for */
-#define MULTICAST_TIMEOUT_MS                                                                       \
-	3000 /* who is settled answers within a second, who is alone a little later */
-#define API_TIMEOUT_MS                                                                             \
-	20000 /* a token, pages two seconds apart, each question with its own patience */
+#define LIST_TIMEOUT_MS 1000 /* pending DNS lookups extend it */
+/* members respond within a second, lone nodes a little later */
+#define MULTICAST_TIMEOUT_MS 3000
+/* covers a token request and pages fetched two seconds apart */
+#define API_TIMEOUT_MS 20000
 
-/* What is no API: its targets are asked one by one, below. */
+/* True for mechanisms that list addresses, which doctor_check_peers() then tests one by one. */
 static bool is_list(enum config_discovery mechanism)
 {
 	return mechanism == DISCOVER_STATIC || mechanism == DISCOVER_DNS ||
 	       mechanism == DISCOVER_FILE;
 }
 
-/* The configuration with that mechanism alone. */
 static void restrict_to_mechanism(struct config *c, enum config_discovery mechanism)
 {
 	c->discovery = mechanism;
-	/* These imply theirs. */
+	/* These settings would enable their mechanisms implicitly. */
 	if (mechanism != DISCOVER_STATIC)
 		c->seeds[0] = '\0';
 	if (mechanism != DISCOVER_DNS)
@@ -35,13 +34,12 @@ static void restrict_to_mechanism(struct config *c, enum config_discovery mechan
 		c->discovery_file[0] = '\0';
 }
 
-/* The first of a cluster has nobody to find. */
+/* The first node of a cluster has no peers to find. */
 static bool is_only_member(const struct doctor *d)
 {
 	return d->node_responds && d->has_director && d->member_count == 1;
 }
 
-/* What a group says that nobody is heard on. */
 static void report_no_beacons(struct doctor *d, const struct discovery_check_result *result)
 {
 	struct addr group[MULTICAST_GROUPS_MAX] = {0};
@@ -94,7 +92,7 @@ static void report_target(struct doctor *d, const struct discovery_check_result 
 			       "it answered, and names no other machine");
 }
 
-/* False after the last row. */
+/* Report one row of the discovery listing. Returns false after the last. */
 static bool report_row(struct doctor *d, const struct discovery_check_result *result,
 		       enum config_discovery mechanism, uint32_t row)
 {
@@ -109,7 +107,7 @@ static bool report_row(struct doctor *d, const struct discovery_check_result *re
 	(void)row_text(listing, row, "state", state, sizeof(state));
 	(void)row_text(listing, row, "error", error, sizeof(error));
 	snprintf(check, sizeof(check), "%s %s", name, target);
-	/* An API that has named somebody may be asked for the next page. */
+	/* An API that has returned addresses may still be fetching its next page. */
 	if (!error[0] && (!strcmp(state, "resolving") || !strcmp(state, "reading") ||
 			  (!strcmp(state, "asking") && result->candidate_count == 0)))
 		snprintf(error, sizeof(error), "no answer in time");
@@ -125,7 +123,7 @@ static bool report_row(struct doctor *d, const struct discovery_check_result *re
 	return true;
 }
 
-/* All its groups together: who hears one hears enough. */
+/* One finding covers all groups: a beacon on any of them is enough. */
 static void report_multicast(struct doctor *d, const struct discovery_check_result *result)
 {
 	if (result->candidate_count > 0)
@@ -139,7 +137,7 @@ static void report_multicast(struct doctor *d, const struct discovery_check_resu
 
 static void check_mechanism(struct doctor *d, const char *name, enum config_discovery mechanism)
 {
-	static struct config c; /* tens of KiB: not for the stack */
+	static struct config c; /* too large for the stack */
 	struct discovery_check_options options = {
 		.config = &c, .keyring = &d->ring, .addr = d->local_addr};
 	struct discovery_check_result result;
@@ -163,7 +161,8 @@ static void check_mechanism(struct doctor *d, const char *name, enum config_disc
 	buffer_fini(&result.listing);
 }
 
-/* What the node complains of and we did not meet: its environment, or its user, is another than ours. */
+/* Report the running node's discovery errors that doctor did not reproduce. The node may have a
+ * different user or environment. */
 static void report_node_errors(struct doctor *d)
 {
 	char name[64], target[256], error[FINDING_MAX], check[384], fix[64];

@@ -1,5 +1,4 @@
-/* `witan doctor`: a node does not join, or something is odd. It looks from here to there, in the order in which things can
- * go wrong, and says with each what mends it. It joins nobody and changes nothing. */
+/* Runs doctor's checks in order, from this machine outwards, and checks the cluster's health. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,11 +9,9 @@
 #include "cli/format/row.h"
 #include "core/proto/node_info.h"
 
-#define FAILOVER_MIN_MEMBERS 3u /* machines that could survive the loss of one */
+#define FAILOVER_MIN_MEMBERS 3u /* a cluster of this size could survive the loss of a node */
 
-/* --- the cluster --- */
-
-/* Of its states those that want somebody to act, as README.md has them. */
+/* The remedy for a cluster state that needs an operator, or NULL. */
 static const char *fix_for_state(const char *state)
 {
 	static const struct {
@@ -68,8 +65,6 @@ static void check_cluster(struct doctor *d)
 		finding_ok(f, "fail-over", "%s", survives);
 }
 
-/* --- all of it --- */
-
 static void run_checks(struct doctor *d)
 {
 	buffer_init(&d->director_status, FRAME_MAX);
@@ -106,7 +101,7 @@ static int reject_arguments(int count, char **rest)
 
 int doctor_command(int argc, char **argv)
 {
-	static struct config c; /* tens of KiB: not for the stack */
+	static struct config c; /* too large for the stack */
 	static struct doctor d = {.config = &c, .client = {.fd = -1}};
 	char error[CONFIG_ERROR_MAX];
 	enum output_format output_format;

@@ -1,5 +1,4 @@
-/* `witan doctor`, in the order in which it looks: this machine, the node on it, how others are found, each of them, and
- * the cluster. Private to the files doctor*.c. */
+/* The state that doctor's checks share. */
 #ifndef CLI_DOCTOR_DOCTOR_H
 #define CLI_DOCTOR_DOCTOR_H
 
@@ -8,8 +7,8 @@
 #include "cli/doctor/findings.h"
 #include "cli/setup/install.h"
 
-#define DOCTOR_TIMEOUT_MS     4000 /* for one answer, and to reach one address: a handshake has 3 s */
-#define DOCTOR_CANDIDATES_MAX 16u /* addresses remembered */
+#define DOCTOR_TIMEOUT_MS     4000 /* per request or connection; above HANDSHAKE_TIMEOUT_MS */
+#define DOCTOR_CANDIDATES_MAX 16u
 
 struct doctor {
 	struct config *config;
@@ -17,46 +16,47 @@ struct doctor {
 	struct install install;
 	struct keyring ring;
 	bool has_ring;
-	struct addr local_addr; /* the private address with port P; none: not chosen */
-	bool is_scheduler;      /* as the node says, else the configuration */
-	const char *unit;       /* scheduler or worker */
+	struct addr local_addr; /* the private address and port; none if selection failed */
+	bool is_scheduler;      /* as the node reports it, else as configured */
+	const char *unit;       /* the systemd unit: "scheduler" or "worker" */
 
-	/* the node that runs here */
-	bool node_running; /* or another program has its socket */
+	/* The local node. */
+	bool node_running; /* something listens on its socket */
 	bool node_responds;
-	struct client client; /* open while `answers` */
+	struct client client; /* open if `node_responds` */
 	struct id id;
-	bool has_director;  /* it knows a director */
-	bool node_isolated; /* and why was said: nobody speaks with it */
+	bool has_director;
+	bool node_isolated; /* peers cannot reach it, and the cause was already reported */
 
-	/* What the cluster says of its director: our node, or another in its place. */
+	/* The RPC_DIRECTOR_STATUS listing from a peer, if the local node does not respond. */
 	struct buffer director_status;
-	uint64_t member_count; /* as whoever was asked counts them */
+	uint64_t member_count; /* according to the local node, else that peer */
 
-	struct buffer
-		failed_targets; /* what was wrong with finding others, `mechanism target` a line */
+	/* discovery errors already reported, one `mechanism target` per line */
+	struct buffer failed_targets;
 
-	/* who may be asked */
+	/* Peer addresses to check. */
 	struct addr candidates[DOCTOR_CANDIDATES_MAX];
 	uint32_t candidate_count;
-	bool has_stuck_thread; /* the process must end by _exit */
+	bool has_stuck_thread; /* a lookup is still blocked, so the process must use _exit() */
 };
 
-/* This machine and its node. */
+/* Check this machine and its node, and fill in what `d` knows about them. Call first. */
 void doctor_check_local(struct doctor *d);
-/* Each mechanism of the configuration, tried: fills `found`. */
+/* Run each configured discovery mechanism and add the addresses it finds to d->candidates. */
 void doctor_check_discovery(struct doctor *d);
-/* Those that were found, and some that the node knows; and whether this machine's clock is as theirs. Where no node runs
- * here one of them is asked about the cluster. */
+/* Check connectivity and clock skew against a few candidates and known members. If the local node
+ * does not respond, also fetch d->director_status from one of them. */
 void doctor_check_peers(struct doctor *d);
-/* The local node's self-test, from its status. */
+/* Report the result of the local node's self-test, from its RPC_STATUS listing. */
 void doctor_check_self_test(struct doctor *d, struct bytes status);
-/* Other workers that failed theirs. */
+/* Report other workers whose self-test failed. */
 void doctor_check_workers(struct doctor *d);
 
-/* One question to the node that runs here, without arguments; the answer borrows. */
+/* Send a request without arguments to the local node. Returns an exit code. `body` is valid until
+ * the next request. */
 MUST_USE int doctor_request(struct doctor *d, enum rpc_method method, struct bytes *body);
-/* Remembered once; too many are left out. */
+/* Ignores duplicates, and addresses beyond DOCTOR_CANDIDATES_MAX. */
 void doctor_add_candidate(struct doctor *d, struct addr addr);
 
 #endif

@@ -1,3 +1,4 @@
+/* Collects and prints doctor's findings. */
 #include "cli/doctor/findings.h"
 
 #include <stdarg.h>
@@ -31,7 +32,7 @@ static bool is_table_output(const struct findings *f)
 	return f->output_format == FORMAT_TABLE || f->output_format == FORMAT_WIDE;
 }
 
-/* In red what is wrong, in yellow what is not known. */
+/* Failures are red and skipped checks yellow. */
 static void print_line(const struct findings *f, const char *check, enum verdict verdict,
 		       const char *state, const char *fix)
 {
@@ -52,7 +53,7 @@ static void add_finding(struct findings *f, const char *check, enum verdict verd
 
 	snprintf(clean_check, sizeof(clean_check), "%s", check);
 	snprintf(clean_fix, sizeof(clean_fix), "%s", fix);
-	text_sanitize(clean_check, false); /* names come from elsewhere */
+	text_sanitize(clean_check, false); /* may contain names from other nodes */
 	text_sanitize(clean_fix, false);
 	f->failure_count += verdict == VERDICT_FAILED;
 	if (is_table_output(f))

@@ -1,7 +1,7 @@
-/* What was checked, one line each: `check  ok|what is wrong  the fix`.
+/* Doctor's report. Each finding is one line: the check, its result and, for a failure, the fix.
  *
- * For people each line is printed as soon as it is known: some checks take seconds. For programs it is a sheet like every
- * listing, with one more column: true, false, or nil for what could not be checked. */
+ * Table output is printed line by line, because some checks take seconds. Other formats are
+ * rendered at the end, from a listing with an extra `ok` column: true, false, or nil if skipped. */
 #ifndef CLI_DOCTOR_FINDINGS_H
 #define CLI_DOCTOR_FINDINGS_H
 
@@ -11,7 +11,7 @@
 #include "cli/format/render.h"
 #include "core/proto/listing.h"
 
-#define FINDING_MAX 640u /* bytes of one cell */
+#define FINDING_MAX 640u /* size of one cell, in bytes */
 
 struct findings {
 	enum output_format output_format;
@@ -21,19 +21,21 @@ struct findings {
 };
 
 void findings_init(struct findings *f, enum output_format output_format);
-/* All is well; `format` says what was found, "" nothing more. */
+/* Report a passed check. `format` gives details and may be "". */
 void finding_ok(struct findings *f, const char *check, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
-/* `fix` is copied. */
+/* Report a failed check. `fix` may be "". */
 void finding_failed(struct findings *f, const char *check, const char *fix, const char *format, ...)
 	__attribute__((format(printf, 4, 5)));
-/* Could not be checked, and why: that alone is no fault. */
+/* Report why a check could not run. This does not count as a failure. */
 void finding_skipped(struct findings *f, const char *check, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
-/* Prints what is still to be printed. EXIT_OK when nothing was bad, else EXIT_ERROR. */
+/* Print any remaining output and free `f`. Returns EXIT_ERROR if a check failed, else EXIT_OK. */
 int findings_finish(struct findings *f);
 
-/* Of a sentence that ends with what helps (`what: fix`): where the fix begins, the colon cut off; "" when there is none. */
+/* Split a message whose producer ends it with a remedy that starts with the constant `fix`. Cuts
+ * `message` before the remedy and its punctuation, and returns the remedy, or "" if there is
+ * none. */
 const char *finding_split_fix(char *message);
 
 #endif

@@ -1,3 +1,4 @@
+/* Explanations and remedies for connection failures. */
 #include "cli/doctor/hints.h"
 
 #include <stdio.h>

@@ -1,4 +1,4 @@
-/* What to say of an address that was not reached, and what helps: whoever tries one says the same. */
+/* Explanations and remedies for connection failures, shared by `witan doctor` and `witan join`. */
 #ifndef CLI_DOCTOR_HINTS_H
 #define CLI_DOCTOR_HINTS_H
 
@@ -7,14 +7,14 @@
 #define HINT_TEXT_MAX 256u
 
 struct connect_hint {
-	char problem[HINT_TEXT_MAX]; /* goes on behind the address */
-	char fix[HINT_TEXT_MAX];     /* where, and what to type there */
+	char problem[HINT_TEXT_MAX]; /* printed after the address */
+	char fix[HINT_TEXT_MAX];     /* the command to run, and on which machine */
 };
 
-/* Of what a connection can meet; a name and a key only the caller can explain. */
+/* For network-level failures only. The caller explains an unresolved name or a rejected key. */
 struct connect_hint hint_for_connect_error(enum connect_result result, struct addr addr);
 
-/* `sudo ufw allow 8081/tcp, or …`: lets a port in; `kind`: tcp or udp. */
+/* The commands that open a port: `sudo ufw allow 8081/tcp, or ...`. `protocol` is tcp or udp. */
 struct firewall_hint {
 	char s[128];
 };

@@ -1,4 +1,4 @@
-/* What can be told without anybody else: files, keys, address, disk, the node that runs here, its ports. */
+/* Doctor's checks of this machine: cluster key, address, data directory, local node and ports. */
 #include <errno.h>
 #include <glob.h>
 #include <stdio.h>
@@ -18,7 +18,7 @@
 #include "core/proto/node_info.h"
 #include "net/os/interfaces.h"
 
-#define DISK_FREE_MIN (128u << 20) /* room for the log, its snapshots, and some output of jobs */
+#define DISK_FREE_MIN (128u << 20) /* enough for the Raft log, snapshots and some job output */
 
 int doctor_request(struct doctor *d, enum rpc_method method, struct bytes *body)
 {
@@ -59,7 +59,8 @@ static void check_address(struct doctor *d)
 	}
 }
 
-/* Find a file of the node's state that `owner` does not own. Job directories may belong to anyone and are left out. */
+/* Find a file of the node's state that `owner` does not own. Job directories may belong to anyone
+ * and are left out. */
 static bool find_foreign_file(const char *data_dir, uid_t owner, char path[PATH_MAX])
 {
 	char pattern[PATH_MAX + 64];
@@ -79,7 +80,7 @@ static bool find_foreign_file(const char *data_dir, uid_t owner, char path[PATH_
 	return found;
 }
 
-/* False, and said so, when a node could not write there. */
+/* Returns false, after reporting a finding, unless the node can write to the directory. */
 static bool check_writable(struct doctor *d, const char *data_dir, const struct stat *st)
 {
 	char fix[PATH_MAX + 64], file[PATH_MAX];
@@ -132,9 +133,9 @@ static void check_disk(struct doctor *d)
 		finding_ok(&d->findings, "data directory", "%s", data_dir);
 }
 
-/* --- the node --- */
+/* --- Local node --- */
 
-/* Two with one identity: whoever was started last is heard. */
+/* If two nodes share an identity, peers talk to the one that started last. */
 static void check_duplicate_identity(struct doctor *d, struct bytes status)
 {
 	char fix[PATH_MAX + 160], other[ADDR_TEXT_LEN];
@@ -162,7 +163,7 @@ static void check_node_status(struct doctor *d, struct bytes status)
 	d->id = row_id(status, 0, "id");
 	d->is_scheduler = !strcmp(role, "scheduler");
 	d->unit = d->is_scheduler ? "scheduler" : "worker";
-	/* It may have been started with flags that we were not. */
+	/* The node may have been started with other flags than doctor. */
 	if (row_text(status, 0, "address", text, sizeof(text)))
 		(void)!addr_parse(text, d->local_addr.port, &d->local_addr);
 	d->member_count = row_number(status, 0, "members");
@@ -221,7 +222,7 @@ static void check_node(struct doctor *d)
 		client_close(&d->client);
 }
 
-/* --- ports --- */
+/* --- Ports --- */
 
 static bool check_port(struct doctor *d, int type, uint16_t port)
 {

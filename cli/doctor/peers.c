@@ -1,4 +1,5 @@
-/* The other nodes, one by one: does it answer, does it talk with our key, do both its views' ports hear us and we theirs. */
+/* Doctor's checks of other nodes: whether each is reachable, has our key, exchanges gossip traffic
+ * in both directions and agrees about the time. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,22 +13,22 @@
 #include "core/base/pack.h"
 #include "core/proto/node_info.h"
 
-#define PEERS_MAX         4u /* looked at: what is wrong here shows with the first */
+#define PEERS_MAX         4u /* a local problem already shows with the first few */
 #define CLOCK_SKEW_MAX_MS 5000
 
 struct checked_peer {
-	struct addr addr; /* with its port P, once it has said so */
+	struct addr addr; /* has the private port once the peer has reported it */
 	struct id id;
 	char name[NAME_MAX_LEN + 1];
 	bool is_scheduler;
 	uint64_t member_count;
-	int64_t clock_offset_ms; /* its clock before ours */
+	int64_t clock_offset_ms; /* positive if the peer's clock is ahead */
 	struct remote remote;
 };
 
 struct peer_list {
 	struct checked_peer list[PEERS_MAX];
-	uint32_t count; /* that talk with our key */
+	uint32_t count; /* distinct peers that responded */
 	uint32_t tried;
 };
 
@@ -48,7 +49,7 @@ static int64_t wall_ms(void)
 	return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
 }
 
-/* --- one of them --- */
+/* --- One peer --- */
 
 static bool fetch_peer_status(struct doctor *d, struct checked_peer *peer, const char *check)
 {
@@ -97,7 +98,8 @@ static bool check_gossip_port(struct doctor *d, struct checked_peer *peer, enum 
 	return faults == 0 && result.udp_checked;
 }
 
-/* Can it connect to our node? It is made to pass on a call that our node refuses. */
+/* Check that the peer can connect to the local node, by making it forward an invalid request. A
+ * rejection proves that the request arrived. */
 static bool check_inbound_tcp(struct doctor *d, struct checked_peer *peer, const char *check)
 {
 	char fix[160];
@@ -136,7 +138,7 @@ static void check_connectivity(struct doctor *d, struct checked_peer *peer, cons
 			   peer->name, (unsigned long long)peer->member_count);
 }
 
-/* Where no node of ours can say it. */
+/* Only needed if the local node does not respond. */
 static void fetch_director_status(struct doctor *d, struct checked_peer *peer)
 {
 	if (d->node_responds || d->director_status.len > 0)
@@ -190,9 +192,9 @@ static void check_peer(struct doctor *d, struct peer_list *peers, struct addr ad
 	peers->tried++;
 }
 
-/* --- all of them --- */
+/* --- All peers --- */
 
-/* Some that our node knows, for where nobody is to be found: the founder has no seeds. */
+/* Add members that the local node knows. Discovery may find none: the first node has no seeds. */
 static void add_members(struct doctor *d)
 {
 	static const uint8_t arguments[] = {0x91, VIEW_ALL};
@@ -215,7 +217,7 @@ static void add_members(struct doctor *d)
 		}
 }
 
-/* Ours is wrong when it is as far from each of theirs. */
+/* The local clock counts as wrong only if it disagrees with every peer. */
 static void check_clock(struct doctor *d, const struct peer_list *peers)
 {
 	const struct checked_peer *nearest = &peers->list[0];

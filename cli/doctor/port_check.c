@@ -1,3 +1,4 @@
+/* Tests TCP and UDP connectivity to a peer's gossip port. */
 #include "cli/doctor/port_check.h"
 
 #include <poll.h>
@@ -14,12 +15,13 @@
 #include "net/rpc/udp_check.h"
 #include "net/transport/seal.h"
 
-#define REQUEST_TIMEOUT_MS 4000 /* for one answer, or one connection: a handshake has 3 s */
-#define LISTEN_ONLY_MS     500  /* the other's alone */
+#define REQUEST_TIMEOUT_MS 4000 /* per request or connection; above HANDSHAKE_TIMEOUT_MS */
+#define LISTEN_ONLY_MS     500  /* only the peer sends during this time */
 #define PROBE_INTERVAL_MS  200
-#define PROBE_COUNT        4 /* of ours */
+#define PROBE_COUNT        4
 
-/* A node of a version without knocks refuses the call as unreadable. */
+/* Return whether the node received a probe. If its response is unusable, mark UDP as unchecked. An
+ * older node without RPC_UDP_CHECK responds with EXIT_USAGE. */
 static bool decode_received(int code, struct bytes body, const char *node_label, const char *error,
 			    struct port_check *result)
 {
@@ -46,7 +48,7 @@ static bool await_peer_result(struct remote *remote, struct port_check *result)
 	return received;
 }
 
-/* In the place of a node that does not run. */
+/* Sends and receives probes on the gossip port when no local node is running. */
 struct prober {
 	int fd;
 	enum view view;
@@ -88,7 +90,7 @@ static bool receive_probe(struct prober *prober)
 	       id_equal(sealed.sender, prober->peer_id);
 }
 
-/* What comes before we have said a word comes through; what comes later may be taken for an answer. */
+/* Listen for the whole of LISTEN_ONLY_MS. Returns true if a probe from the peer arrived. */
 static bool listen_for_probes(struct prober *prober)
 {
 	int64_t deadline_ms = monotonic_ms() + LISTEN_ONLY_MS, remaining_ms;
@@ -124,7 +126,8 @@ static struct prober *prober_open(const struct port_check_local *local,
 	return NULL;
 }
 
-/* The other one begins: a firewall that lets only answers in would be opened by our own word. */
+/* The peer sends first. Once we have sent, a stateful firewall would admit its probes as replies
+ * and hide a blocked port. */
 static void check_udp_directly(const struct port_check_local *local, struct remote *remote,
 			       struct id id, enum view view, struct bytes peer_request,
 			       struct port_check *result)
@@ -158,8 +161,8 @@ static void check_udp_via_node(const struct port_check_local *local, struct remo
 	buffer_init(&local_request, 128);
 	enum err err = udp_check_request_encode(view, id, result->peer_addr, &local_request);
 	must(err == OK);
-	(void)!remote_send(remote, RPC_UDP_CHECK, id_none,
-			   peer_request); /* else there is no answer */
+	/* a failure shows up in await_peer_result() */
+	(void)!remote_send(remote, RPC_UDP_CHECK, id_none, peer_request);
 	int code = client_call(local->node, RPC_UDP_CHECK, id_none, buffer_bytes(&local_request),
 			       REQUEST_TIMEOUT_MS, &body);
 	result->udp_inbound_ok =

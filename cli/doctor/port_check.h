@@ -1,7 +1,8 @@
-/* One port of another node's view: does it answer by tcp, and do datagrams come through, each way by itself?
+/* Tests one gossip port of a peer: a TCP connection to it, and UDP in each direction.
  *
- * For the datagrams both ends knock and say whether they heard the other (net/rpc/udp_check.h). The node that runs here is asked
- * to do our end; where none runs, we do it in its place, at its port. */
+ * For UDP, both ends send probes and report whether they received the other's
+ * (net/rpc/udp_check.h). A running local node does this for our end. Otherwise this module binds
+ * the node's port itself. */
 #ifndef CLI_DOCTOR_PORT_CHECK_H
 #define CLI_DOCTOR_PORT_CHECK_H
 
@@ -10,26 +11,27 @@
 #include "cli/doctor/hints.h"
 #include "core/proto/view.h"
 
-/* Our end. */
+/* The local end of the test. */
 struct port_check_local {
 	const struct keyring *ring;
-	struct addr addr;    /* the private one, with port P */
-	struct client *node; /* open to the node that runs here; NULL: none does */
-	struct id id;        /* that node's */
+	struct addr addr;    /* the private address and port */
+	struct client *node; /* connected to the local node; NULL if none is running */
+	struct id id;        /* of that node */
 };
 
 struct port_check {
-	struct addr local_addr, peer_addr;    /* the view's ports */
-	enum connect_result tcp;              /* to there */
-	bool udp_checked;                     /* what follows; else `why` it is not */
-	bool udp_outbound_ok, udp_inbound_ok; /* datagrams to there, from there */
+	struct addr local_addr, peer_addr;    /* with the view's gossip ports */
+	enum connect_result tcp;              /* result of connecting to the peer */
+	bool udp_checked;                     /* if false, `error` has the reason */
+	bool udp_outbound_ok, udp_inbound_ok; /* valid if `udp_checked` */
 	char error[160];
 };
 
-/* `r` is open to the node `id`, which has `there` with its port P. Takes up to 6 s where something is dropped. */
+/* `remote` is connected to the node `id`, whose private address and port are `peer_addr`. Takes up
+ * to 6 s if packets are dropped. */
 struct port_check port_check_run(const struct port_check_local *local, struct remote *remote,
 				 struct id id, struct addr peer_addr, enum view view);
-/* What is wrong, one by one from `i` = 0 on; false after the last. */
+/* Describe failure number `i`, counted from 0. Returns false if there are no more. */
 bool port_check_failure(const struct port_check *result, uint32_t i, struct connect_hint *out);
 
 #endif

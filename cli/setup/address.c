@@ -1,3 +1,4 @@
+/* Applies private_ip_selector to this machine's interfaces. */
 #include "cli/setup/address.h"
 
 #include <stdio.h>

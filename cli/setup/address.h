@@ -1,4 +1,4 @@
-/* The private address that the configuration and this machine's interfaces give. */
+/* Selects the node's private address from the configuration and this machine's interfaces. */
 #ifndef CLI_SETUP_ADDRESS_H
 #define CLI_SETUP_ADDRESS_H
 
@@ -6,10 +6,11 @@
 #include "core/config/config.h"
 #include "net/os/private_address.h"
 
-/* With port P. `text` is empty, or a warning when OK, or the refusal. */
+/* The result has private_port as its port. `text` gets the error message or, on success, a warning
+ * or "". */
 MUST_USE enum err address_select(const struct config *c, struct addr *out,
 				 char text[PRIVATE_ADDRESS_TEXT_MAX]);
-/* The same; 0, or the exit code after the sentence. */
+/* Like address_select(), but prints the message and returns an exit code. */
 int address_select_or_report(const struct config *c, struct addr *out);
 
 #endif

@@ -1,3 +1,4 @@
+/* Line-based editing of the configuration file. */
 #include "cli/setup/config_edit.h"
 
 #include <stdio.h>
@@ -30,7 +31,7 @@ static bool is_section(struct line line, const char *section)
 	       line.text[len + 1] == ']';
 }
 
-/* `key = …`, perhaps behind a comment sign. */
+/* Matches `key = ...`, even if it is commented out. */
 static bool is_key(struct line line, const char *key)
 {
 	size_t i = 0, len = strlen(key);
@@ -62,7 +63,7 @@ static enum err add_line(struct buffer *out, struct line line)
 	return err ? err : buffer_append(out, BYTES("\n"));
 }
 
-/* Before the blank line that parts it from the next one. */
+/* Insert before the blank line that separates this section from the next. */
 static enum err add_at_section_end(struct buffer *out, const char *key, const char *value)
 {
 	bool ends_with_blank = out->len > 1 && !memcmp(out->data + out->len - 2, "\n\n", 2);

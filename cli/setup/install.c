@@ -1,3 +1,4 @@
+/* Creates a node's files and starts its systemd unit. */
 #include "cli/setup/install.h"
 
 #include <errno.h>
@@ -99,7 +100,8 @@ static int mark_founder(const struct install *install)
 	return err ? fail(EXIT_CONFIG, "%s: %s", install->founder_path, err_text(err)) : EXIT_OK;
 }
 
-/* The mark first: with a ring and no mark it would pass for one that has joined. One that a failed attempt has left goes. */
+/* Write the founder marker first: a keyring without it looks like a machine that has joined. When
+ * joining, remove any marker left by a failed `witan init`. */
 static int create_keyring(const struct install *install, const struct keyring *ring,
 			  bool is_founder)
 {
@@ -148,7 +150,7 @@ static enum err write_flag_settings(struct buffer *text, const struct config *c)
 	return OK;
 }
 
-/* What a node would refuse at its start is not written. */
+/* Used to avoid writing a file that the node would reject at startup. */
 static bool is_valid_config(const struct install *install, struct bytes text,
 			    char error[CONFIG_ERROR_MAX])
 {
@@ -221,7 +223,7 @@ bool install_unit_runs_as_witan(bool scheduler)
 	return is_witan;
 }
 
-/* One question to the local node. Nothing is said. */
+/* Copy the local node's status into `body`. Returns an exit code and prints nothing. */
 static int request_status(const struct config *c, struct client *client, struct buffer *body)
 {
 	static const uint8_t none[] = {0x90}; /* an empty array */
@@ -281,8 +283,8 @@ int install_start(const struct install *install, const struct config *c, const c
 		       role, install->config_path);
 		return EXIT_OK;
 	}
-	/* It says that it is ready when its ports listen. A unit that gave up before starts with a clean slate; one that is
-	 * not even loaded has nothing to reset. */
+	/* The unit becomes ready once the node listens. Clear any earlier failure first; that fails
+	 * harmlessly if the unit is not loaded. */
 	(void)systemctl("reset-failed", unit, false);
 	if (systemctl("enable", unit, true) != 0 ||
 	    systemctl(restart ? "restart" : "start", unit, true) != 0)
@@ -303,7 +305,7 @@ int install_format_invite(const struct config *c, const struct keyring *ring,
 	if (code != EXIT_OK)
 		return code;
 	addr = config_advertised(c, addr);
-	/* The usual port need not be typed. */
+	/* Leave out the default port. */
 	snprintf(invite.address, sizeof(invite.address), "%s",
 		 addr.port == 8081 ? addr_ip_text(addr).s : addr_text(addr).s);
 	enum err err = invite_format(&invite, out);

@@ -1,4 +1,7 @@
-/* Where a node lives on this machine: its configuration, keys, data, user and unit; and putting them there. */
+/* Installation of a node on this machine, for `witan init` and `witan join`: its configuration,
+ * keyring, data directory, user and systemd unit.
+ *
+ * Functions that return int return an exit code, and print a message on failure. */
 #ifndef CLI_SETUP_INSTALL_H
 #define CLI_SETUP_INSTALL_H
 
@@ -10,37 +13,38 @@
 #include "core/proto/invite.h"
 
 struct install {
-	char config_path[PATH_MAX];  /* the file */
-	char keyring_path[PATH_MAX]; /* keyring beside it */
-	char data_dir[PATH_MAX];     /* of the role */
-	char founder_path[PATH_MAX]; /* the mark in it */
-	uid_t user;                  /* witan, or ours where there is none */
+	char config_path[PATH_MAX];
+	char keyring_path[PATH_MAX]; /* next to the configuration file */
+	char data_dir[PATH_MAX];
+	char founder_path[PATH_MAX]; /* FOUNDER_FILE in the data directory */
+	uid_t user;                  /* witan if we are root and it exists, else the current user */
 	gid_t group;
-	bool has_systemd; /* it is PID 1, and the units are installed */
+	bool has_systemd; /* we are root, systemd is running and the unit is installed */
 };
 
-/* All exit codes: 0, or after the sentence was said. `role` NULL: the configured one. */
+/* Work out the paths and the owner, without changing anything. A NULL `role` means the configured
+ * one. */
 int install_locate(struct install *install, const struct config *c, const char *role);
-/* Directories and the ring, with their owners; a ring that is there is left as it is. `founds`: with a new ring this machine
- * may bear the cluster's store. */
+/* Create the directories and the keyring, with their owners. An existing keyring is kept. With a
+ * new keyring, `is_founder` allows this machine to bootstrap the store. */
 int install_create_files(const struct install *install, const struct keyring *ring,
 			 bool is_founder);
-/* Writes what was asked for into the configuration file: role, seeds (NULL: unchanged), and each setting given as a flag.
- * `changed`: it is not what it was. */
+/* Write the role, the seeds (unless NULL) and every setting given as a flag to the configuration
+ * file. Sets `changed` if the file differs from before. */
 int install_configure(const struct install *install, const struct config *c, const char *role,
 		      const char *seeds, bool *changed);
-/* Enables and starts the unit (one that runs is left alone unless `anew`), and waits until the node answers; without
- * systemd prints the command that starts it. `c` has its role. */
+/* Enable and start the unit, and wait until the node responds. A running unit is left alone unless
+ * `restart` is set. Without systemd, print the command to run. c->role must match `role`. */
 int install_start(const struct install *install, const struct config *c, const char *role,
 		  bool restart);
-/* False where a drop-in gave the unit another User=. */
+/* False if a drop-in gave the unit another User=. */
 bool install_unit_runs_as_witan(bool scheduler);
-/* Asks the local node for its STATUS until `enough` says so, or wait_ms is over; the answer is in `body` then. 0,
- * EXIT_TIMEOUT with the last answer in `body` (nothing said), or another exit code after the sentence. */
+/* Poll the local node's status until `is_ready` accepts it. The last status is left in `body`. If
+ * the node responds but is not ready after `wait_ms`, returns EXIT_TIMEOUT and prints nothing. */
 int install_wait_for_status(const struct config *c,
 			    bool (*is_ready)(void *context, struct bytes status), void *context,
 			    int wait_ms, struct buffer *body);
-/* What admits another machine, with our address. */
+/* Format an invite with this node's advertised address. */
 int install_format_invite(const struct config *c, const struct keyring *ring,
 			  char out[INVITE_TEXT_MAX]);
 

@@ -1,3 +1,4 @@
+/* Reading and writing the keyring and node key files. */
 #include "cli/setup/key_files.h"
 
 #include <limits.h>

@@ -1,4 +1,5 @@
-/* Where keys lie: the cluster's ring and the node's own. */
+/* The files that hold the cluster keyring and the node's own key. All functions return an exit
+ * code, and print a message on failure unless noted. */
 #ifndef CLI_SETUP_KEY_FILES_H
 #define CLI_SETUP_KEY_FILES_H
 
@@ -6,19 +7,20 @@
 #include "core/proto/identity.h"
 
 #define KEYRING_FILE "/etc/witan/keyring"
-#define FOUNDER_FILE                                                                               \
-	"founder" /* in the data directory; never part of what is copied to other machines */
+/* Marks the data directory of the node that may bootstrap the store. It is kept apart from the
+ * configuration and keyring, which are copied to other machines. */
+#define FOUNDER_FILE "founder"
 
-/* The ring of the data directory, else the one beside the configuration file, else the installed one. 0, or the exit
- * code after the sentence. */
+/* Load the first keyring found: in the data directory, next to the configuration file, or at
+ * KEYRING_FILE. */
 int key_files_load_keyring_or_report(const struct config *c, const char *data_dir,
 				     struct keyring *ring);
-/* The same, the sentence left in `why`. */
+/* The same, but prints nothing. On failure, sets `error` and points `fix` at a remedy or "". */
 int key_files_load_keyring(const struct config *c, const char *data_dir, struct keyring *ring,
 			   char error[CONFIG_ERROR_MAX]);
-/* node.key in the data directory; made at the first start. */
+/* Load node.key from the data directory, creating it on the first start. */
 int key_files_load_identity(const char *data_dir, struct identity *identity);
-/* Writes the ring, 0640, for `group` (-1: ours). */
+/* Write the keyring with mode 0640. A `group` of -1 keeps the process's group. */
 int key_files_write_keyring(const char *path, const struct keyring *ring, unsigned group);
 
 #endif

@@ -1,3 +1,4 @@
+/* A one-off multicast search for a node of the cluster. */
 #include "cli/setup/lan_discovery.h"
 
 #include <errno.h>
@@ -24,13 +25,13 @@
 struct lan_scan {
 	struct pollfd fds[MULTICAST_SOCKETS_MAX];
 	struct multicast_group groups[MULTICAST_SOCKETS_MAX];
-	uint32_t count; /* that work */
+	uint32_t count; /* sockets that were opened */
 	struct addr local_addr;
 	struct identity identity;
-	struct seal seal; /* 10 KiB and tables: not for the stack twice */
+	struct seal seal; /* large, so keep this struct off the stack */
 };
 
-/* Returns 0, or why the last group could not be joined when none could. */
+/* Returns 0 if at least one group was joined, else the last errno. */
 static int open_sockets(struct lan_scan *scan, const struct config *c)
 {
 	struct interface interfaces[INTERFACES_MAX];
@@ -53,7 +54,8 @@ static int open_sockets(struct lan_scan *scan, const struct config *c)
 	return scan->count > 0 ? 0 : last_errno;
 }
 
-/* As a node that is alone does: who is settled answers within a moment, instead of at its next turn. */
+/* Pose as a node without peers, which makes members respond promptly instead of at their next
+ * scheduled beacon. */
 static void send_beacon(struct lan_scan *scan, const struct config *c)
 {
 	struct beacon beacon = {.roles = ROLE_WORKER,
@@ -71,14 +73,14 @@ static void send_beacon(struct lan_scan *scan, const struct config *c)
 		union sockaddr_any sockaddr;
 		socklen_t len = sockaddr_from_addr(scan->groups[i].addr, &sockaddr);
 
-		(void)!sendto(scan->fds[i].fd, out.data, out.len, 0, &sockaddr.any,
-			      len); /* we listen all the same */
+		/* Ignore send errors: beacons may still arrive. */
+		(void)!sendto(scan->fds[i].fd, out.data, out.len, 0, &sockaddr.any, len);
 	}
 	buffer_fini(&body);
 	buffer_fini(&out);
 }
 
-/* One datagram: true when it was a node's beacon. */
+/* Read one datagram. Returns true if it is a valid beacon of our cluster. */
 static bool receive_beacon(struct lan_scan *scan, int fd, struct beacon *beacon)
 {
 	uint8_t packet[PACKET_MAX + 1];
@@ -96,7 +98,6 @@ static bool receive_beacon(struct lan_scan *scan, int fd, struct beacon *beacon)
 	return true;
 }
 
-/* The first beacon that comes within `ms`. */
 static bool wait_for_beacon(struct lan_scan *scan, int timeout_ms, struct beacon *beacon)
 {
 	if (poll(scan->fds, scan->count, timeout_ms) <= 0)
@@ -116,7 +117,7 @@ static bool find_node(struct lan_scan *scan, const struct config *c, int wait_ms
 	while (monotonic_ms() < deadline_ms) {
 		if (monotonic_ms() >= next_beacon_ms) {
 			if (found_worker)
-				return true; /* schedulers had a second to answer, too */
+				return true; /* no scheduler responded in that interval */
 			send_beacon(scan, c);
 			next_beacon_ms = monotonic_ms() + BEACON_INTERVAL_MS;
 		}
@@ -124,7 +125,8 @@ static bool find_node(struct lan_scan *scan, const struct config *c, int wait_ms
 				    monotonic_ms();
 		if (!wait_for_beacon(scan, remaining > 0 ? (int)remaining : 0, &beacon))
 			continue;
-		/* A first scheduler is alone, too; another worker that is alone knows no more than we do. */
+		/* Accept a lone scheduler, which may be the first node. A lone worker has not
+		 * joined the cluster, so it is of no use. */
 		if (beacon.roles & ROLE_SCHEDULER) {
 			*out = beacon.addr;
 			return true;
@@ -136,7 +138,7 @@ static bool find_node(struct lan_scan *scan, const struct config *c, int wait_ms
 	return found_worker;
 }
 
-/* `224.2.2.3`, or the first of several. */
+/* The address of the first multicast group, for messages. */
 static struct addr_text group_text(const struct config *c, struct addr local_addr)
 {
 	struct addr group[MULTICAST_GROUPS_MAX];

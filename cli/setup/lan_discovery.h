@@ -1,5 +1,5 @@
-/* Finding the cluster on the local network: what a node does with its beacons, done once, by a program that has the key
- * but is no node yet. Only a beacon that the key opens counts. */
+/* Finds the cluster by multicast, for a machine that has the cluster key but runs no node yet. Only
+ * beacons that decrypt with the key count. */
 #ifndef CLI_SETUP_LAN_DISCOVERY_H
 #define CLI_SETUP_LAN_DISCOVERY_H
 
@@ -7,9 +7,9 @@
 #include "core/config/config.h"
 #include "core/proto/identity.h"
 
-/* Says on the group that someone is alone (a settled node then answers at once), and listens until a scheduler or, when
- * wait_ms is over, any node was heard. `ours` is where this machine will be. 0 and the node's address; else the exit
- * code after the sentence. */
+/* Send beacons from `local_addr` and listen for up to `wait_ms`. Stores the address of a scheduler
+ * in `out` or, if none responds, that of a worker that has joined. Returns an exit code, and prints
+ * a message on failure. */
 int lan_discovery_find_node(const struct config *c, const struct keyring *ring,
 			    struct addr local_addr, int wait_ms, struct addr *out);
 

@@ -1,3 +1,4 @@
+/* Tests whether ports are free by binding them. */
 #include "cli/setup/ports.h"
 
 #include <sys/socket.h>
@@ -6,7 +7,7 @@
 #include "core/proto/view.h"
 #include "net/os/sockaddr.h"
 
-#define EPHEMERAL_PORT_MIN 32768u /* where the kernel's own choices usually begin */
+#define EPHEMERAL_PORT_MIN 32768u /* Linux's default */
 
 bool port_is_free(int type, struct addr addr)
 {
@@ -17,7 +18,7 @@ bool port_is_free(int type, struct addr addr)
 
 	if (fd < 0)
 		return false;
-	/* As the node does: connections of an earlier run that linger are no obstacle to it. */
+	/* Like the node, ignore connections in TIME_WAIT. */
 	if (type == SOCK_STREAM)
 		(void)setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof(one));
 	bool is_free = bind(fd, &sockaddr.any, len) == 0;

@@ -1,3 +1,4 @@
+/* Finds this process's children in /proc and kills them. */
 #include "cli/setup/reaper.h"
 
 #include <dirent.h>
@@ -8,7 +9,7 @@
 #include <sys/types.h>
 #include <unistd.h>
 
-/* The parent of a process; 0 when it has gone. Its name may hold anything, a `)` too. */
+/* Return the parent's pid, or 0 if the process is gone. The command name may itself contain `)`. */
 static long parent_of(const char *pid)
 {
 	char path[64], text[512];

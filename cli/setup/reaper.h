@@ -1,10 +1,11 @@
-/* What others leave behind when they end, for a process that adopts it (PR_SET_CHILD_SUBREAPER). */
+/* Cleanup of orphaned processes, for a subreaper (PR_SET_CHILD_SUBREAPER). */
 #ifndef CLI_SETUP_REAPER_H
 #define CLI_SETUP_REAPER_H
 
 #include <stdint.h>
 
-/* SIGKILL for whoever is our child now; each that ends hands us its own children. How many there were. */
+/* Send SIGKILL to all current children and return their number. Their own children are then
+ * reparented to us, so reap and repeat until this returns 0. */
 uint32_t reaper_kill_children(void);
 
 #endif

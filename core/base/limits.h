@@ -1,293 +1,432 @@
-/* Every bound of the program, each with its reason. What is not bounded here is not bounded: so nothing is missing here.
- * A bound that is hit is counted by a metric and has one chosen answer: drop oldest, refuse, push back. */
+/* The program's limits, each with its reason. Sizes are in bytes. Whatever input or load can grow
+ * needs a limit, a metric for reaching it, and a defined response: evict, refuse or push back. */
 #ifndef CORE_BASE_LIMITS_H
 #define CORE_BASE_LIMITS_H
 
-/* Wire. */
-#define PACKET_MAX 1400u /* one datagram with all overheads: below every path MTU we expect */
-#define SEAL_OVERHEAD                                                                              \
-	81u /* what sealing adds to a datagram: design of the datagram, net/README.md */
+/* --- Transport --- */
+
+/* One datagram with all overhead. Below every path MTU that we expect. */
+#define PACKET_MAX 1400u
+/* What encryption adds to a datagram; net/README.md has the format. */
+#define SEAL_OVERHEAD 81u
+/* The payload that still fits a datagram after encryption. */
 #define DATAGRAM_BODY_MAX (PACKET_MAX - SEAL_OVERHEAD)
-#define FRAME_MAX         (1u << 20) /* one frame's body on a stream: bounds what a peer can make us hold */
-#define CHANNEL_QUEUE_MAX                                                                          \
-	(8u << 20)       /* bytes waiting to be written to one peer: beyond it a POST is refused */
-#define LINKS_MAX 20000u /* channels of one node, accepted and dialled */
-#define HANDSHAKES_MAX                                                                             \
-	1024u /* handshakes under way: what strangers can make us hold, 5 KiB each; of a thousand              \
-		 workers that come back at once all are strangers */
-#define HANDSHAKE_TIMEOUT_MS                                                                       \
-	3000u /* from DIAL or ACCEPTED to an open channel, connecting included */
-#define CHANNEL_HANDSHAKE_MAX                                                                      \
-	2048u /* one record before a channel is open: held for a peer not yet known */
-#define CERTIFICATE_MAX     1024u      /* room kept in a hello */
-#define LINK_IDLE_GOSSIP_MS 60000u     /* a gossip stream not used for so long is closed */
-#define REKEY_BYTES         (1u << 30) /* plain bytes under one key of a channel: Noise's own habit */
-#define REPLAY_WINDOW       256u /* counters behind the newest still told apart: reordering on the way */
-#define REPLAY_SENDERS_MAX                                                                         \
-	MEMBERS_MAX /* senders remembered, in each of two generations, 64 bytes each */
-#define REJECT_LOG_MAX                                                                             \
-	64u /* warnings about strangers in a minute: their addresses can be made up */
-#define REJECT_LOG_INTERVAL_MS         60000u   /* until one stranger is told off again */
-#define REJECT_LOG_VERSION_INTERVAL_MS 3600000u /* and one of us of another version */
-#define PACK_DEPTH_MAX                 8u       /* nesting of skipped msgpack values */
+/* The body of one frame. Bounds what a peer can make us buffer. */
+#define FRAME_MAX (1u << 20)
+/* Bytes queued for one peer, so a slow one cannot exhaust memory. Further frames are refused. */
+#define CHANNEL_QUEUE_MAX (8u << 20)
+/* Inbound and outbound connections of one node: twice WORKERS_MAX. */
+#define LINKS_MAX 20000u
+/* Handshakes in progress, at 5 KiB each. Bounds the memory of unauthenticated peers, yet lets a
+ * thousand workers reconnect at once. */
+#define HANDSHAKES_MAX 1024u
+/* From dial or accept to an open channel, so that a stalled peer frees its handshake slot. */
+#define HANDSHAKE_TIMEOUT_MS 3000u
+/* One handshake record. Small, because it is buffered for an unauthenticated peer. */
+#define CHANNEL_HANDSHAKE_MAX 2048u
+/* Space reserved for a certificate in the hello; it must fit a handshake record. */
+#define CERTIFICATE_MAX 1024u
+/* An idle gossip connection is closed after this, so connections to past peers do not pile up. */
+#define LINK_IDLE_GOSSIP_MS 60000u
+/* Plaintext bytes after which a channel rekeys, following common practice for Noise. */
+#define REKEY_BYTES (1u << 30)
+/* How far a datagram's counter may trail the newest one, to allow for reordering. */
+#define REPLAY_WINDOW 256u
+/* Senders in each of the replay filter's two generations: one per member, at 64 bytes each. */
+#define REPLAY_SENDERS_MAX MEMBERS_MAX
+/* Warnings per minute about rejected peers, whose addresses may be spoofed. */
+#define REJECT_LOG_MAX 64u
+/* Time between warnings about one rejected peer, which usually keeps retrying. */
+#define REJECT_LOG_INTERVAL_MS 60000u
+/* The same for a member with an incompatible version, a condition that lasts longer. */
+#define REJECT_LOG_VERSION_INTERVAL_MS 3600000u
+/* Nesting of skipped msgpack values, which are tracked on a fixed stack. */
+#define PACK_DEPTH_MAX 8u
+/* The error message of a response: a few lines. Longer ones are truncated. */
+#define RPC_ERROR_MAX 1024u
+/* Columns of a listing. Bounds the per-column state of a reader. */
+#define LISTING_COLUMNS_MAX 64u
 
-#define RPC_ERROR_MAX                  1024u /* the sentence of an answer */
-#define LISTING_COLUMNS_MAX            64u   /* of a listing */
+/* --- Names and configuration --- */
 
-/* Names. */
-#define NAME_MAX_LEN       64u /* node, group, zone names; longer ones are refused at start */
+/* Node, group and zone names; fits a Linux host name. Longer ones are rejected at startup. */
+#define NAME_MAX_LEN 64u
+/* A cluster id, which must fit an invite. */
 #define CLUSTER_ID_MAX_LEN 64u
-#define LABELS_MAX_LEN     256u /* all labels of a node, `k=v,k=v` */
-#define VERSION_MAX_LEN    32u
-#define NODE_INFO_MAX      900u /* one member's facts, packed and signed: must fit a datagram */
-#define SEEDS_MAX          64u
-#define CIDRS_MAX          16u
-#define CONFIG_PATH_MAX    255u /* a path in the configuration */
-#define CONFIG_SOCKET_MAX  107u /* what sockaddr_un holds */
-#define CONFIG_HOST_MAX    128u /* one seed, `host:port` */
-#define AWS_SERVICE_MAX    255u /* a service or a cluster of ECS; or a cluster's ARN */
-#define AWS_REGION_MAX     32u
-#define KUBERNETES_NAME_MAX                                                                        \
-	63u /* of a service and of a namespace: a label of DNS, as Kubernetes wants it */
+/* All labels of a node, as `k=v,k=v`. They are part of its node info. */
+#define LABELS_MAX_LEN 256u
+/* The version string, also part of the node info. */
+#define VERSION_MAX_LEN 32u
+/* One member's encoded and signed node info, which must fit a datagram. */
+#define NODE_INFO_MAX 900u
+/* Entries of one host list. Joining needs only one that responds. */
+#define SEEDS_MAX 64u
+/* Ranges in private_ip_selector, which is a fixed-size field of struct config. */
+#define CIDRS_MAX 16u
+/* A path or URL in the configuration, also a fixed-size field. */
+#define CONFIG_PATH_MAX 255u
+/* A Unix socket path: what sockaddr_un holds. */
+#define CONFIG_SOCKET_MAX 107u
+/* One `host:port` entry. With SEEDS_MAX, keeps a host list to 8 KiB. */
+#define CONFIG_HOST_MAX 128u
+/* An ECS service name, cluster name or cluster ARN; ECS names may be this long. */
+#define AWS_SERVICE_MAX 255u
+/* An AWS region name, such as ap-southeast-2, with space to spare. */
+#define AWS_REGION_MAX 32u
+/* A Kubernetes service or namespace name, which is a DNS label. */
+#define KUBERNETES_NAME_MAX 63u
+/* Entries of azure_tags, which are matched one by one against each result. */
+#define AZURE_TAGS_MAX 16u
+/* A cloud project, group or zone name, which becomes part of a request URL. */
+#define CLOUD_NAME_MAX 128u
 
-/* Membership. */
-#define MEMBERS_MAX    20000u /* members of one view, and tombstones, whose oldest make room */
-#define CANDIDATES_MAX 256u   /* discovered addresses in one round */
-#define REAPED_MEMBERS_MAX                                                                         \
-	65536u /* reaped members of whom the last claim is remembered; the oldest goes first */
-#define NODE_INFO_CACHE_MAX                                                                        \
-	200000u /* facts kept by content: those of a simulated cluster share one box */
-#define PENDING_MEMBERS_MAX                                                                        \
-	4096u /* members heard of whose facts are still to come or to be verified; more are refused */
-#define PROBES_MAX                                                                                 \
-	8u /* probes under way: the period's own, and those that a broken stream called for */
-#define PENDING_LEAVES_MAX                                                                         \
-	16u /* leaves being verified at one time in a view: more are told again */
-#define RELAYS_MAX                                                                                 \
-	64u /* pings made for others; more are refused, and the asker sees a missing nack */
-#define INDIRECT_PROBES_MAX 3u /* whom a probe asks for help */
-#define GOSSIP_FANOUT       3u /* whom one gossip tick tells */
-#define SYNCS_MAX                                                                                  \
-	8u /* syncs begun by us and not yet ended; more candidates wait for the next round */
-#define INFO_REQUEST_IDS_MAX 64u          /* members asked for in one message */
-#define REPLY_PACKETS_MAX    8u           /* datagrams that answer one */
-#define SUMMARY_MAX          2048u        /* members in one chunk of a summary; 256 are meant */
-#define SYNC_BYTES_MAX       (256u << 10) /* one frame of a sync: the next sync brings the rest */
-#define SAVED_PEERS_MAX      256u         /* addresses kept for the next start */
-#define INCARNATION_STEP_MAX                                                                       \
-	(1u << 20) /* a claim further ahead than this is no claim but a fault */
-#define BOOT_STEP_MAX                                                                              \
-	(UINT64_C(1) << 36) /* a million starts: a later life of ours further ahead is made up */
-#define INCARNATION_MAX (UINT64_C(1) << 62) /* so that a refutation always has room above */
+/* --- Membership --- */
 
-/* Notices. */
-#define USER_EVENT_SIZE_MAX                                                                        \
-	400u /* name, text and filter of one: it fits the smallest datagram (packet_max) */
-#define USER_EVENT_TIME_MAX (UINT64_C(1) << 62) /* Lamport's: so that there is always a later one */
-#define USER_EVENT_TTL_MS                                                                          \
-	20000u /* how long one is told on: more than enough at any size, and who comes later hears nothing old */
-#define USER_EVENTS_MAX                                                                            \
-	128u /* within their life in a view, 70 KiB; a node begins none beyond half of that, so that                \
-		what it lets out is refused by nobody */
-#define USER_EVENTS_PER_SENDER_MAX 32u     /* of these, of one node; the same half */
-#define QUERY_WAIT_MAX_MS          300000u /* for the answers to a query */
-#define QUERY_RESPONSE_SIZE_MAX    1024u   /* one answer; of a longer one the beginning */
-#define QUERY_RESPONSES_MAX        64u /* a node's answers that have not yet arrived: more are dropped */
+/* Members of one view, with tombstones: twice WORKERS_MAX. The oldest tombstone is evicted. */
+#define MEMBERS_MAX 20000u
+/* Addresses from one discovery round. Gossip finds the other members. */
+#define CANDIDATES_MAX 256u
+/* Reaped members whose last update is kept, to reject stale gossip. The oldest is evicted. */
+#define REAPED_MEMBERS_MAX 65536u
+/* Cached node info records. Large because all nodes of a simulated cluster share one cache. */
+#define NODE_INFO_CACHE_MAX 200000u
+/* Members whose node info is still missing or unverified, and so untrusted. More are refused. */
+#define PENDING_MEMBERS_MAX 4096u
+/* Concurrent probes: the periodic one, and those triggered by broken connections. */
+#define PROBES_MAX 8u
+/* Leave messages being verified in one view. More are dropped, as gossip repeats them. */
+#define PENDING_LEAVES_MAX 16u
+/* Indirect pings relayed for peers. More are refused, which the requester sees as a missing
+ * nack. */
+#define RELAYS_MAX 64u
+/* Peers asked to probe indirectly (SWIM's k), so that one bad path does not cause a suspicion. */
+#define INDIRECT_PROBES_MAX 3u
+/* Peers per gossip round. Constant, so a node's traffic does not grow with the cluster. */
+#define GOSSIP_FANOUT 3u
+/* Outbound state syncs in progress. Further candidates wait for the next round. */
+#define SYNCS_MAX 8u
+/* Member ids in one request for node info, so that it fits a datagram. */
+#define INFO_REQUEST_IDS_MAX 64u
+/* Datagrams sent in reply to one, which limits amplification. */
+#define REPLY_PACKETS_MAX 8u
+/* Members in one chunk of a sync summary. The target is 256, but chunks are uneven. */
+#define SUMMARY_MAX 2048u
+/* One frame of a state sync. The next sync carries the rest. */
+#define SYNC_BYTES_MAX (256u << 10)
+/* Peer addresses saved for the next start, when one live peer is enough. */
+#define SAVED_PEERS_MAX 256u
+/* An update whose incarnation is further ahead than this is treated as corrupt. */
+#define INCARNATION_STEP_MAX (1u << 20)
+/* About a million restarts. A boot number of ours that is further ahead is treated as forged. */
+#define BOOT_STEP_MAX (UINT64_C(1) << 36)
+/* Leaves space for a refutation to use a higher incarnation. */
+#define INCARNATION_MAX (UINT64_C(1) << 62)
 
-/* Calls. */
-#define EVENT_HISTORY_MAX 512u  /* entries of `witan events`: 110 KiB */
-#define FORWARDS_MAX      4096u /* calls passed on and not yet answered */
-#define FORWARD_TIMEOUT_MS                                                                         \
-	45000u /* longest wait for another node's answer: above any wait a caller may ask for */
-#define LONG_POLL_MAX_MS 30000u /* longest time a call may be held until something changes */
+/* --- User events and queries --- */
 
-/* The turn. */
-#define OUTBOX_EFFECTS_MAX 65536u      /* effects of one turn of the loop */
-#define OUTBOX_BYTES_MAX   (64u << 20) /* bytes of one turn's effects */
-#define FILE_NAME_MAX      160u        /* a file's name beneath the data directory */
-#define LOG_LINE_MAX                                                                               \
-	1024u /* one formatted log line; longer ones are cut. An entry of many lines is not */
+/* Name, payload and selector together. Fits a datagram at the lowest packet_max. */
+#define USER_EVENT_SIZE_MAX 400u
+/* Leaves space for a later Lamport time. */
+#define USER_EVENT_TIME_MAX (UINT64_C(1) << 62)
+/* How long an event is gossiped: enough for any cluster size, while nodes that join later do not
+ * receive old events. */
+#define USER_EVENT_TTL_MS 20000u
+/* Unexpired events in a view, 70 KiB in total. A node sends new ones only below half of this, so
+ * that its peers have space for them. */
+#define USER_EVENTS_MAX 128u
+/* The share of one origin, so it cannot crowd out others. It also stops sending at half. */
+#define USER_EVENTS_PER_SENDER_MAX 32u
+/* How long a query may wait for responses, and so occupy its slot. */
+#define QUERY_WAIT_MAX_MS 300000u
+/* The payload of one response, which is sent in a datagram. Longer ones are truncated. */
+#define QUERY_RESPONSE_SIZE_MAX 1024u
+/* Unacknowledged responses that a node keeps for resending. More are dropped. */
+#define QUERY_RESPONSES_MAX 64u
 
-/* Doors. */
-#define PACKETS_PER_TURN                                                                           \
-	128u /* datagrams taken from one socket in one turn: the others wait their turn */
-#define ACCEPTS_PER_TURN                                                                           \
-	64u /* connections taken from one listener in one turn: their handshakes take 20 ms */
-#define INPUT_MAX (64u << 10) /* bytes of one INPUT */
-#define DISK_QUEUE_MAX                                                                             \
-	(128u << 20) /* bytes waiting in one lane of the disk: beyond it writes fail */
-#define DISK_BATCH_MAX       1024u /* disk effects carried out in one piece of work */
-#define VERIFY_BATCH_MAX     32u   /* signatures checked in one piece of work: about 3 ms */
-#define VERIFY_IN_FLIGHT_MAX 2u    /* pieces under way, so that the disk keeps threads */
-#define VERIFY_QUEUE_MAX                                                                           \
-	65536u /* signatures waiting: beyond it they count as bad, and are asked for again */
-#define BLOCKING_THREADS_MAX                                                                       \
-	4u /* threads for what may hang: names, files outside of the data directory */
-#define RESOLVES_MAX       192u /* names being asked for at one time: three lists of SEEDS_MAX */
-#define RESOLVED_ADDRS_MAX 64u  /* addresses of one name */
-#define KEEPER_QUEUE_MAX                                                                           \
-	(4u << 20) /* bytes that a keeper is slow to take: beyond it it counts as gone */
-#define INTERFACES_MAX        64u   /* network interfaces of a machine, one line for each address */
-#define MULTICAST_GROUPS_MAX  4u    /* groups that beacons go to */
-#define MULTICAST_SOCKETS_MAX 16u   /* of these, each on each interface that beacons use */
-#define REMOVE_DEPTH_MAX      64u   /* open directories while a tree is removed */
-#define REMOVE_MOVES_MAX      4096u /* pieces of a deeper tree that are moved up to be removed */
-#define EXIT_FLUSH_MS         500u /* how long the last bytes may take to go out when the node ends */
+/* --- RPC --- */
 
-#define AZURE_TAGS_MAX        16u  /* told apart in one list */
-#define CLOUD_NAME_MAX        128u /* a cloud's name of a project, a group or a zone */
+/* Entries kept for `witan events`, 110 KiB in total. */
+#define EVENT_HISTORY_MAX 512u
+/* Forwarded requests that await a response. Bounds memory while their target is slow. */
+#define FORWARDS_MAX 4096u
+/* Timeout of a forwarded request. Must exceed LONG_POLL_MAX_MS. */
+#define FORWARD_TIMEOUT_MS 45000u
+/* How long a request may wait for a change, so that abandoned ones expire. */
+#define LONG_POLL_MAX_MS 30000u
 
-/* Questions to HTTP APIs, asked by witan-fetch. */
-#define FETCH_REQUEST_MAX  (64u << 10) /* one question, with all tokens in it */
-#define FETCH_PATHS_MAX    32u         /* paths of one question */
-#define FETCH_VALUE_MAX    (16u << 10) /* one value: a token is the largest */
-#define FETCH_INPUT_MAX    4096u /* what a command is given to read: a pipe holds it at once */
-#define FETCH_ERROR_MAX    512u  /* the sentence of a failure */
-#define FETCH_RESPONSE_MAX (FRAME_MAX - 4096u) /* what is wanted of one answer: fits a frame */
-#define FETCH_BODY_MAX                                                                             \
-	(16u << 20) /* a whole document, in witan-fetch: a page of 1,000 machines is 8 MiB */
-#define FETCH_JSON_MAX                                                                             \
-	(8u << 20) /* the same of JSON, whose tree is thirty times as large: pages are kept small */
-#define FETCH_DEPTH_MAX 64u /* how deep a document is nested; an API's reach 20 */
-#define FETCHES_MAX     16u /* under way at one time; more are refused */
+/* --- One turn of the event loop --- */
 
-/* Store. */
-#define BATCH_MAX (512u << 10) /* one batch of the store: fits a frame with its envelope */
-#define STATE_MAX (512u << 20) /* keys and values of the whole state */
-#define STORE_REPLICAS_MAX                                                                         \
-	16u /* voters, learners and witnesses: each costs the leader a copy of every batch */
-#define STORE_MEMBERS_MAX                                                                          \
-	256u /* members the store knows by address: all schedulers, and a choice of witnesses */
-#define GENERATION_ANCESTORS_MAX                                                                   \
-	32u /* a person confirms each: who was away for more is met as a stranger */
-#define WAL_FILE_MAX                                                                               \
-	(8u << 20) /* set aside at once; a rotten one costs this much to look through */
-#define WAL_BUFFERED_MAX                                                                           \
-	(16u << 20) /* bytes gathered while the disk writes: beyond it commits are refused */
-#define WAL_FILES_MAX  4096u       /* of one log */
-#define LOG_MEMORY_MAX (64u << 20) /* entries not yet compacted: beyond it commits are refused */
-#define VOTE_RELEASE_TIMEOUT_MS                                                                    \
-	5000u /* until it is said what became of a vote to be given up: nobody waits longer to end */
-#define WITNESS_TAIL_MAX                                                                           \
-	(4u                                                                                        \
-	 << 20) /* of the log, in a witness's memory; a quarter is kept free for what is read back */
-#define WAL_READBACK_MAX        (256u << 10) /* read back from the log at once, but always one entry */
-#define STORE_PENDING_MAX       8192u        /* commits and fences of the director under way */
-#define APPLY_PER_TURN          64u /* batches applied in one turn: small ones take 0.2 ms together */
-#define APPLY_CATCH_UP_PER_TURN 512u         /* the same where more wait, as after a start */
-#define APPLY_BYTES_PER_TURN    (256u << 10) /* and large ones no longer either */
-#define APPEND_BYTES_MAX        (256u << 10) /* entries of one message, but always one entry */
-#define APPEND_ENTRIES_MAX      1024u
-#define APPEND_WINDOW_MAX                                                                          \
-	4u /* messages to one follower not yet acknowledged: more only make queues */
-#define SNAPSHOT_CHUNK_MAX (256u << 10) /* of a snapshot, in one record and in one message */
-#define SNAPSHOT_FILE_MAX  (1u << 30)   /* the state with its keys, seals and heads */
-#define SNAPSHOT_THRESHOLD_BYTES                                                                   \
-	(4u << 20) /* bytes of log after which a snapshot is taken, or a share of the state's */
-#define SNAPSHOT_THRESHOLD_DIVISOR 8u /* an eighth */
-#define LOG_TRAILING_BYTES                                                                         \
-	(1u << 20) /* bytes of log kept behind a snapshot for followers a little behind */
+/* Effects per turn. Cores defer bulk work at half of this; exceeding it is a bug. */
+#define OUTBOX_EFFECTS_MAX 65536u
+/* Data of one turn's effects, under the same rule. Holds many full frames. */
+#define OUTBOX_BYTES_MAX (64u << 20)
+/* A path relative to the data directory, so that it fits a fixed buffer. */
+#define FILE_NAME_MAX 160u
+/* A log line, formatted on the stack and truncated. Multi-line entries are not limited. */
+#define LOG_LINE_MAX 1024u
 
-/* Jobs. */
-#define JOB_TEXT_MAX     (64u << 10) /* what a user submits */
-#define STEPS_MAX        256u        /* of one job */
-#define DEPENDENCIES_MAX 64u /* whom one job waits for: each is one look when one of them ends */
-#define ARRAY_INDEX_MAX  999999999u /* of an array's element: nine digits */
-#define STEP_BACKOFF_MS  1000u      /* before the second try of a step, when nobody says */
-#define STEP_BACKOFF_MAX_MS                                                                        \
-	600000u         /* before the next try of a step, however often it was doubled: 10 min */
-#define SECRETS_MAX 16u /* of one job: each is an open file of its child */
-#define JOB_MEMORY_MIN                                                                             \
-	(1u << 20) /* a job's own limit: with less no program even starts, and says nothing */
-#define JOBS_MAX    1000000u
+/* --- I/O drivers --- */
+
+/* Datagrams read from one socket per turn, so that it cannot starve the others. */
+#define PACKETS_PER_TURN 128u
+/* Connections accepted from one listener per turn. Their handshakes take about 20 ms. */
+#define ACCEPTS_PER_TURN 64u
+/* Bytes in one EVENT_INPUT: the size of the read buffer. */
+#define INPUT_MAX (64u << 10)
+/* Bytes waiting in one disk queue, so a stalled disk cannot exhaust memory. More writes fail. */
+#define DISK_QUEUE_MAX (128u << 20)
+/* Disk effects in one thread pool task, which bounds the delay of their completions. */
+#define DISK_BATCH_MAX 1024u
+/* Signatures verified in one thread pool task: about 3 ms. */
+#define VERIFY_BATCH_MAX 32u
+/* Concurrent verification tasks, so that threads remain for disk I/O. */
+#define VERIFY_IN_FLIGHT_MAX 2u
+/* Signatures waiting for verification. More count as invalid, and are requested again later. */
+#define VERIFY_QUEUE_MAX 65536u
+/* Threads for calls that may hang: DNS lookups, and files outside the data directory. */
+#define BLOCKING_THREADS_MAX 4u
+/* Concurrent DNS lookups: three lists of SEEDS_MAX. */
+#define RESOLVES_MAX 192u
+/* Addresses taken from one DNS name, as many as a seed list has. */
+#define RESOLVED_ADDRS_MAX 64u
+/* Bytes queued for a keeper that is not reading. Above this it counts as disconnected. */
+#define KEEPER_QUEUE_MAX (4u << 20)
+/* Interface addresses of this machine, which are listed on the stack. */
+#define INTERFACES_MAX 64u
+/* Multicast groups for beacons. Every beacon is sent to each. */
+#define MULTICAST_GROUPS_MAX 4u
+/* Multicast sockets: one for each group on each interface. */
+#define MULTICAST_SOCKETS_MAX 16u
+/* Directories held open while a tree is removed, which bounds file descriptors. */
+#define REMOVE_DEPTH_MAX 64u
+/* Deeper subtrees that are moved up to be removed, so that the removal always ends. */
+#define REMOVE_MOVES_MAX 4096u
+/* Time to flush connections at exit, so that a slow peer cannot block a shutdown. */
+#define EXIT_FLUSH_MS 500u
+
+/* --- witan-fetch --- */
+
+/* One request, with space for its access tokens. */
+#define FETCH_REQUEST_MAX (64u << 10)
+/* Paths in one request. Each is matched against the whole document. */
+#define FETCH_PATHS_MAX 32u
+/* One extracted value. Access tokens are the largest. */
+#define FETCH_VALUE_MAX (16u << 10)
+/* The stdin of a command, which must fit a pipe without blocking. */
+#define FETCH_INPUT_MAX 4096u
+/* An error message, which must fit a log line. */
+#define FETCH_ERROR_MAX 512u
+/* All values of one response, which must fit a frame. */
+#define FETCH_RESPONSE_MAX (FRAME_MAX - 4096u)
+/* One HTTP response body. A page of 1,000 instances is 8 MiB. */
+#define FETCH_BODY_MAX (16u << 20)
+/* The same for JSON, whose parse tree is thirty times as large. Providers request small pages. */
+#define FETCH_JSON_MAX (8u << 20)
+/* Nesting of a document. Cloud APIs reach about 20. */
+#define FETCH_DEPTH_MAX 64u
+/* Concurrent requests, each of which may buffer a document. More are refused. */
+#define FETCHES_MAX 16u
+
+/* --- Store --- */
+
+/* One batch, which must fit a frame with its envelope. */
+#define BATCH_MAX (512u << 10)
+/* All keys and values of the replicated state, which every scheduler holds in memory. */
+#define STATE_MAX (512u << 20)
+/* Voters, learners and witnesses. The leader sends every batch to each. */
+#define STORE_REPLICAS_MAX 16u
+/* Nodes that the store tracks by address: all schedulers and some witness candidates. */
+#define STORE_MEMBERS_MAX 256u
+/* Ancestors recorded in a generation. Each takes an operator's confirmation, so there are few. A
+ * node that has missed more is treated as unrelated. */
+#define GENERATION_ANCESTORS_MAX 32u
+/* One WAL segment. It is preallocated whole, and scanned whole if it is corrupt. */
+#define WAL_FILE_MAX (8u << 20)
+/* Bytes buffered while a WAL write is in progress. Above this, commits are refused. */
+#define WAL_BUFFERED_MAX (16u << 20)
+/* Segments of one WAL: far more than accumulate between snapshots. */
+#define WAL_FILES_MAX 4096u
+/* Memory for Raft entries that are not yet compacted. Above this, commits are refused. */
+#define LOG_MEMORY_MAX (64u << 20)
+/* The longest that a shutdown waits for the release of its vote. */
+#define VOTE_RELEASE_TIMEOUT_MS 5000u
+/* Log bytes in a witness's memory. A quarter is reserved for entries read back from the WAL. */
+#define WITNESS_TAIL_MAX (4u << 20)
+/* Bytes read back from the WAL at once: one message's worth, and at least one entry. */
+#define WAL_READBACK_MAX (256u << 10)
+/* The director's commits and fences in progress. Bounds memory while the quorum is slow. */
+#define STORE_PENDING_MAX 8192u
+/* Batches applied per turn. This many small ones take 0.2 ms. */
+#define APPLY_PER_TURN 64u
+/* The same while the backlog exceeds this, as after a start, to catch up faster. */
+#define APPLY_CATCH_UP_PER_TURN 512u
+/* Bytes applied per turn, so that large batches do not take longer. */
+#define APPLY_BYTES_PER_TURN (256u << 10)
+/* Bytes of entries in one AppendEntries message, so that it fits a frame. One entry always goes. */
+#define APPEND_BYTES_MAX (256u << 10)
+/* Entries in one such message, which bounds a follower's work for it. */
+#define APPEND_ENTRIES_MAX 1024u
+/* Unacknowledged messages per follower. More would only add queueing. */
+#define APPEND_WINDOW_MAX 4u
+/* One chunk of a snapshot, which must fit a record on disk and a message. */
+#define SNAPSHOT_CHUNK_MAX (256u << 10)
+/* A snapshot file: STATE_MAX plus framing and encryption overhead. */
+#define SNAPSHOT_FILE_MAX (1u << 30)
+/* The log grows by at least this much between snapshots, to amortize their cost. */
+#define SNAPSHOT_THRESHOLD_BYTES (4u << 20)
+/* For a large state the threshold is instead the last snapshot's size divided by this. */
+#define SNAPSHOT_THRESHOLD_DIVISOR 8u
+/* Log bytes kept after compaction, so that a follower slightly behind needs no snapshot. */
+#define LOG_TRAILING_BYTES (1u << 20)
+
+/* --- Jobs --- */
+
+/* A submitted job or job file. It is replicated, so it must stay well below BATCH_MAX. */
+#define JOB_TEXT_MAX (64u << 10)
+/* Steps of one job. All their results are part of the job's record. */
+#define STEPS_MAX 256u
+/* Jobs that one job depends on. All are checked whenever one of them ends. */
+#define DEPENDENCIES_MAX 64u
+/* The index of an array element: nine digits, which fit 32 bits. */
+#define ARRAY_INDEX_MAX 999999999u
+/* Default delay before the first retry of a step, so that a failing one does not spin. */
+#define STEP_BACKOFF_MS 1000u
+/* The retry delay doubles up to this (10 minutes), so that retries keep happening. */
+#define STEP_BACKOFF_MAX_MS 600000u
+/* Secrets of one job. Each is an open file in its process. */
+#define SECRETS_MAX 16u
+/* The lowest memory limit for a job. With less, programs fail to start without any message. */
+#define JOB_MEMORY_MIN (1u << 20)
+/* Unfinished jobs, all of which the director indexes in memory. */
+#define JOBS_MAX 1000000u
+/* Finished jobs that are kept, since they take space in the replicated state. */
 #define HISTORY_MAX 10000u
+/* Workers of one cluster. Each has a connection to the director. */
 #define WORKERS_MAX 10000u
-#define WORKER_TABLE_MAX                                                                           \
-	(WORKERS_MAX + STORE_MEMBERS_MAX) /* schedulers may have a worker of their own */
-#define SLOTS_MAX         1024u           /* of one worker */
-#define WORKER_GROUPS_MAX 1000u           /* groups of workers that people have set */
-#define GROUP_MEMBERS_MAX 256u            /* named one by one: of more, a label says it better */
-#define ARGV_MAX          1024u
-#define OUTPUT_TAIL_MAX   4096u        /* of each stream, kept with the result */
-#define OUTPUT_CHUNK_MAX  (256u << 10) /* output bytes in one answer */
-#define OUTPUT_CHUNK_DEFAULT                                                                       \
-	(64u << 10) /* of each stream, in one to a program that does not say how much */
+/* Entries of the director's worker table. Schedulers may run a worker too. */
+#define WORKER_TABLE_MAX (WORKERS_MAX + STORE_MEMBERS_MAX)
+/* Concurrent attempts on one worker, whose whole inventory is sent in one frame. */
+#define SLOTS_MAX 1024u
+/* Worker groups defined by operators. They are listed in one response. */
+#define WORKER_GROUPS_MAX 1000u
+/* Workers named individually in a group. Larger groups should use a label. */
+#define GROUP_MEMBERS_MAX 256u
+/* Arguments, or environment variables, of one command. They are collected in fixed arrays. */
+#define ARGV_MAX 1024u
+/* The tail of each output stream that is stored, and so replicated, with a result. */
+#define OUTPUT_TAIL_MAX 4096u
+/* Output bytes in one response, well within a frame. */
+#define OUTPUT_CHUNK_MAX (256u << 10)
+/* Bytes per stream for an older client, whose request gives no length. */
+#define OUTPUT_CHUNK_DEFAULT (64u << 10)
 
-/* Job files, services. */
-#define PARAMETERS_MAX     64u /* of one job file */
+/* --- Job files and services --- */
+
+/* Parameters of one job file, which are kept in a fixed array. */
+#define PARAMETERS_MAX 64u
+/* A parameter's name, which is a short identifier. */
 #define PARAMETER_NAME_MAX 32u
-#define SERVICES_MAX       1000u /* kept job files, of 64 KiB at most: an eighth of the state */
+/* Stored job files. At JOB_TEXT_MAX each they take an eighth of STATE_MAX. */
+#define SERVICES_MAX 1000u
 
-/* Calendar. */
-#define CALENDAR_MAX 5000u /* entries: a table of all fits a frame */
-#define CALENDAR_RUNS_PER_TURN                                                                     \
-	256u /* of them begun in one turn, some ms: the others in those that follow */
-#define CALENDAR_GRACE_S                                                                           \
-	60 /* a time is made up for so long whatever the entry says: directors change */
-#define CALENDAR_REASON_MAX     128u
-#define CRON_TEXT_MAX           256u
-#define TIMEZONES_MAX           600u /* time zones in use at once: there are as many names */
-#define TIMEZONE_READS_PER_TURN 32u  /* of their files read in one turn */
-#define TIMEZONE_TRANSITIONS_MAX                                                                   \
-	160u /* of one time zone, ahead: Morocco has two a year until 2087 */
+/* --- Calendar --- */
 
-/* Worker and keeper. */
-#define KEEPER_TEXT_MAX 512u /* a path, a user or a reason between agent and keeper */
-#define KEEPER_FRAME_MAX                                                                           \
-	(4u * JOB_TEXT_MAX) /* one word between them: command, environment, paths */
-#define KEEPER_ATTEMPTS_MAX                                                                        \
-	(2u * SLOTS_MAX) /* attempts a keeper holds, with ends not yet acknowledged */
-#define INVENTORY_MAX                                                                              \
-	(KEEPER_ATTEMPTS_MAX +                                                                     \
-	 SLOTS_MAX) /* of one inventory: with ends that nobody has acknowledged for long */
-#define SPOOL_RETAINED_MAX                                                                         \
-	200u /* delivered attempts of which a worker knows all; of older ones the output */
-#define RETAINED_OUTPUTS_MAX                                                                       \
-	10000u /* delivered attempts whose output a worker keeps, as many as the history has: oldest goes first */
-#define IDLE_WORKDIRS_MAX                                                                          \
-	200u /* directories that steps share and no step is in: the one idle longest goes first */
-#define OUTPUT_REQUESTS_MAX                                                                        \
-	256u /* calls for output held at one time by a worker: more are refused */
-#define OUTPUT_READS_MAX                                                                           \
-	4u /* of these, read at one time: bounds memory, and how long a turn takes */
-#define SCHEDULER_LINKS_MAX 5u    /* schedulers a worker keeps a channel to */
-#define SHARED_SETTINGS_MAX 1024u /* the settings that must be identical, as text: 13 of 30 bytes */
+/* Calendar entries. The listing of all of them must fit a frame. */
+#define CALENDAR_MAX 5000u
+/* Due entries started per turn, which takes a few milliseconds. The rest follow in later turns. */
+#define CALENDAR_RUNS_PER_TURN 256u
+/* A run that is at most this late starts whatever its entry's policy, to cover a failover. */
+#define CALENDAR_GRACE_S 60
+/* The reason recorded with an entry's last run: one short line. */
+#define CALENDAR_REASON_MAX 128u
+/* A cron expression, with space for explicit lists of values. */
+#define CRON_TEXT_MAX 256u
+/* Time zones in use at once: about as many as the tz database has names. */
+#define TIMEZONES_MAX 600u
+/* Time zone files read per turn, to keep turns short. */
+#define TIMEZONE_READS_PER_TURN 32u
+/* Future transitions of one time zone. Morocco has two a year until 2087. */
+#define TIMEZONE_TRANSITIONS_MAX 160u
 
-/* Director. */
-#define JOB_KEY_MAX      128u /* an idempotency key */
-#define JOB_PRIORITY_MAX 100u /* one queue for each */
-#define JOB_RECORD_MAX                                                                             \
-	(2u * JOB_TEXT_MAX + 4u * OUTPUT_TAIL_MAX) /* a job's record: text, tails and the rest */
-#define DEFERRED_REPORTS_MAX                                                                       \
-	64u /* results that wait while their job changes: their workers say the others again */
-#define JOB_REFUSALS_MAX     5u /* attempts that workers may refuse before the job has failed */
-#define HISTORY_RETENTION_S  604800u  /* 7 days: ended jobs older than that are deleted */
-#define IDEMPOTENCY_KEYS_MAX 1000000u /* idempotency keys remembered */
-#define GENERATED_KEY_TTL_S                                                                        \
-	900u /* of the command line's own keys: above every retry of a command */
-#define USER_KEY_TTL_S      86400u /* of a user's own keys */
-#define SWEEP_PER_TURN      512u   /* records looked at or deleted by one turn's house-keeping */
-#define PENDING_BATCHES_MAX 4u     /* batches in flight */
-#define BATCH_FLUSH_BYTES                                                                          \
-	(256u << 10) /* a batch is closed beyond that: the next record still fits in */
-#define PENDING_SUBMITS_MAX                                                                        \
-	8192u /* submits waiting for a batch: beyond it one is told to try again */
-#define PENDING_BYTES_MAX   (64u << 20)
-#define WAITERS_MAX         16384u /* clients waiting for a job's end: beyond it one is told to ask again */
-#define WAITERS_PER_JOB_MAX 64u /* of one job: what one change may set off */
-#define DEFERRED_REQUESTS_MAX                                                                      \
-	4096u /* cancels of jobs that a batch in flight changes: beyond it one is told to ask again */
-#define JOB_LISTING_ROWS_MAX 1000u /* rows of one listing: bounded by a frame */
-#define ANNOUNCEMENTS_PER_TURN                                                                     \
-	128u /* workers told in one turn that we direct, 1 ms: their answers come between the turns */
-#define FAILED_PLACEMENTS_PER_TURN                                                                 \
-	256u /* classes of jobs that find no worker in one turn: each look goes over all workers */
-#define AUDIT_MAX         1000u /* rows of the audit: what a person moved is rare; the oldest goes */
-#define AUDIT_ACTION_MAX  32u
-#define AUDIT_TEXT_MAX    256u
-#define DRAIN_MAX_MS      2592000000u /* 30 days: a later deadline is none */
-#define DIRECTOR_RETRY_MS 1000u /* pause after the store refused a batch, or a worker an attempt */
-#define WORKER_BACKOFF_MAX_MS                                                                      \
-	60000u /* a worker's whose machine lacks something: how late mending is seen */
+/* --- Worker and keeper --- */
+
+/* A path, user name or reason in the keeper protocol. Fits data_dir plus FILE_NAME_MAX. */
+#define KEEPER_TEXT_MAX 512u
+/* One keeper protocol message, which must fit a job's command, environment and paths. */
+#define KEEPER_FRAME_MAX (4u * JOB_TEXT_MAX)
+/* Attempts in a keeper: the running ones, and as many whose exit is not yet acknowledged. */
+#define KEEPER_ATTEMPTS_MAX (2u * SLOTS_MAX)
+/* Attempts in one inventory, with space for results that stay unacknowledged for long. */
+#define INVENTORY_MAX (KEEPER_ATTEMPTS_MAX + SLOTS_MAX)
+/* Acknowledged attempts that a worker keeps in full. Older ones keep only their output. */
+#define SPOOL_RETAINED_MAX 200u
+/* Acknowledged attempts whose output a worker keeps, matching HISTORY_MAX. The oldest is
+ * deleted. */
+#define RETAINED_OUTPUTS_MAX 10000u
+/* Shared work directories with no running step, to bound disk use. The longest idle is deleted. */
+#define IDLE_WORKDIRS_MAX 200u
+/* Output requests that wait on one worker, in a fixed table. More are refused. */
+#define OUTPUT_REQUESTS_MAX 256u
+/* Concurrent disk reads for these. Bounds memory and the length of a turn. */
+#define OUTPUT_READS_MAX 4u
+/* Schedulers that a worker stays connected to: as many as there can be voters. */
+#define SCHEDULER_LINKS_MAX 5u
+/* The text of the settings that must match on all nodes: 13 of about 30 bytes. */
+#define SHARED_SETTINGS_MAX 1024u
+
+/* --- Director --- */
+
+/* An idempotency key, which becomes part of a key in the replicated state. */
+#define JOB_KEY_MAX 128u
+/* The highest priority. Each priority has its own queue. */
+#define JOB_PRIORITY_MAX 100u
+/* An encoded job record: its spec, its output tails and the remaining fields. */
+#define JOB_RECORD_MAX (2u * JOB_TEXT_MAX + 4u * OUTPUT_TAIL_MAX)
+/* Worker reports that wait for their job's pending batch. More are dropped; workers resend them. */
+#define DEFERRED_REPORTS_MAX 64u
+/* Refused attempts after which a job fails, so that it is not requeued forever. */
+#define JOB_REFUSALS_MAX 5u
+/* Finished jobs are deleted after this (7 days), even below HISTORY_MAX. */
+#define HISTORY_RETENTION_S 604800u
+/* Idempotency keys that are remembered, matching JOBS_MAX. */
+#define IDEMPOTENCY_KEYS_MAX 1000000u
+/* Lifetime of a key that the CLI generated. Longer than any command keeps retrying. */
+#define GENERATED_KEY_TTL_S 900u
+/* Lifetime of a key that the user supplied, whose retries may come much later. */
+#define USER_KEY_TTL_S 86400u
+/* Records that garbage collection examines or deletes per turn, to keep turns short. */
+#define SWEEP_PER_TURN 512u
+/* Batches being committed at once. Further changes wait and share a batch. */
+#define PENDING_BATCHES_MAX 4u
+/* A batch is closed above this size, at which any further record still fits BATCH_MAX. */
+#define BATCH_FLUSH_BYTES (256u << 10)
+/* Submits that wait for a batch. Further clients are told to retry, as backpressure. */
+#define PENDING_SUBMITS_MAX 8192u
+/* Memory for waiting submits and, separately, for changes that are not yet committed. */
+#define PENDING_BYTES_MAX (64u << 20)
+/* Clients that wait for a job to change. Further clients are told to retry. */
+#define WAITERS_MAX 16384u
+/* Waiters for one job, which bounds the responses that one change triggers. */
+#define WAITERS_PER_JOB_MAX 64u
+/* Requests that wait for a pending batch, or for a fence. Further clients are told to retry. */
+#define DEFERRED_REQUESTS_MAX 4096u
+/* Rows of one job listing, which must fit a frame. */
+#define JOB_LISTING_ROWS_MAX 1000u
+/* Workers that a new director contacts per turn (1 ms), so that it handles responses in between. */
+#define ANNOUNCEMENTS_PER_TURN 128u
+/* Job classes per turn that may fail to find a worker. Each failure scans all workers. */
+#define FAILED_PLACEMENTS_PER_TURN 256u
+/* Audit log entries. Administrative actions are rare; the oldest entry is deleted. */
+#define AUDIT_MAX 1000u
+/* The action of an audit entry, which is a command name. */
+#define AUDIT_ACTION_MAX 32u
+/* The detail of an audit entry. The whole log must fit a frame. */
+#define AUDIT_TEXT_MAX 256u
+/* The longest drain deadline (30 days). A later one would be as good as none. */
+#define DRAIN_MAX_MS 2592000000u
+/* Pause after the store refused a batch or a worker refused an attempt, to avoid spinning. */
+#define DIRECTOR_RETRY_MS 1000u
+/* The longest backoff for a worker with a local fault, and so how late a repair is noticed. */
+#define WORKER_BACKOFF_MAX_MS 60000u
 
 #endif

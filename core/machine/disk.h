@@ -1,5 +1,5 @@
-/* The disk as a core may see it, at start only: what earlier APPENDs and PUTs left. Synchronous; production reads the
- * file system, the simulator its own shelf. */
+/* Synchronous read access to the data directory, which a core uses only at startup to load its
+ * state. Production reads the file system; the simulator has an in-memory disk. */
 #ifndef CORE_MACHINE_DISK_H
 #define CORE_MACHINE_DISK_H
 
@@ -8,9 +8,10 @@
 
 struct disk_reader {
 	void *self;
-	/* The whole file appended to `out`; ERR_NOT_FOUND when there is none. */
+	/* Append the whole file to `out`. Returns ERR_NOT_FOUND if it does not exist. */
 	enum err (*read)(void *self, const char *file, struct buffer *out);
-	/* Calls `each` for every entry's name (no path) of a directory, in byte order; a missing one has none. */
+	/* Call `visit` with the base name of each entry, in byte order. A missing directory is
+	 * treated as empty. */
 	enum err (*list)(void *self, const char *directory,
 			 void (*visit)(void *context, const char *name), void *context);
 };

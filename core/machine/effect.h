@@ -1,15 +1,22 @@
-/* What a core asks of the doors. Effects are carried out in the order they were put.
+/* Effects: the I/O that a core asks the drivers to perform, in the order it was requested.
  *
- * Disk: files are named beneath the data directory ("store/wal-1", "spool/…/order"). Effects on one file happen in
- * order; what was not SYNCed may be lost or torn when the power goes. PUT is atomic: the file holds all of the new
- * bytes or all of the old, and is synced when its token comes back. A token of 0 wants no answer.
- * A lazy PUT or DROP is done when the kernel has it: it outlives our own death at once, the machine's some time later; after that
- * the file may hold the old bytes, the new, some of them, or none. A lazy DROP, and EMPTY, may come after what was asked later.
- *   APPEND  write `body` at offset `at`; a missing file is made with `reserve` bytes set aside (what was not
- *           written of them may or may not be there, and reads as zeros)
- *   CUT     shorten to `at` bytes, synced.    DROP  remove the file, or a directory with all in it.
- *   EMPTY   remove all in a directory, which stays; a missing one is fine; never answered.
- *   MOVE    give the file, or the directory, the name `to` beside it, which nothing has yet; synced. A missing one is fine. */
+ * Disk effects name files relative to the data directory, such as "store/wal-1". Effects on one
+ * file happen in order. Data that was not synced may be lost or torn by a power failure. A non-zero
+ * token requests an EVENT_DISK on completion.
+ *
+ *   APPEND     Write `body` at `offset`. A missing file is created with `reserve` bytes
+ *              preallocated; the unwritten part may or may not exist, and reads as zeros.
+ *   SYNC       Make the earlier writes to the file durable.
+ *   PUT        Replace the file atomically. Durable on completion.
+ *   TRUNCATE   Shorten the file to `offset` bytes. Durable on completion.
+ *   REMOVE     Remove a file, or a directory and its contents.
+ *   CLEAR_DIR  Remove the contents of a directory, if it exists. Has no completion event.
+ *   RENAME     Rename a file or directory, if it exists, to the unused name `to` in the same
+ *              directory. Durable on completion.
+ *
+ * A lazy PUT or REMOVE completes without a sync. It survives a process crash, but after a machine
+ * crash the file may hold the old data, the new data, part of it or nothing. A lazy REMOVE and
+ * CLEAR_DIR may be overtaken by later effects. */
 #ifndef CORE_MACHINE_EFFECT_H
 #define CORE_MACHINE_EFFECT_H
 
@@ -25,61 +32,66 @@
 #include "core/proto/view.h"
 
 enum effect_kind {
-	/* from every core */
-	EFFECT_DATAGRAM, /* send.view, send.to, send.body: one message, sealed by the node */
-	EFFECT_BEACON,   /* send.body to the multicast groups, sealed by the node */
-	EFFECT_MULTICAST_REJOIN, /* leave the multicast groups and join them again: a switch forgets the silent */
-	EFFECT_FRAME, /* post: a frame to a peer; opens the stream when there is none; may be lost */
-	EFFECT_CLOSE_LINK, /* post.peer, post.purpose: close that stream */
-	EFFECT_APPEND,     /* disk */
+	/* --- From any core. Comments name the union members that are used. --- */
+	EFFECT_DATAGRAM, /* send.view, to, body: one message, which the node encrypts */
+	EFFECT_BEACON,   /* send.body: for the multicast groups; the node encrypts it */
+	/* Leave and rejoin the multicast groups, because switches expire idle memberships. */
+	EFFECT_MULTICAST_REJOIN,
+	EFFECT_FRAME,      /* frame: send it to a peer, connecting if needed; may be lost */
+	EFFECT_CLOSE_LINK, /* frame.peer, purpose */
+	EFFECT_APPEND,     /* disk, as are the next six; see above */
 	EFFECT_SYNC,
 	EFFECT_PUT,
 	EFFECT_TRUNCATE,
 	EFFECT_REMOVE,
 	EFFECT_CLEAR_DIR,
 	EFFECT_RENAME,
-	EFFECT_READ,   /* disk: `len` bytes of `file` from `at`; answered by EVENT_READ. An absolute
-			   path lies outside of the data directory and is only ever read. No `len`: only how
-			   much room the disk has left is wanted */
-	EFFECT_VERIFY, /* verify */
-	EFFECT_RESOLVE, /* resolve.name; one that begins with '_' is a service's (SRV) */
-	EFFECT_FETCH,   /* fetch: a question to an HTTP API (core/proto/fetch.h) */
-	EFFECT_KEEPER, /* send.body to our keeper, which is started when there is none; empty: let go of it */
+	/* disk: read `len` bytes at `offset`; completes with EVENT_READ. Only this effect accepts
+	 * an absolute path, outside the data directory. With `len` 0 it reports the free disk
+	 * space. */
+	EFFECT_READ,
+	EFFECT_VERIFY,  /* verify: check an Ed25519 signature */
+	EFFECT_RESOLVE, /* resolve: DNS lookup; SRV if the name starts with '_' */
+	EFFECT_FETCH,   /* fetch: a request to witan-fetch (core/proto/fetch.h) */
+	/* send.body: a message to the keeper, which is started if needed. Empty: disconnect from
+	 * it. */
+	EFFECT_KEEPER,
 	EFFECT_LOG,
 	EFFECT_NOTIFY,
-	EFFECT_READY, /* the ports listen: tell the supervisor; log.text is the status line */
-	EFFECT_EXIT,  /* the node is done: code */
-	/* raw, from the node to the doors only */
-	EFFECT_PACKET, /* send.door, send.to, send.body: sealed */
-	EFFECT_DIAL,   /* stream.conn (chosen by the node), stream.to */
-	EFFECT_OUTPUT, /* stream.conn, stream.body */
-	EFFECT_HANGUP, /* stream.conn: close after what was written has gone out */
-	/* raw, from the keeper to its doors only */
+	EFFECT_READY, /* log.text: report readiness and this status to the supervisor */
+	EFFECT_EXIT,  /* exit_code: stop the node */
+	/* --- Only from the node to its drivers --- */
+	EFFECT_PACKET, /* send.listener, to, body: an encrypted datagram */
+	EFFECT_DIAL,   /* stream.conn (chosen by the node), to */
+	EFFECT_OUTPUT, /* stream.conn, body */
+	EFFECT_HANGUP, /* stream.conn: close after flushing */
+	/* --- Only from the keeper to its drivers --- */
 	EFFECT_SPAWN, /* spawn */
-	EFFECT_KILL,  /* kill: signal to a child's whole tree */
-	EFFECT_AGENT, /* send.body to the agent */
+	EFFECT_KILL,  /* kill: signal a child's whole process tree */
+	EFFECT_AGENT, /* send.body: a message to the agent */
 };
 
-/* How a child is to be started. Strings are borrowed from the outbox. */
+/* How to start a child process. The outbox owns the strings. */
 struct spawn_request {
 	uint64_t token;
 	const char *const *argv; /* NULL-terminated */
 	const char *const *env;
-	const char *directory;   /* absolute */
-	const char *user;        /* "" : as we are */
-	const char *stdout_path; /* absolute; created, appended to */
+	const char *directory;   /* working directory, absolute */
+	const char *user;        /* "" to keep the current user */
+	const char *stdout_path; /* absolute; created if needed, and appended to */
 	const char *stderr_path;
-	const char *cgroup;  /* "" : none */
-	uint64_t max_output; /* of each stream: above it the middle is cut out; 0: none */
-	uint64_t
-		start_deadline_us; /* CLOCK_BOOTTIME: begun by then, or never; UINT64_MAX: whenever */
-	bool create_directory;     /* the directory is to be made for it */
-	bool require_directory;    /* but must be there already, for an earlier step worked in it */
-	uint64_t memory;           /* what it may use, with all that it starts; 0: no limit */
+	const char *cgroup;  /* "" for none */
+	uint64_t max_output; /* bytes per stream, kept as head and tail; 0: no limit */
+	/* CLOCK_BOOTTIME after which the child must not start; UINT64_MAX for no deadline */
+	uint64_t start_deadline_us;
+	bool create_directory;  /* the directory is managed by witan and created for the child */
+	bool require_directory; /* it must exist already, as an earlier step used it */
+	uint64_t memory; /* Limits for the whole process tree; 0 means none. Memory is in bytes. */
 	uint32_t cpu_percent;
 	uint32_t processes;
-	struct bytes
-		secrets; /* msgpack array: name, bytes, …; each an open file from descriptor 3 on */
+	/* A msgpack array [name, value, ...]. Each value is passed as an open file, from descriptor
+	 * 3. */
+	struct bytes secrets;
 };
 
 struct effect {
@@ -105,19 +117,19 @@ struct effect {
 			struct bytes body;
 			uint32_t reserve;
 			uint32_t len;   /* READ */
-			bool lazy;      /* PUT, DROP */
-			const char *to; /* MOVE */
+			bool lazy;      /* PUT, REMOVE */
+			const char *to; /* RENAME */
 		} disk;
 		struct {
 			uint64_t token;
 			uint8_t key[32];
 			uint8_t signature[64];
-			struct bytes body; /* what was signed */
+			struct bytes body; /* the signed bytes */
 		} verify;
 		struct {
 			uint64_t token;
 			const char *name;
-			uint16_t port; /* for the addresses answered, but a service's */
+			uint16_t port; /* set on the results, except those of SRV records */
 		} resolve;
 		struct {
 			uint64_t token;
@@ -125,8 +137,8 @@ struct effect {
 		} fetch;
 		struct {
 			enum log_level level;
-			const char *text;   /* one entry; may hold many lines (the member block) */
-			const char *fields; /* "NAME=value\n…", or "" */
+			const char *text;   /* one entry, possibly of several lines */
+			const char *fields; /* journal fields, "NAME=value\n...", or "" */
 		} log;
 		struct notification notification;
 		int exit_code;

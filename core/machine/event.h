@@ -1,7 +1,7 @@
-/* What the doors tell a core: one thing happened.
+/* Events: the input of a core. Time, packets and I/O completions all arrive this way.
  *
- * Time, randomness, packets and disk completions come in as events; nothing in a core asks for them. An event and its
- * bytes live for one step: copy what you keep. A core ignores the kinds it does not know. */
+ * An event and the data it points to are valid for one step: copy what you keep. A core ignores the
+ * kinds that it does not handle. */
 #ifndef CORE_MACHINE_EVENT_H
 #define CORE_MACHINE_EVENT_H
 
@@ -16,8 +16,9 @@
 #include "core/proto/frame_types.h"
 #include "core/proto/view.h"
 
-/* One end of a stream, or whom to open one to. A non-zero link names exactly that stream and is preferred; else the
- * node's own stream to `id` (of the same purpose) is used; else `addr` is dialled. */
+/* The other end of a stream. When sending, a non-zero `link` selects exactly that connection.
+ * Otherwise the node uses its connection to `id` for the same purpose, or else connects to
+ * `addr`. */
 struct peer {
 	struct id id;
 	struct addr addr;
@@ -25,59 +26,59 @@ struct peer {
 };
 
 enum event_kind {
-	/* for every core */
-	EVENT_WAKE,      /* the deadline has come, or may have: a stale wake-up is harmless */
-	EVENT_DATAGRAM,  /* an opened datagram */
-	EVENT_BEACON,    /* an opened multicast beacon */
-	EVENT_MULTICAST, /* beacons can be sent and heard: at each new beginning; or no more: err */
-	EVENT_LINK,      /* a stream to a peer stands, or fell */
-	EVENT_FRAME,     /* an opened frame, its sender's right to it checked */
-	EVENT_DISK,      /* SYNC, PUT, CUT, DROP, MOVE with a token ended */
-	EVENT_READ, /* READ ended: bytes, or an error; fewer bytes than asked means the end of the file */
-	EVENT_VERIFIED,     /* VERIFY ended */
-	EVENT_RESOLVED,     /* RESOLVE ended */
-	EVENT_FETCHED,      /* FETCH ended: core/proto/fetch.h */
-	EVENT_KEEPER,       /* the worker's keeper came, said something, or went */
-	EVENT_SIGNAL,       /* the operator's wish */
-	EVENT_NOTIFICATION, /* a sibling's word, carried by the node */
-	/* raw, between the doors and the node only */
-	EVENT_PACKET,    /* a sealed datagram came in at a door */
-	EVENT_ACCEPTED,  /* conn: a stranger connected */
-	EVENT_DIALED,    /* conn: DIAL succeeded, or failed with err */
-	EVENT_INPUT,     /* conn: bytes came */
-	EVENT_CLOSED,    /* conn: gone; the last event of it */
-	EVENT_CONGESTED, /* conn: much waits to be written there; or not any more */
-	/* raw, between the doors and the keeper only */
-	EVENT_AGENT,        /* the agent came (up), said something (body), or went */
-	EVENT_SPAWNED,      /* SPAWN done: pid, or an error */
-	EVENT_EXITED,       /* a child ended */
-	EVENT_CHILD_OUTPUT, /* exited.pid, out_size, err_size: a child that runs wrote more */
+	/* --- For any core --- */
+	EVENT_WAKE,      /* the core's deadline may have passed; spurious wake-ups are harmless */
+	EVENT_DATAGRAM,  /* a decrypted datagram */
+	EVENT_BEACON,    /* a decrypted multicast beacon */
+	EVENT_MULTICAST, /* multicast became available (again), or failed with `err` */
+	EVENT_LINK,      /* a connection to a peer went up or down */
+	EVENT_FRAME,     /* a decrypted frame from a sender permitted to send its type */
+	EVENT_DISK,      /* a SYNC, PUT, TRUNCATE, REMOVE or RENAME with a token completed */
+	EVENT_READ,      /* EFFECT_READ completed; a short read means end of file */
+	EVENT_VERIFIED,  /* EFFECT_VERIFY completed */
+	EVENT_RESOLVED,  /* EFFECT_RESOLVE completed */
+	EVENT_FETCHED,   /* EFFECT_FETCH completed (core/proto/fetch.h) */
+	EVENT_KEEPER,    /* the keeper connected, sent a message or disconnected */
+	EVENT_SIGNAL,    /* see enum node_signal */
+	EVENT_NOTIFICATION, /* from another core of this node */
+	/* --- Only from the drivers to the node --- */
+	EVENT_PACKET,    /* an encrypted datagram arrived */
+	EVENT_ACCEPTED,  /* stream: an inbound connection, not yet authenticated */
+	EVENT_DIALED,    /* stream: EFFECT_DIAL succeeded, or failed with `err` */
+	EVENT_INPUT,     /* stream: data arrived */
+	EVENT_CLOSED,    /* stream: the last event of a connection */
+	EVENT_CONGESTED, /* stream: its write queue became congested, or drained */
+	/* --- Only from the drivers to the keeper --- */
+	EVENT_AGENT,        /* the agent connected, sent a message or disconnected */
+	EVENT_SPAWNED,      /* EFFECT_SPAWN completed with a pid or an error */
+	EVENT_EXITED,       /* a child exited */
+	EVENT_CHILD_OUTPUT, /* exited.pid, out_size, err_size: a running child wrote more */
 };
 
 enum node_signal {
-	SIGNAL_STOP,        /* end in order: SIGTERM, SIGINT */
-	SIGNAL_RELOAD,      /* SIGHUP: the configuration has changed */
+	SIGNAL_STOP,        /* SIGTERM, SIGINT: shut down gracefully */
+	SIGNAL_RELOAD,      /* SIGHUP: the configuration was reloaded */
 	SIGNAL_LOG_MEMBERS, /* SIGUSR1: log the member lists */
 };
 
-/* Where a raw packet or connection came in. */
+/* The socket on which a packet or connection arrived. */
 enum listener_kind {
-	LISTENER_SCHEDULERS, /* P+1000 */
-	LISTENER_ALL,        /* P+2000 */
-	LISTENER_RPC,        /* P, streams only */
+	LISTENER_SCHEDULERS, /* private_port + 1000 */
+	LISTENER_ALL,        /* private_port + 2000 */
+	LISTENER_RPC,        /* private_port, TCP only */
 	LISTENER_MULTICAST,
 	LISTENER_LOCAL, /* the Unix socket */
 };
 
 struct event {
 	enum event_kind kind;
-	uint64_t now_us;  /* CLOCK_BOOTTIME: goes on while the machine sleeps */
-	uint64_t wall_us; /* CLOCK_REALTIME, for stamps only: may jump */
+	uint64_t now_us;  /* CLOCK_BOOTTIME, which keeps running during suspend */
+	uint64_t wall_us; /* CLOCK_REALTIME: may jump, so not for timeouts */
 	union {
 		struct {
 			enum view view;
 			struct addr from;
-			struct id sender; /* who sealed it */
+			struct id sender; /* the node that encrypted it */
 			uint64_t boot;
 			struct bytes body;
 		} datagram;
@@ -93,7 +94,7 @@ struct event {
 			struct peer peer;
 			enum link_purpose purpose;
 			bool up;
-			bool broken; /* down by reset or end of file, not by our own or a timeout's will */
+			bool broken; /* down by reset or EOF, not by a local close or timeout */
 		} link;
 		struct {
 			struct peer peer;
@@ -102,7 +103,7 @@ struct event {
 			uint64_t request_id;
 			struct bytes body;
 			uint32_t uid;  /* of a local client */
-			uint64_t boot; /* the life of the node that said it */
+			uint64_t boot; /* the sender's boot number */
 		} frame;
 		struct {
 			uint64_t token;
@@ -112,8 +113,8 @@ struct event {
 			uint64_t token;
 			enum err err;
 			struct bytes body;
-			uint64_t
-				free_bytes; /* bytes that the disk has left, where none were asked for; 0: not known */
+			/* for a read of length 0; 0 if unknown */
+			uint64_t free_bytes;
 		} read;
 		struct {
 			uint64_t token;
@@ -131,7 +132,7 @@ struct event {
 		} fetched;
 		struct {
 			bool up;
-			struct bytes body; /* empty: only `up` changed */
+			struct bytes body; /* empty if only `up` changed */
 		} keeper;
 		enum node_signal signal;
 		struct notification notification;
@@ -144,10 +145,10 @@ struct event {
 			uint64_t conn;
 			enum listener_kind listener; /* ACCEPTED */
 			struct addr from;            /* ACCEPTED */
-			uint32_t uid;                /* ACCEPTED at LISTENER_LOCAL */
-			enum err err;                /* DIALED; CLOSED: why */
+			uint32_t uid;                /* ACCEPTED on LISTENER_LOCAL */
+			enum err err;                /* DIALED, CLOSED */
 			struct bytes body;           /* INPUT */
-			bool congested;              /* CROWDED */
+			bool congested;              /* CONGESTED */
 		} stream;
 		struct {
 			bool up;
@@ -158,19 +159,20 @@ struct event {
 			int32_t pid;
 			enum err err;
 			int32_t errnum;
-			const char *reason; /* a sentence that says more; NULL: none */
-			const char *
-				failed_call; /* the failing system call, its path and its error; NULL: unknown */
+			const char *reason; /* a more detailed message, or NULL */
+			/* the system call, its path and error, or NULL */
+			const char *failed_call;
+			/* the shared work directory of an earlier step no longer exists */
 			bool workdir_missing;
 		} spawned;
 		struct {
 			int32_t pid;
 			int32_t status;    /* as from waitpid */
-			uint64_t out_size; /* bytes it wrote */
+			uint64_t out_size; /* bytes written to stdout */
 			uint64_t err_size;
-			bool oom_killed; /* something of it was killed, for it had used up its memory */
-			bool clean;      /* it wrote nothing, and its directory is put by */
-			bool output_lost; /* the disk did not take all that it wrote */
+			bool oom_killed;  /* one of its processes was killed at the memory limit */
+			bool clean;       /* it wrote nothing, and its directory was recycled */
+			bool output_lost; /* some output could not be written to disk */
 		} exited;
 	};
 };

@@ -1,3 +1,4 @@
+/* Log level names and sanitizing of log text. */
 #include "core/machine/log.h"
 
 #include <stdbool.h>

@@ -1,7 +1,8 @@
-/* How an entry leaves the program: journald's native protocol, stderr or a file.
+/* Log levels and sanitizing of log text. Cores log with outbox_log().
  *
- * One entry is one record, however many lines it has: under systemd it is sent through the native protocol, so that the
- * journal keeps the member block whole. Text is cleaned first: one control byte would make the entry a blob. */
+ * An entry is one record, however many lines it has. Under systemd it is sent with journald's
+ * native protocol, which keeps the Members block together. Text is sanitized first, because one
+ * control character makes journalctl show the entry as a blob. */
 #ifndef CORE_MACHINE_LOG_H
 #define CORE_MACHINE_LOG_H
 
@@ -9,15 +10,15 @@
 #include <stdint.h>
 
 enum log_level {
-	LOG_LEVEL_ERROR, /* someone must act */
-	LOG_LEVEL_WARN,  /* we went on, and how */
-	LOG_LEVEL_INFO,  /* the cluster changed */
-	LOG_LEVEL_DEBUG, /* why */
+	LOG_LEVEL_ERROR, /* an operator must act */
+	LOG_LEVEL_WARN,  /* something went wrong, and the node carried on */
+	LOG_LEVEL_INFO,  /* the cluster's state changed */
+	LOG_LEVEL_DEBUG, /* detail for diagnosis */
 };
 
 const char *log_level_name(enum log_level level);
 
-/* In place: control bytes but newline become '?', invalid UTF-8 bytes too. */
+/* Replace invalid UTF-8 and control characters other than newline with '?', in place. */
 void log_sanitize(char *text);
 
 #endif

@@ -1,5 +1,6 @@
-/* The dozen words between siblings. discovery, gossip and sched never see each other: one puts a word into the outbox
- * (effect TELL), the node hands it to the other as an event. */
+/* Notifications: messages between the cores of one node. Discovery, gossip and the scheduling cores
+ * never call each other. One emits an EFFECT_NOTIFY, and the node delivers it to the others as an
+ * EVENT_NOTIFICATION. */
 #ifndef CORE_MACHINE_NOTIFICATION_H
 #define CORE_MACHINE_NOTIFICATION_H
 
@@ -15,35 +16,43 @@
 #include "core/proto/view.h"
 
 enum notification_kind {
-	NOTIFY_CANDIDATE, /* discovery -> gossip: an address worth a join */
-	NOTIFY_JOINED, /* gossip -> discovery: a join with this address succeeded, with this node */
-	NOTIFY_MEMBER, /* gossip -> everyone: a member's state changed in a view */
-	NOTIFY_USER_EVENT, /* gossip -> node: a person has all nodes hear this; each comes once */
-	NOTIFY_QUERY_RESPONSE, /* gossip -> node: a node's answer to a query of ours; may come again */
-	NOTIFY_LEADER,         /* store -> everyone: who leads, and whether it serves */
-	NOTIFY_COMMIT,         /* director -> store: a plain batch to seal and append */
-	NOTIFY_COMMITTED,      /* store -> director: what became of it */
-	NOTIFY_APPLIED,  /* store -> director: a plain batch is applied to the map, in order */
-	NOTIFY_RESTORED, /* store -> director: the map was replaced by a snapshot; read it anew */
-	NOTIFY_FENCE,    /* director -> store: do I still lead? */
-	NOTIFY_FENCED,   /* store -> director: the answer */
-	NOTIFY_TRANSFER_LEADER, /* director or node -> store: hand leadership to `lead.who` (none: whoever is up to date) */
-	NOTIFY_GENERATION, /* store -> director: how the generation began that it directs in */
-	NOTIFY_FAULT,      /* store -> everyone: disk full, corrupt or lost: stop directing */
-	NOTIFY_RELEASE_VOTE, /* node or director -> store: a node ends in order, or is to go: what becomes of its vote? */
-	NOTIFY_VOTE_RELEASED, /* store -> node and director: the answer, at most VOTE_RELEASE_TIMEOUT_MS later */
-	NOTIFY_STANDBYS, /* the leader's store -> director: who could take over, at every change */
-	NOTIFY_STOP, /* node -> director: this node is to end: keep the role for it, or hand it over */
-	NOTIFY_STOPPED, /* director -> node: the role is where it shall be; go on */
-	NOTIFY_STALE_BOOT, /* gossip -> node: a later life of ours was known, and is over: begin again above it */
-	NOTIFY_MUTE, /* director -> node: for some seconds the store neither hears nor says anything (a rehearsal) */
+	NOTIFY_CANDIDATE,      /* discovery -> gossip: an address to try to join */
+	NOTIFY_JOINED,         /* gossip -> discovery: the join to this address succeeded */
+	NOTIFY_MEMBER,         /* gossip -> all: a member's state changed in a view */
+	NOTIFY_USER_EVENT,     /* gossip -> node: a user event, delivered once */
+	NOTIFY_QUERY_RESPONSE, /* gossip -> node: a response to a local query; may repeat */
+	NOTIFY_LEADER,         /* store -> all: the leader or its status changed */
+	NOTIFY_COMMIT,         /* director -> store: encrypt and replicate this batch */
+	NOTIFY_COMMITTED,      /* store -> director: the outcome of NOTIFY_COMMIT */
+	NOTIFY_APPLIED,        /* store -> director: a batch was applied, in log order */
+	NOTIFY_RESTORED,       /* store -> director: a snapshot replaced the map; reload it */
+	NOTIFY_FENCE,          /* director -> store: confirm that this node still leads */
+	NOTIFY_FENCED,         /* store -> director: the outcome of NOTIFY_FENCE */
+	/* director or node -> store: transfer leadership to leader.node_id, or to any up-to-date
+	 * replica if that is id_none */
+	NOTIFY_TRANSFER_LEADER,
+	NOTIFY_GENERATION, /* store -> director: how the current generation was started */
+	NOTIFY_FAULT,      /* store -> all: disk full, corrupt or lost; stop directing */
+	/* node or director -> store: a node is stopping or being removed; release its vote if
+	 * needed */
+	NOTIFY_RELEASE_VOTE,
+	/* store -> node and director: the outcome, within VOTE_RELEASE_TIMEOUT_MS */
+	NOTIFY_VOTE_RELEASED,
+	NOTIFY_STANDBYS, /* leader's store -> director: the standbys changed */
+	NOTIFY_STOP,     /* node -> director: shutting down; hold or transfer the role */
+	NOTIFY_STOPPED,  /* director -> node: that is done; continue the shutdown */
+	/* gossip -> node: peers know a higher boot number of this node, which no longer runs;
+	 * restart with a number above it */
+	NOTIFY_STALE_BOOT,
+	/* director -> node: drop the store's messages for a few seconds, for a failover drill */
+	NOTIFY_MUTE,
 };
 
-/* What became of a vote that was to be given up. */
+/* The outcome of NOTIFY_RELEASE_VOTE. */
 enum vote_release_result {
-	VOTE_RELEASE_NOT_NEEDED, /* there was none, or it is kept: the others are a quorum without it */
-	VOTE_RELEASE_DONE,       /* the set without it is committed */
-	VOTE_RELEASE_FAILED, /* it could not be given up in time: nobody leads, or nobody could vote in its place */
+	VOTE_RELEASE_NOT_NEEDED, /* not a voter, or the others form a quorum without it */
+	VOTE_RELEASE_DONE,       /* a Raft configuration without its vote is committed */
+	VOTE_RELEASE_FAILED,     /* timed out: there is no leader or no replacement */
 };
 
 enum member_state {
@@ -53,12 +62,12 @@ enum member_state {
 	MEMBER_LEFT,
 };
 
-/* A scheduler of the store's set, as its leader sees it. */
+/* A scheduler in the Raft configuration, as the leader sees it. */
 struct standby {
 	struct id node;
 	bool is_voter;
-	bool reachable; /* lately */
-	bool caught_up; /* has all that is committed, but for what is on its way */
+	bool reachable; /* responded recently */
+	bool caught_up; /* has all committed entries, except those in flight */
 };
 
 struct notification {
@@ -66,44 +75,48 @@ struct notification {
 	union {
 		struct {
 			enum view view;
-			struct addr
-				addr; /* dial exactly this; its port may be any stream port of the node */
-			struct id id; /* JOINED only */
+			/* connect to exactly this; it may be any TCP port of the node */
+			struct addr addr;
+			struct id id; /* NOTIFY_JOINED only: the node that responded */
 		} candidate;
 		struct {
 			enum view view;
 			enum member_state state;
-			const struct node_info *info; /* for the call */
+			const struct node_info *info; /* borrowed */
 		} member;
 		struct user_event user_event;
 		struct query_response query_response;
 		struct {
 			struct epoch epoch;
-			struct id node_id; /* none: nobody known */
+			struct id node_id; /* id_none if no leader is known */
 			bool is_self;
-			bool serving; /* every earlier batch is applied here */
-			bool split_brain; /* another generation of the same parent was met: nothing is assigned */
-			struct id
-				store; /* which store: part of every fence; none while there is no store */
-			uint32_t
-				schema_version; /* self: that all voters and schedulers know (sched/state/schema_version.h); 0: not all said */
-			uint64_t
-				previous_contact_us; /* when the leader before was last heard; 0: it was not lost */
+			bool serving; /* all earlier batches are applied on this node */
+			/* a rival generation with the same parent was found, so nothing may be
+			 * assigned */
+			bool split_brain;
+			/* part of every fence; id_none until a store exists */
+			struct id store;
+			/* if is_self: the highest version that all voters and schedulers support,
+			 * or 0 until all have announced theirs (sched/state/schema_version.h) */
+			uint32_t schema_version;
+			/* last contact with the previous leader, if it was lost; else 0 */
+			uint64_t previous_contact_us;
 		} leader;
 		struct {
 			uint64_t token;     /* COMMIT, COMMITTED, FENCE, FENCED */
-			struct epoch epoch; /* COMMIT: under which; APPLIED: its own */
+			struct epoch epoch; /* COMMIT: the required epoch; APPLIED: the batch's */
 			uint64_t position;  /* COMMITTED, APPLIED */
-			enum err
-				err; /* COMMITTED: OK FENCED UNKNOWN TOO_BIG FULL NO_DIRECTOR; FENCED: OK or not */
-			struct bytes batch; /* COMMIT, APPLIED: plain */
+			/* COMMITTED: OK, ERR_FENCED, ERR_OUTCOME_UNKNOWN, ERR_TOO_BIG, ERR_FULL or
+			 * ERR_NO_DIRECTOR. FENCED: OK if this node still leads. */
+			enum err err;
+			struct bytes batch; /* COMMIT, APPLIED: unencrypted */
 		} batch;
 		struct {
-			uint32_t uid;       /* who wanted it, */
-			struct id node;     /* where, */
-			uint64_t wall_us;   /* and when */
-			bool is_retirement; /* another one was retired; else a loss was confirmed */
-			struct id retired;  /* that one, or its whole store */
+			uint32_t uid;   /* the operator who started the generation */
+			struct id node; /* the node on which the command ran */
+			uint64_t wall_us;
+			bool is_retirement; /* by retiring another, not by confirming a loss */
+			struct id retired;  /* the retired generation or store */
 			struct bytes text;
 		} generation;
 		struct {
@@ -111,24 +124,25 @@ struct notification {
 			struct bytes reason;
 		} fault;
 		struct {
-			struct id node; /* whose vote; none: our own */
-			/* GIVE_UP: it goes for good: its seat goes too, and another takes it at once. Else it only stops:
-			 * it keeps its vote, unless its absence would end the quorum, and returns as a learner then.
-			 * Said at every orderly end, and before the views hear that it left: so one that stopped is told
-			 * from one that left. */
+			struct id node; /* id_none for this node */
+			/* RELEASE_VOTE. A leaving node is removed from the Raft configuration and
+			 * replaced at once. A node that only stops keeps its vote, unless its
+			 * absence would break the quorum; then it returns as a learner. Every
+			 * graceful shutdown sends this before it gossips its departure, so the
+			 * store can tell the two apart. */
 			bool leaving;
-			enum vote_release_result result; /* GIVEN_UP */
+			enum vote_release_result result; /* VOTE_RELEASED */
 		} vote_release;
 		struct {
-			const struct standby *list; /* for the call */
+			const struct standby *list; /* borrowed */
 			uint32_t count;
-			bool has_quorum; /* without the leader, those heard are still a quorum */
+			bool has_quorum; /* the reachable voters, without the leader */
 		} standbys;
 		struct {
 			uint64_t boot;
 		} stale_boot;
 		struct {
-			bool hand_over; /* do not keep the role for this node */
+			bool hand_over; /* transfer the director role instead of holding it */
 		} stop;
 	};
 };

@@ -1,3 +1,9 @@
+/* The outbox: a list of effects and an arena for their data.
+ *
+ * Effects point into the arena, and readers point at effects, so neither may move during a turn.
+ * Both therefore grow by whole blocks, which are reused in later turns. Large items are allocated
+ * separately and freed by outbox_clear(). A turn cannot be undone, so running out of memory aborts,
+ * and the node restarts from disk. */
 #include "core/machine/outbox.h"
 
 #include <assert.h>
@@ -9,16 +15,13 @@
 #include "core/base/limits.h"
 #include "core/base/must.h"
 
-/* Effects point into the arena and are pointed at by whoever reads them, so neither may move while the turn lasts:
- * both grow by whole blocks. Blocks stay for the next turn; what is too large for one is given back when it ends.
- * There is no answer to memory running out in the middle of a turn but to stop and begin again from the disk. */
 #define BLOCK_EFFECTS 256u
 #define BLOCK_BYTES   (64u << 10)
-#define LARGE_BYTES   (16u << 10) /* from here on an item has memory of its own */
+#define LARGE_BYTES   (16u << 10) /* larger items are allocated separately */
 #define ALIGNMENT     16u
 
 #define EFFECT_BLOCKS (OUTBOX_EFFECTS_MAX / BLOCK_EFFECTS)
-/* A block may end unused by less than one item that is not large. */
+/* Each block wastes less than LARGE_BYTES at its end. */
 #define BYTE_BLOCKS (OUTBOX_BYTES_MAX / (BLOCK_BYTES - LARGE_BYTES) + 1)
 
 static_assert(OUTBOX_EFFECTS_MAX % BLOCK_EFFECTS == 0, "effects come in whole blocks");
@@ -26,7 +29,7 @@ static_assert(OUTBOX_BYTES_MAX > 8 * FRAME_MAX, "some whole frames fit one turn"
 
 struct large_item {
 	struct large_item *next;
-	uint8_t *adopted; /* NULL: what is wanted lies here */
+	uint8_t *adopted; /* from outbox_adopt(); if NULL, the data is in `bytes` */
 	_Alignas(ALIGNMENT) uint8_t bytes[];
 };
 
@@ -34,11 +37,11 @@ struct outbox {
 	struct effect *effects[EFFECT_BLOCKS];
 	size_t count;
 	uint8_t *blocks[BYTE_BLOCKS];
-	size_t block; /* the one being filled */
-	size_t used;  /* of it */
+	size_t block; /* index of the block being filled */
+	size_t used;  /* bytes used in that block */
 	struct large_item *large_items;
-	struct bytes adopted; /* the last */
-	size_t bytes;         /* of all effects together */
+	struct bytes adopted; /* the last result of outbox_adopt() */
+	size_t bytes;         /* total data of all effects */
 };
 
 struct outbox *outbox_open(void)
@@ -101,7 +104,7 @@ bool outbox_has_space(const struct outbox *outbox)
 	return outbox->count <= OUTBOX_EFFECTS_MAX / 2 && outbox->bytes <= OUTBOX_BYTES_MAX / 2;
 }
 
-/* --- the arena --- */
+/* --- Arena --- */
 
 static void *arena_alloc_large(struct outbox *outbox, size_t len)
 {
@@ -268,7 +271,7 @@ static struct notification copy_notification(struct outbox *outbox, const struct
 	return notification;
 }
 
-/* --- putting --- */
+/* --- Adding effects --- */
 
 static struct effect *next_effect(struct outbox *outbox)
 {
@@ -309,7 +312,7 @@ static void copy_send(struct outbox *outbox, struct effect *to, const struct eff
 	to->send.body = copy_bytes(outbox, from->send.body);
 }
 
-/* Every way in ends here: the one place that knows what of an effect is borrowed. */
+/* All effects pass through here. This is the only code that knows which fields need a deep copy. */
 void outbox_add(struct outbox *outbox, const struct effect *effect)
 {
 	struct effect *to = next_effect(outbox);
@@ -372,7 +375,7 @@ void outbox_add(struct outbox *outbox, const struct effect *effect)
 	}
 }
 
-/* An effect of any kind, its fields borrowed: `.field = value, …`. */
+/* Add an effect, given its kind and designated initializers. */
 #define ADD_EFFECT(o, what, ...) outbox_add(o, &(struct effect){.kind = what, __VA_ARGS__})
 
 void outbox_datagram(struct outbox *outbox, enum view view, struct addr to, struct bytes body)

@@ -1,8 +1,11 @@
-/* The bounded tray that a core fills in one turn and the doors empty.
+/* The outbox: a bounded list of effects that cores fill during one turn of the event loop, and that
+ * the I/O drivers then execute. effect.h describes each kind.
  *
- * Everything put is copied, so that a core may hand in what it borrowed; effects live until the outbox is cleared. One
- * outbox per loop, lent for the turn: room grows lazily to its bound and stays. A core must not overfill it: before
- * work that emits many effects it asks outbox_has_space() and continues next turn (its deadline is then now). */
+ * Adding an effect copies its data, so a core may pass borrowed memory. Effects stay valid until
+ * outbox_clear(). Each loop has one outbox, whose memory grows on demand and is reused.
+ *
+ * Overfilling it is a bug. Before work that emits many effects, a core checks outbox_has_space().
+ * If that fails, it reports an immediate deadline and continues in the next turn. */
 #ifndef CORE_MACHINE_OUTBOX_H
 #define CORE_MACHINE_OUTBOX_H
 
@@ -12,7 +15,7 @@
 
 #include "core/machine/effect.h"
 
-struct outbox; /* opaque */
+struct outbox;
 
 struct outbox *outbox_open(void);
 void outbox_close(struct outbox *outbox);
@@ -20,12 +23,12 @@ void outbox_clear(struct outbox *outbox);
 
 size_t outbox_count(const struct outbox *outbox);
 const struct effect *outbox_at(const struct outbox *outbox, size_t i);
-size_t outbox_bytes(const struct outbox *outbox); /* of all effects together */
-/* True while at least half of its effects and bytes are free. */
+size_t outbox_bytes(const struct outbox *outbox); /* total data of all effects */
+/* True while at most half of the effect limit and of the byte limit is used. */
 bool outbox_has_space(const struct outbox *outbox);
 
-/* Takes over a buffer's memory, which is then empty: the next effect whose body is what this returns needs no copy. Worth it
- * for many kilobytes. */
+/* Take ownership of a non-empty buffer's memory, leaving the buffer empty. An effect whose body is
+ * the latest result of this function is not copied. Worthwhile for large bodies. */
 struct bytes outbox_adopt(struct outbox *outbox, struct buffer *from);
 
 void outbox_datagram(struct outbox *outbox, enum view view, struct addr to, struct bytes body);
@@ -51,8 +54,7 @@ void outbox_verify(struct outbox *outbox, uint64_t token, const uint8_t key[32],
 void outbox_resolve(struct outbox *outbox, uint64_t token, const char *name, uint16_t port);
 void outbox_fetch(struct outbox *outbox, uint64_t token, struct bytes body);
 void outbox_keeper(struct outbox *outbox, struct bytes body);
-void outbox_notify(struct outbox *outbox,
-		   const struct notification *notification); /* batch, why and facts are copied */
+void outbox_notify(struct outbox *outbox, const struct notification *notification);
 void outbox_ready(struct outbox *outbox, const char *status);
 void outbox_exit(struct outbox *outbox, int code);
 void outbox_packet(struct outbox *outbox, enum listener_kind listener, struct addr to,
@@ -60,17 +62,17 @@ void outbox_packet(struct outbox *outbox, enum listener_kind listener, struct ad
 void outbox_dial(struct outbox *outbox, uint64_t conn, struct addr to);
 void outbox_output(struct outbox *outbox, uint64_t conn, struct bytes body);
 void outbox_hangup(struct outbox *outbox, uint64_t conn);
-void outbox_spawn(struct outbox *outbox, const struct spawn_request *spawn); /* deep copy */
+void outbox_spawn(struct outbox *outbox, const struct spawn_request *spawn);
 void outbox_kill(struct outbox *outbox, int32_t pid, int signal, const char *cgroup);
 void outbox_agent(struct outbox *outbox, struct bytes body);
 
-/* One line, past tense, then key=value. */
+/* Log one line: what happened, in the past tense, followed by key=value pairs. */
 void outbox_log(struct outbox *outbox, enum log_level level, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
-/* The same with fields "NAME=value\n…" and a ready text, which may hold many lines. */
+/* Log a preformatted entry of any number of lines, with journal fields "NAME=value\n...". */
 void outbox_log_entry(struct outbox *outbox, enum log_level level, const char *fields,
 		      const char *text);
-/* Copies an effect of any kind as it is: how the node passes on what is not for it. */
+/* Add a deep copy of any effect. The node uses this to pass a core's effects on to the drivers. */
 void outbox_add(struct outbox *outbox, const struct effect *effect);
 
 #endif

@@ -1,3 +1,4 @@
+/* Building, reading and applying batches. */
 #include "sched/state/batch.h"
 
 #include "core/base/limits.h"
@@ -16,7 +17,7 @@ void batch_fini(struct batch *b)
 	b->count = 0;
 }
 
-/* A half-written operation is taken back, so that a full batch is still a whole one. */
+/* Count the operation, or roll it back if it did not fit, so that a full batch stays valid. */
 static enum err finish_op(struct batch *b, const struct pack *p, size_t start_len)
 {
 	if (pack_err(p) != OK) {

@@ -1,7 +1,8 @@
-/* A batch: a stamp, then puts and deletes, computed by the director. Applying it computes nothing, so replicas of two
- * versions can not drift. Sealing it is the store's business.
+/* A batch is one atomic change to the replicated map: a timestamp and a list of puts and deletes.
+ * The director computes it and the store encrypts it. Applying a batch makes no decisions, so
+ * replicas of different versions cannot diverge.
  *
- * Packed: [stamp_us, [key, value | nil, key, value | nil, …]] */
+ * Encoding: [timestamp_us, [key, value, key, value, ...]], where a nil value deletes the key. */
 #ifndef SCHED_STATE_BATCH_H
 #define SCHED_STATE_BATCH_H
 
@@ -18,7 +19,7 @@ void batch_init(struct batch *b);
 void batch_fini(struct batch *b);
 MUST_USE enum err batch_put(struct batch *b, struct bytes key, struct bytes value);
 MUST_USE enum err batch_delete(struct batch *b, struct bytes key);
-/* Appends the finished batch. */
+/* Append the encoded batch to `out`. Fails with ERR_TOO_BIG above BATCH_MAX, or with ERR_FULL. */
 MUST_USE enum err batch_encode(const struct batch *b, uint64_t timestamp_us, struct buffer *out);
 
 struct batch_reader {
@@ -28,12 +29,14 @@ struct batch_reader {
 };
 
 MUST_USE enum err batch_reader_init(struct bytes encoded, struct batch_reader *r);
-/* One operation; `drop` true: value is empty. ERR_NOT_FOUND after the last. */
+/* Read the next operation; `key` and `value` borrow from the batch. A delete has an empty value.
+ * Returns ERR_NOT_FOUND after the last. */
 MUST_USE enum err batch_reader_next(struct batch_reader *r, struct bytes *key, struct bytes *value,
 				    bool *is_delete);
-/* OK when every operation is whole; `growth`: bytes the map may grow by, at most. */
+/* Check that every operation is well-formed. `growth` is an upper bound, in bytes, on how much the
+ * batch grows the map. */
 MUST_USE enum err batch_validate(struct bytes encoded, size_t *growth);
-/* Checks the whole batch first: all of it is applied or nothing. */
+/* Apply all of the batch or, if it is malformed or might not fit (ERR_FULL), none of it. */
 MUST_USE enum err batch_apply(struct bytes encoded, struct kv *kv);
 
 #endif

@@ -1,3 +1,5 @@
+/* A copy-on-write AVL tree with reference-counted nodes. Each node holds a page of consecutive rows
+ * and is ordered by the page's first key. */
 #include "sched/state/kv.h"
 
 #include <stdlib.h>
@@ -7,12 +9,12 @@
 #include "sched/state/kv_page.h"
 
 struct tree_node {
-	uint32_t refs; /* parents and maps that point here */
+	uint32_t refs; /* parent nodes and maps that point to this node */
 	uint32_t height;
 	struct tree_node *left;
 	struct tree_node *right;
 	struct kv_page *page;
-	struct kv_prefix prefix; /* of the first key: most ways are found without looking at rows */
+	struct kv_prefix prefix; /* of the first key, so most comparisons skip the page */
 };
 
 struct kv {
@@ -30,14 +32,14 @@ static void *must_alloc(size_t len)
 	return memory;
 }
 
-/* The node shows these rows from now on; their reference is its. */
+/* Takes over the caller's reference to `page`. */
 static void set_page(struct tree_node *n, struct kv_page *page)
 {
 	n->page = page;
 	n->prefix = kv_prefix_of(kv_page_first_key(page));
 }
 
-/* A key, and its front, against the first of a node's rows. */
+/* Compare `key`, whose prefix is `prefix`, with the node's first key. */
 static int compare_to_node(struct bytes key, struct kv_prefix prefix, const struct tree_node *n)
 {
 	int by_prefix = kv_prefix_cmp(prefix, n->prefix);
@@ -63,7 +65,7 @@ static void node_unref(struct tree_node *n)
 	free(n);
 }
 
-/* Takes one reference to `n` and gives back one to a node that nobody else sees. */
+/* Exchange a reference to `n` for one to an unshared node, copying `n` if needed. */
 static struct tree_node *make_exclusive(struct tree_node *n)
 {
 	struct tree_node *copy;
@@ -115,7 +117,7 @@ static struct tree_node *rotate_left(struct tree_node *n)
 	return top;
 }
 
-/* `n` is ours alone; its children differ in height by two at most. */
+/* `n` must be unshared, and its children's heights may differ by at most two. */
 static struct tree_node *balance(struct tree_node *n)
 {
 	must(n->refs == 1);
@@ -135,7 +137,8 @@ static struct tree_node *balance(struct tree_node *n)
 	return n;
 }
 
-/* Every function below takes one reference to `n` and gives back one to what replaces it. */
+/* This and the next three functions consume a reference to `n` and return a reference to the new
+ * root of the subtree. */
 static struct tree_node *insert(struct tree_node *n, struct kv_page *page)
 {
 	if (n == NULL) {
@@ -152,7 +155,7 @@ static struct tree_node *insert(struct tree_node *n, struct kv_page *page)
 	return balance(n);
 }
 
-/* `rows` in the place of those that begin with `key`, which are there. */
+/* Replace the page whose first key is `key`, which must exist. */
 static struct tree_node *replace_page(struct tree_node *n, struct bytes key, struct kv_page *page)
 {
 	int order;
@@ -171,7 +174,7 @@ static struct tree_node *replace_page(struct tree_node *n, struct bytes key, str
 	return n;
 }
 
-/* Takes the smallest node's rows out into `*least`, with a reference of its own. */
+/* Remove the leftmost node. The caller gets a reference to its page in `*min`. */
 static struct tree_node *remove_min(struct tree_node *n, struct kv_page **min)
 {
 	struct tree_node *rest;
@@ -188,7 +191,7 @@ static struct tree_node *remove_min(struct tree_node *n, struct kv_page **min)
 	return rest;
 }
 
-/* The node whose rows begin with `key` goes; it is there. */
+/* Remove the node whose first key is `key`, which must exist. */
 static struct tree_node *remove_node(struct tree_node *n, struct bytes key)
 {
 	int order;
@@ -215,12 +218,13 @@ static struct tree_node *remove_node(struct tree_node *n, struct bytes key)
 	return balance(n);
 }
 
-/* Where a key is, or belongs: among the rows that begin at or before it, or, before all, among the first. */
+/* Where a key is or would be inserted: in the last page that starts at or before it, or else in the
+ * first page. */
 struct position {
-	struct tree_node *node; /* NULL: the map is empty */
-	bool shared;            /* some frozen map sees a node on the way there */
+	struct tree_node *node; /* NULL if the map is empty */
+	bool shared;            /* a node on the path from the root is shared with a snapshot */
 	bool found;
-	struct kv_row row; /* found: it; else where it would stand */
+	struct kv_row row; /* the row if found; else only its offset, the insertion point */
 };
 
 static struct position find(const struct kv *kv, struct bytes key)
@@ -231,7 +235,7 @@ static struct position find(const struct kv *kv, struct bytes key)
 	bool shared = false;
 
 	for (struct tree_node *n = kv->root; n != NULL;) {
-		/* Which way is a guess until the keys are compared: both are on their way by then. */
+		/* Prefetch both children while the comparison decides between them. */
 		__builtin_prefetch(n->left);
 		__builtin_prefetch(n->right);
 		shared = shared || n->refs > 1;
@@ -287,7 +291,7 @@ enum err kv_get(const struct kv *kv, struct bytes key, struct bytes *value)
 	return OK;
 }
 
-/* The first row of `rows` behind `after`. */
+/* Find the first row of `page` with a key greater than `after`. */
 static bool next_row(const struct kv_page *page, struct bytes after, struct kv_row *row)
 {
 	if (!kv_page_lower_bound(page, after, row))
@@ -341,7 +345,7 @@ bool kv_has_space(const struct kv *kv, size_t extra)
 	return extra <= kv->limit - kv->size;
 }
 
-/* `rows` in the place of those at the spot. */
+/* Replace the page at `pos`, copying the path to it if that is shared. */
 static void set_page_at(struct kv *kv, const struct position *pos, struct kv_page *page)
 {
 	if (pos->shared) {
@@ -352,7 +356,8 @@ static void set_page_at(struct kv *kv, const struct position *pos, struct kv_pag
 	set_page(pos->node, page);
 }
 
-/* Rows that come in order fill one piece after the other. */
+/* Appending to a full page starts a new one instead of splitting it, so sequential inserts leave
+ * full pages. */
 static bool needs_new_page(const struct position *pos, size_t len)
 {
 	return pos->node == NULL || (pos->row.offset == pos->node->page->len &&
@@ -369,7 +374,7 @@ static void put_at(struct kv *kv, const struct position *pos, struct bytes key, 
 		kv->root = insert(kv->root, kv_page_create(key, value));
 		return;
 	}
-	/* Where nobody else sees the row, and it stays as long, it is written over. */
+	/* Overwrite in place if the page is unshared and the length is unchanged. */
 	if (old_len > 0 && !pos->shared && page->refs == 1 && pos->row.value.len == value.len) {
 		if (value.len > 0)
 			memcpy(page->bytes + pos->row.offset + (pos->row.len - value.len),
@@ -433,7 +438,8 @@ bool kv_pop_page(struct kv *kv, void (*visit)(void *context, struct bytes key, s
 	return true;
 }
 
-/* Nodes that only we see are turned to the right until the top has nothing at its left: then it goes. */
+/* Needs no stack: rotate right until the root has no left child, then free the root. A shared
+ * subtree only loses a reference. */
 bool kv_close_incremental(struct kv *kv, size_t max_steps)
 {
 	for (size_t i = 0; kv->root != NULL && i < max_steps; i++) {

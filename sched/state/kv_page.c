@@ -1,3 +1,4 @@
+/* Searching, copying and splitting the pages of the replicated map. */
 #include "sched/state/kv_page.h"
 
 #include <stdlib.h>
@@ -66,7 +67,8 @@ bool kv_page_lower_bound(const struct kv_page *page, struct bytes key, struct kv
 	struct kv_prefix prefix = kv_prefix_of(key);
 	uint32_t len;
 
-	/* Each row says where the next begins: asked for at once, they come together. */
+	/* Each row's offset depends on the previous row, so prefetch the page to overlap cache
+	 * misses. */
 	for (uint32_t offset = 0; offset < KV_PAGE_MAX; offset += 64)
 		__builtin_prefetch(page->bytes + offset);
 	for (uint32_t offset = 0; offset < page->len;
@@ -116,7 +118,7 @@ struct kv_page *kv_page_split(struct kv_page **page)
 	must((*page)->refs == 1);
 	if ((*page)->len <= KV_PAGE_MAX || offset == (*page)->len)
 		return NULL;
-	/* In the middle, or before the row that reaches over it. */
+	/* Split at the middle, or before the row that spans it. */
 	for (uint32_t len = 0;
 	     offset + (len = kv_page_row_at(*page, offset).len) <= (*page)->len / 2;)
 		offset += len;

@@ -1,7 +1,7 @@
-/* A few neighbouring rows of the map in one piece of memory, in order of their keys: what a tree's node costs is shared by
- * several. It is never changed once others may see it: a change makes another.
+/* A page holds a few consecutive rows of the map, sorted by key, in one allocation, so they share
+ * the overhead of a tree node. A shared page is immutable: changes make a copy.
  *
- * Each row: key length 4 | value length 4 | key | value. */
+ * Row layout: key length (4 bytes) | value length (4 bytes) | key | value. */
 #ifndef SCHED_STATE_KV_PAGE_H
 #define SCHED_STATE_KV_PAGE_H
 
@@ -9,17 +9,17 @@
 
 #include "core/base/bytes.h"
 
-/* Beyond that two are made of it; one row alone may be longer. */
+/* A page is split above this many bytes. A single row may be larger. */
 #define KV_PAGE_MAX 1024u
 
 struct kv_page {
-	uint32_t refs; /* tree nodes that show it */
+	uint32_t refs; /* tree nodes that point to it */
 	uint32_t len;
 	uint8_t bytes[];
 };
 
-/* A key's first bytes, zeros behind them, as two numbers that stand in the keys' order: most keys are told apart by these
- * alone, and without a call. */
+/* The first 16 bytes of a key, zero-padded, as two integers that sort like the key. They decide
+ * most comparisons without a call to memcmp(). */
 struct kv_prefix {
 	uint64_t high, low;
 };
@@ -35,7 +35,7 @@ static inline struct kv_prefix kv_prefix_of(struct bytes key)
 	return (struct kv_prefix){be64toh(get_u64(first)), be64toh(get_u64(first + 8))};
 }
 
-/* 0: they do not tell the keys apart. */
+/* If this returns 0, the full keys must be compared. */
 static inline int kv_prefix_cmp(struct kv_prefix a, struct kv_prefix b)
 {
 	if (a.high != b.high)
@@ -46,24 +46,26 @@ static inline int kv_prefix_cmp(struct kv_prefix a, struct kv_prefix b)
 struct kv_row {
 	struct bytes key;
 	struct bytes value;
-	uint32_t offset; /* offset */
+	uint32_t offset; /* in the page's bytes */
 	uint32_t len;
 };
 
-/* With one reference, which is the caller's. */
+/* Create a page with one row. The caller owns the only reference. */
 struct kv_page *kv_page_create(struct bytes key, struct bytes value);
-void kv_page_unref(struct kv_page *page); /* one reference */
+void kv_page_unref(struct kv_page *page);
 struct bytes kv_page_first_key(const struct kv_page *page);
 struct kv_row kv_page_row_at(const struct kv_page *page, uint32_t offset);
-/* The first row whose key is not below `key`; false when all are below: then row->at is the end. */
+/* Find the first row whose key is >= `key`. If there is none, returns false and sets row->offset to
+ * the end of the page. */
 bool kv_page_lower_bound(const struct kv_page *page, struct bytes key, struct kv_row *row);
-/* New ones: as `r`, with this row at `at`, where it is in order, in the place of the `gone` bytes that stand there. */
+/* Return a copy of `page` in which the given row replaces the `old_len` bytes at `offset`. The
+ * caller must keep the rows sorted. */
 struct kv_page *kv_page_copy_with(const struct kv_page *page, uint32_t offset, uint32_t old_len,
 				  struct bytes key, struct bytes value);
-/* The same with nothing in their place. Some are left. */
+/* Return a copy without the `old_len` bytes at `offset`. At least one row must remain. */
 struct kv_page *kv_page_copy_without(const struct kv_page *page, uint32_t offset, uint32_t old_len);
-/* When `*r` is too long and has several rows: `*r` becomes its front, and what is returned the rest; else NULL. `*r` is
- * the caller's alone. */
+/* If `*page` is too large and has several rows, replace it with its first half and return the
+ * second. Otherwise return NULL. `*page` must be unshared. */
 struct kv_page *kv_page_split(struct kv_page **page);
 
 #endif

@@ -1,3 +1,4 @@
+/* Reading, checking and upgrading the schema version of the replicated state. */
 #include "sched/state/schema_version.h"
 
 #include <inttypes.h>
