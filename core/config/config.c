@@ -8,50 +8,51 @@
 
 #include "core/base/must.h"
 #include "core/base/suggest.h"
-#include "core/config/config_set.h"
+#include "core/config/config_internal.h"
 
 /* The values of CHOICE and SET settings, in the order of their enums. */
-static const char *const words_role[] = {"scheduler", "worker", NULL};
-static const char *const words_discovery[] = {"multicast", "static", "none",       "aws",
-					      "gcp",       "azure",  "kubernetes", "exec",
-					      "dns",       "file",   NULL};
-static const char *const words_store[] = {"embedded", NULL};
-static const char *const words_on_stop[] = {"auto", "hold", "hand-over", NULL};
-static const char *const words_in_process_worker[] = {"auto", "yes", "no", NULL};
-static const char *const words_log_level[] = {"error", "warn", "info", "debug", NULL};
-static const char *const words_log_format[] = {"text", "json", NULL};
+static const char *const choices_role[] = {"scheduler", "worker", NULL};
+static const char *const choices_discovery[] = {"multicast", "static", "none",       "aws",
+						"gcp",       "azure",  "kubernetes", "exec",
+						"dns",       "file",   NULL};
+static const char *const choices_store[] = {"embedded", NULL};
+static const char *const choices_on_stop[] = {"auto", "hold", "hand-over", NULL};
+static const char *const choices_in_process_worker[] = {"auto", "yes", "no", NULL};
+static const char *const choices_log_level[] = {"error", "warn", "info", "debug", NULL};
+static const char *const choices_log_format[] = {"text", "json", NULL};
 
-#define WORDS_NUMBER(name) NULL
-#define WORDS_SIZE(name)   NULL
-#define WORDS_FLAG(name)   NULL
-#define WORDS_TEXT(name)   NULL
-#define WORDS_CHOICE(name) words_##name
-#define WORDS_SET(name)    words_##name
-#define WORDS_LIST(name)   NULL
-#define WORDS_CIDRS(name)  NULL
-#define WORDS_HOSTS(name)  NULL
-#define WORDS_IP(name)     NULL
+#define CHOICES_NUMBER(name) NULL
+#define CHOICES_SIZE(name)   NULL
+#define CHOICES_FLAG(name)   NULL
+#define CHOICES_TEXT(name)   NULL
+#define CHOICES_CHOICE(name) choices_##name
+#define CHOICES_SET(name)    choices_##name
+#define CHOICES_LIST(name)   NULL
+#define CHOICES_CIDRS(name)  NULL
+#define CHOICES_HOSTS(name)  NULL
+#define CHOICES_IP(name)     NULL
 
 static const struct setting settings[SETTING_COUNT] = {
-#define X(section_, type_, name_, initial_, low_, high_, marks_, help_)                            \
+#define X(section_, type_, name_, default_, min_, max_, flags_, help_)                             \
 	{                                                                                          \
+		.id = SETTING_##name_,                                                             \
 		.name = #name_,                                                                    \
 		.section = #section_,                                                              \
-		.default_value = initial_,                                                         \
+		.default_value = default_,                                                         \
 		.help = help_,                                                                     \
-		.choices = WORDS_##type_(name_),                                                   \
-		.min = low_,                                                                       \
-		.max = high_,                                                                      \
+		.choices = CHOICES_##type_(name_),                                                 \
+		.min = min_,                                                                       \
+		.max = max_,                                                                       \
 		.offset = offsetof(struct config, name_),                                          \
 		.size = sizeof(((struct config *)0)->name_),                                       \
 		.type = TYPE_##type_,                                                              \
-		.flags = marks_,                                                                   \
+		.flags = flags_,                                                                   \
 	},
 	CONFIG_SETTINGS(X)
 #undef X
 };
 
-#define X(section, type, name, initial, low, high, marks, help)                                    \
+#define X(section, type, name, default_value, min, max, flags, help)                               \
 	_Static_assert(sizeof(((struct config *)0)->name) <= CONFIG_FIELD_MAX,                     \
 		       "FIELD_MAX too small");
 CONFIG_SETTINGS(X)
@@ -110,7 +111,7 @@ bool config_is_reserved(const char *name)
 const char *const *config_names(void)
 {
 	static const char *const names[] = {
-#define X(section, type, name, initial, low, high, marks, help) #name,
+#define X(section, type, name, default_value, min, max, flags, help) #name,
 		CONFIG_SETTINGS(X)
 #undef X
 			"static_peers",
@@ -160,72 +161,6 @@ enum err config_error_unknown_name(char error[CONFIG_ERROR_MAX], const char *loc
 				    name, suggestion);
 	return config_error(error, location, "no setting \"%.64s\": `witan config show` lists them",
 			    name);
-}
-
-static bool is_list(const struct setting *setting)
-{
-	return setting->type == TYPE_LIST || setting->type == TYPE_CIDRS ||
-	       setting->type == TYPE_HOSTS || setting->type == TYPE_SET;
-}
-
-static enum err error_duplicate(const struct config *c, const struct setting *setting,
-				const struct config_source *source, char error[CONFIG_ERROR_MAX])
-{
-	if (source->origin == ORIGIN_FILE)
-		return config_error(error, source->location, "%s is given twice, first in line %u",
-				    setting->name, c->line[setting - settings]);
-	return config_error(error, source->location, "%s is given twice", setting->name);
-}
-
-enum err config_apply(struct config *c, const struct setting *setting, const char *value,
-		      const struct config_source *source, char error[CONFIG_ERROR_MAX])
-{
-	size_t id = (size_t)(setting - settings);
-	struct config_field f = {.setting = setting, .location = source->location, .error = error};
-	char *field = (char *)c + setting->offset;
-	bool repeated = source->origin == c->origin[id] && source->origin != ORIGIN_DEFAULT;
-	enum err err;
-
-	must(id < SETTING_COUNT);
-	for (const char *p = value; *p; p++)
-		if ((unsigned char)*p < ' ' || *p == 0x7f)
-			return config_error(error, source->location,
-					    "%s: a control character in the value", setting->name);
-	if (repeated && !is_list(setting))
-		return error_duplicate(c, setting, source, error);
-	if (repeated)
-		memcpy(f.data, field, setting->size);
-	err = config_field_parse(&f, value);
-	if (err != OK)
-		return err;
-	if (c->origin[id] > source->origin)
-		return OK;
-	memcpy(field, f.data, setting->size);
-	c->origin[id] = (uint8_t)source->origin;
-	c->line[id] = source->line;
-	return OK;
-}
-
-void config_init(struct config *c)
-{
-	const struct config_source source = {.origin = ORIGIN_DEFAULT, .location = "default"};
-	char error[CONFIG_ERROR_MAX];
-
-	memset(c, 0, sizeof(*c));
-	for (size_t i = 0; i < SETTING_COUNT; i++)
-		must(config_apply(c, &settings[i], settings[i].default_value, &source, error) ==
-		     OK);
-}
-
-enum err config_set(struct config *c, const char *name, const char *value,
-		    enum config_origin origin, char error[CONFIG_ERROR_MAX])
-{
-	const struct config_source source = {.origin = origin, .location = ""};
-	const struct setting *setting = config_find(name);
-
-	if (!setting)
-		return config_error_unknown_name(error, "", name);
-	return config_apply(c, setting, value, &source, error);
 }
 
 bool config_next_item(const char **cursor, struct bytes *item)

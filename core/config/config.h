@@ -242,25 +242,25 @@ enum config_log_format { LOG_FORMAT_TEXT, LOG_FORMAT_JSON };
 enum config_origin { ORIGIN_DEFAULT, ORIGIN_FILE, ORIGIN_ENVIRONMENT, ORIGIN_FLAG };
 
 enum setting_id {
-#define X(section, type, name, initial, low, high, marks, help) SETTING_##name,
+#define X(section, type, name, default_value, min, max, flags, help) SETTING_##name,
 	CONFIG_SETTINGS(X)
 #undef X
 		SETTING_COUNT
 };
 
-#define CONFIG_FIELD_NUMBER(name, high) uint32_t name
-#define CONFIG_FIELD_SIZE(name, high)   uint64_t name
-#define CONFIG_FIELD_FLAG(name, high)   bool name
-#define CONFIG_FIELD_TEXT(name, high)   char name[(high) + 1]
-#define CONFIG_FIELD_CHOICE(name, high) uint32_t name /* index of the choice */
-#define CONFIG_FIELD_SET(name, high)    uint32_t name /* bit mask of choices */
-#define CONFIG_FIELD_LIST(name, high)   char name[(high) + 1]
-#define CONFIG_FIELD_CIDRS(name, high)  char name[(high)*48 + 1]
-#define CONFIG_FIELD_HOSTS(name, high)  char name[(high)*CONFIG_HOST_MAX + 1]
-#define CONFIG_FIELD_IP(name, high)     char name[ADDR_TEXT_LEN]
+#define CONFIG_FIELD_NUMBER(name, max) uint32_t name
+#define CONFIG_FIELD_SIZE(name, max)   uint64_t name
+#define CONFIG_FIELD_FLAG(name, max)   bool name
+#define CONFIG_FIELD_TEXT(name, max)   char name[(max) + 1]
+#define CONFIG_FIELD_CHOICE(name, max) uint32_t name /* index of the choice */
+#define CONFIG_FIELD_SET(name, max)    uint32_t name /* bit mask of choices */
+#define CONFIG_FIELD_LIST(name, max)   char name[(max) + 1]
+#define CONFIG_FIELD_CIDRS(name, max)  char name[(max)*48 + 1]
+#define CONFIG_FIELD_HOSTS(name, max)  char name[(max)*CONFIG_HOST_MAX + 1]
+#define CONFIG_FIELD_IP(name, max)     char name[ADDR_TEXT_LEN]
 
 struct config {
-#define X(section, type, name, initial, low, high, marks, help) CONFIG_FIELD_##type(name, high);
+#define X(section, type, name, default_value, min, max, flags, help) CONFIG_FIELD_##type(name, max);
 	CONFIG_SETTINGS(X)
 #undef X
 	uint8_t origin[SETTING_COUNT];  /* enum config_origin */
@@ -282,6 +282,7 @@ enum setting_type {
 };
 
 struct setting {
+	enum setting_id id;
 	const char *name;
 	const char *section;
 	const char *default_value;

@@ -1,43 +1,24 @@
-/* Validation of the rules that span several settings, and values derived from the settings. */
-#include <sodium.h>
+/* Validation of the rules that span several settings. */
 #include <stdio.h>
 #include <string.h>
 
-#include "core/base/must.h"
 #include "core/base/suggest.h"
-#include "core/config/config_set.h"
-#include "core/proto/node_info.h"
+#include "core/config/config_internal.h"
 
-#define PROTOCOL          "1" /* nodes must agree on this to share work */
-#define VALUE_MAX         8448u
-#define WHERE_MAX         (CONFIG_PATH_MAX + 32u)
 #define INTERFACE_LEN_MAX 15u /* IFNAMSIZ - 1 */
-#define GROUP_V4          "224.2.2.3"
-#define GROUP_V6          "ff15::7769:7461:6e"
-
-static const char *const origin_names[] = {"default", "file", "environment", "flag"};
-
-/* `FILE:12`, `environment`, `flag`, `default`. */
-static const char *origin_text(const struct config *c, enum setting_id id, char out[WHERE_MAX])
-{
-	if (c->origin[id] == ORIGIN_FILE)
-		(void)snprintf(out, WHERE_MAX, "%s:%u", c->path, c->line[id]);
-	else
-		(void)snprintf(out, WHERE_MAX, "%s", origin_names[c->origin[id]]);
-	return out;
-}
 
 /* The prefix of an error message: the file line, flag or variable that set the value. Empty for a
  * default. */
-static const char *setting_location(const struct config *c, enum setting_id id, char out[WHERE_MAX])
+static const char *setting_location(const struct config *c, enum setting_id id,
+				    char out[CONFIG_LOCATION_MAX])
 {
 	out[0] = '\0';
 	if (c->origin[id] == ORIGIN_FILE)
-		return origin_text(c, id, out);
+		return config_origin_text(c, id, out);
 	if (c->origin[id] == ORIGIN_FLAG)
-		(void)snprintf(out, WHERE_MAX, "--%s", config_setting(id)->name);
+		(void)snprintf(out, CONFIG_LOCATION_MAX, "--%s", config_setting(id)->name);
 	if (c->origin[id] == ORIGIN_ENVIRONMENT) {
-		size_t len = (size_t)snprintf(out, WHERE_MAX, "WITAN_");
+		size_t len = (size_t)snprintf(out, CONFIG_LOCATION_MAX, "WITAN_");
 
 		for (const char *p = config_setting(id)->name; *p; p++)
 			out[len++] = *p >= 'a' && *p <= 'z' ? (char)(*p - 'a' + 'A') : *p;
@@ -46,72 +27,11 @@ static const char *setting_location(const struct config *c, enum setting_id id, 
 	return out;
 }
 
-uint32_t config_discovery(const struct config *c)
-{
-	return c->discovery | (c->seeds[0] ? (uint32_t)DISCOVER_STATIC : 0u) |
-	       (c->dns_names[0] ? (uint32_t)DISCOVER_DNS : 0u) |
-	       (c->discovery_file[0] ? (uint32_t)DISCOVER_FILE : 0u);
-}
-
-/* Returns ERR_MALFORMED unless `item` is a multicast address without a port. */
-static enum err parse_multicast_group(struct bytes item, uint32_t port, struct addr *out)
-{
-	char text[ADDR_TEXT_LEN];
-	struct addr a;
-
-	if (item.len >= sizeof(text))
-		return ERR_MALFORMED;
-	memcpy(text, item.data, item.len);
-	text[item.len] = '\0';
-	if (addr_parse(text, 0, &a) != OK || a.port != 0 ||
-	    (a.family == ADDR_V4 ? (a.ip[0] & 0xf0) != 0xe0 : a.ip[0] != 0xff))
-		return ERR_MALFORMED;
-	*out = addr_with_port(a, (uint16_t)port);
-	return OK;
-}
-
-uint32_t config_multicast_groups(const struct config *c, struct addr self,
-				 struct addr out[MULTICAST_GROUPS_MAX])
-{
-	const char *cursor = c->multicast_group;
-	struct bytes item;
-	uint32_t count = 0;
-
-	if (!*cursor)
-		cursor = self.family == ADDR_V6 ? GROUP_V6 : GROUP_V4;
-	while (config_next_item(&cursor, &item)) {
-		must(count < MULTICAST_GROUPS_MAX); /* validated by check_multicast() */
-		must(parse_multicast_group(item, c->multicast_port, &out[count++]) == OK);
-	}
-	return count;
-}
-
-bool config_hands_over(const struct config *c)
-{
-	return c->on_stop == ON_STOP_HAND_OVER ||
-	       (c->on_stop == ON_STOP_AUTO && config_discovery(c) & DISCOVER_CLOUDS);
-}
-
-struct addr config_advertised(const struct config *c, struct addr self)
-{
-	struct addr advertised;
-
-	if (!c->advertise_ip[0])
-		return self;
-	must(addr_parse(c->advertise_ip, 0, &advertised) == OK); /* validated when it was set */
-	return addr_with_port(advertised, self.port);
-}
-
-uint16_t config_gossip_port(const struct config *c, enum view view)
-{
-	return (uint16_t)(c->private_port + ((uint32_t)view + 1) * VIEW_PORT_STEP);
-}
-
 static enum err check_ports(const struct config *c, char error[CONFIG_ERROR_MAX])
 {
 	static const char *const names[] = {"private_port", "private_port + 1000",
 					    "private_port + 2000"};
-	char location[WHERE_MAX];
+	char location[CONFIG_LOCATION_MAX];
 
 	for (uint32_t i = 0; i < 3; i++) {
 		uint32_t port = c->private_port + i * VIEW_PORT_STEP;
@@ -134,7 +54,7 @@ static enum err check_mechanism(const struct config *c, uint32_t mechanism, cons
 				enum setting_id required, const char *value, const char *syntax,
 				char error[CONFIG_ERROR_MAX])
 {
-	char location[WHERE_MAX], source[WHERE_MAX];
+	char location[CONFIG_LOCATION_MAX], source[CONFIG_LOCATION_MAX];
 
 	setting_location(c, SETTING_discovery, location);
 	if ((c->discovery & mechanism) && !value[0])
@@ -144,7 +64,7 @@ static enum err check_mechanism(const struct config *c, uint32_t mechanism, cons
 	if ((c->discovery & DISCOVER_NONE) && value[0])
 		return config_error(
 			error, location, "discovery = none leaves %s (%s) unused: drop one",
-			config_setting(required)->name, origin_text(c, required, source));
+			config_setting(required)->name, config_origin_text(c, required, source));
 	return OK;
 }
 
@@ -154,10 +74,10 @@ static enum err check_multicast(const struct config *c, char error[CONFIG_ERROR_
 	uint32_t groups = 0, interfaces = 0;
 	struct bytes item;
 	struct addr group;
-	char location[WHERE_MAX];
+	char location[CONFIG_LOCATION_MAX];
 
 	while (config_next_item(&cursor, &item)) {
-		if (parse_multicast_group(item, 0, &group) != OK)
+		if (config_parse_group(item, 0, &group) != OK)
 			return config_error(error,
 					    setting_location(c, SETTING_multicast_group, location),
 					    "multicast_group: \"%.*s\" is not a multicast address "
@@ -184,7 +104,7 @@ static enum err check_multicast(const struct config *c, char error[CONFIG_ERROR_
 
 static enum err check_discovery(const struct config *c, char error[CONFIG_ERROR_MAX])
 {
-	char location[WHERE_MAX];
+	char location[CONFIG_LOCATION_MAX];
 	enum err err = check_mechanism(c, DISCOVER_STATIC, "static", SETTING_seeds, c->seeds,
 				       "host[:port],...", error);
 
@@ -208,7 +128,7 @@ static enum err check_at_most(const struct config *c, enum setting_id a, uint64_
 			      enum setting_id b, uint64_t b_value, const char *message,
 			      char error[CONFIG_ERROR_MAX])
 {
-	char location[WHERE_MAX];
+	char location[CONFIG_LOCATION_MAX];
 
 	if (a_value <= b_value)
 		return OK;
@@ -247,7 +167,7 @@ static enum err check_log(const struct config *c, char error[CONFIG_ERROR_MAX])
 {
 	static const char *const choices[] = {"auto", "journal", "stderr", "file:PATH", NULL};
 	const char *suggestion = suggest_closest(c->log, choices);
-	char location[WHERE_MAX];
+	char location[CONFIG_LOCATION_MAX];
 
 	for (size_t i = 0; i < 3; i++)
 		if (strcmp(choices[i], c->log) == 0)
@@ -271,7 +191,7 @@ static enum err check_pairs(const struct config *c, enum setting_id id, const ch
 			    char error[CONFIG_ERROR_MAX])
 {
 	struct bytes item;
-	char location[WHERE_MAX];
+	char location[CONFIG_LOCATION_MAX];
 
 	while (config_next_item(&list, &item)) {
 		const uint8_t *equals = memchr(item.data, '=', item.len);
@@ -295,7 +215,7 @@ static enum err check_endpoint(const struct config *c, enum setting_id id, const
 			       char error[CONFIG_ERROR_MAX])
 {
 	size_t len = strlen(url);
-	char location[WHERE_MAX];
+	char location[CONFIG_LOCATION_MAX];
 
 	if ((strncmp(url, "https://", 8) == 0 || strncmp(url, "http://", 7) == 0) &&
 	    url[len - 1] != '/' && strcspn(url, " \n\r\t?#") == len)
@@ -311,7 +231,7 @@ static enum err check_ecs_name(const struct config *c, enum setting_id id, const
 {
 	static const char allowed[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 				      "0123456789-_:/";
-	char location[WHERE_MAX];
+	char location[CONFIG_LOCATION_MAX];
 
 	if (name[strspn(name, allowed)] == '\0')
 		return OK;
@@ -322,7 +242,7 @@ static enum err check_ecs_name(const struct config *c, enum setting_id id, const
 static enum err check_aws(const struct config *c, char error[CONFIG_ERROR_MAX])
 {
 	bool in_ecs = c->aws_service[0] || c->aws_scheduler_service[0];
-	char location[WHERE_MAX];
+	char location[CONFIG_LOCATION_MAX];
 	enum err err;
 
 	if (!(c->discovery & DISCOVER_AWS))
@@ -358,7 +278,7 @@ static enum err check_gcp(const struct config *c, char error[CONFIG_ERROR_MAX])
 {
 	const char *zones = c->gcp_zones;
 	struct bytes zone;
-	char location[WHERE_MAX];
+	char location[CONFIG_LOCATION_MAX];
 	enum err err;
 
 	if (!(c->discovery & DISCOVER_GCP))
@@ -387,7 +307,7 @@ static enum err check_azure(const struct config *c, char error[CONFIG_ERROR_MAX]
 	const char *tags = c->azure_tags;
 	struct bytes tag;
 	uint32_t count = 0;
-	char location[WHERE_MAX];
+	char location[CONFIG_LOCATION_MAX];
 	enum err err;
 
 	if (!(c->discovery & DISCOVER_AZURE))
@@ -420,7 +340,7 @@ static enum err check_azure(const struct config *c, char error[CONFIG_ERROR_MAX]
 
 static enum err check_exec(const struct config *c, char error[CONFIG_ERROR_MAX])
 {
-	char location[WHERE_MAX];
+	char location[CONFIG_LOCATION_MAX];
 
 	if (!(c->discovery & DISCOVER_EXEC) || c->discovery_exec[0] == '/')
 		return OK;
@@ -431,7 +351,7 @@ static enum err check_exec(const struct config *c, char error[CONFIG_ERROR_MAX])
 static enum err check_kubernetes(const struct config *c, char error[CONFIG_ERROR_MAX])
 {
 	bool services = c->kubernetes_service[0] || c->kubernetes_scheduler_service[0];
-	char location[WHERE_MAX];
+	char location[CONFIG_LOCATION_MAX];
 
 	if (!(c->discovery & DISCOVER_KUBERNETES))
 		return OK;
@@ -454,7 +374,7 @@ static enum err check_kubernetes(const struct config *c, char error[CONFIG_ERROR
 
 static enum err check_paths(const struct config *c, char error[CONFIG_ERROR_MAX])
 {
-	char location[WHERE_MAX], dir[CONFIG_PATH_MAX + 1];
+	char location[CONFIG_LOCATION_MAX], dir[CONFIG_PATH_MAX + 1];
 
 	if (c->data_dir[0] && c->data_dir[0] != '/')
 		return config_error(error, setting_location(c, SETTING_data_dir, location),
@@ -475,7 +395,7 @@ static enum err check_paths(const struct config *c, char error[CONFIG_ERROR_MAX]
 enum err config_check(const struct config *c, char error[CONFIG_ERROR_MAX])
 {
 	enum err err = check_discovery(c, error);
-	char location[WHERE_MAX];
+	char location[CONFIG_LOCATION_MAX];
 
 	if (err == OK)
 		err = check_kubernetes(c, error);
@@ -503,154 +423,4 @@ enum err config_check(const struct config *c, char error[CONFIG_ERROR_MAX])
 			"voters = %u: an even number is no safer than one less: 1, 3 or 5",
 			c->voters);
 	return err;
-}
-
-static const char *node_role_name(const struct config *c)
-{
-	return c->role & ROLE_SCHEDULER ? "scheduler" : "worker";
-}
-
-void config_data_dir(const struct config *c, char out[CONFIG_PATH_MAX + 1])
-{
-	if (c->data_dir[0])
-		(void)snprintf(out, CONFIG_PATH_MAX + 1, "%s", c->data_dir);
-	else
-		(void)snprintf(out, CONFIG_PATH_MAX + 1, "/var/lib/witan/%s", node_role_name(c));
-}
-
-void config_socket(const struct config *c, char out[CONFIG_SOCKET_MAX + 1])
-{
-	if (c->socket[0])
-		(void)snprintf(out, CONFIG_SOCKET_MAX + 1, "%s", c->socket);
-	else if (c->data_dir[0])
-		(void)snprintf(out, CONFIG_SOCKET_MAX + 1, "%.100s/socket", c->data_dir);
-	else
-		(void)snprintf(out, CONFIG_SOCKET_MAX + 1, "/run/witan/%s.sock", node_role_name(c));
-}
-
-/* Format a value into `b` and return it as a string. VALUE_MAX fits every value. */
-static const char *value_text(const struct config *c, enum setting_id id, struct buffer *b)
-{
-	buffer_clear(b);
-	must(config_format_value(c, id, b) == OK);
-	must(buffer_append(b, bytes_of("", 1)) == OK);
-	return (const char *)b->data;
-}
-
-enum err config_get(const struct config *c, const char *name, char *out, size_t size)
-{
-	const struct setting *setting = config_find(name);
-	struct buffer b;
-	enum err err = OK;
-
-	if (!setting)
-		return ERR_NOT_FOUND;
-	buffer_init(&b, VALUE_MAX);
-	(void)value_text(c, (enum setting_id)(setting - config_setting((enum setting_id)0)), &b);
-	if (b.len > size)
-		err = ERR_TOO_BIG;
-	else
-		memcpy(out, b.data, b.len);
-	buffer_fini(&b);
-	return err;
-}
-
-const char *config_redact(const struct setting *setting, const char *value)
-{
-	return setting->flags & SECRET && value[0] ? "(secret)" : value;
-}
-
-void config_show(const struct config *c, struct listing_builder *listing)
-{
-	static const char *const columns[] = {"name", "value", "origin", "+reload", NULL};
-	struct buffer b;
-	char location[WHERE_MAX];
-
-	listing_init(listing, columns, 64u << 10);
-	buffer_init(&b, VALUE_MAX);
-	for (size_t i = 0; i < SETTING_COUNT; i++) {
-		enum setting_id id = (enum setting_id)i;
-
-		listing_text(listing, config_setting(id)->name);
-		listing_text(listing, config_redact(config_setting(id), value_text(c, id, &b)));
-		listing_text(listing, origin_text(c, id, location));
-		listing_bool(listing, (config_setting(id)->flags & RELOAD) != 0);
-	}
-	buffer_fini(&b);
-}
-
-void config_format_shared(const struct config *c, char out[SHARED_SETTINGS_MAX])
-{
-	struct buffer b;
-	int len = snprintf(out, SHARED_SETTINGS_MAX, "protocol=" PROTOCOL);
-
-	buffer_init(&b, VALUE_MAX);
-	for (size_t i = 0; i < SETTING_COUNT; i++) {
-		const struct setting *setting = config_setting((enum setting_id)i);
-
-		if (!(setting->flags & SHARED))
-			continue;
-		len += snprintf(out + len, SHARED_SETTINGS_MAX - (size_t)len, " %s=%s",
-				setting->name, value_text(c, (enum setting_id)i, &b));
-		must(len < (int)SHARED_SETTINGS_MAX);
-	}
-	buffer_fini(&b);
-}
-
-void config_fingerprint(const struct config *c, uint8_t out[16])
-{
-	static const char protocol[] = "witan protocol " PROTOCOL;
-	crypto_generichash_state state;
-	struct buffer b;
-
-	buffer_init(&b, VALUE_MAX);
-	must(crypto_generichash_init(&state, NULL, 0, 16) == 0);
-	(void)crypto_generichash_update(&state, (const uint8_t *)protocol, sizeof(protocol));
-	for (size_t i = 0; i < SETTING_COUNT; i++) {
-		const struct setting *setting = config_setting((enum setting_id)i);
-
-		if (!(setting->flags & SHARED))
-			continue;
-		(void)crypto_generichash_update(&state, (const uint8_t *)setting->name,
-						strlen(setting->name) + 1);
-		(void)value_text(c, (enum setting_id)i, &b);
-		(void)crypto_generichash_update(&state, b.data, b.len);
-	}
-	must(crypto_generichash_final(&state, out, 16) == 0);
-	buffer_fini(&b);
-}
-
-static void add_name(char list[CONFIG_ERROR_MAX], const char *name)
-{
-	size_t len = strlen(list);
-
-	if (len + strlen(name) + 2 <= CONFIG_ERROR_MAX)
-		(void)snprintf(list + len, CONFIG_ERROR_MAX - len, "%s%s", len ? " " : "", name);
-}
-
-/* Values are compared as text, because a string field may hold stale bytes after its NUL. */
-void config_reload(struct config *c, const struct config *updated, struct config_changes *changes)
-{
-	struct buffer old_value, new_value;
-
-	*changes = (struct config_changes){.applied = ""};
-	buffer_init(&old_value, VALUE_MAX);
-	buffer_init(&new_value, VALUE_MAX);
-	for (size_t i = 0; i < SETTING_COUNT; i++) {
-		const struct setting *setting = config_setting((enum setting_id)i);
-
-		if (strcmp(value_text(c, (enum setting_id)i, &old_value),
-			   value_text(updated, (enum setting_id)i, &new_value)) == 0)
-			continue;
-		add_name(setting->flags & RELOAD ? changes->applied : changes->need_restart,
-			 setting->name);
-		if (!(setting->flags & RELOAD))
-			continue;
-		memcpy((char *)c + setting->offset, (const char *)updated + setting->offset,
-		       setting->size);
-		c->origin[i] = updated->origin[i];
-		c->line[i] = updated->line[i];
-	}
-	buffer_fini(&old_value);
-	buffer_fini(&new_value);
 }

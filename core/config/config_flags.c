@@ -5,7 +5,7 @@
 
 #include "core/base/must.h"
 #include "core/base/suggest.h"
-#include "core/config/config_set.h"
+#include "core/config/config_internal.h"
 
 #define NAME_SIZE 64u
 

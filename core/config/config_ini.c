@@ -3,10 +3,8 @@
 #include <string.h>
 
 #include "core/base/suggest.h"
-#include "core/config/config_set.h"
+#include "core/config/config_internal.h"
 #include "core/config/ini.h"
-
-#define WHERE_MAX (CONFIG_PATH_MAX + 16u)
 
 static const char *const *sections(void)
 {
@@ -94,7 +92,7 @@ struct file_reader {
 static enum err visit_entry(void *context, const struct ini_entry *entry)
 {
 	struct file_reader *r = context;
-	char location[WHERE_MAX];
+	char location[CONFIG_LOCATION_MAX];
 
 	(void)snprintf(location, sizeof(location), "%.*s:%u", (int)CONFIG_PATH_MAX, r->path,
 		       entry->line);

@@ -1,14 +1,23 @@
-/* Parsing, storing and formatting the value of one setting. */
+/* Parsing, validating and storing the value of one setting. */
 #include <stdio.h>
 #include <string.h>
 
 #include "core/base/must.h"
 #include "core/base/suggest.h"
 #include "core/base/text.h"
-#include "core/config/config_set.h"
+#include "core/config/config_internal.h"
 #include "core/config/host_spec.h"
 
 #define COUNT(array) (sizeof(array) / sizeof(array)[0])
+
+/* A scratch copy of one field, so that an invalid value leaves the configuration unchanged. List
+ * items are appended to what `data` already holds. */
+struct config_field {
+	const struct setting *setting;
+	const char *location;
+	char *error; /* CONFIG_ERROR_MAX bytes */
+	_Alignas(8) char data[CONFIG_FIELD_MAX];
+};
 
 /* Values that are planned but not implemented. */
 static const struct {
@@ -217,7 +226,7 @@ static enum err parse_items(struct config_field *f, const char *value)
 	return err;
 }
 
-enum err config_field_parse(struct config_field *f, const char *value)
+static enum err parse_field(struct config_field *f, const char *value)
 {
 	uint32_t index = 0;
 	enum err err;
@@ -248,53 +257,68 @@ enum err config_field_parse(struct config_field *f, const char *value)
 	return ERR_USAGE;
 }
 
-static void format_set(const struct setting *setting, uint32_t mask, struct buffer *out,
-		       enum err *err)
+static bool is_list(const struct setting *setting)
 {
-	const char *comma = "";
-
-	for (uint32_t i = 0; setting->choices[i] && *err == OK; i++) {
-		if (!(mask & (1u << i)))
-			continue;
-		*err = buffer_append(out, bytes_str(comma));
-		if (*err == OK)
-			*err = buffer_append(out, bytes_str(setting->choices[i]));
-		comma = ",";
-	}
+	return setting->type == TYPE_LIST || setting->type == TYPE_CIDRS ||
+	       setting->type == TYPE_HOSTS || setting->type == TYPE_SET;
 }
 
-enum err config_format_value(const struct config *c, enum setting_id id, struct buffer *out)
+static enum err error_duplicate(const struct config *c, const struct setting *setting,
+				const struct config_source *source, char error[CONFIG_ERROR_MAX])
 {
-	const struct setting *setting = config_setting(id);
-	const char *field = (const char *)c + setting->offset;
-	enum err err = OK;
-	char text[32];
-	uint32_t v32 = 0;
-	uint64_t v64;
+	if (source->origin == ORIGIN_FILE)
+		return config_error(error, source->location, "%s is given twice, first in line %u",
+				    setting->name, c->line[setting->id]);
+	return config_error(error, source->location, "%s is given twice", setting->name);
+}
 
-	if (setting->type == TYPE_NUMBER || setting->type == TYPE_CHOICE ||
-	    setting->type == TYPE_SET)
-		memcpy(&v32, field, sizeof(v32));
-	switch (setting->type) {
-	case TYPE_NUMBER:
-		(void)snprintf(text, sizeof(text), "%u", v32);
-		return buffer_append(out, bytes_str(text));
-	case TYPE_SIZE:
-		memcpy(&v64, field, sizeof(v64));
-		return buffer_append(out, bytes_str(text_size(v64).s));
-	case TYPE_FLAG:
-		return buffer_append(out, bytes_str(*(const bool *)field ? "yes" : "no"));
-	case TYPE_CHOICE:
-		return buffer_append(out, bytes_str(setting->choices[v32]));
-	case TYPE_SET:
-		format_set(setting, v32, out, &err);
+enum err config_apply(struct config *c, const struct setting *setting, const char *value,
+		      const struct config_source *source, char error[CONFIG_ERROR_MAX])
+{
+	enum setting_id id = setting->id;
+	struct config_field f = {.setting = setting, .location = source->location, .error = error};
+	char *field = (char *)c + setting->offset;
+	bool repeated = source->origin == c->origin[id] && source->origin != ORIGIN_DEFAULT;
+	enum err err;
+
+	must(id < SETTING_COUNT);
+	for (const char *p = value; *p; p++)
+		if ((unsigned char)*p < ' ' || *p == 0x7f)
+			return config_error(error, source->location,
+					    "%s: a control character in the value", setting->name);
+	if (repeated && !is_list(setting))
+		return error_duplicate(c, setting, source, error);
+	if (repeated)
+		memcpy(f.data, field, setting->size);
+	err = parse_field(&f, value);
+	if (err != OK)
 		return err;
-	case TYPE_TEXT:
-	case TYPE_LIST:
-	case TYPE_CIDRS:
-	case TYPE_HOSTS:
-	case TYPE_IP:
-		break;
-	}
-	return buffer_append(out, bytes_str(field));
+	if (c->origin[id] > source->origin)
+		return OK;
+	memcpy(field, f.data, setting->size);
+	c->origin[id] = (uint8_t)source->origin;
+	c->line[id] = source->line;
+	return OK;
+}
+
+void config_init(struct config *c)
+{
+	const struct config_source source = {.origin = ORIGIN_DEFAULT, .location = "default"};
+	char error[CONFIG_ERROR_MAX];
+
+	memset(c, 0, sizeof(*c));
+	for (enum setting_id id = 0; id < SETTING_COUNT; id++)
+		must(config_apply(c, config_setting(id), config_setting(id)->default_value, &source,
+				  error) == OK);
+}
+
+enum err config_set(struct config *c, const char *name, const char *value,
+		    enum config_origin origin, char error[CONFIG_ERROR_MAX])
+{
+	const struct config_source source = {.origin = origin, .location = ""};
+	const struct setting *setting = config_find(name);
+
+	if (!setting)
+		return config_error_unknown_name(error, "", name);
+	return config_apply(c, setting, value, &source, error);
 }

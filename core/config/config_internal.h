@@ -1,6 +1,6 @@
-/* How a source (file, environment or flags) applies a value. Private to core/config. */
-#ifndef CORE_CONFIG_CONFIG_SET_H
-#define CORE_CONFIG_CONFIG_SET_H
+/* Declarations shared by the config*.c files. */
+#ifndef CORE_CONFIG_CONFIG_INTERNAL_H
+#define CORE_CONFIG_CONFIG_INTERNAL_H
 
 #include "core/config/config.h"
 
@@ -10,18 +10,8 @@ struct config_source {
 	uint32_t line;        /* for ORIGIN_FILE */
 };
 
-#define CONFIG_FIELD_MAX 8448u /* fits the largest field, a list of hosts */
-
-/* A scratch copy of one field, so that an invalid value leaves the configuration unchanged. List
- * items are appended to what `data` already holds. */
-struct config_field {
-	const struct setting *setting;
-	const char *location;
-	char *error; /* CONFIG_ERROR_MAX bytes */
-	_Alignas(8) char data[CONFIG_FIELD_MAX];
-};
-
-MUST_USE enum err config_field_parse(struct config_field *f, const char *value);
+#define CONFIG_FIELD_MAX    8448u /* fits the largest field, a list of hosts */
+#define CONFIG_LOCATION_MAX (CONFIG_PATH_MAX + 32u)
 
 /* Validate `value` and store it, unless a source of higher precedence has set the setting. */
 MUST_USE enum err config_apply(struct config *c, const struct setting *setting, const char *value,
@@ -38,5 +28,11 @@ bool config_is_reserved(const char *name);
 void config_normalize_name(const char *name, char *out, size_t size);
 /* The names of all settings and aliases, NULL-terminated. */
 const char *const *config_names(void);
+
+/* Where the value came from: `FILE:12`, `environment`, `flag` or `default`. Returns `out`. */
+const char *config_origin_text(const struct config *c, enum setting_id id,
+			       char out[CONFIG_LOCATION_MAX]);
+/* Parse one item of multicast_group. ERR_MALFORMED unless it is a multicast address without a port. */
+MUST_USE enum err config_parse_group(struct bytes item, uint32_t port, struct addr *out);
 
 #endif
