@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/base/grow.h"
 #include "core/base/must.h"
 
 #define INITIAL_CAPACITY 16u
@@ -71,12 +72,10 @@ static void sift(struct heap *h, uint32_t index, struct heap_entry entry)
 /* Make `slot` a valid index. Both arrays share one capacity, as a slot has at most one entry. */
 static enum err grow(struct heap *h, uint32_t slot)
 {
-	uint32_t capacity = h->capacity == 0 ? INITIAL_CAPACITY : h->capacity;
-
 	if (slot < h->capacity)
 		return OK;
-	while (capacity <= slot)
-		capacity *= 2;
+	uint32_t capacity =
+		(uint32_t)grow_capacity(h->capacity, slot + 1, INITIAL_CAPACITY, UINT32_MAX);
 
 	struct heap_entry *entries = realloc(h->entries, capacity * sizeof(*entries));
 	if (entries == NULL)

@@ -6,10 +6,10 @@
 #ifndef CORE_BASE_MUST_H
 #define CORE_BASE_MUST_H
 
-#define must(fact) ((fact) ? (void)0 : must_failed(#fact, __FILE__, __LINE__))
+#define must(condition) ((condition) ? (void)0 : must_failed(#condition, __FILE__, __LINE__))
 
 /* Mark unreachable code. */
-#define never(why) must_failed(why, __FILE__, __LINE__)
+#define never(reason) must_failed(reason, __FILE__, __LINE__)
 
 _Noreturn void must_failed(const char *condition, const char *file, int line);
 

@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/queue.h>
 
 #include "core/base/limits.h"
 #include "core/base/must.h"
@@ -28,7 +29,7 @@ static_assert(OUTBOX_EFFECTS_MAX % BLOCK_EFFECTS == 0, "effects come in whole bl
 static_assert(OUTBOX_BYTES_MAX > 8 * FRAME_MAX, "some whole frames fit one turn");
 
 struct large_item {
-	struct large_item *next;
+	SLIST_ENTRY(large_item) link;
 	uint8_t *adopted; /* from outbox_adopt(); if NULL, the data is in `bytes` */
 	_Alignas(ALIGNMENT) uint8_t bytes[];
 };
@@ -39,7 +40,7 @@ struct outbox {
 	uint8_t *blocks[BYTE_BLOCKS];
 	size_t block; /* index of the block being filled */
 	size_t used;  /* bytes used in that block */
-	struct large_item *large_items;
+	SLIST_HEAD(, large_item) large_items;
 	struct bytes adopted; /* the last result of outbox_adopt() */
 	size_t bytes;         /* total data of all effects */
 };
@@ -49,17 +50,18 @@ struct outbox *outbox_open(void)
 	struct outbox *outbox = calloc(1, sizeof(*outbox));
 
 	must(outbox != NULL);
+	SLIST_INIT(&outbox->large_items);
 	return outbox;
 }
 
 void outbox_clear(struct outbox *outbox)
 {
-	while (outbox->large_items != NULL) {
-		struct large_item *next = outbox->large_items->next;
+	while (!SLIST_EMPTY(&outbox->large_items)) {
+		struct large_item *item = SLIST_FIRST(&outbox->large_items);
 
-		free(outbox->large_items->adopted);
-		free(outbox->large_items);
-		outbox->large_items = next;
+		SLIST_REMOVE_HEAD(&outbox->large_items, link);
+		free(item->adopted);
+		free(item);
 	}
 	outbox->adopted = (struct bytes){0};
 	outbox->count = 0;
@@ -111,9 +113,8 @@ static void *arena_alloc_large(struct outbox *outbox, size_t len)
 	struct large_item *item = malloc(sizeof(*item) + len);
 
 	must(item != NULL);
-	item->next = outbox->large_items;
 	item->adopted = NULL;
-	outbox->large_items = item;
+	SLIST_INSERT_HEAD(&outbox->large_items, item, link);
 	return item->bytes;
 }
 
@@ -147,7 +148,7 @@ struct bytes outbox_adopt(struct outbox *outbox, struct buffer *from)
 
 	outbox->bytes += from->len;
 	(void)arena_alloc_large(outbox, 0);
-	outbox->large_items->adopted = from->data;
+	SLIST_FIRST(&outbox->large_items)->adopted = from->data;
 	outbox->adopted = buffer_bytes(from);
 	buffer_init(from, from->limit);
 	return outbox->adopted;
@@ -376,7 +377,8 @@ void outbox_add(struct outbox *outbox, const struct effect *effect)
 }
 
 /* Add an effect, given its kind and designated initializers. */
-#define ADD_EFFECT(o, what, ...) outbox_add(o, &(struct effect){.kind = what, __VA_ARGS__})
+#define ADD_EFFECT(outbox, effect_kind, ...)                                                       \
+	outbox_add(outbox, &(struct effect){.kind = effect_kind, __VA_ARGS__})
 
 void outbox_datagram(struct outbox *outbox, enum view view, struct addr to, struct bytes body)
 {

@@ -113,10 +113,9 @@ enum err fetch_request_decode(struct bytes body, struct buffer *strings, struct 
 	request.format = unpack_u8(&u);
 	request.timeout_ms = unpack_u32(&u);
 	decode_paths(&u, strings, &request);
-	unpack_skip(&u, n - REQUEST_FIELDS);
-	if (unpack_err(&u) != OK)
+	if (unpack_end(&u, n - REQUEST_FIELDS) != OK)
 		return unpack_err(&u);
-	if (!unpack_done(&u) || !is_valid(&request))
+	if (!is_valid(&request))
 		return ERR_MALFORMED;
 	*out = request;
 	return OK;
@@ -165,10 +164,9 @@ enum err fetch_response_decode(struct bytes body, struct fetch_response *out)
 	response.error = unpack_text(&u, FETCH_ERROR_MAX);
 	response.value_count = unpack_u32(&u);
 	unpack_init(&response.cursor, unpack_bin(&u, FETCH_RESPONSE_MAX));
-	unpack_skip(&u, n - RESPONSE_FIELDS);
-	if (unpack_err(&u) != OK)
+	if (unpack_end(&u, n - RESPONSE_FIELDS) != OK)
 		return unpack_err(&u);
-	if (!unpack_done(&u) || err >= ERR_COUNT)
+	if (err >= ERR_COUNT)
 		return ERR_MALFORMED;
 	response.err = (enum err)err;
 	values = response.cursor;

@@ -136,11 +136,8 @@ enum err listing_cursor_init(struct bytes encoded, struct listing_cursor *cursor
 		for (uint32_t i = 0; i < result.column_count && unpack_err(&u) == OK; i++)
 			decode_cell(&u);
 	}
-	unpack_skip(&u, n - LISTING_FIELDS);
-	if (unpack_err(&u) != OK)
+	if (unpack_end(&u, n - LISTING_FIELDS) != OK)
 		return unpack_err(&u);
-	if (!unpack_done(&u))
-		return ERR_MALFORMED;
 	*cursor = result;
 	return OK;
 }

@@ -140,10 +140,8 @@ enum err node_info_decode(struct bytes encoded, struct node_info *out)
 	unpack_str(&u, info.version, sizeof(info.version));
 	decode_fixed(&u, info.fingerprint, sizeof(info.fingerprint));
 	decode_fixed(&u, info.signature, sizeof(info.signature));
-	if (unpack_err(&u) != OK)
+	if (unpack_end(&u, 0) != OK)
 		return unpack_err(&u);
-	if (!unpack_done(&u))
-		return ERR_MALFORMED;
 
 	enum err err = validate(&info);
 	if (err == OK)

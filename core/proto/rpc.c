@@ -12,9 +12,9 @@
 static int find_route(uint8_t method)
 {
 	switch (method) {
-#define X(name, number, place)                                                                     \
+#define X(name, number, route)                                                                     \
 	case name:                                                                                 \
-		return place;
+		return route;
 		RPC_METHODS(X)
 #undef X
 	default:
@@ -130,11 +130,8 @@ enum err rpc_response_decode(struct bytes body, struct rpc_response *out)
 	response.code = unpack_u8(&u);
 	response.body = unpack_bin(&u, FRAME_MAX);
 	response.error = unpack_text(&u, RPC_ERROR_MAX);
-	unpack_skip(&u, n - RESPONSE_FIELDS);
-	if (unpack_err(&u) != OK)
+	if (unpack_end(&u, n - RESPONSE_FIELDS) != OK)
 		return unpack_err(&u);
-	if (!unpack_done(&u))
-		return ERR_MALFORMED;
 	*out = response;
 	return OK;
 }

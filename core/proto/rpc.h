@@ -132,7 +132,7 @@ enum rpc_route {
 };
 
 enum rpc_method {
-#define X(name, number, place) name = number,
+#define X(name, number, route) name = number,
 	RPC_METHODS(X)
 #undef X
 };

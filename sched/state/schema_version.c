@@ -25,9 +25,7 @@ uint32_t schema_version_decode(struct bytes row)
 	unpack_init(&u, row);
 	uint32_t fields = unpack_array(&u, 1);
 	uint32_t version = unpack_u32(&u);
-	if (!unpack_err(&u))
-		unpack_skip(&u, fields - 1);
-	return unpack_err(&u) || !unpack_done(&u) || version == 0 ? UINT32_MAX : version;
+	return unpack_end(&u, fields - 1) != OK || version == 0 ? UINT32_MAX : version;
 }
 
 uint32_t schema_version_read(const struct kv *map)
