@@ -3,10 +3,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cli/doctor/doctor.h"
 #include "cli/doctor/hints.h"
-#include "cli/format/row.h"
+#include "cli/doctor/internal.h"
+#include "cli/format/listing_reader.h"
 #include "core/base/must.h"
+#include "core/proto/status_values.h"
 #include "net/uv/discovery_check.h"
 
 #define LIST_TIMEOUT_MS 1000 /* pending DNS lookups extend it */
@@ -79,7 +80,7 @@ static void remember_failed_target(struct doctor *d, const char *check)
 static void report_target(struct doctor *d, const struct discovery_check_result *result,
 			  enum config_discovery mechanism, const char *check, const char *state)
 {
-	if (!strcmp(state, "self"))
+	if (!strcmp(state, DISCOVERY_TEXT_SELF))
 		finding_ok(&d->findings, check, "this node itself");
 	else if (is_list(mechanism))
 		finding_ok(&d->findings, check, "asked below");
@@ -108,17 +109,19 @@ static bool report_row(struct doctor *d, const struct discovery_check_result *re
 	(void)row_text(listing, row, "error", error, sizeof(error));
 	snprintf(check, sizeof(check), "%s %s", name, target);
 	/* An API that has returned addresses may still be fetching its next page. */
-	if (!error[0] && (!strcmp(state, "resolving") || !strcmp(state, "reading") ||
-			  (!strcmp(state, "asking") && result->candidate_count == 0)))
+	if (!error[0] &&
+	    (!strcmp(state, DISCOVERY_TEXT_RESOLVING) || !strcmp(state, DISCOVERY_TEXT_READING) ||
+	     (!strcmp(state, DISCOVERY_TEXT_ASKING) && result->candidate_count == 0)))
 		snprintf(error, sizeof(error), "no answer in time");
 	if (!error[0]) {
 		report_target(d, result, mechanism, check, state);
 		return true;
 	}
-	finding_failed(
-		&d->findings, check, fix, "%s%s",
-		is_list(mechanism) && !strcmp(state, "trying") ? "the name does not resolve: " : "",
-		error);
+	finding_failed(&d->findings, check, fix, "%s%s",
+		       is_list(mechanism) && !strcmp(state, DISCOVERY_TEXT_TRYING)
+			       ? "the name does not resolve: "
+			       : "",
+		       error);
 	remember_failed_target(d, check);
 	return true;
 }

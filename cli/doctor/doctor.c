@@ -1,35 +1,36 @@
 /* Runs doctor's checks in order, from this machine outwards, and checks the cluster's health. */
+#include "cli/doctor/doctor.h"
+
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
 #include "cli/base/command.h"
-#include "cli/doctor/doctor.h"
-#include "cli/format/row.h"
+#include "cli/base/fail.h"
+#include "cli/doctor/internal.h"
+#include "cli/format/listing_reader.h"
 #include "core/proto/node_info.h"
+#include "core/proto/status_values.h"
+#include "sched/api/columns.h"
+#include "sched/api/role.h"
 
 #define FAILOVER_MIN_MEMBERS 3u /* a cluster of this size could survive the loss of a node */
 
 /* The remedy for a cluster state that needs an operator, or NULL. */
-static const char *fix_for_state(const char *state)
+static const char *fix_for_state(const char *name)
 {
-	static const struct {
-		const char *state, *fix;
-	} list[] = {
-		{"empty", "start the machine where `witan init` ran"},
-		{"held", "start the stopped director again, or witan director switch-over"},
-		{"no-director", "start a scheduler"},
-		{"no-quorum", "bring the voters back: witan director"},
-		{"loss-unconfirmed",
-		 "bring the voters back; gone for good: witan director confirm-loss"},
-		{"fault", "the disk of that scheduler: journalctl -u scheduler"},
+	static const char *const fixes[ROLE_STATE_COUNT] = {
+		[ROLE_EMPTY] = "start the machine where `witan init` ran",
+		[ROLE_HELD] = "start the stopped director again, or witan director switch-over",
+		[ROLE_NO_DIRECTOR] = "start a scheduler",
+		[ROLE_NO_QUORUM] = "bring the voters back: witan director",
+		[ROLE_LOSS_UNCONFIRMED] =
+			"bring the voters back; gone for good: witan director confirm-loss",
+		[ROLE_FAULT] = "the disk of that scheduler: journalctl -u scheduler",
 	};
+	enum role_state state;
 
-	for (size_t i = 0; i < sizeof(list) / sizeof(*list); i++)
-		if (!strcmp(list[i].state, state))
-			return list[i].fix;
-	return NULL;
+	return role_state_parse(name, &state) ? fixes[state] : NULL;
 }
 
 static void check_cluster(struct doctor *d)
@@ -46,7 +47,7 @@ static void check_cluster(struct doctor *d)
 		finding_skipped(f, "director", "nobody to ask");
 		return;
 	}
-	(void)row_text(listing, 0, "STATE", state, sizeof(state));
+	(void)row_text(listing, 0, COLUMN_STATE, state, sizeof(state));
 	(void)row_text(listing, 0, "DIRECTOR NAME", name, sizeof(name));
 	(void)row_text(listing, 0, "EPOCH", epoch, sizeof(epoch));
 	(void)row_text(listing, 0, "SURVIVES", survives, sizeof(survives));
@@ -55,9 +56,10 @@ static void check_cluster(struct doctor *d)
 		finding_failed(f, "director", fix, "%s", state);
 	else
 		finding_ok(f, "director", "%s, epoch %s, %s", name, epoch, state);
-	if (d->member_count >= FAILOVER_MIN_MEMBERS && strncmp(survives, "tolerates", 9) != 0)
+	enum fault_tolerance tolerance = fault_tolerance_parse(survives);
+	if (d->member_count >= FAILOVER_MIN_MEMBERS && tolerance != FAULT_TOLERANCE_REDUNDANT)
 		finding_failed(f, "fail-over",
-			       strncmp(survives, "one voter", 9) == 0
+			       tolerance == FAULT_TOLERANCE_ONE_VOTER
 				       ? "start a second scheduler: witan scheduler"
 				       : "which voter is missing: witan director",
 			       "%s", survives);
@@ -67,6 +69,8 @@ static void check_cluster(struct doctor *d)
 
 static void run_checks(struct doctor *d)
 {
+	struct bytes workers;
+
 	buffer_init(&d->director_status, FRAME_MAX);
 	buffer_init(&d->failed_targets, FRAME_MAX);
 	doctor_check_local(d);
@@ -77,7 +81,9 @@ static void run_checks(struct doctor *d)
 		finding_skipped(&d->findings, "other nodes",
 				"it takes a cluster key and a private address");
 	}
-	doctor_check_workers(d);
+	if (d->node_responds && d->has_director &&
+	    doctor_request(d, RPC_WORKERS, &workers) == EXIT_OK)
+		doctor_check_workers(d, workers);
 	check_cluster(d);
 	if (d->node_responds)
 		client_close(&d->client);
@@ -102,7 +108,6 @@ static int reject_arguments(int count, char **rest)
 int doctor_command(int argc, char **argv)
 {
 	static struct config c; /* too large for the stack */
-	static struct doctor d = {.config = &c, .client = {.fd = -1}};
 	char error[CONFIG_ERROR_MAX];
 	enum output_format output_format;
 	char **rest = NULL;
@@ -116,20 +121,31 @@ int doctor_command(int argc, char **argv)
 	free(rest);
 	if (usage != EXIT_OK)
 		return usage;
-	if (code == EXIT_OK && config_check(&c, error) != OK)
+	return doctor_run(&c, code, error, output_format);
+}
+
+int doctor_run(struct config *config, int load_code, char error[CONFIG_ERROR_MAX],
+	       enum output_format output_format)
+{
+	static struct doctor d; /* too large for the stack */
+	int code = load_code;
+
+	d = (struct doctor){.config = config, .client = {.fd = -1}};
+	if (code == EXIT_OK && config_check(config, error) != OK)
 		code = EXIT_CONFIG;
 	findings_init(&d.findings, output_format);
 	if (code != EXIT_OK) {
 		const char *fix = code == EXIT_DENIED
-					  ? finding_split_fix(error)
+					  ? finding_split_fix(error, FIX_JOIN_GROUP)
 					  : "all settings, with their help: witan config default";
 		finding_failed(&d.findings, "configuration", fix, "%s", error);
 		return findings_finish(&d.findings);
 	}
-	finding_ok(&d.findings, "configuration", "%s", c.path[0] ? c.path : "no file, defaults");
-	d.is_scheduler = c.role & ROLE_SCHEDULER;
+	finding_ok(&d.findings, "configuration", "%s",
+		   config->path[0] ? config->path : "no file, defaults");
+	d.is_scheduler = config->role & ROLE_SCHEDULER;
 	d.unit = d.is_scheduler ? "scheduler" : "worker";
-	code = install_locate(&d.install, &c, NULL);
+	code = install_locate(&d.install, config, NULL);
 	if (code != EXIT_OK)
 		return code;
 	run_checks(&d);

@@ -1,62 +1,16 @@
-/* The state that doctor's checks share. */
+/* The diagnostics behind `witan doctor`. They check this machine, its node, discovery, a few peers
+ * and the cluster, in that order, and suggest a fix for each failure. They change nothing and do
+ * not join the cluster. */
 #ifndef CLI_DOCTOR_DOCTOR_H
 #define CLI_DOCTOR_DOCTOR_H
 
-#include "cli/client/local.h"
-#include "cli/client/remote.h"
-#include "cli/doctor/findings.h"
-#include "cli/setup/install.h"
+#include "cli/format/render.h"
+#include "core/config/config.h"
 
-#define DOCTOR_TIMEOUT_MS     4000 /* per request or connection; above HANDSHAKE_TIMEOUT_MS */
-#define DOCTOR_CANDIDATES_MAX 16u
-
-struct doctor {
-	struct config *config;
-	struct findings findings;
-	struct install install;
-	struct keyring ring;
-	bool has_ring;
-	struct addr local_addr; /* the private address and port; none if selection failed */
-	bool is_scheduler;      /* as the node reports it, else as configured */
-	const char *unit;       /* the systemd unit: "scheduler" or "worker" */
-
-	/* The local node. */
-	bool node_running; /* something listens on its socket */
-	bool node_responds;
-	struct client client; /* open if `node_responds` */
-	struct id id;
-	bool has_director;
-	bool node_isolated; /* peers cannot reach it, and the cause was already reported */
-
-	/* The RPC_DIRECTOR_STATUS listing from a peer, if the local node does not respond. */
-	struct buffer director_status;
-	uint64_t member_count; /* according to the local node, else that peer */
-
-	/* discovery errors already reported, one `mechanism target` per line */
-	struct buffer failed_targets;
-
-	/* Peer addresses to check. */
-	struct addr candidates[DOCTOR_CANDIDATES_MAX];
-	uint32_t candidate_count;
-	bool has_stuck_thread; /* a lookup is still blocked, so the process must use _exit() */
-};
-
-/* Check this machine and its node, and fill in what `d` knows about them. Call first. */
-void doctor_check_local(struct doctor *d);
-/* Run each configured discovery mechanism and add the addresses it finds to d->candidates. */
-void doctor_check_discovery(struct doctor *d);
-/* Check connectivity and clock skew against a few candidates and known members. If the local node
- * does not respond, also fetch d->director_status from one of them. */
-void doctor_check_peers(struct doctor *d);
-/* Report the result of the local node's self-test, from its RPC_STATUS listing. */
-void doctor_check_self_test(struct doctor *d, struct bytes status);
-/* Report other workers whose self-test failed. */
-void doctor_check_workers(struct doctor *d);
-
-/* Send a request without arguments to the local node. Returns an exit code. `body` is valid until
- * the next request. */
-MUST_USE int doctor_request(struct doctor *d, enum rpc_method method, struct bytes *body);
-/* Ignores duplicates, and addresses beyond DOCTOR_CANDIDATES_MAX. */
-void doctor_add_candidate(struct doctor *d, struct addr addr);
+/* Run all checks, print the findings and return the exit code. `load_code` and `error` are the
+ * result of loading `config`; a failure there becomes the only finding. `error` is modified.
+ * If a DNS lookup is still blocked at the end, exits the process instead of returning. */
+int doctor_run(struct config *config, int load_code, char error[CONFIG_ERROR_MAX],
+	       enum output_format output_format);
 
 #endif

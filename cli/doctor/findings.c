@@ -129,14 +129,16 @@ int findings_finish(struct findings *f)
 	return code;
 }
 
-const char *finding_split_fix(char *message)
+const char *finding_split_fix(char *message, const char *fix)
 {
-	char *separator = NULL;
+	char *remedy = strstr(message, fix), *end = remedy;
 
-	for (char *next = message; (next = strstr(next, ": ")) != NULL; next += 2)
-		separator = next;
-	if (!separator)
+	if (!remedy)
 		return "";
-	*separator = '\0';
-	return separator + 2;
+	while (end > message && strchr(":; ", end[-1]))
+		end--;
+	if (end == remedy)
+		return "";
+	*end = '\0';
+	return remedy;
 }

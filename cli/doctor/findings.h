@@ -36,6 +36,6 @@ int findings_finish(struct findings *f);
 /* Split a message whose producer ends it with a remedy that starts with the constant `fix`. Cuts
  * `message` before the remedy and its punctuation, and returns the remedy, or "" if there is
  * none. */
-const char *finding_split_fix(char *message);
+const char *finding_split_fix(char *message, const char *fix);
 
 #endif

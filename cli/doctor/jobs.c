@@ -2,10 +2,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cli/doctor/doctor.h"
+#include "cli/doctor/internal.h"
 #include "cli/format/listing_reader.h"
-#include "cli/format/row.h"
-#include "sched/director/model/worker_table.h"
+#include "sched/api/cells.h"
+#include "sched/api/columns.h"
 #include "sched/proto/self_test.h"
 
 /* A keeper answers within this time of the node's start, even on a slow machine. */
@@ -44,25 +44,29 @@ void doctor_check_self_test(struct doctor *d, struct bytes status)
 	}
 }
 
-void doctor_check_workers(struct doctor *d)
+static bool is_unhealthy(const struct table *workers, uint32_t row)
 {
-	char text[WORKER_ENTRY_REASON_MAX], name[NAME_MAX_LEN + 1];
-	struct bytes listing;
+	char text[CELL_STRING_MAX];
+	struct worker_state_cell state;
+
+	table_text(workers, row, COLUMN_STATE, text, sizeof(text));
+	return worker_state_cell_parse(text, &state) && state.status == WORKER_STATUS_UNHEALTHY;
+}
+
+void doctor_check_workers(struct doctor *d, struct bytes listing)
+{
+	char reason[FINDING_MAX], name[NAME_MAX_LEN + 1];
 	struct table workers;
 
-	if (!d->node_responds || !d->has_director ||
-	    doctor_request(d, RPC_WORKERS, &listing) != EXIT_OK ||
-	    table_decode(listing, &workers) != OK)
+	if (table_decode(listing, &workers) != OK)
 		return;
+	uint32_t own_row = table_find_row(&workers, COLUMN_ID, id_text(d->id).s);
 	for (uint32_t row = 0; row < workers.row_count; row++) {
-		if (strcmp(table_text(&workers, row, "STATE", text, sizeof(text)),
-			   worker_status_name(WORKER_STATUS_UNHEALTHY)) != 0 ||
-		    strcmp(table_text(&workers, row, "ID", text, sizeof(text)), id_text(d->id).s) ==
-			    0)
+		if (row == own_row || !is_unhealthy(&workers, row))
 			continue;
 		finding_failed(&d->findings, "workers", "run `witan doctor` on that machine",
-			       "%s: %s", table_text(&workers, row, "NAME", name, sizeof(name)),
-			       table_text(&workers, row, "WHY", text, sizeof(text)));
+			       "%s: %s", table_text(&workers, row, COLUMN_NAME, name, sizeof(name)),
+			       table_text(&workers, row, COLUMN_WHY, reason, sizeof(reason)));
 	}
 	table_fini(&workers);
 }

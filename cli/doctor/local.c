@@ -8,35 +8,29 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-#include "cli/base/command.h"
-#include "cli/doctor/doctor.h"
-#include "cli/format/row.h"
+#include "cli/base/fail.h"
+#include "cli/doctor/internal.h"
+#include "cli/format/listing_reader.h"
 #include "cli/setup/address.h"
 #include "cli/setup/key_files.h"
 #include "cli/setup/ports.h"
-#include "core/base/pack.h"
 #include "core/proto/node_info.h"
+#include "core/proto/status_values.h"
 #include "net/os/interfaces.h"
 
 #define DISK_FREE_MIN (128u << 20) /* enough for the Raft log, snapshots and some job output */
 
-int doctor_request(struct doctor *d, enum rpc_method method, struct bytes *body)
-{
-	static const uint8_t none[] = {0x90}; /* an empty array */
-
-	return client_call(&d->client, method, id_none, bytes_of(none, 1), DOCTOR_TIMEOUT_MS, body);
-}
-
 static void check_keyring(struct doctor *d)
 {
 	char error[CONFIG_ERROR_MAX];
+	const char *fix;
 
-	d->has_ring =
-		key_files_load_keyring(d->config, d->install.data_dir, &d->ring, error) == EXIT_OK;
+	d->has_ring = key_files_load_keyring(d->config, d->install.data_dir, &d->ring, error,
+					     &fix) == EXIT_OK;
 	if (d->has_ring) {
 		finding_ok(&d->findings, "cluster key", "cluster %s", d->ring.cluster);
 	} else {
-		finding_failed(&d->findings, "cluster key", finding_split_fix(error), "%s", error);
+		finding_failed(&d->findings, "cluster key", fix, "%s", error);
 	}
 }
 
@@ -54,8 +48,8 @@ static void check_address(struct doctor *d)
 		finding_failed(&d->findings, "private address",
 			       "private_ip_selector: a range that one of them is in", "%s", text);
 	} else {
-		finding_failed(&d->findings, "private address", finding_split_fix(text), "%s",
-			       text);
+		finding_failed(&d->findings, "private address",
+			       finding_split_fix(text, PRIVATE_ADDRESS_FIX), "%s", text);
 	}
 }
 
@@ -161,7 +155,7 @@ static void check_node_status(struct doctor *d, struct bytes status)
 	(void)row_text(status, 0, "role", role, sizeof(role));
 	(void)row_text(status, 0, "version", version, sizeof(version));
 	d->id = row_id(status, 0, "id");
-	d->is_scheduler = !strcmp(role, "scheduler");
+	d->is_scheduler = !strcmp(role, ROLE_TEXT_SCHEDULER);
 	d->unit = d->is_scheduler ? "scheduler" : "worker";
 	/* The node may have been started with other flags than doctor. */
 	if (row_text(status, 0, "address", text, sizeof(text)))
@@ -207,8 +201,8 @@ static void check_node(struct doctor *d)
 			finding_failed(f, "node", fix, "it runs, but does not answer: %s",
 				       d->client.error);
 	} else if (code == EXIT_DENIED) {
-		finding_failed(f, "node", finding_split_fix(d->client.error), "local socket: %s",
-			       d->client.error);
+		finding_failed(f, "node", finding_split_fix(d->client.error, FIX_JOIN_GROUP),
+			       "local socket: %s", d->client.error);
 	} else {
 		if (d->install.has_systemd)
 			snprintf(fix, sizeof(fix), "sudo systemctl start %s; journalctl -u %s",

@@ -3,15 +3,16 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
-#include "cli/doctor/doctor.h"
 #include "cli/doctor/hints.h"
+#include "cli/doctor/internal.h"
 #include "cli/doctor/port_check.h"
-#include "cli/format/row.h"
+#include "cli/format/listing_reader.h"
 #include "core/base/must.h"
-#include "core/base/pack.h"
+#include "core/os/clock.h"
 #include "core/proto/node_info.h"
+#include "core/proto/node_rpc.h"
+#include "core/proto/status_values.h"
 
 #define PEERS_MAX         4u /* a local problem already shows with the first few */
 #define CLOCK_SKEW_MAX_MS 5000
@@ -32,21 +33,9 @@ struct peer_list {
 	uint32_t tried;
 };
 
-void doctor_add_candidate(struct doctor *d, struct addr addr)
-{
-	for (uint32_t i = 0; i < d->candidate_count; i++)
-		if (addr_equal(d->candidates[i], addr))
-			return;
-	if (d->candidate_count < DOCTOR_CANDIDATES_MAX)
-		d->candidates[d->candidate_count++] = addr;
-}
-
 static int64_t wall_ms(void)
 {
-	struct timespec now;
-
-	clock_gettime(CLOCK_REALTIME, &now);
-	return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
+	return (int64_t)(clock_wall_us() / 1000);
 }
 
 /* --- One peer --- */
@@ -58,7 +47,7 @@ static bool fetch_peer_status(struct doctor *d, struct checked_peer *peer, const
 	int64_t before_ms = wall_ms();
 
 	buffer_init(&body, FRAME_MAX);
-	int code = remote_call(&peer->remote, RPC_STATUS, id_none, (struct bytes){0},
+	int code = remote_call(&peer->remote, RPC_STATUS, id_none, RPC_NO_ARGUMENTS,
 			       DOCTOR_TIMEOUT_MS, &body);
 	struct bytes status = buffer_bytes(&body);
 	int64_t peer_clock_ms = (int64_t)row_number(status, 0, "clock_ms");
@@ -68,8 +57,8 @@ static bool fetch_peer_status(struct doctor *d, struct checked_peer *peer, const
 		(void)!addr_parse(text, peer->addr.port, &peer->addr);
 	peer->id = row_id(status, 0, "id");
 	(void)row_text(status, 0, "name", peer->name, sizeof(peer->name));
-	peer->is_scheduler =
-		row_text(status, 0, "role", text, sizeof(text)) && !strcmp(text, "scheduler");
+	peer->is_scheduler = row_text(status, 0, "role", text, sizeof(text)) &&
+			     !strcmp(text, ROLE_TEXT_SCHEDULER);
 	peer->member_count = row_number(status, 0, "members");
 	buffer_fini(&body);
 	if (code != EXIT_OK)
@@ -108,7 +97,7 @@ static bool check_inbound_tcp(struct doctor *d, struct checked_peer *peer, const
 	if (!d->node_responds || id_is_none(d->id))
 		return true;
 	buffer_init(&body, FRAME_MAX);
-	int code = remote_call(&peer->remote, RPC_OUTPUT, d->id, (struct bytes){0},
+	int code = remote_call(&peer->remote, RPC_OUTPUT, d->id, RPC_NO_ARGUMENTS,
 			       DOCTOR_TIMEOUT_MS, &body);
 	buffer_fini(&body);
 	if (code != EXIT_NO_DIRECTOR && code != EXIT_TIMEOUT)
@@ -144,7 +133,7 @@ static void fetch_director_status(struct doctor *d, struct checked_peer *peer)
 	if (d->node_responds || d->director_status.len > 0)
 		return;
 	d->member_count = peer->member_count;
-	if (remote_call(&peer->remote, RPC_DIRECTOR_STATUS, id_none, (struct bytes){0},
+	if (remote_call(&peer->remote, RPC_DIRECTOR_STATUS, id_none, RPC_NO_ARGUMENTS,
 			DOCTOR_TIMEOUT_MS, &d->director_status) != EXIT_OK)
 		buffer_clear(&d->director_status);
 }
@@ -197,20 +186,24 @@ static void check_peer(struct doctor *d, struct peer_list *peers, struct addr ad
 /* Add members that the local node knows. Discovery may find none: the first node has no seeds. */
 static void add_members(struct doctor *d)
 {
-	static const uint8_t arguments[] = {0x91, VIEW_ALL};
+	const struct members_request request = {.view = VIEW_ALL};
+	struct buffer arguments;
 	char text[ADDR_TEXT_LEN], state[32];
 	struct bytes listing;
 	struct addr addr;
 
-	if (client_call(&d->client, RPC_MEMBERS, id_none, bytes_of(arguments, 2), DOCTOR_TIMEOUT_MS,
-			&listing) != EXIT_OK)
+	buffer_init(&arguments, NODE_RPC_SMALL_MAX);
+	must(members_request_encode(&request, &arguments) == OK);
+	int code = client_call(&d->client, RPC_MEMBERS, id_none, buffer_bytes(&arguments),
+			       DOCTOR_TIMEOUT_MS, &listing);
+	buffer_fini(&arguments);
+	if (code != EXIT_OK)
 		return;
 	for (uint32_t row = 0; d->candidate_count < PEERS_MAX + 1 &&
 			       row_text(listing, row, "address", text, sizeof(text));
 	     row++)
 		if (row_text(listing, row, "state", state, sizeof(state)) &&
-		    (!strcmp(state, "alive") || !strcmp(state, "suspect")) &&
-		    addr_parse(text, 0, &addr) == OK) {
+		    member_text_is_live(state) && addr_parse(text, 0, &addr) == OK) {
 			addr.port = (uint16_t)(addr.port - 2 * VIEW_PORT_STEP);
 			if (!addr_equal(addr, d->local_addr))
 				doctor_add_candidate(d, addr);

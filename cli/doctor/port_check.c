@@ -11,8 +11,8 @@
 
 #include "cli/base/clock.h"
 #include "core/base/must.h"
+#include "core/proto/node_rpc.h"
 #include "net/os/sockaddr.h"
-#include "net/rpc/udp_check.h"
 #include "net/transport/seal.h"
 
 #define REQUEST_TIMEOUT_MS 4000 /* per request or connection; above HANDSHAKE_TIMEOUT_MS */
@@ -20,15 +20,24 @@
 #define PROBE_INTERVAL_MS  200
 #define PROBE_COUNT        4
 
+/* Initializes `out`. */
+static void encode_request(enum view view, struct id node, struct addr addr, struct buffer *out)
+{
+	const struct udp_check_request request = {.view = view, .node = node, .addr = addr};
+
+	buffer_init(out, NODE_RPC_SMALL_MAX);
+	must(udp_check_request_encode(&request, out) == OK);
+}
+
 /* Return whether the node received a probe. If its response is unusable, mark UDP as unchecked. An
  * older node without RPC_UDP_CHECK responds with EXIT_USAGE. */
 static bool decode_received(int code, struct bytes body, const char *node_label, const char *error,
 			    struct port_check *result)
 {
-	bool received = false;
+	struct udp_check_response response;
 
-	if (code == EXIT_OK && udp_check_response_decode(body, &received) == OK)
-		return received;
+	if (code == EXIT_OK && udp_check_response_decode(body, &response) == OK)
+		return response.received;
 	result->udp_checked = false;
 	if (!result->error[0])
 		snprintf(result->error, sizeof(result->error), "%s can not tell: %.100s",
@@ -158,9 +167,7 @@ static void check_udp_via_node(const struct port_check_local *local, struct remo
 	struct buffer local_request;
 	struct bytes body = {0};
 
-	buffer_init(&local_request, 128);
-	enum err err = udp_check_request_encode(view, id, result->peer_addr, &local_request);
-	must(err == OK);
+	encode_request(view, id, result->peer_addr, &local_request);
 	/* a failure shows up in await_peer_result() */
 	(void)!remote_send(remote, RPC_UDP_CHECK, id_none, peer_request);
 	int code = client_call(local->node, RPC_UDP_CHECK, id_none, buffer_bytes(&local_request),
@@ -183,10 +190,8 @@ struct port_check port_check_run(const struct port_check_local *local, struct re
 	struct buffer peer_request;
 
 	result.tcp = remote_probe(result.peer_addr, REQUEST_TIMEOUT_MS);
-	buffer_init(&peer_request, 128);
-	enum err err = udp_check_request_encode(view, local->node ? local->id : remote->identity.id,
-						result.local_addr, &peer_request);
-	must(err == OK);
+	encode_request(view, local->node ? local->id : remote->identity.id, result.local_addr,
+		       &peer_request);
 	if (local->node)
 		check_udp_via_node(local, remote, id, view, buffer_bytes(&peer_request), &result);
 	else

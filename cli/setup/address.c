@@ -3,7 +3,7 @@
 
 #include <stdio.h>
 
-#include "cli/base/command.h"
+#include "cli/base/fail.h"
 #include "core/proto/rpc.h"
 #include "net/os/interfaces.h"
 

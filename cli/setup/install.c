@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 #include "cli/base/clock.h"
-#include "cli/base/command.h"
+#include "cli/base/fail.h"
 #include "cli/base/files.h"
 #include "cli/client/local.h"
 #include "cli/setup/address.h"
@@ -226,13 +226,12 @@ bool install_unit_runs_as_witan(bool scheduler)
 /* Copy the local node's status into `body`. Returns an exit code and prints nothing. */
 static int request_status(const struct config *c, struct client *client, struct buffer *body)
 {
-	static const uint8_t none[] = {0x90}; /* an empty array */
 	struct bytes response = {0};
 	int code = client_open(client, c);
 
 	if (code == EXIT_OK)
-		code = client_call(client, RPC_STATUS, id_none, bytes_of(none, 1),
-				   STATUS_TIMEOUT_MS, &response);
+		code = client_call(client, RPC_STATUS, id_none, RPC_NO_ARGUMENTS, STATUS_TIMEOUT_MS,
+				   &response);
 	buffer_clear(body);
 	if (code == EXIT_OK && buffer_append(body, response) != OK)
 		code = EXIT_ERROR;

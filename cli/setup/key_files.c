@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cli/base/command.h"
+#include "cli/base/fail.h"
 #include "cli/base/files.h"
 #include "core/base/must.h"
 #include "core/proto/rpc.h"
@@ -14,7 +14,7 @@
 #define KEY_FILE_MAX 4096u
 
 static int read_keyring(const char *path, struct keyring *ring, bool *found,
-			char error[CONFIG_ERROR_MAX])
+			char error[CONFIG_ERROR_MAX], const char **fix)
 {
 	struct buffer text;
 	int code = EXIT_OK;
@@ -22,15 +22,15 @@ static int read_keyring(const char *path, struct keyring *ring, bool *found,
 	buffer_init(&text, KEY_FILE_MAX);
 	enum err err = file_read(path, &text);
 	*found = err != ERR_NOT_FOUND;
-	if (err == ERR_DENIED)
-		code = fail_into(error, EXIT_DENIED,
-				 "%s: permission denied: run as root or as user witan", path);
-	else if (err && *found)
+	if (err == ERR_DENIED) {
+		code = fail_into(error, EXIT_DENIED, "%s: permission denied", path);
+		*fix = "run as root or as user witan";
+	} else if (err && *found) {
 		code = fail_into(error, EXIT_CONFIG, "%s: %s", path, err_text(err));
-	else if (*found && keyring_decode(buffer_bytes(&text), ring) != OK)
-		code = fail_into(error, EXIT_CONFIG,
-				 "%s is not a keyring: write it anew with \"witan join INVITE\"",
-				 path);
+	} else if (*found && keyring_decode(buffer_bytes(&text), ring) != OK) {
+		code = fail_into(error, EXIT_CONFIG, "%s is not a keyring", path);
+		*fix = "write it anew with \"witan join INVITE\"";
+	}
 	if (text.data)
 		sodium_memzero(text.data, text.len);
 	buffer_fini(&text);
@@ -38,11 +38,12 @@ static int read_keyring(const char *path, struct keyring *ring, bool *found,
 }
 
 int key_files_load_keyring(const struct config *c, const char *data_dir, struct keyring *ring,
-			   char error[CONFIG_ERROR_MAX])
+			   char error[CONFIG_ERROR_MAX], const char **fix)
 {
 	char beside_config[PATH_MAX] = "", in_data_dir[PATH_MAX];
 	bool found = false;
 
+	*fix = "";
 	snprintf(in_data_dir, sizeof(in_data_dir), "%s/keyring", data_dir);
 	if (c->path[0]) {
 		const char *slash = strrchr(c->path, '/');
@@ -51,14 +52,14 @@ int key_files_load_keyring(const struct config *c, const char *data_dir, struct 
 	}
 	const char *const paths[] = {in_data_dir, beside_config, KEYRING_FILE};
 	for (size_t i = 0; i < 3 && !found; i++) {
-		int code = paths[i][0] ? read_keyring(paths[i], ring, &found, error) : EXIT_OK;
+		int code = paths[i][0] ? read_keyring(paths[i], ring, &found, error, fix) : EXIT_OK;
 		if (code != EXIT_OK)
 			return code;
 	}
-	if (!found)
-		return fail_into(error, EXIT_CONFIG,
-				 "no cluster key: run \"witan init\" on the first machine, or "
-				 "\"witan join INVITE\" here");
+	if (!found) {
+		*fix = "run \"witan init\" on the first machine, or \"witan join INVITE\" here";
+		return fail_into(error, EXIT_CONFIG, "no cluster key");
+	}
 	if (c->cluster_id[0] && strcmp(c->cluster_id, ring->cluster) != 0)
 		return fail_into(error, EXIT_CONFIG,
 				 "cluster_id is %s, but the key is of cluster %s", c->cluster_id,
@@ -70,9 +71,10 @@ int key_files_load_keyring_or_report(const struct config *c, const char *data_di
 				     struct keyring *ring)
 {
 	char error[CONFIG_ERROR_MAX];
-	int code = key_files_load_keyring(c, data_dir, ring, error);
+	const char *fix;
+	int code = key_files_load_keyring(c, data_dir, ring, error, &fix);
 
-	return code == EXIT_OK ? code : fail(code, "%s", error);
+	return code == EXIT_OK ? code : fail(code, "%s%s%s", error, fix[0] ? ": " : "", fix);
 }
 
 int key_files_load_identity(const char *data_dir, struct identity *identity)

@@ -17,7 +17,7 @@ int key_files_load_keyring_or_report(const struct config *c, const char *data_di
 				     struct keyring *ring);
 /* The same, but prints nothing. On failure, sets `error` and points `fix` at a remedy or "". */
 int key_files_load_keyring(const struct config *c, const char *data_dir, struct keyring *ring,
-			   char error[CONFIG_ERROR_MAX]);
+			   char error[CONFIG_ERROR_MAX], const char **fix);
 /* Load node.key from the data directory, creating it on the first start. */
 int key_files_load_identity(const char *data_dir, struct identity *identity);
 /* Write the keyring with mode 0640. A `group` of -1 keeps the process's group. */

@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "cli/base/clock.h"
-#include "cli/base/command.h"
+#include "cli/base/fail.h"
 #include "core/base/must.h"
 #include "core/proto/node_info.h"
 #include "core/proto/rpc.h"

@@ -111,9 +111,9 @@ static void a_sentence_is_cut_before_what_helps(void **state)
 	char two[] = "/etc/x: permission denied: run as root", none[] = "a:b";
 
 	(void)state;
-	assert_string_equal(finding_split_fix(two), "run as root");
+	assert_string_equal(finding_split_fix(two, "run as"), "run as root");
 	assert_string_equal(two, "/etc/x: permission denied");
-	assert_string_equal(finding_split_fix(none), "");
+	assert_string_equal(finding_split_fix(none, "run as"), "");
 	assert_string_equal(none, "a:b");
 }
 

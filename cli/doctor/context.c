@@ -1,0 +1,16 @@
+/* Operations on the state that doctor's checks share. */
+#include "cli/doctor/internal.h"
+
+int doctor_request(struct doctor *d, enum rpc_method method, struct bytes *body)
+{
+	return client_call(&d->client, method, id_none, RPC_NO_ARGUMENTS, DOCTOR_TIMEOUT_MS, body);
+}
+
+void doctor_add_candidate(struct doctor *d, struct addr addr)
+{
+	for (uint32_t i = 0; i < d->candidate_count; i++)
+		if (addr_equal(d->candidates[i], addr))
+			return;
+	if (d->candidate_count < DOCTOR_CANDIDATES_MAX)
+		d->candidates[d->candidate_count++] = addr;
+}
