@@ -1,11 +1,13 @@
+/* Validation and expiry of cached bearer tokens. */
 #include "discovery/access_token.h"
 
 #include "core/base/limits.h"
 #include "core/base/must.h"
 
 #define REFRESH_MARGIN_US 60000000u
-#define MIN_USE_US        10000000u /* one about to end is used, too: who gave it would give it again */
-#define LIFETIME_MAX_S    86400u
+/* Use even a nearly expired token for this long: the issuer would only return it again. */
+#define MIN_USE_US     10000000u
+#define LIFETIME_MAX_S 86400u
 
 void access_token_init(struct access_token *token)
 {

@@ -1,3 +1,4 @@
+/* AWS provider: requests, pagination and error handling for the EC2 and ECS APIs. */
 #include "discovery/aws.h"
 
 #include <stdio.h>
@@ -10,12 +11,13 @@
 #include "core/proto/node_info.h"
 #include "discovery/aws_identity.h"
 
-#define API_TIMEOUT_MS    20000u    /* a page of 1,000 instances is 8 MiB */
-#define NEXT_TOKEN_MAX    4096u     /* the mark of a page */
-#define TASK_ID_MAX       64u       /* 32 hex digits */
-#define CLOCK_SKEW_MAX_US 240000000 /* a signature is refused when it is 5 minutes off */
+#define API_TIMEOUT_MS    20000u /* a page of 1,000 instances is 8 MiB */
+#define NEXT_TOKEN_MAX    4096u
+#define TASK_ID_MAX       64u       /* task ids have 32 hex digits */
+#define CLOCK_SKEW_MAX_US 240000000 /* AWS rejects signatures that are 5 minutes off */
 
-/* The paths of every list, in this order; where one says nothing the next may. */
+/* Path indexes, the same for every action. The ALT fields cover a second error format. FIELD_NODE
+ * is an IPv4 address, or a task ARN for ListTasks. */
 enum {
 	FIELD_NODE,
 	FIELD_NEXT_TOKEN,
@@ -25,23 +27,24 @@ enum {
 	FIELD_ALT_MESSAGE,
 	FIELD_DATE,
 	FIELD_RETRY_AFTER,
-	FIELD_NODE_IPV6, /* its IPv6 address; the survey takes the kind that this node has */
+	FIELD_NODE_IPV6, /* the poller keeps only this node's address family */
 	FIELD_COUNT
 };
 
-/* What is being listed:
+/* The current API action. ListTasks returns only ARNs, so each page needs a DescribeTasks.
  *
- *   AWS_DESCRIBE_INSTANCES --> itself, page by page           AWS_LIST_TASKS --> AWS_DESCRIBE_TASKS --> AWS_LIST_TASKS, page by page */
+ *    EC2: DescribeInstances --> DescribeInstances (next page) --> …
+ *    ECS: ListTasks --> DescribeTasks --> ListTasks (next page) --> … */
 enum aws_action { AWS_DESCRIBE_INSTANCES, AWS_LIST_TASKS, AWS_DESCRIBE_TASKS };
 
 struct aws {
 	struct aws_config config;
 	struct aws_identity identity;
 	enum aws_action action;
-	bool schedulers_only;                /* those alone; then all */
-	char next_token[NEXT_TOKEN_MAX + 1]; /* the mark of the next page; "": the first */
-	uint32_t task_count;                 /* in the body */
-	bool none_found;                     /* no address so far */
+	bool schedulers_only;                /* first pass; the second lists all nodes */
+	char next_token[NEXT_TOKEN_MAX + 1]; /* "" for the first page */
+	uint32_t task_count;                 /* task ids in `body` */
+	bool none_found;                     /* this poll has returned no address yet */
 	struct url_builder url, headers, body;
 	char target[160];
 };
@@ -49,9 +52,9 @@ struct aws {
 static const char *const action_names[] = {"ec2:DescribeInstances", "ecs:ListTasks",
 					   "ecs:DescribeTasks"};
 
-/* ---- questions ---- */
+/* ---- requests ---- */
 
-/* With what all have in common: a signature, and what else each answer says. */
+/* Add the endpoint, a->body, SigV4 credentials and the common paths, then send the request. */
 static void send_request(struct aws *a, struct poller *poller, const char *headers,
 			 const char *ipv6_path, struct fetch_request *request)
 {
@@ -75,11 +78,10 @@ static void send_request(struct aws *a, struct poller *poller, const char *heade
 	must(request->path_count == FIELD_NODE_IPV6);
 	if (ipv6_path)
 		fetch_request_add_path(request, ipv6_path);
-	must(request->url && request->headers); /* all of it is bounded */
+	must(request->url && request->headers); /* all inputs are bounded */
 	poller_request(poller, request);
 }
 
-/* One filter for each tag. */
 static void add_tag_filters(struct url_builder *body, const char *tags, uint32_t *filter_count)
 {
 	struct bytes tag;
@@ -88,7 +90,7 @@ static void add_tag_filters(struct url_builder *body, const char *tags, uint32_t
 	while (config_next_item(&tags, &tag)) {
 		const uint8_t *equals = memchr(tag.data, '=', tag.len);
 
-		must(equals); /* checked when it was set */
+		must(equals); /* validated with the configuration */
 		++*filter_count;
 		(void)snprintf(text, sizeof(text), "&Filter.%u.Name=tag%%3A", *filter_count);
 		url_add(body, text);
@@ -142,7 +144,8 @@ static void add_ecs_paths(struct fetch_request *request, const char *node_path)
 	fetch_request_add_path(request, "Message");
 }
 
-/* A member of a JSON object; `text` was taken by aws_copy_checked, or checked when it was set. */
+/* Append `prefix`, `text` and a closing quote, unless `text` is empty. `text` is not escaped: it
+ * must come from aws_copy_checked or a validated setting. */
 static void add_json_string(struct url_builder *body, const char *prefix, const char *text)
 {
 	if (!text[0])
@@ -166,7 +169,7 @@ static void list_tasks(struct aws *a, struct poller *poller)
 	send_request(a, poller, ECS_HEADERS "ListTasks", NULL, &request);
 }
 
-/* Of the tasks that stand in the body already. */
+/* a->body already holds the task ids from the ListTasks response. */
 static void describe_tasks(struct aws *a, struct poller *poller)
 {
 #define INTERFACE "tasks/[]/containers/[]/networkInterfaces/[]/"
@@ -187,9 +190,9 @@ static void send_action(struct aws *a, struct poller *poller)
 		describe_tasks(a, poller);
 }
 
-/* ---- what is refused ---- */
+/* ---- errors ---- */
 
-/* A code is one of those, separated by blanks. */
+/* `codes` is a space-separated list. */
 static bool code_in(struct bytes code, const char *codes)
 {
 	for (size_t len; *codes; codes += len + (codes[len] == ' ')) {
@@ -200,7 +203,7 @@ static bool code_in(struct bytes code, const char *codes)
 	return false;
 }
 
-/* By how much our clock is ahead of the answer's. */
+/* How far our clock is ahead of the Date header; 0 if the header is missing or invalid. */
 static int64_t clock_skew_us(const struct poller *poller, struct bytes date)
 {
 	char text[40] = "";
@@ -219,11 +222,11 @@ static struct bytes error_code(const struct bytes *values)
 	struct bytes code = values[values[FIELD_CODE].len > 0 ? FIELD_CODE : FIELD_ALT_CODE];
 	const uint8_t *mark = code.len > 0 ? memchr(code.data, '#', code.len) : NULL;
 
-	/* com.amazonaws.ecs#ThrottlingException */
+	/* Strip the namespace, as in com.amazonaws.ecs#ThrottlingException. */
 	return mark ? bytes_of(mark + 1, (size_t)(code.data + code.len - mark - 1)) : code;
 }
 
-/* The quota is the account's, and any part of it may use it up. */
+/* Rate limits apply to the whole account, so other clients can cause throttling. */
 static bool is_retryable(const struct fetch_response *response, const struct bytes *values)
 {
 	return response->err == OK &&
@@ -235,7 +238,7 @@ static bool is_retryable(const struct fetch_response *response, const struct byt
 static void handle_error(struct aws *a, struct poller *poller,
 			 const struct fetch_response *response, const struct bytes *values)
 {
-	/* What stands for a wrong key may also be a wrong clock. */
+	/* These indicate either bad credentials or a wrong clock. */
 	static const char signature_codes[] = "AuthFailure RequestExpired SignatureDoesNotMatch "
 					      "InvalidSignatureException";
 	static const char credential_codes[] =
@@ -270,7 +273,7 @@ static void handle_error(struct aws *a, struct poller *poller,
 	}
 }
 
-/* ---- a round ---- */
+/* ---- polling ---- */
 
 static bool has_marked_schedulers(const struct aws_config *config)
 {
@@ -288,7 +291,7 @@ static void format_target(struct aws *a)
 		       a->identity.region[0] ? a->identity.region : "this region");
 }
 
-/* Region and key are known: the lists begin. */
+/* Call once the region and credentials are resolved. */
 static void begin_list(struct aws *a, struct poller *poller)
 {
 	format_target(a);
@@ -308,7 +311,7 @@ static void begin_poll(void *context, struct poller *poller)
 		begin_list(a, poller);
 }
 
-/* A list of tasks becomes the question for their addresses. */
+/* Start the DescribeTasks body. add_task appends to it and finish_page closes it. */
 static void begin_task_list(struct aws *a)
 {
 	url_begin(&a->body, "{");
@@ -317,7 +320,7 @@ static void begin_task_list(struct aws *a)
 	a->task_count = 0;
 }
 
-/* arn:aws:ecs:eu-central-1:123456789012:task/cluster/0f9… */
+/* The id is the last segment of arn:aws:ecs:eu-central-1:123456789012:task/cluster/0f9… */
 static void add_task(struct aws *a, struct bytes arn)
 {
 	const uint8_t *slash = memrchr(arn.data, '/', arn.len);
@@ -344,7 +347,7 @@ static void add_node(struct aws *a, struct poller *poller, struct bytes node)
 	poller_add_address(poller, node, roles);
 }
 
-/* A page is read: its tasks' addresses, the next page, the next list, or the end. */
+/* Continue after a page: describe its tasks, request the next page or pass, or finish the poll. */
 static void finish_page(struct aws *a, struct poller *poller, struct bytes next_token)
 {
 	if (a->action != AWS_DESCRIBE_TASKS) {
@@ -372,7 +375,7 @@ static void finish_page(struct aws *a, struct poller *poller, struct bytes next_
 		a->next_token[0] = '\0';
 		send_action(a, poller);
 	} else {
-		if (a->none_found) /* not even our own */
+		if (a->none_found) /* not even this node matched */
 			poller_mark_incomplete(
 				poller,
 				a->identity.uses_ecs

@@ -1,3 +1,4 @@
+/* The AWS credential chain: requests to IMDS, the container endpoints and STS. */
 #include "discovery/aws_identity.h"
 
 #include <stdio.h>
@@ -6,12 +7,12 @@
 #include "core/base/must.h"
 #include "core/base/text.h"
 
-#define METADATA_TIMEOUT_MS  2000u        /* for a server of the machine's own */
-#define STS_TIMEOUT_MS       10000u       /* for STS */
-#define REFRESH_MARGIN_US    300000000ull /* a key is renewed so long before its end */
+#define METADATA_TIMEOUT_MS  2000u
+#define STS_TIMEOUT_MS       10000u
+#define REFRESH_MARGIN_US    300000000ull /* refresh credentials this long before they expire */
 #define ECS_CREDENTIALS_HOST "http://169.254.170.2"
 
-/* ---- what is known ---- */
+/* ---- state ---- */
 
 static bool is_safe_value(struct bytes text, size_t size)
 {
@@ -31,7 +32,8 @@ bool aws_copy_checked(struct bytes from, char *to, size_t size)
 	return true;
 }
 
-/* All of a key or nothing of it. Without an end that can be read it is asked for anew each round. */
+/* Store all of the credentials, or none if any part is invalid. Without a readable expiration they
+ * are refreshed on every poll. */
 static bool set_credentials(struct aws_identity *a, struct bytes access_key_id,
 			    struct bytes secret_access_key, struct bytes session_token,
 			    struct bytes expiration)
@@ -53,7 +55,7 @@ static bool set_credentials(struct aws_identity *a, struct bytes access_key_id,
 	return true;
 }
 
-/* eu-central-1, and not the zone eu-central-1a. */
+/* Accepts eu-central-1, but not the availability zone eu-central-1a. */
 static bool is_region(const char *text)
 {
 	size_t len = strlen(text);
@@ -136,9 +138,9 @@ void aws_identity_endpoint(const struct aws_identity *a, const char *service,
 	url_add(out, "/");
 }
 
-/* ---- questions ---- */
+/* ---- requests ---- */
 
-/* A server of this machine's own. */
+/* Send a request to a->url, bypassing proxies and the API rate limit. */
 static void send_metadata_request(struct aws_identity *a, struct poller *poller,
 				  struct fetch_request *request)
 {
@@ -162,7 +164,7 @@ static void request_task_metadata(struct aws_identity *a, struct poller *poller)
 	send_metadata_request(a, poller, &request);
 }
 
-/* The key as a JSON document, in the order that set_credentials wants. */
+/* The paths of a JSON credentials document, in FIELD_* order. */
 static void add_credential_paths(struct fetch_request *request)
 {
 	request->format = FETCH_JSON;
@@ -199,7 +201,8 @@ static void request_imds(struct aws_identity *a, struct poller *poller)
 	send_metadata_request(a, poller, &request);
 }
 
-/* Whoever can name any server there could have the container's pass sent to himself. */
+/* Allow plain HTTP only to loopback and the ECS and EKS credential endpoints, so that the
+ * container's authorization token cannot leak. */
 static bool is_trusted_credentials_url(const char *url)
 {
 	static const char *const allowed_hosts[] = {"169.254.170.2", "169.254.170.23",
@@ -259,7 +262,7 @@ static void request_container_credentials(struct aws_identity *a, struct poller 
 	send_metadata_request(a, poller, &request);
 }
 
-/* The identity that Kubernetes gave us in a file, for a key of the role that trusts it. */
+/* Exchange the Kubernetes service account token for credentials of a role that trusts it. */
 static void assume_role_with_web_identity(struct aws_identity *a, struct poller *poller)
 {
 #define CREDENTIALS "AssumeRoleWithWebIdentityResponse/AssumeRoleWithWebIdentityResult/Credentials/"
@@ -286,6 +289,7 @@ static void assume_role_with_web_identity(struct aws_identity *a, struct poller 
 #undef CREDENTIALS
 }
 
+/* Choose the request for the first value that is still missing. */
 static enum aws_identity_step next_step(const struct aws_identity *a, uint64_t wall_us)
 {
 	const struct aws_config *config = a->config;
@@ -341,9 +345,9 @@ bool aws_identity_resolve(struct aws_identity *a, struct poller *poller)
 	return false;
 }
 
-/* ---- answers ---- */
+/* ---- responses ---- */
 
-/* What the paths of a question gave, in their order. */
+/* Path indexes of a credentials response. The other steps use only the first one or two. */
 enum {
 	FIELD_ACCESS_KEY_ID,
 	FIELD_SECRET_ACCESS_KEY,
@@ -354,7 +358,7 @@ enum {
 	FIELD_COUNT,
 };
 
-/* arn:aws:ecs:eu-central-1:123456789012:task/… */
+/* The region is the fourth field of arn:aws:ecs:eu-central-1:123456789012:task/… */
 static void set_region_from_arn(struct aws_identity *a, struct bytes arn)
 {
 	const uint8_t *end = arn.data + arn.len, *cursor = arn.data, *next;
@@ -368,6 +372,7 @@ static void set_region_from_arn(struct aws_identity *a, struct bytes arn)
 	}
 }
 
+/* Store the result of the current step. Returns false if it is invalid. */
 static bool apply_response(struct aws_identity *a, const struct bytes *values)
 {
 	switch (a->step) {
@@ -381,7 +386,7 @@ static bool apply_response(struct aws_identity *a, const struct bytes *values)
 			(void)aws_copy_checked(values[1], a->cluster, sizeof(a->cluster));
 		break;
 	case AWS_IMDS_TOKEN:
-		a->role[0] = '\0'; /* it may have another by now */
+		a->role[0] = '\0'; /* the instance's role may have changed */
 		return aws_copy_checked(values[0], a->imds_token, sizeof(a->imds_token));
 	case AWS_IMDS_REGION:
 		(void)aws_copy_checked(values[0], a->region, sizeof(a->region));
@@ -463,7 +468,7 @@ bool aws_identity_handle_response(struct aws_identity *a, struct poller *poller,
 			values[value.path_index] = value.text;
 	if (response->err == OK && response->status == 200 && apply_response(a, values))
 		return true;
-	/* The old key does until its end. */
+	/* The refresh failed, but the old credentials have not expired yet. */
 	if (a->region[0] && a->expires_wall_us > poller->wall_us) {
 		a->refreshed = true;
 		return true;

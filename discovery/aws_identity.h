@@ -1,11 +1,10 @@
-/* Who and where we are, as Amazon sees it: the region, the ECS cluster, and the key that signs what we ask.
+/* Resolves the AWS region, ECS cluster and credentials. The sources are, in order:
  *
- * What is not known yet is asked for, one thing after the other, of whoever knows it here:
+ *    region, cluster   settings, environment, ECS task metadata, instance metadata (IMDS)
+ *    credentials       environment, web identity (STS), container, instance role
  *
- *     region, cluster   settings, environment; in an ECS task its metadata; else the instance's metadata
- *     key               environment; a web identity, taken to STS; the container's; the role of the instance
- *
- * A key that ends is asked for anew from 5 minutes before its end; where that fails the old one does until its end. */
+ * Temporary credentials are refreshed from 5 minutes before they expire. If that fails, the old
+ * ones are used until they do. */
 #ifndef DISCOVERY_AWS_IDENTITY_H
 #define DISCOVERY_AWS_IDENTITY_H
 
@@ -13,18 +12,20 @@
 #include "discovery/poller.h"
 #include "discovery/url.h"
 
-#define AWS_NAME_MAX  128u  /* a role's name, a key's */
-#define AWS_TOKEN_MAX 8192u /* of a session; Amazon names no limit, and gives about 1,500 */
+#define AWS_NAME_MAX 128u /* role names and keys */
+/* Session tokens have no documented limit; about 1,500 bytes is typical. */
+#define AWS_TOKEN_MAX 8192u
 
-/* What is being asked, and what follows from it:
+/* The request in progress:
  *
- *   AWS_READY    nothing: region and key are there
- *   AWS_TASK_METADATA     the task's metadata:   region and cluster
- *   AWS_IMDS_TOKEN     the instance's metadata service wants a token first (IMDSv2); it lasts for one round
- *     AWS_IMDS_REGION   then: the region
- *     AWS_IMDS_ROLE     then: the role's name, and
- *     AWS_IMDS_CREDENTIALS its key
- *   AWS_CONTAINER_CREDENTIALS, AWS_WEB_IDENTITY   the key, at once */
+ *    AWS_READY                   none; region and credentials are known
+ *    AWS_TASK_METADATA           the ECS task's region and cluster
+ *    AWS_IMDS_TOKEN              an IMDSv2 session token, used for one poll by the next three
+ *    AWS_IMDS_REGION             the instance's region
+ *    AWS_IMDS_ROLE               the name of the instance's role
+ *    AWS_IMDS_CREDENTIALS        that role's credentials
+ *    AWS_CONTAINER_CREDENTIALS   credentials from the container endpoint
+ *    AWS_WEB_IDENTITY            credentials from AssumeRoleWithWebIdentity */
 enum aws_identity_step {
 	AWS_READY,
 	AWS_TASK_METADATA,
@@ -39,39 +40,41 @@ enum aws_identity_step {
 struct aws_identity {
 	const struct aws_config *config;
 	enum aws_identity_step step;
-	bool uses_ecs; /* tasks are looked for, which are of a cluster */
+	bool uses_ecs; /* discovery lists tasks, and so needs a cluster */
 	bool has_task_metadata;
 	char region[AWS_REGION_MAX + 1];
 	char cluster[AWS_SERVICE_MAX + 1];
 	char imds_token[AWS_NAME_MAX + 1];
 	char role[AWS_NAME_MAX + 1];
-	/* the key */
+	/* Credentials. */
 	char access_key_id[AWS_NAME_MAX + 1], secret_access_key[AWS_NAME_MAX + 1],
 		session_token[AWS_TOKEN_MAX + 1];
-	uint64_t expires_wall_us; /* wall clock; 0: there is none */
-	bool refreshed;           /* in this round, or it was tried */
+	uint64_t expires_wall_us; /* 0: no credentials */
+	bool refreshed;           /* a refresh was attempted during this poll */
 	struct url_builder url, body;
 };
 
 void aws_identity_init(struct aws_identity *a, const struct aws_config *config);
 void aws_identity_fini(struct aws_identity *a);
-/* A round begins. */
 void aws_identity_begin_poll(struct aws_identity *a);
-/* True: all is known. False: a question is under way, or the round was given up. */
+/* True if the region and credentials are ready. Otherwise sends a request or fails the poll. */
 bool aws_identity_resolve(struct aws_identity *a, struct poller *poller);
-/* The answer to its question. True: go on with aws_identity_resolve; false: the round was given up. */
+/* Handle the response to that request. Returns false if the poll has failed; otherwise call
+ * aws_identity_resolve again. */
 bool aws_identity_handle_response(struct aws_identity *a, struct poller *poller,
 				  struct fetch_response *response);
-/* The key was refused: the next round asks for another, where there can be one. */
+/* Discard rejected credentials, unless they came from the environment and cannot be replaced. */
 void aws_identity_invalidate(struct aws_identity *a);
-/* Whose key it is, for people: "role witan", "the key in the environment". */
+/* Describes the source of the credentials in error messages, for example "role witan". */
 struct aws_principal {
 	char text[AWS_NAME_MAX + 32];
 };
 struct aws_principal aws_identity_principal(const struct aws_identity *a);
-/* A text of Amazon's, without what could begin another header, leave a URL or end a text of JSON. Whole, or false. */
+/* Copy a value from AWS into a C string. Returns false, leaving `to` unchanged, if it is empty, too
+ * long, or unsafe in an HTTP header or a JSON string. */
 bool aws_copy_checked(struct bytes from, char *to, size_t size);
-/* Where a service is in our region: "https://ec2.eu-central-1.amazonaws.com/". */
+/* Set `out` to the service's regional endpoint, such as
+ * "https://ec2.eu-central-1.amazonaws.com/". */
 void aws_identity_endpoint(const struct aws_identity *a, const char *service,
 			   struct url_builder *out);
 

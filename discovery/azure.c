@@ -1,3 +1,4 @@
+/* Azure provider: lists and filters network interfaces through Resource Manager. */
 #include "discovery/azure.h"
 
 #include <stdio.h>
@@ -11,9 +12,9 @@
 #include "discovery/azure_identity.h"
 
 #define LIST_TIMEOUT_MS 20000u
-#define ADDRESSES_MAX   32u /* of one interface */
+#define ADDRESSES_MAX   32u /* per network interface */
 
-/* Which list is read: with tags there is one, with scale sets one for each. */
+/* The list being read. Tags need only SET_ALL; each scale set needs its own list. */
 enum azure_set { SET_SCHEDULERS, SET_ALL, SET_COUNT };
 
 struct azure_tag {
@@ -22,16 +23,17 @@ struct azure_tag {
 
 struct azure {
 	struct azure_config config;
-	/* All that are wanted, `tags` of them, and behind them that of schedulers. */
+	/* tag_count required tags, followed by the scheduler tag. */
 	struct azure_tag tags[AZURE_TAGS_MAX + 1];
 	uint32_t tag_count;
 	struct azure_identity identity;
-	bool is_listing; /* the last question was for a list, not for who we are */
+	bool is_listing; /* the request in progress is for a list, not for `identity` */
 	enum azure_set set;
-	/* A flexible scale set has no list of its own: its machines stand among all, under names that begin with its. */
+	/* A Flexible scale set has no interface list and returns 404. Its VMs are matched by name
+	 * among all interfaces of the resource group. */
 	bool flexible[SET_COUNT];
-	uint32_t found_count;    /* interfaces of this set, in this round */
-	struct buffer next_link; /* address of the list's next page, terminated; empty: the first */
+	uint32_t found_count;    /* interfaces matched for this set in this poll */
+	struct buffer next_link; /* NUL-terminated URL of the next page; empty for the first */
 	struct url_builder url;
 	char target[CLOUD_NAME_MAX + 2 * LABELS_MAX_LEN];
 };
@@ -41,7 +43,7 @@ static const char *scale_set(const struct azure *a)
 	return a->set == SET_SCHEDULERS ? a->config.scheduler_scale_set : a->config.scale_set;
 }
 
-/* ---- the list ---- */
+/* ---- listing ---- */
 
 enum {
 	FIELD_INTERFACE,
@@ -51,7 +53,7 @@ enum {
 	FIELD_CODE,
 	FIELD_MESSAGE,
 	FIELD_RETRY_AFTER,
-	FIELD_TAG, /* the first of them */
+	FIELD_TAG, /* FIELD_TAG + i is tags[i] */
 };
 
 static bool is_uniform(const struct azure *a)
@@ -101,7 +103,7 @@ static void request_list(struct azure *a, struct poller *poller)
 	build_list_url(a);
 	request.format = FETCH_JSON;
 	request.url = a->next_link.len > 0 ? (const char *)a->next_link.data : url_end(&a->url);
-	must(request.url); /* it is as long as the settings let it be */
+	must(request.url); /* the settings bound its length */
 	poller_request(poller, &request);
 }
 
@@ -124,15 +126,15 @@ static void request_next(struct azure *a, struct poller *poller)
 		request_list(a, poller);
 }
 
-/* What is said of one network interface. */
+/* The fields collected for one network interface. */
 struct interface_entry {
-	uint32_t tag_mask; /* a bit for each that it bears */
+	uint32_t tag_mask; /* bit i: it has tags[i] */
 	struct bytes vm_id;
 	uint32_t address_count;
 	struct bytes addresses[ADDRESSES_MAX];
 };
 
-/* `…/virtualMachines/SET_1a2b3c4d` is a machine of the flexible scale set SET. */
+/* The VMs of a Flexible scale set SET have ids like `…/virtualMachines/SET_1a2b3c4d`. */
 static bool is_in_flexible_set(const char *set, struct bytes vm_id)
 {
 	size_t len = strlen(set);
@@ -152,7 +154,7 @@ static void report_entry(struct azure *a, struct poller *poller,
 	const uint32_t required_mask = (1u << a->tag_count) - 1;
 	uint8_t roles = has_marked_schedulers ? ROLE_WORKER : ROLE_SCHEDULER | ROLE_WORKER;
 
-	/* An interface without a machine is left over from one. */
+	/* An interface without a VM is left over from a deleted one. */
 	if (entry->vm_id.len == 0 || (entry->tag_mask & required_mask) != required_mask)
 		return;
 	if (a->flexible[a->set] && !is_in_flexible_set(scale_set(a), entry->vm_id))
@@ -164,7 +166,8 @@ static void report_entry(struct azure *a, struct poller *poller,
 		poller_add_address(poller, entry->addresses[i], roles);
 }
 
-/* The token goes only where this list came from, whatever the answer says. */
+/* Follow nextLink only within the same endpoint and subscription, because the request carries the
+ * access token. */
 static bool is_trusted_next_link(const struct azure *a, const char *link)
 {
 	const char *endpoint = a->config.endpoint;
@@ -197,7 +200,7 @@ static void finish_list(struct azure *a, struct poller *poller)
 		a->found_count = 0;
 		request_next(a, poller);
 	} else {
-		if (a->found_count == 0 && !scale_set(a)[0]) /* not even our own */
+		if (a->found_count == 0 && !scale_set(a)[0]) /* not even this node matched */
 			poller_mark_incomplete(
 				poller, "no network interface there bears the tags: those of its "
 					"machine are not its own");
@@ -272,7 +275,7 @@ static void handle_list_error(struct azure *a, struct poller *poller,
 	}
 }
 
-/* ---- the cloud's verbs ---- */
+/* ---- provider_ops ---- */
 
 static void begin_poll(void *context, struct poller *poller)
 {
@@ -328,7 +331,7 @@ static void parse_tags(struct azure *a)
 	while (config_next_item(&cursor, &tag)) {
 		struct azure_tag *parsed = &a->tags[a->tag_count++];
 
-		must(a->tag_count <= AZURE_TAGS_MAX); /* checked when they were set */
+		must(a->tag_count <= AZURE_TAGS_MAX); /* validated with the configuration */
 		parsed->name = bytes_split(tag, '=', &parsed->value);
 	}
 	a->tags[a->tag_count].name =

@@ -1,25 +1,25 @@
-/* Azure: machines whose network interfaces bear some tags, or those of a scale set, from the Resource Manager.
+/* Azure discovery provider: VMs by network interface tag or by scale set, from Resource Manager.
  *
- * The token is that of the machine's managed identity, from its metadata service; in a pod with a workload identity it is
- * given in exchange for the pod's own. */
+ * It authenticates with the VM's managed identity or a Pod's workload identity
+ * (azure_identity.h). */
 #ifndef DISCOVERY_AZURE_H
 #define DISCOVERY_AZURE_H
 
 #include "discovery/provider.h"
 
-/* Texts outlive the cloud; "" where there is nothing to say. */
+/* Strings are borrowed until the provider is closed. Unset values are "". */
 struct azure_config {
-	const char *tags;                /* `name=value,…`: an interface bears all of them */
-	const char *scheduler_tag;       /* `name=value`: of schedulers alone */
-	const char *scale_set;           /* instead of tags */
-	const char *scheduler_scale_set; /* of schedulers alone */
-	const char *subscription;        /* "": this machine's */
-	const char *resource_group;      /* the resource group; "": this machine's */
-	const char *client_id;           /* which of several identities */
-	const char *endpoint;            /* of the Resource Manager */
-	const char *metadata_url;        /* of the metadata service */
+	const char *tags;                /* name=value,…; an interface must have all of them */
+	const char *scheduler_tag;       /* an additional tag that marks schedulers */
+	const char *scale_set;           /* alternative to tags */
+	const char *scheduler_scale_set; /* contains only schedulers */
+	const char *subscription;        /* "": that of this VM */
+	const char *resource_group;      /* "": that of this VM */
+	const char *client_id;           /* selects one of several identities */
+	const char *endpoint;            /* Resource Manager */
+	const char *metadata_url;        /* instance metadata service (IMDS) */
 
-	/* The environment's, in a pod with a workload identity. */
+	/* Workload identity, from the environment. */
 	const char *federated_token_file; /* AZURE_FEDERATED_TOKEN_FILE */
 	const char *tenant_id;            /* AZURE_TENANT_ID */
 	const char *authority_host;       /* AZURE_AUTHORITY_HOST */

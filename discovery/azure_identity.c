@@ -1,3 +1,4 @@
+/* Requests to the Azure instance metadata service and the workload identity token endpoint. */
 #include "discovery/azure_identity.h"
 
 #include <stdio.h>
@@ -56,7 +57,7 @@ static void request_instance_metadata(struct azure_identity *a, struct poller *p
 
 enum { TOKEN_VALUE, TOKEN_EXPIRES_IN, TOKEN_ERROR };
 
-/* In exchange for the pod's own token, which witan-fetch puts behind the body. */
+/* A client credentials grant. witan-fetch appends the Pod's federated token as client_assertion. */
 static void build_token_exchange(struct azure_identity *a, struct fetch_request *request)
 {
 	request->method = "POST";
@@ -108,7 +109,7 @@ static void request_token(struct azure_identity *a, struct poller *poller)
 	send_request(a, poller, AZURE_TOKEN, &request);
 }
 
-/* Where the answer before us came from. */
+/* The server that the current step's request went to. */
 static const char *current_server(const struct azure_identity *a)
 {
 	return a->step == AZURE_TOKEN && a->config->federated_token_file[0]
@@ -116,7 +117,6 @@ static const char *current_server(const struct azure_identity *a)
 		       : a->config->metadata_url;
 }
 
-/* An answer about ourselves that is of no use. */
 static void handle_error(struct azure_identity *a, struct poller *poller,
 			 const struct fetch_response *response, struct bytes error)
 {
@@ -141,7 +141,7 @@ static void handle_error(struct azure_identity *a, struct poller *poller,
 static bool set_if_empty(struct bytes text, char out[CLOUD_NAME_MAX + 1])
 {
 	if (out[0])
-		return true; /* it was set */
+		return true; /* keep the configured value */
 	if (text.len == 0 || text.len > CLOUD_NAME_MAX)
 		return false;
 	memcpy(out, text.data, text.len);

@@ -1,7 +1,7 @@
-/* Who this machine is at Azure: where it stands, from its metadata service, and the token of its identity, from there too;
- * in a pod with a workload identity that is given in exchange for the pod's own.
+/* Resolves the Azure subscription, resource group and access token from the instance metadata
+ * service. With a workload identity, the access token is obtained in exchange for the Pod's token.
  *
- *   AZURE_INSTANCE_METADATA --> AZURE_TOKEN      what is known already is not asked again */
+ *    AZURE_INSTANCE_METADATA --> AZURE_TOKEN      steps whose result is known are skipped */
 #ifndef DISCOVERY_AZURE_IDENTITY_H
 #define DISCOVERY_AZURE_IDENTITY_H
 
@@ -15,9 +15,9 @@ enum azure_identity_step { AZURE_INSTANCE_METADATA, AZURE_TOKEN };
 
 struct azure_identity {
 	const struct azure_config *config;
-	enum azure_identity_step step; /* asked last */
+	enum azure_identity_step step; /* the last request sent */
 	char subscription[CLOUD_NAME_MAX + 1],
-		resource_group[CLOUD_NAME_MAX + 1]; /* "": not known yet */
+		resource_group[CLOUD_NAME_MAX + 1]; /* "" until resolved. */
 	struct access_token token;
 	struct url_builder url, body;
 };
@@ -25,9 +25,10 @@ struct azure_identity {
 /* Borrows `config`. */
 void azure_identity_init(struct azure_identity *a, const struct azure_config *config);
 void azure_identity_fini(struct azure_identity *a);
-/* True: all is known. False: a question was asked, and its answer belongs here; or the round has ended. */
+/* True if everything is resolved. Otherwise sends a request or fails the poll. */
 bool azure_identity_resolve(struct azure_identity *a, struct poller *poller);
-/* False: the round has ended. */
+/* Handle the response to that request. Returns false if the poll has failed; otherwise call
+ * azure_identity_resolve again. */
 bool azure_identity_handle_response(struct azure_identity *a, struct poller *poller,
 				    struct fetch_response *response);
 

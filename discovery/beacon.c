@@ -1,3 +1,4 @@
+/* Multicast beacon codec. */
 #include "discovery/beacon.h"
 
 #include "core/base/must.h"

@@ -1,5 +1,5 @@
-/* What a beacon says, once the node has opened it: [format 1, roles, address, alone]. Trailing fields of later versions
- * are skipped. */
+/* The plaintext of a multicast beacon: [format 1, roles, address, alone]. Trailing fields from
+ * newer versions are skipped. */
 #ifndef DISCOVERY_BEACON_H
 #define DISCOVERY_BEACON_H
 
@@ -14,12 +14,13 @@
 
 struct beacon {
 	uint8_t roles;
-	struct addr addr; /* where its sender can be dialled */
-	bool alone;       /* it has joined nobody yet and wants an answer */
+	struct addr addr; /* the sender's advertised address */
+	bool alone;       /* the sender has not joined yet and wants a reply */
 };
 
 MUST_USE enum err beacon_encode(const struct beacon *beacon, struct buffer *out);
-/* ERR_VERSION for another format; refuses what nobody can dial. */
+/* Returns ERR_VERSION for another format and ERR_MALFORMED for an undialable address. On failure,
+ * `out` is unchanged. */
 MUST_USE enum err beacon_decode(struct bytes body, struct beacon *out);
 
 #endif

@@ -1,3 +1,4 @@
+/* Candidate address checks and NOTIFY_CANDIDATE. */
 #include "discovery/candidate.h"
 
 #include "core/base/must.h"

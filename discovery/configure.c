@@ -1,3 +1,4 @@
+/* Maps settings and environment variables to the configuration of each mechanism. */
 #include "discovery/configure.h"
 
 #include <stdio.h>
@@ -84,7 +85,7 @@ static struct discovery_provider configure_azure(const struct config *config,
 	});
 }
 
-/* The API server as each pod is told of it; "" elsewhere. */
+/* The API server URL from a Pod's environment; "" outside a Pod. */
 static void in_cluster_api_url(const char *(*get_env)(const char *name),
 			       char out[CONFIG_PATH_MAX + 1])
 {

@@ -1,18 +1,18 @@
-/* From the settings to what discovery is given: the only file here that knows the configuration. */
+/* Builds a discovery_config from the settings, which no other module in this folder reads. */
 #ifndef DISCOVERY_CONFIGURE_H
 #define DISCOVERY_CONFIGURE_H
 
 #include "core/config/config.h"
 #include "discovery/discovery.h"
 
-/* Borrows the lists and the path in `c`. `self` is the node's own private address with port P. `environment` gives what
- * stands there under a name, or NULL: credentials that a cloud hands to its machines. What is opened for an API belongs to
- * discovery_open then. */
+/* The result borrows strings from `config` and the environment. `self` is the node's private
+ * address with its base port. `get_env` behaves like getenv. Pass the result to discovery_open,
+ * which takes ownership of the providers opened here. */
 struct discovery_config discovery_configure(const struct config *config,
 					    const char *(*get_env)(const char *name), struct id id,
 					    struct addr self, uint64_t seed);
 
-/* The same, but only what discovery_reload looks at. */
+/* Fill in only the fields that discovery_reload uses. */
 struct discovery_config discovery_reloadable_config(const struct config *config);
 
 #endif

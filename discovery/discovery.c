@@ -1,3 +1,4 @@
+/* Dispatches events to the configured discovery mechanisms. */
 #include "discovery/discovery.h"
 
 #include <stdlib.h>
@@ -8,7 +9,7 @@
 #include "discovery/poller.h"
 #include "discovery/static.h"
 
-/* Lists of targets, by whose number their questions are told apart. */
+/* List ids, which keep the seed lists' DNS tokens distinct. */
 enum { LIST_STATIC, LIST_DNS, LIST_FILE };
 
 struct discovery {
@@ -17,7 +18,7 @@ struct discovery {
 	struct seed_list seeds;
 	struct seed_list dns_names;
 	struct seed_file file;
-	struct poller pollers[]; /* config.clouds of them */
+	struct poller pollers[]; /* one per provider */
 };
 
 struct discovery *discovery_open(const struct discovery_config *config, uint64_t now_us)
@@ -48,8 +49,8 @@ struct discovery *discovery_open(const struct discovery_config *config, uint64_t
 		discovery_close(d);
 		return NULL;
 	}
-	d->config.seeds = d->config.dns_names = d->config.file =
-		NULL; /* the caller's, for the open only */
+	/* These strings were only borrowed for this call. */
+	d->config.seeds = d->config.dns_names = d->config.file = NULL;
 	return d;
 }
 
@@ -102,7 +103,7 @@ static void handle_fetched(struct discovery *d, const struct event *event, struc
 		i++;
 }
 
-/* We are in a view with `id`, who can be dialled at `a`. */
+/* This node now shares a view with the node `id` at `addr`. */
 static void handle_joined(struct discovery *d, struct addr addr, struct id id, uint64_t now_us)
 {
 	seed_list_joined(&d->seeds, addr, id, now_us);
@@ -121,13 +122,13 @@ static void handle_notification(struct discovery *d, const struct event *event)
 	if (notification->kind == NOTIFY_JOINED)
 		handle_joined(d, notification->candidate.addr, notification->candidate.id,
 			      event->now_us);
-	/* Whoever was dialled has not joined with anybody, and yet is no longer alone. */
+	/* A node that only accepted a join gets no NOTIFY_JOINED, but is no longer alone either. */
 	if (notification->kind == NOTIFY_MEMBER && notification->member.state == MEMBER_ALIVE)
 		handle_joined(d, notification->member.info->addr, notification->member.info->id,
 			      event->now_us);
 }
 
-/* A token is of one list only. */
+/* Each list ignores tokens that are not its own. */
 static void handle_resolved(struct discovery *d, const struct event *event, struct outbox *outbox)
 {
 	seed_list_handle_resolved(&d->seeds, event, outbox);

@@ -1,3 +1,4 @@
+/* Exec provider. Its context is the command string, which witan-fetch runs. */
 #include "discovery/exec.h"
 
 #include <stdlib.h>
@@ -29,7 +30,7 @@ static void handle_response(void *context, struct poller *poller, struct fetch_r
 	while (fetch_response_next(response, &line)) {
 		if (poller_add_address(poller, line.text, ROLE_SCHEDULER | ROLE_WORKER) || warned)
 			continue;
-		warned = true; /* the first will do */
+		warned = true; /* report only the first invalid line */
 		poller_mark_incomplete(poller, "\"%.*s\" is no address",
 				       (int)(line.text.len < 64 ? line.text.len : 64),
 				       (const char *)line.text.data);

@@ -1,11 +1,11 @@
-/* exec: whatever prints addresses. A program of the operator's is run for each look, and says who the others are: one
- * address a line, with a port or without. */
+/* Exec discovery provider: runs a command on each poll. The command prints one IP address per line,
+ * with an optional port. */
 #ifndef DISCOVERY_EXEC_H
 #define DISCOVERY_EXEC_H
 
 #include "discovery/provider.h"
 
-/* `command`: a program with its arguments, split at blanks; copied. */
+/* `command` is a program and its arguments, separated by spaces. It is copied. */
 struct discovery_provider exec_provider_open(const char *command);
 
 #endif

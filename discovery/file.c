@@ -1,3 +1,4 @@
+/* Polling and parsing of the seed file. */
 #include "discovery/file.h"
 
 #include <stdio.h>
@@ -10,7 +11,7 @@
 #define POLL_MAX_MS     1900u
 #define READ_TIMEOUT_US 30000000u
 
-/* Without the comment and the blanks around. False when nothing is left. */
+/* Copy `line` without its comment and surrounding whitespace. Returns false if nothing remains. */
 static bool trim_line(struct bytes line, char out[CONFIG_HOST_MAX + 2])
 {
 	const char *cursor = (const char *)line.data;
@@ -22,7 +23,7 @@ static bool trim_line(struct bytes line, char out[CONFIG_HOST_MAX + 2])
 	while (len > 0 && cursor[len - 1] && strchr(" \t\r", cursor[len - 1]))
 		len--;
 	if (len > CONFIG_HOST_MAX + 1)
-		len = CONFIG_HOST_MAX + 1; /* too long to be a target, and refused as such */
+		len = CONFIG_HOST_MAX + 1; /* still too long, so parsing rejects it */
 	memcpy(out, cursor, len);
 	out[len] = '\0';
 	return len > 0;
@@ -52,7 +53,7 @@ enum err seed_file_parse(struct bytes text, uint16_t port, uint64_t rng_seed,
 			*error_line = line_number;
 			return ERR_MALFORMED;
 		}
-		/* Each line is as likely as any other to be among those kept. */
+		/* Reservoir sampling: every entry is equally likely to be kept. */
 		uint64_t index = found < SEEDS_MAX ? found : rng_below(&rng, found + 1);
 		if (index < SEEDS_MAX)
 			list[index] = host;
@@ -85,7 +86,7 @@ void seed_file_set_path(struct seed_file *file, const char *path, uint64_t now_u
 		return;
 	must(strlen(path) <= CONFIG_PATH_MAX);
 	(void)snprintf(file->path, sizeof(file->path), "%s", path);
-	file->token++; /* what is being read is the old one */
+	file->token++; /* ignore a read of the old path that is still in flight */
 	file->state = SEED_FILE_WAITING;
 	file->due_us = path[0] ? now_us : UINT64_MAX;
 	file->failures = 0;
@@ -118,7 +119,7 @@ void seed_file_wake(struct seed_file *file, uint64_t now_us, struct outbox *outb
 	seed_list_wake(&file->hosts, now_us, outbox);
 }
 
-/* OK, or an error and its sentence. */
+/* Replace the seed list with the file's contents. On failure, sets file->error. */
 static enum err apply_contents(struct seed_file *file, const struct event *event,
 			       struct outbox *outbox)
 {

@@ -1,3 +1,4 @@
+/* GCP provider: requests, pagination and error handling for the Compute Engine API. */
 #include "discovery/gcp.h"
 
 #include <stdio.h>
@@ -10,16 +11,16 @@
 #include "discovery/gcp_identity.h"
 
 #define LIST_TIMEOUT_MS 15000u
-#define ADDRESSES_MAX   20u /* of one machine: ten interfaces, each with two */
+#define ADDRESSES_MAX   20u /* per instance: ten dual-stack interfaces */
 
 struct gcp {
 	struct gcp_config config;
 	struct gcp_identity identity;
-	bool is_listing;             /* the last question was for a list, not for who we are */
-	struct bytes zone;           /* whose list is asked for, or "all" */
-	const char *remaining_zones; /* the zones after it */
-	bool none_found;             /* no machine so far in this round */
-	struct buffer page_token;    /* token of the list's next page; empty: the first */
+	bool is_listing;             /* the request in progress is for a list, not for `identity` */
+	struct bytes zone;           /* the zone being listed, or "all" */
+	const char *remaining_zones; /* comma-separated; NULL before the first zone */
+	bool none_found;             /* this poll has found no running instance yet */
+	struct buffer page_token;    /* empty for the first page */
 	struct url_builder url;
 	char target[CLOUD_NAME_MAX + 2 * LABELS_MAX_LEN + 32];
 };
@@ -29,9 +30,9 @@ static bool is_aggregated(const struct gcp *g)
 	return bytes_equal(g->zone, BYTES("all"));
 }
 
-/* ---- asking for the list ---- */
+/* ---- requests ---- */
 
-/* One list, or one for each zone in one document: machines then stand a level deeper. */
+/* The aggregated list groups instances by zone, so they are nested deeper than in a zonal list. */
 #define INSTANCE_PATHS(at)                                                                         \
 	at, at "/status", at "/networkInterfaces/[]/networkIP",                                    \
 		at "/networkInterfaces/[]/ipv6Address"
@@ -52,14 +53,14 @@ enum {
 	FIELD_DETAIL,
 	FIELD_MESSAGE,
 	FIELD_RETRY_AFTER,
-	FIELD_LABEL, /* the one that tells schedulers */
+	FIELD_LABEL, /* the scheduler label */
 };
 static const char *const list_paths[2][FIELD_LABEL] = {
 	{INSTANCE_PATHS("items/[]"), OTHER_PATHS},
 	{INSTANCE_PATHS("items/{}/instances/[]"), OTHER_PATHS},
 };
 
-/* (labels.NAME="VALUE") (…): all of them. */
+/* Append (labels.NAME="VALUE") for each label. The API combines them with AND. */
 static void add_filter(struct gcp *g)
 {
 	const char *cursor = g->config.labels, *prefix = "&filter=(labels.";
@@ -74,7 +75,7 @@ static void add_filter(struct gcp *g)
 	}
 }
 
-/* Only what is read here: whole, a machine is 8 KiB. */
+/* Request only the fields that are used: a full instance resource is 8 KiB. */
 static void build_list_url(struct gcp *g)
 {
 	struct url_builder *url = &g->url;
@@ -147,7 +148,7 @@ static void request_next(struct gcp *g, struct poller *poller)
 	request_list(g, poller);
 }
 
-/* The list of a zone has ended, well or not. */
+/* Move on after a zone was listed or skipped. Finishes the poll after the last one. */
 static void next_zone(struct gcp *g, struct poller *poller)
 {
 	buffer_clear(&g->page_token);
@@ -156,20 +157,20 @@ static void next_zone(struct gcp *g, struct poller *poller)
 		request_next(g, poller);
 		return;
 	}
-	if (g->none_found) /* not even our own */
+	if (g->none_found) /* not even this node matched */
 		poller_mark_incomplete(poller, "no running machine there bears the labels");
 	poller_finish(poller);
 }
 
-/* ---- reading it ---- */
+/* ---- responses ---- */
 
-/* What stands together in the answer, gathered: its fields come in any order. */
+/* The fields collected for one instance or zone warning. They can arrive in any order. */
 struct list_entry {
 	bool running;
 	uint8_t roles;
 	uint32_t address_count;
 	struct bytes addresses[ADDRESSES_MAX];
-	struct bytes warning_code, warning_text; /* a warning's */
+	struct bytes warning_code, warning_text;
 };
 
 static void report_entry(struct gcp *g, struct poller *poller, const struct list_entry *entry)
@@ -185,7 +186,7 @@ static void report_entry(struct gcp *g, struct poller *poller, const struct list
 				       (const char *)entry->warning_text.data);
 }
 
-/* Who is about to run counts, too: a fleet that starts together would else not see itself until the next list. */
+/* Include starting instances, so that nodes launched together find each other on the first poll. */
 static bool is_running(struct bytes status)
 {
 	return bytes_equal(status, BYTES("RUNNING")) || bytes_equal(status, BYTES("STAGING")) ||
@@ -230,9 +231,9 @@ static void handle_page(struct gcp *g, struct poller *poller, struct fetch_respo
 		next_zone(g, poller);
 }
 
-/* ---- what goes wrong ---- */
+/* ---- errors ---- */
 
-/* From the particular to the general: an answer may give several. */
+/* Most specific first. If a response has several reasons, the lowest value wins. */
 enum error_kind {
 	ERROR_API_DISABLED,
 	ERROR_SCOPE,
@@ -265,7 +266,7 @@ static enum error_kind classify_error(struct bytes reason)
 	return ERROR_OTHER;
 }
 
-/* The API refused: what to mend, in `why`. */
+/* Describe an API error, with the remedy if there is a known one. */
 static void format_error(const struct gcp *g, enum error_kind kind, uint32_t status,
 			 struct bytes message, char error[FETCH_ERROR_MAX])
 {
@@ -302,7 +303,7 @@ static void format_error(const struct gcp *g, enum error_kind kind, uint32_t sta
 
 static void handle_list_error(struct gcp *g, struct poller *poller, struct fetch_response *response)
 {
-	/* One zone of several may be down, or be none: the others are asked all the same. */
+	/* If one of several zones is down or does not exist, continue with the others. */
 	bool skip = strchr(g->config.zones, ',') &&
 		    (response->status >= 500 || response->status == 404),
 	     retryable;
@@ -334,7 +335,7 @@ static void handle_list_error(struct gcp *g, struct poller *poller, struct fetch
 	}
 }
 
-/* ---- the cloud's verbs ---- */
+/* ---- provider_ops ---- */
 
 static void begin_poll(void *context, struct poller *poller)
 {

@@ -1,3 +1,4 @@
+/* Requests to the Compute Engine metadata server. */
 #include "discovery/gcp_identity.h"
 
 #include <stdio.h>
@@ -41,12 +42,12 @@ static void send_request(struct gcp_identity *g, struct poller *poller, enum gcp
 	url_add(&g->url, "/computeMetadata/v1/");
 	url_add(&g->url, paths[step]);
 	request.url = url_end(&g->url);
-	must(request.url); /* it is as long as the settings let it be */
+	must(request.url); /* the settings bound its length */
 	g->step = step;
 	poller_request(poller, &request);
 }
 
-/* The last part of `projects/1234/zones/europe-west1-b`. */
+/* A zone arrives as `projects/1234/zones/europe-west1-b`. */
 static bool copy_last_segment(struct bytes text, char out[CLOUD_NAME_MAX + 1])
 {
 	const uint8_t *slash = memrchr(text.data, '/', text.len);
@@ -60,13 +61,14 @@ static bool copy_last_segment(struct bytes text, char out[CLOUD_NAME_MAX + 1])
 	return true;
 }
 
-/* True when the answer is worth reading; else the round has ended. */
+/* True for HTTP 200 from a real metadata server. Otherwise fails the poll. */
 static bool check_response(struct gcp_identity *g, struct poller *poller,
 			   const struct fetch_response *response, bool has_flavor_header)
 {
 	const char *server = g->metadata_url;
 
-	/* A page for people in place of a token is an error too, with a status. */
+	/* Test the status, not `err`: a captive portal's HTML also fails to parse, but should get
+	 * the Metadata-Flavor message. */
 	if (response->status == 0 || response->status == 429 || response->status >= 500)
 		poller_fail_response(poller, server, response);
 	else if (!has_flavor_header)

@@ -1,6 +1,6 @@
-/* Who this machine is at Google: its project, its zone and the token of its service account, all from its metadata server.
+/* Resolves the GCP project, zone and service account token from the metadata server.
  *
- *   GCP_PROJECT --> GCP_ZONE --> GCP_TOKEN      what is known already is not asked again */
+ *    GCP_PROJECT --> GCP_ZONE --> GCP_TOKEN      steps whose result is known are skipped */
 #ifndef DISCOVERY_GCP_IDENTITY_H
 #define DISCOVERY_GCP_IDENTITY_H
 
@@ -12,19 +12,20 @@
 enum gcp_identity_step { GCP_PROJECT, GCP_ZONE, GCP_TOKEN };
 
 struct gcp_identity {
-	const char *metadata_url;                                   /* where that server is */
-	enum gcp_identity_step step;                                /* asked last */
-	char project[CLOUD_NAME_MAX + 1], zone[CLOUD_NAME_MAX + 1]; /* "": not known yet */
+	const char *metadata_url;
+	enum gcp_identity_step step;                                /* the last request sent */
+	char project[CLOUD_NAME_MAX + 1], zone[CLOUD_NAME_MAX + 1]; /* "" until resolved */
 	struct access_token token;
 	struct url_builder url;
 };
 
-/* `metadata` is borrowed; `project` may be "". */
+/* Borrows `metadata_url`. If `project` is "", it is looked up. */
 void gcp_identity_init(struct gcp_identity *g, const char *metadata_url, const char *project);
 void gcp_identity_fini(struct gcp_identity *g);
-/* True: all is known, the zone too where it is `wanted`. False: a question was asked, and its answer belongs here. */
+/* True if the project, the token and, if needed, the zone are ready. Otherwise sends a request. */
 bool gcp_identity_resolve(struct gcp_identity *g, struct poller *poller, bool needs_zone);
-/* False: the round has ended. */
+/* Handle the response to that request. Returns false if the poll has failed; otherwise call
+ * gcp_identity_resolve again. */
 bool gcp_identity_handle_response(struct gcp_identity *g, struct poller *poller,
 				  struct fetch_response *response);
 

@@ -1,3 +1,4 @@
+/* Kubernetes provider: list and watch requests to the API server. */
 #include "discovery/kubernetes.h"
 
 #include <stdio.h>
@@ -13,13 +14,13 @@
 #define API_TIMEOUT_MS  10000u
 #define FILE_TIMEOUT_MS 1000u
 
-/* Where addresses stand. Slices are asked for first, then what older API servers have instead. */
+/* The resource being listed. For Services, a 404 falls back through the first three in order. */
 enum source { SLICES, SLICES_BETA, ENDPOINTS, PODS };
 
 static const struct {
 	const char *path, *resource;
-	const char *rbac_resource; /* the resource as a role names it */
-	uint32_t page_limit;       /* of a page: a slice has 100 addresses, a pod may have 16 KiB */
+	const char *rbac_resource; /* its name in a Role */
+	uint32_t page_limit; /* items per page; a slice has 100 addresses, a Pod can be 16 KiB */
 } sources[] = {
 	{"/apis/discovery.k8s.io/v1", "endpointslices", "endpointslices.discovery.k8s.io", 50},
 	{"/apis/discovery.k8s.io/v1beta1", "endpointslices", "endpointslices.discovery.k8s.io", 50},
@@ -27,7 +28,7 @@ static const struct {
 	{"/api/v1", "pods", "pods", 100},
 };
 
-/* What is wanted of every list, whatever its source. */
+/* Path indexes, the same for every resource. */
 enum list_field {
 	FIELD_CODE,
 	FIELD_REASON,
@@ -38,10 +39,10 @@ enum list_field {
 	FIELD_ITEM,
 	FIELD_OWNER,
 	FIELD_NAME,
-	FIELD_IP, /* and all behind it */
+	FIELD_IP, /* this path and all later ones */
 };
 
-/* In the order of enum want. */
+/* In the order of enum list_field. */
 static const char *const field_paths[] = {
 	"code",
 	"reason",
@@ -65,20 +66,22 @@ struct kubernetes {
 	char server[CONFIG_PATH_MAX + 1];
 	char token_file[CONFIG_PATH_MAX + 1];
 	char ca_file[CONFIG_PATH_MAX + 1];
-	char namespace_name[KUBERNETES_NAME_MAX + 1]; /* "": not known yet */
+	char namespace_name[KUBERNETES_NAME_MAX + 1]; /* "" until it has been read */
 	char services[SERVICE_COUNT][KUBERNETES_NAME_MAX + 1];
 	char pod_selector[LABELS_MAX_LEN + 1];
 	char target[LABELS_MAX_LEN + 32];
 	struct url_builder url;
-	/* of the round */
+	/* State of the current poll. seen[SERVICE_COUNT] records addresses with no known
+	 * Service. */
 	enum source source;
-	struct buffer
-		continue_token; /* the server's name for the list's next one; empty: the first */
+	/* empty for the first page */
+	struct buffer continue_token;
 	bool seen[SERVICE_COUNT + 1];
 };
 
-/* ---- questions ---- */
+/* ---- requests ---- */
 
+/* Start k->url with the resource and selectors. The caller appends further parameters. */
 static void build_list_url(struct kubernetes *k)
 {
 	const char *all = k->services[SERVICE_ALL], *schedulers = k->services[SERVICE_SCHEDULERS];
@@ -92,13 +95,13 @@ static void build_list_url(struct kubernetes *k)
 	url_add(&k->url, sources[k->source].resource);
 	url_add(&k->url, "?");
 	if (k->source == ENDPOINTS)
-		return; /* no label says whose they are */
+		return; /* Endpoints have no Service label; add_address filters them */
 	(void)snprintf(selector, sizeof(selector), "kubernetes.io/service-name in (%s%s%s)", all,
 		       all[0] && schedulers[0] ? "," : "", schedulers);
 	url_add(&k->url, "labelSelector=");
 	url_add_escaped(&k->url, bytes_str(k->source == PODS ? k->pod_selector : selector));
 	url_add(&k->url, "&");
-	if (k->source == PODS) /* those that have ended keep their addresses for a while */
+	if (k->source == PODS) /* terminated Pods keep their IPs for a while */
 		url_add(&k->url,
 			"fieldSelector=status.phase%21%3DSucceeded%2Cstatus.phase%21%3DFailed&");
 }
@@ -138,7 +141,8 @@ static void request_page(struct kubernetes *k, struct poller *poller)
 	poller_request(poller, &request);
 }
 
-/* An expired list begins anew, or goes on where the server says: it need not be of one moment. */
+/* An empty token starts from the beginning. After a 410, any token that the server offers is
+ * acceptable, because the list need not be a consistent snapshot. */
 static void request_next_page(struct kubernetes *k, struct poller *poller,
 			      struct bytes continue_token)
 {
@@ -156,7 +160,7 @@ static void request_first_page(struct kubernetes *k, struct poller *poller)
 	request_next_page(k, poller, BYTES(""));
 }
 
-/* The file `namespace`, which lies beside the token. */
+/* Read the `namespace` file in the service account token's directory. */
 static void read_namespace_file(struct kubernetes *k, struct poller *poller)
 {
 	int dir_len = (int)(strrchr(k->token_file, '/') - k->token_file);
@@ -184,7 +188,7 @@ static void begin_poll(void *context, struct poller *poller)
 		request_first_page(k, poller);
 }
 
-/* ---- answers ---- */
+/* ---- responses ---- */
 
 static void handle_namespace_file(struct kubernetes *k, struct poller *poller,
 				  struct fetch_response *response)
@@ -203,7 +207,7 @@ static void handle_namespace_file(struct kubernetes *k, struct poller *poller,
 	}
 }
 
-/* SERVICES: none of ours. */
+/* Returns SERVICE_COUNT if `name` is not a configured Service. */
 static enum service find_service(const struct kubernetes *k, struct bytes name)
 {
 	enum service i = 0;
@@ -214,14 +218,14 @@ static enum service find_service(const struct kubernetes *k, struct bytes name)
 	return i;
 }
 
-/* A slice that a person made may not say whose it is: its addresses can be anybody's. */
+/* Pods and manually created slices have no owning Service, so they may have either role. */
 static void add_address(struct kubernetes *k, struct poller *poller, enum service service,
 			struct bytes ip)
 {
 	bool has_scheduler_service = k->services[SERVICE_SCHEDULERS][0] != '\0';
 
 	if (service == SERVICE_COUNT && k->source == ENDPOINTS)
-		return; /* of a service that is not ours */
+		return; /* belongs to an unrelated Service */
 	k->seen[service] = true;
 	if (service == SERVICE_SCHEDULERS)
 		poller_add_address(poller, ip, ROLE_SCHEDULER);
@@ -236,7 +240,7 @@ struct list_page {
 	struct bytes message, resource_version, continue_token;
 };
 
-/* Every item names itself and its owner before its addresses. */
+/* Relies on each item's name and owner preceding its addresses. */
 static struct list_page parse_page(struct kubernetes *k, struct poller *poller,
 				   struct fetch_response *response)
 {
@@ -245,7 +249,7 @@ static struct list_page parse_page(struct kubernetes *k, struct poller *poller,
 	struct fetch_value value;
 
 	while (fetch_response_next(response, &value)) {
-		/* A Status can come with HTTP 200. */
+		/* The server can return a Status object with HTTP 200. */
 		if ((value.path_index == FIELD_CODE && bytes_equal(value.text, BYTES("410"))) ||
 		    (value.path_index == FIELD_REASON && bytes_equal(value.text, BYTES("Expired"))))
 			page.status = 410;
@@ -263,12 +267,13 @@ static struct list_page parse_page(struct kubernetes *k, struct poller *poller,
 			add_address(k, poller, service, value.text);
 		else if (service == SERVICE_COUNT &&
 			 (service = find_service(k, value.text)) < SERVICE_COUNT)
-			k->seen[service] = true; /* it may have no address yet */
+			/* The Service exists, even if it has no addresses yet. */
+			k->seen[service] = true;
 	}
 	return page;
 }
 
-/* With the rule that is missing, as a command for the one the server calls us. */
+/* Fail the poll with the kubectl commands that grant access to the user named in `message`. */
 static void fail_forbidden(const struct kubernetes *k, struct poller *poller, struct bytes message)
 {
 	static const char account_prefix[] = "system:serviceaccount:", user_prefix[] = "User \"";
@@ -278,7 +283,8 @@ static void fail_forbidden(const struct kubernetes *k, struct poller *poller, st
 	memcpy(text, message.data, message.len < sizeof(text) ? message.len : sizeof(text) - 1);
 	subject = strstr(text, user_prefix);
 	subject = subject ? subject + strlen(user_prefix) : text + strlen(text);
-	subject[strcspn(subject, "\"'` $;&|<>\\")] = '\0'; /* it will be pasted into a shell */
+	/* Cut at shell metacharacters: the operator will paste this into a shell. */
+	subject[strcspn(subject, "\"'` $;&|<>\\")] = '\0';
 	if (strncmp(subject, account_prefix, strlen(account_prefix)) == 0) {
 		subject += strlen(account_prefix);
 		kind = "serviceaccount";
@@ -294,7 +300,7 @@ static void fail_forbidden(const struct kubernetes *k, struct poller *poller, st
 static void handle_error(struct kubernetes *k, struct poller *poller, const struct list_page *page)
 {
 	if (page->status == 404 && k->source < ENDPOINTS) {
-		k->source++; /* an older server */
+		k->source++; /* fall back to an older API */
 		request_page(k, poller);
 	} else if ((page->status == 429 || page->status >= 500) && poller_try_backoff(poller)) {
 		request_page(k, poller);
@@ -324,7 +330,7 @@ static void finish_list(struct kubernetes *k, struct poller *poller, struct byte
 	url_add(&k->url, "watch=1&resourceVersion=");
 	url_add_escaped(&k->url, resource_version);
 	url = url_end(&k->url);
-	/* Endpoints are those of the whole namespace: some change all the time. */
+	/* Do not watch Endpoints: the watch would cover the whole namespace and fire constantly. */
 	if (k->source == ENDPOINTS || url == NULL) {
 		poller_finish(poller);
 		return;

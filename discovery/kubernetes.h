@@ -1,21 +1,21 @@
-/* Kubernetes: the pods behind a service, or those with certain labels, by the API server's word.
+/* Kubernetes discovery provider: Pods by Service or by label selector.
  *
- * The EndpointSlices of one service for all nodes, and of one for schedulers, come with one question. Pods that are not
- * ready are among them on purpose: where readiness depends on the cluster, nobody would ever find anybody. */
+ * One request lists the EndpointSlices of the Service for all nodes and of the one for schedulers.
+ * Unready Pods are included, because readiness may depend on joining the cluster. */
 #ifndef DISCOVERY_KUBERNETES_H
 #define DISCOVERY_KUBERNETES_H
 
 #include "discovery/provider.h"
 
-/* Texts are copied, never NULL, and at most as long as their settings may be. */
+/* Strings are copied. They must not be NULL or exceed the limits of their settings. */
 struct kubernetes_config {
-	const char *server;     /* https://host:port; "": this is no pod, and nobody said */
-	const char *token_file; /* read anew for each question, for it changes every hour */
-	const char *ca_file;    /* "": the system's certificates */
-	const char
-		*namespace_name; /* the namespace; "": in the file `namespace` beside the token */
-	const char *service, *scheduler_service; /* their names; one may be "" */
-	const char *pod_selector;                /* a label selector, instead of services */
+	const char *server;     /* https://host:port; "" if unset and not running in a Pod */
+	const char *token_file; /* reread for every request, because the token rotates hourly */
+	const char *ca_file;    /* "": the system's CA bundle */
+	/* "": read the `namespace` file next to the token */
+	const char *namespace_name;
+	const char *service, *scheduler_service; /* Service names; either may be "" */
+	const char *pod_selector;                /* label selector; alternative to the Services */
 };
 
 struct discovery_provider kubernetes_open(const struct kubernetes_config *config);

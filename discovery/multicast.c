@@ -1,3 +1,4 @@
+/* Scheduling, suppression and handling of multicast beacons. */
 #include "discovery/multicast.h"
 
 #include <string.h>
@@ -7,16 +8,17 @@
 #include "discovery/candidate.h"
 #include "discovery/status.h"
 
-#define SUPPRESS_THRESHOLD 8u /* beacons heard since the last turn that make an own one needless */
-#define BURST_WINDOW_US    5000000u /* for MULTICAST_BURST_MAX own beacons */
-#define REPLY_JITTER_MS    200u     /* among which the members draw who answers */
-#define REPLY_INTERVAL_US  1000000u /* one member's answers are no closer */
-#define WINDOW_ALONE_US    1000000u /* MULTICAST_EMIT_MAX candidates in each window */
-#define WINDOW_US          10000000u
-#define HINT_DELAY_US      30000000u /* nobody heard for so long: perhaps nobody can be */
-/* A switch that snoops and has no querier forgets us after some four minutes, and then others are silent. The kernel
- * says anew that we listen once every socket of the machine has left the group: so all its nodes look at the same moments
- * of its clock. */
+#define SUPPRESS_THRESHOLD 8u       /* skip our beacon after receiving this many in one interval */
+#define BURST_WINDOW_US    5000000u /* window for MULTICAST_BURST_MAX */
+#define REPLY_JITTER_MS    200u     /* the member with the shortest random delay replies */
+#define REPLY_INTERVAL_US  1000000u /* minimum time between one node's replies */
+/* Windows for MULTICAST_EMIT_MAX, before and after the first join. */
+#define WINDOW_ALONE_US 1000000u
+#define WINDOW_US       10000000u
+#define HINT_DELAY_US   30000000u /* suggest seeds after this long without a beacon */
+/* A snooping switch without a querier forgets group members after about four minutes. The kernel
+ * sends a new membership report only after every socket on the host has left the group, so all
+ * nodes on a host rejoin at the same multiples of this interval. */
 #define REJOIN_INTERVAL_US 120000000u
 #define SILENCE_US         60000000u
 
@@ -34,11 +36,12 @@ void multicast_init(struct multicast *m, const struct discovery_config *config, 
 				.next_rejoin_us =
 					(now_us / REJOIN_INTERVAL_US + 1) * REJOIN_INTERVAL_US};
 	rng_init(&m->rng, config->rng_seed);
-	/* Machines that are switched on together must not speak together. */
+	/* Add jitter for hosts that boot together. */
 	m->next_beacon_us = now_us + rng_below(&m->rng, m->interval_ms * 1000ull + 1);
 }
 
-/* True when this address may be given now. */
+/* Count `addr` against the current window. Returns false if it is a duplicate or the window is
+ * full. */
 static bool admit_candidate(struct multicast *m, struct addr addr, uint64_t now_us)
 {
 	uint64_t window = m->joined ? WINDOW_US : WINDOW_ALONE_US;
@@ -97,7 +100,8 @@ static void send_periodic_beacon(struct multicast *m, uint64_t now_us, struct ou
 	schedule_beacon(m, now_us);
 }
 
-/* Whoever drew the shortest moment speaks for all, and dials the newcomer too: beacons may pass one way only. */
+/* Reply for the whole cluster. Also dial the newcomer, because multicast may work in only one
+ * direction. */
 static void reply_to_newcomer(struct multicast *m, uint64_t now_us, struct outbox *outbox)
 {
 	must(m->joined);
@@ -152,8 +156,8 @@ static void schedule_reply(struct multicast *m, struct addr addr, uint8_t roles,
 	m->newcomer_roles = roles;
 }
 
-/* Two who are alone: the one whose next turn is far off speaks again, so that the newcomer knows it within a moment. In a
- * crowd somebody always speaks. */
+/* An unjoined node that receives another's beacon sends its own early, so that they find each other
+ * quickly. This is unnecessary when many nodes are sending. */
 static void expedite_beacon(struct multicast *m, uint64_t now_us)
 {
 	uint64_t due_us = now_us;
@@ -176,12 +180,13 @@ void multicast_handle_beacon(struct multicast *m, const struct event *event, str
 
 	must(event->kind == EVENT_BEACON);
 	if (id_equal(event->beacon.sender, m->config->id))
-		return; /* our own, looped back */
+		return; /* our own beacon, looped back */
 	err = beacon_decode(event->beacon.body, &beacon);
 	m->decode_err = err;
 	if (err != OK)
 		return;
-	/* A link-local address means nothing without the interface, which never travels. */
+	/* The scope is not transmitted, so a link-local address takes that of the receiving
+	 * interface. */
 	if (beacon.addr.family == ADDR_V6 && beacon.addr.ip[0] == 0xfe &&
 	    (beacon.addr.ip[1] & 0xc0) == 0x80)
 		beacon.addr.scope = event->beacon.from.scope;
@@ -196,7 +201,7 @@ void multicast_handle_beacon(struct multicast *m, const struct event *event, str
 		return;
 	}
 	if (!beacon.alone)
-		m->reply_due_us = UINT64_MAX; /* another member was quicker */
+		m->reply_due_us = UINT64_MAX; /* another member has already replied */
 	else
 		expedite_beacon(m, event->now_us);
 	emit_candidate(m, beacon.addr, beacon.roles, event->now_us, outbox);
@@ -217,7 +222,8 @@ void multicast_handle_socket_state(struct multicast *m, const struct event *even
 	m->socket_err = event->multicast.err;
 	if (m->socket_err != OK)
 		return;
-	/* Who was cut off may have missed others, and they it. */
+	/* The network is back. Beacons may have been missed, so restart at the shortest
+	 * interval. */
 	m->interval_ms = m->config->beacon_min_ms;
 	m->next_beacon_us = event->now_us + rng_below(&m->rng, m->interval_ms * 1000ull + 1);
 	m->received_count = 0;

@@ -1,3 +1,4 @@
+/* Poll scheduling, rate limiting and address sampling for API providers. */
 #include "discovery/poller.h"
 
 #include <stdarg.h>
@@ -10,22 +11,23 @@
 #include "discovery/candidate.h"
 #include "discovery/status.h"
 
-#define REQUEST_SPACING_US                                                                         \
-	2000000u                   /* between two questions to an API, whose quota a fleet shares */
-#define EMIT_MIN_MS           500u /* while alone: what is known is tried again */
+/* all nodes share the API's quota */
+#define REQUEST_SPACING_US 2000000u
+/* Range of the delay before known addresses are emitted again while alone. */
+#define EMIT_MIN_MS           500u
 #define EMIT_MAX_MS           1500u
-#define BACKOFF_INITIAL_MS    4000u /* while alone: until the list is asked for anew */
+#define BACKOFF_INITIAL_MS    4000u
 #define BACKOFF_ALONE_MAX_MS  30000u
 #define BACKOFF_FAILED_MAX_MS 60000u
-#define INTERVAL_PER_NODE_MS                                                                       \
-	1000u /* between two rounds of a whole fleet that has joined, whoever asks */
-#define INTERVAL_MAX_MS    3600000u /* and the longest wait of one of it */
-#define RETRIES_MAX        6u       /* times that one question is asked again */
-#define RETRY_INITIAL_MS   2000u
-#define RETRY_AFTER_MAX_MS 600000u  /* whatever an API asks for */
-#define GRACE_US           5000000u /* behind a question's own limit */
-#define WATCH_MIN_US       1000000u /* to listen for less is not worth a question */
-#define TOKEN_SHIFT        32
+/* after a join, the whole cluster polls about once a second */
+#define INTERVAL_PER_NODE_MS 1000u
+#define INTERVAL_MAX_MS      3600000u /* cap on the interval that results */
+#define RETRIES_MAX          6u       /* per throttled request */
+#define RETRY_INITIAL_MS     2000u
+#define RETRY_AFTER_MAX_MS   600000u  /* cap on a delay that the API requests */
+#define GRACE_US             5000000u /* added to a request's own timeout */
+#define WATCH_MIN_US         1000000u /* a shorter watch is not worth a request */
+#define TOKEN_SHIFT          32
 
 void poller_init(struct poller *poller, const struct discovery_config *config,
 		 struct discovery_provider provider, uint32_t index, uint64_t now_us)
@@ -35,7 +37,7 @@ void poller_init(struct poller *poller, const struct discovery_config *config,
 	rng_init(&poller->rng, config->rng_seed + index);
 	buffer_init(&poller->queued_request, FETCH_REQUEST_MAX);
 	poller->first_token = poller->token = (uint64_t)(index + 1) << TOKEN_SHIFT;
-	/* A fleet that starts together must not ask in one instant. */
+	/* Add jitter for nodes that start together. */
 	poller->due_us = now_us + rng_below(&poller->rng, REQUEST_SPACING_US);
 	poller->next_emit_us = poller->send_due_us = UINT64_MAX;
 }
@@ -46,9 +48,9 @@ void poller_fini(struct poller *poller)
 	buffer_fini(&poller->queued_request);
 }
 
-/* ---- what is known ---- */
+/* ---- address samples ---- */
 
-/* Its place; l->count: it has none. */
+/* Returns sample->count if `addr` is absent. */
 static uint32_t sample_find(const struct addr_sample *sample, struct addr addr)
 {
 	uint32_t i = 0;
@@ -103,7 +105,7 @@ static void emit_candidates(struct poller *poller)
 			poller->now_us + rng_between(&poller->rng, EMIT_MIN_MS, EMIT_MAX_MS) * 1000;
 }
 
-/* Half a list is better than none. */
+/* Emit candidates, using the unfinished poll's results for any kind that has no known addresses. */
 static void emit_partial(struct poller *poller)
 {
 	for (int kind = 0; kind < POLLER_KIND_COUNT; kind++)
@@ -112,9 +114,10 @@ static void emit_partial(struct poller *poller)
 	emit_candidates(poller);
 }
 
-/* ---- a round ends ---- */
+/* ---- ending a poll ---- */
 
-/* After a join: the larger the fleet, the rarer each of it asks; islands meet as soon as anybody asks. */
+/* The interval grows with the number of listed nodes. A poll by any one of them is enough to merge
+ * separate clusters. */
 static uint32_t joined_interval_ms(const struct poller *poller)
 {
 	uint64_t scaled_ms =
@@ -127,7 +130,7 @@ static uint32_t joined_interval_ms(const struct poller *poller)
 							    : poller->config->poll_interval_ms;
 }
 
-/* Between half of the wait and all of it from now; then the wait doubles. */
+/* Wait between half and all of the backoff, or longer if the API asked. Then double the backoff. */
 static void schedule_poll(struct poller *poller, uint32_t max_ms)
 {
 	uint64_t ms = rng_between(&poller->rng, poller->backoff_ms / 2, poller->backoff_ms);
@@ -164,7 +167,7 @@ static void log_result(struct poller *poller)
 void poller_finish(struct poller *poller)
 {
 	log_result(poller);
-	/* What is missing of a list may be all there is of a kind: the last ones are kept then. */
+	/* An incomplete list may lack a whole kind. Keep the previous addresses in that case. */
 	for (int kind = 0; kind < POLLER_KIND_COUNT; kind++)
 		if (!poller->missing[0] || poller->incoming[kind].count > 0)
 			poller->known[kind] = poller->incoming[kind];
@@ -188,7 +191,7 @@ void poller_mark_incomplete(struct poller *poller, const char *format, ...)
 	vsnprintf(detail, sizeof(detail), format, args);
 	va_end(args);
 	detail[strcspn(detail, "\r\n")] = '\0';
-	/* Every page of a list may say it. */
+	/* Every page may report the same problem. */
 	if (!strstr(poller->missing, detail))
 		snprintf(poller->missing + len, sizeof(poller->missing) - len, "%s%s",
 			 len > 0 ? "; " : "", detail);
@@ -202,8 +205,8 @@ void poller_fail(struct poller *poller, const char *format, ...)
 	va_start(args, format);
 	vsnprintf(error, sizeof(error), format, args);
 	va_end(args);
-	error[strcspn(error, "\r\n")] =
-		'\0'; /* what an API says may go on with numbers for its own people */
+	/* Keep only the first line. APIs append trace ids on further lines. */
+	error[strcspn(error, "\r\n")] = '\0';
 	if (strcmp(error, poller->error) != 0)
 		outbox_log(poller->outbox, LOG_LEVEL_WARN, "%s failed, trying on: %s",
 			   poller->provider.ops->name, error);
@@ -260,7 +263,7 @@ void poller_retry_after(struct poller *poller, struct bytes seconds)
 			     value > RETRY_AFTER_MAX_MS / 1000 ? RETRY_AFTER_MAX_MS : value * 1000);
 }
 
-/* ---- questions ---- */
+/* ---- requests ---- */
 
 static void send_queued(struct poller *poller)
 {
@@ -286,7 +289,7 @@ void poller_request(struct poller *poller, const struct fetch_request *request)
 	poller->send_due_us = poller->now_us;
 	if (!request->no_proxy) {
 		if (poller->retry_after_ms == 0)
-			poller->retries = 0; /* it answered what was asked before */
+			poller->retries = 0; /* the previous request was not throttled */
 		poller->send_due_us += poller->retry_after_ms * 1000ull;
 		poller->retry_after_ms = 0;
 		if (poller->last_request_us > 0 &&
@@ -298,10 +301,10 @@ void poller_request(struct poller *poller, const struct fetch_request *request)
 	if (poller->send_due_us <= poller->now_us)
 		send_queued(poller);
 	else if (!poller->joined)
-		emit_partial(poller); /* of a long list the next page takes a while */
+		emit_partial(poller); /* start joining while the next page waits */
 }
 
-/* ---- the bell ---- */
+/* ---- watch ---- */
 
 void poller_finish_and_watch(struct poller *poller, struct fetch_request *watch)
 {
@@ -319,7 +322,8 @@ void poller_finish_and_watch(struct poller *poller, struct fetch_request *watch)
 	poller->send_due_us = poller->last_request_us = start_us;
 }
 
-/* All who are alone hear the same bell: the longer they have been, the further apart they answer it. */
+/* Bring the next poll forward if the list changed. All unjoined nodes see the same change, so add
+ * jitter that grows with the backoff. */
 static void handle_watch_response(struct poller *poller, const struct fetch_response *response)
 {
 	uint64_t poll_us = poller->now_us + rng_below(&poller->rng, poller->backoff_ms * 250ull);
@@ -339,7 +343,7 @@ static void cancel_watch(struct poller *poller)
 	buffer_clear(&poller->queued_request);
 }
 
-/* ---- what a cloud has found ---- */
+/* ---- results ---- */
 
 bool poller_add_address(struct poller *poller, struct bytes ip, uint8_t roles)
 {
@@ -353,7 +357,8 @@ bool poller_add_address(struct poller *poller, struct bytes ip, uint8_t roles)
 	text[ip.len] = '\0';
 	if (addr_parse(text, poller->config->default_port, &addr) != OK)
 		return false;
-	/* A machine with both kinds of address is met under the kind that this node has. */
+	/* Skip unusable addresses. A dual-stack host is reached through this node's address
+	 * family. */
 	if (!candidate_is_dialable(addr) || candidate_is_self(poller->config, addr) ||
 	    addr.family != poller->config->self.family)
 		return true;
@@ -408,7 +413,7 @@ bool poller_handle_fetched(struct poller *poller, const struct event *event, str
 		return false;
 	if (event->fetched.token != poller->token ||
 	    (poller->state == POLLER_WAITING && poller->watch_token == 0))
-		return true; /* too late: given up since */
+		return true; /* the request was abandoned */
 	begin_step(poller, event, outbox);
 	err = fetch_response_decode(event->fetched.body, &response);
 	if (poller->state == POLLER_WAITING)
@@ -429,7 +434,8 @@ void poller_joined(struct poller *poller, uint64_t now_us)
 	poller->next_emit_us = UINT64_MAX;
 	if (poller->state == POLLER_WAITING)
 		cancel_watch(poller);
-	/* The list is young: the next one is asked for at the slow pace. One that failed is tried on. */
+	/* After a successful poll, switch to the slow interval. After a failed one, keep the retry
+	 * time. */
 	if (poller->state == POLLER_WAITING && poller->error[0] == '\0' &&
 	    poller->last_response_us > 0)
 		poller->due_us =

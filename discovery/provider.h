@@ -1,4 +1,4 @@
-/* What a survey needs to know of an API: what is asked first, what follows from an answer. One file for each. */
+/* The interface between the poller and one discovery API. */
 #ifndef DISCOVERY_PROVIDER_H
 #define DISCOVERY_PROVIDER_H
 
@@ -7,13 +7,13 @@
 struct poller;
 
 struct provider_ops {
-	const char *name; /* the mechanism's */
-	/* A round begins: asks its first question, or ends it. */
+	const char *name; /* the mechanism's name in logs and listings */
+	/* Send the first request of a poll, or end the poll. */
 	void (*begin_poll)(void *context, struct poller *poller);
-	/* The answer to the question asked last: asks the next, or ends the round. */
+	/* Handle the response to the last request: send the next one, or end the poll. */
 	void (*handle_response)(void *context, struct poller *poller,
 				struct fetch_response *response);
-	/* What is being looked for, in the operator's words. */
+	/* Describe what is being searched for. The provider owns the string. */
 	const char *(*describe_target)(const void *context);
 	void (*close)(void *context);
 };

@@ -1,3 +1,4 @@
+/* Name resolution and retry scheduling for seed lists. */
 #include "discovery/static.h"
 
 #include <stdlib.h>
@@ -8,10 +9,11 @@
 #include "discovery/candidate.h"
 #include "discovery/status.h"
 
-#define RESOLVE_TIMEOUT_US  30000000u /* a resolver that is silent this long has failed */
-#define TOKEN_SHIFT         32
-#define WARNING_DELAY_US    15000000u  /* nobody joined for so long: the list may be wrong */
-#define WARNING_INTERVAL_US 600000000u /* and said again: somebody may have to act */
+#define RESOLVE_TIMEOUT_US 30000000u
+#define TOKEN_SHIFT        32
+/* warn after this long without a join: the list may be wrong */
+#define WARNING_DELAY_US    15000000u
+#define WARNING_INTERVAL_US 600000000u /* and repeat the warning at this interval */
 
 void seed_list_init(struct seed_list *s, const struct discovery_config *config,
 		    const char *mechanism, uint32_t list_id)
@@ -40,7 +42,7 @@ static struct seed make_seed(struct seed_list *s, const struct host_spec *host, 
 
 	if (!host->name[0])
 		seed.addrs[seed.addr_count++] = host->addr;
-	/* A fleet that starts together must not ask the same name in one instant. */
+	/* Add jitter, so that nodes that start together do not all query DNS at once. */
 	seed.due_us = now_us + rng_below(&s->rng, s->config->retry_min_ms * 200ull + 1);
 	return seed;
 }
@@ -95,7 +97,7 @@ void seed_list_fini(struct seed_list *s)
 	s->count = 0;
 }
 
-/* Up to SEED_EMIT_MAX of its addresses, behind those given last. */
+/* Emit the next SEED_EMIT_MAX addresses of the seed, in round-robin order. */
 static void emit_candidates(struct seed_list *s, struct seed *seed, struct outbox *outbox)
 {
 	uint32_t emitted = 0;
@@ -112,14 +114,14 @@ static void emit_candidates(struct seed_list *s, struct seed *seed, struct outbo
 	seed->cursor = seed->addr_count ? seed->cursor % seed->addr_count : 0;
 }
 
-/* The next try: between half of the wait and all of it from now; then the wait doubles. */
+/* Wait between half and all of the backoff, then double it. */
 static void schedule_retry(struct seed_list *s, struct seed *seed, uint64_t now_us)
 {
 	uint32_t max_ms = s->joined ? s->config->retry_joined_ms : s->config->retry_max_ms;
 
 	if (seed->joined) {
 		seed->backoff_ms = s->config->retry_joined_ms;
-		seed->cursor = 0; /* of a service the first ones are the preferred */
+		seed->cursor = 0; /* SRV results have the preferred targets first */
 	}
 	seed->state = SEED_WAITING;
 	seed->due_us = now_us + rng_between(&s->rng, seed->backoff_ms / 2, seed->backoff_ms) * 1000;
@@ -140,13 +142,13 @@ static void try_seed(struct seed_list *s, struct seed *seed, uint64_t now_us, st
 	outbox_resolve(outbox, seed->token, seed->host.name, seed->host.port);
 }
 
-/* That a name has no answer is not said of the node behind it. */
+/* Here ERR_UNREACHABLE refers to the name server, not to the seed. */
 static const char *error_text(enum err err)
 {
 	return err == ERR_UNREACHABLE ? "no name server answers" : err_text(err);
 }
 
-/* Said once, then silence until it changes. */
+/* Log only the first failure after a success. */
 static void record_failure(struct seed *seed, enum err err, struct outbox *outbox)
 {
 	must(err != OK);
@@ -157,7 +159,8 @@ static void record_failure(struct seed *seed, enum err err, struct outbox *outbo
 	seed->error = err;
 }
 
-/* Nodes of one family can not speak with those of the other: its addresses are dropped, unless there are no others. */
+/* Keep the addresses of this node's family, since it cannot reach the others. If there are none,
+ * keep all. */
 static uint32_t filter_by_family(const struct seed_list *s, const struct event *event,
 				 struct addr out[RESOLVED_ADDRS_MAX])
 {
@@ -173,7 +176,8 @@ static uint32_t filter_by_family(const struct seed_list *s, const struct event *
 	return event->resolved.count;
 }
 
-/* A service's addresses come in the order of its priorities; a name's in one that is the same for every asker. */
+/* SRV results stay in priority order. Other results have the same order on every node, so start at
+ * a random one to spread the load. */
 static void record_addresses(struct seed_list *s, struct seed *seed, const struct event *event,
 			     struct outbox *outbox)
 {
@@ -197,7 +201,7 @@ static bool seed_is_self(const struct seed_list *s, const struct seed *seed)
 	       (!seed->host.name[0] && candidate_is_self(s->config, seed->host.addr));
 }
 
-/* One that lists itself alone is where a cluster begins. */
+/* No warning is logged if the list contains only this node, as on the first node of a cluster. */
 static void warn_if_alone(struct seed_list *s, uint64_t now_us, struct outbox *outbox)
 {
 	const struct seed *other = NULL;
@@ -251,7 +255,7 @@ void seed_list_handle_resolved(struct seed_list *s, const struct event *event,
 		    s->seeds[i].token == event->resolved.token)
 			seed = &s->seeds[i];
 	if (!seed)
-		return; /* too late: asked anew since */
+		return; /* another list's lookup, or one that timed out */
 	if (event->resolved.err == OK && event->resolved.count > 0)
 		record_addresses(s, seed, event, outbox);
 	else
@@ -273,7 +277,8 @@ void seed_list_joined(struct seed_list *s, struct addr addr, struct id id, uint6
 		for (uint32_t k = 0; k < seed->addr_count; k++) {
 			if (!addr_equal(seed->addrs[k], addr))
 				continue;
-			/* A name that stands for many, ourselves among them, is still to be asked. */
+			/* A name can resolve to other nodes as well as this one, so keep using
+			 * it. */
 			seed->is_self = seed->is_self || (is_self && !seed->host.name[0]);
 			if (is_self)
 				continue;

@@ -1,14 +1,13 @@
-/* A list of targets known in advance: seeds, names of dns_names, lines of a file. Plain addresses are given as they are;
- * names are resolved, again before each try.
+/* A list of seeds, from the `seeds` or `dns_names` setting or a file. IP addresses are emitted
+ * directly; names are resolved before every attempt.
  *
- * One target:
- *                  its time has come (try_seed), a name
- *   SEED_WAITING ----------------------------------------> SEED_RESOLVING
- *        ^                                                      |
- *        +--- RESOLVED (seed_list_handle_resolved), or no answer in time -+
+ *                       due, and the seed is a name
+ *    SEED_WAITING -----------------------------------> SEED_RESOLVING
+ *          ^                                                 |
+ *          +----------- EVENT_RESOLVED or timeout -----------+
  *
- * Every answer gives its addresses, a failed one those of the last good answer. The wait doubles up to its bound, with
- * jitter; a join with one of its addresses sets it to the slow pace, which never ends. */
+ * A failed lookup emits the last good addresses. Each seed has a jittered exponential backoff.
+ * After a join with one of its addresses, it is retried indefinitely at the slowest rate. */
 #ifndef DISCOVERY_STATIC_H
 #define DISCOVERY_STATIC_H
 
@@ -17,9 +16,9 @@
 #include "core/config/host_spec.h"
 #include "discovery/discovery.h"
 
-#define SEED_ADDRS_MAX                                                                             \
-	16u              /* kept of one answer, from a random one on: the next one brings others */
-#define SEED_EMIT_MAX 4u /* of them, in one try: the next try goes on behind them */
+/* addresses kept per lookup; the next may keep others */
+#define SEED_ADDRS_MAX 16u
+#define SEED_EMIT_MAX  4u /* addresses emitted per attempt */
 
 _Static_assert(SEEDS_MAX *SEED_EMIT_MAX <= CANDIDATES_MAX, "a round of seeds is within its bound");
 
@@ -29,42 +28,42 @@ struct seed {
 	struct host_spec host;
 	enum seed_state state;
 	bool joined;         /* a join with one of its addresses succeeded */
-	bool is_self;        /* ... and it was with ourselves */
-	uint32_t backoff_ms; /* longest wait before the next try */
-	uint64_t due_us;     /* WAITING: next try; ASKING: no answer is waited for after this */
-	uint64_t token;      /* of the question under way */
+	bool is_self;        /* its address turned out to be this node */
+	uint32_t backoff_ms; /* maximum delay before the next attempt */
+	uint64_t due_us;     /* WAITING: next attempt; RESOLVING: lookup deadline */
+	uint64_t token;      /* identifies the lookup in progress */
 	uint64_t last_response_us;
-	enum err error;  /* of the last question */
-	uint32_t cursor; /* which of the addresses is given next */
+	enum err error;  /* result of the last lookup */
+	uint32_t cursor; /* index of the next address to emit */
 	uint32_t addr_count;
 	struct addr addrs[SEED_ADDRS_MAX];
 };
 
 struct seed_list {
 	const struct discovery_config *config;
-	const char *mechanism; /* its word in the sheet */
+	const char *mechanism; /* name in logs and listings */
 	struct rng rng;
-	bool joined;              /* with anybody */
-	uint64_t next_warning_us; /* when it is said that nobody was: 0 before the first wake */
-	uint64_t last_token;      /* tokens given: no two lists share one */
+	bool joined;              /* the node has joined any peer */
+	uint64_t next_warning_us; /* when to warn that it has not; 0 before the first wake */
+	uint64_t last_token;      /* the upper 32 bits are the list id */
 	uint32_t count;
 	struct seed *seeds;
 };
 
-/* An empty list. `which` is this list's number, for its tokens. */
+/* Initialize an empty list. `list_id` must be unique among the node's lists. */
 void seed_list_init(struct seed_list *s, const struct discovery_config *config,
 		    const char *mechanism, uint32_t list_id);
 void seed_list_fini(struct seed_list *s);
-/* The list is now this one; what stood in it before keeps its state. True when it changed. False, and nothing else,
- * without memory. */
+/* Replace the list. Seeds that remain keep their state. Returns true if it changed; if out of
+ * memory, keeps the old list and returns false. */
 bool seed_list_set(struct seed_list *s, const struct host_spec *hosts, uint32_t count,
 		   uint64_t now_us);
-/* The same out of a setting: targets with commas between them, checked. False without memory. */
+/* Replace the list from a validated, comma-separated setting. Returns false if out of memory. */
 MUST_USE bool seed_list_parse(struct seed_list *s, const char *text, uint64_t now_us);
 void seed_list_wake(struct seed_list *s, uint64_t now_us, struct outbox *outbox);
 void seed_list_handle_resolved(struct seed_list *s, const struct event *event,
 			       struct outbox *outbox);
-/* A join with `a` succeeded, and `id` was there. */
+/* Record that a join with `addr` reached the node `id`, which may be this node. */
 void seed_list_joined(struct seed_list *s, struct addr addr, struct id id, uint64_t now_us);
 uint64_t seed_list_deadline_us(const struct seed_list *s);
 void seed_list_status(const struct seed_list *s, uint64_t now_us, struct listing_builder *listing);

@@ -1,8 +1,9 @@
+/* Time formatting for the discovery listing. */
 #include "discovery/status.h"
 
 #include "core/base/text.h"
 
-/* To the second above ten of them, else to the millisecond. */
+/* To whole seconds from 10 s upwards, otherwise to milliseconds. */
 static uint64_t round_down_us(uint64_t us)
 {
 	uint64_t unit_us = us >= 10000000 ? 1000000 : 1000;

@@ -1,4 +1,4 @@
-/* Two cells that every row of the `discovery` sheet has. */
+/* Cells common to all rows of the `witan discovery` listing. */
 #ifndef DISCOVERY_STATUS_H
 #define DISCOVERY_STATUS_H
 
@@ -6,7 +6,7 @@
 
 #include "core/proto/listing.h"
 
-/* How long ago the last answer came (`answered_us`, 0: never), and how long until the next question. */
+/* Append the time since `last_response_us` (0: never) and the time until `next_us`. */
 void discovery_status_add_times(struct listing_builder *listing, uint64_t last_response_us,
 				uint64_t next_us, uint64_t now_us);
 

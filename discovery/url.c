@@ -1,3 +1,4 @@
+/* String building and percent-encoding for API requests. */
 #include "discovery/url.h"
 
 #include "core/base/limits.h"

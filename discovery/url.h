@@ -1,5 +1,5 @@
-/* The address of a question, put together piece by piece. What came from elsewhere, a name or the token of a page, is
- * percent-encoded, so that it can not become another question. */
+/* Builds a URL, request body or header block. Add untrusted URL parts, such as names and page
+ * tokens, with url_add_escaped so that they cannot alter the request. */
 #ifndef DISCOVERY_URL_H
 #define DISCOVERY_URL_H
 
@@ -9,17 +9,18 @@
 
 struct url_builder {
 	struct buffer text;
-	bool overflowed; /* something did not fit */
+	bool overflowed; /* an append exceeded FETCH_REQUEST_MAX */
 };
 
 void url_init(struct url_builder *url);
 void url_fini(struct url_builder *url);
-/* Forgets what stood there. */
+/* Reset the contents to `text`. */
 void url_begin(struct url_builder *url, const char *text);
-/* As it stands. */
+/* Append `text` without escaping. */
 void url_add(struct url_builder *url, const char *text);
 void url_add_escaped(struct url_builder *url, struct bytes text);
-/* Terminated, until the next url_begin; NULL when it grew too long. */
+/* Terminate and return the string, valid until the next url_begin. Returns NULL after an
+ * overflow. */
 const char *url_end(struct url_builder *url);
 
 #endif

@@ -1,3 +1,5 @@
+/* The broadcast queue. Entries live in one array that moves when it grows, so the lists link them
+ * by index. */
 #include "gossip/broadcast_queue.h"
 
 #include <assert.h>
@@ -146,15 +148,15 @@ bool broadcast_queue_has_state(const struct broadcast_queue *queue, uint32_t slo
 	return slot < queue->slot_capacity && queue->by_slot[2 * slot] != BROADCAST_NONE;
 }
 
-/* Numbers begin at 1, so that a new rumor was considered for none. */
+/* Sequence number 0 is reserved for entries that have not been picked. */
 void broadcast_queue_begin_packet(struct broadcast_queue *queue)
 {
 	if (++queue->packet_seq == 0)
 		queue->packet_seq = 1;
 }
 
-/* What was picked and sent stands at the end of the next queue, what did not fit at the front of its own: few are
- * passed over. */
+/* Entries already sent in this packet are at the tail of the next list, and the few that did not
+ * fit are at the head of their own, so the scan skips little. */
 uint32_t broadcast_queue_pick(struct broadcast_queue *queue, enum broadcast_kind kind)
 {
 	must(kind < BROADCAST_KIND_COUNT);
@@ -203,7 +205,7 @@ void broadcast_queue_mark_sent(struct broadcast_queue *queue, uint32_t index, ui
 
 uint32_t broadcast_retransmit_limit(uint32_t member_count)
 {
-	uint32_t digits = 2; /* of a few told, half may be cut off */
+	uint32_t digits = 2; /* a minimum: in a small view, half of the recipients may be cut off */
 
 	for (uint32_t n = member_count; n >= 100; n /= 10)
 		digits++;

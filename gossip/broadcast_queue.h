@@ -1,11 +1,12 @@
-/* What is still to be told, and how often it was.
+/* Transmit-limited queue of membership changes to gossip.
  *
- * A rumor is not bytes but a member's slot and a kind; its text is made from what is known of the member when it is
- * sent, so that nothing stale is told and a newer change replaces the older by itself. The one told least often goes
- * first (SWIM, 4.1), and each kind has its share of a packet, so that a storm of joins does not hide a death.
+ * An entry holds a member slot and a kind, not an encoded message. The message is built from the
+ * member's current state at send time, so it is never stale. Entries with the fewest transmits go
+ * first (SWIM 4.1). Each kind has its own share of a packet, so that a burst of joins cannot delay
+ * a failure.
  *
- * Per kind and number of tellings there is a queue; picking and filing cost the same whatever is queued. Memory is
- * given back when there is nothing left to tell. */
+ * There is one list per kind and transmit count, which makes adding and picking independent of the
+ * queue length. An empty queue releases its memory. */
 #ifndef GOSSIP_BROADCAST_QUEUE_H
 #define GOSSIP_BROADCAST_QUEUE_H
 
@@ -19,14 +20,14 @@
 enum broadcast_kind {
 	BROADCAST_DOWN,      /* suspect, dead, left */
 	BROADCAST_ALIVE,     /* alive */
-	BROADCAST_NODE_INFO, /* alive, and who that is */
+	BROADCAST_NODE_INFO, /* alive, with the node info attached */
 	BROADCAST_KIND_COUNT,
 };
 
 struct broadcast {
 	uint32_t slot;
-	uint32_t next, prev; /* in its queue */
-	uint32_t picked_seq; /* the last one it was considered for */
+	uint32_t next, prev; /* neighbours in lists[kind][transmits] */
+	uint32_t picked_seq; /* packet_seq when last picked */
 	uint8_t kind;
 	uint8_t transmits;
 };
@@ -38,10 +39,10 @@ struct broadcast_list {
 struct broadcast_queue {
 	struct broadcast *entries;
 	uint32_t capacity, count;
-	uint32_t free_head;     /* chained by `next` */
-	uint32_t *by_slot;      /* two for each slot: its state, its facts */
-	uint32_t slot_capacity; /* room of by_slot */
-	uint32_t packet_seq;    /* running number */
+	uint32_t free_head;     /* free list, linked through `next` */
+	uint32_t *by_slot;      /* two entry indexes per member slot: state, node info */
+	uint32_t slot_capacity; /* member slots that by_slot covers */
+	uint32_t packet_seq;    /* identifies the packet being filled */
 	struct broadcast_list lists[BROADCAST_KIND_COUNT][BROADCAST_TRANSMITS_MAX];
 };
 
@@ -49,24 +50,26 @@ void broadcast_queue_init(struct broadcast_queue *queue);
 void broadcast_queue_fini(struct broadcast_queue *queue);
 bool broadcast_queue_is_empty(const struct broadcast_queue *queue);
 
-/* To be told from the beginning: what was told of it earlier is out of date. GOOD and BAD replace each other. */
+/* Queue a broadcast, or reset its transmit count. DOWN and ALIVE replace each other. */
 void broadcast_queue_add(struct broadcast_queue *queue, uint32_t slot, enum broadcast_kind kind);
-/* Nothing more to tell of this slot. */
+/* Remove all broadcasts about the member in `slot`. */
 void broadcast_queue_remove(struct broadcast_queue *queue, uint32_t slot);
-/* Whether the state of this slot is still to be told. */
+/* True if a DOWN or ALIVE broadcast is queued for `slot`. */
 bool broadcast_queue_has_state(const struct broadcast_queue *queue, uint32_t slot);
 
-/* A packet is filled: pick, and when it fitted say so. */
+/* Start filling a packet. Follow each pick with mark_sent, or unpick if it did not fit. */
 void broadcast_queue_begin_packet(struct broadcast_queue *queue);
-/* The rumor told least often that was not yet picked for this packet; BROADCAST_NONE: no more. */
+/* Return the index of the least-transmitted entry not yet picked for this packet, or
+ * BROADCAST_NONE. */
 uint32_t broadcast_queue_pick(struct broadcast_queue *queue, enum broadcast_kind kind);
-/* It did not fit; there may be room later in this packet. */
+/* Allow an entry to be picked again for the same packet. */
 void broadcast_queue_unpick(struct broadcast_queue *queue, uint32_t index);
 uint32_t broadcast_queue_slot(const struct broadcast_queue *queue, uint32_t index);
-/* It went out once more; at `limit` tellings it is done. */
+/* Count a transmit. The entry is removed when it reaches `limit`. */
 void broadcast_queue_mark_sent(struct broadcast_queue *queue, uint32_t index, uint32_t limit);
 
-/* lambda * ceil(log10(members + 1)), and at least as for ten. */
+/* BROADCAST_RETRANSMIT_MULT (the paper's lambda) * ceil(log10(member_count + 1)). Views of fewer
+ * than ten members count as ten. */
 uint32_t broadcast_retransmit_limit(uint32_t member_count);
 
 #endif

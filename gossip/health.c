@@ -1,3 +1,4 @@
+/* Lifeguard's local health score: a saturating counter. */
 #include "gossip/health.h"
 
 #include "core/base/must.h"

@@ -1,17 +1,17 @@
-/* How well we are ourselves (Lifeguard, "LHA-Probe").
+/* Local health multiplier (Lifeguard, "LHA-Probe").
  *
- * A score of 0 is well. Each sign that we, and not the other, are slow adds to it; each probe that is answered takes
- * one off. Probe period and timeout are stretched by score + 1, so that a sick node asks rarely and waits long.
+ * A score of 0 is healthy. Evidence that this node is the slow one raises the score, and each
+ * successful probe lowers it by one. The probe interval and timeouts are multiplied by score + 1.
  *
- * A pause shows in the clock: when we come to a deadline much later than it was, the acks that we missed may lie in
- * the socket. Then nobody is accused for what happened meanwhile. */
+ * A timer that fires very late means that the process was paused. Acks may then be waiting in the
+ * socket, so probes that span the pause must not lead to suspicions. */
 #ifndef GOSSIP_HEALTH_H
 #define GOSSIP_HEALTH_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
-#define HEALTH_SCORE_MAX 8u /* S of the paper */
+#define HEALTH_SCORE_MAX 8u /* S in the paper */
 
 struct local_health {
 	uint8_t score;
@@ -19,9 +19,10 @@ struct local_health {
 
 void health_improve(struct local_health *health);
 void health_degrade(struct local_health *health, uint32_t delta);
-/* `ms` stretched by our health. */
+/* Return `ms` * (score + 1), in microseconds. */
 uint64_t health_scale_us(const struct local_health *health, uint32_t ms);
-/* True when we come so much later than `deadline_us` that we were paused; the score is worse then. */
+/* True if `now_us` is at least `tolerance_ms` past the deadline. The score then rises by one for
+ * each multiple of the tolerance. */
 bool health_detect_pause(struct local_health *health, uint64_t deadline_us, uint64_t now_us,
 			 uint32_t tolerance_ms);
 

@@ -1,18 +1,23 @@
-/* Others know a later life of ours than this one: our disk was put back, or copied.
+/* Handles reports of a newer boot of this node, which mean that its data directory was restored or
+ * cloned.
  *
- * Put back: that life is over, or had our very address, where nobody but we can be. The node begins again above it, and is heard.
- * Copied: it stands somewhere else and lives. It is heard, and we are not: a person has to stop one of the two. */
+ * Restored: the newer boot has ended, or had this node's address and so cannot still be running.
+ * The node restarts with a higher boot number.
+ *
+ * Cloned: the newer boot is alive at another address. Peers ignore this node until the operator
+ * stops one of the two. */
 #include <inttypes.h>
 
 #include "core/base/must.h"
 #include "gossip/internal.h"
 
 #define REQUEST_INTERVAL_US 1000000u
-#define CONFLICT_TTL_US                                                                            \
-	60000000u /* as long it is taken to be there: we hear of it every few seconds */
-#define LOG_INTERVAL_US                                                                            \
-	(600u * UINT64_C(1000000)) /* somebody has to act: it is said until it is done */
+/* Peers report a running clone every few seconds. Without reports it is forgotten. */
+#define CONFLICT_TTL_US 60000000u
+/* The error repeats until the operator resolves the conflict. */
+#define LOG_INTERVAL_US (600u * UINT64_C(1000000))
 
+/* Ask the node to restart with a boot number above `boot`. */
 static void notify_superseded(struct swim *s, uint64_t boot)
 {
 	struct notification notification = {.kind = NOTIFY_STALE_BOOT, .stale_boot.boot = boot};
@@ -31,7 +36,8 @@ void conflict_handle_newer_boot(struct swim *s, uint64_t boot, bool has_ended)
 		notify_superseded(s, boot);
 	} else if (s->conflict_requested_us == 0 ||
 		   s->now_us - s->conflict_requested_us >= REQUEST_INTERVAL_US) {
-		s->conflict_requested_us = s->now_us; /* who tells us knows where it is */
+		/* the sender's node info has the other address */
+		s->conflict_requested_us = s->now_us;
 		reply_info_request(s, self->info->id);
 	}
 }

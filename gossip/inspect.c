@@ -1,4 +1,4 @@
-/* What others see of a view: lookup, counting, and the rows of `witan members`. */
+/* Queries on a view: lookups, counts and the `witan members` listing. */
 #include <stdlib.h>
 
 #include "core/base/must.h"
@@ -85,8 +85,8 @@ bool swim_next_member(const struct swim *s, struct id after, uint8_t roles, stru
 	for (uint32_t i = 0; i < s->members.live.count; i++) {
 		const struct member *member =
 			member_table_at(&s->members, s->members.live.slots[i]);
-		uint64_t distance =
-			id_hash(member->info->id) - id_hash(after); /* around the circle */
+		/* The subtraction wraps around the hash ring. */
+		uint64_t distance = id_hash(member->info->id) - id_hash(after);
 
 		if (!has_roles(member, roles, 0) || member->state != MEMBER_ALIVE ||
 		    distance == 0 || distance > nearest)
@@ -98,7 +98,7 @@ bool swim_next_member(const struct swim *s, struct id after, uint8_t roles, stru
 	return found;
 }
 
-/* --- rows --- */
+/* --- listing --- */
 
 static const char *state_name(uint8_t state)
 {

@@ -1,3 +1,4 @@
+/* The member table. Invariant numbers refer to swim.h. */
 #include "gossip/member.h"
 
 #include <stdlib.h>
@@ -18,7 +19,7 @@ static bool is_used(const struct member *member)
 	return member->info != NULL;
 }
 
-/* What hangs on the state goes with the state. */
+/* Free the suspicion or leave signature that belongs to the current state. */
 static void free_state_data(struct member *member)
 {
 	if (member->state == MEMBER_SUSPECT)
@@ -64,13 +65,13 @@ uint32_t member_table_count(const struct member_table *table)
 	return table->by_id.count;
 }
 
-/* By little: what a large view has to spare costs as much as what it holds. */
+/* Grow by a sixteenth. Doubling would waste as much memory as a large view uses. */
 static uint32_t next_capacity(uint32_t capacity)
 {
 	return capacity + capacity / 16 + 8;
 }
 
-/* --- the dense lists --- */
+/* --- live and tombstone lists --- */
 
 static void slot_list_append(struct slot_list *list, uint32_t slot)
 {
@@ -98,7 +99,8 @@ static void swap_slots(struct member_table *table, struct slot_list *list, uint3
 	place_slot(table, list, b, slot_a);
 }
 
-/* Somewhere among those still to be probed in this round: whoever comes is probed within one round. */
+/* Insert at a random position after the probe cursor, so that the member is probed in this
+ * round. */
 static void link_live(struct member_table *table, uint32_t slot, struct rng *rng)
 {
 	struct slot_list *list = &table->live;
@@ -110,7 +112,7 @@ static void link_live(struct member_table *table, uint32_t slot, struct rng *rng
 		   list->count - 1);
 }
 
-/* The gap is closed without making anybody miss this round's probe. */
+/* Close the gap without moving an unprobed member before the cursor. */
 static void unlink_live(struct member_table *table, uint32_t slot)
 {
 	struct slot_list *list = &table->live;
@@ -143,7 +145,7 @@ static void unlink_tombstone(struct member_table *table, uint32_t slot)
 	list->count--;
 }
 
-/* --- the digest --- */
+/* --- digest --- */
 
 static uint64_t mix(uint64_t hash, uint64_t value)
 {
@@ -151,7 +153,7 @@ static uint64_t mix(uint64_t hash, uint64_t value)
 	return hash ^ hash >> 29;
 }
 
-/* Suspicion is left out: it ends by itself, and two views that differ in nothing else are to count as equal. */
+/* The state is not hashed. Suspicions are transient and should not trigger a sync. */
 static uint64_t hash_member(const struct member *member)
 {
 	uint64_t hash = mix(get_u64(member->info->id.b), get_u64(member->info->id.b + 8));
@@ -175,7 +177,7 @@ static void remove_from_totals(struct member_table *table, const struct member *
 	table->suspect_count -= member->state == MEMBER_SUSPECT;
 }
 
-/* --- coming, changing, going --- */
+/* --- adding, changing and removing members --- */
 
 static uint32_t alloc_slot(struct member_table *table)
 {
@@ -292,7 +294,8 @@ void member_table_raise_floor(struct member_table *table, struct id id, uint64_t
 		}
 		index = table->floor_cursor == table->floor_capacity ? 0 : table->floor_cursor;
 		table->floor_cursor = index + 1;
-		if (!id_is_none(table->floors[index].id)) /* full: the oldest makes room */
+		/* The ring is full: evict the oldest floor. */
+		if (!id_is_none(table->floors[index].id))
 			id_map_remove(&table->floor_by_id, table->floors[index].id);
 		table->floors[index] = (struct member_floor){.id = id};
 		enum err err = id_map_add(&table->floor_by_id, id, index);
@@ -305,7 +308,7 @@ void member_table_raise_floor(struct member_table *table, struct id id, uint64_t
 	}
 }
 
-/* --- choosing --- */
+/* --- random selection --- */
 
 uint32_t member_table_next_probe(struct member_table *table, struct rng *rng)
 {
@@ -321,7 +324,7 @@ uint32_t member_table_next_probe(struct member_table *table, struct rng *rng)
 	return list->slots[table->probe_cursor++];
 }
 
-/* Draws and refuses doubles; the tries are bounded, and few slots are listed rather than drawn. */
+/* Rejection sampling with a bounded number of draws. */
 uint32_t slot_list_sample(const struct slot_list *list, struct rng *rng, uint32_t except,
 			  uint32_t *out, uint32_t count)
 {

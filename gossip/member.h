@@ -1,23 +1,23 @@
-/* Members: everyone a view knows, living or not, by id.
+/* The member table: all members of a view, including tombstones.
  *
- * What is known of a member is a claim: (boot, incarnation, state). Claims of one life are ordered; the newer one
- * stands, and only the member itself can make one with a higher incarnation (SWIM, 4.2). We differ from the paper in
- * that `dead` too is refuted by a higher incarnation: a partition that heals must not need a restart.
+ * A member's status is (boot, incarnation, state). The newer status wins, and only the member
+ * itself can raise its incarnation (SWIM 4.2). Unlike in the paper, a higher incarnation also
+ * refutes `dead`, so that a partition heals without restarts.
  *
- *              transition_admit              transition_to_suspect             transition_to_dead
- *   (unknown) ------------> ALIVE <------------------> SUSPECT -----------> DEAD
- *                            ^  ^      transition_to_alive        |                  |
- *                            |  +-------------------------+------------------+ transition_to_alive, higher incarnation
- *                            |                            |                  |
- *                            |       transition_to_left: signed by the leaver        |
- *                            |                            v                  v
- *                            +-------------------------- LEFT             (reaped: only a floor remains)
- *                              transition_admit: higher boot    |                 ^
- *                                                          +-----------------+ member_table_reap
+ *                 admit               to_suspect               to_dead
+ *    (unknown) ----------> ALIVE <------------------> SUSPECT -----------> DEAD
+ *                          ^   ^       to_alive          |                  |
+ *                          |   +-------------------------+------------------+ to_alive: higher
+ *                          |                             |                  | incarnation
+ *                          |             to_left: signed by the member      |
+ *                          |                             v          reap    v
+ *                          +--------------------------- LEFT ---------> (floor only)
+ *                               admit: higher boot
  *
- * Members stand in slots which do not move, so that rumors and probes may name one by number. The living (ourselves
- * left out) and the gone each have a dense list of slots; that of the living is at the same time the order in which
- * they are probed. */
+ * The labels are transition_* functions. "Live" means alive or suspect.
+ *
+ * A member keeps its slot number until it is reaped, so other structures can refer to it by slot.
+ * Pointers to members are valid only until the next member_table_add. */
 #ifndef GOSSIP_MEMBER_H
 #define GOSSIP_MEMBER_H
 
@@ -35,39 +35,40 @@
 
 struct suspicion;
 
-/* A leaver's signature, kept to be handed on. */
+/* A departed member's signature, kept so that its leave can be forwarded. */
 struct leave_signature {
 	uint8_t signature[64];
 };
 
 struct member {
-	struct cached_node_info *info; /* held; says who it is. NULL: an unused slot */
+	struct cached_node_info *info; /* counted reference; NULL: unused slot */
 	uint64_t boot;
 	uint64_t incarnation;
-	uint64_t since_us; /* in this state */
+	uint64_t since_us; /* when it entered this state */
 	union {
 		struct suspicion *suspicion;   /* SUSPECT; owned */
 		struct leave_signature *leave; /* LEFT; owned */
 		struct {
-			uint32_t suspected_ms;  /* DEAD: how long it was doubted, */
-			uint32_t accuser_count; /* and by how many */
+			uint32_t suspected_ms;  /* DEAD: duration of the suspicion */
+			uint32_t accuser_count; /* DEAD: members that could not reach it */
 		};
 	};
-	uint32_t list_index; /* in `living` or `gone`; SLOT_NONE for ourselves */
+	uint32_t list_index; /* position in `live` or `tombstones`; SLOT_NONE for this node */
 	uint8_t state;       /* enum member_state */
-	bool in_summary;     /* named in the summary being compared */
-	bool revived;        /* from the dead, in this life */
-	uint8_t refutations; /* accusations, one soon after the other */
+	bool in_summary;     /* appears in the sync summary being merged */
+	bool revived;        /* refuted its death in this boot; see transition_is_flapping */
+	uint8_t refutations; /* suspicions refuted in close succession */
 };
 
 static_assert(sizeof(struct member) <= 48,
 	      "status of a member: 64 bytes with its places in the lists");
 
-/* What was once known of a member that was reaped: nothing at or below it is believed again (invariant 4). */
+/* The last status of a reaped member. Updates at or below it are rejected (invariant 4 in
+ * swim.h). */
 struct member_floor {
-	struct id id; /* none: unused */
+	struct id id; /* id_none: unused */
 	uint64_t boot;
-	uint64_t incarnation; /* UINT64_MAX: it left */
+	uint64_t incarnation; /* UINT64_MAX if the member left */
 };
 
 struct slot_list {
@@ -79,13 +80,13 @@ struct member_table {
 	struct member *entries;
 	uint32_t slot_count, capacity;
 	struct slot_list free_slots;
-	struct slot_list live;       /* alive and suspect, without ourselves, in probe order */
+	struct slot_list live;       /* in probe order; excludes this node */
 	struct slot_list tombstones; /* dead and left */
-	uint32_t probe_cursor;       /* next of `living` to be probed in this round */
+	uint32_t probe_cursor;       /* position of the next probe target in `live` */
 	uint32_t suspect_count;
-	uint64_t digest; /* digest of the view: over everyone living, ourselves included */
+	uint64_t digest; /* sum of the hashes of all live members, including this node */
 	struct member_index by_id;
-	struct member_floor *floors; /* a ring */
+	struct member_floor *floors; /* ring of at most REAPED_MEMBERS_MAX */
 	uint32_t floor_cursor, floor_capacity;
 	struct id_map floor_by_id;
 };
@@ -93,37 +94,42 @@ struct member_table {
 void member_table_init(struct member_table *table);
 void member_table_fini(struct member_table *table, struct node_info_cache *cache);
 
-uint32_t member_table_find(const struct member_table *table, struct id id); /* slot or SLOT_NONE */
+/* Return the member's slot, or SLOT_NONE if the id is not in the table. */
+uint32_t member_table_find(const struct member_table *table, struct id id);
 struct member *member_table_at(const struct member_table *table, uint32_t slot);
 static inline bool member_is_live(const struct member *member)
 {
 	return member->state == MEMBER_ALIVE || member->state == MEMBER_SUSPECT;
 }
-/* Known members of any state, ourselves included. */
+/* Members in any state, including this node. */
 uint32_t member_table_count(const struct member_table *table);
 
-/* A new member, alive. Takes over the hold on `card`. Its place in the probe order is random within what is left of
- * this round; `ourselves` has none. SLOT_NONE when MEMBERS_MAX are known. */
+/* Add an alive member and take over the reference to `info`. Unless `is_self`, it is probed within
+ * the current round. Returns its slot, or SLOT_NONE if the table is full; the caller then keeps the
+ * reference. */
 uint32_t member_table_add(struct member_table *table, struct cached_node_info *info,
 			  uint64_t incarnation, bool is_self, struct rng *rng, uint64_t now_us);
-/* A new state, incarnation or boot; drops suspicion or farewell when the state changes. `rng` places who comes back. */
+/* Set a member's status. (boot, incarnation) must not decrease. A change of state or boot frees the
+ * suspicion or leave signature. `rng` places a revived member in the probe order. */
 void member_table_set_state(struct member_table *table, uint32_t slot, enum member_state state,
 			    uint64_t boot, uint64_t incarnation, struct rng *rng, uint64_t now_us);
-/* Takes over the hold on `card`; the one before is dropped. */
+/* Replace the node info. Takes over the reference to `info` and releases the old one. */
 void member_table_set_info(struct member_table *table, struct node_info_cache *cache, uint32_t slot,
 			   struct cached_node_info *info);
-/* Forgets a tombstone but for its floor. */
+/* Remove a tombstone, keeping only its floor. */
 void member_table_reap(struct member_table *table, struct node_info_cache *cache, uint32_t slot);
 
-/* NULL when nothing is remembered. */
+/* Returns NULL if `id` has no floor. */
 const struct member_floor *member_table_find_floor(const struct member_table *table, struct id id);
-/* Remembers (boot, incarnation) of somebody who is not here, the newer of it and what is remembered. */
+/* Create the floor for `id`, or raise it to (boot, incarnation). Never lowers it. */
 void member_table_raise_floor(struct member_table *table, struct id id, uint64_t boot,
 			      uint64_t incarnation);
 
-/* The next to be probed, once each in a round, in an order shuffled anew for each (SWIM, 4.3); SLOT_NONE: nobody. */
+/* Return the next probe target, or SLOT_NONE if there are no live peers. Each round visits every
+ * member once, in a newly shuffled order (SWIM 4.3). */
 uint32_t member_table_next_probe(struct member_table *table, struct rng *rng);
-/* Up to `count` different slots of `list`, at random, none of them `except`; returns how many. */
+/* Pick up to `count` distinct random slots other than `except`. Returns the number picked, which
+ * can be lower even if the list is long enough. */
 uint32_t slot_list_sample(const struct slot_list *list, struct rng *rng, uint32_t except,
 			  uint32_t *out, uint32_t count);
 

@@ -1,3 +1,4 @@
+/* The member index: a linear-probing hash table, at most three quarters full. */
 #include "gossip/member_index.h"
 
 #include <assert.h>
@@ -14,7 +15,7 @@
 
 static_assert(MEMBERS_MAX < SLOT_MASK, "a slot fits a cell, and none looks empty");
 
-/* The upper bits are those in the cell, those from the 32nd on say where it stands. */
+/* The top 12 bits are stored in the cell. The bits from 32 upwards select the position. */
 static uint64_t hash_id(struct id id)
 {
 	return id_hash(id) * 0x9e3779b97f4a7c15u;
@@ -35,7 +36,7 @@ static struct id cell_id(const struct member *members, uint32_t cell)
 	return members[cell & SLOT_MASK].info->id;
 }
 
-/* The cell of this id, or the empty one where it belongs. */
+/* Return the position of `id`, or of the empty cell where it belongs. */
 static uint32_t find_position(const struct member_index *index, const struct member *members,
 			      struct id id)
 {
@@ -99,7 +100,7 @@ void member_index_add(struct member_index *index, const struct member *members, 
 	insert(index, members, slot);
 }
 
-/* Later ones of its run move forward, as in core/table: no tombstones. */
+/* Backward-shift deletion, as in id_map, so no deletion markers are needed. */
 void member_index_remove(struct member_index *index, const struct member *members, uint32_t slot)
 {
 	uint32_t mask = index->capacity - 1;

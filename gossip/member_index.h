@@ -1,7 +1,8 @@
-/* From an id to the slot of its member, in a few bytes for each.
+/* Compact hash index from node id to member slot.
  *
- * Open addressing as in core/table, but the ids stay on the cards: a cell holds a slot, and above it some bits of the id's hash,
- * so that hardly ever another member is looked at. A view of 10,000 has 7 bytes of it for each member. */
+ * It uses open addressing like core/base/id_map, but does not store the ids. A 32-bit cell holds
+ * the slot and some hash bits, which filter out nearly all comparisons with the wrong member. A
+ * view of 10,000 needs 7 bytes per member. */
 #ifndef GOSSIP_MEMBER_INDEX_H
 #define GOSSIP_MEMBER_INDEX_H
 
@@ -18,12 +19,12 @@ struct member_index {
 };
 
 void member_index_fini(struct member_index *index);
-/* `at`: the members that the slots are of. SLOT_NONE when absent. */
+/* `members` is the array that the slots refer to. Returns SLOT_NONE if `id` is absent. */
 uint32_t member_index_find(const struct member_index *index, const struct member *members,
 			   struct id id);
-/* Its id must be absent. */
+/* The member's id must not be in the index. */
 void member_index_add(struct member_index *index, const struct member *members, uint32_t slot);
-/* It must be there, and still have its card. */
+/* The member must be in the index and still have its node info. */
 void member_index_remove(struct member_index *index, const struct member *members, uint32_t slot);
 
 #endif

@@ -1,3 +1,4 @@
+/* Batching and formatting of the member log. */
 #include "gossip/member_log.h"
 
 #include <inttypes.h>
@@ -10,20 +11,22 @@
 #include "core/base/must.h"
 #include "core/base/text.h"
 
-#define BATCH_US            100000u
-#define BURST_BASE_US       500000u  /* how long those who come or go together are gathered, */
-#define BURST_PER_CHANGE_US 5000u    /* and so much more for each */
-#define MASS_FAILURE_US     4000000u /* the same for three or more of whom some are still doubted */
-#define BURST_THRESHOLD     8u       /* changes in one block, from which on more are waited for */
-#define VERSION_DELAY_US    1000000u
-#define FULL_LIST_DELAY_US  10000000u
-#define SAVE_ATTEMPTS_MAX   16u
-#define LINE_MAX            160u
+#define BATCH_US 100000u
+/* A burst of changes is batched for at most BURST_BASE_US, plus BURST_PER_CHANGE_US for each. */
+#define BURST_BASE_US       500000u
+#define BURST_PER_CHANGE_US 5000u
+/* Longest batch after a failure while two or more other members are still suspect. */
+#define MASS_FAILURE_US    4000000u
+#define BURST_THRESHOLD    8u /* a batch with more changes is a burst */
+#define VERSION_DELAY_US   1000000u
+#define FULL_LIST_DELAY_US 10000000u
+#define SAVE_ATTEMPTS_MAX  16u
+#define LINE_MAX           160u
 
-/* journalctl finds every block by it, whatever it says. */
+/* The journal's MESSAGE_ID for all member blocks, for use in journalctl filters. */
 #define MESSAGE_ID "3b9e1d5c0f6a4c0e8f7d2a61c4b5e890"
 
-/* From one block to the next while changes go on: so long for each member that the first one lists. */
+/* Time between blocks while changes continue, in proportion to the size of the view. */
 #define SPACING_PER_MEMBER_US 60000u
 #define SPACING_MAX_US        10000000u
 
@@ -60,7 +63,7 @@ struct addr view_addr(enum view view, struct addr node)
 	return addr_with_port(node, (uint16_t)(node.port + (view + 1) * VIEW_PORT_STEP));
 }
 
-/* --- what happened --- */
+/* --- recording changes --- */
 
 static void list_change(struct member_log *log, const struct node_info *info, bool gone)
 {
@@ -71,8 +74,8 @@ static void list_change(struct member_log *log, const struct node_info *info, bo
 		(struct member_change){info->id, view_addr(log->view, info->addr), gone};
 }
 
-/* Those who come or go together are shown together, also when it takes them seconds: until it is quiet for a fifth of the
- * time that so many may take. */
+/* Debounce: flush after max_us / 5 without a change, but no later than `max_us` after the batch
+ * started. */
 static void extend_batch(struct member_log *log, uint64_t max_us, uint64_t now_us)
 {
 	uint64_t last_us = log->batch_started_us + max_us;
@@ -123,7 +126,7 @@ void member_log_joined(struct member_log *log, const struct node_info *info, uin
 void member_log_restarted(struct member_log *log, const struct node_info *info, uint64_t now_us)
 {
 	count_change(log, now_us);
-	log->version++; /* it left, and joined */
+	log->version++; /* a restart counts as a leave and a join */
 	log->joined_count++;
 	log->gone_count++;
 	set_cause(log, info, "restarted");
@@ -138,8 +141,8 @@ void member_log_left(struct member_log *log, const struct node_info *info, uint6
 	list_change(log, info, true);
 }
 
-/* One who loses more than half of the view at once is more likely cut off than surrounded by the dead; those already
- * doubted are counted with the lost, because they will be next. */
+/* If more than half of the view fails at once, this node is probably the one cut off, so log a
+ * single warning. `failing_count` includes suspects, which are likely to fail next. */
 static void log_failure(struct member_log *log, const struct node_info *info, uint32_t suspected_ms,
 			uint32_t accuser_count, uint32_t failing_count, struct outbox *outbox)
 {
@@ -199,9 +202,9 @@ void member_log_digest_mismatch(struct member_log *log, uint64_t now_us)
 		extend_batch(log, BURST_BASE_US + log->change_count * BURST_PER_CHANGE_US, now_us);
 }
 
-/* --- when to show it --- */
+/* --- scheduling --- */
 
-/* A long block is not followed by another at once, but when it is calm, or when its time has come. */
+/* After a block, wait until changes pause or spacing_us has passed. */
 static uint64_t block_due_us(const struct member_log *log)
 {
 	uint64_t latest_us = log->printed_us + log->spacing_us;
@@ -215,7 +218,8 @@ uint64_t member_log_deadline_us(const struct member_log *log)
 {
 	if (log->saving)
 		return UINT64_MAX;
-	if (log->flush_us != UINT64_MAX) /* what else is due will be shown with it, or after it */
+	/* The pending batch goes first; the other deadlines can wait for it. */
+	if (log->flush_us != UINT64_MAX)
 		return block_due_us(log);
 	return log->version_due_us < log->full_list_due_us ? log->version_due_us
 							   : log->full_list_due_us;
@@ -236,7 +240,7 @@ uint64_t member_log_version_to_save(const struct member_log *log)
 	return log->saved_version > log->version ? log->saved_version : log->version;
 }
 
-/* --- how it reads --- */
+/* --- formatting --- */
 
 struct row {
 	struct addr addr;
@@ -254,7 +258,7 @@ static int row_cmp(const void *a, const void *b)
 
 static uint32_t view_size(const struct member_table *table)
 {
-	return table->live.count + 1; /* and ourselves */
+	return table->live.count + 1; /* plus this node */
 }
 
 static struct row *collect_member_rows(const struct member_log *log,
@@ -307,7 +311,7 @@ static void append_row(struct buffer *out, const struct row *row, struct id self
 	append(out, id_equal(row->id, self) ? " this\n" : "\n", id_equal(row->id, self) ? 6 : 1);
 }
 
-/* `part`: only changes are listed, and the entry says so. */
+/* Log `rows`, sorted by address, as one entry. Frees `rows`. */
 static void print_block(struct member_log *log, const char *cause, struct row *rows, uint32_t count,
 			bool changes_only, uint32_t size, struct id self, struct outbox *outbox)
 {
@@ -363,7 +367,8 @@ static void format_cause(const struct member_log *log, bool full_list,
 			 (unsigned)log->gone_count);
 }
 
-/* Under a storm of changes the disk is asked to hold somewhat more than is counted, so that saving comes to an end. */
+/* If the version keeps overtaking the saved one, each attempt saves exponentially further ahead, so
+ * that the block is eventually printed. */
 bool member_log_flush(struct member_log *log, const struct member_table *table, struct id self,
 		      uint64_t now_us, struct outbox *outbox)
 {
@@ -371,8 +376,8 @@ bool member_log_flush(struct member_log *log, const struct member_table *table, 
 	uint32_t count;
 
 	must(log->saving);
-	if (log->change_count > BURST_THRESHOLD &&
-	    log->flush_us > now_us) { /* many came since: with them, then */
+	/* A burst extended the batch during the save. Print when it ends. */
+	if (log->change_count > BURST_THRESHOLD && log->flush_us > now_us) {
 		log->saving = false;
 		return true;
 	}

@@ -1,3 +1,4 @@
+/* Gossip message codec. The formats are listed in message.h. */
 #include "gossip/message.h"
 
 #include "core/base/must.h"
@@ -5,9 +6,9 @@
 
 #define SIGNATURE_LEN  64u
 #define ID_LEN         16u
-#define TIMEOUT_MAX_MS 60000u /* no probe waits longer, however sick the prober */
+#define TIMEOUT_MAX_MS 60000u /* above any probe timeout, even at the worst health score */
 
-/* --- reading --- */
+/* --- decoding --- */
 
 static void decode_probe(struct unpack *u, enum swim_message_type type,
 			 struct swim_probe_message *probe)
@@ -123,6 +124,7 @@ static void decode_summary_request(struct unpack *u, struct view_summary *summar
 	unpack_skip(u, n - 2);
 }
 
+/* Decode a one-field message whose value is a non-zero multiple of `unit` bytes long. */
 static struct bytes decode_bin(struct unpack *u, size_t max, size_t unit)
 {
 	uint32_t n = unpack_array(u, 1);
@@ -154,7 +156,7 @@ static enum swim_message_type decode_type(uint8_t type)
 	return is_known ? (enum swim_message_type)type : MESSAGE_UNKNOWN;
 }
 
-/* One message from the cursor's front; the cursor says what was wrong. */
+/* Decode one message from a non-empty cursor. Errors are recorded in the cursor. */
 static void decode_message(struct unpack *u, struct swim_message *out)
 {
 	*out = (struct swim_message){.type = decode_type(u->remaining.data[0])};
@@ -221,7 +223,7 @@ bool message_next(struct bytes *body, struct swim_message *out)
 		return false;
 	unpack_init(&u, *body);
 	decode_message(&u, out);
-	must(unpack_err(&u) == OK); /* message_validate has seen it */
+	must(unpack_err(&u) == OK); /* checked by message_validate */
 	*body = u.remaining;
 	return true;
 }
@@ -236,7 +238,7 @@ bool summary_next(struct view_summary *summary, struct member_update *out)
 	return true;
 }
 
-/* --- writing --- */
+/* --- encoding --- */
 
 static void begin_message(struct pack *p, struct buffer *out, enum swim_message_type type)
 {
@@ -247,7 +249,7 @@ static void begin_message(struct pack *p, struct buffer *out, enum swim_message_
 	p->err = buffer_append(out, bytes_of(&byte, 1));
 }
 
-/* A message that does not fit whole is not there at all. */
+/* Roll back a message that did not fit. */
 static enum err end_message(const struct pack *p, struct buffer *out, size_t start)
 {
 	enum err err = pack_err(p);

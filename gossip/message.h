@@ -1,28 +1,27 @@
-/* What members say to each other: bytes to values and back. All bounds are checked here, nowhere later.
+/* Wire format of gossip messages. All bounds are checked here.
  *
- * A body is one message after the other, each a type byte and one msgpack array of fixed order. Unknown trailing fields
- * are skipped, so that versions can grow; unknown types are skipped too, and counted by who reads. The body of a frame
- * begins with the view, one byte, which is no part of this. message_validate() reads a body whole before the first message
- * of it is believed: a body with one bad byte changes nothing.
+ * A body is a sequence of messages, each a type byte and one msgpack array. Unknown trailing fields
+ * and unknown types are skipped for forward compatibility. The view byte that starts a frame is not
+ * part of the body. A body is validated as a whole, so a malformed one has no effect.
  *
- *   PING      1  [seq, target]                          are you there
- *   ACK       2  [seq, target]                          target is; its own ack: and where it stands (gossip/vivaldi.h)
- *   PING_REQ  3  [seq, target, timeout_ms]              ask it for me
- *   NACK      4  [seq, target]                          I asked, and have no answer yet; I at least am well
- *   UPDATE    5  [id, boot, incarnation, state, facts]
- *                suspect: and accuser, accusers, closed; of an earlier version the accuser alone
- *                dead: and accuser, after_ms, accusers
- *   FACTS     6  [packed facts]                         behind an update that names their digest
- *   ASK       7  [ids]                                  tell me what you know of these, with facts
- *   LEAVE     8  [id, boot, incarnation, signature]
- *   DIGEST    9  [sum, version, size, ask]              of the view; ask: compare and answer
- *   SUMMARY  10  [bits, part, [update…]]                all members whose id begins with these bits, tombstones too
- *   NEXT     11  [bits, part]                           the next part, please
- *   NOTICE   16  core/proto/user_event.h                          what a person has all hear
- *   RESPONSE 17  core/proto/user_event.h                          to who asked
- *   RECEIPT  18  [node, asker, boot, time]              that node's answer has arrived
+ *    PING             1  [seq, target]
+ *    ACK              2  [seq, target], then the target's coordinate unless relayed
+ *    PING_REQ         3  [seq, target, timeout_ms]
+ *    NACK             4  [seq, target]: the helper has no ack yet
+ *    UPDATE           5  [id, boot, incarnation, state, info_digest], then
+ *                          suspect: accuser, accuser_count, port_closed (older nodes: accuser)
+ *                          dead:    accuser, suspected_ms, accuser_count
+ *    NODE_INFO        6  [encoded node info]: follows the update that has its digest
+ *    INFO_REQUEST     7  [ids]: requests their updates and node info
+ *    LEAVE            8  [id, boot, incarnation, signature]
+ *    DIGEST           9  [sum, version, size, wants_reply]
+ *    SUMMARY         10  [bits, part, [update…]]
+ *    SUMMARY_REQUEST 11  [bits, part]
+ *    USER_EVENT      16  see core/proto/user_event.h
+ *    QUERY_RESPONSE  17  see core/proto/user_event.h
+ *    QUERY_RECEIPT   18  [responder, origin, boot, lamport_time]: acknowledges a response
  *
- * The last two go on to whom they are for, when they come to another. */
+ * A member forwards a response or receipt that is addressed to another node. */
 #ifndef GOSSIP_MESSAGE_H
 #define GOSSIP_MESSAGE_H
 
@@ -61,22 +60,22 @@ enum swim_message_type {
 struct swim_probe_message {
 	uint32_t seq;
 	struct id target;
-	uint32_t timeout_ms; /* PING_REQ: how long we wait */
-	bool has_coordinate; /* ACK: the next is said */
+	uint32_t timeout_ms; /* PING_REQ: how long the requester waits */
+	bool has_coordinate; /* ACK only */
 	struct vivaldi_coordinate coordinate;
 };
 
-/* A claim: this is what I hold of that member. */
+/* The sender's status for one member. */
 struct member_update {
 	struct id id;
 	uint64_t boot;
 	uint64_t incarnation;
 	uint8_t state;          /* enum member_state */
-	uint64_t info_digest;   /* digest */
-	struct id accuser;      /* SUSPECT, DEAD: who says so; else none */
-	uint32_t suspected_ms;  /* DEAD: how long it was doubted */
-	uint16_t accuser_count; /* SUSPECT, DEAD: how many have no answer of it; 0: not said */
-	bool port_closed;       /* SUSPECT: its machine says that its port is closed */
+	uint64_t info_digest;   /* identifies the member's node info */
+	struct id accuser;      /* SUSPECT and DEAD only */
+	uint32_t suspected_ms;  /* DEAD: duration of the suspicion */
+	uint16_t accuser_count; /* SUSPECT, DEAD: members that could not reach it; 0: unknown */
+	bool port_closed;       /* SUSPECT: its host refused a connection */
 };
 
 struct member_leave {
@@ -93,6 +92,7 @@ struct view_digest {
 	bool wants_reply;
 };
 
+/* All members, including tombstones, whose id has `part` in its first `bits` bits. */
 struct view_summary {
 	uint8_t bits;
 	uint8_t part;
@@ -101,7 +101,7 @@ struct view_summary {
 };
 
 struct query_receipt {
-	struct id responder; /* who answered; the others name the query */
+	struct id responder; /* the other fields identify the query */
 	struct id origin;
 	uint64_t boot;
 	uint64_t lamport_time;
@@ -113,24 +113,25 @@ struct swim_message {
 		struct swim_probe_message probe;
 		struct member_update update;
 		struct bytes node_info;
-		struct bytes requested_ids; /* ids, 16 bytes each */
+		struct bytes requested_ids; /* 16 bytes each */
 		struct member_leave leave;
 		struct view_digest digest;
-		struct view_summary summary; /* NEXT: bits and part only */
+		struct view_summary summary; /* SUMMARY_REQUEST sets only bits and part */
 		struct user_event user_event;
 		struct query_response response;
 		struct query_receipt receipt;
 	};
 };
 
-/* The whole body, before any of it is believed. */
+/* Check that every message in `body` decodes. */
 MUST_USE enum err message_validate(struct bytes body);
-/* The next message of a checked body, which is cut from its front; false at its end. */
+/* Decode the next message of a validated body and advance `body`. `out` borrows from the body.
+ * Returns false at the end. */
 bool message_next(struct bytes *body, struct swim_message *out);
-/* The next update of a summary; false after the last. */
+/* Decode the next update of a summary. Returns false at the end. */
 bool summary_next(struct view_summary *summary, struct member_update *out);
 
-/* Each appends one message, or leaves `to` as it was and says ERR_FULL. */
+/* Each function appends one message. On ERR_FULL, `out` is unchanged. */
 MUST_USE enum err message_encode_probe(struct buffer *out, enum swim_message_type type,
 				       const struct swim_probe_message *p);
 MUST_USE enum err message_encode_update(struct buffer *out, const struct member_update *update);
@@ -145,7 +146,7 @@ MUST_USE enum err message_encode_response(struct buffer *out,
 					  const struct query_response *response);
 MUST_USE enum err message_encode_receipt(struct buffer *out, const struct query_receipt *receipt);
 
-/* A summary is written update by update: begin, `count` times add, end. */
+/* Encodes a summary incrementally: summary_begin, `count` times summary_add, summary_end. */
 struct summary_writer {
 	struct buffer *out;
 	struct pack pack;
@@ -156,7 +157,8 @@ void summary_begin(struct summary_writer *writer, struct buffer *out, uint8_t bi
 void summary_add(struct summary_writer *writer, const struct member_update *update);
 MUST_USE enum err summary_end(struct summary_writer *writer);
 
-/* What a leaver signs: "witan-leave-1" | cluster | id | boot | incarnation, appended to `out`. */
+/* Append the bytes that a leaving member signs:
+ *    "witan-leave-1" | cluster | id | boot | incarnation */
 MUST_USE enum err message_leave_signed_bytes(const struct member_leave *leave, struct bytes cluster,
 					     struct buffer *out);
 

@@ -1,3 +1,4 @@
+/* The node info cache: a chained hash table of variable-length entries. */
 #include "gossip/node_info_cache.h"
 
 #include <stddef.h>
@@ -8,26 +9,27 @@
 #include "core/base/must.h"
 
 #define INITIAL_CAPACITY 8u
-#define LOAD_FACTOR      4u  /* looked up only when somebody is met: memory counts for more */
-#define SHARED_SLOTS     32u /* some zones, and two versions while a cluster is upgraded */
+/* Entries per bucket. Lookups happen only for new node info, so memory matters more than speed. */
+#define LOAD_FACTOR  4u
+#define SHARED_SLOTS 32u /* enough for several zones and two versions during an upgrade */
 
-/* Where it stands and how it was set up. */
+/* Fields that are usually identical for many members. */
 struct shared_attributes {
 	uint32_t refs;
 	uint8_t fingerprint[16];
-	char text[]; /* zone, version; each with its end */
+	char text[]; /* zone and version, each NUL-terminated */
 };
 
 SLIST_HEAD(bucket, cached_node_info);
 
-/* Chains, by id and digest: a member has one card, or for a moment two when its tags change. */
+/* Keyed by (id, digest). A member has one entry, or briefly two when its node info changes. */
 struct node_info_cache {
 	struct bucket *buckets;
 	uint32_t capacity; /* a power of two, or 0 */
 	uint32_t count;
-	struct shared_attributes
-		*shared[SHARED_SLOTS]; /* the newest; older ones live on, and are not found again */
-	uint32_t shared_cursor;        /* a running number */
+	/* Ring of the newest shared attributes. Older ones stay valid but are no longer reused. */
+	struct shared_attributes *shared[SHARED_SLOTS];
+	uint32_t shared_cursor; /* next ring position, modulo SHARED_SLOTS */
 };
 
 struct node_info_cache *node_info_cache_open(void)
@@ -47,7 +49,7 @@ void node_info_cache_close(struct node_info_cache *cache)
 	free(cache);
 }
 
-/* --- two texts, one behind the other --- */
+/* --- pairs of consecutive NUL-terminated strings --- */
 
 static const char *pair_second(const char *pair)
 {
@@ -71,7 +73,7 @@ static void pair_load(const char *from, char *a, char *b)
 	memcpy(b, pair_second(from), strlen(pair_second(from)) + 1);
 }
 
-/* --- what many have in common --- */
+/* --- shared attributes --- */
 
 static bool shared_matches(const struct shared_attributes *shared, const struct node_info *info)
 {
@@ -110,9 +112,8 @@ static void release_shared(struct node_info_cache *cache, struct shared_attribut
 	free(shared);
 }
 
-/* --- cards --- */
+/* --- entries --- */
 
-/* Where the way to a card of this name begins. */
 static struct bucket *bucket_for(const struct node_info_cache *cache, struct id id, uint64_t digest)
 {
 	uint64_t hash = (id_hash(id) ^ digest) * 0x9e3779b97f4a7c15u;

@@ -1,8 +1,8 @@
-/* Facts, kept once by content.
+/* Reference-counted cache of verified node info, interned by content.
  *
- * A card is a member's facts whose signature was checked. Cards are counted: the two views of a node, or the thousand nodes
- * of a simulator, that know the same facts hold the same card, and check its signature once. What a member has in common
- * with many others is its breed, and is kept once for all of them. */
+ * A node's two views, or all nodes of a simulation, share one entry per member and verify its
+ * signature once. Zone, version and configuration fingerprint are in turn shared between
+ * entries. */
 #ifndef GOSSIP_NODE_INFO_CACHE_H
 #define GOSSIP_NODE_INFO_CACHE_H
 
@@ -14,36 +14,38 @@
 struct shared_attributes;
 
 struct cached_node_info {
-	SLIST_ENTRY(cached_node_info) bucket_link; /* in its chain */
+	SLIST_ENTRY(cached_node_info) bucket_link;
 	struct shared_attributes *shared;
-	uint64_t digest; /* node_info_digest */
+	uint64_t digest; /* node_info_digest() */
 	uint64_t boot;
 	uint64_t revision;
 	struct id id;
-	struct addr addr; /* port P */
+	struct addr addr; /* with the base port */
 	uint32_t refs;
 	uint8_t public_key[32];
 	uint8_t machine_hash[16];
 	uint8_t signature[64];
 	uint8_t roles;
-	char text[]; /* name, labels; each with its end */
+	char text[]; /* name and labels, each NUL-terminated */
 };
 
 struct node_info_cache;
 
 struct node_info_cache *node_info_cache_open(void);
-void node_info_cache_close(
-	struct node_info_cache *cache); /* takes NULL; every card must have been dropped */
+/* Accepts NULL. All entries must have been released. */
+void node_info_cache_close(struct node_info_cache *cache);
 
-/* A new hold on a card of exactly this digest; NULL when there is none. */
+/* Return a new reference to the matching entry, or NULL if there is none. */
 struct cached_node_info *node_info_cache_acquire(struct node_info_cache *cache, struct id id,
 						 uint64_t digest);
-/* A new hold on a card with these facts, made when there is none. The signature has been checked. */
+/* Return a new reference to the entry for `info`, creating it if needed. The caller must have
+ * verified the signature. */
 struct cached_node_info *node_info_cache_intern(struct node_info_cache *cache,
 						const struct node_info *info);
-void node_info_cache_release(struct node_info_cache *cache,
-			     struct cached_node_info *entry); /* takes NULL */
+/* Release a reference. Accepts a NULL entry. */
+void node_info_cache_release(struct node_info_cache *cache, struct cached_node_info *entry);
 
+/* Reconstruct the full node info from an entry. */
 void node_info_cache_expand(const struct cached_node_info *entry, struct node_info *out);
 
 #endif

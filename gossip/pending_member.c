@@ -1,3 +1,4 @@
+/* Pending members: a dense array indexed by id, freed when it becomes empty. */
 #include "gossip/pending_member.h"
 
 #include <stdlib.h>

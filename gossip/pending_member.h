@@ -1,10 +1,9 @@
-/* Members heard of, but not yet believed: a claim waits here for the facts it names, and the facts for their signature.
+/* Updates that are waiting for the member's node info to arrive and be verified.
  *
- *             newcomer_want             newcomer_facts              update_handle_verified: good
- *   (unknown) -------------> WANTED ---------------------> CHECKING -------------------> (a member)
- *                              |  newcomer_late, five times    | bad
- *                              +------------> (forgotten) <----+
- */
+ *                update              node info              valid signature
+ *    (unknown) ---------> REQUESTED -----------> VERIFYING -----------------> (member)
+ *                             | five timeouts        | invalid
+ *                             +----> (dropped) <-----+ */
 #ifndef GOSSIP_PENDING_MEMBER_H
 #define GOSSIP_PENDING_MEMBER_H
 
@@ -15,22 +14,24 @@
 #include "core/machine/event.h"
 #include "gossip/message.h"
 
-/* Who said something, and how an answer gets there. */
+/* The sender of a message, and the return path for replies. */
 struct swim_sender {
 	struct id id;
 	bool stream;
-	struct addr addr;    /* datagrams */
-	struct peer peer;    /* streams */
-	uint64_t request_id; /* streams: of the frame that is answered */
-	bool initial_sync; /* it tells us, who were alone, of those who know each other: no news to anybody */
+	struct addr addr;    /* for datagrams */
+	struct peer peer;    /* for streams */
+	uint64_t request_id; /* for streams: echoed in the reply */
+	/* This node was alone and is receiving the sender's member list. The cluster already knows
+	 * those members, so they are not broadcast. */
+	bool initial_sync;
 };
 
 struct pending_member {
 	struct member_update update;
-	struct swim_sender sender; /* who told us last */
+	struct swim_sender sender; /* where to request the node info */
 	uint64_t requested_us;
-	uint64_t verify_token;  /* CHECKING: of the VERIFY; else 0 */
-	struct node_info *info; /* CHECKING; owned */
+	uint64_t verify_token;  /* non-zero while VERIFYING */
+	struct node_info *info; /* set while VERIFYING; owned */
 	uint8_t retries;
 };
 
@@ -42,11 +43,12 @@ struct pending_members {
 
 void pending_members_init(struct pending_members *table);
 void pending_members_fini(struct pending_members *table);
-/* NULL when absent; until the next change. */
+/* Return NULL if absent. The pointer is valid until the table changes. */
 struct pending_member *pending_members_find(struct pending_members *table, struct id id);
 struct pending_member *pending_members_find_by_token(struct pending_members *table, uint64_t token);
-/* The place for this claim: a new one, or that of an older claim of the same member, which is replaced unless both name
- * the same facts: then the newer claim stands and what was done for the facts stays. NULL when full. */
+/* Add an entry for `update`, or return the member's existing one. A newer update replaces the
+ * stored one, and restarts the entry unless both refer to the same node info. Returns NULL if the
+ * table is full. */
 struct pending_member *pending_members_add(struct pending_members *table,
 					   const struct member_update *update,
 					   const struct swim_sender *sender);

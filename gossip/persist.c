@@ -1,10 +1,11 @@
-/* What outlives us: PUT to "gossip/<view>", one at a time. */
+/* Saves a view's state to "gossip/<view>", one write at a time. */
 #include <stdio.h>
 
 #include "core/base/must.h"
 #include "gossip/internal.h"
 
-/* The addresses to be tried after the next start: of the members known now, and of those we miss. Each may have half. */
+/* Choose the addresses to try after a restart. Live and missing members are each guaranteed half of
+ * the space. */
 static uint32_t collect_peers(const struct swim *s, struct addr peers[SAVED_PEERS_MAX])
 {
 	const struct slot_list *live = &s->members.live, *tombstones = &s->members.tombstones;
@@ -58,8 +59,8 @@ void swim_save(struct swim *s)
 	buffer_fini(&body);
 }
 
-/* A disk that fails keeps nobody from gossiping: the boot, which the node saved before its first packet, still tells
- * this life from the next. */
+/* A failed write does not stop gossip. The boot number, saved before the first packet, still orders
+ * this run before the next. */
 void swim_handle_saved(struct swim *s, enum err err)
 {
 	struct pending_save done = s->save;

@@ -1,3 +1,4 @@
+/* Codec and peer list of a view's saved state. */
 #include "gossip/persist_codec.h"
 
 #include <stdlib.h>
@@ -77,7 +78,7 @@ enum err saved_view_encode(const struct saved_view *saved, struct buffer *out)
 	return pack_err(&pack);
 }
 
-/* --- whom we miss --- */
+/* --- peer list --- */
 
 static void remove_peer_at(struct saved_view *saved, uint32_t index)
 {

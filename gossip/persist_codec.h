@@ -1,8 +1,8 @@
-/* What outlives the process: file "gossip/<view>".
+/* A view's saved state, and the format of the file "gossip/<view>":
  *
- *     version 1 | msgpack [reserved incarnation, ver, addresses]     an address: where a member's port P is
+ *    format byte 1 | msgpack [incarnation_limit, version, [address…]]
  *
- * Incarnations are reserved in blocks ahead of their use, so that a refutation need not wait for the disk. */
+ * Incarnations are reserved ahead in blocks, so that a refutation rarely waits for the disk. */
 #ifndef GOSSIP_PERSIST_CODEC_H
 #define GOSSIP_PERSIST_CODEC_H
 
@@ -12,24 +12,23 @@
 #include "core/base/bytes.h"
 
 struct saved_view {
-	uint64_t incarnation_limit; /* every incarnation used so far is below */
-	uint64_t version;           /* every `ver` shown so far is at or below */
-	struct addr *peers;         /* owned */
+	uint64_t incarnation_limit; /* above every incarnation used so far */
+	uint64_t version;           /* at least the highest version printed */
+	struct addr *peers;         /* base addresses to reconnect to, oldest first; owned */
 	uint32_t peer_count;
-	uint32_t cursor; /* of `known`, to be tried */
+	uint32_t cursor; /* index of the next peer to try */
 };
 
 void saved_view_fini(struct saved_view *saved);
-/* On an error `out` is an empty past. */
+/* On failure, `out` is empty. */
 MUST_USE enum err saved_view_decode(struct bytes file, struct saved_view *out);
 MUST_USE enum err saved_view_encode(const struct saved_view *saved, struct buffer *out);
-/* One more to be tried; of more than SAVED_PEERS_MAX the oldest goes. */
+/* Add a peer if it is absent. At SAVED_PEERS_MAX the oldest is evicted. */
 void saved_view_add_peer(struct saved_view *saved, struct addr addr);
-/* It left, and is not missed. */
 void saved_view_remove_peer(struct saved_view *saved, struct addr addr);
-/* The next one, all over again. There must be one. */
+/* Return the next peer in round-robin order. The list must not be empty. */
 struct addr saved_view_next_peer(struct saved_view *saved);
-/* The one that saved_view_next_peer() gave last is found. */
+/* Remove the peer that saved_view_next_peer() last returned. */
 void saved_view_remove_current_peer(struct saved_view *saved);
 
 #endif

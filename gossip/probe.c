@@ -1,20 +1,21 @@
-/* Who answers: direct ping, then through others and by stream, then doubt (SWIM 3.1; Lifeguard "LHA-Probe").
+/* The failure detector (SWIM 3.1; Lifeguard, "LHA-Probe").
  *
- *     0              patience                  and 0.5 s
- *     |--- ping -------->|--- ping-req to three ------>|
- *     |                  |--- ping by stream --------->| no ack at all: our own health is worse by one, and by one
- *     |                                                | for every helper that did not even say nack; doubt, if
- *     |                                                | one of them said it
+ *    start       direct timeout                     + 0.5 s
+ *    |--- ping ------->|--- ping-req to 3 helpers ---->|
+ *                      |--- ping over a stream ------->|
  *
- * An ack counts when it names the probe's number and target and comes from the target itself or from one that was asked
- * to help. How long we wait before we ask others is learnt (trip.h), and all times are stretched by our health. */
+ * An ack counts if it matches the probe's sequence number and target, and comes from the target or
+ * a helper. Without one, the local health score rises by one, plus one per missing nack, and the
+ * target is suspected if any helper sent a nack.
+ *
+ * The direct timeout adapts to measured round trips (rtt.h). Times are scaled by local health. */
 #include "core/base/must.h"
 #include "gossip/internal.h"
 
 #include <stdlib.h>
 
-#define VERIFIER_COUNT 3u  /* of those who hear an accusation so many ask for themselves */
-#define NACK_PERCENT   80u /* of the asker's patience (Lifeguard) */
+#define VERIFIER_COUNT 3u  /* expected number of members that verify an accusation */
+#define NACK_PERCENT   80u /* send the nack at this share of the timeout (Lifeguard) */
 
 static void arm_probe_timer(struct swim *s, const struct probe *probe)
 {
@@ -23,7 +24,7 @@ static void arm_probe_timer(struct swim *s, const struct probe *probe)
 							  : probe->deadline_us);
 }
 
-/* What was answered wakes nobody. */
+/* Recompute the timer, so that completed probes cause no wakeup. */
 static void rearm_probe_timer(struct swim *s)
 {
 	s->timers[TIMER_PROBE_TIMEOUT] = NEVER;
@@ -69,7 +70,7 @@ static uint64_t scaled_us(const struct swim *s, uint32_t ms)
 					      : ms * UINT64_C(1000);
 }
 
-/* Whom we doubt already we ask once a period, and not more often. */
+/* A recheck uses the full timeout, which limits repeated probes to one per interval. */
 static uint32_t direct_timeout_ms(const struct swim *s, bool is_recheck)
 {
 	return has_feature(s, SWIM_ADAPTIVE_TIMEOUT) && !is_recheck
@@ -86,10 +87,10 @@ static uint32_t active_probe_count(const struct swim *s)
 	return count;
 }
 
-/* --- asking --- */
+/* --- sending probes --- */
 
-/* A suspect hears first of all that it is suspected, so that it can refute (Lifeguard, "Buddy System"): then its refutation
- * stands before its ack, and whoever asks for another can hand on both. */
+/* A ping to a suspect includes the suspicion (Lifeguard, "Buddy System"). It comes first, so that
+ * the refutation precedes the ack and a helper can forward both. */
 static void send_ping(struct swim *s, uint32_t slot, uint32_t seq)
 {
 	const struct member *member = member_table_at(&s->members, slot);
@@ -110,7 +111,7 @@ static void send_ping(struct swim *s, uint32_t slot, uint32_t seq)
 	packet_send(s, swim_member_addr(s, member));
 }
 
-/* NULL: it is being asked, or too many are. */
+/* Returns NULL if the member is already being probed or all probe slots are in use. */
 static struct probe *start_probe(struct swim *s, uint32_t slot, bool is_recheck)
 {
 	const struct member *member = member_table_at(&s->members, slot);
@@ -174,13 +175,14 @@ static void send_stream_ping(struct swim *s, uint32_t slot, uint32_t seq)
 	swim_frame_send(s, &to, 0, &body);
 }
 
-/* Doubted by as many as are wanted: no more witnesses are needed, only one who reaches it. */
 static bool is_confirmed_suspect(const struct member *member)
 {
 	return member->state == MEMBER_SUSPECT && suspicion_is_confirmed(member->suspicion);
 }
 
-/* The next three around the list of all, from anywhere on: who asks again asks others, so that one who reaches both is found. */
+/* Take consecutive live members from a random start. Repeated probes continue from there, and so
+ * eventually find a member that can reach both sides. A fully confirmed suspect needs no more nacks
+ * and gets only one helper. */
 static uint32_t pick_helpers(struct swim *s, struct probe *probe, uint32_t target,
 			     uint32_t helpers[INDIRECT_PROBES_MAX])
 {
@@ -229,8 +231,8 @@ static void send_ping_reqs(struct swim *s, struct probe *probe, uint32_t slot)
 	}
 }
 
-/* A broken stream calls for a probe beside the period, and for one in haste. Another that breaks while there is no answer is
- * the one that we dialled: a machine is there, and nobody on it. */
+/* A broken stream starts an extra probe with short timeouts. A break during a probe is taken to be
+ * the fallback connection being refused: the host is up, but the process is gone. */
 void probe_handle_broken_link(struct swim *s, struct id id)
 {
 	uint32_t slot = member_table_find(&s->members, id);
@@ -252,10 +254,11 @@ void probe_handle_broken_link(struct swim *s, struct id id)
 	arm_probe_timer(s, probe);
 }
 
-/* --- no answer --- */
+/* --- timeouts --- */
 
-/* Whoever is answered by nobody, neither by whom it asks nor by those whom it asks to help, is itself the one that does not
- * hear, and accuses nobody. When nothing at all was heard for as long as the longest suspicion, it is alone. */
+/* Return whether a failed probe is evidence against its target. If no helper replied either, the
+ * fault is probably local. If nothing has arrived for the maximum suspicion timeout, this node is
+ * isolated and marks all others dead. */
 static bool check_connectivity(struct swim *s, const struct probe *probe)
 {
 	if (!has_feature(s, SWIM_NACK_CONFIRM) || probe->helper_count == 0 || probe->nack_mask != 0)
@@ -266,9 +269,11 @@ static bool check_connectivity(struct swim *s, const struct probe *probe)
 	return false;
 }
 
-/* Whom we accused we go on asking, period after period, so that it hears of it and can refute in time; that it still does
- * not answer is no news of our own health. Half of the probes are kept for everybody else. Who refuted accusation after
- * accusation has a bad line, and each more would be told by all to all: it is asked as many times more before the next. */
+/* Suspect the target, unless it has a history of refutations: that suggests a lossy link, and every
+ * accusation costs a cluster-wide broadcast.
+ *
+ * Then keep probing it, so that it learns of the suspicion in time to refute it. Failed rechecks do
+ * not affect local health, and rechecks leave half of the probe slots free. */
 static void handle_probe_failure(struct swim *s, struct probe *probe, uint32_t slot)
 {
 	uint32_t nacks = (uint32_t)__builtin_popcount(probe->nack_mask);
@@ -335,9 +340,9 @@ void probe_turn(struct swim *s)
 	rearm_probe_timer(s);
 }
 
-/* --- answers, and being asked --- */
+/* --- incoming messages --- */
 
-/* For another identity at our address we do not answer: it is gone. */
+/* Ignore pings for a node that previously had this address, so that its failure is detected. */
 static void handle_ping(struct swim *s, const struct swim_probe_message *ping)
 {
 	struct swim_probe_message ack = {ping->seq, ping->target, .has_coordinate = true,
@@ -366,7 +371,7 @@ static int find_helper(const struct probe *probe, struct id id)
 	return -1;
 }
 
-/* An answer to the first ping, and to no other, says how far it is. */
+/* Only a datagram ack that arrives before the indirect phase updates the coordinate. */
 static void record_rtt(struct swim *s, const struct probe *probe,
 		       const struct swim_probe_message *ack)
 {
@@ -418,7 +423,7 @@ static void handle_nack(struct swim *s, const struct swim_probe_message *nack)
 		probe->confirm_mask |= (uint8_t)(1u << helper);
 	if (has_feature(s, SWIM_ADAPTIVE_TIMEOUT) && !probe->is_recheck &&
 	    __builtin_popcount(probe->confirm_mask) == probe->helper_count) {
-		probe->deadline_us = s->now_us; /* nobody is left to wait for */
+		probe->deadline_us = s->now_us; /* all helpers have confirmed the failure */
 		arm_probe_timer(s, probe);
 	}
 }
@@ -435,8 +440,9 @@ static struct probe_relay *find_unused_relay(struct swim *s)
 	return NULL;
 }
 
-/* Only members may send us to others, and only to where we ourselves know the target to be: else one packet to us would
- * make us send one to anywhere. Whoever can not help says so at once, and is at least seen to be well. */
+/* To prevent reflection attacks, serve only known members and ping only the address in our own
+ * table. If the ping cannot be sent, nack at once so that the requester's health does not
+ * suffer. */
 static void handle_ping_req(struct swim *s, const struct swim_probe_message *request)
 {
 	uint32_t slot = member_table_find(&s->members, request->target);

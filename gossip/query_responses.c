@@ -1,3 +1,4 @@
+/* Retransmission schedule of query responses. */
 #include "gossip/query_responses.h"
 
 #include <stdlib.h>
@@ -6,11 +7,11 @@
 #include "core/base/grow.h"
 #include "core/base/must.h"
 
-#define WINDOW_PER_MEMBER_US 250u /* the asker hears 4,000 answers a second and no more, */
-#define WINDOW_TIMEOUT_DIVISOR                                                                     \
-	4u /* unless the window were more than a quarter of the time it waits */
-#define RETRY_INITIAL_US    250000u /* then twice as long, and so on */
-#define RETRY_DOUBLINGS_MAX 4u      /* doublings */
+#define WINDOW_PER_MEMBER_US 250u /* limits the origin to 4,000 responses a second */
+/* the window is at most a quarter of the query's timeout */
+#define WINDOW_TIMEOUT_DIVISOR 4u
+#define RETRY_INITIAL_US       250000u /* doubles with each retransmit */
+#define RETRY_DOUBLINGS_MAX    4u
 
 void query_responses_fini(struct query_responses *queue)
 {

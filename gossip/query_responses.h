@@ -1,9 +1,10 @@
-/* Answers of ours on their way to who asked: each is sent until it has arrived, or until nobody waits for it any more.
+/* Outgoing query responses. Each is retransmitted until it is acknowledged or its query times out.
  *
- *     0 .. share of the window      then after 250 ms, 500 ms, 1 s, and so on, each second time through another member
- *     |------------------------ sent --------------- sent ------------------ sent …
+ *      random delay          250 ms             500 ms             1 s
+ *    |-------------- direct -------- relayed ---------- direct ---------- …
  *
- * A whole cluster answers one: so the first sending is spread over a window that grows with the cluster. */
+ * The whole cluster responds to one node, so the first transmit is spread over a window that grows
+ * with the cluster. */
 #ifndef GOSSIP_QUERY_RESPONSES_H
 #define GOSSIP_QUERY_RESPONSES_H
 
@@ -12,9 +13,9 @@
 
 struct pending_response {
 	struct query_response response;
-	uint8_t *text; /* its own */
+	uint8_t *text; /* owned copy of the payload */
 	uint64_t next_send_us;
-	uint64_t deadline_us; /* nobody waits then */
+	uint64_t deadline_us; /* when the query times out */
 	uint32_t transmits;
 };
 
@@ -23,18 +24,20 @@ struct query_responses {
 	uint32_t count, capacity;
 };
 
-void query_responses_fini(struct query_responses *queue); /* zeroed is empty */
-/* To be sent to somebody who waits for `wait_us` more, and hears from so many others too. False: too many are on their way. */
+void query_responses_fini(struct query_responses *queue); /* a zeroed struct is an empty queue */
+/* Queue a copy of `response`. `timeout_us` is the query's remaining time. Returns false if the
+ * queue is full. */
 bool query_responses_add(struct query_responses *queue, const struct query_response *response,
 			 uint32_t member_count, uint64_t timeout_us, struct rng *rng,
 			 uint64_t now_us);
-/* The next that is to be sent now, until the next call of another of these; `direct`: not through another. NULL: none. */
+/* Return a response that is due, counting it as sent, or NULL. It is valid until the queue changes.
+ * `*direct` is false if it should be relayed. Also drops expired responses. */
 const struct query_response *query_responses_next_due(struct query_responses *queue,
 						      uint64_t now_us, bool *direct);
-/* It has arrived. */
+/* Remove the response to the given query after its receipt has arrived. */
 void query_responses_ack(struct query_responses *queue, struct id origin, uint64_t boot,
 			 uint64_t lamport_time);
-uint64_t query_responses_deadline_us(
-	const struct query_responses *queue); /* UINT64_MAX: nothing is on its way */
+/* Time of the next transmit or expiry; UINT64_MAX if the queue is empty. */
+uint64_t query_responses_deadline_us(const struct query_responses *queue);
 
 #endif

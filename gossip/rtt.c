@@ -1,3 +1,5 @@
+/* RTT smoothing with the gains of RFC 6298. A smoothed_us of 0 means that there is no sample
+ * yet. */
 #include "gossip/rtt.h"
 
 #include "core/base/must.h"

@@ -1,7 +1,7 @@
-/* How long an answer usually takes, learnt from those that came: a mean, and how far from it they are (as TCP does it, RFC 6298).
+/* Round-trip time estimator for direct probes, as in TCP (RFC 6298).
  *
- * Whoever is not heard for much longer is asked by others, too. That it was only slow costs a few packets; accused it is not before
- * those others have had their time. */
+ * It only determines when indirect probes start. A timeout that is too short costs a few packets
+ * but no suspicion, because the helpers still get their full time. */
 #ifndef GOSSIP_RTT_H
 #define GOSSIP_RTT_H
 
@@ -13,8 +13,8 @@ struct rtt_estimator {
 };
 
 void rtt_add_sample(struct rtt_estimator *rtt, uint64_t elapsed_us);
-/* Never above `most_ms`, which it is as long as nobody has answered, and never below a fifth of that: a machine that is busy
- * is no dead one. */
+/* Direct probe timeout: smoothed RTT + 4 * deviation, clamped to [max_ms / 5, max_ms]. Returns
+ * max_ms before the first sample. The lower bound gives a busy peer time to reply. */
 uint32_t rtt_timeout_ms(const struct rtt_estimator *rtt, uint32_t max_ms);
 
 #endif

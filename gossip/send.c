@@ -1,8 +1,9 @@
-/* Putting packets together: answers first, then rumors into whatever room is left. */
+/* Builds outgoing datagrams and frames. Broadcasts are piggybacked in a datagram's spare space. */
 #include "core/base/must.h"
 #include "gossip/internal.h"
 
-#define DEAD_GOSSIP_US 30000000u /* how long the dead are still told what happens: they may hear */
+/* Dead members still receive gossip for this long, so that they can refute a false positive. */
+#define DEAD_GOSSIP_US 30000000u
 
 struct member_update swim_make_update(const struct swim *s, uint32_t slot)
 {
@@ -29,7 +30,7 @@ struct member_update swim_make_update(const struct swim *s, uint32_t slot)
 	return update;
 }
 
-/* --- rumors --- */
+/* --- broadcasts --- */
 
 void swim_broadcast(struct swim *s, uint32_t slot, enum broadcast_kind kind)
 {
@@ -38,7 +39,7 @@ void swim_broadcast(struct swim *s, uint32_t slot, enum broadcast_kind kind)
 		  s->now_us + rng_below(&s->rng, (uint64_t)s->gossip_interval_ms * 1000));
 }
 
-/* Doubts are in no digest. */
+/* The digest does not cover suspicions, so matching digests do not prove that they have spread. */
 void swim_drop_broadcasts(struct swim *s)
 {
 	for (uint32_t slot = 0; slot < s->broadcasts.slot_capacity && slot < s->members.slot_count;
@@ -88,7 +89,7 @@ static enum err encode_member(const struct swim *s, uint32_t slot, bool with_inf
 	return err;
 }
 
-/* Rumors of one kind, until `until` bytes are used or nothing more fits. */
+/* Append broadcasts of one kind until the packet reaches `max_len` or three have failed to fit. */
 static void piggyback(struct swim *s, enum broadcast_kind kind, size_t max_len)
 {
 	uint32_t limit = broadcast_retransmit_limit(swim_size(s));
@@ -118,7 +119,7 @@ void packet_begin(struct swim *s)
 	buffer_clear(&s->packet);
 }
 
-/* Each kind has a third of the room for itself; what one leaves the others may use, deaths before joins. */
+/* Each kind first gets a third of the free space. A second pass uses the rest, failures first. */
 void packet_send(struct swim *s, struct addr to)
 {
 	size_t share = (s->body_max - s->packet.len) / BROADCAST_KIND_COUNT;
@@ -146,6 +147,7 @@ static uint32_t pick_recently_dead(struct swim *s)
 	return recent ? slot : SLOT_NONE;
 }
 
+/* Send broadcasts to GOSSIP_FANOUT random live members, and possibly to a recently dead one. */
 void send_gossip(struct swim *s)
 {
 	uint32_t targets[GOSSIP_FANOUT + 1];
@@ -181,10 +183,10 @@ void swim_frame_send(struct swim *s, const struct peer *to, uint64_t request_id,
 	buffer_fini(body);
 }
 
-/* --- answers --- */
+/* --- replies --- */
 
-/* A datagram's answer is put together in s->packet's size, a frame's in a frame's; both are sent when full, and a bounded
- * number of times: what is left out comes with the next comparison. */
+/* Start the next datagram or frame of a reply. A reply has at most REPLY_PACKETS_MAX of them; the
+ * next sync delivers anything that is left out. */
 static void reply_open(struct swim *s)
 {
 	struct swim_reply *reply = &s->reply;
@@ -230,7 +232,8 @@ static void reply_flush(struct swim *s)
 	buffer_fini(&reply->body);
 }
 
-/* After a message did not fit: true when there is new room, and so another try is worth it. */
+/* If a message did not fit, send the current packet and start another. Returns true if the caller
+ * should encode the message again. */
 static bool flush_for_retry(struct swim *s, enum err err)
 {
 	struct swim_reply *reply = &s->reply;
@@ -247,7 +250,7 @@ static void flush_info_requests(struct swim *s)
 	struct swim_reply *reply = &s->reply;
 	uint32_t count = 0;
 
-	/* Facts that came in the same body need not be asked for. */
+	/* Skip members whose node info arrived in the same packet. */
 	for (uint32_t i = 0; i < reply->info_request_count; i++) {
 		struct pending_member *pending =
 			pending_members_find(&s->pending, reply->info_requests[i]);

@@ -1,19 +1,19 @@
+/* Suspicion timeouts, in integer arithmetic. */
 #include "gossip/suspect.h"
 
 #include <stdlib.h>
 
 #include "core/base/must.h"
 
-/* Two numbers of the table per decade would do: between powers of two the logarithm is taken as a line, which errs by
- * less than 3 %. */
+/* Interpolates linearly between powers of two. From n = 10 on, the error is below 3%. */
 uint32_t log10_milli(uint32_t n)
 {
 	must(n > 0);
 
 	uint32_t bits = 31u - (uint32_t)__builtin_clz(n);
 	uint64_t remainder = n - (UINT64_C(1) << bits);
-	uint64_t fraction =
-		(remainder << 10) >> bits; /* 0..1023: how far to the next power of two */
+	/* Position between two powers of two, from 0 to 1023. */
+	uint64_t fraction = (remainder << 10) >> bits;
 
 	return (uint32_t)(((uint64_t)bits * 1024 + fraction) * 301030 / 1024 / 1000);
 }
@@ -28,7 +28,7 @@ struct suspicion_params suspicion_params_for(uint32_t member_count, uint32_t alp
 	if (scale < 1000)
 		scale = 1000;
 	uint64_t min_ms = alpha * scale * probe_interval_ms / 1000;
-	/* Beside the accused and the first accuser so many are left to confirm. */
+	/* The suspect and the first accuser cannot confirm. */
 	uint32_t others = member_count > 2 ? member_count - 2 : 0;
 
 	return (struct suspicion_params){
@@ -76,7 +76,8 @@ static bool has_accuser(const struct suspicion *s, struct id accuser)
 	return false;
 }
 
-/* Witnesses of different accusers may be the same ones: only the most that one accuser names count. */
+/* Different accusers may have used the same helpers, so the counts are not added. Take the larger
+ * of one accuser's nacks and the number of additional accusers. */
 bool suspicion_confirm(struct suspicion *s, struct id accuser, uint32_t nack_count)
 {
 	uint32_t before = s->confirmations;
@@ -109,7 +110,7 @@ bool suspicion_mark_port_closed(struct suspicion *s)
 
 uint64_t suspicion_deadline_us(const struct suspicion *s)
 {
-	/* 1024 * log(C + 1) / log(K + 1), by K and C. Nobody left to confirm: one accuser is all there can be. */
+	/* 1024 * log(C + 1) / log(K + 1), indexed by [K][C]. K = 0 gives the minimum timeout. */
 	static const uint16_t reduction[SUSPECT_CONFIRM_MAX + 1][SUSPECT_CONFIRM_MAX + 1] = {
 		{1024}, {0, 1024}, {0, 646, 1024}, {0, 512, 812, 1024}};
 

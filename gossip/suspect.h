@@ -1,13 +1,13 @@
-/* How long a silent member is doubted before it is called dead.
+/* Suspicion timeout: how long a member stays suspect before it is declared dead.
  *
- * A suspicion starts at max_ms and shrinks towards min_ms with every member that confirms it on its own: a lone
- * accuser may be the sick one, four rarely are (Lifeguard, "LHA-Suspicion"):
+ * The timeout starts at max_ms and shrinks towards min_ms with each independent confirmation,
+ * because a single accuser may itself be faulty (Lifeguard, "LHA-Suspicion"):
  *
- *     timeout = max - (max - min) * log(confirmed + 1) / log(wanted + 1)
+ *    timeout = max - (max - min) * log(C + 1) / log(K + 1)
  *
- * Invariant: min_ms <= deadline - began_us <= max_ms, never growing. There are two exceptions: our own pause, after which
- * everybody gets at least min_ms more (suspicion_extend), and a closed port: confirmed by as many as are wanted
- * it leaves closed_ms. */
+ * Invariant: min_ms <= timeout <= max_ms, and it never grows. There are two exceptions. A local
+ * pause extends it (suspicion_extend), and a fully confirmed suspicion with a closed port lasts
+ * only port_closed_ms. */
 #ifndef GOSSIP_SUSPECT_H
 #define GOSSIP_SUSPECT_H
 
@@ -16,7 +16,7 @@
 
 #include "core/base/id.h"
 
-#define SUSPECT_CONFIRM_MAX 3u /* K of the paper */
+#define SUSPECT_CONFIRM_MAX 3u /* K in the paper */
 
 struct suspicion {
 	uint64_t started_us;
@@ -24,39 +24,44 @@ struct suspicion {
 	uint32_t min_ms;
 	uint32_t max_ms;
 	uint32_t port_closed_ms;
-	uint8_t confirmations_needed; /* K: confirmations that bring the timeout down to min_ms */
-	uint8_t confirmations; /* C: how many beside the first accuser have no answer of it */
+	uint8_t confirmations_needed; /* K: confirmations that reduce the timeout to min_ms */
+	uint8_t confirmations;        /* C: excludes the first accuser */
 	uint8_t accuser_count;
-	bool port_closed; /* its own machine says that nobody listens there */
+	bool port_closed; /* the suspect's host refused a connection */
 	struct id accusers[SUSPECT_CONFIRM_MAX + 1];
 };
 
-/* How long a view of `members` doubts: alpha * log10(members) probe periods at least, never below alpha of them. */
 struct suspicion_params {
 	uint32_t min_ms;
 	uint32_t max_ms;
-	uint32_t port_closed_ms; /* when its machine says that its port is closed */
+	uint32_t port_closed_ms;
 	uint8_t confirmations_needed;
 };
+/* min_ms is alpha * max(1, log10(member_count)) probe intervals; max_ms is beta * min_ms. */
 struct suspicion_params suspicion_params_for(uint32_t member_count, uint32_t alpha, uint32_t beta,
 					     uint32_t probe_interval_ms);
 
-/* `witnesses`: how many others the accuser had ask, of whom each said that it has no answer either. */
+/* `nack_count` is the number of the accuser's helpers that could not reach the suspect either. They
+ * count as confirmations. */
 struct suspicion *suspicion_open(struct suspicion_params params, struct id accuser,
 				 uint32_t nack_count, uint64_t now_us);
 void suspicion_close(struct suspicion *s);
-/* True when this says more than was known, and so the deadline came nearer. An echo of a known accuser does not. */
+/* Record another accusation. Returns true if it raised the confirmation count; a duplicate does
+ * not. */
 bool suspicion_confirm(struct suspicion *s, struct id accuser, uint32_t nack_count);
-bool suspicion_is_confirmed(const struct suspicion *s); /* by as many as are wanted */
-/* The machine answers, and says that the port is closed: no pause looks like that. True when it was not known. */
+/* True if the suspicion has all the confirmations that it needs. */
+bool suspicion_is_confirmed(const struct suspicion *s);
+/* Record a refused connection, which rules out a mere pause. Returns true if this is new. */
 bool suspicion_mark_port_closed(struct suspicion *s);
 uint64_t suspicion_deadline_us(const struct suspicion *s);
-/* We were away ourselves: what we did not hear meanwhile is no proof. */
+/* Move the deadline to at least min_ms from now. Call after a local pause, during which a
+ * refutation may have been missed. */
 void suspicion_extend(struct suspicion *s, uint64_t now_us);
+/* The first accuser plus the confirmations. */
 uint32_t suspicion_accuser_count(const struct suspicion *s);
 struct id suspicion_last_accuser(const struct suspicion *s);
 
-/* 1000 * log10(n), n > 0, without a float. */
+/* Approximate 1000 * log10(n), for n > 0. */
 uint32_t log10_milli(uint32_t n);
 
 #endif

@@ -1,3 +1,4 @@
+/* SWIM lifecycle, and the dispatch of events and timers. */
 #include "gossip/swim.h"
 
 #include <stdlib.h>
@@ -49,7 +50,7 @@ struct swim *swim_open(const struct swim_config *config, struct bytes saved, uin
 	user_event_queue_init(&s->user_events, now_us);
 	if (config->seen_events.len > 0 &&
 	    user_event_queue_load(&s->user_events, config->seen_events) != OK)
-		s->rejected_count++; /* damaged: at worst an event is heard again */
+		s->rejected_count++; /* at worst an event is delivered twice */
 	vivaldi_init(&s->vivaldi, config->identity->id);
 	buffer_init(&s->packet, s->body_max);
 	for (uint32_t i = 0; i < TIMER_COUNT; i++)
@@ -83,7 +84,7 @@ void swim_close(struct swim *s)
 	free(s);
 }
 
-/* --- one thing happened --- */
+/* --- events --- */
 
 static void dispatch_message(struct swim *s, struct swim_message *message, bool from_sync)
 {
@@ -120,7 +121,7 @@ static void dispatch_message(struct swim *s, struct swim_message *message, bool 
 	}
 }
 
-/* A sender of whom, or of whose life, we do not know is asked who it is. */
+/* Request the sender's node info if the sender, or its current boot, is unknown. */
 static void request_info_if_unknown(struct swim *s, struct id id, uint64_t boot)
 {
 	uint32_t slot = member_table_find(&s->members, id);
@@ -130,8 +131,9 @@ static void request_info_if_unknown(struct swim *s, struct id id, uint64_t boot)
 		reply_info_request(s, id);
 }
 
-/* Whoever speaks in an earlier life than the one we know is alone and does not see it: its datagrams do not even open, but
- * its streams do. There it is told; and that it answers does not mean that the later one lives. */
+/* True for a stream from an older boot than the one in the table. The transport rejects such a
+ * node's datagrams, so a stream reply is the only way to inform it. Its acks are ignored, because
+ * they do not show that the newer boot is alive. */
 static bool is_stale_boot(const struct swim *s, const struct swim_sender *from, uint64_t boot)
 {
 	uint32_t slot = member_table_find(&s->members, from->id);
@@ -184,7 +186,7 @@ static void handle_frame(struct swim *s, const struct event *event)
 	handle_body(s, &from, event->frame.boot, bytes_of(body.data + 1, body.len - 1));
 }
 
-/* A stream that broke is a sign that its other end is gone: ask now rather than at its turn. */
+/* A broken stream suggests that the peer has failed, so probe it out of turn. */
 static void handle_link(struct swim *s, const struct event *event)
 {
 	if (event->link.up)
@@ -242,9 +244,10 @@ static void dispatch_event(struct swim *s, const struct event *event)
 	}
 }
 
-/* --- time passes --- */
+/* --- timers --- */
 
-/* Told often enough when the rumor of it is used up, or nobody is there to hear. */
+/* Called when the leave reaches its retransmit limit, no peers remain, or LEAVE_TIMEOUT_US
+ * passes. */
 static void finish_leave(struct swim *s)
 {
 	s->left = true;
@@ -274,7 +277,7 @@ static uint64_t next_timer_us(const struct swim *s)
 	return earliest_us;
 }
 
-/* Each timer once: one that is due again at once has its turn with the next step. */
+/* Each timer fires at most once per step, even if it is immediately due again. */
 static void run_timers(struct swim *s)
 {
 	for (uint32_t i = 0; i < TIMER_COUNT; i++)
@@ -301,7 +304,7 @@ static void start(struct swim *s)
 		s->timers[TIMER_RECONNECT] = s->now_us;
 }
 
-/* Between two looks at the clock we were stopped. */
+/* The process was paused, so missing replies prove nothing about other members. */
 static void handle_pause(struct swim *s)
 {
 	outbox_log(s->outbox, LOG_LEVEL_DEBUG, "was paused: view=%s health=%u", view_name(s->view),
@@ -334,7 +337,7 @@ uint64_t swim_deadline_us(const struct swim *s)
 	return timer_us < log_us ? timer_us : log_us;
 }
 
-/* --- what others may ask of us --- */
+/* --- local operations --- */
 
 void swim_leave(struct swim *s, uint64_t now_us, struct outbox *outbox)
 {

@@ -1,27 +1,33 @@
-/* Whether views agree. Every ping carries the digest of the view; where two differ they are compared over a stream:
+/* Push-pull sync. Every ping carries the view digest. If two digests differ, the members compare
+ * their views over a stream:
  *
- *     A                                                  B
- *       update and facts of A, DIGEST ask  ------------>
- *                        <------------  update of B, DIGEST; when it differs: SUMMARY of the first part
- *       what A has newer, ASK facts, NEXT part  ------->
- *                        <------------  facts; SUMMARY of the next part
- *       …
+ *    initiator                                    responder
+ *    own UPDATE and NODE_INFO, DIGEST  -------->
+ *                                      <--------  own UPDATE, DIGEST, first SUMMARY if different
+ *    newer UPDATEs, INFO_REQUEST,
+ *    SUMMARY_REQUEST                   -------->
+ *                                      <--------  NODE_INFO, next SUMMARY
+ *    …
  *
- * B keeps nothing for it; A keeps one struct sync. A join is the same between strangers, and so is healing: whoever was
- * dead to the other hears it, and refutes. Parts are cut by the first bits of the id, about PART_MEMBERS each. */
+ * Only the initiator keeps state. Summaries are split by id prefix into parts of about
+ * PART_MEMBERS.
+ *
+ * Joins and reconnects use the same exchange. A member that finds itself listed as dead refutes
+ * it. */
 #include "core/base/must.h"
 #include "gossip/internal.h"
 
 #define PART_MEMBERS          256u
 #define SYNC_TIMEOUT_US       10000000u
 #define JOIN_SETTLE_US        1000000u
-#define SYNC_INTERVAL_US      1000000u /* two pulls are at least so far apart, */
-#define SYNC_PER_MEMBER_US    2000u /* and so much more for each member: large views agree by gossip */
+#define SYNC_INTERVAL_US      1000000u /* minimum time between anti-entropy syncs */
+#define SYNC_PER_MEMBER_US    2000u    /* added per member: large views rely more on gossip */
 #define SYNC_SLOW_INTERVAL_US 90000000u
 #define RECONNECT_INTERVAL_US 5000000u
 #define RECONNECT_ALONE_US    1000000u
 #define CONVERGED_MATCHES     5u
-#define RECONNECTORS_PER_PEER 8u /* so many for each who is missed are as quick as that */
+/* Up to this many live members per missing one reconnect at the full rate. */
+#define RECONNECTORS_PER_PEER 8u
 
 static struct sync_session *find_session(struct swim *s, uint64_t request_id)
 {
@@ -47,8 +53,9 @@ static bool has_session_with(const struct swim *s, struct addr addr)
 	return false;
 }
 
-/* --- beginning --- */
+/* --- starting a sync --- */
 
+/* If we do not consider the peer alive, include its status so that it can refute it. */
 static void encode_opening(struct swim *s, struct buffer *body, struct id peer)
 {
 	const struct member *self = swim_self(s);
@@ -69,6 +76,7 @@ static void encode_opening(struct swim *s, struct buffer *body, struct id peer)
 	must(err == OK);
 }
 
+/* Returns false if all sessions are in use, one exists for this address, or the node is leaving. */
 static bool start_session(struct swim *s, enum sync_reason reason, const struct peer *to)
 {
 	struct sync_session *session = find_unused_session(s);
@@ -90,7 +98,7 @@ static bool start_session(struct swim *s, enum sync_reason reason, const struct 
 	return true;
 }
 
-/* Whichever of its ports was named. */
+/* True if `addr` is the member's base address or one of its view addresses. */
 static bool has_addr(const struct member *member, struct addr addr)
 {
 	uint32_t port_offset = (uint32_t)addr.port - member->info->addr.port;
@@ -132,7 +140,7 @@ void sync_join(struct swim *s, struct addr addr)
 		notify_joined(s, addr, known->info->id);
 }
 
-/* --- comparing --- */
+/* --- comparing views --- */
 
 static uint8_t summary_prefix_bits(uint32_t member_count)
 {
@@ -150,7 +158,7 @@ static bool is_live(const struct swim *s, struct id id)
 	return slot != SLOT_NONE && member_is_live(member_table_at(&s->members, slot));
 }
 
-/* Whom to compare with, as soon as it may be: not at every difference that gossip is about to mend. */
+/* Schedule a sync with the sender. It is rate-limited, because gossip repairs most differences. */
 static void schedule_anti_entropy(struct swim *s)
 {
 	uint64_t gap_us = has_feature(s, SWIM_DIGEST_SYNC)
@@ -188,8 +196,8 @@ static void finish_session(struct swim *s, struct sync_session *session)
 	}
 }
 
-/* When the views of so many one after the other are ours, nothing is news any more: a thousand that start together would
- * else tell each other for minutes what all know. */
+/* After CONVERGED_MATCHES equal digests in a row, assume that the queued broadcasts have spread.
+ * Otherwise a thousand nodes that start together would keep gossiping for minutes. */
 static void track_convergence(struct swim *s, bool equal)
 {
 	if (!equal || s->matched_digest != s->members.digest)
@@ -231,7 +239,7 @@ static bool is_older(const struct member_update *update, const struct member *me
 	return update->state < member->state;
 }
 
-/* What the peer said of one member, beside what we hold. */
+/* Apply one entry of the peer's summary, and reply with our status if it is newer. */
 static void merge_summary_entry(struct swim *s, const struct member_update *update)
 {
 	uint32_t slot = member_table_find(&s->members, update->id);
@@ -248,7 +256,7 @@ static void merge_summary_entry(struct swim *s, const struct member_update *upda
 	update_apply(s, update, true);
 }
 
-/* Members of this part that the peer did not name: it has not heard of them. */
+/* Send the live members of this part that the peer's summary lacked. */
 static void reply_missing_members(struct swim *s, uint8_t bits, uint8_t part)
 {
 	for (uint32_t slot = 0; slot < s->members.slot_count; slot++) {
@@ -309,7 +317,7 @@ void sync_handle_message(struct swim *s, struct swim_message *message)
 		reply_summary(s, message->summary.bits, message->summary.part);
 }
 
-/* --- the passing of time --- */
+/* --- completion and timeouts --- */
 
 void sync_handle_link_lost(struct swim *s, const struct peer *peer)
 {
@@ -323,10 +331,11 @@ void sync_handle_link_lost(struct swim *s, const struct peer *peer)
 	}
 }
 
-/* Discovery is told of a join when everybody it brought is a member: `members=` in its line is then true. */
+/* Wait up to JOIN_SETTLE_US for pending members before reporting a join, so that the logged
+ * `members=` count is complete. */
 void sync_complete_joins(struct swim *s)
 {
-	if (s->timers[TIMER_SYNC] == NEVER) /* none is under way */
+	if (s->timers[TIMER_SYNC] == NEVER) /* no sessions */
 		return;
 	for (uint32_t i = 0; i < SYNCS_MAX; i++) {
 		struct sync_session *session = &s->syncs[i];
@@ -365,10 +374,10 @@ void sync_turn(struct swim *s)
 	start_session(s, SYNC_ANTI_ENTROPY, &peer);
 }
 
-/* --- healing --- */
+/* --- reconnecting --- */
 
-/* Everybody tries whom it misses. Where few are missed by many, each of the many tries the more rarely: a dead machine is not
- * asked for more often because the cluster is large. */
+/* Return a jittered delay. It grows with the ratio of live to missing members, so that a dead host
+ * does not receive more attempts in a larger cluster. */
 uint64_t sync_reconnect_interval_us(struct swim *s)
 {
 	uint64_t live = s->members.live.count;
@@ -380,7 +389,7 @@ uint64_t sync_reconnect_interval_us(struct swim *s)
 	return interval_us + rng_below(&s->rng, interval_us);
 }
 
-/* Who left is not missed. */
+/* Sync with a random dead member. Members that left are not contacted. */
 static void reconnect_dead_member(struct swim *s)
 {
 	uint32_t slots[8];
@@ -397,7 +406,8 @@ static void reconnect_dead_member(struct swim *s)
 	}
 }
 
-/* Whom an earlier life knew, or whose tombstone is gone: one after the other, all over again, until they are here. */
+/* Try the next peer saved by an earlier boot or from a reaped tombstone. It stays on the list until
+ * a live member has its address. */
 static void reconnect_saved_peer(struct swim *s)
 {
 	if (s->saved.peer_count == 0)

@@ -1,23 +1,23 @@
-/* The moves of a member from state to state, and what each sets off: a rumor, a line, a word to the siblings. Whether a
- * move is to be made was decided before (claim.c), but for those that only time makes. The diagram stands in
- * gossip/member.h. */
+/* Member state transitions and their side effects: broadcasts, the member log and notifications.
+ *
+ * update.c and probe.c decide when to make a transition; only those driven by timeouts start here.
+ * See member.h for the state diagram and swim.h for the invariants. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "core/base/must.h"
 #include "gossip/internal.h"
 
-#define LEFT_RETENTION_US (3600u * UINT64_C(1000000)) /* no one needs to be told longer */
+#define LEFT_RETENTION_US (3600u * UINT64_C(1000000)) /* long enough for a leave to spread */
 #define REAP_INTERVAL_US  10000000u
-#define FLAP_WINDOW_US                                                                             \
-	(600u *                                                                                    \
-	 UINT64_C(1000000)) /* how long it must live before its silence counts as another's */
-#define PARTITION_RATIO                                                                            \
-	10u /* when one in so many is gone it was the net, and not the one who returns */
-#define TOLERATED_FAILURES_MAX                                                                     \
-	30u /* failed probes: whoever loses 80 % of both ways answers one in eight */
+/* Flap damping ends once a member has been stable for this long. */
+#define FLAP_WINDOW_US (600u * UINT64_C(1000000))
+/* With one tombstone per this many live members, blame the network for a false positive. */
+#define PARTITION_RATIO 10u
+/* A member with 80% packet loss in both directions still acks about one probe in eight. */
+#define TOLERATED_FAILURES_MAX 30u
 
-/* --- telling --- */
+/* --- helpers --- */
 
 static void notify_state(struct swim *s, enum member_state state, const struct node_info *info)
 {
@@ -36,12 +36,12 @@ static void notify_member(struct swim *s, uint32_t slot)
 	notify_state(s, member->state, &info);
 }
 
-/* A member came, or came back. */
+/* Announce a new or returning member, and start probing if it is the first peer. */
 static void announce_join(struct swim *s, uint32_t slot, bool quiet)
 {
 	notify_member(s, slot);
-	if (s->timers[TIMER_PROBE] ==
-	    NEVER) /* else many that come would bring all nodes into step */
+	/* Leave a running timer alone, or a burst of joins would synchronize all nodes' probes. */
+	if (s->timers[TIMER_PROBE] == NEVER)
 		s->timers[TIMER_PROBE] =
 			s->now_us + rng_below(&s->rng, (uint64_t)s->probe_interval_ms * 1000);
 	if (quiet)
@@ -57,8 +57,9 @@ void transition_set_state(struct swim *s, uint32_t slot, enum member_state state
 			       incarnation, &s->rng, s->now_us);
 }
 
-/* Witnesses have just asked; Lifeguard's accusers come one by one, and its shortest time waits for them. A refutation has
- * gone round in a quarter of it, or in two periods. */
+/* Lifeguard's minimum timeout allows for accusers that arrive one at a time. Nacks confirm at once,
+ * so the minimum only has to let a refutation spread: a quarter of Lifeguard's, and at least two
+ * probe intervals. */
 struct suspicion_params transition_suspicion_params(const struct swim *s)
 {
 	struct suspicion_params params = suspicion_params_for(
@@ -73,9 +74,9 @@ struct suspicion_params transition_suspicion_params(const struct swim *s)
 	return params;
 }
 
-/* --- the moves --- */
+/* --- transitions --- */
 
-/* It is alive, and says so by an incarnation above all that is known. */
+/* The member announced a higher incarnation, which refutes any suspicion or death. */
 void transition_to_alive(struct swim *s, uint32_t slot, uint64_t incarnation)
 {
 	struct member *member = member_table_at(&s->members, slot);
@@ -117,6 +118,8 @@ uint32_t transition_tolerated_failures(const struct swim *s, const struct member
 	return recent && has_feature(s, SWIM_FLAP_DAMPING) ? member->refutations : 0;
 }
 
+/* A suspect that is accused at a higher incarnation passes through ALIVE, which discards its old
+ * suspicion. */
 static void start_suspicion(struct swim *s, uint32_t slot, const struct accusation *accusation)
 {
 	struct member *member = member_table_at(&s->members, slot);
@@ -143,6 +146,7 @@ static void start_suspicion(struct swim *s, uint32_t slot, const struct accusati
 		probe_verify_suspect(s, slot);
 }
 
+/* Start a suspicion, or confirm the current one. */
 void transition_to_suspect(struct swim *s, uint32_t slot, const struct accusation *accusation)
 {
 	struct member *member = member_table_at(&s->members, slot);
@@ -161,12 +165,12 @@ void transition_to_suspect(struct swim *s, uint32_t slot, const struct accusatio
 		changed |= suspicion_mark_port_closed(member->suspicion);
 	if (!changed)
 		return;
-	/* The first independent confirmations are told anew, each by everybody (Lifeguard). */
+	/* Rebroadcast each of the first K independent confirmations (Lifeguard). */
 	swim_broadcast(s, slot, BROADCAST_DOWN);
 	arm_timer(s, TIMER_SUSPICION, suspicion_deadline_us(member->suspicion));
 }
 
-/* `all`: the others will follow at once. */
+/* `isolated`: all remaining members are about to be marked dead too. */
 static void mark_dead(struct swim *s, uint32_t slot, uint64_t incarnation, uint32_t suspected_ms,
 		      uint32_t accuser_count, bool isolated)
 {
@@ -181,8 +185,8 @@ static void mark_dead(struct swim *s, uint32_t slot, uint64_t incarnation, uint3
 	member->accuser_count = accuser_count;
 	broadcast_queue_remove(&s->broadcasts, slot);
 	swim_broadcast(s, slot, BROADCAST_DOWN);
-	/* Alone there is nobody to tell. Kept, these deaths would be the first thing said to whoever is met again, who would
-	 * believe them; a sync tells them so that they are doubted first. */
+	/* With no peers left, drop the broadcasts. After a reconnect they would be accepted as
+	 * fresh deaths, whereas a death learned through a sync only starts a suspicion. */
 	if (s->members.live.count == 0) {
 		broadcast_queue_fini(&s->broadcasts);
 		broadcast_queue_init(&s->broadcasts);
@@ -202,7 +206,7 @@ void transition_to_dead(struct swim *s, uint32_t slot, uint64_t incarnation, uin
 	mark_dead(s, slot, incarnation, suspected_ms, accuser_count, false);
 }
 
-/* Its signature was checked. */
+/* The caller has verified the signature. */
 void transition_to_left(struct swim *s, uint32_t slot, const struct member_leave *leave)
 {
 	struct member *member = member_table_at(&s->members, slot);
@@ -226,7 +230,7 @@ void transition_to_left(struct swim *s, uint32_t slot, const struct member_leave
 	notify_state(s, MEMBER_LEFT, &info);
 }
 
-/* A higher boot: whatever the earlier life was, it is over (invariant 1). Takes over the hold on `card`. */
+/* Replace the member's previous boot (invariant 1). Takes over the reference to `cached`. */
 static void apply_restart(struct swim *s, uint32_t slot, const struct member_update *update,
 			  struct cached_node_info *cached)
 {
@@ -253,7 +257,7 @@ static void apply_restart(struct swim *s, uint32_t slot, const struct member_upd
 	announce_join(s, slot, false);
 }
 
-/* New tags of the same life. Takes over the hold on `card`. */
+/* Apply a new node info revision within one boot. Takes over the reference to `cached`. */
 static void apply_new_info(struct swim *s, uint32_t slot, const struct member_update *update,
 			   struct cached_node_info *cached)
 {
@@ -271,7 +275,8 @@ static void apply_new_info(struct swim *s, uint32_t slot, const struct member_up
 		notify_member(s, slot);
 }
 
-/* Of the dead the floor remains (invariant 4), and where they were: a partition may outlast every tombstone. */
+/* Keep the floor (invariant 4), and a dead member's address: a partition can outlast the
+ * tombstone. */
 static void reap_member(struct swim *s, uint32_t slot)
 {
 	const struct member *member = member_table_at(&s->members, slot);
@@ -282,7 +287,7 @@ static void reap_member(struct swim *s, uint32_t slot)
 	member_table_reap(&s->members, s->info_cache, slot);
 }
 
-/* Whoever comes is worth more than a tombstone: the oldest go before their time, an eighth of the time that all cover. */
+/* Make space for new members: reap the tombstones in the oldest eighth of their time range. */
 static void evict_oldest_tombstones(struct swim *s)
 {
 	const struct slot_list *tombstones = &s->members.tombstones;
@@ -317,7 +322,6 @@ bool transition_is_below_floor(const struct swim *s, const struct member_update 
 		(update->boot == floor->boot && update->incarnation <= floor->incarnation));
 }
 
-/* The facts behind a claim are good (invariant 3). Takes over the hold on `card`. */
 void transition_admit(struct swim *s, const struct member_update *update,
 		      struct cached_node_info *cached, bool quiet)
 {
@@ -362,7 +366,7 @@ void transition_admit(struct swim *s, const struct member_update *update,
 							   update->port_closed});
 }
 
-/* --- the passing of time --- */
+/* --- timeouts --- */
 
 void transition_probe_failed(struct swim *s, uint32_t slot, uint32_t nack_count, bool port_closed)
 {
@@ -384,7 +388,7 @@ void transition_all_to_dead(struct swim *s)
 	}
 }
 
-/* Suspicions whose time is over, and when the next one's is. */
+/* Mark members with expired suspicions dead, and rearm the timer for the rest. */
 void transition_expire_suspicions(struct swim *s)
 {
 	uint64_t next_us = NEVER;

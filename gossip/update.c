@@ -1,5 +1,5 @@
-/* What is believed. A claim comes in, is held against what is known, and changes a member or nothing. The diagram of a
- * member's states stands in gossip/member.h. */
+/* Compares incoming updates, node info and leaves with the member table and decides which to apply.
+ * See member.h for the state diagram and swim.h for the invariants. */
 #include "core/base/must.h"
 #include "gossip/internal.h"
 
@@ -10,7 +10,7 @@
 #define INFO_RETRY_US     400000u
 #define INFO_ATTEMPTS_MAX 5u
 
-/* --- what we hear of ourselves --- */
+/* --- updates about this node --- */
 
 void update_raise_incarnation(struct swim *s, uint64_t incarnation)
 {
@@ -26,7 +26,7 @@ void update_apply_pending_incarnation(struct swim *s)
 	if (s->pending_incarnation == 0 || s->leaving)
 		return;
 	if (s->pending_incarnation >= s->incarnation_limit) {
-		swim_save(s); /* invariant 5; goes on when the disk answers */
+		swim_save(s); /* invariant 5; swim_handle_saved calls back */
 		return;
 	}
 	if (s->pending_incarnation > self->incarnation)
@@ -37,7 +37,8 @@ void update_apply_pending_incarnation(struct swim *s)
 		swim_save(s);
 }
 
-/* Whoever accuses us of what we have refuted already has not heard it: all that we told may have been lost. */
+/* Refute an accusation with a higher incarnation. If it was already refuted, that refutation may
+ * have been lost, so send it again. */
 static void refute(struct swim *s, const struct member_update *update)
 {
 	const struct member *self = swim_self(s);
@@ -66,7 +67,8 @@ static void apply_to_self(struct swim *s, const struct member_update *update)
 
 	if (s->leaving || update->boot < self->boot)
 		return;
-	if (update->boot > self->boot || left) { /* we have not left in this life */
+	/* We are not leaving, so `left` must also refer to another run of this node. */
+	if (update->boot > self->boot || left) {
 		conflict_handle_newer_boot(s, update->boot, left || update->state == MEMBER_DEAD);
 		return;
 	}
@@ -81,15 +83,16 @@ static void apply_to_self(struct swim *s, const struct member_update *update)
 		update_raise_incarnation(s, update->incarnation + 1);
 }
 
-/* --- what we hear of others --- */
+/* --- updates about other members --- */
 
-/* The claim names facts we do not have. */
+/* Handle an update whose node info is not in the table: use the cache, or request it. */
 static void admit_or_request_info(struct swim *s, const struct member_update *update)
 {
 	struct cached_node_info *cached;
 
 	if (update->state != MEMBER_ALIVE && update->state != MEMBER_SUSPECT) {
-		pending_members_remove(&s->pending, update->id); /* gone before it was here */
+		/* It died or left before it could be admitted. */
+		pending_members_remove(&s->pending, update->id);
 		return;
 	}
 	cached = node_info_cache_acquire(s->info_cache, update->id, update->info_digest);
@@ -99,7 +102,7 @@ static void admit_or_request_info(struct swim *s, const struct member_update *up
 		return;
 	}
 	node_info_cache_release(s->info_cache, cached);
-	/* Asked for at each telling, those who do not fit would cost more than those who do. */
+	/* If the table is full, do not request node info again for every copy of the update. */
 	bool fits =
 		member_table_find(&s->members, update->id) != SLOT_NONE || transition_can_admit(s);
 	struct pending_member *pending =
@@ -124,11 +127,11 @@ static void apply_to_unknown(struct swim *s, const struct member_update *update)
 		return;
 	}
 	s->rejected_count++;
-	/* Whoever tells it, and at last the member itself, is to know what it must be above (invariant 4). Above a leave there is
-	 * nothing in that life: what is told is dead as it is. */
+	/* Reply with the floor, so that the member eventually learns what it must exceed (invariant
+	 * 4). No incarnation exceeds a leave, so in that case echo the update as dead. */
 	bool has_left = floor->incarnation > INCARNATION_MAX;
-	bool from_member = id_equal(
-		update->id, s->reply.sender.id); /* its disk was put back: it has to begin again */
+	/* If the member itself sent this, it was restored and needs a new boot number. */
+	bool from_member = id_equal(update->id, s->reply.sender.id);
 	bool reply_is_useless = has_left && !from_member && update->boot != floor->boot;
 	if (update->state != MEMBER_DEAD && !reply_is_useless) {
 		struct member_update tombstone = {
@@ -136,15 +139,15 @@ static void apply_to_unknown(struct swim *s, const struct member_update *update)
 			.boot = floor->boot,
 			.incarnation = has_left ? update->incarnation : floor->incarnation,
 			.state = has_left && from_member ? MEMBER_LEFT : MEMBER_DEAD,
-			.info_digest =
-				has_left ? update->info_digest : 0, /* 0: the word of a floor */
+			/* A digest of 0 marks an update that comes from a floor. */
+			.info_digest = has_left ? update->info_digest : 0,
 			.accuser = s->identity->id,
 			.accuser_count = 1};
 		reply_update(s, &tombstone);
 	}
 }
 
-/* True when facts have to come first: the claim is of tags that we do not know. */
+/* True if the update is newer and refers to node info that must be fetched first. */
 static bool needs_new_info(const struct member *member, const struct member_update *update)
 {
 	return update->info_digest != member->info->digest &&
@@ -152,8 +155,9 @@ static bool needs_new_info(const struct member *member, const struct member_upda
 	       (update->state == MEMBER_ALIVE || update->state == MEMBER_SUSPECT);
 }
 
-/* Here it is dead, there it lives, and after a partition they may be right: it is told as a doubt, for the member itself to
- * end. Told as dead it would be buried by those who hear it well. */
+/* The sender reports a member alive that is dead here. After a partition the sender may be right,
+ * so reply with a suspicion that the member can refute. A `dead` update would also be accepted by
+ * nodes that can reach it. */
 static void reply_as_suspect(struct swim *s, const struct member *member)
 {
 	struct member_update update = {.id = member->info->id,
@@ -166,7 +170,8 @@ static void reply_as_suspect(struct swim *s, const struct member *member)
 	reply_update(s, &update);
 }
 
-/* Same life. The order of claims is that of the paper (4.2) but for `dead`, which a higher incarnation refutes. */
+/* Apply an update for the member's current boot. Precedence follows SWIM 4.2, except that a higher
+ * incarnation refutes `dead`. */
 static void apply_to_known(struct swim *s, uint32_t slot, const struct member_update *update,
 			   bool from_sync)
 {
@@ -192,13 +197,13 @@ static void apply_to_known(struct swim *s, uint32_t slot, const struct member_up
 			break;
 		if (member->state == MEMBER_DEAD)
 			transition_set_state(s, slot, MEMBER_DEAD, update->incarnation);
-		else if (from_sync ||
-			 update->info_digest == 0) /* old news may be wrong: let it refute */
+		/* possibly stale: allow a refutation */
+		else if (from_sync || update->info_digest == 0)
 			transition_to_suspect(s, slot,
 					      &(struct accusation){s->reply.sender.id,
 								   update->incarnation, 0, false});
-		else if (transition_is_flapping(
-				 s, member)) /* there are those who do not know it as we do */
+		/* the sender may not know that */
+		else if (transition_is_flapping(s, member))
 			transition_to_suspect(s, slot,
 					      &(struct accusation){update->accuser,
 								   update->incarnation, 0, false});
@@ -206,7 +211,7 @@ static void apply_to_known(struct swim *s, uint32_t slot, const struct member_up
 			transition_to_dead(s, slot, update->incarnation, update->suspected_ms,
 					   update->accuser_count);
 		break;
-	case MEMBER_LEFT: /* never on another's word */
+	case MEMBER_LEFT: /* needs the signed leave (invariant 3) */
 		reply_info_request(s, update->id);
 		break;
 	}
@@ -246,7 +251,7 @@ void update_apply(struct swim *s, const struct member_update *update, bool from_
 		apply_to_known(s, slot, update, from_sync);
 }
 
-/* --- facts and signatures --- */
+/* --- node info and signatures --- */
 
 static void verify_node_info(struct swim *s, uint64_t token, const struct node_info *info)
 {
@@ -267,8 +272,8 @@ void update_handle_node_info(struct swim *s, struct bytes encoded)
 
 	if (s->conflict_requested_us != 0)
 		conflict_handle_node_info(s, encoded);
-	if (s->pending.count ==
-	    0) /* nobody waits for any: the common case, and decoding is not free */
+	/* Usually nothing is pending, so avoid the cost of decoding. */
+	if (s->pending.count == 0)
 		return;
 	if (node_info_decode(encoded, &info) != OK) {
 		s->rejected_count++;
@@ -285,7 +290,7 @@ void update_handle_node_info(struct swim *s, struct bytes encoded)
 	verify_node_info(s, pending->verify_token, &info);
 }
 
-/* The signed text of a leave is checked like facts, by the key in the leaver's own. */
+/* Start verifying a leave against the public key in the member's node info. */
 void update_handle_leave(struct swim *s, const struct member_leave *leave)
 {
 	uint32_t slot = member_table_find(&s->members, leave->id);
@@ -310,7 +315,7 @@ void update_handle_leave(struct swim *s, const struct member_leave *leave)
 			return;
 	}
 	if (free_index == PENDING_LEAVES_MAX) {
-		s->rejected_count++; /* it is told again */
+		s->rejected_count++; /* gossip will deliver it again */
 		return;
 	}
 	struct pending_leave *pending_leave = &s->pending_leaves[free_index];
@@ -369,9 +374,9 @@ void update_handle_verified(struct swim *s, uint64_t token, bool valid)
 		s->rejected_count++;
 }
 
-/* --- the passing of time --- */
+/* --- retries --- */
 
-/* Asks again whoever named them; walks backwards, because dropping one moves the last into its place. */
+/* Iterates backwards because a removal moves the last entry into the gap. */
 void update_retry_info_requests(struct swim *s)
 {
 	bool waiting = false;

@@ -1,3 +1,4 @@
+/* The user event queue: a small array, searched linearly. */
 #include "gossip/user_event_queue.h"
 
 #include <assert.h>
@@ -9,8 +10,9 @@
 #include "gossip/message.h"
 
 #define TTL_US (USER_EVENT_TTL_MS * UINT64_C(1000))
-/* Who was started again may have heard it just before it ended, and not have kept that; and the time on the wire is in no age.
- * Queries may come twice. */
+/* Events must be created at least this long after our start. Their age excludes time in transit, so
+ * the previous boot may have delivered one without saving it. Queries may be delivered twice and
+ * have no margin. */
 #define STARTUP_MARGIN_US UINT64_C(1000000)
 
 static_assert((USER_EVENTS_MAX & (USER_EVENTS_MAX - 1)) == 0, "room doubles up to it");
@@ -42,7 +44,7 @@ static bool is_duplicate(const struct user_event_queue *queue, const struct user
 	return false;
 }
 
-/* Invariant 3, for one more. */
+/* True if one more event fits within the limits of invariant 3, divided by `divisor`. */
 static bool has_capacity(const struct user_event_queue *queue, struct id origin, uint32_t divisor,
 			 uint64_t now_us)
 {
@@ -58,7 +60,7 @@ static bool has_capacity(const struct user_event_queue *queue, struct id origin,
 	       from_origin < USER_EVENTS_PER_SENDER_MAX / divisor;
 }
 
-/* The oldest makes room: has_room() has seen that its life is over. */
+/* If the array is full, reuse the oldest entry. has_capacity() guarantees that it has expired. */
 static struct user_event_entry *alloc_entry(struct user_event_queue *queue)
 {
 	struct user_event_entry *oldest;
@@ -134,7 +136,7 @@ bool user_event_queue_receive(struct user_event_queue *queue, const struct user_
 	return true;
 }
 
-/* --- what outlives us: [[origin, boot, time], …] --- */
+/* --- persistence: [[origin, boot, lamport_time], …] --- */
 
 enum err user_event_queue_load(struct user_event_queue *queue, struct bytes saved)
 {
@@ -186,7 +188,7 @@ enum err user_event_queue_save(const struct user_event_queue *queue, struct buff
 	return pack_end(&p);
 }
 
-/* --- telling --- */
+/* --- transmission --- */
 
 uint32_t user_event_queue_min_transmits(const struct user_event_queue *queue)
 {

@@ -1,14 +1,15 @@
-/* Notices that are under way, or were: so that each is heard once, and told until all have heard it.
+/* Recent user events and queries, kept for deduplication and retransmission.
  *
- * Each who hears one tells it as a rumor is told: quickly as often as a rumor, and as often again at leisure, which finds
- * those whose line loses much. When its life is over nobody takes it any more; until then it is remembered.
+ * Each node gossips an event up to the retransmit limit, then as many times again at a slower rate
+ * to reach members on lossy links. An event is remembered at least until it expires, after which no
+ * node accepts it.
  *
  * Invariants:
- *   1. user_event_queue_receive() is true once for each (origin, boot, time).
- *   2. What was said before we were here is not heard. Who is started again knows the last events it heard in its life before,
- *      by what user_event_queue_save() left: a packet may have lain long in a machine that slept, or be sent again by somebody bad.
- *   3. At most USER_EVENTS_MAX are within their life, USER_EVENTS_PER_SENDER_MAX of one node; of its own a node begins half of that, so
- *      that the others have room for all that was begun. */
+ *    1. user_event_queue_receive() accepts each (origin, boot, lamport_time) once.
+ *    2. Events created before this node started are rejected. Recent events are also saved
+ *       across restarts, because a packet can be delayed by a suspended host or replayed.
+ *    3. At most USER_EVENTS_MAX events are unexpired, and USER_EVENTS_PER_SENDER_MAX per origin.
+ *       A node originates events only up to half of these limits, so that peers can accept them. */
 #ifndef GOSSIP_USER_EVENT_QUEUE_H
 #define GOSSIP_USER_EVENT_QUEUE_H
 
@@ -20,42 +21,45 @@
 struct user_event_entry {
 	struct id origin;
 	uint64_t boot, lamport_time;
-	uint64_t created_us; /* by our clock; 0: heard in an earlier life */
+	uint64_t created_us; /* local clock; 0: loaded from the previous boot */
 	uint32_t uid, timeout_ms;
-	uint32_t picked_seq; /* the last one it was considered for */
+	uint32_t picked_seq; /* packet_seq when last considered for sending */
 	uint16_t name_len, selector_len, payload_len;
 	uint8_t transmits;
-	uint8_t *data; /* name, on and text, one behind the other; NULL: told often enough */
+	uint8_t *data; /* name, selector and payload, concatenated; NULL once retired */
 };
 
 struct user_event_queue {
 	struct user_event_entry *entries;
 	uint32_t count, capacity;
-	uint32_t packet_seq;   /* running number */
-	uint64_t lamport_time; /* the latest heard of */
-	uint64_t started_us;   /* since when we are here */
+	uint32_t packet_seq;   /* identifies the packet being filled */
+	uint64_t lamport_time; /* highest seen */
+	uint64_t started_us;
 };
 
 void user_event_queue_init(struct user_event_queue *queue, uint64_t now_us);
 void user_event_queue_fini(struct user_event_queue *queue);
 
-/* `saved` is what user_event_queue_save() appended, of an earlier life; ERR_MALFORMED: it is damaged, and left out. */
+/* Load the output of user_event_queue_save() into an empty queue. Returns an error if it is
+ * corrupt; the queue remains usable. */
 MUST_USE enum err user_event_queue_load(struct user_event_queue *queue, struct bytes saved);
+/* Append the identifiers of the remembered events. Queries are not saved. */
 MUST_USE enum err user_event_queue_save(const struct user_event_queue *queue, struct buffer *out);
 
-/* Sets the time of what is said here. ERR_FULL: too much is under way. */
+/* Assign a Lamport time to a local event and queue a copy. ERR_FULL: see invariant 3. */
 MUST_USE enum err user_event_queue_originate(struct user_event_queue *queue,
 					     struct user_event *event, uint64_t now_us);
-/* True: it is new. */
+/* Queue a copy of a received event. Returns false if it is a duplicate, too old or over a limit. */
 bool user_event_queue_receive(struct user_event_queue *queue, const struct user_event *event,
 			      uint64_t now_us);
 
-/* How often that one was told which was told least; UINT32_MAX: there is nothing to tell. */
+/* The lowest transmit count among unretired events; UINT32_MAX if there are none. */
 uint32_t user_event_queue_min_transmits(const struct user_event_queue *queue);
-/* A datagram is filled: appends, as messages, those told less than `most` times, the least first; each counts as told. */
+/* Append events below `transmit_limit` to `packet`, fewest transmits first, and count them as
+ * sent. */
 void user_event_queue_fill(struct user_event_queue *queue, uint32_t transmit_limit,
 			   struct buffer *packet, uint64_t now_us);
-/* Those told `most` times, or whose life is over, are told no more. */
+/* Stop transmitting events that have expired or reached `transmit_limit`. */
 void user_event_queue_retire(struct user_event_queue *queue, uint32_t transmit_limit,
 			     uint64_t now_us);
 

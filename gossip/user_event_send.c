@@ -1,11 +1,11 @@
-/* Notices: events that everybody hears, and queries whose answers go straight to who asked.
+/* Sends and receives user events, queries and query responses, as in Serf.
  *
- * They have datagrams of their own, one for each whom a tick tells: so however many there are, the news of members have all
- * the room they ever had. */
+ * Events use their own datagrams, one per gossip target, so they never displace membership
+ * broadcasts. Responses go to the query's origin. */
 #include "core/base/must.h"
 #include "gossip/internal.h"
 
-#define SLOW_PHASE_TICKS 5u /* ticks between two tellings at leisure */
+#define SLOW_PHASE_TICKS 5u /* gossip intervals between slow-phase transmits */
 
 static void notify_user_event(struct swim *s, const struct user_event *event)
 {
@@ -22,9 +22,10 @@ static void notify_response(struct swim *s, const struct query_response *respons
 	outbox_notify(s->outbox, &notification);
 }
 
-/* --- notices --- */
+/* --- events --- */
 
-/* Those that most have heard by now have a turn each second, with one member: it finds who hears little. */
+/* Events below the retransmit limit go to all targets. Those in the slow phase go to one target
+ * every SLOW_PHASE_TICKS. */
 void user_event_gossip(struct swim *s)
 {
 	uint64_t interval_us = (uint64_t)s->gossip_interval_ms * 1000;
@@ -53,7 +54,7 @@ void user_event_gossip(struct swim *s)
 								   : s->next_slow_send_us;
 }
 
-/* At once when only we die; some time later when the machine does. */
+/* A lazy write survives a process crash, but may be lost if the host crashes soon after. */
 static void save_seen_events(struct swim *s)
 {
 	struct buffer saved;
@@ -69,7 +70,7 @@ static void handle_user_event(struct swim *s, const struct user_event *event)
 {
 	if (!user_event_queue_receive(&s->user_events, event, s->now_us))
 		return;
-	arm_timer(s, TIMER_USER_EVENT, s->now_us); /* a person waits: three are told at once */
+	arm_timer(s, TIMER_USER_EVENT, s->now_us); /* forward at once, for low latency */
 	if (!user_event_is_query(event))
 		save_seen_events(s);
 	notify_user_event(s, event);
@@ -92,14 +93,14 @@ enum err swim_send_user_event(struct swim *s, struct user_event *event, uint64_t
 	return OK;
 }
 
-/* --- answers --- */
+/* --- query responses --- */
 
 static void send_to(struct swim *s, const struct member *member)
 {
 	outbox_datagram(s->outbox, s->view, swim_member_addr(s, member), buffer_bytes(&s->packet));
 }
 
-/* To the member itself, or to another that will hand it on. */
+/* Send to the origin or, unless `direct`, through a random other member. */
 static void send_response(struct swim *s, const struct query_response *response, bool direct)
 {
 	uint32_t slot = member_table_find(&s->members, response->origin), relay;
@@ -121,7 +122,7 @@ void user_event_send_responses(struct swim *s)
 	s->timers[TIMER_QUERY_RESPONSE] = query_responses_deadline_us(&s->responses);
 }
 
-/* What does not fit a datagram is cut. */
+/* Truncate the payload to fit one datagram. */
 static struct query_response truncate_response(const struct swim *s,
 					       const struct query_response *response)
 {
@@ -153,7 +154,8 @@ void swim_respond(struct swim *s, const struct query_response *response, uint32_
 		s->rejected_count++;
 }
 
-/* Something for another: who has it at first hand passes it on, so that it goes no further than that. */
+/* Relay s->packet, whose encoding returned `err`. It must have come directly from `from`, which
+ * limits relaying to one hop. */
 static void forward(struct swim *s, struct id from, struct id to, enum err err)
 {
 	uint32_t slot = member_table_find(&s->members, to);

@@ -1,17 +1,18 @@
+/* The Vivaldi algorithm in integer arithmetic, and the coordinate codec. */
 #include "gossip/vivaldi.h"
 
 #include <stdlib.h>
 
 #include "core/base/must.h"
 
-#define HEIGHT_MIN_US      10   /* no machine is in the middle of the net */
-#define ERROR_MIN_US       10   /* nobody is surer */
-#define OUTLIER_MULT       2    /* what is more than so many times the usual counts no more */
-#define STEP_DIVISOR       4    /* a quarter of the way at most, as in the paper */
-#define ADJUSTMENT_DIVISOR 16   /* of `adjust` */
-#define GRAVITY_DIVISOR    4096 /* the whole cloud of points would drift away */
+#define HEIGHT_MIN_US      10 /* every host has some access latency */
+#define ERROR_MIN_US       10
+#define OUTLIER_MULT       2    /* clamp a sample's error to this multiple of our error estimate */
+#define STEP_DIVISOR       4    /* correct at most a quarter of the error, as in the paper */
+#define ADJUSTMENT_DIVISOR 16   /* smoothing of adjustment_us */
+#define GRAVITY_DIVISOR    4096 /* a pull towards the origin stops the coordinates from drifting */
 
-/* To the nearest, away from zero: rounded down, small forces would be none. */
+/* Round to nearest, with ties away from zero. Truncation would lose small forces. */
 static int64_t divide_rounded(int64_t a, int64_t b)
 {
 	must(b > 0);
@@ -43,7 +44,7 @@ static int64_t magnitude(const int64_t vector[VIVALDI_DIMENSIONS])
 	return integer_sqrt(square);
 }
 
-/* From b to a. */
+/* vector = a - b */
 static void difference(const struct vivaldi_coordinate *a, const struct vivaldi_coordinate *b,
 		       int64_t vector[VIVALDI_DIMENSIONS])
 {
@@ -51,7 +52,7 @@ static void difference(const struct vivaldi_coordinate *a, const struct vivaldi_
 		vector[i] = (int64_t)a->position_us[i] - b->position_us[i];
 }
 
-/* Without what no space can say. */
+/* Euclidean distance plus both heights, without the adjustments. */
 static int64_t raw_distance_us(const struct vivaldi_coordinate *a,
 			       const struct vivaldi_coordinate *b)
 {
@@ -74,17 +75,18 @@ uint32_t vivaldi_error_us(const struct vivaldi_coordinate *a, const struct vival
 	return (uint32_t)a->error_us + (uint32_t)b->error_us;
 }
 
-/* --- learning --- */
+/* --- updating --- */
 
 void vivaldi_init(struct vivaldi *vivaldi, struct id self_id)
 {
 	*vivaldi = (struct vivaldi){
 		.coordinate = {.height_us = HEIGHT_MIN_US, .error_us = VIVALDI_INITIAL_ERROR_US}};
 	for (uint32_t i = 0; i < VIVALDI_DIMENSIONS; i++)
-		vivaldi->tie_direction[i] = (int8_t)(self_id.b[i] | 1); /* not 0 */
+		vivaldi->tie_direction[i] = (int8_t)(self_id.b[i] | 1); /* never 0 */
 }
 
-/* The force works along the way between the two, and on the heights at both ends of it. */
+/* Move away from `other`, or towards it if `force` is negative. The force is divided between
+ * position and height in proportion to their shares of the distance. */
 static void apply_force(struct vivaldi *vivaldi, const struct vivaldi_coordinate *other,
 			int64_t force)
 {
@@ -109,7 +111,7 @@ static void apply_force(struct vivaldi *vivaldi, const struct vivaldi_coordinate
 			       HEIGHT_MIN_US, VIVALDI_MAX_US);
 }
 
-/* What is far beyond the usual counts as a few times the usual; it will be the usual when it goes on. */
+/* Outliers are clamped. If they persist, the error estimate grows and the clamp widens. */
 void vivaldi_update(struct vivaldi *vivaldi, const struct vivaldi_coordinate *other,
 		    uint64_t rtt_us)
 {
@@ -117,8 +119,8 @@ void vivaldi_update(struct vivaldi *vivaldi, const struct vivaldi_coordinate *ot
 	int64_t rtt = rtt_us < VIVALDI_MAX_US ? (int64_t)rtt_us : VIVALDI_MAX_US;
 	int64_t max_error = OUTLIER_MULT * (int64_t)self->error_us;
 	int64_t error = clamp(rtt - vivaldi_rtt_us(self, other), -max_error, max_error);
-	int64_t raw_error = error + self->adjustment_us +
-			    other->adjustment_us; /* from what it was without them */
+	/* The error relative to the distance without adjustments. */
+	int64_t raw_error = error + self->adjustment_us + other->adjustment_us;
 
 	must(self->error_us >= ERROR_MIN_US);
 	apply_force(vivaldi, other,
@@ -133,7 +135,7 @@ void vivaldi_update(struct vivaldi *vivaldi, const struct vivaldi_coordinate *ot
 			       ERROR_MIN_US, VIVALDI_MAX_US);
 }
 
-/* --- on the wire --- */
+/* --- codec --- */
 
 #define FIELDS (VIVALDI_DIMENSIONS + 3)
 

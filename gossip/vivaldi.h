@@ -1,11 +1,12 @@
-/* Where a node stands among the others, so that the time between any two can be told although they never measured it.
+/* Vivaldi network coordinates, which estimate the round-trip time between any two nodes (Dabek,
+ * Cox, Kaashoek and Morris, SIGCOMM 2004).
  *
- * Vivaldi (Dabek, Cox, Kaashoek, Morris, SIGCOMM 2004): each round trip pulls us nearer to the other or pushes us away, as a spring
- * between us would, and more so the surer the other is of where it stands. `height` is the way from a machine to the net, which
- * all its trips have in common; `adjust` is what no such space can say (Ledlie, Gardner, Seltzer, NSDI 2007; Serf has it, too).
+ * Each RTT sample moves this node as if a spring connected it to the peer, further if the peer's
+ * error is low. The height models the host's access link. The adjustment absorbs non-Euclidean
+ * effects (Ledlie, Gardner and Seltzer, NSDI 2007; also used by Serf).
  *
- * All are whole microseconds: the same seed gives the same life. What others say of themselves is bounded when it is read, and
- * no answer moves us farther than a few usual ones do: one that is late, or lies, counts little. */
+ * All values are integer microseconds, for determinism. Peer coordinates are bounded when decoded
+ * and outliers are clamped, so a late or dishonest ack has little effect. */
 #ifndef GOSSIP_VIVALDI_H
 #define GOSSIP_VIVALDI_H
 
@@ -15,34 +16,34 @@
 #include "core/base/pack.h"
 
 #define VIVALDI_DIMENSIONS       3u
-#define VIVALDI_MAX_US           10000000 /* nobody is farther from the middle, or higher */
-#define VIVALDI_INITIAL_ERROR_US 1000000  /* who has met nobody may be anywhere */
+#define VIVALDI_MAX_US           10000000 /* bound on every field of a coordinate */
+#define VIVALDI_INITIAL_ERROR_US 1000000  /* before the first sample */
 
 struct vivaldi_coordinate {
 	int32_t position_us[VIVALDI_DIMENSIONS];
 	int32_t height_us;
 	int32_t adjustment_us;
-	int32_t error_us; /* how far its trips mostly are from what was expected */
+	int32_t error_us; /* smoothed absolute prediction error */
 };
 
-/* Our own. */
+/* This node's coordinate state. */
 struct vivaldi {
 	struct vivaldi_coordinate coordinate;
-	int8_t tie_direction
-		[VIVALDI_DIMENSIONS]; /* who stands where we stand is left in this direction */
+	/* Direction to move in when a peer has the same position. Derived from the node id. */
+	int8_t tie_direction[VIVALDI_DIMENSIONS];
 };
 
 void vivaldi_init(struct vivaldi *vivaldi, struct id self_id);
-/* A round trip to somebody who says that it stands there. */
+/* Apply an RTT sample for a peer at `other`. */
 void vivaldi_update(struct vivaldi *vivaldi, const struct vivaldi_coordinate *other,
 		    uint64_t rtt_us);
 
-/* Of a round trip between the two. */
+/* Estimated round-trip time between two nodes. */
 uint32_t vivaldi_rtt_us(const struct vivaldi_coordinate *a, const struct vivaldi_coordinate *b);
-/* How far off that may be. */
+/* Uncertainty of that estimate. */
 uint32_t vivaldi_error_us(const struct vivaldi_coordinate *a, const struct vivaldi_coordinate *b);
 
-/* One element: [x, y, z, height, adjust, off]; more may follow and are skipped. */
+/* One msgpack array: [x, y, z, height, adjustment, error]. Trailing fields are skipped. */
 void vivaldi_coordinate_encode(struct pack *p, const struct vivaldi_coordinate *coordinate);
 void vivaldi_coordinate_decode(struct unpack *u, struct vivaldi_coordinate *out);
 

@@ -1,3 +1,4 @@
+/* Spawns, reads and reaps the child process of a command request. */
 #include "net/fetch/command.h"
 
 #include <errno.h>
@@ -15,18 +16,18 @@
 
 #define COMMAND_ARGS_MAX 64u
 #define CHUNK            4096u
-#define REAP_POLL_MS     5u  /* looks, between the end of its output and its own */
-#define EXTRA_ENV_MAX    32u /* beside our own environment */
+#define REAP_POLL_MS     5u  /* poll interval between EOF on stdout and the child's exit */
+#define EXTRA_ENV_MAX    32u /* variables added to the inherited environment */
 
 enum { PIPE_STDOUT, PIPE_STDERR };
 
 struct fetch_command {
-	pid_t pid;                 /* 0: there is none, or no more */
-	int fds[COMMAND_FDS];      /* -1: ended */
-	struct buffer stderr_tail; /* the end of it */
+	pid_t pid;            /* not positive if there is no child to reap */
+	int fds[COMMAND_FDS]; /* -1 once closed */
+	struct buffer stderr_tail;
 };
 
-/* ---- start ---- */
+/* ---- spawning ---- */
 
 static uint32_t split_args(char *text, char *argv[COMMAND_ARGS_MAX + 1])
 {
@@ -39,7 +40,8 @@ static uint32_t split_args(char *text, char *argv[COMMAND_ARGS_MAX + 1])
 	return count;
 }
 
-/* Ours, with the lines of `more`, which it cuts: to be freed, and the strings stay where they are. */
+/* Combine the NAME=value lines of `extra_env`, split in place, with our environment. The caller
+ * frees the array but not the strings. */
 static char **build_env(char *extra_env)
 {
 	uint32_t inherited = 0, count = 0;
@@ -55,7 +57,8 @@ static char **build_env(char *extra_env)
 	return envp;
 }
 
-/* What it is given to read, whole: the pipe holds it. -1: errno. */
+/* Return a descriptor that yields the request body, or -1 with errno set. The body fits in a pipe
+ * buffer, so the write cannot block. */
 static int open_stdin(const struct fetch_task *task)
 {
 	struct bytes body = task->request.body;
@@ -72,7 +75,8 @@ static int open_stdin(const struct fetch_task *task)
 	return ends[0];
 }
 
-/* In the child. It gets what witan-fetch took from itself alone, and ends with it. */
+/* Runs in the child. Resets the signal handling and memory limit that apply only to witan-fetch,
+ * and arranges to be killed if witan-fetch exits. */
 static _Noreturn void exec_child(char *const argv[], char *const envp[], int input,
 				 const int pipes[COMMAND_FDS])
 {
@@ -93,7 +97,8 @@ static _Noreturn void exec_child(char *const argv[], char *const envp[], int inp
 	_exit(127);
 }
 
-/* Our ends into c->fd, the others into `theirs`, all -1 before. False: errno. */
+/* Put the read ends in command->fds and the write ends in `child_fds`; both must start as -1.
+ * Returns false with errno set on failure. */
 static bool open_pipes(struct fetch_command *command, int child_fds[COMMAND_FDS])
 {
 	for (uint32_t i = 0; i < COMMAND_FDS; i++) {
@@ -137,7 +142,7 @@ void fetch_command_start(struct fetch_task *task)
 	else if (command->pid == 0)
 		exec_child(argv, envp, input, child_fds);
 	else
-		(void)setpgid(command->pid, command->pid); /* here and there: whoever is first */
+		(void)setpgid(command->pid, command->pid); /* the child does too, to avoid a race */
 	close_fds(child_fds);
 	if (input >= 0)
 		close(input);
@@ -160,7 +165,7 @@ void fetch_command_close(struct fetch_task *task)
 	task->command = NULL;
 }
 
-/* ---- under way ---- */
+/* ---- running ---- */
 
 uint32_t fetch_command_poll_fds(const struct fetch_task *task, struct curl_waitfd fds[COMMAND_FDS],
 				uint32_t *timeout_ms)
@@ -177,7 +182,8 @@ uint32_t fetch_command_poll_fds(const struct fetch_task *task, struct curl_waitf
 	return count;
 }
 
-/* All that is there now, into `to`; when that is full, `drops` what came before. False: full. */
+/* Read all available data and close `*fd` at EOF. If `to` fills up, discard its older contents if
+ * `keep_tail`; otherwise return false. */
 static bool drain(int *fd, struct buffer *to, bool keep_tail)
 {
 	uint8_t chunk[CHUNK];
@@ -200,7 +206,7 @@ static bool drain(int *fd, struct buffer *to, bool keep_tail)
 	return true;
 }
 
-/* Its last line that is not empty. */
+/* Ignores trailing blank lines. */
 static struct bytes last_stderr_line(const struct fetch_command *command)
 {
 	struct bytes text = buffer_bytes(&command->stderr_tail);
@@ -238,6 +244,7 @@ static void handle_exit(struct fetch_task *task, int status)
 			(const char *)last_line.data);
 }
 
+/* Check for exit without reaping the child. */
 static bool has_exited(pid_t pid)
 {
 	siginfo_t info = {0};
@@ -256,7 +263,7 @@ void fetch_command_turn(struct fetch_task *task)
 				FETCH_BODY_MAX >> 20);
 	(void)drain(&command->fds[PIPE_STDERR], &command->stderr_tail, true);
 	if (!task->done && command->fds[PIPE_STDOUT] < 0 && has_exited(command->pid)) {
-		/* What it left behind goes first: while it is not reaped the group's number is its own. */
+		/* Kill leftover processes before reaping, while the group id cannot be reused. */
 		kill(-command->pid, SIGKILL);
 		waitpid(command->pid, &status, 0);
 		command->pid = 0;

@@ -1,8 +1,8 @@
-/* A question put to a command: each line that it prints is a value.
+/* Runs a fetch request as a command. Each line of its output is a value.
  *
- * No shell: the command's words are split at spaces. It runs in a process group of its own, which is killed as a whole
- * when the question ends. A command that fails gives no answer but its last word on stderr; of one that handles something its
- * code is part of the answer. */
+ * The command is split at spaces, without a shell. It runs in its own process group, which is
+ * killed when the task ends. For RUN, a non-zero exit fails the task with the last line of stderr.
+ * For HANDLE, the exit status is part of the response. */
 #ifndef NET_FETCH_COMMAND_H
 #define NET_FETCH_COMMAND_H
 
@@ -12,11 +12,14 @@
 
 #define COMMAND_FDS 2u
 
+/* Start the command, or fail the task. Call fetch_command_close in either case. */
 void fetch_command_start(struct fetch_task *task);
-/* What it waits for, and until when. */
+/* Fill in the descriptors to poll and the maximum wait. Returns the number of descriptors. */
 uint32_t fetch_command_poll_fds(const struct fetch_task *task, struct curl_waitfd fds[COMMAND_FDS],
 				uint32_t *timeout_ms);
+/* Read available output, and end the task if the command has exited or timed out. */
 void fetch_command_turn(struct fetch_task *task);
+/* Kill and reap the command if it is still running, and free its state. */
 void fetch_command_close(struct fetch_task *task);
 
 #endif

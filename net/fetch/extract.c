@@ -1,3 +1,4 @@
+/* Path matching and value collection, shared by all document formats. */
 #include "net/fetch/extract.h"
 
 #include <stdarg.h>
@@ -44,7 +45,7 @@ bool extract_check_depth(struct extractor *extractor, uint32_t depth)
 	return extractor->err == OK;
 }
 
-/* The rest of a path behind its first name, when that is this one; else NULL. */
+/* If the first segment of `path` matches `name`, return the rest of the path; otherwise NULL. */
 static const char *match_segment(const char *path, struct bytes name)
 {
 	struct bytes segment = bytes_of(path, strcspn(path, "/"));

@@ -1,8 +1,8 @@
-/* Gathers the values of the wanted paths while somebody walks through a document, in its order.
+/* Extracts the values at the requested paths while a parser walks a document in order.
  *
- * At each depth stand the rests of all paths that lead this far: entering a name keeps those that begin with it, and a
- * path whose rest is empty ends here. The first thing wrong sticks, with a sentence that never quotes the document: it
- * may be a secret. */
+ * For each depth, the extractor keeps the unmatched suffix of every path. Entering a name advances
+ * the paths that start with it, and an empty suffix is a match. The first error is sticky. Its
+ * message never quotes the document, which may contain secrets. */
 #ifndef NET_FETCH_EXTRACT_H
 #define NET_FETCH_EXTRACT_H
 
@@ -10,9 +10,9 @@
 
 struct extractor {
 	uint32_t path_count, depth;
-	/* NULL: the path does not lead here. */
+	/* Indexed by [depth][path]. NULL if the path does not match down to that depth. */
 	const char *suffixes[FETCH_DEPTH_MAX + 1][FETCH_PATHS_MAX];
-	struct buffer values; /* packed, `count` of them */
+	struct buffer values; /* `count` encoded values */
 	uint32_t count;
 	enum err err;
 	char error[FETCH_ERROR_MAX];
@@ -20,24 +20,25 @@ struct extractor {
 
 void extract_init(struct extractor *extractor, const struct fetch_request *request);
 void extract_fini(struct extractor *extractor);
-/* Keeps the first error. */
+/* Record an error, unless there already is one. */
 void extract_fail(struct extractor *extractor, enum err err, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
 
-/* False, and refused: a document that is nested so deep is not read on. (jansson has a bound of its own.) */
+/* Fail if `depth` exceeds FETCH_DEPTH_MAX. Returns false after any error. Only XML needs this;
+ * jansson has its own limit. */
 bool extract_check_depth(struct extractor *extractor, uint32_t depth);
 
-/* One step down to a name, or to an element of a list (ELEMENT), and back. False, and nowhere entered: nothing that is
- * wanted is there. */
+/* extract_enter descends into a named child or, given EXTRACT_ARRAY_ELEMENT, an array element. It
+ * returns false without descending if no path leads there; otherwise pair it with extract_leave. */
 #define EXTRACT_ARRAY_ELEMENT ((struct bytes){NULL, 0})
 bool extract_enter(struct extractor *extractor, struct bytes name);
 void extract_leave(struct extractor *extractor);
-/* What stands here, for every path that ends here. */
+/* Emit `text` for every path that ends at the current position. */
 void extract_value(struct extractor *extractor, struct bytes text);
-/* The same for one path by its number. */
+/* Emit `text` for one path. */
 void extract_emit(struct extractor *extractor, uint32_t path_index, struct bytes text);
 
-/* The walks, one for each form. */
+/* Parse and walk a whole document. Errors are recorded in the extractor. */
 void extract_text(struct extractor *extractor, struct bytes document);
 void extract_json(struct extractor *extractor, struct bytes document);
 void extract_xml(struct extractor *extractor, struct bytes document);

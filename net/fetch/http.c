@@ -1,3 +1,4 @@
+/* libcurl transfers: options, redirects and error messages. */
 #include "net/fetch/http.h"
 
 #include <errno.h>
@@ -19,16 +20,16 @@ struct origin {
 
 struct fetch_http {
 	CURL *easy;
-	char *url; /* asked now: where we were sent, or the question's */
+	char *url; /* the request's URL, or the latest redirect target */
 	struct origin origin;
 	struct curl_slist *headers;
-	struct buffer request_body; /* the body */
+	struct buffer request_body;
 	uint32_t redirects;
-	bool has_first_line; /* of a stream */
+	bool has_first_line; /* the transfer was aborted on purpose, for first_line_only */
 	char curl_error[CURL_ERROR_SIZE];
 };
 
-/* ---- where ---- */
+/* ---- origins ---- */
 
 static void origin_fini(struct origin *origin)
 {
@@ -37,7 +38,7 @@ static void origin_fini(struct origin *origin)
 	curl_free(origin->port);
 }
 
-/* False: no http or https URL. */
+/* Returns false unless `url` is a valid HTTP or HTTPS URL. */
 static bool origin_parse(const char *url, struct origin *out)
 {
 	struct origin origin = {NULL, NULL, NULL};
@@ -63,9 +64,9 @@ static bool is_link_local(const char *host)
 	return strncmp(host, "169.254.", 8) == 0 || strncasecmp(host, "[fe80:", 6) == 0;
 }
 
-/* ---- what comes ---- */
+/* ---- receiving ---- */
 
-/* Each answer has its own: those of a "100 Continue" or of a redirection are forgotten. */
+/* A status line discards the headers of an earlier "100 Continue" or redirect. */
 static size_t on_header(char *line, size_t item_size, size_t len, void *data)
 {
 	struct fetch_task *task = data;
@@ -102,7 +103,7 @@ static size_t on_body(char *chunk, size_t item_size, size_t len, void *data)
 	return http->has_first_line ? 0 : len;
 }
 
-/* ---- what goes ---- */
+/* ---- sending ---- */
 
 static void add_header(struct fetch_http *http, const char *line)
 {
@@ -112,7 +113,8 @@ static void add_header(struct fetch_http *http, const char *line)
 	http->headers = headers;
 }
 
-/* What libcurl 7.88 signs, when it makes this header by itself, has neither a port nor the brackets of IPv6. */
+/* When libcurl 7.88 generates the Host header, it signs a value without the port or IPv6 brackets.
+ * An explicit header is signed correctly. */
 static void add_host_header(struct fetch_http *http)
 {
 	const bool default_port =
@@ -171,7 +173,7 @@ static void set_body(struct fetch_task *task, struct bytes token)
 	curl_easy_setopt(http->easy, CURLOPT_CUSTOMREQUEST, method);
 }
 
-/* What a token in a header must not have: its line would end, and another begin. */
+/* Reject control characters, which would allow header injection. */
 static bool is_one_line(struct bytes token)
 {
 	for (size_t i = 0; i < token.len; i++)
@@ -197,8 +199,8 @@ static void set_content(struct fetch_task *task)
 	buffer_fini(&token);
 }
 
-/* The file with the certificates to trust; NULL: libcurl knows one. Debian's knows only a directory, whose 280 files cost
- * 40 ms and 4 MiB for each connection; the same in one file are a third of it. */
+/* Return the CA bundle, or NULL for libcurl's default. Debian's libcurl defaults to a directory,
+ * whose 280 files cost 40 ms and 4 MiB per connection; the single file costs a third of that. */
 static const char *ca_file(const struct fetch_task *task)
 {
 	if (task->request.ca_file[0] != '\0')
@@ -213,7 +215,7 @@ static void set_security_options(struct fetch_task *task)
 	curl_easy_setopt(easy, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
 	if (ca_file(task) != NULL) {
 		curl_easy_setopt(easy, CURLOPT_CAINFO, ca_file(task));
-		curl_easy_setopt(easy, CURLOPT_CAPATH, NULL); /* these alone */
+		curl_easy_setopt(easy, CURLOPT_CAPATH, NULL); /* trust only that file */
 	}
 	if (task->request.sigv4[0] != '\0') {
 		curl_easy_setopt(easy, CURLOPT_AWS_SIGV4, task->request.sigv4);
@@ -224,7 +226,8 @@ static void set_security_options(struct fetch_task *task)
 
 static void set_connection_options(struct fetch_task *task)
 {
-	const uint32_t timeout_ms = fetch_task_remaining_ms(task) + 1; /* 0 would be for ever */
+	/* Add 1 because a timeout of 0 means none. */
+	const uint32_t timeout_ms = fetch_task_remaining_ms(task) + 1;
 	uint32_t connect_ms = task->request.no_proxy ? CONNECT_DIRECT_MS : CONNECT_MS;
 	CURL *easy = task->http->easy;
 
@@ -234,7 +237,7 @@ static void set_connection_options(struct fetch_task *task)
 	curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https");
 	curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
 	curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
-	curl_easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L); /* never waits for a slow name server */
+	curl_easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L); /* do not wait for a slow DNS thread */
 	curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, (long)timeout_ms);
 	curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT_MS, (long)connect_ms);
 	curl_easy_setopt(easy, CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L);
@@ -253,11 +256,11 @@ static void set_response_options(struct fetch_task *task)
 	curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, on_body);
 	curl_easy_setopt(easy, CURLOPT_WRITEDATA, task);
 	curl_easy_setopt(easy, CURLOPT_USERAGENT, "witan/" WITAN_VERSION);
-	if (!task->request.first_line_only) /* a stream would wait for a whole block */
+	if (!task->request.first_line_only) /* compression would buffer a streamed response */
 		curl_easy_setopt(easy, CURLOPT_ACCEPT_ENCODING, "gzip");
 }
 
-/* Puts the question to h->url, whose place is read. */
+/* Start a transfer to http->url. http->origin must already match it. */
 static void start_transfer(struct fetch_task *task, CURLM *multi)
 {
 	struct fetch_http *http = task->http;
@@ -281,8 +284,8 @@ void fetch_http_start(struct fetch_task *task, CURLM *multi)
 
 	must(http != NULL);
 	task->http = http;
-	buffer_init(&http->request_body,
-		    4 * FETCH_REQUEST_MAX); /* a token grows to three times its length */
+	/* Percent-encoding can triple the length of a token. */
+	buffer_init(&http->request_body, 4 * FETCH_REQUEST_MAX);
 	http->url = strdup(task->request.url);
 	must(http->url != NULL);
 	if (!origin_parse(http->url, &http->origin))
@@ -314,8 +317,9 @@ void fetch_http_close(struct fetch_task *task, CURLM *multi)
 	task->http = NULL;
 }
 
-/* ---- how it ended ---- */
+/* ---- completion ---- */
 
+/* Redirects are followed here rather than by libcurl, so that the target can be checked first. */
 static void follow_redirect(struct fetch_task *task, CURLM *multi, uint32_t status)
 {
 	struct fetch_http *http = task->http;
@@ -359,7 +363,7 @@ static void fail_connect(struct fetch_task *task, const char *server)
 {
 	const struct fetch_http *http = task->http;
 	long errnum = 0;
-	/* Its own words name whom it tried. */
+	/* libcurl's message names the host that it dialled. Any other than ours is a proxy. */
 	bool proxy = strncmp(http->origin.host, "[", 1) != 0 &&
 		     strstr(http->curl_error, http->origin.host) == NULL;
 
@@ -373,7 +377,7 @@ static void fail_connect(struct fetch_task *task, const char *server)
 
 static void fail_timeout(struct fetch_task *task, const char *server)
 {
-	curl_off_t pretransfer_us = 0; /* to put the question: on an old connection, too */
+	curl_off_t pretransfer_us = 0; /* non-zero once connected, even on a reused connection */
 
 	curl_easy_getinfo(task->http->easy, CURLINFO_PRETRANSFER_TIME_T, &pretransfer_us);
 	if (pretransfer_us > 0)
@@ -394,7 +398,8 @@ static void fail_closed(struct fetch_task *task, const char *server)
 		fetch_task_fail(task, ERR_CLOSED, "closed before the answer was whole: %s", server);
 }
 
-/* libcurl's own words name files, hosts and certificates, so they are told only where those are what is wrong. */
+/* libcurl's detailed message names files, hosts and certificates, so it is included only for TLS
+ * errors, where those are the cause. */
 static void fail_transfer(struct fetch_task *task, CURLcode code)
 {
 	const struct fetch_http *http = task->http;
@@ -432,7 +437,7 @@ static void fail_transfer(struct fetch_task *task, CURLcode code)
 	case CURLE_BAD_CONTENT_ENCODING:
 		fetch_task_fail(task, ERR_MALFORMED, "compressed wrongly: %s", server);
 		return;
-	case CURLE_OUT_OF_MEMORY: /* a header without end is that, too */
+	case CURLE_OUT_OF_MEMORY: /* also reported for an overlong header */
 		fetch_task_fail(task, ERR_TOO_BIG, "no memory for the answer: %s", server);
 		return;
 	default:
@@ -445,7 +450,7 @@ void fetch_http_done(struct fetch_task *task, CURLM *multi, CURLcode code)
 	struct fetch_http *http = task->http;
 	long status = 0;
 
-	if (task->done) /* while it was read */
+	if (task->done) /* a callback has already failed it */
 		return;
 	curl_easy_getinfo(http->easy, CURLINFO_RESPONSE_CODE, &status);
 	if (code != CURLE_OK && !http->has_first_line)

@@ -1,8 +1,8 @@
-/* A question put over HTTP, by libcurl.
+/* Runs a fetch request over HTTP or HTTPS with libcurl.
  *
- * Only http and https; certificates are always verified. A redirection is followed on the same server alone, or from its
- * http to its https: whoever is asked may not send our token elsewhere. Nothing of the machine's own is asked through a
- * proxy. */
+ * Certificates are always verified. To keep tokens from leaking, redirects are followed only within
+ * the same origin, or from HTTP to HTTPS on the same host. Metadata and link-local requests bypass
+ * proxies. */
 #ifndef NET_FETCH_HTTP_H
 #define NET_FETCH_HTTP_H
 
@@ -10,9 +10,10 @@
 
 #include "net/fetch/request.h"
 
-/* Into `all`; or the question has failed. */
+/* Add the transfer to `multi`, or fail the task. Call fetch_http_close in either case. */
 void fetch_http_start(struct fetch_task *task, CURLM *multi);
-/* libcurl is done with it: the question has ended then, or was put anew to where it was sent. */
+/* Call when libcurl has finished the transfer. Ends the task, or restarts it to follow a
+ * redirect. */
 void fetch_http_done(struct fetch_task *task, CURLM *multi, CURLcode code);
 void fetch_http_close(struct fetch_task *task, CURLM *multi);
 

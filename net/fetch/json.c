@@ -1,4 +1,4 @@
-/* JSON by way of jansson, which makes a tree of the whole document before we walk through it. */
+/* JSON extraction with jansson, which parses the whole document into a tree first. */
 #include <jansson.h>
 #include <stdio.h>
 
@@ -22,7 +22,7 @@ static void emit_scalar(struct extractor *extractor, const json_t *value)
 	extract_value(extractor, bytes_str(text));
 }
 
-/* No deeper than the wanted paths lead. */
+/* The recursion goes no deeper than the requested paths. */
 static void walk(struct extractor *extractor, json_t *value)
 {
 	if (json_is_null(value))
@@ -48,7 +48,7 @@ static void walk(struct extractor *extractor, json_t *value)
 
 void extract_json(struct extractor *extractor, struct bytes document)
 {
-	const struct bytes bom = BYTES("\xef\xbb\xbf"); /* some servers begin with one */
+	const struct bytes bom = BYTES("\xef\xbb\xbf"); /* some servers send a byte order mark */
 	json_error_t error;
 	json_t *root;
 

@@ -1,7 +1,7 @@
-/* witan-fetch: asks HTTP APIs, and commands, what a node wants to know of them (core/proto/fetch.h).
+/* witan-fetch: runs HTTP requests and commands for the agent (see core/proto/fetch.h).
  *
- * A node starts it with one end of a socket as standard input; questions and answers are frames, each answer with the
- * request of its question. It keeps nothing, and ends when the socket does. */
+ * The agent starts it with a socket as standard input. Requests and responses are frames, matched
+ * by request id. It stores nothing and exits when the socket closes. */
 #include <curl/curl.h>
 #include <errno.h>
 #include <inttypes.h>
@@ -21,8 +21,9 @@
 #include "net/fetch/reader.h"
 #include "net/transport/frame.h"
 
-#define SOCKET          STDIN_FILENO
-#define MEMORY_MAX      (1ull << 30) /* more than at the start: 16 documents, in buffers that doubled */
+#define SOCKET STDIN_FILENO
+/* Allowed growth of the address space: enough for 16 documents in buffers that double. */
+#define MEMORY_MAX      (1ull << 30)
 #define IDLE_TIMEOUT_MS 3600000u
 
 struct program {
@@ -33,9 +34,9 @@ struct program {
 	uint32_t task_count;
 };
 
-/* ---- answers ---- */
+/* ---- responses ---- */
 
-/* Waits until the node takes it. False: it is gone. */
+/* Write p->response, blocking if necessary. Returns false if the agent has gone. */
 static bool send_response(struct program *p, uint64_t token)
 {
 	const struct frame frame = {.request = token, .body = buffer_bytes(&p->response)};
@@ -93,7 +94,7 @@ static bool send_finished(struct program *p)
 	return true;
 }
 
-/* ---- questions ---- */
+/* ---- requests ---- */
 
 static bool start_task(struct program *p, const struct frame *frame)
 {
@@ -113,7 +114,7 @@ static bool start_task(struct program *p, const struct frame *frame)
 	return true;
 }
 
-/* False: the node is gone, or speaks no frames. */
+/* Returns false if the agent has gone or sent an invalid frame. */
 static bool read_requests(struct program *p)
 {
 	uint8_t chunk[16384];
@@ -164,9 +165,9 @@ static void run_tasks(struct program *p)
 			fetch_command_turn(p->tasks[i]);
 }
 
-/* ---- life ---- */
+/* ---- process setup ---- */
 
-/* Pages of addresses, those that were only reserved, too. */
+/* Size of the address space in pages, including reservations; 0 if unknown. */
 static uint64_t virtual_pages(void)
 {
 	FILE *statm = fopen("/proc/self/statm", "re");
@@ -189,10 +190,11 @@ static void limit_memory(void)
 		memory.rlim_cur = limit;
 		setrlimit(RLIMIT_AS, &memory);
 	}
-	mallopt(M_ARENA_MAX, 1); /* threads that resolve names reserve no arenas */
+	mallopt(M_ARENA_MAX, 1); /* keep resolver threads from reserving their own arenas */
 }
 
-/* It needs little, and holds tokens. A signal to end is for the node, which lets go of the socket when it is ready. */
+/* The process holds tokens, so forbid tracing, core dumps and new privileges. Termination signals
+ * are left to the agent, which closes the socket when it is done. */
 static void harden_process(void)
 {
 	static const int ignored_signals[] = {SIGINT, SIGTERM, SIGHUP, SIGPIPE};

@@ -1,3 +1,4 @@
+/* Extracts header and document values and encodes the fetch response. */
 #include "net/fetch/reader.h"
 
 #include <string.h>
@@ -20,7 +21,7 @@ static struct bytes trimmed(struct bytes text)
 	return text;
 }
 
-/* A line "Name: value", for each path "@name". */
+/* Match a "Name: value" line against the "@name" paths, ignoring case. */
 static void extract_header(struct extractor *extractor, const struct fetch_request *request,
 			   struct bytes line)
 {
@@ -56,8 +57,8 @@ static void encode_response(const struct fetch_response *response, uint32_t coun
 			    struct bytes values, struct buffer *out)
 {
 	buffer_clear(out);
-	must(fetch_response_encode(response, count, values, out) ==
-	     OK); /* FETCH_RESPONSE_MAX leaves room */
+	/* FETCH_RESPONSE_MAX guarantees that the response fits. */
+	must(fetch_response_encode(response, count, values, out) == OK);
 }
 
 void reader_build_error(enum err err, const char *error, struct buffer *out)

@@ -1,3 +1,4 @@
+/* Lifecycle of a fetch task, and reading of token files. */
 #include "net/fetch/request.h"
 
 #include <errno.h>

@@ -1,8 +1,8 @@
-/* One question under way in witan-fetch: put over HTTP (http.h) or to a command (command.h).
+/* A fetch task: one request in progress, over HTTP (http.h) or as a command (command.h).
  *
- *   begin --> under way --> fetch_task_complete, or fetch_task_fail with a sentence --> told, and gone
+ *    open --> running --> fetch_task_complete or fetch_task_fail --> response sent, closed
  *
- * Each ends once, at `end_ms` at the latest. */
+ * A task ends exactly once, by deadline_ms at the latest. */
 #ifndef NET_FETCH_REQUEST_H
 #define NET_FETCH_REQUEST_H
 
@@ -13,11 +13,11 @@ struct fetch_command;
 
 struct fetch_task {
 	uint64_t token;
-	struct buffer encoded, strings; /* what `asked` borrows from */
+	struct buffer encoded, strings; /* storage that `request` points into */
 	struct fetch_request request;
-	uint64_t deadline_ms;        /* of clock_ms */
-	struct buffer headers, body; /* of the answer, as far as it has come */
-	struct fetch_http *http;     /* one of both */
+	uint64_t deadline_ms;        /* on the clock_ms clock */
+	struct buffer headers, body; /* the response received so far */
+	struct fetch_http *http;     /* at most one of `http` and `command` is set */
 	struct fetch_command *command;
 	bool done;
 	uint32_t status;
@@ -25,20 +25,23 @@ struct fetch_task {
 	char error[FETCH_ERROR_MAX];
 };
 
+/* CLOCK_MONOTONIC in milliseconds. */
 uint64_t clock_ms(void);
 
-/* NULL: these bytes are no question. */
+/* Copy and decode a request. Returns NULL if it is invalid. */
 struct fetch_task *fetch_task_open(uint64_t token, struct bytes encoded);
 void fetch_task_close(struct fetch_task *task);
-/* Until its end; 0: it has come. */
+/* Returns 0 once the deadline has passed. */
 uint32_t fetch_task_remaining_ms(const struct fetch_task *task);
 
 void fetch_task_complete(struct fetch_task *task, uint32_t status);
-/* The first end counts. No secret and nothing of the answer belongs into the sentence. */
+/* Fail the task, unless it has already ended. The message must not contain secrets or response
+ * content. */
 void fetch_task_fail(struct fetch_task *task, enum err err, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
 
-/* The content of `file`, white space around it cut off, added to `out`. False: failed, and says why. */
+/* Append the contents of request.file to `out`, without surrounding whitespace. On error, fails the
+ * task and returns false. */
 bool fetch_task_read_file(struct fetch_task *task, struct buffer *out);
 
 #endif

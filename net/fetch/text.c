@@ -1,4 +1,4 @@
-/* Lines, each a value; empty ones are none. */
+/* Plain text extraction: each non-empty line is a value of the first path. */
 #include "net/fetch/extract.h"
 
 void extract_text(struct extractor *extractor, struct bytes document)

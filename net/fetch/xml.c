@@ -1,4 +1,5 @@
-/* XML by way of expat. A document type is refused where it begins, so there are no entities but the five that XML has. */
+/* XML extraction with expat. A DOCTYPE is rejected as soon as it starts, so only the five
+ * predefined entities exist. */
 #include <expat.h>
 
 #include "core/base/must.h"
@@ -13,17 +14,18 @@
 #define CURRENT_COLUMN XML_GetCurrentColumnNumber
 #endif
 
-/* An element's text is its value only if no element stands in it, which is known at the first one, or at its end. */
+/* Only an element without children has its text as a value, so text is buffered until the first
+ * child or the end tag. */
 struct walk {
 	struct extractor *extractor;
 	XML_Parser parser;
-	uint32_t depth;         /* of the document */
-	uint32_t skipped_depth; /* levels below the last that was entered */
-	bool leaf;              /* the element entered last is open, without children so far */
+	uint32_t depth;         /* current depth in the document */
+	uint32_t skipped_depth; /* open elements that match no path */
+	bool leaf;              /* the current element matches a path and has no children so far */
 	struct buffer text;
 };
 
-/* After the first error expat may still tell of an end or two. */
+/* expat can still invoke callbacks after it has been stopped. */
 static bool stop_if_failed(const struct walk *walk)
 {
 	if (walk->extractor->err != OK)
