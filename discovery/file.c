@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "core/base/must.h"
+#include "core/proto/status_values.h"
 #include "discovery/status.h"
 
 #define POLL_MIN_MS     1000u
@@ -180,7 +181,7 @@ void seed_file_list_status(const struct seed_file *file, uint64_t now_us,
 		return;
 	listing_text(listing, "file");
 	listing_text(listing, file->path);
-	listing_text(listing, file->state == SEED_FILE_READING ? "reading"
+	listing_text(listing, file->state == SEED_FILE_READING ? DISCOVERY_TEXT_READING
 			      : file->failures                 ? "no good"
 							       : "read");
 	discovery_status_add_times(listing, file->last_read_us, file->due_us, now_us);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "core/base/must.h"
+#include "core/proto/status_values.h"
 #include "discovery/beacon.h"
 #include "discovery/candidate.h"
 #include "discovery/status.h"
@@ -245,7 +246,7 @@ void multicast_list_status(const struct multicast *m, uint64_t now_us,
 	for (uint32_t i = 0; i < m->config->group_count; i++) {
 		listing_text(listing, "multicast");
 		listing_text(listing, addr_text(m->config->groups[i]).s);
-		listing_text(listing, m->joined ? "joined" : "trying");
+		listing_text(listing, m->joined ? "joined" : DISCOVERY_TEXT_TRYING);
 		discovery_status_add_times(listing, m->last_received_us, m->next_beacon_us, now_us);
 		listing_text(listing, err == OK ? "" : err_text(err));
 	}

@@ -8,6 +8,7 @@
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "core/proto/node_info.h"
+#include "core/proto/status_values.h"
 #include "discovery/candidate.h"
 #include "discovery/status.h"
 
@@ -455,7 +456,7 @@ uint64_t poller_deadline_us(const struct poller *poller)
 void poller_list_status(const struct poller *poller, uint64_t now_us,
 			struct listing_builder *listing)
 {
-	const char *state = poller->state == POLLER_POLLING ? "asking" : "waiting";
+	const char *state = poller->state == POLLER_POLLING ? DISCOVERY_TEXT_ASKING : "waiting";
 
 	if (poller->state == POLLER_WAITING && poller->error[0])
 		state = poller->missing[0] ? "in part" : "failed";

@@ -6,6 +6,7 @@
 
 #include "core/base/must.h"
 #include "core/proto/node_info.h"
+#include "core/proto/status_values.h"
 #include "discovery/candidate.h"
 #include "discovery/status.h"
 
@@ -310,11 +311,11 @@ void seed_list_status(const struct seed_list *s, uint64_t now_us, struct listing
 		listing_text(listing, s->mechanism);
 		listing_text(listing, host_spec_text(&seed->host).s);
 		if (seed_is_self(s, seed))
-			listing_text(listing, "self");
+			listing_text(listing, DISCOVERY_TEXT_SELF);
 		else if (seed->state == SEED_RESOLVING)
-			listing_text(listing, "resolving");
+			listing_text(listing, DISCOVERY_TEXT_RESOLVING);
 		else
-			listing_text(listing, seed->joined ? "joined" : "trying");
+			listing_text(listing, seed->joined ? "joined" : DISCOVERY_TEXT_TRYING);
 		discovery_status_add_times(listing, seed->last_response_us, seed->due_us, now_us);
 		listing_text(listing, seed->error == OK ? "" : error_text(seed->error));
 	}

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "core/base/must.h"
+#include "core/proto/status_values.h"
 #include "gossip/internal.h"
 
 const char *const swim_columns[] = {"view",  "address",  "id",           "name",         "roles",
@@ -102,7 +103,8 @@ bool swim_next_member(const struct swim *s, struct id after, uint8_t roles, stru
 
 static const char *state_name(uint8_t state)
 {
-	static const char *const names[] = {"alive", "suspect", "dead", "left"};
+	static const char *const names[] = {MEMBER_TEXT_ALIVE, MEMBER_TEXT_SUSPECT,
+					    MEMBER_TEXT_DEAD, MEMBER_TEXT_LEFT};
 
 	must(state <= MEMBER_LEFT);
 	return names[state];
