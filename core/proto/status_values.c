@@ -3,6 +3,11 @@
 
 #include <string.h>
 
+bool roles_text_has_scheduler(const char *roles)
+{
+	return strstr(roles, ROLE_TEXT_SCHEDULER) != NULL;
+}
+
 bool member_text_is_live(const char *state)
 {
 	return strcmp(state, MEMBER_TEXT_ALIVE) == 0 || strcmp(state, MEMBER_TEXT_SUSPECT) == 0;

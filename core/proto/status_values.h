@@ -11,6 +11,9 @@
 #define ROLE_TEXT_SCHEDULER "scheduler"
 #define ROLE_TEXT_WORKER    "worker"
 
+/* RPC_MEMBERS, column "roles": one or both of the above. */
+bool roles_text_has_scheduler(const char *roles);
+
 /* RPC_MEMBERS, column "state". */
 #define MEMBER_TEXT_ALIVE   "alive"
 #define MEMBER_TEXT_SUSPECT "suspect"

@@ -30,11 +30,20 @@ static void fault_tolerance_of_released_nodes_is_parsed(void **state)
 	assert_int_equal(fault_tolerance_parse(""), FAULT_TOLERANCE_NONE);
 }
 
+static void scheduler_is_found_among_roles(void **state)
+{
+	(void)state;
+	assert_true(roles_text_has_scheduler("scheduler"));
+	assert_true(roles_text_has_scheduler("scheduler,worker"));
+	assert_false(roles_text_has_scheduler("worker"));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(alive_and_suspect_members_are_live),
 		cmocka_unit_test(fault_tolerance_of_released_nodes_is_parsed),
+		cmocka_unit_test(scheduler_is_found_among_roles),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
