@@ -1,3 +1,4 @@
+/* Metric updates and the Prometheus text format. */
 #include "net/metrics.h"
 
 #include <stdarg.h>
@@ -18,7 +19,7 @@ static const struct metric_def {
 #undef X
 };
 
-/* Histograms of the table in its order. */
+/* The histogram metrics, in table order. */
 static const enum metric histogram_metrics[] = {
 #define METRIC_ID_COUNTER(id)
 #define METRIC_ID_GAUGE(id)

@@ -1,8 +1,9 @@
-/* What the program counts, in one table: kind, name, label, help. The name carries the unit and is what Prometheus sees
- * behind `witan_`; rows of one name that differ by label stand together and share the first one's help.
+/* The table of all metrics.
  *
- * Values are integers: a name that ends in _seconds is kept in microseconds and printed in seconds. struct metrics is a
- * value and belongs to who counts: there is no global. */
+ * A name includes its unit and is exported with the prefix `witan_`. Rows that differ only by label
+ * must be adjacent, and share the first row's help text. Values are integers: a metric ending in
+ * _seconds is stored in microseconds and printed in seconds. There is no global registry, and a
+ * zeroed struct metrics is ready to use. */
 #ifndef NET_METRICS_H
 #define NET_METRICS_H
 
@@ -89,7 +90,8 @@ enum metric {
 		METRIC_COUNT
 };
 
-/* A histogram's upper bounds in microseconds; one more bucket has none. From what a turn takes to what a disk does. */
+/* Upper bounds of the histogram buckets in microseconds, from a fast loop iteration to a slow disk
+ * sync. A last bucket is unbounded. */
 #define METRIC_BOUNDS                                                                              \
 	{                                                                                          \
 		50, 100, 250, 500, 1000, 2500, 5000, 10000, 25000, 50000, 100000, 250000, 500000,  \
@@ -108,22 +110,22 @@ enum {
 };
 
 struct histogram {
-	uint64_t buckets[METRIC_BUCKETS]; /* each counts its own; summed when printed */
+	uint64_t buckets[METRIC_BUCKETS]; /* not cumulative until printed */
 	uint64_t sum_us;
 };
 
 struct metrics {
-	uint64_t values[METRIC_COUNT]; /* a histogram's is its count */
+	uint64_t values[METRIC_COUNT]; /* for a histogram, the number of observations */
 	struct histogram histograms[HISTOGRAM_COUNT];
 };
 
-/* Zeroed is empty. */
-void metrics_add(struct metrics *m, enum metric metric, uint64_t delta); /* a counter */
-void metrics_set(struct metrics *m, enum metric metric, uint64_t value); /* a gauge */
-/* A counter that is counted elsewhere: its total as it stands. */
+void metrics_add(struct metrics *m, enum metric metric, uint64_t delta); /* counters only */
+void metrics_set(struct metrics *m, enum metric metric, uint64_t value); /* gauges only */
+/* Set a counter whose total another module maintains. */
 void metrics_set_total(struct metrics *m, enum metric metric, uint64_t total);
-void metrics_observe(struct metrics *m, enum metric metric, uint64_t duration_us); /* a histogram */
-/* Prometheus' text form, appended to `out`. */
+/* Add an observation to a histogram. */
+void metrics_observe(struct metrics *m, enum metric metric, uint64_t duration_us);
+/* Append all metrics to `out` in the Prometheus text format. Returns ERR_FULL if `out` is full. */
 MUST_USE enum err metrics_print(const struct metrics *m, struct buffer *out);
 
 #endif

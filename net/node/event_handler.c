@@ -1,3 +1,4 @@
+/* Queue and runner for the `event_handler` program. */
 #include "net/node/event_handler.h"
 
 #include <stdio.h>
@@ -8,7 +9,8 @@
 #include "core/proto/fetch.h"
 #include "core/proto/rpc.h"
 
-#define RESPONSE_MARGIN_DIVISOR 10u /* of a query's time so much is left for the answer's way */
+/* A tenth of a query's timeout is reserved for delivering the response. */
+#define RESPONSE_MARGIN_DIVISOR 10u
 
 static void remove_run(struct event_handlers *h, uint32_t i)
 {
@@ -72,7 +74,7 @@ bool event_handlers_enqueue(struct event_handlers *h, const struct user_event *u
 	return true;
 }
 
-/* --- running --- */
+/* --- starting runs --- */
 
 static void start_run(struct event_handler_run *run, const char *program, const char *node_name,
 		      uint64_t now_us, struct outbox *outbox)
@@ -123,7 +125,7 @@ void event_handlers_turn(struct event_handlers *h, const char *program, const ch
 	}
 }
 
-/* --- what became of it --- */
+/* --- results --- */
 
 static void append_line(struct event_handler_result *out, struct bytes line)
 {

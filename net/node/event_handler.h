@@ -1,12 +1,13 @@
-/* The operator's program for events and queries (`event_handler`): run for each notice, EVENT_HANDLERS_RUNNING_MAX at one time, the others
- * wait their turn.
+/* Runs the operator's `event_handler` program once for each user event or query, with limited
+ * concurrency.
  *
- * witan-fetch runs it (core/proto/fetch.h), so that a program that hangs, floods or is not there costs this process nothing.
+ * witan-fetch executes the program (core/proto/fetch.h), so a handler that hangs, floods its output
+ * or is missing cannot affect the agent.
  *
- *              event_handlers_enqueue          a place is free          it ends, or is killed when its time is over
- *     (none) ---------------> WAITING ------------> RUNNING ----------------------------------------------> (none)
- *                                |  its time is over: a query that nobody waits for any more
- *                                +---------------------------------------------------------------> (none) */
+ *           enqueue          a slot is free           exits, or is killed at its timeout
+ *   (none) --------> QUEUED ---------------> RUNNING -----------------------------------> (none)
+ *                       |   the query expires, or the setting is cleared
+ *                       +---------------------------------------------------------------> (none) */
 #ifndef NET_NODE_EVENT_HANDLER_H
 #define NET_NODE_EVENT_HANDLER_H
 
@@ -14,41 +15,42 @@
 #include "core/machine/outbox.h"
 #include "core/proto/user_event.h"
 
-#define EVENT_HANDLERS_RUNNING_MAX 4u              /* at one time: the machine has other work */
-#define EVENT_HANDLERS_QUEUE_MAX   USER_EVENTS_MAX /* more are not run, and the log says so */
-#define EVENT_HANDLER_TIMEOUT_MS   60000u /* of one that was begun by an event: then it is killed */
+#define EVENT_HANDLERS_RUNNING_MAX 4u /* Kept low, so that handlers do not compete with jobs. */
+/* Includes running handlers. Beyond this the handler is skipped, with a warning. */
+#define EVENT_HANDLERS_QUEUE_MAX USER_EVENTS_MAX
+/* Run time limit for events. A query has its own timeout. */
+#define EVENT_HANDLER_TIMEOUT_MS 60000u
 
 struct event_handler_run {
-	struct user_event user_event; /* its texts are in `words` */
+	struct user_event user_event; /* name and payload point into `strings` */
 	char *strings;
-	char origin_name[NAME_MAX_LEN + 1]; /* the name of where it was said */
+	char origin_name[NAME_MAX_LEN + 1]; /* the node that sent the event */
 	uint64_t deadline_us;
-	uint64_t token; /* 0: it waits */
+	uint64_t token; /* of the fetch effect; 0 while queued */
 };
 
 struct event_handlers {
-	struct event_handler_run *runs; /* in the order they came */
+	struct event_handler_run *runs; /* in arrival order */
 	uint32_t count, running;
 	uint64_t last_token;
 };
 
-/* What became of one. */
 struct event_handler_result {
-	struct event_handler_run run; /* the caller's now: event_handler_result_fini */
+	struct event_handler_run run; /* free with event_handler_result_fini() */
 	uint8_t code;
 	bool truncated;
-	char text[QUERY_RESPONSE_SIZE_MAX +
-		  1]; /* what it printed; or why it did not run, or did not end */
+	/* The program's output, or an error message if it did not start or finish. */
+	char text[QUERY_RESPONSE_SIZE_MAX + 1];
 };
 
-void event_handlers_fini(struct event_handlers *h); /* zeroed is empty */
-/* False: too many wait. */
+void event_handlers_fini(struct event_handlers *h); /* A zeroed struct is a valid empty queue. */
+/* Queue a run with a copy of `user_event`. Returns false if the queue is full. */
 bool event_handlers_enqueue(struct event_handlers *h, const struct user_event *user_event,
 			    const char *origin_name, uint64_t now_us);
-/* Begins what can begin. `program`: with its arguments; `self`: this node's name. */
+/* Start queued runs while slots are free. `program` includes its arguments. */
 void event_handlers_turn(struct event_handlers *h, const char *program, const char *node_name,
 			 uint64_t now_us, struct outbox *outbox);
-/* An EVENT_FETCHED: true when something came to its end. */
+/* Handle an EVENT_FETCHED. Returns true and fills `out` if it completes one of the runs. */
 bool event_handlers_take_result(struct event_handlers *h, const struct event *event,
 				struct event_handler_result *out);
 void event_handler_result_fini(struct event_handler_result *result);

@@ -1,3 +1,4 @@
+/* Ring buffer of recent cluster events. */
 #include "net/node/event_history.h"
 
 #include <stdarg.h>
@@ -64,7 +65,7 @@ void event_history_add(struct event_history *history, const struct event *event,
 	va_end(args);
 }
 
-/* One life ended and the next began: both are told in one moment. */
+/* SWIM reports a restart as dead and then alive, with the same timestamp. */
 static bool is_restart(const struct event_history *history, const struct event *event)
 {
 	const struct event_history_entry *last =

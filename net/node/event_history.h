@@ -1,9 +1,11 @@
-/* What happened in this node's view of the cluster: who came, went, failed or was started again, who directs, what state the
- * directorship is in. The newest EVENT_HISTORY_MAX entries, in memory: an operator's first look; the log has it all, and for
- * longer.
+/* Recent cluster events as this node saw them, for `witan events`: membership changes, changes of
+ * the director and its role state, and user events. Only the latest EVENT_HISTORY_MAX entries are
+ * kept, in memory. The log is the complete record.
  *
- *   1. A member is `joined` only while it was not here, and `left` or `failed` only while it was.
- *   2. Entries are numbered from 1 without a gap; a number never comes twice in one life of the node. */
+ * Invariants:
+ *  1. A member is recorded as `joined` only if it was not live, and as `left` or `failed` only if
+ *     it was.
+ *  2. Entries are numbered from 1 without gaps. Numbers are not reused until the node restarts. */
 #ifndef NET_NODE_EVENT_HISTORY_H
 #define NET_NODE_EVENT_HISTORY_H
 
@@ -17,29 +19,30 @@
 
 struct event_history_entry {
 	uint64_t now_us, wall_us;
-	const char *kind; /* a literal */
-	struct id id;     /* none: nobody in particular */
+	const char *kind; /* a string literal */
+	struct id id;     /* none if the entry is not about a node */
 	struct addr addr;
 	char name[NAME_MAX_LEN + 1];
 	char detail[EVENT_HISTORY_DETAIL_MAX];
 };
 
 struct event_history {
-	struct event_history_entry *entries; /* a ring once `room` is EVENT_HISTORY_MAX */
+	struct event_history_entry *entries; /* grows to EVENT_HISTORY_MAX, then wraps */
 	uint32_t capacity;
-	uint64_t last_number; /* ever written: the last one's number */
+	uint64_t last_number; /* also the number of entries ever added */
 	struct id_map live_members;
 };
 
 void event_history_init(struct event_history *history);
 void event_history_fini(struct event_history *history);
-/* A NOTIFY_MEMBER of the view `all`. */
+/* Record a NOTIFY_MEMBER from the view `all`. */
 void event_history_member_changed(struct event_history *history, const struct event *event);
-/* Anything else, at the time of `e`; `who` may be NULL. */
+/* Add an entry with the timestamps of `event`. `kind` must be a literal; `info` may be NULL. */
 void event_history_add(struct event_history *history, const struct event *event, const char *kind,
 		       const struct node_info *info, const char *format, ...)
 	__attribute__((format(printf, 5, 6)));
-/* Entries above the number `after`, oldest first. The sheet is initialised here and the caller's to end. */
+/* List the entries numbered above `after`, oldest first. Initializes `listing`, which the caller
+ * must free. */
 void event_history_listing(const struct event_history *history, uint64_t after,
 			   struct listing_builder *listing);
 

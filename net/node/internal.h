@@ -1,5 +1,4 @@
-/* What a node is made of. Private to the files that are the node: node.c carries words between the parts, node_open.c
- * makes them, life.c says when they begin and end, here.c answers for them. */
+/* State shared by the files that implement the node. */
 #ifndef NET_NODE_INTERNAL_H
 #define NET_NODE_INTERNAL_H
 
@@ -15,7 +14,8 @@
 #include "net/transport/seal.h"
 #include "sched/director/model/role_monitor.h"
 
-/* Whose step it is; and, in the highest byte of a token in flight, whose answer. */
+/* A part of the node that handles events and emits effects. The value also tags the top byte of I/O
+ * tokens, so that a completion returns to the component that requested it. */
 enum component {
 	COMPONENT_LIFECYCLE,
 	COMPONENT_SWIM_SCHEDULERS,
@@ -29,20 +29,26 @@ enum component {
 	COMPONENT_COUNT,
 };
 
-/*              lifecycle_step (first event)     disk says the boot is synced
- *   LIFECYCLE_NEW ---------------> LIFECYCLE_BOOTING ---------------> LIFECYCLE_RUNNING
- *        SIGNAL_STOP, RPC_STOP, RPC_LEAVE                    |
- *                  +-------------------------------------------+
- *                  v
- *            LIFECYCLE_STOPPING_WORKER (our worker: its jobs end, by RPC_STOP and RPC_LEAVE; or they are known to go on without us)
- *                  |
- *                  v            NOTIFY_STOPPED, or 5 s               NOTIFY_VOTE_RELEASED, or 6 s
- *            LIFECYCLE_HANDING_OVER (the role) ---------> LIFECYCLE_RELEASING_VOTE (the vote) ---------> LIFECYCLE_LEAVING
- *                                                          both leaves handed out, or 2 s |
- *                                                                    LIFECYCLE_STOPPED <----------+
+/* The order matters: states are compared with < and >.
  *
- * Before LIFECYCLE_RUNNING nothing is sent and nothing heard: a boot number that could come twice would let old packets in. While
- * role and vote are on their way everything else goes on. */
+ *   NEW
+ *    | first event
+ *   BOOTING          write the boot number
+ *    | synced
+ *   RUNNING
+ *    | SIGNAL_STOP, RPC_STOP or RPC_LEAVE
+ *   STOPPING_WORKER  drain the local jobs, or arrange for them to outlive this agent
+ *    | drained, restart granted, or timed out
+ *   HANDING_OVER     hold or transfer the director role
+ *    | NOTIFY_STOPPED, or 5 s
+ *   RELEASING_VOTE   give up the Raft vote if necessary
+ *    | NOTIFY_VOTE_RELEASED, or 6 s
+ *   LEAVING          gossip the leave message in both views
+ *    | sent, or 2 s
+ *   STOPPED
+ *
+ * Before RUNNING the node neither sends nor receives, because a boot number that could be reused
+ * would allow old packets to be replayed. All components keep working during shutdown. */
 enum lifecycle_state {
 	LIFECYCLE_NEW,
 	LIFECYCLE_BOOTING,
@@ -54,135 +60,141 @@ enum lifecycle_state {
 	LIFECYCLE_STOPPED,
 };
 
-/* How a node ends. */
 struct shutdown_options {
-	bool hand_over; /* its role is not kept for it */
-	bool leave;     /* for good: the vote goes, too */
-	bool drain; /* not before its jobs have ended; else they go on, and its next agent finds them */
-	uint64_t deadline_us; /* drains: then what still runs is ended; UINT64_MAX: no deadline */
+	bool hand_over;       /* transfer the director role instead of holding it for our return */
+	bool leave;           /* leave permanently, giving up the vote as well */
+	bool drain;           /* wait for jobs; otherwise they keep running for the next agent */
+	uint64_t deadline_us; /* when a drain stops the remaining jobs; UINT64_MAX for never */
 };
 
 struct lifecycle {
 	enum lifecycle_state state;
 	uint64_t wake_us;
 	uint64_t started_us;
-	bool stop_requested; /* told to stop before it was up */
-	/* Where there is no room beside it the boot number is written over the last one, if it is as long: half of the new one
-	 * and half of the old are no less than the old. */
+	bool stop_requested; /* a stop signal arrived before RUNNING */
+	/* If the disk is too full for an atomic replace, the boot file is overwritten in place. The
+	 * new number must have the same length, so that a partial write leaves a value no lower
+	 * than the old one. */
 	size_t boot_file_len;
 	bool can_overwrite_boot, overwrite_boot;
-	uint64_t phase_deadline_us; /* RESTING and later: of that state, no later than this */
+	uint64_t phase_deadline_us; /* timeout of the current shutdown state */
 	struct shutdown_options shutdown;
 	bool joined;
-	bool self_restarted;         /* the life before ended to begin again */
-	uint64_t restart_allowed_us; /* from when on this one may, too; UINT64_MAX: it does */
-	/* Who leads, as the store last said. */
+	bool self_restarted;         /* the previous boot ended with EXIT_RESTART */
+	uint64_t restart_allowed_us; /* earliest self-restart; UINT64_MAX while one is pending */
+	/* Leadership, as last reported by the store. */
 	struct epoch epoch;
 	struct id leader;
-	struct id last_director;      /* who directed when somebody was last known to */
-	struct id lost_leader;        /* who led last, while nobody is known to lead */
-	uint64_t leaderless_since_us; /* since when */
-	bool is_director;             /* we lead, and serve */
-	uint32_t dedicated_workers;   /* living members that are workers and nothing else */
-	uint64_t
-		next_role_request_us; /* when to ask for the role again; UINT64_MAX: we would not have it */
+	struct id last_director; /* the most recent director known to this node */
+	struct id lost_leader;   /* the previous leader, while there is none */
+	uint64_t leaderless_since_us;
+	bool is_director;           /* this node is the leader and is serving */
+	uint32_t dedicated_workers; /* live workers that are not schedulers */
+	/* When this preferred scheduler next requests the role; UINT64_MAX if it will not. */
+	uint64_t next_role_request_us;
 	struct role_monitor role;            /* schedulers only */
-	enum role_state recorded_role_state; /* its state that the chronicle has */
-	uint64_t info_signed_us;       /* when our facts were signed anew; 0: never in this life */
-	uint64_t next_info_update_us;  /* when they are to be; UINT64_MAX: they are as configured */
-	uint64_t store_muted_until_us; /* what stores say is dropped until then, in and out */
+	enum role_state recorded_role_state; /* last state added to the event history */
+	uint64_t info_signed_us;      /* last update of our node info; 0 if none in this boot */
+	uint64_t next_info_update_us; /* UINT64_MAX if the node info matches the config */
+	/* Failover drill: store frames are dropped in both directions until then. */
+	uint64_t store_muted_until_us;
 };
 
 struct queued_event {
-	enum component target; /* OWNERS: whom it concerns */
+	enum component target; /* COMPONENT_COUNT to route by event kind */
 	struct event event;
 };
 
 struct node {
-	/* given */
+	/* Borrowed from the caller. */
 	const struct config *config;
 	const struct identity *identity;
 	const struct keyring *keyring;
 	uint32_t (*cpu_count)(void);
 
-	/* what we are */
+	/* This node's own state. */
 	struct node_info info;
 	struct lifecycle lifecycle;
 
-	/* cores */
-	struct swim *views[VIEW_COUNT]; /* SCHEDULERS: NULL on a worker */
+	/* Cores. */
+	struct swim *views[VIEW_COUNT]; /* VIEW_SCHEDULERS is NULL on a worker */
 	struct discovery *discovery;
 	struct embedded_store *embedded;
 	struct director *director; /* schedulers only */
 	struct worker *worker;     /* NULL when this node never runs jobs */
 
-	/* the wire's edge */
+	/* Transport and node-level services. */
 	struct seal seal;
 	struct links *links;
 	struct reject_log reject_log;
 	struct router *router;
 	struct udp_checks udp_checks;
-	struct node_info_cache *info_cache; /* facts, shared by the views */
+	struct node_info_cache *info_cache; /* shared by both views */
 	bool owns_info_cache;
 	struct event_history history;
 	struct user_events user_events;
-	struct metrics *metrics; /* the host's, or our own below */
+	struct metrics *metrics; /* the caller's, or `own_metrics` */
 	struct metrics own_metrics;
 
-	/* one step */
-	struct outbox *effects;    /* what the cores leave */
-	size_t effects_dispatched; /* effects in the tray already carried out */
-	struct outbox *outbox;     /* the doors'; lent for the step */
+	/* Valid during one step. */
+	struct outbox *effects;    /* effects emitted by the components */
+	size_t effects_dispatched; /* how many of them have been dispatched */
+	struct outbox *outbox;     /* the caller's outbox, for raw effects */
 	uint64_t now_us;
 	uint64_t wall_us;
-	struct queued_event *events; /* words between cores, in the order they were said */
+	struct queued_event *events; /* FIFO of events between components */
 	size_t event_count, event_capacity;
-	struct effect
-		*link_effects; /* frames for the link table, which must not be entered twice */
+	/* Sends and closes, deferred so that the link manager is not re-entered. */
+	struct effect *link_effects;
 	size_t link_effect_count, link_effect_capacity;
 };
 
-/* Carries out what was left in the tray since the last call, in the name of `owner`. */
+/* Dispatch the effects emitted since the last call, attributing them to `component`. Code that
+ * calls into another component must call this before and after, so that I/O tokens get the right
+ * tag. */
 void node_dispatch_effects(struct node *n, enum component component);
 struct event node_make_event(const struct node *n, enum event_kind kind);
-/* Tells store, director and worker of ourselves: no view ever does. */
+/* Send NOTIFY_MEMBER about this node to the store, director and worker. SWIM reports only other
+ * nodes. */
 void node_notify_self_member(struct node *n);
-/* What the link table hands on. */
+/* The link manager's `deliver` callback. */
 void node_deliver(void *context, const struct event *event);
 
-/* As configured, or as many as cores. */
+/* The number of job slots: the `slots` setting, or else the CPU count. */
 uint32_t node_slots(const struct node *n);
 
 /* reload.c */
-/* The configuration has changed: whom it concerns is told. */
+/* Pass the reloadable settings to the components. */
 void reload_apply(struct node *n, struct outbox *outbox);
-/* Facts that are to be signed anew, once their time has come. */
+/* Sign and gossip changed zone and labels once the rate limit allows. */
 void reload_turn(struct node *n, struct outbox *outbox);
 
-/* life.c */
+/* lifecycle.c */
 void lifecycle_step(struct node *n, const struct event *event, struct outbox *outbox);
-/* A rehearsed loss is under way: our store is as good as not there. */
+/* True while a failover drill cuts the local store off from its peers. */
 bool lifecycle_store_is_muted(const struct node *n);
-/* The node ends in order. Said again while it drains, it counts anew. */
+/* Begin a graceful shutdown. A second call while the worker is stopping replaces the options; later
+ * calls are ignored. */
 void lifecycle_shutdown(struct node *n, const struct shutdown_options *options,
 			struct outbox *outbox);
-/* After the store's turn: what state the directorship is in. */
+/* Update the role monitor, and request the role if this scheduler is preferred. Call after the
+ * store's turn. */
 void lifecycle_turn(struct node *n, struct outbox *outbox);
 uint64_t lifecycle_deadline_us(const struct node *n);
 
-/* here.c: where a call is answered, and the answers this node can give alone */
+/* Route a request by this node's current knowledge of the cluster; see router_route(). */
 enum router_target local_rpc_route(struct node *n, const struct event *event,
 				   const struct rpc_request *request, struct outbox *outbox);
-/* At the end of a turn: whoever was asked as the director may be it no longer. */
+/* Detect a change of director at the end of a turn, and inform the router. */
 void local_rpc_turn(struct node *n);
-/* Who directs, as far as this node knows; none: nobody known. */
+/* The director as far as this node knows, or none. Also returns the highest known epoch. */
 struct id node_current_director(const struct node *n, struct epoch *epoch);
 void local_rpc_handle(struct node *n, const struct event *event, const struct rpc_request *request,
 		      struct outbox *outbox);
 
-/* herald.c: what people have all nodes hear */
+/* user_events.c */
 void user_events_step(struct node *n, const struct event *event, struct outbox *outbox);
-/* A RPC_USER_EVENT. */
+/* Handle an RPC_USER_EVENT. */
 void user_events_handle_request(struct node *n, const struct event *event,
 				const struct rpc_request *request, struct outbox *outbox);
 

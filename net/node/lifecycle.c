@@ -1,4 +1,5 @@
-/* A node's own life: its boot, the lines people look for, its orderly end. The states stand in node_parts.h. */
+/* Node lifecycle: startup, leadership tracking and graceful shutdown. The state diagram is in
+ * internal.h. */
 #include <stdio.h>
 
 #include "core/base/must.h"
@@ -7,25 +8,27 @@
 #include "sched/store/store.h"
 #include "sched/worker/worker.h"
 
-/* How long the mark may take to be committed and leadership to be taken. */
+/* Time allowed for committing the hold on the director role and transferring leadership. */
 #define HANDOVER_TIMEOUT_US UINT64_C(5000000)
-/* Between two questions for a role that is preferred here: in that time a director's own worker comes to rest. */
+/* Between a preferred scheduler's requests for the role. Gives the director's own worker time to
+ * become idle. */
 #define ROLE_REQUEST_INTERVAL_US UINT64_C(10000000)
-/* The store answers within VOTE_RELEASE_TIMEOUT_MS. */
+/* A backstop: the store responds within VOTE_RELEASE_TIMEOUT_MS. */
 #define RELEASE_VOTE_TIMEOUT_US (VOTE_RELEASE_TIMEOUT_MS * UINT64_C(1000) + 1000000)
-/* How long the last words may take to be handed out. */
+/* Time allowed for gossiping the leave messages. */
 #define LEAVE_TIMEOUT_US UINT64_C(2000000)
 #define SHUTDOWN_POLL_US UINT64_C(20000)
-/* How long the director may take to grant a restart: without that the usual lease holds. */
+/* Time allowed for the director to grant a restart grace period. Without one the normal lease
+ * applies. */
 #define RESTART_GRANT_TIMEOUT_US UINT64_C(1000000)
-/* What was ended at a deadline is to be told: as long as a director may need to answer. */
+/* Time allowed for the director to acknowledge the last job results. */
 #define FINAL_REPORT_TIMEOUT_US UINT64_C(5000000)
 #define DRAIN_POLL_US           UINT64_C(200000)
 
-/* Longest election timeouts for which a drill lasts. */
+/* Duration of a failover drill, in maximum election timeouts. */
 #define DRILL_ELECTIONS 4u
 
-/* Others may make us begin again, by what they say of us: so often at most. */
+/* Rate limit for self-restarts, which other nodes can trigger through gossip. */
 #define SELF_RESTART_INTERVAL_US UINT64_C(60000000)
 
 enum { TOKEN_BOOT = 1, TOKEN_RESTART };
@@ -52,7 +55,9 @@ static void enter_booting(struct node *n, struct outbox *outbox)
 	n->lifecycle.wake_us = UINT64_MAX;
 }
 
-/* What we say is taken for old. Nothing but a new life mends that, since all that others hold of us goes by its boot. */
+/* Peers know a higher boot number for this node, so they discard its messages as stale. All their
+ * state about us is keyed by boot number, so the only remedy is to save theirs and restart above
+ * it. */
 static void handle_stale_boot(struct node *n, uint64_t boot, struct outbox *outbox)
 {
 	if (n->lifecycle.state != LIFECYCLE_RUNNING || n->now_us < n->lifecycle.restart_allowed_us)
@@ -108,7 +113,7 @@ static void enter_running(struct node *n, const struct event *event, struct outb
 	node_dispatch_effects(n, COMPONENT_LIFECYCLE);
 	node_notify_self_member(n);
 	event_history_add(&n->history, event, "started", &n->info, "version=%s", n->info.version);
-	reload_apply(n, outbox); /* what changed while the boot was written */
+	reload_apply(n, outbox); /* the config may have changed during BOOTING */
 	if (n->lifecycle.stop_requested)
 		lifecycle_shutdown(n, &(struct shutdown_options){.deadline_us = UINT64_MAX},
 				   outbox);
@@ -120,7 +125,8 @@ static void handle_disk_result(struct node *n, const struct event *event, struct
 		finish_self_restart(n, event->disk.err, outbox);
 	if (n->lifecycle.state != LIFECYCLE_BOOTING || event->disk.token != TOKEN_BOOT)
 		return;
-	/* A full disk has jobs here whose output could go, and others that run: they need their agent. */
+	/* Start even on a full disk: running jobs need their agent, and the agent can free space by
+	 * deleting old output. */
 	if (event->disk.err == ERR_NO_SPACE && n->lifecycle.can_overwrite_boot &&
 	    !n->lifecycle.overwrite_boot) {
 		n->lifecycle.overwrite_boot = true;
@@ -137,7 +143,7 @@ static void handle_disk_result(struct node *n, const struct event *event, struct
 	enter_running(n, event, outbox);
 }
 
-/* By a join of ours, or of another's with us: who was dialled is in as well. */
+/* Called when we join another node, and also when another node joins us. */
 static void mark_joined(struct node *n, struct outbox *outbox)
 {
 	if (n->lifecycle.joined)
@@ -148,7 +154,7 @@ static void mark_joined(struct node *n, struct outbox *outbox)
 	outbox_ready(outbox, "joined");
 }
 
-/* A worker knows its director by the director's own word and logs it there. */
+/* Logs only this node's own leadership. The worker logs the director that it attaches to. */
 static void handle_leader_change(struct node *n, const struct event *event, struct outbox *outbox)
 {
 	struct lifecycle *lifecycle = &n->lifecycle;
@@ -174,10 +180,11 @@ static void handle_leader_change(struct node *n, const struct event *event, stru
 			   (unsigned long long)lifecycle->epoch.term);
 }
 
-/* `auto`: a scheduler runs jobs itself while no machine is there for it alone. */
+/* With `in_process_worker = auto`, a scheduler accepts jobs only while there is no dedicated
+ * worker. */
 static void update_in_process_worker(struct node *n, struct outbox *outbox)
 {
-	/* All members are looked at: only who needs the number counts. */
+	/* Counting scans all members, so skip it unless the result is needed. */
 	if (!n->worker || !n->views[VIEW_SCHEDULERS] || n->lifecycle.state > LIFECYCLE_RUNNING ||
 	    n->config->in_process_worker != IN_PROCESS_AUTO)
 		return;
@@ -203,7 +210,7 @@ static void handle_member_change(struct node *n, const struct event *event, stru
 		mark_joined(n, outbox);
 }
 
-/* --- the end --- */
+/* --- shutdown --- */
 
 static void enter_leaving(struct node *n, struct outbox *outbox)
 {
@@ -218,7 +225,8 @@ static void enter_leaving(struct node *n, struct outbox *outbox)
 	}
 }
 
-/* One that only stops keeps its vote, unless its absence would end the quorum: the store knows. */
+/* The store decides. A node that only stops keeps its vote, unless its absence would break the
+ * quorum. */
 static void enter_releasing_vote(struct node *n, struct outbox *outbox)
 {
 	struct notification notification = {.kind = NOTIFY_RELEASE_VOTE,
@@ -229,7 +237,8 @@ static void enter_releasing_vote(struct node *n, struct outbox *outbox)
 	outbox_notify(outbox, &notification);
 }
 
-/* A worker that does not come back is struck off the director's list. Should that word be lost, a person does it. */
+/* Ask the director to remove this leaving worker. Best effort: if the request is lost, an operator
+ * has to remove it. */
 static void deregister_worker(struct node *n, struct outbox *outbox)
 {
 	struct rpc_request request = {.method = RPC_WORKER_ADMIN, .hops = 1};
@@ -274,7 +283,8 @@ static void enter_handing_over(struct node *n, struct outbox *outbox)
 		enter_releasing_vote(n, outbox);
 }
 
-/* Our worker first: while it has something to say, somebody directs. It gets nothing new from here on. */
+/* The worker stops first, so that there is still a director to receive its reports. It gets no new
+ * jobs from here on. */
 static void enter_stopping_worker(struct node *n, struct outbox *outbox)
 {
 	const struct shutdown_options *options = &n->lifecycle.shutdown;
@@ -295,7 +305,8 @@ static void enter_stopping_worker(struct node *n, struct outbox *outbox)
 			   running);
 }
 
-/* What still runs at the deadline is ended, and gets the time that takes; what ended is told, or kept for the next start. */
+/* At the drain deadline, stop the remaining jobs and allow time for them to exit. Results that
+ * cannot be reported in time stay in the spool for the next start. */
 static void poll_worker_shutdown(struct node *n, struct outbox *outbox)
 {
 	struct shutdown_options *options = &n->lifecycle.shutdown;
@@ -331,7 +342,7 @@ void lifecycle_shutdown(struct node *n, const struct shutdown_options *options,
 	n->lifecycle.shutdown = *options;
 	outbox_log(outbox, LOG_LEVEL_INFO, "%s: role=%s", options->leave ? "leaving" : "stopping",
 		   role_name(n->info.roles));
-	/* Where nothing runs nothing need go on. */
+	/* Always drain when leaving, or when there are no jobs to keep across a restart. */
 	n->lifecycle.shutdown.drain |=
 		options->leave || (n->worker && worker_running_count(n->worker) == 0);
 	if (n->worker &&
@@ -356,7 +367,7 @@ static void enter_stopped(struct node *n, struct outbox *outbox)
 	outbox_exit(outbox, EXIT_OK);
 }
 
-/* What is waited for, and not longer than its time. */
+/* Move to the next shutdown state if the current one has finished or timed out. */
 static void advance_shutdown(struct node *n, struct outbox *outbox)
 {
 	bool timed_out = n->now_us >= n->lifecycle.phase_deadline_us;
@@ -403,7 +414,7 @@ bool lifecycle_store_is_muted(const struct node *n)
 	return n->now_us < n->lifecycle.store_muted_until_us;
 }
 
-/* Long enough for the others to find out, and to elect more than once. */
+/* Mute the store long enough for its peers to notice and to hold more than one election. */
 static void mute_store(struct node *n, struct outbox *outbox)
 {
 	uint64_t election_max_us = (uint64_t)n->config->election_ms * 2 * 1000;
@@ -467,7 +478,7 @@ void lifecycle_step(struct node *n, const struct event *event, struct outbox *ou
 	advance_shutdown(n, outbox);
 }
 
-/* --- the role --- */
+/* --- director role --- */
 
 static bool wants_director_role(const struct node *n)
 {
@@ -478,7 +489,8 @@ static bool wants_director_role(const struct node *n)
 	       (state == ROLE_COUPLED || state == ROLE_SWITCHED_OVER || state == ROLE_FAILED_OVER);
 }
 
-/* Asks the director for a clean switch-over to us. It says no while a person wants it otherwise. */
+/* Ask the director to switch over to this preferred scheduler. It refuses while an operator's
+ * choice is in force. */
 static void request_director_role(struct node *n, struct outbox *outbox)
 {
 	const struct node_info *info = swim_node_info(n->views[VIEW_ALL], n->lifecycle.leader);
@@ -537,8 +549,8 @@ void lifecycle_turn(struct node *n, struct outbox *outbox)
 	if (!wants_director_role(n)) {
 		n->lifecycle.next_role_request_us = UINT64_MAX;
 	} else if (n->lifecycle.next_role_request_us == UINT64_MAX) {
-		n->lifecycle.next_role_request_us =
-			n->now_us + ROLE_REQUEST_INTERVAL_US; /* let it come to rest */
+		/* Let the cluster settle before the first request. */
+		n->lifecycle.next_role_request_us = n->now_us + ROLE_REQUEST_INTERVAL_US;
 	} else if (n->lifecycle.next_role_request_us <= n->now_us) {
 		n->lifecycle.next_role_request_us = n->now_us + ROLE_REQUEST_INTERVAL_US;
 		request_director_role(n, outbox);

@@ -1,4 +1,5 @@
-/* What a node answers alone: of itself, its views, its discovery, its store. */
+/* Handlers for the RPC methods that a node serves itself: status, membership, discovery, store
+ * status and shutdown. */
 #include <stdio.h>
 
 #include "core/base/must.h"
@@ -13,8 +14,8 @@
 #include "sched/store/store.h"
 #include "sched/worker/worker.h"
 
-#define RELAY_CANDIDATES_MAX 16u               /* members looked at for one that may help */
-#define FAILOVER_WINDOW_US   UINT64_C(3000000) /* longer no fail-over takes */
+#define RELAY_CANDIDATES_MAX 16u /* Members examined when choosing a node to forward to. */
+#define FAILOVER_WINDOW_US   UINT64_C(3000000) /* A normal failover completes within this time. */
 
 static struct peer member_peer(const struct node *n, struct id id)
 {
@@ -25,7 +26,8 @@ static struct peer member_peer(const struct node *n, struct id id)
 	return (struct peer){.id = id, .addr = info->addr};
 }
 
-/* The store of a worker that was a witness, and is none any more, hears of no later leader, nor that this one has ended. */
+/* The leader according to the local store, unless that is stale. A worker that is no longer a
+ * witness receives no further leadership changes. */
 static struct id live_store_leader(const struct node *n)
 {
 	const struct member *member = swim_find(n->views[VIEW_ALL], n->lifecycle.leader);
@@ -60,7 +62,7 @@ static struct peer director_peer(const struct node *n)
 	return member_peer(n, id);
 }
 
-/* A worker that has no part in the store hears of the epoch by its director alone. */
+/* A worker that is not a store member learns the epoch only from its director. */
 static struct epoch current_epoch(const struct node *n)
 {
 	if (n->worker && epoch_cmp(worker_epoch(n->worker), n->lifecycle.epoch) > 0)
@@ -89,7 +91,8 @@ void local_rpc_turn(struct node *n)
 			  (unsigned long long)current_epoch(n).term);
 }
 
-/* Another member that may know more than we do: not who asks, nor whom we have just failed to reach. */
+/* Choose a member with `roles` to forward to. Skips the caller, the lost leader and nodes that were
+ * recently unreachable. */
 static struct peer pick_other_member(struct node *n, const struct event *event, uint8_t roles)
 {
 	struct id candidate = n->identity->id;
@@ -104,8 +107,9 @@ static struct peer pick_other_member(struct node *n, const struct event *event, 
 	return (struct peer){0};
 }
 
-/* While the role moves nobody knows more than we do, and who is asked may wait for one that is dead: the caller asks
- * again. After that we may be the only one that does not hear the director. */
+/* Choose a node that may know the director when we do not. A scheduler does not relay during a
+ * failover: no node knows more, and the relay might wait on the dead director, so the caller
+ * retries instead. After that window, we may be the only node cut off from the director. */
 static struct peer pick_relay(struct node *n, const struct event *event, struct peer scheduler)
 {
 	if (n->views[VIEW_SCHEDULERS] &&
@@ -114,7 +118,7 @@ static struct peer pick_relay(struct node *n, const struct event *event, struct 
 	return id_is_none(scheduler.id) ? pick_other_member(n, event, 0) : scheduler;
 }
 
-/* Of all schedulers the director hears the others. */
+/* Prefer the director, because only the leader knows the state of every replica. */
 static struct peer pick_scheduler(struct node *n, const struct event *event)
 {
 	struct peer director = director_peer(n);
@@ -125,7 +129,7 @@ static struct peer pick_scheduler(struct node *n, const struct event *event)
 	return director;
 }
 
-/* What a person is told who asks for the director. */
+/* The error for a request that needs the director, or NULL if this node knows no specific cause. */
 static const char *no_director_reason(const struct node *n)
 {
 	if (!n->director)
@@ -175,7 +179,7 @@ static void respond_with_listing(const struct event *event, struct listing_build
 	buffer_fini(&body);
 }
 
-/* Only a scheduler has the state. */
+/* Only schedulers track the role state. */
 static void add_role_columns(const struct node *n, struct listing_builder *listing)
 {
 	const struct role_monitor *role = &n->lifecycle.role;
@@ -191,7 +195,7 @@ static void add_role_columns(const struct node *n, struct listing_builder *listi
 		listing_nil(listing);
 }
 
-/* A worker stays ready through a failover: it has joined, and a rollout need not wait for the election. */
+/* A worker stays ready during a failover, so that a rollout need not wait for the election. */
 static void add_health_columns(const struct node *n, struct listing_builder *listing)
 {
 	const struct worker_health health =
@@ -323,7 +327,8 @@ static void handle_director(struct node *n, const struct event *event, struct ou
 	listing_fini(&listing);
 }
 
-/* What a person has to know who must choose between two stores, or generations, that met: each node says it of its own. */
+/* Summarize the local store, for an operator who must choose between two stores or generations
+ * after a split brain. */
 static void handle_store(struct node *n, const struct event *event, struct outbox *outbox)
 {
 	static const char *const columns[] = {"side",    "node",    "director",    "since",
@@ -423,7 +428,7 @@ static void handle_as_signal(struct node *n, const struct event *event, enum nod
 	node_dispatch_effects(n, COMPONENT_LIFECYCLE);
 }
 
-/* Only this machine's own people may: a call passed on does not count. */
+/* Confirm-loss and retire are accepted only from the local socket. */
 static void handle_recovery(struct node *n, const struct event *event, struct outbox *outbox)
 {
 	if (event->frame.purpose != PURPOSE_LOCAL) {
@@ -435,7 +440,7 @@ static void handle_recovery(struct node *n, const struct event *event, struct ou
 	node_dispatch_effects(n, COMPONENT_STORE);
 }
 
-/* [how many jobs are waited for] */
+/* Respond with the number of jobs that the shutdown waits for. */
 static void respond_with_job_count(struct node *n, const struct event *event, bool drain,
 				   struct outbox *outbox)
 {
@@ -452,7 +457,7 @@ static void respond_with_job_count(struct node *n, const struct event *event, bo
 	buffer_fini(&body);
 }
 
-/* The node ends; the caller hears that it was understood. */
+/* Acknowledge the request, then begin the shutdown. */
 static void handle_shutdown(struct node *n, const struct event *event,
 			    const struct rpc_request *request, struct outbox *outbox)
 {
@@ -484,7 +489,8 @@ static void handle_shutdown(struct node *n, const struct event *event,
 			outbox);
 		return;
 	}
-	/* Who schedules has more to do than its own jobs: they go on without it, unless that is said. */
+	/* A scheduler should restart quickly, so it leaves its jobs running unless the request has
+	 * a drain deadline. */
 	options.drain = has_deadline || !n->views[VIEW_SCHEDULERS];
 	if (has_deadline)
 		options.deadline_us =
@@ -514,7 +520,7 @@ void local_rpc_handle(struct node *n, const struct event *event, const struct rp
 	case RPC_STOP:
 	case RPC_LEAVE:
 	case RPC_ABORT:
-		/* Only this machine's own people end a node: a call passed on does not. */
+		/* Only a client of the local socket may stop the node. */
 		if (event->frame.purpose != PURPOSE_LOCAL)
 			router_respond(event, EXIT_DENIED, (struct bytes){0},
 				       "only from that node itself", outbox);

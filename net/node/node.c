@@ -1,3 +1,4 @@
+/* Routing of events to the node's components. */
 #include "net/node/node.h"
 
 #include <stdio.h>
@@ -16,7 +17,7 @@
 #include "sched/store/store.h"
 #include "sched/worker/worker.h"
 
-/* A token in flight belongs to the core that chose it: its owner travels in the highest byte. */
+/* The top byte of an I/O token names the component that issued it. */
 #define TOKEN_COMPONENT_SHIFT 56
 
 static void queue_event(struct node *n, enum component target, const struct event *event)
@@ -48,7 +49,7 @@ struct event node_make_event(const struct node *n, enum event_kind kind)
 	return (struct event){.kind = kind, .now_us = n->now_us, .wall_us = n->wall_us};
 }
 
-/* A frame to ourselves takes no stream: it is the next thing that happens. */
+/* A frame addressed to this node bypasses the network and is queued as an event. */
 static bool is_to_self(const struct node *n, const struct effect *effect)
 {
 	return !effect->frame.peer.link && id_equal(effect->frame.peer.id, n->identity->id);
@@ -66,7 +67,8 @@ static void loop_back(struct node *n, const struct effect *effect)
 	queue_event(n, COMPONENT_COUNT, &event);
 }
 
-/* A stream that we close ourselves brings no event: calls passed on over it would wait for their time-out. */
+/* Closing a link ourselves produces no EVENT_LINK. Synthesize one, or requests forwarded over the
+ * link would wait for their timeout. */
 static void notify_router_link_closed(struct node *n, const struct effect *effect)
 {
 	struct event down = node_make_event(n, EVENT_LINK);
@@ -85,7 +87,7 @@ static void send_datagram(struct node *n, enum view view, bool is_beacon, struct
 	buffer_init(&packet, PACKET_MAX);
 	enum err err = is_beacon ? seal_encrypt_beacon(&n->seal, body, &packet)
 				 : seal_encrypt(&n->seal, view, body, &packet);
-	must(err == OK); /* cores keep to DATAGRAM_BODY_MAX */
+	must(err == OK); /* cores never exceed DATAGRAM_BODY_MAX */
 	metrics_add(n->metrics, is_beacon ? METRIC_BEACONS_SENT : METRIC_PACKETS_SENT, 1);
 	enum listener_kind listener = is_beacon                 ? LISTENER_MULTICAST
 				      : view == VIEW_SCHEDULERS ? LISTENER_SCHEDULERS
@@ -94,7 +96,7 @@ static void send_datagram(struct node *n, enum view view, bool is_beacon, struct
 	buffer_fini(&packet);
 }
 
-/* Carries out, or passes on, one effect that `owner` has just left in the tray. */
+/* Handle one effect of `component`: queue it within the node, or pass it to the I/O drivers. */
 static void dispatch_effect(struct node *n, enum component component, const struct effect *effect)
 {
 	struct effect tagged = *effect;
@@ -177,7 +179,7 @@ void node_dispatch_effects(struct node *n, enum component component)
 	}
 }
 
-/* One core takes one step, and what it asks for is carried out. */
+/* Deliver an event to one component and dispatch the resulting effects. */
 static void step_component(struct node *n, enum component component, const struct event *event)
 {
 	switch (component) {
@@ -236,7 +238,8 @@ static void route_request(struct node *n, const struct event *event)
 	if (target != ROUTER_DIRECTOR && target != ROUTER_WORKER)
 		return;
 
-	/* Who asks is said anew, as the kernel has it: what a local program wrote there counts nothing. */
+	/* Re-encode the request, so that the core sees the uid reported by the kernel and not the
+	 * one that a local client claimed. */
 	struct event verified = *event;
 	struct buffer body;
 	buffer_init(&body, FRAME_MAX);
@@ -248,7 +251,7 @@ static void route_request(struct node *n, const struct event *event)
 	buffer_fini(&body);
 }
 
-/* The store and generation that the other end of a stream said it lives in; false: it has said nothing. */
+/* The store and generation from the peer's hello. Returns false if the link has no hello. */
 static bool peer_store_identity(const struct node *n, uint64_t link, struct embedded_identity *out)
 {
 	const struct hello *hello = links_peer_hello(n->links, link);
@@ -259,7 +262,7 @@ static bool peer_store_identity(const struct node *n, uint64_t link, struct embe
 	return hello != NULL;
 }
 
-/* The other end of this stream lives in a generation that is not ours, nor was. */
+/* True if the frame's sender is in a generation that has diverged from ours. */
 static bool is_peer_diverged(const struct node *n, const struct event *event)
 {
 	struct embedded_identity peer_store;
@@ -268,7 +271,8 @@ static bool is_peer_diverged(const struct node *n, const struct event *event)
 	       embedded_is_diverged(n->embedded, &peer_store);
 }
 
-/* A director's word to a worker names its epoch; who learns of a later generation by it asks for the record. */
+/* A director's announcement or attach response carries its epoch. Show that to the store, which
+ * requests the record of a newer generation, before passing the frame to the worker. */
 static void handle_director_frame(struct node *n, const struct event *event)
 {
 	struct attach_response attached;
@@ -334,7 +338,8 @@ static void route_frame(struct node *n, const struct event *event)
 	}
 }
 
-/* Each end of a stream says in which generation it lives: the one that is behind is shown why. */
+/* When a link comes up, let the store send the newer generation's record to a peer that is
+ * behind. */
 static void compare_generations(struct node *n, const struct event *event)
 {
 	struct embedded_identity peer_store;
@@ -357,7 +362,7 @@ static void route_link(struct node *n, const struct event *event)
 		step_component(n, COMPONENT_STORE, event);
 		break;
 	case PURPOSE_RPC:
-		if (event->link.broken) { /* whoever breaks it may be gone */
+		if (event->link.broken) { /* Tell SWIM too: the peer may have died. */
 			step_component(n, COMPONENT_SWIM_SCHEDULERS, event);
 			step_component(n, COMPONENT_SWIM_ALL, event);
 		}
@@ -376,8 +381,8 @@ static void route_link(struct node *n, const struct event *event)
 	}
 }
 
-/* Who is seen to be a scheduler among all is worth a join among schedulers: in a crowd, discovery may never hear of the
- * few. */
+/* When a scheduler appears in the view `all`, try to join it in the scheduler view too. In a large
+ * cluster, discovery may never find the few schedulers. */
 static void suggest_scheduler_join(struct node *n, const struct event *event)
 {
 	const struct node_info *info = event->notification.member.info;
@@ -456,7 +461,8 @@ static void route_notification(struct node *n, const struct event *event)
 	}
 }
 
-/* An answer goes to the core whose token it carries, and to nobody else. */
+/* Strip the component tag from `token`, which points into `event`, and deliver the event to that
+ * component. */
 static void route_completion(struct node *n, uint64_t *token, const struct event *event)
 {
 	enum component component = (enum component)(*token >> TOKEN_COMPONENT_SHIFT);
@@ -608,7 +614,7 @@ static void route_event(struct node *n, const struct event *event)
 		route_completion(n, &untagged.fetched.token, &untagged);
 		break;
 	case EVENT_KEEPER:
-	case EVENT_CONGESTED: /* nobody else has much to say to many */
+	case EVENT_CONGESTED: /* only the worker sends bulk data (job output) */
 		step_component(n, COMPONENT_WORKER, event);
 		break;
 	case EVENT_MULTICAST:
@@ -630,7 +636,8 @@ static void route_event(struct node *n, const struct event *event)
 	}
 }
 
-/* Called by the link table, in the middle of its step: cores may take theirs, posts wait until it is done. */
+/* Runs inside links_step(). Components are stepped at once, but their frames wait for
+ * drain_queues(). */
 void node_deliver(void *context, const struct event *event)
 {
 	route_event(context, event);
@@ -649,7 +656,7 @@ void node_notify_self_member(struct node *n)
 	step_component(n, COMPONENT_WORKER, &event);
 }
 
-/* Until nothing is left that one core has said to another. */
+/* Process queued events and link effects until none are left. */
 static void drain_queues(struct node *n)
 {
 	for (size_t next_event = 0, next_effect = 0;
@@ -695,8 +702,8 @@ void node_step(struct node *n, const struct event *event, struct outbox *outbox)
 	else if (n->lifecycle.state == LIFECYCLE_NEW || is_stop_signal(event))
 		step_component(n, COMPONENT_LIFECYCLE, event);
 	else if (event->kind == EVENT_MULTICAST)
-		step_component(n, COMPONENT_DISCOVERY,
-			       event); /* a door says how it is once, and then what changes */
+		/* The driver reports only changes, so this must not be dropped while booting. */
+		step_component(n, COMPONENT_DISCOVERY, event);
 	drain_queues(n);
 	n->outbox = NULL;
 }

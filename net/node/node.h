@@ -1,6 +1,9 @@
-/* The node: a doorman. It owns the cores (two SWIM views, discovery, store, director, worker) and the wire's edge
- * (sealing, channels), hands one's effect to another as an event, and has no thought of its own. It makes no I/O: the
- * doors (net/uv/loop.c, or the simulator) tell it events and carry out the effects it leaves in the outbox. */
+/* The node, which composes the cores (two SWIM views, discovery, store, director, worker) and the
+ * encrypted transport.
+ *
+ * It routes events to the cores and turns one core's notifications into events for the others. It
+ * does no I/O: the event loop (net/uv/loop.c) or the simulator supplies events and executes the
+ * effects that the node adds to the outbox. */
 #ifndef NET_NODE_NODE_H
 #define NET_NODE_NODE_H
 
@@ -13,35 +16,37 @@
 struct node;
 
 struct node_options {
-	const struct config *config;     /* outlives the node; after a change: SIGNAL_RELOAD */
-	const struct identity *identity; /* outlives the node */
-	const struct keyring *keyring;   /* outlives the node */
-	const struct disk_reader *disk;  /* used during node_open only */
-	uint64_t disk_size;              /* bytes it has room for in all; 0: not known */
-	const char *(*environment)(const char *name); /* NULL: none */
+	const struct config *config;     /* borrowed; send SIGNAL_RELOAD after a change */
+	const struct identity *identity; /* borrowed */
+	const struct keyring *keyring;   /* borrowed */
+	const struct disk_reader *disk;  /* used only during node_open() */
+	uint64_t disk_size;              /* file system size in bytes; 0 if unknown */
+	const char *(*environment)(const char *name); /* like getenv(); may be NULL */
 	uint32_t (*cpu_count)(void);
 	uint32_t uid;
 	uint64_t seed;
-	uint8_t random[32];         /* the kernel's: keys and nonces come of it */
-	uint8_t machine_id[16];     /* of /etc/machine-id */
-	uint8_t kernel_boot_id[16]; /* of the kernel's boot id */
+	uint8_t random[32];         /* secret entropy for ephemeral keys and nonces */
+	uint8_t machine_id[16];     /* from /etc/machine-id */
+	uint8_t kernel_boot_id[16]; /* changes when the machine reboots */
 	uint64_t now_us;
 	uint64_t wall_us;
-	struct metrics *metrics; /* the doors count into it, too; NULL: the node's own */
-	const char *root; /* absolute data directory: what a child needs absolute paths for */
-	struct node_info_cache
-		*info_cache;     /* NULL: the node's own; a simulator's nodes share theirs */
-	struct addr addr;        /* chosen private address with port P */
-	uint32_t schema_version; /* of the state, that this program knows; 0: as it was built */
-	bool self_restarted;     /* the life before ended with EXIT_RESTART */
+	struct metrics *metrics; /* shared with the I/O drivers; NULL for a private set */
+	const char *root;        /* absolute path of the data directory, for job paths */
+	/* NULL for a private cache. Simulated nodes share one. */
+	struct node_info_cache *info_cache;
+	struct addr addr;        /* private address, with the RPC port */
+	uint32_t schema_version; /* highest supported; 0 for SCHEMA_LATEST */
+	bool self_restarted;     /* the previous boot ended with EXIT_RESTART */
 };
 
-/* Reads what earlier lives left on the disk. On error nothing is left and `why` (200 bytes) holds a sentence. */
+/* Create a node and load its persistent state. On failure nothing stays allocated and `error` holds
+ * a message. */
 MUST_USE enum err node_open(const struct node_options *options, struct node **out, char error[200]);
 void node_close(struct node *n);
-/* One thing happened. Raw events only: what the doors see. */
+/* Handle one raw event from the I/O drivers. */
 void node_step(struct node *n, const struct event *event, struct outbox *outbox);
-/* End of the loop's turn: group what the steps gathered. */
+/* Call at the end of each loop iteration. Batches the work of the preceding steps (group
+ * commit). */
 void node_turn(struct node *n, uint64_t now_us, uint64_t wall_us, struct outbox *outbox);
 uint64_t node_deadline_us(const struct node *n);
 

@@ -1,4 +1,4 @@
-/* Making a node out of its configuration and what earlier lives left on the disk. */
+/* Construction of a node from its configuration and persistent state. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,9 +16,10 @@
 #include "sched/worker/worker.h"
 
 #define BOOT_NUMBER_MIN (UINT64_C(1) << 30)
-#define GOSSIP_FILE_MAX (8u << 20) /* what a view left: MEMBERS_MAX times an address, and some */
+/* Size limit for saved gossip state: MEMBERS_MAX addresses, with headroom. */
+#define GOSSIP_FILE_MAX (8u << 20)
 
-/* The seed of one core: no two cores share their dice. */
+/* Derive an independent random seed for each component. */
 static uint64_t derive_seed(const struct node_options *options, uint64_t stream)
 {
 	struct rng rng;
@@ -53,9 +54,10 @@ static enum err read_boot_number(const struct node_options *options, uint64_t *b
 	return err;
 }
 
-/* Of two that follow the same one, as when a disk is put back, one is above the other: else each would be taken for the other's
- * past. Lives are counted from the 17th bit on, and begin where a hundred thousand have as many digits: where the disk is full
- * one is written over the other. */
+/* A boot number is a counter in the high bits and 16 random low bits. The random bits distinguish
+ * two boots that follow the same saved number, as after a disk restore; otherwise their messages
+ * would be confused. Starting at BOOT_NUMBER_MIN keeps the decimal length constant for 100,000
+ * boots, so that the file can be overwritten in place on a full disk. */
 static uint64_t next_boot_number(uint64_t last, uint64_t entropy)
 {
 	last = last < BOOT_NUMBER_MIN ? BOOT_NUMBER_MIN : last;
@@ -107,7 +109,7 @@ static void open_view(struct node *n, const struct node_options *options, enum v
 
 	snprintf(name, sizeof(name), "gossip/%s", view_name(view));
 	buffer_init(&saved, GOSSIP_FILE_MAX);
-	/* Without it a view begins as a new one: no error. */
+	/* Saved state is optional. Without it the view starts empty. */
 	if (options->disk->read(options->disk->self, name, &saved) != OK)
 		buffer_clear(&saved);
 	buffer_init(&seen_events, GOSSIP_FILE_MAX);
@@ -183,7 +185,7 @@ static enum err open_store(struct node *n, const struct node_options *options, c
 	n->embedded = embedded_open(&config, options->disk, options->now_us, error);
 	if (!n->embedded)
 		return ERR_CORRUPT;
-	/* What a newer program left is not touched. */
+	/* Refuse to run on state written with a newer schema. */
 	return schema_version_check(
 		schema_version_read(embedded_map(n->embedded)),
 		options->schema_version ? options->schema_version : SCHEMA_LATEST, error);

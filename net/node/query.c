@@ -1,3 +1,4 @@
+/* Tracking of the queries started on this node. */
 #include "net/node/query.h"
 
 #include <stdio.h>
@@ -68,7 +69,7 @@ void queries_cancel(struct queries *queries, struct query *query)
 	remove_query(queries, query);
 }
 
-/* --- what the asker hears --- */
+/* --- responses to the client --- */
 
 static void send_rows(const struct query *query, bool is_last, struct listing_builder *listing,
 		      struct outbox *outbox)

@@ -1,9 +1,10 @@
-/* Queries asked on this node, and of whom an answer is still awaited.
+/* Queries started on this node, and the nodes that have yet to respond to each.
  *
- * An asker gets many answers (FRAME_RESPONSE) to one call, each [asked, over, sheet]: how many nodes were asked, whether this is
- * the last, and rows of who answered what. The last has the rows of those who did not.
+ * One request gets a stream of FRAME_RESPONSEs, each a query_progress (core/proto/node_rpc.h) with
+ * a row for a node that responded. The last one lists the nodes that did not.
  *
- * Invariant: a row comes once for each node that was asked, and nothing comes behind the last. */
+ * Invariant: each target appears in one row, subject to QUERY_ROWS_MAX, and nothing follows the
+ * last response. */
 #ifndef NET_NODE_QUERY_H
 #define NET_NODE_QUERY_H
 
@@ -12,8 +13,8 @@
 #include "core/machine/outbox.h"
 #include "core/proto/user_event.h"
 
-#define QUERIES_MAX    16u   /* at one time: more are refused */
-#define QUERY_ROWS_MAX 4000u /* of those who did not answer: a frame holds them */
+#define QUERIES_MAX    16u   /* concurrent queries; more are refused */
+#define QUERY_ROWS_MAX 4000u /* rows in the last response, which must fit in a frame */
 
 struct query_target {
 	struct id id;
@@ -21,10 +22,10 @@ struct query_target {
 };
 
 struct query {
-	struct event request;  /* who asked */
-	uint64_t lamport_time; /* of its notice */
+	struct event request;  /* the client's request frame, without its body */
+	uint64_t lamport_time; /* matches responses to this query */
 	uint64_t started_us, deadline_us;
-	struct id_map pending; /* places in `asked` */
+	struct id_map pending; /* targets yet to respond: id to index in `targets` */
 	struct query_target *targets;
 	uint32_t target_count, target_capacity;
 };
@@ -34,21 +35,22 @@ struct queries {
 	uint32_t count;
 };
 
-void queries_fini(struct queries *queries); /* zeroed is empty */
-/* NULL: too many. Borrowed until the next call. */
+void queries_fini(struct queries *queries); /* A zeroed struct is a valid empty set. */
+/* Add a query without targets. Returns NULL at QUERIES_MAX. The pointer is valid until the next
+ * queries_* call. */
 struct query *queries_add(struct queries *queries, const struct event *request);
 void query_add_target(struct query *query, struct id node, const char *name);
-/* It is said now, and waits so long. */
+/* Record that the query was broadcast as `user_event`, and start its timeout. */
 void query_start(struct query *query, const struct user_event *user_event, uint64_t now_us);
 
-/* A node's answer: told to who asked, unless it was told before. */
+/* Relay a node's response to the client. Duplicates are ignored. */
 void queries_handle_response(struct queries *queries, const struct query_response *response,
 			     uint64_t now_us, struct outbox *outbox);
-/* Those whose time is over end. */
+/* Finish the queries that have timed out. */
 void queries_turn(struct queries *queries, uint64_t now_us, struct outbox *outbox);
-/* Who asked has gone. */
+/* Drop the queries of a client that has disconnected. */
 void queries_client_closed(struct queries *queries, uint64_t link);
-/* A query that was not said after all. */
+/* Drop a query that could not be broadcast. Sends no response. */
 void queries_cancel(struct queries *queries, struct query *query);
 uint64_t queries_deadline_us(const struct queries *queries);
 

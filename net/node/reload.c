@@ -1,7 +1,7 @@
-/* Settings that changed while the node runs: each core is told its new values, none looks for them.
+/* Configuration reload. New values are pushed to the cores, which never poll the config.
  *
- * Zone and labels are part of our facts, which are signed anew for them and go to every member: so at most once in ten
- * seconds, however often the settings change. */
+ * Zone and labels are part of the node info, so a change must be signed and gossiped to every
+ * member. That happens at most once every ten seconds, however often the config is reloaded. */
 #include <stdio.h>
 #include <string.h>
 

@@ -1,3 +1,4 @@
+/* Copies the components' statistics into the metrics. */
 #include "net/node/stats.h"
 
 #include "gossip/swim.h"
@@ -29,7 +30,7 @@ static void collect_store(struct node *n, struct metrics *metrics)
 	metrics_set_total(metrics, METRIC_STORE_REFUSED, stats.rejected);
 }
 
-/* The gauges stand in the order of the states. */
+/* collect_role() relies on the gauges having the order of enum role_state. */
 _Static_assert(METRIC_STATE_FAULT - METRIC_STATE_EMPTY == ROLE_FAULT - ROLE_EMPTY, "one for each");
 
 static void collect_role(const struct node *n, struct metrics *metrics)

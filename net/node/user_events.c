@@ -1,3 +1,4 @@
+/* Sending and receiving user events and queries, and the built-in queries. */
 #include "net/node/user_events.h"
 
 #include <stdio.h>
@@ -16,7 +17,7 @@ void user_events_fini(struct user_events *state)
 	event_handlers_fini(&state->handlers);
 }
 
-/* --- answers --- */
+/* --- built-in queries --- */
 
 static void respond(struct node *n, const struct user_event *query, uint8_t code, const char *text,
 		    bool truncated, struct outbox *outbox)
@@ -47,7 +48,7 @@ static void respond_version(struct node *n, const struct user_event *query, stru
 	respond(n, query, 0, text, false, outbox);
 }
 
-/* Where they differ, nodes do not see the same cluster. */
+/* Nodes that respond differently disagree about the state of the cluster. */
 static void respond_view(struct node *n, const struct user_event *query, struct outbox *outbox)
 {
 	struct epoch epoch;
@@ -102,7 +103,7 @@ static const struct builtin_query {
 		       {"load", start_load_query},
 		       {"view", respond_view}};
 
-/* --- what is heard --- */
+/* --- receiving --- */
 
 static const struct builtin_query *find_builtin_query(struct bytes name)
 {
@@ -112,7 +113,7 @@ static const struct builtin_query *find_builtin_query(struct bytes name)
 	return NULL;
 }
 
-/* Its texts as they may stand in a line. */
+/* Record the event in the log and the event history, with its payload sanitized to one line. */
 static void log_user_event(struct node *n, const struct event *event, const char *origin_name,
 			   struct outbox *outbox)
 {
@@ -221,7 +222,7 @@ void user_events_step(struct node *n, const struct event *event, struct outbox *
 		queries_turn(&n->user_events.queries, n->now_us, outbox);
 }
 
-/* --- what is said --- */
+/* --- sending --- */
 
 struct target_filter {
 	struct node *node;
@@ -240,7 +241,8 @@ static void add_target_if_matching(void *context, const struct member *member)
 		query_add_target(filter->query, info->id, info->name);
 }
 
-/* Whom it is for is known here as well as there: who is here and bears the labels is waited for. */
+/* Evaluate the selector against the live members to learn which responses to expect, then broadcast
+ * the query. */
 static void broadcast_query(struct node *n, const struct event *event,
 			    struct user_event *user_event, struct outbox *outbox)
 {

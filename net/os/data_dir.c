@@ -1,3 +1,4 @@
+/* Blocking file operations in the data directory. */
 #include "net/os/data_dir.h"
 
 #include <errno.h>
@@ -13,7 +14,7 @@
 #include "net/os/wal_prealloc.h"
 #include "sched/keeper/os/dir_pool.h"
 
-/* EFFECT APPEND and its kin: the open files. */
+/* --- open-file cache --- */
 
 void file_cache_init(struct file_cache *cache)
 {
@@ -41,7 +42,8 @@ static struct cached_file *file_cache_find(struct file_cache *cache, const char 
 	return NULL;
 }
 
-/* A free place, or that of the file unused for longest; a broken one goes last, for its mark would go with it. */
+/* Return a free slot, evicting the least recently used file if necessary. Files with a write error
+ * go last, because eviction forgets the error. */
 static struct cached_file *file_cache_claim_slot(struct file_cache *cache)
 {
 	struct cached_file *victim = &cache->files[0];
@@ -62,7 +64,7 @@ static struct cached_file *file_cache_claim_slot(struct file_cache *cache)
 	return victim;
 }
 
-/* Forgets the file, and, when `name` is a directory, all within it. */
+/* Evict `name` and, if it is a directory, every file below it. */
 static void file_cache_evict_tree(struct file_cache *cache, const char *name)
 {
 	size_t len = strlen(name);
@@ -76,7 +78,7 @@ static void file_cache_evict_tree(struct file_cache *cache, const char *name)
 	}
 }
 
-/* Makes the file with `reserve` bytes set aside. Its entry is synced (invariant 2). */
+/* Create a file with `reserve` bytes preallocated, and sync its directory entry (invariant 2). */
 static int create_file_at(int dir_fd, const char *leaf, uint32_t reserve)
 {
 	int fd = reserve > 0 ? wal_prealloc_create(dir_fd, leaf, reserve)
@@ -126,7 +128,8 @@ static int create_file(struct data_dir *dir, const char *name, uint32_t reserve)
 	return fd;
 }
 
-/* The open file, opened or (with `make`) made when need be; NULL with errno. */
+/* Return the cached file, opening it or, with `create`, creating it. On failure returns NULL and
+ * sets errno. */
 static struct cached_file *file_cache_open(struct data_dir *dir, struct file_cache *cache,
 					   const char *name, bool create, uint32_t reserve)
 {
@@ -157,7 +160,8 @@ static void cached_file_mark_failed(struct cached_file *file, enum err err, uint
 		file->write_err = err;
 }
 
-/* A file that could not even be opened has to remember that bytes for it were lost, too. */
+/* Remember an append that was lost because the file could not be opened, so that the next sync
+ * fails. */
 static void file_cache_record_open_failure(struct file_cache *cache, const char *name, enum err err,
 					   uint64_t lost_offset)
 {
@@ -173,7 +177,7 @@ void data_dir_append(struct data_dir *dir, struct file_cache *cache, const char 
 {
 	struct cached_file *file = file_cache_find(cache, name);
 
-	if (file != NULL && file->fd < 0) { /* perhaps now it opens */
+	if (file != NULL && file->fd < 0) { /* an earlier open failed */
 		if (offset > file->lost_offset)
 			return;
 		cached_file_close(file);
@@ -201,7 +205,7 @@ void data_dir_append(struct data_dir *dir, struct file_cache *cache, const char 
 		body = bytes_of(body.data + n, body.len - (size_t)n);
 	}
 	if (file->write_err == ERR_NO_SPACE)
-		file->write_err = OK; /* the lost place is written again */
+		file->write_err = OK; /* the lost range has been rewritten */
 }
 
 enum err data_dir_sync(struct data_dir *dir, struct file_cache *cache, const char *name)
@@ -217,8 +221,8 @@ enum err data_dir_sync(struct data_dir *dir, struct file_cache *cache, const cha
 		return OK;
 	}
 	if (err_from_file_errno(errno) == ERR_NO_SPACE && file->unsynced_offset != UINT64_MAX)
-		cached_file_mark_failed(file, ERR_NO_SPACE,
-					file->unsynced_offset); /* told of no earlier than here */
+		/* ENOSPC can surface as late as the sync. Any unsynced data may be lost. */
+		cached_file_mark_failed(file, ERR_NO_SPACE, file->unsynced_offset);
 	else
 		cached_file_mark_failed(file, ERR_IO, 0);
 	return file->write_err;
@@ -255,7 +259,8 @@ static enum err write_all(int fd, struct bytes body)
 	return OK;
 }
 
-/* Into a file that is new or empty: what a reader may see of it half written is no worse than what was there. */
+/* Fast path for a lazy put: write a new or empty file in place. A partial write then destroys no
+ * earlier content. */
 static bool write_if_empty(int dir_fd, const char *leaf, struct bytes body)
 {
 	int fd = openat(dir_fd, leaf, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
@@ -267,7 +272,8 @@ static bool write_if_empty(int dir_fd, const char *leaf, struct bytes body)
 	return done;
 }
 
-/* Beside the file, synced, renamed over it, and the directory synced (invariant 1). */
+/* Write a temporary file and rename it over `leaf` (invariant 1). With `sync`, sync the file before
+ * the rename and the directory after it. */
 static enum err replace_atomically(int dir_fd, const char *leaf, struct bytes body, bool sync)
 {
 	char temp_name[FILE_NAME_MAX + 8];
@@ -299,7 +305,7 @@ enum err data_dir_put(struct data_dir *dir, struct file_cache *cache, const char
 
 	if (dir_fd < 0)
 		return err_from_file_errno(errno);
-	file_cache_evict_tree(cache, name); /* an open one is the old file's */
+	file_cache_evict_tree(cache, name); /* a cached fd would refer to the replaced file */
 	enum err err = !sync && write_if_empty(dir_fd, leaf, body)
 			       ? OK
 			       : replace_atomically(dir_fd, leaf, body, sync);
@@ -309,7 +315,8 @@ enum err data_dir_put(struct data_dir *dir, struct file_cache *cache, const char
 	return err;
 }
 
-/* Gone for every later reader once it is renamed and that is synced; the rest is sweeping. */
+/* A directory is renamed first, so that it disappears atomically. Deleting its contents is then
+ * only cleanup. */
 enum err data_dir_remove(struct data_dir *dir, struct file_cache *cache, const char *name,
 			 bool sync)
 {

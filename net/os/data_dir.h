@@ -1,17 +1,19 @@
-/* The files of one node, beneath its data directory: what the disk lanes do, one call each, blocking.
+/* A node's data directory: blocking, crash-safe implementations of the disk effects.
  *
- * The directory is opened once and locked, so that two nodes never share it; everything else is reached from there
- * without following a symbolic link, so that a job which may write into its own directory leads us nowhere. Names are
- * those of core/machine/effect.h: "store/wal-1"; ".x.new" and ".x.old" are a PUT and a DROP of x under way, which the
- * next start sweeps.
+ * The directory is opened once and locked, so that two nodes cannot share it. Paths are resolved
+ * from there without following symbolic links, so that a job cannot redirect the agent from its own
+ * directory. Names are relative, as in core/machine/effect.h: "store/wal-1". ".x.new" and ".x.old"
+ * belong to an unfinished put or remove of x, and are deleted at the next start.
  *
  * Invariants:
- *  1. PUT: at every instant the name holds all of the old bytes or all of the new. Without a sync that is so while the
- *     machine lives.
- *  2. A file's entry in its directory is on stable storage before its first SYNC ends well: it is synced at creation.
- *  3. Once an APPEND or a SYNC of a file failed, its SYNCs fail until the place that was lost is written again (APPEND
- *     at or before it) or the file is cut or dropped: what is reported as safe is safe. A failed sync can not be
- *     repaired by another one (the kernel forgets the dirty pages), so there only CUT to before it or DROP help. */
+ *  1. A put replaces content atomically: the name has all of the old bytes or all of the new.
+ *     Without `sync`, this does not hold across a machine crash.
+ *  2. A file's directory entry is synced at creation, so it is durable before the file's first
+ *     successful sync.
+ *  3. A successful sync means that the data is durable. After a failed append or sync, syncs of
+ *     the file keep failing until it is truncated to before the lost range or removed. If the
+ *     cause was a full disk, appending again from at or before that range also clears the error.
+ *     Retrying the sync alone cannot help, because the kernel has dropped the dirty pages. */
 #ifndef NET_OS_DATA_DIR_H
 #define NET_OS_DATA_DIR_H
 
@@ -25,31 +27,32 @@
 #define DATA_DIR_ERROR_MAX 512u
 
 struct data_dir {
-	int root_fd; /* directory */
+	int root_fd;
 	int lock_fd;
 };
 
-/* Makes the directory (0750) where it is missing, its parents too, and locks it. On error `why` holds a sentence. */
+/* Create the directory and its parents (0750) if missing, and lock it. `path` is absolute. On
+ * failure `error` holds a message. */
 MUST_USE enum err data_dir_open(struct data_dir *dir, const char *path,
 				char error[DATA_DIR_ERROR_MAX]);
 void data_dir_close(struct data_dir *dir);
-/* The same as a core may see it, at start only. */
+/* The synchronous reader with which the cores load their state at startup. */
 struct disk_reader data_dir_disk(struct data_dir *dir);
-/* Bytes of the whole file system; 0: it does not say. */
+/* Size of the file system, or 0 if unknown. */
 uint64_t data_dir_total_bytes(const struct data_dir *dir);
-/* What of them is left for us. */
+/* Space available to unprivileged users plus one byte, so that 0 can mean unknown. */
 uint64_t data_dir_free_bytes(const struct data_dir *dir);
 
-/* Files that are appended to stay open here. One of these belongs to one lane: it is used by one thread at a time. */
+/* An LRU cache of the files open for appending. Not thread-safe: each disk lane has its own. */
 #define FILE_CACHE_SIZE 8u
 struct file_cache {
 	struct cached_file {
-		char name[FILE_NAME_MAX + 1]; /* "" : free */
+		char name[FILE_NAME_MAX + 1]; /* empty marks a free slot */
 		int fd;
-		enum err write_err;       /* invariant 3 */
-		uint64_t lost_offset;     /* from here on, when broken */
-		uint64_t unsynced_offset; /* from here on; UINT64_MAX: nothing */
-		uint64_t last_used;       /* of the count: the least is closed first */
+		enum err write_err;       /* sticky; see invariant 3 */
+		uint64_t lost_offset;     /* start of the lost range, if `write_err` is set */
+		uint64_t unsynced_offset; /* first unsynced byte; UINT64_MAX if none */
+		uint64_t last_used;       /* value of `use_counter` */
 	} files[FILE_CACHE_SIZE];
 	uint64_t use_counter;
 };
@@ -57,7 +60,8 @@ struct file_cache {
 void file_cache_init(struct file_cache *cache);
 void file_cache_fini(struct file_cache *cache);
 
-/* The effects. All take names that data_dir_name_is_valid(). */
+/* True for a relative path within FILE_NAME_MAX in which no component is empty or starts with a
+ * dot. The functions below require such names. */
 bool data_dir_name_is_valid(const char *name);
 void data_dir_append(struct data_dir *dir, struct file_cache *cache, const char *name,
 		     uint64_t offset, struct bytes body, uint32_t reserve);
@@ -68,12 +72,13 @@ MUST_USE enum err data_dir_truncate(struct data_dir *dir, struct file_cache *cac
 				    const char *name, uint64_t size);
 MUST_USE enum err data_dir_remove(struct data_dir *dir, struct file_cache *cache, const char *name,
 				  bool sync);
-/* What is in the directory; what resists is left. */
+/* Remove a directory's contents. Best effort. */
 void data_dir_clear_dir(struct data_dir *dir, const char *name);
-/* `to` stands in the same directory. ERR_EXISTS when something has that name. */
+/* Rename within one directory. Returns ERR_EXISTS if `to` exists. A missing source is not an
+ * error. */
 MUST_USE enum err data_dir_rename(struct data_dir *dir, struct file_cache *cache, const char *name,
 				  const char *to);
-/* Up to `len` bytes of the file into `to`; fewer mean its end. */
+/* Read up to `len` bytes into `to`. A short read means end of file. */
 MUST_USE enum err data_dir_read(struct data_dir *dir, const char *name, uint64_t offset,
 				uint8_t *to, uint32_t len, uint32_t *bytes_read);
 

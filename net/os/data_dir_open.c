@@ -1,4 +1,4 @@
-/* The data directory: found or made, locked, and read at start. */
+/* Opening and locking the data directory, and reading it at startup. */
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -31,7 +31,7 @@ bool data_dir_name_is_valid(const char *name)
 	return true;
 }
 
-/* Like mkdir -p; 0750, so that the group may reach the local socket. */
+/* Like mkdir -p. Mode 0750 lets the group reach the local socket. */
 static int make_directories(const char *path)
 {
 	char part[4096];
@@ -52,7 +52,8 @@ static int make_directories(const char *path)
 	return 0;
 }
 
-/* The lock lives as long as the open file, which no child inherits: a killed node leaves none. */
+/* The lock belongs to a descriptor that no child inherits, so a killed node leaves no stale
+ * lock. */
 static enum err acquire_lock(struct data_dir *dir, const char *path, char error[DATA_DIR_ERROR_MAX])
 {
 	char holder_pid[32] = "";
@@ -128,7 +129,7 @@ static enum err disk_read(void *self, const char *file, struct buffer *out)
 		uint8_t small_chunk[4096];
 		uint32_t chunk_len = to == NULL ? sizeof small_chunk : INPUT_MAX;
 
-		/* Near the buffer's limit it goes on in smaller pieces. */
+		/* Near the buffer's size limit, continue in small chunks. */
 		enum err err = data_dir_read(dir, file, out->len - initial_len,
 					     to == NULL ? small_chunk : to, chunk_len, &bytes_read);
 		if (err == OK && to == NULL)

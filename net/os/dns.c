@@ -1,3 +1,4 @@
+/* Blocking host name and SRV resolution. */
 #include "net/os/dns.h"
 
 #include <netdb.h>
@@ -10,8 +11,8 @@
 #include "net/os/dns_srv.h"
 #include "net/os/sockaddr.h"
 
-#define DNS_MESSAGE_MAX  65535 /* the longest DNS message */
-#define SRV_ADDRS_ENOUGH 16u   /* with so many, further targets are not asked for */
+#define DNS_MESSAGE_MAX  65535
+#define SRV_ADDRS_ENOUGH 16u /* stop resolving SRV targets at this many addresses */
 
 static enum err getaddrinfo_err(int status)
 {

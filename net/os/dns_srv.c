@@ -1,10 +1,12 @@
+/* Parsing and ordering of DNS SRV records. */
 #include "net/os/dns_srv.h"
 
 #include <arpa/nameser.h>
 #include <resolv.h>
 #include <string.h>
 
-/* Fixed parts: the message's head; what follows a question's name; what follows a record's. */
+/* Sizes of the message header, and of the fixed fields after the name in a question and a
+ * record. */
 #define HEADER_LEN         12u
 #define QUESTION_FIXED_LEN 4u
 #define RECORD_FIXED_LEN   10u
@@ -15,7 +17,7 @@ static uint16_t read_be16(const uint8_t *pos)
 	return (uint16_t)(pos[0] << 8 | pos[1]);
 }
 
-/* A name's length where it stands; 0: it is none. */
+/* The encoded length of the name at `pos`, or 0 if it is malformed. */
 static size_t name_len(const uint8_t *pos, const uint8_t *end)
 {
 	int len = pos < end ? dn_skipname(pos, end) : -1;
@@ -23,7 +25,7 @@ static size_t name_len(const uint8_t *pos, const uint8_t *end)
 	return len > 0 ? (size_t)len : 0;
 }
 
-/* Moves `at` behind a name and `more` bytes. */
+/* Advance `pos` past a name and `fixed_len` more bytes. Returns false if they are not there. */
 static bool skip_name(const uint8_t **pos, const uint8_t *end, size_t fixed_len)
 {
 	size_t len = name_len(*pos, end);

@@ -1,4 +1,4 @@
-/* What a name server answers for a service: SRV records (RFC 2782) out of a DNS message. */
+/* Parser for the SRV records (RFC 2782) in a DNS response. */
 #ifndef NET_OS_DNS_SRV_H
 #define NET_OS_DNS_SRV_H
 
@@ -7,7 +7,7 @@
 #include "core/base/bytes.h"
 #include "core/base/err.h"
 
-#define DNS_SRV_MAX 64u /* records kept of one answer */
+#define DNS_SRV_MAX 64u /* further records in a response are ignored */
 
 struct dns_srv {
 	uint16_t priority;
@@ -15,11 +15,12 @@ struct dns_srv {
 	char host[256];
 };
 
-/* Refuses whole what is not of the form. Records of other types, of port 0, and of the host "." (the service is not
- * there) are passed over; `count` may become 0. */
+/* Extract the SRV records. A malformed message is rejected as a whole. Records of other types, with
+ * port 0 or with the target "." (service unavailable) are skipped, so `count` may be 0. */
 MUST_USE enum err dns_srv_decode(struct bytes response, struct dns_srv out[DNS_SRV_MAX],
 				 uint32_t *count);
-/* The smaller priority first, those of one priority in the order drawn with `random`, a number for each. */
+/* Sort by ascending priority, shuffling equal priorities. `random` holds `count` random numbers.
+ * Weights are ignored. */
 void dns_srv_sort(struct dns_srv *records, uint32_t count, const uint32_t *random);
 
 #endif

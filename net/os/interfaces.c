@@ -1,3 +1,4 @@
+/* Reads interface addresses and default routes from the kernel. */
 #include "net/os/interfaces.h"
 
 #include <errno.h>
@@ -26,7 +27,7 @@ static void mark_default_route(struct interface *interfaces, uint32_t count, con
 			interfaces[i].default_route = true;
 }
 
-/* `Iface Destination Gateway Flags RefCnt Use Metric Mask …`, hexadecimal. */
+/* Line format: `Iface Destination Gateway Flags RefCnt Use Metric Mask ...`, addresses in hex. */
 static void read_routes_v4(struct interface *interfaces, uint32_t count)
 {
 	FILE *file = fopen("/proc/net/route", "re");
@@ -44,7 +45,8 @@ static void read_routes_v4(struct interface *interfaces, uint32_t count)
 	fclose(file);
 }
 
-/* `destination length source length next metric refs use flags name`; the kernel's own "no route" entry is on lo. */
+/* Line format: `destination length source length next metric refs use flags name`. The default
+ * route on lo is the kernel's "unreachable" entry, and is skipped. */
 static void read_routes_v6(struct interface *interfaces, uint32_t count)
 {
 	FILE *file = fopen("/proc/net/ipv6_route", "re");
@@ -79,8 +81,8 @@ uint32_t interfaces_list(struct interface interfaces[INTERFACES_MAX])
 		interfaces[count] = (struct interface){.addr = addr_with_port(addr, 0)};
 		snprintf(interfaces[count].name, sizeof interfaces[count].name, "%s",
 			 ifa->ifa_name);
-		interfaces[count].name[strcspn(interfaces[count].name, ":")] =
-			0; /* an alias, `eth0:1` */
+		/* Strip an alias suffix, as in `eth0:1`. */
+		interfaces[count].name[strcspn(interfaces[count].name, ":")] = 0;
 		interfaces[count].up = (ifa->ifa_flags & IFF_UP) != 0;
 		count++;
 	}

@@ -1,14 +1,14 @@
-/* The machine's network interfaces and their addresses, as the kernel has them now. */
+/* The machine's network interfaces and their current addresses. */
 #ifndef NET_OS_INTERFACES_H
 #define NET_OS_INTERFACES_H
 
 #include "core/base/limits.h"
 #include "net/os/private_address.h"
 
-/* One for each address (IPv4 and IPv6, link-local IPv6 ones left out), in the kernel's order, loopback included. Returns
- * how many, INTERFACES_MAX at most; 0 when the kernel does not say. */
+/* List all IPv4 and IPv6 addresses in the kernel's order, including loopback but not link-local
+ * ones. Returns the count, at most INTERFACES_MAX, or 0 on failure. */
 uint32_t interfaces_list(struct interface interfaces[INTERFACES_MAX]);
-/* False only when the kernel says that the machine has no such address. */
+/* Returns false only if the kernel confirms that `addr` is not a local address. */
 bool interfaces_have_addr(struct addr addr);
 
 #endif

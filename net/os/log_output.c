@@ -1,3 +1,4 @@
+/* Formats log entries and writes them to the journal, stderr or a file. */
 #define SD_JOURNAL_SUPPRESS_LOCATION
 #include "net/os/log_output.h"
 
@@ -21,8 +22,8 @@ static bool journal_is_available(void)
 	return access(JOURNAL_SOCKET, W_OK) == 0;
 }
 
-/* True when stderr is the stream that systemd connected to the journal: the variable alone is inherited by children
- * whose stderr goes elsewhere. */
+/* True if systemd connected stderr to the journal. The presence of JOURNAL_STREAM is not enough: a
+ * child with a redirected stderr inherits it too. */
 static bool stderr_is_journal(void)
 {
 	const char *stream = getenv("JOURNAL_STREAM");
@@ -94,13 +95,15 @@ enum err log_output_reopen(struct log_output *output)
 
 static int syslog_priority(enum log_level level)
 {
-	static const int priorities[] = {3, 4, 6, 7}; /* syslog's */
+	/* LOG_ERR, LOG_WARNING, LOG_INFO, LOG_DEBUG */
+	static const int priorities[] = {3, 4, 6, 7};
 
 	must(level <= LOG_LEVEL_DEBUG);
 	return priorities[level];
 }
 
-/* The journal takes only such names; one that begins with '_' would be dropped as a forgery of its own. */
+/* Apply journald's rules for field names. A leading underscore is reserved for its trusted
+ * fields. */
 static bool field_is_valid(const char *field, size_t len)
 {
 	size_t name_len = strspn(field, "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_");
@@ -109,7 +112,7 @@ static bool field_is_valid(const char *field, size_t len)
 	       name_len <= 64;
 }
 
-/* Next line of `fields` that is a field; NULL after the last. */
+/* Return the next valid NAME=value line and advance `fields`. Returns NULL at the end. */
 static const char *field_next(const char **fields, size_t *len)
 {
 	while (**fields) {
@@ -205,7 +208,8 @@ enum err log_output_format(bool json, enum log_level level, uint64_t wall_us, co
 	return err == OK ? buffer_append(out, BYTES("\n")) : err;
 }
 
-/* The whole entry in one write where the kernel lets us, so that entries of two processes do not mix. */
+/* Write the entry with a single call if possible, so that entries from two processes do not
+ * interleave. */
 static bool write_line(int fd, struct bytes line)
 {
 	while (line.len > 0) {
@@ -220,7 +224,8 @@ static bool write_line(int fd, struct bytes line)
 	return true;
 }
 
-/* A cleaned copy with `head` before it; NULL without memory. */
+/* Return a sanitized copy of `prefix` and `text` for the caller to free, or NULL when out of
+ * memory. */
 static char *sanitized_copy(const char *prefix, const char *text)
 {
 	size_t prefix_len = strlen(prefix), len = strlen(text);

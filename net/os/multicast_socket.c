@@ -1,3 +1,4 @@
+/* Selection of multicast interfaces, and socket setup. */
 #include "net/os/multicast_socket.h"
 
 #include <errno.h>
@@ -12,7 +13,7 @@
 
 _Static_assert(INTERFACE_NAME_MAX == IFNAMSIZ, "as the kernel has it");
 
-/* Does the interface have our private address? Every 127.x.y.z is lo's, though only one is listed. */
+/* All of 127.0.0.0/8 belongs to lo, although the kernel lists only one address. */
 static bool interface_has_addr(const char *name, struct addr private_addr,
 			       const struct interface *interfaces, uint32_t count)
 {
@@ -76,7 +77,7 @@ bool multicast_group_equal(const struct multicast_group *a, const struct multica
 	       addr_equal(a->source, b->source);
 }
 
-/* Sockets: returns 0 or an errno. */
+/* --- sockets; these functions return 0 or an errno --- */
 
 static int set_int_option(int fd, int level, int option, int value)
 {
@@ -133,7 +134,8 @@ int multicast_socket_open(const struct multicast_group *group, uint32_t ttl, int
 	int fd = socket(sa.any.sa_family, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 	if (fd < 0)
 		return errno;
-	/* Without it (before Linux 5.7 not everybody may) an IPv6 group is heard from every interface it is joined on. */
+	/* Best effort, as this needs privileges before Linux 5.7. Without it, an IPv6 socket
+	 * receives from every interface on which the group is joined. */
 	(void)setsockopt(fd, SOL_SOCKET, SO_BINDTODEVICE, group->interface,
 			 (socklen_t)strlen(group->interface) + 1);
 	rc = set_int_option(fd, SOL_SOCKET, SO_REUSEADDR, 1);

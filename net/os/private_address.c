@@ -1,3 +1,4 @@
+/* Selection of the node's private address, with messages that list the candidates. */
 #include "net/os/private_address.h"
 
 #include <stdarg.h>
@@ -6,7 +7,7 @@
 
 #include "core/base/must.h"
 
-/* A sentence that grows; what does not fit is left out. */
+/* Append to the message, truncating it at the end of the buffer. */
 static void append_text(char text[PRIVATE_ADDRESS_TEXT_MAX], const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
 
@@ -57,7 +58,7 @@ static bool matches_filter(const struct private_address_input *input, enum addre
 	return false;
 }
 
-/* How many belong; the first of them in `first`. */
+/* Count the matching addresses. Stores the first in `first`, unless that is NULL. */
 static uint32_t count_matches(const struct private_address_input *input, enum address_filter filter,
 			      const struct interface **first)
 {
@@ -72,7 +73,7 @@ static uint32_t count_matches(const struct private_address_input *input, enum ad
 	return n;
 }
 
-/* `10.0.0.1 (eth0), 10.1.0.1 (eth1, down)`: of those that belong, but for `not`. */
+/* Append the matching addresses other than `except`: `10.0.0.1 (eth0), 10.1.0.1 (eth1, down)`. */
 static void append_matches(const struct private_address_input *input, enum address_filter filter,
 			   const struct interface *except, char text[PRIVATE_ADDRESS_TEXT_MAX])
 {

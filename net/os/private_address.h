@@ -1,8 +1,11 @@
-/* Which of the machine's addresses is the private one: a pure choice out of what the doors saw.
+/* Selects the node's private address from a list of interfaces. Does no I/O.
  *
- * With selectors: the first match in interface order; several are a warning, none is a refusal that lists what was
- * seen. Without: the one private address on the default route's interface, else the only private one; several left, or
- * only public ones, are refused with the flag to add. In `dev`, without selectors: loopback. */
+ * With --private_ip_selector, the first match in interface order wins. Several matches produce a
+ * warning; no match is an error that lists the machine's addresses.
+ *
+ * Without a selector, `dev` mode uses loopback. Otherwise the choice is the only private address on
+ * the default route's interface, or else the only private address. If there are several or none,
+ * the error suggests a selector. */
 #ifndef NET_OS_PRIVATE_ADDRESS_H
 #define NET_OS_PRIVATE_ADDRESS_H
 
@@ -17,12 +20,12 @@
 
 #define PRIVATE_ADDRESS_FIX      "add --private_ip_selector="
 
-/* One address of an interface; an interface with three has three of these. */
+/* One address of an interface. An interface with several addresses has several entries. */
 struct interface {
 	char name[INTERFACE_NAME_MAX];
 	struct addr addr; /* the port is ignored */
 	bool up;
-	bool default_route; /* a default route leaves through it */
+	bool default_route; /* a default route uses this interface */
 };
 
 struct private_address_input {
@@ -33,7 +36,8 @@ struct private_address_input {
 	bool dev;
 };
 
-/* The address, with port 0. `text` is empty, or a warning when OK, or the refusal (ERR_REFUSED). */
+/* Store the selected address, with port 0, in `out`. On success `text` is empty or a warning. On
+ * ERR_REFUSED it is the error message. */
 MUST_USE enum err private_address_select(const struct private_address_input *input,
 					 struct addr *out, char text[PRIVATE_ADDRESS_TEXT_MAX]);
 

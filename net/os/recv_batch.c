@@ -1,3 +1,4 @@
+/* Non-blocking datagram reads and writes. */
 #include "net/os/recv_batch.h"
 
 #include <errno.h>
@@ -10,7 +11,7 @@
 
 _Static_assert(RECV_BUFFER_SIZE > PACKET_MAX, "a datagram too long must be seen to be");
 
-/* Errors that the kernel reports here about an earlier datagram of ours. */
+/* True for ICMP errors caused by an earlier datagram. The socket itself is still usable. */
 static bool is_peer_error(int errnum)
 {
 	return errnum == ECONNREFUSED || errnum == EHOSTUNREACH || errnum == ENETUNREACH ||
@@ -62,7 +63,7 @@ int datagram_send(int fd, struct metrics *metrics, struct addr to, struct bytes 
 	must(body.len <= PACKET_MAX);
 	must(len > 0);
 	ssize_t n = sendto(fd, body.data, body.len, MSG_DONTWAIT | MSG_NOSIGNAL, &sa.any, len);
-	if (n < 0 && is_peer_error(errno)) /* perhaps an old error of another peer: once more */
+	if (n < 0 && is_peer_error(errno)) /* may concern an earlier datagram, so retry once */
 		n = sendto(fd, body.data, body.len, MSG_DONTWAIT | MSG_NOSIGNAL, &sa.any, len);
 	if (n < 0) {
 		metrics_add(metrics, METRIC_PACKETS_UNSENT, 1);

@@ -1,3 +1,4 @@
+/* Path resolution and recursive removal that never follow symbolic links. */
 #include "net/os/safe_path.h"
 
 #include <dirent.h>
@@ -90,8 +91,9 @@ int safe_path_sync_new_dirs(struct safe_path_new_dirs *new_dirs, bool sync)
 	return saved_errno == 0 ? 0 : -1;
 }
 
-/* A tree that goes. Depth costs one open directory each, so it is bounded: what lies deeper (a job may make any tree) is
- * moved up beside it, and goes then. */
+/* State of a recursive removal. Each level holds open descriptors and a job can create a tree of
+ * any depth, so recursion stops at REMOVE_DEPTH_MAX. Deeper subtrees are moved up to `top_fd` and
+ * removed afterwards. */
 struct removal {
 	int top_fd;
 	uint32_t moved_count;
@@ -105,7 +107,7 @@ static char *moved_name(uint32_t number, char name[32])
 
 static void remove_entry(struct removal *removal, int dir_fd, const char *name, uint32_t depth);
 
-/* A job may have taken every right away from itself, and from us who are the same user. */
+/* Open a directory, restoring its permissions if a job that runs as our user has removed them. */
 static int force_open_dir(int dir_fd, const char *name)
 {
 	int subdir_fd = openat(dir_fd, name, DIR_OPEN_FLAGS);

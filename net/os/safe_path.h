@@ -1,31 +1,35 @@
-/* Walking beneath the data directory: never through a symbolic link, never upwards. */
+/* Path operations confined to the data directory. Symbolic links are never followed. Callers must
+ * pass names without ".." components (see data_dir_name_is_valid()). */
 #ifndef NET_OS_SAFE_PATH_H
 #define NET_OS_SAFE_PATH_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Directories whose new entries are yet to be synced. */
+/* The parents of newly created directories, which still need an fsync. */
 #define SAFE_PATH_NEW_DIRS_MAX 4u
 struct safe_path_new_dirs {
 	int parent_fds[SAFE_PATH_NEW_DIRS_MAX];
 	uint32_t count;
 };
 
-/* Opens the directory that `name` stands in and points `leaf` at its last part. -1 with errno. */
+/* Open the directory that contains `name`, and point `leaf` at the last component. Returns a
+ * descriptor for the caller to close, or -1 with errno set. */
 int safe_path_open_parent(int root_fd, const char *name, const char **leaf);
-/* The same; missing directories are made (0700) and `made` gathers where: the caller ends with safe_path_sync_new_dirs, last of
- * all syncs, because a journal that has just been written has them all. */
+/* Like safe_path_open_parent(), but create missing directories (0700). On success the caller must
+ * finish with safe_path_sync_new_dirs(). Do that after all other syncs: by then the file system's
+ * journal has usually committed the directories. */
 int safe_path_create_parent(int root_fd, const char *name, const char **leaf,
 			    struct safe_path_new_dirs *new_dirs);
-/* Syncs `made` and forgets it; only forgets it when `sync` is false. -1 with errno. */
+/* Close the recorded directories, syncing them first if `sync`. Returns 0, or -1 with errno set. */
 int safe_path_sync_new_dirs(struct safe_path_new_dirs *new_dirs, bool sync);
-/* Removes a file, or a directory with all in it; what resists is left. A missing one is fine. */
+/* Remove a file or a directory tree. Best effort; a missing one is ignored. */
 void safe_path_remove(int dir_fd, const char *leaf);
-/* The same with all in a directory, which stays. */
+/* Like safe_path_remove(), but keep the directory itself. */
 void safe_path_clear(int dir_fd, const char *leaf);
-/* Removes what a PUT or DROP that was under way left in the data directory and the directories in it. Not deeper: a job's
- * own files stand there; and what a PUT left in an attempt's directory goes with the attempt. */
+/* Remove the temporary files of interrupted puts and removes from the root and its immediate
+ * subdirectories. Deeper levels hold jobs' own files, and leftovers there are removed with their
+ * attempt. */
 void safe_path_remove_leftovers(int root_fd);
 
 #endif

@@ -1,3 +1,4 @@
+/* Conversion of socket addresses and errno values. */
 #include "net/os/sockaddr.h"
 
 #include <arpa/inet.h>

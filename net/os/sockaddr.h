@@ -1,4 +1,4 @@
-/* Between our addresses and the kernel's, and between the kernel's errors and ours. */
+/* Conversions between struct addr and struct sockaddr, and from errno to enum err. */
 #ifndef NET_OS_SOCKADDR_H
 #define NET_OS_SOCKADDR_H
 
@@ -14,13 +14,13 @@ union sockaddr_any {
 	struct sockaddr_in6 v6;
 };
 
-/* Fills `out` and returns its length; 0 for ADDR_NONE. */
+/* Fill `out` and return its length, or 0 for ADDR_NONE. */
 socklen_t sockaddr_from_addr(struct addr addr, union sockaddr_any *out);
-/* ADDR_NONE for families we do not speak. A v4-mapped IPv6 address becomes the IPv4 one it is. */
+/* Returns ADDR_NONE for NULL or an unsupported family. An IPv4-mapped address becomes IPv4. */
 struct addr sockaddr_to_addr(const struct sockaddr *from);
-/* What a positive errno of a socket call means to a core. */
+/* `errnum` must not be negative. Unrecognized values map to ERR_UNREACHABLE. */
 enum err err_from_socket_errno(int errnum);
-/* What a positive errno of a file call means to a core. */
+/* `errnum` must not be negative. Unrecognized values map to ERR_IO. */
 enum err err_from_file_errno(int errnum);
 
 #endif

@@ -1,8 +1,7 @@
+/* Wrappers for sd_notify(). Errors are ignored: systemd acts on a missing notification itself. */
 #include "net/os/systemd.h"
 
 #include <systemd/sd-daemon.h>
-
-/* Failures are the supervisor's: there is nobody else to tell. */
 
 void systemd_notify_ready(const char *status)
 {

@@ -1,4 +1,4 @@
-/* What the supervisor (systemd) is told, where there is one; else nothing happens. */
+/* Service notifications to systemd. They do nothing outside a systemd unit. */
 #ifndef NET_OS_SYSTEMD_H
 #define NET_OS_SYSTEMD_H
 
@@ -6,7 +6,7 @@
 
 void systemd_notify_ready(const char *status);
 void systemd_notify_stopping(void);
-/* We live: to be said more often than every systemd_watchdog_timeout_us(), which is 0 when nobody waits for it. */
+/* Call more often than systemd_watchdog_timeout_us(), which is 0 if the watchdog is disabled. */
 void systemd_notify_watchdog(void);
 uint64_t systemd_watchdog_timeout_us(void);
 

@@ -1,3 +1,4 @@
+/* Creation of zero-filled WAL segments. */
 #include "net/os/wal_prealloc.h"
 
 #include <errno.h>
@@ -10,12 +11,12 @@
 #include "core/base/must.h"
 #include "net/os/safe_path.h"
 
-/* Swept at start by its name when a crash leaves it. */
+/* The ".new" suffix makes startup delete a spare that a crash left unfinished. */
 #define SPARE_NAME      ".spare"
 #define SPARE_TEMP_NAME ".spare.new"
 #define CHUNK_SIZE      (64u << 10)
-#define CHUNKS_PER_SYNC                                                                            \
-	8u /* written, then synced: the log's own syncs queue behind no more than that */
+/* Limits the dirty data that the WAL's own syncs may have to wait behind. */
+#define CHUNKS_PER_SYNC 8u
 
 static int claim_spare(int dir_fd, const char *leaf, uint32_t size)
 {
@@ -32,13 +33,13 @@ static int claim_spare(int dir_fd, const char *leaf, uint32_t size)
 	return -1;
 }
 
-/* False with errno. */
+/* On failure returns false and sets errno. */
 static bool zero_fill(int fd, uint32_t size)
 {
 	static const uint8_t zeros[CHUNK_SIZE];
 	uint32_t chunks = 0;
 
-	/* All of it is found now, or not begun. */
+	/* Fail before writing anything if the space is not available. */
 	if (fallocate(fd, 0, 0, size) < 0)
 		return false;
 	for (uint32_t offset = 0; offset < size;) {
@@ -54,8 +55,8 @@ static bool zero_fill(int fd, uint32_t size)
 	return fsync(fd) == 0;
 }
 
-/* The log is quicker than its spares: no time to fill one. Where the file system can not set room aside, appending goes
- * on without. */
+/* Allocate without zero-filling, for when the WAL outruns its spares. Fails only if the disk is
+ * full; a file system without fallocate() is fine. */
 static bool reserve_space(int fd, uint32_t size)
 {
 	return fallocate(fd, 0, 0, size) == 0 || errno != ENOSPC;

@@ -1,9 +1,10 @@
-/* A spare file, ".spare", beside those of a log: zeros, written and synced ahead in the background.
+/* Preallocation of WAL segments.
  *
- * What is appended into room that was never written has to be mapped by the file system's journal at each sync; over
- * zeros that stand there a sync is the write alone: half the time and less, and nobody else is waited for (measured). A
- * log that begins its next file takes the spare's place, and the next spare is made while it fills. Without a spare, or
- * of another size, room is only set aside: slower, and as safe. */
+ * Syncing a write to unwritten extents also commits the file system's journal. Overwriting existing
+ * zeros does not, which at least halves the sync time and avoids waiting for other writers. So a
+ * zero-filled, synced file named ".spare" is kept next to the WAL. A new segment takes its place by
+ * rename, and the next spare is prepared in the background. Without a suitable spare, creating or
+ * syncing a segment is slower but equally safe. */
 #ifndef NET_OS_WAL_PREALLOC_H
 #define NET_OS_WAL_PREALLOC_H
 
@@ -11,12 +12,13 @@
 
 #include "net/os/data_dir.h"
 
-/* Makes the file `leaf`, which is not there, of `size` bytes: the spare's place is taken, or, where none stands nor is
- * being made, as with a log's first file, it is filled now. Open to read and write; its entry in the directory is not
- * yet synced. -1 with errno: ENOSPC when there is no room. */
+/* Create the new file `leaf` with `size` bytes. Uses the spare if there is one. Otherwise it
+ * zero-fills the file now, as for the first segment, or only allocates it if a spare is being
+ * prepared. Returns a read-write descriptor, or -1 with errno set (ENOSPC on a full disk). The
+ * caller syncs the directory. */
 int wal_prealloc_create(int dir_fd, const char *leaf, uint32_t size);
-/* Makes the spare, unless it stands there, for the file that is to follow `name`. Blocks for tens of milliseconds. It
- * may fail: then there is none. */
+/* Create the spare next to the segment `name`, unless it exists. Blocks for tens of milliseconds.
+ * Best effort. */
 void wal_prealloc_prepare_spare(const struct data_dir *dir, const char *name, uint32_t size);
 
 #endif

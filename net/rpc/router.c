@@ -1,3 +1,4 @@
+/* RPC routing, and the table of forwarded requests. */
 #include "net/rpc/router.h"
 
 #include <stdlib.h>
@@ -6,28 +7,30 @@
 #include "core/base/limits.h"
 #include "core/base/must.h"
 
-#define UNREACHABLE_MAX    16u               /* the oldest makes room */
-#define REPLACED_GRACE_US  UINT64_C(1000000) /* for the last words of a director that was replaced */
+#define UNREACHABLE_MAX 16u /* when full, the oldest entry is replaced */
+/* Time left for a replaced director to respond to requests already sent to it. */
+#define REPLACED_GRACE_US  UINT64_C(1000000)
 #define UNREACHABLE_TTL_US UINT64_C(10000000)
 
 static const char NO_DIRECTOR[] = "no director now";
 
-/* A call passed on and not yet answered. */
+/* A forwarded request that awaits its response. */
 struct forward {
-	uint64_t request_id; /* ours; 0: free */
+	uint64_t request_id; /* the id that we assigned */
 	struct peer to;
 	struct peer from;
-	enum link_purpose purpose;  /* of the caller's stream */
-	uint64_t caller_request_id; /* the caller's request number */
+	enum link_purpose purpose; /* of the caller's link */
+	uint64_t caller_request_id;
 	uint64_t deadline_us;
-	bool to_director;               /* it was asked as the director */
-	bool replaced;                  /* and another is it now */
-	const char *no_director_reason; /* of the map: when nobody on that way knows better */
+	bool to_director; /* the method is one that the director serves */
+	bool replaced;    /* `to` is no longer the director */
+	/* Replaces the message of an EXIT_NO_DIRECTOR response. May be NULL. */
+	const char *no_director_reason;
 };
 
-/* A node that a stream did not reach. */
+/* A node whose link went down recently. */
 struct unreachable_node {
-	struct id node; /* none: free */
+	struct id node; /* none marks a free slot */
 	uint64_t expires_us;
 };
 
@@ -64,7 +67,7 @@ enum err router_decode_request(const struct event *event, struct rpc_request *re
 	enum err err = rpc_request_decode(event->frame.body, request);
 	if (err)
 		return err;
-	/* What a local program says of itself counts nothing: the kernel names it. */
+	/* Ignore the uid that a local client claims, and use the socket's peer credentials. */
 	if (event->frame.purpose == PURPOSE_LOCAL)
 		request->uid = event->frame.uid;
 	return OK;
@@ -164,7 +167,6 @@ static void forward_request(struct router *r, const struct event *event,
 	buffer_fini(&encoded);
 }
 
-/* To the node that the call names. */
 static enum router_target route_to_named_node(struct router *r, const struct event *event,
 					      const struct rpc_request *request,
 					      const struct router_view *view, struct outbox *outbox)
@@ -245,7 +247,7 @@ static void handle_response(struct router *r, const struct event *event, struct 
 {
 	for (uint32_t i = 0; i < r->forward_count; i++) {
 		struct forward *forward = &r->forwards[i];
-		/* The request number alone proves nothing: the answer must come from whom we asked. */
+		/* Request ids are guessable, so the sender must match too. */
 		if (forward->request_id != event->frame.request_id ||
 		    !id_equal(forward->to.id, event->frame.peer.id))
 			continue;
@@ -307,7 +309,7 @@ void router_director_replaced(struct router *r, struct id node, uint64_t now_us)
 	}
 }
 
-/* --- whom no stream reaches --- */
+/* --- reachability and timeouts --- */
 
 static void track_reachability(struct router *r, const struct event *event)
 {

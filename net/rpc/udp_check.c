@@ -1,3 +1,4 @@
+/* Server side of the UDP connectivity check. */
 #include "net/rpc/udp_check.h"
 
 #include <stdlib.h>

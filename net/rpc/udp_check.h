@@ -1,10 +1,12 @@
-/* Do datagrams come through? Where they are dropped and streams are not, a view lives on by its second ways, and nobody
- * sees what is wrong. So it can be asked for.
+/* UDP connectivity check between two nodes.
  *
- * Whoever wants to know asks both ends of a way at one time (RPC_UDP_CHECK): each sends the other a few empty datagrams, and
- * says whether one came from there. So each direction is known by itself. An empty datagram is for nobody else.
+ * If a firewall drops UDP but allows TCP, SWIM keeps working through its fallbacks and the fault
+ * goes unnoticed. To test for it, a client sends RPC_UDP_CHECK to both nodes at once. Each sends
+ * the other a few empty datagrams and reports whether it received any, which tests each direction
+ * separately. Empty datagrams have no other use.
  *
- * Invariant: every call is answered once, at the first knock heard or when UDP_CHECK_DURATION_MS are over. */
+ * Invariant: every request gets one response, at the first datagram from the peer or after
+ * UDP_CHECK_DURATION_MS. */
 #ifndef NET_RPC_UDP_CHECK_H
 #define NET_RPC_UDP_CHECK_H
 
@@ -13,37 +15,36 @@
 #include "core/machine/outbox.h"
 #include "core/proto/rpc.h"
 
-#define UDP_CHECKS_MAX                                                                             \
-	64u /* ways tried at one time: as many machines as are made to join one node at once */
-#define UDP_CHECK_DURATION_MS 1500u /* how long is knocked and listened */
+/* Concurrent checks; more are refused. Sized for many machines joining through one node at once. */
+#define UDP_CHECKS_MAX        64u
+#define UDP_CHECK_DURATION_MS 1500u
 
 struct udp_check {
-	struct event request; /* who asked */
+	struct event request; /* the request frame, without its body */
 	enum view view;
 	struct id peer;
 	struct addr to;
-	uint64_t next_send_us; /* the next datagram to there */
-	uint64_t deadline_us;  /* 0: free */
+	uint64_t next_send_us;
+	uint64_t deadline_us; /* 0 marks a free slot */
 	bool responded;
 };
 
 struct udp_checks {
-	struct udp_check *
-		slots; /* UDP_CHECKS_MAX; NULL while there is none: it is rare that somebody asks */
+	/* UDP_CHECKS_MAX slots; NULL while no check is running */
+	struct udp_check *slots;
 };
 
-/* A RPC_UDP_CHECK for a view that this node is in. Who calls from elsewhere is knocked at where he calls from, whatever he
- * says: nobody makes us send anything to a third. */
+/* Handle an RPC_UDP_CHECK for a view that this node is in. For a remote caller, datagrams go to the
+ * caller's own IP whatever the request names, so that the node cannot be aimed at a third party. */
 void udp_checks_start(struct udp_checks *checks, const struct event *event,
 		      const struct rpc_request *request, struct outbox *outbox);
-/* An empty datagram was opened. */
+/* Handle an authenticated empty datagram. */
 void udp_checks_receive(struct udp_checks *checks, enum view view, struct id sender,
 			struct outbox *outbox);
 void udp_checks_turn(struct udp_checks *checks, uint64_t now_us, struct outbox *outbox);
 uint64_t udp_checks_deadline_us(const struct udp_checks *checks);
 void udp_checks_fini(struct udp_checks *checks);
 
-/* The arguments of a RPC_UDP_CHECK, appended; and whether a knock was heard, out of its answer. */
 #ifndef CORE_PROTO_NODE_RPC_H
 static inline enum err udp_check_request_encode(enum view view, struct id peer, struct addr addr,
 						struct buffer *out)

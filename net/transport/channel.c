@@ -1,3 +1,4 @@
+/* Handshake and record layer of an authenticated connection. */
 #include "net/transport/channel.h"
 
 #include <assert.h>
@@ -7,7 +8,7 @@
 
 #include "core/base/must.h"
 
-/* The first record's clear part. */
+/* Cleartext header of the first record. */
 #define STREAM_VERSION       1u
 #define CLUSTER_TAG_OFFSET   1u
 #define KEY_ID_OFFSET        5u
@@ -15,7 +16,7 @@
 
 #define RECORD_HEADER_LEN    2u
 #define RECORD_PLAINTEXT_MAX (NOISE_MESSAGE_MAX - NOISE_TAG_LEN)
-#define RETAINED_CAPACITY    (4u << 10) /* room kept between records; more is given back */
+#define RETAINED_CAPACITY    (4u << 10) /* A record buffer larger than this is freed after use. */
 
 static const char prologue_prefix[] = "witan stream";
 
@@ -29,7 +30,7 @@ static_assert(CHANNEL_HANDSHAKE_MAX <= NOISE_MESSAGE_MAX, "a handshake message i
 static_assert(CHANNEL_HANDSHAKE_MAX >= CERTIFICATE_MAX + CLUSTER_ID_MAX_LEN + 512,
 	      "a hello fits its record");
 
-/* --- life --- */
+/* --- setup and teardown --- */
 
 enum err channel_self_init(struct channel_self *s, const struct identity *identity,
 			   const struct keyring *keyring)
@@ -112,7 +113,7 @@ static enum channel_result fail(struct channel *c, enum err err)
 
 /* --- records --- */
 
-/* Opens a record in `out`; what is added until record_end is in it. */
+/* Start a record in `out`. record_end() fills in its length. */
 static enum err record_begin(struct buffer *out, size_t *record_offset)
 {
 	static const uint8_t blank[RECORD_HEADER_LEN];
@@ -142,7 +143,7 @@ static enum err fill_record_buffer(struct channel *c, struct bytes *in, size_t l
 	return c->record.len < len ? ERR_TRUNCATED : OK;
 }
 
-/* OK: a whole record is held. ERR_TRUNCATED: all was taken. */
+/* Buffer one record. Returns OK once it is complete, or ERR_TRUNCATED if `in` ran out first. */
 static enum err read_record(struct channel *c, struct bytes *in, size_t max)
 {
 	enum err err = fill_record_buffer(c, in, RECORD_HEADER_LEN);
@@ -170,7 +171,7 @@ static void record_reset(struct channel *c)
 		buffer_clear(&c->record);
 }
 
-/* --- the handshake --- */
+/* --- handshake --- */
 
 static void start_noise(struct channel *c, bool initiator,
 			const uint8_t clear_header[CLEAR_HEADER_LEN], const struct cluster_key *key)
@@ -208,7 +209,8 @@ static enum err write_hello(struct channel *c, struct buffer *out)
 	return err;
 }
 
-/* Is the peer who its hello says, and one we can talk with? */
+/* Check the peer's hello against its Noise static key and our cluster, and negotiate the
+ * version. */
 static enum err check_hello(struct channel *c)
 {
 	const struct hello *hello = &c->peer_hello;
@@ -245,7 +247,7 @@ static enum err read_hello(struct channel *c)
 	return err;
 }
 
-/* The first record: whether we answer at all. */
+/* Read the first record. The peer gets a response only if this proves that it has a cluster key. */
 static enum err read_initiation(struct channel *c)
 {
 	struct bytes body = record_body(c);
@@ -267,7 +269,7 @@ static enum err read_initiation(struct channel *c)
 
 	c->used_secondary_key = key != c->self->keyring->keys;
 	start_noise(c, false, body.data, key);
-	buffer_init(&payload, CHANNEL_HANDSHAKE_MAX); /* says nothing yet */
+	buffer_init(&payload, CHANNEL_HANDSHAKE_MAX); /* the first payload is ignored */
 	enum err err = noise_read(
 		&c->handshake->noise,
 		bytes_of(body.data + CLEAR_HEADER_LEN, body.len - CLEAR_HEADER_LEN), &payload);
@@ -351,13 +353,13 @@ static enum channel_result advance_handshake(struct channel *c, struct bytes *in
 	if (previous_state != CHANNEL_AWAIT_INITIATION)
 		return finish_handshake(c);
 	c->state = CHANNEL_AWAIT_FINAL;
-	/* The peer has nothing more to say before it has our answer. */
+	/* The initiator must wait for our response before it sends more. */
 	return in->len > 0 ? fail(c, ERR_MALFORMED) : CHANNEL_NEED_MORE;
 }
 
 /* --- frames --- */
 
-/* Opens the next record into c->opened. ERR_TRUNCATED: all was taken. */
+/* Decrypt the next record into c->plaintext. Returns ERR_TRUNCATED if `in` runs out first. */
 static enum err decrypt_next_record(struct channel *c, struct bytes *in)
 {
 	must(c->plaintext.len == 0);
@@ -413,7 +415,7 @@ enum channel_result channel_receive(struct channel *c, struct bytes *in, struct 
 	return err == ERR_TRUNCATED ? CHANNEL_NEED_MORE : fail(c, err);
 }
 
-/* Moves up to `room` bytes from the front of `from` to `to`. How many. */
+/* Move up to `capacity` bytes from the front of `from` to `to`. Returns the number moved. */
 static size_t consume_into(struct bytes *from, uint8_t *to, size_t capacity)
 {
 	size_t len = from->len < capacity ? from->len : capacity;
@@ -425,7 +427,8 @@ static size_t consume_into(struct bytes *from, uint8_t *to, size_t capacity)
 	return len;
 }
 
-/* What the next record holds of them: most of a long frame is sealed from where it lies. */
+/* Consume the plaintext of one record. It is assembled in `scratch` only while `first` has data, so
+ * most of a large frame is encrypted without being copied. */
 static struct bytes next_plaintext(struct bytes *first, struct bytes *second, uint8_t *scratch)
 {
 	size_t len = second->len < RECORD_PLAINTEXT_MAX ? second->len : RECORD_PLAINTEXT_MAX;
@@ -440,7 +443,8 @@ static struct bytes next_plaintext(struct bytes *first, struct bytes *second, ui
 	return bytes_of(scratch, len);
 }
 
-/* Two pieces of the stream, one after the other, cut into records. */
+/* Append `first` followed by `second` to `out`, as encrypted records unless the channel is
+ * local. */
 static enum err write_records(struct channel *c, struct bytes first, struct bytes second,
 			      struct buffer *out)
 {

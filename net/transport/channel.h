@@ -1,20 +1,26 @@
-/* One authenticated connection: bytes in and out on one side, frames on the other. No I/O.
+/* One authenticated, encrypted connection. Converts between a byte stream and frames; does no I/O.
  *
- * On the wire everything is a record, `length 2 | bytes`. The first record of the one that dialled is
- * `version 1 | cluster tag 4 | key id 4 | first Noise message`; the two after it are the other Noise messages, whose
- * payloads carry each side's hello; from then on each is a Noise transport message, whose plain texts, one after the
- * other, are the stream of frames. The prologue is "witan stream", the nine clear bytes and the cluster's id.
+ * The stream consists of records, `length 2 | bytes`. The initiator's first record is
  *
- * The peer is who its Noise static key says: its hello brings an Ed25519 key whose conversion must be that key, and its
- * id is that of the Ed25519 key. A peer that can not open the first record gets no answer.
+ *     version 1 | cluster tag 4 | key id 4 | first Noise message
  *
- * The hellos name the versions of the protocol that each speaks; the highest that both do is spoken. When there is none,
- * both know it: who dialled sends its hello all the same before it hangs up.
+ * The next two are the remaining Noise handshake messages, which carry each side's hello. Every
+ * later record is a Noise transport message, and their concatenated plaintexts form the stream of
+ * frames. The Noise prologue is "witan stream", the nine cleartext bytes and the cluster id.
  *
- * Invariants
- *   1  No frame is given before the peer's hello was checked.
- *   2  Until it is open, a channel holds at most CHANNEL_HANDSHAKE_MAX bytes of its peer; then a record and a frame.
- *   3  After an error a channel gives and takes nothing more. */
+ * The Noise static key identifies the peer: the Ed25519 key in its hello must convert to that key,
+ * and its node id is derived from the Ed25519 key. A first record that fails to decrypt gets no
+ * response.
+ *
+ * Each hello lists a range of protocol versions, and the highest common one is used. If there is
+ * none, the initiator still sends its hello before closing, so that both sides can log the
+ * mismatch.
+ *
+ * Invariants:
+ *  1. No frame is returned before the peer's hello has been checked.
+ *  2. During the handshake, a channel buffers one record of at most CHANNEL_HANDSHAKE_MAX bytes.
+ *     Afterwards it buffers at most one record and one frame.
+ *  3. After an error, a channel neither consumes input nor returns frames. */
 #ifndef NET_TRANSPORT_CHANNEL_H
 #define NET_TRANSPORT_CHANNEL_H
 
@@ -34,20 +40,22 @@
 #define CHANNEL_VERSION_MIN 1u
 #define CHANNEL_VERSION_MAX 1u
 
-/* What all channels of one node share. */
+/* The local node's credentials, shared by all its channels. */
 struct channel_self {
 	const struct identity *identity;
 	const struct keyring *keyring;
-	struct noise_keys keys; /* the identity's, converted to X25519 */
+	struct noise_keys keys; /* the identity's key pair, converted to X25519 */
 	uint8_t version_min, version_max;
 };
 
-/*   channel_dial ──> ASKED ───────────── channel_receive: second message, writes the third ──┐
- *                                                                                         v
- *   channel_accept ──> WAITING ── first, writes the second ──> ANSWERED ── third ──────> OPEN
- *                                                                                         ^
- *   channel_init_local ────────────────────────────────────────────────────────────────────────┘
- *   any ── channel_receive: an error ──> FAILED */
+/* The numbers are handshake messages. A channel_receive() error leads from any state to FAILED.
+ *
+ *                  send 1                      receive 2, send 3
+ *   channel_dial ---------> AWAIT_RESPONSE ------------------------------------------+
+ *                                           receive 1, send 2             receive 3  v
+ *   channel_accept -------> AWAIT_INITIATION ---------------> AWAIT_FINAL --------> OPEN
+ *                                                                                    ^
+ *   channel_init_local --------------------------------------------------------------+ */
 enum channel_state {
 	CHANNEL_AWAIT_RESPONSE,
 	CHANNEL_AWAIT_INITIATION,
@@ -56,57 +64,61 @@ enum channel_state {
 	CHANNEL_FAILED,
 };
 
-struct handshake; /* only while it runs */
+struct handshake; /* allocated only during the handshake */
 
 struct channel {
 	enum channel_state state;
-	bool unencrypted;        /* the local socket: frames as they are */
-	bool used_secondary_key; /* the peer came with a key that is not the one we use first */
+	bool unencrypted;        /* the local socket, which carries bare frames */
+	bool used_secondary_key; /* the initiator's cluster key is not our primary key */
 	uint8_t version;
-	enum err err; /* why it FAILED */
+	enum err err; /* set in state FAILED */
 	const struct channel_self *self;
 	struct handshake *handshake;
 	struct noise_cipher send_cipher;
 	struct noise_cipher recv_cipher;
-	struct buffer record;   /* being gathered, or opened */
-	bool record_decrypted;  /* the record was opened: forget it before the next */
-	struct bytes plaintext; /* what is left to read of an opened record */
+	struct buffer record;   /* the incoming record; decrypted in place */
+	bool record_decrypted;  /* discard `record` before reading the next */
+	struct bytes plaintext; /* unread part of the decrypted record */
 	struct frame_reader reader;
-	struct hello peer_hello; /* once OPEN, and not plain */
+	struct hello peer_hello; /* valid once OPEN, unless `unencrypted` */
 };
 
 enum channel_result {
-	CHANNEL_NEED_MORE,      /* all was taken; more is needed */
-	CHANNEL_HANDSHAKE_DONE, /* the handshake ended well just now: c->theirs is who; call again */
+	CHANNEL_NEED_MORE,      /* all input was consumed */
+	CHANNEL_HANDSHAKE_DONE, /* `peer_hello` is now valid; call again */
 	CHANNEL_GOT_FRAME,      /* call again */
-	/* c->err: FOREIGN KEY VERSION FORGED MALFORMED TOO_BIG …; VERSION after its hello: c->theirs is who, and what was
-	 * appended to `out` is our hello, so that it can say so, too. */
+	/* The reason is in `err`. After ERR_VERSION from the version negotiation, `peer_hello` is
+	 * valid and `out` may hold our hello, which the caller should still send. */
 	CHANNEL_GOT_ERROR,
 };
 
-/* Wants what was once converted; ERR_WRONG_KEY: the identity's key is none. */
+/* Convert the identity's keys once for all channels. Borrows `identity` and `keyring`. Returns
+ * ERR_WRONG_KEY if the key is not a valid Ed25519 key. */
 MUST_USE enum err channel_self_init(struct channel_self *s, const struct identity *identity,
 				    const struct keyring *keyring);
 void channel_self_fini(struct channel_self *s);
 
-/* `ours`: key, cluster, versions and id are filled in here. `ephemeral`: 32 fresh secret bytes. The first record is
- * appended to `out`. ERR_FULL: no memory. */
+/* Start a handshake as initiator (dial) or responder (accept). The key, cluster and versions of
+ * `local_hello` are taken from `self`. `ephemeral` is 32 fresh secret bytes. channel_dial() appends
+ * the first record to `out`. Both return ERR_FULL when out of memory. */
 MUST_USE enum err channel_dial(struct channel *c, const struct channel_self *self,
 			       const struct hello *local_hello, const uint8_t ephemeral[32],
 			       struct buffer *out);
 MUST_USE enum err channel_accept(struct channel *c, const struct channel_self *self,
 				 const struct hello *local_hello, const uint8_t ephemeral[32]);
-void channel_init_local(struct channel *c); /* open at once, in the clear */
+/* Initialize an unencrypted channel, which is open at once. */
+void channel_init_local(struct channel *c);
 void channel_fini(struct channel *c);
 
-/* Takes bytes off the front of `in`; handshake answers are appended to `out`; a frame borrows until the next call. */
+/* Consume bytes from the front of `in`. Handshake messages to send are appended to `out`. A
+ * returned frame is valid until the next call. */
 enum channel_result channel_receive(struct channel *c, struct bytes *in, struct buffer *out,
 				    struct frame *frame);
 
-/* Of an OPEN channel. Appends to `out` what is to be written. ERR_TOO_BIG: more than FRAME_MAX; ERR_FULL: no room in
- * `out`, and the channel is unchanged. */
+/* Append the wire bytes of `frame` to `out`. The channel must be OPEN. Returns ERR_TOO_BIG if the
+ * body exceeds FRAME_MAX, or ERR_FULL if `out` is full; the channel is then unchanged. */
 MUST_USE enum err channel_send(struct channel *c, const struct frame *frame, struct buffer *out);
-/* The same for frames that were put one after the other before the channel was open. */
+/* Like channel_send(), for output of frame_encode() that was queued during the handshake. */
 MUST_USE enum err channel_send_encoded(struct channel *c, struct bytes frames, struct buffer *out);
 
 #endif

@@ -1,10 +1,11 @@
+/* Frame encoder and incremental frame reader. */
 #include "net/transport/frame.h"
 
 #include <string.h>
 
 #include "core/base/must.h"
 
-#define RETAINED_CAPACITY (16u << 10) /* room kept between frames; more is given back */
+#define RETAINED_CAPACITY (16u << 10) /* A read buffer larger than this is freed after use. */
 #define LENGTH_FIELD_LEN  4u
 
 void frame_encode_header(const struct frame *frame, uint8_t header[FRAME_HEADER_LEN])
@@ -47,7 +48,7 @@ static void parse_frame(const uint8_t *pos, struct frame *out)
 	out->body = bytes_of(pos + FRAME_HEADER_LEN, get_u32(pos));
 }
 
-/* Moves bytes from `in` until `len` are held. OK: they are. */
+/* Move bytes from `in` until `len` are buffered. Returns ERR_TRUNCATED if `in` runs out first. */
 static enum err fill_buffer(struct frame_reader *reader, struct bytes *in, size_t len)
 {
 	size_t missing = len > reader->buffered.len ? len - reader->buffered.len : 0;
@@ -70,7 +71,7 @@ static void reset_buffer(struct frame_reader *reader)
 		buffer_clear(&reader->buffered);
 }
 
-/* A whole frame at the front of `in`, when nothing is held: given as it lies there. */
+/* Fast path: return a complete frame at the front of `in` without copying it. */
 static enum err read_in_place(struct frame_reader *reader, struct bytes *in, struct frame *out)
 {
 	must(reader->buffered.len == 0);

@@ -1,7 +1,11 @@
-/* A frame: `length 4 | type 1 | request 8 | body`, little-endian; the length is the body's, at most FRAME_MAX.
+/* Message framing on a byte stream.
  *
- * The reader takes bytes as they come and gives whole frames. It holds at most one frame, memory grows with what has
- * come and never with what a length promises, and a frame that lies whole in the input is not copied. */
+ *     length 4 | type 1 | request 8 | body
+ *
+ * Integers are little-endian. The length is that of the body, at most FRAME_MAX.
+ *
+ * The reader buffers at most one frame. Its memory grows with the bytes received, never with the
+ * declared length, and a frame that is complete in the input is not copied. */
 #ifndef NET_TRANSPORT_FRAME_H
 #define NET_TRANSPORT_FRAME_H
 
@@ -21,20 +25,22 @@ struct frame {
 };
 
 struct frame_reader {
-	struct buffer buffered; /* a frame that is not whole yet, or was the last given */
-	bool delivered;         /* what is held was given: drop it at the next call */
-	enum err err;           /* sticks */
+	struct buffer buffered; /* a partial frame, or the frame last returned */
+	bool delivered;         /* `buffered` was returned; discard it on the next call */
+	enum err err;           /* sticky */
 };
 
-/* ERR_TOO_BIG: the body is more than FRAME_MAX. ERR_FULL: no room in `out`, which is then unchanged. */
+/* Append `frame` to `out`. Returns ERR_TOO_BIG if the body exceeds FRAME_MAX, or ERR_FULL if `out`
+ * is full. On failure `out` is unchanged. */
 MUST_USE enum err frame_encode(const struct frame *frame, struct buffer *out);
-/* The head alone. */
 void frame_encode_header(const struct frame *frame, uint8_t header[FRAME_HEADER_LEN]);
 
 void frame_reader_init(struct frame_reader *reader);
 void frame_reader_fini(struct frame_reader *reader);
-/* Takes bytes off the front of `in`. OK: a whole frame, which borrows until the next call; call again. ERR_TRUNCATED: all
- * was taken and more is needed. ERR_TOO_BIG: the peer announced more than FRAME_MAX; nothing more can be read. */
+/* Consume bytes from the front of `in`.
+ *   OK             `out` holds a frame, valid until the next call; call again
+ *   ERR_TRUNCATED  all input was consumed and more is needed
+ *   ERR_TOO_BIG    the declared length exceeds FRAME_MAX; every later call fails too */
 MUST_USE enum err frame_reader_next(struct frame_reader *reader, struct bytes *in,
 				    struct frame *out);
 

@@ -1,3 +1,4 @@
+/* Codec for the handshake's hello message. */
 #include "net/transport/hello.h"
 
 #include <string.h>
@@ -17,7 +18,7 @@ enum err hello_encode(const struct hello *hello, struct buffer *out)
 	pack_init(&p, out);
 	pack_array(&p, HELLO_FIELDS);
 	pack_bin(&p, bytes_of(hello->key, sizeof(hello->key)));
-	pack_bin(&p, (struct bytes){0}); /* the certificate's place */
+	pack_bin(&p, (struct bytes){0}); /* reserved for a certificate */
 	pack_str(&p, hello->cluster);
 	pack_u64(&p, hello->version_min);
 	pack_u64(&p, hello->version_max);

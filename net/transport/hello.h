@@ -1,9 +1,10 @@
-/* What each side of a channel says of itself: the payload of its handshake message, so sealed and bound to its key.
+/* The hello message, in which each side of a channel describes itself. As the payload of a
+ * handshake message it is encrypted and bound to the sender's key.
  *
- *     [key bin 32, certificate bin, cluster text, version min, version max, store id, generation, term, boot, purpose,
- *      roles, port]
+ *     [key bin 32, certificate bin, cluster text, version min, version max, store id,
+ *      generation, term, boot, purpose, roles, port]
  *
- * The certificate is empty: a place kept for what will bind the key to its roles. */
+ * The certificate is empty. It is reserved for binding the key to its roles. */
 #ifndef NET_TRANSPORT_HELLO_H
 #define NET_TRANSPORT_HELLO_H
 
@@ -15,22 +16,23 @@
 #include "core/base/limits.h"
 
 struct hello {
-	uint8_t key[32]; /* Ed25519 */
+	uint8_t key[32]; /* Ed25519 public key */
 	char cluster[CLUSTER_ID_MAX_LEN + 1];
 	uint8_t version_min;
 	uint8_t version_max;
-	struct id store; /* none: has none yet */
-	struct epoch
-		epoch; /* highest it knows; its generation as a mark (sched/store/raft/generation.h) */
+	struct id store; /* none until the sender has a store */
+	/* The sender's highest known epoch. `generation` holds the generation tag
+	 * (sched/store/raft/generation.h). */
+	struct epoch epoch;
 	uint64_t boot;
-	uint8_t purpose; /* enum purpose, of the one that dialled; 0 in the answer */
-	uint8_t roles;   /* enum role, or-ed: claimed, until certificates bind them */
-	uint16_t port;   /* P: where it can be dialled */
-	struct id id;    /* of the key; does not travel */
+	uint8_t purpose; /* enum link_purpose; 0 from the responder */
+	uint8_t roles;   /* ROLE_* bits, as claimed by the sender */
+	uint16_t port;   /* the sender's RPC port */
+	struct id id;    /* derived from `key`; not encoded */
 };
 
 MUST_USE enum err hello_encode(const struct hello *hello, struct buffer *out);
-/* Checks the form alone: whether the key is the peer's is the channel's to say. */
+/* Checks the format only. The channel verifies that the key belongs to the peer. */
 MUST_USE enum err hello_decode(struct bytes encoded, struct hello *out);
 
 #endif

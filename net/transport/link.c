@@ -1,3 +1,4 @@
+/* Link manager: setup, and the sending side. Incoming stream events are in link_events.c. */
 #include "net/transport/link.h"
 
 #include <sodium.h>
@@ -8,10 +9,12 @@
 #include "core/base/must.h"
 #include "net/transport/link_internal.h"
 
-#define SCRATCH_MAX      (FRAME_MAX + (64u << 10)) /* a frame in its records */
-#define SCRATCH_RETAINED (64u << 10)               /* room kept between steps; more is given back */
+#define SCRATCH_MAX (FRAME_MAX + (64u << 10)) /* the largest frame plus record overhead */
+/* Larger output is moved to the outbox instead of copied, and a larger buffer is freed after
+ * use. */
+#define SCRATCH_RETAINED (64u << 10)
 
-/* --- life --- */
+/* --- setup and teardown --- */
 
 struct links *links_open(const struct links_config *config)
 {
@@ -32,7 +35,8 @@ struct links *links_open(const struct links_config *config)
 		l->self.version_min = config->version_min;
 		l->self.version_max = config->version_max;
 	}
-	/* Of the node's own key too: poor randomness then helps only who has that as well. */
+	/* Mix in the node's secret key, so that weak randomness helps only an attacker who also has
+	 * that key. */
 	must(!crypto_generichash(l->ratchet_secret, sizeof(l->ratchet_secret), config->random,
 				 sizeof(config->random), config->identity->secret_key,
 				 sizeof(config->identity->secret_key)));
@@ -80,7 +84,7 @@ void links_close(struct links *l)
 	free(l);
 }
 
-/* --- how a stream begins --- */
+/* --- adding and removing links --- */
 
 struct link *link_new(struct links *l, uint64_t conn, uint64_t now_us)
 {
@@ -127,7 +131,7 @@ void link_remove(struct links *l, struct link *link)
 	l->removed_links = link;
 }
 
-/* --- writing --- */
+/* --- sending --- */
 
 void link_flush_scratch(struct links *l, const struct link *link, struct outbox *outbox)
 {
@@ -235,7 +239,7 @@ uint64_t links_deadline_us(const struct links *l)
 	return earliest_us;
 }
 
-/* --- what others ask --- */
+/* --- accessors --- */
 
 const struct hello *links_peer_hello(const struct links *l, uint64_t conn)
 {

@@ -1,21 +1,26 @@
-/* All streams of one node: whom they lead to, what waits for them, when they end.
+/* The link manager, which owns all stream connections (links) of a node.
  *
- * A core posts a frame to a peer; here it finds the stream, or dials one and waits for its handshake. What the doors
- * say of raw connections (ACCEPTED, DIALED, INPUT, CLOSED) becomes EVENT_LINK and EVENT_FRAME, handed to `deliver`.
+ * To send a frame it finds a link to the peer, or dials one and queues the frame until the
+ * handshake completes. It turns the I/O driver's raw events (ACCEPTED, DIALED, INPUT, CLOSED) into
+ * EVENT_LINK and EVENT_FRAME and passes those to `deliver`.
  *
- * A stream's number (peer.link) is its connection's. Those we dial have LINK_DIALLED set, so the doors number what
- * they accept from 1 upwards and the two never meet. A number is never used twice.
+ * A link is identified by its connection number (peer.link), which is never reused. The driver
+ * numbers inbound connections from 1; outbound numbers have LINK_DIALLED set, so the two cannot
+ * collide.
  *
- * Two streams with one peer and purpose may live: both may have dialled at once. A POST to an id takes the one we
- * dialled, else the one we accepted. peer.addr of an accepted stream has the port its hello names: it can be dialled.
+ * If two nodes dial each other at once, two links with the same peer and purpose exist, and each
+ * side sends on its outbound one. For an inbound link, peer.addr has the port from the peer's
+ * hello, so that it can be dialled.
  *
- * Invariants
- *   1  A frame is delivered only between its stream's EVENT_LINK up and down.
- *   2  A dialled stream ends with exactly one EVENT_LINK down, unless unlinked; an accepted one only if it was up.
- *   3  At most HANDSHAKES_MAX accepted handshakes run; none longer than HANDSHAKE_TIMEOUT_MS.
- *   4  No frame reaches `deliver` whose sender's roles may not send its type (core/proto/frame_types.h).
- *   5  What is posted to one stream comes out in order; what was posted for an id goes to no other id.
- *   6  A stream with an earlier life of a peer ends, as broken, before one with a later life is up. */
+ * Invariants:
+ *  1. Frames are delivered only between a link's EVENT_LINK up and down.
+ *  2. An outbound link ends with exactly one EVENT_LINK down, and an inbound link does if it was
+ *     up. The exception is a link closed by links_disconnect().
+ *  3. At most HANDSHAKES_MAX inbound handshakes are pending, and no handshake lasts longer than
+ *     HANDSHAKE_TIMEOUT_MS.
+ *  4. A frame is delivered only if the sender's roles allow its type (core/proto/frame_types.h).
+ *  5. Frames on one link stay in order. A frame addressed to a node id reaches no other node.
+ *  6. Links to an earlier boot of a peer close, as broken, before a link to a later boot is up. */
 #ifndef NET_TRANSPORT_LINK_H
 #define NET_TRANSPORT_LINK_H
 
@@ -29,57 +34,59 @@
 #include "net/transport/reject_log.h"
 
 #define LINK_DIALLED (1ull << 63)
-#define LINK_NO_UID  UINT32_MAX /* frame.uid of what did not come from the local socket */
+#define LINK_NO_UID  UINT32_MAX /* frame.uid of a frame from another node */
 
 struct links; /* opaque */
 
 struct links_config {
-	const struct identity *identity; /* outlives the table */
-	const struct keyring *keyring;   /* outlives the table; its keys may change between steps */
-	/* The kernel's randomness; the simulator's comes from its seed. All ephemeral keys come of it: whoever knows it
-	 * and the node's key can read every stream, so 64 bits of it are not enough. */
+	const struct identity *identity; /* borrowed */
+	const struct keyring *keyring;   /* borrowed; its keys may change between steps */
+	/* Seed for all ephemeral keys, from the kernel or the simulator. Together with the node's
+	 * key it reveals every stream, so it needs full entropy; a 64-bit seed is not enough. */
 	uint8_t random[32];
-	struct reject_log *reject_log;    /* outlives the table: who was told off lately */
-	uint8_t version_min, version_max; /* of the protocol; 0: what this program speaks */
+	struct reject_log *reject_log;    /* borrowed */
+	uint8_t version_min, version_max; /* protocol versions; 0 for this build's range */
 	void *context;
-	/* Fills store, epoch, boot, roles, port: as they are now. */
+	/* Fill in the current store, epoch, boot, roles and port. */
 	void (*fill_hello)(void *context, struct hello *out);
-	/* May call links_send, links_disconnect and links_peer_hello; not links_step. The event lives for the call. */
+	/* May call links_send(), links_disconnect() and links_peer_hello(), but not links_step().
+	 * The event is valid only during the call. */
 	void (*deliver)(void *context, const struct event *event);
 };
 
 struct links_stats {
-	uint64_t streams; /* now */
-	uint64_t dialled; /* since start, as all below */
+	uint64_t streams; /* current number of links; the other fields are totals */
+	uint64_t dialled;
 	uint64_t accepted;
-	uint64_t opened;    /* handshakes that ended well */
-	uint64_t failed;    /* that did not */
-	uint64_t timed_out; /* among the failed, as the next */
-	uint64_t evicted;   /* strangers' handshakes dropped for newer ones */
+	uint64_t opened; /* successful handshakes */
+	uint64_t failed; /* failed handshakes, including `timed_out` and `evicted` */
+	uint64_t timed_out;
+	uint64_t evicted; /* inbound handshakes dropped at a limit */
 	uint64_t frames_in;
 	uint64_t frames_out;
-	uint64_t refused_type;  /* frames whose sender may not send them, or of an unknown type */
-	uint64_t refused_queue; /* posts beyond CHANNEL_QUEUE_MAX, FRAME_MAX or LINKS_MAX */
-	uint64_t refused_peer;  /* posts to nobody: no such stream, and no address */
+	uint64_t refused_type;  /* incoming: type unknown, or not allowed for the sender */
+	uint64_t refused_queue; /* outgoing: over CHANNEL_QUEUE_MAX, FRAME_MAX or LINKS_MAX */
+	uint64_t refused_peer;  /* outgoing: no link, and no address to dial */
 };
 
-/* NULL: the identity's key is none, or no memory. */
+/* Returns NULL if the identity's key is invalid or memory is exhausted. */
 struct links *links_open(const struct links_config *config);
-/* Says nothing to anybody. */
+/* Free all links without emitting events or effects. Accepts NULL. */
 void links_close(struct links *l);
 
-/* Raw stream events and EVENT_WAKE; all others are ignored. */
+/* Handle a raw stream event or EVENT_WAKE, and close links that have timed out. */
 void links_step(struct links *l, const struct event *event, struct outbox *outbox);
-/* An EFFECT_FRAME. It is read before anything is put into the outbox, so it may lie there. */
+/* Execute an EFFECT_FRAME. A frame that cannot be sent is counted and dropped. `effect` may point
+ * into `outbox`. */
 void links_send(struct links *l, uint64_t now_us, const struct effect *effect,
 		struct outbox *outbox);
-/* An EFFECT_CLOSE_LINK: closes the stream of that number, else all with that id and purpose. Whoever asks knows: no
- * EVENT_LINK follows. */
+/* Execute an EFFECT_CLOSE_LINK: close the link `peer.link` or, if that is 0, all links with the
+ * given id and purpose. No EVENT_LINK follows. */
 void links_disconnect(struct links *l, const struct effect *effect, struct outbox *outbox);
 uint64_t links_deadline_us(const struct links *l);
 
-/* What the peer of an open stream said of itself; NULL when there is no such, or it is local. Lives until the next
- * call that is not const. */
+/* The peer's hello, or NULL if the link is unknown, not yet up, or local. Valid until the next call
+ * that modifies `l`. */
 const struct hello *links_peer_hello(const struct links *l, uint64_t conn);
 struct links_stats links_stats(const struct links *l);
 

@@ -1,4 +1,4 @@
-/* What the doors say of raw connections, and what becomes of it. */
+/* Link manager: handling of the I/O driver's stream events, and timeouts. */
 #include "net/transport/link_internal.h"
 
 #include <assert.h>
@@ -12,7 +12,7 @@
 static_assert((int)ROLE_SCHEDULER == FROM_SCHEDULER && (int)ROLE_WORKER == FROM_WORKER,
 	      "a role is who may send");
 
-/* --- how a stream ends --- */
+/* --- closing --- */
 
 static void deliver_link_event(struct links *l, const struct link *link, bool broken)
 {
@@ -25,7 +25,8 @@ static void deliver_link_event(struct links *l, const struct link *link, bool br
 	l->config.deliver(l->config.context, &event);
 }
 
-/* `broken`: the other end's doing. Nobody is told of a stranger who never got in. */
+/* Remove a link and report it as down. `broken` means that the peer closed it. An inbound link that
+ * never completed its handshake is not reported. */
 static void close_link(struct links *l, struct link *link, bool broken)
 {
 	must(l->stepping);
@@ -52,15 +53,16 @@ static void fail_link(struct links *l, struct link *link, enum err err, struct o
 					    &link->channel.peer_hello, &l->self, outbox);
 	else if (!link->up)
 		reject_log_report(l->config.reject_log, l->now_us, link->addr, err, outbox);
-	if (link->up || link->outbound) /* strangers could fill the log */
+	if (link->up || link->outbound) /* unauthenticated peers must not flood the log */
 		outbox_log(outbox, LOG_LEVEL_DEBUG, "stream ended: addr=%s why=\"%s\"",
 			   addr_text(link->addr).s, err_text(err));
 	hang_up(l, link, outbox);
 }
 
-/* --- how it opens --- */
+/* --- handshakes and input --- */
 
-/* A fresh secret; the one it came of is gone, so that no old key can be found again in memory. */
+/* Derive an ephemeral secret and advance the hash ratchet, so that past keys cannot be recovered
+ * from memory. */
 static void next_ephemeral_secret(struct links *l, uint8_t out[32])
 {
 	static const uint8_t label[] = "witan ephemeral";
@@ -97,7 +99,7 @@ static void flush_pending_frames(struct links *l, struct link *link, struct outb
 	buffer_fini(&link->pending_frames);
 }
 
-/* The handshake ended well: is it the one we want? */
+/* Check that the authenticated peer is the node we meant to reach. */
 static enum err check_peer(const struct links *l, const struct link *link)
 {
 	struct id id = link->channel.peer_hello.id;
@@ -105,12 +107,12 @@ static enum err check_peer(const struct links *l, const struct link *link)
 	if (id_equal(id, l->config.identity->id))
 		return ERR_EXISTS; /* we dialled ourselves */
 	if (link->outbound && !id_is_none(link->peer) && !id_equal(link->peer, id))
-		return ERR_REFUSED; /* somebody else has that address now */
+		return ERR_REFUSED; /* another node now has that address */
 	return OK;
 }
 
-/* Who comes in a later life has lost the streams of the one before. A machine that lost its power did not say so, and on
- * a silent stream TCP finds out late: what is posted there is lost. */
+/* Close the links to earlier boots of this peer. A machine that loses power sends no reset, and TCP
+ * is slow to notice on an idle connection. Frames sent on such a link would be lost. */
 static void close_stale_links(struct links *l, const struct link *link, struct outbox *outbox)
 {
 	const struct hello *hello = &link->channel.peer_hello;
@@ -130,7 +132,7 @@ static void handle_handshake_done(struct links *l, struct link *link, struct out
 	const struct hello *hello = &link->channel.peer_hello;
 	enum err err = check_peer(l, link);
 
-	if (err == ERR_EXISTS) /* whoever dialled learns who that is */
+	if (err == ERR_EXISTS) /* let the down event show that the address is our own */
 		link_table_set_peer(&l->table, link, hello->id);
 	if (err) {
 		fail_link(l, link, err, outbox);
@@ -152,8 +154,8 @@ static void handle_handshake_done(struct links *l, struct link *link, struct out
 		outbox_log(outbox, LOG_LEVEL_INFO, "peer came with an older key: id=%s addr=%s",
 			   id_text(link->peer).s, addr_text(link->addr).s);
 
-	flush_pending_frames(l, link,
-			     outbox); /* before anybody answers to the news, so that order stays */
+	/* Send queued frames before reporting the link, so that new frames cannot overtake them. */
+	flush_pending_frames(l, link, outbox);
 	deliver_link_event(l, link, false);
 }
 
@@ -193,7 +195,7 @@ static void handle_input(struct links *l, struct link *link, struct bytes in, st
 			channel_receive(&link->channel, &in, &l->scratch, &frame);
 
 		if (result == CHANNEL_GOT_ERROR && link->channel.err != ERR_VERSION)
-			buffer_clear(&l->scratch); /* half an answer is none */
+			buffer_clear(&l->scratch); /* discard a partial handshake message */
 		link_flush_scratch(l, link, outbox);
 		switch (result) {
 		case CHANNEL_NEED_MORE:
@@ -275,8 +277,8 @@ static void handle_dialled(struct links *l, struct link *link, enum err err, str
 	must(!link->connected);
 
 	if (err) {
-		close_link(l, link,
-			   err == ERR_REFUSED); /* a machine that is there, and no node on it */
+		/* A refused connection counts as broken: the host is up, but the node is not. */
+		close_link(l, link, err == ERR_REFUSED);
 		return;
 	}
 	link->connected = true;
@@ -292,7 +294,7 @@ static void handle_dialled(struct links *l, struct link *link, enum err err, str
 	link_flush_scratch(l, link, outbox);
 }
 
-/* --- time --- */
+/* --- timeouts and dispatch --- */
 
 static void expire_links(struct links *l, struct outbox *outbox)
 {
@@ -314,7 +316,7 @@ static void handle_stream_event(struct links *l, const struct event *event, stru
 	if (event->kind == EVENT_ACCEPTED)
 		handle_accepted(l, event, outbox);
 	else if (link == NULL)
-		return; /* we ended it; the door did not know yet */
+		return; /* a late event for a link that we have closed */
 	else if (event->kind == EVENT_DIALED)
 		handle_dialled(l, link, event->stream.err, outbox);
 	else if (event->kind == EVENT_INPUT)

@@ -1,4 +1,4 @@
-/* What the table of streams is made of. Private to link.c (what the cores ask) and link_doors.c (what the doors say). */
+/* Link manager state, private to link.c and link_events.c. */
 #ifndef NET_TRANSPORT_LINK_INTERNAL_H
 #define NET_TRANSPORT_LINK_INTERNAL_H
 
@@ -12,29 +12,29 @@
 struct links {
 	struct links_config config;
 	struct channel_self self;
-	uint8_t ratchet_secret[32]; /* what the next ephemeral key comes of */
-	uint64_t dial_count;        /* numbers used up */
+	uint8_t ratchet_secret[32]; /* source of the next ephemeral key */
+	uint64_t dial_count;        /* used to number outbound links */
 	struct link_table table;
-	struct link
-		*removed_links; /* ended in this step: somebody up the stack may still hold one */
+	/* Removed during this step, but not yet freed: a caller may still hold a pointer. */
+	struct link *removed_links;
 	bool stepping;
 	uint64_t now_us;
 	uint64_t wall_us;
-	struct buffer scratch; /* what is to be written, for the moment */
+	struct buffer scratch; /* output on its way to the outbox */
 	struct links_stats stats;
 };
 
-/* A stream that is in no table yet; NULL: no memory, or LINKS_MAX. */
+/* Allocate a link that is not yet in the table. Returns NULL at LINKS_MAX or when out of memory. */
 struct link *link_new(struct links *l, uint64_t conn, uint64_t now_us);
 void link_free(struct link *link);
-/* Out of the table; freed by links_free_removed, when nobody up the stack holds it. */
+/* Remove a link from the table. It stays valid until links_free_removed(). */
 void link_remove(struct links *l, struct link *link);
 void links_free_removed(struct links *l);
-/* Hands what the scratch holds to the door. */
+/* Emit the scratch buffer as output on `link`, and clear it. */
 void link_flush_scratch(struct links *l, const struct link *link, struct outbox *outbox);
-/* It was used: it is not idle. */
+/* Restart the idle timeout of a gossip link. */
 void link_touch(struct links *l, struct link *link, uint64_t now_us);
-/* When the first of a list is due; UINT64_MAX: never. */
+/* When the first link of `list` times out; UINT64_MAX for never. */
 uint64_t link_list_deadline_us(const struct link_table *t, enum link_list list);
 
 #endif

@@ -1,3 +1,4 @@
+/* Hash indexes and timeout lists of the link table. */
 #include "net/transport/link_table.h"
 
 #include <stdlib.h>
@@ -21,7 +22,7 @@ void link_table_fini(struct link_table *t)
 	link_table_init(t);
 }
 
-/* --- indexes --- */
+/* --- hash indexes --- */
 
 static uint64_t mix(uint64_t x)
 {
@@ -81,7 +82,8 @@ static void index_remove(struct link_table *t, struct link *link, enum link_inde
 	link->chain[i] = NULL;
 }
 
-/* Room for one more: as many buckets as streams, or more. */
+/* Make space for one more link, keeping the load factor at most 1. Returns false when out of
+ * memory. */
 static bool reserve_bucket(struct link_table *t)
 {
 	struct link_table grown = *t;
@@ -109,7 +111,7 @@ static bool reserve_bucket(struct link_table *t)
 	return true;
 }
 
-/* --- lists --- */
+/* --- timeout lists --- */
 
 static void list_append(struct link_table *t, struct link *link)
 {
@@ -146,7 +148,7 @@ void link_table_move(struct link_table *t, struct link *link, enum link_list lis
 	list_append(t, link);
 }
 
-/* --- both --- */
+/* --- insertion, removal and lookup --- */
 
 bool link_table_add(struct link_table *t, struct link *link)
 {
@@ -191,7 +193,8 @@ struct link *link_table_find_by_conn(const struct link_table *t, uint64_t conn)
 	return link;
 }
 
-/* Which of two to use: the open one, then ours, then the older one; not the one that a hash put first. */
+/* Prefer an established link, then an outbound one, then the older one. The result does not depend
+ * on hash order. */
 static bool is_preferred(const struct link *link, const struct link *other)
 {
 	if (other == NULL)

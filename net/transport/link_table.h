@@ -1,8 +1,8 @@
-/* The streams of one node by number, by peer and by address, and in the order in which they are due.
+/* The table of a node's links, with three hash indexes and timeout lists.
  *
- * Every stream is in the index of its number, in that of (peer, purpose) once the peer is known or wanted, and, when we
- * dialled, in that of (address, purpose). Each list holds streams that are due after the same time, so that its first
- * is the next due and no heap is needed. */
+ * Every link is indexed by connection number. It is also indexed by (peer, purpose) once the peer
+ * id is known or expected, and by (address, purpose) if it is outbound. All links on a list have
+ * the same timeout, so the first one expires first and no heap is needed. */
 #ifndef NET_TRANSPORT_LINK_TABLE_H
 #define NET_TRANSPORT_LINK_TABLE_H
 
@@ -17,38 +17,40 @@
 
 enum link_index { LINK_BY_CONN, LINK_BY_PEER, LINK_BY_ADDR, LINK_INDEX_COUNT };
 
-/*   dialled ──> DIALLED ── handshake ends ──> GOSSIP, when that is its purpose
- *   accepted ──> STRANGERS ──────"──────────> QUIET, when not
- *   accepted on the local socket ───────────> QUIET                       (link_doors.c: opened, accepted) */
+/* Each link is on one of these lists. link_events.c moves it.
+ *
+ *   dialled ---> OUTBOUND_HANDSHAKE --+  handshake done   +--> GOSSIP, if that is its purpose
+ *   accepted --> INBOUND_HANDSHAKE ---+-------------------+--> PERSISTENT otherwise
+ *   accepted on the local socket ----------------------------> PERSISTENT */
 enum link_list {
-	LINK_INBOUND_HANDSHAKE,  /* accepted, not yet known: due after HANDSHAKE_TIMEOUT_MS */
-	LINK_OUTBOUND_HANDSHAKE, /* dialled, not yet open: the same */
-	LINK_GOSSIP,     /* open, least recently used first: due after LINK_IDLE_GOSSIP_MS */
-	LINK_PERSISTENT, /* open, never due */
+	LINK_INBOUND_HANDSHAKE,  /* expires after HANDSHAKE_TIMEOUT_MS */
+	LINK_OUTBOUND_HANDSHAKE, /* expires after HANDSHAKE_TIMEOUT_MS */
+	LINK_GOSSIP,             /* in LRU order; expires after LINK_IDLE_GOSSIP_MS */
+	LINK_PERSISTENT,         /* never expires */
 	LINK_LIST_COUNT,
 };
 
 struct link {
 	uint64_t conn;
 	struct link *chain[LINK_INDEX_COUNT];
-	struct link *before, *after; /* in its list */
+	struct link *before, *after;
 	enum link_list list;
-	uint64_t last_active_us; /* dialled, accepted, or last used */
-	bool outbound;           /* we dialled */
-	bool connected;          /* the door said so */
-	bool up;                 /* EVENT_LINK up was delivered */
-	bool removed;            /* out of the table; freed when the step ends */
+	uint64_t last_active_us; /* when dialled, accepted or last used */
+	bool outbound;
+	bool connected; /* the driver has reported the connection */
+	bool up;        /* EVENT_LINK up was delivered */
+	bool removed;   /* freed at the end of the step */
 	uint8_t purpose;
 	uint32_t uid;
-	struct id peer;   /* none: not known, and nobody in particular was wanted */
-	struct addr addr; /* dialled; or where it came from, with the port its hello names */
+	struct id peer;   /* actual or expected peer; none if neither is known */
+	struct addr addr; /* dialled address, or source IP with the hello's port */
 	struct channel channel;
-	struct buffer pending_frames; /* frames posted before it was open */
+	struct buffer pending_frames; /* encoded frames queued during the handshake */
 };
 
 struct link_table {
 	struct link **buckets[LINK_INDEX_COUNT];
-	uint32_t bucket_count; /* a power of two, the same for all indexes */
+	uint32_t bucket_count; /* per index; a power of two */
 	uint32_t count;
 	struct {
 		struct link *first, *last;
@@ -58,20 +60,21 @@ struct link_table {
 
 void link_table_init(struct link_table *t);
 void link_table_fini(struct link_table *t); /* must be empty */
-/* False: no memory. The link's number, purpose, peer, addr, ours and list are set; it is appended to its list. */
+/* Index `link` and append it to its list. The caller has set conn, purpose, peer, addr, outbound
+ * and list, and keeps ownership. Returns false when out of memory. */
 MUST_USE bool link_table_add(struct link_table *t, struct link *link);
 void link_table_remove(struct link_table *t, struct link *link);
-/* To the end of `list`. */
+/* Move `link` to the end of `list`. */
 void link_table_move(struct link_table *t, struct link *link, enum link_list list);
-void link_table_set_peer(struct link_table *t, struct link *link, struct id peer); /* now known */
+void link_table_set_peer(struct link_table *t, struct link *link, struct id peer);
 
 struct link *link_table_find_by_conn(const struct link_table *t, uint64_t conn);
-/* An open one before one that waits, one of ours before an accepted one; NULL when there is none. */
+/* The best link to `peer`: established before pending, outbound before inbound. NULL if none. */
 struct link *link_table_find_by_peer(const struct link_table *t, struct id peer, uint8_t purpose);
-/* An open one with an earlier life of that peer than this; NULL when there is none. */
+/* An established link to `peer` with a boot number below `boot`, or NULL. */
 struct link *link_table_find_stale(const struct link_table *t, struct id peer, uint8_t purpose,
 				   uint64_t boot);
-/* One of ours that was dialled at this address, whoever answers there. */
+/* The best outbound link to `addr`, whichever node is there, or NULL. */
 struct link *link_table_find_by_addr(const struct link_table *t, struct addr addr, uint8_t purpose);
 
 #endif

@@ -1,3 +1,4 @@
+/* Noise handshake and transport encryption. Section numbers refer to the Noise specification. */
 #include "net/transport/noise.h"
 
 #include <assert.h>
@@ -7,7 +8,7 @@
 #include "core/base/must.h"
 
 #define DH_LEN             32u
-#define HASH_BLOCK         128u /* BLAKE2b's block: HMAC's */
+#define HASH_BLOCK         128u /* BLAKE2b block size, as used by HMAC */
 #define HANDSHAKE_MESSAGES 3u
 
 static const char protocol_name[] = "Noise_XXpsk0_25519_ChaChaPoly_BLAKE2b";
@@ -52,7 +53,7 @@ void noise_hmac(const uint8_t key[NOISE_HASH_LEN], struct bytes a, struct bytes 
 	sodium_memzero(inner, sizeof(inner));
 }
 
-/* HKDF with two or three outputs (`third` may be NULL). No output may be `chain` itself. */
+/* HKDF with two or three outputs; `third` may be NULL. Outputs must not alias `chaining_key`. */
 static void hkdf(const uint8_t chaining_key[NOISE_HASH_LEN], struct bytes material,
 		 uint8_t first[NOISE_HASH_LEN], uint8_t second[NOISE_HASH_LEN],
 		 uint8_t third[NOISE_HASH_LEN])
@@ -68,7 +69,7 @@ static void hkdf(const uint8_t chaining_key[NOISE_HASH_LEN], struct bytes materi
 	sodium_memzero(key, sizeof(key));
 }
 
-/* --- one direction's cipher: section 5.1 --- */
+/* --- CipherState: section 5.1 --- */
 
 static void encode_nonce(uint64_t n, uint8_t out[crypto_aead_chacha20poly1305_ietf_NPUBBYTES])
 {
@@ -109,7 +110,8 @@ enum err noise_decrypt(struct noise_cipher *cipher, uint8_t *data, size_t len,
 	return OK;
 }
 
-/* Section 11.3: the new key is 32 zeros sealed under the nonce that nothing else uses. */
+/* Section 11.3: the new key is the encryption of 32 zero bytes under the reserved nonce 2^64 -
+ * 1. */
 void noise_rekey(struct noise_cipher *cipher)
 {
 	uint8_t nonce[crypto_aead_chacha20poly1305_ietf_NPUBBYTES];
@@ -124,7 +126,7 @@ void noise_rekey(struct noise_cipher *cipher)
 	sodium_memzero(ciphertext, sizeof(ciphertext));
 }
 
-/* --- the symmetric state: section 5.2 --- */
+/* --- SymmetricState: section 5.2 --- */
 
 static void mix_hash(struct noise *n, struct bytes data)
 {
@@ -160,7 +162,7 @@ static void mix_psk(struct noise *n)
 	sodium_memzero(key, sizeof(key));
 }
 
-/* A small-order key gives all zeros, which libsodium refuses. */
+/* Fails for a small-order public key: libsodium rejects the all-zero result. */
 static enum err mix_dh(struct noise *n, const struct noise_keys *local,
 		       const uint8_t remote[DH_LEN])
 {
@@ -205,7 +207,7 @@ static enum err decrypt_and_hash(struct noise *n, struct bytes ciphertext, struc
 	return OK;
 }
 
-/* --- the handshake: section 5.3, with section 9's psk --- */
+/* --- HandshakeState: section 5.3, with the pre-shared key of section 9 --- */
 
 void noise_init(struct noise *n, bool initiator, struct bytes prologue, const uint8_t psk[32],
 		const struct noise_keys *local_static, const uint8_t ephemeral[32])
@@ -236,14 +238,14 @@ bool noise_is_our_turn(const struct noise *n)
 	return !noise_is_done(n) && (n->next_message % 2 == 0) == n->initiator;
 }
 
-/* The token e: in a handshake with a psk it is also mixed into the key. */
+/* The "e" token. In a psk handshake the ephemeral key is also mixed into the chaining key. */
 static void mix_ephemeral(struct noise *n, const uint8_t key[DH_LEN])
 {
 	mix_hash(n, bytes_of(key, DH_LEN));
 	mix_key(n, bytes_of(key, DH_LEN));
 }
 
-/* What both sides compute after message 2's e and its s, and after message 3's s: the same secret from either end. */
+/* The DH tokens. The first letter names the initiator's key, the second the responder's. */
 static enum err mix_ee(struct noise *n)
 {
 	return mix_dh(n, &n->ephemeral, n->peer_ephemeral);
@@ -269,7 +271,8 @@ static enum err write_tokens(struct noise *n, struct buffer *out)
 	if (n->next_message == 0)
 		mix_psk(n);
 	if (n->next_message < 2) {
-		/* Only now: a first message that does not open has cost us some hashes and no curve. */
+		/* Computed this late so that an invalid first message costs the responder no curve
+		 * operation. */
 		must(!crypto_scalarmult_curve25519_base(n->ephemeral.public_key,
 							n->ephemeral.secret));
 		if ((err = buffer_append(out, bytes_of(n->ephemeral.public_key, DH_LEN))))
@@ -297,7 +300,7 @@ enum err noise_write(struct noise *n, struct bytes payload, struct buffer *out)
 	return err;
 }
 
-/* Takes the first bytes of a message. */
+/* Split `len` bytes off the front of `from`. Returns false if it is too short. */
 static bool take_prefix(struct bytes *from, size_t len, struct bytes *out)
 {
 	if (from->len < len)

@@ -1,3 +1,4 @@
+/* Rate-limited warnings about rejected peers. */
 #include "net/transport/reject_log.h"
 
 #include <string.h>
@@ -10,7 +11,7 @@ void reject_log_init(struct reject_log *r)
 	memset(r, 0, sizeof(*r));
 }
 
-/* What the line says after the address; NULL: nothing worth a line. */
+/* The text that follows the address in the warning, or NULL if this error is not logged. */
 static const char *reason_text(enum err err)
 {
 	if (err == ERR_WRONG_CLUSTER)
@@ -22,7 +23,7 @@ static const char *reason_text(enum err err)
 	return NULL;
 }
 
-/* A member of another version: not told apart by `why` from a program that can not be read at all, but by the hour. */
+/* True if the entry is unused or its suppression interval has passed. */
 static bool is_expired(const struct reject_log_entry *entry, uint64_t now_us)
 {
 	uint64_t interval_us = (entry->version_mismatch ? REJECT_LOG_VERSION_INTERVAL_MS
@@ -32,7 +33,8 @@ static bool is_expired(const struct reject_log_entry *entry, uint64_t now_us)
 	return addr_is_none(entry->from) || now_us - entry->logged_us >= interval_us;
 }
 
-/* Where its line is noted; NULL: it is not due, or there is no room. */
+/* Record that a warning is being logged. Returns NULL if it must be suppressed, because it is a
+ * repeat or the table is full. */
 static struct reject_log_entry *claim_entry(struct reject_log *r, uint64_t now_us, struct addr from,
 					    enum err err)
 {

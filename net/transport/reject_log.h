@@ -1,8 +1,9 @@
-/* One line per stranger and minute: who speaks to us without being one of us, and why it is not heard.
+/* Rate-limited warnings about rejected datagrams and connections: one per minute for each source IP
+ * and reason.
  *
- * The source of a datagram can be forged, so the whole table is the bound: REJECT_LOG_MAX lines a minute, whatever
- * comes; more is counted in silence. One of us with whom we share no version of the protocol has a line an hour: it will
- * be there for longer, and whoever upgrades the cluster reads it once. */
+ * Source addresses can be forged, so the table size also caps the total at REJECT_LOG_MAX warnings
+ * per minute. Further ones are only counted. A member without a common protocol version is logged
+ * once an hour, because that condition lasts until an operator upgrades it. */
 #ifndef NET_TRANSPORT_REJECT_LOG_H
 #define NET_TRANSPORT_REJECT_LOG_H
 
@@ -15,26 +16,26 @@
 #include "core/machine/outbox.h"
 
 struct reject_log_entry {
-	struct addr from; /* port 0; none: a free slot */
+	struct addr from; /* the port is ignored; none marks a free slot */
 	enum err err;
 	uint64_t logged_us;
-	bool version_mismatch; /* a member of another version */
+	bool version_mismatch; /* use the one-hour interval */
 };
 
 struct reject_log {
 	struct reject_log_entry entries[REJECT_LOG_MAX];
-	uint64_t suppressed; /* lines that were not written */
+	uint64_t suppressed; /* warnings not logged */
 };
 
 struct channel_self;
 struct hello;
 
 void reject_log_init(struct reject_log *r);
-/* Logs a warning for ERR_WRONG_CLUSTER, ERR_WRONG_KEY and ERR_VERSION when it is due; every other error says nothing of the
- * sender and is ignored. True when a line was written. */
+/* Warn about ERR_WRONG_CLUSTER, ERR_WRONG_KEY or ERR_VERSION, unless rate-limited. Other errors
+ * reveal nothing about the sender and are ignored. Returns true if it logged. */
 bool reject_log_report(struct reject_log *r, uint64_t now_us, struct addr from, enum err err,
 		       struct outbox *outbox);
-/* The same for a member that speaks no version that we speak: names both ranges. */
+/* Like reject_log_report(), for a member without a common protocol version. Logs both ranges. */
 bool reject_log_version_mismatch(struct reject_log *r, uint64_t now_us, struct addr from,
 				 const struct hello *peer_hello, const struct channel_self *self,
 				 struct outbox *outbox);

@@ -1,3 +1,4 @@
+/* Sliding-window replay protection for datagrams. */
 #include "net/transport/replay.h"
 
 #include <assert.h>
@@ -31,12 +32,12 @@ uint32_t replay_count(const struct replay *r)
 	return r->current.count + r->previous.count;
 }
 
-/* The sender's slot, or the free one where it would be; NULL in an empty table. */
+/* The sender's slot, or the free slot where it belongs. NULL if the table is not allocated. */
 static struct replay_entry *find_slot(const struct replay_table *table, struct id sender)
 {
 	if (table->capacity == 0)
 		return NULL;
-	must(table->count < table->capacity); /* so that the search ends */
+	must(table->count < table->capacity); /* guarantees that probing ends */
 
 	for (uint64_t i = id_hash(sender);; i++) {
 		struct replay_entry *entry = &table->slots[i & (table->capacity - 1)];
@@ -67,7 +68,8 @@ static bool reserve_slot(struct replay_table *table)
 	return true;
 }
 
-/* The sender's entry in the young table: its own, the one it had in the old, or a new one. */
+/* The sender's entry in the current table, copied from the previous table or created if necessary.
+ * Returns NULL when out of memory. */
 static struct replay_entry *find_or_add_sender(struct replay *r, struct id sender)
 {
 	struct replay_entry *entry = find_slot(&r->current, sender);
@@ -87,7 +89,8 @@ static struct replay_entry *find_or_add_sender(struct replay *r, struct id sende
 	entry = find_slot(&r->current, sender);
 	must(id_is_none(entry->sender));
 	if (old_entry != NULL && !id_is_none(old_entry->sender))
-		*entry = *old_entry; /* stays in the old table too: no holes in its chains */
+		/* The old entry stays: removing it would break probe sequences. */
+		*entry = *old_entry;
 	entry->sender = sender;
 	r->current.count++;
 	return entry;
@@ -98,7 +101,7 @@ static uint64_t *window_word(struct replay_entry *entry, uint64_t counter)
 	return &entry->seen[counter % REPLAY_WINDOW / 64];
 }
 
-/* The window's upper end moves to `counter`: what it newly covers is unseen. */
+/* Slide the window up to `counter`, clearing the bits of the counters that enter it. */
 static void advance_window(struct replay_entry *entry, uint64_t counter)
 {
 	must(counter > entry->max_counter);
@@ -114,7 +117,7 @@ static void advance_window(struct replay_entry *entry, uint64_t counter)
 enum err replay_admit(struct replay *r, struct id sender, uint64_t boot, uint64_t counter)
 {
 	if (id_is_none(sender) || counter == 0 || counter == UINT64_MAX)
-		return ERR_REPLAYED; /* never sent by us */
+		return ERR_REPLAYED; /* no valid sender uses these values */
 
 	struct replay_entry *entry = find_or_add_sender(r, sender);
 	if (entry == NULL)

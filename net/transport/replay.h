@@ -1,12 +1,14 @@
-/* What was already received: a sliding window for each sender, by boot and counter.
+/* Replay protection for datagrams: a sliding window of counters for each sender's latest boot.
  *
- * Only authenticated senders have an entry, so the table is as large as the cluster. When REPLAY_SENDERS_MAX senders are held,
- * those not heard of since the last such moment are forgotten: memory is bounded by twice that, and whoever speaks is
- * remembered. (What a forgotten sender said could be repeated once; SWIM's incarnations outlive it.)
+ * Only authenticated senders get an entry, so memory follows the cluster size. When the current
+ * table holds REPLAY_SENDERS_MAX senders, it replaces the previous table. That bounds the entries
+ * to twice the limit and forgets only inactive senders. A forgotten sender's datagrams could be
+ * replayed once, which SWIM's incarnation numbers tolerate.
  *
- * Invariants
- *   1  A (sender, boot, counter) is admitted at most once while its sender is remembered.
- *   2  A boot older than the newest admitted one is refused: a restart ends all that was said before it. */
+ * Invariants:
+ *  1. A (sender, boot, counter) is admitted at most once while the sender is tracked.
+ *  2. A boot number below the highest admitted is rejected, so a restart invalidates all of the
+ *     sender's earlier datagrams. */
 #ifndef NET_TRANSPORT_REPLAY_H
 #define NET_TRANSPORT_REPLAY_H
 
@@ -20,13 +22,13 @@
 #define REPLAY_WORDS (REPLAY_WINDOW / 64u)
 
 struct replay_entry {
-	struct id sender; /* none: a free slot */
+	struct id sender; /* none marks a free slot */
 	uint64_t boot;
 	uint64_t max_counter;        /* highest counter seen */
-	uint64_t seen[REPLAY_WORDS]; /* a ring: bit (counter % REPLAY_WINDOW) */
+	uint64_t seen[REPLAY_WORDS]; /* circular bitmap, indexed by counter % REPLAY_WINDOW */
 };
 
-/* Open addressing, a power of two, at most three quarters full. */
+/* An open-addressing hash table. Its capacity is a power of two, and it is at most 3/4 full. */
 struct replay_table {
 	struct replay_entry *slots;
 	uint32_t capacity;
@@ -34,16 +36,16 @@ struct replay_table {
 };
 
 struct replay {
-	struct replay_table current; /* heard of since the tables last changed places */
+	struct replay_table current; /* senders seen since the last rotation */
 	struct replay_table previous;
-	uint32_t max; /* REPLAY_SENDERS_MAX; less in tests */
+	uint32_t max; /* senders per table; REPLAY_SENDERS_MAX except in tests */
 };
 
 void replay_init(struct replay *r, uint32_t max);
 void replay_fini(struct replay *r);
-/* To be asked only for what was authenticated. Counters count from 1. ERR_REPLAYED; ERR_FULL: no memory, nothing was
- * remembered and the datagram must be dropped. */
+/* Record an authenticated datagram. Counters start at 1. Returns ERR_REPLAYED if it is a duplicate
+ * or too old, or ERR_FULL when out of memory. In both cases the caller must drop it. */
 MUST_USE enum err replay_admit(struct replay *r, struct id sender, uint64_t boot, uint64_t counter);
-uint32_t replay_count(const struct replay *r); /* senders remembered, at most 2 * max */
+uint32_t replay_count(const struct replay *r); /* entries in both tables, at most 2 * max */
 
 #endif

@@ -1,3 +1,4 @@
+/* Authenticated encryption of datagrams. */
 #include "net/transport/seal.h"
 
 #include <assert.h>
@@ -6,7 +7,7 @@
 
 #include "core/base/must.h"
 
-/* The clear header, and what is sealed before the body. */
+/* Layout of the cleartext header, and of the encrypted inner header that precedes the body. */
 #define CLUSTER_TAG_OFFSET 1u
 #define KEY_ID_OFFSET      5u
 #define NONCE_OFFSET       9u
@@ -39,7 +40,8 @@ void seal_init(struct seal *s, const struct keyring *keyring, struct id self, ui
 	for (unsigned i = 0; i < SEAL_SCOPES; i++)
 		replay_init(&s->replay[i], REPLAY_SENDERS_MAX);
 
-	/* Of sender and boot too: even the same randomness twice makes no nonce twice. */
+	/* Hash in the sender and boot number, so that nonces stay unique even if `random`
+	 * repeats. */
 	put_u64(boot_bytes, boot);
 	must(!crypto_generichash_init(&hash, NULL, 0, sizeof(s->nonce_prefix)));
 	must(!crypto_generichash_update(&hash, random, 32));
@@ -55,7 +57,7 @@ void seal_fini(struct seal *s)
 	sodium_memzero(s->plaintext, sizeof(s->plaintext));
 }
 
-/* The associated data: clear header, cluster id, scope. Its length. */
+/* Write the cleartext header, cluster id and scope to `out`. Returns the length. */
 static size_t build_associated_data(const struct seal *s,
 				    const uint8_t clear_header[CLEAR_HEADER_LEN],
 				    enum seal_scope scope,
@@ -139,7 +141,7 @@ static enum err decrypt_datagram(struct seal *s, enum seal_scope scope, struct b
 	decrypted.body = bytes_of(s->plaintext + INNER_HEADER_LEN, datagram.len - SEAL_OVERHEAD);
 
 	if (id_equal(decrypted.sender, s->self))
-		return ERR_REPLAYED; /* a reflection, or a beacon come back by the loop */
+		return ERR_REPLAYED; /* reflected, or our own beacon through multicast loopback */
 	enum err err = replay_admit(&s->replay[scope], decrypted.sender, decrypted.boot,
 				    get_u64(s->plaintext + COUNTER_OFFSET));
 	if (err)

@@ -1,18 +1,21 @@
-/* A datagram's envelope: nothing leaves in the clear, nothing comes in unproved.
+/* Authenticated encryption of datagrams under the cluster key.
  *
- *     version 1 | cluster tag 4 | key id 4 | nonce 24 | XChaCha20-Poly1305(sender 16 | boot 8 | counter 8 | body)
+ *     version 1 | cluster tag 4 | key id 4 | nonce 24 |
+ *     XChaCha20-Poly1305(sender 16 | boot 8 | counter 8 | body)
  *
- * Associated data: the clear header (33 bytes), the cluster's id, one byte for what it is of (enum seal_scope). So a
- * datagram of one view is not one of the other, nor of another cluster that has the same key by mistake.
+ * The associated data is the 33-byte cleartext header, the cluster id and one scope byte. A
+ * datagram is therefore invalid in the other view, and in another cluster that has the same key by
+ * mistake.
  *
- * The nonce is 16 bytes drawn once and the counter: unique while (random, sender, boot) is, and boot is persisted. What
- * opens is given to a replay window by sender, boot and counter, one table for each scope, since each has a socket of
- * its own and one may be read long after the other.
+ * The nonce is a 16-byte prefix, fixed at startup, followed by the counter. It is unique as long as
+ * (random, sender, boot) is, and the boot number is persisted. Decrypted datagrams pass through a
+ * replay window. Each scope has its own, because each has its own socket and one may be read long
+ * after another.
  *
- * Invariants
- *   1  No two datagrams are sealed with one nonce.
- *   2  Nothing is remembered of a sender before its datagram was authenticated.
- *   3  A datagram opens at most once (while its sender is remembered: net/transport/replay.h). */
+ * Invariants:
+ *  1. No nonce is used twice.
+ *  2. No state is kept for a sender until one of its datagrams is authenticated.
+ *  3. A datagram is accepted at most once while its sender is tracked (net/transport/replay.h). */
 #ifndef NET_TRANSPORT_SEAL_H
 #define NET_TRANSPORT_SEAL_H
 
@@ -32,7 +35,7 @@
 enum seal_scope {
 	SEAL_SCHEDULERS = VIEW_SCHEDULERS,
 	SEAL_ALL = VIEW_ALL,
-	SEAL_BEACON = VIEW_COUNT, /* multicast: of no view */
+	SEAL_BEACON = VIEW_COUNT, /* multicast beacons, which belong to no view */
 	SEAL_SCOPES,
 };
 
@@ -40,41 +43,42 @@ struct seal {
 	const struct keyring *keyring;
 	struct id self;
 	uint64_t boot;
-	uint64_t counter; /* of the last datagram sealed */
+	uint64_t counter; /* of the last datagram encrypted */
 	uint32_t cluster_tag;
-	uint8_t nonce_prefix[16]; /* of every nonce */
+	uint8_t nonce_prefix[16];
 	struct replay replay[SEAL_SCOPES];
-	uint8_t plaintext[PACKET_MAX]; /* the last datagram opened */
+	uint8_t plaintext[PACKET_MAX]; /* the last datagram decrypted */
 };
 
-/* A datagram, opened. */
 struct decrypted_datagram {
 	struct id sender;
 	uint64_t boot;
-	bool used_secondary_key; /* not the key we seal with: a rotation is under way, or the sender was away */
-	struct bytes body; /* lives until the next one is opened */
+	/* Not our primary key: a key rotation is in progress, or the sender missed one. */
+	bool used_secondary_key;
+	struct bytes body; /* valid until the next decryption */
 };
 
-/* `ring` outlives the seal; its keys may change between calls, its cluster may not. `random`: the kernel's, or the
- * simulator's; it need not be secret, but may not repeat within one boot. */
+/* Borrows `keyring`. Its keys may change between calls, but its cluster id may not. `random` need
+ * not be secret, but must not repeat for the same boot number. */
 void seal_init(struct seal *s, const struct keyring *keyring, struct id self, uint64_t boot,
 	       const uint8_t random[32]);
 void seal_fini(struct seal *s);
 
-/* Appends one datagram, sealed under the ring's first key, to `out`.
- * ERR_TOO_BIG: more than DATAGRAM_BODY_MAX; ERR_FULL: no room in `out`. */
+/* Encrypt `body` under the primary key and append the datagram to `out`. Returns ERR_TOO_BIG if the
+ * body exceeds DATAGRAM_BODY_MAX, or ERR_FULL if `out` is full. */
 MUST_USE enum err seal_encrypt(struct seal *s, enum view view, struct bytes body,
 			       struct buffer *out);
 MUST_USE enum err seal_encrypt_beacon(struct seal *s, struct bytes body, struct buffer *out);
 
-/* Opens a datagram.
- *   ERR_TRUNCATED, ERR_TOO_BIG   its length is none of ours
- *   ERR_VERSION              a version this program does not know
- *   ERR_WRONG_CLUSTER              another cluster's tag
- *   ERR_WRONG_KEY                  our tag, a key we do not have
- *   ERR_AUTH               our tag and key, but it does not open: damaged, of another view, or made up
- *   ERR_REPLAYED             opened before, too old to tell, of an older boot, or our own come back
- *   ERR_FULL                 no memory to remember its sender */
+/* Authenticate and decrypt a datagram.
+ *   ERR_TRUNCATED      shorter than SEAL_OVERHEAD
+ *   ERR_TOO_BIG        longer than PACKET_MAX
+ *   ERR_VERSION        unknown format version
+ *   ERR_WRONG_CLUSTER  another cluster's tag
+ *   ERR_WRONG_KEY      our tag, but an unknown key id
+ *   ERR_AUTH           corrupt, forged, or meant for another scope
+ *   ERR_REPLAYED       a duplicate, outside the window, from an earlier boot, or our own
+ *   ERR_FULL           no memory to track the sender */
 MUST_USE enum err seal_decrypt(struct seal *s, enum view view, struct bytes datagram,
 			       struct decrypted_datagram *out);
 MUST_USE enum err seal_decrypt_beacon(struct seal *s, struct bytes datagram,

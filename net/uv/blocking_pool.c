@@ -1,3 +1,4 @@
+/* On-demand threads for tasks that may block indefinitely. */
 #include "net/uv/blocking_pool.h"
 
 #include <pthread.h>
@@ -12,12 +13,12 @@ struct list {
 };
 
 struct blocking_pool {
-	uv_async_t async; /* something is done */
+	uv_async_t async; /* wakes the loop when a task has finished */
 	pthread_mutex_t lock;
 	struct list queued, finished;
 	uint32_t thread_count;
 	bool closing;
-	bool closed; /* the loop has let go */
+	bool closed; /* `async` has been closed */
 };
 
 static void list_add(struct list *l, struct blocking_task *task)
@@ -47,7 +48,7 @@ static struct blocking_task *take(struct blocking_pool *pool, struct list *l)
 	return task;
 }
 
-/* Called with the lock, which is gone afterwards: whoever is last frees. */
+/* Unlock the pool, and free it if its handle is closed and no thread remains. */
 static void unlock_and_release(struct blocking_pool *pool)
 {
 	bool last = pool->closed && pool->thread_count == 0;
@@ -112,7 +113,7 @@ void blocking_pool_submit(struct blocking_pool *pool, struct blocking_task *task
 	pthread_mutex_lock(&pool->lock);
 	must(!pool->closing);
 	list_add(&pool->queued, task);
-	/* Without a thread now, the next one that begins does it, too. */
+	/* If no thread can be started, the task waits for a running or later one. */
 	if (pool->thread_count < BLOCKING_THREADS_MAX &&
 	    pthread_create(&thread, NULL, thread_main, pool) == 0) {
 		pthread_detach(thread);

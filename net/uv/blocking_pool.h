@@ -1,6 +1,9 @@
-/* Work that may hang for many seconds, or for ever: a name server that is gone, a network's file system. It has threads
- * of its own, at most BLOCKING_THREADS_MAX, which end when nothing is left to do: the loop's pool belongs to the disk, and
- * nobody waits for a thread when the node ends. */
+/* A thread pool for work that may block indefinitely, such as DNS lookups and reads from network
+ * file systems.
+ *
+ * It is separate from libuv's pool so that it cannot starve disk I/O. It has at most
+ * BLOCKING_THREADS_MAX threads, which exit when idle and are detached, so that shutdown never waits
+ * for them. */
 #ifndef NET_UV_BLOCKING_POOL_H
 #define NET_UV_BLOCKING_POOL_H
 
@@ -9,18 +12,22 @@
 
 struct blocking_pool; /* opaque */
 
-/* First member of what the caller asks for; its memory is the errand's until `done`, which frees it. */
+/* Embed this as the first member of a request. The pool owns the request until it calls `done`,
+ * which must free it. */
 struct blocking_task {
 	struct blocking_task *next;
-	void (*run)(struct blocking_task *task); /* in a thread */
-	/* In the loop; `late`: the errands were closed meanwhile, and nothing is left but to free it, in any thread. */
+	void (*run)(struct blocking_task *task); /* called on a pool thread */
+	/* Called on the loop thread. If `cancelled`, the pool has been closed: the call may come
+	 * from any thread and must only free the task. */
 	void (*done)(struct blocking_task *task, bool cancelled);
 };
 
 struct blocking_pool *blocking_pool_open(uv_loop_t *loop);
-/* In the order they came, as threads are free. */
+/* Queue a task. Tasks start in submission order. */
 void blocking_pool_submit(struct blocking_pool *pool, struct blocking_task *task);
-/* What has not begun is done late. Frees itself once the loop has run and the last thread has ended. */
+/* Close the pool without waiting. Queued tasks never run. Every outstanding task gets done(task,
+ * true): at once, or on its own thread if it is still running. The pool is freed when its handle
+ * has closed and its last thread exits. */
 void blocking_pool_close(struct blocking_pool *pool);
 
 #endif

@@ -1,3 +1,4 @@
+/* A minimal event loop that runs the discovery core without a node. */
 #include "net/uv/discovery_check.h"
 
 #include <sodium.h>
@@ -11,8 +12,8 @@
 #include "net/transport/seal.h"
 #include "net/uv/drivers.h"
 
-#define QUIET_PERIOD_US 800000u   /* news come together */
-#define DNS_GRACE_US    15000000u /* a resolver asks each of its servers for seconds */
+#define QUIET_PERIOD_US 800000u   /* results come in bursts; stop after this much silence */
+#define DNS_GRACE_US    15000000u /* the resolver may spend seconds on each name server */
 
 struct discovery_check {
 	struct discovery_check_result *result;
@@ -22,7 +23,7 @@ struct discovery_check {
 	struct identity identity;
 	struct seal seal;
 	uint32_t pending_resolves;
-	uint64_t last_activity_us; /* the last; 0: none yet */
+	uint64_t last_activity_us; /* last new candidate or log message; 0 if none */
 };
 
 static void record_activity(struct discovery_check *check)
@@ -30,7 +31,7 @@ static void record_activity(struct discovery_check *check)
 	check->last_activity_us = clock_now_us();
 }
 
-/* --- what discovery wants --- */
+/* --- effects --- */
 
 static void add_candidate(struct discovery_check *check, struct addr addr)
 {
@@ -66,7 +67,7 @@ static void record_log(struct discovery_check *check, enum log_level level, cons
 	record_activity(check);
 }
 
-/* One effect may bring the next event, and so more effects behind it. */
+/* Dispatching can deliver an event at once, so the outbox may grow during the loop. */
 static void dispatch_effects(struct discovery_check *check)
 {
 	for (size_t i = 0; i < outbox_count(check->outbox); i++) {
@@ -85,7 +86,7 @@ static void dispatch_effects(struct discovery_check *check)
 	outbox_clear(check->outbox);
 }
 
-/* --- what the doors tell --- */
+/* --- events --- */
 
 static void step_discovery(struct discovery_check *check, struct event *event)
 {
@@ -138,7 +139,7 @@ static void on_log(void *context, enum log_level level, uint64_t wall_us, const 
 	record_log(context, level, text);
 }
 
-/* --- the look --- */
+/* --- running the check --- */
 
 static bool is_finished(const struct discovery_check *check, uint64_t deadline_us, uint64_t now_us)
 {

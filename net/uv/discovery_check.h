@@ -1,7 +1,9 @@
-/* One look around, without a node: whom discovery would find from here, and what it would complain of.
+/* A dry run of peer discovery, which reports the addresses and warnings that a node on this machine
+ * would get.
  *
- * The node's own core is driven through the node's own doors for some seconds, so that what is said here is what the node
- * lives through. Nobody is joined, no port listens. On the group it speaks as one who is alone, which members answer. */
+ * It runs the real discovery core and I/O drivers for a few seconds, but joins no cluster and opens
+ * no node ports. On multicast it announces itself as a node without peers, to which members
+ * respond. */
 #ifndef NET_UV_DISCOVERY_CHECK_H
 #define NET_UV_DISCOVERY_CHECK_H
 
@@ -12,26 +14,26 @@
 #define DISCOVERY_CHECK_CANDIDATES_MAX 64u
 
 struct discovery_check_options {
-	const struct config *config; /* checked; all its mechanisms are tried */
+	const struct config *config; /* validated; every configured mechanism is tried */
 	const struct keyring *keyring;
-	struct addr addr; /* where a node would be, with port P */
-	/* How long at most. It ends sooner, once there was news and then none for a moment; a name server that was asked
-	 * is waited for beyond it. */
+	struct addr addr; /* the address and RPC port that a node would have */
+	/* Time limit. The check ends earlier once results have stopped arriving, and later if a DNS
+	 * lookup is still pending. */
 	uint32_t wait_ms;
 };
 
 struct discovery_check_result {
-	struct addr candidates[DISCOVERY_CHECK_CANDIDATES_MAX]; /* worth a join, each once */
+	struct addr candidates[DISCOVERY_CHECK_CANDIDATES_MAX]; /* distinct addresses to join */
 	uint32_t candidate_count;
-	struct buffer
-		listing; /* how each mechanism stands, as `witan discovery` has it; the caller's to end */
-	char warning[LOG_LINE_MAX]; /* the last warning; "": none */
-	enum err rejected_err;      /* OK, or why the last beacon of somebody else did not open, */
-	struct addr rejected_addr;  /* and whose it was */
-	bool thread_stuck; /* a thread still waits for a name server: the process must end by _exit */
+	/* Encoded status of each mechanism, as in `witan discovery`. The caller frees it. */
+	struct buffer listing;
+	char warning[LOG_LINE_MAX]; /* the last warning, or empty */
+	enum err rejected_err;      /* why the last foreign beacon was rejected, or OK */
+	struct addr rejected_addr;  /* the sender of that beacon */
+	bool thread_stuck;          /* the drivers did not close in time; exit with _exit() */
 };
 
-/* ERR_IO: the doors could not be opened, `said` holds the sentence. */
+/* Returns ERR_IO, with a message in `out->warning`, if the drivers cannot be opened. */
 MUST_USE enum err discovery_check_run(const struct discovery_check_options *options,
 				      struct discovery_check_result *out);
 

@@ -1,3 +1,4 @@
+/* Queueing, batching and completion of disk operations. */
 #include "net/uv/disk.h"
 
 #include <stdlib.h>
@@ -8,39 +9,39 @@
 #include "net/os/wal_prealloc.h"
 #include "net/uv/timer.h"
 
-/* What jobs wrote is read in a lane of its own: a sync does not hold up who follows, nor a reader an order. */
-/* What jobs leave behind may take long to remove, and holds up nothing. */
+/* Job output has its own lane, so that spool syncs and clients following output do not delay each
+ * other. So does cleanup, because removing a job's files can take long. */
 enum { LANE_STORE, LANE_SPOOL, LANE_OUTPUT, LANE_CLEANUP, LANE_OTHER, LANE_COUNT };
 
 struct disk_op {
 	struct disk_op *next;
 	enum effect_kind kind;
 	enum err err;
-	bool coalesced; /* a SYNC that a later one answers for */
+	bool coalesced; /* a SYNC that takes the result of a later one */
 	bool lazy;
 	uint64_t duration_us; /* SYNC */
 	uint64_t token;
 	uint64_t offset;
 	uint32_t reserve;
-	uint32_t len;        /* READ: asked for, then got */
-	uint64_t free_bytes; /* READ of nothing */
-	uint8_t *data;       /* body; READ: what came */
-	size_t size;         /* of the body */
+	uint32_t len;        /* READ: bytes requested, then bytes read */
+	uint64_t free_bytes; /* result of a READ of length 0 */
+	uint8_t *data;       /* bytes to write, or the read buffer */
+	size_t size;         /* of `data` */
 	char file[FILE_NAME_MAX + 1];
-	char to[FILE_NAME_MAX + 1]; /* MOVE */
+	char to[FILE_NAME_MAX + 1]; /* RENAME */
 };
 
 struct lane {
 	struct disk_driver *driver;
-	struct file_cache file_cache; /* the worker thread's, while a piece is under way */
-	struct disk_op *first;        /* waiting */
+	struct file_cache file_cache; /* owned by the pool thread while a batch runs */
+	struct disk_op *first;
 	struct disk_op **last;
-	size_t queued_bytes;   /* bytes waiting */
-	struct disk_op *batch; /* under way; NULL: none */
+	size_t queued_bytes;
+	struct disk_op *batch;
 	uv_work_t work;
 };
 
-/* What a file that was begun asks for: the room of the next one. */
+/* Background preparation of the next WAL segment, triggered when a segment is started. */
 struct prealloc_work {
 	struct disk_driver *driver;
 	bool busy;
@@ -97,7 +98,8 @@ void disk_driver_close(struct disk_driver *d)
 	free(d);
 }
 
-/* Children write it, beneath the spool: out, err, and the index beside them. Here it is only ever read. */
+/* True for reads of a job's out, err and output index files. The agent never writes those, so the
+ * reads need no ordering. */
 static bool is_job_output_read(enum effect_kind kind, const char *file)
 {
 	const char *leaf = strrchr(file, '/');
@@ -121,7 +123,7 @@ static struct lane *select_lane(struct disk_driver *d, const struct effect *effe
 	return &d->lanes[LANE_OTHER];
 }
 
-/* In the thread pool. */
+/* Runs on a pool thread. */
 static void op_run(struct data_dir *data_dir, struct file_cache *file_cache, struct disk_op *op)
 {
 	switch ((int)op->kind) {
@@ -161,7 +163,8 @@ static void op_run(struct data_dir *data_dir, struct file_cache *file_cache, str
 	}
 }
 
-/* The next SYNC of the same file when only APPENDs stand between. */
+/* The next SYNC in the batch, if it is for the same file and only APPENDs precede it; otherwise
+ * NULL. */
 static struct disk_op *find_covering_sync(const struct disk_op *op)
 {
 	struct disk_op *next = op->next;
@@ -185,7 +188,7 @@ static void batch_run(uv_work_t *work)
 	}
 }
 
-/* Back in the loop. */
+/* Record metrics and emit the completion event. Runs on the loop thread. */
 static void op_complete(const struct event_sink *sink, const struct disk_op *op)
 {
 	struct event event = {.kind = EVENT_DISK};
@@ -255,7 +258,8 @@ static void batch_done(uv_work_t *work, int status)
 			op->err = covering->err;
 		}
 	}
-	/* The next piece starts before this one is told, so that the disk does not wait for the node. */
+	/* Start the next batch before delivering results, so that the disk does not wait for the
+	 * node. */
 	lane->batch = NULL;
 	batch_start(lane);
 	while (batch != NULL) {
@@ -321,8 +325,9 @@ static struct disk_op *op_new(const struct effect *effect)
 	return op;
 }
 
-/* Too much waits: a PUT or READ is refused. An APPEND is not, for it has no answer: its core's window bounds it, and
- * without room here it would have none in memory either. */
+/* Fail a READ, or a PUT that has a token, with ERR_FULL if the lane's queue is full. An APPEND has
+ * no completion event and is always accepted: its core bounds the data in flight, and would
+ * otherwise have to hold it in memory too. */
 static bool reject_if_full(struct disk_driver *d, const struct lane *lane,
 			   const struct effect *effect)
 {

@@ -1,9 +1,12 @@
-/* The disk's door: carries out APPEND SYNC PUT CUT DROP MOVE READ in the thread pool.
+/* The disk driver, which executes disk effects on libuv's thread pool.
  *
- * Lanes by the first part of a file's name (store, spool, all others), each strictly in order and one piece of work at a
- * time: a sync of the store never waits for the spool. What jobs wrote is read beside the spool's own lane. What comes while a piece is under way is the next
- * piece, so that a loaded disk groups by itself; there a SYNC followed only by APPENDs and another SYNC of the same file
- * is answered by that one. */
+ * Operations are split into lanes by path: store, spool and everything else, plus lanes for reading
+ * job output and for spool cleanup. Lanes run in parallel, so a store sync never waits for the
+ * spool. Each lane runs one batch at a time, in order.
+ *
+ * Operations that arrive during a batch form the next one, so batches grow under load. Within a
+ * batch, a SYNC followed only by APPENDs and another SYNC of the same file is merged into the later
+ * one. */
 #ifndef NET_UV_DISK_H
 #define NET_UV_DISK_H
 
@@ -15,16 +18,17 @@
 
 struct disk_driver; /* opaque */
 
-/* `shelf` outlives the door. */
+/* `data_dir` must outlive the driver. */
 struct disk_driver *disk_driver_open(uv_loop_t *loop, struct data_dir *data_dir,
 				     struct event_sink sink);
-/* Of the kinds APPEND SYNC PUT CUT DROP MOVE READ; what it borrows is copied. */
+/* Queue a copy of a disk effect. Completion is reported as EVENT_READ or, if it has a token,
+ * EVENT_DISK. */
 void disk_driver_submit(struct disk_driver *d, const struct effect *effect);
-/* Begins what was asked for: once at the end of each turn, so that a turn's effects are one piece of work. */
+/* Start the queued operations. Call at the end of each turn, so that a turn's effects are
+ * batched. */
 void disk_driver_flush(struct disk_driver *d);
-/* True while something is under way. */
 bool disk_driver_is_busy(const struct disk_driver *d);
-/* Only when not busy. */
+/* The driver must not be busy. */
 void disk_driver_close(struct disk_driver *d);
 
 #endif

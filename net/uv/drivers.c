@@ -1,3 +1,4 @@
+/* Opens and closes the I/O drivers, and dispatches effects to them. */
 #include "net/uv/drivers.h"
 
 #include <errno.h>
@@ -12,7 +13,7 @@
 #include "core/proto/node_info.h"
 #include "net/uv/external_file.h"
 
-#define CLOSE_TIMEOUT_MS 3000u /* a sync of a slow disk, the last words on the streams */
+#define CLOSE_TIMEOUT_MS 3000u /* enough for a slow disk sync and for flushing the streams */
 
 static const char *const port_descriptions[] = {
 	[LISTENER_SCHEDULERS] = "gossip of schedulers",
@@ -97,7 +98,7 @@ static enum err open_local_socket(struct drivers *d, const char *path,
 	return ERR_REFUSED;
 }
 
-/* Beacons. */
+/* --- multicast --- */
 
 static void log_line(void *context, enum log_level level, const char *text)
 {
@@ -120,14 +121,15 @@ static void open_multicast(struct drivers *d, const struct loop_options *options
 			multicast_open(&d->loop, &multicast_options, &d->recv_batch, d->sink);
 }
 
-/* All. */
+/* --- the driver set --- */
 
 enum err drivers_open_for_discovery(struct drivers *d, struct event_sink sink,
 				    char error[DRIVERS_ERROR_MAX])
 {
 	memset(d, 0, sizeof *d);
 	d->sink = sink;
-	/* One for each lane of the disk, and some for names and signatures: else the store waits for a reader of output. */
+	/* One thread per disk lane, plus some for preallocation and signature checks. With fewer,
+	 * the store could wait behind a read of job output. */
 	setenv("UV_THREADPOOL_SIZE", "8", 0);
 	int rc = uv_loop_init(&d->loop);
 	if (rc == 0) {
@@ -170,7 +172,7 @@ enum err drivers_open(struct drivers *d, const struct loop_options *options, str
 	if (err == OK)
 		err = open_local_socket(d, options->socket, error);
 	if (err != OK)
-		(void)drivers_close(d); /* nothing hangs: nothing was asked for */
+		(void)drivers_close(d); /* cannot time out: no work has been submitted */
 	return err;
 }
 
@@ -260,7 +262,7 @@ static void on_close_timeout(uv_timer_t *timer)
 	*(bool *)timer->data = true;
 }
 
-/* Runs the loop until nothing is left in it. False when that takes too long. */
+/* Run the loop until all handles and requests are done. Returns false on timeout. */
 static bool drain_loop(struct drivers *d)
 {
 	uv_timer_t timeout;
@@ -281,7 +283,7 @@ static bool drain_loop(struct drivers *d)
 
 bool drivers_close(struct drivers *d)
 {
-	const bool fully_open = d->streams != NULL; /* not only the outward ones */
+	const bool fully_open = d->streams != NULL; /* false if opened only for discovery */
 
 	if (fully_open)
 		streams_close(d->streams);

@@ -1,4 +1,4 @@
-/* All doors of one host: opened together, closed together. */
+/* The I/O drivers of one node, and the libuv loop that they share. */
 #ifndef NET_UV_DRIVERS_H
 #define NET_UV_DRIVERS_H
 
@@ -19,7 +19,7 @@
 #define DRIVERS_ERROR_MAX 640u
 
 struct drivers {
-	bool accepting; /* who connected is taken in */
+	bool accepting;
 	uv_loop_t loop;
 	struct recv_batch recv_batch;
 	struct data_dir data_dir;
@@ -27,7 +27,7 @@ struct drivers {
 	struct udp_socket udp[VIEW_COUNT];
 	bool has_udp[VIEW_COUNT];
 	struct streams *streams;
-	struct multicast *multicast; /* NULL: no beacons */
+	struct multicast *multicast; /* NULL unless multicast discovery is enabled */
 	struct disk_driver *disk;
 	struct verifier *verifier;
 	struct blocking_pool *pool;
@@ -37,23 +37,25 @@ struct drivers {
 	struct event_sink sink;
 };
 
-/* Everything, or nothing and a sentence in `why`. */
+/* Lock the data directory, bind the ports and open the drivers. On failure nothing stays open and
+ * `error` holds a message. */
 MUST_USE enum err drivers_open(struct drivers *d, const struct loop_options *options,
 			       struct event_sink sink, char error[DRIVERS_ERROR_MAX]);
-/* Only those through which discovery asks and is answered: no port listens, nothing is written. */
+/* Open only the drivers that discovery needs: no ports and no data directory. */
 MUST_USE enum err drivers_open_for_discovery(struct drivers *d, struct event_sink sink,
 					     char error[DRIVERS_ERROR_MAX]);
-/* Accepts and hears from now on: not before the node stands. */
+/* Join the multicast groups, if configured. Call once the sink can take events. `options` must
+ * outlive the drivers. */
 void drivers_start_multicast(struct drivers *d, const struct loop_options *options);
-/* The node is up: who waits at a listener is taken in from now on. Later calls do nothing. */
+/* Start accepting connections once the node is ready. Later calls do nothing. */
 void drivers_start_accepting(struct drivers *d);
-/* Carries out a raw effect of the node's; LOG, READY and EXIT are the host's. Returns 0, or the errno for which there is
- * no keeper. */
+/* Pass a raw effect to its driver. The caller handles LOG, READY and EXIT itself. Returns 0, or an
+ * errno if the keeper cannot be reached. */
 int drivers_dispatch(struct drivers *d, const struct effect *effect);
-/* At the end of a turn: what was gathered goes out. The outbox may be cleared then. */
+/* Start the I/O queued during this turn. Afterwards the outbox may be cleared. */
 void drivers_flush(struct drivers *d);
-/* Writes out what is under way, then closes. False when something hangs: the loop can not be left then but by ending the
- * process. */
+/* Finish pending writes and close the drivers. Returns false on timeout: `d` is then still in use,
+ * and the process must end with _exit(). */
 bool drivers_close(struct drivers *d);
 
 #endif

@@ -1,3 +1,4 @@
+/* File reads on the blocking pool. */
 #include "net/uv/external_file.h"
 
 #include <errno.h>
@@ -29,8 +30,8 @@ static enum err read_err(int errnum)
 static void read_file(struct blocking_task *task)
 {
 	struct read_task *request = (struct read_task *)task;
-	int fd = open(request->path,
-		      O_RDONLY | O_CLOEXEC | O_NONBLOCK); /* a pipe must not hold us */
+	/* O_NONBLOCK keeps open() from blocking on a FIFO. */
+	int fd = open(request->path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 	struct stat st;
 	ssize_t n = 1;
 

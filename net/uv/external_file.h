@@ -1,4 +1,5 @@
-/* Reads files that lie outside of the data directory, beside the loop and the disk's lanes: their file system may hang. */
+/* Reads files outside the data directory. Their file system may hang, so this uses the blocking
+ * pool instead of the disk lanes. */
 #ifndef NET_UV_EXTERNAL_FILE_H
 #define NET_UV_EXTERNAL_FILE_H
 
@@ -6,8 +7,9 @@
 #include "net/uv/blocking_pool.h"
 #include "net/uv/sink.h"
 
-/* An EFFECT_READ of an absolute path. Answered by EVENT_READ: ERR_NOT_FOUND, ERR_DENIED, ERR_REFUSED for what is no
- * file, ERR_IO; never, once the errands are closed. `sink` outlives them. */
+/* Execute an EFFECT_READ of an absolute path. The EVENT_READ may carry ERR_NOT_FOUND, ERR_DENIED,
+ * ERR_REFUSED (not a regular file) or ERR_IO. No event is emitted after the pool closes. `sink`
+ * must outlive the pool. */
 void external_file_read(struct blocking_pool *pool, const struct event_sink *sink,
 			const struct effect *effect);
 

@@ -1,3 +1,4 @@
+/* Starts the witan-fetch process and exchanges requests and responses with it. */
 #include "net/uv/fetch.h"
 
 #include <errno.h>
@@ -19,10 +20,10 @@
 #define HELPER_NAME      "witan-fetch"
 #define PROGRAM_PATH_MAX 400u
 
-/* One child; it outlives the door's interest in it until the loop has closed it. */
+/* One helper process. After child_detach(), the struct remains until libuv has closed the pipe. */
 struct child {
 	uv_pipe_t pipe;
-	struct fetcher *fetcher; /* NULL: given up */
+	struct fetcher *fetcher; /* NULL once detached */
 	pid_t pid;
 	struct frame_reader reader;
 	char read_buffer[16384];
@@ -31,14 +32,15 @@ struct child {
 struct fetcher {
 	uv_loop_t *loop;
 	struct event_sink sink;
-	struct child *child; /* NULL: ABSENT */
-	/* Ends an idle child; or, at once, fails what could not be asked: never from within an effect. */
+	struct child *child; /* NULL in state STOPPED */
+	/* The idle timeout. Also used with no delay to report a spawn failure outside effect
+	 * dispatch. */
 	uv_timer_t timer;
 	uint32_t idle_ms;
-	uint64_t pending_tokens[FETCHES_MAX]; /* tokens of questions without an answer */
+	uint64_t pending_tokens[FETCHES_MAX]; /* requests that await a response */
 	uint32_t pending_count;
-	char spawn_error[FETCH_ERROR_MAX]; /* they can not be asked; "": they are */
-	struct buffer overload_response;   /* the answer to one too many */
+	char spawn_error[FETCH_ERROR_MAX]; /* not yet reported; empty if none */
+	struct buffer overload_response;   /* encoded error for requests beyond FETCHES_MAX */
 	char program[PROGRAM_PATH_MAX];
 };
 
@@ -47,9 +49,9 @@ struct write_request {
 	struct buffer framed;
 };
 
-/* ---- the child ---- */
+/* --- helper process --- */
 
-/* Our end of the socket, or -errno. */
+/* Returns our end of the helper's socket, or a negative errno. */
 static int spawn_helper(char *program, pid_t *pid)
 {
 	char *argv[] = {program, NULL};
@@ -83,7 +85,8 @@ static void child_detach(struct child *child)
 	uv_close((uv_handle_t *)&child->pipe, on_child_closed);
 }
 
-/* Of a child that is idle, or closed its socket, which is the last thing it does: so this does not wait. */
+/* Kill and reap the helper, and return its wait status. It is idle or already exiting, so waitpid()
+ * returns promptly. */
 static int child_kill(struct child *child)
 {
 	int status = 0;
@@ -94,7 +97,7 @@ static int child_kill(struct child *child)
 	return status;
 }
 
-/* ---- answers ---- */
+/* --- responses --- */
 
 static void failure_encode(enum err err, const char *error, struct buffer *out)
 {
@@ -114,7 +117,7 @@ static void emit_response(struct fetcher *f, uint64_t token, struct bytes body)
 	sink_emit(&f->sink, &event);
 }
 
-/* Whoever is told may ask at once, which is another question. */
+/* Works on a copy of the tokens, because handling a failure may submit a new request. */
 static void fail_pending(struct fetcher *f, enum err err, const char *error)
 {
 	uint64_t pending_tokens[FETCHES_MAX];
@@ -191,7 +194,7 @@ static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
 		handle_child_exit(child);
 }
 
-/* ---- questions ---- */
+/* --- requests --- */
 
 static int child_start(struct fetcher *f)
 {
@@ -219,7 +222,7 @@ static void on_written(uv_write_t *request, int status)
 {
 	struct write_request *pending = request->data;
 
-	(void)status; /* a child that is gone shows when it is read */
+	(void)status; /* on_read() detects a dead helper */
 	buffer_fini(&pending->framed);
 	free(pending);
 }
@@ -245,7 +248,8 @@ void fetcher_submit(struct fetcher *f, const struct effect *effect)
 	int rc = 0;
 
 	if (f->pending_count == FETCHES_MAX) {
-		/* Nobody asks so much at one time: it hangs. The next question goes to another. */
+		/* This many pending requests mean that the helper is stuck. Kill it, so that a
+		 * later request starts a new one. */
 		if (f->child != NULL)
 			kill(f->child->pid, SIGKILL);
 		failure.fetched.token = effect->fetch.token;
@@ -267,7 +271,7 @@ void fetcher_submit(struct fetcher *f, const struct effect *effect)
 	}
 }
 
-/* ---- life ---- */
+/* --- setup and teardown --- */
 
 static void default_helper_path(char path[PROGRAM_PATH_MAX])
 {

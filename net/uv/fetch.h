@@ -1,11 +1,13 @@
-/* The door to APIs: carries questions (core/proto/fetch.h) to witan-fetch, a child, and its answers back.
+/* The fetch driver, which passes requests (core/proto/fetch.h) to a witan-fetch child process and
+ * emits its responses as EVENT_FETCHED.
  *
- *   ABSENT --a question: it is started--> UP --nothing was asked for a while--> ABSENT
- *   ABSENT --it can not be started-----> ABSENT    each question fails, with a sentence
- *   UP -----it dies--------------------> ABSENT    the same; the next question starts it anew
+ *   STOPPED --request-------> RUNNING
+ *   STOPPED --spawn fails---> STOPPED   pending requests fail with a message
+ *   RUNNING --idle timeout--> STOPPED
+ *   RUNNING --helper dies---> STOPPED   pending requests fail with a message
  *
- * So its memory is there only while it is used. When the agent ends, however it does, the child finds its socket closed
- * and ends, too. */
+ * The helper therefore uses memory only while it is needed. However the agent exits, the helper
+ * sees its socket close and exits too. */
 #ifndef NET_UV_FETCH_H
 #define NET_UV_FETCH_H
 
@@ -14,15 +16,17 @@
 #include "core/machine/effect.h"
 #include "net/uv/sink.h"
 
-#define FETCHER_IDLE_MS 10000u /* questions of one round are two seconds apart; rounds are longer */
+/* Longer than the two seconds between the requests of one discovery round, but shorter than the
+ * time between rounds. */
+#define FETCHER_IDLE_MS 10000u
 
 struct fetcher; /* opaque */
 
-/* `program` is absolute; NULL: witan-fetch, beside this program. */
+/* `program` is an absolute path, or NULL for the witan-fetch next to this executable. */
 struct fetcher *fetcher_open(uv_loop_t *loop, const char *program, uint32_t idle_ms,
 			     struct event_sink sink);
 void fetcher_submit(struct fetcher *f, const struct effect *effect);
-/* Frees itself once the loop has run. */
+/* The fetcher is freed asynchronously, when the loop next runs. */
 void fetcher_close(struct fetcher *f);
 
 #endif

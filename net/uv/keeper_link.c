@@ -1,3 +1,4 @@
+/* Framed message exchange with the keeper over its Unix socket. */
 #include "net/uv/keeper_link.h"
 
 #include <errno.h>
@@ -14,15 +15,15 @@ struct keeper_link {
 	struct keeper_start_options options;
 	struct id_text node;
 	struct event_sink sink;
-	struct connection *conn; /* NULL: DOWN */
+	struct connection *conn; /* NULL in state DOWN */
 };
 
-/* One connection; it outlives its link's interest in it until the loop has closed it. */
+/* After disconnect(), the struct remains until libuv has closed the handle. */
 struct connection {
 	uv_pipe_t handle;
-	struct keeper_link *link; /* NULL: given up */
+	struct keeper_link *link; /* NULL once disconnected */
 	struct buffer in;
-	struct buffer out; /* the words of this turn */
+	struct buffer out; /* messages queued during this turn */
 };
 
 struct write_request {
@@ -74,7 +75,7 @@ static void emit_down(struct keeper_link *link, bool defer)
 		sink_emit(&link->sink, &event);
 }
 
-/* Tells each whole word. False when the bytes are no words. */
+/* Emit every complete message in the input buffer. Returns false on a framing error. */
 static bool deliver_messages(struct connection *conn)
 {
 	size_t consumed = 0;
@@ -106,7 +107,7 @@ static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *out)
 	(void)suggested;
 	*out = uv_buf_init((char *)buffer_reserve(&conn->in, chunk_len), chunk_len);
 	if (out->base == NULL)
-		out->len = 0; /* the limit: reads UV_ENOBUFS, which ends the link */
+		out->len = 0; /* buffer limit: on_read() gets UV_ENOBUFS and disconnects */
 }
 
 static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
@@ -160,7 +161,7 @@ static void on_written(uv_write_t *request, int status)
 {
 	struct write_request *pending = request->data;
 
-	(void)status; /* a broken link shows when it is read */
+	(void)status; /* on_read() detects a broken connection */
 	buffer_fini(&pending->data);
 	free(pending);
 }
@@ -186,7 +187,7 @@ int keeper_link_send(struct keeper_link *link, struct bytes body)
 	return rc;
 }
 
-/* What the socket does not take at once. */
+/* Hand libuv the output that the socket did not accept at once. Returns 0 or a libuv error. */
 static int queue_unwritten(struct connection *conn)
 {
 	uv_stream_t *stream = (uv_stream_t *)&conn->handle;

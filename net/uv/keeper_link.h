@@ -1,8 +1,8 @@
-/* The agent's end of the socket to its keeper.
+/* The agent's connection to its keeper. Messages and state changes are emitted as EVENT_KEEPER.
  *
- *   DOWN --keeper_link_send: keeper_connect finds or starts one--> UP    told: up
- *   DOWN --keeper_link_send: it can not be done--> DOWN                  told: not up
- *   UP --it goes, or says what is no frame--> DOWN                      told: not up */
+ *   DOWN --send: a keeper is found or started--> UP      event: up
+ *   DOWN --send: connecting fails--------------> DOWN    event: down
+ *   UP ----keeper exits, or framing error------> DOWN    event: down */
 #ifndef NET_UV_KEEPER_LINK_H
 #define NET_UV_KEEPER_LINK_H
 
@@ -15,16 +15,17 @@
 
 struct keeper_link; /* opaque */
 
-/* `root` (absolute) and `config` outlive the link. */
+/* `root` is the absolute data directory. It and `config` must outlive the link. */
 struct keeper_link *keeper_link_open(uv_loop_t *loop, const char *root, struct id node,
 				     const struct config *config, struct event_sink sink);
-/* One word; the keeper is found, or started, when there is no link to it. Blocks a few milliseconds then. Returns 0, or
- * the errno for which there is none; what was to be said is then lost. An empty one lets go: the link is down, the keeper
- * lives on by itself, and nothing is told. */
+/* Queue one message. If the link is down, first connect to the keeper or start one, which blocks
+ * for a few milliseconds. Returns 0, or an errno if the message was lost.
+ *
+ * An empty body flushes and disconnects without an event. The keeper keeps running. */
 int keeper_link_send(struct keeper_link *link, struct bytes body);
-/* What was said in this turn goes out, together: each write would wake the keeper. */
+/* Write this turn's messages together, so that the keeper wakes only once. */
 void keeper_link_flush(struct keeper_link *link);
-/* Frees itself once the loop has run. The keeper lives on. */
+/* Free the link. Its connection closes when the loop next runs. The keeper keeps running. */
 void keeper_link_close(struct keeper_link *link);
 
 #endif

@@ -1,3 +1,4 @@
+/* Stream driver: binding the TCP and Unix listeners, and accepting connections. */
 #include <errno.h>
 #include <grp.h>
 #include <stdlib.h>
@@ -12,7 +13,7 @@
 
 #define BACKLOG 1024
 
-/* A stream that was never in the table. */
+/* Free a stream that was never registered. */
 static void on_rejected_closed(uv_handle_t *handle)
 {
 	struct stream *stream = handle->data;
@@ -22,7 +23,8 @@ static void on_rejected_closed(uv_handle_t *handle)
 	streams_handle_closed(s);
 }
 
-/* Who is at the other end, as the kernel vouches for it. False when it already went away. */
+/* Store the peer's uid (local socket) or address (TCP) in `event`. Returns false if it has already
+ * disconnected. */
 static bool identify_peer(struct stream *stream, enum listener_kind kind, struct event *event)
 {
 	union sockaddr_any from = {0};
@@ -46,7 +48,7 @@ static bool identify_peer(struct stream *stream, enum listener_kind kind, struct
 
 static void on_connection(uv_stream_t *handle, int status);
 
-/* Those who had to wait for this turn. */
+/* Resume accepting after throttle_accept(). */
 static void on_accept_timer(uv_timer_t *timer)
 {
 	struct listener *listener = timer->data;
@@ -55,8 +57,10 @@ static void on_accept_timer(uv_timer_t *timer)
 	on_connection(&listener->stream, 0);
 }
 
-/* When thousands come at once, those who are in shake hands before the others are let in: else all would wait for all,
- * beyond their patience. Who is not accepted stays in the kernel's queue; libuv looks for the next when this one is. */
+/* Returns true, and schedules a retry, once ACCEPTS_PER_TURN is reached. When thousands of peers
+ * connect at once, this lets accepted ones finish their handshake instead of all timing out
+ * together. The others wait in the kernel's backlog: libuv stops polling the listener until the
+ * pending connection is accepted. */
 static bool throttle_accept(struct listener *listener)
 {
 	uint64_t now_ms = uv_now(listener->owner->loop);
@@ -124,7 +128,7 @@ static struct listener *listener_add(struct streams *s, enum listener_kind kind)
 	return listener;
 }
 
-/* The port is ours from now on; who comes waits in the kernel until streams_start_accepting. */
+/* Claim the port now. Connections wait in the backlog until streams_start_accepting(). */
 static int start_listening(struct listener *listener)
 {
 	int fd;
@@ -144,7 +148,7 @@ int streams_listen(struct streams *s, enum listener_kind kind, struct addr *addr
 	must(len > 0);
 	int rc =
 		uv_tcp_bind(&listener->tcp, &sa.any, addr->family == ADDR_V6 ? UV_TCP_IPV6ONLY : 0);
-	if (rc == 0) /* a port in use may show only here */
+	if (rc == 0) /* libuv delays EADDRINUSE until this call */
 		rc = uv_tcp_getsockname(&listener->tcp, &sa.any, &len);
 	if (rc != 0)
 		return -rc;
@@ -152,7 +156,8 @@ int streams_listen(struct streams *s, enum listener_kind kind, struct addr *addr
 	return start_listening(listener);
 }
 
-/* Nobody listens at a socket that a killed node left behind. */
+/* Unlink the socket that a killed node left behind. Returns 0 if the path is then free, or else an
+ * errno. */
 static int remove_stale_socket(const char *path)
 {
 	struct sockaddr_un to = {.sun_family = AF_UNIX};
@@ -190,7 +195,7 @@ int streams_listen_local(struct streams *s, const char *path)
 	if (rc != 0)
 		return rc;
 	struct listener *listener = listener_add(s, LISTENER_LOCAL);
-	mode_t mask = umask(0177); /* nobody slips in before the rights stand */
+	mode_t mask = umask(0177); /* owner only, until the group and mode are set */
 	rc = -uv_pipe_bind(&listener->pipe, path);
 	umask(mask);
 	if (rc == 0)

@@ -1,3 +1,4 @@
+/* The agent's event loop, with signal handling and process-wide tuning. */
 #include "net/uv/loop.h"
 
 #include <errno.h>
@@ -22,20 +23,21 @@
 #include "net/os/systemd.h"
 #include "net/uv/drivers.h"
 
-#define TURN_ROUNDS_MAX                                                                            \
-	4u /* of telling what doors found while carrying out, before the sockets' next look */
+/* Rounds of deferred events in one turn, before the sockets are polled again. */
+#define TURN_ROUNDS_MAX           4u
 
-#define ADDRESS_CHECK_INTERVAL_MS                                                                  \
-	10000u /* between two looks whether our address is still this machine's */
-#define TRIM_INTERVAL_MS    10000u
-#define TRIM_MIN_FREE_BYTES (4u << 20) /* free bytes: less is not worth a look */
-/* What carries output is wanted again at once. By itself glibc gives every piece back to the kernel and asks for new pages, a
- * third of what it costs to pass on a gigabyte. */
-#define MALLOC_TRIM_THRESHOLD (8u << 20) /* free memory that is held */
-#define MALLOC_MMAP_THRESHOLD                                                                      \
-	(2 * FRAME_MAX) /* a piece from there on is the kernel's, and grows without a copy */
-#define LARGE_TURN_BYTES                                                                           \
-	(64u << 10) /* bytes of a turn's effects: then there is something to give back later */
+#define ADDRESS_CHECK_INTERVAL_MS 10000u
+#define TRIM_INTERVAL_MS          10000u
+/* Trimming is not worthwhile with less free heap than this. */
+#define TRIM_MIN_FREE_BYTES (4u << 20)
+/* Buffers for job output are freed and allocated again at once. By default glibc returns each to
+ * the kernel, which accounts for a third of the cost of relaying output. Keep this much free memory
+ * instead. */
+#define MALLOC_TRIM_THRESHOLD (8u << 20)
+/* Only allocations this large use mmap, where they can grow without copying. */
+#define MALLOC_MMAP_THRESHOLD (2 * FRAME_MAX)
+/* A turn with more effect data than this schedules a heap trim. */
+#define LARGE_TURN_BYTES (64u << 10)
 
 static const int handled_signals[] = {SIGTERM, SIGINT, SIGHUP, SIGUSR1};
 #define HANDLED_SIGNAL_COUNT (sizeof handled_signals / sizeof handled_signals[0])
@@ -46,13 +48,13 @@ struct event_loop {
 	void *node;
 	struct outbox *outbox;
 	struct drivers drivers;
-	bool dispatching; /* the outbox is being carried out: the node must not be stepped */
-	bool closing;     /* the node is no more told anything */
+	bool dispatching; /* effects are being executed; the node must not be stepped */
+	bool closing;     /* events are discarded */
 	bool done;
 	int exit_code;
 	bool odd_turn;            /* see sort_malloc_free_list */
-	uint32_t stop_signals;    /* wishes to end */
-	uint64_t turn_started_us; /* the turn's first event; 0: none yet */
+	uint32_t stop_signals;    /* SIGTERM and SIGINT received */
+	uint64_t turn_started_us; /* time of the turn's first event; 0 if none yet */
 	struct metrics metrics;
 	struct event *deferred;
 	uint32_t deferred_count, deferred_capacity;
@@ -60,7 +62,7 @@ struct event_loop {
 	uv_timer_t watchdog_timer;
 	uv_timer_t trim_timer;
 	uv_timer_t address_timer;
-	bool address_missing; /* our address is gone, and that was said */
+	bool address_missing; /* the loss of our address has been logged */
 };
 
 static void loop_log(const struct event_loop *loop, enum log_level level, const char *text)
@@ -68,7 +70,7 @@ static void loop_log(const struct event_loop *loop, enum log_level level, const 
 	loop->options->log(loop->options->log_context, level, clock_wall_us(), "", text);
 }
 
-/* Effects. */
+/* --- effects --- */
 
 static void dispatch_effect(struct event_loop *loop, const struct effect *effect)
 {
@@ -86,7 +88,7 @@ static void dispatch_effect(struct event_loop *loop, const struct effect *effect
 		return;
 	case EFFECT_EXIT:
 		if (effect->exit_code == EXIT_ABORTED)
-			raise(SIGKILL); /* no word, no flush: what others see is a death */
+			raise(SIGKILL); /* no flush: peers must see a real crash */
 		loop->done = true;
 		loop->exit_code = effect->exit_code;
 		return;
@@ -100,8 +102,9 @@ static void dispatch_effect(struct event_loop *loop, const struct effect *effect
 	}
 }
 
-/* What was freed lies in one list until glibc wants something large: then it sorts 10,000 pieces at one time, 5 ms. Wanted in
- * every turn, the list stays short. The length changes, for a piece of just that length would end the search at once. */
+/* glibc keeps freed chunks in an unsorted bin until a large allocation sorts up to 10,000 of them
+ * at once, a 5 ms stall. One large allocation per turn keeps the bin short. The size alternates,
+ * because an exact fit would end the sorting early. */
 static void sort_malloc_free_list(struct event_loop *loop)
 {
 	void *volatile large = malloc(loop->odd_turn ? 2000 : 4000);
@@ -116,7 +119,7 @@ static void trim_heap(uv_timer_t *timer)
 	(void)malloc_trim(0);
 }
 
-/* The node's turn ends, and what it wants is done. */
+/* End the node's turn and execute its effects. */
 static void flush_outbox(struct event_loop *loop)
 {
 	must(!loop->dispatching);
@@ -133,7 +136,7 @@ static void flush_outbox(struct event_loop *loop)
 	loop->dispatching = false;
 }
 
-/* Events. */
+/* --- events --- */
 
 static void on_event(void *context, struct event *event)
 {
@@ -158,8 +161,8 @@ static void defer_event(void *context, const struct event *event)
 	if (loop->closing)
 		return;
 	if (loop->deferred_count == loop->deferred_capacity) {
-		must(loop->deferred_capacity <
-		     OUTBOX_EFFECTS_MAX); /* at most one for each effect */
+		/* There is at most one deferred event per effect. */
+		must(loop->deferred_capacity < OUTBOX_EFFECTS_MAX);
 		loop->deferred_capacity =
 			loop->deferred_capacity == 0 ? 16 : loop->deferred_capacity * 2;
 		loop->deferred =
@@ -174,7 +177,8 @@ static void deliver_deferred(struct event_loop *loop)
 	struct event *events = loop->deferred;
 	uint32_t count = loop->deferred_count;
 
-	loop->deferred = NULL; /* telling may carry out, which may find more */
+	/* Detach the array: on_event() may flush the outbox, which can defer more events. */
+	loop->deferred = NULL;
 	loop->deferred_count = loop->deferred_capacity = 0;
 	for (uint32_t i = 0; i < count; i++)
 		on_event(loop, &events[i]);
@@ -221,7 +225,7 @@ static void run_until_exit(struct event_loop *loop)
 	}
 }
 
-/* Signals and the supervisor. */
+/* --- signals and timers --- */
 
 static void handle_stop_signal(struct event_loop *loop, int signum)
 {
@@ -261,7 +265,8 @@ static void on_watchdog_timer(uv_timer_t *timer)
 	systemd_notify_watchdog();
 }
 
-/* A machine that gets another address keeps our sockets, and nobody reaches them. */
+/* If the machine's address changes, our sockets stay open but become unreachable without any error.
+ * Poll for that, and log it. */
 static void check_address(uv_timer_t *timer)
 {
 	struct event_loop *loop = timer->data;
@@ -283,7 +288,8 @@ static void check_address(uv_timer_t *timer)
 	loop_log(loop, missing ? LOG_LEVEL_ERROR : LOG_LEVEL_INFO, text);
 }
 
-/* A scheduler's memory has peaks: a snapshot, a crowd that comes back. What lies free in whole pages goes back. */
+/* A scheduler's memory peaks during snapshots and mass reconnects. Return free pages to the kernel
+ * afterwards. */
 static void trim_heap_if_worthwhile(uv_timer_t *timer)
 {
 	struct mallinfo2 heap = mallinfo2();
@@ -328,10 +334,10 @@ static void close_signals_and_timers(struct event_loop *loop)
 	uv_close((uv_handle_t *)&loop->address_timer, NULL);
 }
 
-/* Start and end. */
+/* --- startup and shutdown --- */
 
-/* A scheduler holds a stream to each of thousands of workers; and strangers, who open streams at every node, must leave room
- * for its files. */
+/* A scheduler has a connection to each of thousands of workers. On any node, unauthenticated
+ * connections must not use up the descriptors needed for files. */
 static void raise_file_limit(void)
 {
 	struct rlimit files;
@@ -342,7 +348,8 @@ static void raise_file_limit(void)
 	(void)setrlimit(RLIMIT_NOFILE, &files);
 }
 
-/* 32 hexadecimal digits, dashes between them allowed. False when the file does not hold them. */
+/* Read an id of 32 hex digits, with optional dashes. Returns false if it is missing or
+ * malformed. */
 static bool read_hex_id(const char *path, uint8_t out[16])
 {
 	char text[64];
@@ -412,7 +419,7 @@ static enum err open_node(struct event_loop *loop, char error[DRIVERS_ERROR_MAX]
 			 "the kernel gives no randomness or no boot id: is /proc mounted?");
 		return ERR_IO;
 	}
-	/* A container without a machine id: nodes that share a kernel share a machine. */
+	/* A container may have no machine id. Treat nodes that share a kernel as one machine. */
 	if (!read_hex_id("/etc/machine-id", node_options.machine_id))
 		memcpy(node_options.machine_id, node_options.kernel_boot_id,
 		       sizeof node_options.machine_id);
@@ -421,7 +428,7 @@ static enum err open_node(struct event_loop *loop, char error[DRIVERS_ERROR_MAX]
 	return err;
 }
 
-/* NULL: `why` is the sentence, `code` what to end with. */
+/* On failure returns NULL with a message in `error`, and may set a specific `exit_code`. */
 static struct event_loop *loop_open(const struct loop_options *options,
 				    char error[DRIVERS_ERROR_MAX], int *exit_code)
 {
@@ -440,7 +447,7 @@ static struct event_loop *loop_open(const struct loop_options *options,
 	}
 	enum err err = open_node(loop, error);
 	if (err != OK) {
-		/* To start it again would not help: the supervisor is told. */
+		/* EXIT_CONFIG tells systemd that a restart would not help. */
 		*exit_code = err == ERR_VERSION ? EXIT_CONFIG : EXIT_ERROR;
 		loop->closing = true;
 		(void)drivers_close(&loop->drivers);
@@ -460,7 +467,7 @@ static void loop_close(struct event_loop *loop)
 	systemd_notify_stopping();
 	close_signals_and_timers(loop);
 	if (!drivers_close(&loop->drivers))
-		_exit(loop->exit_code); /* the disk hangs, and exit() would wait for its thread */
+		_exit(loop->exit_code); /* exit() would wait for the thread stuck on the disk */
 	loop->ops->close(loop->node);
 	outbox_close(loop->outbox);
 	free(loop->deferred);

@@ -1,8 +1,8 @@
-/* The host: opens every door, and drives one node in this process until it exits.
+/* The event loop, which opens the I/O drivers and runs one node until it exits.
  *
- * Each turn of the loop: what came in is told to the node event by event; then its turn ends; then its outbox is carried
- * out, in order; then the one deadline is set. While a deadline is past the loop does not sleep, but it looks at its
- * sockets once in every turn. */
+ * One iteration is called a turn. It steps the node once per event, calls the node's turn function,
+ * executes the outbox in order, and sets the timer to the node's next deadline. If that deadline
+ * has passed, the loop polls its sockets without sleeping. */
 #ifndef NET_UV_LOOP_H
 #define NET_UV_LOOP_H
 
@@ -13,7 +13,8 @@
 #include "core/machine/log.h"
 #include "net/node/node.h"
 
-/* What is driven: the node, or in tests something that stands for it. The verbs are those of net/node/node.h. */
+/* The state machine to run: the node, or a substitute in tests. See net/node/node.h for the
+ * contracts. */
 struct loop_ops {
 	enum err (*open)(const struct node_options *options, void **context, char error[200]);
 	void (*close)(void *context);
@@ -22,31 +23,32 @@ struct loop_ops {
 	uint64_t (*deadline)(const void *context);
 };
 
-extern const struct loop_ops loop_node_ops; /* net/uv/node_adapter.c */
+extern const struct loop_ops loop_node_ops; /* the real node; see node_adapter.c */
 
 struct loop_options {
 	const struct loop_ops *ops;
 	const struct config *config;
 	const struct identity *identity;
 	const struct keyring *keyring;
-	const char
-		*root; /* absolute data directory of this node and cluster; made and locked here */
-	const char *socket;  /* path of the local socket; "": none */
-	struct addr addr;    /* private address with port P */
-	uint8_t roles;       /* enum role, or-ed */
-	bool self_restarted; /* the life before ended with EXIT_RESTART */
-	bool dev;            /* nodes of this machine alone: beacons go over loopback, too */
+	/* absolute data directory; the loop creates and locks it */
+	const char *root;
+	const char *socket;  /* path of the local socket, or empty for none */
+	struct addr addr;    /* private address, with the RPC port */
+	uint8_t roles;       /* ROLE_* bits */
+	bool self_restarted; /* the previous run returned EXIT_RESTART */
+	bool dev;            /* single-machine cluster: also send beacons on loopback */
 	void *log_context;
-	/* One entry; `fields` is "NAME=value\n…" or "". */
+	/* Write one log entry. `fields` is "NAME=value\n..." or "". */
 	void (*log)(void *context, enum log_level level, uint64_t wall_us, const char *fields,
 		    const char *text);
-	/* SIGHUP, with log_self; NULL: nothing can change. Opens the log anew, changes `config` in place to what the
-	 * settings are now, and says what came of it. True when the node must be told. */
+	/* Called with `log_context` on SIGHUP; may be NULL. Reopens the log, updates `config` in
+	 * place and logs the outcome. Returns true if the node must get SIGNAL_RELOAD. */
 	bool (*reload)(void *context, uint64_t wall_us);
 };
 
-/* Returns the exit code of the program, or EXIT_RESTART: it is to be run again, at once; what went wrong is logged in one sentence. When it ends while the
- * disk hangs, the process ends here, with that code. */
+/* Run the node and return the process exit code, or EXIT_RESTART if the caller must run it again at
+ * once. Startup errors are logged. If disk I/O hangs during shutdown, this exits the process with
+ * that code instead of returning. */
 int loop_run(const struct loop_options *options);
 
 #endif

@@ -1,3 +1,4 @@
+/* Keeps multicast group memberships in line with the machine's interfaces. */
 #include "net/uv/multicast.h"
 
 #include <errno.h>
@@ -14,12 +15,12 @@
 #include "net/os/interfaces.h"
 #include "net/os/multicast_socket.h"
 
-#define DEBOUNCE_MS     250u /* changes come in crowds: one look for all of them */
-#define REJOIN_DELAY_MS 100u /* long enough that all nodes of the machine have left */
+#define DEBOUNCE_MS     250u /* interface changes come in bursts */
+#define REJOIN_DELAY_MS 100u /* long enough for every node on this machine to leave */
 #define RETRY_MIN_MS    1000u
 #define RETRY_MAX_MS    60000u
 
-/* An open socket: it lives until its handle is closed. */
+/* Allocated separately, because it must stay in place until libuv has closed its handle. */
 struct group_socket {
 	uv_poll_t poll;
 	struct multicast *owner;
@@ -28,11 +29,11 @@ struct group_socket {
 
 struct membership {
 	struct multicast_group group;
-	struct group_socket *sock; /* NULL: CLOSED */
-	unsigned ifindex;          /* the interface that it was opened on */
-	bool carrier;              /* that had a carrier at the last look */
-	bool failed;               /* it is no good since; false while it only joins anew */
-	bool warned;               /* until it works again */
+	struct group_socket *sock; /* NULL in state CLOSED */
+	unsigned ifindex;          /* the interface index when the socket was opened */
+	bool carrier;              /* as of the last reconcile() */
+	bool failed;               /* not usable; stays false during a deliberate rejoin */
+	bool warned;               /* a failure was logged and has not cleared */
 };
 
 struct multicast {
@@ -40,18 +41,18 @@ struct multicast {
 	struct multicast_options options;
 	struct recv_batch *recv_batch;
 	struct event_sink sink;
-	uv_poll_t netlink_poll; /* of the kernel, about interfaces and addresses */
-	int netlink_fd;         /* -1: it tells us nothing */
+	uv_poll_t netlink_poll; /* interface and address changes */
+	int netlink_fd;         /* -1 if netlink is unavailable */
 	uv_timer_t reconcile_timer;
 	uint32_t retry_ms;
-	uint32_t open_handles; /* not yet closed */
+	uint32_t open_handles; /* the driver is freed when the last one has closed */
 	bool closing;
-	enum err reported_status; /* to the node */
+	enum err reported_status; /* of the last EVENT_MULTICAST */
 	uint32_t membership_count;
 	struct membership memberships[MULTICAST_SOCKETS_MAX];
 };
 
-/* What is said: to the log once, until it works again; to the node when it concerns every door. */
+/* --- status: each failure is logged once; the node sees an error only if no socket works --- */
 
 static void mark_failed(struct multicast *m, struct membership *membership, const char *operation,
 			int errnum)
@@ -94,7 +95,7 @@ static void report_status(struct multicast *m, bool recovered)
 	sink_defer(&m->sink, &event);
 }
 
-/* Handles. */
+/* --- libuv handles --- */
 
 static void release_handle(struct multicast *m)
 {
@@ -128,7 +129,7 @@ static void membership_close(struct membership *membership)
 
 static void on_reconcile_timer(uv_timer_t *timer);
 
-/* Sooner than planned, never later. */
+/* Reconcile within `delay_ms`. Never postpones a run that is due sooner. */
 static void schedule_reconcile(struct multicast *m, uint32_t delay_ms)
 {
 	if (!uv_is_active((uv_handle_t *)&m->reconcile_timer) ||
@@ -167,7 +168,7 @@ static void on_readable(uv_poll_t *poll, int status, int events)
 	schedule_reconcile(m, m->retry_ms);
 }
 
-/* A look at what the machine has now. */
+/* --- reconciliation --- */
 
 static bool has_carrier(int fd, const char *interface)
 {
@@ -200,7 +201,8 @@ static void membership_open(struct multicast *m, struct membership *membership)
 	membership->carrier = has_carrier(fd, membership->group.interface);
 }
 
-/* The door that stood for this group on this interface, so that what was said of it is remembered. */
+/* Take over the existing membership for this group and interface, with its socket and warning
+ * state, or return a new one. */
 static struct membership membership_take(struct multicast *m, const struct multicast_group *wanted)
 {
 	for (uint32_t i = 0; i < m->membership_count; i++) {
@@ -210,8 +212,8 @@ static struct membership membership_take(struct multicast *m, const struct multi
 		    strcmp(membership.group.interface, wanted->interface) != 0)
 			continue;
 		if (!multicast_group_equal(&membership.group, wanted)) {
-			membership_close(
-				&membership); /* what it sends would come from an address that is gone */
+			/* The source address has changed. */
+			membership_close(&membership);
 			membership.group = *wanted;
 			membership.failed = true;
 		}
@@ -221,7 +223,8 @@ static struct membership membership_take(struct multicast *m, const struct multi
 	return (struct membership){.group = *wanted, .failed = true};
 }
 
-/* Keeps the doors that are still wanted. While our address is nowhere, all are. */
+/* Replace the memberships with the wanted set. While no interface has our address, keep the current
+ * ones. */
 static void update_memberships(struct multicast *m)
 {
 	struct interface interfaces[INTERFACES_MAX];
@@ -241,7 +244,7 @@ static void update_memberships(struct multicast *m)
 	m->membership_count = count;
 }
 
-/* True when it is open now and was no good before. */
+/* Open or reopen the socket if necessary. Returns true if a failed membership is open again. */
 static bool membership_reconcile(struct multicast *m, struct membership *membership)
 {
 	bool carrier = membership->sock != NULL &&
@@ -251,7 +254,7 @@ static bool membership_reconcile(struct multicast *m, struct membership *members
 	    (if_nametoindex(membership->group.interface) != membership->ifindex ||
 	     (carrier && !membership->carrier))) {
 		membership->failed = true;
-		membership_close(membership); /* so that another switch learns of us */
+		membership_close(membership); /* rejoin, since the switch may be a different one */
 	}
 	if (membership->sock != NULL) {
 		membership->carrier = carrier;
@@ -288,21 +291,21 @@ static void on_reconcile_timer(uv_timer_t *timer)
 	reconcile(timer->data);
 }
 
-/* What exactly changed does not matter; that news were lost (ENOBUFS) is news, too. */
+/* Any message triggers a reconcile, whatever its content. So does losing messages (ENOBUFS). */
 static void on_netlink_readable(uv_poll_t *poll, int status, int events)
 {
 	struct multicast *m = poll->data;
 	char discard[8192];
 
 	(void)events;
-	if (status < 0) /* libuv has stopped listening */
+	if (status < 0) /* libuv stops polling after an error */
 		uv_poll_start(poll, UV_READABLE, on_netlink_readable);
 	while (recv(m->netlink_fd, discard, sizeof discard, MSG_DONTWAIT) > 0)
 		continue;
 	schedule_reconcile(m, DEBOUNCE_MS);
 }
 
-/* Where the kernel does not let us hear, only the retries are left. */
+/* Best effort. Without netlink, recovery relies on the retry timer. */
 static void netlink_open(struct multicast *m)
 {
 	struct sockaddr_nl groups = {.nl_family = AF_NETLINK,

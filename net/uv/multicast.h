@@ -1,13 +1,15 @@
-/* The door for beacons: one socket for each group on each interface chosen (group.h).
+/* The multicast driver for beacons, with one socket per group and interface
+ * (net/os/multicast_socket.h).
  *
- * Nothing here is fatal. What does not work is logged once, told to the node, and tried again: when the kernel says that
- * interfaces or addresses have changed, and ever more rarely without that. Each look (reconcile) compares what is
- * there with what is wanted:
+ * No failure is fatal. It is logged once, reflected in EVENT_MULTICAST, and retried when netlink
+ * reports an interface or address change, or else with exponential backoff. Each retry reconciles
+ * the open sockets with the wanted ones:
  *
  *   CLOSED --joined--> OPEN
- *   OPEN --no more wanted; the interface is another under the same name; its carrier is back; an error--> CLOSED
+ *   OPEN --no longer wanted, interface recreated, carrier restored, or error--> CLOSED
  *
- * So a bridge that is made anew, a cable that was moved and an address that went to another interface need no restart. */
+ * A recreated bridge, a moved cable or an address that moves to another interface therefore needs
+ * no restart. */
 #ifndef NET_UV_MULTICAST_H
 #define NET_UV_MULTICAST_H
 
@@ -19,9 +21,9 @@
 #include "net/uv/sink.h"
 
 struct multicast_options {
-	const struct config *config; /* outlives the door */
-	struct addr private_addr;    /* private address */
-	bool dev;                    /* nodes of this machine alone */
+	const struct config *config; /* must outlive the driver */
+	struct addr private_addr;
+	bool dev; /* also use loopback */
 	void *log_context;
 	void (*log)(void *context, enum log_level level, const char *text);
 };
@@ -30,12 +32,12 @@ struct multicast; /* opaque */
 
 struct multicast *multicast_open(uv_loop_t *loop, const struct multicast_options *options,
 				 struct recv_batch *recv_batch, struct event_sink sink);
-/* Through every socket that works. Our own beacons come back to us, too. */
+/* Send on every open socket. The sender receives its own beacons too. */
 void multicast_send(struct multicast *m, struct bytes body);
-/* Leaves every group, and joins it again a moment later. */
+/* Leave every group, and join again after a short delay. */
 void multicast_rejoin(struct multicast *m);
-uint32_t multicast_socket_count(const struct multicast *m); /* sockets */
-/* Frees itself once the loop has run. */
+uint32_t multicast_socket_count(const struct multicast *m); /* open sockets */
+/* The driver is freed asynchronously, when the loop next runs. */
 void multicast_close(struct multicast *m);
 
 #endif

@@ -1,4 +1,4 @@
-/* The node as what a host drives. */
+/* Adapts the node's functions to struct loop_ops. */
 #include "net/uv/loop.h"
 
 static enum err open_node(const struct node_options *options, void **context, char error[200])

@@ -1,3 +1,4 @@
+/* DNS lookups on the blocking pool. */
 #include "net/uv/resolve.h"
 
 #include <stdlib.h>

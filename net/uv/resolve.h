@@ -1,4 +1,4 @@
-/* Asks for a name's or a service's addresses beside the loop (lookup.h). */
+/* The DNS driver, which runs dns_resolve() (net/os/dns.h) on the blocking pool. */
 #ifndef NET_UV_RESOLVE_H
 #define NET_UV_RESOLVE_H
 
@@ -9,12 +9,12 @@
 struct resolver {
 	struct blocking_pool *pool;
 	struct event_sink sink;
-	uint32_t in_flight; /* questions under way */
+	uint32_t in_flight;
 };
 
 void resolver_init(struct resolver *r, struct blocking_pool *pool, struct event_sink sink);
-/* An EFFECT_RESOLVE. Answered by EVENT_RESOLVED: as lookup() says, and ERR_FULL beyond RESOLVES_MAX. No more answers come
- * once the errands are closed. */
+/* Execute an EFFECT_RESOLVE. The EVENT_RESOLVED carries the result of dns_resolve(), or ERR_FULL if
+ * RESOLVES_MAX lookups are in flight. No event is emitted after the pool closes. */
 void resolver_submit(struct resolver *r, const struct effect *effect);
 
 #endif

@@ -1,8 +1,9 @@
-/* Where a door puts what it saw.
+/* The interface through which I/O drivers deliver events. The event loop timestamps each event and
+ * steps the node.
  *
- * The host stamps the time and steps the node. `tell` is for the callbacks of the loop; `later` is for what a door finds
- * while it carries out an effect: the event (which then borrows nothing) is told once the outbox is carried out, so that
- * the node is never stepped from the middle of its own effects. */
+ * Use sink_emit() from libuv callbacks. Use sink_defer() while executing an effect: the event is
+ * then delivered after the whole outbox has been executed, so that the node is never re-entered. A
+ * deferred event is copied shallowly and must not point to temporary data. */
 #ifndef NET_UV_SINK_H
 #define NET_UV_SINK_H
 
@@ -13,7 +14,7 @@ struct event_sink {
 	void *context;
 	void (*emit)(void *context, struct event *event);
 	void (*defer)(void *context, const struct event *event);
-	struct metrics *metrics; /* what the doors count */
+	struct metrics *metrics; /* for the drivers' counters */
 };
 
 static inline void sink_emit(const struct event_sink *sink, struct event *event)

@@ -1,3 +1,4 @@
+/* Stream driver: the connection table, dialling, reading, writing and closing. */
 #include "net/uv/stream.h"
 
 #include <errno.h>
@@ -9,12 +10,14 @@
 #include "net/os/sockaddr.h"
 #include "net/uv/stream_internal.h"
 
-#define KEEPALIVE_IDLE_S 60 /* an idle stream asks then whether the peer is there */
-/* What the peer's machine does not acknowledge for so long ends the stream: TCP's own next try would come only after a cut
- * has lasted as long again. A peer that is merely stopped acknowledges. */
+#define KEEPALIVE_IDLE_S 60
+/* Close a connection whose data stays unacknowledged this long. After a partition, TCP's backoff
+ * could otherwise delay recovery by as long as the partition lasted. A peer process that is merely
+ * paused is not affected, because its kernel still acknowledges. */
 #define TCP_USER_TIMEOUT_MS 5000u
 #define INITIAL_BUCKETS     64u
-/* From there on the node is told, and who has much to say waits: an end of the stream would be one for all who use it. */
+/* Above this much queued output, EVENT_CONGESTED makes bulk senders pause. An overflow would close
+ * the connection for all its users. */
 #define HIGH_WATER_BYTES (CHANNEL_QUEUE_MAX / 4)
 
 struct write_request {
@@ -22,7 +25,7 @@ struct write_request {
 	uint8_t data[];
 };
 
-/* The table. */
+/* --- connection table --- */
 
 static struct stream **bucket_for(const struct streams *s, uint64_t conn)
 {
@@ -87,7 +90,7 @@ static void table_remove(struct streams *s, struct stream *stream)
 	s->count--;
 }
 
-/* The end of things. */
+/* --- closing --- */
 
 void streams_handle_closed(struct streams *s)
 {
@@ -104,14 +107,14 @@ static void on_timer_closed(uv_handle_t *handle)
 	streams_handle_closed(handle->data);
 }
 
-/* Nobody is left to wait for. */
+/* Close the timer once the last stream is gone, which lets the driver be freed. */
 static void finish_close_if_empty(struct streams *s)
 {
 	if (s->closing && s->count == 0 && !uv_is_closing((uv_handle_t *)&s->close_timer))
 		uv_close((uv_handle_t *)&s->close_timer, on_timer_closed);
 }
 
-/* It is what it was not. */
+/* Flip the congestion state and report it. */
 static void toggle_congestion(struct stream *stream, bool defer)
 {
 	struct event event = {.kind = EVENT_CONGESTED};
@@ -168,7 +171,7 @@ static void stream_close(struct stream *stream, enum err err)
 	uv_close(&stream->handle, on_stream_closed);
 }
 
-/* Input. */
+/* --- reading --- */
 
 static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *out)
 {
@@ -186,7 +189,7 @@ static void on_read(uv_stream_t *handle, ssize_t n, const uv_buf_t *buf)
 	if (n == 0 || stream->state == STREAM_CLOSING)
 		return;
 	if (n == UV_EOF && stream->state == STREAM_FLUSHING) {
-		uv_read_stop(handle); /* it said its last word; ours are still on their way */
+		uv_read_stop(handle); /* the peer is done, but our output is still draining */
 		return;
 	}
 	if (n < 0) {
@@ -194,7 +197,9 @@ static void on_read(uv_stream_t *handle, ssize_t n, const uv_buf_t *buf)
 		return;
 	}
 	if (stream->state == STREAM_FLUSHING || stream->owner->closing)
-		return; /* read only so that closing does not become a reset that eats our last words */
+		/* Discard the input. Closing with unread data would send a reset and lose our last
+		 * output. */
+		return;
 	event.stream.conn = stream->conn;
 	event.stream.body = bytes_of(buf->base, (size_t)n);
 	sink_emit(&stream->owner->sink, &event);
@@ -232,7 +237,7 @@ void stream_start_reading(struct stream *stream)
 	must(rc == 0);
 }
 
-/* Dialling. */
+/* --- dialling --- */
 
 static void emit_dial_result(struct stream *stream, enum err err, bool defer)
 {
@@ -269,8 +274,9 @@ static void on_connect(uv_connect_t *request, int status)
 	}
 }
 
-/* From our private address where that is of the same family, so that peers see us by the name they know. The kernel
- * picks the port when it connects, so that a thousand peers do not use up the ports. */
+/* Bind to our private address if the families match, so that peers see the address they know.
+ * IP_BIND_ADDRESS_NO_PORT defers the port choice to connect(), so that many peers do not exhaust
+ * the ephemeral ports. */
 static void bind_source_addr(struct stream *stream, struct addr to)
 {
 	union sockaddr_any from;
@@ -310,7 +316,7 @@ void stream_dial(struct streams *s, uint64_t conn, struct addr to)
 		dial_failed(stream, err_from_socket_errno(-rc), true);
 }
 
-/* Output. */
+/* --- writing --- */
 
 static void update_congestion(struct stream *stream, bool defer)
 {
@@ -332,7 +338,8 @@ static void on_written(uv_write_t *request, int status)
 	update_congestion(stream, false);
 }
 
-/* What the kernel did not take is copied and waits. */
+/* Copy the pending output beyond the first `sent` bytes to libuv's write queue. Closes the stream
+ * if the queue overflows. */
 static void queue_unwritten(struct stream *stream, size_t sent, size_t total)
 {
 	size_t remaining = total - sent;
@@ -443,11 +450,11 @@ void stream_flush(struct streams *s)
 		struct stream *stream = s->dirty;
 
 		write_pending(stream);
-		clear_pending(stream); /* nothing to do when write_pending ended it */
+		clear_pending(stream); /* does nothing if write_pending() closed the stream */
 	}
 }
 
-/* The table itself. */
+/* --- setup and teardown --- */
 
 struct streams *streams_open(uv_loop_t *loop, struct addr source_addr, struct event_sink sink)
 {

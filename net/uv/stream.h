@@ -1,20 +1,22 @@
-/* The doors for streams: TCP, listening and dialling, and the Unix socket of local programs.
+/* The stream driver: inbound and outbound TCP connections, and the local Unix socket.
  *
- * Every connection has a number: what we accept is counted from 1, what we dial is numbered by the node (link.h keeps
- * the two apart). What a connection may hold in memory is bounded: input passes in slices, output beyond
- * CHANNEL_QUEUE_MAX closes it.
+ * Accepted connections are numbered from 1. The node numbers dialled ones from a separate range
+ * (net/transport/link.h). Memory per connection is bounded: input is delivered as it arrives, and
+ * more than CHANNEL_QUEUE_MAX of queued output closes the connection.
  *
- *          ACCEPTED                                   stream_hangup
- *   (new) ------------------------------> OPEN -------------------> FLUSHING --all written--> CLOSING --> (gone: CLOSED)
- *     | stream_dial          DIALED ok     |  end of file, an error, a full queue                ^
- *     +-------> DIALLING ----------------->+-------------------------------------------------->--+
- *                   | refused, or stream_hangup: gone with DIALED err (hangup: with CLOSED)
+ *           ACCEPTED               stream_hangup            all written            CLOSED
+ *   (new) -----------------> OPEN --------------> FLUSHING ------------> CLOSING --------> (freed)
+ *     |                      ^  |                                         ^   ^
+ *     | stream_dial   DIALED |  +--- end of file, error or full queue ----+   |
+ *     v                      |                                                |
+ *   DIALLING ----------------+------ failure or stream_hangup ----------------+
  *
  * Invariants:
- *  1. ACCEPTED, or DIALED without an error, is followed by exactly one CLOSED, its last event; a DIALED with an error is
- *     the last event itself.
- *  2. No INPUT after stream_hangup.
- *  3. Nothing is told from within stream_dial, stream_write, stream_hangup or stream_flush. */
+ *  1. ACCEPTED or a successful DIALED is followed by exactly one CLOSED, the connection's last
+ *     event. A failed DIALED is itself the last event. A hangup while dialling yields only CLOSED.
+ *  2. No INPUT follows stream_hangup().
+ *  3. No event is delivered from within stream_dial(), stream_write(), stream_hangup() or
+ *     stream_flush(). */
 #ifndef NET_UV_STREAM_H
 #define NET_UV_STREAM_H
 
@@ -25,23 +27,25 @@
 
 struct streams; /* opaque */
 
-/* `from`: the address that dialled streams come from, ADDR_NONE for the kernel's choice. */
+/* Outbound connections use `source_addr`. ADDR_NONE lets the kernel choose. */
 struct streams *streams_open(uv_loop_t *loop, struct addr source_addr, struct event_sink sink);
-/* Binds and listens at once, but takes nobody before streams_start_accepting. Returns 0 or an errno. The real port is in `at`
- * when that was 0. */
+/* Bind and listen, but accept nothing until streams_start_accepting(). A port of 0 in `addr` is
+ * replaced with the assigned port. Returns 0 or an errno. */
 int streams_listen(struct streams *s, enum listener_kind kind, struct addr *addr);
-/* The Unix socket at `path` (0660, of the group witan where there is one). A stale one is replaced, one that somebody
- * answers at is EADDRINUSE. */
+/* Listen on the Unix socket `path`, with mode 0660. If run as root, its group is witan, where that
+ * exists. A stale socket is replaced. Returns 0 or an errno: EADDRINUSE if another process listens
+ * there, EEXIST if the path is not a socket. */
 int streams_listen_local(struct streams *s, const char *path);
 void streams_start_accepting(struct streams *s);
 void stream_dial(struct streams *s, uint64_t conn, struct addr to);
-/* Bytes of `body` must stay until stream_flush, which writes them or copies the rest. Unknown numbers are ignored: it may
- * have ended meanwhile. */
+/* Queue `body`, which must stay valid until stream_flush() has written or copied it. An unknown
+ * `conn` is ignored, since the connection may just have closed. */
 void stream_write(struct streams *s, uint64_t conn, struct bytes body);
 void stream_hangup(struct streams *s, uint64_t conn);
 void stream_flush(struct streams *s);
 uint32_t streams_count(const struct streams *s);
-/* No more events; what was written goes out for up to EXIT_FLUSH_MS. Frees itself once the loop has run. */
+/* Stop emitting events, and flush pending output for up to EXIT_FLUSH_MS. The driver is freed
+ * asynchronously, once the loop has closed all its handles. */
 void streams_close(struct streams *s);
 
 #endif

@@ -1,4 +1,4 @@
-/* What streams are made of. Private to stream_uv.c (connections) and listen_uv.c (how strangers come in). */
+/* Stream driver state, private to stream.c and listen.c. */
 #ifndef NET_UV_STREAM_INTERNAL_H
 #define NET_UV_STREAM_INTERNAL_H
 
@@ -7,7 +7,7 @@
 #include "net/uv/stream.h"
 
 #define LISTENERS_MAX   4u
-#define WRITE_BATCH_MAX 8u /* outputs of one turn that leave with one call */
+#define WRITE_BATCH_MAX 8u /* buffers gathered into one writev() */
 
 enum stream_state { STREAM_DIALLING, STREAM_OPEN, STREAM_FLUSHING, STREAM_CLOSING };
 
@@ -19,13 +19,13 @@ struct stream {
 		uv_pipe_t pipe;
 	};
 	struct streams *owner;
-	struct stream *next;  /* in its bucket */
-	struct stream *dirty; /* has gathered output; the list ends with itself */
+	struct stream *next;
+	struct stream *dirty;
 	uint64_t conn;
 	enum stream_state state;
-	enum err err;         /* CLOSED: why */
-	bool suppress_events; /* nothing is told of it any more */
-	bool congested;       /* and the node knows */
+	enum err err;         /* reason to report in EVENT_CLOSED */
+	bool suppress_events; /* a failed dial gets no EVENT_CLOSED */
+	bool congested;       /* as last reported to the node */
 	uint32_t pending_count;
 	uv_buf_t pending[WRITE_BATCH_MAX];
 	union {
@@ -43,9 +43,9 @@ struct listener {
 	};
 	struct streams *owner;
 	enum listener_kind kind;
-	uv_timer_t accept_timer; /* more have come than one turn takes */
+	uv_timer_t accept_timer; /* resumes accepting after throttling */
 	uint64_t turn_ms;
-	uint32_t accepted; /* in that turn */
+	uint32_t accepted; /* connections accepted at loop time `turn_ms` */
 };
 
 struct streams {
@@ -54,10 +54,10 @@ struct streams {
 	struct event_sink sink;
 	struct listener listeners[LISTENERS_MAX];
 	uint32_t listener_count;
-	uint32_t open_handles; /* not yet closed */
+	uint32_t open_handles; /* the driver is freed when the last one has closed */
 	bool closing;
-	uv_timer_t close_timer; /* closing */
-	uint64_t last_conn;     /* accepted */
+	uv_timer_t close_timer; /* limits the final flush */
+	uint64_t last_conn;     /* number of the last accepted connection */
 	struct stream **buckets;
 	uint32_t bucket_count; /* a power of two */
 	struct stream *dirty;
@@ -66,15 +66,14 @@ struct streams {
 	uint8_t read_buffer[INPUT_MAX];
 };
 
-/* stream_uv.c */
+/* Allocate a stream with a Unix socket handle if `local`, or else a TCP handle. */
 struct stream *stream_new(struct streams *s, bool local);
-/* Gives it its number and its place in the table. */
+/* Add the stream to the table under the number `conn`. */
 void stream_register(struct stream *stream, uint64_t conn);
-/* It is connected: from now on it is read. */
+/* Mark a connected stream as open, set its TCP options and start reading. */
 void stream_start_reading(struct stream *stream);
-/* One handle of this table is closed. */
+/* Call from each handle's close callback. Frees `s` after the last one. */
 void streams_handle_closed(struct streams *s);
-/* listen_uv.c */
 void listeners_close(struct streams *s);
 
 #endif

@@ -1,3 +1,4 @@
+/* A timerfd that wakes the libuv loop. */
 #include "net/uv/timer.h"
 
 #include <errno.h>
@@ -7,8 +8,8 @@
 
 #include "core/base/must.h"
 
-/* Only wakes: whoever runs the loop compares its deadline with the clock. It stays readable until it is set again, which
- * is before the loop sleeps again: so it need not be read. */
+/* Only wakes the loop, which then checks its own deadline. The timerfd need not be read: it is set
+ * again before the loop next sleeps, and that clears it. */
 static void on_expired(uv_poll_t *poll, int status, int events)
 {
 	struct deadline_timer *timer = poll->data;

@@ -1,3 +1,4 @@
+/* A gossip port's UDP socket on the libuv loop. */
 #include "net/uv/udp.h"
 
 #include <errno.h>
@@ -7,7 +8,7 @@
 #include "core/base/must.h"
 #include "net/os/sockaddr.h"
 
-/* A burst (a thousand members who say hello at once) waits in the kernel while we do something else. */
+/* Large enough to absorb a burst, such as a thousand members joining, while the loop is busy. */
 #define SOCKET_BUFFER_SIZE (1 << 20)
 
 static void on_datagram(void *context, struct addr from, struct bytes body)
@@ -21,7 +22,7 @@ static void on_datagram(void *context, struct addr from, struct bytes body)
 	sink_emit(&sock->sink, &event);
 }
 
-/* An error leaves the socket as it is: what waits next may be good again. */
+/* A read error does not close the socket, as the next read may succeed. */
 static void on_readable(uv_poll_t *poll, int status, int events)
 {
 	struct udp_socket *sock = poll->data;

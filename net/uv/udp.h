@@ -1,6 +1,7 @@
-/* The door of one gossip port for datagrams.
+/* The UDP driver for one gossip port.
  *
- * No error of a peer closes it: what the kernel refuses to send is counted and forgotten, for gossip asks again. */
+ * Errors never close the socket. A datagram that the kernel refuses is counted and dropped, since
+ * gossip tolerates loss. */
 #ifndef NET_UV_UDP_H
 #define NET_UV_UDP_H
 
@@ -17,12 +18,13 @@ struct udp_socket {
 	struct recv_batch *recv_batch;
 };
 
-/* Binds `at`; its packets are told as EVENT_PACKET of `door`. Returns 0 or the errno of what failed; nothing is left
- * then. `tray` is shared and outlives the door. The socket's own port is in `at` when that was 0. */
+/* Bind to `addr` and emit each datagram as an EVENT_PACKET for `listener`. A port of 0 is replaced
+ * with the assigned port. `recv_batch` may be shared and must outlive the socket. Returns 0, or an
+ * errno with nothing left open. */
 int udp_open(struct udp_socket *sock, uv_loop_t *loop, enum listener_kind listener,
 	     struct addr *addr, struct recv_batch *recv_batch, struct event_sink sink);
 void udp_send(struct udp_socket *sock, struct addr to, struct bytes body);
-/* The memory is free again once the loop has run. */
+/* `sock` must stay valid until the loop has run again. */
 void udp_close(struct udp_socket *sock);
 
 #endif

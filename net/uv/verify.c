@@ -1,3 +1,4 @@
+/* Batched signature verification on libuv's thread pool. */
 #include "net/uv/verify.h"
 
 #include <stdlib.h>
@@ -19,14 +20,14 @@ struct verify_request {
 
 struct verify_batch {
 	struct verifier *verifier;
-	struct verify_request *first; /* NULL: idle */
+	struct verify_request *first;
 	uv_work_t work;
 };
 
 struct verifier {
 	uv_loop_t *loop;
 	struct event_sink sink;
-	struct verify_request *first; /* waiting */
+	struct verify_request *first;
 	struct verify_request **last;
 	uint32_t queue_len;
 	struct verify_batch batches[VERIFY_IN_FLIGHT_MAX];

@@ -1,4 +1,5 @@
-/* Checks signatures in the thread pool, many with one piece of work: one takes 100 us, far too long for the loop. */
+/* Verifies Ed25519 signatures in batches on libuv's thread pool. At about 100 us each, they would
+ * stall the loop. */
 #ifndef NET_UV_VERIFY_H
 #define NET_UV_VERIFY_H
 
@@ -10,12 +11,13 @@
 struct verifier; /* opaque */
 
 struct verifier *verifier_open(uv_loop_t *loop, struct event_sink sink);
-/* An EFFECT_VERIFY; what it borrows is copied. Answered by EVENT_VERIFIED. */
+/* Queue a copy of an EFFECT_VERIFY. The result is an EVENT_VERIFIED. If the queue is full, the
+ * signature is reported as invalid. */
 void verifier_submit(struct verifier *v, const struct effect *effect);
-/* Begins what was asked for: once at the end of each turn. */
+/* Start the queued checks. Call at the end of each turn. */
 void verifier_flush(struct verifier *v);
 bool verifier_is_busy(const struct verifier *v);
-/* Only when not busy. */
+/* The verifier must not be busy. */
 void verifier_close(struct verifier *v);
 
 #endif
