@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "core/base/grow.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
 
@@ -32,12 +33,8 @@ static struct event_history_entry *entry_at(const struct event_history *history,
 
 static struct event_history_entry *entry_new(struct event_history *history)
 {
-	if (history->last_number == history->capacity && history->capacity < EVENT_HISTORY_MAX) {
-		history->capacity = history->capacity ? history->capacity * 2 : 8;
-		history->entries =
-			realloc(history->entries, history->capacity * sizeof(*history->entries));
-		must(history->entries);
-	}
+	if (history->capacity < EVENT_HISTORY_MAX)
+		GROW(history->entries, history->capacity, history->last_number + 1, 8);
 	history->last_number++;
 	return entry_at(history, history->last_number);
 }

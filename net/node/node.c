@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/base/grow.h"
 #include "core/base/must.h"
 #include "core/proto/node_info.h"
 #include "discovery/discovery.h"
@@ -22,25 +23,15 @@
 
 static void queue_event(struct node *n, enum component target, const struct event *event)
 {
-	if (n->event_count == n->event_capacity) {
-		must(n->event_capacity < OUTBOX_EFFECTS_MAX);
-		n->event_capacity = n->event_capacity ? n->event_capacity * 2 : 64;
-		n->events = realloc(n->events, n->event_capacity * sizeof(*n->events));
-		must(n->events);
-	}
+	must(n->event_count < OUTBOX_EFFECTS_MAX);
+	GROW(n->events, n->event_capacity, n->event_count + 1, 64);
 	n->events[n->event_count++] = (struct queued_event){.target = target, .event = *event};
 }
 
 static void queue_link_effect(struct node *n, const struct effect *effect)
 {
-	if (n->link_effect_count == n->link_effect_capacity) {
-		must(n->link_effect_capacity < OUTBOX_EFFECTS_MAX);
-		n->link_effect_capacity =
-			n->link_effect_capacity ? n->link_effect_capacity * 2 : 64;
-		n->link_effects = realloc(n->link_effects,
-					  n->link_effect_capacity * sizeof(*n->link_effects));
-		must(n->link_effects);
-	}
+	must(n->link_effect_count < OUTBOX_EFFECTS_MAX);
+	GROW(n->link_effects, n->link_effect_capacity, n->link_effect_count + 1, 64);
 	n->link_effects[n->link_effect_count++] = *effect;
 }
 

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "core/base/grow.h"
 #include "core/base/must.h"
 #include "core/proto/listing.h"
 #include "core/proto/rpc.h"
@@ -44,12 +45,7 @@ struct query *queries_add(struct queries *queries, const struct event *request)
 
 void query_add_target(struct query *query, struct id node, const char *name)
 {
-	if (query->target_count == query->target_capacity) {
-		query->target_capacity = query->target_capacity ? 2 * query->target_capacity : 16;
-		query->targets =
-			realloc(query->targets, query->target_capacity * sizeof(*query->targets));
-		must(query->targets);
-	}
+	GROW(query->targets, query->target_capacity, query->target_count + 1, 16);
 	enum err err = id_map_add(&query->pending, node, query->target_count);
 	must(err == OK);
 	struct query_target *target = &query->targets[query->target_count++];

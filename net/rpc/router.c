@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/base/grow.h"
 #include "core/base/limits.h"
 #include "core/base/must.h"
 
@@ -103,15 +104,9 @@ void router_respond(const struct event *event, uint8_t code, struct bytes body, 
 
 static struct forward *forward_add(struct router *r)
 {
-	if (r->forward_count == r->forward_capacity) {
-		if (r->forward_capacity == FORWARDS_MAX)
-			return NULL;
-		uint32_t forward_capacity = r->forward_capacity ? r->forward_capacity * 2 : 16;
-		struct forward *more = realloc(r->forwards, forward_capacity * sizeof(*more));
-		must(more);
-		r->forwards = more;
-		r->forward_capacity = forward_capacity;
-	}
+	if (r->forward_count == FORWARDS_MAX)
+		return NULL;
+	GROW(r->forwards, r->forward_capacity, r->forward_count + 1, 16);
 	must(r->forward_count < r->forward_capacity);
 	return &r->forwards[r->forward_count++];
 }

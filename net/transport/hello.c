@@ -51,15 +51,11 @@ enum err hello_decode(struct bytes encoded, struct hello *out)
 	hello.purpose = unpack_u8(&u);
 	hello.roles = unpack_u8(&u);
 	hello.port = unpack_u16(&u);
-	if (unpack_err(&u))
-		return unpack_err(&u);
-	unpack_skip(&u, field_count - HELLO_FIELDS);
+	enum err err = unpack_end(&u, field_count - HELLO_FIELDS);
+	if (err)
+		return err;
 	if (key.len != sizeof(hello.key) || hello.version_min > hello.version_max)
-		unpack_fail(&u, ERR_MALFORMED);
-	if (!unpack_err(&u) && !unpack_done(&u))
-		unpack_fail(&u, ERR_MALFORMED);
-	if (unpack_err(&u))
-		return unpack_err(&u);
+		return ERR_MALFORMED;
 
 	memcpy(hello.key, key.data, sizeof(hello.key));
 	hello.id = id_from_key(hello.key);

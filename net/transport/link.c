@@ -42,6 +42,7 @@ struct links *links_open(const struct links_config *config)
 				 sizeof(config->identity->secret_key)));
 	sodium_memzero(l->config.random, sizeof(l->config.random));
 	link_table_init(&l->table);
+	TAILQ_INIT(&l->removed_links);
 	buffer_init(&l->scratch, SCRATCH_MAX);
 	return l;
 }
@@ -55,13 +56,14 @@ void link_free(struct link *link)
 
 void links_free_removed(struct links *l)
 {
-	while (l->removed_links != NULL) {
-		struct link *link = l->removed_links;
+	struct link *next;
 
+	for (struct link *link = TAILQ_FIRST(&l->removed_links); link != NULL; link = next) {
 		must(link->removed);
-		l->removed_links = link->after;
+		next = TAILQ_NEXT(link, list_entry);
 		link_free(link);
 	}
+	TAILQ_INIT(&l->removed_links);
 }
 
 void links_close(struct links *l)
@@ -71,8 +73,8 @@ void links_close(struct links *l)
 	must(!l->stepping);
 
 	for (unsigned i = 0; i < LINK_LIST_COUNT; i++) {
-		while (l->table.lists[i].first != NULL) {
-			struct link *link = l->table.lists[i].first;
+		while (link_table_first(&l->table, i) != NULL) {
+			struct link *link = link_table_first(&l->table, i);
 			link_table_remove(&l->table, link);
 			link_free(link);
 		}
@@ -127,8 +129,7 @@ void link_remove(struct links *l, struct link *link)
 
 	link_table_remove(&l->table, link);
 	link->removed = true;
-	link->after = l->removed_links;
-	l->removed_links = link;
+	TAILQ_INSERT_HEAD(&l->removed_links, link, list_entry);
 }
 
 /* --- sending --- */
@@ -221,7 +222,7 @@ void links_disconnect(struct links *l, const struct effect *effect, struct outbo
 
 uint64_t link_list_deadline_us(const struct link_table *t, enum link_list list)
 {
-	const struct link *link = t->lists[list].first;
+	const struct link *link = link_table_first(t, list);
 
 	if (link == NULL || list == LINK_PERSISTENT)
 		return UINT64_MAX;

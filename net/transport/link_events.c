@@ -237,7 +237,7 @@ static bool accept_remote(struct links *l, struct link *link, struct outbox *out
 		return false;
 	if (l->table.lists[LINK_INBOUND_HANDSHAKE].count == HANDSHAKES_MAX) {
 		l->stats.evicted++;
-		hang_up(l, l->table.lists[LINK_INBOUND_HANDSHAKE].first, outbox);
+		hang_up(l, link_table_first(&l->table, LINK_INBOUND_HANDSHAKE), outbox);
 	}
 	return link_table_add(&l->table, link);
 }
@@ -300,7 +300,7 @@ static void expire_links(struct links *l, struct outbox *outbox)
 {
 	for (enum link_list i = 0; i < LINK_LIST_COUNT; i++) {
 		while (link_list_deadline_us(&l->table, i) <= l->now_us) {
-			struct link *link = l->table.lists[i].first;
+			struct link *link = link_table_first(&l->table, i);
 
 			if (!link->up)
 				l->stats.timed_out++;

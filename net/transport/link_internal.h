@@ -16,7 +16,7 @@ struct links {
 	uint64_t dial_count;        /* used to number outbound links */
 	struct link_table table;
 	/* Removed during this step, but not yet freed: a caller may still hold a pointer. */
-	struct link *removed_links;
+	struct link_queue removed_links;
 	bool stepping;
 	uint64_t now_us;
 	uint64_t wall_us;

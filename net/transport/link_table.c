@@ -11,6 +11,8 @@
 void link_table_init(struct link_table *t)
 {
 	memset(t, 0, sizeof(*t));
+	for (unsigned i = 0; i < LINK_LIST_COUNT; i++)
+		TAILQ_INIT(&t->lists[i].links);
 }
 
 void link_table_fini(struct link_table *t)
@@ -50,64 +52,68 @@ static bool is_indexed(const struct link *link, enum link_index i)
 	return i == LINK_BY_CONN || link->outbound;
 }
 
-static struct link **bucket_for(const struct link_table *t, const struct link *link,
-				enum link_index i)
+static struct link_bucket *bucket_at(const struct link_table *t, enum link_index i, uint64_t hash)
+{
+	return &t->buckets[i][hash & (t->bucket_count - 1)];
+}
+
+static struct link_bucket *bucket_for(const struct link_table *t, const struct link *link,
+				      enum link_index i)
 {
 	uint64_t hash = i == LINK_BY_CONN   ? mix(link->conn)
 			: i == LINK_BY_PEER ? hash_peer(link->peer, link->purpose)
 					    : hash_addr(link->addr, link->purpose);
 
-	return &t->buckets[i][hash & (t->bucket_count - 1)];
+	return bucket_at(t, i, hash);
 }
 
 static void index_insert(struct link_table *t, struct link *link, enum link_index i)
 {
 	if (!is_indexed(link, i))
 		return;
-	struct link **pos = bucket_for(t, link, i);
-	link->chain[i] = *pos;
-	*pos = link;
+	struct link_bucket *bucket = bucket_for(t, link, i);
+	SLIST_INSERT_HEAD(bucket, link, bucket_entries[i]);
 }
 
 static void index_remove(struct link_table *t, struct link *link, enum link_index i)
 {
 	if (!is_indexed(link, i))
 		return;
-	struct link **pos = bucket_for(t, link, i);
-	while (*pos != link) {
-		must(*pos != NULL);
-		pos = &(*pos)->chain[i];
-	}
-	*pos = link->chain[i];
-	link->chain[i] = NULL;
+	struct link_bucket *bucket = bucket_for(t, link, i);
+	must(!SLIST_EMPTY(bucket));
+	SLIST_REMOVE(bucket, link, link, bucket_entries[i]);
 }
 
 /* Make space for one more link, keeping the load factor at most 1. Returns false when out of
  * memory. */
 static bool reserve_bucket(struct link_table *t)
 {
-	struct link_table grown = *t;
+	struct link_bucket *buckets[LINK_INDEX_COUNT];
+	struct link *link;
 	bool allocated = true;
 
 	if (t->count < t->bucket_count)
 		return true;
-	grown.bucket_count = t->bucket_count ? t->bucket_count * 2 : INITIAL_BUCKETS;
+	uint32_t bucket_count = t->bucket_count ? t->bucket_count * 2 : INITIAL_BUCKETS;
 	for (unsigned i = 0; i < LINK_INDEX_COUNT; i++) {
-		grown.buckets[i] = calloc(grown.bucket_count, sizeof(struct link *));
-		allocated = allocated && grown.buckets[i] != NULL;
+		buckets[i] = calloc(bucket_count, sizeof(struct link_bucket));
+		allocated = allocated && buckets[i] != NULL;
 	}
 	if (!allocated) {
 		for (unsigned i = 0; i < LINK_INDEX_COUNT; i++)
-			free(grown.buckets[i]);
+			free(buckets[i]);
 		return false;
 	}
-	for (unsigned l = 0; l < LINK_LIST_COUNT; l++)
-		for (struct link *link = t->lists[l].first; link != NULL; link = link->after)
-			for (unsigned i = 0; i < LINK_INDEX_COUNT; i++)
-				index_insert(&grown, link, i);
-	for (unsigned i = 0; i < LINK_INDEX_COUNT; i++)
+	t->bucket_count = bucket_count;
+	for (unsigned i = 0; i < LINK_INDEX_COUNT; i++) {
 		free(t->buckets[i]);
-	*t = grown;
+		t->buckets[i] = buckets[i];
+		for (unsigned list = 0; list < LINK_LIST_COUNT; list++)
+			TAILQ_FOREACH(link, &t->lists[list].links, list_entry)
+			{
+				index_insert(t, link, i);
+			}
+	}
 	return true;
 }
 
@@ -115,13 +121,7 @@ static bool reserve_bucket(struct link_table *t)
 
 static void list_append(struct link_table *t, struct link *link)
 {
-	link->before = t->lists[link->list].last;
-	link->after = NULL;
-	if (link->before != NULL)
-		link->before->after = link;
-	else
-		t->lists[link->list].first = link;
-	t->lists[link->list].last = link;
+	TAILQ_INSERT_TAIL(&t->lists[link->list].links, link, list_entry);
 	t->lists[link->list].count++;
 }
 
@@ -129,16 +129,8 @@ static void list_remove(struct link_table *t, struct link *link)
 {
 	must(t->lists[link->list].count > 0);
 
-	if (link->before != NULL)
-		link->before->after = link->after;
-	else
-		t->lists[link->list].first = link->after;
-	if (link->after != NULL)
-		link->after->before = link->before;
-	else
-		t->lists[link->list].last = link->before;
+	TAILQ_REMOVE(&t->lists[link->list].links, link, list_entry);
 	t->lists[link->list].count--;
-	link->before = link->after = NULL;
 }
 
 void link_table_move(struct link_table *t, struct link *link, enum link_list list)
@@ -187,10 +179,14 @@ struct link *link_table_find_by_conn(const struct link_table *t, uint64_t conn)
 {
 	if (t->bucket_count == 0)
 		return NULL;
-	struct link *link = t->buckets[LINK_BY_CONN][mix(conn) & (t->bucket_count - 1)];
-	while (link != NULL && link->conn != conn)
-		link = link->chain[LINK_BY_CONN];
-	return link;
+	struct link_bucket *bucket = bucket_at(t, LINK_BY_CONN, mix(conn));
+	struct link *link;
+	SLIST_FOREACH(link, bucket, bucket_entries[LINK_BY_CONN])
+	{
+		if (link->conn == conn)
+			return link;
+	}
+	return NULL;
 }
 
 /* Prefer an established link, then an outbound one, then the older one. The result does not depend
@@ -212,12 +208,14 @@ struct link *link_table_find_by_peer(const struct link_table *t, struct id peer,
 
 	if (t->bucket_count == 0 || id_is_none(peer))
 		return NULL;
-	struct link *link =
-		t->buckets[LINK_BY_PEER][hash_peer(peer, purpose) & (t->bucket_count - 1)];
-	for (; link != NULL; link = link->chain[LINK_BY_PEER])
+	struct link_bucket *bucket = bucket_at(t, LINK_BY_PEER, hash_peer(peer, purpose));
+	struct link *link;
+	SLIST_FOREACH(link, bucket, bucket_entries[LINK_BY_PEER])
+	{
 		if (link->purpose == purpose && id_equal(link->peer, peer) &&
 		    is_preferred(link, best))
 			best = link;
+	}
 	return best;
 }
 
@@ -227,13 +225,15 @@ struct link *link_table_find_stale(const struct link_table *t, struct id peer, u
 	must(t->bucket_count > 0);
 	must(!id_is_none(peer));
 
-	struct link *link =
-		t->buckets[LINK_BY_PEER][hash_peer(peer, purpose) & (t->bucket_count - 1)];
-	while (link != NULL &&
-	       !(link->up && link->purpose == purpose && id_equal(link->peer, peer) &&
-		 link->channel.peer_hello.boot < boot))
-		link = link->chain[LINK_BY_PEER];
-	return link;
+	struct link_bucket *bucket = bucket_at(t, LINK_BY_PEER, hash_peer(peer, purpose));
+	struct link *link;
+	SLIST_FOREACH(link, bucket, bucket_entries[LINK_BY_PEER])
+	{
+		if (link->up && link->purpose == purpose && id_equal(link->peer, peer) &&
+		    link->channel.peer_hello.boot < boot)
+			return link;
+	}
+	return NULL;
 }
 
 struct link *link_table_find_by_addr(const struct link_table *t, struct addr addr, uint8_t purpose)
@@ -242,11 +242,13 @@ struct link *link_table_find_by_addr(const struct link_table *t, struct addr add
 
 	if (t->bucket_count == 0)
 		return NULL;
-	struct link *link =
-		t->buckets[LINK_BY_ADDR][hash_addr(addr, purpose) & (t->bucket_count - 1)];
-	for (; link != NULL; link = link->chain[LINK_BY_ADDR])
+	struct link_bucket *bucket = bucket_at(t, LINK_BY_ADDR, hash_addr(addr, purpose));
+	struct link *link;
+	SLIST_FOREACH(link, bucket, bucket_entries[LINK_BY_ADDR])
+	{
 		if (link->purpose == purpose && addr_equal(link->addr, addr) &&
 		    is_preferred(link, best))
 			best = link;
+	}
 	return best;
 }

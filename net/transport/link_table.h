@@ -8,6 +8,7 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <sys/queue.h>
 
 #include "core/base/addr.h"
 #include "core/base/bytes.h"
@@ -32,8 +33,8 @@ enum link_list {
 
 struct link {
 	uint64_t conn;
-	struct link *chain[LINK_INDEX_COUNT];
-	struct link *before, *after;
+	SLIST_ENTRY(link) bucket_entries[LINK_INDEX_COUNT];
+	TAILQ_ENTRY(link) list_entry; /* on `list`, or on links.removed_links */
 	enum link_list list;
 	uint64_t last_active_us; /* when dialled, accepted or last used */
 	bool outbound;
@@ -48,12 +49,16 @@ struct link {
 	struct buffer pending_frames; /* encoded frames queued during the handshake */
 };
 
+SLIST_HEAD(link_bucket, link);
+TAILQ_HEAD(link_queue, link);
+
+/* Must not be moved after link_table_init(). */
 struct link_table {
-	struct link **buckets[LINK_INDEX_COUNT];
+	struct link_bucket *buckets[LINK_INDEX_COUNT];
 	uint32_t bucket_count; /* per index; a power of two */
 	uint32_t count;
 	struct {
-		struct link *first, *last;
+		struct link_queue links;
 		uint32_t count;
 	} lists[LINK_LIST_COUNT];
 };
@@ -67,6 +72,12 @@ void link_table_remove(struct link_table *t, struct link *link);
 /* Move `link` to the end of `list`. */
 void link_table_move(struct link_table *t, struct link *link, enum link_list list);
 void link_table_set_peer(struct link_table *t, struct link *link, struct id peer);
+
+/* The link that has been on `list` longest, or NULL. */
+static inline struct link *link_table_first(const struct link_table *t, enum link_list list)
+{
+	return TAILQ_FIRST(&t->lists[list].links);
+}
 
 struct link *link_table_find_by_conn(const struct link_table *t, uint64_t conn);
 /* The best link to `peer`: established before pending, outbound before inbound. NULL if none. */

@@ -8,42 +8,31 @@
 #include "core/base/limits.h"
 #include "core/base/must.h"
 
-struct list {
-	struct blocking_task *first, **end;
-};
+STAILQ_HEAD(task_queue, blocking_task);
 
 struct blocking_pool {
 	uv_async_t async; /* wakes the loop when a task has finished */
 	pthread_mutex_t lock;
-	struct list queued, finished;
+	struct task_queue queued, finished;
 	uint32_t thread_count;
 	bool closing;
 	bool closed; /* `async` has been closed */
 };
 
-static void list_add(struct list *l, struct blocking_task *task)
+/* Returns NULL if the queue is empty. The caller holds the lock. */
+static struct blocking_task *pop_task(struct task_queue *queue)
 {
-	task->next = NULL;
-	*l->end = task;
-	l->end = &task->next;
-}
+	struct blocking_task *task = STAILQ_FIRST(queue);
 
-static struct blocking_task *list_take(struct list *l)
-{
-	struct blocking_task *task = l->first;
-
-	if (task == NULL)
-		return NULL;
-	l->first = task->next;
-	if (l->first == NULL)
-		l->end = &l->first;
+	if (task != NULL)
+		STAILQ_REMOVE_HEAD(queue, entry);
 	return task;
 }
 
-static struct blocking_task *take(struct blocking_pool *pool, struct list *l)
+static struct blocking_task *pop_finished(struct blocking_pool *pool)
 {
 	pthread_mutex_lock(&pool->lock);
-	struct blocking_task *task = list_take(l);
+	struct blocking_task *task = pop_task(&pool->finished);
 	pthread_mutex_unlock(&pool->lock);
 	return task;
 }
@@ -66,7 +55,7 @@ static void *thread_main(void *context)
 	struct blocking_task *task;
 
 	pthread_mutex_lock(&pool->lock);
-	while ((task = list_take(&pool->queued)) != NULL) {
+	while ((task = pop_task(&pool->queued)) != NULL) {
 		pthread_mutex_unlock(&pool->lock);
 		task->run(task);
 		pthread_mutex_lock(&pool->lock);
@@ -74,7 +63,7 @@ static void *thread_main(void *context)
 			task->done(task, true);
 			continue;
 		}
-		list_add(&pool->finished, task);
+		STAILQ_INSERT_TAIL(&pool->finished, task, entry);
 		uv_async_send(&pool->async);
 	}
 	pool->thread_count--;
@@ -87,7 +76,7 @@ static void on_tasks_finished(uv_async_t *async)
 	struct blocking_pool *pool = async->data;
 	struct blocking_task *task;
 
-	while ((task = take(pool, &pool->finished)) != NULL)
+	while ((task = pop_finished(pool)) != NULL)
 		task->done(task, false);
 }
 
@@ -96,8 +85,8 @@ struct blocking_pool *blocking_pool_open(uv_loop_t *loop)
 	struct blocking_pool *pool = calloc(1, sizeof *pool);
 
 	must(pool != NULL);
-	pool->queued.end = &pool->queued.first;
-	pool->finished.end = &pool->finished.first;
+	STAILQ_INIT(&pool->queued);
+	STAILQ_INIT(&pool->finished);
 	int rc = pthread_mutex_init(&pool->lock, NULL);
 	must(rc == 0);
 	rc = uv_async_init(loop, &pool->async, on_tasks_finished);
@@ -112,7 +101,7 @@ void blocking_pool_submit(struct blocking_pool *pool, struct blocking_task *task
 
 	pthread_mutex_lock(&pool->lock);
 	must(!pool->closing);
-	list_add(&pool->queued, task);
+	STAILQ_INSERT_TAIL(&pool->queued, task, entry);
 	/* If no thread can be started, the task waits for a running or later one. */
 	if (pool->thread_count < BLOCKING_THREADS_MAX &&
 	    pthread_create(&thread, NULL, thread_main, pool) == 0) {
@@ -137,8 +126,8 @@ void blocking_pool_close(struct blocking_pool *pool)
 
 	pthread_mutex_lock(&pool->lock);
 	pool->closing = true;
-	while ((task = list_take(&pool->queued)) != NULL ||
-	       (task = list_take(&pool->finished)) != NULL)
+	while ((task = pop_task(&pool->queued)) != NULL ||
+	       (task = pop_task(&pool->finished)) != NULL)
 		task->done(task, true);
 	pthread_mutex_unlock(&pool->lock);
 	uv_close((uv_handle_t *)&pool->async, on_async_closed);

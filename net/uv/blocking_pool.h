@@ -8,6 +8,7 @@
 #define NET_UV_BLOCKING_POOL_H
 
 #include <stdbool.h>
+#include <sys/queue.h>
 #include <uv.h>
 
 struct blocking_pool; /* opaque */
@@ -15,7 +16,7 @@ struct blocking_pool; /* opaque */
 /* Embed this as the first member of a request. The pool owns the request until it calls `done`,
  * which must free it. */
 struct blocking_task {
-	struct blocking_task *next;
+	STAILQ_ENTRY(blocking_task) entry;
 	void (*run)(struct blocking_task *task); /* called on a pool thread */
 	/* Called on the loop thread. If `cancelled`, the pool has been closed: the call may come
 	 * from any thread and must only free the task. */

@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/queue.h>
 
 #include "core/base/must.h"
 #include "core/os/clock.h"
@@ -14,7 +15,7 @@
 enum { LANE_STORE, LANE_SPOOL, LANE_OUTPUT, LANE_CLEANUP, LANE_OTHER, LANE_COUNT };
 
 struct disk_op {
-	struct disk_op *next;
+	STAILQ_ENTRY(disk_op) entry;
 	enum effect_kind kind;
 	enum err err;
 	bool coalesced; /* a SYNC that takes the result of a later one */
@@ -31,13 +32,14 @@ struct disk_op {
 	char to[FILE_NAME_MAX + 1]; /* RENAME */
 };
 
+STAILQ_HEAD(op_queue, disk_op);
+
 struct lane {
 	struct disk_driver *driver;
 	struct file_cache file_cache; /* owned by the pool thread while a batch runs */
-	struct disk_op *first;
-	struct disk_op **last;
+	struct op_queue queue;        /* waiting for a batch */
 	size_t queued_bytes;
-	struct disk_op *batch;
+	struct op_queue batch; /* running on the thread pool; empty if the lane is idle */
 	uv_work_t work;
 };
 
@@ -71,7 +73,8 @@ struct disk_driver *disk_driver_open(uv_loop_t *loop, struct data_dir *data_dir,
 		struct lane *lane = &d->lanes[i];
 
 		lane->driver = d;
-		lane->last = &lane->first;
+		STAILQ_INIT(&lane->queue);
+		STAILQ_INIT(&lane->batch);
 		lane->work.data = lane;
 		file_cache_init(&lane->file_cache);
 	}
@@ -83,7 +86,7 @@ struct disk_driver *disk_driver_open(uv_loop_t *loop, struct data_dir *data_dir,
 bool disk_driver_is_busy(const struct disk_driver *d)
 {
 	for (int i = 0; i < LANE_COUNT; i++)
-		if (d->lanes[i].batch != NULL)
+		if (!STAILQ_EMPTY(&d->lanes[i].batch))
 			return true;
 	return d->prealloc.busy;
 }
@@ -92,7 +95,7 @@ void disk_driver_close(struct disk_driver *d)
 {
 	must(!disk_driver_is_busy(d));
 	for (int i = 0; i < LANE_COUNT; i++) {
-		must(d->lanes[i].first == NULL);
+		must(STAILQ_EMPTY(&d->lanes[i].queue));
 		file_cache_fini(&d->lanes[i].file_cache);
 	}
 	free(d);
@@ -167,10 +170,10 @@ static void op_run(struct data_dir *data_dir, struct file_cache *file_cache, str
  * NULL. */
 static struct disk_op *find_covering_sync(const struct disk_op *op)
 {
-	struct disk_op *next = op->next;
+	struct disk_op *next = STAILQ_NEXT(op, entry);
 
 	while (next != NULL && next->kind == EFFECT_APPEND)
-		next = next->next;
+		next = STAILQ_NEXT(next, entry);
 	if (next != NULL && next->kind == EFFECT_SYNC && strcmp(next->file, op->file) == 0)
 		return next;
 	return NULL;
@@ -179,8 +182,10 @@ static struct disk_op *find_covering_sync(const struct disk_op *op)
 static void batch_run(uv_work_t *work)
 {
 	struct lane *lane = work->data;
+	struct disk_op *op;
 
-	for (struct disk_op *op = lane->batch; op != NULL; op = op->next) {
+	STAILQ_FOREACH(op, &lane->batch, entry)
+	{
 		if (op->kind == EFFECT_SYNC && find_covering_sync(op) != NULL)
 			op->coalesced = true;
 		else
@@ -245,11 +250,13 @@ static void batch_start(struct lane *lane);
 static void batch_done(uv_work_t *work, int status)
 {
 	struct lane *lane = work->data;
-	struct disk_op *batch = lane->batch;
+	struct op_queue done = STAILQ_HEAD_INITIALIZER(done);
+	struct disk_op *op;
 
 	must(status == 0);
-	must(batch != NULL);
-	for (struct disk_op *op = batch; op != NULL; op = op->next) {
+	must(!STAILQ_EMPTY(&lane->batch));
+	STAILQ_FOREACH(op, &lane->batch, entry)
+	{
 		if (op->coalesced) {
 			const struct disk_op *covering = find_covering_sync(op);
 
@@ -260,12 +267,10 @@ static void batch_done(uv_work_t *work, int status)
 	}
 	/* Start the next batch before delivering results, so that the disk does not wait for the
 	 * node. */
-	lane->batch = NULL;
+	STAILQ_CONCAT(&done, &lane->batch);
 	batch_start(lane);
-	while (batch != NULL) {
-		struct disk_op *op = batch;
-
-		batch = op->next;
+	while ((op = STAILQ_FIRST(&done)) != NULL) {
+		STAILQ_REMOVE_HEAD(&done, entry);
 		prealloc_start(&lane->driver->prealloc, op);
 		op_complete(&lane->driver->sink, op);
 		free(op->data);
@@ -275,20 +280,15 @@ static void batch_done(uv_work_t *work, int status)
 
 static void batch_start(struct lane *lane)
 {
-	struct disk_op *op = lane->first;
-	struct disk_op *end = NULL;
-
-	if (lane->batch != NULL || op == NULL)
+	if (!STAILQ_EMPTY(&lane->batch) || STAILQ_EMPTY(&lane->queue))
 		return;
-	lane->batch = op;
-	for (uint32_t i = 0; op != NULL && i < DISK_BATCH_MAX; i++, op = op->next) {
+	for (uint32_t i = 0; i < DISK_BATCH_MAX && !STAILQ_EMPTY(&lane->queue); i++) {
+		struct disk_op *op = STAILQ_FIRST(&lane->queue);
+
+		STAILQ_REMOVE_HEAD(&lane->queue, entry);
+		STAILQ_INSERT_TAIL(&lane->batch, op, entry);
 		lane->queued_bytes -= op->size;
-		end = op;
 	}
-	end->next = NULL;
-	lane->first = op;
-	if (op == NULL)
-		lane->last = &lane->first;
 	int rc = uv_queue_work(lane->driver->loop, &lane->work, batch_run, batch_done);
 	must(rc == 0);
 }
@@ -356,8 +356,7 @@ void disk_driver_submit(struct disk_driver *d, const struct effect *effect)
 	if (reject_if_full(d, lane, effect))
 		return;
 	struct disk_op *op = op_new(effect);
-	*lane->last = op;
-	lane->last = &op->next;
+	STAILQ_INSERT_TAIL(&lane->queue, op, entry);
 	lane->queued_bytes += op->size;
 }
 

@@ -13,6 +13,7 @@
 #include <unistd.h>
 #include <uv.h>
 
+#include "core/base/grow.h"
 #include "core/base/limits.h"
 #include "core/base/must.h"
 #include "core/machine/outbox.h"
@@ -160,15 +161,8 @@ static void defer_event(void *context, const struct event *event)
 
 	if (loop->closing)
 		return;
-	if (loop->deferred_count == loop->deferred_capacity) {
-		/* There is at most one deferred event per effect. */
-		must(loop->deferred_capacity < OUTBOX_EFFECTS_MAX);
-		loop->deferred_capacity =
-			loop->deferred_capacity == 0 ? 16 : loop->deferred_capacity * 2;
-		loop->deferred =
-			realloc(loop->deferred, loop->deferred_capacity * sizeof *loop->deferred);
-		must(loop->deferred != NULL);
-	}
+	must(loop->deferred_count < OUTBOX_EFFECTS_MAX); /* at most one per effect */
+	GROW(loop->deferred, loop->deferred_capacity, loop->deferred_count + 1, 16);
 	loop->deferred[loop->deferred_count++] = *event;
 }
 

@@ -27,36 +27,38 @@ struct write_request {
 
 /* --- connection table --- */
 
-static struct stream **bucket_for(const struct streams *s, uint64_t conn)
+static struct stream_list *bucket_for(const struct streams *s, uint64_t conn)
 {
 	return &s->buckets[(conn ^ (conn >> 32)) & (s->bucket_count - 1)];
 }
 
 static struct stream *table_find(const struct streams *s, uint64_t conn)
 {
-	struct stream *stream = *bucket_for(s, conn);
+	struct stream *stream;
 
-	while (stream != NULL && stream->conn != conn)
-		stream = stream->next;
-	return stream;
+	LIST_FOREACH(stream, bucket_for(s, conn), bucket_entry)
+	{
+		if (stream->conn == conn)
+			return stream;
+	}
+	return NULL;
 }
 
 static void table_grow(struct streams *s)
 {
-	struct stream **old = s->buckets;
+	struct stream_list *old = s->buckets;
 	uint32_t count = s->bucket_count;
 
 	s->bucket_count = count == 0 ? INITIAL_BUCKETS : count * 2;
-	s->buckets = calloc(s->bucket_count, sizeof(struct stream *));
+	s->buckets = calloc(s->bucket_count, sizeof(*s->buckets));
 	must(s->buckets != NULL);
 	for (uint32_t i = 0; i < count; i++) {
-		while (old[i] != NULL) {
-			struct stream *stream = old[i];
-			struct stream **to = bucket_for(s, stream->conn);
+		while (!LIST_EMPTY(&old[i])) {
+			struct stream *stream = LIST_FIRST(&old[i]);
+			struct stream_list *bucket = bucket_for(s, stream->conn);
 
-			old[i] = stream->next;
-			stream->next = *to;
-			*to = stream;
+			LIST_REMOVE(stream, bucket_entry);
+			LIST_INSERT_HEAD(bucket, stream, bucket_entry);
 		}
 	}
 	free(old);
@@ -67,9 +69,8 @@ static void table_add(struct streams *s, struct stream *stream)
 	must(table_find(s, stream->conn) == NULL);
 	if (s->count >= s->bucket_count)
 		table_grow(s);
-	struct stream **to = bucket_for(s, stream->conn);
-	stream->next = *to;
-	*to = stream;
+	struct stream_list *bucket = bucket_for(s, stream->conn);
+	LIST_INSERT_HEAD(bucket, stream, bucket_entry);
 	s->count++;
 }
 
@@ -81,11 +82,7 @@ void stream_register(struct stream *stream, uint64_t conn)
 
 static void table_remove(struct streams *s, struct stream *stream)
 {
-	struct stream **at = bucket_for(s, stream->conn);
-
-	while (*at != stream)
-		at = &(*at)->next;
-	*at = stream->next;
+	LIST_REMOVE(stream, bucket_entry);
 	must(s->count > 0);
 	s->count--;
 }
@@ -150,14 +147,9 @@ static void on_stream_closed(uv_handle_t *handle)
 
 static void clear_pending(struct stream *stream)
 {
-	struct streams *s = stream->owner;
-	struct stream **at = &s->dirty;
-
 	if (stream->pending_count == 0)
 		return;
-	while (*at != stream)
-		at = &(*at)->dirty;
-	*at = stream->dirty;
+	LIST_REMOVE(stream, dirty_entry);
 	stream->pending_count = 0;
 }
 
@@ -405,10 +397,8 @@ void stream_write(struct streams *s, uint64_t conn, struct bytes body)
 			return;
 		clear_pending(stream);
 	}
-	if (stream->pending_count == 0) {
-		stream->dirty = s->dirty;
-		s->dirty = stream;
-	}
+	if (stream->pending_count == 0)
+		LIST_INSERT_HEAD(&s->dirty, stream, dirty_entry);
 	stream->pending[stream->pending_count++] =
 		uv_buf_init((char *)body.data, (unsigned int)body.len);
 }
@@ -446,8 +436,8 @@ void stream_hangup(struct streams *s, uint64_t conn)
 
 void stream_flush(struct streams *s)
 {
-	while (s->dirty != NULL) {
-		struct stream *stream = s->dirty;
+	while (!LIST_EMPTY(&s->dirty)) {
+		struct stream *stream = LIST_FIRST(&s->dirty);
 
 		write_pending(stream);
 		clear_pending(stream); /* does nothing if write_pending() closed the stream */
@@ -467,6 +457,7 @@ struct streams *streams_open(uv_loop_t *loop, struct addr source_addr, struct ev
 	uv_timer_init(loop, &s->close_timer);
 	s->close_timer.data = s;
 	s->open_handles = 1;
+	LIST_INIT(&s->dirty);
 	table_grow(s);
 	return s;
 }
@@ -478,9 +469,13 @@ uint32_t streams_count(const struct streams *s)
 
 static void for_each_stream(struct streams *s, void (*callback)(struct stream *stream))
 {
+	struct stream *stream;
+
 	for (uint32_t i = 0; i < s->bucket_count; i++)
-		for (struct stream *stream = s->buckets[i]; stream != NULL; stream = stream->next)
+		LIST_FOREACH(stream, &s->buckets[i], bucket_entry)
+		{
 			callback(stream);
+		}
 }
 
 static void close_gracefully(struct stream *stream)

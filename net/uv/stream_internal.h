@@ -2,6 +2,7 @@
 #ifndef NET_UV_STREAM_INTERNAL_H
 #define NET_UV_STREAM_INTERNAL_H
 
+#include <sys/queue.h>
 #include <sys/un.h>
 
 #include "net/uv/stream.h"
@@ -19,20 +20,22 @@ struct stream {
 		uv_pipe_t pipe;
 	};
 	struct streams *owner;
-	struct stream *next;
-	struct stream *dirty;
+	LIST_ENTRY(stream) bucket_entry;
+	LIST_ENTRY(stream) dirty_entry; /* linked while pending_count > 0 */
 	uint64_t conn;
 	enum stream_state state;
 	enum err err;         /* reason to report in EVENT_CLOSED */
 	bool suppress_events; /* a failed dial gets no EVENT_CLOSED */
 	bool congested;       /* as last reported to the node */
 	uint32_t pending_count;
-	uv_buf_t pending[WRITE_BATCH_MAX];
+	uv_buf_t pending[WRITE_BATCH_MAX]; /* borrowed until stream_flush() */
 	union {
 		uv_connect_t connect;
 		uv_shutdown_t shutdown;
 	};
 };
+
+LIST_HEAD(stream_list, stream);
 
 struct listener {
 	union {
@@ -58,10 +61,10 @@ struct streams {
 	bool closing;
 	uv_timer_t close_timer; /* limits the final flush */
 	uint64_t last_conn;     /* number of the last accepted connection */
-	struct stream **buckets;
-	uint32_t bucket_count; /* a power of two */
-	struct stream *dirty;
-	uint32_t count; /* streams in the table */
+	struct stream_list *buckets;
+	uint32_t bucket_count;    /* a power of two */
+	struct stream_list dirty; /* streams with output for stream_flush() */
+	uint32_t count;           /* streams in the table */
 	char local_path[sizeof((struct sockaddr_un *)NULL)->sun_path];
 	uint8_t read_buffer[INPUT_MAX];
 };

@@ -3,13 +3,14 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/queue.h>
 
 #include "core/base/limits.h"
 #include "core/base/must.h"
 #include "core/proto/identity.h"
 
 struct verify_request {
-	struct verify_request *next;
+	STAILQ_ENTRY(verify_request) entry;
 	uint64_t token;
 	bool valid;
 	uint8_t key[32];
@@ -18,17 +19,18 @@ struct verify_request {
 	uint8_t body[];
 };
 
+STAILQ_HEAD(request_queue, verify_request);
+
 struct verify_batch {
 	struct verifier *verifier;
-	struct verify_request *first;
+	struct request_queue requests; /* empty if the batch is idle */
 	uv_work_t work;
 };
 
 struct verifier {
 	uv_loop_t *loop;
 	struct event_sink sink;
-	struct verify_request *first;
-	struct verify_request **last;
+	struct request_queue queue; /* waiting for a batch */
 	uint32_t queue_len;
 	struct verify_batch batches[VERIFY_IN_FLIGHT_MAX];
 };
@@ -40,9 +42,10 @@ struct verifier *verifier_open(uv_loop_t *loop, struct event_sink sink)
 	must(v != NULL);
 	v->loop = loop;
 	v->sink = sink;
-	v->last = &v->first;
+	STAILQ_INIT(&v->queue);
 	for (uint32_t i = 0; i < VERIFY_IN_FLIGHT_MAX; i++) {
 		v->batches[i].verifier = v;
+		STAILQ_INIT(&v->batches[i].requests);
 		v->batches[i].work.data = &v->batches[i];
 	}
 	return v;
@@ -65,58 +68,54 @@ void verifier_submit(struct verifier *v, const struct effect *effect)
 	request->len = effect->verify.body.len;
 	if (request->len > 0)
 		memcpy(request->body, effect->verify.body.data, request->len);
-	*v->last = request;
-	v->last = &request->next;
+	STAILQ_INSERT_TAIL(&v->queue, request, entry);
 	v->queue_len++;
 }
 
 static void batch_run(uv_work_t *work)
 {
 	struct verify_batch *batch = work->data;
+	struct verify_request *request;
 
-	for (struct verify_request *request = batch->first; request != NULL;
-	     request = request->next)
+	STAILQ_FOREACH(request, &batch->requests, entry)
+	{
 		request->valid = identity_verify(
 			request->key, bytes_of(request->body, request->len), request->signature);
+	}
 }
 
 static void batch_done(uv_work_t *work, int status)
 {
 	struct verify_batch *batch = work->data;
-	struct verify_request *request = batch->first;
+	struct request_queue done = STAILQ_HEAD_INITIALIZER(done);
+	struct verify_request *request;
 	struct verifier *v = batch->verifier;
 
 	must(status == 0);
-	batch->first = NULL;
+	STAILQ_CONCAT(&done, &batch->requests);
 	verifier_flush(v);
-	while (request != NULL) {
-		struct verify_request *next = request->next;
+	while ((request = STAILQ_FIRST(&done)) != NULL) {
 		struct event event = {.kind = EVENT_VERIFIED};
 
+		STAILQ_REMOVE_HEAD(&done, entry);
 		event.verified.token = request->token;
 		event.verified.valid = request->valid;
 		free(request);
 		sink_emit(&v->sink, &event);
-		request = next;
 	}
 }
 
 static void batch_start(struct verify_batch *batch)
 {
 	struct verifier *v = batch->verifier;
-	struct verify_request *end = NULL;
-	struct verify_request *request = v->first;
 
-	batch->first = request;
-	for (uint32_t i = 0; request != NULL && i < VERIFY_BATCH_MAX;
-	     i++, request = request->next) {
+	for (uint32_t i = 0; i < VERIFY_BATCH_MAX && !STAILQ_EMPTY(&v->queue); i++) {
+		struct verify_request *request = STAILQ_FIRST(&v->queue);
+
+		STAILQ_REMOVE_HEAD(&v->queue, entry);
+		STAILQ_INSERT_TAIL(&batch->requests, request, entry);
 		v->queue_len--;
-		end = request;
 	}
-	end->next = NULL;
-	v->first = request;
-	if (request == NULL)
-		v->last = &v->first;
 	int rc = uv_queue_work(v->loop, &batch->work, batch_run, batch_done);
 	must(rc == 0);
 }
@@ -124,14 +123,14 @@ static void batch_start(struct verify_batch *batch)
 void verifier_flush(struct verifier *v)
 {
 	for (uint32_t i = 0; i < VERIFY_IN_FLIGHT_MAX; i++)
-		if (v->batches[i].first == NULL && v->first != NULL)
+		if (STAILQ_EMPTY(&v->batches[i].requests) && !STAILQ_EMPTY(&v->queue))
 			batch_start(&v->batches[i]);
 }
 
 bool verifier_is_busy(const struct verifier *v)
 {
 	for (uint32_t i = 0; i < VERIFY_IN_FLIGHT_MAX; i++)
-		if (v->batches[i].first != NULL)
+		if (!STAILQ_EMPTY(&v->batches[i].requests))
 			return true;
 	return false;
 }
@@ -139,6 +138,6 @@ bool verifier_is_busy(const struct verifier *v)
 void verifier_close(struct verifier *v)
 {
 	must(!verifier_is_busy(v));
-	must(v->first == NULL);
+	must(STAILQ_EMPTY(&v->queue));
 	free(v);
 }
