@@ -22,9 +22,10 @@ struct node_options {
 	const struct disk_reader *disk;  /* used only during node_open() */
 	uint64_t disk_size;              /* file system size in bytes; 0 if unknown */
 	const char *(*environment)(const char *name); /* like getenv(); may be NULL */
+	/* The number of online CPUs, at least 1. Called again on reload. NULL means one CPU. */
 	uint32_t (*cpu_count)(void);
-	uint32_t uid;
-	uint64_t seed;
+	uint32_t uid;               /* effective uid; only root can run jobs as another user */
+	uint64_t seed;              /* for the cores' random number generators */
 	uint8_t random[32];         /* secret entropy for ephemeral keys and nonces */
 	uint8_t machine_id[16];     /* from /etc/machine-id */
 	uint8_t kernel_boot_id[16]; /* changes when the machine reboots */
@@ -48,6 +49,7 @@ void node_step(struct node *n, const struct event *event, struct outbox *outbox)
 /* Call at the end of each loop iteration. Batches the work of the preceding steps (group
  * commit). */
 void node_turn(struct node *n, uint64_t now_us, uint64_t wall_us, struct outbox *outbox);
+/* When the node next needs an EVENT_WAKE; UINT64_MAX for never. */
 uint64_t node_deadline_us(const struct node *n);
 
 #endif

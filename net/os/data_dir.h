@@ -63,13 +63,19 @@ void file_cache_fini(struct file_cache *cache);
 /* True for a relative path within FILE_NAME_MAX in which no component is empty or starts with a
  * dot. The functions below require such names. */
 bool data_dir_name_is_valid(const char *name);
+
+/* Write `body` at `offset`. A missing file is created with `reserve` bytes preallocated. Errors are
+ * reported by the next data_dir_sync(). */
 void data_dir_append(struct data_dir *dir, struct file_cache *cache, const char *name,
 		     uint64_t offset, struct bytes body, uint32_t reserve);
 MUST_USE enum err data_dir_sync(struct data_dir *dir, struct file_cache *cache, const char *name);
+/* Replace the file's content (invariant 1), creating parent directories as needed. */
 MUST_USE enum err data_dir_put(struct data_dir *dir, struct file_cache *cache, const char *name,
 			       struct bytes body, bool sync);
+/* Shorten the file to `size` bytes and sync it. */
 MUST_USE enum err data_dir_truncate(struct data_dir *dir, struct file_cache *cache,
 				    const char *name, uint64_t size);
+/* Remove a file or a directory tree. A missing one is not an error. */
 MUST_USE enum err data_dir_remove(struct data_dir *dir, struct file_cache *cache, const char *name,
 				  bool sync);
 /* Remove a directory's contents. Best effort. */

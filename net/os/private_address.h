@@ -18,7 +18,8 @@
 #define PRIVATE_ADDRESS_TEXT_MAX 768u
 #define INTERFACE_NAME_MAX       16u
 
-#define PRIVATE_ADDRESS_FIX      "add --private_ip_selector="
+/* Starts the suggested fix at the end of an error message. `witan doctor` shows it separately. */
+#define PRIVATE_ADDRESS_FIX "add --private_ip_selector="
 
 /* One address of an interface. An interface with several addresses has several entries. */
 struct interface {

@@ -81,11 +81,11 @@ int wal_prealloc_create(int dir_fd, const char *leaf, uint32_t size)
 	return -1;
 }
 
-void wal_prealloc_prepare_spare(const struct data_dir *dir, const char *name, uint32_t size)
+void wal_prealloc_prepare_spare(int root_fd, const char *name, uint32_t size)
 {
 	const char *leaf;
 	struct stat st;
-	int dir_fd = safe_path_open_parent(dir->root_fd, name, &leaf);
+	int dir_fd = safe_path_open_parent(root_fd, name, &leaf);
 
 	must(size > 0);
 	if (dir_fd < 0)

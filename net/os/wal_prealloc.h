@@ -10,8 +10,6 @@
 
 #include <stdint.h>
 
-#include "net/os/data_dir.h"
-
 /* Create the new file `leaf` with `size` bytes. Uses the spare if there is one. Otherwise it
  * zero-fills the file now, as for the first segment, or only allocates it if a spare is being
  * prepared. Returns a read-write descriptor, or -1 with errno set (ENOSPC on a full disk). The
@@ -19,6 +17,6 @@
 int wal_prealloc_create(int dir_fd, const char *leaf, uint32_t size);
 /* Create the spare next to the segment `name`, unless it exists. Blocks for tens of milliseconds.
  * Best effort. */
-void wal_prealloc_prepare_spare(const struct data_dir *dir, const char *name, uint32_t size);
+void wal_prealloc_prepare_spare(int root_fd, const char *name, uint32_t size);
 
 #endif

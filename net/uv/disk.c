@@ -222,7 +222,8 @@ static void prealloc_run(uv_work_t *work)
 {
 	struct prealloc_work *prealloc = work->data;
 
-	wal_prealloc_prepare_spare(prealloc->driver->data_dir, prealloc->file, prealloc->size);
+	wal_prealloc_prepare_spare(prealloc->driver->data_dir->root_fd, prealloc->file,
+				   prealloc->size);
 }
 
 static void prealloc_done(uv_work_t *work, int status)

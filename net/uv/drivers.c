@@ -107,14 +107,15 @@ static void log_line(void *context, enum log_level level, const char *text)
 	options->log(options->log_context, level, clock_wall_us(), "", text);
 }
 
-static void open_multicast(struct drivers *d, const struct loop_options *options)
+void drivers_start_multicast(struct drivers *d, const struct loop_options *options)
 {
-	const struct multicast_options multicast_options = {.config = options->config,
-							    .private_addr = options->addr,
-							    .dev = options->dev,
-							    .log_context =
-								    (void *)(uintptr_t)options,
-							    .log = log_line};
+	const struct multicast_options multicast_options = {
+		.config = options->config,
+		.private_addr = options->addr,
+		.dev = options->dev,
+		.log_context = (void *)(uintptr_t)options,
+		.log = log_line,
+	};
 
 	if (config_discovery(options->config) & DISCOVER_MULTICAST)
 		d->multicast =
@@ -174,11 +175,6 @@ enum err drivers_open(struct drivers *d, const struct loop_options *options, str
 	if (err != OK)
 		(void)drivers_close(d); /* cannot time out: no work has been submitted */
 	return err;
-}
-
-void drivers_start_multicast(struct drivers *d, const struct loop_options *options)
-{
-	open_multicast(d, options);
 }
 
 void drivers_start_accepting(struct drivers *d)

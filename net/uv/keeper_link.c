@@ -7,7 +7,7 @@
 
 #include "core/base/limits.h"
 #include "core/base/must.h"
-#include "sched/keeper/os/daemon.h"
+#include "sched/keeper/os/client.h"
 #include "sched/proto/keeper_protocol.h"
 
 struct keeper_link {
@@ -28,7 +28,7 @@ struct connection {
 
 struct write_request {
 	uv_write_t request;
-	struct buffer data;
+	struct buffer framed;
 };
 
 struct keeper_link *keeper_link_open(uv_loop_t *loop, const char *root, struct id node,
@@ -162,7 +162,7 @@ static void on_written(uv_write_t *request, int status)
 	struct write_request *pending = request->data;
 
 	(void)status; /* on_read() detects a broken connection */
-	buffer_fini(&pending->data);
+	buffer_fini(&pending->framed);
 	free(pending);
 }
 
@@ -194,10 +194,10 @@ static int queue_unwritten(struct connection *conn)
 	struct write_request *pending = calloc(1, sizeof *pending);
 
 	must(pending != NULL);
-	pending->data = conn->out;
+	pending->framed = conn->out;
 	pending->request.data = pending;
 	buffer_init(&conn->out, KEEPER_QUEUE_MAX);
-	uv_buf_t out = uv_buf_init((char *)pending->data.data, (unsigned int)pending->data.len);
+	uv_buf_t out = uv_buf_init((char *)pending->framed.data, (unsigned int)pending->framed.len);
 	int rc = uv_stream_get_write_queue_size(stream) > KEEPER_QUEUE_MAX
 			 ? UV_ENOBUFS
 			 : uv_write(&pending->request, stream, &out, 1, on_written);

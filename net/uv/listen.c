@@ -103,13 +103,6 @@ static void on_connection(uv_stream_t *handle, int status)
 	sink_emit(&s->sink, &event);
 }
 
-static void on_listener_closed(uv_handle_t *handle)
-{
-	struct listener *listener = handle->data;
-
-	streams_handle_closed(listener->owner);
-}
-
 static struct listener *listener_add(struct streams *s, enum listener_kind kind)
 {
 	must(s->listener_count < LISTENERS_MAX);
@@ -214,14 +207,4 @@ void streams_start_accepting(struct streams *s)
 
 		must(rc == 0);
 	}
-}
-
-void listeners_close(struct streams *s)
-{
-	for (uint32_t i = 0; i < s->listener_count; i++) {
-		uv_close(&s->listeners[i].handle, on_listener_closed);
-		uv_close((uv_handle_t *)&s->listeners[i].accept_timer, on_listener_closed);
-	}
-	if (s->local_path[0] != 0)
-		(void)unlink(s->local_path);
 }

@@ -5,6 +5,7 @@
 #include <netinet/tcp.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "core/base/must.h"
 #include "net/os/sockaddr.h"
@@ -498,11 +499,28 @@ static void on_close_timeout(uv_timer_t *timer)
 	for_each_stream(s, close_immediately);
 }
 
+static void on_listener_closed(uv_handle_t *handle)
+{
+	struct listener *listener = handle->data;
+
+	streams_handle_closed(listener->owner);
+}
+
+static void close_listeners(struct streams *s)
+{
+	for (uint32_t i = 0; i < s->listener_count; i++) {
+		uv_close(&s->listeners[i].handle, on_listener_closed);
+		uv_close((uv_handle_t *)&s->listeners[i].accept_timer, on_listener_closed);
+	}
+	if (s->local_path[0] != 0)
+		(void)unlink(s->local_path);
+}
+
 void streams_close(struct streams *s)
 {
 	stream_flush(s);
 	s->closing = true;
-	listeners_close(s);
+	close_listeners(s);
 	for_each_stream(s, close_gracefully);
 	uv_timer_start(&s->close_timer, on_close_timeout, EXIT_FLUSH_MS, 0);
 	finish_close_if_empty(s);

@@ -77,6 +77,5 @@ void stream_register(struct stream *stream, uint64_t conn);
 void stream_start_reading(struct stream *stream);
 /* Call from each handle's close callback. Frees `s` after the last one. */
 void streams_handle_closed(struct streams *s);
-void listeners_close(struct streams *s);
 
 #endif
