@@ -5,6 +5,8 @@
 #include "core/base/must.h"
 #include "gossip/swim.h"
 #include "net/node/internal.h"
+#include "sched/api/role.h"
+#include "sched/api/workers.h"
 #include "sched/store/store.h"
 #include "sched/worker/worker.h"
 
@@ -210,6 +212,20 @@ static void handle_member_change(struct node *n, const struct event *event, stru
 		mark_joined(n, outbox);
 }
 
+/* Send a request of the node's own to the director. The response is ignored. */
+static void send_request(const struct peer *director, uint8_t method, struct bytes arguments,
+			 struct outbox *outbox)
+{
+	const struct rpc_request request = {.method = method, .hops = 1, .arguments = arguments};
+	struct buffer body;
+
+	buffer_init(&body, FRAME_MAX);
+	enum err err = rpc_request_encode(&request, &body);
+	must(err == OK);
+	outbox_frame(outbox, director, PURPOSE_RPC, FRAME_REQUEST, 0, buffer_bytes(&body));
+	buffer_fini(&body);
+}
+
 /* --- shutdown --- */
 
 static void enter_leaving(struct node *n, struct outbox *outbox)
@@ -241,29 +257,19 @@ static void enter_releasing_vote(struct node *n, struct outbox *outbox)
  * has to remove it. */
 static void deregister_worker(struct node *n, struct outbox *outbox)
 {
-	struct rpc_request request = {.method = RPC_WORKER_ADMIN, .hops = 1};
-	struct buffer arguments, body;
+	struct worker_admin_request request = {.action = WORKER_ACTION_LEAVE};
+	struct buffer arguments;
 	struct peer director;
-	struct pack p;
 
 	if (!worker_director(n->worker, &director) || worker_running_count(n->worker) > 0)
 		return;
 	worker_leave(n->worker);
+	snprintf(request.node, sizeof(request.node), "%s", id_text(n->identity->id).s);
 	buffer_init(&arguments, 256);
-	buffer_init(&body, FRAME_MAX);
-	pack_init(&p, &arguments);
-	pack_array(&p, 4);
-	pack_str(&p, "leave");
-	pack_str(&p, id_text(n->identity->id).s);
-	pack_bool(&p, false);
-	pack_u64(&p, 0);
-	must(pack_err(&p) == OK);
-	request.arguments = buffer_bytes(&arguments);
-	enum err err = rpc_request_encode(&request, &body);
+	enum err err = worker_admin_request_encode(&request, &arguments);
 	must(err == OK);
-	outbox_frame(outbox, &director, PURPOSE_RPC, FRAME_REQUEST, 0, buffer_bytes(&body));
+	send_request(&director, RPC_WORKER_ADMIN, buffer_bytes(&arguments), outbox);
 	buffer_fini(&arguments);
-	buffer_fini(&body);
 }
 
 static void enter_handing_over(struct node *n, struct outbox *outbox)
@@ -494,29 +500,19 @@ static bool wants_director_role(const struct node *n)
 static void request_director_role(struct node *n, struct outbox *outbox)
 {
 	const struct node_info *info = swim_node_info(n->views[VIEW_ALL], n->lifecycle.leader);
-	struct rpc_request request = {.method = RPC_SWITCH_OVER, .hops = 1};
-	struct buffer arguments, body;
-	struct pack p;
+	struct switchover_request request = {.wait = true, .preferred = true};
+	struct buffer arguments;
 
 	if (info == NULL)
 		return;
 	struct peer to = {.id = info->id, .addr = info->addr};
+	snprintf(request.to, sizeof(request.to), "%s", id_text(n->identity->id).s);
 	buffer_init(&arguments, 256);
-	buffer_init(&body, FRAME_MAX);
-	pack_init(&p, &arguments);
-	pack_array(&p, 4);
-	pack_str(&p, id_text(n->identity->id).s);
-	pack_bool(&p, true);
-	pack_bool(&p, false);
-	pack_bool(&p, true);
-	must(pack_err(&p) == OK);
-	request.arguments = buffer_bytes(&arguments);
-	enum err err = rpc_request_encode(&request, &body);
+	enum err err = switchover_request_encode(&request, &arguments);
 	must(err == OK);
-	outbox_frame(outbox, &to, PURPOSE_RPC, FRAME_REQUEST, 0, buffer_bytes(&body));
+	send_request(&to, RPC_SWITCH_OVER, buffer_bytes(&arguments), outbox);
 	outbox_log(outbox, LOG_LEVEL_INFO, "role asked for: from=%s why=\"preferred\"", info->name);
 	buffer_fini(&arguments);
-	buffer_fini(&body);
 }
 
 static void record_role_state(struct node *n)

@@ -4,6 +4,8 @@
 
 #include "core/base/must.h"
 #include "core/base/text.h"
+#include "core/proto/node_rpc.h"
+#include "core/proto/status_values.h"
 #include "discovery/discovery.h"
 #include "gossip/swim.h"
 #include "net/node/internal.h"
@@ -174,8 +176,8 @@ static void respond_with_listing(const struct event *event, struct listing_build
 	if (listing_encode(listing, &body) == OK)
 		router_respond(event, EXIT_OK, buffer_bytes(&body), NULL, outbox);
 	else
-		router_respond(event, EXIT_ERROR, (struct bytes){0},
-			       "the list is too long for one answer", outbox);
+		router_respond_error(event, EXIT_ERROR, "the list is too long for one answer",
+				     outbox);
 	buffer_fini(&body);
 }
 
@@ -251,7 +253,7 @@ static void handle_status(struct node *n, const struct event *event, struct outb
 
 	listing_init(&listing, columns, FRAME_MAX);
 	listing_text(&listing, n->info.name);
-	listing_text(&listing, n->views[VIEW_SCHEDULERS] ? "scheduler" : "worker");
+	listing_text(&listing, n->views[VIEW_SCHEDULERS] ? ROLE_TEXT_SCHEDULER : ROLE_TEXT_WORKER);
 	listing_text(&listing, id_text(n->identity->id).s);
 	listing_text(&listing, addr_text(n->info.addr).s);
 	listing_text(&listing, n->keyring->cluster);
@@ -279,26 +281,22 @@ static void handle_status(struct node *n, const struct event *event, struct outb
 static void handle_members(struct node *n, const struct event *event,
 			   const struct rpc_request *request, struct outbox *outbox)
 {
-	struct unpack u;
+	struct members_request args;
 	struct listing_builder listing;
 
-	unpack_init(&u, request->arguments);
-	uint32_t count = unpack_array(&u, 1);
-	uint64_t view = unpack_u64(&u);
-	unpack_skip(&u, count - (count > 0));
-	if (unpack_err(&u) || view >= VIEW_COUNT) {
-		router_respond(event, EXIT_USAGE, (struct bytes){0},
-			       "the views are: schedulers, all", outbox);
+	if (members_request_decode(request->arguments, &args) != OK) {
+		router_respond_error(event, EXIT_USAGE, "the views are: schedulers, all", outbox);
 		return;
 	}
-	if (!n->views[view]) {
-		router_respond(event, EXIT_USAGE, (struct bytes){0},
-			       "a worker does not see the view of the schedulers: ask a scheduler",
-			       outbox);
+	if (!n->views[args.view]) {
+		router_respond_error(
+			event, EXIT_USAGE,
+			"a worker does not see the view of the schedulers: ask a scheduler",
+			outbox);
 		return;
 	}
 	listing_init(&listing, swim_columns, FRAME_MAX);
-	swim_list_members(n->views[view], n->now_us, &listing);
+	swim_list_members(n->views[args.view], n->now_us, &listing);
 	respond_with_listing(event, &listing, outbox);
 	listing_fini(&listing);
 }
@@ -306,13 +304,11 @@ static void handle_members(struct node *n, const struct event *event,
 static void handle_udp_check(struct node *n, const struct event *event,
 			     const struct rpc_request *request, struct outbox *outbox)
 {
-	struct unpack u;
+	struct udp_check_request args;
 
-	unpack_init(&u, request->arguments);
-	(void)unpack_array(&u, 1);
-	if (unpack_u64(&u) == VIEW_SCHEDULERS && !n->views[VIEW_SCHEDULERS])
-		router_respond(event, EXIT_USAGE, (struct bytes){0}, "a worker has no such port",
-			       outbox);
+	if (udp_check_request_decode(request->arguments, &args) == OK &&
+	    args.view == VIEW_SCHEDULERS && !n->views[VIEW_SCHEDULERS])
+		router_respond_error(event, EXIT_USAGE, "a worker has no such port", outbox);
 	else
 		udp_checks_start(&n->udp_checks, event, request, outbox);
 }
@@ -340,8 +336,9 @@ static void handle_store(struct node *n, const struct event *event, struct outbo
 	struct listing_builder listing;
 
 	if (!n->director || id_is_none(identity.store)) {
-		router_respond(event, EXIT_NO_DIRECTOR, (struct bytes){0},
-			       n->director ? "no store here" : "only schedulers know", outbox);
+		router_respond_error(event, EXIT_NO_DIRECTOR,
+				     n->director ? "no store here" : "only schedulers know",
+				     outbox);
 		return;
 	}
 	stats = director_stats(n->director);
@@ -364,12 +361,10 @@ static void handle_store(struct node *n, const struct event *event, struct outbo
 static void handle_coordinate(struct node *n, const struct event *event, struct outbox *outbox)
 {
 	struct buffer body;
-	struct pack p;
 
-	buffer_init(&body, 64);
-	pack_init(&p, &body);
-	vivaldi_coordinate_encode(&p, swim_coordinate(n->views[VIEW_ALL]));
-	must(pack_err(&p) == OK);
+	buffer_init(&body, NODE_RPC_SMALL_MAX);
+	enum err err = coordinate_response_encode(swim_coordinate(n->views[VIEW_ALL]), &body);
+	must(err == OK);
 	router_respond(event, EXIT_OK, buffer_bytes(&body), NULL, outbox);
 	buffer_fini(&body);
 }
@@ -386,19 +381,14 @@ static void handle_discovery(struct node *n, const struct event *event, struct o
 static void handle_events(struct node *n, const struct event *event,
 			  const struct rpc_request *request, struct outbox *outbox)
 {
-	struct unpack u;
+	struct events_request args;
 	struct listing_builder listing;
 
-	unpack_init(&u, request->arguments);
-	uint32_t count = unpack_array(&u, 1);
-	uint64_t after = unpack_u64(&u);
-	unpack_skip(&u, count - (count > 0));
-	if (unpack_err(&u)) {
-		router_respond(event, EXIT_USAGE, (struct bytes){0},
-			       "the request could not be read", outbox);
+	if (events_request_decode(request->arguments, &args) != OK) {
+		router_respond_error(event, EXIT_USAGE, "the request could not be read", outbox);
 		return;
 	}
-	event_history_listing(&n->history, after, &listing);
+	event_history_listing(&n->history, args.after, &listing);
 	respond_with_listing(event, &listing, outbox);
 	listing_fini(&listing);
 }
@@ -411,8 +401,7 @@ static void handle_metrics(struct node *n, const struct event *event, struct out
 	if (node_stats_print(n, &text) == OK)
 		router_respond(event, EXIT_OK, buffer_bytes(&text), NULL, outbox);
 	else
-		router_respond(event, EXIT_ERROR, (struct bytes){0}, "the metrics are too long",
-			       outbox);
+		router_respond_error(event, EXIT_ERROR, "the metrics are too long", outbox);
 	buffer_fini(&text);
 }
 
@@ -432,8 +421,7 @@ static void handle_as_signal(struct node *n, const struct event *event, enum nod
 static void handle_recovery(struct node *n, const struct event *event, struct outbox *outbox)
 {
 	if (event->frame.purpose != PURPOSE_LOCAL) {
-		router_respond(event, EXIT_DENIED, (struct bytes){0}, "only from that node itself",
-			       outbox);
+		router_respond_error(event, EXIT_DENIED, "only from that node itself", outbox);
 		return;
 	}
 	embedded_step(n->embedded, event, outbox);
@@ -445,13 +433,13 @@ static void respond_with_job_count(struct node *n, const struct event *event, bo
 				   struct outbox *outbox)
 {
 	struct buffer body;
-	struct pack p;
+	const struct stop_response response = {
+		.running_jobs = drain && n->worker ? worker_running_count(n->worker) : 0,
+	};
 
-	buffer_init(&body, 16);
-	pack_init(&p, &body);
-	pack_array(&p, 1);
-	pack_u64(&p, drain && n->worker ? worker_running_count(n->worker) : 0);
-	must(pack_err(&p) == OK);
+	buffer_init(&body, NODE_RPC_SMALL_MAX);
+	enum err err = stop_response_encode(&response, &body);
+	must(err == OK);
 	router_respond(event, EXIT_OK, buffer_bytes(&body), NULL, outbox);
 	node_dispatch_effects(n, COMPONENT_RPC);
 	buffer_fini(&body);
@@ -463,27 +451,15 @@ static void handle_shutdown(struct node *n, const struct event *event,
 {
 	struct shutdown_options options = {.leave = request->method == RPC_LEAVE,
 					   .deadline_us = UINT64_MAX};
-	bool has_deadline = false;
-	uint64_t deadline_ms = 0;
-	struct unpack u;
+	struct stop_request args;
 
-	unpack_init(&u, request->arguments);
-	uint32_t count = unpack_array(&u, 0), read = count < 3 ? count > 0 : 3;
-	if (count > 0)
-		options.hand_over = unpack_bool(&u);
-	if (count >= 3) {
-		has_deadline = unpack_bool(&u);
-		deadline_ms = unpack_u64(&u);
-	}
-	unpack_skip(&u, count - read);
-	if (request->arguments.len && unpack_err(&u)) {
-		router_respond(event, EXIT_USAGE, (struct bytes){0},
-			       "the request could not be read", outbox);
+	if (stop_request_decode(request->arguments, &args) != OK) {
+		router_respond_error(event, EXIT_USAGE, "the request could not be read", outbox);
 		return;
 	}
 	if (options.leave && n->director && embedded_is_last_replica(n->embedded)) {
-		router_respond(
-			event, EXIT_ERROR, (struct bytes){0},
+		router_respond_error(
+			event, EXIT_ERROR,
 			"nobody else here holds the cluster's state: start another scheduler, and "
 			"leave then; or only stop it: witan node stop",
 			outbox);
@@ -491,11 +467,12 @@ static void handle_shutdown(struct node *n, const struct event *event,
 	}
 	/* A scheduler should restart quickly, so it leaves its jobs running unless the request has
 	 * a drain deadline. */
-	options.drain = has_deadline || !n->views[VIEW_SCHEDULERS];
-	if (has_deadline)
-		options.deadline_us =
-			n->now_us +
-			(deadline_ms < DRAIN_MAX_MS ? deadline_ms : DRAIN_MAX_MS) * 1000;
+	options.drain = args.has_deadline || !n->views[VIEW_SCHEDULERS];
+	options.hand_over = args.hand_over;
+	if (args.deadline_ms > DRAIN_MAX_MS)
+		args.deadline_ms = DRAIN_MAX_MS;
+	if (args.has_deadline)
+		options.deadline_us = n->now_us + args.deadline_ms * 1000;
 	respond_with_job_count(n, event, options.drain, outbox);
 	lifecycle_shutdown(n, &options, outbox);
 	node_dispatch_effects(n, COMPONENT_LIFECYCLE);
@@ -522,8 +499,8 @@ void local_rpc_handle(struct node *n, const struct event *event, const struct rp
 	case RPC_ABORT:
 		/* Only a client of the local socket may stop the node. */
 		if (event->frame.purpose != PURPOSE_LOCAL)
-			router_respond(event, EXIT_DENIED, (struct bytes){0},
-				       "only from that node itself", outbox);
+			router_respond_error(event, EXIT_DENIED, "only from that node itself",
+					     outbox);
 		else if (request->method == RPC_ABORT)
 			outbox_exit(outbox, EXIT_ABORTED);
 		else

@@ -219,8 +219,8 @@ static void route_request(struct node *n, const struct event *event)
 	enum router_target target = ROUTER_HANDLED;
 
 	if (router_decode_request(event, &request) != OK)
-		router_respond(event, EXIT_USAGE, (struct bytes){0},
-			       "the request could not be read", n->effects);
+		router_respond_error(event, EXIT_USAGE, "the request could not be read",
+				     n->effects);
 	else
 		target = local_rpc_route(n, event, &request, n->effects);
 	if (target == ROUTER_LOCAL)

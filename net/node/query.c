@@ -7,10 +7,15 @@
 #include "core/base/grow.h"
 #include "core/base/must.h"
 #include "core/proto/listing.h"
+#include "core/proto/node_rpc.h"
 #include "core/proto/rpc.h"
 #include "net/rpc/router.h"
 
-static const char *const columns[] = {"node", "answer", "+code", "+cut", "+took_us", "+id", NULL};
+static const char *const columns[QUERY_COLUMN_COUNT + 1] = {
+	[QUERY_COLUMN_NODE] = "node",           [QUERY_COLUMN_PAYLOAD] = "answer",
+	[QUERY_COLUMN_CODE] = "+code",          [QUERY_COLUMN_TRUNCATED] = "+cut",
+	[QUERY_COLUMN_ELAPSED_US] = "+took_us", [QUERY_COLUMN_ID] = "+id",
+};
 
 static void remove_query(struct queries *queries, struct query *query)
 {
@@ -67,22 +72,23 @@ void queries_cancel(struct queries *queries, struct query *query)
 
 /* --- responses to the client --- */
 
+/* Send one response to the client, and free `listing`. */
 static void send_rows(const struct query *query, bool is_last, struct listing_builder *listing,
 		      struct outbox *outbox)
 {
 	struct buffer encoded_listing, body;
-	struct pack p;
 
 	buffer_init(&encoded_listing, FRAME_MAX / 2);
 	buffer_init(&body, FRAME_MAX);
 	enum err err = listing_encode(listing, &encoded_listing);
 	must(err == OK);
-	pack_init(&p, &body);
-	pack_array(&p, 3);
-	pack_u64(&p, query->target_count);
-	pack_bool(&p, is_last);
-	pack_bin(&p, buffer_bytes(&encoded_listing));
-	must(pack_err(&p) == OK);
+	const struct query_progress progress = {
+		.node_count = query->target_count,
+		.is_last = is_last,
+		.listing = buffer_bytes(&encoded_listing),
+	};
+	err = query_progress_encode(&progress, &body);
+	must(err == OK);
 	router_respond(&query->request, EXIT_OK, buffer_bytes(&body), NULL, outbox);
 	buffer_fini(&encoded_listing);
 	buffer_fini(&body);
@@ -103,7 +109,7 @@ static void add_row(struct listing_builder *listing, const struct query_target *
 		listing_bool(listing, response->truncated);
 		listing_u64(listing, elapsed_us);
 	} else {
-		for (uint32_t i = 0; i < 4; i++)
+		for (uint32_t i = QUERY_COLUMN_PAYLOAD; i < QUERY_COLUMN_ID; i++)
 			listing_nil(listing);
 	}
 	listing_text(listing, id_text(target->id).s);

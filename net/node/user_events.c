@@ -7,6 +7,7 @@
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "core/config/selector.h"
+#include "core/proto/node_rpc.h"
 #include "gossip/swim.h"
 #include "net/node/internal.h"
 #include "sched/worker/worker.h"
@@ -268,36 +269,35 @@ static void broadcast_query(struct node *n, const struct event *event,
 	}
 	if (query)
 		queries_cancel(queries, query);
-	router_respond(event, code, (struct bytes){0}, error, outbox);
+	router_respond_error(event, code, error, outbox);
 }
 
 void user_events_handle_request(struct node *n, const struct event *event,
 				const struct rpc_request *request, struct outbox *outbox)
 {
-	struct user_event user_event = {.uid = request->uid};
-	struct unpack u;
-
-	unpack_init(&u, request->arguments);
-	uint32_t count = unpack_array(&u, 4);
-	user_event.name = unpack_text(&u, FRAME_MAX);
-	user_event.selector = unpack_text(&u, FRAME_MAX);
-	user_event.payload = unpack_text(&u, FRAME_MAX);
-	user_event.wait_ms = unpack_u32(&u);
-	unpack_skip(&u, count - 4);
+	struct user_event_request args = {0};
+	enum err err = user_event_request_decode(request->arguments, &args);
+	struct user_event user_event = {
+		.uid = request->uid,
+		.name = args.name,
+		.selector = args.selector,
+		.payload = args.payload,
+		.wait_ms = args.wait_ms,
+	};
 	const char *error =
-		unpack_err(&u) ? "the request could not be read" : user_event_validate(&user_event);
+		err ? "the request could not be read" : user_event_validate(&user_event);
+
 	if (event->frame.purpose != PURPOSE_LOCAL)
-		router_respond(event, EXIT_DENIED, (struct bytes){0}, "only from that node itself",
-			       outbox);
+		router_respond_error(event, EXIT_DENIED, "only from that node itself", outbox);
 	else if (error)
-		router_respond(event, EXIT_USAGE, (struct bytes){0}, error, outbox);
+		router_respond_error(event, EXIT_USAGE, error, outbox);
 	else if (user_event_is_query(&user_event))
 		broadcast_query(n, event, &user_event, outbox);
 	else if (swim_send_user_event(n->views[VIEW_ALL], &user_event, n->now_us, outbox) == OK)
 		router_respond(event, EXIT_OK, (struct bytes){0}, NULL, outbox);
 	else
-		router_respond(
-			event, EXIT_NO_DIRECTOR, (struct bytes){0},
+		router_respond_error(
+			event, EXIT_NO_DIRECTOR,
 			"too many events and queries are under way: try again in some seconds",
 			outbox);
 }

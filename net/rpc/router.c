@@ -102,6 +102,12 @@ void router_respond(const struct event *event, uint8_t code, struct bytes body, 
 		      error, outbox);
 }
 
+void router_respond_error(const struct event *event, uint8_t code, const char *error,
+			  struct outbox *outbox)
+{
+	router_respond(event, code, (struct bytes){0}, error, outbox);
+}
+
 static struct forward *forward_add(struct router *r)
 {
 	if (r->forward_count == FORWARDS_MAX)
@@ -125,14 +131,14 @@ static void forward_request(struct router *r, const struct event *event,
 	bool names_node = !to_director && !id_is_none(request->node);
 
 	if (request->hops >= RPC_HOPS_MAX) {
-		router_respond(event, EXIT_NO_DIRECTOR, (struct bytes){0},
-			       no_director_reason ? no_director_reason : NO_DIRECTOR, outbox);
+		router_respond_error(event, EXIT_NO_DIRECTOR,
+				     no_director_reason ? no_director_reason : NO_DIRECTOR, outbox);
 		return;
 	}
 	struct forward *forward = forward_add(r);
 	if (!forward) {
-		router_respond(event, EXIT_NO_DIRECTOR, (struct bytes){0},
-			       "too many calls are under way here", outbox);
+		router_respond_error(event, EXIT_NO_DIRECTOR, "too many calls are under way here",
+				     outbox);
 		return;
 	}
 	*forward = (struct forward){
@@ -153,8 +159,7 @@ static void forward_request(struct router *r, const struct event *event,
 	buffer_init(&encoded, FRAME_MAX);
 	if (rpc_request_encode(&forwarded, &encoded) != OK) {
 		forward_remove(r, forward);
-		router_respond(event, EXIT_USAGE, (struct bytes){0}, "the request is too large",
-			       outbox);
+		router_respond_error(event, EXIT_USAGE, "the request is too large", outbox);
 	} else {
 		outbox_frame(outbox, to, names_node ? PURPOSE_BULK : PURPOSE_RPC, FRAME_REQUEST,
 			     forward->request_id, buffer_bytes(&encoded));
@@ -167,8 +172,8 @@ static enum router_target route_to_named_node(struct router *r, const struct eve
 					      const struct router_view *view, struct outbox *outbox)
 {
 	if (id_is_none(view->named_node.id))
-		router_respond(event, EXIT_UNAVAILABLE, (struct bytes){0},
-			       "that node can not be reached", outbox);
+		router_respond_error(event, EXIT_UNAVAILABLE, "that node can not be reached",
+				     outbox);
 	else
 		forward_request(r, event, request, &view->named_node, NULL, outbox);
 	return ROUTER_HANDLED;
@@ -203,24 +208,23 @@ enum router_target router_route(struct router *r, const struct event *event,
 			return ROUTER_LOCAL;
 		if (view->is_worker)
 			return ROUTER_WORKER;
-		router_respond(event, EXIT_UNAVAILABLE, (struct bytes){0},
-			       "no jobs run on that node", outbox);
+		router_respond_error(event, EXIT_UNAVAILABLE, "no jobs run on that node", outbox);
 		return ROUTER_HANDLED;
 	}
 	if (!to) {
-		router_respond(event, EXIT_USAGE, (struct bytes){0},
-			       "unknown request: is the other side newer?", outbox);
+		router_respond_error(event, EXIT_USAGE, "unknown request: is the other side newer?",
+				     outbox);
 		return ROUTER_HANDLED;
 	}
 	if (id_is_none(to->id) && to == &view->scheduler) {
-		router_respond(event, EXIT_NO_DIRECTOR, (struct bytes){0},
-			       "no scheduler can be reached", outbox);
+		router_respond_error(event, EXIT_NO_DIRECTOR, "no scheduler can be reached",
+				     outbox);
 		return ROUTER_HANDLED;
 	}
 	if (id_is_none(to->id) || id_equal(to->id, view->self)) {
-		router_respond(event, EXIT_NO_DIRECTOR, (struct bytes){0},
-			       view->no_director_reason ? view->no_director_reason : NO_DIRECTOR,
-			       outbox);
+		router_respond_error(
+			event, EXIT_NO_DIRECTOR,
+			view->no_director_reason ? view->no_director_reason : NO_DIRECTOR, outbox);
 		return ROUTER_HANDLED;
 	}
 	forward_request(r, event, request, to,

@@ -66,5 +66,8 @@ bool router_is_unreachable(const struct router *r, struct id node, uint64_t now_
 /* Respond to the request in `event`. `error` must be NULL if `code` is 0. */
 void router_respond(const struct event *event, uint8_t code, struct bytes body, const char *error,
 		    struct outbox *outbox);
+/* Respond with a non-zero exit code, a message and no body. */
+void router_respond_error(const struct event *event, uint8_t code, const char *error,
+			  struct outbox *outbox);
 
 #endif

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "core/base/must.h"
-#include "core/base/pack.h"
+#include "core/proto/node_rpc.h"
 #include "net/rpc/router.h"
 
 #define SEND_INTERVAL_US 200000u
@@ -29,15 +29,13 @@ void udp_checks_fini(struct udp_checks *checks)
 static void respond(struct udp_check *check, bool received, struct outbox *outbox)
 {
 	struct buffer body;
-	struct pack p;
+	const struct udp_check_response response = {.received = received};
 
 	must(!check->responded);
 	check->responded = true;
-	buffer_init(&body, 16);
-	pack_init(&p, &body);
-	pack_array(&p, 1);
-	pack_bool(&p, received);
-	must(pack_err(&p) == OK);
+	buffer_init(&body, NODE_RPC_SMALL_MAX);
+	enum err err = udp_check_response_encode(&response, &body);
+	must(err == OK);
 	router_respond(&check->request, EXIT_OK, buffer_bytes(&body), NULL, outbox);
 	buffer_fini(&body);
 }
@@ -46,26 +44,21 @@ void udp_checks_start(struct udp_checks *checks, const struct event *event,
 		      const struct rpc_request *request, struct outbox *outbox)
 {
 	struct udp_check *check = NULL;
-	struct unpack u;
+	struct udp_check_request args = {0};
 
 	must(event->kind == EVENT_FRAME);
-	unpack_init(&u, request->arguments);
-	uint32_t field_count = unpack_array(&u, 3);
-	uint64_t view = unpack_u64(&u);
-	struct id peer = unpack_id(&u);
-	struct addr to = unpack_addr(&u);
-	unpack_skip(&u, field_count > 3 ? field_count - 3 : 0);
+	enum err err = udp_check_request_decode(request->arguments, &args);
+	struct addr to = args.addr;
 	if (event->frame.purpose != PURPOSE_LOCAL)
 		to = addr_with_port(event->frame.peer.addr, to.port);
-	if (unpack_err(&u) || view >= VIEW_COUNT || to.port == 0 || addr_is_none(to)) {
-		router_respond(event, EXIT_USAGE, (struct bytes){0},
-			       "the request could not be read", outbox);
+	if (err || addr_is_none(to)) {
+		router_respond_error(event, EXIT_USAGE, "the request could not be read", outbox);
 	} else if (!(check = find_free_slot(checks))) {
-		router_respond(event, EXIT_ERROR, (struct bytes){0},
-			       "others are trying the same: again", outbox);
+		router_respond_error(event, EXIT_ERROR, "others are trying the same: again",
+				     outbox);
 	} else {
 		*check = (struct udp_check){
-			.request = *event, .view = (enum view)view, .peer = peer, .to = to};
+			.request = *event, .view = args.view, .peer = args.node, .to = to};
 		check->request.frame.body = (struct bytes){0};
 		check->next_send_us = event->now_us;
 		check->deadline_us = event->now_us + UDP_CHECK_DURATION_MS * UINT64_C(1000);

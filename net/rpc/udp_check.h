@@ -10,7 +10,6 @@
 #ifndef NET_RPC_UDP_CHECK_H
 #define NET_RPC_UDP_CHECK_H
 
-#include "core/base/pack.h"
 #include "core/machine/event.h"
 #include "core/machine/outbox.h"
 #include "core/proto/rpc.h"
@@ -44,32 +43,5 @@ void udp_checks_receive(struct udp_checks *checks, enum view view, struct id sen
 void udp_checks_turn(struct udp_checks *checks, uint64_t now_us, struct outbox *outbox);
 uint64_t udp_checks_deadline_us(const struct udp_checks *checks);
 void udp_checks_fini(struct udp_checks *checks);
-
-#ifndef CORE_PROTO_NODE_RPC_H
-static inline enum err udp_check_request_encode(enum view view, struct id peer, struct addr addr,
-						struct buffer *out)
-{
-	struct pack p;
-
-	pack_init(&p, out);
-	pack_array(&p, 3);
-	pack_u64(&p, view);
-	pack_id(&p, peer);
-	pack_addr(&p, addr);
-	return pack_end(&p);
-}
-
-static inline enum err udp_check_response_decode(struct bytes response, bool *received)
-{
-	struct unpack u;
-
-	unpack_init(&u, response);
-	uint32_t field_count = unpack_array(&u, 1);
-	*received = unpack_bool(&u);
-	unpack_skip(&u, field_count - (field_count > 0));
-	return unpack_err(&u);
-}
-
-#endif
 
 #endif

@@ -7,6 +7,7 @@
 
 #include "core/base/must.h"
 #include "core/base/pack.h"
+#include "core/proto/node_rpc.h"
 #include "net/rpc/udp_check.h"
 
 static const struct id friend = {{7}}, stranger = {{8}};
@@ -49,10 +50,11 @@ static void ask(struct world *w, struct bytes arguments, enum link_purpose purpo
 
 static void ask_for(struct world *w, struct id who, enum link_purpose purpose, uint64_t request)
 {
+	const struct udp_check_request args = {VIEW_ALL, who, addr_v4(10, 0, 0, 99, 10081)};
 	struct buffer b;
 
 	buffer_init(&b, 128);
-	must(udp_check_request_encode(VIEW_ALL, who, addr_v4(10, 0, 0, 99, 10081), &b) == OK);
+	must(udp_check_request_encode(&args, &b) == OK);
 	ask(w, buffer_bytes(&b), purpose, request);
 	buffer_fini(&b);
 }
@@ -67,8 +69,12 @@ static int answered(struct world *w, uint64_t request, bool *heard)
 		if (e->kind != EFFECT_FRAME || e->frame.request_id != request)
 			continue;
 		assert_int_equal(rpc_response_decode(e->frame.body, &a), OK);
-		if (a.code == EXIT_OK)
-			assert_int_equal(udp_check_response_decode(a.body, heard), OK);
+		if (a.code == EXIT_OK) {
+			struct udp_check_response response;
+
+			assert_int_equal(udp_check_response_decode(a.body, &response), OK);
+			*heard = response.received;
+		}
 		return a.code;
 	}
 	return -1;
