@@ -29,6 +29,11 @@ enum component {
 	COMPONENT_COUNT,
 };
 
+static inline enum component swim_component(enum view view)
+{
+	return view == VIEW_ALL ? COMPONENT_SWIM_ALL : COMPONENT_SWIM_SCHEDULERS;
+}
+
 /* The order matters: states are compared with < and >.
  *
  *   NEW
@@ -119,9 +124,10 @@ struct node {
 	/* Cores. */
 	struct swim *views[VIEW_COUNT]; /* VIEW_SCHEDULERS is NULL on a worker */
 	struct discovery *discovery;
-	struct embedded_store *embedded;
-	struct director *director; /* schedulers only */
-	struct worker *worker;     /* NULL when this node never runs jobs */
+	struct store *store;
+	struct embedded_store *embedded; /* the same object, for generation_check.c */
+	struct director *director;       /* schedulers only */
+	struct worker *worker;           /* NULL when this node never runs jobs */
 
 	/* Transport and node-level services. */
 	struct seal seal;
@@ -149,53 +155,7 @@ struct node {
 	size_t link_effect_count, link_effect_capacity;
 };
 
-/* Dispatch the effects emitted since the last call, attributing them to `component`. Code that
- * calls into another component must call this before and after, so that I/O tokens get the right
- * tag. */
-void node_dispatch_effects(struct node *n, enum component component);
-struct event node_make_event(const struct node *n, enum event_kind kind);
-/* Send NOTIFY_MEMBER about this node to the store, director and worker. SWIM reports only other
- * nodes. */
-void node_notify_self_member(struct node *n);
-/* The link manager's `deliver` callback. */
+/* The link manager's `deliver` callback, in node.c. */
 void node_deliver(void *context, const struct event *event);
-
-/* The number of job slots: the `slots` setting, or else the CPU count. */
-uint32_t node_slots(const struct node *n);
-
-/* reload.c */
-/* Pass the reloadable settings to the components. */
-void reload_apply(struct node *n, struct outbox *outbox);
-/* Sign and gossip changed zone and labels once the rate limit allows. */
-void reload_turn(struct node *n, struct outbox *outbox);
-
-/* lifecycle.c */
-void lifecycle_step(struct node *n, const struct event *event, struct outbox *outbox);
-/* True while a failover drill cuts the local store off from its peers. */
-bool lifecycle_store_is_muted(const struct node *n);
-/* Begin a graceful shutdown. A second call while the worker is stopping replaces the options; later
- * calls are ignored. */
-void lifecycle_shutdown(struct node *n, const struct shutdown_options *options,
-			struct outbox *outbox);
-/* Update the role monitor, and request the role if this scheduler is preferred. Call after the
- * store's turn. */
-void lifecycle_turn(struct node *n, struct outbox *outbox);
-uint64_t lifecycle_deadline_us(const struct node *n);
-
-/* Route a request by this node's current knowledge of the cluster; see router_route(). */
-enum router_target local_rpc_route(struct node *n, const struct event *event,
-				   const struct rpc_request *request, struct outbox *outbox);
-/* Detect a change of director at the end of a turn, and inform the router. */
-void local_rpc_turn(struct node *n);
-/* The director as far as this node knows, or none. Also returns the highest known epoch. */
-struct id node_current_director(const struct node *n, struct epoch *epoch);
-void local_rpc_handle(struct node *n, const struct event *event, const struct rpc_request *request,
-		      struct outbox *outbox);
-
-/* user_events.c */
-void user_events_step(struct node *n, const struct event *event, struct outbox *outbox);
-/* Handle an RPC_USER_EVENT. */
-void user_events_handle_request(struct node *n, const struct event *event,
-				const struct rpc_request *request, struct outbox *outbox);
 
 #endif

@@ -1,10 +1,14 @@
 /* Node lifecycle: startup, leadership tracking and graceful shutdown. The state diagram is in
  * internal.h. */
+#include "net/node/lifecycle.h"
+
 #include <stdio.h>
 
 #include "core/base/must.h"
 #include "gossip/swim.h"
+#include "net/node/dispatch.h"
 #include "net/node/internal.h"
+#include "net/node/reload.h"
 #include "sched/api/role.h"
 #include "sched/api/workers.h"
 #include "sched/store/store.h"
@@ -415,11 +419,6 @@ static void handle_vote_released(struct node *n, const struct event *event, stru
 	enter_leaving(n, outbox);
 }
 
-bool lifecycle_store_is_muted(const struct node *n)
-{
-	return n->now_us < n->lifecycle.store_muted_until_us;
-}
-
 /* Mute the store long enough for its peers to notice and to hold more than one election. */
 static void mute_store(struct node *n, struct outbox *outbox)
 {
@@ -530,16 +529,19 @@ static void record_role_state(struct node *n)
 
 void lifecycle_turn(struct node *n, struct outbox *outbox)
 {
-	struct role_observation observed = {.now_us = n->now_us};
-
 	if (!n->director)
 		return;
-	observed.store = embedded_state(n->embedded);
-	observed.epoch = n->lifecycle.epoch;
-	observed.director = n->lifecycle.leader;
-	observed.position = embedded_stats(n->embedded).applied;
-	observed.map = embedded_map(n->embedded);
-	observed.reason = embedded_leader_change_reason(n->embedded);
+
+	const struct store_status status = store_status(n->store);
+	const struct role_observation observed = {
+		.now_us = n->now_us,
+		.store = status.state,
+		.epoch = n->lifecycle.epoch,
+		.director = n->lifecycle.leader,
+		.position = status.stats.applied,
+		.map = store_map(n->store),
+		.reason = status.reason,
+	};
 	role_monitor_turn(&n->lifecycle.role, &observed, outbox);
 	record_role_state(n);
 	if (!wants_director_role(n)) {

@@ -1,5 +1,7 @@
 /* Handlers for the RPC methods that a node serves itself: status, membership, discovery, store
  * status and shutdown. */
+#include "net/node/local_rpc.h"
+
 #include <stdio.h>
 
 #include "core/base/must.h"
@@ -8,164 +10,18 @@
 #include "core/proto/status_values.h"
 #include "discovery/discovery.h"
 #include "gossip/swim.h"
+#include "net/node/dispatch.h"
+#include "net/node/generation_check.h"
 #include "net/node/internal.h"
+#include "net/node/lifecycle.h"
+#include "net/node/routing.h"
 #include "net/node/stats.h"
 #include "sched/director/director.h"
 #include "sched/proto/exec_options.h"
 #include "sched/state/schema_version.h"
+#include "sched/store/status_listing.h"
 #include "sched/store/store.h"
 #include "sched/worker/worker.h"
-
-#define RELAY_CANDIDATES_MAX 16u /* Members examined when choosing a node to forward to. */
-#define FAILOVER_WINDOW_US   UINT64_C(3000000) /* A normal failover completes within this time. */
-
-static struct peer member_peer(const struct node *n, struct id id)
-{
-	const struct node_info *info = swim_node_info(n->views[VIEW_ALL], id);
-
-	if (!info)
-		return (struct peer){0};
-	return (struct peer){.id = id, .addr = info->addr};
-}
-
-/* The leader according to the local store, unless that is stale. A worker that is no longer a
- * witness receives no further leadership changes. */
-static struct id live_store_leader(const struct node *n)
-{
-	const struct member *member = swim_find(n->views[VIEW_ALL], n->lifecycle.leader);
-	bool superseded = n->worker && epoch_cmp(worker_epoch(n->worker), n->lifecycle.epoch) > 0;
-
-	return member != NULL && member_is_live(member) && !superseded ? n->lifecycle.leader
-								       : id_none;
-}
-
-static struct id director_id(const struct node *n)
-{
-	struct peer session_peer;
-	bool has_session = n->worker && worker_director(n->worker, &session_peer);
-
-	if (!n->views[VIEW_SCHEDULERS])
-		return has_session ? session_peer.id : live_store_leader(n);
-	if (!id_is_none(n->lifecycle.leader))
-		return n->lifecycle.leader;
-	return has_session && !id_equal(session_peer.id, n->lifecycle.lost_leader) ? session_peer.id
-										   : id_none;
-}
-
-static struct peer director_peer(const struct node *n)
-{
-	struct id id = director_id(n);
-	struct peer session_peer;
-
-	if (n->worker && worker_director(n->worker, &session_peer) && id_equal(session_peer.id, id))
-		return session_peer;
-	if (id_is_none(id))
-		return (struct peer){0};
-	return member_peer(n, id);
-}
-
-/* A worker that is not a store member learns the epoch only from its director. */
-static struct epoch current_epoch(const struct node *n)
-{
-	if (n->worker && epoch_cmp(worker_epoch(n->worker), n->lifecycle.epoch) > 0)
-		return worker_epoch(n->worker);
-	return n->lifecycle.epoch;
-}
-
-struct id node_current_director(const struct node *n, struct epoch *epoch)
-{
-	*epoch = current_epoch(n);
-	return director_id(n);
-}
-
-void local_rpc_turn(struct node *n)
-{
-	struct event event = node_make_event(n, EVENT_WAKE);
-	struct id current = director_id(n);
-
-	if (id_is_none(current) || id_equal(current, n->lifecycle.last_director))
-		return;
-	if (!id_is_none(n->lifecycle.last_director))
-		router_director_replaced(n->router, n->lifecycle.last_director, n->now_us);
-	n->lifecycle.last_director = current;
-	event_history_add(&n->history, &event, "director",
-			  swim_node_info(n->views[VIEW_ALL], current), "epoch=%llu",
-			  (unsigned long long)current_epoch(n).term);
-}
-
-/* Choose a member with `roles` to forward to. Skips the caller, the lost leader and nodes that were
- * recently unreachable. */
-static struct peer pick_other_member(struct node *n, const struct event *event, uint8_t roles)
-{
-	struct id candidate = n->identity->id;
-
-	for (uint32_t i = 0; i < RELAY_CANDIDATES_MAX &&
-			     swim_next_member(n->views[VIEW_ALL], candidate, roles, &candidate);
-	     i++)
-		if (!id_equal(candidate, event->frame.peer.id) &&
-		    !id_equal(candidate, n->lifecycle.lost_leader) &&
-		    !router_is_unreachable(n->router, candidate, n->now_us))
-			return member_peer(n, candidate);
-	return (struct peer){0};
-}
-
-/* Choose a node that may know the director when we do not. A scheduler does not relay during a
- * failover: no node knows more, and the relay might wait on the dead director, so the caller
- * retries instead. After that window, we may be the only node cut off from the director. */
-static struct peer pick_relay(struct node *n, const struct event *event, struct peer scheduler)
-{
-	if (n->views[VIEW_SCHEDULERS] &&
-	    n->now_us < n->lifecycle.leaderless_since_us + FAILOVER_WINDOW_US)
-		return (struct peer){0};
-	return id_is_none(scheduler.id) ? pick_other_member(n, event, 0) : scheduler;
-}
-
-/* Prefer the director, because only the leader knows the state of every replica. */
-static struct peer pick_scheduler(struct node *n, const struct event *event)
-{
-	struct peer director = director_peer(n);
-
-	if (id_is_none(director.id) || id_equal(director.id, event->frame.peer.id) ||
-	    router_is_unreachable(n->router, director.id, n->now_us))
-		return pick_other_member(n, event, ROLE_SCHEDULER);
-	return director;
-}
-
-/* The error for a request that needs the director, or NULL if this node knows no specific cause. */
-static const char *no_director_reason(const struct node *n)
-{
-	if (!n->director)
-		return NULL;
-	if (n->lifecycle.role.state == ROLE_NO_QUORUM)
-		return "no director now: a majority of the voters can not be reached: witan "
-		       "director";
-	if (n->lifecycle.role.state == ROLE_LOSS_UNCONFIRMED)
-		return "no director now: a majority of the voters can not be reached; gone for "
-		       "good: witan "
-		       "director confirm-loss";
-	return NULL;
-}
-
-enum router_target local_rpc_route(struct node *n, const struct event *event,
-				   const struct rpc_request *request, struct outbox *outbox)
-{
-	struct router_view view = {
-		.is_director = n->lifecycle.is_director,
-		.is_worker = n->worker != NULL,
-		.is_scheduler = n->views[VIEW_SCHEDULERS] != NULL,
-		.self = n->identity->id,
-		.director = director_peer(n),
-		.no_director_reason = no_director_reason(n),
-	};
-
-	if (!n->lifecycle.is_director && rpc_method_route(request->method) != ROUTE_LOCAL) {
-		view.scheduler = pick_scheduler(n, event);
-		view.relay = pick_relay(n, event, view.scheduler);
-	}
-	if (!id_is_none(request->node) && !id_equal(request->node, n->identity->id))
-		view.named_node = member_peer(n, request->node);
-	return router_route(n->router, event, request, &view, outbox);
-}
 
 static void respond_with_listing(const struct event *event, struct listing_builder *listing,
 				 struct outbox *outbox)
@@ -205,7 +61,8 @@ static void add_health_columns(const struct node *n, struct listing_builder *lis
 	const bool takes_jobs = health.registered && health.has_keeper &&
 				health.self_test.result != SELF_TEST_FAILED;
 
-	listing_bool(listing, n->views[VIEW_SCHEDULERS] ? !id_is_none(director_id(n)) : takes_jobs);
+	listing_bool(listing,
+		     n->views[VIEW_SCHEDULERS] ? !id_is_none(routing_director_id(n)) : takes_jobs);
 	if (health.has_keeper) {
 		listing_text(listing, self_test_result_name(health.self_test.result));
 		listing_text(listing, health.self_test.detail);
@@ -247,7 +104,7 @@ static void handle_status(struct node *n, const struct event *event, struct outb
 					      "+limits",
 					      NULL};
 	struct listing_builder listing;
-	struct peer director = director_peer(n);
+	struct peer director = routing_director_peer(n);
 	const struct node_info *director_info = swim_node_info(n->views[VIEW_ALL], director.id);
 	const struct addr duplicate_addr = swim_conflict_addr(n->views[VIEW_ALL]);
 
@@ -260,12 +117,12 @@ static void handle_status(struct node *n, const struct event *event, struct outb
 	listing_u64(&listing, swim_size(n->views[VIEW_ALL]));
 	listing_u64(&listing, swim_count(n->views[VIEW_ALL], ROLE_SCHEDULER, 0));
 	listing_text(&listing, director_info ? director_info->name : "");
-	listing_u64(&listing, current_epoch(n).term);
+	listing_u64(&listing, routing_epoch(n).term);
 	add_role_columns(n, &listing);
 	listing_text(&listing, n->info.version);
 	listing_u64(&listing, (n->now_us - n->lifecycle.started_us) / 1000000);
 	if (n->views[VIEW_SCHEDULERS])
-		listing_u64(&listing, schema_version_read(embedded_map(n->embedded)));
+		listing_u64(&listing, schema_version_read(store_map(n->store)));
 	else
 		listing_nil(&listing);
 	listing_u64(&listing, n->wall_us / 1000);
@@ -313,29 +170,45 @@ static void handle_udp_check(struct node *n, const struct event *event,
 		udp_checks_start(&n->udp_checks, event, request, outbox);
 }
 
-static void handle_director(struct node *n, const struct event *event, struct outbox *outbox)
+/* List the store's members, together with the state of the director role. */
+static void handle_director_status(struct node *n, const struct event *event, struct outbox *outbox)
 {
+	const struct role_monitor *role = &n->lifecycle.role;
+	struct store_role_columns columns = {.state = role_state_name(role->state), .held = ""};
+	char held[ROLE_HELD_TEXT_MAX];
+	struct store_description store;
 	struct listing_builder listing;
 
+	if (role_monitor_is_held_for_other(role))
+		columns.held = role_held_text(&role->held, held);
+	if (role->has_record) {
+		columns.has_change = true;
+		columns.since_us = role->record.since_us;
+		columns.cause = role_cause_name(role->record.cause);
+		columns.previous_name = role->record.previous_name;
+		columns.outage_ms = role->record.outage_ms;
+	}
+	store_describe(n->store, n->now_us, &store);
 	listing_init(&listing, store_listing_columns, FRAME_MAX);
-	embedded_listing(n->embedded, &n->lifecycle.role, n->now_us, &listing);
+	store_listing_add_rows(&store, &columns, &listing);
 	respond_with_listing(event, &listing, outbox);
 	listing_fini(&listing);
 }
 
 /* Summarize the local store, for an operator who must choose between two stores or generations
  * after a split brain. */
-static void handle_store(struct node *n, const struct event *event, struct outbox *outbox)
+static void handle_store_status(struct node *n, const struct event *event, struct outbox *outbox)
 {
 	static const char *const columns[] = {"side",    "node",    "director",    "since",
 					      "waiting", "running", "ended",       "last_entry",
 					      "changed", "+store",  "+generation", NULL};
 	const struct role_monitor *role = &n->lifecycle.role;
-	struct embedded_identity identity = embedded_identity(n->embedded);
+	struct store_description store;
 	struct director_stats stats = {0};
 	struct listing_builder listing;
 
-	if (!n->director || id_is_none(identity.store)) {
+	store_describe(n->store, n->now_us, &store);
+	if (!n->director || id_is_none(store.id)) {
 		router_respond_error(event, EXIT_NO_DIRECTOR,
 				     n->director ? "no store here" : "only schedulers know",
 				     outbox);
@@ -343,17 +216,17 @@ static void handle_store(struct node *n, const struct event *event, struct outbo
 	}
 	stats = director_stats(n->director);
 	listing_init(&listing, columns, FRAME_MAX);
-	listing_text(&listing, id_text(embedded_generation_id(n->embedded)).s);
+	listing_text(&listing, id_text(generation_check_local_id(n)).s);
 	listing_text(&listing, n->info.name);
 	listing_text(&listing, role->has_record ? role->record.name : "");
 	listing_text(&listing, role->has_record ? text_time(role->record.since_us).s : "");
 	listing_u64(&listing, stats.active - stats.running);
 	listing_u64(&listing, stats.running);
 	listing_u64(&listing, stats.ended);
-	listing_u64(&listing, embedded_stats(n->embedded).committed);
+	listing_u64(&listing, store_status(n->store).stats.committed);
 	listing_text(&listing, stats.last_change_us ? text_time(stats.last_change_us).s : "");
-	listing_text(&listing, id_text(identity.store).s);
-	listing_u64(&listing, identity.epoch.generation);
+	listing_text(&listing, id_text(store.id).s);
+	listing_u64(&listing, store.epoch.generation);
 	respond_with_listing(event, &listing, outbox);
 	listing_fini(&listing);
 }
@@ -424,7 +297,7 @@ static void handle_recovery(struct node *n, const struct event *event, struct ou
 		router_respond_error(event, EXIT_DENIED, "only from that node itself", outbox);
 		return;
 	}
-	embedded_step(n->embedded, event, outbox);
+	store_step(n->store, event, outbox);
 	node_dispatch_effects(n, COMPONENT_STORE);
 }
 
@@ -445,6 +318,14 @@ static void respond_with_job_count(struct node *n, const struct event *event, bo
 	buffer_fini(&body);
 }
 
+static bool is_last_replica(const struct node *n)
+{
+	struct store_description store;
+
+	store_describe(n->store, n->now_us, &store);
+	return store.is_last_replica;
+}
+
 /* Acknowledge the request, then begin the shutdown. */
 static void handle_shutdown(struct node *n, const struct event *event,
 			    const struct rpc_request *request, struct outbox *outbox)
@@ -457,7 +338,7 @@ static void handle_shutdown(struct node *n, const struct event *event,
 		router_respond_error(event, EXIT_USAGE, "the request could not be read", outbox);
 		return;
 	}
-	if (options.leave && n->director && embedded_is_last_replica(n->embedded)) {
+	if (options.leave && n->director && is_last_replica(n)) {
 		router_respond_error(
 			event, EXIT_ERROR,
 			"nobody else here holds the cluster's state: start another scheduler, and "
@@ -523,10 +404,10 @@ void local_rpc_handle(struct node *n, const struct event *event, const struct rp
 		handle_recovery(n, event, outbox);
 		break;
 	case RPC_DIRECTOR_STATUS:
-		handle_director(n, event, outbox);
+		handle_director_status(n, event, outbox);
 		break;
 	case RPC_STORE_STATUS:
-		handle_store(n, event, outbox);
+		handle_store_status(n, event, outbox);
 		break;
 	case RPC_COORDINATE:
 		handle_coordinate(n, event, outbox);

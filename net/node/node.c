@@ -1,174 +1,21 @@
 /* Routing of events to the node's components. */
 #include "net/node/node.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
-#include "core/base/grow.h"
 #include "core/base/must.h"
 #include "core/proto/node_info.h"
 #include "discovery/discovery.h"
 #include "gossip/swim.h"
+#include "net/node/dispatch.h"
+#include "net/node/generation_check.h"
 #include "net/node/internal.h"
+#include "net/node/lifecycle.h"
+#include "net/node/local_rpc.h"
+#include "net/node/routing.h"
 #include "net/rpc/router.h"
 #include "net/transport/link.h"
 #include "sched/director/director.h"
-#include "sched/proto/worker_protocol.h"
 #include "sched/store/store.h"
 #include "sched/worker/worker.h"
-
-/* The top byte of an I/O token names the component that issued it. */
-#define TOKEN_COMPONENT_SHIFT 56
-
-static void queue_event(struct node *n, enum component target, const struct event *event)
-{
-	must(n->event_count < OUTBOX_EFFECTS_MAX);
-	GROW(n->events, n->event_capacity, n->event_count + 1, 64);
-	n->events[n->event_count++] = (struct queued_event){.target = target, .event = *event};
-}
-
-static void queue_link_effect(struct node *n, const struct effect *effect)
-{
-	must(n->link_effect_count < OUTBOX_EFFECTS_MAX);
-	GROW(n->link_effects, n->link_effect_capacity, n->link_effect_count + 1, 64);
-	n->link_effects[n->link_effect_count++] = *effect;
-}
-
-struct event node_make_event(const struct node *n, enum event_kind kind)
-{
-	return (struct event){.kind = kind, .now_us = n->now_us, .wall_us = n->wall_us};
-}
-
-/* A frame addressed to this node bypasses the network and is queued as an event. */
-static bool is_to_self(const struct node *n, const struct effect *effect)
-{
-	return !effect->frame.peer.link && id_equal(effect->frame.peer.id, n->identity->id);
-}
-
-static void loop_back(struct node *n, const struct effect *effect)
-{
-	struct event event = node_make_event(n, EVENT_FRAME);
-
-	event.frame.peer = (struct peer){.id = n->identity->id, .addr = n->info.addr};
-	event.frame.purpose = effect->frame.purpose;
-	event.frame.type = effect->frame.type;
-	event.frame.request_id = effect->frame.request_id;
-	event.frame.body = effect->frame.body;
-	queue_event(n, COMPONENT_COUNT, &event);
-}
-
-/* Closing a link ourselves produces no EVENT_LINK. Synthesize one, or requests forwarded over the
- * link would wait for their timeout. */
-static void notify_router_link_closed(struct node *n, const struct effect *effect)
-{
-	struct event down = node_make_event(n, EVENT_LINK);
-
-	down.link.peer =
-		(struct peer){.id = effect->frame.peer.id, .addr = effect->frame.peer.addr};
-	down.link.purpose = effect->frame.purpose;
-	queue_event(n, COMPONENT_RPC, &down);
-}
-
-static void send_datagram(struct node *n, enum view view, bool is_beacon, struct addr to,
-			  struct bytes body)
-{
-	struct buffer packet;
-
-	buffer_init(&packet, PACKET_MAX);
-	enum err err = is_beacon ? seal_encrypt_beacon(&n->seal, body, &packet)
-				 : seal_encrypt(&n->seal, view, body, &packet);
-	must(err == OK); /* cores never exceed DATAGRAM_BODY_MAX */
-	metrics_add(n->metrics, is_beacon ? METRIC_BEACONS_SENT : METRIC_PACKETS_SENT, 1);
-	enum listener_kind listener = is_beacon                 ? LISTENER_MULTICAST
-				      : view == VIEW_SCHEDULERS ? LISTENER_SCHEDULERS
-								: LISTENER_ALL;
-	outbox_packet(n->outbox, listener, to, buffer_bytes(&packet));
-	buffer_fini(&packet);
-}
-
-/* Handle one effect of `component`: queue it within the node, or pass it to the I/O drivers. */
-static void dispatch_effect(struct node *n, enum component component, const struct effect *effect)
-{
-	struct effect tagged = *effect;
-	uint64_t tag = (uint64_t)component << TOKEN_COMPONENT_SHIFT;
-
-	switch (effect->kind) {
-	case EFFECT_DATAGRAM:
-		send_datagram(n, effect->send.view, false, effect->send.to, effect->send.body);
-		break;
-	case EFFECT_BEACON:
-		send_datagram(n, VIEW_ALL, true, (struct addr){0}, effect->send.body);
-		break;
-	case EFFECT_FRAME:
-		if (is_to_self(n, effect))
-			loop_back(n, effect);
-		else if (effect->frame.purpose != PURPOSE_STORE || !lifecycle_store_is_muted(n))
-			queue_link_effect(n, effect);
-		break;
-	case EFFECT_CLOSE_LINK:
-		queue_link_effect(n, effect);
-		notify_router_link_closed(n, effect);
-		break;
-	case EFFECT_APPEND:
-		outbox_add(n->outbox, effect);
-		break;
-	case EFFECT_SYNC:
-	case EFFECT_PUT:
-	case EFFECT_TRUNCATE:
-	case EFFECT_REMOVE:
-	case EFFECT_CLEAR_DIR:
-	case EFFECT_RENAME:
-	case EFFECT_READ:
-		must(effect->disk.token >> TOKEN_COMPONENT_SHIFT == 0);
-		if (tagged.disk.token)
-			tagged.disk.token |= tag;
-		outbox_add(n->outbox, &tagged);
-		break;
-	case EFFECT_VERIFY:
-		tagged.verify.token |= tag;
-		outbox_add(n->outbox, &tagged);
-		break;
-	case EFFECT_RESOLVE:
-		tagged.resolve.token |= tag;
-		outbox_add(n->outbox, &tagged);
-		break;
-	case EFFECT_FETCH:
-		tagged.fetch.token |= tag;
-		outbox_add(n->outbox, &tagged);
-		break;
-	case EFFECT_NOTIFY: {
-		struct event event = node_make_event(n, EVENT_NOTIFICATION);
-		event.notification = effect->notification;
-		queue_event(n, COMPONENT_COUNT, &event);
-		break;
-	}
-	case EFFECT_MULTICAST_REJOIN:
-	case EFFECT_KEEPER:
-	case EFFECT_LOG:
-	case EFFECT_READY:
-	case EFFECT_EXIT:
-	case EFFECT_PACKET:
-	case EFFECT_DIAL:
-	case EFFECT_OUTPUT:
-	case EFFECT_HANGUP:
-		outbox_add(n->outbox, effect);
-		break;
-	case EFFECT_SPAWN:
-	case EFFECT_KILL:
-	case EFFECT_AGENT:
-		never("a node has no children: its keeper has");
-		break;
-	}
-}
-
-void node_dispatch_effects(struct node *n, enum component component)
-{
-	while (n->effects_dispatched < outbox_count(n->effects)) {
-		struct effect effect = *outbox_at(n->effects, n->effects_dispatched++);
-		dispatch_effect(n, component, &effect);
-	}
-}
 
 /* Deliver an event to one component and dispatch the resulting effects. */
 static void step_component(struct node *n, enum component component, const struct event *event)
@@ -185,7 +32,7 @@ static void step_component(struct node *n, enum component component, const struc
 		discovery_step(n->discovery, event, n->effects);
 		break;
 	case COMPONENT_STORE:
-		embedded_step(n->embedded, event, n->effects);
+		store_step(n->store, event, n->effects);
 		break;
 	case COMPONENT_DIRECTOR:
 		if (n->director)
@@ -222,7 +69,7 @@ static void route_request(struct node *n, const struct event *event)
 		router_respond_error(event, EXIT_USAGE, "the request could not be read",
 				     n->effects);
 	else
-		target = local_rpc_route(n, event, &request, n->effects);
+		target = routing_route_request(n, event, &request, n->effects);
 	if (target == ROUTER_LOCAL)
 		local_rpc_handle(n, event, &request, n->effects);
 	node_dispatch_effects(n, COMPONENT_RPC);
@@ -242,68 +89,19 @@ static void route_request(struct node *n, const struct event *event)
 	buffer_fini(&body);
 }
 
-/* The store and generation from the peer's hello. Returns false if the link has no hello. */
-static bool peer_store_identity(const struct node *n, uint64_t link, struct embedded_identity *out)
-{
-	const struct hello *hello = links_peer_hello(n->links, link);
-
-	if (hello)
-		*out = (struct embedded_identity){.store = hello->store,
-						  .generation_tag = hello->epoch.generation};
-	return hello != NULL;
-}
-
-/* True if the frame's sender is in a generation that has diverged from ours. */
-static bool is_peer_diverged(const struct node *n, const struct event *event)
-{
-	struct embedded_identity peer_store;
-
-	return peer_store_identity(n, event->frame.peer.link, &peer_store) &&
-	       embedded_is_diverged(n->embedded, &peer_store);
-}
-
-/* A director's announcement or attach response carries its epoch. Show that to the store, which
- * requests the record of a newer generation, before passing the frame to the worker. */
-static void handle_director_frame(struct node *n, const struct event *event)
-{
-	struct attach_response attached;
-	struct director_announce announcement;
-	struct fence fence;
-
-	if (event->frame.type == FRAME_ANNOUNCE &&
-	    director_announce_decode(event->frame.body, &announcement) == OK)
-		fence = announcement.fence;
-	else if (event->frame.type == FRAME_ATTACH_RESPONSE &&
-		 attach_response_decode(event->frame.body, &attached) == OK)
-		fence = attached.fence;
-	else
-		return;
-	embedded_observe_director(n->embedded, &event->frame.peer, fence.store,
-				  fence.epoch.generation, n->effects);
-	node_dispatch_effects(n, COMPONENT_STORE);
-	if (n->worker && embedded_is_retired(n->embedded, worker_store_id(n->worker)))
-		worker_set_retired_store(n->worker, worker_store_id(n->worker));
-	if (!is_peer_diverged(n, event))
-		step_component(n, COMPONENT_WORKER, event);
-}
-
 static void route_frame(struct node *n, const struct event *event)
 {
 	switch ((enum frame_type)event->frame.type) {
 	case FRAME_GOSSIP:
 		if (event->frame.body.len && event->frame.body.data[0] < VIEW_COUNT)
-			step_component(n,
-				       event->frame.body.data[0] == VIEW_ALL
-					       ? COMPONENT_SWIM_ALL
-					       : COMPONENT_SWIM_SCHEDULERS,
-				       event);
+			step_component(n, swim_component(event->frame.body.data[0]), event);
 		break;
 	case FRAME_STORE:
-		if (!lifecycle_store_is_muted(n))
+		if (!node_store_is_muted(n))
 			step_component(n, COMPONENT_STORE, event);
 		break;
 	case FRAME_ATTACH:
-		if (!is_peer_diverged(n, event))
+		if (!generation_check_is_diverged(n, event))
 			step_component(n, COMPONENT_DIRECTOR, event);
 		break;
 	case FRAME_REPORT:
@@ -312,7 +110,8 @@ static void route_frame(struct node *n, const struct event *event)
 		break;
 	case FRAME_ANNOUNCE:
 	case FRAME_ATTACH_RESPONSE:
-		handle_director_frame(n, event);
+		if (generation_check_director_frame(n, event))
+			step_component(n, COMPONENT_WORKER, event);
 		break;
 	case FRAME_ASSIGNMENT:
 	case FRAME_REPORT_ACK:
@@ -329,21 +128,9 @@ static void route_frame(struct node *n, const struct event *event)
 	}
 }
 
-/* When a link comes up, let the store send the newer generation's record to a peer that is
- * behind. */
-static void compare_generations(struct node *n, const struct event *event)
-{
-	struct embedded_identity peer_store;
-
-	if (!event->link.up || !peer_store_identity(n, event->link.peer.link, &peer_store))
-		return;
-	embedded_sync_generation(n->embedded, &event->link.peer, &peer_store, n->effects);
-	node_dispatch_effects(n, COMPONENT_STORE);
-}
-
 static void route_link(struct node *n, const struct event *event)
 {
-	compare_generations(n, event);
+	generation_check_link(n, event);
 	switch (event->link.purpose) {
 	case PURPOSE_GOSSIP:
 		step_component(n, COMPONENT_SWIM_SCHEDULERS, event);
@@ -388,18 +175,14 @@ static void suggest_scheduler_join(struct node *n, const struct event *event)
 	hint.notification.kind = NOTIFY_CANDIDATE;
 	hint.notification.candidate.view = VIEW_SCHEDULERS;
 	hint.notification.candidate.addr = info->addr;
-	queue_event(n, COMPONENT_SWIM_SCHEDULERS, &hint);
+	node_queue_event(n, COMPONENT_SWIM_SCHEDULERS, &hint);
 }
 
 static void route_notification(struct node *n, const struct event *event)
 {
 	switch (event->notification.kind) {
 	case NOTIFY_CANDIDATE:
-		step_component(n,
-			       event->notification.candidate.view == VIEW_ALL
-				       ? COMPONENT_SWIM_ALL
-				       : COMPONENT_SWIM_SCHEDULERS,
-			       event);
+		step_component(n, swim_component(event->notification.candidate.view), event);
 		break;
 	case NOTIFY_JOINED:
 		step_component(n, COMPONENT_DISCOVERY, event);
@@ -456,11 +239,7 @@ static void route_notification(struct node *n, const struct event *event)
  * component. */
 static void route_completion(struct node *n, uint64_t *token, const struct event *event)
 {
-	enum component component = (enum component)(*token >> TOKEN_COMPONENT_SHIFT);
-
-	must(component < COMPONENT_COUNT);
-	*token &= (UINT64_C(1) << TOKEN_COMPONENT_SHIFT) - 1;
-	step_component(n, component, event);
+	step_component(n, node_untag_token(token), event);
 }
 
 static enum metric dropped_metric(enum err err)
@@ -514,8 +293,7 @@ static void handle_packet(struct node *n, const struct event *event)
 		inner.datagram.sender = decrypted.sender;
 		inner.datagram.boot = decrypted.boot;
 		inner.datagram.body = decrypted.body;
-		step_component(n, view == VIEW_ALL ? COMPONENT_SWIM_ALL : COMPONENT_SWIM_SCHEDULERS,
-			       &inner);
+		step_component(n, swim_component(view), &inner);
 	}
 }
 
@@ -535,7 +313,7 @@ static uint64_t component_deadline_us(const struct node *n, enum component compo
 	case COMPONENT_DISCOVERY:
 		return discovery_deadline_us(n->discovery);
 	case COMPONENT_STORE:
-		return embedded_deadline_us(n->embedded);
+		return store_deadline_us(n->store);
 	case COMPONENT_DIRECTOR:
 		return n->director ? director_deadline_us(n->director) : UINT64_MAX;
 	case COMPONENT_WORKER:
@@ -634,19 +412,6 @@ void node_deliver(void *context, const struct event *event)
 	route_event(context, event);
 }
 
-void node_notify_self_member(struct node *n)
-{
-	struct event event = node_make_event(n, EVENT_NOTIFICATION);
-
-	event.notification.kind = NOTIFY_MEMBER;
-	event.notification.member.view = VIEW_ALL;
-	event.notification.member.state = MEMBER_ALIVE;
-	event.notification.member.info = &n->info;
-	step_component(n, COMPONENT_STORE, &event);
-	step_component(n, COMPONENT_DIRECTOR, &event);
-	step_component(n, COMPONENT_WORKER, &event);
-}
-
 /* Process queued events and link effects until none are left. */
 static void drain_queues(struct node *n)
 {
@@ -708,13 +473,13 @@ void node_turn(struct node *n, uint64_t now_us, uint64_t wall_us, struct outbox 
 			node_dispatch_effects(n, COMPONENT_DIRECTOR);
 			drain_queues(n);
 		}
-		embedded_turn(n->embedded, now_us, wall_us, n->effects);
+		store_turn(n->store, now_us, wall_us, n->effects);
 		node_dispatch_effects(n, COMPONENT_STORE);
 		drain_queues(n);
 		lifecycle_turn(n, n->effects);
 		node_dispatch_effects(n, COMPONENT_LIFECYCLE);
 		drain_queues(n);
-		local_rpc_turn(n);
+		routing_turn(n);
 	}
 	n->outbox = NULL;
 }

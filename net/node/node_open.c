@@ -7,11 +7,14 @@
 #include "core/base/text.h"
 #include "discovery/configure.h"
 #include "gossip/swim.h"
+#include "net/node/generation_check.h"
 #include "net/node/internal.h"
+#include "net/node/reload.h"
 #include "net/transport/link.h"
 #include "net/transport/seal.h"
 #include "sched/director/director.h"
 #include "sched/state/schema_version.h"
+#include "sched/store/embedded/embedded.h"
 #include "sched/store/store.h"
 #include "sched/worker/worker.h"
 
@@ -124,11 +127,8 @@ static void open_view(struct node *n, const struct node_options *options, enum v
 static void fill_hello(void *context, struct hello *out)
 {
 	const struct node *n = context;
-	struct embedded_identity identity = embedded_identity(n->embedded);
 
-	out->store = identity.store;
-	out->epoch = identity.epoch;
-	out->epoch.generation = identity.generation_tag;
+	generation_check_fill_hello(n, out);
 	out->boot = n->info.boot;
 	out->roles = n->views[VIEW_SCHEDULERS] ? (uint8_t)(n->info.roles | ROLE_SCHEDULER)
 					       : n->info.roles;
@@ -185,9 +185,10 @@ static enum err open_store(struct node *n, const struct node_options *options, c
 	n->embedded = embedded_open(&config, options->disk, options->now_us, error);
 	if (!n->embedded)
 		return ERR_CORRUPT;
+	n->store = embedded_as_store(n->embedded);
 	/* Refuse to run on state written with a newer schema. */
 	return schema_version_check(
-		schema_version_read(embedded_map(n->embedded)),
+		schema_version_read(store_map(n->store)),
 		options->schema_version ? options->schema_version : SCHEMA_LATEST, error);
 }
 
@@ -211,16 +212,7 @@ static void open_director(struct node *n, const struct node_options *options)
 	config_format_shared(settings, config.compat_settings);
 	n->lifecycle.next_role_request_us = UINT64_MAX;
 	role_monitor_init(&n->lifecycle.role, settings->confirm_after_s * 1000, options->now_us);
-	n->director = director_open(&config, embedded_map(n->embedded));
-}
-
-uint32_t node_slots(const struct node *n)
-{
-	if (n->config->slots)
-		return n->config->slots;
-
-	uint32_t cpus = n->cpu_count ? n->cpu_count() : 1;
-	return cpus < SLOTS_MAX ? cpus : SLOTS_MAX;
+	n->director = director_open(&config, store_map(n->store));
 }
 
 static enum err open_worker(struct node *n, const struct node_options *options, char error[200])
@@ -317,7 +309,7 @@ void node_close(struct node *n)
 		return;
 	worker_close(n->worker);
 	director_close(n->director);
-	embedded_close(n->embedded);
+	store_close(n->store);
 	if (n->links)
 		links_close(n->links);
 	seal_fini(&n->seal);

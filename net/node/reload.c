@@ -2,16 +2,28 @@
  *
  * Zone and labels are part of the node info, so a change must be signed and gossiped to every
  * member. That happens at most once every ten seconds, however often the config is reloaded. */
+#include "net/node/reload.h"
+
 #include <stdio.h>
 #include <string.h>
 
 #include "core/base/must.h"
 #include "discovery/configure.h"
 #include "gossip/swim.h"
+#include "net/node/dispatch.h"
 #include "net/node/internal.h"
 #include "sched/worker/worker.h"
 
 #define INFO_UPDATE_INTERVAL_US UINT64_C(10000000)
+
+uint32_t node_slots(const struct node *n)
+{
+	if (n->config->slots)
+		return n->config->slots;
+
+	uint32_t cpus = n->cpu_count ? n->cpu_count() : 1;
+	return cpus < SLOTS_MAX ? cpus : SLOTS_MAX;
+}
 
 static bool info_matches_config(const struct node *n)
 {
@@ -56,9 +68,6 @@ static enum err update_node_info(struct node *n)
 
 void reload_turn(struct node *n, struct outbox *outbox)
 {
-	static const enum component view_components[VIEW_COUNT] = {
-		[VIEW_SCHEDULERS] = COMPONENT_SWIM_SCHEDULERS, [VIEW_ALL] = COMPONENT_SWIM_ALL};
-
 	if (n->now_us < n->lifecycle.next_info_update_us || n->lifecycle.state != LIFECYCLE_RUNNING)
 		return;
 	n->lifecycle.next_info_update_us = UINT64_MAX;
@@ -76,7 +85,7 @@ void reload_turn(struct node *n, struct outbox *outbox)
 	for (enum view view = 0; view < VIEW_COUNT; view++) {
 		if (n->views[view])
 			swim_update_node_info(n->views[view], &n->info, n->now_us, outbox);
-		node_dispatch_effects(n, view_components[view]);
+		node_dispatch_effects(n, swim_component(view));
 	}
 	node_notify_self_member(n);
 }

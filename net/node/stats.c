@@ -23,7 +23,7 @@ static void collect_links(struct node *n, struct metrics *metrics)
 
 static void collect_store(struct node *n, struct metrics *metrics)
 {
-	struct store_stats stats = embedded_stats(n->embedded);
+	struct store_stats stats = store_status(n->store).stats;
 
 	metrics_set(metrics, METRIC_STORE_POSITION, stats.applied);
 	metrics_set_total(metrics, METRIC_ELECTIONS, stats.elections);

@@ -9,7 +9,10 @@
 #include "core/config/selector.h"
 #include "core/proto/node_rpc.h"
 #include "gossip/swim.h"
+#include "net/node/dispatch.h"
 #include "net/node/internal.h"
+#include "net/node/reload.h"
+#include "net/node/routing.h"
 #include "sched/worker/worker.h"
 
 void user_events_fini(struct user_events *state)
@@ -52,9 +55,9 @@ static void respond_version(struct node *n, const struct user_event *query, stru
 /* Nodes that respond differently disagree about the state of the cluster. */
 static void respond_view(struct node *n, const struct user_event *query, struct outbox *outbox)
 {
-	struct epoch epoch;
+	const struct epoch epoch = routing_epoch(n);
 	const struct node_info *director =
-		swim_node_info(n->views[VIEW_ALL], node_current_director(n, &epoch));
+		swim_node_info(n->views[VIEW_ALL], routing_director_id(n));
 	char text[256];
 
 	snprintf(text, sizeof(text), "members=%u ver=%llu director=%s epoch=%llu",

@@ -5,6 +5,7 @@
 #ifndef NET_NODE_USER_EVENTS_H
 #define NET_NODE_USER_EVENTS_H
 
+#include "core/proto/rpc.h"
 #include "net/node/event_handler.h"
 #include "net/node/query.h"
 
@@ -20,5 +21,13 @@ struct user_events {
 };
 
 void user_events_fini(struct user_events *state); /* A zeroed struct is a valid empty state. */
+
+struct node;
+
+/* Handle a gossiped event or query response, an I/O completion, a client disconnect or a timer. */
+void user_events_step(struct node *n, const struct event *event, struct outbox *outbox);
+/* Handle an RPC_USER_EVENT. */
+void user_events_handle_request(struct node *n, const struct event *event,
+				const struct rpc_request *request, struct outbox *outbox);
 
 #endif

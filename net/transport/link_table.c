@@ -109,8 +109,7 @@ static bool reserve_bucket(struct link_table *t)
 		free(t->buckets[i]);
 		t->buckets[i] = buckets[i];
 		for (unsigned list = 0; list < LINK_LIST_COUNT; list++)
-			TAILQ_FOREACH(link, &t->lists[list].links, list_entry)
-			{
+			TAILQ_FOREACH (link, &t->lists[list].links, list_entry) {
 				index_insert(t, link, i);
 			}
 	}
@@ -181,8 +180,7 @@ struct link *link_table_find_by_conn(const struct link_table *t, uint64_t conn)
 		return NULL;
 	struct link_bucket *bucket = bucket_at(t, LINK_BY_CONN, mix(conn));
 	struct link *link;
-	SLIST_FOREACH(link, bucket, bucket_entries[LINK_BY_CONN])
-	{
+	SLIST_FOREACH (link, bucket, bucket_entries[LINK_BY_CONN]) {
 		if (link->conn == conn)
 			return link;
 	}
@@ -210,8 +208,7 @@ struct link *link_table_find_by_peer(const struct link_table *t, struct id peer,
 		return NULL;
 	struct link_bucket *bucket = bucket_at(t, LINK_BY_PEER, hash_peer(peer, purpose));
 	struct link *link;
-	SLIST_FOREACH(link, bucket, bucket_entries[LINK_BY_PEER])
-	{
+	SLIST_FOREACH (link, bucket, bucket_entries[LINK_BY_PEER]) {
 		if (link->purpose == purpose && id_equal(link->peer, peer) &&
 		    is_preferred(link, best))
 			best = link;
@@ -227,8 +224,7 @@ struct link *link_table_find_stale(const struct link_table *t, struct id peer, u
 
 	struct link_bucket *bucket = bucket_at(t, LINK_BY_PEER, hash_peer(peer, purpose));
 	struct link *link;
-	SLIST_FOREACH(link, bucket, bucket_entries[LINK_BY_PEER])
-	{
+	SLIST_FOREACH (link, bucket, bucket_entries[LINK_BY_PEER]) {
 		if (link->up && link->purpose == purpose && id_equal(link->peer, peer) &&
 		    link->channel.peer_hello.boot < boot)
 			return link;
@@ -244,8 +240,7 @@ struct link *link_table_find_by_addr(const struct link_table *t, struct addr add
 		return NULL;
 	struct link_bucket *bucket = bucket_at(t, LINK_BY_ADDR, hash_addr(addr, purpose));
 	struct link *link;
-	SLIST_FOREACH(link, bucket, bucket_entries[LINK_BY_ADDR])
-	{
+	SLIST_FOREACH (link, bucket, bucket_entries[LINK_BY_ADDR]) {
 		if (link->purpose == purpose && addr_equal(link->addr, addr) &&
 		    is_preferred(link, best))
 			best = link;

@@ -184,8 +184,7 @@ static void batch_run(uv_work_t *work)
 	struct lane *lane = work->data;
 	struct disk_op *op;
 
-	STAILQ_FOREACH(op, &lane->batch, entry)
-	{
+	STAILQ_FOREACH (op, &lane->batch, entry) {
 		if (op->kind == EFFECT_SYNC && find_covering_sync(op) != NULL)
 			op->coalesced = true;
 		else
@@ -256,8 +255,7 @@ static void batch_done(uv_work_t *work, int status)
 
 	must(status == 0);
 	must(!STAILQ_EMPTY(&lane->batch));
-	STAILQ_FOREACH(op, &lane->batch, entry)
-	{
+	STAILQ_FOREACH (op, &lane->batch, entry) {
 		if (op->coalesced) {
 			const struct disk_op *covering = find_covering_sync(op);
 

@@ -37,8 +37,7 @@ static struct stream *table_find(const struct streams *s, uint64_t conn)
 {
 	struct stream *stream;
 
-	LIST_FOREACH(stream, bucket_for(s, conn), bucket_entry)
-	{
+	LIST_FOREACH (stream, bucket_for(s, conn), bucket_entry) {
 		if (stream->conn == conn)
 			return stream;
 	}
@@ -473,8 +472,7 @@ static void for_each_stream(struct streams *s, void (*callback)(struct stream *s
 	struct stream *stream;
 
 	for (uint32_t i = 0; i < s->bucket_count; i++)
-		LIST_FOREACH(stream, &s->buckets[i], bucket_entry)
-		{
+		LIST_FOREACH (stream, &s->buckets[i], bucket_entry) {
 			callback(stream);
 		}
 }

@@ -77,8 +77,7 @@ static void batch_run(uv_work_t *work)
 	struct verify_batch *batch = work->data;
 	struct verify_request *request;
 
-	STAILQ_FOREACH(request, &batch->requests, entry)
-	{
+	STAILQ_FOREACH (request, &batch->requests, entry) {
 		request->valid = identity_verify(
 			request->key, bytes_of(request->body, request->len), request->signature);
 	}

@@ -1,0 +1,18 @@
+/* The node's own state machine: startup, leadership tracking and graceful shutdown. */
+#ifndef NET_NODE_LIFECYCLE_H
+#define NET_NODE_LIFECYCLE_H
+
+#include "net/node/internal.h"
+
+/* Handle a signal, a notification, a wake-up or the completed write of the boot number. */
+void lifecycle_step(struct node *n, const struct event *event, struct outbox *outbox);
+/* Begin a graceful shutdown. A second call while the worker is stopping replaces the options; later
+ * calls are ignored. */
+void lifecycle_shutdown(struct node *n, const struct shutdown_options *options,
+			struct outbox *outbox);
+/* Update the role monitor, and request the role if this scheduler is preferred. Call after the
+ * store's turn. */
+void lifecycle_turn(struct node *n, struct outbox *outbox);
+uint64_t lifecycle_deadline_us(const struct node *n);
+
+#endif

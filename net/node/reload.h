@@ -1,0 +1,15 @@
+/* Applies changed settings to a running node. */
+#ifndef NET_NODE_RELOAD_H
+#define NET_NODE_RELOAD_H
+
+#include "net/node/internal.h"
+
+/* Pass the reloadable settings to the components. */
+void reload_apply(struct node *n, struct outbox *outbox);
+/* Sign and gossip changed zone and labels once the rate limit allows. */
+void reload_turn(struct node *n, struct outbox *outbox);
+
+/* The number of job slots: the `slots` setting, or else the CPU count. */
+uint32_t node_slots(const struct node *n);
+
+#endif

@@ -1,0 +1,152 @@
+/* Locates the director, and chooses the nodes to forward requests to. */
+#include "net/node/routing.h"
+
+#include "gossip/swim.h"
+#include "net/node/dispatch.h"
+#include "sched/worker/worker.h"
+
+#define RELAY_CANDIDATES_MAX 16u /* Members examined when choosing a node to forward to. */
+#define FAILOVER_WINDOW_US   UINT64_C(3000000) /* A normal failover completes within this time. */
+
+static struct peer member_peer(const struct node *n, struct id id)
+{
+	const struct node_info *info = swim_node_info(n->views[VIEW_ALL], id);
+
+	if (!info)
+		return (struct peer){0};
+	return (struct peer){.id = id, .addr = info->addr};
+}
+
+/* The leader according to the local store, unless that is stale. A worker that is no longer a
+ * witness receives no further leadership changes. */
+static struct id live_store_leader(const struct node *n)
+{
+	const struct member *member = swim_find(n->views[VIEW_ALL], n->lifecycle.leader);
+	bool superseded = n->worker && epoch_cmp(worker_epoch(n->worker), n->lifecycle.epoch) > 0;
+
+	return member != NULL && member_is_live(member) && !superseded ? n->lifecycle.leader
+								       : id_none;
+}
+
+/* A scheduler trusts its store first, and a worker its session with the director. */
+struct id routing_director_id(const struct node *n)
+{
+	struct peer session_peer;
+	bool has_session = n->worker && worker_director(n->worker, &session_peer);
+
+	if (!n->views[VIEW_SCHEDULERS])
+		return has_session ? session_peer.id : live_store_leader(n);
+	if (!id_is_none(n->lifecycle.leader))
+		return n->lifecycle.leader;
+	return has_session && !id_equal(session_peer.id, n->lifecycle.lost_leader) ? session_peer.id
+										   : id_none;
+}
+
+struct peer routing_director_peer(const struct node *n)
+{
+	struct id id = routing_director_id(n);
+	struct peer session_peer;
+
+	if (n->worker && worker_director(n->worker, &session_peer) && id_equal(session_peer.id, id))
+		return session_peer;
+	if (id_is_none(id))
+		return (struct peer){0};
+	return member_peer(n, id);
+}
+
+/* A worker that is not a store member learns the epoch only from its director. */
+struct epoch routing_epoch(const struct node *n)
+{
+	if (n->worker && epoch_cmp(worker_epoch(n->worker), n->lifecycle.epoch) > 0)
+		return worker_epoch(n->worker);
+	return n->lifecycle.epoch;
+}
+
+void routing_turn(struct node *n)
+{
+	struct event event = node_make_event(n, EVENT_WAKE);
+	struct id current = routing_director_id(n);
+
+	if (id_is_none(current) || id_equal(current, n->lifecycle.last_director))
+		return;
+	if (!id_is_none(n->lifecycle.last_director))
+		router_director_replaced(n->router, n->lifecycle.last_director, n->now_us);
+	n->lifecycle.last_director = current;
+	event_history_add(&n->history, &event, "director",
+			  swim_node_info(n->views[VIEW_ALL], current), "epoch=%llu",
+			  (unsigned long long)routing_epoch(n).term);
+}
+
+/* Choose a member with `roles` to forward to. Skips the caller, the lost leader and nodes that were
+ * recently unreachable. */
+static struct peer pick_other_member(struct node *n, const struct event *event, uint8_t roles)
+{
+	struct id candidate = n->identity->id;
+
+	for (uint32_t i = 0; i < RELAY_CANDIDATES_MAX &&
+			     swim_next_member(n->views[VIEW_ALL], candidate, roles, &candidate);
+	     i++)
+		if (!id_equal(candidate, event->frame.peer.id) &&
+		    !id_equal(candidate, n->lifecycle.lost_leader) &&
+		    !router_is_unreachable(n->router, candidate, n->now_us))
+			return member_peer(n, candidate);
+	return (struct peer){0};
+}
+
+/* Choose a node that may know the director when we do not. A scheduler does not relay during a
+ * failover: no node knows more, and the relay might wait on the dead director, so the caller
+ * retries instead. After that window, we may be the only node cut off from the director. */
+static struct peer pick_relay(struct node *n, const struct event *event, struct peer scheduler)
+{
+	if (n->views[VIEW_SCHEDULERS] &&
+	    n->now_us < n->lifecycle.leaderless_since_us + FAILOVER_WINDOW_US)
+		return (struct peer){0};
+	return id_is_none(scheduler.id) ? pick_other_member(n, event, 0) : scheduler;
+}
+
+/* Prefer the director, because only the leader knows the state of every replica. */
+static struct peer pick_scheduler(struct node *n, const struct event *event)
+{
+	struct peer director = routing_director_peer(n);
+
+	if (id_is_none(director.id) || id_equal(director.id, event->frame.peer.id) ||
+	    router_is_unreachable(n->router, director.id, n->now_us))
+		return pick_other_member(n, event, ROLE_SCHEDULER);
+	return director;
+}
+
+/* The error for a request that needs the director, or NULL if this node knows no specific cause. */
+static const char *no_director_reason(const struct node *n)
+{
+	if (!n->director)
+		return NULL;
+	if (n->lifecycle.role.state == ROLE_NO_QUORUM)
+		return "no director now: a majority of the voters can not be reached: witan "
+		       "director";
+	if (n->lifecycle.role.state == ROLE_LOSS_UNCONFIRMED)
+		return "no director now: a majority of the voters can not be reached; gone for "
+		       "good: witan "
+		       "director confirm-loss";
+	return NULL;
+}
+
+enum router_target routing_route_request(struct node *n, const struct event *event,
+					 const struct rpc_request *request, struct outbox *outbox)
+{
+	struct router_view view = {
+		.is_director = n->lifecycle.is_director,
+		.is_worker = n->worker != NULL,
+		.is_scheduler = n->views[VIEW_SCHEDULERS] != NULL,
+		.self = n->identity->id,
+		.director = routing_director_peer(n),
+		.no_director_reason = no_director_reason(n),
+	};
+
+	if (!n->lifecycle.is_director && rpc_method_route(request->method) != ROUTE_LOCAL) {
+		view.scheduler = pick_scheduler(n, event);
+		view.relay = pick_relay(n, event, view.scheduler);
+	}
+	if (!id_is_none(request->node) && !id_equal(request->node, n->identity->id))
+		view.named_node = member_peer(n, request->node);
+	return router_route(n->router, event, request, &view, outbox);
+}
