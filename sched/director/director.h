@@ -1,26 +1,29 @@
-/* The director: the one scheduler that acts. It accepts jobs, chooses workers, sends orders, records results.
+/* The director: the active scheduler. It accepts jobs, assigns them to workers and records results.
  *
- * A core without I/O, on every scheduler: while another directs it only keeps its ledger of jobs warm from the batches
- * that are applied, so that it can take over at once. All that must survive stands in the store's map; who is connected
- * lives in memory and is learnt anew.
+ * This core does no I/O and runs on every scheduler. On a standby it only keeps its indexes up to
+ * date from applied batches, so that it can take over at once. Durable state is in the store's map.
+ * Worker sessions are in memory only, and each new director rebuilds them.
  *
- * Words in: TELL LEAD, COMMITTED, FENCED, APPLIED, RESTORED, MEMBER, FAULT, STANDBYS, STOP; LINK; FRAME of workers
- * (ATTACH, REPORT, LEASE_ASK) and CALL (WORKERS, WORKER, SUBMIT, JOBS, JOB, JOB_WAIT, JOB_CANCEL, SWITCH_OVER, AUDIT). Words
- * out: TELL COMMIT, FENCE, RESIGN and STOPPED; frames DIRECT, ATTACHED, ORDER, REPORTED, LEASE, END, ANSWER.
+ * In:  notifications from the store, gossip and the node; link events; time zone files; client
+ *      requests; and workers' attach requests, reports and lease requests.
+ * Out: commit, fence and leadership requests to the store; NOTIFY_STOPPED; responses to clients;
+ *      and the messages of sched/proto/worker_protocol.h.
  *
  * Invariants:
- *  1. A submit is answered with an id only when its commit is durable; one key gives one job.
- *  2. An order goes out only after its assignment is committed, under the epoch that we serve.
- *  3. An attempt's result is recorded once, and only that of the current attempt; a worker may forget it only after.
- *  4. The next attempt begins only after the one before surely ended: its lease is over by 1.1 x lease + 200 ms, or
- *     its worker came with another machine boot, or with a whole inventory in which it is not.
- *  5. A lease is answered only after a fence that began after the question came.
- *  6. A worker never holds more attempts than the slots it offered; one that offers none ends what it has the directory of.
- *  7. A state of a level that is not known here is not acted upon: the node stops.
- *  8. When we serve no longer, nothing is sent that would be an act; what was in flight is forgotten and not answered
- *     as done.
- *  9. Between the commit of the mark `held` for another and its end nothing new is assigned.
- * 10. Nothing new is assigned to a worker whose row says that it is disabled or drains. */
+ *  1. A client gets a job id only after the job is durable. One idempotency key yields one job.
+ *  2. An assignment is sent only after it has committed, and under the epoch being served.
+ *  3. Only the current attempt's result is recorded, and only once. The worker may forget a result
+ *     only after that.
+ *  4. The next attempt starts only after the previous one has certainly ended: 1.1 x lease + 200 ms
+ *     have passed, its worker's machine has rebooted, or a complete inventory does not list it.
+ *  5. A lease is granted only after a fence that started after the request arrived.
+ *  6. A worker never runs more attempts than it has slots. One that offers none still finishes the
+ *     jobs whose workdir it has.
+ *  7. State with an unsupported schema version is not acted upon: the node exits.
+ *  8. A director that has stopped serving sends no more commands. Its pending batches are rolled
+ *     back and never reported as successful.
+ *  9. Nothing new is assigned while a `held` record reserves the role for another node.
+ * 10. Nothing new is assigned to a worker whose record marks it as disabled or draining. */
 #ifndef SCHED_DIRECTOR_H
 #define SCHED_DIRECTOR_H
 
@@ -34,57 +37,76 @@
 
 struct director;
 
-/* A zero stands for the default. */
+/* Where a default is given, 0 selects it. */
 struct director_config {
 	struct id self;
-	uint64_t boot; /* this start's; a later one is higher */
+	uint64_t boot; /* increases with every start of this node */
 	uint64_t seed;
-	uint32_t lease_ms;      /* 60,000 */
-	uint32_t kill_after_ms; /* 10,000, at most half a lease */
-	uint64_t max_output;    /* bytes of each stream: 64 MiB */
-	uint32_t jobs_max;      /* not yet ended: JOBS_MAX */
-	uint64_t
-		state_max; /* bytes of the map beyond which submits are refused: 9/10 of STATE_MAX */
-	uint32_t history_max;    /* ended jobs kept: HISTORY_MAX */
-	uint32_t elements_max;   /* the same of arrays' elements, good and bad ones apart */
-	uint64_t history_keep_s; /* and how long: HISTORY_RETENTION_S */
-	uint64_t
-		hold_timeout_s; /* how long the role is kept for one that was stopped; 0: for ever */
-	bool preferred;         /* others' preferences do not count while we direct */
-	uint8_t fingerprint[16]; /* of ourselves; zero: workers' are not compared */
-	char compat_settings
-		[SHARED_SETTINGS_MAX]; /* what must be identical, as text; "": nothing must */
-	uint32_t
-		restart_grace_ms; /* a lease lasts so long while an agent is started again: 90,000 */
-	uint32_t schema_version;  /* known by this program: SCHEMA_LATEST */
+	uint32_t schema_version; /* highest supported; default SCHEMA_LATEST */
+
+	uint32_t lease_ms;         /* default 60 s */
+	uint32_t restart_grace_ms; /* lease during an agent restart; default 90 s */
+
+	/* For jobs that do not set their own. */
+	uint32_t kill_after_ms; /* default 10 s; capped at half a lease */
+	uint64_t max_output;    /* bytes per stream; default 64 MiB */
+
+	/* Submissions are refused beyond these. */
+	uint32_t jobs_max;  /* active jobs; default JOBS_MAX */
+	uint64_t state_max; /* bytes in the map; default 90% of STATE_MAX */
+
+	/* Retention of ended jobs. */
+	uint32_t history_max;    /* default HISTORY_MAX */
+	uint32_t elements_max;   /* array elements per outcome; default history_max */
+	uint64_t history_keep_s; /* default HISTORY_RETENTION_S */
+
+	uint64_t hold_timeout_s; /* how long the role is held after a stop; 0 for no limit */
+	bool preferred;          /* do not yield the role to another preferred scheduler */
+
+	/* The settings that workers must share, as a hash and as text. Zero or empty: no check. */
+	uint8_t fingerprint[16];
+	char compat_settings[SHARED_SETTINGS_MAX];
 };
 
-/* `map` is the store's; it outlives the director, which only reads it. */
+/* Create a standby. `map` belongs to the store and must outlive the director, which only reads it.
+ * Never returns NULL. */
 struct director *director_open(const struct director_config *config, const struct kv *map);
-void director_close(struct director *d); /* takes NULL */
+
+/* Accepts NULL. */
+void director_close(struct director *d);
+
+/* Handle one event. The changes it stages are proposed by director_turn(). */
 void director_step(struct director *d, const struct event *event, struct outbox *outbox);
-/* What the turn's steps gathered becomes as few batches as possible. */
+
+/* Run timers, schedule jobs, and propose the staged changes in as few batches as possible. Call
+ * after each round of steps and when the deadline has passed. */
 void director_turn(struct director *d, uint64_t now_us, uint64_t wall_us, struct outbox *outbox);
+
+/* Monotonic time at which the next turn is needed, or UINT64_MAX. */
 uint64_t director_deadline_us(const struct director *d);
 
 struct director_stats {
-	uint64_t submitted;   /* accepted here */
-	uint64_t assigned;    /* attempts ordered */
+	/* Counters of this node since director_open(). */
+	uint64_t submitted;   /* client submissions committed */
+	uint64_t assigned;    /* assignments sent */
 	uint64_t finished;    /* results recorded */
-	uint64_t lost;        /* attempts whose lease ended */
-	uint64_t duplicates;  /* reports and submits that were known already */
-	uint64_t late;        /* reports of attempts given up before */
-	uint64_t refused;     /* calls answered with a refusal */
-	uint64_t malformed;   /* frames dropped */
-	uint64_t rolled_back; /* batches that were not committed */
+	uint64_t lost;        /* attempts that ended without a result */
+	uint64_t duplicates;  /* repeated reports and submissions */
+	uint64_t late;        /* reports of attempts that had been given up */
+	uint64_t refused;     /* requests refused */
+	uint64_t malformed;   /* invalid frames */
+	uint64_t rolled_back; /* batches that failed or whose outcome is unknown */
+
+	/* Current numbers of jobs. */
 	uint32_t queued;
-	uint32_t active;  /* not yet ended, those that wait for whatever it be included */
-	uint32_t running; /* of them, with a worker */
+	uint32_t active;  /* not ended, including all that wait */
+	uint32_t running; /* active and assigned to a worker */
 	uint32_t ended;
-	uint64_t
-		last_change_us; /* by the wall clock of whoever directed then: the state's last change */
+
+	uint64_t last_change_us; /* of the state, by the wall clock of the director at the time */
 	bool serving;
 };
+
 struct director_stats director_stats(const struct director *d);
 
 #endif

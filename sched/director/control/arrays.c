@@ -1,24 +1,23 @@
-/* The director and arrays.
- *
- * An array waits for its turn like a job. When it has it, its next element is made and assigned, in one record; the array's own
- * record does not change. So an element begins once, whoever directs: it has begun exactly if its record is there, or
- * the array's `next` is beyond it. Records of ended elements that history has no room for go into the array's tally, in one
- * batch with their deletion. */
+/* Job arrays: starting elements, ending the array, and pruning element records. */
+#include "sched/director/control/arrays.h"
+
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
 #include "core/base/must.h"
-#include "core/base/text.h"
-#include "sched/director/control/internal.h"
+#include "sched/director/control/context.h"
+#include "sched/director/control/job_attempts.h"
+#include "sched/director/control/reply.h"
+#include "sched/director/control/steps.h"
+#include "sched/director/control/txn.h"
+#include "sched/job/state_key.h"
 
-#define FAILED_INDEXES_MAX 1000u /* indexes looked at for a table */
-#define FOLD_MAX           2048u /* records that one batch deletes, 2 ms: above what four batches can end */
+/* Records deleted per batch: about 2 ms of work, and more than a full window of batches can end. */
+#define PRUNE_BATCH_MAX 2048u
 
-/* --- an element begins --- */
+/* --- Starting elements --- */
 
-/* What it finds in its environment beside the array's own. */
+/* Prepend WITAN_ARRAY and WITAN_INDEX to the array's environment. */
 static void encode_element_env(const struct job *array, uint32_t index, struct buffer *out)
 {
 	char array_var[64], index_var[32];
@@ -43,28 +42,28 @@ static void encode_element_env(const struct job *array, uint32_t index, struct b
 	must(pack_err(&p) == OK);
 }
 
-/* On `h`; or it waits for its turn itself, where several of its steps begin together, or where it was before. */
+/* An element that starts with parallel steps or returns to its workdir cannot simply take
+ * `worker`. It is queued itself, and the array pauses until that commits. */
 static struct pending_batch *start_or_queue(struct director *d, struct array_state *elements,
 					    struct job_entry *entry, struct worker_entry *worker,
 					    struct job *job)
 {
 	if (!job_in_parallel_block(job) && (job->attempt == 0 || !job_has_shared_workdir(job)))
-		return attempts_assign(d, entry, worker, job);
+		return job_attempts_assign(d, entry, worker, job);
 	elements->paused = true;
 	return txn_stage_job(d, entry, job);
 }
 
-/* One that failed begins again. */
 static struct pending_batch *retry_element(struct director *d, struct array_state *elements,
 					   struct worker_entry *worker)
 {
-	struct job_entry *entry = elements->to_retry.oldest;
+	struct job_entry *entry = job_list_first(&elements->to_retry);
 	struct job job;
 	enum err err;
 
-	while (entry &&
-	       !job_entry_is_committed(entry)) /* a person skips one of its steps just now */
-		entry = entry->newer;
+	/* Pass over elements that an operator action is changing. */
+	while (entry && !job_entry_is_committed(entry))
+		entry = job_list_next(entry);
 	if (!entry) {
 		elements->paused = true;
 		return NULL;
@@ -88,7 +87,7 @@ static struct pending_batch *create_element(struct director *d, struct array_sta
 	struct pending_batch *batch;
 	struct buffer env;
 
-	buffer_init(&env, JOB_TEXT_MAX + 256); /* the array's own, and two short ones */
+	buffer_init(&env, JOB_TEXT_MAX + 256); /* space for the two extra variables */
 	encode_element_env(array, index, &env);
 	job.spec.env = buffer_bytes(&env);
 	job.spec.array = (struct job_array){0};
@@ -118,15 +117,16 @@ struct pending_batch *arrays_start_element(struct director *d, struct job_entry 
 	return batch;
 }
 
-/* --- the whole --- */
+/* --- The array as a whole --- */
 
-/* Who of them is under way is ended, as far as that can be said now. */
+/* Elements with an uncommitted change are left for a later turn. */
 static void cancel_elements(struct director *d, const struct array_state *elements)
 {
-	for (struct job_entry *entry = elements->active.oldest, *next; entry; entry = next) {
+	for (struct job_entry *entry = job_list_first(&elements->active), *next; entry;
+	     entry = next) {
 		struct job job;
 
-		next = entry->newer;
+		next = job_list_next(entry);
 		if (entry->state == JOB_CANCELLING || !job_entry_is_committed(entry) ||
 		    txn_read_job(d, entry, &job) != OK)
 			continue;
@@ -135,7 +135,7 @@ static void cancel_elements(struct director *d, const struct array_state *elemen
 					      txn_step_buffers(d));
 		else
 			job_cancel(&job, "its array was cancelled", txn_stamp(d));
-		attempts_cancel_on_commit(txn_stage_job(d, entry, &job), entry);
+		job_attempts_cancel_on_commit(txn_stage_job(d, entry, &job), entry);
 	}
 }
 
@@ -151,6 +151,17 @@ struct array_counts arrays_count_elements(const struct director *d, const struct
 	counts.failed = array->progress.failed + elements->ended[ELEMENT_FAILED].count;
 	counts.waiting = counts.total - counts.succeeded - counts.failed - counts.running;
 	return counts;
+}
+
+const char *arrays_progress_text(const struct director *d, const struct job_entry *entry,
+				 const struct job *array, char out[REASON_TEXT_MAX])
+{
+	struct array_counts counts = arrays_count_elements(d, entry, array);
+
+	snprintf(out, REASON_TEXT_MAX,
+		 "%" PRIu32 " wait, %" PRIu32 " run, %" PRIu32 " done, %" PRIu32 " failed",
+		 counts.waiting, counts.running, counts.succeeded, counts.failed);
+	return out;
 }
 
 static void finish_array(struct director *d, struct job_entry *entry, struct job *job)
@@ -170,19 +181,26 @@ static void finish_array(struct director *d, struct job_entry *entry, struct job
 	(void)txn_stage_job(d, entry, job);
 }
 
+void arrays_job_committed(struct director *d, const struct job_entry *entry)
+{
+	struct array_state *elements = job_index_as_array(&d->jobs, entry);
+
+	if (elements)
+		array_index_mark_dirty(&d->jobs.arrays, elements);
+}
+
 void arrays_turn(struct director *d)
 {
 	struct array_state *elements;
 
-	while (d->batches.unsent_bytes < PENDING_BATCHES_MAX * BATCH_FLUSH_BYTES &&
-	       (elements = array_index_pop_dirty(&d->jobs.arrays))) {
+	while (txn_has_capacity(d) && (elements = array_index_pop_dirty(&d->jobs.arrays))) {
 		struct job_entry *entry = elements->entry;
 		struct job job;
 		uint32_t index;
 
 		if (!entry || !job_entry_is_committed(entry) || entry->ended ||
 		    txn_read_job(d, entry, &job) != OK)
-			continue; /* it is due again when it is settled */
+			continue; /* its next commit marks it dirty again */
 		if (elements->progress.cancelled)
 			cancel_elements(d, elements);
 		else if (entry->state != JOB_QUEUED || elements->to_retry.count > 0 ||
@@ -195,9 +213,9 @@ void arrays_turn(struct director *d)
 	}
 }
 
-/* --- what history has no room for --- */
+/* --- Pruning --- */
 
-/* The first index from which on an element may not have begun, as the store has it. */
+/* Every element below the returned index has started, according to the applied state. */
 static uint32_t first_uncommitted_index(const struct director *d,
 					const struct array_state *elements)
 {
@@ -213,11 +231,12 @@ static uint32_t first_uncommitted_index(const struct director *d,
 	return next;
 }
 
-/* The oldest of this kind go into the tally. NULL: none can now. */
-static struct pending_batch *fold_into_tally(struct director *d, struct array_state *elements,
-					     enum element_outcome kind, uint32_t max)
+/* Prune up to `max` of the oldest elements with this outcome. Only indexes below next_index
+ * qualify; any other would start again once its record was gone. Returns NULL if none do. */
+static struct pending_batch *prune_elements(struct director *d, struct array_state *elements,
+					    enum element_outcome kind, uint32_t max)
 {
-	struct job_entry *folded[FOLD_MAX];
+	struct job_entry *pruned[PRUNE_BATCH_MAX];
 	struct pending_batch *batch;
 	uint32_t count = 0;
 	struct job array, job;
@@ -226,11 +245,11 @@ static struct pending_batch *fold_into_tally(struct director *d, struct array_st
 	    txn_read_job(d, elements->entry, &array) != OK)
 		return NULL;
 	array.progress.next_index = first_uncommitted_index(d, elements);
-	for (struct job_entry *entry = elements->ended[kind].oldest; entry && count < max;
-	     entry = entry->newer)
+	for (struct job_entry *entry = job_list_first(&elements->ended[kind]); entry && count < max;
+	     entry = job_list_next(entry))
 		if (job_entry_is_committed(entry) && txn_read_job(d, entry, &job) == OK &&
 		    job.array_index < array.progress.next_index)
-			folded[count++] = entry;
+			pruned[count++] = entry;
 	if (count == 0)
 		return NULL;
 	*(kind == ELEMENT_SUCCEEDED ? &array.progress.succeeded : &array.progress.failed) += count;
@@ -238,11 +257,11 @@ static struct pending_batch *fold_into_tally(struct director *d, struct array_st
 	elements->prune_token = batch->token;
 	job_index_requeue_array(&d->jobs, elements, elements->served_us);
 	for (uint32_t i = 0; i < count; i++) {
-		struct state_key key = state_key_job(folded[i]->id);
+		struct state_key key = state_key_job(pruned[i]->id);
 
 		pending_batch_delete(&d->batches, batch, state_key_bytes(&key));
-		pending_batch_add_job(batch, folded[i]->id);
-		job_index_set_pending(&d->jobs, folded[i], batch->token);
+		pending_batch_add_job(batch, pruned[i]->id);
+		job_index_set_pending(&d->jobs, pruned[i], batch->token);
 	}
 	return batch;
 }
@@ -259,16 +278,18 @@ uint64_t arrays_sweep(struct director *d)
 					  : 0;
 		uint32_t left = SWEEP_PER_TURN;
 
-		for (struct array_state *elements = retained->first; elements && !batch && left > 0;
-		     elements = elements->after[kind], left--) {
-			bool expired = elements->ended[kind].oldest->ended_us +
+		for (struct array_state *elements = array_history_first(retained);
+		     elements && !batch && left > 0;
+		     elements = array_history_next(elements, kind), left--) {
+			bool expired = job_list_first(&elements->ended[kind])->ended_us +
 					       d->config.history_keep_s * UINT64_C(1000000) <
 				       d->wall_us;
 
 			if (expired || excess > 0)
-				batch = fold_into_tally(d, elements, kind,
-							expired || excess > FOLD_MAX ? FOLD_MAX
-										     : excess);
+				batch = prune_elements(d, elements, kind,
+						       expired || excess > PRUNE_BATCH_MAX
+							       ? PRUNE_BATCH_MAX
+							       : excess);
 		}
 	}
 	return batch ? batch->token : 0;
@@ -287,115 +308,7 @@ bool arrays_purge_elements(struct director *d, struct job_entry *entry, uint64_t
 	for (enum element_outcome kind = ELEMENT_SUCCEEDED; kind < ELEMENT_OUTCOME_COUNT && !batch;
 	     kind++)
 		if (elements->ended[kind].count > 0)
-			batch = fold_into_tally(d, elements, kind, FOLD_MAX);
+			batch = prune_elements(d, elements, kind, PRUNE_BATCH_MAX);
 	*token = batch ? batch->token : *token;
 	return false;
-}
-
-/* --- clients --- */
-
-const char *check_array_action(const struct director *d, const struct job_entry *entry,
-			       const struct job *job, enum job_action action)
-{
-	const bool active = !job_state_is_ended(job->state);
-
-	if (!job_is_array(job))
-		return NULL;
-	if (action == JOB_ACTION_SKIP || (action == JOB_ACTION_ABORT && active))
-		return "an array is stopped or cancelled as a whole; abort or skip one of its "
-		       "elements: ID.INDEX";
-	if (action == JOB_ACTION_RETRY && active && arrays_count_elements(d, entry, job).failed > 0)
-		return "the array has not ended: retry all that failed when it has, or one of them "
-		       "now: ID.INDEX";
-	return NULL;
-}
-
-const char *check_element_action(const struct director *d, const struct job_entry *entry,
-				 enum job_action action)
-{
-	const struct array_state *elements = job_index_parent_array(&d->jobs, entry);
-
-	if (elements && entry->ended &&
-	    (action == JOB_ACTION_ARCHIVE || !elements->entry || elements->entry->ended))
-		return "it is an element of an array that has ended: do that with the whole array";
-	return NULL;
-}
-
-void cancel_array(struct director *d, struct job_entry *entry, struct job *job,
-		  const struct reply_target *reply, struct outbox *outbox)
-{
-	struct pending_batch *batch;
-
-	must(job_is_array(job));
-	if (job->progress.cancelled) {
-		reply_send(outbox, reply, EXIT_OK, (struct bytes){0}, "");
-		return;
-	}
-	job->progress.cancelled = true;
-	batch = txn_stage_job(d, entry, job);
-	pending_batch_on_commit(batch, &(struct commit_action){.kind = ON_COMMIT_REPLY_OK,
-							       .subject = job->id,
-							       .reply = *reply});
-}
-
-const char *array_state_text(const struct director *d, const struct job_entry *entry,
-			     const struct job *array)
-{
-	struct array_counts counts = arrays_count_elements(d, entry, array);
-
-	if (!job_state_is_ended(array->state) && array->progress.cancelled)
-		return job_state_name(JOB_CANCELLING);
-	return job_state_name(array->state == JOB_QUEUED && counts.waiting < counts.total
-				      ? JOB_EXECUTING
-				      : array->state);
-}
-
-const char *arrays_progress_text(const struct director *d, const struct job_entry *entry,
-				 const struct job *array, char out[REASON_TEXT_MAX])
-{
-	struct array_counts counts = arrays_count_elements(d, entry, array);
-
-	snprintf(out, REASON_TEXT_MAX,
-		 "%" PRIu32 " wait, %" PRIu32 " run, %" PRIu32 " done, %" PRIu32 " failed",
-		 counts.waiting, counts.running, counts.succeeded, counts.failed);
-	return out;
-}
-
-static int compare_u32(const void *a, const void *b)
-{
-	uint32_t x = *(const uint32_t *)a, y = *(const uint32_t *)b;
-
-	return (x > y) - (x < y);
-}
-
-/* `3, 17-19`: of those whose records are there, the first ones. */
-const char *failed_indexes_text(const struct director *d, const struct job_entry *entry,
-				const struct job *array, char out[REASON_TEXT_MAX])
-{
-	const struct array_state *elements = job_index_as_array(&d->jobs, entry);
-	uint32_t indexes[FAILED_INDEXES_MAX], count = 0, step = array->spec.array.step;
-	size_t len = 0;
-	struct job job;
-
-	for (const struct job_entry *element = elements->ended[ELEMENT_FAILED].oldest;
-	     element && count < FAILED_INDEXES_MAX; element = element->newer)
-		if (txn_read_job(d, element, &job) == OK)
-			indexes[count++] = job.array_index;
-	if (count > 1)
-		qsort(indexes, count, sizeof(indexes[0]), compare_u32);
-	out[0] = '\0';
-	for (uint32_t i = 0, last; i < count; i = last + 1) {
-		for (last = i; last + 1 < count && indexes[last + 1] == indexes[last] + step;)
-			last++;
-		if (len > REASON_TEXT_MAX - 32) {
-			snprintf(out + len, REASON_TEXT_MAX - len, ", …");
-			break;
-		}
-		len += (size_t)snprintf(out + len, REASON_TEXT_MAX - len, "%s%" PRIu32,
-					i ? ", " : "", indexes[i]);
-		if (last > i)
-			len += (size_t)snprintf(out + len, REASON_TEXT_MAX - len, "-%" PRIu32,
-						indexes[last]);
-	}
-	return out;
 }

@@ -1,34 +1,65 @@
-/* The director and its role: how it came to us, how it goes to another, and for whom it is held.
- *
- * The row `held` says for whom the role is meant. Whoever is stopped normally commits it for itself, whoever hands the
- * role over commits it for the other, both before leadership moves; from then on nothing new is assigned until the one
- * that is meant leads, and lifts the mark with its first batch. So a mark for ourselves tells a new director how the role
- * came (it returned, or was switched over), and the absence of one that the director before was lost.
- *
- * Who leads while it is held for another does all but assign, and hands leadership to that one as soon as it is a voter,
- * heard and up to date. The mark ends when that one is replaced as voter, when a person switches over, or in time; then
- * who leads takes the role on. */
+/* The director role: taking it over, handing it to another scheduler, and holding it for a
+ * stopped one. */
+#include "sched/director/control/failover.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "core/base/must.h"
-#include "core/base/pack.h"
-#include "sched/director/control/internal.h"
+#include "core/proto/rpc.h"
+#include "sched/api/role.h"
+#include "sched/director/control/context.h"
+#include "sched/director/control/reply.h"
+#include "sched/director/control/standbys.h"
+#include "sched/director/control/txn.h"
 #include "sched/director/model/audit.h"
 #include "sched/director/model/role_monitor.h"
+#include "sched/job/state_key.h"
 
-#define HANDOVER_TIMEOUT_US UINT64_C(3000000) /* nobody took it by then: we go on */
-#define TRANSFER_RETRY_US   UINT64_C(700000)  /* above the time the store gives one transfer */
+/* Limit for the marking and the transferring phase. After it this node resumes as director. */
+#define HANDOVER_TIMEOUT_US UINT64_C(3000000)
+/* Lifetime of a marker for a successor. The handover itself takes milliseconds. */
+#define HANDOVER_MARKER_TTL_US UINT64_C(5000000)
+/* Longer than the store's timeout for one leadership transfer. */
+#define TRANSFER_RETRY_US     UINT64_C(700000)
+#define LOCAL_JOBS_TIMEOUT_US (LONG_POLL_MAX_MS * UINT64_C(1000))
 
-static const char SPLIT_BRAIN_ERROR[] =
-	"two generations met: look at `witan store`, then retire one";
-static const char STOPPED[] = "no director now: ask again";
+/* --- Queries --- */
 
-/* --- who --- */
+static bool is_self(const struct director *d, struct id id)
+{
+	return id_equal(id, d->config.self);
+}
+
+bool failover_may_assign(const struct director *d)
+{
+	const struct failover_state *f = &d->failover;
+
+	return !f->holding && !f->split_brain && !f->shutting_down &&
+	       f->handover.phase < HANDOVER_MARKING;
+}
+
+bool failover_may_commit(const struct director *d)
+{
+	return d->failover.handover.phase != HANDOVER_TRANSFERRING;
+}
+
+const char *failover_check_writable(const struct director *d)
+{
+	if (d->failover.split_brain)
+		return "two generations met: look at `witan store`, then retire one";
+	return NULL;
+}
+
+bool failover_in_progress(const struct director *d)
+{
+	return d->failover.handover.phase != HANDOVER_NONE || d->failover.role_dirty;
+}
 
 const char *failover_node_name(const struct director *d, struct id id, char out[NAME_MAX_LEN + 1])
 {
+	const struct failover_state *f = &d->failover;
 	const struct worker_entry *worker =
 		id_is_none(id) ? NULL : worker_table_find(&d->workers, id);
 
@@ -36,38 +67,11 @@ const char *failover_node_name(const struct director *d, struct id id, char out[
 		out[0] = '\0';
 	else if (worker && worker->name[0])
 		worker_entry_name(worker, out);
-	else if (d->has_role && id_equal(id, d->role.node)) /* it may be long gone */
-		memcpy(out, d->role.name, sizeof(d->role.name));
+	else if (f->has_role && id_equal(id, f->role.node)) /* it may have left */
+		memcpy(out, f->role.name, sizeof(f->role.name));
 	else
 		snprintf(out, NAME_MAX_LEN + 1, "%s", id_text(id).s);
 	return out;
-}
-
-static bool is_self(const struct director *d, struct id id)
-{
-	return id_equal(id, d->config.self);
-}
-
-const struct standby *failover_find_standby(const struct director *d, struct id id)
-{
-	for (uint32_t i = 0; i < d->standbys; i++)
-		if (id_equal(d->standby[i].node, id))
-			return &d->standby[i];
-	return NULL;
-}
-
-bool failover_standby_is_ready(const struct standby *standby)
-{
-	return standby && standby->is_voter && standby->reachable && standby->caught_up;
-}
-
-/* The first that could take it over now; NULL: nobody. */
-const struct standby *failover_ready_standby(const struct director *d)
-{
-	for (uint32_t i = 0; i < d->standbys; i++)
-		if (failover_standby_is_ready(&d->standby[i]))
-			return &d->standby[i];
-	return NULL;
 }
 
 uint32_t failover_local_attempts(const struct director *d)
@@ -77,14 +81,16 @@ uint32_t failover_local_attempts(const struct director *d)
 	return worker ? worker->used_slots : 0;
 }
 
-/* --- the rows --- */
+/* --- Replicated state --- */
 
 void failover_apply_record(struct director *d, enum state_kind kind, struct bytes value)
 {
+	struct failover_state *f = &d->failover;
+
 	if (kind == STATE_ROLE)
-		d->has_role = role_record_decode(value, &d->role) == OK;
+		f->has_role = role_record_decode(value, &f->role) == OK;
 	else if (kind == STATE_HELD)
-		d->is_held = held_record_decode(value, &d->held) == OK;
+		f->has_held = held_record_decode(value, &f->held) == OK;
 }
 
 void failover_load(struct director *d)
@@ -92,29 +98,11 @@ void failover_load(struct director *d)
 	struct state_key role = state_key_role(), held = state_key_held();
 	struct bytes value;
 
-	d->has_role = d->is_held = false;
+	d->failover.has_role = d->failover.has_held = false;
 	if (kv_get(d->map, state_key_bytes(&role), &value) == OK)
 		failover_apply_record(d, STATE_ROLE, value);
 	if (kv_get(d->map, state_key_bytes(&held), &value) == OK)
 		failover_apply_record(d, STATE_HELD, value);
-}
-
-void txn_audit(struct director *d, struct pending_batch *batch, uint32_t uid, struct id node,
-	       const char *action, const char *text)
-{
-	struct state_key key = audit_key(txn_stamp(d));
-	struct audit_record record = {.uid = uid, .node = id_is_none(node) ? d->config.self : node};
-	struct bytes oldest;
-	enum err err;
-
-	snprintf(record.action, sizeof(record.action), "%s", action);
-	snprintf(record.text, sizeof(record.text), "%s", text);
-	buffer_clear(&d->record);
-	err = audit_record_encode(&record, &d->record);
-	must(err == OK);
-	pending_batch_put(&d->batches, batch, state_key_bytes(&key), buffer_bytes(&d->record));
-	if (audit_find_evictable(d->map, &oldest))
-		pending_batch_delete(&d->batches, batch, oldest);
 }
 
 void failover_handle_generation(struct director *d, const struct notification *notification)
@@ -126,7 +114,7 @@ void failover_handle_generation(struct director *d, const struct notification *n
 	struct bytes value;
 	enum err err;
 
-	d->retired = notification->generation.retired;
+	d->failover.retired_store = notification->generation.retired;
 	if (!d->serving || kv_get(d->map, state_key_bytes(&key), &value) == OK)
 		return;
 	snprintf(record.action, sizeof(record.action), "%s",
@@ -134,112 +122,104 @@ void failover_handle_generation(struct director *d, const struct notification *n
 	snprintf(record.text, sizeof(record.text), "%.*s", (int)notification->generation.text.len,
 		 (const char *)notification->generation.text.data);
 	batch = pending_batches_current(&d->batches);
-	buffer_clear(&d->record);
-	err = audit_record_encode(&record, &d->record);
+	buffer_clear(&d->scratch.record);
+	err = audit_record_encode(&record, &d->scratch.record);
 	must(err == OK);
-	pending_batch_put(&d->batches, batch, state_key_bytes(&key), buffer_bytes(&d->record));
+	pending_batch_put(&d->batches, batch, state_key_bytes(&key),
+			  buffer_bytes(&d->scratch.record));
 }
 
-const char *failover_check_writable(const struct director *d)
+void failover_set_split_brain(struct director *d, bool split_brain)
 {
-	return d->apart ? SPLIT_BRAIN_ERROR : NULL;
+	d->failover.split_brain = split_brain;
 }
 
-/* The role is ours from now on: the row, and the end of any mark, in one batch. */
+/* --- Taking the role --- */
+
+/* Write the role record and delete any marker, in one batch. */
 static void stage_role(struct director *d)
 {
 	struct pending_batch *batch = pending_batches_current(&d->batches);
 	struct state_key role = state_key_role(), held = state_key_held();
 	enum err err;
 
-	must(d->role_due);
-	d->role_due = false;
-	buffer_clear(&d->record);
-	err = role_record_encode(&d->next, &d->record);
+	must(d->failover.role_dirty);
+	d->failover.role_dirty = false;
+	buffer_clear(&d->scratch.record);
+	err = role_record_encode(&d->failover.next_role, &d->scratch.record);
 	must(err == OK);
-	pending_batch_put(&d->batches, batch, state_key_bytes(&role), buffer_bytes(&d->record));
+	pending_batch_put(&d->batches, batch, state_key_bytes(&role),
+			  buffer_bytes(&d->scratch.record));
 	pending_batch_delete(&d->batches, batch, state_key_bytes(&held));
 	pending_batch_on_commit(batch, &(struct commit_action){.kind = ON_COMMIT_ROLE_RECORDED});
 }
 
-/* Writes `next`: how the role came to us. */
-static void assume_role(struct director *d, enum role_cause how, struct id from, bool manual)
+/* Prepare the role record that failover_turn() will stage. */
+static void assume_role(struct director *d, enum role_cause cause, struct id from, bool by_operator)
 {
-	bool loss_known = d->lost_us != 0 && d->lost_us <= d->now_us;
+	struct failover_state *f = &d->failover;
+	bool loss_known = f->leader_lost_us != 0 && f->leader_lost_us <= d->now_us;
 
-	d->next =
-		(struct role_record){.node = d->config.self,
-				     .epoch = d->fence.epoch,
-				     .since_us = txn_stamp(d),
-				     .cause = how,
-				     .previous = from,
-				     .outage_ms = loss_known ? (d->now_us - d->lost_us) / 1000 : 0,
-				     .by_operator = manual};
-	failover_node_name(d, d->config.self, d->next.name);
-	failover_node_name(d, from, d->next.previous_name);
-	d->role_due = true;
-	d->holding = false;
+	f->next_role = (struct role_record){
+		.node = d->config.self,
+		.epoch = d->fence.epoch,
+		.since_us = txn_stamp(d),
+		.cause = cause,
+		.previous = from,
+		.outage_ms = loss_known ? (d->now_us - f->leader_lost_us) / 1000 : 0,
+		.by_operator = by_operator};
+	failover_node_name(d, d->config.self, f->next_role.name);
+	failover_node_name(d, from, f->next_role.previous_name);
+	f->role_dirty = true;
+	f->holding = false;
 }
-
-/* --- it came --- */
 
 void failover_start(struct director *d, struct outbox *outbox)
 {
-	bool ours = d->has_role && is_self(d, d->role.node);
+	struct failover_state *f = &d->failover;
+	bool ours = f->has_role && is_self(d, f->role.node);
 	char text[ROLE_HELD_TEXT_MAX];
 
 	must(d->serving);
-	d->holding = d->is_held && !is_self(d, d->held.node);
-	d->hold_us = d->now_us;
-	d->role_due = false;
-	if (d->ends)
-		return; /* it leads once more in its last moments: nothing is taken on */
-	if (d->holding) {
+	f->holding = f->has_held && !is_self(d, f->held.node);
+	f->hand_back_us = d->now_us;
+	f->role_dirty = false;
+	if (f->shutting_down)
+		return; /* re-elected during shutdown: leave the records alone */
+	if (f->holding) {
 		outbox_log(outbox, LOG_LEVEL_WARN, "role is kept for another: %s",
-			   role_held_text(&d->held, text));
-	} else if (d->is_held) {
-		assume_role(d,
-			    !d->has_role || ours ? ROLE_CAUSE_RETURNED : ROLE_CAUSE_SWITCHED_OVER,
-			    d->has_role && !ours ? d->role.node : d->led_by, d->held.by_operator);
+			   role_held_text(&f->held, text));
+	} else if (f->has_held && f->has_role && !ours) {
+		assume_role(d, ROLE_CAUSE_SWITCHED_OVER, f->role.node, f->held.by_operator);
+	} else if (f->has_held) {
+		assume_role(d, ROLE_CAUSE_RETURNED, f->previous_leader, f->held.by_operator);
 	} else if (ours) {
-		/* Elected again: the role did not move. */
-		d->next = d->role;
-		d->next.epoch = d->fence.epoch;
-		d->role_due = true;
+		/* Re-elected: only the epoch changes. */
+		f->next_role = f->role;
+		f->next_role.epoch = d->fence.epoch;
+		f->role_dirty = true;
 	} else {
-		assume_role(d, d->has_role ? ROLE_CAUSE_FAILED_OVER : ROLE_CAUSE_FOUNDED,
-			    d->has_role ? d->role.node : id_none, false);
+		assume_role(d, f->has_role ? ROLE_CAUSE_FAILED_OVER : ROLE_CAUSE_FOUNDED,
+			    f->has_role ? f->role.node : id_none, false);
 	}
-	d->lost_us = 0;
+	f->leader_lost_us = 0;
 }
 
-/* --- it goes --- */
+/* --- Handing it over --- */
 
-static void encode_switchover_result(struct director *d, const char *to, const char *from,
-				     uint64_t took_us)
+/* Tell a client that the role has moved. */
+static void send_role_change(struct director *d, const struct reply_target *reply, const char *from,
+			     struct id to, uint64_t took_us, struct outbox *outbox)
 {
-	struct pack p;
+	struct role_change change = {.took_ms = took_us / 1000};
+	enum err err;
 
-	buffer_clear(&d->body);
-	pack_init(&p, &d->body);
-	pack_array(&p, 3);
-	pack_str(&p, to);
-	pack_str(&p, from);
-	pack_u64(&p, took_us / 1000);
-	must(pack_err(&p) == OK);
-}
-
-static void answer_handover(struct director *d, uint8_t code, const char *reason,
-			    struct outbox *outbox)
-{
-	struct bytes body = {0};
-
-	if (!d->move.reply_pending)
-		return;
-	if (code == EXIT_OK)
-		body = buffer_bytes(&d->body);
-	reply_send(outbox, &d->move.reply, code, body, reason);
-	d->move.reply_pending = false;
+	snprintf(change.from, sizeof(change.from), "%s", from);
+	failover_node_name(d, to, change.to);
+	buffer_clear(&d->scratch.body);
+	err = switchover_response_encode(&change, &d->scratch.body);
+	must(err == OK);
+	reply_body(reply, buffer_bytes(&d->scratch.body), outbox);
 }
 
 static void notify_stopped(struct outbox *outbox)
@@ -253,55 +233,86 @@ static void clear_handover(struct director *d)
 {
 	struct worker_entry *local_worker = worker_table_find(&d->workers, d->config.self);
 
-	if (d->move.phase != HANDOVER_NONE && local_worker) /* perhaps it waited first */
+	/* Undo the pause that wait_for_local_jobs() may have set. */
+	if (d->failover.handover.phase != HANDOVER_NONE && local_worker)
 		worker_entry_end_backoff(local_worker);
-	d->move = (struct handover){0};
+	d->failover.handover = (struct handover){0};
 }
 
 static void end_handover(struct director *d, struct outbox *outbox)
 {
-	bool for_shutdown = d->move.for_shutdown;
+	bool for_shutdown = d->failover.handover.for_shutdown;
 
-	must(!d->move.reply_pending);
+	must(!d->failover.handover.reply_pending);
 	clear_handover(d);
 	if (for_shutdown)
 		notify_stopped(outbox);
 }
 
+/* End the handover, with an error for the client if one is waiting. */
+static void fail_handover(struct director *d, uint8_t code, const char *reason,
+			  struct outbox *outbox)
+{
+	struct handover *handover = &d->failover.handover;
+
+	if (handover->reply_pending)
+		reply_error(&handover->reply, code, reason, outbox);
+	handover->reply_pending = false;
+	end_handover(d, outbox);
+}
+
+/* The target has become the leader. */
+static void complete_handover(struct director *d, struct outbox *outbox)
+{
+	struct handover *handover = &d->failover.handover;
+	uint64_t took_us = d->now_us - handover->started_us;
+	char name[NAME_MAX_LEN + 1];
+
+	outbox_log(outbox, LOG_LEVEL_INFO, "role handed over: to=%s took_ms=%" PRIu64,
+		   failover_node_name(d, handover->target, name), took_us / 1000);
+	if (handover->reply_pending)
+		send_role_change(d, &handover->reply, failover_node_name(d, d->config.self, name),
+				 handover->target, took_us, outbox);
+	handover->reply_pending = false;
+	end_handover(d, outbox);
+}
+
 static void request_transfer(struct director *d, struct outbox *outbox)
 {
 	struct notification notification = {.kind = NOTIFY_TRANSFER_LEADER,
-					    .leader = {.node_id = d->move.target}};
+					    .leader = {.node_id = d->failover.handover.target}};
 
-	d->move.retry_us = d->now_us + TRANSFER_RETRY_US;
+	d->failover.handover.retry_us = d->now_us + TRANSFER_RETRY_US;
 	outbox_notify(outbox, &notification);
 }
 
 static void stage_marker(struct director *d)
 {
-	struct handover *handover = &d->move;
+	struct handover *handover = &d->failover.handover;
 	struct pending_batch *batch = pending_batches_current(&d->batches);
 	struct state_key held = state_key_held();
 	char text[AUDIT_TEXT_MAX], own_name[NAME_MAX_LEN + 1];
 	enum err err;
 
 	must(handover->phase == HANDOVER_MARKING);
-	buffer_clear(&d->record);
-	err = held_record_encode(&handover->marker, &d->record);
+	buffer_clear(&d->scratch.record);
+	err = held_record_encode(&handover->marker, &d->scratch.record);
 	must(err == OK);
-	pending_batch_put(&d->batches, batch, state_key_bytes(&held), buffer_bytes(&d->record));
+	pending_batch_put(&d->batches, batch, state_key_bytes(&held),
+			  buffer_bytes(&d->scratch.record));
 	if (handover->marker.by_operator) {
 		snprintf(text, sizeof(text), "%s -> %s",
 			 failover_node_name(d, d->config.self, own_name), handover->marker.name);
-		txn_audit(d, batch, handover->uid, handover->reply.peer.id, "switch-over", text);
+		txn_audit(d, batch, handover->reply.uid, handover->reply.peer.id, "switch-over",
+			  text);
 	}
 	pending_batch_on_commit(batch, &(struct commit_action){.kind = ON_COMMIT_HAND_OVER});
 }
 
-/* From now on nothing new is assigned. `for_us`: the role is kept for us. */
-void start_marking(struct director *d, struct id target, uint64_t ttl_us)
+/* Stop assigning and reserve the role for `target`. A `ttl_us` of 0 never expires. */
+static void start_marking(struct director *d, struct id target, uint64_t ttl_us)
 {
-	struct handover *handover = &d->move;
+	struct handover *handover = &d->failover.handover;
 	uint64_t stamp = txn_stamp(d);
 
 	handover->phase = HANDOVER_MARKING;
@@ -309,7 +320,7 @@ void start_marking(struct director *d, struct id target, uint64_t ttl_us)
 	handover->marker.node = target;
 	handover->marker.since_us = stamp;
 	handover->marker.expires_us = ttl_us ? stamp + ttl_us : 0;
-	handover->marker.is_voter = d->keeps_vote;
+	handover->marker.is_voter = d->standbys.has_quorum;
 	handover->marker.boot = is_self(d, target) ? d->config.boot : 0;
 	failover_node_name(d, target, handover->marker.name);
 	stage_marker(d);
@@ -317,162 +328,180 @@ void start_marking(struct director *d, struct id target, uint64_t ttl_us)
 
 static void start_transfer(struct director *d, struct outbox *outbox)
 {
-	struct handover *handover = &d->move;
+	struct handover *handover = &d->failover.handover;
 
 	handover->phase = HANDOVER_TRANSFERRING;
 	handover->deadline_us = d->now_us + HANDOVER_TIMEOUT_US;
-	if (handover->for_shutdown && !failover_ready_standby(d))
-		end_handover(d, outbox); /* nobody to take it: it is ours when we come back */
+	/* Without a standby there is nothing to transfer; the marker outlasts the shutdown. */
+	if (handover->for_shutdown && !standbys_first_ready(d))
+		end_handover(d, outbox);
 	else
 		request_transfer(d, outbox);
 }
 
-/* Nobody took it: the mark is lifted, we go on. */
+/* The handover timed out. Resume as director; staging the role record deletes the marker. */
 static void abandon_handover(struct director *d, struct outbox *outbox)
 {
-	bool ours = d->has_role && is_self(d, d->role.node);
-	char reason[160];
+	struct failover_state *f = &d->failover;
+	bool ours = f->has_role && is_self(d, f->role.node);
+	char reason[REASON_TEXT_MAX];
 
 	if (!d->serving) {
-		answer_handover(d, EXIT_NO_DIRECTOR, STOPPED, outbox);
-		end_handover(d, outbox);
+		fail_handover(d, EXIT_NO_DIRECTOR, ERROR_NO_DIRECTOR, outbox);
 		return;
 	}
 	snprintf(reason, sizeof(reason), "%.64s did not take the role over: nothing has changed",
-		 d->move.marker.name);
-	outbox_log(outbox, LOG_LEVEL_WARN, "role was not handed over: to=%s", d->move.marker.name);
-	answer_handover(d, EXIT_ERROR, reason, outbox);
+		 f->handover.marker.name);
+	outbox_log(outbox, LOG_LEVEL_WARN, "role was not handed over: to=%s",
+		   f->handover.marker.name);
 	if (ours)
-		d->next = d->role;
-	else /* it was held for another, and a person ended that */
-		assume_role(d, ROLE_CAUSE_SWITCHED_OVER, d->role.node, d->move.marker.by_operator);
-	d->next.epoch = d->fence.epoch;
-	d->role_due = true;
-	end_handover(d, outbox);
+		f->next_role = f->role;
+	else /* this node was holding, and the operator's request has ended that */
+		assume_role(d, ROLE_CAUSE_SWITCHED_OVER, f->role.node,
+			    f->handover.marker.by_operator);
+	f->next_role.epoch = d->fence.epoch;
+	f->role_dirty = true;
+	fail_handover(d, EXIT_ERROR, reason, outbox);
+}
+
+void failover_switch_over(struct director *d, struct id target,
+			  const struct switchover_request *args, const struct reply_target *reply)
+{
+	d->failover.handover = (struct handover){.target = target,
+						 .marker.by_operator = !args->preferred,
+						 .reply_pending = true,
+						 .reply = *reply,
+						 .started_us = d->now_us,
+						 .deadline_us = d->now_us + LOCAL_JOBS_TIMEOUT_US};
+	if (failover_local_attempts(d) > 0 && !args->force)
+		d->failover.handover.phase = HANDOVER_WAITING;
+	else
+		start_marking(d, target, HANDOVER_MARKER_TTL_US);
+}
+
+/* Let the local worker's jobs finish, using its back-off flag to keep new ones away. */
+static void wait_for_local_jobs(struct director *d, struct outbox *outbox)
+{
+	struct worker_entry *worker = worker_table_find(&d->workers, d->config.self);
+
+	if (!standbys_is_ready(standbys_find(d, d->failover.handover.target))) {
+		fail_handover(d, EXIT_ERROR, "uncoupled: the standby is not up to date any more",
+			      outbox);
+	} else if (failover_local_attempts(d) == 0) {
+		start_marking(d, d->failover.handover.target, HANDOVER_MARKER_TTL_US);
+	} else if (d->now_us >= d->failover.handover.deadline_us) {
+		fail_handover(d, EXIT_TIMEOUT, "the director's own worker still runs something",
+			      outbox);
+	} else if (worker) {
+		worker->backing_off = true;
+	}
+}
+
+void failover_link_down(struct director *d, uint64_t link)
+{
+	if (d->failover.handover.phase == HANDOVER_WAITING && d->failover.handover.reply_pending &&
+	    d->failover.handover.reply.peer.link == link)
+		clear_handover(d);
 }
 
 void failover_committed(struct director *d, const struct commit_action *action,
 			struct outbox *outbox)
 {
-	char own_name[NAME_MAX_LEN + 1];
+	struct failover_state *f = &d->failover;
 
 	if (action->kind == ON_COMMIT_HAND_OVER) {
-		if (d->move.phase == HANDOVER_MARKING)
+		if (f->handover.phase == HANDOVER_MARKING)
 			start_transfer(d, outbox);
 		return;
 	}
 	outbox_log(outbox, LOG_LEVEL_INFO,
 		   "role taken on: how=%s from=%s epoch=%" PRIu64 ".%" PRIu64 " took_ms=%" PRIu64,
-		   role_cause_name(d->role.cause),
-		   d->role.previous_name[0] ? d->role.previous_name : "nobody",
-		   d->role.epoch.generation, d->role.epoch.term, d->role.outage_ms);
-	if (!d->role_called)
+		   role_cause_name(f->role.cause),
+		   f->role.previous_name[0] ? f->role.previous_name : "nobody",
+		   f->role.epoch.generation, f->role.epoch.term, f->role.outage_ms);
+	if (!f->override_pending)
 		return;
-	d->role_called = false;
-	encode_switchover_result(d, failover_node_name(d, d->config.self, own_name),
-				 d->role.previous_name, 0);
-	reply_send(outbox, &d->role_reply, EXIT_OK, buffer_bytes(&d->body), "");
+	f->override_pending = false;
+	send_role_change(d, &f->override_reply, f->role.previous_name, d->config.self, 0, outbox);
 }
 
-/* Decided anew: after a pause, with the next batch. */
 void failover_rolled_back(struct director *d, const struct commit_action *action)
 {
-	if (action->kind == ON_COMMIT_HAND_OVER && d->move.phase == HANDOVER_MARKING)
-		d->move.retry_us = d->now_us;
+	if (action->kind == ON_COMMIT_HAND_OVER && d->failover.handover.phase == HANDOVER_MARKING)
+		d->failover.handover.retry_us = d->now_us;
 	else if (action->kind == ON_COMMIT_ROLE_RECORDED)
-		d->role_due = true;
+		d->failover.role_dirty = true;
 }
 
 void failover_stop(struct director *d, struct outbox *outbox)
 {
-	if (d->role_called)
-		reply_send(outbox, &d->role_reply, EXIT_NO_DIRECTOR, (struct bytes){0}, STOPPED);
-	d->role_called = false;
-	d->role_due = false;
-	d->holding = false;
-	d->standbys = 0;
-	d->standbys_told = false;
-	if (d->move.phase == HANDOVER_NONE)
+	struct failover_state *f = &d->failover;
+
+	if (f->override_pending)
+		reply_error(&f->override_reply, EXIT_NO_DIRECTOR, ERROR_NO_DIRECTOR, outbox);
+	f->override_pending = false;
+	f->role_dirty = false;
+	f->holding = false;
+	standbys_clear(d);
+	if (f->handover.phase == HANDOVER_NONE)
 		return;
-	if (d->move.phase == HANDOVER_TRANSFERRING && !d->move.for_shutdown)
-		return; /* who took it is to be told yet */
-	answer_handover(d, EXIT_NO_DIRECTOR, STOPPED, outbox);
-	end_handover(d, outbox);
+	if (f->handover.phase == HANDOVER_TRANSFERRING && !f->handover.for_shutdown)
+		return; /* failover_handle_leader() reports the outcome */
+	fail_handover(d, EXIT_NO_DIRECTOR, ERROR_NO_DIRECTOR, outbox);
 }
 
 void failover_handle_leader(struct director *d, const struct notification *notification,
 			    struct outbox *outbox)
 {
-	char leader_name[NAME_MAX_LEN + 1], own_name[NAME_MAX_LEN + 1];
-	uint64_t took_us = d->now_us - d->move.started_us;
-	bool is_target = id_equal(notification->leader.node_id, d->move.target);
+	struct failover_state *f = &d->failover;
+	bool is_target = id_equal(notification->leader.node_id, f->handover.target);
 
 	if (notification->leader.is_self && notification->leader.previous_contact_us)
-		d->lost_us = notification->leader.previous_contact_us;
+		f->leader_lost_us = notification->leader.previous_contact_us;
 	if (id_is_none(notification->leader.node_id) ||
 	    (notification->leader.is_self && !notification->leader.serving))
 		return;
 	if (!notification->leader.is_self) {
-		d->led_by = notification->leader.node_id;
-		d->lost_us = 0;
+		f->previous_leader = notification->leader.node_id;
+		f->leader_lost_us = 0;
 	}
-	if (d->move.phase != HANDOVER_TRANSFERRING)
+	if (f->handover.phase != HANDOVER_TRANSFERRING)
 		return;
 	must(!d->serving);
 	if (notification->leader.is_self) {
-		answer_handover(d, EXIT_ERROR, "the role came back: nothing has changed", outbox);
+		fail_handover(d, EXIT_ERROR, "the role came back: nothing has changed", outbox);
 	} else if (!is_target) {
-		answer_handover(d, EXIT_ERROR, "another took the role over: see `witan director`",
-				outbox);
+		fail_handover(d, EXIT_ERROR, "another took the role over: see `witan director`",
+			      outbox);
 	} else {
-		outbox_log(outbox, LOG_LEVEL_INFO, "role handed over: to=%s took_ms=%" PRIu64,
-			   failover_node_name(d, notification->leader.node_id, leader_name),
-			   took_us / 1000);
-		encode_switchover_result(
-			d, failover_node_name(d, notification->leader.node_id, leader_name),
-			failover_node_name(d, d->config.self, own_name), took_us);
-		answer_handover(d, EXIT_OK, "", outbox);
+		complete_handover(d, outbox);
 	}
-	end_handover(d, outbox);
 }
-
-void failover_handle_standbys(struct director *d, const struct notification *notification)
-{
-	d->standbys_told = true;
-	d->standbys = notification->standbys.count;
-	must(d->standbys <= STORE_REPLICAS_MAX);
-	for (uint32_t i = 0; i < d->standbys; i++)
-		d->standby[i] = notification->standbys.list[i];
-	d->keeps_vote = notification->standbys.has_quorum;
-}
-
-/* --- the node is to end --- */
 
 void failover_handle_shutdown(struct director *d, const struct notification *notification,
 			      struct outbox *outbox)
 {
-	struct handover *handover = &d->move;
-	const struct standby *standby = failover_ready_standby(d);
+	struct failover_state *f = &d->failover;
+	struct handover *handover = &f->handover;
+	const struct standby *standby = standbys_first_ready(d);
 
-	d->ends = true;
-	if (handover->phase == HANDOVER_WAITING) {
-		answer_handover(d, EXIT_NO_DIRECTOR, "the director is being stopped: ask again",
-				outbox);
-		end_handover(d, outbox);
-	}
+	f->shutting_down = true;
+	if (handover->phase == HANDOVER_WAITING)
+		fail_handover(d, EXIT_NO_DIRECTOR, "the director is being stopped: ask again",
+			      outbox);
 	if (!d->serving) {
 		notify_stopped(outbox);
 		return;
 	}
 	if (handover->phase != HANDOVER_NONE) {
-		handover->for_shutdown = true; /* after that */
+		handover->for_shutdown = true; /* let the running handover finish first */
 		return;
 	}
-	if (d->role_due)
+	if (f->role_dirty)
 		stage_role(d);
 	*handover = (struct handover){.for_shutdown = true, .started_us = d->now_us};
-	if (d->holding) {
-		start_transfer(d, outbox); /* it is another's, and stays so */
+	if (f->holding) {
+		start_transfer(d, outbox); /* keep the other node's marker */
 	} else if (!notification->stop.hand_over) {
 		start_marking(d, d->config.self, d->config.hold_timeout_s * UINT64_C(1000000));
 	} else if (standby) {
@@ -483,85 +512,91 @@ void failover_handle_shutdown(struct director *d, const struct notification *not
 	}
 }
 
-/* --- a turn --- */
+/* --- Holding it for another node --- */
 
-/* The one that it is held for has come back, in a later life than the one that ended. */
+/* A node that reserved the role at shutdown must have restarted since, or the role would go back
+ * to the process that is exiting. */
 static bool held_node_is_back(const struct director *d)
 {
-	const struct worker_entry *worker = worker_table_find(&d->workers, d->held.node);
-	bool restarted = d->held.boot == 0 ||
-			 (worker && worker->has_node_info && worker->gossip_boot > d->held.boot);
+	const struct failover_state *f = &d->failover;
+	const struct worker_entry *worker = worker_table_find(&d->workers, f->held.node);
+	bool restarted = f->held.boot == 0 ||
+			 (worker && worker->has_node_info && worker->gossip_boot > f->held.boot);
 
-	return restarted && failover_standby_is_ready(failover_find_standby(d, d->held.node));
+	return restarted && standbys_is_ready(standbys_find(d, f->held.node));
 }
 
-/* Why the role need not be kept any longer; NULL: it is. */
+/* Returns NULL while the hold should continue. */
 static const char *hold_end_reason(const struct director *d)
 {
-	const struct standby *standby = failover_find_standby(d, d->held.node);
-	const struct worker_entry *worker = worker_table_find(&d->workers, d->held.node);
+	const struct failover_state *f = &d->failover;
+	const struct standby *standby = standbys_find(d, f->held.node);
+	const struct worker_entry *worker = worker_table_find(&d->workers, f->held.node);
 	bool alive = worker && worker->has_node_info && worker->member_state <= MEMBER_SUSPECT;
-	uint64_t ttl_us = d->held.expires_us - d->held.since_us;
+	uint64_t ttl_us = f->held.expires_us - f->held.since_us;
 
-	/* One that only became a learner, because everybody was stopped, is still meant. */
-	if (d->held.is_voter && d->standbys_told && !standby && !alive)
+	/* A node that was only demoted to learner in a full cluster stop keeps its claim. */
+	if (f->held.is_voter && d->standbys.known && !standby && !alive)
 		return "it was replaced as voter";
-	/* By the clock of one machine or by the time that has passed here, whichever is first: clocks may differ. */
-	if (d->held.expires_us &&
-	    (d->wall_us >= d->held.expires_us || d->now_us >= d->began_us + ttl_us))
+	/* Wall clocks may disagree, so also limit the hold by the time elapsed on this node. */
+	if (f->held.expires_us &&
+	    (d->wall_us >= f->held.expires_us || d->now_us >= d->serving_since_us + ttl_us))
 		return "it did not come back in time";
 	return NULL;
 }
 
-void end_hold(struct director *d, const char *reason, bool manual, struct outbox *outbox)
+static void end_hold(struct director *d, const char *reason, bool by_operator,
+		     struct outbox *outbox)
 {
+	struct failover_state *f = &d->failover;
+
 	outbox_log(outbox, LOG_LEVEL_WARN, "role is kept no longer: for=%s why=\"%s\"",
-		   d->held.name, reason);
-	assume_role(d, ROLE_CAUSE_SWITCHED_OVER, d->has_role ? d->role.node : d->held.node, manual);
+		   f->held.name, reason);
+	assume_role(d, ROLE_CAUSE_SWITCHED_OVER, f->has_role ? f->role.node : f->held.node,
+		    by_operator);
+}
+
+void failover_override_hold(struct director *d, const struct reply_target *reply,
+			    struct outbox *outbox)
+{
+	struct failover_state *f = &d->failover;
+	char text[AUDIT_TEXT_MAX], own_name[NAME_MAX_LEN + 1];
+
+	must(f->holding);
+	snprintf(text, sizeof(text), "%s -> %s", f->held.name,
+		 failover_node_name(d, d->config.self, own_name));
+	end_hold(d, "a person switched over", true, outbox);
+	txn_audit(d, pending_batches_current(&d->batches), reply->uid, reply->peer.id,
+		  "switch-over", text);
+	f->override_reply = *reply;
+	f->override_pending = true;
 }
 
 static void check_hold(struct director *d, struct outbox *outbox)
 {
+	struct failover_state *f = &d->failover;
 	const char *reason;
 
-	must(d->is_held);
+	must(f->has_held);
 	reason = hold_end_reason(d);
 	if (reason) {
 		end_hold(d, reason, false, outbox);
-	} else if (d->hold_us <= d->now_us && held_node_is_back(d)) {
+	} else if (f->hand_back_us <= d->now_us && held_node_is_back(d)) {
 		struct notification notification = {.kind = NOTIFY_TRANSFER_LEADER,
-						    .leader = {.node_id = d->held.node}};
+						    .leader = {.node_id = f->held.node}};
 
-		d->hold_us = d->now_us + TRANSFER_RETRY_US;
-		outbox_log(outbox, LOG_LEVEL_INFO, "role goes back: to=%s", d->held.name);
+		f->hand_back_us = d->now_us + TRANSFER_RETRY_US;
+		outbox_log(outbox, LOG_LEVEL_INFO, "role goes back: to=%s", f->held.name);
 		outbox_notify(outbox, &notification);
 	}
 }
 
-/* Waits for our own worker: what it has goes on, and nothing is added. */
-static void wait_for_local_jobs(struct director *d, struct outbox *outbox)
-{
-	struct worker_entry *worker = worker_table_find(&d->workers, d->config.self);
-
-	if (!failover_standby_is_ready(failover_find_standby(d, d->move.target))) {
-		answer_handover(d, EXIT_ERROR, "uncoupled: the standby is not up to date any more",
-				outbox);
-		end_handover(d, outbox);
-	} else if (failover_local_attempts(d) == 0) {
-		start_marking(d, d->move.target, HANDOVER_MARKER_TTL_US);
-	} else if (d->now_us >= d->move.deadline_us) {
-		answer_handover(d, EXIT_TIMEOUT, "the director's own worker still runs something",
-				outbox);
-		end_handover(d, outbox);
-	} else if (worker) {
-		worker->backing_off = true;
-	}
-}
+/* --- Timers --- */
 
 void failover_turn(struct director *d, struct outbox *outbox)
 {
-	struct handover *handover = &d->move;
-	bool backing_off = d->retry_us > d->now_us; /* a batch was refused a moment ago */
+	struct handover *handover = &d->failover.handover;
+	bool backing_off = d->txn.retry_us > d->now_us; /* a commit has just failed */
 
 	if (handover->phase == HANDOVER_WAITING)
 		wait_for_local_jobs(d, outbox);
@@ -573,27 +608,28 @@ void failover_turn(struct director *d, struct outbox *outbox)
 	    d->now_us >= handover->deadline_us)
 		abandon_handover(d, outbox);
 	else if (handover->phase == HANDOVER_TRANSFERRING && handover->for_shutdown && d->serving &&
-		 !failover_ready_standby(d))
-		end_handover(d, outbox); /* the last one went: it is ours when we come back */
+		 !standbys_first_ready(d))
+		end_handover(d, outbox); /* the last ready standby has gone */
 	else if (handover->phase == HANDOVER_TRANSFERRING && d->serving &&
 		 d->now_us >= handover->retry_us)
 		request_transfer(d, outbox);
 	if (!d->serving)
 		return;
-	if (d->holding && handover->phase == HANDOVER_NONE)
+	if (d->failover.holding && handover->phase == HANDOVER_NONE)
 		check_hold(d, outbox);
-	if (d->role_due && !backing_off && handover->phase == HANDOVER_NONE)
+	if (d->failover.role_dirty && !backing_off && handover->phase == HANDOVER_NONE)
 		stage_role(d);
 }
 
-static void sooner(uint64_t *deadline_us, uint64_t us)
+static void lower_deadline(uint64_t *deadline_us, uint64_t us)
 {
 	*deadline_us = us < *deadline_us ? us : *deadline_us;
 }
 
 uint64_t failover_deadline_us(const struct director *d)
 {
-	const struct handover *handover = &d->move;
+	const struct failover_state *f = &d->failover;
+	const struct handover *handover = &f->handover;
 	uint64_t deadline_us = UINT64_MAX;
 
 	if (handover->phase != HANDOVER_NONE && !handover->for_shutdown)
@@ -601,63 +637,13 @@ uint64_t failover_deadline_us(const struct director *d)
 	if (!d->serving)
 		return deadline_us;
 	if (handover->phase == HANDOVER_TRANSFERRING)
-		sooner(&deadline_us, handover->retry_us);
-	if (d->holding && handover->phase == HANDOVER_NONE) {
-		if (d->held.expires_us)
-			sooner(&deadline_us, d->began_us + (d->held.expires_us - d->held.since_us));
+		lower_deadline(&deadline_us, handover->retry_us);
+	if (f->holding && handover->phase == HANDOVER_NONE) {
+		if (f->held.expires_us)
+			lower_deadline(&deadline_us, d->serving_since_us + (f->held.expires_us -
+									    f->held.since_us));
 		if (held_node_is_back(d))
-			sooner(&deadline_us, d->hold_us);
+			lower_deadline(&deadline_us, f->hand_back_us);
 	}
 	return deadline_us;
-}
-
-bool failover_may_assign(const struct director *d)
-{
-	return !d->holding && !d->apart && !d->ends && d->move.phase < HANDOVER_MARKING;
-}
-
-bool failover_may_commit(const struct director *d)
-{
-	return d->move.phase != HANDOVER_TRANSFERRING;
-}
-
-const char *wait_reason_queued(const struct director *d, const struct job_entry *entry,
-			       char out[REASON_TEXT_MAX])
-{
-	struct placement_requirements requirements;
-
-	entry = job_entry_queued_step(entry);
-	if (!entry->flow) {
-		snprintf(out, REASON_TEXT_MAX, "it is being ended");
-		return out;
-	}
-	requirements = placement_class_requirements(entry->flow->job_class);
-	if (d->apart) {
-		snprintf(out, REASON_TEXT_MAX, "%s", SPLIT_BRAIN_ERROR);
-		return out;
-	}
-	if (d->holding)
-		return role_held_text(&d->held, out);
-	if (entry->pinned && failover_may_assign(d))
-		return pinned_reason(d, entry, out);
-	if (!failover_may_assign(d)) {
-		snprintf(out, REASON_TEXT_MAX, "the role of the director is moving");
-	} else {
-		struct wait_reason_cache *cache = d->said;
-
-		if (cache->class_number != entry->flow->job_class->serial ||
-		    cache->computed_us != d->now_us)
-			placement_pending_reason(&d->workers, &requirements, cache->reason);
-		cache->class_number = entry->flow->job_class->serial;
-		cache->computed_us = d->now_us;
-		memcpy(out, cache->reason, sizeof(cache->reason));
-	}
-	return out;
-}
-
-void failover_link_down(struct director *d, uint64_t link)
-{
-	if (d->move.phase == HANDOVER_WAITING && d->move.reply_pending &&
-	    d->move.reply.peer.link == link)
-		clear_handover(d);
 }

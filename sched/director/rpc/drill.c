@@ -1,26 +1,27 @@
-/* The director rehearses its own loss: `witan drill`.
- *
- *     DRILL []  ->  refused, or the audit is committed -> answered, then NOTIFY_MUTE: for some seconds the store neither hears
- *                   nor says anything. Nobody is asked for leadership and nobody is told: the others find out, elect, and
- *                   take the role on as if we hung; when we hear again we stand by.
- *     DRILL [epoch]  ->  whoever directs after that epoch says how the role came to it. */
-#include <stdio.h>
+/* Request handler for `witan drill`, which rehearses the loss of the director. */
+#include "sched/director/rpc/drill.h"
+
 #include <string.h>
 
 #include "core/base/must.h"
-#include "core/base/pack.h"
-#include "sched/director/control/internal.h"
+#include "sched/api/role.h"
+#include "sched/director/control/context.h"
+#include "sched/director/control/failover.h"
+#include "sched/director/control/reply.h"
+#include "sched/director/control/standbys.h"
+#include "sched/director/control/txn.h"
 
-/* Why a loss of us would not be survived now, or could not be told from something else; NULL: it would. */
+/* Returns an error message if the cluster would not survive the drill or the result would be
+ * ambiguous, otherwise NULL. */
 static const char *check_drill(const struct director *d)
 {
-	if (d->holding || d->is_held)
+	if (d->failover.holding || d->failover.has_held)
 		return "the role is kept for a director that was stopped: see `witan director`";
-	if (d->move.phase != HANDOVER_NONE || d->role_due)
+	if (failover_in_progress(d))
 		return "the role is moving already: ask again";
-	if (!failover_ready_standby(d))
+	if (!standbys_first_ready(d))
 		return "uncoupled: no standby is up to date, nobody could take over";
-	if (!d->keeps_vote)
+	if (!d->standbys.has_quorum)
 		return "without the director the others are no quorum: nobody could take over";
 	return NULL;
 }
@@ -33,8 +34,7 @@ static void start_drill(struct director *d, const struct rpc_request *request,
 	char own_name[NAME_MAX_LEN + 1];
 
 	if (reason) {
-		d->stats.refused++;
-		reply_send(outbox, reply, EXIT_ERROR, (struct bytes){0}, reason);
+		reply_refuse(d, reply, EXIT_ERROR, reason, outbox);
 		return;
 	}
 	batch = pending_batches_current(&d->batches);
@@ -44,69 +44,54 @@ static void start_drill(struct director *d, const struct rpc_request *request,
 		batch, &(struct commit_action){.kind = ON_COMMIT_START_DRILL, .reply = *reply});
 }
 
-void rpc_drill_committed(struct director *d, const struct commit_action *action,
-			 struct outbox *outbox)
-{
-	struct notification notification = {.kind = NOTIFY_MUTE};
-	struct pack pack;
-
-	must(d->serving);
-	buffer_clear(&d->body);
-	pack_init(&pack, &d->body);
-	pack_array(&pack, 2);
-	pack_u64(&pack, d->fence.epoch.generation);
-	pack_u64(&pack, d->fence.epoch.term);
-	must(pack_err(&pack) == OK);
-	reply_send(outbox, &action->reply, EXIT_OK, buffer_bytes(&d->body), "");
-	outbox_notify(outbox, &notification);
-}
-
-/* How the role came to us, after that epoch. */
+/* Report the failover that followed epoch `before`. */
 static void send_result(struct director *d, struct epoch before, const struct reply_target *reply,
 			struct outbox *outbox)
 {
-	const struct role_record *role = &d->role;
-	char own_name[NAME_MAX_LEN + 1];
-	struct pack p;
+	const struct role_record *role = &d->failover.role;
+	struct role_change change = {.took_ms = role->outage_ms};
+	enum err err;
 
-	if (epoch_cmp(d->fence.epoch, before) <= 0 || d->role_due || !d->has_role ||
-	    !id_equal(role->node, d->config.self)) {
-		reply_send(outbox, reply, EXIT_NO_DIRECTOR, (struct bytes){0},
-			   "the role has not moved yet");
+	if (epoch_cmp(d->fence.epoch, before) <= 0 || d->failover.role_dirty ||
+	    !d->failover.has_role || !id_equal(role->node, d->config.self)) {
+		reply_error(reply, EXIT_NO_DIRECTOR, "the role has not moved yet", outbox);
 		return;
 	}
 	if (epoch_cmp(role->epoch, before) <= 0 || role->cause != ROLE_CAUSE_FAILED_OVER) {
-		reply_send(outbox, reply, EXIT_ERROR, (struct bytes){0},
-			   "the same director was elected again");
+		reply_error(reply, EXIT_ERROR, "the same director was elected again", outbox);
 		return;
 	}
-	buffer_clear(&d->body);
-	pack_init(&p, &d->body);
-	pack_array(&p, 3);
-	pack_str(&p, role->previous_name);
-	pack_str(&p, failover_node_name(d, d->config.self, own_name));
-	pack_u64(&p, role->outage_ms);
-	must(pack_err(&p) == OK);
-	reply_send(outbox, reply, EXIT_OK, buffer_bytes(&d->body), "");
+	memcpy(change.from, role->previous_name, sizeof(change.from));
+	failover_node_name(d, d->config.self, change.to);
+	buffer_clear(&d->scratch.body);
+	err = drill_result_response_encode(&change, &d->scratch.body);
+	must(err == OK);
+	reply_body(reply, buffer_bytes(&d->scratch.body), outbox);
 }
 
 void rpc_handle_drill(struct director *d, const struct rpc_request *request,
 		      const struct reply_target *reply, struct outbox *outbox)
 {
-	struct epoch before = {0, 0};
-	struct unpack u;
+	struct drill_request args;
 
-	unpack_init(&u, request->arguments);
-	uint32_t fields = unpack_array(&u, 0);
-	if (fields == 0 && !unpack_err(&u)) {
+	if (drill_request_decode(request->arguments, &args) != OK)
+		reply_error(reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
+	else if (args.start)
 		start_drill(d, request, reply, outbox);
-		return;
-	}
-	before.generation = unpack_u64(&u);
-	before.term = unpack_u64(&u);
-	if (unpack_err(&u))
-		reply_send(outbox, reply, EXIT_USAGE, (struct bytes){0},
-			   "the question can not be read");
 	else
-		send_result(d, before, reply, outbox);
+		send_result(d, args.epoch, reply, outbox);
+}
+
+void rpc_drill_committed(struct director *d, const struct commit_action *action,
+			 struct outbox *outbox)
+{
+	struct notification notification = {.kind = NOTIFY_MUTE};
+	enum err err;
+
+	must(d->serving);
+	buffer_clear(&d->scratch.body);
+	err = drill_start_response_encode(&d->fence.epoch, &d->scratch.body);
+	must(err == OK);
+	reply_body(&action->reply, buffer_bytes(&d->scratch.body), outbox);
+	outbox_notify(outbox, &notification);
 }

@@ -1,69 +1,102 @@
-/* The director and the services that it keeps: put, shown, removed, run. What a service's file says is checked when it is
- * put, and once more with what is set when it runs. */
+/* Request handlers for services: stored job files that are run by name. */
+#include "sched/director/rpc/services.h"
+
 #include <stdio.h>
 #include <string.h>
 
 #include "core/base/must.h"
 #include "core/base/text.h"
-#include "core/proto/listing.h"
-#include "sched/director/control/internal.h"
-#include "sched/job/job_file.h"
+#include "sched/api/columns.h"
+#include "sched/api/services.h"
+#include "sched/director/control/admission.h"
+#include "sched/director/control/authorize.h"
+#include "sched/director/control/calendar_records.h"
+#include "sched/director/control/context.h"
+#include "sched/director/control/failover.h"
+#include "sched/director/control/reply.h"
+#include "sched/director/control/schema_upgrade.h"
+#include "sched/director/control/service_records.h"
+#include "sched/director/control/txn.h"
+#include "sched/director/rpc/submit.h"
+#include "sched/job/idempotency.h"
 #include "sched/job/service.h"
+#include "sched/job/state_key.h"
 
-static const char *const service_columns[] = {"NAME", "PARAMETERS", "STEPS", "PUT", "UID", NULL};
+#define SERVICE_ERROR_MAX (JOB_FILE_ERROR_MAX + NAME_MAX_LEN + 64u)
 
-static bool service_records_read(const struct director *d, const char *name,
-				 struct service_record *out)
+static void refuse_not_found(struct director *d, const char *name, const struct reply_target *reply,
+			     struct outbox *outbox)
 {
-	struct state_key key = state_key_named(STATE_SERVICE, name);
-	struct bytes record;
+	char reason[NAME_MAX_LEN + 64];
 
-	return kv_get(d->map, state_key_bytes(&key), &record) == OK &&
-	       service_record_decode(record, out) == OK;
+	snprintf(reason, sizeof(reason), "no service %s: see `witan service list`", name);
+	reply_refuse(d, reply, EXIT_ERROR, reason, outbox);
 }
 
-static uint32_t service_records_count(const struct director *d)
+/* The name of a calendar entry that runs the service, or NULL. */
+static const char *find_calendar_user(const struct director *d, const char *service)
 {
-	struct bytes key = BYTES("service/"), value, name;
-	uint32_t n = 0;
+	struct calendar_record record;
 
-	while (kv_next(d->map, key, &key, &value) == OK &&
-	       state_key_kind(key, &name) == STATE_SERVICE)
-		n++;
-	return n;
+	for (uint32_t i = 0; i < d->next_runs.count; i++) {
+		const char *name = next_runs_name_at(&d->next_runs, i);
+
+		if (calendar_records_read(d, name, &record) && !strcmp(record.service, service))
+			return name;
+	}
+	return NULL;
 }
 
-/* A sentence with the exit code when this user may not put or remove it now. */
+/* Whether the new job file accepts the parameters of every calendar entry that runs the service.
+ * If not, writes `reason`. */
+static bool check_calendar_users(const struct director *d, const char *service, struct bytes text,
+				 char reason[SERVICE_ERROR_MAX])
+{
+	char error[JOB_FILE_ERROR_MAX];
+	struct calendar_record record;
+	struct job_file file;
+
+	for (uint32_t i = 0; i < d->next_runs.count; i++) {
+		struct job_file_options options = {.path = ""};
+		const char *name = next_runs_name_at(&d->next_runs, i);
+
+		if (!calendar_records_read(d, name, &record) ||
+		    strcmp(record.service, service) != 0)
+			continue;
+		options.settings = record.settings;
+		if (job_file_parse(text, &options, &file, error) != OK) {
+			snprintf(reason, SERVICE_ERROR_MAX, "%s in the calendar could not run it%s",
+				 name, error);
+			return false;
+		}
+		job_file_fini(&file);
+	}
+	return true;
+}
+
+/* Returns NULL if `uid` may store or remove the service now, otherwise an error message with its
+ * exit code. */
 static const char *check_change(const struct director *d, const char *name, uint32_t uid,
 				uint8_t *code)
 {
 	struct service_record old;
 	bool exists = service_records_read(d, name, &old);
+	const char *denied = exists ? authorize_change(uid, old.uid) : NULL;
 
 	*code = EXIT_NO_DIRECTOR;
-	if (d->level.committed < SCHEMA_SERVICES)
+	if (!schema_upgrade_reached(d, SCHEMA_SERVICES))
 		return "not every scheduler knows services yet: upgrade the others, then ask again";
 	if (failover_check_writable(d))
 		return failover_check_writable(d);
 	if (!exists && kv_size(d->map) >= d->config.state_max)
 		return "the state is full: try again in 60 s";
 	*code = EXIT_DENIED;
-	if (exists && uid != 0 && uid != old.uid)
-		return "it belongs to another user: only that one and root may change it";
+	if (denied)
+		return denied;
 	*code = EXIT_ERROR;
 	if (!exists && service_records_count(d) >= SERVICES_MAX)
 		return "there are too many services: remove one first";
 	return NULL;
-}
-
-static struct pending_batch *open_acknowledged_batch(struct director *d,
-						     const struct reply_target *reply)
-{
-	struct pending_batch *batch = pending_batches_current(&d->batches);
-
-	pending_batch_on_commit(
-		batch, &(struct commit_action){.kind = ON_COMMIT_REPLY_OK, .reply = *reply});
-	return batch;
 }
 
 static void put_service(struct director *d, const struct rpc_request *request,
@@ -91,8 +124,8 @@ static void put_service(struct director *d, const struct rpc_request *request,
 		return;
 	}
 	refusal = admission_check_spec(d, &file.submit.spec, &code);
-	if (!refusal && file.submit.spec.user[0] && request->uid != 0) {
-		refusal = "only root may choose the user that a job runs as";
+	if (!refusal) {
+		refusal = authorize_job_spec(&file.submit.spec, request->uid);
 		code = EXIT_DENIED;
 	}
 	job_file_fini(&file);
@@ -100,11 +133,13 @@ static void put_service(struct director *d, const struct rpc_request *request,
 		reply_refuse(d, reply, code, refusal, outbox);
 		return;
 	}
-	batch = open_acknowledged_batch(d, reply);
-	buffer_clear(&d->record);
-	err = service_record_encode(&service, &d->record);
+	batch = pending_batches_current(&d->batches);
+	reply_ok_on_commit(batch, reply);
+	buffer_clear(&d->scratch.record);
+	err = service_record_encode(&service, &d->scratch.record);
 	must(err == OK);
-	pending_batch_put(&d->batches, batch, state_key_bytes(&key), buffer_bytes(&d->record));
+	pending_batch_put(&d->batches, batch, state_key_bytes(&key),
+			  buffer_bytes(&d->scratch.record));
 	txn_audit(d, batch, request->uid, reply->peer.id, "service put", args->name);
 }
 
@@ -122,22 +157,14 @@ static void remove_service(struct director *d, const struct rpc_request *request
 		reply_refuse(d, reply, EXIT_ERROR, reason, outbox);
 		return;
 	}
-	batch = open_acknowledged_batch(d, reply);
+	batch = pending_batches_current(&d->batches);
+	reply_ok_on_commit(batch, reply);
 	pending_batch_delete(&d->batches, batch, state_key_bytes(&key));
 	txn_audit(d, batch, request->uid, reply->peer.id, "service remove", name);
 }
 
-static void refuse_not_found(struct director *d, const char *name, const struct reply_target *reply,
-			     struct outbox *outbox)
-{
-	char reason[NAME_MAX_LEN + 64];
-
-	snprintf(reason, sizeof(reason), "no service %s: see `witan service list`", name);
-	reply_refuse(d, reply, EXIT_ERROR, reason, outbox);
-}
-
-static void rpc_handle_service_change(struct director *d, const struct rpc_request *request,
-				      const struct reply_target *reply, struct outbox *outbox)
+void rpc_handle_service_change(struct director *d, const struct rpc_request *request,
+			       const struct reply_target *reply, struct outbox *outbox)
 {
 	struct service_request args;
 	struct service_record old;
@@ -163,21 +190,20 @@ static void rpc_handle_service_change(struct director *d, const struct rpc_reque
 		refuse_not_found(d, args.name, reply, outbox);
 }
 
-/* The row itself. */
-static void rpc_handle_service_show(struct director *d, const struct rpc_request *request,
-				    const struct reply_target *reply, struct outbox *outbox)
+void rpc_handle_service_show(struct director *d, const struct rpc_request *request,
+			     const struct reply_target *reply, struct outbox *outbox)
 {
 	struct service_request args;
 	struct state_key key;
 	struct bytes record;
 
 	if (service_request_decode(request->arguments, &args) != OK) {
-		reply_refuse(d, reply, EXIT_USAGE, "the question can not be read", outbox);
+		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
 		return;
 	}
 	key = state_key_named(STATE_SERVICE, args.name);
 	if (kv_get(d->map, state_key_bytes(&key), &record) == OK)
-		reply_send(outbox, reply, EXIT_OK, record, "");
+		reply_body(reply, record, outbox);
 	else
 		refuse_not_found(d, args.name, reply, outbox);
 }
@@ -192,7 +218,8 @@ static void add_service_row(struct listing_builder *listing, struct bytes name,
 
 	listing_format(listing, "%.*s", (int)name.len, (const char *)name.data);
 	if (job_file_parse(service->text, &options, &file, reason) != OK) {
-		listing_format(listing, "can not be read%.200s", reason); /* a later version's */
+		/* The file may use syntax from a newer version. */
+		listing_format(listing, "can not be read%.200s", reason);
 		listing_nil(listing);
 	} else {
 		for (uint32_t i = 0; i < file.parameters.count && len < sizeof(text); i++)
@@ -206,63 +233,38 @@ static void add_service_row(struct listing_builder *listing, struct bytes name,
 	listing_u64(listing, service->uid);
 }
 
-static void rpc_handle_service_list(struct director *d, const struct reply_target *reply,
-				    struct outbox *outbox)
+void rpc_handle_service_list(struct director *d, const struct rpc_request *request,
+			     const struct reply_target *reply, struct outbox *outbox)
 {
-	struct bytes key = BYTES("service/"), value, name;
+	struct bytes key = state_key_prefix(STATE_SERVICE), value, name;
 	struct service_record service;
 	struct listing_builder listing;
 
-	listing_init(&listing, service_columns, FRAME_MAX / 2);
+	(void)request;
+	listing_init(&listing, service_list_columns, FRAME_MAX / 2);
 	while (kv_next(d->map, key, &key, &value) == OK &&
 	       state_key_kind(key, &name) == STATE_SERVICE)
 		if (service_record_decode(value, &service) == OK)
 			add_service_row(&listing, name, &service);
-	buffer_clear(&d->body);
-	if (listing_encode(&listing, &d->body) == OK)
-		reply_send(outbox, reply, EXIT_OK, buffer_bytes(&d->body), "");
-	else
+	if (!reply_try_listing(d, reply, &listing, outbox))
 		reply_refuse(d, reply, EXIT_ERROR, "the table is too large", outbox);
-	listing_fini(&listing);
 }
 
-enum err service_records_build_job(const struct director *d, const char *name,
-				   struct job_file_options *options, struct job_file *out,
-				   uint32_t *uid, char reason[JOB_FILE_ERROR_MAX])
-{
-	struct service_record service;
-	struct job_spec *spec;
-
-	if (!service_records_read(d, name, &service)) {
-		snprintf(reason, JOB_FILE_ERROR_MAX, "no service %s: see `witan service list`",
-			 name);
-		return ERR_NOT_FOUND;
-	}
-	options->path = name;
-	if (job_file_parse(service.text, options, out, reason) != OK)
-		return ERR_USAGE;
-	*uid = service.uid;
-	spec = &out->submit.spec;
-	memcpy(spec->service, name, strlen(name) + 1);
-	if (!spec->name[0])
-		memcpy(spec->name, name, strlen(name) + 1);
-	return OK;
-}
-
-/* Of the call without its key: each command makes its own, but the file's may name the job. */
+/* The digest excludes the request's key. Each client generates a different one, yet the key in
+ * the job file may make their requests the same job. */
 static uint64_t request_digest(struct director *d, struct service_submit_request args, uint32_t uid)
 {
 	enum err err;
 
 	args.key[0] = '\0';
-	buffer_clear(&d->body);
-	err = service_submit_request_encode(&args, &d->body);
+	buffer_clear(&d->scratch.body);
+	err = service_submit_request_encode(&args, &d->scratch.body);
 	must(err == OK);
-	return idempotency_digest(buffer_bytes(&d->body), uid);
+	return idempotency_digest(buffer_bytes(&d->scratch.body), uid);
 }
 
-static void rpc_handle_service_submit(struct director *d, const struct rpc_request *request,
-				      const struct reply_target *reply, struct outbox *outbox)
+void rpc_handle_service_submit(struct director *d, const struct rpc_request *request,
+			       const struct reply_target *reply, struct outbox *outbox)
 {
 	struct submit_origin origin = {.uid = request->uid, .reply = *reply};
 	struct job_file_options options = {0};
@@ -272,7 +274,7 @@ static void rpc_handle_service_submit(struct director *d, const struct rpc_reque
 	uint64_t created_us;
 
 	if (service_submit_request_decode(request->arguments, &args) != OK) {
-		reply_refuse(d, reply, EXIT_USAGE, "the question can not be read", outbox);
+		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
 		return;
 	}
 	options.settings = args.settings;
@@ -281,7 +283,8 @@ static void rpc_handle_service_submit(struct director *d, const struct rpc_reque
 		reply_refuse(d, reply, EXIT_USAGE, reason, outbox);
 		return;
 	}
-	/* A person's key wins; then the file's, which says which runs are one; then the one the command made for its repeats. */
+	/* Key precedence: the user's, then the job file's, then the one that the client
+	 * generated. */
 	if (!file.submit.key[0] || (args.key[0] && !idempotency_key_time(args.key, &created_us)))
 		memcpy(file.submit.key, args.key, sizeof(args.key));
 	if (args.not_before_us)
@@ -289,26 +292,4 @@ static void rpc_handle_service_submit(struct director *d, const struct rpc_reque
 	origin.digest = request_digest(d, args, request->uid);
 	rpc_submit_job(d, &file.submit, &origin, outbox);
 	job_file_fini(&file);
-}
-
-void rpc_handle_service(struct director *d, const struct rpc_request *request,
-			const struct reply_target *reply, struct outbox *outbox)
-{
-	switch (request->method) {
-	case RPC_SERVICE_PUT:
-	case RPC_SERVICE_REMOVE:
-		rpc_handle_service_change(d, request, reply, outbox);
-		break;
-	case RPC_SERVICES:
-		rpc_handle_service_list(d, reply, outbox);
-		break;
-	case RPC_SERVICE:
-		rpc_handle_service_show(d, request, reply, outbox);
-		break;
-	case RPC_SERVICE_SUBMIT:
-		rpc_handle_service_submit(d, request, reply, outbox);
-		break;
-	default:
-		never("a call that is no service's");
-	}
 }

@@ -2,6 +2,7 @@
 #ifndef TEST_DIRECTOR_FATE_H
 #define TEST_DIRECTOR_FATE_H
 
+#include "sched/job/state_key.h"
 #include "test/unit/sched/director_world.h"
 
 static bool read_job(struct world *w, struct id id, struct job *out)

@@ -2,6 +2,7 @@
 #ifndef TEST_DIRECTOR_PLAN_H
 #define TEST_DIRECTOR_PLAN_H
 
+#include "sched/api/jobs.h"
 #include "test/unit/sched/director_talk.h"
 
 /* Where every node knows what a job may be. */

@@ -6,6 +6,7 @@
 #pragma GCC diagnostic ignored "-Wunused-function"
 
 #include "core/base/pack.h"
+#include "sched/api/jobs.h"
 #include "sched/director/model/worker_group.h"
 #include "test/unit/sched/director_world.h"
 

@@ -4,6 +4,7 @@
 #define TEST_DIRECTOR_WEATHER_H
 
 #include "core/base/rng.h"
+#include "sched/api/calendar.h"
 #include "sched/calendar/calendar.h"
 #include "sched/job/dependency.h"
 #include "test/unit/sched/director_fate.h"

@@ -11,7 +11,7 @@
  * One seed alone: build/debug/test/unit/sched/director/test_director_weather SEED */
 #include <signal.h>
 
-#include "sched/director/control/internal.h"
+#include "sched/director/control/context.h"
 #include "test/unit/sched/director_weather.h"
 
 enum { SEEDS = 200, STEPS = 300, STOPPED_MAX = 100 };
@@ -82,7 +82,7 @@ static void check_director(const struct director *d, const struct director *cold
 	for (enum element_outcome kind = ELEMENT_SUCCEEDED; kind < ELEMENT_OUTCOME_COUNT; kind++)
 		assert_int_equal(l->arrays.history[kind].element_count,
 				 c->arrays.history[kind].element_count);
-	for (const struct job_entry *e = l->active.oldest; e; e = e->newer)
+	for (const struct job_entry *e = job_list_first(&l->active); e; e = job_list_next(e))
 		check_entry(l, e, job_index_find(c, e->id));
 	for (uint32_t i = 0; i < d->workers.group_count; i++) {
 		const struct worker_group *g = d->workers.groups[i],

@@ -3,7 +3,10 @@
 
 #include "core/base/rng.h"
 #include "core/base/text.h"
+#include "sched/api/calendar.h"
+#include "sched/api/services.h"
 #include "sched/calendar/calendar.h"
+#include "sched/job/idempotency.h"
 #include "sched/job/service.h"
 #include "sched/state/schema_version.h"
 

@@ -1,60 +1,33 @@
-/* The tables that the director shows. */
+/* Request handlers that list, show and wait for jobs. */
+#include "sched/director/rpc/job_queries.h"
+
+#include <inttypes.h>
 #include <stdio.h>
-#include <string.h>
+#include <stdlib.h>
 
 #include "core/base/must.h"
 #include "core/base/text.h"
-#include "core/proto/listing.h"
-#include "sched/director/control/internal.h"
+#include "sched/api/cells.h"
+#include "sched/api/columns.h"
+#include "sched/api/jobs.h"
+#include "sched/director/control/arrays.h"
+#include "sched/director/control/context.h"
+#include "sched/director/control/job_lookup.h"
+#include "sched/director/control/job_watch.h"
+#include "sched/director/control/reply.h"
+#include "sched/director/control/txn.h"
+#include "sched/director/control/wait_reason.h"
+#include "sched/director/rpc/cells.h"
 
+/* Buffer sizes for a command shown in place of a name, and in its own column. */
 #define COMMAND_SHORT 25u
 #define COMMAND_LONG  512u
+/* Failed array elements examined for one response. */
+#define FAILED_INDEXES_MAX 1000u
 
-static const char *const job_list_columns[] = {
-	"ID",         "NAME",      "STATE", "WORKER",   "ATTEMPT", "CODE",   "AGE", "+REASON",
-	"+SUBMITTED", "+PRIORITY", "+UID",  "+UNKNOWN", "+STEP",   "+ARRAY", NULL};
-static const char *const job_detail_columns[] = {
-	"ID",      "NAME",      "STATE",           "UNKNOWN",  "WORKER",  "ATTEMPT",   "CODE",
-	"SIGNAL",  "REASON",    "COMMAND",         "PRIORITY", "ON LOST", "UID",       "USER",
-	"TIMEOUT", "SUBMITTED", "ASSIGNED",        "BEGAN",    "ENDED",   "OUT BYTES", "ERR BYTES",
-	"LIMITS",  "ARRAY",     "FAILED ELEMENTS", NULL};
-static const char *const step_columns[] = {
-	"STEP",    "NAME",   "STATE",  "WORKER",     "ATTEMPT",    "CODE", "TOOK",
-	"COMMAND", "+BEGAN", "+ENDED", "+OUT BYTES", "+ERR BYTES", NULL};
-static const char *const worker_columns[] = {"ID",    "NAME",     "ADDRESS",     "STATE",
-					     "SLOTS", "JOBS",     "LAST HEARD",  "VERSION",
-					     "WHY",   "+ENABLED", "+LEASE OVER", NULL};
+/* --- Cells --- */
 
-void reply_listing(struct director *d, const struct reply_target *reply,
-		   struct listing_builder *listing, struct outbox *outbox)
-{
-	buffer_clear(&d->body);
-	if (listing_encode(listing, &d->body) == OK)
-		reply_send(outbox, reply, EXIT_OK, buffer_bytes(&d->body), "");
-	else
-		reply_send(outbox, reply, EXIT_ERROR, (struct bytes){0},
-			   "the table is too large: ask for fewer rows");
-	listing_fini(listing);
-}
-
-/* `12s`, `3m 5s`, `2h 10m`, `3d 4h` */
-static void rpc_cell_duration(struct listing_builder *listing, uint64_t from_us, uint64_t to_us)
-{
-	uint64_t total_s = to_us > from_us ? (to_us - from_us) / 1000000 : 0;
-	unsigned long long days = total_s / 86400, hours = total_s / 3600, minutes = total_s / 60,
-			   seconds = total_s;
-
-	if (days)
-		listing_format(listing, "%llud %lluh", days, hours % 24);
-	else if (hours)
-		listing_format(listing, "%lluh %llum", hours, minutes % 60);
-	else if (minutes)
-		listing_format(listing, "%llum %llus", minutes, seconds % 60);
-	else
-		listing_format(listing, "%llus", seconds);
-}
-
-/* Seconds since 1970; nil when it has not happened. */
+/* A timestamp of 0 means "not yet" and becomes nil. */
 static void add_time_cell(struct listing_builder *listing, uint64_t stamp_us)
 {
 	if (stamp_us)
@@ -77,26 +50,36 @@ static void add_worker_cell(const struct director *d, struct listing_builder *li
 		listing_nil(listing);
 }
 
-/* Who stands behind others at a worker has been given to it, and does not run. */
-static const char *state_text(const struct director *d, const struct job_entry *entry,
-			      const struct job *job)
+/* The state that users see. A pre-assigned job is not running yet, and an array's record stays
+ * queued while its elements run. */
+static enum job_state displayed_state(const struct director *d, const struct job_entry *entry,
+				      const struct job *job)
 {
-	if (job_is_array(job))
-		return array_state_text(d, entry, job);
-	return job_state_name(entry->preassigned ? JOB_QUEUED : job->state);
+	struct array_counts counts;
+
+	if (!job_is_array(job))
+		return entry->preassigned ? JOB_QUEUED : job->state;
+	if (!job_state_is_ended(job->state) && job->progress.cancelled)
+		return JOB_CANCELLING;
+	counts = arrays_count_elements(d, entry, job);
+	return job->state == JOB_QUEUED && counts.waiting < counts.total ? JOB_EXECUTING
+									 : job->state;
 }
 
 static void add_state_cell(const struct director *d, struct listing_builder *listing,
 			   const struct job_entry *entry, const struct job *job)
 {
-	listing_format(listing, "%s%s", state_text(d, entry, job),
-		       job_entry_is_unknown(entry) ? " (unknown)" : "");
+	struct job_state_cell cell = {.state = displayed_state(d, entry, job),
+				      .unknown = job_entry_is_unknown(entry)};
+
+	listing_text(listing, job_state_cell_format(cell).s);
 }
 
 static void add_exit_code_cell(struct listing_builder *listing, const struct job *job)
 {
 	bool interrupted = job->state == JOB_CANCELLED || job->state == JOB_ABORTED;
-	bool reported = !interrupted || job->started_us > 0; /* else nobody told of an end */
+	/* An interrupted job has an exit code only if a worker reported its end. */
+	bool reported = !interrupted || job->started_us > 0;
 
 	if (job_state_is_ended(job->state) && job->exit_code >= 0 && reported)
 		listing_u64(listing, (uint64_t)job->exit_code);
@@ -104,7 +87,6 @@ static void add_exit_code_cell(struct listing_builder *listing, const struct job
 		listing_nil(listing);
 }
 
-/* A job that waits always says why, and one whose worker can not be reached says that. */
 static void add_reason_cell(const struct director *d, struct listing_builder *listing,
 			    const struct job_entry *entry, const struct job *job)
 {
@@ -128,7 +110,7 @@ static void add_reason_cell(const struct director *d, struct listing_builder *li
 		listing_text(listing, job->reason);
 }
 
-/* A command as one line, cut where it is long. */
+/* Join the arguments with spaces, truncated to `size` - 1 bytes. */
 static void add_command_cell(struct listing_builder *listing, struct bytes command, size_t size)
 {
 	char line[COMMAND_LONG];
@@ -151,7 +133,7 @@ static void add_command_cell(struct listing_builder *listing, struct bytes comma
 	listing_text(listing, line);
 }
 
-/* What nobody named is known by how its command begins. */
+/* An unnamed job shows the start of its command. */
 static void add_name_cell(struct listing_builder *listing, const struct job *job)
 {
 	if (job->spec.name[0])
@@ -160,6 +142,9 @@ static void add_name_cell(struct listing_builder *listing, const struct job *job
 		add_command_cell(listing, job_spec_step(&job->spec, 0).command, COMMAND_SHORT);
 }
 
+/* --- The job list --- */
+
+/* Adds nothing for array elements and uncommitted submissions. */
 static void add_job_row(struct director *d, struct listing_builder *listing,
 			const struct job_entry *entry)
 {
@@ -196,20 +181,21 @@ static void add_job_row(struct director *d, struct listing_builder *listing,
 		listing_nil(listing);
 }
 
-/* Whoever runs, by their workers: those that wait may be a million. What is left of `left`. */
+/* Find running jobs through their workers, because the active list may hold a million queued
+ * ones. Returns how many of the `left` rows remain. */
 static uint32_t add_running_rows(struct director *d, struct listing_builder *listing, uint32_t left)
 {
 	for (uint32_t i = 0; i < d->workers.count; i++)
-		for (const struct job_entry *entry = d->workers.entries[i]->jobs; entry && left > 0;
-		     entry = entry->worker_next, left--)
+		for (const struct job_entry *entry = worker_jobs_first(d->workers.entries[i]);
+		     entry && left > 0; entry = worker_jobs_next(entry), left--)
 			add_job_row(d, listing, entry);
 	return left;
 }
 
 static void add_failed_rows(struct director *d, struct listing_builder *listing, uint32_t left)
 {
-	for (const struct job_entry *entry = d->jobs.ended.newest; entry && left > 0;
-	     entry = entry->older) {
+	for (const struct job_entry *entry = job_list_last(&d->jobs.ended); entry && left > 0;
+	     entry = job_list_prev(entry)) {
 		if (entry->state != JOB_FAILED && entry->state != JOB_ABORTED)
 			continue;
 		add_job_row(d, listing, entry);
@@ -217,28 +203,22 @@ static void add_failed_rows(struct director *d, struct listing_builder *listing,
 	}
 }
 
-/* Newest first: those not ended, then, when asked for, those that have. Where a whole list has too few rows for that, whoever
- * runs comes first, and a quarter is for those that ended. */
-void rpc_handle_job_list(struct director *d, const struct reply_target *reply,
-			 struct bytes arguments, struct outbox *outbox)
+void rpc_handle_job_list(struct director *d, const struct rpc_request *request,
+			 const struct reply_target *reply, struct outbox *outbox)
 {
-	const char *columns[sizeof(job_list_columns) / sizeof(job_list_columns[0])];
+	bool has_arrays = d->jobs.arrays.by_id.count > 0;
 	struct job_list_request args;
 	uint32_t left, ended = 0;
 	bool truncated;
 	struct listing_builder listing;
 
-	if (job_list_request_decode(arguments, &args) != OK) {
-		reply_send(outbox, reply, EXIT_USAGE, (struct bytes){0},
-			   "the question can not be read");
+	if (job_list_request_decode(request->arguments, &args) != OK) {
+		reply_error(reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
 		return;
 	}
 	left = args.limit && args.limit < JOB_LISTING_ROWS_MAX ? args.limit : JOB_LISTING_ROWS_MAX;
-	memcpy(columns, job_list_columns, sizeof(columns));
-	if (d->jobs.arrays.by_id.count > 0)
-		columns[sizeof(columns) / sizeof(columns[0]) -
-			2]++; /* shown, and not only on demand */
-	listing_init(&listing, columns, FRAME_MAX / 2);
+	listing_init(&listing, has_arrays ? job_list_array_columns : job_list_columns,
+		     FRAME_MAX / 2);
 	if (args.failed_only) {
 		add_failed_rows(d, &listing, left);
 		reply_listing(d, reply, &listing, outbox);
@@ -250,19 +230,21 @@ void rpc_handle_job_list(struct director *d, const struct reply_target *reply,
 	left -= ended;
 	if (truncated)
 		left = add_running_rows(d, &listing, left);
-	for (const struct job_entry *entry = d->jobs.active.newest; entry && left > 0;
-	     entry = entry->older) {
+	for (const struct job_entry *entry = job_list_last(&d->jobs.active); entry && left > 0;
+	     entry = job_list_prev(entry)) {
 		if (truncated && entry->worker)
 			continue;
 		add_job_row(d, &listing, entry);
 		left--;
 	}
 	left += ended;
-	for (const struct job_entry *entry = args.all ? d->jobs.ended.newest : NULL;
-	     entry && left > 0; entry = entry->older, left--)
+	for (const struct job_entry *entry = args.all ? job_list_last(&d->jobs.ended) : NULL;
+	     entry && left > 0; entry = job_list_prev(entry), left--)
 		add_job_row(d, &listing, entry);
 	reply_listing(d, reply, &listing, outbox);
 }
+
+/* --- A single job --- */
 
 static const char *on_lost_name(enum on_lost on_lost)
 {
@@ -272,15 +254,55 @@ static const char *on_lost_name(enum on_lost on_lost)
 	return name[on_lost];
 }
 
-/* Of an array how its elements are, and who has failed; of an element whose it is. */
+static int compare_u32(const void *a, const void *b)
+{
+	uint32_t x = *(const uint32_t *)a, y = *(const uint32_t *)b;
+
+	return (x > y) - (x < y);
+}
+
+/* Format the indexes of failed elements that still have a record, such as `3, 17-19`. */
+static const char *failed_indexes_text(const struct director *d, const struct job_entry *entry,
+				       const struct job *array, char out[REASON_TEXT_MAX])
+{
+	const struct array_state *elements = job_index_as_array(&d->jobs, entry);
+	uint32_t indexes[FAILED_INDEXES_MAX], count = 0, step = array->spec.array.step;
+	size_t len = 0;
+	struct job job;
+
+	for (const struct job_entry *element = job_list_first(&elements->ended[ELEMENT_FAILED]);
+	     element && count < FAILED_INDEXES_MAX; element = job_list_next(element))
+		if (txn_read_job(d, element, &job) == OK)
+			indexes[count++] = job.array_index;
+	if (count > 1)
+		qsort(indexes, count, sizeof(indexes[0]), compare_u32);
+	out[0] = '\0';
+	for (uint32_t i = 0, last; i < count; i = last + 1) {
+		for (last = i; last + 1 < count && indexes[last + 1] == indexes[last] + step;)
+			last++;
+		if (len > REASON_TEXT_MAX - 32) {
+			snprintf(out + len, REASON_TEXT_MAX - len, ", …");
+			break;
+		}
+		len += (size_t)snprintf(out + len, REASON_TEXT_MAX - len, "%s%" PRIu32,
+					i ? ", " : "", indexes[i]);
+		if (last > i)
+			len += (size_t)snprintf(out + len, REASON_TEXT_MAX - len, "-%" PRIu32,
+						indexes[last]);
+	}
+	return out;
+}
+
+/* ARRAY and FAILED ELEMENTS. For an element, ARRAY is its ID.INDEX. */
 static void add_array_cells(const struct director *d, struct listing_builder *listing,
 			    const struct job_entry *entry, const struct job *job)
 {
 	char text[REASON_TEXT_MAX];
 
 	if (job_is_array(job))
-		listing_format(listing, "%s: %s", job_array_text(&job->spec.array).s,
-			       arrays_progress_text(d, entry, job, text));
+		listing_text(listing, array_cell_format(&job->spec.array,
+							arrays_progress_text(d, entry, job, text))
+					      .s);
 	else if (job_is_element(job))
 		listing_format(listing, "%s.%u", id_text(job->array_id).s, job->array_index);
 	else
@@ -291,21 +313,20 @@ static void add_array_cells(const struct director *d, struct listing_builder *li
 		listing_nil(listing);
 }
 
-void show_job(struct director *d, const struct reply_target *reply, struct job_entry *entry,
-	      struct outbox *outbox)
+static void show_job(struct director *d, const struct reply_target *reply, struct job_entry *entry,
+		     struct outbox *outbox)
 {
 	struct listing_builder listing;
 	struct job job;
 
 	if (txn_read_job(d, entry, &job) != OK) {
-		reply_send(outbox, reply, EXIT_ERROR, (struct bytes){0},
-			   "the job is no longer known");
+		reply_error(reply, EXIT_ERROR, ERROR_JOB_GONE, outbox);
 		return;
 	}
 	listing_init(&listing, job_detail_columns, FRAME_MAX / 2);
 	listing_text(&listing, id_text(job.id).s);
 	listing_text(&listing, job.spec.name);
-	listing_text(&listing, state_text(d, entry, &job));
+	listing_text(&listing, job_state_name(displayed_state(d, entry, &job)));
 	listing_bool(&listing, job_entry_is_unknown(entry));
 	add_worker_cell(d, &listing, job.worker);
 	listing_u64(&listing, job.attempt);
@@ -326,6 +347,7 @@ void show_job(struct director *d, const struct reply_target *reply, struct job_e
 		listing_nil(&listing);
 	add_time_cell(&listing, job.submitted_us);
 	add_time_cell(&listing, job.assigned_us);
+	/* While an attempt runs, its start time is known only in memory, in entry->ended_us. */
 	add_time_cell(&listing,
 		      job_state_is_assigned(job.state) ? entry->ended_us : job.started_us);
 	add_time_cell(&listing, job.ended_us);
@@ -336,7 +358,8 @@ void show_job(struct director *d, const struct reply_target *reply, struct job_e
 	reply_listing(d, reply, &listing, outbox);
 }
 
-/* A step that is under way, or is to come next, is as its job is; another as it was left. */
+/* A current step shows the job's state, any other its stored result. A job with one step stores
+ * that result in the job's own fields. */
 static void add_step_row(const struct director *d, struct listing_builder *listing,
 			 const struct job *parent, uint32_t i)
 {
@@ -382,86 +405,50 @@ static void add_step_row(const struct director *d, struct listing_builder *listi
 	listing_u64(listing, result.err_size);
 }
 
-void show_steps(struct director *d, const struct reply_target *reply, struct job_entry *entry,
-		struct outbox *outbox)
+static void show_steps(struct director *d, const struct reply_target *reply,
+		       struct job_entry *entry, struct outbox *outbox)
 {
 	struct listing_builder listing;
 	struct job job;
 
 	if (txn_read_job(d, entry, &job) != OK) {
-		reply_send(outbox, reply, EXIT_ERROR, (struct bytes){0},
-			   "the job is no longer known");
+		reply_error(reply, EXIT_ERROR, ERROR_JOB_GONE, outbox);
 		return;
 	}
-	listing_init(&listing, step_columns, FRAME_MAX / 2);
+	listing_init(&listing, job_step_columns, FRAME_MAX / 2);
 	for (uint32_t i = 0; i < job_spec_step_count(&job.spec); i++)
 		add_step_row(d, &listing, &job, i);
 	reply_listing(d, reply, &listing, outbox);
 }
 
-void rpc_workers_add_state_cell(const struct director *d, struct listing_builder *listing,
-				const struct worker_entry *worker)
+void rpc_handle_job_show(struct director *d, const struct rpc_request *request,
+			 const struct reply_target *reply, struct outbox *outbox)
 {
-	enum worker_status state = worker_entry_status(&d->workers, worker);
-	bool drained = state == WORKER_STATUS_DRAINING && worker_entry_is_drained(worker);
+	char prefix[JOB_REF_LEN + 1];
+	struct job_entry *entry;
 
-	listing_format(listing, "%s%s", drained ? "drained" : worker_status_name(state),
-		       worker->admin.disabled ? ", disabled" : "");
-}
-
-/* What a person has to know of it. */
-static const char *worker_note(const struct director *d, const struct worker_entry *worker,
-			       char reason[WORKER_ENTRY_REASON_MAX])
-{
-	char name[NAME_MAX_LEN + 1];
-	uint32_t stale_count = 0;
-
-	for (const struct job_entry *entry = worker->jobs; entry; entry = entry->worker_next)
-		stale_count += job_entry_is_stale(entry);
-	if (stale_count == 0)
-		return worker_entry_status_reason(&d->workers, worker, reason);
-	snprintf(reason, WORKER_ENTRY_REASON_MAX,
-		 "came back after its removal with %u: `witan node restore %.64s`, or discard",
-		 stale_count, worker_entry_name(worker, name));
-	return reason;
-}
-
-void rpc_handle_worker_list(struct director *d, const struct reply_target *reply,
-			    struct outbox *outbox)
-{
-	uint32_t left = JOB_LISTING_ROWS_MAX;
-	struct listing_builder listing;
-
-	listing_init(&listing, worker_columns, FRAME_MAX / 2);
-	for (uint32_t i = 0; i < d->workers.count && left > 0; i++) {
-		const struct worker_entry *worker = d->workers.entries[i];
-		uint64_t expiry_us = worker_entry_lease_expiry_us(worker, d->config.lease_ms);
-		char name[NAME_MAX_LEN + 1], reason[WORKER_ENTRY_REASON_MAX];
-
-		if (!worker_entry_is_listed(worker))
-			continue;
-		left--;
-		listing_text(&listing, id_text(worker->id).s);
-		listing_text(&listing, worker_entry_name(worker, name));
-		if (worker->has_node_info)
-			listing_text(&listing, addr_text(worker->addr).s);
-		else
-			listing_nil(&listing);
-		rpc_workers_add_state_cell(d, &listing, worker);
-		listing_format(&listing, "%u/%u", worker->used_slots - worker->preassigned,
-			       worker->slots);
-		listing_u64(&listing, worker->used_slots);
-		if (worker->last_contact_us)
-			rpc_cell_duration(&listing, worker->last_contact_us, d->now_us);
-		else
-			listing_nil(&listing);
-		listing_text(&listing, worker->version);
-		listing_text(&listing, worker_note(d, worker, reason));
-		listing_bool(&listing, !worker->admin.disabled);
-		if (worker->used_slots && expiry_us > d->now_us)
-			rpc_cell_duration(&listing, d->now_us, expiry_us);
-		else
-			listing_nil(&listing);
+	if (job_request_decode(request->arguments, prefix) != OK) {
+		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
+		return;
 	}
-	reply_listing(d, reply, &listing, outbox);
+	entry = job_lookup(d, prefix, reply, outbox);
+	if (entry && request->method == RPC_JOB_STEPS)
+		show_steps(d, reply, entry, outbox);
+	else if (entry)
+		show_job(d, reply, entry, outbox);
+}
+
+void rpc_handle_job_wait(struct director *d, const struct rpc_request *request,
+			 const struct reply_target *reply, struct outbox *outbox)
+{
+	struct job_wait_request args;
+	struct job_entry *entry;
+
+	if (job_wait_request_decode(request->arguments, &args) != OK) {
+		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
+		return;
+	}
+	entry = job_lookup(d, args.prefix, reply, outbox);
+	if (entry)
+		job_watch_add(d, entry, &args, reply, outbox);
 }

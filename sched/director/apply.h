@@ -1,0 +1,24 @@
+/* Keeps the director's model in step with the replicated state.
+ *
+ * This runs on every scheduler, so a standby can take over without reading all jobs first. The
+ * store has already updated the map. If the state is too new for this program, the node exits
+ * with EXIT_CONFIG. */
+#ifndef SCHED_DIRECTOR_APPLY_H
+#define SCHED_DIRECTOR_APPLY_H
+
+#include "core/machine/notification.h"
+#include "core/machine/outbox.h"
+
+struct director;
+
+/* Rebuild the model from the map. Unreadable job records are logged unless `outbox` is NULL. */
+void apply_load_state(struct director *d, struct outbox *outbox);
+
+/* Handle NOTIFY_RESTORED: a snapshot has replaced the whole map. */
+void apply_snapshot(struct director *d, struct outbox *outbox);
+
+/* Handle NOTIFY_APPLIED. */
+void apply_batch(struct director *d, const struct notification *notification,
+		 struct outbox *outbox);
+
+#endif

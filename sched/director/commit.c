@@ -1,0 +1,197 @@
+/* The outcome of this director's own batches: on-commit actions and rollback. */
+#include "sched/director/commit.h"
+
+#include "core/base/must.h"
+#include "core/proto/rpc.h"
+#include "sched/director/control/admission.h"
+#include "sched/director/control/announce.h"
+#include "sched/director/control/arrays.h"
+#include "sched/director/control/attach.h"
+#include "sched/director/control/context.h"
+#include "sched/director/control/dependencies.h"
+#include "sched/director/control/failover.h"
+#include "sched/director/control/job_timers.h"
+#include "sched/director/control/job_watch.h"
+#include "sched/director/control/leases.h"
+#include "sched/director/control/reply.h"
+#include "sched/director/control/reports.h"
+#include "sched/director/control/retention.h"
+#include "sched/director/control/schema_upgrade.h"
+#include "sched/director/control/txn.h"
+#include "sched/director/control/worker_admin.h"
+#include "sched/director/control/worker_command.h"
+#include "sched/director/control/worker_registry.h"
+#include "sched/director/rpc/drill.h"
+#include "sched/director/rpc/job_actions.h"
+#include "sched/director/rpc/workers.h"
+
+static void finish_worker_write(struct director *d, const struct commit_action *action,
+				bool committed)
+{
+	struct worker_entry *worker = worker_table_find(&d->workers, action->subject);
+
+	if (!worker)
+		return;
+	worker_registry_batch_done(d, worker, committed);
+	worker_admin_check_now(d);
+}
+
+static void run_commit_action(struct director *d, const struct commit_action *action,
+			      struct outbox *outbox)
+{
+	struct job_entry *entry = job_index_find_step(&d->jobs, action->attempt);
+
+	switch (action->kind) {
+	case ON_COMMIT_REPLY_SUBMITTED:
+		admission_committed(d, action, outbox);
+		break;
+	case ON_COMMIT_REPLY_OK:
+		reply_ok(&action->reply, outbox);
+		break;
+	case ON_COMMIT_START_ATTEMPT:
+		if (entry && attempt_equal(job_entry_attempt(entry), action->attempt))
+			worker_command_start(d, entry, outbox);
+		break;
+	case ON_COMMIT_END_ATTEMPT:
+		if (entry && attempt_equal(job_entry_attempt(entry), action->attempt))
+			worker_command_cancel(d, entry, outbox);
+		break;
+	case ON_COMMIT_ACK_REPORT:
+		reports_committed(d, action, outbox);
+		break;
+	case ON_COMMIT_ACK_ATTACH:
+		finish_worker_write(d, action, true);
+		attach_registration_committed(d, action, outbox);
+		break;
+	case ON_COMMIT_WORKER_UPDATED:
+		finish_worker_write(d, action, true);
+		rpc_workers_committed(d, action, outbox);
+		break;
+	case ON_COMMIT_GRANT_GRACE:
+		finish_worker_write(d, action, true);
+		leases_grant_restart_grace(d, action, outbox);
+		break;
+	case ON_COMMIT_START_DRILL:
+		rpc_drill_committed(d, action, outbox);
+		break;
+	case ON_COMMIT_ROLE_RECORDED:
+	case ON_COMMIT_HAND_OVER:
+		failover_committed(d, action, outbox);
+		break;
+	}
+}
+
+/* Jobs are marked as committed first, because an action may stage their next change. */
+static void complete_batch(struct director *d, struct pending_batch *batch, uint64_t position,
+			   struct outbox *outbox)
+{
+	/* The store sends NOTIFY_APPLIED before NOTIFY_COMMITTED. */
+	must(position <= d->txn.applied_position);
+	for (uint32_t i = 0; i < batch->job_count; i++) {
+		struct job_entry *entry = job_index_find(&d->jobs, batch->jobs[i]);
+
+		if (!entry || entry->pending_token != batch->token)
+			continue;
+		job_index_set_pending(&d->jobs, entry, 0);
+		dependencies_job_committed(d, entry);
+		arrays_job_committed(d, entry);
+		job_timers_job_committed(d, entry);
+	}
+	for (uint32_t i = 0; i < batch->action_count; i++)
+		run_commit_action(d, &batch->actions[i], outbox);
+	for (uint32_t i = 0; i < batch->job_count; i++) {
+		const struct job_entry *entry = job_index_find(&d->jobs, batch->jobs[i]);
+
+		if (entry)
+			job_watch_notify(d, entry, outbox);
+	}
+}
+
+static void abort_commit_action(struct director *d, const struct commit_action *action,
+				struct outbox *outbox)
+{
+	switch (action->kind) {
+	case ON_COMMIT_WORKER_UPDATED:
+		finish_worker_write(d, action, false);
+		if (action->reply.request_id == 0)
+			break;
+		/* fall through */
+	case ON_COMMIT_REPLY_SUBMITTED:
+	case ON_COMMIT_REPLY_OK:
+	case ON_COMMIT_START_DRILL:
+		reply_error(&action->reply, EXIT_NO_DIRECTOR,
+			    "the commit's outcome is not known: ask again", outbox);
+		break;
+	case ON_COMMIT_ACK_ATTACH:
+		attach_registration_failed(d, action);
+		finish_worker_write(d, action, false);
+		break;
+	case ON_COMMIT_GRANT_GRACE:
+		finish_worker_write(d, action, false);
+		break;
+	case ON_COMMIT_ROLE_RECORDED:
+	case ON_COMMIT_HAND_OVER:
+		failover_rolled_back(d, action);
+		break;
+	case ON_COMMIT_START_ATTEMPT:
+	case ON_COMMIT_END_ATTEMPT:
+	case ON_COMMIT_ACK_REPORT:
+		break; /* workers resend their reports, and jobs are scheduled again */
+	}
+}
+
+/* Tell the batch's clients to retry, and reset its jobs to what the map holds. */
+static void roll_back(struct director *d, struct pending_batch *batch, struct outbox *outbox)
+{
+	for (uint32_t i = 0; i < batch->action_count; i++)
+		abort_commit_action(d, &batch->actions[i], outbox);
+	for (uint32_t i = 0; i < batch->job_count; i++) {
+		struct job_entry *entry = job_index_find(&d->jobs, batch->jobs[i]);
+
+		if (!entry || entry->pending_token != batch->token)
+			continue;
+		admission_drop_pending(d, entry->id);
+		txn_reload_job(d, entry->id);
+	}
+	d->stats.rolled_back++;
+}
+
+static void release_batch(struct director *d, struct pending_batch *batch)
+{
+	schema_upgrade_batch_done(d, batch->token);
+	retention_batch_done(d, batch->token);
+	pending_batch_free(batch);
+}
+
+void commit_handle_result(struct director *d, const struct notification *notification,
+			  struct outbox *outbox)
+{
+	struct pending_batch *batch = pending_batches_take(&d->batches, notification->batch.token);
+
+	if (!batch)
+		return;
+	if (notification->batch.err == OK) {
+		complete_batch(d, batch, notification->batch.position, outbox);
+	} else {
+		next_runs_batch_failed(&d->next_runs, batch->token);
+		roll_back(d, batch, outbox);
+		txn_back_off(d);
+		outbox_log(outbox, LOG_LEVEL_WARN,
+			   "batch was not committed, deciding anew: why=\"%s\" jobs=%u",
+			   err_text(notification->batch.err), batch->job_count);
+	}
+	release_batch(d, batch);
+	reports_process_deferred(d, outbox);
+	rpc_job_actions_run_deferred(d, outbox);
+	announce_reattach_flagged(d, outbox);
+}
+
+void commit_roll_back_all(struct director *d, struct outbox *outbox)
+{
+	struct pending_batch *batch;
+
+	while ((batch = pending_batches_pop(&d->batches))) {
+		roll_back(d, batch, outbox);
+		release_batch(d, batch);
+	}
+}

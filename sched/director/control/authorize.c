@@ -1,0 +1,25 @@
+/* The director's authorization rules. */
+#include "sched/director/control/authorize.h"
+
+#define ROOT_UID 0u
+
+const char *authorize_job_spec(const struct job_spec *spec, uint32_t author_uid)
+{
+	if (spec->user[0] && author_uid != ROOT_UID)
+		return "only root may choose the user that a job runs as";
+	return NULL;
+}
+
+const char *authorize_change(uint32_t uid, uint32_t owner_uid)
+{
+	if (uid != ROOT_UID && uid != owner_uid)
+		return "it belongs to another user: only that one and root may change it";
+	return NULL;
+}
+
+const char *authorize_worker_leave(struct id sender, struct id worker)
+{
+	if (!id_equal(sender, worker))
+		return "only the node itself says that it leaves";
+	return NULL;
+}

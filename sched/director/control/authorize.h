@@ -1,0 +1,39 @@
+/* The director's authorization rules.
+ *
+ * The caller's identity is a numeric uid. The node that accepts a request on its local socket
+ * takes the uid from the kernel; the director trusts the uid that another node forwards. Access
+ * to that socket (root and group witan) or to the cluster key is the only authentication.
+ *
+ * The functions below are all the rules. Nothing else is checked, so any user who can
+ * reach a node may:
+ *
+ *   - submit jobs, with any priority and to any group;
+ *   - list, inspect and wait for any job, which reveals its command and the end of its output;
+ *   - cancel, stop, abort, resume, retry, skip or archive any job, including root's;
+ *   - create services and calendar entries under unused names, and read those of other users;
+ *   - run or schedule any service, including one in which root has set `user`;
+ *   - set or remove worker groups;
+ *   - drain, disable, enable or remove workers, and restore or discard their stale jobs;
+ *   - switch the director over, run a drill, and read the audit log and all other listings.
+ *
+ * Job output is served by the workers, which do not check the uid either.
+ *
+ * Each function returns NULL if the action is allowed, otherwise a static error message. */
+#ifndef SCHED_DIRECTOR_CONTROL_AUTHORIZE_H
+#define SCHED_DIRECTOR_CONTROL_AUTHORIZE_H
+
+#include <stdint.h>
+
+#include "sched/job/spec.h"
+
+/* Only root may set the user that a job runs as. `author_uid` wrote the specification: for a
+ * service that is its owner, not the user who runs it. */
+const char *authorize_job_spec(const struct job_spec *spec, uint32_t author_uid);
+
+/* Only its owner and root may change or remove an existing service or calendar entry. */
+const char *authorize_change(uint32_t uid, uint32_t owner_uid);
+
+/* Only a worker's own node may announce that it is leaving the cluster. */
+const char *authorize_worker_leave(struct id sender, struct id worker);
+
+#endif

@@ -1,0 +1,95 @@
+/* The director's state: the shared model and one member for each stateful module.
+ *
+ * Any module may read any member. A module's state is written only by the module it is named
+ * after. The model is updated by the modules that make decisions. */
+#ifndef SCHED_DIRECTOR_CONTROL_CONTEXT_H
+#define SCHED_DIRECTOR_CONTROL_CONTEXT_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "sched/calendar/next_runs.h"
+#include "sched/director/control/admission.h"
+#include "sched/director/control/announce.h"
+#include "sched/director/control/assign.h"
+#include "sched/director/control/calendar_runner.h"
+#include "sched/director/control/deferred_actions.h"
+#include "sched/director/control/failover.h"
+#include "sched/director/control/job_attempts.h"
+#include "sched/director/control/job_lookup.h"
+#include "sched/director/control/job_timers.h"
+#include "sched/director/control/job_watch.h"
+#include "sched/director/control/leases.h"
+#include "sched/director/control/read_fence.h"
+#include "sched/director/control/reports.h"
+#include "sched/director/control/retention.h"
+#include "sched/director/control/schema_upgrade.h"
+#include "sched/director/control/standbys.h"
+#include "sched/director/control/txn.h"
+#include "sched/director/control/wait_reason.h"
+#include "sched/director/control/worker_admin.h"
+#include "sched/director/director.h"
+#include "sched/director/model/job_index.h"
+#include "sched/director/model/pending_batch.h"
+#include "sched/director/model/pending_submit.h"
+#include "sched/director/model/worker_table.h"
+#include "sched/proto/worker_protocol.h"
+#include "sched/state/kv.h"
+
+struct director {
+	struct director_config config;
+	const struct kv *map; /* the replicated state as applied; owned by the store */
+
+	/* Monotonic and wall-clock time of the current step or turn. Written by director.c. */
+	uint64_t now_us;
+	uint64_t wall_us;
+
+	/* Written by leadership.c. */
+	bool serving;       /* this node is the active director */
+	struct fence fence; /* store id and epoch, sent in every message to a worker */
+	uint64_t serving_since_us;
+
+	/* The state is too new for this program; all events are ignored. Written by apply.c. */
+	bool state_unsupported;
+
+	/* The shared model. */
+	struct worker_table workers;
+	struct job_index jobs;
+	struct pending_batches batches;
+	struct pending_submits pending_submits;
+	struct next_runs next_runs; /* calendar entries; empty unless serving */
+
+	/* Module state. */
+	struct admission_state admission;
+	struct announce_state announce;
+	struct assign_state assign;
+	struct job_attempts_state job_attempts;
+	struct calendar_runner_state calendar_runner;
+	struct deferred_actions deferred_actions;
+	struct failover_state failover;
+	struct job_lookup_state job_lookup;
+	struct job_timers_state job_timers;
+	struct job_watch_state job_watch;
+	struct leases_state leases;
+	struct read_fence_state read_fence;
+	struct reports_state reports;
+	struct retention_state retention;
+	struct schema_upgrade_state schema_upgrade;
+	struct standbys_state standbys;
+	struct txn_state txn;
+	struct wait_reason_cache *wait_reason_cache; /* a pointer, so const queries can fill it */
+	struct worker_admin_timer worker_admin;
+
+	/* Reusable encoding buffers. The contents last until the buffer's next use. */
+	struct {
+		struct buffer record;         /* a value for the store */
+		struct buffer body;           /* a frame or a batch */
+		struct buffer step_results;   /* borrowed by the job being changed */
+		struct buffer parallel_steps; /* likewise */
+	} scratch;
+
+	/* Counters only; director_stats() computes the gauges. */
+	struct director_stats stats;
+};
+
+#endif

@@ -1,0 +1,168 @@
+/* Long polls on a job's status. */
+#include "sched/director/control/job_watch.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "core/base/must.h"
+#include "core/proto/rpc.h"
+#include "sched/api/jobs.h"
+#include "sched/director/control/arrays.h"
+#include "sched/director/control/context.h"
+#include "sched/director/control/failover.h"
+#include "sched/director/control/reply.h"
+#include "sched/director/control/txn.h"
+#include "sched/director/control/wait_reason.h"
+
+void job_watch_init(struct director *d)
+{
+	waiters_init(&d->job_watch.waiters);
+}
+
+void job_watch_fini(struct director *d)
+{
+	waiters_fini(&d->job_watch.waiters);
+}
+
+static uint64_t current_cursor(const struct director *d, const struct job_entry *entry,
+			       const struct job *job)
+{
+	return job_cursor(job, job_entry_is_unknown(entry),
+			  job->state == JOB_QUEUED && !failover_may_assign(d));
+}
+
+/* The result borrows d->scratch.record. It is empty for a job with one step. */
+static struct bytes encode_step_names(struct director *d, const struct job_spec *spec)
+{
+	uint32_t count = job_spec_step_count(spec);
+	struct pack p;
+
+	if (count == 1)
+		return (struct bytes){0};
+	buffer_clear(&d->scratch.record);
+	pack_init(&p, &d->scratch.record);
+	pack_array(&p, count);
+	for (uint32_t i = 0; i < count; i++)
+		pack_str(&p, job_spec_step(spec, i).name);
+	must(pack_err(&p) == OK);
+	return buffer_bytes(&d->scratch.record);
+}
+
+static void send_status(struct director *d, const struct job_entry *entry,
+			const struct reply_target *reply, struct outbox *outbox)
+{
+	struct job_status status = {.job = entry->id, .unknown = job_entry_is_unknown(entry)};
+	char text[REASON_TEXT_MAX];
+	struct job job;
+	enum err err;
+
+	if (txn_read_job(d, entry, &job) != OK) {
+		reply_error(reply, EXIT_ERROR, ERROR_JOB_GONE, outbox);
+		return;
+	}
+	status.state = job.state;
+	status.worker = job.worker;
+	status.step = job.step;
+	status.attempt = job.attempt;
+	status.exit_code = job.exit_code;
+	status.signal = job.signal;
+	status.out_size = job.out_size;
+	status.err_size = job.err_size;
+	status.out_tail = job.out_tail;
+	status.err_tail = job.err_tail;
+	status.cursor = current_cursor(d, entry, &job);
+	status.step_count = job_spec_step_count(&job.spec);
+	status.step_results = job.step_results;
+	status.parallel_steps = job.parallel_steps;
+	status.step_names = encode_step_names(d, &job.spec);
+	status.is_array = job_is_array(&job);
+	if (!id_is_none(job.worker))
+		failover_node_name(d, job.worker, status.worker_name);
+	memcpy(status.reason, job.reason, sizeof(status.reason));
+	if (job.state == JOB_QUEUED && !status.reason[0])
+		snprintf(status.reason, sizeof(status.reason), "%.127s",
+			 wait_reason_queued(d, entry, text));
+	if (job.state == JOB_PENDING)
+		snprintf(status.reason, sizeof(status.reason), "%.127s",
+			 wait_reason_pending(d, &job, text));
+	if (job.state == JOB_QUEUED && job_is_array(&job) &&
+	    arrays_count_elements(d, entry, &job).running > 0)
+		snprintf(status.reason, sizeof(status.reason), "%.127s",
+			 arrays_progress_text(d, entry, &job, text));
+	status.held = job.state == JOB_QUEUED && !failover_may_assign(d);
+	buffer_clear(&d->scratch.body);
+	err = job_status_encode(&status, &d->scratch.body);
+	must(err == OK);
+	reply_body(reply, buffer_bytes(&d->scratch.body), outbox);
+}
+
+void job_watch_add(struct director *d, const struct job_entry *entry,
+		   const struct job_wait_request *args, const struct reply_target *reply,
+		   struct outbox *outbox)
+{
+	uint64_t wait_ms = args->wait_ms < LONG_POLL_MAX_MS ? args->wait_ms : LONG_POLL_MAX_MS;
+	struct waiter waiter = {.job = entry->id,
+				.reply = *reply,
+				.cursor = args->cursor,
+				.deadline_us = d->now_us + wait_ms * 1000};
+	struct job job;
+
+	if (txn_read_job(d, entry, &job) != OK)
+		reply_refuse(d, reply, EXIT_ERROR, ERROR_JOB_GONE, outbox);
+	else if (wait_ms == 0 || job_cursor_changed(current_cursor(d, entry, &job), args->cursor))
+		send_status(d, entry, reply, outbox);
+	else if (waiters_add(&d->job_watch.waiters, &waiter) != OK)
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR, "too many clients wait: ask again in 1 s",
+			     outbox);
+}
+
+void job_watch_notify(struct director *d, const struct job_entry *entry, struct outbox *outbox)
+{
+	struct waiter *waiter;
+	struct job job;
+
+	entry = entry->parent ? entry->parent : entry;
+	if (!waiters_has(&d->job_watch.waiters, entry->id) || txn_read_job(d, entry, &job) != OK)
+		return;
+	while ((waiter = waiters_take_changed(&d->job_watch.waiters, entry->id,
+					      current_cursor(d, entry, &job)))) {
+		send_status(d, entry, &waiter->reply, outbox);
+		free(waiter);
+	}
+}
+
+void job_watch_turn(struct director *d, struct outbox *outbox)
+{
+	struct waiter *waiter;
+
+	while ((waiter = waiters_take_expired(&d->job_watch.waiters, d->now_us))) {
+		const struct job_entry *entry = job_index_find(&d->jobs, waiter->job);
+
+		if (entry)
+			send_status(d, entry, &waiter->reply, outbox);
+		else
+			reply_error(&waiter->reply, EXIT_ERROR, ERROR_JOB_GONE, outbox);
+		free(waiter);
+	}
+}
+
+uint64_t job_watch_deadline_us(const struct director *d)
+{
+	return d->job_watch.waiters.next_deadline_us;
+}
+
+void job_watch_link_down(struct director *d, uint64_t link)
+{
+	waiters_remove_link(&d->job_watch.waiters, link);
+}
+
+void job_watch_stop(struct director *d, struct outbox *outbox)
+{
+	struct waiter *waiter;
+
+	while ((waiter = waiters_take_any(&d->job_watch.waiters))) {
+		reply_error(&waiter->reply, EXIT_NO_DIRECTOR, ERROR_NO_DIRECTOR, outbox);
+		free(waiter);
+	}
+}

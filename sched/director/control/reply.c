@@ -1,0 +1,73 @@
+/* Responses to client requests. */
+#include "sched/director/control/reply.h"
+
+#include "core/base/must.h"
+#include "core/proto/rpc.h"
+#include "sched/director/control/context.h"
+
+static void send_response(const struct reply_target *reply, uint8_t code, struct bytes body,
+			  const char *reason, struct outbox *outbox)
+{
+	struct rpc_response response = {.code = code, .body = body, .error = bytes_str(reason)};
+	struct buffer frame;
+	enum err err;
+
+	must(code == EXIT_OK || reason[0]);
+	buffer_init(&frame, FRAME_MAX);
+	err = rpc_response_encode(&response, &frame);
+	must(err == OK);
+	outbox_frame(outbox, &reply->peer, reply->purpose, FRAME_RESPONSE, reply->request_id,
+		     buffer_bytes(&frame));
+	buffer_fini(&frame);
+}
+
+void reply_ok(const struct reply_target *reply, struct outbox *outbox)
+{
+	reply_body(reply, (struct bytes){0}, outbox);
+}
+
+void reply_ok_on_commit(struct pending_batch *batch, const struct reply_target *reply)
+{
+	struct commit_action action = {.kind = ON_COMMIT_REPLY_OK, .reply = *reply};
+
+	pending_batch_on_commit(batch, &action);
+}
+
+void reply_body(const struct reply_target *reply, struct bytes body, struct outbox *outbox)
+{
+	send_response(reply, EXIT_OK, body, "", outbox);
+}
+
+void reply_error(const struct reply_target *reply, uint8_t code, const char *reason,
+		 struct outbox *outbox)
+{
+	send_response(reply, code, (struct bytes){0}, reason, outbox);
+}
+
+void reply_refuse(struct director *d, const struct reply_target *reply, uint8_t code,
+		  const char *reason, struct outbox *outbox)
+{
+	d->stats.refused++;
+	reply_error(reply, code, reason, outbox);
+}
+
+bool reply_try_listing(struct director *d, const struct reply_target *reply,
+		       struct listing_builder *listing, struct outbox *outbox)
+{
+	enum err err;
+
+	buffer_clear(&d->scratch.body);
+	err = listing_encode(listing, &d->scratch.body);
+	if (err == OK)
+		reply_body(reply, buffer_bytes(&d->scratch.body), outbox);
+	listing_fini(listing);
+	return err == OK;
+}
+
+void reply_listing(struct director *d, const struct reply_target *reply,
+		   struct listing_builder *listing, struct outbox *outbox)
+{
+	if (!reply_try_listing(d, reply, listing, outbox))
+		reply_error(reply, EXIT_ERROR, "the table is too large: ask for fewer rows",
+			    outbox);
+}

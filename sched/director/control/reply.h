@@ -1,0 +1,49 @@
+/* Responses to client requests.
+ *
+ * Each request gets one response. `code` becomes the client's exit code; EXIT_NO_DIRECTOR tells
+ * it that the request can be retried. */
+#ifndef SCHED_DIRECTOR_CONTROL_REPLY_H
+#define SCHED_DIRECTOR_CONTROL_REPLY_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "core/machine/outbox.h"
+#include "core/proto/listing.h"
+#include "sched/director/model/pending_batch.h"
+
+struct director;
+
+/* Buffer size for a formatted error message or wait reason. */
+#define REASON_TEXT_MAX         192u
+
+#define ERROR_NO_DIRECTOR       "no director now: ask again"
+#define ERROR_MALFORMED_REQUEST "the question can not be read"
+#define ERROR_JOB_GONE          "the job is no longer known"
+
+/* Report success with an empty body. */
+void reply_ok(const struct reply_target *reply, struct outbox *outbox);
+
+/* Report success once `batch` commits, or a retryable error if it does not. */
+void reply_ok_on_commit(struct pending_batch *batch, const struct reply_target *reply);
+
+/* Report success. `body` is copied and must fit in a frame. */
+void reply_body(const struct reply_target *reply, struct bytes body, struct outbox *outbox);
+
+/* Report failure. `reason` must not be empty. */
+void reply_error(const struct reply_target *reply, uint8_t code, const char *reason,
+		 struct outbox *outbox);
+
+/* Like reply_error(), and count the request in the `refused` statistic. */
+void reply_refuse(struct director *d, const struct reply_target *reply, uint8_t code,
+		  const char *reason, struct outbox *outbox);
+
+/* Send and free a listing. Returns false, having sent nothing, if it is too large. */
+bool reply_try_listing(struct director *d, const struct reply_target *reply,
+		       struct listing_builder *listing, struct outbox *outbox);
+
+/* Send and free a listing. Sends an error instead if it is too large. */
+void reply_listing(struct director *d, const struct reply_target *reply,
+		   struct listing_builder *listing, struct outbox *outbox);
+
+#endif

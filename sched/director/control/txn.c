@@ -1,0 +1,186 @@
+/* Reading job records, and staging writes to the replicated state. */
+#include "sched/director/control/txn.h"
+
+#include <stdio.h>
+
+#include "core/base/must.h"
+#include "sched/director/control/context.h"
+#include "sched/director/model/audit.h"
+#include "sched/job/codec.h"
+#include "sched/job/state_key.h"
+
+#define BATCH_LINGER_US 10000u
+
+void txn_start(struct director *d)
+{
+	d->txn.retry_us = 0;
+}
+
+uint64_t txn_stamp(struct director *d)
+{
+	d->txn.stamp_us = d->wall_us > d->txn.stamp_us ? d->wall_us : d->txn.stamp_us + 1;
+	return d->txn.stamp_us;
+}
+
+void txn_observe_stamp(struct director *d, uint64_t stamp_us)
+{
+	if (stamp_us > d->txn.stamp_us)
+		d->txn.stamp_us = stamp_us;
+}
+
+void txn_set_applied_position(struct director *d, uint64_t position)
+{
+	d->txn.applied_position = position;
+}
+
+enum err txn_read_job(const struct director *d, const struct job_entry *entry, struct job *out)
+{
+	struct state_key key = state_key_job(entry->id);
+	struct bytes value;
+
+	const struct pending_submit *pending =
+		entry->parent ? entry->parent->pending_submit : entry->pending_submit;
+	enum err err;
+
+	if (pending)
+		value = buffer_bytes(&pending->record);
+	else if (kv_get(d->map, state_key_bytes(&key), &value) != OK)
+		return ERR_NOT_FOUND;
+	err = job_decode(value, out);
+	if (err == OK && entry->parent && !parallel_select_step(out, entry->step))
+		err = ERR_NOT_FOUND;
+	return err;
+}
+
+struct parallel_buffers txn_step_buffers(struct director *d)
+{
+	return (struct parallel_buffers){.step_results = &d->scratch.step_results,
+					 .parallel_steps = &d->scratch.parallel_steps};
+}
+
+struct pending_batch *txn_stage_job(struct director *d, struct job_entry *entry,
+				    const struct job *job)
+{
+	struct state_key key = state_key_job(job->id);
+	struct pending_batch *batch = pending_batches_current(&d->batches);
+	struct job parent;
+	enum err err;
+
+	must(d->serving);
+	must(entry->pending_token == 0);
+	must(id_equal(entry->id, job->id));
+	/* A parallel step is stored inside its job's record. */
+	if (entry->parent) {
+		entry = entry->parent;
+		err = txn_read_job(d, entry, &parent);
+		must(err == OK);
+		parallel_merge_step(&parent, job, txn_stamp(d), txn_step_buffers(d));
+		job = &parent;
+	}
+	buffer_clear(&d->scratch.record);
+	err = job_encode(job, &d->scratch.record);
+	must(err == OK);
+	pending_batch_put(&d->batches, batch, state_key_bytes(&key),
+			  buffer_bytes(&d->scratch.record));
+	pending_batch_add_job(batch, job->id);
+	job_index_set_pending(&d->jobs, entry, batch->token);
+	job_index_update(&d->jobs, job);
+	return batch;
+}
+
+void txn_reload_job(struct director *d, struct id id)
+{
+	struct state_key key = state_key_job(id);
+	struct job_entry *entry = job_index_find(&d->jobs, id);
+	struct bytes value;
+	struct job job;
+
+	if (entry && entry->pending_token)
+		job_index_set_pending(&d->jobs, entry, 0);
+	if (kv_get(d->map, state_key_bytes(&key), &value) == OK && job_decode(value, &job) == OK)
+		job_index_update(&d->jobs, &job);
+	else if (entry)
+		job_index_remove(&d->jobs, entry);
+}
+
+void txn_audit(struct director *d, struct pending_batch *batch, uint32_t uid, struct id node,
+	       const char *action, const char *text)
+{
+	struct state_key key = audit_key(txn_stamp(d));
+	struct audit_record record = {.uid = uid, .node = id_is_none(node) ? d->config.self : node};
+	struct bytes oldest;
+	enum err err;
+
+	snprintf(record.action, sizeof(record.action), "%s", action);
+	snprintf(record.text, sizeof(record.text), "%s", text);
+	buffer_clear(&d->scratch.record);
+	err = audit_record_encode(&record, &d->scratch.record);
+	must(err == OK);
+	pending_batch_put(&d->batches, batch, state_key_bytes(&key),
+			  buffer_bytes(&d->scratch.record));
+	if (audit_find_evictable(d->map, &oldest))
+		pending_batch_delete(&d->batches, batch, oldest);
+}
+
+bool txn_has_capacity(const struct director *d)
+{
+	return d->batches.unsent_bytes < PENDING_BATCHES_MAX * BATCH_FLUSH_BYTES;
+}
+
+/* Group commit: while a batch is in flight, collect changes for the next, because a few large
+ * batches cost far less than many small ones. The delay is bounded so that a slow disk or
+ * distant voters do not make a client wait for two commits in a row. */
+static bool is_lingering(const struct director *d)
+{
+	return d->batches.in_flight > 0 && d->now_us < d->txn.last_sent_us + BATCH_LINGER_US;
+}
+
+bool txn_is_blocked(const struct director *d)
+{
+	return d->txn.retry_us || d->batches.in_flight >= PENDING_BATCHES_MAX;
+}
+
+bool txn_may_flush(const struct director *d)
+{
+	return !txn_is_blocked(d) && !is_lingering(d);
+}
+
+void txn_flush(struct director *d, struct outbox *outbox)
+{
+	struct pending_batch *batch;
+
+	while ((batch = pending_batches_next_unsent(&d->batches))) {
+		struct notification notification = {
+			.kind = NOTIFY_COMMIT,
+			.batch = {.token = batch->token, .epoch = d->fence.epoch}};
+		enum err err;
+
+		buffer_clear(&d->scratch.body);
+		err = batch_encode(&batch->batch, d->txn.stamp_us, &d->scratch.body);
+		must(err == OK);
+		notification.batch.batch = buffer_bytes(&d->scratch.body);
+		outbox_notify(outbox, &notification);
+		pending_batches_mark_sent(&d->batches, batch);
+		d->txn.last_sent_us = d->now_us;
+	}
+}
+
+void txn_back_off(struct director *d)
+{
+	d->txn.retry_us = d->now_us + DIRECTOR_RETRY_MS * 1000u;
+}
+
+bool txn_expire_backoff(struct director *d)
+{
+	if (!d->txn.retry_us || d->now_us < d->txn.retry_us)
+		return false;
+	d->txn.retry_us = 0;
+	return true;
+}
+
+uint64_t txn_deadline_us(const struct director *d)
+{
+	uint64_t deadline_us = is_lingering(d) ? d->txn.last_sent_us + BATCH_LINGER_US : UINT64_MAX;
+
+	return d->txn.retry_us && d->txn.retry_us < deadline_us ? d->txn.retry_us : deadline_us;
+}

@@ -1,0 +1,83 @@
+/* Reading job records, and staging writes to the replicated state.
+ *
+ * Decisions are staged into the current pending batch, and txn_flush() proposes the batches at
+ * the end of a turn. The job index shows a staged change at once; the map shows it only once
+ * applied. A job has at most one uncommitted change. sched/director/commit.h handles the
+ * outcome. */
+#ifndef SCHED_DIRECTOR_CONTROL_TXN_H
+#define SCHED_DIRECTOR_CONTROL_TXN_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "core/machine/outbox.h"
+#include "sched/director/model/job_index.h"
+#include "sched/director/model/pending_batch.h"
+#include "sched/job/job.h"
+#include "sched/job/parallel_block.h"
+
+struct director;
+
+struct txn_state {
+	uint64_t applied_position; /* log position of the last applied batch */
+	uint64_t stamp_us;         /* highest timestamp issued or observed */
+	uint64_t last_sent_us;     /* when the last batch was proposed */
+	uint64_t retry_us;         /* end of the back-off after a failed commit; 0 if none */
+};
+
+/* Reset the back-off when this node starts serving. */
+void txn_start(struct director *d);
+
+/* Issue a wall-clock timestamp for a decision. Timestamps strictly increase, even if the clock
+ * is set back. */
+uint64_t txn_stamp(struct director *d);
+
+/* Make future timestamps exceed one found in the replicated state. */
+void txn_observe_stamp(struct director *d, uint64_t stamp_us);
+
+void txn_set_applied_position(struct director *d, uint64_t position);
+
+/* Decode the job's last applied record, or its pending submission. For the entry of a parallel
+ * step, `out` is that step's view of the job. `out` borrows from the record. Fails with
+ * ERR_NOT_FOUND or a decoding error. */
+MUST_USE enum err txn_read_job(const struct director *d, const struct job_entry *entry,
+			       struct job *out);
+
+/* Scratch buffers for changing a job with parallel steps. Stage the job before changing another. */
+struct parallel_buffers txn_step_buffers(struct director *d);
+
+/* Write `job` into the current batch, which is returned, and update the job index. The entry
+ * must have no other change in a pending batch. */
+struct pending_batch *txn_stage_job(struct director *d, struct job_entry *entry,
+				    const struct job *job);
+
+/* Reset the job's index entry to what the map holds. Frees the entry if there is no record. */
+void txn_reload_job(struct director *d, struct id id);
+
+/* Add an audit record to `batch`, evicting the oldest if the log is full. `node` received the
+ * request; id_none means this node. */
+void txn_audit(struct director *d, struct pending_batch *batch, uint32_t uid, struct id node,
+	       const char *action, const char *text);
+
+/* Whether the unsent batches can take more. Loops that stage many changes stop when they cannot. */
+bool txn_has_capacity(const struct director *d);
+
+/* Whether commits are backing off or the window of batches in flight is full. */
+bool txn_is_blocked(const struct director *d);
+
+/* Whether to propose batches in this turn. If not, a commit result or txn_deadline_us() triggers
+ * another turn. */
+bool txn_may_flush(const struct director *d);
+
+/* Propose the unsent batches to the store, as far as the window allows. */
+void txn_flush(struct director *d, struct outbox *outbox);
+
+/* Pause proposals for DIRECTOR_RETRY_MS after a failed commit. */
+void txn_back_off(struct director *d);
+
+/* End the back-off if its time has come. Returns true if this call ended it. */
+bool txn_expire_backoff(struct director *d);
+
+uint64_t txn_deadline_us(const struct director *d);
+
+#endif

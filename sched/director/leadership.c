@@ -1,0 +1,85 @@
+/* Transitions between standby and active director, which start and stop the control modules. */
+#include "sched/director/leadership.h"
+
+#include "core/base/must.h"
+#include "sched/director/commit.h"
+#include "sched/director/control/admission.h"
+#include "sched/director/control/announce.h"
+#include "sched/director/control/attach.h"
+#include "sched/director/control/calendar_runner.h"
+#include "sched/director/control/context.h"
+#include "sched/director/control/deferred_actions.h"
+#include "sched/director/control/failover.h"
+#include "sched/director/control/job_attempts.h"
+#include "sched/director/control/job_lookup.h"
+#include "sched/director/control/job_timers.h"
+#include "sched/director/control/job_watch.h"
+#include "sched/director/control/leases.h"
+#include "sched/director/control/read_fence.h"
+#include "sched/director/control/reports.h"
+#include "sched/director/control/schema_upgrade.h"
+#include "sched/director/control/txn.h"
+#include "sched/director/control/worker_admin.h"
+
+static void start_serving(struct director *d, const struct notification *notification,
+			  struct outbox *outbox)
+{
+	must(!d->serving);
+	must(pending_batches_is_empty(&d->batches));
+	d->serving = true;
+	d->fence = (struct fence){.store = notification->leader.store,
+				  .epoch = notification->leader.epoch};
+	d->serving_since_us = d->now_us;
+	txn_start(d);
+	job_timers_start(d);
+	job_attempts_reset(d);
+	admission_start(d);
+	attach_reset_sessions(d);
+	leases_start(d);
+	worker_admin_check_now(d);
+	fair_queue_unblock_all(&d->jobs.fair_queue);
+	failover_start(d, outbox);
+	calendar_runner_start(d, outbox);
+	outbox_log(outbox, LOG_LEVEL_INFO, "director began to act: epoch=%llu jobs=%u queued=%u",
+		   (unsigned long long)d->fence.epoch.term, d->jobs.active.count,
+		   d->jobs.queued_count);
+	announce_start(d, outbox);
+}
+
+void leadership_stop(struct director *d, const char *reason, struct outbox *outbox)
+{
+	if (!d->serving)
+		return;
+	commit_roll_back_all(d, outbox);
+	reports_drop_deferred(d);
+	admission_stop(d, outbox);
+	deferred_actions_stop(d, outbox);
+	job_lookup_stop(d, outbox);
+	job_watch_stop(d, outbox);
+	failover_stop(d, outbox);
+	calendar_runner_stop(d);
+	for (uint32_t i = 0; i < d->workers.count; i++)
+		worker_entry_detach(d->workers.entries[i]);
+	d->serving = false;
+	announce_stop(d);
+	read_fence_cancel(d);
+	outbox_log(outbox, LOG_LEVEL_INFO, "director stopped acting: epoch=%llu why=\"%s\"",
+		   (unsigned long long)d->fence.epoch.term, reason);
+}
+
+void leadership_handle_change(struct director *d, const struct notification *notification,
+			      struct outbox *outbox)
+{
+	bool should_serve = notification->leader.is_self && notification->leader.serving;
+
+	schema_upgrade_set_announced(d, notification->leader.schema_version);
+	failover_set_split_brain(d,
+				 notification->leader.is_self && notification->leader.split_brain);
+	if (d->serving && should_serve &&
+	    epoch_cmp(d->fence.epoch, notification->leader.epoch) == 0)
+		return;
+	leadership_stop(d, should_serve ? "a new epoch" : "another leads, or none", outbox);
+	failover_handle_leader(d, notification, outbox);
+	if (should_serve)
+		start_serving(d, notification, outbox);
+}

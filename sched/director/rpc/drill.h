@@ -1,0 +1,24 @@
+/* Request handler for `witan drill`, which rehearses the loss of the director.
+ *
+ * After the audit record commits, the director responds with its epoch and mutes its store for a
+ * few seconds. The other schedulers get no warning: they detect the silence and fail over as if
+ * it had hung, and it rejoins as a standby. The client then asks the director of a later epoch
+ * for the result. */
+#ifndef SCHED_DIRECTOR_RPC_DRILL_H
+#define SCHED_DIRECTOR_RPC_DRILL_H
+
+#include "core/machine/outbox.h"
+#include "core/proto/rpc.h"
+#include "sched/director/model/pending_batch.h"
+
+struct director;
+
+/* RPC_DRILL: start a drill or ask for its result. */
+void rpc_handle_drill(struct director *d, const struct rpc_request *request,
+		      const struct reply_target *reply, struct outbox *outbox);
+
+/* The drill's audit record has committed: respond and go silent. */
+void rpc_drill_committed(struct director *d, const struct commit_action *action,
+			 struct outbox *outbox);
+
+#endif

@@ -1,0 +1,208 @@
+/* Request handlers that explain placement, for `witan plan` and `witan why`. */
+#include "sched/director/rpc/explain.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "sched/api/columns.h"
+#include "sched/api/jobs.h"
+#include "sched/director/control/admission.h"
+#include "sched/director/control/assign.h"
+#include "sched/director/control/context.h"
+#include "sched/director/control/failover.h"
+#include "sched/director/control/job_lookup.h"
+#include "sched/director/control/reply.h"
+#include "sched/director/control/txn.h"
+#include "sched/director/control/wait_reason.h"
+#include "sched/director/rpc/cells.h"
+
+static bool may_start(const struct director *d, const struct placement_requirements *requirements)
+{
+	return failover_may_assign(d) && !worker_group_is_full(requirements->group) &&
+	       !worker_group_is_full(d->workers.groups[0]);
+}
+
+static void add_candidate_cells(struct director *d, struct listing_builder *listing,
+				const struct placement_requirements *requirements,
+				const struct worker_entry *worker, bool next, bool fits)
+{
+	const struct group_member *member =
+		worker_group_find_member(&d->workers, requirements->group, worker);
+	char name[NAME_MAX_LEN + 1], reason[PLACEMENT_REASON_MAX];
+
+	placement_reject_reason(&d->workers, worker, requirements, reason);
+	listing_text(listing, worker_entry_name(worker, name));
+	listing_text(listing, next ? "next" : reason[0] ? "no" : "yes");
+	listing_text(listing, reason);
+	rpc_cell_slots(listing, worker);
+	listing_format(listing, "%u%%", worker_entry_load(worker) / 10);
+	if (member)
+		listing_u64(listing, member->priority);
+	else
+		listing_nil(listing);
+	listing_text(listing, id_text(worker->id).s);
+	rpc_cell_worker_state(d, listing, worker);
+	listing_bool(listing, fits);
+}
+
+void rpc_explain_candidates(struct director *d, const struct placement_requirements *requirements,
+			    const char *summary, const struct reply_target *reply,
+			    struct outbox *outbox)
+{
+	const struct worker_entry *next =
+		may_start(d, requirements) ? placement_select(&d->workers, requirements) : NULL;
+	uint32_t left = JOB_LISTING_ROWS_MAX;
+	struct listing_builder listing;
+
+	listing_init(&listing, placement_columns, FRAME_MAX / 2);
+	/* Two passes over the table: the workers that fit, then the rest. */
+	for (uint32_t i = 0; i < 2 * d->workers.count && left > 0; i++) {
+		const struct worker_entry *worker = d->workers.entries[i % d->workers.count];
+		enum placement_reject rejection =
+			placement_check(&d->workers, worker, requirements);
+		bool fits = rejection == PLACEMENT_OK || rejection == PLACEMENT_WORKER_UNAVAILABLE;
+
+		if (!worker_entry_is_listed(worker) || fits != (i < d->workers.count))
+			continue;
+		left--;
+		listing_text(&listing, summary);
+		add_candidate_cells(d, &listing, requirements, worker, worker == next, fits);
+	}
+	if (left == JOB_LISTING_ROWS_MAX) {
+		listing_text(&listing, summary);
+		for (size_t i = 1; placement_columns[i]; i++)
+			listing_nil(&listing);
+	}
+	reply_listing(d, reply, &listing, outbox);
+}
+
+void rpc_handle_plan(struct director *d, const struct rpc_request *request,
+		     const struct reply_target *reply, struct outbox *outbox)
+{
+	char reason[REASON_TEXT_MAX], name[NAME_MAX_LEN + 1],
+		summary[REASON_TEXT_MAX + NAME_MAX_LEN + 32];
+	struct job_entry entry = {0};
+	const char *refusal;
+	struct worker_entry *worker;
+	struct submit_request submit;
+	struct placement_requirements requirements;
+	struct job job;
+
+	if (submit_request_decode(request->arguments, &submit) != OK) {
+		reply_refuse(d, reply, EXIT_USAGE,
+			     "the job can not be read, or is larger than 64 KiB", outbox);
+		return;
+	}
+	refusal = job_spec_validate(&submit.spec);
+	refusal = refusal ? refusal : admission_check_group(d, &submit.spec, reason);
+	if (refusal) {
+		reply_refuse(d, reply, EXIT_USAGE, refusal, outbox);
+		return;
+	}
+	/* Build a temporary entry for the job's first step. */
+	job = (struct job){.spec = submit.spec};
+	entry.flow = fair_queue_ref_flow(
+		&d->jobs.fair_queue, job_step_group(&job, 0), job_step_constraints(&job, 0),
+		job_spec_required_capabilities(&submit.spec), request->uid, submit.spec.priority);
+	requirements = assign_requirements(&entry, &submit.spec);
+	worker = may_start(d, &requirements) ? placement_select(&d->workers, &requirements) : NULL;
+	if (worker)
+		snprintf(summary, sizeof(summary), "it would run on %s",
+			 worker_entry_name(worker, name));
+	else
+		snprintf(summary, sizeof(summary), "it would wait: %s",
+			 wait_reason_queued(d, &entry, reason));
+	rpc_explain_candidates(d, &requirements, summary, reply, outbox);
+	fair_queue_unref_flow(&d->jobs.fair_queue, entry.flow);
+}
+
+/* For example `unit on b1, lint on b2, docs is scheduled`. */
+static void describe_parallel_steps(const struct job_entry *entry, const struct job *job, char *out,
+				    size_t size)
+{
+	char step[STEP_LABEL_MAX], name[NAME_MAX_LEN + 1];
+	size_t len = 0;
+
+	out[0] = '\0';
+	for (entry = entry->next_step; entry && len < size; entry = entry->next_step) {
+		const char *comma = len ? ", " : "";
+
+		job_step_label(job, entry->step, step);
+		if (entry->worker)
+			len += (size_t)snprintf(out + len, size - len, "%s%s on %s%s", comma, step,
+						worker_entry_name(entry->worker, name),
+						job_entry_is_unknown(entry) ? " (not reached)"
+									    : "");
+		else if (!job_state_is_ended(entry->state))
+			len += (size_t)snprintf(out + len, size - len, "%s%s is %s", comma, step,
+						job_state_name(entry->state));
+	}
+}
+
+static void describe_job(const struct director *d, const struct job_entry *entry,
+			 const struct job *job, char *out, size_t size)
+{
+	char reason[REASON_TEXT_MAX], name[NAME_MAX_LEN + 1];
+	const char *unreachable;
+
+	if (job->state == JOB_QUEUED)
+		snprintf(out, size, "it waits: %s", wait_reason_queued(d, entry, reason));
+	else if (entry->next_step && !job_state_is_ended(job->state))
+		describe_parallel_steps(entry, job, out, size);
+	else if (job->state == JOB_PENDING)
+		snprintf(out, size, "it %s", wait_reason_pending(d, job, reason));
+	else if (entry->worker && (unreachable = wait_reason_unreachable(d, entry, reason)))
+		snprintf(out, size, "it is %s on %s, attempt %" PRIu32 "; %s",
+			 job_state_name(job->state), worker_entry_name(entry->worker, name),
+			 job->attempt, unreachable);
+	else if (entry->worker)
+		snprintf(out, size, "it is %s on %s, attempt %" PRIu32, job_state_name(job->state),
+			 worker_entry_name(entry->worker, name), job->attempt);
+	else if (job->state == JOB_DONE || job->state == JOB_EXECUTED)
+		snprintf(out, size, "it has ended well");
+	else if (job->state == JOB_FAILED || job->state == JOB_ABORTED)
+		snprintf(out, size,
+			 "it has %s%s%s: see `witan logs` and `witan job show`; `witan job retry` "
+			 "begins it again",
+			 job->state == JOB_FAILED ? "failed" : "been aborted",
+			 job->state == JOB_FAILED && job->reason[0] ? ", " : "",
+			 job->state == JOB_FAILED ? job->reason : "");
+	else if (job->state == JOB_CANCELLED)
+		snprintf(out, size, "it was given up: %s", job->reason);
+	else
+		snprintf(out, size, "it is %s%s%s", job_state_name(job->state),
+			 job->reason[0] ? ": " : "", job->reason);
+}
+
+void rpc_handle_job_explain(struct director *d, const struct rpc_request *request,
+			    const struct reply_target *reply, struct outbox *outbox)
+{
+	char prefix[JOB_REF_LEN + 1], summary[REASON_TEXT_MAX + NAME_MAX_LEN + 128];
+	const struct job_entry *waiting;
+	struct job_entry *entry;
+	struct listing_builder listing;
+	struct placement_requirements requirements;
+	struct job job;
+
+	if (job_request_decode(request->arguments, prefix) != OK) {
+		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
+		return;
+	}
+	entry = job_lookup(d, prefix, reply, outbox);
+	if (!entry)
+		return;
+	if (txn_read_job(d, entry, &job) != OK) {
+		reply_refuse(d, reply, EXIT_ERROR, ERROR_JOB_GONE, outbox);
+		return;
+	}
+	describe_job(d, entry, &job, summary, sizeof(summary));
+	waiting = job_entry_queued_step(entry);
+	if (waiting->state == JOB_QUEUED && waiting->flow && !waiting->pinned) {
+		requirements = assign_requirements(waiting, &job.spec);
+		rpc_explain_candidates(d, &requirements, summary, reply, outbox);
+		return;
+	}
+	listing_init(&listing, explanation_columns, FRAME_MAX / 2);
+	listing_text(&listing, summary);
+	reply_listing(d, reply, &listing, outbox);
+}

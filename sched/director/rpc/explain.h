@@ -1,0 +1,28 @@
+/* Request handlers that explain placement, for `witan plan` and `witan why`.
+ *
+ * They use the same placement code as the scheduling loop, but assign nothing. */
+#ifndef SCHED_DIRECTOR_RPC_EXPLAIN_H
+#define SCHED_DIRECTOR_RPC_EXPLAIN_H
+
+#include "core/machine/outbox.h"
+#include "core/proto/rpc.h"
+#include "sched/director/model/pending_batch.h"
+#include "sched/director/placement/placement.h"
+
+struct director;
+
+/* Respond with one row per worker, starting with those that could run the job now or later.
+ * Every row repeats `summary`; without workers there is one row with only that. */
+void rpc_explain_candidates(struct director *d, const struct placement_requirements *requirements,
+			    const char *summary, const struct reply_target *reply,
+			    struct outbox *outbox);
+
+/* RPC_PLAN: where a job would run if it were next in the queue. */
+void rpc_handle_plan(struct director *d, const struct rpc_request *request,
+		     const struct reply_target *reply, struct outbox *outbox);
+
+/* RPC_JOB_EXPLAIN: what a job is doing and, if it is queued, why each worker does not take it. */
+void rpc_handle_job_explain(struct director *d, const struct rpc_request *request,
+			    const struct reply_target *reply, struct outbox *outbox);
+
+#endif

@@ -1,0 +1,304 @@
+/* Request handlers for operator actions on a job: cancel, stop, abort, resume, retry, skip and
+ * archive. */
+#include "sched/director/rpc/job_actions.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "core/base/must.h"
+#include "core/base/text.h"
+#include "sched/api/jobs.h"
+#include "sched/director/control/arrays.h"
+#include "sched/director/control/context.h"
+#include "sched/director/control/deferred_actions.h"
+#include "sched/director/control/job_attempts.h"
+#include "sched/director/control/job_lookup.h"
+#include "sched/director/control/reply.h"
+#include "sched/director/control/schema_upgrade.h"
+#include "sched/director/control/steps.h"
+#include "sched/director/control/txn.h"
+#include "sched/director/control/wait_reason.h"
+#include "sched/director/control/worker_command.h"
+
+/* --- Cancel --- */
+
+/* An attempt with on_lost = hold outlives its lease. If its worker never returns, only a second
+ * cancel ends the job. */
+static bool may_abandon(const struct director *d, const struct job_entry *entry)
+{
+	return entry->state == JOB_CANCELLING && job_entry_is_unknown(entry) && entry->worker &&
+	       d->now_us >= worker_entry_lease_expiry_us(entry->worker, d->config.lease_ms);
+}
+
+/* Cancel a job that is already cancelling: resend the command for each attempt, or abandon it.
+ * Returns true if `job` changed. */
+static bool repeat_cancel(struct director *d, const struct job_entry *entry, struct job *job,
+			  struct outbox *outbox)
+{
+	bool abandoned = false;
+
+	for (entry = entry->next_step ? entry->next_step : entry; entry; entry = entry->next_step) {
+		if (!may_abandon(d, entry)) {
+			worker_command_cancel(d, entry, outbox);
+			continue;
+		}
+		abandoned = true;
+		if (entry->parent)
+			parallel_force_cancel_step(job, entry->step, txn_stamp(d),
+						   txn_step_buffers(d));
+		else
+			job_force_cancel(job, "", txn_stamp(d));
+		snprintf(job->reason, sizeof(job->reason), "cancelled; its worker never came back");
+	}
+	return abandoned;
+}
+
+/* Only sets a flag. arrays_turn() then cancels the elements, on this director or the next. */
+static void cancel_array(struct director *d, struct job_entry *entry, struct job *job,
+			 const struct reply_target *reply, struct outbox *outbox)
+{
+	struct pending_batch *batch;
+
+	must(job_is_array(job));
+	if (job->progress.cancelled) {
+		reply_ok(reply, outbox);
+		return;
+	}
+	job->progress.cancelled = true;
+	batch = txn_stage_job(d, entry, job);
+	reply_ok_on_commit(batch, reply);
+}
+
+static void run_cancel(struct director *d, struct job_entry *entry,
+		       const struct reply_target *reply, struct outbox *outbox)
+{
+	struct pending_batch *batch;
+	char reason[JOB_REASON_MAX];
+	struct job job;
+	bool already_cancelling;
+
+	must(job_entry_is_committed(entry));
+	if (txn_read_job(d, entry, &job) != OK) {
+		reply_refuse(d, reply, EXIT_ERROR, ERROR_JOB_GONE, outbox);
+		return;
+	}
+	already_cancelling = job.state == JOB_CANCELLING;
+	if (job.state == JOB_CANCELLED ||
+	    (job.state == JOB_CANCELLING && !repeat_cancel(d, entry, &job, outbox))) {
+		reply_ok(reply, outbox);
+		return;
+	}
+	if (!already_cancelling && job_action_check(JOB_ACTION_CANCEL, job.state)) {
+		reply_refuse(d, reply, EXIT_ERROR, job_action_check(JOB_ACTION_CANCEL, job.state),
+			     outbox);
+		return;
+	}
+	if (job_is_array(&job) && !job_state_is_ended(job.state)) {
+		cancel_array(d, entry, &job, reply, outbox);
+		return;
+	}
+	snprintf(reason, sizeof(reason), "cancelled by uid %" PRIu32, reply->uid);
+	if (!already_cancelling && job.parallel_steps.len > 0)
+		parallel_apply_action(&job, JOB_ACTION_CANCEL, txn_stamp(d), txn_step_buffers(d));
+	else if (!already_cancelling)
+		job_cancel(&job, reason, txn_stamp(d));
+	batch = txn_stage_job(d, entry, &job);
+	reply_ok_on_commit(batch, reply);
+	job_attempts_cancel_on_commit(batch, entry);
+}
+
+/* --- Other actions. Functions that return a string return NULL or an error message. --- */
+
+/* Resolve a step's name or 1-based number; "" is the current step. Returns the step count if
+ * there is no match. */
+static uint32_t find_step(const struct job *job, const char *name)
+{
+	uint32_t count = job_spec_step_count(&job->spec), number;
+
+	if (!name[0])
+		return job->step;
+	for (uint32_t i = 0; i < count; i++) {
+		struct job_step step = job_spec_step(&job->spec, i);
+
+		if (strcmp(step.name, name) == 0)
+			return i;
+	}
+	return text_to_u32(name, &number) == OK && number > 0 && number <= count ? number - 1
+										 : count;
+}
+
+static const char *skip_step(struct director *d, struct job *job, const char *name)
+{
+	uint32_t step = find_step(job, name);
+
+	if (step == job_spec_step_count(&job->spec))
+		return "the job has no such step: see `witan job show`";
+	if (job->parallel_steps.len == 0)
+		return job_skip(job, step, txn_stamp(d), &d->scratch.step_results);
+	if (!name[0])
+		return "several of its steps are under way: say which";
+	return parallel_skip_step(job, step, txn_stamp(d), txn_step_buffers(d));
+}
+
+static const char *check_array_action(const struct director *d, const struct job_entry *entry,
+				      const struct job *job, enum job_action action)
+{
+	const bool active = !job_state_is_ended(job->state);
+
+	if (!job_is_array(job))
+		return NULL;
+	if (action == JOB_ACTION_SKIP || (action == JOB_ACTION_ABORT && active))
+		return "an array is stopped or cancelled as a whole; abort or skip one of its "
+		       "elements: ID.INDEX";
+	if (action == JOB_ACTION_RETRY && active && arrays_count_elements(d, entry, job).failed > 0)
+		return "the array has not ended: retry all that failed when it has, or one of them "
+		       "now: ID.INDEX";
+	return NULL;
+}
+
+static const char *check_element_action(const struct director *d, const struct job_entry *entry,
+					enum job_action action)
+{
+	const struct array_state *elements = job_index_parent_array(&d->jobs, entry);
+
+	if (elements && entry->ended &&
+	    (action == JOB_ACTION_ARCHIVE || !elements->entry || elements->entry->ended))
+		return "it is an element of an array that has ended: do that with the whole array";
+	return NULL;
+}
+
+static const char *apply_action(struct director *d, struct job *job,
+				const struct job_action_request *args)
+{
+	if (args->action == JOB_ACTION_SKIP)
+		return skip_step(d, job, args->step);
+	if (args->action == JOB_ACTION_RETRY) {
+		steps_retry_job(d, job);
+		return NULL;
+	}
+	if (job->parallel_steps.len > 0) {
+		parallel_apply_action(job, args->action, txn_stamp(d), txn_step_buffers(d));
+		return NULL;
+	}
+	switch (args->action) {
+	case JOB_ACTION_STOP:
+		job_stop(job);
+		break;
+	case JOB_ACTION_ABORT:
+		job_abort(job);
+		break;
+	case JOB_ACTION_RESUME:
+		job_resume(job);
+		break;
+	case JOB_ACTION_ARCHIVE:
+		job_archive(job);
+		break;
+	case JOB_ACTION_RETRY:
+	case JOB_ACTION_SKIP:
+	case JOB_ACTION_CANCEL:
+	case JOB_ACTION_COUNT:
+		must(false); /* handled earlier */
+	}
+	return NULL;
+}
+
+static void run_action(struct director *d, struct job_entry *entry,
+		       const struct job_action_request *args, const struct reply_target *reply,
+		       struct outbox *outbox)
+{
+	struct pending_batch *batch;
+	char text[REASON_TEXT_MAX];
+	const char *reason, *unreachable, *array_refusal;
+	struct job job;
+
+	must(job_entry_is_committed(entry));
+	if (txn_read_job(d, entry, &job) != OK) {
+		reply_refuse(d, reply, EXIT_ERROR, ERROR_JOB_GONE, outbox);
+		return;
+	}
+	/* An empty reason means that the action is already in effect. That cannot be confirmed
+	 * while the worker is unreachable. */
+	reason = job_action_check(args->action, job.state);
+	unreachable = reason && reason[0] ? NULL : wait_reason_unreachable(d, entry, text);
+	reason = unreachable ? unreachable : reason;
+	array_refusal = check_array_action(d, entry, &job, args->action);
+	reason = array_refusal ? array_refusal : reason;
+	if (reason && !reason[0]) {
+		reply_ok(reply, outbox);
+		return;
+	}
+	reason = reason ? reason : check_element_action(d, entry, args->action);
+	if (!reason)
+		reason = apply_action(d, &job, args);
+	if (reason) {
+		reply_refuse(d, reply, EXIT_ERROR, reason, outbox);
+		return;
+	}
+	batch = txn_stage_job(d, entry, &job);
+	reply_ok_on_commit(batch, reply);
+	job_attempts_cancel_on_commit(batch, entry);
+}
+
+/* --- Requests --- */
+
+static void run_deferred(struct director *d, struct job_entry *entry,
+			 const struct job_action_request *args, const struct reply_target *reply,
+			 struct outbox *outbox)
+{
+	if (args->action == JOB_ACTION_CANCEL)
+		run_cancel(d, entry, reply, outbox);
+	else
+		run_action(d, entry, args, reply, outbox);
+}
+
+void rpc_handle_job_cancel(struct director *d, const struct rpc_request *request,
+			   const struct reply_target *reply, struct outbox *outbox)
+{
+	char prefix[JOB_REF_LEN + 1];
+	struct job_entry *entry;
+
+	if (job_request_decode(request->arguments, prefix) != OK) {
+		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
+		return;
+	}
+	entry = job_lookup(d, prefix, reply, outbox);
+	if (!entry)
+		return;
+	if (job_entry_is_committed(entry))
+		run_cancel(d, entry, reply, outbox);
+	else
+		deferred_actions_add(d, entry,
+				     &(struct job_action_request){.action = JOB_ACTION_CANCEL},
+				     reply, outbox);
+}
+
+void rpc_handle_job_action(struct director *d, const struct rpc_request *request,
+			   const struct reply_target *reply, struct outbox *outbox)
+{
+	struct job_action_request args;
+	struct job_entry *entry;
+
+	if (job_action_request_decode(request->arguments, &args) != OK ||
+	    args.action == JOB_ACTION_CANCEL) {
+		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
+		return;
+	}
+	if (!schema_upgrade_reached(d, SCHEMA_STEPS)) {
+		reply_refuse(
+			d, reply, EXIT_NO_DIRECTOR,
+			"not all nodes run a version that knows this: upgrade them, then try again",
+			outbox);
+		return;
+	}
+	entry = job_lookup(d, args.prefix, reply, outbox);
+	if (entry && job_entry_is_committed(entry))
+		run_action(d, entry, &args, reply, outbox);
+	else if (entry)
+		deferred_actions_add(d, entry, &args, reply, outbox);
+}
+
+void rpc_job_actions_run_deferred(struct director *d, struct outbox *outbox)
+{
+	deferred_actions_run(d, run_deferred, outbox);
+}

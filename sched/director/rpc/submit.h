@@ -1,0 +1,30 @@
+/* Request handler for job submission. */
+#ifndef SCHED_DIRECTOR_RPC_SUBMIT_H
+#define SCHED_DIRECTOR_RPC_SUBMIT_H
+
+#include <stdint.h>
+
+#include "core/machine/outbox.h"
+#include "core/proto/rpc.h"
+#include "sched/director/model/pending_batch.h"
+#include "sched/job/submit_request.h"
+
+struct director;
+
+struct submit_origin {
+	uint32_t uid;        /* the submitter, who will own the job */
+	uint32_t author_uid; /* wrote the specification; see authorize_job_spec() */
+	uint64_t digest;     /* of the request; must match when an idempotency key is reused */
+	struct reply_target reply;
+};
+
+/* Validate, authorize, deduplicate and admit a decoded job. The response for a new job follows
+ * its commit. */
+void rpc_submit_job(struct director *d, const struct submit_request *submit,
+		    const struct submit_origin *origin, struct outbox *outbox);
+
+/* RPC_SUBMIT. */
+void rpc_handle_submit(struct director *d, const struct rpc_request *request,
+		       const struct reply_target *reply, struct outbox *outbox);
+
+#endif

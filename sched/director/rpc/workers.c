@@ -1,0 +1,274 @@
+/* Request handlers that list and administer workers. */
+#include "sched/director/rpc/workers.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "core/base/must.h"
+#include "core/base/text.h"
+#include "sched/api/columns.h"
+#include "sched/api/workers.h"
+#include "sched/director/control/authorize.h"
+#include "sched/director/control/context.h"
+#include "sched/director/control/reply.h"
+#include "sched/director/control/schema_upgrade.h"
+#include "sched/director/control/txn.h"
+#include "sched/director/control/worker_admin.h"
+#include "sched/director/control/worker_registry.h"
+#include "sched/director/rpc/cells.h"
+#include "sched/job/worker_record.h"
+
+/* The WHY column. Stale jobs take precedence, because they need an operator's decision. */
+static const char *worker_note(const struct director *d, const struct worker_entry *worker,
+			       char reason[WORKER_ENTRY_REASON_MAX])
+{
+	char name[NAME_MAX_LEN + 1];
+	uint32_t stale_count = 0;
+
+	for (const struct job_entry *entry = worker_jobs_first(worker); entry;
+	     entry = worker_jobs_next(entry))
+		stale_count += job_entry_is_stale(entry);
+	if (stale_count == 0)
+		return worker_entry_status_reason(&d->workers, worker, reason);
+	snprintf(reason, WORKER_ENTRY_REASON_MAX,
+		 "came back after its removal with %u: `witan node restore %.64s`, or discard",
+		 stale_count, worker_entry_name(worker, name));
+	return reason;
+}
+
+void rpc_handle_worker_list(struct director *d, const struct rpc_request *request,
+			    const struct reply_target *reply, struct outbox *outbox)
+{
+	uint32_t left = JOB_LISTING_ROWS_MAX;
+	struct listing_builder listing;
+
+	(void)request;
+	listing_init(&listing, worker_list_columns, FRAME_MAX / 2);
+	for (uint32_t i = 0; i < d->workers.count && left > 0; i++) {
+		const struct worker_entry *worker = d->workers.entries[i];
+		uint64_t expiry_us = worker_entry_lease_expiry_us(worker, d->config.lease_ms);
+		char name[NAME_MAX_LEN + 1], reason[WORKER_ENTRY_REASON_MAX];
+
+		if (!worker_entry_is_listed(worker))
+			continue;
+		left--;
+		listing_text(&listing, id_text(worker->id).s);
+		listing_text(&listing, worker_entry_name(worker, name));
+		if (worker->has_node_info)
+			listing_text(&listing, addr_text(worker->addr).s);
+		else
+			listing_nil(&listing);
+		rpc_cell_worker_state(d, &listing, worker);
+		rpc_cell_slots(&listing, worker);
+		listing_u64(&listing, worker->used_slots);
+		if (worker->last_contact_us)
+			rpc_cell_duration(&listing, worker->last_contact_us, d->now_us);
+		else
+			listing_nil(&listing);
+		listing_text(&listing, worker->version);
+		listing_text(&listing, worker_note(d, worker, reason));
+		listing_bool(&listing, !worker->admin.disabled);
+		if (worker->used_slots && expiry_us > d->now_us)
+			rpc_cell_duration(&listing, d->now_us, expiry_us);
+		else
+			listing_nil(&listing);
+	}
+	reply_listing(d, reply, &listing, outbox);
+}
+
+/* Resolve a name or id prefix. Refuses the request and returns NULL unless exactly one worker
+ * matches. */
+static struct worker_entry *find_worker(struct director *d, const char *node,
+					const struct reply_target *reply, struct outbox *outbox)
+{
+	struct worker_entry *worker = NULL;
+	char reason[REASON_TEXT_MAX];
+	uint32_t count =
+		worker_table_find_by_name(&d->workers, node, worker_entry_is_listed, &worker);
+
+	if (count == 1)
+		return worker;
+	if (count == 0)
+		snprintf(reason, sizeof(reason), "no worker is called %.64s: see `witan workers`",
+			 node);
+	else
+		snprintf(reason, sizeof(reason),
+			 "more than one worker is called %.64s: give its id", node);
+	reply_refuse(d, reply, EXIT_USAGE, reason, outbox);
+	return NULL;
+}
+
+/* A worker can be removed once it is disconnected and has no jobs under a lease. Jobs with
+ * on_lost = hold may remain; they wait for the worker or an operator. */
+static const char *check_removal(const struct director *d, const struct worker_entry *worker,
+				 char reason[REASON_TEXT_MAX])
+{
+	uint64_t expiry_us = worker_entry_lease_expiry_us(worker, d->config.lease_ms);
+	char name[NAME_MAX_LEN + 1];
+
+	worker_entry_name(worker, name);
+	if (worker->attached)
+		snprintf(reason, REASON_TEXT_MAX,
+			 "%.64s is connected: end its node first, by `witan node leave` there",
+			 name);
+	else if (worker->used_slots > 0 && d->now_us < expiry_us)
+		snprintf(reason, REASON_TEXT_MAX,
+			 "%u jobs may still run on %.64s: their lease is over in %" PRIu64 " s",
+			 worker->used_slots, name, (expiry_us - d->now_us) / 1000000 + 1);
+	else
+		return NULL;
+	return reason;
+}
+
+static const char *decide_stale_jobs(struct director *d, struct worker_entry *worker,
+				     enum stale_job_decision decision)
+{
+	worker->stale_decision = decision;
+	if (!worker_admin_resolve_stale(d, worker))
+		return "no job is left there from before a removal";
+	return NULL;
+}
+
+/* Check the action and apply it to the worker's entry. Returns NULL or an error message, which
+ * may be in `text`. */
+static const char *apply_action(struct director *d, struct worker_entry *worker,
+				const struct worker_admin_request *args, struct id sender,
+				char text[REASON_TEXT_MAX])
+{
+	switch (args->action) {
+	case WORKER_ACTION_QUERY:
+		break;
+	case WORKER_ACTION_DRAIN:
+		worker->admin.draining = true;
+		if (args->has_deadline) /* otherwise an existing deadline stays */
+			worker->admin.drain_deadline_us = d->wall_us + args->deadline_ms * 1000;
+		break;
+	case WORKER_ACTION_DISABLE:
+		worker->admin.disabled = true;
+		break;
+	case WORKER_ACTION_ENABLE:
+		worker->admin = (struct worker_admin_state){.restart_grace_ms =
+								    worker->admin.restart_grace_ms};
+		break;
+	case WORKER_ACTION_REMOVE:
+		return check_removal(d, worker, text);
+	case WORKER_ACTION_RESTORE:
+		return decide_stale_jobs(d, worker, STALE_JOBS_RESTORE);
+	case WORKER_ACTION_DISCARD:
+		return decide_stale_jobs(d, worker, STALE_JOBS_DISCARD);
+	case WORKER_ACTION_LEAVE:
+		return authorize_worker_leave(sender, worker->id);
+	case WORKER_ACTION_COUNT:
+		never("invalid worker action");
+	}
+	return NULL;
+}
+
+static bool removes_record(enum worker_action action)
+{
+	return action == WORKER_ACTION_REMOVE || action == WORKER_ACTION_LEAVE;
+}
+
+/* Whether the action needs a commit even though it leaves the admin state unchanged. */
+static bool always_commits(enum worker_action action)
+{
+	return removes_record(action) || action == WORKER_ACTION_RESTORE ||
+	       action == WORKER_ACTION_DISCARD;
+}
+
+/* Compares only what operators set. */
+static bool admin_state_equal(const struct worker_admin_state *a,
+			      const struct worker_admin_state *b)
+{
+	return a->disabled == b->disabled && a->draining == b->draining &&
+	       a->drain_deadline_us == b->drain_deadline_us;
+}
+
+static void send_status(struct director *d, const struct worker_entry *worker,
+			const struct reply_target *reply, struct outbox *outbox)
+{
+	struct worker_admin_response response = {.job_count = worker->used_slots,
+						 .draining = worker->admin.draining};
+	enum err err;
+
+	worker_entry_name(worker, response.name);
+	buffer_clear(&d->scratch.body);
+	err = worker_admin_response_encode(&response, &d->scratch.body);
+	must(err == OK);
+	reply_body(reply, buffer_bytes(&d->scratch.body), outbox);
+}
+
+static void audit_action(struct director *d, const struct worker_entry *worker,
+			 const struct worker_admin_request *args, uint32_t uid,
+			 const struct reply_target *reply, struct pending_batch *batch)
+{
+	char text[AUDIT_TEXT_MAX], name[NAME_MAX_LEN + 1];
+
+	snprintf(text, sizeof(text), "%s %s%s%s", worker_entry_name(worker, name),
+		 id_text(worker->id).s, args->has_deadline ? " deadline=" : "",
+		 args->has_deadline ? text_duration(args->deadline_ms * 1000).s : "");
+	txn_audit(d, batch, uid, reply->peer.id, worker_action_name(args->action), text);
+}
+
+static void stage_action(struct director *d, struct worker_entry *worker,
+			 const struct worker_admin_request *args, uint32_t uid,
+			 const struct reply_target *reply)
+{
+	struct pending_batch *batch = pending_batches_current(&d->batches);
+
+	if (removes_record(args->action))
+		worker_registry_stage_removal(d, worker, batch);
+	else
+		worker_registry_stage(d, worker, batch);
+	audit_action(d, worker, args, uid, reply, batch);
+	pending_batch_on_commit(batch, &(struct commit_action){.kind = ON_COMMIT_WORKER_UPDATED,
+							       .subject = worker->id,
+							       .reply = *reply});
+}
+
+void rpc_handle_worker_admin(struct director *d, const struct rpc_request *request,
+			     const struct reply_target *reply, struct outbox *outbox)
+{
+	char text[REASON_TEXT_MAX];
+	const char *reason;
+	struct worker_admin_state before;
+	struct worker_entry *worker;
+	struct worker_admin_request args;
+
+	if (worker_admin_request_decode(request->arguments, &args) != OK) {
+		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
+		return;
+	}
+	worker = find_worker(d, args.node, reply, outbox);
+	if (!worker)
+		return;
+	if (!schema_upgrade_reached(d, SCHEMA_ADMIN_STATE) && args.action != WORKER_ACTION_QUERY) {
+		reply_refuse(
+			d, reply, EXIT_NO_DIRECTOR,
+			"not before every scheduler is of this version: see `witan director -o "
+			"wide`",
+			outbox);
+		return;
+	}
+	before = worker->admin;
+	reason = apply_action(d, worker, &args, reply->peer.id, text);
+	if (reason)
+		reply_refuse(d, reply, EXIT_ERROR, reason, outbox);
+	else if (!always_commits(args.action) && admin_state_equal(&before, &worker->admin))
+		send_status(d, worker, reply, outbox);
+	else
+		stage_action(d, worker, &args, request->uid, reply);
+}
+
+void rpc_workers_committed(struct director *d, const struct commit_action *action,
+			   struct outbox *outbox)
+{
+	const struct worker_entry *worker = worker_table_find(&d->workers, action->subject);
+
+	if (action->reply.request_id == 0)
+		return;
+	if (worker)
+		send_status(d, worker, &action->reply, outbox);
+	else
+		reply_ok(&action->reply, outbox); /* it was removed */
+}
