@@ -63,7 +63,7 @@ static bool holds_a_step(const struct job *job, struct id node)
 /* By what the director has applied: of a job that was just accepted its user may not have heard. */
 static bool holds_a_job(const struct host *director, const struct host *h)
 {
-	const struct kv *map = embedded_map(director->node->embedded);
+	const struct kv *map = store_map(director->node->store);
 	struct bytes key = {0}, value, name;
 
 	while (kv_next(map, key, &key, &value) == OK) {

@@ -118,7 +118,7 @@ static void check_directors(struct sim *s, struct host *h)
 /* 2: every job that its user was told of is in this director's state. */
 void check_promises(struct sim *s, struct host *h)
 {
-	const struct kv *map = embedded_map(h->node->embedded);
+	const struct kv *map = store_map(h->node->store);
 	struct bytes record;
 	struct id id;
 

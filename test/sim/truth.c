@@ -583,7 +583,7 @@ void truth_look(struct sim *s, struct host *h)
 /* The whole of a scheduler's map, when it has all. */
 void truth_compare(struct sim *s, struct host *h)
 {
-	const struct kv *map = embedded_map(h->node->embedded);
+	const struct kv *map = store_map(h->node->store);
 	struct bytes key = {0}, value, mine;
 	size_t seen = 0;
 
