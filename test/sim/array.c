@@ -4,7 +4,7 @@
  * tally of their array. */
 #include "core/base/must.h"
 #include "net/node/internal.h"
-#include "sched/director/control/internal.h"
+#include "sched/director/control/context.h"
 #include "test/sim/sim.h"
 
 #define ELEMENTS_MOST 24u

@@ -10,7 +10,7 @@
 #include "core/base/must.h"
 #include "core/proto/node_info.h"
 #include "net/node/internal.h"
-#include "sched/director/control/internal.h"
+#include "sched/director/control/context.h"
 #include "sched/worker/worker.h"
 #include "test/sim/sim.h"
 
