@@ -60,6 +60,7 @@ MUST_USE enum err fired_record_decode(struct bytes encoded, struct fired_record 
 
 /* Moved; include these directly. */
 #include "sched/api/calendar.h"
+#include "sched/api/columns.h"
 extern const char *const calendar_columns[];
 
 #endif

@@ -9,6 +9,9 @@
 void array_index_init(struct array_index *index)
 {
 	*index = (struct array_index){0};
+	TAILQ_INIT(&index->dirty);
+	for (enum element_outcome outcome = 0; outcome < ELEMENT_OUTCOME_COUNT; outcome++)
+		TAILQ_INIT(&index->history[outcome].arrays);
 	id_map_init(&index->by_id, 2 * JOBS_MAX);
 }
 
@@ -37,6 +40,19 @@ static void grow_slots(struct array_index *index)
 	index->capacity = capacity;
 }
 
+static struct array_state *create_array(struct id job)
+{
+	struct array_state *array = calloc(1, sizeof(*array));
+
+	must(array);
+	array->job = job;
+	TAILQ_INIT(&array->active.entries);
+	TAILQ_INIT(&array->to_retry.entries);
+	for (enum element_outcome outcome = 0; outcome < ELEMENT_OUTCOME_COUNT; outcome++)
+		TAILQ_INIT(&array->ended[outcome].entries);
+	return array;
+}
+
 uint32_t array_index_find_or_add(struct array_index *index, struct id job)
 {
 	uint32_t slot = id_map_find(&index->by_id, job);
@@ -49,9 +65,7 @@ uint32_t array_index_find_or_add(struct array_index *index, struct id job)
 	slot = index->free_slots[--index->free_count];
 	err = id_map_add(&index->by_id, job, slot);
 	must(err == OK);
-	index->slots[slot] = calloc(1, sizeof(*index->slots[slot]));
-	must(index->slots[slot]);
-	index->slots[slot]->job = job;
+	index->slots[slot] = create_array(job);
 	return slot;
 }
 
@@ -59,24 +73,25 @@ uint32_t array_index_find_or_add(struct array_index *index, struct id job)
 
 void array_index_mark_dirty(struct array_index *index, struct array_state *array)
 {
-	if (!array->dirty_node.linked)
-		stamp_list_insert(&index->due_first, &index->due_last, &array->dirty_node, 0);
+	if (!array->dirty)
+		TAILQ_INSERT_TAIL(&index->dirty, array, dirty_link);
+	array->dirty = true;
 }
 
 static void clear_dirty(struct array_index *index, struct array_state *array)
 {
-	if (array->dirty_node.linked)
-		stamp_list_remove(&index->due_first, &index->due_last, &array->dirty_node);
+	if (array->dirty)
+		TAILQ_REMOVE(&index->dirty, array, dirty_link);
+	array->dirty = false;
 }
 
 struct array_state *array_index_pop_dirty(struct array_index *index)
 {
-	struct queue_node *first = index->due_first;
+	struct array_state *array = TAILQ_FIRST(&index->dirty);
 
-	if (!first)
-		return NULL;
-	stamp_list_remove(&index->due_first, &index->due_last, first);
-	return (struct array_state *)((char *)first - offsetof(struct array_state, dirty_node));
+	if (array)
+		clear_dirty(index, array);
+	return array;
 }
 
 void array_index_remove_if_unused(struct array_index *index, uint32_t slot)
@@ -118,17 +133,10 @@ static void sync_history(struct array_index *index, struct array_state *array,
 	if (in_history == array->in_history[outcome])
 		return;
 	array->in_history[outcome] = in_history;
-	if (in_history) {
-		array->before[outcome] = history->last;
-		array->after[outcome] = NULL;
-		*(history->last ? &history->last->after[outcome] : &history->first) = array;
-		history->last = array;
-	} else {
-		*(array->before[outcome] ? &array->before[outcome]->after[outcome]
-					 : &history->first) = array->after[outcome];
-		*(array->after[outcome] ? &array->after[outcome]->before[outcome]
-					: &history->last) = array->before[outcome];
-	}
+	if (in_history)
+		TAILQ_INSERT_TAIL(&history->arrays, array, history_link[outcome]);
+	else
+		TAILQ_REMOVE(&history->arrays, array, history_link[outcome]);
 }
 
 void array_index_list_changed(struct array_index *index, struct array_state *array,

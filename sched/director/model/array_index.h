@@ -12,16 +12,16 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <sys/queue.h>
 
 #include "core/base/id.h"
 #include "core/base/id_map.h"
-#include "sched/director/model/queue.h"
 #include "sched/job/job.h"
 
 struct job_entry;
 
 struct job_list {
-	struct job_entry *oldest, *newest;
+	TAILQ_HEAD(job_entry_list, job_entry) entries;
 	uint32_t count;
 };
 
@@ -41,14 +41,14 @@ struct array_state {
 		prune_token; /* the batch that takes ended ones into the tally: others begin meanwhile */
 	struct job_list active, to_retry,
 		ended[ELEMENT_OUTCOME_COUNT]; /* `again`: failed, and are to begin once more */
-	struct array_state *before[ELEMENT_OUTCOME_COUNT],
-		*after[ELEMENT_OUTCOME_COUNT]; /* that have some */
+	TAILQ_ENTRY(array_state) history_link[ELEMENT_OUTCOME_COUNT]; /* that have some */
 	bool in_history[ELEMENT_OUTCOME_COUNT];
-	struct queue_node dirty_node;
+	TAILQ_ENTRY(array_state) dirty_link;
+	bool dirty;
 };
 
 struct array_history {
-	struct array_state *first, *last;
+	TAILQ_HEAD(, array_state) arrays;
 	uint32_t element_count; /* of elements */
 };
 
@@ -58,7 +58,7 @@ struct array_index {
 	uint32_t *free_slots;       /* places in it */
 	uint32_t capacity, free_count;
 	struct array_history history[ELEMENT_OUTCOME_COUNT];
-	struct queue_node *due_first, *due_last;
+	TAILQ_HEAD(, array_state) dirty;
 	uint32_t active_count;
 };
 
@@ -85,19 +85,19 @@ bool array_state_can_start(const struct array_state *array);
 
 static inline bool array_index_has_dirty(const struct array_index *index)
 {
-	return index->due_first != NULL;
+	return !TAILQ_EMPTY(&index->dirty);
 }
 
 /* Iteration over the arrays in a history, in the order in which they should be pruned. */
 static inline struct array_state *array_history_first(const struct array_history *history)
 {
-	return history->first;
+	return TAILQ_FIRST(&history->arrays);
 }
 
 static inline struct array_state *array_history_next(const struct array_state *array,
 						     enum element_outcome outcome)
 {
-	return array->after[outcome];
+	return TAILQ_NEXT(array, history_link[outcome]);
 }
 
 #endif

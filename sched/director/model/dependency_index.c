@@ -33,8 +33,9 @@ static void tree_insert(void **root, void *item)
 
 static void mark_dirty(struct dependency_index *index, struct dependent *dependent)
 {
-	if (!dependent->dirty_node.linked)
-		stamp_list_insert(&index->due_first, &index->due_last, &dependent->dirty_node, 0);
+	if (!dependent->dirty)
+		TAILQ_INSERT_TAIL(&index->dirty, dependent, dirty_link);
+	dependent->dirty = true;
 }
 
 /* --- ties --- */
@@ -48,22 +49,19 @@ static void add_edge(struct dependency_index *index, struct dependent *dependent
 		prerequisite = malloc(sizeof(*prerequisite));
 		must(prerequisite);
 		*prerequisite = (struct prerequisite){.job = job};
+		TAILQ_INIT(&prerequisite->edges);
 		tree_insert(&index->prerequisites, prerequisite);
 	}
-	*edge = (struct dependency_edge){.dependent = dependent,
-					 .prerequisite = prerequisite,
-					 .older = prerequisite->newest};
-	*(prerequisite->newest ? &prerequisite->newest->newer : &prerequisite->oldest) = edge;
-	prerequisite->newest = edge;
+	*edge = (struct dependency_edge){.dependent = dependent, .prerequisite = prerequisite};
+	TAILQ_INSERT_TAIL(&prerequisite->edges, edge, link);
 }
 
 static void remove_edge(struct dependency_index *index, struct dependency_edge *edge)
 {
 	struct prerequisite *prerequisite = edge->prerequisite;
 
-	*(edge->older ? &edge->older->newer : &prerequisite->oldest) = edge->newer;
-	*(edge->newer ? &edge->newer->older : &prerequisite->newest) = edge->older;
-	if (prerequisite->oldest)
+	TAILQ_REMOVE(&prerequisite->edges, edge, link);
+	if (!TAILQ_EMPTY(&prerequisite->edges))
 		return;
 	tdelete(prerequisite, &index->prerequisites, compare_ids);
 	free(prerequisite);
@@ -71,8 +69,8 @@ static void remove_edge(struct dependency_index *index, struct dependency_edge *
 
 static void remove_dependent(struct dependency_index *index, struct dependent *dependent)
 {
-	if (dependent->dirty_node.linked)
-		stamp_list_remove(&index->due_first, &index->due_last, &dependent->dirty_node);
+	if (dependent->dirty)
+		TAILQ_REMOVE(&index->dirty, dependent, dirty_link);
 	while (dependent->edge_count > 0)
 		remove_edge(index, &dependent->edges[--dependent->edge_count]);
 	tdelete(dependent, &index->dependents, compare_ids);
@@ -108,9 +106,11 @@ void dependency_index_job_ended(struct dependency_index *index, struct id job)
 {
 	const struct prerequisite *prerequisite =
 		index->count ? tree_find(&index->prerequisites, job) : NULL;
+	const struct dependency_edge *edge;
 
-	for (const struct dependency_edge *edge = prerequisite ? prerequisite->oldest : NULL; edge;
-	     edge = edge->newer)
+	if (!prerequisite)
+		return;
+	TAILQ_FOREACH (edge, &prerequisite->edges, link)
 		mark_dirty(index, edge->dependent);
 }
 
@@ -129,13 +129,20 @@ bool dependency_index_has_dependents(const struct dependency_index *index, struc
 
 bool dependency_index_pop_dirty(struct dependency_index *index, struct id *job)
 {
-	struct queue_node *first = index->due_first;
+	struct dependent *first = TAILQ_FIRST(&index->dirty);
 
 	if (!first)
 		return false;
-	stamp_list_remove(&index->due_first, &index->due_last, first);
-	*job = ((struct dependent *)((char *)first - offsetof(struct dependent, dirty_node)))->job;
+	TAILQ_REMOVE(&index->dirty, first, dirty_link);
+	first->dirty = false;
+	*job = first->job;
 	return true;
+}
+
+void dependency_index_init(struct dependency_index *index)
+{
+	*index = (struct dependency_index){0};
+	TAILQ_INIT(&index->dirty);
 }
 
 void dependency_index_fini(struct dependency_index *index)

@@ -9,36 +9,38 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <sys/queue.h>
 
 #include "core/base/bytes.h"
 #include "core/base/id.h"
-#include "sched/director/model/queue.h"
 
 struct dependency_edge {
 	struct dependent *dependent;
 	struct prerequisite *prerequisite;
-	struct dependency_edge *older, *newer; /* to the same */
+	TAILQ_ENTRY(dependency_edge) link; /* to the same */
 };
 
 struct dependent {
 	struct id job;
-	struct queue_node dirty_node;
+	TAILQ_ENTRY(dependent) dirty_link;
+	bool dirty;
 	uint32_t edge_count;
 	struct dependency_edge edges[];
 };
 
 struct prerequisite {
 	struct id job;
-	struct dependency_edge *oldest, *newest;
+	TAILQ_HEAD(, dependency_edge) edges;
 };
 
 struct dependency_index {
 	void *dependents;    /* <search.h>, by id */
 	void *prerequisites; /* the same */
-	struct queue_node *due_first, *due_last;
+	TAILQ_HEAD(, dependent) dirty;
 	uint32_t count;
 };
 
+void dependency_index_init(struct dependency_index *index);
 void dependency_index_fini(struct dependency_index *index);
 /* Whom a job waits for from now on, instead of those before (sched/job/dependency.h); it is due. */
 void dependency_index_set(struct dependency_index *index, struct id job, struct bytes dependencies);
@@ -52,7 +54,7 @@ bool dependency_index_pop_dirty(struct dependency_index *index, struct id *job);
 
 static inline bool dependency_index_has_dirty(const struct dependency_index *index)
 {
-	return index->due_first != NULL;
+	return !TAILQ_EMPTY(&index->dirty);
 }
 
 #endif

@@ -17,19 +17,28 @@ _Static_assert(offsetof(struct submitter, node) == 0, "and so is a submitter");
 static void sync_node(struct stamp_list *list, struct queue_node *node, bool ready, uint64_t stamp)
 {
 	if (node->linked && (!ready || node->stamp != stamp))
-		stamp_list_remove(&list->oldest, &list->newest, node);
+		stamp_list_remove(list, node);
 	if (ready && !node->linked)
-		stamp_list_insert(&list->oldest, &list->newest, node, stamp);
+		stamp_list_insert(list, node, stamp);
 }
 
 static void sync_flow(struct fair_queue *queue, struct job_flow *flow)
 {
 	struct submitter *submitter = flow->submitter;
-	bool ready = flow->jobs.oldest && !flow->job_class->blocked;
+	bool ready = !TAILQ_EMPTY(&flow->jobs) && !flow->job_class->blocked;
 
-	sync_node(&submitter->flows, &flow->node, ready, ready ? flow->jobs.oldest->stamp : 0);
+	sync_node(&submitter->flows, &flow->node, ready,
+		  ready ? TAILQ_FIRST(&flow->jobs)->stamp : 0);
 	sync_node(&queue->ready[submitter->priority], &submitter->node,
-		  submitter->flows.oldest != NULL, submitter->node.stamp);
+		  !TAILQ_EMPTY(&submitter->flows), submitter->node.stamp);
+}
+
+static void sync_class(struct fair_queue *queue, struct job_class *job_class)
+{
+	struct job_flow *flow;
+
+	SLIST_FOREACH (flow, &job_class->flows, class_link)
+		sync_flow(queue, flow);
 }
 
 /* --- classes, submitters, lines --- */
@@ -51,8 +60,8 @@ static struct job_class *find_or_add_class(struct fair_queue *queue, const char 
 {
 	struct job_class key = {.group = worker_group_ref(queue->workers, group),
 				.constraints = constraints,
-				.required_capabilities = required_capabilities},
-			 *job_class;
+				.required_capabilities = required_capabilities};
+	struct job_class *job_class;
 	struct job_class **found = tfind(&key, &queue->classes, compare_classes);
 
 	if (found) {
@@ -73,7 +82,7 @@ static struct job_class *find_or_add_class(struct fair_queue *queue, const char 
 
 static void free_class(struct fair_queue *queue, struct job_class *job_class)
 {
-	must(!job_class->flows);
+	must(SLIST_EMPTY(&job_class->flows));
 	fair_queue_unblock(queue, job_class);
 	tdelete(job_class, &queue->classes, compare_classes);
 	worker_group_unref(queue->workers, job_class->group);
@@ -84,44 +93,34 @@ static void free_class(struct fair_queue *queue, struct job_class *job_class)
 static struct submitter *find_or_add_submitter(struct fair_queue *queue, uint32_t uid,
 					       uint32_t priority)
 {
-	struct submitter *submitter = queue->submitters[priority];
+	struct submitter *submitter;
 
-	while (submitter && submitter->uid != uid)
-		submitter = submitter->next;
-	if (submitter)
-		return submitter;
+	SLIST_FOREACH (submitter, &queue->submitters[priority], link)
+		if (submitter->uid == uid)
+			return submitter;
 	submitter = malloc(sizeof(*submitter));
 	must(submitter);
-	*submitter = (struct submitter){.node.stamp = ++queue->round_stamp,
-					.uid = uid,
-					.priority = priority,
-					.next = queue->submitters[priority]};
-	queue->submitters[priority] = submitter;
+	*submitter = (struct submitter){
+		.node.stamp = ++queue->round_stamp, .uid = uid, .priority = priority};
+	TAILQ_INIT(&submitter->flows);
+	SLIST_INSERT_HEAD(&queue->submitters[priority], submitter, link);
 	return submitter;
 }
 
 static void free_submitter(struct fair_queue *queue, struct submitter *submitter)
 {
-	struct submitter **index = &queue->submitters[submitter->priority];
-
 	must(!submitter->node.linked);
-	while (*index != submitter)
-		index = &(*index)->next;
-	*index = submitter->next;
+	SLIST_REMOVE(&queue->submitters[submitter->priority], submitter, submitter, link);
 	free(submitter);
 }
 
 static void free_flow(struct fair_queue *queue, struct job_flow *flow)
 {
-	struct job_flow **index = &flow->job_class->flows;
-
 	must(!flow->node.linked);
-	while (*index != flow)
-		index = &(*index)->next;
-	*index = flow->next;
+	SLIST_REMOVE(&flow->job_class->flows, flow, job_flow, class_link);
 	if (--flow->submitter->ref_count == 0)
 		free_submitter(queue, flow->submitter);
-	if (!flow->job_class->flows)
+	if (SLIST_EMPTY(&flow->job_class->flows))
 		free_class(queue, flow->job_class);
 	free(flow);
 }
@@ -132,19 +131,19 @@ struct job_flow *fair_queue_ref_flow(struct fair_queue *queue, const char *group
 {
 	struct job_class *job_class =
 		find_or_add_class(queue, group, constraints, required_capabilities);
-	struct job_flow *flow = job_class->flows;
+	struct job_flow *flow = SLIST_FIRST(&job_class->flows);
 
 	must(priority <= JOB_PRIORITY_MAX);
 	while (flow && (flow->submitter->uid != uid || flow->submitter->priority != priority))
-		flow = flow->next;
+		flow = SLIST_NEXT(flow, class_link);
 	if (!flow) {
 		flow = malloc(sizeof(*flow));
 		must(flow);
 		*flow = (struct job_flow){.submitter = find_or_add_submitter(queue, uid, priority),
-					  .job_class = job_class,
-					  .next = job_class->flows};
+					  .job_class = job_class};
+		TAILQ_INIT(&flow->jobs);
 		flow->submitter->ref_count++;
-		job_class->flows = flow;
+		SLIST_INSERT_HEAD(&job_class->flows, flow, class_link);
 	}
 	flow->ref_count++;
 	return flow;
@@ -162,7 +161,7 @@ void fair_queue_unref_flow(struct fair_queue *queue, struct job_flow *flow)
 void fair_queue_add(struct fair_queue *queue, struct job_flow *flow, struct queue_node *node,
 		    uint64_t stamp)
 {
-	stamp_list_insert(&flow->jobs.oldest, &flow->jobs.newest, node, stamp);
+	stamp_list_insert(&flow->jobs, node, stamp);
 	sync_flow(queue, flow);
 	queue->count++;
 }
@@ -170,7 +169,7 @@ void fair_queue_add(struct fair_queue *queue, struct job_flow *flow, struct queu
 void fair_queue_remove(struct fair_queue *queue, struct job_flow *flow, struct queue_node *node)
 {
 	must(queue->count > 0);
-	stamp_list_remove(&flow->jobs.oldest, &flow->jobs.newest, node);
+	stamp_list_remove(&flow->jobs, node);
 	sync_flow(queue, flow);
 	if (--queue->count == 0)
 		fair_queue_unblock_all(queue);
@@ -178,14 +177,16 @@ void fair_queue_remove(struct fair_queue *queue, struct job_flow *flow, struct q
 
 struct queue_node *fair_queue_first(const struct fair_queue *queue)
 {
-	for (uint32_t i = 0; queue->count > 0 && i <= JOB_PRIORITY_MAX; i++)
-		if (queue->ready[JOB_PRIORITY_MAX - i].oldest) {
-			const struct submitter *submitter =
-				(void *)queue->ready[JOB_PRIORITY_MAX - i].oldest;
-			const struct job_flow *flow = (void *)submitter->flows.oldest;
+	for (uint32_t i = 0; queue->count > 0 && i <= JOB_PRIORITY_MAX; i++) {
+		const struct stamp_list *ready = &queue->ready[JOB_PRIORITY_MAX - i];
 
-			return flow->jobs.oldest;
+		if (!TAILQ_EMPTY(ready)) {
+			const struct submitter *submitter = (void *)TAILQ_FIRST(ready);
+			const struct job_flow *flow = (void *)TAILQ_FIRST(&submitter->flows);
+
+			return TAILQ_FIRST(&flow->jobs);
 		}
+	}
 	return NULL;
 }
 
@@ -207,13 +208,8 @@ void fair_queue_block(struct fair_queue *queue, struct job_class *job_class, boo
 	must(!job_class->blocked);
 	job_class->blocked = true;
 	job_class->group_full = group_full;
-	job_class->before = NULL;
-	job_class->after = queue->blocked;
-	if (job_class->after)
-		job_class->after->before = job_class;
-	queue->blocked = job_class;
-	for (struct job_flow *flow = job_class->flows; flow; flow = flow->next)
-		sync_flow(queue, flow);
+	LIST_INSERT_HEAD(&queue->blocked, job_class, blocked_link);
+	sync_class(queue, job_class);
 }
 
 void fair_queue_unblock(struct fair_queue *queue, struct job_class *job_class)
@@ -221,17 +217,14 @@ void fair_queue_unblock(struct fair_queue *queue, struct job_class *job_class)
 	if (!job_class->blocked)
 		return;
 	job_class->blocked = false;
-	*(job_class->before ? &job_class->before->after : &queue->blocked) = job_class->after;
-	if (job_class->after)
-		job_class->after->before = job_class->before;
-	for (struct job_flow *flow = job_class->flows; flow; flow = flow->next)
-		sync_flow(queue, flow);
+	LIST_REMOVE(job_class, blocked_link);
+	sync_class(queue, job_class);
 }
 
 void fair_queue_unblock_all(struct fair_queue *queue)
 {
-	while (queue->blocked)
-		fair_queue_unblock(queue, queue->blocked);
+	while (!LIST_EMPTY(&queue->blocked))
+		fair_queue_unblock(queue, LIST_FIRST(&queue->blocked));
 }
 
 /* --- the whole --- */
@@ -239,14 +232,17 @@ void fair_queue_unblock_all(struct fair_queue *queue)
 void fair_queue_init(struct fair_queue *queue, struct worker_table *workers)
 {
 	*queue = (struct fair_queue){.workers = workers};
+	for (uint32_t priority = 0; priority <= JOB_PRIORITY_MAX; priority++)
+		TAILQ_INIT(&queue->ready[priority]);
 }
 
 void fair_queue_fini(struct fair_queue *queue)
 {
 	while (queue->classes) {
-		struct job_flow *flow = (*(struct job_class **)queue->classes)->flows;
+		struct job_class *root = *(struct job_class **)queue->classes;
+		struct job_flow *flow = SLIST_FIRST(&root->flows);
 
-		flow->jobs.oldest = NULL;
+		TAILQ_INIT(&flow->jobs);
 		sync_flow(queue, flow);
 		free_flow(queue, flow);
 	}

@@ -22,15 +22,12 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <sys/queue.h>
 
 #include "core/base/bytes.h"
 #include "core/base/limits.h"
 #include "sched/director/model/queue.h"
 #include "sched/director/model/worker_table.h"
-
-struct stamp_list {
-	struct queue_node *oldest, *newest;
-};
 
 struct job_class {
 	struct worker_group *group;
@@ -38,10 +35,10 @@ struct job_class {
 	uint32_t
 		required_capabilities; /* what its workers must be able to hold a job to: sched/proto/exec_options.h */
 	uint64_t serial; /* from 1; no other of these turns ever has it */
-	struct job_flow *flows;
+	SLIST_HEAD(, job_flow) flows;
 	bool blocked;
-	bool group_full;                  /* for its group is full */
-	struct job_class *before, *after; /* that are blocked */
+	bool group_full;                    /* for its group is full */
+	LIST_ENTRY(job_class) blocked_link; /* that are blocked */
 };
 
 struct job_flow {
@@ -49,8 +46,8 @@ struct job_flow {
 	struct stamp_list jobs;
 	struct submitter *submitter;
 	struct job_class *job_class;
-	struct job_flow *next; /* of the class */
-	uint32_t ref_count;    /* jobs that wait or may come back */
+	SLIST_ENTRY(job_flow) class_link; /* of the class */
+	uint32_t ref_count;               /* jobs that wait or may come back */
 };
 
 struct submitter {
@@ -58,17 +55,17 @@ struct submitter {
 	struct stamp_list flows;
 	uint32_t uid;
 	uint32_t priority;
-	uint32_t ref_count;     /* lines */
-	struct submitter *next; /* of the priority */
+	uint32_t ref_count;          /* lines */
+	SLIST_ENTRY(submitter) link; /* of the priority */
 };
 
 struct fair_queue {
 	struct worker_table *workers; /* who knows the groups */
 	struct stamp_list ready[JOB_PRIORITY_MAX + 1];
-	struct submitter *submitters[JOB_PRIORITY_MAX + 1];
+	SLIST_HEAD(, submitter) submitters[JOB_PRIORITY_MAX + 1];
 	void *classes;              /* <search.h>, by what they ask */
 	uint64_t last_class_serial; /* of them, so far */
-	struct job_class *blocked;
+	LIST_HEAD(, job_class) blocked;
 	uint64_t round_stamp;   /* turns, so far */
 	uint64_t table_version; /* of the crew, when it was last looked at */
 	uint32_t count;         /* jobs that wait */

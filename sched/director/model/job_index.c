@@ -13,7 +13,7 @@
 #define SLAB_ENTRIES       64u
 
 struct job_slab {
-	struct job_slab *next;
+	SLIST_ENTRY(job_slab) link;
 	struct job_entry entries[SLAB_ENTRIES];
 };
 
@@ -22,6 +22,10 @@ _Static_assert(offsetof(struct job_entry, queue_node) == 0, "an entry is found f
 void job_index_init(struct job_index *index, struct worker_table *workers)
 {
 	*index = (struct job_index){.workers = workers};
+	TAILQ_INIT(&index->free_entries);
+	TAILQ_INIT(&index->active.entries);
+	TAILQ_INIT(&index->ended.entries);
+	dependency_index_init(&index->dependencies);
 	array_index_init(&index->arrays);
 	fair_queue_init(&index->fair_queue, workers);
 }
@@ -29,11 +33,11 @@ void job_index_init(struct job_index *index, struct worker_table *workers)
 void job_index_fini(struct job_index *index)
 {
 	fair_queue_fini(&index->fair_queue);
-	while (index->slabs) {
-		struct job_slab *next = index->slabs->next;
+	while (!SLIST_EMPTY(&index->slabs)) {
+		struct job_slab *slab = SLIST_FIRST(&index->slabs);
 
-		free(index->slabs);
-		index->slabs = next;
+		SLIST_REMOVE_HEAD(&index->slabs, link);
+		free(slab);
 	}
 	free(index->table);
 	timer_heap_fini(&index->timers);
@@ -103,20 +107,18 @@ struct job_entry *job_index_find_step(const struct job_index *index, struct atte
 
 static struct job_entry *alloc_entry(struct job_index *index)
 {
-	struct job_entry *entry = index->free_entries;
+	struct job_entry *entry;
 
-	if (!entry) {
+	if (TAILQ_EMPTY(&index->free_entries)) {
 		struct job_slab *slab = malloc(sizeof(*slab));
 
 		must(slab);
-		slab->next = index->slabs;
-		index->slabs = slab;
-		for (uint32_t i = 0; i < SLAB_ENTRIES; i++) {
-			slab->entries[i].newer = entry;
-			entry = &slab->entries[i];
-		}
+		SLIST_INSERT_HEAD(&index->slabs, slab, link);
+		for (uint32_t i = 0; i < SLAB_ENTRIES; i++)
+			TAILQ_INSERT_HEAD(&index->free_entries, &slab->entries[i], link);
 	}
-	index->free_entries = entry->newer;
+	entry = TAILQ_FIRST(&index->free_entries);
+	TAILQ_REMOVE(&index->free_entries, entry, link);
 	memset(entry, 0, sizeof(*entry));
 	return entry;
 }
@@ -166,10 +168,7 @@ static void list_add(struct job_index *index, struct job_entry *entry)
 	struct job_list *list = list_of(index, entry);
 	struct array_state *array = job_index_parent_array(index, entry);
 
-	entry->newer = NULL;
-	entry->older = list->newest;
-	*(entry->older ? &entry->older->newer : &list->oldest) = entry;
-	list->newest = entry;
+	TAILQ_INSERT_TAIL(&list->entries, entry, link);
 	list->count++;
 	if (array)
 		array_index_list_changed(&index->arrays, array, list, 1);
@@ -181,9 +180,7 @@ static void list_remove(struct job_index *index, struct job_entry *entry)
 	struct array_state *array = job_index_parent_array(index, entry);
 
 	must(list->count > 0);
-	*(entry->older ? &entry->older->newer : &list->oldest) = entry->newer;
-	*(entry->newer ? &entry->newer->older : &list->newest) = entry->older;
-	entry->older = entry->newer = NULL;
+	TAILQ_REMOVE(&list->entries, entry, link);
 	list->count--;
 	if (array)
 		array_index_list_changed(&index->arrays, array, list, -1);
@@ -197,11 +194,8 @@ static void release_worker_slot(struct job_index *index, struct job_entry *entry
 		return;
 	must(worker->used_slots > 0);
 	worker_group_remove_active(index->workers, entry->flow->job_class->group);
-	*(entry->worker_prev ? &entry->worker_prev->worker_next : &worker->jobs) =
-		entry->worker_next;
-	if (entry->worker_next)
-		entry->worker_next->worker_prev = entry->worker_prev;
-	entry->worker_prev = entry->worker_next = NULL;
+	LIST_REMOVE(entry, worker_link);
+	LIST_NEXT(entry, worker_link) = NULL; /* ends any iteration that still points here */
 	entry->worker = NULL;
 	worker->used_slots--;
 	worker->preassigned -= entry->preassigned;
@@ -215,10 +209,7 @@ static void occupy_worker_slot(struct job_index *index, struct job_entry *entry)
 	if (!worker)
 		return;
 	entry->worker = worker;
-	entry->worker_next = worker->jobs;
-	if (worker->jobs)
-		worker->jobs->worker_prev = entry;
-	worker->jobs = entry;
+	LIST_INSERT_HEAD(&worker->jobs, entry, worker_link);
 	worker->used_slots++;
 	worker_group_add_active(index->workers, entry->flow->job_class->group);
 }
@@ -322,23 +313,19 @@ static void update_queued_count(struct job_index *index, const struct job_entry 
 static void update_array(struct job_index *index, struct array_state *array, const struct job *job)
 {
 	struct job_list *const lists[] = {&array->to_retry, &array->ended[ELEMENT_FAILED]};
-	struct job_entry *detached = NULL;
+	struct job_entry_list detached = TAILQ_HEAD_INITIALIZER(detached);
+	bool reclassify = job->progress.retried_us != array->progress.retried_us ||
+			  job->progress.cancelled != array->progress.cancelled;
+	struct job_entry *entry;
 
-	for (int i = 0; i < 2 && (job->progress.retried_us != array->progress.retried_us ||
-				  job->progress.cancelled != array->progress.cancelled);
-	     i++)
-		while (lists[i]->newest) {
-			struct job_entry *entry = lists[i]->newest;
-
+	for (int i = 0; reclassify && i < 2; i++)
+		while ((entry = job_list_last(lists[i]))) {
 			list_remove(index, entry);
-			entry->newer = detached;
-			detached = entry;
+			TAILQ_INSERT_HEAD(&detached, entry, link);
 		}
 	array_state_update(array, job);
-	while (detached) {
-		struct job_entry *entry = detached;
-
-		detached = entry->newer;
+	while ((entry = TAILQ_FIRST(&detached))) {
+		TAILQ_REMOVE(&detached, entry, link);
 		list_add(index, entry);
 	}
 	array_index_mark_dirty(&index->arrays, array);
@@ -399,8 +386,7 @@ static void free_entry(struct job_index *index, struct job_entry *entry)
 	release_worker_slot(index, entry);
 	leave_flow(index, entry);
 	update_queued_count(index, entry, JOB_NONE);
-	entry->newer = index->free_entries;
-	index->free_entries = entry;
+	TAILQ_INSERT_HEAD(&index->free_entries, entry, link);
 }
 
 /* The entries of steps that run beside each other, in their order: those that were there stay. */
@@ -582,14 +568,15 @@ bool job_index_next_element(const struct job_index *index, struct array_state *a
 
 void job_index_clear_acknowledged(struct job_index *index)
 {
-	for (struct job_entry *entry = index->active.oldest; entry; entry = entry->newer)
+	struct job_entry *entry;
+
+	TAILQ_FOREACH (entry, &index->active.entries, link)
 		for (struct job_entry *step = entry; step; step = step->next_step)
 			step->acknowledged = false;
 	for (uint32_t i = 1; i < index->arrays.capacity; i++)
-		for (struct job_entry *entry =
-			     index->arrays.slots[i] ? index->arrays.slots[i]->active.oldest : NULL;
-		     entry; entry = entry->newer)
-			entry->acknowledged = false;
+		if (index->arrays.slots[i])
+			TAILQ_FOREACH (entry, &index->arrays.slots[i]->active.entries, link)
+				entry->acknowledged = false;
 }
 
 /* --- reading it all --- */
@@ -635,11 +622,13 @@ void job_index_load(struct job_index *index, const struct kv *map, uint32_t *unr
 	size_t n = 0;
 
 	for (uint32_t i = 0; i < index->workers->count; i++) {
-		index->workers->entries[i]->jobs = NULL;
-		index->workers->entries[i]->used_slots = 0;
-		index->workers->entries[i]->preassigned = 0;
-		free(index->workers->entries[i]->pinned_jobs);
-		index->workers->entries[i]->pinned_jobs = NULL;
+		struct worker_entry *worker = index->workers->entries[i];
+
+		LIST_INIT(&worker->jobs);
+		worker->used_slots = 0;
+		worker->preassigned = 0;
+		free(worker->pinned_jobs);
+		worker->pinned_jobs = NULL;
 	}
 	for (uint32_t i = 0; i < index->workers->group_count; i++)
 		index->workers->groups[i]->active_jobs = 0;

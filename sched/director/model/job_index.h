@@ -17,6 +17,7 @@
 #include "sched/director/model/array_index.h"
 #include "sched/director/model/dependency_index.h"
 #include "sched/director/model/fair_queue.h"
+#include "sched/director/model/tailq.h"
 #include "sched/director/model/timer_heap.h"
 #include "sched/director/model/worker_table.h"
 #include "sched/job/job.h"
@@ -36,9 +37,9 @@ struct job_entry {
 	uint64_t pending_token;
 	struct pending_submit *pending_submit;
 	struct worker_entry *worker;
-	struct job_entry *worker_prev, *worker_next;
-	struct job_entry *older, *newer; /* in its list */
-	struct job_entry *parent;        /* of one step of a block: its job's; else NULL */
+	LIST_ENTRY(job_entry) worker_link;
+	TAILQ_ENTRY(job_entry) link; /* in its list */
+	struct job_entry *parent;    /* of one step of a block: its job's; else NULL */
 	struct job_entry *
 		next_step; /* the job's first step of a block that is under way; of such a step: the next */
 	enum job_state state;
@@ -60,11 +61,11 @@ struct job_entry {
 struct job_slab;
 
 struct job_index {
-	struct job_slab *
-		slabs; /* where entries lie: hundreds of thousands cost their own size and no more */
-	struct job_entry *free_entries; /* free ones, by `newer` */
-	struct job_entry **table;       /* open addressing by id */
-	size_t capacity;                /* a power of two, or 0 */
+	SLIST_HEAD(, job_slab)
+	slabs; /* where entries lie: hundreds of thousands cost their own size and no more */
+	struct job_entry_list free_entries; /* free ones, by `newer` */
+	struct job_entry **table;           /* open addressing by id */
+	size_t capacity;                    /* a power of two, or 0 */
 	size_t count;
 	struct fair_queue fair_queue;
 	uint32_t queued_count; /* jobs in that state */
@@ -122,33 +123,33 @@ bool job_entry_is_stale(const struct job_entry *entry);
 /* Iteration over a job_list, oldest first. Each returns NULL at the end. */
 static inline struct job_entry *job_list_first(const struct job_list *list)
 {
-	return list->oldest;
+	return TAILQ_FIRST(&list->entries);
 }
 
 static inline struct job_entry *job_list_last(const struct job_list *list)
 {
-	return list->newest;
+	return TAILQ_LAST_FAST(&list->entries, job_entry, link);
 }
 
 static inline struct job_entry *job_list_next(const struct job_entry *entry)
 {
-	return entry->newer;
+	return TAILQ_NEXT(entry, link);
 }
 
 static inline struct job_entry *job_list_prev(const struct job_entry *entry)
 {
-	return entry->older;
+	return TAILQ_PREV(entry, job_entry_list, link);
 }
 
 /* Iteration over the entries assigned to a worker, latest assignment first. */
 static inline struct job_entry *worker_jobs_first(const struct worker_entry *worker)
 {
-	return worker->jobs;
+	return LIST_FIRST(&worker->jobs);
 }
 
 static inline struct job_entry *worker_jobs_next(const struct job_entry *entry)
 {
-	return entry->worker_next;
+	return LIST_NEXT(entry, worker_link);
 }
 
 #endif

@@ -5,6 +5,7 @@
 #include "core/base/grow.h"
 #include "core/base/limits.h"
 #include "core/base/must.h"
+#include "sched/director/model/tailq.h"
 
 _Static_assert(BATCH_FLUSH_BYTES + JOB_RECORD_MAX + 4096 <= BATCH_MAX,
 	       "what is added to a batch that is still open fits");
@@ -12,6 +13,7 @@ _Static_assert(BATCH_FLUSH_BYTES + JOB_RECORD_MAX + 4096 <= BATCH_MAX,
 void pending_batches_init(struct pending_batches *batches)
 {
 	*batches = (struct pending_batches){0};
+	TAILQ_INIT(&batches->list);
 }
 
 void pending_batches_fini(struct pending_batches *batches)
@@ -24,7 +26,7 @@ void pending_batches_fini(struct pending_batches *batches)
 
 struct pending_batch *pending_batches_current(struct pending_batches *batches)
 {
-	struct pending_batch *pending = batches->last;
+	struct pending_batch *pending = TAILQ_LAST_FAST(&batches->list, pending_batch, link);
 
 	if (pending && !pending->sent && pending->batch.ops.len < BATCH_FLUSH_BYTES)
 		return pending;
@@ -32,19 +34,18 @@ struct pending_batch *pending_batches_current(struct pending_batches *batches)
 	must(pending);
 	pending->token = ++batches->last_token;
 	batch_init(&pending->batch);
-	*(batches->last ? &batches->last->next : &batches->first) = pending;
-	batches->last = pending;
+	TAILQ_INSERT_TAIL(&batches->list, pending, link);
 	return pending;
 }
 
 struct pending_batch *pending_batches_next_unsent(const struct pending_batches *batches)
 {
-	struct pending_batch *pending = batches->first;
+	struct pending_batch *pending = TAILQ_FIRST(&batches->list);
 
 	if (batches->in_flight >= PENDING_BATCHES_MAX)
 		return NULL;
 	while (pending && pending->sent)
-		pending = pending->next;
+		pending = TAILQ_NEXT(pending, link);
 	return pending;
 }
 
@@ -57,13 +58,9 @@ void pending_batches_mark_sent(struct pending_batches *batches, struct pending_b
 	batches->unsent_bytes -= pending->batch.ops.len;
 }
 
-static void remove_batch(struct pending_batches *batches, struct pending_batch *pending,
-			 struct pending_batch *before)
+static void remove_batch(struct pending_batches *batches, struct pending_batch *pending)
 {
-	*(before ? &before->next : &batches->first) = pending->next;
-	if (batches->last == pending)
-		batches->last = before;
-	pending->next = NULL;
+	TAILQ_REMOVE(&batches->list, pending, link);
 	if (pending->sent)
 		batches->in_flight--;
 	else
@@ -72,24 +69,22 @@ static void remove_batch(struct pending_batches *batches, struct pending_batch *
 
 struct pending_batch *pending_batches_take(struct pending_batches *batches, uint64_t token)
 {
-	struct pending_batch *before = NULL;
+	struct pending_batch *pending;
 
-	for (struct pending_batch *index = batches->first; index;
-	     before = index, index = index->next) {
-		if (index->token != token || !index->sent)
-			continue;
-		remove_batch(batches, index, before);
-		return index;
-	}
+	TAILQ_FOREACH (pending, &batches->list, link)
+		if (pending->token == token && pending->sent) {
+			remove_batch(batches, pending);
+			return pending;
+		}
 	return NULL;
 }
 
 struct pending_batch *pending_batches_pop(struct pending_batches *batches)
 {
-	struct pending_batch *pending = batches->first;
+	struct pending_batch *pending = TAILQ_FIRST(&batches->list);
 
 	if (pending)
-		remove_batch(batches, pending, NULL);
+		remove_batch(batches, pending);
 	return pending;
 }
 

@@ -9,6 +9,7 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <sys/queue.h>
 
 #include "core/base/id.h"
 #include "core/machine/event.h"
@@ -52,12 +53,11 @@ struct pending_batch {
 	struct commit_action *actions;
 	uint32_t action_count, action_capacity;
 	bool sent;
-	struct pending_batch *next;
+	TAILQ_ENTRY(pending_batch) link;
 };
 
 struct pending_batches {
-	struct pending_batch *first; /* oldest */
-	struct pending_batch *last;
+	TAILQ_HEAD(, pending_batch) list; /* oldest first */
 	uint32_t in_flight;
 	uint64_t last_token; /* of the last one opened; never used again */
 	size_t unsent_bytes; /* waiting to be sent */
@@ -86,7 +86,7 @@ void pending_batch_on_commit(struct pending_batch *pending, const struct commit_
 
 static inline bool pending_batches_is_empty(const struct pending_batches *batches)
 {
-	return !batches->first;
+	return TAILQ_EMPTY(&batches->list);
 }
 
 #endif

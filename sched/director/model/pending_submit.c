@@ -14,6 +14,7 @@ static int compare_keys(const void *a, const void *b)
 void pending_submits_init(struct pending_submits *submits)
 {
 	*submits = (struct pending_submits){0};
+	TAILQ_INIT(&submits->list);
 }
 
 void pending_submits_add(struct pending_submits *submits, struct pending_submit *submit)
@@ -22,10 +23,7 @@ void pending_submits_add(struct pending_submits *submits, struct pending_submit 
 		submit->key[0] ? tsearch(submit, &submits->by_key, compare_keys) : &submit;
 
 	must(added && *added == submit);
-	submit->before = submits->last;
-	submit->next = NULL;
-	*(submit->before ? &submit->before->next : &submits->first) = submit;
-	submits->last = submit;
+	TAILQ_INSERT_TAIL(&submits->list, submit, link);
 	submits->count++;
 	submits->bytes += submit->record.len;
 }
@@ -36,8 +34,7 @@ void pending_submits_remove(struct pending_submits *submits, struct pending_subm
 	must(submits->bytes >= submit->record.len);
 	if (submit->key[0])
 		tdelete(submit, &submits->by_key, compare_keys);
-	*(submit->before ? &submit->before->next : &submits->first) = submit->next;
-	*(submit->next ? &submit->next->before : &submits->last) = submit->before;
+	TAILQ_REMOVE(&submits->list, submit, link);
 	submits->count--;
 	submits->bytes -= submit->record.len;
 }

@@ -5,6 +5,7 @@
 #include "core/base/bytes.h"
 #include "core/base/limits.h"
 #include "sched/director/model/pending_batch.h"
+#include "sched/director/model/tailq.h"
 
 struct pending_submit {
 	struct id job;
@@ -16,12 +17,12 @@ struct pending_submit {
 	char calendar_name[NAME_MAX_LEN +
 			   1]; /* of the calendar, which began it; "": a client did */
 	uint64_t batch_token;  /* of its batch; 0: none yet */
-	struct pending_submit *before, *next;
+	TAILQ_ENTRY(pending_submit) link;
 };
 
 /* All zero: there are none. */
 struct pending_submits {
-	struct pending_submit *first, *last;
+	TAILQ_HEAD(, pending_submit) list;
 	void *by_key; /* <search.h> */
 	uint32_t count;
 	size_t bytes; /* of their records */
@@ -36,17 +37,17 @@ bool pending_submits_has_key(const struct pending_submits *submits, const char *
 /* Iteration in order of arrival. Each returns NULL at the end. */
 static inline struct pending_submit *pending_submits_first(const struct pending_submits *submits)
 {
-	return submits->first;
+	return TAILQ_FIRST(&submits->list);
 }
 
 static inline struct pending_submit *pending_submits_last(const struct pending_submits *submits)
 {
-	return submits->last;
+	return TAILQ_LAST_FAST(&submits->list, pending_submit, link);
 }
 
 static inline struct pending_submit *pending_submits_next(const struct pending_submit *submit)
 {
-	return submit->next;
+	return TAILQ_NEXT(submit, link);
 }
 
 #endif

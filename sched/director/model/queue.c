@@ -3,47 +3,50 @@
 #include <stddef.h>
 
 #include "core/base/must.h"
+#include "sched/director/model/tailq.h"
 
 void job_queue_init(struct job_queue *queue)
 {
-	*queue = (struct job_queue){0};
+	for (uint32_t priority = 0; priority <= JOB_PRIORITY_MAX; priority++)
+		TAILQ_INIT(&queue->by_priority[priority]);
+	queue->count = 0;
 }
 
 /* Behind whom `age` belongs; NULL: at the head. What is new stands near the newest, what comes back near the oldest: both
  * ends are looked at in turns. */
-static struct queue_node *find_predecessor(struct queue_node *old, struct queue_node *new,
-					   uint64_t stamp)
+static struct queue_node *find_predecessor(const struct stamp_list *list, uint64_t stamp)
 {
-	while (new &&stamp < new->stamp) {
-		if (stamp < old->stamp)
-			return old->older;
-		old = old->newer;
-		new = new->older;
+	struct queue_node *front = TAILQ_FIRST(list);
+	struct queue_node *back = TAILQ_LAST_FAST(list, queue_node, link);
+
+	while (back && stamp < back->stamp) {
+		if (stamp < front->stamp)
+			return TAILQ_PREV_FAST(front, list, queue_node, link);
+		front = TAILQ_NEXT(front, link);
+		back = TAILQ_PREV_FAST(back, list, queue_node, link);
 	}
-	return new;
+	return back;
 }
 
-void stamp_list_insert(struct queue_node **oldest, struct queue_node **newest,
-		       struct queue_node *node, uint64_t stamp)
+void stamp_list_insert(struct stamp_list *list, struct queue_node *node, uint64_t stamp)
 {
+	struct queue_node *previous = find_predecessor(list, stamp);
+
 	must(!node->linked);
 	node->stamp = stamp;
 	node->linked = true;
-	node->older = find_predecessor(*oldest, *newest, stamp);
-	node->newer = node->older ? node->older->newer : *oldest;
-	*(node->older ? &node->older->newer : oldest) = node;
-	*(node->newer ? &node->newer->older : newest) = node;
-	must(!node->older || node->older->stamp <= node->stamp);
-	must(!node->newer || node->newer->stamp >= node->stamp);
+	if (previous)
+		TAILQ_INSERT_AFTER(list, previous, node, link);
+	else
+		TAILQ_INSERT_HEAD(list, node, link);
+	must(!previous || previous->stamp <= stamp);
+	must(!TAILQ_NEXT(node, link) || TAILQ_NEXT(node, link)->stamp >= stamp);
 }
 
-void stamp_list_remove(struct queue_node **oldest, struct queue_node **newest,
-		       struct queue_node *node)
+void stamp_list_remove(struct stamp_list *list, struct queue_node *node)
 {
 	must(node->linked);
-	*(node->older ? &node->older->newer : oldest) = node->newer;
-	*(node->newer ? &node->newer->older : newest) = node->older;
-	node->older = node->newer = NULL;
+	TAILQ_REMOVE(list, node, link);
 	node->linked = false;
 }
 
@@ -52,7 +55,7 @@ void job_queue_add(struct job_queue *queue, struct queue_node *node, uint32_t pr
 {
 	must(priority <= JOB_PRIORITY_MAX);
 	node->priority = priority;
-	stamp_list_insert(&queue->oldest[priority], &queue->newest[priority], node, stamp);
+	stamp_list_insert(&queue->by_priority[priority], node, stamp);
 	queue->count++;
 }
 
@@ -61,7 +64,7 @@ void job_queue_remove(struct job_queue *queue, struct queue_node *node)
 	if (!node->linked)
 		return;
 	must(queue->count > 0);
-	stamp_list_remove(&queue->oldest[node->priority], &queue->newest[node->priority], node);
+	stamp_list_remove(&queue->by_priority[node->priority], node);
 	queue->count--;
 }
 
@@ -70,19 +73,19 @@ struct queue_node *job_queue_first(const struct job_queue *queue)
 	if (queue->count == 0)
 		return NULL;
 	for (uint32_t priority = JOB_PRIORITY_MAX; priority > 0; priority--)
-		if (queue->oldest[priority])
-			return queue->oldest[priority];
-	must(queue->oldest[0]);
-	return queue->oldest[0];
+		if (!TAILQ_EMPTY(&queue->by_priority[priority]))
+			return TAILQ_FIRST(&queue->by_priority[priority]);
+	must(!TAILQ_EMPTY(&queue->by_priority[0]));
+	return TAILQ_FIRST(&queue->by_priority[0]);
 }
 
 struct queue_node *job_queue_next(const struct job_queue *queue, const struct queue_node *node)
 {
 	must(node->linked);
-	if (node->newer)
-		return node->newer;
+	if (TAILQ_NEXT(node, link))
+		return TAILQ_NEXT(node, link);
 	for (uint32_t priority = node->priority; priority-- > 0;)
-		if (queue->oldest[priority])
-			return queue->oldest[priority];
+		if (!TAILQ_EMPTY(&queue->by_priority[priority]))
+			return TAILQ_FIRST(&queue->by_priority[priority]);
 	return NULL;
 }

@@ -7,29 +7,28 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <sys/queue.h>
 
 #include "core/base/limits.h"
 
 /* Embedded in what waits. All zero: waits nowhere. */
 struct queue_node {
-	struct queue_node *older;
-	struct queue_node *newer;
+	TAILQ_ENTRY(queue_node) link;
 	uint64_t stamp; /* stamp of the submit: smaller is older */
 	uint32_t priority;
 	bool linked;
 };
 
+TAILQ_HEAD(stamp_list, queue_node);
+
 struct job_queue {
-	struct queue_node *oldest[JOB_PRIORITY_MAX + 1];
-	struct queue_node *newest[JOB_PRIORITY_MAX + 1];
+	struct stamp_list by_priority[JOB_PRIORITY_MAX + 1];
 	uint32_t count;
 };
 
 /* A list by age alone, which is its two ends; who is of one age stays in the order in which they came. */
-void stamp_list_insert(struct queue_node **oldest, struct queue_node **newest,
-		       struct queue_node *node, uint64_t stamp);
-void stamp_list_remove(struct queue_node **oldest, struct queue_node **newest,
-		       struct queue_node *node);
+void stamp_list_insert(struct stamp_list *list, struct queue_node *node, uint64_t stamp);
+void stamp_list_remove(struct stamp_list *list, struct queue_node *node);
 
 void job_queue_init(struct job_queue *queue);
 /* A job that comes back (its worker was lost) goes to where its age belongs. */

@@ -10,36 +10,33 @@ void waiters_init(struct waiters *w)
 	*w = (struct waiters){.next_deadline_us = UINT64_MAX};
 }
 
-static struct waiter **bucket_of(struct waiters *w, struct id job)
+static size_t bucket_index(struct id job)
 {
-	return &w->buckets[id_hash(job) % WAITER_BUCKETS];
+	return id_hash(job) % WAITER_BUCKETS;
 }
 
-static struct waiter *take(struct waiters *w, struct waiter **index)
+static struct waiter *take(struct waiters *w, struct waiter *waiter)
 {
-	struct waiter *waiter = *index;
-
 	must(w->count > 0);
-	*index = waiter->next;
-	waiter->next = NULL;
+	LIST_REMOVE(waiter, link);
 	w->count--;
 	return waiter;
 }
 
 enum err waiters_add(struct waiters *w, const struct waiter *waiter)
 {
-	struct waiter **bucket = bucket_of(w, waiter->job), *copy;
+	struct waiter_list *bucket = &w->buckets[bucket_index(waiter->job)];
+	struct waiter *other, *copy;
 	uint32_t same_job = 0;
 
-	for (struct waiter *index = *bucket; index; index = index->next)
-		same_job += id_equal(index->job, waiter->job);
+	LIST_FOREACH (other, bucket, link)
+		same_job += id_equal(other->job, waiter->job);
 	if (w->count >= WAITERS_MAX || same_job >= WAITERS_PER_JOB_MAX)
 		return ERR_FULL;
 	copy = malloc(sizeof(*copy));
 	must(copy);
 	*copy = *waiter;
-	copy->next = *bucket;
-	*bucket = copy;
+	LIST_INSERT_HEAD(bucket, copy, link);
 	w->count++;
 	if (copy->deadline_us < w->next_deadline_us)
 		w->next_deadline_us = copy->deadline_us;
@@ -48,18 +45,21 @@ enum err waiters_add(struct waiters *w, const struct waiter *waiter)
 
 bool waiters_has(const struct waiters *w, struct id job)
 {
-	for (struct waiter *index = w->buckets[id_hash(job) % WAITER_BUCKETS]; index;
-	     index = index->next)
-		if (id_equal(index->job, job))
+	const struct waiter *waiter;
+
+	LIST_FOREACH (waiter, &w->buckets[bucket_index(job)], link)
+		if (id_equal(waiter->job, job))
 			return true;
 	return false;
 }
 
 struct waiter *waiters_take_changed(struct waiters *w, struct id job, uint64_t cursor)
 {
-	for (struct waiter **index = bucket_of(w, job); *index; index = &(*index)->next)
-		if (id_equal((*index)->job, job) && job_cursor_changed(cursor, (*index)->cursor))
-			return take(w, index);
+	struct waiter *waiter;
+
+	LIST_FOREACH (waiter, &w->buckets[bucket_index(job)], link)
+		if (id_equal(waiter->job, job) && job_cursor_changed(cursor, waiter->cursor))
+			return take(w, waiter);
 	return NULL;
 }
 
@@ -71,11 +71,13 @@ struct waiter *waiters_take_expired(struct waiters *w, uint64_t now_us)
 	if (now_us < w->next_deadline_us)
 		return NULL;
 	for (uint32_t i = 0; i < WAITER_BUCKETS; i++) {
-		for (struct waiter **index = &w->buckets[i]; *index; index = &(*index)->next) {
-			if ((*index)->deadline_us <= now_us)
-				return take(w, index);
-			if ((*index)->deadline_us < next_deadline_us)
-				next_deadline_us = (*index)->deadline_us;
+		struct waiter *waiter;
+
+		LIST_FOREACH (waiter, &w->buckets[i], link) {
+			if (waiter->deadline_us <= now_us)
+				return take(w, waiter);
+			if (waiter->deadline_us < next_deadline_us)
+				next_deadline_us = waiter->deadline_us;
 		}
 	}
 	w->next_deadline_us = next_deadline_us;
@@ -85,8 +87,8 @@ struct waiter *waiters_take_expired(struct waiters *w, uint64_t now_us)
 struct waiter *waiters_take_any(struct waiters *w)
 {
 	for (uint32_t i = 0; w->count > 0 && i < WAITER_BUCKETS; i++)
-		if (w->buckets[i])
-			return take(w, &w->buckets[i]);
+		if (!LIST_EMPTY(&w->buckets[i]))
+			return take(w, LIST_FIRST(&w->buckets[i]));
 	must(w->count == 0);
 	w->next_deadline_us = UINT64_MAX;
 	return NULL;
@@ -105,13 +107,11 @@ void waiters_remove_link(struct waiters *w, uint64_t link)
 	if (link == 0 || w->count == 0)
 		return;
 	for (uint32_t i = 0; i < WAITER_BUCKETS; i++) {
-		struct waiter **index = &w->buckets[i];
-
-		while (*index) {
-			if ((*index)->reply.peer.link == link)
-				free(take(w, index));
-			else
-				index = &(*index)->next;
+		for (struct waiter *waiter = LIST_FIRST(&w->buckets[i]), *next; waiter;
+		     waiter = next) {
+			next = LIST_NEXT(waiter, link);
+			if (waiter->reply.peer.link == link)
+				free(take(w, waiter));
 		}
 	}
 }

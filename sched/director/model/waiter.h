@@ -3,6 +3,8 @@
 #ifndef SCHED_DIRECTOR_MODEL_WAITER_H
 #define SCHED_DIRECTOR_MODEL_WAITER_H
 
+#include <sys/queue.h>
+
 #include "core/base/limits.h"
 #include "sched/director/model/pending_batch.h"
 
@@ -13,11 +15,11 @@ struct waiter {
 	struct reply_target reply;
 	uint64_t cursor; /* see job_cursor */
 	uint64_t deadline_us;
-	struct waiter *next;
+	LIST_ENTRY(waiter) link;
 };
 
 struct waiters {
-	struct waiter *buckets[WAITER_BUCKETS];
+	LIST_HEAD(waiter_list, waiter) buckets[WAITER_BUCKETS];
 	uint32_t count;
 	uint64_t next_deadline_us; /* no waiter's time is over before; UINT64_MAX: none waits */
 };

@@ -8,6 +8,7 @@
 #include "core/base/limits.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
+#include "sched/director/model/tailq.h"
 #include "sched/director/model/worker_group.h"
 
 #define LEASE_MARGIN_US 200000u
@@ -16,6 +17,7 @@ void worker_table_init(struct worker_table *table, const uint8_t fingerprint[16]
 {
 	*table = (struct worker_table){0};
 	memcpy(table->fingerprint, fingerprint, sizeof(table->fingerprint));
+	TAILQ_INIT(&table->lease_queue);
 	worker_groups_init(table);
 }
 
@@ -169,11 +171,7 @@ uint32_t worker_table_upper_bound(const struct worker_table *table, struct id af
 static void lease_queue_remove(struct worker_table *table, struct worker_entry *worker)
 {
 	must(worker->in_lease_queue);
-	*(worker->line_before ? &worker->line_before->line_after : &table->line_first) =
-		worker->line_after;
-	*(worker->line_after ? &worker->line_after->line_before : &table->line_last) =
-		worker->line_before;
-	worker->line_before = worker->line_after = NULL;
+	TAILQ_REMOVE(&table->lease_queue, worker, lease_link);
 	worker->in_lease_queue = false;
 }
 
@@ -186,17 +184,19 @@ void worker_table_request_lease(struct worker_table *table, struct worker_entry 
 	worker->lease_requested_us = lease_requested_us;
 	worker->lease_fence = 0;
 	worker->in_lease_queue = true;
-	worker->line_before = table->line_last;
-	*(table->line_last ? &table->line_last->line_after : &table->line_first) = worker;
-	table->line_last = worker;
+	TAILQ_INSERT_TAIL(&table->lease_queue, worker, lease_link);
 }
 
 void worker_table_set_lease_fence(struct worker_table *table, uint64_t token)
 {
+	struct worker_entry *worker =
+		TAILQ_LAST_FAST(&table->lease_queue, worker_entry, lease_link);
+
 	must(token != 0);
-	for (struct worker_entry *worker = table->line_last; worker && worker->lease_fence == 0;
-	     worker = worker->line_before)
+	while (worker && worker->lease_fence == 0) {
 		worker->lease_fence = token;
+		worker = TAILQ_PREV_FAST(worker, &table->lease_queue, worker_entry, lease_link);
+	}
 }
 
 /* Who stopped asking, or waited for a fence that never ended, leaves the line: he asks again. */
@@ -204,7 +204,7 @@ struct worker_entry *worker_table_pop_fenced(struct worker_table *table, uint64_
 {
 	struct worker_entry *worker;
 
-	while ((worker = table->line_first) && worker->lease_fence != 0 &&
+	while ((worker = TAILQ_FIRST(&table->lease_queue)) && worker->lease_fence != 0 &&
 	       worker->lease_fence <= token) {
 		bool confirmed = worker->wants_lease && worker->lease_fence == token;
 
@@ -234,8 +234,7 @@ bool worker_table_supports_schema(const struct worker_table *table, uint32_t sch
 struct job_queue *worker_table_pinned_queue(struct worker_table *table, struct worker_entry *worker)
 {
 	if (!worker->in_pinned_list) {
-		worker->pinned_next = table->pinned;
-		table->pinned = worker;
+		LIST_INSERT_HEAD(&table->pinned, worker, pinned_link);
 		worker->in_pinned_list = true;
 	}
 	if (!worker->pinned_jobs) {
@@ -248,11 +247,8 @@ struct job_queue *worker_table_pinned_queue(struct worker_table *table, struct w
 
 void worker_table_unlist_pinned(struct worker_table *table, struct worker_entry *worker)
 {
-	struct worker_entry **link = &table->pinned;
-
-	while (*link != worker)
-		link = &(*link)->pinned_next;
-	*link = worker->pinned_next;
+	must(worker->in_pinned_list && !LIST_EMPTY(&table->pinned));
+	LIST_REMOVE(worker, pinned_link);
 	worker->in_pinned_list = false;
 }
 

@@ -13,6 +13,7 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <sys/queue.h>
 
 #include "core/base/id.h"
 #include "core/machine/event.h"
@@ -92,10 +93,10 @@ struct worker_entry {
 	uint64_t lease_fence;        /* the fence that must answer first; 0: none begun */
 	bool wants_lease;
 	bool in_lease_queue; /* stands in the crew's line of those who ask, or asked */
-	struct worker_entry *line_before, *line_after;
+	TAILQ_ENTRY(worker_entry) lease_link;
 	uint32_t schema_version; /* that its program knows (sched/state/schema_version.h) */
 	/* jobs that hold a slot here, and how many: kept by the ledger */
-	struct job_entry *jobs;
+	LIST_HEAD(, job_entry) jobs;
 	uint32_t used_slots;
 	uint32_t
 		preassigned; /* of them, whose orders wait for a slot: sched/director/control/preassign.c */
@@ -103,7 +104,7 @@ struct worker_entry {
 	uint32_t short_attempts;        /* so many of its last attempts were over at once */
 	struct job_queue *
 		pinned_jobs; /* jobs that wait for this one, where their steps share a directory; NULL: none ever did */
-	struct worker_entry *pinned_next;
+	LIST_ENTRY(worker_entry) pinned_link;
 	bool in_pinned_list;
 	uint8_t last_availability; /* enum room, at the last look: sched/director/placement/placement.h */
 };
@@ -114,11 +115,10 @@ struct worker_table {
 	uint32_t capacity;
 	uint8_t fingerprint[16];                        /* our own; all zero: not compared */
 	char incompatible_reason[CONFIG_DIFF_MAX + 16]; /* why the last one was that */
-	struct worker_entry *
-		pinned; /* whom jobs wait for alone, and some more: who looks through them lets these go */
-	uint32_t schema_version; /* of the state: who knows less gets nothing new */
-	struct worker_entry *line_first,
-		*line_last; /* who asks for a lease, in the order of asking */
+	LIST_HEAD(, worker_entry)
+	pinned; /* whom jobs wait for alone, and some more: who looks through them lets these go */
+	uint32_t schema_version;                /* of the state: who knows less gets nothing new */
+	TAILQ_HEAD(, worker_entry) lease_queue; /* who asks for a lease, in the order of asking */
 	uint64_t
 		version; /* rises when a hand comes, goes, or has another name, zone, role or label */
 	struct worker_group **groups; /* by name; the first is `all` */
@@ -223,12 +223,12 @@ uint32_t worker_table_find_by_name(const struct worker_table *table, const char 
 /* Iteration over the workers that may have pinned jobs. */
 static inline struct worker_entry *worker_table_first_pinned(const struct worker_table *table)
 {
-	return table->pinned;
+	return LIST_FIRST(&table->pinned);
 }
 
 static inline struct worker_entry *worker_table_next_pinned(const struct worker_entry *worker)
 {
-	return worker->pinned_next;
+	return LIST_NEXT(worker, pinned_link);
 }
 
 /* Take a worker whose pinned queue is empty off that list. */

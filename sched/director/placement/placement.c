@@ -157,8 +157,9 @@ uint32_t placement_unblock(const struct worker_table *table, struct fair_queue *
 	if (queue->table_version != table->version)
 		fair_queue_unblock_all(queue);
 	queue->table_version = table->version;
-	for (struct job_class *job_class = queue->blocked, *next; job_class; job_class = next) {
-		next = job_class->after;
+	for (struct job_class *job_class = LIST_FIRST(&queue->blocked), *next; job_class;
+	     job_class = next) {
+		next = LIST_NEXT(job_class, blocked_link);
 		if (job_class->group_full && !worker_group_is_full(job_class->group))
 			fair_queue_unblock(queue, job_class);
 	}
@@ -171,11 +172,11 @@ uint32_t placement_unblock(const struct worker_table *table, struct fair_queue *
 		available_count += current != AVAILABLE_NONE;
 		if (current <= previous)
 			continue;
-		for (struct job_class *job_class = queue->blocked, *next; job_class;
+		for (struct job_class *job_class = LIST_FIRST(&queue->blocked), *next; job_class;
 		     job_class = next) {
 			struct placement_requirements req = placement_class_requirements(job_class);
 
-			next = job_class->after;
+			next = LIST_NEXT(job_class, blocked_link);
 			if (!job_class->group_full &&
 			    placement_check(table, worker, &req) == PLACEMENT_OK)
 				fair_queue_unblock(queue, job_class);

@@ -70,7 +70,7 @@ static void when_the_last_one_leaves_nothing_stays_blocked(void **state)
 	wait(&t, &one, 1);
 	fair_queue_block(&t, one.line->job_class, false);
 	fair_queue_remove(&t, one.line, &one.place);
-	assert_null(t.blocked);
+	assert_null(LIST_FIRST(&t.blocked));
 	wait(&t, &one, 1);
 	assert_ptr_equal(fair_queue_first(&t), &one);
 	fair_queue_fini(&t);

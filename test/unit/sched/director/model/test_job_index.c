@@ -79,7 +79,7 @@ static void a_held_job_takes_a_slot_until_it_ends(void **state)
 	job_fail(&job, "why", 3);
 	job_index_update(&l, &job);
 	assert_int_equal(h->used_slots, 0);
-	assert_null(h->jobs);
+	assert_null(worker_jobs_first(h));
 	assert_int_equal(l.active.count, 0);
 	assert_int_equal(l.ended.count, 1);
 	job_index_remove(&l, e);
@@ -110,8 +110,8 @@ static void check(const struct job_index *l, const bool *there, const enum job_s
 	for (uint32_t i = 0; i < l->workers->count; i++) {
 		uint32_t count = 0;
 
-		for (const struct job_entry *e = l->workers->entries[i]->jobs; e;
-		     e = e->worker_next)
+		for (const struct job_entry *e = worker_jobs_first(l->workers->entries[i]); e;
+		     e = worker_jobs_next(e))
 			count++;
 		assert_int_equal(count, l->workers->entries[i]->used_slots);
 		used += count;
@@ -186,13 +186,14 @@ static void it_is_read_from_the_map_in_the_orders_it_keeps(void **state)
 		job_index_load(&l, map, &bad);
 	assert_int_equal(bad, 1);
 	assert_int_equal(l.count, JOBS);
-	for (const struct job_entry *e = l.active.oldest; e; e = e->newer, count++) {
+	for (const struct job_entry *e = job_list_first(&l.active); e;
+	     e = job_list_next(e), count++) {
 		assert_true(e->submitted_us > before);
 		before = e->submitted_us;
 	}
 	assert_int_equal(count, JOBS - JOBS / 3);
 	before = 0;
-	for (const struct job_entry *e = l.ended.oldest; e; e = e->newer) {
+	for (const struct job_entry *e = job_list_first(&l.ended); e; e = job_list_next(e)) {
 		assert_true(e->ended_us > before);
 		before = e->ended_us;
 	}

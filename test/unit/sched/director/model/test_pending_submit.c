@@ -14,10 +14,11 @@ enum { SUBMITS = 500 };
 static void a_key_is_known_as_long_as_its_submit_is_under_way(void **state)
 {
 	static struct pending_submit f[SUBMITS];
-	struct pending_submits all = {0};
+	struct pending_submits all;
 	uint32_t left = SUBMITS;
 
 	(void)state;
+	pending_submits_init(&all);
 	assert_false(pending_submits_has_key(&all, "order-1"));
 	for (uint32_t i = 0; i < SUBMITS; i++) {
 		if (i % 5 > 0) /* some have none */
@@ -34,14 +35,15 @@ static void a_key_is_known_as_long_as_its_submit_is_under_way(void **state)
 		snprintf(key, sizeof(key), "order-%u", i);
 		assert_int_equal(pending_submits_has_key(&all, key), i % 5 > 0 && i % 3 > 0);
 	}
-	for (struct pending_submit *one = all.first, *next; one; one = next, left--) {
-		next = one->next;
+	for (struct pending_submit *one = pending_submits_first(&all), *next; one;
+	     one = next, left--) {
+		next = pending_submits_next(one);
 		assert_true(!next || next > one); /* in their order */
 		pending_submits_remove(&all, one);
 	}
 	assert_int_equal(left, 0);
 	assert_int_equal(all.bytes, 0);
-	assert_null(all.last);
+	assert_null(pending_submits_last(&all));
 	assert_null(all.by_key);
 }
 

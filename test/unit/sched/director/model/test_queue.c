@@ -59,7 +59,7 @@ static void what_is_new_is_not_looked_for_among_the_old(void **state)
 	for (uint32_t i = OLD + NEW; i-- > OLD;)
 		job_queue_add(&q, &p[i], 0, i);
 	for (uint32_t i = 1; i < OLD + NEW; i++)
-		assert_ptr_equal(p[i].older, &p[i - 1]);
+		assert_ptr_equal(TAILQ_PREV(&p[i], stamp_list, link), &p[i - 1]);
 	free(p);
 }
 

@@ -8,6 +8,7 @@
 #include <cmocka.h>
 
 #include "core/base/rng.h"
+#include "sched/director/model/tailq.h"
 #include "sched/director/model/worker_table.h"
 
 static const uint8_t ours[16] = {1};
@@ -200,8 +201,8 @@ static void a_fence_answers_those_who_asked_before_it_began_and_nobody_else(void
 	assert_ptr_equal(worker_table_pop_fenced(&crew, 8), h[1]);
 	assert_int_equal(h[1]->lease_requested_us, 20);
 	assert_ptr_equal(worker_table_pop_fenced(&crew, 8), h[3]);
-	assert_null(crew.line_first);
-	assert_null(crew.line_last);
+	assert_null(TAILQ_FIRST(&crew.lease_queue));
+	assert_null(TAILQ_LAST_FAST(&crew.lease_queue, worker_entry, lease_link));
 	worker_table_fini(&crew);
 }
 
