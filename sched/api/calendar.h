@@ -4,14 +4,17 @@
 
 #include "sched/calendar/calendar.h"
 
-/* --- CALENDAR_PUT: [name, row]; uid, wall clock and paused are the director's to say --- */
+/* --- RPC_CALENDAR_PUT: [name, record]; the director sets uid, updated_us and paused --- */
+
 MUST_USE enum err calendar_put_request_encode(const char *name,
 					      const struct calendar_record *record,
 					      struct buffer *out);
+/* `out` borrows from `body`. */
 MUST_USE enum err calendar_put_request_decode(struct bytes body, char name[NAME_MAX_LEN + 1],
-					      struct calendar_record *out); /* borrows */
+					      struct calendar_record *out);
 
-/* --- CALENDAR, CALENDAR_REMOVE, CALENDAR_PAUSE: [name, paused] --- */
+/* --- RPC_CALENDAR, RPC_CALENDAR_REMOVE, RPC_CALENDAR_PAUSE: [name, paused] --- */
+
 MUST_USE enum err calendar_request_encode(const char *name, bool paused, struct buffer *out);
 MUST_USE enum err calendar_request_decode(struct bytes body, char name[NAME_MAX_LEN + 1],
 					  bool *paused);

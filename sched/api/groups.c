@@ -89,7 +89,7 @@ enum err group_record_decode(struct bytes encoded, struct group_record *out)
 	return OK;
 }
 
-/* `name` or `name:priority`; without a number it has `priority`. */
+/* Encode `name` or `name:priority`. `priority` supplies the default and receives the value used. */
 static enum err encode_member(struct pack *p, struct bytes item, uint32_t *priority)
 {
 	struct bytes number, name = bytes_split(item, ':', &number);

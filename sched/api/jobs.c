@@ -210,7 +210,8 @@ enum err job_status_decode(struct bytes body, struct job_status *out)
 	status.err_tail = unpack_bin(&u, OUTPUT_TAIL_MAX);
 	status.unknown = unpack_bool(&u);
 	status.cursor = unpack_u64(&u);
-	status.held = n >= STATUS_FIELDS && unpack_bool(&u); /* the first version did not say it */
+	/* The oldest directors omit this field. */
+	status.held = n >= STATUS_FIELDS && unpack_bool(&u);
 	known = n < STATUS_FIELDS ? n : STATUS_FIELDS;
 	status.step_count = 1;
 	status.step_results = (struct bytes){0};
@@ -257,7 +258,7 @@ const char *job_status_step_name(const struct job_status *status, uint32_t step,
 	return out;
 }
 
-/* What changes of steps beside each other while the whole stays as it is: one ends, or is to be tried again. */
+/* Changes when a parallel step ends or is retried, even if the job's own state does not. */
 static uint64_t parallel_progress(const struct job *job)
 {
 	struct parallel_step steps[STEPS_MAX];
@@ -269,10 +270,10 @@ static uint64_t parallel_progress(const struct job *job)
 	return progress;
 }
 
-/* state in the low byte, then the number of the attempt, the flags, the step, what became of those beside each other. */
+/* Bits 0-7 state, 8-39 attempt, 40 unknown, 41 held, 42-49 step, 50-63 parallel progress. */
 uint64_t job_cursor(const struct job *job, bool unknown, bool held)
 {
-	_Static_assert(STEPS_MAX <= 1u << 8, "a step fits above the flags");
+	_Static_assert(STEPS_MAX <= 1u << 8, "the step must fit in 8 bits of the cursor");
 	must(job->state < JOB_STATE_COUNT);
 	return (uint64_t)job->state | (uint64_t)job->attempt << 8 | (uint64_t)unknown << 40 |
 	       (uint64_t)held << 41 | (uint64_t)job->step << 42 | parallel_progress(job) << 50;

@@ -11,43 +11,53 @@
 #include "sched/job/submit_request.h"
 
 /* --- RPC_SUBMIT: submit_request -> [job, position] --- */
+
 struct submit_response {
 	struct id job;
 	uint64_t position; /* log position of the commit */
 };
+
 MUST_USE enum err submit_response_encode(const struct submit_response *response,
 					 struct buffer *out);
 MUST_USE enum err submit_response_decode(struct bytes body, struct submit_response *out);
 
-/* --- JOB, JOB_CANCEL: [job prefix] --- */
+/* --- RPC_JOB, RPC_JOB_STEPS, RPC_JOB_EXPLAIN, RPC_JOB_CANCEL: [prefix] --- */
+
 MUST_USE enum err job_request_encode(const char *prefix, struct buffer *out);
 MUST_USE enum err job_request_decode(struct bytes body, char prefix[JOB_REF_LEN + 1]);
 
-/* --- JOB_ACT: [job prefix, act, step] --- */
+/* --- RPC_JOB_ACTION: [prefix, action, step] -> empty --- */
+
 struct job_action_request {
 	char prefix[JOB_REF_LEN + 1];
 	enum job_action action;
-	char step[NAME_MAX_LEN + 1]; /* SKIP: its name or number; "": the current one */
+	/* For JOB_ACTION_SKIP: the step's name or number, or empty for the current step. */
+	char step[NAME_MAX_LEN + 1];
 };
+
 MUST_USE enum err job_action_request_encode(const struct job_action_request *request,
 					    struct buffer *out);
 MUST_USE enum err job_action_request_decode(struct bytes body, struct job_action_request *out);
 
-/* --- JOBS: [all, limit] --- */
+/* --- RPC_JOBS: [all, limit, failed_only] -> listing --- */
+
 struct job_list_request {
-	bool all; /* ended ones, too */
+	bool all; /* include ended jobs */
 	uint32_t limit;
-	bool failed_only; /* nothing but what failed, or was aborted */
+	bool failed_only; /* list only failed and aborted jobs */
 };
+
 MUST_USE enum err job_list_request_encode(const struct job_list_request *request,
 					  struct buffer *out);
 MUST_USE enum err job_list_request_decode(struct bytes body, struct job_list_request *out);
 
-/* --- JOB_WAIT: [job prefix, seen, wait_ms] -> the news --- */
+/* --- RPC_JOB_WAIT, a long poll: [prefix, cursor, wait_ms] -> job_status --- */
+
 struct job_wait_request {
 	char prefix[JOB_REF_LEN + 1];
-	uint64_t
-		cursor; /* 0: nothing; else a job_status' `seen`, a bare state, or JOB_CURSOR_UNTIL_ENDED */
+	/* The director responds once the job differs from this: the cursor of an earlier
+	 * job_status, an enum job_state, or JOB_CURSOR_UNTIL_ENDED. With 0 it responds at once. */
+	uint64_t cursor;
 	uint32_t wait_ms;
 };
 
@@ -64,33 +74,35 @@ struct job_status {
 	uint64_t err_size;
 	struct bytes out_tail;
 	struct bytes err_tail;
-	bool unknown;        /* its worker can not be reached now */
-	uint64_t cursor;     /* what to ask with next */
-	bool held;           /* it waits because the role is held for a director that was stopped */
-	uint32_t step_count; /* how many it has */
-	struct bytes step_results; /* what became of them (sched/job/step_results.h) */
-	struct bytes step_names;   /* of them: msgpack array of text; empty: they have none */
-	char worker_name[NAME_MAX_LEN +
-			 1]; /* the worker's name; "": none, or an earlier version answered */
-	struct bytes
-		parallel_steps; /* where steps that run beside each other stand (sched/job/parallel_steps.h) */
-	bool is_array; /* its elements run, and have the output */
+	bool unknown;    /* its worker is unreachable */
+	uint64_t cursor; /* for the next request */
+	bool held;       /* waiting because the role is held for a stopped director */
+	uint32_t step_count;
+	struct bytes step_results; /* see sched/job/step_results.h */
+	struct bytes step_names;   /* encoded array of strings; may be empty */
+	/* Empty if the job has no worker or the director is too old to send it. */
+	char worker_name[NAME_MAX_LEN + 1];
+	/* See sched/job/parallel_steps.h. */
+	struct bytes parallel_steps;
+	bool is_array; /* the output belongs to its elements */
 };
+
 MUST_USE enum err job_wait_request_encode(const struct job_wait_request *request,
 					  struct buffer *out);
 MUST_USE enum err job_wait_request_decode(struct bytes body, struct job_wait_request *out);
 MUST_USE enum err job_status_encode(const struct job_status *status, struct buffer *out);
-MUST_USE enum err job_status_decode(struct bytes body, struct job_status *out); /* borrows */
+/* `out` borrows from `body`. */
+MUST_USE enum err job_status_decode(struct bytes body, struct job_status *out);
 
-/* Of one of its steps; "": it has none. Into `out`, returned. */
+/* Returns `out`, which is empty if the step has no name. */
 const char *job_status_step_name(const struct job_status *status, uint32_t step,
 				 char out[NAME_MAX_LEN + 1]);
 
-/* Who asks with it hears nothing before the job has ended. */
+/* A cursor that ignores all changes until the job has ended. */
 #define JOB_CURSOR_UNTIL_ENDED 255u
-/* One number for what a waiter has seen. */
+/* Summarize everything whose change should wake a waiting client. */
 uint64_t job_cursor(const struct job *job, bool unknown, bool held);
-/* Whether that differs from what it saw: a bare state is compared as a state alone. */
+/* True if a client waiting with `cursor` should get a response. */
 bool job_cursor_changed(uint64_t current, uint64_t cursor);
 
 #endif

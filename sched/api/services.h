@@ -4,22 +4,26 @@
 
 #include "sched/job/service.h"
 
-/* --- SERVICE_PUT: [name, text]; SERVICE, SERVICE_REMOVE: [name, ""] --- */
+/* --- RPC_SERVICE_PUT: [name, text]; RPC_SERVICE, RPC_SERVICE_REMOVE: [name, ""] --- */
+
 struct service_request {
 	char name[NAME_MAX_LEN + 1];
 	struct bytes text;
 };
-MUST_USE enum err service_request_encode(const struct service_request *request, struct buffer *out);
-MUST_USE enum err service_request_decode(struct bytes body,
-					 struct service_request *out); /* borrows */
 
-/* --- SERVICE_SUBMIT: [key, name, settings, not before] -> as SUBMIT --- */
+MUST_USE enum err service_request_encode(const struct service_request *request, struct buffer *out);
+/* `out` borrows from `body`. */
+MUST_USE enum err service_request_decode(struct bytes body, struct service_request *out);
+
+/* --- RPC_SERVICE_SUBMIT: [key, name, settings, not_before_us] -> submit_response --- */
+
 struct service_submit_request {
 	char key[JOB_KEY_MAX + 1];
 	char name[NAME_MAX_LEN + 1];
-	struct bytes settings;  /* msgpack array of `name=value` */
-	uint64_t not_before_us; /* 0: as the file says */
+	struct bytes settings;  /* encoded array of `name=value`; borrowed */
+	uint64_t not_before_us; /* wall clock; 0 keeps the job file's value */
 };
+
 MUST_USE enum err service_submit_request_encode(const struct service_submit_request *request,
 						struct buffer *out);
 MUST_USE enum err service_submit_request_decode(struct bytes body,

@@ -1,3 +1,4 @@
+/* Codecs for the calendar's records. */
 #include "sched/calendar/calendar.h"
 
 #include <string.h>

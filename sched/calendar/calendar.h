@@ -1,12 +1,14 @@
-/* The calendar: jobs that the cluster begins by itself, again and again.
+/* Records of the calendar, which submits jobs on a cron schedule.
  *
- *     calendar/ + name   [cron, zone's name, zone, catch-up, alone, paused, uid, wall clock, service, settings, text]
- *     fired/ + name      [second, job, why]
+ *     calendar/NAME   [cron, zone_name, zone, catchup, no_overlap, paused, uid, updated_us,
+ *                      service, settings, text]
+ *     fired/NAME      [time_s, job, reason]
  *
- * `fired` is the time that was dealt with last, by the calendar and not by the clock that was read then; it is committed in
- * one batch with the job. The next time is computed from it alone: so none is missed and none comes twice, whoever directs. */
-#ifndef SCHED_CALENDAR_H
-#define SCHED_CALENDAR_H
+ * `fired` holds the scheduled time of the last run, not the time at which it was processed, and is
+ * committed in the same batch as the job. The next run is computed from it alone, so a change of
+ * director neither drops nor repeats a run. */
+#ifndef SCHED_CALENDAR_CALENDAR_H
+#define SCHED_CALENDAR_CALENDAR_H
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -18,43 +20,47 @@
 #include "sched/calendar/cron.h"
 #include "sched/calendar/timezone.h"
 
-/* What becomes of times that passed while nobody directed; a minute late is not late. */
+/* What to do with runs missed while there was no director. A run counts as missed once it is more
+ * than CALENDAR_GRACE_S late. */
 enum catchup {
 	CATCHUP_LAST, /* one job for all of them */
 	CATCHUP_NONE,
 	CATCHUP_ALL,
 };
+
 extern const char *const catchup_names[]; /* ends with NULL */
 
 struct calendar_record {
 	char cron[CRON_TEXT_MAX];
 	char zone_name[NAME_MAX_LEN + 1];
-	struct time_zone
-		zone; /* as it was known when it was put: for a director without time zone files */
+	/* A copy of the zone's rules, as a fallback for a director without time zone files. */
+	struct time_zone zone;
 	enum catchup catchup;
-	bool no_overlap; /* not while the job before it has not ended */
+	bool no_overlap; /* do not run while the previous job is active */
 	bool paused;
 	uint32_t uid;
 	uint64_t updated_us;
-	char service[NAME_MAX_LEN + 1]; /* "": `text` is a job file */
-	struct bytes settings;          /* msgpack array of `name=value` */
+	char service[NAME_MAX_LEN + 1]; /* if empty, `text` is the job file */
+	struct bytes settings;          /* encoded array of `name=value` */
 	struct bytes text;
 };
+
 MUST_USE enum err calendar_record_encode(const struct calendar_record *record, struct buffer *out);
-MUST_USE enum err calendar_record_decode(struct bytes encoded,
-					 struct calendar_record *out); /* borrows */
+/* `out` borrows from `encoded`. */
+MUST_USE enum err calendar_record_decode(struct bytes encoded, struct calendar_record *out);
 
 /* The same, as one element of a larger message. */
 void calendar_record_pack(struct pack *p, const struct calendar_record *record);
 void calendar_record_unpack(struct unpack *u, struct calendar_record *record);
-/* A name that may stand in a path beneath the time zone files. */
+/* True if `name` is safe to use as a path under the zoneinfo directory. */
 bool calendar_zone_name_is_valid(const char *name);
 
 struct fired_record {
-	int64_t time_s; /* seconds since 1970 */
-	struct id job;  /* none: there is no job of that time */
+	int64_t time_s; /* Unix time */
+	struct id job;  /* id_none if there is no job for this run */
 	char reason[CALENDAR_REASON_MAX];
 };
+
 MUST_USE enum err fired_record_encode(const struct fired_record *fired, struct buffer *out);
 MUST_USE enum err fired_record_decode(struct bytes encoded, struct fired_record *out);
 

@@ -1,10 +1,12 @@
+/* Conversion between dates and day numbers. */
 #include "sched/calendar/civil.h"
 
 #include "core/base/must.h"
 
-#define ERA_DAYS 146097 /* of 400 years, after which everything comes again */
+#define ERA_DAYS 146097 /* the calendar repeats every 400 years */
 
-/* Counted from March, a year ends with its leap day; and 153 days are five months, from March on and from August on. */
+/* Years are counted from March, which puts the leap day last. Month lengths then repeat every five
+ * months, or 153 days. */
 int64_t civil_to_days(struct civil_date date)
 {
 	int64_t year = date.year - (date.month <= 2);

@@ -1,6 +1,6 @@
-/* Days and dates of the Gregorian calendar, also before it was made. */
-#ifndef SCHED_CIVIL_H
-#define SCHED_CIVIL_H
+/* Date arithmetic in the proleptic Gregorian calendar. */
+#ifndef SCHED_CALENDAR_CIVIL_H
+#define SCHED_CALENDAR_CIVIL_H
 
 #include <stdint.h>
 
@@ -8,13 +8,13 @@
 
 struct civil_date {
 	int64_t year;
-	uint32_t month, day; /* from 1 */
+	uint32_t month, day; /* 1-based */
 };
 
 /* Days since 1970-01-01. */
 int64_t civil_to_days(struct civil_date date);
 struct civil_date civil_from_days(int64_t day);
-uint32_t civil_weekday(int64_t day); /* 0: Sunday */
+uint32_t civil_weekday(int64_t day); /* 0 is Sunday */
 uint32_t civil_month_days(int64_t year, uint32_t month);
 
 #endif

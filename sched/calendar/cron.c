@@ -1,3 +1,4 @@
+/* Parsing of cron expressions and the search for their next match. */
 #include "sched/calendar/cron.h"
 
 #include <stdio.h>
@@ -7,14 +8,16 @@
 #include "core/base/must.h"
 #include "sched/calendar/civil.h"
 
-#define YEARS_MAX 40 /* a February 29 that is a Sunday, over a century without a leap day */
+/* Search horizon: the longest gap between two February 29ths on the same weekday, across a century
+ * year that is not a leap year. */
+#define YEARS_MAX 40
 
-/* --- the text --- */
+/* --- parsing --- */
 
 struct field {
 	const char *name;
 	uint32_t min, max;
-	const char *names; /* three letters each, from `least` on */
+	const char *names; /* three letters per value, starting at `min` */
 };
 
 static const struct field fields[] = {
@@ -36,7 +39,7 @@ static enum err field_error(char error[CRON_ERROR_MAX], const struct field *fiel
 	return ERR_USAGE;
 }
 
-/* A number or a name at *at, which goes on behind it. */
+/* Parse a number or a name and advance `cursor` past it. */
 static bool parse_value(const struct field *field, const char **cursor, uint32_t *out)
 {
 	uint32_t value = 0;
@@ -54,7 +57,7 @@ static bool parse_value(const struct field *field, const char **cursor, uint32_t
 	return digits > 0 && value >= field->min && value <= field->max;
 }
 
-/* `*`, 5, 1-5, each with /2 behind it. */
+/* Parse `*`, `5` or `1-5`, each with an optional step such as `/2`, and add it to `bits`. */
 static bool parse_range(const struct field *field, const char **cursor, uint64_t *bits)
 {
 	uint32_t from = field->min, to = field->max, step = 1;
@@ -108,7 +111,8 @@ static const char *expand_alias(const char *text)
 	return text;
 }
 
-/* Five fields, or six with seconds. Nothing is longer than a field of all minutes by number. */
+/* Returns the number of fields, or 0 if there are too many or one is too long. A token is large
+ * enough to list all 60 minutes. */
 static uint32_t split_fields(const char *text, char tokens[FIELD_COUNT][192])
 {
 	uint32_t count = 0;
@@ -157,16 +161,16 @@ enum err cron_parse(const char *text, struct cron *out, char error[CRON_ERROR_MA
 	return OK;
 }
 
-/* --- the clock --- */
+/* --- matching --- */
 
-/* The lowest bit not below `from`; 64: none. */
+/* The lowest set bit at or above `from`, or 64. */
 static uint32_t next_bit(uint64_t bits, uint32_t from)
 {
 	bits = from < 64 ? bits >> from << from : 0;
 	return bits ? (uint32_t)__builtin_ctzll(bits) : 64;
 }
 
-/* The first second of a day that is meant, not before `from`; DAY_SECONDS: none. */
+/* The first matching second of the day at or after `from`, or DAY_SECONDS. */
 static int64_t next_time_of_day(const struct cron *cron, int64_t from)
 {
 	uint32_t start = (uint32_t)from, hour = start / 3600, minute = start / 60 % 60,
@@ -194,7 +198,7 @@ static bool matches_day(const struct cron *cron, struct civil_date date, int64_t
 	return cron->day_and_weekday ? by_day && by_weekday : by_day || by_weekday;
 }
 
-/* The first local time that is meant, not before `from`. */
+/* The first matching local time at or after `from`, or CRON_NEVER. */
 static int64_t next_local_time(const struct cron *cron, int64_t from)
 {
 	int64_t day = (from - (from < 0) * (DAY_SECONDS - 1)) / DAY_SECONDS;
@@ -220,9 +224,9 @@ static int64_t next_local_time(const struct cron *cron, int64_t from)
 	return CRON_NEVER;
 }
 
-/* One span of the clock after the other. Where one begins, local time went on to `from + before` by the old clock. What is
- * meant for hours of the day is looked for from there on: so what the new clock shows again is passed over, and what it leaves
- * out is found, and comes at the jump. */
+/* Search one span of constant UTC offset at a time. For a schedule with fixed hours, the search in
+ * a new span resumes at the local time that the previous offset had reached. Repeated local times
+ * are thus passed over, while skipped ones are found and moved to the transition. */
 int64_t cron_next(const struct cron *cron, const struct time_zone *zone, int64_t after)
 {
 	bool hourly = cron->hours == 0xffffff;

@@ -1,16 +1,17 @@
-/* When something is to happen again, in the words of crontab(5):
+/* Cron expressions, as in crontab(5):
  *
  *     minute hour day month weekday             30 2 * * mon-fri
- *     second minute hour day month weekday      0,30 * * * * *        six fields: seconds stand first
+ *     second minute hour day month weekday      0,30 * * * * *
  *     @hourly @daily @weekly @monthly @yearly
  *
- * A field is `*`, numbers, names (jan, mon), ranges and steps of them. When both day and weekday are given, one of the two is
- * enough; when one begins with a `*`, both must hold.
+ * A field is a list of `*`, numbers, names (jan, mon) and ranges, with optional steps. A date
+ * matches if day or weekday does; if either field starts with `*`, both must match.
  *
- * Clocks that are set back and forward: what is meant for an hour of the day comes once a day. An hour that is left out
- * is made up for at the jump, one that comes twice counts once. What comes in every hour goes on by the clock, in both. */
-#ifndef SCHED_CRON_H
-#define SCHED_CRON_H
+ * Across a DST change, a schedule with fixed hours still runs once: a skipped time runs at the
+ * transition, and a repeated time runs only on its first occurrence. A schedule that matches every
+ * hour simply follows the local clock. */
+#ifndef SCHED_CALENDAR_CRON_H
+#define SCHED_CALENDAR_CRON_H
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -19,20 +20,20 @@
 #include "sched/calendar/timezone.h"
 
 struct cron {
-	uint64_t seconds, minutes; /* one bit for each that is meant */
+	uint64_t seconds, minutes; /* bit sets of matching values */
 	uint32_t hours, days;
 	uint16_t months;
-	uint8_t weekdays;     /* 0: Sunday */
-	bool day_and_weekday; /* day and weekday must hold */
+	uint8_t weekdays;     /* bit 0 is Sunday */
+	bool day_and_weekday; /* both must match, rather than either */
 };
 
 #define CRON_ERROR_MAX 160u
 #define CRON_NEVER     INT64_MAX
 
 MUST_USE enum err cron_parse(const char *text, struct cron *out, char error[CRON_ERROR_MAX]);
-/* The first time later than `after`, in seconds since 1970, by the clock of `z`. */
+/* The first match later than `after`, or CRON_NEVER. Times are Unix seconds. */
 int64_t cron_next(const struct cron *cron, const struct time_zone *zone, int64_t after);
-/* The last time not later than `until`, where `first` is one that is not. */
+/* The last match at or before `until`. `first` must be a match no later than `until`. */
 int64_t cron_last(const struct cron *cron, const struct time_zone *zone, int64_t first,
 		  int64_t until);
 

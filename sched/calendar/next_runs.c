@@ -1,3 +1,4 @@
+/* Calendar entries in stable slots, indexed by name and by the time of their next run. */
 #include "sched/calendar/next_runs.h"
 
 #include <stdlib.h>
@@ -11,7 +12,7 @@
 void next_runs_init(struct next_runs *runs)
 {
 	*runs = (struct next_runs){0};
-	heap_init(&runs->due, 2 * CALENDAR_MAX); /* places grow by doubling */
+	heap_init(&runs->due, 2 * CALENDAR_MAX); /* slot numbers can exceed the entry limit */
 }
 
 void next_runs_fini(struct next_runs *runs)
@@ -23,14 +24,14 @@ void next_runs_fini(struct next_runs *runs)
 	next_runs_init(runs);
 }
 
-/* --- names --- */
+/* --- name index --- */
 
 static int compare_names(const char *a, struct bytes b)
 {
 	return bytes_cmp(bytes_str(a), b);
 }
 
-/* The first place in order whose name is not below this one. */
+/* The first position in by_name whose name is not less than `name`. */
 static uint32_t lower_bound(const struct next_runs *runs, struct bytes name)
 {
 	uint32_t low = 0, high = runs->count;
@@ -79,7 +80,7 @@ static struct next_run *add_entry(struct next_runs *runs, struct bytes name)
 		       (runs->capacity - runs->count) * sizeof(*runs->slots));
 	}
 	while (runs->slots[slot % runs->capacity].name[0])
-		slot++; /* one was dropped before */
+		slot++; /* removals leave free slots anywhere */
 	slot %= runs->capacity;
 	memmove(runs->by_name + i + 1, runs->by_name + i,
 		(runs->count - i) * sizeof(*runs->by_name));
@@ -90,7 +91,7 @@ static struct next_run *add_entry(struct next_runs *runs, struct bytes name)
 	return &runs->slots[slot];
 }
 
-/* --- clocks --- */
+/* --- time zones --- */
 
 static bool zone_is_used(const struct next_runs *runs, uint32_t zone_index)
 {
@@ -100,7 +101,7 @@ static bool zone_is_used(const struct next_runs *runs, uint32_t zone_index)
 	return false;
 }
 
-/* Its place; TIMEZONES_MAX: there is none left. */
+/* Returns the zone's index, or TIMEZONES_MAX if all cached zones are in use. */
 static uint32_t find_or_add_zone(struct next_runs *runs, const char *name,
 				 const struct time_zone *zone)
 {
@@ -129,7 +130,7 @@ static const struct time_zone *zone_of(const struct next_runs *runs, const struc
 	return &runs->zones[run->zone_index].zone;
 }
 
-/* Waits for what comes after the last time; unless that is under way. */
+/* Schedule the run after `last_s`, unless a run is being committed. */
 static void schedule_next(struct next_runs *runs, struct next_run *run)
 {
 	uint64_t due_us = UINT64_MAX;
@@ -153,7 +154,7 @@ void next_runs_set_zone(struct next_runs *runs, uint32_t zone_index, const struc
 			schedule_next(runs, &runs->slots[runs->by_name[i]]);
 }
 
-/* --- rows --- */
+/* --- records --- */
 
 enum err next_runs_set(struct next_runs *runs, struct bytes name,
 		       const struct calendar_record *record)
@@ -191,7 +192,7 @@ void next_runs_apply_fired(struct next_runs *runs, struct bytes name,
 	run->last_s = record->time_s;
 	run->last_job = record->job;
 	if (run->batch_token && record->time_s != run->next_s)
-		return; /* it was put anew, and the batch of `next` is still on its way */
+		return; /* the entry was replaced while the batch for next_s is in flight */
 	run->batch_token = 0;
 	schedule_next(runs, run);
 }
@@ -210,9 +211,9 @@ void next_runs_remove(struct next_runs *runs, struct bytes name)
 		(runs->count - i) * sizeof(*runs->by_name));
 }
 
-/* --- time --- */
+/* --- due runs --- */
 
-/* Of times that nobody was there for, the one that counts; false: none does that has come. */
+/* Apply the catch-up policy to missed runs. Returns false if no run is due after that. */
 static bool catch_up(struct next_runs *runs, struct next_run *run, int64_t now_s)
 {
 	const struct time_zone *zone = zone_of(runs, run);

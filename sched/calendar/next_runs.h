@@ -1,9 +1,9 @@
-/* What the calendar wants next, in the memory of whoever directs. Derived from the rows, and moved by them only: an entry
- * that was taken because its time has come waits until the batch that says so is applied, or is known to be lost.
+/* The director's in-memory schedule of calendar entries, derived from their records. An entry that
+ * was popped as due is not scheduled again until its batch is applied or has failed.
  *
  * Invariants:
- *  1. An entry's next time follows from the last one dealt with, and from nothing else.
- *  2. Of one entry no two times are under way at once. */
+ *  1. An entry's next run is computed only from the scheduled time of its last run.
+ *  2. An entry has at most one run being committed. */
 #ifndef SCHED_CALENDAR_NEXT_RUNS_H
 #define SCHED_CALENDAR_NEXT_RUNS_H
 
@@ -11,15 +11,15 @@
 #include "sched/calendar/calendar.h"
 
 struct next_run {
-	char name[NAME_MAX_LEN + 1]; /* "": the place is free */
+	char name[NAME_MAX_LEN + 1]; /* empty if the slot is free */
 	struct cron cron;
-	uint32_t zone_index; /* which of the agenda's */
+	uint32_t zone_index; /* into next_runs.zones */
 	enum catchup catchup;
 	bool no_overlap, paused;
-	int64_t last_s;       /* dealt with, in seconds */
-	struct id last_job;   /* of that time */
-	int64_t next_s;       /* which comes then */
-	uint64_t batch_token; /* of the batch that deals with `next`; 0: none does */
+	int64_t last_s; /* scheduled Unix time of the last run */
+	struct id last_job;
+	int64_t next_s;       /* or CRON_NEVER */
+	uint64_t batch_token; /* batch that commits the run at next_s, or 0 */
 };
 
 struct cached_zone {
@@ -30,33 +30,34 @@ struct cached_zone {
 struct next_runs {
 	struct next_run *slots;
 	uint32_t capacity, count;
-	uint32_t *by_name; /* places, in order of their names */
-	struct heap due;   /* by wall clock */
+	uint32_t *by_name; /* slot numbers, sorted by name */
+	struct heap due;   /* slot numbers by wall-clock time */
 	struct cached_zone *zones;
 	uint32_t zone_count;
 };
 
 void next_runs_init(struct next_runs *runs);
 void next_runs_fini(struct next_runs *runs);
-/* An entry as its row says it, new or changed. ERR_FULL: there are too many. ERR_USAGE: its words are not known here. */
+/* Add or update an entry. Fails with ERR_FULL if there are too many entries or zones, or ERR_USAGE
+ * if the cron expression does not parse. */
 MUST_USE enum err next_runs_set(struct next_runs *runs, struct bytes name,
 				const struct calendar_record *record);
-/* That time is dealt with: what comes after it is next. */
+/* Record a committed run and schedule the following one. */
 void next_runs_apply_fired(struct next_runs *runs, struct bytes name,
 			   const struct fired_record *record);
 void next_runs_remove(struct next_runs *runs, struct bytes name);
 struct next_run *next_runs_find(const struct next_runs *runs, struct bytes name);
-/* The name of the entry that is `i`th in their order. */
+/* The `i`th name in sorted order. */
 const char *next_runs_name_at(const struct next_runs *runs, uint32_t i);
-/* Takes one whose time has come: `next` is the time it stands for. NULL: there is none. */
+/* Pop a due entry, or return NULL. Its `next_s` is the scheduled time of the run. */
 struct next_run *next_runs_pop_due(struct next_runs *runs, uint64_t wall_us);
-/* It is taken again, but not before that. */
+/* Make a popped entry due again at `wall_us`. */
 void next_runs_postpone(struct next_runs *runs, struct next_run *run, uint64_t wall_us);
-/* The batch is lost: what it dealt with is still to be done. */
+/* Reschedule the runs of a batch that was not committed. */
 void next_runs_batch_failed(struct next_runs *runs, uint64_t token);
-/* The place's clock as the system has it now. */
+/* Replace a zone's rules and reschedule the entries that use it. */
 void next_runs_set_zone(struct next_runs *runs, uint32_t zone_index, const struct time_zone *zone);
-/* UINT64_MAX: nothing is to come. */
+/* Wall-clock time of the earliest run, or UINT64_MAX. */
 uint64_t next_runs_deadline_us(const struct next_runs *runs);
 
 #endif

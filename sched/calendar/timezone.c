@@ -1,3 +1,4 @@
+/* The TZif reader, evaluation of POSIX TZ rules, and the encoding of zones in records. */
 #include "sched/calendar/timezone.h"
 
 #include <string.h>
@@ -6,15 +7,15 @@
 #include "sched/calendar/civil.h"
 
 #define HISTORY_SECONDS     (366 * (int64_t)DAY_SECONDS)
-#define OFFSET_MAX          93600              /* 26 h, as the format has it */
-#define TIME_MAX            604800             /* of a rule's day: a week */
-#define TRANSITION_TIME_MAX (INT64_C(1) << 40) /* 34,000 years: no sum comes near its limits */
+#define OFFSET_MAX          93600              /* 26 h, the TZif limit */
+#define TIME_MAX            604800             /* one week; bounds tz_day.time */
+#define TRANSITION_TIME_MAX (INT64_C(1) << 40) /* 34,000 years; rules out overflow */
 #define HEADER_SIZE         44u
 #define TYPE_SIZE           6u
 
 const struct time_zone timezone_utc = {0};
 
-/* --- the rule --- */
+/* --- offset lookup --- */
 
 static int64_t resolve_day(const struct tz_day *rule_day, int64_t year)
 {
@@ -30,7 +31,7 @@ static int64_t resolve_day(const struct tz_day *rule_day, int64_t year)
 	return day - (civil_from_days(day).month == rule_day->month ? 0 : 7);
 }
 
-/* Of the turns of three years those two that lie around the moment. */
+/* Find the rule's transitions on either side of `time_s`, searching the adjacent years too. */
 static struct tz_span rule_span(const struct tz_rule *rule, int64_t time_s)
 {
 	struct tz_span span = {INT64_MIN, INT64_MAX, rule->std_offset, rule->std_offset};
@@ -72,11 +73,11 @@ struct tz_span timezone_span(const struct time_zone *zone, int64_t time_s)
 	if (i < zone->transition_count || rule.from <= span.from)
 		return span;
 	if (rule_span(&zone->rule, rule.from - 1).from <= span.from)
-		rule.previous_offset = span.offset; /* the first turn by the rule */
+		rule.previous_offset = span.offset; /* first transition after the explicit ones */
 	return rule;
 }
 
-/* --- its text --- */
+/* --- POSIX TZ strings --- */
 
 static bool accept_char(struct bytes *text, char c)
 {
@@ -149,7 +150,7 @@ static bool parse_day(struct bytes *text, struct tz_day *rule_day)
 	return !accept_char(text, '/') || parse_time(text, &rule_day->time);
 }
 
-/* West is positive there. */
+/* TZ strings count offsets as positive west of Greenwich, so the sign is flipped. */
 static bool parse_rule(struct bytes text, struct tz_rule *rule)
 {
 	int32_t west;
@@ -172,7 +173,7 @@ static bool parse_rule(struct bytes text, struct tz_rule *rule)
 	       text.len == 0;
 }
 
-/* --- the file --- */
+/* --- TZif files --- */
 
 static uint32_t read_be32(const uint8_t *data)
 {
@@ -190,11 +191,11 @@ static int64_t read_be64(const uint8_t *data)
 	return (int64_t)be64toh(value);
 }
 
-/* One of the two bodies: where its parts stand. */
+/* A file has two data blocks: one with 32-bit times, then one with 64-bit times. */
 struct data_block {
 	const uint8_t *times, *type_indices, *types;
 	uint32_t transition_count, type_count;
-	size_t size; /* with its head */
+	size_t size; /* including the header */
 };
 
 static bool parse_data_block(struct bytes file, uint32_t time_size, struct data_block *block)
@@ -222,7 +223,7 @@ static bool parse_data_block(struct bytes file, uint32_t time_size, struct data_
 	return true;
 }
 
-/* What the rule says itself need not stand before it. */
+/* Drop trailing transitions that the rule also produces. */
 static void drop_redundant_transitions(struct time_zone *zone)
 {
 	while (zone->transition_count > 0) {
@@ -256,7 +257,7 @@ static enum err read_transitions(const struct data_block *block, int64_t from,
 		if (offset > OFFSET_MAX || offset < -OFFSET_MAX || time_s > TRANSITION_TIME_MAX)
 			return ERR_MALFORMED;
 		if (offset == previous_offset)
-			continue; /* another name only */
+			continue; /* the UTC offset is unchanged */
 		if (time_s <= from)
 			zone->initial_offset = offset;
 		else if (zone->transition_count < TIMEZONE_TRANSITIONS_MAX)
@@ -278,7 +279,7 @@ enum err timezone_parse(struct bytes file, int64_t now_s, struct time_zone *out)
 	if (!parse_data_block(file, 4, &block))
 		return ERR_MALFORMED;
 	if (file.data[4] < '2')
-		return ERR_VERSION; /* of before 2005 */
+		return ERR_VERSION; /* version 1, superseded in 2005 */
 	file = bytes_of(file.data + block.size, file.len - block.size);
 	if (!parse_data_block(file, 8, &block))
 		return ERR_MALFORMED;
@@ -290,7 +291,7 @@ enum err timezone_parse(struct bytes file, int64_t now_s, struct time_zone *out)
 	if (!accept_char(&file, '\n'))
 		return ERR_MALFORMED;
 	rule = bytes_split(file, '\n', &file);
-	if (rule.len == 0) /* nobody knows what comes behind the last turn */
+	if (rule.len == 0) /* no rule: keep the last offset */
 		zone.rule.std_offset = zone.rule.dst_offset =
 			zone.transition_count ? zone.transitions[zone.transition_count - 1].offset
 					      : zone.initial_offset;
@@ -301,7 +302,10 @@ enum err timezone_parse(struct bytes file, int64_t now_s, struct time_zone *out)
 	return OK;
 }
 
-/* --- packed: [first, [at, offset, …], winter, summer, begins, ends], a day as [kind, month, day, weekday, time] --- */
+/* --- encoding ---
+ *
+ *     zone   [initial_offset, [time_s, offset, …], std_offset, dst_offset, dst_start, dst_end]
+ *     day    [kind, month, day, weekday, time] */
 
 static void encode_day(struct pack *p, const struct tz_day *rule_day)
 {
@@ -356,7 +360,7 @@ static struct tz_day decode_day(struct unpack *u)
 	return rule_day;
 }
 
-/* A day that says nothing is good only where nothing changes. */
+/* Only checked for zones with DST; the others leave their days zeroed. */
 static bool is_valid_day(const struct tz_day *rule_day)
 {
 	return rule_day->kind == TZ_DAY_MONTHLY

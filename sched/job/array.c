@@ -1,3 +1,4 @@
+/* Index ranges of job arrays: parsing, element ids and encoding. */
 #include "sched/job/array.h"
 
 #include <inttypes.h>
@@ -14,7 +15,7 @@ static bool is_valid_range(const struct job_array *array)
 	       array->last <= ARRAY_INDEX_MAX;
 }
 
-/* The number before `mark`, or the whole; what stands behind it is left. */
+/* Consume a number up to `delimiter` or the end of the input. */
 static enum err parse_number(struct bytes *left, uint8_t delimiter, uint32_t *out)
 {
 	struct bytes digits = bytes_split(*left, delimiter, left);
@@ -69,7 +70,7 @@ bool job_array_contains(const struct job_array *array, uint32_t index)
 	       (index - array->first) % array->step == 0;
 }
 
-/* The last steps of splitmix64: each number has another one. */
+/* The splitmix64 finalizer, a bijection. */
 static uint64_t mix(uint64_t x)
 {
 	x = (x ^ (x >> 30)) * 0xbf58476d1ce4e5b9u;
@@ -100,7 +101,7 @@ struct job_array job_array_decode(struct unpack *u)
 	struct job_array array;
 
 	if (unpack_array(u, 4) != 4)
-		unpack_fail(u, ERR_VERSION); /* a field more would change what it means */
+		unpack_fail(u, ERR_VERSION); /* an unknown field could change the meaning */
 	array.first = unpack_u32(u);
 	array.last = unpack_u32(u);
 	array.step = unpack_u32(u);

@@ -1,3 +1,7 @@
+/* The codec for job records.
+ *
+ * A record is an array of base fields followed by up to three optional groups. A group is written
+ * only if it or a later one is in use, which keeps the records of simple jobs small. */
 #include "sched/job/codec.h"
 
 #include "core/base/must.h"
@@ -8,10 +12,10 @@
 enum {
 	RECORD_VERSION = 1,
 	RECORD_FIELDS = 21,
-	RECORD_STEPS = 5,    /* behind them, where one of these is set */
-	RECORD_PARALLEL = 1, /* behind those, while steps run beside each other */
-	RECORD_ARRAY =
-		8, /* behind that, of arrays and their elements, and of what was archived in vain */
+	RECORD_STEPS = 5,    /* retries, workdir, due time and step results */
+	RECORD_PARALLEL = 1, /* the current parallel block */
+	/* Array fields and archived_unsuccessful. */
+	RECORD_ARRAY = 8,
 };
 
 static bool has_step_fields(const struct job *job)
@@ -60,7 +64,7 @@ enum err job_encode(const struct job *job, struct buffer *out)
 	must(job->state != JOB_NONE);
 	must(!job->is_step_view);
 	if (job->state == JOB_DONE || job->state == JOB_CANCELLED)
-		spec.exec_options.secrets = (struct bytes){0}; /* nobody needs them any more */
+		spec.exec_options.secrets = (struct bytes){0}; /* the job cannot run again */
 	fields += with_steps ? RECORD_STEPS : 0;
 	fields += with_parallel ? RECORD_PARALLEL : 0;
 	fields += with_array ? RECORD_ARRAY : 0;

@@ -1,3 +1,4 @@
+/* The codec for a job's dependency list. */
 #include "sched/job/dependency.h"
 
 #include <string.h>
@@ -17,7 +18,7 @@ uint32_t dependencies_count(struct bytes encoded)
 	return unpack_array(&u, 0);
 }
 
-/* False when it is none: too long, or nothing behind `ok:`. */
+/* Returns false if the id is empty or too long. */
 static bool decode_dependency(struct unpack *u, struct job_dependency *out)
 {
 	size_t prefix_len = strlen(SUCCESS_PREFIX);
@@ -43,7 +44,7 @@ struct job_dependency dependencies_at(struct bytes encoded, uint32_t i)
 	unpack_init(&u, encoded);
 	(void)unpack_array(&u, 0);
 	unpack_skip(&u, i);
-	must(decode_dependency(&u, &dependency)); /* dependencies_decode has read them all */
+	must(decode_dependency(&u, &dependency)); /* validated by dependencies_decode */
 	return dependency;
 }
 

@@ -1,10 +1,11 @@
-/* Jobs that must have ended before another begins, as `--after` and `--after-ok` name them.
+/* Job dependencies (`--after`, `--after-ok`): jobs that must end before another starts.
  *
- * In a task: an array of text, each a job's id, or its beginning where a user says it; with `ok:` before it where that job
- * must have ended well. The director writes whole ids in their place, and takes out each that is fulfilled: so what stands in
- * a record is what the job still waits for.
+ * A spec holds them as an array of strings: a job id, preceded by `ok:` if that job must succeed.
+ * Clients may send id prefixes. The director expands them and removes each dependency once it is
+ * met, so a record lists only the outstanding ones.
  *
- * Nobody can wait in a circle, for only jobs that exist can be named, and what a job waits for never grows. Keep it so. */
+ * There is no cycle detection. Cycles are impossible as long as a job can name only existing jobs
+ * and never gains a dependency. */
 #ifndef SCHED_JOB_DEPENDENCY_H
 #define SCHED_JOB_DEPENDENCY_H
 
@@ -19,15 +20,15 @@
 
 struct job_dependency {
 	char job[ID_TEXT_LEN + 1];
-	bool must_succeed; /* it must have ended well */
+	bool must_succeed;
 };
 
-/* How many; `all` may be empty. */
+/* `encoded` may be empty. */
 uint32_t dependencies_count(struct bytes encoded);
 struct job_dependency dependencies_at(struct bytes encoded, uint32_t i);
-/* The bytes of the next whole array, 1..DEPENDENCIES_MAX of them, borrowed. */
+/* Validate and consume an array of 1 to DEPENDENCIES_MAX entries. Returns its bytes, borrowed. */
 struct bytes dependencies_decode(struct unpack *u);
-/* Nothing for none. */
+/* Writes nothing if `count` is 0. */
 MUST_USE enum err dependencies_encode(const struct job_dependency *dependencies, uint32_t count,
 				      struct buffer *out);
 

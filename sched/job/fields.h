@@ -15,6 +15,7 @@ static inline int32_t field_decode_i32(struct unpack *u)
 	return unpack_err(u) == OK ? (int32_t)value : 0;
 }
 
+/* A value of `bound` or more fails the cursor and yields 0. */
 static inline uint32_t field_decode_enum(struct unpack *u, uint32_t bound)
 {
 	uint32_t value = unpack_u32(u);
@@ -24,7 +25,7 @@ static inline uint32_t field_decode_enum(struct unpack *u, uint32_t bound)
 	return value < bound ? value : 0;
 }
 
-/* An array that is packed already; nothing: an empty one. */
+/* Append an already encoded array, or an empty array if there are no bytes. */
 static inline void field_encode_array(struct pack *p, struct bytes packed)
 {
 	if (packed.len)

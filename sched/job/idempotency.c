@@ -36,7 +36,8 @@ bool idempotency_key_time(const char *key, uint64_t *created_us)
 	return true;
 }
 
-/* FNV-1a, 64 bit: it tells a mistake from a repeat; a user who makes two equal on purpose cheats only himself. */
+/* 64-bit FNV-1a. The digest only has to catch accidental reuse of a key: a deliberate collision
+ * harms only the sender. */
 uint64_t idempotency_digest(struct bytes body, uint32_t uid)
 {
 	uint64_t hash = 0xcbf29ce484222325u;

@@ -1,3 +1,4 @@
+/* The job state machine: assignment, results, retries, losses and operator actions. */
 #include "sched/job/job.h"
 
 #include <stdio.h>
@@ -53,7 +54,7 @@ static void end_job(struct job *job, enum job_state to, const char *reason, uint
 	set_reason(job, reason);
 }
 
-/* All its steps ended well, or were skipped. */
+/* Every step has succeeded or was skipped. Archives the job unless it has `keep`. */
 static void end_successfully(struct job *job, const char *reason, uint64_t stamp_us)
 {
 	end_job(job, JOB_EXECUTED, reason, stamp_us);
@@ -61,7 +62,6 @@ static void end_successfully(struct job *job, const char *reason, uint64_t stamp
 		job_transition(job, JOB_DONE);
 }
 
-/* It is with no worker now. */
 static void unassign(struct job *job, enum job_state to)
 {
 	job_transition(job, to);
@@ -168,7 +168,7 @@ void job_reset_steps(struct job *job, struct buffer *scratch)
 	must(job->step < job_spec_step_count(&job->spec));
 }
 
-/* --- an attempt's way --- */
+/* --- attempts --- */
 
 static void set_paused_reason(struct job *job)
 {
@@ -178,7 +178,7 @@ static void set_paused_reason(struct job *job)
 		 job_step_label(job, job->step, label), id_text(job->id).s);
 }
 
-/* It waits for its time, a person, or a worker. */
+/* Enter the first state after any dependencies are met. */
 static void enter_initial_state(struct job *job)
 {
 	if (job_spec_step(&job->spec, 0).pause_before) {
@@ -218,7 +218,7 @@ void job_mark_due(struct job *job)
 		set_reason(job, "");
 }
 
-/* Of what begins now: counted over the whole job, whichever step it is of. */
+/* Attempt numbers are unique across the job, including its parallel steps. */
 static uint32_t next_attempt_number(struct job *job)
 {
 	uint32_t *last = job->is_step_view ? &job->last_attempt : &job->attempt;
@@ -243,7 +243,7 @@ void job_assign(struct job *job, struct id worker, uint64_t worker_boot, uint64_
 	set_reason(job, "");
 }
 
-/* Where no step ended nothing binds it. */
+/* Unpin the job from its worker if no step has used the shared workdir yet. */
 static void release_unused_workdir(struct job *job)
 {
 	if (job_workdir_exists(job) || parallel_sibling_uses_workdir(job))
@@ -284,14 +284,15 @@ void job_mark_lost(struct job *job, enum job_loss loss, const char *reason, uint
 		set_reason(job, reason);
 	}
 	if (workdir_lost && job->is_step_view) {
-		job->restart_pending = job->state != JOB_CANCELLED; /* when the others have ended */
+		/* The restart has to wait until the other parallel steps have ended. */
+		job->restart_pending = job->state != JOB_CANCELLED;
 	} else if (workdir_lost && job_state_is_ended(job->state)) {
 		job->workdir_worker = id_none;
 		job->workdir_attempt = 0;
 	}
 }
 
-/* Twice as long before each try, and never too long. */
+/* Exponential backoff, capped at STEP_BACKOFF_MAX_MS. */
 uint64_t job_retry_backoff_us(const struct job *job)
 {
 	uint64_t ms = job_spec_step(&job->spec, job->step).backoff_ms;
@@ -302,7 +303,7 @@ uint64_t job_retry_backoff_us(const struct job *job)
 	return (ms < STEP_BACKOFF_MAX_MS ? ms : STEP_BACKOFF_MAX_MS) * 1000;
 }
 
-/* A step failed: it is tried again, at once or later, or that was all. */
+/* Handle a failed step. Returns true if the retry starts at once on the same worker. */
 static bool retry_or_fail_step(struct job *job, const char *reason, uint64_t stamp_us)
 {
 	struct job_step step = job_spec_step(&job->spec, job->step);
@@ -331,7 +332,7 @@ static bool retry_or_fail_step(struct job *job, const char *reason, uint64_t sta
 	return false;
 }
 
-/* The next one, unless somebody wants to look first. A block waits for its slots, as many as there are. */
+/* A parallel block always goes through the queue, because each of its steps needs a slot. */
 bool job_advance(struct job *job, uint32_t from_step, const char *reason, uint64_t stamp_us)
 {
 	uint32_t next = job_next_step(job, from_step);
@@ -381,7 +382,8 @@ bool job_finish_attempt(struct job *job, const struct attempt_report *report, ui
 	job->out_tail = report->out_tail;
 	job->err_tail = report->err_tail;
 	record_step_result(job, report, scratch);
-	if (job->state == JOB_CANCELLING) { /* by whom it says already */
+	/* Keep the reason: it names the user who cancelled. */
+	if (job->state == JOB_CANCELLING) {
 		job_transition(job, JOB_CANCELLED);
 		job->ended_us = stamp_us;
 		return false;
@@ -424,7 +426,7 @@ void job_force_cancel(struct job *job, const char *reason, uint64_t stamp_us)
 	end_job(job, JOB_CANCELLED, reason, stamp_us);
 }
 
-/* --- a person's acts --- */
+/* --- operator actions --- */
 
 const char *job_action_name(enum job_action action)
 {
@@ -447,8 +449,7 @@ const char *job_action_name(enum job_action action)
 const char *job_action_check(enum job_action action, enum job_state state)
 {
 	static const char *const verdicts[JOB_STATE_COUNT][JOB_ACTION_COUNT] = {
-		/*                  cancel         stop           abort */
-		/*                  resume         retry          skip           archive */
+		/* Columns: cancel, stop, abort, resume, retry, skip, archive. */
 		[JOB_NONE] = {HAS_ENDED, HAS_ENDED, HAS_ENDED, HAS_ENDED, HAS_ENDED, HAS_ENDED,
 			      HAS_ENDED},
 		[JOB_PENDING] = {ALLOWED, ALLOWED, NOT_RUNNING, NO_CHANGE, NO_CHANGE, ALLOWED,
@@ -509,7 +510,7 @@ void job_resume(struct job *job)
 		return;
 	}
 	if (job->failed_tries > 0)
-		job->due_us = 0; /* the rest before the next try was long enough */
+		job->due_us = 0; /* resuming skips the rest of the retry backoff */
 	if (job->spec.dependencies.len > 0) {
 		job_transition(job, JOB_PENDING);
 		set_reason(job, "");
@@ -539,7 +540,7 @@ void job_archive(struct job *job)
 
 void job_advance_idle(struct job *job, uint32_t from_step, uint64_t stamp_us)
 {
-	bool in_backoff = job->failed_tries > 0; /* before its next try, which there will not be */
+	bool in_backoff = job->failed_tries > 0;
 	uint32_t next = job_next_step(job, from_step);
 
 	job->failed_tries = 0;

@@ -1,18 +1,19 @@
-/* A job as the cluster's state holds it, its life, and the acts that change it. Acts compute; whoever calls them commits
- * the record that comes out.
+/* A job and its state transitions. The functions only change the struct; the caller commits the
+ * resulting record. See sched/job/job_state.h for the state diagram.
  *
- * A flag stands beside the state and never in the record: `unknown`, the job's worker can not be reached. So the way
- * back is not lost.
+ * "Unknown" (the worker is unreachable) is a flag that the director derives. It is never stored, so
+ * the job keeps its state for when the worker returns.
  *
  * Invariants:
- *  1. A state changes by job_transition only, along the table in job.c.
- *  2. `number` rises by one whenever something begins again, never between two steps, and never falls. It is counted over the
- *     whole job: steps that run beside each other have one each.
- *  3. `worker` is set exactly while an attempt may be under way (job_state_is_assigned) and stays with the result after it.
- *  4. A job that is `queued` after it was once assigned says in `why` what became of its last attempt.
- *  5. A step is begun only after each before it ended well or was skipped; but for those of its own block (sched/job/parallel_steps.h). */
-#ifndef SCHED_JOB_H
-#define SCHED_JOB_H
+ *  1. After the initial state, `state` changes only through job_transition.
+ *  2. `attempt` never decreases. It increases with every assignment and retry, but not when a
+ *     worker continues with the next step. Each parallel step gets its own number.
+ *  3. `worker` is set while the job is assigned, and is kept with the final result.
+ *  4. A job that is queued again explains in `reason` what happened to its last attempt.
+ *  5. A step starts only after all earlier steps outside its own parallel block have succeeded or
+ *     were skipped. */
+#ifndef SCHED_JOB_JOB_H
+#define SCHED_JOB_JOB_H
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -32,16 +33,17 @@ struct job {
 	struct id id;
 	enum job_state state;
 	uint32_t step;
-	uint32_t attempt;      /* of the last assignment; 0: never assigned */
-	struct id worker;      /* of the last attempt */
-	uint64_t worker_boot;  /* the agent's boot that the assignment was for */
-	uint32_t rejections;   /* attempts that workers refused */
-	uint32_t uid;          /* who submitted */
-	uint64_t submitted_us; /* wall-clock stamps of the batches; 0: not yet */
+	uint32_t attempt;      /* latest attempt number; 0 if never assigned */
+	struct id worker;      /* worker of the latest attempt */
+	uint64_t worker_boot;  /* boot of the agent that received the assignment */
+	uint32_t rejections;   /* assignments that workers rejected */
+	uint32_t uid;          /* submitter */
+	uint64_t submitted_us; /* wall-clock batch stamps; 0 until the event happens */
 	uint64_t assigned_us;
 	uint64_t ended_us;
 	struct job_spec spec;
-	/* the last attempt's result */
+
+	/* Result of the latest attempt. */
 	int32_t exit_code;
 	int32_t signal;
 	uint64_t started_us; /* by the worker's wall clock */
@@ -49,74 +51,81 @@ struct job {
 	uint64_t err_size;
 	struct bytes out_tail;
 	struct bytes err_tail;
-	char reason
-		[JOB_REASON_MAX]; /* a sentence: why it waits, failed or was cancelled; may be "" */
-	/* of its steps */
-	uint32_t failed_tries; /* of the current step that failed */
-	struct id
-		workdir_worker; /* the worker on which its steps share a directory; none: nowhere now */
-	uint32_t
-		workdir_attempt; /* the attempt that began there, and that the directory is named by */
-	uint64_t due_us;         /* scheduled: not before, by the wall clock */
-	struct bytes step_results; /* what became of each (sched/job/step_results.h) */
-	/* of steps that run beside each other (sched/job/parallel_steps.h) */
-	struct bytes parallel_steps; /* where each stands; none: no block is under way */
-	bool restart_pending; /* packed with them: its directory is lost, when no step runs any more it begins again */
-	bool is_step_view;          /* this is how one of them sees the job; never in a record */
-	uint32_t last_attempt;      /* then: the number that was given last in all of the job */
-	bool archived_unsuccessful; /* done: a person archived it, and it had not gone well */
-	struct array_progress progress; /* of an array */
-	struct id array_id;             /* whose element it is; none: nobody's */
-	uint32_t array_index;           /* which of them */
+	/* Why the job is waiting, failed or was cancelled. For display; may be empty. */
+	char reason[JOB_REASON_MAX];
+
+	/* Step progress. */
+	uint32_t failed_tries; /* failures of the current step */
+	/* The worker with the directory that the steps share, or id_none. */
+	struct id workdir_worker;
+	/* The attempt that created that directory; part of its name. */
+	uint32_t workdir_attempt;
+	uint64_t due_us;           /* wall-clock start time of a scheduled job */
+	struct bytes step_results; /* see sched/job/step_results.h */
+
+	/* Parallel steps; see sched/job/parallel_steps.h. */
+	struct bytes parallel_steps; /* empty unless a block is in progress */
+	/* The workdir is lost: restart the job once no step is assigned. Encoded as part of
+	 * parallel_steps. */
+	bool restart_pending;
+	bool is_step_view;     /* set by parallel_view_step; never stored */
+	uint32_t last_attempt; /* in a step view: the whole job's latest attempt */
+
+	bool archived_unsuccessful;     /* JOB_DONE, but did not succeed */
+	struct array_progress progress; /* arrays only */
+	struct id array_id;             /* parent of an array element, otherwise id_none */
+	uint32_t array_index;
 };
 
-/* It stands for many, which run in its place: sched/job/array.h. */
+/* An array never runs itself; its elements do. See sched/job/array.h. */
 bool job_is_array(const struct job *job);
 bool job_is_element(const struct job *job);
-/* It has ended, with success. */
 bool job_succeeded(const struct job *job);
 struct attempt job_attempt(const struct job *job);
 
-/* The move must be legal. */
+/* The transition must be legal. */
 void job_transition(struct job *job, enum job_state to);
 
-/* `room`, where an act takes it: what became of the steps is written there anew, for as long as the job is looked at. */
+/* Functions with a `scratch` buffer may re-encode the step results into it. The job then borrows
+ * from that buffer. `stamp_us` is the stamp of the batch that will commit the change. */
 
-/* What a new one waits for: other jobs, its time, a person, or a worker. */
+/* Set the state of a new job: pending, scheduled, stopped (pause_before) or queued. */
 void job_submit(struct job *job);
-/* All that it waited for have ended. */
+/* Release a pending job whose dependencies are all met. */
 void job_release(struct job *job);
-/* Its time has come. */
+/* Queue a scheduled job. */
 void job_mark_due(struct job *job);
-/* The next attempt, on `worker`. The job must be queued. */
+/* Start a new attempt on `worker`. The job must be queued. */
 void job_assign(struct job *job, struct id worker, uint64_t worker_boot, uint64_t stamp_us);
-/* The attempt never began: the job waits for another. */
+/* Undo an assignment whose attempt never started. */
 void job_requeue(struct job *job, const char *reason);
-/* What was lost. */
 enum job_loss {
-	JOB_LOSS_WORKER,  /* the worker: with it goes the directory that steps share */
-	JOB_LOSS_ATTEMPT, /* only that: its worker is there, and so is the directory */
+	JOB_LOSS_WORKER,  /* the worker is lost, and any shared workdir on it */
+	JOB_LOSS_ATTEMPT, /* the worker and the workdir remain */
 };
-/* The attempt surely ended and nobody has its result, or the worker is lost where its steps share a directory: `on_lost`
- * decides, and a job of several steps begins again with the first, or with this one where its directory is. */
+
+/* Apply `on_lost` after an attempt has certainly ended without a result, or the worker with the
+ * shared workdir was lost. A restart begins at the current step if the workdir remains, otherwise
+ * at the first. */
 void job_mark_lost(struct job *job, enum job_loss loss, const char *reason, uint64_t stamp_us,
 		   struct buffer *scratch);
-/* Steps ended well in a directory that was lost since: what goes on must begin anew. */
+/* True if steps succeeded in a workdir that no longer exists, so the job must start over. */
 bool job_workdir_is_lost(const struct job *job);
-/* The worker's result of the current attempt. Bytes are borrowed from the report. True: the same worker is to begin
- * job_attempt() now. A job that is scheduled after it waits job_retry_backoff_us(): the caller sets `due_us`. */
+/* Apply the result of the current attempt; the job borrows from `report`. Returns true if the same
+ * worker should now start job_attempt(). If the job becomes scheduled, the caller must set `due_us`
+ * from job_retry_backoff_us(). */
 bool job_finish_attempt(struct job *job, const struct attempt_report *report, uint64_t stamp_us,
 			struct buffer *scratch);
-/* An array whose elements have all ended well. */
+/* End an array whose elements have all succeeded. */
 void job_complete_array(struct job *job, const char *reason, uint64_t stamp_us);
-/* Failed without a result: exit code 125. */
+/* Fail a job that has no result, with exit code 125. */
 void job_fail(struct job *job, const char *reason, uint64_t stamp_us);
-/* Cancelled where it waits; `cancelling` where it runs. */
+/* An assigned job becomes JOB_CANCELLING; any other is cancelled at once. */
 void job_cancel(struct job *job, const char *reason, uint64_t stamp_us);
-/* `cancelling` and the attempt surely ended without a report. */
+/* Finish cancelling a job whose attempt has certainly ended without a report. */
 void job_force_cancel(struct job *job, const char *reason, uint64_t stamp_us);
 
-/* --- a person's acts --- */
+/* --- operator actions --- */
 
 enum job_action {
 	JOB_ACTION_CANCEL,
@@ -130,43 +139,47 @@ enum job_action {
 };
 
 const char *job_action_name(enum job_action action);
-/* What is wrong with this act in that state, as a sentence; "": nothing, it is so already; NULL: it may be done. */
+/* Returns NULL if the action is allowed, "" if it would change nothing, otherwise an error
+ * message. */
 const char *job_action_check(enum job_action action, enum job_state state);
 
-/* Each only where job_action_check says NULL. */
+/* These require that job_action_check returned NULL. */
 void job_stop(struct job *job);
 void job_abort(struct job *job);
 void job_resume(struct job *job);
 void job_retry(struct job *job);
 void job_archive(struct job *job);
-/* NULL when it is done; else a sentence: this step runs, or ended well. */
+/* Returns NULL on success, or an error message if the step is running or has succeeded. */
 const char *job_skip(struct job *job, uint32_t step, uint64_t stamp_us, struct buffer *scratch);
 
-/* Its steps share a directory of their own. */
+/* True if the job has more than one step. */
 bool job_has_shared_workdir(const struct job *job);
-/* This step asks for a worker of its own: it runs wherever its `on` holds, in a directory of its own, and the job then
- * returns to where its steps share one. */
+/* True if the step has its own constraints. It then runs on any matching worker, in a separate
+ * directory, and later steps return to the shared workdir. */
 bool job_step_has_own_placement(const struct job *job, uint32_t step);
-/* What a step asks of its worker: the group, and the labels as a packed array. */
+/* The worker group and the encoded constraints that apply to a step. */
 const char *job_step_group(const struct job *job, uint32_t step);
 struct bytes job_step_constraints(const struct job *job, uint32_t step);
-/* How long it rests before the next try of a step, after `tries` that failed. */
+/* Delay before the next try of the current step. Requires failed_tries > 0. */
 uint64_t job_retry_backoff_us(const struct job *job);
-/* Something ran where they do: the directory is there. */
+/* True if a step has already ended in the shared workdir. */
 bool job_workdir_exists(const struct job *job);
 
-/* For blocks. */
-/* The steps before `behind` ended well or were skipped: the next one, or that was all. True: its worker begins that now. */
+/* --- step sequencing --- */
+
+/* Move to the first unskipped step at or after `from_step`, or end the job if there is none.
+ * Returns true if the current worker should start that step now. */
 bool job_advance(struct job *job, uint32_t from_step, const char *reason, uint64_t stamp_us);
-/* They were skipped while nothing ran: what waited, or had failed, does so at the next one. */
+/* Like job_advance, after the current step was skipped while nothing was running. A waiting or
+ * failed job stays so, at the next step. */
 void job_advance_idle(struct job *job, uint32_t from_step, uint64_t stamp_us);
-/* Why a step can not be skipped; "": it is already; NULL: it can. */
+/* Check whether a step can be skipped. The result is as for job_action_check. */
 const char *job_skip_check(enum step_state state, bool running);
-/* Back to the first step, wherever that will be. */
+/* Start over: forget the workdir and the step results. Skipped steps stay skipped. */
 void job_reset_steps(struct job *job, struct buffer *scratch);
-/* The first from this one on that is not skipped; how many there are, when there is none. */
+/* The first unskipped step at or after `from_step`, or the step count if there is none. */
 uint32_t job_next_step(const struct job *job, uint32_t from_step);
-/* A step's name, or its number. Into `out`, returned. */
+/* A step's label is its name, or else its 1-based number. job_step_label returns `out`. */
 #define STEP_LABEL_MAX (NAME_MAX_LEN + 8u)
 const char *job_step_label(const struct job *job, uint32_t step, char out[STEP_LABEL_MAX]);
 

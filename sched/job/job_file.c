@@ -1,3 +1,4 @@
+/* The job file parser: sections, keys and values. job_file_build.c turns the result into a spec. */
 #include "sched/job/job_file.h"
 
 #include <stdio.h>
@@ -10,7 +11,7 @@
 #include "core/base/text.h"
 #include "sched/job/job_file_internal.h"
 
-/* --- kinds of values --- */
+/* --- value types --- */
 
 static enum err parse_text(struct job_file_parser *parser, const char *key, const char *value,
 			   char *out, size_t size)
@@ -64,7 +65,7 @@ static enum err parse_size(struct job_file_parser *parser, const char *key, cons
 	return OK;
 }
 
-/* The place of a word in a list that ends with NULL. */
+/* Store the index of `value` in the NULL-terminated `choices`. */
 static enum err parse_choice(struct job_file_parser *parser, const char *key, const char *value,
 			     const char *const *choices, uint32_t *out)
 {
@@ -98,7 +99,7 @@ static enum err parse_cpu(struct job_file_parser *parser, const char *value,
 	return OK;
 }
 
-/* What stands before the next comma, without the blanks around it. */
+/* Consume the next item of a comma-separated list and trim its spaces. */
 static struct bytes next_list_item(struct bytes *left)
 {
 	struct bytes item = bytes_split(*left, ',', left);
@@ -110,7 +111,7 @@ static struct bytes next_list_item(struct bytes *left)
 	return item;
 }
 
-/* `7f3a, 21bc`, and more of them in further lines. */
+/* Append a list such as `7f3a, 21bc` to the job's dependencies. */
 static enum err parse_dependencies(struct job_file_parser *parser, const char *key,
 				   const char *value, bool must_succeed)
 {
@@ -133,7 +134,7 @@ static enum err parse_dependencies(struct job_file_parser *parser, const char *k
 	return OK;
 }
 
-/* `a=b, c=d`, and more of them in further lines. They stand in `out` one after the other, each with a NUL. */
+/* Append a list such as `a=b, c=d` to `out` as NUL-terminated strings. */
 static enum err parse_constraints(struct job_file_parser *parser, const char *value,
 				  struct buffer *out)
 {
@@ -152,7 +153,8 @@ static enum err parse_constraints(struct job_file_parser *parser, const char *va
 	return OK;
 }
 
-/* What the cluster keeps it keeps as text, for all to read, and begins when nobody is there. */
+/* Services and calendar entries cannot have secrets: any user can read their text, and they run
+ * without a client that could read the secret's file. */
 static enum err parse_secret(struct job_file_parser *parser, const char *value)
 {
 	struct job_file *file = parser->out;
@@ -186,7 +188,8 @@ static enum err parse_secret(struct job_file_parser *parser, const char *value)
 
 /* --- keys --- */
 
-/* Each names its parts, and how its value is taken: `j` the job's task, `s` the step's draft. */
+/* X(allowed sections, key, expression that parses the value). The expressions are expanded in
+ * parse_value, where `draft` is NULL outside a [step]. */
 #define KEYS(X)                                                                                    \
 	X(JOB, name, parse_text(parser, key, value, spec->name, sizeof(spec->name)))               \
 	X(JOB, group, parse_text(parser, key, value, spec->group, sizeof(spec->group)))            \
@@ -276,7 +279,7 @@ static enum err parse_timeout(struct job_file_parser *parser, const char *key, c
 			      draft ? &draft->step.timeout_ms : &spec->timeout_ms);
 }
 
-/* Under [job] these two are meant for every step that does not say its own. */
+/* Under [job], `retries` and `backoff` set the default for all steps. */
 static enum err parse_retries(struct job_file_parser *parser, const char *key, const char *value,
 			      struct step_draft *draft)
 {
@@ -314,7 +317,7 @@ static enum err parse_array(struct job_file_parser *parser, const char *key, con
 	return OK;
 }
 
-/* As it is written: parameters find their places when it is split, or the shell does. */
+/* Keep the line verbatim. Parameters are expanded later, by the word splitter or the shell. */
 static enum err parse_run(struct job_file_parser *parser, const char *value,
 			  struct step_draft *draft)
 {
@@ -350,7 +353,7 @@ enum key_id {
 #undef X
 		KEYS_COUNT
 };
-_Static_assert(KEYS_COUNT <= KEYS_MAX, "a section remembers the line of each");
+_Static_assert(KEYS_COUNT <= KEYS_MAX, "key_lines needs an element per key");
 
 static const struct {
 	const char *name;
@@ -377,7 +380,7 @@ static enum err parse_value(struct job_file_parser *parser, enum key_id id, cons
 	case KEYS_COUNT:
 		break;
 	}
-	never("a key without its case");
+	never("unhandled job file key");
 }
 
 static const char *const section_names[] = {"", "[job]", "[parameter NAME]", "[step NAME]"};
@@ -411,7 +414,8 @@ static bool is_repeatable(enum key_id key)
 	       key == KEY_after || key == KEY_after_ok;
 }
 
-/* The value as text: parameters in their places, but where they find them later, or are being declared. */
+/* Copy the value into parser->value, expanding parameters except in `run` and in parameter
+ * declarations. */
 static enum err expand_value(struct job_file_parser *parser, enum key_id key)
 {
 	enum err err = OK;
@@ -499,7 +503,7 @@ static enum err begin_parameter(struct job_file_parser *parser, struct bytes nam
 	return parser->parameter ? OK : job_file_error(parser, "%s", error);
 }
 
-/* What the section is; and the name behind its word. */
+/* Split a header such as [step build] into its kind and name. */
 static enum err parse_section_header(struct job_file_parser *parser, struct bytes *name,
 				     enum section_kind *section)
 {
@@ -549,7 +553,7 @@ static enum err begin_section(struct job_file_parser *parser)
 	return OK;
 }
 
-/* --- two readings: parameters may be used above the place where they are declared --- */
+/* --- two passes, so that a parameter can be used before its declaration --- */
 
 static enum err finish_parameter(struct job_file_parser *parser)
 {

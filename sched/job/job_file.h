@@ -1,4 +1,4 @@
-/* A job as a person writes it down, in a file:
+/* The parser for job files:
  *
  *     [job]
  *     name = deploy
@@ -6,7 +6,7 @@
  *     timeout = 10m
  *
  *     [parameter version]
- *     help = what is deployed
+ *     help = version to deploy
  *
  *     [step build]
  *     run = make -C src VERSION=${version}
@@ -15,11 +15,11 @@
  *     run = ./deploy "${version}"
  *     retries = 3
  *
- * A job of one command needs no step: `run` stands under [job] then. conf/examples/jobs shows each name once. What is not
- * known, or given twice, or impossible, is refused with its file and line. A file with parameters can be kept in the
- * cluster as a service. */
-#ifndef SCHED_JOB_FILE_H
-#define SCHED_JOB_FILE_H
+ * A job with a single command can put `run` under [job]. conf/examples/jobs/every-word.job shows
+ * every key. Unknown, duplicate and invalid keys are reported with file and line. A job file can
+ * also be stored in the cluster as a service. */
+#ifndef SCHED_JOB_JOB_FILE_H
+#define SCHED_JOB_JOB_FILE_H
 
 #include "core/base/bytes.h"
 #include "core/base/err.h"
@@ -28,26 +28,26 @@
 
 #define JOB_FILE_ERROR_MAX 512u
 
-/* Owns what `submit` borrows, but for what that borrows of the text and the settings. */
+/* A parsed job file. It borrows from the text and the settings, and owns everything else. */
 struct job_file {
 	struct submit_request submit;
-	struct parameters parameters; /* as declared, and set */
+	struct parameters parameters; /* with their values bound */
 	struct buffer command, steps, env, constraints, dependencies;
-	struct buffer
-		secrets; /* NAME=FILE, each with its NUL: who hands the job in reads the files */
+	/* NUL-terminated NAME=FILE strings. The submitting client reads the files. */
+	struct buffer secrets;
 	uint32_t secret_count;
 };
 
-/* How it is read. */
 struct job_file_options {
-	const char *path;      /* begins each sentence */
-	struct bytes settings; /* msgpack array of `name=value`, or nothing */
-	const char *env;       /* NULL, or one more `NAME=value` */
-	bool validate_only;    /* whatever must be set is taken as if it were */
-	bool allow_secrets;    /* by a person, who can read the files that its secrets stand in */
+	const char *path;      /* only used in error messages */
+	struct bytes settings; /* encoded array of `name=value`; may be empty */
+	const char *env;       /* an extra `NAME=value`, or NULL */
+	bool validate_only;    /* use placeholders for unset required parameters */
+	bool allow_secrets;    /* the caller can read the secrets' files */
 };
 
-/* On an error `out` holds nothing, and `why` the sentence; else the caller ends it with job_file_fini. */
+/* On success, release `out` with job_file_fini. On failure `out` is empty and `error` holds the
+ * message. */
 MUST_USE enum err job_file_parse(struct bytes text, const struct job_file_options *options,
 				 struct job_file *out, char error[JOB_FILE_ERROR_MAX]);
 void job_file_fini(struct job_file *file);

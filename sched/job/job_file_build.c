@@ -1,4 +1,4 @@
-/* What the lines of a job file come to: commands, steps, the environment. */
+/* Builds the job spec from a parsed job file: commands, steps and environment. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -6,7 +6,8 @@
 #include "core/base/must.h"
 #include "sched/job/job_file_internal.h"
 
-/* -e: a script ends at the first command that fails, so that no failure is passed over; -u: and at a misspelt parameter. */
+/* Shell scripts run with -e, so that no failure is ignored, and -u, to catch misspelt
+ * parameters. */
 static enum err build_command(struct job_file_parser *parser, struct step_draft *draft)
 {
 	char error[PARAMETER_ERROR_MAX];
@@ -33,7 +34,7 @@ static enum err build_command(struct job_file_parser *parser, struct step_draft 
 	return OK;
 }
 
-/* Texts that stand one behind the other, each with its NUL. */
+/* Encode consecutive NUL-terminated strings as an array. */
 static enum err encode_constraints(struct job_file_parser *parser, const struct buffer *strings,
 				   struct buffer *out)
 {
@@ -69,7 +70,8 @@ static enum err build_step(struct job_file_parser *parser, struct step_draft *dr
 	return err;
 }
 
-/* Steps, or one step for a command that wants what only steps have. */
+/* Encode the [step] sections. If there are none, the job's command becomes a single step, because
+ * only steps have retries. */
 static enum err build_steps(struct job_file_parser *parser)
 {
 	uint32_t first = parser->draft_count > 1 ? 1 : 0, count = parser->draft_count - first;

@@ -1,7 +1,4 @@
-/* What the two halves of reading a job file share; nobody else includes it.
- *
- *   job_file.c       sections, names, values
- *   job_file_make.c  what they come to */
+/* Parser state shared by job_file.c and job_file_build.c. */
 #ifndef SCHED_JOB_JOB_FILE_INTERNAL_H
 #define SCHED_JOB_JOB_FILE_INTERNAL_H
 
@@ -13,10 +10,10 @@ enum section_kind { SECTION_NONE, SECTION_JOB, SECTION_PARAMETER, SECTION_STEP }
 
 #define KEYS_MAX 40u
 
-/* A step being read. Its command is made when all of it is known: `shell` may stand behind `run`. */
+/* A step being parsed. Its command is built last, because `shell` may follow `run`. */
 struct step_draft {
 	struct job_step step;
-	struct buffer run; /* as written, lines apart */
+	struct buffer run; /* the `run` lines, joined by newlines */
 	struct buffer command, constraints;
 	uint32_t run_line;
 	bool shell, has_retries, has_backoff;
@@ -28,9 +25,9 @@ struct job_file_parser {
 	char *error;
 	struct ini_entry ini;
 	enum section_kind section;
-	uint32_t job_line;            /* of [job]; 0: not yet */
-	uint32_t key_lines[KEYS_MAX]; /* lines of this section's keys */
-	uint32_t error_line;          /* of which one `take` is told; 0: the section's */
+	uint32_t job_line;            /* line of [job]; 0 until seen */
+	uint32_t key_lines[KEYS_MAX]; /* line of each key in this section; 0 if unset */
+	uint32_t error_line;          /* line to report; 0 for the current line */
 	struct step_draft *drafts;    /* [0] is the job's own command */
 	uint32_t draft_count;
 	struct parameter *parameter;
@@ -39,15 +36,15 @@ struct job_file_parser {
 	struct job_dependency dependencies[DEPENDENCIES_MAX];
 	uint32_t dependency_count;
 	struct buffer constraints;
-	struct buffer value; /* the one being read, with parameters in place, and a NUL */
+	struct buffer value; /* the current value, expanded and NUL-terminated */
 };
 
-/* The sentence, with file and line before it; ERR_USAGE always. */
+/* Store an error message, prefixed with file and line. Returns ERR_USAGE. */
 enum err job_file_error(struct job_file_parser *parser, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
-/* One more `NAME=value`. */
+/* Add a copy of `NAME=value` to the job's environment. */
 enum err job_file_add_env(struct job_file_parser *parser, const char *value);
-/* All is read: the task is made of it, and checked. */
+/* Build and validate the spec once the whole file is parsed. */
 enum err job_file_build(struct job_file_parser *parser);
 
 #endif

@@ -7,9 +7,8 @@
 
 #define TO(state) (1u << (state))
 
-_Static_assert(JOB_STATE_COUNT <= 32, "a row of moves is one word");
+_Static_assert(JOB_STATE_COUNT <= 32, "a set of states must fit in uint32_t");
 
-/* One row for each state: its name and the states it may move to. */
 static const struct {
 	const char *name;
 	uint32_t successors;

@@ -4,24 +4,28 @@
 
 #include <stdbool.h>
 
-/* Numbers are part of the record's form: none is ever used for another state.
+/* The values are stored in records and must never be reused. The main transitions:
  *
- *   (submit) --> PENDING --job_release, when those have ended that it waits for--> SCHEDULED, QUEUED, STOPPED
- *   (submit) --> SCHEDULED --job_mark_due--> QUEUED --job_assign--> EXECUTING --job_finish_attempt--> EXECUTED -> DONE
- *                   ^                     ^ ^                  | | | |  the last step was good    job_archive, or
- *                   |  a step is tried    | +---- job_requeue -+ | | |                            by itself
- *                   +- again, later ------|--- (lost, refused) --+ | |
- *                                         |                        | +-- a step failed --> FAILED --job_archive--> DONE
- *                              job_resume | job_retry              |                         |
- *                                         +--------- STOPPED <-----+ paused before a step    | job_retry: from that step
- *                                                       ^                                    +--> QUEUED
- *   EXECUTING --job_stop--> STOPPING --at the step's end+
- *   EXECUTING --job_abort--> ABORTING --its processes are gone--> ABORTED --job_retry--> QUEUED
- *   EXECUTING --job_cancel--> CANCELLING --the same--> CANCELLED --job_archive--> DONE
+ *   submit --> PENDING --> SCHEDULED --> QUEUED --> EXECUTING --> EXECUTED --> DONE
+ *           (dependencies)  (time) ^        ^         |   |      (success)  (archived)
+ *                                  |        +---------+   |
+ *                                  |      lost, rejected  |
+ *                                  +----------------------+
+ *                                    retry after backoff
  *
- *   EXECUTING --a step failed, others of its block are left--> FAILING --they have ended--> FAILED
+ *   EXECUTING --step failed--> FAILED, via FAILING while other parallel steps remain
+ *   EXECUTING --pause_before--> STOPPED
+ *   EXECUTING --job_stop----> STOPPING   --step ends-------> STOPPED
+ *   EXECUTING --job_abort---> ABORTING   --processes exit--> ABORTED
+ *   EXECUTING --job_cancel--> CANCELLING --processes exit--> CANCELLED
  *
- * What runs nowhere is cancelled, and skipped to its end, at once. */
+ *   STOPPED --job_resume--> QUEUED
+ *   FAILED, ABORTED --job_retry--> QUEUED, at the same step
+ *   EXECUTED, FAILED, ABORTED, CANCELLED --job_archive--> DONE
+ *
+ * A job bypasses PENDING and SCHEDULED if it has nothing to wait for. A successful job is archived
+ * automatically unless it has `keep`. An unassigned job ends at once when it is cancelled or its
+ * remaining steps are skipped. */
 enum job_state {
 	JOB_NONE,
 	JOB_PENDING,
@@ -43,9 +47,9 @@ enum job_state {
 
 const char *job_state_name(enum job_state state);
 bool job_can_transition(enum job_state from, enum job_state to);
-/* No attempt is under way and none will begin by itself. */
+/* No attempt is running, and none will start without an operator action. */
 bool job_state_is_ended(enum job_state state);
-/* An attempt may be under way on job->worker. */
+/* An attempt may be running on a worker. */
 bool job_state_is_assigned(enum job_state state);
 
 #endif

@@ -6,7 +6,7 @@
 
 #include "core/base/must.h"
 
-/* Nothing begins any more until the others have ended. */
+/* Keep waiting steps from starting while a restart is pending. */
 static void stop_waiting_steps(struct parallel_step *steps, uint32_t n)
 {
 	for (uint32_t i = 0; i < n; i++)
@@ -20,15 +20,15 @@ static void end_job(struct job *job, enum job_state state, uint64_t stamp_us)
 	job->ended_us = stamp_us;
 }
 
-/* Its directory is lost, and nothing of it runs any more. */
+/* Apply `on_lost` once the last assigned step has ended. */
 static void restart_after_workdir_loss(struct job *job, uint64_t stamp_us,
 				       struct parallel_buffers buffers)
 {
 	bool aborting = job->state == JOB_ABORTING;
 
 	if (aborting || job->spec.on_lost != ON_LOST_RESTART) {
-		job->parallel_steps =
-			(struct bytes){0}; /* a retry begins anew, when somebody wants it */
+		/* A later `job retry` starts from the first step. */
+		job->parallel_steps = (struct bytes){0};
 		job->restart_pending = false;
 		job->workdir_worker = id_none;
 		job->workdir_attempt = 0;
@@ -42,7 +42,6 @@ static void restart_after_workdir_loss(struct job *job, uint64_t stamp_us,
 		job_transition(job, JOB_QUEUED);
 }
 
-/* Whatever waits says why. */
 static void set_wait_reason(struct job *job, const struct parallel_step *steps, uint32_t n)
 {
 	char text[STEP_LABEL_MAX];
@@ -61,7 +60,7 @@ static void set_wait_reason(struct job *job, const struct parallel_step *steps, 
 		 job_step_label(job, steps[i].step, text));
 }
 
-/* The whole follows its strands. */
+/* Derive the job's state from `steps` and store them. Advances past the block if all succeeded. */
 static void update_job_from_steps(struct job *job, struct parallel_step *steps, uint32_t n,
 				  uint64_t stamp_us, struct parallel_buffers buffers)
 {
@@ -146,11 +145,11 @@ void parallel_merge_step(struct job *job, const struct job *view, uint64_t stamp
 	job->workdir_worker = view->workdir_worker;
 	job->workdir_attempt = view->workdir_attempt;
 	job->restart_pending = view->restart_pending;
-	if (!failed) /* the first that failed says why the job did */
+	if (!failed) /* the job keeps the result of the first failure */
 		copy_result(job, view);
 	update_job_from_steps(job, steps, n, stamp_us, buffers);
 	if (job->state == JOB_EXECUTED || job->state == JOB_DONE)
-		job->step = view->step; /* whose result it has */
+		job->step = view->step; /* the step whose result the job shows */
 }
 
 static enum job_state state_after_action(enum job_action action, enum job_state state)
@@ -244,7 +243,7 @@ const char *parallel_skip_step(struct job *job, uint32_t step, uint64_t stamp_us
 	job->step_results =
 		step_results_set(job->step_results, step, &result, buffers.step_results);
 	if (index == n)
-		return NULL; /* one that is still to come */
+		return NULL; /* the step is in a later block */
 	n--;
 	memmove(&steps[index], &steps[index + 1], (n - index) * sizeof(*steps));
 	for (uint32_t i = 0; i < n; i++)

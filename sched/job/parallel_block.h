@@ -10,23 +10,24 @@
 #include "core/base/bytes.h"
 #include "sched/job/parallel_steps.h"
 
-/* What a change writes anew; the job borrows from it. */
+/* Scratch space for re-encoded fields. The job borrows from it afterwards. */
 struct parallel_buffers {
 	struct buffer *step_results;
 	struct buffer *parallel_steps;
 };
 
-/* What became of that, back into the whole as it was then. */
+/* Merge a modified view back into the job from which it was taken. */
 void parallel_merge_step(struct job *job, const struct job *view, uint64_t stamp_us,
 			 struct parallel_buffers buffers);
 
-/* A person's act on a job that has strands: only where job_action_check says NULL. */
+/* Apply an operator action other than skip. The block must be in progress, and job_action_check
+ * must allow the action. */
 void parallel_apply_action(struct job *job, enum job_action action, uint64_t stamp_us,
 			   struct parallel_buffers buffers);
-/* As job_skip. */
+/* job_skip for a job whose block is in progress. */
 const char *parallel_skip_step(struct job *job, uint32_t step, uint64_t stamp_us,
 			       struct parallel_buffers buffers);
-/* A strand that is being cancelled, and whose worker never came back. */
+/* job_force_cancel for one step, whose worker did not return. */
 void parallel_force_cancel_step(struct job *job, uint32_t step, uint64_t stamp_us,
 				struct parallel_buffers buffers);
 

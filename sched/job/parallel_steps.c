@@ -1,10 +1,11 @@
+/* Encoding of a parallel block, and queries on it. The transitions are in parallel_block.c. */
 #include "sched/job/parallel_steps.h"
 
 #include "core/base/must.h"
 
 enum { PARALLEL_STEP_FIELDS = 9 };
 
-/* --- bytes: [anew, strand, strand…] --- */
+/* --- encoding: [restart_pending, step, step, …] --- */
 
 static struct parallel_step decode_step(struct unpack *u)
 {
@@ -103,9 +104,8 @@ bool parallel_steps_find(struct bytes encoded, uint32_t step, struct parallel_st
 	return member.step == step;
 }
 
-/* --- which steps --- */
+/* --- queries --- */
 
-/* The first behind the block that the job is in. */
 uint32_t parallel_block_end(const struct job *job)
 {
 	return job_spec_block_end(&job->spec, job->step);
@@ -122,7 +122,7 @@ uint32_t parallel_steps_list(const struct job *job, struct parallel_step out[STE
 		(void)unpack_bool(&u);
 		for (uint32_t i = 0; i < n; i++)
 			out[i] = decode_step(&u);
-		must(unpack_err(&u) == OK); /* parallel_steps_decode has read them all */
+		must(unpack_err(&u) == OK); /* validated by parallel_steps_decode */
 		return n;
 	}
 	end = parallel_block_end(job);
@@ -161,7 +161,7 @@ bool parallel_sibling_uses_workdir(const struct job *job)
 	return false;
 }
 
-/* By what its strands are: the first that applies. EXECUTED: each ended well. */
+/* The order of the tests defines the precedence of the states. */
 enum job_state parallel_aggregate_state(enum job_state previous, const struct parallel_step *steps,
 					uint32_t n)
 {

@@ -1,3 +1,4 @@
+/* Job file parameters: validation, binding, expansion and splitting of commands into words. */
 #include "sched/job/parameter.h"
 
 #include <stdarg.h>
@@ -23,7 +24,7 @@ static enum err usage_error(char error[PARAMETER_ERROR_MAX], const char *format,
 	return ERR_USAGE;
 }
 
-/* For a sentence: what is longer than a name is cut. */
+/* Arguments for `%.*s`, limited to 64 bytes. */
 #define TRUNCATED(b) (int)((b).len < 64 ? (b).len : 64), (const char *)(b).data
 
 void parameters_fini(struct parameters *params)
@@ -170,7 +171,7 @@ static enum err bind_setting(struct parameters *params, struct bytes setting,
 	return validate_value(param, value, error);
 }
 
-/* Some value that its type and most places allow. */
+/* A value of the right type that most keys accept; `/1` also passes as a path. */
 static struct bytes placeholder_value(const struct parameter *param)
 {
 	struct bytes rest;
@@ -218,9 +219,9 @@ enum err parameters_bind(struct parameters *params, struct bytes settings, bool 
 	return err;
 }
 
-/* --- places --- */
+/* --- expansion --- */
 
-/* At a `$`: the value that stands there, and how much of the text its name takes. */
+/* Resolve the `${name}` at the start of `text`. `len` receives the length of the reference. */
 static enum err resolve_reference(const struct parameters *params, struct bytes text,
 				  struct bytes *value, size_t *len, char error[PARAMETER_ERROR_MAX])
 {
@@ -261,7 +262,7 @@ enum err parameters_expand(const struct parameters *params, struct bytes text, s
 	return err;
 }
 
-/* --- words --- */
+/* --- word splitting --- */
 
 struct splitter {
 	const struct parameters *params;
@@ -269,7 +270,7 @@ struct splitter {
 	struct buffer word;
 	struct buffer packed;
 	uint32_t count;
-	bool in_word; /* a word, which may be empty: '' */
+	bool in_word; /* distinguishes the empty word '' from no word */
 	uint8_t quote;
 	char *error;
 };
@@ -299,7 +300,6 @@ static enum err end_word(struct splitter *splitter)
 	return OK;
 }
 
-/* Outside of quotes these mean something to a shell. */
 static bool is_shell_metacharacter(const struct splitter *splitter, uint8_t c)
 {
 	return strchr("|&;<>()`*", c) || (!splitter->in_word && (c == '~' || c == '#'));
@@ -318,7 +318,7 @@ static enum err scan_next(struct splitter *splitter)
 	} else if (c == '\\' && splitter->quote != '\'') {
 		if (splitter->remaining.len < 2)
 			return usage_error(splitter->error, "nothing stands behind the last \\");
-		/* Within "…" it guards only what means something there. */
+		/* As in sh, only special characters can be escaped inside double quotes. */
 		if (!splitter->quote || strchr("\"\\$`", splitter->remaining.data[1])) {
 			piece.data++;
 			len = 2;

@@ -1,10 +1,12 @@
-/* What a job file leaves open: named parameters, declared with their type, default and allowed values, and set by whoever
- * runs it.
+/* Job file parameters. The file declares each with a type, a default and allowed values, and the
+ * submitter sets them.
  *
- * A value is data wherever it goes. In a command `${name}` stands for it within its word, which is never split again; a
- * step that is a shell's script finds it in its environment. */
-#ifndef SCHED_PARAMETER_H
-#define SCHED_PARAMETER_H
+ * A value is always data, never syntax. In a command, `${name}` expands within its word, which is
+ * not split again. A shell step reads the value from its environment.
+ *
+ * On failure the functions return ERR_USAGE and write a message to `error`. */
+#ifndef SCHED_JOB_PARAMETER_H
+#define SCHED_JOB_PARAMETER_H
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -16,13 +18,13 @@
 
 enum parameter_type { PARAMETER_TEXT, PARAMETER_NUMBER, PARAMETER_BOOL };
 
-/* Bytes borrow from the job file, and from what it was set with. */
+/* Borrows from the job file and the settings. */
 struct parameter {
-	char name[PARAMETER_NAME_MAX + 1]; /* lower case: no parameter takes the place of PATH */
+	char name[PARAMETER_NAME_MAX + 1]; /* lower case, so it cannot shadow PATH */
 	enum parameter_type type;
 	bool has_default;
-	struct bytes default_value; /* what it is when it is not set; without one it must be */
-	struct bytes allowed;       /* `a, b, c`; empty: whatever is of its type */
+	struct bytes default_value; /* without a default the parameter is required */
+	struct bytes allowed;       /* `a, b, c`; empty allows any value of the type */
 	struct bytes help;
 	bool is_set;
 	struct bytes value;
@@ -36,23 +38,25 @@ struct parameters {
 #define PARAMETER_ERROR_MAX 256u
 
 void parameters_fini(struct parameters *params);
-/* A new one; NULL with a sentence when the name is none, or is taken, or there are too many. */
+/* Declare a parameter. Returns NULL if the name is invalid or taken, or there are too many. The
+ * pointer is valid until the next call. */
 struct parameter *parameter_add(struct parameters *params, struct bytes name,
 				char error[PARAMETER_ERROR_MAX]);
-/* Whether what was declared fits together: the default is one of the allowed values. */
+/* Check the default against the type and the allowed values. */
 MUST_USE enum err parameter_validate(const struct parameter *param,
 				     char error[PARAMETER_ERROR_MAX]);
-/* Takes `settings`, a msgpack array of `name=value` or nothing, and the defaults for the rest. `prober`: what must be set
- * and is not gets some value of its type, so that the file can be checked. */
+/* Set the values from `settings`, an encoded array of `name=value` that may be empty, and from the
+ * defaults. With `use_placeholders`, an unset required parameter gets a dummy value so that the
+ * rest of the file can be validated. */
 MUST_USE enum err parameters_bind(struct parameters *params, struct bytes settings,
 				  bool use_placeholders, char error[PARAMETER_ERROR_MAX]);
 
-/* `text` with the values in the place of each `${name}`, appended to `out`. */
+/* Append `text` to `out`, replacing each `${name}` with its value. */
 MUST_USE enum err parameters_expand(const struct parameters *params, struct bytes text,
 				    struct buffer *out, char error[PARAMETER_ERROR_MAX]);
-/* A command as a shell's user writes it: words apart by blanks; '…', "…" and \ keep what they hold together. Becomes a
- * msgpack array of text, appended to `out`. What only a shell could do (pipes, globs, $VARIABLES) is refused and not passed on
- * as if it were a word. */
+/* Split a command into words, with shell-style quotes and backslashes, and append them to `out` as
+ * an encoded array. Syntax that needs a shell (pipes, globs, $VARIABLES) is rejected rather than
+ * passed on literally. */
 MUST_USE enum err parameters_split_command(const struct parameters *params, struct bytes text,
 					   struct buffer *out, char error[PARAMETER_ERROR_MAX]);
 

@@ -1,3 +1,4 @@
+/* Service names and the codec for service records. */
 #include "sched/job/service.h"
 
 #include <string.h>

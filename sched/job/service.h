@@ -1,11 +1,11 @@
-/* A service: a job file that the cluster keeps under a name, for whoever wants to run it. It is kept as it was written, so
- * that it can be shown, changed and put back; it is read anew each time it runs.
+/* Services: job files stored in the cluster under a name, which any user can run. The text is
+ * stored verbatim so that it can be shown and edited, and is parsed for each run.
  *
- *     service/ + name   [uid, wall clock, text]
+ *     service/NAME   [uid, updated_us, text]
  *
- * It belongs to whoever put it: only that user and root may change it. */
-#ifndef SCHED_SERVICE_H
-#define SCHED_SERVICE_H
+ * Only root and the user who stored a service may change it. */
+#ifndef SCHED_JOB_SERVICE_H
+#define SCHED_JOB_SERVICE_H
 
 #include "core/base/bytes.h"
 #include "core/base/err.h"
@@ -18,10 +18,11 @@ struct service_record {
 };
 
 MUST_USE enum err service_record_encode(const struct service_record *service, struct buffer *out);
-MUST_USE enum err service_record_decode(struct bytes record,
-					struct service_record *out); /* borrows */
+/* `out` borrows from `record`. */
+MUST_USE enum err service_record_decode(struct bytes record, struct service_record *out);
 
-/* A name that stands in the state, for services and entries of the calendar: letters, digits, and . _ - between them. */
+/* Names of services and calendar entries consist of letters, digits and `._-`, and start with a
+ * letter or digit. */
 bool service_name_is_valid(const char *name);
 
 /* Moved; include these directly. */

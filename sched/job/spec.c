@@ -1,3 +1,4 @@
+/* Encoding and validation of job specs. */
 #include "sched/job/spec.h"
 
 #include <string.h>
@@ -7,14 +8,14 @@
 #include "sched/job/fields.h"
 
 enum {
-	BASE_FIELDS = 10, /* what every version knows */
+	BASE_FIELDS = 10, /* understood by every version */
 	STEP_FIELDS = 7,
-	FLAG_PAUSE_BEFORE = 1, /* flags */
+	FLAG_PAUSE_BEFORE = 1,
 	FLAG_WITH_PREVIOUS = 2,
 	KNOWN_FLAGS = FLAG_PAUSE_BEFORE | FLAG_WITH_PREVIOUS,
 };
 
-/* Numbers are part of the form: none is ever used for another thing. */
+/* Extension tags. The values are wire format and must never be reused. */
 enum tag {
 	TAG_COMMAND = 1,
 	TAG_STEPS,
@@ -34,7 +35,7 @@ enum tag {
 	TAG_END,
 };
 
-/* --- arrays of text --- */
+/* --- string arrays --- */
 
 enum err string_array_encode(const char *const *strings, uint32_t count, struct buffer *out)
 {
@@ -97,7 +98,7 @@ static struct job_step decode_step(struct unpack *u)
 	uint32_t flags;
 
 	if (unpack_array(u, STEP_FIELDS) != STEP_FIELDS)
-		unpack_fail(u, ERR_VERSION); /* a field more would change what it means */
+		unpack_fail(u, ERR_VERSION); /* an unknown field could change the meaning */
 	unpack_str(u, step.name, sizeof(step.name));
 	step.command = string_array_decode(u, 1);
 	step.timeout_ms = unpack_u64(u);
@@ -149,7 +150,7 @@ struct job_step job_spec_step(const struct job_spec *spec, uint32_t i)
 	(void)unpack_array(&u, 1);
 	unpack_skip(&u, i);
 	step = decode_step(&u);
-	must(unpack_err(&u) == OK); /* job_spec_decode has read them all */
+	must(unpack_err(&u) == OK); /* validated by job_spec_decode */
 	return step;
 }
 
@@ -178,12 +179,12 @@ bool job_spec_has_parallel_steps(const struct job_spec *spec)
 	return i < count;
 }
 
-/* --- what came later --- */
+/* --- extensions --- */
 
 static enum exec_option option_for_tag(uint32_t tag)
 {
 	_Static_assert(TAG_SECRETS - TAG_MEMORY == (int)EXEC_OPTION_SECRETS,
-		       "terms stand in their order");
+		       "tags must follow the order of enum exec_option");
 	return (enum exec_option)(tag - TAG_MEMORY);
 }
 
@@ -197,7 +198,7 @@ static bool extension_is_set(const struct job_spec *spec, enum tag tag)
 	case TAG_GROUP:
 		return spec->group[0] != '\0';
 	case TAG_CONSTRAINTS:
-		return spec->constraints.len > 1; /* not the empty array */
+		return spec->constraints.len > 1; /* an empty array is one byte */
 	case TAG_AFFINITY:
 		return spec->affinity[0] != '\0';
 	case TAG_NOT_BEFORE:
@@ -315,7 +316,7 @@ static void decode_extension(struct unpack *u, uint32_t tag, struct job_spec *sp
 		break;
 	}
 	if (unpack_err(u) == OK && !extension_is_set(spec, (enum tag)tag))
-		unpack_fail(u, ERR_MALFORMED); /* one form for one meaning */
+		unpack_fail(u, ERR_MALFORMED); /* not canonical: defaults must be omitted */
 }
 
 static uint32_t count_extensions(const struct job_spec *spec)
@@ -364,7 +365,7 @@ static void decode_extensions(struct unpack *u, struct job_spec *spec)
 	}
 }
 
-/* --- the whole --- */
+/* --- spec --- */
 
 uint32_t job_spec_field_count(const struct job_spec *spec)
 {
@@ -426,9 +427,9 @@ void job_spec_decode(struct unpack *u, uint32_t field_count, struct job_spec *sp
 		unpack_fail(u, ERR_MALFORMED);
 }
 
-/* --- sense --- */
+/* --- validation --- */
 
-/* Every entry has a name before its `=`. */
+/* True if every string has a non-empty name followed by `=`. */
 static bool all_name_value_pairs(struct bytes strings)
 {
 	struct unpack u;

@@ -1,9 +1,9 @@
-/* What a user asked for: one command, or steps in order; where, when and within which limits. And its bytes.
+/* The job spec: a command or a sequence of steps, with placement, timing and limits.
  *
- * Packed: ten fields that every version knows, in order, and behind them, only where something of it is set, `more`: a tag
- * and its value, again and again, tags rising. What stands there changes what a job means, so nobody may skip it: a tag that
- * is not known is refused; and a task with `more` has its command there too, where an older program does not find it and
- * refuses the whole. */
+ * It is encoded as ten base fields, followed by an array of extensions if any is set: pairs of tag
+ * and value, in ascending tag order. Extensions change what a job means, so a reader must not skip
+ * them. Unknown tags are rejected. A spec with extensions also moves its command among them, so
+ * that a version that predates extensions finds no command and rejects the spec. */
 #ifndef SCHED_JOB_SPEC_H
 #define SCHED_JOB_SPEC_H
 
@@ -18,71 +18,71 @@
 #include "sched/proto/exec_options.h"
 #include "sched/proto/worker_protocol.h"
 
-/* One step. Bytes borrow. */
+/* The byte fields of a step and of a spec are borrowed. */
 struct job_step {
-	char name[NAME_MAX_LEN + 1]; /* "": the only one */
-	struct bytes command;        /* msgpack array of text: argv */
-	uint64_t timeout_ms;         /* of one try; 0: none */
-	uint32_t retries;            /* tries after the first that failed */
-	uint32_t backoff_ms;         /* before the first of them; doubled each time */
-	bool pause_before;           /* not before a person resumes the job */
-	bool with_previous;          /* begins together with the step before it */
-	struct bytes
-		constraints; /* msgpack array of text, `label=value`: on another worker; empty: the job's */
+	char name[NAME_MAX_LEN + 1]; /* empty for a job with a single command */
+	struct bytes command;        /* encoded argv */
+	uint64_t timeout_ms;         /* per try; 0 for none */
+	uint32_t retries;            /* extra tries after a failure */
+	uint32_t backoff_ms;         /* delay before the first retry; doubles each time */
+	bool pause_before;           /* stop the job until an operator resumes it */
+	bool with_previous;          /* `beside`: run in parallel with the previous step */
+	/* Encoded array of `label=value`. If not empty, the step is placed on its own. */
+	struct bytes constraints;
 };
 
 struct job_spec {
-	struct bytes command; /* msgpack array of text: argv; empty: there are steps */
-	struct bytes steps;   /* as job_steps_encode made it; empty: there is a command */
-	struct bytes env;     /* msgpack array of text: NAME=value */
+	struct bytes command; /* encoded argv; empty if there are steps */
+	struct bytes steps;   /* from job_steps_encode; empty if there is a command */
+	struct bytes env;     /* encoded array of NAME=value */
 	char name[NAME_MAX_LEN + 1];
-	char user[NAME_MAX_LEN + 1]; /* "": the worker's own choice */
-	char directory[256];         /* "": a fresh one */
-	uint64_t timeout_ms;         /* of an attempt; 0: none */
+	char user[NAME_MAX_LEN + 1]; /* empty for the worker's default */
+	char directory[256];         /* empty for a new directory */
+	uint64_t timeout_ms;         /* per attempt; 0 for none */
 	enum on_lost on_lost;
 	uint32_t priority; /* higher first, at most JOB_PRIORITY_MAX */
 	uint32_t kill_after_ms;
 	uint64_t max_output;
-	/* more */
-	char group[NAME_MAX_LEN + 1];     /* of workers; "": any worker */
-	struct bytes constraints;         /* msgpack array of text, `label=value`: all must hold */
-	char affinity[NAME_MAX_LEN + 1];  /* jobs of one key go to one worker, while they can */
-	uint64_t not_before_us;           /* wall clock; 0: at once */
-	bool keep;                        /* is not archived by itself */
-	bool noop;                        /* no process: to measure all else */
-	struct exec_options exec_options; /* its secrets are never shown */
-	char service[NAME_MAX_LEN + 1];   /* which it was made from */
-	struct bytes dependencies;        /* jobs that must have ended: sched/job/dependency.h */
+
+	/* Extensions. */
+	char group[NAME_MAX_LEN + 1];     /* worker group; empty for any worker */
+	struct bytes constraints;         /* encoded array of `label=value`; all must match */
+	char affinity[NAME_MAX_LEN + 1];  /* jobs with the same key prefer the same worker */
+	uint64_t not_before_us;           /* wall clock; 0 for no delay */
+	bool keep;                        /* do not archive automatically */
+	bool noop;                        /* start no process; for measuring overhead */
+	struct exec_options exec_options; /* includes secrets, which must never be shown */
+	char service[NAME_MAX_LEN + 1];   /* the service that this job is a run of */
+	struct bytes dependencies;        /* see sched/job/dependency.h */
 	struct job_array array;
 };
 
-/* Appends the task's fields to an array that has room for job_spec_field_count() more. */
+/* Append job_spec_field_count() elements to an array that the caller has started. */
 void job_spec_encode(struct pack *p, const struct job_spec *spec);
 uint32_t job_spec_field_count(const struct job_spec *spec);
-/* Reads them out of the `fields` that are left of an array, all of them. Bytes borrow. ERR_VERSION: more than is known. */
+/* Decode the remaining `field_count` elements of an array. `spec` borrows from the input. Unknown
+ * fields or tags fail with ERR_VERSION. */
 void job_spec_decode(struct unpack *u, uint32_t field_count, struct job_spec *spec);
-/* Whether only programs of this version or later can read it. */
 bool job_spec_has_extensions(const struct job_spec *spec);
-/* What a worker must be able to hold it to: a set of sched/proto/exec_options.h. */
+/* The EXEC_CAP_* bits that a worker needs to run the job. */
 uint32_t job_spec_required_capabilities(const struct job_spec *spec);
-/* A sentence when it makes no sense, NULL when it is fine. */
+/* Returns NULL if the spec is valid, otherwise an error message. */
 const char *job_spec_validate(const struct job_spec *spec);
 
 uint32_t job_spec_step_count(const struct job_spec *spec); /* at least 1 */
-/* Step `i` below job_spec_step_count(); borrows from the task. */
+/* Requires i < job_spec_step_count(). The result borrows from the spec. */
 struct job_step job_spec_step(const struct job_spec *spec, uint32_t i);
-/* The first step behind `i` that does not begin beside the one before it; how many there are, when there is none. */
+/* The first step after `i` without `with_previous`, or the step count if there is none. */
 uint32_t job_spec_block_end(const struct job_spec *spec, uint32_t i);
-/* Some begin beside others. */
 bool job_spec_has_parallel_steps(const struct job_spec *spec);
-/* A task's `steps`: 1..STEPS_MAX. */
+/* Encode 1 to STEPS_MAX steps for job_spec.steps. */
 MUST_USE enum err job_steps_encode(const struct job_step *steps, uint32_t count,
 				   struct buffer *out);
 
-/* argv, env or labels: `count` texts as one msgpack array. */
+/* Encode an argv, environment or constraint list. Fails with ERR_TOO_BIG above ARGV_MAX. */
 MUST_USE enum err string_array_encode(const char *const *strings, uint32_t count,
 				      struct buffer *out);
-/* The bytes of one whole array of text with at least `least` elements, borrowed. */
+/* Validate and consume an array of strings. Returns its bytes, borrowed. */
 struct bytes string_array_decode(struct unpack *u, uint32_t min_count);
 
 #endif

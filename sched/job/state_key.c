@@ -122,7 +122,7 @@ bool state_key_find_unknown(const struct kv *map, struct bytes *key)
 		after = *key;
 		if (name.len == 0)
 			continue;
-		/* To behind all that begin alike. */
+		/* Skip all other keys with this prefix. */
 		memset(end, 0xff, sizeof(end));
 		memcpy(end, prefixes[kind], strlen(prefixes[kind]));
 		after = bytes_of(end, sizeof(end));

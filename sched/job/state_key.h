@@ -25,6 +25,7 @@ struct state_key {
 	uint8_t data[STATE_KEY_MAX];
 	size_t len;
 };
+
 enum state_kind {
 	STATE_OTHER,
 	STATE_JOB,
@@ -32,34 +33,36 @@ enum state_kind {
 	STATE_IDEMPOTENCY,
 	STATE_ROUND_ROBIN,
 	STATE_SCHEMA_VERSION,
-	STATE_ROLE,  /* sched/director/model/role_codec.h */
-	STATE_HELD,  /* the same */
-	STATE_AUDIT, /* sched/director/model/audit.h */
-	STATE_GROUP, /* sched/director/model/worker_group.h */
+	STATE_ROLE,
+	STATE_HELD,
+	STATE_AUDIT,
+	STATE_GROUP,
 	STATE_GROUP_ROUND_ROBIN,
-	STATE_SERVICE,  /* sched/job/service.h */
-	STATE_CALENDAR, /* sched/calendar/calendar.h */
-	STATE_FIRED,    /* the same */
+	STATE_SERVICE,
+	STATE_CALENDAR,
+	STATE_FIRED,
 	STATE_KIND_COUNT,
 };
 
 struct state_key state_key_job(struct id job);
 struct state_key state_key_worker(struct id worker);
 struct state_key state_key_idempotency(const char *key);
-/* Of the group `all`, "", or of another. */
+/* Pass "" for the group `all`. */
 struct state_key state_key_round_robin(const char *group);
 struct state_key state_key_group(const char *group);
 struct state_key state_key_role(void);
 struct state_key state_key_held(void);
 struct state_key state_key_audit(const uint8_t stamp[8]);
-/* Of a kind whose rows have names. */
+/* For kinds whose prefix is followed by a name. */
 struct state_key state_key_named(enum state_kind kind, const char *name);
 struct bytes state_key_bytes(const struct state_key *key);
 /* Pass the prefix to kv_next to start iterating over the records of a kind. */
 struct bytes state_key_prefix(enum state_kind kind);
-/* Which kind a key is of, and what stands behind its prefix. */
+/* Classify `key` and set `name` to the part after the prefix. Returns STATE_OTHER for an unknown or
+ * malformed key. */
 enum state_kind state_key_kind(struct bytes key, struct bytes *name);
-/* The first row of a kind that is not known; false: there is none. It does not look at every row of a known kind. */
+/* Find the first key of an unknown kind; false if there is none. Examines only one key of each
+ * known kind. */
 bool state_key_find_unknown(const struct kv *map, struct bytes *key);
 
 #endif

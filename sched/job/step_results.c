@@ -1,3 +1,4 @@
+/* Reads and updates the encoded step results of a job. */
 #include "sched/job/step_results.h"
 
 #include "core/base/must.h"
@@ -87,7 +88,7 @@ static uint32_t decode_all(struct bytes encoded, struct step_result out[STEPS_MA
 	must(n <= STEPS_MAX);
 	for (uint32_t i = 0; i < n; i++)
 		out[i] = decode_result(&u);
-	must(unpack_err(&u) == OK); /* step_results_decode has read them all */
+	must(unpack_err(&u) == OK); /* validated by step_results_decode */
 	return n;
 }
 

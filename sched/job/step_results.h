@@ -1,7 +1,7 @@
-/* What became of a job's steps, as its record keeps it: where each ran last, and how that ended.
+/* Per-step results in a job's record: where each step last ran and how it ended.
  *
- * Packed: an array with one element for each step up to the last that anything is known of; an empty one where nothing
- * is. A job of one step has none of it: its result says all. */
+ * They are encoded as an array that runs up to the last step with a result; a pending step is an
+ * empty array. A job with one step uses the job's own result instead. */
 #ifndef SCHED_JOB_STEP_RESULTS_H
 #define SCHED_JOB_STEP_RESULTS_H
 
@@ -13,16 +13,16 @@
 #include "core/base/pack.h"
 
 enum step_state {
-	STEP_PENDING, /* nothing became of it yet */
+	STEP_PENDING,
 	STEP_SUCCEEDED,
 	STEP_FAILED,
-	STEP_SKIPPED, /* a person passed it over */
+	STEP_SKIPPED, /* by an operator */
 	STEP_STATE_COUNT,
 };
 
 struct step_result {
 	enum step_state state;
-	struct id worker; /* of its last attempt; none: it had none */
+	struct id worker; /* id_none if the step never ran */
 	uint32_t attempt;
 	int32_t exit_code;
 	uint64_t started_us; /* by the worker's wall clock */
@@ -31,16 +31,17 @@ struct step_result {
 	uint64_t err_size;
 };
 
-#define STEP_RESULTS_SIZE_MAX (STEPS_MAX * 80u) /* bytes of all */
+#define STEP_RESULTS_SIZE_MAX (STEPS_MAX * 80u) /* encoded bytes */
 
 const char *step_state_name(enum step_state state);
+/* A step without a result is STEP_PENDING. */
 struct step_result step_results_at(struct bytes encoded, uint32_t step);
-/* `all` with this one changed, in `out`, which may be where `all` lies. */
+/* Re-encode the results into `out` with one replaced. `encoded` may point into `out`. */
 struct bytes step_results_set(struct bytes encoded, uint32_t step, const struct step_result *result,
 			      struct buffer *out);
-/* Only what was skipped is still known. */
+/* Likewise, resetting every step that was not skipped to pending. */
 struct bytes step_results_reset(struct bytes encoded, struct buffer *out);
-/* The bytes of the next element of a record, checked whole; borrowed. */
+/* Validate and consume encoded results. Returns their bytes, borrowed. */
 struct bytes step_results_decode(struct unpack *u);
 
 #endif

@@ -9,21 +9,23 @@
 #include "core/base/err.h"
 #include "core/base/limits.h"
 
-/* What was decided about a worker, and binds every director: nothing but zeros is written before level 2. */
+/* Decisions about a worker that must survive a change of director. All zero before schema version
+ * 2. */
 struct worker_admin_state {
 	bool disabled;
 	bool draining;
-	uint64_t drain_deadline_us; /* drains: wall clock, its deadline; 0: none */
-	uint32_t
-		restart_grace_ms; /* such a lease was given for its agent's restart; 0: none that still counts */
+	uint64_t drain_deadline_us; /* wall clock; 0 for none */
+	/* Length of the extended lease granted for an agent restart; 0 if none is outstanding. */
+	uint32_t restart_grace_ms;
 };
 
 struct worker_record {
 	char name[NAME_MAX_LEN + 1];
 	uint8_t machine_boot[16];
-	uint64_t registered_us; /* stamp of its first registration */
+	uint64_t registered_us; /* batch stamp of the first registration */
 	struct worker_admin_state admin;
 };
+
 MUST_USE enum err worker_record_encode(const struct worker_record *worker, struct buffer *out);
 MUST_USE enum err worker_record_decode(struct bytes record, struct worker_record *out);
 

@@ -1,3 +1,4 @@
+/* Allocation of per-array state, and upkeep of the dirty and history lists. */
 #include "sched/director/model/array_index.h"
 
 #include <stddef.h>
@@ -69,7 +70,7 @@ uint32_t array_index_find_or_add(struct array_index *index, struct id job)
 	return slot;
 }
 
-/* --- due --- */
+/* --- dirty list --- */
 
 void array_index_mark_dirty(struct array_index *index, struct array_state *array)
 {
@@ -108,7 +109,7 @@ void array_index_remove_if_unused(struct array_index *index, uint32_t slot)
 	index->free_slots[index->free_count++] = slot;
 }
 
-/* --- lists --- */
+/* --- element lists --- */
 
 struct job_list *array_state_list_for(struct array_state *array, enum job_state state,
 				      uint64_t ended_us)
@@ -123,7 +124,7 @@ struct job_list *array_state_list_for(struct array_state *array, enum job_state 
 	return &array->ended[ELEMENT_FAILED];
 }
 
-/* On the shelf exactly while it has some. */
+/* An array is in a history list exactly while it has ended elements with that outcome. */
 static void sync_history(struct array_index *index, struct array_state *array,
 			 enum element_outcome outcome)
 {
@@ -154,7 +155,7 @@ void array_index_list_changed(struct array_index *index, struct array_state *arr
 		array_index_mark_dirty(index, array);
 }
 
-/* --- the array --- */
+/* --- array state --- */
 
 void array_state_update(struct array_state *array, const struct job *job)
 {

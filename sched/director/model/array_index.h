@@ -1,12 +1,14 @@
-/* What the ledger knows of the elements of each array: who of them is under way, who has ended, and which may begin next.
+/* The part of the job index that tracks each array's elements: active, ended and next to start.
  *
- * An element is an entry like that of any job, but stands in its array's lists. Of those that have ended the records are kept
- * while history has room, the bad ones apart, so that good ones never push them out; the array that has had some longest gives
- * its own away first. What is given away stays in the array's tally.
+ * An element has an ordinary job_entry, but is linked into its array's lists. Records of ended
+ * elements are kept while the history has space. Failures have a separate history so that successes
+ * never evict them. The array that has been in a history longest is pruned first, and pruned
+ * elements are counted in its progress.
  *
  * Invariants:
- *  1. An index begins once: before `next` each has an entry, or had one; and none before the tally's `next` is free again.
- *  2. `due` are the arrays of which something may have to be decided but the beginning of an element. */
+ *  1. Each index is created once. Every index below next_index has or had an entry, and none below
+ *     progress.next_index is ever reused.
+ *  2. An array is dirty whenever it may need a decision other than starting an element. */
 #ifndef SCHED_DIRECTOR_MODEL_ARRAY_INDEX_H
 #define SCHED_DIRECTOR_MODEL_ARRAY_INDEX_H
 
@@ -27,21 +29,24 @@ struct job_list {
 
 enum element_outcome { ELEMENT_SUCCEEDED, ELEMENT_FAILED, ELEMENT_OUTCOME_COUNT };
 
-/* Of one array. */
 struct array_state {
 	struct id job;
-	struct job_entry *entry; /* the array's own; NULL: only elements of it are known yet */
+	struct job_entry *entry; /* the array's own; NULL until its record is loaded */
 	struct job_array range;
-	struct array_progress progress; /* as its record says, or will */
-	uint32_t next_index;            /* the first index that may not have begun */
-	uint32_t pending_writes;        /* elements whose record a batch in flight changes */
-	bool paused; /* one of them was made to wait itself: no other begins before that is committed */
-	uint64_t served_us; /* when it last had a turn */
-	uint64_t
-		prune_token; /* the batch that takes ended ones into the tally: others begin meanwhile */
+	struct array_progress progress; /* from the record, possibly uncommitted */
+	uint32_t next_index;            /* lowest index that may not have started */
+	uint32_t pending_writes;        /* elements with an uncommitted change */
+	/* Start no element until pending_writes is 0. Set, for example, when an element was queued
+	 * instead of assigned. */
+	bool paused;
+	uint64_t served_us; /* stamp of its last turn in the fair queue */
+	/* The batch that prunes ended elements. Unlike other writes to the array's record, it does
+	 * not block new elements. */
+	uint64_t prune_token;
 	struct job_list active, to_retry,
-		ended[ELEMENT_OUTCOME_COUNT]; /* `again`: failed, and are to begin once more */
-	TAILQ_ENTRY(array_state) history_link[ELEMENT_OUTCOME_COUNT]; /* that have some */
+		/* `to_retry` holds the failed elements that an operator has retried. */
+		ended[ELEMENT_OUTCOME_COUNT];
+	TAILQ_ENTRY(array_state) history_link[ELEMENT_OUTCOME_COUNT];
 	bool in_history[ELEMENT_OUTCOME_COUNT];
 	TAILQ_ENTRY(array_state) dirty_link;
 	bool dirty;
@@ -49,13 +54,13 @@ struct array_state {
 
 struct array_history {
 	TAILQ_HEAD(, array_state) arrays;
-	uint32_t element_count; /* of elements */
+	uint32_t element_count;
 };
 
 struct array_index {
 	struct id_map by_id;
-	struct array_state **slots; /* [0] is nobody's */
-	uint32_t *free_slots;       /* places in it */
+	struct array_state **slots; /* slot 0 is unused and means "no array" */
+	uint32_t *free_slots;       /* stack of slot numbers */
 	uint32_t capacity, free_count;
 	struct array_history history[ELEMENT_OUTCOME_COUNT];
 	TAILQ_HEAD(, array_state) dirty;
@@ -64,23 +69,24 @@ struct array_index {
 
 void array_index_init(struct array_index *index);
 void array_index_fini(struct array_index *index);
-/* The place of an array's elements; it is made when there is none. */
+/* Returns the array's slot. */
 uint32_t array_index_find_or_add(struct array_index *index, struct id job);
-/* Forgets the array when nothing is left of it. */
+/* Free the slot if neither the array nor any element has an entry. */
 void array_index_remove_if_unused(struct array_index *index, uint32_t slot);
 void array_index_mark_dirty(struct array_index *index, struct array_state *array);
-/* Takes the next one that is due; NULL: none is. */
+/* Returns NULL if no array is dirty. */
 struct array_state *array_index_pop_dirty(struct array_index *index);
 
-/* Where an element belongs that is so. */
+/* The list for an element with this state and end time. */
 struct job_list *array_state_list_for(struct array_state *array, enum job_state state,
 				      uint64_t ended_us);
-/* One came into this list of its, or left it. */
+/* Update the totals after an element was added to (+1) or removed from (-1) `list`. */
 void array_index_list_changed(struct array_index *index, struct array_state *array,
 			      const struct job_list *list, int32_t delta);
-/* The array's record says so. When `retried_us` changes nobody may stand in `again` or among the bad ones. */
+/* Copy range and progress from the array's record. If `retried_us` or `cancelled` changes, the
+ * caller must first empty `to_retry` and the list of failed elements. */
 void array_state_update(struct array_state *array, const struct job *job);
-/* One more may begin now, as far as the array is concerned. */
+/* True if the array has an element to start and its own limits allow that. */
 bool array_state_can_start(const struct array_state *array);
 
 static inline bool array_index_has_dirty(const struct array_index *index)

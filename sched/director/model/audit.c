@@ -1,3 +1,4 @@
+/* Audit records: encoding, eviction and listing. */
 #include "sched/director/model/audit.h"
 
 #include <stdlib.h>
@@ -58,7 +59,7 @@ uint64_t audit_stamp(struct bytes name)
 	return stamp;
 }
 
-/* Goes through all rows, oldest first; they are few. */
+/* Iterate oldest first. Full scans are cheap because AUDIT_MAX bounds the log. */
 static bool next_record(const struct kv *map, struct bytes *key, struct bytes *value,
 			struct bytes *name)
 {

@@ -1,7 +1,7 @@
-/* The audit: what a person moved, where, and when. One row for each, under its stamp, so that they stand in order; beyond
- * AUDIT_MAX the oldest goes with the batch that brings the newest.
+/* The audit log of operator actions. Records are keyed by big-endian stamp, so key order is time
+ * order. At AUDIT_MAX, the batch that adds a record also deletes the oldest.
  *
- *     audit/ + stamp, big-endian   [uid, node that was asked, what, text] */
+ *     audit/STAMP   [uid, node that received the request, action, text] */
 #ifndef SCHED_DIRECTOR_MODEL_AUDIT_H
 #define SCHED_DIRECTOR_MODEL_AUDIT_H
 
@@ -26,12 +26,12 @@ MUST_USE enum err audit_record_encode(const struct audit_record *record, struct 
 MUST_USE enum err audit_record_decode(struct bytes encoded, struct audit_record *out);
 
 struct state_key audit_key(uint64_t stamp_us);
-/* The stamp behind the prefix of such a key. */
+/* Decode the part of a key after its prefix. */
 uint64_t audit_stamp(struct bytes name);
-/* The key of the oldest row, when one more would be too many: false, none has to go. */
+/* Returns true, with the oldest record's key, if the log is full. */
 bool audit_find_evictable(const struct kv *map, struct bytes *key);
 
-/* `limit` 0: all. Rows that can not be read are left out. */
+/* Write up to `limit` rows (0 for all), newest first. Skips records that do not decode. */
 void audit_write_listing(const struct kv *map, uint32_t limit, struct listing_builder *listing);
 
 /* Moved; include these directly. */

@@ -1,3 +1,4 @@
+/* Evaluates selectors against entries of the worker table. */
 #include "sched/director/model/constraint.h"
 
 #include "core/base/limits.h"

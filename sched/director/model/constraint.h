@@ -1,5 +1,5 @@
-/* What a job asks of its worker: as many `name=value` or `name!=value` as it likes, and all must hold (core/config/selector.h). But
- * nothing holds of a worker that attached before gossip told what it is. */
+/* Placement constraints: `name=value` and `name!=value` selectors (core/config/selector.h), all of
+ * which must match. No constraint matches a worker until gossip has delivered its node info. */
 #ifndef SCHED_DIRECTOR_MODEL_CONSTRAINT_H
 #define SCHED_DIRECTOR_MODEL_CONSTRAINT_H
 
@@ -9,18 +9,20 @@
 #include "core/config/selector.h"
 #include "sched/director/model/worker_table.h"
 
-/* Goes through a packed array of text: constraint_reader_init, then constraint_reader_next until it is false. Borrows. */
+/* Iterates over an encoded array of constraints. The selectors borrow from the array. */
 struct constraint_reader {
 	struct unpack u;
 	uint32_t remaining;
 };
+
 void constraint_reader_init(struct constraint_reader *reader, struct bytes constraints);
 bool constraint_reader_next(struct constraint_reader *reader, struct selector *out);
-/* What the worker has under that name, and false when it has none. A node's is its name. */
+/* Look up a worker's label or built-in attribute; `node` yields its name. Returns false if it is
+ * not set. */
 bool constraint_attribute(const struct worker_entry *worker, struct bytes name,
 			  struct bytes *value);
 bool constraint_matches(const struct worker_entry *worker, const struct selector *constraint);
-/* The first that does not hold; false: all do. */
+/* Returns true, with the first unmet constraint in `out`, unless all match. */
 bool constraint_find_unmet(const struct worker_entry *worker, struct bytes constraints,
 			   struct selector *out);
 

@@ -1,3 +1,4 @@
+/* The dependency graph: two search trees, of dependents and prerequisites, joined by edges. */
 #include "sched/director/model/dependency_index.h"
 
 #include <search.h>
@@ -7,8 +8,8 @@
 #include "core/base/must.h"
 #include "sched/job/dependency.h"
 
-_Static_assert(offsetof(struct dependent, job) == 0, "found by the id in front");
-_Static_assert(offsetof(struct prerequisite, job) == 0, "and so is who is awaited");
+_Static_assert(offsetof(struct dependent, job) == 0, "compare_ids reads the first field");
+_Static_assert(offsetof(struct prerequisite, job) == 0, "compare_ids reads the first field");
 
 static int compare_ids(const void *a, const void *b)
 {
@@ -29,16 +30,12 @@ static void tree_insert(void **root, void *item)
 	must(added && *(void **)added == item);
 }
 
-/* --- due --- */
-
 static void mark_dirty(struct dependency_index *index, struct dependent *dependent)
 {
 	if (!dependent->dirty)
 		TAILQ_INSERT_TAIL(&index->dirty, dependent, dirty_link);
 	dependent->dirty = true;
 }
-
-/* --- ties --- */
 
 static void add_edge(struct dependency_index *index, struct dependent *dependent, struct id job)
 {

@@ -1,9 +1,9 @@
-/* Jobs that wait for the end of others: who waits for whom. Derived from their records, as the ledger is. A job that waits
- * for nobody costs nothing here, and one that ends is looked up once; nobody goes through all jobs.
+/* Reverse index of job dependencies, derived from the job records. Jobs without dependencies use no
+ * space here, and a job that ends costs one lookup rather than a scan.
  *
  * Invariants:
- *  1. There is a sequel for each job that waits for others, and a tie to each of these.
- *  2. One for which something may have changed since it was looked at last is due. */
+ *  1. Each job with outstanding dependencies has a dependent, with an edge to each prerequisite.
+ *  2. A dependent is dirty if a prerequisite may have changed since it was last evaluated. */
 #ifndef SCHED_DIRECTOR_MODEL_DEPENDENCY_INDEX_H
 #define SCHED_DIRECTOR_MODEL_DEPENDENCY_INDEX_H
 
@@ -17,7 +17,7 @@
 struct dependency_edge {
 	struct dependent *dependent;
 	struct prerequisite *prerequisite;
-	TAILQ_ENTRY(dependency_edge) link; /* to the same */
+	TAILQ_ENTRY(dependency_edge) link; /* in prerequisite->edges */
 };
 
 struct dependent {
@@ -34,22 +34,23 @@ struct prerequisite {
 };
 
 struct dependency_index {
-	void *dependents;    /* <search.h>, by id */
-	void *prerequisites; /* the same */
+	void *dependents;    /* tsearch tree by job id */
+	void *prerequisites; /* tsearch tree by job id */
 	TAILQ_HEAD(, dependent) dirty;
 	uint32_t count;
 };
 
 void dependency_index_init(struct dependency_index *index);
 void dependency_index_fini(struct dependency_index *index);
-/* Whom a job waits for from now on, instead of those before (sched/job/dependency.h); it is due. */
+/* Replace the job's dependencies (sched/job/dependency.h) and mark it dirty. An empty list removes
+ * the job. */
 void dependency_index_set(struct dependency_index *index, struct id job, struct bytes dependencies);
-/* A job has ended, or is gone: whoever waits for it is due. */
+/* Mark every job that depends on `job` dirty. Call when `job` ends or is deleted. */
 void dependency_index_job_ended(struct dependency_index *index, struct id job);
-/* It could not be decided about: it is due again. */
+/* Queue a dependent again, for example because it could not be evaluated yet. */
 void dependency_index_mark_dirty(struct dependency_index *index, struct id job);
 bool dependency_index_has_dependents(const struct dependency_index *index, struct id job);
-/* Takes the next one that is due; false: none is. */
+/* Returns false if no job is dirty. */
 bool dependency_index_pop_dirty(struct dependency_index *index, struct id *job);
 
 static inline bool dependency_index_has_dirty(const struct dependency_index *index)

@@ -1,3 +1,5 @@
+/* The fair queue's classes, flows and submitters, which are created on demand and freed with their
+ * last job. */
 #include "sched/director/model/fair_queue.h"
 
 #include <search.h>
@@ -8,12 +10,12 @@
 #include "core/base/must.h"
 #include "sched/director/model/worker_group.h"
 
-_Static_assert(offsetof(struct job_flow, node) == 0, "a line is found from its place");
-_Static_assert(offsetof(struct submitter, node) == 0, "and so is a submitter");
+_Static_assert(offsetof(struct job_flow, node) == 0, "nodes are cast to flows");
+_Static_assert(offsetof(struct submitter, node) == 0, "nodes are cast to submitters");
 
-/* --- invariant 1 --- */
+/* --- ready lists (invariant 1) --- */
 
-/* In the list exactly when it should be, at its age. */
+/* Link `node` at `stamp` if it is ready, otherwise unlink it. */
 static void sync_node(struct stamp_list *list, struct queue_node *node, bool ready, uint64_t stamp)
 {
 	if (node->linked && (!ready || node->stamp != stamp))
@@ -41,7 +43,7 @@ static void sync_class(struct fair_queue *queue, struct job_class *job_class)
 		sync_flow(queue, flow);
 }
 
-/* --- classes, submitters, lines --- */
+/* --- classes, submitters and flows --- */
 
 static int compare_classes(const void *a, const void *b)
 {
@@ -89,7 +91,7 @@ static void free_class(struct fair_queue *queue, struct job_class *job_class)
 	free(job_class);
 }
 
-/* Who is new had no turn yet, but comes behind those who have waited. */
+/* A new submitter joins the end of the rotation. */
 static struct submitter *find_or_add_submitter(struct fair_queue *queue, uint32_t uid,
 					       uint32_t priority)
 {
@@ -201,7 +203,7 @@ void fair_queue_mark_served(struct fair_queue *queue, struct job_flow *flow)
 		submitter->node.stamp = ++queue->round_stamp;
 }
 
-/* --- classes that find no worker --- */
+/* --- blocked classes --- */
 
 void fair_queue_block(struct fair_queue *queue, struct job_class *job_class, bool group_full)
 {
@@ -227,7 +229,7 @@ void fair_queue_unblock_all(struct fair_queue *queue)
 		fair_queue_unblock(queue, LIST_FIRST(&queue->blocked));
 }
 
-/* --- the whole --- */
+/* --- lifetime --- */
 
 void fair_queue_init(struct fair_queue *queue, struct worker_table *workers)
 {

@@ -1,3 +1,4 @@
+/* Keeps the job index's hash table, lists and queues consistent with the job records. */
 #include "sched/director/model/job_index.h"
 
 #include <stdlib.h>
@@ -17,7 +18,7 @@ struct job_slab {
 	struct job_entry entries[SLAB_ENTRIES];
 };
 
-_Static_assert(offsetof(struct job_entry, queue_node) == 0, "an entry is found from its place");
+_Static_assert(offsetof(struct job_entry, queue_node) == 0, "nodes are cast to entries");
 
 void job_index_init(struct job_index *index, struct worker_table *workers)
 {
@@ -46,7 +47,7 @@ void job_index_fini(struct job_index *index)
 	job_index_init(index, index->workers);
 }
 
-/* --- the table: linear probing, never more than half full --- */
+/* --- hash table: linear probing, at most half full --- */
 
 static size_t find_slot(const struct job_index *index, struct id id)
 {
@@ -72,7 +73,7 @@ static void grow_table(struct job_index *index)
 	free(old);
 }
 
-/* Those that were pushed on by the one that leaves move back. */
+/* Backward-shift deletion, which needs no tombstones. */
 static void remove_from_table(struct job_index *index, struct id id)
 {
 	size_t hole = find_slot(index, id), mask = index->capacity - 1;
@@ -214,7 +215,7 @@ static void occupy_worker_slot(struct job_index *index, struct job_entry *entry)
 	worker_group_add_active(index->workers, entry->flow->job_class->group);
 }
 
-/* An array lets its submitter's other jobs pass after each element. */
+/* After each element an array goes behind its submitter's other jobs. */
 static uint64_t queue_stamp(const struct job_index *index, const struct job_entry *entry)
 {
 	const struct array_state *array = job_index_as_array(index, entry);
@@ -222,7 +223,7 @@ static uint64_t queue_stamp(const struct job_index *index, const struct job_entr
 	return array && array->served_us ? array->served_us : entry->submitted_us;
 }
 
-/* For its turn, or, where its steps share a directory, for the worker that has it. */
+/* Add to the fair queue, or to the pinned queue of the worker that has the job's workdir. */
 static void enqueue(struct job_index *index, struct job_entry *entry)
 {
 	struct worker_entry *worker = id_is_none(entry->worker_id)
@@ -259,7 +260,7 @@ static void leave_flow(struct job_index *index, struct job_entry *entry)
 	entry->flow = NULL;
 }
 
-/* For its turn: a job, or an array while one of its elements may begin. */
+/* True if the entry belongs in a queue (invariants 3 and 6). */
 static bool is_placeable(const struct job_index *index, const struct job_entry *entry)
 {
 	const struct array_state *array = job_index_as_array(index, entry);
@@ -270,7 +271,7 @@ static bool is_placeable(const struct job_index *index, const struct job_entry *
 		      : entry->pending_token == 0);
 }
 
-/* Holds invariants 3 to 6 after anything changed. */
+/* Restore invariants 3 to 6 after any change to the entry. */
 static void reindex(struct job_index *index, struct job_entry *entry)
 {
 	bool parallel = !entry->parent && entry->next_step;
@@ -298,7 +299,7 @@ static void reindex_with_steps(struct job_index *index, struct job_entry *entry)
 		reindex(index, entry);
 }
 
-/* Jobs, not those of their steps that run beside each other. */
+/* Counts jobs, not their parallel steps. */
 static void update_queued_count(struct job_index *index, const struct job_entry *entry,
 				enum job_state to)
 {
@@ -308,8 +309,8 @@ static void update_queued_count(struct job_index *index, const struct job_entry 
 	index->queued_count -= entry->state == JOB_QUEUED;
 }
 
-/* What the record says of its elements. When a retry is written down, or taken back, or the array is
- * cancelled, those that failed stand elsewhere. */
+/* Apply an array's record. A retry, its rollback or a cancellation changes which list the failed
+ * elements belong in, so they are taken out and added again. */
 static void update_array(struct job_index *index, struct array_state *array, const struct job *job)
 {
 	struct job_list *const lists[] = {&array->to_retry, &array->ended[ELEMENT_FAILED]};
@@ -389,7 +390,8 @@ static void free_entry(struct job_index *index, struct job_entry *entry)
 	TAILQ_INSERT_HEAD(&index->free_entries, entry, link);
 }
 
-/* The entries of steps that run beside each other, in their order: those that were there stay. */
+/* Make the chain of step entries match the job's parallel block. Entries of remaining steps are
+ * reused, and the chain stays sorted by step. */
 static void update_step_entries(struct job_index *index, struct job_entry *entry,
 				const struct job *job)
 {
@@ -433,7 +435,6 @@ static void update_step_entries(struct job_index *index, struct job_entry *entry
 	}
 }
 
-/* Whom it waits for, and who waits for it. */
 static void update_dependencies(struct job_index *index, const struct job *job)
 {
 	const struct bytes none = {0};
@@ -444,7 +445,7 @@ static void update_dependencies(struct job_index *index, const struct job *job)
 		dependency_index_job_ended(&index->dependencies, job->id);
 }
 
-/* It stands in another list than it will. */
+/* True if applying `job` moves the entry to another job_list. */
 static bool changes_list(struct job_index *index, const struct job_entry *entry,
 			 const struct job *job)
 {
@@ -455,7 +456,7 @@ static bool changes_list(struct job_index *index, const struct job_entry *entry,
 		     : job_state_is_ended(job->state) != entry->ended;
 }
 
-/* Of an element something has changed: its array may begin another, or not any more. */
+/* A change to an element can affect whether its array may start another. */
 static void reindex_parent_array(struct job_index *index, const struct job_entry *entry)
 {
 	struct array_state *array = job_index_parent_array(index, entry);
@@ -508,7 +509,7 @@ void job_index_set_pending(struct job_index *index, struct job_entry *entry, uin
 		step->pending_token = token;
 	reindex_with_steps(index, entry);
 	if (token == 0)
-		reindex_parent_array(index, entry); /* it rested until then */
+		reindex_parent_array(index, entry); /* it may have been paused until now */
 }
 
 static void unlink_from_array(struct job_index *index, struct job_entry *entry)
@@ -520,8 +521,8 @@ static void unlink_from_array(struct job_index *index, struct job_entry *entry)
 	} else {
 		array->pending_writes -= (entry->pending_token != 0);
 		if (!entry->ended)
-			array->next_index =
-				array->progress.next_index; /* it never began: its index is free */
+			/* The element's creation was rolled back, so its index is free again. */
+			array->next_index = array->progress.next_index;
 		reindex_parent_array(index, entry);
 		array_index_mark_dirty(&index->arrays, array);
 	}
@@ -579,7 +580,7 @@ void job_index_clear_acknowledged(struct job_index *index)
 				entry->acknowledged = false;
 }
 
-/* --- reading it all --- */
+/* --- loading --- */
 
 static int compare_by_time(const void *a, const void *b)
 {
@@ -593,7 +594,8 @@ static int compare_by_time(const void *a, const void *b)
 	return id_cmp(x->id, y->id);
 }
 
-/* Entries in the table, in none of the orders yet. */
+/* Create an entry for each job record, without linking it into lists or queues. Returns the number
+ * of unreadable records. */
 static uint32_t load_entries(struct job_index *index, const struct kv *map)
 {
 	struct bytes key = state_key_prefix(STATE_JOB), value, name;

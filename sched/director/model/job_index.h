@@ -1,16 +1,18 @@
-/* The director's index of jobs: what the records in the state say, in the orders that deciding needs. Derived, never
- * written: every scheduler keeps its own warm from the batches it applies, and any entry can be read anew.
+/* The in-memory index of jobs, in the orders that scheduling needs. It is derived from the job
+ * records and never persisted. Every scheduler keeps its index current as it applies batches, and
+ * any entry can be rebuilt from its record.
  *
  * Invariants:
- *  1. One entry for each job in the state, and for each submit under way (`fresh`).
- *  2. `busy` is the token of the one batch in flight that changes the job; a busy entry shows what will be when that is
- *     committed, and nothing else is decided about it until then.
- *  3. A job waits exactly while it is queued and not busy: for its worker alone, where its steps share a directory there,
- *     else for its turn. And it waits for its time exactly while it is scheduled and not busy.
- *  4. A job stands at a hand, and takes one of its slots, exactly while its entry is held.
- *  5. While steps run beside each other each has an entry of its own, behind the job's, and 3 and 4 hold for those instead: the
- *     job's own waits nowhere and stands at no hand. They are busy when it is.
- *  6. An array waits for its turn, too, while one of its elements may begin (sched/director/model/array_index.h). */
+ *  1. There is one entry for each job in the state and for each pending submit.
+ *  2. At most one uncommitted batch, `pending_token`, changes a job. The entry then shows the state
+ *     after that commit, and no other decision about the job is made until then.
+ *  3. A job is in a queue exactly while it is queued with no pending change: its worker's pinned
+ *     queue if it has a shared workdir, otherwise the fair queue. Likewise it is in the timer heap
+ *     exactly while it is scheduled with no pending change.
+ *  4. A job is in a worker's list, using one slot, exactly while it is assigned.
+ *  5. In a parallel block each step has its own entry, chained to the job's. Then 3 and 4 apply to
+ *     the step entries instead of the job's, and they share its pending_token.
+ *  6. An array is in the fair queue while it can start an element (array_index.h). */
 #ifndef SCHED_DIRECTOR_MODEL_JOB_INDEX_H
 #define SCHED_DIRECTOR_MODEL_JOB_INDEX_H
 
@@ -23,101 +25,109 @@
 #include "sched/job/job.h"
 #include "sched/state/kv.h"
 
-struct pending_submit; /* sched/director/control/internal.h */
+struct pending_submit; /* sched/director/model/pending_submit.h */
 
 struct job_entry {
-	struct queue_node queue_node; /* first: an entry is found from its place */
-	struct job_flow *flow; /* where it waits for its turn, or may again; NULL: it has ended */
+	struct queue_node queue_node; /* must be first: nodes are cast to entries */
+	struct job_flow *flow;        /* NULL once the job has ended */
 	struct timer_node timer;
 	struct id id;
-	struct id worker_id; /* of a job that waits: the one that it must go on at, or none */
+	struct id worker_id; /* if queued: the worker it is pinned to, or id_none */
 	uint64_t worker_boot;
 	uint64_t submitted_us;
-	uint64_t ended_us; /* scheduled: it is due; under way: it began, if its worker told us */
+	/* Also holds the due time of a scheduled job, and the start time of a running one once its
+	 * worker has reported it. */
+	uint64_t ended_us;
 	uint64_t pending_token;
 	struct pending_submit *pending_submit;
 	struct worker_entry *worker;
 	LIST_ENTRY(job_entry) worker_link;
-	TAILQ_ENTRY(job_entry) link; /* in its list */
-	struct job_entry *parent;    /* of one step of a block: its job's; else NULL */
-	struct job_entry *
-		next_step; /* the job's first step of a block that is under way; of such a step: the next */
+	TAILQ_ENTRY(job_entry) link; /* in a job_list or the free list */
+	struct job_entry *parent;    /* the job's entry, if this is a parallel step */
+	/* In a job's entry, its first parallel step; in a step's, the next one. */
+	struct job_entry *next_step;
 	enum job_state state;
 	uint32_t step;
 	uint32_t attempt;
 	uint8_t on_lost; /* enum on_lost */
 	uint8_t priority;
-	bool acknowledged;  /* its worker said, to this director, that it has the attempt */
-	bool ended;         /* which list */
-	bool has_workdir;   /* its steps share a directory */
-	bool is_retry;      /* scheduled: for the next try of a step */
-	bool pinned;        /* it waits in the queue of `worker` */
-	bool preassigned;   /* assigned, and its order waits for a slot */
-	bool own_placement; /* this step asks for a worker of its own */
-	bool stale; /* assigned before its worker was registered: that one was removed meanwhile */
-	uint32_t array_slot; /* the place of its array's elements; 0: it has to do with none */
+	bool acknowledged; /* the worker has confirmed the attempt to this director */
+	bool ended;
+	bool has_workdir;    /* the job has a shared workdir */
+	bool is_retry;       /* the current step has failed before */
+	bool pinned;         /* in the pinned queue of worker_id */
+	bool preassigned;    /* the assignment is withheld until a slot is free */
+	bool own_placement;  /* see job_step_has_own_placement */
+	bool stale;          /* assigned before its worker was removed and registered again */
+	uint32_t array_slot; /* in the array index, for arrays and elements; otherwise 0 */
 };
 
 struct job_slab;
 
 struct job_index {
-	SLIST_HEAD(, job_slab)
-	slabs; /* where entries lie: hundreds of thousands cost their own size and no more */
-	struct job_entry_list free_entries; /* free ones, by `newer` */
-	struct job_entry **table;           /* open addressing by id */
-	size_t capacity;                    /* a power of two, or 0 */
+	SLIST_HEAD(, job_slab) slabs; /* slabs avoid malloc overhead per entry */
+	struct job_entry_list free_entries;
+	struct job_entry **table; /* open addressing by id */
+	size_t capacity;          /* a power of two, or 0 */
 	size_t count;
 	struct fair_queue fair_queue;
-	uint32_t queued_count; /* jobs in that state */
+	uint32_t queued_count; /* jobs in JOB_QUEUED */
 	struct timer_heap timers;
 	struct dependency_index dependencies;
-	struct job_list active; /* by submit, but for who came back; no elements of arrays */
-	struct job_list ended;  /* by end; the same */
+	/* In order of submission, except that a retried job goes to the end. Array elements are in
+	 * neither this list nor the next. */
+	struct job_list active;
+	struct job_list ended; /* in order of ending */
 	struct array_index arrays;
 	struct worker_table *workers;
 };
 
+/* The index contains list heads, so it must not be copied or moved afterwards. */
 void job_index_init(struct job_index *index, struct worker_table *workers);
 void job_index_fini(struct job_index *index);
 struct job_entry *job_index_find(const struct job_index *index, struct id job);
-/* What stands for that step: its own entry where it runs beside others, else its job's; NULL: there is no such job. */
+/* The entry of the attempt's parallel step if there is one, else the job's. NULL for an unknown
+ * job. */
 struct job_entry *job_index_find_step(const struct job_index *index, struct attempt attempt);
-/* Takes over what the record says; makes the entry when there is none. */
+/* Create or update the entry for `job`. */
 struct job_entry *job_index_update(struct job_index *index, const struct job *job);
 void job_index_remove(struct job_index *index, struct job_entry *entry);
-/* Sets `busy` (0: settled), which may take the job out of the queue or let it in. */
+/* Set pending_token, or clear it with 0. This may dequeue or enqueue the job. */
 void job_index_set_pending(struct job_index *index, struct job_entry *entry, uint64_t token);
-/* Forgets all and reads the map anew. Counts the records it can not read in `bad`. */
+/* Rebuild the index from the state. Records that do not decode are skipped and counted. */
 void job_index_load(struct job_index *index, const struct kv *map, uint32_t *unreadable);
-/* What is known of the elements of an array; NULL: it is none. */
+/* NULL unless the entry is an array. */
 struct array_state *job_index_as_array(const struct job_index *index,
 				       const struct job_entry *entry);
-/* The array whose element it is; NULL: it is nobody's. */
+/* NULL unless the entry is an array element. */
 struct array_state *job_index_parent_array(const struct job_index *index,
 					   const struct job_entry *entry);
-/* The array had its turn, or something about its elements has changed: it waits where it belongs now. */
+/* Reposition an array in the fair queue after its turn or a change to its elements. */
 void job_index_requeue_array(struct job_index *index, struct array_state *array,
 			     uint64_t served_us);
-/* The next index that has not begun; false: there is none. */
+/* Find the lowest index that has not started. Returns false if there is none. */
 bool job_index_next_element(const struct job_index *index, struct array_state *array,
 			    uint32_t *element);
-/* Nothing was heard of any attempt yet, by this director. */
+/* Call on becoming director: no worker has confirmed an attempt to it yet. */
 void job_index_clear_acknowledged(struct job_index *index);
 struct job_entry *job_entry_from_timer(struct timer_node *timer);
 struct attempt job_entry_attempt(const struct job_entry *entry);
-/* The job's, of whichever of its steps this is. */
+/* The job's entry, given that entry or one of its steps. */
 struct job_entry *job_entry_root(struct job_entry *entry);
-/* The first of a job's attempts, if it has more than one, that is so; else the job's own if it is; else NULL. */
+/* The first parallel step that satisfies `predicate`, or NULL. An entry without parallel steps is
+ * tested itself. */
 const struct job_entry *job_entry_find_step(const struct job_entry *entry,
 					    bool (*predicate)(const struct job_entry *));
-/* What waits of it for a worker: the first of several steps, or itself. */
+/* The first queued parallel step, or else the entry itself. */
 const struct job_entry *job_entry_queued_step(const struct job_entry *entry);
-/* Nothing of it is under way to the store. */
+/* True if the job has no pending submit and no uncommitted change. */
 bool job_entry_is_committed(const struct job_entry *entry);
-/* Its worker can not be reached now, or is another than it was: the attempt that is so, or NULL. */
+/* The first assigned entry that is stale or whose worker is not attached, or NULL. A job with such
+ * an entry is shown as "unknown". */
 const struct job_entry *job_entry_unreachable_step(const struct job_entry *entry);
 bool job_entry_is_unknown(const struct job_entry *entry);
-/* Its worker was removed and has come back: a person says whether its result counts. */
+/* True if the job's worker was removed and has returned. An operator must decide whether the result
+ * counts. */
 bool job_entry_is_stale(const struct job_entry *entry);
 
 /* Iteration over a job_list, oldest first. Each returns NULL at the end. */

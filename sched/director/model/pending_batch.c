@@ -1,3 +1,4 @@
+/* The queue of batches that the director is building or waiting on. */
 #include "sched/director/model/pending_batch.h"
 
 #include <stdlib.h>
@@ -8,7 +9,7 @@
 #include "sched/director/model/tailq.h"
 
 _Static_assert(BATCH_FLUSH_BYTES + JOB_RECORD_MAX + 4096 <= BATCH_MAX,
-	       "what is added to a batch that is still open fits");
+	       "a job record must fit in any open batch");
 
 void pending_batches_init(struct pending_batches *batches)
 {

@@ -1,9 +1,9 @@
-/* A batch on its way to the store, and what is promised to happen when it is committed. Nothing of it happens before:
- * no order goes out, no client and no worker is told.
+/* Uncommitted batches and their on-commit actions. No assignment, reply or acknowledgement leaves
+ * the director before the batch that justifies it has committed.
  *
  * Invariants:
- *  1. A promise is kept only after its batch is committed and applied here; when the batch failed, it is never kept.
- *  2. Batches leave in the order in which they were opened, at most PENDING_BATCHES_MAX at one time. */
+ *  1. An action runs only after its batch is committed and applied locally, never if it failed.
+ *  2. Batches are sent in order of creation, with at most PENDING_BATCHES_MAX in flight. */
 #ifndef SCHED_DIRECTOR_MODEL_PENDING_BATCH_H
 #define SCHED_DIRECTOR_MODEL_PENDING_BATCH_H
 
@@ -16,31 +16,31 @@
 #include "sched/proto/worker_protocol.h"
 #include "sched/state/batch.h"
 
-/* Where an answer goes. */
+/* Where to send a response. */
 struct reply_target {
 	struct peer peer;
 	enum link_purpose purpose;
 	uint64_t request_id;
-	uint32_t uid; /* who asked */
+	uint32_t uid; /* the caller */
 };
 
 enum commit_action_kind {
-	ON_COMMIT_REPLY_SUBMITTED, /* answer the client: [job id, position] */
-	ON_COMMIT_REPLY_OK,        /* answer the client: done */
-	ON_COMMIT_START_ATTEMPT,   /* the job's worker begins */
-	ON_COMMIT_END_ATTEMPT,     /* the job's worker ends it */
+	ON_COMMIT_REPLY_SUBMITTED, /* send a submit_response */
+	ON_COMMIT_REPLY_OK,        /* send an empty success response */
+	ON_COMMIT_START_ATTEMPT,   /* send the assignment to the worker */
+	ON_COMMIT_END_ATTEMPT,     /* tell the worker to kill the attempt */
 	ON_COMMIT_ACK_REPORT,      /* the worker may forget the attempt */
-	ON_COMMIT_ACK_ATTACH,      /* the worker's registration stands */
-	ON_COMMIT_ROLE_RECORDED,   /* our row stands: who asked for it is answered */
-	ON_COMMIT_HAND_OVER,       /* leadership may go */
-	ON_COMMIT_START_DRILL,     /* we may fall silent */
-	ON_COMMIT_WORKER_UPDATED,  /* a worker's row stands: who asked for it is answered */
-	ON_COMMIT_GRANT_GRACE,     /* the same; its agent may be started again in peace */
+	ON_COMMIT_ACK_ATTACH,      /* the worker is registered */
+	ON_COMMIT_ROLE_RECORDED,   /* this director's role record is stored */
+	ON_COMMIT_HAND_OVER,       /* leadership may be transferred */
+	ON_COMMIT_START_DRILL,     /* respond, then go silent */
+	ON_COMMIT_WORKER_UPDATED,  /* respond to a worker admin request */
+	ON_COMMIT_GRANT_GRACE,     /* grant the extended lease for an agent restart */
 };
 
 struct commit_action {
 	enum commit_action_kind kind;
-	struct id subject; /* a job; ATTACHED, WORKER, GRACE: a worker */
+	struct id subject; /* a job, or a worker for ACK_ATTACH, WORKER_UPDATED and GRANT_GRACE */
 	struct attempt attempt;
 	struct reply_target reply;
 };
@@ -48,7 +48,7 @@ struct commit_action {
 struct pending_batch {
 	uint64_t token;
 	struct batch batch;
-	struct id *jobs; /* whose records it changes */
+	struct id *jobs; /* jobs whose records the batch changes */
 	uint32_t job_count, job_capacity;
 	struct commit_action *actions;
 	uint32_t action_count, action_capacity;
@@ -59,24 +59,25 @@ struct pending_batch {
 struct pending_batches {
 	TAILQ_HEAD(, pending_batch) list; /* oldest first */
 	uint32_t in_flight;
-	uint64_t last_token; /* of the last one opened; never used again */
-	size_t unsent_bytes; /* waiting to be sent */
+	uint64_t last_token; /* tokens are never reused */
+	size_t unsent_bytes;
 };
 
 void pending_batches_init(struct pending_batches *batches);
 void pending_batches_fini(struct pending_batches *batches);
-/* The batch under construction; a new one when there is none or the last is sent or large enough. */
+/* The batch to add to. Starts a new one if the last was sent or has reached BATCH_FLUSH_BYTES. */
 struct pending_batch *pending_batches_current(struct pending_batches *batches);
-/* The next to be sent; NULL when there is none, or the window is full. */
+/* NULL if there is nothing to send or too many batches are in flight. */
 struct pending_batch *pending_batches_next_unsent(const struct pending_batches *batches);
 void pending_batches_mark_sent(struct pending_batches *batches, struct pending_batch *pending);
-/* Takes the one with this token out; NULL when it is unknown (a batch of an epoch before). The caller frees it. */
+/* Remove a sent batch; the caller frees it. Returns NULL for an unknown token, such as one from an
+ * earlier epoch. */
 struct pending_batch *pending_batches_take(struct pending_batches *batches, uint64_t token);
-/* Takes the oldest out, or NULL. */
+/* Remove the oldest batch, sent or not; the caller frees it. Returns NULL if there is none. */
 struct pending_batch *pending_batches_pop(struct pending_batches *batches);
 void pending_batch_free(struct pending_batch *pending);
 
-/* A record into the batch. Its bounds hold that it fits: must. */
+/* Add a write. The size limits guarantee that a record fits in the current batch. */
 void pending_batch_put(struct pending_batches *batches, struct pending_batch *pending,
 		       struct bytes key, struct bytes value);
 void pending_batch_delete(struct pending_batches *batches, struct pending_batch *pending,

@@ -1,3 +1,4 @@
+/* The list of uncommitted submissions and its index by idempotency key. */
 #include "sched/director/model/pending_submit.h"
 
 #include <search.h>

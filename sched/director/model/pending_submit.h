@@ -1,4 +1,5 @@
-/* Submits that no batch holds yet, or whose batch is in flight: in their order, and by the idempotency key of those that have one. */
+/* Accepted submissions that are not yet committed, in order of arrival and indexed by idempotency
+ * key. The caller owns the elements. */
 #ifndef SCHED_DIRECTOR_MODEL_PENDING_SUBMIT_H
 #define SCHED_DIRECTOR_MODEL_PENDING_SUBMIT_H
 
@@ -14,22 +15,21 @@ struct pending_submit {
 	uint64_t digest;
 	struct reply_target reply;
 	struct buffer record;
-	char calendar_name[NAME_MAX_LEN +
-			   1]; /* of the calendar, which began it; "": a client did */
-	uint64_t batch_token;  /* of its batch; 0: none yet */
+	/* The calendar entry that submitted the job; empty if a client did. */
+	char calendar_name[NAME_MAX_LEN + 1];
+	uint64_t batch_token; /* 0 until it is added to a batch */
 	TAILQ_ENTRY(pending_submit) link;
 };
 
-/* All zero: there are none. */
 struct pending_submits {
 	TAILQ_HEAD(, pending_submit) list;
-	void *by_key; /* <search.h> */
+	void *by_key; /* tsearch tree of the submits that have a key */
 	uint32_t count;
-	size_t bytes; /* of their records */
+	size_t bytes; /* total size of their records */
 };
 
 void pending_submits_init(struct pending_submits *submits);
-/* From now on its key stays as it is, and so does its record. No other has the same key. */
+/* The key must be empty or unique. Key and record must not change until the submit is removed. */
 void pending_submits_add(struct pending_submits *submits, struct pending_submit *submit);
 void pending_submits_remove(struct pending_submits *submits, struct pending_submit *submit);
 bool pending_submits_has_key(const struct pending_submits *submits, const char *key);

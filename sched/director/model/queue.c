@@ -1,3 +1,4 @@
+/* Stamp-ordered lists and the priority queue built from them. */
 #include "sched/director/model/queue.h"
 
 #include <stddef.h>
@@ -12,8 +13,8 @@ void job_queue_init(struct job_queue *queue)
 	queue->count = 0;
 }
 
-/* Behind whom `age` belongs; NULL: at the head. What is new stands near the newest, what comes back near the oldest: both
- * ends are looked at in turns. */
+/* The node after which `stamp` belongs, or NULL for the head. Searches from both ends at once,
+ * because new jobs belong near the tail and requeued ones near the head. */
 static struct queue_node *find_predecessor(const struct stamp_list *list, uint64_t stamp)
 {
 	struct queue_node *front = TAILQ_FIRST(list);

@@ -1,7 +1,7 @@
-/* Jobs that wait for a worker: by priority, then by age. One list for each priority, oldest first; the links stand in
- * the entry that waits, so that nothing is allocated and any entry can leave from the middle.
+/* A job queue ordered by priority, then age, with one list per priority. The lists are intrusive:
+ * nothing is allocated, and any node can be removed.
  *
- * Invariant: along a list, age never falls. */
+ * Invariant: stamps never decrease along a list. */
 #ifndef SCHED_DIRECTOR_MODEL_QUEUE_H
 #define SCHED_DIRECTOR_MODEL_QUEUE_H
 
@@ -11,10 +11,10 @@
 
 #include "core/base/limits.h"
 
-/* Embedded in what waits. All zero: waits nowhere. */
+/* Embedded in the queued object. A zeroed node is not linked. */
 struct queue_node {
 	TAILQ_ENTRY(queue_node) link;
-	uint64_t stamp; /* stamp of the submit: smaller is older */
+	uint64_t stamp; /* smaller is older */
 	uint32_t priority;
 	bool linked;
 };
@@ -26,19 +26,19 @@ struct job_queue {
 	uint32_t count;
 };
 
-/* A list by age alone, which is its two ends; who is of one age stays in the order in which they came. */
+/* Insert in stamp order. Equal stamps keep their order of insertion. */
 void stamp_list_insert(struct stamp_list *list, struct queue_node *node, uint64_t stamp);
 void stamp_list_remove(struct stamp_list *list, struct queue_node *node);
 
 void job_queue_init(struct job_queue *queue);
-/* A job that comes back (its worker was lost) goes to where its age belongs. */
+/* A requeued job regains its position if it is added with its original stamp. */
 void job_queue_add(struct job_queue *queue, struct queue_node *node, uint32_t priority,
 		   uint64_t stamp);
-void job_queue_remove(struct job_queue *queue,
-		      struct queue_node *node); /* harmless when it does not wait */
-/* Whose turn it is: the oldest of the highest priority; NULL when nobody waits. */
+/* Does nothing if the node is not linked. */
+void job_queue_remove(struct job_queue *queue, struct queue_node *node);
+/* The oldest node of the highest priority, or NULL. */
 struct queue_node *job_queue_first(const struct job_queue *queue);
-/* Whose turn comes after that; NULL: nobody's. */
+/* The following node in that order, or NULL. */
 struct queue_node *job_queue_next(const struct job_queue *queue, const struct queue_node *node);
 
 #endif

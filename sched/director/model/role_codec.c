@@ -1,3 +1,4 @@
+/* Codecs for the `role` and `held` records. */
 #include "sched/director/model/role_codec.h"
 
 #include "core/base/must.h"

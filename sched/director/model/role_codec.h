@@ -1,11 +1,12 @@
-/* The two rows of the state that say who directs: `role`, written by every new director in its first batch, and `held`,
- * the mark that says for whom the role is meant: for the one that was stopped, or for a moment for
- * the one that it is handed to. While another leads, nothing new is assigned.
+/* The two records that describe the director role. Every new director writes `role` in its first
+ * batch. `held` reserves the role for one node: a director that was stopped or, briefly, the target
+ * of a hand-over. While any other node leads, no new jobs are assigned.
  *
- *     role  [node, generation, term, since, how, from, took_ms, asked, name, from's name]
- *     held  [node, since, until, votes, name, asked, boot]
+ *     role  [node, generation, term, since_us, cause, previous, outage_ms, by_operator, name,
+ *            previous_name]
+ *     held  [node, since_us, expires_us, is_voter, name, by_operator, boot]
  *
- * Stamps are wall-clock microseconds of the batch. Fields that later versions add behind are skipped. */
+ * Times are wall-clock batch stamps. Decoders skip trailing fields added by later versions. */
 #ifndef SCHED_DIRECTOR_MODEL_ROLE_CODEC_H
 #define SCHED_DIRECTOR_MODEL_ROLE_CODEC_H
 
@@ -17,24 +18,25 @@
 #include "core/base/id.h"
 #include "core/base/limits.h"
 
-/* How the role came to who has it. */
+/* How the director got the role. */
 enum role_cause {
-	ROLE_CAUSE_FOUNDED,     /* the first of this store */
-	ROLE_CAUSE_FAILED_OVER, /* elected after the one before was lost */
+	ROLE_CAUSE_FOUNDED,     /* first director of this store */
+	ROLE_CAUSE_FAILED_OVER, /* elected after the previous director was lost */
 	ROLE_CAUSE_SWITCHED_OVER,
-	ROLE_CAUSE_RETURNED, /* it was held for it, and it came back */
+	ROLE_CAUSE_RETURNED, /* restarted while the role was held for it */
 	ROLE_CAUSE_COUNT,
 };
+
 const char *role_cause_name(enum role_cause cause);
 
 struct role_record {
 	struct id node;
 	struct epoch epoch;
-	uint64_t since_us; /* when the role moved; being elected again does not change it */
+	uint64_t since_us; /* when the role moved; re-election does not reset it */
 	enum role_cause cause;
-	struct id previous; /* none: founded */
+	struct id previous; /* id_none for the first director */
 	uint64_t outage_ms;
-	bool by_operator; /* a person moved it: a preference does not move it back */
+	bool by_operator; /* if so, a preferred scheduler does not take the role back */
 	char name[NAME_MAX_LEN + 1];
 	char previous_name[NAME_MAX_LEN + 1];
 };
@@ -42,11 +44,11 @@ struct role_record {
 struct held_record {
 	struct id node;
 	uint64_t since_us;
-	uint64_t expires_us; /* 0: for ever */
-	bool is_voter;       /* it kept its vote when it stopped */
+	uint64_t expires_us; /* 0 for never */
+	bool is_voter;       /* the node kept its vote when it stopped */
 	char name[NAME_MAX_LEN + 1];
-	bool by_operator; /* a person moves it */
-	uint64_t boot;    /* its start that ends: a later one is to have the role; 0: any */
+	bool by_operator;
+	uint64_t boot; /* the boot that stopped; only a later one gets the role. 0 for any */
 };
 
 MUST_USE enum err role_record_encode(const struct role_record *role, struct buffer *out);

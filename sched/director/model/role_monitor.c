@@ -1,3 +1,4 @@
+/* Derives the role state from the store's status and logs each transition. */
 #include "sched/director/model/role_monitor.h"
 
 #include <inttypes.h>
@@ -8,13 +9,17 @@
 #include "core/base/text.h"
 #include "sched/job/state_key.h"
 
-#define HANDOVER_GRACE_US    UINT64_C(100000)  /* a hand-over is done by then */
-#define RECORD_TIMEOUT_US    UINT64_C(1000000) /* a director that wrote no row by then writes none */
-#define FOLLOWER_TIMEOUT_US  UINT64_C(300000)  /* followers of a new leader have answered by then */
+/* A gap without a director that is shorter than this is taken for a hand-over. */
+#define HANDOVER_GRACE_US UINT64_C(100000)
+/* How long to wait for a new director's role record. */
+#define RECORD_TIMEOUT_US UINT64_C(1000000)
+/* How long to wait for a new leader's followers to respond before reporting ROLE_UNCOUPLED. */
+#define FOLLOWER_TIMEOUT_US  UINT64_C(300000)
 #define REMINDER_INTERVAL_US UINT64_C(60000000)
 
 #define TO(state)            (1u << ROLE_##state)
-#define WITH_DIRECTOR        (TO(COUPLED) | TO(UNCOUPLED) | TO(SWITCHED_OVER) | TO(FAILED_OVER) | TO(HELD))
+/* The states in which a director serves. */
+#define WITH_DIRECTOR (TO(COUPLED) | TO(UNCOUPLED) | TO(SWITCHED_OVER) | TO(FAILED_OVER) | TO(HELD))
 
 static const unsigned transitions[ROLE_STATE_COUNT] = {
 	[ROLE_EMPTY] = TO(NO_DIRECTOR) | TO(FAULT),
@@ -56,7 +61,7 @@ void role_monitor_init(struct role_monitor *monitor, uint32_t confirm_after_ms, 
 					 .deadline_us = UINT64_MAX};
 }
 
-/* --- what is so --- */
+/* --- deriving the state --- */
 
 static void load_records(struct role_monitor *monitor, const struct role_observation *observed)
 {
@@ -100,12 +105,12 @@ static bool has_director(const struct role_monitor *monitor)
 	return (WITH_DIRECTOR >> monitor->state & 1) != 0;
 }
 
-/* A mark for whom the role is handed to is gone in a moment, and no state of its own. */
 bool role_monitor_is_held_for_other(const struct role_monitor *monitor)
 {
 	return monitor->is_held && !id_equal(monitor->held.node, monitor->director);
 }
 
+/* The hold during a hand-over (boot 0) is too brief to be reported as ROLE_HELD. */
 static bool is_held_for_stopped_node(const struct role_monitor *monitor,
 				     const struct role_observation *observed)
 {
@@ -118,7 +123,8 @@ static bool record_is_current(const struct role_monitor *monitor)
 	return monitor->has_record && epoch_cmp(monitor->record.epoch, monitor->epoch) == 0;
 }
 
-/* A director has just begun, its first batch and its followers' answers are on their way: until when what was stays. */
+/* After an election the role record and the followers' responses are still in flight. Returns the
+ * time until which the previous state is kept, or 0. */
 static uint64_t settle_deadline_us(const struct role_monitor *monitor,
 				   const struct role_observation *observed)
 {
@@ -171,7 +177,7 @@ static enum role_state target_state(const struct role_monitor *monitor,
 	return ROLE_NO_DIRECTOR;
 }
 
-/* --- what is said --- */
+/* --- logging --- */
 
 const char *role_held_text(const struct held_record *held, char out[ROLE_HELD_TEXT_MAX])
 {
@@ -198,7 +204,7 @@ static const char *director_name(const struct role_monitor *monitor, char out[NA
 	return out;
 }
 
-/* Why it is in the state that it moves to now. */
+/* The result may point into `out`. */
 static const char *transition_reason(const struct role_monitor *monitor, enum role_state to,
 				     const struct role_observation *observed, char out[200])
 {
@@ -239,7 +245,7 @@ static const char *transition_reason(const struct role_monitor *monitor, enum ro
 	return "the store failed";
 }
 
-/* How long nobody directed: what the new director wrote, or what was seen here. */
+/* Time without a director: as the new director recorded it, or else as observed here. */
 static uint64_t outage_ms(const struct role_monitor *monitor, enum role_state to,
 			  uint64_t leaderless_us)
 {
@@ -279,7 +285,7 @@ static void transition(struct role_monitor *monitor, enum role_state to, uint64_
 	monitor->logged_director = monitor->record.node;
 }
 
-/* The role went from one to another within one state. */
+/* Log a change of director that did not change the state. */
 static void log_director_change(struct role_monitor *monitor,
 				const struct role_observation *observed, struct outbox *outbox)
 {

@@ -1,22 +1,22 @@
-/* Active and standby: the state of the cluster's directorship as one scheduler sees it, and what is said of it.
+/* Tracks the state of the director role as this scheduler sees it, for logs and status output.
  *
- * It is derived at the end of every turn from what the store knows (who leads, who follows closely) and from the two rows
- * of the state, `role` and `held`; it decides nothing. Each move is one of the table and one line of the log.
+ * The state is derived after every turn from the store's status and the `role` and `held` records.
+ * The monitor makes no decisions. Each transition is checked against a table and logged.
  *
- *        a store is here              a director serves, its row is applied
- *   EMPTY ---------> NO_DIRECTOR <----------------------------------------> COUPLED  SWITCHED_OVER  FAILED_OVER
- *                     |      ^          nobody directs for 100 ms              ^           ^            ^
- *    no majority      |      |                                                 +-----------+------------+
- *    heard            v      |                                     the last standby fell behind | caught up
- *                  NO_QUORUM +---- a majority again                                             v
- *                     |      |                                                              UNCOUPLED
- *    confirm_after    v      |                                 the mark `held` stands / ended
- *              LOSS_UNCONFIRMED                     any with a director <----------------> HELD
+ *        store exists              director serves, record applied
+ *   EMPTY ----------> NO_DIRECTOR -------------------------------> COUPLED, SWITCHED_OVER
+ *                       |     ^   <-------------------------------     or FAILED_OVER
+ *             majority  |     |        no director for 100 ms             |    ^
+ *          unreachable  v     | majority                     last standby |    | a standby
+ *                NO_QUORUM ---+ returns                       fell behind v    | caught up
+ *        confirm_after  |     |                                          UNCOUPLED
+ *                       v     |
+ *         LOSS_UNCONFIRMED ---+          any state with a director <--`held` record--> HELD
  *
- *   FAULT: the disk; from everywhere, and back to NO_DIRECTOR or EMPTY.
+ * Any state can move to FAULT (a disk failure), and from there to NO_DIRECTOR or EMPTY.
  *
- * The three states on the right are one but for what they remember: how the role last moved. A move that happens faster
- * than 100 ms (a hand-over) is seen as one from director to director. All moves are made by role_monitor_turn. */
+ * COUPLED, SWITCHED_OVER and FAILED_OVER differ only in how the role last moved. A hand-over that
+ * takes less than 100 ms does not pass through NO_DIRECTOR. */
 #ifndef SCHED_DIRECTOR_MODEL_ROLE_MONITOR_H
 #define SCHED_DIRECTOR_MODEL_ROLE_MONITOR_H
 
@@ -27,37 +27,37 @@
 #include "sched/store/store.h"
 
 bool role_can_transition(enum role_state from, enum role_state to);
-/* The next state on the way there: a legal move from `from`, which is not `to`. */
+/* The next state on a legal path from `from` to `to`, which must differ. */
 enum role_state role_next_state(enum role_state from, enum role_state to);
 
-/* What is to be seen at the end of a turn. */
+/* The store's status at the end of a turn. */
 struct role_observation {
 	uint64_t now_us;
 	enum store_state store;
 	struct epoch epoch;
-	struct id director; /* none: nobody */
-	uint64_t position;  /* the rows are read again when it has moved */
+	struct id director; /* id_none if there is none */
+	uint64_t position;  /* log position; the records are reloaded when it changes */
 	const struct kv *map;
-	const char *reason; /* leadership last ended, or began */
+	const char *reason; /* why leadership last changed */
 };
 
 struct role_monitor {
 	uint32_t confirm_after_ms;
 	enum role_state state;
-	uint64_t state_since_us;     /* in this state */
-	uint64_t now_us;             /* never goes back */
-	uint64_t director_seen_us;   /* when a director was last seen, or our start */
-	uint64_t no_quorum_since_us; /* since when; 0: there is one */
+	uint64_t state_since_us;
+	uint64_t now_us;             /* never decreases */
+	uint64_t director_seen_us;   /* initially the monitor's start time */
+	uint64_t no_quorum_since_us; /* 0 while there is a quorum */
 	struct epoch epoch;
-	uint64_t epoch_since_us; /* when it was first seen */
+	uint64_t epoch_since_us; /* when the epoch was first observed */
 	struct id director;
-	struct id logged_director; /* whose role the last line was about */
+	struct id logged_director; /* the director in the last log line */
 	uint64_t position;
-	bool records_loaded; /* at the rows, at that position */
+	bool records_loaded; /* as of `position` */
 	bool has_record, is_held;
 	struct role_record record;
 	struct held_record held;
-	uint64_t next_reminder_us; /* to say again that the role is held */
+	uint64_t next_reminder_us; /* next warning that the role is held */
 	uint64_t deadline_us;
 };
 
@@ -65,10 +65,11 @@ void role_monitor_init(struct role_monitor *monitor, uint32_t confirm_after_ms, 
 void role_monitor_turn(struct role_monitor *monitor, const struct role_observation *observed,
 		       struct outbox *outbox);
 uint64_t role_monitor_deadline_us(const struct role_monitor *monitor);
-/* For another than who leads: a mark for that one is on its way to be lifted. */
+/* True if the role is held for a node other than the leader. A hold for the leader itself is about
+ * to be lifted. */
 bool role_monitor_is_held_for_other(const struct role_monitor *monitor);
 
-/* For people: for whom the role is held, since when, and the command that ends it; "" when it is not. */
+/* role_held_text describes a hold for operators and returns `out`. */
 #define ROLE_HELD_TEXT_MAX 192u
 const char *role_held_text(const struct held_record *held, char out[ROLE_HELD_TEXT_MAX]);
 

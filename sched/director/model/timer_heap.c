@@ -1,3 +1,4 @@
+/* A binary min-heap of timers. */
 #include "sched/director/model/timer_heap.h"
 
 #include <stddef.h>
@@ -18,7 +19,7 @@ static void set_node(struct timer_heap *heap, struct timer_node *node, uint32_t 
 	node->index = index;
 }
 
-/* `a` goes to where it belongs, from the free place `at`. */
+/* Sift `node` up or down from the vacant position `index`. */
 static void sift(struct timer_heap *heap, struct timer_node *node, uint32_t index)
 {
 	for (; index > 1 && node->due_us < heap->nodes[index / 2]->due_us; index /= 2)

@@ -1,3 +1,4 @@
+/* Long polls, in a chained hash table by job id. */
 #include "sched/director/model/waiter.h"
 
 #include <stdlib.h>
@@ -63,7 +64,7 @@ struct waiter *waiters_take_changed(struct waiters *w, struct id job, uint64_t c
 	return NULL;
 }
 
-/* Looks at all only when someone's time is over, or was and he has gone. */
+/* Scans the table only once next_deadline_us has passed. */
 struct waiter *waiters_take_expired(struct waiters *w, uint64_t now_us)
 {
 	uint64_t next_deadline_us = UINT64_MAX;

@@ -1,5 +1,5 @@
-/* Clients that wait for a job to change: JOB_WAIT calls held until there is news, their time is over, or we direct no
- * more. Bounded in all and for each job. */
+/* Pending RPC_JOB_WAIT long polls. Each is kept until its job changes, it times out, or this node
+ * stops being director. */
 #ifndef SCHED_DIRECTOR_MODEL_WAITER_H
 #define SCHED_DIRECTOR_MODEL_WAITER_H
 
@@ -21,20 +21,20 @@ struct waiter {
 struct waiters {
 	LIST_HEAD(waiter_list, waiter) buckets[WAITER_BUCKETS];
 	uint32_t count;
-	uint64_t next_deadline_us; /* no waiter's time is over before; UINT64_MAX: none waits */
+	uint64_t next_deadline_us; /* lower bound of all deadlines; may be UINT64_MAX */
 };
 
 void waiters_init(struct waiters *w);
 void waiters_fini(struct waiters *w);
-/* ERR_FULL beyond either bound. */
+/* Add a copy of `waiter`. Fails with ERR_FULL at WAITERS_MAX or WAITERS_PER_JOB_MAX. */
 MUST_USE enum err waiters_add(struct waiters *w, const struct waiter *waiter);
 bool waiters_has(const struct waiters *w, struct id job);
-/* Each takes one out, to be freed by the caller; NULL when there is none (left). */
-struct waiter *waiters_take_changed(struct waiters *w, struct id job,
-				    uint64_t cursor); /* saw other than that */
+/* Each of these removes one matching waiter, which the caller frees, or returns NULL. `cursor` is
+ * the job's current cursor. */
+struct waiter *waiters_take_changed(struct waiters *w, struct id job, uint64_t cursor);
 struct waiter *waiters_take_expired(struct waiters *w, uint64_t now_us);
 struct waiter *waiters_take_any(struct waiters *w);
-/* Forgets those on a stream that is gone. */
+/* Free the waiters of a closed connection. */
 void waiters_remove_link(struct waiters *w, uint64_t link);
 
 #endif

@@ -1,3 +1,4 @@
+/* The sorted table of worker groups and their cached member lists. */
 #include "sched/director/model/worker_group.h"
 
 #include <stdio.h>
@@ -9,7 +10,7 @@
 #include "core/base/pack.h"
 #include "sched/director/model/constraint.h"
 
-/* Index of the first behind `all` whose name is not below; `all` is 0. */
+/* The position at which `name` is or belongs. The group `all` is always at 0. */
 static uint32_t lower_bound(const struct worker_table *table, const char *name)
 {
 	uint32_t low = 1, high = table->group_count;
@@ -127,7 +128,7 @@ void worker_group_set(struct worker_table *table, const char *name, struct bytes
 	if (record.len) {
 		enum err err = buffer_append(&group->encoded, record);
 
-		must(err == OK); /* group_record_decode holds it to its bounds */
+		must(err == OK); /* a record is at most JOB_TEXT_MAX bytes */
 		err = group_record_decode(buffer_bytes(&group->encoded), &group->record);
 		must(err == OK);
 	}
@@ -162,7 +163,7 @@ bool worker_group_is_full(const struct worker_group *group)
 	return group->record.max_active > 0 && group->active_jobs >= group->record.max_active;
 }
 
-/* --- who is in it --- */
+/* --- membership --- */
 
 struct listed_member {
 	struct bytes name;
@@ -209,7 +210,7 @@ void worker_group_refresh(const struct worker_table *table, struct worker_group 
 		return;
 	listed_count = read_members(group->record.members, listed);
 	free(group->members);
-	/* A hand sits once, however often it is named. */
+	/* A worker is added once, even if the record lists it repeatedly. */
 	group->members = calloc(table->count + 1, sizeof(*group->members));
 	must(group->members);
 	group->member_count = 0;

@@ -1,3 +1,4 @@
+/* Worker entries: lookup, the lease queue, schedulability and lease timing. */
 #include "sched/director/model/worker_table.h"
 
 #include <stdio.h>
@@ -40,7 +41,7 @@ void worker_table_fini(struct worker_table *table)
 	*table = (struct worker_table){0};
 }
 
-/* Index of the first hand whose id is not below `id`. */
+/* Index of the first entry whose id is not less than `id`. */
 static uint32_t lower_bound(const struct worker_table *table, struct id id)
 {
 	uint32_t low = 0, high = table->count;
@@ -66,7 +67,7 @@ struct worker_entry *worker_table_find(const struct worker_table *table, struct 
 		       : NULL;
 }
 
-/* Of who is gone the name is still spoken of; as long as there is room. */
+/* Entries of departed workers are kept, for their names, until the space is needed. */
 static void evict_if_full(struct worker_table *table)
 {
 	for (uint32_t i = table->count; table->count == WORKER_TABLE_MAX && i-- > 0;)
@@ -166,7 +167,7 @@ uint32_t worker_table_upper_bound(const struct worker_table *table, struct id af
 										  : index;
 }
 
-/* --- the line of those who ask for a lease --- */
+/* --- lease queue --- */
 
 static void lease_queue_remove(struct worker_table *table, struct worker_entry *worker)
 {
@@ -199,7 +200,7 @@ void worker_table_set_lease_fence(struct worker_table *table, uint64_t token)
 	}
 }
 
-/* Who stopped asking, or waited for a fence that never ended, leaves the line: he asks again. */
+/* Also drops requests that were withdrawn or whose fence never completed. Those workers retry. */
 struct worker_entry *worker_table_pop_fenced(struct worker_table *table, uint64_t token)
 {
 	struct worker_entry *worker;
@@ -321,7 +322,7 @@ void worker_entry_attach(struct worker_entry *worker, const struct attach_reques
 		worker->unhealthy || attach->self_test.result == SELF_TEST_DEGRADED
 			? strdup(attach->self_test.detail)
 			: NULL;
-	worker->last_availability = 0; /* it may be free for others now */
+	worker->last_availability = 0; /* its capabilities may differ: recheck blocked classes */
 	worker->short_attempts = 0;
 	worker->schema_version = attach->schema_version;
 	worker->last_contact_us = now_us;
@@ -378,10 +379,10 @@ const char *worker_entry_status_reason(const struct worker_table *table,
 				       const struct worker_entry *worker,
 				       char out[WORKER_ENTRY_REASON_MAX])
 {
-	enum worker_status state = worker_entry_status(table, worker);
+	enum worker_status status = worker_entry_status(table, worker);
 
 	out[0] = '\0';
-	if (state == WORKER_STATUS_INCOMPATIBLE)
+	if (status == WORKER_STATUS_INCOMPATIBLE)
 		snprintf(out, WORKER_ENTRY_REASON_MAX, "%s",
 			 worker->config_mismatch
 				 ? worker->config_mismatch
@@ -390,25 +391,25 @@ const char *worker_entry_status_reason(const struct worker_table *table,
 		 worker->admin.drain_deadline_us)
 		snprintf(out, WORKER_ENTRY_REASON_MAX, "drains until %s",
 			 text_time(worker->admin.drain_deadline_us).s);
-	else if (state == WORKER_STATUS_DISCONNECTED && worker->restarting)
+	else if (status == WORKER_STATUS_DISCONNECTED && worker->restarting)
 		snprintf(out, WORKER_ENTRY_REASON_MAX, "its agent is being started again");
-	else if (state == WORKER_STATUS_DISCONNECTED && worker->used_slots > 0)
+	else if (status == WORKER_STATUS_DISCONNECTED && worker->used_slots > 0)
 		snprintf(out, WORKER_ENTRY_REASON_MAX, "its jobs are unknown until it is back");
-	else if (state == WORKER_STATUS_CONNECTED && worker->has_node_info &&
+	else if (status == WORKER_STATUS_CONNECTED && worker->has_node_info &&
 		 worker->member_state != MEMBER_ALIVE)
 		snprintf(out, WORKER_ENTRY_REASON_MAX,
 			 "it does not answer: no new jobs until it does");
 	else if (worker->shortage)
 		snprintf(out, WORKER_ENTRY_REASON_MAX, "%s", worker->shortage);
-	else if (state != WORKER_STATUS_DISCONNECTED && worker->self_test_detail)
+	else if (status != WORKER_STATUS_DISCONNECTED && worker->self_test_detail)
 		snprintf(out, WORKER_ENTRY_REASON_MAX, "%s", worker->self_test_detail);
 	return out;
 }
 
 bool worker_entry_is_listed(const struct worker_entry *worker)
 {
-	bool has_admin_state = worker->admin.disabled ||
-			       worker->admin.draining; /* a person must see that, to take it back */
+	/* An operator has to see the admin state in order to undo it. */
+	bool has_admin_state = worker->admin.disabled || worker->admin.draining;
 
 	return (worker->registered || worker->attached) &&
 	       (!worker->is_scheduler || worker->slots > 0 || worker->used_slots > 0 ||
@@ -449,35 +450,35 @@ bool worker_entry_can_preassign(const struct worker_table *table, const struct w
 	       worker_entry_is_schedulable(table, worker);
 }
 
-/* Whoever drains, or is disabled, gets nothing new: but what has begun there ends there. */
 bool worker_entry_can_run_pinned(const struct worker_table *table,
 				 const struct worker_entry *worker)
 {
-	enum worker_status state = worker_entry_status(table, worker);
+	enum worker_status status = worker_entry_status(table, worker);
 
 	if (worker_entry_has_free_slot(table, worker))
 		return true;
 	if (!is_ready(worker))
 		return false;
-	if (state == WORKER_STATUS_INCOMPATIBLE) /* of other settings, not of an older program */
+	/* A settings mismatch is tolerated here; an old version is not. */
+	if (status == WORKER_STATUS_INCOMPATIBLE)
 		return worker->config_mismatch && worker->schema_version >= table->schema_version &&
 		       worker->used_slots < worker->slots;
-	return (state == WORKER_STATUS_DRAINING && worker->used_slots == 0) ||
-	       (state == WORKER_STATUS_CONNECTED && worker->admin.disabled &&
+	return (status == WORKER_STATUS_DRAINING && worker->used_slots == 0) ||
+	       (status == WORKER_STATUS_CONNECTED && worker->admin.disabled &&
 		worker->used_slots < worker->slots);
 }
 
 const char *worker_entry_reject_reason(const struct worker_table *table,
 				       const struct worker_entry *worker)
 {
-	enum worker_status state = worker_entry_status(table, worker);
+	enum worker_status status = worker_entry_status(table, worker);
 
 	if (worker_entry_has_free_slot(table, worker))
 		return NULL;
-	if (state == WORKER_STATUS_INCOMPATIBLE && worker->config_mismatch)
+	if (status == WORKER_STATUS_INCOMPATIBLE && worker->config_mismatch)
 		return table->incompatible_reason;
-	if (state != WORKER_STATUS_CONNECTED)
-		return worker_status_name(state);
+	if (status != WORKER_STATUS_CONNECTED)
+		return worker_status_name(status);
 	if (worker->admin.disabled)
 		return "disabled";
 	if (worker_entry_is_full(table, worker))
@@ -495,7 +496,7 @@ void worker_entry_start_backoff(struct worker_entry *worker, const char *shortag
 	char text[WORKER_ENTRY_REASON_MAX];
 
 	if (worker->backing_off)
-		return; /* what was on its way to it */
+		return; /* a rejection of an assignment that was already in flight */
 	if (shortage[0]) {
 		backoff_ms = worker->backoff_ms ? 2 * worker->backoff_ms : backoff_ms;
 		worker->backoff_ms =

@@ -1,3 +1,4 @@
+/* Filters and scores workers for a job, and explains why a job is pending. */
 #include "sched/director/placement/placement.h"
 
 #include <inttypes.h>
@@ -8,7 +9,7 @@
 #include "core/base/must.h"
 #include "sched/director/model/constraint.h"
 
-/* --- what keeps a worker from a job --- */
+/* --- filtering --- */
 
 struct placement_requirements placement_class_requirements(const struct job_class *job_class)
 {
@@ -19,7 +20,7 @@ struct placement_requirements placement_class_requirements(const struct job_clas
 					       .allow_preassign = true};
 }
 
-/* The full are most, where many jobs wait: they cost one look. */
+/* With a long queue most workers are full, so both predicates test the slot count first. */
 enum worker_availability placement_availability(const struct worker_table *table,
 						const struct worker_entry *worker)
 {
@@ -28,7 +29,7 @@ enum worker_availability placement_availability(const struct worker_table *table
 	return worker_entry_can_preassign(table, worker) ? AVAILABLE_PREASSIGN : AVAILABLE_NONE;
 }
 
-/* Of those who are not here nobody knows. */
+/* The capabilities of a detached worker are unknown, so it is not ruled out. */
 static bool has_capabilities(const struct worker_entry *worker,
 			     const struct placement_requirements *req)
 {
@@ -53,9 +54,10 @@ enum placement_reject placement_check(const struct worker_table *table,
 		       : PLACEMENT_WORKER_UNAVAILABLE;
 }
 
-/* --- who is chosen --- */
+/* --- selection --- */
 
-/* Where to begin: behind who was chosen last, or where that one would stand. */
+/* The index after the last selected member. If that worker has left a group ordered by id, the
+ * index of its successor. */
 static uint32_t round_robin_start(struct worker_group *group)
 {
 	bool listed = group->record.members.len > 1;
@@ -76,8 +78,8 @@ static uint32_t round_robin_start(struct worker_group *group)
 	return 0;
 }
 
-/* Rendezvous hashing: each worker draws a number for the key, and the highest has it. Who comes or goes moves only the keys
- * that it wins or had. */
+/* Rendezvous hashing: the worker with the highest hash gets the key. Adding or removing a worker
+ * moves only the keys that it wins or had. */
 static uint64_t rendezvous_hash(struct bytes key, struct id id)
 {
 	uint64_t hash = 0xcbf29ce484222325u ^ id_hash(id);
@@ -89,7 +91,7 @@ static uint64_t rendezvous_hash(struct bytes key, struct id id)
 	return hash ^ (hash >> 32);
 }
 
-/* Higher is better; equal where only the turn decides. */
+/* Higher is better. Ties are broken round-robin. */
 static uint64_t score_worker(const struct placement_requirements *req,
 			     const struct worker_entry *worker)
 {
@@ -122,19 +124,19 @@ static struct worker_entry *select_worker(const struct worker_table *table,
 		if (placement_availability(table, member->worker) < min_availability ||
 		    !has_capabilities(member->worker, req) ||
 		    constraint_find_unmet(member->worker, req->constraints, &failed))
-			continue; /* as placement_check says it, the cheapest first */
+			continue; /* the tests of placement_check, cheapest first */
 		score = score_worker(req, member->worker);
 		if (best && member->priority == best->priority && score <= best_score)
 			continue;
 		best = member;
 		best_score = score;
 		if (round_robin && member->priority == group->max_priority)
-			break; /* nobody can come before */
+			break; /* no later member can rank higher */
 	}
 	return best ? best->worker : NULL;
 }
 
-/* Behind another only where nobody has a slot. */
+/* Preassigns only if no worker has a free slot. */
 struct worker_entry *placement_select(const struct worker_table *table,
 				      const struct placement_requirements *req)
 {
@@ -185,10 +187,10 @@ uint32_t placement_unblock(const struct worker_table *table, struct fair_queue *
 	return available_count;
 }
 
-/* --- in words --- */
+/* --- explanations --- */
 
 struct reason_buffer {
-	char *out; /* PLACEMENT_REASON_MAX */
+	char *out; /* PLACEMENT_REASON_MAX bytes; longer text is truncated */
 	size_t len;
 };
 
@@ -253,11 +255,11 @@ const char *placement_reject_reason(const struct worker_table *table,
 	return out;
 }
 
-/* How many are kept by what. */
+/* How many workers pass each filter, and why the capable ones are unavailable. */
 struct worker_counts {
-	uint32_t in_group; /* in the group */
-	uint32_t matching; /* of them, who have what is asked for */
-	uint32_t capable;  /* and can hold a job to its limits */
+	uint32_t in_group;
+	uint32_t matching; /* of those, meeting the constraints */
+	uint32_t capable;  /* of those, having the required capabilities */
 	uint32_t free, full;
 	uint32_t used, slots;
 	const char *reasons[8];
@@ -285,7 +287,6 @@ static void count_capable_worker(const struct worker_table *table,
 	counts->reason_count += i == counts->reason_count;
 }
 
-/* Those in the group who have what is asked for. */
 static struct worker_counts count_workers(const struct worker_table *table,
 					  const struct placement_requirements *req)
 {
@@ -308,7 +309,7 @@ static struct worker_counts count_workers(const struct worker_table *table,
 	return counts;
 }
 
-/* What the workers have instead, each value once, as far as there is room. */
+/* List the distinct values that the members have for an attribute, to help spot a typo. */
 static void append_seen_values(const struct placement_requirements *req, struct bytes name,
 			       struct reason_buffer *text)
 {
