@@ -1,1 +1,0 @@
-#include "sched/director/control/context.h"
