@@ -103,7 +103,8 @@ static void check_what_is_derived(struct walk *k)
 	struct director *cold = world_director(k->w, (uint8_t)k->w->leader, 100);
 
 	for (int i = 0; i < DIRECTORS; i++)
-		if (!k->w->director[i]->batches.first && !k->w->director[i]->pending_submits.first)
+		if (pending_batches_is_empty(&k->w->director[i]->batches) &&
+		    !pending_submits_first(&k->w->director[i]->pending_submits))
 			check_director(k->w->director[i], cold);
 	director_close(cold);
 }
