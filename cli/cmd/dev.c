@@ -1,8 +1,8 @@
-/* `witan dev`: a whole cluster on this machine, in the foreground.
+/* `witan dev`: a cluster on the loopback interface.
  *
- * Every node is a process of its own, as it would be elsewhere, on ports of its own on the loopback. Ours only starts
- * them, keeps their logs, repeats what matters, and ends them: it adopts what they leave behind (a keeper with its
- * children outlives its agent), so that nothing is left when it is gone. */
+ * Each node is an ordinary agent process with its own ports. This process starts them, saves their
+ * logs, echoes the important lines and stops them. Keepers and jobs outlive their agents, so it is
+ * also a subreaper and kills them before it exits. */
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -32,18 +32,17 @@
 #define NODES_MAX       32u
 #define FIRST_PORT      18081u
 #define STOP_TIMEOUT_MS 5000 /* from SIGTERM to SIGKILL */
-#define REAP_TIMEOUT_MS 5000 /* to gather what was left behind */
+#define REAP_TIMEOUT_MS 5000 /* for killing orphaned keepers and jobs */
 #define ARGS_MAX        (SETTING_COUNT + 16u)
 #define SELECTOR        "--private_ip_selector=127.0.0.1/32"
 
-/*   node_start          it ended (reap): told once
- *   RUNS ------------------------------> ENDED   */
+/* A node is started once. Its exit is reported, and it is not restarted. */
 struct dev_node {
 	char name[8];
 	const char *role;
 	uint16_t port;
-	pid_t pid;     /* 0: ENDED */
-	int stderr_fd; /* its stderr; -1: closed */
+	pid_t pid;     /* 0 once it has exited */
+	int stderr_fd; /* pipe from the node; -1 after EOF */
 	int log_fd;
 	char line[LOG_LINE_MAX];
 	size_t line_len;
@@ -61,7 +60,7 @@ struct dev_cluster {
 	bool stopping;
 };
 
-/* --- what was asked for --- */
+/* --- options --- */
 
 static int read_count(const char *name, const char *value, uint32_t min, uint32_t *out)
 {
@@ -101,9 +100,9 @@ static int read_words(struct dev_cluster *d, int count, char **rest)
 	return EXIT_OK;
 }
 
-/* --- the place --- */
+/* --- files --- */
 
-/* Not where a file says: that is for the machine's own node, or for the one we are asked about. */
+/* A data_dir from a configuration file is ignored: it belongs to an existing node. */
 static int choose_directory(struct dev_cluster *d)
 {
 	const char *runtime = getenv("XDG_RUNTIME_DIR");
@@ -138,7 +137,7 @@ static void build_path(const struct dev_cluster *d, const char *node, const char
 	must(len < PATH_MAX);
 }
 
-/* For whoever talks to the first node; the nodes are given flags. */
+/* Write a configuration that points clients at the first node. The nodes override it with flags. */
 static int write_config(const struct dev_cluster *d)
 {
 	char config[PATH_MAX], data[PATH_MAX], text[PATH_MAX + sizeof(d->seeds) + 512];
@@ -157,7 +156,7 @@ static int write_config(const struct dev_cluster *d)
 	return EXIT_OK;
 }
 
-/* A key, made once: the same folder gives the same cluster again. */
+/* The key is created only once, so reusing the directory resumes the same cluster. */
 static int create_cluster(const struct dev_cluster *d)
 {
 	char keyring_path[PATH_MAX], founder_path[PATH_MAX];
@@ -218,7 +217,7 @@ static int prepare_nodes(struct dev_cluster *d)
 
 /* --- starting --- */
 
-/* Settings that are the same for all nodes and were given to us. */
+/* Whether a setting given to `witan dev` is passed on to the nodes. The others are per node. */
 static bool is_inherited_setting(enum setting_id setting)
 {
 	return setting != SETTING_role && setting != SETTING_name && setting != SETTING_data_dir &&
@@ -253,13 +252,14 @@ static void build_argv(const struct dev_cluster *d, const struct dev_node *node,
 	argv[count++] = format_flag("seeds", d->seeds);
 	argv[count++] = format_flag("log", "stderr");
 	snprintf(value, sizeof(value), "%s.conf", node->name);
-	build_path(d, "", value, path); /* a node's own: its labels, perhaps */
+	build_path(d, "", value, path); /* optional per-node configuration */
 	if (!file_exists(path))
 		build_path(d, "", "witan.conf", path);
 	argv[count++] = format_flag("config", path);
 	if (geteuid() == 0 && d->config->origin[SETTING_job_user] < ORIGIN_ENVIRONMENT)
+		/* Jobs run as the invoking user, even if that is root. */
 		argv[count++] =
-			format_flag("job_user", "root"); /* here jobs run as who started it */
+			format_flag("job_user", "root");
 	for (enum setting_id setting = 0; setting < SETTING_COUNT; setting++)
 		if (d->config->origin[setting] >= ORIGIN_ENVIRONMENT &&
 		    is_inherited_setting(setting) &&
@@ -270,7 +270,8 @@ static void build_argv(const struct dev_cluster *d, const struct dev_node *node,
 	argv[count] = NULL;
 }
 
-/* In the child. A group of its own: Ctrl-C reaches us alone, and we say how it ends. */
+/* Runs in the child. A separate process group keeps Ctrl-C away from the node, so that the parent
+ * controls the shutdown. */
 static void exec_node(char *argv[ARGS_MAX], int log, pid_t parent)
 {
 	sigset_t none;
@@ -282,7 +283,7 @@ static void exec_node(char *argv[ARGS_MAX], int log, pid_t parent)
 	if (getppid() != parent || null_fd < 0 || dup2(null_fd, STDIN_FILENO) < 0 ||
 	    dup2(log, STDOUT_FILENO) < 0 || dup2(log, STDERR_FILENO) < 0)
 		_exit(127);
-	/* What our environment says of one node is not meant for five. */
+	/* These refer to a single node. */
 	unsetenv("NOTIFY_SOCKET");
 	unsetenv("WITAN_SOCKET");
 	unsetenv("WITAN_CONFIG");
@@ -333,7 +334,7 @@ static void print_instructions(const struct dev_cluster *d)
 
 /* --- running --- */
 
-/* What is repeated on the terminal: who directs, who is here, and what someone must look at. */
+/* Select the log lines to echo: director and membership changes, and problems. */
 static bool is_notable(const char *line)
 {
 	static const char *const words[] = {"director is ", "Members {", "registered runner",
@@ -365,7 +366,7 @@ static void read_log(struct dev_node *node)
 		node->stderr_fd = -1;
 		return;
 	}
-	(void)!write(node->log_fd, text, (size_t)len); /* a full disk ends no cluster */
+	(void)!write(node->log_fd, text, (size_t)len); /* keep running if the disk is full */
 	for (ssize_t i = 0; i < len; i++) {
 		if (text[i] == '\n')
 			flush_line(node);
@@ -391,7 +392,7 @@ static void reap(struct dev_cluster *d)
 	while ((pid = waitpid(-1, &status, WNOHANG)) > 0) {
 		struct dev_node *node = find_node(d, pid);
 		if (!node)
-			continue; /* a keeper, or a child of one, that was left to us */
+			continue; /* an adopted keeper or job */
 		node->pid = 0;
 		if (d->stopping)
 			continue;
@@ -415,7 +416,8 @@ static uint32_t running_count(const struct dev_cluster *d)
 	return count;
 }
 
-/* Logs and signals, for at most wait_ms (-1: until something comes). True when a wish to end came. */
+/* Handle log output and signals, waiting up to timeout_ms (-1 for no limit). Returns true if a stop
+ * signal arrived. */
 static bool poll_events(struct dev_cluster *d, int timeout_ms)
 {
 	struct pollfd fds[NODES_MAX + 1] = {{.fd = d->signal_fd, .events = POLLIN}};
@@ -443,7 +445,8 @@ static void signal_all(const struct dev_cluster *d, int signal_number)
 			kill(d->nodes[i].pid, signal_number);
 }
 
-/* Agents end in order, then at once; then what they left: each kill hands us the next generation. */
+/* Send the agents SIGTERM and then SIGKILL. Then kill orphans repeatedly, because each one's
+ * children are reparented to this process. */
 static void stop_cluster(struct dev_cluster *d)
 {
 	int64_t deadline_ms = monotonic_ms() + STOP_TIMEOUT_MS;
@@ -454,7 +457,7 @@ static void stop_cluster(struct dev_cluster *d)
 	signal_all(d, SIGTERM);
 	while (running_count(d) > 0 && monotonic_ms() < deadline_ms)
 		if (poll_events(d, (int)(deadline_ms - monotonic_ms())))
-			deadline_ms = monotonic_ms(); /* asked a second time */
+			deadline_ms = monotonic_ms(); /* second signal: stop waiting */
 	signal_all(d, SIGKILL);
 	deadline_ms = monotonic_ms() + REAP_TIMEOUT_MS;
 	while (reaper_kill_children() > 0 && monotonic_ms() < deadline_ms)

@@ -1,4 +1,4 @@
-/* `witan drill`: the director is made to fall silent, as if it hung, and another takes over; then it says what that cost. */
+/* `witan drill`: make the director hang, wait for the failover and report its effect on jobs. */
 #include <poll.h>
 #include <stdio.h>
 #include <string.h>
@@ -11,9 +11,9 @@
 #include "sched/job/codec.h"
 
 #define REQUEST_TIMEOUT_MS   10000
-#define POLL_INTERVAL_MS     50    /* between two looks */
-#define FAILOVER_TIMEOUT_MS  30000 /* until another directs: far above what it may take */
-#define RECONNECT_TIMEOUT_MS 20000 /* until the workers of what ran are heard again */
+#define POLL_INTERVAL_MS     50
+#define FAILOVER_TIMEOUT_MS  30000 /* far longer than a failover should take */
+#define RECONNECT_TIMEOUT_MS 20000 /* for workers to reach the new director */
 
 static int fetch_jobs(struct client *c, bool all, struct buffer *out)
 {
@@ -120,7 +120,7 @@ static struct bytes fetch_job(void *context, const char *id)
 	return code == EXIT_OK ? body : (struct bytes){0};
 }
 
-/* What ran is looked at until its workers have all been heard again. */
+/* Poll until the workers of all previously running jobs have reconnected, then print the report. */
 static int report_jobs(struct client *c, struct bytes before)
 {
 	struct drill_report report = {0};

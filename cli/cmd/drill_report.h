@@ -1,4 +1,4 @@
-/* What became of the jobs of one listing, by a later one: for who rehearses a loss and wants to know what it cost. */
+/* Compares job listings from before and after a failover drill. */
 #ifndef CLI_CMD_DRILL_REPORT_H
 #define CLI_CMD_DRILL_REPORT_H
 
@@ -7,14 +7,15 @@
 #include "core/base/bytes.h"
 
 struct drill_report {
-	uint32_t survived;  /* ran before; run still, or have ended, in the same attempt */
-	uint32_t lost;      /* nobody knows them any more, or they were given up */
-	uint32_t restarted; /* ran before; begun again */
-	uint32_t unknown;   /* ran before; their worker can not be reached yet */
+	uint32_t survived;  /* was running; the same attempt is running or has ended */
+	uint32_t lost;      /* no longer known, or failed without an exit code */
+	uint32_t restarted; /* was running; has been requeued or started again */
+	uint32_t unknown;   /* was running; its worker has not reconnected yet */
 };
 
-/* Both are sheets of RPC_JOBS: what had not ended before, and everything after. A listing has only so many rows: what is
- * not in the second is asked for with `look`, whose sheet of one row lasts until the next; empty: nobody knows it. */
+/* `before` is the RPC_JOBS listing of unfinished jobs, and `after` that of all jobs. Listings are
+ * capped, so a job missing from `after` is looked up with fetch_job. That returns a one-row
+ * listing, valid until its next call, or nothing if the job is unknown. */
 struct drill_report drill_report_build(struct bytes before, struct bytes after,
 				       struct bytes (*fetch_job)(void *context, const char *id),
 				       void *context);

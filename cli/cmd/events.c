@@ -1,4 +1,4 @@
-/* `witan events`: what happened in the local node's view of the cluster; with -f also what happens from now on. */
+/* `witan events`: the local node's history of cluster events. */
 #include <stdio.h>
 #include <string.h>
 
@@ -12,7 +12,7 @@
 
 struct event_cursor {
 	enum output_format format;
-	uint64_t last_number; /* number of the entry printed last */
+	uint64_t last_number; /* sequence number of the last event printed */
 	struct buffer arguments;
 };
 
@@ -22,7 +22,7 @@ static struct bytes next_arguments(void *context, bool reconnected)
 	struct pack p;
 
 	if (reconnected)
-		cursor->last_number = 0; /* a node that was started again counts from 1 */
+		cursor->last_number = 0; /* a restarted node counts from 1 again */
 	buffer_clear(&cursor->arguments);
 	pack_init(&p, &cursor->arguments);
 	pack_array(&p, 1);
@@ -31,11 +31,11 @@ static struct bytes next_arguments(void *context, bool reconnected)
 	return buffer_bytes(&cursor->arguments);
 }
 
-/* Columns of one width in every answer: what comes next is not known yet. */
+/* Use fixed column widths, because later rows are not known yet. */
 static void print_line(const struct table *table, uint32_t row, bool wide)
 {
 	char text[256];
-	int padding = 0; /* blanks of the last column are never printed */
+	int padding = 0; /* deferred to avoid trailing blanks */
 
 	for (uint32_t i = 0; i < table->column_count; i++) {
 		if (table->wide_only[i] && !wide)

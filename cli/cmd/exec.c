@@ -1,5 +1,7 @@
-/* `witan exec`: a command, once on every worker that has what --on asks for. Each gets a job that nobody else takes; who can
- * not be reached, at first or while its job waits, has failed. */
+/* `witan exec`: run a command on every matching worker.
+ *
+ * RPC_PLAN lists the workers that match, and each gets a job pinned to it (cli/job/exec_task.h). A
+ * worker that is unavailable, at the start or while its job is queued, counts as failed. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -18,25 +20,25 @@
 
 #define REQUEST_TIMEOUT_MS 10000
 #define TICK_MS            100
-#define PLAN_INTERVAL_MS   2000 /* between two looks at the workers of what waits */
+#define PLAN_INTERVAL_MS   2000 /* how often the workers of queued jobs are checked */
 #define WORDS_MAX          64u
 
 struct exec {
 	struct client client;
-	struct submit_request submission; /* its `on` is that of all: whom it is for */
+	struct submit_request submission; /* with the constraints from --on */
 	struct buffer command, env, constraints;
-	struct buffer plan_request; /* `what` as the arguments of PLAN */
+	struct buffer plan_request; /* `submission`, encoded */
 	enum output_format format;
 	struct exec_task *tasks;
 	struct exec_result *results;
 	uint32_t task_count;
-	uint64_t plan_request_id; /* request number; 0: none under way */
-	int64_t next_plan_ms;     /* when next */
+	uint64_t plan_request_id; /* 0 if none is outstanding */
+	int64_t next_plan_ms;
 	bool cancelled;
-	bool stdout_closed; /* our stdout takes no more */
+	bool stdout_closed;
 };
 
-/* --- what is wanted --- */
+/* --- options --- */
 
 struct words {
 	const char *on[WORDS_MAX], *env[WORDS_MAX];
@@ -104,7 +106,7 @@ static int read_words(struct exec *exec, int count, char **rest)
 		       : fail(EXIT_USAGE, "the command is longer than %u KiB", JOB_TEXT_MAX >> 10);
 }
 
-/* --- for whom --- */
+/* --- selecting workers --- */
 
 static bool fits(const struct table *table, uint32_t row)
 {
@@ -173,7 +175,7 @@ static int select_workers(struct exec *exec)
 				       "says what each has");
 }
 
-/* --- what becomes of it --- */
+/* --- following the tasks --- */
 
 static bool is_queued(const struct exec_task *task)
 {
@@ -181,7 +183,7 @@ static bool is_queued(const struct exec_task *task)
 	       !task->result->reason[0];
 }
 
-/* Its worker may have gone since; and who waits for a slot is told so. */
+/* Cancel the task if its worker has become unavailable; otherwise report once why it is waiting. */
 static void check_queued_task(struct exec_task *task, const struct table *table)
 {
 	char reason[sizeof(task->result->reason)];
@@ -222,7 +224,7 @@ static struct listing_cell text_cell(struct bytes text)
 	return (struct listing_cell){.kind = CELL_TEXT, .text = text};
 }
 
-/* No sheet: what a command writes may be any bytes. */
+/* Builds the table directly, because an encoded listing cannot hold arbitrary bytes. */
 static void print_json_results(struct exec *exec, uint32_t first, uint32_t count)
 {
 	static const char *const names[] = {"NODE", "ID", "JOB", "CODE", "REASON", "OUT", "ERR"};
@@ -256,7 +258,7 @@ static void print_json_results(struct exec *exec, uint32_t first, uint32_t count
 	free(ids);
 }
 
-/* Asks what there is to ask; false: all are over. */
+/* Returns false once all tasks are done. */
 static bool send_requests(struct exec *exec)
 {
 	bool any_active = false, any_queued = false;
@@ -292,7 +294,7 @@ static void cancel_all(struct exec *exec, const char *reason)
 			exec_task_cancel(&exec->tasks[i], reason);
 }
 
-/* Ctrl-C: false when they are left to themselves. */
+/* Returns false to exit at once and leave the jobs running. */
 static bool handle_interrupt(struct exec *exec)
 {
 	if (exec->cancelled || !prompt_cancel("cancel the command where it has not ended?")) {

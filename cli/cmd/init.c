@@ -1,5 +1,5 @@
-/* The first machine: `witan init` makes a cluster's id and key, marks this data directory as the founder's, and starts
- * a scheduler. `witan invite` prints what admits the next. */
+/* `witan init`: create the cluster id and key, mark this data directory as the one that bootstraps
+ * the store, and start a scheduler. */
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -63,7 +63,7 @@ static void generate_keyring(const char *cluster, struct keyring *keyring)
 	sodium_memzero(secret, sizeof(secret));
 }
 
-/* Twice is harmless: what stands is left as it is. */
+/* Idempotent: an existing keyring is kept. */
 static int create_cluster(const struct config *config, const struct install *install,
 			  const char *cluster, struct keyring *keyring)
 {

@@ -1,7 +1,8 @@
-/* `witan join INVITE`: from the invite to a member that was seen to be one.
+/* `witan join`: add this machine to a cluster.
  *
- * Nothing is written before a node of the cluster has answered with the invite's key. Then: keys and configuration, the
- * unit, and last the proof: what is printed was tried, in this order, from this machine. */
+ * Nothing is written until a member, the contact, has completed a handshake with the invite's key.
+ * The command then installs keys and configuration, starts the unit, and verifies membership and
+ * ports from this machine. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -22,22 +23,23 @@
 #include "core/proto/invite.h"
 #include "core/proto/node_info.h"
 
-#define CONNECT_TIMEOUT_MS 5000  /* to connect and shake hands with one address */
-#define BEACON_TIMEOUT_MS  20000 /* a settled node's beacons are up to 15 s apart */
-#define JOIN_TIMEOUT_MS    20000 /* from the start to a member that both sides count */
+#define CONNECT_TIMEOUT_MS 5000  /* connection and handshake, per address */
+#define BEACON_TIMEOUT_MS  20000 /* a joined node sends beacons up to 15 s apart */
+#define JOIN_TIMEOUT_MS    20000 /* until both sides count the new member */
 #define ADDRESSES_MAX      8u
+/* New machines become schedulers until there are this many, enough to survive the loss of one. */
 #define SCHEDULERS_WANTED                                                                          \
-	3u /* fewer do not survive the loss of one: new machines become schedulers */
+	3u
 
 struct join {
 	struct config *config;
 	struct invite invite;
 	struct install install;
-	struct addr contact;       /* with the port where its calls are answered, P */
-	bool contact_is_scheduler; /* it is a scheduler: has the schedulers' ports, too */
+	struct addr contact;       /* with its RPC port */
+	bool contact_is_scheduler; /* it also gossips on the schedulers' port */
 	uint64_t schedulers;
 	const char *role;
-	bool has_keyring; /* this machine has the ring already */
+	bool has_keyring; /* this machine has joined before */
 };
 
 /* --- the invite --- */
@@ -69,7 +71,7 @@ static int read_words(struct join *join, int count, char **rest, bool *start)
 	return EXIT_OK;
 }
 
-/* A machine is in one cluster. The same one again changes nothing. */
+/* A machine belongs to one cluster. Joining the same one again is allowed. */
 static int check_existing_keyring(struct join *join)
 {
 	struct keyring keyring = {0};
@@ -95,9 +97,8 @@ static int check_existing_keyring(struct join *join)
 	return code;
 }
 
-/* --- somebody to ask --- */
+/* --- finding a contact --- */
 
-/* The sentence for one address that did not do, with what to look at. */
 static int fail_unreachable(const struct join *join, const char *host, struct addr addr,
 			    enum connect_result result)
 {
@@ -115,7 +116,7 @@ static int fail_unreachable(const struct join *join, const char *host, struct ad
 	return fail(EXIT_UNAVAILABLE, "%s %s. %s", addr_text(addr).s, hint.problem, hint.fix);
 }
 
-/* What its STATUS says: who it is, and how many schedulers there are. */
+/* Get the contact's RPC port and role, and the number of schedulers. */
 static int read_contact_status(struct join *join, struct remote *remote)
 {
 	char text[ADDR_TEXT_LEN];
@@ -129,7 +130,7 @@ static int read_contact_status(struct join *join, struct remote *remote)
 		fail(code, "%s was asked, but: %s", addr_text(remote->addr).s, remote->error);
 	} else {
 		struct bytes listing = buffer_bytes(&body);
-		/* It may have been reached at a port of a view; calls and seeds want P. */
+		/* The connection may be to a gossip port; RPCs need the private_port. */
 		join->contact = remote->addr;
 		if (row_text(listing, 0, "address", text, sizeof(text)) &&
 		    addr_parse(text, remote->addr.port, &remote->addr) == OK)
@@ -178,7 +179,7 @@ static int find_contact(struct join *join)
 	return code == EXIT_OK ? try_addresses(join, "its beacon", addrs, 1) : code;
 }
 
-/* --- this machine --- */
+/* --- installation --- */
 
 static const char *choose_role(const struct join *join)
 {
@@ -201,7 +202,7 @@ static int install_node(struct join *join, bool start)
 	int code = install_locate(&join->install, join->config, join->role);
 	if (code == EXIT_OK)
 		code = install_create_files(&join->install, &join->invite.ring, false);
-	/* On the machine that the invite names, the seed would be itself. */
+	/* The founder would get itself as its seed. */
 	if (code == EXIT_OK && file_exists(join->install.founder_path))
 		seeds = NULL;
 	if (code == EXIT_OK)
@@ -211,18 +212,18 @@ static int install_node(struct join *join, bool start)
 	return code;
 }
 
-/* --- the proof --- */
+/* --- verification --- */
 
 struct join_progress {
 	const struct join *join;
 	uint64_t members;
 	uint64_t schedulers;
-	char tolerance[128]; /* as the store says it */
+	char tolerance[128]; /* the SURVIVES cell of the director status */
 };
 
 static int call_local(const struct config *config, enum rpc_method method, struct buffer *body)
 {
-	static const uint8_t none[] = {0x90}; /* an empty array */
+	static const uint8_t none[] = {0x90};
 	struct client client;
 	struct bytes response = {0};
 	int code = client_open(&client, config);
@@ -236,7 +237,7 @@ static int call_local(const struct config *config, enum rpc_method method, struc
 	return code;
 }
 
-/* How many members the contact counts: it counts us when the number is ours. */
+/* Returns 0 on failure. When both nodes report the same count, the contact has seen this one. */
 static uint64_t contact_member_count(const struct join *join)
 {
 	struct remote remote;
@@ -271,12 +272,12 @@ static bool is_joined(void *context, struct bytes status)
 		(void)row_text(buffer_bytes(&body), 0, "SURVIVES", progress->tolerance,
 			       sizeof(progress->tolerance));
 	buffer_fini(&body);
-	/* A third scheduler becomes a voter a moment after it has joined. */
+	/* The third scheduler becomes a voter shortly after it has joined. */
 	return progress->schedulers < SCHEDULERS_WANTED ||
 	       !strncmp(progress->tolerance, "tolerates ", 10);
 }
 
-/* `9081 udp tcp ok`, or the sentence that says what blocks it. */
+/* Check one gossip port. Prints `9081 udp tcp ok`, or an error with a hint. */
 static int check_view(const struct join *join, const struct port_check_local *local,
 		      struct remote *remote, struct id contact, enum view view)
 {
@@ -293,7 +294,7 @@ static int check_view(const struct join *join, const struct port_check_local *lo
 	return EXIT_OK;
 }
 
-/* What a member needs of its contact, port by port. */
+/* Check each of the contact's ports that this node needs. */
 static int check_ports(const struct join *join, struct port_check_local *local)
 {
 	bool both_schedulers = join->contact_is_scheduler && !strcmp(join->role, "scheduler");

@@ -1,4 +1,4 @@
-/* `witan query`: asks all nodes, or those that match, and prints what they answer, as it comes. */
+/* `witan query`: send a query over gossip and print the responses as they arrive. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -8,18 +8,18 @@
 #include "cli/cmd/event_args.h"
 #include "core/base/text.h"
 
-#define AGENT_GRACE_MS   5000 /* than the answers' time is over; then the node itself hangs */
-#define SILENT_NAMES_MAX 20u  /* named in the sum; of more the number */
+#define AGENT_GRACE_MS   5000 /* beyond the query timeout; then the local node is hung */
+#define SILENT_NAMES_MAX 20u  /* unresponsive nodes named in the summary */
 
 struct query_results {
 	enum output_format format;
 	uint64_t expected;
 	uint32_t answered, failed, silent;
-	char silent_names[SILENT_NAMES_MAX * (NAME_MAX_LEN + 2)]; /* of the silent */
+	char silent_names[SILENT_NAMES_MAX * (NAME_MAX_LEN + 2)];
 	bool done;
 };
 
-/* Each line with its node's name, as `witan exec` has it; the first with the time it took. */
+/* Prefix each line of the payload with the node name and response time. */
 static void print_lines(const char *name, const struct table *table, uint32_t row)
 {
 	uint64_t elapsed_us = table_cell(table, row, 4)->number,
@@ -91,7 +91,7 @@ static int handle_batch(struct query_results *results, struct bytes body)
 	return EXIT_OK;
 }
 
-/* What was asked and did not answer is silent, whatever else is known of it. */
+/* Every addressed node without a response counts as silent, even if it was not listed. */
 static int print_summary(const struct query_results *results)
 {
 	uint64_t silent = results->expected - results->answered;

@@ -1,5 +1,5 @@
-/* `witan rtt A [B]`: how long a round trip between two nodes takes. Each says where it stands among the others, as it learnt from
- * its own pings; nothing is sent between them for it. */
+/* `witan rtt`: estimate a round-trip time from the Vivaldi coordinates of two nodes. No packet is
+ * sent between them. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,7 +14,8 @@
 #include "gossip/vivaldi.h"
 
 #define REQUEST_TIMEOUT_MS 10000
-#define ERROR_MAX_US       10000u /* farther off than that, and than the trip is long, it is no answer */
+/* An estimate is rejected if its error exceeds both this and the estimate itself. */
+#define ERROR_MAX_US       10000u
 
 struct endpoint {
 	char name[NAME_MAX_LEN + 1];
@@ -49,7 +50,7 @@ static bool member_matches(const struct table *members, uint32_t row, const char
 	       !strcmp(table_text(members, row, "id", text, sizeof(text)), name);
 }
 
-/* By name or id. One that is gone hides no living one of its name. */
+/* Find a member by name or id. A live member takes precedence over dead ones of the same name. */
 static int find_member(const struct table *members, const char *name, struct endpoint *out)
 {
 	char state[16] = "", id[ID_TEXT_LEN + 1];

@@ -1,4 +1,5 @@
-/* A node in the foreground: its configuration, its keys, its address; then the host runs it. */
+/* `witan start`, and its fixed-role forms `witan scheduler` and `witan worker`: load the keys,
+ * select the private address and run the agent's event loop. */
 #include <errno.h>
 #include <limits.h>
 #include <pwd.h>
@@ -55,7 +56,7 @@ static bool reload(void *context, uint64_t wall_us)
 	struct config_changes changes = {.applied = ""};
 
 	must(loaded);
-	/* It keeps the old file when it can not: nothing is lost, and the next entry says nothing else. */
+	/* For log rotation. On failure, logging continues to the old file. */
 	(void)!log_output_reopen(&agent->log);
 	if (settings_again(loaded, agent->role, agent->argc, agent->argv, error)) {
 		set_default_name(loaded);
@@ -74,7 +75,7 @@ static bool reload(void *context, uint64_t wall_us)
 	return changes.applied[0] != '\0';
 }
 
-/* Keys stay out of core dumps and, where the limit allows it, out of swap. */
+/* Keep keys out of core dumps and, if RLIMIT_MEMLOCK allows, out of swap. */
 static void protect_secrets(struct keyring *keyring, struct identity *identity)
 {
 	(void)!prctl(PR_SET_DUMPABLE, 0);
@@ -82,7 +83,7 @@ static void protect_secrets(struct keyring *keyring, struct identity *identity)
 	(void)!sodium_mlock(identity, sizeof(*identity));
 }
 
-/* What its keeper could only say into a log of its own. */
+/* Fail at startup; the keeper could report this only in its own log. */
 static int check_job_user(const char *name)
 {
 	const struct passwd *user = name[0] ? getpwnam(name) : NULL;
@@ -132,8 +133,9 @@ static int run_node(struct agent *agent)
 		return code;
 	delegation_repair();
 	file_owner_adopt(root);
+	/* Must follow file_owner_adopt(): changing ids resets the dumpable flag. */
 	protect_secrets(&keyring,
-			&identity); /* after that: a change of ids resets the dumpable flag */
+			&identity);
 	code = key_files_load_keyring_or_report(config, root, &keyring);
 	if (code == EXIT_OK)
 		code = address_select_or_report(config, &addr);

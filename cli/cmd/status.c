@@ -1,5 +1,4 @@
-/* `witan status`: this node at one glance. The state of the directorship is the schedulers' to know: where the node itself
- * does not, one of them is asked, and when none answers that is what stands there. */
+/* `witan status`: a summary of the local node. */
 #include <stdio.h>
 #include <string.h>
 
@@ -11,11 +10,12 @@
 #include "sched/proto/self_test.h"
 
 #define STATUS_WAIT_MS 10000
-#define STATE_WAIT_MS  2000 /* it is one line of many */
+#define STATE_WAIT_MS  2000 /* short, because the other fields are useful without it */
 
 static const uint8_t no_arguments[] = {0x90};
 
-/* The node's row, and what it does not know filled in. */
+/* Only schedulers know the state of the director role. If the local node leaves it empty, fill it
+ * in from a scheduler, or else with the error. */
 static int fetch_status(struct client *c, struct buffer *row)
 {
 	char state[256], held[256];
@@ -43,7 +43,7 @@ static int fetch_status(struct client *c, struct buffer *row)
 	return err == OK ? EXIT_OK : EXIT_ERROR;
 }
 
-/* For readiness probes: only the local node is asked. */
+/* For readiness probes. Depends on the local node only. */
 static int check_ready(struct client *c)
 {
 	char ready[8], result[16], detail[SELF_TEST_DETAIL_MAX];

@@ -1,4 +1,4 @@
-/* `witan store`: what each scheduler says of the state it holds; `witan store retire SIDE`: where two met, which one ends. */
+/* `witan store`: the status of each scheduler's replica, and split-brain resolution. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,15 +12,15 @@
 #include "core/base/must.h"
 #include "core/proto/listing.h"
 
-#define STATUS_TIMEOUT_MS 6000 /* a node that is gone is noticed by then */
+#define STATUS_TIMEOUT_MS 6000 /* long enough to detect a dead node */
 #define REPLICAS_MAX      64u
 
-/* A scheduler, and its own word; or why there is none. */
+/* A scheduler and its RPC_STORE_STATUS response. `side` is empty if the request failed. */
 struct replica {
 	struct id id;
 	char name[NAME_MAX_LEN + 1];
 	char side[ID_TEXT_LEN + 1];
-	uint64_t request_id; /* 0: it has answered */
+	uint64_t request_id; /* 0 once answered */
 	struct buffer row;
 	char error[200];
 };
@@ -76,7 +76,7 @@ static bool has_pending(const struct replica_list *replicas)
 	return false;
 }
 
-/* All at once, so that one that is silent holds up nobody but itself. */
+/* Query in parallel, so that an unresponsive scheduler does not delay the others. */
 static void fetch_statuses(struct client *c, struct replica_list *replicas)
 {
 	static const uint8_t none[] = {0x90};

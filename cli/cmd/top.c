@@ -1,5 +1,5 @@
-/* `witan top`: nodes, who directs, slots and the newest jobs, drawn anew every second; elsewhere than on a terminal once. What
- * can not be asked now stays as it was, and why stands above it. */
+/* `witan top`: a live view of the cluster. If a refresh fails, the previous data stays on the
+ * screen below the error. */
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
@@ -25,9 +25,9 @@ enum part { MEMBERS, DIRECTOR, WORKERS, STORE, JOBS, PARTS };
 
 struct top {
 	struct client client;
-	struct buffer listings[PARTS]; /* the last good answers */
-	uint32_t rows;                 /* of the screen */
-	char error[200];               /* "": all was answered */
+	struct buffer listings[PARTS]; /* the last successful responses */
+	uint32_t rows;                 /* terminal height */
+	char error[200];               /* empty if the last refresh succeeded */
 };
 
 static volatile sig_atomic_t quit_requested;
@@ -38,7 +38,7 @@ static void on_quit_signal(int signal_number)
 	quit_requested = 1;
 }
 
-/* --- what is known --- */
+/* --- fetching --- */
 
 static struct id director_id(const struct top *top)
 {
@@ -72,7 +72,7 @@ static void encode_arguments(const struct top *top, enum part part, struct buffe
 	must(pack_err(&p) == OK);
 }
 
-/* The exit code of the first question that nobody answered; the rest waits for the next look. */
+/* Stops at the first request that fails, and returns its exit code. */
 static int refresh(struct top *top)
 {
 	static const enum rpc_method method[PARTS] = {RPC_MEMBERS, RPC_DIRECTOR_STATUS, RPC_WORKERS,
@@ -103,7 +103,7 @@ static int refresh(struct top *top)
 	return code;
 }
 
-/* --- the picture --- */
+/* --- drawing --- */
 
 static void decode_part(const struct top *top, enum part part, struct table *table)
 {
@@ -134,7 +134,7 @@ static void draw_nodes(const struct top_view *view, uint32_t max_rows)
 	buffer_fini(&encoded);
 }
 
-/* Those columns that fit beside each other. */
+/* Show only as many columns as fit a typical terminal. */
 static void draw_jobs(struct table *jobs, uint32_t max_rows)
 {
 	static const char *const shown[] = {"ID",     "NAME", "STATE", "STEP",
@@ -158,7 +158,7 @@ static void draw_jobs(struct table *jobs, uint32_t max_rows)
 static void draw(const struct top *top)
 {
 	uint32_t available = top->rows > 12 ? top->rows - 8 : 4,
-		 nodes; /* beside head, titles and gaps */
+		 nodes; /* The summary, the headers and blank lines take 8 rows. */
 	struct top_view view;
 	struct table jobs;
 
@@ -181,9 +181,9 @@ static void draw(const struct top *top)
 	(void)fflush(stdout);
 }
 
-/* --- the screen --- */
+/* --- terminal handling --- */
 
-/* True when it was asked to end. */
+/* Wait one refresh interval. Returns true if the user quit. */
 static bool wait_for_quit(void)
 {
 	struct pollfd p = {.fd = isatty(STDIN_FILENO) ? STDIN_FILENO : -1, .events = POLLIN};
@@ -206,10 +206,11 @@ static void run_interactive(struct top *top)
 	if (has_keyboard) {
 		raw = saved;
 		raw.c_lflag &= ~(tcflag_t)(ICANON | ECHO);
-		raw.c_cc[VSUSP] = _POSIX_VDISABLE; /* the shell would get our screen */
+		raw.c_cc[VSUSP] = _POSIX_VDISABLE; /* Ctrl-Z would leave the alternate screen on */
 		tcsetattr(STDIN_FILENO, TCSANOW, &raw);
 	}
-	fputs("\033[?1049h\033[?25l\033[?7l", stdout); /* a screen of its own, no cursor, no wrap */
+	/* Alternate screen, hidden cursor, no line wrap. */
+	fputs("\033[?1049h\033[?25l\033[?7l", stdout);
 	do {
 		top->rows = terminal_rows();
 		if (top->client.fd < 0)

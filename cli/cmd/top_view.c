@@ -1,3 +1,4 @@
+/* The summary and node table of `witan top`. */
 #include "cli/cmd/top_view.h"
 
 #include <inttypes.h>

@@ -1,4 +1,5 @@
-/* What `top` shows, made of the listings. */
+/* Joins several listings into the summary and node table of `witan top`. A table that has not been
+ * fetched yet has no rows. */
 #ifndef CLI_CMD_TOP_VIEW_H
 #define CLI_CMD_TOP_VIEW_H
 
@@ -7,17 +8,17 @@
 #include "cli/format/listing_reader.h"
 
 struct top_view {
-	struct table members;  /* of RPC_MEMBERS, and so on */
-	struct table director; /* rows 0: nobody could say yet, as in all of them */
+	struct table members;  /* RPC_MEMBERS */
+	struct table director; /* RPC_DIRECTOR_STATUS */
 	struct table workers;
-	struct table store; /* the director's */
+	struct table store; /* RPC_STORE_STATUS, from the director */
 };
 
-/* Two lines: who directs, and how much there is of all. */
+/* Print two lines: the director, and the node, slot and job counts. */
 void top_view_print_summary(const struct top_view *view, FILE *out);
-/* A row for each of the first `most` nodes: its part in the cluster, whether it lives, and its slots. */
+/* Add the first `max` members to `listing`, with their role, state and slots. */
 void top_view_list_nodes(const struct top_view *view, uint32_t max,
 			 struct listing_builder *listing);
-extern const char *const top_view_columns[]; /* of that sheet */
+extern const char *const top_view_columns[]; /* for that listing */
 
 #endif

@@ -1,3 +1,4 @@
+/* Follows the elements of an array job in index order. */
 #include "cli/job/array_follow.h"
 
 #include <stdio.h>
@@ -9,9 +10,9 @@
 #include "core/base/text.h"
 
 #define REQUEST_TIMEOUT_MS 10000
-#define POLL_INTERVAL_MS   200u /* between two looks whether the next has begun */
+#define POLL_INTERVAL_MS   200u /* while waiting for an element to start */
 
-/* An array, or `ARRAY.INDEX` when `element` is not NULL. */
+/* Fetch the status of the array, or of one element if `element` is not NULL. */
 static int fetch_status(struct client *c, struct id array, const uint32_t *element,
 			uint64_t version, struct job_status *out)
 {
@@ -32,8 +33,8 @@ static int fetch_status(struct client *c, struct id array, const uint32_t *eleme
 	return code == EXIT_OK && job_status_decode(body, out) != OK ? EXIT_ERROR : code;
 }
 
-/* Waits until it has begun, as long as the array goes on; a director that goes away and a node that restarts are waited for.
- * EXIT_ERROR: it never will, or history has no room for it any more. */
+/* Wait until the element has started, across director changes and agent restarts. Returns
+ * EXIT_ERROR if it will never start or has been evicted from the job history. */
 static int wait_for_element(struct client *c, const struct follow_options *options, uint32_t index,
 			    struct id *out)
 {
@@ -70,14 +71,14 @@ static int fetch_range(struct client *c, struct id array, struct job_array *out)
 	buffer_fini(&arguments);
 	if (code != EXIT_OK)
 		return code;
-	(void)row_text(body, 0, "ARRAY", text, sizeof(text)); /* `0-30:10: 2 wait, …` */
+	(void)row_text(body, 0, "ARRAY", text, sizeof(text));
 	char *tally = strstr(text, ": ");
 	if (tally)
 		*tally = '\0';
 	return job_array_parse(text, out) == OK ? EXIT_OK : EXIT_ERROR;
 }
 
-/* Those whose output is shown: as many as history has room for. */
+/* Stops early, with output_lost set, at the first element that cannot be found. */
 static int follow_elements(struct client *c, const struct follow_options *options,
 			   const struct job_array *range, struct follow_result *out)
 {

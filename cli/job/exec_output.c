@@ -1,3 +1,4 @@
+/* Text output of `witan exec`. */
 #include "cli/job/exec_output.h"
 
 #include <inttypes.h>

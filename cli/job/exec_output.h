@@ -1,5 +1,4 @@
-/* One command on many nodes, as a person reads it: every line with the name of the node that wrote it, and at the end one
- * sentence on all. */
+/* Text output of `witan exec`: lines prefixed with the node name, and a final summary. */
 #ifndef CLI_JOB_EXEC_OUTPUT_H
 #define CLI_JOB_EXEC_OUTPUT_H
 
@@ -9,21 +8,23 @@
 #include "core/base/bytes.h"
 #include "core/base/limits.h"
 
-#define EXEC_LINE_MAX (1u << 20) /* a longer line is broken; above what comes at once */
+/* Longer lines are split. Must be at least the size of one output chunk. */
+#define EXEC_LINE_MAX (1u << 20)
 
-/* What came of it on one of them. */
+/* The outcome on one node. */
 struct exec_result {
 	char name[NAME_MAX_LEN + 1];
-	int32_t code;     /* 0: good */
-	char reason[128]; /* what to say of a failure instead of its exit code; "": nothing */
+	int32_t code;     /* exit code */
+	char reason[128]; /* if not empty, shown instead of the exit code */
 };
 
-/* Prints the lines that `more` completes; what is begun stays in `begun`, whose limit is EXEC_LINE_MAX. */
+/* Print the lines that `data` completes and keep the rest in `partial`, whose limit must be
+ * EXEC_LINE_MAX. */
 void exec_output_lines(const char *name, struct buffer *partial, struct bytes data, FILE *out);
-/* Nothing more comes: a line without an end gets one. */
+/* At the end of a stream, print the unterminated last line, if any. */
 void exec_output_flush(const char *name, struct buffer *partial, FILE *out);
 
-/* `5 nodes: 4 ok, 1 failed: c (exit 3)` */
+/* Print a line such as `5 nodes: 4 ok, 1 failed: c (exit 3)`. */
 void exec_output_summary(const struct exec_result *results, uint32_t count, FILE *out);
 
 #endif

@@ -1,3 +1,4 @@
+/* The per-node state machine of `witan exec`. */
 #include "cli/job/exec_task.h"
 
 #include <inttypes.h>
@@ -8,8 +9,8 @@
 #include "cli/job/idempotency_key.h"
 #include "core/base/must.h"
 
-#define LONG_POLL_MS 20000u /* how long a question may be held elsewhere */
-#define RETRY_MS     100    /* between two tries when nobody could answer */
+#define LONG_POLL_MS 20000u
+#define RETRY_MS     100
 
 void exec_task_init(struct exec_task *task, struct exec_result *result, struct id node,
 		    const struct submit_request *submission, bool captures_output)
@@ -29,9 +30,9 @@ void exec_task_fini(struct exec_task *task)
 		buffer_fini(&task->output[i]);
 }
 
-/* --- what is asked --- */
+/* --- requests --- */
 
-/* The key makes a repeat harmless. */
+/* Safe to repeat, because every submission carries the task's idempotency key. */
 static void send_submit(struct exec_task *task, struct client *c)
 {
 	char constraint[sizeof("node=") + ID_TEXT_LEN];
@@ -131,7 +132,7 @@ void exec_task_cancel(struct exec_task *task, const char *reason)
 	task->cancel_requested = true;
 }
 
-/* --- what is answered --- */
+/* --- responses --- */
 
 static void emit_output(struct exec_task *task, uint32_t stream, struct bytes data)
 {
@@ -175,7 +176,8 @@ void exec_task_fail(struct exec_task *task, const char *reason)
 	finish(task);
 }
 
-/* The end of each stream travels with the result: short output needs no question to the worker. */
+/* The job status carries the tail of each stream, which saves a request to the worker for short
+ * output. Returns false if the tail does not cover everything that is still missing. */
 static bool emit_tail(struct exec_task *task, uint32_t stream, uint64_t size, struct bytes tail)
 {
 	uint64_t missing = size > task->offsets[stream] ? size - task->offsets[stream] : 0;
@@ -216,7 +218,7 @@ static void handle_status(struct exec_task *task, const struct rpc_response *res
 		return;
 	}
 	task->status_version = status.cursor;
-	/* A worker refused it: it waits again, and that attempt wrote nothing. */
+	/* The worker rejected the attempt: the job is queued again and has no output. */
 	if (id_is_none(status.worker))
 		status.attempt = 0;
 	if (status.attempt != task->attempt) {
@@ -229,7 +231,7 @@ static void handle_status(struct exec_task *task, const struct rpc_response *res
 		handle_job_end(task, &status);
 }
 
-/* A worker's agent that is started again has all that was written: it is waited for. */
+/* Output survives a restart of the worker's agent, so keep retrying for a while. */
 static void handle_output_error(struct exec_task *task, const struct rpc_response *response)
 {
 	int64_t now_ms = monotonic_ms();
@@ -269,7 +271,7 @@ static void handle_output(struct exec_task *task, const struct rpc_response *res
 				task->result->name, chunk.offset[stream] - task->offsets[stream]);
 			task->offsets[stream] = chunk.offset[stream];
 		}
-		/* The job's result may have come, and been printed, while this was under way. */
+		/* The tail may have been printed while this request was in flight. */
 		uint64_t already_printed = task->offsets[stream] - chunk.offset[stream];
 		if (already_printed < chunk.body[stream].len)
 			emit_output(task, stream,
@@ -279,7 +281,7 @@ static void handle_output(struct exec_task *task, const struct rpc_response *res
 	if (task->job_ended && (chunk.eof || is_stdout_closed(task)))
 		finish(task);
 	else if (chunk.eof)
-		task->retry_at_ms = monotonic_ms() + RETRY_MS; /* its result is on the way */
+		task->retry_at_ms = monotonic_ms() + RETRY_MS; /* wait for the final status */
 }
 
 static void handle_accepted(struct exec_task *task, const struct rpc_response *response)
@@ -303,7 +305,7 @@ bool exec_task_handle_response(struct exec_task *task, uint64_t request_id,
 	}
 	if (request_id && request_id == task->cancel_request_id) {
 		task->cancel_request_id = 0;
-		task->cancel_requested = client_is_retryable(response->code); /* then again */
+		task->cancel_requested = client_is_retryable(response->code);
 		task->retry_at_ms = monotonic_ms() + RETRY_MS;
 		return true;
 	}

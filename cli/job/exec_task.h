@@ -1,5 +1,5 @@
-/* A command at one node, for who runs it on many: a job that only that node takes, handed in, and followed to its end with
- * its output. Several share a client; each knows its own answers by their request numbers. */
+/* One node's part of `witan exec`: submits a job pinned to that node, and follows its status and
+ * output. Tasks share one client and recognize their responses by request id. */
 #ifndef CLI_JOB_EXEC_TASK_H
 #define CLI_JOB_EXEC_TASK_H
 
@@ -11,43 +11,44 @@
 #include "sched/proto/output_protocol.h"
 
 struct exec_task {
-	struct exec_result *result; /* its node's name, and what came of it */
+	struct exec_result *result; /* borrowed */
 	struct id node;
-	const struct submit_request *submission; /* without key and node */
-	bool captures_output; /* its output: in `text`, as far as there is room; else it is printed */
+	/* Borrowed template; the task adds its key and the node constraint. */
+	const struct submit_request *submission;
+	bool captures_output; /* collect up to EXEC_LINE_MAX in `output` instead of printing */
 	char key[JOB_KEY_MAX + 1];
-	struct id job; /* none: nobody has accepted it yet */
+	struct id job; /* id_none until the director accepts it */
 	struct id worker;
-	uint32_t attempt; /* of the attempt; 0: it has not begun */
+	uint32_t attempt; /* 0 until it starts */
 	uint64_t status_version;
-	bool maybe_accepted;   /* once at least: it may have been accepted */
-	bool wait_reported;    /* why it waits */
-	bool cancel_requested; /* to be cancelled */
-	bool job_ended;        /* the job */
-	bool done;             /* and its output is here, as far as it can be had */
-	bool result_printed;   /* what came of it, by who asked */
+	bool maybe_accepted;   /* a submission may have reached the director */
+	bool wait_reported;    /* for the caller: the wait reason was printed */
+	bool cancel_requested;
+	bool job_ended;
+	bool done;             /* the job ended and all available output has arrived */
+	bool result_printed;   /* for the caller */
 	uint64_t job_request_id, output_request_id,
-		cancel_request_id;            /* request numbers; 0: none under way */
-	struct output_request output_request; /* by `output` */
-	int64_t retry_at_ms;                  /* not before */
-	int64_t unreachable_since_ms; /* since when its worker does not answer for the output; 0: it does */
-	uint64_t offsets[STREAM_COUNT]; /* bytes that came */
+		cancel_request_id;            /* Outstanding requests; 0 if there is none. */
+	struct output_request output_request; /* the one under output_request_id */
+	int64_t retry_at_ms;                  /* send nothing before this time */
+	int64_t unreachable_since_ms; /* when output requests began to fail, or 0 */
+	uint64_t offsets[STREAM_COUNT]; /* bytes received */
 	struct buffer output[STREAM_COUNT];
 };
 
 void exec_task_init(struct exec_task *task, struct exec_result *result, struct id node,
 		    const struct submit_request *submission, bool captures_output);
 void exec_task_fini(struct exec_task *task);
-/* Asks for what comes next, if that is not under way. */
+/* Send whichever requests are due and not yet outstanding. */
 void exec_task_send(struct exec_task *task, struct client *c);
-/* False: the answer is not to one of its questions. */
+/* Returns false if the response is not for this task. */
 bool exec_task_handle_response(struct exec_task *task, uint64_t request_id,
 			       const struct rpc_response *response);
-/* The local node went away, and with it what was asked. */
+/* Forget the outstanding requests after the connection to the local node was lost. */
 void exec_task_reset_requests(struct exec_task *task);
-/* It is given up, and `why` is what to say of it. */
+/* Cancel the job at the next exec_task_send(), and record `reason` in the result. */
 void exec_task_cancel(struct exec_task *task, const char *reason);
-/* It never was handed in. */
+/* Finish the task at once as failed, without contacting the director. */
 void exec_task_fail(struct exec_task *task, const char *reason);
 
 #endif

@@ -1,3 +1,4 @@
+/* Follows a job: tracks its status, and selects which attempt's output to print. */
 #include "cli/job/follow.h"
 
 #include <poll.h>
@@ -15,42 +16,43 @@
 #include "core/base/text.h"
 #include "sched/job/parallel_steps.h"
 
-#define LONG_POLL_MS        20000u /* how long a question may be held elsewhere */
-#define RESPONSE_TIMEOUT_MS 60000  /* then the local node is not worth waiting for */
-#define RETRY_MS            100    /* between two tries when nobody could answer */
+#define LONG_POLL_MS        20000u
+#define RESPONSE_TIMEOUT_MS 60000
+#define RETRY_MS            100
 #define READS_MAX           (MERGE_WINDOW + 1)
+/* --tail reads at least this much, and eight times more each time it finds too few lines. */
 #define TAIL_BYTES_MIN                                                                             \
-	(64u << 10) /* bytes read for the last lines at first, then eight times as many */
+	(64u << 10)
 #define BYTES_PER_LINE_ESTIMATE 128u
 
 struct pending_read {
-	uint64_t request_id; /* 0: free */
+	uint64_t request_id; /* 0 if the slot is free */
 	struct output_request request;
 };
 
 struct follower {
 	const struct follow_options *options;
 	struct client *client;
-	struct job_status status; /* the last; what it borrowed is kept in these: */
+	struct job_status status; /* the latest; borrows from the buffers below */
 	struct buffer step_results, parallel_steps, step_names, tails[STREAM_COUNT];
 	bool has_status;
 	bool job_ended;
-	uint64_t status_request_id; /* request number; 0: none under way */
-	/* whose output is being printed */
+	uint64_t status_request_id; /* 0 if none is outstanding */
+	/* The attempt whose output is being printed. */
 	uint32_t step;
-	struct id worker;   /* none: nobody's now */
-	uint32_t attempt;   /* 0: none yet */
-	bool attempt_ended; /* that attempt has ended */
+	struct id worker;   /* id_none if unassigned */
+	uint32_t attempt;   /* 0 before the first */
+	bool attempt_ended;
 	struct output_merge merge;
 	struct pending_read reads[READS_MAX];
 	struct printer printer;
-	uint64_t tail_bytes;          /* so many bytes before its end we began */
-	bool drained;                 /* all of it is printed, or can not be had */
-	bool output_lost;             /* some can not be had */
-	int64_t unreachable_since_ms; /* since when the worker does not answer for it; 0: it does */
-	bool idle;                    /* and there is none to print now */
-	bool step_not_found;          /* the one asked for is not there */
-	bool job_not_found;           /* the job: `why` of the client says it */
+	uint64_t tail_bytes;          /* how far before the end reading started */
+	bool drained;                 /* all available output has been printed */
+	bool output_lost;             /* some output was unavailable */
+	int64_t unreachable_since_ms; /* when output requests began to fail, or 0 */
+	bool idle;                    /* no attempt has output to print at the moment */
+	bool step_not_found;
+	bool job_not_found;           /* client->error has the message */
 	bool director_lost;
 	struct job_progress progress;
 };
@@ -73,7 +75,7 @@ static void request_status(struct follower *f)
 
 static void request_output(struct follower *f)
 {
-	/* For the last lines nothing is waited for: what was written is wanted, not what will be. */
+	/* --tail first collects only what has been written so far. */
 	bool long_poll = f->options->until_end && !f->attempt_ended && !f->printer.buffering;
 	struct buffer arguments;
 
@@ -91,7 +93,7 @@ static void request_output(struct follower *f)
 			client_send(f->client, RPC_OUTPUT, f->worker, buffer_bytes(&arguments));
 		buffer_fini(&arguments);
 		if (pending->request_id == 0)
-			return; /* the node has gone */
+			return; /* connection lost */
 	}
 }
 
@@ -101,9 +103,9 @@ static void notify_user(const struct follower *f, const char *text)
 		fprintf(stderr, "witan: %s\n", text);
 }
 
-/* --- whose output comes next --- */
+/* --- selecting the attempt --- */
 
-/* What is still to come of another attempt is not for us. */
+/* Start reading the selected attempt. Responses to earlier reads will be ignored. */
 static void restart_merge(struct follower *f)
 {
 	const struct attempt attempt = {
@@ -118,7 +120,7 @@ static void restart_merge(struct follower *f)
 	f->drained = false;
 }
 
-/* A step's last attempt, if it had one: of the record, or the one that is under way. */
+/* The step's latest attempt, running or recorded. Its number is 0 if the step never started. */
 static struct step_result last_attempt(const struct follower *f, uint32_t step)
 {
 	struct step_result result = step_results_at(buffer_bytes(&f->step_results), step);
@@ -138,7 +140,7 @@ static struct step_result last_attempt(const struct follower *f, uint32_t step)
 	return result;
 }
 
-/* It runs beside others and has not ended: what it writes comes before what they do. */
+/* The output of an unfinished parallel step is printed before that of later steps in its block. */
 static bool is_parallel_step_active(const struct follower *f, uint32_t step)
 {
 	struct parallel_step parallel;
@@ -168,7 +170,8 @@ static void switch_to_attempt(struct follower *f, uint32_t step, const struct st
 	restart_merge(f);
 }
 
-/* One that others followed: what its worker still has of it, whichever that was. */
+/* Handle --attempt for a superseded attempt, which may have run on another worker. Returns false if
+ * no such attempt was requested. */
 static bool select_earlier_attempt(struct follower *f)
 {
 	struct step_result result = last_attempt(f, f->step);
@@ -182,15 +185,16 @@ static bool select_earlier_attempt(struct follower *f)
 
 		switch_to_attempt(f, f->step, &result);
 		f->worker = result.worker;
+		/* On failure, the read that follows reports that the output is missing. */
 		(void)output_locate(f->client, attempt,
-				    &f->worker); /* else the last one says that it has not */
+				    &f->worker);
 	}
 	f->attempt_ended = true;
 	f->idle = f->drained || id_is_none(f->worker);
 	return true;
 }
 
-/* The attempt that is printed until all of it is, then that of the next step that had one. */
+/* Stay on the current attempt until it is drained, then move to the next step that has started. */
 static void select_attempt(struct follower *f)
 {
 	uint32_t step = f->step;
@@ -201,7 +205,7 @@ static void select_attempt(struct follower *f)
 	f->idle = false;
 	if (!f->options->step[0] && f->status.step < step && !f->job_ended &&
 	    !parallel_steps_find(f->status.parallel_steps, step, &parallel))
-		step = f->status.step; /* the job began anew */
+		step = f->status.step; /* the job restarted at an earlier step */
 	for (; step < f->status.step_count; step++) {
 		struct step_result result = last_attempt(f, step);
 
@@ -219,7 +223,7 @@ static void select_attempt(struct follower *f)
 	f->idle = true;
 }
 
-/* The last lines are those of the last step that began. */
+/* Without --step, --tail and --attempt apply to the last step that has started. */
 static void select_last_started_step(struct follower *f)
 {
 	f->step = f->status.step < f->status.step_count ? f->status.step : 0;
@@ -227,7 +231,7 @@ static void select_last_started_step(struct follower *f)
 		f->step--;
 }
 
-/* By its name, or its number from 1. */
+/* Match --step by name, or else by 1-based number. */
 static bool select_named_step(struct follower *f)
 {
 	char name[NAME_MAX_LEN + 1];
@@ -246,16 +250,17 @@ static bool select_named_step(struct follower *f)
 	return true;
 }
 
-/* --- what the store has of it --- */
+/* --- output tails from the job status --- */
 
-/* Of the attempt that the job's result is of. Of several that ended beside each other it does not say which. */
+/* Whether the tails in the job status belong to the selected attempt. That is unknown if the job
+ * ended in a parallel block. */
 static bool is_final_attempt(const struct follower *f)
 {
 	return f->job_ended && f->status.parallel_steps.len == 0 && f->step == f->status.step &&
 	       f->attempt == f->status.attempt;
 }
 
-/* It was lost, and nobody told how much it wrote. */
+/* A lost attempt never reported the size of its output. */
 static bool is_output_size_unknown(const struct follower *f)
 {
 	return f->status.state == JOB_FAILED && f->status.exit_code == EXIT_RUN_FAILED;
@@ -281,8 +286,8 @@ static void print_tail(struct follower *f, uint32_t stream)
 	f->merge.printed[stream] += missing;
 }
 
-/* Short output needs no question to the worker: the end of each stream travels with the result. Of two streams only the
- * worker knows the order, and only it knows the times. */
+/* Whether the tails in the job status make a request to the worker unnecessary. Only the worker
+ * knows the timestamps and how the two streams interleave. */
 static bool tails_suffice(const struct follower *f)
 {
 	uint64_t out = unprinted_bytes(f, STREAM_OUT), err = unprinted_bytes(f, STREAM_ERR);
@@ -292,7 +297,7 @@ static bool tails_suffice(const struct follower *f)
 	       err <= f->tails[STREAM_ERR].len && (out == 0 || err == 0);
 }
 
-/* The worker is gone, or what it had: what the store has is shown, and why there is no more. */
+/* The worker or its spool is gone: print the tails and report what is missing. */
 static void fall_back_to_tails(struct follower *f, struct bytes reason)
 {
 	static const char *const name[STREAM_COUNT] = {"stdout", "stderr"};
@@ -315,9 +320,9 @@ static void fall_back_to_tails(struct follower *f, struct bytes reason)
 	f->drained = true;
 }
 
-/* --- what is answered --- */
+/* --- responses --- */
 
-/* Why it does not go on by itself, once. */
+/* Print the reason once when the job becomes held, stopped or scheduled for later. */
 static void report_pause(const struct follower *f, const struct job_status *status)
 {
 	bool paused = status->state == JOB_STOPPED || status->state == JOB_SCHEDULED;
@@ -328,7 +333,7 @@ static void report_pause(const struct follower *f, const struct job_status *stat
 		notify_user(f, status->reason);
 }
 
-/* The answer's bytes last for the call. */
+/* A response is only valid until the next receive. */
 static struct bytes copy_into(struct buffer *buffer, struct bytes from)
 {
 	buffer_clear(buffer);
@@ -378,7 +383,7 @@ static void on_gap(void *context, uint32_t stream, uint64_t bytes)
 	printer_gap(context, stream, bytes);
 }
 
-/* A worker's agent that is started again has all that was written. */
+/* Output survives a restart of the worker's agent, so keep retrying for a while. */
 static bool should_retry_output(struct follower *f, const struct rpc_response *response)
 {
 	if (!client_is_retryable(response->code))
@@ -424,8 +429,9 @@ static void handle_response(struct follower *f, uint64_t request_id,
 			handle_status(f, response);
 			return;
 		}
+		/* The job has been evicted from the history. */
 		if (!client_is_retryable(
-			    response->code)) { /* history has no room for it any more */
+			    response->code)) {
 			f->job_not_found = true;
 			snprintf(f->client->error, sizeof(f->client->error), "%.*s",
 				 (int)response->error.len, (const char *)response->error.data);
@@ -445,9 +451,10 @@ static void handle_response(struct follower *f, uint64_t request_id,
 		}
 }
 
-/* --- going on --- */
+/* --- main loop --- */
 
-/* The end was reached from where we began: are there lines enough before it? */
+/* --tail has reached the end: print the last lines, or read again from further back if too few were
+ * found. */
 static void finish_tail(struct follower *f)
 {
 	bool from_start =
@@ -475,7 +482,7 @@ static void advance(struct follower *f)
 static bool is_finished(const struct follower *f)
 {
 	if (f->printer.closed)
-		return true; /* nobody reads what we are here for */
+		return true;
 	if (f->job_not_found ||
 	    (f->has_status && f->status.is_array && !f->options->wait_for_array))
 		return true;
@@ -483,7 +490,7 @@ static bool is_finished(const struct follower *f)
 	       (f->has_status && f->idle && (f->job_ended || !f->options->until_end));
 }
 
-/* The local node went away: it may come back, and the job goes on without it. */
+/* The job is unaffected by a restart of the local agent, so resume where the output stopped. */
 static bool reconnect(struct follower *f)
 {
 	f->status_request_id = 0;
@@ -515,7 +522,7 @@ static int follow_loop(struct follower *f)
 			request_status(f);
 		if (f->has_status && !f->idle && !id_is_none(f->worker))
 			request_output(f);
-		if (!f->job_ended) /* else when all of the output is printed */
+		if (!f->job_ended) /* the final message follows the output */
 			report_progress(f);
 		if (client_receive(f->client,
 				   options->report_progress || options->report_waiting
@@ -568,7 +575,7 @@ int follow_exit_code(const struct follow_result *result)
 		       : EXIT_RUN_FAILED;
 }
 
-/* Of several steps which it was, where the job itself has no more to say. */
+/* If a multi-step job has no reason of its own, name the step that failed. */
 static void describe_failed_step(const struct follower *f, char reason[JOB_REASON_MAX])
 {
 	char name[NAME_MAX_LEN + 1];

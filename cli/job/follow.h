@@ -1,8 +1,7 @@
-/* Following one job to its end over a client: its output to stdout and stderr, live, as it was written, and its result.
+/* Streams a job's output to stdout and stderr and waits for its result.
  *
- * The job's state comes from the director (JOB_WAIT, held there until it changes), its output from the worker
- * (OUTPUT, held there until there is more: cli/job/output_merge.h); each is asked for again as soon as it is answered. A director that
- * goes away is waited for. */
+ * Status is long-polled from the director (RPC_JOB_WAIT) and output from the worker (RPC_OUTPUT,
+ * see cli/job/output_merge.h). Following continues across a change of director. */
 #ifndef CLI_JOB_FOLLOW_H
 #define CLI_JOB_FOLLOW_H
 
@@ -14,36 +13,37 @@
 
 struct follow_options {
 	struct id job;
-	bool until_end;       /* false: print what there is and stop (logs without -f) */
-	bool quiet;           /* no remarks on stderr */
-	bool report_progress; /* but also on where it stands, or, where no person reads that, */
-	bool report_waiting;  /* only on why it waits, should that last */
-	bool wait_for_array; /* of an array: wait for its end; else it is only told that it is one */
-	const char *step; /* only this one's output, by name or number; "": that of all, in order */
-	uint32_t attempt; /* only of that one, which was followed by others; 0: of the last */
+	bool until_end;       /* if false, print the existing output and return */
+	bool quiet;           /* print no status messages on stderr */
+	bool report_progress; /* report waiting, start and duration (progress.h) */
+	bool report_waiting;  /* report only the reason for a long wait */
+	bool wait_for_array; /* if false, return at once for an array job */
+	const char *step; /* name or number of the only step to print; "" for all */
+	uint32_t attempt; /* 0 for the latest */
 	bool skip_stream[STREAM_COUNT];
 	bool timestamps;
-	bool tail;                          /* only the last `lines` of what there is, */
-	uint64_t tail_lines;                /* then live */
-	uint64_t since_us;                  /* only what was written since; 0: all */
-	volatile sig_atomic_t *interrupted; /* by a signal; NULL: nobody asks */
+	bool tail;                          /* start with the last tail_lines lines */
+	uint64_t tail_lines;
+	uint64_t since_us;                  /* skip output before this wall-clock time */
+	volatile sig_atomic_t *interrupted; /* optional; set by a signal handler */
 };
 
-/* What a job that ended comes to for the one who waits for it. */
 struct follow_result {
 	enum job_state state;
 	int32_t code;
 	char reason[JOB_REASON_MAX];
-	bool stdout_closed; /* our stdout takes no more: the job may go on */
-	bool output_lost;   /* some of its output can not be had */
-	bool is_array;      /* its elements have the output: cli/job/array_follow.h */
+	bool stdout_closed; /* following stopped; the job may still be running */
+	bool output_lost;   /* some output was unavailable */
+	bool is_array;      /* no output was printed; see cli/job/array_follow.h */
 };
 
-/* The job's own exit code; of one without, or whose output is not whole, never 0. */
+/* The job's exit code, or EXIT_RUN_FAILED if that would be 0 although the job did not succeed or
+ * its output is incomplete. */
 int follow_exit_code(const struct follow_result *result);
 
-/* The exit code of the following itself: EXIT_OK and the outcome, EXIT_UNAVAILABLE when the local node has gone, EXIT_ERROR when nobody
- * knows the job any more (the client says why), EXIT_INTERRUPTED when interrupted. */
+/* Returns the status of following, not of the job: EXIT_OK with `out` filled in, EXIT_UNAVAILABLE
+ * if the local node is gone, EXIT_ERROR if the job is no longer known (both with c->error set),
+ * EXIT_USAGE after reporting an unknown step, or EXIT_INTERRUPTED. */
 MUST_USE int follow_job(struct client *c, const struct follow_options *options,
 			struct follow_result *out);
 

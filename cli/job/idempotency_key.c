@@ -1,3 +1,4 @@
+/* Client-generated idempotency keys. */
 #include "cli/job/idempotency_key.h"
 
 #include <sodium.h>

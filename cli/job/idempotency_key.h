@@ -1,4 +1,4 @@
-/* The idempotency key of a submit that names none: a repeat within a command is one job. */
+/* Idempotency keys for submissions without --key, so that the CLI's own retries create one job. */
 #ifndef CLI_JOB_IDEMPOTENCY_KEY_H
 #define CLI_JOB_IDEMPOTENCY_KEY_H
 
@@ -6,9 +6,9 @@
 #include "core/base/limits.h"
 
 void idempotency_key_random(char out[JOB_KEY_MAX + 1]);
-/* The director took the time in a fresh key for long ago, or for not yet: its clock and ours differ (EXIT_CONFIG). Without a
- * time the cluster keeps the key for a day, whatever they say. Only before anybody may have accepted it. It is changed in
- * `packed`, too, where that is not NULL. */
+/* Turn a generated key into one whose timestamp is not checked; the cluster keeps those for a day.
+ * Use it when the director rejects the key because the clocks differ (EXIT_CONFIG), and only if no
+ * earlier try can have been accepted. Also patches the key in `encoded`, unless that is NULL. */
 void idempotency_key_drop_time(char key[JOB_KEY_MAX + 1], struct buffer *encoded);
 
 #endif

@@ -1,3 +1,4 @@
+/* Values of the resource limit and secret options. */
 #include "cli/job/limit_flags.h"
 
 #include <errno.h>

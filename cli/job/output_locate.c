@@ -1,3 +1,4 @@
+/* Searches all workers for an attempt's output. */
 #include "cli/job/output_locate.h"
 
 #include <stdlib.h>
@@ -8,14 +9,14 @@
 #include "core/base/must.h"
 #include "sched/proto/output_protocol.h"
 
-#define LOCATE_TIMEOUT_MS 3000 /* who does not say it by then is not waited for */
+#define LOCATE_TIMEOUT_MS 3000
 
 struct probe {
 	struct id worker;
 	uint64_t request_id;
 };
 
-/* For no byte: whether there is any to ask for. */
+/* Send a zero-length read to every connected worker. Returns the number of probes sent. */
 static uint32_t probe_workers(struct client *c, const struct table *table, struct attempt attempt,
 			      struct probe *probes)
 {

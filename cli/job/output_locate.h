@@ -1,4 +1,5 @@
-/* Who still has what an attempt wrote, when the job's record names another worker by now: all that can be reached are asked at once. */
+/* Finds the worker that has the output of a superseded attempt. The job record names only the
+ * latest attempt's worker, so all connected workers are queried in parallel. */
 #ifndef CLI_JOB_OUTPUT_LOCATE_H
 #define CLI_JOB_OUTPUT_LOCATE_H
 
@@ -7,7 +8,8 @@
 #include "cli/client/local.h"
 #include "sched/proto/worker_protocol.h"
 
-/* False: nobody has it. What else was under way on the client is forgotten. */
+/* Returns false if no worker has it; *worker may have changed even so. Responses to the client's
+ * other outstanding requests are discarded. */
 bool output_locate(struct client *c, struct attempt attempt, struct id *worker);
 
 #endif

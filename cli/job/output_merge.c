@@ -1,3 +1,4 @@
+/* Pipelined reading and interleaving of an attempt's stdout and stderr. */
 #include "cli/job/output_merge.h"
 
 #include <stdlib.h>
@@ -22,9 +23,9 @@ void merge_fini(struct output_merge *m)
 	*m = (struct output_merge){0};
 }
 
-/* --- questions --- */
+/* --- requests --- */
 
-/* As much of what the index knows as one answer holds, in its order. */
+/* Request up to one chunk of the data that the index describes, in index order. */
 static void request_indexed(struct output_merge *m, struct output_request *request)
 {
 	uint64_t budget = OUTPUT_CHUNK_MAX;
@@ -84,7 +85,7 @@ bool merge_next_request(struct output_merge *m, uint64_t timeout_ms, struct outp
 	return true;
 }
 
-/* --- answers --- */
+/* --- responses --- */
 
 static void add_entry(struct output_merge *m, const struct output_index_entry *entry)
 {
@@ -96,7 +97,7 @@ static void add_entry(struct output_merge *m, const struct output_index_entry *e
 	m->entries[m->entry_count++] = *entry;
 }
 
-/* The last entry known comes again, and may have grown. */
+/* Each index read starts with the last known entry, because that entry may have grown. */
 static void append_index(struct output_merge *m, uint64_t offset, struct bytes index)
 {
 	if (offset != m->index_offset || index.len == 0)
@@ -106,8 +107,9 @@ static void append_index(struct output_merge *m, uint64_t offset, struct bytes i
 	for (size_t i = 0; i < index.len; i += OUTPUT_INDEX_ENTRY_SIZE) {
 		struct output_index_entry entry = output_index_entry_decode(index.data + i);
 
+		/* Sizes never decrease; a torn entry must not move them back. */
 		for (uint32_t stream = 0; stream < STREAM_COUNT;
-		     stream++) { /* one that was torn tells nothing */
+		     stream++) {
 			entry.size[stream] = entry.size[stream] > m->indexed[stream]
 						     ? entry.size[stream]
 						     : m->indexed[stream];
@@ -118,7 +120,7 @@ static void append_index(struct output_merge *m, uint64_t offset, struct bytes i
 	m->index_offset = offset + index.len - OUTPUT_INDEX_ENTRY_SIZE;
 }
 
-/* One stream up to `end`, as far as the piece has it; false when more of it is to come first. */
+/* Emit a stream up to offset `end`. Returns false if the chunk ends before that. */
 static bool emit_up_to(struct output_merge *m, uint32_t stream, uint64_t end, uint64_t wall_us,
 		       const struct output_chunk *chunk, const struct merge_sink *sink)
 {
@@ -157,19 +159,20 @@ static void emit_chunk(struct output_merge *m, const struct output_chunk *chunk,
 		if (!complete)
 			break;
 	}
-	/* The last stays: it may grow. */
+	/* Keep the last entry, which may still grow. */
 	if (done > 0 && done == m->entry_count)
 		done--;
 	m->entry_count -= done;
 	if (done > 0)
 		memmove(m->entries, m->entries + done, m->entry_count * sizeof(*m->entries));
+	/* Emit any data beyond the end of the index. */
 	for (uint32_t stream = 0; stream < STREAM_COUNT && complete;
-	     stream++) /* what no index tells of */
+	     stream++)
 		(void)emit_up_to(m, stream, chunk->offset[stream] + chunk->body[stream].len, 0,
 				 chunk, sink);
 }
 
-/* --- where to begin --- */
+/* --- seeking --- */
 
 static void seek_to(struct output_merge *m, const uint64_t offsets[STREAM_COUNT],
 		    uint32_t first_entry)
@@ -182,7 +185,7 @@ static void seek_to(struct output_merge *m, const uint64_t offsets[STREAM_COUNT]
 		memmove(m->entries, m->entries + first_entry, m->entry_count * sizeof(*m->entries));
 }
 
-/* The first entry that was written late enough: what stands before it is passed over. */
+/* Skip the entries written before start.since_us. */
 static void seek_to_time(struct output_merge *m)
 {
 	uint64_t offsets[STREAM_COUNT] = {0};
@@ -199,7 +202,7 @@ static uint64_t selected_size(const struct output_merge *m, const uint64_t size[
 	       (m->selected[STREAM_ERR] ? size[STREAM_ERR] : 0);
 }
 
-/* In the order of the index, which ends at the goal. */
+/* Skip all but the last start.tail_bytes of the selected streams, in index order. */
 static void seek_to_tail(struct output_merge *m)
 {
 	uint64_t offsets[STREAM_COUNT] = {0}, total = selected_size(m, m->size_at_seek);
@@ -236,7 +239,8 @@ static void complete_request(struct output_merge *m, const struct output_request
 		m->polling = false;
 }
 
-/* There is less than the index knows: the job emptied the file. From here on news is waited for, as at an end. */
+/* A stream is shorter than the index claims, so the job has truncated the file. Treat the current
+ * position as its end and go back to polling. */
 static void handle_truncation(struct output_merge *m, const struct output_request *request,
 			      const struct output_chunk *chunk)
 {
@@ -272,12 +276,14 @@ void merge_handle_response(struct output_merge *m, const struct output_request *
 	}
 	for (uint32_t stream = 0; stream < STREAM_COUNT; stream++) {
 		if (request->len[stream] == 0)
-			chunk.offset[stream] = m->printed[stream]; /* nothing is said of it */
+			chunk.offset[stream] = m->printed[stream]; /* not requested */
 		else if (request->offset[stream] > m->printed[stream])
 			m->needs_resync = true;
 	}
+	/* A read that falls into a gap is always answered after the reads behind it. Repeating it
+	 * in a pipeline would be overtaken again, so send it alone. */
 	m->serialize =
-		m->needs_resync; /* who lies in a cut is answered after those behind it, every time */
+		m->needs_resync;
 	if (m->needs_resync)
 		return;
 	handle_truncation(m, request, &chunk);

@@ -1,3 +1,4 @@
+/* Parser for --at. */
 #include "cli/job/parse_time.h"
 
 #include <stdbool.h>
@@ -8,7 +9,6 @@
 
 #define SECOND_US UINT64_C(1000000)
 
-/* Two or four digits. */
 static bool parse_digits(const char **cursor, int digits, int *out)
 {
 	*out = 0;
@@ -52,7 +52,7 @@ static bool parse_date(const char **cursor, struct tm *tm)
 	return year >= 1970 && month >= 1 && month <= 12 && tm->tm_mday >= 1 && tm->tm_mday <= 31;
 }
 
-/* Of the machine's own zone; what summer time leaves out is moved on by an hour. */
+/* A time that daylight saving skips moves forward by an hour. */
 static enum err local_time_to_us(struct tm *tm, uint64_t *out_us)
 {
 	int day = tm->tm_mday;
@@ -60,7 +60,7 @@ static enum err local_time_to_us(struct tm *tm, uint64_t *out_us)
 	tm->tm_isdst = -1;
 	time_t seconds = mktime(tm);
 	if (seconds < 0 || tm->tm_mday != day)
-		return ERR_MALFORMED; /* the 31st of a shorter month */
+		return ERR_MALFORMED; /* no such day in this month */
 	*out_us = (uint64_t)seconds * SECOND_US;
 	return OK;
 }
@@ -85,7 +85,7 @@ enum err parse_start_time(const char *text, uint64_t now_us, uint64_t *out_us)
 	if (!localtime_r(&now, &tm))
 		return ERR_MALFORMED;
 	if (parse_time_of_day(&cursor, &tm) && !*cursor) {
-		tomorrow = tm; /* as it was typed: today's may be in an hour that is left out */
+		tomorrow = tm; /* Copy before mktime() can move the hour out of today's DST gap. */
 		tomorrow.tm_mday++;
 		tomorrow.tm_isdst = -1;
 		if (local_time_to_us(&tm, &us) != OK)

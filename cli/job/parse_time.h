@@ -1,4 +1,4 @@
-/* A time that a person types for something to begin at. */
+/* Parses the start time given to --at. */
 #ifndef CLI_JOB_PARSE_TIME_H
 #define CLI_JOB_PARSE_TIME_H
 
@@ -8,8 +8,9 @@
 
 #define START_TIME_FORMATS "a time like 14:30, 2026-12-24T18:00, 2026-12-24T17:00:00Z or +10m"
 
-/* Wall clock, of this machine's time zone unless the text says UTC (Z). `14:30` is the next one to come, `+10m` is from now
- * on. ERR_MALFORMED: none of these. One that has passed is told by the number. */
+/* Convert `text` to wall-clock time. It is local time unless it ends in Z. `14:30` is the next
+ * occurrence and `+10m` is relative to now_us. The result may be in the past. Returns ERR_MALFORMED
+ * for any other format. */
 MUST_USE enum err parse_start_time(const char *text, uint64_t now_us, uint64_t *out_us);
 
 #endif

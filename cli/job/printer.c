@@ -1,3 +1,4 @@
+/* Writes job output to this process's stdout and stderr. */
 #include "cli/job/printer.h"
 
 #include <errno.h>
@@ -22,15 +23,16 @@ void printer_fini(struct printer *p)
 	buffer_fini(&p->buffer);
 }
 
-/* --- going out --- */
+/* --- writing --- */
 
 static void print_time(FILE *out, uint64_t wall_us)
 {
 	struct text_short time = text_time(wall_us);
 
 	if (wall_us == 0)
+		/* Older workers send no timestamps. */
 		fputs("-                        ",
-		      out); /* a worker of an earlier version does not know */
+		      out);
 	else
 		fprintf(out, "%.*s.%03uZ ", (int)strlen(time.s) - 1, time.s,
 			(unsigned)(wall_us / 1000 % 1000));
@@ -54,12 +56,12 @@ static void write_data(struct printer *p, uint32_t stream, uint64_t wall_us, str
 	if (data.len > 0)
 		p->mid_line[stream] = data.data[data.len - 1] != '\n';
 	fwrite(data.data, 1, data.len, out);
-	/* A program goes on with its stderr closed or full, but not when its reader went away. */
+	/* Like a local program, ignore a closed or full stderr, but stop on a broken pipe. */
 	if ((fflush(out) != 0 || ferror(out)) && (out == stdout || errno == EPIPE))
 		p->closed = true;
 }
 
-/* The head seldom ends with its line. */
+/* A gap usually starts in the middle of a line. */
 static void write_gap(struct printer *p, uint32_t stream, uint64_t bytes)
 {
 	bool mid_line = p->mid_line[STREAM_OUT] || p->mid_line[STREAM_ERR];
@@ -73,7 +75,7 @@ static void write_gap(struct printer *p, uint32_t stream, uint64_t bytes)
 		stream_names[stream]);
 }
 
-/* --- held back --- */
+/* --- buffering for --tail --- */
 
 static bool buffer_record(struct printer *p, uint32_t stream, uint64_t wall_us, struct bytes data)
 {
@@ -105,13 +107,13 @@ void printer_write(struct printer *p, uint32_t stream, uint64_t wall_us, struct 
 	}
 	p->newlines += count_newlines(data);
 	p->ends_with_newline = data.data[data.len - 1] == '\n';
-	if (!buffer_record(p, stream, wall_us, data)) { /* lines longer than anybody reads */
+	if (!buffer_record(p, stream, wall_us, data)) { /* full: drop the older output */
 		printer_restart(p);
 		(void)!buffer_record(p, stream, wall_us, data);
 	}
 }
 
-/* Among what is held a cut is a piece without bytes, and its length stands for the time. */
+/* A gap is buffered as a record without data, with its size in the timestamp field. */
 void printer_gap(struct printer *p, uint32_t stream, uint64_t bytes)
 {
 	if (p->buffering)
@@ -124,10 +126,10 @@ uint64_t printer_buffered_lines(const struct printer *p)
 {
 	uint64_t lines = p->newlines + (p->buffer.len > 0 && !p->ends_with_newline);
 
-	return lines > 0 ? lines - 1 : 0; /* the first may have begun before */
+	return lines > 0 ? lines - 1 : 0; /* the first line may be incomplete */
 }
 
-/* Without its first `skip` lines; what is left of `skip`. */
+/* Drop up to *skip lines from the front of `data`, decrementing *skip for each. */
 static struct bytes skip_lines(struct bytes data, uint64_t *skip)
 {
 	while (*skip > 0 && data.len > 0) {

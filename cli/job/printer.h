@@ -1,6 +1,6 @@
-/* What a job wrote, on our own stdout and stderr: byte for byte, or with the time before each line, or the last lines only.
+/* Writes job output to stdout and stderr, verbatim or with a timestamp on each line.
  *
- * For the last lines bytes are held until the caller says that the end was reached; what follows goes out at once. */
+ * For --tail, output is buffered until printer_flush_tail(); after that it is written at once. */
 #ifndef CLI_JOB_PRINTER_H
 #define CLI_JOB_PRINTER_H
 
@@ -10,28 +10,29 @@
 #include "core/base/bytes.h"
 #include "sched/proto/output_index.h"
 
-#define PRINTER_BUFFER_MAX (256u << 20) /* of the last lines: beyond it the older ones are let go */
+/* When the --tail buffer is full, its contents are dropped. */
+#define PRINTER_BUFFER_MAX (256u << 20)
 
 struct printer {
 	bool timestamps;
 	bool mid_line[STREAM_COUNT];
 	bool buffering;
-	bool closed;            /* nobody reads what we print any more */
-	struct buffer buffer;   /* [stream 1, wall 8, length 4, bytes], one after the other */
-	uint64_t newlines;      /* in what is held */
-	bool ends_with_newline; /* it ends with one */
+	bool closed;            /* the output can no longer be written */
+	struct buffer buffer;   /* records: stream (1 byte), wall_us (8), length (4), data */
+	uint64_t newlines;      /* in the buffered data */
+	bool ends_with_newline;
 };
 
 void printer_init(struct printer *p, bool timestamps, bool buffering);
 void printer_fini(struct printer *p);
 void printer_write(struct printer *p, uint32_t stream, uint64_t wall_us, struct bytes data);
-/* A remark of ours, on stderr, where it belongs among them. */
+/* Report on stderr, in sequence with the output, that `bytes` are missing. */
 void printer_gap(struct printer *p, uint32_t stream, uint64_t bytes);
-/* Lines held that are surely whole at their beginning. */
+/* The number of buffered lines whose beginning is known to be in the buffer. */
 uint64_t printer_buffered_lines(const struct printer *p);
-/* Prints the last `lines` of what is held, and holds no more. */
+/* Print the last `lines` lines of the buffer and stop buffering. */
 void printer_flush_tail(struct printer *p, uint64_t lines);
-/* Forgets what is held, and begins to hold again. */
+/* Discard the buffer and start buffering again. */
 void printer_restart(struct printer *p);
 
 #endif

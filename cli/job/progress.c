@@ -1,3 +1,4 @@
+/* Progress messages of `witan run`. */
 #include "cli/job/progress.h"
 
 #include <inttypes.h>
@@ -16,7 +17,7 @@ static const char *format_duration(int64_t seconds, char out[32])
 	return out;
 }
 
-/* A reason that stands for a moment is none. */
+/* Debounce the wait reason, so that short-lived ones are not reported. */
 static bool is_reason_stable(struct job_progress *progress, const char *reason, int64_t now_ms)
 {
 	if (strcmp(reason, progress->current_reason) != 0) {

@@ -1,5 +1,5 @@
-/* Where a job stands, for a person who waits for it: why it waits, where it was started, how long it took. Of one that is over
- * within a second nothing is said. */
+/* Progress messages of `witan run`: why the job is waiting, where it started and how long it took.
+ * A job that ends within a second produces none. */
 #ifndef CLI_JOB_PROGRESS_H
 #define CLI_JOB_PROGRESS_H
 
@@ -7,23 +7,24 @@
 
 #include "sched/job/codec.h"
 
-#define PROGRESS_DELAY_MS       1000  /* what is over sooner is no news */
-#define PROGRESS_BRIEF_DELAY_MS 10000 /* the same where no person waits */
+#define PROGRESS_DELAY_MS       1000  /* shorter waits and jobs are not reported */
+#define PROGRESS_BRIEF_DELAY_MS 10000 /* the same in brief mode */
 #define PROGRESS_TEXT_MAX       (JOB_REASON_MAX + 64u)
 
-/* What was said; all zero at first. */
+/* What has been reported so far. Start with everything but `brief` zeroed. */
 struct job_progress {
-	bool brief; /* only why it waits */
+	bool brief; /* report only wait reasons; for non-interactive use */
 	int64_t started_ms;
-	uint32_t attempt; /* of the attempt */
+	uint32_t attempt; /* the last one that started */
+	/* 1-based first step of the last block reported. A parallel block is reported only once. */
 	uint32_t
-		parallel_block; /* steps that run beside each other are told of once: the first of them, from 1 */
+		parallel_block;
 	char reported_reason[JOB_REASON_MAX];
-	char current_reason[JOB_REASON_MAX]; /* it waits for this now, */
-	int64_t reason_since_ms;             /* since then */
+	char current_reason[JOB_REASON_MAX];
+	int64_t reason_since_ms;             /* when current_reason last changed */
 };
 
-/* The next sentence, into `out`; false: there is nothing new. */
+/* Write the next message to `out`. Returns false if there is nothing new. */
 bool progress_next_message(struct job_progress *progress, const struct job_status *status,
 			   int64_t now_ms, char out[PROGRESS_TEXT_MAX]);
 

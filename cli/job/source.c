@@ -1,3 +1,4 @@
+/* Turns a job file or a service reference into a request. */
 #include "cli/job/source.h"
 
 #include <limits.h>
@@ -46,7 +47,7 @@ static int read_text(const struct job_source *source, struct buffer *out)
 			 : fail(EXIT_USAGE, "%s: %s", display_name(source), err_text(err));
 }
 
-/* Between single quotes a word means itself, and a quote stands outside of them. */
+/* Append a space and `word`, quoted as for a shell. */
 static enum err append_quoted(const char *word, struct buffer *out)
 {
 	enum err err = buffer_append(out, BYTES(" '"));
@@ -56,7 +57,6 @@ static enum err append_quoted(const char *word, struct buffer *out)
 	return err == OK ? buffer_append(out, BYTES("'")) : err;
 }
 
-/* A job file that runs it. */
 static int command_to_job_file(const struct job_source *source, struct buffer *out)
 {
 	enum err err = buffer_append(out, BYTES("[job]\nrun ="));
@@ -90,7 +90,7 @@ int source_read_text(const struct job_source *source, struct buffer *out)
 	return EXIT_OK;
 }
 
-/* A job without a name is called as its file. */
+/* A job without a name is named after its file. */
 static void set_default_name(const struct job_source *source, struct job_spec *spec)
 {
 	const char *slash = strrchr(source->file, '/');
@@ -102,7 +102,8 @@ static void set_default_name(const struct job_source *source, struct job_spec *s
 	memcpy(spec->name, name, len);
 }
 
-/* Reads the file, with what was set; `f` borrows from `text` and `settings`. */
+/* Read and parse the job file with the --set values. `file` borrows from `text` and
+ * `parameters`. */
 static int parse_file(const struct job_source *source, bool check, struct buffer *text,
 		      struct buffer *parameters, struct job_file *file)
 {
@@ -121,7 +122,7 @@ static int parse_file(const struct job_source *source, bool check, struct buffer
 	return EXIT_OK;
 }
 
-/* What the file names, read; a path that is not absolute begins where the file lies. */
+/* Read the secrets that the job file names. Relative paths start at the job file's directory. */
 static int read_secrets(const struct job_source *source, const struct job_file *file,
 			struct secret_list *out)
 {
@@ -144,7 +145,6 @@ static int read_secrets(const struct job_source *source, const struct job_file *
 	return code;
 }
 
-/* The job with its secrets, as the arguments of SUBMIT. */
 static int encode_with_secrets(const struct job_source *source, struct job_file *file,
 			       struct buffer *out)
 {

@@ -1,4 +1,5 @@
-/* What `run`, `submit` and `calendar put` are given: a job file, or a service kept in the cluster; of the last a command, too. */
+/* The source of a job definition: a job file, a service stored in the cluster, or a command for
+ * `calendar put`. Functions that return an exit code print their errors. */
 #ifndef CLI_JOB_SOURCE_H
 #define CLI_JOB_SOURCE_H
 
@@ -11,29 +12,29 @@
 #define SOURCE_PARAMETERS_MAX 64u
 
 struct job_source {
-	const char *file;     /* a path, or - for standard input; NULL: none */
-	const char *service;  /* its name; NULL: none */
-	char *const *command; /* for source_read_text(); NULL: none */
-	int command_len;      /* of the command */
-	const char *parameters[SOURCE_PARAMETERS_MAX]; /* name=value */
+	const char *file;     /* a path, "-" for stdin, or NULL */
+	const char *service;  /* a service name, or NULL */
+	char *const *command; /* only for source_read_text(); may be NULL */
+	int command_len;
+	const char *parameters[SOURCE_PARAMETERS_MAX]; /* NAME=VALUE */
 	uint32_t parameter_count;
-	uint64_t not_before_us;    /* 0: as the file says */
-	struct bytes dependencies; /* the same; empty */
+	uint64_t not_before_us;    /* overrides the job file unless 0 */
+	struct bytes dependencies; /* encoded; overrides the job file unless empty */
 };
 
-/* `service:NAME`, `FILE.job` or `-` becomes the service or file; false: it is another word. */
+/* Recognize `service:NAME`, `FILE.job` or `-`. Returns false for anything else. */
 bool source_from_argument(struct job_source *source, const char *word);
-/* What the cluster is to keep into `out`, checked: the file's text, or one that runs the command. 0, or the exit code after the
- * sentence. */
+/* Produce the validated job file text for the cluster to store: the file's contents, or a generated
+ * file that runs the command. */
 int source_read_text(const struct job_source *source, struct buffer *out);
-/* The file as the arguments of SUBMIT into `out`; 0, or the exit code after the sentence. `key`: "" for the file's own, or
- * else for a fresh one, which then stands there. */
+/* Encode the job file as an RPC_SUBMIT request. If `key` is empty, it receives the file's
+ * idempotency key or else a generated one. */
 int source_encode_submit(const struct job_source *source, char key[JOB_KEY_MAX + 1],
 			 struct buffer *out);
-/* The service as the arguments of SERVICE_SUBMIT. */
+/* Encode an RPC_SERVICE_SUBMIT request. */
 int source_encode_service_submit(const struct job_source *source, const char *key,
 				 struct buffer *out);
-/* Says whether the file is good. */
+/* Validate the job file and print a summary. */
 int source_check(const struct job_source *source);
 
 #endif
