@@ -13,6 +13,8 @@
 #include "cli/job/source.h"
 #include "core/base/must.h"
 #include "core/base/suggest.h"
+#include "sched/api/calendar.h"
+#include "sched/api/columns.h"
 #include "sched/calendar/calendar.h"
 #include "sched/job/service.h"
 

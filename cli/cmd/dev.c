@@ -258,8 +258,7 @@ static void build_argv(const struct dev_cluster *d, const struct dev_node *node,
 	argv[count++] = format_flag("config", path);
 	if (geteuid() == 0 && d->config->origin[SETTING_job_user] < ORIGIN_ENVIRONMENT)
 		/* Jobs run as the invoking user, even if that is root. */
-		argv[count++] =
-			format_flag("job_user", "root");
+		argv[count++] = format_flag("job_user", "root");
 	for (enum setting_id setting = 0; setting < SETTING_COUNT; setting++)
 		if (d->config->origin[setting] >= ORIGIN_ENVIRONMENT &&
 		    is_inherited_setting(setting) &&

@@ -10,7 +10,7 @@
 #include "core/base/limits.h"
 #include "core/base/must.h"
 #include "core/base/pack.h"
-#include "sched/store/store.h"
+#include "sched/store/status_listing.h"
 
 #define SWITCH_WAIT_MS 50000 /* above what one node waits for another's answer */
 #define FIGURES_MS     2000  /* for the director's own figures: the rest is known without them */

@@ -8,7 +8,7 @@
 #include "cli/client/local.h"
 #include "cli/cmd/drill_report.h"
 #include "core/base/must.h"
-#include "sched/job/codec.h"
+#include "sched/api/jobs.h"
 
 #define REQUEST_TIMEOUT_MS   10000
 #define POLL_INTERVAL_MS     50

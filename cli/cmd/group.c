@@ -8,7 +8,7 @@
 #include "cli/format/render.h"
 #include "core/base/pack.h"
 #include "core/base/text.h"
-#include "sched/director/model/worker_group.h"
+#include "sched/api/groups.h"
 #include "sched/job/spec.h"
 
 #define ONS_MAX 16u

@@ -11,6 +11,7 @@
 #include "core/base/must.h"
 #include "core/base/suggest.h"
 #include "core/base/text.h"
+#include "sched/api/jobs.h"
 
 #define ACT_WAIT_MS 10000
 

@@ -28,8 +28,7 @@
 #define JOIN_TIMEOUT_MS    20000 /* until both sides count the new member */
 #define ADDRESSES_MAX      8u
 /* New machines become schedulers until there are this many, enough to survive the loss of one. */
-#define SCHEDULERS_WANTED                                                                          \
-	3u
+#define SCHEDULERS_WANTED 3u
 
 struct join {
 	struct config *config;

@@ -9,7 +9,7 @@
 #include "cli/format/render.h"
 #include "core/base/must.h"
 #include "core/proto/view.h"
-#include "sched/job/codec.h"
+#include "sched/api/jobs.h"
 
 static bool is_full(struct bytes jobs)
 {

@@ -15,7 +15,7 @@
 
 #define REQUEST_TIMEOUT_MS 10000
 /* An estimate is rejected if its error exceeds both this and the estimate itself. */
-#define ERROR_MAX_US       10000u
+#define ERROR_MAX_US 10000u
 
 struct endpoint {
 	char name[NAME_MAX_LEN + 1];

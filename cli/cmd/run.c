@@ -21,6 +21,7 @@
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "core/os/clock.h"
+#include "sched/api/jobs.h"
 #include "sched/job/dependency.h"
 
 #define SUBMIT_WAIT_MS 15000

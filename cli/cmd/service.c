@@ -8,6 +8,7 @@
 #include "cli/job/source.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
+#include "sched/api/services.h"
 #include "sched/job/service.h"
 
 static const char usage[] =

@@ -134,8 +134,7 @@ static int run_node(struct agent *agent)
 	delegation_repair();
 	file_owner_adopt(root);
 	/* Must follow file_owner_adopt(): changing ids resets the dumpable flag. */
-	protect_secrets(&keyring,
-			&identity);
+	protect_secrets(&keyring, &identity);
 	code = key_files_load_keyring_or_report(config, root, &keyring);
 	if (code == EXIT_OK)
 		code = address_select_or_report(config, &addr);

@@ -15,7 +15,7 @@
 #include "cli/format/terminal.h"
 #include "core/base/must.h"
 #include "core/base/pack.h"
-#include "sched/job/codec.h"
+#include "sched/api/jobs.h"
 
 #define RESPONSE_TIMEOUT_MS 2000
 #define REFRESH_INTERVAL_MS 1000

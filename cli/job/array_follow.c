@@ -8,6 +8,7 @@
 #include "core/base/limits.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
+#include "sched/api/jobs.h"
 
 #define REQUEST_TIMEOUT_MS 10000
 #define POLL_INTERVAL_MS   200u /* while waiting for an element to start */

@@ -7,7 +7,7 @@
 
 #include "cli/client/local.h"
 #include "cli/job/exec_output.h"
-#include "sched/job/codec.h"
+#include "sched/api/jobs.h"
 #include "sched/proto/output_protocol.h"
 
 struct exec_task {
@@ -21,18 +21,18 @@ struct exec_task {
 	struct id worker;
 	uint32_t attempt; /* 0 until it starts */
 	uint64_t status_version;
-	bool maybe_accepted;   /* a submission may have reached the director */
-	bool wait_reported;    /* for the caller: the wait reason was printed */
+	bool maybe_accepted; /* a submission may have reached the director */
+	bool wait_reported;  /* for the caller: the wait reason was printed */
 	bool cancel_requested;
 	bool job_ended;
-	bool done;             /* the job ended and all available output has arrived */
-	bool result_printed;   /* for the caller */
+	bool done;           /* the job ended and all available output has arrived */
+	bool result_printed; /* for the caller */
 	uint64_t job_request_id, output_request_id,
 		cancel_request_id;            /* Outstanding requests; 0 if there is none. */
 	struct output_request output_request; /* the one under output_request_id */
 	int64_t retry_at_ms;                  /* send nothing before this time */
-	int64_t unreachable_since_ms; /* when output requests began to fail, or 0 */
-	uint64_t offsets[STREAM_COUNT]; /* bytes received */
+	int64_t unreachable_since_ms;         /* when output requests began to fail, or 0 */
+	uint64_t offsets[STREAM_COUNT];       /* bytes received */
 	struct buffer output[STREAM_COUNT];
 };
 

@@ -21,8 +21,7 @@
 #define RETRY_MS            100
 #define READS_MAX           (MERGE_WINDOW + 1)
 /* --tail reads at least this much, and eight times more each time it finds too few lines. */
-#define TAIL_BYTES_MIN                                                                             \
-	(64u << 10)
+#define TAIL_BYTES_MIN          (64u << 10)
 #define BYTES_PER_LINE_ESTIMATE 128u
 
 struct pending_read {
@@ -40,8 +39,8 @@ struct follower {
 	uint64_t status_request_id; /* 0 if none is outstanding */
 	/* The attempt whose output is being printed. */
 	uint32_t step;
-	struct id worker;   /* id_none if unassigned */
-	uint32_t attempt;   /* 0 before the first */
+	struct id worker; /* id_none if unassigned */
+	uint32_t attempt; /* 0 before the first */
 	bool attempt_ended;
 	struct output_merge merge;
 	struct pending_read reads[READS_MAX];
@@ -52,7 +51,7 @@ struct follower {
 	int64_t unreachable_since_ms; /* when output requests began to fail, or 0 */
 	bool idle;                    /* no attempt has output to print at the moment */
 	bool step_not_found;
-	bool job_not_found;           /* client->error has the message */
+	bool job_not_found; /* client->error has the message */
 	bool director_lost;
 	struct job_progress progress;
 };
@@ -186,8 +185,7 @@ static bool select_earlier_attempt(struct follower *f)
 		switch_to_attempt(f, f->step, &result);
 		f->worker = result.worker;
 		/* On failure, the read that follows reports that the output is missing. */
-		(void)output_locate(f->client, attempt,
-				    &f->worker);
+		(void)output_locate(f->client, attempt, &f->worker);
 	}
 	f->attempt_ended = true;
 	f->idle = f->drained || id_is_none(f->worker);
@@ -430,8 +428,7 @@ static void handle_response(struct follower *f, uint64_t request_id,
 			return;
 		}
 		/* The job has been evicted from the history. */
-		if (!client_is_retryable(
-			    response->code)) {
+		if (!client_is_retryable(response->code)) {
 			f->job_not_found = true;
 			snprintf(f->client->error, sizeof(f->client->error), "%.*s",
 				 (int)response->error.len, (const char *)response->error.data);

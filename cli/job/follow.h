@@ -8,7 +8,7 @@
 #include <signal.h>
 
 #include "cli/client/local.h"
-#include "sched/job/codec.h"
+#include "sched/api/jobs.h"
 #include "sched/proto/output_index.h"
 
 struct follow_options {
@@ -17,12 +17,12 @@ struct follow_options {
 	bool quiet;           /* print no status messages on stderr */
 	bool report_progress; /* report waiting, start and duration (progress.h) */
 	bool report_waiting;  /* report only the reason for a long wait */
-	bool wait_for_array; /* if false, return at once for an array job */
-	const char *step; /* name or number of the only step to print; "" for all */
-	uint32_t attempt; /* 0 for the latest */
+	bool wait_for_array;  /* if false, return at once for an array job */
+	const char *step;     /* name or number of the only step to print; "" for all */
+	uint32_t attempt;     /* 0 for the latest */
 	bool skip_stream[STREAM_COUNT];
 	bool timestamps;
-	bool tail;                          /* start with the last tail_lines lines */
+	bool tail; /* start with the last tail_lines lines */
 	uint64_t tail_lines;
 	uint64_t since_us;                  /* skip output before this wall-clock time */
 	volatile sig_atomic_t *interrupted; /* optional; set by a signal handler */

@@ -6,7 +6,7 @@
 
 #include "core/base/must.h"
 #include "core/os/clock.h"
-#include "sched/job/codec.h"
+#include "sched/job/idempotency.h"
 
 void idempotency_key_random(char out[JOB_KEY_MAX + 1])
 {

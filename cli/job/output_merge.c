@@ -108,8 +108,7 @@ static void append_index(struct output_merge *m, uint64_t offset, struct bytes i
 		struct output_index_entry entry = output_index_entry_decode(index.data + i);
 
 		/* Sizes never decrease; a torn entry must not move them back. */
-		for (uint32_t stream = 0; stream < STREAM_COUNT;
-		     stream++) {
+		for (uint32_t stream = 0; stream < STREAM_COUNT; stream++) {
 			entry.size[stream] = entry.size[stream] > m->indexed[stream]
 						     ? entry.size[stream]
 						     : m->indexed[stream];
@@ -166,8 +165,7 @@ static void emit_chunk(struct output_merge *m, const struct output_chunk *chunk,
 	if (done > 0)
 		memmove(m->entries, m->entries + done, m->entry_count * sizeof(*m->entries));
 	/* Emit any data beyond the end of the index. */
-	for (uint32_t stream = 0; stream < STREAM_COUNT && complete;
-	     stream++)
+	for (uint32_t stream = 0; stream < STREAM_COUNT && complete; stream++)
 		(void)emit_up_to(m, stream, chunk->offset[stream] + chunk->body[stream].len, 0,
 				 chunk, sink);
 }
@@ -282,8 +280,7 @@ void merge_handle_response(struct output_merge *m, const struct output_request *
 	}
 	/* A read that falls into a gap is always answered after the reads behind it. Repeating it
 	 * in a pipeline would be overtaken again, so send it alone. */
-	m->serialize =
-		m->needs_resync;
+	m->serialize = m->needs_resync;
 	if (m->needs_resync)
 		return;
 	handle_truncation(m, request, &chunk);

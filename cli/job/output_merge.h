@@ -10,8 +10,7 @@
 #include "sched/proto/output_protocol.h"
 
 /* Reads in flight, not counting the long poll. The window is halved after each failure. */
-#define MERGE_WINDOW                                                                               \
-	4u
+#define MERGE_WINDOW 4u
 
 struct merge_sink {
 	void *context;
@@ -38,16 +37,16 @@ struct output_merge {
 	uint64_t indexed[STREAM_COUNT];      /* size according to the index */
 	uint64_t start_offset[STREAM_COUNT]; /* where emitting started */
 	uint64_t size_at_seek[STREAM_COUNT];
-	uint64_t index_offset;               /* file offset of the last known entry */
-	struct output_index_entry *entries;  /* those not yet emitted, and always the last */
+	uint64_t index_offset;              /* file offset of the last known entry */
+	struct output_index_entry *entries; /* those not yet emitted, and always the last */
 	uint32_t entry_count;
 	uint32_t entry_capacity;
 	uint32_t window; /* limits responses to what the queues on their path can hold */
 	bool serialize;  /* a response came out of order; send one request at a time */
 	uint32_t in_flight;
-	bool polling;       /* one of the requests in flight reads the index */
+	bool polling;      /* one of the requests in flight reads the index */
 	bool needs_resync; /* wait for the reads in flight, then restart at `printed` */
-	bool eof; /* everything has been emitted */
+	bool eof;          /* everything has been emitted */
 };
 
 void merge_init(struct output_merge *m, struct attempt a, const struct merge_start *start,

@@ -31,8 +31,7 @@ static void print_time(FILE *out, uint64_t wall_us)
 
 	if (wall_us == 0)
 		/* Older workers send no timestamps. */
-		fputs("-                        ",
-		      out);
+		fputs("-                        ", out);
 	else
 		fprintf(out, "%.*s.%03uZ ", (int)strlen(time.s) - 1, time.s,
 			(unsigned)(wall_us / 1000 % 1000));

@@ -17,9 +17,9 @@ struct printer {
 	bool timestamps;
 	bool mid_line[STREAM_COUNT];
 	bool buffering;
-	bool closed;            /* the output can no longer be written */
-	struct buffer buffer;   /* records: stream (1 byte), wall_us (8), length (4), data */
-	uint64_t newlines;      /* in the buffered data */
+	bool closed;          /* the output can no longer be written */
+	struct buffer buffer; /* records: stream (1 byte), wall_us (8), length (4), data */
+	uint64_t newlines;    /* in the buffered data */
 	bool ends_with_newline;
 };
 

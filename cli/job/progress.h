@@ -5,7 +5,7 @@
 
 #include <stdbool.h>
 
-#include "sched/job/codec.h"
+#include "sched/api/jobs.h"
 
 #define PROGRESS_DELAY_MS       1000  /* shorter waits and jobs are not reported */
 #define PROGRESS_BRIEF_DELAY_MS 10000 /* the same in brief mode */
@@ -17,11 +17,10 @@ struct job_progress {
 	int64_t started_ms;
 	uint32_t attempt; /* the last one that started */
 	/* 1-based first step of the last block reported. A parallel block is reported only once. */
-	uint32_t
-		parallel_block;
+	uint32_t parallel_block;
 	char reported_reason[JOB_REASON_MAX];
 	char current_reason[JOB_REASON_MAX];
-	int64_t reason_since_ms;             /* when current_reason last changed */
+	int64_t reason_since_ms; /* when current_reason last changed */
 };
 
 /* Write the next message to `out`. Returns false if there is nothing new. */

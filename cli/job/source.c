@@ -10,6 +10,7 @@
 #include "cli/job/idempotency_key.h"
 #include "cli/job/limit_flags.h"
 #include "core/proto/rpc.h"
+#include "sched/api/services.h"
 #include "sched/job/job_file.h"
 #include "sched/job/service.h"
 
