@@ -121,24 +121,4 @@ struct store_description {
 /* Details for operator commands. Borrowed strings are valid until the next step or turn. */
 void store_describe(const struct store *store, uint64_t now_us, struct store_description *out);
 
-/* Direct access to the embedded back end, for callers that do not use the interface yet. */
-#include "sched/store/embedded/embedded.h"
-#include "sched/store/status_listing.h"
-struct role_monitor;
-struct embedded_store;
-struct listing_builder;
-void embedded_close(struct embedded_store *s);
-void embedded_step(struct embedded_store *s, const struct event *event, struct outbox *outbox);
-void embedded_turn(struct embedded_store *s, uint64_t now_us, uint64_t wall_us,
-		   struct outbox *outbox);
-uint64_t embedded_deadline_us(const struct embedded_store *s);
-const struct kv *embedded_map(const struct embedded_store *s);
-enum store_state embedded_state(const struct embedded_store *s);
-const char *embedded_leader_change_reason(const struct embedded_store *s);
-const char *embedded_fault_tolerance(const struct embedded_store *s, char out[STORE_TOLERANCE_MAX]);
-bool embedded_is_last_replica(const struct embedded_store *s);
-void embedded_listing(const struct embedded_store *s, const struct role_monitor *role,
-		      uint64_t now_us, struct listing_builder *listing);
-struct store_stats embedded_stats(const struct embedded_store *s);
-
 #endif

@@ -36,7 +36,7 @@ static uint64_t place_of(struct bytes key)
 /* What the map holds is where he begins. */
 static void open_desk(struct client *c, uint32_t at, struct epoch epoch)
 {
-	const struct kv *map = embedded_map(c->world->node[at].store);
+	const struct kv *map = store_map(&c->world->node[at].store->base);
 	struct desk *d = &c->desk[at];
 	struct bytes key = bytes_str("q/"), value;
 
@@ -77,7 +77,7 @@ static void put_row(struct batch *b, uint32_t session, uint32_t op, uint64_t tol
 /* What stands at a place: applied, or under way in one of the clients' puts. */
 static uint64_t value_at(const struct client *c, uint32_t at, uint64_t place)
 {
-	const struct kv *map = embedded_map(c->world->node[at].store);
+	const struct kv *map = store_map(&c->world->node[at].store->base);
 	struct bytes value;
 	char name[16];
 
@@ -158,10 +158,10 @@ static void answer(struct client *c, uint32_t session, uint32_t op, uint32_t at)
 		return;
 	if (wish->kind == OP_TAKE) {
 		/* Filled since: it is asked again, as a wish to take. */
-		if (find_first(embedded_map(store), &key, &value) || wish->position != 0)
+		if (find_first(store_map(&store->base), &key, &value) || wish->position != 0)
 			return;
 	} else {
-		bool there = kv_get(embedded_map(store), bytes_str("r"), &value) == OK;
+		bool there = kv_get(store_map(&store->base), bytes_str("r"), &value) == OK;
 
 		wish->value = there && value.len == 8 ? get_u64(value.data) : 0;
 	}
@@ -301,7 +301,7 @@ static void ask(struct client *c, uint32_t session)
 		free += c->flight[i].token == 0;
 	if (at == NODES_MAX || !c->desk[at].open || free < 8)
 		return;
-	if (knows(embedded_map(w->node[at].store), session, s->op))
+	if (knows(store_map(&w->node[at].store->base), session, s->op))
 		end(c, session, s->op);
 	else if (c->history.ops[s->op].kind == OP_READ)
 		ask_question(c, session, at);

@@ -268,8 +268,8 @@ static void check_one(struct rift *r, int stays)
 		world_breach(w, "nobody assigns after a side was retired");
 		return;
 	}
-	if (kv_get(embedded_map(store_of(r, server)), stays == 0 ? BYTES("left") : BYTES("right"),
-		   &value) != OK)
+	if (kv_get(store_map(&store_of(r, server)->base),
+		   stays == 0 ? BYTES("left") : BYTES("right"), &value) != OK)
 		world_breach(w, "what the side that stays acknowledged is lost");
 	for (uint32_t i = 0; i < w->count; i++) {
 		const struct embedded_store *s = store_of(r, i);

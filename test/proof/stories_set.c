@@ -136,7 +136,7 @@ void story_witness_alone(struct world *w)
 	server = world_server(w);
 	expect(w, server == 0 || server == 1);
 	expect(w, w->node[server].store->applied >= 20);
-	expect(w, kv_count(embedded_map(w->node[server].store)) > 0);
+	expect(w, kv_count(store_map(&w->node[server].store->base)) > 0);
 }
 
 /* What is acknowledged is said as the first version said it. */

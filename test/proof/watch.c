@@ -16,7 +16,7 @@ uint32_t world_map_crc(const struct embedded_store *s)
 	struct bytes key = {NULL, 0}, value;
 	uint32_t crc = 1;
 
-	while (kv_next(embedded_map(s), key, &key, &value) == OK)
+	while (kv_next(store_map(&s->base), key, &key, &value) == OK)
 		crc = crc32c(crc32c(crc, key), value);
 	return crc == 0 ? 1 : crc;
 }

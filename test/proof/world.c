@@ -308,17 +308,17 @@ void world_step(struct world *w, uint32_t at, struct event *e)
 
 	w->steps++;
 	e->now_us = w->now;
-	embedded_step(n->store, e, w->outbox);
+	store_step(&n->store->base, e, w->outbox);
 	/* Some turns gather more than one step. */
 	if (rng_below(&w->rng, 8) == 0) {
 		drain(w, at);
 		n->wake_us = w->now + rng_below(&w->rng, 50);
 		return;
 	}
-	embedded_turn(n->store, w->now, w->now, w->outbox);
+	store_turn(&n->store->base, w->now, w->now, w->outbox);
 	drain(w, at);
 	watch_node(w, at);
-	n->wake_us = embedded_deadline_us(n->store);
+	n->wake_us = store_deadline_us(&n->store->base);
 }
 
 /* Of two machines with one identity the views know one. */
@@ -413,7 +413,7 @@ void world_stop(struct world *w, uint32_t at)
 
 	if (n->store == NULL)
 		return;
-	embedded_close(n->store);
+	store_close(embedded_as_store(n->store));
 	n->store = NULL;
 	n->serving = false;
 	n->paused_us = 0;
@@ -669,7 +669,7 @@ struct world *world_open(uint64_t seed, uint32_t count, uint32_t schedulers)
 void world_close(struct world *w)
 {
 	for (uint32_t i = 0; i < w->count; i++) {
-		embedded_close(w->node[i].store);
+		store_close(embedded_as_store(w->node[i].store));
 		free(w->node[i].logs);
 		shelf_fini(&w->node[i].shelf);
 		shelf_fini(&w->node[i].backup);

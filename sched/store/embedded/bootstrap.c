@@ -21,6 +21,7 @@
 
 #include "core/base/must.h"
 #include "sched/store/embedded/internal.h"
+#include "sched/store/raft/replicate.h"
 
 #define FOUNDED_FILE         "store-born"
 #define HELLO_MAX_AGE_US     (4u * HELLO_INTERVAL_US)

@@ -1,6 +1,7 @@
 #include "sched/store/embedded/compaction.h"
 
 #include "sched/store/embedded/internal.h"
+#include "sched/store/raft/replicate.h"
 
 #define DISK_FULL_RETRY_US 10000000u /* a full disk is not written to at every turn */
 #define COMPACT_TURN_MAX   1024u     /* entries let go of in one turn: 0.3 ms */

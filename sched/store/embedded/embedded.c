@@ -91,10 +91,10 @@ static enum err restore(struct embedded_store *s, const struct disk_reader *disk
 	return OK;
 }
 
-void embedded_close(struct embedded_store *s)
+static void op_close(struct store *store)
 {
-	if (s == NULL)
-		return;
+	struct embedded_store *s = (struct embedded_store *)store;
+
 	snapshot_writer_fini(&s->compaction.writer);
 	kv_close(s->compaction.old_map);
 	snapshot_transfer_end_receive(s);
@@ -283,8 +283,10 @@ static void set_now(struct embedded_store *s, uint64_t now_us)
 	s->raft.now_us = s->now_us;
 }
 
-void embedded_step(struct embedded_store *s, const struct event *event, struct outbox *outbox)
+static void op_step(struct store *store, const struct event *event, struct outbox *outbox)
 {
+	struct embedded_store *s = (struct embedded_store *)store;
+
 	set_now(s, event->now_us);
 	if (event->wall_us != 0)
 		s->wall_us = event->wall_us;
@@ -342,9 +344,10 @@ static void run_raft(struct embedded_store *s, struct outbox *outbox)
 		s->wal_token = token;
 }
 
-void embedded_turn(struct embedded_store *s, uint64_t now_us, uint64_t wall_us,
-		   struct outbox *outbox)
+static void op_turn(struct store *store, uint64_t now_us, uint64_t wall_us, struct outbox *outbox)
 {
+	struct embedded_store *s = (struct embedded_store *)store;
+
 	s->wall_us = wall_us;
 	set_now(s, now_us);
 	if (s->fault != OK || quarantine_in_progress(s))
@@ -373,8 +376,9 @@ static uint64_t earliest(uint64_t a, uint64_t b)
 	return a < b ? a : b;
 }
 
-uint64_t embedded_deadline_us(const struct embedded_store *s)
+static uint64_t op_deadline_us(const struct store *store)
 {
+	const struct embedded_store *s = (const struct embedded_store *)store;
 	uint64_t deadline_us;
 
 	if (s->fault != OK || quarantine_in_progress(s))
@@ -397,34 +401,11 @@ uint64_t embedded_deadline_us(const struct embedded_store *s)
 
 /* ---- what it shows ---- */
 
-const struct kv *embedded_map(const struct embedded_store *s)
-{
-	return s->kv;
-}
-
-static void op_close(struct store *store)
-{
-	embedded_close((struct embedded_store *)store);
-}
-
-static void op_step(struct store *store, const struct event *event, struct outbox *outbox)
-{
-	embedded_step((struct embedded_store *)store, event, outbox);
-}
-
-static void op_turn(struct store *store, uint64_t now_us, uint64_t wall_us, struct outbox *outbox)
-{
-	embedded_turn((struct embedded_store *)store, now_us, wall_us, outbox);
-}
-
-static uint64_t op_deadline_us(const struct store *store)
-{
-	return embedded_deadline_us((const struct embedded_store *)store);
-}
-
 static const struct kv *op_map(const struct store *store)
 {
-	return embedded_map((const struct embedded_store *)store);
+	const struct embedded_store *s = (const struct embedded_store *)store;
+
+	return s->kv;
 }
 
 static struct store_status op_status(const struct store *store)
@@ -464,7 +445,7 @@ struct embedded_store *embedded_open(const struct embedded_config *cfg,
 	s->base.ops = &embedded_ops;
 	init(s, cfg, now_us);
 	if (restore(s, disk, error) != OK) {
-		embedded_close(s);
+		op_close(&s->base);
 		return NULL;
 	}
 	bootstrap_init(s, disk);
@@ -478,5 +459,5 @@ struct embedded_store *embedded_open(const struct embedded_config *cfg,
 
 struct store *embedded_as_store(struct embedded_store *s)
 {
-	return &s->base;
+	return (struct store *)s;
 }

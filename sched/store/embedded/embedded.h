@@ -52,7 +52,7 @@ struct embedded_config {
 struct embedded_store *embedded_open(const struct embedded_config *cfg,
 				     const struct disk_reader *disk, uint64_t now_us,
 				     char error[200]);
-/* The same object as a `struct store`. store_close frees it. */
+/* The same object as a `struct store`, or NULL for NULL. store_close frees it. */
 struct store *embedded_as_store(struct embedded_store *s);
 
 /* The store and generation of a node, as exchanged in connection handshakes. Fields are zero while

@@ -18,10 +18,12 @@
 struct membership_policy membership_policy(const struct embedded_store *s)
 {
 	return (struct membership_policy){
-		s->cfg.target_voters, s->cfg.spread,
-		s->membership.third_wait_started_us == 0 ||
+		.target_voters = s->cfg.target_voters,
+		.spread = s->cfg.spread,
+		.wait_for_third =
+			s->membership.third_wait_started_us == 0 ||
 			s->membership.third_wait_started_us + THIRD_VOTER_WAIT_US > s->now_us,
-		false};
+	};
 }
 
 static bool is_caught_up(const struct embedded_store *s, struct id voter)
@@ -139,31 +141,40 @@ static void format_node_name(const struct embedded_store *s, struct id node,
 		 known != NULL && known->name[0] != '\0' ? known->name : id_text(node).s);
 }
 
-static const char *member_status(const struct voters *set, const struct raft_member *member)
+enum member_status { STATUS_REMOVED, STATUS_LEARNER, STATUS_VOTER, STATUS_WITNESS };
+
+static const char *const status_names[] = {
+	[STATUS_REMOVED] = "dismissed",
+	[STATUS_LEARNER] = "learner",
+	[STATUS_VOTER] = "voter",
+	[STATUS_WITNESS] = "witness",
+};
+
+static enum member_status member_status(const struct voters *set, const struct raft_member *member)
 {
 	uint32_t slot = voters_find(set, member->voter);
 
 	if (slot == VOTERS_NONE || set->members[slot].outgoing)
-		return "dismissed";
+		return STATUS_REMOVED;
 	if (!set->members[slot].votes)
-		return "learner";
-	return member->scheduler ? "voter" : "witness";
+		return STATUS_LEARNER;
+	return member->scheduler ? STATUS_VOTER : STATUS_WITNESS;
 }
 
-static void append_changes(const struct embedded_store *s, const struct voters *members,
+static void append_changes(const struct embedded_store *s, const struct voters *set,
 			   const struct voters *from, const struct voters *to, bool only_removed,
 			   char *text, size_t capacity)
 {
-	for (uint32_t i = 0; i < members->count; i++) {
-		const char *before = member_status(from, &members->members[i]),
-			   *after = member_status(to, &members->members[i]);
+	for (uint32_t i = 0; i < set->count; i++) {
+		enum member_status before = member_status(from, &set->members[i]);
+		enum member_status after = member_status(to, &set->members[i]);
 		size_t len = strlen(text);
 		char name[NAME_MAX_LEN + 1];
 
-		if (before == after || (only_removed && strcmp(after, "dismissed") != 0))
+		if (before == after || (only_removed && after != STATUS_REMOVED))
 			continue;
-		format_node_name(s, members->members[i].node, name);
-		snprintf(text + len, capacity - len, " %s=%s", after, name);
+		format_node_name(s, set->members[i].node, name);
+		snprintf(text + len, capacity - len, " %s=%s", status_names[after], name);
 	}
 }
 

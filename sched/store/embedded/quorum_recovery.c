@@ -19,7 +19,6 @@
 #include <string.h>
 
 #include "core/base/must.h"
-#include "core/base/pack.h"
 #include "core/proto/rpc.h"
 #include "sched/store/embedded/internal.h"
 
@@ -35,9 +34,8 @@ struct reply_text {
 	size_t len;
 };
 
-static void append(struct reply_text *text, const char *format, ...)
-	__attribute__((format(printf, 2, 3)));
-static void append(struct reply_text *text, const char *format, ...)
+__attribute__((format(printf, 2, 3))) static void append(struct reply_text *text,
+							 const char *format, ...)
 {
 	va_list args;
 	int n;
@@ -87,13 +85,12 @@ static void respond_with_text(struct embedded_store *s, uint64_t digest,
 			      const struct reply_text *text, struct outbox *outbox)
 {
 	struct buffer body;
-	struct pack p;
+	struct recovery_response response = {.digest = digest, .text = bytes_str(text->s)};
+	enum err err;
 
 	buffer_init(&body, FRAME_MAX);
-	pack_init(&p, &body);
-	pack_array(&p, 2);
-	pack_u64(&p, digest);
-	pack_str(&p, text->s);
+	err = recovery_response_encode(&response, &body);
+	must(err == OK);
 	respond(s, EXIT_OK, buffer_bytes(&body), "", outbox);
 	buffer_fini(&body);
 }
@@ -143,8 +140,8 @@ static bool matches_name(const struct embedded_store *s, const struct raft_membe
 
 static bool is_named(const struct embedded_store *s, const struct raft_member *member)
 {
-	for (uint32_t i = 0; i < s->recovery.name_count; i++)
-		if (matches_name(s, member, s->recovery.names[i]))
+	for (uint32_t i = 0; i < s->recovery.request.name_count; i++)
+		if (matches_name(s, member, s->recovery.request.names[i]))
 			return true;
 	return false;
 }
@@ -234,16 +231,16 @@ static bool is_seen_alive(const struct embedded_store *s, const struct raft_memb
 
 static bool has_invalid_name(const struct embedded_store *s, struct reply_text *text)
 {
-	for (uint32_t n = 0; n < s->recovery.name_count; n++) {
+	for (uint32_t n = 0; n < s->recovery.request.name_count; n++) {
 		uint32_t matches = 0;
 
 		for (uint32_t i = 0; i < s->raft.voters.count; i++)
-			matches +=
-				is_voter(s, &s->raft.voters.members[i]) &&
-				matches_name(s, &s->raft.voters.members[i], s->recovery.names[n]);
+			matches += is_voter(s, &s->raft.voters.members[i]) &&
+				   matches_name(s, &s->raft.voters.members[i],
+						s->recovery.request.names[n]);
 		if (matches == 1)
 			continue;
-		append(text, "`%s` names %s voter", s->recovery.names[n],
+		append(text, "`%s` names %s voter", s->recovery.request.names[n],
 		       matches == 0 ? "no" : "more than one");
 		return true;
 	}
@@ -300,7 +297,7 @@ static bool cannot_confirm_loss(const struct embedded_store *s, struct reply_tex
 static const struct generation *find_retire_target(const struct embedded_store *s)
 {
 	const struct generation *targets[] = {&s->wal.rival, &s->generations.foreign};
-	const char *name = s->recovery.names[0];
+	const char *name = s->recovery.request.names[0];
 
 	for (int i = 0; i < 2; i++)
 		if (targets[i]->number > 0 && strlen(name) >= 4 &&
@@ -313,9 +310,9 @@ static const struct generation *find_retire_target(const struct embedded_store *
 
 static bool cannot_retire(const struct embedded_store *s, struct reply_text *text)
 {
-	const char *name = s->recovery.names[0];
+	const char *name = s->recovery.request.names[0];
 
-	if (s->recovery.name_count != 1)
+	if (s->recovery.request.name_count != 1)
 		append(text, "name one: the id of the generation or store whose state is to be set "
 			     "aside");
 	else if (strlen(name) >= 4 &&
@@ -363,16 +360,16 @@ static void decide_bootstrap_abort(struct embedded_store *s, struct outbox *outb
 	uint64_t digest = preview_digest(s);
 
 	if (cannot_abort_bootstrap(s, &text) ||
-	    (s->recovery.confirmed && digest != s->recovery.preview_digest)) {
+	    (s->recovery.request.execute && digest != s->recovery.request.digest)) {
 		if (text.len == 0)
 			append(&text, "what you were told has changed since: look again");
 		reject(s, EXIT_ERROR, &text, outbox);
 		return;
 	}
 	append(&text, "the birth of store %s %s: ", id_text(s->wal.store).s,
-	       s->recovery.confirmed ? "is ended" : "would be ended");
+	       s->recovery.request.execute ? "is ended" : "would be ended");
 	append(&text, "nothing was committed here, and this node waits for a store again");
-	if (s->recovery.confirmed)
+	if (s->recovery.request.execute)
 		bootstrap_abort(s, outbox);
 	else
 		append(&text,
@@ -535,13 +532,13 @@ static void decide(struct embedded_store *s, struct outbox *outbox)
 		return;
 	}
 	digest = preview_digest(s);
-	if (!s->recovery.confirmed) {
+	if (!s->recovery.request.execute) {
 		if (s->recovery.is_retire)
 			describe_retirement(s, &text);
 		else
 			describe_loss(s, &text);
 		respond_with_text(s, digest, &text, outbox);
-	} else if (digest != s->recovery.preview_digest) {
+	} else if (digest != s->recovery.request.digest) {
 		append(&text, "what you were told has changed since: look again");
 		reject(s, EXIT_ERROR, &text, outbox);
 	} else {
@@ -608,26 +605,6 @@ static void probe_all(struct embedded_store *s, struct outbox *outbox)
 	}
 }
 
-static bool decode_arguments(struct quorum_recovery *recovery, struct bytes arguments)
-{
-	struct unpack u;
-	uint32_t fields, count;
-
-	unpack_init(&u, arguments);
-	fields = unpack_array(&u, 3);
-	recovery->confirmed = unpack_bool(&u);
-	recovery->preview_digest = unpack_u64(&u);
-	count = unpack_array(&u, 0);
-	if (count > STORE_REPLICAS_MAX)
-		return false;
-	recovery->name_count = count;
-	for (uint32_t i = 0; i < count; i++)
-		unpack_str(&u, recovery->names[i], sizeof(recovery->names[i]));
-	if (unpack_err(&u) == OK)
-		unpack_skip(&u, fields - 3);
-	return unpack_err(&u) == OK;
-}
-
 void quorum_recovery_handle_request(struct embedded_store *s, const struct event *event,
 				    struct outbox *outbox)
 {
@@ -643,7 +620,8 @@ void quorum_recovery_handle_request(struct embedded_store *s, const struct event
 	    (request.method != RPC_CONFIRM_LOSS && request.method != RPC_RETIRE))
 		return;
 	recovery.is_retire = request.method == RPC_RETIRE;
-	if (before.phase != RECOVERY_IDLE || !decode_arguments(&recovery, request.arguments)) {
+	if (before.phase != RECOVERY_IDLE ||
+	    recovery_request_decode(request.arguments, &recovery.request) != OK) {
 		const char *reason = before.phase != RECOVERY_IDLE
 					     ? "somebody else confirms just now"
 					     : "the request could not be read";

@@ -2,6 +2,7 @@
 #ifndef SCHED_STORE_EMBEDDED_QUORUM_RECOVERY_H
 #define SCHED_STORE_EMBEDDED_QUORUM_RECOVERY_H
 
+#include "core/proto/node_rpc.h"
 #include "sched/store/embedded/embedded.h"
 #include "sched/store/raft/raft_message.h"
 
@@ -31,10 +32,7 @@ enum recovery_phase {
 struct quorum_recovery {
 	enum recovery_phase phase;
 	bool is_retire;
-	bool confirmed;
-	uint64_t preview_digest;
-	uint32_t name_count;
-	char names[STORE_REPLICAS_MAX][NAME_MAX_LEN + 1];
+	struct recovery_request request;
 	struct peer client;
 	enum link_purpose purpose;
 	uint64_t request_id;

@@ -8,6 +8,7 @@
 
 #include "core/base/must.h"
 #include "sched/store/embedded/internal.h"
+#include "sched/store/raft/replicate.h"
 
 /* ---- shipping ---- */
 

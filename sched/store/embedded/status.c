@@ -4,7 +4,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "sched/director/model/role_monitor.h"
+#include "core/proto/status_values.h"
 #include "sched/store/embedded/internal.h"
 
 /* A new leader gives everybody the time of its beginning. */
@@ -97,10 +97,11 @@ const char *embedded_fault_tolerance(const struct embedded_store *s, char out[ST
 	if (up < quorum)
 		snprintf(out, STORE_TOLERANCE_MAX, "no quorum: nothing is committed");
 	else if (voters == 1)
-		snprintf(out, STORE_TOLERANCE_MAX, "one voter: its loss stops everything");
+		snprintf(out, STORE_TOLERANCE_MAX,
+			 SURVIVES_PREFIX_ONE_VOTER ": its loss stops everything");
 	else if (up > quorum)
-		snprintf(out, STORE_TOLERANCE_MAX, "tolerates the loss of any %" PRIu32,
-			 up - quorum);
+		snprintf(out, STORE_TOLERANCE_MAX,
+			 SURVIVES_PREFIX_TOLERATES "the loss of any %" PRIu32, up - quorum);
 	else if (voters == 2 && up == 2)
 		snprintf(out, STORE_TOLERANCE_MAX,
 			 "the loss of either stops commits until confirm-loss; nothing "
@@ -195,26 +196,4 @@ struct store_stats embedded_stats(const struct embedded_store *s)
 		.malformed = s->malformed,
 		.syncs = s->wal.flush_count,
 	};
-}
-
-void embedded_listing(const struct embedded_store *s, const struct role_monitor *role,
-		      uint64_t now_us, struct listing_builder *listing)
-{
-	char held[ROLE_HELD_TEXT_MAX];
-	struct store_description description;
-	struct store_role_columns columns = {
-		.state = role_state_name(role->state),
-		.held = role_monitor_is_held_for_other(role) ? role_held_text(&role->held, held)
-							     : "",
-		.has_change = role->has_record,
-	};
-
-	if (role->has_record) {
-		columns.since_us = role->record.since_us;
-		columns.cause = role_cause_name(role->record.cause);
-		columns.previous_name = role->record.previous_name;
-		columns.outage_ms = role->record.outage_ms;
-	}
-	embedded_describe(s, now_us, &description);
-	store_listing_add_rows(&description, &columns, listing);
 }

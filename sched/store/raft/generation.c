@@ -185,6 +185,7 @@ enum err generation_decode(struct bytes packed, struct generation *out)
 	struct unpack u;
 	struct bytes voters;
 	uint32_t fields;
+	enum err err;
 
 	unpack_init(&u, packed);
 	fields = unpack_array(&u, FIELDS);
@@ -199,15 +200,13 @@ enum err generation_decode(struct bytes packed, struct generation *out)
 	gen.uid = unpack_u32(&u);
 	gen.wall_us = unpack_u64(&u);
 	gen.retired = unpack_id(&u);
-	if (unpack_err(&u) == OK)
-		unpack_skip(&u, fields - FIELDS);
-	if (unpack_err(&u) == OK && voters.len > 0 && voters_decode(voters, &gen.voters) != OK)
-		unpack_fail(&u, ERR_MALFORMED);
-	if (unpack_err(&u) == OK && (!unpack_done(&u) || !is_valid(&gen)))
-		unpack_fail(&u, ERR_MALFORMED);
-	if (unpack_err(&u) == OK)
-		*out = gen;
-	return unpack_err(&u);
+	err = unpack_end(&u, fields - FIELDS);
+	if (err != OK)
+		return err;
+	if ((voters.len > 0 && voters_decode(voters, &gen.voters) != OK) || !is_valid(&gen))
+		return ERR_MALFORMED;
+	*out = gen;
+	return OK;
 }
 
 struct generation_text generation_text(const struct generation *gen)

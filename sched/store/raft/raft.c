@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "core/base/must.h"
+#include "sched/store/raft/replicate.h"
 
 void raft_init(struct raft *r, const struct raft_config *cfg, struct rng *rng,
 	       const struct known_nodes *known_nodes, struct wal *wal)

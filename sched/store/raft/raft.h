@@ -211,16 +211,5 @@ void raft_send(struct raft *r, const struct peer *to, struct id voter, struct ra
 	       struct outbox *outbox);
 struct peer raft_peer(const struct raft *r, struct id node);
 void raft_reset_election_timer(struct raft *r);
-bool replicate_is_unresponsive(const struct raft *r, const struct raft_progress *follower);
-uint64_t replicate_next_heartbeat_us(const struct raft *r, const struct raft_progress *follower);
-void replicate_init_progress(struct raft *r);
-void replicate_all(struct raft *r, struct outbox *outbox);
-void replicate_advance_commit(struct raft *r);
-void replicate_handle_append(struct raft *r, const struct peer *from,
-			     const struct raft_message *msg, struct outbox *outbox);
-void replicate_handle_append_response(struct raft *r, const struct raft_message *msg);
-void replicate_send_ack(struct raft *r, struct outbox *outbox);
-void replicate_reload_voters(struct raft *r);
-void replicate_append_voters(struct raft *r, const struct voters *set);
 
 #endif

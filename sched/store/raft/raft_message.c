@@ -378,7 +378,6 @@ static bool is_known_kind(uint8_t kind)
 {
 	return (kind >= RAFT_PRE_VOTE && kind <= RAFT_BOOTSTRAP_WITHDRAW) ||
 	       (kind >= RAFT_LEAVE && kind <= RAFT_CLONE_NOTICE) ||
-
 	       (kind >= RAFT_GENERATION && kind <= RAFT_LOG_REPORT);
 }
 

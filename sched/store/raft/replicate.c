@@ -1,9 +1,9 @@
-/* The log from the leader to the others, and what of it is committed. */
+#include "sched/store/raft/replicate.h"
+
 #include <stdlib.h>
 #include <string.h>
 
 #include "core/base/must.h"
-#include "sched/store/raft/raft.h"
 
 /* ---- the set ---- */
 

@@ -37,7 +37,7 @@ static void a_state_set_aside_is_kept_under_a_dated_name_and_the_node_joins_anew
 	story_commit(w, 0, 20);
 	set_aside(w, 2);
 	assert_true(id_is_none(embedded_identity(w->node[2].store).store));
-	assert_int_equal(kv_count(embedded_map(w->node[2].store)), 0);
+	assert_int_equal(kv_count(store_map(&w->node[2].store->base)), 0);
 	world_run(w, 10000 * MS);
 	assert_true(files_aside(&w->node[2]) > 0);
 	assert_true(world_said(&w->node[2], "state set aside: folder=store-aside-"));

@@ -5,7 +5,7 @@
 
 #include <cmocka.h>
 
-#include "sched/director/model/role_monitor.h"
+#include "sched/store/status_listing.h"
 #include "test/unit/sched/settled.h"
 
 /* ---- refusals ---- */
@@ -170,7 +170,7 @@ static void a_founder_alone_serves_at_once_and_after_a_crash_again(void **state)
 	world_up(w, 0);
 	world_run(w, 50 * MS);
 	assert_int_equal(world_server(w), 0);
-	assert_int_equal(kv_count(embedded_map(w->node[0].store)), 1);
+	assert_int_equal(kv_count(store_map(&w->node[0].store->base)), 1);
 	assert_true(world_said(&w->node[0], "store ready: backend=embedded position="));
 	end(w);
 }
@@ -279,7 +279,7 @@ static void a_worker_is_drafted_as_witness_and_sees_only_sealed_bytes(void **sta
 			witness = world_who(w, v->members[i].node);
 	assert_true(witness == 2 || witness == 3);
 	story_commit(w, 0, 100);
-	assert_int_equal(kv_count(embedded_map(w->node[witness].store)), 0);
+	assert_int_equal(kv_count(store_map(&w->node[witness].store->base)), 0);
 	assert_true(log_last_index(&w->node[witness].store->raft.log) > 100);
 	for (int i = 0; i < FILES_MAX; i++) {
 		const struct wfile *f = &w->node[witness].shelf.file[i];
@@ -525,9 +525,9 @@ static void one_that_was_away_for_long_gets_a_snapshot(void **state)
 	story_commit(w, 0, 400);
 	assert_true(w->node[0].store->raft.log.base_index > 100);
 	world_up(w, 2);
-	map = embedded_map(w->node[2].store);
+	map = store_map(&w->node[2].store->base);
 	world_run(w, 4000 * MS);
-	assert_ptr_equal(embedded_map(w->node[2].store), map);
+	assert_ptr_equal(store_map(&w->node[2].store->base), map);
 	assert_true(world_said(&w->node[2], "snapshot installed: position="));
 	assert_int_equal(world_map_crc(w->node[0].store), world_map_crc(w->node[2].store));
 	world_kill(w, 2);
@@ -540,14 +540,16 @@ static void one_that_was_away_for_long_gets_a_snapshot(void **state)
 static void the_sheet_has_a_row_for_each_member(void **state)
 {
 	struct world *w = settled_at(21, 3, 3, 0);
-	struct role_monitor role = {.state = ROLE_COUPLED};
+	struct store_role_columns role = {.state = "coupled", .held = ""};
+	struct store_description description;
 	struct listing_builder sheet;
 	struct buffer out;
 
 	(void)state;
 	listing_init(&sheet, store_listing_columns, FRAME_MAX);
 	buffer_init(&out, FRAME_MAX);
-	embedded_listing(w->node[0].store, &role, w->now, &sheet);
+	store_describe(&w->node[0].store->base, w->now, &description);
+	store_listing_add_rows(&description, &role, &sheet);
 	assert_int_equal(listing_encode(&sheet, &out), OK);
 	assert_int_equal(sheet.row_count, 3);
 	listing_fini(&sheet);
