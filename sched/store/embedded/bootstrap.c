@@ -1,19 +1,20 @@
-/* How a store comes to be here: born (by the founder alone, or by N together), or found at another's.
+/* Store bootstrap. N is bootstrap_expect. The INVITED path is in join.c.
  *
- *     EMPTY --founder's mark------------------------------------> BORN
- *     EMPTY --lowest of N empty ones (propose)--> PROPOSED --all N have synced it--> BORN
- *     EMPTY --PROPOSE heard (accept)-----------> PROPOSED --the leader's first entries, or the same--> BORN
- *     EMPTY --HELLO of a leader (adopt)-> ADOPTED --entries or a snapshot--> BORN
- *     PROPOSED --anybody refused (withdraw)----> EMPTY
- *     PROPOSED --a person: who is silent is lost (bootstrap_abort)--> EMPTY
+ *      EMPTY    --is the founder---------------------------------> ACTIVE
+ *      EMPTY    --lowest id of N empty schedulers: proposes------> PROPOSED
+ *      EMPTY    --accepts a proposal-----------------------------> PROPOSED
+ *      PROPOSED --all N have synced it, or entries arrive--------> ACTIVE
+ *      PROPOSED --any node rejects it, or an operator aborts it--> EMPTY
+ *      EMPTY    --HELLO from a leader----------------------------> INVITED
+ *      INVITED  --entries or a snapshot arrive-------------------> ACTIVE
  *
- * Each of the N says yes or no once and for ever: yes is in its wal, and the question names the start in which it held
- * nothing, so that a no, a restart or a lost disk in between can not become a yes. So the store is born the moment all have
- * said yes, whoever knows it, and its first entry is the same whoever writes it: when the proposer falls silent the others
- * ask each other.
+ * Each node's answer to a proposal is final. An acceptance is in its WAL. A rejection cannot turn
+ * into an acceptance, even after a restart or a lost disk, because the proposal names the boot in
+ * which the node was empty. The store therefore exists as soon as all N have accepted, and any of
+ * them can write its first entry. If the proposer fails, the others ask each other.
  *
- * PROPOSED and ADOPTED hold a wal, so a voter id and a store id, and no second store is accepted; but a store that was
- * only adopted, of which nothing came, gives way to one that lives. */
+ * PROPOSED and INVITED nodes have a WAL, and so a voter id and a store id, and reject other
+ * proposals. An INVITED node still yields to an invitation from another store's leader. */
 #include "sched/store/embedded/bootstrap.h"
 
 #include <stdio.h>
@@ -26,8 +27,10 @@
 #define FOUNDED_FILE         "store-born"
 #define HELLO_MAX_AGE_US     (4u * HELLO_INTERVAL_US)
 #define WAIT_LOG_INTERVAL_US 60000000u
-#define PROPOSER_TIMEOUT_US  3000000u  /* with a proposer that says nothing more */
-#define STALL_LOG_DELAY_US   10000000u /* then people are told for whom a birth waits */
+/* Acceptors wait this long for the proposer before they ask each other. */
+#define PROPOSER_TIMEOUT_US 3000000u
+/* A proposal may be pending this long before a warning names the missing nodes. */
+#define STALL_LOG_DELAY_US 10000000u
 
 static bool is_proposer(const struct embedded_store *s)
 {
@@ -57,18 +60,19 @@ void bootstrap_discard_wal(struct embedded_store *s, struct outbox *outbox)
 	s->boot_synced = false;
 	s->bootstrap.withdraw_due = false;
 	s->hello.response_due = false;
-	/* A run of the forgotten wal may be under way: its answer is not ours any more. */
+	/* Ignore the completion of any write to the deleted WAL. */
 	s->wal_token = 0;
 	s->raft.writing = false;
 	s->raft.state_seq = s->raft.state_writing_seq = s->raft.state_synced_seq = 0;
 	s->raft.writing_index = s->raft.synced_index = 0;
-	s->raft.nonce = rng_next(&s->rng); /* what was refused in between stays refused */
+	/* A new nonce keeps the proposals rejected so far from being accepted later. */
+	s->raft.nonce = rng_next(&s->rng);
 	s->raft.role = RAFT_FOLLOWER;
 	s->raft.leader = id_none;
 	s->raft.election_deadline_us = UINT64_MAX;
 }
 
-/* The first entry, the same wherever it is: who the members are. */
+/* Append the initial configuration. The entry is identical on every node that writes it. */
 static void write_first_entry(struct embedded_store *s, const struct voters *initial)
 {
 	struct raft_entry entry = {.index = 1, .term = 1, .kind = ENTRY_VOTERS};
@@ -99,7 +103,8 @@ void bootstrap_init(struct embedded_store *s, const struct disk_reader *disk)
 	s->bootstrap.founded = disk->read(disk->self, FOUNDED_FILE, &contents) != ERR_NOT_FOUND;
 	buffer_fini(&contents);
 	s->bootstrap.stall_deadline_us = s->now_us + PROPOSER_TIMEOUT_US;
-	/* Who accepts votes for the proposer in the first term, which is nobody else's. */
+	/* An acceptor stores the proposer's voter id as its vote in term 1, which no election
+	 * uses. */
 	s->bootstrap.accepted_voter[0] = s->wal.state.term == 1 ? s->wal.state.vote : id_none;
 	s->bootstrap.accepted[0] = !id_is_none(s->bootstrap.accepted_voter[0]);
 }
@@ -149,7 +154,7 @@ static void persist_proposal(struct embedded_store *s, struct id store, const st
 	s->bootstrap.next_log_us = s->now_us + STALL_LOG_DELAY_US;
 }
 
-/* Its sender has synced the same proposal. The first voter id is the only one. */
+/* Record that `from` has synced our proposal. Only its first voter id counts. */
 static void record_acceptance(struct embedded_store *s, const struct peer *from, struct id voter)
 {
 	uint32_t slot = proposal_slot(s, from->id);
@@ -192,7 +197,7 @@ static void handle_propose(struct embedded_store *s, const struct peer *from,
 		wal_append_state(&s->wal);
 	}
 	record_acceptance(s, from, msg->from);
-	if (s->boot_synced) /* else bootstrap_turn answers when it is durable */
+	if (s->boot_synced) /* otherwise bootstrap_send_round answers after the sync */
 		send_simple(s, from, RAFT_BOOTSTRAP_ACCEPT, s->wal.store, outbox);
 }
 
@@ -200,13 +205,14 @@ static void handle_accept(struct embedded_store *s, const struct peer *from,
 			  const struct raft_message *msg, struct outbox *outbox)
 {
 	if (embedded_is_empty(s) || !id_equal(msg->store, s->wal.store))
-		/* Ours once, and nothing came of it. */
+		/* The sender holds a proposal that we have abandoned. */
 		send_simple(s, from, RAFT_BOOTSTRAP_WITHDRAW, msg->store, outbox);
 	else
 		record_acceptance(s, from, msg->from);
 }
 
-/* To the proposer it is an end; the others only learn for whom they need not wait. */
+/* A rejection makes the proposer withdraw. An acceptor only stops counting the sender as
+ * missing. */
 static void handle_reject(struct embedded_store *s, const struct peer *from)
 {
 	uint32_t slot = proposal_slot(s, from->id);
@@ -217,7 +223,8 @@ static void handle_reject(struct embedded_store *s, const struct peer *from)
 	s->bootstrap.withdraw_due |= is_proposer(s);
 }
 
-/* By the proposer; or by a person, at one of the others, who then speaks to our voter. */
+/* A withdrawal is valid from the proposer, or from an acceptor on which an operator aborted the
+ * bootstrap. The latter addresses our voter id. */
 static void handle_withdraw(struct embedded_store *s, const struct peer *from,
 			    const struct raft_message *msg, struct outbox *outbox)
 {
@@ -264,13 +271,14 @@ void bootstrap_step(struct embedded_store *s, const struct peer *from,
 	case RAFT_PROBE:
 	case RAFT_PROBE_RESPONSE:
 	case RAFT_LOG_REPORT:
-		must(false); /* not about birth */
+		must(false); /* the caller routes these elsewhere */
 	}
 }
 
-/* ---- by N together ---- */
+/* ---- proposing ---- */
 
-/* The N lowest live schedulers, when we are the lowest of them. */
+/* Select the N live schedulers with the lowest ids. Returns false if there are too few, or if this
+ * node is not the lowest. */
 static bool select_initial_nodes(const struct embedded_store *s, struct id out[STORE_REPLICAS_MAX])
 {
 	uint32_t count = 0;
@@ -289,7 +297,7 @@ static bool select_initial_nodes(const struct embedded_store *s, struct id out[S
 	return count == s->cfg.bootstrap_expect;
 }
 
-/* Asks the N what they hold; proposes when all have just said: nothing. */
+/* Poll the selected nodes, and propose once all have recently reported being empty. */
 static void try_begin_proposal(struct embedded_store *s, struct outbox *outbox)
 {
 	struct id nodes[STORE_REPLICAS_MAX];
@@ -320,8 +328,8 @@ static void withdraw_proposal(struct embedded_store *s, struct outbox *outbox)
 		struct raft_message msg = {.kind = RAFT_BOOTSTRAP_WITHDRAW};
 
 		if (known != NULL)
-			known->hello_response_us =
-				0; /* who forgets it must say anew that it holds nothing */
+			/* Require a fresh report before the next proposal. */
+			known->hello_response_us = 0;
 		if (s->bootstrap.accepted[i])
 			msg.to = s->bootstrap.accepted_voter[i];
 		if (!id_equal(to.id, s->cfg.self))
@@ -330,7 +338,8 @@ static void withdraw_proposal(struct embedded_store *s, struct outbox *outbox)
 	bootstrap_discard_wal(s, outbox);
 }
 
-/* Also by one that accepted, when the proposer is silent: then it only asks who did the same. */
+/* Send the proposal to the nodes that have not accepted it. An acceptor does this too after the
+ * proposer times out, but with nonce 0, which only asks whether they have accepted. */
 static void send_proposal(struct embedded_store *s, struct outbox *outbox)
 {
 	struct raft_message msg = {.kind = RAFT_BOOTSTRAP_PROPOSE};
@@ -346,7 +355,6 @@ static void send_proposal(struct embedded_store *s, struct outbox *outbox)
 	}
 }
 
-/* All N have synced it: the store is born. */
 static void finish_if_all_accepted(struct embedded_store *s)
 {
 	struct voters initial = {.count = 0};
@@ -364,7 +372,7 @@ static void finish_if_all_accepted(struct embedded_store *s)
 	write_first_entry(s, &initial);
 }
 
-/* ---- a birth that waits ---- */
+/* ---- stalled bootstrap ---- */
 
 bool bootstrap_is_stalled(const struct embedded_store *s)
 {
@@ -408,7 +416,7 @@ static void log_stalled(struct embedded_store *s, struct outbox *outbox)
 			   id_text(s->wal.store).s, names, names);
 }
 
-/* ---- the turn ---- */
+/* ---- periodic work ---- */
 
 void bootstrap_log_waiting(struct embedded_store *s, struct outbox *outbox)
 {
@@ -437,7 +445,7 @@ void bootstrap_send_round(struct embedded_store *s, struct outbox *outbox)
 
 void bootstrap_turn(struct embedded_store *s, struct outbox *outbox)
 {
-	/* An earlier start was offered a store, and nothing came of it. */
+	/* Drop an invitation from an earlier boot that never brought any entries. */
 	if (embedded_is_blank(s) && !embedded_has_proposal(s) && s->wal.state.boot > 1)
 		bootstrap_discard_wal(s, outbox);
 	if (embedded_is_empty(s) && s->cfg.founder && !s->bootstrap.founded)

@@ -1,10 +1,13 @@
-/* Whose voice counts: each start of a voter has a boot count that it raised and synced before it spoke, and a nonce. The
- * leader records both in the seat, so that a log that was put back from a backup, or copied, is noticed by every member,
- * over changes of leader and restarts. Such a voter is not heard: neither its votes nor its acknowledgements count. The
- * leader dismisses it, and when that is committed tells it: it sets its store aside and joins anew, under a new id.
+/* Clone detection. Raft is unsafe if a voter's WAL is copied or restored from a backup.
  *
- * A log that was put back within the very start that is recorded shows a count above it. It is noticed by the leader that
- * counted on what it lacks now; by a later leader it is not. */
+ * At every start a voter increments and syncs its boot count, and picks a nonce. The leader records
+ * both in the configuration, so every member can recognize an old or duplicate boot, across
+ * restarts and leader changes. The votes and acknowledgements of such a voter are ignored. The
+ * leader removes it and, once that is committed, notifies it. The node then quarantines its replica
+ * and rejoins under a new voter id.
+ *
+ * A backup taken during the recorded boot restarts with a valid, higher count. Only the leader that
+ * received the lost acknowledgements detects that; a later leader does not. */
 #include "sched/store/embedded/clone_detection.h"
 
 #include <inttypes.h>
@@ -13,7 +16,8 @@
 #include "core/base/must.h"
 #include "sched/store/embedded/internal.h"
 
-#define MESSAGE_DELAY_MAX_US 10000000u /* no message of an earlier start is under way for so long */
+/* A message from an earlier boot is assumed not to be delayed for longer than this. */
+#define MESSAGE_DELAY_MAX_US 10000000u
 #define NOTICE_INTERVAL_US   1000000u
 
 static struct voter_boot *find_boot(struct embedded_store *s, struct id voter)
@@ -36,13 +40,13 @@ static struct voter_boot *add_boot(struct embedded_store *s, struct id voter, ui
 				   uint64_t nonce)
 {
 	if (s->clones.count == 2 * STORE_REPLICAS_MAX)
-		s->clones.count = 0; /* all are learnt again; what is in the set stands there */
+		s->clones.count = 0; /* full: relearn from messages and the configuration */
 	s->clones.boots[s->clones.count] = (struct voter_boot){
 		.voter = voter, .boot = boot, .nonce = nonce, .first_seen_us = s->now_us};
 	return &s->clones.boots[s->clones.count++];
 }
 
-/* What is known of a voter: what we heard ourselves, or what the set holds, whichever is later. */
+/* The later of the boot we observed and the boot in the configuration. NULL if neither exists. */
 static struct voter_boot *latest_boot(struct embedded_store *s, struct id voter)
 {
 	uint32_t slot = voters_find(&s->raft.voters, voter);
@@ -54,7 +58,7 @@ static struct voter_boot *latest_boot(struct embedded_store *s, struct id voter)
 		return known;
 	if (known == NULL)
 		return add_boot(s, voter, member->boot, member->nonce);
-	/* Of two starts with one count the recorded one is the true one. */
+	/* Of two boots with the same count, the recorded one is the original. */
 	if (known->boot < member->boot ||
 	    (known->boot == member->boot && known->nonce != member->nonce)) {
 		known->boot = member->boot;
@@ -65,8 +69,9 @@ static struct voter_boot *latest_boot(struct embedded_store *s, struct id voter)
 	return known;
 }
 
-/* A leader was elected, and what it sends is true whatever we think of its voter: that we heard a copy of it first, say. It is
- * followed from the start that is recorded, or a later one; and from one start in a term. */
+/* An elected leader is followed even if we marked it as cloned, for example because its clone
+ * reached us first. Its boot must be the recorded one or later, and only one boot is followed in a
+ * term. */
 static bool is_from_valid_leader(const struct embedded_store *s, const struct raft_message *msg)
 {
 	const struct raft *r = &s->raft;
@@ -102,7 +107,7 @@ void clone_check_lost_entries(struct embedded_store *s, struct outbox *outbox)
 		mark_cloned(s, known, known->boot, outbox);
 }
 
-/* It is out of the set: nobody needs what it holds. */
+/* Notify a clone, but only after its removal is committed and its log is no longer needed. */
 static void send_clone_notice(struct embedded_store *s, const struct peer *from,
 			      struct voter_boot *known, const struct raft_message *msg,
 			      struct outbox *outbox)
@@ -151,14 +156,13 @@ bool clone_check_sender(struct embedded_store *s, const struct peer *from,
 	}
 	if (msg->boot == known->boot && msg->nonce == known->nonce)
 		return true;
-	/* A late message of an earlier start is no news; the same count from two starts is, and so is an earlier start
-	 * that speaks long after. */
+	/* An earlier boot may only be a delayed message. It is a clone if it keeps sending, or if
+	 * two boots share a count. */
 	if (msg->boot == known->boot || known->first_seen_us + MESSAGE_DELAY_MAX_US < s->now_us)
 		mark_cloned(s, known, msg->boot, outbox);
 	return false;
 }
 
-/* Our own id from another start: somebody else runs on a copy of our log. */
 void clone_handle_own_id(struct embedded_store *s, const struct peer *from,
 			 const struct raft_message *msg, struct outbox *outbox)
 {
@@ -171,10 +175,11 @@ void clone_handle_own_id(struct embedded_store *s, const struct peer *from,
 		   id_text(msg->from).s, id_text(from->id).s);
 }
 
-/* ---- our own log was put back ---- */
+/* ---- rollback of our own WAL ---- */
 
-/* The only voter leads without asking anybody, also when its disk was put back to a time before the others voted. But nobody
- * else can have led since, nor committed what it lacks: who shows that he did, or follows one who did, knows better. */
+/* A sole voter elects itself, even if its disk was restored to a time before other voters were
+ * added. With a true sole voter there can be no other leader and no committed entry that it lacks,
+ * so either one proves the rollback. */
 static bool is_sole_voter_leader(const struct embedded_store *s)
 {
 	return raft_is_leader(&s->raft) && voters_is_sole_voter(&s->raft.voters, s->wal.voter);
@@ -211,7 +216,7 @@ bool clone_detect_second_leader(struct embedded_store *s, const struct raft_mess
 	return true;
 }
 
-/* ---- recorded ---- */
+/* ---- recording boots ---- */
 
 bool clone_record_boots(struct embedded_store *s, struct voters *next)
 {
@@ -234,7 +239,6 @@ bool clone_record_boots(struct embedded_store *s, struct voters *next)
 	return changed;
 }
 
-/* The leader says so of this very start: the set does without us. */
 void clone_handle_notice(struct embedded_store *s, const struct raft_message *msg,
 			 struct outbox *outbox)
 {

@@ -1,4 +1,5 @@
-/* The director's words, and what is applied. */
+/* The commit path: encrypt and append batches, apply them once committed, and answer the
+ * director. */
 #include "sched/store/embedded/commits.h"
 
 #include <stdlib.h>
@@ -6,7 +7,7 @@
 #include "core/base/must.h"
 #include "sched/store/embedded/internal.h"
 
-/* ---- what is under way ---- */
+/* ---- request queues ---- */
 
 static bool queue_push(struct commit_queue *queue, struct commit_request request)
 {
@@ -63,7 +64,7 @@ static void notify_fenced(uint64_t token, struct epoch epoch, enum err err, stru
 	outbox_notify(outbox, &notification);
 }
 
-/* ---- in ---- */
+/* ---- requests ---- */
 
 static enum err validate_commit(struct embedded_store *s, const struct notification *notification,
 				size_t *growth)
@@ -139,9 +140,10 @@ void commits_fence(struct embedded_store *s, const struct notification *notifica
 	must(pushed);
 }
 
-/* ---- out ---- */
+/* ---- results ---- */
 
-/* Leadership is gone: what was under way may or may not come to be. */
+/* Leadership was lost. A later leader may still commit the pending batches, so their outcome is
+ * unknown. */
 static void fail_pending(struct embedded_store *s, struct outbox *outbox)
 {
 	struct epoch epoch = s->leadership.last.leader.epoch;
@@ -182,7 +184,8 @@ static void notify_applied(const struct raft_entry *entry, struct bytes batch,
 	outbox_notify(outbox, &notification);
 }
 
-/* The leader's own are as they came: in one term an index has one entry. The others are opened. */
+/* Use the pending request's plaintext if it has the entry's index and term, which identify an entry
+ * uniquely. Otherwise decrypt. */
 static enum err decrypt_batch(struct embedded_store *s, const struct raft_entry *entry,
 			      struct bytes *out)
 {
@@ -230,8 +233,8 @@ void commits_apply(struct embedded_store *s, struct outbox *outbox)
 		outbox_notify(outbox, &notification);
 		s->restored_pending = false;
 	}
-	/* In slices: what the turn wants of disk and peers leaves before the rest, and the loop is held for a moment only. Far
-	 * behind, as after a start, nobody waits for that. */
+	/* Apply in small slices, so that the turn's writes and messages are not delayed. Use larger
+	 * ones to catch up, as after a restart. */
 	max_entries = s->raft.commit_index - s->applied > APPLY_CATCH_UP_PER_TURN
 			      ? APPLY_CATCH_UP_PER_TURN
 			      : APPLY_PER_TURN;

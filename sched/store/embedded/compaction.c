@@ -1,14 +1,17 @@
+/* Snapshots and log compaction. Each stage is spread over turns, so that a large state does not
+ * stall the event loop. */
 #include "sched/store/embedded/compaction.h"
 
 #include "sched/store/embedded/internal.h"
 #include "sched/store/raft/replicate.h"
 
-#define DISK_FULL_RETRY_US 10000000u /* a full disk is not written to at every turn */
-#define COMPACT_TURN_MAX   1024u     /* entries let go of in one turn: 0.3 ms */
-#define FREE_TURN_MAX      1024u     /* and pieces of an older map */
+#define DISK_FULL_RETRY_US 10000000u
+#define COMPACT_TURN_MAX   1024u /* log entries freed per turn */
+#define FREE_TURN_MAX      1024u /* parts of a replaced map freed per turn */
 
-/* A large state is written again for a share of its size in log: so much more is written, and that much is kept in memory
- * and read at a start. Well below where commits are refused. */
+/* The log size that triggers a snapshot. It grows with the state to bound write amplification, at
+ * the cost of memory and replay time, but stays well below the size at which commits are
+ * refused. */
 static uint64_t snapshot_threshold(const struct embedded_store *s)
 {
 	uint64_t configured =
@@ -20,7 +23,8 @@ static uint64_t snapshot_threshold(const struct embedded_store *s)
 	return share > configured ? share : configured;
 }
 
-/* A newer snapshot would begin every shipment anew: it waits for those that move, unless the log grows too long. */
+/* A new snapshot would restart every transfer, so it waits for the active ones unless the log is
+ * getting too long. */
 static bool is_sending(struct embedded_store *s)
 {
 	if (!raft_is_leader(&s->raft) || s->raft.log.size > LOG_MEMORY_MAX / 2)
@@ -62,8 +66,8 @@ void compaction_schedule(struct embedded_store *s)
 	s->compaction.target_index = base;
 }
 
-/* Not while the first run of a file is under way: it holds the state anew, and before it is durable the older files are
- * all there is. */
+/* Wait while the first group of a WAL file is being written. Until that is durable, only the older
+ * files have the term and vote. */
 static bool can_compact(const struct embedded_store *s)
 {
 	return s->compaction.target_index > s->raft.log.base_index &&
@@ -86,7 +90,6 @@ static void run_compaction(struct embedded_store *s, struct outbox *outbox)
 		wal_delete_before(&s->wal, file, outbox);
 }
 
-/* Freeing what a large map held takes long: a little in each turn. */
 static void free_old_map(struct embedded_store *s)
 {
 	if (s->compaction.old_map != NULL &&
@@ -124,7 +127,7 @@ static void run_writer(struct embedded_store *s, struct outbox *outbox)
 	if (r->log.size <= snapshot_threshold(s) || s->applied <= r->log.base_index ||
 	    s->compaction.target_index > r->log.base_index)
 		return;
-	/* Not of a state that will be another in a moment. */
+	/* Catch up first, or the snapshot would be outdated at once. */
 	if (r->commit_index - s->applied > APPLY_CATCH_UP_PER_TURN)
 		return;
 	begin_snapshot(s);
@@ -175,7 +178,8 @@ static bool is_in_use(const struct embedded_store *s, uint64_t index)
 	       (s->incoming.active && index == s->incoming.index);
 }
 
-/* What was read at start may be in the page cache only: nothing older goes before it, or a newer one, is durable. */
+/* The snapshot loaded at boot may be in the page cache only. Older ones are deleted only after it,
+ * or a newer one, is durable. */
 static void delete_stale_files(struct embedded_store *s, struct outbox *outbox)
 {
 	if (s->compaction.unsynced && s->compaction.sync_token == 0) {

@@ -1,4 +1,5 @@
-/* The store composes: it has no thought of its own. */
+/* The embedded back end's entry points: opens the store, routes events to its modules and runs
+ * their turns in order. */
 #include "sched/store/embedded/embedded.h"
 
 #include <inttypes.h>
@@ -48,7 +49,8 @@ static void init(struct embedded_store *s, const struct embedded_config *cfg, ui
 	buffer_init(&s->plaintext, FRAME_MAX);
 }
 
-/* What earlier lives left, then this start: a higher boot count, to be synced before we speak. */
+/* Load the snapshot and the WAL, and increment the boot count. That must be synced before this node
+ * takes part in Raft. */
 static enum err restore(struct embedded_store *s, const struct disk_reader *disk, char error[200])
 {
 	const uint8_t *key = embedded_is_scheduler(s) ? s->cfg.keyring->store_key : NULL;
@@ -109,6 +111,8 @@ static void op_close(struct store *store)
 
 /* ---- events ---- */
 
+/* True if a Raft message is for this replica and comes from a legitimate sender. The clone checks
+ * may quarantine the replica. */
 static bool admit_message(struct embedded_store *s, const struct peer *from,
 			  const struct raft_message *msg, struct outbox *outbox)
 {
@@ -123,7 +127,7 @@ static bool admit_message(struct embedded_store *s, const struct peer *from,
 		clone_handle_own_id(s, from, msg, outbox);
 		return false;
 	}
-	/* A seat's voter speaks from its own node. */
+	/* A member's messages must come from its own node. */
 	if (slot != VOTERS_NONE && !id_equal(s->raft.voters.members[slot].node, from->id))
 		return false;
 	return clone_check_sender(s, from, msg, outbox) &&
@@ -293,7 +297,6 @@ static void op_step(struct store *store, const struct event *event, struct outbo
 	if (s->fault != OK || (quarantine_in_progress(s) && event->kind != EVENT_DISK &&
 			       event->kind != EVENT_NOTIFICATION))
 		return;
-	/* The other kinds are not for us. */
 	if (event->kind == EVENT_FRAME && event->frame.type == FRAME_REQUEST)
 		quorum_recovery_handle_request(s, event, outbox);
 	else if (event->kind == EVENT_FRAME)
@@ -311,7 +314,7 @@ static void op_step(struct store *store, const struct event *event, struct outbo
 		handle_notification(s, event, outbox);
 }
 
-/* ---- the turn ---- */
+/* ---- end of turn ---- */
 
 static void log_ready(struct embedded_store *s, struct outbox *outbox)
 {
@@ -399,7 +402,7 @@ static uint64_t op_deadline_us(const struct store *store)
 	return deadline_us;
 }
 
-/* ---- what it shows ---- */
+/* ---- queries and construction ---- */
 
 static const struct kv *op_map(const struct store *store)
 {

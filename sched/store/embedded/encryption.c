@@ -1,3 +1,4 @@
+/* Authenticated encryption of batches and snapshot chunks, using libsodium. */
 #include "sched/store/embedded/encryption.h"
 
 #include <string.h>

@@ -1,8 +1,8 @@
-/* Batches and pieces of snapshots under the store key, so that a witness keeps what it can not read, and so that nothing
- * can be moved: where it stands is part of what is authenticated.
+/* Encrypts batches and snapshot chunks with the store key. A witness stores them without
+ * decrypting. Their position is authenticated, so ciphertext cannot be moved elsewhere.
  *
- * Sealed: nonce 24 | XChaCha20-Poly1305. The nonce is a keyed hash of the place and the content: no counter and no
- * randomness to lose, and two different contents never share one. */
+ * Format: nonce 24 | XChaCha20-Poly1305. The nonce is a keyed hash of position and plaintext. It
+ * needs no counter or randomness, and different plaintexts never share one. */
 #ifndef SCHED_STORE_EMBEDDED_ENCRYPTION_H
 #define SCHED_STORE_EMBEDDED_ENCRYPTION_H
 
@@ -14,14 +14,14 @@
 struct encryption_context {
 	struct id store;
 	struct epoch epoch;
-	uint64_t index; /* the position in the log; for a snapshot the position it was taken at */
-	uint64_t chunk; /* 0: a batch; else a snapshot's piece, from 1 */
+	uint64_t index; /* of the log entry or the snapshot */
+	uint64_t chunk; /* 0 for a batch; snapshot chunks count from 1 */
 };
 
-/* Appended to `out`. */
+/* Both functions append to `out`, and return ERR_FULL if it reaches its limit. */
 MUST_USE enum err encryption_seal(const uint8_t key[32], const struct encryption_context *context,
 				  struct bytes plaintext, struct buffer *out);
-/* ERR_AUTH: another key, another place, or touched. */
+/* Returns ERR_AUTH for a wrong key, a wrong context or modified data. */
 MUST_USE enum err encryption_open(const uint8_t key[32], const struct encryption_context *context,
 				  struct bytes sealed, struct buffer *out);
 

@@ -1,14 +1,14 @@
-/* What a node does with generations: whom it shows its own, what it does when it is shown another's, how the survivors
- * begin one, and what a voter asks before its first vote.
+/* Generation exchange. What a node does with a record depends on how it relates to its own:
  *
- *     shown a child of ours that seats us      -> adopt: our log stays, the old terms end
- *     shown any other descendant               -> our state is set aside, and we join it
- *     shown one that is neither                -> a rival: nothing is assigned until a person retires one
- *     shown an ancestor                        -> ours is the answer
+ *      a child that lists us as a voter   adopt it: keep the log and leave the old terms
+ *      any other descendant               quarantine the replica and rejoin
+ *      an ancestor                        reply with our record
+ *      a rival                            stop scheduling until an operator retires one side
  *
- * An adopted generation is begun when a leader of it wrote its first entry. Before that each survivor tells the others
- * where its log ends, and that can not change any more, since nobody takes anything from an older generation; when all
- * have told, the best of them is the least that is voted for. So nothing is lost that any of them holds. */
+ * Before the first election of a new generation, each survivor reports where its log ends. That
+ * cannot change any more, because it accepts nothing from the old generation. When all have
+ * reported, only a candidate with the most up-to-date log can win, so no committed entry that a
+ * survivor holds is lost. */
 #include "sched/store/embedded/generation_sync.h"
 
 #include <stdio.h>
@@ -24,7 +24,7 @@
 #define SYNC_INTERVAL_US   100000u
 #define WRITE_RETRY_US     1000000u
 
-/* ---- saying ---- */
+/* ---- sending ---- */
 
 void generation_sync_send(struct embedded_store *s, const struct peer *to, struct raft_message *msg,
 			  struct outbox *outbox)
@@ -105,7 +105,6 @@ void embedded_observe_director(struct embedded_store *s, const struct peer *from
 		send_generation(s, from, outbox);
 }
 
-/* The same for a message of another generation: these come many at a time. */
 void generation_sync_handle_mismatch(struct embedded_store *s, const struct peer *from,
 				     const struct raft_message *msg, struct outbox *outbox)
 {
@@ -121,7 +120,7 @@ void generation_sync_handle_mismatch(struct embedded_store *s, const struct peer
 	embedded_sync_generation(s, from, &theirs, outbox);
 }
 
-/* ---- knowing ---- */
+/* ---- the latest known generation ---- */
 
 static void persist_latest(struct embedded_store *s, struct outbox *outbox)
 {
@@ -183,7 +182,7 @@ void generation_sync_adopt(struct embedded_store *s, const struct generation *ge
 		   generation_text(gen).s, voters_voting_count(&gen->voters));
 }
 
-/* ---- being shown one ---- */
+/* ---- receiving ---- */
 
 static void record_rival(struct embedded_store *s, const struct peer *from,
 			 const struct generation *gen, struct outbox *outbox)
@@ -191,7 +190,7 @@ static void record_rival(struct embedded_store *s, const struct peer *from,
 	struct wal *w = &s->wal;
 
 	if (!id_equal(gen->store, w->store)) {
-		s->generations.foreign = *gen; /* another store altogether: birth.c says so */
+		s->generations.foreign = *gen; /* another store; join.c reports that */
 		return;
 	}
 	if (w->rival.number > 0 && generation_compare(&w->rival, gen) != GENERATION_OLDER)
@@ -337,9 +336,9 @@ bool generation_sync_step(struct embedded_store *s, const struct peer *from,
 	return true;
 }
 
-/* ---- the turn ---- */
+/* ---- periodic work ---- */
 
-/* Nobody led in our generation yet, as far as our log knows. */
+/* True on a survivor whose log has no entry of the new generation yet. */
 static bool awaits_first_leader(const struct embedded_store *s)
 {
 	return generation_of_term(log_last_term(&s->raft.log)) < s->wal.generation.number &&
@@ -371,7 +370,8 @@ static void send_log_reports(struct embedded_store *s, struct outbox *outbox)
 	}
 }
 
-/* What is least voted for: the best of all, once all have told; before that only what a leader of this generation wrote. */
+/* Once all survivors have reported, require the most up-to-date of their logs. Until then, vote
+ * only for a log that already has an entry of this generation. */
 static void update_election_floor(struct embedded_store *s)
 {
 	const struct generation_sync *state = &s->generations;
@@ -436,9 +436,9 @@ static void probe_all(struct embedded_store *s, struct outbox *outbox)
 	}
 }
 
-/* A voter that starts may be one that was lost: it votes only when nobody knew better. Who hears a leader, or one that did a
- * moment ago, need not ask on: a majority of this very generation was there then, and a loss is confirmed only when none was
- * for long. */
+/* A restarting voter may have been declared lost, so it asks for a newer generation before it
+ * votes. It stops early if it or a peer has recent contact with a leader: this generation then
+ * still had a quorum, and confirm-loss requires a long time without one. */
 static void run_boot_probe(struct embedded_store *s, struct outbox *outbox)
 {
 	struct generation_sync *state = &s->generations;
@@ -469,7 +469,7 @@ void generation_sync_turn(struct embedded_store *s, struct outbox *outbox)
 	}
 	if (!wal_exists(&s->wal))
 		return;
-	/* An end that came between hearing of it and acting on it. */
+	/* The node may have crashed between persisting a newer generation and acting on it. */
 	if (!state->checked_at_boot &&
 	    generation_compare(&s->wal.generation, &state->latest) == GENERATION_OLDER) {
 		struct generation latest = state->latest;

@@ -1,3 +1,4 @@
+/* Builds and sends RAFT_HELLO and RAFT_HELLO_RESPONSE. */
 #include "sched/store/embedded/hello.h"
 
 #include "sched/store/embedded/internal.h"

@@ -70,7 +70,7 @@ uint64_t embedded_quorum_lost_us(const struct embedded_store *s)
 		return 0;
 	if (s->quorum_lost_us != 0)
 		return s->quorum_lost_us;
-	/* No turn came since: who only follows has nothing to wake for. */
+	/* No turn has recorded the loss yet. A learner has no timer that would cause one. */
 	return s->raft.leader_contact_us > 0 ? s->raft.leader_contact_us : s->now_us;
 }
 

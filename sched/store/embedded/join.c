@@ -1,3 +1,6 @@
+/* Joining a store. The leader sends HELLO to each node that it wants as a member. An empty node
+ * creates a WAL for that store and, once it is durable, responds with its new voter id.
+ * membership.c then adds it as a learner. */
 #include "sched/store/embedded/join.h"
 
 #include "core/proto/rpc.h"
@@ -19,7 +22,8 @@ static void report_foreign_store(struct embedded_store *s, const struct peer *fr
 		   id_text(s->wal.store).s, id_text(msg->store).s, id_text(from->id).s);
 }
 
-/* What we would be given we could not read. A worker that holds no copy needs none: it is not asked to be a witness. */
+/* Exit, and return true, if the leader's state has a schema that this node cannot read. A worker
+ * without a replica keeps running; it is just not chosen as a witness. */
 static bool exit_if_schema_unsupported(struct embedded_store *s, const struct raft_message *msg,
 				       struct outbox *outbox)
 {
@@ -35,7 +39,8 @@ static bool exit_if_schema_unsupported(struct embedded_store *s, const struct ra
 	return true;
 }
 
-/* A wal for the store that is offered, of its generation: which has to be known first. */
+/* Create a WAL in the leader's store and generation. If that is not the generation we know,
+ * exchange records instead and return false. */
 static bool join_offered_store(struct embedded_store *s, const struct peer *from,
 			       const struct raft_message *msg, struct outbox *outbox)
 {
@@ -122,8 +127,8 @@ void join_step(struct embedded_store *s, const struct peer *from, const struct r
 		bootstrap_step(s, from, msg, outbox);
 }
 
-/* The leader looks for schedulers that do not follow yet, for lost ones that came back under another voter id, for those
- * that have not said yet which level they know, and for a witness when it needs one. */
+/* Send HELLO to schedulers that are not members yet, to the chosen witness, to unresponsive members
+ * (which may have a new voter id), and to members with an unknown schema version. */
 static void invite_nodes(struct embedded_store *s, struct outbox *outbox)
 {
 	struct membership_candidate candidates[STORE_MEMBERS_MAX];

@@ -1,3 +1,4 @@
+/* Derives the director and its status from the Raft state, and reports changes. */
 #include "sched/store/embedded/leadership.h"
 
 #include "sched/store/embedded/internal.h"
@@ -19,7 +20,7 @@ static bool same_leadership(const struct notification *a, const struct notificat
 	       a->leader.split_brain == b->leader.split_brain;
 }
 
-/* A witness leads, but is no director. */
+/* The leader's node id. None if the leader is unknown or a witness, which cannot direct. */
 static struct id current_director(const struct embedded_store *s)
 {
 	const struct raft *r = &s->raft;
@@ -30,6 +31,8 @@ static struct id current_director(const struct embedded_store *s)
 	return r->leader_node;
 }
 
+/* The highest schema version that all members and live schedulers support; 0 until all have
+ * reported theirs. */
 static uint32_t common_schema_version(const struct embedded_store *s)
 {
 	uint32_t min = s->cfg.schema_version;
@@ -53,6 +56,7 @@ static uint32_t common_schema_version(const struct embedded_store *s)
 	return min;
 }
 
+/* Tell the director which recovery started the current generation, if any did. */
 static void notify_generation(struct embedded_store *s, struct outbox *outbox)
 {
 	const struct generation *gen = &s->wal.generation;
@@ -90,8 +94,8 @@ static void log_leader_change(struct embedded_store *s, const struct notificatio
 	s->leadership.logged_epoch = notification->leader.epoch;
 }
 
-/* A leader that is silent for a moment is no news: either it is heard again, or another leads soon, and that is said.
- * Only who votes says it: others are not told when they are left out. */
+/* Only voters log the loss. A learner is not told when it is removed, so it cannot distinguish
+ * removal from a lost leader. */
 void leadership_log_loss(struct embedded_store *s, struct outbox *outbox)
 {
 	if (s->now_us < s->leadership.log_loss_us)

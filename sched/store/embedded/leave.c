@@ -1,9 +1,12 @@
-/* A node that ends in order asks what becomes of its vote.
+/* Graceful stop and leave.
  *
- * It asks the leader, again and again, until it is answered or VOTE_RELEASE_TIMEOUT_MS have passed; a leader asks itself. Who leaves
- * loses its seat, and another takes its vote at once. Who only stops keeps its vote, unless the others would be no quorum
- * without it: then it becomes a learner first. Every member hears of it, so that whoever leads next can tell one that
- * stopped from one that left: both look the same in the views. */
+ * The node repeats RAFT_LEAVE until the leader answers or VOTE_RELEASE_TIMEOUT_MS passes; a leader
+ * handles its own request. A node that leaves is removed, and a replacement takes its vote at once.
+ * A node that only stops keeps its vote, unless the rest would have no quorum; then it is demoted
+ * to a learner first.
+ *
+ * The request goes to all members. Stopping and leaving look the same in gossip, and any future
+ * leader has to tell them apart. */
 #include "sched/store/embedded/leave.h"
 
 #include <string.h>
@@ -87,7 +90,7 @@ static void respond(struct embedded_store *s, const struct vote_release *release
 	raft_send(&s->raft, &release->requester, release->voter, &msg, outbox);
 }
 
-/* The others would be no majority that answers, of either set. */
+/* True if the responsive members other than `node` are not a quorum. */
 static bool is_needed_for_quorum(const struct embedded_store *s, struct id node)
 {
 	bool agrees[STORE_REPLICAS_MAX];
@@ -112,7 +115,8 @@ static bool is_voter(const struct embedded_store *s, struct id node)
 	return false;
 }
 
-/* What has become of it; false: not known yet. */
+/* Returns true, with `result` set, when the release is over. On the leader it also decides
+ * `needs_change`, which membership.c acts on. */
 static bool try_finish(struct embedded_store *s, struct vote_release *release,
 		       enum vote_release_result *result)
 {
@@ -124,10 +128,10 @@ static bool try_finish(struct embedded_store *s, struct vote_release *release,
 							      : VOTE_RELEASE_NOT_NEEDED;
 	if (!wal_exists(&s->wal) || s->raft.voters.count == 0)
 		return true;
-	/* A leader hands over first. */
+	/* A departing leader also waits until it has stepped down. */
 	if (!is_voter(s, release->node) && config_committed && !(self && is_leader))
 		return true;
-	/* Who only stops, and is all there is, need not wait for one to vote in its place. */
+	/* Give up on a timeout, or at once if the only member stops and so has no replacement. */
 	if (release->deadline_us <= s->now_us ||
 	    (!release->permanent && s->raft.voters.count == 1)) {
 		*result = VOTE_RELEASE_FAILED;
@@ -171,7 +175,7 @@ void leave_turn(struct embedded_store *s, struct outbox *outbox)
 			respond(s, &finished, result, outbox);
 			continue;
 		}
-		/* A leader that goes tells the others too, once. */
+		/* A leader needs no response, so it announces only once. */
 		if (id_equal(release->node, s->cfg.self) && s->boot_synced &&
 		    release->next_send_us <= s->now_us &&
 		    !(release->announced && raft_is_leader(&s->raft)))
@@ -180,7 +184,7 @@ void leave_turn(struct embedded_store *s, struct outbox *outbox)
 	}
 }
 
-/* One that goes asks us. Only a leader answers; the others know it then. */
+/* Every member records the departure. Only the leader acts on it and responds. */
 static void handle_leave(struct embedded_store *s, const struct peer *from,
 			 const struct raft_message *msg)
 {

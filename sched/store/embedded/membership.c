@@ -1,9 +1,9 @@
-/* Who should sit: the leader moves the set towards the wish, one change at a time.
+/* The leader's membership controller. It moves the configuration towards the policy one change at a
+ * time, and confirms its leadership with a fence before each.
  *
- * Before it changes the set it proves that it still leads (a fence). Changes that rest on what the views say, or only make
- * the set better, are a minute apart: views flap. No pace is kept where nothing can flap: a set that grows up to what is
- * wished for, and a vote that can not be kept (its node left or stops, its log was lost, copied or put back). Learners
- * have no vote: they come and go at once. */
+ * Gossip can flap, so changes that rely on it, or that only improve placement, are at least
+ * change_interval_ms apart. The limit does not apply to growth up to the target, to learners, or to
+ * a vote that cannot be kept: its node leaves or stops, or its WAL was lost, cloned or restored. */
 #include "sched/store/embedded/membership.h"
 
 #include <stdio.h>
@@ -13,7 +13,8 @@
 #include "sched/state/schema_version.h"
 #include "sched/store/embedded/internal.h"
 
-#define THIRD_VOTER_WAIT_US 60000000u /* for a third voter, until two are better than one */
+/* How long a sole voter waits for a third candidate before it settles for two voters. */
+#define THIRD_VOTER_WAIT_US 60000000u
 
 struct membership_policy membership_policy(const struct embedded_store *s)
 {
@@ -50,7 +51,8 @@ static struct membership_candidate candidate_from_gossip(const struct embedded_s
 		    known->state[VIEW_SCHEDULERS] == MEMBER_LEFT;
 
 	memcpy(candidate.machine, known->machine, sizeof(candidate.machine));
-	/* A worker too old for the state is no witness; a scheduler is told, and stops. */
+	/* A worker that is too old for the schema cannot be a witness. Such a scheduler exits when
+	 * it is invited. */
 	if (!candidate.scheduler && known->schema_version != 0 &&
 	    known->schema_version < schema_version)
 		candidate.alive = false;
@@ -77,12 +79,11 @@ static struct membership_candidate candidate_from_member(const struct embedded_s
 		.responsive = raft_is_responsive(&s->raft, member->voter),
 		.expired = s->now_us - s->raft.leader_since_us >= replace_after_us};
 
-	/* Not known: so no other's. */
+	/* Its machine is unknown, so treat it as unique. */
 	memcpy(candidate.machine, member->node.b, sizeof(candidate.machine));
 	return candidate;
 }
 
-/* Every known node as one that could sit; ourselves first. */
 uint32_t membership_candidates(const struct embedded_store *s,
 			       struct membership_candidate out[STORE_MEMBERS_MAX])
 {
@@ -102,7 +103,7 @@ uint32_t membership_candidates(const struct embedded_store *s,
 		if (!id_equal(s->known_nodes.nodes[i].node, s->cfg.self))
 			out[count++] =
 				candidate_from_gossip(s, &s->known_nodes.nodes[i], schema_version);
-	/* Members no view speaks of any more. */
+	/* Members that gossip does not know. */
 	for (uint32_t i = 0; i < s->raft.voters.count && count < STORE_MEMBERS_MAX; i++) {
 		const struct raft_member *member = &s->raft.voters.members[i];
 
@@ -120,7 +121,7 @@ uint32_t membership_candidates(const struct embedded_store *s,
 	return count;
 }
 
-/* A majority that we hear now: none that needs the silent should come to be. */
+/* Never switch to a configuration whose quorum depends on unresponsive members. */
 static bool has_responsive_quorum(const struct embedded_store *s, const struct voters *next)
 {
 	bool agrees[STORE_REPLICAS_MAX];
@@ -130,7 +131,7 @@ static bool has_responsive_quorum(const struct embedded_store *s, const struct v
 	return voters_have_quorum(next, agrees);
 }
 
-/* ---- in words ---- */
+/* ---- logging ---- */
 
 static void format_node_name(const struct embedded_store *s, struct id node,
 			     char out[NAME_MAX_LEN + 1])
@@ -192,7 +193,7 @@ static void log_change(const struct embedded_store *s, const struct voters *from
 		   voters_is_joint(&s->raft.voters) ? " by=joint" : "", reason);
 }
 
-/* ---- the pace ---- */
+/* ---- making changes ---- */
 
 static bool votes_differ(const struct voters *a, const struct voters *b)
 {
@@ -207,7 +208,8 @@ static bool votes_differ(const struct voters *a, const struct voters *b)
 	return false;
 }
 
-/* Whoever leads next must keep the pace too: every member notes when who votes changed. */
+/* Every member tracks when the voters last changed, so that the rate limit survives a change of
+ * leader. */
 static void track_voter_changes(struct embedded_store *s)
 {
 	if (s->membership.seen_index == s->raft.voters_index)
@@ -227,7 +229,7 @@ static bool rate_limit_allows(const struct embedded_store *s, const struct membe
 		       s->now_us;
 }
 
-/* The change to make now: a start to record first, then who sits. */
+/* Find the change to make now, if any. Recording new boots comes before any membership plan. */
 static bool next_change(struct embedded_store *s, struct membership_plan *plan)
 {
 	struct membership_candidate candidates[STORE_MEMBERS_MAX];
@@ -254,13 +256,14 @@ static bool next_change(struct embedded_store *s, struct membership_plan *plan)
 	}
 	if (!found || (rate_limit_allows(s, plan) && has_responsive_quorum(s, &plan->next)))
 		return found;
-	/* Who learns does not wait for it. */
+	/* Learner changes need not wait for a blocked voter change. */
 	policy.learners_only = true;
 	return plan->changes_voters &&
 	       membership_plan_next(&s->raft.voters, candidates, count, policy, plan);
 }
 
-/* A witness that leads hands over to a scheduler who votes; only where there is none it seats one. */
+/* A leading witness transfers leadership to a voting scheduler. It changes the configuration itself
+ * only if there is none. */
 static bool has_transfer_target(const struct embedded_store *s)
 {
 	const struct voters *set = &s->raft.voters;
@@ -272,8 +275,8 @@ static bool has_transfer_target(const struct embedded_store *s)
 	return false;
 }
 
-/* A new leader takes everybody for heard until it has waited for them. Who sits is not decided on that: one that is gone
- * would be counted on. */
+/* A new leader treats all members as responsive for one election timeout. Planning on that
+ * assumption could count on a dead voter. */
 static bool has_unconfirmed_voter(const struct embedded_store *s)
 {
 	const struct voters *set = &s->raft.voters;

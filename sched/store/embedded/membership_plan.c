@@ -1,21 +1,23 @@
+/* Chooses voters, learners and witnesses by a greedy search over a placement score. */
 #include "sched/store/embedded/membership_plan.h"
 
 #include <string.h>
 
 #include "core/base/must.h"
 
-/* What a decision is made from. `seat` is by seat of `now`; a seat of whom nothing is known has no sitter. */
+/* The input of one decision. A slot is an index into current->members. `by_slot` has the candidate
+ * for each, or NULL if its node is unknown. */
 struct planner {
 	const struct voters *current;
 	const struct membership_candidate *candidates;
 	uint32_t count;
 	struct membership_policy policy;
 	const struct membership_candidate *by_slot[STORE_REPLICAS_MAX];
-	bool single_machine; /* all live nodes are on one: machines do not tell them apart */
+	bool single_machine; /* all live nodes share one machine */
 	uint32_t witness;
 };
 
-/* A set being made: places in `now`. */
+/* A tentative set of voters, by slot. */
 struct selection {
 	bool votes[STORE_REPLICAS_MAX];
 	uint32_t count;
@@ -38,7 +40,7 @@ static void planner_init(struct planner *p, const struct voters *current,
 		while (slot < current->count &&
 		       !id_equal(current->members[slot].node, candidates[i].node))
 			slot++;
-		/* A node that lost its log can have two seats for a while. */
+		/* A node that lost its WAL can occupy two slots for a while. */
 		for (; slot < current->count; slot++)
 			if (id_equal(current->members[slot].node, candidates[i].node))
 				p->by_slot[slot] = &candidates[i];
@@ -50,7 +52,7 @@ static void planner_init(struct planner *p, const struct voters *current,
 	}
 }
 
-/* The seat's voter is no more: its node has another id now. */
+/* True if the member's node now has another voter id, which means that it lost its WAL. */
 static bool is_stale(const struct planner *p, uint32_t slot)
 {
 	const struct membership_candidate *candidate = p->by_slot[slot];
@@ -64,7 +66,7 @@ static bool is_self(const struct planner *p, uint32_t slot)
 	return p->by_slot[slot] != NULL && p->by_slot[slot]->self && !is_stale(p, slot);
 }
 
-/* Its vote goes at once, whoever is there to take it. */
+/* Such a vote is removed at once, with or without a replacement. */
 static bool must_lose_vote(const struct planner *p, uint32_t slot)
 {
 	const struct membership_candidate *candidate = p->by_slot[slot];
@@ -73,7 +75,7 @@ static bool must_lose_vote(const struct planner *p, uint32_t slot)
 	       (candidate->left || candidate->must_demote || candidate->cloned);
 }
 
-/* Its vote goes when there is another to take it. */
+/* Such a vote is removed only when there is a replacement. */
 static bool should_be_replaced(const struct planner *p, uint32_t slot)
 {
 	const struct membership_candidate *candidate = p->by_slot[slot];
@@ -96,7 +98,7 @@ static bool same_zone(const struct membership_candidate *a, const struct members
 	       strcmp(a->zone, b->zone) == 0;
 }
 
-/* Another of the choice, before this place, is on the same machine. */
+/* True if another selected voter, in a slot below `end`, is on the same machine. */
 static bool shares_machine(const struct planner *p, const struct selection *selection,
 			   uint32_t slot, uint32_t end)
 {
@@ -117,8 +119,8 @@ static bool shares_zone(const struct planner *p, const struct selection *selecti
 	return false;
 }
 
-/* Two schedulers, so that one can follow the other; then machines, schedulers, zones: what comes first outweighs all that
- * follows. */
+/* Higher is better. In strict order of priority: two schedulers (for failover), distinct machines,
+ * more schedulers, distinct zones. */
 static uint32_t score(const struct planner *p, const struct selection *selection)
 {
 	uint32_t machines = 0, schedulers = 0, zones = 0;
@@ -140,7 +142,7 @@ static void set_vote(struct selection *selection, uint32_t slot, bool votes)
 	selection->count += votes ? 1u : UINT32_MAX;
 }
 
-/* The seat that makes the choice best by joining it; VOTERS_NONE: none can. */
+/* The eligible slot that raises the score most, or VOTERS_NONE. */
 static uint32_t best_to_add(const struct planner *p, const struct selection *selection)
 {
 	uint32_t best = VOTERS_NONE, best_score = 0;
@@ -151,7 +153,7 @@ static uint32_t best_to_add(const struct planner *p, const struct selection *sel
 		if (selection->votes[i] || !may_vote(p, i) ||
 		    (p->policy.spread && shares_machine(p, selection, i, p->current->count)))
 			continue;
-		/* A witness beside a voter on one machine adds nothing. */
+		/* A witness on a voter's machine adds no fault tolerance. */
 		if (!p->current->members[i].scheduler && !p->single_machine &&
 		    shares_machine(p, selection, i, p->current->count))
 			continue;
@@ -164,7 +166,8 @@ static uint32_t best_to_add(const struct planner *p, const struct selection *sel
 	return best;
 }
 
-/* The seat that the choice misses least; never our own. */
+/* The voter to drop: one due for replacement, else a dead one, else the one that costs the least
+ * score. Never this node. */
 static uint32_t best_to_drop(const struct planner *p, const struct selection *selection)
 {
 	uint32_t best = VOTERS_NONE, best_score = 0;
@@ -186,7 +189,7 @@ static uint32_t best_to_drop(const struct planner *p, const struct selection *se
 	return best;
 }
 
-/* One for one, when that is better by what counts first. */
+/* Make the best one-for-one swap. Returns the reason, or NULL if none raises the score. */
 static const char *improve_by_swap(const struct planner *p, struct selection *selection)
 {
 	struct selection best = *selection;
@@ -214,7 +217,6 @@ static const char *improve_by_swap(const struct planner *p, struct selection *se
 	return "a better place: machines, then schedulers, then zones";
 }
 
-/* The choice has a majority of voters that answer. */
 static bool has_responsive_quorum(const struct planner *p, const struct selection *selection)
 {
 	uint32_t responsive = 0;
@@ -225,7 +227,7 @@ static bool has_responsive_quorum(const struct planner *p, const struct selectio
 	return responsive > selection->count / 2;
 }
 
-/* With one scheduler left for good, witnesses would only be there to fail. */
+/* True if only one scheduler remains in the cluster. Witnesses then only add ways to fail. */
 static bool is_lone_scheduler(const struct planner *p, const struct selection *selection)
 {
 	uint32_t chosen = 0, remaining = 0;
@@ -237,6 +239,7 @@ static bool is_lone_scheduler(const struct planner *p, const struct selection *s
 	return chosen == 1 && remaining == 1;
 }
 
+/* Deselect the unresponsive voters if `responsive` is set, and the witnesses if `scheduler` is. */
 static void keep_only(const struct planner *p, struct selection *selection, bool responsive,
 		      bool scheduler)
 {
@@ -247,7 +250,7 @@ static void keep_only(const struct planner *p, struct selection *selection, bool
 			set_vote(selection, i, false);
 }
 
-/* One more candidate than those who could vote now is on its way. */
+/* True if a node outside the selection is likely to become eligible soon. */
 static bool has_third_candidate(const struct planner *p, const struct selection *selection)
 {
 	for (uint32_t i = 0; i < p->count; i++) {
@@ -265,7 +268,8 @@ static bool has_third_candidate(const struct planner *p, const struct selection 
 	return false;
 }
 
-/* Who stays, whatever else happens; why, when somebody does not. */
+/* Select the current voters that need no replacement. Returns the reason if one must lose its vote
+ * at once, and otherwise NULL. */
 static const char *keep_healthy_voters(const struct planner *p, struct selection *selection)
 {
 	const char *reason = NULL;
@@ -284,7 +288,7 @@ static const char *keep_healthy_voters(const struct planner *p, struct selection
 	return reason;
 }
 
-/* Those that are only dead keep their votes as long as nobody takes them. */
+/* Dead voters keep their votes until they have replacements. */
 static void keep_unreplaced_voters(const struct planner *p, struct selection *selection)
 {
 	for (uint32_t i = 0; i < p->current->count && selection->count < p->policy.target_voters;
@@ -293,7 +297,7 @@ static void keep_unreplaced_voters(const struct planner *p, struct selection *se
 			set_vote(selection, i, true);
 }
 
-/* Somebody loses the vote only because the views hold it dead. */
+/* True if a voter is dropped only because gossip reports it dead. */
 static bool drops_expired_voter(const struct planner *p, const struct selection *selection)
 {
 	for (uint32_t i = 0; i < p->current->count; i++)
@@ -302,7 +306,7 @@ static bool drops_expired_voter(const struct planner *p, const struct selection 
 	return false;
 }
 
-/* Who should vote; why it is not as it was, or NULL. */
+/* Select the next voters. Returns the reason for the change, or NULL to keep the current ones. */
 static const char *select_voters(const struct planner *p, struct selection *selection, bool *urgent)
 {
 	uint32_t before = voters_voting_count(p->current), added = 0, slot;
@@ -318,7 +322,7 @@ static const char *select_voters(const struct planner *p, struct selection *sele
 	if (removal_reason != NULL) {
 		if (is_lone_scheduler(p, selection))
 			keep_only(p, selection, false, true);
-		/* Its going would leave no quorum: then the silent go with it. */
+		/* If the rest would have no quorum, drop the unresponsive voters too. */
 		if (!has_responsive_quorum(p, selection))
 			keep_only(p, selection, true, false);
 		return removal_reason;
@@ -364,7 +368,7 @@ static void add_learners(const struct planner *p, struct voters *next)
 	}
 }
 
-/* A learner that is of no use any more: gone, another by now, or a witness that is not needed. */
+/* True for a learner that is stale, expired, cloned or has left, and for a surplus witness. */
 static bool is_unneeded_learner(const struct planner *p, const struct raft_member *member,
 				uint32_t slot)
 {
@@ -380,7 +384,7 @@ static bool is_unneeded_learner(const struct planner *p, const struct raft_membe
 	       (!member->scheduler && !is_chosen_witness);
 }
 
-/* The set with the votes as chosen. */
+/* Build the configuration. A scheduler that loses its vote stays as a learner if it can return. */
 static void apply_selection(const struct planner *p, const struct selection *selection,
 			    struct voters *next)
 {
@@ -448,7 +452,7 @@ static bool is_current_voter(const struct planner *p, const struct membership_ca
 	return slot != VOTERS_NONE && p->current->members[slot].votes;
 }
 
-/* It votes, or is a scheduler that could soon. */
+/* True for a voter that stays, and for a scheduler that could soon vote. */
 static bool is_expected_voter(const struct planner *p, const struct membership_candidate *candidate)
 {
 	if (candidate->left || candidate->must_demote || candidate->expired)
@@ -457,7 +461,7 @@ static bool is_expected_voter(const struct planner *p, const struct membership_c
 	       (candidate->scheduler && candidate->alive && !candidate->stopping);
 }
 
-/* Its machine holds nobody that counts. */
+/* True if no expected voter shares the candidate's machine. */
 static bool has_own_machine(const struct planner *p, const struct membership_candidate *candidate)
 {
 	for (uint32_t i = 0; i < p->count; i++)
@@ -506,7 +510,8 @@ uint32_t membership_plan_pick_witness(const struct voters *current,
 		machines += first_on_machine;
 		expected++;
 	}
-	/* One scheduler alone has no need of witnesses; and of two, none is put behind a witness. */
+	/* No witness is needed with one scheduler or with enough machines, and none may displace
+	 * one of only two schedulers. */
 	if (schedulers < 2 || machines >= policy.target_voters ||
 	    (expected >= policy.target_voters && schedulers < 3))
 		return VOTERS_NONE;
@@ -515,7 +520,7 @@ uint32_t membership_plan_pick_witness(const struct voters *current,
 
 		if (!may_witness(&planner, &candidates[i]))
 			continue;
-		/* One that was drafted already is kept to. */
+		/* Stay with a witness that is already a learner. */
 		if (voters_find_node(current, candidates[i].node) != VOTERS_NONE)
 			return i;
 		candidate_score = zone_score(&planner, &candidates[i]);

@@ -1,8 +1,9 @@
-/* Who should sit: the next change of the set towards the wished one. It decides only; the leader makes the change, at
- * its own pace (seats.c).
+/* Membership planning: pure functions that compute the next Raft configuration. membership.c
+ * decides when to apply it.
  *
- * Machines of their own come first, then schedulers before witnesses, then zones of their own. A vote is taken from who
- * left or lost its log at once; from who is only dead not before somebody else can take it. */
+ * The voters should include two schedulers. After that the planner prefers distinct machines, then
+ * schedulers over witnesses, then distinct zones. A node that left or was cloned loses its vote at
+ * once. One that is dead or lost its WAL keeps the vote until there is a replacement. */
 #ifndef SCHED_STORE_EMBEDDED_MEMBERSHIP_PLAN_H
 #define SCHED_STORE_EMBEDDED_MEMBERSHIP_PLAN_H
 
@@ -11,44 +12,45 @@
 
 #include "sched/store/raft/voters.h"
 
-/* What the leader knows of one node that could sit, or sits. */
+/* What the leader knows about a member or potential member. */
 struct membership_candidate {
 	struct id node;
-	struct id voter; /* what it says itself; none: not asked yet */
+	struct id voter; /* as the node reports it; none if unknown */
 	uint8_t machine[16];
-	const char *zone; /* "": not known; borrowed */
+	const char *zone; /* borrowed; "" if unknown */
 	bool scheduler;
 	bool self;
 	bool alive;
-	bool responsive;  /* it follows, and answers */
-	bool caught_up;   /* follows closely */
-	bool expired;     /* dead for longer than replace_after */
-	bool left;        /* for good: its seat goes at once */
-	bool must_demote; /* it stops: its vote goes at once, its seat stays */
-	bool stopping;    /* soon: it is given no vote now, but keeps the one it has */
-	bool cloned;      /* its log was copied or put back: its voter id counts no more */
+	bool responsive;  /* answers AppendEntries */
+	bool caught_up;   /* close enough to the leader's log to be promoted */
+	bool expired;     /* dead for longer than replace_after_ms */
+	bool left;        /* left permanently: remove it at once */
+	bool must_demote; /* stops while needed for quorum: make it a learner at once */
+	bool stopping;    /* keeps its vote, but is not promoted */
+	bool cloned;      /* its WAL was cloned or restored: remove it at once */
 };
 
 struct membership_policy {
-	uint32_t target_voters; /* how many there should be */
-	bool spread;            /* never two on one machine; else only when enough machines exist */
-	bool wait_for_third;    /* one does not become two while a third is on its way */
-	bool learners_only;     /* who votes stays as it is: only who learns may change */
+	uint32_t target_voters;
+	bool spread;         /* never put two voters on one machine, even if machines are scarce */
+	bool wait_for_third; /* do not grow from one voter to two while a third is expected */
+	bool learners_only;  /* leave the voters unchanged */
 };
 
 struct membership_plan {
 	struct voters next;
-	bool changes_voters; /* who votes changes; else only who learns */
-	/* No pace is kept: the set only grows, or a vote goes that can not be kept. */
+	bool changes_voters; /* otherwise only learners change */
+	/* Exempt from the rate limit: the set only grows, or drops a vote that cannot be kept. */
 	bool urgent;
 	const char *reason;
 };
 
-/* False: the set is as it should be, or nothing can be done now. `now` is not joint. */
+/* Plan the next change. Returns false if none is needed or possible now. `current` must not be
+ * joint. */
 bool membership_plan_next(const struct voters *current,
 			  const struct membership_candidate *candidates, uint32_t count,
 			  struct membership_policy policy, struct membership_plan *out);
-/* A worker that is worth drafting as witness now, or is drafted: index into sitters, or VOTERS_NONE. */
+/* The worker that should become a witness, as an index into `candidates`, or VOTERS_NONE. */
 uint32_t membership_plan_pick_witness(const struct voters *current,
 				      const struct membership_candidate *candidates, uint32_t count,
 				      struct membership_policy policy);

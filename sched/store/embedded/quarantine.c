@@ -1,7 +1,8 @@
-/* A state that does not count any more: its generation has ended without this node, or it was put back from a copy. It is
- * not deleted: the folder gets a dated name beside the old one, and the node goes on as one that holds nothing.
+/* Quarantine of a replica whose generation was superseded, or that was cloned or restored. Its
+ * directory is renamed, so an operator can still inspect it.
  *
- *     store/ --quarantine_begin--> (the disk gives it another name) --quarantine_handle_rename--> empty, joins what it finds */
+ *      store/ --quarantine_begin--> renaming to store-aside-YYYYMMDD-HHMMSS/
+ *             --quarantine_handle_rename--> empty, and joins like a new node */
 #include "sched/store/embedded/quarantine.h"
 
 #include <stdio.h>
@@ -11,7 +12,8 @@
 #include "core/base/must.h"
 #include "sched/store/embedded/internal.h"
 
-#define RENAME_ATTEMPTS_MAX 8u /* names that were there already, each a second later */
+/* If the name exists, the next attempt adds one second to its timestamp. */
+#define RENAME_ATTEMPTS_MAX 8u
 
 static void rename_store_dir(struct embedded_store *s, struct outbox *outbox)
 {
@@ -27,7 +29,8 @@ static void rename_store_dir(struct embedded_store *s, struct outbox *outbox)
 	outbox_rename(outbox, "store", name, s->quarantine.rename_token);
 }
 
-/* Everything that came of the files; what was asked of the disk for them is nobody's any more. */
+/* Drop all state derived from the replica. Clearing the tokens discards the results of disk
+ * operations in progress. */
 static void reset_state(struct embedded_store *s)
 {
 	struct raft_config cfg = s->raft.cfg;
@@ -76,7 +79,7 @@ void quarantine_begin(struct embedded_store *s, const char *reason, struct outbo
 	must(s->quarantine.rename_token == 0);
 	if (s->raft.role != RAFT_FOLLOWER)
 		raft_step_down(&s->raft, raft_term(&s->raft), "set aside");
-	commits_resolve_pending(s, outbox); /* nobody is told that something was committed */
+	commits_resolve_pending(s, outbox); /* fails them all, since we no longer lead */
 	reset_state(s);
 	leadership_reset(s, outbox);
 	if (embedded_is_scheduler(s))

@@ -1,16 +1,19 @@
-/* A person confirms a loss, or retires a generation: what only a person can know.
+/* Confirming a lost quorum, and retiring one side of a split brain. Both start a new generation,
+ * and both depend on facts that only an operator can know.
  *
- * The call comes twice. First as a question: every voter and every scheduler is asked what it holds and whom it sees, for
- * two seconds; the answer says what would be done and what may be lost by it. Then as an act, with what the person was
- * told: the same is asked again, and when anything differs nothing is done. Nothing is done either when
+ * The client sends its request twice. Each time, all members and schedulers are probed for two
+ * seconds. The first response is a preview of the effect and the possible data loss, with a digest
+ * of the findings. The second request executes only if the digest still matches.
  *
- *     a voter that does not answer was not named, or one that was named answers
- *     those who answer are a majority, or somebody hears a leader, or the majority was lost less than confirm_after ago
- *     anybody who answers holds a voter that was named alive or suspect, in either view
+ * A loss cannot be confirmed if:
+ *    - an unresponsive voter was not named, or a named voter responds;
+ *    - the responders are a quorum, or one of them has a leader;
+ *    - the quorum was lost less than confirm_after_ms ago;
+ *    - any responder sees a named voter as alive or suspect, in either gossip view.
  *
- * The new generation is ours the moment it is synced here; the others take it when they are shown it (lineage.c).
+ * The new generation is final once it is synced here. generation_sync.c spreads it.
  *
- * A birth that waits for somebody is ended in the same way: then nothing was born, and those who are left are empty again. */
+ * The same request aborts a stalled bootstrap, after which the remaining nodes are empty again. */
 #include "sched/store/embedded/quorum_recovery.h"
 
 #include <inttypes.h>
@@ -27,7 +30,7 @@
 #define ELECTION_WAIT_US  10000000u
 #define TEXT_MAX          2048u
 
-/* ---- words ---- */
+/* ---- responses ---- */
 
 struct reply_text {
 	char s[TEXT_MAX];
@@ -48,7 +51,7 @@ __attribute__((format(printf, 2, 3))) static void append(struct reply_text *text
 								    : sizeof(text->s) - 1;
 }
 
-/* "name (id)", as far as it is known. */
+/* Append "name (id)", or only the id if the name is unknown. */
 static void append_node(const struct embedded_store *s, struct reply_text *text, struct id node)
 {
 	const struct known_node *known = known_nodes_find_const(&s->known_nodes, node);
@@ -95,7 +98,7 @@ static void respond_with_text(struct embedded_store *s, uint64_t digest,
 	buffer_fini(&body);
 }
 
-/* ---- what is known ---- */
+/* ---- probe results ---- */
 
 static const struct probe_result *find_response(const struct embedded_store *s, struct id node)
 {
@@ -113,6 +116,7 @@ static bool has_responded(const struct embedded_store *s, const struct raft_memb
 	       (response != NULL && id_equal(response->voter, member->voter));
 }
 
+/* Whether the voters that responded, or with `responded` false those that did not, are a quorum. */
 static bool forms_quorum(const struct embedded_store *s, bool responded)
 {
 	bool agrees[STORE_REPLICAS_MAX];
@@ -127,7 +131,7 @@ static bool is_voter(const struct embedded_store *s, const struct raft_member *m
 	return voters_has_vote(&s->raft.voters, member->voter);
 }
 
-/* A name, or at least four characters of an id. */
+/* Match the node's name, or a prefix of its id of at least four characters. */
 static bool matches_name(const struct embedded_store *s, const struct raft_member *member,
 			 const char *name)
 {
@@ -152,7 +156,7 @@ static uint64_t mix(uint64_t hash, uint64_t value)
 	return hash ^ (hash >> 29);
 }
 
-/* What the person was told, as one number; never 0. */
+/* A hash of the findings that the preview is based on. Never 0. */
 static uint64_t preview_digest(const struct embedded_store *s)
 {
 	uint64_t hash = mix(id_hash(s->wal.generation.id), s->recovery.is_retire);
@@ -165,7 +169,8 @@ static uint64_t preview_digest(const struct embedded_store *s)
 			continue;
 		hash = mix(hash, id_hash(member->voter));
 		hash = mix(hash, has_responded(s, member));
-		/* Under a director the logs grow; when one is lost they do not. */
+		/* Logs keep growing before a retirement, so only a loss includes their
+		 * positions. */
 		if (s->recovery.is_retire || response == NULL)
 			continue;
 		hash = mix(mix(hash, response->last_index), response->last_term);
@@ -175,7 +180,7 @@ static uint64_t preview_digest(const struct embedded_store *s)
 	return hash == 0 ? 1 : hash;
 }
 
-/* ---- refusals ---- */
+/* ---- checks: each returns true, and explains why, if the request must be rejected ---- */
 
 static bool reject_if_not_applicable(struct embedded_store *s, struct outbox *outbox)
 {
@@ -203,7 +208,7 @@ static bool reject_if_not_applicable(struct embedded_store *s, struct outbox *ou
 	return true;
 }
 
-/* True when a voter that was named is held alive or suspect by somebody who was reached. */
+/* True if this node or any responder sees `member` as alive or suspect. */
 static bool is_seen_alive(const struct embedded_store *s, const struct raft_member *member,
 			  struct reply_text *text)
 {
@@ -247,7 +252,7 @@ static bool has_invalid_name(const struct embedded_store *s, struct reply_text *
 	return false;
 }
 
-/* Every voter that does not answer must have been named, and no other. */
+/* The names must be exactly the unresponsive voters, and gossip must agree that they failed. */
 static bool names_mismatch_lost_voters(const struct embedded_store *s, struct reply_text *text)
 {
 	bool mismatch = false;
@@ -293,7 +298,7 @@ static bool cannot_confirm_loss(const struct embedded_store *s, struct reply_tex
 	return has_invalid_name(s, text) || names_mismatch_lost_voters(s, text);
 }
 
-/* Whom the person wants to retire: the rival, or another store's. */
+/* The rival generation or foreign store that the request names, or NULL. */
 static const struct generation *find_retire_target(const struct embedded_store *s)
 {
 	const struct generation *targets[] = {&s->wal.rival, &s->generations.foreign};
@@ -329,7 +334,7 @@ static bool cannot_retire(const struct embedded_store *s, struct reply_text *tex
 	return text->len > 0;
 }
 
-/* Whom a birth waits for, who must be lost for good: nobody can know whether it was born there. */
+/* The store may already exist on a missing node, so each must be confirmed as lost. */
 static bool cannot_abort_bootstrap(const struct embedded_store *s, struct reply_text *text)
 {
 	for (uint32_t i = 0; i < s->recovery.response_count; i++)
@@ -378,7 +383,7 @@ static void decide_bootstrap_abort(struct embedded_store *s, struct outbox *outb
 	respond_with_text(s, digest, &text, outbox);
 }
 
-/* ---- the question ---- */
+/* ---- preview ---- */
 
 static void describe_voters(const struct embedded_store *s, struct reply_text *text)
 {
@@ -460,7 +465,7 @@ static void describe_retirement(const struct embedded_store *s, struct reply_tex
 	append(text, "Its schedulers keep their state in a dated folder and join this side.");
 }
 
-/* ---- the act ---- */
+/* ---- execution ---- */
 
 static struct generation next_generation(struct embedded_store *s)
 {
@@ -490,9 +495,9 @@ static struct generation next_generation(struct embedded_store *s)
 	other = find_retire_target(s);
 	generation_add_retired(&gen, other->id);
 	if (!id_equal(other->store, gen.store) && !id_equal(other->store, other->id))
-		generation_add_retired(
-			&gen,
-			other->store); /* its members of an earlier generation, and its workers */
+		/* Also retire the store id, to reach its workers and its first-generation
+		 * members. */
+		generation_add_retired(&gen, other->store);
 	return gen;
 }
 
@@ -516,6 +521,7 @@ static void begin_generation(struct embedded_store *s, struct outbox *outbox)
 	generation_sync_adopt(s, &gen, outbox);
 }
 
+/* Called when probing ends: reject the request, send the preview or execute it. */
 static void decide(struct embedded_store *s, struct outbox *outbox)
 {
 	struct reply_text text = {.len = 0};

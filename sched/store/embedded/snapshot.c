@@ -1,3 +1,4 @@
+/* Writing, parsing and loading of snapshot files. */
 #include "sched/store/embedded/snapshot.h"
 
 #include <inttypes.h>
@@ -16,7 +17,8 @@ enum {
 	HEADER_LEN = 52,
 	VERSION = 1
 };
-/* What one turn writes, and how much the disk gets at one time: the loop is held for less than a millisecond. */
+/* Bytes written per turn, and chunks per sync. Both are small so that a snapshot delays neither the
+ * event loop nor WAL syncs. */
 enum { WRITE_MAX = 64 << 10, CHUNKS_PER_SYNC = 16 };
 enum {
 	ROW_PREFIX_LEN = 8,
@@ -107,8 +109,8 @@ static void encode_row(void *context, struct bytes key, struct bytes value)
 	append(plain, value);
 }
 
-/* Rows up to about one piece; false when there are no more. What is written is let go of at once: the map, which changes
- * meanwhile, then needs no second copy of it. */
+/* Move about one chunk of rows out of the frozen map. Returns false when it is empty. Releasing
+ * rows at once saves the live map from copying them when it changes. */
 static bool encode_rows(struct snapshot_writer *w, struct buffer *plain)
 {
 	while (plain->len < WRITE_MAX)
@@ -256,7 +258,7 @@ static enum err decode_record(struct snapshot_reader *r, uint8_t type, struct by
 	}
 }
 
-/* Whole records off the front of `all`; `*used` is how much they took. */
+/* Decode the complete records at the front of `input`, and set `*used` to their size. */
 static enum err decode_records(struct snapshot_reader *r, struct bytes input, size_t *used)
 {
 	*used = 0;
@@ -298,14 +300,14 @@ enum err snapshot_read(struct snapshot_reader *r, struct bytes data)
 	return OK;
 }
 
-/* ---- at start ---- */
+/* ---- loading at boot ---- */
 
 struct snapshot_files {
 	uint64_t indexes[SNAPSHOT_FILES_MAX];
 	uint32_t count;
 };
 
-/* Names come in byte order, so positions rise; of too many the oldest is passed over. */
+/* Names arrive sorted, so indexes increase. If there are too many, the oldest are ignored. */
 static void collect_file(void *context, const char *name)
 {
 	struct snapshot_files *files = context;

@@ -1,11 +1,14 @@
-/* A snapshot: the whole state as of one position, in one file, "store/snapshot-<position>".
+/* The snapshot file "store/snapshot-<index>": the whole state at one log index.
  *
- * Records as the wal's, without the run: length 4 | crc32c 4 | type 1 | body. First one HEAD {version 4, store 16,
- * generation 8, index 8, term 8, voters index 8, packed voters}, then PIECEs (sealed: rows of key length 4, value length
- * 4, key, value), then END {pieces 4}. A file without its END was not finished, and is nothing.
+ * Records are like the WAL's, without the group offset: length 4 | crc32c 4 | type 1 | body.
  *
- * It is written in slices from a frozen map, shipped as the bytes it has on disk, and read in any slices: a witness
- * checks it without being able to read it. */
+ *      HEADER   version 4 | store 16 | generation 8 | index 8 | term 8 | voters index 8 | voters
+ *      CHUNK*   encrypted rows of: key length 4 | value length 4 | key | value
+ *      END      chunk count 4
+ *
+ * A file without END is incomplete and is ignored. A snapshot is written in chunks from a frozen
+ * copy of the map, is sent to followers verbatim, and can be parsed in slices of any size. A
+ * witness verifies the checksums without decrypting. */
 #ifndef SCHED_STORE_EMBEDDED_SNAPSHOT_H
 #define SCHED_STORE_EMBEDDED_SNAPSHOT_H
 
@@ -23,7 +26,7 @@
 
 struct snapshot_header {
 	struct id store;
-	struct epoch epoch; /* of the last entry in it */
+	struct epoch epoch; /* of its last entry; `term` is the full Raft term */
 	uint64_t index;
 	uint64_t voters_index;
 	struct voters voters;
@@ -38,26 +41,29 @@ struct snapshot_name snapshot_name(uint64_t index);
 
 struct snapshot_writer {
 	struct snapshot_header header;
-	struct kv *frozen; /* what is left to write; NULL: nothing is being written */
+	struct kv *frozen; /* the rows left to write; NULL when idle */
 	uint64_t offset;
 	uint32_t chunk_count;
-	bool awaiting_sync; /* for its sync: the disk gets no more than a little at one time, for the log uses it too */
+	/* Set when a sync is requested, and cleared by the caller. Limits the unsynced data on the
+	 * disk that the WAL also uses. */
+	bool awaiting_sync;
 	bool complete;
 };
 
 void snapshot_writer_init(struct snapshot_writer *w, const struct snapshot_header *header,
 			  const struct kv *kv);
-/* One piece more. Some, and the last, ask for a sync with `token`: until that has come, none is written. */
+/* Write the next chunk. Every few chunks, and after the last, this requests a sync with `token` and
+ * must not be called again until that completes. */
 void snapshot_write_chunk(struct snapshot_writer *w, const uint8_t key[32], uint64_t token,
 			  struct outbox *outbox);
-void snapshot_writer_fini(struct snapshot_writer *w); /* lets go of the frozen map */
+void snapshot_writer_fini(struct snapshot_writer *w); /* also safe when idle */
 
 /* ---- reading ---- */
 
 struct snapshot_reader {
-	const uint8_t *key;    /* NULL: a witness, checks only */
-	struct kv *kv;         /* filled; NULL for a witness */
-	struct buffer partial; /* the beginning of a record */
+	const uint8_t *key;    /* NULL on a witness, which only verifies */
+	struct kv *kv;         /* the state read so far; NULL on a witness */
+	struct buffer partial; /* an incomplete record */
 	struct snapshot_header header;
 	uint32_t chunk_count;
 	bool has_header;
@@ -66,19 +72,20 @@ struct snapshot_reader {
 
 void snapshot_reader_init(struct snapshot_reader *r, const uint8_t *key);
 void snapshot_reader_fini(struct snapshot_reader *r);
-/* The file's next bytes. */
+/* Parse the next bytes of the file. After an error, the reader can only be finalized. */
 MUST_USE enum err snapshot_read(struct snapshot_reader *r, struct bytes data);
 
-/* ---- at start ---- */
+/* ---- loading at boot ---- */
 
 struct snapshot_loaded {
-	struct snapshot_header header; /* index 0: there is none */
-	struct kv *kv;                 /* the caller's; NULL when none, and for a witness */
+	struct snapshot_header header; /* index 0 if there is no snapshot */
+	struct kv *kv;                 /* owned by the caller; NULL without a snapshot or a key */
 	uint64_t size;
-	uint64_t stale[SNAPSHOT_FILES_MAX]; /* positions of files that are to go */
+	uint64_t stale[SNAPSHOT_FILES_MAX]; /* indexes of the files to delete */
 	uint32_t stale_count;
 };
-/* The newest whole one. */
+/* Load the newest intact snapshot, if any. Fails, with a message in `error`, if the directory
+ * cannot be listed or the key is wrong. */
 MUST_USE enum err snapshot_load_latest(const struct disk_reader *disk, const uint8_t *key,
 				       struct snapshot_loaded *loaded, char error[200]);
 

@@ -1,7 +1,6 @@
-/* Snapshots: taken when the log grew long, shipped to who lacks what is compacted, received and installed.
- *
- * A shipment is one piece at a time: READ from our file, SNAPSHOT to the follower, which appends the same bytes to its
- * own file and says from where it wants more. Lost pieces are asked for again by the clock. */
+/* Snapshot transfer, one chunk at a time. The leader reads a chunk from its snapshot file and sends
+ * it in InstallSnapshot. The follower appends the same bytes to its own file and responds with the
+ * offset that it wants next. The leader resends after a timeout. */
 #include "sched/store/embedded/snapshot_transfer.h"
 
 #include <string.h>
@@ -10,7 +9,7 @@
 #include "sched/store/embedded/internal.h"
 #include "sched/store/raft/replicate.h"
 
-/* ---- shipping ---- */
+/* ---- sending ---- */
 
 static struct snapshot_send *find_or_add_send(struct embedded_store *s, struct id voter)
 {
@@ -53,7 +52,7 @@ void snapshot_transfer_turn(struct embedded_store *s, struct outbox *outbox)
 		    s->compaction.snapshot.index == 0)
 			continue;
 		transfer = find_or_add_send(s, follower->voter);
-		/* A follower that asks for one has what we have up to there: nothing older helps. */
+		/* A witness that already has our latest snapshot must wait for the next one. */
 		if (!follower->needs_snapshot &&
 		    transfer->installed_index >= s->compaction.snapshot.index)
 			continue;
@@ -167,7 +166,7 @@ static void begin_receiving(struct embedded_store *s, uint64_t index, struct out
 
 static bool is_needed(const struct embedded_store *s, uint64_t index)
 {
-	/* A witness takes one only to shorten its log; it must be newer than the one it has. */
+	/* A witness uses a snapshot only to compact its log, so any newer one helps. */
 	if (embedded_is_scheduler(s))
 		return index > s->applied && index > s->raft.log.base_index;
 	return index > s->compaction.snapshot.index && index > s->raft.log.base_index;
@@ -220,6 +219,7 @@ static void handle_install_snapshot(struct embedded_store *s, const struct peer 
 	send_response(s, from, msg->from, index, false, outbox);
 }
 
+/* Install the received snapshot, which is now durable, and acknowledge it. */
 static void install(struct embedded_store *s, struct outbox *outbox)
 {
 	struct snapshot_header header = s->incoming.reader.header;
@@ -232,7 +232,8 @@ static void install(struct embedded_store *s, struct outbox *outbox)
 			s->applied = header.index;
 			s->applied_term = header.epoch.term;
 			if (embedded_is_scheduler(s)) {
-				/* One that withers already is rare: then this one goes at once. */
+				/* Free the old map gradually. In the rare case that one is still
+				 * being freed, kv_move frees this one at once. */
 				if (s->compaction.old_map == NULL)
 					s->compaction.old_map = kv_snapshot(s->kv);
 				kv_move(s->kv, s->incoming.reader.kv);

@@ -1,7 +1,8 @@
-/* Who could take over from us, told to the director whenever it changes.
+/* Standby tracking on the director.
  *
- * Under load no follower ever has all that is committed: some of it is on its way. So it is held against what was
- * committed a moment ago, between one and two of the shortest election timeouts. */
+ * Under load a follower may never have every committed entry, because some are always in flight. It
+ * therefore counts as caught up if it has reached the commit index of one to two minimum election
+ * timeouts ago. */
 #include "sched/store/embedded/standby.h"
 
 #include "core/base/must.h"
@@ -12,8 +13,8 @@ static void sample_commit_index(struct embedded_store *s)
 	const struct raft *r = &s->raft;
 
 	if (!s->standbys.notified)
-		s->standbys.commit_samples[0] = s->standbys.commit_samples[1] =
-			r->term_start_index; /* of this term at least */
+		/* A standby needs at least the first entry of this term. */
+		s->standbys.commit_samples[0] = s->standbys.commit_samples[1] = r->term_start_index;
 	else if (s->standbys.sampled_us + r->cfg.election_min_us > s->now_us)
 		return;
 	s->standbys.sampled_us = s->now_us;
@@ -50,7 +51,6 @@ static uint32_t collect_standbys(struct embedded_store *s, struct standby out[ST
 	return count;
 }
 
-/* Without us, those that are heard decide. */
 static bool has_quorum_without_leader(struct embedded_store *s)
 {
 	struct raft *r = &s->raft;

@@ -1,4 +1,4 @@
-/* What `witan director` shows of the store. */
+/* The embedded store's health and members, as this node sees them. */
 #include "sched/store/embedded/status.h"
 
 #include <inttypes.h>
@@ -7,13 +7,13 @@
 #include "core/proto/status_values.h"
 #include "sched/store/embedded/internal.h"
 
-/* A new leader gives everybody the time of its beginning. */
+/* A new leader initializes last_contact_us to leader_since_us, so only a later time is real. */
 static bool has_responded(const struct embedded_store *s, const struct raft_progress *follower)
 {
 	return follower != NULL && follower->last_contact_us > s->raft.leader_since_us;
 }
 
-/* Only the leader hears the others, and only since it leads; elsewhere the views say. */
+/* The leader judges by Raft responses in its term. Other nodes rely on gossip. */
 static bool is_up(const struct embedded_store *s, const struct raft_member *member)
 {
 	const struct raft_progress *follower = raft_find_progress_const(&s->raft, member->voter);
@@ -120,7 +120,8 @@ static const char *role_name(const struct embedded_store *s, const struct raft_m
 	return member->votes ? "standby" : "standby, learns";
 }
 
-/* How far it is known to have the log: our own, or, when we lead, what it acknowledged. */
+/* A node knows its own durable index, and the leader knows every member's. Otherwise returns
+ * false. */
 static bool known_match_index(const struct embedded_store *s, const struct raft_member *member,
 			      uint64_t *match)
 {

@@ -1,5 +1,6 @@
-/* A witness holds the tail of its log in memory. When it leads, and a scheduler lacks older entries, they are read back from
- * the wal, a few at a time, sent, and let go again. */
+/* WAL readback. A witness keeps only the tail of its log in memory. If it leads and a scheduler
+ * needs older entries, it reads them from the WAL a few at a time, sends them and evicts them
+ * again. */
 #include "sched/store/embedded/wal_readback.h"
 
 #include "core/base/must.h"
@@ -10,7 +11,8 @@ static bool is_evicted(const struct raft_log *log, uint64_t index)
 	return log_has(log, index) && !log_is_resident(log, index) && log_file(log, index) != 0;
 }
 
-/* Records that stand one after the other from this entry's on. */
+/* Bytes to read for the entry at `index` and the evicted entries directly after it in the file, up
+ * to WAL_READBACK_MAX. */
 static uint32_t contiguous_len(const struct raft_log *log, uint64_t index)
 {
 	uint64_t from = log_file_offset(log, index),
@@ -47,7 +49,7 @@ void wal_readback_handle_read(struct embedded_store *s, const struct event *even
 	must(event->read.token == s->readback_token);
 	s->readback_token = 0;
 	if (event->read.err != OK)
-		return; /* it is asked for again as long as somebody lacks it */
+		return; /* retried for as long as a follower needs the entry */
 	while (wal_decode_entry(&records, &entry) == OK) {
 		if (!is_evicted(log, entry.index) || log_term(log, entry.index) != entry.term ||
 		    log_body_len(log, entry.index) != entry.body.len)

@@ -1,3 +1,4 @@
+/* CRC-32C, in hardware where available and by table elsewhere. */
 #include "sched/store/raft/crc.h"
 
 /* A CRC is linear, so the entry for a byte is the XOR of the entries for its set bits. SPANn(x,
@@ -39,7 +40,7 @@ static uint32_t crc_software(uint32_t crc, struct bytes bytes)
 }
 
 #ifdef __x86_64__
-/* The processor's own instruction: ten times as quick. */
+/* The SSE 4.2 instruction is about ten times as fast as the table. */
 __attribute__((target("sse4.2"))) static uint32_t crc_sse42(uint32_t crc, struct bytes bytes)
 {
 	uint64_t wide = crc;

@@ -1,10 +1,10 @@
-/* CRC-32C (Castagnoli, RFC 3720): what tells a rotten record from a good one. */
+/* CRC-32C (Castagnoli, RFC 3720), the checksum of WAL and snapshot records. */
 #ifndef SCHED_STORE_RAFT_CRC_H
 #define SCHED_STORE_RAFT_CRC_H
 
 #include "core/base/bytes.h"
 
-/* Of `bytes`, continued from `before` (0 at first). */
+/* Checksum `bytes`. `seed` is 0, or the result for the preceding bytes. */
 uint32_t crc32c(uint32_t seed, struct bytes bytes);
 
 #endif

@@ -1,3 +1,4 @@
+/* Generation records: ancestry, tags, term arithmetic and encoding. */
 #include "sched/store/raft/generation.h"
 
 #include <inttypes.h>
@@ -117,7 +118,7 @@ struct epoch generation_epoch(uint64_t term)
 			      term & ((UINT64_C(1) << GENERATION_TERM_BITS) - 1)};
 }
 
-/* ---- bytes ---- */
+/* ---- encoding ---- */
 
 enum err generation_encode(const struct generation *gen, struct buffer *out)
 {
@@ -166,7 +167,8 @@ static void decode_ancestors(struct unpack *u, struct generation *gen)
 	}
 }
 
-/* The first has neither ancestors nor a set of its own; every later one has both, and is none of its ancestors. */
+/* Generation 1 has no ancestors and no voters. Every later one has both, and is not its own
+ * ancestor. */
 static bool is_valid(const struct generation *gen)
 {
 	if (gen->number == 0 || gen->number > GENERATION_MAX || id_is_none(gen->id) ||

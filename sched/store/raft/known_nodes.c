@@ -1,3 +1,4 @@
+/* The store's table of gossip members, kept as a sorted array. */
 #include "sched/store/raft/known_nodes.h"
 
 #include <string.h>
@@ -72,7 +73,8 @@ static void remove_at(struct known_nodes *table, uint32_t slot)
 	table->count--;
 }
 
-/* Room for a scheduler is made by forgetting a worker; workers are many, and a few suffice. */
+/* Make space for one more node, or return false. A scheduler may displace a worker, since a few
+ * workers are enough to choose a witness from. */
 static bool reserve_slot(struct known_nodes *table, bool scheduler)
 {
 	uint32_t workers = 0, last_worker = UINT32_MAX;
@@ -113,15 +115,15 @@ void known_nodes_update(struct known_nodes *table, enum view view, enum member_s
 		*known = (struct known_node){.node = info->id};
 	}
 	if (info->boot < known->boot)
-		return; /* of a life before: the other view knows of a later one */
+		return; /* stale: the other view already knows a later boot */
 	if (info->boot > known->boot) {
-		/* What the views said of the life before says nothing of this one. */
+		/* The node has restarted, so its earlier states no longer apply. */
 		for (int i = 0; i < VIEW_COUNT; i++) {
 			known->seen[i] = false;
 			known->state[i] = MEMBER_ALIVE;
 		}
 		known->boot = info->boot;
-		known->schema_version = 0; /* it may be another program now */
+		known->schema_version = 0; /* it may run another version now */
 		known->leaving = known->stopping = false;
 	}
 	known->addr = info->addr;
@@ -135,7 +137,7 @@ void known_nodes_update(struct known_nodes *table, enum view view, enum member_s
 		known->down_since_us = 0;
 	else if (known->down_since_us == 0)
 		known->down_since_us = now_us;
-	/* A worker that went makes place for another one. */
+	/* Free the slot of a departed worker that has no replica. */
 	if (!known_node_is_scheduler(known) && gone && id_is_none(known->voter))
 		remove_at(table, (uint32_t)(known - table->nodes));
 }

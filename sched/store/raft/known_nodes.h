@@ -1,4 +1,5 @@
-/* Whom the two views show, as far as the store cares: every scheduler, and some workers that could be witnesses. */
+/* The gossip members that matter to the store: all schedulers, and some workers as potential
+ * witnesses. Combines both gossip views with what the nodes report in store messages. */
 #ifndef SCHED_STORE_RAFT_KNOWN_NODES_H
 #define SCHED_STORE_RAFT_KNOWN_NODES_H
 
@@ -15,20 +16,20 @@ struct known_node {
 	uint8_t roles;
 	uint8_t machine[16];
 	char zone[NAME_MAX_LEN + 1];
-	bool leaving;  /* it said so, in this boot: for good */
-	bool stopping; /* it said so, in this boot: it will be back */
+	bool leaving;  /* announced in this boot that it leaves permanently */
+	bool stopping; /* announced in this boot that it stops temporarily */
 	bool seen[VIEW_COUNT];
 	enum member_state state[VIEW_COUNT];
-	uint64_t down_since_us; /* when it was last found dead or left; 0: it is not */
-	struct id voter;        /* what it says itself in answer to a hello; none: not yet asked */
-	bool empty;             /* it said that it holds no store */
-	uint64_t nonce;         /* of the start that said so */
-	uint32_t
-		schema_version; /* of the state, that it knows; 0: this start of it did not say yet */
-	uint64_t boot;          /* which start of the node */
-	uint64_t hello_response_us;       /* when it last answered a hello */
-	uint64_t hello_sent_us;           /* when it was last asked */
-	uint64_t next_generation_sync_us; /* not before then is it shown our generation again */
+	uint64_t down_since_us; /* when it was marked dead or left; 0 while alive */
+	struct id voter;        /* from its hello response; none until then */
+	bool empty;             /* it reported having no replica */
+	uint64_t nonce;         /* its boot nonce in that report */
+	/* The highest schema version it supports; 0 until it reports one in this boot. */
+	uint32_t schema_version;
+	uint64_t boot;              /* gossip boot count */
+	uint64_t hello_response_us; /* 0 if there was no response */
+	uint64_t hello_sent_us;
+	uint64_t next_generation_sync_us; /* rate limit for generation records */
 };
 
 /* Sorted by node id. */
@@ -37,16 +38,17 @@ struct known_nodes {
 	struct known_node nodes[STORE_MEMBERS_MAX];
 };
 
-/* A member's state changed. */
+/* Apply a gossip membership change. Invalidates pointers into the table. A new node is ignored if
+ * there is no space for it. */
 void known_nodes_update(struct known_nodes *table, enum view view, enum member_state state,
 			const struct node_info *info, uint64_t now_us);
-struct known_node *known_nodes_find(struct known_nodes *table,
-				    struct id node); /* NULL: not known */
+/* Returns NULL for an unknown node. */
+struct known_node *known_nodes_find(struct known_nodes *table, struct id node);
 const struct known_node *known_nodes_find_const(const struct known_nodes *table, struct id node);
 bool known_node_is_scheduler(const struct known_node *known);
-/* Alive in every view that shows it. */
+/* True if it is alive or suspect in every view that has it. */
 bool known_node_is_alive(const struct known_node *known);
-/* Doubted or worse in any view. */
+/* True if it is suspect, dead or left in any view. */
 bool known_node_is_suspected(const struct known_node *known);
 
 #endif

@@ -1,3 +1,4 @@
+/* The in-memory Raft log, as a ring buffer of slots. */
 #include "sched/store/raft/log.h"
 
 #include <stdlib.h>

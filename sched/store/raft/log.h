@@ -1,9 +1,11 @@
-/* The log in memory: the entries after the base, in order. What is at or beneath the base is in the snapshot.
+/* The in-memory Raft log: the entries after `base_index`. A snapshot covers those up to it.
  *
- * Who applies nothing (a witness) needs no more than the tail: of older batches only place and term are kept, and their
- * bytes are read from the wal when a follower lacks them. Sets of voters are always kept.
+ * A witness applies nothing, so it keeps only the newest batch bodies in memory. Older ones are
+ * evicted, and read back from the WAL if a follower needs them. Configuration entries are never
+ * evicted.
  *
- * Invariant: indices are dense; entry i stands at place i - base - 1; terms never fall; `held` never passes `tail_max`. */
+ * Invariants: indexes are contiguous, entry i is at ring position i - base_index - 1, terms never
+ * decrease, and eviction keeps resident_size within resident_max. */
 #ifndef SCHED_STORE_RAFT_LOG_H
 #define SCHED_STORE_RAFT_LOG_H
 
@@ -13,9 +15,9 @@
 #include "core/base/bytes.h"
 
 enum raft_entry_kind {
-	ENTRY_NOOP = 1,  /* a leader's first: what was before it may then be counted as committed */
-	ENTRY_BATCH = 2, /* a sealed batch */
-	ENTRY_VOTERS = 3, /* who the members are from here on (sched/store/raft/voters.h) */
+	ENTRY_NOOP = 1,   /* opens a leader's term and commits the entries before it */
+	ENTRY_BATCH = 2,  /* an encrypted batch */
+	ENTRY_VOTERS = 3, /* a configuration (voters.h) */
 };
 
 struct raft_entry {
@@ -27,24 +29,24 @@ struct raft_entry {
 
 struct log_slot {
 	uint64_t term;
-	uint8_t *bytes; /* NULL: only on the disk */
+	uint8_t *bytes; /* NULL if evicted */
 	uint32_t len;
-	uint32_t file;   /* number of the wal file that holds it; 0: not yet written */
-	uint32_t offset; /* its record's place there */
+	uint32_t file;   /* WAL file number; 0 until written */
+	uint32_t offset; /* of its record in that file */
 	enum raft_entry_kind kind;
 };
 
 struct raft_log {
 	uint64_t base_index;
 	uint64_t base_term;
-	struct log_slot *slots; /* a ring: room is a power of two */
+	struct log_slot *slots; /* ring buffer; the capacity is a power of two */
 	size_t capacity;
 	size_t head;
 	size_t count;
 	size_t size;          /* bytes of all bodies */
-	size_t resident_size; /* of those in memory */
-	size_t resident_max;  /* of them at most; 0: all are held */
-	uint64_t evict_next;  /* before it no batch is in memory */
+	size_t resident_size; /* bytes of the bodies in memory */
+	size_t resident_max;  /* 0 disables eviction */
+	uint64_t evict_next;  /* all batches before this index are evicted */
 };
 
 void log_init(struct raft_log *log);
@@ -52,29 +54,30 @@ void log_fini(struct raft_log *log);
 
 uint64_t log_last_index(const struct raft_log *log);
 uint64_t log_last_term(const struct raft_log *log);
-/* The entry is in memory. */
+/* True if base_index < index <= last index. */
 bool log_has(const struct raft_log *log, uint64_t index);
-/* 0 when it is neither in memory nor the base. */
+/* Also works for base_index. Returns 0 for any other index that is not in the log. */
 uint64_t log_term(const struct raft_log *log, uint64_t index);
-/* Borrowed until the log changes; without its body when that is only on the disk. */
+/* These accessors require log_has. The body is borrowed until the log changes, and is empty if it
+ * was evicted. */
 struct raft_entry log_entry_at(const struct raft_log *log, uint64_t index);
-bool log_is_resident(const struct raft_log *log, uint64_t index); /* with its body */
-size_t log_body_len(const struct raft_log *log, uint64_t index);  /* of its body, wherever it is */
+bool log_is_resident(const struct raft_log *log, uint64_t index);
+size_t log_body_len(const struct raft_log *log, uint64_t index); /* even if evicted */
 uint32_t log_file(const struct raft_log *log, uint64_t index);
-uint32_t log_file_offset(const struct raft_log *log, uint64_t index); /* in that file */
+uint32_t log_file_offset(const struct raft_log *log, uint64_t index);
 
-/* Copies the body; e->index must be the next. */
+/* Append a copy of `entry`, which must have the next index. */
 void log_append(struct raft_log *log, const struct raft_entry *entry, uint32_t file);
 void log_set_location(struct raft_log *log, uint64_t index, uint32_t file, uint32_t offset);
-/* A body is back from the disk; the next log_evict may let it go again. */
+/* Put an evicted body back. The next log_evict may evict it again. */
 void log_restore_body(struct raft_log *log, uint64_t index, struct bytes body);
-/* Lets go of the oldest batches until no more than `spare` less than tail_max is held. */
+/* Evict the oldest batches until resident_size is at most resident_max - headroom. */
 void log_evict(struct raft_log *log, size_t headroom);
-/* Forgets `from` and all after it. */
+/* Remove the entries from index `from` on. */
 void log_truncate(struct raft_log *log, uint64_t from);
-/* Forgets all up to `base`, which is in memory or the base. */
+/* Remove the entries up to and including `base`, which must be in the log or be its base. */
 void log_compact(struct raft_log *log, uint64_t base);
-/* Forgets everything: the log begins after `base`. */
+/* Remove all entries and continue after index `base`. */
 void log_reset(struct raft_log *log, uint64_t base, uint64_t term);
 
 #endif

@@ -1,3 +1,4 @@
+/* Raft roles, elections and timers, and the end-of-turn flush. Replication is in replicate.c. */
 #include "sched/store/raft/raft.h"
 
 #include <string.h>
@@ -69,7 +70,7 @@ void raft_send(struct raft *r, const struct peer *to, struct id voter, struct ra
 	buffer_clear(&r->scratch);
 	err = raft_message_encode(msg, &r->scratch);
 	must(err == OK);
-	/* An APPEND's entries stand in the log one after the other. */
+	/* AppendEntries takes its entries directly from the log. */
 	for (uint32_t i = 0; msg->kind == RAFT_APPEND_ENTRIES && i < msg->append.count; i++) {
 		struct raft_entry entry = log_entry_at(&r->log, msg->append.prev_index + 1 + i);
 
@@ -105,7 +106,7 @@ static bool state_is_durable(const struct raft *r)
 	return r->state_synced_seq == r->state_seq;
 }
 
-/* A witness waits twice as long: a scheduler should win. */
+/* A witness waits twice as long, so that a scheduler usually wins. */
 void raft_reset_election_timer(struct raft *r)
 {
 	uint64_t timeout_us = rng_between(r->rng, r->cfg.election_min_us, r->cfg.election_max_us);
@@ -115,14 +116,14 @@ void raft_reset_election_timer(struct raft *r)
 		return;
 	}
 	if (voters_is_sole_voter(&r->voters, r->wal->voter) && r->role == RAFT_FOLLOWER)
-		timeout_us = 0; /* nobody else to wait for */
+		timeout_us = 0; /* a sole voter has no leader to wait for */
 	r->election_deadline_us = r->now_us + timeout_us * (r->cfg.witness ? 2 : 1);
 }
 
 static void become_follower(struct raft *r, const char *reason)
 {
 	r->change_reason = reason;
-	if (r->role == RAFT_LEADER) /* else it would count from before our own time */
+	if (r->role == RAFT_LEADER) /* Count leaderless time from the end of our own leadership. */
 		r->leader_contact_us = r->now_us;
 	r->role = RAFT_FOLLOWER;
 	r->leader = id_none;
@@ -134,7 +135,6 @@ static void become_follower(struct raft *r, const char *reason)
 	raft_reset_election_timer(r);
 }
 
-/* Into a higher term, or down from a role of this one, with no leader known yet. */
 void raft_step_down(struct raft *r, uint64_t term, const char *reason)
 {
 	must(term >= raft_term(r));
@@ -171,8 +171,8 @@ bool raft_accept_leader(struct raft *r, const struct peer *from, const struct ra
 	return true;
 }
 
-/* The leader was heard within the shortest time anybody waits for one: nobody has a reason to stand. A reset link and the
- * views' doubt together are reason enough; neither alone is. */
+/* True if the leader was in contact within the minimum election timeout (thesis 4.2.3). A reset
+ * connection together with gossip suspicion overrides that; neither does alone. */
 static bool leader_is_alive(const struct raft *r)
 {
 	const struct known_node *known;
@@ -191,7 +191,7 @@ void raft_handle_link_reset(struct raft *r, struct id node)
 		r->leader_link_reset = true;
 }
 
-/* ---- standing for election ---- */
+/* ---- elections ---- */
 
 static void clear_votes(struct raft *r)
 {
@@ -232,7 +232,7 @@ static void request_votes(struct raft *r, struct outbox *outbox)
 	r->vote_retry_us = r->now_us + 2 * r->cfg.heartbeat_us;
 }
 
-/* Nothing in the log is of this generation yet: its set is the record's. */
+/* While this holds, the configuration comes from the generation record. */
 static bool generation_has_no_entries(const struct raft *r)
 {
 	return generation_of_term(log_last_term(&r->log)) < r->wal->state.generation;
@@ -254,7 +254,7 @@ static void become_leader(struct raft *r)
 	r->check_quorum_us = r->now_us + r->cfg.election_max_us;
 	replicate_init_progress(r);
 	r->term_start_index = log_last_index(&r->log) + 1;
-	/* A generation's first entry says who its members are; it is as good as a no-op. */
+	/* The first entry of a generation is its configuration, in place of the no-op. */
 	if (generation_has_no_entries(r) &&
 	    generation_has_voter(&r->wal->generation, r->wal->voter))
 		replicate_append_voters(r, &r->voters);
@@ -279,7 +279,7 @@ static void become_candidate(struct raft *r)
 	r->elections++;
 }
 
-/* Asks first whether standing would succeed, so that a node cut off does not raise the term. */
+/* Start a pre-vote (thesis 9.6), so that a partitioned node does not raise the term. */
 static void become_precandidate(struct raft *r)
 {
 	if (r->role == RAFT_FOLLOWER && !id_is_none(r->leader))
@@ -322,7 +322,8 @@ static void handle_pre_vote(struct raft *r, const struct peer *from, const struc
 
 	send_vote_response(r, from, msg,
 			   msg->term + 1 > raft_term(r) && up_to_date && !leader_alive, outbox);
-	/* It can not win without us, and not with us: whoever has more must stand, and need not wait. */
+	/* The leader is gone and our log is ahead of the sender's, so campaign without waiting out
+	 * the timer. */
 	if (!leader_alive && !up_to_date && r->role == RAFT_FOLLOWER &&
 	    r->election_deadline_us != UINT64_MAX && r->election_deadline_us > soon_us)
 		r->election_deadline_us = soon_us;
@@ -366,7 +367,7 @@ static void handle_vote_response(struct raft *r, const struct raft_message *msg)
 
 	if (msg->term > raft_term(r)) {
 		raft_step_down(r, msg->term, "a higher term");
-		/* Our term was old: ask again soon, with the right one. */
+		/* Our term was stale. Retry soon with the new one. */
 		if (pre_vote && r->election_deadline_us != UINT64_MAX)
 			r->election_deadline_us =
 				r->now_us + rng_below(r->rng, r->cfg.heartbeat_us + 1);
@@ -375,7 +376,8 @@ static void handle_vote_response(struct raft *r, const struct raft_message *msg)
 	if (follower == NULL || r->role != (pre_vote ? RAFT_PRECANDIDATE : RAFT_CANDIDATE) ||
 	    msg->vote_response.requested_term != raft_term(r) + (pre_vote ? 1 : 0))
 		return;
-	/* Who refuses a pre-vote because it heard the leader a moment ago is asked again: soon it will not have. */
+	/* A rejected pre-vote is retried, because the peer's last contact with the leader may be
+	 * about to expire. */
 	follower->vote_answered = !pre_vote || msg->vote_response.granted;
 	follower->vote_granted = msg->vote_response.granted;
 }
@@ -390,7 +392,8 @@ static void handle_timeout_now(struct raft *r, const struct peer *from,
 	r->transfer_election = true;
 }
 
-/* It votes in our set; or in one before, which counts again if ours is cut off. */
+/* True if `voter` votes in the current configuration, or in an earlier one that would return if
+ * uncommitted entries were truncated. */
 static bool is_known_voter(const struct raft *r, struct id voter)
 {
 	struct voters set = r->voters;
@@ -404,9 +407,10 @@ static bool is_known_voter(const struct raft *r, struct id voter)
 	return true;
 }
 
-/* Thesis, 4.1: a follower listens to a leader, and votes for a candidate, that its own set does not know, because it may
- * only lack the set that seats them. But then it lacks entries: that set stands before a candidate's last entry, and
- * before the first entry of a leader's own term. One that shows nothing we lack has no vote: it was dismissed. */
+/* A server must accept leaders and candidates from outside its configuration, because it may lack
+ * the entry that added them (thesis 4.1). In that case it visibly lacks entries: the candidate's
+ * log is ahead, or the leader's term is newer than its last entry. An unknown sender that shows
+ * neither was removed, and is ignored so that it cannot disrupt the cluster. */
 bool raft_accepts_sender(const struct raft *r, const struct raft_message *msg)
 {
 	uint64_t term = log_last_term(&r->log);
@@ -415,7 +419,7 @@ bool raft_accepts_sender(const struct raft *r, const struct raft_message *msg)
 		return is_known_voter(r, msg->from) || msg->vote.last_term > term ||
 		       (msg->vote.last_term == term &&
 			msg->vote.last_index > log_last_index(&r->log));
-	/* Who led when it was dismissed leads until it has handed over. */
+	/* A leader that was removed keeps leading until it has transferred leadership. */
 	if (msg->kind == RAFT_APPEND_ENTRIES || msg->kind == RAFT_INSTALL_SNAPSHOT ||
 	    msg->kind == RAFT_TIMEOUT_NOW)
 		return is_known_voter(r, msg->from) || msg->term > term ||
@@ -461,7 +465,7 @@ void raft_step(struct raft *r, const struct peer *from, const struct raft_messag
 	case RAFT_PROBE:
 	case RAFT_PROBE_RESPONSE:
 	case RAFT_LOG_REPORT:
-		must(false); /* not for raft */
+		must(false); /* the caller routes these elsewhere */
 	}
 }
 
@@ -485,7 +489,8 @@ static bool has_responsive_quorum(const struct raft *r)
 	return voters_have_quorum(&r->voters, agrees);
 }
 
-/* A witness leads only until a scheduler has what it has. */
+/* Run check-quorum and time out a leadership transfer. A witness keeps trying to transfer
+ * leadership to a scheduler. */
 static void tick_leader(struct raft *r)
 {
 	if (r->check_quorum_us <= r->now_us) {
@@ -511,13 +516,14 @@ void raft_tick(struct raft *r, struct outbox *outbox)
 		tick_leader(r);
 		return;
 	}
-	/* Both kinds of evidence: do not wait the whole time. */
+	/* The connection was reset and the leader seems dead, so shorten the timeout. */
 	if (r->role == RAFT_FOLLOWER && !id_is_none(r->leader) && !leader_is_alive(r) &&
 	    r->leader_link_reset && r->election_deadline_us > r->now_us + 2 * r->cfg.heartbeat_us &&
 	    r->election_deadline_us != UINT64_MAX)
 		r->election_deadline_us = r->now_us + rng_below(r->rng, 2 * r->cfg.heartbeat_us);
 	if (r->election_deadline_us <= r->now_us) {
-		/* A disk that is slower than the timer would else raise the term for ever. */
+		/* Wait for the sync. Otherwise a disk slower than the election timeout would make
+		 * the term rise forever. */
 		if (campaigning && !state_is_durable(r))
 			raft_reset_election_timer(r);
 		else if (can_campaign(r))
@@ -554,7 +560,7 @@ uint64_t raft_deadline_us(const struct raft *r)
 	return deadline_us;
 }
 
-/* ---- the turn ---- */
+/* ---- end of turn ---- */
 
 static void advance_election(struct raft *r, struct outbox *outbox)
 {
@@ -564,7 +570,7 @@ static void advance_election(struct raft *r, struct outbox *outbox)
 		if (has_vote_quorum(r))
 			become_candidate(r);
 	}
-	/* Our own vote is a promise too: nobody is asked before it is durable. */
+	/* Request votes only after our own term and vote are durable. */
 	if (r->role == RAFT_CANDIDATE && state_is_durable(r)) {
 		if (!r->vote_requests_sent)
 			request_votes(r, outbox);
@@ -573,6 +579,7 @@ static void advance_election(struct raft *r, struct outbox *outbox)
 	}
 }
 
+/* Send the vote and the acknowledgement that were waiting for a sync. */
 static void send_durable_responses(struct raft *r, struct outbox *outbox)
 {
 	struct raft_message msg = {.kind = RAFT_REQUEST_VOTE_RESPONSE};

@@ -1,18 +1,20 @@
-/* Raft, after Ongaro's thesis, without I/O: terms, votes, the log and what of it is committed. What the entries mean is
- * not its business, nor are snapshots: it says who lacks one.
+/* Raft without I/O, following Ongaro's thesis: elections, replication and membership changes. The
+ * caller applies committed entries and manages snapshots; this module only flags the followers that
+ * need one.
  *
- *            hears nobody            a majority would            a majority did
- *     FOLLOWER ------> PRECANDIDATE -----------> CANDIDATE ------------> LEADER
- *        ^    raft_tick     |       raft_prevoted    |       raft_won       |
- *        |                  |                        |                      |
- *        +------------------+------------------------+----------------------+
- *             a higher term, a leader of this one, or (leader) no majority heard: raft_step_down
+ *               election timeout                pre-vote won             vote won
+ *      FOLLOWER ---------------> PRECANDIDATE -------------> CANDIDATE ---------> LEADER
+ *         ^                           |                          |                  |
+ *         +---------------------------+--------------------------+------------------+
+ *            raft_step_down: a higher term, a leader in this term, or check-quorum fails
  *
- * Where it is stricter than the thesis: pre-vote (9.6) and check-quorum always; a vote under a living leader is refused
- * without moving the term (4.2.3), but for the leader's own transfer, and but for two kinds of evidence against it.
+ * Pre-vote (9.6) and check-quorum are always on. While the leader is alive, RequestVote is ignored
+ * and does not raise the term (4.2.3). The exceptions are a leadership transfer, and a leader that
+ * gossip suspects after its connection was reset.
  *
- * `stored` is how far the log is synced here; `verified` how far it is known to equal the leader's of this very term. An
- * acknowledgement is the smaller of the two: a suffix of an earlier leader is stored, but nobody verified it. */
+ * Disk writes are asynchronous. `synced_index` is how far the local log is durable, and
+ * `verified_index` is how far it is known to match the current leader's. A follower acknowledges
+ * the smaller of the two, because a durable suffix may come from an earlier leader. */
 #ifndef SCHED_STORE_RAFT_RAFT_H
 #define SCHED_STORE_RAFT_RAFT_H
 
@@ -34,25 +36,26 @@ enum raft_role {
 	RAFT_LEADER,
 };
 
-/* What a leader knows of one other member. */
+/* Replication and election state for one other member. */
 struct raft_progress {
 	struct id voter;
 	struct id node;
 	uint64_t next_index;  /* first index not yet sent */
-	uint64_t match_index; /* equal and synced there up to here */
-	bool pipelining; /* it took something of this term: the logs are equal up to where we send from */
-	uint64_t probe_index; /* not sure: what every message to it says that it stands on */
-	uint64_t match_boot;  /* the start that said so */
-	uint64_t acked_round; /* highest fence round it answered */
+	uint64_t match_index; /* highest index known to match and be durable there */
+	bool pipelining;      /* the match point is known; otherwise we are probing for it */
+	uint64_t probe_index; /* while probing: prev_index of every AppendEntries */
+	uint64_t match_boot;  /* its boot count when it reported match_index */
+	uint64_t acked_round; /* highest fence round it has acknowledged */
 	uint64_t last_sent_us;
-	uint64_t last_contact_us;             /* 0: never in this term */
-	uint64_t inflight[APPEND_WINDOW_MAX]; /* last index of each message under way */
+	/* Starts at the time we became leader or added the member, as a grace period. */
+	uint64_t last_contact_us;
+	uint64_t inflight[APPEND_WINDOW_MAX]; /* last index of each unacknowledged message */
 	uint32_t inflight_count;
-	bool supports_joint; /* heard in this term, and not of the first version */
-	bool needs_snapshot; /* what it needs is compacted: a snapshot must go first */
-	bool wants_snapshot; /* a witness whose log grew long */
+	bool supports_joint; /* a response in this term showed that it reads joint configurations */
+	bool needs_snapshot; /* the entries it needs are compacted */
+	bool wants_snapshot; /* a witness asks for one to compact its log */
 	bool vote_answered;
-	bool vote_granted; /* for us, in this term or pre-vote */
+	bool vote_granted; /* in the current election or pre-vote */
 };
 
 struct raft_config {
@@ -69,146 +72,164 @@ struct raft {
 	const struct known_nodes *known_nodes;
 	struct wal *wal; /* holds term and vote */
 	struct raft_log log;
-	uint64_t nonce; /* of this start */
+	uint64_t nonce; /* random; identifies this boot */
 
 	enum raft_role role;
-	struct id leader; /* voter id; none: nobody known in this term */
+	struct id leader; /* voter id; none if unknown in this term */
 	struct id leader_node;
-	uint64_t leader_nonce; /* the start of it that we follow */
+	uint64_t leader_nonce; /* the leader's boot nonce */
 	uint64_t leader_contact_us;
-	bool leader_link_reset; /* our link to it broke since it was heard */
-	bool disk_full;         /* disk full: neither stands nor leads */
-	bool voting_paused;     /* a start that still asks: neither stands nor votes */
-	/* A log that ends before this is not voted for: the best of those who began this generation. */
+	bool leader_link_reset; /* the connection was reset since the last contact */
+	bool disk_full;         /* do not campaign, lead or accept entries */
+	bool voting_paused;     /* do not campaign or vote */
+	/* See raft_set_election_floor. */
 	uint64_t floor_term;
 	uint64_t floor_index;
 	uint64_t now_us;
-	uint64_t election_deadline_us; /* of the election timer */
-	uint64_t leader_since_us;      /* when this leadership became known */
-	const char *change_reason;     /* it ended, or began */
+	uint64_t election_deadline_us; /* UINT64_MAX while the timer is off */
+	uint64_t leader_since_us;      /* when the current leader became known */
+	const char *change_reason;     /* of the last leadership change; static, or NULL */
 
-	struct voters voters; /* the last set in the log */
+	struct voters voters; /* the latest configuration, committed or not */
 	uint64_t voters_index;
-	struct voters base_voters; /* the set as of the log's base */
+	struct voters base_voters; /* the configuration at log.base_index */
 	uint64_t base_voters_index;
 
 	uint64_t commit_index;
 	uint64_t synced_index;
 	uint64_t verified_index;
 
-	/* the disk */
-	bool writing;           /* a run is under way */
-	uint64_t writing_index; /* what it makes durable */
+	/* WAL writes. state_seq counts the term and vote records that were queued. */
+	bool writing;           /* a flush is in progress */
+	uint64_t writing_index; /* last index that it makes durable */
 	uint64_t state_seq;
 	uint64_t state_writing_seq;
-	uint64_t state_synced_seq; /* equal to state_puts: term and vote are durable */
+	uint64_t state_synced_seq; /* equals state_seq when term and vote are durable */
 
-	/* promises waiting for the disk */
+	/* Responses that wait for a sync. */
 	bool ack_due;
-	bool ack_after_sync; /* only worth sending once the entries are synced */
+	bool ack_after_sync; /* hold the response until its entries are durable */
 	struct peer ack_to;
 	uint64_t ack_round;
 	bool vote_due;
 	struct peer vote_to;
 	struct id vote_to_voter;
 
-	/* standing */
+	/* Candidate state. */
 	bool transfer_election;
 	bool vote_requests_sent;
 	uint64_t vote_retry_us;
 	uint64_t elections;
 
-	/* leading */
+	/* Leader state. */
 	struct raft_progress followers[STORE_REPLICAS_MAX];
 	uint32_t follower_count;
-	uint64_t term_start_index; /* the no-op of this term */
-	uint64_t check_quorum_us;  /* when to look for a majority again */
+	uint64_t term_start_index; /* our first entry in this term */
+	uint64_t check_quorum_us;  /* next quorum check */
 	uint64_t fence_round;
 	bool fence_due;
-	struct id transfer_to; /* voter; none: not moving */
+	struct id transfer_to; /* voter id; none unless a leadership transfer is in progress */
 	uint64_t transfer_deadline_us;
 	bool transfer_sent;
-	struct id
-		rolled_back_voter; /* a voter whose new start lacks what an earlier one acknowledged; none: nobody */
-	uint64_t
-		readback_index; /* a follower lacks this entry, which is only on our disk; 0: none does */
-	bool leaving;           /* the set without us is committed: we hand over, then follow */
-	bool wants_snapshot; /* follower: say so in the next acknowledgement */
+	/* For the caller: a voter that restarted without entries it had acknowledged, or none. */
+	struct id rolled_back_voter;
+	/* For the caller: an evicted entry that a follower needs, or 0. */
+	uint64_t readback_index;
+	bool leaving;        /* our removal is committed; transfer leadership, then step down */
+	bool wants_snapshot; /* set by the caller on a follower; sent with each acknowledgement */
 
 	struct buffer scratch;
 };
 
+/* `rng`, `known_nodes` and `wal` are borrowed and must outlive `r`. */
 void raft_init(struct raft *r, const struct raft_config *cfg, struct rng *rng,
 	       const struct known_nodes *known_nodes, struct wal *wal);
 void raft_fini(struct raft *r);
-/* The log was read: `stored` is all of it, the sets are looked up in it. */
+/* Finish initialization after wal_load has filled the log. `base_voters` is the snapshot's
+ * configuration. */
 void raft_restore(struct raft *r, const struct voters *base_voters, uint64_t base_voters_index,
 		  uint64_t now_us);
 
 uint64_t raft_term(const struct raft *r);
-bool raft_is_voter(const struct raft *r); /* we do, in the last set */
+bool raft_is_voter(const struct raft *r);
 bool raft_is_leader(const struct raft *r);
-/* The no-op of our own term is committed: everything before it is. */
+/* True on a leader that has committed an entry of its own term, and thus all earlier ones. */
 bool raft_is_established_leader(const struct raft *r);
 
-/* Its sender may say that: who asks for votes or leads has a vote, in a set that we hold or can not hold yet. */
+/* False for a vote request or leader message from a node that cannot be a voter. */
 bool raft_accepts_sender(const struct raft *r, const struct raft_message *msg);
-/* One message of our store for us, its start checked. */
+/* Handle an election, AppendEntries or TimeoutNow message. The caller has checked its store,
+ * generation, recipient and boot. */
 void raft_step(struct raft *r, const struct peer *from, const struct raft_message *msg,
 	       struct outbox *outbox);
-/* The link to a node fell by reset. */
+/* Record that the connection to `node` was reset. */
 void raft_handle_link_reset(struct raft *r, struct id node);
-/* Timers. */
+/* Run the timers against `now_us`, which the caller keeps current. */
 void raft_tick(struct raft *r, struct outbox *outbox);
 uint64_t raft_deadline_us(const struct raft *r);
-/* End of the turn: hands a run to the disk and, when awake, sends what is to be sent. */
+/* Flush the WAL under `token`, unless a flush is in progress. If `boot_synced`, also advance the
+ * election and the commit index, and send the messages that are due. */
 void raft_turn(struct raft *r, bool boot_synced, uint64_t token, struct outbox *outbox);
-/* The run ended well. */
+/* The flush that raft_turn started is durable. */
 void raft_handle_sync(struct raft *r);
-/* Steps down and does not stand while the disk is full. */
+/* Step down and stay passive while the disk is full. */
 void raft_set_disk_full(struct raft *r, bool full);
 
-/* The wal holds a later generation now: nothing of the earlier one counts any more but the log. */
+/* Enter the generation in wal->generation. The log is kept; term, vote and configuration are
+ * replaced. */
 void raft_begin_generation(struct raft *r);
+/* Neither vote nor campaign while paused. Used while probing for a newer generation at boot. */
 void raft_pause_voting(struct raft *r, bool paused);
+/* Neither vote for nor campaign with a log that ends before this position. The first election of a
+ * generation uses it to pick the most up-to-date survivor. Zeros remove the floor. */
 void raft_set_election_floor(struct raft *r, uint64_t term, uint64_t index);
 
-/* More entries can be held now: else the disk, or the next snapshot, is waited for. */
+/* False if new entries have to wait for a WAL flush or a snapshot. */
 bool raft_has_capacity(const struct raft *r);
 
-/* The leader's. */
+/* Append an entry and return its index. Leader only. */
 uint64_t raft_append(struct raft *r, enum raft_entry_kind kind, struct bytes body);
+/* True on an established leader with no membership change or leadership transfer in progress. */
 bool raft_can_change_membership(const struct raft *r);
-/* To that set: at once when one vote differs, else by way of a joint one, after which it follows by itself. False when
- * both do not fit into one. Where a voter of the new set reads no joint one, a single vote is changed, towards it. */
+/* Change the configuration to `to`; requires raft_can_change_membership. A difference of one vote
+ * takes one entry. More go through joint consensus, which completes automatically. If a voter of
+ * `to` does not support that, only one vote is changed towards `to`. Returns false if the joint
+ * configuration would have too many members. */
 MUST_USE bool raft_change_membership(struct raft *r, const struct voters *to);
-/* It was heard within the time that nobody waits longer for a leader; ourselves always. */
+/* True for this node, and for a member in contact within the maximum election timeout. */
 bool raft_is_responsive(const struct raft *r, struct id voter);
-/* Begins a fence: the round whose answers count. */
+/* Request a heartbeat round to confirm leadership, and return its number. Leader only. */
 uint64_t raft_begin_fence(struct raft *r);
-/* Highest round that a majority answered. */
+/* The highest round that a quorum has acknowledged. Leader only. */
 uint64_t raft_confirmed_round(const struct raft *r);
-/* To that voter, none: whoever is up to date; false when there is nobody. */
+/* Start a leadership transfer to `node` or, if that is none, to the best-replicated candidate. The
+ * target must be a responsive voting scheduler; returns false if there is none. */
 bool raft_transfer_leadership(struct raft *r, struct id node);
 
-/* Nothing that voter said counts any more. */
+/* Forget the voter's acknowledgements and vote. */
 void raft_reset_progress(struct raft *r, struct id voter);
 
-/* Snapshots, told by who keeps them. */
+/* Discard the entries up to `base`, which a durable snapshot must cover. */
 void raft_compact(struct raft *r, uint64_t base);
-/* The log begins anew after an installed snapshot, unless it holds that very entry. */
+/* Move the log's base to a durable snapshot from the leader. Later entries are kept only if the log
+ * has the snapshot's last entry. */
 void raft_install_snapshot(struct raft *r, uint64_t index, uint64_t term,
 			   const struct voters *voters, uint64_t voters_index);
+/* The configuration in effect at `index`. Sets `*voters_index` to the index of its entry. */
 struct voters raft_voters_at(const struct raft *r, uint64_t index, uint64_t *voters_index);
-/* A leader's message of this term was heard: follow it. False when it is older. */
+/* Follow the sender of a leader message. Returns false if its term is stale. */
 bool raft_accept_leader(struct raft *r, const struct peer *from, const struct raft_message *msg);
 
-/* ---- between raft.c and replicate.c ---- */
+/* Become a follower without a known leader. `term` is the current one or higher, and `reason` is a
+ * static string. */
 void raft_step_down(struct raft *r, uint64_t term, const char *reason);
+/* Returns NULL for this node and for non-members. Valid until the configuration changes. */
 struct raft_progress *raft_find_progress(struct raft *r, struct id voter);
 const struct raft_progress *raft_find_progress_const(const struct raft *r, struct id voter);
+/* Fill in the header of `msg` and send it to `voter` on node `to`. */
 void raft_send(struct raft *r, const struct peer *to, struct id voter, struct raft_message *msg,
 	       struct outbox *outbox);
+/* The peer for `node`, without an address if gossip does not know it. */
 struct peer raft_peer(const struct raft *r, struct id node);
 void raft_reset_election_timer(struct raft *r);
 

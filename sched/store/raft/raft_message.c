@@ -1,3 +1,4 @@
+/* Encoding and validation of store messages. */
 #include "sched/store/raft/raft_message.h"
 
 #include "core/base/must.h"
@@ -42,7 +43,8 @@ static uint32_t required_field_count(const struct raft_message *msg)
 	return 0;
 }
 
-/* Fields of a later version than the first: written always, read when they are there. */
+/* Fields added after the first protocol version. They are always written, but may be absent on
+ * input. */
 static uint32_t optional_field_count(enum raft_message_kind kind)
 {
 	if (kind == RAFT_APPEND_ENTRIES_RESPONSE || kind == RAFT_BOOTSTRAP_PROPOSE)
@@ -208,7 +210,7 @@ struct raft_entry raft_message_next_entry(struct bytes *entries, uint64_t index)
 	return entry;
 }
 
-/* Terms never fall within a message, nor beneath the one before it, nor above the leader's. */
+/* Entry terms must not decrease, and must lie between prev_term and the leader's term. */
 static void decode_entries(struct unpack *u, struct raft_message *msg)
 {
 	uint32_t count = unpack_array(u, 0);
@@ -355,7 +357,7 @@ static void decode_required(struct unpack *u, struct raft_message *msg)
 	}
 }
 
-/* How many of the fields left it took. */
+/* Returns the number of fields consumed. */
 static uint32_t decode_optional(struct unpack *u, uint32_t remaining, struct raft_message *msg)
 {
 	if (msg->kind == RAFT_APPEND_ENTRIES_RESPONSE || msg->kind == RAFT_BOOTSTRAP_PROPOSE) {

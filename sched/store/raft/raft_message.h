@@ -1,8 +1,10 @@
-/* What stores say to each other: the body of one FRAME_STORE.
+/* Messages between the nodes of the embedded store. Each is the body of one FRAME_STORE:
  *
- * [kind, store, generation's mark, from voter, to voter, boot, nonce, term, …fields of the kind]. Every message names the
- * store and its generation; another's is refused, with the record as the reason. `boot` and `nonce` are the sender's start: one voter that is heard from two
- * starts at once has been copied. Unknown trailing fields are skipped. */
+ *      [kind, store, generation tag, from voter, to voter, boot, nonce, term, payload...]
+ *
+ * A message from another generation is rejected and answered with the generation record. `boot` and
+ * `nonce` identify the sender's boot, which reveals a cloned voter. Unknown trailing fields are
+ * skipped. */
 #ifndef SCHED_STORE_RAFT_RAFT_MESSAGE_H
 #define SCHED_STORE_RAFT_RAFT_MESSAGE_H
 
@@ -16,15 +18,15 @@
 #include "core/machine/notification.h"
 #include "sched/store/raft/log.h"
 
-/*
- *     candidate: PREVOTE -> PREVOTED    VOTE -> VOTED
- *     leader:    APPEND -> APPENDED     SNAPSHOT -> SNAPSHOTTED     TRANSFER ->
- *     member:    GIVE_UP -> GIVEN_UP     (leader) COPIED ->
- *     anybody:   HELLO -> HELLOED       PROPOSE -> ACCEPTED | REFUSED     WITHDRAWN ->
- *                ASK -> SAY | GENERATION     GENERATION ->     REPORT ->
- */
+/* The values are wire format. Exchanges, by initiator (* has a _RESPONSE):
+ *
+ *      candidate   PRE_VOTE*, REQUEST_VOTE*
+ *      leader      APPEND_ENTRIES*, INSTALL_SNAPSHOT*, TIMEOUT_NOW, CLONE_NOTICE
+ *      member      LEAVE*, LOG_REPORT
+ *      any node    HELLO*, GENERATION, PROBE* (answered with GENERATION on a mismatch),
+ *                  BOOTSTRAP_PROPOSE (answered with _ACCEPT or _REJECT), BOOTSTRAP_WITHDRAW */
 enum raft_message_kind {
-	RAFT_PRE_VOTE = 1, /* would you vote for me? moves nobody's term */
+	RAFT_PRE_VOTE = 1,
 	RAFT_PRE_VOTE_RESPONSE,
 	RAFT_REQUEST_VOTE,
 	RAFT_REQUEST_VOTE_RESPONSE,
@@ -32,34 +34,34 @@ enum raft_message_kind {
 	RAFT_APPEND_ENTRIES_RESPONSE,
 	RAFT_INSTALL_SNAPSHOT,
 	RAFT_INSTALL_SNAPSHOT_RESPONSE,
-	RAFT_TIMEOUT_NOW, /* stand for election now */
-	RAFT_HELLO,       /* from a leader: here is a store; without one: what have you? */
+	RAFT_TIMEOUT_NOW, /* leadership transfer: campaign at once */
+	RAFT_HELLO,       /* asks for the replica state; from a leader, also an invitation */
 	RAFT_HELLO_RESPONSE,
-	RAFT_BOOTSTRAP_PROPOSE, /* birth */
+	RAFT_BOOTSTRAP_PROPOSE,
 	RAFT_BOOTSTRAP_ACCEPT,
 	RAFT_BOOTSTRAP_REJECT,
 	RAFT_BOOTSTRAP_WITHDRAW,
-	RAFT_LEAVE = 32,     /* a member goes: what becomes of its vote? */
-	RAFT_LEAVE_RESPONSE, /* the leader's answer */
-	RAFT_CLONE_NOTICE, /* from the leader: your log was copied or put back, and you have no seat */
-	RAFT_GENERATION = 48, /* the record of mine */
-	RAFT_PROBE,           /* what do you hold? */
-	RAFT_PROBE_RESPONSE,  /* that */
-	RAFT_LOG_REPORT,      /* where my log ends: before a generation's first election */
+	RAFT_LEAVE = 32,      /* the sender is stopping or leaving */
+	RAFT_LEAVE_RESPONSE,  /* only from the leader */
+	RAFT_CLONE_NOTICE,    /* the recipient was removed as a clone */
+	RAFT_GENERATION = 48, /* the sender's generation record */
+	RAFT_PROBE,           /* asks for the log position and view of the members */
+	RAFT_PROBE_RESPONSE,
+	RAFT_LOG_REPORT, /* a survivor's log position, before a generation's first election */
 };
 
 enum raft_replica_state {
-	REPLICA_EMPTY,    /* no store here */
-	REPLICA_PROPOSED, /* a birth was accepted */
-	REPLICA_PRESENT,  /* this very store, or another: message.store says which */
+	REPLICA_EMPTY,    /* no WAL */
+	REPLICA_PROPOSED, /* accepted a bootstrap proposal */
+	REPLICA_PRESENT,  /* belongs to the store named in the header */
 };
 
 struct raft_message {
 	enum raft_message_kind kind;
 	struct id store;
-	uint64_t generation_tag; /* its mark (sched/store/raft/generation.h); 0: no store */
-	struct id from;          /* voter */
-	struct id to;            /* voter; none: whoever is there */
+	uint64_t generation_tag; /* see generation.h; 0 if the sender knows no store */
+	struct id from;          /* voter id */
+	struct id to;            /* voter id; none addresses the node itself */
 	uint64_t boot;
 	uint64_t nonce;
 	uint64_t term;
@@ -67,29 +69,29 @@ struct raft_message {
 		struct {
 			uint64_t last_index;
 			uint64_t last_term;
-			bool transfer; /* the leader itself wants it */
+			bool transfer; /* the leader requested this election */
 		} vote;
 		struct {
 			bool granted;
-			uint64_t requested_term; /* the term that was asked for */
+			uint64_t requested_term;
 		} vote_response;
 		struct {
 			uint64_t prev_index;
 			uint64_t prev_term;
 			uint64_t commit_index;
-			uint64_t round; /* of the read fence */
+			uint64_t round; /* fence round, echoed in the response */
 			uint32_t count;
-			struct bytes
-				entries; /* count packed entries: raft_message_next_entry takes one */
+			/* Set by the decoder; read with raft_message_next_entry. */
+			struct bytes entries;
 		} append;
 		struct {
 			bool success;
-			uint64_t
-				match_index; /* good: equal and synced up to here. else: look from here */
+			/* On failure, a hint: the prev_index to try next. */
+			uint64_t match_index;
 			uint64_t round;
-			bool wants_snapshot; /* a witness whose log grew long */
-			uint64_t
-				last_index; /* end of its log; UINT64_MAX: the first version does not say */
+			bool wants_snapshot; /* a witness needs to compact its log */
+			/* End of the follower's log; UINT64_MAX if an older sender omits it. */
+			uint64_t last_index;
 		} append_response;
 		struct {
 			uint64_t index;
@@ -100,48 +102,50 @@ struct raft_message {
 		} snapshot;
 		struct {
 			uint64_t index;
-			uint64_t offset; /* wants the bytes from here */
+			uint64_t offset; /* next byte wanted */
 			bool done;       /* installed and synced */
 		} snapshot_response;
 		struct {
-			enum raft_replica_state replica; /* HELLOED */
-			bool scheduler;                  /* HELLOED */
-			bool is_leader;                  /* HELLO: the sender leads this store */
-			uint32_t
-				supported_schema; /* known there; one that does not say: SCHEMA_INITIAL */
-			uint32_t current_schema; /* HELLO of a leader: the state's level */
-			/* The last entry known to be committed there; 0: none, or the sender does not say. */
+			enum raft_replica_state replica;
+			bool scheduler;
+			bool is_leader;
+			/* The highest schema version the sender supports, and that of its state.
+			 * Both default to the first version if omitted. */
+			uint32_t supported_schema;
+			uint32_t current_schema;
+			/* The sender's last committed entry; 0 if none or omitted. */
 			uint64_t commit_index;
 			uint64_t commit_term;
 		} hello;
 		struct {
 			uint32_t count;
 			struct id nodes[STORE_REPLICAS_MAX];
-			/* Who is asked said in this start that it holds nothing, and accepts in no other. 0: it said
-			 * nothing; UINT64_MAX: the first version does not say. */
+			/* The boot nonce under which the recipient reported being empty. It accepts
+			 * under no other. 0 only asks whether it has accepted; UINT64_MAX means
+			 * that an older sender omitted the field. */
 			uint64_t nonce;
 		} propose;
 		struct {
-			bool permanent;                  /* GIVE_UP: for good */
-			enum vote_release_result result; /* GIVEN_UP */
+			bool permanent;                  /* in the request */
+			enum vote_release_result result; /* in the response */
 		} leave;
 		struct {
-			uint64_t boot; /* the start that is meant */
+			uint64_t boot; /* the recipient's boot that the notice is for */
 			uint64_t nonce;
 		} clone;
-		struct bytes record; /* GENERATION: packed, checked */
+		struct bytes record; /* RAFT_GENERATION: encoded, and validated by the decoder */
 		struct {
 			uint64_t token;
 		} probe;
 		struct {
-			uint64_t token; /* of the question */
+			uint64_t token; /* echoed from the probe */
 			uint64_t last_index;
 			uint64_t last_term;
 			bool scheduler;
-			bool has_leader; /* it leads, or hears a leader */
+			bool has_leader; /* it leads, or had recent contact with a leader */
 			uint32_t count;
-			struct id alive
-				[STORE_REPLICAS_MAX]; /* voters' nodes that its views hold alive or suspect */
+			/* Node ids of the members that it sees as alive or suspect. */
+			struct id alive[STORE_REPLICAS_MAX];
 		} probe_response;
 		struct {
 			uint64_t last_index;
@@ -150,12 +154,15 @@ struct raft_message {
 	};
 };
 
-/* Entries are put one by one after raft_message_encode of an APPEND that announces how many. */
+/* Append `msg` to `out`. For AppendEntries, follow with append.count calls of
+ * raft_message_encode_entry. */
 MUST_USE enum err raft_message_encode(const struct raft_message *msg, struct buffer *out);
 MUST_USE enum err raft_message_encode_entry(const struct raft_entry *entry, struct buffer *out);
-/* Checks everything, each entry too; borrows. */
+/* Validate and decode a message, including its entries. `out` borrows from `body`, and is unchanged
+ * on failure. */
 MUST_USE enum err raft_message_decode(struct bytes body, struct raft_message *out);
-/* Takes the next entry off `entries`, which raft_message_decode has checked; its index is the caller's. */
+/* Consume the next entry of a decoded AppendEntries. Indexes are not on the wire, so the caller
+ * supplies `index`. */
 struct raft_entry raft_message_next_entry(struct bytes *entries, uint64_t index);
 
 #endif

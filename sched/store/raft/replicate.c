@@ -1,3 +1,4 @@
+/* Raft log replication, commitment, membership changes and leadership transfer. */
 #include "sched/store/raft/replicate.h"
 
 #include <stdlib.h>
@@ -5,7 +6,7 @@
 
 #include "core/base/must.h"
 
-/* ---- the set ---- */
+/* ---- configuration ---- */
 
 struct raft_progress *raft_find_progress(struct raft *r, struct id voter)
 {
@@ -23,7 +24,7 @@ const struct raft_progress *raft_find_progress_const(const struct raft *r, struc
 	return NULL;
 }
 
-/* Seats that stay keep what is known of them. */
+/* Match `followers` to the configuration. Remaining members keep their progress. */
 static void rebuild_progress(struct raft *r)
 {
 	struct raft_progress next[STORE_REPLICAS_MAX];
@@ -67,13 +68,12 @@ static struct voters find_last_voters(const struct raft *r, uint64_t from, uint6
 	return set;
 }
 
-/* Behind the last set there is no other: a long log need not be looked through. */
+/* No configuration follows voters_index, so the search need not start any later. */
 struct voters raft_voters_at(const struct raft *r, uint64_t index, uint64_t *voters_index)
 {
 	return find_last_voters(r, index < r->voters_index ? index : r->voters_index, voters_index);
 }
 
-/* The last set in the log counts, committed or not; in a generation that nobody led yet, the one that began it. */
 void replicate_reload_voters(struct raft *r)
 {
 	bool was_voter = raft_is_voter(r);
@@ -141,8 +141,9 @@ void replicate_append_voters(struct raft *r, const struct voters *set)
 	buffer_fini(&body);
 }
 
-/* A program of the first version reads of a joint set the new one only. Who has no vote in that never counts votes; whoever has
- * one must read both. */
+/* The first protocol version reads only the new half of a joint configuration. That is harmless on
+ * a node without a vote in that half, which never counts votes. All others must read both
+ * halves. */
 static bool all_support_joint(const struct raft *r, const struct voters *to)
 {
 	for (uint32_t i = 0; i < to->count; i++) {
@@ -155,7 +156,8 @@ static bool all_support_joint(const struct raft *r, const struct voters *to)
 	return true;
 }
 
-/* The set with one vote more, else with one less, a silent one's if there is one: so a majority that answers stays one. */
+/* Change one vote towards `to`. Promotions come first, then demotions of unresponsive voters, so
+ * that the responsive voters remain a quorum. */
 static struct voters single_change_towards(const struct raft *r, const struct voters *to)
 {
 	struct voters next = r->voters;
@@ -199,7 +201,7 @@ bool raft_change_membership(struct raft *r, const struct voters *to)
 	return true;
 }
 
-/* ---- the leader ---- */
+/* ---- leader ---- */
 
 void replicate_init_progress(struct raft *r)
 {
@@ -213,7 +215,7 @@ void replicate_init_progress(struct raft *r)
 	}
 }
 
-/* 0: the first one is not in memory. */
+/* How many entries from `from` fit into one AppendEntries; 0 if the first is evicted. */
 static uint32_t count_sendable(const struct raft *r, uint64_t from)
 {
 	size_t bytes = 0;
@@ -254,7 +256,7 @@ bool replicate_is_unresponsive(const struct raft *r, const struct raft_progress 
 	return follower->last_contact_us + r->cfg.election_max_us <= r->now_us;
 }
 
-/* One that does not answer is asked less often: it is dialled each time. */
+/* An unresponsive follower gets fewer heartbeats, because each one dials it again. */
 uint64_t replicate_next_heartbeat_us(const struct raft *r, const struct raft_progress *follower)
 {
 	return follower->last_sent_us + (replicate_is_unresponsive(r, follower)
@@ -262,14 +264,15 @@ uint64_t replicate_next_heartbeat_us(const struct raft *r, const struct raft_pro
 						 : r->cfg.heartbeat_us);
 }
 
-/* As long as nobody knows where its log leaves ours, one message is under way to it, and whatever else is sent stands on
- * the same place: were there a window, each refused message of it would call for another window. */
+/* Send entries or a heartbeat to one follower. While probing, only one message with entries is in
+ * flight and heartbeats use the same prev_index. With a full window, each rejection would trigger
+ * another window. */
 static void replicate_one(struct raft *r, struct raft_progress *follower, struct outbox *outbox)
 {
 	bool unresponsive = replicate_is_unresponsive(r, follower);
 	bool sent = false;
 
-	/* What was under way to one that does not answer is lost. It is sent nothing but heartbeats until it does. */
+	/* Assume that the messages in flight are lost. Send only heartbeats until it responds. */
 	if (unresponsive) {
 		follower->inflight_count = 0;
 		follower->next_index = follower->match_index + 1;
@@ -293,7 +296,7 @@ static void replicate_one(struct raft *r, struct raft_progress *follower, struct
 		sent = true;
 	}
 	if (!sent && (r->fence_due || replicate_next_heartbeat_us(r, follower) <= r->now_us)) {
-		/* One that lacks the base still hears that there is a leader. */
+		/* A follower that waits for a snapshot needs heartbeats too. */
 		uint64_t next = follower->next_index;
 
 		if (follower->needs_snapshot)
@@ -305,6 +308,7 @@ static void replicate_one(struct raft *r, struct raft_progress *follower, struct
 	}
 }
 
+/* Complete a leadership transfer once the target has the whole log. */
 static void send_timeout_now(struct raft *r, struct outbox *outbox)
 {
 	struct raft_progress *follower = raft_find_progress(r, r->transfer_to);
@@ -331,7 +335,8 @@ void replicate_all(struct raft *r, struct outbox *outbox)
 	send_timeout_now(r, outbox);
 }
 
-/* The highest value that a majority of the voters has reached. */
+/* The highest value that a quorum has reached in a uint64_t field of struct raft_progress. `own` is
+ * this node's value. */
 static uint64_t quorum_value(const struct raft *r, uint64_t own, size_t field_offset)
 {
 	uint64_t values[STORE_REPLICAS_MAX];
@@ -348,8 +353,8 @@ static uint64_t quorum_value(const struct raft *r, uint64_t own, size_t field_of
 	return voters_quorum_value(&r->voters, values);
 }
 
-/* A leader that has no seat in the set any more goes when that is committed (thesis, 4.2.2), and hands over first, so
- * that nobody waits for an election. */
+/* A leader steps down once the loss of its vote is committed (thesis 4.2.2). It transfers
+ * leadership first, which saves an election timeout. */
 static void step_down_after_removal(struct raft *r)
 {
 	if (!r->leaving) {
@@ -360,8 +365,8 @@ static void step_down_after_removal(struct raft *r)
 		raft_step_down(r, raft_term(r), "left the set");
 }
 
-/* Only an entry of the own term is committed by counting (thesis, 3.6.2; figure 3.7): what stands before it is then
- * committed with it. */
+/* Only an entry of the current term is committed by counting replicas. Earlier entries are
+ * committed with it (thesis 3.6.2, figure 3.7). */
 void replicate_advance_commit(struct raft *r)
 {
 	uint64_t quorum_index =
@@ -372,7 +377,8 @@ void replicate_advance_commit(struct raft *r)
 	must(r->commit_index <= log_last_index(&r->log));
 	if (r->voters_index > r->commit_index || !raft_is_established_leader(r))
 		return;
-	/* Both majorities hold the joint set: the new one alone is next, whoever appended the joint one. */
+	/* Once a joint configuration is committed, append the new one alone, even if an earlier
+	 * leader began the change. */
 	if (voters_is_joint(&r->voters)) {
 		struct voters settled = voters_leave_joint(&r->voters);
 
@@ -414,14 +420,14 @@ void replicate_handle_append_response(struct raft *r, const struct raft_message 
 	follower->wants_snapshot = msg->append_response.wants_snapshot;
 	follower->supports_joint = msg->append_response.last_index != UINT64_MAX;
 	if (!msg->append_response.success) {
-		/* It looks no farther back than what is equal, even if its own hint does. An old refusal says
-		 * nothing any more: what is asked now would be refused with less. */
+		/* Never back up beyond match_index. While probing, a hint at or after the probe is
+		 * stale, since a rejection of the current probe would be lower. */
 		uint64_t hint = msg->append_response.match_index > follower->match_index
 					? msg->append_response.match_index
 					: follower->match_index;
 
-		/* What was acknowledged was synced and equal to ours, and nothing of it was cut in this term: its log
-		 * was put back. */
+		/* Acknowledged entries were durable and cannot be truncated in this term. If they
+		 * are gone after a restart, its WAL was restored from a backup. */
 		if (msg->boot > follower->match_boot &&
 		    msg->append_response.last_index < follower->match_index)
 			r->rolled_back_voter = follower->voter;
@@ -462,7 +468,7 @@ bool raft_transfer_leadership(struct raft *r, struct id node)
 		    follower->last_contact_us + r->cfg.election_min_us <= r->now_us)
 			continue;
 		if (r->cfg.witness && !follower->pipelining)
-			continue; /* not heard since we lead: it may be the leader that died */
+			continue; /* not confirmed in this term: it may be the leader that failed */
 		if (!id_is_none(node) && !id_equal(node, follower->node))
 			continue;
 		if (best == NULL || follower->match_index > best->match_index)
@@ -486,9 +492,10 @@ void raft_reset_progress(struct raft *r, struct id voter)
 	follower->vote_granted = false;
 }
 
-/* ---- the follower ---- */
+/* ---- follower ---- */
 
-/* Voids `from` and what follows; a run under way must not make it count. */
+/* Remove the entries from `from` on. The flush in progress must not mark their replacements as
+ * durable. */
 static void truncate_log(struct raft *r, uint64_t from)
 {
 	must(from > r->commit_index);
@@ -513,8 +520,8 @@ static void reject_append(struct raft *r, const struct peer *from, const struct 
 	raft_send(r, from, msg->from, &response, outbox);
 }
 
-/* Where the leader should look next: before the whole term that does not fit, never before what is committed or known to
- * equal the leader's: it would take less for an old answer. */
+/* The prev_index that the leader should try next. Skips the whole conflicting term, but not entries
+ * known to match: the leader would take a lower hint for a stale response. */
 static uint64_t conflict_hint(const struct raft *r, uint64_t prev)
 {
 	uint64_t min_index =
@@ -560,9 +567,9 @@ void replicate_handle_append(struct raft *r, const struct peer *from,
 	if (!raft_accept_leader(r, from, msg))
 		return;
 	if (r->disk_full)
-		return; /* until the disk has space */
+		return;
 	if (!raft_has_capacity(r))
-		end = prev; /* only what it says of itself; the entries come again */
+		end = prev; /* treat it as a heartbeat; the leader resends the entries */
 	if (prev > log_last_index(&r->log) ||
 	    (prev >= r->log.base_index && log_term(&r->log, prev) != msg->append.prev_term)) {
 		reject_append(r, from, msg, conflict_hint(r, prev), outbox);
@@ -572,7 +579,7 @@ void replicate_handle_append(struct raft *r, const struct peer *from,
 		append_new_entries(r, msg);
 	if (r->verified_index < end)
 		r->verified_index = end;
-	/* Only up to what this message verified: a suffix beyond it may be another leader's. */
+	/* Commit only what this message verified. Later entries may be another leader's. */
 	if (msg->append.commit_index > r->commit_index && end > r->commit_index)
 		r->commit_index = msg->append.commit_index < end ? msg->append.commit_index : end;
 	r->ack_after_sync = end > prev && !(r->ack_due && !r->ack_after_sync);
@@ -598,7 +605,7 @@ void replicate_send_ack(struct raft *r, struct outbox *outbox)
 	msg.append_response.wants_snapshot = r->wants_snapshot;
 	msg.append_response.last_index = log_last_index(&r->log);
 	raft_send(r, &r->ack_to, r->leader, &msg, outbox);
-	/* Sent early for the heartbeat's sake: the entries' own is still owed. */
+	/* If this answered a heartbeat before the sync, the entries still need a response. */
 	r->ack_due = r->synced_index < r->verified_index;
 	r->ack_after_sync = true;
 }
@@ -612,7 +619,7 @@ void raft_compact(struct raft *r, uint64_t base)
 
 	must(base <= r->commit_index);
 	if (r->synced_index < base)
-		r->synced_index = base; /* the snapshot is */
+		r->synced_index = base; /* durable through the snapshot */
 	log_compact(&r->log, base);
 	r->base_voters = set;
 	r->base_voters_index = index;

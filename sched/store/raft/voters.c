@@ -1,3 +1,4 @@
+/* Raft configurations: quorums, joint consensus and encoding. */
 #include "sched/store/raft/voters.h"
 
 #include <string.h>
@@ -62,7 +63,7 @@ void voters_add(struct voters *set, struct raft_member member)
 	set->members[set->count++] = member;
 }
 
-/* ---- majorities ---- */
+/* ---- quorums ---- */
 
 bool voters_have_quorum(const struct voters *set, const bool agrees[STORE_REPLICAS_MAX])
 {
@@ -93,7 +94,7 @@ uint64_t voters_quorum_value(const struct voters *set, const uint64_t values[STO
 	return best;
 }
 
-/* ---- from one set to the next ---- */
+/* ---- configuration changes ---- */
 
 bool voters_is_single_change(const struct voters *a, const struct voters *b)
 {
@@ -155,9 +156,9 @@ struct voters voters_leave_joint(const struct voters *set)
 	return result;
 }
 
-/* ---- packed ---- */
+/* ---- encoding ---- */
 
-/* The first version had the first four. */
+/* The first protocol version has only the first four fields. */
 enum { MEMBER_FIELDS = 8, MEMBER_FIELDS_V1 = 4 };
 
 enum err voters_encode(const struct voters *set, struct buffer *out)

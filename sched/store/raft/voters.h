@@ -1,14 +1,15 @@
-/* Who the members of the store are: voters, and learners that only follow. One set is one entry of the log and counts
- * from the moment it is in the log, committed or not (Ongaro's thesis, 4.1).
+/* A Raft configuration: the voters and learners of the store. Each configuration is one log entry,
+ * and takes effect when it is appended, not when it is committed (thesis 4.1).
  *
- * Two sets that follow one another differ in one vote, so that their majorities overlap; or the set between them is
- * joint (4.3): it holds both, and whatever needs a majority needs one of each. The new set alone follows when the joint
- * one is committed.
+ * Consecutive configurations differ in at most one vote, so their majorities overlap. Larger
+ * changes use joint consensus (4.3): an intermediate configuration holds both sets and needs a
+ * majority of each. The new one follows when that is committed.
  *
- * A seat also holds its voter's last start, so that a log that was put back or copied is noticed by any later leader.
+ * Each member also records its last boot, so that any later leader can detect a cloned or restored
+ * WAL.
  *
- * Packed: [[voter, node, scheduler, votes, boot, nonce, voted, goes], …]; the first version wrote the first four, and
- * reads no more. */
+ * Encoding: [[voter, node, scheduler, votes, boot, nonce, votes_in_old, outgoing], ...]. The first
+ * protocol version writes and reads only the first four fields. */
 #ifndef SCHED_STORE_RAFT_VOTERS_H
 #define SCHED_STORE_RAFT_VOTERS_H
 
@@ -21,15 +22,16 @@
 #include "sched/store/raft/log.h"
 
 struct raft_member {
-	struct id
-		voter; /* drawn when its wal was made: a node that lost its wal comes back as another */
+	/* Chosen at random when the WAL is created. A node that loses its WAL returns as a new
+	 * member. */
+	struct id voter;
 	struct id node;
-	bool scheduler;    /* else a witness: never directs, sees sealed bytes only */
-	bool votes;        /* else a learner */
-	bool votes_in_old; /* joint set: in the one before */
-	bool outgoing;     /* joint set: it has no seat in the new one */
-	uint64_t boot;     /* of its last start that a leader heard; 0: none yet */
-	uint64_t nonce;    /* of that start */
+	bool scheduler;    /* otherwise a witness, which never directs or decrypts */
+	bool votes;        /* otherwise a learner; if joint, refers to the new set */
+	bool votes_in_old; /* joint only: votes in the old set */
+	bool outgoing;     /* joint only: not a member of the new set */
+	uint64_t boot;     /* latest boot count that a leader recorded; 0 if none */
+	uint64_t nonce;    /* of that boot */
 };
 
 struct voters {
@@ -39,34 +41,37 @@ struct voters {
 
 #define VOTERS_NONE UINT32_MAX
 
-uint32_t voters_find(const struct voters *set, struct id voter); /* VOTERS_NONE: not there */
+/* These return an index into `members`, or VOTERS_NONE. */
+uint32_t voters_find(const struct voters *set, struct id voter);
 uint32_t voters_find_node(const struct voters *set, struct id node);
-uint32_t voters_voting_count(
-	const struct voters *set); /* who vote; of a joint set: in the new one */
+/* The number of voters, and their majority. If joint, these refer to the new set. */
+uint32_t voters_voting_count(const struct voters *set);
 uint32_t voters_quorum(const struct voters *set);
-/* In either set of a joint one. */
+/* If joint, a vote in either set counts. */
 bool voters_has_vote(const struct voters *set, struct id voter);
-/* Nobody else votes. */
 bool voters_is_sole_voter(const struct voters *set, struct id voter);
-void voters_add(struct voters *set, struct raft_member member); /* there is room */
+/* The set must have space and must not contain the voter. */
+void voters_add(struct voters *set, struct raft_member member);
 
-/* By seat: who says yes. A majority does, of both sets of a joint one. */
+/* True if a majority agrees; if joint, a majority of each set. `agrees` is indexed like
+ * `members`. */
 bool voters_have_quorum(const struct voters *set, const bool agrees[STORE_REPLICAS_MAX]);
-/* By seat: what each has reached. The highest that a majority has, of both sets of a joint one. */
+/* The highest value that a quorum has reached. `values` is indexed like `members`. */
 uint64_t voters_quorum_value(const struct voters *set, const uint64_t values[STORE_REPLICAS_MAX]);
 
-/* The votes of at most one seat differ. */
+/* True if at most one vote differs. Neither configuration may be joint. */
 bool voters_is_single_change(const struct voters *a, const struct voters *b);
 bool voters_is_joint(const struct voters *set);
-/* Both in one; false when they do not fit. */
+/* Build the joint configuration. Returns false if it would exceed STORE_REPLICAS_MAX members. */
 MUST_USE bool voters_enter_joint(const struct voters *from, const struct voters *to,
 				 struct voters *out);
-/* The new set of a joint one. */
+/* The new half of a joint configuration. Any other is returned unchanged. */
 struct voters voters_leave_joint(const struct voters *set);
 
 MUST_USE enum err voters_encode(const struct voters *set, struct buffer *out);
 MUST_USE enum err voters_decode(struct bytes packed, struct voters *out);
-/* A known kind of entry, and when it is a set, a good one: asked of everything from disk and wire. */
+/* True if the kind is known and, for a configuration, the body decodes. Every entry from disk or
+ * the network must pass this. */
 bool raft_entry_is_valid(uint8_t kind, struct bytes body);
 
 #endif

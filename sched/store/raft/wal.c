@@ -1,3 +1,4 @@
+/* The write-ahead log: record encoding, group commit and crash recovery. */
 #include "sched/store/raft/wal.h"
 
 #include <inttypes.h>
@@ -71,7 +72,7 @@ static void append(struct buffer *to, struct bytes data)
 	must(err == OK);
 }
 
-/* The run's offset and the crc are filled in when the run is handed over. */
+/* finish_records fills in the group offset and the CRC later. */
 static void encode_record_header(struct buffer *to, enum wal_type type, size_t body)
 {
 	uint8_t header[WAL_RECORD_HEADER_LEN] = {0};
@@ -181,6 +182,7 @@ size_t wal_pending_size(const struct wal *w)
 	return w->pending.len;
 }
 
+/* Build the first group of a new file: its header, the current state and the queued records. */
 static void begin_file(struct wal *w)
 {
 	uint8_t header[WAL_HEADER_LEN];
@@ -211,7 +213,7 @@ static void begin_file(struct wal *w)
 	buffer_clear(&w->pending);
 }
 
-/* Fills in what each record could not know before: where its run begins, and its checksum. */
+/* Set the group offset and the CRC of each record, starting at byte `from`. */
 static void finish_records(struct buffer *group, size_t from, uint64_t group_offset)
 {
 	must(group_offset <= UINT32_MAX);
@@ -279,7 +281,7 @@ bool wal_flush(struct wal *w, uint64_t token, struct outbox *outbox)
 
 void wal_retry_flush(struct wal *w, uint64_t token, struct outbox *outbox)
 {
-	/* Before the first run only the sync of what was read can have found no room. */
+	/* Before the first group, the only operation that can have failed is the resync. */
 	if (w->inflight.len == 0)
 		outbox_sync(outbox, wal_name(w->file).s, token);
 	else
@@ -370,7 +372,8 @@ enum err wal_decode_entry(struct bytes *records, struct raft_entry *out)
 	return OK;
 }
 
-/* A record of a run begun after `bad`: then what is bad had been synced. */
+/* True if a valid record belongs to a group that starts after `bad_offset`. That proves that the
+ * bad bytes had been synced, so they are corruption and not a torn write. */
 static bool has_later_group(struct bytes file, size_t bad_offset)
 {
 	struct wal_record record;
@@ -408,7 +411,7 @@ struct wal_reader {
 	struct raft_log *log;
 	uint64_t base;
 	uint64_t base_term;
-	bool discard_tail; /* what follows the base in the wal is not what the snapshot holds */
+	bool discard_tail; /* the WAL conflicts with the snapshot at `base`; skip what follows */
 	uint32_t file;
 	char *error;
 };
@@ -521,7 +524,8 @@ static bool all_zero(struct bytes bytes, size_t from)
 	return true;
 }
 
-/* The head; ERR_TRUNCATED when it is torn, ERR_NOT_FOUND when it builds on files that are gone, and another one follows. */
+/* Returns ERR_TRUNCATED for a torn header, and ERR_NOT_FOUND for a leftover file that depends on
+ * deleted ones and is not the last. */
 static enum err read_header(struct wal_reader *r, struct bytes file, bool first, bool last)
 {
 	struct wal *w = r->wal;
@@ -551,7 +555,7 @@ static enum err read_header(struct wal_reader *r, struct bytes file, bool first,
 	return OK;
 }
 
-/* One file; ERR_TRUNCATED when not even its first run is whole. */
+/* Replay one file. Returns ERR_TRUNCATED if it is the last and has no intact record. */
 static enum err read_file(struct wal_reader *r, struct bytes file, bool first, bool last)
 {
 	struct wal *w = r->wal;
@@ -576,11 +580,11 @@ static enum err read_file(struct wal_reader *r, struct bytes file, bool first, b
 			return err;
 		offset += record.len;
 	}
-	/* What was set aside and never written reads as zeros. */
+	/* Preallocated space reads as zeros. */
 	torn = !all_zero(file, offset);
 	if (torn && (!last || has_later_group(file, offset)))
 		return report_corruption(r, "a bad record is followed by good ones", offset);
-	/* Without its first state it never promised anything. */
+	/* The first write to this file never completed, so nothing depends on it. */
 	if (offset == WAL_HEADER_LEN && last)
 		return ERR_TRUNCATED;
 	w->file = r->file;
@@ -596,8 +600,8 @@ static enum err read_files(struct wal_reader *r, const struct disk_reader *disk,
 	struct wal *w = r->wal;
 	enum err err = OK;
 
-	/* Removing old files is not synced: after a power failure some may be back. What counts is
-	 * the last unbroken row, from the first file in it that builds on nothing that is gone. */
+	/* Deletions are not synced, so old files can reappear after a power failure. Use the last
+	 * contiguous sequence, from its first file that depends on no missing one. */
 	while (from > 0 && files->numbers[from - 1] + 1 == files->numbers[from])
 		from--;
 	for (uint32_t i = from; i < files->count && err == OK; i++) {
@@ -626,7 +630,8 @@ static enum err read_files(struct wal_reader *r, const struct disk_reader *disk,
 	return err;
 }
 
-/* The state of a generation is written together with it, but a tear may come between. */
+/* A generation record and its state record are written together, but a torn write can keep only the
+ * first. */
 static void align_state_with_generation(struct wal *w)
 {
 	uint64_t first = generation_first_term(w->generation.number);
