@@ -1,1 +1,0 @@
-#include "cli/format/listing_reader.h"
