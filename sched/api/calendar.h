@@ -1,8 +1,9 @@
-/* Director API for calendar entries. */
+/* Director API for calendar entries. Build a record's `settings` with string_array_encode. */
 #ifndef SCHED_API_CALENDAR_H
 #define SCHED_API_CALENDAR_H
 
 #include "sched/calendar/calendar.h"
+#include "sched/job/spec.h"
 
 /* --- RPC_CALENDAR_PUT: [name, record]; the director sets uid, updated_us and paused --- */
 

@@ -64,9 +64,4 @@ struct fired_record {
 MUST_USE enum err fired_record_encode(const struct fired_record *fired, struct buffer *out);
 MUST_USE enum err fired_record_decode(struct bytes encoded, struct fired_record *out);
 
-/* Moved; include these directly. */
-#include "sched/api/calendar.h"
-#include "sched/api/columns.h"
-extern const char *const calendar_columns[];
-
 #endif

@@ -11,10 +11,4 @@ MUST_USE enum err job_encode(const struct job *job, struct buffer *out);
 /* `out` borrows from `record`. Rejects inconsistent records, leaving `out` unchanged. */
 MUST_USE enum err job_decode(struct bytes record, struct job *out);
 
-/* Moved; include these directly. */
-#include "sched/api/jobs.h"
-#include "sched/job/idempotency.h"
-#include "sched/job/state_key.h"
-#include "sched/job/worker_record.h"
-
 #endif

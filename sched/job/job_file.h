@@ -52,7 +52,4 @@ MUST_USE enum err job_file_parse(struct bytes text, const struct job_file_option
 				 struct job_file *out, char error[JOB_FILE_ERROR_MAX]);
 void job_file_fini(struct job_file *file);
 
-/* Moved; include these directly. */
-#include "sched/job/codec.h"
-
 #endif

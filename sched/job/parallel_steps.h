@@ -67,7 +67,4 @@ struct bytes parallel_steps_decode(struct unpack *u, bool *restart_pending);
 /* Check that a decoded block is consistent with the rest of the job. */
 bool parallel_block_is_valid(const struct job *job);
 
-/* Moved; include these directly. */
-#include "sched/job/parallel_block.h"
-
 #endif

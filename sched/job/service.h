@@ -25,8 +25,4 @@ MUST_USE enum err service_record_decode(struct bytes record, struct service_reco
  * letter or digit. */
 bool service_name_is_valid(const char *name);
 
-/* Moved; include these directly. */
-#include "sched/api/services.h"
-#include "sched/job/codec.h"
-
 #endif

@@ -12,6 +12,7 @@
 #include "core/base/id.h"
 #include "core/base/limits.h"
 #include "core/proto/listing.h"
+#include "sched/api/columns.h"
 #include "sched/job/state_key.h"
 #include "sched/state/kv.h"
 
@@ -31,10 +32,8 @@ uint64_t audit_stamp(struct bytes name);
 /* Returns true, with the oldest record's key, if the log is full. */
 bool audit_find_evictable(const struct kv *map, struct bytes *key);
 
-/* Write up to `limit` rows (0 for all), newest first. Skips records that do not decode. */
+/* Write up to `limit` rows (0 for all) of audit_columns, newest first. Skips records that do not
+ * decode. */
 void audit_write_listing(const struct kv *map, uint32_t limit, struct listing_builder *listing);
-
-/* Moved; include these directly. */
-extern const char *const audit_columns[];
 
 #endif
