@@ -16,7 +16,7 @@
 /*  id, kind, name, label, help */
 #define METRICS(X)                                                                                 \
 	X(METRIC_PACKETS_RECEIVED, COUNTER, "packets_received_total", "",                          \
-	  "Datagrams that opened well")                                                            \
+	  "Datagrams received and authenticated")                                                  \
 	X(METRIC_PACKETS_SENT, COUNTER, "packets_sent_total", "", "Datagrams sent")                \
 	X(METRIC_DROPPED_SHORT, COUNTER, "packets_dropped_total", "reason=\"short\"",              \
 	  "Datagrams dropped, by reason")                                                          \
@@ -28,19 +28,19 @@
 	X(METRIC_DROPPED_FULL, COUNTER, "packets_dropped_total", "reason=\"full\"", "")            \
 	X(METRIC_DROPPED_BIG, COUNTER, "packets_dropped_total", "reason=\"big\"", "")              \
 	X(METRIC_PACKETS_UNSENT, COUNTER, "packets_unsent_total", "",                              \
-	  "Datagrams that the kernel did not take")                                                \
+	  "Datagrams that could not be sent")                                                      \
 	X(METRIC_BEACONS_RECEIVED, COUNTER, "beacons_received_total", "",                          \
-	  "Multicast beacons that opened well")                                                    \
+	  "Multicast beacons received and authenticated")                                          \
 	X(METRIC_BEACONS_SENT, COUNTER, "beacons_sent_total", "", "Multicast beacons sent")        \
-	X(METRIC_LINKS, GAUGE, "links", "", "Streams to peers that stand now")                     \
-	X(METRIC_LINKS_OPENED, COUNTER, "links_opened_total", "", "Handshakes that ended well")          \
+	X(METRIC_LINKS, GAUGE, "links", "", "Current connections to peers and local clients")      \
+	X(METRIC_LINKS_OPENED, COUNTER, "links_opened_total", "", "Successful handshakes")         \
 	X(METRIC_LINKS_FAILED, COUNTER, "links_failed_total", "",                                  \
-	  "Handshakes that failed, took too long or were crowded out")                             \
+	  "Handshakes that failed, timed out or were evicted")                                     \
 	X(METRIC_STREAMS_TURNED_AWAY, COUNTER, "streams_turned_away_total", "",                    \
-	  "Connections closed at once, beyond a limit")                                            \
+	  "Inbound connections rejected because of a limit or an accept error")                    \
 	X(METRIC_STREAMS_OVERFLOWED, COUNTER, "streams_overflowed_total", "",                      \
-	  "Streams closed because the peer took too little")                                       \
-	X(METRIC_FRAMES_RECEIVED, COUNTER, "frames_received_total", "", "Frames that came")        \
+	  "Connections closed because their send queue overflowed")                                \
+	X(METRIC_FRAMES_RECEIVED, COUNTER, "frames_received_total", "", "Frames received")         \
 	X(METRIC_FRAMES_SENT, COUNTER, "frames_sent_total", "", "Frames sent")                     \
 	X(METRIC_FRAMES_REFUSED_TYPE, COUNTER, "frames_refused_total", "reason=\"type\"",          \
 	  "Frames refused, by reason")                                                             \
@@ -49,38 +49,45 @@
 	X(METRIC_MEMBERS_SCHEDULERS, GAUGE, "members", "view=\"schedulers\"",                      \
 	  "Members alive, by view")                                                                \
 	X(METRIC_MEMBERS_ALL, GAUGE, "members", "view=\"all\"", "")                                \
-	X(METRIC_DIRECTOR, GAUGE, "director", "", "1 on the node that directs now")                \
-	X(METRIC_STATE_EMPTY, GAUGE, "director_state", "state=\"empty\"", "State of the directorship as this scheduler sees it: 1 for the one it is in") \
-	X(METRIC_STATE_COUPLED, GAUGE, "director_state", "state=\"coupled\"", "") \
-	X(METRIC_STATE_UNCOUPLED, GAUGE, "director_state", "state=\"uncoupled\"", "") \
-	X(METRIC_STATE_SWITCHED_OVER, GAUGE, "director_state", "state=\"switched-over\"", "") \
-	X(METRIC_STATE_FAILED_OVER, GAUGE, "director_state", "state=\"failed-over\"", "") \
-	X(METRIC_STATE_HELD, GAUGE, "director_state", "state=\"held\"", "") \
-	X(METRIC_STATE_NO_DIRECTOR, GAUGE, "director_state", "state=\"no-director\"", "") \
-	X(METRIC_STATE_NO_QUORUM, GAUGE, "director_state", "state=\"no-quorum\"", "") \
-	X(METRIC_STATE_LOSS_UNCONFIRMED, GAUGE, "director_state", "state=\"loss-unconfirmed\"", "") \
-	X(METRIC_STATE_FAULT, GAUGE, "director_state", "state=\"fault\"", "") \
-	X(METRIC_EPOCH_TERM, GAUGE, "epoch_term", "", "Term of the epoch this node knows")         \
-	X(METRIC_STORE_POSITION, GAUGE, "store_position", "", "Last batch applied here")           \
-	X(METRIC_ELECTIONS, COUNTER, "store_elections_total", "", "Elections begun here")          \
+	X(METRIC_DIRECTOR, GAUGE, "director", "", "1 if this node is the director, otherwise 0")   \
+	X(METRIC_STATE_EMPTY, GAUGE, "director_state", "state=\"empty\"",                          \
+	  "State of the director role on this scheduler; 1 for the current state")                 \
+	X(METRIC_STATE_COUPLED, GAUGE, "director_state", "state=\"coupled\"", "")                  \
+	X(METRIC_STATE_UNCOUPLED, GAUGE, "director_state", "state=\"uncoupled\"", "")              \
+	X(METRIC_STATE_SWITCHED_OVER, GAUGE, "director_state", "state=\"switched-over\"", "")      \
+	X(METRIC_STATE_FAILED_OVER, GAUGE, "director_state", "state=\"failed-over\"", "")          \
+	X(METRIC_STATE_HELD, GAUGE, "director_state", "state=\"held\"", "")                        \
+	X(METRIC_STATE_NO_DIRECTOR, GAUGE, "director_state", "state=\"no-director\"", "")          \
+	X(METRIC_STATE_NO_QUORUM, GAUGE, "director_state", "state=\"no-quorum\"", "")              \
+	X(METRIC_STATE_LOSS_UNCONFIRMED, GAUGE, "director_state", "state=\"loss-unconfirmed\"",    \
+	  "")                                                                                      \
+	X(METRIC_STATE_FAULT, GAUGE, "director_state", "state=\"fault\"", "")                      \
+	X(METRIC_EPOCH_TERM, GAUGE, "epoch_term", "",                                              \
+	  "Raft term of the latest epoch known to this node's store")                              \
+	X(METRIC_STORE_POSITION, GAUGE, "store_position", "",                                      \
+	  "Log position last applied on this node")                                                \
+	X(METRIC_ELECTIONS, COUNTER, "store_elections_total", "",                                  \
+	  "Elections started by this node")                                                        \
 	X(METRIC_STORE_REFUSED, COUNTER, "store_messages_refused_total", "",                       \
-	  "Messages of another store, voter or boot")                                              \
-	X(METRIC_JOBS_QUEUED, GAUGE, "jobs", "state=\"queued\"", "Jobs known here, by state")      \
+	  "Store messages rejected for a wrong store, replica or boot")                            \
+	X(METRIC_JOBS_QUEUED, GAUGE, "jobs", "state=\"queued\"",                                   \
+	  "Jobs known to this scheduler, by state")                                                \
 	X(METRIC_JOBS_ACTIVE, GAUGE, "jobs", "state=\"active\"", "")                               \
 	X(METRIC_JOBS_ENDED, GAUGE, "jobs", "state=\"ended\"", "")                                 \
 	X(METRIC_SUBMITTED, COUNTER, "jobs_submitted_total", "", "Jobs accepted by this director") \
 	X(METRIC_ASSIGNED, COUNTER, "attempts_ordered_total", "",                                  \
-	  "Attempts ordered by this director")                                                     \
+	  "Attempts assigned by this director")                                                    \
 	X(METRIC_FINISHED, COUNTER, "attempts_finished_total", "",                                 \
 	  "Results recorded by this director")                                                     \
-	X(METRIC_LOST, COUNTER, "attempts_lost_total", "", "Attempts whose lease ended")           \
+	X(METRIC_LOST, COUNTER, "attempts_lost_total", "",                                         \
+	  "Attempts declared lost by this director")                                               \
 	X(METRIC_CALLS_REFUSED, COUNTER, "calls_refused_total", "",                                \
-	  "Calls that this director refused")                                                      \
-	X(METRIC_RUNNING, GAUGE, "attempts_running", "", "Attempts that hold a slot here")         \
+	  "Requests refused by this director")                                                     \
+	X(METRIC_RUNNING, GAUGE, "attempts_running", "", "Attempts occupying a slot on this node") \
 	X(METRIC_SLOTS, GAUGE, "slots", "", "Slots of this node's worker")                         \
-	X(METRIC_DISK_ERRORS, COUNTER, "disk_errors_total", "", "Writes that the disk refused")    \
-	X(METRIC_TURN, HISTOGRAM, "turn_seconds", "", "Length of one turn of the loop")            \
-	X(METRIC_SYNC, HISTOGRAM, "sync_seconds", "", "Length of one sync of the disk")
+	X(METRIC_DISK_ERRORS, COUNTER, "disk_errors_total", "", "Failed disk write operations")    \
+	X(METRIC_TURN, HISTOGRAM, "turn_seconds", "", "Duration of one event loop iteration")      \
+	X(METRIC_SYNC, HISTOGRAM, "sync_seconds", "", "Duration of one disk sync")
 /* clang-format on */
 
 enum metric {

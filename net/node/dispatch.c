@@ -151,7 +151,7 @@ static void dispatch_effect(struct node *n, enum component component, const stru
 	case EFFECT_SPAWN:
 	case EFFECT_KILL:
 	case EFFECT_AGENT:
-		never("a node has no children: its keeper has");
+		never("a node component emitted a keeper effect");
 		break;
 	}
 }

@@ -148,7 +148,9 @@ static void decode_result(struct bytes body, struct event_handler_result *out)
 
 	if (fetch_response_decode(body, &response) != OK)
 		response = (struct fetch_response){
-			.err = ERR_MALFORMED, .error = BYTES("witan-fetch is of another version")};
+			.err = ERR_MALFORMED,
+			.error = BYTES("cannot decode the response of witan-fetch; check that its "
+				       "version matches witan")};
 	if (response.err != OK) {
 		out->code = response.err == ERR_TIMEOUT ? EXIT_TIMEOUT : EXIT_RUN_FAILED;
 		snprintf(out->text, sizeof(out->text), "event_handler: %.*s",

@@ -70,8 +70,8 @@ static void handle_stale_boot(struct node *n, uint64_t boot, struct outbox *outb
 		return;
 	n->lifecycle.restart_allowed_us = UINT64_MAX;
 	outbox_log(outbox, LOG_LEVEL_WARN,
-		   "others know a later life of this node, which is over: its data directory was "
-		   "put back, or copied; beginning again above it: boot=%llu theirs=%llu",
+		   "stale boot number (data directory restored or cloned); restarting with a "
+		   "higher one: boot=%llu theirs=%llu",
 		   (unsigned long long)n->info.boot, (unsigned long long)boot);
 	save_boot_number(n, boot, TOKEN_RESTART, outbox);
 }
@@ -79,7 +79,8 @@ static void handle_stale_boot(struct node *n, uint64_t boot, struct outbox *outb
 static void finish_self_restart(struct node *n, enum err err, struct outbox *outbox)
 {
 	if (err != OK) {
-		outbox_log(outbox, LOG_LEVEL_ERROR, "the boot number could not be written: %s",
+		outbox_log(outbox, LOG_LEVEL_ERROR,
+			   "cannot write the boot number to node/boot in the data directory: %s",
 			   err_text(err));
 		n->lifecycle.restart_allowed_us = n->now_us + SELF_RESTART_INTERVAL_US;
 		return;
@@ -140,7 +141,8 @@ static void handle_disk_result(struct node *n, const struct event *event, struct
 		return;
 	}
 	if (event->disk.err) {
-		outbox_log(outbox, LOG_LEVEL_ERROR, "the boot number could not be written: %s",
+		outbox_log(outbox, LOG_LEVEL_ERROR,
+			   "cannot write the boot number to node/boot in the data directory: %s",
 			   err_text(event->disk.err));
 		n->lifecycle.state = LIFECYCLE_STOPPED;
 		outbox_exit(outbox, EXIT_ERROR);
@@ -177,12 +179,12 @@ static void handle_leader_change(struct node *n, const struct event *event, stru
 	lifecycle->is_director =
 		event->notification.leader.is_self && event->notification.leader.serving;
 	if (lifecycle->is_director && !was_director && !lifecycle->joined)
-		outbox_ready(outbox, "directing; no other node has joined");
+		outbox_ready(outbox, "acting as director; no other node has joined");
 	if (lifecycle->is_director && !was_director)
 		outbox_log(outbox, LOG_LEVEL_INFO, "director is %s: epoch=%llu self=yes",
 			   n->info.name, (unsigned long long)lifecycle->epoch.term);
 	else if (was_director && !lifecycle->is_director)
-		outbox_log(outbox, LOG_LEVEL_WARN, "directs no longer: epoch=%llu",
+		outbox_log(outbox, LOG_LEVEL_WARN, "no longer the director: epoch=%llu",
 			   (unsigned long long)lifecycle->epoch.term);
 }
 
@@ -200,8 +202,9 @@ static void update_in_process_worker(struct node *n, struct outbox *outbox)
 	if (!previous == !dedicated_workers)
 		return;
 	outbox_log(outbox, LOG_LEVEL_INFO,
-		   dedicated_workers ? "runs no jobs itself from now on: a worker has come"
-				     : "runs jobs itself from now on: no worker is left");
+		   dedicated_workers
+			   ? "in-process worker takes no new jobs: a dedicated worker has joined"
+			   : "in-process worker takes jobs again: no dedicated worker is left");
 	node_dispatch_effects(n, COMPONENT_LIFECYCLE);
 	worker_set_accepting(n->worker, n->now_us, dedicated_workers == 0, outbox);
 	node_dispatch_effects(n, COMPONENT_WORKER);
@@ -311,8 +314,8 @@ static void enter_stopping_worker(struct node *n, struct outbox *outbox)
 		worker_prepare_restart(n->worker, n->now_us, outbox);
 	node_dispatch_effects(n, COMPONENT_WORKER);
 	if (options->drain && running > 0)
-		outbox_log(outbox, LOG_LEVEL_INFO, "draining: ends with its last job: running=%u",
-			   running);
+		outbox_log(outbox, LOG_LEVEL_INFO,
+			   "draining: will stop after the last job: running=%u", running);
 }
 
 /* At the drain deadline, stop the remaining jobs and allow time for them to exit. Results that
@@ -388,8 +391,8 @@ static void advance_shutdown(struct node *n, struct outbox *outbox)
 	}
 	if (n->lifecycle.state == LIFECYCLE_HANDING_OVER && timed_out) {
 		outbox_log(outbox, LOG_LEVEL_WARN,
-			   "role could not be kept or handed over in time: another director will "
-			   "be elected");
+			   "timed out holding or transferring the director role; a new director "
+			   "will be elected");
 		enter_releasing_vote(n, outbox);
 	} else if (n->lifecycle.state == LIFECYCLE_RELEASING_VOTE && timed_out) {
 		enter_leaving(n, outbox);
@@ -410,12 +413,14 @@ static void handle_vote_released(struct node *n, const struct event *event, stru
 	if (n->lifecycle.state != LIFECYCLE_RELEASING_VOTE || !is_self)
 		return;
 	if (event->notification.vote_release.result == VOTE_RELEASE_DONE)
-		outbox_log(outbox, LOG_LEVEL_INFO, "vote given up: the others decide without it");
+		outbox_log(outbox, LOG_LEVEL_INFO,
+			   "vote given up: this node no longer counts towards the quorum");
 	else if (event->notification.vote_release.result == VOTE_RELEASE_FAILED &&
 		 n->lifecycle.shutdown.leave)
 		outbox_log(outbox, LOG_LEVEL_WARN,
-			   "left with its vote, which nobody took over in time: keep the data "
-			   "directory until `witan director` shows that the others go on");
+			   "leaving while still a voter: timed out transferring the vote; keep the "
+			   "data directory until `witan director` shows that the other nodes have "
+			   "a quorum");
 	enter_leaving(n, outbox);
 }
 
@@ -426,7 +431,7 @@ static void mute_store(struct node *n, struct outbox *outbox)
 
 	n->lifecycle.store_muted_until_us = n->now_us + DRILL_ELECTIONS * election_max_us;
 	outbox_log(outbox, LOG_LEVEL_WARN,
-		   "drill: the store falls silent, another is to take over: for_ms=%llu",
+		   "drill: dropping store traffic to force a failover: for_ms=%llu",
 		   (unsigned long long)(DRILL_ELECTIONS * election_max_us / 1000));
 }
 
@@ -510,7 +515,8 @@ static void request_director_role(struct node *n, struct outbox *outbox)
 	enum err err = switchover_request_encode(&request, &arguments);
 	must(err == OK);
 	send_request(&to, RPC_SWITCH_OVER, buffer_bytes(&arguments), outbox);
-	outbox_log(outbox, LOG_LEVEL_INFO, "role asked for: from=%s why=\"preferred\"", info->name);
+	outbox_log(outbox, LOG_LEVEL_INFO, "director role requested: from=%s why=\"preferred\"",
+		   info->name);
 	buffer_fini(&arguments);
 }
 

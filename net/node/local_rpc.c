@@ -32,7 +32,7 @@ static void respond_with_listing(const struct event *event, struct listing_build
 	if (listing_encode(listing, &body) == OK)
 		router_respond(event, EXIT_OK, buffer_bytes(&body), NULL, outbox);
 	else
-		router_respond_error(event, EXIT_ERROR, "the list is too long for one answer",
+		router_respond_error(event, EXIT_ERROR, "the listing is too large for one response",
 				     outbox);
 	buffer_fini(&body);
 }
@@ -142,13 +142,14 @@ static void handle_members(struct node *n, const struct event *event,
 	struct listing_builder listing;
 
 	if (members_request_decode(request->arguments, &args) != OK) {
-		router_respond_error(event, EXIT_USAGE, "the views are: schedulers, all", outbox);
+		router_respond_error(event, EXIT_USAGE,
+				     "unknown view; the views are: schedulers, all", outbox);
 		return;
 	}
 	if (!n->views[args.view]) {
 		router_respond_error(
 			event, EXIT_USAGE,
-			"a worker does not see the view of the schedulers: ask a scheduler",
+			"a worker cannot list the schedulers view; run this command on a scheduler",
 			outbox);
 		return;
 	}
@@ -165,7 +166,8 @@ static void handle_udp_check(struct node *n, const struct event *event,
 
 	if (udp_check_request_decode(request->arguments, &args) == OK &&
 	    args.view == VIEW_SCHEDULERS && !n->views[VIEW_SCHEDULERS])
-		router_respond_error(event, EXIT_USAGE, "a worker has no such port", outbox);
+		router_respond_error(event, EXIT_USAGE,
+				     "cannot check the scheduler gossip port on a worker", outbox);
 	else
 		udp_checks_start(&n->udp_checks, event, request, outbox);
 }
@@ -210,7 +212,8 @@ static void handle_store_status(struct node *n, const struct event *event, struc
 	store_describe(n->store, n->now_us, &store);
 	if (!n->director || id_is_none(store.id)) {
 		router_respond_error(event, EXIT_NO_DIRECTOR,
-				     n->director ? "no store here" : "only schedulers know",
+				     n->director ? "this scheduler has no store yet"
+						 : "store status is available only on schedulers",
 				     outbox);
 		return;
 	}
@@ -274,7 +277,8 @@ static void handle_metrics(struct node *n, const struct event *event, struct out
 	if (node_stats_print(n, &text) == OK)
 		router_respond(event, EXIT_OK, buffer_bytes(&text), NULL, outbox);
 	else
-		router_respond_error(event, EXIT_ERROR, "the metrics are too long", outbox);
+		router_respond_error(event, EXIT_ERROR,
+				     "the metrics are too large for one response", outbox);
 	buffer_fini(&text);
 }
 
@@ -294,7 +298,10 @@ static void handle_as_signal(struct node *n, const struct event *event, enum nod
 static void handle_recovery(struct node *n, const struct event *event, struct outbox *outbox)
 {
 	if (event->frame.purpose != PURPOSE_LOCAL) {
-		router_respond_error(event, EXIT_DENIED, "only from that node itself", outbox);
+		router_respond_error(event, EXIT_DENIED,
+				     "this request is accepted only on the local socket; run the "
+				     "command on that node",
+				     outbox);
 		return;
 	}
 	store_step(n->store, event, outbox);
@@ -341,8 +348,8 @@ static void handle_shutdown(struct node *n, const struct event *event,
 	if (options.leave && n->director && is_last_replica(n)) {
 		router_respond_error(
 			event, EXIT_ERROR,
-			"nobody else here holds the cluster's state: start another scheduler, and "
-			"leave then; or only stop it: witan node stop",
+			"cannot leave: no other reachable scheduler holds the cluster's state; "
+			"start another scheduler first, or stop this one with `witan node stop`",
 			outbox);
 		return;
 	}
@@ -380,7 +387,9 @@ void local_rpc_handle(struct node *n, const struct event *event, const struct rp
 	case RPC_ABORT:
 		/* Only a client of the local socket may stop the node. */
 		if (event->frame.purpose != PURPOSE_LOCAL)
-			router_respond_error(event, EXIT_DENIED, "only from that node itself",
+			router_respond_error(event, EXIT_DENIED,
+					     "this request is accepted only on the local socket; "
+					     "run the command on that node",
 					     outbox);
 		else if (request->method == RPC_ABORT)
 			outbox_exit(outbox, EXIT_ABORTED);
@@ -441,7 +450,7 @@ void local_rpc_handle(struct node *n, const struct event *event, const struct rp
 	case RPC_GROUP:
 	case RPC_GROUP_SET:
 	case RPC_GROUP_REMOVE:
-		never("routed elsewhere");
+		never("a director or worker method was routed to the node");
 		break;
 	}
 }

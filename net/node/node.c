@@ -54,7 +54,7 @@ static void step_component(struct node *n, enum component component, const struc
 		lifecycle_step(n, event, n->effects);
 		break;
 	case COMPONENT_COUNT:
-		never("nobody's step");
+		never("invalid component");
 		break;
 	}
 	node_dispatch_effects(n, component);
@@ -328,7 +328,7 @@ static uint64_t component_deadline_us(const struct node *n, enum component compo
 	case COMPONENT_COUNT:
 		break;
 	}
-	never("nobody's deadline");
+	never("invalid component");
 	return UINT64_MAX;
 }
 
@@ -394,13 +394,13 @@ static void route_event(struct node *n, const struct event *event)
 		break;
 	case EVENT_DATAGRAM:
 	case EVENT_BEACON:
-		never("only the node opens packets");
+		never("a driver delivered a decrypted datagram");
 		break;
 	case EVENT_AGENT:
 	case EVENT_SPAWNED:
 	case EVENT_EXITED:
 	case EVENT_CHILD_OUTPUT:
-		never("a keeper's event came to a node");
+		never("a keeper event was delivered to the node");
 		break;
 	}
 }

@@ -152,7 +152,7 @@ static enum err open_transport(struct node *n, const struct node_options *option
 	n->links = links_open(&config);
 	if (n->links)
 		return OK;
-	snprintf(error, 200, "the node's key can not be used: is node.key damaged?");
+	snprintf(error, 200, "cannot use the node's key; check that node.key is not corrupt");
 	return ERR_MALFORMED;
 }
 
@@ -275,7 +275,8 @@ enum err node_open(const struct node_options *options, struct node **out, char e
 	enum err err = read_boot_number(options, &boot, &n->lifecycle.boot_file_len, error);
 	if (!err && (err = init_node_info(n, options,
 					  next_boot_number(boot, derive_seed(options, 7)))) != OK)
-		snprintf(error, 200, "name, zone and labels are too long to be told to others: %s",
+		snprintf(error, 200,
+			 "name, zone and labels are too long to gossip: %s; shorten them",
 			 err_text(err));
 	if (!err) {
 		struct discovery_config discovery_config = discovery_configure(

@@ -75,12 +75,12 @@ void reload_turn(struct node *n, struct outbox *outbox)
 	enum err err = update_node_info(n);
 	if (err != OK) {
 		outbox_log(outbox, LOG_LEVEL_ERROR,
-			   "zone and labels could not be told to others, the old ones stay: %s",
+			   "cannot update zone and labels, keeping the previous values: %s",
 			   err_text(err));
 		return;
 	}
-	outbox_log(outbox, LOG_LEVEL_INFO, "told to all: zone=\"%s\" labels=\"%s\"", n->info.zone,
-		   n->info.labels);
+	outbox_log(outbox, LOG_LEVEL_INFO, "node info updated: zone=\"%s\" labels=\"%s\"",
+		   n->info.zone, n->info.labels);
 	node_dispatch_effects(n, COMPONENT_LIFECYCLE);
 	for (enum view view = 0; view < VIEW_COUNT; view++) {
 		if (n->views[view])

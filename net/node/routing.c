@@ -121,12 +121,11 @@ static const char *no_director_reason(const struct node *n)
 	if (!n->director)
 		return NULL;
 	if (n->lifecycle.role.state == ROLE_NO_QUORUM)
-		return "no director now: a majority of the voters can not be reached: witan "
-		       "director";
+		return "no director now: a majority of the voters is unreachable; see `witan "
+		       "director`";
 	if (n->lifecycle.role.state == ROLE_LOSS_UNCONFIRMED)
-		return "no director now: a majority of the voters can not be reached; gone for "
-		       "good: witan "
-		       "director confirm-loss";
+		return "no director now: a majority of the voters is unreachable; if they are "
+		       "permanently lost, run `witan director confirm-loss`";
 	return NULL;
 }
 

@@ -72,7 +72,8 @@ static void start_load_query(struct node *n, const struct user_event *query, str
 	struct user_events *state = &n->user_events;
 
 	if (state->load_query_count == LOAD_QUERIES_MAX) {
-		respond(n, query, EXIT_ERROR, "too many ask for the load", false, outbox);
+		respond(n, query, EXIT_ERROR, "too many concurrent load queries; try again", false,
+			outbox);
 		return;
 	}
 	if (state->load_query_count == 0)
@@ -95,7 +96,7 @@ static void finish_load_queries(struct node *n, const struct event *event, struc
 		 n->worker ? worker_running_count(n->worker) : 0);
 	for (uint32_t i = 0; i < state->load_query_count; i++)
 		respond(n, &state->load_queries[i], parsed ? 0 : EXIT_ERROR,
-			parsed ? text : "/proc/loadavg can not be read", false, outbox);
+			parsed ? text : "cannot read /proc/loadavg", false, outbox);
 	state->load_query_count = 0;
 }
 
@@ -129,7 +130,7 @@ static void log_user_event(struct node *n, const struct event *event, const char
 	snprintf(text, sizeof(text), "%.*s", (int)user_event->payload.len,
 		 (const char *)user_event->payload.data);
 	text_sanitize(text, false);
-	snprintf(line, sizeof(line), "event heard: name=%s from=%s uid=%u text=\"%s\"", name,
+	snprintf(line, sizeof(line), "event received: name=%s from=%s uid=%u text=\"%s\"", name,
 		 origin_name, user_event->uid, text);
 	snprintf(fields, sizeof(fields),
 		 "WITAN_EVENT=%s\nWITAN_FROM=%s\nWITAN_FROM_ID=%s\nWITAN_FROM_UID=%u\n"
@@ -153,11 +154,11 @@ static void run_event_handler(struct node *n, const struct user_event *user_even
 		return;
 	}
 	outbox_log(outbox, LOG_LEVEL_WARN,
-		   "event_handler not run, too many wait for it: name=%.*s from=%s",
+		   "event_handler not run, its queue is full: name=%.*s from=%s",
 		   (int)user_event->name.len, (const char *)user_event->name.data, origin_name);
 	if (user_event_is_query(user_event))
-		respond(n, user_event, EXIT_RUN_FAILED, "event_handler: too many wait for it",
-			false, outbox);
+		respond(n, user_event, EXIT_RUN_FAILED, "event_handler: the queue is full", false,
+			outbox);
 }
 
 static void handle_user_event(struct node *n, const struct event *event, struct outbox *outbox)
@@ -181,8 +182,8 @@ static void handle_user_event(struct node *n, const struct event *event, struct 
 		run_event_handler(n, user_event, origin_name, outbox);
 	else if (user_event_is_query(user_event))
 		respond(n, user_event, EXIT_RUN_FAILED,
-			"not known: ping, version, load and view are, and there is no "
-			"event_handler",
+			"unknown query, and no event_handler is set; the built-in queries are "
+			"ping, version, load and view",
 			false, outbox);
 }
 
@@ -259,12 +260,12 @@ static void broadcast_query(struct node *n, const struct event *event,
 		swim_for_each(n->views[VIEW_ALL], add_target_if_matching,
 			      &(struct target_filter){n, query, user_event->selector});
 	if (!query) {
-		error = "too many queries are under way here: try again in some seconds";
+		error = "too many queries are in progress on this node; try again in a few seconds";
 	} else if (query->target_count == 0) {
 		code = EXIT_UNAVAILABLE;
 		error = "no node matches: `witan members -o wide` shows their labels";
 	} else if (swim_send_user_event(n->views[VIEW_ALL], user_event, n->now_us, outbox) != OK) {
-		error = "too many events and queries are under way: try again in some seconds";
+		error = "too many events and queries are in progress; try again in a few seconds";
 	}
 	if (!error) {
 		query_start(query, user_event, n->now_us);
@@ -291,7 +292,10 @@ void user_events_handle_request(struct node *n, const struct event *event,
 		err ? "the request could not be read" : user_event_validate(&user_event);
 
 	if (event->frame.purpose != PURPOSE_LOCAL)
-		router_respond_error(event, EXIT_DENIED, "only from that node itself", outbox);
+		router_respond_error(event, EXIT_DENIED,
+				     "this request is accepted only on the local socket; run the "
+				     "command on that node",
+				     outbox);
 	else if (error)
 		router_respond_error(event, EXIT_USAGE, error, outbox);
 	else if (user_event_is_query(&user_event))
@@ -301,6 +305,6 @@ void user_events_handle_request(struct node *n, const struct event *event,
 	else
 		router_respond_error(
 			event, EXIT_NO_DIRECTOR,
-			"too many events and queries are under way: try again in some seconds",
+			"too many events and queries are in progress; try again in a few seconds",
 			outbox);
 }

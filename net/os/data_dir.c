@@ -473,8 +473,8 @@ static enum err acquire_lock(struct data_dir *dir, const char *path, char error[
 	dir->lock_fd =
 		openat(dir->root_fd, "lock", O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
 	if (dir->lock_fd < 0) {
-		snprintf(error, DATA_DIR_ERROR_MAX, "data directory %s can not be written to: %s",
-			 path, strerror(errno));
+		snprintf(error, DATA_DIR_ERROR_MAX, "cannot write to data directory %s: %s", path,
+			 strerror(errno));
 		return ERR_DENIED;
 	}
 	if (flock(dir->lock_fd, LOCK_EX | LOCK_NB) < 0) {
@@ -490,8 +490,8 @@ static enum err acquire_lock(struct data_dir *dir, const char *path, char error[
 	int len = snprintf(own_pid, sizeof own_pid, "%d\n", (int)getpid());
 	if (ftruncate(dir->lock_fd, 0) < 0 ||
 	    pwrite(dir->lock_fd, own_pid, (size_t)len, 0) != len) {
-		snprintf(error, DATA_DIR_ERROR_MAX, "data directory %s can not be written to: %s",
-			 path, strerror(errno));
+		snprintf(error, DATA_DIR_ERROR_MAX, "cannot write to data directory %s: %s", path,
+			 strerror(errno));
 		close(dir->lock_fd);
 		return ERR_IO;
 	}
@@ -502,13 +502,13 @@ enum err data_dir_open(struct data_dir *dir, const char *path, char error[DATA_D
 {
 	must(path[0] == '/');
 	if (make_directories(path) < 0) {
-		snprintf(error, DATA_DIR_ERROR_MAX, "data directory %s can not be made: %s", path,
+		snprintf(error, DATA_DIR_ERROR_MAX, "cannot create data directory %s: %s", path,
 			 strerror(errno));
 		return ERR_DENIED;
 	}
 	dir->root_fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (dir->root_fd < 0) {
-		snprintf(error, DATA_DIR_ERROR_MAX, "data directory %s can not be opened: %s", path,
+		snprintf(error, DATA_DIR_ERROR_MAX, "cannot open data directory %s: %s", path,
 			 strerror(errno));
 		return ERR_DENIED;
 	}

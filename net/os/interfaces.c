@@ -11,7 +11,7 @@
 #include "core/base/must.h"
 #include "net/os/sockaddr.h"
 
-_Static_assert(INTERFACE_NAME_MAX == IFNAMSIZ, "as the kernel has it");
+_Static_assert(INTERFACE_NAME_MAX == IFNAMSIZ, "must match the kernel's limit");
 
 static bool is_link_local(struct addr addr)
 {

@@ -11,7 +11,7 @@
 #include "core/base/must.h"
 #include "net/os/sockaddr.h"
 
-_Static_assert(INTERFACE_NAME_MAX == IFNAMSIZ, "as the kernel has it");
+_Static_assert(INTERFACE_NAME_MAX == IFNAMSIZ, "must match the kernel's limit");
 
 /* All of 127.0.0.0/8 belongs to lo, although the kernel lists only one address. */
 static bool interface_has_addr(const char *name, struct addr private_addr,

@@ -108,7 +108,7 @@ static enum err select_by_ranges(const struct private_address_input *input, stru
 	uint32_t n = count_matches(input, FILTER_SELECTED, &first);
 
 	if (n == 0) {
-		append_text(text, "no address is in private_ip_selector; seen: ");
+		append_text(text, "no address matches private_ip_selector; this machine has: ");
 		append_matches(input, FILTER_NON_LOOPBACK, NULL, text);
 		if (count_matches(input, FILTER_NON_LOOPBACK, NULL) == 0)
 			append_text(text, "only loopback");

@@ -9,7 +9,7 @@
 #include "core/base/must.h"
 #include "net/os/sockaddr.h"
 
-_Static_assert(RECV_BUFFER_SIZE > PACKET_MAX, "a datagram too long must be seen to be");
+_Static_assert(RECV_BUFFER_SIZE > PACKET_MAX, "oversized datagrams must be detectable");
 
 /* True for ICMP errors caused by an earlier datagram. The socket itself is still usable. */
 static bool is_peer_error(int errnum)

@@ -85,7 +85,7 @@ static void send_response(const struct peer *to, enum link_purpose purpose, uint
 	buffer_init(&encoded, FRAME_MAX);
 	if (rpc_response_encode(&response, &encoded) != OK) {
 		response = (struct rpc_response){.code = EXIT_ERROR,
-						 .error = BYTES("the answer is too large")};
+						 .error = BYTES("the response is too large")};
 		buffer_clear(&encoded);
 		enum err err = rpc_response_encode(&response, &encoded);
 		must(err == OK);
@@ -137,8 +137,9 @@ static void forward_request(struct router *r, const struct event *event,
 	}
 	struct forward *forward = forward_add(r);
 	if (!forward) {
-		router_respond_error(event, EXIT_NO_DIRECTOR, "too many calls are under way here",
-				     outbox);
+		router_respond_error(
+			event, EXIT_NO_DIRECTOR,
+			"too many forwarded requests are pending on this node; try again", outbox);
 		return;
 	}
 	*forward = (struct forward){
@@ -172,8 +173,7 @@ static enum router_target route_to_named_node(struct router *r, const struct eve
 					      const struct router_view *view, struct outbox *outbox)
 {
 	if (id_is_none(view->named_node.id))
-		router_respond_error(event, EXIT_UNAVAILABLE, "that node can not be reached",
-				     outbox);
+		router_respond_error(event, EXIT_UNAVAILABLE, "cannot reach that node", outbox);
 	else
 		forward_request(r, event, request, &view->named_node, NULL, outbox);
 	return ROUTER_HANDLED;
@@ -212,7 +212,8 @@ enum router_target router_route(struct router *r, const struct event *event,
 		return ROUTER_HANDLED;
 	}
 	if (!to) {
-		router_respond_error(event, EXIT_USAGE, "unknown request: is the other side newer?",
+		router_respond_error(event, EXIT_USAGE,
+				     "unknown request; the client may be newer than this node",
 				     outbox);
 		return ROUTER_HANDLED;
 	}
@@ -286,7 +287,7 @@ static void handle_link_down(struct router *r, const struct event *event, struct
 				      EXIT_NO_DIRECTOR, (struct bytes){0},
 				      forward->no_director_reason
 					      ? forward->no_director_reason
-					      : "the node that was asked can not be reached",
+					      : "cannot reach the node that handles this request",
 				      outbox);
 			forward_remove(r, forward);
 		} else {
@@ -348,8 +349,9 @@ static void expire_forwards(struct router *r, uint64_t now_us, struct outbox *ou
 		send_response(&forward->from, forward->purpose, forward->caller_request_id,
 			      forward->replaced ? EXIT_NO_DIRECTOR : EXIT_TIMEOUT,
 			      (struct bytes){0},
-			      forward->replaced ? "another node directs now: ask again"
-						: "the node that was asked did not answer",
+			      forward->replaced
+				      ? "the director changed during the request; try again"
+				      : "timed out waiting for the node that handles this request",
 			      outbox);
 		forward_remove(r, forward);
 	}

@@ -54,8 +54,8 @@ void udp_checks_start(struct udp_checks *checks, const struct event *event,
 	if (err || addr_is_none(to)) {
 		router_respond_error(event, EXIT_USAGE, "the request could not be read", outbox);
 	} else if (!(check = find_free_slot(checks))) {
-		router_respond_error(event, EXIT_ERROR, "others are trying the same: again",
-				     outbox);
+		router_respond_error(event, EXIT_ERROR,
+				     "too many UDP checks are in progress; try again", outbox);
 	} else {
 		*check = (struct udp_check){
 			.request = *event, .view = args.view, .peer = args.node, .to = to};

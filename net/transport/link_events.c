@@ -10,7 +10,7 @@
 #include "core/proto/node_info.h"
 
 static_assert((int)ROLE_SCHEDULER == FROM_SCHEDULER && (int)ROLE_WORKER == FROM_WORKER,
-	      "a role is who may send");
+	      "role bits must equal the frame sender bits");
 
 /* --- closing --- */
 
@@ -151,7 +151,8 @@ static void handle_handshake_done(struct links *l, struct link *link, struct out
 			link->purpose == PURPOSE_GOSSIP ? LINK_GOSSIP : LINK_PERSISTENT);
 	l->stats.opened++;
 	if (link->channel.used_secondary_key)
-		outbox_log(outbox, LOG_LEVEL_INFO, "peer came with an older key: id=%s addr=%s",
+		outbox_log(outbox, LOG_LEVEL_INFO,
+			   "peer connected with a secondary cluster key: id=%s addr=%s",
 			   id_text(link->peer).s, addr_text(link->addr).s);
 
 	/* Send queued frames before reporting the link, so that new frames cannot overtake them. */

@@ -13,7 +13,8 @@
 
 static const char protocol_name[] = "Noise_XXpsk0_25519_ChaChaPoly_BLAKE2b";
 
-static_assert(sizeof(protocol_name) - 1 <= NOISE_HASH_LEN, "a short name is the first hash itself");
+static_assert(sizeof(protocol_name) - 1 <= NOISE_HASH_LEN,
+	      "the protocol name must fit in the initial hash");
 static_assert(NOISE_HASH_LEN == crypto_generichash_BYTES_MAX, "BLAKE2b's longest output");
 static_assert(NOISE_TAG_LEN == crypto_aead_chacha20poly1305_ietf_ABYTES, "Poly1305");
 static_assert(DH_LEN == crypto_scalarmult_curve25519_BYTES, "X25519");

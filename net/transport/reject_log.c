@@ -19,7 +19,7 @@ static const char *reason_text(enum err err)
 	if (err == ERR_WRONG_KEY)
 		return "is of our cluster with another key: join it again";
 	if (err == ERR_VERSION)
-		return "speaks a version this program does not know";
+		return "uses an unsupported protocol version";
 	return NULL;
 }
 
@@ -82,9 +82,8 @@ bool reject_log_version_mismatch(struct reject_log *r, uint64_t now_us, struct a
 		return false;
 	entry->version_mismatch = true;
 	outbox_log(outbox, LOG_LEVEL_WARN,
-		   "%s speaks versions %u to %u of the protocol, this program %u to %u: nothing is "
-		   "said to "
-		   "it; upgrade the older one",
+		   "%s speaks versions %u to %u of the protocol, this program %u to %u: cannot "
+		   "communicate; upgrade the older one",
 		   addr_ip_text(from).s, peer_hello->version_min, peer_hello->version_max,
 		   self->version_min, self->version_max);
 	return true;

@@ -9,7 +9,7 @@
 
 #define INITIAL_SLOTS 16u
 
-static_assert(REPLAY_WINDOW % 64 == 0, "the window is whole words");
+static_assert(REPLAY_WINDOW % 64 == 0, "the window must be a multiple of 64 bits");
 static_assert(sizeof(struct replay_entry) == 64, "one sender is one cache line");
 
 void replay_init(struct replay *r, uint32_t max)

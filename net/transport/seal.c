@@ -21,10 +21,10 @@
 
 static_assert(CLEAR_HEADER_LEN == NONCE_OFFSET + NONCE_LEN, "the nonce ends the clear header");
 static_assert(SEAL_OVERHEAD == CLEAR_HEADER_LEN + INNER_HEADER_LEN + AUTH_TAG_LEN,
-	      "limits.h counts what sealing adds");
+	      "SEAL_OVERHEAD must match the datagram layout");
 static_assert(sizeof(((struct cluster_key *)0)->secret) ==
 		      crypto_aead_xchacha20poly1305_ietf_KEYBYTES,
-	      "the ring's keys are the cipher's");
+	      "cluster keys must have the cipher's key size");
 
 void seal_init(struct seal *s, const struct keyring *keyring, struct id self, uint64_t boot,
 	       const uint8_t random[32])

@@ -18,7 +18,7 @@
 static const char *const port_descriptions[] = {
 	[LISTENER_SCHEDULERS] = "gossip of schedulers",
 	[LISTENER_ALL] = "gossip of all nodes",
-	[LISTENER_RPC] = "calls between nodes",
+	[LISTENER_RPC] = "RPC between nodes",
 };
 
 static enum err bind_error(enum listener_kind listener, struct addr addr, int errnum,
@@ -31,10 +31,11 @@ static enum err bind_error(enum listener_kind listener, struct addr addr, int er
 		snprintf(error, DRIVERS_ERROR_MAX, "port %u (%s) is in use", addr.port,
 			 description);
 	else if (errnum == EADDRNOTAVAIL)
-		snprintf(error, DRIVERS_ERROR_MAX, "address %s is not one of this machine's",
+		snprintf(error, DRIVERS_ERROR_MAX,
+			 "cannot listen on %s: this machine does not have that address",
 			 addr_ip_text(addr).s);
 	else
-		snprintf(error, DRIVERS_ERROR_MAX, "port %u (%s) can not be opened: %s", addr.port,
+		snprintf(error, DRIVERS_ERROR_MAX, "cannot listen on port %u (%s): %s", addr.port,
 			 description, strerror(errnum));
 	return errnum == EADDRINUSE ? ERR_EXISTS : ERR_REFUSED;
 }
@@ -91,9 +92,10 @@ static enum err open_local_socket(struct drivers *d, const char *path,
 			 path);
 	else if (rc == EEXIST)
 		snprintf(error, DRIVERS_ERROR_MAX,
-			 "local socket %s: a file of that name stands there", path);
+			 "cannot create local socket %s: the path exists and is not a socket",
+			 path);
 	else
-		snprintf(error, DRIVERS_ERROR_MAX, "local socket %s can not be made: %s", path,
+		snprintf(error, DRIVERS_ERROR_MAX, "cannot create local socket %s: %s", path,
 			 strerror(rc));
 	return ERR_REFUSED;
 }
@@ -141,7 +143,8 @@ enum err drivers_open_for_discovery(struct drivers *d, struct event_sink sink,
 		}
 	}
 	if (rc != 0) {
-		snprintf(error, DRIVERS_ERROR_MAX, "no event loop: %s", strerror(-rc));
+		snprintf(error, DRIVERS_ERROR_MAX, "cannot create the event loop: %s",
+			 strerror(-rc));
 		return ERR_IO;
 	}
 	d->pool = blocking_pool_open(&d->loop);

@@ -261,8 +261,8 @@ void fetcher_submit(struct fetcher *f, const struct effect *effect)
 	if (f->child == NULL && f->spawn_error[0] == '\0')
 		rc = child_start(f);
 	if (rc != 0) {
-		snprintf(f->spawn_error, sizeof(f->spawn_error), "%s can not be started: %s",
-			 f->program, strerror(rc));
+		snprintf(f->spawn_error, sizeof(f->spawn_error), "cannot start %s: %s", f->program,
+			 strerror(rc));
 		uv_timer_start(&f->timer, on_timer, 0, 0);
 	}
 	if (f->child != NULL) {
@@ -296,7 +296,8 @@ struct fetcher *fetcher_open(uv_loop_t *loop, const char *program, uint32_t idle
 		default_helper_path(f->program);
 	else
 		snprintf(f->program, sizeof(f->program), "%s", program);
-	failure_encode(ERR_FULL, "too many questions at one time", &f->overload_response);
+	failure_encode(ERR_FULL, "too many requests to witan-fetch are pending",
+		       &f->overload_response);
 	uv_timer_init(loop, &f->timer);
 	f->timer.data = f;
 	return f;

@@ -231,7 +231,7 @@ static void handle_stop_signal(struct event_loop *loop, int signum)
 		on_event(loop, &event);
 		return;
 	}
-	loop_log(loop, LOG_LEVEL_WARN, "stopped at once: asked a second time");
+	loop_log(loop, LOG_LEVEL_WARN, "second stop signal received; exiting immediately");
 	loop->done = true;
 	loop->exit_code = 128 + signum;
 }
@@ -272,9 +272,8 @@ static void check_address(uv_timer_t *timer)
 	loop->address_missing = missing;
 	if (missing)
 		snprintf(text, sizeof text,
-			 "the private address %s is gone from this machine, and nobody reaches "
-			 "this node; "
-			 "should it not come back: start the node again",
+			 "the private address %s is gone from this machine, so this node is "
+			 "unreachable; restart the node if the address does not return",
 			 addr_ip_text(loop->options->addr).s);
 	else
 		snprintf(text, sizeof text, "the private address is back: %s",
@@ -410,7 +409,8 @@ static enum err open_node(struct event_loop *loop, char error[DRIVERS_ERROR_MAX]
 		    sizeof node_options.random ||
 	    !read_hex_id("/proc/sys/kernel/random/boot_id", node_options.kernel_boot_id)) {
 		snprintf(error, DRIVERS_ERROR_MAX,
-			 "the kernel gives no randomness or no boot id: is /proc mounted?");
+			 "cannot get random bytes or the boot id from the kernel; check that /proc "
+			 "is mounted");
 		return ERR_IO;
 	}
 	/* A container may have no machine id. Treat nodes that share a kernel as one machine. */

@@ -74,7 +74,7 @@ static void mark_working(struct multicast *m, struct membership *membership)
 	char text[256];
 
 	if (membership->warned) {
-		snprintf(text, sizeof text, "multicast worked again: interface=%s group=%s",
+		snprintf(text, sizeof text, "multicast recovered: interface=%s group=%s",
 			 membership->group.interface, addr_ip_text(membership->group.addr).s);
 		m->options.log(m->options.log_context, LOG_LEVEL_INFO, text);
 	}

@@ -77,7 +77,8 @@ static void no_match_is_refused_and_lists_what_was_seen(void **state)
 	see("eth0", "192.168.1.5", true, true);
 	see("eth1", "10.0.0.5", false, false);
 	range("10.0.0.0/8");
-	refused("no address is in private_ip_selector; seen: 192.168.1.5 (eth0), 10.0.0.5 (eth1, "
+	refused("no address matches private_ip_selector; this machine has: 192.168.1.5 (eth0), "
+		"10.0.0.5 (eth1, "
 		"down)");
 }
 
@@ -121,7 +122,7 @@ static void nothing_but_loopback_is_refused(void **state)
 	see("lo", "127.0.0.1", true, false);
 	assert_int_equal(pick(&(struct addr){0}), ERR_REFUSED);
 	range("10.0.0.0/8");
-	refused("no address is in private_ip_selector; seen: only loopback");
+	refused("no address matches private_ip_selector; this machine has: only loopback");
 }
 
 static void the_private_one_on_the_default_route_is_taken(void **state)

@@ -195,7 +195,7 @@ static void whoever_waits_for_a_node_that_goes_hears_of_it_once(void **state)
 	link_is(w, 3, PURPOSE_RPC, false);
 	link_is(w, 3, PURPOSE_RPC, false);
 	assert_int_equal(outbox_count(w->outbox), 1);
-	assert_refused(outbox_at(w->outbox, 0), "the node that was asked can not be reached");
+	assert_refused(outbox_at(w->outbox, 0), "cannot reach the node that handles this request");
 }
 
 static void who_waits_for_a_director_that_has_a_successor_is_told_to_ask_again(void **state)
@@ -212,7 +212,8 @@ static void who_waits_for_a_director_that_has_a_successor_is_told_to_ask_again(v
 	assert_int_equal(router_deadline_us(w->api), wake.now_us);
 	router_step(w->api, &wake, w->outbox);
 	assert_int_equal(outbox_count(w->outbox), 1);
-	assert_refused(outbox_at(w->outbox, 0), "another node directs now: ask again");
+	assert_refused(outbox_at(w->outbox, 0),
+		       "the director changed during the request; try again");
 }
 
 static void who_could_not_be_reached_is_away_until_it_is_heard_or_for_a_while(void **state)

@@ -135,10 +135,10 @@ static void two_that_share_no_version_both_say_so_once(void **state)
 	}
 	assert_string_equal(a->log,
 			    "10.0.0.2 speaks versions 2 to 3 of the protocol, this program 1 to 1: "
-			    "nothing is said to it; upgrade the older one\n");
+			    "cannot communicate; upgrade the older one\n");
 	assert_string_equal(b->log,
 			    "10.0.0.1 speaks versions 1 to 1 of the protocol, this program 2 to 3: "
-			    "nothing is said to it; upgrade the older one\n");
+			    "cannot communicate; upgrade the older one\n");
 	for (uint32_t i = 0; i < a->count; i++)
 		assert_false(a->seen[i].up);
 	assert_int_equal(b->count, 3); /* its own dials that came to nothing */

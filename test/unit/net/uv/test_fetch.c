@@ -108,7 +108,7 @@ static void a_missing_program_is_named(void **state)
 	(void)state;
 	asking_open(&a, "/nowhere/witan-fetch");
 	assert_string_equal(asking(&a, &f),
-			    "/nowhere/witan-fetch can not be started: No such file or directory");
+			    "cannot start /nowhere/witan-fetch: No such file or directory");
 	assert_int_equal(a.answer.err, ERR_NOT_FOUND);
 	asking_close(&a);
 }
@@ -185,7 +185,7 @@ static void a_program_that_hangs_is_replaced(void **state)
 	(void)state;
 	for (uint64_t i = 0; i < FETCHES_MAX; i++)
 		asking_put(&a, &slow, i);
-	fails_at("/good", ERR_FULL, "too many questions at one time");
+	fails_at("/good", ERR_FULL, "too many requests to witan-fetch are pending");
 	for (uint32_t i = 1; i <= FETCHES_MAX; i++) {
 		assert_string_equal(asking_told(&a, &slow, i), "witan-fetch ended with signal 9");
 		assert_int_equal(a.answer.err, ERR_CLOSED);

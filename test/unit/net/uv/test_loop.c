@@ -189,7 +189,8 @@ static void an_address_of_another_machine_ends_the_start(void **state)
 	f->script = told_nothing;
 	f->start.addr = addr_v4(192, 0, 2, 77, 8081);
 	assert_int_equal(loop_run(&f->start), 1);
-	assert_string_equal(f->log, "address 192.0.2.77 is not one of this machine's");
+	assert_string_equal(f->log,
+			    "cannot listen on 192.0.2.77: this machine does not have that address");
 }
 
 static void a_node_that_can_not_open_ends_with_its_sentence(void **state)

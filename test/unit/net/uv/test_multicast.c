@@ -206,8 +206,7 @@ static void an_ipv6_group_is_heard_again_on_an_interface_that_is_made_anew(void 
 	assert_int_equal(w->event[w->count - 1].multicast.err, ERR_UNREACHABLE);
 	keep = make_interface("wt0");
 	until_heard(w, m);
-	assert_string_equal(h.text,
-			    "multicast worked again: interface=wt0 group=ff15::5749:5441:4e");
+	assert_string_equal(h.text, "multicast recovered: interface=wt0 group=ff15::5749:5441:4e");
 	assert_int_equal(h.lines, 2);
 	close(keep);
 	multicast_close(m);
