@@ -77,15 +77,18 @@ static void route_request(struct node *n, const struct event *event)
 		return;
 
 	/* Re-encode the request, so that the core sees the uid reported by the kernel and not the
-	 * one that a local client claimed. */
+	 * one that a local client claimed. A longer uid can push it over the size limit. */
 	struct event verified = *event;
 	struct buffer body;
 	buffer_init(&body, FRAME_MAX);
-	enum err err = rpc_request_encode(&request, &body);
-	must(err == OK);
-	verified.frame.body = buffer_bytes(&body);
-	step_component(n, target == ROUTER_DIRECTOR ? COMPONENT_DIRECTOR : COMPONENT_WORKER,
-		       &verified);
+	if (rpc_request_encode(&request, &body) == OK) {
+		verified.frame.body = buffer_bytes(&body);
+		step_component(n, target == ROUTER_DIRECTOR ? COMPONENT_DIRECTOR : COMPONENT_WORKER,
+			       &verified);
+	} else {
+		router_respond_error(event, EXIT_USAGE, "the request is too large", n->effects);
+		node_dispatch_effects(n, COMPONENT_RPC);
+	}
 	buffer_fini(&body);
 }
 
