@@ -458,7 +458,9 @@ static struct event_loop *loop_open(const struct loop_options *options,
 static void loop_close(struct event_loop *loop)
 {
 	loop->closing = true;
-	systemd_notify_stopping();
+	/* After STOPPING=1, systemd expects the process to exit. */
+	if (loop->exit_code != EXIT_RESTART)
+		systemd_notify_stopping();
 	close_signals_and_timers(loop);
 	if (!drivers_close(&loop->drivers))
 		_exit(loop->exit_code); /* exit() would wait for the thread stuck on the disk */

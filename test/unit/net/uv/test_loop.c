@@ -4,10 +4,12 @@
 #include <signal.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/un.h>
 
 #include "core/config/config.h"
 #include "core/machine/outbox.h"
 #include "core/proto/node_info.h"
+#include "core/proto/rpc.h"
 #include "net/os/interfaces.h"
 #include "net/os/sockaddr.h"
 #include "net/uv/loop.h"
@@ -421,6 +423,50 @@ static void an_address_of_this_machine_is_told_from_others(void **state)
 	assert_false(interfaces_have_addr(addr_v4(192, 0, 2, 1, 8081)));
 }
 
+static void request_restart(struct fake *f, const struct event *e, struct outbox *o)
+{
+	(void)f;
+	(void)e;
+	outbox_exit(o, EXIT_RESTART);
+}
+
+/* Run the loop with a mock notification socket, and count its STOPPING=1 messages. */
+static int count_stopping_notifications(struct fake *f, int expected_exit_code)
+{
+	struct sockaddr_un addr = {.sun_family = AF_UNIX};
+	int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_NONBLOCK, 0);
+	char message[128];
+	ssize_t len;
+	int count = 0;
+
+	snprintf(addr.sun_path, sizeof addr.sun_path, "%s/notify", f->root);
+	assert_int_equal(bind(fd, (struct sockaddr *)&addr, sizeof addr), 0);
+	assert_int_equal(setenv("NOTIFY_SOCKET", addr.sun_path, 1), 0);
+	int exit_code = loop_run(&f->start);
+	assert_int_equal(unsetenv("NOTIFY_SOCKET"), 0);
+	assert_int_equal(exit_code, expected_exit_code);
+	while ((len = recv(fd, message, sizeof message, 0)) > 0)
+		count += bytes_equal(bytes_of(message, (size_t)len), BYTES("STOPPING=1"));
+	close(fd);
+	return count;
+}
+
+static void exit_notifies_systemd_of_stopping(void **state)
+{
+	struct fake *f = *state;
+
+	f->script = exit_at_once;
+	assert_int_equal(count_stopping_notifications(f, EXIT_OK), 1);
+}
+
+static void self_restart_does_not_notify_systemd_of_stopping(void **state)
+{
+	struct fake *f = *state;
+
+	f->script = request_restart;
+	assert_int_equal(count_stopping_notifications(f, EXIT_RESTART), 0);
+}
+
 #define alone(test) cmocka_unit_test_setup_teardown(test, fake_begin, fake_end)
 
 int main(void)
@@ -437,6 +483,8 @@ int main(void)
 		alone(a_signal_is_the_operators_wish),
 		alone(settings_that_did_not_change_are_not_told),
 		alone(a_second_wish_to_stop_needs_no_consent),
+		alone(exit_notifies_systemd_of_stopping),
+		alone(self_restart_does_not_notify_systemd_of_stopping),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
