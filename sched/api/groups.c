@@ -136,10 +136,10 @@ const char *group_name_validate(const char *name)
 	size_t len = strlen(name);
 
 	if (len == 0 || len > NAME_MAX_LEN)
-		return "a group's name has 1 to 64 characters";
+		return "a group name must have 1 to 64 characters";
 	for (const char *c = name; *c; c++)
 		if (!isalnum((unsigned char)*c) && !strchr("-_.", *c))
-			return "a group's name has only letters, digits, `-`, `_` and `.`";
+			return "a group name may contain only letters, digits, `-`, `_` and `.`";
 	return NULL;
 }
 
@@ -150,7 +150,7 @@ const char *group_record_validate(const char *name, const struct group_record *r
 	if (strcmp(name, GROUP_ALL) == 0 && selects_workers)
 		return "all workers are in the group `all`: only its policy and limit can be set";
 	if (record->members.len > 1 && record->constraints.len > 1)
-		return "a group has members, or what they must have, not both";
+		return "a group can have a member list or `on` constraints, but not both";
 	return group_name_validate(name);
 }
 

@@ -33,9 +33,10 @@ enum { SECOND, MINUTE, HOUR, DAY, MONTH, WEEKDAY, FIELD_COUNT };
 
 static enum err field_error(char error[CRON_ERROR_MAX], const struct field *field, const char *text)
 {
-	(void)snprintf(error, CRON_ERROR_MAX, "`%.32s` is no %s: %u to %u%s, with `-` `,` `/`",
-		       text, field->name, field->min, field->max,
-		       field->names[0] ? " or a name" : "");
+	(void)snprintf(
+		error, CRON_ERROR_MAX,
+		"`%.32s` is not a valid %s: expected %u to %u%s, optionally with `-`, `,` or `/`",
+		text, field->name, field->min, field->max, field->names[0] ? " or a name" : "");
 	return ERR_USAGE;
 }
 
@@ -138,8 +139,8 @@ enum err cron_parse(const char *text, struct cron *out, char error[CRON_ERROR_MA
 
 	if (count != FIELD_COUNT && count != FIELD_COUNT - 1) {
 		(void)snprintf(error, CRON_ERROR_MAX,
-			       "five fields are wanted (minute hour day month weekday), six with "
-			       "seconds before them, or @daily and the like");
+			       "expected five fields (minute hour day month weekday), six with "
+			       "seconds first, or an alias such as @daily");
 		return ERR_USAGE;
 	}
 	for (uint32_t i = first; i < FIELD_COUNT; i++)
@@ -154,7 +155,7 @@ enum err cron_parse(const char *text, struct cron *out, char error[CRON_ERROR_MA
 			     .day_and_weekday = tokens[DAY - first][0] == '*' ||
 						tokens[WEEKDAY - first][0] == '*'};
 	if (cron_next(&cron, &timezone_utc, 0) == CRON_NEVER) {
-		(void)snprintf(error, CRON_ERROR_MAX, "that day never comes");
+		(void)snprintf(error, CRON_ERROR_MAX, "the day and month never match a real date");
 		return ERR_USAGE;
 	}
 	*out = cron;

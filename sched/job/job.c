@@ -37,7 +37,7 @@ static void set_reason(struct job *job, const char *reason)
 
 static void set_scheduled_reason(struct job *job)
 {
-	snprintf(job->reason, sizeof(job->reason), "waits for %s", text_time(job->due_us).s);
+	snprintf(job->reason, sizeof(job->reason), "scheduled for %s", text_time(job->due_us).s);
 }
 
 void job_transition(struct job *job, enum job_state to)
@@ -360,7 +360,7 @@ bool job_advance(struct job *job, uint32_t from_step, const char *reason, uint64
 	} else if (id_is_none(job->worker) || !id_equal(job->worker, job->workdir_worker) ||
 		   job_step_has_own_placement(job, next) || job_in_parallel_block(job)) {
 		unassign(job, JOB_QUEUED);
-		snprintf(job->reason, sizeof(job->reason), "goes on with step %s", label);
+		snprintf(job->reason, sizeof(job->reason), "continuing with step %s", label);
 	} else {
 		job->assigned_us = stamp_us;
 		set_reason(job, "");
@@ -439,12 +439,12 @@ const char *job_action_name(enum job_action action)
 
 #define ALLOWED     NULL
 #define NO_CHANGE   ""
-#define NOT_RUNNING "the job does not run: `witan job cancel` gives it up"
-#define HAS_ENDED   "the job has ended already"
-#define NOT_ENDED   "the job has not ended: `witan job cancel` gives it up"
-#define IS_ENDING   "the job is being ended: wait for that"
-#define HAS_FAILED  "the job has failed: `witan job retry` begins that step again"
-#define IS_STOPPED  "the job is stopped: `witan job resume` lets it go on"
+#define NOT_RUNNING "the job is not running; use `witan job cancel` instead"
+#define HAS_ENDED   "the job has already ended"
+#define NOT_ENDED   "the job has not ended; wait for it or run `witan job cancel`"
+#define IS_ENDING   "the job is ending; wait until it has ended"
+#define HAS_FAILED  "the job has failed; run `witan job retry` to repeat the failed step"
+#define IS_STOPPED  "the job is stopped; run `witan job resume` to continue it"
 
 const char *job_action_check(enum job_action action, enum job_state state)
 {
@@ -529,7 +529,7 @@ void job_retry(struct job *job)
 	job->failed_tries = 0;
 	job->rejections = 0;
 	job->ended_us = 0;
-	set_reason(job, "tried again");
+	set_reason(job, "retried");
 }
 
 void job_archive(struct job *job)
@@ -558,7 +558,7 @@ void job_advance_idle(struct job *job, uint32_t from_step, uint64_t stamp_us)
 	}
 	job->exit_code = 0;
 	job->signal = 0;
-	end_successfully(job, "what was left of it was skipped", stamp_us);
+	end_successfully(job, "the remaining steps were skipped", stamp_us);
 }
 
 const char *job_skip_check(enum step_state state, bool running)
@@ -566,8 +566,8 @@ const char *job_skip_check(enum step_state state, bool running)
 	if (state == STEP_SKIPPED)
 		return "";
 	if (state == STEP_SUCCEEDED)
-		return "this step ended well already";
-	return running ? "this step runs: `witan job abort` ends it" : NULL;
+		return "this step has already succeeded";
+	return running ? "this step is running; end it with `witan job abort` first" : NULL;
 }
 
 const char *job_skip(struct job *job, uint32_t step, uint64_t stamp_us, struct buffer *scratch)

@@ -19,7 +19,8 @@ static enum err parse_text(struct job_file_parser *parser, const char *key, cons
 	size_t len = strlen(value);
 
 	if (len == 0 || len >= size)
-		return job_file_error(parser, "%s: 1 to %zu bytes, not %zu", key, size - 1, len);
+		return job_file_error(parser, "%s: expected 1 to %zu bytes, not %zu", key, size - 1,
+				      len);
 	memcpy(out, value, len + 1);
 	return OK;
 }
@@ -30,8 +31,9 @@ static enum err parse_duration(struct job_file_parser *parser, const char *key, 
 	uint64_t us;
 
 	if (text_to_duration(value, &us) != OK)
-		return job_file_error(parser, "%s: a time like 500ms, 30s or 5m, not `%.64s`", key,
-				      value);
+		return job_file_error(parser,
+				      "%s: expected a duration like 500ms, 30s or 5m, not `%.64s`",
+				      key, value);
 	*out_ms = us / 1000;
 	return OK;
 }
@@ -42,8 +44,8 @@ static enum err parse_number(struct job_file_parser *parser, const char *key, co
 	uint32_t n;
 
 	if (text_to_u32(value, &n) != OK || n > max)
-		return job_file_error(parser, "%s: a number from 0 to %u, not `%.64s`", key, max,
-				      value);
+		return job_file_error(parser, "%s: expected a number from 0 to %u, not `%.64s`",
+				      key, max, value);
 	*out = n;
 	return OK;
 }
@@ -52,7 +54,7 @@ static enum err parse_bool(struct job_file_parser *parser, const char *key, cons
 			   bool *out)
 {
 	if (text_to_bool(value, out) != OK)
-		return job_file_error(parser, "%s: yes or no, not `%.64s`", key, value);
+		return job_file_error(parser, "%s: expected yes or no, not `%.64s`", key, value);
 	return OK;
 }
 
@@ -60,8 +62,8 @@ static enum err parse_size(struct job_file_parser *parser, const char *key, cons
 			   uint64_t *out)
 {
 	if (text_to_size(value, out) != OK || *out == 0)
-		return job_file_error(parser, "%s: a size like 512MiB or 2GiB, not `%.64s`", key,
-				      value);
+		return job_file_error(
+			parser, "%s: expected a size like 512MiB or 2GiB, not `%.64s`", key, value);
 	return OK;
 }
 
@@ -70,6 +72,7 @@ static enum err parse_choice(struct job_file_parser *parser, const char *key, co
 			     const char *const *choices, uint32_t *out)
 {
 	const char *suggestion = suggest_closest(value, choices);
+	char list[64] = "";
 
 	for (uint32_t i = 0; choices[i]; i++)
 		if (!strcmp(choices[i], value)) {
@@ -77,17 +80,21 @@ static enum err parse_choice(struct job_file_parser *parser, const char *key, co
 			return OK;
 		}
 	if (suggestion)
-		return job_file_error(parser, "%s: `%.64s` is none: did you mean `%s`?", key, value,
-				      suggestion);
-	return job_file_error(parser, "%s: `%.64s` is none: it begins with `%s`, …", key, value,
-			      choices[0]);
+		return job_file_error(parser, "%s: unknown value `%.64s`: did you mean `%s`?", key,
+				      value, suggestion);
+	for (size_t i = 0, len = 0; choices[i] && len < sizeof(list); i++)
+		len += (size_t)snprintf(list + len, sizeof(list) - len, "%s%s", i ? ", " : "",
+					choices[i]);
+	return job_file_error(parser, "%s: unknown value `%.64s`: expected one of %s", key, value,
+			      list);
 }
 
 static enum err parse_memory(struct job_file_parser *parser, const char *value,
 			     struct resource_limits *limits)
 {
 	if (resource_limits_parse_memory(value, limits) != OK)
-		return job_file_error(parser, "memory: a size like 512M or 2G, not `%.64s`", value);
+		return job_file_error(
+			parser, "memory: expected a size like 512M or 2G, not `%.64s`", value);
 	return OK;
 }
 
@@ -95,7 +102,9 @@ static enum err parse_cpu(struct job_file_parser *parser, const char *value,
 			  struct resource_limits *limits)
 {
 	if (resource_limits_parse_cpu(value, limits) != OK)
-		return job_file_error(parser, "cpu: cores, like 2 or 0.5, not `%.64s`", value);
+		return job_file_error(parser,
+				      "cpu: expected a number of cores like 2 or 0.5, not `%.64s`",
+				      value);
 	return OK;
 }
 
@@ -122,8 +131,8 @@ static enum err parse_dependencies(struct job_file_parser *parser, const char *k
 
 		if (item.len == 0 || item.len > ID_TEXT_LEN)
 			return job_file_error(parser,
-					      "%s: a job's id, or its beginning, not `%.64s`", key,
-					      value);
+					      "%s: expected a job id or id prefix, not `%.64s`",
+					      key, value);
 		if (parser->dependency_count == DEPENDENCIES_MAX)
 			return job_file_error(parser, "%s: more than %u jobs", key,
 					      DEPENDENCIES_MAX);
@@ -144,7 +153,7 @@ static enum err parse_constraints(struct job_file_parser *parser, const char *va
 		struct bytes item = next_list_item(&left);
 
 		if (item.len < 3 || item.data[0] == '=' || !memchr(item.data, '=', item.len))
-			return job_file_error(parser, "on: label=value, not `%.*s`",
+			return job_file_error(parser, "on: expected label=value, not `%.*s`",
 					      (int)(item.len < 64 ? item.len : 64),
 					      (const char *)item.data);
 		if (buffer_append(out, item) != OK || buffer_append(out, bytes_of("", 1)) != OK)
@@ -162,24 +171,24 @@ static enum err parse_secret(struct job_file_parser *parser, const char *value)
 	char name[NAME_MAX_LEN + 1] = "";
 
 	if (!parser->options->allow_secrets)
-		return job_file_error(parser,
-				      "secret: a service or the calendar can hold none; hand "
-				      "this file in, by `witan submit`, or let the job read "
-				      "what lies on its worker");
+		return job_file_error(
+			parser,
+			"secret: not allowed in a service or calendar entry; use `witan submit`, "
+			"or have the job read the secret from a file on its worker");
 	if (len < sizeof(name))
 		memcpy(name, value, len);
 	if (!secret_name_is_valid(name) || value[len] == '\0' || value[len + 1] == '\0' ||
 	    !strcmp(value + len, "=-"))
 		return job_file_error(parser,
-				      "secret: NAME=FILE, where a name has letters, digits and "
-				      "_, not `%.64s`",
+				      "secret: expected NAME=FILE, with only letters, digits and _ "
+				      "in NAME, not `%.64s`",
 				      value);
 	for (size_t offset = 0; offset < file->secrets.len;
 	     offset += strlen((char *)file->secrets.data + offset) + 1)
 		if (!strncmp((char *)file->secrets.data + offset, value, len + 1))
-			return job_file_error(parser, "there is a secret %s already", name);
+			return job_file_error(parser, "duplicate secret %s", name);
 	if (file->secret_count == SECRETS_MAX)
-		return job_file_error(parser, "secret: more than %u", SECRETS_MAX);
+		return job_file_error(parser, "secret: more than %u secrets", SECRETS_MAX);
 	file->secret_count++;
 	return buffer_append(&file->secrets, bytes_of(value, strlen(value) + 1)) == OK
 		       ? OK
@@ -258,7 +267,7 @@ static enum err parse_kill_after(struct job_file_parser *parser, const char *key
 	enum err err = parse_duration(parser, key, value, &ms);
 
 	if (err == OK && ms > UINT32_MAX)
-		return job_file_error(parser, "kill_after: at most half a lease");
+		return job_file_error(parser, "kill_after: must be at most half the worker lease");
 	spec->kill_after_ms = (uint32_t)ms;
 	return err;
 }
@@ -267,7 +276,8 @@ static enum err parse_not_before(struct job_file_parser *parser, const char *key
 				 struct job_spec *spec)
 {
 	if (text_to_time(value, &spec->not_before_us) != OK)
-		return job_file_error(parser, "%s: a time like 2026-11-21T23:55:06Z, not `%.64s`",
+		return job_file_error(parser,
+				      "%s: expected a time like 2026-11-21T23:55:06Z, not `%.64s`",
 				      key, value);
 	return OK;
 }
@@ -297,7 +307,7 @@ static enum err parse_backoff(struct job_file_parser *parser, const char *key, c
 	enum err err = parse_duration(parser, key, value, &ms);
 
 	if (err == OK && ms > STEP_BACKOFF_MAX_MS)
-		return job_file_error(parser, "backoff: at most %u min",
+		return job_file_error(parser, "backoff: must be at most %u min",
 				      STEP_BACKOFF_MAX_MS / 60000);
 	target->has_backoff = true;
 	target->step.backoff_ms = (uint32_t)ms;
@@ -310,9 +320,8 @@ static enum err parse_array(struct job_file_parser *parser, const char *key, con
 	uint32_t parallel = out->max_parallel;
 
 	if (job_array_parse(value, out) != OK)
-		return job_file_error(parser,
-				      "%s: its first and last index, like 1-1000, not `%.64s`", key,
-				      value);
+		return job_file_error(
+			parser, "%s: expected an index range like 1-1000, not `%.64s`", key, value);
 	out->max_parallel = parallel;
 	return OK;
 }
@@ -403,9 +412,10 @@ static enum err unknown_key_error(struct job_file_parser *parser, struct bytes n
 	names[count] = NULL;
 	suggestion = suggest_closest(text, names);
 	if (suggestion)
-		return job_file_error(parser, "no `%s` under %s: did you mean `%s`?", text,
+		return job_file_error(parser, "unknown key `%s` under %s: did you mean `%s`?", text,
 				      section_names[parser->section], suggestion);
-	return job_file_error(parser, "no `%s` under %s", text, section_names[parser->section]);
+	return job_file_error(parser, "unknown key `%s` under %s", text,
+			      section_names[parser->section]);
 }
 
 static bool is_repeatable(enum key_id key)
@@ -424,7 +434,7 @@ static enum err expand_value(struct job_file_parser *parser, enum key_id key)
 	if (parser->section == SECTION_PARAMETER || key == KEY_run)
 		err = buffer_append(&parser->value, parser->ini.value) == OK
 			      ? OK
-			      : job_file_error(parser, "too long");
+			      : job_file_error(parser, "the value is too long");
 	else {
 		char error[PARAMETER_ERROR_MAX];
 
@@ -433,7 +443,7 @@ static enum err expand_value(struct job_file_parser *parser, enum key_id key)
 			err = job_file_error(parser, "%s: %s", key_table[key].name, error);
 	}
 	if (err == OK && buffer_append(&parser->value, bytes_of("", 1)) != OK)
-		err = job_file_error(parser, "too long");
+		err = job_file_error(parser, "the value is too long");
 	return err;
 }
 
@@ -445,7 +455,7 @@ static enum err handle_key(struct job_file_parser *parser)
 
 	if (parser->section == SECTION_NONE)
 		return job_file_error(
-			parser, "`%.*s` stands before any section: it begins with [job]",
+			parser, "`%.*s` is outside any section; start the file with [job]",
 			(int)(name.len < 64 ? name.len : 64), (const char *)name.data);
 	while (key < KEYS_COUNT && !((key_table[key].sections & 1 << parser->section) &&
 				     bytes_equal(bytes_str(key_table[key].name), name)))
@@ -482,12 +492,13 @@ static enum err begin_step(struct job_file_parser *parser, struct bytes name)
 	struct step_draft *draft;
 
 	if (name.len == 0 || name.len > NAME_MAX_LEN)
-		return job_file_error(parser, "a step has a name of 1 to %u bytes: [step build]",
+		return job_file_error(parser,
+				      "a step needs a name of 1 to %u bytes, as in [step build]",
 				      NAME_MAX_LEN);
 	memcpy(text, name.data, name.len);
 	for (uint32_t i = 1; i < parser->draft_count; i++)
 		if (!strcmp(parser->drafts[i].step.name, text))
-			return job_file_error(parser, "there is a step %s already", text);
+			return job_file_error(parser, "duplicate step %s", text);
 	if (parser->draft_count > STEPS_MAX)
 		return job_file_error(parser, "more than %u steps", STEPS_MAX);
 	draft = add_draft(parser);
@@ -524,10 +535,11 @@ static enum err parse_section_header(struct job_file_parser *parser, struct byte
 		}
 	suggestion = suggest_closest(text, choices);
 	if (suggestion)
-		return job_file_error(parser, "no section [%s]: did you mean [%s]?", text,
+		return job_file_error(parser, "unknown section [%s]: did you mean [%s]?", text,
 				      suggestion);
 	return job_file_error(
-		parser, "no section [%s]: there are [job], [parameter NAME] and [step NAME]", text);
+		parser, "unknown section [%s]: expected [job], [parameter NAME] or [step NAME]",
+		text);
 }
 
 static enum err begin_section(struct job_file_parser *parser)
@@ -545,9 +557,9 @@ static enum err begin_section(struct job_file_parser *parser)
 	if (section != SECTION_JOB)
 		return OK;
 	if (name.len > 0)
-		return job_file_error(parser, "[job] has no name: name = …");
+		return job_file_error(parser, "[job] takes no name; put `name = …` below it");
 	if (parser->job_line)
-		return job_file_error(parser, "there is a [job] already, in line %u",
+		return job_file_error(parser, "duplicate [job] section, first in line %u",
 				      parser->job_line);
 	parser->job_line = parser->ini.line;
 	return OK;

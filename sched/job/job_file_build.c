@@ -27,7 +27,7 @@ static enum err build_command(struct job_file_parser *parser, struct step_draft 
 	}
 	if (memchr(draft->run.data, '\n', draft->run.len))
 		return job_file_error(
-			parser, "run is given twice: a script of several lines wants shell = yes");
+			parser, "run is given twice: a script of several lines needs shell = yes");
 	if (parameters_split_command(&parser->out->parameters, buffer_bytes(&draft->run),
 				     &draft->command, error) != OK)
 		return job_file_error(parser, "run: %s", error);
@@ -105,12 +105,12 @@ static enum err build_command_or_steps(struct job_file_parser *parser)
 
 	if (job_draft->run_line && parser->draft_count > 1) {
 		parser->error_line = job_draft->run_line;
-		return job_file_error(
-			parser, "run: a job has a command of its own, or steps, and not both");
+		return job_file_error(parser,
+				      "run: not allowed under [job] when the job has steps");
 	}
 	if (!job_draft->run_line && parser->draft_count == 1)
-		return job_file_error(
-			parser, "there is nothing to run: `run = …` under [job], or a [step NAME]");
+		return job_file_error(parser, "there is nothing to run: add `run = …` under [job], "
+					      "or a [step NAME] section");
 	if (parser->draft_count > 1 || job_draft->step.retries) {
 		err = build_steps(parser);
 		spec->steps = buffer_bytes(&parser->out->steps);
@@ -167,7 +167,7 @@ enum err job_file_build(struct job_file_parser *parser)
 		return err;
 	spec->dependencies = buffer_bytes(&parser->out->dependencies);
 	spec->constraints = buffer_bytes(&parser->out->constraints);
-	problem = spec->array.max_parallel && !spec->array.step ? "max_parallel is for an array"
+	problem = spec->array.max_parallel && !spec->array.step ? "max_parallel requires `array`"
 								: job_spec_validate(spec);
 	buffer_init(&packed, JOB_TEXT_MAX);
 	if (!problem && submit_request_encode(&parser->out->submit, &packed) != OK)

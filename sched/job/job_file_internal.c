@@ -26,9 +26,9 @@ enum err job_file_add_env(struct job_file_parser *parser, const char *value)
 	char *copy;
 
 	if (value[0] == '=' || !strchr(value, '='))
-		return job_file_error(parser, "env: NAME=value, not `%.64s`", value);
+		return job_file_error(parser, "env: expected NAME=value, not `%.64s`", value);
 	if (parser->env_count == ARGV_MAX)
-		return job_file_error(parser, "env: more than %u", ARGV_MAX);
+		return job_file_error(parser, "env: more than %u variables", ARGV_MAX);
 	copy = strdup(value);
 	parser->env = grow_resize(parser->env, parser->env_count + 1, sizeof(*parser->env));
 	must(copy);

@@ -199,7 +199,7 @@ void parallel_apply_action(struct job *job, enum job_action action, uint64_t sta
 {
 	static const char *const reasons[JOB_ACTION_COUNT] = {[JOB_ACTION_CANCEL] = "cancelled",
 							      [JOB_ACTION_RESUME] = "resumed",
-							      [JOB_ACTION_RETRY] = "tried again"};
+							      [JOB_ACTION_RETRY] = "retried"};
 	struct parallel_step steps[STEPS_MAX];
 	uint32_t n = parallel_steps_list(job, steps);
 

@@ -58,11 +58,10 @@ struct parameter *parameter_add(struct parameters *params, struct bytes name,
 	struct parameter *param;
 
 	if (!is_valid_name(name)) {
-		(void)usage_error(
-			error,
-			"a parameter's name is at most %u lower-case letters, digits and _, "
-			"not `%.*s`",
-			PARAMETER_NAME_MAX, TRUNCATED(name));
+		(void)usage_error(error,
+				  "a parameter name must be at most %u lower-case letters, digits "
+				  "and _, starting with a letter, not `%.*s`",
+				  PARAMETER_NAME_MAX, TRUNCATED(name));
 		return NULL;
 	}
 	if (find_parameter(params, name)) {
@@ -121,11 +120,11 @@ static enum err validate_value(const struct parameter *param, struct bytes value
 			       char error[PARAMETER_ERROR_MAX])
 {
 	if (!matches_type(param, value))
-		return usage_error(error, "%s is %s, not `%.*s`", param->name,
+		return usage_error(error, "%s must be %s, not `%.*s`", param->name,
 				   param->type == PARAMETER_NUMBER ? "a number" : "yes or no",
 				   TRUNCATED(value));
 	if (!is_allowed(param, value))
-		return usage_error(error, "%s is one of %.*s, not `%.*s`", param->name,
+		return usage_error(error, "%s must be one of %.*s, not `%.*s`", param->name,
 				   TRUNCATED(param->allowed), TRUNCATED(value));
 	return OK;
 }
@@ -149,9 +148,9 @@ static enum err unknown_parameter_error(const struct parameters *params, struct 
 	names[params->count] = NULL;
 	suggestion = suggest_closest(text, names);
 	if (suggestion)
-		return usage_error(error, "no parameter `%.*s`: did you mean `%s`?",
+		return usage_error(error, "unknown parameter `%.*s`: did you mean `%s`?",
 				   TRUNCATED(name), suggestion);
-	return usage_error(error, "no parameter `%.*s`", TRUNCATED(name));
+	return usage_error(error, "unknown parameter `%.*s`", TRUNCATED(name));
 }
 
 static enum err bind_setting(struct parameters *params, struct bytes setting,
@@ -230,11 +229,11 @@ static enum err resolve_reference(const struct parameters *params, struct bytes 
 	struct bytes name;
 
 	if (text.len < 2 || text.data[1] != '{')
-		return usage_error(
-			error, "`$` begins a parameter, ${name}; for the environment's variables "
-			       "say shell = yes, for the sign itself put it in '…'");
+		return usage_error(error,
+				   "`$` must start a parameter, as in ${name}; set shell = yes to "
+				   "use environment variables, or write '$' for a literal $");
 	if (!close)
-		return usage_error(error, "`${` without its `}`");
+		return usage_error(error, "`${` has no closing `}`");
 	name = bytes_of(text.data + 2, (size_t)(close - text.data) - 2);
 	param = find_parameter(params, name);
 	if (!param)
@@ -317,7 +316,7 @@ static enum err scan_next(struct splitter *splitter)
 					splitter->error);
 	} else if (c == '\\' && splitter->quote != '\'') {
 		if (splitter->remaining.len < 2)
-			return usage_error(splitter->error, "nothing stands behind the last \\");
+			return usage_error(splitter->error, "the command ends with a backslash");
 		/* As in sh, only special characters can be escaped inside double quotes. */
 		if (!splitter->quote || strchr("\"\\$`", splitter->remaining.data[1])) {
 			piece.data++;
@@ -332,9 +331,7 @@ static enum err scan_next(struct splitter *splitter)
 		return end_word(splitter);
 	} else if (!splitter->quote && is_shell_metacharacter(splitter, c)) {
 		return usage_error(splitter->error,
-				   "`%c` means something to a shell only: put it in quotes, or say "
-				   "shell = yes",
-				   c);
+				   "`%c` is shell syntax: quote it, or set shell = yes", c);
 	}
 	splitter->remaining =
 		bytes_of(splitter->remaining.data + len, splitter->remaining.len - len);
@@ -357,7 +354,7 @@ enum err parameters_split_command(const struct parameters *params, struct bytes 
 	if (err == OK)
 		err = end_word(&splitter);
 	if (err == OK && splitter.count == 0)
-		err = usage_error(error, "it names no program");
+		err = usage_error(error, "the command is empty");
 	if (err == OK) {
 		pack_init(&p, out);
 		pack_array(&p, splitter.count);

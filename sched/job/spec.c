@@ -478,19 +478,19 @@ const char *job_spec_validate(const struct job_spec *spec)
 		if (!all_name_value_pairs(step.constraints))
 			return "a step's `on` is not label=value";
 		if (i == 0 && step.with_previous)
-			return "there is no step before the first to begin beside it";
+			return "the first step cannot have `beside`";
 		if (step.with_previous && step.pause_before)
-			return "a step that begins beside another can not pause";
+			return "a step cannot have both `beside` and `pause_before`";
 	}
 	if (!all_name_value_pairs(spec->env))
 		return "an environment entry is not NAME=value";
 	if (spec->array.step > 0 && count_strings(spec->env) > ARGV_MAX - ARRAY_ENV_COUNT)
-		return "there is no room in the environment for WITAN_INDEX and WITAN_ARRAY";
+		return "too many environment variables to add WITAN_INDEX and WITAN_ARRAY";
 	if (!all_name_value_pairs(spec->constraints))
-		return "an `on` is not label=value";
+		return "an `on` constraint is not label=value";
 	if (spec->exec_options.limits.memory != 0 &&
 	    spec->exec_options.limits.memory < JOB_MEMORY_MIN)
-		return "a job's memory is at least 1MiB";
+		return "the memory limit must be at least 1MiB";
 	if (spec->directory[0] != '\0' && spec->directory[0] != '/')
 		return "the directory is not an absolute path";
 	return NULL;

@@ -182,13 +182,12 @@ static enum role_state target_state(const struct role_monitor *monitor,
 const char *role_held_text(const struct held_record *held, char out[ROLE_HELD_TEXT_MAX])
 {
 	if (held->boot == 0)
-		snprintf(out, ROLE_HELD_TEXT_MAX, "the role goes to %s: nothing new is assigned",
-			 held->name);
+		snprintf(out, ROLE_HELD_TEXT_MAX,
+			 "scheduling paused: the director role is moving to %s", held->name);
 	else
 		snprintf(out, ROLE_HELD_TEXT_MAX,
-			 "held for %s since %s: nothing new is assigned; `witan director "
-			 "switch-over` "
-			 "ends that",
+			 "held for %s since %s: scheduling is paused; `witan director switch-over` "
+			 "resumes it",
 			 held->name, text_time(held->since_us).s);
 	return out;
 }
@@ -215,7 +214,7 @@ static const char *transition_reason(const struct role_monitor *monitor, enum ro
 		if (has_director(monitor) && monitor->state == ROLE_UNCOUPLED)
 			return "a standby is up to date";
 		if (!monitor->has_record)
-			return "a director serves";
+			return "a director is active";
 		snprintf(out, 200, "%s%s%s", role_cause_name(monitor->record.cause),
 			 monitor->record.previous_name[0] ? " from " : "",
 			 monitor->record.previous_name);
@@ -235,9 +234,9 @@ static const char *transition_reason(const struct role_monitor *monitor, enum ro
 	case ROLE_NO_QUORUM:
 		return observed->reason;
 	case ROLE_LOSS_UNCONFIRMED:
-		return "a person may confirm the loss: witan director confirm-loss";
+		return "if the voters are permanently lost, run: witan director confirm-loss";
 	case ROLE_EMPTY:
-		return "no store here";
+		return "this node has no store";
 	case ROLE_FAULT:
 	case ROLE_STATE_COUNT:
 		break;

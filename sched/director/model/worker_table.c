@@ -386,19 +386,20 @@ const char *worker_entry_status_reason(const struct worker_table *table,
 		snprintf(out, WORKER_ENTRY_REASON_MAX, "%s",
 			 worker->config_mismatch
 				 ? worker->config_mismatch
-				 : "its program is older than the others': upgrade it");
+				 : "its witan version is too old for this cluster: upgrade it");
 	else if (worker->admin.draining && !worker_entry_is_drained(worker) &&
 		 worker->admin.drain_deadline_us)
-		snprintf(out, WORKER_ENTRY_REASON_MAX, "drains until %s",
+		snprintf(out, WORKER_ENTRY_REASON_MAX, "draining until %s",
 			 text_time(worker->admin.drain_deadline_us).s);
 	else if (status == WORKER_STATUS_DISCONNECTED && worker->restarting)
-		snprintf(out, WORKER_ENTRY_REASON_MAX, "its agent is being started again");
+		snprintf(out, WORKER_ENTRY_REASON_MAX, "its agent was stopped or is restarting");
 	else if (status == WORKER_STATUS_DISCONNECTED && worker->used_slots > 0)
-		snprintf(out, WORKER_ENTRY_REASON_MAX, "its jobs are unknown until it is back");
+		snprintf(out, WORKER_ENTRY_REASON_MAX,
+			 "the state of its jobs is unknown until it reconnects");
 	else if (status == WORKER_STATUS_CONNECTED && worker->has_node_info &&
 		 worker->member_state != MEMBER_ALIVE)
 		snprintf(out, WORKER_ENTRY_REASON_MAX,
-			 "it does not answer: no new jobs until it does");
+			 "not responding to gossip: no new jobs until it does");
 	else if (worker->shortage)
 		snprintf(out, WORKER_ENTRY_REASON_MAX, "%s", worker->shortage);
 	else if (status != WORKER_STATUS_DISCONNECTED && worker->self_test_detail)
@@ -484,10 +485,10 @@ const char *worker_entry_reject_reason(const struct worker_table *table,
 	if (worker_entry_is_full(table, worker))
 		return "full";
 	if (worker->restarting)
-		return "being started again";
+		return "restarting";
 	if (worker->shortage)
 		return worker->shortage;
-	return worker->backing_off ? "resting after a refusal" : "not heard of";
+	return worker->backing_off ? "backing off after rejecting a job" : "not responding";
 }
 
 void worker_entry_start_backoff(struct worker_entry *worker, const char *shortage, uint64_t now_us)
@@ -502,7 +503,7 @@ void worker_entry_start_backoff(struct worker_entry *worker, const char *shortag
 		worker->backoff_ms =
 			backoff_ms < WORKER_BACKOFF_MAX_MS ? backoff_ms : WORKER_BACKOFF_MAX_MS;
 		backoff_ms = worker->backoff_ms;
-		snprintf(text, sizeof(text), "resting (%s)", shortage);
+		snprintf(text, sizeof(text), "backing off (%s)", shortage);
 		worker->shortage = strdup(text);
 		must(worker->shortage);
 	}

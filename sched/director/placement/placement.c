@@ -246,7 +246,7 @@ const char *placement_reject_reason(const struct worker_table *table,
 			       (const char *)constraint.name.data);
 		break;
 	case PLACEMENT_MISSING_CAPABILITY:
-		append(&text, "can not hold a job to its limits");
+		append(&text, "cannot enforce the job's limits");
 		break;
 	case PLACEMENT_WORKER_UNAVAILABLE:
 		append(&text, "%s", worker_entry_reject_reason(table, worker));
@@ -335,7 +335,7 @@ static void append_seen_values(const struct placement_requirements *req, struct 
 		count++;
 	}
 	if (count == 0)
-		append(text, "; none has any %.*s", (int)name.len, (const char *)name.data);
+		append(text, "; no worker sets %.*s", (int)name.len, (const char *)name.data);
 }
 
 static bool any_member_matches(const struct placement_requirements *req,
@@ -377,21 +377,21 @@ static void append_unmet_constraint(const struct worker_table *table,
 static void append_availability(const struct worker_counts *counts, bool unconstrained,
 				struct reason_buffer *text)
 {
-	const char *qualifier = unconstrained ? "" : " that may run it";
+	const char *qualifier = unconstrained ? "" : " eligible";
 
 	if (counts->free > 0) {
-		append(text, "its turn comes next");
+		append(text, "a worker is free; waiting for its turn in the queue");
 	} else if (counts->full == counts->capable) {
-		append(text, "every worker%s is full: %u of %u slots used", qualifier, counts->used,
+		append(text, "every%s worker is full: %u of %u slots used", qualifier, counts->used,
 		       counts->slots);
 	} else {
 		for (uint32_t i = 0; i < counts->reason_count; i++)
 			append(text, "%s%u %s", i ? ", " : "", counts->reason_workers[i],
 			       counts->reasons[i]);
 		if (counts->matching > counts->capable)
-			append(text, ", %u unable to hold it to its limits",
+			append(text, ", %u unable to enforce its limits",
 			       counts->matching - counts->capable);
-		append(text, "; no worker%s is free", qualifier);
+		append(text, "; no%s worker is free", qualifier);
 	}
 }
 
@@ -407,10 +407,10 @@ const char *placement_pending_reason(const struct worker_table *table,
 	if (group != all && !group->has_record)
 		append(&text, "there is no group %s", group->name);
 	else if (worker_group_is_full(all))
-		append(&text, "the cluster runs as many jobs as it may: %" PRIu32,
+		append(&text, "the cluster is at its limit of active jobs: %" PRIu32,
 		       all->record.max_active);
 	else if (worker_group_is_full(group))
-		append(&text, "group %s runs as many jobs as it may: %" PRIu32, group->name,
+		append(&text, "group %s is at its limit of active jobs: %" PRIu32, group->name,
 		       group->record.max_active);
 	else if (counts.in_group == 0 && group == all)
 		append(&text, "no worker has registered yet");
@@ -419,8 +419,8 @@ const char *placement_pending_reason(const struct worker_table *table,
 	else if (counts.matching == 0)
 		append_unmet_constraint(table, req, &text);
 	else if (counts.capable == 0)
-		append(&text,
-		       "no worker that may run it can hold it to its limits: see job_cgroup");
+		append(&text, "no eligible worker can enforce the job's limits (needs cgroup "
+			      "delegation; see job_cgroup)");
 	else
 		append_availability(&counts, group == all && req->constraints.len == 0, &text);
 	return out;

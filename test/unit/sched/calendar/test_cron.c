@@ -55,8 +55,8 @@ static struct cron cron_of(const char *text)
 
 static void what_is_no_time_is_refused_with_a_sentence(void **state)
 {
-	static const char fields[] = "five fields are wanted (minute hour day month weekday), six "
-				     "with seconds before them, or @daily and the like";
+	static const char fields[] = "expected five fields (minute hour day month weekday), six "
+				     "with seconds first, or an alias such as @daily";
 	static const struct {
 		const char *text, *why;
 	} wrong[] = {
@@ -64,14 +64,21 @@ static void what_is_no_time_is_refused_with_a_sentence(void **state)
 		{"* * * *", fields},
 		{"* * * * * * *", fields},
 		{"@reboot", fields},
-		{"60 * * * *", "`60` is no minute: 0 to 59, with `-` `,` `/`"},
-		{"* 5-3 * * *", "`5-3` is no hour: 0 to 23, with `-` `,` `/`"},
-		{"* * 0 * *", "`0` is no day: 1 to 31, with `-` `,` `/`"},
-		{"* * * jux *", "`jux` is no month: 1 to 12 or a name, with `-` `,` `/`"},
-		{"* * * * mon#1", "`mon#1` is no weekday: 0 to 7 or a name, with `-` `,` `/`"},
-		{"*/0 * * * *", "`*/0` is no minute: 0 to 59, with `-` `,` `/`"},
-		{"1, * * * *", "`1,` is no minute: 0 to 59, with `-` `,` `/`"},
-		{"0 0 31 2 *", "that day never comes"},
+		{"60 * * * *",
+		 "`60` is not a valid minute: expected 0 to 59, optionally with `-`, `,` or `/`"},
+		{"* 5-3 * * *",
+		 "`5-3` is not a valid hour: expected 0 to 23, optionally with `-`, `,` or `/`"},
+		{"* * 0 * *",
+		 "`0` is not a valid day: expected 1 to 31, optionally with `-`, `,` or `/`"},
+		{"* * * jux *", "`jux` is not a valid month: expected 1 to 12 or a name, "
+				"optionally with `-`, `,` or `/`"},
+		{"* * * * mon#1", "`mon#1` is not a valid weekday: expected 0 to 7 or a name, "
+				  "optionally with `-`, `,` or `/`"},
+		{"*/0 * * * *",
+		 "`*/0` is not a valid minute: expected 0 to 59, optionally with `-`, `,` or `/`"},
+		{"1, * * * *",
+		 "`1,` is not a valid minute: expected 0 to 59, optionally with `-`, `,` or `/`"},
+		{"0 0 31 2 *", "the day and month never match a real date"},
 	};
 	char why[CRON_ERROR_MAX];
 	struct cron c;

@@ -69,57 +69,53 @@ static const char *words(struct bytes packed)
 static void what_is_wrong_is_said_with_file_and_line(void **state)
 {
 	(void)state;
-	refused("run = ls\n", "a.job:1: `run` stands before any section: it begins with [job]");
+	refused("run = ls\n", "a.job:1: `run` is outside any section; start the file with [job]");
 	refused("[job]\nrun = ls\ntimout = 3s\n",
-		"a.job:3: no `timout` under [job]: did you mean `timeout`?");
-	refused("[jbo]\n", "a.job:1: no section [jbo]: did you mean [job]?");
+		"a.job:3: unknown key `timout` under [job]: did you mean `timeout`?");
+	refused("[jbo]\n", "a.job:1: unknown section [jbo]: did you mean [job]?");
 	refused("[job]\nrun = ls\npriority = 101\n",
-		"a.job:3: priority: a number from 0 to 100, not `101`");
+		"a.job:3: priority: expected a number from 0 to 100, not `101`");
 	refused("[job]\nrun = ls\ntimeout = 3\n",
-		"a.job:3: timeout: a time like 500ms, 30s or 5m, not `3`");
+		"a.job:3: timeout: expected a duration like 500ms, 30s or 5m, not `3`");
 	refused("[job]\nrun = ls\non_lost = restrat\n",
-		"a.job:3: on_lost: `restrat` is none: did you mean `restart`?");
+		"a.job:3: on_lost: unknown value `restrat`: did you mean `restart`?");
 	refused("[job]\nrun = ls\nuser = a\n\nuser = b\n",
 		"a.job:5: user is given twice, first in line 3");
 	refused("[job]\nrun = ls\npause_before = yes\n",
 		"a.job:3: `pause_before` does not belong under [job]");
-	refused("[job]\n[step a]\nrun = ls\n[step a]\nrun = ls\n",
-		"a.job:4: there is a step a already");
+	refused("[job]\n[step a]\nrun = ls\n[step a]\nrun = ls\n", "a.job:4: duplicate step a");
 	refused("[job]\nrun = ls\n[job]\nrun = make\n",
-		"a.job:3: there is a [job] already, in line 1");
+		"a.job:3: duplicate [job] section, first in line 1");
 	refused("[job]\n[step a]\n[step b]\nrun = ls\n", "a.job:4: step a has no `run`");
-	refused("[job]\nname = x\n",
-		"a.job:2: there is nothing to run: `run = …` under [job], or a [step NAME]");
+	refused("[job]\nname = x\n", "a.job:2: there is nothing to run: add `run = …` under [job], "
+				     "or a [step NAME] section");
 	refused("[job]\nrun = ls\n[step a]\nrun = ls\n",
-		"a.job:2: run: a job has a command of its own, or steps, and not both");
-	refused("[job]\nrun = ls\non = eu\n", "a.job:3: on: label=value, not `eu`");
-	refused("[job]\nrun = ls\ncpu = much\n", "a.job:3: cpu: cores, like 2 or 0.5, not `much`");
+		"a.job:2: run: not allowed under [job] when the job has steps");
+	refused("[job]\nrun = ls\non = eu\n", "a.job:3: on: expected label=value, not `eu`");
+	refused("[job]\nrun = ls\ncpu = much\n",
+		"a.job:3: cpu: expected a number of cores like 2 or 0.5, not `much`");
 	refused("[job]\nrun = ls\nmemory = much\n",
-		"a.job:3: memory: a size like 512M or 2G, not `much`");
+		"a.job:3: memory: expected a size like 512M or 2G, not `much`");
 	refused("[job]\nrun = ls\ndirectory = here\n",
 		"a.job: the directory is not an absolute path");
-	refused("[step a]\nrun = ls\nbeside = yes\n",
-		"a.job: there is no step before the first to begin beside it");
+	refused("[step a]\nrun = ls\nbeside = yes\n", "a.job: the first step cannot have `beside`");
 }
 
 static void what_only_a_shell_could_do_is_refused_and_not_passed_on(void **state)
 {
 	(void)state;
 	refused("[job]\nrun = make | tee log\n",
-		"a.job:2: run: `|` means something to a shell only: put it in quotes, or say "
-		"shell = yes");
+		"a.job:2: run: `|` is shell syntax: quote it, or set shell = yes");
 	refused("[job]\nrun = rm *.o\n",
-		"a.job:2: run: `*` means something to a shell only: put it in quotes, or say "
-		"shell = yes");
+		"a.job:2: run: `*` is shell syntax: quote it, or set shell = yes");
 	refused("[job]\nrun = make # all\n",
-		"a.job:2: run: `#` means something to a shell only: put it in quotes, or say "
-		"shell = yes");
-	refused("[job]\nrun = echo $HOME\n", "a.job:2: run: `$` begins a parameter, ${name}; for "
-					     "the environment's variables say "
-					     "shell = yes, for the sign itself put it in '…'");
+		"a.job:2: run: `#` is shell syntax: quote it, or set shell = yes");
+	refused("[job]\nrun = echo $HOME\n",
+		"a.job:2: run: `$` must start a parameter, as in ${name}; set shell = yes to use "
+		"environment variables, or write '$' for a literal $");
 	refused("[job]\nrun = echo 'a\n", "a.job:2: run: a quote is not closed: '");
 	refused("[job]\nrun = cd x\nrun = make\n",
-		"a.job:2: run is given twice: a script of several lines wants shell = yes");
+		"a.job:2: run is given twice: a script of several lines needs shell = yes");
 }
 
 static void a_command_is_split_as_a_shell_would(void **state)
@@ -171,9 +167,9 @@ static void settings_are_held_against_what_is_declared(void **state)
 	static const struct {
 		const char *set, *why;
 	} wrong[] = {
-		{"db=c", "a.job: db is one of a, b, not `c`"},
-		{"bd=a", "a.job: no parameter `bd`: did you mean `db`?"},
-		{"n=x", "a.job: n is a number, not `x`"},
+		{"db=c", "a.job: db must be one of a, b, not `c`"},
+		{"bd=a", "a.job: unknown parameter `bd`: did you mean `db`?"},
+		{"n=x", "a.job: n must be a number, not `x`"},
 		{"db", "a.job: `db` is not name=value"},
 		{"n=4", "a.job: db must be set (which): --set db=…"},
 	};
@@ -187,10 +183,10 @@ static void settings_are_held_against_what_is_declared(void **state)
 	assert_string_equal(words(f.submit.spec.command), "dump|a");
 	job_file_fini(&f);
 	refused("[job]\nrun = ls\n[parameter PATH]\n",
-		"a.job:3: a parameter's name is at most 32 lower-case letters, digits and _, not "
-		"`PATH`");
+		"a.job:3: a parameter name must be at most 32 lower-case letters, digits and _, "
+		"starting with a letter, not `PATH`");
 	refused("[job]\nrun = ls\n[parameter n]\ntype = number\ndefault = x\n",
-		"a.job:5: default: n is a number, not `x`");
+		"a.job:5: default: n must be a number, not `x`");
 }
 
 static void steps_take_over_what_the_job_says_for_all(void **state)
@@ -233,13 +229,15 @@ static void secrets_are_named_for_who_hands_the_job_in(void **state)
 	assert_string_equal((char *)f.secrets.data + 15, "KEY=/etc/key");
 	job_file_fini(&f);
 	assert_int_equal(job_file_parse(bytes_str(text), &kept, &f, why), ERR_USAGE);
-	assert_non_null(strstr(why, "nightly:3: secret: a service or the calendar can hold none"));
-	refused("[job]\nrun = true\nsecret = A=x\nsecret = A=y\n",
-		"a.job:4: there is a secret A already");
+	assert_non_null(
+		strstr(why, "nightly:3: secret: not allowed in a service or calendar entry"));
+	refused("[job]\nrun = true\nsecret = A=x\nsecret = A=y\n", "a.job:4: duplicate secret A");
 	refused("[job]\nrun = true\nsecret = A=-\n",
-		"a.job:3: secret: NAME=FILE, where a name has letters, digits and _, not `A=-`");
+		"a.job:3: secret: expected NAME=FILE, with only letters, digits and _ in NAME, not "
+		"`A=-`");
 	refused("[job]\nrun = true\nsecret = 1A=x\n",
-		"a.job:3: secret: NAME=FILE, where a name has letters, digits and _, not `1A=x`");
+		"a.job:3: secret: expected NAME=FILE, with only letters, digits and _ in NAME, not "
+		"`1A=x`");
 }
 
 static void the_examples_are_good(void **state)

@@ -125,8 +125,7 @@ static void steps_that_make_no_sense_say_why(void **state)
 	buffer_init(&b, JOB_TEXT_MAX);
 	assert_int_equal(job_steps_encode(&step, 1, &b), OK);
 	t.steps = buffer_bytes(&b);
-	assert_string_equal(job_spec_validate(&t),
-			    "there is no step before the first to begin beside it");
+	assert_string_equal(job_spec_validate(&t), "the first step cannot have `beside`");
 	buffer_clear(&b);
 	step = (struct job_step){.command = LS, .constraints = BYTES("\x91\xa2=x")};
 	assert_int_equal(job_steps_encode(&step, 1, &b), OK);

@@ -331,7 +331,7 @@ static void while_it_is_held_who_leads_is_said_once_a_minute(void **state)
 	w->seen.epoch.term = 3;
 	assert_int_equal(look(w, MS, STORE_COUPLED), ROLE_HELD);
 	assert_non_null(strstr(w->line, "held for a since 2023-11-14T22:13:20Z"));
-	assert_non_null(strstr(w->line, "`witan director switch-over` ends that"));
+	assert_non_null(strstr(w->line, "`witan director switch-over` resumes it"));
 	lines = w->lines;
 	assert_int_equal(role_monitor_deadline_us(&w->role), w->seen.now_us + 60 * SECOND);
 	(void)look(w, 59 * SECOND, STORE_COUPLED);

@@ -55,7 +55,8 @@ static void who_does_not_answer_gets_nothing_and_that_is_shown(void **state)
 
 		assert_int_equal(worker_entry_has_free_slot(&crew, &h), here);
 		assert_string_equal(worker_entry_status_reason(&crew, &h, why),
-				    here ? "" : "it does not answer: no new jobs until it does");
+				    here ? ""
+					 : "not responding to gossip: no new jobs until it does");
 	}
 	worker_table_fini(&crew);
 }

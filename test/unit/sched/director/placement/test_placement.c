@@ -38,7 +38,8 @@ static void what_stands_in_the_way_is_counted_in_words(void **state)
 	assert_string_equal(why(&crew, NULL, ""),
 			    "1 full, 1 draining, 1 disconnected; no worker is free");
 	hand(&crew, 4, 1, "", "");
-	assert_string_equal(placement_pending_reason(&crew, &any, out), "its turn comes next");
+	assert_string_equal(placement_pending_reason(&crew, &any, out),
+			    "a worker is free; waiting for its turn in the queue");
 	worker_table_fini(&crew);
 }
 
@@ -53,7 +54,8 @@ static void who_asks_for_what_nobody_has_is_told_what_there_is(void **state)
 	hand(&crew, 2, 1, "us", "disk=hdd,gpu=a100");
 	assert_string_equal(why(&crew, NULL, "disk=nvme"),
 			    "no worker has disk=nvme; seen: ssd, hdd");
-	assert_string_equal(why(&crew, NULL, "rack=7"), "no worker has rack=7; none has any rack");
+	assert_string_equal(why(&crew, NULL, "rack=7"),
+			    "no worker has rack=7; no worker sets rack");
 	assert_string_equal(why(&crew, NULL, "zone=us disk=ssd"),
 			    "no worker has zone=us and disk=ssd");
 	assert_string_equal(why(&crew, NULL, "node=w9"), "no worker has node=w9; seen: w1, w2");
@@ -61,8 +63,7 @@ static void who_asks_for_what_nobody_has_is_told_what_there_is(void **state)
 	assert_string_equal(why(&crew, g, "disk=hdd"),
 			    "no worker in group build has disk=hdd; seen: ssd");
 	hand(&crew, 1, 1, "eu", "disk=ssd")->used_slots = 1;
-	assert_string_equal(why(&crew, g, ""),
-			    "every worker that may run it is full: 1 of 1 slots used");
+	assert_string_equal(why(&crew, g, ""), "every eligible worker is full: 1 of 1 slots used");
 	g = group(&crew, "build", POLICY_ROUND_ROBIN, "w7", "", 0);
 	assert_string_equal(why(&crew, g, ""), "no worker is in group build");
 	worker_table_fini(&crew);
@@ -239,9 +240,9 @@ static void a_full_group_and_a_full_cluster_say_so(void **state)
 	worker_group_add_active(&crew, g);
 	assert_false(worker_group_is_full(g));
 	worker_group_add_active(&crew, g);
-	assert_string_equal(why(&crew, g, ""), "group g runs as many jobs as it may: 2");
+	assert_string_equal(why(&crew, g, ""), "group g is at its limit of active jobs: 2");
 	group(&crew, "all", POLICY_ROUND_ROBIN, "", "", 2);
-	assert_string_equal(why(&crew, NULL, ""), "the cluster runs as many jobs as it may: 2");
+	assert_string_equal(why(&crew, NULL, ""), "the cluster is at its limit of active jobs: 2");
 	worker_group_remove_active(&crew, g);
 	assert_false(worker_group_is_full(crew.groups[0]));
 	worker_group_remove_active(&crew, g);
