@@ -1,4 +1,4 @@
-/* The invariants of sched/store/store.h, after every step. */
+/* The invariants of sched/store/embedded/embedded.h, after every step. */
 #include "test/proof/world.h"
 
 void world_breach(struct world *w, const char *what)

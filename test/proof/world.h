@@ -2,7 +2,7 @@
  *
  * What it can break: messages are lost, doubled, delayed and cut off, also one way; nodes lose power, and with it any
  * unsynced sector, or only their process; they stand still; their disks are slow, full, lost, put back or copied; removed
- * files come back. After every step watch.c checks the invariants numbered in sched/store/store.h. */
+ * files come back. After every step watch.c checks the invariants numbered in sched/store/embedded/embedded.h. */
 #ifndef TEST_PROOF_WORLD_H
 #define TEST_PROOF_WORLD_H
 
