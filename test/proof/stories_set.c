@@ -356,7 +356,7 @@ void story_birth_ended(struct world *w)
 	world_up(w, 4);
 	world_run(w, 15000 * MS);
 	expect(w, world_server(w) == NODES_MAX);
-	expect(w, world_said(&w->node[1], "`witan director confirm-loss n0 n2` ends it"));
+	expect(w, world_said(&w->node[1], "`witan director confirm-loss n0 n2` to abort it"));
 	world_call(w, 1, RPC_CONFIRM_LOSS, false, 0, one);
 	world_run(w, 3000 * MS);
 	expect(w, w->told.came && w->told.code != EXIT_OK);

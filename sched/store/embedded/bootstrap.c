@@ -411,8 +411,8 @@ static void log_stalled(struct embedded_store *s, struct outbox *outbox)
 	}
 	if (names[0] != '\0')
 		outbox_log(outbox, LOG_LEVEL_WARN,
-			   "the birth of store %s waits for:%s; when that is gone for good, "
-			   "`witan director confirm-loss%s` ends it",
+			   "bootstrap of store %s is waiting for:%s; if permanently lost, run "
+			   "`witan director confirm-loss%s` to abort it",
 			   id_text(s->wal.store).s, names, names);
 }
 

@@ -94,7 +94,7 @@ static void mark_cloned(struct embedded_store *s, struct voter_boot *known, uint
 	raft_reset_progress(&s->raft, known->voter);
 	outbox_log(outbox, LOG_LEVEL_ERROR,
 		   "log copied or restored: voter=%s boot=%" PRIu64 " recorded=%" PRIu64
-		   "; it does not vote, and joins anew",
+		   "; its vote is ignored, and it will rejoin as a new member",
 		   id_text(known->voter).s, boot, known->boot);
 }
 
@@ -170,8 +170,8 @@ void clone_handle_own_id(struct embedded_store *s, const struct peer *from,
 		return;
 	s->clones.own_clone_logged = true;
 	outbox_log(outbox, LOG_LEVEL_ERROR,
-		   "log copied or restored: our own voter=%s speaks from node=%s too: stop one of "
-		   "the two",
+		   "log copied or restored: this node's voter=%s is also in use on node=%s; stop "
+		   "one of the two",
 		   id_text(msg->from).s, id_text(from->id).s);
 }
 
@@ -195,12 +195,12 @@ bool clone_detect_rollback(struct embedded_store *s, const struct peer *from,
 	    log_term(log, msg->hello.commit_index) == msg->hello.commit_term)
 		return false;
 	if (msg->hello.is_leader) {
-		quarantine_begin(s, "log copied or restored: another leads", outbox);
+		quarantine_begin(s, "log copied or restored: another node is the leader", outbox);
 	} else if (!s->clones.own_clone_logged) {
 		s->clones.own_clone_logged = true;
 		outbox_log(outbox, LOG_LEVEL_ERROR,
-			   "log copied or restored: node=%s holds committed entries that are not "
-			   "here, up to %" PRIu64 "; it is left alone",
+			   "log copied or restored: node=%s has committed entries up to %" PRIu64
+			   " that this node lacks; not adding it as a member",
 			   id_text(from->id).s, msg->hello.commit_index);
 	}
 	return true;
@@ -212,7 +212,7 @@ bool clone_detect_second_leader(struct embedded_store *s, const struct raft_mess
 	if (!is_sole_voter_leader(s) || msg->term < raft_term(&s->raft) ||
 	    (msg->kind != RAFT_APPEND_ENTRIES && msg->kind != RAFT_INSTALL_SNAPSHOT))
 		return false;
-	quarantine_begin(s, "log copied or restored: another leads", outbox);
+	quarantine_begin(s, "log copied or restored: another node is the leader", outbox);
 	return true;
 }
 

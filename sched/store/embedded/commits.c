@@ -246,7 +246,7 @@ void commits_apply(struct embedded_store *s, struct outbox *outbox)
 		enum err err = apply_entry(s, &entry, outbox);
 
 		if (err != OK) {
-			embedded_fail(s, err, "a committed batch can not be applied", outbox);
+			embedded_fail(s, err, "cannot apply a committed batch", outbox);
 			return;
 		}
 		bytes += entry.body.len;

@@ -70,13 +70,15 @@ static enum err restore(struct embedded_store *s, const struct disk_reader *disk
 		if (found.header.index == 0)
 			return OK;
 		snprintf(error, 200,
-			 "%s is there, but no log store/wal-*: remove store/ to let this node "
-			 "join anew",
+			 "found %s but no log files store/wal-*; remove store/ to let this node "
+			 "rejoin as a new member",
 			 snapshot_name(found.header.index).s);
 		return ERR_CORRUPT;
 	}
 	if (found.header.index != 0 && !id_equal(found.header.store, s->wal.store)) {
-		snprintf(error, 200, "%s is of another store than store/wal-*",
+		snprintf(error, 200,
+			 "%s and store/wal-* belong to different stores; remove store/ to let this "
+			 "node rejoin as a new member",
 			 snapshot_name(found.header.index).s);
 		return ERR_CORRUPT;
 	}
@@ -183,7 +185,7 @@ static void handle_disk_full(struct embedded_store *s, struct outbox *outbox)
 	s->disk_full = true;
 	raft_set_disk_full(&s->raft, true);
 	outbox_log(outbox, LOG_LEVEL_ERROR,
-		   "disk full: the store stopped; it goes on when there is space");
+		   "disk full: the store is paused until space is freed in the data directory");
 	embedded_notify_fault(ERR_NO_SPACE, "no space left for the store's log", outbox);
 }
 
@@ -201,7 +203,7 @@ static void handle_wal_sync(struct embedded_store *s, enum err err, struct outbo
 		s->disk_full = false;
 		s->compaction.retry_us = 0;
 		raft_set_disk_full(&s->raft, false);
-		outbox_log(outbox, LOG_LEVEL_INFO, "disk has space again: the store goes on");
+		outbox_log(outbox, LOG_LEVEL_INFO, "disk has space again: the store has resumed");
 	}
 }
 
@@ -212,7 +214,8 @@ static void handle_disk(struct embedded_store *s, const struct event *event, str
 	if (event->disk.err != OK && event->disk.err != ERR_NO_SPACE &&
 	    event->disk.token != s->quarantine.rename_token &&
 	    event->disk.token != s->generations.write_token) {
-		embedded_fail(s, event->disk.err, "what was written may be lost", outbox);
+		embedded_fail(s, event->disk.err, "a disk write failed, so recent data may be lost",
+			      outbox);
 		return;
 	}
 	if (event->disk.token == s->generations.write_token) {
@@ -254,7 +257,8 @@ static void handle_notification(struct embedded_store *s, const struct event *ev
 		if (raft_is_leader(&s->raft) &&
 		    !raft_transfer_leadership(&s->raft, notification->leader.node_id))
 			outbox_log(outbox, LOG_LEVEL_WARN,
-				   "leadership kept: no voter of a scheduler is up to date");
+				   "cannot transfer leadership: no eligible voting scheduler is "
+				   "responding");
 		break;
 	case NOTIFY_RELEASE_VOTE:
 		leave_begin(s, notification, outbox);

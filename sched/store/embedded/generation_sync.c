@@ -140,7 +140,7 @@ void generation_sync_handle_write(struct embedded_store *s, enum err err, struct
 	s->generations.write_token = 0;
 	if (err == OK)
 		return;
-	outbox_log(outbox, LOG_LEVEL_ERROR, "generation could not be written: why=\"%s\"",
+	outbox_log(outbox, LOG_LEVEL_ERROR, "cannot write node/generation: why=\"%s\"; retrying",
 		   err_text(err));
 	s->generations.write_retry_us = s->now_us + WRITE_RETRY_US;
 }
@@ -152,7 +152,8 @@ static void set_latest(struct embedded_store *s, const struct generation *gen,
 		return;
 	s->generations.latest = *gen;
 	persist_latest(s, outbox);
-	outbox_log(outbox, LOG_LEVEL_WARN, "generation heard: %s", generation_text(gen).s);
+	outbox_log(outbox, LOG_LEVEL_WARN, "learned of a new generation: %s",
+		   generation_text(gen).s);
 }
 
 static void reset_reports(struct embedded_store *s)
@@ -198,8 +199,9 @@ static void record_rival(struct embedded_store *s, const struct peer *from,
 	w->rival = *gen;
 	wal_append_rival(w);
 	outbox_log(outbox, LOG_LEVEL_ERROR,
-		   "two generations met, nothing is assigned: ours=\"%s\" theirs=\"%s\" at=%s; "
-		   "`witan store` shows what each holds, `witan store retire` ends one",
+		   "split brain between two generations, scheduling is paused: ours=\"%s\" "
+		   "theirs=\"%s\" at=%s; compare them with `witan store`, then retire one with "
+		   "`witan store retire`",
 		   generation_text(&w->generation).s, generation_text(gen).s, id_text(from->id).s);
 	send_generation(s, from, outbox);
 }
@@ -221,7 +223,7 @@ static void handle_descendant(struct embedded_store *s, const struct generation 
 		bootstrap_discard_wal(s, outbox);
 		return;
 	}
-	snprintf(reason, sizeof(reason), "it ended with generation %s", generation_text(gen).s);
+	snprintf(reason, sizeof(reason), "superseded by generation %s", generation_text(gen).s);
 	quarantine_begin(s, reason, outbox);
 }
 
@@ -250,12 +252,11 @@ static void handle_generation(struct embedded_store *s, const struct peer *from,
 		if (wal_exists(&s->wal))
 			record_rival(s, from, &gen, outbox);
 		else if (!s->generations.rival_logged)
-			outbox_log(
-				outbox, LOG_LEVEL_ERROR,
-				"two generations met: known=\"%s\" theirs=\"%s\" at=%s; this node "
-				"stays with the first",
-				generation_text(own).s, generation_text(&gen).s,
-				id_text(from->id).s);
+			outbox_log(outbox, LOG_LEVEL_ERROR,
+				   "split brain between two generations: known=\"%s\" "
+				   "theirs=\"%s\" at=%s; this node stays with the known one",
+				   generation_text(own).s, generation_text(&gen).s,
+				   id_text(from->id).s);
 		s->generations.rival_logged = true;
 		break;
 	}

@@ -16,10 +16,11 @@ static void report_foreign_store(struct embedded_store *s, const struct peer *fr
 	if (s->join.foreign_logged)
 		return;
 	s->join.foreign_logged = true;
-	outbox_log(outbox, LOG_LEVEL_ERROR,
-		   "two stores of one cluster met: ours=%s theirs=%s at=%s; they never merge: "
-		   "`witan store` shows what each holds, `witan store retire` ends one",
-		   id_text(s->wal.store).s, id_text(msg->store).s, id_text(from->id).s);
+	outbox_log(
+		outbox, LOG_LEVEL_ERROR,
+		"found two stores in one cluster: ours=%s theirs=%s at=%s; they cannot be merged: "
+		"compare them with `witan store`, then retire one with `witan store retire`",
+		id_text(s->wal.store).s, id_text(msg->store).s, id_text(from->id).s);
 }
 
 /* Exit, and return true, if the leader's state has a schema that this node cannot read. A worker

@@ -214,7 +214,7 @@ static const char *improve_by_swap(const struct planner *p, struct selection *se
 	if (best_score == score(p, selection))
 		return NULL;
 	*selection = best;
-	return "a better place: machines, then schedulers, then zones";
+	return "better placement of voters";
 }
 
 static bool has_responsive_quorum(const struct planner *p, const struct selection *selection)
@@ -278,10 +278,10 @@ static const char *keep_healthy_voters(const struct planner *p, struct selection
 		if (!p->current->members[i].votes)
 			continue;
 		if (must_lose_vote(p, i))
-			reason = p->by_slot[i]->left ? "it left"
+			reason = p->by_slot[i]->left ? "a voter left the cluster"
 				 : p->by_slot[i]->must_demote
-					 ? "it stops, and its absence would end the quorum"
-					 : "its log was copied or restored";
+					 ? "a voter needed for quorum is shutting down"
+					 : "a voter's log was copied or restored";
 		else if (!should_be_replaced(p, i))
 			set_vote(selection, i, true);
 	}
@@ -331,17 +331,17 @@ static const char *select_voters(const struct planner *p, struct selection *sele
 	    p->policy.wait_for_third && has_third_candidate(p, selection))
 		return NULL;
 	if (added > 0 && selection->count == before + added)
-		return "the set grows";
+		return "below the target number of voters";
 	if (added > 0) {
 		*urgent = !drops_expired_voter(p, selection);
-		return *urgent ? "its log was lost" : "gone for too long";
+		return *urgent ? "a voter lost its log" : "gone for too long";
 	}
 	*urgent = false;
 	if (before > p->policy.target_voters) {
 		while (selection->count > p->policy.target_voters &&
 		       (slot = best_to_drop(p, selection)) != VOTERS_NONE)
 			set_vote(selection, slot, false);
-		return "more voters than are wished for";
+		return "above the target number of voters";
 	}
 	return improve_by_swap(p, selection);
 }
@@ -438,7 +438,7 @@ bool membership_plan_next(const struct voters *current,
 	if (!members_differ(current, &plan.next))
 		return false;
 	plan.urgent = true;
-	plan.reason = "who follows changed";
+	plan.reason = "learners changed";
 	*out = plan;
 	return true;
 }

@@ -78,7 +78,7 @@ void quarantine_begin(struct embedded_store *s, const char *reason, struct outbo
 	must(wal_exists(&s->wal));
 	must(s->quarantine.rename_token == 0);
 	if (s->raft.role != RAFT_FOLLOWER)
-		raft_step_down(&s->raft, raft_term(&s->raft), "set aside");
+		raft_step_down(&s->raft, raft_term(&s->raft), "state set aside");
 	commits_resolve_pending(s, outbox); /* fails them all, since we no longer lead */
 	reset_state(s);
 	leadership_reset(s, outbox);
@@ -87,7 +87,7 @@ void quarantine_begin(struct embedded_store *s, const char *reason, struct outbo
 	s->quarantine.attempts = 0;
 	rename_store_dir(s, outbox);
 	outbox_log(outbox, LOG_LEVEL_ERROR,
-		   "state set aside: folder=%s why=\"%s\"; this node joins anew",
+		   "state set aside: folder=%s why=\"%s\"; this node will rejoin as a new member",
 		   s->quarantine.dir_name, reason);
 }
 
@@ -104,7 +104,7 @@ void quarantine_handle_rename(struct embedded_store *s, enum err err, struct out
 		return;
 	}
 	if (err != OK) {
-		embedded_fail(s, err, "the state could not be set aside", outbox);
+		embedded_fail(s, err, "cannot rename store/ to set it aside", outbox);
 		return;
 	}
 	s->join.next_round_us = s->bootstrap.next_log_us = s->now_us;

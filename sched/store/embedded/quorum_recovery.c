@@ -190,17 +190,19 @@ static bool reject_if_not_applicable(struct embedded_store *s, struct outbox *ou
 	if (!s->recovery.is_retire && bootstrap_is_stalled(s))
 		return false;
 	if (!embedded_is_scheduler(s))
-		append(&text, "this node is no scheduler: ask a surviving one");
+		append(&text,
+		       "this node is not a scheduler; run the command on a surviving scheduler");
 	else if (!wal_exists(&s->wal) || s->raft.voters.count == 0 || !s->boot_synced)
-		append(&text, "no store here: ask a scheduler that has one");
+		append(&text,
+		       "this node has no store; run the command on a scheduler that has one");
 	else if (s->recovery.is_retire)
 		return false;
 	else if (lost_us == 0)
-		append(&text, "nothing is lost: a majority of the voters is there");
+		append(&text, "quorum is not lost: a majority of the voters is available");
 	else if (lost_ms < s->cfg.confirm_after_ms)
 		append(&text,
-		       "the majority was lost %" PRIu64
-		       " s ago: a loss can be confirmed after %" PRIu32 " s",
+		       "quorum was lost only %" PRIu64
+		       " s ago; the loss can be confirmed after %" PRIu32 " s",
 		       lost_ms / 1000, s->cfg.confirm_after_ms / 1000);
 	if (text.len == 0)
 		return false;
@@ -230,7 +232,7 @@ static bool is_seen_alive(const struct embedded_store *s, const struct raft_memb
 		append_node(s, text, response->node);
 	}
 	if (seen)
-		append(text, ": switch it off, and wait until it is seen as failed");
+		append(text, "; power it off and wait until it is seen as failed");
 	return seen;
 }
 
@@ -245,7 +247,7 @@ static bool has_invalid_name(const struct embedded_store *s, struct reply_text *
 						s->recovery.request.names[n]);
 		if (matches == 1)
 			continue;
-		append(text, "`%s` names %s voter", s->recovery.request.names[n],
+		append(text, "`%s` matches %s voter", s->recovery.request.names[n],
 		       matches == 0 ? "no" : "more than one");
 		return true;
 	}
@@ -263,7 +265,7 @@ static bool names_mismatch_lost_voters(const struct embedded_store *s, struct re
 		if (!is_voter(s, member) || has_responded(s, member) || is_named(s, member))
 			continue;
 		append(text, "%s",
-		       mismatch ? ", " : "every voter that does not answer must be named: ");
+		       mismatch ? ", " : "every unresponsive voter must be named; missing: ");
 		append_node(s, text, member->node);
 		mismatch = true;
 	}
@@ -274,7 +276,7 @@ static bool names_mismatch_lost_voters(const struct embedded_store *s, struct re
 			continue;
 		if (has_responded(s, member)) {
 			append_node(s, text, member->node);
-			append(text, " answers: it is not lost");
+			append(text, " is responding, so it is not lost");
 			mismatch = true;
 		} else {
 			mismatch = is_seen_alive(s, member, text);
@@ -288,11 +290,11 @@ static bool cannot_confirm_loss(const struct embedded_store *s, struct reply_tex
 	for (uint32_t i = 0; i < s->recovery.response_count; i++)
 		if (s->recovery.responses[i].has_leader) {
 			append_node(s, text, s->recovery.responses[i].node);
-			append(text, " hears a leader: nothing is lost");
+			append(text, " is in contact with a leader, so quorum is not lost");
 			return true;
 		}
 	if (forms_quorum(s, true)) {
-		append(text, "nothing is lost: a majority of the voters answers");
+		append(text, "quorum is not lost: a majority of the voters is responding");
 		return true;
 	}
 	return has_invalid_name(s, text) || names_mismatch_lost_voters(s, text);
@@ -318,19 +320,18 @@ static bool cannot_retire(const struct embedded_store *s, struct reply_text *tex
 	const char *name = s->recovery.request.names[0];
 
 	if (s->recovery.request.name_count != 1)
-		append(text, "name one: the id of the generation or store whose state is to be set "
-			     "aside");
+		append(text, "give exactly one id: that of the generation or store to retire");
 	else if (strlen(name) >= 4 &&
 		 (strncmp(id_text(s->wal.generation.id).s, name, strlen(name)) == 0 ||
 		  (strncmp(id_text(s->wal.store).s, name, strlen(name)) == 0 &&
 		   find_retire_target(s) == NULL)))
-		append(text,
-		       "that is what this node lives in: retire it at a scheduler of the side that "
-		       "stays");
+		append(text, "cannot retire this node's own side; run the command on a scheduler "
+			     "of the side to keep");
 	else if (find_retire_target(s) == NULL)
-		append(text, "no other generation or store `%s` was met here", name);
+		append(text, "this node knows no other generation or store `%s`; see `witan store`",
+		       name);
 	else if (!forms_quorum(s, true))
-		append(text, "no majority of the voters answers here: confirm a loss first");
+		append(text, "this side has no quorum; run `witan director confirm-loss` first");
 	return text->len > 0;
 }
 
@@ -340,7 +341,8 @@ static bool cannot_abort_bootstrap(const struct embedded_store *s, struct reply_
 	for (uint32_t i = 0; i < s->recovery.response_count; i++)
 		if (s->recovery.responses[i].last_index > 0) {
 			append_node(s, text, s->recovery.responses[i].node);
-			append(text, " has the store: it was born, and comes here by itself");
+			append(text, " has completed the bootstrap; this node will receive the "
+				     "store automatically");
 			return true;
 		}
 	for (uint32_t i = 0; i < s->wal.proposal_count; i++) {
@@ -349,7 +351,8 @@ static bool cannot_abort_bootstrap(const struct embedded_store *s, struct reply_
 		if (!bootstrap_is_missing(s, i))
 			continue;
 		if (!is_named(s, &member)) {
-			append(text, "every node that the birth waits for must be named: ");
+			append(text, "every node that the bootstrap is waiting for must be named; "
+				     "missing: ");
 			append_node(s, text, member.node);
 			return true;
 		}
@@ -367,19 +370,19 @@ static void decide_bootstrap_abort(struct embedded_store *s, struct outbox *outb
 	if (cannot_abort_bootstrap(s, &text) ||
 	    (s->recovery.request.execute && digest != s->recovery.request.digest)) {
 		if (text.len == 0)
-			append(&text, "what you were told has changed since: look again");
+			append(&text,
+			       "the cluster has changed since the preview; run the command again");
 		reject(s, EXIT_ERROR, &text, outbox);
 		return;
 	}
-	append(&text, "the birth of store %s %s: ", id_text(s->wal.store).s,
-	       s->recovery.request.execute ? "is ended" : "would be ended");
+	append(&text, "bootstrap of store %s %s: ", id_text(s->wal.store).s,
+	       s->recovery.request.execute ? "was aborted" : "would be aborted");
 	append(&text, "nothing was committed here, and this node waits for a store again");
 	if (s->recovery.request.execute)
 		bootstrap_abort(s, outbox);
 	else
-		append(&text,
-		       "\nSwitch the lost machines off before you confirm: the store may have been "
-		       "born there.");
+		append(&text, "\nPower off the lost machines before you confirm: they may have "
+			      "completed the bootstrap.");
 	respond_with_text(s, digest, &text, outbox);
 }
 
@@ -387,7 +390,7 @@ static void decide_bootstrap_abort(struct embedded_store *s, struct outbox *outb
 
 static void describe_voters(const struct embedded_store *s, struct reply_text *text)
 {
-	append(text, "left:");
+	append(text, "surviving:");
 	for (uint32_t i = 0; i < s->raft.voters.count; i++) {
 		const struct raft_member *member = &s->raft.voters.members[i];
 		const struct probe_result *response = find_response(s, member->node);
@@ -431,38 +434,36 @@ static void describe_loss(const struct embedded_store *s, struct reply_text *tex
 	struct epoch epoch = generation_epoch(log_last_term(&s->raft.log));
 
 	append(text,
-	       "this node holds entries up to %" PRIu64 ", the last of epoch %" PRIu64 ".%" PRIu64
-	       "; it last heard a majority %" PRIu64 " s ago\n",
+	       "this node holds entries up to %" PRIu64 " (epoch %" PRIu64 ".%" PRIu64
+	       ") and lost quorum %" PRIu64 " s ago\n",
 	       log_last_index(&s->raft.log), epoch.generation, epoch.term,
 	       (s->now_us - s->quorum_lost_us) / 1000000);
 	describe_voters(s, text);
 	if (forms_quorum(s, false))
 		append(text,
 		       "acknowledged entries after %" PRIu64
-		       " may be missing: the lost voters could acknowledge without those left\n",
+		       " may be missing: the lost voters could commit without the survivors\n",
 		       best_surviving_index(s));
 	else
-		append(text,
-		       "no acknowledged entry is missing: none could be acknowledged without those "
-		       "left\n");
-	append(text,
-	       "Switch the lost machines off before you confirm. When they return, they set their "
-	       "state "
-	       "aside and join anew; but if they return together, cut off from all who know "
-	       "better, they "
-	       "are the old majority for the workers cut off with them.");
+		append(text, "no acknowledged entry is missing: the lost voters could not commit "
+			     "without a survivor\n");
+	append(text, "Power off the lost machines before you confirm. If they return, they set "
+		     "their state aside and rejoin as new members. But if they restart together in "
+		     "a separate partition, they can form a second quorum (split brain) and assign "
+		     "jobs to the workers there.");
 }
 
 static void describe_retirement(const struct embedded_store *s, struct reply_text *text)
 {
 	const struct generation *gen = find_retire_target(s);
 
-	append(text, "this side stays: generation %s, entries up to %" PRIu64 "\n",
+	append(text, "keep: this side, generation %s, entries up to %" PRIu64 "\n",
 	       generation_text(&s->wal.generation).s, log_last_index(&s->raft.log));
 	append(text,
-	       "set aside: generation %s of store %s; what was acknowledged there is not here\n",
+	       "retire: generation %s of store %s; changes committed only there will be lost\n",
 	       generation_text(gen).s, id_text(gen->store).s);
-	append(text, "Its schedulers keep their state in a dated folder and join this side.");
+	append(text, "The retired side's schedulers move their state to a store-aside-* directory "
+		     "and join this side.");
 }
 
 /* ---- execution ---- */
@@ -508,7 +509,8 @@ static void begin_generation(struct embedded_store *s, struct outbox *outbox)
 	if (!generation_has_voter(&gen, s->wal.voter)) {
 		struct reply_text text = {.len = 0};
 
-		append(&text, "this node has no seat yet: ask a scheduler that follows the store");
+		append(&text, "this node is not a member of the store yet; run the command on a "
+			      "scheduler that is");
 		reject(s, EXIT_ERROR, &text, outbox);
 		return;
 	}
@@ -545,7 +547,7 @@ static void decide(struct embedded_store *s, struct outbox *outbox)
 			describe_loss(s, &text);
 		respond_with_text(s, digest, &text, outbox);
 	} else if (digest != s->recovery.request.digest) {
-		append(&text, "what you were told has changed since: look again");
+		append(&text, "the cluster has changed since the preview; run the command again");
 		reject(s, EXIT_ERROR, &text, outbox);
 	} else {
 		begin_generation(s, outbox);
@@ -562,12 +564,12 @@ static void respond_when_elected(struct embedded_store *s, struct outbox *outbox
 	if (!has_leader && s->recovery.deadline_us > s->now_us)
 		return;
 	append(&text, "generation %" PRIu64 " %s: ", gen->number,
-	       has_leader ? "began" : "is made, but nobody leads it yet");
+	       has_leader ? "began" : "was created, but has no leader yet");
 	if (has_leader) {
 		append_node(s, &text, s->raft.leader_node);
-		append(&text, " leads");
+		append(&text, " is the leader");
 	} else {
-		append(&text, "every voter that is left must be reached");
+		append(&text, "all surviving voters must be reachable");
 	}
 	respond_with_text(s, 0, &text, outbox);
 }
@@ -629,8 +631,9 @@ void quorum_recovery_handle_request(struct embedded_store *s, const struct event
 	if (before.phase != RECOVERY_IDLE ||
 	    recovery_request_decode(request.arguments, &recovery.request) != OK) {
 		const char *reason = before.phase != RECOVERY_IDLE
-					     ? "somebody else confirms just now"
-					     : "the request could not be read";
+					     ? "another confirm-loss or retire request is in "
+					       "progress; try again shortly"
+					     : "malformed request";
 
 		s->recovery = recovery;
 		respond(s, before.phase != RECOVERY_IDLE ? EXIT_ERROR : EXIT_USAGE,

@@ -332,7 +332,7 @@ enum err snapshot_load_latest(const struct disk_reader *disk, const uint8_t *key
 
 	*loaded = (struct snapshot_loaded){.stale_count = 0};
 	if (err != OK && err != ERR_NOT_FOUND) {
-		snprintf(error, 200, "store can not be listed: %s", err_text(err));
+		snprintf(error, 200, "cannot list store/: %s", err_text(err));
 		return err;
 	}
 	for (uint32_t i = files.count; i-- > 0;) {
@@ -349,7 +349,8 @@ enum err snapshot_load_latest(const struct disk_reader *disk, const uint8_t *key
 		if (err == OK)
 			err = snapshot_read(&r, buffer_bytes(&bytes));
 		if (err == ERR_AUTH) {
-			snprintf(error, 200, "%s is sealed under another store key",
+			snprintf(error, 200,
+				 "cannot decrypt %s: it was written with a different store key",
 				 snapshot_name(files.indexes[i]).s);
 			snapshot_reader_fini(&r);
 			buffer_fini(&bytes);

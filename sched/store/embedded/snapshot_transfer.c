@@ -101,7 +101,7 @@ static void handle_install_snapshot_response(struct embedded_store *s,
 	struct snapshot_send *transfer;
 
 	if (msg->term > raft_term(&s->raft)) {
-		raft_step_down(&s->raft, msg->term, "a higher term");
+		raft_step_down(&s->raft, msg->term, "saw a higher term");
 		return;
 	}
 	if (msg->term < raft_term(&s->raft) || !raft_is_leader(&s->raft) || follower == NULL)

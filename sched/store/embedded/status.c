@@ -87,8 +87,8 @@ const char *embedded_fault_tolerance(const struct embedded_store *s, char out[ST
 	}
 	if (s->wal.rival.number > 0) {
 		snprintf(out, STORE_TOLERANCE_MAX,
-			 "two generations met, nothing is assigned: look at `witan store`, then "
-			 "retire one");
+			 "split brain between two generations, scheduling is paused: run `witan "
+			 "store`, then retire one");
 		return out;
 	}
 	quorum = voters_quorum(&s->raft.voters);

@@ -216,10 +216,10 @@ struct generation_text generation_text(const struct generation *gen)
 	struct generation_text text;
 
 	if (gen->number <= 1)
-		snprintf(text.s, sizeof(text.s), "1 %s (the store's birth)", id_text(gen->id).s);
+		snprintf(text.s, sizeof(text.s), "1 %s (initial)", id_text(gen->id).s);
 	else
 		snprintf(text.s, sizeof(text.s),
-			 "%" PRIu64 " %s (of %s, confirmed %s at node %s by uid %" PRIu32 ")",
+			 "%" PRIu64 " %s (parent %s, confirmed %s at node %s by uid %" PRIu32 ")",
 			 gen->number, id_text(gen->id).s, id_text(gen->ancestors[0]).s,
 			 text_time(gen->wall_us).s, id_text(gen->node).s, gen->uid);
 	return text;

@@ -156,7 +156,7 @@ bool raft_accept_leader(struct raft *r, const struct peer *from, const struct ra
 		return false;
 	if (msg->term > raft_term(r) || r->role != RAFT_FOLLOWER) {
 		must(msg->term > raft_term(r) || r->role != RAFT_LEADER);
-		raft_step_down(r, msg->term, "another leads");
+		raft_step_down(r, msg->term, "another node is the leader");
 	}
 	must(id_is_none(r->leader) || id_equal(r->leader, msg->from));
 	if (id_is_none(r->leader)) {
@@ -283,7 +283,7 @@ static void become_candidate(struct raft *r)
 static void become_precandidate(struct raft *r)
 {
 	if (r->role == RAFT_FOLLOWER && !id_is_none(r->leader))
-		r->change_reason = "leader silent";
+		r->change_reason = "leader timed out";
 	r->role = RAFT_PRECANDIDATE;
 	r->leader = id_none;
 	r->leader_node = id_none;
@@ -339,7 +339,7 @@ static void handle_request_vote(struct raft *r, const struct peer *from,
 	if (msg->term > raft_term(r)) {
 		if (leader_is_alive(r) && !msg->vote.transfer)
 			return;
-		raft_step_down(r, msg->term, msg->vote.transfer ? "handed over" : "an election");
+		raft_step_down(r, msg->term, msg->vote.transfer ? "handed over" : "new election");
 	}
 	if (msg->term < raft_term(r) || !candidate_is_up_to_date(r, msg) ||
 	    !(id_is_none(state->vote) || id_equal(state->vote, msg->from))) {
@@ -352,7 +352,7 @@ static void handle_request_vote(struct raft *r, const struct peer *from,
 		persist_state(r);
 	}
 	if (r->role == RAFT_PRECANDIDATE)
-		become_follower(r, "an election");
+		become_follower(r, "new election");
 	must(r->role == RAFT_FOLLOWER);
 	r->vote_due = true;
 	r->vote_to = *from;
@@ -366,7 +366,7 @@ static void handle_vote_response(struct raft *r, const struct raft_message *msg)
 	bool pre_vote = msg->kind == RAFT_PRE_VOTE_RESPONSE;
 
 	if (msg->term > raft_term(r)) {
-		raft_step_down(r, msg->term, "a higher term");
+		raft_step_down(r, msg->term, "saw a higher term");
 		/* Our term was stale. Retry soon with the new one. */
 		if (pre_vote && r->election_deadline_us != UINT64_MAX)
 			r->election_deadline_us =
@@ -496,7 +496,7 @@ static void tick_leader(struct raft *r)
 	if (r->check_quorum_us <= r->now_us) {
 		r->check_quorum_us = r->now_us + r->cfg.election_min_us;
 		if (!has_responsive_quorum(r)) {
-			raft_step_down(r, raft_term(r), "no majority heard");
+			raft_step_down(r, raft_term(r), "no contact with a quorum");
 			return;
 		}
 	}
@@ -659,7 +659,7 @@ void raft_begin_generation(struct raft *r)
 
 	must(number > r->wal->state.generation);
 	r->wal->state.generation = number;
-	raft_step_down(r, generation_first_term(number), "a new generation");
+	raft_step_down(r, generation_first_term(number), "new generation");
 	replicate_reload_voters(r);
 	raft_reset_election_timer(r);
 }

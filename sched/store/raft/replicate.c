@@ -362,7 +362,7 @@ static void step_down_after_removal(struct raft *r)
 		(void)raft_transfer_leadership(r, id_none);
 	}
 	if (id_is_none(r->transfer_to))
-		raft_step_down(r, raft_term(r), "left the set");
+		raft_step_down(r, raft_term(r), "no longer a voter");
 }
 
 /* Only an entry of the current term is committed by counting replicas. Earlier entries are
@@ -407,7 +407,7 @@ void replicate_handle_append_response(struct raft *r, const struct raft_message 
 	uint32_t acked = 0;
 
 	if (msg->term > raft_term(r)) {
-		raft_step_down(r, msg->term, "a higher term");
+		raft_step_down(r, msg->term, "saw a higher term");
 		return;
 	}
 	if (msg->term < raft_term(r) || !raft_is_leader(r) || follower == NULL ||

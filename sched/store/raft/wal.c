@@ -419,8 +419,8 @@ struct wal_reader {
 static enum err report_corruption(const struct wal_reader *r, const char *what, size_t offset)
 {
 	snprintf(r->error, 200,
-		 "%s is damaged: %s at byte %zu; restore the disk, or remove store/ to "
-		 "let this node join anew",
+		 "%s is damaged: %s at byte %zu; restore the disk, or remove store/ to let this "
+		 "node rejoin as a new member",
 		 wal_name(r->file).s, what, offset);
 	return ERR_CORRUPT;
 }
@@ -431,14 +431,14 @@ static enum err replay_entry(struct wal_reader *r, const struct wal_record *reco
 	struct raft_entry entry;
 
 	if (record->body.len < 17)
-		return report_corruption(r, "an entry is too short", offset);
+		return report_corruption(r, "truncated entry", offset);
 	entry.index = get_u64(record->body.data);
 	entry.term = get_u64(record->body.data + 8);
 	entry.kind = (enum raft_entry_kind)record->body.data[16];
 	entry.body = bytes_of(record->body.data + 17, record->body.len - 17);
 	if (!raft_entry_is_valid(record->body.data[16], entry.body) || entry.index == 0 ||
 	    entry.term == 0)
-		return report_corruption(r, "an entry of unknown kind", offset);
+		return report_corruption(r, "invalid entry", offset);
 	if (entry.index <= r->base) {
 		log_reset(log, r->base, r->base_term);
 		r->discard_tail = entry.index == r->base && entry.term != r->base_term;
@@ -453,7 +453,7 @@ static enum err replay_entry(struct wal_reader *r, const struct wal_record *reco
 	if (r->discard_tail)
 		return OK;
 	if (entry.term < log_last_term(log))
-		return report_corruption(r, "terms go back", offset);
+		return report_corruption(r, "decreasing term", offset);
 	log_append(log, &entry, r->file);
 	log_set_location(log, entry.index, r->file, (uint32_t)offset);
 	return OK;
@@ -467,13 +467,13 @@ static enum err replay_generation(struct wal_reader *r, const struct wal_record 
 	bool rival = record->type == WAL_RIVAL;
 
 	if ((record->body.len > 0 || !rival) && generation_decode(record->body, &gen) != OK)
-		return report_corruption(r, "a generation that can not be read", offset);
+		return report_corruption(r, "invalid generation record", offset);
 	if (rival) {
 		w->rival = gen;
 		return OK;
 	}
 	if (!id_equal(gen.store, w->store))
-		return report_corruption(r, "a generation of another store", offset);
+		return report_corruption(r, "generation record from another store", offset);
 	w->generation = gen;
 	return OK;
 }
@@ -486,7 +486,7 @@ static enum err replay_record(struct wal_reader *r, const struct wal_record *rec
 	switch (record->type) {
 	case WAL_STATE:
 		if (record->body.len < 40)
-			return report_corruption(r, "a state is too short", offset);
+			return report_corruption(r, "truncated state record", offset);
 		w->state.generation = get_u64(body);
 		w->state.term = get_u64(body + 8);
 		memcpy(w->state.vote.b, body + 16, 16);
@@ -496,15 +496,15 @@ static enum err replay_record(struct wal_reader *r, const struct wal_record *rec
 		return replay_entry(r, record, offset);
 	case WAL_BASE:
 		if (record->body.len < 16)
-			return report_corruption(r, "a base is too short", offset);
+			return report_corruption(r, "truncated base record", offset);
 		if (get_u64(body) > r->base)
-			return report_corruption(r, "the snapshot it builds on is missing", offset);
+			return report_corruption(r, "reference to a missing snapshot", offset);
 		log_reset(r->log, r->base, r->base_term);
 		r->discard_tail = get_u64(body) == r->base && get_u64(body + 8) != r->base_term;
 		return OK;
 	case WAL_PROPOSAL:
 		if (record->body.len > sizeof(w->proposal) || record->body.len % 16 != 0)
-			return report_corruption(r, "a proposal of odd size", offset);
+			return report_corruption(r, "invalid bootstrap proposal", offset);
 		w->proposal_count = (uint32_t)(record->body.len / 16);
 		if (record->body.len > 0)
 			memcpy(w->proposal, body, record->body.len);
@@ -513,7 +513,7 @@ static enum err replay_record(struct wal_reader *r, const struct wal_record *rec
 	case WAL_RIVAL:
 		return replay_generation(r, record, offset);
 	}
-	return report_corruption(r, "a record of unknown type", offset);
+	return report_corruption(r, "unknown record type", offset);
 }
 
 static bool all_zero(struct bytes bytes, size_t from)
@@ -535,22 +535,24 @@ static enum err read_header(struct wal_reader *r, struct bytes file, bool first,
 	    get_u32(header + 60) != crc32c(0, bytes_of(header, 60)))
 		return ERR_TRUNCATED;
 	if (get_u32(header + 8) != WAL_VERSION) {
-		snprintf(r->error, 200, "%s is of version %" PRIu32 ", this program knows %u",
+		snprintf(r->error, 200,
+			 "%s has format version %" PRIu32
+			 ", but this version of witan supports only %u",
 			 wal_name(r->file).s, get_u32(header + 8), WAL_VERSION);
 		return ERR_VERSION;
 	}
 	if (get_u32(header + 12) != r->file)
-		return report_corruption(r, "it is another file", 12);
+		return report_corruption(r, "wrong file number", 12);
 	if (!first &&
 	    (memcmp(w->store.b, header + 16, 16) != 0 || memcmp(w->voter.b, header + 32, 16) != 0))
-		return report_corruption(r, "it is of another store or voter", 16);
+		return report_corruption(r, "wrong store or voter id", 16);
 	memcpy(w->store.b, header + 16, 16);
 	memcpy(w->voter.b, header + 32, 16);
 	if (first)
 		w->generation = generation_first(w->store);
 	w->file_first_index = get_u64(header + 48);
 	if (first && w->file_first_index > r->base + 1)
-		return last ? report_corruption(r, "older files are missing before it", 48)
+		return last ? report_corruption(r, "reference to missing older files", 48)
 			    : ERR_NOT_FOUND;
 	return OK;
 }
@@ -566,7 +568,7 @@ static enum err read_file(struct wal_reader *r, struct bytes file, bool first, b
 
 	if (err == ERR_TRUNCATED) {
 		if (!last || has_later_group(file, 0))
-			return report_corruption(r, "its head", 0);
+			return report_corruption(r, "invalid header", 0);
 		return ERR_TRUNCATED;
 	}
 	if (err != OK)
@@ -611,7 +613,7 @@ static enum err read_files(struct wal_reader *r, const struct disk_reader *disk,
 		buffer_init(&bytes, WAL_FILE_MAX + LOG_MEMORY_MAX);
 		err = disk->read(disk->self, wal_name(r->file).s, &bytes);
 		if (err != OK)
-			snprintf(r->error, 200, "%s can not be read: %s", wal_name(r->file).s,
+			snprintf(r->error, 200, "cannot read %s: %s", wal_name(r->file).s,
 				 err_text(err));
 		else
 			err = read_file(r, buffer_bytes(&bytes), i == from, i == files->count - 1);
@@ -657,9 +659,9 @@ enum err wal_load(struct wal *w, const struct disk_reader *disk, struct raft_log
 	if (err == ERR_NOT_FOUND)
 		err = OK;
 	if (err != OK)
-		snprintf(error, 200, "store can not be listed: %s", err_text(err));
+		snprintf(error, 200, "cannot list store/: %s", err_text(err));
 	if (err == OK && files->too_many) {
-		snprintf(error, 200, "store holds more than %u files of the log", WAL_FILES_MAX);
+		snprintf(error, 200, "store/ has more than %u log files", WAL_FILES_MAX);
 		err = ERR_TOO_BIG;
 	}
 	if (err == OK && files->count > 0)

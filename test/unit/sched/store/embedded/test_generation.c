@@ -115,21 +115,21 @@ static void a_loss_is_refused_while_anything_speaks_against_it(void **state)
 	char self[ID_TEXT_LEN + 1];
 
 	(void)state;
-	assert_true(refused(w, 0, n12, "nothing is lost: a majority"));
+	assert_true(refused(w, 0, n12, "quorum is not lost: a majority"));
 	world_kill(w, 1);
 	world_run(w, 5000 * MS);
-	assert_true(refused(w, 0, n1, "nothing is lost: a majority"));
+	assert_true(refused(w, 0, n1, "quorum is not lost: a majority"));
 	world_kill(w, 2);
 	world_run(w, 5000 * MS);
 	assert_true(refused(w, 0, n12, "can be confirmed after 30 s"));
 	world_run(w, 40000 * MS);
-	assert_true(refused(w, 0, n1, "every voter that does not answer must be named: n2 ("));
-	assert_true(refused(w, 0, nobody, "must be named: n1 ("));
+	assert_true(refused(w, 0, n1, "every unresponsive voter must be named; missing: n2 ("));
+	assert_true(refused(w, 0, nobody, "must be named; missing: n1 ("));
 	id_format(w->node[0].id, self);
 	assert_true(refused(w, 0, (const char *const[]){"n1", "n2", self, NULL},
-			    "answers: it is not lost"));
+			    "is responding, so it is not lost"));
 	assert_true(refused(w, 0, (const char *const[]){"n1", "n2", "n7", NULL},
-			    "`n7` names no voter"));
+			    "`n7` matches no voter"));
 	/* Seen by this node. */
 	world_tell_member(w, 0, 2, MEMBER_SUSPECT);
 	assert_true(refused(w, 0, n12, "is not seen as failed by this node"));
@@ -190,7 +190,7 @@ static void one_of_two_goes_on_after_a_confirmed_loss_and_nothing_is_missing(voi
 	world_run(w, 2500 * MS);
 	assert_int_equal(w->told.code, EXIT_OK);
 	assert_non_null(strstr(w->told.text, "no acknowledged entry is missing"));
-	assert_non_null(strstr(w->told.text, "Switch the lost machines off"));
+	assert_non_null(strstr(w->told.text, "Power off the lost machines"));
 	confirm(w, 1, n0);
 	assert_non_null(strstr(w->told.text, "generation 2 began"));
 	assert_int_equal(world_server(w), 1);
@@ -295,7 +295,7 @@ static void nobody_is_elected_before_all_survivors_have_told(void **state)
 	world_run(w, 20000 * MS);
 	assert_int_equal(generation_at(w, 5), 2);
 	assert_int_equal(world_server(w), NODES_MAX);
-	assert_non_null(strstr(w->told.text, "every voter that is left must be reached"));
+	assert_non_null(strstr(w->told.text, "all surviving voters must be reachable"));
 	world_heal(w);
 	world_run(w, 5000 * MS);
 	assert_int_equal(world_server(w), 6);
@@ -421,7 +421,8 @@ static void two_generations_of_one_parent_assign_nothing_until_one_is_retired(vo
 	(void)state;
 	for (uint32_t i = 0; i < 2; i++) {
 		assert_true(w->node[i].apart);
-		assert_true(world_said(&w->node[i], "two generations met, nothing is assigned"));
+		assert_true(world_said(
+			&w->node[i], "split brain between two generations, scheduling is paused"));
 		assert_int_equal(generation_at(w, i), 2);
 	}
 	/* Neither forgets it over a start. */
@@ -434,7 +435,7 @@ static void two_generations_of_one_parent_assign_nothing_until_one_is_retired(vo
 	assert_non_null(strstr(w->told.text, "no other generation or store `n1`"));
 	id_format(w->node[0].store->wal.generation.id, id);
 	assert_false(say_yes(w, 0, RPC_RETIRE, names));
-	assert_non_null(strstr(w->told.text, "retire it at a scheduler of the side that stays"));
+	assert_non_null(strstr(w->told.text, "run the command on a scheduler of the side to keep"));
 	/* The other side goes. */
 	id_format(w->node[1].store->wal.generation.id, id);
 	assert_true(say_yes(w, 0, RPC_RETIRE, names));

@@ -67,7 +67,7 @@ static void two_born_stores_never_merge_and_say_so(void **state)
 	first = embedded_identity(w->node[0].store).store;
 	second = embedded_identity(w->node[1].store).store;
 	assert_false(id_equal(first, second));
-	assert_true(world_said(&w->node[0], "two stores of one cluster met"));
+	assert_true(world_said(&w->node[0], "found two stores in one cluster"));
 	assert_true(world_said(&w->node[0], id_text(first).s));
 	assert_true(world_said(&w->node[0], id_text(second).s));
 	assert_int_equal(voters_voting_count(&w->node[0].store->raft.voters), 1);
