@@ -256,11 +256,13 @@ static void handle_error(struct aws *a, struct poller *poller,
 		poller_fail_response(poller, action_names[a->action], response);
 	} else if (code_in(code, signature_codes) &&
 		   (skew_us > CLOCK_SKEW_MAX_US || skew_us < -CLOCK_SKEW_MAX_US)) {
-		poller_fail(poller, "this machine's clock is %lld s %s: set it (%.*s)",
+		poller_fail(poller,
+			    "this machine's clock is %lld s %s: set it to the correct time "
+			    "(%.*s)",
 			    (long long)(skew_us < 0 ? -skew_us : skew_us) / 1000000,
 			    skew_us < 0 ? "slow" : "fast", (int)code.len, (const char *)code.data);
 	} else if (code_in(code, signature_codes) || code_in(code, credential_codes)) {
-		poller_fail(poller, "%s is refused in %s: %.*s: %.*s", principal.text,
+		poller_fail(poller, "AWS rejected %s in %s: %.*s: %.*s", principal.text,
 			    a->identity.region, (int)code.len, (const char *)code.data,
 			    (int)message.len, (const char *)message.data);
 		aws_identity_invalidate(&a->identity);
@@ -354,7 +356,7 @@ static void finish_page(struct aws *a, struct poller *poller, struct bytes next_
 		a->next_token[0] = '\0';
 		if (next_token.len > 0 &&
 		    !aws_copy_checked(next_token, a->next_token, sizeof(a->next_token))) {
-			poller_fail(poller, "%s: the mark of the next page makes no sense",
+			poller_fail(poller, "%s: the response has an invalid pagination token",
 				    action_names[a->action]);
 			return;
 		}
@@ -376,12 +378,12 @@ static void finish_page(struct aws *a, struct poller *poller, struct bytes next_
 		send_action(a, poller);
 	} else {
 		if (a->none_found) /* not even this node matched */
-			poller_mark_incomplete(
-				poller,
-				a->identity.uses_ecs
-					? "no task of the service has an address of its own: does "
-					  "it run, and in the network mode awsvpc?"
-					: "no running instance there bears the tags");
+			poller_mark_incomplete(poller,
+					       a->identity.uses_ecs
+						       ? "no task of the service has its own IP "
+							 "address; check that it is "
+							 "running and uses the awsvpc network mode"
+						       : "no running instance matches aws_tags");
 		poller_finish(poller);
 	}
 }

@@ -100,7 +100,7 @@ void aws_identity_invalidate(struct aws_identity *a)
 struct aws_principal aws_identity_principal(const struct aws_identity *a)
 {
 	const struct aws_config *config = a->config;
-	struct aws_principal principal = {"the environment's key"};
+	struct aws_principal principal = {"the access key from the environment"};
 
 	if (config->access_key_id[0])
 		return principal;
@@ -149,7 +149,9 @@ static void send_metadata_request(struct aws_identity *a, struct poller *poller,
 	if (request->url && request->headers)
 		poller_request(poller, request);
 	else
-		poller_fail(poller, "what the environment says is too long");
+		poller_fail(poller,
+			    "a URI or token in the AWS container environment variables is too "
+			    "long");
 }
 
 static void request_task_metadata(struct aws_identity *a, struct poller *poller)
@@ -244,8 +246,8 @@ static void request_container_credentials(struct aws_identity *a, struct poller 
 	request.url = url_end(&a->url);
 	if (!request.url || !is_trusted_credentials_url(request.url)) {
 		poller_fail(poller,
-			    "AWS_CONTAINER_CREDENTIALS_FULL_URI is neither https, nor of this "
-			    "machine, nor Amazon's: %.128s",
+			    "AWS_CONTAINER_CREDENTIALS_FULL_URI must use https, a loopback "
+			    "address, or the ECS or EKS credentials endpoint: %.128s",
 			    config->container_full_uri);
 		return;
 	}
@@ -313,12 +315,15 @@ static enum aws_identity_step next_step(const struct aws_identity *a, uint64_t w
 bool aws_identity_resolve(struct aws_identity *a, struct poller *poller)
 {
 	if (a->config->access_key_id[0] && a->expires_wall_us == 0) {
-		poller_fail(poller, "AWS_ACCESS_KEY_ID in the environment is not whole, or without "
-				    "AWS_SECRET_ACCESS_KEY");
+		poller_fail(poller,
+			    "invalid credentials in the environment; check AWS_ACCESS_KEY_ID, "
+			    "AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN");
 		return false;
 	}
 	if (a->region[0] && !is_region(a->region)) {
-		poller_fail(poller, "\"%s\" is no region, as eu-central-1 is one: aws_region",
+		poller_fail(poller,
+			    "invalid region \"%s\"; set aws_region to a name such as "
+			    "eu-central-1",
 			    a->region);
 		return false;
 	}
@@ -410,13 +415,13 @@ static bool apply_response(struct aws_identity *a, const struct bytes *values)
 static void handle_imds_error(const struct aws_identity *a, struct poller *poller,
 			      const struct fetch_response *response)
 {
-	static const char source[] = "the instance's metadata";
+	static const char source[] = "the instance metadata service";
 
 	if (response->err != OK && a->config->task_metadata_uri[0])
 		poller_fail(poller, "the task has no role: give it a task role");
 	else if (response->err == ERR_TIMEOUT)
 		poller_fail(poller,
-			    "%s can not be had: in a container raise the instance's metadata hop "
+			    "%s timed out: in a container raise the instance's metadata hop "
 			    "limit to 2; outside EC2 set aws_region and AWS_ACCESS_KEY_ID",
 			    source);
 	else if (response->err != OK)
@@ -424,8 +429,7 @@ static void handle_imds_error(const struct aws_identity *a, struct poller *polle
 			    source, (int)response->error.len, (const char *)response->error.data);
 	else if (response->status == 403)
 		poller_fail(poller,
-			    "%s is switched off: switch it on, or set aws_region and "
-			    "AWS_ACCESS_KEY_ID",
+			    "%s is disabled: enable it, or set aws_region and AWS_ACCESS_KEY_ID",
 			    source);
 	else if (a->step == AWS_IMDS_ROLE && response->status == 404)
 		poller_fail(poller, "the instance has no role: attach one with the permission "
@@ -439,10 +443,10 @@ static void handle_error(const struct aws_identity *a, struct poller *poller,
 {
 	char principal[AWS_NAME_MAX + 64];
 
-	(void)snprintf(principal, sizeof(principal), "the key of %s",
+	(void)snprintf(principal, sizeof(principal), "cannot get credentials for %s",
 		       aws_identity_principal(a).text);
 	if (a->step == AWS_TASK_METADATA)
-		poller_fail_response(poller, "the task's metadata", response);
+		poller_fail_response(poller, "cannot read the ECS task metadata", response);
 	else if (a->step < AWS_IMDS_CREDENTIALS)
 		handle_imds_error(a, poller, response);
 	else if (response->err != OK || values[FIELD_CODE].len == 0)

@@ -193,7 +193,8 @@ static void finish_list(struct azure *a, struct poller *poller)
 {
 	if (a->flexible[a->set] && a->found_count == 0) {
 		a->flexible[a->set] = false;
-		poller_fail(poller, "resource group %s has no scale set %s, nor machines of one",
+		poller_fail(poller,
+			    "resource group %s has no scale set %s, or the scale set has no VMs",
 			    a->identity.resource_group, scale_set(a));
 	} else if (a->set == SET_SCHEDULERS) {
 		a->set = SET_ALL;
@@ -202,8 +203,9 @@ static void finish_list(struct azure *a, struct poller *poller)
 	} else {
 		if (a->found_count == 0 && !scale_set(a)[0]) /* not even this node matched */
 			poller_mark_incomplete(
-				poller, "no network interface there bears the tags: those of its "
-					"machine are not its own");
+				poller,
+				"no network interface matches azure_tags; interfaces do not "
+				"inherit the tags of their VM");
 		poller_finish(poller);
 	}
 }
@@ -238,7 +240,9 @@ static void handle_page(struct azure *a, struct poller *poller, struct fetch_res
 	else if (is_trusted_next_link(a, (const char *)a->next_link.data))
 		request_next(a, poller);
 	else
-		poller_fail(poller, "the list goes on elsewhere, which is not followed: %s",
+		poller_fail(poller,
+			    "not following a nextLink outside the configured endpoint and "
+			    "subscription: %s",
 			    (const char *)a->next_link.data);
 }
 

@@ -37,7 +37,7 @@ static void send_request(struct azure_identity *a, struct poller *poller,
 	if (request->url && !a->body.overflowed)
 		poller_request(poller, request);
 	else
-		poller_fail(poller, "what the environment says of AZURE is too long");
+		poller_fail(poller, "an AZURE_* environment variable is too long");
 }
 
 enum { INSTANCE_SUBSCRIPTION, INSTANCE_RESOURCE_GROUP };
@@ -85,8 +85,8 @@ static void request_token(struct azure_identity *a, struct poller *poller)
 
 	if (config->federated_token_file[0] && (config->federated_token_file[0] != '/' ||
 						!config->tenant_id[0] || !config->client_id[0])) {
-		poller_fail(poller, "AZURE_FEDERATED_TOKEN_FILE is to be an absolute path, with "
-				    "AZURE_TENANT_ID and AZURE_CLIENT_ID beside it");
+		poller_fail(poller, "AZURE_FEDERATED_TOKEN_FILE must be an absolute path, and "
+				    "AZURE_TENANT_ID and AZURE_CLIENT_ID must be set");
 		return;
 	}
 	fetch_request_add_path(&request, "access_token");
@@ -126,16 +126,15 @@ static void handle_error(struct azure_identity *a, struct poller *poller,
 	if (response->err != OK || (response->status != 400 && response->status != 401) || len == 0)
 		poller_fail_response(poller, current_server(a), response);
 	else if (a->config->federated_token_file[0])
-		poller_fail(poller, "the identity of this pod is refused: %.*s", len, text);
+		poller_fail(poller, "Azure rejected this pod's workload identity: %.*s", len, text);
 	else if (memmem(text, error.len, "Multiple", 8))
-		poller_fail(poller,
-			    "this machine has several identities: name the client id of one "
-			    "with --azure_client_id");
+		poller_fail(poller, "this machine has several managed identities: select one with "
+				    "--azure_client_id");
 	else
 		poller_fail(poller,
 			    "this machine has no managed identity%s: assign one with the role "
 			    "Reader (%.*s)",
-			    a->config->client_id[0] ? " of that client id" : "", len, text);
+			    a->config->client_id[0] ? " with that client id" : "", len, text);
 }
 
 static bool set_if_empty(struct bytes text, char out[CLOUD_NAME_MAX + 1])
@@ -170,7 +169,8 @@ bool azure_identity_handle_response(struct azure_identity *a, struct poller *pol
 		valid = access_token_set(&a->token, values[TOKEN_VALUE], values[TOKEN_EXPIRES_IN],
 					 poller->now_us);
 	if (!valid)
-		poller_fail(poller, "%s: an answer that makes no sense", current_server(a));
+		poller_fail(poller, "%s: the response has missing or invalid fields",
+			    current_server(a));
 	return valid;
 }
 

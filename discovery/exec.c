@@ -31,7 +31,7 @@ static void handle_response(void *context, struct poller *poller, struct fetch_r
 		if (poller_add_address(poller, line.text, ROLE_SCHEDULER | ROLE_WORKER) || warned)
 			continue;
 		warned = true; /* report only the first invalid line */
-		poller_mark_incomplete(poller, "\"%.*s\" is no address",
+		poller_mark_incomplete(poller, "\"%.*s\" is not an IP address",
 				       (int)(line.text.len < 64 ? line.text.len : 64),
 				       (const char *)line.text.data);
 	}

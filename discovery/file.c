@@ -112,7 +112,7 @@ void seed_file_wake(struct seed_file *file, uint64_t now_us, struct outbox *outb
 	} else if (now_us >= file->due_us) {
 		file->due_us = UINT64_MAX;
 		(void)snprintf(file->error, sizeof(file->error),
-			       "it can not be read, its file system hangs");
+			       "read timed out; the file system is not responding");
 		if (file->failures < 2)
 			log_failure(file, outbox);
 		file->failures = 2;
@@ -140,7 +140,7 @@ static enum err apply_contents(struct seed_file *file, const struct event *event
 		(void)snprintf(file->error, sizeof(file->error), "line %u is not host or host:port",
 			       line);
 	if (err == ERR_NOT_FOUND)
-		(void)snprintf(file->error, sizeof(file->error), "it names nobody");
+		(void)snprintf(file->error, sizeof(file->error), "the file lists no hosts");
 	if (err == OK && seed_list_set(&file->hosts, list, count, event->now_us))
 		outbox_log(outbox, LOG_LEVEL_INFO, "discovery_file read: file=%s targets=%u",
 			   file->path, count);
@@ -160,7 +160,7 @@ void seed_file_handle_read(struct seed_file *file, const struct event *event, st
 		return;
 	}
 	if (file->failures >= 2)
-		outbox_log(outbox, LOG_LEVEL_INFO, "discovery_file is good again: file=%s",
+		outbox_log(outbox, LOG_LEVEL_INFO, "discovery_file is valid again: file=%s",
 			   file->path);
 	file->failures = 0;
 	file->error[0] = '\0';

@@ -158,7 +158,7 @@ static void next_zone(struct gcp *g, struct poller *poller)
 		return;
 	}
 	if (g->none_found) /* not even this node matched */
-		poller_mark_incomplete(poller, "no running machine there bears the labels");
+		poller_mark_incomplete(poller, "no running instance matches gcp_labels");
 	poller_finish(poller);
 }
 
@@ -282,10 +282,10 @@ static void format_error(const struct gcp *g, enum error_kind kind, uint32_t sta
 			 project, project);
 		return;
 	case ERROR_SCOPE:
-		snprintf(
-			error, FETCH_ERROR_MAX,
-			"the access scopes of this machine lack compute.readonly: stop it, gcloud "
-			"compute instances set-service-account NAME --scopes=compute-ro, start it");
+		snprintf(error, FETCH_ERROR_MAX,
+			 "the access scopes of this machine lack compute.readonly: stop it, "
+			 "run `gcloud compute instances set-service-account NAME "
+			 "--scopes=compute-ro`, then start it");
 		return;
 	case ERROR_PERMISSION:
 		snprintf(error, FETCH_ERROR_MAX,

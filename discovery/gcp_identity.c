@@ -73,8 +73,8 @@ static bool check_response(struct gcp_identity *g, struct poller *poller,
 		poller_fail_response(poller, server, response);
 	else if (!has_flavor_header)
 		poller_fail(poller,
-			    "%s (HTTP %u) is no metadata server of Google: no Metadata-Flavor in "
-			    "its answer; is this a machine of Google Cloud?",
+			    "%s (HTTP %u) is not a Google metadata server: the Metadata-Flavor "
+			    "header is missing; is this machine in Google Cloud?",
 			    server, response->status);
 	else if (response->status == 404 && g->step == GCP_TOKEN)
 		poller_fail(poller,
@@ -109,7 +109,8 @@ bool gcp_identity_handle_response(struct gcp_identity *g, struct poller *poller,
 	else
 		valid = copy_last_segment(value, g->step == GCP_ZONE ? g->zone : g->project);
 	if (!valid)
-		poller_fail(poller, "%s: an answer that makes no sense", g->metadata_url);
+		poller_fail(poller, "%s: the response has missing or invalid fields",
+			    g->metadata_url);
 	return valid;
 }
 

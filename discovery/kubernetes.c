@@ -132,7 +132,7 @@ static void request_page(struct kubernetes *k, struct poller *poller)
 	url_add_escaped(&k->url, buffer_bytes(&k->continue_token));
 	url = url_end(&k->url);
 	if (url == NULL) {
-		poller_fail(poller, "the question would be too long");
+		poller_fail(poller, "the request URL is too long");
 		return;
 	}
 	request = make_request(k, url);
@@ -148,7 +148,7 @@ static void request_next_page(struct kubernetes *k, struct poller *poller,
 {
 	buffer_clear(&k->continue_token);
 	if (buffer_append(&k->continue_token, continue_token) != OK)
-		poller_fail(poller, "no memory for the name of the next page");
+		poller_fail(poller, "cannot store the continue token: out of memory");
 	else
 		request_page(k, poller);
 }
@@ -180,8 +180,9 @@ static void begin_poll(void *context, struct poller *poller)
 	struct kubernetes *k = context;
 
 	if (!k->server[0])
-		poller_fail(poller, "this is no pod, KUBERNETES_SERVICE_HOST is not set: give "
-				    "kubernetes_api");
+		poller_fail(poller,
+			    "not running in a pod (KUBERNETES_SERVICE_HOST is not set); set "
+			    "kubernetes_api");
 	else if (!k->namespace_name[0])
 		read_namespace_file(k, poller);
 	else
@@ -196,10 +197,11 @@ static void handle_namespace_file(struct kubernetes *k, struct poller *poller,
 	struct fetch_value value;
 
 	if (response->err != OK) {
-		poller_fail(poller, "kubernetes_namespace is not given, and %.*s",
+		poller_fail(poller, "kubernetes_namespace is not set and cannot be detected: %.*s",
 			    (int)response->error.len, (const char *)response->error.data);
 	} else if (!fetch_response_next(response, &value) || value.text.len > KUBERNETES_NAME_MAX) {
-		poller_fail(poller, "no namespace in the file beside %s: give kubernetes_namespace",
+		poller_fail(poller,
+			    "the namespace file next to %s is invalid; set kubernetes_namespace",
 			    k->token_file);
 	} else {
 		memcpy(k->namespace_name, value.text.data, value.text.len);
@@ -290,9 +292,9 @@ static void fail_forbidden(const struct kubernetes *k, struct poller *poller, st
 		kind = "serviceaccount";
 	}
 	poller_fail(poller,
-		    "may not list %s: kubectl -n %s create role witan-%s --verb=list,watch "
-		    "--resource=%s && kubectl -n %s create rolebinding witan-%s --role=witan-%s "
-		    "--%s=%s",
+		    "no permission to list %s: kubectl -n %s create role witan-%s "
+		    "--verb=list,watch --resource=%s && kubectl -n %s create "
+		    "rolebinding witan-%s --role=witan-%s --%s=%s",
 		    resource, k->namespace_name, resource, sources[k->source].rbac_resource,
 		    k->namespace_name, resource, resource, kind, subject[0] ? subject : "NAME");
 }

@@ -154,7 +154,8 @@ static void log_result(struct poller *poller)
 
 	if (poller->missing[0] && strcmp(poller->missing, poller->error) != 0)
 		outbox_log(poller->outbox, LOG_LEVEL_WARN,
-			   "%s answered in part, going on with that: addresses=%u missing=\"%s\"",
+			   "%s returned an incomplete list, using it anyway: addresses=%u "
+			   "missing=\"%s\"",
 			   name, seen, poller->missing);
 	else if (poller->error[0] && !poller->missing[0])
 		outbox_log(poller->outbox, LOG_LEVEL_INFO, "%s answered again: addresses=%u", name,
@@ -209,7 +210,7 @@ void poller_fail(struct poller *poller, const char *format, ...)
 	/* Keep only the first line. APIs append trace ids on further lines. */
 	error[strcspn(error, "\r\n")] = '\0';
 	if (strcmp(error, poller->error) != 0)
-		outbox_log(poller->outbox, LOG_LEVEL_WARN, "%s failed, trying on: %s",
+		outbox_log(poller->outbox, LOG_LEVEL_WARN, "%s failed, retrying: %s",
 			   poller->provider.ops->name, error);
 	memcpy(poller->error, error, sizeof(error));
 	poller->missing[0] = '\0';
@@ -279,12 +280,12 @@ void poller_request(struct poller *poller, const struct fetch_request *request)
 	must(poller->queued_request.len == 0);
 
 	if (poller->request_count++ >= POLLER_REQUESTS_MAX) {
-		poller_fail(poller, "a list without an end");
+		poller_fail(poller, "the list has too many pages");
 		return;
 	}
 	poller->token++;
 	if (fetch_request_encode(request, &poller->queued_request) != OK) {
-		poller_fail(poller, "the question is larger than %u bytes", FETCH_REQUEST_MAX);
+		poller_fail(poller, "the request is larger than %u bytes", FETCH_REQUEST_MAX);
 		return;
 	}
 	poller->send_due_us = poller->now_us;
@@ -392,7 +393,7 @@ void poller_wake(struct poller *poller, const struct event *event, struct outbox
 		return;
 	if (poller->state == POLLER_POLLING) {
 		buffer_clear(&poller->queued_request);
-		poller_fail(poller, "no answer in time");
+		poller_fail(poller, "the request timed out");
 		return;
 	}
 	cancel_watch(poller);

@@ -155,7 +155,8 @@ static void record_failure(struct seed *seed, enum err err, struct outbox *outbo
 	must(err != OK);
 	if (seed->error == OK)
 		outbox_log(outbox, LOG_LEVEL_WARN,
-			   "seed not resolved, trying on: seed=%s error=\"%s\" addresses_kept=%u",
+			   "seed not resolved, retrying: seed=%s error=\"%s\" "
+			   "addresses_kept=%u",
 			   seed->host.name, error_text(err), seed->addr_count);
 	seed->error = err;
 }

@@ -10,7 +10,7 @@
 #include "core/base/must.h"
 
 static_assert(MEMBERS_MAX < 1000000 && BROADCAST_RETRANSMIT_MULT * 6 <= BROADCAST_TRANSMITS_MAX,
-	      "a rumor's last telling has a queue");
+	      "every transmit count needs a list");
 
 static void release_memory(struct broadcast_queue *queue)
 {

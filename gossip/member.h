@@ -60,8 +60,7 @@ struct member {
 	uint8_t refutations; /* suspicions refuted in close succession */
 };
 
-static_assert(sizeof(struct member) <= 48,
-	      "status of a member: 64 bytes with its places in the lists");
+static_assert(sizeof(struct member) <= 48, "a member and its list entries must fit in 64 bytes");
 
 /* The last status of a reaped member. Updates at or below it are rejected (invariant 4 in
  * swim.h). */

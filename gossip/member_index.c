@@ -13,7 +13,7 @@
 #define SLOT_MASK        ((1u << SLOT_BITS) - 1)
 #define EMPTY            UINT32_MAX
 
-static_assert(MEMBERS_MAX < SLOT_MASK, "a slot fits a cell, and none looks empty");
+static_assert(MEMBERS_MAX < SLOT_MASK, "a slot must fit in a cell and differ from EMPTY");
 
 /* The top 12 bits are stored in the cell. The bits from 32 upwards select the position. */
 static uint64_t hash_id(struct id id)

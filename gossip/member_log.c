@@ -154,8 +154,8 @@ static void log_failure(struct member_log *log, const struct node_info *info, ui
 	} else if (!log->isolated) {
 		log->isolated = true;
 		outbox_log(outbox, LOG_LEVEL_WARN,
-			   "isolated: view=%s lost=%u of=%u; more than half vanished at once, "
-			   "keeping on trying",
+			   "isolated: view=%s lost=%u of=%u; lost contact with more than half "
+			   "of the members at once, trying to reconnect",
 			   view_name(log->view), (unsigned)failing_count,
 			   (unsigned)log->size_before_loss);
 	}

@@ -68,7 +68,7 @@ void swim_handle_saved(struct swim *s, enum err err)
 
 	if (err != OK)
 		outbox_log(s->outbox, LOG_LEVEL_WARN,
-			   "membership not saved, going on: view=%s reason=\"%s\"",
+			   "cannot save membership state, continuing: view=%s reason=\"%s\"",
 			   view_name(s->view), err_text(err));
 	s->save = (struct pending_save){0};
 	s->incarnation_limit = done.incarnation_limit;

@@ -494,6 +494,6 @@ void probe_handle_message(struct swim *s, const struct swim_message *message)
 	case MESSAGE_USER_EVENT:
 	case MESSAGE_QUERY_RESPONSE:
 	case MESSAGE_QUERY_RECEIPT:
-		never("not a probing message");
+		never("not a probe message");
 	}
 }

@@ -298,7 +298,7 @@ static void start(struct swim *s)
 	s->last_received_us = s->now_us;
 	if (s->saved_corrupt)
 		outbox_log(s->outbox, LOG_LEVEL_WARN,
-			   "membership of an earlier life is damaged, ignoring: file=gossip/%s",
+			   "saved membership state is damaged, ignoring: file=gossip/%s",
 			   view_name(s->view));
 	if (s->saved.peer_count > 0)
 		s->timers[TIMER_RECONNECT] = s->now_us;
@@ -307,8 +307,8 @@ static void start(struct swim *s)
 /* The process was paused, so missing replies prove nothing about other members. */
 static void handle_pause(struct swim *s)
 {
-	outbox_log(s->outbox, LOG_LEVEL_DEBUG, "was paused: view=%s health=%u", view_name(s->view),
-		   (unsigned)s->health.score);
+	outbox_log(s->outbox, LOG_LEVEL_DEBUG, "process was paused: view=%s health=%u",
+		   view_name(s->view), (unsigned)s->health.score);
 	probe_cancel_all(s);
 	transition_extend_suspicions(s);
 }

@@ -47,8 +47,8 @@ static void refute(struct swim *s, const struct member_update *update)
 	    update->incarnation >= s->pending_incarnation) {
 		health_degrade(&s->health, 1);
 		outbox_log(s->outbox, LOG_LEVEL_DEBUG,
-			   "accused: view=%s by=%s incarnation=%" PRIu64, view_name(s->view),
-			   id_text(update->accuser).s, update->incarnation);
+			   "refuting suspicion: view=%s by=%s incarnation=%" PRIu64,
+			   view_name(s->view), id_text(update->accuser).s, update->incarnation);
 		update_raise_incarnation(s, update->incarnation + 1);
 	} else if (!has_feature(s, SWIM_REPROBE)) {
 		return;

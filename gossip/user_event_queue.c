@@ -15,7 +15,8 @@
  * have no margin. */
 #define STARTUP_MARGIN_US UINT64_C(1000000)
 
-static_assert((USER_EVENTS_MAX & (USER_EVENTS_MAX - 1)) == 0, "room doubles up to it");
+static_assert((USER_EVENTS_MAX & (USER_EVENTS_MAX - 1)) == 0,
+	      "the capacity must reach USER_EVENTS_MAX by doubling");
 
 void user_event_queue_init(struct user_event_queue *queue, uint64_t now_us)
 {

@@ -138,7 +138,7 @@ void fetch_command_start(struct fetch_task *task)
 	if (split_args(text, argv) == 0)
 		fetch_task_fail(task, ERR_USAGE, "the command is empty");
 	else if (input < 0 || !open_pipes(command, child_fds) || (command->pid = fork()) < 0)
-		fetch_task_fail(task, ERR_FULL, "no process for it: %s", strerror(errno));
+		fetch_task_fail(task, ERR_FULL, "cannot start the command: %s", strerror(errno));
 	else if (command->pid == 0)
 		exec_child(argv, envp, input, child_fds);
 	else

@@ -41,7 +41,7 @@ bool extract_check_depth(struct extractor *extractor, uint32_t depth)
 {
 	if (depth > FETCH_DEPTH_MAX)
 		extract_fail(extractor, ERR_TOO_BIG,
-			     "the answer is nested more than %u levels deep", FETCH_DEPTH_MAX);
+			     "the response is nested more than %u levels deep", FETCH_DEPTH_MAX);
 	return extractor->err == OK;
 }
 
@@ -93,7 +93,7 @@ void extract_emit(struct extractor *extractor, uint32_t path_index, struct bytes
 		return;
 	}
 	if (text.len > 0 && memchr(text.data, '\0', text.len) != NULL) {
-		extract_fail(extractor, ERR_MALFORMED, "a value has a zero byte inside");
+		extract_fail(extractor, ERR_MALFORMED, "a value contains a NUL byte");
 		return;
 	}
 	pack_init(&p, &extractor->values);
@@ -101,7 +101,7 @@ void extract_emit(struct extractor *extractor, uint32_t path_index, struct bytes
 	if (pack_end(&p) == OK)
 		extractor->count++;
 	else
-		extract_fail(extractor, ERR_TOO_BIG, "what is wanted is longer than %u bytes",
+		extract_fail(extractor, ERR_TOO_BIG, "the extracted values exceed %u bytes",
 			     FETCH_RESPONSE_MAX);
 }
 

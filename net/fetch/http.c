@@ -89,7 +89,7 @@ static size_t on_body(char *chunk, size_t item_size, size_t len, void *data)
 
 	must(item_size == 1);
 	if (buffer_append(&task->body, bytes_of(chunk, len)) != OK) {
-		fetch_task_fail(task, ERR_TOO_BIG, "the answer is larger than %u MiB: %s:%s",
+		fetch_task_fail(task, ERR_TOO_BIG, "the response is larger than %u MiB: %s:%s",
 				FETCH_BODY_MAX >> 20, http->origin.host, http->origin.port);
 		return 0;
 	}
@@ -289,7 +289,7 @@ void fetch_http_start(struct fetch_task *task, CURLM *multi)
 	http->url = strdup(task->request.url);
 	must(http->url != NULL);
 	if (!origin_parse(http->url, &http->origin))
-		fetch_task_fail(task, ERR_USAGE, "its address is no http or https URL");
+		fetch_task_fail(task, ERR_USAGE, "the endpoint is not an http or https URL");
 	else
 		start_transfer(task, multi);
 }
@@ -332,7 +332,8 @@ static void follow_redirect(struct fetch_task *task, CURLM *multi, uint32_t stat
 		return;
 	}
 	if (!origin_parse(location, &to)) {
-		fetch_task_fail(task, ERR_MALFORMED, "%s:%s sent us to no http or https address",
+		fetch_task_fail(task, ERR_MALFORMED,
+				"%s:%s redirected to a URL that is not http or https",
 				http->origin.host, http->origin.port);
 		return;
 	}
@@ -341,11 +342,13 @@ static void follow_redirect(struct fetch_task *task, CURLM *multi, uint32_t stat
 		strcmp(http->origin.scheme, "http") == 0 && strcmp(to.scheme, "https") == 0;
 	if (!same_host || (!is_upgrade && (strcmp(to.port, http->origin.port) != 0 ||
 					   strcmp(to.scheme, http->origin.scheme) != 0)))
-		fetch_task_fail(task, ERR_REFUSED, "%s:%s sent us to another server: %s://%s:%s",
+		fetch_task_fail(task, ERR_REFUSED,
+				"%s:%s redirected to another server, which is not allowed: "
+				"%s://%s:%s",
 				http->origin.host, http->origin.port, to.scheme, to.host, to.port);
 	else if (++http->redirects > REDIRECTS_MAX)
-		fetch_task_fail(task, ERR_REFUSED, "%s:%s sent us on and on", http->origin.host,
-				http->origin.port);
+		fetch_task_fail(task, ERR_REFUSED, "%s:%s redirected too many times",
+				http->origin.host, http->origin.port);
 	if (task->done) {
 		origin_fini(&to);
 		return;
@@ -371,8 +374,8 @@ static void fail_connect(struct fetch_task *task, const char *server)
 	fetch_task_fail(task, ERR_UNREACHABLE, "%s: %s%s",
 			errnum == ECONNREFUSED ? "connection refused"
 			: errnum != 0          ? strerror((int)errnum)
-					       : "no connection",
-			server, proxy ? ", by way of a proxy" : "");
+					       : "cannot connect",
+			server, proxy ? ", through a proxy" : "");
 }
 
 static void fail_timeout(struct fetch_task *task, const char *server)
@@ -381,10 +384,10 @@ static void fail_timeout(struct fetch_task *task, const char *server)
 
 	curl_easy_getinfo(task->http->easy, CURLINFO_PRETRANSFER_TIME_T, &pretransfer_us);
 	if (pretransfer_us > 0)
-		fetch_task_fail(task, ERR_TIMEOUT, "no whole answer in %u ms: %s",
+		fetch_task_fail(task, ERR_TIMEOUT, "no complete response within %u ms: %s",
 				task->request.timeout_ms, server);
 	else
-		fetch_task_fail(task, ERR_TIMEOUT, "no connection in time: %s", server);
+		fetch_task_fail(task, ERR_TIMEOUT, "connection timed out: %s", server);
 }
 
 static void fail_closed(struct fetch_task *task, const char *server)
@@ -393,9 +396,11 @@ static void fail_closed(struct fetch_task *task, const char *server)
 
 	curl_easy_getinfo(task->http->easy, CURLINFO_HTTP_CONNECTCODE, &code);
 	if (code >= 300)
-		fetch_task_fail(task, ERR_REFUSED, "the proxy refuses: HTTP %ld: %s", code, server);
+		fetch_task_fail(task, ERR_REFUSED, "the proxy refused the connection: HTTP %ld: %s",
+				code, server);
 	else
-		fetch_task_fail(task, ERR_CLOSED, "closed before the answer was whole: %s", server);
+		fetch_task_fail(task, ERR_CLOSED,
+				"connection closed before the response was complete: %s", server);
 }
 
 /* libcurl's detailed message names files, hosts and certificates, so it is included only for TLS
@@ -421,12 +426,13 @@ static void fail_transfer(struct fetch_task *task, CURLcode code)
 				http->curl_error);
 		return;
 	case CURLE_SSL_CACERT_BADFILE:
-		fetch_task_fail(task, ERR_IO, "certificates to trust can not be read: %s%s",
-				ca_file(task) ? ca_file(task) : "the system's",
+		fetch_task_fail(task, ERR_IO, "cannot read CA certificates: %s%s",
+				ca_file(task) ? ca_file(task) : "the system bundle",
 				task->request.ca_file[0] ? "" : " (package ca-certificates)");
 		return;
 	case CURLE_SSL_CONNECT_ERROR:
-		fetch_task_fail(task, ERR_REFUSED, "no TLS: %s: %s", server, http->curl_error);
+		fetch_task_fail(task, ERR_REFUSED, "TLS handshake failed: %s: %s", server,
+				http->curl_error);
 		return;
 	case CURLE_GOT_NOTHING:
 	case CURLE_PARTIAL_FILE:
@@ -435,10 +441,11 @@ static void fail_transfer(struct fetch_task *task, CURLcode code)
 		fail_closed(task, server);
 		return;
 	case CURLE_BAD_CONTENT_ENCODING:
-		fetch_task_fail(task, ERR_MALFORMED, "compressed wrongly: %s", server);
+		fetch_task_fail(task, ERR_MALFORMED, "cannot decompress the response: %s", server);
 		return;
 	case CURLE_OUT_OF_MEMORY: /* also reported for an overlong header */
-		fetch_task_fail(task, ERR_TOO_BIG, "no memory for the answer: %s", server);
+		fetch_task_fail(task, ERR_TOO_BIG, "out of memory reading the response: %s",
+				server);
 		return;
 	default:
 		fetch_task_fail(task, ERR_IO, "%s: %s", curl_easy_strerror(code), server);

@@ -55,15 +55,16 @@ void extract_json(struct extractor *extractor, struct bytes document)
 	if (document.len >= bom.len && memcmp(document.data, bom.data, bom.len) == 0)
 		document = bytes_of(document.data + bom.len, document.len - bom.len);
 	if (document.len > FETCH_JSON_MAX) {
-		extract_fail(extractor, ERR_TOO_BIG, "the answer is larger than %u MiB",
+		extract_fail(extractor, ERR_TOO_BIG, "the response is larger than %u MiB",
 			     FETCH_JSON_MAX >> 20);
 		return;
 	}
 	root = json_loadb((const char *)document.data, document.len,
 			  JSON_REJECT_DUPLICATES | JSON_DECODE_ANY, &error);
 	if (root == NULL) {
-		extract_fail(extractor, ERR_MALFORMED, "the answer is no JSON: line %d, column %d",
-			     error.line, error.column);
+		extract_fail(extractor, ERR_MALFORMED,
+			     "the response is not valid JSON: line %d, column %d", error.line,
+			     error.column);
 		return;
 	}
 	walk(extractor, root);

@@ -99,11 +99,12 @@ static bool send_finished(struct program *p)
 static bool start_task(struct program *p, const struct frame *frame)
 {
 	if (p->task_count == FETCHES_MAX)
-		return send_error(p, frame->request, ERR_FULL, "too many questions at one time");
+		return send_error(p, frame->request, ERR_FULL, "too many concurrent requests");
 	struct fetch_task *task = fetch_task_open(frame->request, frame->body);
 	if (task == NULL)
 		return send_error(p, frame->request, ERR_MALFORMED,
-				  "not understood: another version?");
+				  "invalid request; check that witan and witan-fetch have the same "
+				  "version");
 	p->tasks[p->task_count++] = task;
 	if (strcmp(task->request.method, "RUN") == 0 || strcmp(task->request.method, "HANDLE") == 0)
 		fetch_command_start(task);
@@ -217,7 +218,9 @@ int main(void)
 	struct program p = {0};
 
 	if (!is_socket(SOCKET)) {
-		fputs("witan-fetch: started by witan, to ask clouds and commands for it\n", stderr);
+		fputs("witan-fetch: this helper is started by witan and cannot be run "
+		      "directly\n",
+		      stderr);
 		return 64;
 	}
 	limit_memory();

@@ -87,7 +87,7 @@ void reader_build_response(const struct fetch_request *request, uint32_t status,
 		const size_t len = extractor.values.len;
 
 		if (document.len == 0 && request->format != FETCH_TEXT)
-			extract_fail(&extractor, ERR_TRUNCATED, "the answer is empty");
+			extract_fail(&extractor, ERR_TRUNCATED, "the response is empty");
 		else
 			parsers[request->format](&extractor, document);
 		if (extractor.err != OK && status >= 400) {

@@ -94,7 +94,7 @@ bool fetch_task_read_file(struct fetch_task *task, struct buffer *out)
 	size_t from = 0, to = n > 0 ? (size_t)n : 0;
 
 	if (n < 0)
-		fetch_task_fail(task, ERR_IO, "%s can not be read: %s", task->request.file,
+		fetch_task_fail(task, ERR_IO, "cannot read %s: %s", task->request.file,
 				strerror(errno));
 	if (fd >= 0)
 		close(fd);
@@ -106,7 +106,7 @@ bool fetch_task_read_file(struct fetch_task *task, struct buffer *out)
 		fetch_task_fail(task, ERR_NOT_FOUND, "%s is empty", task->request.file);
 	if (n > (ssize_t)FETCH_VALUE_MAX ||
 	    buffer_append(out, bytes_of(text + from, to - from)) != OK)
-		fetch_task_fail(task, ERR_TOO_BIG, "%s is larger than a token can be",
+		fetch_task_fail(task, ERR_TOO_BIG, "%s is too large for a token",
 				task->request.file);
 	return !task->done;
 }

@@ -81,7 +81,8 @@ static void on_doctype(void *data, const XML_Char *name, const XML_Char *system,
 	struct walk *walk = data;
 
 	(void)name, (void)system, (void)public, (void)internal;
-	extract_fail(walk->extractor, ERR_REFUSED, "the answer is XML with a document type");
+	extract_fail(walk->extractor, ERR_REFUSED,
+		     "the XML response has a DOCTYPE, which is not allowed");
 	(void)stop_if_failed(walk);
 }
 
@@ -99,7 +100,7 @@ void extract_xml(struct extractor *extractor, struct bytes document)
 	if (XML_Parse(walk.parser, (const char *)document.data, (int)document.len, XML_TRUE) !=
 	    XML_STATUS_OK)
 		extract_fail(extractor, ERR_MALFORMED,
-			     "the answer is no XML: line %llu, column %llu",
+			     "the response is not valid XML: line %llu, column %llu",
 			     (unsigned long long)CURRENT_LINE(walk.parser),
 			     (unsigned long long)CURRENT_COLUMN(walk.parser) + 1);
 	XML_ParserFree(walk.parser);

@@ -106,7 +106,7 @@ static void an_instance_that_hears_no_answer_is_told_of_the_hop_limit(void **sta
 	fails(ERR_UNREACHABLE, 0, "no route to host",
 	      "no route to host; outside EC2 set aws_region and AWS_ACCESS_KEY_ID");
 	assert_true(cloudy_wait(&c, 10 * SECOND));
-	fails(OK, 403, "", "the instance's metadata is switched off: switch it on");
+	fails(OK, 403, "", "the instance metadata service is disabled: enable it");
 }
 
 static void an_instance_without_a_role_is_told_so(void **state)
@@ -122,7 +122,8 @@ static void an_instance_without_a_role_is_told_so(void **state)
 	cloudy_answer(&c, OK, 200, "0=pass");
 	cloudy_answer(&c, OK, 200, "0=witan");
 	fails(OK, 200, "4=AssumeRoleUnauthorizedAccess\n5=EC2 cannot assume the role",
-	      "the key of role witan: AssumeRoleUnauthorizedAccess: EC2 cannot assume the role");
+	      "cannot get credentials for role witan: AssumeRoleUnauthorizedAccess: EC2 cannot "
+	      "assume the role");
 }
 
 static void region_and_key_come_from_the_instance_and_are_kept(void **state)
@@ -211,7 +212,8 @@ static void a_web_identity_becomes_a_key_of_its_role(void **state)
 	assert_true(body_has("&RoleArn=arn%3Aaws%3Aiam%3A%3A123456789012%3Arole%2Fwitan"
 			     "&WebIdentityToken="));
 	fails(OK, 403, "4=AccessDenied\n5=Not authorized to perform sts:AssumeRoleWithWebIdentity",
-	      "the key of arn:aws:iam::123456789012:role/witan: AccessDenied: Not authorized to "
+	      "cannot get credentials for arn:aws:iam::123456789012:role/witan: AccessDenied: Not "
+	      "authorized to "
 	      "perform sts:AssumeRoleWithWebIdentity (does its trust policy name this service "
 	      "account?)");
 	assert_true(cloudy_wait(&c, 10 * SECOND));
@@ -255,7 +257,7 @@ static void a_containers_pass_goes_to_no_stranger(void **state)
 	asked("GET", "https://keys.example/v1", "Authorization: ");
 	assert_int_equal(c.asked.file_use, FETCH_FILE_IN_HEADER);
 	assert_string_equal(c.asked.file, a.container_token_file);
-	fails(OK, 400, "", "the key of the container's role: HTTP 400");
+	fails(OK, 400, "", "cannot get credentials for the container's role: HTTP 400");
 }
 
 /* ---- instances ---- */
@@ -267,16 +269,18 @@ static void each_refusal_names_what_to_mend(void **state)
 		const char *values, *sentence;
 	} cases[] = {
 		{403, "2=UnauthorizedOperation\n3=You are not authorized\n6=",
-		 "the environment's key lacks the permission ec2:DescribeInstances"},
+		 "the access key from the environment lacks the permission ec2:DescribeInstances"},
 		{401,
 		 "2=AuthFailure\n3=AWS was not able to validate the provided access credentials",
-		 "the environment's key is refused in eu-central-1: AuthFailure: AWS was not able"},
+		 "AWS rejected the access key from the environment in eu-central-1: AuthFailure: "
+		 "AWS was not able"},
 		{400, "4=InvalidClientTokenId\n5=The security token is invalid",
-		 "the environment's key is refused in eu-central-1: InvalidClientTokenId"},
+		 "AWS rejected the access key from the environment in eu-central-1: "
+		 "InvalidClientTokenId"},
 		{400, "2=RequestExpired\n3=late\n6=Fri, 20 Nov 2026 23:50:00 GMT",
 		 "this machine's clock is 6"},
 		{403, "4=SignatureDoesNotMatch\n5=no\n6=Sat, 21 Nov 2026 02:00:00 GMT",
-		 "s slow: set it (SignatureDoesNotMatch)"},
+		 "s slow: set it to the correct time (SignatureDoesNotMatch)"},
 		{400, "2=InvalidParameterValue\n3=no such filter",
 		 "ec2:DescribeInstances: InvalidParameterValue: no such filter"},
 		{404, "", "ec2:DescribeInstances: HTTP 404"},
@@ -300,7 +304,7 @@ static void a_refused_key_of_a_role_is_asked_for_anew(void **state)
 	cloudy_answer(&c, OK, 200, "0=witan");
 	cloudy_answer(&c, OK, 200, "0=ASIA1\n1=one\n2=session\n3=2026-11-21T01:00:00Z");
 	fails(OK, 400, "2=RequestExpired\n3=Request has expired.",
-	      "role witan is refused in eu-central-1: RequestExpired");
+	      "AWS rejected role witan in eu-central-1: RequestExpired");
 	assert_true(cloudy_wait(&c, 10 * SECOND));
 	assert_string_equal(c.asked.url, HERE "/latest/api/token");
 }
@@ -325,7 +329,7 @@ static void a_page_whose_mark_makes_no_sense_ends_the_round(void **state)
 {
 	(void)state;
 	begin(config());
-	fails(OK, 200, "0=10.0.0.7\n1=a b", "the mark of the next page makes no sense");
+	fails(OK, 200, "0=10.0.0.7\n1=a b", "the response has an invalid pagination token");
 }
 
 static void schedulers_are_listed_first_by_their_tag_and_always_in_pages(void **state)
@@ -481,7 +485,7 @@ static void a_list_without_even_ourselves_is_no_good_answer(void **state)
 	assert_true(cloudy_logged(&c, "aws answered: addresses=0"));
 	assert_true(cloudy_wait(&c, 10 * SECOND));
 	cloudy_answer(&c, OK, 200, "");
-	assert_true(cloudy_logged(&c, "no running instance there bears the tags"));
+	assert_true(cloudy_logged(&c, "no running instance matches aws_tags"));
 	cloudy_close(&c);
 	a.region = "eu-central-1";
 	a.cluster = "blue";
@@ -490,8 +494,8 @@ static void a_list_without_even_ourselves_is_no_good_answer(void **state)
 	cloudy_answer(&c, OK, 200, "0=arn:aws:ecs:eu-central-1:1:task/blue/2f");
 	assert_true(cloudy_wait(&c, 2 * SECOND));
 	cloudy_answer(&c, OK, 200, "");
-	assert_true(cloudy_logged(&c, "no task of the service has an address of its own: does it "
-				      "run, and in the network mode awsvpc?"));
+	assert_true(cloudy_logged(&c, "no task of the service has its own IP address; check that "
+				      "it is running and uses the awsvpc network mode"));
 }
 
 /* Answers out of all that an API and its impostors could say, in any order. */
@@ -558,7 +562,7 @@ static void a_page_of_instances_is_read_and_so_is_each_form_of_a_refusal(void **
 	assert_true(cloudy_wait(&c, 3 * SECOND));
 	assert_true(body_has("&NextToken=eyJ2IjoiMiIsImMiOiJ4L%2B8%3D"));
 	cloudy_document(&c, 401, "Date: Sat, 21 Nov 2026 01:00:00 GMT", "answers/aws-refused.xml");
-	assert_true(cloudy_logged(&c, "s slow: set it (AuthFailure)"));
+	assert_true(cloudy_logged(&c, "s slow: set it to the correct time (AuthFailure)"));
 	assert_true(world_given(&c.w, VIEW_ALL, addr_v4(10, 0, 0, 7, 8081)));
 	assert_true(world_given(&c.w, VIEW_ALL, addr_v4(10, 0, 0, 8, 8081)));
 	assert_true(world_given(&c.w, VIEW_ALL, addr_v4(10, 0, 0, 9, 8081)));

@@ -94,8 +94,8 @@ static void a_machine_without_an_identity_says_so(void **state)
 				      "role Reader (Identity not found)"));
 	assert_true(cloudy_wait(&c, 61 * SECOND));
 	answer(400, "", "token-several");
-	assert_true(cloudy_logged(&c, "several identities: name the client id of one with "
-				      "--azure_client_id"));
+	assert_true(
+		cloudy_logged(&c, "several managed identities: select one with --azure_client_id"));
 	assert_true(cloudy_wait(&c, 61 * SECOND));
 	cloudy_answer(&c, OK, 410, ""); /* it is being renewed */
 	assert_true(cloudy_logged(&c, "http://169.254.169.254: HTTP 410"));
@@ -112,7 +112,8 @@ static void an_identity_of_a_pod_that_is_refused_says_why(void **state)
 	config.client_id = "5e29";
 	begin();
 	answer(401, "", "exchange-refused");
-	assert_true(cloudy_logged(&c, "the identity of this pod is refused: AADSTS700213: No"));
+	assert_true(
+		cloudy_logged(&c, "Azure rejected this pod's workload identity: AADSTS700213: No"));
 	assert_false(cloudy_logged(&c, "Trace ID"));
 }
 
@@ -232,8 +233,9 @@ static void the_token_does_not_follow_a_list_elsewhere(void **state)
 	begin_list();
 	answer(200, "", "interfaces-elsewhere");
 	assert_null(c.asked.method);
-	assert_true(cloudy_logged(&c, "the list goes on elsewhere, which is not followed: "
-				      "https://management.azure.com.evil.example/"));
+	assert_true(cloudy_logged(&c,
+				  "not following a nextLink outside the configured endpoint and "
+				  "subscription: https://management.azure.com.evil.example/"));
 	for (int i = 0; i < 4; i++) {
 		static const char *const links[] = {
 			"3=http://management.azure.com/subscriptions/",
@@ -246,7 +248,7 @@ static void the_token_does_not_follow_a_list_elsewhere(void **state)
 		assert_true(cloudy_wait(&c, 61 * SECOND));
 		asked(PLAIN);
 		cloudy_answer(&c, OK, 200, links[i]);
-		assert_true(cloudy_logged(&c, "not followed"));
+		assert_true(cloudy_logged(&c, "not following"));
 	}
 }
 
@@ -278,8 +280,9 @@ static void several_tags_must_all_be_borne(void **state)
 	config.tags = "cluster=builds,tier=worker";
 	begin_list();
 	answer(200, "", "interfaces-last");
-	assert_true(cloudy_logged(&c, "addresses=0 missing=\"no network interface there bears the "
-				      "tags: those of its machine are not its own\""));
+	assert_true(cloudy_logged(&c,
+				  "addresses=0 missing=\"no network interface matches azure_tags; "
+				  "interfaces do not inherit the tags of their VM\""));
 	assert_true(cloudy_wait(&c, 61 * SECOND));
 	answer(200, "", "interfaces");
 	assert_true(cloudy_wait(&c, 2 * SECOND));
@@ -323,7 +326,8 @@ static void machines_of_a_flexible_scale_set_are_told_by_their_names(void **stat
 	assert_true(cloudy_wait(&c, 61 * SECOND));
 	asked(PLAIN);
 	answer(200, "", "none");
-	assert_true(cloudy_logged(&c, "resource group builds has no scale set pool, nor machines"));
+	assert_true(cloudy_logged(
+		&c, "resource group builds has no scale set pool, or the scale set has no VMs"));
 	assert_true(cloudy_wait(&c, 61 * SECOND));
 	asked(SET("pool"));
 }

@@ -71,7 +71,7 @@ static void a_bad_file_keeps_the_last_good_list_and_is_told_once(void **state)
 		const char *text, *why;
 	} bad[] = {
 		{OK, "10.0.0.2\n10.0.0.", "error=\"line 2 is not host or host:port\""},
-		{OK, "# nobody\n", "error=\"it names nobody\""},
+		{OK, "# nobody\n", "error=\"the file lists no hosts\""},
 		{ERR_NOT_FOUND, "", "error=\"not found\""},
 	};
 
@@ -89,7 +89,7 @@ static void a_bad_file_keeps_the_last_good_list_and_is_told_once(void **state)
 		}
 		(void)look(OK, BYTES("10.0.0.2"), one);
 		assert_int_equal(world_count(&w, EFFECT_LOG), 1);
-		assert_non_null(strstr(outbox_at(w.out, 0)->log.text, "is good again"));
+		assert_non_null(strstr(outbox_at(w.out, 0)->log.text, "is valid again"));
 		world_close(&w);
 		(void)start(state);
 	}

@@ -84,10 +84,10 @@ static void a_server_that_is_not_googles_is_refused(void **state)
 	assert_true(c.asked.no_proxy);
 	cloudy_answer(&c, OK, 200, "0=<html>Welcome to our hotel");
 	assert_null(c.asked.method);
-	assert_true(cloudy_logged(&c, "no Metadata-Flavor in its answer"));
+	assert_true(cloudy_logged(&c, "the Metadata-Flavor header is missing"));
 	assert_true(cloudy_wait(&c, 61 * SECOND));
 	cloudy_answer(&c, OK, 404, "");
-	assert_true(cloudy_logged(&c, "is this a machine of Google Cloud?"));
+	assert_true(cloudy_logged(&c, "is this machine in Google Cloud?"));
 }
 
 static void a_token_of_a_stranger_is_not_used(void **state)
@@ -96,10 +96,10 @@ static void a_token_of_a_stranger_is_not_used(void **state)
 	begin();
 	answer(200, "Server: nginx", "token.json");
 	assert_null(c.asked.method);
-	assert_true(cloudy_logged(&c, "is no metadata server of Google"));
+	assert_true(cloudy_logged(&c, "is not a Google metadata server"));
 	assert_true(cloudy_wait(&c, 61 * SECOND));
 	answer(302, "Location: https://hotel.example/", "../../test_gcp.c");
-	assert_true(cloudy_logged(&c, "(HTTP 302) is no metadata server of Google"));
+	assert_true(cloudy_logged(&c, "(HTTP 302) is not a Google metadata server"));
 }
 
 static void a_machine_without_a_service_account_says_so(void **state)
@@ -121,7 +121,7 @@ static void a_metadata_server_in_trouble_is_tried_on(void **state)
 	assert_true(cloudy_logged(&c, "http://169.254.169.254: no route"));
 	assert_true(cloudy_wait(&c, 61 * SECOND));
 	cloudy_answer(&c, OK, 200, "1=3599\n2=Google");
-	assert_true(cloudy_logged(&c, "an answer that makes no sense"));
+	assert_true(cloudy_logged(&c, "the response has missing or invalid fields"));
 }
 
 static void project_and_zone_are_asked_for_once(void **state)
@@ -165,7 +165,7 @@ static void a_token_that_would_be_more_than_one_header_is_none(void **state)
 	begin();
 	answer(200, GOOGLE, "token-lines.json");
 	assert_null(c.asked.method);
-	assert_true(cloudy_logged(&c, "an answer that makes no sense"));
+	assert_true(cloudy_logged(&c, "the response has missing or invalid fields"));
 }
 
 static void the_last_seconds_of_a_token_are_used_too(void **state)
@@ -288,7 +288,7 @@ static void labels_that_nobody_bears_are_said_to_be_so(void **state)
 	begin_list();
 	answer(200, "", "instances-none.json");
 	assert_true(cloudy_logged(
-		&c, "addresses=0 missing=\"no running machine there bears the labels\""));
+		&c, "addresses=0 missing=\"no running instance matches gcp_labels\""));
 }
 
 static void schedulers_are_told_by_a_label_of_their_own(void **state)

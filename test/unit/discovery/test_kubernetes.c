@@ -72,7 +72,7 @@ static void who_is_no_pod_is_told_what_to_give(void **state)
 	(void)state;
 	config.server = "";
 	assert_false(begin());
-	assert_true(cloudy_logged(&c, "KUBERNETES_SERVICE_HOST is not set: give kubernetes_api"));
+	assert_true(cloudy_logged(&c, "KUBERNETES_SERVICE_HOST is not set); set kubernetes_api"));
 }
 
 static void without_the_namespace_nothing_is_asked(void **state)
@@ -83,11 +83,11 @@ static void without_the_namespace_nothing_is_asked(void **state)
 	assert_string_equal(c.asked.method, "READ");
 	assert_string_equal(c.asked.file, "/run/account/namespace");
 	cloudy_answer(&c, ERR_IO, 0, "/run/account/namespace can not be read");
-	assert_true(cloudy_logged(&c, "kubernetes_namespace is not given, and "
+	assert_true(cloudy_logged(&c, "kubernetes_namespace is not set and cannot be detected: "
 				      "/run/account/namespace can not be read"));
 	assert_true(cloudy_wait(&c, 5 * SECOND));
 	cloudy_answer(&c, OK, 0, "");
-	assert_true(cloudy_logged(&c, "no namespace in the file beside /run/account/token"));
+	assert_true(cloudy_logged(&c, "the namespace file next to /run/account/token is invalid"));
 	assert_true(cloudy_wait(&c, 9 * SECOND));
 	cloudy_answer(&c, OK, 0, "0=lab");
 	assert_true(asks(SERVER SLICES));
@@ -102,10 +102,10 @@ static void a_refusal_names_the_rule_that_is_missing(void **state)
 			      "\"system:serviceaccount:lab:default\" cannot list resource"));
 	assert_true(cloudy_logged(
 		&c,
-		"may not list endpointslices: kubectl -n lab create role witan-endpointslices "
-		"--verb=list,watch --resource=endpointslices.discovery.k8s.io && kubectl -n lab "
-		"create rolebinding witan-endpointslices --role=witan-endpointslices "
-		"--serviceaccount=lab:default"));
+		"no permission to list endpointslices: kubectl -n lab create role "
+		"witan-endpointslices --verb=list,watch --resource=endpointslices.discovery.k8s.io "
+		"&& kubectl -n lab create rolebinding witan-endpointslices "
+		"--role=witan-endpointslices --serviceaccount=lab:default"));
 }
 
 static void a_name_from_elsewhere_can_not_become_a_command(void **state)

@@ -136,7 +136,7 @@ static void a_failed_round_keeps_the_last_list_and_is_one_warning(void **state)
 	for (int round = 0; round < 5; round++) {
 		assert_true(cloudy_wait(&c, 61 * SECOND));
 		cloudy_answer(&c, ERR_UNREACHABLE, 0, "no route");
-		assert_int_equal(cloudy_logged(&c, "village failed, trying on: list: no route"),
+		assert_int_equal(cloudy_logged(&c, "village failed, retrying: list: no route"),
 				 round == 0);
 		assert_true(world_given(&c.w, VIEW_ALL, addr_v4(10, 0, 0, 7, 8081)));
 	}
@@ -212,7 +212,8 @@ static void a_list_without_an_end_is_given_up(void **state)
 	uint32_t before = 0;
 
 	(void)state;
-	for (; !cloudy_logged(&c, "village failed, trying on: a list without an end"); before++) {
+	for (; !cloudy_logged(&c, "village failed, retrying: the list has too many pages");
+	     before++) {
 		assert_true(before <= POLLER_REQUESTS_MAX);
 		assert_true(cloudy_wait(&c, 2 * SECOND));
 		cloudy_answer(&c, OK, 200, "2=page");
@@ -228,9 +229,10 @@ static void what_a_list_lacks_is_said_once_and_the_rest_used(void **state)
 	for (int round = 0; round < 3; round++) {
 		assert_true(cloudy_wait(&c, 61 * SECOND));
 		cloudy_answer(&c, OK, 200, "0=10.0.0.9\n3=zone a\n3=zone b\n3=zone a");
-		assert_int_equal(cloudy_logged(&c, "village answered in part, going on with that: "
-						   "addresses=1 missing=\"zone a; zone b\""),
-				 round == 0);
+		assert_int_equal(
+			cloudy_logged(&c, "village returned an incomplete list, using it anyway: "
+					  "addresses=1 missing=\"zone a; zone b\""),
+			round == 0);
 		assert_true(world_given(&c.w, VIEW_ALL, addr_v4(10, 0, 0, 9, 8081)));
 		assert_false(world_given(&c.w, VIEW_ALL, addr_v4(10, 0, 0, 7, 8081)));
 		/* Schedulers may all be in what is missing. */

@@ -113,39 +113,41 @@ static void one_wrong_byte_refuses_the_whole_document(void **state)
 		assert_int_equal(f.err, ERR_MALFORMED);
 		assert_int_equal(f.value_count, 0);
 	}
-	refused(FETCH_JSON, ERR_MALFORMED, "the answer is no JSON: line 2, column 7",
+	refused(FETCH_JSON, ERR_MALFORMED, "the response is not valid JSON: line 2, column 7",
 		BYTES("{\"a\": \"s3cret\",\n \"b\": s3cret}"));
-	refused(FETCH_JSON, ERR_TRUNCATED, "the answer is empty", BYTES(""));
-	refused(FETCH_JSON, ERR_MALFORMED, "the answer is no JSON: line 1, column 13",
+	refused(FETCH_JSON, ERR_TRUNCATED, "the response is empty", BYTES(""));
+	refused(FETCH_JSON, ERR_MALFORMED, "the response is not valid JSON: line 1, column 13",
 		BYTES("{\"a\":\"\\u0000\"}"));
-	refused(FETCH_XML, ERR_MALFORMED, "the answer is no XML: line 1, column 12",
+	refused(FETCH_XML, ERR_MALFORMED, "the response is not valid XML: line 1, column 12",
 		BYTES("<a>s3cret</b>"));
-	refused(FETCH_XML, ERR_MALFORMED, "the answer is no XML: line 1, column 4", BYTES("<a>"));
-	refused(FETCH_XML, ERR_TRUNCATED, "the answer is empty", BYTES(""));
-	refused(FETCH_TEXT, ERR_MALFORMED, "a value has a zero byte inside", BYTES("one\nt\0o\n"));
+	refused(FETCH_XML, ERR_MALFORMED, "the response is not valid XML: line 1, column 4",
+		BYTES("<a>"));
+	refused(FETCH_XML, ERR_TRUNCATED, "the response is empty", BYTES(""));
+	refused(FETCH_TEXT, ERR_MALFORMED, "a value contains a NUL byte", BYTES("one\nt\0o\n"));
 }
 
 static void xml_with_a_document_type_is_refused(void **state)
 {
 	(void)state;
-	refused(FETCH_XML, ERR_REFUSED, "the answer is XML with a document type",
+	refused(FETCH_XML, ERR_REFUSED, "the XML response has a DOCTYPE, which is not allowed",
 		BYTES("<!DOCTYPE a [<!ENTITY e \"x\">]><a>&e;</a>"));
-	refused(FETCH_XML, ERR_REFUSED, "the answer is XML with a document type",
+	refused(FETCH_XML, ERR_REFUSED, "the XML response has a DOCTYPE, which is not allowed",
 		BYTES("<!DOCTYPE a SYSTEM \"file:///etc/passwd\"><a/>"));
-	refused(FETCH_XML, ERR_MALFORMED, "the answer is no XML: line 1, column 4",
+	refused(FETCH_XML, ERR_MALFORMED, "the response is not valid XML: line 1, column 4",
 		BYTES("<a>&e;</a>"));
 }
 
 static void what_is_too_deep_or_too_much_is_refused(void **state)
 {
 	(void)state;
-	refused_many(FETCH_JSON, "the answer is larger than 8 MiB", "", " ", (8u << 20) + 1, "");
-	refused_many(FETCH_XML, "the answer is nested more than 64 levels deep", "", "<a>", 65, "");
+	refused_many(FETCH_JSON, "the response is larger than 8 MiB", "", " ", (8u << 20) + 1, "");
+	refused_many(FETCH_XML, "the response is nested more than 64 levels deep", "", "<a>", 65,
+		     "");
 	refused_many(FETCH_JSON, "a value is longer than 16384 bytes", "{\"a\":\"", "x", 16385,
 		     "\"}");
 	refused_many(FETCH_XML, "a value is longer than 16384 bytes", "<a>", "x", 16385, "</a>");
 	refused_many(FETCH_TEXT, "a value is longer than 16384 bytes", "", "x", 16385, "");
-	refused_many(FETCH_TEXT, "what is wanted is longer than 1044480 bytes", "", "0123456\n",
+	refused_many(FETCH_TEXT, "the extracted values exceed 1044480 bytes", "", "0123456\n",
 		     120000, "");
 }
 
