@@ -20,8 +20,7 @@ struct aws_config {
 
 	/* From the standard AWS environment variables. */
 	const char *access_key_id, *secret_access_key, *session_token;
-	const char *role_arn,
-		*web_identity_token_file;   /* AWS_ROLE_ARN, AWS_WEB_IDENTITY_TOKEN_FILE */
+	const char *role_arn, *web_identity_token_file;
 	const char *container_relative_uri; /* AWS_CONTAINER_CREDENTIALS_RELATIVE_URI */
 	const char *container_full_uri;     /* AWS_CONTAINER_CREDENTIALS_FULL_URI */
 	const char *container_token;        /* AWS_CONTAINER_AUTHORIZATION_TOKEN */

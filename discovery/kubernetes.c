@@ -74,7 +74,7 @@ struct kubernetes {
 	/* State of the current poll. seen[SERVICE_COUNT] records addresses with no known
 	 * Service. */
 	enum source source;
-	/* empty for the first page */
+	/* Empty for the first page. */
 	struct buffer continue_token;
 	bool seen[SERVICE_COUNT + 1];
 };

@@ -12,7 +12,7 @@ struct kubernetes_config {
 	const char *server;     /* https://host:port; "" if unset and not running in a Pod */
 	const char *token_file; /* reread for every request, because the token rotates hourly */
 	const char *ca_file;    /* "": the system's CA bundle */
-	/* "": read the `namespace` file next to the token */
+	/* "": read the `namespace` file next to the token. */
 	const char *namespace_name;
 	const char *service, *scheduler_service; /* Service names; either may be "" */
 	const char *pod_selector;                /* label selector; alternative to the Services */

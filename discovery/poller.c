@@ -12,7 +12,7 @@
 #include "discovery/candidate.h"
 #include "discovery/status.h"
 
-/* all nodes share the API's quota */
+/* All nodes share the API's quota. */
 #define REQUEST_SPACING_US 2000000u
 /* Range of the delay before known addresses are emitted again while alone. */
 #define EMIT_MIN_MS           500u
@@ -20,7 +20,7 @@
 #define BACKOFF_INITIAL_MS    4000u
 #define BACKOFF_ALONE_MAX_MS  30000u
 #define BACKOFF_FAILED_MAX_MS 60000u
-/* after a join, the whole cluster polls about once a second */
+/* After a join, the whole cluster polls about once a second. */
 #define INTERVAL_PER_NODE_MS 1000u
 #define INTERVAL_MAX_MS      3600000u /* cap on the interval that results */
 #define RETRIES_MAX          6u       /* per throttled request */

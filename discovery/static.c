@@ -12,7 +12,7 @@
 
 #define RESOLVE_TIMEOUT_US 30000000u
 #define TOKEN_SHIFT        32
-/* warn after this long without a join: the list may be wrong */
+/* Warn after this long without a join: the list may be wrong. */
 #define WARNING_DELAY_US    15000000u
 #define WARNING_INTERVAL_US 600000000u /* and repeat the warning at this interval */
 

@@ -16,7 +16,7 @@
 #include "core/config/host_spec.h"
 #include "discovery/discovery.h"
 
-/* addresses kept per lookup; the next may keep others */
+/* Addresses kept per lookup; the next may keep others. */
 #define SEED_ADDRS_MAX 16u
 #define SEED_EMIT_MAX  4u /* addresses emitted per attempt */
 

@@ -36,7 +36,7 @@ void conflict_handle_newer_boot(struct swim *s, uint64_t boot, bool has_ended)
 		notify_superseded(s, boot);
 	} else if (s->conflict_requested_us == 0 ||
 		   s->now_us - s->conflict_requested_us >= REQUEST_INTERVAL_US) {
-		/* the sender's node info has the other address */
+		/* The sender's node info has the other address. */
 		s->conflict_requested_us = s->now_us;
 		reply_info_request(s, self->info->id);
 	}

@@ -150,7 +150,7 @@ struct swim {
 	uint32_t digest_matches; /* consecutive peer digests equal to it */
 
 	struct user_event_queue user_events;
-	/* next slow-phase transmit of user events */
+	/* Next slow-phase transmit of user events. */
 	uint64_t next_slow_send_us;
 	struct query_responses responses;
 
@@ -160,7 +160,7 @@ struct swim {
 	struct pending_save save;
 	bool started; /* swim_step has been called */
 	bool saved_corrupt;
-	/* last request for the node info of a newer boot; 0: never */
+	/* Last request for the node info of a newer boot; 0: never. */
 	uint64_t conflict_requested_us;
 	struct {
 		struct addr addr;
@@ -168,7 +168,6 @@ struct swim {
 	} conflict;                                   /* another node that runs with our identity */
 
 	bool leaving, left;
-	struct leave_signature leave_signature;
 
 	/* Context and scratch space of the current step. */
 	uint64_t now_us;

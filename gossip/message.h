@@ -56,7 +56,7 @@ enum swim_message_type {
 	MESSAGE_QUERY_RECEIPT,
 };
 
-/* PING, ACK, PING_REQ, NACK */
+/* PING, ACK, PING_REQ, NACK. */
 struct swim_probe_message {
 	uint32_t seq;
 	struct id target;

@@ -8,7 +8,7 @@
 #include "core/base/must.h"
 
 #define WINDOW_PER_MEMBER_US 250u /* limits the origin to 4,000 responses a second */
-/* the window is at most a quarter of the query's timeout */
+/* The window is at most a quarter of the query's timeout. */
 #define WINDOW_TIMEOUT_DIVISOR 4u
 #define RETRY_INITIAL_US       250000u /* doubles with each retransmit */
 #define RETRY_DOUBLINGS_MAX    4u
@@ -16,7 +16,7 @@
 void query_responses_fini(struct query_responses *queue)
 {
 	for (uint32_t i = 0; i < queue->count; i++)
-		free(queue->entries[i].text);
+		free(queue->entries[i].payload);
 	free(queue->entries);
 	*queue = (struct query_responses){0};
 }
@@ -24,7 +24,7 @@ void query_responses_fini(struct query_responses *queue)
 static void remove_at(struct query_responses *queue, uint32_t i)
 {
 	must(i < queue->count);
-	free(queue->entries[i].text);
+	free(queue->entries[i].payload);
 	queue->entries[i] = queue->entries[--queue->count];
 	if (queue->count == 0)
 		query_responses_fini(queue);
@@ -46,12 +46,12 @@ bool query_responses_add(struct query_responses *queue, const struct query_respo
 		.response = *response,
 		.next_send_us = now_us + rng_below(rng, window_us + 1),
 		.deadline_us = now_us + timeout_us,
-		.text = malloc(response->payload.len + 1),
+		.payload = malloc(response->payload.len + 1),
 	};
-	must(entry->text != NULL);
+	must(entry->payload != NULL);
 	if (response->payload.len > 0)
-		memcpy(entry->text, response->payload.data, response->payload.len);
-	entry->response.payload.data = entry->text;
+		memcpy(entry->payload, response->payload.data, response->payload.len);
+	entry->response.payload.data = entry->payload;
 	return true;
 }
 

@@ -13,7 +13,7 @@
 
 struct pending_response {
 	struct query_response response;
-	uint8_t *text; /* owned copy of the payload */
+	uint8_t *payload; /* owned; response.payload points here */
 	uint64_t next_send_us;
 	uint64_t deadline_us; /* when the query times out */
 	uint32_t transmits;

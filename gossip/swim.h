@@ -48,13 +48,13 @@ enum swim_feature {
 	SWIM_PAUSE_DETECTION = 1u << 3, /* discard probes that span a local pause */
 	SWIM_REPROBE = 1u << 4,         /* repeat failed probes and lost refutations */
 	SWIM_DIGEST_SYNC = 1u << 5,     /* sync promptly when digests differ */
-	/* nacks confirm a suspicion, and one is required */
+	/* Nacks confirm a suspicion, and one is required. */
 	SWIM_NACK_CONFIRM = 1u << 6,
-	/* a few members probe a reported suspect */
+	/* A few members probe a reported suspect. */
 	SWIM_VERIFY_SUSPECT = 1u << 7,
 	SWIM_FLAP_DAMPING = 1u << 8, /* be more tolerant of members that flap */
 	SWIM_PORT_CLOSED = 1u << 9,  /* a refused connection shortens a suspicion */
-	/* derive the direct timeout from the RTT */
+	/* Derive the direct timeout from the RTT. */
 	SWIM_ADAPTIVE_TIMEOUT = 1u << 10,
 	SWIM_ALL_FEATURES = (1u << 11) - 1,
 };

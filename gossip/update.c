@@ -197,12 +197,12 @@ static void apply_to_known(struct swim *s, uint32_t slot, const struct member_up
 			break;
 		if (member->state == MEMBER_DEAD)
 			transition_set_state(s, slot, MEMBER_DEAD, update->incarnation);
-		/* possibly stale: allow a refutation */
+		/* A death from a sync or a floor may be stale, so allow a refutation. */
 		else if (from_sync || update->info_digest == 0)
 			transition_to_suspect(s, slot,
 					      &(struct accusation){s->reply.sender.id,
 								   update->incarnation, 0, false});
-		/* the sender may not know that */
+		/* The sender may not have seen the member flap. */
 		else if (transition_is_flapping(s, member))
 			transition_to_suspect(s, slot,
 					      &(struct accusation){update->accuser,

@@ -44,7 +44,7 @@ static int64_t magnitude(const int64_t vector[VIVALDI_DIMENSIONS])
 	return integer_sqrt(square);
 }
 
-/* vector = a - b */
+/* Set `vector` to a - b. */
 static void difference(const struct vivaldi_coordinate *a, const struct vivaldi_coordinate *b,
 		       int64_t vector[VIVALDI_DIMENSIONS])
 {
