@@ -270,6 +270,10 @@ static void assume_role_with_web_identity(struct aws_identity *a, struct poller 
 #define CREDENTIALS "AssumeRoleWithWebIdentityResponse/AssumeRoleWithWebIdentityResult/Credentials/"
 	struct fetch_request request = fetch_request_make("POST", "", STS_TIMEOUT_MS);
 
+	if (a->config->web_identity_token_file[0] != '/') {
+		poller_fail(poller, "AWS_WEB_IDENTITY_TOKEN_FILE must be an absolute path");
+		return;
+	}
 	aws_identity_endpoint(a, "sts", &a->url);
 	url_begin(&a->body, "Action=AssumeRoleWithWebIdentity&Version=2011-06-15"
 			    "&RoleSessionName=witan&RoleArn=");

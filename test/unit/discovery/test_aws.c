@@ -222,6 +222,18 @@ static void a_web_identity_becomes_a_key_of_its_role(void **state)
 	      "Content-Type: application/x-www-form-urlencoded\nX-Amz-Security-Token: session");
 }
 
+static void relative_web_identity_token_file_fails_the_poll(void **state)
+{
+	struct aws_config a = config_keyless();
+
+	(void)state;
+	a.role_arn = "arn:aws:iam::123456789012:role/witan";
+	a.web_identity_token_file = "token";
+	begin(a);
+	assert_int_equal(c.questions, 0);
+	assert_true(cloudy_logged(&c, "AWS_WEB_IDENTITY_TOKEN_FILE must be an absolute path"));
+}
+
 static void a_containers_pass_goes_to_no_stranger(void **state)
 {
 	static const struct {
@@ -619,6 +631,7 @@ int main(void)
 		TEST(a_key_is_renewed_before_its_end_and_the_old_one_does_until_then),
 		TEST(half_a_key_and_a_zone_for_a_region_are_refused_unasked),
 		TEST(a_web_identity_becomes_a_key_of_its_role),
+		TEST(relative_web_identity_token_file_fails_the_poll),
 		TEST(a_containers_pass_goes_to_no_stranger),
 		TEST(each_refusal_names_what_to_mend),
 		TEST(a_refused_key_of_a_role_is_asked_for_anew),
