@@ -38,8 +38,7 @@ void apply_load_state(struct director *d, struct outbox *outbox)
 	for (uint32_t i = 0; i < d->workers.count; i++)
 		txn_observe_stamp(d, d->workers.entries[i]->registered_us);
 	if (unreadable && outbox)
-		outbox_log(outbox, LOG_LEVEL_ERROR,
-			   "job records could not be read and were left alone: count=%u",
+		outbox_log(outbox, LOG_LEVEL_ERROR, "ignoring unreadable job records: count=%u",
 			   unreadable);
 }
 
@@ -61,8 +60,8 @@ static void apply_schema_version(struct director *d, uint32_t version, struct ou
 		return;
 	}
 	if (version > d->schema_upgrade.version.committed && d->serving)
-		outbox_log(outbox, LOG_LEVEL_INFO, "state raised: level=%u from=%u", version,
-			   d->schema_upgrade.version.committed);
+		outbox_log(outbox, LOG_LEVEL_INFO, "state schema upgraded: level=%u from=%u",
+			   version, d->schema_upgrade.version.committed);
 	schema_upgrade_set_committed(d, version);
 }
 
@@ -78,7 +77,7 @@ void apply_snapshot(struct director *d, struct outbox *outbox)
 {
 	struct bytes key;
 
-	leadership_stop(d, "the state was replaced", outbox);
+	leadership_stop(d, "a snapshot replaced the state", outbox);
 	apply_load_state(d, outbox);
 	apply_schema_version(d, schema_version_read(d->map), outbox);
 	if (!d->state_unsupported && state_key_find_unknown(d->map, &key))
@@ -101,8 +100,8 @@ static void apply_job(struct director *d, struct bytes name, struct bytes record
 		return;
 	}
 	if (job_decode(record, &job) != OK || !id_equal(job.id, id)) {
-		outbox_log(outbox, LOG_LEVEL_ERROR,
-			   "job record could not be read and was left alone: id=%s", id_text(id).s);
+		outbox_log(outbox, LOG_LEVEL_ERROR, "ignoring unreadable job record: id=%s",
+			   id_text(id).s);
 		return;
 	}
 	entry = job_index_update(&d->jobs, &job);

@@ -120,7 +120,7 @@ static void abort_commit_action(struct director *d, const struct commit_action *
 	case ON_COMMIT_REPLY_OK:
 	case ON_COMMIT_START_DRILL:
 		reply_error(&action->reply, EXIT_NO_DIRECTOR,
-			    "the commit's outcome is not known: ask again", outbox);
+			    "cannot confirm that the change was committed; try again", outbox);
 		break;
 	case ON_COMMIT_ACK_ATTACH:
 		attach_registration_failed(d, action);
@@ -177,7 +177,7 @@ void commit_handle_result(struct director *d, const struct notification *notific
 		roll_back(d, batch, outbox);
 		txn_back_off(d);
 		outbox_log(outbox, LOG_LEVEL_WARN,
-			   "batch was not committed, deciding anew: why=\"%s\" jobs=%u",
+			   "batch was not committed, rolling back: why=\"%s\" jobs=%u",
 			   err_text(notification->batch.err), batch->job_count);
 	}
 	release_batch(d, batch);

@@ -78,7 +78,7 @@ void leadership_handle_change(struct director *d, const struct notification *not
 	if (d->serving && should_serve &&
 	    epoch_cmp(d->fence.epoch, notification->leader.epoch) == 0)
 		return;
-	leadership_stop(d, should_serve ? "a new epoch" : "another leads, or none", outbox);
+	leadership_stop(d, should_serve ? "the epoch changed" : "no longer the leader", outbox);
 	failover_handle_leader(d, notification, outbox);
 	if (should_serve)
 		start_serving(d, notification, outbox);

@@ -58,15 +58,15 @@ const char *admission_check_spec(const struct director *d, const struct job_spec
 {
 	*code = EXIT_USAGE;
 	if (spec->not_before_us && spec->not_before_us + START_TIME_PAST_MAX_US < d->wall_us)
-		return "the time at which it is to begin has passed";
+		return "the job's start time has passed";
 	*code = EXIT_NO_DIRECTOR;
 	if ((job_spec_has_extensions(spec) && !schema_upgrade_reached(d, SCHEMA_STEPS)) ||
 	    (job_spec_has_parallel_steps(spec) &&
 	     !schema_upgrade_reached(d, SCHEMA_PARALLEL_STEPS)) ||
 	    ((spec->dependencies.len > 0 || spec->array.step > 0) &&
 	     !schema_upgrade_reached(d, SCHEMA_ARRAYS)))
-		return "not all nodes run a version that knows this kind of job: upgrade them, "
-		       "then try again";
+		return "some nodes run a version that does not support this kind of job; upgrade "
+		       "them, then try again";
 	return NULL;
 }
 
@@ -102,11 +102,12 @@ const char *admission_check_capacity(const struct director *d, char out[REASON_T
 			 d->jobs.active.count);
 	else if (kv_size(d->map) + d->batches.unsent_bytes + d->pending_submits.bytes >=
 		 d->config.state_max)
-		snprintf(out, REASON_TEXT_MAX, "the state is full (%zu MiB): try again in 60 s",
+		snprintf(out, REASON_TEXT_MAX,
+			 "the cluster state is full (%zu MiB): try again in 60 s",
 			 kv_size(d->map) >> 20);
 	else if (d->pending_submits.count >= PENDING_SUBMITS_MAX ||
 		 d->pending_submits.bytes >= PENDING_BYTES_MAX)
-		snprintf(out, REASON_TEXT_MAX, "too many submits at once: try again in 1 s");
+		snprintf(out, REASON_TEXT_MAX, "too many submissions at once: try again in 1 s");
 	else if (d->retention.key_count >= IDEMPOTENCY_KEYS_MAX)
 		snprintf(out, REASON_TEXT_MAX,
 			 "too many idempotency keys are kept: try again in 60 s");
@@ -143,8 +144,10 @@ bool admission_deduplicate(struct director *d, const struct submit_request *subm
 	*key_expiry_us =
 		timestamped ? created_us + keep_us : now_us + USER_KEY_TTL_S * UINT64_C(1000000);
 	if (pending_submits_has_key(&d->pending_submits, submit->key)) {
-		reply_refuse(d, reply, EXIT_NO_DIRECTOR,
-			     "the same submit is being committed: ask again", outbox);
+		reply_refuse(
+			d, reply, EXIT_NO_DIRECTOR,
+			"a submission with the same idempotency key is being committed; try again",
+			outbox);
 	} else if (kv_get(d->map, state_key_bytes(&key), &value) == OK &&
 		   idempotency_record_decode(value, &record) == OK && record.expires_us > now_us) {
 		if (record.digest != digest) {
@@ -158,13 +161,13 @@ bool admission_deduplicate(struct director *d, const struct submit_request *subm
 		   (created_us + keep_us <= now_us || created_us > now_us + keep_us)) {
 		if (!d->admission.skew_logged)
 			outbox_log(outbox, LOG_LEVEL_WARN,
-				   "a submit comes from another time, by its clock or ours: "
-				   "ahead_s=%lld; `witan doctor` says whose is wrong",
+				   "submission refused, client and director clocks may differ: "
+				   "ahead_s=%lld; check them with `witan doctor`",
 				   ((long long)created_us - (long long)now_us) / 1000000);
 		d->admission.skew_logged = true;
 		reply_refuse(d, reply, EXIT_CONFIG,
-			     "the submit's key is too old to know whether it was accepted before "
-			     "(or the clocks of client and director differ)",
+			     "cannot tell whether the job was already submitted: its idempotency "
+			     "key is too old, or the clocks of client and director differ",
 			     outbox);
 	} else {
 		return false;

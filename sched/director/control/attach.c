@@ -97,8 +97,7 @@ static void reconcile_attempt(struct director *d, struct worker_entry *worker,
 		worker_command_start(d, entry, outbox);
 		worker_command_cancel(d, entry, outbox);
 	} else {
-		snprintf(reason, sizeof(reason),
-			 "its worker does not have the attempt any more%s%.80s",
+		snprintf(reason, sizeof(reason), "the attempt was lost on its worker%s%.80s",
 			 attach->lost_reason[0] ? ": " : "", attach->lost_reason);
 		(void)job_attempts_lose(d, entry, rebooted ? JOB_LOSS_WORKER : JOB_LOSS_ATTEMPT,
 					reason, true);
@@ -122,7 +121,8 @@ static void kill_stray_attempts(struct director *d, struct worker_entry *worker,
 			worker->must_reattach = true;
 			continue;
 		}
-		worker_command_kill(d, worker, item->attempt, true, "given up", outbox);
+		worker_command_kill(d, worker, item->attempt, true,
+				    "no longer assigned to this worker", outbox);
 	}
 }
 
@@ -212,12 +212,12 @@ static const char *check_attach(const struct director *d, const struct worker_en
 
 	if (foreign && attach->held_count > 0 &&
 	    !id_equal(attach->highest_fence.store, d->failover.retired_store))
-		return "it holds attempts of another store";
+		return "the worker still has jobs from another store";
 	if (!foreign && epoch_cmp(attach->highest_fence.epoch, d->fence.epoch) > 0)
-		return "it has seen a later director";
+		return "the worker has seen a newer director";
 	if (attach->boot < worker->gossip_boot)
-		return "its data directory was copied or put back: a later life of this node is "
-		       "known";
+		return "the cluster knows a newer boot of this node; its data directory was copied "
+		       "or restored";
 	return NULL;
 }
 

@@ -13,13 +13,14 @@ const char *authorize_job_spec(const struct job_spec *spec, uint32_t author_uid)
 const char *authorize_change(uint32_t uid, uint32_t owner_uid)
 {
 	if (uid != ROOT_UID && uid != owner_uid)
-		return "it belongs to another user: only that one and root may change it";
+		return "it belongs to another user; only its owner and root may change it";
 	return NULL;
 }
 
 const char *authorize_worker_leave(struct id sender, struct id worker)
 {
 	if (!id_equal(sender, worker))
-		return "only the node itself says that it leaves";
+		return "a leave request must come from the node itself; run `witan node leave` "
+		       "there";
 	return NULL;
 }

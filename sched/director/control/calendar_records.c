@@ -74,8 +74,7 @@ void calendar_records_apply(struct director *d, enum state_kind kind, struct byt
 		next_runs_remove(&d->next_runs, name);
 	else if (kind == STATE_CALENDAR && (calendar_record_decode(value, &record) != OK ||
 					    next_runs_set(&d->next_runs, name, &record) != OK))
-		outbox_log(outbox, LOG_LEVEL_ERROR,
-			   "calendar entry could not be read and was left alone: name=%.*s",
+		outbox_log(outbox, LOG_LEVEL_ERROR, "ignoring unreadable calendar entry: name=%.*s",
 			   (int)name.len, (const char *)name.data);
 	else if (kind == STATE_FIRED && fired_record_decode(value, &fired) == OK)
 		next_runs_apply_fired(&d->next_runs, name, &fired);

@@ -65,7 +65,7 @@ const char *calendar_runner_check_job(const struct director *d, const struct job
 {
 	*code = EXIT_USAGE;
 	if (spec->dependencies.len > 0)
-		return "what begins again and again can not wait for one job: leave out `after`";
+		return "a calendar job cannot depend on other jobs; remove `after`";
 	return admission_check_job(d, spec, reason, code);
 }
 
@@ -79,9 +79,8 @@ static void skip_run(struct director *d, struct next_run *item, struct id job, c
 	snprintf(record.reason, sizeof(record.reason), "%s", reason);
 	if (!calendar_records_read_fired(d, item->name, &previous) ||
 	    strcmp(previous.reason, record.reason) != 0)
-		outbox_log(outbox, LOG_LEVEL_WARN,
-			   "calendar entry begins no job: name=%s why=\"%s\"", item->name,
-			   record.reason);
+		outbox_log(outbox, LOG_LEVEL_WARN, "calendar run skipped: name=%s why=\"%s\"",
+			   item->name, record.reason);
 	calendar_records_stage_fired(d, batch, item->name, &record);
 	item->batch_token = batch->token;
 }
@@ -97,7 +96,7 @@ static enum err build_job(struct director *d, const struct next_run *item, struc
 	enum err err;
 
 	if (!calendar_records_read(d, item->name, &record)) {
-		snprintf(reason, JOB_FILE_ERROR_MAX, "its row can not be read");
+		snprintf(reason, JOB_FILE_ERROR_MAX, "cannot read the calendar entry");
 		return ERR_NOT_FOUND;
 	}
 	*uid = record.uid;
@@ -124,7 +123,7 @@ static bool start_run(struct director *d, struct next_run *item, struct outbox *
 	bool started;
 
 	if (item->no_overlap && previous && !job_state_is_ended(previous->state)) {
-		skip_run(d, item, item->last_job, "the job before it had not ended", outbox);
+		skip_run(d, item, item->last_job, "the previous job had not ended", outbox);
 		return true;
 	}
 	if (build_job(d, item, &file, &uid, reason) != OK) {

@@ -15,7 +15,8 @@ void deferred_actions_add(struct director *d, const struct job_entry *entry,
 			  struct outbox *outbox)
 {
 	if (d->deferred_actions.count == DEFERRED_REQUESTS_MAX) {
-		reply_refuse(d, reply, EXIT_NO_DIRECTOR, "the job is changing: ask again", outbox);
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR,
+			     "too many job actions are pending; try again", outbox);
 		return;
 	}
 	GROW(d->deferred_actions.items, d->deferred_actions.capacity, d->deferred_actions.count + 1,

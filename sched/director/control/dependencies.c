@@ -27,18 +27,17 @@ static enum prerequisite_status check_prerequisite(const struct director *d,
 	if (!dependency->must_succeed)
 		return PREREQUISITE_MET;
 	if (!entry || txn_read_job(d, entry, &job) != OK) {
-		snprintf(reason, JOB_REASON_MAX, "nobody knows any more how job %.8s ended",
-			 dependency->job);
+		snprintf(reason, JOB_REASON_MAX,
+			 "the result of prerequisite %.8s is no longer available", dependency->job);
 		return PREREQUISITE_FAILED;
 	}
 	if (job_succeeded(&job))
 		return PREREQUISITE_MET;
-	snprintf(reason, JOB_REASON_MAX, "job %.8s, which had to go well before it, %s",
-		 dependency->job,
+	snprintf(reason, JOB_REASON_MAX, "prerequisite job %.8s %s", dependency->job,
 		 job.state == JOB_FAILED      ? "failed"
 		 : job.state == JOB_ABORTED   ? "was aborted"
 		 : job.state == JOB_CANCELLED ? "was cancelled"
-					      : "did not");
+					      : "did not succeed");
 	return PREREQUISITE_FAILED;
 }
 

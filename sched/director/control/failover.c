@@ -48,7 +48,8 @@ bool failover_may_commit(const struct director *d)
 const char *failover_check_writable(const struct director *d)
 {
 	if (d->failover.split_brain)
-		return "two generations met: look at `witan store`, then retire one";
+		return "split brain: the store has two generations; see `witan store`, then retire "
+		       "one";
 	return NULL;
 }
 
@@ -187,7 +188,7 @@ void failover_start(struct director *d, struct outbox *outbox)
 	if (f->shutting_down)
 		return; /* re-elected during shutdown: leave the records alone */
 	if (f->holding) {
-		outbox_log(outbox, LOG_LEVEL_WARN, "role is kept for another: %s",
+		outbox_log(outbox, LOG_LEVEL_WARN, "role is kept for another node: %s",
 			   role_held_text(&f->held, text));
 	} else if (f->has_held && f->has_role && !ours) {
 		assume_role(d, ROLE_CAUSE_SWITCHED_OVER, f->role.node, f->held.by_operator);
@@ -350,7 +351,8 @@ static void abandon_handover(struct director *d, struct outbox *outbox)
 		fail_handover(d, EXIT_NO_DIRECTOR, ERROR_NO_DIRECTOR, outbox);
 		return;
 	}
-	snprintf(reason, sizeof(reason), "%.64s did not take the role over: nothing has changed",
+	snprintf(reason, sizeof(reason),
+		 "%.64s did not take over as director in time; nothing has changed",
 		 f->handover.marker.name);
 	outbox_log(outbox, LOG_LEVEL_WARN, "role was not handed over: to=%s",
 		   f->handover.marker.name);
@@ -385,12 +387,14 @@ static void wait_for_local_jobs(struct director *d, struct outbox *outbox)
 	struct worker_entry *worker = worker_table_find(&d->workers, d->config.self);
 
 	if (!standbys_is_ready(standbys_find(d, d->failover.handover.target))) {
-		fail_handover(d, EXIT_ERROR, "uncoupled: the standby is not up to date any more",
-			      outbox);
+		fail_handover(d, EXIT_ERROR,
+			      "cannot switch over: the standby is no longer up to date", outbox);
 	} else if (failover_local_attempts(d) == 0) {
 		start_marking(d, d->failover.handover.target, HANDOVER_MARKER_TTL_US);
 	} else if (d->now_us >= d->failover.handover.deadline_us) {
-		fail_handover(d, EXIT_TIMEOUT, "the director's own worker still runs something",
+		fail_handover(d, EXIT_TIMEOUT,
+			      "timed out waiting for jobs on the director's own worker; use "
+			      "--force to switch anyway",
 			      outbox);
 	} else if (worker) {
 		worker->backing_off = true;
@@ -415,7 +419,7 @@ void failover_committed(struct director *d, const struct commit_action *action,
 		return;
 	}
 	outbox_log(outbox, LOG_LEVEL_INFO,
-		   "role taken on: how=%s from=%s epoch=%" PRIu64 ".%" PRIu64 " took_ms=%" PRIu64,
+		   "role assumed: how=%s from=%s epoch=%" PRIu64 ".%" PRIu64 " took_ms=%" PRIu64,
 		   role_cause_name(f->role.cause),
 		   f->role.previous_name[0] ? f->role.previous_name : "nobody",
 		   f->role.epoch.generation, f->role.epoch.term, f->role.outage_ms);
@@ -469,9 +473,11 @@ void failover_handle_leader(struct director *d, const struct notification *notif
 		return;
 	must(!d->serving);
 	if (notification->leader.is_self) {
-		fail_handover(d, EXIT_ERROR, "the role came back: nothing has changed", outbox);
+		fail_handover(d, EXIT_ERROR,
+			      "switch-over failed: the same director was elected again", outbox);
 	} else if (!is_target) {
-		fail_handover(d, EXIT_ERROR, "another took the role over: see `witan director`",
+		fail_handover(d, EXIT_ERROR,
+			      "a different scheduler became director; see `witan director`",
 			      outbox);
 	} else {
 		complete_handover(d, outbox);
@@ -487,7 +493,7 @@ void failover_handle_shutdown(struct director *d, const struct notification *not
 
 	f->shutting_down = true;
 	if (handover->phase == HANDOVER_WAITING)
-		fail_handover(d, EXIT_NO_DIRECTOR, "the director is being stopped: ask again",
+		fail_handover(d, EXIT_NO_DIRECTOR, "the director is shutting down; try again",
 			      outbox);
 	if (!d->serving) {
 		notify_stopped(outbox);
@@ -565,7 +571,7 @@ void failover_override_hold(struct director *d, const struct reply_target *reply
 	must(f->holding);
 	snprintf(text, sizeof(text), "%s -> %s", f->held.name,
 		 failover_node_name(d, d->config.self, own_name));
-	end_hold(d, "a person switched over", true, outbox);
+	end_hold(d, "an operator switched over", true, outbox);
 	txn_audit(d, pending_batches_current(&d->batches), reply->uid, reply->peer.id,
 		  "switch-over", text);
 	f->override_reply = *reply;
@@ -586,7 +592,8 @@ static void check_hold(struct director *d, struct outbox *outbox)
 						    .leader = {.node_id = f->held.node}};
 
 		f->hand_back_us = d->now_us + TRANSFER_RETRY_US;
-		outbox_log(outbox, LOG_LEVEL_INFO, "role goes back: to=%s", f->held.name);
+		outbox_log(outbox, LOG_LEVEL_INFO, "role is being handed back: to=%s",
+			   f->held.name);
 		outbox_notify(outbox, &notification);
 	}
 }

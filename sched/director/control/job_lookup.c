@@ -90,8 +90,8 @@ static void defer_not_found(struct director *d, const char *name, const struct r
 			    struct outbox *outbox)
 {
 	if (d->job_lookup.deferred_count == DEFERRED_REQUESTS_MAX) {
-		reply_refuse(d, reply, EXIT_NO_DIRECTOR, "too many questions at once: ask again",
-			     outbox);
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR,
+			     "too many job lookups are pending; try again", outbox);
 		return;
 	}
 	GROW(d->job_lookup.deferred, d->job_lookup.deferred_capacity,
@@ -120,16 +120,16 @@ static struct job_entry *find_element(struct director *d, const char *name, cons
 		return NULL;
 	elements = job_index_as_array(&d->jobs, entry);
 	if (!elements)
-		snprintf(reason, sizeof(reason), "job %.8s is no array", array);
+		snprintf(reason, sizeof(reason), "job %.8s is not an array", array);
 	else if (text_to_u32(dot + 1, &index) != OK || !job_array_contains(&elements->range, index))
-		snprintf(reason, sizeof(reason), "array %.8s has no element %.9s: it has %s", array,
-			 dot + 1, job_array_text(&elements->range).s);
+		snprintf(reason, sizeof(reason), "array %.8s has no element %.9s; its range is %s",
+			 array, dot + 1, job_array_text(&elements->range).s);
 	else if (!(entry = job_index_find(&d->jobs, job_array_element_id(elements->job, index))) ||
 		 txn_read_job(d, entry, &job) != OK)
 		snprintf(reason, sizeof(reason), "element %s of array %.8s %s", dot + 1, array,
 			 index < elements->progress.next_index
-				 ? "has ended, and history has no room for more of it"
-				 : "has not begun yet");
+				 ? "has ended and is no longer in the job history"
+				 : "has not started yet");
 	if (!reason[0])
 		return entry;
 	reply_refuse(d, reply, EXIT_ERROR, reason, outbox);
@@ -148,14 +148,13 @@ struct job_entry *job_lookup(struct director *d, const char *prefix,
 	if (dot)
 		return find_element(d, prefix, dot, reply, outbox);
 	if (!parse_prefix(prefix, &lowest, &digits)) {
-		reply_refuse(d, reply, EXIT_USAGE, "this is no job id, nor the beginning of one",
-			     outbox);
+		reply_refuse(d, reply, EXIT_USAGE, "not a valid job id or id prefix", outbox);
 		return NULL;
 	}
 	count = count_matches(d, lowest, digits, &match);
 	if (count > 1) {
 		snprintf(reason, sizeof(reason),
-			 "more than one job begins with %.36s: give more of it", prefix);
+			 "more than one job id starts with %.36s; use a longer prefix", prefix);
 		reply_refuse(d, reply, EXIT_USAGE, reason, outbox);
 		return NULL;
 	}

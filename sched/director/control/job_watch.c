@@ -113,8 +113,8 @@ void job_watch_add(struct director *d, const struct job_entry *entry,
 	else if (wait_ms == 0 || job_cursor_changed(current_cursor(d, entry, &job), args->cursor))
 		send_status(d, entry, reply, outbox);
 	else if (waiters_add(&d->job_watch.waiters, &waiter) != OK)
-		reply_refuse(d, reply, EXIT_NO_DIRECTOR, "too many clients wait: ask again in 1 s",
-			     outbox);
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR,
+			     "too many clients are waiting for jobs; try again in 1 s", outbox);
 }
 
 void job_watch_notify(struct director *d, const struct job_entry *entry, struct outbox *outbox)

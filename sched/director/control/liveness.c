@@ -22,7 +22,7 @@ static void expire_lease(struct director *d, struct worker_entry *worker, struct
 	uint64_t lost_before = d->stats.lost;
 	uint64_t recheck_in_us = 0;
 
-	snprintf(reason, sizeof(reason), "worker %.64s was lost and its lease is over",
+	snprintf(reason, sizeof(reason), "worker %.64s was lost: its lease expired",
 		 worker_entry_name(worker, name));
 	for (struct job_entry *entry = worker_jobs_first(worker), *next; entry; entry = next) {
 		next = worker_jobs_next(entry);
@@ -35,7 +35,7 @@ static void expire_lease(struct director *d, struct worker_entry *worker, struct
 		leases_schedule_check(d, d->now_us + recheck_in_us);
 	if (d->stats.lost > lost_before)
 		outbox_log(outbox, LOG_LEVEL_WARN,
-			   "worker was lost, its lease is over: id=%s name=%s jobs=%" PRIu64,
+			   "worker was lost, lease expired: id=%s name=%s jobs=%" PRIu64,
 			   id_text(worker->id).s, name, d->stats.lost - lost_before);
 }
 
@@ -67,7 +67,7 @@ void liveness_turn(struct director *d, struct outbox *outbox)
 		if (worker->attached && d->now_us >= timeout_us) {
 			outbox_close_link(outbox, &worker->peer, PURPOSE_RPC);
 			worker->linked = false;
-			disconnect(d, worker, "it asked for no lease", outbox);
+			disconnect(d, worker, "it stopped renewing its lease", outbox);
 		}
 		if (worker->attached)
 			leases_schedule_check(d, timeout_us);

@@ -23,7 +23,8 @@ static void lose_pinned_jobs(struct director *d, struct worker_entry *worker)
 	char name[NAME_MAX_LEN + 1], reason[JOB_REASON_MAX];
 	struct queue_node *next;
 
-	snprintf(reason, sizeof(reason), "worker %.64s was lost, and its directory with it",
+	snprintf(reason, sizeof(reason),
+		 "worker %.64s was lost, along with the job's working directory",
 		 worker_entry_name(worker, name));
 	for (struct queue_node *node = worker_entry_first_pinned(worker); node; node = next) {
 		struct job_entry *entry = (struct job_entry *)node;

@@ -68,6 +68,6 @@ void reply_listing(struct director *d, const struct reply_target *reply,
 		   struct listing_builder *listing, struct outbox *outbox)
 {
 	if (!reply_try_listing(d, reply, listing, outbox))
-		reply_error(reply, EXIT_ERROR, "the table is too large: ask for fewer rows",
+		reply_error(reply, EXIT_ERROR, "the listing is too large; request fewer rows",
 			    outbox);
 }

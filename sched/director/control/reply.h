@@ -17,9 +17,9 @@ struct director;
 /* Buffer size for a formatted error message or wait reason. */
 #define REASON_TEXT_MAX         192u
 
-#define ERROR_NO_DIRECTOR       "no director now: ask again"
-#define ERROR_MALFORMED_REQUEST "the question can not be read"
-#define ERROR_JOB_GONE          "the job is no longer known"
+#define ERROR_NO_DIRECTOR       "no director is active; try again"
+#define ERROR_MALFORMED_REQUEST "cannot decode the request's arguments"
+#define ERROR_JOB_GONE          "the job no longer exists"
 
 /* Report success with an empty body. */
 void reply_ok(const struct reply_target *reply, struct outbox *outbox);

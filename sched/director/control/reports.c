@@ -66,7 +66,7 @@ static void record_drained(struct director *d, struct job_entry *entry,
 	struct pending_batch *batch = NULL;
 	struct job job;
 
-	snprintf(reason, sizeof(reason), "worker %.64s was drained, its deadline is over",
+	snprintf(reason, sizeof(reason), "worker %.64s was drained and the deadline passed",
 		 worker_entry_name(entry->worker, name));
 	if (started) {
 		batch = job_attempts_lose(d, entry, JOB_LOSS_WORKER, reason, true);

@@ -37,9 +37,9 @@ static const char *pinned_reason(const struct director *d, const struct job_entr
 		worker ? worker_entry_reject_reason(&d->workers, worker) : "not known";
 	char name[NAME_MAX_LEN + 1];
 
-	snprintf(out, REASON_TEXT_MAX, "worker %s, which has its directory, is %s",
+	snprintf(out, REASON_TEXT_MAX, "worker %s, which has its working directory, is %s",
 		 worker ? worker_entry_name(worker, name) : "",
-		 obstacle ? obstacle : "free: its turn comes next");
+		 obstacle ? obstacle : "available; the job starts next");
 	return out;
 }
 
@@ -50,7 +50,7 @@ const char *wait_reason_queued(const struct director *d, const struct job_entry 
 
 	entry = job_entry_queued_step(entry);
 	if (!entry->flow) {
-		snprintf(out, REASON_TEXT_MAX, "it is being ended");
+		snprintf(out, REASON_TEXT_MAX, "the job is ending");
 		return out;
 	}
 	requirements = placement_class_requirements(entry->flow->job_class);
@@ -63,7 +63,7 @@ const char *wait_reason_queued(const struct director *d, const struct job_entry 
 	if (entry->pinned && failover_may_assign(d))
 		return pinned_reason(d, entry, out);
 	if (!failover_may_assign(d)) {
-		snprintf(out, REASON_TEXT_MAX, "the role of the director is moving");
+		snprintf(out, REASON_TEXT_MAX, "scheduling is paused while the director changes");
 	} else {
 		struct wait_reason_cache *cache = d->wait_reason_cache;
 
@@ -109,23 +109,24 @@ const char *wait_reason_unreachable(const struct director *d, const struct job_e
 		return NULL;
 	if (!entry->worker) {
 		snprintf(reason, REASON_TEXT_MAX,
-			 "the job is unknown: its worker can not be reached");
+			 "the job's worker is unreachable, so its state is unknown");
 		return reason;
 	}
 	worker_entry_name(entry->worker, name);
 	expiry_us = worker_entry_lease_expiry_us(entry->worker, d->config.lease_ms);
 	if (job_entry_is_stale(entry))
 		snprintf(reason, REASON_TEXT_MAX,
-			 "worker %.64s was removed and came back with it: `witan node restore`, or "
-			 "discard, decides",
+			 "worker %.64s was removed and came back with this job; run `witan node "
+			 "restore` or `witan node discard`",
 			 name);
 	else if (entry->on_lost == ON_LOST_HOLD || expiry_us <= d->now_us)
 		snprintf(reason, REASON_TEXT_MAX,
-			 "the job is unknown until its worker %.64s is back", name);
+			 "worker %.64s is unreachable; the job's state is unknown until it returns",
+			 name);
 	else
 		snprintf(reason, REASON_TEXT_MAX,
-			 "the job is unknown: its worker %.64s can not be reached, and is lost in "
-			 "%" PRIu64 " s",
+			 "worker %.64s is unreachable; the job will be marked lost in %" PRIu64
+			 " s",
 			 name, (expiry_us - d->now_us) / 1000000 + 1);
 	return reason;
 }

@@ -102,8 +102,7 @@ bool worker_admin_resolve_stale(struct director *d, struct worker_entry *worker)
 		if (worker->stale_decision == STALE_JOBS_RESTORE)
 			job.assigned_us = txn_stamp(d);
 		else
-			job_fail(&job,
-				 "its worker was removed, and what it came back with discarded",
+			job_fail(&job, "discarded by an operator after its worker was removed",
 				 txn_stamp(d));
 		(void)txn_stage_job(d, entry, &job);
 	}

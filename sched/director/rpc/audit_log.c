@@ -19,6 +19,6 @@ void rpc_handle_audit(struct director *d, const struct rpc_request *request,
 	listing_init(&listing, audit_columns, FRAME_MAX / 2);
 	audit_write_listing(d->map, args.limit, &listing);
 	if (!reply_try_listing(d, reply, &listing, outbox))
-		reply_refuse(d, reply, EXIT_ERROR, "the table is too large: ask for fewer rows",
+		reply_refuse(d, reply, EXIT_ERROR, "the listing is too large; request fewer rows",
 			     outbox);
 }

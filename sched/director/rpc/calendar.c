@@ -24,10 +24,9 @@
 static void refuse_not_found(struct director *d, const char *name, const struct reply_target *reply,
 			     struct outbox *outbox)
 {
-	char reason[NAME_MAX_LEN + 64];
+	char reason[REASON_TEXT_MAX];
 
-	snprintf(reason, sizeof(reason),
-		 "nothing is called %s in the calendar: see `witan calendar list`", name);
+	snprintf(reason, sizeof(reason), "no calendar entry %s: see `witan calendar list`", name);
 	reply_refuse(d, reply, EXIT_ERROR, reason, outbox);
 }
 
@@ -40,12 +39,11 @@ static const char *check_change(const struct director *d, const struct calendar_
 
 	*code = EXIT_NO_DIRECTOR;
 	if (!schema_upgrade_reached(d, SCHEMA_SERVICES))
-		return "not every scheduler knows the calendar yet: upgrade the others, then ask "
-		       "again";
+		return "some schedulers do not support the calendar; upgrade them, then try again";
 	if (failover_check_writable(d))
 		return failover_check_writable(d);
 	if (!old && kv_size(d->map) >= d->config.state_max)
-		return "the state is full: try again in 60 s";
+		return "the cluster state is full: try again in 60 s";
 	*code = EXIT_DENIED;
 	if (denied)
 		return denied;
@@ -100,7 +98,8 @@ void rpc_handle_calendar_put(struct director *d, const struct rpc_request *reque
 	uint8_t code;
 
 	if (calendar_put_request_decode(request->arguments, name, &record) != OK) {
-		reply_refuse(d, reply, EXIT_USAGE, "the entry can not be read, or is too large",
+		reply_refuse(d, reply, EXIT_USAGE,
+			     "cannot decode the calendar entry: it is malformed or too large",
 			     outbox);
 		return;
 	}
@@ -281,6 +280,6 @@ void rpc_handle_calendar_list(struct director *d, const struct rpc_request *requ
 	if (item)
 		add_entry_row(d, &listing, item, true);
 	if (!reply_try_listing(d, reply, &listing, outbox))
-		reply_refuse(d, reply, EXIT_ERROR, "the table is too large: ask for one entry",
-			     outbox);
+		reply_refuse(d, reply, EXIT_ERROR,
+			     "the calendar listing is too large; request a single entry", outbox);
 }

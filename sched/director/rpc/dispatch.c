@@ -63,7 +63,7 @@ void rpc_dispatch_request(struct director *d, const struct event *event, struct 
 
 	if (rpc_request_decode(event->frame.body, &request) != OK) {
 		d->stats.malformed++;
-		reply_refuse(d, &reply, EXIT_USAGE, "the call can not be read", outbox);
+		reply_refuse(d, &reply, EXIT_USAGE, "cannot decode the request", outbox);
 		return;
 	}
 	reply.uid = request.uid;
@@ -74,5 +74,8 @@ void rpc_dispatch_request(struct director *d, const struct event *event, struct 
 	if (request.method < sizeof(handlers) / sizeof(*handlers) && handlers[request.method])
 		handlers[request.method](d, &request, &reply, outbox);
 	else
-		reply_refuse(d, &reply, EXIT_USAGE, "the director does not know this call", outbox);
+		reply_refuse(
+			d, &reply, EXIT_USAGE,
+			"the director does not support this request; it may run an older version",
+			outbox);
 }

@@ -16,13 +16,14 @@
 static const char *check_drill(const struct director *d)
 {
 	if (d->failover.holding || d->failover.has_held)
-		return "the role is kept for a director that was stopped: see `witan director`";
+		return "cannot run a drill: the role is held for a stopped director; see `witan "
+		       "director`";
 	if (failover_in_progress(d))
-		return "the role is moving already: ask again";
+		return "a change of director is already in progress; try again";
 	if (!standbys_first_ready(d))
-		return "uncoupled: no standby is up to date, nobody could take over";
+		return "cannot run a drill: no standby is up to date (uncoupled)";
 	if (!d->standbys.has_quorum)
-		return "without the director the others are no quorum: nobody could take over";
+		return "cannot run a drill: the other voters have no quorum without the director";
 	return NULL;
 }
 
@@ -54,7 +55,7 @@ static void send_result(struct director *d, struct epoch before, const struct re
 
 	if (epoch_cmp(d->fence.epoch, before) <= 0 || d->failover.role_dirty ||
 	    !d->failover.has_role || !id_equal(role->node, d->config.self)) {
-		reply_error(reply, EXIT_NO_DIRECTOR, "the role has not moved yet", outbox);
+		reply_error(reply, EXIT_NO_DIRECTOR, "no failover has happened yet", outbox);
 		return;
 	}
 	if (epoch_cmp(role->epoch, before) <= 0 || role->cause != ROLE_CAUSE_FAILED_OVER) {

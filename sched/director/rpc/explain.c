@@ -90,7 +90,8 @@ void rpc_handle_plan(struct director *d, const struct rpc_request *request,
 
 	if (submit_request_decode(request->arguments, &submit) != OK) {
 		reply_refuse(d, reply, EXIT_USAGE,
-			     "the job can not be read, or is larger than 64 KiB", outbox);
+			     "cannot decode the job: it is malformed or larger than 64 KiB",
+			     outbox);
 		return;
 	}
 	refusal = job_spec_validate(&submit.spec);
@@ -131,7 +132,7 @@ static void describe_parallel_steps(const struct job_entry *entry, const struct 
 		if (entry->worker)
 			len += (size_t)snprintf(out + len, size - len, "%s%s on %s%s", comma, step,
 						worker_entry_name(entry->worker, name),
-						job_entry_is_unknown(entry) ? " (not reached)"
+						job_entry_is_unknown(entry) ? " (unreachable)"
 									    : "");
 		else if (!job_state_is_ended(entry->state))
 			len += (size_t)snprintf(out + len, size - len, "%s%s is %s", comma, step,
@@ -146,7 +147,7 @@ static void describe_job(const struct director *d, const struct job_entry *entry
 	const char *unreachable;
 
 	if (job->state == JOB_QUEUED)
-		snprintf(out, size, "it waits: %s", wait_reason_queued(d, entry, reason));
+		snprintf(out, size, "it is queued: %s", wait_reason_queued(d, entry, reason));
 	else if (entry->next_step && !job_state_is_ended(job->state))
 		describe_parallel_steps(entry, job, out, size);
 	else if (job->state == JOB_PENDING)
@@ -159,16 +160,16 @@ static void describe_job(const struct director *d, const struct job_entry *entry
 		snprintf(out, size, "it is %s on %s, attempt %" PRIu32, job_state_name(job->state),
 			 worker_entry_name(entry->worker, name), job->attempt);
 	else if (job->state == JOB_DONE || job->state == JOB_EXECUTED)
-		snprintf(out, size, "it has ended well");
+		snprintf(out, size, "it has succeeded");
 	else if (job->state == JOB_FAILED || job->state == JOB_ABORTED)
 		snprintf(out, size,
 			 "it has %s%s%s: see `witan logs` and `witan job show`; `witan job retry` "
-			 "begins it again",
+			 "runs it again",
 			 job->state == JOB_FAILED ? "failed" : "been aborted",
 			 job->state == JOB_FAILED && job->reason[0] ? ", " : "",
 			 job->state == JOB_FAILED ? job->reason : "");
 	else if (job->state == JOB_CANCELLED)
-		snprintf(out, size, "it was given up: %s", job->reason);
+		snprintf(out, size, "it is cancelled: %s", job->reason);
 	else
 		snprintf(out, size, "it is %s%s%s", job_state_name(job->state),
 			 job->reason[0] ? ": " : "", job->reason);

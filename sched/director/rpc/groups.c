@@ -136,7 +136,8 @@ static const char *merge_update(const struct group_record *current, uint32_t fie
 	 * together. */
 	if (will_be_fixed &&
 	    ((fields & GROUP_FIELD_MEMBERS) ? !(fields & GROUP_FIELD_POLICY) : !was_fixed))
-		return "fixed-priority goes by the order of the members: say policy and members";
+		return "fixed-priority ranks members in the order given; specify policy and "
+		       "members together";
 	if (!(fields & GROUP_FIELD_POLICY))
 		record->policy = current->policy;
 	if (!(fields & GROUP_FIELD_MEMBERS)) {
@@ -161,7 +162,7 @@ void rpc_handle_group_set(struct director *d, const struct rpc_request *request,
 		return;
 	}
 	if (group_record_decode(args.record, &record) != OK) {
-		reply_refuse(d, reply, EXIT_USAGE, "the group can not be read", outbox);
+		reply_refuse(d, reply, EXIT_USAGE, "cannot decode the group definition", outbox);
 		return;
 	}
 	current = worker_group_find(&d->workers, args.name);
@@ -169,7 +170,7 @@ void rpc_handle_group_set(struct director *d, const struct rpc_request *request,
 		error = merge_update(&current->record, args.fields, &record);
 		buffer_clear(&d->scratch.record);
 		if (!error && group_record_encode(&record, &d->scratch.record) != OK)
-			error = "that is too long for a group";
+			error = "the group definition is too large";
 		args.record = buffer_bytes(&d->scratch.record);
 	}
 	error = error ? error : group_record_validate(args.name, &record);

@@ -137,7 +137,7 @@ static const char *skip_step(struct director *d, struct job *job, const char *na
 	if (job->parallel_steps.len == 0)
 		return job_skip(job, step, txn_stamp(d), &d->scratch.step_results);
 	if (!name[0])
-		return "several of its steps are under way: say which";
+		return "the job has parallel steps in progress; specify which step to skip";
 	return parallel_skip_step(job, step, txn_stamp(d), txn_step_buffers(d));
 }
 
@@ -149,11 +149,11 @@ static const char *check_array_action(const struct director *d, const struct job
 	if (!job_is_array(job))
 		return NULL;
 	if (action == JOB_ACTION_SKIP || (action == JOB_ACTION_ABORT && active))
-		return "an array is stopped or cancelled as a whole; abort or skip one of its "
-		       "elements: ID.INDEX";
+		return "cannot abort or skip an array; stop or cancel it as a whole, or name one "
+		       "element as ID.INDEX";
 	if (action == JOB_ACTION_RETRY && active && arrays_count_elements(d, entry, job).failed > 0)
-		return "the array has not ended: retry all that failed when it has, or one of them "
-		       "now: ID.INDEX";
+		return "the array has not ended; retry it when it has, or retry one element now as "
+		       "ID.INDEX";
 	return NULL;
 }
 
@@ -164,7 +164,8 @@ static const char *check_element_action(const struct director *d, const struct j
 
 	if (elements && entry->ended &&
 	    (action == JOB_ACTION_ARCHIVE || !elements->entry || elements->entry->ended))
-		return "it is an element of an array that has ended: do that with the whole array";
+		return "cannot apply this action to an ended array element; apply it to the whole "
+		       "array";
 	return NULL;
 }
 
@@ -285,10 +286,10 @@ void rpc_handle_job_action(struct director *d, const struct rpc_request *request
 		return;
 	}
 	if (!schema_upgrade_reached(d, SCHEMA_STEPS)) {
-		reply_refuse(
-			d, reply, EXIT_NO_DIRECTOR,
-			"not all nodes run a version that knows this: upgrade them, then try again",
-			outbox);
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR,
+			     "some nodes run a version that does not support this action; upgrade "
+			     "them, then try again",
+			     outbox);
 		return;
 	}
 	entry = job_lookup(d, args.prefix, reply, outbox);

@@ -105,7 +105,7 @@ static void add_reason_cell(const struct director *d, struct listing_builder *li
 	else if (job_entry_is_unknown(entry))
 		listing_text(listing, wait_reason_unreachable(d, entry, reason));
 	else if (entry->preassigned)
-		listing_text(listing, "next at that worker, when a slot is free there");
+		listing_text(listing, "assigned; waiting for a free slot on the worker");
 	else
 		listing_text(listing, job->reason);
 }

@@ -27,7 +27,7 @@
 static void refuse_not_found(struct director *d, const char *name, const struct reply_target *reply,
 			     struct outbox *outbox)
 {
-	char reason[NAME_MAX_LEN + 64];
+	char reason[REASON_TEXT_MAX];
 
 	snprintf(reason, sizeof(reason), "no service %s: see `witan service list`", name);
 	reply_refuse(d, reply, EXIT_ERROR, reason, outbox);
@@ -65,8 +65,8 @@ static bool check_calendar_users(const struct director *d, const char *service, 
 			continue;
 		options.settings = record.settings;
 		if (job_file_parse(text, &options, &file, error) != OK) {
-			snprintf(reason, SERVICE_ERROR_MAX, "%s in the calendar could not run it%s",
-				 name, error);
+			snprintf(reason, SERVICE_ERROR_MAX,
+				 "calendar entry %s cannot run the new job file%s", name, error);
 			return false;
 		}
 		job_file_fini(&file);
@@ -85,11 +85,11 @@ static const char *check_change(const struct director *d, const char *name, uint
 
 	*code = EXIT_NO_DIRECTOR;
 	if (!schema_upgrade_reached(d, SCHEMA_SERVICES))
-		return "not every scheduler knows services yet: upgrade the others, then ask again";
+		return "some schedulers do not support services; upgrade them, then try again";
 	if (failover_check_writable(d))
 		return failover_check_writable(d);
 	if (!exists && kv_size(d->map) >= d->config.state_max)
-		return "the state is full: try again in 60 s";
+		return "the cluster state is full: try again in 60 s";
 	*code = EXIT_DENIED;
 	if (denied)
 		return denied;
@@ -148,12 +148,12 @@ static void remove_service(struct director *d, const struct rpc_request *request
 {
 	struct state_key key = state_key_named(STATE_SERVICE, name);
 	const char *user = find_calendar_user(d, name);
-	char reason[NAME_MAX_LEN + 64];
+	char reason[REASON_TEXT_MAX];
 	struct pending_batch *batch;
 
 	if (user) {
-		snprintf(reason, sizeof(reason), "%s in the calendar runs it: remove that first",
-			 user);
+		snprintf(reason, sizeof(reason),
+			 "calendar entry %s uses this service; remove the entry first", user);
 		reply_refuse(d, reply, EXIT_ERROR, reason, outbox);
 		return;
 	}
@@ -172,11 +172,10 @@ void rpc_handle_service_change(struct director *d, const struct rpc_request *req
 	uint8_t code;
 
 	if (service_request_decode(request->arguments, &args) != OK) {
-		reply_refuse(
-			d, reply, EXIT_USAGE,
-			"a service has a name of letters, digits and . _ -, and a job file of at "
-			"most 64 KiB",
-			outbox);
+		reply_refuse(d, reply, EXIT_USAGE,
+			     "invalid service: the name may contain only letters, digits and . _ "
+			     "-, and the job file is limited to 64 KiB",
+			     outbox);
 		return;
 	}
 	reason = check_change(d, args.name, request->uid, &code);
@@ -219,7 +218,7 @@ static void add_service_row(struct listing_builder *listing, struct bytes name,
 	listing_format(listing, "%.*s", (int)name.len, (const char *)name.data);
 	if (job_file_parse(service->text, &options, &file, reason) != OK) {
 		/* The file may use syntax from a newer version. */
-		listing_format(listing, "can not be read%.200s", reason);
+		listing_format(listing, "cannot parse the job file%.200s", reason);
 		listing_nil(listing);
 	} else {
 		for (uint32_t i = 0; i < file.parameters.count && len < sizeof(text); i++)
@@ -247,7 +246,8 @@ void rpc_handle_service_list(struct director *d, const struct rpc_request *reque
 		if (service_record_decode(value, &service) == OK)
 			add_service_row(&listing, name, &service);
 	if (!reply_try_listing(d, reply, &listing, outbox))
-		reply_refuse(d, reply, EXIT_ERROR, "the table is too large", outbox);
+		reply_refuse(d, reply, EXIT_ERROR,
+			     "the service listing is too large; request a single service", outbox);
 }
 
 /* The digest excludes the request's key. Each client generates a different one, yet the key in

@@ -87,7 +87,8 @@ void rpc_handle_submit(struct director *d, const struct rpc_request *request,
 
 	if (submit_request_decode(request->arguments, &submit) != OK) {
 		reply_refuse(d, reply, EXIT_USAGE,
-			     "the job can not be read, or is larger than 64 KiB", outbox);
+			     "cannot decode the job: it is malformed or larger than 64 KiB",
+			     outbox);
 		return;
 	}
 	origin.digest = idempotency_digest(request->arguments, request->uid);

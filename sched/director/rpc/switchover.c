@@ -45,12 +45,12 @@ static const char *check_target(const struct director *d, const struct worker_en
 	if (id_equal(worker->id, d->config.self))
 		snprintf(reason, REASON_TEXT_MAX, "%s is the director already", name);
 	else if (worker->has_node_info && !worker->is_scheduler)
-		snprintf(reason, REASON_TEXT_MAX, "%s is a worker: only a scheduler can direct",
-			 name);
+		snprintf(reason, REASON_TEXT_MAX,
+			 "%s is a worker; only a scheduler can become director", name);
 	else if (!standby || !standby->reachable)
-		snprintf(reason, REASON_TEXT_MAX, "%s can not be reached now", name);
+		snprintf(reason, REASON_TEXT_MAX, "%s is unreachable", name);
 	else if (!standby->is_voter)
-		snprintf(reason, REASON_TEXT_MAX, "%s does not vote yet: see `witan director`",
+		snprintf(reason, REASON_TEXT_MAX, "%s is not a voter yet: see `witan director`",
 			 name);
 	else
 		snprintf(reason, REASON_TEXT_MAX, "%s is not up to date: see `witan director`",
@@ -66,9 +66,8 @@ static void start_switchover(struct director *d, const struct switchover_request
 
 	if (failover_local_attempts(d) > 0 && !args->force && !args->wait) {
 		snprintf(reason, sizeof(reason),
-			 "the director's own worker runs %u: --wait waits for it, --force lets it "
-			 "go "
-			 "on",
+			 "the director's own worker is running %u job(s); use --wait, or --force "
+			 "to switch anyway",
 			 failover_local_attempts(d));
 		reply_refuse(d, reply, EXIT_ERROR, reason, outbox);
 		return;
@@ -90,19 +89,22 @@ void rpc_handle_switchover(struct director *d, const struct rpc_request *request
 		return;
 	}
 	if (d->failover.shutting_down) {
-		reply_refuse(d, reply, EXIT_NO_DIRECTOR, "the director is being stopped: ask again",
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR, "the director is shutting down; try again",
 			     outbox);
 		return;
 	}
 	if (failover_in_progress(d) || d->failover.override_pending) {
-		reply_refuse(d, reply, EXIT_NO_DIRECTOR, "the role is moving already: ask again",
-			     outbox);
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR,
+			     "a change of director is already in progress; try again", outbox);
 		return;
 	}
 	/* A preference overrides neither a hold, another preferred director nor an operator. */
 	if (args.preferred &&
 	    (d->failover.holding || d->config.preferred || d->failover.role.by_operator)) {
-		reply_refuse(d, reply, EXIT_ERROR, "a preference does not count now", outbox);
+		reply_refuse(d, reply, EXIT_ERROR,
+			     "preference ignored: the role is held, or the director is preferred "
+			     "or was chosen by an operator",
+			     outbox);
 		return;
 	}
 	if (args.to[0] && !find_node(d, args.to, &worker, text)) {
@@ -115,7 +117,7 @@ void rpc_handle_switchover(struct director *d, const struct rpc_request *request
 	}
 	reason = worker  ? check_target(d, worker, text)
 		 : ready ? NULL
-			 : "uncoupled: no standby is up to date";
+			 : "cannot switch over: no standby is up to date (uncoupled)";
 	if (reason)
 		reply_refuse(d, reply, EXIT_ERROR, reason, outbox);
 	else

@@ -31,7 +31,8 @@ static const char *worker_note(const struct director *d, const struct worker_ent
 	if (stale_count == 0)
 		return worker_entry_status_reason(&d->workers, worker, reason);
 	snprintf(reason, WORKER_ENTRY_REASON_MAX,
-		 "came back after its removal with %u: `witan node restore %.64s`, or discard",
+		 "came back after removal with %u stale job(s); run `witan node restore %.64s` or "
+		 "`witan node discard`",
 		 stale_count, worker_entry_name(worker, name));
 	return reason;
 }
@@ -109,11 +110,13 @@ static const char *check_removal(const struct director *d, const struct worker_e
 	worker_entry_name(worker, name);
 	if (worker->attached)
 		snprintf(reason, REASON_TEXT_MAX,
-			 "%.64s is connected: end its node first, by `witan node leave` there",
+			 "cannot remove %.64s while it is connected; run `witan node leave` on "
+			 "that node",
 			 name);
 	else if (worker->used_slots > 0 && d->now_us < expiry_us)
 		snprintf(reason, REASON_TEXT_MAX,
-			 "%u jobs may still run on %.64s: their lease is over in %" PRIu64 " s",
+			 "cannot remove the worker yet: %u job(s) may still run on %.64s; its "
+			 "lease expires in %" PRIu64 " s",
 			 worker->used_slots, name, (expiry_us - d->now_us) / 1000000 + 1);
 	else
 		return NULL;
@@ -125,7 +128,7 @@ static const char *decide_stale_jobs(struct director *d, struct worker_entry *wo
 {
 	worker->stale_decision = decision;
 	if (!worker_admin_resolve_stale(d, worker))
-		return "no job is left there from before a removal";
+		return "the worker has no stale jobs from before a removal";
 	return NULL;
 }
 
@@ -243,11 +246,10 @@ void rpc_handle_worker_admin(struct director *d, const struct rpc_request *reque
 	if (!worker)
 		return;
 	if (!schema_upgrade_reached(d, SCHEMA_ADMIN_STATE) && args.action != WORKER_ACTION_QUERY) {
-		reply_refuse(
-			d, reply, EXIT_NO_DIRECTOR,
-			"not before every scheduler is of this version: see `witan director -o "
-			"wide`",
-			outbox);
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR,
+			     "this action needs a newer version on every scheduler: see `witan "
+			     "director -o wide`",
+			     outbox);
 		return;
 	}
 	before = worker->admin;

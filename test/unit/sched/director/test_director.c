@@ -67,7 +67,7 @@ static void a_job_id_must_be_one_and_only_one(void **state)
 		struct heard_answer *a = answer_of(w, by_prefix(w, RPC_JOB, one));
 
 		found |= a->code == EXIT_USAGE &&
-			 strncmp(a->why, "more than one job begins with ", 30) == 0;
+			 strncmp(a->why, "more than one job id starts with ", 33) == 0;
 		if (digit == 'f') {
 			assert_true(found);
 			break;
@@ -328,7 +328,8 @@ static void a_key_of_the_command_line_is_refused_when_it_is_too_old_to_know(void
 	world_fail_over(w);
 	a = answer_of(w, submit(w, (struct wanted){.key = key}));
 	assert_int_equal(a->code, EXIT_CONFIG);
-	assert_int_equal(strncmp(a->why, "the submit's key is too old", 27), 0);
+	assert_int_equal(strncmp(a->why, "cannot tell whether the job was already submitted", 49),
+			 0);
 	world_close(w);
 }
 

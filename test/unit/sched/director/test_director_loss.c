@@ -453,7 +453,7 @@ static void an_empty_inventory_proves_nothing_unless_it_is_whole(void **state)
 	w->worker[0].count = 0;
 	world_connect(w, 0);
 	assert_int_equal(look(w, job).state, JOB_FAILED);
-	assert_string_equal(look(w, job).reason, "its worker does not have the attempt any more");
+	assert_string_equal(look(w, job).reason, "the attempt was lost on its worker");
 	world_close(w);
 }
 

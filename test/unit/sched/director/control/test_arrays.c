@@ -386,11 +386,11 @@ static void an_element_is_named_by_its_index(void **state)
 	snprintf(name, sizeof(name), "%.8s.2", id_text(array).s);
 	a = answer_of(w, by_prefix(w, RPC_JOB, name));
 	assert_int_equal(a->code, EXIT_ERROR);
-	assert_non_null(strstr(a->why, "has not begun yet"));
+	assert_non_null(strstr(a->why, "has not started yet"));
 	snprintf(name, sizeof(name), "%.8s.4", id_text(array).s);
-	assert_non_null(strstr(answer_of(w, by_prefix(w, RPC_JOB, name))->why, "it has 1-3"));
+	assert_non_null(strstr(answer_of(w, by_prefix(w, RPC_JOB, name))->why, "its range is 1-3"));
 	snprintf(name, sizeof(name), "%.8s.1", id_text(job).s);
-	assert_non_null(strstr(answer_of(w, by_prefix(w, RPC_JOB, name))->why, "is no array"));
+	assert_non_null(strstr(answer_of(w, by_prefix(w, RPC_JOB, name))->why, "is not an array"));
 	world_close(w);
 }
 

@@ -126,8 +126,7 @@ static void only_success_lets_go_who_asks_for_it(void **state)
 	end_job(w, 0, bad, 1);
 	n = look(w, after_bad);
 	assert_int_equal(n.state, JOB_CANCELLED);
-	snprintf(why, sizeof(why), "job %.8s, which had to go well before it, failed",
-		 id_text(bad).s);
+	snprintf(why, sizeof(why), "prerequisite job %.8s failed", id_text(bad).s);
 	assert_string_equal(n.reason, why);
 	assert_int_equal(look(w, then).state, JOB_EXECUTING); /* that has ended, however */
 	world_close(w);

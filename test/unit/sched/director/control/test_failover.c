@@ -177,15 +177,15 @@ static void a_switch_over_that_makes_no_sense_is_refused_with_the_reason(void **
 	buffer_init(&b, 16);
 	request = ask(w, RPC_SWITCH_OVER, 0, OK, &b);
 	assert_int_equal(answer_of(w, request)->code, EXIT_USAGE);
-	expect_refused(w, (struct wanted_switch){0}, EXIT_ERROR, "uncoupled: no standby");
-	expect_refused(w, (struct wanted_switch){.to = "b"}, EXIT_ERROR, "b can not be reached");
+	expect_refused(w, (struct wanted_switch){0}, EXIT_ERROR, "cannot switch over: no standby");
+	expect_refused(w, (struct wanted_switch){.to = "b"}, EXIT_ERROR, "b is unreachable");
 	tell_standby(w, (struct is){.heard = true});
-	expect_refused(w, (struct wanted_switch){.to = "b"}, EXIT_ERROR, "b does not vote yet");
+	expect_refused(w, (struct wanted_switch){.to = "b"}, EXIT_ERROR, "b is not a voter yet");
 	tell_standby(w, (struct is){.heard = true, .votes = true});
 	expect_refused(w, (struct wanted_switch){.to = "b"}, EXIT_ERROR, "b is not up to date");
 	expect_refused(w, (struct wanted_switch){0}, EXIT_ERROR, "uncoupled");
 	tell_standby(w, (struct is){.current = true, .votes = true});
-	expect_refused(w, (struct wanted_switch){.to = "b"}, EXIT_ERROR, "b can not be reached");
+	expect_refused(w, (struct wanted_switch){.to = "b"}, EXIT_ERROR, "b is unreachable");
 	tell_standby(w, ready);
 	expect_refused(w, (struct wanted_switch){.to = "nobody"}, EXIT_USAGE, "no node is called");
 	expect_refused(w, (struct wanted_switch){.to = "w"}, EXIT_ERROR, "w is a worker");
@@ -215,7 +215,8 @@ static void while_the_directors_own_worker_runs_something_it_is_refused(void **s
 	struct world *w = world_of_busy_director();
 
 	(void)state;
-	expect_refused(w, (struct wanted_switch){0}, EXIT_ERROR, "own worker runs 1: --wait");
+	expect_refused(w, (struct wanted_switch){0}, EXIT_ERROR,
+		       "own worker is running 1 job(s); use --wait");
 	world_close(w);
 }
 
@@ -260,7 +261,7 @@ static void one_that_waited_and_that_nobody_took_leaves_its_own_worker_free(void
 	w->nobody_takes = true;
 	end_all(w);
 	world_pass(w, 4 * SECOND);
-	assert_non_null(strstr(answer_of(w, request)->why, "b did not take the role"));
+	assert_non_null(strstr(answer_of(w, request)->why, "b did not take over"));
 	submit(w, (struct wanted){.key = "two"});
 	assert_int_equal(w->orders, 2);
 	world_close(w);
@@ -375,7 +376,7 @@ static void when_nobody_takes_it_the_mark_is_lifted_and_all_goes_on(void **state
 	assert_true(id_equal(held.node, node_of(1)));
 	world_pass(w, 4 * SECOND);
 	assert_int_equal(answer_of(w, request)->code, EXIT_ERROR);
-	assert_non_null(strstr(answer_of(w, request)->why, "b did not take the role"));
+	assert_non_null(strstr(answer_of(w, request)->why, "b did not take over"));
 	assert_false(is_held(w, &held));
 	expect_role(w, 0, ROLE_CAUSE_FOUNDED, "");
 	submit(w, (struct wanted){.key = "on"});
@@ -394,7 +395,7 @@ static void a_preference_does_not_undo_what_a_person_did(void **state)
 	tell_standby(w, ready);
 	w->offers = 0;
 	expect_refused(w, (struct wanted_switch){.to = "a", .preferred = true}, EXIT_ERROR,
-		       "a preference");
+		       "preference ignored");
 	world_close(w);
 }
 

@@ -79,7 +79,7 @@ static void a_skip_says_which_of_several(void **state)
 	world_slots(w, 0, 4);
 	job = hand_in_diamond(w, ON_LOST_RESTART);
 	end_step(w, 0, job, 0, 0);
-	act_refused(w, job, JOB_ACTION_SKIP, "", "say which");
+	act_refused(w, job, JOB_ACTION_SKIP, "", "specify which");
 	act_refused(w, job, JOB_ACTION_SKIP, "lint", "runs");
 	act_refused(w, job, JOB_ACTION_SKIP, "build", "ended well");
 	act_refused(w, job, JOB_ACTION_SKIP, "paint", "no such step");
@@ -391,7 +391,7 @@ static void who_fails_when_lost_begins_no_step_without_the_directory(void **stat
 	world_slots(w, 1, 4);
 	world_connect(w, 0);
 	world_pass(w, 10000);
-	state_is(w, job, JOB_FAILED, "does not have the attempt");
+	state_is(w, job, JOB_FAILED, "attempt was lost on its worker");
 	assert_int_equal(look(w, job).exit_code, EXIT_RUN_FAILED);
 	assert_int_equal(w->worker[1].count, 0);
 	act_good(w, job, JOB_ACTION_RETRY, "");

@@ -40,9 +40,9 @@ static void an_act_that_the_state_does_not_allow_is_refused_with_the_reason(void
 	end_job(w, 0, job, 0);
 	act_refused(w, job, JOB_ACTION_SKIP, "build", "ended well");
 	world_cut(w, 0);
-	act_refused(w, job, JOB_ACTION_STOP, "", "can not be reached");
-	act_refused(w, job, JOB_ACTION_RETRY, "", "can not be reached");
-	act_refused(w, job, JOB_ACTION_RESUME, "", "can not be reached");
+	act_refused(w, job, JOB_ACTION_STOP, "", "is unreachable");
+	act_refused(w, job, JOB_ACTION_RETRY, "", "is unreachable");
+	act_refused(w, job, JOB_ACTION_RESUME, "", "is unreachable");
 	act_refused(w, job, JOB_ACTION_ARCHIVE, "", "has not ended");
 	world_close(w);
 }

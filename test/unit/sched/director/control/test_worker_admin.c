@@ -89,12 +89,12 @@ static void what_is_no_worker_or_more_than_one_is_refused(void **state)
 		"no worker is called w7: see `witan workers`");
 	refuses(decide(w, "drain", "1"), EXIT_USAGE,
 		"more than one worker is called 1: give its id");
-	refuses(decide(w, "push", "w0"), EXIT_USAGE, "the question can not be read");
-	refuses(decide(w, "drain", ""), EXIT_USAGE, "the question can not be read");
+	refuses(decide(w, "push", "w0"), EXIT_USAGE, "cannot decode the request's arguments");
+	refuses(decide(w, "drain", ""), EXIT_USAGE, "cannot decode the request's arguments");
 	refuses(decide(w, "remove", "w0"), EXIT_ERROR,
-		"w0 is connected: end its node first, by `witan node leave` there");
+		"cannot remove w0 while it is connected; run `witan node leave` on that node");
 	refuses(decide(w, "restore", "w0"), EXIT_ERROR,
-		"no job is left there from before a removal");
+		"the worker has no stale jobs from before a removal");
 	world_close(w);
 }
 
@@ -104,7 +104,8 @@ static void nothing_is_decided_that_an_older_director_would_misread(void **state
 
 	(void)state;
 	refuses(decide(w, "disable", "w0"), EXIT_NO_DIRECTOR,
-		"not before every scheduler is of this version: see `witan director -o wide`");
+		"this action needs a newer version on every scheduler: see `witan director -o "
+		"wide`");
 	raise_level(w);
 	decide_good(w, "disable", "w0");
 	world_close(w);
@@ -149,7 +150,7 @@ static void it_counts_before_its_commit_and_no_longer_when_that_fails(void **sta
 	job = submit_good(w, ON_LOST_RESTART);
 	assert_int_equal(look(w, job).state, JOB_QUEUED);
 	world_release(w, STORE_FORGETS);
-	refuses(a, EXIT_NO_DIRECTOR, "the commit's outcome is not known: ask again");
+	refuses(a, EXIT_NO_DIRECTOR, "cannot confirm that the change was committed; try again");
 	world_pass(w, 2 * SECOND);
 	assert_int_equal(look(w, job).state, JOB_EXECUTING);
 	world_close(w);
@@ -207,7 +208,7 @@ static void at_its_deadline_what_runs_there_ends_and_on_lost_decides(void **stat
 	end_drained(w, 0, restarts, "its worker is drained");
 	end_drained(w, 0, fails, "its worker is drained");
 	assert_int_equal(look(w, restarts).state, JOB_QUEUED);
-	assert_string_equal(why_of(w, restarts), "worker w0 was drained, its deadline is over");
+	assert_string_equal(why_of(w, restarts), "worker w0 was drained and the deadline passed");
 	assert_int_equal(look(w, fails).state, JOB_FAILED);
 	assert_int_equal(w->worker[0].count, 0); /* acknowledged */
 	world_connect(w, 1);
@@ -307,9 +308,8 @@ static void an_earlier_life_of_a_worker_is_refused(void **state)
 	world_cut(w, 0);
 	world_connect(w, 0);
 	assert_false(w->worker[0].attached);
-	assert_string_equal(w->worker[0].refused,
-			    "its data directory was copied or put back: a later life of this node "
-			    "is known");
+	assert_string_equal(w->worker[0].refused, "the cluster knows a newer boot of this node; "
+						  "its data directory was copied or restored");
 	w->worker[0].boot = 7;
 	world_cut(w, 0);
 	world_connect(w, 0);
@@ -327,7 +327,8 @@ static struct world *world_of_ghost(struct id *job)
 	*job = submit_good(w, ON_LOST_HOLD);
 	world_cut(w, 0);
 	refuses(decide(w, "remove", "w0"), EXIT_ERROR,
-		"1 jobs may still run on w0: their lease is over in 12 s");
+		"cannot remove the worker yet: 1 job(s) may still run on w0; its lease expires in "
+		"12 s");
 	world_pass(w, LEASE_OVER_US);
 	decide_good(w, "remove", "w0");
 	assert_int_equal(look(w, *job).state, JOB_EXECUTING);
@@ -369,7 +370,7 @@ static void a_ghost_that_is_discarded_ends(void **state)
 	decide_good(w, "discard", "w0");
 	assert_int_equal(look(w, job).state, JOB_FAILED);
 	assert_string_equal(why_of(w, job),
-			    "its worker was removed, and what it came back with discarded");
+			    "discarded by an operator after its worker was removed");
 	assert_int_equal(w->ends, 1);
 	assert_int_equal(w->worker[0].count, 0);
 	world_close(w);
@@ -388,7 +389,8 @@ static void who_leaves_for_good_is_struck_off_by_its_own_word_only(void **state)
 	struct world *w = world_of(2);
 
 	(void)state;
-	refuses(decide(w, "leave", "w0"), EXIT_ERROR, "only the node itself says that it leaves");
+	refuses(decide(w, "leave", "w0"), EXIT_ERROR,
+		"a leave request must come from the node itself; run `witan node leave` there");
 	assert_true(is_registered(w, 0));
 	w->worker[0].mute = true; /* it attaches no more */
 	say_leave(w, 0);

@@ -91,7 +91,7 @@ static void a_service_is_refused_with_a_sentence(void **state)
 
 	(void)state;
 	refused(service(w, RPC_SERVICE_PUT, 7, "greet", file), EXIT_NO_DIRECTOR,
-		"not every scheduler knows services yet: upgrade the others, then ask again");
+		"some schedulers do not support services; upgrade them, then try again");
 	announce(w);
 	refused(service(w, RPC_SERVICE_PUT, 7, "greet", "[job]\nrnu = x\n"), EXIT_USAGE,
 		"greet:2: no `rnu` under [job]: did you mean `run`?");
@@ -99,9 +99,9 @@ static void a_service_is_refused_with_a_sentence(void **state)
 		EXIT_DENIED, "only root may choose the user that a job runs as");
 	good(service(w, RPC_SERVICE_PUT, 7, "greet", file));
 	refused(service(w, RPC_SERVICE_PUT, 8, "greet", file), EXIT_DENIED,
-		"it belongs to another user: only that one and root may change it");
+		"it belongs to another user; only its owner and root may change it");
 	refused(service(w, RPC_SERVICE_REMOVE, 8, "greet", ""), EXIT_DENIED,
-		"it belongs to another user: only that one and root may change it");
+		"it belongs to another user; only its owner and root may change it");
 	refused(answer_of(w, run_service(w, "k", "great", NULL)), EXIT_USAGE,
 		"no service great: see `witan service list`");
 	refused(answer_of(w, run_service(w, "k", "greet", "woh=me")), EXIT_USAGE,
@@ -327,7 +327,7 @@ static void an_entry_that_is_alone_waits_for_its_job_s_end(void **state)
 	assert_int_equal(times_of(w, at), 1);
 	assert_int_equal(kv_get(w->kv, state_key_bytes(&key), &value), OK);
 	assert_int_equal(fired_record_decode(value, &fired), OK);
-	assert_string_equal(fired.reason, "the job before it had not ended");
+	assert_string_equal(fired.reason, "the previous job had not ended");
 	end_job(w, 0, fired.job, 0);
 	world_fail_over(w);
 	world_pass(w, 3 * SECOND);
@@ -412,7 +412,7 @@ static void a_service_that_the_calendar_runs_is_not_removed(void **state)
 	(void)state;
 	put_entry(w, (struct entry_wish){.name = "t", .cron = "@daily"});
 	refused(service(w, RPC_SERVICE_REMOVE, 7, "greet", ""), EXIT_ERROR,
-		"t in the calendar runs it: remove that first");
+		"calendar entry t uses this service; remove the entry first");
 	world_close(w);
 }
 
@@ -429,9 +429,9 @@ static void it_is_not_removed_either_when_another_entry_is_gone(void **state)
 	err = calendar_request_encode("a", false, &b);
 	good(answer_of(w, ask(w, RPC_CALENDAR_REMOVE, 7, err, &b)));
 	refused(service(w, RPC_SERVICE_REMOVE, 7, "greet", ""), EXIT_ERROR,
-		"b in the calendar runs it: remove that first");
+		"calendar entry b uses this service; remove the entry first");
 	refused(service(w, RPC_SERVICE_PUT, 7, "greet", needy), EXIT_ERROR,
-		"b in the calendar could not run it: who must be set: --set who=…");
+		"calendar entry b cannot run the new job file: who must be set: --set who=…");
 	world_close(w);
 }
 
@@ -442,7 +442,7 @@ static void a_service_stays_as_the_calendar_needs_it(void **state)
 	(void)state;
 	put_entry(w, (struct entry_wish){.name = "t", .cron = "@daily"});
 	refused(service(w, RPC_SERVICE_PUT, 7, "greet", needy), EXIT_ERROR,
-		"t in the calendar could not run it: who must be set: --set who=…");
+		"calendar entry t cannot run the new job file: who must be set: --set who=…");
 	world_close(w);
 }
 

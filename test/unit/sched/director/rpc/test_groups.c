@@ -311,7 +311,8 @@ static void plan_and_why_say_what_then_happens(void **state)
 	assert_true(says(a, "it is executing on w2, attempt 1"));
 	job = submit_for(w, (struct asked){.on = "disk=hdd"});
 	a = answer_of(w, by_prefix(w, RPC_JOB_EXPLAIN, id_text(job).s));
-	assert_true(says(a, "it waits: every worker that may run it is full: 1 of 1 slots used"));
+	assert_true(
+		says(a, "it is queued: every worker that may run it is full: 1 of 1 slots used"));
 	assert_true(says(a, "disk is ssd"));
 	world_close(w);
 }
