@@ -20,8 +20,8 @@ struct director;
 /* Returns true if the entry's assignment may be sent now. Otherwise marks it as pre-assigned. */
 bool preassign_claim_slot(struct director *d, struct job_entry *entry);
 
-/* Record how long an attempt ran. Consecutive short attempts raise the worker's allowance; one
- * long attempt resets it. */
+/* Record how long an attempt ran. A worker qualifies for pre-assignment after as many consecutive
+ * short attempts as it has slots. */
 void preassign_record_duration(struct worker_entry *worker, uint64_t took_us);
 
 /* The pre-assigned entry that can be sent to the worker now, or NULL. */
