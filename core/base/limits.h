@@ -1,4 +1,4 @@
-/* The program's limits, each with its reason. Sizes are in bytes. Whatever input or load can grow
+/* The program's limits, each with its reason. Sizes are in bytes. Anything that grows with load
  * needs a limit, a metric for reaching it, and a defined response: evict, refuse or push back. */
 #ifndef CORE_BASE_LIMITS_H
 #define CORE_BASE_LIMITS_H

@@ -1,4 +1,4 @@
-/* Setting values as text: for display, for the fingerprint, and for finding what a reload changed. */
+/* Setting values as text: for display, for the fingerprint and for detecting changes. */
 #include <sodium.h>
 #include <stdio.h>
 #include <string.h>

@@ -32,7 +32,7 @@ const char *const *config_names(void);
 /* Where the value came from: `FILE:12`, `environment`, `flag` or `default`. Returns `out`. */
 const char *config_origin_text(const struct config *c, enum setting_id id,
 			       char out[CONFIG_LOCATION_MAX]);
-/* Parse one item of multicast_group. ERR_MALFORMED unless it is a multicast address without a port. */
+/* Returns ERR_MALFORMED unless `item` is a multicast address without a port. */
 MUST_USE enum err config_parse_group(struct bytes item, uint32_t port, struct addr *out);
 
 #endif

@@ -53,8 +53,7 @@ enum effect_kind {
 	EFFECT_VERIFY,  /* verify: check an Ed25519 signature */
 	EFFECT_RESOLVE, /* resolve: DNS lookup; SRV if the name starts with '_' */
 	EFFECT_FETCH,   /* fetch: a request to witan-fetch (core/proto/fetch.h) */
-	/* send.body: a message to the keeper, which is started if needed. Empty: disconnect from
-	 * it. */
+	/* send.body: a message to the keeper, which is started if needed; empty to disconnect */
 	EFFECT_KEEPER,
 	EFFECT_LOG,
 	EFFECT_NOTIFY,
@@ -86,11 +85,11 @@ struct spawn_request {
 	uint64_t start_deadline_us;
 	bool create_directory;  /* the directory is managed by witan and created for the child */
 	bool require_directory; /* it must exist already, as an earlier step used it */
-	uint64_t memory; /* Limits for the whole process tree; 0 means none. Memory is in bytes. */
+				/* Limits for the whole process tree; 0 means none. */
+	uint64_t memory;        /* bytes */
 	uint32_t cpu_percent;
 	uint32_t processes;
-	/* A msgpack array [name, value, ...]. Each value is passed as an open file, from descriptor
-	 * 3. */
+	/* A msgpack array [name, value, ...]. The values become open files, from fd 3. */
 	struct bytes secrets;
 };
 

@@ -136,7 +136,7 @@ struct notification {
 		struct {
 			const struct standby *list; /* borrowed */
 			uint32_t count;
-			bool has_quorum; /* the reachable voters, without the leader */
+			bool has_quorum; /* the reachable voters form one without the leader */
 		} standbys;
 		struct {
 			uint64_t boot;

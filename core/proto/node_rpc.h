@@ -100,7 +100,7 @@ struct query_progress {
 MUST_USE enum err query_progress_encode(const struct query_progress *progress, struct buffer *out);
 MUST_USE enum err query_progress_decode(struct bytes body, struct query_progress *out);
 
-/* The columns of query_progress.listing. Only NODE and ID are set for a node that did not respond. */
+/* The columns of query_progress.listing. A node that did not respond has only NODE and ID. */
 enum query_column {
 	QUERY_COLUMN_NODE,
 	QUERY_COLUMN_PAYLOAD,

@@ -63,47 +63,47 @@ enum {
 	X(RPC_DIRECTOR_STATUS, 20, ROUTE_SCHEDULER)                                                \
 	/* -> listing */                                                                           \
 	X(RPC_WORKERS, 21, ROUTE_DIRECTOR)                                                         \
-	/* [key, job] -> [job id, position] */                                                     \
+	/* submit_request -> submit_response */                                                    \
 	X(RPC_SUBMIT, 22, ROUTE_DIRECTOR)                                                          \
-	/* [all, limit] -> listing */                                                              \
+	/* job_list_request -> listing */                                                          \
 	X(RPC_JOBS, 23, ROUTE_DIRECTOR)                                                            \
-	/* [job prefix] -> listing of one row */                                                   \
+	/* job_request -> listing of one row */                                                    \
 	X(RPC_JOB, 24, ROUTE_DIRECTOR)                                                             \
-	/* [job prefix, seen, wait_ms] -> next job status */                                       \
+	/* job_wait_request -> job_status, once it changes */                                      \
 	X(RPC_JOB_WAIT, 25, ROUTE_DIRECTOR)                                                        \
-	/* [job prefix] -> nothing */                                                              \
+	/* job_request -> nothing */                                                               \
 	X(RPC_JOB_CANCEL, 26, ROUTE_DIRECTOR)                                                      \
-	/* [to, wait, force, preferred] -> role change */                                          \
+	/* switchover_request -> role_change */                                                    \
 	X(RPC_SWITCH_OVER, 27, ROUTE_DIRECTOR)                                                     \
-	/* [limit] -> listing */                                                                   \
+	/* audit_request -> listing */                                                             \
 	X(RPC_AUDIT, 28, ROUTE_DIRECTOR)                                                           \
-	/* [] starts it -> [epoch]; [epoch] -> role change */                                      \
+	/* drill_request -> the epoch, or role_change */                                           \
 	X(RPC_DRILL, 29, ROUTE_DIRECTOR)                                                           \
-	/* [action, node, deadline] -> [name, jobs] */                                             \
+	/* worker_admin_request -> worker_admin_response */                                        \
 	X(RPC_WORKER_ADMIN, 75, ROUTE_DIRECTOR)                                                    \
-	/* [job prefix, action, step] -> nothing */                                                \
+	/* job_action_request -> nothing */                                                        \
 	X(RPC_JOB_ACTION, 50, ROUTE_DIRECTOR)                                                      \
-	/* [job prefix] -> listing */                                                              \
+	/* job_request -> listing */                                                               \
 	X(RPC_JOB_STEPS, 51, ROUTE_DIRECTOR)                                                       \
-	/* [name, text] -> nothing */                                                              \
+	/* service_request -> nothing */                                                           \
 	X(RPC_SERVICE_PUT, 60, ROUTE_DIRECTOR)                                                     \
 	/* -> listing */                                                                           \
 	X(RPC_SERVICES, 61, ROUTE_DIRECTOR)                                                        \
-	/* [name, ""] -> [uid, time stored, text] */                                               \
+	/* service_request -> service_record */                                                    \
 	X(RPC_SERVICE, 62, ROUTE_DIRECTOR)                                                         \
-	/* [name, ""] -> nothing */                                                                \
+	/* service_request -> nothing */                                                           \
 	X(RPC_SERVICE_REMOVE, 63, ROUTE_DIRECTOR)                                                  \
-	/* [key, name, settings, time] -> as SUBMIT */                                             \
+	/* service_submit_request -> submit_response */                                            \
 	X(RPC_SERVICE_SUBMIT, 64, ROUTE_DIRECTOR)                                                  \
-	/* [name, entry] -> nothing */                                                             \
+	/* calendar_put_request -> nothing */                                                      \
 	X(RPC_CALENDAR_PUT, 65, ROUTE_DIRECTOR)                                                    \
 	/* -> listing */                                                                           \
 	X(RPC_CALENDARS, 66, ROUTE_DIRECTOR)                                                       \
-	/* [name, false] -> listing of one row */                                                  \
+	/* calendar_request -> listing of one row */                                               \
 	X(RPC_CALENDAR, 67, ROUTE_DIRECTOR)                                                        \
-	/* [name, false] -> nothing */                                                             \
+	/* calendar_request -> nothing */                                                          \
 	X(RPC_CALENDAR_REMOVE, 68, ROUTE_DIRECTOR)                                                 \
-	/* [name, paused] -> nothing */                                                            \
+	/* calendar_request -> nothing */                                                          \
 	X(RPC_CALENDAR_PAUSE, 69, ROUTE_DIRECTOR)                                                  \
 	/* -> listing of one row: that node's store */                                             \
 	X(RPC_STORE_STATUS, 39, ROUTE_NODE)                                                        \
@@ -111,17 +111,17 @@ enum {
 	X(RPC_OUTPUT, 40, ROUTE_NODE)                                                              \
 	/* -> network coordinate (gossip/vivaldi.h) */                                             \
 	X(RPC_COORDINATE, 41, ROUTE_NODE)                                                          \
-	/* [key, job] -> listing: where it would run now */                                        \
+	/* submit_request -> listing: where it would run now */                                    \
 	X(RPC_PLAN, 80, ROUTE_DIRECTOR)                                                            \
-	/* [job prefix] -> as PLAN, for a queued job */                                            \
+	/* job_request -> as PLAN, for a queued job */                                             \
 	X(RPC_JOB_EXPLAIN, 81, ROUTE_DIRECTOR)                                                     \
 	/* -> listing */                                                                           \
 	X(RPC_GROUPS, 82, ROUTE_DIRECTOR)                                                          \
-	/* [name] -> listing of its workers */                                                     \
+	/* group_request -> listing of its workers */                                              \
 	X(RPC_GROUP, 83, ROUTE_DIRECTOR)                                                           \
-	/* [name, record, fields to set] -> nothing */                                             \
+	/* group_set_request -> nothing */                                                         \
 	X(RPC_GROUP_SET, 84, ROUTE_DIRECTOR)                                                       \
-	/* [name] -> nothing */                                                                    \
+	/* group_request -> nothing */                                                             \
 	X(RPC_GROUP_REMOVE, 85, ROUTE_DIRECTOR)
 
 enum rpc_route {
