@@ -157,9 +157,11 @@ enum err config_error_unknown_name(char error[CONFIG_ERROR_MAX], const char *loc
 		return config_error(error, location,
 				    "%.64s: there is no public listener in this version", name);
 	if (suggestion)
-		return config_error(error, location, "no setting \"%.64s\": did you mean \"%s\"?",
-				    name, suggestion);
-	return config_error(error, location, "no setting \"%.64s\": `witan config show` lists them",
+		return config_error(error, location,
+				    "unknown setting \"%.64s\": did you mean \"%s\"?", name,
+				    suggestion);
+	return config_error(error, location,
+			    "unknown setting \"%.64s\": `witan config show` lists all settings",
 			    name);
 }
 

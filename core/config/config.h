@@ -45,177 +45,187 @@ enum { PLAIN = 0, SHARED = 1, RELOAD = 2, SECRET = 4 };
  *
  * The columns are: section, type, name, default, min, max, flags, description. */
 /* clang-format off */
-#define CONFIG_SETTINGS(X)                                                                                                 \
-	X(node,      SET,    role,              "worker",          1, 0,                PLAIN,                             \
-	  "what this node may do: scheduler, worker, or both")                                                             \
-	X(node,      TEXT,   name,              "",                0, NAME_MAX_LEN,     PLAIN,                             \
-	  "name for people; empty: the host name")                                                                         \
-	X(node,      TEXT,   cluster_id,        "",                0, CLUSTER_ID_MAX_LEN, PLAIN,                           \
-	  "which cluster; empty: the one its key names")                                                                   \
-	X(node,      TEXT,   data_dir,          "",                0, CONFIG_PATH_MAX,  PLAIN,                             \
-	  "where state lives; empty: /var/lib/witan/ROLE")                                                                 \
-	X(node,      TEXT,   config,            "",                0, CONFIG_PATH_MAX,  PLAIN,                             \
-	  "this file; empty: /etc/witan/witan.conf where there is one")                                                    \
-	X(node,      NUMBER, slots,             "0",               0, SLOTS_MAX,        RELOAD,                            \
-	  "attempts that run at one time; 0: as many as cores")                                                            \
-	X(node,      LIST,   labels,            "",                0, LABELS_MAX_LEN,   RELOAD,                            \
-	  "labels for placing jobs: k=v,k=v")                                                                              \
-	X(node,      TEXT,   zone,              "",                0, NAME_MAX_LEN,     RELOAD,                            \
-	  "where the machine stands: voters are spread over zones")                                                        \
-	X(node,      TEXT,   event_handler,     "",                0, CONFIG_PATH_MAX,  RELOAD,                            \
-	  "a program and its arguments: run for each event, and for queries the node does not know")                       \
-	X(network,   CIDRS,  private_ip_selector, "",              0, CIDRS_MAX,        PLAIN,                             \
-	  "ranges that pick the private address; empty: the only private one")                                             \
-	X(network,   NUMBER, private_port,      "8081",            1, 65535,            PLAIN,                             \
-	  "P: calls between nodes; gossip uses P+1000 and P+2000")                                                         \
-	X(network,   IP,     advertise_ip,      "",                0, 0,                PLAIN,                             \
-	  "what peers are told, where it differs (NAT)")                                                                   \
-	X(network,   NUMBER, packet_max,        "1400",            576, PACKET_MAX,     PLAIN,                             \
-	  "bytes of the largest datagram")                                                                                 \
-	X(discovery, SET,    discovery,         "multicast",       1, 0,                PLAIN,                             \
-	  "multicast, static, dns, file, aws, gcp, azure, kubernetes, exec, none; several: a,b")       \
-	X(discovery, HOSTS,  seeds,             "",                0, SEEDS_MAX,        RELOAD,                            \
-	  "known nodes: host[:port],...; implies static")                                                                  \
-	X(discovery, HOSTS,  dns_names,         "",                0, SEEDS_MAX,        RELOAD,                            \
-	  "names that stand for nodes: name[:port] or _service._tcp.name,...; implies dns")                                \
-	X(discovery, TEXT,   discovery_file,    "",                0, CONFIG_PATH_MAX,  RELOAD,                            \
-	  "file that lists nodes, host[:port] on each line; watched; implies file")                                        \
-	X(discovery, LIST,   multicast_group,   "",                0, 256,              PLAIN,                             \
-	  "groups that beacons go to; empty: 224.2.2.3, and for IPv6 ff15::7769:7461:6e")                                  \
-	X(discovery, NUMBER, multicast_port,    "54327",           1, 65535,            PLAIN,                             \
-	  "port that beacons go to")                                                                                       \
-	X(discovery, NUMBER, multicast_ttl,     "32",              0, 255,              PLAIN,                             \
-	  "how many routers a beacon may cross; 0: none, this machine only")                                               \
-	X(discovery, LIST,   multicast_interfaces, "",             0, 256,              PLAIN,                             \
-	  "interfaces that beacons use; empty: the private address's")                                                     \
-	X(discovery, NUMBER, discovery_every_s, "60",              1, 3600,             RELOAD,                            \
-	  "longest time between two looks at a cloud's API after a join; many nodes: longer")                              \
-	X(discovery, LIST,   aws_tags,          "",                0, LABELS_MAX_LEN,   PLAIN,                             \
-	  "aws: tags that all instances of the cluster bear: name=value,...")                                              \
-	X(discovery, TEXT,   aws_scheduler_tag, "",                0, LABELS_MAX_LEN,   PLAIN,                             \
-	  "aws: tag that schedulers bear beside them; empty: any instance may be one")                                     \
-	X(discovery, TEXT,   aws_service,       "",                0, AWS_SERVICE_MAX,  PLAIN,                             \
-	  "aws: in ECS: service whose tasks are nodes, instead of tags")                                                   \
-	X(discovery, TEXT,   aws_scheduler_service, "",            0, AWS_SERVICE_MAX,  PLAIN,                             \
-	  "aws: in ECS: service whose tasks are schedulers")                                                               \
-	X(discovery, TEXT,   aws_cluster,       "",                0, AWS_SERVICE_MAX,  PLAIN,                             \
-	  "aws: in ECS: cluster of the services; empty: this task's")                                                      \
-	X(discovery, TEXT,   aws_region,        "",                0, AWS_REGION_MAX,   PLAIN,                             \
-	  "aws: region to look in; empty: AWS_REGION, else this machine's")                                                \
-	X(discovery, TEXT,   aws_endpoint,      "",                0, CONFIG_PATH_MAX,  PLAIN,                             \
-	  "aws: where the APIs of EC2, ECS and STS answer; empty: at Amazon")                                              \
-	X(discovery, TEXT,   aws_metadata,      "http://169.254.169.254", 1, CONFIG_PATH_MAX, PLAIN,                       \
-	  "aws: where an instance's metadata service answers")                                                             \
-	X(discovery, LIST,   gcp_labels,        "",                0, LABELS_MAX_LEN,   PLAIN,                             \
-	  "gcp: labels that all machines of the cluster bear: name=value,...")                                             \
-	X(discovery, TEXT,   gcp_scheduler_label, "",              0, LABELS_MAX_LEN,   PLAIN,                             \
-	  "gcp: label that schedulers bear beside them; empty: any machine may be one")                                    \
-	X(discovery, TEXT,   gcp_project,       "",                0, CLOUD_NAME_MAX,   PLAIN,                             \
-	  "gcp: project of the machines; empty: this machine's")                                                           \
-	X(discovery, LIST,   gcp_zones,         "all",             1, 256,              PLAIN,                             \
-	  "gcp: zones to look in: all, own (this machine's), or their names")                                              \
-	X(discovery, TEXT,   gcp_endpoint,      "https://compute.googleapis.com", 1, CONFIG_PATH_MAX, PLAIN,               \
-	  "gcp: where the Compute Engine API answers")                                                                     \
-	X(discovery, TEXT,   gcp_metadata,      "http://169.254.169.254", 1, CONFIG_PATH_MAX, PLAIN,                       \
-	  "gcp: where the metadata server answers")                                                                        \
-	X(discovery, LIST,   azure_tags,        "",                0, LABELS_MAX_LEN,   PLAIN,                             \
-	  "azure: tags that the network interfaces of all machines bear: name=value,...")                                  \
-	X(discovery, TEXT,   azure_scheduler_tag, "",              0, LABELS_MAX_LEN,   PLAIN,                             \
-	  "azure: tag that schedulers bear beside them; empty: any machine may be one")                                    \
-	X(discovery, TEXT,   azure_scale_set,   "",                0, CLOUD_NAME_MAX,   PLAIN,                             \
-	  "azure: scale set whose machines are nodes, instead of tags")                                                    \
-	X(discovery, TEXT,   azure_scheduler_scale_set, "",        0, CLOUD_NAME_MAX,   PLAIN,                             \
-	  "azure: scale set whose machines are schedulers")                                                                \
-	X(discovery, TEXT,   azure_subscription, "",               0, CLOUD_NAME_MAX,   PLAIN,                             \
-	  "azure: id of the subscription; empty: this machine's")                                                          \
-	X(discovery, TEXT,   azure_resource_group, "",             0, CLOUD_NAME_MAX,   PLAIN,                             \
-	  "azure: resource group to look in; empty: this machine's")                                                       \
-	X(discovery, TEXT,   azure_client_id,   "",                0, CLOUD_NAME_MAX,   PLAIN,                             \
-	  "azure: which identity, where there are several; empty: AZURE_CLIENT_ID")                                        \
-	X(discovery, TEXT,   azure_endpoint,    "https://management.azure.com", 1, CONFIG_PATH_MAX, PLAIN,                 \
-	  "azure: where the Resource Manager answers")                                                                     \
-	X(discovery, TEXT,   azure_metadata,    "http://169.254.169.254", 1, CONFIG_PATH_MAX, PLAIN,                       \
-	  "azure: where the metadata service answers")                                                                     \
-	X(discovery, TEXT,   discovery_exec,    "",                0, CONFIG_PATH_MAX,  PLAIN,                             \
-	  "a program and its arguments: prints the other nodes, host[:port], one a line")                                  \
-	X(discovery, TEXT,   kubernetes_service, "",               0, KUBERNETES_NAME_MAX, PLAIN,                          \
-	  "headless service in front of all nodes")                                                                        \
-	X(discovery, TEXT,   kubernetes_scheduler_service, "",     0, KUBERNETES_NAME_MAX, PLAIN,                          \
-	  "headless service in front of the schedulers")                                                                   \
-	X(discovery, TEXT,   kubernetes_pods,   "",                0, LABELS_MAX_LEN,   PLAIN,                             \
-	  "instead of services: labels that all nodes' pods have, k=v,k=v")                                                \
-	X(discovery, TEXT,   kubernetes_namespace, "",             0, KUBERNETES_NAME_MAX, PLAIN,                          \
-	  "where they are; empty: what the file `namespace` beside the token says")                                        \
-	X(discovery, TEXT,   kubernetes_api,    "",                0, CONFIG_PATH_MAX,  PLAIN,                             \
-	  "https://host:port of the API server; empty: the one this pod is told")                                          \
-	X(discovery, TEXT,   kubernetes_token_file, "/var/run/secrets/kubernetes.io/serviceaccount/token",                 \
-	  1, CONFIG_PATH_MAX, PLAIN,                                                                                       \
-	  "who we are to the API server; read anew for each question")                                                     \
-	X(discovery, TEXT,   kubernetes_ca_file, "/var/run/secrets/kubernetes.io/serviceaccount/ca.crt",                   \
-	  0, CONFIG_PATH_MAX, PLAIN,                                                                                       \
-	  "who signs the API server's certificate; empty: whom the system trusts")                                         \
-	X(gossip,    NUMBER, probe_every_ms,    "1000",            10, 60000,           SHARED,                              \
-	  "time between two probes of a healthy node")                                                                     \
-	X(gossip,    NUMBER, probe_timeout_ms,  "500",             5, 60000,            SHARED,                              \
-	  "longest wait for an answer before others are asked; it learns how long answers take")                                                                         \
-	X(gossip,    NUMBER, suspicion_alpha,   "4",               1, 20,               SHARED,                              \
-	  "least suspicion, once confirmed: a quarter of alpha * log10(members) * probe_every_ms")                                                      \
-	X(gossip,    NUMBER, suspicion_beta,    "6",               1, 20,               SHARED,                              \
-	  "longest suspicion, of a lone accuser: beta * alpha * log10(members) * probe_every_ms")                                                                       \
-	X(gossip,    NUMBER, gossip_every_ms,   "200",             10, 60000,           SHARED,                              \
-	  "time between two rounds of gossip while there is news")                                                         \
-	X(gossip,    NUMBER, log_members_max,   "256",             1, MEMBERS_MAX,      RELOAD,                            \
-	  "above this many members the log shows what changed and the count")                                              \
-	X(store,     CHOICE, store,             "embedded",        0, 0,                SHARED,                              \
-	  "where the cluster's state lives: embedded")                                                                     \
-	X(store,     NUMBER, bootstrap_expect,  "0",               0, 64,               PLAIN,                             \
-	  "a new store is born when this many schedulers meet; 0: where `witan init` ran")                                 \
-	X(store,     NUMBER, heartbeat_ms,      "50",              5, 10000,            SHARED,                              \
-	  "time between two words of a leader")                                                                            \
-	X(store,     NUMBER, election_ms,       "300",             20, 60000,           SHARED,                              \
-	  "silence after which a voter stands; up to twice as long at random")                                             \
-	X(store,     NUMBER, voters,            "3",               1, 5,                SHARED,                              \
-	  "how many nodes vote: 1, 3 or 5")                                                                                \
-	X(store,     FLAG,   spread,            "no",              0, 1,                SHARED,                              \
-	  "each voter on a machine of its own, always; no: two share one where there are too few")                         \
-	X(store,     NUMBER, replace_after_s,   "600",             1, 86400,            SHARED,                              \
-	  "how long a voter is dead before another takes its place")                                                       \
-	X(store,     NUMBER, confirm_after_s,   "30",              0, 86400,            PLAIN,                             \
-	  "without a majority for so long: a person may confirm the loss")                                                 \
-	X(store,     CHOICE, on_stop,           "auto",            0, 0,                RELOAD,                            \
-	  "a stopped director's role: kept for it (hold), given on (hand-over, and auto in a cloud)")                      \
-	X(store,     NUMBER, hold_timeout_s,    "900",             0, 31536000,         PLAIN,                             \
-	  "how long the role of a stopped director is kept for it; 0: for ever")                                           \
-	X(store,     FLAG,   preferred,         "no",              0, 1,                PLAIN,                             \
-	  "take the role over after a fail-over, by a clean switch-over")                                                  \
-	X(jobs,      NUMBER, lease_s,           "60",              1, 86400,            SHARED,                              \
-	  "how long a cut-off worker goes on with what could be restarted")                                                \
-	X(jobs,      NUMBER, kill_after_s,      "10",              0, 3600,             SHARED,                              \
-	  "from SIGTERM to SIGKILL; at most half of lease_s")                                                              \
-	X(jobs,      NUMBER, restart_grace_s,   "90",              0, 3600,             PLAIN,                             \
-	  "how long jobs run on alone while their agent is started again; the director's counts")                          \
-	X(jobs,      SIZE,   max_output,        "64MiB",           4096, (1ull << 40),  PLAIN,                             \
-	  "output kept of an attempt; above it the middle is cut out")                                                     \
-	X(jobs,      NUMBER, output_keep_s,     "604800",          60, 31536000,        PLAIN,                             \
-	  "how long a worker keeps the output of ended jobs")                                                              \
-	X(jobs,      SIZE,   spool_max,         "0",               0, (1ull << 50),     PLAIN,                             \
-	  "output kept of ended jobs, all together; 0: a tenth of the disk")                                               \
-	X(jobs,      CHOICE, in_process_worker, "auto",            0, 0,                PLAIN,                             \
-	  "does a scheduler run jobs itself: auto (while there is no worker), yes, no")                                    \
-	X(jobs,      TEXT,   job_user,          "",                0, NAME_MAX_LEN,     PLAIN,                             \
-	  "whom jobs run as; empty: witan where the node is root and has that user, else the node's")                      \
-	X(jobs,      TEXT,   job_cgroup,        "auto",            1, CONFIG_PATH_MAX,  PLAIN,                             \
-	  "where jobs get groups of their own: auto (where systemd lets us), none, or a directory")                        \
-	X(jobs,      TEXT,   keeper_socket,     "",                0, CONFIG_SOCKET_MAX, PLAIN,                            \
-	  "systemd socket that starts the keeper (set by the units); empty: the node starts it")                           \
-	X(log,       TEXT,   log,               "auto",            1, CONFIG_PATH_MAX,  PLAIN,                             \
-	  "where the log goes: auto (journal, else stderr), journal, stderr, file:PATH")                                   \
-	X(log,       CHOICE, log_level,         "info",            0, 0,                RELOAD,                            \
-	  "least level logged: error, warn, info, debug")                                                                  \
-	X(log,       CHOICE, log_format,        "text",            0, 0,                PLAIN,                             \
-	  "form on stderr and in files: text, json")                                                                       \
-	X(client,    TEXT,   socket,            "",                0, CONFIG_SOCKET_MAX, PLAIN,                            \
-	  "local socket; empty: in data_dir where one is given, else /run/witan/ROLE.sock")
+#define CONFIG_SETTINGS(X)                                                                         \
+	X(node, SET, role, "worker", 1, 0, PLAIN,                                                  \
+	  "Roles of this node: scheduler, worker or scheduler,worker")                             \
+	X(node, TEXT, name, "", 0, NAME_MAX_LEN, PLAIN,                                            \
+	  "Node name in listings and logs; empty: the host name")                                  \
+	X(node, TEXT, cluster_id, "", 0, CLUSTER_ID_MAX_LEN, PLAIN,                                \
+	  "Cluster id, which must match the keyring; empty: taken from the keyring")               \
+	X(node, TEXT, data_dir, "", 0, CONFIG_PATH_MAX, PLAIN,                                     \
+	  "Directory for the node's state; empty: /var/lib/witan/ROLE")                            \
+	X(node, TEXT, config, "", 0, CONFIG_PATH_MAX, PLAIN,                                       \
+	  "Configuration file; empty: /etc/witan/witan.conf, if it exists")                        \
+	X(node, NUMBER, slots, "0", 0, SLOTS_MAX, RELOAD,                                          \
+	  "Jobs that this worker runs at once; 0: one per CPU")                                    \
+	X(node, LIST, labels, "", 0, LABELS_MAX_LEN, RELOAD,                                       \
+	  "Node labels for job placement: name=value,...")                                         \
+	X(node, TEXT, zone, "", 0, NAME_MAX_LEN, RELOAD,                                           \
+	  "Failure zone of this machine; voters are spread across zones")                          \
+	X(node, TEXT, event_handler, "", 0, CONFIG_PATH_MAX, RELOAD,                               \
+	  "Command to run for each user event, and for queries that are not built in")             \
+	X(network, CIDRS, private_ip_selector, "", 0, CIDRS_MAX, PLAIN,                            \
+	  "CIDR ranges that select the private address; empty: select it automatically")           \
+	X(network, NUMBER, private_port, "8081", 1, 65535, PLAIN,                                  \
+	  "TCP port for RPC between nodes; gossip uses this +1000 and +2000, TCP and UDP")         \
+	X(network, IP, advertise_ip, "", 0, 0, PLAIN,                                              \
+	  "Address that peers connect to, if it differs from the private address (NAT)")           \
+	X(network, NUMBER, packet_max, "1400", 576, PACKET_MAX, PLAIN,                             \
+	  "Maximum datagram size in bytes; lower it on networks with a small MTU")                 \
+	X(discovery, SET, discovery, "multicast", 1, 0, PLAIN,                                     \
+	  "Mechanisms: multicast, static, dns, file, aws, gcp, azure, kubernetes, exec; or none")  \
+	X(discovery, HOSTS, seeds, "", 0, SEEDS_MAX, RELOAD,                                       \
+	  "Nodes to join: host[:port],...; enables static discovery")                              \
+	X(discovery, HOSTS, dns_names, "", 0, SEEDS_MAX, RELOAD,                                   \
+	  "DNS names of nodes: name[:port] or _service._tcp.name,...; enables dns discovery")      \
+	X(discovery, TEXT, discovery_file, "", 0, CONFIG_PATH_MAX, RELOAD,                         \
+	  "File with one host[:port] per line, watched for changes; enables file discovery")       \
+	X(discovery, LIST, multicast_group, "", 0, 256, PLAIN,                                     \
+	  "Multicast groups for beacons; empty: 224.2.2.3, or ff15::7769:7461:6e for IPv6")        \
+	X(discovery, NUMBER, multicast_port, "54327", 1, 65535, PLAIN,                             \
+	  "UDP port for multicast beacons")                                                        \
+	X(discovery, NUMBER, multicast_ttl, "32", 0, 255, PLAIN,                                   \
+	  "Hop limit of multicast beacons; 0: this machine only")                                  \
+	X(discovery, LIST, multicast_interfaces, "", 0, 256, PLAIN,                                \
+	  "Network interfaces for beacons; empty: the one with the private address")               \
+	X(discovery, NUMBER, discovery_every_s, "60", 1, 3600, RELOAD,                             \
+	  "Longest interval between cloud API polls after joining; extended in large clusters")    \
+	X(discovery, LIST, aws_tags, "", 0, LABELS_MAX_LEN, PLAIN,                                 \
+	  "EC2 tags that all instances of the cluster have: name=value,...")                       \
+	X(discovery, TEXT, aws_scheduler_tag, "", 0, LABELS_MAX_LEN, PLAIN,                        \
+	  "Additional EC2 tag of the schedulers; empty: any instance may be a scheduler")          \
+	X(discovery, TEXT, aws_service, "", 0, AWS_SERVICE_MAX, PLAIN,                             \
+	  "ECS service whose tasks are nodes; use instead of aws_tags")                            \
+	X(discovery, TEXT, aws_scheduler_service, "", 0, AWS_SERVICE_MAX, PLAIN,                   \
+	  "ECS service whose tasks are schedulers")                                                \
+	X(discovery, TEXT, aws_cluster, "", 0, AWS_SERVICE_MAX, PLAIN,                             \
+	  "ECS cluster of these services; empty: this task's cluster")                             \
+	X(discovery, TEXT, aws_region, "", 0, AWS_REGION_MAX, PLAIN,                               \
+	  "AWS region to search; empty: AWS_REGION, or else this machine's region")                \
+	X(discovery, TEXT, aws_endpoint, "", 0, CONFIG_PATH_MAX, PLAIN,                            \
+	  "URL of the EC2, ECS and STS APIs; empty: the standard AWS endpoints")                   \
+	X(discovery, TEXT, aws_metadata, "http://169.254.169.254", 1, CONFIG_PATH_MAX, PLAIN,      \
+	  "URL of the EC2 instance metadata service")                                              \
+	X(discovery, LIST, gcp_labels, "", 0, LABELS_MAX_LEN, PLAIN,                               \
+	  "GCP labels that all instances of the cluster have: name=value,...")                     \
+	X(discovery, TEXT, gcp_scheduler_label, "", 0, LABELS_MAX_LEN, PLAIN,                      \
+	  "Additional GCP label of the schedulers; empty: any instance may be a scheduler")        \
+	X(discovery, TEXT, gcp_project, "", 0, CLOUD_NAME_MAX, PLAIN,                              \
+	  "GCP project to search; empty: this machine's project")                                  \
+	X(discovery, LIST, gcp_zones, "all", 1, 256, PLAIN,                                        \
+	  "GCP zones to search: all, own (this machine's zone) or a list of names")                \
+	X(discovery, TEXT, gcp_endpoint, "https://compute.googleapis.com", 1, CONFIG_PATH_MAX,     \
+	  PLAIN,                                                                                   \
+	  "URL of the Compute Engine API")                                                         \
+	X(discovery, TEXT, gcp_metadata, "http://169.254.169.254", 1, CONFIG_PATH_MAX, PLAIN,      \
+	  "URL of the GCP metadata server")                                                        \
+	X(discovery, LIST, azure_tags, "", 0, LABELS_MAX_LEN, PLAIN,                               \
+	  "Azure tags on the network interfaces of all machines of the cluster: name=value,...")   \
+	X(discovery, TEXT, azure_scheduler_tag, "", 0, LABELS_MAX_LEN, PLAIN,                      \
+	  "Additional Azure tag of the schedulers; empty: any machine may be a scheduler")         \
+	X(discovery, TEXT, azure_scale_set, "", 0, CLOUD_NAME_MAX, PLAIN,                          \
+	  "Azure scale set whose machines are nodes; use instead of azure_tags")                   \
+	X(discovery, TEXT, azure_scheduler_scale_set, "", 0, CLOUD_NAME_MAX, PLAIN,                \
+	  "Azure scale set whose machines are schedulers")                                         \
+	X(discovery, TEXT, azure_subscription, "", 0, CLOUD_NAME_MAX, PLAIN,                       \
+	  "Azure subscription id; empty: this machine's subscription")                             \
+	X(discovery, TEXT, azure_resource_group, "", 0, CLOUD_NAME_MAX, PLAIN,                     \
+	  "Azure resource group to search; empty: this machine's group")                           \
+	X(discovery, TEXT, azure_client_id, "", 0, CLOUD_NAME_MAX, PLAIN,                          \
+	  "Client id of the Azure identity to use, if there are several; empty: AZURE_CLIENT_ID")  \
+	X(discovery, TEXT, azure_endpoint, "https://management.azure.com", 1, CONFIG_PATH_MAX,     \
+	  PLAIN,                                                                                   \
+	  "URL of the Azure Resource Manager API")                                                 \
+	X(discovery, TEXT, azure_metadata, "http://169.254.169.254", 1, CONFIG_PATH_MAX, PLAIN,    \
+	  "URL of the Azure instance metadata service")                                            \
+	X(discovery, TEXT, discovery_exec, "", 0, CONFIG_PATH_MAX, PLAIN,                          \
+	  "Command for exec discovery, with an absolute path; must print one host[:port] per "     \
+	  "line")                                                                                  \
+	X(discovery, TEXT, kubernetes_service, "", 0, KUBERNETES_NAME_MAX, PLAIN,                  \
+	  "Headless Kubernetes service that selects all nodes")                                    \
+	X(discovery, TEXT, kubernetes_scheduler_service, "", 0, KUBERNETES_NAME_MAX, PLAIN,        \
+	  "Headless Kubernetes service that selects the schedulers")                               \
+	X(discovery, TEXT, kubernetes_pods, "", 0, LABELS_MAX_LEN, PLAIN,                          \
+	  "Labels that the pods of all nodes have: name=value,...; use instead of a service")      \
+	X(discovery, TEXT, kubernetes_namespace, "", 0, KUBERNETES_NAME_MAX, PLAIN,                \
+	  "Namespace to search; empty: read from the file `namespace` next to the token file")     \
+	X(discovery, TEXT, kubernetes_api, "", 0, CONFIG_PATH_MAX, PLAIN,                          \
+	  "URL of the API server, https://host:port; empty: taken from the pod's environment")     \
+	X(discovery, TEXT, kubernetes_token_file,                                                  \
+	  "/var/run/secrets/kubernetes.io/serviceaccount/token", 1, CONFIG_PATH_MAX, PLAIN,        \
+	  "Service account token for the API server; read again for every request")                \
+	X(discovery, TEXT, kubernetes_ca_file,                                                     \
+	  "/var/run/secrets/kubernetes.io/serviceaccount/ca.crt", 0, CONFIG_PATH_MAX, PLAIN,       \
+	  "CA certificate for verifying the API server; empty: the system's trusted CAs")          \
+	X(gossip, NUMBER, probe_every_ms, "1000", 10, 60000, SHARED,                               \
+	  "Interval between the failure detection probes that a healthy node sends")               \
+	X(gossip, NUMBER, probe_timeout_ms, "500", 5, 60000, SHARED,                               \
+	  "Longest wait for a probe's reply before probing indirectly; adapts to round-trip "      \
+	  "times")                                                                                 \
+	X(gossip, NUMBER, suspicion_alpha, "4", 1, 20, SHARED,                                     \
+	  "Timeout of a confirmed suspicion: alpha * log10(members) * probe_every_ms / 4")         \
+	X(gossip, NUMBER, suspicion_beta, "6", 1, 20, SHARED,                                      \
+	  "Timeout of an unconfirmed suspicion: beta * alpha * log10(members) * probe_every_ms")   \
+	X(gossip, NUMBER, gossip_every_ms, "200", 10, 60000, SHARED,                               \
+	  "Interval between gossip rounds while there are updates to spread")                      \
+	X(gossip, NUMBER, log_members_max, "256", 1, MEMBERS_MAX, RELOAD,                          \
+	  "Above this many members, log only the changes and the count instead of the full list")  \
+	X(store, CHOICE, store, "embedded", 0, 0, SHARED,                                          \
+	  "Storage back end for the cluster state: embedded")                                      \
+	X(store, NUMBER, bootstrap_expect, "0", 0, 64, PLAIN,                                      \
+	  "Number of schedulers that bootstrap a new cluster; 0: bootstrap where `witan init` "    \
+	  "ran")                                                                                   \
+	X(store, NUMBER, heartbeat_ms, "50", 5, 10000, SHARED,                                     \
+	  "Raft leader heartbeat interval")                                                        \
+	X(store, NUMBER, election_ms, "300", 20, 60000, SHARED,                                    \
+	  "Raft election timeout, randomized between 1x and 2x; at least 3 * heartbeat_ms")        \
+	X(store, NUMBER, voters, "3", 1, 5, SHARED,                                                \
+	  "Target number of Raft voters: 1, 3 or 5")                                               \
+	X(store, FLAG, spread, "no", 0, 1, SHARED,                                                 \
+	  "Never put two voters on one machine; no: allow it if there are too few machines")       \
+	X(store, NUMBER, replace_after_s, "600", 1, 86400, SHARED,                                 \
+	  "Time for which a voter must be dead before it is replaced")                             \
+	X(store, NUMBER, confirm_after_s, "30", 0, 86400, PLAIN,                                   \
+	  "Time without a quorum before `witan director confirm-loss` is allowed")                 \
+	X(store, CHOICE, on_stop, "auto", 0, 0, RELOAD,                                            \
+	  "On stopping the director: hold (pause scheduling), hand-over, auto (hand over in a "    \
+	  "cloud)")                                                                                \
+	X(store, NUMBER, hold_timeout_s, "900", 0, 31536000, PLAIN,                                \
+	  "Time for which scheduling stays paused for a stopped director; 0: no limit")            \
+	X(store, FLAG, preferred, "no", 0, 1, PLAIN,                                               \
+	  "Switch the director role over to this scheduler after a failover")                      \
+	X(jobs, NUMBER, lease_s, "60", 1, 86400, SHARED,                                           \
+	  "Time for which a worker keeps restartable jobs running without contact to the "         \
+	  "director")                                                                              \
+	X(jobs, NUMBER, kill_after_s, "10", 0, 3600, SHARED,                                       \
+	  "Time between SIGTERM and SIGKILL when a job is stopped; at most half of lease_s")       \
+	X(jobs, NUMBER, restart_grace_s, "90", 0, 3600, PLAIN,                                     \
+	  "Time for which jobs keep running while their node restarts; the director's value "      \
+	  "applies")                                                                               \
+	X(jobs, SIZE, max_output, "64MiB", 4096, (1ull << 40), PLAIN,                              \
+	  "Output limit per stream of an attempt; above it, the head and the tail are kept")       \
+	X(jobs, NUMBER, output_keep_s, "604800", 60, 31536000, PLAIN,                              \
+	  "Time for which a worker keeps the output of finished jobs")                             \
+	X(jobs, SIZE, spool_max, "0", 0, (1ull << 50), PLAIN,                                      \
+	  "Total size limit for the output of finished jobs; 0: a tenth of the disk")              \
+	X(jobs, CHOICE, in_process_worker, "auto", 0, 0, PLAIN,                                    \
+	  "Run jobs on this scheduler: auto (only while there is no worker), yes or no")           \
+	X(jobs, TEXT, job_user, "", 0, NAME_MAX_LEN, PLAIN,                                        \
+	  "User that jobs run as; empty: the node's user, except that root uses witan if it "      \
+	  "exists")                                                                                \
+	X(jobs, TEXT, job_cgroup, "auto", 1, CONFIG_PATH_MAX, PLAIN,                               \
+	  "Parent cgroup for jobs: auto (the one that systemd delegates), none or a directory")    \
+	X(jobs, TEXT, keeper_socket, "", 0, CONFIG_SOCKET_MAX, PLAIN,                              \
+	  "systemd socket that starts the job supervisor; empty: the node starts it directly")     \
+	X(log, TEXT, log, "auto", 1, CONFIG_PATH_MAX, PLAIN,                                       \
+	  "Log destination: auto (journal, else stderr), journal, stderr or file:PATH")            \
+	X(log, CHOICE, log_level, "info", 0, 0, RELOAD,                                            \
+	  "Lowest severity to log: error, warn, info or debug")                                    \
+	X(log, CHOICE, log_format, "text", 0, 0, PLAIN,                                            \
+	  "Log format for stderr and files: text or json")                                         \
+	X(client, TEXT, socket, "", 0, CONFIG_SOCKET_MAX, PLAIN,                                   \
+	  "Local socket for commands; empty: in data_dir if that is set, else "                    \
+	  "/run/witan/ROLE.sock")
 /* clang-format on */
 
 enum config_discovery {

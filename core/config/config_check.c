@@ -62,9 +62,10 @@ static enum err check_mechanism(const struct config *c, uint32_t mechanism, cons
 				    config_setting(required)->name, config_setting(required)->name,
 				    syntax);
 	if ((c->discovery & DISCOVER_NONE) && value[0])
-		return config_error(
-			error, location, "discovery = none leaves %s (%s) unused: drop one",
-			config_setting(required)->name, config_origin_text(c, required, source));
+		return config_error(error, location,
+				    "discovery = none conflicts with %s (%s); remove one of them",
+				    config_setting(required)->name,
+				    config_origin_text(c, required, source));
 	return OK;
 }
 
@@ -89,14 +90,13 @@ static enum err check_multicast(const struct config *c, char error[CONFIG_ERROR_
 		if (item.len > INTERFACE_LEN_MAX)
 			return config_error(
 				error, setting_location(c, SETTING_multicast_interfaces, location),
-				"multicast_interfaces: \"%.*s\" is longer than an "
-				"interface's name can be",
+				"multicast_interfaces: \"%.*s\" is too long for an interface name",
 				(int)item.len, (const char *)item.data);
 	if (groups > MULTICAST_GROUPS_MAX ||
 	    (groups ? groups : 1) * interfaces > MULTICAST_SOCKETS_MAX)
 		return config_error(error, setting_location(c, SETTING_multicast_group, location),
-				    "multicast: %u groups on %u interfaces: at most %u groups, and "
-				    "%u of both together",
+				    "multicast: %u groups on %u interfaces: the limits are %u "
+				    "groups and %u group-interface pairs",
 				    groups, interfaces, MULTICAST_GROUPS_MAX,
 				    MULTICAST_SOCKETS_MAX);
 	return OK;
@@ -118,7 +118,7 @@ static enum err check_discovery(const struct config *c, char error[CONFIG_ERROR_
 		return err;
 	if ((c->discovery & DISCOVER_NONE) && c->discovery != DISCOVER_NONE)
 		return config_error(error, setting_location(c, SETTING_discovery, location),
-				    "discovery: none stands alone");
+				    "discovery: none cannot be combined with other mechanisms");
 	return check_multicast(c, error);
 }
 
@@ -179,11 +179,13 @@ static enum err check_log(const struct config *c, char error[CONFIG_ERROR_MAX])
 		return config_error(error, location, "log: \"%s\" is not an absolute path",
 				    c->log + 5);
 	if (suggestion)
-		return config_error(error, location, "log: no \"%.64s\": did you mean \"%s\"?",
-				    c->log, suggestion);
-	return config_error(error, location,
-			    "log: no \"%.64s\": it is one of auto, journal, stderr, file:PATH",
-			    c->log);
+		return config_error(error, location,
+				    "log: unknown value \"%.64s\": did you mean \"%s\"?", c->log,
+				    suggestion);
+	return config_error(
+		error, location,
+		"log: unknown value \"%.64s\": expected one of auto, journal, stderr, file:PATH",
+		c->log);
 }
 
 /* Every item of the list must have the form name=value. */
@@ -236,7 +238,8 @@ static enum err check_ecs_name(const struct config *c, enum setting_id id, const
 	if (name[strspn(name, allowed)] == '\0')
 		return OK;
 	return config_error(error, setting_location(c, id, location),
-			    "%s: \"%.128s\" is no name in ECS", config_setting(id)->name, name);
+			    "%s: \"%.128s\" is not a valid ECS name", config_setting(id)->name,
+			    name);
 }
 
 static enum err check_aws(const struct config *c, char error[CONFIG_ERROR_MAX])
@@ -251,12 +254,12 @@ static enum err check_aws(const struct config *c, char error[CONFIG_ERROR_MAX])
 	if (!in_ecs && !c->aws_tags[0])
 		return config_error(
 			error, location,
-			"discovery = aws needs a tag that the cluster's instances bear: "
+			"discovery = aws needs a tag that identifies the cluster's instances: "
 			"--aws_tags=name=value, or in ECS --aws_service=NAME");
 	if (in_ecs && (c->aws_tags[0] || c->aws_scheduler_tag[0]))
 		return config_error(error, location,
-				    "discovery = aws finds instances by their tags, or "
-				    "tasks by their service: drop one");
+				    "discovery = aws cannot use both EC2 tags and an ECS service; "
+				    "remove one of them");
 	err = check_pairs(c, SETTING_aws_tags, c->aws_tags, error);
 	if (err == OK)
 		err = check_pairs(c, SETTING_aws_scheduler_tag, c->aws_scheduler_tag, error);
@@ -285,12 +288,12 @@ static enum err check_gcp(const struct config *c, char error[CONFIG_ERROR_MAX])
 		return OK;
 	if (!c->gcp_labels[0])
 		return config_error(error, setting_location(c, SETTING_discovery, location),
-				    "discovery = gcp needs a label that the cluster's machines "
-				    "bear: --gcp_labels=name=value");
+				    "discovery = gcp needs a label that identifies the cluster's "
+				    "machines: --gcp_labels=name=value");
 	while (strchr(c->gcp_zones, ',') && config_next_item(&zones, &zone))
 		if (bytes_equal(zone, BYTES("all")) || bytes_equal(zone, BYTES("own")))
 			return config_error(error, setting_location(c, SETTING_gcp_zones, location),
-					    "gcp_zones: %.3s stands alone",
+					    "gcp_zones: %.3s cannot be combined with other zones",
 					    (const char *)zone.data);
 	err = check_pairs(c, SETTING_gcp_labels, c->gcp_labels, error);
 	if (err == OK)
@@ -314,15 +317,15 @@ static enum err check_azure(const struct config *c, char error[CONFIG_ERROR_MAX]
 		return OK;
 	setting_location(c, SETTING_discovery, location);
 	if (!c->azure_tags[0] && !c->azure_scale_set[0])
-		return config_error(error, location,
-				    "discovery = azure needs a tag that the network interfaces of "
-				    "the cluster's machines bear: --azure_tags=name=value, or "
-				    "--azure_scale_set=NAME");
+		return config_error(
+			error, location,
+			"discovery = azure needs a tag that identifies the cluster's network "
+			"interfaces: --azure_tags=name=value, or --azure_scale_set=NAME");
 	if ((c->azure_tags[0] || c->azure_scheduler_tag[0]) &&
 	    (c->azure_scale_set[0] || c->azure_scheduler_scale_set[0]))
 		return config_error(error, location,
-				    "discovery = azure finds machines by their tags, or by their "
-				    "scale set: drop one");
+				    "discovery = azure cannot use both tags and a scale set; "
+				    "remove one of them");
 	while (config_next_item(&tags, &tag))
 		if (++count > AZURE_TAGS_MAX)
 			return config_error(error,
@@ -361,7 +364,8 @@ static enum err check_kubernetes(const struct config *c, char error[CONFIG_ERROR
 				    "headless service in front of all nodes");
 	if (services && c->kubernetes_pods[0])
 		return config_error(error, setting_location(c, SETTING_kubernetes_pods, location),
-				    "kubernetes_pods is instead of a service: drop one");
+				    "kubernetes_pods cannot be combined with a Kubernetes service; "
+				    "remove one of them");
 	if (c->kubernetes_token_file[0] != '/')
 		return config_error(error,
 				    setting_location(c, SETTING_kubernetes_token_file, location),
@@ -386,8 +390,8 @@ static enum err check_paths(const struct config *c, char error[CONFIG_ERROR_MAX]
 	config_data_dir(c, dir);
 	if (!c->socket[0] && strlen(dir) + strlen("/socket") > CONFIG_SOCKET_MAX)
 		return config_error(error, setting_location(c, SETTING_data_dir, location),
-				    "data_dir is too long for the local socket in it (%u bytes): "
-				    "give a shorter one, or socket",
+				    "data_dir is too long for the local socket's path (at most %u "
+				    "bytes); shorten it or set socket",
 				    CONFIG_SOCKET_MAX);
 	return OK;
 }
@@ -420,7 +424,7 @@ enum err config_check(const struct config *c, char error[CONFIG_ERROR_MAX])
 	if (err == OK && c->voters % 2 == 0)
 		err = config_error(
 			error, setting_location(c, SETTING_voters, location),
-			"voters = %u: an even number is no safer than one less: 1, 3 or 5",
+			"voters = %u: an even number adds no fault tolerance; use 1, 3 or 5",
 			c->voters);
 	return err;
 }

@@ -46,7 +46,7 @@ static enum err parse_flag(struct config *c, int argc, char *const *argv, int *i
 	if (setting->type == TYPE_FLAG)
 		return config_apply(c, setting, "yes", &source, error);
 	if (*i + 1 >= argc || strncmp(argv[*i + 1], "--", 2) == 0)
-		return config_error(error, location, "it needs a value: %s=...", location);
+		return config_error(error, location, "missing value; use %s=...", location);
 	return config_apply(c, setting, argv[++*i], &source, error);
 }
 
@@ -85,9 +85,10 @@ void config_error_unknown_flag(const char *flag, char error[CONFIG_ERROR_MAX])
 	(void)snprintf(name, sizeof(name), "%.*s", (int)strcspn(flag, "="), flag);
 	suggestion = suggest_closest(name, config_names());
 	if (suggestion)
-		(void)config_error(error, "", "no flag --%s: did you mean --%s?", name, suggestion);
+		(void)config_error(error, "", "unknown flag --%s: did you mean --%s?", name,
+				   suggestion);
 	else
-		(void)config_error(error, "", "no flag --%s: --help lists them", name);
+		(void)config_error(error, "", "unknown flag --%s: see --help", name);
 }
 
 /* Unknown WITAN_ variables are ignored, because jobs get WITAN_JOB and others. Reserved names and

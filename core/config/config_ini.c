@@ -34,9 +34,9 @@ static enum err check_section(const char *name, const char *location, char *erro
 			return OK;
 	suggestion = suggest_closest(name, sections());
 	if (suggestion)
-		return config_error(error, location, "no section [%s]: did you mean [%s]?", name,
-				    suggestion);
-	return config_error(error, location, "no section [%s]", name);
+		return config_error(error, location, "unknown section [%s]: did you mean [%s]?",
+				    name, suggestion);
+	return config_error(error, location, "unknown section [%s]", name);
 }
 
 /* An inline comment starts at a `;` that begins the value or follows a blank. */
@@ -65,20 +65,21 @@ static enum err apply_entry(struct config *c, const char *section, const struct 
 	if (!setting)
 		return config_error_unknown_name(error, location, name);
 	if (section[0] == '\0')
-		return config_error(error, location,
-				    "%s stands before any section: it belongs under [%s]",
+		return config_error(error, location, "%s is outside any section; move it to [%s]",
 				    setting->name, setting->section);
 	if (strcmp(section, setting->section) != 0)
-		return config_error(error, location, "%s stands under [%s]: it belongs under [%s]",
+		return config_error(error, location, "%s does not belong in [%s]; move it to [%s]",
 				    setting->name, section, setting->section);
 	if (text.len >= sizeof(value))
 		return config_error(error, location, "%s: longer than %zu bytes", setting->name,
 				    sizeof(value) - 1);
 	if (strstr(copy_string(text, value, sizeof(value)), " #"))
-		return config_error(error, location, "%s: a comment behind a value begins with ;",
+		return config_error(error, location,
+				    "%s: a comment after a value must start with ; instead of #",
 				    setting->name);
 	if (setting == config_setting(SETTING_config))
-		return config_error(error, location, "config: a file can not name another one");
+		return config_error(error, location,
+				    "config: cannot be set in a configuration file; use --config");
 	return config_apply(c, setting, value, &source, error);
 }
 
@@ -117,10 +118,9 @@ enum err config_parse_file(struct config *c, const char *path, struct bytes text
 enum err config_write_default(struct buffer *out)
 {
 	static const char header[] =
-		"# witan: every setting, at its default. Take a line's # away to change it.\n"
-		"# A list may be given on several lines, each with its name. A comment behind a "
-		"value "
-		"begins with ;\n";
+		"# All witan settings, with their defaults. Uncomment a line to change it.\n"
+		"# Separate list items with commas, or repeat the setting on several lines.\n"
+		"# A comment after a value starts with a semicolon. See witan.conf(5).\n";
 	const char *section = "";
 	enum err err = buffer_append(out, bytes_str(header));
 

@@ -55,14 +55,15 @@ static enum err find_choice(struct config_field *f, const char *value, uint32_t 
 		if (strcmp(reserved_choices[i].name, setting->name) == 0 &&
 		    strcmp(reserved_choices[i].choice, value) == 0)
 			return config_error(f->error, f->location,
-					    "%s: \"%s\" is not in this version (%s)", setting->name,
-					    value, choices);
+					    "%s: \"%s\" is not supported in this version (%s)",
+					    setting->name, value, choices);
 	if (suggestion)
 		return config_error(f->error, f->location,
-				    "%s: no \"%.64s\": did you mean \"%s\"? (%s)", setting->name,
-				    value, suggestion, choices);
-	return config_error(f->error, f->location, "%s: no \"%.64s\": it is one of %s",
-			    setting->name, value, choices);
+				    "%s: unknown value \"%.64s\": did you mean \"%s\"? (%s)",
+				    setting->name, value, suggestion, choices);
+	return config_error(f->error, f->location,
+			    "%s: unknown value \"%.64s\": expected one of %s", setting->name, value,
+			    choices);
 }
 
 static enum err parse_number(struct config_field *f, const char *value)
@@ -108,11 +109,11 @@ static enum err parse_text(struct config_field *f, const char *value)
 	size_t len = strlen(value);
 
 	if (len > f->setting->max)
-		return config_error(f->error, f->location, "%s: %zu bytes are more than %llu",
+		return config_error(f->error, f->location,
+				    "%s: the value has %zu bytes; the limit is %llu",
 				    f->setting->name, len, (unsigned long long)f->setting->max);
 	if (len < f->setting->min)
-		return config_error(f->error, f->location, "%s: it can not be empty",
-				    f->setting->name);
+		return config_error(f->error, f->location, "%s: cannot be empty", f->setting->name);
 	must(len < f->setting->size);
 	memcpy(f->data, value, len + 1);
 	return OK;
@@ -168,7 +169,7 @@ static enum err list_add(struct config_field *f, const char *item)
 		return config_error(f->error, f->location, "%s: more than %llu items",
 				    f->setting->name, (unsigned long long)f->setting->max);
 	if (len + item_len + 2 > f->setting->size)
-		return config_error(f->error, f->location, "%s: longer than %zu bytes in all",
+		return config_error(f->error, f->location, "%s: the list is longer than %zu bytes",
 				    f->setting->name, f->setting->size - 1);
 	if (len > 0)
 		f->data[len++] = ',';
@@ -217,12 +218,11 @@ static enum err parse_items(struct config_field *f, const char *value)
 		err = f->setting->type == TYPE_SET ? set_add(f, item) : list_add(f, item);
 		value += span;
 		if (*value == ',' && *++value == '\0')
-			return config_error(f->error, f->location,
-					    "%s: nothing behind the last comma", f->setting->name);
+			return config_error(f->error, f->location, "%s: trailing comma",
+					    f->setting->name);
 	}
 	if (err == OK && f->setting->min > 0 && empty)
-		return config_error(f->error, f->location, "%s: it can not be empty",
-				    f->setting->name);
+		return config_error(f->error, f->location, "%s: cannot be empty", f->setting->name);
 	return err;
 }
 
@@ -285,7 +285,8 @@ enum err config_apply(struct config *c, const struct setting *setting, const cha
 	for (const char *p = value; *p; p++)
 		if ((unsigned char)*p < ' ' || *p == 0x7f)
 			return config_error(error, source->location,
-					    "%s: a control character in the value", setting->name);
+					    "%s: the value contains a control character",
+					    setting->name);
 	if (repeated && !is_list(setting))
 		return error_duplicate(c, setting, source, error);
 	if (repeated)

@@ -56,9 +56,9 @@ static void emit_section(struct parser *p)
 
 	rest = trim(rest);
 	if (name.len == p->line.len - 1)
-		reject(p, "a section ends with ]");
+		reject(p, "missing ] after the section name");
 	else if (rest.len > 0 && rest.data[0] != ';' && rest.data[0] != '#')
-		reject(p, "something stands behind the ] of a section");
+		reject(p, "unexpected text after the section header");
 	else
 		emit(p, (struct ini_entry){.kind = INI_SECTION, .name = trim(name)});
 }
@@ -79,7 +79,7 @@ static char *read_line(char *out, int size, void *parser)
 									    : (char)p->line.data[i];
 	out[p->line.len] = '\0';
 	if (strlen(out) != p->line.len)
-		reject(p, "a NUL byte: this is not a text file");
+		reject(p, "found a NUL byte: this is not a text file");
 	else if (out[0] == '[')
 		emit_section(p);
 	return p->stopped ? NULL : out;
@@ -123,6 +123,6 @@ enum err ini_read(struct bytes text, ini_visit *visit, void *context)
 	int bad_line = ini_parse_stream(read_line, &p, emit_value, &p);
 	must(bad_line >= 0); /* out of memory */
 	if (bad_line > 0)
-		reject(&p, "neither [section] nor name = value");
+		reject(&p, "expected [section] or name = value");
 	return p.result;
 }

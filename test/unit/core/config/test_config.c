@@ -57,31 +57,34 @@ static void a_bad_value_is_refused_in_one_sentence_and_changes_nothing(void **st
 	refused("private_ip_selector", "10.0.0.0/33",
 		"private_ip_selector: \"10.0.0.0/33\" is not a range such as 10.0.0.0/8 or "
 		"fd00::/8");
-	refused("log", "", "log: it can not be empty");
-	refused("name", "a\tb", "name: a control character in the value");
-	refused("role", "", "role: it can not be empty");
+	refused("log", "", "log: cannot be empty");
+	refused("name", "a\tb", "name: the value contains a control character");
+	refused("role", "", "role: cannot be empty");
 }
 
 static void a_word_that_is_nearly_right_is_answered_with_the_right_one(void **state)
 {
 	(void)state;
-	refused("store", "embeded", "store: no \"embeded\": did you mean \"embedded\"? (embedded)");
+	refused("store", "embeded",
+		"store: unknown value \"embeded\": did you mean \"embedded\"? (embedded)");
 	refused("discovery", "multicst",
-		"discovery: no \"multicst\": did you mean \"multicast\"? (multicast, static, "
-		"none, aws, gcp, azure, kubernetes, exec, dns, file)");
+		"discovery: unknown value \"multicst\": did you mean \"multicast\"? (multicast, "
+		"static, none, aws, gcp, azure, kubernetes, exec, dns, file)");
 	refused("log_level", "verbose",
-		"log_level: no \"verbose\": it is one of error, warn, info, debug");
-	refused("privat_port", "1", "no setting \"privat_port\": did you mean \"private_port\"?");
-	refused("colour", "1", "no setting \"colour\": `witan config show` lists them");
+		"log_level: unknown value \"verbose\": expected one of error, warn, info, debug");
+	refused("privat_port", "1",
+		"unknown setting \"privat_port\": did you mean \"private_port\"?");
+	refused("colour", "1",
+		"unknown setting \"colour\": `witan config show` lists all settings");
 }
 
 static void what_other_versions_know_is_named_as_such(void **state)
 {
 	(void)state;
 	refused("discovery", "static,registry",
-		"discovery: \"registry\" is not in this version (multicast, static, none, "
-		"aws, gcp, azure, kubernetes, exec, dns, file)");
-	refused("store", "etcd", "store: \"etcd\" is not in this version (embedded)");
+		"discovery: \"registry\" is not supported in this version (multicast, static, "
+		"none, aws, gcp, azure, kubernetes, exec, dns, file)");
+	refused("store", "etcd", "store: \"etcd\" is not supported in this version (embedded)");
 	refused("public_port", "8080", "public_port: there is no public listener in this version");
 	refused("public-bind-to-any", "true",
 		"public-bind-to-any: there is no public listener in this version");
@@ -101,7 +104,7 @@ static void a_seed_that_can_not_be_asked_is_refused(void **state)
 		assert_non_null(strstr(why, "is not host or host:port"));
 	}
 	refused("seeds", "a,,b", "seeds: an empty item in \",b\"");
-	refused("seeds", "a,", "seeds: nothing behind the last comma");
+	refused("seeds", "a,", "seeds: trailing comma");
 	assert_string_equal(c.seeds, "");
 }
 
@@ -132,7 +135,7 @@ static void labels_beyond_their_bytes_are_refused(void **state)
 	assert_int_equal(set("labels", item), OK);
 	assert_int_equal(set("labels", item), OK);
 	assert_int_equal(set("labels", item), ERR_USAGE);
-	assert_string_equal(why, "labels: longer than 256 bytes in all");
+	assert_string_equal(why, "labels: the list is longer than 256 bytes");
 }
 
 static void a_scalar_given_twice_is_refused_and_a_list_grows(void **state)

@@ -73,12 +73,12 @@ static void none_stands_alone_and_leaves_no_seed_unused(void **state)
 {
 	(void)state;
 	set("discovery", "none,multicast");
-	refused("--discovery: none stands alone");
+	refused("--discovery: none cannot be combined with other mechanisms");
 	config_init(&c);
 	set("discovery", "none");
 	assert_int_equal(config_check(&c, why), OK);
 	assert_int_equal(config_parse_file(&c, "f", BYTES("[discovery]\nseeds = a\n"), why), OK);
-	refused("--discovery: discovery = none leaves seeds (f:2) unused: drop one");
+	refused("--discovery: discovery = none conflicts with seeds (f:2); remove one of them");
 }
 
 static void what_a_mechanism_needs_implies_it(void **state)
@@ -107,15 +107,15 @@ static void google_cloud_needs_a_label_and_zones_that_agree(void **state)
 {
 	(void)state;
 	set("discovery", "gcp");
-	refused("--discovery: discovery = gcp needs a label that the cluster's machines bear: "
-		"--gcp_labels=name=value");
+	refused("--discovery: discovery = gcp needs a label that identifies the cluster's "
+		"machines: --gcp_labels=name=value");
 	google("gcp_labels", "builds");
 	refused("--gcp_labels: \"builds\" is not of the form name=value");
 	google("gcp_scheduler_label", "boss");
 	refused("--gcp_scheduler_label: \"boss\" is not of the form "
 		"name=value");
 	google("gcp_zones", "own,europe-west1-b");
-	refused("--gcp_zones: own stands alone");
+	refused("--gcp_zones: own cannot be combined with other zones");
 	google("gcp_endpoint", "compute.googleapis.com");
 	refused("--gcp_endpoint: \"compute.googleapis.com\" is not of the form "
 		"https://host[:port]");
@@ -130,13 +130,13 @@ static void azure_needs_tags_or_a_scale_set(void **state)
 {
 	(void)state;
 	set("discovery", "azure");
-	refused("--discovery: discovery = azure needs a tag that the network interfaces of the "
-		"cluster's machines bear: --azure_tags=name=value, or --azure_scale_set=NAME");
+	refused("--discovery: discovery = azure needs a tag that identifies the cluster's network "
+		"interfaces: --azure_tags=name=value, or --azure_scale_set=NAME");
 	set("azure_scale_set", "pool");
 	assert_int_equal(config_check(&c, why), OK);
 	set("azure_scheduler_tag", "tier=scheduler");
-	refused("--discovery: discovery = azure finds machines by their tags, or by their scale "
-		"set: drop one");
+	refused("--discovery: discovery = azure cannot use both tags and a scale set; remove one "
+		"of them");
 	config_init(&c);
 	set("discovery", "azure");
 	set("azure_tags", "a=1,b=1,c=1,d=1,e=1,f=1,g=1,h=1,i=1,j=1,k=1,l=1,m=1,n=1,o=1,p=1,q=1");
@@ -152,7 +152,8 @@ static void kubernetes_needs_to_know_who_the_others_are(void **state)
 	set("kubernetes_service", "all-pods");
 	assert_int_equal(config_check(&c, why), OK);
 	set("kubernetes_pods", "app=witan");
-	refused("--kubernetes_pods: kubernetes_pods is instead of a service: drop one");
+	refused("--kubernetes_pods: kubernetes_pods cannot be combined with a Kubernetes service; "
+		"remove one of them");
 	config_init(&c);
 	set("discovery", "kubernetes");
 	set("kubernetes_pods", "app=witan");
@@ -202,9 +203,8 @@ static void a_group_that_is_none_is_refused(void **state)
 	set("multicast_interfaces", "a,b,c,d,e,f,g,h");
 	assert_int_equal(config_check(&c, why), OK);
 	set("multicast_interfaces", "i");
-	refused("--multicast_group: multicast: 2 groups on 9 interfaces: at most 4 groups, and 16 "
-		"of "
-		"both together");
+	refused("--multicast_group: multicast: 2 groups on 9 interfaces: the limits are 4 groups "
+		"and 16 group-interface pairs");
 }
 
 static void beacons_go_to_the_groups_given_else_to_that_of_the_own_family(void **state)
@@ -227,7 +227,7 @@ static void aws_needs_a_tag_or_a_service_and_names_that_are_some(void **state)
 {
 	(void)state;
 	set("discovery", "aws");
-	refused("--discovery: discovery = aws needs a tag that the cluster's instances bear: "
+	refused("--discovery: discovery = aws needs a tag that identifies the cluster's instances: "
 		"--aws_tags=name=value, or in ECS --aws_service=NAME");
 	set("aws_tags", "cluster=a,role");
 	refused("--aws_tags: \"role\" is not of the form name=value");
@@ -236,12 +236,12 @@ static void aws_needs_a_tag_or_a_service_and_names_that_are_some(void **state)
 	set("aws_tags", "cluster=a,Name=b c*");
 	assert_int_equal(config_check(&c, why), OK);
 	set("aws_scheduler_service", "schedulers");
-	refused("--discovery: discovery = aws finds instances by their tags, or tasks by their "
-		"service: drop one");
+	refused("--discovery: discovery = aws cannot use both EC2 tags and an ECS service; remove "
+		"one of them");
 	config_init(&c);
 	set("discovery", "aws");
 	set("aws_service", "workers\",\"a\":\"b");
-	refused("--aws_service: \"workers\",\"a\":\"b\" is no name in ECS");
+	refused("--aws_service: \"workers\",\"a\":\"b\" is not a valid ECS name");
 	config_init(&c);
 	set("discovery", "aws");
 	set("aws_service", "workers");
@@ -270,7 +270,7 @@ static void a_log_that_goes_nowhere_is_refused(void **state)
 {
 	(void)state;
 	set("log", "jurnal");
-	refused("--log: no \"jurnal\": did you mean \"journal\"?");
+	refused("--log: unknown value \"jurnal\": did you mean \"journal\"?");
 	config_init(&c);
 	set("log", "file:log.txt");
 	refused("--log: \"log.txt\" is not an absolute path");
@@ -292,7 +292,7 @@ static void labels_paths_and_voters_are_checked(void **state)
 	refused("--data_dir: \"state\" is not an absolute path");
 	config_init(&c);
 	set("voters", "4");
-	refused("--voters: voters = 4: an even number is no safer than one less: 1, 3 or 5");
+	refused("--voters: voters = 4: an even number adds no fault tolerance; use 1, 3 or 5");
 }
 
 static void an_interface_whose_name_none_can_have_is_refused(void **state)
@@ -301,9 +301,7 @@ static void an_interface_whose_name_none_can_have_is_refused(void **state)
 	set("multicast_interfaces", "eth0,abcdefghijklmno");
 	assert_int_equal(config_check(&c, why), OK);
 	set("multicast_interfaces", "abcdefghijklmnop");
-	refused("--multicast_interfaces: \"abcdefghijklmnop\" is longer than "
-		"an "
-		"interface's name can be");
+	refused("--multicast_interfaces: \"abcdefghijklmnop\" is too long for an interface name");
 }
 
 static void what_others_are_told_is_the_advertised_address_with_our_port(void **state)

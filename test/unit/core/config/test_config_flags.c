@@ -50,9 +50,9 @@ static void a_bad_flag_is_refused_by_its_name(void **state)
 	assert_string_equal(why, "--private-port: private_port: \"x\" is not a number from 1 to "
 				 "65535");
 	assert_int_equal(flags("--private_port", NULL), ERR_USAGE);
-	assert_string_equal(why, "--private_port: it needs a value: --private_port=...");
+	assert_string_equal(why, "--private_port: missing value; use --private_port=...");
 	assert_int_equal(flags("--private_port", "--slots=1", NULL), ERR_USAGE);
-	assert_string_equal(why, "--private_port: it needs a value: --private_port=...");
+	assert_string_equal(why, "--private_port: missing value; use --private_port=...");
 	assert_int_equal(flags("--slots=1", "--slots=2", NULL), ERR_USAGE);
 	assert_string_equal(why, "--slots: slots is given twice");
 	assert_int_equal(flags("--public_port=8080", NULL), ERR_USAGE);
@@ -67,9 +67,9 @@ static void a_flag_nobody_knows_is_left_and_gets_its_sentence(void **state)
 	assert_int_equal(flags("--seedz=a", NULL), OK);
 	assert_int_equal(rest_count, 1);
 	config_error_unknown_flag(rest[0], why);
-	assert_string_equal(why, "no flag --seedz: did you mean --seeds?");
+	assert_string_equal(why, "unknown flag --seedz: did you mean --seeds?");
 	config_error_unknown_flag("--colour", why);
-	assert_string_equal(why, "no flag --colour: --help lists them");
+	assert_string_equal(why, "unknown flag --colour: see --help");
 }
 
 static void both_forms_and_both_dashes_are_taken(void **state)
@@ -116,9 +116,8 @@ static void a_bad_variable_is_refused_by_its_name(void **state)
 	assert_int_equal(env("WITAN_SLOTS=many"), ERR_USAGE);
 	assert_string_equal(why, "WITAN_SLOTS: slots: \"many\" is not a number from 0 to 1024");
 	assert_int_equal(env("WITAN_PRIVATE_PROT=1"), ERR_USAGE);
-	assert_string_equal(
-		why,
-		"WITAN_PRIVATE_PROT: no setting \"private_prot\": did you mean \"private_port\"?");
+	assert_string_equal(why, "WITAN_PRIVATE_PROT: unknown setting \"private_prot\": did you "
+				 "mean \"private_port\"?");
 	assert_int_equal(env("WITAN_PUBLIC_PORT=1"), ERR_USAGE);
 	assert_string_equal(
 		why, "WITAN_PUBLIC_PORT: public_port: there is no public listener in this version");
@@ -180,7 +179,7 @@ static void help_names_every_flag(void **state)
 		assert_non_null(strstr((const char *)b.data, flag));
 	}
 	assert_non_null(strstr((const char *)b.data,
-			       "--private_port=N                 P: calls between nodes"));
+			       "--private_port=N                 TCP port for RPC between nodes"));
 	buffer_fini(&b);
 }
 

@@ -40,21 +40,21 @@ static void what_is_wrong_is_said_with_file_and_line(void **state)
 	refused("[network]\n\nprivate_port = 99999\n",
 		"w.conf:3: private_port: \"99999\" is not a number from 1 to 65535");
 	refused("[network]\nprivate_prot = 1\n",
-		"w.conf:2: no setting \"private_prot\": did you mean \"private_port\"?");
+		"w.conf:2: unknown setting \"private_prot\": did you mean \"private_port\"?");
 	refused("[node]\nprivate_port = 1\n",
-		"w.conf:2: private_port stands under [node]: it belongs under [network]");
+		"w.conf:2: private_port does not belong in [node]; move it to [network]");
 	refused("private_port = 1\n",
-		"w.conf:1: private_port stands before any section: it belongs under [network]");
-	refused("[netwrk]\n", "w.conf:1: no section [netwrk]: did you mean [network]?");
-	refused("[weather]\n", "w.conf:1: no section [weather]");
-	refused("[network\nprivate_port = 1\n", "w.conf:1: a section ends with ]");
-	refused("[network]\nprivate_port\n", "w.conf:2: neither [section] nor name = value");
+		"w.conf:1: private_port is outside any section; move it to [network]");
+	refused("[netwrk]\n", "w.conf:1: unknown section [netwrk]: did you mean [network]?");
+	refused("[weather]\n", "w.conf:1: unknown section [weather]");
+	refused("[network\nprivate_port = 1\n", "w.conf:1: missing ] after the section name");
+	refused("[network]\nprivate_port\n", "w.conf:2: expected [section] or name = value");
 	refused("[network]\nprivate_port = 1\n\nprivate_port = 2\n",
 		"w.conf:4: private_port is given twice, first in line 2");
 	refused("[network]\nprivate_port = 1 # mine\n",
-		"w.conf:2: private_port: a comment behind a value begins with ;");
+		"w.conf:2: private_port: a comment after a value must start with ; instead of #");
 	refused("[node]\nconfig = /etc/other\n",
-		"w.conf:2: config: a file can not name another one");
+		"w.conf:2: config: cannot be set in a configuration file; use --config");
 	refused("[network]\npublic_port = 80\n",
 		"w.conf:2: public_port: there is no public listener in this version");
 }
@@ -91,7 +91,7 @@ static void a_nul_is_refused(void **state)
 	(void)state;
 	assert_int_equal(config_parse_file(&c, "w.conf", BYTES("[node]\nname = a\0b\n"), why),
 			 ERR_USAGE);
-	assert_string_equal(why, "w.conf:2: a NUL byte: this is not a text file");
+	assert_string_equal(why, "w.conf:2: found a NUL byte: this is not a text file");
 }
 
 static void an_indented_key_is_a_key_and_no_more_of_the_value_above(void **state)
