@@ -47,25 +47,25 @@ static void report_no_beacons(struct doctor *d, const struct discovery_check_res
 	char fix[256];
 
 	if (is_only_member(d)) {
-		finding_ok(&d->findings, "multicast", "nobody else yet");
+		finding_ok(&d->findings, "multicast", "no other nodes yet");
 		return;
 	}
 	if (result->rejected_err != OK) {
 		finding_failed(&d->findings, "multicast", "There: sudo witan join INVITE",
-			       "nobody of our cluster is heard, but %s, which %s",
+			       "no beacons from this cluster, only from %s, which %s",
 			       addr_ip_text(result->rejected_addr).s,
 			       result->rejected_err == ERR_WRONG_KEY
-				       ? "is of ours with another key"
+				       ? "has this cluster's id but a different key"
 				       : "belongs to another cluster");
 		return;
 	}
 	(void)config_multicast_groups(d->config, d->local_addr, group);
-	snprintf(fix, sizeof(fix), "if others run: --seeds=ADDRESS of any; or here and there: %s",
+	snprintf(fix, sizeof(fix),
+		 "if other nodes are running, use --seeds=ADDRESS; or on every node: %s",
 		 hint_open_port(group[0].port, "udp").s);
-	finding_failed(
-		&d->findings, "multicast", fix,
-		"nobody is heard on %s: the network does not carry it, or a firewall drops it",
-		addr_text(group[0]).s);
+	finding_failed(&d->findings, "multicast", fix,
+		       "no beacons received on %s: the network or a firewall may block multicast",
+		       addr_text(group[0]).s);
 }
 
 static void remember_failed_target(struct doctor *d, const char *check)
@@ -83,14 +83,15 @@ static void report_target(struct doctor *d, const struct discovery_check_result 
 	if (!strcmp(state, DISCOVERY_TEXT_SELF))
 		finding_ok(&d->findings, check, "this node itself");
 	else if (is_list(mechanism))
-		finding_ok(&d->findings, check, "asked below");
+		finding_ok(&d->findings, check, "checked below");
 	else if (result->candidate_count > 0)
-		finding_ok(&d->findings, check, "it names others");
+		finding_ok(&d->findings, check, "found other nodes");
 	else if (is_only_member(d))
-		finding_ok(&d->findings, check, "nobody else yet");
+		finding_ok(&d->findings, check, "no other nodes yet");
 	else
-		finding_failed(&d->findings, check, "do the others bear what is looked for?",
-			       "it answered, and names no other machine");
+		finding_failed(&d->findings, check,
+			       "check that the other machines match the discovery settings",
+			       "the lookup succeeded but found no other machine");
 }
 
 /* Report one row of the discovery listing. Returns false after the last. */
@@ -99,8 +100,7 @@ static bool report_row(struct doctor *d, const struct discovery_check_result *re
 {
 	char name[64], target[256], state[32], error[FINDING_MAX], check[384];
 	struct bytes listing = buffer_bytes(&result->listing);
-	const char *fix =
-		is_list(mechanism) ? "mend it there, or name a node: --seeds=ADDRESS" : "";
+	const char *fix = is_list(mechanism) ? "correct this entry, or use --seeds=ADDRESS" : "";
 
 	if (!row_text(listing, row, "mechanism", name, sizeof(name)))
 		return false;
@@ -112,7 +112,7 @@ static bool report_row(struct doctor *d, const struct discovery_check_result *re
 	if (!error[0] &&
 	    (!strcmp(state, DISCOVERY_TEXT_RESOLVING) || !strcmp(state, DISCOVERY_TEXT_READING) ||
 	     (!strcmp(state, DISCOVERY_TEXT_ASKING) && result->candidate_count == 0)))
-		snprintf(error, sizeof(error), "no answer in time");
+		snprintf(error, sizeof(error), "timed out");
 	if (!error[0]) {
 		report_target(d, result, mechanism, check, state);
 		return true;
@@ -183,7 +183,7 @@ static void report_node_errors(struct doctor *d)
 		    memmem(d->failed_targets.data, d->failed_targets.len, check, strlen(check)))
 			continue;
 		snprintf(check, sizeof(check), "%s %s", name, target);
-		finding_failed(&d->findings, check, fix, "the node says: %s", error);
+		finding_failed(&d->findings, check, fix, "the node reports: %s", error);
 	}
 }
 

@@ -21,10 +21,10 @@ static const char *fix_for_state(const char *name)
 		[ROLE_EMPTY] = "start the machine where `witan init` ran",
 		[ROLE_HELD] = "start the stopped director again, or witan director switch-over",
 		[ROLE_NO_DIRECTOR] = "start a scheduler",
-		[ROLE_NO_QUORUM] = "bring the voters back: witan director",
-		[ROLE_LOSS_UNCONFIRMED] =
-			"bring the voters back; gone for good: witan director confirm-loss",
-		[ROLE_FAULT] = "the disk of that scheduler: journalctl -u scheduler",
+		[ROLE_NO_QUORUM] = "restart the missing voters; `witan director` lists them",
+		[ROLE_LOSS_UNCONFIRMED] = "restart the missing voters; if they are permanently "
+					  "lost: witan director confirm-loss",
+		[ROLE_FAULT] = "check that scheduler's disk and log: journalctl -u scheduler",
 	};
 	enum role_state state;
 
@@ -42,7 +42,7 @@ static void check_cluster(struct doctor *d)
 		return;
 	}
 	if (listing.len == 0) {
-		finding_skipped(f, "director", "nobody to ask");
+		finding_skipped(f, "director", "no node is reachable");
 		return;
 	}
 	(void)row_text(listing, 0, COLUMN_STATE, state, sizeof(state));
@@ -59,7 +59,7 @@ static void check_cluster(struct doctor *d)
 		finding_failed(f, "fail-over",
 			       tolerance == FAULT_TOLERANCE_ONE_VOTER
 				       ? "start a second scheduler: witan scheduler"
-				       : "which voter is missing: witan director",
+				       : "find the missing voter: witan director",
 			       "%s", survives);
 	else
 		finding_ok(f, "fail-over", "%s", survives);
@@ -77,7 +77,7 @@ static void run_checks(struct doctor *d)
 		doctor_check_peers(d);
 	} else {
 		finding_skipped(&d->findings, "other nodes",
-				"it takes a cluster key and a private address");
+				"needs a cluster key and a private address");
 	}
 	if (d->node_responds && d->has_director &&
 	    doctor_request(d, RPC_WORKERS, &workers) == EXIT_OK)
@@ -103,7 +103,7 @@ int doctor_run(struct config *config, int load_code, char error[CONFIG_ERROR_MAX
 	if (code != EXIT_OK) {
 		const char *fix = code == EXIT_DENIED
 					  ? finding_split_fix(error, FIX_JOIN_GROUP)
-					  : "all settings, with their help: witan config default";
+					  : "list the valid settings: witan config default";
 		finding_failed(&d.findings, "configuration", fix, "%s", error);
 		return findings_finish(&d.findings);
 	}

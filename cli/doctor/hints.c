@@ -22,34 +22,34 @@ struct connect_hint hint_for_connect_error(enum connect_result result, struct ad
 	switch (result) {
 	case CONNECT_NO_ROUTE:
 		snprintf(hint.problem, sizeof(hint.problem),
-			 "tcp: this machine's network knows no way there");
+			 "tcp: network is unreachable from this machine");
 		snprintf(hint.fix, sizeof(hint.fix), "Here: ip route get %s", addr_ip_text(addr).s);
 		return hint;
 	case CONNECT_HOST_UNREACHABLE:
-		snprintf(
-			hint.problem, sizeof(hint.problem),
-			"tcp: no route to host: the machine is off, the address is not its own, or "
-			"its firewall rejects");
+		snprintf(hint.problem, sizeof(hint.problem),
+			 "tcp: no route to host: the machine is off, the address is wrong, or a "
+			 "firewall rejects the connection");
 		snprintf(hint.fix, sizeof(hint.fix), "There: %s",
 			 hint_open_port(addr.port, "tcp").s);
 		return hint;
 	case CONNECT_REFUSED:
 		snprintf(hint.problem, sizeof(hint.problem),
-			 "tcp: connection refused: the machine answers, but nothing listens there, "
-			 "or its firewall rejects");
+			 "tcp: connection refused: nothing is listening on that port, or a "
+			 "firewall rejects the connection");
 		snprintf(hint.fix, sizeof(hint.fix), "There: systemctl status scheduler worker; %s",
 			 hint_open_port(addr.port, "tcp").s);
 		return hint;
 	case CONNECT_TIMEOUT:
 		snprintf(hint.problem, sizeof(hint.problem),
-			 "tcp: timeout, nothing came back: the machine is off, the address is not "
-			 "its own, or a firewall drops");
+			 "tcp: timeout, nothing came back: the machine is off, the address is "
+			 "wrong, or a firewall drops the packets");
 		snprintf(hint.fix, sizeof(hint.fix), "There: %s",
 			 hint_open_port(addr.port, "tcp").s);
 		return hint;
 	case CONNECT_HANDSHAKE_TIMEOUT:
 		snprintf(hint.problem, sizeof(hint.problem),
-			 "tcp: connected, but nothing was answered: the node hangs, or it is none");
+			 "tcp: connected, but got no response: the node is hung, or another "
+			 "program has the port");
 		snprintf(hint.fix, sizeof(hint.fix), "There: journalctl -u scheduler -u worker");
 		return hint;
 	case CONNECT_OK:
@@ -57,5 +57,5 @@ struct connect_hint hint_for_connect_error(enum connect_result result, struct ad
 	case CONNECT_HANDSHAKE_REJECTED:
 		break;
 	}
-	never("the caller knows more");
+	never("not a network-level connection failure");
 }

@@ -45,8 +45,10 @@ static void check_address(struct doctor *d)
 	}
 	d->local_addr = (struct addr){0};
 	if (d->config->private_ip_selector[0]) {
-		finding_failed(&d->findings, "private address",
-			       "private_ip_selector: a range that one of them is in", "%s", text);
+		finding_failed(
+			&d->findings, "private address",
+			"set private_ip_selector to a range that contains one of these addresses",
+			"%s", text);
 	} else {
 		finding_failed(&d->findings, "private address",
 			       finding_split_fix(text, PRIVATE_ADDRESS_FIX), "%s", text);
@@ -82,9 +84,10 @@ static bool check_writable(struct doctor *d, const char *data_dir, const struct 
 	if (access(data_dir, R_OK | W_OK | X_OK) != 0) {
 		if (errno == EACCES && st->st_uid != geteuid())
 			finding_skipped(&d->findings, "data directory",
-					"%s is for its user and root alone", data_dir);
+					"%s is accessible only to its owner and root", data_dir);
 		else
-			finding_failed(&d->findings, "data directory", "mount it to be written",
+			finding_failed(&d->findings, "data directory",
+				       "check its permissions and that it is mounted read-write",
 				       "%s: %s", data_dir, strerror(errno));
 		return false;
 	}
@@ -109,8 +112,8 @@ static void check_disk(struct doctor *d)
 
 	if (stat(data_dir, &st) != 0 || statvfs(data_dir, &fs) != 0) {
 		if (errno == ENOENT)
-			finding_ok(&d->findings, "data directory", "%s, made at the first start",
-				   data_dir);
+			finding_ok(&d->findings, "data directory",
+				   "%s, will be created at the first start", data_dir);
 		else
 			finding_skipped(&d->findings, "data directory", "%s: %s", data_dir,
 					strerror(errno));
@@ -119,7 +122,7 @@ static void check_disk(struct doctor *d)
 	uint64_t free_bytes = (uint64_t)fs.f_bavail * fs.f_frsize;
 	if (!check_writable(d, data_dir, &st))
 		return;
-	snprintf(fix, sizeof(fix), "make room: df -h %s", data_dir);
+	snprintf(fix, sizeof(fix), "free some disk space: df -h %s", data_dir);
 	if (free_bytes < DISK_FREE_MIN)
 		finding_failed(&d->findings, "data directory", fix, "%s: %llu MiB are left",
 			       data_dir, (unsigned long long)free_bytes >> 20);
@@ -138,11 +141,11 @@ static void check_duplicate_identity(struct doctor *d, struct bytes status)
 		return;
 	d->node_isolated = true;
 	snprintf(fix, sizeof(fix),
-		 "on the one that is the copy: stop it, empty its data directory (here %s), sudo "
-		 "witan join INVITE",
+		 "stop the cloned node, empty its data directory (here %s) and run sudo witan join "
+		 "INVITE on it",
 		 d->install.data_dir);
 	finding_failed(&d->findings, "identity", fix,
-		       "the node at %s has the same, and is heard in place of this one: a data "
+		       "the node at %s has the same identity and has displaced this one: a data "
 		       "directory was copied",
 		       other);
 }
@@ -169,16 +172,15 @@ static void check_node_status(struct doctor *d, struct bytes status)
 	if (!interfaces_have_addr(d->local_addr)) {
 		d->node_isolated = true;
 		snprintf(text, sizeof(text), "sudo systemctl restart %s", d->unit);
-		finding_failed(
-			&d->findings, "node's address", text,
-			"%s is gone from this machine: nobody reaches the node until it takes the "
-			"new one",
-			addr_ip_text(d->local_addr).s);
+		finding_failed(&d->findings, "node's address", text,
+			       "%s is no longer an address of this machine: the node is "
+			       "unreachable until it restarts",
+			       addr_ip_text(d->local_addr).s);
 	}
 	if (strcmp(version, WITAN_VERSION) != 0) {
 		snprintf(text, sizeof(text), "sudo systemctl restart %s", d->unit);
-		finding_failed(&d->findings, "node's version", text, "%s runs, but %s is installed",
-			       version, WITAN_VERSION);
+		finding_failed(&d->findings, "node's version", text,
+			       "%s is running, but %s is installed", version, WITAN_VERSION);
 	}
 }
 
@@ -198,7 +200,7 @@ static void check_node(struct doctor *d)
 		if (d->node_responds)
 			check_node_status(d, status);
 		else
-			finding_failed(f, "node", fix, "it runs, but does not answer: %s",
+			finding_failed(f, "node", fix, "running, but not responding: %s",
 				       d->client.error);
 	} else if (code == EXIT_DENIED) {
 		finding_failed(f, "node", finding_split_fix(d->client.error, FIX_JOIN_GROUP),
@@ -210,7 +212,7 @@ static void check_node(struct doctor *d)
 		else
 			snprintf(fix, sizeof(fix), "witan %s --config=%s", d->unit,
 				 d->install.config_path);
-		finding_failed(f, "node", fix, "it does not run");
+		finding_failed(f, "node", fix, "not running");
 	}
 	if (!d->node_responds)
 		client_close(&d->client);
@@ -227,8 +229,8 @@ static bool check_port(struct doctor *d, int type, uint16_t port)
 		return true;
 	snprintf(check, sizeof(check), "port %u %s", port, protocol);
 	snprintf(fix, sizeof(fix),
-		 "who has it: sudo ss -lnp%c 'sport = :%u'; or another private_port", protocol[0],
-		 port);
+		 "find the process: sudo ss -lnp%c 'sport = :%u'; or change private_port",
+		 protocol[0], port);
 	finding_failed(&d->findings, check, fix,
 		       "in use by another program, or by a node without its local socket");
 	return false;

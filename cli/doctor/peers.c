@@ -63,7 +63,7 @@ static bool fetch_peer_status(struct doctor *d, struct checked_peer *peer, const
 	buffer_fini(&body);
 	if (code != EXIT_OK)
 		finding_failed(&d->findings, check, "There: journalctl -u scheduler -u worker",
-			       "it was asked, but: %s", peer->remote.error);
+			       "status request failed: %s", peer->remote.error);
 	return code == EXIT_OK;
 }
 
@@ -113,7 +113,8 @@ static void check_connectivity(struct doctor *d, struct checked_peer *peer, cons
 	bool both_schedulers = peer->is_scheduler && d->is_scheduler;
 
 	if (d->node_isolated) {
-		finding_skipped(&d->findings, check, "%s answers, and can not hear our node",
+		finding_skipped(&d->findings, check,
+				"%s responds, but cannot communicate with the local node",
 				peer->name);
 		return;
 	}
@@ -159,10 +160,9 @@ static void check_peer(struct doctor *d, struct peer_list *peers, struct addr ad
 	enum connect_result result =
 		remote_open(&peer->remote, &d->ring, d->local_addr, addr, DOCTOR_TIMEOUT_MS);
 	if (result == CONNECT_HANDSHAKE_REJECTED) {
-		finding_failed(
-			&d->findings, check, "There: sudo witan join INVITE",
-			"it listens, but does not know our key: it is of another cluster, or "
-			"the cluster was made anew");
+		finding_failed(&d->findings, check, "There: sudo witan join INVITE",
+			       "the node rejected our cluster key: it belongs to another cluster, "
+			       "or the cluster was recreated");
 	} else if (result != CONNECT_OK) {
 		struct connect_hint hint = hint_for_connect_error(result, addr);
 		finding_failed(&d->findings, check, hint.fix, "%s", hint.problem);
@@ -220,22 +220,22 @@ static void check_clock(struct doctor *d, const struct peer_list *peers)
 			nearest = &peers->list[i];
 	long long ms = nearest->clock_offset_ms;
 	if (llabs(ms) <= CLOCK_SKEW_MAX_MS)
-		finding_ok(&d->findings, "clock", "as %s has it", nearest->name);
+		finding_ok(&d->findings, "clock", "in sync with %s", nearest->name);
 	else
 		finding_failed(&d->findings, "clock", "sudo timedatectl set-ntp true",
-			       "%lld s %s that of %s", llabs(ms) / 1000,
-			       ms > 0 ? "behind" : "before", nearest->name);
+			       "%lld s %s the clock of %s", llabs(ms) / 1000,
+			       ms > 0 ? "behind" : "ahead of", nearest->name);
 }
 
 static void check_join(struct doctor *d, const struct peer_list *peers)
 {
-	char fix[64];
+	char fix[96];
 
 	if (!d->node_responds || d->member_count > 1)
 		return;
-	snprintf(fix, sizeof(fix), "what is wrong above; else journalctl -u %s", d->unit);
-	finding_failed(&d->findings, "joined", fix, "the node is alone, though %s is there",
-		       peers->list[0].name);
+	snprintf(fix, sizeof(fix), "fix the failures above, or see journalctl -u %s", d->unit);
+	finding_failed(&d->findings, "joined", fix,
+		       "the node has not joined, although %s is reachable", peers->list[0].name);
 }
 
 void doctor_check_peers(struct doctor *d)

@@ -40,8 +40,8 @@ static bool decode_received(int code, struct bytes body, const char *node_label,
 		return response.received;
 	result->udp_checked = false;
 	if (!result->error[0])
-		snprintf(result->error, sizeof(result->error), "%s can not tell: %.100s",
-			 node_label, code == EXIT_USAGE ? "it is of an older version" : error);
+		snprintf(result->error, sizeof(result->error), "%s cannot run the check: %.100s",
+			 node_label, code == EXIT_USAGE ? "its version is too old" : error);
 	return false;
 }
 
@@ -52,7 +52,7 @@ static bool await_peer_result(struct remote *remote, struct port_check *result)
 	buffer_init(&body, 128);
 	int code = remote_receive(remote, REQUEST_TIMEOUT_MS, &body);
 	bool received =
-		decode_received(code, buffer_bytes(&body), "the node there", remote->error, result);
+		decode_received(code, buffer_bytes(&body), "the peer", remote->error, result);
 	buffer_fini(&body);
 	return received;
 }
@@ -145,7 +145,7 @@ static void check_udp_directly(const struct port_check_local *local, struct remo
 
 	if (!prober) {
 		result->udp_checked = false;
-		snprintf(result->error, sizeof(result->error), "our port %u can not be opened",
+		snprintf(result->error, sizeof(result->error), "cannot bind local port %u",
 			 result->local_addr.port);
 		return;
 	}
@@ -173,7 +173,7 @@ static void check_udp_via_node(const struct port_check_local *local, struct remo
 	int code = client_call(local->node, RPC_UDP_CHECK, id_none, buffer_bytes(&local_request),
 			       REQUEST_TIMEOUT_MS, &body);
 	result->udp_inbound_ok =
-		decode_received(code, body, "the node here", local->node->error, result);
+		decode_received(code, body, "the local node", local->node->error, result);
 	result->udp_outbound_ok = await_peer_result(remote, result);
 	buffer_fini(&local_request);
 }

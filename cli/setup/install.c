@@ -65,7 +65,8 @@ int install_locate(struct install *install, const struct config *c, const char *
 		    (size_t)snprintf(install->founder_path, PATH_MAX, "%s/" FOUNDER_FILE, data) <
 			    PATH_MAX;
 	if (!fits)
-		return fail(EXIT_CONFIG, "the paths are too long");
+		return fail(EXIT_CONFIG,
+			    "the path of the configuration file or data directory is too long");
 
 	const struct passwd *user = getpwnam("witan");
 	const struct group *group = getgrnam("witan");
@@ -84,8 +85,8 @@ static int make_directory(const char *path, mode_t mode, uid_t user, gid_t group
 	if (directory_create(path, 0755) != OK || chown(path, user, group) != 0 ||
 	    chmod(path, mode) != 0)
 		return fail(errno == EACCES || errno == EPERM ? EXIT_DENIED : EXIT_CONFIG,
-			    "%s can not be made: %s%s", path, strerror(errno),
-			    geteuid() ? " (as root: sudo)" : "");
+			    "cannot create %s: %s%s", path, strerror(errno),
+			    geteuid() ? "; run the command with sudo" : "");
 	return EXIT_OK;
 }
 
@@ -257,8 +258,8 @@ int install_wait_for_status(const struct config *c,
 		if (code == EXIT_OK)
 			return EXIT_TIMEOUT;
 		const char *unit = c->role & ROLE_SCHEDULER ? "scheduler" : "worker";
-		return fail(code, "%s was started, but does not answer: %s: journalctl -u %s", unit,
-			    client.error, unit);
+		return fail(code, "%s was started, but does not respond: %s; see journalctl -u %s",
+			    unit, client.error, unit);
 	}
 }
 
@@ -277,8 +278,8 @@ int install_start(const struct install *install, const struct config *c, const c
 
 	snprintf(unit, sizeof(unit), "%s.service", role);
 	if (!install->has_systemd) {
-		printf("systemd does not run the node here; start it with:\n  witan %s "
-		       "--config=%s\n",
+		printf("the node is not managed by systemd; start it with:\n"
+		       "  witan %s --config=%s\n",
 		       role, install->config_path);
 		return EXIT_OK;
 	}
@@ -287,7 +288,7 @@ int install_start(const struct install *install, const struct config *c, const c
 	(void)systemctl("reset-failed", unit, false);
 	if (systemctl("enable", unit, true) != 0 ||
 	    systemctl(restart ? "restart" : "start", unit, true) != 0)
-		return fail(EXIT_ERROR, "%s did not start: journalctl -u %s", unit, unit);
+		return fail(EXIT_ERROR, "%s did not start; see journalctl -u %s", unit, unit);
 	buffer_init(&body, FRAME_MAX);
 	int code = install_wait_for_status(c, accept_any_status, NULL, STATUS_TIMEOUT_MS, &body);
 	buffer_fini(&body);
@@ -309,5 +310,5 @@ int install_format_invite(const struct config *c, const struct keyring *ring,
 		 addr.port == 8081 ? addr_ip_text(addr).s : addr_text(addr).s);
 	enum err err = invite_format(&invite, out);
 	keyring_wipe(&invite.ring);
-	return err ? fail(EXIT_ERROR, "the invite could not be made: %s", err_text(err)) : EXIT_OK;
+	return err ? fail(EXIT_ERROR, "cannot create the invite: %s", err_text(err)) : EXIT_OK;
 }

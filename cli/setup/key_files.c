@@ -29,7 +29,7 @@ static int read_keyring(const char *path, struct keyring *ring, bool *found,
 		code = fail_into(error, EXIT_CONFIG, "%s: %s", path, err_text(err));
 	} else if (*found && keyring_decode(buffer_bytes(&text), ring) != OK) {
 		code = fail_into(error, EXIT_CONFIG, "%s is not a keyring", path);
-		*fix = "write it anew with \"witan join INVITE\"";
+		*fix = "remove it and run \"witan join INVITE\"";
 	}
 	if (text.data)
 		sodium_memzero(text.data, text.len);
@@ -62,8 +62,8 @@ int key_files_load_keyring(const struct config *c, const char *data_dir, struct 
 	}
 	if (c->cluster_id[0] && strcmp(c->cluster_id, ring->cluster) != 0)
 		return fail_into(error, EXIT_CONFIG,
-				 "cluster_id is %s, but the key is of cluster %s", c->cluster_id,
-				 ring->cluster);
+				 "cluster_id is %s, but the keyring belongs to cluster %s",
+				 c->cluster_id, ring->cluster);
 	return EXIT_OK;
 }
 
@@ -98,7 +98,7 @@ int key_files_load_identity(const char *data_dir, struct identity *identity)
 		code = fail(EXIT_CONFIG, "%s: %s", path, err_text(err));
 	else if (identity_decode(buffer_bytes(&text), identity) != OK)
 		code = fail(EXIT_CONFIG,
-			    "%s is damaged: remove it, and this node comes back as a new one",
+			    "%s is damaged; remove it to start this node with a new identity",
 			    path);
 	if (text.data)
 		sodium_memzero(text.data, text.len);

@@ -169,14 +169,13 @@ int lan_discovery_find_node(const struct config *c, const struct keyring *ring,
 	sodium_memzero(seed, sizeof(seed));
 	if (last_errno != 0)
 		return fail(EXIT_UNAVAILABLE,
-			    "multicast does not work here (%s): use the whole invite, with its "
-			    "@address",
+			    "cannot use multicast: %s; use the whole invite, with its @address",
 			    strerror(last_errno));
 	if (!found)
 		return fail(
 			EXIT_UNAVAILABLE,
-			"nobody of cluster \"%s\" was heard on %s port %u within %d s: use the "
-			"whole invite, with its @address; or let multicast in: sudo ufw allow in "
+			"no node of cluster \"%s\" responded on %s port %u within %d s: use the "
+			"whole invite, with its @address; or allow multicast: sudo ufw allow in "
 			"proto udp to %s port %u, or sudo firewall-cmd --add-port=%u/udp",
 			ring->cluster, group_text(c, local_addr).s, c->multicast_port,
 			wait_ms / 1000, group_text(c, local_addr).s, c->multicast_port,

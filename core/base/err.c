@@ -10,5 +10,5 @@ const char *err_text(enum err err)
 		ERR_LIST(X)
 #undef X
 	}
-	return "an error without a name";
+	return "unknown error";
 }

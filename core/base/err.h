@@ -5,30 +5,30 @@
 
 #define ERR_LIST(X)                                                                                \
 	X(OK, "ok")                                                                                \
-	X(ERR_TRUNCATED, "the bytes end too early")                                                \
-	X(ERR_MALFORMED, "the bytes are not of the expected form")                                 \
-	X(ERR_TOO_BIG, "larger than its limit")                                                    \
-	X(ERR_FULL, "no room left within its limit")                                               \
-	X(ERR_VERSION, "a version this program does not know")                                     \
-	X(ERR_WRONG_CLUSTER, "of another cluster")                                                 \
-	X(ERR_WRONG_KEY, "of our cluster but sealed with another key")                             \
+	X(ERR_TRUNCATED, "truncated data")                                                         \
+	X(ERR_MALFORMED, "malformed data")                                                         \
+	X(ERR_TOO_BIG, "size limit exceeded")                                                      \
+	X(ERR_FULL, "capacity limit reached")                                                      \
+	X(ERR_VERSION, "unsupported version")                                                      \
+	X(ERR_WRONG_CLUSTER, "from another cluster")                                               \
+	X(ERR_WRONG_KEY, "encrypted with a different cluster key")                                 \
 	X(ERR_AUTH, "authentication failed")                                                       \
-	X(ERR_REPLAYED, "seen before")                                                             \
+	X(ERR_REPLAYED, "replayed message")                                                        \
 	X(ERR_NOT_FOUND, "not found")                                                              \
-	X(ERR_EXISTS, "exists already")                                                            \
+	X(ERR_EXISTS, "already exists")                                                            \
 	X(ERR_REFUSED, "refused")                                                                  \
 	X(ERR_DENIED, "permission denied")                                                         \
-	X(ERR_TIMEOUT, "no answer in time")                                                        \
-	X(ERR_CLOSED, "the other side closed")                                                     \
-	X(ERR_UNREACHABLE, "can not be reached")                                                   \
+	X(ERR_TIMEOUT, "timed out")                                                                \
+	X(ERR_CLOSED, "connection closed by peer")                                                 \
+	X(ERR_UNREACHABLE, "unreachable")                                                          \
 	X(ERR_NO_SPACE, "no space left on the disk")                                               \
 	X(ERR_CORRUPT, "the file is damaged")                                                      \
-	X(ERR_IO, "input or output failed")                                                        \
-	X(ERR_FENCED, "the epoch has ended")                                                       \
+	X(ERR_IO, "I/O error")                                                                     \
+	X(ERR_FENCED, "leadership has changed")                                                    \
 	X(ERR_OUTCOME_UNKNOWN, "the outcome is not known")                                         \
 	X(ERR_NO_DIRECTOR, "no director now")                                                      \
 	X(ERR_NO_STORE, "no store yet")                                                            \
-	X(ERR_USAGE, "the request makes no sense")
+	X(ERR_USAGE, "invalid request")
 
 enum err {
 #define X(name, text) name,

@@ -14,9 +14,9 @@
 #define KEYRING_HEADER  "witan-keyring 1"
 
 static_assert(crypto_sign_SEEDBYTES == SECRET_LEN, "a node key's file holds the seed");
-static_assert(crypto_sign_PUBLICKEYBYTES == 32, "identity.h says so");
-static_assert(crypto_sign_SECRETKEYBYTES == 64, "identity.h says so");
-static_assert(crypto_sign_BYTES == 64, "identity.h says so");
+static_assert(crypto_sign_PUBLICKEYBYTES == 32, "must match identity.h");
+static_assert(crypto_sign_SECRETKEYBYTES == 64, "must match identity.h");
+static_assert(crypto_sign_BYTES == 64, "must match identity.h");
 
 /* --- Key file syntax --- */
 

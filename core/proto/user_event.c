@@ -30,20 +30,20 @@ static bool has_nul(struct bytes text)
 }
 
 static_assert(NAME_MAX_LEN == 64 && USER_EVENT_SIZE_MAX == 400 && QUERY_WAIT_MAX_MS == 300000,
-	      "the sentences say so");
+	      "the error messages below quote these limits");
 
 const char *user_event_validate(const struct user_event *event)
 {
 	if (!is_valid_name(event->name))
-		return "a name begins with a letter, and has letters, digits, - _ . and no more "
-		       "than 64 of them";
+		return "the name must start with a letter and have at most 64 letters, digits, "
+		       "'-', '_' or '.'";
 	if (event->name.len + event->selector.len + event->payload.len > USER_EVENT_SIZE_MAX)
-		return "name, text and --on have no more than 400 bytes together: put the rest "
-		       "where all can read it, and say where";
+		return "name, text and --on are limited to 400 bytes together; store larger data "
+		       "elsewhere and send its location";
 	if (has_nul(event->selector) || has_nul(event->payload))
-		return "a text has no byte that is 0";
+		return "the text and --on cannot contain a NUL byte";
 	if (event->wait_ms > QUERY_WAIT_MAX_MS)
-		return "answers are waited for no longer than 5m";
+		return "a query cannot wait longer than 5m";
 	return NULL;
 }
 

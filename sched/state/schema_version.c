@@ -60,8 +60,9 @@ enum err schema_version_check(uint32_t committed, uint32_t supported, char error
 	if (committed <= supported)
 		return OK;
 	snprintf(error, 200,
-		 "the cluster's state is newer than this program: its level is %" PRIu32
-		 ", known here is %" PRIu32 "; install the version that the other schedulers run",
+		 "the cluster's state is newer than this program: it has schema version %" PRIu32
+		 ", but this program supports up to %" PRIu32
+		 "; install the version that the other schedulers run",
 		 committed, supported);
 	return ERR_VERSION;
 }
@@ -75,8 +76,7 @@ void schema_version_unknown_key_error(struct bytes key, char error[200])
 		text[i] = key.data[i] >= 0x20 && key.data[i] < 0x7f ? (char)key.data[i] : '?';
 	text[len] = '\0';
 	snprintf(error, 200,
-		 "the cluster's state holds a kind of row that this program does not know (%s); "
-		 "install "
-		 "the version that the other schedulers run",
+		 "the cluster's state contains an unknown record type (%s); install the version "
+		 "that the other schedulers run",
 		 text);
 }

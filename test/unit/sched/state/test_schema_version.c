@@ -4,7 +4,8 @@
 #include "test/unit/sched/director_talk.h"
 
 static const char too_new[] =
-	"the cluster's state is newer than this program: its level is 2, known here is 1; "
+	"the cluster's state is newer than this program: it has schema version 2, "
+	"but this program supports up to 1; "
 	"install the version that the other schedulers run";
 
 static struct world *world_of(uint32_t first, uint32_t second)
@@ -243,7 +244,7 @@ static void a_standby_that_meets_an_unknown_kind_of_row_stops_and_names_it(void 
 	t.batch.batch = buffer_bytes(&packed);
 	assert_true(ends(w, &t, line, &code));
 	assert_string_equal(
-		line, "the cluster's state holds a kind of row that this program does not know "
+		line, "the cluster's state contains an unknown record type "
 		      "(festival/? and m); install the version that the other schedulers run");
 	assert_int_equal(code, EXIT_CONFIG);
 	buffer_fini(&packed);
