@@ -407,7 +407,7 @@ static void handle_spawn(struct keeper *k, const struct keeper_message *message,
 	}
 	slot = allocate_slot(k);
 	if (slot == NULL) {
-		send_refused(k, message->attempt, "the keeper holds too many", outbox);
+		send_refused(k, message->attempt, "the keeper's job table is full", outbox);
 		return;
 	}
 	slot->attempt = message->attempt;
@@ -436,7 +436,7 @@ static const char *spawn_refusal(const struct event *event)
 static void record_spawn_failure(struct slot *slot, const struct event *event)
 {
 	const char *prefix =
-		event->spawned.err == ERR_IO ? "could not be set up" : "could not be executed";
+		event->spawned.err == ERR_IO ? "job setup failed" : "could not be executed";
 
 	slot->state = SLOT_ENDED;
 	slot->code = event->spawned.err == ERR_NOT_FOUND ? CODE_NOT_FOUND : CODE_NOT_EXECUTED;
@@ -486,7 +486,7 @@ static void record_oom_kill(struct slot *slot)
 static void record_output_loss(struct slot *slot)
 {
 	snprintf(slot->reason, sizeof(slot->reason),
-		 "its disk is full: not all that it wrote is kept");
+		 "job output is incomplete: the worker's disk is full");
 	slot->code = slot->code != 0 ? slot->code : CODE_OUTPUT_LOST;
 }
 
@@ -605,7 +605,8 @@ static void handle_message(struct keeper *k, const struct event *event, struct o
 
 	if (err != OK) {
 		outbox_log(outbox, LOG_LEVEL_WARN,
-			   "keeper did not understand its agent: ignoring err=%s", err_text(err));
+			   "cannot decode a message from the agent: ignoring it err=%s",
+			   err_text(err));
 		return;
 	}
 	switch (message.type) {
@@ -640,7 +641,8 @@ static void handle_message(struct keeper *k, const struct event *event, struct o
 	case KEEPER_REFUSED:
 	case KEEPER_EXITED:
 	case KEEPER_OUTPUT:
-		outbox_log(outbox, LOG_LEVEL_WARN, "keeper was told a keeper's own word: ignoring");
+		outbox_log(outbox, LOG_LEVEL_WARN,
+			   "unexpected message type from the agent: ignoring it");
 		break;
 	}
 }
@@ -662,7 +664,7 @@ static void handle_agent_event(struct keeper *k, const struct event *event, stru
 static void begin_shutdown(struct keeper *k, uint64_t now_us, struct outbox *outbox)
 {
 	if (!k->stopping)
-		outbox_log(outbox, LOG_LEVEL_INFO, "keeper was told to stop: running=%u",
+		outbox_log(outbox, LOG_LEVEL_INFO, "keeper is stopping: running=%u",
 			   keeper_running_count(k));
 	k->stopping = true;
 	for (uint32_t i = 0; i < k->slot_capacity; i++)

@@ -45,6 +45,15 @@ void end_reason_format_unstarted(char *out, size_t size, const char *kill_reason
 	snprintf(out, size, "%s" UNSTARTED_SUFFIX, kill_reason);
 }
 
+const char *end_reason_display_text(enum end_reason reason, const char *text)
+{
+	if (reason == END_REASON_LEASE_EXPIRED)
+		return "killed: the lease from the director expired";
+	if (reason == END_REASON_NO_WORKDIR)
+		return "the working directory of the job's earlier steps no longer exists";
+	return text;
+}
+
 bool end_reason_is_lost(enum end_reason reason)
 {
 	return reason == END_REASON_LEASE_EXPIRED || reason == END_REASON_WORKER_STOPPED;

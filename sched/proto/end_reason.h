@@ -34,6 +34,11 @@ const char *end_reason_wire_text(enum end_reason reason);
  * This turns END_REASON_DRAINED into END_REASON_DRAINED_UNSTARTED. Truncates to `size`. */
 void end_reason_format_unstarted(char *out, size_t size, const char *kill_reason);
 
+/* The text to show for a reason that the worker has acted on: a plain rewording, or `text` itself.
+ * Only reasons that no version compares beyond the worker are reworded, so the result is safe to
+ * spool and to send to the director. It must not be sent to a keeper. */
+const char *end_reason_display_text(enum end_reason reason, const char *text);
+
 /* Whether the worker treats the attempt as lost instead of reporting its exit status. */
 bool end_reason_is_lost(enum end_reason reason);
 /* Whether a drain ended the attempt, started or not. */

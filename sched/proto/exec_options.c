@@ -152,14 +152,15 @@ const char *exec_options_reject_reason(const struct exec_options *options, uint3
 	uint32_t missing = exec_options_required_capabilities(options) & ~capabilities;
 
 	if (missing && capabilities == 0)
-		return "its program is older than the job's limits and secrets";
+		return "the worker's version does not support limits or secrets; upgrade it";
 	if (missing & EXEC_CAP_MEMORY)
-		return "it can not limit a job's memory";
+		return "cannot enforce --memory on this worker";
 	if (missing & EXEC_CAP_CPU)
-		return "it can not limit a job's cpu: no cgroup there is ours";
+		return "cannot enforce --cpu: the worker has no delegated cgroup (see job_cgroup)";
 	if (missing & EXEC_CAP_PROCESSES)
-		return "it can not limit a job's processes: no cgroup there is ours";
-	return missing ? "it can not hand over secrets" : NULL;
+		return "cannot enforce --processes: the worker has no delegated cgroup (see "
+		       "job_cgroup)";
+	return missing ? "the worker does not support secrets" : NULL;
 }
 
 void exec_options_encode(struct pack *p, const struct exec_options *options, struct bytes command)

@@ -72,7 +72,7 @@ void attempt_send_report(struct worker *w, const struct spool_entry *entry, stru
 static const char *capacity_refusal(const struct worker *w, const struct assignment *assignment)
 {
 	if (!w->accepting && (assignment->run == 0 || assignment->creates_workdir))
-		return "this worker takes no orders now";
+		return "the worker is not accepting new jobs";
 	if (spool_used_slots(&w->spool) >= w->slots)
 		return "no free slot";
 	if (spool_held_count(&w->spool) >= SLOTS_MAX)
@@ -84,9 +84,9 @@ static const char *capacity_refusal(const struct worker *w, const struct assignm
 static const char *job_refusal(const struct worker *w, const struct assignment *assignment)
 {
 	if (assignment->directory[0] != '\0' && assignment->directory[0] != '/')
-		return "its directory is not an absolute path";
+		return "the job's working directory is not an absolute path";
 	if (assignment->user[0] != '\0' && strcmp(assignment->user, w->user) != 0 && !w->any_user)
-		return "it does not run as root, so its jobs run as one user only";
+		return "cannot switch user: the worker does not run as root";
 	return exec_options_reject_reason(&assignment->options, w->capabilities);
 }
 
@@ -99,7 +99,7 @@ void attempt_refuse(struct worker *w, struct spool_entry *entry, const char *rea
 	buffer_fini(&entry->secrets);
 	snprintf(entry->reason, sizeof(entry->reason), "%s", reason);
 	attempt_send_report(w, entry, outbox);
-	outbox_log(outbox, LOG_LEVEL_INFO, "order refused: job=%s attempt=%u why=\"%s\"",
+	outbox_log(outbox, LOG_LEVEL_INFO, "assignment refused: job=%s attempt=%u why=\"%s\"",
 		   id_text(entry->attempt.job).s, entry->attempt.number, reason);
 }
 
@@ -181,7 +181,8 @@ void attempt_handle_assignment(struct worker *w, const struct event *event, stru
 	if (assignment_decode(event->frame.body, &assignment) != OK ||
 	    !session_is_current(&w->session, &event->frame.peer, assignment.fence) ||
 	    assignment.serial != w->session.accepted_serial) {
-		outbox_log(outbox, LOG_LEVEL_DEBUG, "order ignored: not from the director we obey");
+		outbox_log(outbox, LOG_LEVEL_DEBUG,
+			   "assignment ignored: invalid or not from the current director session");
 		return;
 	}
 	struct spool_entry *entry = spool_find(&w->spool, assignment.attempt);
@@ -216,7 +217,7 @@ void attempt_handle_kill(struct worker *w, const struct event *event, struct out
 	if (entry == NULL) {
 		entry = spool_add(&w->spool, request.attempt);
 		if (entry != NULL)
-			attempt_refuse(w, entry, "it is not here", outbox);
+			attempt_refuse(w, entry, "the attempt is unknown to this worker", outbox);
 		return;
 	}
 	if (!spool_entry_uses_slot(entry)) {
@@ -250,10 +251,9 @@ static void status_written(struct worker *w, struct spool_entry *entry, enum err
 {
 	entry->status_due_us = err == OK ? UINT64_MAX : w->now_us + DISK_RETRY_US;
 	if (err != OK && !w->disk_failed) /* log once per run of failures */
-		outbox_log(
-			outbox, LOG_LEVEL_ERROR,
-			"result could not be spooled: trying again until it is job=%s why=\"%s\"",
-			id_text(entry->attempt.job).s, err_text(err));
+		outbox_log(outbox, LOG_LEVEL_ERROR,
+			   "cannot write the job result to the spool: retrying job=%s why=\"%s\"",
+			   id_text(entry->attempt.job).s, err_text(err));
 	if (err == OK && entry->in_keeper)
 		keeper_client_ack(w, entry, outbox);
 }
@@ -409,7 +409,7 @@ void attempt_handle_write(struct worker *w, const struct event *event, struct ou
 		entry->state = SPOOL_ACCEPTED;
 		attempt_send_report(w, entry, outbox);
 	} else if (event->disk.err != OK && entry->unstarted && entry->state <= SPOOL_ACCEPTED) {
-		snprintf(reason, sizeof(reason), "its order could not be spooled: %s",
+		snprintf(reason, sizeof(reason), "cannot write the assignment to the spool: %s",
 			 err_text(event->disk.err));
 		attempt_give_back(w, entry, reason, outbox);
 	}
@@ -475,7 +475,7 @@ static void advance_attempt(struct worker *w, struct spool_entry *entry, uint64_
 {
 	if (entry->state == SPOOL_ACCEPTED && worker_epoch_is_synced(w)) {
 		if (w->stopping && entry->unstarted)
-			attempt_give_back(w, entry, "its worker is stopped", outbox);
+			attempt_give_back(w, entry, "the worker is shutting down", outbox);
 		else if (entry->kill_requested && entry->unstarted)
 			end_unstarted(w, entry, wall_us, outbox);
 		else if (entry->unstarted && keeper_client_is_ready(w) &&

@@ -70,7 +70,7 @@ static void replace_idle_keeper(struct worker *w, struct outbox *outbox)
 	outbox_keeper(outbox, (struct bytes){0});
 	if (w->keeper_inherited)
 		outbox_log(outbox, LOG_LEVEL_INFO,
-			   "keeper of an earlier agent is let go: nothing is left with it");
+			   "stopping the previous keeper (job supervisor): no jobs remain");
 	w->keeper_state = KEEPER_DISCONNECTED;
 	w->output_server.keeper_notifies = false;
 	w->next_keeper_list_us = w->now_us + EXIT_WAIT_US;
@@ -245,7 +245,7 @@ static const char *prepare_options(const struct worker *w, const struct spool_en
 	const char *reason = exec_options_reject_reason(&assignment->options, w->capabilities);
 
 	if (reason == NULL && assignment->options.secrets_omitted && entry->secrets.len == 0)
-		return "its secrets went with the agent that had them";
+		return "the worker restarted and no longer has the job's secrets";
 	assignment->options.secrets = buffer_bytes(&entry->secrets);
 	assignment->options.secrets_omitted = false;
 	return reason;
@@ -332,9 +332,10 @@ static struct spool_entry *adopt_attempt(struct worker *w, struct attempt attemp
 	entry->state = SPOOL_ACCEPTED;
 	entry->owns_workdir = true;
 	entry->in_keeper = true;
-	outbox_log(outbox, LOG_LEVEL_INFO,
-		   "keeper has what the spool does not know: job=%s attempt=%u",
-		   id_text(attempt.job).s, attempt.number);
+	outbox_log(
+		outbox, LOG_LEVEL_INFO,
+		"recovered a job from the keeper that is missing from the spool: job=%s attempt=%u",
+		id_text(attempt.job).s, attempt.number);
 	return entry;
 }
 
@@ -355,12 +356,15 @@ static void handle_running(struct worker *w, const struct keeper_message *messag
 		return;
 	}
 	w->stray_count++;
-	outbox_log(outbox, LOG_LEVEL_WARN, "keeper runs what has ended: killing job=%s attempt=%u",
-		   id_text(message->attempt.job).s, message->attempt.number);
+	outbox_log(
+		outbox, LOG_LEVEL_WARN,
+		"keeper is running a job that is recorded as ended: killing it job=%s attempt=%u",
+		id_text(message->attempt.job).s, message->attempt.number);
 	send_to_keeper(w,
-		       &(struct keeper_message){.type = KEEPER_KILL,
-						.attempt = message->attempt,
-						.kill = {.force = true, .reason = "it has ended"}},
+		       &(struct keeper_message){
+			       .type = KEEPER_KILL,
+			       .attempt = message->attempt,
+			       .kill = {.force = true, .reason = "already recorded as ended"}},
 		       outbox);
 }
 
@@ -399,7 +403,7 @@ static void handle_exited(struct worker *w, const struct keeper_message *message
 	entry->err_size = message->exited.err_size;
 	entry->clean = message->exited.clean && !entry->assignment_written;
 	snprintf(entry->reason, sizeof(entry->reason), "%.*s", (int)sizeof(entry->reason) - 1,
-		 message->exited.reason);
+		 end_reason_display_text(message->exited.end_reason, message->exited.reason));
 	entry->lost = end_reason_is_lost(message->exited.end_reason);
 	attempt_ended(w, entry, outbox);
 }
@@ -424,12 +428,13 @@ static bool reconcile_unlisted(struct worker *w, struct spool_entry *entry,
 	entry->status_due_us = w->now_us; /* record the loss for the next agent */
 	entry->ended_wall_us = w->wall_us;
 	snprintf(entry->reason, sizeof(entry->reason), "%s",
-		 ran ? "lost with the keeper" : "neither keeper nor spool knows its end");
+		 ran ? "lost when the keeper exited"
+		     : "the worker restarted with no recorded exit status");
 	buffer_clear(&entry->assignment);
 	output_server_notify(&w->output_server, entry->attempt);
 	outbox_log(outbox, LOG_LEVEL_WARN, "job %s: job=%s attempt=%u",
-		   ran ? "lost with the keeper" : "ended unseen", id_text(entry->attempt.job).s,
-		   entry->attempt.number);
+		   ran ? "lost when the keeper exited" : "ended with no recorded exit status",
+		   id_text(entry->attempt.job).s, entry->attempt.number);
 	return true;
 }
 
@@ -460,13 +465,13 @@ static void handle_list_end(struct worker *w, const struct keeper_message *messa
 
 	if (w->spool.torn_files > 0)
 		outbox_log(outbox, LOG_LEVEL_WARN,
-			   "spool was damaged: going on with what the keeper knows files=%u",
+			   "spool was damaged: recovering job state from the keeper files=%u",
 			   w->spool.torn_files);
 	w->spool.torn_files = 0;
 	w->output_server.keeper_notifies = message->list_end.version >= 2;
 	if (message->list_end.version != KEEPER_VERSION)
 		outbox_log(outbox, LOG_LEVEL_WARN,
-			   "keeper is of another version: going on version=%u",
+			   "keeper uses a different protocol version: continuing version=%u",
 			   message->list_end.version);
 	w->keeper_state = KEEPER_READY;
 	w->keeper_failures = 0;
@@ -487,7 +492,8 @@ static void handle_list_end(struct worker *w, const struct keeper_message *messa
 	/* The next ATTACH informs the director, which applies on_lost to lost attempts. */
 	if (lost || capabilities_changed)
 		session_detach(&w->session, w->now_us);
-	outbox_log(outbox, LOG_LEVEL_DEBUG, "keeper told all: count=%u strays=%u pid=%d",
+	outbox_log(outbox, LOG_LEVEL_DEBUG,
+		   "received the keeper's inventory: count=%u strays=%u pid=%d",
 		   message->list_end.count, w->stray_count, (int)message->list_end.pid);
 }
 
@@ -495,7 +501,8 @@ static void handle_refused(struct worker *w, struct spool_entry *entry,
 			   const struct keeper_message *message, struct outbox *outbox)
 {
 	const bool no_workdir = message->refused.end_reason == END_REASON_NO_WORKDIR;
-	const char *reason = message->refused.reason;
+	const char *reason =
+		end_reason_display_text(message->refused.end_reason, message->refused.reason);
 
 	entry->in_keeper = false;
 	if (no_workdir || ++entry->refusals == REFUSALS_MAX) {
@@ -508,7 +515,7 @@ static void handle_refused(struct worker *w, struct spool_entry *entry,
 	entry->unstarted = true;
 	entry->next_spawn_us = w->now_us + SPAWN_RETRY_US;
 	outbox_log(outbox, LOG_LEVEL_WARN,
-		   "keeper did not start it: trying again job=%s why=\"%s\"",
+		   "keeper cannot start the job: retrying job=%s why=\"%s\"",
 		   id_text(entry->attempt.job).s, reason);
 }
 
@@ -519,7 +526,8 @@ static void handle_message(struct worker *w, struct bytes body, struct outbox *o
 	enum err err = keeper_message_decode(body, &message);
 
 	if (err != OK) {
-		outbox_log(outbox, LOG_LEVEL_WARN, "keeper was not understood: ignoring err=\"%s\"",
+		outbox_log(outbox, LOG_LEVEL_WARN,
+			   "cannot decode a message from the keeper: ignoring it err=\"%s\"",
 			   err_text(err));
 		return;
 	}
@@ -558,7 +566,8 @@ static void handle_message(struct worker *w, struct bytes body, struct outbox *o
 	case KEEPER_KILL:
 	case KEEPER_ACK:
 	case KEEPER_FOLLOW:
-		outbox_log(outbox, LOG_LEVEL_WARN, "keeper said an agent's word: ignoring");
+		outbox_log(outbox, LOG_LEVEL_WARN,
+			   "unexpected message type from the keeper: ignoring it");
 		break;
 	}
 }
@@ -575,7 +584,7 @@ void keeper_client_handle_event(struct worker *w, const struct event *event, str
 	if (w->keeper_state == KEEPER_DISCONNECTED)
 		return;
 	if (w->keeper_state == KEEPER_READY)
-		outbox_log(outbox, LOG_LEVEL_WARN, "keeper was lost: asking for the next one");
+		outbox_log(outbox, LOG_LEVEL_WARN, "keeper connection was lost: reconnecting");
 	w->output_server.keeper_notifies = false;
 	uint32_t shift =
 		w->keeper_failures < BACKOFF_SHIFT_MAX ? w->keeper_failures : BACKOFF_SHIFT_MAX;

@@ -99,14 +99,14 @@ void output_server_handle_request(struct output_server *server, const struct eve
 
 	if (rpc_request_decode(event->frame.body, &rpc) != OK ||
 	    output_request_decode(rpc.arguments, &request) != OK) {
-		reject_request(event, EXIT_USAGE, "the request could not be read", outbox);
+		reject_request(event, EXIT_USAGE, "cannot decode the output request", outbox);
 		return;
 	}
 	while (i < OUTPUT_REQUESTS_MAX && server->readers[i].state != READER_FREE)
 		i++;
 	if (i == OUTPUT_REQUESTS_MAX) {
 		reject_request(event, EXIT_NO_DIRECTOR,
-			       "too many are reading output here: try again", outbox);
+			       "too many output readers on this worker; try again", outbox);
 		return;
 	}
 	uint64_t wait_us =
@@ -159,7 +159,8 @@ static void start_reads(struct output_server *server, struct output_reader *read
 {
 	must(reader->state != READER_READING);
 	if (!find_output(spool, reader->request.attempt, &reader->ended, &reader->final_entry)) {
-		fail_reader(server, reader, "this worker has no output of that attempt (any more)",
+		fail_reader(server, reader,
+			    "this worker has no output for that attempt; it may have expired",
 			    outbox);
 		return;
 	}
@@ -290,10 +291,10 @@ static void finish_reads(struct output_server *server, struct output_reader *rea
 	bool out_in_gap = skip_gap(reader, STREAM_OUT, &header),
 	     err_in_gap = skip_gap(reader, STREAM_ERR, &header);
 	if ((out_in_gap || err_in_gap) && reader->request.legacy) {
-		fail_reader(
-			server, reader,
-			"the middle of it was cut out: ask with a program as new as the worker's",
-			outbox);
+		fail_reader(server, reader,
+			    "the output was truncated by max_output; upgrade this client to read "
+			    "past the gap",
+			    outbox);
 		return;
 	}
 	if (out_in_gap || err_in_gap) {
@@ -316,7 +317,7 @@ static void finish_reads(struct output_server *server, struct output_reader *rea
 		chunk.eof = chunk.eof && is_at_eof(reader, i, size[i]);
 	}
 	if (reader->ended && reader->file_missing && !progressed && !chunk.eof)
-		fail_reader(server, reader, "its output was removed from the worker's disk",
+		fail_reader(server, reader, "job output was removed from the worker's disk",
 			    outbox);
 	else if (progressed || reader->ended || now_us >= reader->deadline_us)
 		send_chunk(server, reader, &chunk, outbox);

@@ -472,7 +472,7 @@ static void fail_load(struct spool_loader *loader, const char *name, enum err er
 	if (loader->err != OK)
 		return;
 	loader->err = err;
-	snprintf(loader->error, 200, "%s can not be read: %s", name, err_text(err));
+	snprintf(loader->error, 200, "cannot read %s: %s", name, err_text(err));
 }
 
 /* Whether a power failure can explain the error: a missing or garbled file. Any other error needs
@@ -545,7 +545,7 @@ static void load_entry(void *context, const char *name)
 		/* unknown without the assignment, so clear it */
 		entry->owns_workdir |= !entry->assignment_written;
 		snprintf(entry->reason, sizeof(entry->reason), "%s",
-			 same_boot ? "" : "lost with the machine");
+			 same_boot ? "" : "lost when the machine rebooted");
 	}
 }
 

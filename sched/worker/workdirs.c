@@ -22,7 +22,8 @@ const char *workdirs_refusal(const struct worker *w, const struct assignment *as
 	if (assignment->run == 0 || assignment->creates_workdir ||
 	    workdir_table_find(&w->workdirs, assignment->attempt.job, assignment->run))
 		return NULL;
-	return end_reason_wire_text(END_REASON_NO_WORKDIR);
+	return end_reason_display_text(END_REASON_NO_WORKDIR,
+				       end_reason_wire_text(END_REASON_NO_WORKDIR));
 }
 
 void workdirs_mark_used(struct worker *w, struct id job, uint32_t run)

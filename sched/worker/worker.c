@@ -61,7 +61,7 @@ struct worker *worker_open(const struct worker_config *config, const struct disk
 		return NULL;
 	}
 	if (workdirs_load(w, disk) != OK) {
-		snprintf(error, 200, "spool can not be listed");
+		snprintf(error, 200, "cannot list the spool directory");
 		worker_close(w);
 		return NULL;
 	}
@@ -160,7 +160,8 @@ void worker_turn(struct worker *w, struct outbox *outbox)
 
 	if (session_check_timeout(&w->session, w->now_us, &to)) {
 		outbox_log(outbox, LOG_LEVEL_WARN,
-			   "director does not answer: asking the others id=%s", id_text(to.id).s);
+			   "director does not answer: querying the schedulers id=%s",
+			   id_text(to.id).s);
 		if (!id_equal(to.id, w->self))
 			outbox_close_link(outbox, &to, PURPOSE_RPC);
 	}
@@ -229,8 +230,8 @@ static void epoch_written(struct worker *w, enum err err, struct outbox *outbox)
 	if (err != OK) {
 		if (!w->epoch_failed)
 			outbox_log(outbox, LOG_LEVEL_ERROR,
-				   "epoch could not be spooled: obeying nobody until it is "
-				   "why=\"%s\"",
+				   "cannot write the epoch to the spool: no jobs start until that "
+				   "succeeds why=\"%s\"",
 				   err_text(err));
 		w->epoch_failed = true;
 		session_detach(&w->session, w->now_us);
@@ -299,8 +300,8 @@ static void handle_attach_response(struct worker *w, const struct event *event,
 		log_director(w, outbox);
 		if (response.config_diff[0] != '\0')
 			outbox_log(outbox, LOG_LEVEL_WARN,
-				   "incompatible with the director, it gives us no new jobs: "
-				   "why=\"%s\"",
+				   "settings are incompatible with the director, no new jobs will "
+				   "be assigned: why=\"%s\"",
 				   response.config_diff);
 		sync_epoch(w, outbox);
 		report_all(w, outbox);
@@ -449,7 +450,8 @@ static void handle_link_down(struct worker *w, const struct event *event, struct
 	output_server_link_down(&w->output_server, &event->link.peer);
 	if (event->link.purpose == PURPOSE_RPC &&
 	    session_handle_link_down(&w->session, &event->link.peer, w->now_us))
-		outbox_log(outbox, LOG_LEVEL_INFO, "director's stream fell: asking around id=%s",
+		outbox_log(outbox, LOG_LEVEL_INFO,
+			   "director connection closed: querying the schedulers id=%s",
 			   id_text(event->link.peer.id).s);
 }
 

@@ -178,7 +178,8 @@ static void accept_agent(struct keeper_daemon *d)
 	if (fd < 0)
 		return;
 	if (!keeper_peer_allowed(fd)) {
-		log_line(LOG_LEVEL_WARN, "a stranger called: refused");
+		log_line(LOG_LEVEL_WARN,
+			 "rejected a connection: the peer is neither root nor the keeper's user");
 		close(fd);
 		/* The node was restarted as another user, and needs a keeper of that user. */
 		if (d->agent_fd < 0 && keeper_running_count(d->keeper) == 0)
@@ -232,7 +233,7 @@ static void read_from_agent(struct keeper_daemon *d)
 	}
 	d->in.len += (size_t)received;
 	if (!dispatch_messages(d)) {
-		log_line(LOG_LEVEL_WARN, "the agent's bytes made no sense: closed");
+		log_line(LOG_LEVEL_WARN, "invalid frame from the agent: closing the connection");
 		disconnect_agent(d);
 	}
 }
@@ -371,7 +372,7 @@ static bool daemon_init(struct keeper_daemon *d, const struct options *options,
 	/* Must come first: it records RLIMIT_NOFILE for the jobs before we raise it. */
 	d->children = children_open(options->user, cgroup->path, &error);
 	if (d->children == NULL) {
-		fprintf(stderr, "witan keeper: jobs can not run as `%s`: %s\n", options->user,
+		fprintf(stderr, "witan keeper: cannot run jobs as user `%s`: %s\n", options->user,
 			error);
 		return false;
 	}
@@ -449,7 +450,7 @@ static void update_pid_file(const char *socket, bool running)
 	int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0644);
 	int len = snprintf(text, sizeof(text), "%d\n", (int)getpid());
 	if (fd < 0 || write(fd, text, (size_t)len) != len)
-		log_line(LOG_LEVEL_WARN, "could not write the pid file: going on");
+		log_line(LOG_LEVEL_WARN, "cannot write the pid file: continuing without it");
 	if (fd >= 0)
 		close(fd);
 }
@@ -539,7 +540,8 @@ static int serve(struct options *options, struct delegation cgroup, int activati
 	/* This must finish before the first LIST is answered. */
 	uint32_t killed = children_kill_leftovers(options->node, cgroup.path);
 	if (killed > 0)
-		fprintf(stderr, "witan keeper: killed what an earlier keeper left: count=%u\n",
+		fprintf(stderr,
+			"witan keeper: killed processes left by the previous keeper: count=%u\n",
 			killed);
 	if (!daemon_init(&d, options, &cgroup))
 		return 78;
@@ -591,7 +593,7 @@ int keeper_main(int argc, char **argv)
 	if (options.listen_fd < 0)
 		options.listen_fd = keeper_listen(options.socket);
 	if (options.listen_fd < 0) {
-		fprintf(stderr, "witan keeper: can not listen at %s: %s\n", options.socket,
+		fprintf(stderr, "witan keeper: cannot listen at %s: %s\n", options.socket,
 			strerror(-options.listen_fd));
 		return 1;
 	}

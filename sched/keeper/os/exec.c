@@ -44,7 +44,7 @@
 #define NOFILE_SOFT_MAX 1024u /* safe for select(); the job may raise it */
 
 static_assert(SECRET_FIRST_FD + SECRETS_MAX < HIGH_FD,
-	      "a secret's place is not where another waits");
+	      "staged secrets must not overlap their target descriptors");
 
 /* The identity that a job runs as. */
 struct user {
@@ -105,7 +105,7 @@ struct launch_plan {
 
 /* --- Users --- */
 
-static const char lookup_unavailable[] = "the directory of users does not answer";
+static const char lookup_unavailable[] = "user lookup failed: the name service is unavailable";
 
 /* Whether a getpwnam_r error is permanent: the entry is missing or can never be read. Other errors
  * are failures of the name service. */
@@ -128,22 +128,21 @@ static const char *resolve_user(const char *name, struct user *out)
 				   ? getpwuid_r(geteuid(), &entry, text, sizeof(text), &found)
 				   : getpwnam_r(name, &entry, text, sizeof(text), &found);
 	if (found == NULL && name[0] != '\0')
-		return is_no_such_user(errnum) ? "there is no user of that name here"
-					       : lookup_unavailable;
+		return is_no_such_user(errnum) ? "no such user on this worker" : lookup_unavailable;
 	if (found != NULL) {
 		if (strlen(found->pw_name) >= sizeof(user.name) ||
 		    strlen(found->pw_dir) >= sizeof(user.home))
-			return "that user's name or home is too long";
+			return "the user's name or home directory is too long";
 		memcpy(user.name, found->pw_name, strlen(found->pw_name) + 1);
 		memcpy(user.home, found->pw_dir, strlen(found->pw_dir) + 1);
 		user.uid = found->pw_uid;
 		user.gid = found->pw_gid;
 	}
 	if (user.uid != geteuid() && geteuid() != 0)
-		return "this worker does not run as root: its jobs run as one user only";
+		return "cannot switch user: the worker does not run as root";
 	if (found != NULL &&
 	    getgrouplist(found->pw_name, user.gid, user.groups, &user.group_count) < 0)
-		return "that user is in too many groups";
+		return "the user is in too many groups";
 	*out = user;
 	return NULL;
 }

@@ -64,6 +64,21 @@ static void drained_with_any_suffix_is_unstarted(void **state)
 	assert_int_equal(end_reason_decode("its worker is drained!"), END_REASON_DRAINED_UNSTARTED);
 }
 
+static void display_text_keeps_what_directors_compare(void **state)
+{
+	(void)state;
+	assert_string_equal(end_reason_display_text(END_REASON_LEASE_EXPIRED, "lease"),
+			    "killed: the lease from the director expired");
+	assert_string_equal(end_reason_display_text(END_REASON_NO_WORKDIR, ""),
+			    "the working directory of the job's earlier steps no longer exists");
+	assert_string_equal(end_reason_display_text(END_REASON_OTHER, "timeout"), "timeout");
+	for (size_t i = 0; i < FROZEN_COUNT; i++)
+		if (frozen[i].drained)
+			assert_string_equal(
+				end_reason_display_text(frozen[i].reason, frozen[i].text),
+				frozen[i].text);
+}
+
 static void report_carries_text_and_decodes_to_enum(void **state)
 {
 	(void)state;
@@ -109,6 +124,7 @@ int main(void)
 		cmocka_unit_test(wire_strings_are_frozen),
 		cmocka_unit_test(other_text_has_no_effect),
 		cmocka_unit_test(drained_with_any_suffix_is_unstarted),
+		cmocka_unit_test(display_text_keeps_what_directors_compare),
 		cmocka_unit_test(report_carries_text_and_decodes_to_enum),
 		cmocka_unit_test(keeper_messages_decode_to_enum),
 	};

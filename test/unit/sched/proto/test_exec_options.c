@@ -119,11 +119,12 @@ static void who_can_not_hold_a_term_refuses_and_says_which(void **state)
 
 	(void)state;
 	assert_string_equal(exec_options_reject_reason(&cpu, 0),
-			    "its program is older than the job's limits and secrets");
-	assert_string_equal(exec_options_reject_reason(&cpu, EXEC_CAP_MEMORY | EXEC_CAP_SECRETS),
-			    "it can not limit a job's cpu: no cgroup there is ours");
+			    "the worker's version does not support limits or secrets; upgrade it");
+	assert_string_equal(
+		exec_options_reject_reason(&cpu, EXEC_CAP_MEMORY | EXEC_CAP_SECRETS),
+		"cannot enforce --cpu: the worker has no delegated cgroup (see job_cgroup)");
 	assert_string_equal(exec_options_reject_reason(&secret, EXEC_CAP_MEMORY),
-			    "it can not hand over secrets");
+			    "the worker does not support secrets");
 	assert_null(exec_options_reject_reason(&cpu, EXEC_CAP_CPU));
 	assert_null(exec_options_reject_reason(&none, 0));
 }

@@ -236,7 +236,7 @@ static void the_end_of_the_lease_ends_what_may_restart(void **state)
 	say_order(w, anna, 4, 1);
 	assert_int_equal(w->spawns, 1);
 	assert_int_equal(reported_kind(w, 1, &r), REPORT_REFUSED);
-	assert_string_equal(r.reason, "lease");
+	assert_string_equal(r.reason, "killed: the lease from the director expired");
 	/* by a new director, whose epoch is not yet on the disk: said when it is, and its end when it may not restart */
 	say_direct(w, anna, 5);
 	w->disk_holds = true;

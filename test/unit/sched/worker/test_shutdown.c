@@ -103,7 +103,7 @@ static void what_has_not_begun_is_given_back(void **state)
 	worker_does(w);
 	settle(w);
 	assert_int_equal(reported_kind(w, 1, &r), REPORT_REFUSED);
-	assert_string_equal(r.reason, "its worker is stopped");
+	assert_string_equal(r.reason, "the worker is shutting down");
 	assert_false(worker_is_drained(w->worker));
 	say_reported(w, anna, 4, 1);
 	assert_true(worker_is_drained(w->worker));

@@ -120,7 +120,8 @@ static void an_order_of_a_later_version_is_a_sentence_and_not_forgotten(void **s
 
 	shelf->order.data[1]++;
 	assert_int_equal(open_spool(&s, shelf, boot, why), ERR_VERSION);
-	assert_non_null(strstr(why, "order can not be read"));
+	assert_non_null(strstr(why, "cannot read spool/"));
+	assert_non_null(strstr(why, "/order: "));
 	spool_fini(&s);
 }
 

@@ -63,7 +63,8 @@ static void an_order_waits_for_the_disk_only_after_the_disk_failed(void **state)
 	w->held[0].disk.err = ERR_NO_SPACE;
 	release_disk(w);
 	assert_int_equal(reported_kind(w, 2, &r), REPORT_REFUSED);
-	assert_string_equal(r.reason, "its order could not be spooled: no space left on the disk");
+	assert_string_equal(r.reason,
+			    "cannot write the assignment to the spool: no space left on the disk");
 	assert_int_equal(r.code, REFUSAL_WORKER_FAULT);
 	say_order(w, anna, 4, 3);
 	assert_int_equal(w->spawns, 2);
@@ -127,7 +128,8 @@ static void an_epoch_that_can_not_be_written_is_told_once(void **state)
 		release_disk(w);
 		pass(w, SECOND);
 	}
-	for (const char *at = w->log; (at = strstr(at, "epoch could not be spooled")); at++)
+	for (const char *at = w->log; (at = strstr(at, "cannot write the epoch to the spool"));
+	     at++)
 		told++;
 	assert_int_equal(told, 1);
 	say_attached(w, anna, 4);
@@ -542,12 +544,12 @@ static void an_order_that_has_begun_never_starts_again_though_its_result_was_tor
 	assert_int_equal(w->spawns, 1);
 	assert_int_equal(last_attach(w).held_count, 0);
 	assert_non_null(
-		strstr(w->log, "spool was damaged: going on with what the keeper knows files=1"));
-	assert_non_null(strstr(w->log, "job ended unseen"));
+		strstr(w->log, "spool was damaged: recovering job state from the keeper files=1"));
+	assert_non_null(strstr(w->log, "job ended with no recorded exit status"));
 	w->log[0] = '\0';
 	restart(w);
 	join(w, 4);
-	assert_null(strstr(w->log, "job ended unseen"));
+	assert_null(strstr(w->log, "job ended with no recorded exit status"));
 	world_end(w);
 }
 
@@ -568,7 +570,7 @@ static void what_the_keeper_lost_is_not_in_the_inventory_and_never_starts_again(
 	say_order(w, anna, 4, 1);
 	assert_int_equal(w->spawns, 1);
 	assert_int_equal(reported_kind(w, 1, &r), REPORT_REFUSED);
-	assert_string_equal(r.reason, "lost with the keeper");
+	assert_string_equal(r.reason, "lost when the keeper exited");
 	forget_posts(w);
 	pass(w, 3 * SECOND);
 	assert_int_equal(reported_kind(w, 1, &r), REPORT_REFUSED);
@@ -612,7 +614,7 @@ static void a_keeper_of_an_earlier_agent_keeps_what_runs_and_is_then_let_go(void
 	say_order(w, anna, 4, 3);
 	assert_int_equal(w->spawns, 3);
 	assert_int_equal(reported_kind(w, 3, &r), REPORT_STARTED);
-	assert_non_null(strstr(w->log, "keeper of an earlier agent is let go"));
+	assert_non_null(strstr(w->log, "stopping the previous keeper"));
 	world_end(w);
 }
 
@@ -627,7 +629,7 @@ static void an_order_that_comes_while_the_keeper_is_changed_starts_once(void **s
 	restart(w);
 	join(w, 4);
 	child_exits(w, w->pid, 0);
-	for (int i = 0; i < 200 && strstr(w->log, "is let go") == NULL; i++)
+	for (int i = 0; i < 200 && strstr(w->log, "stopping the previous keeper") == NULL; i++)
 		pass(w, SECOND / 100);
 	assert_int_equal(w->keepers, 1);
 	say_lease(w, anna, 4);

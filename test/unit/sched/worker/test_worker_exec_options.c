@@ -35,7 +35,9 @@ static void what_it_can_not_hold_it_refuses(void **state)
 	assert_int_equal(last_attach(w).capabilities, EXEC_CAP_MEMORY | EXEC_CAP_SECRETS);
 	say_order_on(w, 1, &(struct exec_options){.limits.cpu_percent = 50});
 	assert_int_equal(reported_kind(w, 1, &r), REPORT_REFUSED);
-	assert_string_equal(r.reason, "it can not limit a job's cpu: no cgroup there is ours");
+	assert_string_equal(
+		r.reason,
+		"cannot enforce --cpu: the worker has no delegated cgroup (see job_cgroup)");
 	assert_int_equal(w->spawns, 0);
 	say_order_on(w, 2, &(struct exec_options){.limits.memory = 1u << 30});
 	assert_int_equal(w->spawns, 1);
@@ -120,7 +122,7 @@ static void a_secret_that_went_with_its_agent_is_no_reason_to_begin_without(void
 	join(w, 4);
 	assert_int_equal(w->spawns, 0);
 	assert_int_equal(reported_kind(w, 1, &r), REPORT_REFUSED);
-	assert_string_equal(r.reason, "its secrets went with the agent that had them");
+	assert_string_equal(r.reason, "the worker restarted and no longer has the job's secrets");
 	world_end(w);
 }
 

@@ -148,7 +148,7 @@ static void a_user_that_is_not_there_is_said_in_a_sentence(void **state)
 				 .err_path = "/dev/null"}});
 	hear_until(w, KEEPER_EXITED);
 	assert_int_equal(w->heard.exited.code, 126);
-	assert_string_equal(w->heard.exited.reason, "there is no user of that name here");
+	assert_string_equal(w->heard.exited.reason, "no such user on this worker");
 	buffer_fini(&argv);
 	buffer_fini(&env);
 }

@@ -141,7 +141,7 @@ static void a_user_that_there_is_not_is_asked_for_again(void **state)
 		begin(w, "nobody-knows");
 		sem_post(&answers);
 		assert_string_equal(next(w, &launched), "nobody-knows");
-		assert_string_equal(launched.reason, "there is no user of that name here");
+		assert_string_equal(launched.reason, "no such user on this worker");
 	}
 }
 
