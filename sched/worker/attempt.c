@@ -445,7 +445,7 @@ void attempt_handle_read(struct worker *w, const struct event *event, struct out
 
 /* Whether the attempt has a result and no write in flight. status_due_us decides whether one is
  * due. */
-static bool needs_status_write(const struct spool_entry *entry)
+static bool can_write_status(const struct spool_entry *entry)
 {
 	return entry->state >= SPOOL_ENDED && entry->state <= SPOOL_LOST && entry->write_token == 0;
 }
@@ -493,7 +493,7 @@ static void advance_attempt(struct worker *w, struct spool_entry *entry, uint64_
 	if (entry->state == SPOOL_LOST && entry->loss_reported_us > 0 && w->session.attached &&
 	    w->now_us >= entry->loss_reported_us + REASSIGN_WINDOW_US)
 		entry->loss_settled = true;
-	if (needs_status_write(entry) && w->now_us >= entry->status_due_us)
+	if (can_write_status(entry) && w->now_us >= entry->status_due_us)
 		write_status(w, entry, entry->lost, outbox);
 	if (entry->state >= SPOOL_ENDED && w->session.attached && worker_epoch_is_synced(w) &&
 	    w->now_us >= entry->next_report_us) {
@@ -521,7 +521,7 @@ uint64_t attempts_deadline_us(const struct worker *w)
 			due_us = entry->next_report_us;
 		else if (entry->state == SPOOL_ACCEPTED && entry->next_spawn_us > w->now_us)
 			due_us = entry->next_spawn_us;
-		if (needs_status_write(entry) && entry->status_due_us < due_us)
+		if (can_write_status(entry) && entry->status_due_us < due_us)
 			due_us = entry->status_due_us;
 		if (due_us < deadline_us)
 			deadline_us = due_us;

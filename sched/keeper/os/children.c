@@ -212,8 +212,7 @@ static struct child *find_child(struct children *c, int32_t pid)
 {
 	struct child *child;
 
-	LIST_FOREACH(child, &c->running, link)
-	{
+	LIST_FOREACH (child, &c->running, link) {
 		if (child->pid == pid)
 			return child;
 	}
@@ -247,8 +246,7 @@ static enum owner orphan_owner(struct children *c, const struct procfs_process *
 	bool has_markers = memmem(c->environment, len, "WITAN_ATTEMPT=", 14) != NULL;
 	const struct child *child;
 
-	LIST_FOREACH(child, &c->running, link)
-	{
+	LIST_FOREACH (child, &c->running, link) {
 		bool matches = true;
 
 		if (process->session == child->pid)
@@ -271,8 +269,7 @@ static uint64_t oldest_start_ticks(const struct children *c,
 	uint64_t oldest = UINT64_MAX;
 	const struct child *child;
 
-	LIST_FOREACH(child, &c->running, link)
-	{
+	LIST_FOREACH (child, &c->running, link) {
 		uint32_t i = 0;
 
 		while (i < processes->count && processes->items[i].pid != child->pid)
@@ -383,8 +380,7 @@ static void check_memory(struct children *c, uint64_t now_us)
 
 	if (!kernel_enforces)
 		procfs_snapshot_init(&processes);
-	LIST_FOREACH(child, &c->running, link)
-	{
+	LIST_FOREACH (child, &c->running, link) {
 		if (!needs_memory_check(c, child) || child->oom_killed)
 			continue;
 		any = true;
@@ -432,8 +428,7 @@ void children_read_inotify(struct children *c, uint64_t now_us)
 		memcpy(&event, events + offset, sizeof(event));
 		if (!(event.mask & IN_MODIFY))
 			continue;
-		LIST_FOREACH(child, &c->running, link)
-		{
+		LIST_FOREACH (child, &c->running, link) {
 			if (output_watch_notify(&child->output, event.wd, now_us))
 				break;
 		}
@@ -459,8 +454,7 @@ bool children_next_output(struct children *c, uint64_t now_us, struct event *out
 {
 	struct child *child;
 
-	LIST_FOREACH(child, &c->running, link)
-	{
+	LIST_FOREACH (child, &c->running, link) {
 		if (now_us >= child->output.next_check_us && !start_pump_if_needed(child, now_us))
 			continue;
 		if (!output_watch_check(&child->output, c->inotify_fd, now_us))
@@ -480,8 +474,7 @@ uint64_t children_deadline_us(const struct children *c)
 									  : c->next_sweep_us;
 	const struct child *child;
 
-	LIST_FOREACH(child, &c->running, link)
-	{
+	LIST_FOREACH (child, &c->running, link) {
 		if (child->output.next_check_us < deadline_us)
 			deadline_us = child->output.next_check_us;
 	}

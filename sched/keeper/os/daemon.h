@@ -7,8 +7,6 @@
 #ifndef SCHED_KEEPER_OS_DAEMON_H
 #define SCHED_KEEPER_OS_DAEMON_H
 
-#include "sched/keeper/os/client.h"
-
 /* Run the keeper and return its exit code.
  *
  *     witan keeper --socket PATH [--node ID] [--cgroup none|auto|PATH] [--user NAME] [--listen FD]
