@@ -335,7 +335,7 @@ static void start_transfer(struct director *d, struct outbox *outbox)
 	handover->deadline_us = d->now_us + HANDOVER_TIMEOUT_US;
 	/* Without a standby there is nothing to transfer; the marker outlasts the shutdown. */
 	if (handover->for_shutdown && !standbys_first_ready(d))
-		end_handover(d, outbox);
+		fail_handover(d, EXIT_NO_DIRECTOR, ERROR_NO_DIRECTOR, outbox);
 	else
 		request_transfer(d, outbox);
 }
@@ -616,7 +616,7 @@ void failover_turn(struct director *d, struct outbox *outbox)
 		abandon_handover(d, outbox);
 	else if (handover->phase == HANDOVER_TRANSFERRING && handover->for_shutdown && d->serving &&
 		 !standbys_first_ready(d))
-		end_handover(d, outbox); /* the last ready standby has gone */
+		fail_handover(d, EXIT_NO_DIRECTOR, ERROR_NO_DIRECTOR, outbox);
 	else if (handover->phase == HANDOVER_TRANSFERRING && d->serving &&
 		 d->now_us >= handover->retry_us)
 		request_transfer(d, outbox);

@@ -1,4 +1,4 @@
-#include "test/unit/sched/director_world.h"
+#include "test/unit/sched/director_talk.h"
 
 #include "core/base/pack.h"
 #include "sched/director/model/audit.h"
@@ -671,6 +671,41 @@ static void the_audit_is_bounded_and_the_oldest_row_goes(void **state)
 	kv_close(map);
 }
 
+static void shutdown_without_standby_fails_switchover_while_transferring(void **state)
+{
+	struct world *w = world_of_two();
+	uint64_t request;
+
+	(void)state;
+	tell_standby(w, ready);
+	w->nobody_takes = true;
+	request = switch_over(w, (struct wanted_switch){0});
+	stop(w, false);
+	assert_false(answer_of(w, request)->came);
+	tell_nobody(w);
+	assert_int_equal(answer_of(w, request)->code, EXIT_NO_DIRECTOR);
+	assert_int_equal(w->stopped, 1);
+	world_close(w);
+}
+
+static void shutdown_without_standby_fails_switchover_while_marking(void **state)
+{
+	struct world *w = world_of_two();
+	uint64_t request;
+
+	(void)state;
+	tell_standby(w, ready);
+	w->store = STORE_SLOW;
+	request = switch_over(w, (struct wanted_switch){0});
+	stop(w, false);
+	assert_false(answer_of(w, request)->came);
+	tell_nobody(w);
+	world_release(w, STORE_GOOD);
+	assert_int_equal(answer_of(w, request)->code, EXIT_NO_DIRECTOR);
+	assert_int_equal(w->stopped, 1);
+	world_close(w);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -701,6 +736,8 @@ int main(void)
 		cmocka_unit_test(alone_it_keeps_the_role_for_itself_and_ends_at_once),
 		cmocka_unit_test(who_does_not_direct_may_end_at_once),
 		cmocka_unit_test(the_audit_is_bounded_and_the_oldest_row_goes),
+		cmocka_unit_test(shutdown_without_standby_fails_switchover_while_transferring),
+		cmocka_unit_test(shutdown_without_standby_fails_switchover_while_marking),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
