@@ -169,7 +169,9 @@ void rpc_handle_group_set(struct director *d, const struct rpc_request *request,
 	if (current && current->has_record && args.fields != GROUP_FIELDS_ALL) {
 		error = merge_update(&current->record, args.fields, &record);
 		buffer_clear(&d->scratch.record);
-		if (!error && group_record_encode(&record, &d->scratch.record) != OK)
+		/* The merged record can outgrow the limit that worker_group_set() relies on. */
+		if (!error && (group_record_encode(&record, &d->scratch.record) != OK ||
+			       d->scratch.record.len > JOB_TEXT_MAX))
 			error = "the group definition is too large";
 		args.record = buffer_bytes(&d->scratch.record);
 	}

@@ -332,6 +332,47 @@ static void each_question_has_its_own_reason(void **state)
 	world_close(w);
 }
 
+static uint8_t update_group(struct world *w, const struct group_record *record, uint32_t fields)
+{
+	struct group_set_request args = {.name = "big", .fields = fields};
+	struct buffer encoded, body;
+	uint64_t request;
+
+	buffer_init(&encoded, JOB_TEXT_MAX);
+	buffer_init(&body, FRAME_MAX);
+	assert_int_equal(group_record_encode(record, &encoded), OK);
+	args.record = buffer_bytes(&encoded);
+	request = ask(w, RPC_GROUP_SET, 0, group_set_request_encode(&args, &body), &body);
+	buffer_fini(&encoded);
+	assert_true(answer_of(w, request)->came);
+	return answer_of(w, request)->code;
+}
+
+static void partial_update_beyond_the_record_limit_is_refused(void **state)
+{
+	/* With 8 bytes of framing, this constraint makes the record exactly JOB_TEXT_MAX long. */
+	static char text[JOB_TEXT_MAX - 8 + 1];
+	const char *constraint = text;
+	struct world *w = world_of(1);
+	struct group_record record = {0};
+	struct buffer constraints;
+
+	(void)state;
+	memset(text, 'a', sizeof(text) - 1);
+	text[1] = '=';
+	buffer_init(&constraints, JOB_TEXT_MAX);
+	assert_int_equal(string_array_encode(&constraint, 1, &constraints), OK);
+	record.constraints = buffer_bytes(&constraints);
+	assert_int_equal(update_group(w, &record, GROUP_FIELDS_ALL), EXIT_OK);
+
+	record = (struct group_record){.max_active = 128}; /* one byte longer than 0 */
+	assert_int_equal(update_group(w, &record, GROUP_FIELD_MAX_ACTIVE), EXIT_USAGE);
+	record.max_active = 127;
+	assert_int_equal(update_group(w, &record, GROUP_FIELD_MAX_ACTIVE), EXIT_OK);
+	buffer_fini(&constraints);
+	world_close(w);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -348,6 +389,7 @@ int main(void)
 		cmocka_unit_test(two_submitters_take_turns),
 		cmocka_unit_test(each_question_has_its_own_reason),
 		cmocka_unit_test(plan_and_why_say_what_then_happens),
+		cmocka_unit_test(partial_update_beyond_the_record_limit_is_refused),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
