@@ -1,9 +1,9 @@
 # witan: make, make demo, make check, make help
 #
 # Objects live under build/$(MODE). A folder becomes one archive; a unit test links only its own folder's archive and
-# those the folder may see, so a broken room does not darken the others.
+# those it may depend on, so a build error in one folder does not block the tests of the others.
 
-# What is installed is built for use; what is worked on, for finding faults.
+# `make install` builds in release mode; everything else defaults to debug.
 MODE    ?= $(if $(filter install,$(MAKECMDGOALS)),release,debug)
 CC      ?= gcc
 B       ?= build/$(MODE)
@@ -21,7 +21,7 @@ MSGPACK := $(shell pkg-config --exists msgpack-c 2>/dev/null && echo msgpack-c |
 PKGS := libuv libsodium $(MSGPACK) inih libsystemd
 PKG_CFLAGS := $(shell pkg-config --cflags $(PKGS) 2>/dev/null)
 PKG_LIBS   := $(shell pkg-config --libs $(PKGS) 2>/dev/null)
-# Only witan-fetch, and what tests its reader of answers, links these: never the agent.
+# Only witan-fetch and the tests of its response parsers link these; the agent never does.
 READER_LIBS := -ljansson -lexpat
 
 CFLAGS_debug := -O1 -g
@@ -39,25 +39,25 @@ ALL_CFLAGS  = -std=c11 $(WARN) $(CPPFLAGS) $(CFLAGS_$(MODE)) -I. -D_GNU_SOURCE -
 ALL_LDFLAGS = $(LDFLAGS_$(MODE)) -Wl,--as-needed $(LDFLAGS)
 
 FOLDERS := core gossip discovery sched net cli
-# Beside its folder a unit test of the store uses the small world of test/proof.
+# The unit tests of the store also use the simulated cluster in test/proof.
 WORLD       := $(B)/libworld.a
 with_sched  := $(WORLD)
-# What reads answers stands apart from the folder's archive; recorded ones are read in the tests of who asked.
+# witan-fetch's response parsers are a separate archive. Discovery tests use it to read recorded responses.
 READER         := $(B)/libreader.a
 with_net       := $(READER)
 with_discovery := $(READER)
 # $(call find,FOLDERS,PATTERN): the matching files, at any depth.
 find     = $(sort $(foreach d,$(1),$(wildcard $(d)/$(2)) $(call find,$(patsubst %/.,%,$(wildcard $(d)/*/.)),$(2))))
-sources  = $(filter-out cli/main.c net/fetch/%,$(call find,$(1),*.c))
+sources  = $(filter-out cli/main.c cli/docgen.c net/fetch/%,$(call find,$(1),*.c))
 archive  = $(B)/lib$(1).a
 
-sees_core      := core
-sees_gossip    := gossip core
-sees_discovery := discovery core
-sees_sched     := sched core
-sees_net       := net discovery gossip sched core
-sees_cli       := cli $(sees_net)
-link = -Wl,--start-group $(foreach f,$(sees_$(1)),$(call archive,$(f))) -Wl,--end-group
+deps_core      := core
+deps_gossip    := gossip core
+deps_discovery := discovery core
+deps_sched     := sched core
+deps_net       := net discovery gossip sched core
+deps_cli       := cli $(deps_net)
+link = -Wl,--start-group $(foreach f,$(deps_$(1)),$(call archive,$(f))) -Wl,--end-group
 
 .PHONY: all
 all: $(B)/witan $(B)/witan-fetch
@@ -87,7 +87,7 @@ $(call archive,$(1)): $(patsubst %.c,$(B)/%.o,$(call sources,$(1)))
 	$$(Q)ar qcs $$@ $$^
 
 unit_$(1) := $$(patsubst %.c,$(B)/%,$$(call find,test/unit/$(1),test_*.c))
-$$(unit_$(1)): $(B)/test/unit/$(1)/%: $(B)/test/unit/$(1)/%.o $(with_$(1)) $(foreach f,$(sees_$(1)),$(call archive,$(f)))
+$$(unit_$(1)): $(B)/test/unit/$(1)/%: $(B)/test/unit/$(1)/%.o $(with_$(1)) $(foreach f,$(deps_$(1)),$(call archive,$(f)))
 	$$(Q)$$(CC) $$(ALL_LDFLAGS) -o $$@ $$< $(with_$(1)) $(call link,$(1)) $(PKG_LIBS) \
 		$(if $(filter $(READER),$(with_$(1))),$(READER_LIBS)) -lcmocka $(if $(filter net,$(1)),-lgnutls)
 unit += $$(unit_$(1))
@@ -101,48 +101,59 @@ $(B)/witan: $(B)/cli/main.o $(foreach f,$(FOLDERS),$(call archive,$(f)))
 	@[ "$(V)" = 1 ] || echo "  LINK  $@"
 	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $< $(call link,cli) $(PKG_LIBS)
 
+$(B)/docgen: $(B)/cli/docgen.o $(foreach f,$(FOLDERS),$(call archive,$(f)))
+	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $< $(call link,cli) $(PKG_LIBS)
+
+# $(call regenerate,KIND,FILE): replace the lines between FILE's markers with the output of `docgen KIND`.
+regenerate = { sed '/ BEGIN GENERATED /q' $(2) && $(B)/docgen $(1) && sed -n '/ END GENERATED$$/,$$p' $(2); } \
+	>$(B)/docgen.out && cp $(B)/docgen.out $(2)
+.PHONY: cli-docs
+cli-docs: $(B)/docgen
+	$(Q)$(call regenerate,man,conf/man/witan.1)
+	$(Q)$(call regenerate,completion,conf/completion/witan)
+
 $(READER): $(patsubst %.c,$(B)/%.o,$(filter-out net/fetch/main.c,$(wildcard net/fetch/*.c)))
 	@rm -f $@
 	$(Q)ar qcs $@ $^
 
-$(B)/witan-fetch: $(B)/net/fetch/main.o $(READER) $(foreach f,$(sees_net),$(call archive,$(f)))
+$(B)/witan-fetch: $(B)/net/fetch/main.o $(READER) $(foreach f,$(deps_net),$(call archive,$(f)))
 	@[ "$(V)" = 1 ] || echo "  LINK  $@"
 	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $< $(READER) $(call link,net) $(PKG_LIBS) $(READER_LIBS) -lcurl
 
 $(B)/test/unit/net/uv/test_fetch $(B)/test/unit/net/uv/test_fetch_tls: | $(B)/witan-fetch
 
-# ThreadSanitizer makes a fork of each vfork, and so the keeper, which has one thread, wait for nothing.
+# ThreadSanitizer turns vfork into fork, so the keeper no longer waits for the exec. Skip the test that depends on it.
 unit_here := $(if $(filter tsan,$(MODE)),$(filter-out %/test_keeper_process,$(unit)),$(unit))
 export TSAN_OPTIONS ?= suppressions=$(CURDIR)/test/unit/tsan
 .PHONY: unit
 unit: $(unit_here)
 	$(Q)test/unit/run $(B)/unit-log $^
 
-# All of test/proof but its main: lives of small worlds of stores.
+# test/proof without its main().
 WORLD_SOURCES := $(filter-out %/main.c,$(wildcard test/proof/*.c))
 $(WORLD): $(patsubst %.c,$(B)/%.o,$(WORLD_SOURCES))
 	@rm -f $@
 	$(Q)ar qcs $@ $^
 
-$(B)/proof: $(B)/test/proof/main.o $(WORLD) $(foreach f,$(sees_sched),$(call archive,$(f)))
+$(B)/proof: $(B)/test/proof/main.o $(WORLD) $(foreach f,$(deps_sched),$(call archive,$(f)))
 	@[ "$(V)" = 1 ] || echo "  LINK  $@"
 	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $< $(WORLD) $(call link,sched) $(PKG_LIBS)
 
 SIM_SOURCES := $(wildcard test/sim/*.c)
-# What the simulator has a cheap one of (test/sim/cipher.c).
+# Cryptographic functions that the simulator replaces with fast fakes (test/sim/cipher.c).
 SIM_WRAPS := $(foreach c,aead_chacha20poly1305_ietf aead_xchacha20poly1305_ietf,$(c)_encrypt $(c)_decrypt) \
 	scalarmult_curve25519 scalarmult_curve25519_base sign_ed25519_pk_to_curve25519 sign_ed25519_sk_to_curve25519
-$(B)/sim: $(patsubst %.c,$(B)/%.o,$(SIM_SOURCES)) $(READER) $(foreach f,$(sees_net),$(call archive,$(f)))
+$(B)/sim: $(patsubst %.c,$(B)/%.o,$(SIM_SOURCES)) $(READER) $(foreach f,$(deps_net),$(call archive,$(f)))
 	@[ "$(V)" = 1 ] || echo "  LINK  $@"
 	$(Q)$(CC) $(ALL_LDFLAGS) $(SIM_WRAPS:%=-Wl,--wrap=crypto_%) -o $@ \
 		$(patsubst %.c,$(B)/%.o,$(SIM_SOURCES)) $(READER) $(call link,net) $(PKG_LIBS) $(READER_LIBS)
 
 SWIM_SOURCES := $(wildcard test/swim/*.c)
-$(B)/swim: $(patsubst %.c,$(B)/%.o,$(SWIM_SOURCES)) $(foreach f,$(sees_gossip),$(call archive,$(f)))
+$(B)/swim: $(patsubst %.c,$(B)/%.o,$(SWIM_SOURCES)) $(foreach f,$(deps_gossip),$(call archive,$(f)))
 	@[ "$(V)" = 1 ] || echo "  LINK  $@"
 	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $(patsubst %.c,$(B)/%.o,$(SWIM_SOURCES)) $(call link,gossip) $(PKG_LIBS) -lm
 
-# --- what a stranger types ---
+# --- main targets ---
 
 .PHONY: demo check check-ci check-all vm deb sim proof mutations lab
 demo: writable
@@ -197,14 +208,14 @@ swim:
 lab: $(B)/witan
 	test/lab/all $(B)/witan
 
-# --- bench: figures beside their ceilings ---
+# --- benchmarks ---
 
 bench_store  := store voter ceiling bare etcd restart
 bench_queued := queued agent
 bench_seen   := seen
 bench_output := output
 bench_jobs   := jobs agent bare gearman
-$(B)/bench-%: $(foreach f,$(sees_cli),$(call archive,$(f)))
+$(B)/bench-%: $(foreach f,$(deps_cli),$(call archive,$(f)))
 	@[ "$(V)" = 1 ] || echo "  LINK  $@"
 	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) $(call link,cli) $(PKG_LIBS)
 $(B)/bench-store: $(bench_store:%=$(B)/test/bench/%.o)
@@ -238,52 +249,55 @@ bench-gossip:
 
 fuzzers := $(patsubst test/fuzz/%.c,%,$(wildcard test/fuzz/fuzz_*.c))
 .PHONY: fuzz fuzz-build
-$(addprefix $(B)/,$(fuzzers)): $(B)/%: $(B)/test/fuzz/%.o $(READER) $(foreach f,$(sees_net),$(call archive,$(f)))
+$(addprefix $(B)/,$(fuzzers)): $(B)/%: $(B)/test/fuzz/%.o $(READER) $(foreach f,$(deps_net),$(call archive,$(f)))
 	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $< $(READER) $(call link,net) $(PKG_LIBS) $(READER_LIBS)
 fuzz-build: $(addprefix $(B)/,$(fuzzers))
 fuzz:
 	@$(MAKE) --no-print-directory MODE=fuzz CC=clang fuzz-build
 	@test/fuzz/run build/fuzz $(T) $(fuzzers)
 
-# --- order ---
+# --- static checks ---
 
-ours  := $(call find,$(FOLDERS),*.c)
-texts := $(call find,$(FOLDERS) test,*.[ch])
-deep  := analyzer cppcheck clang-tidy
+product_sources := $(call find,$(FOLDERS),*.c)
+all_sources := $(call find,$(FOLDERS) test,*.[ch])
+analyzers := analyzer cppcheck clang-tidy
 LINT_CFLAGS = $(filter-out -W% -O% -g -M% -DWITAN_VERSION%,$(ALL_CFLAGS)) -DWITAN_VERSION=""
-.PHONY: layers format sizes lint tidy clean help $(deep)
+.PHONY: layers format sizes lint tidy clean help $(analyzers)
 layers:
-	$(Q)awk -f test/tidy/layers.awk $(texts)
+	$(Q)awk -f test/tidy/layers.awk $(all_sources)
 format:
-	$(Q)clang-format --dry-run -Werror $(texts)
+	$(Q)clang-format --dry-run -Werror $(all_sources)
 sizes:
-	$(Q)test/tidy/sizes $(texts)
-$(deep):
-	$(Q)CFLAGS='$(LINT_CFLAGS)' test/tidy/deep $@ $(ours)
+	$(Q)test/tidy/sizes $(all_sources)
+$(analyzers):
+	$(Q)CFLAGS='$(LINT_CFLAGS)' test/tidy/deep $@ $(product_sources)
 lint:
 	$(Q)CFLAGS='$(LINT_CFLAGS)' test/tidy/lint
 tidy:
-	$(Q)test/check all layers sizes format lint $(deep)
+	$(Q)test/check all layers sizes format lint $(analyzers)
 
 clean:
 	$(Q)rm -rf build
 
 help:
-	@echo 'make              the programs, build/debug/witan and witan-fetch (MODE=release asan tsan)'
-	@echo 'make demo         a real cluster of processes on this machine'
-	@echo 'make check        all tests a stranger can run; make check-all: the long ones, too (root)'
-	@echo 'make unit         unit tests; unit-core, unit-gossip … of one folder'
-	@echo 'make tidy         who includes whom, sizes, format; gcc -fanalyzer, cppcheck, clang-tidy, shellcheck, flake8 where installed'
-	@echo 'make sim          clusters in virtual time: SEED= SEEDS= NODES= T=seconds'
-	@echo 'make proof        the store alone: schedules by name, lives by seed: SEED= SEEDS=; make mutations: what breaks is found'
-	@echo 'make swim         gossip alone: Lifeguard and ours in its two experiments; 1,000 members and lasting faults'
-	@echo 'make bench-store  the store beside the disk and, where it is installed, etcd: ROUNDS='
-	@echo 'make bench-output live output of jobs, direct and through a relay, beside a bare socket'
-	@echo 'make bench-gossip membership beside serf, where it is installed (root)'
-	@echo 'make lab          real programs in network namespaces (root)'
-	@echo 'make fuzz T=60    every decoder, that many seconds each'
+	@echo 'make              build build/debug/witan and witan-fetch (MODE=release, asan or tsan)'
+	@echo 'make demo         run a small cluster on this machine'
+	@echo 'make check        run the tests that need no root; make check-all adds the long ones (root)'
+	@echo 'make unit         run the unit tests; unit-core, unit-gossip, ... for one folder'
+	@echo 'make tidy         check layers, sizes and format; run gcc -fanalyzer, cppcheck, clang-tidy, shellcheck and flake8 if installed'
+	@echo 'make cli-docs     regenerate the man page and bash completion from the command tables'
+	@echo 'make sim          simulate clusters in virtual time: SEED= SEEDS= NODES= T=seconds'
+	@echo 'make proof        test the store with scripted and random schedules: SEED= SEEDS='
+	@echo 'make mutations    check that the store tests catch injected bugs'
+	@echo 'make swim         compare the failure detector with SWIM and Lifeguard; test 1,000 members under lasting faults'
+	@echo 'make bench-store  benchmark the store against the raw disk and etcd, if installed: ROUNDS='
+	@echo 'make bench-jobs   benchmark job throughput and latency: ROUNDS='
+	@echo 'make bench-output benchmark live job output, direct and relayed, against a bare socket'
+	@echo 'make bench-gossip benchmark membership against serf, if installed (root)'
+	@echo 'make lab          test real processes in network namespaces (root)'
+	@echo 'make fuzz T=60    fuzz every decoder for T seconds each'
 	@echo 'make vm           install and use witan on Debian 12 and 13 in QEMU (root): VM="--short 12"'
-	@echo 'make deb          the Debian package, build/witan_*.deb'
+	@echo 'make deb          build the Debian package, build/witan_*.deb'
 	@echo 'make install      PREFIX=/usr/local DESTDIR=; make uninstall'
 
 # --- install ---
@@ -293,7 +307,7 @@ help:
 UNITDIR ?= /lib/systemd/system
 UNITS   := $(notdir $(wildcard conf/systemd/*))
 SHARE   := $(DESTDIR)$(PREFIX)/share
-HOMES   := $(DESTDIR)/var/lib/witan
+DATADIR := $(DESTDIR)/var/lib/witan
 IS_ROOT := $(filter 0,$(shell id -u))
 AS_ROOT := $(if $(DESTDIR),,$(IS_ROOT))
 # Set under sudo in a user's checkout, where the build runs as that user.
@@ -312,11 +326,11 @@ not-packaged:
 
 install: not-packaged $(if $(OWNER),all-as-owner,all)
 	$(Q)install -D -m 755 -t $(DESTDIR)$(PREFIX)/bin $(B)/witan $(B)/witan-fetch
-	$(Q)install -d $(DESTDIR)$(UNITDIR) $(DESTDIR)/etc/witan $(HOMES) $(SHARE)/man/man5
+	$(Q)install -d $(DESTDIR)$(UNITDIR) $(DESTDIR)/etc/witan $(DATADIR) $(SHARE)/man/man5
 	$(Q)umask 022 && for unit in $(UNITS); do \
 		sed 's|@PREFIX@|$(PREFIX)|' conf/systemd/$$unit >$(DESTDIR)$(UNITDIR)/$$unit || exit 1; \
 	done
-	$(Q)mkdir -p -m 750 $(HOMES)/scheduler $(HOMES)/worker
+	$(Q)mkdir -p -m 750 $(DATADIR)/scheduler $(DATADIR)/worker
 	$(Q)install -D -m 644 conf/sysusers/witan.conf $(DESTDIR)/usr/lib/sysusers.d/witan.conf
 	$(Q)install -D -m 644 conf/needrestart/witan.conf $(DESTDIR)/etc/needrestart/conf.d/witan.conf
 	$(Q)test -e $(DESTDIR)/etc/witan/witan.conf || \
@@ -333,6 +347,6 @@ uninstall: not-packaged
 		$(DESTDIR)/usr/lib/sysusers.d/witan.conf $(SHARE)/bash-completion/completions/witan \
 		$(addprefix $(SHARE)/man/,man1/witan.1 man1/witan-fetch.1 man5/witan.conf.5) $(DESTDIR)/etc/needrestart/conf.d/witan.conf
 	$(if $(AS_ROOT),$(Q)test ! -d /run/systemd/system || systemctl daemon-reload)
-	@echo 'kept: $(DESTDIR)/etc/witan, $(HOMES), user and group witan'
+	@echo 'kept: $(DESTDIR)/etc/witan, $(DATADIR), user and group witan'
 
 -include $(shell find $(B) -type f -name '*.d' 2>/dev/null)

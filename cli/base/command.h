@@ -1,81 +1,119 @@
-/* One table of commands; one file each. A command takes what stands behind its name, and returns the exit code. */
+/* The declarative description of a command. One such table, kept beside the command's code, drives
+ * parsing (options.h), `witan help`, the man page and bash completion. Run `make cli-docs` after
+ * changing one. */
 #ifndef CLI_BASE_COMMAND_H
 #define CLI_BASE_COMMAND_H
 
-#include "cli/base/fail.h"
-#include "core/config/config.h"
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
 
-struct command {
-	const char *name;
-	const char *alias; /* for people who come from elsewhere, or NULL */
-	int (*run)(int argc, char **argv);
-	const char *usage;
-	const char *help; /* one line */
+#define COMMAND_ARGUMENTS_MAX     2u
+#define COMMAND_OPTION_TABLES_MAX 4u
+#define COMMAND_EXAMPLES_MAX      5u
+
+#define UNLIMITED                 UINT32_MAX
+
+/* What a value names, for completion. */
+enum value_kind {
+	VALUE_TEXT,
+	VALUE_FILE, /* as an argument, it may also be `-` */
+	VALUE_JOB,
+	VALUE_ACTIVE_JOB,
+	VALUE_MEMBER,
+	VALUE_WORKER,
+	VALUE_GROUP,
+	VALUE_SERVICE,
+	VALUE_CALENDAR,
+	VALUE_QUERY,
 };
 
-extern const struct command commands[]; /* ends with a NULL name */
+/* Option tables end with an entry whose name is NULL. */
+struct command_option {
+	const char *name;  /* "--output" */
+	const char *alias; /* "-o", or NULL */
+	const char *value; /* placeholder in the help; NULL for a flag without a value */
+	const char *help;
+	const char *const *choices; /* the valid values, NULL-terminated; NULL for any */
+	/* Optional; see options_apply(). Prints any error and returns the exit code. */
+	int (*set)(void *target, const char *value);
+	size_t max_len; /* of the value; 0 for no limit */
+	/* If not 0, the option collects up to this many values. Otherwise the last one wins. */
+	uint32_t max_count;
+	enum value_kind kind;
+	bool required;
+	bool global; /* recognized anywhere before `--`, even ahead of the subcommand */
+	bool hidden; /* accepted, but not documented */
+};
 
-int scheduler_command(int argc, char **argv);
-int worker_command(int argc, char **argv);
-int start_command(int argc, char **argv);
-int dev_command(int argc, char **argv);
-int init_command(int argc, char **argv);
-int join_command(int argc, char **argv);
-int invite_command(int argc, char **argv);
-int members_command(int argc, char **argv);
-int workers_command(int argc, char **argv);
-int director_command(int argc, char **argv);
-int store_command(int argc, char **argv);
-int audit_command(int argc, char **argv);
-int drill_command(int argc, char **argv);
-int status_command(int argc, char **argv);
-int rtt_command(int argc, char **argv);
-int top_command(int argc, char **argv);
-int discovery_command(int argc, char **argv);
-int doctor_command(int argc, char **argv);
-int events_command(int argc, char **argv);
-int event_command(int argc, char **argv);
-int query_command(int argc, char **argv);
-int jobs_command(int argc, char **argv);
-int job_command(int argc, char **argv);
-int run_command(int argc, char **argv);
-extern const char run_flags[]; /* for its help */
-int submit_command(int argc, char **argv);
-int exec_command(int argc, char **argv);
-int service_command(int argc, char **argv);
-int calendar_command(int argc, char **argv);
-int logs_command(int argc, char **argv);
-int plan_command(int argc, char **argv);
-int why_command(int argc, char **argv);
-int group_command(int argc, char **argv);
-int node_command(int argc, char **argv);
-int config_command(int argc, char **argv);
-int metrics_command(int argc, char **argv);
-int keeper_command(int argc, char **argv);
-int version_command(int argc, char **argv);
-int help_command(int argc, char **argv);
+/* A positional argument. */
+struct command_argument {
+	const char *name;
+	const char *help;
+	size_t max_len;     /* 0 for no limit */
+	uint32_t max_count; /* if not 0, the last argument may repeat up to this many times */
+	enum value_kind kind;
+	bool optional;
+	bool verbatim; /* takes the next word even if it starts with `-` */
+};
 
-/* Usage of a command, on stdout. */
-int usage_of(const char *command);
+/* How a command uses the node configuration. */
+enum settings_mode {
+	SETTINGS_CLIENT,   /* only to find the socket; `--name` is then a job's, not the node's */
+	SETTINGS_NODE,     /* every setting is accepted as a flag */
+	SETTINGS_SETUP,    /* the same, and the --config file need not exist yet */
+	SETTINGS_DIAGNOSE, /* like SETTINGS_NODE, but the command runs even if loading fails */
+	SETTINGS_NONE,     /* not loaded; the command gets its arguments unparsed */
+};
 
-/* All sources of the configuration, in order: file, environment, flags. `rest` gets what is no setting, NULL-terminated,
- * to be freed by the caller (the array only). 0, or the exit code after the sentence was said. */
-int settings_load(struct config *c, const char *role, int argc, char **argv, char ***rest,
-		  int *rest_count);
+struct command_context; /* cli/cmd/common.h */
 
-/* The same, the sentence left in `why`. */
-int settings_load_quiet(struct config *c, int argc, char **argv, char ***rest, int *rest_count,
-			char error[CONFIG_ERROR_MAX]);
+/* The fixed-size arrays end with a zero entry. */
+struct command {
+	const char *name;
+	const char *alias;
+	const char *summary;     /* one line that starts with a verb, without a period */
+	const char *description; /* sentences; '\n' separates paragraphs */
+	struct command_argument arguments[COMMAND_ARGUMENTS_MAX + 1];
+	const struct command_option *options[COMMAND_OPTION_TABLES_MAX + 1];
+	const char *examples[COMMAND_EXAMPLES_MAX + 1]; /* shell command lines */
 
-/* The same for a command that writes the configuration: a file that was named need not be there yet. */
-int settings_to_write(struct config *c, const char *role, int argc, char **argv, char ***rest,
-		      int *rest_count);
+	/* Returns the exit code. NULL if a subcommand is required. */
+	int (*run)(struct command_context *ctx);
+	int action;             /* tells apart subcommands that share `run` */
+	bool takes_job_command; /* the words after `--` are a job's command, not arguments */
 
-/* The same for a node that runs, checked as a whole. False: the sentence is in `why`. */
-bool settings_again(struct config *c, const char *role, int argc, char **argv,
-		    char error[CONFIG_ERROR_MAX]);
+	/* Top-level commands only. */
+	bool hidden;
+	bool lists_settings; /* the help includes every setting */
+	enum settings_mode settings;
+	const char *role;                  /* if not NULL, overrides the `role` setting */
+	const struct command *subcommands; /* ends with a NULL name */
 
-/* The same for a program that only asks: of the flags, those that say whom. */
-int client_settings(struct config *c, int argc, char **argv, char ***rest, int *rest_count);
+	/* Subcommands only: makes this one another name for a top-level command. */
+	const struct command *same_as;
+};
+
+/* A heading of `witan help`. An array of topics ends with a NULL title. */
+struct command_topic {
+	const char *title;
+	const struct command *const *commands; /* NULL-terminated */
+};
+
+struct command_text {
+	char s[128];
+};
+
+/* These return NULL if there is no such command. */
+const struct command *command_find(const struct command_topic *topics, const char *name);
+const struct command *command_find_subcommand(const struct command *parent, const char *name);
+
+/* The index-th option across all of the command's tables, or NULL after the last. */
+const struct command_option *command_option_at(const struct command *command, size_t index);
+
+/* `job show`. For a top-level command, `root` and `command` are the same. */
+struct command_text command_path(const struct command *root, const struct command *command);
+/* `table, wide or json` */
+struct command_text command_choices(const struct command_option *option);
 
 #endif

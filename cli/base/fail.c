@@ -33,3 +33,8 @@ int fail_into(char error[CONFIG_ERROR_MAX], int code, const char *format, ...)
 	va_end(args);
 	return code;
 }
+
+int fail_bad_response(void)
+{
+	return fail(EXIT_ERROR, BAD_RESPONSE_MESSAGE);
+}

@@ -15,4 +15,9 @@ int fail(int code, const char *format, ...) __attribute__((format(printf, 2, 3))
 int fail_into(char error[CONFIG_ERROR_MAX], int code, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
 
+#define BAD_RESPONSE_MESSAGE "cannot decode the response; the node may run an incompatible version"
+
+/* Print BAD_RESPONSE_MESSAGE and return EXIT_ERROR. */
+int fail_bad_response(void);
+
 #endif

@@ -1,8 +1,68 @@
-/* The flags of a command that it reads one by one. */
+/* Parses a command line against a command table (command.h).
+ *
+ * A value is written `--name VALUE` or `--name=VALUE`; a short option's choice may also be
+ * attached, as in `-ojson`. Options and arguments may be mixed, and `--` ends the options. Unlike
+ * with getopt_long(), abbreviations are rejected, so adding an option never breaks a script. */
 #ifndef CLI_BASE_OPTIONS_H
 #define CLI_BASE_OPTIONS_H
 
-/* `--name value` or `--name=value`, where *i is left at the last word of it; NULL: argv[*i] is another. */
-const char *value_of(const char *name, int argc, char **argv, int *i);
+#include "cli/base/command.h"
+
+/* One occurrence of an option. */
+struct option_use {
+	const struct command_option *option;
+	const char *value; /* "" for a flag */
+	uint32_t arguments_before;
+};
+
+/* A parsed command line. Its strings are borrowed from argv. */
+struct command_line {
+	const struct command *root;    /* the top-level command */
+	const struct command *command; /* the subcommand, or else `root` */
+	struct option_use *options;
+	uint32_t option_count;
+	const char **arguments; /* NULL-terminated */
+	uint32_t argument_count;
+	char *const *job_argv; /* for takes_job_command; NULL if there is no `--` */
+	uint32_t job_argc;
+	bool wants_help; /* if set, the rest is incomplete and unchecked */
+};
+
+/* The options of every SETTINGS_CLIENT command. They are settings, which settings_load() removes
+ * before parsing. */
+extern const struct command_option connection_options[];
+
+/* Parse the words that follow the command's name and check them against the table. Prints any
+ * error and returns the exit code. Call options_fini() in either case. */
+int options_parse(const struct command *root, int argc, char *const *argv,
+		  struct command_line *line);
+/* The same, but ignoring everything except the global options of `root`. */
+int options_parse_global(const struct command *root, int argc, char *const *argv,
+			 struct command_line *line);
+void options_fini(struct command_line *line);
+
+/* Call the `set` function of each option that has one, in command-line order. Stops at the first
+ * failure and returns its exit code. */
+int options_apply(const struct command_line *line, void *target);
+
+/* Options are looked up by their full name, such as "--output". */
+
+/* The last occurrence, or NULL. */
+const struct option_use *option_find(const struct command_line *line, const char *name);
+bool option_is_set(const struct command_line *line, const char *name);
+/* The last value, or NULL. */
+const char *option_value(const struct command_line *line, const char *name);
+/* Copy the last value, or "", to `out`. `size` must exceed the option's max_len. */
+void option_copy(const struct command_line *line, const char *name, char *out, size_t size);
+/* Store all values in `out`, which must hold the option's max_count, and return their number. */
+uint32_t option_values(const struct command_line *line, const char *name, const char **out);
+/* The index of the last value in the option's choices; 0 if the option is absent. */
+uint32_t option_choice(const struct command_line *line, const char *name);
+
+/* Whether `word` is this option. *value is set to the value within `word`, or to NULL. */
+bool option_matches(const struct command_option *option, const char *word, const char **value);
+bool option_is_help(const char *word);
+/* Whether `value` has the form NAME=VALUE, with a name that is not empty. */
+bool option_is_pair(const char *value);
 
 #endif

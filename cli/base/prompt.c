@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "cli/base/command.h"
+#include "cli/base/fail.h"
 #include "core/proto/rpc.h"
 
 int prompt_confirm(const char *warning)
@@ -13,8 +13,8 @@ int prompt_confirm(const char *warning)
 	char reply[16] = "";
 
 	if (!isatty(STDIN_FILENO))
-		return fail(EXIT_USAGE, "%s Say --yes to mean it.", warning);
-	fprintf(stderr, "%s Go on? [y/n] ", warning);
+		return fail(EXIT_USAGE, "%s Use --yes to confirm.", warning);
+	fprintf(stderr, "%s Continue? [y/n] ", warning);
 	if (fgets(reply, sizeof(reply), stdin) && (reply[0] == 'y' || reply[0] == 'Y'))
 		return EXIT_OK;
 	return fail(EXIT_ERROR, "nothing was done");
@@ -46,7 +46,7 @@ bool prompt_cancel(const char *question)
 	interrupted = 0;
 	if (!from_keyboard || !isatty(STDIN_FILENO))
 		return true;
-	fprintf(stderr, "\nwitan: %s [y: cancel, n: let it run on] ", question);
+	fprintf(stderr, "\nwitan: %s [y: cancel, n: keep running] ", question);
 	if (poll(&input, 1, -1) <= 0 || !fgets(reply, sizeof(reply), stdin))
 		return false;
 	return reply[0] == 'y' || reply[0] == 'Y';

@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 #include "cli/base/clock.h"
-#include "cli/base/command.h"
+#include "cli/base/fail.h"
 #include "core/base/limits.h"
 #include "core/base/must.h"
 #include "core/proto/frame_types.h"
@@ -73,8 +73,8 @@ int client_open(struct client *c, const struct config *config)
 		snprintf(c->error, sizeof(c->error), "permission denied: " FIX_JOIN_GROUP);
 		return c->error_code = EXIT_DENIED;
 	}
-	snprintf(c->error, sizeof(c->error), "no node answers at %s: is it running? (%s)", tried,
-		 strerror(errno));
+	snprintf(c->error, sizeof(c->error), "cannot connect to the node at %s: %s; is it running?",
+		 tried, strerror(errno));
 	return c->error_code = EXIT_UNAVAILABLE;
 }
 
@@ -256,23 +256,4 @@ int client_call_or_fail(struct client *c, enum rpc_method method, struct bytes a
 	int code = client_call(c, method, id_none, arguments, RESPONSE_TIMEOUT_MS, body);
 
 	return code == EXIT_OK ? code : fail(code, "%s", c->error);
-}
-
-int client_act(int argc, char **argv,
-	       int (*act)(struct client *c, int count, char **rest, enum output_format format))
-{
-	struct config config;
-	struct client c = {.fd = -1, .lazy_config = &config};
-	enum output_format format = FORMAT_TABLE;
-	char **rest = NULL;
-	int count = 0;
-	int code = client_settings(&config, argc, argv, &rest, &count);
-
-	if (code == EXIT_OK)
-		code = show_flag(&count, rest, &format);
-	if (code == EXIT_OK)
-		code = act(&c, count, rest, format);
-	client_close(&c);
-	free(rest);
-	return code;
 }

@@ -7,7 +7,6 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "cli/format/render.h"
 #include "core/config/config.h"
 #include "core/proto/rpc.h"
 #include "net/transport/frame.h"
@@ -56,9 +55,5 @@ MUST_USE int client_call(struct client *c, enum rpc_method method, struct id nod
 /* Like client_call() with the default timeout, but prints the error. */
 MUST_USE int client_call_or_fail(struct client *c, enum rpc_method method, struct bytes arguments,
 				 struct bytes *body);
-/* A whole command: reads the settings and `-o FORM`, and lets `act` do the rest with the other words. The node is called by the
- * first question: what was typed wrong is told where none runs, too. The exit code. */
-int client_act(int argc, char **argv,
-	       int (*act)(struct client *c, int count, char **rest, enum output_format format));
 
 #endif

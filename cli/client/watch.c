@@ -8,7 +8,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "cli/base/command.h"
+#include "cli/base/fail.h"
 #include "cli/format/terminal.h"
 #include "core/base/limits.h"
 #include "core/base/must.h"
@@ -25,18 +25,6 @@ struct listing_watch {
 	enum output_format format;
 	bool full_screen;
 };
-
-bool watch_flag(int *argc, char **argv)
-{
-	int kept = 0;
-
-	for (int i = 0; i < *argc; i++)
-		if (strcmp(argv[i], "--watch") != 0 && strcmp(argv[i], "-w") != 0)
-			argv[kept++] = argv[i];
-	bool found = kept < *argc;
-	*argc = kept;
-	return found;
-}
 
 static void print_change(void *context, enum table_change change, const struct table *table,
 			 uint32_t row)
@@ -147,8 +135,8 @@ int watch_listing(struct client *c, enum rpc_method method, struct bytes argumen
 {
 	struct listing_watch w = {.arguments = arguments,
 				  .format = format,
-				  .full_screen = isatty(STDOUT_FILENO) &&
-						 (format == FORMAT_TABLE || format == FORMAT_WIDE)};
+				  .full_screen =
+					  isatty(STDOUT_FILENO) && output_format_is_table(format)};
 
 	buffer_init(&w.responses[0], FRAME_MAX);
 	buffer_init(&w.responses[1], FRAME_MAX);

@@ -5,9 +5,6 @@
 #include "cli/client/local.h"
 #include "cli/format/render.h"
 
-/* Takes `--watch` or `-w` out of argv: true when it was there. */
-bool watch_flag(int *argc, char **argv);
-
 struct watcher {
 	void *context;
 	/* Return the arguments of the next request. If `reconnected`, the node may have

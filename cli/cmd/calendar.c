@@ -1,37 +1,28 @@
-/* `witan calendar`: jobs that the cluster begins by itself, when it is time. */
+/* `witan calendar`: jobs that the director submits on a cron schedule. */
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
-#include "cli/base/command.h"
 #include "cli/base/files.h"
-#include "cli/base/options.h"
-#include "cli/client/local.h"
-#include "cli/format/listing_reader.h"
-#include "cli/format/render.h"
+#include "cli/cmd/commands.h"
+#include "cli/cmd/common.h"
 #include "cli/job/source.h"
 #include "core/base/must.h"
 #include "core/base/suggest.h"
 #include "sched/api/calendar.h"
 #include "sched/api/columns.h"
-#include "sched/calendar/calendar.h"
-#include "sched/job/service.h"
+#include "sched/job/spec.h"
 
 #define ZONEINFO_DIR   "/usr/share/zoneinfo"
 #define ZONE_NAMES_MAX 512u
 
-static const char usage[] =
-	"say which: witan calendar put NAME --cron \"30 2 * * *\" -- COMMAND, list, "
-	"show NAME, pause NAME, resume NAME, or remove NAME";
-
 /* --- time zones --- */
 
-/* A name near to the one that is none, of the list of all places. */
+/* Suggest a similar name from tzdata's list of zones. */
 static int fail_unknown_zone(const char *name)
 {
 	static char names[ZONE_NAMES_MAX][64];
-	const char *words[ZONE_NAMES_MAX + 1], *suggestion;
+	const char *candidates[ZONE_NAMES_MAX + 1], *suggestion;
 	FILE *list = fopen(ZONEINFO_DIR "/zone1970.tab", "re");
 	char line[512];
 	uint32_t count = 0;
@@ -41,15 +32,15 @@ static int fail_unknown_zone(const char *name)
 			    "no time zone `%s` in " ZONEINFO_DIR ": is tzdata installed?", name);
 	while (count < ZONE_NAMES_MAX && fgets(line, sizeof(line), list))
 		if (line[0] != '#' && sscanf(line, "%*s %*s %63s", names[count]) == 1) {
-			words[count] = names[count];
+			candidates[count] = names[count];
 			count++;
 		}
 	(void)fclose(list);
-	words[count] = NULL;
-	suggestion = suggest_closest(name, words);
+	candidates[count] = NULL;
+	suggestion = suggest_closest(name, candidates);
 	if (suggestion)
 		return fail(EXIT_USAGE, "no time zone `%s`: did you mean `%s`?", name, suggestion);
-	return fail(EXIT_USAGE, "no time zone `%s`: one is like Europe/Berlin", name);
+	return fail(EXIT_USAGE, "no time zone `%s`: use a name like Europe/Berlin", name);
 }
 
 static int load_zone(const char *name, struct calendar_record *entry)
@@ -79,195 +70,261 @@ static int load_zone(const char *name, struct calendar_record *entry)
 
 /* --- put --- */
 
-struct entry_flags {
-	const char *cron, *zone, *catchup;
-	bool alone;
-	struct job_source wanted;
-};
-
-static int read_flags(struct entry_flags *f, int count, char **rest)
+static int read_source(const struct command_line *line, struct job_source *source)
 {
-	struct job_source *w = &f->wanted;
-	const char *v;
+	const char *argument = line->arguments[1];
 
-	for (int i = 0; i < count && !w->command; i++) {
-		if (!strcmp(rest[i], "--")) {
-			w->command = rest + i + 1;
-			w->command_len = count - i - 1;
-		} else if (!strcmp(rest[i], "--no-overlap"))
-			f->alone = true;
-		else if ((v = value_of("--cron", count, rest, &i)))
-			f->cron = v;
-		else if ((v = value_of("--timezone", count, rest, &i)))
-			f->zone = v;
-		else if ((v = value_of("--catchup", count, rest, &i)))
-			f->catchup = v;
-		else if ((v = value_of("--set", count, rest, &i)) &&
-			 w->parameter_count < SOURCE_PARAMETERS_MAX)
-			w->parameters[w->parameter_count++] = v;
-		else if (rest[i][0] == '-' && rest[i][1])
-			return fail(EXIT_USAGE,
-				    "`witan calendar put` takes --cron, --timezone, --catchup, "
-				    "--no-overlap and --set, not `%s`; a job file says more",
-				    rest[i]);
-		else if (w->file || w->service)
-			return fail(EXIT_USAGE, "one service or one job file, and not `%s` too",
-				    rest[i]);
-		else if (!source_from_argument(w, rest[i]))
-			w->file = rest[i];
-	}
-	if (!f->cron)
-		return fail(EXIT_USAGE, "say when: --cron \"30 2 * * *\"");
-	if (w->command && (w->file || w->service || w->parameter_count))
+	source->command = line->job_argv;
+	source->command_len = (int)line->job_argc;
+	source->parameter_count = option_values(line, "--set", source->parameters);
+	if (argument && !source_from_argument(source, argument))
+		source->file = argument;
+	if (source->command && (argument || source->parameter_count))
 		return fail(EXIT_USAGE,
-			    "a command stands alone: without a file, a service or --set");
-	if (!w->file && !w->service && w->command_len == 0)
-		return fail(EXIT_USAGE, "say what: -- COMMAND, a job file, or service:NAME");
-	return EXIT_OK;
+			    "a command cannot be combined with a job file, a service or --set");
+	if (!argument && source->command_len == 0)
+		return fail(EXIT_USAGE, "missing job: give -- COMMAND, a job file or service:NAME");
+	return source->service ? command_check_name(source->service) : EXIT_OK;
 }
 
-static int read_catchup(const char *word, enum catchup *out)
+static int read_schedule(const struct command_line *line, struct calendar_record *entry)
 {
-	for (uint32_t i = 0; word && catchup_names[i]; i++)
-		if (!strcmp(catchup_names[i], word)) {
-			*out = (enum catchup)i;
-			return EXIT_OK;
-		}
-	return word ? fail(EXIT_USAGE, "--catchup takes last, none or all, not `%s`", word)
-		    : EXIT_OK;
-}
-
-/* `text` and `settings` hold what the row borrows. */
-static int fill(const struct entry_flags *f, struct buffer *text, struct buffer *settings,
-		struct calendar_record *entry)
-{
-	const struct job_source *w = &f->wanted;
 	char error[CRON_ERROR_MAX];
 	struct cron cron;
-	int code = read_catchup(f->catchup, &entry->catchup);
 
-	if (code == EXIT_OK)
-		code = load_zone(f->zone, entry);
+	entry->catchup = (enum catchup)option_choice(line, "--catchup");
+	entry->no_overlap = option_is_set(line, "--no-overlap");
+	option_copy(line, "--cron", entry->cron, sizeof(entry->cron));
+	if (cron_parse(entry->cron, &cron, error) != OK)
+		return fail(EXIT_USAGE, "--cron: %s", error);
+	return load_zone(option_value(line, "--timezone"), entry);
+}
+
+/* The entry borrows from `text` and `parameters`. */
+static int read_job(const struct command_line *line, struct buffer *text, struct buffer *parameters,
+		    struct calendar_record *entry)
+{
+	struct job_source source = {0};
+	int code = read_source(line, &source);
+
 	if (code != EXIT_OK)
 		return code;
-	if (strlen(f->cron) >= sizeof(entry->cron))
-		return fail(EXIT_USAGE, "--cron is longer than %zu bytes", sizeof(entry->cron) - 1);
-	if (cron_parse(f->cron, &cron, error) != OK)
-		return fail(EXIT_USAGE, "--cron: %s", error);
-	memcpy(entry->cron, f->cron, strlen(f->cron) + 1);
-	entry->no_overlap = f->alone;
-	if (w->service && !service_name_is_valid(w->service))
-		return fail(EXIT_USAGE, "`%s` is no service's name", w->service);
-	if (w->service)
-		memcpy(entry->service, w->service, strlen(w->service) + 1);
-	else if ((code = source_read_text(w, text)) != EXIT_OK)
-		return code;
-	if (string_array_encode(w->parameters, w->parameter_count, settings) != OK)
-		return fail(EXIT_USAGE, "what is set is longer than %u KiB", JOB_TEXT_MAX >> 10);
+	if (string_array_encode(source.parameters, source.parameter_count, parameters) != OK)
+		return fail(EXIT_USAGE, "the --set values exceed %u KiB", JOB_TEXT_MAX >> 10);
+	if (source.service)
+		snprintf(entry->service, sizeof(entry->service), "%s", source.service);
+	else
+		code = source_read_text(&source, text);
 	entry->text = buffer_bytes(text);
-	entry->settings = buffer_bytes(settings);
-	return EXIT_OK;
+	entry->settings = buffer_bytes(parameters);
+	return code;
 }
 
-static int put(struct client *c, const char *name, int count, char **rest)
+static int run_put(struct command_context *ctx)
 {
-	struct buffer text, settings, arguments;
+	const char *name = ctx->line->arguments[0];
+	struct buffer text, parameters, arguments;
 	struct calendar_record entry = {0};
-	struct entry_flags f = {0};
 	struct bytes body;
-	int code = read_flags(&f, count, rest);
+	int code = command_check_name(name);
 
 	buffer_init(&text, JOB_TEXT_MAX);
-	buffer_init(&settings, JOB_TEXT_MAX);
+	buffer_init(&parameters, JOB_TEXT_MAX);
 	buffer_init(&arguments, FRAME_MAX);
 	if (code == EXIT_OK)
-		code = fill(&f, &text, &settings, &entry);
-	if (code == EXIT_OK && calendar_put_request_encode(name, &entry, &arguments) != OK)
-		code = fail(EXIT_USAGE, "the job file is no text, or too long");
+		code = read_schedule(ctx->line, &entry);
 	if (code == EXIT_OK)
-		code = client_call_or_fail(c, RPC_CALENDAR_PUT, buffer_bytes(&arguments), &body);
+		code = read_job(ctx->line, &text, &parameters, &entry);
+	if (code == EXIT_OK && calendar_put_request_encode(name, &entry, &arguments) != OK)
+		code = fail(EXIT_USAGE, "the job file is not valid text, or is too long");
+	if (code == EXIT_OK)
+		code = client_call_or_fail(ctx->client, RPC_CALENDAR_PUT, buffer_bytes(&arguments),
+					   &body);
 	buffer_fini(&text);
-	buffer_fini(&settings);
+	buffer_fini(&parameters);
 	buffer_fini(&arguments);
 	return code;
 }
 
-/* --- the others --- */
+/* --- other subcommands --- */
 
-static int ask(struct client *c, enum rpc_method method, const char *name, bool paused,
-	       struct bytes *body)
+/* Call `method` for the entry that the first argument names. */
+static int call_entry(struct command_context *ctx, enum rpc_method method, bool paused,
+		      struct bytes *body)
 {
+	const char *name = ctx->line->arguments[0];
 	struct buffer arguments;
-	enum err err;
-	int code;
+	int code = command_check_name(name);
 
+	if (code != EXIT_OK)
+		return code;
 	buffer_init(&arguments, 256);
-	err = calendar_request_encode(name, paused, &arguments);
+	enum err err = calendar_request_encode(name, paused, &arguments);
 	must(err == OK);
-	code = client_call_or_fail(c, method, buffer_bytes(&arguments), body);
+	code = client_call_or_fail(ctx->client, method, buffer_bytes(&arguments), body);
 	buffer_fini(&arguments);
 	return code;
 }
 
-/* For people the job file stands below, as it was written. */
-static int show(struct bytes encoded, enum output_format format)
+/* Print the other fields, and then the job file as it was written. */
+static int print_with_file(struct bytes encoded, struct bytes file, enum output_format format)
 {
 	const char *names[LISTING_COLUMNS_MAX] = {0};
-	char *text = calloc(1, JOB_TEXT_MAX + 1);
-	struct buffer rest;
-	struct listing_builder s;
-	int code;
+	struct listing_builder listing;
 
-	must(text);
-	if (format > FORMAT_WIDE || !row_text(encoded, 0, "FILE", text, JOB_TEXT_MAX + 1) ||
-	    !text[0]) {
-		free(text);
-		return render_listing(encoded, format, true);
-	}
-	for (uint32_t i = 0; strcmp(calendar_columns[i], "+FILE") != 0; i++)
+	for (uint32_t i = 0; strcmp(calendar_columns[i], "+" COLUMN_FILE) != 0; i++)
 		names[i] = calendar_columns[i];
-	listing_init(&s, names, FRAME_MAX);
+	listing_init(&listing, names, FRAME_MAX);
 	for (uint32_t i = 0; names[i]; i++)
-		row_copy_cell(encoded, 0, names[i] + (names[i][0] == '+'), &s);
-	buffer_init(&rest, FRAME_MAX);
-	code = listing_encode(&s, &rest) == OK ? render_listing(buffer_bytes(&rest), format, true)
-					       : fail(EXIT_ERROR, "the answer is too long");
+		row_copy_cell(encoded, 0, names[i] + (names[i][0] == '+'), &listing);
+	int code = render_builder(&listing, format, true);
+	listing_fini(&listing);
 	putchar('\n');
-	render_text(bytes_str(text));
-	buffer_fini(&rest);
-	listing_fini(&s);
-	free(text);
+	render_text(file);
 	return code;
 }
 
-static int act(struct client *c, int count, char **rest, enum output_format format)
+static int run_show(struct command_context *ctx)
 {
-	const char *method = count ? rest[0] : "list", *name = count > 1 ? rest[1] : "";
+	struct table table;
 	struct bytes body;
-	int code;
+	int code = call_entry(ctx, RPC_CALENDAR, false, &body);
 
-	if (!strcmp(method, "list") && count <= 1) {
-		code = client_call_or_fail(c, RPC_CALENDARS, BYTES("\x90"), &body);
-		return code == EXIT_OK ? render_listing(body, format, false) : code;
-	}
-	if (count > 1 && !service_name_is_valid(name))
-		return fail(EXIT_USAGE, "a name has letters, digits and . _ -, not `%s`", name);
-	if (!strcmp(method, "put") && count > 1)
-		return put(c, name, count - 2, rest + 2);
-	if (count != 2)
-		return fail(EXIT_USAGE, "%s", usage);
-	if (!strcmp(method, "show")) {
-		code = ask(c, RPC_CALENDAR, name, false, &body);
-		return code == EXIT_OK ? show(body, format) : code;
-	}
-	if (!strcmp(method, "remove"))
-		return ask(c, RPC_CALENDAR_REMOVE, name, false, &body);
-	if (!strcmp(method, "pause") || !strcmp(method, "resume"))
-		return ask(c, RPC_CALENDAR_PAUSE, name, !strcmp(method, "pause"), &body);
-	return fail(EXIT_USAGE, "%s", usage);
+	if (code != EXIT_OK)
+		return code;
+	if (table_decode(body, &table) != OK)
+		return fail_bad_response();
+	const struct bytes file = table_get(&table, 0, COLUMN_FILE).text;
+	if (output_format_is_table(ctx->format) && file.len > 0)
+		code = print_with_file(body, file, ctx->format);
+	else
+		render_table(&table, ctx->format, true);
+	table_fini(&table);
+	return code;
 }
 
-int calendar_command(int argc, char **argv)
+static int run_pause(struct command_context *ctx)
 {
-	return client_act(argc, argv, act);
+	struct bytes body;
+
+	return call_entry(ctx, RPC_CALENDAR_PAUSE, true, &body);
 }
+
+static int run_resume(struct command_context *ctx)
+{
+	struct bytes body;
+
+	return call_entry(ctx, RPC_CALENDAR_PAUSE, false, &body);
+}
+
+static int run_remove(struct command_context *ctx)
+{
+	struct bytes body;
+
+	return call_entry(ctx, RPC_CALENDAR_REMOVE, false, &body);
+}
+
+static int run_list(struct command_context *ctx)
+{
+	return command_show_listing(ctx, RPC_CALENDARS, RPC_NO_ARGUMENTS);
+}
+
+static const struct command_option put_options[] = {
+	{.name = "--cron",
+	 .value = "SCHEDULE",
+	 .help = "Five fields as in crontab(5), six with leading seconds, or a shorthand such as "
+		 "@daily",
+	 .required = true,
+	 .max_len = CRON_TEXT_MAX - 1},
+	{.name = "--timezone",
+	 .value = "ZONE",
+	 .help = "Time zone of the schedule, such as Europe/Berlin (default: UTC)"},
+	{.name = "--catchup",
+	 .value = "POLICY",
+	 .help = "Which runs to make up after a period without a director (default: last)",
+	 .choices = catchup_names},
+	{.name = "--no-overlap",
+	 .help = "Do not start a run while the previous one is still running"},
+	{.name = "--set",
+	 .value = "NAME=VALUE",
+	 .help = "Set a parameter of the job file or service",
+	 .max_count = SOURCE_PARAMETERS_MAX},
+	{0},
+};
+
+static const struct command subcommands[] = {
+	{
+		.name = "put",
+		.summary = "Create or replace a calendar entry",
+		.description = "Each run gets its scheduled time in $WITAN_SCHEDULED. Replacing a "
+			       "paused entry leaves it paused.",
+		.arguments =
+			{{.name = "NAME",
+			  .help = "Name of the calendar entry",
+			  .kind = VALUE_CALENDAR},
+			 {.name = "JOB",
+			  .help = "Instead of a command: a job file, - for stdin, or service:NAME",
+			  .kind = VALUE_FILE,
+			  .optional = true}},
+		.options = {put_options},
+		.examples =
+			{"witan calendar put nightly --cron '30 2 * * *' -- df -h",
+			 "witan calendar put clock --cron @daily --timezone Europe/Berlin -- date"},
+		.takes_job_command = true,
+		.run = run_put,
+	},
+	{
+		.name = "list",
+		.summary = "List the entries and their next runs (the default)",
+		.options = {output_options},
+		.examples = {"witan calendar list"},
+		.run = run_list,
+	},
+	{
+		.name = "show",
+		.summary = "Show an entry and its job file",
+		.arguments = {{.name = "NAME",
+			       .help = "Name of the calendar entry",
+			       .kind = VALUE_CALENDAR}},
+		.options = {output_options},
+		.examples = {"witan calendar show nightly"},
+		.run = run_show,
+	},
+	{
+		.name = "pause",
+		.summary = "Stop starting jobs for an entry",
+		.arguments = {{.name = "NAME",
+			       .help = "Name of the calendar entry",
+			       .kind = VALUE_CALENDAR}},
+		.examples = {"witan calendar pause nightly"},
+		.run = run_pause,
+	},
+	{
+		.name = "resume",
+		.summary = "Resume a paused entry",
+		.arguments = {{.name = "NAME",
+			       .help = "Name of the calendar entry",
+			       .kind = VALUE_CALENDAR}},
+		.examples = {"witan calendar resume nightly"},
+		.run = run_resume,
+	},
+	{
+		.name = "remove",
+		.summary = "Remove an entry",
+		.arguments = {{.name = "NAME",
+			       .help = "Name of the calendar entry",
+			       .kind = VALUE_CALENDAR}},
+		.examples = {"witan calendar remove nightly"},
+		.run = run_remove,
+	},
+	{0},
+};
+
+const struct command calendar_command = {
+	.name = "calendar",
+	.summary = "Manage jobs that run on a cron schedule",
+	.options = {output_options},
+	.examples = {"witan calendar list"},
+	.subcommands = subcommands,
+	.run = run_list,
+};

@@ -19,8 +19,9 @@
 #include <unistd.h>
 
 #include "cli/base/clock.h"
-#include "cli/base/command.h"
 #include "cli/base/files.h"
+#include "cli/cmd/commands.h"
+#include "cli/cmd/common.h"
 #include "cli/setup/key_files.h"
 #include "cli/setup/ports.h"
 #include "cli/setup/reaper.h"
@@ -73,31 +74,18 @@ static int read_count(const char *name, const char *value, uint32_t min, uint32_
 	return EXIT_OK;
 }
 
-static int read_words(struct dev_cluster *d, int count, char **rest)
+static int set_schedulers(void *target, const char *value)
 {
-	d->scheduler_count = 2;
-	d->worker_count = 3;
-	for (int i = 0; i < count; i++) {
-		bool schedulers = !strncmp(rest[i], "--schedulers", 12);
-		const char *name = schedulers ? "--schedulers" : "--workers";
-		size_t len = strlen(name);
-		const char *value = NULL;
+	struct dev_cluster *d = target;
 
-		if (!strncmp(rest[i], name, len) && rest[i][len] == '=')
-			value = rest[i] + len + 1;
-		else if (!strcmp(rest[i], name) && i + 1 < count)
-			value = rest[++i];
-		if (!value)
-			return fail(EXIT_USAGE,
-				    "`witan dev` takes --schedulers, --workers and settings, not "
-				    "`%s`",
-				    rest[i]);
-		int code = read_count(name, value, schedulers ? 1 : 0,
-				      schedulers ? &d->scheduler_count : &d->worker_count);
-		if (code != EXIT_OK)
-			return code;
-	}
-	return EXIT_OK;
+	return read_count("--schedulers", value, 1, &d->scheduler_count);
+}
+
+static int set_workers(void *target, const char *value)
+{
+	struct dev_cluster *d = target;
+
+	return read_count("--workers", value, 0, &d->worker_count);
 }
 
 /* --- files --- */
@@ -115,14 +103,16 @@ static int choose_directory(struct dev_cluster *d)
 	else
 		snprintf(path, sizeof(path), "witan-dev");
 	if (directory_create(path, 0700) != OK || !realpath(path, d->dir))
-		return fail(EXIT_CONFIG, "%s can not be made: %s", path, strerror(errno));
+		return fail(EXIT_CONFIG, "cannot create %s: %s", path, strerror(errno));
 	if (strlen(d->dir) + strlen("/s32/socket") > CONFIG_SOCKET_MAX)
-		return fail(EXIT_CONFIG, "%s is too long for a socket in it: give --data_dir",
+		return fail(EXIT_CONFIG,
+			    "%s is too long for a socket path; choose a shorter --data_dir",
 			    d->dir);
 	d->lock_fd = open(d->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (d->lock_fd < 0 || flock(d->lock_fd, LOCK_EX | LOCK_NB) != 0)
 		return fail(EXIT_CONFIG,
-			    "%s is in use by another `witan dev`: end that one, or give --data_dir",
+			    "%s is in use by another `witan dev`; stop that one, or choose another "
+			    "--data_dir",
 			    d->dir);
 	return EXIT_OK;
 }
@@ -152,7 +142,7 @@ static int write_config(const struct dev_cluster *d)
 	must(len > 0);
 	must((size_t)len < sizeof(text));
 	if (file_write(config, bytes_str(text), 0640, (gid_t)-1) != OK)
-		return fail(EXIT_CONFIG, "%s can not be written", config);
+		return fail(EXIT_CONFIG, "cannot write %s", config);
 	return EXIT_OK;
 }
 
@@ -177,7 +167,7 @@ static int create_cluster(const struct dev_cluster *d)
 	if (code == EXIT_OK && !file_exists(founder_path) &&
 	    file_write(founder_path, BYTES("this scheduler may bear the cluster's store, once\n"),
 		       0640, (gid_t)-1) != OK)
-		code = fail(EXIT_CONFIG, "%s can not be written", founder_path);
+		code = fail(EXIT_CONFIG, "cannot write %s", founder_path);
 	return code == EXIT_OK ? write_config(d) : code;
 }
 
@@ -206,7 +196,7 @@ static int prepare_nodes(struct dev_cluster *d)
 		}
 		build_path(d, node->name, "", path);
 		if (directory_create(path, 0700) != OK)
-			return fail(EXIT_CONFIG, "%s can not be made: %s", path, strerror(errno));
+			return fail(EXIT_CONFIG, "cannot create %s: %s", path, strerror(errno));
 		build_path(d, node->name, "log", path);
 		node->log_fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0640);
 		if (node->log_fd < 0)
@@ -299,7 +289,7 @@ static int node_start(struct dev_cluster *d, struct dev_node *node)
 
 	build_argv(d, node, argv);
 	if (pipe2(pipe_fds, O_CLOEXEC) != 0)
-		return fail(EXIT_ERROR, "no pipe: %s", strerror(errno));
+		return fail(EXIT_ERROR, "cannot create a pipe: %s", strerror(errno));
 	node->pid = fork();
 	if (node->pid == 0)
 		exec_node(argv, pipe_fds[1], parent);
@@ -310,7 +300,7 @@ static int node_start(struct dev_cluster *d, struct dev_node *node)
 	if (node->pid > 0)
 		return EXIT_OK;
 	node->pid = 0;
-	return fail(EXIT_ERROR, "%s could not be started: %s", node->name, strerror(errno));
+	return fail(EXIT_ERROR, "cannot start %s: %s", node->name, strerror(errno));
 }
 
 static void print_instructions(const struct dev_cluster *d)
@@ -326,7 +316,7 @@ static void print_instructions(const struct dev_cluster *d)
 	       "  export WITAN_SOCKET=%s\n"
 	       "  export WITAN_CONFIG=%s\n"
 	       "  witan members; witan run -- hostname\n"
-	       "Ctrl-C ends it.\n",
+	       "Press Ctrl-C to stop.\n",
 	       socket, config);
 	fflush(stdout);
 }
@@ -336,11 +326,12 @@ static void print_instructions(const struct dev_cluster *d)
 /* Select the log lines to echo: director and membership changes, and problems. */
 static bool is_notable(const char *line)
 {
-	static const char *const words[] = {"director is ", "Members {", "registered runner",
-					    " error ",      "failed",    "refused"};
+	static const char *const patterns[] = {"director is ", "Members {", "registered runner",
+					       " error ",      "failed",    "cannot",
+					       "refused"};
 
-	for (size_t i = 0; i < sizeof(words) / sizeof(*words); i++)
-		if (strstr(line, words[i]))
+	for (size_t i = 0; i < sizeof(patterns) / sizeof(*patterns); i++)
+		if (strstr(line, patterns[i]))
 			return true;
 	return false;
 }
@@ -396,11 +387,11 @@ static void reap(struct dev_cluster *d)
 		if (d->stopping)
 			continue;
 		if (WIFSIGNALED(status))
-			printf("%-4sended: signal %d (%s); not started again; log %s/%s/log\n",
+			printf("%-4sexited: signal %d (%s); not restarted; log %s/%s/log\n",
 			       node->name, WTERMSIG(status), strsignal(WTERMSIG(status)), d->dir,
 			       node->name);
 		else
-			printf("%-4sended: code %d; not started again; log %s/%s/log\n", node->name,
+			printf("%-4sexited: code %d; not restarted; log %s/%s/log\n", node->name,
 			       WEXITSTATUS(status), d->dir, node->name);
 		fflush(stdout);
 	}
@@ -451,7 +442,7 @@ static void stop_cluster(struct dev_cluster *d)
 	int64_t deadline_ms = monotonic_ms() + STOP_TIMEOUT_MS;
 
 	d->stopping = true;
-	printf("ending\n");
+	printf("stopping\n");
 	fflush(stdout);
 	signal_all(d, SIGTERM);
 	while (running_count(d) > 0 && monotonic_ms() < deadline_ms)
@@ -476,7 +467,7 @@ static int open_signals(struct dev_cluster *d)
 	d->signal_fd = signalfd(-1, &set, SFD_NONBLOCK | SFD_CLOEXEC);
 	ssize_t len = readlink("/proc/self/exe", d->program, sizeof(d->program) - 1);
 	if (d->signal_fd < 0 || len <= 0 || prctl(PR_SET_CHILD_SUBREAPER, 1) != 0)
-		return fail(EXIT_ERROR, "the kernel refused: %s", strerror(errno));
+		return fail(EXIT_ERROR, "cannot set up process supervision: %s", strerror(errno));
 	d->program[len] = '\0';
 	return EXIT_OK;
 }
@@ -493,34 +484,55 @@ static int run_cluster(struct dev_cluster *d)
 		while (!stop_requested && running_count(d) > 0)
 			stop_requested = poll_events(d, -1);
 		if (!stop_requested)
-			code = fail(EXIT_ERROR, "all nodes have ended");
+			code = fail(EXIT_ERROR, "all nodes have exited");
 	}
 	stop_cluster(d);
 	return code;
 }
 
-int dev_command(int argc, char **argv)
+static int run_dev(struct command_context *ctx)
 {
-	static struct config c;
-	static struct dev_cluster d;
+	static struct dev_cluster d; /* too large for the stack */
 	char error[CONFIG_ERROR_MAX];
-	char **rest = NULL;
-	int count = 0;
-	int code = settings_to_write(&c, NULL, argc, argv, &rest, &count);
 
-	d.config = &c;
-	if (code == EXIT_OK && config_check(&c, error) != OK)
-		code = fail(EXIT_CONFIG, "%s", error);
-	if (code == EXIT_OK)
-		code = read_words(&d, count, rest);
+	if (config_check(ctx->config, error) != OK)
+		return fail(EXIT_CONFIG, "%s", error);
+	d.config = ctx->config;
+	d.scheduler_count = 2;
+	d.worker_count = 3;
+	int code = options_apply(ctx->line, &d);
 	if (code == EXIT_OK)
 		code = choose_directory(&d);
 	if (code == EXIT_OK)
 		code = prepare_nodes(&d);
 	if (code == EXIT_OK)
 		code = create_cluster(&d);
-	if (code == EXIT_OK)
-		code = run_cluster(&d);
-	free(rest);
-	return code;
+	return code == EXIT_OK ? run_cluster(&d) : code;
 }
+
+static const struct command_option options[] = {
+	{.name = "--schedulers",
+	 .value = "N",
+	 .help = "Number of schedulers, from 1 to 16 (default: 2)",
+	 .set = set_schedulers},
+	{.name = "--workers",
+	 .value = "N",
+	 .help = "Number of workers, up to 16 (default: 3)",
+	 .set = set_workers},
+	{0},
+};
+
+const struct command dev_command = {
+	.name = "dev",
+	.summary = "Run a test cluster on this machine",
+	.description =
+		"Starts schedulers s1, s2, ... and workers w1, w2, ... on 127.0.0.1, stays in the "
+		"foreground and prints how to connect. Ctrl-C stops the nodes and their jobs.\n"
+		"State and logs are kept in --data_dir, by default witan-dev in $XDG_RUNTIME_DIR "
+		"or else in the current directory. Settings other than names, paths and addresses "
+		"are passed on to every node.",
+	.options = {options},
+	.examples = {"witan dev", "witan dev --schedulers 1 --workers 2 --slots=4"},
+	.settings = SETTINGS_SETUP,
+	.run = run_dev,
+};

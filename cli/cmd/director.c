@@ -1,131 +1,123 @@
-/* `witan director`: who directs, who could, and moving it from one to another. */
+/* `witan director`: status and transfer of the director role, and recovery from quorum loss. */
+#include <inttypes.h>
 #include <stdio.h>
-#include <string.h>
 
-#include "cli/base/command.h"
-#include "cli/client/local.h"
+#include "cli/cmd/commands.h"
+#include "cli/cmd/common.h"
 #include "cli/cmd/recovery.h"
-#include "cli/format/listing_reader.h"
-#include "cli/format/render.h"
-#include "core/base/limits.h"
 #include "core/base/must.h"
-#include "core/base/pack.h"
+#include "sched/api/role.h"
 #include "sched/store/status_listing.h"
 
-#define SWITCH_WAIT_MS 50000 /* above what one node waits for another's answer */
-#define FIGURES_MS     2000  /* for the director's own figures: the rest is known without them */
+#define SWITCH_OVER_TIMEOUT_MS 50000 /* longer than a node waits for a forwarded request */
+#define DETAILS_TIMEOUT_MS     2000
 
-static const uint8_t none[] = {0x90}; /* an empty array */
-
-/* How far the others are only the director knows: where another answered, it is asked by name. */
-static int show_director(struct client *c, enum output_format format)
+/* Any scheduler can respond, but only the director knows the replication lag. So query the
+ * director as well, and fall back to the first response. */
+static int run_director(struct command_context *ctx)
 {
-	struct bytes request = bytes_of(none, sizeof(none)), body;
-	struct buffer here;
-	int code = client_call_or_fail(c, RPC_DIRECTOR_STATUS, request, &body);
+	struct buffer first;
+	struct bytes body;
+	int code = client_call_or_fail(ctx->client, RPC_DIRECTOR_STATUS, RPC_NO_ARGUMENTS, &body);
 
 	if (code != EXIT_OK)
 		return code;
-	buffer_init(&here, FRAME_MAX);
-	enum err err = buffer_append(&here, body);
+	buffer_init(&first, FRAME_MAX);
+	enum err err = buffer_append(&first, body);
 	must(err == OK);
 	const struct id director = row_id(body, 0, "DIRECTOR");
 	if (id_is_none(director) ||
-	    client_call(c, RPC_DIRECTOR_STATUS, director, request, FIGURES_MS, &body) != EXIT_OK)
-		body = buffer_bytes(&here);
-	code = render_with_header(body, format, STORE_LISTING_SHARED_COLUMNS);
-	buffer_fini(&here);
+	    client_call(ctx->client, RPC_DIRECTOR_STATUS, director, RPC_NO_ARGUMENTS,
+			DETAILS_TIMEOUT_MS, &body) != EXIT_OK)
+		body = buffer_bytes(&first);
+	code = render_with_header(body, ctx->format, STORE_LISTING_SHARED_COLUMNS);
+	buffer_fini(&first);
 	return code;
 }
 
-/* --- switch-over --- */
+static int run_switch_over(struct command_context *ctx)
+{
+	struct switchover_request request = {.wait = option_is_set(ctx->line, "--wait"),
+					     .force = option_is_set(ctx->line, "--force")};
+	struct role_change change;
+	struct buffer arguments;
+	struct bytes body;
+	int code;
 
-struct wish {
-	const char *to;
-	bool wait, force;
+	if (request.wait && request.force)
+		return fail(EXIT_USAGE, "--wait and --force cannot be combined");
+	option_copy(ctx->line, "--to", request.to, sizeof(request.to));
+	buffer_init(&arguments, 256);
+	enum err err = switchover_request_encode(&request, &arguments);
+	must(err == OK);
+	/* With --wait, a timeout means that the director is still waiting for jobs. */
+	do
+		code = client_call(ctx->client, RPC_SWITCH_OVER, id_none, buffer_bytes(&arguments),
+				   SWITCH_OVER_TIMEOUT_MS, &body);
+	while (code == EXIT_TIMEOUT && request.wait);
+	buffer_fini(&arguments);
+	if (code != EXIT_OK)
+		return fail(code, "%s", ctx->client->error);
+	if (switchover_response_decode(body, &change) != OK)
+		return fail_bad_response();
+	printf("role moved %s -> %s in %" PRIu64 " ms\n", change.from, change.to, change.took_ms);
+	return EXIT_OK;
+}
+
+static int run_confirm_loss(struct command_context *ctx)
+{
+	return recovery_confirm(ctx, RPC_CONFIRM_LOSS);
+}
+
+static const struct command_option switch_over_options[] = {
+	{.name = "--to",
+	 .value = "NODE",
+	 .help = "The new director, by name or id prefix (default: an up-to-date standby)",
+	 .kind = VALUE_MEMBER,
+	 .max_len = NAME_MAX_LEN},
+	{.name = "--wait", .help = "First wait for the jobs on the director's own worker to end"},
+	{.name = "--force", .help = "Switch even while such jobs are running; they continue"},
+	{0},
 };
 
-static int read_wish(struct wish *w, int count, char **rest)
-{
-	for (int i = 0; i < count; i++) {
-		if (!strcmp(rest[i], "--wait"))
-			w->wait = true;
-		else if (!strcmp(rest[i], "--force"))
-			w->force = true;
-		else if (!strncmp(rest[i], "--to=", 5))
-			w->to = rest[i] + 5;
-		else if (!strcmp(rest[i], "--to") && i + 1 < count)
-			w->to = rest[++i];
-		else
-			return fail(
-				EXIT_USAGE,
-				"`witan director switch-over` takes --to NODE, --wait and --force, "
-				"not `%s`",
-				rest[i]);
-	}
-	if (w->wait && w->force)
-		return fail(EXIT_USAGE, "--wait and --force: one or the other");
-	if (w->to && strlen(w->to) > NAME_MAX_LEN)
-		return fail(EXIT_USAGE, "no node's name is longer than %u bytes", NAME_MAX_LEN);
-	return EXIT_OK;
-}
+static const struct command subcommands[] = {
+	{
+		.name = "switch-over",
+		.summary = "Transfer the director role to a standby",
+		.description = "The old director becomes a standby. Refused, with the reason, if "
+			       "no standby is up to date, or if jobs are running on the director's "
+			       "own worker and neither --wait nor --force is given.",
+		.options = {switch_over_options},
+		.examples = {"witan director switch-over --wait"},
+		.run = run_switch_over,
+	},
+	{
+		.name = "confirm-loss",
+		.summary = "Recover after permanently losing a majority of the voters",
+		.description = "Run this on a surviving scheduler and name every voter that does "
+			       "not respond. It shows what may be lost, asks for confirmation, and "
+			       "continues without those voters. If they are in fact running in "
+			       "another partition, the result is a split brain.",
+		.arguments = {{.name = "NODE",
+			       .help = "A lost voter; see `witan director`",
+			       .kind = VALUE_MEMBER,
+			       .max_len = NAME_MAX_LEN,
+			       .max_count = STORE_REPLICAS_MAX}},
+		.options = {yes_options},
+		.examples = {"witan director confirm-loss s2 w1"},
+		.run = run_confirm_loss,
+	},
+	{0},
+};
 
-static int print_moved(struct bytes body)
-{
-	char to[NAME_MAX_LEN + 1], from[NAME_MAX_LEN + 1];
-	struct unpack u;
-
-	unpack_init(&u, body);
-	uint32_t count = unpack_array(&u, 3);
-	unpack_str(&u, to, sizeof(to));
-	unpack_str(&u, from, sizeof(from));
-	uint64_t took_ms = unpack_u64(&u);
-	unpack_skip(&u, count - (count >= 3 ? 3 : count));
-	if (unpack_err(&u))
-		return fail(EXIT_ERROR, "the answer could not be read");
-	printf("role moved %s -> %s in %llu ms\n", from, to, (unsigned long long)took_ms);
-	return EXIT_OK;
-}
-
-/* With --wait the director answers now and then that it still waits: it is asked again. */
-static int switch_over(struct client *c, int count, char **rest)
-{
-	struct wish w = {0};
-	struct buffer arguments;
-	struct bytes body = {0};
-	struct pack p;
-	int code = read_wish(&w, count, rest);
-
-	if (code != EXIT_OK)
-		return code;
-	buffer_init(&arguments, 256);
-	pack_init(&p, &arguments);
-	pack_array(&p, 4);
-	pack_str(&p, w.to ? w.to : "");
-	pack_bool(&p, w.wait);
-	pack_bool(&p, w.force);
-	pack_bool(&p, false); /* a person's wish, no preference */
-	do
-		code = client_call(c, RPC_SWITCH_OVER, id_none, buffer_bytes(&arguments),
-				   SWITCH_WAIT_MS, &body);
-	while (code == EXIT_TIMEOUT && w.wait);
-	buffer_fini(&arguments);
-	return code == EXIT_OK ? print_moved(body) : fail(code, "%s", c->error);
-}
-
-static int director(struct client *c, int count, char **rest, enum output_format format)
-{
-	if (count == 0)
-		return show_director(c, format);
-	if (!strcmp(rest[0], "switch-over"))
-		return switch_over(c, count - 1, rest + 1);
-	if (!strcmp(rest[0], "confirm-loss"))
-		return confirm_loss(c, count - 1, rest + 1);
-	return fail(EXIT_USAGE, "`witan director` takes switch-over and confirm-loss, not `%s`",
-		    rest[0]);
-}
-
-int director_command(int argc, char **argv)
-{
-	return client_act(argc, argv, director);
-}
+const struct command director_command = {
+	.name = "director",
+	.summary = "Show the director and voters, or transfer the role",
+	.description = "The director is the active scheduler. Without a subcommand, shows which "
+		       "node it is and since when, the voters and their replication state, and how "
+		       "many failures the cluster tolerates.",
+	.options = {output_options},
+	.examples = {"witan director"},
+	.subcommands = subcommands,
+	.run = run_director,
+};

@@ -1,38 +1,22 @@
-/* The command line of `witan doctor`. */
-#include <stdlib.h>
-
-#include "cli/base/command.h"
+/* `witan doctor`: the command table; the checks are in cli/doctor. */
 #include "cli/doctor/doctor.h"
-#include "core/proto/rpc.h"
+#include "cli/cmd/commands.h"
+#include "cli/cmd/common.h"
 
-static int reject_arguments(int count, char **rest)
+static int run_doctor(struct command_context *ctx)
 {
-	char error[CONFIG_ERROR_MAX];
-
-	if (count == 0)
-		return EXIT_OK;
-	if (rest[0][0] != '-')
-		return fail(EXIT_USAGE, "`witan doctor` takes the flags of a node and -o, not `%s`",
-			    rest[0]);
-	config_error_unknown_flag(rest[0], error);
-	return fail(EXIT_USAGE, "%s", error);
+	return doctor_run(ctx->config, ctx->config_code, ctx->config_error, ctx->format);
 }
 
-int doctor_command(int argc, char **argv)
-{
-	static struct config c; /* too large for the stack */
-	char error[CONFIG_ERROR_MAX];
-	enum output_format output_format;
-	char **rest = NULL;
-	int count = 0;
-	int code = show_flag(&argc, argv, &output_format);
-
-	if (code != EXIT_OK)
-		return code;
-	code = settings_load_quiet(&c, argc, argv, &rest, &count, error);
-	int usage = code == EXIT_OK ? reject_arguments(count, rest) : EXIT_OK;
-	free(rest);
-	if (usage != EXIT_OK)
-		return usage;
-	return doctor_run(&c, code, error, output_format);
-}
+const struct command doctor_command = {
+	.name = "doctor",
+	.summary = "Diagnose why a node does not join or run jobs",
+	.description = "Checks this machine, tries every configured discovery mechanism, tests the "
+		       "connection to each peer in both directions, and suggests a fix for each "
+		       "problem. It changes nothing. Give it the same flags as the node.\n"
+		       "Exits with 0 if all checks pass, otherwise with 1.",
+	.options = {output_options},
+	.examples = {"sudo witan doctor", "sudo witan doctor -o json"},
+	.settings = SETTINGS_DIAGNOSE,
+	.run = run_doctor,
+};

@@ -1,14 +1,15 @@
 /* `witan drill`: make the director hang, wait for the failover and report its effect on jobs. */
+#include <inttypes.h>
 #include <poll.h>
 #include <stdio.h>
-#include <string.h>
 
-#include "cli/base/command.h"
 #include "cli/base/prompt.h"
-#include "cli/client/local.h"
+#include "cli/cmd/commands.h"
+#include "cli/cmd/common.h"
 #include "cli/cmd/drill_report.h"
 #include "core/base/must.h"
 #include "sched/api/jobs.h"
+#include "sched/api/role.h"
 
 #define REQUEST_TIMEOUT_MS   10000
 #define POLL_INTERVAL_MS     50
@@ -34,69 +35,51 @@ static int fetch_jobs(struct client *c, bool all, struct buffer *out)
 	return code;
 }
 
-/* The director falls silent: the epoch that ends with it. */
+static int call_drill(struct client *c, const struct drill_request *request, struct bytes *body)
+{
+	struct buffer arguments;
+
+	buffer_init(&arguments, 64);
+	enum err err = drill_request_encode(request, &arguments);
+	must(err == OK);
+	int code = client_call(c, RPC_DRILL, id_none, buffer_bytes(&arguments), REQUEST_TIMEOUT_MS,
+			       body);
+	buffer_fini(&arguments);
+	return code;
+}
+
+/* Make the director stop responding. *epoch receives the epoch that ends with it. */
 static int start_drill(struct client *c, struct epoch *epoch)
 {
-	static const uint8_t none[] = {0x90}; /* an empty array */
-	struct unpack u;
 	struct bytes body;
-	int code = client_call(c, RPC_DRILL, id_none, bytes_of(none, 1), REQUEST_TIMEOUT_MS, &body);
+	int code = call_drill(c, &(struct drill_request){.start = true}, &body);
 
 	if (code != EXIT_OK)
 		return fail(code, "%s", c->error);
-	unpack_init(&u, body);
-	uint32_t fields = unpack_array(&u, 2);
-	epoch->generation = unpack_u64(&u);
-	epoch->term = unpack_u64(&u);
-	unpack_skip(&u, fields > 2 ? fields - 2 : 0);
-	return unpack_err(&u) ? fail(EXIT_ERROR, "the answer could not be read") : EXIT_OK;
+	return drill_start_response_decode(body, epoch) == OK ? EXIT_OK : fail_bad_response();
 }
 
-static int print_failover(struct bytes body)
-{
-	char from[NAME_MAX_LEN + 1], to[NAME_MAX_LEN + 1];
-	struct unpack u;
-
-	unpack_init(&u, body);
-	uint32_t fields = unpack_array(&u, 3);
-	unpack_str(&u, from, sizeof(from));
-	unpack_str(&u, to, sizeof(to));
-	uint64_t took_ms = unpack_u64(&u);
-	unpack_skip(&u, fields > 3 ? fields - 3 : 0);
-	if (unpack_err(&u))
-		return fail(EXIT_ERROR, "the answer could not be read");
-	printf("role moved %s -> %s in %llu.%02llu s", from, to,
-	       (unsigned long long)(took_ms / 1000), (unsigned long long)(took_ms % 1000 / 10));
-	fflush(stdout);
-	return EXIT_OK;
-}
-
-/* Asks until somebody directs in a later epoch, and says how he came to it. */
+/* Poll until the director of a later epoch responds, and print the first half of the report. */
 static int wait_for_failover(struct client *c, struct epoch epoch)
 {
-	struct buffer arguments;
+	struct role_change change;
 	struct bytes body;
-	struct pack p;
 	int code = EXIT_NO_DIRECTOR;
 
-	buffer_init(&arguments, 64);
-	pack_init(&p, &arguments);
-	pack_array(&p, 2);
-	pack_u64(&p, epoch.generation);
-	pack_u64(&p, epoch.term);
 	for (int waited_ms = 0; waited_ms < FAILOVER_TIMEOUT_MS; waited_ms += POLL_INTERVAL_MS) {
-		code = client_call(c, RPC_DRILL, id_none, buffer_bytes(&arguments),
-				   REQUEST_TIMEOUT_MS, &body);
+		code = call_drill(c, &(struct drill_request){.epoch = epoch}, &body);
 		if (code != EXIT_NO_DIRECTOR && code != EXIT_TIMEOUT)
 			break;
 		poll(NULL, 0, POLL_INTERVAL_MS);
 	}
-	if (code == EXIT_OK)
-		code = print_failover(body);
-	else
-		fail(code, "the role did not move: %s", c->error);
-	buffer_fini(&arguments);
-	return code;
+	if (code != EXIT_OK)
+		return fail(code, "no standby took over: %s", c->error);
+	if (drill_result_response_decode(body, &change) != OK)
+		return fail_bad_response();
+	printf("role moved %s -> %s in %" PRIu64 ".%02" PRIu64 " s", change.from, change.to,
+	       change.took_ms / 1000, change.took_ms % 1000 / 10);
+	fflush(stdout);
+	return EXIT_OK;
 }
 
 static struct bytes fetch_job(void *context, const char *id)
@@ -147,39 +130,46 @@ static int report_jobs(struct client *c, struct bytes before)
 	printf("; %u jobs ran on; %u lost, %u twice", report.survived, report.lost,
 	       report.restarted);
 	if (report.unknown)
-		printf("; of %u their worker is not back yet", report.unknown);
+		printf("; %u unknown (worker not reconnected)", report.unknown);
 	putchar('\n');
 	return report.lost || report.restarted || report.unknown ? EXIT_ERROR : EXIT_OK;
 }
 
-static int drill(struct client *c, int words, char **rest, enum output_format format)
+static int run_drill(struct command_context *ctx)
 {
-	bool yes = words == 1 && !strcmp(rest[0], "--yes");
-	struct buffer before;
+	struct client *c = ctx->client;
 	struct epoch epoch = {0, 0};
+	struct buffer before;
 	int code = EXIT_OK;
 
-	(void)format;
-	if (words > 0 && !yes)
-		return fail(EXIT_USAGE, "`witan drill` takes --yes, not `%s`", rest[0]);
-	if (!yes)
-		code = prompt_confirm(
-			"The director falls silent for some seconds, as if it hung, and "
-			"another takes over; what runs goes on.");
+	if (!option_is_set(ctx->line, "--yes"))
+		code = prompt_confirm("The director will stop responding for a few seconds and a "
+				      "standby will take over. Running jobs continue.");
 	if (code != EXIT_OK)
 		return code;
 	buffer_init(&before, FRAME_MAX);
 	code = fetch_jobs(c, false, &before);
 	if (code != EXIT_OK)
 		fail(code, "%s", c->error);
-	else if ((code = start_drill(c, &epoch)) == EXIT_OK &&
-		 (code = wait_for_failover(c, epoch)) == EXIT_OK)
+	if (code == EXIT_OK)
+		code = start_drill(c, &epoch);
+	if (code == EXIT_OK)
+		code = wait_for_failover(c, epoch);
+	if (code == EXIT_OK)
 		code = report_jobs(c, buffer_bytes(&before));
 	buffer_fini(&before);
 	return code;
 }
 
-int drill_command(int argc, char **argv)
-{
-	return client_act(argc, argv, drill);
-}
+const struct command drill_command = {
+	.name = "drill",
+	.summary = "Test failover by making the director hang",
+	.description = "The director stops responding for a few seconds, a standby takes over, and "
+		       "the old director returns as a standby. Reports how long the failover took "
+		       "and how many jobs kept running, were lost or were started twice. Exits "
+		       "with 0 only if no job was affected.\n"
+		       "Refused while the cluster would not survive the loss of the director.",
+	.options = {yes_options, unused_output_options},
+	.examples = {"witan drill --yes"},
+	.run = run_drill,
+};

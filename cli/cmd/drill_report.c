@@ -1,123 +1,82 @@
+/* Classifies each job by what a failover drill did to it. */
 #include "cli/cmd/drill_report.h"
 
-#include <inttypes.h>
-#include <stdbool.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
+#include "cli/format/listing_reader.h"
+#include "sched/api/cells.h"
+#include "sched/api/columns.h"
 
-#include "core/base/id.h"
-#include "core/base/must.h"
-#include "core/proto/listing.h"
-
-enum column { ID, STATE, ATTEMPT, CODE, UNKNOWN, COLUMNS };
-
-struct row {
-	char cell[COLUMNS][ID_TEXT_LEN + 1];
+struct job_snapshot {
+	bool exists;
+	enum job_state state; /* JOB_NONE if unrecognized */
+	uint64_t attempt;
+	bool has_exit_code;
+	bool worker_unreachable;
 };
 
-struct rows {
-	struct row *row;
-	uint32_t count;
-};
-
-static enum column column_of(struct bytes name)
+/* An invalid listing yields an empty table. */
+static void decode_or_empty(struct bytes encoded, struct table *table)
 {
-	static const char *const names[COLUMNS] = {"ID", "STATE", "ATTEMPT", "CODE", "UNKNOWN"};
-	enum column c = ID;
-
-	if (name.len > 0 && name.data[0] == '+') /* of a wide table */
-		name = bytes_of(name.data + 1, name.len - 1);
-	while (c < COLUMNS && !bytes_equal(name, bytes_str(names[c])))
-		c++;
-	return c;
+	if (table_decode(encoded, table) != OK)
+		*table = (struct table){0};
 }
 
-static void put_cell(struct row *row, enum column c, const struct listing_cell *cell)
+static struct job_snapshot read_job(const struct table *jobs, uint32_t row)
 {
-	char *out = row->cell[c];
+	struct job_state_cell cell = {.state = JOB_NONE};
+	char state[CELL_STRING_MAX];
 
-	if (cell->kind == CELL_TEXT)
-		snprintf(out, sizeof(row->cell[c]), "%.*s", (int)cell->text.len,
-			 (const char *)cell->text.data);
-	else if (cell->kind == CELL_BOOL)
-		snprintf(out, sizeof(row->cell[c]), "%s", cell->number ? "yes" : "");
-	else if (cell->kind == CELL_U64)
-		snprintf(out, sizeof(row->cell[c]), "%" PRIu64, cell->number);
+	if (row >= jobs->row_count)
+		return (struct job_snapshot){.exists = false};
+	(void)job_state_cell_parse(table_text(jobs, row, COLUMN_STATE, state, sizeof(state)),
+				   &cell);
+	return (struct job_snapshot){
+		.exists = true,
+		.state = cell.state,
+		.attempt = table_get(jobs, row, COLUMN_ATTEMPT).number,
+		.has_exit_code = table_get(jobs, row, COLUMN_CODE).kind != CELL_NIL,
+		.worker_unreachable = table_get(jobs, row, COLUMN_UNKNOWN).number != 0,
+	};
 }
 
-/* Of no sheet there are no rows. */
-static struct rows read_rows(struct bytes encoded)
+static void count_job(struct drill_report *report, struct job_snapshot before,
+		      struct job_snapshot after)
 {
-	struct rows out = {0};
-	struct listing_cursor r;
-	struct listing_cell cell;
+	const bool was_running = before.state == JOB_EXECUTING;
 
-	if (listing_cursor_init(encoded, &r) != OK || r.row_count == 0)
-		return out;
-	out.row = calloc(r.row_count, sizeof(*out.row));
-	must(out.row);
-	for (; out.count < r.row_count; out.count++) {
-		struct unpack names = r.names;
-
-		for (uint32_t i = 0; i < r.column_count; i++) {
-			enum column c = column_of(unpack_text(&names, 256));
-			enum err err = listing_cursor_next(&r, &cell);
-
-			must(err == OK);
-			if (c < COLUMNS)
-				put_cell(&out.row[out.count], c, &cell);
-		}
-	}
-	return out;
-}
-
-static const struct row *find(const struct rows *rows, const char *id)
-{
-	for (uint32_t i = 0; i < rows->count; i++)
-		if (!strcmp(rows->row[i].cell[ID], id))
-			return &rows->row[i];
-	return NULL;
-}
-
-static bool begins(const char *text, const char *context)
-{
-	return !strncmp(text, context, strlen(context));
-}
-
-static void add(struct drill_report *t, const struct row *was, const struct row *is)
-{
-	bool ran = begins(was->cell[STATE], "executing");
-
-	if (!is)
-		t->lost++;
-	else if (begins(is->cell[STATE], "failed") && !is->cell[CODE][0])
-		t->lost++; /* one that failed by itself has a code */
-	else if (ran && strcmp(is->cell[ATTEMPT], was->cell[ATTEMPT]) != 0)
-		t->restarted++;
-	else if (ran && is->cell[UNKNOWN][0])
-		t->unknown++;
-	else if (ran)
-		t->survived++;
+	/* A job that failed on its own has an exit code. */
+	if (!after.exists || (after.state == JOB_FAILED && !after.has_exit_code))
+		report->lost++;
+	else if (was_running && after.attempt != before.attempt)
+		report->restarted++;
+	else if (was_running && after.worker_unreachable)
+		report->unknown++;
+	else if (was_running)
+		report->survived++;
 }
 
 struct drill_report drill_report_build(struct bytes before, struct bytes after,
 				       struct bytes (*fetch_job)(void *context, const char *id),
 				       void *context)
 {
-	struct rows was = read_rows(before), is = read_rows(after);
-	struct drill_report t = {0};
+	struct table old_jobs, new_jobs, single;
+	struct drill_report report = {0};
+	char id[ID_TEXT_LEN + 1];
 
-	for (uint32_t i = 0; i < was.count; i++) {
-		const struct row *row = find(&is, was.row[i].cell[ID]);
-		struct rows one = {0};
+	decode_or_empty(before, &old_jobs);
+	decode_or_empty(after, &new_jobs);
+	for (uint32_t row = 0; row < old_jobs.row_count; row++) {
+		table_text(&old_jobs, row, COLUMN_ID, id, sizeof(id));
+		struct job_snapshot job =
+			read_job(&new_jobs, table_find_row(&new_jobs, COLUMN_ID, id));
 
-		if (!row)
-			one = read_rows(fetch_job(context, was.row[i].cell[ID]));
-		add(&t, &was.row[i], row ? row : one.row);
-		free(one.row);
+		if (!job.exists) {
+			decode_or_empty(fetch_job(context, id), &single);
+			job = read_job(&single, 0);
+			table_fini(&single);
+		}
+		count_job(&report, read_job(&old_jobs, row), job);
 	}
-	free(was.row);
-	free(is.row);
-	return t;
+	table_fini(&old_jobs);
+	table_fini(&new_jobs);
+	return report;
 }

@@ -1,28 +1,37 @@
-/* `witan event`: something that every node is to hear, now and once. */
-#include "cli/base/command.h"
-#include "cli/client/local.h"
+/* `witan event`: broadcast a user event over gossip. */
+#include "cli/cmd/commands.h"
+#include "cli/cmd/common.h"
 #include "cli/cmd/event_args.h"
 
-#define ANSWER_MS 10000
-
-static int say(struct client *c, int count, char **rest, enum output_format format)
+static int run_event(struct command_context *ctx)
 {
+	struct event_args args;
 	struct buffer arguments;
 	struct bytes body;
-	struct event_args t;
-	int code = event_args_read(&t, false, count, rest);
+	int code = event_args_read(&args, false, ctx->line);
 
-	(void)format;
 	if (code != EXIT_OK)
 		return code;
 	buffer_init(&arguments, FRAME_MAX);
-	event_args_encode(&t, &arguments);
-	code = client_call(c, RPC_USER_EVENT, id_none, buffer_bytes(&arguments), ANSWER_MS, &body);
+	event_args_encode(&args, &arguments);
+	code = client_call_or_fail(ctx->client, RPC_USER_EVENT, buffer_bytes(&arguments), &body);
 	buffer_fini(&arguments);
-	return code == EXIT_OK ? EXIT_OK : fail(code, "%s", c->error);
+	return code;
 }
 
-int event_command(int argc, char **argv)
-{
-	return client_act(argc, argv, say);
-}
+const struct command event_command = {
+	.name = "event",
+	.summary = "Broadcast an event to all nodes",
+	.description = "Each reachable node receives the event once, logs it, and runs its "
+		       "event_handler. Name and text are limited to 400 bytes together. To see "
+		       "events, use `witan events`.",
+	.arguments = {{.name = "NAME", .help = "Name of the event"},
+		      {.name = "TEXT",
+		       .help = "Payload, passed to the event_handler on stdin; put -- before text "
+			       "that starts with a dash",
+		       .optional = true,
+		       .max_count = UNLIMITED}},
+	.options = {unused_output_options},
+	.examples = {"witan event deploy version 1.4"},
+	.run = run_event,
+};

@@ -1,93 +1,87 @@
+/* Arguments and options of `witan event` and `witan query`. */
 #include "cli/cmd/event_args.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "cli/base/command.h"
-#include "cli/base/options.h"
+#include "cli/base/fail.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
-#include "core/proto/rpc.h"
+#include "core/proto/node_rpc.h"
 
-#define WAIT_MS 5000u /* for answers, when nobody says */
+#define DEFAULT_TIMEOUT_MS 5000u
 
-/* What does not fit leaves the text longer than may be: the check that follows says so. */
-static void add(char *list, size_t size, char between, const char *more)
+static void append_item(char *list, size_t size, char separator, const char *item)
 {
 	size_t len = strlen(list);
 
 	if (len > 0 && len + 1 < size)
-		list[len++] = between;
-	snprintf(list + len, size - len, "%s", more);
+		list[len++] = separator;
+	snprintf(list + len, size - len, "%s", item);
 }
 
-static int read_flag(struct event_args *t, int count, char **rest, int *i)
+static int add_selector(void *target, const char *value)
 {
-	uint64_t us;
-	const char *v;
+	struct event_args *args = target;
 
-	if ((v = value_of("--on", count, rest, i))) {
-		if (!strchr(v, '=') || v[0] == '=' || strchr(v, ','))
-			return fail(EXIT_USAGE, "--on takes label=value, not `%s`", v);
-		add(t->filter, sizeof(t->filter), ',', v);
-	} else if ((v = value_of("--timeout", count, rest, i))) {
-		if (text_to_duration(v, &us) != OK || us < 1000)
-			return fail(EXIT_USAGE, "--timeout takes a time like 30s, not `%s`", v);
-		t->event.wait_ms = us / 1000 > UINT32_MAX ? UINT32_MAX : (uint32_t)(us / 1000);
-	} else {
-		return fail(EXIT_USAGE,
-			    "`witan query` does not know `%s`: a text that begins so stands behind "
-			    "a --",
-			    rest[*i]);
-	}
+	if (!option_is_pair(value) || strchr(value, ','))
+		return fail(EXIT_USAGE, "--on takes LABEL=VALUE, not `%s`", value);
+	append_item(args->selector, sizeof(args->selector), ',', value);
 	return EXIT_OK;
 }
 
-int event_args_read(struct event_args *t, bool query, int count, char **rest)
+static int set_timeout(void *target, const char *value)
 {
-	const char *name = "", *command = query ? "query" : "event";
-	bool flags = true;
+	struct event_args *args = target;
+	uint64_t us;
 
-	*t = (struct event_args){.event.wait_ms = query ? WAIT_MS : 0};
-	for (int i = 0; i < count; i++) {
-		if (flags && !strcmp(rest[i], "--")) {
-			flags = false;
-		} else if (flags && rest[i][0] == '-' && query) {
-			int code = read_flag(t, count, rest, &i);
-			if (code != EXIT_OK)
-				return code;
-		} else if (flags && rest[i][0] == '-') {
-			return fail(EXIT_USAGE,
-				    "`witan event` takes no `%s`%s: a text that begins so stands "
-				    "behind a --",
-				    rest[i],
-				    strcmp(rest[i], "-f") ? ""
-							  : " (what happens is shown by `witan "
-							    "events -f`)");
-		} else if (!name[0]) {
-			name = rest[i];
-		} else {
-			add(t->text, sizeof(t->text), ' ', rest[i]);
-		}
+	if (text_to_duration(value, &us) != OK || us < 1000)
+		return fail(EXIT_USAGE, "--timeout takes a time like 30s, not `%s`", value);
+	args->event.wait_ms = us / 1000 > UINT32_MAX ? UINT32_MAX : (uint32_t)(us / 1000);
+	return EXIT_OK;
+}
+
+const struct command_option query_options[] = {
+	{.name = "--on",
+	 .value = "LABEL=VALUE",
+	 .help = "Query only nodes with this label",
+	 .max_count = UNLIMITED,
+	 .set = add_selector},
+	{.name = "--timeout",
+	 .value = "DURATION",
+	 .help = "How long to wait for responses, up to 5m (default: 5s)",
+	 .set = set_timeout},
+	{0},
+};
+
+int event_args_read(struct event_args *args, bool is_query, const struct command_line *line)
+{
+	const char *name = "";
+
+	*args = (struct event_args){.event.wait_ms = is_query ? DEFAULT_TIMEOUT_MS : 0};
+	int code = options_apply(line, args);
+	if (code != EXIT_OK)
+		return code;
+	for (uint32_t i = 0; i < line->argument_count; i++) {
+		if (name[0])
+			append_item(args->payload, sizeof(args->payload), ' ', line->arguments[i]);
+		else
+			name = line->arguments[i];
 	}
-	if (!name[0])
-		return fail(EXIT_USAGE, "no name: witan %s NAME [TEXT]", command);
-	t->event.name = bytes_str(name);
-	t->event.selector = bytes_str(t->filter);
-	t->event.payload = bytes_str(t->text);
-	const char *error = user_event_validate(&t->event);
+	args->event.name = bytes_str(name);
+	args->event.selector = bytes_str(args->selector);
+	args->event.payload = bytes_str(args->payload);
+	const char *error = user_event_validate(&args->event);
 	return error ? fail(EXIT_USAGE, "%s", error) : EXIT_OK;
 }
 
-void event_args_encode(const struct event_args *t, struct buffer *out)
+void event_args_encode(const struct event_args *args, struct buffer *out)
 {
-	struct pack p;
+	const struct user_event_request request = {.name = args->event.name,
+						   .selector = args->event.selector,
+						   .payload = args->event.payload,
+						   .wait_ms = args->event.wait_ms};
+	enum err err = user_event_request_encode(&request, out);
 
-	pack_init(&p, out);
-	pack_array(&p, 4);
-	pack_text(&p, t->event.name);
-	pack_text(&p, t->event.selector);
-	pack_text(&p, t->event.payload);
-	pack_u64(&p, t->event.wait_ms);
-	must(pack_err(&p) == OK);
+	must(err == OK);
 }

@@ -1,19 +1,23 @@
-/* What `witan event` and `witan query` have in common: a name, a text, and whom it is for. */
+/* Builds the user event that `witan event` and `witan query` send. */
 #ifndef CLI_CMD_EVENT_ARGS_H
 #define CLI_CMD_EVENT_ARGS_H
 
+#include "cli/base/options.h"
 #include "core/proto/user_event.h"
 
 struct event_args {
-	struct user_event event;
-	char filter[USER_EVENT_SIZE_MAX + 2];
-	char text[USER_EVENT_SIZE_MAX + 2];
+	struct user_event event; /* borrows from the arrays below and from the command line */
+	/* One byte longer than is valid, so that truncated input still fails validation. */
+	char selector[USER_EVENT_SIZE_MAX + 2];
+	char payload[USER_EVENT_SIZE_MAX + 2];
 };
 
-/* Of a query `--on` and `--timeout` are taken, too. The words behind the name are its text, a blank between two. 0, or the exit
- * code after the sentence. */
-int event_args_read(struct event_args *t, bool query, int count, char **rest);
-/* The arguments of a RPC_USER_EVENT, appended. */
-void event_args_encode(const struct event_args *t, struct buffer *out);
+extern const struct command_option query_options[];
+
+/* The first argument is the name; the others, joined by spaces, are the payload. Prints any error
+ * and returns the exit code. */
+int event_args_read(struct event_args *args, bool is_query, const struct command_line *line);
+/* Append the RPC_USER_EVENT request. */
+void event_args_encode(const struct event_args *args, struct buffer *out);
 
 #endif

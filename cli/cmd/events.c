@@ -1,14 +1,12 @@
 /* `witan events`: the local node's history of cluster events. */
 #include <stdio.h>
-#include <string.h>
 
-#include "cli/base/command.h"
-#include "cli/client/local.h"
 #include "cli/client/watch.h"
+#include "cli/cmd/commands.h"
+#include "cli/cmd/common.h"
 #include "cli/format/listing_reader.h"
-#include "cli/format/render.h"
 #include "core/base/must.h"
-#include "core/base/pack.h"
+#include "core/proto/node_rpc.h"
 
 struct event_cursor {
 	enum output_format format;
@@ -19,15 +17,13 @@ struct event_cursor {
 static struct bytes next_arguments(void *context, bool reconnected)
 {
 	struct event_cursor *cursor = context;
-	struct pack p;
 
 	if (reconnected)
 		cursor->last_number = 0; /* a restarted node counts from 1 again */
 	buffer_clear(&cursor->arguments);
-	pack_init(&p, &cursor->arguments);
-	pack_array(&p, 1);
-	pack_u64(&p, cursor->last_number);
-	must(pack_err(&p) == OK);
+	const struct events_request request = {.after = cursor->last_number};
+	enum err err = events_request_encode(&request, &cursor->arguments);
+	must(err == OK);
 	return buffer_bytes(&cursor->arguments);
 }
 
@@ -55,8 +51,8 @@ static int print_new_events(void *context, struct bytes body)
 	if (table_decode(body, &table) != OK)
 		return fail_bad_response();
 	if (table.row_count > 0)
-		cursor->last_number = row_number(body, table.row_count - 1, "number");
-	if (cursor->format == FORMAT_TABLE || cursor->format == FORMAT_WIDE)
+		cursor->last_number = table_get(&table, table.row_count - 1, "number").number;
+	if (output_format_is_table(cursor->format))
 		for (uint32_t row = 0; row < table.row_count; row++)
 			print_line(&table, row, cursor->format == FORMAT_WIDE);
 	else
@@ -66,30 +62,32 @@ static int print_new_events(void *context, struct bytes body)
 	return EXIT_OK;
 }
 
-static int events(struct client *c, int count, char **rest, enum output_format format)
+static int run_events(struct command_context *ctx)
 {
-	struct event_cursor cursor = {.format = format};
-	struct bytes body;
-	bool follow = false;
+	struct event_cursor cursor = {.format = ctx->format};
+	const struct watcher watcher = {&cursor, next_arguments, print_new_events};
 	int code;
 
-	for (int i = 0; i < count; i++) {
-		if (strcmp(rest[i], "-f") != 0 && strcmp(rest[i], "--follow") != 0)
-			return fail(EXIT_USAGE, "`witan events` takes -f, not `%s`", rest[i]);
-		follow = true;
-	}
-	buffer_init(&cursor.arguments, 64);
-	if (follow)
-		code = watch_poll(c, RPC_EVENTS,
-				  &(struct watcher){&cursor, next_arguments, print_new_events});
-	else if ((code = client_call_or_fail(c, RPC_EVENTS, next_arguments(&cursor, true),
-					     &body)) == EXIT_OK)
-		code = render_listing(body, format, false);
+	buffer_init(&cursor.arguments, NODE_RPC_SMALL_MAX);
+	if (option_is_set(ctx->line, "--follow"))
+		code = watch_poll(ctx->client, RPC_EVENTS, &watcher);
+	else
+		code = command_show_listing(ctx, RPC_EVENTS, next_arguments(&cursor, false));
 	buffer_fini(&cursor.arguments);
 	return code;
 }
 
-int events_command(int argc, char **argv)
-{
-	return client_act(argc, argv, events);
-}
+static const struct command_option options[] = {
+	{.name = "--follow", .alias = "-f", .help = "Keep printing new events"},
+	{0},
+};
+
+const struct command events_command = {
+	.name = "events",
+	.summary = "Show recent cluster events seen by the local node",
+	.description = "Lists, with their times, members that joined, left, failed or restarted, "
+		       "changes of the director and its state, and events sent with `witan event`.",
+	.options = {options, output_options},
+	.examples = {"witan events", "witan events -f -o jsonl"},
+	.run = run_events,
+};

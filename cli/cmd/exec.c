@@ -4,27 +4,25 @@
  * worker that is unavailable, at the start or while its job is queued, counts as failed. */
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
-#include <unistd.h>
 
 #include "cli/base/clock.h"
-#include "cli/base/command.h"
-#include "cli/base/options.h"
 #include "cli/base/prompt.h"
-#include "cli/client/local.h"
+#include "cli/cmd/commands.h"
+#include "cli/cmd/common.h"
 #include "cli/format/listing_reader.h"
-#include "cli/format/render.h"
+#include "cli/format/worker_row.h"
 #include "cli/job/exec_task.h"
+#include "cli/job/limit_flags.h"
 #include "core/base/must.h"
-#include "core/base/text.h"
+#include "sched/api/columns.h"
 
 #define REQUEST_TIMEOUT_MS 10000
 #define TICK_MS            100
 #define PLAN_INTERVAL_MS   2000 /* how often the workers of queued jobs are checked */
-#define WORDS_MAX          64u
+#define VALUES_MAX         64u  /* of --on, and of --env */
 
 struct exec {
-	struct client client;
+	struct client *client;
 	struct submit_request submission; /* with the constraints from --on */
 	struct buffer command, env, constraints;
 	struct buffer plan_request; /* `submission`, encoded */
@@ -40,139 +38,100 @@ struct exec {
 
 /* --- options --- */
 
-struct words {
-	const char *on[WORDS_MAX], *env[WORDS_MAX];
-	uint32_t ons, envs;
-};
-
-static int read_flag(struct exec *exec, struct words *w, int count, char **rest, int *i)
+static int set_timeout(void *target, const char *value)
 {
-	struct job_spec *task = &exec->submission.spec;
-	const char *v;
+	struct job_spec *spec = target;
 
-	if ((v = value_of("--on", count, rest, i)) && w->ons < WORDS_MAX) {
-		w->on[w->ons++] = v;
-	} else if ((v = value_of("--env", count, rest, i)) && w->envs < WORDS_MAX) {
-		w->env[w->envs++] = v;
-	} else if ((v = value_of("--group", count, rest, i)) && strlen(v) < sizeof(task->group)) {
-		memcpy(task->group, v, strlen(v) + 1);
-	} else if ((v = value_of("--timeout", count, rest, i))) {
-		if (text_to_duration(v, &task->timeout_ms) != OK)
-			return fail(EXIT_USAGE, "--timeout takes a time like 30s, not `%s`", v);
-		task->timeout_ms /= 1000;
-	} else {
-		return fail(EXIT_USAGE, "`witan exec` does not know `%s`: see `witan help exec`",
-			    rest[*i]);
-	}
-	return EXIT_OK;
+	return limit_flag_timeout(&spec->timeout_ms, value);
 }
 
-static int read_words(struct exec *exec, int count, char **rest)
+static int build_submission(struct exec *exec, const struct command_line *line)
 {
-	struct job_spec *task = &exec->submission.spec;
-	struct words w = {0};
-	int i = 0, code = EXIT_OK;
-	bool command = false;
+	struct job_spec *spec = &exec->submission.spec;
+	const char *constraints[VALUES_MAX], *env[VALUES_MAX];
+	const uint32_t constraint_count = option_values(line, "--on", constraints);
+	const uint32_t env_count = option_values(line, "--env", env);
+	int code = options_apply(line, spec);
 
-	for (; code == EXIT_OK && i < count && rest[i][0] == '-'; i++) {
-		if (!strcmp(rest[i], "--")) {
-			i++;
-			command = true;
-			break;
-		}
-		code = read_flag(exec, &w, count, rest, &i);
-	}
 	if (code != EXIT_OK)
 		return code;
-	if (i >= count)
-		return fail(EXIT_USAGE, "no command: witan exec --on label=value -- COMMAND…");
-	if (!command) /* its flags would be taken for ours */
-		return fail(EXIT_USAGE, "a command stands behind a --: witan exec -- %s…", rest[i]);
-	if (string_array_encode((const char *const *)rest + i, (uint32_t)(count - i),
+	if (line->job_argc == 0)
+		return fail(EXIT_USAGE, "missing command: witan exec -- COMMAND...");
+	if (string_array_encode((const char *const *)line->job_argv, line->job_argc,
 				&exec->command) != OK ||
-	    string_array_encode(w.env, w.envs, &exec->env) != OK ||
-	    string_array_encode(w.on, w.ons, &exec->constraints) != OK)
+	    string_array_encode(env, env_count, &exec->env) != OK ||
+	    string_array_encode(constraints, constraint_count, &exec->constraints) != OK)
 		return fail(EXIT_USAGE, "the command is longer than %u KiB", JOB_TEXT_MAX >> 10);
-	task->command = buffer_bytes(&exec->command);
-	task->env = buffer_bytes(&exec->env);
-	task->constraints = w.ons ? buffer_bytes(&exec->constraints) : (struct bytes){0};
-	task->on_lost = ON_LOST_FAIL; /* once, and nowhere else */
-	task->priority = JOB_PRIORITY_MAX;
-	const char *error = job_spec_validate(task);
+	option_copy(line, "--group", spec->group, sizeof(spec->group));
+	spec->command = buffer_bytes(&exec->command);
+	spec->env = buffer_bytes(&exec->env);
+	if (constraint_count > 0)
+		spec->constraints = buffer_bytes(&exec->constraints);
+	spec->on_lost = ON_LOST_FAIL; /* at most once per worker */
+	spec->priority = JOB_PRIORITY_MAX;
+	const char *error = job_spec_validate(spec);
 	if (error)
 		return fail(EXIT_USAGE, "%s", error);
-	return submit_request_encode(&exec->submission, &exec->plan_request) == OK
-		       ? EXIT_OK
-		       : fail(EXIT_USAGE, "the command is longer than %u KiB", JOB_TEXT_MAX >> 10);
+	if (submit_request_encode(&exec->submission, &exec->plan_request) != OK)
+		return fail(EXIT_USAGE, "the command is longer than %u KiB", JOB_TEXT_MAX >> 10);
+	return EXIT_OK;
 }
 
 /* --- selecting workers --- */
 
-static bool fits(const struct table *table, uint32_t row)
+static bool matches_constraints(const struct table *plan, uint32_t row)
 {
-	char text[8];
-
-	return !strcmp(table_text(table, row, "FITS", text, sizeof(text)), "yes");
+	return table_get(plan, row, COLUMN_FITS).number != 0;
 }
 
-/* Why nothing will begin there: its state; "": it may. */
-static const char *absence(const struct table *table, uint32_t row, char *out, size_t size)
+static void add_task(struct exec *exec, const struct table *plan, uint32_t row)
 {
-	if (!strcmp(table_text(table, row, "STATE", out, size), "connected"))
-		out[0] = '\0';
-	return out;
-}
-
-static void add_task(struct exec *exec, const struct table *table, uint32_t row)
-{
-	struct exec_result *many = &exec->results[exec->task_count];
+	struct exec_result *result = &exec->results[exec->task_count];
 	struct exec_task *task = &exec->tasks[exec->task_count++];
-	char id[ID_TEXT_LEN + 1], reason[sizeof(many->reason)];
-	struct id node = id_none;
+	const struct id node = worker_row_id(plan, row);
+	char state[sizeof(result->reason)];
 
-	table_text(table, row, "WORKER", many->name, sizeof(many->name));
-	bool known = id_parse(table_text(table, row, "ID", id, sizeof(id)), &node) == OK;
-	exec_task_init(task, many, node, &exec->submission, exec->format != FORMAT_TABLE);
-	if (!known)
-		exec_task_fail(task, "it has no id");
-	else if (absence(table, row, reason, sizeof(reason))[0])
-		exec_task_fail(task, reason);
+	table_text(plan, row, COLUMN_WORKER, result->name, sizeof(result->name));
+	exec_task_init(task, result, node, &exec->submission, exec->format != FORMAT_TABLE);
+	if (id_is_none(node))
+		exec_task_fail(task, "the worker has no id");
+	else if (!worker_row_accepts_jobs(plan, row))
+		exec_task_fail(task, table_text(plan, row, COLUMN_STATE, state, sizeof(state)));
 }
 
 static int select_workers(struct exec *exec)
 {
-	char text[8];
 	struct bytes body;
 	struct table table;
-	int code = client_call(&exec->client, RPC_PLAN, id_none, buffer_bytes(&exec->plan_request),
+	int code = client_call(exec->client, RPC_PLAN, id_none, buffer_bytes(&exec->plan_request),
 			       REQUEST_TIMEOUT_MS, &body);
 
 	if (code != EXIT_OK)
-		return fail(code, "%s", exec->client.error);
+		return fail(code, "%s", exec->client->error);
 	if (table_decode(body, &table) != OK)
 		return fail_bad_response();
-	if (table.row_count && !table_text(&table, 0, "FITS", text, sizeof(text))[0]) {
+	if (table.row_count && !table_has_column(&table, COLUMN_FITS)) {
 		table_fini(&table);
-		return fail(EXIT_ERROR, "the director is of an earlier version: it can not say who "
-					"matches");
+		return fail(EXIT_ERROR, "the director is too old for `witan exec`; upgrade it");
 	}
-	if (table.row_count >= JOB_LISTING_ROWS_MAX && fits(&table, table.row_count - 1)) {
+	if (table.row_count >= JOB_LISTING_ROWS_MAX &&
+	    matches_constraints(&table, table.row_count - 1)) {
 		table_fini(&table);
 		return fail(EXIT_USAGE,
-			    "more than %u workers match: say which with --on, some at a time",
+			    "more than %u workers match; narrow the selection with --on",
 			    JOB_LISTING_ROWS_MAX - 1);
 	}
 	exec->tasks = calloc(table.row_count + 1, sizeof(*exec->tasks));
 	exec->results = calloc(table.row_count + 1, sizeof(*exec->results));
 	must(exec->tasks && exec->results);
 	for (uint32_t row = 0; row < table.row_count; row++)
-		if (fits(&table, row))
+		if (matches_constraints(&table, row))
 			add_task(exec, &table, row);
 	table_fini(&table);
-	return exec->task_count ? EXIT_OK
-				: fail(EXIT_UNAVAILABLE,
-				       "no worker matches: `witan plan` with the same --on "
-				       "says what each has");
+	return exec->task_count
+		       ? EXIT_OK
+		       : fail(EXIT_UNAVAILABLE,
+			      "no worker matches; `witan plan` with the same options shows why");
 }
 
 /* --- following the tasks --- */
@@ -187,15 +146,20 @@ static bool is_queued(const struct exec_task *task)
 static void check_queued_task(struct exec_task *task, const struct table *table)
 {
 	char reason[sizeof(task->result->reason)];
-	uint32_t row = table_find_row(table, "ID", id_text(task->node).s);
+	uint32_t row = table_find_row(table, COLUMN_ID, id_text(task->node).s);
 
 	if (row == table->row_count) {
 		exec_task_cancel(task, "gone");
-	} else if (absence(table, row, reason, sizeof(reason))[0]) {
-		exec_task_cancel(task, reason);
+	} else if (!worker_row_accepts_jobs(table, row)) {
+		exec_task_cancel(task,
+				 table_text(table, row, COLUMN_STATE, reason, sizeof(reason)));
 	} else if (!task->wait_reported) {
-		fprintf(stderr, "witan: %s: it waits: %s\n", task->result->name,
-			table_text(table, row, "WHY", reason, sizeof(reason)));
+		if (table_get(table, row, COLUMN_WHY).text.len > 0)
+			table_text(table, row, COLUMN_WHY, reason, sizeof(reason));
+		else
+			snprintf(reason, sizeof(reason), "see `witan why %.8s`",
+				 id_text(task->job).s);
+		fprintf(stderr, "witan: %s: waiting: %s\n", task->result->name, reason);
 		task->wait_reported = true;
 	}
 }
@@ -264,14 +228,14 @@ static bool send_requests(struct exec *exec)
 	bool any_active = false, any_queued = false;
 
 	for (uint32_t i = 0; i < exec->task_count; i++) {
-		exec_task_send(&exec->tasks[i], &exec->client);
+		exec_task_send(&exec->tasks[i], exec->client);
 		any_active = any_active || !exec->tasks[i].done;
 		any_queued = any_queued || is_queued(&exec->tasks[i]);
 	}
 	if (!any_queued) {
 		exec->next_plan_ms = monotonic_ms() + PLAN_INTERVAL_MS;
 	} else if (!exec->plan_request_id && monotonic_ms() >= exec->next_plan_ms) {
-		exec->plan_request_id = client_send(&exec->client, RPC_PLAN, id_none,
+		exec->plan_request_id = client_send(exec->client, RPC_PLAN, id_none,
 						    buffer_bytes(&exec->plan_request));
 		exec->next_plan_ms = monotonic_ms() + PLAN_INTERVAL_MS;
 	}
@@ -297,8 +261,8 @@ static void cancel_all(struct exec *exec, const char *reason)
 /* Returns false to exit at once and leave the jobs running. */
 static bool handle_interrupt(struct exec *exec)
 {
-	if (exec->cancelled || !prompt_cancel("cancel the command where it has not ended?")) {
-		fprintf(stderr, "\nwitan: what has begun runs on: witan jobs\n");
+	if (exec->cancelled || !prompt_cancel("cancel the remaining jobs?")) {
+		fprintf(stderr, "\nwitan: submitted jobs keep running; see `witan jobs`\n");
 		return false;
 	}
 	exec->cancelled = true;
@@ -311,7 +275,7 @@ static bool reconnect(struct exec *exec)
 	exec->plan_request_id = 0;
 	for (uint32_t i = 0; i < exec->task_count; i++)
 		exec_task_reset_requests(&exec->tasks[i]);
-	return client_reconnect(&exec->client, AGENT_RESTART_TIMEOUT_MS);
+	return client_reconnect(exec->client, AGENT_RESTART_TIMEOUT_MS);
 }
 
 static int follow_tasks(struct exec *exec)
@@ -323,16 +287,16 @@ static int follow_tasks(struct exec *exec)
 		struct rpc_response response;
 		uint64_t request_id = 0;
 
-		if (client_receive(&exec->client, TICK_MS, &request_id, &response))
+		if (client_receive(exec->client, TICK_MS, &request_id, &response))
 			handle_response(exec, request_id, &response);
-		else if (exec->client.fd < 0 && !reconnect(exec))
-			return fail(EXIT_UNAVAILABLE, "%s; what has begun runs on",
-				    exec->client.error);
+		else if (exec->client->fd < 0 && !reconnect(exec))
+			return fail(EXIT_UNAVAILABLE, "%s; submitted jobs keep running",
+				    exec->client->error);
 		if (*interrupted && !handle_interrupt(exec))
 			return EXIT_INTERRUPTED;
 		if (ferror(stdout) && !exec->stdout_closed) {
 			exec->stdout_closed = true;
-			cancel_all(exec, "its output can not be written any more");
+			cancel_all(exec, "cannot write the output");
 		}
 	}
 	for (uint32_t i = 0; i < exec->task_count; i++)
@@ -344,45 +308,59 @@ static int follow_tasks(struct exec *exec)
 	return exec->cancelled ? EXIT_INTERRUPTED : failed ? EXIT_ERROR : EXIT_OK;
 }
 
-static int run(struct exec *exec, const struct config *config)
+static int run_exec(struct command_context *ctx)
 {
-	int code = client_open(&exec->client, config);
+	struct exec exec = {.client = ctx->client, .format = ctx->format};
+	struct buffer *const buffers[] = {&exec.command, &exec.env, &exec.constraints,
+					  &exec.plan_request, NULL};
 
-	if (code != EXIT_OK)
-		return fail(code, "%s", exec->client.error);
-	code = select_workers(exec);
+	for (size_t i = 0; buffers[i]; i++)
+		buffer_init(buffers[i], FRAME_MAX);
+	int code = build_submission(&exec, ctx->line);
 	if (code == EXIT_OK)
-		code = follow_tasks(exec);
-	for (uint32_t i = 0; i < exec->task_count; i++)
-		exec_task_fini(&exec->tasks[i]);
-	free(exec->tasks);
-	free(exec->results);
+		code = select_workers(&exec);
+	if (code == EXIT_OK)
+		code = follow_tasks(&exec);
+	for (uint32_t i = 0; i < exec.task_count; i++)
+		exec_task_fini(&exec.tasks[i]);
+	free(exec.tasks);
+	free(exec.results);
+	for (size_t i = 0; buffers[i]; i++)
+		buffer_fini(buffers[i]);
 	return code;
 }
 
-int exec_command(int argc, char **argv)
-{
-	struct exec exec = {.client.fd = -1};
-	struct buffer *const texts[] = {&exec.command, &exec.env, &exec.constraints,
-					&exec.plan_request};
-	struct config config;
-	char **rest = NULL;
-	int count = 0;
-	int code = client_settings(&config, argc, argv, &rest, &count);
+static const struct command_option options[] = {
+	{.name = "--on",
+	 .value = "LABEL=VALUE",
+	 .help = "Run only on workers with this label",
+	 .max_count = VALUES_MAX},
+	{.name = "--group",
+	 .value = "NAME",
+	 .help = "Run only on workers of this group",
+	 .max_len = NAME_MAX_LEN,
+	 .kind = VALUE_GROUP},
+	{.name = "--env",
+	 .value = "NAME=VALUE",
+	 .help = "Set an environment variable",
+	 .max_count = VALUES_MAX},
+	{.name = "--timeout",
+	 .value = "DURATION",
+	 .help = "Terminate the command where it runs longer than this; time in the queue does not "
+		 "count",
+	 .set = set_timeout},
+	{0},
+};
 
-	for (size_t i = 0; i < sizeof(texts) / sizeof(*texts); i++)
-		buffer_init(texts[i], FRAME_MAX);
-	if (code == EXIT_OK)
-		code = show_flag(&count, rest, &exec.format);
-	if (code == EXIT_OK && (exec.format == FORMAT_WIDE || exec.format == FORMAT_NAME))
-		code = fail(EXIT_USAGE, "`witan exec` takes -o json or jsonl");
-	if (code == EXIT_OK)
-		code = read_words(&exec, count, rest);
-	if (code == EXIT_OK)
-		code = run(&exec, &config);
-	for (size_t i = 0; i < sizeof(texts) / sizeof(*texts); i++)
-		buffer_fini(texts[i]);
-	client_close(&exec.client);
-	free(rest);
-	return code;
-}
+const struct command exec_command = {
+	.name = "exec",
+	.summary = "Run a command once on every matching worker",
+	.description = "Each output line is prefixed with the worker's name. A busy worker runs "
+		       "the command ahead of other jobs as soon as a slot is free. A worker that "
+		       "is unreachable or accepts no jobs counts as failed. Exits with 0 only if "
+		       "the command succeeds everywhere.",
+	.options = {options, json_output_options},
+	.examples = {"witan exec -- uname -r", "witan exec --timeout 30s -o json -- df -h /"},
+	.takes_job_command = true,
+	.run = run_exec,
+};

@@ -1,140 +1,161 @@
-/* Groups of workers: `witan group`, and `witan why`, which asks what keeps each worker from a job. */
+/* `witan group`: worker groups. */
 #include <stdio.h>
 #include <string.h>
 
-#include "cli/base/command.h"
-#include "cli/base/options.h"
-#include "cli/client/local.h"
-#include "cli/format/render.h"
-#include "core/base/pack.h"
+#include "cli/cmd/commands.h"
+#include "cli/cmd/common.h"
+#include "core/base/must.h"
 #include "core/base/text.h"
+#include "sched/api/columns.h"
 #include "sched/api/groups.h"
 #include "sched/job/spec.h"
 
-#define ONS_MAX 16u
-#define LOOK_MS 5000
+#define CONSTRAINTS_MAX    16u
+#define REQUEST_TIMEOUT_MS 10000
 
-/* Asks, and prints the sheet that comes, if one does; what stands in all its rows above it. */
-static int ask(struct client *c, enum rpc_method method, const struct buffer *arguments,
-	       enum output_format format, uint32_t lead)
+/* Call `method` for the group that the first argument names. Does not print the error. */
+static int call_group(struct command_context *ctx, enum rpc_method method, struct bytes *body)
 {
-	struct bytes body = {0};
-	int code = client_call_or_fail(c, method, buffer_bytes(arguments), &body);
+	struct group_request request;
+	struct buffer arguments;
 
-	if (code != EXIT_OK || body.len == 0)
-		return code;
-	return lead ? render_with_header(body, format, lead) : render_listing(body, format, false);
+	snprintf(request.name, sizeof(request.name), "%s", ctx->line->arguments[0]);
+	buffer_init(&arguments, 256);
+	enum err err = group_request_encode(&request, &arguments);
+	must(err == OK);
+	int code = client_call(ctx->client, method, id_none, buffer_bytes(&arguments),
+			       REQUEST_TIMEOUT_MS, body);
+	buffer_fini(&arguments);
+	return code;
 }
 
-static void pack_name(const char *name, struct buffer *out)
+static int run_show(struct command_context *ctx)
 {
-	struct pack p;
+	struct bytes body;
+	int code = call_group(ctx, RPC_GROUP, &body);
 
-	pack_init(&p, out);
-	pack_array(&p, name ? 1 : 0);
-	if (name)
-		pack_str(&p, name);
+	return code == EXIT_OK ? render_with_header(body, ctx->format, 1)
+			       : fail(code, "%s", ctx->client->error);
+}
+
+static int run_remove(struct command_context *ctx)
+{
+	struct bytes body;
+	int code = call_group(ctx, RPC_GROUP_REMOVE, &body);
+
+	return code == EXIT_OK ? code : fail(code, "%s", ctx->client->error);
+}
+
+static int run_list(struct command_context *ctx)
+{
+	return command_show_listing(ctx, RPC_GROUPS, RPC_NO_ARGUMENTS);
 }
 
 /* --- set --- */
 
-struct wish {
+struct group_update {
 	enum group_policy policy;
-	const char *members;
-	const char *on[ONS_MAX];
-	uint32_t ons;
+	const char *members; /* as typed; "" if not given */
+	const char *constraints[CONSTRAINTS_MAX];
+	uint32_t constraint_count;
 	uint32_t max_active;
-	uint32_t says; /* enum group_fields */
+	uint32_t fields; /* enum group_fields: those that were given */
 };
 
-static int read_wish(struct wish *w, int count, char **rest)
+static int set_policy(void *target, const char *value)
 {
-	const char *v;
+	struct group_update *update = target;
 
-	for (int i = 0; i < count; i++) {
-		if ((v = value_of("--policy", count, rest, &i))) {
-			if (!group_policy_parse(v, &w->policy))
-				return fail(EXIT_USAGE,
-					    "--policy takes round-robin, fixed-priority, "
-					    "least-loaded or affinity, not `%s`",
-					    v);
-			w->says |= GROUP_FIELD_POLICY;
-		} else if ((v = value_of("--members", count, rest, &i))) {
-			if (!v[0])
-				return fail(EXIT_USAGE, "--members names nobody; a group that is "
-							"set without it has all workers");
-			w->members = v;
-			w->says |= GROUP_FIELD_MEMBERS;
-		} else if ((v = value_of("--max-active", count, rest, &i))) {
-			if (text_to_u32(v, &w->max_active) != OK)
-				return fail(EXIT_USAGE,
-					    "--max-active takes a number (0: no limit), not `%s`",
-					    v);
-			w->says |= GROUP_FIELD_MAX_ACTIVE;
-		} else if ((v = value_of("--on", count, rest, &i)) && w->ons < ONS_MAX) {
-			if (!strchr(v, '=') || v[0] == '=')
-				return fail(EXIT_USAGE, "--on takes label=value, not `%s`", v);
-			w->on[w->ons++] = v;
-			w->says |= GROUP_FIELD_MEMBERS;
-		} else {
-			return fail(EXIT_USAGE,
-				    "`witan group set` does not know `%s`: see `witan help group`",
-				    rest[i]);
-		}
-	}
+	if (!group_policy_parse(value, &update->policy))
+		return fail(EXIT_USAGE, "unknown policy `%s`", value);
+	update->fields |= GROUP_FIELD_POLICY;
 	return EXIT_OK;
 }
 
-static int pack_set(const char *name, const struct wish *w, struct buffer *out)
+static int set_members(void *target, const char *value)
 {
-	struct group_record row = {.policy = w->policy, .max_active = w->max_active};
-	struct buffer members, on, encoded;
-	const char *error = NULL;
-	struct pack p;
-	enum err err;
+	struct group_update *update = target;
 
-	buffer_init(&members, JOB_TEXT_MAX);
-	buffer_init(&on, JOB_TEXT_MAX);
-	buffer_init(&encoded, JOB_TEXT_MAX);
-	err = group_members_encode(w->members ? w->members : "", w->policy, &members);
-	if (err != OK)
-		error = err == ERR_TOO_BIG ? "a group has at most 256 members: of more, say with "
-					     "--on what they have in common"
-					   : "--members takes NAME or NAME:PRIORITY, and a comma "
-					     "between them";
-	else if (string_array_encode(w->on, w->ons, &on) != OK)
-		error = "--on is too long";
-	row.members = buffer_bytes(&members);
-	row.constraints = buffer_bytes(&on);
-	if (!error)
-		error = group_record_validate(name, &row);
-	if (!error && group_record_encode(&row, &encoded) != OK)
-		error = "that is too long for a group";
-	if (!error) {
-		pack_init(&p, out);
-		pack_array(&p, 3);
-		pack_str(&p, name);
-		pack_bin(&p, buffer_bytes(&encoded));
-		pack_u64(&p, w->says);
-	}
-	buffer_fini(&members);
-	buffer_fini(&on);
-	buffer_fini(&encoded);
-	return error ? fail(EXIT_USAGE, "%s", error) : EXIT_OK;
+	if (!value[0])
+		return fail(EXIT_USAGE,
+			    "--members is empty; a group created without it contains all workers");
+	update->members = value;
+	update->fields |= GROUP_FIELD_MEMBERS;
+	return EXIT_OK;
 }
 
-/* One may be named before it is there; one that was typed wrong would never get a job. */
-static void say_missing(struct client *c, const char *group, const char *members)
+static int add_constraint(void *target, const char *value)
 {
-	struct buffer arguments;
+	struct group_update *update = target;
+
+	if (!option_is_pair(value))
+		return fail(EXIT_USAGE, "--on takes LABEL=VALUE, not `%s`", value);
+	update->constraints[update->constraint_count++] = value;
+	update->fields |= GROUP_FIELD_MEMBERS;
+	return EXIT_OK;
+}
+
+static int set_max_active(void *target, const char *value)
+{
+	struct group_update *update = target;
+
+	if (text_to_u32(value, &update->max_active) != OK)
+		return fail(EXIT_USAGE, "--max-active takes a number (0: no limit), not `%s`",
+			    value);
+	update->fields |= GROUP_FIELD_MAX_ACTIVE;
+	return EXIT_OK;
+}
+
+static int encode_membership(const struct group_update *update, struct buffer *members,
+			     struct buffer *constraints)
+{
+	enum err err = group_members_encode(update->members, update->policy, members);
+
+	if (err == ERR_TOO_BIG)
+		return fail(EXIT_USAGE,
+			    "--members can list at most %u workers; select them by label with --on",
+			    GROUP_MEMBERS_MAX);
+	if (err != OK)
+		return fail(EXIT_USAGE,
+			    "--members takes a comma-separated list of NAME or NAME:PRIORITY");
+	if (string_array_encode(update->constraints, update->constraint_count, constraints) != OK)
+		return fail(EXIT_USAGE, "--on is too long");
+	return EXIT_OK;
+}
+
+static int send_record(struct command_context *ctx, const struct group_record *record,
+		       uint32_t fields)
+{
+	struct group_set_request request = {.fields = fields};
+	struct buffer encoded, arguments;
+	struct bytes body;
+	int code;
+
+	snprintf(request.name, sizeof(request.name), "%s", ctx->line->arguments[0]);
+	const char *error = group_record_validate(request.name, record);
+	if (error)
+		return fail(EXIT_USAGE, "%s", error);
+	buffer_init(&encoded, JOB_TEXT_MAX);
+	buffer_init(&arguments, FRAME_MAX);
+	enum err err = group_record_encode(record, &encoded);
+	request.record = buffer_bytes(&encoded);
+	if (err == OK && group_set_request_encode(&request, &arguments) == OK)
+		code = client_call_or_fail(ctx->client, RPC_GROUP_SET, buffer_bytes(&arguments),
+					   &body);
+	else
+		code = fail(EXIT_USAGE, "the group definition is too long");
+	buffer_fini(&encoded);
+	buffer_fini(&arguments);
+	return code;
+}
+
+/* A member may be added before it has joined, so an unknown name is only a warning. */
+static void warn_unknown_members(struct command_context *ctx, const char *members)
+{
 	struct bytes body;
 	struct table table;
 
-	buffer_init(&arguments, 256);
-	pack_name(group, &arguments);
-	int code = client_call(c, RPC_GROUP, id_none, buffer_bytes(&arguments), LOOK_MS, &body);
-	buffer_fini(&arguments);
-	if (code != EXIT_OK || table_decode(body, &table) != OK)
+	if (call_group(ctx, RPC_GROUP, &body) != EXIT_OK || table_decode(body, &table) != OK)
 		return;
 	while (*members) {
 		char name[NAME_MAX_LEN + 1];
@@ -142,67 +163,125 @@ static void say_missing(struct client *c, const char *group, const char *members
 		snprintf(name, sizeof(name), "%.*s", (int)strcspn(members, ",:"), members);
 		members += strcspn(members, ",");
 		members += *members == ',';
-		if (table_find_row(&table, "WORKER", name) == table.row_count)
-			fprintf(stderr, "witan: no worker is called %s now: see `witan workers`\n",
+		if (table_find_row(&table, COLUMN_WORKER, name) == table.row_count)
+			fprintf(stderr,
+				"witan: warning: no worker is named %s; see `witan workers`\n",
 				name);
 	}
 	table_fini(&table);
 }
 
-/* --- the commands --- */
-
-static int group(struct client *c, int count, char **rest, enum output_format format)
+static int run_set(struct command_context *ctx)
 {
-	const char *method = count ? rest[0] : "list", *name = count > 1 ? rest[1] : NULL;
-	struct wish wish = {0};
-	struct buffer arguments;
-	int code;
+	struct group_update update = {.members = ""};
+	struct buffer members, constraints;
+	int code = options_apply(ctx->line, &update);
 
-	buffer_init(&arguments, FRAME_MAX);
-	if (!strcmp(method, "set") && name) {
-		code = read_wish(&wish, count - 2, rest + 2);
-		if (code == EXIT_OK)
-			code = pack_set(name, &wish, &arguments);
-		if (code == EXIT_OK)
-			code = ask(c, RPC_GROUP_SET, &arguments, format, 0);
-		if (code == EXIT_OK && wish.members)
-			say_missing(c, name, wish.members);
-	} else if (!strcmp(method, "list") && count < 2) {
-		pack_name(NULL, &arguments);
-		code = ask(c, RPC_GROUPS, &arguments, format, 0);
-	} else if (!strcmp(method, "show") && count == 2) {
-		pack_name(name, &arguments);
-		code = ask(c, RPC_GROUP, &arguments, format, 1);
-	} else if (!strcmp(method, "remove") && count == 2) {
-		pack_name(name, &arguments);
-		code = ask(c, RPC_GROUP_REMOVE, &arguments, format, 0);
-	} else {
-		code = fail(EXIT_USAGE,
-			    "say what: witan group list, or show, set or remove with a NAME");
-	}
-	buffer_fini(&arguments);
+	buffer_init(&members, JOB_TEXT_MAX);
+	buffer_init(&constraints, JOB_TEXT_MAX);
+	if (code == EXIT_OK)
+		code = encode_membership(&update, &members, &constraints);
+	const struct group_record record = {.policy = update.policy,
+					    .max_active = update.max_active,
+					    .members = buffer_bytes(&members),
+					    .constraints = buffer_bytes(&constraints)};
+	if (code == EXIT_OK)
+		code = send_record(ctx, &record, update.fields);
+	if (code == EXIT_OK && update.members[0])
+		warn_unknown_members(ctx, update.members);
+	buffer_fini(&members);
+	buffer_fini(&constraints);
 	return code;
 }
 
-int group_command(int argc, char **argv)
-{
-	return client_act(argc, argv, group);
-}
+static const char *const policy_names[] = {"round-robin", "fixed-priority", "least-loaded",
+					   "affinity", NULL};
 
-static int why(struct client *c, int count, char **rest, enum output_format format)
-{
-	struct buffer arguments;
+static const struct command_option set_options[] = {
+	{.name = "--members",
+	 .value = "LIST",
+	 .help = "Worker names with optional priorities, such as a,b:10; the highest priority is "
+		 "used first",
+	 .set = set_members},
+	{.name = "--on",
+	 .value = "LABEL=VALUE",
+	 .help = "Select the members by label instead of by name",
+	 .max_count = CONSTRAINTS_MAX,
+	 .set = add_constraint},
+	{.name = "--policy",
+	 .value = "POLICY",
+	 .help = "How to choose among the members",
+	 .choices = policy_names,
+	 .set = set_policy},
+	{.name = "--max-active",
+	 .value = "N",
+	 .help = "Run at most N jobs at a time in this group; 0 for no limit",
+	 .set = set_max_active},
+	{0},
+};
 
-	if (count != 1)
-		return fail(EXIT_USAGE, "say which: witan why ID");
-	buffer_init(&arguments, 256);
-	pack_name(rest[0], &arguments);
-	int code = ask(c, RPC_JOB_EXPLAIN, &arguments, format, 1);
-	buffer_fini(&arguments);
-	return code;
-}
+static const struct command subcommands[] = {
+	{
+		.name = "set",
+		.summary = "Create or change a group",
+		.description = "Options that are left out keep their values. A new group contains "
+			       "all workers and uses round-robin.\n"
+			       "fixed-priority prefers the members in the order listed. "
+			       "least-loaded compares slots, CPU and memory. affinity sends jobs "
+			       "of the same name to the same worker.",
+		.arguments = {{.name = "NAME",
+			       .help = "Name of the group",
+			       .kind = VALUE_GROUP,
+			       .max_len = NAME_MAX_LEN,
+			       .verbatim = true}},
+		.options = {set_options},
+		.examples = {"witan group set build --members w1,w2",
+			     "witan group set batch --on disk=ssd --policy least-loaded "
+			     "--max-active 20"},
+		.run = run_set,
+	},
+	{
+		.name = "list",
+		.summary = "List the groups (the default)",
+		.options = {output_options},
+		.examples = {"witan group list"},
+		.run = run_list,
+	},
+	{
+		.name = "show",
+		.summary = "Show a group's workers and which is next",
+		.arguments = {{.name = "NAME",
+			       .help = "Name of the group",
+			       .kind = VALUE_GROUP,
+			       .max_len = NAME_MAX_LEN,
+			       .verbatim = true}},
+		.options = {output_options},
+		.examples = {"witan group show all"},
+		.run = run_show,
+	},
+	{
+		.name = "remove",
+		.summary = "Remove a group",
+		.arguments = {{.name = "NAME",
+			       .help = "Name of the group",
+			       .kind = VALUE_GROUP,
+			       .max_len = NAME_MAX_LEN,
+			       .verbatim = true}},
+		.examples = {"witan group remove build"},
+		.run = run_remove,
+	},
+	{0},
+};
 
-int why_command(int argc, char **argv)
-{
-	return client_act(argc, argv, why);
-}
+const struct command group_command = {
+	.name = "group",
+	.alias = "groups",
+	.summary = "Manage worker groups",
+	.description = "A group has members, a placement policy and a concurrency limit. Jobs "
+		       "select one with --group. The built-in group `all` contains every worker, "
+		       "and its limit applies to all jobs together.",
+	.options = {output_options},
+	.examples = {"witan group list"},
+	.subcommands = subcommands,
+	.run = run_list,
+};

@@ -2,12 +2,12 @@
  * the store, and start a scheduler. */
 #include <sodium.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "cli/base/command.h"
 #include "cli/base/files.h"
+#include "cli/cmd/commands.h"
+#include "cli/cmd/common.h"
 #include "cli/format/listing_reader.h"
 #include "cli/setup/address.h"
 #include "cli/setup/install.h"
@@ -27,28 +27,6 @@ static void generate_cluster_name(char out[CLUSTER_ID_MAX_LEN + 1])
 		strcpy(host, "witan");
 	host[strcspn(host, ".")] = '\0';
 	snprintf(out, CLUSTER_ID_MAX_LEN + 1, "%.48s-%04x", host, randombytes_uniform(0x10000));
-}
-
-/* `--cluster NAME`, `--no-start`; the rest is settings. */
-static int read_words(int count, char **rest, const char **cluster, bool *start)
-{
-	for (int i = 0; i < count; i++) {
-		if (!strncmp(rest[i], "--cluster=", 10))
-			*cluster = rest[i] + 10;
-		else if (!strcmp(rest[i], "--cluster") && i + 1 < count)
-			*cluster = rest[++i];
-		else if (!strcmp(rest[i], "--no-start"))
-			*start = false;
-		else
-			return fail(EXIT_USAGE,
-				    "`witan init` takes --cluster NAME and --no-start, not `%s`",
-				    rest[i]);
-	}
-	if (*cluster && !keyring_is_valid_cluster_id(*cluster))
-		return fail(EXIT_USAGE,
-			    "a cluster's name has 1 to %u bytes, no `/`, and no `.` in front",
-			    CLUSTER_ID_MAX_LEN);
-	return EXIT_OK;
 }
 
 static void generate_keyring(const char *cluster, struct keyring *keyring)
@@ -76,11 +54,11 @@ static int create_cluster(const struct config *config, const struct install *ins
 		return code;
 	if (!file_exists(install->founder_path))
 		return fail(EXIT_CONFIG,
-			    "this machine belongs to cluster \"%s\" already, which was made "
-			    "elsewhere",
+			    "this machine already belongs to cluster \"%s\", which was created on "
+			    "another machine",
 			    keyring->cluster);
 	if (cluster && strcmp(cluster, keyring->cluster) != 0)
-		return fail(EXIT_CONFIG, "this machine has made cluster \"%s\" already",
+		return fail(EXIT_CONFIG, "this machine has already created cluster \"%s\"",
 			    keyring->cluster);
 	return install_create_files(install, keyring, true);
 }
@@ -107,8 +85,8 @@ static int print_result(const struct config *config, const struct install *insta
 					       &status);
 		if (code == EXIT_TIMEOUT)
 			fail(code,
-			     "cluster \"%s\" is up, but has no director yet: journalctl -u "
-			     "scheduler",
+			     "cluster \"%s\" is up, but has no director yet; see `journalctl -u "
+			     "scheduler`",
 			     keyring->cluster);
 		if (code == EXIT_OK &&
 		    row_text(buffer_bytes(&status), 0, "director", name, sizeof(name)) &&
@@ -117,65 +95,62 @@ static int print_result(const struct config *config, const struct install *insta
 			       "join %s\n",
 			       keyring->cluster, name, addr_ip_text(addr).s, invite);
 	} else if (code == EXIT_OK) {
-		printf("cluster \"%s\" is made. More machines:  sudo witan join %s\n",
+		printf("cluster \"%s\" created. More machines:  sudo witan join %s\n",
 		       keyring->cluster, invite);
 	}
 	if (code == EXIT_OK && isatty(STDOUT_FILENO))
-		fputs("The invite is a secret: who has it can join.\n", stderr);
+		fputs("The invite is a secret: anyone who has it can join.\n", stderr);
 	buffer_fini(&status);
 	sodium_memzero(invite, sizeof(invite));
 	return code;
 }
 
-int init_command(int argc, char **argv)
+static int run_init(struct command_context *ctx)
 {
-	static struct config config;
-	struct install install;
+	const struct config *config = ctx->config;
+	const char *role = ctx->line->root->role;
+	const char *cluster = option_value(ctx->line, "--cluster");
+	const bool start = !option_is_set(ctx->line, "--no-start");
 	struct keyring keyring = {0};
-	const char *cluster = NULL;
-	char **rest = NULL;
-	int count = 0;
-	bool start = true, changed = false;
-	int code = settings_to_write(&config, "scheduler", argc, argv, &rest, &count);
+	struct install install;
+	bool changed = false;
 
+	if (cluster && !keyring_is_valid_cluster_id(cluster))
+		return fail(EXIT_USAGE,
+			    "--cluster must be 1 to %u bytes long, without `/` or a leading `.`",
+			    CLUSTER_ID_MAX_LEN);
+	int code = install_locate(&install, config, role);
 	if (code == EXIT_OK)
-		code = read_words(count, rest, &cluster, &start);
+		code = create_cluster(config, &install, cluster, &keyring);
 	if (code == EXIT_OK)
-		code = install_locate(&install, &config, "scheduler");
-	if (code == EXIT_OK)
-		code = create_cluster(&config, &install, cluster, &keyring);
-	if (code == EXIT_OK)
-		code = install_configure(&install, &config, "scheduler", NULL, &changed);
+		code = install_configure(&install, config, role, NULL, &changed);
 	if (code == EXIT_OK && start)
-		code = install_start(&install, &config, "scheduler", changed);
+		code = install_start(&install, config, role, changed);
 	if (code == EXIT_OK)
-		code = print_result(&config, &install, &keyring, start);
+		code = print_result(config, &install, &keyring, start);
 	keyring_wipe(&keyring);
-	free(rest);
 	return code;
 }
 
-int invite_command(int argc, char **argv)
-{
-	static struct config config;
-	struct install install;
-	struct keyring keyring = {0};
-	char invite[INVITE_TEXT_MAX];
-	char **rest = NULL;
-	int count = 0;
-	int code = settings_load(&config, NULL, argc, argv, &rest, &count);
+static const struct command_option options[] = {
+	{.name = "--cluster",
+	 .value = "NAME",
+	 .help = "Name of the cluster (default: the host name and a random suffix)"},
+	{.name = "--no-start",
+	 .help = "Write the keys and configuration, but do not start the node"},
+	{0},
+};
 
-	if (code == EXIT_OK && count > 0)
-		code = fail(EXIT_USAGE, "`witan invite` takes no `%s`", rest[0]);
-	if (code == EXIT_OK)
-		code = install_locate(&install, &config, NULL);
-	if (code == EXIT_OK)
-		code = key_files_load_keyring_or_report(&config, install.data_dir, &keyring);
-	if (code == EXIT_OK)
-		code = install_format_invite(&config, &keyring, invite);
-	if (code == EXIT_OK)
-		puts(invite);
-	keyring_wipe(&keyring);
-	free(rest);
-	return code;
-}
+const struct command init_command = {
+	.name = "init",
+	.summary = "Create a cluster with this machine as its first scheduler",
+	.description =
+		"Generates the cluster key, starts scheduler.service and prints the invite for "
+		"`witan join`. The invite is a secret. Settings given as flags are saved in the "
+		"configuration file. Running it again keeps the existing cluster.",
+	.options = {options},
+	.examples = {"sudo witan init --cluster production"},
+	.settings = SETTINGS_SETUP,
+	.role = "scheduler",
+	.run = run_init,
+};

@@ -1,83 +1,21 @@
-/* One job: what it is, what it wrote, giving it up. */
+/* `witan job`: inspect and control individual jobs. */
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
-#include "cli/base/command.h"
-#include "cli/base/options.h"
-#include "cli/client/local.h"
-#include "cli/format/render.h"
-#include "cli/job/follow.h"
+#include "cli/cmd/commands.h"
+#include "cli/cmd/common.h"
 #include "core/base/must.h"
-#include "core/base/suggest.h"
-#include "core/base/text.h"
 #include "sched/api/jobs.h"
 
-#define ACT_WAIT_MS 10000
+#define ACTION_TIMEOUT_MS 10000
 
-static int ask(struct client *c, enum rpc_method method, const char *name, struct bytes *body)
-{
-	struct buffer b;
-	int code;
+/* --- show, steps --- */
 
-	buffer_init(&b, 256);
-	if (job_request_encode(name, &b) == OK)
-		code = client_call_or_fail(c, method, buffer_bytes(&b), body);
-	else
-		code = fail(EXIT_USAGE, "`%s` is not the id of a job", name);
-	buffer_fini(&b);
-	return code;
-}
-
-/* Of several the sentence says whose it is. */
-static int do_act(struct client *c, enum job_action act, const char *name, const char *step,
-		  bool several)
-{
-	const char *whose = several ? name : "";
-	struct job_action_request request = {.action = act};
-	struct buffer b;
-	struct bytes body;
-	enum err err;
-
-	if (strlen(name) >= sizeof(request.prefix))
-		return fail(EXIT_USAGE, "`%s` is not the id of a job", name);
-	if (strlen(step) >= sizeof(request.step))
-		return fail(EXIT_USAGE, "the job has no step `%s`", step);
-	memcpy(request.prefix, name, strlen(name) + 1);
-	memcpy(request.step, step, strlen(step) + 1);
-	buffer_init(&b, 256);
-	err = act == JOB_ACTION_CANCEL ? job_request_encode(name, &b)
-				       : job_action_request_encode(&request, &b);
-	must(err == OK);
-	int code = client_call(c, act == JOB_ACTION_CANCEL ? RPC_JOB_CANCEL : RPC_JOB_ACTION,
-			       id_none, buffer_bytes(&b), ACT_WAIT_MS, &body);
-	if (code != EXIT_OK && strstr(c->error, whose))
-		fail(code, "%s", c->error);
-	else if (code != EXIT_OK)
-		fail(code, "%s: %s", whose, c->error);
-	buffer_fini(&b);
-	return code;
-}
-
-/* Each of them, whatever becomes of the others. */
-static int do_to_all(struct client *c, enum job_action act, int count, char **names)
-{
-	int first = EXIT_OK;
-
-	for (int i = 0; i < count; i++) {
-		int code = do_act(c, act, names[i], "", count > 1);
-
-		first = first == EXIT_OK ? code : first;
-	}
-	return first;
-}
-
-/* For people a job's steps stand below it, where it has more than one. */
-static int show_steps(struct client *c, const char *name, enum output_format format)
+static int print_steps_if_several(struct command_context *ctx, const char *job)
 {
 	struct bytes body;
 	struct table table;
-	int code = ask(c, RPC_JOB_STEPS, name, &body);
+	int code = command_call_job(ctx, RPC_JOB_STEPS, job, &body);
 
 	if (code != EXIT_OK)
 		return code;
@@ -85,194 +23,209 @@ static int show_steps(struct client *c, const char *name, enum output_format for
 		return fail_bad_response();
 	if (table.row_count > 1) {
 		putchar('\n');
-		render_table(&table, format, false);
+		render_table(&table, ctx->format, false);
 	}
 	table_fini(&table);
 	return EXIT_OK;
 }
 
-static int show(struct client *c, enum rpc_method method, const char *name,
-		enum output_format format)
+static int run_show(struct command_context *ctx)
 {
+	const char *job = ctx->line->arguments[0];
 	struct bytes body;
-	int code = ask(c, method, name, &body);
+	int code = command_call_job(ctx, RPC_JOB, job, &body);
 
 	if (code == EXIT_OK)
-		code = render_listing(body, format, method == RPC_JOB);
-	if (code == EXIT_OK && method == RPC_JOB && format <= FORMAT_WIDE)
-		code = show_steps(c, name, format);
+		code = render_listing(body, ctx->format, true);
+	if (code == EXIT_OK && output_format_is_table(ctx->format))
+		code = print_steps_if_several(ctx, job);
 	return code;
 }
 
-static int unknown(const char *word)
+static int run_steps(struct command_context *ctx)
 {
-	const char *words[JOB_ACTION_COUNT + 5] = {"show", "steps", "list", "logs"};
-	struct id id;
+	struct bytes body;
+	int code = command_call_job(ctx, RPC_JOB_STEPS, ctx->line->arguments[0], &body);
 
-	for (int i = 0; i < JOB_ACTION_COUNT; i++)
-		words[4 + i] = job_action_name((enum job_action)i);
-	const char *suggestion = suggest_closest(word, words);
-	if (suggestion)
-		return fail(EXIT_USAGE, "`witan job` takes no `%s`: did you mean `%s`?", word,
-			    suggestion);
-	if (id_parse(word, &id) == OK)
-		return fail(EXIT_USAGE, "say what: witan job show %s", word);
-	return fail(EXIT_USAGE, "`witan job` takes no `%s`: see `witan help job`", word);
+	return code == EXIT_OK ? render_listing(body, ctx->format, false) : code;
 }
 
-static int job(struct client *c, int count, char **rest, enum output_format format)
-{
-	const char *word = count > 0 ? rest[0] : "";
-	int act = 0;
+/* --- actions --- */
 
-	if (count == 0)
-		return fail(EXIT_USAGE,
-			    "say what: witan job show ID; `witan help job` has the rest");
-	while (act < JOB_ACTION_COUNT && strcmp(word, job_action_name((enum job_action)act)) != 0)
-		act++;
-	if (act == JOB_ACTION_COUNT && strcmp(word, "show") != 0 && strcmp(word, "steps") != 0)
-		return unknown(word);
-	if (count == 1)
-		return fail(EXIT_USAGE, "say which: witan job %s ID; `witan jobs --all` lists them",
-			    word);
-	if (act == JOB_ACTION_SKIP && count <= 3)
-		return do_act(c, JOB_ACTION_SKIP, rest[1], count == 3 ? rest[2] : "", false);
-	if (act < JOB_ACTION_COUNT && act != JOB_ACTION_SKIP)
-		return do_to_all(c, (enum job_action)act, count - 1, rest + 1);
-	if (act == JOB_ACTION_SKIP || count > 2)
-		return fail(EXIT_USAGE, "`witan job %s` takes one job, not `%s` too", word,
-			    rest[count - 1]);
-	return show(c, strcmp(word, "show") ? RPC_JOB_STEPS : RPC_JOB, rest[1], format);
-}
-
-/* What `group` and `calendar` have, `job` has, too: there it is a command by itself. */
-int job_command(int argc, char **argv)
+/* With `one_of_several`, an error is prefixed with the job that it concerns. */
+static int apply_action(struct client *c, enum job_action action, const char *job, const char *step,
+			bool one_of_several)
 {
-	if (argc > 0 && !strcmp(argv[0], "list"))
-		return jobs_command(argc - 1, argv + 1);
-	if (argc > 0 && !strcmp(argv[0], "logs"))
-		return logs_command(argc - 1, argv + 1);
-	return client_act(argc, argv, job);
-}
-
-/* The whole id behind a prefix. */
-static int find_job(struct client *c, const char *name, struct id *out)
-{
-	struct job_wait_request request = {0};
-	struct job_status news;
-	struct buffer b;
+	const bool cancels = action == JOB_ACTION_CANCEL; /* has a method of its own */
+	struct job_action_request request = {.action = action};
+	struct buffer arguments;
 	struct bytes body;
 
-	if (strlen(name) >= sizeof(request.prefix))
-		return fail(EXIT_USAGE, "`%s` is not the id of a job", name);
-	memcpy(request.prefix, name, strlen(name) + 1);
-	buffer_init(&b, 256);
-	enum err err = job_wait_request_encode(&request, &b);
+	if (strlen(job) >= sizeof(request.prefix))
+		return fail(EXIT_USAGE, "`%s` is not a job id", job);
+	snprintf(request.prefix, sizeof(request.prefix), "%s", job);
+	snprintf(request.step, sizeof(request.step), "%s", step);
+	buffer_init(&arguments, 256);
+	enum err err = cancels ? job_request_encode(job, &arguments)
+			       : job_action_request_encode(&request, &arguments);
 	must(err == OK);
-	int code = client_call_or_fail(c, RPC_JOB_WAIT, buffer_bytes(&b), &body);
-	if (code == EXIT_OK && job_status_decode(body, &news) != OK)
-		code = fail_bad_response();
-	else if (code == EXIT_OK && news.is_array)
-		code = fail(EXIT_USAGE, "an array's elements have the output: witan logs %s.INDEX",
-			    name);
-	else if (code == EXIT_OK)
-		*out = news.job;
-	buffer_fini(&b);
-	return code;
-}
-/* A time, or how long ago. */
-static int set_since(struct follow_options *f, const char *value)
-{
-	struct timespec now;
-	uint64_t ago_us;
-
-	if (text_to_time(value, &f->since_us) == OK)
-		return EXIT_OK;
-	if (text_to_duration(value, &ago_us) != OK)
-		return fail(EXIT_USAGE,
-			    "--since takes a time like 2026-11-21T23:55:06Z, or 10m, not `%s`",
-			    value);
-	clock_gettime(CLOCK_REALTIME, &now);
-	f->since_us = (uint64_t)now.tv_sec * 1000000u;
-	f->since_us -= ago_us < f->since_us ? ago_us : f->since_us - 1;
-	return EXIT_OK;
-}
-
-static int set_lines(struct follow_options *f, const char *value)
-{
-	f->tail = true;
-	if (text_to_u64(value, &f->tail_lines) == OK)
-		return EXIT_OK;
-	return fail(EXIT_USAGE, "--tail takes a number of lines, not `%s`", value);
-}
-
-static int set_attempt(struct follow_options *f, const char *text)
-{
-	if (text_to_u32(text, &f->attempt) != OK || f->attempt == 0)
-		return fail(EXIT_USAGE, "--attempt takes a number from 1, not `%s`", text);
-	return EXIT_OK;
-}
-
-static int logs_flags(int argc, char **argv, struct follow_options *f, const char **name)
-{
-	int code = EXIT_OK;
-	const char *v;
-
-	for (int i = 0; code == EXIT_OK && i < argc; i++) {
-		if (!strcmp(argv[i], "-f") || !strcmp(argv[i], "--follow"))
-			f->until_end = true;
-		else if ((v = value_of("--step", argc, argv, &i)))
-			f->step = v;
-		else if ((v = value_of("--attempt", argc, argv, &i)))
-			code = set_attempt(f, v);
-		else if (!strcmp(argv[i], "--stdout"))
-			f->skip_stream[STREAM_ERR] = true;
-		else if (!strcmp(argv[i], "--stderr"))
-			f->skip_stream[STREAM_OUT] = true;
-		else if (!strcmp(argv[i], "--timestamps"))
-			f->timestamps = true;
-		else if ((v = value_of("--tail", argc, argv, &i)))
-			code = set_lines(f, v);
-		else if ((v = value_of("--since", argc, argv, &i)))
-			code = set_since(f, v);
-		else if (argv[i][0] != '-' && !*name)
-			*name = argv[i];
-		else
-			code = fail(EXIT_USAGE,
-				    "`witan logs` does not know `%s`: see `witan help logs`",
-				    argv[i]);
-	}
-	if (code == EXIT_OK && f->skip_stream[STREAM_OUT] && f->skip_stream[STREAM_ERR])
-		f->skip_stream[STREAM_OUT] = f->skip_stream[STREAM_ERR] = false;
-	if (code == EXIT_OK && f->tail && f->since_us > 0)
-		code = fail(EXIT_USAGE, "say --tail or --since, not both");
-	return code;
-}
-
-static int logs(struct client *c, int count, char **rest, enum output_format format)
-{
-	struct follow_options f = {.step = ""};
-	struct follow_result outcome;
-	const char *name = NULL;
-	int code = logs_flags(count, rest, &f, &name);
-
-	f.quiet = !f.until_end; /* who waits wants to know for what */
-	if (code == EXIT_OK && format != FORMAT_TABLE)
-		code = fail(EXIT_USAGE, "`witan logs` prints what was written, and takes no -o");
-	if (code == EXIT_OK && !name)
-		code = fail(EXIT_USAGE,
-			    "say which: witan logs [-f] [--step NAME] [--attempt N] ID");
+	int code = client_call(c, cancels ? RPC_JOB_CANCEL : RPC_JOB_ACTION, id_none,
+			       buffer_bytes(&arguments), ACTION_TIMEOUT_MS, &body);
+	buffer_fini(&arguments);
 	if (code == EXIT_OK)
-		code = find_job(c, name, &f.job);
-	if (code != EXIT_OK)
 		return code;
-	code = follow_job(c, &f, &outcome);
-	if (code == EXIT_UNAVAILABLE)
-		return fail(code, "%s", c->error);
-	return code == EXIT_OK && outcome.output_lost ? EXIT_ERROR : code;
+	return one_of_several ? fail(code, "%s: %s", job, c->error) : fail(code, "%s", c->error);
 }
 
-int logs_command(int argc, char **argv)
+/* Continues after a failure, and returns the exit code of the first. */
+static int run_action(struct command_context *ctx)
 {
-	return client_act(argc, argv, logs);
+	const struct command_line *line = ctx->line;
+	int result = EXIT_OK;
+
+	for (uint32_t i = 0; i < line->argument_count; i++) {
+		int code = apply_action(ctx->client, (enum job_action)line->command->action,
+					line->arguments[i], "", line->argument_count > 1);
+
+		if (result == EXIT_OK)
+			result = code;
+	}
+	return result;
 }
+
+static int run_skip(struct command_context *ctx)
+{
+	const char *job = ctx->line->arguments[0], *step = ctx->line->arguments[1];
+
+	return apply_action(ctx->client, JOB_ACTION_SKIP, job, step ? step : "", false);
+}
+
+static const struct command subcommands[] = {
+	{
+		.name = "show",
+		.summary = "Show the details of a job",
+		.description = "The table formats also list the steps of a job that has several.",
+		.arguments = {{.name = "ID", .help = JOB_ID_HELP, .kind = VALUE_JOB}},
+		.options = {output_options},
+		.examples = {"witan job show 3ce67dc0"},
+		.run = run_show,
+	},
+	{
+		.name = "steps",
+		.summary = "List the steps of a job",
+		.arguments = {{.name = "ID", .help = JOB_ID_HELP, .kind = VALUE_JOB}},
+		.options = {output_options},
+		.examples = {"witan job steps 3ce67dc0 -o json"},
+		.run = run_steps,
+	},
+	{
+		.name = "list",
+		.summary = "List jobs, like `witan jobs`",
+		.same_as = &jobs_command,
+	},
+	{
+		.name = "logs",
+		.summary = "Print a job's output, like `witan logs`",
+		.same_as = &logs_command,
+	},
+	{
+		.name = "cancel",
+		.summary = "Cancel jobs",
+		.description =
+			"Terminates the job if it is running. A cancelled job cannot be retried.",
+		.arguments = {{.name = "ID",
+			       .help = JOB_ID_HELP,
+			       .kind = VALUE_JOB,
+			       .max_count = UNLIMITED}},
+		.examples = {"witan job cancel 3ce67dc0"},
+		.run = run_action,
+		.action = JOB_ACTION_CANCEL,
+	},
+	{
+		.name = "stop",
+		.summary = "Pause jobs after their current step",
+		.description = "The running step finishes, and no further step starts until `witan "
+			       "job resume`.",
+		.arguments = {{.name = "ID",
+			       .help = JOB_ID_HELP,
+			       .kind = VALUE_JOB,
+			       .max_count = UNLIMITED}},
+		.examples = {"witan job stop 3ce67dc0"},
+		.run = run_action,
+		.action = JOB_ACTION_STOP,
+	},
+	{
+		.name = "resume",
+		.summary = "Resume stopped jobs",
+		.arguments = {{.name = "ID",
+			       .help = JOB_ID_HELP,
+			       .kind = VALUE_JOB,
+			       .max_count = UNLIMITED}},
+		.examples = {"witan job resume 3ce67dc0"},
+		.run = run_action,
+		.action = JOB_ACTION_RESUME,
+	},
+	{
+		.name = "abort",
+		.summary = "Terminate the running step of jobs",
+		.description =
+			"Ends the step with all its processes. Unlike a cancelled job, an aborted "
+			"one can be continued with `witan job retry` or `witan job skip`.",
+		.arguments = {{.name = "ID",
+			       .help = JOB_ID_HELP,
+			       .kind = VALUE_JOB,
+			       .max_count = UNLIMITED}},
+		.examples = {"witan job abort 3ce67dc0"},
+		.run = run_action,
+		.action = JOB_ACTION_ABORT,
+	},
+	{
+		.name = "retry",
+		.summary = "Run failed or aborted jobs again",
+		.description = "Starts at the step that failed, or at the first step if the "
+			       "working directory was lost with its worker. For an array, retries "
+			       "the failed elements.",
+		.arguments = {{.name = "ID",
+			       .help = JOB_ID_HELP,
+			       .kind = VALUE_JOB,
+			       .max_count = UNLIMITED}},
+		.examples = {"witan job retry 3ce67dc0"},
+		.run = run_action,
+		.action = JOB_ACTION_RETRY,
+	},
+	{
+		.name = "skip",
+		.summary = "Skip a step that has failed or has not started",
+		.arguments = {{.name = "ID", .help = JOB_ID_HELP, .kind = VALUE_JOB},
+			      {.name = "STEP",
+			       .help = "Step name or number (default: the current step)",
+			       .optional = true,
+			       .verbatim = true,
+			       .max_len = NAME_MAX_LEN}},
+		.examples = {"witan job skip 3ce67dc0", "witan job skip 3ce67dc0 2"},
+		.run = run_skip,
+	},
+	{
+		.name = "archive",
+		.summary = "Mark ended jobs as done",
+		.description = "A successful job is archived automatically unless it was submitted "
+			       "with --keep. An archived job cannot be retried.",
+		.arguments = {{.name = "ID",
+			       .help = JOB_ID_HELP,
+			       .kind = VALUE_JOB,
+			       .max_count = UNLIMITED}},
+		.examples = {"witan job archive 3ce67dc0"},
+		.run = run_action,
+		.action = JOB_ACTION_ARCHIVE,
+	},
+	{0},
+};
+
+const struct command job_command = {
+	.name = "job",
+	.summary = "Inspect and control individual jobs",
+	.description = "`witan jobs --all` lists the job ids.",
+	.options = {output_options},
+	.examples = {"witan job show 3ce67dc0"},
+	.subcommands = subcommands,
+};

@@ -4,13 +4,12 @@
  * The command then installs keys and configuration, starts the unit, and verifies membership and
  * ports from this machine. */
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
-#include "cli/base/command.h"
 #include "cli/base/files.h"
-#include "cli/client/local.h"
 #include "cli/client/remote.h"
+#include "cli/cmd/commands.h"
+#include "cli/cmd/common.h"
 #include "cli/doctor/hints.h"
 #include "cli/doctor/port_check.h"
 #include "cli/format/listing_reader.h"
@@ -22,6 +21,7 @@
 #include "core/base/must.h"
 #include "core/proto/invite.h"
 #include "core/proto/node_info.h"
+#include "core/proto/status_values.h"
 
 #define CONNECT_TIMEOUT_MS 5000  /* connection and handshake, per address */
 #define BEACON_TIMEOUT_MS  20000 /* a joined node sends beacons up to 15 s apart */
@@ -43,30 +43,16 @@ struct join {
 
 /* --- the invite --- */
 
-static int read_words(struct join *join, int count, char **rest, bool *start)
+static int read_invite(const char *text, struct invite *invite)
 {
-	const char *text = NULL;
+	enum err err = invite_parse(text, invite);
 
-	for (int i = 0; i < count; i++) {
-		if (!strcmp(rest[i], "--no-start"))
-			*start = false;
-		else if (rest[i][0] != '-' && !text)
-			text = rest[i];
-		else
-			return fail(
-				EXIT_USAGE,
-				"`witan join` takes one INVITE, --role and --no-start, not `%s`",
-				rest[i]);
-	}
-	if (!text)
-		return fail(EXIT_USAGE, "witan join INVITE: `witan invite` on a member prints one");
-	enum err err = invite_parse(text, &join->invite);
 	if (err == ERR_VERSION)
-		return fail(EXIT_USAGE, "the invite is of a newer witan than this one");
-	if (err)
 		return fail(EXIT_USAGE,
-			    "that is no invite, or it is mistyped: it begins with wi1-, and `witan "
-			    "invite` on a member prints it");
+			    "the invite is from a newer version of witan; upgrade this machine");
+	if (err)
+		return fail(EXIT_USAGE, "invalid or mistyped invite; it starts with wi1-, and "
+					"`witan invite` on a member prints it");
 	return EXIT_OK;
 }
 
@@ -81,16 +67,17 @@ static int check_existing_keyring(struct join *join)
 		return code;
 	code = key_files_load_keyring_or_report(join->config, join->install.data_dir, &keyring);
 	if (code == EXIT_OK && strcmp(keyring.cluster, join->invite.ring.cluster) != 0)
-		code = fail(EXIT_CONFIG,
-			    "this machine belongs to cluster \"%s\", the invite is of \"%s\"; to "
-			    "move it, stop the node and remove %s and %s first",
-			    keyring.cluster, join->invite.ring.cluster, join->install.keyring_path,
-			    join->install.data_dir);
+		code = fail(
+			EXIT_CONFIG,
+			"this machine belongs to cluster \"%s\", but the invite is for \"%s\"; to "
+			"move it, stop the node and remove %s and %s first",
+			keyring.cluster, join->invite.ring.cluster, join->install.keyring_path,
+			join->install.data_dir);
 	else if (code == EXIT_OK && !keyring_find(&keyring, join->invite.ring.keys[0].id))
 		code = fail(EXIT_CONFIG,
-			    "this machine belongs to a cluster \"%s\", but the invite has another "
-			    "key: it is of another cluster of that name, or older than the last "
-			    "change of keys",
+			    "this machine belongs to a cluster \"%s\", but the invite has a "
+			    "different key: it is for another cluster of that name, or predates "
+			    "the last key change",
 			    keyring.cluster);
 	keyring_wipe(&keyring);
 	return code;
@@ -108,8 +95,8 @@ static int fail_unreachable(const struct join *join, const char *host, struct ad
 		return fail(EXIT_UNAVAILABLE, "%s: no such host", host);
 	if (result == CONNECT_HANDSHAKE_REJECTED)
 		return fail(EXIT_UNAVAILABLE,
-			    "%s listens, but does not know the invite's key: it is no node of "
-			    "cluster \"%s\", or the key was changed since: take a new invite",
+			    "%s rejected the invite's key: it is not a member of cluster \"%s\", "
+			    "or the key has changed; get a new invite",
 			    addr_text(addr).s, join->invite.ring.cluster);
 	hint = hint_for_connect_error(result, addr);
 	return fail(EXIT_UNAVAILABLE, "%s %s. %s", addr_text(addr).s, hint.problem, hint.fix);
@@ -123,10 +110,11 @@ static int read_contact_status(struct join *join, struct remote *remote)
 	int code;
 
 	buffer_init(&body, FRAME_MAX);
-	code = remote_call(remote, RPC_STATUS, id_none, (struct bytes){0}, CONNECT_TIMEOUT_MS,
+	code = remote_call(remote, RPC_STATUS, id_none, RPC_NO_ARGUMENTS, CONNECT_TIMEOUT_MS,
 			   &body);
 	if (code != EXIT_OK) {
-		fail(code, "%s was asked, but: %s", addr_text(remote->addr).s, remote->error);
+		fail(code, "cannot get the status of %s: %s", addr_text(remote->addr).s,
+		     remote->error);
 	} else {
 		struct bytes listing = buffer_bytes(&body);
 		/* The connection may be to a gossip port; RPCs need the private_port. */
@@ -135,7 +123,7 @@ static int read_contact_status(struct join *join, struct remote *remote)
 		    addr_parse(text, remote->addr.port, &remote->addr) == OK)
 			join->contact.port = remote->addr.port;
 		join->contact_is_scheduler = row_text(listing, 0, "role", text, sizeof(text)) &&
-					     !strcmp(text, "scheduler");
+					     !strcmp(text, ROLE_TEXT_SCHEDULER);
 		join->schedulers = row_number(listing, 0, "schedulers");
 	}
 	buffer_fini(&body);
@@ -175,7 +163,7 @@ static int find_contact(struct join *join)
 	fprintf(stderr, "listening for the cluster…\n");
 	code = lan_discovery_find_node(join->config, &join->invite.ring, own_addr,
 				       BEACON_TIMEOUT_MS, &addrs[0]);
-	return code == EXIT_OK ? try_addresses(join, "its beacon", addrs, 1) : code;
+	return code == EXIT_OK ? try_addresses(join, "the discovered node", addrs, 1) : code;
 }
 
 /* --- installation --- */
@@ -222,13 +210,12 @@ struct join_progress {
 
 static int call_local(const struct config *config, enum rpc_method method, struct buffer *body)
 {
-	static const uint8_t none[] = {0x90};
 	struct client client;
 	struct bytes response = {0};
 	int code = client_open(&client, config);
 
 	if (code == EXIT_OK)
-		code = client_call(&client, method, id_none, bytes_of(none, 1), CONNECT_TIMEOUT_MS,
+		code = client_call(&client, method, id_none, RPC_NO_ARGUMENTS, CONNECT_TIMEOUT_MS,
 				   &response);
 	if (code == EXIT_OK && buffer_append(body, response) != OK)
 		code = EXIT_ERROR;
@@ -246,7 +233,7 @@ static uint64_t contact_member_count(const struct join *join)
 	buffer_init(&body, FRAME_MAX);
 	if (remote_open(&remote, &join->invite.ring, (struct addr){0}, join->contact,
 			CONNECT_TIMEOUT_MS) == CONNECT_OK) {
-		if (remote_call(&remote, RPC_STATUS, id_none, (struct bytes){0}, CONNECT_TIMEOUT_MS,
+		if (remote_call(&remote, RPC_STATUS, id_none, RPC_NO_ARGUMENTS, CONNECT_TIMEOUT_MS,
 				&body) == EXIT_OK)
 			members = row_number(buffer_bytes(&body), 0, "members");
 		remote_close(&remote);
@@ -273,7 +260,7 @@ static bool is_joined(void *context, struct bytes status)
 	buffer_fini(&body);
 	/* The third scheduler becomes a voter shortly after it has joined. */
 	return progress->schedulers < SCHEDULERS_WANTED ||
-	       !strncmp(progress->tolerance, "tolerates ", 10);
+	       fault_tolerance_parse(progress->tolerance) == FAULT_TOLERANCE_REDUNDANT;
 }
 
 /* Check one gossip port. Prints `9081 udp tcp ok`, or an error with a hint. */
@@ -307,12 +294,13 @@ static int check_ports(const struct join *join, struct port_check_local *local)
 		return fail_unreachable(join, "", join->contact, result);
 	printf("checked both ways: %u tcp ok", join->contact.port);
 	buffer_init(&status, FRAME_MAX);
-	code = remote_call(&remote, RPC_STATUS, id_none, (struct bytes){0}, CONNECT_TIMEOUT_MS,
+	code = remote_call(&remote, RPC_STATUS, id_none, RPC_NO_ARGUMENTS, CONNECT_TIMEOUT_MS,
 			   &status);
 	struct id contact = row_id(buffer_bytes(&status), 0, "id");
 	buffer_fini(&status);
 	if (code != EXIT_OK)
-		fail(code, "%s was asked, but: %s", addr_text(join->contact).s, remote.error);
+		fail(code, "cannot get the status of %s: %s", addr_text(join->contact).s,
+		     remote.error);
 	if (code == EXIT_OK && both_schedulers)
 		code = check_view(join, local, &remote, contact, VIEW_SCHEDULERS);
 	if (code == EXIT_OK)
@@ -323,12 +311,10 @@ static int check_ports(const struct join *join, struct port_check_local *local)
 
 static void print_tolerance(const struct join_progress *progress)
 {
-	static const char tolerates[] = "tolerates ";
-
 	printf(" %llu of %llu; ", (unsigned long long)progress->members,
 	       (unsigned long long)progress->members);
-	if (!strncmp(progress->tolerance, tolerates, sizeof(tolerates) - 1))
-		printf("survives %s\n", progress->tolerance + sizeof(tolerates) - 1);
+	if (fault_tolerance_parse(progress->tolerance) == FAULT_TOLERANCE_REDUNDANT)
+		printf("survives %s\n", progress->tolerance + strlen(SURVIVES_PREFIX_TOLERATES));
 	else if (progress->schedulers < SCHEDULERS_WANTED)
 		printf("no fail-over yet (needs %u)\n", SCHEDULERS_WANTED);
 	else
@@ -364,25 +350,20 @@ static int verify_join(const struct join *join)
 	if (progress.members < 2) {
 		printf("\n");
 		return fail(EXIT_UNAVAILABLE,
-			    "the node runs and goes on trying, but is no member after %d s: witan "
-			    "doctor; journalctl -u %s",
+			    "the node has not joined after %d s and keeps trying; see `witan "
+			    "doctor` and `journalctl -u %s`",
 			    JOIN_TIMEOUT_MS / 1000, join->role);
 	}
 	print_tolerance(&progress);
 	return EXIT_OK;
 }
 
-int join_command(int argc, char **argv)
+static int run_join(struct command_context *ctx)
 {
-	static struct config config;
-	struct join join = {.config = &config};
-	char **rest = NULL;
-	int count = 0;
-	bool start = true;
-	int code = settings_to_write(&config, NULL, argc, argv, &rest, &count);
+	const bool start = !option_is_set(ctx->line, "--no-start");
+	struct join join = {.config = ctx->config};
+	int code = read_invite(ctx->line->arguments[0], &join.invite);
 
-	if (code == EXIT_OK)
-		code = read_words(&join, count, rest, &start);
 	if (code == EXIT_OK)
 		code = check_existing_keyring(&join);
 	if (code == EXIT_OK)
@@ -392,6 +373,34 @@ int join_command(int argc, char **argv)
 	if (code == EXIT_OK && start && join.install.has_systemd)
 		code = verify_join(&join);
 	keyring_wipe(&join.invite.ring);
-	free(rest);
 	return code;
 }
+
+static const char *const role_names[] = {"scheduler", "worker", NULL};
+
+static const struct command_option options[] = {
+	/* A setting, so its value arrives in the configuration. Listed here for the help. */
+	{.name = "--role",
+	 .value = "ROLE",
+	 .help = "Override the automatic choice of role",
+	 .choices = role_names},
+	{.name = "--no-start",
+	 .help = "Write the keys and configuration, but do not start the node"},
+	{0},
+};
+
+const struct command join_command = {
+	.name = "join",
+	.summary = "Add this machine to a cluster",
+	.description = "Contacts the cluster, saves its key and any settings given as flags, "
+		       "starts the node and checks the ports in both directions. The first three "
+		       "machines become schedulers, and later ones workers.",
+	.arguments = {{.name = "INVITE",
+		       .help = "As printed by `witan init` or `witan invite`; on the same LAN, the "
+			       "@ADDRESS part can be left out"}},
+	.options = {options},
+	.examples = {"sudo witan join wi1-...@10.0.0.1",
+		     "sudo witan join wi1-...@10.0.0.1 --role worker --labels=disk=ssd"},
+	.settings = SETTINGS_SETUP,
+	.run = run_join,
+};

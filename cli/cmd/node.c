@@ -1,164 +1,300 @@
-/* What is done to the local node: `witan node stop|leave|abort`; and its counters. */
+/* `witan node`: administer any worker through the director, or shut down the local node. */
+#include <inttypes.h>
+#include <poll.h>
 #include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
-#include "cli/base/command.h"
 #include "cli/base/prompt.h"
-#include "cli/client/local.h"
-#include "cli/cmd/node_admin.h"
-#include "core/base/pack.h"
+#include "cli/cmd/commands.h"
+#include "cli/cmd/common.h"
+#include "core/base/must.h"
+#include "core/base/text.h"
+#include "core/proto/node_rpc.h"
+#include "sched/api/workers.h"
 
-#define NODE_WAIT_MS 10000
+#define REQUEST_TIMEOUT_MS 10000
+#define DRAIN_POLL_MS      300
 
-struct wish {
-	enum rpc_method verb;
-	bool hand_over;
-	bool yes; /* not to be asked */
-	struct deadline deadline;
-	bool wait;
-};
-
-static int read_wish(struct wish *w, int count, char **rest)
+static int set_deadline(void *target, const char *value)
 {
-	static const struct {
-		const char *word;
-		enum rpc_method verb;
-	} words[] = {{"stop", RPC_STOP}, {"leave", RPC_LEAVE}, {"abort", RPC_ABORT}};
-	bool known = false;
-	int code = EXIT_OK;
+	uint64_t *deadline_ms = target;
+	uint64_t us;
 
-	for (size_t i = 0; count > 0 && i < sizeof(words) / sizeof(*words); i++)
-		if (!strcmp(rest[0], words[i].word)) {
-			w->verb = words[i].verb;
-			known = true;
-		}
-	if (!known)
+	if (text_to_duration(value, &us) != OK || us / 1000 > DRAIN_MAX_MS)
 		return fail(EXIT_USAGE,
-			    "say what: witan node stop, leave or abort, here; witan node drain, "
-			    "disable, enable or remove NODE");
-	for (int i = 1; i < count; i++) {
-		if (w->verb == RPC_STOP && !strcmp(rest[i], "--hand-over"))
-			w->hand_over = true;
-		else if (w->verb != RPC_ABORT &&
-			 deadline_flag(&w->deadline, &i, count, rest, &code))
+			    "--deadline takes a time up to 30d, like 90s, 10m or 2h, not `%s`",
+			    value);
+	*deadline_ms = us / 1000;
+	return EXIT_OK;
+}
+
+/* --- workers --- */
+
+/* Leaves `out` unchanged if the worker no longer exists. On failure, c->error has the reason. */
+static int call_worker_admin(struct client *c, const struct worker_admin_request *request,
+			     struct worker_admin_response *out)
+{
+	struct buffer arguments;
+	struct bytes body = {0};
+
+	buffer_init(&arguments, 256);
+	enum err err = worker_admin_request_encode(request, &arguments);
+	must(err == OK);
+	int code = client_call(c, RPC_WORKER_ADMIN, id_none, buffer_bytes(&arguments),
+			       REQUEST_TIMEOUT_MS, &body);
+	buffer_fini(&arguments);
+	if (code != EXIT_OK || body.len == 0 || worker_admin_response_decode(body, out) == OK)
+		return code;
+	snprintf(c->error, sizeof(c->error), BAD_RESPONSE_MESSAGE);
+	return EXIT_ERROR;
+}
+
+/* Keeps polling across a change of director or a restart of the local agent. */
+static int wait_until_drained(struct client *c, struct worker_admin_request *request,
+			      struct worker_admin_response *worker)
+{
+	request->action = WORKER_ACTION_QUERY;
+	while (worker->draining && worker->job_count > 0) {
+		(void)poll(NULL, 0, DRAIN_POLL_MS);
+		int code = call_worker_admin(c, request, worker);
+		if (code == EXIT_OK || code == EXIT_NO_DIRECTOR || code == EXIT_TIMEOUT)
 			continue;
-		else if (w->verb != RPC_ABORT && !strcmp(rest[i], "--wait"))
-			w->wait = true;
-		else if (w->verb != RPC_STOP && !strcmp(rest[i], "--yes"))
-			w->yes = true;
-		else
-			return fail(EXIT_USAGE, "`witan node %s` takes no `%s`", rest[0], rest[i]);
+		if (c->fd >= 0 || !client_reconnect(c, REQUEST_TIMEOUT_MS))
+			return fail(code, "%s", c->error);
 	}
-	return code;
+	if (!worker->draining)
+		return fail(EXIT_ERROR, "%s is no longer draining: it has been enabled again",
+			    worker->name);
+	return EXIT_OK;
 }
 
-static int ask(const struct wish *w)
+static int run_worker_action(struct command_context *ctx)
 {
-	if (w->yes || w->verb == RPC_STOP)
-		return EXIT_OK;
-	if (w->verb == RPC_ABORT)
-		return prompt_confirm(
-			"The local node ends at once, without a word, as by kill -9.");
-	return prompt_confirm("The local node leaves for good: it gives up its vote, and ends.");
+	const struct command_line *line = ctx->line;
+	struct worker_admin_request request = {.action = (enum worker_action)line->command->action,
+					       .has_deadline = option_is_set(line, "--deadline")};
+	struct worker_admin_response worker = {0};
+	int code = options_apply(line, &request.deadline_ms);
+
+	if (code != EXIT_OK)
+		return code;
+	snprintf(request.node, sizeof(request.node), "%s", line->arguments[0]);
+	if (!request.node[0])
+		return fail(EXIT_USAGE, "NODE is empty; `witan workers` lists the workers");
+	code = call_worker_admin(ctx->client, &request, &worker);
+	if (code != EXIT_OK)
+		return fail(code, "%s", ctx->client->error);
+	return option_is_set(line, "--wait") ? wait_until_drained(ctx->client, &request, &worker)
+					     : EXIT_OK;
 }
 
-/* A worker does not end before its jobs have. */
-static void print_running(struct bytes body)
-{
-	struct unpack u;
+/* --- the local node --- */
 
-	unpack_init(&u, body);
-	(void)unpack_array(&u, 1);
-	uint64_t jobs = unpack_u64(&u);
-	if (unpack_err(&u) == OK && jobs > 0)
-		printf("it ends with its last job: %llu run\n", (unsigned long long)jobs);
-}
-
-/* Its end is the end of its socket. */
-static void wait_gone(struct client *c)
+/* The socket closes when the node exits. */
+static void wait_for_exit(struct client *c)
 {
 	struct rpc_response response;
 	uint64_t request_id;
 
 	while (c->fd >= 0)
-		(void)client_receive(c, NODE_WAIT_MS, &request_id, &response);
+		(void)client_receive(c, REQUEST_TIMEOUT_MS, &request_id, &response);
 }
 
-static int tell_local(const struct wish *w, const struct config *config)
+/* If `warning` is not NULL, the user has to confirm it. */
+static int shut_down(struct command_context *ctx, enum rpc_method method, const char *warning)
 {
-	struct client c = {.fd = -1};
+	struct client *c = ctx->client;
+	struct stop_request request = {.hand_over = option_is_set(ctx->line, "--hand-over"),
+				       .has_deadline = option_is_set(ctx->line, "--deadline")};
+	struct stop_response response;
 	struct buffer arguments;
 	struct bytes body = {0};
-	struct pack p;
-	int code = client_open(&c, config);
-	bool there = code == EXIT_OK;
+	int code = options_apply(ctx->line, &request.deadline_ms);
 
-	buffer_init(&arguments, 64);
-	pack_init(&p, &arguments);
-	pack_array(&p, 3);
-	pack_bool(&p, w->hand_over);
-	pack_bool(&p, w->deadline.is_set);
-	pack_u64(&p, w->deadline.in_ms);
+	if (code == EXIT_OK && warning && !option_is_set(ctx->line, "--yes"))
+		code = prompt_confirm(warning);
 	if (code == EXIT_OK)
-		code = client_call(&c, w->verb, id_none, buffer_bytes(&arguments), NODE_WAIT_MS,
-				   &body);
-	if (w->verb == RPC_ABORT && there && c.fd < 0)
-		code = EXIT_OK; /* it is gone, as it should be */
+		code = command_connect(ctx);
 	if (code != EXIT_OK)
-		fail(code, "%s", c.error);
-	else if (w->wait)
-		wait_gone(&c);
-	else
-		print_running(body);
-	buffer_fini(&arguments);
-	client_close(&c);
-	return code;
-}
-
-int node_command(int argc, char **argv)
-{
-	struct config config;
-	struct wish wish = {0};
-	char **rest = NULL;
-	int count = 0;
-	int code = client_settings(&config, argc, argv, &rest, &count);
-
-	if (code == EXIT_OK && count > 0 && worker_knows(rest[0])) {
-		code = worker_decide(&config, count, rest);
-		free(rest);
 		return code;
-	}
-	if (code == EXIT_OK)
-		code = read_wish(&wish, count, rest);
-	if (code == EXIT_OK)
-		code = ask(&wish);
-	if (code == EXIT_OK)
-		code = tell_local(&wish, &config);
-	free(rest);
-	return code;
+
+	buffer_init(&arguments, NODE_RPC_SMALL_MAX);
+	enum err err = stop_request_encode(&request, &arguments);
+	must(err == OK);
+	code = client_call(c, method, id_none, buffer_bytes(&arguments), REQUEST_TIMEOUT_MS, &body);
+	buffer_fini(&arguments);
+	if (method == RPC_ABORT && c->fd < 0)
+		return EXIT_OK; /* the node exits without responding */
+	if (code != EXIT_OK)
+		return fail(code, "%s", c->error);
+
+	if (option_is_set(ctx->line, "--wait"))
+		wait_for_exit(c);
+	else if (stop_response_decode(body, &response) == OK && response.running_jobs > 0)
+		printf("the node stops after its last job: %" PRIu64 " running\n",
+		       response.running_jobs);
+	return EXIT_OK;
 }
 
-int metrics_command(int argc, char **argv)
+static int run_stop(struct command_context *ctx)
 {
-	struct config config;
-	struct client c = {.fd = -1};
-	struct bytes body = {0};
-	char **rest = NULL;
-	int count = 0;
-	static const uint8_t none[] = {0x90}; /* an empty array */
-	int code = client_settings(&config, argc, argv, &rest, &count);
-
-	if (code == EXIT_OK && count > 0)
-		code = fail(EXIT_USAGE, "no `%s` is known here", rest[0]);
-	if (code == EXIT_OK && (code = client_open(&c, &config)) != EXIT_OK)
-		fail(code, "%s", c.error);
-	else if (code == EXIT_OK && (code = client_call(&c, RPC_METRICS, id_none, bytes_of(none, 1),
-							NODE_WAIT_MS, &body)) != EXIT_OK)
-		fail(code, "%s", c.error);
-	if (code == EXIT_OK)
-		fwrite(body.data, 1, body.len, stdout);
-	client_close(&c);
-	free(rest);
-	return code;
+	return shut_down(ctx, RPC_STOP, NULL);
 }
+
+static int run_leave(struct command_context *ctx)
+{
+	return shut_down(
+		ctx, RPC_LEAVE,
+		"The local node will give up its vote, leave the cluster permanently and stop.");
+}
+
+static int run_abort(struct command_context *ctx)
+{
+	return shut_down(ctx, RPC_ABORT,
+			 "The local node will exit immediately, as with kill -9, without notifying "
+			 "its peers.");
+}
+
+/* --- command table --- */
+
+static const struct command_option deadline_options[] = {
+	{.name = "--deadline",
+	 .value = "DURATION",
+	 .help = "Terminate jobs that are still running after this time, such as 10m; their "
+		 "--on-lost policy then applies",
+	 .set = set_deadline},
+	{0},
+};
+
+static const struct command_option drain_options[] = {
+	{.name = "--wait", .help = "Wait until the worker has no jobs left"},
+	{0},
+};
+
+static const struct command_option shutdown_options[] = {
+	{.name = "--wait", .help = "Wait until the node has exited"},
+	{0},
+};
+
+static const struct command_option stop_options[] = {
+	{.name = "--hand-over",
+	 .help = "If this node is the director, let a standby take over at once"},
+	{0},
+};
+
+static const struct command subcommands[] = {
+	{
+		.name = "drain",
+		.summary = "Empty a worker for maintenance",
+		.description = "The worker gets no new jobs. Running jobs continue until they end "
+			       "or the deadline passes. "
+			       "`witan node enable` ends the drain.",
+		.arguments = {{.name = "NODE",
+			       .help = "Worker name or id prefix; see `witan workers`",
+			       .kind = VALUE_WORKER,
+			       .max_len = NAME_MAX_LEN}},
+		.options = {deadline_options, drain_options},
+		.examples = {"witan node drain w1 --deadline 10m --wait"},
+		.run = run_worker_action,
+		.action = WORKER_ACTION_DRAIN,
+	},
+	{
+		.name = "disable",
+		.summary = "Stop assigning jobs to a worker",
+		.description = "Running jobs continue. The worker stays disabled until `witan node "
+			       "enable`.",
+		.arguments = {{.name = "NODE",
+			       .help = "Worker name or id prefix; see `witan workers`",
+			       .kind = VALUE_WORKER,
+			       .max_len = NAME_MAX_LEN}},
+		.examples = {"witan node disable w1"},
+		.run = run_worker_action,
+		.action = WORKER_ACTION_DISABLE,
+	},
+	{
+		.name = "enable",
+		.summary = "Assign jobs to a disabled or drained worker again",
+		.arguments = {{.name = "NODE",
+			       .help = "Worker name or id prefix; see `witan workers`",
+			       .kind = VALUE_WORKER,
+			       .max_len = NAME_MAX_LEN}},
+		.examples = {"witan node enable w1"},
+		.run = run_worker_action,
+		.action = WORKER_ACTION_ENABLE,
+	},
+	{
+		.name = "remove",
+		.summary = "Forget a worker that will not return",
+		.description = "Refused while the worker is connected or the lease of its jobs has "
+			       "not expired. If it does return with jobs still running, decide "
+			       "about them with `witan node restore` or `witan node discard`.",
+		.arguments = {{.name = "NODE",
+			       .help = "Worker name or id prefix; see `witan workers`",
+			       .kind = VALUE_WORKER,
+			       .max_len = NAME_MAX_LEN}},
+		.examples = {"witan node remove w1"},
+		.run = run_worker_action,
+		.action = WORKER_ACTION_REMOVE,
+	},
+	{
+		.name = "restore",
+		.summary = "Accept the jobs that a removed worker returned with",
+		.description = "They continue, and their results count.",
+		.arguments = {{.name = "NODE",
+			       .help = "Worker name or id prefix; see `witan workers`",
+			       .kind = VALUE_WORKER,
+			       .max_len = NAME_MAX_LEN}},
+		.examples = {"witan node restore w1"},
+		.run = run_worker_action,
+		.action = WORKER_ACTION_RESTORE,
+	},
+	{
+		.name = "discard",
+		.summary = "Reject the jobs that a removed worker returned with",
+		.description = "They are treated as lost, and their results do not count.",
+		.arguments = {{.name = "NODE",
+			       .help = "Worker name or id prefix; see `witan workers`",
+			       .kind = VALUE_WORKER,
+			       .max_len = NAME_MAX_LEN}},
+		.examples = {"witan node discard w1"},
+		.run = run_worker_action,
+		.action = WORKER_ACTION_DISCARD,
+	},
+	{
+		.name = "stop",
+		.summary = "Stop the local node gracefully",
+		.description =
+			"A worker exits after its last job, or at the deadline.\n"
+			"Stopping the director pauses scheduling: the role is held for it until it "
+			"returns, hold_timeout_s passes, or `witan director switch-over` moves it. "
+			"Use --hand-over or the on_stop setting to avoid that.",
+		.options = {deadline_options, shutdown_options, stop_options},
+		.examples = {"witan node stop --hand-over --deadline 10m --wait"},
+		.run = run_stop,
+	},
+	{
+		.name = "leave",
+		.summary = "Remove the local node from the cluster permanently",
+		.description = "The node gives up the director role and its vote, is removed from "
+			       "the worker list, and stops. Asks for confirmation.",
+		.options = {deadline_options, shutdown_options, yes_options},
+		.examples = {"witan node leave --yes --wait"},
+		.run = run_leave,
+	},
+	{
+		.name = "abort",
+		.summary = "Kill the local node immediately",
+		.description = "The agent exits as with kill -9, without notifying its peers. Asks "
+			       "for confirmation.",
+		.options = {yes_options},
+		.examples = {"witan node abort --yes"},
+		.run = run_abort,
+	},
+	{0},
+};
+
+const struct command node_command = {
+	.name = "node",
+	.summary = "Drain, disable or remove a worker; stop the local node",
+	.examples = {"witan node drain w1 --wait", "witan node enable w1"},
+	.subcommands = subcommands,
+};

@@ -3,10 +3,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cli/base/command.h"
-#include "cli/client/local.h"
+#include "cli/cmd/commands.h"
+#include "cli/cmd/common.h"
 #include "cli/cmd/event_args.h"
 #include "core/base/text.h"
+#include "core/proto/node_rpc.h"
 
 #define AGENT_GRACE_MS   5000 /* beyond the query timeout; then the local node is hung */
 #define SILENT_NAMES_MAX 20u  /* unresponsive nodes named in the summary */
@@ -22,15 +23,15 @@ struct query_results {
 /* Prefix each line of the payload with the node name and response time. */
 static void print_lines(const char *name, const struct table *table, uint32_t row)
 {
-	uint64_t elapsed_us = table_cell(table, row, 4)->number,
-		 code = table_cell(table, row, 2)->number;
-	struct bytes text = table_cell(table, row, 1)->text;
+	uint64_t elapsed_us = table_cell(table, row, QUERY_COLUMN_ELAPSED_US)->number,
+		 code = table_cell(table, row, QUERY_COLUMN_CODE)->number;
+	struct bytes text = table_cell(table, row, QUERY_COLUMN_PAYLOAD)->text;
 	char line[QUERY_RESPONSE_SIZE_MAX + 1], suffix[64] = "";
 
 	if (code != 0)
 		snprintf(suffix, sizeof(suffix), "  (exit %" PRIu64 ")", code);
-	else if (table_cell(table, row, 3)->number)
-		snprintf(suffix, sizeof(suffix), "  (there was more)");
+	else if (table_cell(table, row, QUERY_COLUMN_TRUNCATED)->number)
+		snprintf(suffix, sizeof(suffix), "  (truncated)");
 	do {
 		struct bytes raw_line = bytes_split(text, '\n', &text);
 
@@ -46,12 +47,12 @@ static void handle_row(struct query_results *results, const struct table *table,
 {
 	char name[NAME_MAX_LEN + 1];
 
-	table_cell_text(table_cell(table, row, 0), name, sizeof(name));
+	table_cell_text(table_cell(table, row, QUERY_COLUMN_NODE), name, sizeof(name));
 	if (results->format == FORMAT_JSON) {
 		fputs(results->answered + results->silent ? ",\n " : "[", stdout);
 		render_json_row(table, row);
 	}
-	if (table_cell(table, row, 2)->kind == CELL_NIL) {
+	if (table_cell(table, row, QUERY_COLUMN_CODE)->kind == CELL_NIL) {
 		size_t len = strlen(results->silent_names);
 
 		if (results->silent++ < SILENT_NAMES_MAX)
@@ -60,25 +61,22 @@ static void handle_row(struct query_results *results, const struct table *table,
 		return;
 	}
 	results->answered++;
-	results->failed += table_cell(table, row, 2)->number != 0;
+	results->failed += table_cell(table, row, QUERY_COLUMN_CODE)->number != 0;
 	if (results->format == FORMAT_TABLE)
 		print_lines(name, table, row);
 }
 
 static int handle_batch(struct query_results *results, struct bytes body)
 {
-	struct unpack u;
+	struct query_progress progress;
 	struct table table;
 
-	unpack_init(&u, body);
-	uint32_t n = unpack_array(&u, 3);
-	results->expected = unpack_u64(&u);
-	results->done = unpack_bool(&u);
-	struct bytes listing = unpack_bin(&u, FRAME_MAX);
-	unpack_skip(&u, n - 3);
-	if (unpack_err(&u) != OK || table_decode(listing, &table) != OK)
+	if (query_progress_decode(body, &progress) != OK ||
+	    table_decode(progress.listing, &table) != OK)
 		return fail_bad_response();
-	if (table.column_count < 6) {
+	results->expected = progress.node_count;
+	results->done = progress.is_last;
+	if (table.column_count < QUERY_COLUMN_COUNT) {
 		table_fini(&table);
 		return fail_bad_response();
 	}
@@ -119,7 +117,7 @@ static int collect_responses(struct client *c, struct query_results *results, in
 	while (!results->done) {
 		if (!client_receive(c, timeout_ms, &request_id, &response))
 			return c->fd < 0 ? fail(EXIT_UNAVAILABLE, "%s", c->error)
-					 : fail(EXIT_TIMEOUT, "this node itself does not answer");
+					 : fail(EXIT_TIMEOUT, "the local node does not respond");
 		if (response.code != EXIT_OK)
 			return fail(response.code, "%.*s", (int)response.error.len,
 				    (const char *)response.error.data);
@@ -130,26 +128,41 @@ static int collect_responses(struct client *c, struct query_results *results, in
 	return print_summary(results);
 }
 
-static int ask(struct client *c, int count, char **rest, enum output_format format)
+static int run_query(struct command_context *ctx)
 {
-	struct query_results results = {.format = format};
+	struct client *c = ctx->client;
+	struct query_results results = {.format = ctx->format};
+	struct event_args args;
 	struct buffer arguments;
-	struct event_args t;
+	int code = event_args_read(&args, true, ctx->line);
 
-	if (format == FORMAT_WIDE || format == FORMAT_NAME)
-		return fail(EXIT_USAGE, "`witan query` takes -o json or jsonl");
-	int code = event_args_read(&t, true, count, rest);
 	if (code != EXIT_OK)
 		return code;
 	buffer_init(&arguments, FRAME_MAX);
-	event_args_encode(&t, &arguments);
+	event_args_encode(&args, &arguments);
 	bool sent = client_send(c, RPC_USER_EVENT, id_none, buffer_bytes(&arguments)) != 0;
 	buffer_fini(&arguments);
-	return sent ? collect_responses(c, &results, (int)t.event.wait_ms + AGENT_GRACE_MS)
-		    : fail(EXIT_UNAVAILABLE, "%s", c->error);
+	if (!sent)
+		return fail(EXIT_UNAVAILABLE, "%s", c->error);
+	return collect_responses(c, &results, (int)args.event.wait_ms + AGENT_GRACE_MS);
 }
 
-int query_command(int argc, char **argv)
-{
-	return client_act(argc, argv, ask);
-}
+const struct command query_command = {
+	.name = "query",
+	.summary = "Query all nodes and print their responses",
+	.description = "Uses gossip, so it works without a director. Responses are printed as they "
+		       "arrive. Exits with 124 if a node did not respond, otherwise with 1 if one "
+		       "reported a failure, otherwise with 0.",
+	.arguments = {{.name = "NAME",
+		       .help = "ping, version, load or view, which are built in; any other name "
+			       "goes to each node's event_handler",
+		       .kind = VALUE_QUERY},
+		      {.name = "TEXT",
+		       .help = "Payload, passed to the event_handler on stdin; put -- before text "
+			       "that starts with a dash",
+		       .optional = true,
+		       .max_count = UNLIMITED}},
+	.options = {query_options, json_output_options},
+	.examples = {"witan query ping", "witan query version --timeout 2s -o json"},
+	.run = run_query,
+};

@@ -1,10 +1,14 @@
-/* What only a person can know, and has to say yes to: `director confirm-loss`, `store retire`. `rest`: what stands behind it. */
+/* The confirmation dialogue of `director confirm-loss` and `store retire`.
+ *
+ * The node first describes what it would do. After the operator agrees, it does so only if the
+ * situation is still the same. */
 #ifndef CLI_CMD_RECOVERY_H
 #define CLI_CMD_RECOVERY_H
 
-#include "cli/client/local.h"
+#include "cli/cmd/common.h"
 
-int confirm_loss(struct client *c, int count, char **rest);
-int retire_store(struct client *c, int count, char **rest);
+/* Run RPC_CONFIRM_LOSS or RPC_RETIRE with the command's arguments as the names. Prints any error
+ * and returns the exit code. */
+int recovery_confirm(struct command_context *ctx, enum rpc_method method);
 
 #endif

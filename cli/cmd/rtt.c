@@ -4,13 +4,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cli/base/command.h"
-#include "cli/client/local.h"
+#include "cli/cmd/commands.h"
+#include "cli/cmd/common.h"
 #include "cli/format/listing_reader.h"
 #include "core/base/must.h"
-#include "core/base/pack.h"
 #include "core/base/suggest.h"
-#include "core/machine/notification.h"
+#include "core/proto/status_values.h"
 #include "gossip/vivaldi.h"
 
 #define REQUEST_TIMEOUT_MS 10000
@@ -60,17 +59,17 @@ static int find_member(const struct table *members, const char *name, struct end
 		if (!member_matches(members, i, name))
 			continue;
 		table_text(members, i, "state", state, sizeof(state));
-		bool is_live = !strcmp(state, "alive") || !strcmp(state, "suspect");
+		bool is_live = member_text_is_live(state);
 		live_count += is_live;
 		row = is_live || row == members->row_count ? i : row;
 	}
 	if (row == members->row_count)
 		return fail_unknown_node(members, name);
 	if (live_count == 0)
-		return fail(EXIT_UNAVAILABLE, "%s is not here: it is %s", name,
+		return fail(EXIT_UNAVAILABLE, "node %s is unavailable: its state is %s", name,
 			    table_text(members, row, "state", state, sizeof(state)));
 	if (live_count > 1)
-		return fail(EXIT_USAGE, "%u nodes are called %s: name one by its id", live_count,
+		return fail(EXIT_USAGE, "%u nodes are named %s; select one by id", live_count,
 			    name);
 	table_text(members, row, "name", out->name, sizeof(out->name));
 	return id_parse(table_text(members, row, "id", id, sizeof(id)), &out->id) == OK
@@ -81,18 +80,16 @@ static int find_member(const struct table *members, const char *name, struct end
 static int fetch_coordinate(struct client *c, struct endpoint *endpoint)
 {
 	struct bytes body;
-	struct unpack u;
-	int code = client_call(c, RPC_COORDINATE, endpoint->id, (struct bytes){0},
+	int code = client_call(c, RPC_COORDINATE, endpoint->id, RPC_NO_ARGUMENTS,
 			       REQUEST_TIMEOUT_MS, &body);
 
 	if (code == EXIT_USAGE)
-		return fail(code, "%s does not know where it stands: it is of an older version",
+		return fail(code, "%s runs an older version without network coordinates",
 			    endpoint->name);
 	if (code != EXIT_OK)
-		return fail(code, "%s was asked in vain: %s", endpoint->name, c->error);
-	unpack_init(&u, body);
-	vivaldi_coordinate_decode(&u, &endpoint->coordinate);
-	return unpack_err(&u) == OK ? EXIT_OK : fail_bad_response();
+		return fail(code, "cannot get the coordinates of %s: %s", endpoint->name, c->error);
+	return coordinate_response_decode(body, &endpoint->coordinate) == OK ? EXIT_OK
+									     : fail_bad_response();
 }
 
 static int print_estimate(const struct endpoint endpoints[2], enum output_format format)
@@ -101,13 +98,12 @@ static int print_estimate(const struct endpoint endpoints[2], enum output_format
 					    "+rtt_us", "+within_us", NULL};
 	uint32_t rtt_us = vivaldi_rtt_us(&endpoints[0].coordinate, &endpoints[1].coordinate);
 	uint32_t error_us = vivaldi_error_us(&endpoints[0].coordinate, &endpoints[1].coordinate);
-	struct buffer encoded;
 	struct listing_builder listing;
 
 	if (error_us > rtt_us && error_us > ERROR_MAX_US)
 		return fail(EXIT_ERROR,
-			    "not known yet: %s and %s have to meet more of the others first; ask "
-			    "again in half a minute",
+			    "no estimate yet: the coordinates of %s and %s have not converged; try "
+			    "again in 30 s",
 			    endpoints[0].name, endpoints[1].name);
 	listing_init(&listing, names, FRAME_MAX);
 	listing_text(&listing, endpoints[0].name);
@@ -116,56 +112,62 @@ static int print_estimate(const struct endpoint endpoints[2], enum output_format
 	listing_format(&listing, "%.1f ms", error_us / 1000.0);
 	listing_u64(&listing, rtt_us);
 	listing_u64(&listing, error_us);
-	buffer_init(&encoded, FRAME_MAX);
-	enum err err = listing_encode(&listing, &encoded);
-	must(err == OK);
-	int code = render_listing(buffer_bytes(&encoded), format, false);
-	buffer_fini(&encoded);
+	int code = render_builder(&listing, format, false);
 	listing_fini(&listing);
 	return code;
 }
 
-/* The node that is asked is one of the two, unless both are named. */
-static int find_endpoints(struct client *c, int count, char **rest, struct endpoint endpoints[2])
+/* With one argument, the other endpoint is the local node. */
+static int find_endpoints(struct command_context *ctx, struct endpoint endpoints[2])
 {
-	static const uint8_t view[] = {0x91, VIEW_ALL};
+	const char *const *names = ctx->line->arguments;
 	char local_id[ID_TEXT_LEN + 1];
 	struct table members;
 	struct bytes body;
-	int code =
-		client_call(c, RPC_STATUS, id_none, (struct bytes){0}, REQUEST_TIMEOUT_MS, &body);
+	int code = client_call_or_fail(ctx->client, RPC_STATUS, RPC_NO_ARGUMENTS, &body);
 
 	if (code != EXIT_OK)
-		return fail(code, "%s", c->error);
+		return code;
 	(void)row_text(body, 0, "id", local_id, sizeof(local_id));
-	code = client_call(c, RPC_MEMBERS, id_none, bytes_of(view, sizeof(view)),
-			   REQUEST_TIMEOUT_MS, &body);
+	code = command_fetch_members(ctx, &members);
 	if (code != EXIT_OK)
-		return fail(code, "%s", c->error);
-	if (table_decode(body, &members) != OK)
-		return fail_bad_response();
-	code = find_member(&members, count == 2 ? rest[0] : local_id, &endpoints[0]);
+		return code;
+	code = find_member(&members, names[1] ? names[0] : local_id, &endpoints[0]);
 	if (code == EXIT_OK)
-		code = find_member(&members, rest[count - 1], &endpoints[1]);
+		code = find_member(&members, names[1] ? names[1] : names[0], &endpoints[1]);
 	table_fini(&members);
 	if (code == EXIT_OK && id_equal(endpoints[0].id, endpoints[1].id))
-		return fail(EXIT_USAGE, "%s is one node: name two", endpoints[0].name);
+		return fail(EXIT_USAGE, "both ends are %s; name two different nodes",
+			    endpoints[0].name);
 	return code;
 }
 
-static int act(struct client *c, int count, char **rest, enum output_format format)
+static int run_rtt(struct command_context *ctx)
 {
 	struct endpoint endpoints[2] = {0};
+	int code = find_endpoints(ctx, endpoints);
 
-	if (count < 1 || count > 2)
-		return fail(EXIT_USAGE, "say which: witan rtt A [B]; `witan members` lists them");
-	int code = find_endpoints(c, count, rest, endpoints);
 	for (int i = 0; code == EXIT_OK && i < 2; i++)
-		code = fetch_coordinate(c, &endpoints[i]);
-	return code == EXIT_OK ? print_estimate(endpoints, format) : code;
+		code = fetch_coordinate(ctx->client, &endpoints[i]);
+	return code == EXIT_OK ? print_estimate(endpoints, ctx->format) : code;
 }
 
-int rtt_command(int argc, char **argv)
-{
-	return client_act(argc, argv, act);
-}
+const struct command rtt_command = {
+	.name = "rtt",
+	.summary = "Estimate the round-trip time between two nodes",
+	.description =
+		"The estimate and its error margin come from network coordinates that each node "
+		"derives from its gossip probes. No extra packets are sent between the two.",
+	.arguments = {{.name = "NODE",
+		       .help = "Node name or id; see `witan members`",
+		       .kind = VALUE_MEMBER,
+		       .verbatim = true},
+		      {.name = "OTHER",
+		       .help = "The other end (default: the local node)",
+		       .kind = VALUE_MEMBER,
+		       .verbatim = true,
+		       .optional = true}},
+	.options = {output_options},
+	.examples = {"witan rtt w1", "witan rtt w1 w2"},
+	.run = run_rtt,
+};

@@ -1,106 +1,144 @@
-/* `witan service`: job files that the cluster keeps, to be run by name. */
-#include <stdio.h>
+/* `witan service`: job files stored in the cluster under a name. */
 #include <string.h>
 
-#include "cli/base/command.h"
-#include "cli/client/local.h"
-#include "cli/format/render.h"
+#include "cli/cmd/commands.h"
+#include "cli/cmd/common.h"
 #include "cli/job/source.h"
-#include "core/base/must.h"
 #include "core/base/text.h"
 #include "sched/api/services.h"
 #include "sched/job/service.h"
 
-static const char usage[] =
-	"say which: witan service put NAME FILE, list, show NAME, or remove NAME";
-
-/* `wanted`: where the text is; NULL: there is none. */
-static int ask(struct client *c, enum rpc_method method, const char *name,
-	       const struct job_source *w, struct bytes *body)
+/* Call `method` for the service that the first argument names. `file` is NULL except for a put. */
+static int call_service(struct command_context *ctx, enum rpc_method method, const char *file,
+			struct bytes *body)
 {
-	struct service_request a = {0};
+	const char *name = ctx->line->arguments[0];
+	struct service_request request = {0};
 	struct buffer text, arguments;
-	int code = EXIT_OK;
+	int code = command_check_name(name);
 
-	if (!service_name_is_valid(name))
-		return fail(EXIT_USAGE, "a service's name has letters, digits and . _ -, not `%s`",
-			    name);
-	memcpy(a.name, name, strlen(name) + 1);
+	if (code != EXIT_OK)
+		return code;
+	memcpy(request.name, name, strlen(name) + 1);
 	buffer_init(&text, JOB_TEXT_MAX);
 	buffer_init(&arguments, FRAME_MAX);
-	if (w)
-		code = source_read_text(w, &text);
-	a.text = buffer_bytes(&text);
-	if (code == EXIT_OK && service_request_encode(&a, &arguments) != OK)
-		code = fail(EXIT_USAGE, "the file is no text, or too long");
+	if (file)
+		code = source_read_text(&(struct job_source){.file = file}, &text);
+	request.text = buffer_bytes(&text);
+	if (code == EXIT_OK && service_request_encode(&request, &arguments) != OK)
+		code = fail(EXIT_USAGE, "the job file is not valid text, or is too long");
 	if (code == EXIT_OK)
-		code = client_call_or_fail(c, method, buffer_bytes(&arguments), body);
+		code = client_call_or_fail(ctx->client, method, buffer_bytes(&arguments), body);
 	buffer_fini(&text);
 	buffer_fini(&arguments);
 	return code;
 }
 
-/* For programs: the file as one of its fields. */
-static int show_fields(const char *name, const struct service_record *s, enum output_format format)
+static void print_record(const char *name, const struct service_record *service,
+			 enum output_format format)
 {
-	const struct text_short put = text_time(s->updated_us);
-	struct listing_cell cell[] = {{.kind = CELL_TEXT, .text = bytes_str(name)},
-				      {.kind = CELL_TEXT, .text = bytes_str(put.s)},
-				      {.kind = CELL_U64, .number = s->uid},
-				      {.kind = CELL_TEXT, .text = s->text}};
+	const struct text_short updated = text_time(service->updated_us);
+	struct listing_cell cells[] = {{.kind = CELL_TEXT, .text = bytes_str(name)},
+				       {.kind = CELL_TEXT, .text = bytes_str(updated.s)},
+				       {.kind = CELL_U64, .number = service->uid},
+				       {.kind = CELL_TEXT, .text = service->text}};
 	const struct table table = {
 		.names = {BYTES("NAME"), BYTES("PUT"), BYTES("UID"), BYTES("FILE")},
 		.column_count = 4,
 		.row_count = 1,
-		.cells = cell};
+		.cells = cells};
 
 	render_table(&table, format, true);
-	return EXIT_OK;
 }
 
-/* As it was written. */
-static int show(struct client *c, const char *name, enum output_format format)
+static int run_show(struct command_context *ctx)
 {
-	struct service_record s;
+	struct service_record service;
 	struct bytes body;
-	int code = ask(c, RPC_SERVICE, name, NULL, &body);
+	int code = call_service(ctx, RPC_SERVICE, NULL, &body);
 
 	if (code != EXIT_OK)
 		return code;
-	if (service_record_decode(body, &s) != OK)
-		return fail(EXIT_ERROR, "the answer could not be read");
-	if (format > FORMAT_WIDE)
-		return show_fields(name, &s, format);
-	render_text(s.text);
+	if (service_record_decode(body, &service) != OK)
+		return fail_bad_response();
+	if (output_format_is_table(ctx->format))
+		render_text(service.text);
+	else
+		print_record(ctx->line->arguments[0], &service, ctx->format);
 	return EXIT_OK;
 }
 
-static int list(struct client *c, enum output_format format)
+static int run_put(struct command_context *ctx)
 {
 	struct bytes body;
-	int code = client_call_or_fail(c, RPC_SERVICES, BYTES("\x90"), &body);
 
-	return code == EXIT_OK ? render_listing(body, format, false) : code;
+	return call_service(ctx, RPC_SERVICE_PUT, ctx->line->arguments[1], &body);
 }
 
-static int act(struct client *c, int count, char **rest, enum output_format format)
+static int run_remove(struct command_context *ctx)
 {
-	const char *method = count ? rest[0] : "list";
 	struct bytes body;
 
-	if (!strcmp(method, "list") && count <= 1)
-		return list(c, format);
-	if (!strcmp(method, "show") && count == 2)
-		return show(c, rest[1], format);
-	if (!strcmp(method, "remove") && count == 2)
-		return ask(c, RPC_SERVICE_REMOVE, rest[1], NULL, &body);
-	if (!strcmp(method, "put") && count == 3)
-		return ask(c, RPC_SERVICE_PUT, rest[1], &(struct job_source){.file = rest[2]},
-			   &body);
-	return fail(EXIT_USAGE, "%s", usage);
+	return call_service(ctx, RPC_SERVICE_REMOVE, NULL, &body);
 }
 
-int service_command(int argc, char **argv)
+static int run_list(struct command_context *ctx)
 {
-	return client_act(argc, argv, act);
+	return command_show_listing(ctx, RPC_SERVICES, RPC_NO_ARGUMENTS);
 }
+
+static const struct command subcommands[] = {
+	{
+		.name = "put",
+		.summary = "Create or replace a service",
+		.description = "The job file is validated first. It cannot refer to secrets.",
+		.arguments = {{.name = "NAME",
+			       .help = "Name of the service",
+			       .kind = VALUE_SERVICE},
+			      {.name = "FILE",
+			       .help = "Job file, or - for stdin",
+			       .kind = VALUE_FILE,
+			       .verbatim = true}},
+		.examples = {"printf '[job]\\nrun = hostname\\n' | witan service put hello -",
+			     "witan run service:hello"},
+		.run = run_put,
+	},
+	{
+		.name = "list",
+		.summary = "List the services (the default)",
+		.options = {output_options},
+		.examples = {"witan service list"},
+		.run = run_list,
+	},
+	{
+		.name = "show",
+		.summary = "Print a service's job file",
+		.arguments = {{.name = "NAME",
+			       .help = "Name of the service",
+			       .kind = VALUE_SERVICE}},
+		.options = {output_options},
+		.examples = {"witan service show hello"},
+		.run = run_show,
+	},
+	{
+		.name = "remove",
+		.summary = "Remove a service",
+		.description = "Refused while a calendar entry uses the service.",
+		.arguments = {{.name = "NAME",
+			       .help = "Name of the service",
+			       .kind = VALUE_SERVICE}},
+		.examples = {"witan service remove hello"},
+		.run = run_remove,
+	},
+	{0},
+};
+
+const struct command service_command = {
+	.name = "service",
+	.summary = "Manage job files stored in the cluster",
+	.description = "A service is a named job file. Run it with `witan run service:NAME`.",
+	.options = {output_options},
+	.examples = {"witan service list"},
+	.subcommands = subcommands,
+	.run = run_list,
+};

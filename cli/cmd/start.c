@@ -11,8 +11,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cli/base/command.h"
 #include "cli/base/files.h"
+#include "cli/base/settings.h"
+#include "cli/cmd/commands.h"
+#include "cli/cmd/common.h"
 #include "cli/setup/address.h"
 #include "cli/setup/key_files.h"
 #include "core/base/must.h"
@@ -20,17 +22,13 @@
 #include "core/proto/rpc.h"
 #include "net/os/log_output.h"
 #include "net/uv/loop.h"
-#include "sched/keeper/os/daemon.h"
 #include "sched/keeper/os/delegation.h"
 #include "sched/keeper/os/file_owner.h"
 
 struct agent {
 	struct log_output log;
 	struct config *config;
-	/* what it was started with */
-	const char *role;
-	int argc;
-	char **argv;
+	const struct command_context *ctx; /* a reload applies the same flags again */
 };
 
 static void write_log(void *context, enum log_level level, uint64_t wall_us, const char *fields,
@@ -58,7 +56,8 @@ static bool reload(void *context, uint64_t wall_us)
 	must(loaded);
 	/* For log rotation. On failure, logging continues to the old file. */
 	(void)!log_output_reopen(&agent->log);
-	if (settings_again(loaded, agent->role, agent->argc, agent->argv, error)) {
+	if (settings_reload(loaded, agent->ctx->line->root, agent->ctx->argc, agent->ctx->argv,
+			    error)) {
 		set_default_name(loaded);
 		config_reload(agent->config, loaded, &changes);
 		agent->log.max_level = (enum log_level)agent->config->log_level;
@@ -89,11 +88,10 @@ static int check_job_user(const char *name)
 	const struct passwd *user = name[0] ? getpwnam(name) : NULL;
 
 	if (name[0] && !user)
-		return fail(EXIT_CONFIG, "job_user: there is no user `%s` here", name);
+		return fail(EXIT_CONFIG, "job_user: user `%s` does not exist", name);
 	if (user && user->pw_uid != geteuid() && geteuid() != 0)
 		return fail(EXIT_CONFIG,
-			    "job_user: jobs can run as `%s` only where the node runs as root",
-			    name);
+			    "job_user: jobs can run as `%s` only if the node runs as root", name);
 	return EXIT_OK;
 }
 
@@ -105,11 +103,11 @@ static int prepare_data_dir(const char *data_dir, char root[PATH_MAX])
 	    realpath(data_dir, root))
 		return EXIT_OK;
 	if (errno == EACCES)
-		hint = ": run as root or as user witan, or name another by --data_dir";
+		hint = "; run as root or as user witan, or choose another --data_dir";
 	else if (errno == EROFS)
-		hint = ": mount it to be written";
-	return fail(errno == EACCES ? EXIT_DENIED : EXIT_CONFIG,
-		    "data_dir %s can not be used: %s%s", data_dir, strerror(errno), hint);
+		hint = "; mount it read-write";
+	return fail(errno == EACCES ? EXIT_DENIED : EXIT_CONFIG, "cannot use data_dir %s: %s%s",
+		    data_dir, strerror(errno), hint);
 }
 
 static int run_node(struct agent *agent)
@@ -146,7 +144,7 @@ static int run_node(struct agent *agent)
 			    (enum log_level)config->log_level, error) != OK)
 		return fail(EXIT_CONFIG, "%s", error);
 
-	struct loop_options start = {
+	struct loop_options options = {
 		.ops = &loop_node_ops,
 		.config = config,
 		.identity = &identity,
@@ -160,52 +158,52 @@ static int run_node(struct agent *agent)
 		.log = write_log,
 		.reload = reload,
 	};
-	while ((code = loop_run(&start)) == EXIT_RESTART)
-		start.self_restarted = true;
+	while ((code = loop_run(&options)) == EXIT_RESTART)
+		options.self_restarted = true;
 	log_output_close(&agent->log);
 	keyring_wipe(&keyring);
 	sodium_memzero(&identity, sizeof(identity));
 	return code;
 }
 
-static int node_here(const char *role, int argc, char **argv)
+static int run_start(struct command_context *ctx)
 {
-	static struct config config; /* tens of KiB: not for the stack */
-	struct agent agent = {.config = &config, .role = role, .argc = argc, .argv = argv};
-	char error[CONFIG_ERROR_MAX];
-	char **rest = NULL;
-	int count = 0;
-	int code = settings_load(&config, role, argc, argv, &rest, &count);
+	struct agent agent = {.config = ctx->config, .ctx = ctx};
 
-	if (code == EXIT_OK && count > 0) {
-		if (rest[0][0] == '-') {
-			config_error_unknown_flag(rest[0], error);
-			code = fail(EXIT_USAGE, "%s", error);
-		} else {
-			code = fail(EXIT_USAGE, "a node takes flags only, not `%s`", rest[0]);
-		}
-	}
-	free(rest);
-	return code == EXIT_OK ? run_node(&agent) : code;
+	return run_node(&agent);
 }
 
-int scheduler_command(int argc, char **argv)
-{
-	return node_here("scheduler", argc, argv);
-}
+const struct command scheduler_command = {
+	.name = "scheduler",
+	.alias = "server",
+	.summary = "Run a scheduler in the foreground",
+	.description = "A scheduler replicates the cluster state and can become the director. The "
+		       "machine needs the cluster key from `witan init` or `witan join`.",
+	.examples = {"sudo witan scheduler --seeds=10.0.0.1,10.0.0.2"},
+	.role = "scheduler",
+	.run = run_start,
+	.settings = SETTINGS_NODE,
+	.lists_settings = true,
+};
 
-int worker_command(int argc, char **argv)
-{
-	return node_here("worker", argc, argv);
-}
+const struct command worker_command = {
+	.name = "worker",
+	.alias = "runner",
+	.summary = "Run a worker in the foreground",
+	.description = "A worker runs the jobs that the director assigns to it. The machine needs "
+		       "the cluster key from `witan join`.",
+	.examples = {"sudo witan worker --seeds=10.0.0.1 --slots=4 --labels=disk=ssd"},
+	.role = "worker",
+	.run = run_start,
+	.settings = SETTINGS_NODE,
+	.lists_settings = true,
+};
 
-int start_command(int argc, char **argv)
-{
-	return node_here(NULL, argc, argv);
-}
-
-int keeper_command(int argc, char **argv)
-{
-	/* It counts from its own name, as a program does. */
-	return keeper_main(argc + 1, argv - 1);
-}
+const struct command start_command = {
+	.name = "start",
+	.summary = "Run a node in the foreground, in its configured role",
+	.examples = {"sudo witan start --log_level=debug"},
+	.run = run_start,
+	.settings = SETTINGS_NODE,
+	.lists_settings = true,
+};

@@ -2,17 +2,14 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cli/base/command.h"
-#include "cli/client/local.h"
+#include "cli/cmd/commands.h"
+#include "cli/cmd/common.h"
 #include "cli/format/listing_reader.h"
-#include "cli/format/render.h"
 #include "core/base/limits.h"
 #include "sched/proto/self_test.h"
 
-#define STATUS_WAIT_MS 10000
-#define STATE_WAIT_MS  2000 /* short, because the other fields are useful without it */
-
-static const uint8_t no_arguments[] = {0x90};
+#define STATUS_TIMEOUT_MS 10000
+#define ROLE_TIMEOUT_MS   2000 /* short, because the other fields are useful without it */
 
 /* Only schedulers know the state of the director role. If the local node leaves it empty, fill it
  * in from a scheduler, or else with the error. */
@@ -20,8 +17,8 @@ static int fetch_status(struct client *c, struct buffer *row)
 {
 	char state[256], held[256];
 	const struct row_default defaults[] = {{"state", state}, {"held", held}, {0}};
-	struct bytes none = bytes_of(no_arguments, sizeof(no_arguments)), body;
-	int code = client_call(c, RPC_STATUS, id_none, none, STATUS_WAIT_MS, &body);
+	struct bytes body;
+	int code = client_call(c, RPC_STATUS, id_none, RPC_NO_ARGUMENTS, STATUS_TIMEOUT_MS, &body);
 
 	if (code != EXIT_OK)
 		return code;
@@ -30,7 +27,8 @@ static int fetch_status(struct client *c, struct buffer *row)
 	if (!row_text(body, 0, "state", state, sizeof(state)) || state[0])
 		return EXIT_OK;
 	held[0] = '\0';
-	if (client_call(c, RPC_DIRECTOR_STATUS, id_none, none, STATE_WAIT_MS, &body) == EXIT_OK) {
+	if (client_call(c, RPC_DIRECTOR_STATUS, id_none, RPC_NO_ARGUMENTS, ROLE_TIMEOUT_MS,
+			&body) == EXIT_OK) {
 		(void)row_text(body, 0, "STATE", state, sizeof(state));
 		(void)row_text(body, 0, "HELD", held, sizeof(held));
 	} else {
@@ -46,16 +44,20 @@ static int fetch_status(struct client *c, struct buffer *row)
 /* For readiness probes. Depends on the local node only. */
 static int check_ready(struct client *c)
 {
-	char ready[8], result[16], detail[SELF_TEST_DETAIL_MAX];
+	char result[16], detail[SELF_TEST_DETAIL_MAX];
+	struct table table;
 	struct bytes body;
-	int code = client_call(c, RPC_STATUS, id_none, bytes_of(no_arguments, sizeof(no_arguments)),
-			       STATUS_WAIT_MS, &body);
+	int code = client_call(c, RPC_STATUS, id_none, RPC_NO_ARGUMENTS, STATUS_TIMEOUT_MS, &body);
 
 	if (code != EXIT_OK)
 		return fail(code, "%s", c->error);
-	if (!row_text(body, 0, "ready", ready, sizeof(ready)))
+	if (table_decode(body, &table) != OK)
+		return fail_bad_response();
+	const struct listing_cell ready = table_get(&table, 0, "ready");
+	table_fini(&table);
+	if (ready.kind != CELL_BOOL)
 		return fail(EXIT_ERROR, "the running node is too old for --ready; restart it");
-	if (strcmp(ready, "yes") == 0) {
+	if (ready.number) {
 		puts("ready");
 		return EXIT_OK;
 	}
@@ -69,25 +71,34 @@ static int check_ready(struct client *c)
 		    "not ready: the node has not reached a director; see `witan doctor`");
 }
 
-static int status(struct client *c, int count, char **rest, enum output_format format)
+static int run_status(struct command_context *ctx)
 {
+	struct client *c = ctx->client;
 	struct buffer row;
 
-	if (count == 1 && strcmp(rest[0], "--ready") == 0)
+	if (option_is_set(ctx->line, "--ready"))
 		return check_ready(c);
-	if (count > 0)
-		return fail(EXIT_USAGE, "`witan status` takes no `%s`", rest[0]);
 	buffer_init(&row, FRAME_MAX);
 	int code = fetch_status(c, &row);
 	if (code == EXIT_OK)
-		code = render_listing(buffer_bytes(&row), format, true);
+		code = render_listing(buffer_bytes(&row), ctx->format, true);
 	else
-		fail(code, "%s", c->error[0] ? c->error : "the answer could not be read");
+		fail(code, "%s", c->error[0] ? c->error : BAD_RESPONSE_MESSAGE);
 	buffer_fini(&row);
 	return code;
 }
 
-int status_command(int argc, char **argv)
-{
-	return client_act(argc, argv, status);
-}
+static const struct command_option options[] = {
+	{.name = "--ready",
+	 .help = "Readiness probe: exit with 0 once the node has joined a cluster and, on a "
+		 "worker, can start jobs; with 75 before it has joined"},
+	{0},
+};
+
+const struct command status_command = {
+	.name = "status",
+	.summary = "Show the status of the local node",
+	.options = {options, output_options},
+	.examples = {"witan status", "witan status --ready"},
+	.run = run_status,
+};

@@ -4,13 +4,13 @@
 #include <string.h>
 
 #include "cli/base/clock.h"
-#include "cli/base/command.h"
-#include "cli/client/local.h"
+#include "cli/cmd/commands.h"
+#include "cli/cmd/common.h"
 #include "cli/cmd/recovery.h"
 #include "cli/format/listing_reader.h"
-#include "cli/format/render.h"
 #include "core/base/must.h"
 #include "core/proto/listing.h"
+#include "core/proto/status_values.h"
 
 #define STATUS_TIMEOUT_MS 6000 /* long enough to detect a dead node */
 #define REPLICAS_MAX      64u
@@ -30,22 +30,21 @@ struct replica_list {
 	uint32_t count;
 };
 
-static void collect_schedulers(struct bytes members, struct replica_list *replicas)
+static void collect_schedulers(const struct table *members, struct replica_list *replicas)
 {
 	char roles[64], state[32], id[ID_TEXT_LEN + 1];
 
-	for (uint32_t row = 0; replicas->count < REPLICAS_MAX; row++) {
+	for (uint32_t row = 0; row < members->row_count && replicas->count < REPLICAS_MAX; row++) {
 		struct replica *replica = &replicas->items[replicas->count];
-		if (!row_text(members, row, "id", id, sizeof(id)))
-			return;
-		if (!row_text(members, row, "roles", roles, sizeof(roles)) ||
-		    !strstr(roles, "scheduler") ||
-		    !row_text(members, row, "state", state, sizeof(state)) ||
-		    (strcmp(state, "alive") != 0 && strcmp(state, "suspect") != 0) ||
+
+		table_text(members, row, "roles", roles, sizeof(roles));
+		table_text(members, row, "state", state, sizeof(state));
+		table_text(members, row, "id", id, sizeof(id));
+		if (!roles_text_has_scheduler(roles) || !member_text_is_live(state) ||
 		    id_parse(id, &replica->id) != OK)
 			continue;
-		(void)row_text(members, row, "name", replica->name, sizeof(replica->name));
-		snprintf(replica->error, sizeof(replica->error), "it did not answer");
+		table_text(members, row, "name", replica->name, sizeof(replica->name));
+		snprintf(replica->error, sizeof(replica->error), "no response");
 		buffer_init(&replica->row, FRAME_MAX);
 		replicas->count++;
 	}
@@ -79,14 +78,13 @@ static bool has_pending(const struct replica_list *replicas)
 /* Query in parallel, so that an unresponsive scheduler does not delay the others. */
 static void fetch_statuses(struct client *c, struct replica_list *replicas)
 {
-	static const uint8_t none[] = {0x90};
 	int64_t deadline_ms = monotonic_ms() + STATUS_TIMEOUT_MS;
 	struct rpc_response response;
 	uint64_t request_id;
 
 	for (uint32_t i = 0; i < replicas->count; i++)
 		replicas->items[i].request_id =
-			client_send(c, RPC_STORE_STATUS, replicas->items[i].id, bytes_of(none, 1));
+			client_send(c, RPC_STORE_STATUS, replicas->items[i].id, RPC_NO_ARGUMENTS);
 	while (c->fd >= 0 && has_pending(replicas) && monotonic_ms() < deadline_ms)
 		if (client_receive(c, (int)(deadline_ms - monotonic_ms()), &request_id, &response))
 			handle_response(replicas, request_id, &response);
@@ -105,7 +103,6 @@ static int print_replicas(struct replica_list *replicas, enum output_format form
 	static const char *const names[] = {"side",    "node",    "director",    "since",
 					    "waiting", "running", "ended",       "last_entry",
 					    "changed", "+store",  "+generation", NULL};
-	struct buffer encoded;
 	struct listing_builder listing;
 
 	qsort(replicas->items, replicas->count, sizeof(replicas->items[0]), compare_by_side);
@@ -113,52 +110,74 @@ static int print_replicas(struct replica_list *replicas, enum output_format form
 	for (uint32_t i = 0; i < replicas->count; i++) {
 		const struct replica *replica = &replicas->items[i];
 		if (!replica->side[0])
-			fail(EXIT_ERROR, "%s does not say what it holds: %s", replica->name,
+			fail(EXIT_ERROR, "cannot get the store status of %s: %s", replica->name,
 			     replica->error);
 		for (uint32_t n = 0; replica->side[0] && names[n]; n++)
 			row_copy_cell(buffer_bytes(&replica->row), 0,
 				      names[n] + (names[n][0] == '+'), &listing);
 	}
-	buffer_init(&encoded, FRAME_MAX);
-	int code = listing_encode(&listing, &encoded) == OK
-			   ? render_listing(buffer_bytes(&encoded), format, false)
-			   : fail(EXIT_ERROR, "the list is too long");
-	buffer_fini(&encoded);
+	int code = render_builder(&listing, format, false);
 	listing_fini(&listing);
 	return code;
 }
 
-static int show_replicas(struct client *c, enum output_format format)
+static int run_store(struct command_context *ctx)
 {
-	static const uint8_t view[] = {0x91, VIEW_ALL};
-	struct replica_list *replicas = calloc(1, sizeof(*replicas));
-	struct bytes members;
+	struct table members;
+	int code = command_fetch_members(ctx, &members);
 
+	if (code != EXIT_OK)
+		return code;
+	struct replica_list *replicas = calloc(1, sizeof(*replicas));
 	must(replicas);
-	int code = client_call_or_fail(c, RPC_MEMBERS, bytes_of(view, sizeof(view)), &members);
-	if (code == EXIT_OK) {
-		collect_schedulers(members, replicas);
-		fetch_statuses(c, replicas);
-		code = print_replicas(replicas, format);
-	}
+	collect_schedulers(&members, replicas);
+	table_fini(&members);
+	fetch_statuses(ctx->client, replicas);
+	code = print_replicas(replicas, ctx->format);
 	for (uint32_t i = 0; i < replicas->count; i++)
 		buffer_fini(&replicas->items[i].row);
 	free(replicas);
 	return code;
 }
 
-static int store(struct client *c, int count, char **rest, enum output_format format)
+/* Show both sides first, so that the operator can compare them before confirming. */
+static int run_retire(struct command_context *ctx)
 {
-	if (count > 0 && strcmp(rest[0], "retire") != 0)
-		return fail(EXIT_USAGE, "`witan store` takes retire, not `%s`", rest[0]);
-	int code = show_replicas(c, format);
-	if (code != EXIT_OK || count == 0)
+	int code = run_store(ctx);
+
+	if (code != EXIT_OK)
 		return code;
 	putchar('\n');
-	return retire_store(c, count - 1, rest + 1);
+	return recovery_confirm(ctx, RPC_RETIRE);
 }
 
-int store_command(int argc, char **argv)
-{
-	return client_act(argc, argv, store);
-}
+static const struct command subcommands[] = {
+	{
+		.name = "retire",
+		.summary = "Resolve a split brain by retiring one side",
+		.description = "When two stores or two generations of a store meet, run this on a "
+			       "scheduler of the side to keep. The other side's schedulers set "
+			       "their state aside and join this one. Shows both sides and asks for "
+			       "confirmation.",
+		.arguments = {{.name = "SIDE",
+			       .help = "The side to retire, from the SIDE column of `witan store`",
+			       .max_len = NAME_MAX_LEN}},
+		.options = {yes_options, output_options},
+		.examples = {"witan store retire 5b8c4874"},
+		.run = run_retire,
+	},
+	{0},
+};
+
+const struct command store_command = {
+	.name = "store",
+	.summary = "Show replica status, or resolve a split brain",
+	.description =
+		"Without a subcommand, shows for each scheduler its side, the director of that "
+		"side, the numbers of waiting, running and ended jobs, the last log entry and the "
+		"time of the last change. More than one side means a split brain.",
+	.options = {output_options},
+	.examples = {"witan store"},
+	.subcommands = subcommands,
+	.run = run_store,
+};

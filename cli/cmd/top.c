@@ -3,31 +3,30 @@
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <termios.h>
 #include <unistd.h>
 
-#include "cli/base/command.h"
-#include "cli/client/local.h"
+#include "cli/cmd/commands.h"
+#include "cli/cmd/common.h"
 #include "cli/cmd/top_view.h"
-#include "cli/format/render.h"
 #include "cli/format/terminal.h"
 #include "core/base/must.h"
-#include "core/base/pack.h"
+#include "core/proto/node_rpc.h"
+#include "sched/api/columns.h"
 #include "sched/api/jobs.h"
 
 #define RESPONSE_TIMEOUT_MS 2000
 #define REFRESH_INTERVAL_MS 1000
-#define PIPE_ROWS           1000u
+#define PIPE_ROWS           1000u /* assumed height when stdout is not a terminal */
 
-enum part { MEMBERS, DIRECTOR, WORKERS, STORE, JOBS, PARTS };
+enum part { PART_MEMBERS, PART_DIRECTOR, PART_WORKERS, PART_STORE, PART_JOBS, PART_COUNT };
 
 struct top {
-	struct client client;
-	struct buffer listings[PARTS]; /* the last successful responses */
-	uint32_t rows;                 /* terminal height */
-	char error[200];               /* empty if the last refresh succeeded */
+	struct client *client;
+	struct buffer listings[PART_COUNT]; /* the last successful responses */
+	uint32_t rows;                      /* terminal height */
+	char error[200];                    /* empty if the last refresh succeeded */
 };
 
 static volatile sig_atomic_t quit_requested;
@@ -40,56 +39,44 @@ static void on_quit_signal(int signal_number)
 
 /* --- fetching --- */
 
-static struct id director_id(const struct top *top)
-{
-	char text[ID_TEXT_LEN + 1];
-	struct id id = id_none;
-	struct table table;
-
-	if (table_decode(buffer_bytes(&top->listings[DIRECTOR]), &table) != OK)
-		return id_none;
-	if (!table.row_count ||
-	    id_parse(table_text(&table, 0, "DIRECTOR", text, sizeof(text)), &id) != OK)
-		id = id_none;
-	table_fini(&table);
-	return id;
-}
-
 static void encode_arguments(const struct top *top, enum part part, struct buffer *out)
 {
 	const struct job_list_request jobs = {.all = true, .limit = top->rows};
-	struct pack p;
+	const struct members_request members = {.view = VIEW_ALL};
+	enum err err;
 
-	if (part == JOBS) {
-		enum err err = job_list_request_encode(&jobs, out);
-		must(err == OK);
-		return;
-	}
-	pack_init(&p, out);
-	pack_array(&p, part == MEMBERS);
-	if (part == MEMBERS)
-		pack_u64(&p, VIEW_ALL);
-	must(pack_err(&p) == OK);
+	if (part == PART_JOBS)
+		err = job_list_request_encode(&jobs, out);
+	else if (part == PART_MEMBERS)
+		err = members_request_encode(&members, out);
+	else
+		err = buffer_append(out, RPC_NO_ARGUMENTS);
+	must(err == OK);
+}
+
+static struct id director_id(const struct top *top)
+{
+	return row_id(buffer_bytes(&top->listings[PART_DIRECTOR]), 0, "DIRECTOR");
 }
 
 /* Stops at the first request that fails, and returns its exit code. */
 static int refresh(struct top *top)
 {
-	static const enum rpc_method method[PARTS] = {RPC_MEMBERS, RPC_DIRECTOR_STATUS, RPC_WORKERS,
-						      RPC_STORE_STATUS, RPC_JOBS};
+	static const enum rpc_method methods[PART_COUNT] = {
+		RPC_MEMBERS, RPC_DIRECTOR_STATUS, RPC_WORKERS, RPC_STORE_STATUS, RPC_JOBS};
 	int code = EXIT_OK;
 
 	top->error[0] = '\0';
-	for (enum part i = 0; i < PARTS && code == EXIT_OK; i++) {
-		struct id node = i == STORE ? director_id(top) : id_none;
+	for (enum part i = 0; i < PART_COUNT && code == EXIT_OK; i++) {
+		struct id node = i == PART_STORE ? director_id(top) : id_none;
 		struct buffer arguments;
 		struct bytes body;
 
-		if (i == STORE && id_is_none(node))
+		if (i == PART_STORE && id_is_none(node))
 			continue;
 		buffer_init(&arguments, 64);
 		encode_arguments(top, i, &arguments);
-		code = client_call(&top->client, method[i], node, buffer_bytes(&arguments),
+		code = client_call(top->client, methods[i], node, buffer_bytes(&arguments),
 				   RESPONSE_TIMEOUT_MS, &body);
 		buffer_fini(&arguments);
 		if (code != EXIT_OK)
@@ -99,7 +86,7 @@ static int refresh(struct top *top)
 		must(err == OK);
 	}
 	if (code != EXIT_OK)
-		snprintf(top->error, sizeof(top->error), "%s", top->client.error);
+		snprintf(top->error, sizeof(top->error), "%s", top->client->error);
 	return code;
 }
 
@@ -137,8 +124,8 @@ static void draw_nodes(const struct top_view *view, uint32_t max_rows)
 /* Show only as many columns as fit a typical terminal. */
 static void draw_jobs(struct table *jobs, uint32_t max_rows)
 {
-	static const char *const shown[] = {"ID",     "NAME", "STATE", "STEP",
-					    "WORKER", "CODE", "AGE",   NULL};
+	static const char *const shown[] = {COLUMN_ID,     COLUMN_NAME, COLUMN_STATE, COLUMN_STEP,
+					    COLUMN_WORKER, COLUMN_CODE, COLUMN_AGE,   NULL};
 
 	for (uint32_t i = 0; i < jobs->column_count; i++) {
 		uint32_t k = 0;
@@ -162,11 +149,11 @@ static void draw(const struct top *top)
 	struct top_view view;
 	struct table jobs;
 
-	decode_part(top, MEMBERS, &view.members);
-	decode_part(top, DIRECTOR, &view.director);
-	decode_part(top, WORKERS, &view.workers);
-	decode_part(top, STORE, &view.store);
-	decode_part(top, JOBS, &jobs);
+	decode_part(top, PART_MEMBERS, &view.members);
+	decode_part(top, PART_DIRECTOR, &view.director);
+	decode_part(top, PART_WORKERS, &view.workers);
+	decode_part(top, PART_STORE, &view.store);
+	decode_part(top, PART_JOBS, &jobs);
 	top_view_print_summary(&view, stdout);
 	puts(top->error);
 	nodes = view.members.row_count < available / 2 ? view.members.row_count : available / 2;
@@ -213,8 +200,8 @@ static void run_interactive(struct top *top)
 	fputs("\033[?1049h\033[?25l\033[?7l", stdout);
 	do {
 		top->rows = terminal_rows();
-		if (top->client.fd < 0)
-			(void)client_reconnect(&top->client, 0);
+		if (top->client->fd < 0)
+			(void)client_reconnect(top->client, 0);
 		(void)refresh(top);
 		fputs("\033[H\033[J", stdout);
 		draw(top);
@@ -225,32 +212,42 @@ static void run_interactive(struct top *top)
 		tcsetattr(STDIN_FILENO, TCSANOW, &saved);
 }
 
-int top_command(int argc, char **argv)
+/* Prints whatever could be fetched, even on failure. */
+static int run_once(struct top *top)
 {
-	struct top top = {.client.fd = -1, .rows = PIPE_ROWS};
-	struct config config;
-	char **rest = NULL;
-	int count = 0;
-	int code = client_settings(&config, argc, argv, &rest, &count);
+	int code = refresh(top);
 
-	for (int i = 0; i < PARTS; i++)
-		buffer_init(&top.listings[i], FRAME_MAX);
-	if (code == EXIT_OK && count > 0)
-		code = fail(EXIT_USAGE, "`witan top` takes no `%s`", rest[0]);
-	else if (code == EXIT_OK && (code = client_open(&top.client, &config)) != EXIT_OK)
-		fail(code, "%s", top.client.error);
-	else if (code == EXIT_OK && isatty(STDOUT_FILENO))
-		run_interactive(&top);
-	else if (code == EXIT_OK) {
-		code = refresh(&top);
-		if (code != EXIT_OK)
-			fail(code, "%s", top.client.error);
-		top.error[0] = '\0';
-		draw(&top);
-	}
-	for (int i = 0; i < PARTS; i++)
-		buffer_fini(&top.listings[i]);
-	client_close(&top.client);
-	free(rest);
+	if (code != EXIT_OK)
+		fail(code, "%s", top->error);
+	top->error[0] = '\0';
+	draw(top);
 	return code;
 }
+
+static int run_top(struct command_context *ctx)
+{
+	struct top top = {.client = ctx->client, .rows = PIPE_ROWS};
+	int code = command_connect(ctx);
+
+	if (code != EXIT_OK)
+		return code;
+	for (int i = 0; i < PART_COUNT; i++)
+		buffer_init(&top.listings[i], FRAME_MAX);
+	if (isatty(STDOUT_FILENO))
+		run_interactive(&top);
+	else
+		code = run_once(&top);
+	for (int i = 0; i < PART_COUNT; i++)
+		buffer_fini(&top.listings[i]);
+	return code;
+}
+
+const struct command top_command = {
+	.name = "top",
+	.summary = "Show a live overview of the cluster",
+	.description =
+		"Shows the director, the nodes, slot usage and the newest jobs, refreshed every "
+		"second. Press q to quit. If stdout is not a terminal, prints the overview once.",
+	.examples = {"witan top"},
+	.run = run_top,
+};

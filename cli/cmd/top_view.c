@@ -4,6 +4,11 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "cli/format/worker_row.h"
+#include "core/proto/status_values.h"
+#include "sched/api/cells.h"
+#include "sched/api/columns.h"
+
 const char *const top_view_columns[] = {"NODE", "ROLE", "STATE", "WORKER", "SLOTS", "HEARD", NULL};
 
 #define CELL_TEXT_MAX 160u
@@ -21,11 +26,12 @@ static void print_director(const struct table *director, FILE *out)
 		survives[CELL_TEXT_MAX];
 
 	if (director->row_count == 0)
-		fputs("who directs is not known here", out);
-	else if (!strcmp(first_row_text(director, "DIRECTOR NAME", name), "-"))
-		fprintf(out, "nobody directs: %s", first_row_text(director, "STATE", state));
+		fputs("director unknown", out);
+	else if (table_get(director, 0, "DIRECTOR NAME").text.len == 0)
+		fprintf(out, "no director: %s", first_row_text(director, "STATE", state));
 	else
-		fprintf(out, "%s directs since %s: %s, %s", name,
+		fprintf(out, "director %s since %s: %s, %s",
+			first_row_text(director, "DIRECTOR NAME", name),
 			first_row_text(director, "SINCE", since),
 			first_row_text(director, "STATE", state),
 			first_row_text(director, "SURVIVES", survives));
@@ -40,23 +46,21 @@ void top_view_print_summary(const struct top_view *view, FILE *out)
 	print_director(&view->director, out);
 	for (uint32_t i = 0; i < view->members.row_count; i++)
 		alive += !strcmp(table_text(&view->members, i, "state", text, CELL_TEXT_MAX),
-				 "alive");
+				 MEMBER_TEXT_ALIVE);
 	for (uint32_t i = 0; i < view->workers.row_count; i++) {
-		uint32_t u, s;
+		struct slots_cell cell;
 
-		if (!strcmp(table_text(&view->workers, i, "STATE", text, CELL_TEXT_MAX),
-			    "connected") &&
-		    sscanf(table_text(&view->workers, i, "SLOTS", text, CELL_TEXT_MAX),
-			   "%" SCNu32 "/%" SCNu32, &u, &s) == 2) {
-			used += u;
-			slots += s;
+		table_text(&view->workers, i, COLUMN_SLOTS, text, sizeof(text));
+		if (worker_row_accepts_jobs(&view->workers, i) && slots_cell_parse(text, &cell)) {
+			used += cell.used;
+			slots += cell.total;
 		}
 	}
 	fprintf(out,
 		"%" PRIu32 " of %" PRIu32 " nodes alive; %" PRIu32 " of %" PRIu32 " slots used",
 		alive, view->members.row_count, used, slots);
 	if (view->store.row_count)
-		fprintf(out, "; jobs: %s wait, %s run, %s ended",
+		fprintf(out, "; jobs: %s waiting, %s running, %s ended",
 			first_row_text(&view->store, "waiting", text),
 			first_row_text(&view->store, "running", running),
 			first_row_text(&view->store, "ended", ended));
@@ -81,7 +85,7 @@ void top_view_list_nodes(const struct top_view *view, uint32_t max, struct listi
 	for (uint32_t i = 0; i < view->members.row_count && i < max; i++) {
 		table_text(&view->members, i, "id", id, CELL_TEXT_MAX);
 		uint32_t replica = table_find_row(&view->director, "MEMBER", id);
-		uint32_t worker = table_find_row(&view->workers, "ID", id);
+		uint32_t worker = table_find_row(&view->workers, COLUMN_ID, id);
 
 		copy_cell(&view->members, i, "name", listing);
 		if (replica < view->director.row_count)
@@ -89,8 +93,8 @@ void top_view_list_nodes(const struct top_view *view, uint32_t max, struct listi
 		else
 			copy_cell(&view->members, i, "roles", listing);
 		copy_cell(&view->members, i, "state", listing);
-		copy_cell(&view->workers, worker, "STATE", listing);
-		copy_cell(&view->workers, worker, "SLOTS", listing);
-		copy_cell(&view->workers, worker, "LAST HEARD", listing);
+		copy_cell(&view->workers, worker, COLUMN_STATE, listing);
+		copy_cell(&view->workers, worker, COLUMN_SLOTS, listing);
+		copy_cell(&view->workers, worker, COLUMN_LAST_HEARD, listing);
 	}
 }

@@ -9,6 +9,7 @@
 #include "core/base/limits.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
+#include "sched/api/columns.h"
 
 enum err table_decode(struct bytes encoded, struct table *table)
 {
@@ -133,8 +134,8 @@ uint32_t table_find_row(const struct table *table, const char *column, const cha
 /* Columns that change merely because time passes. */
 static bool is_elapsed_time_column(struct bytes name)
 {
-	static const char *const names[] = {"since_s",    "AGE",      "LAST HEARD",
-					    "LEASE OVER", "answered", "next"};
+	static const char *const names[] = {"since_s",         COLUMN_AGE, COLUMN_LAST_HEARD,
+					    COLUMN_LEASE_OVER, "answered", "next"};
 
 	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
 		if (bytes_equal(name, bytes_str(names[i])))
@@ -177,7 +178,7 @@ static uint32_t find_id_column(const struct table *table)
 {
 	for (uint32_t i = 0; i < table->column_count; i++)
 		if (bytes_equal(table->names[i], BYTES("id")) ||
-		    bytes_equal(table->names[i], BYTES("ID")))
+		    bytes_equal(table->names[i], BYTES(COLUMN_ID)))
 			return i;
 	return LISTING_COLUMNS_MAX;
 }

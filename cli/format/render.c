@@ -6,7 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cli/base/command.h"
+#include "cli/base/fail.h"
 #include "cli/format/terminal.h"
 #include "core/base/id.h"
 #include "core/base/must.h"
@@ -18,40 +18,14 @@
 #define COLUMN_GAP    2u
 #define SHORT_ID_LEN  8u
 
-int show_flag(int *argc, char **argv, enum output_format *format)
-{
-	static const char *const words[] = {"table", "wide", "json", "jsonl", "name", NULL};
-	int kept = 0;
+const char *const output_format_names[] = {"table", "wide", "json", "jsonl", "name", NULL};
 
-	*format = FORMAT_TABLE;
-	for (int i = 0; i < *argc; i++) {
-		const char *word = NULL;
-		if (!strcmp(argv[i], "--")) { /* a command's own words */
-			while (i < *argc)
-				argv[kept++] = argv[i++];
-			break;
-		}
-		if (!strcmp(argv[i], "-o") || !strcmp(argv[i], "--output"))
-			word = i + 1 < *argc ? argv[++i] : "";
-		else if (!strncmp(argv[i], "-o", 2) && argv[i][2])
-			word = argv[i] + 2 + (argv[i][2] == '=');
-		else if (!strncmp(argv[i], "--output=", 9))
-			word = argv[i] + 9;
-		if (!word) {
-			argv[kept++] = argv[i];
-			continue;
-		}
-		uint32_t w = 0;
-		while (words[w] && strcmp(words[w], word) != 0)
-			w++;
-		if (!words[w])
-			return fail(EXIT_USAGE,
-				    "-o takes table, wide, json, jsonl or name, not `%s`", word);
-		*format = (enum output_format)w;
-	}
-	*argc = kept;
-	return EXIT_OK;
+bool output_format_is_table(enum output_format format)
+{
+	return format == FORMAT_TABLE || format == FORMAT_WIDE;
 }
+
+/* --- JSON --- */
 
 static void print_json_string(struct bytes text)
 {
@@ -300,16 +274,11 @@ void render_text(struct bytes text)
 	}
 }
 
-int fail_bad_response(void)
-{
-	return fail(EXIT_ERROR, "the answer could not be read: is the node of another version?");
-}
-
 int render_with_header(struct bytes encoded, enum output_format format, uint32_t header_columns)
 {
 	struct table table;
 
-	if (format != FORMAT_TABLE && format != FORMAT_WIDE)
+	if (!output_format_is_table(format))
 		return render_listing(encoded, format, false);
 	if (table_decode(encoded, &table) != OK)
 		return fail_bad_response();
@@ -366,4 +335,16 @@ int render_listing(struct bytes encoded, enum output_format format, bool vertica
 	render_table(&table, format, vertical);
 	table_fini(&table);
 	return EXIT_OK;
+}
+
+int render_builder(struct listing_builder *listing, enum output_format format, bool vertical)
+{
+	struct buffer encoded;
+
+	buffer_init(&encoded, FRAME_MAX);
+	int code = listing_encode(listing, &encoded) == OK
+			   ? render_listing(buffer_bytes(&encoded), format, vertical)
+			   : fail(EXIT_ERROR, "the listing is too large to print");
+	buffer_fini(&encoded);
+	return code;
 }

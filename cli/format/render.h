@@ -8,20 +8,24 @@
 
 enum output_format { FORMAT_TABLE, FORMAT_WIDE, FORMAT_JSON, FORMAT_JSONL, FORMAT_NAME };
 
-/* Takes `-o FORM` or `--output FORM` out of argv, as far as a `--`; 0, or the exit code after the sentence. */
-int show_flag(int *argc, char **argv, enum output_format *format);
+/* Indexed by enum output_format; NULL-terminated. */
+extern const char *const output_format_names[];
+
+/* True for the formats meant for people: table and wide. */
+bool output_format_is_table(enum output_format format);
+
 /* Print an encoded listing and return the exit code. With `vertical`, the table formats print one
  * `name value` line per cell. */
 int render_listing(struct bytes encoded, enum output_format format, bool vertical);
 /* Print a listing whose first `header_columns` columns are the same in every row. The table formats
  * show those once, above the table. */
 int render_with_header(struct bytes encoded, enum output_format format, uint32_t header_columns);
+/* Print a listing that this process has built. */
+int render_builder(struct listing_builder *listing, enum output_format format, bool vertical);
 /* Print a decoded listing, or one row of it as a JSON object without a newline. */
 void render_table(const struct table *table, enum output_format format, bool vertical);
 void render_json_row(const struct table *table, uint32_t row);
 /* Print untrusted text: verbatim to a file or pipe, without control characters to a terminal. */
 void render_text(struct bytes text);
-/* Report a response that cannot be decoded, and return the exit code. */
-int fail_bad_response(void);
 
 #endif

@@ -8,17 +8,19 @@
 #include "core/base/limits.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
+#include "sched/api/cells.h"
+#include "sched/api/columns.h"
 #include "sched/api/jobs.h"
 
 #define REQUEST_TIMEOUT_MS 10000
 #define POLL_INTERVAL_MS   200u /* while waiting for an element to start */
 
 /* Fetch the status of the array, or of one element if `element` is not NULL. */
-static int fetch_status(struct client *c, struct id array, const uint32_t *element,
-			uint64_t version, struct job_status *out)
+static int fetch_status(struct client *c, struct id array, const uint32_t *element, uint64_t cursor,
+			struct job_status *out)
 {
-	struct job_wait_request request = {.cursor = version,
-					   .wait_ms = version ? POLL_INTERVAL_MS : 0};
+	struct job_wait_request request = {.cursor = cursor,
+					   .wait_ms = cursor ? POLL_INTERVAL_MS : 0};
 	struct buffer arguments;
 	struct bytes body;
 	size_t len = strlen(id_format(array, request.prefix));
@@ -72,11 +74,8 @@ static int fetch_range(struct client *c, struct id array, struct job_array *out)
 	buffer_fini(&arguments);
 	if (code != EXIT_OK)
 		return code;
-	(void)row_text(body, 0, "ARRAY", text, sizeof(text));
-	char *tally = strstr(text, ": ");
-	if (tally)
-		*tally = '\0';
-	return job_array_parse(text, out) == OK ? EXIT_OK : EXIT_ERROR;
+	(void)row_text(body, 0, COLUMN_ARRAY, text, sizeof(text));
+	return array_cell_parse(text, out) ? EXIT_OK : EXIT_ERROR;
 }
 
 /* Stops early, with output_lost set, at the first element that cannot be found. */
@@ -109,7 +108,9 @@ int follow_array(struct client *c, const struct follow_options *options, struct 
 
 	parent.wait_for_array = true;
 	if (code == EXIT_OK && job_array_count(&range) > HISTORY_MAX)
-		fprintf(stderr, "witan: what so many write is not shown: witan logs %s.INDEX\n",
+		fprintf(stderr,
+			"witan: the array is too large to stream its output; use `witan logs "
+			"%s.INDEX`\n",
 			id_text(options->job).s);
 	else if (code == EXIT_OK)
 		code = follow_elements(c, options, &range, &elements);
@@ -121,8 +122,8 @@ int follow_array(struct client *c, const struct follow_options *options, struct 
 	if (elements.output_lost && out->state != JOB_CANCELLED) {
 		out->output_lost = true;
 		fprintf(stderr,
-			"witan: not all that its elements wrote is kept any more: witan logs "
-			"%s.INDEX\n",
+			"witan: the output of some elements is no longer available; see `witan "
+			"logs %s.INDEX`\n",
 			id_text(options->job).s);
 	}
 	return code;

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "cli/base/clock.h"
+#include "cli/base/fail.h"
 #include "cli/job/idempotency_key.h"
 #include "core/base/must.h"
 
@@ -57,8 +58,8 @@ static void send_submit(struct exec_task *task, struct client *c)
 
 static void request_status(struct exec_task *task, struct client *c)
 {
-	struct job_wait_request request = {.cursor = task->status_version,
-					   .wait_ms = task->status_version ? LONG_POLL_MS : 0};
+	struct job_wait_request request = {.cursor = task->status_cursor,
+					   .wait_ms = task->status_cursor ? LONG_POLL_MS : 0};
 	struct buffer arguments;
 
 	id_format(task->job, request.prefix);
@@ -160,8 +161,8 @@ static void finish(struct exec_task *task)
 	task->done = true;
 	if (truncated && !task->result->reason[0])
 		snprintf(task->result->reason, sizeof(task->result->reason),
-			 "it wrote more than %u KiB, the rest is left out: witan logs %.8s",
-			 EXEC_LINE_MAX >> 10, id_text(task->job).s);
+			 "output truncated at %u KiB; see `witan logs %.8s`", EXEC_LINE_MAX >> 10,
+			 id_text(task->job).s);
 	for (uint32_t i = 0; i < STREAM_COUNT && !task->captures_output; i++)
 		exec_output_flush(task->result->name, &task->output[i],
 				  i == STREAM_ERR ? stderr : stdout);
@@ -214,10 +215,10 @@ static void handle_status(struct exec_task *task, const struct rpc_response *res
 	struct job_status status;
 
 	if (job_status_decode(response->body, &status) != OK) {
-		exec_task_fail(task, "the answer could not be read");
+		exec_task_fail(task, BAD_RESPONSE_MESSAGE);
 		return;
 	}
-	task->status_version = status.cursor;
+	task->status_cursor = status.cursor;
 	/* The worker rejected the attempt: the job is queued again and has no output. */
 	if (id_is_none(status.worker))
 		status.attempt = 0;
@@ -244,12 +245,11 @@ static void handle_output_error(struct exec_task *task, const struct rpc_respons
 	if (client_is_retryable(response->code) &&
 	    now_ms - task->unreachable_since_ms < AGENT_RESTART_TIMEOUT_MS)
 		return;
-	fprintf(stderr, "witan: %s: the rest of the output can not be had: %.*s\n",
+	fprintf(stderr, "witan: %s: cannot fetch the rest of the output: %.*s\n",
 		task->result->name, (int)response->error.len, (const char *)response->error.data);
 	if (task->result->code == 0) {
 		task->result->code = EXIT_RUN_FAILED;
-		snprintf(task->result->reason, sizeof(task->result->reason),
-			 "its output is not whole");
+		snprintf(task->result->reason, sizeof(task->result->reason), "output incomplete");
 	}
 	finish(task);
 }
@@ -291,7 +291,7 @@ static void handle_accepted(struct exec_task *task, const struct rpc_response *r
 	if (submit_response_decode(response->body, &accepted) == OK)
 		task->job = accepted.job;
 	else
-		exec_task_fail(task, "the answer could not be read");
+		exec_task_fail(task, BAD_RESPONSE_MESSAGE);
 }
 
 bool exec_task_handle_response(struct exec_task *task, uint64_t request_id,

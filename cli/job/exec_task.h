@@ -19,10 +19,10 @@ struct exec_task {
 	char key[JOB_KEY_MAX + 1];
 	struct id job; /* id_none until the director accepts it */
 	struct id worker;
-	uint32_t attempt; /* 0 until it starts */
-	uint64_t status_version;
-	bool maybe_accepted; /* a submission may have reached the director */
-	bool wait_reported;  /* for the caller: the wait reason was printed */
+	uint32_t attempt;       /* 0 until it starts */
+	uint64_t status_cursor; /* of the last status received */
+	bool maybe_accepted;    /* a submission may have reached the director */
+	bool wait_reported;     /* for the caller: the wait reason was printed */
 	bool cancel_requested;
 	bool job_ended;
 	bool done;           /* the job ended and all available output has arrived */

@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "cli/base/clock.h"
-#include "cli/base/command.h"
+#include "cli/base/fail.h"
 #include "cli/job/output_locate.h"
 #include "cli/job/output_merge.h"
 #include "cli/job/printer.h"
@@ -153,7 +153,7 @@ static void switch_to_attempt(struct follower *f, uint32_t step, const struct st
 	char text[160], name[NAME_MAX_LEN + 1];
 
 	if (f->attempt > 0 && step <= f->step) {
-		snprintf(text, sizeof(text), "%s is tried again: attempt %u",
+		snprintf(text, sizeof(text), "retrying %s: attempt %u",
 			 step == f->step && f->status.step_count > 1 ? "the step" : "the job",
 			 result->attempt);
 		notify_user(f, text);
@@ -303,14 +303,14 @@ static void fall_back_to_tails(struct follower *f, struct bytes reason)
 
 	f->output_lost = f->output_lost || !sizes_known;
 	if (!sizes_known)
-		fprintf(stderr, "witan: … output can not be had: %.*s …\n", (int)reason.len,
+		fprintf(stderr, "witan: … output unavailable: %.*s …\n", (int)reason.len,
 			(const char *)reason.data);
 	for (uint32_t stream = 0; stream < STREAM_COUNT && sizes_known; stream++) {
 		uint64_t missing = unprinted_bytes(f, stream);
 
 		f->output_lost = f->output_lost || missing > f->tails[stream].len;
 		if (missing > f->tails[stream].len)
-			fprintf(stderr, "witan: … %llu bytes of %s can not be had: %.*s …\n",
+			fprintf(stderr, "witan: … %llu bytes of %s unavailable: %.*s …\n",
 				(unsigned long long)(missing - f->tails[stream].len), name[stream],
 				(int)reason.len, (const char *)reason.data);
 		print_tail(f, stream);
@@ -349,7 +349,7 @@ static void handle_status(struct follower *f, const struct rpc_response *respons
 		return;
 	f->director_lost = false;
 	if (f->has_status && status.unknown && !f->status.unknown)
-		notify_user(f, "the worker can not be reached now; waiting for it");
+		notify_user(f, "the worker is unreachable; waiting for it");
 	report_pause(f, &status);
 	f->has_status = true;
 	f->job_ended = job_state_is_ended(status.state);
@@ -388,7 +388,7 @@ static bool should_retry_output(struct follower *f, const struct rpc_response *r
 		return false;
 	if (f->unreachable_since_ms == 0) {
 		f->unreachable_since_ms = monotonic_ms();
-		fprintf(stderr, "witan: the output can not be had now: %.*s; waiting for it\n",
+		fprintf(stderr, "witan: cannot fetch the output: %.*s; waiting for it\n",
 			(int)response->error.len, (const char *)response->error.data);
 	}
 	return monotonic_ms() - f->unreachable_since_ms < AGENT_RESTART_TIMEOUT_MS;
@@ -435,7 +435,7 @@ static void handle_response(struct follower *f, uint64_t request_id,
 			return;
 		}
 		if (!f->director_lost && response->code != EXIT_TIMEOUT)
-			notify_user(f, "no director now; waiting for the next");
+			notify_user(f, "no director; waiting for one to be elected");
 		f->director_lost = true;
 		*back_off = true;
 		return;

@@ -8,7 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cli/base/command.h"
+#include "cli/base/fail.h"
 #include "core/base/text.h"
 #include "core/proto/rpc.h"
 
@@ -16,7 +16,7 @@ int limit_flag_memory(struct resource_limits *limits, const char *value)
 {
 	if (resource_limits_parse_memory(value, limits) == OK && limits->memory >= JOB_MEMORY_MIN)
 		return EXIT_OK;
-	return fail(EXIT_USAGE, "--memory takes a size from %s on, like 512M or 2G, not `%s`",
+	return fail(EXIT_USAGE, "--memory takes a size of at least %s, like 512M or 2G, not `%s`",
 		    text_size(JOB_MEMORY_MIN).s, value);
 }
 
@@ -31,7 +31,18 @@ int limit_flag_processes(struct resource_limits *limits, const char *value)
 {
 	if (text_to_u32(value, &limits->processes) == OK && limits->processes > 0)
 		return EXIT_OK;
-	return fail(EXIT_USAGE, "--processes takes a number from 1 on, not `%s`", value);
+	return fail(EXIT_USAGE, "--processes takes a positive number, not `%s`", value);
+}
+
+int limit_flag_timeout(uint64_t *timeout_ms, const char *value)
+{
+	uint64_t us;
+
+	if (text_to_duration(value, &us) != OK)
+		return fail(EXIT_USAGE, "--timeout takes a time like 30s, 5m or 500ms, not `%s`",
+			    value);
+	*timeout_ms = us / 1000;
+	return EXIT_OK;
 }
 
 /* --- secrets --- */
@@ -56,8 +67,7 @@ static int read_secret(const char *path, struct buffer *out)
 	if (fd > STDIN_FILENO)
 		close(fd);
 	errno = saved_errno;
-	return n < 0 ? fail(EXIT_USAGE, "the secret in `%s` can not be read: %s", path,
-			    strerror(errno))
+	return n < 0 ? fail(EXIT_USAGE, "cannot read the secret in `%s`: %s", path, strerror(errno))
 		     : EXIT_OK;
 }
 
@@ -72,11 +82,11 @@ int secret_list_add(struct secret_list *secrets, const char *value)
 	if (len < sizeof(secret->name))
 		snprintf(secret->name, sizeof(secret->name), "%.*s", (int)len, value);
 	if (!equals || len >= sizeof(secret->name) || !secret_name_is_valid(secret->name))
-		return fail(EXIT_USAGE, "--secret takes NAME=FILE, or NAME=- for standard input; a "
-					"name has letters, digits and _");
+		return fail(EXIT_USAGE, "--secret takes NAME=FILE, or NAME=- for standard input; "
+					"NAME may contain letters, digits and _");
 	for (uint32_t i = 0; i < secrets->count; i++)
 		if (!strcmp(secrets->items[i].name, secret->name))
-			return fail(EXIT_USAGE, "there are two secrets `%s`", secret->name);
+			return fail(EXIT_USAGE, "secret `%s` is given twice", secret->name);
 	buffer_init(&secrets->values[secrets->count], JOB_TEXT_MAX);
 	return read_secret(equals + 1, &secrets->values[secrets->count++]);
 }

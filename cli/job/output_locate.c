@@ -2,10 +2,10 @@
 #include "cli/job/output_locate.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "cli/base/clock.h"
 #include "cli/format/listing_reader.h"
+#include "cli/format/worker_row.h"
 #include "core/base/must.h"
 #include "sched/proto/output_protocol.h"
 
@@ -21,7 +21,6 @@ static uint32_t probe_workers(struct client *c, const struct table *table, struc
 			      struct probe *probes)
 {
 	const struct output_request request = {.attempt = attempt};
-	char id[ID_TEXT_LEN + 1], state[16];
 	struct buffer arguments;
 	uint32_t count = 0;
 
@@ -31,9 +30,8 @@ static uint32_t probe_workers(struct client *c, const struct table *table, struc
 	for (uint32_t row = 0; row < table->row_count; row++) {
 		struct probe *probe = &probes[count];
 
-		if (!strcmp(table_text(table, row, "STATE", state, sizeof(state)),
-			    "disconnected") ||
-		    id_parse(table_text(table, row, "ID", id, sizeof(id)), &probe->worker) != OK)
+		probe->worker = worker_row_id(table, row);
+		if (id_is_none(probe->worker) || worker_row_is_disconnected(table, row))
 			continue;
 		probe->request_id =
 			client_send(c, RPC_OUTPUT, probe->worker, buffer_bytes(&arguments));
@@ -69,7 +67,7 @@ bool output_locate(struct client *c, struct attempt attempt, struct id *worker)
 	struct bytes body;
 	struct table table;
 
-	if (client_call(c, RPC_WORKERS, id_none, (struct bytes){0}, LOCATE_TIMEOUT_MS, &body) !=
+	if (client_call(c, RPC_WORKERS, id_none, RPC_NO_ARGUMENTS, LOCATE_TIMEOUT_MS, &body) !=
 		    EXIT_OK ||
 	    table_decode(body, &table) != OK)
 		return false;

@@ -4,12 +4,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/base/grow.h"
 #include "core/base/must.h"
 
-void merge_init(struct output_merge *m, struct attempt a, const struct merge_start *start,
+void merge_init(struct output_merge *m, struct attempt attempt, const struct merge_start *start,
 		bool with_stdout, bool with_stderr)
 {
-	*m = (struct output_merge){.attempt = a,
+	*m = (struct output_merge){.attempt = attempt,
 				   .start = *start,
 				   .seeking = start->since_us > 0 || start->tail_bytes < UINT64_MAX,
 				   .selected = {with_stdout, with_stderr},
@@ -89,11 +90,7 @@ bool merge_next_request(struct output_merge *m, uint64_t timeout_ms, struct outp
 
 static void add_entry(struct output_merge *m, const struct output_index_entry *entry)
 {
-	if (m->entry_count == m->entry_capacity) {
-		m->entry_capacity = m->entry_capacity == 0 ? 64 : m->entry_capacity * 2;
-		m->entries = realloc(m->entries, m->entry_capacity * sizeof(*m->entries));
-		must(m->entries != NULL);
-	}
+	GROW(m->entries, m->entry_capacity, m->entry_count + 1, 64);
 	m->entries[m->entry_count++] = *entry;
 }
 

@@ -15,7 +15,7 @@
 struct merge_sink {
 	void *context;
 	/* wall_us is the approximate time of the write, or 0 if unknown. */
-	void (*on_data)(void *context, uint32_t stream, uint64_t wall_us, struct bytes b);
+	void (*on_data)(void *context, uint32_t stream, uint64_t wall_us, struct bytes data);
 	/* `bytes` are missing at this position, because the worker removed them to enforce
 	 * max_output. */
 	void (*on_gap)(void *context, uint32_t stream, uint64_t bytes);
@@ -49,7 +49,7 @@ struct output_merge {
 	bool eof;          /* everything has been emitted */
 };
 
-void merge_init(struct output_merge *m, struct attempt a, const struct merge_start *start,
+void merge_init(struct output_merge *m, struct attempt attempt, const struct merge_start *start,
 		bool with_stdout, bool with_stderr);
 void merge_fini(struct output_merge *m);
 /* Produce the next request, or return false if none should be sent now. timeout_ms is how long the

@@ -54,9 +54,9 @@ bool progress_next_message(struct job_progress *progress, const struct job_statu
 		memcpy(progress->reported_reason, status->reason,
 		       sizeof(progress->reported_reason));
 		snprintf(out, PROGRESS_TEXT_MAX, "%s%s",
-			 status->state == JOB_PENDING ? "it "
-			 : status->is_array           ? "its elements: "
-						      : "it waits: ",
+			 status->state == JOB_PENDING ? "pending: "
+			 : status->is_array           ? "array: "
+						      : "waiting: ",
 			 status->reason);
 		return true;
 	}

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cli/base/command.h"
+#include "cli/base/fail.h"
 #include "cli/base/files.h"
 #include "cli/job/idempotency_key.h"
 #include "cli/job/limit_flags.h"
@@ -43,7 +43,7 @@ static int read_text(const struct job_source *source, struct buffer *out)
 		return fail(EXIT_USAGE, "%s is longer than %zu KiB", display_name(source),
 			    out->limit >> 10);
 	if (err == OK && out->len == 0)
-		return fail(EXIT_USAGE, "%s is empty: a job file is wanted", display_name(source));
+		return fail(EXIT_USAGE, "%s is empty; expected a job file", display_name(source));
 	return err == OK ? EXIT_OK
 			 : fail(EXIT_USAGE, "%s: %s", display_name(source), err_text(err));
 }
@@ -64,8 +64,8 @@ static int command_to_job_file(const struct job_source *source, struct buffer *o
 
 	for (int i = 0; err == OK && i < source->command_len; i++) {
 		if (strpbrk(source->command[i], "\r\n"))
-			return fail(EXIT_USAGE, "a word of the command has more than one line: put "
-						"it into a script, or a job file");
+			return fail(EXIT_USAGE, "an argument of the command contains a line break; "
+						"use a script or a job file");
 		err = append_quoted(source->command[i], out);
 	}
 	if (err == OK)
@@ -116,7 +116,7 @@ static int parse_file(const struct job_source *source, bool check, struct buffer
 	if (code != EXIT_OK)
 		return code;
 	if (string_array_encode(source->parameters, source->parameter_count, parameters) != OK)
-		return fail(EXIT_USAGE, "what is set is longer than %u KiB", JOB_TEXT_MAX >> 10);
+		return fail(EXIT_USAGE, "the --set values exceed %u KiB", JOB_TEXT_MAX >> 10);
 	options.settings = buffer_bytes(parameters);
 	if (job_file_parse(buffer_bytes(text), &options, file, error) != OK)
 		return fail(EXIT_USAGE, "%s", error);
@@ -203,17 +203,18 @@ int source_encode_service_submit(const struct job_source *source, const char *ke
 	int code = EXIT_OK;
 
 	if (source->dependencies.len > 0)
-		return fail(EXIT_USAGE, "a service says itself whom it waits for: after = ${job}");
+		return fail(EXIT_USAGE, "--after cannot be used with a service; give its job file "
+					"a parameter, as in `after = ${job}`");
 	if (!service_name_is_valid(source->service))
-		return fail(EXIT_USAGE, "`%s` is no service's name", source->service);
+		return fail(EXIT_USAGE, "invalid service name `%s`", source->service);
 	memcpy(request.name, source->service, strlen(source->service) + 1);
 	memcpy(request.key, key, strlen(key) + 1);
 	buffer_init(&parameters, JOB_TEXT_MAX);
 	if (string_array_encode(source->parameters, source->parameter_count, &parameters) != OK)
-		code = fail(EXIT_USAGE, "what is set is longer than %u KiB", JOB_TEXT_MAX >> 10);
+		code = fail(EXIT_USAGE, "the --set values exceed %u KiB", JOB_TEXT_MAX >> 10);
 	request.settings = buffer_bytes(&parameters);
 	if (code == EXIT_OK && service_submit_request_encode(&request, out) != OK)
-		code = fail(EXIT_USAGE, "what is set is longer than %u KiB", JOB_TEXT_MAX >> 10);
+		code = fail(EXIT_USAGE, "the --set values exceed %u KiB", JOB_TEXT_MAX >> 10);
 	buffer_fini(&parameters);
 	return code;
 }

@@ -5,6 +5,7 @@
 
 #include <cmocka.h>
 
+#include "cli/cmd/commands.h"
 #include "cli/cmd/event_args.h"
 #include "core/proto/rpc.h"
 
@@ -20,7 +21,12 @@ static int typed(int query, ...)
 	while ((words[count] = va_arg(list, char *)))
 		count++;
 	va_end(list);
-	return event_args_read(&t, query, count, words);
+	struct command_line line;
+	int code = options_parse(query ? &query_command : &event_command, count, words, &line);
+	if (code == EXIT_OK)
+		code = event_args_read(&t, query, &line);
+	options_fini(&line);
+	return code;
 }
 
 static void what_makes_no_sense_is_refused(void **state)

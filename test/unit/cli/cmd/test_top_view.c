@@ -46,7 +46,7 @@ static void what_nobody_answered_is_not_made_up(void **state)
 	const struct top_view g = {0};
 
 	(void)state;
-	assert_head(&g, "who directs is not known here\n"
+	assert_head(&g, "director unknown\n"
 			"0 of 0 nodes alive; 0 of 0 slots used\n");
 }
 
@@ -71,7 +71,7 @@ static void slots_of_who_is_away_do_not_count(void **state)
 	};
 
 	(void)state;
-	assert_head(&g, "s directs since noon: coupled, survives 1\n"
+	assert_head(&g, "director s since noon: coupled, survives 1\n"
 			"1 of 2 nodes alive; 1 of 2 slots used\n");
 	table_fini(&g.members);
 	table_fini(&g.workers);

@@ -203,7 +203,7 @@ static void output_that_is_too_much_to_keep_is_said_to_be_cut(void **state)
 	answer_news(s, JOB_DONE, "", "");
 	assert_true(s->errand.done);
 	assert_int_equal(s->errand.output[STREAM_OUT].len, EXEC_LINE_MAX);
-	assert_non_null(strstr(s->is.reason, "the rest is left out"));
+	assert_non_null(strstr(s->is.reason, "output truncated at"));
 	assert_int_equal(s->is.code, EXIT_OK);
 }
 

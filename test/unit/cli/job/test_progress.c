@@ -39,11 +39,11 @@ static void each_reason_to_wait_is_said_once(void **state)
 
 	(void)state;
 	assert_string_equal(say(&s, n, 0), "");
-	assert_string_equal(say(&s, n, 1000), "it waits: full");
+	assert_string_equal(say(&s, n, 1000), "waiting: full");
 	assert_string_equal(say(&s, n, 2000), "");
 	strcpy(n.reason, "nobody is there");
 	assert_string_equal(say(&s, n, 3000), "");
-	assert_string_equal(say(&s, n, 4000), "it waits: nobody is there");
+	assert_string_equal(say(&s, n, 4000), "waiting: nobody is there");
 	n.held = true; /* whoever follows says that */
 	strcpy(n.reason, "held");
 	assert_string_equal(say(&s, n, 4000), "");
@@ -60,7 +60,7 @@ static void a_reason_that_passes_is_not_said(void **state)
 	assert_string_equal(say(&s, waits, 5000), "");
 	assert_string_equal(say(&s, (struct job_status){.state = JOB_EXECUTING}, 5999), "");
 	assert_string_equal(say(&s, waits, 6000), "");
-	assert_string_equal(say(&s, waits, 7000), "it waits: its turn comes next");
+	assert_string_equal(say(&s, waits, 7000), "waiting: its turn comes next");
 }
 
 static void where_no_person_waits_only_a_long_wait_is_said(void **state)
@@ -71,7 +71,7 @@ static void where_no_person_waits_only_a_long_wait_is_said(void **state)
 	(void)state;
 	assert_string_equal(say(&s, n, 0), "");
 	assert_string_equal(say(&s, n, 9999), "");
-	assert_string_equal(say(&s, n, 10000), "it waits: full");
+	assert_string_equal(say(&s, n, 10000), "waiting: full");
 	n = (struct job_status){.state = JOB_EXECUTING, .attempt = 1, .worker_name = "a"};
 	assert_string_equal(say(&s, n, 20000), "");
 	assert_string_equal(say(&s, (struct job_status){.state = JOB_DONE}, 30000), "");

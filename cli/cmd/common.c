@@ -1,0 +1,127 @@
+/* Options and helpers that several commands share. */
+#include "cli/cmd/common.h"
+
+#include "cli/client/watch.h"
+#include "cli/job/submit_options.h"
+#include "core/base/must.h"
+#include "core/proto/node_rpc.h"
+#include "sched/api/jobs.h"
+#include "sched/job/service.h"
+
+static const char *const json_format_names[] = {"table", "json", "jsonl", NULL};
+
+const struct command_option output_options[] = {
+	{.name = "--output",
+	 .alias = "-o",
+	 .value = "FORMAT",
+	 .help = "Output format",
+	 .choices = output_format_names,
+	 .global = true},
+	{0},
+};
+
+const struct command_option json_output_options[] = {
+	{.name = "--output",
+	 .alias = "-o",
+	 .value = "FORMAT",
+	 .help = "Output format",
+	 .choices = json_format_names,
+	 .global = true},
+	{0},
+};
+
+const struct command_option unused_output_options[] = {
+	{.name = "--output",
+	 .alias = "-o",
+	 .value = "FORMAT",
+	 .help = "Has no effect",
+	 .choices = output_format_names,
+	 .global = true,
+	 .hidden = true},
+	{0},
+};
+
+const struct command_option watch_options[] = {
+	{.name = "--watch",
+	 .alias = "-w",
+	 .help = "Keep running: redraw the table on a terminal, otherwise print a line per change",
+	 .global = true},
+	{0},
+};
+
+const struct command_option yes_options[] = {
+	{.name = "--yes", .help = "Do not ask for confirmation"},
+	{0},
+};
+
+int command_connect(struct command_context *ctx)
+{
+	int code = client_open(ctx->client, ctx->config);
+
+	return code == EXIT_OK ? code : fail(code, "%s", ctx->client->error);
+}
+
+int command_show_listing(struct command_context *ctx, enum rpc_method method,
+			 struct bytes arguments)
+{
+	struct bytes body;
+
+	if (option_is_set(ctx->line, "--watch"))
+		return watch_listing(ctx->client, method, arguments, ctx->format);
+	int code = client_call_or_fail(ctx->client, method, arguments, &body);
+	return code == EXIT_OK && body.len > 0 ? render_listing(body, ctx->format, false) : code;
+}
+
+int command_call_job(struct command_context *ctx, enum rpc_method method, const char *job,
+		     struct bytes *body)
+{
+	struct buffer arguments;
+	int code = EXIT_USAGE;
+
+	buffer_init(&arguments, 256);
+	if (job_request_encode(job, &arguments) == OK)
+		code = client_call_or_fail(ctx->client, method, buffer_bytes(&arguments), body);
+	else
+		fail(code, "`%s` is not a job id", job);
+	buffer_fini(&arguments);
+	return code;
+}
+
+int command_fetch_members(struct command_context *ctx, struct table *members)
+{
+	const struct members_request request = {.view = VIEW_ALL};
+	struct buffer arguments;
+	struct bytes body;
+
+	buffer_init(&arguments, NODE_RPC_SMALL_MAX);
+	enum err err = members_request_encode(&request, &arguments);
+	must(err == OK);
+	int code = client_call_or_fail(ctx->client, RPC_MEMBERS, buffer_bytes(&arguments), &body);
+	buffer_fini(&arguments);
+	if (code != EXIT_OK)
+		return code;
+	return table_decode(body, members) == OK ? EXIT_OK : fail_bad_response();
+}
+
+int command_check_name(const char *name)
+{
+	if (service_name_is_valid(name))
+		return EXIT_OK;
+	return fail(EXIT_USAGE,
+		    "invalid name `%s`: use up to %u letters, digits, `.`, `_` and `-`, starting "
+		    "with a letter or digit",
+		    name, NAME_MAX_LEN);
+}
+
+int command_submit(struct command_context *ctx, struct id *job)
+{
+	struct submission submission;
+	int code = submit_options_encode(ctx->line, &submission);
+
+	if (code == EXIT_OK)
+		code = command_connect(ctx);
+	if (code == EXIT_OK)
+		code = submission_send(&submission, ctx->client, job);
+	submission_fini(&submission);
+	return code;
+}

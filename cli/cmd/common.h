@@ -1,0 +1,52 @@
+/* The context that every command runs in, and the options and helpers that commands share. */
+#ifndef CLI_CMD_COMMON_H
+#define CLI_CMD_COMMON_H
+
+#include "cli/base/fail.h"
+#include "cli/base/options.h"
+#include "cli/client/local.h"
+#include "cli/format/render.h"
+
+struct command_context {
+	/* The words after the command's name. With SETTINGS_NONE, nothing else is set. */
+	int argc;
+	char **argv;
+
+	const struct command_line *line;
+	enum output_format format; /* from --output */
+	struct config *config;
+	/* Connects on first use, so that usage errors are reported even if no node is running. */
+	struct client *client;
+
+	/* The result of loading `config`. Only SETTINGS_DIAGNOSE commands can see a failure. */
+	int config_code;
+	char config_error[CONFIG_ERROR_MAX];
+};
+
+extern const struct command_option output_options[];        /* -o */
+extern const struct command_option json_output_options[];   /* -o without wide and name */
+extern const struct command_option unused_output_options[]; /* -o, accepted but undocumented */
+extern const struct command_option watch_options[];         /* --watch */
+extern const struct command_option yes_options[];           /* --yes */
+
+#define JOB_ID_HELP "Job id or a unique prefix; ID.INDEX for an array element"
+
+/* These print their errors and return the exit code. A `body` borrows from the client. */
+
+/* Connect now instead of at the first request. */
+int command_connect(struct command_context *ctx);
+/* Request a listing and print it, or keep printing it if --watch was given. */
+int command_show_listing(struct command_context *ctx, enum rpc_method method,
+			 struct bytes arguments);
+/* Call a method whose only argument is a job id, as the user typed it. */
+int command_call_job(struct command_context *ctx, enum rpc_method method, const char *job,
+		     struct bytes *body);
+/* Fetch the listing of all members, and decode it. */
+int command_fetch_members(struct command_context *ctx, struct table *members);
+/* Check the name of a service or calendar entry. */
+int command_check_name(const char *name);
+
+/* Submit the job that the command line describes (cli/job/submit_options.h). */
+int command_submit(struct command_context *ctx, struct id *job);
+
+#endif

@@ -1,0 +1,127 @@
+/* `witan config`: check, show and reload the configuration. */
+#include <errno.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/socket.h>
+
+#include "cli/base/settings.h"
+#include "cli/cmd/commands.h"
+#include "cli/cmd/common.h"
+
+static int validate(const struct config *config)
+{
+	char error[CONFIG_ERROR_MAX];
+
+	return config_check(config, error) == OK ? EXIT_OK : fail(EXIT_CONFIG, "%s", error);
+}
+
+static int run_check(struct command_context *ctx)
+{
+	const char *path = ctx->config->path;
+	int code = validate(ctx->config);
+
+	if (code == EXIT_OK)
+		printf("the configuration is good%s%s\n", path[0] ? ": " : "", path);
+	return code;
+}
+
+static int run_show(struct command_context *ctx)
+{
+	enum output_format format = ctx->format;
+	struct listing_builder listing;
+	int code = validate(ctx->config);
+
+	if (code != EXIT_OK)
+		return code;
+	if (format == FORMAT_TABLE && option_is_set(ctx->line, "--origin"))
+		format = FORMAT_WIDE;
+	config_show(ctx->config, &listing);
+	code = render_builder(&listing, format, false);
+	listing_fini(&listing);
+	return code;
+}
+
+/* Send SIGHUP, as `systemctl reload` does, to the process behind the socket. */
+static int run_reload(struct command_context *ctx)
+{
+	struct ucred peer = {.pid = 0};
+	socklen_t len = sizeof(peer);
+	int code = validate(ctx->config);
+
+	if (code == EXIT_OK)
+		code = command_connect(ctx);
+	if (code != EXIT_OK)
+		return code;
+	if (getsockopt(ctx->client->fd, SOL_SOCKET, SO_PEERCRED, &peer, &len) < 0 || peer.pid <= 0)
+		return fail(EXIT_ERROR, "the node runs in another container: reload it there");
+	if (kill(peer.pid, SIGHUP) < 0)
+		return fail(EXIT_DENIED, "only root and the node's own user may reload it: %s",
+			    strerror(errno));
+	return EXIT_OK;
+}
+
+static int run_default(struct command_context *ctx)
+{
+	struct buffer text;
+
+	(void)ctx;
+	buffer_init(&text, CONFIG_FILE_MAX);
+	if (config_write_default(&text) == OK)
+		fwrite(text.data, 1, text.len, stdout);
+	buffer_fini(&text);
+	return EXIT_OK;
+}
+
+static const struct command_option show_options[] = {
+	{.name = "--origin",
+	 .help = "With `show`, also print where each value comes from",
+	 .global = true},
+	{0},
+};
+
+static const struct command subcommands[] = {
+	{
+		.name = "check",
+		.summary = "Validate the configuration",
+		.description = "Reports the first error, with its file and line. Exits with 78 if "
+			       "there is one.",
+		.examples = {"witan config check", "witan config check --slots=4"},
+		.run = run_check,
+	},
+	{
+		.name = "show",
+		.summary = "Print every setting and its value",
+		.description = "Shows the result of the file, the environment and the flags of "
+			       "this command; it does not query the running node. `-o wide` also "
+			       "shows which settings a reload can change.",
+		.options = {show_options, output_options},
+		.examples = {"witan config show --origin"},
+		.run = run_show,
+	},
+	{
+		.name = "reload",
+		.summary = "Make the local node reload its configuration",
+		.description =
+			"Validates the configuration, then signals the node as `systemctl reload` "
+			"does. The node's log lists what changed and what needs a restart.",
+		.examples = {"sudo witan config reload"},
+		.run = run_reload,
+	},
+	{
+		.name = "default",
+		.summary = "Print a configuration file with all defaults",
+		.examples = {"witan config default"},
+		.run = run_default,
+	},
+	{0},
+};
+
+const struct command config_command = {
+	.name = "config",
+	.summary = "Check, show or reload the configuration",
+	.options = {show_options, output_options},
+	.examples = {"witan config check"},
+	.settings = SETTINGS_NODE,
+	.subcommands = subcommands,
+};

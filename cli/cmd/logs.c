@@ -1,0 +1,140 @@
+/* `witan logs`: print or follow a job's output. */
+#include <stdio.h>
+
+#include "cli/cmd/commands.h"
+#include "cli/cmd/common.h"
+#include "cli/job/follow.h"
+#include "core/base/must.h"
+#include "core/base/text.h"
+#include "core/os/clock.h"
+
+#define SECOND_US UINT64_C(1000000)
+
+/* Accepts an absolute time, or a duration before the start of the current second. */
+static int set_since(void *target, const char *value)
+{
+	struct follow_options *follow = target;
+	const uint64_t now_us = clock_wall_us() / SECOND_US * SECOND_US;
+	uint64_t ago_us;
+
+	if (text_to_time(value, &follow->since_us) == OK)
+		return EXIT_OK;
+	if (text_to_duration(value, &ago_us) != OK)
+		return fail(EXIT_USAGE,
+			    "--since takes a time like 2026-11-21T23:55:06Z, or 10m, not `%s`",
+			    value);
+	follow->since_us = ago_us < now_us ? now_us - ago_us : 1;
+	return EXIT_OK;
+}
+
+static int set_tail(void *target, const char *value)
+{
+	struct follow_options *follow = target;
+
+	follow->tail = true;
+	if (text_to_u64(value, &follow->tail_lines) != OK)
+		return fail(EXIT_USAGE, "--tail takes a number of lines, not `%s`", value);
+	return EXIT_OK;
+}
+
+static int set_attempt(void *target, const char *value)
+{
+	struct follow_options *follow = target;
+
+	if (text_to_u32(value, &follow->attempt) != OK || follow->attempt == 0)
+		return fail(EXIT_USAGE, "--attempt takes a positive number, not `%s`", value);
+	return EXIT_OK;
+}
+
+static int read_options(const struct command_line *line, struct follow_options *follow)
+{
+	const bool wants_stdout = option_is_set(line, "--stdout");
+	const bool wants_stderr = option_is_set(line, "--stderr");
+	const char *step = option_value(line, "--step");
+
+	follow->step = step ? step : "";
+	follow->until_end = option_is_set(line, "--follow");
+	follow->quiet = !follow->until_end; /* status messages matter only while waiting */
+	follow->timestamps = option_is_set(line, "--timestamps");
+	follow->skip_stream[STREAM_OUT] = wants_stderr && !wants_stdout;
+	follow->skip_stream[STREAM_ERR] = wants_stdout && !wants_stderr;
+	int code = options_apply(line, follow);
+	if (code == EXIT_OK && follow->tail && follow->since_us > 0)
+		return fail(EXIT_USAGE, "--tail and --since cannot be combined");
+	return code;
+}
+
+/* Expand an id prefix or ID.INDEX to the full id. */
+static int resolve_job(struct client *c, const char *prefix, struct id *out)
+{
+	struct job_wait_request request = {0};
+	struct job_status status;
+	struct buffer arguments;
+	struct bytes body;
+
+	snprintf(request.prefix, sizeof(request.prefix), "%s", prefix);
+	buffer_init(&arguments, 256);
+	enum err err = job_wait_request_encode(&request, &arguments);
+	must(err == OK);
+	int code = client_call_or_fail(c, RPC_JOB_WAIT, buffer_bytes(&arguments), &body);
+	buffer_fini(&arguments);
+	if (code != EXIT_OK)
+		return code;
+	if (job_status_decode(body, &status) != OK)
+		return fail_bad_response();
+	if (status.is_array)
+		return fail(EXIT_USAGE,
+			    "the job is an array; select an element with `witan logs %s.INDEX`",
+			    prefix);
+	*out = status.job;
+	return EXIT_OK;
+}
+
+static int run_logs(struct command_context *ctx)
+{
+	struct follow_options follow = {0};
+	struct follow_result result;
+
+	if (ctx->format != FORMAT_TABLE)
+		return fail(EXIT_USAGE, "`witan logs` prints raw output and does not take -o");
+	int code = read_options(ctx->line, &follow);
+	if (code == EXIT_OK)
+		code = resolve_job(ctx->client, ctx->line->arguments[0], &follow.job);
+	if (code != EXIT_OK)
+		return code;
+	code = follow_job(ctx->client, &follow, &result);
+	if (code == EXIT_UNAVAILABLE || code == EXIT_ERROR)
+		return fail(code, "%s", ctx->client->error);
+	return code == EXIT_OK && result.output_lost ? EXIT_ERROR : code;
+}
+
+static const struct command_option options[] = {
+	{.name = "--follow", .alias = "-f", .help = "Keep printing until the job ends"},
+	{.name = "--step", .value = "STEP", .help = "Print only this step, by name or number"},
+	{.name = "--attempt",
+	 .value = "N",
+	 .help = "Print an earlier attempt, if its worker still has the output",
+	 .set = set_attempt},
+	{.name = "--stdout", .help = "Print only stdout"},
+	{.name = "--stderr", .help = "Print only stderr"},
+	{.name = "--timestamps", .help = "Prefix each line with the time it was written"},
+	{.name = "--tail", .value = "N", .help = "Start with the last N lines", .set = set_tail},
+	{.name = "--since",
+	 .value = "TIME",
+	 .help = "Start at a time (2026-12-24T17:00:00Z) or a duration ago (10m); not with --tail",
+	 .set = set_since},
+	{0},
+};
+
+const struct command logs_command = {
+	.name = "logs",
+	.summary = "Print a job's output",
+	.description = "Prints stdout and stderr in the order they were written. The output is "
+		       "stored on the worker; if that is gone, only the last 4 KiB of each stream "
+		       "remain. Exits with 1 if some output is unavailable.",
+	.arguments =
+		{{.name = "ID", .help = JOB_ID_HELP, .kind = VALUE_JOB, .max_len = JOB_REF_LEN}},
+	.options = {options, unused_output_options},
+	.examples = {"witan logs 3ce67dc0", "witan logs --tail 20 -f 3ce67dc0"},
+	.run = run_logs,
+};

@@ -1,0 +1,44 @@
+/* `witan members`: the local node's gossip membership. */
+#include "cli/cmd/commands.h"
+#include "cli/cmd/common.h"
+#include "core/base/must.h"
+#include "core/proto/node_rpc.h"
+
+static const char *const view_names[] = {"all", "schedulers", NULL};
+static const enum view views[] = {VIEW_ALL, VIEW_SCHEDULERS};
+
+static int run_members(struct command_context *ctx)
+{
+	const struct members_request request = {.view = views[option_choice(ctx->line, "--view")]};
+	const bool to_log = option_is_set(ctx->line, "--log");
+	struct buffer arguments;
+
+	if (to_log && option_is_set(ctx->line, "--watch"))
+		return fail(EXIT_USAGE, "--log and --watch cannot be combined");
+	buffer_init(&arguments, NODE_RPC_SMALL_MAX);
+	enum err err = members_request_encode(&request, &arguments);
+	must(err == OK);
+	int code = command_show_listing(ctx, to_log ? RPC_MEMBERS_LOG : RPC_MEMBERS,
+					buffer_bytes(&arguments));
+	buffer_fini(&arguments);
+	return code;
+}
+
+static const struct command_option options[] = {
+	{.name = "--view",
+	 .value = "VIEW",
+	 .help = "Gossip view to list (default: all)",
+	 .choices = view_names},
+	{.name = "--log",
+	 .help = "Write the member lists to the node's log instead of printing them"},
+	{0},
+};
+
+const struct command members_command = {
+	.name = "members",
+	.summary = "List the cluster members that the local node knows",
+	.description = "Membership comes from gossip, so this works without a director.",
+	.options = {options, watch_options, output_options},
+	.examples = {"witan members", "witan members --view schedulers -o json"},
+	.run = run_members,
+};

@@ -1,0 +1,38 @@
+/* `witan submit`: queue a job without waiting for it. */
+#include <stdio.h>
+
+#include "cli/cmd/commands.h"
+#include "cli/cmd/common.h"
+#include "cli/job/submit_options.h"
+
+static int run_submit(struct command_context *ctx)
+{
+	struct id job;
+
+	if (option_is_set(ctx->line, "--check"))
+		return submit_options_check_file(ctx->line);
+	int code = command_submit(ctx, &job);
+	if (code == EXIT_OK)
+		puts(id_text(job).s);
+	return code;
+}
+
+static const struct command_option options[] = {
+	{.name = "--check", .help = "Only validate the job file; needs no running node"},
+	{0},
+};
+
+const struct command submit_command = {
+	.name = "submit",
+	.summary = "Submit a job and print its id",
+	.description = "Returns as soon as the job is durably queued. The job is defined as for "
+		       "`witan run`, and also starts in an empty directory on the worker. Follow "
+		       "it with `witan logs -f`.",
+	.arguments =
+		{{.name = "JOB", .help = JOB_SOURCE_HELP, .kind = VALUE_FILE, .optional = true}},
+	.options = {job_spec_options, submit_options, options},
+	.examples = {"witan submit --name nap -- sleep 10", "witan submit --at +10m -- date",
+		     "printf '[job]\\nrun = hostname\\n' | witan submit --check -"},
+	.takes_job_command = true,
+	.run = run_submit,
+};

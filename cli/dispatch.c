@@ -1,0 +1,216 @@
+/* Command lookup, `witan help`, and the steps that precede every command: load the settings, parse
+ * the options and prepare the client. */
+#include "cli/dispatch.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "cli/base/settings.h"
+#include "cli/cmd/commands.h"
+#include "cli/cmd/common.h"
+#include "cli/format/help.h"
+#include "core/base/must.h"
+#include "core/base/suggest.h"
+
+#define COMMANDS_MAX 64u
+
+/* --- unknown commands --- */
+
+/* For names that users know from Slurm and other tools, or that are subcommands here. */
+static const char *equivalent_command(const char *name)
+{
+	static const char *const equivalents[][2] = {
+		{"cancel", "job cancel ID"},
+		{"stop", "job stop ID"},
+		{"abort", "job abort ID"},
+		{"resume", "job resume ID"},
+		{"retry", "job retry ID"},
+		{"skip", "job skip ID"},
+		{"archive", "job archive ID"},
+		{"kill", "job cancel ID"},
+		{"scancel", "job cancel ID"},
+		{"ps", "jobs"},
+		{"squeue", "jobs"},
+		{"sacct", "jobs --all"},
+		{"sbatch", "submit"},
+		{"srun", "run"},
+		{"parallel", "run --array"},
+		{"sinfo", "workers"},
+		{"drain", "node drain NODE"},
+		{"disable", "node disable NODE"},
+		{"enable", "node enable NODE"},
+		{"cron", "calendar"},
+	};
+
+	for (size_t i = 0; i < sizeof(equivalents) / sizeof(*equivalents); i++)
+		if (!strcmp(equivalents[i][0], name))
+			return equivalents[i][1];
+	return NULL;
+}
+
+static int fail_unknown_command(const char *name)
+{
+	const char *names[COMMANDS_MAX + 1] = {0};
+	const char *equivalent = equivalent_command(name);
+	size_t count = 0;
+
+	if (equivalent)
+		return fail(EXIT_USAGE, "unknown command `%s`; use `witan %s`", name, equivalent);
+
+	for (const struct command_topic *topic = command_topics; topic->title; topic++)
+		for (size_t i = 0; topic->commands[i]; i++) {
+			must(count < COMMANDS_MAX);
+			names[count++] = topic->commands[i]->name;
+		}
+	const char *suggestion = suggest_closest(name, names);
+	if (suggestion)
+		return fail(EXIT_USAGE, "unknown command `%s`; did you mean `%s`?", name,
+			    suggestion);
+	return fail(EXIT_USAGE, "unknown command `%s`; see `witan help`", name);
+}
+
+/* --- help --- */
+
+/* Checked before the settings are loaded, so that help works with a broken configuration. */
+static bool has_help_flag(const struct command *root, int argc, char **argv)
+{
+	for (int i = 0; i < argc && strcmp(argv[i], "--") != 0; i++) {
+		/* A later --help may belong to a job's command; the parser decides. */
+		if (root->takes_job_command && argv[i][0] != '-')
+			return false;
+		if (option_is_help(argv[i]))
+			return true;
+	}
+	return false;
+}
+
+/* Describe the first subcommand that the words name, or else `root`. */
+static int print_help(const struct command *root, int argc, char **argv)
+{
+	const struct command *sub = NULL;
+
+	for (int i = 0; i < argc && !sub; i++)
+		sub = command_find_subcommand(root, argv[i]);
+	help_print_command(root, sub ? sub : root, stdout);
+	return EXIT_OK;
+}
+
+static int run_help(struct command_context *ctx)
+{
+	if (ctx->argc == 0) {
+		help_print_overview(command_topics, stdout);
+		return EXIT_OK;
+	}
+	const struct command *root = command_find(command_topics, ctx->argv[0]);
+	return root ? print_help(root, ctx->argc - 1, ctx->argv + 1)
+		    : fail_unknown_command(ctx->argv[0]);
+}
+
+static const struct command help_command = {
+	.name = "help",
+	.summary = "List the commands, or describe one",
+	.arguments = {{.name = "COMMAND", .help = "The command to describe", .optional = true},
+		      {.name = "SUBCOMMAND", .help = "One of its subcommands", .optional = true}},
+	.examples = {"witan help run", "witan help node drain"},
+	.settings = SETTINGS_NONE,
+	.run = run_help,
+};
+
+/* --- dispatch --- */
+
+static const struct command *const setup_commands[] = {
+	&init_command,   &join_command,  &invite_command, &dev_command,    &scheduler_command,
+	&worker_command, &start_command, &config_command, &keeper_command, NULL};
+static const struct command *const job_commands[] = {
+	&run_command,     &submit_command,   &plan_command, &exec_command,
+	&jobs_command,    &job_command,      &logs_command, &why_command,
+	&service_command, &calendar_command, NULL};
+static const struct command *const status_commands[] = {&status_command,
+							&top_command,
+							&members_command,
+							&workers_command,
+							&events_command,
+							&audit_command,
+							&discovery_command,
+							&rtt_command,
+							&metrics_command,
+							&doctor_command,
+							NULL};
+static const struct command *const admin_commands[] = {
+	&node_command, &group_command, &director_command, &store_command, &drill_command, NULL};
+static const struct command *const other_commands[] = {&event_command, &query_command,
+						       &version_command, &help_command, NULL};
+
+const struct command_topic command_topics[] = {
+	{.title = "Setup commands", .commands = setup_commands},
+	{.title = "Job commands", .commands = job_commands},
+	{.title = "Status commands", .commands = status_commands},
+	{.title = "Administration commands", .commands = admin_commands},
+	{.title = "Other commands", .commands = other_commands},
+	{0},
+};
+
+static enum output_format selected_format(const struct command_line *line)
+{
+	const char *name = option_value(line, "--output");
+
+	for (size_t i = 0; name && output_format_names[i]; i++)
+		if (!strcmp(output_format_names[i], name))
+			return (enum output_format)i;
+	return FORMAT_TABLE;
+}
+
+static int parse_and_run(const struct command *root, int argc, char **argv)
+{
+	static struct config config; /* too large for the stack */
+	struct client client = {.fd = -1, .lazy_config = &config};
+	struct command_line line = {0};
+	struct command_context ctx = {
+		.line = &line, .config = &config, .client = &client, .argc = argc, .argv = argv};
+	struct word_list rest;
+	int code;
+
+	ctx.config_code = settings_load(&config, root, argc, argv, &rest, ctx.config_error);
+	if (ctx.config_code != EXIT_OK && root->settings != SETTINGS_DIAGNOSE) {
+		free(rest.words);
+		return fail(ctx.config_code, "%s", ctx.config_error);
+	}
+	if (ctx.config_code == EXIT_OK)
+		code = options_parse(root, rest.count, rest.words, &line);
+	else
+		code = options_parse_global(root, argc, argv, &line);
+
+	ctx.format = selected_format(&line);
+	if (code == EXIT_OK && line.wants_help)
+		help_print_command(line.root, line.command, stdout);
+	else if (code == EXIT_OK)
+		code = line.command->run(&ctx);
+	client_close(&client);
+	options_fini(&line);
+	free(rest.words);
+	return code;
+}
+
+int dispatch_run(int argc, char **argv)
+{
+	if (argc < 2) {
+		help_print_overview(command_topics, stdout);
+		return EXIT_USAGE;
+	}
+	const char *name = argv[1];
+	if (option_is_help(name))
+		name = "help";
+	else if (!strcmp(name, "--version"))
+		name = "version";
+	argc -= 2;
+	argv += 2;
+
+	const struct command *root = command_find(command_topics, name);
+	if (!root)
+		return fail_unknown_command(name);
+	if (has_help_flag(root, argc, argv))
+		return print_help(root, argc, argv);
+	if (root->settings == SETTINGS_NONE)
+		return root->run(&(struct command_context){.argc = argc, .argv = argv});
+	return parse_and_run(root, argc, argv);
+}

@@ -1,0 +1,216 @@
+/* Formats command tables as help text. */
+#include "cli/format/help.h"
+
+#include <string.h>
+
+#include "cli/base/options.h"
+#include "core/base/must.h"
+#include "core/config/config.h"
+
+#define LINE_WIDTH     80
+#define COMMAND_COLUMN 16 /* where summaries start */
+#define OPTION_COLUMN  26 /* where the help of options and arguments starts */
+
+/* --- fragments --- */
+
+static void append(struct help_text *text, const char *prefix, const char *middle,
+		   const char *suffix)
+{
+	size_t len = strlen(text->s), available = sizeof(text->s) - len;
+	int added = snprintf(text->s + len, available, "%s%s%s", prefix, middle, suffix);
+
+	must(added >= 0 && (size_t)added < available);
+}
+
+static bool has_visible_options(const struct command *command)
+{
+	const struct command_option *option;
+
+	for (size_t i = 0; (option = command_option_at(command, i)); i++)
+		if (!option->hidden)
+			return true;
+	return false;
+}
+
+struct help_text help_synopsis(const struct command *root, const struct command *command)
+{
+	const struct command_option *option;
+	struct help_text text = {""};
+
+	append(&text, "witan ", command_path(root, command).s, "");
+	if (command->subcommands)
+		append(&text, " ", command->run ? "[SUBCOMMAND]" : "SUBCOMMAND", "");
+	for (const struct command_argument *argument = command->arguments; argument->name;
+	     argument++) {
+		append(&text, argument->optional ? " [" : " ", argument->name,
+		       argument->max_count ? "..." : "");
+		append(&text, "", argument->optional ? "]" : "", "");
+	}
+	for (size_t i = 0; (option = command_option_at(command, i)); i++)
+		if (option->required)
+			append(&text, " ", help_option_label(option).s, "");
+	if (has_visible_options(command) || help_settings_note(root))
+		append(&text, " ", "[OPTIONS]", "");
+	/* Where there are arguments, they can name a job file instead. */
+	if (command->takes_job_command)
+		append(&text, " ", command->arguments[0].name ? "[-- COMMAND...]" : "-- COMMAND...",
+		       "");
+	return text;
+}
+
+struct help_text help_option_label(const struct command_option *option)
+{
+	struct help_text text = {""};
+
+	if (option->alias)
+		append(&text, "", option->alias, ", ");
+	append(&text, option->name, option->value ? " " : "", option->value ? option->value : "");
+	return text;
+}
+
+struct help_text help_option_text(const struct command_option *option)
+{
+	struct help_text text = {""};
+
+	append(&text, "", option->help, "");
+	if (option->choices)
+		append(&text, ". One of ", command_choices(option).s, "");
+	if (option->max_count)
+		append(&text, ". ", "Can be repeated", "");
+	return text;
+}
+
+const char *help_settings_note(const struct command *root)
+{
+	if (root->settings == SETTINGS_CLIENT || root->settings == SETTINGS_NONE)
+		return NULL;
+	return "Every setting in witan.conf(5) is also accepted as a flag, such as --config=FILE.";
+}
+
+/* --- layout --- */
+
+/* Print word-wrapped text and end the line. The cursor is already in column `indent`. */
+static void print_wrapped(const char *text, int indent, FILE *out)
+{
+	int column = indent;
+
+	while (*text) {
+		int len = (int)strcspn(text, " \n");
+
+		if (column > indent && column + 1 + len > LINE_WIDTH) {
+			fprintf(out, "\n%*s", indent, "");
+			column = indent;
+		} else if (column > indent) {
+			putc(' ', out);
+			column++;
+		}
+		fprintf(out, "%.*s", len, text);
+		column += len;
+		text += len;
+		if (*text == '\n') {
+			fprintf(out, "\n\n%*s", indent, "");
+			column = indent;
+		}
+		if (*text)
+			text++;
+	}
+	putc('\n', out);
+}
+
+static void print_paragraph(const char *text, FILE *out)
+{
+	if (!text)
+		return;
+	putc('\n', out);
+	print_wrapped(text, 0, out);
+}
+
+static void print_item(const char *label, const char *text, int column, FILE *out)
+{
+	if ((int)strlen(label) + 4 > column)
+		fprintf(out, "  %s\n%*s", label, column, "");
+	else
+		fprintf(out, "  %-*s", column - 2, label);
+	print_wrapped(text, column, out);
+}
+
+/* --- sections --- */
+
+static void print_option(const struct command_option *option, FILE *out)
+{
+	if (!option->hidden)
+		print_item(help_option_label(option).s, help_option_text(option).s, OPTION_COLUMN,
+			   out);
+}
+
+static void print_options(const struct command *root, const struct command *command, FILE *out)
+{
+	const struct command_option *option;
+
+	if (has_visible_options(command))
+		fputs("\nOptions:\n", out);
+	for (size_t i = 0; (option = command_option_at(command, i)); i++)
+		print_option(option, out);
+	if (root->settings == SETTINGS_CLIENT) {
+		fputs("\nConnection options:\n", out);
+		for (option = connection_options; option->name; option++)
+			print_option(option, out);
+	}
+	print_paragraph(help_settings_note(root), out);
+}
+
+static void print_settings(FILE *out)
+{
+	struct buffer text;
+
+	buffer_init(&text, 64u << 10);
+	if (config_help(&text) == OK)
+		fprintf(out, "\n%.*s", (int)text.len, (const char *)text.data);
+	buffer_fini(&text);
+}
+
+void help_print_command(const struct command *root, const struct command *command, FILE *out)
+{
+	if (command->same_as)
+		root = command = command->same_as;
+	fprintf(out, "Usage: %s\n", help_synopsis(root, command).s);
+	if (command->alias)
+		fprintf(out, "Alias: witan %s\n", command->alias);
+	fprintf(out, "\n%s.\n", command->summary);
+	print_paragraph(command->description, out);
+
+	if (command->subcommands)
+		fprintf(out, "\nSubcommands (see `witan help %s SUBCOMMAND`):\n", command->name);
+	for (const struct command *sub = command->subcommands; sub && sub->name; sub++)
+		print_item(sub->name, sub->summary, COMMAND_COLUMN, out);
+
+	if (command->arguments[0].name)
+		fputs("\nArguments:\n", out);
+	for (size_t i = 0; command->arguments[i].name; i++)
+		print_item(command->arguments[i].name, command->arguments[i].help, OPTION_COLUMN,
+			   out);
+
+	print_options(root, command, out);
+	if (command->lists_settings)
+		print_settings(out);
+
+	if (command->examples[0])
+		fputs("\nExamples:\n", out);
+	for (size_t i = 0; command->examples[i]; i++)
+		fprintf(out, "  %s\n", command->examples[i]);
+}
+
+void help_print_overview(const struct command_topic *topics, FILE *out)
+{
+	fputs("Usage: witan COMMAND [ARGUMENTS]\n\n"
+	      "witan is a peer-to-peer cluster runtime and job scheduler.\n",
+	      out);
+	for (const struct command_topic *topic = topics; topic->title; topic++) {
+		fprintf(out, "\n%s:\n", topic->title);
+		for (size_t i = 0; topic->commands[i]; i++)
+			if (!topic->commands[i]->hidden)
+				print_item(topic->commands[i]->name, topic->commands[i]->summary,
+					   COMMAND_COLUMN, out);
+	}
+	fputs("\nRun `witan help COMMAND [SUBCOMMAND]` for options and examples.\n", out);
+}

@@ -1,0 +1,64 @@
+/* The retry loop of job submission. */
+#include "cli/job/submission.h"
+
+#include <poll.h>
+#include <stdio.h>
+
+#include "cli/base/fail.h"
+#include "cli/base/prompt.h"
+#include "cli/job/idempotency_key.h"
+#include "sched/api/jobs.h"
+
+#define RETRY_MS 100
+
+static int fail_outcome_unknown(const struct submission *submission, int code, const char *error)
+{
+	return fail(
+		code,
+		"%s; the job may have been accepted, so retry with --key=%s to avoid a duplicate",
+		error, submission->key);
+}
+
+int submission_send(struct submission *submission, struct client *c, struct id *job)
+{
+	struct submit_response response;
+	struct bytes body;
+	bool warned = false;
+
+	c->interrupted = prompt_catch_interrupts();
+	for (bool first = true;; first = false) {
+		int code =
+			client_call(c, submission->method, id_none,
+				    buffer_bytes(&submission->request), SUBMIT_TIMEOUT_MS, &body);
+		const bool disconnected = c->fd < 0;
+
+		if (code == EXIT_OK)
+			break;
+		if (code == EXIT_CONFIG && first && !submission->has_explicit_key) {
+			idempotency_key_drop_time(submission->key, &submission->request);
+			continue;
+		}
+		if (code == EXIT_INTERRUPTED)
+			return fail_outcome_unknown(submission, code, c->error);
+		if (!disconnected && code != EXIT_NO_DIRECTOR && code != EXIT_TIMEOUT)
+			return fail(code, "%s", c->error);
+		if (submission->no_wait)
+			return fail_outcome_unknown(submission, code, c->error);
+		if (!warned)
+			fprintf(stderr, "witan: %s; waiting\n", c->error);
+		warned = true;
+		if (disconnected && !client_reconnect(c, AGENT_RESTART_TIMEOUT_MS))
+			return fail_outcome_unknown(submission, code, c->error);
+		poll(NULL, 0, RETRY_MS);
+	}
+	c->interrupted = NULL;
+	if (submit_response_decode(body, &response) != OK)
+		return fail_bad_response();
+	*job = response.job;
+	return EXIT_OK;
+}
+
+void submission_fini(struct submission *submission)
+{
+	buffer_fini(&submission->request);
+}

@@ -1,0 +1,24 @@
+/* Submits a job exactly once. The request is repeated until a director accepts it, and its
+ * idempotency key makes the repeats safe. */
+#ifndef CLI_JOB_SUBMISSION_H
+#define CLI_JOB_SUBMISSION_H
+
+#include "cli/client/local.h"
+#include "core/base/limits.h"
+
+#define SUBMIT_TIMEOUT_MS 15000 /* per try */
+
+struct submission {
+	enum rpc_method method;    /* RPC_SUBMIT or RPC_SERVICE_SUBMIT */
+	struct buffer request;     /* encoded */
+	char key[JOB_KEY_MAX + 1]; /* the idempotency key in `request` */
+	bool has_explicit_key;     /* from --key, so it must not be altered */
+	bool no_wait;              /* give up instead of retrying */
+};
+
+/* `c` must be connected. Starts catching interrupts (cli/base/prompt.h). Prints any error and
+ * returns the exit code. */
+int submission_send(struct submission *submission, struct client *c, struct id *job);
+void submission_fini(struct submission *submission);
+
+#endif

@@ -1,0 +1,486 @@
+/* Turns the options of `run`, `submit` and `plan` into a submit request. */
+#include "cli/job/submit_options.h"
+
+#include <string.h>
+
+#include "cli/base/fail.h"
+#include "cli/job/idempotency_key.h"
+#include "cli/job/limit_flags.h"
+#include "cli/job/parse_time.h"
+#include "cli/job/source.h"
+#include "core/base/text.h"
+#include "core/os/clock.h"
+#include "sched/job/dependency.h"
+#include "sched/job/submit_request.h"
+
+#define ENV_MAX           64u
+#define CONSTRAINTS_MAX   16u
+#define DIRECTORY_MAX_LEN (sizeof(((struct job_spec *)0)->directory) - 1)
+
+/* The target of the options' `set` functions. */
+struct job_builder {
+	struct submit_request request;
+	struct job_source source;
+	const char *env[ENV_MAX];
+	uint32_t env_count;
+	const char *constraints[CONSTRAINTS_MAX];
+	uint32_t constraint_count;
+	struct job_dependency dependencies[DEPENDENCIES_MAX];
+	uint32_t dependency_count;
+	struct secret_list secrets;
+	uint32_t retries;
+	uint32_t backoff_ms;
+};
+
+/* --- option values --- */
+
+static struct job_spec *spec_of(struct job_builder *job)
+{
+	return &job->request.spec;
+}
+
+static int set_timeout(void *target, const char *value)
+{
+	return limit_flag_timeout(&spec_of(target)->timeout_ms, value);
+}
+
+static int set_memory(void *target, const char *value)
+{
+	return limit_flag_memory(&spec_of(target)->exec_options.limits, value);
+}
+
+static int set_cpu(void *target, const char *value)
+{
+	return limit_flag_cpu(&spec_of(target)->exec_options.limits, value);
+}
+
+static int set_processes(void *target, const char *value)
+{
+	return limit_flag_processes(&spec_of(target)->exec_options.limits, value);
+}
+
+static int set_max_output(void *target, const char *value)
+{
+	struct resource_limits size; /* same syntax as --memory */
+
+	if (resource_limits_parse_memory(value, &size) != OK)
+		return fail(EXIT_USAGE, "--max-output takes a size like 1G, not `%s`", value);
+	spec_of(target)->max_output = size.memory;
+	return EXIT_OK;
+}
+
+static int set_start_time(void *target, const char *value)
+{
+	struct job_spec *spec = spec_of(target);
+	const uint64_t now_us = clock_wall_us();
+
+	if (parse_start_time(value, now_us, &spec->not_before_us) != OK)
+		return fail(EXIT_USAGE, "--at takes " START_TIME_FORMATS ", not `%s`", value);
+	if (spec->not_before_us < now_us)
+		return fail(EXIT_USAGE, "--at %s is in the past", value);
+	return EXIT_OK;
+}
+
+static int set_priority(void *target, const char *value)
+{
+	struct job_spec *spec = spec_of(target);
+
+	if (text_to_u32(value, &spec->priority) != OK || spec->priority > JOB_PRIORITY_MAX)
+		return fail(EXIT_USAGE, "--priority takes a number from 0 to %u, not `%s`",
+			    JOB_PRIORITY_MAX, value);
+	return EXIT_OK;
+}
+
+static int set_retries(void *target, const char *value)
+{
+	struct job_builder *job = target;
+
+	if (text_to_u32(value, &job->retries) != OK)
+		return fail(EXIT_USAGE, "--retries takes a number, not `%s`", value);
+	return EXIT_OK;
+}
+
+static int set_backoff(void *target, const char *value)
+{
+	struct job_builder *job = target;
+	uint64_t us;
+
+	if (text_to_duration(value, &us) != OK || us > STEP_BACKOFF_MAX_MS * UINT64_C(1000))
+		return fail(EXIT_USAGE, "--backoff takes a time up to %um, like 10s, not `%s`",
+			    STEP_BACKOFF_MAX_MS / 60000, value);
+	job->backoff_ms = (uint32_t)(us / 1000);
+	return EXIT_OK;
+}
+
+static int set_array(void *target, const char *value)
+{
+	struct job_array *array = &spec_of(target)->array;
+	const uint32_t max_parallel = array->max_parallel; /* the parser resets it */
+
+	if (job_array_parse(value, array) != OK)
+		return fail(EXIT_USAGE,
+			    "--array takes a range like 1-1000 or 0-30:10, with indexes up to %u, "
+			    "not `%s`",
+			    ARRAY_INDEX_MAX, value);
+	array->max_parallel = max_parallel;
+	return EXIT_OK;
+}
+
+static int set_max_parallel(void *target, const char *value)
+{
+	struct job_array *array = &spec_of(target)->array;
+
+	if (text_to_u32(value, &array->max_parallel) != OK || array->max_parallel == 0)
+		return fail(EXIT_USAGE, "--max-parallel takes a positive number, not `%s`", value);
+	return EXIT_OK;
+}
+
+static int add_secret(void *target, const char *value)
+{
+	struct job_builder *job = target;
+
+	return secret_list_add(&job->secrets, value);
+}
+
+static int add_constraint(void *target, const char *value)
+{
+	struct job_builder *job = target;
+
+	if (!option_is_pair(value))
+		return fail(EXIT_USAGE, "--on takes LABEL=VALUE, not `%s`", value);
+	job->constraints[job->constraint_count++] = value;
+	return EXIT_OK;
+}
+
+/* A later value replaces an earlier one of the same name. */
+static int add_env(void *target, const char *value)
+{
+	struct job_builder *job = target;
+	const size_t prefix_len = strcspn(value, "=") + 1;
+
+	if (!option_is_pair(value))
+		return fail(EXIT_USAGE, "--env takes NAME=VALUE, not `%s`", value);
+	for (uint32_t i = 0; i < job->env_count; i++)
+		if (strncmp(job->env[i], value, prefix_len) == 0)
+			job->env[i] = job->env[--job->env_count];
+	if (job->env_count == ENV_MAX)
+		return fail(EXIT_USAGE, "--env can set at most %u variables", ENV_MAX);
+	job->env[job->env_count++] = value;
+	return EXIT_OK;
+}
+
+static int add_dependency(struct job_builder *job, const char *value, bool must_succeed)
+{
+	const size_t len = strlen(value);
+
+	if (job->dependency_count == DEPENDENCIES_MAX)
+		return fail(EXIT_USAGE, "a job can depend on at most %u others", DEPENDENCIES_MAX);
+	if (len == 0 || len > ID_TEXT_LEN)
+		return fail(EXIT_USAGE, "--after%s takes a job id or a prefix of one, not `%s`",
+			    must_succeed ? "-ok" : "", value);
+	struct job_dependency *dependency = &job->dependencies[job->dependency_count++];
+	dependency->must_succeed = must_succeed;
+	memcpy(dependency->job, value, len + 1);
+	return EXIT_OK;
+}
+
+static int add_after(void *target, const char *value)
+{
+	return add_dependency(target, value, false);
+}
+
+static int add_after_ok(void *target, const char *value)
+{
+	return add_dependency(target, value, true);
+}
+
+/* --- option tables --- */
+
+static const char *const on_lost_names[] = {
+	[ON_LOST_RESTART] = "restart", [ON_LOST_FAIL] = "fail", [ON_LOST_HOLD] = "hold", NULL};
+
+const struct command_option job_spec_options[] = {
+	{.name = "--name",
+	 .value = "NAME",
+	 .help = "Name in listings (default: the command)",
+	 .max_len = NAME_MAX_LEN},
+	{.name = "--env",
+	 .value = "NAME=VALUE",
+	 .help = "Set an environment variable",
+	 .max_count = UNLIMITED,
+	 .set = add_env},
+	{.name = "--secret",
+	 .value = "NAME=FILE",
+	 .help = "Pass the contents of FILE (- for stdin) as a secret; the job reads it from the "
+		 "path in $WITAN_SECRET_NAME",
+	 .max_count = SECRETS_MAX,
+	 .set = add_secret},
+	{.name = "--directory",
+	 .value = "PATH",
+	 .help = "Working directory on the worker (default: a new, empty one)",
+	 .max_len = DIRECTORY_MAX_LEN},
+	{.name = "--user",
+	 .value = "NAME",
+	 .help = "Run as this user; only root may ask, and the worker must run as root",
+	 .max_len = NAME_MAX_LEN},
+	{.name = "--on",
+	 .value = "LABEL=VALUE",
+	 .help = "Run only on workers with this label",
+	 .max_count = CONSTRAINTS_MAX,
+	 .set = add_constraint},
+	{.name = "--group",
+	 .value = "NAME",
+	 .help = "Run only on workers of this group",
+	 .max_len = NAME_MAX_LEN,
+	 .kind = VALUE_GROUP},
+	{.name = "--affinity",
+	 .value = "KEY",
+	 .help = "Prefer the same worker for all jobs with this key",
+	 .max_len = NAME_MAX_LEN},
+	{.name = "--priority",
+	 .value = "N",
+	 .help = "Queue priority from 0 (default) to 100; higher runs first",
+	 .set = set_priority},
+	{.name = "--memory",
+	 .value = "SIZE",
+	 .help = "Memory limit for all of the job's processes, such as 512M; the job is killed if "
+		 "it exceeds it",
+	 .set = set_memory},
+	{.name = "--cpu",
+	 .value = "CORES",
+	 .help = "CPU limit for all of the job's processes, such as 1.5",
+	 .set = set_cpu},
+	{.name = "--processes",
+	 .value = "N",
+	 .help = "Limit on the number of processes and threads",
+	 .set = set_processes},
+	{.name = "--max-output",
+	 .value = "SIZE",
+	 .help = "Output limit per stream; head and tail are kept",
+	 .set = set_max_output},
+	{.name = "--timeout",
+	 .value = "DURATION",
+	 .help = "Terminate an attempt that runs longer than this, such as 30s",
+	 .set = set_timeout},
+	{.name = "--retries",
+	 .value = "N",
+	 .help = "Retry up to N times if the command fails",
+	 .set = set_retries},
+	{.name = "--backoff",
+	 .value = "DURATION",
+	 .help = "Delay before the first retry, doubled each time (default: 1s)",
+	 .set = set_backoff},
+	{.name = "--on-lost",
+	 .value = "POLICY",
+	 .help = "If the worker is lost: start again elsewhere (default), give up, or wait for it "
+		 "to return",
+	 .choices = on_lost_names},
+	{.name = "--array",
+	 .value = "RANGE",
+	 .help = "Run once for each index, passed in $WITAN_INDEX: 1-1000, or 0-30:10 for 0, 10, "
+		 "20 and 30",
+	 .set = set_array},
+	{.name = "--max-parallel",
+	 .value = "N",
+	 .help = "Run at most N array elements at a time",
+	 .set = set_max_parallel},
+	{.name = "--keep", .help = "Do not archive the job automatically when it succeeds"},
+	{0},
+};
+
+const struct command_option submit_options[] = {
+	{.name = "--file",
+	 .alias = "-f",
+	 .value = "FILE",
+	 .help = "Read the job from this job file, whatever its name",
+	 .kind = VALUE_FILE},
+	{.name = "--set",
+	 .value = "NAME=VALUE",
+	 .help = "Set a parameter of the job file or service",
+	 .max_count = SOURCE_PARAMETERS_MAX},
+	{.name = "--at",
+	 .value = "TIME",
+	 .help = "Earliest start time: +10m, 14:30 or 2026-12-24T18:00 in local time, or "
+		 "2026-12-24T17:00:00Z",
+	 .set = set_start_time},
+	{.name = "--after",
+	 .value = "ID",
+	 .help = "Start after that job has ended, however it ends",
+	 .max_count = DEPENDENCIES_MAX,
+	 .kind = VALUE_JOB,
+	 .set = add_after},
+	{.name = "--after-ok",
+	 .value = "ID",
+	 .help = "Start after that job has succeeded; otherwise cancel this one",
+	 .max_count = DEPENDENCIES_MAX,
+	 .kind = VALUE_JOB,
+	 .set = add_after_ok},
+	{.name = "--key",
+	 .value = "KEY",
+	 .help = "Idempotency key: repeating the submission with this key within a day returns the "
+		 "same job",
+	 .max_len = JOB_KEY_MAX},
+	{.name = "--no-wait",
+	 .help = "Fail at once if there is no director, instead of waiting for one"},
+	{0},
+};
+
+/* --- reading the command line --- */
+
+static int read_source(const struct command_line *line, struct job_source *source)
+{
+	const struct option_use *file = option_find(line, "--file");
+	const char *argument = line->arguments[0];
+
+	source->parameter_count = option_values(line, "--set", source->parameters);
+	/* Without `--`, the options of a job's command would be taken for witan's. */
+	if (argument && !source_from_argument(source, argument))
+		return fail(EXIT_USAGE, "put -- before the job's command: witan %s -- %s",
+			    line->root->name, argument);
+	/* --file can override a job file that precedes it, and nothing else. */
+	if (argument && file && (source->service || file->arguments_before == 0))
+		return fail(EXIT_USAGE, "--file and `%s` cannot be combined", argument);
+	if (file)
+		source->file = file->value;
+	if (!source->file && !source->service)
+		return EXIT_OK;
+
+	if (line->job_argc > 0)
+		return fail(EXIT_USAGE, "a command cannot be combined with a job file or service");
+	for (const struct command_option *option = job_spec_options; option->name; option++)
+		if (option_is_set(line, option->name))
+			return fail(EXIT_USAGE,
+				    "%s cannot be combined with a job file or service; set it in "
+				    "the job file",
+				    option->name);
+	return EXIT_OK;
+}
+
+/* The caller wipes job->secrets. */
+static int read_options(const struct command_line *line, struct job_builder *job)
+{
+	struct job_spec *spec = spec_of(job);
+
+	*job = (struct job_builder){.backoff_ms = STEP_BACKOFF_MS};
+	option_copy(line, "--key", job->request.key, sizeof(job->request.key));
+	option_copy(line, "--name", spec->name, sizeof(spec->name));
+	option_copy(line, "--user", spec->user, sizeof(spec->user));
+	option_copy(line, "--directory", spec->directory, sizeof(spec->directory));
+	option_copy(line, "--group", spec->group, sizeof(spec->group));
+	option_copy(line, "--affinity", spec->affinity, sizeof(spec->affinity));
+	spec->on_lost = (enum on_lost)option_choice(line, "--on-lost");
+	spec->keep = option_is_set(line, "--keep");
+	int code = read_source(line, &job->source);
+	return code == EXIT_OK ? options_apply(line, job) : code;
+}
+
+/* --- encoding --- */
+
+/* Retries are a property of a step, so a command with --retries becomes a one-step job. */
+static void set_command(struct job_builder *job, struct bytes command, struct buffer *steps)
+{
+	const struct job_step step = {
+		.command = command, .retries = job->retries, .backoff_ms = job->backoff_ms};
+
+	if (job->retries > 0 && job_steps_encode(&step, 1, steps) == OK)
+		job->request.spec.steps = buffer_bytes(steps);
+	else
+		job->request.spec.command = command;
+}
+
+static int validate_and_encode(const struct submit_request *request, struct buffer *out)
+{
+	if (request->spec.array.max_parallel && !request->spec.array.step)
+		return fail(EXIT_USAGE, "--max-parallel requires --array");
+	const char *error = job_spec_validate(&request->spec);
+	if (error)
+		return fail(EXIT_USAGE, "%s", error);
+	if (submit_request_encode(request, out) != OK)
+		return fail(EXIT_USAGE, "the job is longer than %u KiB", JOB_TEXT_MAX >> 10);
+	return EXIT_OK;
+}
+
+static int encode_command(const struct command_line *line, struct job_builder *job,
+			  struct buffer *out)
+{
+	struct job_spec *spec = spec_of(job);
+	struct buffer argv, env, constraints, secrets, steps;
+	struct buffer *const buffers[] = {&argv, &env, &constraints, &secrets, &steps, NULL};
+	int code;
+
+	if (line->job_argc == 0)
+		return fail(EXIT_USAGE, "missing command: witan %s -- COMMAND...",
+			    line->root->name);
+	if (job->source.parameter_count)
+		return fail(EXIT_USAGE, "--set requires a job file or service");
+	for (size_t i = 0; buffers[i]; i++)
+		buffer_init(buffers[i], JOB_TEXT_MAX);
+	if (string_array_encode((const char *const *)line->job_argv, line->job_argc, &argv) != OK ||
+	    string_array_encode(job->env, job->env_count, &env) != OK ||
+	    string_array_encode(job->constraints, job->constraint_count, &constraints) != OK ||
+	    secret_list_encode(&job->secrets, &secrets) != OK) {
+		code = fail(EXIT_USAGE, "the command, environment or secrets exceed %u KiB",
+			    JOB_TEXT_MAX >> 10);
+	} else {
+		set_command(job, buffer_bytes(&argv), &steps);
+		spec->env = buffer_bytes(&env);
+		spec->exec_options.secrets = buffer_bytes(&secrets);
+		if (job->constraint_count)
+			spec->constraints = buffer_bytes(&constraints);
+		code = validate_and_encode(&job->request, out);
+	}
+	for (size_t i = 0; buffers[i]; i++)
+		buffer_fini(buffers[i]);
+	return code;
+}
+
+/* Leaves the idempotency key that was used in job->request.key. */
+static int encode_job(const struct command_line *line, struct job_builder *job, struct buffer *out)
+{
+	struct job_source *source = &job->source;
+
+	source->not_before_us = job->request.spec.not_before_us;
+	source->dependencies = job->request.spec.dependencies;
+	if (source->file)
+		return source_encode_submit(source, job->request.key, out);
+	if (!job->request.key[0])
+		idempotency_key_random(job->request.key);
+	if (source->service)
+		return source_encode_service_submit(source, job->request.key, out);
+	return encode_command(line, job, out);
+}
+
+int submit_options_encode(const struct command_line *line, struct submission *out)
+{
+	struct job_builder job;
+	struct buffer dependencies;
+	int code = read_options(line, &job);
+
+	*out = (struct submission){.method = job.source.service ? RPC_SERVICE_SUBMIT : RPC_SUBMIT,
+				   .has_explicit_key = job.request.key[0] != '\0',
+				   .no_wait = option_is_set(line, "--no-wait")};
+	buffer_init(&out->request, FRAME_MAX);
+	buffer_init(&dependencies, JOB_TEXT_MAX);
+	if (code == EXIT_OK &&
+	    dependencies_encode(job.dependencies, job.dependency_count, &dependencies) != OK)
+		code = fail(EXIT_USAGE, "too many jobs to wait for");
+	job.request.spec.dependencies = buffer_bytes(&dependencies);
+	if (code == EXIT_OK)
+		code = encode_job(line, &job, &out->request);
+	memcpy(out->key, job.request.key, sizeof(out->key));
+	buffer_fini(&dependencies);
+	secret_list_wipe(&job.secrets);
+	return code;
+}
+
+int submit_options_check_file(const struct command_line *line)
+{
+	struct job_builder job;
+	int code = read_options(line, &job);
+
+	secret_list_wipe(&job.secrets);
+	if (code != EXIT_OK)
+		return code;
+	return job.source.file ? source_check(&job.source)
+			       : fail(EXIT_USAGE, "--check requires a job file");
+}
