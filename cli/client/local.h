@@ -7,6 +7,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "core/base/limits.h"
 #include "core/config/config.h"
 #include "core/proto/rpc.h"
 #include "net/transport/frame.h"
@@ -24,8 +25,8 @@ struct client {
 	size_t in_consumed; /* bytes of `in` passed to the frame reader */
 	struct frame_reader frames;
 	char path[CONFIG_SOCKET_MAX + 1];
-	char error[200]; /* message for the last failure */
-	int error_code;  /* exit code for a failure to connect or send */
+	char error[RPC_ERROR_MAX + 1]; /* message for the last failure */
+	int error_code;                /* exit code for a failure to connect or send */
 	/* Optional. Once the flag is set, client_call() returns EXIT_INTERRUPTED. */
 	volatile sig_atomic_t *interrupted;
 };

@@ -8,6 +8,7 @@
 #include <stdint.h>
 
 #include "core/base/addr.h"
+#include "core/base/limits.h"
 #include "core/proto/identity.h"
 #include "core/proto/rpc.h"
 #include "net/transport/channel.h"
@@ -34,7 +35,7 @@ struct remote {
 	struct buffer in;
 	size_t in_consumed;
 	uint64_t last_request_id;
-	char error[200]; /* message for the last failure, local or remote */
+	char error[RPC_ERROR_MAX + 1]; /* message for the last failure, local or remote */
 };
 
 /* Resolve `host[:port]` into at most `max` addresses; `port` is the default. Returns their number,

@@ -11,6 +11,7 @@
 #include "cli/cmd/common.h"
 #include "cli/cmd/top_view.h"
 #include "cli/format/terminal.h"
+#include "core/base/limits.h"
 #include "core/base/must.h"
 #include "core/proto/node_rpc.h"
 #include "sched/api/columns.h"
@@ -26,7 +27,7 @@ struct top {
 	struct client *client;
 	struct buffer listings[PART_COUNT]; /* the last successful responses */
 	uint32_t rows;                      /* terminal height */
-	char error[200];                    /* empty if the last refresh succeeded */
+	char error[RPC_ERROR_MAX + 1];      /* empty if the last refresh succeeded */
 };
 
 static volatile sig_atomic_t quit_requested;
@@ -144,8 +145,9 @@ static void draw_jobs(struct table *jobs, uint32_t max_rows)
 /* Nodes get at most half of the lines, jobs the rest. */
 static void draw(const struct top *top)
 {
-	uint32_t available = top->rows > 12 ? top->rows - 8 : 4,
-		 nodes; /* The summary, the headers and blank lines take 8 rows. */
+	/* The summary, the headers and blank lines take 8 rows. */
+	const uint32_t available = top->rows > 12 ? top->rows - 8 : 4;
+	uint32_t nodes;
 	struct top_view view;
 	struct table jobs;
 

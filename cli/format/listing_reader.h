@@ -69,7 +69,7 @@ struct row_default {
 	const char *text;   /* "" leaves the cell nil */
 };
 
-/* Encode the first row into `out` as a listing of its own, with nil cells replaced by `defaults`. */
+/* Encode the first row into `out` as a new listing, with nil cells replaced by `defaults`. */
 MUST_USE enum err row_fill_defaults(struct bytes encoded, const struct row_default *defaults,
 				    struct buffer *out);
 

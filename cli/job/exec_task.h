@@ -27,8 +27,8 @@ struct exec_task {
 	bool job_ended;
 	bool done;           /* the job ended and all available output has arrived */
 	bool result_printed; /* for the caller */
-	uint64_t job_request_id, output_request_id,
-		cancel_request_id;            /* Outstanding requests; 0 if there is none. */
+	/* Outstanding requests; 0 if there is none. The first is a submit or a status poll. */
+	uint64_t job_request_id, output_request_id, cancel_request_id;
 	struct output_request output_request; /* the one under output_request_id */
 	int64_t retry_at_ms;                  /* send nothing before this time */
 	int64_t unreachable_since_ms;         /* when output requests began to fail, or 0 */
