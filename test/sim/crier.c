@@ -18,7 +18,7 @@
 #define HEARD_US UINT64_C(20000000)
 #define HERE_US                                                                                    \
 	UINT64_C(2000000) /* who has just begun hears nothing yet (gossip/user_event_queue.h) */
-#define PREFIX "event heard: name=cry "
+#define PREFIX "event received: name=cry "
 
 struct crier {
 	struct rng rng;

@@ -252,9 +252,9 @@ static unsigned alarm_of(const char *line, enum log_level level)
 	} said[] = {
 		{"leadership moved", ALARM_LEADER},
 		{"leader lost", ALARM_LEADER},
-		{"directs no longer", ALARM_LEADER},
+		{"no longer the director", ALARM_LEADER},
 		{"director does not answer", ALARM_LEADER},
-		{"director's stream", ALARM_LEADER},
+		{"director connection", ALARM_LEADER},
 		{"director stopped", ALARM_LEADER},
 		{"batch was not committed", ALARM_LEADER},
 		{"state moved", ALARM_LEADER},
@@ -264,7 +264,7 @@ static unsigned alarm_of(const char *line, enum log_level level)
 		{"worker disconnected", ALARM_WORKER},
 		{"worker was lost", ALARM_WORKER},
 		{"job lost", ALARM_WORKER},
-		{"job ended unseen", ALARM_WORKER},
+		{"job ended with no recorded exit status", ALARM_WORKER},
 		{"spool was damaged", ALARM_WORKER},
 	};
 

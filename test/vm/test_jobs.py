@@ -52,7 +52,7 @@ def test_load_is_read_from_proc(a):
 def test_jobs_die_with_the_keeper_and_the_next_keeper_has_limits(a):
     running = RunningJob(a, "--memory 64M")
     a.root(f"kill -KILL $(systemctl show --value -p MainPID {KEEPER})")
-    running.failed("lost with the keeper")
+    running.failed("lost when the keeper exited")
     a.root(f"test ! -e /proc/{running.pid}")
     checks.kernel_enforces_limits(a)
 

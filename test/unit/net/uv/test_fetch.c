@@ -203,16 +203,18 @@ static void a_server_that_is_not_there_is_named(void **state)
 	(void)state;
 	fails(&f, ERR_UNREACHABLE, "connection refused: 127.0.0.1:1");
 	f = asking_for("file:///etc/passwd");
-	fails(&f, ERR_USAGE, "its address is no http or https URL");
+	fails(&f, ERR_USAGE, "the endpoint is not an http or https URL");
 }
 
 static void an_answer_that_is_not_whole_is_none(void **state)
 {
 	(void)state;
-	fails_at("/nothing", ERR_CLOSED, "closed before the answer was whole: 127.0.0.1:PORT");
-	fails_at("/early", ERR_CLOSED, "closed before the answer was whole: 127.0.0.1:PORT");
-	fails_at("/slow", ERR_TIMEOUT, "no whole answer in 100 ms: 127.0.0.1:PORT");
-	fails_at("/broken", ERR_MALFORMED, "compressed wrongly: 127.0.0.1:PORT");
+	fails_at("/nothing", ERR_CLOSED,
+		 "connection closed before the response was complete: 127.0.0.1:PORT");
+	fails_at("/early", ERR_CLOSED,
+		 "connection closed before the response was complete: 127.0.0.1:PORT");
+	fails_at("/slow", ERR_TIMEOUT, "no complete response within 100 ms: 127.0.0.1:PORT");
+	fails_at("/broken", ERR_MALFORMED, "cannot decompress the response: 127.0.0.1:PORT");
 }
 
 /* In deflate's fixed code: a block's head, the letter x, then 258 bytes of distance 1 in 13 bits each time. */
@@ -232,18 +234,20 @@ static void an_answer_without_end_is_cut(void **state)
 {
 	(void)state;
 	fill_bomb();
-	fails_at("/bomb", ERR_TOO_BIG, "the answer is larger than 16 MiB: 127.0.0.1:PORT");
-	fails_at("/endless", ERR_TOO_BIG, "the answer is larger than 16 MiB: 127.0.0.1:PORT");
-	fails_at("/headers", ERR_TOO_BIG, "no memory for the answer: 127.0.0.1:PORT");
+	fails_at("/bomb", ERR_TOO_BIG, "the response is larger than 16 MiB: 127.0.0.1:PORT");
+	fails_at("/endless", ERR_TOO_BIG, "the response is larger than 16 MiB: 127.0.0.1:PORT");
+	fails_at("/headers", ERR_TOO_BIG, "out of memory reading the response: 127.0.0.1:PORT");
 }
 
 static void nobody_sends_us_elsewhere(void **state)
 {
 	(void)state;
 	fails_at("/away", ERR_REFUSED,
-		 "127.0.0.1:PORT sent us to another server: http://127.0.0.2:80");
-	fails_at("/file", ERR_MALFORMED, "127.0.0.1:PORT sent us to no http or https address");
-	fails_at("/round", ERR_REFUSED, "127.0.0.1:PORT sent us on and on");
+		 "127.0.0.1:PORT redirected to another server, which is not allowed: "
+		 "http://127.0.0.2:80");
+	fails_at("/file", ERR_MALFORMED,
+		 "127.0.0.1:PORT redirected to a URL that is not http or https");
+	fails_at("/round", ERR_REFUSED, "127.0.0.1:PORT redirected too many times");
 	assert_int_equal(server.requests, 1 + 1 + 4);
 }
 
@@ -298,7 +302,7 @@ static void what_a_question_says_is_sent(void **state)
 	snprintf(why, sizeof(why), "%s has more than one line", file);
 	fails(&f, ERR_MALFORMED, why);
 	unlink(file);
-	snprintf(why, sizeof(why), "%s can not be read: No such file or directory", file);
+	snprintf(why, sizeof(why), "cannot read %s: No such file or directory", file);
 	fails(&f, ERR_IO, why);
 }
 
@@ -310,7 +314,7 @@ static void a_proxy_that_refuses_is_told_from_the_server(void **state)
 	(void)state;
 	snprintf(proxy, sizeof(proxy), "http://127.0.0.1:%u", server.port);
 	setenv("https_proxy", proxy, 1);
-	fails(&f, ERR_REFUSED, "the proxy refuses: HTTP 407: 10.0.0.1:443");
+	fails(&f, ERR_REFUSED, "the proxy refused the connection: HTTP 407: 10.0.0.1:443");
 	unsetenv("https_proxy");
 }
 
@@ -320,7 +324,7 @@ static void nothing_of_our_own_goes_through_a_proxy(void **state)
 
 	(void)state;
 	setenv("http_proxy", "http://127.0.0.2:1", 1);
-	fails(&f, ERR_UNREACHABLE, "connection refused: 127.0.0.1:PORT, by way of a proxy");
+	fails(&f, ERR_UNREACHABLE, "connection refused: 127.0.0.1:PORT, through a proxy");
 	f.no_proxy = true;
 	assert_string_equal(asking(&a, &f), "@Retry-After=7 a=1");
 	unsetenv("http_proxy");
@@ -418,7 +422,7 @@ static void each_line_of_a_file_is_a_value(void **state)
 	f.file = "/proc/sys/kernel/ostype";
 	assert_string_equal(asking(&a, &f), "a=Linux");
 	f.file = "/nowhere/namespace";
-	fails(&f, ERR_IO, "/nowhere/namespace can not be read: No such file or directory");
+	fails(&f, ERR_IO, "cannot read /nowhere/namespace: No such file or directory");
 }
 
 #define test(name) cmocka_unit_test_setup_teardown(name, fresh, done)

@@ -198,7 +198,7 @@ static void certificates_that_can_not_be_read_are_named(void **state)
 
 	(void)state;
 	assert_string_equal(told(HOST, good, "/nowhere/ca.crt", &heard),
-			    "certificates to trust can not be read: /nowhere/ca.crt");
+			    "cannot read CA certificates: /nowhere/ca.crt");
 	assert_int_equal(heard, 0);
 }
 
@@ -220,7 +220,8 @@ static void nobody_sends_us_from_https_to_http(void **state)
 				    "HTTP/1.1 302 Found\r\nContent-Length: 0\r\n"
 				    "Location: http://" HOST "/\r\n\r\n",
 				    authority, &heard),
-			       "sent us to another server: http://" HOST ":80"));
+			       "redirected to another server, which is not allowed: http://" HOST
+			       ":80"));
 }
 
 #define test(name) cmocka_unit_test_setup_teardown(name, fresh, done)

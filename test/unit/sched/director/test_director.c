@@ -433,8 +433,8 @@ static void where_nobody_can_hold_a_job_to_its_limits_it_waits_and_says_why(void
 	assert_int_equal(w->orders, 0);
 	n = look(w, job);
 	assert_int_equal(n.state, JOB_QUEUED);
-	assert_string_equal(n.reason,
-			    "no worker that may run it can hold it to its limits: see job_cgroup");
+	assert_string_equal(n.reason, "no eligible worker can enforce the job's limits (needs "
+				      "cgroup delegation; see job_cgroup)");
 	w->worker[0].can_hold = EXEC_CAP_MEMORY; /* its next keeper can */
 	fake_attach(w, &w->worker[0]);
 	world_pump(w);

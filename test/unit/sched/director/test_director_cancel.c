@@ -50,7 +50,7 @@ static void a_cancel_that_meets_a_commit_in_flight_waits_for_it(void **state)
 	assert_false(answer_of(w, request)->came);
 	world_release(w, STORE_GOOD);
 	assert_int_equal(answer_of(w, request)->code, EXIT_ERROR);
-	assert_string_equal(answer_of(w, request)->why, "the job has ended already");
+	assert_string_equal(answer_of(w, request)->why, "the job has already ended");
 	assert_int_equal(look(w, job).state, JOB_DONE);
 	world_close(w);
 }

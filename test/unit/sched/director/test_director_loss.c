@@ -532,7 +532,7 @@ static void a_doubted_or_draining_worker_gets_no_new_job(void **state)
 	world_member(w, 0, MEMBER_SUSPECT);
 	job = submit_good(w, ON_LOST_RESTART);
 	assert_int_equal(w->orders, 0);
-	assert_string_equal(look(w, job).reason, "1 not heard of; no worker is free");
+	assert_string_equal(look(w, job).reason, "1 not responding; no worker is free");
 	world_member(w, 0, MEMBER_ALIVE);
 	assert_int_equal(w->orders, 1);
 	w->worker[1].slots = 0;
@@ -591,7 +591,7 @@ static void what_its_machine_lacks_is_not_the_job_s_fault(void **state)
 	assert_in_range(refusals, JOB_REFUSALS_MAX + 1, 12); /* after 1 s, 2, 4 … 60, 60 */
 	assert_int_equal(look(w, job).state, JOB_QUEUED);
 	assert_string_equal(look(w, submit_good(w, ON_LOST_RESTART)).reason,
-			    "1 resting (no space); no worker is free");
+			    "1 backing off (no space); no worker is free");
 	world_close(w);
 }
 

@@ -475,7 +475,7 @@ static void a_client_that_waits_is_told_for_whom_it_is_held(void **state)
 		OK);
 	assert_true(news.held);
 	assert_non_null(strstr(news.reason, "held for a since "));
-	assert_non_null(strstr(news.reason, "`witan director switch-over` ends that"));
+	assert_non_null(strstr(news.reason, "`witan director switch-over` resumes it"));
 	world_close(w);
 }
 

@@ -80,8 +80,8 @@ static void a_skip_says_which_of_several(void **state)
 	job = hand_in_diamond(w, ON_LOST_RESTART);
 	end_step(w, 0, job, 0, 0);
 	act_refused(w, job, JOB_ACTION_SKIP, "", "specify which");
-	act_refused(w, job, JOB_ACTION_SKIP, "lint", "runs");
-	act_refused(w, job, JOB_ACTION_SKIP, "build", "ended well");
+	act_refused(w, job, JOB_ACTION_SKIP, "lint", "is running");
+	act_refused(w, job, JOB_ACTION_SKIP, "build", "already succeeded");
 	act_refused(w, job, JOB_ACTION_SKIP, "paint", "no such step");
 	world_close(w);
 }
@@ -192,7 +192,7 @@ static void one_that_fails_leaves_the_others_alone_and_is_begun_again_alone(void
 	end_step(w, 0, job, 0, 0);
 	end_step(w, 0, job, 1, 7);
 	state_is(w, job, JOB_FAILING, "");
-	act_refused(w, job, JOB_ACTION_RETRY, "", "wait for that");
+	act_refused(w, job, JOB_ACTION_RETRY, "", "wait until it has ended");
 	end_step(w, 0, job, 2, 5);
 	runs(w, 0, job, 2, true); /* its second try */
 	end_step(w, 0, job, 3, 0);

@@ -32,13 +32,13 @@ static void an_act_that_the_state_does_not_allow_is_refused_with_the_reason(void
 	struct id job = three_steps(w, ON_LOST_RESTART);
 
 	(void)state;
-	act_refused(w, job, JOB_ACTION_ABORT, "", "does not run");
+	act_refused(w, job, JOB_ACTION_ABORT, "", "is not running");
 	act_refused(w, job, JOB_ACTION_ARCHIVE, "", "has not ended");
 	act_refused(w, job, JOB_ACTION_SKIP, "paint", "no such step");
 	world_connect(w, 0);
-	act_refused(w, job, JOB_ACTION_SKIP, "", "runs");
+	act_refused(w, job, JOB_ACTION_SKIP, "", "is running");
 	end_job(w, 0, job, 0);
-	act_refused(w, job, JOB_ACTION_SKIP, "build", "ended well");
+	act_refused(w, job, JOB_ACTION_SKIP, "build", "already succeeded");
 	world_cut(w, 0);
 	act_refused(w, job, JOB_ACTION_STOP, "", "is unreachable");
 	act_refused(w, job, JOB_ACTION_RETRY, "", "is unreachable");
@@ -418,7 +418,7 @@ static void a_step_runs_elsewhere_and_the_job_returns(void **state)
 	world_connect(w, 0);
 	job = with_a_satellite(w);
 	end_job(w, 0, job, 0);
-	state_is(w, job, JOB_QUEUED, "goes on with step sign");
+	state_is(w, job, JOB_QUEUED, "continuing with step sign");
 	world_connect(w, 1);
 	assert_int_equal(w->worker[1].ordered.step, 1);
 	assert_int_equal(w->worker[1].run, 0); /* in a directory of its own */
@@ -515,7 +515,7 @@ static void with_its_home_the_job_begins_anew_though_a_satellite_ran(void **stat
 	world_cut(w, 0);
 	world_pass(w, 4 * SECOND);
 	end_job(w, 1, job, 0);
-	state_is(w, job, JOB_QUEUED, "goes on with step deploy");
+	state_is(w, job, JOB_QUEUED, "continuing with step deploy");
 	world_pass(w, LEASE_OVER_US);
 	world_connect(w, 2);
 	assert_int_equal(w->worker[2].ordered.step, 0);

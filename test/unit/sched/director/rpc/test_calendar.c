@@ -94,7 +94,7 @@ static void a_service_is_refused_with_a_sentence(void **state)
 		"some schedulers do not support services; upgrade them, then try again");
 	announce(w);
 	refused(service(w, RPC_SERVICE_PUT, 7, "greet", "[job]\nrnu = x\n"), EXIT_USAGE,
-		"greet:2: no `rnu` under [job]: did you mean `run`?");
+		"greet:2: unknown key `rnu` under [job]: did you mean `run`?");
 	refused(service(w, RPC_SERVICE_PUT, 7, "greet", "[job]\nrun = x\nuser = root\n"),
 		EXIT_DENIED, "only root may choose the user that a job runs as");
 	good(service(w, RPC_SERVICE_PUT, 7, "greet", file));
@@ -105,7 +105,7 @@ static void a_service_is_refused_with_a_sentence(void **state)
 	refused(answer_of(w, run_service(w, "k", "great", NULL)), EXIT_USAGE,
 		"no service great: see `witan service list`");
 	refused(answer_of(w, run_service(w, "k", "greet", "woh=me")), EXIT_USAGE,
-		"greet: no parameter `woh`: did you mean `who`?");
+		"greet: unknown parameter `woh`: did you mean `who`?");
 	good(service(w, RPC_SERVICE_REMOVE, 7, "greet", ""));
 	refused(service(w, RPC_SERVICE, 7, "greet", ""), EXIT_ERROR,
 		"no service greet: see `witan service list`");

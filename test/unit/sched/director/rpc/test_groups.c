@@ -235,7 +235,7 @@ static void who_found_all_full_gets_the_first_that_is_free(void **state)
 	for (int i = 0; i < 3; i++)
 		ssd[i] = submit_for(w, (struct asked){.on = "disk=ssd"});
 	assert_string_equal(look(w, ssd[2]).reason,
-			    "every worker that may run it is full: 2 of 2 slots used");
+			    "every eligible worker is full: 2 of 2 slots used");
 	hdd = submit_for(w, (struct asked){0}); /* the third is still free for others */
 	assert_int_equal(runs_on(w, hdd), 2);
 	end_job(w, 2, hdd, 0);
@@ -254,7 +254,7 @@ static void beyond_its_limit_a_groups_jobs_wait_and_others_do_not(void **state)
 	set_group(w, "g", POLICY_ROUND_ROBIN, "w0,w1,w2", 2);
 	for (int i = 0; i < 3; i++)
 		job[i] = submit_for(w, (struct asked){.group = "g"});
-	assert_string_equal(look(w, job[2]).reason, "group g runs as many jobs as it may: 2");
+	assert_string_equal(look(w, job[2]).reason, "group g is at its limit of active jobs: 2");
 	other = submit_for(w, (struct asked){0});
 	assert_true(runs_on(w, other) >= 0);
 	end_job(w, runs_on(w, job[0]), job[0], 0);
@@ -262,7 +262,8 @@ static void beyond_its_limit_a_groups_jobs_wait_and_others_do_not(void **state)
 
 	set_group(w, "all", POLICY_ROUND_ROBIN, "", 3);
 	job[0] = submit_for(w, (struct asked){0});
-	assert_string_equal(look(w, job[0]).reason, "the cluster runs as many jobs as it may: 3");
+	assert_string_equal(look(w, job[0]).reason,
+			    "the cluster is at its limit of active jobs: 3");
 	set_group(w, "all", POLICY_ROUND_ROBIN, "", 4);
 	assert_true(runs_on(w, job[0]) >= 0);
 	world_close(w);
@@ -311,8 +312,7 @@ static void plan_and_why_say_what_then_happens(void **state)
 	assert_true(says(a, "it is executing on w2, attempt 1"));
 	job = submit_for(w, (struct asked){.on = "disk=hdd"});
 	a = answer_of(w, by_prefix(w, RPC_JOB_EXPLAIN, id_text(job).s));
-	assert_true(
-		says(a, "it is queued: every worker that may run it is full: 1 of 1 slots used"));
+	assert_true(says(a, "it is queued: every eligible worker is full: 1 of 1 slots used"));
 	assert_true(says(a, "disk is ssd"));
 	world_close(w);
 }
