@@ -153,8 +153,9 @@ uint64_t client_send(struct client *c, enum rpc_method method, struct id node,
 		return 0;
 	buffer_init(&body, FRAME_MAX);
 	bool ok = rpc_request_encode(&request, &body) == OK;
-	struct frame frame = {
-		.type = FRAME_REQUEST, .request = c->next_request_id, .body = buffer_bytes(&body)};
+	struct frame frame = {.type = FRAME_REQUEST,
+			      .request_id = c->next_request_id,
+			      .body = buffer_bytes(&body)};
 	ok = ok && frame_encode(&frame, &c->out) == OK;
 	buffer_fini(&body);
 	if (ok)
@@ -183,7 +184,7 @@ static bool next_buffered_response(struct client *c, uint64_t *request_id,
 		}
 		if (frame.type != FRAME_RESPONSE || rpc_response_decode(frame.body, response) != OK)
 			continue;
-		*request_id = frame.request;
+		*request_id = frame.request_id;
 		return true;
 	}
 }

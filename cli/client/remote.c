@@ -255,7 +255,7 @@ bool remote_send(struct remote *r, enum rpc_method method, struct id node, struc
 	buffer_init(&out, 2 * READ_CHUNK);
 	enum err err = rpc_request_encode(&request, &body);
 	struct frame frame = {.type = FRAME_REQUEST,
-			      .request = ++r->last_request_id,
+			      .request_id = ++r->last_request_id,
 			      .body = buffer_bytes(&body)};
 	if (!err)
 		err = channel_send(&r->channel, &frame, &out);
@@ -286,7 +286,7 @@ int remote_receive(struct remote *r, int timeout_ms, struct buffer *body)
 
 	snprintf(r->error, sizeof(r->error), "the connection was closed");
 	while (read_channel(r, &frame, deadline_ms, &timed_out) == CHANNEL_GOT_FRAME) {
-		if (frame.type != FRAME_RESPONSE || frame.request != r->last_request_id ||
+		if (frame.type != FRAME_RESPONSE || frame.request_id != r->last_request_id ||
 		    rpc_response_decode(frame.body, &response) != OK)
 			continue;
 		snprintf(r->error, sizeof(r->error), "%.*s", (int)response.error.len,

@@ -359,18 +359,18 @@
 /* Attempts in one inventory, with space for results that stay unacknowledged for long. */
 #define INVENTORY_MAX (KEEPER_ATTEMPTS_MAX + SLOTS_MAX)
 /* Acknowledged attempts that a worker keeps in full. Older ones keep only their output. */
-#define SPOOL_RETAINED_MAX 200u
+#define SPOOL_FINISHED_MAX 200u
 /* Acknowledged attempts whose output a worker keeps, matching HISTORY_MAX. The oldest is
  * deleted. */
 #define RETAINED_OUTPUTS_MAX 10000u
 /* Shared work directories with no running step, to bound disk use. The longest idle is deleted. */
 #define IDLE_WORKDIRS_MAX 200u
 /* Output requests that wait on one worker, in a fixed table. More are refused. */
-#define OUTPUT_REQUESTS_MAX 256u
+#define OUTPUT_READERS_MAX 256u
 /* Concurrent disk reads for these. Bounds memory and the length of a turn. */
 #define OUTPUT_READS_MAX 4u
 /* Schedulers that a worker stays connected to: as many as there can be voters. */
-#define SCHEDULER_LINKS_MAX 5u
+#define SESSION_PEERS_MAX 5u
 /* The text of the settings that must match on all nodes: 13 of about 30 bytes. */
 #define SHARED_SETTINGS_MAX 1024u
 

@@ -83,10 +83,10 @@ struct spawn_request {
 	uint64_t max_output; /* bytes per stream, kept as head and tail; 0: no limit */
 	/* CLOCK_BOOTTIME after which the child must not start; UINT64_MAX for no deadline */
 	uint64_t start_deadline_us;
-	bool create_directory;  /* the directory is managed by witan and created for the child */
-	bool require_directory; /* it must exist already, as an earlier step used it */
-				/* Limits for the whole process tree; 0 means none. */
-	uint64_t memory;        /* bytes */
+	bool create_workdir;  /* the directory is managed by witan and created for the child */
+	bool require_workdir; /* it must exist already, as an earlier step used it */
+			      /* Limits for the whole process tree; 0 means none. */
+	uint64_t memory;      /* bytes */
 	uint32_t cpu_percent;
 	uint32_t processes;
 	/* A msgpack array [name, value, ...]. The values become open files, from fd 3. */

@@ -26,11 +26,11 @@ enum frame_sender {
 	X(FRAME_REPORT, 13, FROM_NODE)                                                             \
 	X(FRAME_REPORT_ACK, 14, FROM_SCHEDULER)                                                    \
 	X(FRAME_LEASE_REQUEST, 15, FROM_NODE)                                                      \
-	X(FRAME_LEASE, 16, FROM_SCHEDULER)                                                         \
-	X(FRAME_END_ATTEMPT, 17, FROM_SCHEDULER) /* cancel or abort an attempt */                  \
-	X(FRAME_ANNOUNCE, 18, FROM_SCHEDULER)    /* a new director asks workers to attach */       \
-	X(FRAME_REQUEST, 20, FROM_ANY)           /* core/proto/rpc.h */                            \
-	X(FRAME_RESPONSE, 21, FROM_NODE)         /* a response, or one part of it */
+	X(FRAME_LEASE_GRANT, 16, FROM_SCHEDULER)                                                   \
+	X(FRAME_KILL, 17, FROM_SCHEDULER)     /* cancel or abort an attempt */                     \
+	X(FRAME_ANNOUNCE, 18, FROM_SCHEDULER) /* a new director asks workers to attach */          \
+	X(FRAME_REQUEST, 20, FROM_ANY)        /* core/proto/rpc.h */                               \
+	X(FRAME_RESPONSE, 21, FROM_NODE)      /* a response, or one part of it */
 
 enum frame_type {
 #define X(name, number, from) name = number,

@@ -39,7 +39,7 @@ struct program {
 /* Write p->response, blocking if necessary. Returns false if the agent has gone. */
 static bool send_response(struct program *p, uint64_t token)
 {
-	const struct frame frame = {.request = token, .body = buffer_bytes(&p->response)};
+	const struct frame frame = {.request_id = token, .body = buffer_bytes(&p->response)};
 	size_t done = 0;
 
 	buffer_clear(&p->framed);
@@ -99,10 +99,10 @@ static bool send_finished(struct program *p)
 static bool start_task(struct program *p, const struct frame *frame)
 {
 	if (p->task_count == FETCHES_MAX)
-		return send_error(p, frame->request, ERR_FULL, "too many concurrent requests");
-	struct fetch_task *task = fetch_task_open(frame->request, frame->body);
+		return send_error(p, frame->request_id, ERR_FULL, "too many concurrent requests");
+	struct fetch_task *task = fetch_task_open(frame->request_id, frame->body);
 	if (task == NULL)
-		return send_error(p, frame->request, ERR_MALFORMED,
+		return send_error(p, frame->request_id, ERR_MALFORMED,
 				  "invalid request; check that witan and witan-fetch have the same "
 				  "version");
 	p->tasks[p->task_count++] = task;

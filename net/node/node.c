@@ -118,8 +118,8 @@ static void route_frame(struct node *n, const struct event *event)
 		break;
 	case FRAME_ASSIGNMENT:
 	case FRAME_REPORT_ACK:
-	case FRAME_LEASE:
-	case FRAME_END_ATTEMPT:
+	case FRAME_LEASE_GRANT:
+	case FRAME_KILL:
 		step_component(n, COMPONENT_WORKER, event);
 		break;
 	case FRAME_REQUEST:

@@ -14,7 +14,7 @@ void frame_encode_header(const struct frame *frame, uint8_t header[FRAME_HEADER_
 
 	put_u32(header, (uint32_t)frame->body.len);
 	header[4] = frame->type;
-	put_u64(header + 5, frame->request);
+	put_u64(header + 5, frame->request_id);
 }
 
 enum err frame_encode(const struct frame *frame, struct buffer *out)
@@ -44,7 +44,7 @@ void frame_reader_fini(struct frame_reader *reader)
 
 static void parse_frame(const uint8_t *pos, struct frame *out)
 {
-	*out = (struct frame){.type = pos[4], .request = get_u64(pos + 5)};
+	*out = (struct frame){.type = pos[4], .request_id = get_u64(pos + 5)};
 	out->body = bytes_of(pos + FRAME_HEADER_LEN, get_u32(pos));
 }
 

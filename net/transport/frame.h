@@ -20,7 +20,7 @@
 
 struct frame {
 	uint8_t type;
-	uint64_t request;
+	uint64_t request_id;
 	struct bytes body;
 };
 

@@ -171,7 +171,7 @@ void links_send(struct links *l, uint64_t now_us, const struct effect *effect,
 	struct peer to = effect->frame.peer;
 	uint8_t purpose = (uint8_t)effect->frame.purpose;
 	struct frame frame = {.type = effect->frame.type,
-			      .request = effect->frame.request_id,
+			      .request_id = effect->frame.request_id,
 			      .body = effect->frame.body};
 
 	must(effect->kind == EFFECT_FRAME);

@@ -178,7 +178,7 @@ static void deliver_frame(struct links *l, struct link *link, const struct frame
 	event.frame.peer = (struct peer){.id = link->peer, .addr = link->addr, .link = link->conn};
 	event.frame.purpose = (enum link_purpose)link->purpose;
 	event.frame.type = frame->type;
-	event.frame.request_id = frame->request;
+	event.frame.request_id = frame->request_id;
 	event.frame.body = frame->body;
 	event.frame.uid = link->uid;
 	event.frame.boot = link->channel.peer_hello.boot;

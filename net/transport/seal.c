@@ -37,7 +37,7 @@ void seal_init(struct seal *s, const struct keyring *keyring, struct id self, ui
 
 	*s = (struct seal){.keyring = keyring, .self = self, .boot = boot};
 	s->cluster_tag = keyring_cluster_tag(keyring->cluster);
-	for (unsigned i = 0; i < SEAL_SCOPES; i++)
+	for (unsigned i = 0; i < SEAL_SCOPE_COUNT; i++)
 		replay_init(&s->replay[i], REPLAY_SENDERS_MAX);
 
 	/* Hash in the sender and boot number, so that nonces stay unique even if `random`
@@ -52,7 +52,7 @@ void seal_init(struct seal *s, const struct keyring *keyring, struct id self, ui
 
 void seal_fini(struct seal *s)
 {
-	for (unsigned i = 0; i < SEAL_SCOPES; i++)
+	for (unsigned i = 0; i < SEAL_SCOPE_COUNT; i++)
 		replay_fini(&s->replay[i]);
 	sodium_memzero(s->plaintext, sizeof(s->plaintext));
 }
@@ -66,7 +66,7 @@ static size_t build_associated_data(const struct seal *s,
 	size_t cluster_len = strlen(s->keyring->cluster);
 
 	must(cluster_len <= CLUSTER_ID_MAX_LEN);
-	must(scope < SEAL_SCOPES);
+	must(scope < SEAL_SCOPE_COUNT);
 
 	memcpy(out, clear_header, CLEAR_HEADER_LEN);
 	memcpy(out + CLEAR_HEADER_LEN, s->keyring->cluster, cluster_len);

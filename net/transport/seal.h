@@ -36,7 +36,7 @@ enum seal_scope {
 	SEAL_SCHEDULERS = VIEW_SCHEDULERS,
 	SEAL_ALL = VIEW_ALL,
 	SEAL_BEACON = VIEW_COUNT, /* multicast beacons, which belong to no view */
-	SEAL_SCOPES,
+	SEAL_SCOPE_COUNT,
 };
 
 struct seal {
@@ -46,7 +46,7 @@ struct seal {
 	uint64_t counter; /* of the last datagram encrypted */
 	uint32_t cluster_tag;
 	uint8_t nonce_prefix[16];
-	struct replay replay[SEAL_SCOPES];
+	struct replay replay[SEAL_SCOPE_COUNT];
 	uint8_t plaintext[PACKET_MAX]; /* the last datagram decrypted */
 };
 

@@ -162,14 +162,14 @@ static void handle_response(struct fetcher *f, const struct frame *response)
 {
 	uint32_t i = 0;
 
-	while (i < f->pending_count && f->pending_tokens[i] != response->request)
+	while (i < f->pending_count && f->pending_tokens[i] != response->request_id)
 		i++;
 	if (i == f->pending_count)
 		return;
 	f->pending_tokens[i] = f->pending_tokens[--f->pending_count];
 	if (f->pending_count == 0)
 		uv_timer_start(&f->timer, on_timer, f->idle_ms, 0);
-	emit_response(f, response->request, response->body);
+	emit_response(f, response->request_id, response->body);
 }
 
 static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *out)
@@ -243,7 +243,8 @@ static void send_request(struct child *child, const struct frame *request)
 
 void fetcher_submit(struct fetcher *f, const struct effect *effect)
 {
-	const struct frame request = {.request = effect->fetch.token, .body = effect->fetch.body};
+	const struct frame request = {.request_id = effect->fetch.token,
+				      .body = effect->fetch.body};
 	struct event failure = {.kind = EVENT_FETCHED};
 	int rc = 0;
 

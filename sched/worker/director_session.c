@@ -45,7 +45,7 @@ void session_init(struct director_session *s, struct id self, bool is_scheduler,
 
 static struct session_peer *find_peer(struct director_session *s, struct id id)
 {
-	for (uint32_t i = 0; i < SCHEDULER_LINKS_MAX; i++)
+	for (uint32_t i = 0; i < SESSION_PEERS_MAX; i++)
 		if (!id_is_none(s->peers[i].id) && id_equal(s->peers[i].id, id))
 			return &s->peers[i];
 	return NULL;
@@ -57,13 +57,13 @@ static struct session_peer *add_peer(struct director_session *s, struct id id, b
 {
 	struct session_peer *found = NULL;
 
-	for (uint32_t i = 0; i < SCHEDULER_LINKS_MAX && found == NULL; i++)
+	for (uint32_t i = 0; i < SESSION_PEERS_MAX && found == NULL; i++)
 		if (id_is_none(s->peers[i].id))
 			found = &s->peers[i];
-	for (uint32_t i = 0; i < SCHEDULER_LINKS_MAX && found == NULL; i++)
+	for (uint32_t i = 0; i < SESSION_PEERS_MAX && found == NULL; i++)
 		if (!s->peers[i].alive && !id_equal(s->peers[i].id, s->director.id))
 			found = &s->peers[i];
-	for (uint32_t i = 0; i < SCHEDULER_LINKS_MAX && found == NULL && evict_alive; i++)
+	for (uint32_t i = 0; i < SESSION_PEERS_MAX && found == NULL && evict_alive; i++)
 		if (!id_equal(s->peers[i].id, s->self) && !id_equal(s->peers[i].id, s->director.id))
 			found = &s->peers[i];
 	if (found != NULL)
@@ -81,7 +81,7 @@ static void clear_attached(struct director_session *s)
  * them, so that their connections are not closed as timed out. */
 void session_detach(struct director_session *s, uint64_t now_us)
 {
-	for (uint32_t i = 0; i < SCHEDULER_LINKS_MAX && s->attached; i++)
+	for (uint32_t i = 0; i < SESSION_PEERS_MAX && s->attached; i++)
 		s->peers[i].attach_sent_us = 0;
 	clear_attached(s);
 	s->attach_rounds = 0;
@@ -261,7 +261,7 @@ bool session_next_attach_target(struct director_session *s, uint64_t now_us, str
 {
 	if (s->attached || now_us < s->next_attach_us)
 		return false;
-	for (uint32_t i = 0; i < SCHEDULER_LINKS_MAX; i++) {
+	for (uint32_t i = 0; i < SESSION_PEERS_MAX; i++) {
 		const struct session_peer *scheduler = &s->peers[i];
 		bool pending = scheduler->attach_sent_us != 0;
 
@@ -306,7 +306,7 @@ uint64_t session_deadline_us(const struct director_session *s, bool may_attach)
 	uint64_t deadline_us = s->next_attach_us;
 	bool any_alive = false;
 
-	for (uint32_t i = 0; i < SCHEDULER_LINKS_MAX; i++)
+	for (uint32_t i = 0; i < SESSION_PEERS_MAX; i++)
 		any_alive = any_alive || (!id_is_none(s->peers[i].id) && s->peers[i].alive);
 	if (s->attached || !any_alive || !may_attach)
 		deadline_us = UINT64_MAX;
@@ -322,7 +322,7 @@ bool session_has_lease(const struct director_session *s, uint64_t now_us)
 
 const char *session_peer_name(const struct director_session *s, struct id id)
 {
-	for (uint32_t i = 0; i < SCHEDULER_LINKS_MAX; i++)
+	for (uint32_t i = 0; i < SESSION_PEERS_MAX; i++)
 		if (id_equal(s->peers[i].id, id))
 			return s->peers[i].name;
 	return "";

@@ -44,7 +44,7 @@ struct session_peer {
 struct director_session {
 	struct id self;
 	struct rng rng;
-	struct session_peer peers[SCHEDULER_LINKS_MAX];
+	struct session_peer peers[SESSION_PEERS_MAX];
 	struct fence highest_fence;
 	/* A store that an operator retired, or none. Its attempts do not prevent switching
 	 * stores. */

@@ -36,7 +36,7 @@ static void free_reader(struct output_server *server, struct output_reader *read
 
 void output_server_fini(struct output_server *server)
 {
-	for (uint32_t i = 0; i < OUTPUT_REQUESTS_MAX; i++)
+	for (uint32_t i = 0; i < OUTPUT_READERS_MAX; i++)
 		if (server->readers[i].state != READER_FREE)
 			free_reader(server, &server->readers[i]);
 }
@@ -102,9 +102,9 @@ void output_server_handle_request(struct output_server *server, const struct eve
 		reject_request(event, EXIT_USAGE, "cannot decode the output request", outbox);
 		return;
 	}
-	while (i < OUTPUT_REQUESTS_MAX && server->readers[i].state != READER_FREE)
+	while (i < OUTPUT_READERS_MAX && server->readers[i].state != READER_FREE)
 		i++;
-	if (i == OUTPUT_REQUESTS_MAX) {
+	if (i == OUTPUT_READERS_MAX) {
 		reject_request(event, EXIT_NO_DIRECTOR,
 			       "too many output readers on this worker; try again", outbox);
 		return;
@@ -347,7 +347,7 @@ static void complete_read(struct output_server *server, struct output_reader *re
 bool output_server_handle_read(struct output_server *server, const struct event *event,
 			       struct outbox *outbox)
 {
-	for (uint32_t i = 0; i < OUTPUT_REQUESTS_MAX && server->reading_count > 0; i++)
+	for (uint32_t i = 0; i < OUTPUT_READERS_MAX && server->reading_count > 0; i++)
 		for (uint32_t part = 0; part < READ_COUNT; part++)
 			if (server->readers[i].state == READER_READING &&
 			    server->readers[i].tokens[part] == event->read.token) {
@@ -378,7 +378,7 @@ void output_server_set_congested(struct output_server *server, uint64_t link, bo
 
 void output_server_link_down(struct output_server *server, const struct peer *peer)
 {
-	for (uint32_t i = 0; i < OUTPUT_REQUESTS_MAX && server->reader_count > 0; i++)
+	for (uint32_t i = 0; i < OUTPUT_READERS_MAX && server->reader_count > 0; i++)
 		if (server->readers[i].state != READER_FREE &&
 		    server->readers[i].peer.link == peer->link && peer->link != 0)
 			free_reader(server, &server->readers[i]);
@@ -386,7 +386,7 @@ void output_server_link_down(struct output_server *server, const struct peer *pe
 
 void output_server_notify(struct output_server *server, struct attempt attempt)
 {
-	for (uint32_t i = 0; i < OUTPUT_REQUESTS_MAX && server->reader_count > 0; i++) {
+	for (uint32_t i = 0; i < OUTPUT_READERS_MAX && server->reader_count > 0; i++) {
 		struct output_reader *reader = &server->readers[i];
 
 		/* A READING reader misses nothing: it sends FOLLOW before it waits. */
@@ -401,9 +401,9 @@ void output_server_notify(struct output_server *server, struct attempt attempt)
 void output_server_turn(struct output_server *server, uint64_t now_us, struct spool *spool,
 			struct outbox *outbox)
 {
-	for (uint32_t i = 0;
-	     i < OUTPUT_REQUESTS_MAX && server->reader_count > server->reading_count; i++) {
-		uint32_t index = (server->last_served + 1 + i) % OUTPUT_REQUESTS_MAX;
+	for (uint32_t i = 0; i < OUTPUT_READERS_MAX && server->reader_count > server->reading_count;
+	     i++) {
+		uint32_t index = (server->last_served + 1 + i) % OUTPUT_READERS_MAX;
 		struct output_reader *reader = &server->readers[index];
 
 		if (reader->state == READER_WAITING && now_us >= reader->next_poll_us)
@@ -420,7 +420,7 @@ uint64_t output_server_deadline_us(const struct output_server *server)
 {
 	uint64_t deadline_us = UINT64_MAX;
 
-	for (uint32_t i = 0; i < OUTPUT_REQUESTS_MAX && server->reader_count > 0; i++)
+	for (uint32_t i = 0; i < OUTPUT_READERS_MAX && server->reader_count > 0; i++)
 		if (server->readers[i].state == READER_WAITING &&
 		    server->readers[i].next_poll_us < deadline_us)
 			deadline_us = server->readers[i].next_poll_us;

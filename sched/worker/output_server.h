@@ -51,7 +51,7 @@ struct output_reader {
 #define CONGESTED_LINKS_MAX 64u
 
 struct output_server {
-	struct output_reader readers[OUTPUT_REQUESTS_MAX];
+	struct output_reader readers[OUTPUT_READERS_MAX];
 	uint32_t reader_count;
 	uint32_t reading_count;
 	uint32_t last_served;                          /* round-robin position */

@@ -192,7 +192,7 @@ static bool has_no_output(const struct spool_entry *entry)
 	return entry->state == SPOOL_ACKED && entry->out_size + entry->err_size == 0;
 }
 
-/* Move entries beyond SPOOL_RETAINED_MAX to `retained`. Without `include_empty`, stop at one that
+/* Move entries beyond SPOOL_FINISHED_MAX to `retained`. Without `include_empty`, stop at one that
  * has no output, so that the caller can delete it instead. */
 static void trim_finished(struct spool *s, bool include_empty)
 {
@@ -201,7 +201,7 @@ static void trim_finished(struct spool *s, bool include_empty)
 
 	for (struct spool_entry *entry;
 	     (entry = oldest_idle(s, &finished_count, &bytes)) != NULL;) {
-		if (finished_count <= SPOOL_RETAINED_MAX ||
+		if (finished_count <= SPOOL_FINISHED_MAX ||
 		    (!include_empty && has_no_output(entry)))
 			return;
 		retain_output_only(s, entry);
@@ -227,11 +227,11 @@ bool spool_evict_next(struct spool *s, uint64_t cutoff_wall_us, uint64_t bytes_m
 	struct spool_entry *entry = oldest_idle(s, &finished_count, &bytes);
 	bool over_limit = bytes_max > 0 && bytes + s->retained.bytes > bytes_max;
 	while (entry != NULL && entry->clean &&
-	       (over_limit || finished_count > SPOOL_RETAINED_MAX)) {
+	       (over_limit || finished_count > SPOOL_FINISHED_MAX)) {
 		spool_remove(s, entry);
 		entry = oldest_idle(s, &finished_count, &bytes);
 	}
-	if (entry != NULL && finished_count > SPOOL_RETAINED_MAX && has_no_output(entry)) {
+	if (entry != NULL && finished_count > SPOOL_FINISHED_MAX && has_no_output(entry)) {
 		*out = entry->attempt;
 		spool_remove(s, entry);
 		return true;
@@ -526,7 +526,7 @@ static void load_entry(void *context, const char *name)
 	enum err err = entry == NULL ? ERR_FULL : read_status(loader, entry);
 	bool ended = err == OK;
 	if (ended && is_finished(entry)) {
-		if (++loader->finished_count % SPOOL_RETAINED_MAX == 0)
+		if (++loader->finished_count % SPOOL_FINISHED_MAX == 0)
 			sort_and_trim(loader->spool); /* bounds memory while loading */
 		return;
 	}

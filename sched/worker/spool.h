@@ -30,7 +30,7 @@
 
 #define SPOOL_EPOCH_FILE "spool/epoch"
 /* A power failure can leave every retained attempt without its status, so all must fit. */
-#define SPOOL_ENTRIES_MAX (KEEPER_ATTEMPTS_MAX + 2u * SPOOL_RETAINED_MAX + RETAINED_OUTPUTS_MAX)
+#define SPOOL_ENTRIES_MAX (KEEPER_ATTEMPTS_MAX + 2u * SPOOL_FINISHED_MAX + RETAINED_OUTPUTS_MAX)
 
 /* Attempt states. Code compares them by order.
  *
@@ -153,7 +153,7 @@ uint64_t spool_retained_bytes(const struct spool *s);
 /* Forget the next attempt that is due for eviction and return it in `out`; the caller deletes its
  * files. False if there is none.
  *
- * Finished entries beyond SPOOL_RETAINED_MAX move to `retained`, or are evicted if they have no
+ * Finished entries beyond SPOOL_FINISHED_MAX move to `retained`, or are evicted if they have no
  * output. The oldest output is evicted if it ended before `cutoff_wall_us`, if the total exceeds
  * `bytes_max` (0: unlimited), or if there are too many records. */
 bool spool_evict_next(struct spool *s, uint64_t cutoff_wall_us, uint64_t bytes_max,

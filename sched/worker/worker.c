@@ -424,10 +424,10 @@ static void handle_frame(struct worker *w, const struct event *event, struct out
 	case FRAME_REPORT_ACK:
 		attempt_handle_report_ack(w, event, outbox);
 		break;
-	case FRAME_LEASE:
+	case FRAME_LEASE_GRANT:
 		handle_lease_grant(w, event, outbox);
 		break;
-	case FRAME_END_ATTEMPT:
+	case FRAME_KILL:
 		attempt_handle_kill(w, event, outbox);
 		break;
 	case FRAME_REQUEST:

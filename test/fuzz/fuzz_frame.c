@@ -25,7 +25,7 @@ static struct outcome read_all(const uint8_t *data, size_t size, size_t step)
 		struct bytes in = bytes_of(data + at, size - at < step ? size - at : step);
 		while ((o.err = frame_reader_next(&f, &in, &frame)) == OK) {
 			o.frames++;
-			o.sum = o.sum * 31 + frame.type + frame.request + frame.body.len;
+			o.sum = o.sum * 31 + frame.type + frame.request_id + frame.body.len;
 			for (size_t i = 0; i < frame.body.len; i++)
 				o.sum = o.sum * 31 + frame.body.data[i];
 		}

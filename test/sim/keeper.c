@@ -109,7 +109,7 @@ static bool make_home(struct host *h, const struct spawn_request *how, const cha
 	char name[FILE_NAME_MAX + 1];
 
 	snprintf(name, sizeof(name), "%s/made", directory);
-	if (how->require_directory && !files_have(h->files, name))
+	if (how->require_workdir && !files_have(h->files, name))
 		return false;
 	files_append(h->files, name, BYTES("by a step"));
 	return true;
@@ -148,7 +148,7 @@ static void spawn(struct sim *s, struct host *h, const struct spawn_request *how
 		c->code = 0;
 	if (strtoul(value_of(how->env, "WITAN_INDEX"), NULL, 10) % 3 == 1)
 		c->code = 0;
-	c->homeless = how->create_directory && strlen(how->directory) > root &&
+	c->homeless = how->create_workdir && strlen(how->directory) > root &&
 		      !strstr(how->directory, "/work") && !make_home(h, how, how->directory + root);
 	sim_later(s, begin_us(c->pid),
 		  (struct happening){.kind = HAPPEN_BEGUN,

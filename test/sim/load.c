@@ -335,7 +335,7 @@ static void ask(struct sim *s, uint32_t i)
 	enum err err = rpc_request_encode(&call, &body);
 	must(err == OK);
 	struct frame f = {
-		.type = FRAME_REQUEST, .request = ++u->asked, .body = buffer_bytes(&body)};
+		.type = FRAME_REQUEST, .request_id = ++u->asked, .body = buffer_bytes(&body)};
 	err = frame_encode(&f, &out);
 	must(err == OK);
 	frame_reader_fini(&u->frames);

@@ -42,7 +42,7 @@ static void ask(struct sim *s)
 	call.arguments = buffer_bytes(&arguments);
 	enum err err = rpc_request_encode(&call, &body);
 	must(err == OK);
-	struct frame f = {.type = FRAME_REQUEST, .request = 1, .body = buffer_bytes(&body)};
+	struct frame f = {.type = FRAME_REQUEST, .request_id = 1, .body = buffer_bytes(&body)};
 	err = frame_encode(&f, &out);
 	must(err == OK);
 	frame_reader_fini(&p->frames);

@@ -23,7 +23,7 @@ void person_asks(struct sim *s, struct host *h, uint8_t verb, const struct buffe
 	buffer_init(&out, FRAME_MAX + FRAME_HEADER_LEN);
 	enum err err = rpc_request_encode(&call, &body);
 	must(err == OK);
-	struct frame f = {.type = FRAME_REQUEST, .request = 1, .body = buffer_bytes(&body)};
+	struct frame f = {.type = FRAME_REQUEST, .request_id = 1, .body = buffer_bytes(&body)};
 	err = frame_encode(&f, &out);
 	must(err == OK);
 	wire_local_write(s, wire_local(s, h), buffer_bytes(&out));

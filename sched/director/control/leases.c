@@ -55,7 +55,7 @@ static void send_grant(struct director *d, const struct worker_entry *worker,
 	buffer_clear(&d->scratch.body);
 	err = lease_grant_encode(lease, &d->scratch.body);
 	must(err == OK);
-	outbox_frame(outbox, &worker->peer, PURPOSE_RPC, FRAME_LEASE, 0,
+	outbox_frame(outbox, &worker->peer, PURPOSE_RPC, FRAME_LEASE_GRANT, 0,
 		     buffer_bytes(&d->scratch.body));
 }
 

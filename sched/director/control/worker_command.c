@@ -81,7 +81,7 @@ void worker_command_kill(struct director *d, const struct worker_entry *worker,
 	buffer_clear(&d->scratch.body);
 	err = kill_request_encode(&request, &d->scratch.body);
 	must(err == OK);
-	outbox_frame(outbox, &worker->peer, PURPOSE_RPC, FRAME_END_ATTEMPT, 0,
+	outbox_frame(outbox, &worker->peer, PURPOSE_RPC, FRAME_KILL, 0,
 		     buffer_bytes(&d->scratch.body));
 }
 

@@ -301,10 +301,10 @@ static _Noreturn void child_main(const struct launch_plan *plan)
 	child_set_rlimits(plan);
 	/* Our own workdir may be below a directory that only the keeper can enter. A directory that
 	 * the job names must be accessible to the job's user. */
-	if (plan->spawn->create_directory && chdir(plan->spawn->directory) < 0)
+	if (plan->spawn->create_workdir && chdir(plan->spawn->directory) < 0)
 		child_fail(plan, STAGE_CHDIR, "chdir", plan->spawn->directory);
 	child_drop_privileges(plan);
-	if (!plan->spawn->create_directory && chdir(plan->spawn->directory) < 0)
+	if (!plan->spawn->create_workdir && chdir(plan->spawn->directory) < 0)
 		child_fail(plan, STAGE_CHDIR, "chdir", plan->spawn->directory);
 	umask(022);
 	/* Changing user clears PDEATHSIG, so set it afterwards. The keeper may be dead by then. */
@@ -585,7 +585,7 @@ static bool is_workdir_missing(const struct spawn_request *spawn)
 {
 	struct stat st;
 
-	return spawn->require_directory && lstat(spawn->directory, &st) != 0 && errno == ENOENT;
+	return spawn->require_workdir && lstat(spawn->directory, &st) != 0 && errno == ENOENT;
 }
 
 /* Create the workdir. An existing one is reused only by the same user, because there is no telling
@@ -595,7 +595,7 @@ static bool prepare_workdir(struct launch_plan *plan)
 	const struct spawn_request *spawn = plan->spawn;
 	mode_t mode;
 
-	if (!spawn->create_directory)
+	if (!spawn->create_workdir)
 		return true;
 	if (!plan->switches_user &&
 	    is_directory_owned_by(spawn->directory, plan->user.uid, &mode) && mode == 0700)

@@ -90,7 +90,7 @@ static enum outcome try_once(struct launcher *launcher,
 		.stderr_path = err.s,
 		.cgroup = slot.s,
 		.start_deadline_us = UINT64_MAX,
-		.create_directory = true,
+		.create_workdir = true,
 		.memory = limits & EXEC_CAP_MEMORY ? TRIAL_MEMORY : 0,
 		.cpu_percent = limits & EXEC_CAP_CPU ? TRIAL_CPU : 0,
 		.processes = limits & EXEC_CAP_PROCESSES ? TRIAL_PROCESSES : 0};

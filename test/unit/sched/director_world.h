@@ -326,7 +326,7 @@ static void fake_hear(struct world *w, struct fake *f, const struct effect *e)
 		if (held)
 			*held = f->held[--f->count];
 		break;
-	case FRAME_LEASE:
+	case FRAME_LEASE_GRANT:
 		assert_int_equal(lease_grant_decode(e->frame.body, &lease), OK);
 		f->leases++;
 		f->lease_us = lease.sent_us + lease.lease_ms * 1000u;
@@ -334,7 +334,7 @@ static void fake_hear(struct world *w, struct fake *f, const struct effect *e)
 			if (f->held[i].state == HELD_ACCEPTED)
 				f->held[i].state = HELD_RUNNING;
 		break;
-	case FRAME_END_ATTEMPT:
+	case FRAME_KILL:
 		assert_int_equal(kill_request_decode(e->frame.body, &end), OK);
 		w->ends++;
 		held = fake_find(f, end.attempt);

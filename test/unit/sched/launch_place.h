@@ -50,7 +50,7 @@ static struct spawn_request place_spawn(const struct place *p, const char *const
 				      .stderr_path = p->err,
 				      .cgroup = "",
 				      .start_deadline_us = UINT64_MAX,
-				      .create_directory = true};
+				      .create_workdir = true};
 }
 
 #endif

@@ -196,8 +196,8 @@ static void keeper_does(struct world *w)
 			      f->send.body);
 		} else if (f->kind == EFFECT_SPAWN) {
 			snprintf(w->directory, sizeof(w->directory), "%s", f->spawn.directory);
-			if (f->spawn.create_directory && !strstr(w->directory, "/work") &&
-			    !make_home(w, f->spawn.require_directory)) {
+			if (f->spawn.create_workdir && !strstr(w->directory, "/work") &&
+			    !make_home(w, f->spawn.require_workdir)) {
 				back[count++] =
 					(struct event){.kind = EVENT_SPAWNED,
 						       .spawned = {.token = f->spawn.token,
@@ -595,7 +595,7 @@ static void say_lease(struct world *w, struct id from, uint64_t term)
 
 	must(s != NULL);
 	must(lease_request_decode(buffer_bytes(&s->body), &ask) == OK);
-	SAY(w, from, FRAME_LEASE, lease_grant_encode,
+	SAY(w, from, FRAME_LEASE_GRANT, lease_grant_encode,
 	    &(struct lease_grant){
 		    .fence = fence_of(term), .sent_us = ask.sent_us, .lease_ms = LEASE_MS});
 }
@@ -618,7 +618,7 @@ static void say_order(struct world *w, struct id from, uint64_t term, uint8_t nu
 
 static void say_end(struct world *w, struct id from, uint64_t term, uint8_t number)
 {
-	SAY(w, from, FRAME_END_ATTEMPT, kill_request_encode,
+	SAY(w, from, FRAME_KILL, kill_request_encode,
 	    &(struct kill_request){
 		    .fence = fence_of(term), .attempt = job(number), .reason = "cancelled"});
 }

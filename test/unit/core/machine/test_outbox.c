@@ -216,7 +216,7 @@ static void fill(struct outbox *o)
 				      .stderr_path = "/e",
 				      .cgroup = "c",
 				      .max_output = 23,
-				      .create_directory = true};
+				      .create_workdir = true};
 	struct notification tell = {.kind = NOTIFY_RESTORED};
 	uint8_t key[32] = {1}, signature[64] = {2};
 
@@ -296,7 +296,7 @@ static void every_kind_is_put_in_order_and_passed_on_as_it_is(void **state)
 	assert_int_equal(outbox_at(to, EFFECT_HANGUP)->stream.conn, 20);
 	assert_string_equal(outbox_at(to, EFFECT_SPAWN)->spawn.stderr_path, "/e");
 	assert_int_equal(outbox_at(to, EFFECT_SPAWN)->spawn.max_output, 23);
-	assert_true(outbox_at(to, EFFECT_SPAWN)->spawn.create_directory);
+	assert_true(outbox_at(to, EFFECT_SPAWN)->spawn.create_workdir);
 	assert_int_equal(outbox_at(to, EFFECT_KILL)->kill.pid, 21);
 	assert_int_equal(outbox_at(to, EFFECT_KILL)->kill.signal, 22);
 	assert_string_equal(outbox_at(to, EFFECT_KILL)->kill.cgroup, "c");

@@ -20,8 +20,8 @@ static void a_worker_may_not_send_what_only_a_scheduler_may(void **state)
 {
 	(void)state;
 	assert_int_equal(frame_allowed_senders(FRAME_ASSIGNMENT) & FROM_WORKER, 0);
-	assert_int_equal(frame_allowed_senders(FRAME_LEASE) & FROM_WORKER, 0);
-	assert_int_equal(frame_allowed_senders(FRAME_END_ATTEMPT) & FROM_WORKER, 0);
+	assert_int_equal(frame_allowed_senders(FRAME_LEASE_GRANT) & FROM_WORKER, 0);
+	assert_int_equal(frame_allowed_senders(FRAME_KILL) & FROM_WORKER, 0);
 	assert_int_equal(frame_allowed_senders(FRAME_REPORT_ACK) & FROM_WORKER, 0);
 }
 

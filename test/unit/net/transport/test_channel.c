@@ -131,7 +131,7 @@ static void open_both(struct world *w)
 
 static void send(struct channel *c, struct buffer *out, uint64_t request, struct bytes body)
 {
-	struct frame f = {.type = FRAME_REQUEST, .request = request, .body = body};
+	struct frame f = {.type = FRAME_REQUEST, .request_id = request, .body = body};
 
 	assert_int_equal(channel_send(c, &f, out), OK);
 }
@@ -483,7 +483,8 @@ static void frames_put_before_come_out_in_order(void **state)
 
 	buffer_init(&queue, 1 << 20);
 	for (uint64_t i = 0; i < 1000; i++) {
-		struct frame f = {.type = FRAME_REQUEST, .request = i, .body = BYTES("some body")};
+		struct frame f = {
+			.type = FRAME_REQUEST, .request_id = i, .body = BYTES("some body")};
 		assert_int_equal(frame_encode(&f, &queue), OK);
 	}
 	open_both(w);
@@ -496,7 +497,7 @@ static void frames_put_before_come_out_in_order(void **state)
 	}
 	for (uint64_t i = 0; i < 1000; i++) {
 		assert_int_equal(take(w, &w->bob), CHANNEL_GOT_FRAME);
-		assert_int_equal(w->frame.request, i);
+		assert_int_equal(w->frame.request_id, i);
 	}
 	buffer_fini(&queue);
 }
@@ -529,12 +530,12 @@ static void the_local_socket_speaks_frames_as_they_are(void **state)
 	channel_init_local(&w->bob);
 	send(&w->alice, &w->to_bob, 5, BYTES("status"));
 	buffer_init(&plain, 1024);
-	struct frame f = {.type = FRAME_REQUEST, .request = 5, .body = BYTES("status")};
+	struct frame f = {.type = FRAME_REQUEST, .request_id = 5, .body = BYTES("status")};
 	assert_int_equal(frame_encode(&f, &plain), OK);
 	assert_true(bytes_equal(buffer_bytes(&plain), buffer_bytes(&w->to_bob)));
 	buffer_fini(&plain);
 	assert_int_equal(take(w, &w->bob), CHANNEL_GOT_FRAME);
-	assert_int_equal(w->frame.request, 5);
+	assert_int_equal(w->frame.request_id, 5);
 	assert_int_equal(take(w, &w->bob), CHANNEL_NEED_MORE);
 }
 

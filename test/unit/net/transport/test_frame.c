@@ -35,7 +35,7 @@ static int tear_down(void **state)
 
 static void put(struct reading *r, uint8_t type, uint64_t request, struct bytes body)
 {
-	struct frame f = {.type = type, .request = request, .body = body};
+	struct frame f = {.type = type, .request_id = request, .body = body};
 
 	assert_int_equal(frame_encode(&f, &r->bytes), OK);
 }
@@ -134,7 +134,7 @@ static void frames_come_out_however_they_are_cut(void **state)
 		}
 		assert_int_equal(n, 3);
 		assert_int_equal(f.type, 255);
-		assert_int_equal(f.request, 3);
+		assert_int_equal(f.request_id, 3);
 		assert_true(bytes_equal(f.body, BYTES("three and some more")));
 	}
 }

@@ -310,8 +310,8 @@ static void the_local_socket_is_a_client_with_its_uid(void **state)
 	struct world *w = *state;
 	struct side *a = &w->side[0];
 	struct buffer frames;
-	struct frame call = {.type = FRAME_REQUEST, .request = 3, .body = BYTES("x")};
-	struct frame store = {.type = FRAME_STORE, .request = 4, .body = BYTES("x")};
+	struct frame call = {.type = FRAME_REQUEST, .request_id = 3, .body = BYTES("x")};
+	struct frame store = {.type = FRAME_STORE, .request_id = 4, .body = BYTES("x")};
 
 	buffer_init(&frames, 1024);
 	assert_int_equal(frame_encode(&store, &frames), OK);

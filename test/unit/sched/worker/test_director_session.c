@@ -357,7 +357,7 @@ static void it_tells_its_load_while_a_director_asks_for_it(void **state)
 	for (int weighs = 0; weighs < 2; weighs++) {
 		lease.wants_load = weighs == 1;
 		lease.sent_us = w->now_us;
-		SAY(w, anna, FRAME_LEASE, lease_grant_encode, &lease);
+		SAY(w, anna, FRAME_LEASE_GRANT, lease_grant_encode, &lease);
 		pass(w, LEASE_MS * 1000u / 4);
 		assert_int_equal(told_load(w), weighs ? 600 : 0);
 	}

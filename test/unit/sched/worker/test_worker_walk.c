@@ -102,7 +102,7 @@ static void direct(struct walk *k)
 			compare(k, body);
 		} else if (post[i].type == FRAME_LEASE_REQUEST) {
 			must(lease_request_decode(body, &ask) == OK);
-			SAY(w, anna, FRAME_LEASE, lease_grant_encode,
+			SAY(w, anna, FRAME_LEASE_GRANT, lease_grant_encode,
 			    &(struct lease_grant){.fence = fence_of(k->term),
 						  .sent_us = ask.sent_us,
 						  .lease_ms = LEASE_MS});

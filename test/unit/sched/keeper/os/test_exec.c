@@ -52,7 +52,7 @@ static struct launch_result start_by(struct world *w, const char *script, bool g
 	struct launch_result launched;
 
 	spawn.start_deadline_us = by_us;
-	spawn.require_directory = goes_on;
+	spawn.require_workdir = goes_on;
 	if (launch_prepare(w->place.launcher, &spawn, w->plan, &launched))
 		launched = launch_run(w->plan);
 	return launched;

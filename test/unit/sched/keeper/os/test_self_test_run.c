@@ -98,7 +98,7 @@ static void failure_in_the_child_names_call_and_end_of_path(void **state)
 	(void)state;
 	snprintf(directory, sizeof(directory), "/%0200d/last", 0);
 	spawn.directory = directory;
-	spawn.create_directory = false;
+	spawn.create_workdir = false;
 	assert_true(launch_prepare(place.launcher, &spawn, plan, &launched));
 	launched = launch_run(plan);
 	launch_plan_close(plan);
