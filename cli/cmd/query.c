@@ -143,7 +143,7 @@ static int run_query(struct command_context *ctx)
 	bool sent = client_send(c, RPC_USER_EVENT, id_none, buffer_bytes(&arguments)) != 0;
 	buffer_fini(&arguments);
 	if (!sent)
-		return fail(EXIT_UNAVAILABLE, "%s", c->error);
+		return fail(c->error_code, "%s", c->error);
 	return collect_responses(c, &results, (int)args.event.wait_ms + AGENT_GRACE_MS);
 }
 
