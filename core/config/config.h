@@ -324,8 +324,6 @@ MUST_USE enum err config_parse_env(struct config *c, const char *const *environ,
  * it. */
 MUST_USE enum err config_parse_flags(struct config *c, int argc, char *const *argv, char **rest,
 				     int *rest_count, char error[CONFIG_ERROR_MAX]);
-/* Write the error message for an unknown flag, suggesting the closest setting. */
-void config_error_unknown_flag(const char *flag, char error[CONFIG_ERROR_MAX]);
 /* Set one setting by name, with the precedence of `origin`. */
 MUST_USE enum err config_set(struct config *c, const char *name, const char *value,
 			     enum config_origin origin, char error[CONFIG_ERROR_MAX]);

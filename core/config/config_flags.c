@@ -75,22 +75,6 @@ enum err config_parse_flags(struct config *c, int argc, char *const *argv, char 
 	return OK;
 }
 
-void config_error_unknown_flag(const char *flag, char error[CONFIG_ERROR_MAX])
-{
-	char name[NAME_SIZE];
-	const char *suggestion;
-
-	while (*flag == '-')
-		flag++;
-	(void)snprintf(name, sizeof(name), "%.*s", (int)strcspn(flag, "="), flag);
-	suggestion = suggest_closest(name, config_names());
-	if (suggestion)
-		(void)config_error(error, "", "unknown flag --%s: did you mean --%s?", name,
-				   suggestion);
-	else
-		(void)config_error(error, "", "unknown flag --%s: see --help", name);
-}
-
 /* Unknown WITAN_ variables are ignored, because jobs get WITAN_JOB and others. Reserved names and
  * likely typos of a setting are errors. */
 static enum err check_unknown_variable(const char *variable, const char *name,

@@ -85,8 +85,9 @@ struct spawn_request {
 	uint64_t start_deadline_us;
 	bool create_workdir;  /* the directory is managed by witan and created for the child */
 	bool require_workdir; /* it must exist already, as an earlier step used it */
-			      /* Limits for the whole process tree; 0 means none. */
-	uint64_t memory;      /* bytes */
+
+	/* Limits for the whole process tree; 0 means none. */
+	uint64_t memory; /* bytes */
 	uint32_t cpu_percent;
 	uint32_t processes;
 	/* A msgpack array [name, value, ...]. The values become open files, from fd 3. */
