@@ -94,10 +94,11 @@ static int fail_unreachable(const struct join *join, const char *host, struct ad
 	if (result == CONNECT_UNKNOWN_HOST)
 		return fail(EXIT_UNAVAILABLE, "%s: no such host", host);
 	if (result == CONNECT_HANDSHAKE_REJECTED)
-		return fail(EXIT_UNAVAILABLE,
-			    "%s rejected the invite's key: it is not a member of cluster \"%s\", "
-			    "or the key has changed; get a new invite",
-			    addr_text(addr).s, join->invite.ring.cluster);
+		return fail(
+			EXIT_UNAVAILABLE,
+			"%s does not know the invite's key: it is not a member of cluster \"%s\", "
+			"or the key has changed; get a new invite",
+			addr_text(addr).s, join->invite.ring.cluster);
 	hint = hint_for_connect_error(result, addr);
 	return fail(EXIT_UNAVAILABLE, "%s %s. %s", addr_text(addr).s, hint.problem, hint.fix);
 }

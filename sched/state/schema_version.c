@@ -60,9 +60,8 @@ enum err schema_version_check(uint32_t committed, uint32_t supported, char error
 	if (committed <= supported)
 		return OK;
 	snprintf(error, 200,
-		 "the cluster's state is newer than this program: it has schema version %" PRIu32
-		 ", but this program supports up to %" PRIu32
-		 "; install the version that the other schedulers run",
+		 "the cluster's state is newer than this program: its level is %" PRIu32
+		 ", known here is %" PRIu32 "; install the version that the other schedulers run",
 		 committed, supported);
 	return ERR_VERSION;
 }

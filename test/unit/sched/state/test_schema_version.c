@@ -3,10 +3,9 @@
 #include "sched/state/schema_version.h"
 #include "test/unit/sched/director_talk.h"
 
-static const char too_new[] =
-	"the cluster's state is newer than this program: it has schema version 2, "
-	"but this program supports up to 1; "
-	"install the version that the other schedulers run";
+static const char too_new[] = "the cluster's state is newer than this program: its level is 2, "
+			      "known here is 1; "
+			      "install the version that the other schedulers run";
 
 static struct world *world_of(uint32_t first, uint32_t second)
 {
