@@ -263,8 +263,8 @@ all_sources := $(call find,$(FOLDERS) test,*.[ch])
 analyzers := analyzer cppcheck clang-tidy
 LINT_CFLAGS = $(filter-out -W% -O% -g -M% -DWITAN_VERSION%,$(ALL_CFLAGS)) -DWITAN_VERSION=""
 .PHONY: layers format sizes lint tidy clean help $(analyzers)
-layers:
-	$(Q)awk -f test/tidy/layers.awk $(all_sources)
+layers: $(patsubst %.c,$(B)/%.o,$(call find,$(FOLDERS),*.c))
+	$(Q)test/tidy/layers.py test/tidy/layers.conf $(B) $(filter-out test/%,$(all_sources))
 format:
 	$(Q)clang-format --dry-run -Werror $(all_sources)
 sizes:
