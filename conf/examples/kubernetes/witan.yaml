@@ -1,4 +1,4 @@
-# witan in a namespace of its own: three schedulers with disks, a worker on every node. Steps: README.md beside this.
+# Three schedulers with persistent volumes, and a worker on every node. See README.md.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -17,7 +17,7 @@ data:
     [log]
     log = stderr
 ---
-# Whom discovery asks for. They name pods that are not ready, too: else the first ones would wait for each other.
+# Headless services for discovery. They include unready pods, or the first pods would wait for each other.
 apiVersion: v1
 kind: Service
 metadata:
@@ -48,7 +48,7 @@ metadata:
   name: witan
   labels: {app: witan}
 ---
-# All that a node asks the API server for. Without watch it looks at the list more often while it is alone.
+# The only permissions a node needs. Without watch, it polls more often until it has joined.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -80,7 +80,7 @@ metadata:
 spec:
   replicas: 3
   serviceName: scheduler-pods
-  # All at once: the store is born when three have met.
+  # Start all pods together: bootstrap needs three schedulers.
   podManagementPolicy: Parallel
   selector:
     matchLabels: {app: witan, role: scheduler}
@@ -90,7 +90,7 @@ spec:
     spec:
       serviceAccountName: witan
       enableServiceLinks: false
-      shareProcessNamespace: true # what a job leaves behind is cleared away
+      shareProcessNamespace: true # the pause container reaps orphaned processes
       securityContext:
         runAsNonRoot: true
         runAsUser: 10001
@@ -113,7 +113,7 @@ spec:
         - name: witan
           image: witan:0.2.0
           args: [scheduler]
-          # An update takes the next scheduler only when the loss of one is survived again.
+          # A rolling update continues only once the cluster tolerates a failure again.
           readinessProbe:
             exec:
               command: [sh, -c, witan director | grep -q tolerates]
@@ -198,7 +198,7 @@ spec:
         - name: data
           emptyDir: {}
 ---
-# Only nodes speak to nodes.
+# Only witan pods may connect to witan pods.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
