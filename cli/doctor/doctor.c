@@ -22,8 +22,8 @@ static const char *fix_for_state(const char *name)
 		[ROLE_HELD] = "start the stopped director again, or witan director switch-over",
 		[ROLE_NO_DIRECTOR] = "start a scheduler",
 		[ROLE_NO_QUORUM] = "restart the missing voters; `witan director` lists them",
-		[ROLE_LOSS_UNCONFIRMED] = "restart the missing voters; if they are permanently "
-					  "lost: witan director confirm-loss",
+		[ROLE_LOSS_UNCONFIRMED] = ("restart the missing voters; if they are permanently "
+					   "lost: witan director confirm-loss"),
 		[ROLE_FAULT] = "check that scheduler's disk and log: journalctl -u scheduler",
 	};
 	enum role_state state;
