@@ -329,6 +329,7 @@ enum err spool_assignment_decode(struct bytes file, const uint8_t machine_boot[1
 		return ERR_CORRUPT;
 	entry->epoch = assignment.fence.epoch;
 	entry->accepted_us = accepted_us;
+	entry->noop = assignment.noop;
 	entry->owns_workdir = assignment.directory[0] == '\0' && assignment.run == 0;
 	*same_boot = bytes_equal(boot, bytes_of(machine_boot, 16));
 	buffer_clear(&entry->assignment);

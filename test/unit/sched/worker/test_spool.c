@@ -169,6 +169,28 @@ static void an_order_without_a_status_is_taken_until_the_keeper_speaks(void **st
 	spool_fini(&s);
 }
 
+static void noop_survives_an_agent_restart(void **state)
+{
+	struct shelf *files = *state;
+	struct spool_entry entry = {.attempt = first};
+	struct assignment assignment = {.fence = {.store = {{5}}, .epoch = {1, 4}},
+					.attempt = first,
+					.noop = true,
+					.command = BYTES("\x91\xa1x"),
+					.env = BYTES("\x90")};
+	struct spool spool;
+	char error[200];
+
+	buffer_init(&entry.assignment, 4096);
+	buffer_clear(&files->order);
+	assert_int_equal(assignment_encode(&assignment, &entry.assignment), OK);
+	assert_int_equal(spool_assignment_encode(&entry, boot, &files->order), OK);
+	buffer_fini(&entry.assignment);
+	assert_int_equal(open_spool(&spool, files, boot, error), OK);
+	assert_true(spool.entries[0]->noop);
+	spool_fini(&spool);
+}
+
 static void on_another_boot_of_the_machine_it_is_lost(void **state)
 {
 	struct spool s;
@@ -378,6 +400,7 @@ static void output_goes_when_it_is_too_old(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup_teardown(noop_survives_an_agent_restart, set_up, tear_down),
 		cmocka_unit_test(only_the_names_we_print_are_read),
 		WITH_SHELF(an_order_of_a_later_version_is_a_sentence_and_not_forgotten),
 		WITH_SHELF(of_what_the_power_tore_only_the_keeper_can_know),
