@@ -401,9 +401,11 @@ void output_server_notify(struct output_server *server, struct attempt attempt)
 void output_server_turn(struct output_server *server, uint64_t now_us, struct spool *spool,
 			struct outbox *outbox)
 {
+	const uint32_t first = server->last_served + 1;
+
 	for (uint32_t i = 0; i < OUTPUT_READERS_MAX && server->reader_count > server->reading_count;
 	     i++) {
-		uint32_t index = (server->last_served + 1 + i) % OUTPUT_READERS_MAX;
+		uint32_t index = (first + i) % OUTPUT_READERS_MAX;
 		struct output_reader *reader = &server->readers[index];
 
 		if (reader->state == READER_WAITING && now_us >= reader->next_poll_us)

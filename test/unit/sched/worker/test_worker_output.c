@@ -1,5 +1,6 @@
 /* Who follows an attempt's output. */
 #include "sched/proto/output_protocol.h"
+#include "sched/worker/output_server.h"
 #include "test/unit/sched/worker_world.h"
 
 /* --- output --- */
@@ -296,9 +297,34 @@ static void who_reads_through_a_crowded_stream_waits_for_it(void **state)
 	world_end(w);
 }
 
+/* No read completes to cause another turn, so a skipped request would wait indefinitely. */
+static void one_turn_rejects_every_request_for_missing_output(void **state)
+{
+	static struct output_server server;
+	struct outbox *outbox = outbox_open();
+	struct spool spool;
+	uint64_t token = 0;
+
+	(void)state;
+	spool_init(&spool);
+	output_server_init(&server, &token);
+	while (server.reader_count < 8)
+		server.readers[server.reader_count++] =
+			(struct output_reader){.state = READER_DUE,
+					       .peer = {.id = bert},
+					       .purpose = PURPOSE_RPC,
+					       .request = {.attempt = job(1)}};
+	output_server_turn(&server, SECOND, &spool, outbox);
+	assert_int_equal(outbox_count(outbox), 8);
+	output_server_fini(&server);
+	spool_fini(&spool);
+	outbox_close(outbox);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(one_turn_rejects_every_request_for_missing_output),
 		cmocka_unit_test(output_of_an_unknown_attempt_is_a_sentence),
 		cmocka_unit_test(a_follower_is_held_until_bytes_come),
 		cmocka_unit_test(a_follower_is_answered_when_its_patience_ends),
