@@ -2,6 +2,7 @@
  * sim --kept FILE       seeds that failed once, one a line: `SEED HOSTS SCHEDULERS SECONDS # why`
  * sim --script FILE…
  * sim --twins N         the birth of a store in bad weather, N times: never a second one
+ * sim --replace N       every machine is replaced N times under load: no job lost, no manual step
  * sim --grow N          N hosts started together: how long until all agree
  * sim --attach N        N workers attach again after a fail-over, and after a start of all schedulers
  * sim --calendar N      N entries every 5 s, the director killed each minute: no time missed, none doubled; with --faults under all of them
@@ -12,6 +13,7 @@
 #include <time.h>
 
 #include "core/base/must.h"
+#include "test/sim/replace.h"
 #include "test/sim/sim.h"
 
 struct wish {
@@ -214,6 +216,16 @@ static int days(const struct wish *w, uint64_t hours)
 	return bad;
 }
 
+static int replacements(const struct wish *w, uint32_t rounds)
+{
+	int bad = 0;
+
+	for (uint64_t i = 0; i < w->seeds; i++)
+		bad |= !replace_run(w->seed + i, (uint32_t)w->hosts, (uint32_t)w->schedulers,
+				    rounds, w->loud);
+	return bad;
+}
+
 static int calendars(const struct wish *w, uint32_t entries)
 {
 	int bad = 0;
@@ -233,7 +245,7 @@ int main(int argc, char **argv)
 	struct wish w = {.seed = 1, .seeds = 1, .hosts = 7, .schedulers = 3, .seconds = 60};
 	bool growing = false;
 	uint64_t twins = 0, hours = 0;
-	uint32_t crowded = 0, entries = 0;
+	uint32_t crowded = 0, rounds = 0, entries = 0;
 
 	if (sodium_init() < 0)
 		return 1;
@@ -266,6 +278,8 @@ int main(int argc, char **argv)
 			growing = true, w.hosts = number(next), i++;
 		else if (!strcmp(word, "--daily"))
 			hours = number(next), i++;
+		else if (!strcmp(word, "--replace"))
+			rounds = (uint32_t)number(next), i++;
 		else if (!strcmp(word, "--attach"))
 			crowded = (uint32_t)number(next), i++;
 		else if (!strcmp(word, "--calendar"))
@@ -282,6 +296,8 @@ int main(int argc, char **argv)
 	}
 	if (hours)
 		return days(&w, hours);
+	if (rounds)
+		return replacements(&w, rounds);
 	if (entries)
 		return calendars(&w, entries);
 	if (crowded)
