@@ -14,7 +14,7 @@ def setup(release):
 def test_units_are_valid(a):
     a.run(checks.INSTALL + " && sudo witan init --slots=2")
     assert a.root(f"systemd-analyze verify --man=no scheduler.service worker.service {KEEPER}.socket") == ""
-    a.until("systemctl show --value -p StatusText scheduler", "^directing")
+    a.until("systemctl show --value -p StatusText scheduler", "^acting as director")
 
 
 def test_log_goes_to_the_journal_natively(a):
