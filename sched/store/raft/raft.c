@@ -272,6 +272,7 @@ static void become_candidate(struct raft *r)
 	r->wal->state.vote = r->wal->voter;
 	r->verified_index = 0;
 	r->ack_due = false;
+	r->ack_round = 0;
 	r->vote_due = false;
 	persist_state(r);
 	clear_votes(r);
