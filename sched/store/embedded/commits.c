@@ -110,7 +110,7 @@ void commits_propose(struct embedded_store *s, const struct notification *notifi
 			      &s->scratch);
 	must(err == OK);
 	request.wait_for = raft_append(&s->raft, ENTRY_BATCH, buffer_bytes(&s->scratch));
-	request.term = context.epoch.term;
+	request.term = raft_term(&s->raft);
 	must(request.wait_for == context.index);
 	buffer_init(&request.plaintext, BATCH_MAX);
 	err = buffer_append(&request.plaintext, notification->batch.batch);
