@@ -144,7 +144,7 @@ static struct store_member describe_member(const struct embedded_store *s,
 	struct store_member out = {
 		.node = member->node,
 		.replica = member->voter,
-		.name = known == NULL ? "" : known->name,
+		.name = known == NULL ? member->name : known->name,
 		.role = role_name(s, member),
 		.votes = member->votes,
 	};

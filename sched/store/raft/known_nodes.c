@@ -73,8 +73,26 @@ static void remove_at(struct known_nodes *table, uint32_t slot)
 	table->count--;
 }
 
-/* Make space for one more node, or return false. A scheduler may displace a worker, since a few
- * workers are enough to choose a witness from. */
+/* Remove the node that has been down longest. Returns false if all are up. */
+static bool evict_dead(struct known_nodes *table, bool workers_only)
+{
+	const struct known_node *oldest = NULL;
+
+	for (uint32_t i = 0; i < table->count; i++) {
+		const struct known_node *known = &table->nodes[i];
+
+		if (known->down_since_us != 0 &&
+		    !(workers_only && known_node_is_scheduler(known)) &&
+		    (oldest == NULL || known->down_since_us < oldest->down_since_us))
+			oldest = known;
+	}
+	if (oldest != NULL)
+		remove_at(table, (uint32_t)(oldest - table->nodes));
+	return oldest != NULL;
+}
+
+/* Make space for one more node, or return false. Dead nodes go first. A scheduler may also displace
+ * a live worker, since a few workers are enough to choose a witness from. */
 static bool reserve_slot(struct known_nodes *table, bool scheduler)
 {
 	uint32_t workers = 0, last_worker = UINT32_MAX;
@@ -85,11 +103,11 @@ static bool reserve_slot(struct known_nodes *table, bool scheduler)
 		workers++;
 		last_worker = i;
 	}
-	if (!scheduler)
-		return workers < WITNESSES_KNOWN_MAX && table->count < STORE_MEMBERS_MAX;
-	if (table->count < STORE_MEMBERS_MAX)
+	if (!scheduler && workers >= WITNESSES_KNOWN_MAX)
+		return evict_dead(table, true);
+	if (table->count < STORE_MEMBERS_MAX || evict_dead(table, false))
 		return true;
-	if (last_worker == UINT32_MAX)
+	if (!scheduler || last_worker == UINT32_MAX)
 		return false;
 	remove_at(table, last_worker);
 	return true;

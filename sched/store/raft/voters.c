@@ -168,7 +168,10 @@ enum err voters_encode(const struct voters *set, struct buffer *out)
 	pack_init(&p, out);
 	pack_array(&p, set->count);
 	for (uint32_t i = 0; i < set->count; i++) {
-		pack_array(&p, MEMBER_FIELDS);
+		/* A bootstrap entry has no names, and all versions must encode it alike. */
+		bool named = set->members[i].name[0] != '\0';
+
+		pack_array(&p, named ? MEMBER_FIELDS + 1 : MEMBER_FIELDS);
 		pack_id(&p, set->members[i].voter);
 		pack_id(&p, set->members[i].node);
 		pack_bool(&p, set->members[i].scheduler);
@@ -177,6 +180,8 @@ enum err voters_encode(const struct voters *set, struct buffer *out)
 		pack_u64(&p, set->members[i].nonce);
 		pack_bool(&p, set->members[i].votes_in_old);
 		pack_bool(&p, set->members[i].outgoing);
+		if (named)
+			pack_str(&p, set->members[i].name);
 	}
 	return pack_err(&p);
 }
@@ -192,7 +197,7 @@ enum err voters_decode(struct bytes packed, struct voters *out)
 	if (count > STORE_REPLICAS_MAX)
 		unpack_fail(&u, ERR_TOO_BIG);
 	for (uint32_t i = 0; i < count && unpack_err(&u) == OK; i++) {
-		uint32_t n = unpack_array(&u, MEMBER_FIELDS_V1);
+		uint32_t n = unpack_array(&u, MEMBER_FIELDS_V1), known = MEMBER_FIELDS_V1;
 		struct raft_member member = {0};
 
 		member.voter = unpack_id(&u);
@@ -204,10 +209,15 @@ enum err voters_decode(struct bytes packed, struct voters *out)
 			member.nonce = unpack_u64(&u);
 			member.votes_in_old = unpack_bool(&u);
 			member.outgoing = unpack_bool(&u);
+			known = MEMBER_FIELDS;
+		}
+		if (n > MEMBER_FIELDS) {
+			unpack_str(&u, member.name, sizeof(member.name));
+			known++;
 		}
 		if (unpack_err(&u) != OK)
 			break;
-		unpack_skip(&u, n - (n >= MEMBER_FIELDS ? MEMBER_FIELDS : MEMBER_FIELDS_V1));
+		unpack_skip(&u, n - known);
 		if (id_is_none(member.voter) || voters_find(&set, member.voter) != VOTERS_NONE ||
 		    (member.outgoing && (member.votes || !member.votes_in_old)))
 			unpack_fail(&u, ERR_MALFORMED);

@@ -8,8 +8,8 @@
  * Each member also records its last boot, so that any later leader can detect a cloned or restored
  * WAL.
  *
- * Encoding: [[voter, node, scheduler, votes, boot, nonce, votes_in_old, outgoing], ...]. The first
- * protocol version writes and reads only the first four fields. */
+ * Encoding: [[voter, node, scheduler, votes, boot, nonce, votes_in_old, outgoing, name], ...]. An
+ * empty name is omitted. The first protocol version writes and reads only the first four fields. */
 #ifndef SCHED_STORE_RAFT_VOTERS_H
 #define SCHED_STORE_RAFT_VOTERS_H
 
@@ -32,6 +32,8 @@ struct raft_member {
 	bool outgoing;     /* joint only: not a member of the new set */
 	uint64_t boot;     /* latest boot count that a leader recorded; 0 if none */
 	uint64_t nonce;    /* of that boot */
+	/* Identifies the node to operators once gossip has forgotten it; "" if not recorded. */
+	char name[NAME_MAX_LEN + 1];
 };
 
 struct voters {
