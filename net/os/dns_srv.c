@@ -47,6 +47,23 @@ static bool record_decode(struct bytes response, const uint8_t *data, size_t len
 			 out->host, sizeof out->host) > 0;
 }
 
+/* Append `record`. In a full list it replaces the least preferred record, if it is better. */
+static void keep_record(struct dns_srv records[DNS_SRV_MAX], uint32_t *count,
+			const struct dns_srv *record)
+{
+	struct dns_srv *worst = records;
+
+	if (*count < DNS_SRV_MAX) {
+		records[(*count)++] = *record;
+		return;
+	}
+	for (uint32_t i = 1; i < DNS_SRV_MAX; i++)
+		if (records[i].priority > worst->priority)
+			worst = &records[i];
+	if (record->priority < worst->priority)
+		*worst = *record;
+}
+
 enum err dns_srv_decode(struct bytes response, struct dns_srv out[DNS_SRV_MAX], uint32_t *count)
 {
 	const uint8_t *pos = response.data + HEADER_LEN, *end = response.data + response.len;
@@ -67,8 +84,8 @@ enum err dns_srv_decode(struct bytes response, struct dns_srv out[DNS_SRV_MAX], 
 		if (read_be16(pos - RECORD_FIXED_LEN) == ns_t_srv) {
 			if (!record_decode(response, pos, len, &record))
 				return ERR_MALFORMED;
-			if (kept < DNS_SRV_MAX && record.port != 0 && record.host[0] != '\0')
-				out[kept++] = record;
+			if (record.port != 0 && record.host[0] != '\0')
+				keep_record(out, &kept, &record);
 		}
 		pos += len;
 	}

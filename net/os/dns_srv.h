@@ -7,7 +7,7 @@
 #include "core/base/bytes.h"
 #include "core/base/err.h"
 
-#define DNS_SRV_MAX 64u /* further records in a response are ignored */
+#define DNS_SRV_MAX 64u /* of a larger response, the lowest priorities are kept */
 
 struct dns_srv {
 	uint16_t priority;

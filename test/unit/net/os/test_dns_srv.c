@@ -78,6 +78,27 @@ static void a_smaller_priority_comes_first_and_equals_by_lot(void **state)
 		assert_true(first[i] > 3);
 }
 
+static void oversized_answer_keeps_the_lowest_priorities(void **state)
+{
+	enum { RECORDS = 100, START = 22, RECORD_LEN = 22, PRIORITY = 13 };
+	uint8_t large[START + RECORDS * RECORD_LEN];
+	uint32_t count;
+
+	(void)state;
+	memcpy(large, answer, START);
+	large[7] = RECORDS;
+	for (size_t i = 0; i < RECORDS; i++) {
+		uint8_t *record = large + START + i * RECORD_LEN;
+
+		memcpy(record, answer + START, RECORD_LEN);
+		record[PRIORITY] = (uint8_t)(i * 37 % RECORDS);
+	}
+	assert_int_equal(dns_srv_decode(bytes_of(large, sizeof(large)), list, &count), OK);
+	assert_int_equal(count, DNS_SRV_MAX);
+	for (uint32_t i = 0; i < count; i++)
+		assert_true(list[i].priority < DNS_SRV_MAX);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -85,6 +106,7 @@ int main(void)
 		cmocka_unit_test(a_name_that_points_to_itself_is_refused),
 		cmocka_unit_test(records_bring_host_port_and_priority),
 		cmocka_unit_test(a_smaller_priority_comes_first_and_equals_by_lot),
+		cmocka_unit_test(oversized_answer_keeps_the_lowest_priorities),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
