@@ -32,7 +32,7 @@ enum err fetch_request_encode(const struct fetch_request *request, struct buffer
 	struct pack p;
 
 	must(request->path_count <= FETCH_PATHS_MAX);
-	must(request->file_use == FETCH_FILE_UNUSED || request->file[0] == '/');
+	must(request->file_use == FETCH_FILE_UNUSED || request->file[0] != '\0');
 	must(request->timeout_ms > 0);
 
 	pack_init(&p, out);
@@ -85,7 +85,7 @@ static bool is_valid(const struct fetch_request *request)
 {
 	return request->file_use <= FETCH_FILE_IN_BODY && request->format <= FETCH_XML &&
 	       request->timeout_ms > 0 && request->url[0] != '\0' &&
-	       (request->file_use == FETCH_FILE_UNUSED || request->file[0] == '/');
+	       (request->file_use == FETCH_FILE_UNUSED || request->file[0] != '\0');
 }
 
 enum err fetch_request_decode(struct bytes body, struct buffer *strings, struct fetch_request *out)

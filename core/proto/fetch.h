@@ -7,6 +7,7 @@
  *     metadata/continue              names joined by slashes; an XML path starts at the root
  *     items/[]/status/podIPs/[]/ip   [] is any element of a JSON array; XML elements just repeat
  *     items/{}/instances             {} is any one name
+ *     labels/~example.com/tier       all after ~ is one name, compared without ASCII case
  *     @Retry-After                   a response header
  *
  * A path that ends at an object, an array or an element with children yields an empty value where
@@ -52,7 +53,7 @@ struct fetch_request {
 	const char *url;
 	const char *headers; /* "Name: value" lines, separated by newlines */
 	struct bytes body;
-	const char *file;    /* absolute path */
+	const char *file;    /* absolute, or relative to the node's working directory */
 	uint8_t file_use;    /* enum fetch_file_use */
 	const char *ca_file; /* trusted certificates; "" for the system's */
 	/* For AWS request signing. `sigv4` is "aws:amz:REGION:SERVICE". */

@@ -4,6 +4,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 #include "core/base/must.h"
 
@@ -51,6 +52,11 @@ static const char *match_segment(const char *path, struct bytes name)
 	struct bytes segment = bytes_of(path, strcspn(path, "/"));
 	bool matches = bytes_equal(segment, name);
 
+	if (path[0] == '~') {
+		segment = bytes_str(path);
+		matches = name.len > 0 && name.len == segment.len - 1 &&
+			  strncasecmp(path + 1, (const char *)name.data, name.len) == 0;
+	}
 	if (bytes_equal(segment, BYTES("[]")))
 		matches = name.data == NULL;
 	else if (bytes_equal(segment, BYTES("{}")))

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "core/base/addr.h"
 #include "core/base/must.h"
 
 #define CONNECT_DIRECT_MS 2000u
@@ -62,6 +63,30 @@ static bool origin_parse(const char *url, struct origin *out)
 static bool is_link_local(const char *host)
 {
 	return strncmp(host, "169.254.", 8) == 0 || strncasecmp(host, "[fe80:", 6) == 0;
+}
+
+/* True if `host` is an IP address in a CIDR range of no_proxy. libcurl handles the other kinds of
+ * entry, but version 7.88 ignores IPv6 ranges. */
+static bool is_in_no_proxy_range(const char *host)
+{
+	const char *list = getenv("no_proxy");
+	struct addr addr;
+
+	if (list == NULL || list[0] == '\0')
+		list = getenv("NO_PROXY");
+	if (list == NULL || addr_parse(host, 0, &addr) != OK)
+		return false;
+	for (size_t len; *list; list += len + (list[len] != '\0')) {
+		char entry[ADDR_TEXT_LEN] = "";
+		struct cidr range;
+
+		len = strcspn(list, ", \t");
+		if (len < sizeof(entry))
+			memcpy(entry, list, len);
+		if (cidr_parse(entry, &range) == OK && cidr_contains(range, addr))
+			return true;
+	}
+	return false;
 }
 
 /* ---- receiving ---- */
@@ -241,7 +266,8 @@ static void set_connection_options(struct fetch_task *task)
 	curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, (long)timeout_ms);
 	curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT_MS, (long)connect_ms);
 	curl_easy_setopt(easy, CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L);
-	if (task->request.no_proxy || is_link_local(task->http->origin.host))
+	if (task->request.no_proxy || is_link_local(task->http->origin.host) ||
+	    is_in_no_proxy_range(task->http->origin.host))
 		curl_easy_setopt(easy, CURLOPT_PROXY, "");
 }
 
@@ -366,9 +392,9 @@ static void fail_connect(struct fetch_task *task, const char *server)
 {
 	const struct fetch_http *http = task->http;
 	long errnum = 0;
-	/* libcurl's message names the host that it dialled. Any other than ours is a proxy. */
-	bool proxy = strncmp(http->origin.host, "[", 1) != 0 &&
-		     strstr(http->curl_error, http->origin.host) == NULL;
+	const char *host = http->origin.host + (http->origin.host[0] == '[');
+	/* libcurl's message names the host that it dialled, without brackets. Any other than ours is a proxy. */
+	bool proxy = !memmem(http->curl_error, strlen(http->curl_error), host, strcspn(host, "]"));
 
 	curl_easy_getinfo(http->easy, CURLINFO_OS_ERRNO, &errnum);
 	fetch_task_fail(task, ERR_UNREACHABLE, "%s: %s%s",

@@ -139,14 +139,16 @@ static void xml_with_a_document_type_is_refused(void **state)
 
 static void what_is_too_deep_or_too_much_is_refused(void **state)
 {
+	char too_long[64];
+
 	(void)state;
+	snprintf(too_long, sizeof(too_long), "a value is longer than %u bytes", FETCH_VALUE_MAX);
 	refused_many(FETCH_JSON, "the response is larger than 8 MiB", "", " ", (8u << 20) + 1, "");
 	refused_many(FETCH_XML, "the response is nested more than 64 levels deep", "", "<a>", 65,
 		     "");
-	refused_many(FETCH_JSON, "a value is longer than 16384 bytes", "{\"a\":\"", "x", 16385,
-		     "\"}");
-	refused_many(FETCH_XML, "a value is longer than 16384 bytes", "<a>", "x", 16385, "</a>");
-	refused_many(FETCH_TEXT, "a value is longer than 16384 bytes", "", "x", 16385, "");
+	refused_many(FETCH_JSON, too_long, "{\"a\":\"", "x", FETCH_VALUE_MAX + 1, "\"}");
+	refused_many(FETCH_XML, too_long, "<a>", "x", FETCH_VALUE_MAX + 1, "</a>");
+	refused_many(FETCH_TEXT, too_long, "", "x", FETCH_VALUE_MAX + 1, "");
 	refused_many(FETCH_TEXT, "the extracted values exceed 1044480 bytes", "", "0123456\n",
 		     120000, "");
 }

@@ -427,6 +427,41 @@ static void each_line_of_a_file_is_a_value(void **state)
 
 #define test(name) cmocka_unit_test_setup_teardown(name, fresh, done)
 
+/* Nothing listens at this address, so the error shows which route the request took. */
+static struct fetch_request ipv6_request(void)
+{
+	static char url[64];
+
+	snprintf(url, sizeof(url), "http://[::1]:%u/good", server.port);
+	return asking_for(url);
+}
+
+static void no_proxy_accepts_ipv6_ranges(void **state)
+{
+	struct fetch_request f = ipv6_request();
+
+	(void)state;
+	setenv("http_proxy", "http://127.0.0.2:1", 1);
+	setenv("no_proxy", "example.test, 10.0.0.0/8,::/64", 1);
+	const char *result = asking(&a, &f);
+	unsetenv("http_proxy");
+	unsetenv("no_proxy");
+	assert_non_null(strstr(result, "[::1]"));
+	assert_null(strstr(result, "proxy"));
+}
+
+static void unreachable_proxy_is_named_for_an_ipv6_server(void **state)
+{
+	struct fetch_request f = ipv6_request();
+
+	(void)state;
+	setenv("http_proxy", "http://127.0.0.2:1", 1);
+	setenv("no_proxy", "fd00::/8", 1);
+	fails(&f, ERR_UNREACHABLE, "connection refused: [::1]:PORT, through a proxy");
+	unsetenv("http_proxy");
+	unsetenv("no_proxy");
+}
+
 int main(void)
 {
 	signal(SIGPIPE, SIG_IGN); /* a server of ours may still write when the other has gone */
@@ -450,6 +485,8 @@ int main(void)
 		test(what_a_command_leaves_behind_ends_with_it),
 		test(one_that_handles_is_given_names_and_a_text),
 		test(each_line_of_a_file_is_a_value),
+		test(no_proxy_accepts_ipv6_ranges),
+		test(unreachable_proxy_is_named_for_an_ipv6_server),
 	};
 
 	setenv("LC_ALL", "C", 1);
