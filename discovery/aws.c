@@ -58,16 +58,20 @@ static const char *const action_names[] = {"ec2:DescribeInstances", "ecs:ListTas
 static void send_request(struct aws *a, struct poller *poller, const char *headers,
 			 const char *ipv6_path, struct fetch_request *request)
 {
-	const char *service = a->action == AWS_DESCRIBE_INSTANCES ? "ec2" : "ecs";
+	enum aws_api api = a->action == AWS_DESCRIBE_INSTANCES ? AWS_API_EC2 : AWS_API_ECS;
 	char sigv4[AWS_REGION_MAX + 16];
 
-	aws_identity_endpoint(&a->identity, service, &a->url);
-	(void)snprintf(sigv4, sizeof(sigv4), "aws:amz:%s:%s", a->identity.region, service);
+	request->url = aws_identity_endpoint(&a->identity, api, &a->url);
+	if (!request->url) {
+		poller_fail(poller, "%s: the endpoint URL is too long", action_names[a->action]);
+		return;
+	}
+	(void)snprintf(sigv4, sizeof(sigv4), "aws:amz:%s:%s", a->identity.region,
+		       aws_api_name(api));
 	url_begin(&a->headers, headers);
 	if (a->identity.session_token[0])
 		url_add(&a->headers, "\nX-Amz-Security-Token: ");
 	url_add(&a->headers, a->identity.session_token);
-	request->url = url_end(&a->url);
 	request->headers = url_end(&a->headers);
 	request->body = buffer_bytes(&a->body.text);
 	request->sigv4 = sigv4;
@@ -78,7 +82,7 @@ static void send_request(struct aws *a, struct poller *poller, const char *heade
 	must(request->path_count == FIELD_NODE_IPV6);
 	if (ipv6_path)
 		fetch_request_add_path(request, ipv6_path);
-	must(request->url && request->headers); /* all inputs are bounded */
+	must(request->headers); /* the session token is bounded */
 	poller_request(poller, request);
 }
 

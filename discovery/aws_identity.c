@@ -113,29 +113,55 @@ struct aws_principal aws_identity_principal(const struct aws_identity *a)
 	return principal;
 }
 
-void aws_identity_endpoint(const struct aws_identity *a, const char *service,
-			   struct url_builder *out)
+const char *aws_api_name(enum aws_api api)
+{
+	static const char *const names[AWS_API_COUNT] = {"ec2", "ecs", "sts"};
+
+	return names[api];
+}
+
+static void add_regional_endpoint(const struct aws_identity *a, enum aws_api api,
+				  struct url_builder *out)
 {
 	static const struct {
-		const char *prefix, *domain;
-	} partitions[] = {{"cn-", "amazonaws.com.cn"},    {"eusc-", "amazonaws.eu"},
-			  {"us-iso-", "c2s.ic.gov"},      {"us-isob-", "sc2s.sgov.gov"},
-			  {"us-isof-", "csp.hci.ic.gov"}, {"eu-isoe-", "cloud.adc-e.uk"},
-			  {"", "amazonaws.com"}};
+		const char *prefix, *domain, *dual_stack_domain;
+	} partitions[] = {
+		{"cn-", "amazonaws.com.cn", "api.amazonwebservices.com.cn"},
+		{"eusc-", "amazonaws.eu", "api.amazonwebservices.eu"},
+		{"us-iso-", "c2s.ic.gov", "api.aws.ic.gov"},
+		{"us-isob-", "sc2s.sgov.gov", "api.aws.scloud"},
+		{"us-isof-", "csp.hci.ic.gov", "api.aws.hci.ic.gov"},
+		{"eu-isoe-", "cloud.adc-e.uk", "api.cloud-aws.adc-e.uk"},
+		{"", "amazonaws.com", "api.aws"},
+	};
+	const bool dual_stack = a->config->use_dual_stack;
+	/* In GovCloud, the standard EC2 and STS hosts are the FIPS ones. */
+	const bool already_fips =
+		strncmp(a->region, "us-gov-", 7) == 0 && api != AWS_API_ECS && !dual_stack;
 	size_t i = 0;
 
 	while (strncmp(a->region, partitions[i].prefix, strlen(partitions[i].prefix)) != 0)
 		i++;
-	url_begin(out, a->config->endpoint);
-	if (!a->config->endpoint[0]) {
-		url_add(out, "https://");
-		url_add(out, service);
-		url_add(out, ".");
-		url_add(out, a->region);
-		url_add(out, ".");
-		url_add(out, partitions[i].domain);
-	}
+	url_add(out, "https://");
+	url_add(out, aws_api_name(api));
+	url_add(out, a->config->use_fips && !already_fips ? "-fips." : ".");
+	url_add(out, a->region);
+	url_add(out, ".");
+	url_add(out, dual_stack ? partitions[i].dual_stack_domain : partitions[i].domain);
 	url_add(out, "/");
+}
+
+const char *aws_identity_endpoint(const struct aws_identity *a, enum aws_api api,
+				  struct url_builder *out)
+{
+	const char *custom = a->config->endpoints[api];
+
+	url_begin(out, custom);
+	if (!custom[0])
+		add_regional_endpoint(a, api, out);
+	else if (custom[strlen(custom) - 1] != '/')
+		url_add(out, "/");
+	return url_end(out);
 }
 
 /* ---- requests ---- */
@@ -183,6 +209,13 @@ static void request_imds(struct aws_identity *a, struct poller *poller)
 	struct fetch_request request = fetch_request_make("GET", "", METADATA_TIMEOUT_MS);
 	char headers[AWS_NAME_MAX + 64];
 
+	if (a->config->metadata_disabled) {
+		poller_fail(poller,
+			    "no %s, and AWS_EC2_METADATA_DISABLED is true; unset it, or set %s",
+			    a->region[0] ? "credentials" : "region",
+			    a->region[0] ? "AWS_ACCESS_KEY_ID" : "aws_region");
+		return;
+	}
 	(void)snprintf(headers, sizeof(headers), "X-aws-ec2-metadata-token: %s", a->imds_token);
 	request.headers = headers;
 	url_begin(&a->url, a->config->metadata_url);
@@ -253,7 +286,7 @@ static void request_container_credentials(struct aws_identity *a, struct poller 
 	}
 	url_begin(&a->body, "Authorization: ");
 	url_add(&a->body, config->container_token);
-	if (config->container_token_file[0] == '/') {
+	if (config->container_token_file[0]) {
 		request.headers = "Authorization: ";
 		request.file = config->container_token_file;
 		request.file_use = FETCH_FILE_IN_HEADER;
@@ -270,16 +303,15 @@ static void assume_role_with_web_identity(struct aws_identity *a, struct poller 
 #define CREDENTIALS "AssumeRoleWithWebIdentityResponse/AssumeRoleWithWebIdentityResult/Credentials/"
 	struct fetch_request request = fetch_request_make("POST", "", STS_TIMEOUT_MS);
 
-	if (a->config->web_identity_token_file[0] != '/') {
-		poller_fail(poller, "AWS_WEB_IDENTITY_TOKEN_FILE must be an absolute path");
-		return;
-	}
-	aws_identity_endpoint(a, "sts", &a->url);
 	url_begin(&a->body, "Action=AssumeRoleWithWebIdentity&Version=2011-06-15"
 			    "&RoleSessionName=witan&RoleArn=");
 	url_add_escaped(&a->body, bytes_str(a->config->role_arn));
 	url_add(&a->body, "&WebIdentityToken=");
-	request.url = url_end(&a->url);
+	request.url = aws_identity_endpoint(a, AWS_API_STS, &a->url);
+	if (!request.url || a->body.overflowed) {
+		poller_fail(poller, "AWS_ROLE_ARN or the STS endpoint URL is too long");
+		return;
+	}
 	request.headers = "Content-Type: application/x-www-form-urlencoded";
 	request.body = buffer_bytes(&a->body.text);
 	request.file = a->config->web_identity_token_file;
@@ -318,6 +350,13 @@ static enum aws_identity_step next_step(const struct aws_identity *a, uint64_t w
 
 bool aws_identity_resolve(struct aws_identity *a, struct poller *poller)
 {
+	if (a->config->has_profile && !a->config->access_key_id[0] && !a->warned_of_profile) {
+		a->warned_of_profile = true;
+		outbox_log(poller->outbox, LOG_LEVEL_WARN,
+			   "aws discovery ignores AWS_PROFILE and AWS_SHARED_CREDENTIALS_FILE, and "
+			   "uses the role of this pod, task or instance; to use a key, set "
+			   "AWS_ACCESS_KEY_ID");
+	}
 	if (a->config->access_key_id[0] && a->expires_wall_us == 0) {
 		poller_fail(poller,
 			    "invalid credentials in the environment; check AWS_ACCESS_KEY_ID, "
@@ -435,6 +474,11 @@ static void handle_imds_error(const struct aws_identity *a, struct poller *polle
 		poller_fail(poller,
 			    "%s is disabled: enable it, or set aws_region and AWS_ACCESS_KEY_ID",
 			    source);
+	else if (a->step == AWS_IMDS_TOKEN && (response->status == 404 || response->status == 405))
+		poller_fail(poller,
+			    "%s does not support IMDSv2 (HTTP %u); set aws_region and "
+			    "AWS_ACCESS_KEY_ID",
+			    source, response->status);
 	else if (a->step == AWS_IMDS_ROLE && response->status == 404)
 		poller_fail(poller, "the instance has no role: attach one with the permission "
 				    "ec2:DescribeInstances, or set AWS_ACCESS_KEY_ID");
@@ -453,6 +497,9 @@ static void handle_error(const struct aws_identity *a, struct poller *poller,
 		poller_fail_response(poller, "cannot read the ECS task metadata", response);
 	else if (a->step < AWS_IMDS_CREDENTIALS)
 		handle_imds_error(a, poller, response);
+	else if (response->err == OK && response->status == 200 &&
+		 (values[FIELD_CODE].len == 0 || bytes_equal(values[FIELD_CODE], BYTES("Success"))))
+		poller_fail(poller, "%s: the response has missing or invalid fields", principal);
 	else if (response->err != OK || values[FIELD_CODE].len == 0)
 		poller_fail_response(poller, principal, response);
 	else

@@ -14,7 +14,7 @@
 
 #define AWS_NAME_MAX 128u /* role names and keys */
 /* Session tokens have no documented limit; about 1,500 bytes is typical. */
-#define AWS_TOKEN_MAX 8192u
+#define AWS_TOKEN_MAX FETCH_VALUE_MAX
 
 /* The request in progress:
  *
@@ -42,6 +42,7 @@ struct aws_identity {
 	enum aws_identity_step step;
 	bool uses_ecs; /* discovery lists tasks, and so needs a cluster */
 	bool has_task_metadata;
+	bool warned_of_profile;
 	char region[AWS_REGION_MAX + 1];
 	char cluster[AWS_SERVICE_MAX + 1];
 	char imds_token[AWS_NAME_MAX + 1];
@@ -73,9 +74,10 @@ struct aws_principal aws_identity_principal(const struct aws_identity *a);
 /* Copy a value from AWS into a C string. Returns false, leaving `to` unchanged, if it is empty, too
  * long, or unsafe in an HTTP header or a JSON string. */
 bool aws_copy_checked(struct bytes from, char *to, size_t size);
-/* Set `out` to the service's regional endpoint, such as
- * "https://ec2.eu-central-1.amazonaws.com/". */
-void aws_identity_endpoint(const struct aws_identity *a, const char *service,
-			   struct url_builder *out);
+/* The API's name in host names and signatures, such as "ec2". */
+const char *aws_api_name(enum aws_api api);
+/* Build the API's URL in `out`, such as "https://ec2.eu-central-1.amazonaws.com/". Returns NULL if it is too long. */
+const char *aws_identity_endpoint(const struct aws_identity *a, enum aws_api api,
+				  struct url_builder *out);
 
 #endif

@@ -29,7 +29,7 @@ static struct aws_config config(void)
 		.service = "",
 		.scheduler_service = "",
 		.cluster = "",
-		.endpoint = "",
+		.endpoints = {"", "", ""},
 		.metadata_url = HERE,
 		.access_key_id = "AKIDEXAMPLE",
 		.secret_access_key = "secret",
@@ -222,18 +222,6 @@ static void a_web_identity_becomes_a_key_of_its_role(void **state)
 	      "Content-Type: application/x-www-form-urlencoded\nX-Amz-Security-Token: session");
 }
 
-static void relative_web_identity_token_file_fails_the_poll(void **state)
-{
-	struct aws_config a = config_keyless();
-
-	(void)state;
-	a.role_arn = "arn:aws:iam::123456789012:role/witan";
-	a.web_identity_token_file = "token";
-	begin(a);
-	assert_int_equal(c.questions, 0);
-	assert_true(cloudy_logged(&c, "AWS_WEB_IDENTITY_TOKEN_FILE must be an absolute path"));
-}
-
 static void a_containers_pass_goes_to_no_stranger(void **state)
 {
 	static const struct {
@@ -396,7 +384,7 @@ static void each_partition_has_its_hosts(void **state)
 		assert_string_equal(c.asked.url, cases[i].url);
 	}
 	cloudy_close(&c);
-	a.endpoint = "http://127.0.0.1:8000";
+	a.endpoints[AWS_API_EC2] = "http://127.0.0.1:8000";
 	begin(a);
 	assert_string_equal(c.asked.url, "http://127.0.0.1:8000/");
 }
@@ -631,7 +619,6 @@ int main(void)
 		TEST(a_key_is_renewed_before_its_end_and_the_old_one_does_until_then),
 		TEST(half_a_key_and_a_zone_for_a_region_are_refused_unasked),
 		TEST(a_web_identity_becomes_a_key_of_its_role),
-		TEST(relative_web_identity_token_file_fails_the_poll),
 		TEST(a_containers_pass_goes_to_no_stranger),
 		TEST(each_refusal_names_what_to_mend),
 		TEST(a_refused_key_of_a_role_is_asked_for_anew),
