@@ -13,6 +13,8 @@
 
 #define LIST_TIMEOUT_MS 20000u
 #define ADDRESSES_MAX   32u /* per network interface */
+/* A scale set has at most 1,000 VMs, with names of up to 64 characters. */
+#define VM_NAMES_MAX (128u << 10)
 
 /* The list being read. Tags need only SET_ALL; each scale set needs its own list. */
 enum azure_set { SET_SCHEDULERS, SET_ALL, SET_COUNT };
@@ -29,9 +31,11 @@ struct azure {
 	struct azure_identity identity;
 	bool is_listing; /* the request in progress is for a list, not for `identity` */
 	enum azure_set set;
-	/* A Flexible scale set has no interface list and returns 404. Its VMs are matched by name
-	 * among all interfaces of the resource group. */
+	/* A Flexible scale set has no interface list and returns 404. Its VMs are listed first,
+	 * and then matched by name among all interfaces of the resource group. */
 	bool flexible[SET_COUNT];
+	bool has_vm_names;       /* this set's VM list has ended or failed */
+	struct buffer vm_names;  /* each followed by a slash */
 	uint32_t found_count;    /* interfaces matched for this set in this poll */
 	struct buffer next_link; /* NUL-terminated URL of the next page; empty for the first */
 	struct url_builder url;
@@ -47,7 +51,7 @@ static const char *scale_set(const struct azure *a)
 
 enum {
 	FIELD_INTERFACE,
-	FIELD_VM,
+	FIELD_VM, /* its id; in a VM list, its name */
 	FIELD_IP,
 	FIELD_NEXT_LINK,
 	FIELD_CODE,
@@ -61,18 +65,39 @@ static bool is_uniform(const struct azure *a)
 	return scale_set(a)[0] && !a->flexible[a->set];
 }
 
+static bool is_listing_vms(const struct azure *a)
+{
+	return a->flexible[a->set] && !a->has_vm_names;
+}
+
+static void add_resource_group_id(struct azure *a)
+{
+	url_add(&a->url, "/subscriptions/");
+	url_add_escaped(&a->url, bytes_str(a->identity.subscription));
+	url_add(&a->url, "/resourceGroups/");
+	url_add_escaped(&a->url, bytes_str(a->identity.resource_group));
+}
+
+static void add_scale_set_path(struct azure *a)
+{
+	url_add(&a->url, "/providers/Microsoft.Compute/virtualMachineScaleSets/");
+	url_add_escaped(&a->url, bytes_str(scale_set(a)));
+}
+
 static void build_list_url(struct azure *a)
 {
 	struct url_builder *url = &a->url;
 
 	url_begin(url, a->config.endpoint);
-	url_add(url, "/subscriptions/");
-	url_add_escaped(url, bytes_str(a->identity.subscription));
-	url_add(url, "/resourceGroups/");
-	url_add_escaped(url, bytes_str(a->identity.resource_group));
-	if (is_uniform(a)) {
-		url_add(url, "/providers/Microsoft.Compute/virtualMachineScaleSets/");
-		url_add_escaped(url, bytes_str(scale_set(a)));
+	add_resource_group_id(a);
+	if (is_listing_vms(a)) {
+		url_add(url, "/providers/Microsoft.Compute/virtualMachines?api-version=2022-08-01"
+			     "&$filter=%27virtualMachineScaleSet/id%27%20eq%20%27");
+		add_resource_group_id(a);
+		add_scale_set_path(a);
+		url_add(url, "%27");
+	} else if (is_uniform(a)) {
+		add_scale_set_path(a);
 		url_add(url, "/networkInterfaces?api-version=2018-10-01");
 	} else {
 		url_add(url,
@@ -87,7 +112,9 @@ static void request_list(struct azure *a, struct poller *poller)
 
 	request.headers = access_token_header(&a->identity.token);
 	fetch_request_add_path(&request, "value/[]");
-	fetch_request_add_path(&request, "value/[]/properties/virtualMachine/id");
+	fetch_request_add_path(&request, is_listing_vms(a)
+						 ? "value/[]/name"
+						 : "value/[]/properties/virtualMachine/id");
 	fetch_request_add_path(
 		&request, "value/[]/properties/ipConfigurations/[]/properties/privateIPAddress");
 	fetch_request_add_path(&request, "nextLink");
@@ -96,7 +123,7 @@ static void request_list(struct azure *a, struct poller *poller)
 	fetch_request_add_path(&request, "@Retry-After");
 	for (uint32_t i = 0; i <= a->tag_count && a->tags[i].name.len > 0; i++) {
 		fetch_request_add_path(&request, cursor);
-		cursor += 1 + sprintf(cursor, "value/[]/tags/%.*s", (int)a->tags[i].name.len,
+		cursor += 1 + sprintf(cursor, "value/[]/tags/~%.*s", (int)a->tags[i].name.len,
 				      (const char *)a->tags[i].name.data);
 	}
 	must(cursor <= paths + sizeof(paths));
@@ -134,16 +161,37 @@ struct interface_entry {
 	struct bytes addresses[ADDRESSES_MAX];
 };
 
-/* The VMs of a Flexible scale set SET have ids like `…/virtualMachines/SET_1a2b3c4d`. */
-static bool is_in_flexible_set(const char *set, struct bytes vm_id)
+static void add_vm_name(struct azure *a, struct poller *poller, struct bytes name)
 {
-	size_t len = strlen(set);
-	const char *name;
+	if (buffer_append(&a->vm_names, name) != OK ||
+	    buffer_append(&a->vm_names, BYTES("/")) != OK)
+		poller_mark_incomplete(poller, "scale set %s has too many VMs", scale_set(a));
+}
 
-	if (vm_id.len < len + 10)
-		return false;
-	name = (const char *)vm_id.data + vm_id.len - len - 9;
-	return name[-1] == '/' && strncasecmp(name, set, len) == 0 && name[len] == '_';
+static bool has_prefix_ignoring_case(struct bytes text, struct bytes prefix)
+{
+	return text.len >= prefix.len &&
+	       strncasecmp((const char *)text.data, (const char *)prefix.data, prefix.len) == 0;
+}
+
+/* A VM that the scale set SET created is named like SET_1a2b3c4d, and is recognized even if the VM
+ * list failed. One that was attached can have any name. */
+static bool is_in_flexible_set(const struct azure *a, struct bytes vm_id)
+{
+	struct bytes set = bytes_str(scale_set(a)), rest = buffer_bytes(&a->vm_names), name = vm_id;
+
+	while (vm_id.len > 0)
+		name = bytes_split(vm_id, '/', &vm_id);
+	if (name.len == set.len + 9 && name.data[set.len] == '_' &&
+	    has_prefix_ignoring_case(name, set))
+		return true;
+	while (rest.len > 0) {
+		struct bytes member = bytes_split(rest, '/', &rest);
+
+		if (member.len == name.len && has_prefix_ignoring_case(name, member))
+			return true;
+	}
+	return false;
 }
 
 static void report_entry(struct azure *a, struct poller *poller,
@@ -157,7 +205,7 @@ static void report_entry(struct azure *a, struct poller *poller,
 	/* An interface without a VM is left over from a deleted one. */
 	if (entry->vm_id.len == 0 || (entry->tag_mask & required_mask) != required_mask)
 		return;
-	if (a->flexible[a->set] && !is_in_flexible_set(scale_set(a), entry->vm_id))
+	if (a->flexible[a->set] && !is_in_flexible_set(a, entry->vm_id))
 		return;
 	if (a->set == SET_SCHEDULERS || entry->tag_mask > required_mask)
 		roles = ROLE_SCHEDULER;
@@ -189,17 +237,29 @@ static bool is_trusted_next_link(const struct azure *a, const char *link)
 	return *link == '\0';
 }
 
+static void begin_set(struct azure *a, struct poller *poller, enum azure_set set)
+{
+	a->set = set;
+	a->found_count = 0;
+	a->has_vm_names = false;
+	buffer_clear(&a->vm_names);
+	buffer_clear(&a->next_link);
+	request_next(a, poller);
+}
+
 static void finish_list(struct azure *a, struct poller *poller)
 {
-	if (a->flexible[a->set] && a->found_count == 0) {
+	if (is_listing_vms(a)) {
+		a->has_vm_names = true;
+		buffer_clear(&a->next_link);
+		request_next(a, poller);
+	} else if (a->flexible[a->set] && a->found_count == 0) {
 		a->flexible[a->set] = false;
 		poller_fail(poller,
 			    "resource group %s has no scale set %s, or the scale set has no VMs",
 			    a->identity.resource_group, scale_set(a));
 	} else if (a->set == SET_SCHEDULERS) {
-		a->set = SET_ALL;
-		a->found_count = 0;
-		request_next(a, poller);
+		begin_set(a, poller, SET_ALL);
 	} else {
 		if (a->found_count == 0 && !scale_set(a)[0]) /* not even this node matched */
 			poller_mark_incomplete(
@@ -221,7 +281,9 @@ static void handle_page(struct azure *a, struct poller *poller, struct fetch_res
 			report_entry(a, poller, &entry);
 			entry = (struct interface_entry){.vm_id = BYTES("")};
 		}
-		if (value.path_index == FIELD_VM)
+		if (value.path_index == FIELD_VM && is_listing_vms(a))
+			add_vm_name(a, poller, value.text);
+		else if (value.path_index == FIELD_VM)
 			entry.vm_id = value.text;
 		if (value.path_index == FIELD_IP && entry.address_count < ADDRESSES_MAX)
 			entry.addresses[entry.address_count++] = value.text;
@@ -267,6 +329,11 @@ static void handle_list_error(struct azure *a, struct poller *poller,
 	} else if ((response->status == 429 || response->status == 503) &&
 		   poller_try_backoff(poller)) {
 		request_next(a, poller);
+	} else if (is_listing_vms(a)) {
+		poller_mark_incomplete(
+			poller, "cannot list the VMs attached to scale set %s: HTTP %u %.*s",
+			scale_set(a), response->status, (int)code.len, (const char *)code.data);
+		finish_list(a, poller);
 	} else if (response->status == 403 && bytes_equal(code, BYTES("AuthorizationFailed"))) {
 		poller_fail(poller,
 			    "the identity of this machine may not read the network interfaces of "
@@ -286,10 +353,7 @@ static void begin_poll(void *context, struct poller *poller)
 	struct azure *a = context;
 
 	access_token_begin_poll(&a->identity.token);
-	a->set = a->config.scheduler_scale_set[0] ? SET_SCHEDULERS : SET_ALL;
-	a->found_count = 0;
-	buffer_clear(&a->next_link);
-	request_next(a, poller);
+	begin_set(a, poller, a->config.scheduler_scale_set[0] ? SET_SCHEDULERS : SET_ALL);
 }
 
 static void handle_response(void *context, struct poller *poller, struct fetch_response *response)
@@ -322,6 +386,7 @@ static void azure_close(void *context)
 	struct azure *a = context;
 
 	azure_identity_fini(&a->identity);
+	buffer_fini(&a->vm_names);
 	buffer_fini(&a->next_link);
 	url_fini(&a->url);
 	free(a);
@@ -354,6 +419,7 @@ struct discovery_provider azure_open(const struct azure_config *config)
 	azure_identity_init(&a->identity, &a->config);
 	format_target(a);
 	parse_tags(a);
+	buffer_init(&a->vm_names, VM_NAMES_MAX);
 	buffer_init(&a->next_link, FETCH_VALUE_MAX + 1);
 	url_init(&a->url);
 	return (struct discovery_provider){&ops, a};

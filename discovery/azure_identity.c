@@ -83,10 +83,9 @@ static void request_token(struct azure_identity *a, struct poller *poller)
 	const struct azure_config *config = a->config;
 	struct fetch_request request = fetch_request_make("GET", "", METADATA_TIMEOUT_MS);
 
-	if (config->federated_token_file[0] && (config->federated_token_file[0] != '/' ||
-						!config->tenant_id[0] || !config->client_id[0])) {
-		poller_fail(poller, "AZURE_FEDERATED_TOKEN_FILE must be an absolute path, and "
-				    "AZURE_TENANT_ID and AZURE_CLIENT_ID must be set");
+	if (config->federated_token_file[0] && (!config->tenant_id[0] || !config->client_id[0])) {
+		poller_fail(poller, "with AZURE_FEDERATED_TOKEN_FILE, AZURE_TENANT_ID and "
+				    "AZURE_CLIENT_ID must be set");
 		return;
 	}
 	fetch_request_add_path(&request, "access_token");

@@ -303,9 +303,9 @@ static void format_error(const struct gcp *g, enum error_kind kind, uint32_t sta
 
 static void handle_list_error(struct gcp *g, struct poller *poller, struct fetch_response *response)
 {
-	/* If one of several zones is down or does not exist, continue with the others. */
+	/* If one of several zones is down or does not exist (400 or 404), continue with the others. */
 	bool skip = strchr(g->config.zones, ',') &&
-		    (response->status >= 500 || response->status == 404),
+		    (response->status >= 500 || response->status == 400 || response->status == 404),
 	     retryable;
 	enum error_kind kind = ERROR_OTHER;
 	struct bytes message = BYTES("");

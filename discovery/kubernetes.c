@@ -39,7 +39,12 @@ enum list_field {
 	FIELD_ITEM,
 	FIELD_OWNER,
 	FIELD_NAME,
-	FIELD_IP, /* this path and all later ones */
+	FIELD_IP,
+	FIELD_IP_LAST = FIELD_IP + 4,
+	FIELD_SERVICE_LABEL,
+	FIELD_PORT,
+	FIELD_PORT_NAME,
+	FIELD_PORT_NUMBER,
 };
 
 /* In the order of enum list_field. */
@@ -58,6 +63,10 @@ static const char *const field_paths[] = {
 	"items/[]/subsets/[]/notReadyAddresses/[]/ip",
 	"items/[]/status/podIPs/[]/ip",
 	"items/[]/status/podIP",
+	"items/[]/metadata/labels/~kubernetes.io/service-name",
+	"items/[]/ports/[]",
+	"items/[]/ports/[]/name",
+	"items/[]/ports/[]/port",
 };
 
 enum service { SERVICE_ALL, SERVICE_SCHEDULERS, SERVICE_COUNT };
@@ -220,7 +229,15 @@ static enum service find_service(const struct kubernetes *k, struct bytes name)
 	return i;
 }
 
-/* Pods and manually created slices have no owning Service, so they may have either role. */
+/* Endpoints have the name of their Service. A slice's own name means nothing. */
+static bool names_service(const struct kubernetes *k, uint32_t field)
+{
+	if (k->source == ENDPOINTS)
+		return field == FIELD_NAME;
+	return field == FIELD_SERVICE_LABEL || field == FIELD_OWNER;
+}
+
+/* An address with no known Service, such as that of a listed Pod, may have either role. */
 static void add_address(struct kubernetes *k, struct poller *poller, enum service service,
 			struct bytes ip)
 {
@@ -237,20 +254,61 @@ static void add_address(struct kubernetes *k, struct poller *poller, enum servic
 		poller_add_address(poller, ip, ROLE_SCHEDULER | ROLE_WORKER);
 }
 
+/* Look ahead in the current item for the port that is named "rpc" or has no name. Returns its number, or nothing. */
+static struct bytes find_port(struct fetch_response rest)
+{
+	struct bytes number = BYTES("");
+	struct fetch_value value;
+	bool matches = false;
+
+	while (fetch_response_next(&rest, &value) && value.path_index != FIELD_ITEM) {
+		if (value.path_index == FIELD_PORT) {
+			if (matches)
+				break;
+			matches = true;
+			number = BYTES("");
+		} else if (value.path_index == FIELD_PORT_NAME) {
+			matches = value.text.len == 0 || bytes_equal(value.text, BYTES("rpc"));
+		} else if (value.path_index == FIELD_PORT_NUMBER) {
+			number = value.text;
+		}
+	}
+	return matches ? number : BYTES("");
+}
+
+/* Report the address with this node's port as well as the slice's: a headless Service works with any port number, so its port may be a placeholder. */
+static void add_endpoint(struct kubernetes *k, struct poller *poller, enum service service,
+			 struct bytes ip, struct bytes port)
+{
+	char text[ADDR_TEXT_LEN];
+	struct addr addr;
+
+	add_address(k, poller, service, ip);
+	(void)snprintf(text, sizeof(text),
+		       memchr(ip.data, ':', ip.len) ? "[%.*s]:%.*s" : "%.*s:%.*s", (int)ip.len,
+		       (const char *)ip.data, (int)port.len, (const char *)port.data);
+	if (port.len > 0 && addr_parse(text, 0, &addr) == OK &&
+	    addr.port != poller->config->default_port)
+		add_address(k, poller, service, bytes_str(text));
+}
+
 struct list_page {
 	uint32_t status;
 	struct bytes message, resource_version, continue_token;
 };
 
-/* Relies on each item's name and owner preceding its addresses. */
+/* Relies on each item's metadata preceding its addresses. */
 static struct list_page parse_page(struct kubernetes *k, struct poller *poller,
 				   struct fetch_response *response)
 {
 	struct list_page page = {response->status, BYTES(""), BYTES(""), BYTES("")};
 	enum service service = SERVICE_COUNT;
+	struct bytes port = BYTES("");
 	struct fetch_value value;
 
 	while (fetch_response_next(response, &value)) {
+		if (value.path_index == FIELD_ITEM)
+			port = find_port(*response);
 		/* The server can return a Status object with HTTP 200. */
 		if ((value.path_index == FIELD_CODE && bytes_equal(value.text, BYTES("410"))) ||
 		    (value.path_index == FIELD_REASON && bytes_equal(value.text, BYTES("Expired"))))
@@ -265,9 +323,9 @@ static struct list_page parse_page(struct kubernetes *k, struct poller *poller,
 			page.resource_version = value.text;
 		else if (value.path_index == FIELD_ITEM)
 			service = SERVICE_COUNT;
-		else if (value.path_index >= FIELD_IP)
-			add_address(k, poller, service, value.text);
-		else if (service == SERVICE_COUNT &&
+		else if (value.path_index >= FIELD_IP && value.path_index <= FIELD_IP_LAST)
+			add_endpoint(k, poller, service, value.text, port);
+		else if (names_service(k, value.path_index) && service == SERVICE_COUNT &&
 			 (service = find_service(k, value.text)) < SERVICE_COUNT)
 			/* The Service exists, even if it has no addresses yet. */
 			k->seen[service] = true;
@@ -326,7 +384,8 @@ static void finish_list(struct kubernetes *k, struct poller *poller, struct byte
 
 	for (enum service i = 0; i < SERVICE_COUNT && !k->seen[SERVICE_COUNT]; i++)
 		if (k->services[i][0] && !k->seen[i])
-			poller_mark_incomplete(poller, "no service %s in namespace %s",
+			poller_mark_incomplete(poller,
+					       "no endpoints for service %s in namespace %s",
 					       k->services[i], k->namespace_name);
 	build_list_url(k);
 	url_add(&k->url, "watch=1&resourceVersion=");

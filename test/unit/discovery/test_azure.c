@@ -309,6 +309,15 @@ static void schedulers_may_be_a_scale_set_of_their_own(void **state)
 	assert_false(given(VIEW_SCHEDULERS, 1, 4));
 }
 
+/* Answer the request for a Flexible scale set's VMs, and wait for the next request. */
+static void answer_vm_list(uint32_t status, const char *file)
+{
+	assert_true(cloudy_wait(&c, 61 * SECOND));
+	assert_non_null(strstr(c.asked.url, GROUP "Microsoft.Compute/virtualMachines?"));
+	answer(status, "", file);
+	assert_true(cloudy_wait(&c, 2 * SECOND));
+}
+
 static void machines_of_a_flexible_scale_set_are_told_by_their_names(void **state)
 {
 	(void)state;
@@ -317,13 +326,13 @@ static void machines_of_a_flexible_scale_set_are_told_by_their_names(void **stat
 	begin_list();
 	asked(SET("pool"));
 	answer(404, "", "404-set");
-	assert_true(cloudy_wait(&c, 2 * SECOND));
+	answer_vm_list(200, "none");
 	asked(PLAIN);
 	answer(200, "", "interfaces-flexible");
 	assert_true(cloudy_logged(&c, "azure answered: addresses=2"));
 	assert_true(given(VIEW_SCHEDULERS, 1, 4));
 	assert_true(given(VIEW_SCHEDULERS, 1, 5));
-	assert_true(cloudy_wait(&c, 61 * SECOND));
+	answer_vm_list(200, "none");
 	asked(PLAIN);
 	answer(200, "", "none");
 	assert_true(cloudy_logged(
@@ -370,6 +379,40 @@ static void whatever_is_answered_the_next_question_comes(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, prepare, done)
 
+static void tag_names_ignore_case_but_values_do_not(void **state)
+{
+	(void)state;
+	begin_list();
+	answer(200, "", "interfaces-case");
+	assert_true(given(VIEW_ALL, 1, 4));
+	assert_false(given(VIEW_ALL, 1, 5));
+}
+
+static void poll_flexible_set(uint32_t vm_list_status, const char *vm_list)
+{
+	config.tags = "";
+	config.scale_set = "pool";
+	begin_list();
+	answer(404, "", "404-set");
+	answer_vm_list(vm_list_status, vm_list);
+	asked(PLAIN);
+	answer(200, "", "interfaces-flexible");
+}
+
+static void vm_attached_to_flexible_set_is_found(void **state)
+{
+	(void)state;
+	poll_flexible_set(200, "scale-set-vms");
+	assert_true(cloudy_logged(&c, "azure answered: addresses=3"));
+}
+
+static void forbidden_vm_list_falls_back_to_generated_names(void **state)
+{
+	(void)state;
+	poll_flexible_set(403, "403");
+	assert_true(cloudy_logged(&c, "addresses=2 missing=\"cannot list the VMs"));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -388,6 +431,9 @@ int main(void)
 		TEST(schedulers_may_be_a_scale_set_of_their_own),
 		TEST(machines_of_a_flexible_scale_set_are_told_by_their_names),
 		TEST(whatever_is_answered_the_next_question_comes),
+		TEST(tag_names_ignore_case_but_values_do_not),
+		TEST(vm_attached_to_flexible_set_is_found),
+		TEST(forbidden_vm_list_falls_back_to_generated_names),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

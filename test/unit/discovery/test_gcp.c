@@ -383,6 +383,18 @@ static void whatever_is_answered_the_next_question_comes(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, prepare, done)
 
+static void unknown_zone_does_not_hide_later_zones(void **state)
+{
+	(void)state;
+	config.zones = "nowhere,europe-west1-b";
+	begin_list();
+	answer(400, "", "400-zone.json");
+	assert_true(cloudy_wait(&c, 2 * SECOND));
+	assert_true(asks("zones/europe-west1-b/"));
+	answer(200, "", "instances-labels.json");
+	assert_true(cloudy_logged(&c, "addresses=3 missing=\"nowhere: "));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -405,6 +417,7 @@ int main(void)
 		TEST(a_zone_that_does_not_answer_is_named_once),
 		TEST(of_several_zones_one_may_be_none),
 		TEST(whatever_is_answered_the_next_question_comes),
+		TEST(unknown_zone_does_not_hide_later_zones),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -144,12 +144,14 @@ static void a_service_that_is_not_there_is_named_and_the_rest_used(void **state)
 	(void)state;
 	begin();
 	cloudy_answer(&c, OK, 200, VERSION("7") SLICE("all-pods") IP("10.0.0.7"));
-	assert_true(cloudy_logged(&c, "missing=\"no service scheduler-pods in namespace lab\""));
+	assert_true(cloudy_logged(
+		&c, "missing=\"no endpoints for service scheduler-pods in namespace lab\""));
 	assert_true(given(VIEW_ALL, 7));
 	while (!asks("limit="))
 		assert_true(cloudy_wait(&c, 5 * SECOND));
 	cloudy_answer(&c, OK, 200, VERSION("7"));
-	assert_true(cloudy_logged(&c, "missing=\"no service all-pods in namespace lab; no service "
+	assert_true(cloudy_logged(&c, "missing=\"no endpoints for service all-pods in namespace "
+				      "lab; no endpoints for service "
 				      "scheduler-pods in namespace lab\""));
 }
 
@@ -192,7 +194,7 @@ static void a_slice_made_by_hand_may_be_anybodys(void **state)
 	begin();
 	cloudy_answer(&c, OK, 200, VERSION("7") ITEM("by-hand") IP("10.0.0.7"));
 	assert_true(given(VIEW_SCHEDULERS, 7));
-	assert_false(cloudy_logged(&c, "no service"));
+	assert_false(cloudy_logged(&c, "no endpoints for service"));
 }
 
 static void an_older_server_is_asked_for_what_it_has(void **state)
@@ -343,7 +345,8 @@ static void a_list_may_be_null(void **state)
 	(void)state;
 	begin();
 	cloudy_document(&c, 200, "", "answers/kubernetes-none.json");
-	assert_true(cloudy_logged(&c, "missing=\"no service all-pods in namespace lab; no"));
+	assert_true(cloudy_logged(
+		&c, "missing=\"no endpoints for service all-pods in namespace lab; no"));
 }
 
 static void endpoints_are_read(void **state)
@@ -388,6 +391,19 @@ static void an_event_of_a_watch_is_read(void **state)
 	assert_true(cloudy_wait(&c, 8 * SECOND));
 }
 
+static void slices_supply_the_port_and_the_service(void **state)
+{
+	(void)state;
+	begin();
+	cloudy_document(&c, 200, "", "answers/kubernetes-ports.json");
+	assert_true(cloudy_logged(&c, "kubernetes answered: addresses=5"));
+	assert_true(world_given(&c.w, VIEW_SCHEDULERS, addr_v4(10, 0, 0, 7, 7000)));
+	assert_true(world_given(&c.w, VIEW_ALL, addr_v4(10, 0, 0, 8, 7001)));
+	assert_true(given(VIEW_SCHEDULERS, 7));
+	assert_false(given(VIEW_SCHEDULERS, 8));
+	assert_true(given(VIEW_ALL, 9));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -414,6 +430,7 @@ int main(void)
 		X(endpoints_are_read),
 		X(pods_are_read_page_by_page),
 		X(an_event_of_a_watch_is_read),
+		X(slices_supply_the_port_and_the_service),
 #undef X
 	};
 
