@@ -86,6 +86,10 @@
 	X(METRIC_RUNNING, GAUGE, "attempts_running", "", "Attempts occupying a slot on this node") \
 	X(METRIC_SLOTS, GAUGE, "slots", "", "Slots of this node's worker")                         \
 	X(METRIC_DISK_ERRORS, COUNTER, "disk_errors_total", "", "Failed disk write operations")    \
+	X(METRIC_LOG_DROPPED, COUNTER, "log_entries_dropped_total", "",                            \
+	  "Log entries lost because the log was blocked or could not be written")                  \
+	X(METRIC_FD_SHORTAGES, COUNTER, "file_descriptor_shortages_total", "",                     \
+	  "Connections refused and periodic checks failed for lack of file descriptors")           \
 	X(METRIC_TURN, HISTOGRAM, "turn_seconds", "", "Duration of one event loop iteration")      \
 	X(METRIC_SYNC, HISTOGRAM, "sync_seconds", "", "Duration of one disk sync")
 /* clang-format on */

@@ -193,6 +193,11 @@
 #define KEEPER_QUEUE_MAX (4u << 20)
 /* Interface addresses of this machine, which are listed on the stack. */
 #define INTERFACES_MAX 64u
+/* Bytes of log entries that wait for a slow reader, about 30,000 lines. Further entries are dropped
+ * and counted. */
+#define LOG_QUEUE_MAX (4u << 20)
+/* File descriptors that inbound connections leave free for files and outbound connections. */
+#define FD_RESERVE_MAX 64u
 /* Multicast groups for beacons. Every beacon is sent to each. */
 #define MULTICAST_GROUPS_MAX 4u
 /* Multicast sockets: one for each group on each interface. */

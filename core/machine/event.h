@@ -59,6 +59,7 @@ enum node_signal {
 	SIGNAL_STOP,        /* SIGTERM, SIGINT: shut down gracefully */
 	SIGNAL_RELOAD,      /* SIGHUP: the configuration was reloaded */
 	SIGNAL_LOG_MEMBERS, /* SIGUSR1: log the member lists */
+	SIGNAL_RESTART,     /* the machine's address changed: restart, unless already stopping */
 };
 
 /* The socket on which a packet or connection arrived. */

@@ -445,6 +445,13 @@ static void handle_signal(struct node *n, const struct event *event, struct outb
 	case SIGNAL_RELOAD:
 		reload_apply(n, outbox);
 		break;
+	case SIGNAL_RESTART:
+		/* No peer is reachable, so there is nothing to hand over. Jobs keep running. */
+		if (n->lifecycle.state == LIFECYCLE_RUNNING) {
+			n->lifecycle.state = LIFECYCLE_STOPPED;
+			outbox_exit(outbox, EXIT_RESTART);
+		}
+		break;
 	case SIGNAL_LOG_MEMBERS:
 		swim_log_members(n->views[VIEW_ALL], n->now_us, outbox);
 		if (n->views[VIEW_SCHEDULERS])
