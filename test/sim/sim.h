@@ -350,6 +350,8 @@ void disk_tidy(struct sim *s, struct host *h);
 void disk_full(struct host *h, bool full);
 /* What must reach the platter takes so much longer. */
 void disk_slow(struct host *h, uint64_t us);
+/* No sync that starts from now on completes before `until_us`. */
+void disk_hang(struct host *h, uint64_t until_us);
 
 /* A machine that wakes may run on for this instant, until its keeper has killed what outlived its lease. */
 #define THAW_US UINT64_C(20000) /* the instant between waking and the kill */
