@@ -567,17 +567,22 @@ bool job_index_next_element(const struct job_index *index, struct array_state *a
 	return array->next_index <= array->range.last;
 }
 
+static void clear_acknowledged(struct job_entry *entry)
+{
+	for (struct job_entry *step = entry; step; step = step->next_step)
+		step->acknowledged = false;
+}
+
 void job_index_clear_acknowledged(struct job_index *index)
 {
 	struct job_entry *entry;
 
 	TAILQ_FOREACH (entry, &index->active.entries, link)
-		for (struct job_entry *step = entry; step; step = step->next_step)
-			step->acknowledged = false;
+		clear_acknowledged(entry);
 	for (uint32_t i = 1; i < index->arrays.capacity; i++)
 		if (index->arrays.slots[i])
 			TAILQ_FOREACH (entry, &index->arrays.slots[i]->active.entries, link)
-				entry->acknowledged = false;
+				clear_acknowledged(entry);
 }
 
 /* --- loading --- */

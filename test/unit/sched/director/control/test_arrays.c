@@ -454,9 +454,29 @@ static void an_element_that_a_person_changes_begins_again_after_that(void **stat
 	world_close(w);
 }
 
+/* An inventory can predate an assignment of an earlier epoch, so the assignment is repeated. */
+static void reelected_director_repeats_parallel_step_of_element(void **state)
+{
+	struct world *w = upgraded();
+	struct fake *worker = &w->worker[0];
+
+	(void)state;
+	worker->slots = 2;
+	world_connect(w, 0);
+	submitted_id(w, hand_in(w, (struct job_array){.first = 1, .last = 1, .step = 1}, "aB"));
+	assert_int_equal(worker->count, 2);
+	const struct attempt missing = worker->held[1].attempt;
+	worker->count = 1;
+	world_lead(w, 0);
+	world_connect(w, 0);
+	assert_non_null(fake_find(worker, missing));
+	world_close(w);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(reelected_director_repeats_parallel_step_of_element),
 		cmocka_unit_test(an_array_waits_until_every_node_knows_what_it_is),
 		cmocka_unit_test(an_element_comes_to_be_when_it_begins),
 		cmocka_unit_test(every_element_runs_once_and_then_the_array_is_done),
