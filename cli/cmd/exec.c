@@ -1,7 +1,8 @@
 /* `witan exec`: run a command on every matching worker.
  *
  * RPC_PLAN lists the workers that match, and each gets a job pinned to it (cli/job/exec_task.h). A
- * worker that is unavailable, at the start or while its job is queued, counts as failed. */
+ * worker that is unavailable, at the start or while its job is queued, counts as failed. Workers
+ * that were shut down before the start are skipped. */
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -99,6 +100,23 @@ static void add_task(struct exec *exec, const struct table *plan, uint32_t row)
 		exec_task_fail(task, table_text(plan, row, COLUMN_STATE, state, sizeof(state)));
 }
 
+static void add_tasks(struct exec *exec, const struct table *plan)
+{
+	uint32_t skipped = 0;
+
+	for (uint32_t row = 0; row < plan->row_count; row++) {
+		if (!matches_constraints(plan, row))
+			continue;
+		if (table_get(plan, row, COLUMN_LEFT).number != 0)
+			skipped++;
+		else
+			add_task(exec, plan, row);
+	}
+	if (skipped > 0)
+		fprintf(stderr, "witan: skipping %u %s shut down; see `witan workers`\n", skipped,
+			skipped == 1 ? "worker that was" : "workers that were");
+}
+
 static int select_workers(struct exec *exec)
 {
 	struct bytes body;
@@ -124,9 +142,7 @@ static int select_workers(struct exec *exec)
 	exec->tasks = calloc(table.row_count + 1, sizeof(*exec->tasks));
 	exec->results = calloc(table.row_count + 1, sizeof(*exec->results));
 	must(exec->tasks && exec->results);
-	for (uint32_t row = 0; row < table.row_count; row++)
-		if (matches_constraints(&table, row))
-			add_task(exec, &table, row);
+	add_tasks(exec, &table);
 	table_fini(&table);
 	return exec->task_count
 		       ? EXIT_OK
@@ -357,8 +373,8 @@ const struct command exec_command = {
 	.summary = "Run a command once on every matching worker",
 	.description = "Each output line is prefixed with the worker's name. A busy worker runs "
 		       "the command ahead of other jobs as soon as a slot is free. A worker that "
-		       "is unreachable or accepts no jobs counts as failed. Exits with 0 only if "
-		       "the command succeeds everywhere.",
+		       "is unreachable or accepts no jobs counts as failed; one that was shut "
+		       "down is skipped. Exits with 0 only if the command succeeds everywhere.",
 	.options = {options, json_output_options},
 	.examples = {"witan exec -- uname -r", "witan exec --timeout 30s -o json -- df -h /"},
 	.takes_job_command = true,

@@ -40,9 +40,10 @@ const char *const worker_list_columns[] = {COLUMN_ID,
 					   WIDE(COLUMN_LEASE_OVER),
 					   NULL};
 
-const char *const placement_columns[] = {
-	COLUMN_ANSWER, COLUMN_WORKER,   "TAKES IT",         COLUMN_WHY,        COLUMN_SLOTS, "LOAD",
-	"PRIORITY",    WIDE(COLUMN_ID), WIDE(COLUMN_STATE), WIDE(COLUMN_FITS), NULL};
+const char *const placement_columns[] = {COLUMN_ANSWER,     COLUMN_WORKER,     "TAKES IT",
+					 COLUMN_WHY,        COLUMN_SLOTS,      "LOAD",
+					 "PRIORITY",        WIDE(COLUMN_ID),   WIDE(COLUMN_STATE),
+					 WIDE(COLUMN_FITS), WIDE(COLUMN_LEFT), NULL};
 
 const char *const explanation_columns[] = {COLUMN_ANSWER, NULL};
 

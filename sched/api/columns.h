@@ -11,6 +11,7 @@
 #define COLUMN_CODE       "CODE"
 #define COLUMN_FILE       "FILE"
 #define COLUMN_FITS       "FITS"
+#define COLUMN_LEFT       "LEFT"
 #define COLUMN_ID         "ID"
 #define COLUMN_LAST_HEARD "LAST HEARD"
 #define COLUMN_LEASE_OVER "LEASE OVER"

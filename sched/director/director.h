@@ -46,6 +46,7 @@ struct director_config {
 
 	uint32_t lease_ms;         /* default 60 s */
 	uint32_t restart_grace_ms; /* lease during an agent restart; default 90 s */
+	uint32_t worker_expiry_s;  /* absence after which a worker is removed; 0 for never */
 
 	/* For jobs that do not set their own. */
 	uint32_t kill_after_ms; /* default 10 s; capped at half a lease */

@@ -8,14 +8,16 @@
 enum {
 	WORKER_FIELDS = 3, /* the oldest records have no admin state */
 	WORKER_ADMIN_FIELDS = WORKER_FIELDS + 4,
+	WORKER_ABSENCE_FIELDS = WORKER_ADMIN_FIELDS + 2,
 };
 
 enum err worker_record_encode(const struct worker_record *worker, struct buffer *out)
 {
+	const bool absent = worker->absence.since_us != 0;
 	struct pack p;
 
 	pack_init(&p, out);
-	pack_array(&p, WORKER_ADMIN_FIELDS);
+	pack_array(&p, absent ? WORKER_ABSENCE_FIELDS : WORKER_ADMIN_FIELDS);
 	pack_str(&p, worker->name);
 	pack_bin(&p, bytes_of(worker->machine_boot, sizeof(worker->machine_boot)));
 	pack_u64(&p, worker->registered_us);
@@ -23,6 +25,10 @@ enum err worker_record_encode(const struct worker_record *worker, struct buffer 
 	pack_bool(&p, worker->admin.draining);
 	pack_u64(&p, worker->admin.drain_deadline_us);
 	pack_u64(&p, worker->admin.restart_grace_ms);
+	if (absent) {
+		pack_u64(&p, worker->absence.since_us);
+		pack_bool(&p, worker->absence.left);
+	}
 	return pack_err(&p);
 }
 
@@ -46,6 +52,11 @@ enum err worker_record_decode(struct bytes record, struct worker_record *out)
 		worker.admin.drain_deadline_us = unpack_u64(&u);
 		worker.admin.restart_grace_ms = unpack_u32(&u);
 		known = WORKER_ADMIN_FIELDS;
+	}
+	if (n >= WORKER_ABSENCE_FIELDS) {
+		worker.absence.since_us = unpack_u64(&u);
+		worker.absence.left = unpack_bool(&u) && worker.absence.since_us != 0;
+		known = WORKER_ABSENCE_FIELDS;
 	}
 	if (unpack_end(&u, n - known) != OK)
 		return unpack_err(&u);

@@ -19,11 +19,19 @@ struct worker_admin_state {
 	uint32_t restart_grace_ms;
 };
 
+/* All zero unless the worker is absent (sched/director/control/worker_expiry.h). Older directors
+ * ignore it, and drop it when they rewrite the record. */
+struct worker_absence {
+	uint64_t since_us; /* wall clock */
+	bool left;         /* it shut down gracefully */
+};
+
 struct worker_record {
 	char name[NAME_MAX_LEN + 1];
 	uint8_t machine_boot[16];
 	uint64_t registered_us; /* batch stamp of the first registration */
 	struct worker_admin_state admin;
+	struct worker_absence absence;
 };
 
 MUST_USE enum err worker_record_encode(const struct worker_record *worker, struct buffer *out);

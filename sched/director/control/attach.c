@@ -257,6 +257,8 @@ void attach_handle_request(struct director *d, const struct event *event, struct
 		worker->accepted && worker->boot == attach.boot && worker->slots == attach.slots;
 	rebooted = registered && memcmp(worker->machine_boot, attach.machine_boot, 16) != 0;
 	worker_entry_attach(worker, &attach, peer, d->now_us);
+	if (worker->absence.since_us)
+		worker_admin_check_now(d);
 	compare_settings(d, worker, &attach, outbox);
 	leases_schedule_check(d, worker_entry_contact_deadline_us(worker, d->config.lease_ms));
 	memcpy(worker->machine_boot, attach.machine_boot, sizeof(worker->machine_boot));

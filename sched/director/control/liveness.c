@@ -10,6 +10,7 @@
 #include "sched/director/control/job_watch.h"
 #include "sched/director/control/leases.h"
 #include "sched/director/control/preassign.h"
+#include "sched/director/control/worker_admin.h"
 
 /* When to revisit a lost worker's job that had an uncommitted change. Parallel steps are lost one
  * commit at a time, so for them that is the normal case. */
@@ -47,6 +48,8 @@ static void disconnect(struct director *d, struct worker_entry *worker, const ch
 	if (!worker->attached)
 		return;
 	worker_entry_detach(worker);
+	if (!worker_entry_is_live(worker))
+		worker_admin_check_after_lease(d, worker);
 	outbox_log(outbox, LOG_LEVEL_INFO, "worker disconnected: id=%s name=%s jobs=%u why=\"%s\"",
 		   id_text(worker->id).s, worker_entry_name(worker, name), worker->used_slots,
 		   reason);
@@ -144,6 +147,10 @@ void liveness_handle_member(struct director *d, const struct event *event, struc
 			   id_text(worker->id).s, info->name, worker->used_slots);
 	if (worker_entry_update_member(worker, event->notification.member.state, info))
 		d->workers.version++;
+	if (!worker_entry_is_live(worker))
+		worker_admin_check_after_lease(d, worker);
+	else if (worker->absence.since_us)
+		worker_admin_check_now(d);
 	if (d->serving && (worker->is_worker || worker->registered) &&
 	    worker->member_state == MEMBER_ALIVE && !was_alive && !worker->attached)
 		announce_to_worker(d, worker, outbox);

@@ -6,6 +6,7 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/control/worker_command.h"
+#include "sched/director/control/worker_expiry.h"
 #include "sched/director/control/worker_registry.h"
 
 /* Drain deadlines are wall-clock times, and that clock can jump: check at least this often. */
@@ -30,6 +31,13 @@ static void schedule_check(struct director *d, uint64_t delay_us)
 
 	if (at_us < d->worker_admin.check_us)
 		d->worker_admin.check_us = at_us;
+}
+
+void worker_admin_check_after_lease(struct director *d, const struct worker_entry *worker)
+{
+	uint64_t expiry_us = worker_entry_lease_expiry_us(worker, d->config.lease_ms);
+
+	schedule_check(d, expiry_us > d->now_us ? expiry_us - d->now_us : 0);
 }
 
 static void end_drained_attempts(struct director *d, const struct worker_entry *worker,
@@ -75,6 +83,9 @@ void worker_admin_turn(struct director *d, struct outbox *outbox)
 		if (worker->admin.restart_grace_ms > 0 && worker->registered &&
 		    worker->pending_writes == 0)
 			expire_restart_grace(d, worker);
+		const uint64_t delay_us = worker_expiry_check(d, worker, outbox);
+		if (delay_us != UINT64_MAX)
+			schedule_check(d, delay_us);
 	}
 }
 

@@ -19,9 +19,12 @@ struct worker_admin_timer {
 	uint64_t check_us;
 };
 
-/* Check all workers in this turn. Call when serving starts and when a worker record write
- * completes. */
+/* Check all workers in this turn. Call when serving starts, when a worker record write
+ * completes, and when an absent worker returns. */
 void worker_admin_check_now(struct director *d);
+
+/* Check all workers by the end of this one's lease. Call when it may have departed. */
+void worker_admin_check_after_lease(struct director *d, const struct worker_entry *worker);
 
 /* Whether the worker is draining and its deadline has passed. */
 bool worker_admin_drain_expired(const struct director *d, const struct worker_entry *worker);

@@ -14,7 +14,8 @@ void worker_registry_stage(struct director *d, struct worker_entry *worker,
 {
 	struct state_key key = state_key_worker(worker->id);
 	struct worker_record record = {.registered_us = worker->registered_us,
-				       .admin = worker->admin};
+				       .admin = worker->admin,
+				       .absence = worker->absence};
 	enum err err;
 
 	memcpy(record.name, worker->name, sizeof(record.name));
@@ -41,6 +42,7 @@ static void unregister(struct director *d, struct worker_entry *worker)
 	worker->registered = false;
 	worker->registered_us = 0;
 	worker->admin = (struct worker_admin_state){0};
+	worker->absence = (struct worker_absence){0};
 	/* A worker that attached while its removal was pending has to register again. */
 	if (worker->attached)
 		announce_require_reattach(d, worker);
@@ -76,6 +78,7 @@ void worker_registry_apply(struct director *d, struct bytes name, struct bytes v
 		return; /* the table holds newer, staged values */
 	worker->registered_us = record.registered_us;
 	worker->admin = record.admin;
+	worker->absence = record.absence;
 	memcpy(worker->machine_boot, record.machine_boot, sizeof(worker->machine_boot));
 }
 
@@ -86,6 +89,7 @@ void worker_registry_load(struct director *d)
 	for (uint32_t i = 0; i < d->workers.count; i++) {
 		d->workers.entries[i]->registered = false;
 		d->workers.entries[i]->admin = (struct worker_admin_state){0};
+		d->workers.entries[i]->absence = (struct worker_absence){0};
 	}
 	while (kv_next(d->map, key, &key, &value) == OK &&
 	       state_key_kind(key, &name) == STATE_WORKER)

@@ -98,14 +98,24 @@ struct worker_entry *worker_table_add(struct worker_table *table, struct id id)
 	return worker;
 }
 
+bool worker_entry_is_live(const struct worker_entry *worker)
+{
+	return worker->has_node_info &&
+	       (worker->member_state == MEMBER_ALIVE || worker->member_state == MEMBER_SUSPECT);
+}
+
+bool worker_entry_has_left(const struct worker_entry *worker)
+{
+	if (worker->attached)
+		return false;
+	return worker->has_node_info ? worker->member_state == MEMBER_LEFT : worker->absence.left;
+}
+
 static bool is_in_use(const struct worker_entry *worker)
 {
-	bool is_live = worker->has_node_info && (worker->member_state == MEMBER_ALIVE ||
-						 worker->member_state == MEMBER_SUSPECT);
-
 	return worker->registered || worker->attached || worker->linked || worker->used_slots > 0 ||
 	       worker->pending_writes > 0 || worker->in_lease_queue || worker->in_pinned_list ||
-	       is_live;
+	       worker_entry_is_live(worker);
 }
 
 void worker_table_remove_if_unused(struct worker_table *table, struct worker_entry *worker)
@@ -396,6 +406,8 @@ const char *worker_entry_status_reason(const struct worker_table *table,
 	else if (status == WORKER_STATUS_DISCONNECTED && worker->used_slots > 0)
 		snprintf(out, WORKER_ENTRY_REASON_MAX,
 			 "the state of its jobs is unknown until it reconnects");
+	else if (worker_entry_has_left(worker))
+		snprintf(out, WORKER_ENTRY_REASON_MAX, "it was shut down");
 	else if (status == WORKER_STATUS_CONNECTED && worker->has_node_info &&
 		 worker->member_state != MEMBER_ALIVE)
 		snprintf(out, WORKER_ENTRY_REASON_MAX,

@@ -58,6 +58,7 @@ struct worker_entry {
 	uint8_t machine_boot[16];
 	uint64_t registered_us;
 	struct worker_admin_state admin;
+	struct worker_absence absence;
 	/* Uncommitted changes to its record. It gets no new jobs until they commit. */
 	uint32_t pending_writes;
 
@@ -170,6 +171,10 @@ bool worker_entry_is_reconciled(const struct worker_entry *worker);
 enum worker_status worker_entry_status(const struct worker_table *table,
 				       const struct worker_entry *worker);
 
+/* True if gossip lists the node as alive or suspect. */
+bool worker_entry_is_live(const struct worker_entry *worker);
+/* True if the worker shut down gracefully and has not returned. */
+bool worker_entry_has_left(const struct worker_entry *worker);
 /* True if the worker appears in listings. A scheduler's built-in worker is normally hidden if it
  * has no slots. */
 bool worker_entry_is_listed(const struct worker_entry *worker);

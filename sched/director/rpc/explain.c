@@ -43,6 +43,9 @@ static void add_candidate_cells(struct director *d, struct listing_builder *list
 	listing_text(listing, id_text(worker->id).s);
 	rpc_cell_worker_state(d, listing, worker);
 	listing_bool(listing, fits);
+	/* A worker that stopped with jobs running is expected back until its lease is over. */
+	listing_bool(listing, worker_entry_has_left(worker) &&
+				      (worker->used_slots == 0 || worker->absence.since_us != 0));
 }
 
 void rpc_explain_candidates(struct director *d, const struct placement_requirements *requirements,
