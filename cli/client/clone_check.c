@@ -1,0 +1,208 @@
+/* Looks for a running node with this agent's identity. */
+#include "cli/client/clone_check.h"
+
+#include <fcntl.h>
+#include <limits.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+#include "cli/base/files.h"
+#include "cli/client/remote.h"
+#include "cli/format/listing_reader.h"
+#include "core/base/must.h"
+#include "core/os/clock.h"
+#include "core/proto/node_info.h"
+#include "core/proto/node_rpc.h"
+#include "gossip/persist_codec.h"
+
+/* Covers one lost SYN. A node that moved starts this much later if its old address is silent. */
+#define TIMEOUT_MS 1200
+/* For an original that accepts the connection but stalls, as a VM may during a snapshot. */
+#define STALLED_TIMEOUT_MS 5000
+#define PEERS_ASKED_MAX    8u
+/* "ADVERTISED ADDR\n" */
+#define RECORD_MAX (2 * ADDR_TEXT_LEN + 2)
+
+struct peer_query {
+	const struct loop_options *agent;
+	struct addr peer;
+	struct addr previous; /* the main thread tries this address */
+	struct addr found;
+	pthread_t thread;
+	bool started;
+};
+
+static bool has_our_id(const struct loop_options *agent, struct addr addr)
+{
+	struct remote remote;
+	enum connect_result result =
+		remote_open(&remote, agent->keyring, agent->addr, addr, TIMEOUT_MS);
+
+	if (result == CONNECT_HANDSHAKE_TIMEOUT)
+		result =
+			remote_open(&remote, agent->keyring, agent->addr, addr, STALLED_TIMEOUT_MS);
+	if (result != CONNECT_OK)
+		return false;
+	const bool same = id_equal(remote.channel.peer_hello.id, agent->identity->id);
+	remote_close(&remote);
+	return same;
+}
+
+/* The RPC address of `id` in a listing of the view `all`, or the zero address. */
+static struct addr member_addr(struct bytes listing, struct id id)
+{
+	char text[ADDR_TEXT_LEN];
+	struct table table;
+	struct addr addr;
+
+	if (table_decode(listing, &table) != OK)
+		return (struct addr){0};
+	table_text(&table, table_find_row(&table, "id", id_text(id).s), "address", text,
+		   sizeof(text));
+	table_fini(&table);
+	if (addr_parse(text, 0, &addr) != OK)
+		return (struct addr){0};
+	return addr_with_port(addr, (uint16_t)(addr.port - (VIEW_ALL + 1) * VIEW_PORT_STEP));
+}
+
+/* The address at which `peer` lists our id, or the zero address. */
+static struct addr ask_peer(const struct loop_options *agent, struct addr peer)
+{
+	struct buffer arguments, listing;
+	struct addr addr = {0};
+	struct remote remote;
+
+	if (remote_open(&remote, agent->keyring, agent->addr, peer, TIMEOUT_MS) != CONNECT_OK)
+		return addr;
+	buffer_init(&arguments, NODE_RPC_SMALL_MAX);
+	buffer_init(&listing, FRAME_MAX);
+	enum err err =
+		members_request_encode(&(struct members_request){.view = VIEW_ALL}, &arguments);
+	must(err == OK);
+	if (remote_call(&remote, RPC_MEMBERS, id_none, buffer_bytes(&arguments), TIMEOUT_MS,
+			&listing) == EXIT_OK)
+		addr = member_addr(buffer_bytes(&listing), agent->identity->id);
+	buffer_fini(&arguments);
+	buffer_fini(&listing);
+	remote_close(&remote);
+	return addr;
+}
+
+static void *run_query(void *argument)
+{
+	struct peer_query *query = argument;
+	const struct addr addr = ask_peer(query->agent, query->peer);
+
+	if (!addr_is_none(addr) && !addr_equal(addr, query->previous) &&
+	    has_our_id(query->agent, addr))
+		query->found = addr;
+	return NULL;
+}
+
+/* Empty if the file is missing or damaged. */
+static struct saved_view read_saved_view(const char *data_dir)
+{
+	struct saved_view saved = {0};
+	char path[PATH_MAX];
+	struct buffer file;
+
+	snprintf(path, sizeof(path), "%s/gossip/%s", data_dir, view_name(VIEW_ALL));
+	buffer_init(&file, FRAME_MAX);
+	if (file_read(path, &file) == OK)
+		(void)!saved_view_decode(buffer_bytes(&file), &saved);
+	buffer_fini(&file);
+	return saved;
+}
+
+/* The queries run in parallel, because every address is silent after a network is renumbered. */
+static struct addr find_original(const struct loop_options *agent, struct addr previous)
+{
+	struct saved_view saved = read_saved_view(agent->root);
+	const uint32_t count =
+		saved.peer_count < PEERS_ASKED_MAX ? saved.peer_count : PEERS_ASKED_MAX;
+	struct peer_query queries[PEERS_ASKED_MAX];
+
+	for (uint32_t i = 0; i < count; i++) {
+		struct peer_query *query = &queries[i];
+
+		*query = (struct peer_query){
+			.agent = agent, .peer = saved.peers[i], .previous = previous};
+		query->started = pthread_create(&query->thread, NULL, run_query, query) == 0;
+	}
+	struct addr found = has_our_id(agent, previous) ? previous : (struct addr){0};
+	for (uint32_t i = 0; i < count; i++) {
+		if (queries[i].started)
+			pthread_join(queries[i].thread, NULL);
+		if (addr_is_none(found))
+			found = queries[i].found;
+	}
+	saved_view_fini(&saved);
+	return found;
+}
+
+/* A second agent on the same directory is no clone, and must not be told to empty it. Opening the
+ * directory reports that mistake. */
+static bool is_locked(const char *data_dir)
+{
+	char path[PATH_MAX];
+
+	snprintf(path, sizeof(path), "%s/lock", data_dir);
+	const int fd = open(path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+	if (fd < 0)
+		return false;
+	const bool locked = flock(fd, LOCK_SH | LOCK_NB) != 0;
+	close(fd);
+	return locked;
+}
+
+static void read_record(const char *path, char out[RECORD_MAX])
+{
+	struct buffer file;
+
+	memset(out, 0, RECORD_MAX);
+	buffer_init(&file, RECORD_MAX - 1);
+	if (file_read(path, &file) == OK && file.len > 0)
+		memcpy(out, file.data, file.len);
+	buffer_fini(&file);
+}
+
+static void log_refusal(const struct loop_options *agent, struct addr original)
+{
+	char text[PATH_MAX + 400];
+
+	snprintf(text, sizeof(text),
+		 "another node runs with this identity: id=%s addr=%s; not starting, because %s is "
+		 "a "
+		 "copy of its data directory; to add this machine as a new node, empty that "
+		 "directory and join again; to move the node here, stop the other one first",
+		 id_text(agent->identity->id).s, addr_text(original).s, agent->root);
+	agent->log(agent->log_context, LOG_LEVEL_ERROR, clock_wall_us(), "", text);
+}
+
+bool clone_check_passes(const struct loop_options *agent)
+{
+	char path[PATH_MAX], recorded[RECORD_MAX], current[RECORD_MAX];
+	struct addr previous, original = {0};
+
+	snprintf(path, sizeof(path), "%s/node.address", agent->root);
+	/* Both addresses count, because a clone inherits advertise_ip. */
+	snprintf(current, sizeof(current), "%s %s\n",
+		 addr_text(config_advertised(agent->config, agent->addr)).s,
+		 addr_text(agent->addr).s);
+	read_record(path, recorded);
+	if (strcmp(recorded, current) == 0 || is_locked(agent->root))
+		return true;
+	recorded[strcspn(recorded, " ")] = '\0';
+	if (addr_parse(recorded, 0, &previous) == OK)
+		original = find_original(agent, previous);
+	if (!addr_is_none(original)) {
+		log_refusal(agent, original);
+		return false;
+	}
+	/* A node must start on a full disk. If this fails, the next start tries again. */
+	(void)!file_write(path, bytes_str(current), 0600, (gid_t)-1);
+	return true;
+}
