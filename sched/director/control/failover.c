@@ -544,6 +544,9 @@ static const char *hold_end_reason(const struct director *d)
 	/* A node that was only demoted to learner in a full cluster stop keeps its claim. */
 	if (f->held.is_voter && d->standbys.known && !standby && !alive)
 		return "it was replaced as voter";
+	/* Other schedulers have the votes now, so it would return as a learner and cannot lead. */
+	if (!(standby && standby->is_voter) && d->standbys.has_quorum && standbys_first_ready(d))
+		return "it was replaced as voter";
 	/* Wall clocks may disagree, so also limit the hold by the time elapsed on this node. */
 	if (f->held.expires_us &&
 	    (d->wall_us >= f->held.expires_us || d->now_us >= d->serving_since_us + ttl_us))

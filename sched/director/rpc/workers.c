@@ -77,16 +77,25 @@ void rpc_handle_worker_list(struct director *d, const struct rpc_request *reques
 	reply_listing(d, reply, &listing, outbox);
 }
 
+static bool is_registered(const struct worker_entry *worker)
+{
+	return worker->registered;
+}
+
 /* Resolve a name or id prefix. Refuses the request and returns NULL unless exactly one worker
  * matches. */
-static struct worker_entry *find_worker(struct director *d, const char *node,
+static struct worker_entry *find_worker(struct director *d, const struct worker_admin_request *args,
 					const struct reply_target *reply, struct outbox *outbox)
 {
+	const char *node = args->node;
 	struct worker_entry *worker = NULL;
 	char reason[REASON_TEXT_MAX];
 	uint32_t count =
 		worker_table_find_by_name(&d->workers, node, worker_entry_is_listed, &worker);
 
+	/* A scheduler that takes no jobs is not listed, but can be removed. */
+	if (count == 0 && args->action == WORKER_ACTION_REMOVE)
+		count = worker_table_find_by_name(&d->workers, node, is_registered, &worker);
 	if (count == 1)
 		return worker;
 	if (count == 0)
@@ -229,6 +238,16 @@ static void stage_action(struct director *d, struct worker_entry *worker,
 							       .reply = *reply});
 }
 
+/* Have the store drop the node's replica, if it has one, and give its vote to another node. */
+static void release_vote(const struct director *d, struct id node, struct outbox *outbox)
+{
+	struct notification notification = {.kind = NOTIFY_RELEASE_VOTE,
+					    .vote_release = {.node = node, .leaving = true}};
+
+	if (!id_equal(node, d->config.self))
+		outbox_notify(outbox, &notification);
+}
+
 void rpc_handle_worker_admin(struct director *d, const struct rpc_request *request,
 			     const struct reply_target *reply, struct outbox *outbox)
 {
@@ -242,7 +261,7 @@ void rpc_handle_worker_admin(struct director *d, const struct rpc_request *reque
 		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
 		return;
 	}
-	worker = find_worker(d, args.node, reply, outbox);
+	worker = find_worker(d, &args, reply, outbox);
 	if (!worker)
 		return;
 	if (!schema_upgrade_reached(d, SCHEMA_ADMIN_STATE) && args.action != WORKER_ACTION_QUERY) {
@@ -254,6 +273,8 @@ void rpc_handle_worker_admin(struct director *d, const struct rpc_request *reque
 	}
 	before = worker->admin;
 	reason = apply_action(d, worker, &args, reply->peer.id, text);
+	if (!reason && args.action == WORKER_ACTION_REMOVE)
+		release_vote(d, worker->id, outbox);
 	if (reason)
 		reply_refuse(d, reply, EXIT_ERROR, reason, outbox);
 	else if (!always_commits(args.action) && admin_state_equal(&before, &worker->admin))
