@@ -16,8 +16,8 @@
  *  1. Frames are delivered only between a link's EVENT_LINK up and down.
  *  2. An outbound link ends with exactly one EVENT_LINK down, and an inbound link does if it was
  *     up. The exception is a link closed by links_disconnect().
- *  3. At most HANDSHAKES_MAX inbound handshakes are pending, and no handshake lasts longer than
- *     HANDSHAKE_TIMEOUT_MS.
+ *  3. At most HANDSHAKES_MAX inbound handshakes are pending, and no dial or handshake lasts longer
+ *     than HANDSHAKE_TIMEOUT_MS.
  *  4. A frame is delivered only if the sender's roles allow its type (core/proto/frame_types.h).
  *  5. Frames on one link stay in order. A frame addressed to a node id reaches no other node.
  *  6. Links to an earlier boot of a peer close, as broken, before a link to a later boot is up. */

@@ -283,6 +283,9 @@ static void handle_dialled(struct links *l, struct link *link, enum err err, str
 		return;
 	}
 	link->connected = true;
+	/* The dial took one round trip and the handshake takes another, so restart the timeout. */
+	link->last_active_us = l->now_us;
+	link_table_move(&l->table, link, LINK_OUTBOUND_HANDSHAKE);
 	local_hello = current_hello(l, link->purpose);
 	next_ephemeral_secret(l, ephemeral);
 	err = channel_dial(&link->channel, &l->self, &local_hello, ephemeral, &l->scratch);
