@@ -215,8 +215,8 @@
 #define FETCH_REQUEST_MAX (64u << 10)
 /* Paths in one request. Each is matched against the whole document. */
 #define FETCH_PATHS_MAX 32u
-/* One extracted value. Access tokens are the largest. */
-#define FETCH_VALUE_MAX (16u << 10)
+/* One extracted value. Tokens are the largest: STS accepts up to 20,000 bytes. */
+#define FETCH_VALUE_MAX (32u << 10)
 /* The stdin of a command, which must fit a pipe without blocking. */
 #define FETCH_INPUT_MAX 4096u
 /* An error message, which must fit a log line. */
