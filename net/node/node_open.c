@@ -204,6 +204,7 @@ static void open_director(struct node *n, const struct node_options *options)
 		.kill_after_ms = settings->kill_after_s * 1000,
 		.max_output = settings->max_output,
 		.restart_grace_ms = settings->restart_grace_s * 1000,
+		.worker_expiry_s = settings->worker_expiry_s,
 		.hold_timeout_s = settings->hold_timeout_s,
 		.preferred = settings->preferred,
 	};
