@@ -46,6 +46,22 @@ static bool identify_peer(struct stream *stream, enum listener_kind kind, struct
 	return true;
 }
 
+/* Returns false, and counts a shortage, if the connection took a reserved descriptor. The kernel
+ * assigns the lowest free number, so all lower ones are in use. Peers may use half of the reserve,
+ * so that local clients cannot cut the node off from its cluster. */
+static bool check_descriptor_reserve(struct stream *stream, enum listener_kind kind)
+{
+	long limit = sysconf(_SC_OPEN_MAX);
+	long reserve = limit / 4 < (long)FD_RESERVE_MAX ? limit / 4 : (long)FD_RESERVE_MAX;
+	int fd;
+
+	if (limit < 0 || uv_fileno(&stream->handle, &fd) != 0 ||
+	    fd < limit - (kind == LISTENER_LOCAL ? reserve : reserve / 2))
+		return true;
+	metrics_add(stream->owner->sink.metrics, METRIC_FD_SHORTAGES, 1);
+	return false;
+}
+
 static void on_connection(uv_stream_t *handle, int status);
 
 /* Resume accepting after throttle_accept(). */
@@ -91,6 +107,7 @@ static void on_connection(uv_stream_t *handle, int status)
 	listener->accepted++;
 	struct stream *stream = stream_new(s, listener->kind == LISTENER_LOCAL);
 	if (uv_accept(handle, &stream->stream) != 0 || s->count >= LINKS_MAX ||
+	    !check_descriptor_reserve(stream, listener->kind) ||
 	    !identify_peer(stream, listener->kind, &event)) {
 		metrics_add(s->sink.metrics, METRIC_STREAMS_TURNED_AWAY, 1);
 		uv_close(&stream->handle, on_rejected_closed);
