@@ -15,18 +15,20 @@
 #include "cli/base/settings.h"
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
-#include "cli/setup/address.h"
+#include "cli/setup/address_wait.h"
 #include "cli/setup/key_files.h"
 #include "core/base/must.h"
+#include "core/os/clock.h"
 #include "core/proto/node_info.h"
 #include "core/proto/rpc.h"
-#include "net/os/log_output.h"
+#include "net/os/log_queue.h"
 #include "net/uv/loop.h"
 #include "sched/keeper/os/delegation.h"
 #include "sched/keeper/os/file_owner.h"
 
 struct agent {
-	struct log_output log;
+	struct log_queue *log;
+	struct interface interface; /* the private address for the next run of the loop */
 	struct config *config;
 	const struct command_context *ctx; /* a reload applies the same flags again */
 };
@@ -36,7 +38,8 @@ static void write_log(void *context, enum log_level level, uint64_t wall_us, con
 {
 	struct agent *agent = context;
 
-	log_output_write(&agent->log, level, wall_us, fields, text);
+	if (level <= (enum log_level)agent->config->log_level)
+		log_queue_write(agent->log, level, wall_us, fields, text);
 }
 
 static void set_default_name(struct config *config)
@@ -55,12 +58,11 @@ static bool reload(void *context, uint64_t wall_us)
 
 	must(loaded);
 	/* For log rotation. On failure, logging continues to the old file. */
-	(void)!log_output_reopen(&agent->log);
+	log_queue_reopen(agent->log);
 	if (settings_reload(loaded, agent->ctx->line->root, agent->ctx->argc, agent->ctx->argv,
 			    error)) {
 		set_default_name(loaded);
 		config_reload(agent->config, loaded, &changes);
-		agent->log.max_level = (enum log_level)agent->config->log_level;
 		snprintf(text, sizeof(text), "reloaded: changed=\"%s\" needs_restart=\"%s\"",
 			 changes.applied, changes.need_restart);
 		if (changes.need_restart[0])
@@ -69,7 +71,7 @@ static bool reload(void *context, uint64_t wall_us)
 		snprintf(text, sizeof(text), "reload refused, nothing changed: %s", error);
 		level = LOG_LEVEL_ERROR;
 	}
-	log_output_write(&agent->log, level, wall_us, "", text);
+	write_log(agent, level, wall_us, "", text);
 	free(loaded);
 	return changes.applied[0] != '\0';
 }
@@ -110,6 +112,38 @@ static int prepare_data_dir(const char *data_dir, char root[PATH_MAX])
 		    data_dir, strerror(errno), hint);
 }
 
+static bool replace_address(void *context)
+{
+	struct agent *agent = context;
+	char text[PRIVATE_ADDRESS_TEXT_MAX];
+	struct interface next;
+
+	if (address_select_bindable(agent->config, &agent->interface, &next, text) != OK)
+		return false;
+	agent->interface = next;
+	return true;
+}
+
+static int run_with_restarts(struct agent *agent, struct loop_options *options)
+{
+	char text[2 * ADDR_TEXT_LEN + 64];
+
+	for (;;) {
+		options->addr = agent->interface.addr;
+		options->dev = addr_is_loopback(options->addr);
+		int code = loop_run(options);
+		if (code != EXIT_RESTART)
+			return code;
+		options->self_restarted = addr_equal(options->addr, agent->interface.addr);
+		if (options->self_restarted)
+			continue;
+		snprintf(text, sizeof(text),
+			 "the private address changed; restarting: from=%s to=%s",
+			 addr_ip_text(options->addr).s, addr_ip_text(agent->interface.addr).s);
+		write_log(agent, LOG_LEVEL_WARN, clock_wall_us(), "", text);
+	}
+}
+
 static int run_node(struct agent *agent)
 {
 	struct config *config = agent->config;
@@ -117,7 +151,6 @@ static int run_node(struct agent *agent)
 	char root[PATH_MAX], data_dir[CONFIG_PATH_MAX + 1], socket[CONFIG_SOCKET_MAX + 1];
 	struct keyring keyring = {0};
 	struct identity identity = {0};
-	struct addr addr;
 
 	if (config_check(config, error) != OK)
 		return fail(EXIT_CONFIG, "%s", error);
@@ -135,13 +168,11 @@ static int run_node(struct agent *agent)
 	protect_secrets(&keyring, &identity);
 	code = key_files_load_keyring_or_report(config, root, &keyring);
 	if (code == EXIT_OK)
-		code = address_select_or_report(config, &addr);
-	if (code == EXIT_OK)
 		code = key_files_load_identity(root, &identity);
 	if (code != EXIT_OK)
 		return code;
-	if (log_output_open(&agent->log, config->log, config->log_format == LOG_FORMAT_JSON,
-			    (enum log_level)config->log_level, error) != OK)
+	agent->log = log_queue_open(config->log, config->log_format == LOG_FORMAT_JSON, error);
+	if (agent->log == NULL)
 		return fail(EXIT_CONFIG, "%s", error);
 
 	struct loop_options options = {
@@ -151,16 +182,16 @@ static int run_node(struct agent *agent)
 		.keyring = &keyring,
 		.root = root,
 		.socket = socket,
-		.addr = addr,
 		.roles = (uint8_t)config->role,
-		.dev = addr_is_loopback(addr),
 		.log_context = agent,
 		.log = write_log,
 		.reload = reload,
+		.replace_address = replace_address,
+		.log_queue = agent->log,
 	};
-	while ((code = loop_run(&options)) == EXIT_RESTART)
-		options.self_restarted = true;
-	log_output_close(&agent->log);
+	if (address_wait(config, agent->log, &agent->interface, &code))
+		code = run_with_restarts(agent, &options);
+	log_queue_close(agent->log, LOG_QUEUE_STALL_MS);
 	keyring_wipe(&keyring);
 	sodium_memzero(&identity, sizeof(identity));
 	return code;

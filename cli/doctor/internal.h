@@ -16,9 +16,10 @@ struct doctor {
 	struct install install;
 	struct keyring ring;
 	bool has_ring;
-	struct addr local_addr; /* the private address and port; none if selection failed */
-	bool is_scheduler;      /* as the node reports it, else as configured */
-	const char *unit;       /* the systemd unit: "scheduler" or "worker" */
+	struct addr local_addr;      /* the private address and port; none if selection failed */
+	struct addr advertised_addr; /* where peers reach a responding node, else local_addr */
+	bool is_scheduler;           /* as the node reports it, else as configured */
+	const char *unit;            /* the systemd unit: "scheduler" or "worker" */
 
 	/* The local node. */
 	bool node_running; /* something listens on its socket */

@@ -150,6 +150,33 @@ static void check_duplicate_identity(struct doctor *d, struct bytes status)
 		       other);
 }
 
+/* The node reports its advertised address, and may have been started with other flags than doctor.
+ * Behind NAT that address is not local, and the node listens on the private one. */
+static void check_node_address(struct doctor *d, struct bytes status)
+{
+	char text[160];
+
+	if (!row_text(status, 0, "address", text, sizeof(text)) ||
+	    addr_parse(text, d->local_addr.port, &d->advertised_addr) != OK)
+		return;
+	if (interfaces_have_addr(d->advertised_addr)) {
+		d->local_addr = d->advertised_addr;
+		return;
+	}
+	d->local_addr.port = d->advertised_addr.port;
+	if (!addr_is_none(d->local_addr) && !port_is_free(SOCK_STREAM, d->local_addr)) {
+		finding_ok(&d->findings, "node's address", "advertised as %s", text);
+		return;
+	}
+	d->local_addr = d->advertised_addr;
+	d->node_isolated = true;
+	snprintf(text, sizeof(text),
+		 "restore the address, or sudo systemctl restart %s to select another", d->unit);
+	finding_failed(&d->findings, "node's address", text,
+		       "%s is no longer an address of this machine: the node is unreachable",
+		       addr_ip_text(d->local_addr).s);
+}
+
 static void check_node_status(struct doctor *d, struct bytes status)
 {
 	char name[NAME_MAX_LEN + 1], role[32], version[VERSION_MAX_LEN + 1], text[128];
@@ -160,23 +187,13 @@ static void check_node_status(struct doctor *d, struct bytes status)
 	d->id = row_id(status, 0, "id");
 	d->is_scheduler = !strcmp(role, ROLE_TEXT_SCHEDULER);
 	d->unit = d->is_scheduler ? "scheduler" : "worker";
-	/* The node may have been started with other flags than doctor. */
-	if (row_text(status, 0, "address", text, sizeof(text)))
-		(void)!addr_parse(text, d->local_addr.port, &d->local_addr);
 	d->member_count = row_number(status, 0, "members");
 	d->has_director = row_text(status, 0, "director", text, sizeof(text)) && text[0];
 	finding_ok(&d->findings, "node", "%s, %s, version %s, members=%llu", name, role, version,
 		   (unsigned long long)d->member_count);
 	check_duplicate_identity(d, status);
 	doctor_check_self_test(d, status);
-	if (!interfaces_have_addr(d->local_addr)) {
-		d->node_isolated = true;
-		snprintf(text, sizeof(text), "sudo systemctl restart %s", d->unit);
-		finding_failed(&d->findings, "node's address", text,
-			       "%s is no longer an address of this machine: the node is "
-			       "unreachable until it restarts",
-			       addr_ip_text(d->local_addr).s);
-	}
+	check_node_address(d, status);
 	if (strcmp(version, WITAN_VERSION) != 0) {
 		snprintf(text, sizeof(text), "sudo systemctl restart %s", d->unit);
 		finding_failed(&d->findings, "node's version", text,
@@ -212,7 +229,8 @@ static void check_node(struct doctor *d)
 		else
 			snprintf(fix, sizeof(fix), "witan %s --config=%s", d->unit,
 				 d->install.config_path);
-		finding_failed(f, "node", fix, "not running");
+		finding_failed(f, "node", fix, "not running%s",
+			       addr_is_none(d->local_addr) ? ", or waiting for an address" : "");
 	}
 	if (!d->node_responds)
 		client_close(&d->client);
@@ -264,6 +282,7 @@ void doctor_check_local(struct doctor *d)
 {
 	check_keyring(d);
 	check_address(d);
+	d->advertised_addr = d->local_addr;
 	check_disk(d);
 	check_node(d);
 	check_ports(d);

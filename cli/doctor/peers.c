@@ -70,7 +70,7 @@ static bool fetch_peer_status(struct doctor *d, struct checked_peer *peer, const
 static bool check_gossip_port(struct doctor *d, struct checked_peer *peer, enum view view)
 {
 	const struct port_check_local local = {.ring = &d->ring,
-					       .addr = d->local_addr,
+					       .addr = d->advertised_addr,
 					       .node = d->node_responds ? &d->client : NULL,
 					       .id = d->id};
 	struct port_check result =
@@ -104,7 +104,7 @@ static bool check_inbound_tcp(struct doctor *d, struct checked_peer *peer, const
 		return true;
 	snprintf(fix, sizeof(fix), "Here: %s", hint_open_port(d->local_addr.port, "tcp").s);
 	finding_failed(&d->findings, check, fix, "tcp from %s to %s is blocked",
-		       addr_ip_text(peer->addr).s, addr_text(d->local_addr).s);
+		       addr_ip_text(peer->addr).s, addr_text(d->advertised_addr).s);
 	return false;
 }
 
@@ -205,7 +205,7 @@ static void add_members(struct doctor *d)
 		if (row_text(listing, row, "state", state, sizeof(state)) &&
 		    member_text_is_live(state) && addr_parse(text, 0, &addr) == OK) {
 			addr.port = (uint16_t)(addr.port - 2 * VIEW_PORT_STEP);
-			if (!addr_equal(addr, d->local_addr))
+			if (!addr_equal(addr, d->advertised_addr))
 				doctor_add_candidate(d, addr);
 		}
 }

@@ -7,13 +7,14 @@
 #include "core/proto/rpc.h"
 #include "net/os/interfaces.h"
 
-enum err address_select(const struct config *c, struct addr *out,
-			char text[PRIVATE_ADDRESS_TEXT_MAX])
+static enum err select_interface(const struct config *c, const struct interface *lost,
+				 struct interface *out, char text[PRIVATE_ADDRESS_TEXT_MAX])
 {
 	struct interface interfaces[INTERFACES_MAX];
 	struct cidr ranges[CIDRS_MAX];
 	struct private_address_input selection = {.interfaces = interfaces,
 						  .ranges = ranges,
+						  .lost = lost,
 						  .interface_count = interfaces_list(interfaces)};
 	struct bytes item;
 
@@ -26,8 +27,31 @@ enum err address_select(const struct config *c, struct addr *out,
 			selection.range_count++;
 	}
 	enum err err = private_address_select(&selection, out, text);
-	out->port = (uint16_t)c->private_port;
+	out->addr.port = (uint16_t)c->private_port;
 	return err;
+}
+
+enum err address_select(const struct config *c, struct addr *out,
+			char text[PRIVATE_ADDRESS_TEXT_MAX])
+{
+	struct interface selected = {0};
+	enum err err = select_interface(c, NULL, &selected, text);
+
+	*out = selected.addr;
+	return err;
+}
+
+enum err address_select_bindable(const struct config *c, const struct interface *lost,
+				 struct interface *out, char text[PRIVATE_ADDRESS_TEXT_MAX])
+{
+	enum err err = select_interface(c, lost, out, text);
+
+	if (err != OK || interfaces_have_addr(out->addr))
+		return err;
+	snprintf(text, PRIVATE_ADDRESS_TEXT_MAX,
+		 "%s (%s) has not passed duplicate address detection", addr_ip_text(out->addr).s,
+		 out->name);
+	return ERR_NOT_FOUND;
 }
 
 int address_select_or_report(const struct config *c, struct addr *out)

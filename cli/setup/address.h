@@ -10,6 +10,11 @@
  * or "". */
 MUST_USE enum err address_select(const struct config *c, struct addr *out,
 				 char text[PRIVATE_ADDRESS_TEXT_MAX]);
+/* Like address_select(), but ERR_NOT_FOUND until the address can be bound. `lost` is NULL, or the
+ * address to replace. */
+MUST_USE enum err address_select_bindable(const struct config *c, const struct interface *lost,
+					  struct interface *out,
+					  char text[PRIVATE_ADDRESS_TEXT_MAX]);
 /* Like address_select(), but prints the message and returns an exit code. */
 int address_select_or_report(const struct config *c, struct addr *out);
 

@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -40,15 +41,9 @@ static int open_log_file(const char *path)
 	return open(path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0640);
 }
 
-enum err log_output_open(struct log_output *output, const char *target, bool json,
-			 enum log_level max_level, char error[200])
+enum err log_output_open(struct log_output *output, const char *target, bool json, char error[200])
 {
-	must(max_level <= LOG_LEVEL_DEBUG);
-
-	*output = (struct log_output){.target = LOG_TARGET_FILE,
-				      .fd = STDERR_FILENO,
-				      .json = json,
-				      .max_level = max_level};
+	*output = (struct log_output){.target = LOG_TARGET_FILE, .fd = STDERR_FILENO, .json = json};
 	if (strcmp(target, "journal") == 0 && !journal_is_available()) {
 		(void)snprintf(error, 200, "log = journal, but there is no %s: use log = stderr",
 			       JOURNAL_SOCKET);
@@ -217,6 +212,10 @@ static bool write_line(int fd, struct bytes line)
 
 		if (n < 0 && errno == EINTR)
 			continue;
+		/* A process that shares stderr may have made it non-blocking. */
+		if (n < 0 && errno == EAGAIN &&
+		    poll(&(struct pollfd){.fd = fd, .events = POLLOUT}, 1, -1) > 0)
+			continue;
 		if (n <= 0)
 			return false;
 		line = bytes_of(line.data + n, line.len - (size_t)n);
@@ -243,7 +242,7 @@ static char *sanitized_copy(const char *prefix, const char *text)
 	return copy;
 }
 
-void log_output_write(struct log_output *output, enum log_level level, uint64_t wall_us,
+bool log_output_write(struct log_output *output, enum log_level level, uint64_t wall_us,
 		      const char *fields, const char *text)
 {
 	static const char prefix[] = "MESSAGE=";
@@ -251,8 +250,6 @@ void log_output_write(struct log_output *output, enum log_level level, uint64_t 
 	bool written = false;
 
 	must(level <= LOG_LEVEL_DEBUG);
-	if (level > output->max_level)
-		return;
 	message = sanitized_copy(prefix, text);
 	clean_fields = sanitized_copy("", fields);
 	if (message && clean_fields && output->target == LOG_TARGET_JOURNAL)
@@ -263,7 +260,7 @@ void log_output_write(struct log_output *output, enum log_level level, uint64_t 
 					    message + sizeof(prefix) - 1, &output->line) == OK &&
 			  write_line(output->fd, buffer_bytes(&output->line));
 	}
-	output->dropped += !written;
 	free(message);
 	free(clean_fields);
+	return written;
 }

@@ -2,8 +2,8 @@
  *
  * The journal's native protocol keeps a multi-line entry in one record, together with its fields.
  * libsystemd reports no error when journald is absent, so its socket is checked before each entry,
- * and entries that the journal does not accept go to stderr. If journald hangs, logging blocks once
- * its queue is full. That is deliberate: operators and tests rely on a complete log.
+ * and entries that the journal does not accept go to stderr. Writes can block, so the agent makes
+ * them through log_queue.h.
  *
  * The target `auto` selects the journal if stderr is connected to it (JOURNAL_STREAM), as in a
  * systemd unit. */
@@ -26,24 +26,22 @@ enum log_target { LOG_TARGET_JOURNAL, LOG_TARGET_FILE };
 
 struct log_output {
 	enum log_target target;
-	int fd;                   /* stderr, or the log file */
-	bool json;                /* format for stderr and files */
-	enum log_level max_level; /* more verbose entries are discarded */
-	const char *path;         /* borrowed; NULL unless logging to a file */
-	uint64_t dropped;         /* entries that could not be written */
-	struct buffer line;       /* the entry being written */
+	int fd;             /* stderr, or the log file */
+	bool json;          /* format for stderr and files */
+	const char *path;   /* borrowed; NULL unless logging to a file */
+	struct buffer line; /* the entry being written */
 };
 
 /* `target` is auto, journal, stderr or file:PATH. It must be valid and outlive `output`. If it is
  * unavailable, returns ERR_IO with a message in `error`. */
 MUST_USE enum err log_output_open(struct log_output *output, const char *target, bool json,
-				  enum log_level max_level, char error[200]);
+				  char error[200]);
 void log_output_close(struct log_output *output);
 /* Reopen the log file after rotation. On failure the old file stays in use. */
 MUST_USE enum err log_output_reopen(struct log_output *output);
 /* Sanitize and write one entry. `fields` is "NAME=value\n..." or "". `text` may have several
- * lines. */
-void log_output_write(struct log_output *output, enum log_level level, uint64_t wall_us,
+ * lines. Returns false if the entry could not be written. */
+bool log_output_write(struct log_output *output, enum log_level level, uint64_t wall_us,
 		      const char *fields, const char *text);
 /* Append an entry to `out` as formatted for stderr or a file. `fields` and `text` must already be
  * sanitized. */

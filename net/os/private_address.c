@@ -1,6 +1,7 @@
 /* Selection of the node's private address, with messages that list the candidates. */
 #include "net/os/private_address.h"
 
+#include <fnmatch.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -29,14 +30,45 @@ static bool in_ranges(const struct private_address_input *input, struct addr add
 	return false;
 }
 
+/* Recognized by name, because the machine's real address may be on a bridge too (br0, vmbr0). */
+static bool is_container_network(const struct interface *interface)
+{
+	static const char *const patterns[] = {"docker*",  "podman*",  "nerdctl*",    "cni*",
+					       "cbr0",     "nomad",    "lxcbr*",      "lxdbr*",
+					       "incusbr*", "virbr*",   "vboxnet*",    "vmnet*",
+					       "flannel*", "cilium_*", "*.calico",    "tunl0",
+					       "weave",    "kube-*",   "nodelocaldns"};
+	const char *name = interface->name;
+
+	if (interface->default_route)
+		return false;
+	for (size_t i = 0; i < sizeof(patterns) / sizeof(patterns[0]); i++)
+		if (fnmatch(patterns[i], name, 0) == 0)
+			return true;
+	/* Docker names a user-defined network after its id. */
+	return strncmp(name, "br-", 3) == 0 && strspn(name + 3, "0123456789abcdef") == 12;
+}
+
+static bool can_replace_lost(const struct private_address_input *input,
+			     const struct interface *interface)
+{
+	return interface->addr.family == input->lost->addr.family &&
+	       (strcmp(interface->name, input->lost->name) == 0 || interface->default_route ||
+		(input->range_count > 0 && !is_container_network(interface) &&
+		 !addr_is_loopback(interface->addr)));
+}
+
 static bool is_usable_private(const struct interface *interface)
 {
 	return interface->up && addr_is_private(interface->addr) &&
-	       !addr_is_loopback(interface->addr);
+	       !addr_is_loopback(interface->addr) && !is_container_network(interface);
 }
 
 enum address_filter {
 	FILTER_SELECTED,
+	FILTER_SELECTED_NON_CONTAINER,
+	FILTER_DEFAULT_ROUTE,
+	FILTER_EXTERNAL,
 	FILTER_PRIVATE_DEFAULT_ROUTE,
 	FILTER_PRIVATE,
 	FILTER_NON_LOOPBACK
@@ -45,9 +77,18 @@ enum address_filter {
 static bool matches_filter(const struct private_address_input *input, enum address_filter filter,
 			   const struct interface *interface)
 {
+	if (input->lost && !can_replace_lost(input, interface))
+		return false;
 	switch (filter) {
 	case FILTER_SELECTED:
 		return interface->up && in_ranges(input, interface->addr);
+	case FILTER_SELECTED_NON_CONTAINER:
+		return interface->up && in_ranges(input, interface->addr) &&
+		       !is_container_network(interface);
+	case FILTER_DEFAULT_ROUTE:
+		return interface->up && interface->default_route;
+	case FILTER_EXTERNAL:
+		return !addr_is_loopback(interface->addr) && !is_container_network(interface);
 	case FILTER_PRIVATE_DEFAULT_ROUTE:
 		return is_usable_private(interface) && interface->default_route;
 	case FILTER_PRIVATE:
@@ -95,13 +136,14 @@ static void append_flag_hint(const struct interface *interface, char text[PRIVAT
 		    interface->addr.family == ADDR_V4 ? 32 : 128);
 }
 
-static enum err use_address(const struct interface *interface, struct addr *out)
+static enum err use_address(const struct interface *interface, struct interface *out)
 {
-	*out = addr_with_port(interface->addr, 0);
+	*out = *interface;
+	out->addr.port = 0;
 	return OK;
 }
 
-static enum err select_by_ranges(const struct private_address_input *input, struct addr *out,
+static enum err select_by_ranges(const struct private_address_input *input, struct interface *out,
 				 char text[PRIVATE_ADDRESS_TEXT_MAX])
 {
 	const struct interface *first = NULL;
@@ -112,8 +154,9 @@ static enum err select_by_ranges(const struct private_address_input *input, stru
 		append_matches(input, FILTER_NON_LOOPBACK, NULL, text);
 		if (count_matches(input, FILTER_NON_LOOPBACK, NULL) == 0)
 			append_text(text, "only loopback");
-		return ERR_REFUSED;
+		return ERR_NOT_FOUND;
 	}
+	(void)count_matches(input, FILTER_SELECTED_NON_CONTAINER, &first);
 	if (n > 1) {
 		append_text(
 			text,
@@ -131,10 +174,12 @@ static enum err fail_with_candidates(const struct private_address_input *input,
 	append_text(text, "%s: ", reason);
 	append_matches(input, filter, NULL, text);
 	append_flag_hint(first, text);
-	return ERR_REFUSED;
+	if (count_matches(input, FILTER_DEFAULT_ROUTE, NULL) == 0)
+		return ERR_NOT_FOUND;
+	return filter == FILTER_EXTERNAL ? ERR_UNREACHABLE : ERR_REFUSED;
 }
 
-enum err private_address_select(const struct private_address_input *input, struct addr *out,
+enum err private_address_select(const struct private_address_input *input, struct interface *out,
 				char text[PRIVATE_ADDRESS_TEXT_MAX])
 {
 	const struct interface *first = NULL;
@@ -147,7 +192,8 @@ enum err private_address_select(const struct private_address_input *input, struc
 	if (input->range_count > 0)
 		return select_by_ranges(input, out, text);
 	if (input->dev) {
-		*out = addr_v4(127, 0, 0, 1, 0);
+		*out = (struct interface){
+			.name = "lo", .addr = addr_v4(127, 0, 0, 1, 0), .up = true};
 		return OK;
 	}
 	n = count_matches(input, FILTER_PRIVATE_DEFAULT_ROUTE, &first);
@@ -163,13 +209,16 @@ enum err private_address_select(const struct private_address_input *input, struc
 	if (n > 1)
 		return fail_with_candidates(input, FILTER_PRIVATE, first,
 					    "several private addresses", text);
-	n = count_matches(input, FILTER_NON_LOOPBACK, &first);
+	n = count_matches(input, FILTER_EXTERNAL, &first);
 	if (n > 0)
 		return fail_with_candidates(
-			input, FILTER_NON_LOOPBACK, first,
+			input, FILTER_EXTERNAL, first,
 			"no private address, only public ones or ones that are down", text);
 	append_text(text,
-		    "no address but loopback: " PRIVATE_ADDRESS_FIX "127.0.0.1/32 for a cluster on "
-		    "this machine alone");
-	return ERR_REFUSED;
+		    "no address but loopback%s: " PRIVATE_ADDRESS_FIX
+		    "127.0.0.1/32 for a cluster on "
+		    "this machine alone",
+		    count_matches(input, FILTER_NON_LOOPBACK, NULL) > 0 ? " and container networks"
+									: "");
+	return ERR_NOT_FOUND;
 }

@@ -5,7 +5,10 @@
  *
  * Without a selector, `dev` mode uses loopback. Otherwise the choice is the only private address on
  * the default route's interface, or else the only private address. If there are several or none,
- * the error suggests a selector. */
+ * the error suggests a selector.
+ *
+ * The address of a container or VM bridge is local to the machine. It is used only if a selector
+ * matches nothing else. */
 #ifndef NET_OS_PRIVATE_ADDRESS_H
 #define NET_OS_PRIVATE_ADDRESS_H
 
@@ -35,11 +38,20 @@ struct private_address_input {
 	const struct cidr *ranges; /* --private_ip_selector */
 	uint32_t range_count;
 	bool dev;
+	/* The address that a running node has lost, or NULL. Its replacement has the same family, and
+	 * is on the same interface, on the default route, or selected. A short outage therefore does
+	 * not move the node to an unrelated network. */
+	const struct interface *lost;
 };
 
-/* Store the selected address, with port 0, in `out`. On success `text` is empty or a warning. On
- * ERR_REFUSED it is the error message. */
+/* Store the selected address, with port 0, in `out`. On success `text` is empty or a warning. Otherwise
+ * it is the message for one of these:
+ *
+ *   ERR_NOT_FOUND    no suitable address, but the network may still be starting
+ *   ERR_UNREACHABLE  there is a default route, but no private address
+ *   ERR_REFUSED      there is a default route, and several private addresses */
 MUST_USE enum err private_address_select(const struct private_address_input *input,
-					 struct addr *out, char text[PRIVATE_ADDRESS_TEXT_MAX]);
+					 struct interface *out,
+					 char text[PRIVATE_ADDRESS_TEXT_MAX]);
 
 #endif

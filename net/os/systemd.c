@@ -1,7 +1,13 @@
 /* Wrappers for sd_notify(). Errors are ignored: systemd acts on a missing notification itself. */
 #include "net/os/systemd.h"
 
+#include <stdlib.h>
 #include <systemd/sd-daemon.h>
+
+bool systemd_is_supervising(void)
+{
+	return getenv("NOTIFY_SOCKET") != NULL;
+}
 
 void systemd_notify_ready(const char *status)
 {

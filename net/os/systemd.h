@@ -2,8 +2,11 @@
 #ifndef NET_OS_SYSTEMD_H
 #define NET_OS_SYSTEMD_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
+/* True if a service manager expects notifications from this process. */
+bool systemd_is_supervising(void);
 void systemd_notify_ready(const char *status);
 void systemd_notify_stopping(void);
 /* Call more often than systemd_watchdog_timeout_us(), which is 0 if the watchdog is disabled. */

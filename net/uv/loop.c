@@ -20,15 +20,18 @@
 #include "core/os/clock.h"
 #include "core/proto/node_info.h"
 #include "core/proto/rpc.h"
-#include "net/os/interfaces.h"
+#include "net/os/log_queue.h"
 #include "net/os/systemd.h"
 #include "net/uv/drivers.h"
+#include "net/uv/host_monitor.h"
 
 /* Rounds of deferred events in one turn, before the sockets are polled again. */
-#define TURN_ROUNDS_MAX           4u
+#define TURN_ROUNDS_MAX 4u
 
-#define ADDRESS_CHECK_INTERVAL_MS 10000u
-#define TRIM_INTERVAL_MS          10000u
+/* A requested crash does not wait long for a blocked log. */
+#define ABORT_LOG_STALL_MS 100u
+
+#define TRIM_INTERVAL_MS   10000u
 /* Trimming is not worthwhile with less free heap than this. */
 #define TRIM_MIN_FREE_BYTES (4u << 20)
 /* Buffers for job output are freed and allocated again at once. By default glibc returns each to
@@ -62,13 +65,19 @@ struct event_loop {
 	uv_signal_t signals[HANDLED_SIGNAL_COUNT];
 	uv_timer_t watchdog_timer;
 	uv_timer_t trim_timer;
-	uv_timer_t address_timer;
-	bool address_missing; /* the loss of our address has been logged */
+	struct host_monitor monitor;
 };
 
 static void loop_log(const struct event_loop *loop, enum log_level level, const char *text)
 {
 	loop->options->log(loop->options->log_context, level, clock_wall_us(), "", text);
+}
+
+/* Call before ending the process without returning from loop_run(). */
+static void flush_log(const struct event_loop *loop, uint32_t stall_ms)
+{
+	if (loop->options->log_queue != NULL)
+		(void)log_queue_flush(loop->options->log_queue, stall_ms);
 }
 
 /* --- effects --- */
@@ -88,10 +97,14 @@ static void dispatch_effect(struct event_loop *loop, const struct effect *effect
 		systemd_notify_ready(effect->log.text);
 		return;
 	case EFFECT_EXIT:
-		if (effect->exit_code == EXIT_ABORTED)
-			raise(SIGKILL); /* no flush: peers must see a real crash */
+		if (effect->exit_code == EXIT_ABORTED) {
+			flush_log(loop, ABORT_LOG_STALL_MS);
+			raise(SIGKILL); /* streams are not flushed: peers must see a real crash */
+		}
 		loop->done = true;
 		loop->exit_code = effect->exit_code;
+		if (loop->exit_code == EXIT_RESTART && loop->stop_signals > 0)
+			loop->exit_code = EXIT_OK;
 		return;
 	default:
 		rc = drivers_dispatch(&loop->drivers, effect);
@@ -259,28 +272,6 @@ static void on_watchdog_timer(uv_timer_t *timer)
 	systemd_notify_watchdog();
 }
 
-/* If the machine's address changes, our sockets stay open but become unreachable without any error.
- * Poll for that, and log it. */
-static void check_address(uv_timer_t *timer)
-{
-	struct event_loop *loop = timer->data;
-	bool missing = !interfaces_have_addr(loop->options->addr);
-	char text[200];
-
-	if (missing == loop->address_missing)
-		return;
-	loop->address_missing = missing;
-	if (missing)
-		snprintf(text, sizeof text,
-			 "the private address %s is gone from this machine, so this node is "
-			 "unreachable; restart the node if the address does not return",
-			 addr_ip_text(loop->options->addr).s);
-	else
-		snprintf(text, sizeof text, "the private address is back: %s",
-			 addr_ip_text(loop->options->addr).s);
-	loop_log(loop, missing ? LOG_LEVEL_ERROR : LOG_LEVEL_INFO, text);
-}
-
 /* A scheduler's memory peaks during snapshots and mass reconnects. Return free pages to the kernel
  * afterwards. */
 static void trim_heap_if_worthwhile(uv_timer_t *timer)
@@ -306,10 +297,7 @@ static void open_signals_and_timers(struct event_loop *loop)
 	}
 	uv_timer_init(&loop->drivers.loop, &loop->watchdog_timer);
 	uv_timer_init(&loop->drivers.loop, &loop->trim_timer);
-	uv_timer_init(&loop->drivers.loop, &loop->address_timer);
-	loop->address_timer.data = loop;
-	uv_timer_start(&loop->address_timer, check_address, ADDRESS_CHECK_INTERVAL_MS,
-		       ADDRESS_CHECK_INTERVAL_MS);
+	host_monitor_open(&loop->monitor, &loop->drivers.loop, loop->options, loop->drivers.sink);
 	if (loop->options->roles & ROLE_SCHEDULER)
 		uv_timer_start(&loop->trim_timer, trim_heap_if_worthwhile, TRIM_INTERVAL_MS,
 			       TRIM_INTERVAL_MS);
@@ -324,7 +312,7 @@ static void close_signals_and_timers(struct event_loop *loop)
 		uv_close((uv_handle_t *)&loop->signals[i], NULL);
 	uv_close((uv_handle_t *)&loop->watchdog_timer, NULL);
 	uv_close((uv_handle_t *)&loop->trim_timer, NULL);
-	uv_close((uv_handle_t *)&loop->address_timer, NULL);
+	host_monitor_close(&loop->monitor);
 }
 
 /* --- startup and shutdown --- */
@@ -462,8 +450,10 @@ static void loop_close(struct event_loop *loop)
 	if (loop->exit_code != EXIT_RESTART)
 		systemd_notify_stopping();
 	close_signals_and_timers(loop);
-	if (!drivers_close(&loop->drivers))
+	if (!drivers_close(&loop->drivers)) {
+		flush_log(loop, LOG_QUEUE_STALL_MS);
 		_exit(loop->exit_code); /* exit() would wait for the thread stuck on the disk */
+	}
 	loop->ops->close(loop->node);
 	outbox_close(loop->outbox);
 	free(loop->deferred);

@@ -35,7 +35,7 @@ struct loop_options {
 	const char *socket;  /* path of the local socket, or empty for none */
 	struct addr addr;    /* private address, with the RPC port */
 	uint8_t roles;       /* ROLE_* bits */
-	bool self_restarted; /* the previous run returned EXIT_RESTART */
+	bool self_restarted; /* the previous run, at this address, returned EXIT_RESTART */
 	bool dev;            /* single-machine cluster: also send beacons on loopback */
 	void *log_context;
 	/* Write one log entry. `fields` is "NAME=value\n..." or "". */
@@ -44,6 +44,10 @@ struct loop_options {
 	/* Called with `log_context` on SIGHUP; may be NULL. Reopens the log, updates `config` in
 	 * place and logs the outcome. Returns true if the node must get SIGNAL_RELOAD. */
 	bool (*reload)(void *context, uint64_t wall_us);
+	/* Called with `log_context` while `addr` is missing from the machine; may be NULL. Returns
+	 * true if the node should restart, because there is another address for the next run. */
+	bool (*replace_address)(void *context);
+	struct log_queue *log_queue; /* the queue behind `log`, or NULL */
 };
 
 /* Run the node and return the process exit code, or EXIT_RESTART if the caller must run it again at

@@ -111,22 +111,19 @@ static void a_file_that_can_not_be_opened_is_refused(void **state)
 	char why[200];
 
 	(void)state;
-	assert_int_equal(log_output_open(&j, "file:/nonexistent/x", false, LOG_LEVEL_INFO, why),
-			 ERR_IO);
+	assert_int_equal(log_output_open(&j, "file:/nonexistent/x", false, why), ERR_IO);
 	assert_string_equal(why, "log = file:/nonexistent/x: No such file or directory");
 }
 
-static void a_file_gets_clean_entries_up_to_its_level(void **state)
+static void a_file_gets_clean_entries(void **state)
 {
 	struct log_output j;
 	char why[200], text[256];
 
 	(void)state;
-	assert_int_equal(log_output_open(&j, to, false, LOG_LEVEL_INFO, why), OK);
-	log_output_write(&j, LOG_LEVEL_INFO, STAMP, "", "a\033b");
-	log_output_write(&j, LOG_LEVEL_DEBUG, STAMP, "", "not this");
-	log_output_write(&j, LOG_LEVEL_WARN, STAMP, "", "last");
-	assert_int_equal(j.dropped, 0);
+	assert_int_equal(log_output_open(&j, to, false, why), OK);
+	assert_true(log_output_write(&j, LOG_LEVEL_INFO, STAMP, "", "a\033b"));
+	assert_true(log_output_write(&j, LOG_LEVEL_WARN, STAMP, "", "last"));
 	log_output_close(&j);
 	(void)slurp(text, sizeof(text));
 	assert_string_equal(text, "2026-11-21T22:10:03.123Z info  a?b\n"
@@ -139,11 +136,11 @@ static void a_rotated_file_is_opened_anew(void **state)
 	char why[200], text[256], old[80];
 
 	(void)state;
-	assert_int_equal(log_output_open(&j, to, false, LOG_LEVEL_INFO, why), OK);
+	assert_int_equal(log_output_open(&j, to, false, why), OK);
 	(void)snprintf(old, sizeof(old), "%s.1", to + 5);
 	assert_int_equal(rename(to + 5, old), 0);
 	assert_int_equal(log_output_reopen(&j), OK);
-	log_output_write(&j, LOG_LEVEL_INFO, STAMP, "", "new");
+	assert_true(log_output_write(&j, LOG_LEVEL_INFO, STAMP, "", "new"));
 	log_output_close(&j);
 	(void)slurp(text, sizeof(text));
 	assert_string_equal(text, "2026-11-21T22:10:03.123Z info  new\n");
@@ -159,25 +156,24 @@ static void without_a_journal_auto_is_stderr_and_journal_is_refused(void **state
 	if (access("/run/systemd/journal/socket", F_OK) == 0) /* a machine that has one */
 		skip();
 	assert_int_equal(setenv("JOURNAL_STREAM", "1:2", 1), 0);
-	assert_int_equal(log_output_open(&j, "auto", false, LOG_LEVEL_INFO, why), OK);
+	assert_int_equal(log_output_open(&j, "auto", false, why), OK);
 	assert_int_equal(j.target, LOG_TARGET_FILE);
 	assert_int_equal(j.fd, STDERR_FILENO);
 	log_output_close(&j);
-	assert_int_equal(log_output_open(&j, "journal", false, LOG_LEVEL_INFO, why), ERR_IO);
+	assert_int_equal(log_output_open(&j, "journal", false, why), ERR_IO);
 	assert_string_equal(why,
 			    "log = journal, but there is no /run/systemd/journal/socket: use log "
 			    "= stderr");
 }
 
-static void an_entry_nobody_takes_is_counted(void **state)
+static void failed_write_is_reported(void **state)
 {
 	struct log_output j;
 	char why[200];
 
 	(void)state;
-	assert_int_equal(log_output_open(&j, "file:/dev/full", false, LOG_LEVEL_INFO, why), OK);
-	log_output_write(&j, LOG_LEVEL_INFO, STAMP, "", "x");
-	assert_int_equal(j.dropped, 1);
+	assert_int_equal(log_output_open(&j, "file:/dev/full", false, why), OK);
+	assert_false(log_output_write(&j, LOG_LEVEL_INFO, STAMP, "", "x"));
 	log_output_close(&j);
 }
 
@@ -190,10 +186,10 @@ int main(void)
 		cmocka_unit_test_setup_teardown(json_is_one_line_with_the_fields, fresh, done),
 		cmocka_unit_test_setup_teardown(what_is_no_field_is_left_out, fresh, done),
 		cmocka_unit_test(a_file_that_can_not_be_opened_is_refused),
-		cmocka_unit_test(a_file_gets_clean_entries_up_to_its_level),
+		cmocka_unit_test(a_file_gets_clean_entries),
 		cmocka_unit_test(a_rotated_file_is_opened_anew),
 		cmocka_unit_test(without_a_journal_auto_is_stderr_and_journal_is_refused),
-		cmocka_unit_test(an_entry_nobody_takes_is_counted),
+		cmocka_unit_test(failed_write_is_reported),
 	};
 
 	return cmocka_run_group_tests(tests, folder_make, folder_drop);

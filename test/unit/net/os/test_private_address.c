@@ -14,6 +14,7 @@ static uint32_t seen_count;
 static struct cidr ranges[4];
 static uint32_t range_count;
 static bool dev;
+static const struct interface *lost;
 static char text[PRIVATE_ADDRESS_TEXT_MAX];
 
 static int fresh(void **state)
@@ -22,6 +23,7 @@ static int fresh(void **state)
 	memset(seen, 0, sizeof(seen));
 	seen_count = range_count = 0;
 	dev = false;
+	lost = NULL;
 	return 0;
 }
 
@@ -40,33 +42,34 @@ static void range(const char *cidr)
 	assert_int_equal(cidr_parse(cidr, &ranges[range_count++]), OK);
 }
 
-static enum err pick(struct addr *out)
+static enum err pick(struct interface *out)
 {
 	struct private_address_input s = {.interfaces = seen,
 					  .interface_count = seen_count,
 					  .ranges = ranges,
 					  .range_count = range_count,
+					  .lost = lost,
 					  .dev = dev};
 
 	return private_address_select(&s, out, text);
 }
 
-static void refused(const char *sentence)
+static void refused(enum err err, const char *sentence)
 {
-	struct addr out = {.family = 77};
+	struct interface out = {.addr.family = 77};
 
-	assert_int_equal(pick(&out), ERR_REFUSED);
+	assert_int_equal(pick(&out), err);
 	assert_string_equal(text, sentence);
-	assert_int_equal(out.family, 77);
+	assert_int_equal(out.addr.family, 77);
 }
 
 static void taken(const char *ip, const char *warning)
 {
-	struct addr out;
+	struct interface out;
 
 	assert_int_equal(pick(&out), OK);
-	assert_string_equal(addr_ip_text(out).s, ip);
-	assert_int_equal(out.port, 0);
+	assert_string_equal(addr_ip_text(out.addr).s, ip);
+	assert_int_equal(out.addr.port, 0);
 	assert_string_equal(text, warning);
 }
 
@@ -77,7 +80,8 @@ static void no_match_is_refused_and_lists_what_was_seen(void **state)
 	see("eth0", "192.168.1.5", true, true);
 	see("eth1", "10.0.0.5", false, false);
 	range("10.0.0.0/8");
-	refused("no address matches private_ip_selector; this machine has: 192.168.1.5 (eth0), "
+	refused(ERR_NOT_FOUND,
+		"no address matches private_ip_selector; this machine has: 192.168.1.5 (eth0), "
 		"10.0.0.5 (eth1, "
 		"down)");
 }
@@ -88,7 +92,8 @@ static void several_private_ones_on_the_default_route_are_refused_with_the_flag(
 	see("eth0", "192.168.1.5", true, true);
 	see("eth0", "fd00::5", true, true);
 	see("eth1", "10.0.0.5", true, false);
-	refused("several private addresses on the default route's interface: 192.168.1.5 (eth0), "
+	refused(ERR_REFUSED,
+		"several private addresses on the default route's interface: 192.168.1.5 (eth0), "
 		"fd00::5 (eth0): add --private_ip_selector=192.168.1.5/32");
 }
 
@@ -98,8 +103,8 @@ static void several_private_ones_elsewhere_are_refused_with_the_flag(void **stat
 	see("eth0", "8.8.8.8", true, true);
 	see("eth1", "10.0.0.5", true, false);
 	see("eth2", "172.16.0.5", true, false);
-	refused("several private addresses: 10.0.0.5 (eth1), 172.16.0.5 (eth2): add "
-		"--private_ip_selector=10.0.0.5/32");
+	refused(ERR_REFUSED, "several private addresses: 10.0.0.5 (eth1), 172.16.0.5 (eth2): add "
+			     "--private_ip_selector=10.0.0.5/32");
 }
 
 static void only_public_ones_are_refused_until_a_selector_names_one(void **state)
@@ -107,7 +112,8 @@ static void only_public_ones_are_refused_until_a_selector_names_one(void **state
 	(void)state;
 	see("lo", "127.0.0.1", true, false);
 	see("eth0", "2001:db8::5", true, true);
-	refused("no private address, only public ones or ones that are down: 2001:db8::5 (eth0): "
+	refused(ERR_UNREACHABLE,
+		"no private address, only public ones or ones that are down: 2001:db8::5 (eth0): "
 		"add "
 		"--private_ip_selector=2001:db8::5/128");
 	range("2001:db8::/32");
@@ -117,12 +123,14 @@ static void only_public_ones_are_refused_until_a_selector_names_one(void **state
 static void nothing_but_loopback_is_refused(void **state)
 {
 	(void)state;
-	refused("no address but loopback: add --private_ip_selector=127.0.0.1/32 for a cluster on "
+	refused(ERR_NOT_FOUND,
+		"no address but loopback: add --private_ip_selector=127.0.0.1/32 for a cluster on "
 		"this machine alone");
 	see("lo", "127.0.0.1", true, false);
-	assert_int_equal(pick(&(struct addr){0}), ERR_REFUSED);
+	assert_int_equal(pick(&(struct interface){0}), ERR_NOT_FOUND);
 	range("10.0.0.0/8");
-	refused("no address matches private_ip_selector; this machine has: only loopback");
+	refused(ERR_NOT_FOUND,
+		"no address matches private_ip_selector; this machine has: only loopback");
 }
 
 static void the_private_one_on_the_default_route_is_taken(void **state)
@@ -179,7 +187,7 @@ static void a_list_too_long_for_its_text_is_cut_and_stays_a_text(void **state)
 {
 	static struct interface many[200];
 	struct private_address_input s = {.interfaces = many, .interface_count = 200};
-	struct addr out;
+	struct interface out;
 
 	(void)state;
 	for (uint8_t i = 0; i < 200; i++) {
@@ -187,8 +195,51 @@ static void a_list_too_long_for_its_text_is_cut_and_stays_a_text(void **state)
 		many[i].addr = addr_v4(10, 0, 0, i, 0);
 		many[i].up = true;
 	}
-	assert_int_equal(private_address_select(&s, &out, text), ERR_REFUSED);
+	assert_int_equal(private_address_select(&s, &out, text), ERR_NOT_FOUND);
 	assert_int_equal(strlen(text), PRIVATE_ADDRESS_TEXT_MAX - 1);
+}
+
+static void container_networks_are_not_selected_automatically(void **state)
+{
+	(void)state;
+	see("docker0", "172.17.0.1", true, false);
+	see("br-0123456789ab", "172.18.0.1", true, false);
+	see("virbr0", "192.168.122.1", true, false);
+	assert_int_equal(pick(&(struct interface){0}), ERR_NOT_FOUND);
+	see("eth0", "203.0.113.1", true, true);
+	refused(ERR_UNREACHABLE,
+		"no private address, only public ones or ones that are down: 203.0.113.1 (eth0): "
+		"add --private_ip_selector=203.0.113.1/32");
+	see("br-lan", "10.0.0.1", true, false);
+	taken("10.0.0.1", "");
+}
+
+static void selector_uses_a_container_network_last(void **state)
+{
+	(void)state;
+	range("10.0.0.0/8");
+	see("cni0", "10.42.0.1", true, false);
+	taken("10.42.0.1", "");
+	see("wg0", "10.0.0.1", true, false);
+	taken("10.0.0.1", "private_ip_selector matches several addresses: using 10.0.0.1 (wg0), "
+			  "ignoring 10.42.0.1 (cni0)");
+}
+
+static void lost_address_is_not_replaced_from_another_network(void **state)
+{
+	static const struct interface previous = {.name = "eth0", .addr.family = ADDR_V4};
+
+	(void)state;
+	lost = &previous;
+	see("eth1", "192.168.0.1", true, false);
+	see("eth0", "fd00::1", true, true);
+	see("cni0", "10.42.0.1", true, false);
+	assert_int_equal(pick(&(struct interface){0}), ERR_NOT_FOUND);
+	range("10.0.0.0/8");
+	assert_int_equal(pick(&(struct interface){0}), ERR_NOT_FOUND);
+	range_count = 0;
+	see("eth0", "10.0.0.2", true, false);
+	taken("10.0.0.2", "");
 }
 
 int main(void)
@@ -209,6 +260,9 @@ int main(void)
 		cmocka_unit_test_setup(a_selector_may_name_loopback, fresh),
 		cmocka_unit_test_setup(dev_takes_loopback_unless_a_selector_says_otherwise, fresh),
 		cmocka_unit_test_setup(a_list_too_long_for_its_text_is_cut_and_stays_a_text, fresh),
+		cmocka_unit_test_setup(container_networks_are_not_selected_automatically, fresh),
+		cmocka_unit_test_setup(selector_uses_a_container_network_last, fresh),
+		cmocka_unit_test_setup(lost_address_is_not_replaced_from_another_network, fresh),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,13 @@
+/* Waits at startup for a private address that DHCP or a VPN has not assigned yet. */
+#ifndef CLI_SETUP_ADDRESS_WAIT_H
+#define CLI_SETUP_ADDRESS_WAIT_H
+
+#include "cli/setup/address.h"
+#include "net/os/log_queue.h"
+
+/* Select the address, waiting as long as necessary. Returns false, and sets `exit_code`, after a
+ * stop signal or after printing an error that waiting cannot fix. */
+bool address_wait(const struct config *c, struct log_queue *log, struct interface *out,
+		  int *exit_code);
+
+#endif

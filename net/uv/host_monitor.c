@@ -1,0 +1,122 @@
+/* Polls for a lost address, a shortage of file descriptors and a gap in the log. */
+#include "net/uv/host_monitor.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include "core/os/clock.h"
+#include "net/os/interfaces.h"
+#include "net/os/log_queue.h"
+
+#define CHECK_INTERVAL_MS  1000u
+#define FD_LOG_INTERVAL_MS 60000u
+
+__attribute__((format(printf, 3, 4))) static void monitor_log(const struct host_monitor *monitor,
+							      enum log_level level,
+							      const char *format, ...)
+{
+	char text[256];
+	va_list args;
+
+	va_start(args, format);
+	(void)vsnprintf(text, sizeof(text), format, args);
+	va_end(args);
+	monitor->options->log(monitor->options->log_context, level, clock_wall_us(), "", text);
+}
+
+static void signal_node(const struct host_monitor *monitor, enum node_signal signal)
+{
+	sink_emit(&monitor->sink, &(struct event){.kind = EVENT_SIGNAL, .signal = signal});
+}
+
+/* Sockets stay open when their address is removed, and work again if it returns. The node moves
+ * only after two checks in a row, so that reconfiguring an interface does not restart it. */
+static void check_address(struct host_monitor *monitor)
+{
+	const struct loop_options *options = monitor->options;
+	bool missing = !interfaces_have_addr(options->addr);
+	bool was_missing = monitor->address_missing;
+
+	monitor->address_missing = missing;
+	if (missing && !was_missing)
+		monitor_log(monitor, LOG_LEVEL_ERROR,
+			    "the private address %s is gone from this machine; this node is "
+			    "unreachable until it returns or another address replaces it",
+			    addr_ip_text(options->addr).s);
+	else if (!missing && was_missing)
+		monitor_log(monitor, LOG_LEVEL_INFO, "the private address is back: %s",
+			    addr_ip_text(options->addr).s);
+	else if (missing && options->replace_address &&
+		 options->replace_address(options->log_context))
+		signal_node(monitor, SIGNAL_RESTART);
+}
+
+/* The listeners count the connections that they refuse near the limit. At the limit itself libuv
+ * drops connections without telling us, so also try to open a file. */
+static void check_descriptors(struct host_monitor *monitor)
+{
+	int fd = open("/", O_PATH | O_CLOEXEC);
+	int errnum = fd < 0 ? errno : 0;
+	uint64_t now_ms = uv_now(monitor->timer.loop);
+
+	if (fd >= 0)
+		close(fd);
+	if (errnum == EMFILE || errnum == ENFILE)
+		metrics_add(monitor->sink.metrics, METRIC_FD_SHORTAGES, 1);
+	uint64_t shortages = monitor->sink.metrics->values[METRIC_FD_SHORTAGES];
+	if (shortages == monitor->fd_shortages_logged || now_ms < monitor->next_fd_log_ms)
+		return;
+	monitor->fd_shortages_logged = shortages;
+	monitor->next_fd_log_ms = now_ms + FD_LOG_INTERVAL_MS;
+	if (errnum == ENFILE)
+		monitor_log(monitor, LOG_LEVEL_ERROR,
+			    "out of file descriptors on the whole machine; raise the sysctl "
+			    "fs.file-max");
+	else
+		monitor_log(monitor, LOG_LEVEL_ERROR,
+			    "out of file descriptors, so connections were refused: limit=%ld; "
+			    "raise LimitNOFILE in the systemd unit, or ulimit -n",
+			    sysconf(_SC_OPEN_MAX));
+}
+
+/* A gap may have swallowed membership changes, so the member lists follow it. */
+static void check_log(struct host_monitor *monitor)
+{
+	struct log_queue *queue = monitor->options->log_queue;
+
+	if (queue == NULL)
+		return;
+	uint64_t gap = log_queue_take_gap(queue);
+	metrics_set_total(monitor->sink.metrics, METRIC_LOG_DROPPED, log_queue_dropped(queue));
+	if (gap == 0)
+		return;
+	monitor_log(monitor, LOG_LEVEL_WARN,
+		    "log entries were lost while the log was blocked or failing: dropped=%" PRIu64,
+		    gap);
+	signal_node(monitor, SIGNAL_LOG_MEMBERS);
+}
+
+static void on_timer(uv_timer_t *timer)
+{
+	check_log(timer->data);
+	check_descriptors(timer->data);
+	check_address(timer->data);
+}
+
+void host_monitor_open(struct host_monitor *monitor, uv_loop_t *loop,
+		       const struct loop_options *options, struct event_sink sink)
+{
+	*monitor = (struct host_monitor){.options = options, .sink = sink};
+	uv_timer_init(loop, &monitor->timer);
+	monitor->timer.data = monitor;
+	uv_timer_start(&monitor->timer, on_timer, CHECK_INTERVAL_MS, CHECK_INTERVAL_MS);
+}
+
+void host_monitor_close(struct host_monitor *monitor)
+{
+	uv_close((uv_handle_t *)&monitor->timer, NULL);
+}
