@@ -13,6 +13,7 @@
 
 #include "cli/base/files.h"
 #include "cli/base/settings.h"
+#include "cli/client/clone_check.h"
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
 #include "cli/setup/address_wait.h"
@@ -128,9 +129,12 @@ static int run_with_restarts(struct agent *agent, struct loop_options *options)
 {
 	char text[2 * ADDR_TEXT_LEN + 64];
 
+	loop_ignore_signals();
 	for (;;) {
 		options->addr = agent->interface.addr;
 		options->dev = addr_is_loopback(options->addr);
+		if (!clone_check_passes(options))
+			return EXIT_CONFIG;
 		int code = loop_run(options);
 		if (code != EXIT_RESTART)
 			return code;

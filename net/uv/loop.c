@@ -306,10 +306,17 @@ static void open_signals_and_timers(struct event_loop *loop)
 			       watchdog_interval_us < 1000 ? 1 : watchdog_interval_us / 1000);
 }
 
+void loop_ignore_signals(void)
+{
+	(void)signal(SIGHUP, SIG_IGN);
+	(void)signal(SIGUSR1, SIG_IGN);
+}
+
 static void close_signals_and_timers(struct event_loop *loop)
 {
 	for (size_t i = 0; i < HANDLED_SIGNAL_COUNT; i++)
 		uv_close((uv_handle_t *)&loop->signals[i], NULL);
+	loop_ignore_signals();
 	uv_close((uv_handle_t *)&loop->watchdog_timer, NULL);
 	uv_close((uv_handle_t *)&loop->trim_timer, NULL);
 	host_monitor_close(&loop->monitor);

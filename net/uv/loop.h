@@ -50,6 +50,9 @@ struct loop_options {
 	struct log_queue *log_queue; /* the queue behind `log`, or NULL */
 };
 
+/* Ignore SIGHUP and SIGUSR1, which would kill the process while no loop runs. A loop does this
+ * itself when it closes. */
+void loop_ignore_signals(void);
 /* Run the node and return the process exit code, or EXIT_RESTART if the caller must run it again at
  * once. Startup errors are logged. If disk I/O hangs during shutdown, this exits the process with
  * that code instead of returning. */
