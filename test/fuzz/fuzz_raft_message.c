@@ -28,11 +28,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 			err = raft_message_encode_entry(&e, &out);
 			must(err == OK);
 		}
+		err = raft_message_end_entries(&m, &out);
+		must(err == OK);
 	}
 	err = raft_message_decode(buffer_bytes(&out), &again);
 	must(err == OK);
 	must(again.kind == m.kind);
 	must(again.term == m.term);
+	must(again.timing.unhealthy_count == m.timing.unhealthy_count);
 	buffer_fini(&out);
 	return 0;
 }

@@ -15,7 +15,7 @@ static void sample_commit_index(struct embedded_store *s)
 	if (!s->standbys.notified)
 		/* A standby needs at least the first entry of this term. */
 		s->standbys.commit_samples[0] = s->standbys.commit_samples[1] = r->term_start_index;
-	else if (s->standbys.sampled_us + r->cfg.election_min_us > s->now_us)
+	else if (s->standbys.sampled_us + raft_election_min_us(r) > s->now_us)
 		return;
 	s->standbys.sampled_us = s->now_us;
 	s->standbys.commit_samples[1] = s->standbys.commit_samples[0];
@@ -26,7 +26,8 @@ static void sample_commit_index(struct embedded_store *s)
 bool standby_is_caught_up(const struct embedded_store *s, const struct raft_progress *follower)
 {
 	must(raft_is_leader(&s->raft));
-	return follower->match_index >= s->standbys.commit_samples[1] &&
+	return !follower->timing.unhealthy &&
+	       follower->match_index >= s->standbys.commit_samples[1] &&
 	       follower->match_index >= s->raft.term_start_index;
 }
 
@@ -44,26 +45,12 @@ static uint32_t collect_standbys(struct embedded_store *s, struct standby out[ST
 		out[count++] = (struct standby){
 			.node = member->node,
 			.is_voter = member->votes && !member->outgoing,
-			.reachable = follower->last_contact_us + r->cfg.election_min_us > s->now_us,
+			.reachable =
+				follower->last_contact_us + raft_election_min_us(r) > s->now_us,
 			.caught_up = standby_is_caught_up(s, follower),
 		};
 	}
 	return count;
-}
-
-static bool has_quorum_without_leader(struct embedded_store *s)
-{
-	struct raft *r = &s->raft;
-	bool responsive[STORE_REPLICAS_MAX] = {false};
-
-	for (uint32_t i = 0; i < r->voters.count; i++) {
-		const struct raft_progress *follower =
-			raft_find_progress(r, r->voters.members[i].voter);
-
-		responsive[i] = follower != NULL &&
-				follower->last_contact_us + r->cfg.election_max_us > s->now_us;
-	}
-	return voters_have_quorum(&r->voters, responsive);
 }
 
 static bool same_standby(const struct standby *a, const struct standby *b)
@@ -86,7 +73,7 @@ void standby_turn(struct embedded_store *s, struct outbox *outbox)
 	}
 	sample_commit_index(s);
 	count = collect_standbys(s, current);
-	quorum = has_quorum_without_leader(s);
+	quorum = raft_has_quorum_without_self(&s->raft);
 	changed = changed || count != s->standbys.count || quorum != s->standbys.has_quorum;
 	for (uint32_t i = 0; i < count && !changed; i++)
 		changed = !same_standby(&current[i], &s->standbys.list[i]);

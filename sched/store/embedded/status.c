@@ -13,17 +13,18 @@ static bool has_responded(const struct embedded_store *s, const struct raft_prog
 	return follower != NULL && follower->last_contact_us > s->raft.leader_since_us;
 }
 
-/* The leader judges by Raft responses in its term. Other nodes rely on gossip. */
+/* The leader judges by Raft responses in its term. Other nodes combine its reports with gossip. */
 static bool is_up(const struct embedded_store *s, const struct raft_member *member)
 {
 	const struct raft_progress *follower = raft_find_progress_const(&s->raft, member->voter);
 	const struct known_node *known;
 
 	if (id_equal(member->voter, s->wal.voter))
-		return true;
+		return !s->disk_full && !raft_disk_is_stalled(&s->raft);
 	if (raft_is_leader(&s->raft))
-		return has_responded(s, follower) &&
-		       follower->last_contact_us + s->raft.cfg.election_max_us > s->now_us;
+		return has_responded(s, follower) && raft_is_healthy(&s->raft, member->voter);
+	if (follower != NULL && follower->timing.unhealthy)
+		return false;
 	known = known_nodes_find_const(&s->known_nodes, member->node);
 	return known != NULL && known_node_is_alive(known);
 }
@@ -60,19 +61,41 @@ bool embedded_is_last_replica(const struct embedded_store *s)
 	return votes;
 }
 
+/* A leaderless voter keeps asking the others for votes, so it knows which of them answer. Other
+ * members rely on gossip. */
+static bool reaches_majority(const struct embedded_store *s, uint64_t timeout_us)
+{
+	const struct raft *r = &s->raft;
+	bool reachable[STORE_REPLICAS_MAX];
+
+	for (uint32_t i = 0; i < r->voters.count; i++) {
+		const struct raft_member *member = &r->voters.members[i];
+		const struct raft_progress *peer = raft_find_progress_const(r, member->voter);
+
+		if (peer == NULL)
+			reachable[i] = true;
+		else if (raft_is_voter(r))
+			reachable[i] = peer->timing.heard_us != 0 &&
+				       peer->timing.heard_us + timeout_us > s->now_us;
+		else
+			reachable[i] = embedded_sees_alive(s, member->node);
+	}
+	return voters_have_quorum(&r->voters, reachable);
+}
+
 enum store_state embedded_state(const struct embedded_store *s)
 {
 	const struct raft *r = &s->raft;
-	uint64_t timeout_us = 3 * r->cfg.election_max_us;
+	uint64_t timeout_us = 3 * raft_election_max_us(r);
 
-	if (s->fault != OK || s->disk_full)
+	if (s->fault != OK || s->disk_full || raft_disk_is_stalled(r))
 		return STORE_FAULT;
 	if (r->voters.count == 0)
 		return STORE_EMPTY;
 	if (s->leadership.notified && !id_is_none(s->leadership.last.leader.node_id))
 		return has_standby(s) ? STORE_COUPLED : STORE_UNCOUPLED;
 	if (id_is_none(r->leader) && s->leadership.lost_us != 0 &&
-	    s->leadership.lost_us + timeout_us <= s->now_us)
+	    s->leadership.lost_us + timeout_us <= s->now_us && !reaches_majority(s, timeout_us))
 		return STORE_NO_QUORUM;
 	return STORE_NO_DIRECTOR;
 }
@@ -94,8 +117,10 @@ const char *embedded_fault_tolerance(const struct embedded_store *s, char out[ST
 	quorum = voters_quorum(&s->raft.voters);
 	for (uint32_t i = 0; i < s->raft.voters.count; i++)
 		up += s->raft.voters.members[i].votes && is_up(s, &s->raft.voters.members[i]);
-	if (up < quorum)
+	if (up < quorum || embedded_state(s) == STORE_NO_QUORUM)
 		snprintf(out, STORE_TOLERANCE_MAX, "no quorum: nothing is committed");
+	else if (embedded_quorum_lost_us(s) != 0)
+		snprintf(out, STORE_TOLERANCE_MAX, "no director: nothing is committed");
 	else if (voters == 1)
 		snprintf(out, STORE_TOLERANCE_MAX,
 			 SURVIVES_PREFIX_ONE_VOTER ": its loss stops everything");

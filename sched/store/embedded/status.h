@@ -4,7 +4,8 @@
 
 #include "sched/store/embedded/embedded.h"
 
-/* STORE_NO_QUORUM is reported after three maximum election timeouts without a leader. */
+/* STORE_NO_QUORUM is reported after three maximum election timeouts without a leader, and only if
+ * no majority is reachable. */
 enum store_state embedded_state(const struct embedded_store *s);
 struct store_stats embedded_stats(const struct embedded_store *s);
 /* Returns `out`. */

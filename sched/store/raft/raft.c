@@ -67,6 +67,7 @@ void raft_send(struct raft *r, const struct peer *to, struct id voter, struct ra
 	msg->boot = r->wal->state.boot;
 	msg->nonce = r->nonce;
 	msg->term = raft_term(r);
+	raft_timing_stamp(r, raft_find_progress_const(r, voter), msg);
 	buffer_clear(&r->scratch);
 	err = raft_message_encode(msg, &r->scratch);
 	must(err == OK);
@@ -75,6 +76,10 @@ void raft_send(struct raft *r, const struct peer *to, struct id voter, struct ra
 		struct raft_entry entry = log_entry_at(&r->log, msg->append.prev_index + 1 + i);
 
 		err = raft_message_encode_entry(&entry, &r->scratch);
+		must(err == OK);
+	}
+	if (msg->kind == RAFT_APPEND_ENTRIES) {
+		err = raft_message_end_entries(msg, &r->scratch);
 		must(err == OK);
 	}
 	outbox_frame(outbox, to, PURPOSE_STORE, FRAME_STORE, 0, buffer_bytes(&r->scratch));
@@ -117,7 +122,17 @@ void raft_reset_election_timer(struct raft *r)
 	}
 	if (voters_is_sole_voter(&r->voters, r->wal->voter) && r->role == RAFT_FOLLOWER)
 		timeout_us = 0; /* a sole voter has no leader to wait for */
-	r->election_deadline_us = r->now_us + timeout_us * (r->cfg.witness ? 2 : 1);
+	timeout_us *= r->cfg.witness ? 2 : 1;
+	r->election_deadline_us = r->now_us + timeout_us;
+	/* An extension is long, so it gets only a quarter of the timeout's random spread. */
+	r->extension_percent = timeout_us == 0 ? 0 : 75 + 25 * timeout_us / r->cfg.election_min_us;
+}
+
+static uint64_t election_due_us(const struct raft *r)
+{
+	if (r->election_deadline_us == UINT64_MAX)
+		return UINT64_MAX;
+	return r->election_deadline_us + raft_timing_extension_us(r) * r->extension_percent / 100;
 }
 
 static void become_follower(struct raft *r, const char *reason)
@@ -145,6 +160,7 @@ void raft_step_down(struct raft *r, uint64_t term, const char *reason)
 		r->ack_due = false;
 		r->ack_round = 0;
 		r->vote_due = false;
+		r->yielded = false;
 		persist_state(r);
 	}
 	become_follower(r, reason);
@@ -167,6 +183,7 @@ bool raft_accept_leader(struct raft *r, const struct peer *from, const struct ra
 	}
 	r->leader_contact_us = r->now_us;
 	r->leader_link_reset = false;
+	r->yielded = false;
 	raft_reset_election_timer(r);
 	return true;
 }
@@ -179,7 +196,7 @@ static bool leader_is_alive(const struct raft *r)
 
 	if (raft_is_leader(r))
 		return true;
-	if (id_is_none(r->leader) || r->leader_contact_us + r->cfg.election_min_us <= r->now_us)
+	if (id_is_none(r->leader) || r->leader_contact_us + raft_election_min_us(r) <= r->now_us)
 		return false;
 	known = known_nodes_find_const(r->known_nodes, r->leader_node);
 	return !(r->leader_link_reset && known != NULL && known_node_is_suspected(known));
@@ -251,7 +268,7 @@ static void become_leader(struct raft *r)
 	r->ack_due = false;
 	r->transfer_to = id_none;
 	r->fence_due = false;
-	r->check_quorum_us = r->now_us + r->cfg.election_max_us;
+	r->check_quorum_us = r->now_us + raft_election_max_us(r);
 	replicate_init_progress(r);
 	r->term_start_index = log_last_index(&r->log) + 1;
 	/* The first entry of a generation is its configuration, in place of the no-op. */
@@ -274,6 +291,7 @@ static void become_candidate(struct raft *r)
 	r->ack_due = false;
 	r->ack_round = 0;
 	r->vote_due = false;
+	r->yielded = false;
 	persist_state(r);
 	clear_votes(r);
 	raft_reset_election_timer(r);
@@ -313,6 +331,33 @@ static bool can_campaign(const struct raft *r)
 			   r->floor_index);
 }
 
+/* Orders two precandidates: the longer log first, then schedulers, then the lower voter id. The
+ * sender's log must be up to date. */
+static bool sender_has_priority(const struct raft *r, const struct raft_message *msg)
+{
+	uint32_t slot = voters_find(&r->voters, msg->from);
+
+	if (slot == VOTERS_NONE || msg->vote.last_term != log_last_term(&r->log) ||
+	    msg->vote.last_index != log_last_index(&r->log))
+		return true;
+	if (r->voters.members[slot].scheduler == r->cfg.witness)
+		return r->cfg.witness;
+	return id_cmp(msg->from, r->wal->voter) < 0;
+}
+
+/* With long delays, random timeouts no longer keep candidates apart, and a split vote costs
+ * seconds. So leave the election to a node whose pre-vote we granted. Do that only once, because
+ * it may be unable to win. */
+static void yield_to_candidate(struct raft *r, const struct raft_message *msg)
+{
+	raft_timing_follow_candidate(r, msg);
+	if (r->yielded || raft_timing_extension_us(r) == 0 || r->role == RAFT_CANDIDATE ||
+	    (r->role == RAFT_PRECANDIDATE && !sender_has_priority(r, msg)))
+		return;
+	r->yielded = true;
+	become_follower(r, id_is_none(r->leader) ? r->change_reason : "leader timed out");
+}
+
 static void handle_pre_vote(struct raft *r, const struct peer *from, const struct raft_message *msg,
 			    struct outbox *outbox)
 {
@@ -320,9 +365,13 @@ static void handle_pre_vote(struct raft *r, const struct peer *from, const struc
 		return;
 	bool leader_alive = leader_is_alive(r), up_to_date = candidate_is_up_to_date(r, msg);
 	uint64_t soon_us = r->now_us + rng_below(r->rng, 2 * r->cfg.heartbeat_us);
+	bool granted = msg->term + 1 > raft_term(r) && up_to_date && !leader_alive;
 
-	send_vote_response(r, from, msg,
-			   msg->term + 1 > raft_term(r) && up_to_date && !leader_alive, outbox);
+	/* A stalled disk could not store the vote. */
+	granted = granted && !raft_disk_is_stalled(r);
+	send_vote_response(r, from, msg, granted, outbox);
+	if (granted)
+		yield_to_candidate(r, msg);
 	/* The leader is gone and our log is ahead of the sender's, so campaign without waiting out
 	 * the timer. */
 	if (!leader_alive && !up_to_date && r->role == RAFT_FOLLOWER &&
@@ -358,6 +407,7 @@ static void handle_request_vote(struct raft *r, const struct peer *from,
 	r->vote_due = true;
 	r->vote_to = *from;
 	r->vote_to_voter = msg->from;
+	raft_timing_follow_candidate(r, msg);
 	raft_reset_election_timer(r);
 }
 
@@ -431,6 +481,7 @@ bool raft_accepts_sender(const struct raft *r, const struct raft_message *msg)
 void raft_step(struct raft *r, const struct peer *from, const struct raft_message *msg,
 	       struct outbox *outbox)
 {
+	raft_timing_handle_message(r, raft_find_progress(r, msg->from), msg);
 	switch (msg->kind) {
 	case RAFT_PRE_VOTE:
 		handle_pre_vote(r, from, msg, outbox);
@@ -478,7 +529,33 @@ bool raft_is_responsive(const struct raft *r, struct id voter)
 
 	if (follower == NULL)
 		return id_equal(voter, r->wal->voter);
-	return follower->last_contact_us + r->cfg.election_max_us > r->now_us;
+	return follower->last_contact_us + raft_election_max_us(r) > r->now_us;
+}
+
+bool raft_is_healthy(const struct raft *r, struct id voter)
+{
+	const struct raft_progress *follower = raft_find_progress_const(r, voter);
+
+	return raft_is_responsive(r, voter) &&
+	       !(follower == NULL ? raft_disk_is_stalled(r) : follower->timing.unhealthy);
+}
+
+bool raft_has_quorum_without_self(const struct raft *r)
+{
+	bool agrees[STORE_REPLICAS_MAX];
+
+	for (uint32_t i = 0; i < r->voters.count; i++)
+		agrees[i] = !id_equal(r->voters.members[i].voter, r->wal->voter) &&
+			    raft_is_healthy(r, r->voters.members[i].voter);
+	return voters_have_quorum(&r->voters, agrees);
+}
+
+/* A leader with a stalled disk stays unless the others can commit without it, because it can still
+ * confirm fences, which keep running jobs alive. */
+static bool should_hand_over(const struct raft *r)
+{
+	return r->cfg.witness || (raft_disk_is_stalled(r) && r->commit_index > r->synced_index &&
+				  raft_has_quorum_without_self(r));
 }
 
 static bool has_responsive_quorum(const struct raft *r)
@@ -503,7 +580,7 @@ static void tick_leader(struct raft *r)
 	}
 	if (!id_is_none(r->transfer_to) && r->transfer_deadline_us <= r->now_us)
 		r->transfer_to = id_none;
-	if (r->cfg.witness && id_is_none(r->transfer_to))
+	if (should_hand_over(r) && id_is_none(r->transfer_to))
 		(void)raft_transfer_leadership(r, id_none);
 }
 
@@ -513,20 +590,26 @@ void raft_tick(struct raft *r, struct outbox *outbox)
 
 	if (!wal_exists(r->wal))
 		return;
+	raft_timing_sample_lag(r);
 	if (raft_is_leader(r)) {
 		tick_leader(r);
 		return;
 	}
 	/* The connection was reset and the leader seems dead, so shorten the timeout. */
 	if (r->role == RAFT_FOLLOWER && !id_is_none(r->leader) && !leader_is_alive(r) &&
-	    r->leader_link_reset && r->election_deadline_us > r->now_us + 2 * r->cfg.heartbeat_us &&
-	    r->election_deadline_us != UINT64_MAX)
+	    r->leader_link_reset && election_due_us(r) > r->now_us + 2 * r->cfg.heartbeat_us &&
+	    r->election_deadline_us != UINT64_MAX) {
 		r->election_deadline_us = r->now_us + rng_below(r->rng, 2 * r->cfg.heartbeat_us);
-	if (r->election_deadline_us <= r->now_us) {
+		r->extension_percent = 0;
+	}
+	if (election_due_us(r) <= r->now_us) {
 		/* Wait for the sync. Otherwise a disk slower than the election timeout would make
 		 * the term rise forever. */
 		if (campaigning && !state_is_durable(r))
 			raft_reset_election_timer(r);
+		else if (raft_disk_is_stalled(r) &&
+			 !voters_is_sole_voter(&r->voters, r->wal->voter))
+			become_follower(r, "disk stalled");
 		else if (can_campaign(r))
 			become_precandidate(r);
 		else
@@ -543,7 +626,7 @@ static uint64_t earliest(uint64_t a, uint64_t b)
 
 uint64_t raft_deadline_us(const struct raft *r)
 {
-	uint64_t deadline_us = r->election_deadline_us;
+	uint64_t deadline_us = earliest(election_due_us(r), raft_timing_deadline_us(r));
 
 	if (!wal_exists(r->wal))
 		return UINT64_MAX;
@@ -552,7 +635,7 @@ uint64_t raft_deadline_us(const struct raft *r)
 					     : deadline_us;
 	if (!raft_is_leader(r))
 		return deadline_us;
-	deadline_us = r->check_quorum_us;
+	deadline_us = earliest(r->check_quorum_us, raft_timing_deadline_us(r));
 	if (!id_is_none(r->transfer_to))
 		deadline_us = earliest(deadline_us, r->transfer_deadline_us);
 	for (uint32_t i = 0; i < r->follower_count; i++)
@@ -621,6 +704,7 @@ void raft_turn(struct raft *r, bool boot_synced, uint64_t token, struct outbox *
 {
 	if (!wal_exists(r->wal))
 		return;
+	raft_timing_watch_disk(r, outbox);
 	if (boot_synced)
 		advance_election(r, outbox);
 	flush_wal(r, token, outbox);
@@ -634,11 +718,19 @@ void raft_turn(struct raft *r, bool boot_synced, uint64_t token, struct outbox *
 			replicate_advance_commit(r);
 	}
 	send_durable_responses(r, outbox);
+	r->timing.due_us = raft_deadline_us(r);
+	if (r->timing.due_us < r->now_us)
+		r->timing.due_us = r->now_us;
 }
 
 void raft_handle_sync(struct raft *r)
 {
 	must(r->writing);
+	raft_timing_handle_sync(r);
+	/* A vote or vote request leaves only now, so a slow sync must not use up its timeout. */
+	if (r->state_synced_seq != r->state_writing_seq && raft_timing_extension_us(r) > 0 &&
+	    (r->role == RAFT_CANDIDATE || r->vote_due))
+		raft_reset_election_timer(r);
 	r->writing = false;
 	if (r->synced_index < r->writing_index)
 		r->synced_index = r->writing_index;

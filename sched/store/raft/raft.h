@@ -26,6 +26,7 @@
 #include "sched/store/raft/known_nodes.h"
 #include "sched/store/raft/log.h"
 #include "sched/store/raft/raft_message.h"
+#include "sched/store/raft/timing.h"
 #include "sched/store/raft/voters.h"
 #include "sched/store/raft/wal.h"
 
@@ -56,6 +57,7 @@ struct raft_progress {
 	bool wants_snapshot; /* a witness asks for one to compact its log */
 	bool vote_answered;
 	bool vote_granted; /* in the current election or pre-vote */
+	struct raft_peer_timing timing;
 };
 
 struct raft_config {
@@ -86,9 +88,13 @@ struct raft {
 	uint64_t floor_term;
 	uint64_t floor_index;
 	uint64_t now_us;
-	uint64_t election_deadline_us; /* UINT64_MAX while the timer is off */
-	uint64_t leader_since_us;      /* when the current leader became known */
-	const char *change_reason;     /* of the last leadership change; static, or NULL */
+	struct raft_timing timing;
+	/* By the configured timeouts; UINT64_MAX while the timer is off. The timer fires later by
+	 * `extension_percent` of raft_timing_extension_us, so new measurements apply at once. */
+	uint64_t election_deadline_us;
+	uint64_t extension_percent;
+	uint64_t leader_since_us;  /* when the current leader became known */
+	const char *change_reason; /* of the last leadership change; static, or NULL */
 
 	struct voters voters; /* the latest configuration, committed or not */
 	uint64_t voters_index;
@@ -117,6 +123,7 @@ struct raft {
 
 	/* Candidate state. */
 	bool transfer_election;
+	bool yielded; /* to another candidate, since the last leader or term */
 	bool vote_requests_sent;
 	uint64_t vote_retry_us;
 	uint64_t elections;
@@ -198,12 +205,16 @@ bool raft_can_change_membership(const struct raft *r);
 MUST_USE bool raft_change_membership(struct raft *r, const struct voters *to);
 /* True for this node, and for a member in contact within the maximum election timeout. */
 bool raft_is_responsive(const struct raft *r, struct id voter);
+/* True if `voter` is responsive and its disk is not stalled. Leader only. */
+bool raft_is_healthy(const struct raft *r, struct id voter);
+/* True if the healthy voters other than this node are a quorum. Leader only. */
+bool raft_has_quorum_without_self(const struct raft *r);
 /* Request a heartbeat round to confirm leadership, and return its number. Leader only. */
 uint64_t raft_begin_fence(struct raft *r);
 /* The highest round that a quorum has acknowledged. Leader only. */
 uint64_t raft_confirmed_round(const struct raft *r);
 /* Start a leadership transfer to `node` or, if that is none, to the best-replicated candidate. The
- * target must be a responsive voting scheduler; returns false if there is none. */
+ * target must be a healthy voting scheduler; returns false if there is none. */
 bool raft_transfer_leadership(struct raft *r, struct id node);
 
 /* Forget the voter's acknowledgements and vote. */

@@ -52,7 +52,37 @@ static uint32_t optional_field_count(enum raft_message_kind kind)
 	return kind == RAFT_HELLO || kind == RAFT_HELLO_RESPONSE ? 4 : 0;
 }
 
-enum { HEADER_FIELDS = 8, RECORD_MAX = 8192 };
+enum { HEADER_FIELDS = 8, TIMING_FIELDS = 3, RECORD_MAX = 8192 };
+
+bool raft_message_has_timing(enum raft_message_kind kind)
+{
+	return kind >= RAFT_PRE_VOTE && kind <= RAFT_APPEND_ENTRIES_RESPONSE;
+}
+
+static void encode_timing(struct pack *p, const struct raft_message_timing *timing)
+{
+	if (!timing->present)
+		return;
+	pack_u64(p, timing->clock_us);
+	pack_u64(p, timing->delay_us);
+	pack_array(p, timing->unhealthy_count);
+	for (uint32_t i = 0; i < timing->unhealthy_count; i++)
+		pack_id(p, timing->unhealthy[i]);
+}
+
+static void decode_timing(struct unpack *u, struct raft_message_timing *timing)
+{
+	timing->present = true;
+	timing->clock_us = unpack_u64(u);
+	timing->delay_us = unpack_u64(u);
+	timing->unhealthy_count = unpack_array(u, 0);
+	if (timing->unhealthy_count > STORE_REPLICAS_MAX) {
+		unpack_fail(u, ERR_TOO_BIG);
+		return;
+	}
+	for (uint32_t i = 0; i < timing->unhealthy_count; i++)
+		timing->unhealthy[i] = unpack_id(u);
+}
 
 static void encode_payload(struct pack *p, const struct raft_message *msg)
 {
@@ -154,7 +184,8 @@ enum err raft_message_encode(const struct raft_message *msg, struct buffer *out)
 
 	must(msg->kind != RAFT_APPEND_ENTRIES || msg->append.count <= APPEND_ENTRIES_MAX);
 	pack_init(&p, out);
-	pack_array(&p, HEADER_FIELDS + required_field_count(msg) + optional_field_count(msg->kind));
+	pack_array(&p, HEADER_FIELDS + required_field_count(msg) + optional_field_count(msg->kind) +
+			       (msg->timing.present ? TIMING_FIELDS : 0));
 	pack_u64(&p, msg->kind);
 	pack_id(&p, msg->store);
 	pack_u64(&p, msg->generation_tag);
@@ -164,6 +195,17 @@ enum err raft_message_encode(const struct raft_message *msg, struct buffer *out)
 	pack_u64(&p, msg->nonce);
 	pack_u64(&p, msg->term);
 	encode_payload(&p, msg);
+	if (msg->kind != RAFT_APPEND_ENTRIES)
+		encode_timing(&p, &msg->timing);
+	return pack_err(&p);
+}
+
+enum err raft_message_end_entries(const struct raft_message *msg, struct buffer *out)
+{
+	struct pack p;
+
+	pack_init(&p, out);
+	encode_timing(&p, &msg->timing);
 	return pack_err(&p);
 }
 
@@ -411,6 +453,10 @@ enum err raft_message_decode(struct bytes body, struct raft_message *out)
 	decode_required(&u, &msg);
 	if (optional_field_count(msg.kind) > 0)
 		consumed += decode_optional(&u, fields - consumed, &msg);
+	if (raft_message_has_timing(msg.kind) && fields >= consumed + TIMING_FIELDS) {
+		decode_timing(&u, &msg.timing);
+		consumed += TIMING_FIELDS;
+	}
 	if (unpack_err(&u) == OK)
 		unpack_skip(&u, fields - consumed);
 	if (unpack_err(&u) == OK)

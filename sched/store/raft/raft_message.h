@@ -56,6 +56,21 @@ enum raft_replica_state {
 	REPLICA_PRESENT,  /* belongs to the store named in the header */
 };
 
+/* Trailing fields of PreVote, RequestVote, AppendEntries and their responses; see timing.h. All are
+ * zero if an older sender omits them. */
+struct raft_message_timing {
+	bool present;
+	/* A request has the sender's monotonic clock. A response echoes that of the latest request
+	 * plus the time since it arrived, or has 0. */
+	uint64_t clock_us;
+	/* A request has the delay behind the sender's timeouts, and a response its sync time. */
+	uint64_t delay_us;
+	/* Voter ids: the sender's if its disk is stalled and, from a leader, those of the members
+	 * that are stalled or unresponsive. */
+	uint32_t unhealthy_count;
+	struct id unhealthy[STORE_REPLICAS_MAX];
+};
+
 struct raft_message {
 	enum raft_message_kind kind;
 	struct id store;
@@ -65,6 +80,7 @@ struct raft_message {
 	uint64_t boot;
 	uint64_t nonce;
 	uint64_t term;
+	struct raft_message_timing timing;
 	union {
 		struct {
 			uint64_t last_index;
@@ -154,10 +170,13 @@ struct raft_message {
 	};
 };
 
+bool raft_message_has_timing(enum raft_message_kind kind);
+
 /* Append `msg` to `out`. For AppendEntries, follow with append.count calls of
- * raft_message_encode_entry. */
+ * raft_message_encode_entry, and then raft_message_end_entries. */
 MUST_USE enum err raft_message_encode(const struct raft_message *msg, struct buffer *out);
 MUST_USE enum err raft_message_encode_entry(const struct raft_entry *entry, struct buffer *out);
+MUST_USE enum err raft_message_end_entries(const struct raft_message *msg, struct buffer *out);
 /* Validate and decode a message, including its entries. `out` borrows from `body`, and is unchanged
  * on failure. */
 MUST_USE enum err raft_message_decode(struct bytes body, struct raft_message *out);

@@ -211,7 +211,8 @@ void replicate_init_progress(struct raft *r)
 		*follower = (struct raft_progress){.voter = follower->voter,
 						   .node = follower->node,
 						   .next_index = log_last_index(&r->log) + 1,
-						   .last_contact_us = r->now_us};
+						   .last_contact_us = r->now_us,
+						   .timing = follower->timing};
 	}
 }
 
@@ -253,7 +254,7 @@ static void send_append(struct raft *r, struct raft_progress *follower, uint32_t
 
 bool replicate_is_unresponsive(const struct raft *r, const struct raft_progress *follower)
 {
-	return follower->last_contact_us + r->cfg.election_max_us <= r->now_us;
+	return follower->last_contact_us + raft_election_max_us(r) <= r->now_us;
 }
 
 /* An unresponsive follower gets fewer heartbeats, because each one dials it again. */
@@ -464,8 +465,8 @@ bool raft_transfer_leadership(struct raft *r, struct id node)
 		const struct raft_member *member =
 			&r->voters.members[voters_find(&r->voters, follower->voter)];
 
-		if (!member->votes || !member->scheduler ||
-		    follower->last_contact_us + r->cfg.election_min_us <= r->now_us)
+		if (!member->votes || !member->scheduler || follower->timing.unhealthy ||
+		    follower->last_contact_us + raft_election_min_us(r) <= r->now_us)
 			continue;
 		if (r->cfg.witness && !follower->pipelining)
 			continue; /* not confirmed in this term: it may be the leader that failed */
@@ -477,7 +478,7 @@ bool raft_transfer_leadership(struct raft *r, struct id node)
 	if (best == NULL)
 		return false;
 	r->transfer_to = best->voter;
-	r->transfer_deadline_us = r->now_us + r->cfg.election_max_us;
+	r->transfer_deadline_us = r->now_us + raft_election_max_us(r);
 	r->transfer_sent = false;
 	return true;
 }
