@@ -124,6 +124,7 @@ void chaos_mend(struct sim *s)
 			wire_cut(s, a, b, false);
 	s->loss_permille = 0;
 	s->duplicate_permille = 0;
+	s->delay_min_us = 100;
 	s->delay_max_us = 600;
 }
 
@@ -138,8 +139,10 @@ void chaos_heal(struct sim *s)
 {
 	chaos_mend(s);
 	s->forge_permille = 0;
-	for (uint32_t i = 0; i < s->hosts; i++)
+	for (uint32_t i = 0; i < s->hosts; i++) {
 		disk_full(&s->host[i], false);
+		disk_slow(&s->host[i], 0);
+	}
 	chaos_raise(s);
 }
 
@@ -175,6 +178,27 @@ static void wall_jumps(struct sim *s, struct host *h)
 {
 	if (s->wall_jumps)
 		h->wall_offset_us = rng_between(&s->rng, 0, UINT64_C(7200000000));
+}
+
+/* Network jitter. One run in three also has slow networks, and slow or hung disks. */
+static void add_delay(struct sim *s, struct host *h)
+{
+	s->delay_min_us = 100;
+	s->delay_max_us = rng_between(&s->rng, 600, 80000);
+	if (s->seed % 3 != 0)
+		return;
+	switch (rng_below(&s->rng, 3)) {
+	case 0:
+		s->delay_min_us = rng_between(&s->rng, 100000, 1000000);
+		s->delay_max_us += s->delay_min_us;
+		break;
+	case 1:
+		disk_slow(h, rng_between(&s->rng, 100000, 1000000));
+		break;
+	default:
+		disk_hang(h, s->now_us + rng_between(&s->rng, 1000000, 40000000));
+		break;
+	}
 }
 
 static void a_fault(struct sim *s)
@@ -222,7 +246,7 @@ static void a_fault(struct sim *s)
 		s->duplicate_permille = (uint32_t)rng_below(&s->rng, 100);
 		break;
 	case 15:
-		s->delay_max_us = rng_between(&s->rng, 600, 80000);
+		add_delay(s, h);
 		break;
 	case 16:
 		if (rng_below(&s->rng, 3) == 0) {

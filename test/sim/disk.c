@@ -57,6 +57,7 @@ struct files {
 	struct lane lane[LANES];
 	bool full;
 	uint64_t slow_us;
+	uint64_t hung_until_us;
 };
 
 static const uint64_t file_limit = UINT64_C(1) << 30;
@@ -324,6 +325,11 @@ void disk_slow(struct host *h, uint64_t us)
 	h->files->slow_us = us;
 }
 
+void disk_hang(struct host *h, uint64_t until_us)
+{
+	h->files->hung_until_us = until_us;
+}
+
 void disk_full(struct host *h, bool full)
 {
 	h->files->full = full;
@@ -405,7 +411,8 @@ static uint64_t takes(struct sim *s, const struct files *f, const struct operati
 	if (op->kind == EFFECT_APPEND || op->kind == EFFECT_READ || op->lazy)
 		return 5;
 	uint64_t slow = rng_below(&s->rng, 200) == 0 ? 20000 : 0;
-	return rng_between(&s->rng, 60, 600) + slow + f->slow_us;
+	uint64_t hung = f->hung_until_us > s->now_us ? f->hung_until_us - s->now_us : 0;
+	return rng_between(&s->rng, 60, 600) + slow + hung + f->slow_us;
 }
 
 static void next_in_lane(struct sim *s, struct host *h, size_t lane)

@@ -15,13 +15,13 @@
  *
  *     level N L (its program knows the state's level L from its next start on),
  *     start N, stop N, kill N, power N, keeper-kill N, freeze N SECONDS, pause N SECONDS (its agent alone), full N, space N, slow N MS (its disk; 0: no
- *     more), one N MS (a job, handed in there), hold N MS (one that waits for its worker),
+ *     more), hang N SECONDS (its disk), one N MS (a job, handed in there), hold N MS (one that waits for its worker),
  *     drain|disable|enable|remove|restore|discard N WORKER[:SECONDS] (asked there: a worker; by which deadline),
  *     stop-by N SECONDS (its agent ends with its last job, or then), leave N (asked there: it ends for good),
  *     switch N [TO] (asked there: the director is to change), drill N (asked there: its loss is rehearsed),
  *     cut A B, cut A all, deaf A all (nobody reaches it), mute A all (it reaches nobody), power-all, start-all,
  *     confirm N A,B (a person at N confirms that A and B are lost),
- *     mend (the net), loss PERMILLE, registry off, registry on
+ *     mend (the net), loss PERMILLE, delay MS (added in each direction, until mend), registry off, registry on
  *
  * What is shown is made so that only what matters differs: seconds, hosts in their order within one, names for ids, and no
  * milliseconds. The expected lines are rewritten by `sim --script` with SIM_REWRITE set in the environment: read the
@@ -141,6 +141,8 @@ static void act_on(struct sim *s, struct host *h, const char *verb, const char *
 		h->level = (uint32_t)n;
 	else if (!strcmp(verb, "slow"))
 		disk_slow(h, n * 1000);
+	else if (!strcmp(verb, "hang"))
+		disk_hang(h, s->now_us + n * 1000000);
 	else if (!strcmp(verb, "one"))
 		load_one(s, h->index, n, 0, ON_LOST_RESTART);
 	else if (!strcmp(verb, "hold"))
@@ -174,6 +176,9 @@ static void act(struct sim *s, const char *text)
 		act_on_all(s, verb);
 	} else if (!strcmp(verb, "loss")) {
 		s->loss_permille = n;
+	} else if (!strcmp(verb, "delay")) {
+		s->delay_max_us += n * UINT64_C(1000);
+		s->delay_min_us += n * UINT64_C(1000);
 	} else if (!strcmp(verb, "registry")) {
 		s->registry_away = !strcmp(whom, "off");
 	} else {
