@@ -21,6 +21,7 @@
  *     switch N [TO] (asked there: the director is to change), drill N (asked there: its loss is rehearsed),
  *     cut A B, cut A all, deaf A all (nobody reaches it), mute A all (it reaches nobody), power-all, start-all,
  *     confirm N A,B (a person at N confirms that A and B are lost),
+ *     readdress N (the host gets a new IP address),
  *     mend (the net), loss PERMILLE, delay MS (added in each direction, until mend), registry off, registry on
  *
  * What is shown is made so that only what matters differs: seconds, hosts in their order within one, names for ids, and no
@@ -107,6 +108,16 @@ static bool decide(struct sim *s, struct host *h, const char *verb, const char *
 	return false;
 }
 
+/* Give the host a new address. Its connections and its old address go silent. */
+static void readdress(struct sim *s, struct host *h)
+{
+	h->addr.ip[1]++;
+	if (!h->node)
+		return;
+	wire_host_down(s, h, true);
+	host_signal(s, h, SIGNAL_RESTART);
+}
+
 static void act_on(struct sim *s, struct host *h, const char *verb, const char *second)
 {
 	uint64_t n = strtoull(second, NULL, 10);
@@ -117,6 +128,8 @@ static void act_on(struct sim *s, struct host *h, const char *verb, const char *
 		host_kill(s, h);
 	else if (!strcmp(verb, "power"))
 		host_power(s, h);
+	else if (!strcmp(verb, "readdress"))
+		readdress(s, h);
 	else if (!strcmp(verb, "keeper-kill"))
 		keeper_kill(s, h);
 	else if (!strcmp(verb, "pause"))
