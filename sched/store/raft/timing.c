@@ -105,7 +105,9 @@ void raft_timing_stamp(const struct raft *r, const struct raft_progress *peer,
 		msg->timing.clock_us = r->now_us;
 		msg->timing.delay_us = current_delay_us(r);
 	} else {
-		if (peer != NULL && peer->timing.heard_us != 0)
+		if (id_equal(msg->to, r->timing.requester))
+			msg->timing.clock_us = r->now_us + r->timing.requester_offset_us;
+		else if (peer != NULL && peer->timing.clock_offset_us != 0)
 			msg->timing.clock_us = r->now_us + peer->timing.clock_offset_us;
 		msg->timing.delay_us = own_sync_us(r);
 	}
@@ -167,12 +169,16 @@ void raft_timing_handle_message(struct raft *r, struct raft_progress *peer,
 		return;
 	if (msg->kind == RAFT_APPEND_ENTRIES && msg->term >= r->wal->state.term)
 		adopt_leader_view(r, msg);
+	if (is_request(msg->kind)) {
+		r->timing.requester = msg->from;
+		r->timing.requester_offset_us = msg->timing.clock_us - r->now_us;
+	}
 	if (peer == NULL)
 		return;
 	peer->timing.heard_us = r->now_us;
 	peer->timing.unhealthy = is_listed_unhealthy(msg, msg->from);
 	if (is_request(msg->kind))
-		peer->timing.clock_offset_us = msg->timing.clock_us - r->now_us;
+		peer->timing.clock_offset_us = r->timing.requester_offset_us;
 	else
 		handle_response(r, &peer->timing, &msg->timing);
 }

@@ -26,9 +26,13 @@ struct raft_peer_timing {
 
 struct raft_timing {
 	uint64_t quorum_delay_us; /* measured here, or received from a leader or candidate */
-	uint64_t turn_us;         /* the last turn */
-	uint64_t due_us;          /* when the next turn is due; 0 if unknown */
-	uint64_t lag_delay_us;    /* allowance for late turns */
+	/* The sender of the last request and its clock offset. A new replica has no configuration
+	 * yet, but must echo timestamps too. */
+	struct id requester;
+	uint64_t requester_offset_us;
+	uint64_t turn_us;      /* the last turn */
+	uint64_t due_us;       /* when the next turn is due; 0 if unknown */
+	uint64_t lag_delay_us; /* allowance for late turns */
 	uint64_t lag_expires_us;
 	uint64_t write_wait_us; /* age of the WAL write in progress */
 	uint64_t sync_us;       /* duration of the previous one */

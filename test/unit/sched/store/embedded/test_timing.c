@@ -113,6 +113,19 @@ static void election_finishes_on_slow_network(void **state)
 	}
 }
 
+static void bootstrap_finishes_on_slow_network(void **state)
+{
+	struct world *w = world_open(1, 3, 3);
+
+	(void)state;
+	w->base.bootstrap_expect = 3;
+	w->delay_min = w->delay_max = SECOND;
+	start_all(w);
+	world_run(w, 20 * SECOND);
+	assert_int_not_equal(world_server(w), NODES_MAX);
+	end(w);
+}
+
 static void failover_is_fast_again_after_delay_ends(void **state)
 {
 	uint32_t fast = 0;
@@ -253,6 +266,7 @@ int main(void)
 		cmocka_unit_test(losing_candidate_forgets_previous_fence_round),
 		cmocka_unit_test(election_finishes_on_slow_disks),
 		cmocka_unit_test(election_finishes_on_slow_network),
+		cmocka_unit_test(bootstrap_finishes_on_slow_network),
 		cmocka_unit_test(failover_is_fast_again_after_delay_ends),
 		cmocka_unit_test(starved_leader_keeps_leadership),
 		cmocka_unit_test(pause_of_all_voters_causes_no_election),

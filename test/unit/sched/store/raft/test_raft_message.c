@@ -186,9 +186,41 @@ static void entries_come_back_in_order(void **state)
 	buffer_fini(&out);
 }
 
+static void timing_fields_are_optional_and_bounded(void **state)
+{
+	struct raft_message msg = some(RAFT_APPEND_ENTRIES), back;
+	struct buffer out;
+
+	(void)state;
+	buffer_init(&out, FRAME_MAX);
+	put_append(&out, 7, 8);
+	assert_int_equal(raft_message_decode(buffer_bytes(&out), &back), OK);
+	assert_false(back.timing.present);
+
+	msg.timing = (struct raft_message_timing){.present = true,
+						  .clock_us = 11,
+						  .delay_us = 12,
+						  .unhealthy_count = STORE_REPLICAS_MAX};
+	buffer_clear(&out);
+	assert_int_equal(raft_message_encode(&msg, &out), OK);
+	assert_int_equal(raft_message_end_entries(&msg, &out), OK);
+	for (size_t len = 0; len < out.len; len++)
+		assert_int_not_equal(raft_message_decode(bytes_of(out.data, len), &back), OK);
+	assert_int_equal(raft_message_decode(buffer_bytes(&out), &back), OK);
+	assert_int_equal(back.timing.clock_us, 11);
+	assert_int_equal(back.timing.delay_us, 12);
+	assert_int_equal(back.timing.unhealthy_count, STORE_REPLICAS_MAX);
+
+	/* Raise the array's length, which precedes the ids and their two-byte headers. */
+	out.data[out.len - STORE_REPLICAS_MAX * (sizeof(struct id) + 2) - 1]++;
+	assert_int_equal(raft_message_decode(buffer_bytes(&out), &back), ERR_TOO_BIG);
+	buffer_fini(&out);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(timing_fields_are_optional_and_bounded),
 		cmocka_unit_test(every_kind_cut_anywhere_is_refused),
 		cmocka_unit_test(a_hello_of_the_first_version_is_read),
 		cmocka_unit_test(terms_that_fall_or_pass_the_leaders_are_refused),
