@@ -12,6 +12,8 @@
 #define SLOW_FACTOR  4u  /* multiplies the delay after that */
 /* then ATTACH is resent on a new connection */
 #define ATTACH_TIMEOUT_US UINT64_C(2000000)
+/* The timeout doubles this often, because a new connection needs three round trips to attach. */
+#define ATTACH_BACKOFF_MAX 2u
 
 static uint64_t after(uint64_t now_us, uint64_t delay_us)
 {
@@ -262,13 +264,18 @@ bool session_next_attach_target(struct director_session *s, uint64_t now_us, str
 	if (s->attached || now_us < s->next_attach_us)
 		return false;
 	for (uint32_t i = 0; i < SESSION_PEERS_MAX; i++) {
-		const struct session_peer *scheduler = &s->peers[i];
+		struct session_peer *scheduler = &s->peers[i];
 		bool pending = scheduler->attach_sent_us != 0;
 
 		if (id_is_none(scheduler->id) || !scheduler->alive)
 			continue;
-		if (pending && now_us < scheduler->attach_sent_us + ATTACH_TIMEOUT_US)
+		if (pending &&
+		    now_us < scheduler->attach_sent_us + (ATTACH_TIMEOUT_US << scheduler->backoff))
 			continue;
+		if (!pending)
+			scheduler->backoff = 0;
+		else if (scheduler->backoff < ATTACH_BACKOFF_MAX)
+			scheduler->backoff++;
 		*out = (struct peer){.id = scheduler->id, .addr = scheduler->addr};
 		*reuse_link = !pending;
 		return true;

@@ -39,6 +39,7 @@ struct session_peer {
 	uint64_t attach_sent_us;    /* 0: no ATTACH is pending */
 	uint64_t inventory_version; /* when that ATTACH was sent */
 	uint64_t serial;            /* of the last ATTACH; responses to earlier ones are ignored */
+	uint32_t backoff;           /* how often the attach timeout has doubled */
 };
 
 struct director_session {

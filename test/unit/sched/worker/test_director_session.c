@@ -227,7 +227,8 @@ static void the_end_of_the_lease_ends_what_may_restart(void **state)
 	assert_int_equal(keeper_running_count(w->keeper), 0);
 	assert_int_equal(keeper_attempt_count(w->keeper), 0);
 	/* not the job's own end: it is missing in the inventory, after a restart too, and not begun again */
-	pass(w, SECOND);
+	forget_posts(w);
+	pass(w, 10 * SECOND); /* covers the longest interval between two ATTACH messages */
 	assert_int_equal(last_attach(w).held_count, 0);
 	restart(w);
 	join(w, 4);
