@@ -19,8 +19,12 @@
 void duty_begin(struct sim *s)
 {
 	rng_init(&s->duty_rng, s->seed ^ SALT);
-	if (rng_below(&s->duty_rng, LIVES) == 0)
-		sim_later(s, EVERY_US, (struct happening){.kind = HAPPEN_CHAOS, .a = CHAOS_DUTY});
+	if (rng_below(&s->duty_rng, LIVES) != 0)
+		return;
+	/* Short enough that workers expire during ordinary faults. */
+	for (uint32_t i = 0; i < s->hosts; i++)
+		s->host[i].config.worker_expiry_s = 1;
+	sim_later(s, EVERY_US, (struct happening){.kind = HAPPEN_CHAOS, .a = CHAOS_DUTY});
 }
 
 void duty_ask(struct sim *s, struct host *at, const char *act, const char *node, uint64_t limit_ms)
