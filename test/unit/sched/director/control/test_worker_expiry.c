@@ -10,7 +10,7 @@ static struct world *open_with_worker(uint32_t expiry_s)
 {
 	struct world *w = world_open(100);
 
-	for (uint8_t i = 0; i < DIRECTORS; i++) {
+	for (int i = 0; i < DIRECTORS; i++) {
 		struct director_config config = {.self = world_id((uint8_t)(0xd0 + i)),
 						 .boot = 1,
 						 .seed = 7,
