@@ -272,7 +272,7 @@ static void send_probe_response(struct embedded_store *s, const struct peer *to,
 	msg.probe_response.last_index = log_last_index(&r->log);
 	msg.probe_response.last_term = log_last_term(&r->log);
 	msg.probe_response.scheduler = embedded_is_scheduler(s);
-	msg.probe_response.has_leader = embedded_quorum_lost_us(s) == 0;
+	msg.probe_response.has_leader = r->voters.count > 0 && embedded_quorum_lost_us(s) == 0;
 	for (uint32_t i = 0; i < r->voters.count; i++) {
 		struct id node = r->voters.members[i].node;
 

@@ -6,7 +6,9 @@
  * to a learner first.
  *
  * The request goes to all members. Stopping and leaving look the same in gossip, and any future
- * leader has to tell them apart. */
+ * leader has to tell them apart.
+ *
+ * The director can also release another node, for `witan node remove`. That node may rejoin. */
 #include "sched/store/embedded/leave.h"
 
 #include <string.h>
@@ -57,6 +59,25 @@ static void record_departure(struct embedded_store *s, struct id node, bool perm
 	known->stopping = !permanent;
 }
 
+/* Gossip may still list a removed node as alive. It has to answer a hello before it rejoins. */
+static void forget_replica(struct embedded_store *s, struct id node)
+{
+	struct known_node *known = known_nodes_find(&s->known_nodes, node);
+
+	if (known != NULL)
+		known->voter = id_none;
+}
+
+static bool is_member(const struct embedded_store *s, struct id node)
+{
+	return voters_find_node(&s->raft.voters, node) != VOTERS_NONE;
+}
+
+static bool is_removal(const struct embedded_store *s, const struct vote_release *release)
+{
+	return release->local && !id_equal(release->node, s->cfg.self);
+}
+
 void leave_begin(struct embedded_store *s, const struct notification *notification,
 		 struct outbox *outbox)
 {
@@ -90,15 +111,45 @@ static void respond(struct embedded_store *s, const struct vote_release *release
 	raft_send(&s->raft, &release->requester, release->voter, &msg, outbox);
 }
 
-/* True if the responsive members other than `node` are not a quorum. */
-static bool is_needed_for_quorum(const struct embedded_store *s, struct id node)
+static bool is_stopping(const struct embedded_store *s, struct id node)
+{
+	const struct known_node *known = known_nodes_find_const(&s->known_nodes, node);
+
+	return known != NULL && known->stopping;
+}
+
+/* True if a scheduler is ready to take a vote. */
+static bool has_spare(const struct embedded_store *s)
+{
+	for (uint32_t i = 0; i < s->raft.voters.count; i++) {
+		const struct raft_member *member = &s->raft.voters.members[i];
+		const struct raft_progress *follower =
+			raft_find_progress_const(&s->raft, member->voter);
+
+		if (member->scheduler && !member->votes && follower != NULL &&
+		    !is_stopping(s, member->node) && raft_is_responsive(&s->raft, member->voter) &&
+		    standby_is_caught_up(s, follower))
+			return true;
+	}
+	return false;
+}
+
+/* True if the responsive members other than `node` are not a quorum. With `heard_only`, a member
+ * must also have answered this leader. One that is stopping too counts unless there is a spare:
+ * without one, the demotion would leave a smaller quorum that depends on it. */
+static bool is_needed_for_quorum(const struct embedded_store *s, struct id node, bool heard_only)
 {
 	bool agrees[STORE_REPLICAS_MAX];
 
 	for (uint32_t i = 0; i < s->raft.voters.count; i++) {
 		const struct raft_member *member = &s->raft.voters.members[i];
+		const struct raft_progress *follower =
+			raft_find_progress_const(&s->raft, member->voter);
+		bool heard =
+			follower == NULL || follower->last_contact_us > s->raft.leader_since_us;
 
-		agrees[i] = !id_equal(member->node, node) &&
+		agrees[i] = !id_equal(member->node, node) && (heard || !heard_only) &&
+			    !(is_stopping(s, member->node) && has_spare(s)) &&
 			    raft_is_responsive(&s->raft, member->voter);
 	}
 	return !voters_have_quorum(&s->raft.voters, agrees);
@@ -129,7 +180,8 @@ static bool try_finish(struct embedded_store *s, struct vote_release *release,
 	if (!wal_exists(&s->wal) || s->raft.voters.count == 0)
 		return true;
 	/* A departing leader also waits until it has stepped down. */
-	if (!is_voter(s, release->node) && config_committed && !(self && is_leader))
+	if (!(is_removal(s, release) ? is_member(s, release->node) : is_voter(s, release->node)) &&
+	    config_committed && !(self && is_leader))
 		return true;
 	/* Give up on a timeout, or at once if the only member stops and so has no replacement. */
 	if (release->deadline_us <= s->now_us ||
@@ -140,8 +192,9 @@ static bool try_finish(struct embedded_store *s, struct vote_release *release,
 	if (!is_leader || !raft_is_established_leader(&s->raft) || release->needs_change)
 		return false;
 	*result = VOTE_RELEASE_NOT_NEEDED;
-	release->needs_change = release->permanent || is_needed_for_quorum(s, release->node);
-	return !release->needs_change;
+	release->needs_change = release->permanent || is_needed_for_quorum(s, release->node, false);
+	/* A new leader assumes that all members are responsive. Wait until it knows. */
+	return !release->needs_change && !is_needed_for_quorum(s, release->node, true);
 }
 
 static void announce(struct embedded_store *s, struct vote_release *release, struct outbox *outbox)
@@ -169,7 +222,9 @@ void leave_turn(struct embedded_store *s, struct outbox *outbox)
 		if (try_finish(s, release, &result)) {
 			struct vote_release finished = *release;
 
-			if (result != VOTE_RELEASE_FAILED)
+			if (result != VOTE_RELEASE_FAILED && is_removal(s, release))
+				forget_replica(s, release->node);
+			else if (result != VOTE_RELEASE_FAILED)
 				record_departure(s, release->node, release->permanent);
 			*release = s->leave.releases[--s->leave.count];
 			respond(s, &finished, result, outbox);

@@ -3,7 +3,7 @@
  *
  * Gossip can flap, so changes that rely on it, or that only improve placement, are at least
  * change_interval_ms apart. The limit does not apply to growth up to the target, to learners, or to
- * a vote that cannot be kept: its node leaves or stops, or its WAL was lost, cloned or restored. */
+ * a vote that is of no use: its node leaves or is absent, or its WAL was lost, cloned or restored. */
 #include "sched/store/embedded/membership.h"
 
 #include <stdio.h>
@@ -15,6 +15,8 @@
 
 /* How long a sole voter waits for a third candidate before it settles for two voters. */
 #define THIRD_VOTER_WAIT_US 60000000u
+/* Silence after which a member is absent. Long enough that a restart moves no vote. */
+#define ABSENT_AFTER_US 10000000u
 
 struct membership_policy membership_policy(const struct embedded_store *s)
 {
@@ -35,6 +37,29 @@ static bool is_caught_up(const struct embedded_store *s, struct id voter)
 	return follower != NULL && follower->match_index >= r->term_start_index &&
 	       follower->match_index + APPEND_ENTRIES_MAX >= log_last_index(&r->log) &&
 	       follower->last_contact_us + r->cfg.election_min_us > s->now_us;
+}
+
+/* A new leader counts silence from its election, so gossip may know of an earlier start. */
+static bool is_absent(const struct embedded_store *s, struct id node)
+{
+	const struct known_node *known;
+	uint64_t since_us = UINT64_MAX;
+
+	for (uint32_t i = 0; i < s->raft.follower_count; i++) {
+		const struct raft_progress *follower = &s->raft.followers[i];
+
+		if (!id_equal(follower->node, node))
+			continue;
+		if (raft_is_responsive(&s->raft, follower->voter))
+			return false;
+		since_us = follower->last_contact_us;
+	}
+	if (since_us == UINT64_MAX)
+		return false;
+	known = known_nodes_find_const(&s->known_nodes, node);
+	if (known != NULL && known->down_since_us != 0 && known->down_since_us < since_us)
+		since_us = known->down_since_us;
+	return since_us + ABSENT_AFTER_US <= s->now_us;
 }
 
 static struct membership_candidate candidate_from_gossip(const struct embedded_store *s,
@@ -114,6 +139,7 @@ uint32_t membership_candidates(const struct embedded_store *s,
 	for (uint32_t i = 0; i < count; i++) {
 		const struct vote_release *release = leave_find(s, out[i].node);
 
+		out[i].absent = is_absent(s, out[i].node);
 		out[i].left |= release != NULL && release->permanent;
 		out[i].must_demote |=
 			release != NULL && !release->permanent && release->needs_change;
@@ -131,16 +157,24 @@ static bool has_responsive_quorum(const struct embedded_store *s, const struct v
 	return voters_have_quorum(next, agrees);
 }
 
-/* ---- logging ---- */
-
-static void format_node_name(const struct embedded_store *s, struct id node,
-			     char out[NAME_MAX_LEN + 1])
+const char *membership_node_name(const struct embedded_store *s, struct id node)
 {
 	const struct known_node *known = known_nodes_find_const(&s->known_nodes, node);
+	uint32_t slot = voters_find_node(&s->raft.voters, node);
 
-	snprintf(out, NAME_MAX_LEN + 1, "%s",
-		 known != NULL && known->name[0] != '\0' ? known->name : id_text(node).s);
+	if (known != NULL)
+		return known->name;
+	return slot == VOTERS_NONE ? "" : s->raft.voters.members[slot].name;
 }
+
+static void record_names(const struct embedded_store *s, struct voters *next)
+{
+	for (uint32_t i = 0; i < next->count; i++)
+		snprintf(next->members[i].name, sizeof(next->members[i].name), "%s",
+			 membership_node_name(s, next->members[i].node));
+}
+
+/* ---- logging ---- */
 
 enum member_status { STATUS_REMOVED, STATUS_LEARNER, STATUS_VOTER, STATUS_WITNESS };
 
@@ -170,12 +204,14 @@ static void append_changes(const struct embedded_store *s, const struct voters *
 		enum member_status before = member_status(from, &set->members[i]);
 		enum member_status after = member_status(to, &set->members[i]);
 		size_t len = strlen(text);
-		char name[NAME_MAX_LEN + 1];
+		const char *name = membership_node_name(s, set->members[i].node);
 
 		if (before == after || (only_removed && after != STATUS_REMOVED))
 			continue;
-		format_node_name(s, set->members[i].node, name);
-		snprintf(text + len, capacity - len, " %s=%s", status_names[after], name);
+		if (name[0] == '\0')
+			name = set->members[i].name;
+		snprintf(text + len, capacity - len, " %s=%s", status_names[after],
+			 name[0] != '\0' ? name : id_text(set->members[i].node).s);
 	}
 }
 
@@ -319,6 +355,7 @@ void membership_turn(struct embedded_store *s, struct outbox *outbox)
 	}
 	s->membership.fence_round = 0;
 	before = s->raft.voters;
+	record_names(s, &plan.next);
 	if (raft_change_membership(&s->raft, &plan.next) && plan.reason != NULL)
 		log_change(s, &before,
 			   voters_is_joint(&s->raft.voters) ? &plan.next : &s->raft.voters,

@@ -83,6 +83,11 @@ static bool should_be_replaced(const struct planner *p, uint32_t slot)
 	return is_stale(p, slot) || (candidate != NULL && candidate->expired);
 }
 
+static bool is_absent(const struct planner *p, uint32_t slot)
+{
+	return p->by_slot[slot] != NULL && p->by_slot[slot]->absent;
+}
+
 static bool may_vote(const struct planner *p, uint32_t slot)
 {
 	const struct membership_candidate *candidate = p->by_slot[slot];
@@ -143,7 +148,8 @@ static void set_vote(struct selection *selection, uint32_t slot, bool votes)
 }
 
 /* The eligible slot that raises the score most, or VOTERS_NONE. */
-static uint32_t best_to_add(const struct planner *p, const struct selection *selection)
+static uint32_t best_to_add(const struct planner *p, const struct selection *selection,
+			    bool schedulers_only)
 {
 	uint32_t best = VOTERS_NONE, best_score = 0;
 
@@ -151,6 +157,7 @@ static uint32_t best_to_add(const struct planner *p, const struct selection *sel
 		struct selection trial = *selection;
 
 		if (selection->votes[i] || !may_vote(p, i) ||
+		    (schedulers_only && !p->current->members[i].scheduler) ||
 		    (p->policy.spread && shares_machine(p, selection, i, p->current->count)))
 			continue;
 		/* A witness on a voter's machine adds no fault tolerance. */
@@ -202,7 +209,7 @@ static const char *improve_by_swap(const struct planner *p, struct selection *se
 		if (!selection->votes[out] || is_self(p, out))
 			continue;
 		set_vote(&trial, out, false);
-		in = best_to_add(p, &trial);
+		in = best_to_add(p, &trial, false);
 		if (in == VOTERS_NONE || in == out)
 			continue;
 		set_vote(&trial, in, true);
@@ -297,13 +304,31 @@ static void keep_unreplaced_voters(const struct planner *p, struct selection *se
 			set_vote(selection, i, true);
 }
 
-/* True if a voter is dropped only because gossip reports it dead. */
-static bool drops_expired_voter(const struct planner *p, const struct selection *selection)
+/* Give the votes of absent members to caught-up schedulers. Returns true if any moved. */
+static bool replace_absent_voters(const struct planner *p, struct selection *selection)
+{
+	bool moved = false;
+
+	for (uint32_t out = 0; out < p->current->count; out++) {
+		uint32_t in;
+
+		if (!selection->votes[out] || !is_absent(p, out))
+			continue;
+		set_vote(selection, out, false);
+		in = best_to_add(p, selection, true);
+		set_vote(selection, in == VOTERS_NONE ? out : in, true);
+		moved |= !selection->votes[out];
+	}
+	return moved;
+}
+
+/* A voter that is dropped although it has not lost its WAL, or VOTERS_NONE. */
+static uint32_t find_dropped_voter(const struct planner *p, const struct selection *selection)
 {
 	for (uint32_t i = 0; i < p->current->count; i++)
 		if (p->current->members[i].votes && !selection->votes[i] && !is_stale(p, i))
-			return true;
-	return false;
+			return i;
+	return VOTERS_NONE;
 }
 
 /* Select the next voters. Returns the reason for the change, or NULL to keep the current ones. */
@@ -313,12 +338,14 @@ static const char *select_voters(const struct planner *p, struct selection *sele
 	const char *removal_reason = keep_healthy_voters(p, selection);
 
 	while (selection->count < p->policy.target_voters &&
-	       (slot = best_to_add(p, selection)) != VOTERS_NONE) {
+	       (slot = best_to_add(p, selection, false)) != VOTERS_NONE) {
 		set_vote(selection, slot, true);
 		added++;
 	}
 	keep_unreplaced_voters(p, selection);
 	*urgent = true;
+	if (replace_absent_voters(p, selection) && removal_reason == NULL)
+		return "a voter is not responding";
 	if (removal_reason != NULL) {
 		if (is_lone_scheduler(p, selection))
 			keep_only(p, selection, false, true);
@@ -333,8 +360,9 @@ static const char *select_voters(const struct planner *p, struct selection *sele
 	if (added > 0 && selection->count == before + added)
 		return "below the target number of voters";
 	if (added > 0) {
-		*urgent = !drops_expired_voter(p, selection);
-		return *urgent ? "a voter lost its log" : "gone for too long";
+		slot = find_dropped_voter(p, selection);
+		*urgent = slot == VOTERS_NONE || is_absent(p, slot);
+		return slot == VOTERS_NONE ? "a voter lost its log" : "gone for too long";
 	}
 	*urgent = false;
 	if (before > p->policy.target_voters) {
@@ -368,7 +396,8 @@ static void add_learners(const struct planner *p, struct voters *next)
 	}
 }
 
-/* True for a learner that is stale, expired, cloned or has left, and for a surplus witness. */
+/* True for a learner that is stale, expired, cloned or has left, and for a surplus witness. Dead
+ * learners also go when the configuration is full, so that they never keep a new scheduler out. */
 static bool is_unneeded_learner(const struct planner *p, const struct raft_member *member,
 				uint32_t slot)
 {
@@ -378,6 +407,9 @@ static bool is_unneeded_learner(const struct planner *p, const struct raft_membe
 
 	if (is_self(p, slot))
 		return false;
+	if (p->current->count == STORE_REPLICAS_MAX && candidate != NULL && candidate->absent &&
+	    !candidate->alive)
+		return true;
 	return is_stale(p, slot) ||
 	       (candidate != NULL &&
 		(candidate->expired || candidate->left || candidate->cloned)) ||

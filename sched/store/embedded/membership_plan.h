@@ -3,7 +3,8 @@
  *
  * The voters should include two schedulers. After that the planner prefers distinct machines, then
  * schedulers over witnesses, then distinct zones. A node that left or was cloned loses its vote at
- * once. One that is dead or lost its WAL keeps the vote until there is a replacement. */
+ * once. One that is dead or lost its WAL keeps the vote until there is a replacement. An absent
+ * voter can be replaced by a scheduler, and an expired one also by a witness. */
 #ifndef SCHED_STORE_EMBEDDED_MEMBERSHIP_PLAN_H
 #define SCHED_STORE_EMBEDDED_MEMBERSHIP_PLAN_H
 
@@ -23,6 +24,7 @@ struct membership_candidate {
 	bool alive;
 	bool responsive;  /* answers AppendEntries */
 	bool caught_up;   /* close enough to the leader's log to be promoted */
+	bool absent;      /* a member that has been silent for longer than a restart takes */
 	bool expired;     /* dead for longer than replace_after_ms */
 	bool left;        /* left permanently: remove it at once */
 	bool must_demote; /* stops while needed for quorum: make it a learner at once */
@@ -40,7 +42,7 @@ struct membership_policy {
 struct membership_plan {
 	struct voters next;
 	bool changes_voters; /* otherwise only learners change */
-	/* Exempt from the rate limit: the set only grows, or drops a vote that cannot be kept. */
+	/* Exempt from the rate limit: the set only grows, or drops a vote that is of no use. */
 	bool urgent;
 	const char *reason;
 };

@@ -54,10 +54,10 @@ __attribute__((format(printf, 2, 3))) static void append(struct reply_text *text
 /* Append "name (id)", or only the id if the name is unknown. */
 static void append_node(const struct embedded_store *s, struct reply_text *text, struct id node)
 {
-	const struct known_node *known = known_nodes_find_const(&s->known_nodes, node);
+	const char *name = membership_node_name(s, node);
 
-	if (known != NULL && known->name[0] != '\0')
-		append(text, "%s (%s)", known->name, id_text(node).s);
+	if (name[0] != '\0')
+		append(text, "%s (%s)", name, id_text(node).s);
 	else
 		append(text, "%s", id_text(node).s);
 }
@@ -135,10 +135,9 @@ static bool is_voter(const struct embedded_store *s, const struct raft_member *m
 static bool matches_name(const struct embedded_store *s, const struct raft_member *member,
 			 const char *name)
 {
-	const struct known_node *known = known_nodes_find_const(&s->known_nodes, member->node);
 	size_t len = strlen(name);
 
-	return (known != NULL && strcmp(known->name, name) == 0) ||
+	return (len > 0 && strcmp(membership_node_name(s, member->node), name) == 0) ||
 	       (len >= 4 && strncmp(id_text(member->node).s, name, len) == 0);
 }
 
@@ -287,8 +286,10 @@ static bool names_mismatch_lost_voters(const struct embedded_store *s, struct re
 
 static bool cannot_confirm_loss(const struct embedded_store *s, struct reply_text *text)
 {
+	/* Earlier releases always claim a leader while they have no log. */
 	for (uint32_t i = 0; i < s->recovery.response_count; i++)
-		if (s->recovery.responses[i].has_leader) {
+		if (s->recovery.responses[i].has_leader &&
+		    s->recovery.responses[i].last_index > 0) {
 			append_node(s, text, s->recovery.responses[i].node);
 			append(text, " is in contact with a leader, so quorum is not lost");
 			return true;

@@ -142,6 +142,48 @@ static void a_loss_is_refused_while_anything_speaks_against_it(void **state)
 	end(w);
 }
 
+static bool drop_entries_to_node_3(struct world *w, uint32_t from, uint32_t to,
+				   const struct raft_message *m)
+{
+	(void)w, (void)from;
+	return to == 3 && m->kind == RAFT_APPEND_ENTRIES;
+}
+
+static void node_without_state_does_not_block_confirm_loss(void **state)
+{
+	struct world *w = open_world(40, 4, 4, 0);
+
+	(void)state;
+	w->drop = drop_entries_to_node_3;
+	start_all(w);
+	world_run(w, 6000 * MS);
+	assert_true(embedded_is_blank(w->node[3].store));
+	world_kill(w, 1);
+	world_kill(w, 2);
+	world_run(w, 40000 * MS);
+	w->drop = NULL;
+	confirm(w, 0, n12);
+	world_run(w, 10000 * MS);
+	assert_true(votes(w, 3));
+	end(w);
+}
+
+static void confirm_loss_accepts_names_after_a_restart(void **state)
+{
+	struct world *w = settled_at(41, 3, 3, 0);
+
+	(void)state;
+	for (uint32_t i = 0; i < 3; i++)
+		world_kill(w, i);
+	world_run(w, 10000 * MS);
+	world_up(w, 0);
+	world_run(w, 40000 * MS);
+	assert_null(known_nodes_find(&w->node[0].store->known_nodes, w->node[1].id));
+	confirm(w, 0, n12);
+	assert_int_equal(generation_at(w, 0), 2);
+	end(w);
+}
+
 static void a_loss_is_refused_while_another_survivor_sees_the_lost(void **state)
 {
 	struct world *w = settled_at(4, 4, 4, 0);
@@ -688,6 +730,8 @@ int main(void)
 			a_state_set_aside_is_kept_under_a_dated_name_and_the_node_joins_anew),
 		cmocka_unit_test(a_founder_that_set_its_state_aside_founds_no_second_one),
 		cmocka_unit_test(a_loss_is_refused_while_anything_speaks_against_it),
+		cmocka_unit_test(node_without_state_does_not_block_confirm_loss),
+		cmocka_unit_test(confirm_loss_accepts_names_after_a_restart),
 		cmocka_unit_test(a_loss_is_refused_while_another_survivor_sees_the_lost),
 		cmocka_unit_test(who_directed_for_long_counts_the_loss_from_its_own_end),
 		cmocka_unit_test(one_of_two_goes_on_after_a_confirmed_loss_and_nothing_is_missing),

@@ -298,7 +298,7 @@ static void one_that_stops_keeps_its_vote_while_the_others_are_a_quorum(void **s
 	assert_int_equal(told.gave, VOTE_RELEASE_NOT_NEEDED);
 	w->node[one].left = true; /* the views tell no difference */
 	world_kill(w, one);
-	world_run(w, 20000 * MS);
+	world_run(w, 9000 * MS);
 	assert_true(votes(w, one));
 	w->node[one].left = false;
 	world_up(w, one);
@@ -416,6 +416,127 @@ static void who_has_no_vote_is_told_so_at_once(void **state)
 	(void)state;
 	assert_true(give_up(w, some(w, false), false, &told) < 10);
 	assert_int_equal(told.gave, VOTE_RELEASE_NOT_NEEDED);
+	end(w);
+}
+
+/* ---- replacing machines ---- */
+
+static void failed_voter_is_replaced_within_15_s(void **state)
+{
+	struct world *w = settled_at(220, 4, 4, 0);
+
+	(void)state;
+	/* The second failure is within the rate limit's minute, and hits the leader. */
+	for (int i = 0; i < 2; i++) {
+		uint32_t failed = i == 0 ? some(w, true) : server(w), spare = some(w, false);
+
+		world_kill(w, failed);
+		world_run(w, 15000 * MS);
+		assert_true(votes(w, spare));
+		world_up(w, failed);
+		world_run(w, 5000 * MS);
+		assert_true(sits(w, failed) && !votes(w, failed));
+	}
+	end(w);
+}
+
+static void rolling_restart_moves_no_vote(void **state)
+{
+	struct world *w = settled_at(221, 4, 4, 0);
+	uint32_t spare = some(w, false);
+	struct told told;
+
+	(void)state;
+	for (uint32_t i = 0; i < 4; i++) {
+		give_up(w, i, false, &told);
+		world_kill(w, i);
+		world_run(w, 8000 * MS);
+		world_up(w, i);
+		world_run(w, 3000 * MS);
+		assert_false(votes(w, spare));
+	}
+	end(w);
+}
+
+static void remove_node(struct world *w, uint32_t node)
+{
+	struct event event = {.kind = EVENT_NOTIFICATION};
+
+	world_kill(w, node);
+	event.notification.kind = NOTIFY_RELEASE_VOTE;
+	event.notification.vote_release.node = w->node[node].id;
+	event.notification.vote_release.leaving = true;
+	world_step(w, server(w), &event);
+	world_run(w, 500 * MS);
+	assert_false(sits(w, node));
+}
+
+static void removal_moves_the_vote_at_once(void **state)
+{
+	struct world *w = settled_at(222, 5, 5, 0);
+
+	(void)state;
+	remove_node(w, some(w, false));
+	remove_node(w, some(w, true));
+	assert_int_equal(voters_voting_count(set(w)), 3);
+	end(w);
+}
+
+static void new_leader_does_not_count_on_a_dead_voter(void **state)
+{
+	struct world *w = settled_at(223, 4, 4, 0);
+	struct told told;
+
+	(void)state;
+	world_kill(w, some(w, true));
+	world_run(w, 1000 * MS);
+	world_resign(w, 0, id_none);
+	world_run(w, 100 * MS);
+	assert_int_not_equal(server(w), 0);
+	give_up(w, 0, false, &told);
+	assert_int_equal(told.gave, VOTE_RELEASE_DONE);
+	world_kill(w, 0);
+	world_run(w, 3000 * MS);
+	assert_false(votes(w, 0));
+	end(w);
+}
+
+static void two_voters_can_stop_together_if_there_is_a_spare(void **state)
+{
+	struct world *w = settled_at(224, 4, 4, 0);
+	uint32_t spare = some(w, false);
+	struct told told;
+
+	(void)state;
+	for (uint32_t i = 1; i < 4; i++) {
+		if (i == spare)
+			continue;
+		give_up(w, i, false, &told);
+		world_kill(w, i);
+	}
+	world_run(w, 3000 * MS);
+	assert_true(votes(w, spare));
+	end(w);
+}
+
+static void dead_schedulers_do_not_keep_a_new_one_out(void **state)
+{
+	struct world *w = open_world(225, 2, 2, 0);
+
+	(void)state;
+	world_up(w, 0);
+	world_run(w, 1000 * MS);
+	for (uint32_t i = 0; i < STORE_MEMBERS_MAX; i++) {
+		struct known_nodes *table = &w->node[0].store->known_nodes;
+		struct node_info info = {.id = {{0xee, (uint8_t)i}}, .roles = ROLE_SCHEDULER};
+
+		known_nodes_update(table, VIEW_ALL, MEMBER_ALIVE, &info, w->now);
+		assert_non_null(known_nodes_find(table, info.id));
+		known_nodes_update(table, VIEW_ALL, MEMBER_DEAD, &info, w->now);
+	}
+	world_up(w, 1);
+	world_run(w, 15000 * MS);
+	assert_true(sits(w, 1));
 	end(w);
 }
 
@@ -555,6 +676,12 @@ int main(void)
 		cmocka_unit_test(the_only_voter_can_not_give_up),
 		cmocka_unit_test(without_a_leader_a_vote_is_not_given_up_and_nobody_waits_for_ever),
 		cmocka_unit_test(who_has_no_vote_is_told_so_at_once),
+		cmocka_unit_test(failed_voter_is_replaced_within_15_s),
+		cmocka_unit_test(rolling_restart_moves_no_vote),
+		cmocka_unit_test(removal_moves_the_vote_at_once),
+		cmocka_unit_test(new_leader_does_not_count_on_a_dead_voter),
+		cmocka_unit_test(two_voters_can_stop_together_if_there_is_a_spare),
+		cmocka_unit_test(dead_schedulers_do_not_keep_a_new_one_out),
 		cmocka_unit_test(a_leader_that_is_not_answered_steps_down),
 		cmocka_unit_test(leadership_moves_under_load_and_loses_nothing),
 		cmocka_unit_test(the_set_changes_while_a_snapshot_is_shipped),
