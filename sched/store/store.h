@@ -63,8 +63,8 @@ enum store_state {
 	STORE_COUPLED,     /* there is a director and an up-to-date standby */
 	STORE_UNCOUPLED,   /* there is a director, but no standby is up to date */
 	STORE_NO_DIRECTOR, /* an election or a handover is in progress */
-	STORE_NO_QUORUM,   /* leaderless for longer than an election should take */
-	STORE_FAULT,       /* storage is full or has failed */
+	STORE_NO_QUORUM,   /* leaderless for a while, and no majority is reachable */
+	STORE_FAULT,       /* storage is full, stalled or has failed */
 };
 
 /* Log positions and counters for the metrics. A back end leaves those it lacks at 0. */
@@ -82,6 +82,7 @@ struct store_status {
 	enum store_state state;
 	/* Why leadership last changed, for display. Valid until the next step or turn. */
 	const char *reason;
+	uint64_t election_timeout_us; /* the current maximum, which grows with measured delays */
 	struct store_stats stats;
 };
 
