@@ -77,6 +77,8 @@ enum {
 	X(RPC_SWITCH_OVER, 27, ROUTE_DIRECTOR)                                                     \
 	/* audit_request -> listing */                                                             \
 	X(RPC_AUDIT, 28, ROUTE_DIRECTOR)                                                           \
+	/* backup_request -> backup_response */                                                    \
+	X(RPC_BACKUP, 95, ROUTE_DIRECTOR)                                                          \
 	/* drill_request -> the epoch, or role_change */                                           \
 	X(RPC_DRILL, 29, ROUTE_DIRECTOR)                                                           \
 	/* worker_admin_request -> worker_admin_response */                                        \

@@ -433,6 +433,7 @@ void local_rpc_handle(struct node *n, const struct event *event, const struct rp
 	case RPC_SWITCH_OVER:
 	case RPC_AUDIT:
 	case RPC_DRILL:
+	case RPC_BACKUP:
 	case RPC_SERVICE_PUT:
 	case RPC_SERVICES:
 	case RPC_SERVICE:
