@@ -200,7 +200,9 @@ static void age_write(struct raft *r)
 {
 	struct raft_timing *t = &r->timing;
 
-	if (r->writing && !r->disk_full)
+	if (!r->writing || r->disk_full)
+		t->write_wait_us = 0;
+	else
 		t->write_wait_us += MIN(r->now_us - t->turn_us, DISK_CHECK_US);
 	t->turn_us = r->now_us;
 }
