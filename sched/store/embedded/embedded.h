@@ -38,7 +38,7 @@ struct embedded_config {
 	uint32_t heartbeat_ms;       /* (50) */
 	uint32_t election_min_ms;    /* (300) */
 	uint32_t election_max_ms;    /* (600) */
-	uint32_t replace_after_ms;   /* a voter dead for this long is replaced (10 min) */
+	uint32_t replace_after_ms;   /* a member dead for this long expires (10 min) */
 	uint32_t change_interval_ms; /* between voter changes that are not urgent (1 min) */
 	uint32_t target_voters;      /* (3) */
 	uint32_t confirm_after_ms;   /* time without quorum before confirm-loss works (30 s) */
