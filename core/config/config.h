@@ -178,7 +178,7 @@ enum { PLAIN = 0, SHARED = 1, RELOAD = 2, SECRET = 4 };
 	X(store, NUMBER, heartbeat_ms, "50", 5, 10000, SHARED,                                     \
 	  "Raft leader heartbeat interval")                                                        \
 	X(store, NUMBER, election_ms, "300", 20, 60000, SHARED,                                    \
-	  "Raft election timeout, randomized between 1x and 2x; at least 3 * heartbeat_ms")        \
+	  "Minimum Raft election timeout; grows with measured delays; at least 3 * heartbeat_ms")  \
 	X(store, NUMBER, voters, "3", 1, 5, SHARED,                                                \
 	  "Target number of Raft voters: 1, 3 or 5")                                               \
 	X(store, FLAG, spread, "no", 0, 1, SHARED,                                                 \

@@ -427,7 +427,7 @@ static void handle_vote_released(struct node *n, const struct event *event, stru
 /* Mute the store long enough for its peers to notice and to hold more than one election. */
 static void mute_store(struct node *n, struct outbox *outbox)
 {
-	uint64_t election_max_us = (uint64_t)n->config->election_ms * 2 * 1000;
+	uint64_t election_max_us = store_status(n->store).election_timeout_us;
 
 	n->lifecycle.store_muted_until_us = n->now_us + DRILL_ELECTIONS * election_max_us;
 	outbox_log(outbox, LOG_LEVEL_WARN,

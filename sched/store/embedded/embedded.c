@@ -422,6 +422,7 @@ static struct store_status op_status(const struct store *store)
 	return (struct store_status){
 		.state = embedded_state(s),
 		.reason = embedded_leader_change_reason(s),
+		.election_timeout_us = raft_election_max_us(&s->raft),
 		.stats = embedded_stats(s),
 	};
 }

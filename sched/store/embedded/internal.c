@@ -60,8 +60,9 @@ static bool has_recent_leader(const struct embedded_store *s)
 {
 	const struct raft *r = &s->raft;
 
-	return raft_is_leader(r) || (!id_is_none(r->leader) &&
-				     r->leader_contact_us + 3 * r->cfg.election_max_us > s->now_us);
+	return raft_is_leader(r) ||
+	       (!id_is_none(r->leader) &&
+		r->leader_contact_us + 3 * raft_election_max_us(r) > s->now_us);
 }
 
 uint64_t embedded_quorum_lost_us(const struct embedded_store *s)
