@@ -238,6 +238,12 @@
 #define BATCH_MAX (512u << 10)
 /* All keys and values of the replicated state, which every scheduler holds in memory. */
 #define STATE_MAX (512u << 20)
+/* Backups in progress. Each keeps one version of the state in memory; more are refused. */
+#define BACKUPS_MAX 4u
+/* A backup is dropped when its client has requested nothing for this long. */
+#define BACKUP_IDLE_MS 30000u
+/* A backup chunk is closed above this size, so that encrypting it does not stall the event loop. */
+#define BACKUP_CHUNK_BYTES (128u << 10)
 /* Voters, learners and witnesses. The leader sends every batch to each. */
 #define STORE_REPLICAS_MAX 16u
 /* Nodes that the store tracks by address: all schedulers and some witness candidates. */

@@ -112,6 +112,7 @@ struct notification {
 			struct bytes batch; /* COMMIT, APPLIED: unencrypted */
 		} batch;
 		struct {
+			struct id id;
 			uint32_t uid;   /* the operator who started the generation */
 			struct id node; /* the node on which the command ran */
 			uint64_t wall_us;
