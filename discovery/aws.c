@@ -45,6 +45,7 @@ struct aws {
 	char next_token[NEXT_TOKEN_MAX + 1]; /* "" for the first page */
 	uint32_t task_count;                 /* task ids in `body` */
 	bool none_found;                     /* this poll has returned no address yet */
+	bool warned_of_profile;
 	struct url_builder url, headers, body;
 	char target[160];
 };
@@ -304,6 +305,18 @@ static void begin_list(struct aws *a, struct poller *poller)
 	send_action(a, poller);
 }
 
+/* Waits until a poll has ended, because `witan doctor` takes the first log line for the result. */
+static void warn_of_profile(struct aws *a, struct poller *poller)
+{
+	if (!a->config.has_profile || a->config.access_key_id[0] || a->warned_of_profile ||
+	    poller->state == POLLER_POLLING)
+		return;
+	a->warned_of_profile = true;
+	outbox_log(poller->outbox, LOG_LEVEL_WARN,
+		   "aws discovery ignores AWS_PROFILE and AWS_SHARED_CREDENTIALS_FILE, and uses "
+		   "the role of this pod, task or instance; to use a key, set AWS_ACCESS_KEY_ID");
+}
+
 static void begin_poll(void *context, struct poller *poller)
 {
 	struct aws *a = context;
@@ -315,6 +328,7 @@ static void begin_poll(void *context, struct poller *poller)
 	aws_identity_begin_poll(&a->identity);
 	if (aws_identity_resolve(&a->identity, poller))
 		begin_list(a, poller);
+	warn_of_profile(a, poller);
 }
 
 /* Start the DescribeTasks body. add_task appends to it and finish_page closes it. */
@@ -392,18 +406,12 @@ static void finish_page(struct aws *a, struct poller *poller, struct bytes next_
 	}
 }
 
-static void handle_response(void *context, struct poller *poller, struct fetch_response *response)
+static void handle_api_response(struct aws *a, struct poller *poller,
+				struct fetch_response *response)
 {
 	struct bytes values[FIELD_COUNT] = {{0}};
 	struct fetch_value value;
-	struct aws *a = context;
 
-	if (a->identity.step != AWS_READY) {
-		if (aws_identity_handle_response(&a->identity, poller, response) &&
-		    aws_identity_resolve(&a->identity, poller))
-			begin_list(a, poller);
-		return;
-	}
 	if (a->action == AWS_LIST_TASKS)
 		begin_task_list(a);
 	while (fetch_response_next(response, &value)) {
@@ -421,6 +429,18 @@ static void handle_response(void *context, struct poller *poller, struct fetch_r
 		send_action(a, poller);
 	else
 		handle_error(a, poller, response, values);
+}
+
+static void handle_response(void *context, struct poller *poller, struct fetch_response *response)
+{
+	struct aws *a = context;
+
+	if (a->identity.step == AWS_READY)
+		handle_api_response(a, poller, response);
+	else if (aws_identity_handle_response(&a->identity, poller, response) &&
+		 aws_identity_resolve(&a->identity, poller))
+		begin_list(a, poller);
+	warn_of_profile(a, poller);
 }
 
 static const char *describe_target(const void *context)

@@ -350,13 +350,6 @@ static enum aws_identity_step next_step(const struct aws_identity *a, uint64_t w
 
 bool aws_identity_resolve(struct aws_identity *a, struct poller *poller)
 {
-	if (a->config->has_profile && !a->config->access_key_id[0] && !a->warned_of_profile) {
-		a->warned_of_profile = true;
-		outbox_log(poller->outbox, LOG_LEVEL_WARN,
-			   "aws discovery ignores AWS_PROFILE and AWS_SHARED_CREDENTIALS_FILE, and "
-			   "uses the role of this pod, task or instance; to use a key, set "
-			   "AWS_ACCESS_KEY_ID");
-	}
 	if (a->config->access_key_id[0] && a->expires_wall_us == 0) {
 		poller_fail(poller,
 			    "invalid credentials in the environment; check AWS_ACCESS_KEY_ID, "

@@ -42,7 +42,6 @@ struct aws_identity {
 	enum aws_identity_step step;
 	bool uses_ecs; /* discovery lists tasks, and so needs a cluster */
 	bool has_task_metadata;
-	bool warned_of_profile;
 	char region[AWS_REGION_MAX + 1];
 	char cluster[AWS_SERVICE_MAX + 1];
 	char imds_token[AWS_NAME_MAX + 1];

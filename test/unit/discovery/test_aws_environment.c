@@ -116,9 +116,11 @@ static void ignored_profile_warns_once(void **state)
 {
 	(void)state;
 	START(REGION, "AWS_PROFILE=builds");
-	assert_true(cloudy_logged(&c, "AWS_PROFILE"));
+	assert_false(cloudy_logged(&c, "AWS_PROFILE"));
 	cloudy_answer(&c, OK, 500, "");
+	assert_true(cloudy_logged(&c, "AWS_PROFILE"));
 	assert_true(cloudy_wait(&c, 10 * SECOND));
+	cloudy_answer(&c, OK, 500, "");
 	assert_false(cloudy_logged(&c, "AWS_PROFILE"));
 }
 
