@@ -117,6 +117,7 @@ struct notification {
 			struct id node; /* the node on which the command ran */
 			uint64_t wall_us;
 			bool is_retirement; /* by retiring another, not by confirming a loss */
+			bool is_restore;    /* from a backup */
 			struct id retired;  /* the retired generation or store */
 			struct bytes text;
 		} generation;

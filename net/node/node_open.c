@@ -207,6 +207,8 @@ static void open_director(struct node *n, const struct node_options *options)
 		.worker_expiry_s = settings->worker_expiry_s,
 		.hold_timeout_s = settings->hold_timeout_s,
 		.preferred = settings->preferred,
+		.uid = options->uid,
+		.store_key = options->keyring->store_key,
 	};
 
 	config_fingerprint(settings, config.fingerprint);
