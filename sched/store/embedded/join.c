@@ -152,7 +152,7 @@ static void invite_nodes(struct embedded_store *s, struct outbox *outbox)
 		if (follower != NULL && id_is_none(known->voter) && follower->match_index > 0)
 			known->voter = follower->voter;
 		if (follower != NULL &&
-		    follower->last_contact_us + s->raft.cfg.election_max_us > s->now_us &&
+		    follower->last_contact_us + raft_election_max_us(&s->raft) > s->now_us &&
 		    !id_is_none(known->voter) && known->schema_version != 0)
 			continue;
 		if (!candidates[i].scheduler && i != witness && follower == NULL)

@@ -127,7 +127,7 @@ static bool has_spare(const struct embedded_store *s)
 			raft_find_progress_const(&s->raft, member->voter);
 
 		if (member->scheduler && !member->votes && follower != NULL &&
-		    !is_stopping(s, member->node) && raft_is_responsive(&s->raft, member->voter) &&
+		    !is_stopping(s, member->node) && raft_is_healthy(&s->raft, member->voter) &&
 		    standby_is_caught_up(s, follower))
 			return true;
 	}
@@ -150,7 +150,7 @@ static bool is_needed_for_quorum(const struct embedded_store *s, struct id node,
 
 		agrees[i] = !id_equal(member->node, node) && (heard || !heard_only) &&
 			    !(is_stopping(s, member->node) && has_spare(s)) &&
-			    raft_is_responsive(&s->raft, member->voter);
+			    raft_is_healthy(&s->raft, member->voter);
 	}
 	return !voters_have_quorum(&s->raft.voters, agrees);
 }

@@ -36,7 +36,8 @@ static bool is_caught_up(const struct embedded_store *s, struct id voter)
 
 	return follower != NULL && follower->match_index >= r->term_start_index &&
 	       follower->match_index + APPEND_ENTRIES_MAX >= log_last_index(&r->log) &&
-	       follower->last_contact_us + r->cfg.election_min_us > s->now_us;
+	       follower->last_contact_us + raft_election_min_us(r) > s->now_us &&
+	       raft_is_healthy(r, voter);
 }
 
 /* A new leader counts silence from its election, so gossip may know of an earlier start. */
@@ -50,8 +51,9 @@ static bool is_absent(const struct embedded_store *s, struct id node)
 
 		if (!id_equal(follower->node, node))
 			continue;
+		/* A disk counts as stalled only after a similar delay. */
 		if (raft_is_responsive(&s->raft, follower->voter))
-			return false;
+			return !raft_is_healthy(&s->raft, follower->voter);
 		since_us = follower->last_contact_us;
 	}
 	if (since_us == UINT64_MAX)
@@ -81,7 +83,7 @@ static struct membership_candidate candidate_from_gossip(const struct embedded_s
 	if (!candidate.scheduler && known->schema_version != 0 &&
 	    known->schema_version < schema_version)
 		candidate.alive = false;
-	candidate.responsive = raft_is_responsive(&s->raft, known->voter);
+	candidate.responsive = raft_is_healthy(&s->raft, known->voter);
 	candidate.expired = !candidate.alive && known->down_since_us != 0 &&
 			    s->now_us - known->down_since_us >= replace_after_us;
 	candidate.left = known->leaving || (left && !candidate.alive && !known->stopping);
@@ -101,7 +103,7 @@ static struct membership_candidate candidate_from_member(const struct embedded_s
 		.voter = member->voter,
 		.zone = "",
 		.scheduler = member->scheduler,
-		.responsive = raft_is_responsive(&s->raft, member->voter),
+		.responsive = raft_is_healthy(&s->raft, member->voter),
 		.expired = s->now_us - s->raft.leader_since_us >= replace_after_us};
 
 	/* Its machine is unknown, so treat it as unique. */
@@ -153,7 +155,7 @@ static bool has_responsive_quorum(const struct embedded_store *s, const struct v
 	bool agrees[STORE_REPLICAS_MAX];
 
 	for (uint32_t i = 0; i < next->count; i++)
-		agrees[i] = raft_is_responsive(&s->raft, next->members[i].voter);
+		agrees[i] = raft_is_healthy(&s->raft, next->members[i].voter);
 	return voters_have_quorum(next, agrees);
 }
 
@@ -306,7 +308,7 @@ static bool has_transfer_target(const struct embedded_store *s)
 
 	for (uint32_t i = 0; i < set->count; i++)
 		if (set->members[i].votes && set->members[i].scheduler &&
-		    raft_is_responsive(&s->raft, set->members[i].voter))
+		    raft_is_healthy(&s->raft, set->members[i].voter))
 			return true;
 	return false;
 }

@@ -22,9 +22,9 @@ struct membership_candidate {
 	bool scheduler;
 	bool self;
 	bool alive;
-	bool responsive;  /* answers AppendEntries */
+	bool responsive;  /* answers AppendEntries, and its disk is not stalled */
 	bool caught_up;   /* close enough to the leader's log to be promoted */
-	bool absent;      /* a member that has been silent for longer than a restart takes */
+	bool absent;      /* a member that has been unresponsive for longer than a restart takes */
 	bool expired;     /* dead for longer than replace_after_ms */
 	bool left;        /* left permanently: remove it at once */
 	bool must_demote; /* stops while needed for quorum: make it a learner at once */

@@ -440,6 +440,19 @@ static void failed_voter_is_replaced_within_15_s(void **state)
 	end(w);
 }
 
+static void voter_with_a_hung_disk_is_replaced(void **state)
+{
+	struct world *w = settled_at(226, 4, 4, 0);
+	uint32_t hung = some(w, true), spare = some(w, false);
+
+	(void)state;
+	w->node[hung].lane_us = w->now + 60000 * MS;
+	story_commit(w, 0, 1);
+	world_run(w, 15000 * MS);
+	assert_true(votes(w, spare) && !votes(w, hung));
+	end(w);
+}
+
 static void rolling_restart_moves_no_vote(void **state)
 {
 	struct world *w = settled_at(221, 4, 4, 0);
@@ -677,6 +690,7 @@ int main(void)
 		cmocka_unit_test(without_a_leader_a_vote_is_not_given_up_and_nobody_waits_for_ever),
 		cmocka_unit_test(who_has_no_vote_is_told_so_at_once),
 		cmocka_unit_test(failed_voter_is_replaced_within_15_s),
+		cmocka_unit_test(voter_with_a_hung_disk_is_replaced),
 		cmocka_unit_test(rolling_restart_moves_no_vote),
 		cmocka_unit_test(removal_moves_the_vote_at_once),
 		cmocka_unit_test(new_leader_does_not_count_on_a_dead_voter),
