@@ -304,7 +304,8 @@ static void keep_unreplaced_voters(const struct planner *p, struct selection *se
 			set_vote(selection, i, true);
 }
 
-/* Give the votes of absent members to caught-up schedulers. Returns true if any moved. */
+/* Give the votes of absent members to caught-up learners, but not a scheduler's vote to a witness.
+ * Returns true if any moved. */
 static bool replace_absent_voters(const struct planner *p, struct selection *selection)
 {
 	bool moved = false;
@@ -315,7 +316,7 @@ static bool replace_absent_voters(const struct planner *p, struct selection *sel
 		if (!selection->votes[out] || !is_absent(p, out))
 			continue;
 		set_vote(selection, out, false);
-		in = best_to_add(p, selection, true);
+		in = best_to_add(p, selection, p->current->members[out].scheduler);
 		set_vote(selection, in == VOTERS_NONE ? out : in, true);
 		moved |= !selection->votes[out];
 	}
@@ -396,8 +397,8 @@ static void add_learners(const struct planner *p, struct voters *next)
 	}
 }
 
-/* True for a learner that is stale, expired, cloned or has left, and for a surplus witness. Dead
- * learners also go when the configuration is full, so that they never keep a new scheduler out. */
+/* True for a learner that is stale, expired, cloned or has left, and for a surplus witness that has
+ * caught up. Absent ones also go when the configuration is full, to make room for a new scheduler. */
 static bool is_unneeded_learner(const struct planner *p, const struct raft_member *member,
 				uint32_t slot)
 {
@@ -408,15 +409,17 @@ static bool is_unneeded_learner(const struct planner *p, const struct raft_membe
 	if (is_self(p, slot))
 		return false;
 	if (p->current->count == STORE_REPLICAS_MAX && candidate != NULL && candidate->absent &&
-	    !candidate->alive)
+	    !(candidate->alive && member->scheduler))
 		return true;
 	return is_stale(p, slot) ||
 	       (candidate != NULL &&
 		(candidate->expired || candidate->left || candidate->cloned)) ||
-	       (!member->scheduler && !is_chosen_witness);
+	       (!member->scheduler && !is_chosen_witness &&
+		(candidate == NULL || candidate->caught_up));
 }
 
-/* Build the configuration. A scheduler that loses its vote stays as a learner if it can return. */
+/* Build the configuration. A scheduler that loses its vote stays as a learner if it can return. So
+ * does an absent witness, which would otherwise keep campaigning after its return. */
 static void apply_selection(const struct planner *p, const struct selection *selection,
 			    struct voters *next)
 {
@@ -428,7 +431,7 @@ static void apply_selection(const struct planner *p, const struct selection *sel
 			      (candidate->left || candidate->cloned || candidate->expired);
 
 		if (member.votes && !selection->votes[i] &&
-		    (leaves || is_stale(p, i) || !member.scheduler))
+		    (leaves || is_stale(p, i) || (!member.scheduler && !is_absent(p, i))))
 			continue;
 		member.votes = selection->votes[i];
 		voters_add(next, member);
@@ -487,7 +490,8 @@ static bool is_current_voter(const struct planner *p, const struct membership_ca
 /* True for a voter that stays, and for a scheduler that could soon vote. */
 static bool is_expected_voter(const struct planner *p, const struct membership_candidate *candidate)
 {
-	if (candidate->left || candidate->must_demote || candidate->expired)
+	if (candidate->left || candidate->must_demote || candidate->expired ||
+	    (candidate->absent && !candidate->scheduler))
 		return false;
 	return is_current_voter(p, candidate) ||
 	       (candidate->scheduler && candidate->alive && !candidate->stopping);
@@ -506,7 +510,8 @@ static bool has_own_machine(const struct planner *p, const struct membership_can
 static bool may_witness(const struct planner *p, const struct membership_candidate *candidate)
 {
 	if (candidate->scheduler || !candidate->alive || candidate->expired || candidate->left ||
-	    candidate->must_demote || candidate->stopping || is_current_voter(p, candidate))
+	    candidate->must_demote || candidate->stopping || candidate->absent ||
+	    is_current_voter(p, candidate))
 		return false;
 	return has_own_machine(p, candidate) || (p->single_machine && !p->policy.spread);
 }

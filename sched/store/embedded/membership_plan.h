@@ -3,8 +3,8 @@
  *
  * The voters should include two schedulers. After that the planner prefers distinct machines, then
  * schedulers over witnesses, then distinct zones. A node that left or was cloned loses its vote at
- * once. One that is dead or lost its WAL keeps the vote until there is a replacement. An absent
- * voter can be replaced by a scheduler, and an expired one also by a witness. */
+ * once. One that is dead or lost its WAL keeps the vote until there is a replacement. A witness
+ * replaces a scheduler only once that has expired. */
 #ifndef SCHED_STORE_EMBEDDED_MEMBERSHIP_PLAN_H
 #define SCHED_STORE_EMBEDDED_MEMBERSHIP_PLAN_H
 

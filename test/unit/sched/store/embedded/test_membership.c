@@ -453,6 +453,22 @@ static void voter_with_a_hung_disk_is_replaced(void **state)
 	end(w);
 }
 
+static void failed_witness_is_replaced_and_learns_of_it(void **state)
+{
+	struct world *w = settled_at(227, 4, 2, 0);
+	uint32_t failed = votes(w, 2) ? 2 : 3, other = failed == 2 ? 3 : 2;
+
+	(void)state;
+	world_kill(w, failed);
+	world_run(w, 15000 * MS);
+	assert_true(votes(w, other));
+	world_up(w, failed);
+	world_run(w, 5000 * MS);
+	assert_false(sits(w, failed));
+	assert_false(raft_is_voter(raft_of(w, failed)));
+	end(w);
+}
+
 static void rolling_restart_moves_no_vote(void **state)
 {
 	struct world *w = settled_at(221, 4, 4, 0);
@@ -691,6 +707,7 @@ int main(void)
 		cmocka_unit_test(who_has_no_vote_is_told_so_at_once),
 		cmocka_unit_test(failed_voter_is_replaced_within_15_s),
 		cmocka_unit_test(voter_with_a_hung_disk_is_replaced),
+		cmocka_unit_test(failed_witness_is_replaced_and_learns_of_it),
 		cmocka_unit_test(rolling_restart_moves_no_vote),
 		cmocka_unit_test(removal_moves_the_vote_at_once),
 		cmocka_unit_test(new_leader_does_not_count_on_a_dead_voter),
