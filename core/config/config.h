@@ -184,7 +184,7 @@ enum { PLAIN = 0, SHARED = 1, RELOAD = 2, SECRET = 4 };
 	X(store, FLAG, spread, "no", 0, 1, SHARED,                                                 \
 	  "Never put two voters on one machine; no: allow it if there are too few machines")       \
 	X(store, NUMBER, replace_after_s, "600", 1, 86400, SHARED,                                 \
-	  "Time until a dead replica is dropped, and a witness may take its vote")                 \
+	  "Time until a dead replica is dropped, and a witness may replace a scheduler")           \
 	X(store, NUMBER, confirm_after_s, "30", 0, 86400, PLAIN,                                   \
 	  "Time without a quorum before `witan director confirm-loss` is allowed")                 \
 	X(store, CHOICE, on_stop, "auto", 0, 0, RELOAD,                                            \
