@@ -1,4 +1,4 @@
-/* `witan store`: the status of each scheduler's replica, and split-brain resolution. */
+/* `witan store`: the status of each scheduler's replica, split-brain resolution and backups. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -7,6 +7,8 @@
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
 #include "cli/cmd/recovery.h"
+#include "cli/cmd/store_backup.h"
+#include "cli/cmd/store_restore.h"
 #include "cli/format/listing_reader.h"
 #include "core/base/must.h"
 #include "core/proto/listing.h"
@@ -151,7 +153,39 @@ static int run_retire(struct command_context *ctx)
 	return recovery_confirm(ctx, RPC_RETIRE);
 }
 
+static const struct command_option restore_options[] = {
+	{.name = "--check", .help = "Only verify the file and the key"},
+	{0},
+};
+
 static const struct command subcommands[] = {
+	{
+		.name = "backup",
+		.summary = "Save the cluster state to a file",
+		.description = "Runs on any node of a cluster that has a director. The file is "
+			       "encrypted and has every change acknowledged before the command "
+			       "began. Keep a copy of the keyring too: a restore needs it.",
+		.arguments = {{.name = "FILE",
+			       .help = "Replaced only once the backup is complete",
+			       .kind = VALUE_FILE}},
+		.examples = {"sudo witan store backup /var/backups/witan.backup"},
+		.run = store_backup_run,
+	},
+	{
+		.name = "restore",
+		.summary = "Start a new generation from a backup",
+		.description = "Run this on one fresh machine that has the cluster's keyring, then "
+			       "start its scheduler. Every node of the original cluster that it "
+			       "reaches switches to the restored state, so rehearse only on an "
+			       "isolated network.",
+		.arguments = {{.name = "FILE",
+			       .help = "Written by `witan store backup`",
+			       .kind = VALUE_FILE}},
+		.options = {restore_options, yes_options},
+		.examples = {"sudo witan store restore witan.backup",
+			     "sudo witan store restore --check witan.backup"},
+		.run = store_restore_run,
+	},
 	{
 		.name = "retire",
 		.summary = "Resolve a split brain by retiring one side",
@@ -171,7 +205,7 @@ static const struct command subcommands[] = {
 
 const struct command store_command = {
 	.name = "store",
-	.summary = "Show replica status, or resolve a split brain",
+	.summary = "Show replicas, back up, restore, or resolve a split brain",
 	.description =
 		"Without a subcommand, shows for each scheduler its side, the director of that "
 		"side, the numbers of waiting, running and ended jobs, the last log entry and the "

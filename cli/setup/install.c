@@ -135,6 +135,20 @@ int install_create_files(const struct install *install, const struct keyring *ri
 	return code;
 }
 
+int install_prepare_restore(const struct install *install)
+{
+	struct stat st;
+
+	/* This fails on a read-only mount, where the keyring's permissions are set elsewhere. */
+	if (lstat(install->keyring_path, &st) == 0 && S_ISREG(st.st_mode) && st.st_uid == 0 &&
+	    st.st_gid == 0 && install->group != 0 &&
+	    chown(install->keyring_path, 0, install->group) == 0)
+		(void)chmod(install->keyring_path, 0640);
+	if (stat(install->data_dir, &st) == 0 && (st.st_uid != 0 || geteuid() != 0))
+		return EXIT_OK;
+	return make_directory(install->data_dir, 0750, install->user, install->group);
+}
+
 static enum err write_flag_settings(struct buffer *text, const struct config *c)
 {
 	for (enum setting_id id = 0; id < SETTING_COUNT; id++) {

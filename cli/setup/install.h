@@ -29,6 +29,9 @@ int install_locate(struct install *install, const struct config *c, const char *
  * new keyring, `is_founder` allows this machine to bootstrap the store. */
 int install_create_files(const struct install *install, const struct keyring *ring,
 			 bool is_founder);
+/* Create the data directory, and let the unit's user read a keyring that root has copied in. Does
+ * nothing to a data directory that belongs to another user. */
+int install_prepare_restore(const struct install *install);
 /* Write the role, the seeds (unless NULL) and every setting given as a flag to the configuration
  * file. Sets `changed` if the file differs from before. */
 int install_configure(const struct install *install, const struct config *c, const char *role,

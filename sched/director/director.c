@@ -11,6 +11,7 @@
 #include "sched/director/control/arrays.h"
 #include "sched/director/control/assign.h"
 #include "sched/director/control/attach.h"
+#include "sched/director/control/backup.h"
 #include "sched/director/control/calendar_runner.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/deferred_actions.h"
@@ -88,6 +89,7 @@ void director_close(struct director *d)
 		return;
 	reports_drop_deferred(d);
 	admission_fini(d);
+	backup_fini(d);
 	deferred_actions_fini(d);
 	job_lookup_fini(d);
 	job_watch_fini(d);
@@ -125,6 +127,7 @@ static void handle_notification(struct director *d, const struct event *event,
 		apply_snapshot(d, outbox);
 		break;
 	case NOTIFY_FENCED:
+		backup_fence_done(d, notification->batch.token, notification->batch.err, outbox);
 		leases_fence_done(d, notification->batch.token, notification->batch.err, outbox);
 		job_lookup_fence_done(d, notification->batch.token, notification->batch.err,
 				      outbox);
@@ -238,11 +241,13 @@ static void start_requested_fence(struct director *d, struct outbox *outbox)
 		return;
 	leases_fence_started(d, token);
 	job_lookup_fence_started(d, token);
+	backup_fence_started(d, token);
 }
 
 void director_turn(struct director *d, uint64_t now_us, uint64_t wall_us, struct outbox *outbox)
 {
 	update_clock(d, now_us, wall_us);
+	backup_turn(d, outbox);
 	if (!d->serving) {
 		failover_turn(d, outbox);
 		return;
@@ -274,7 +279,7 @@ static uint64_t earlier(uint64_t a_us, uint64_t b_us)
 
 uint64_t director_deadline_us(const struct director *d)
 {
-	uint64_t deadline_us = failover_deadline_us(d);
+	uint64_t deadline_us = earlier(failover_deadline_us(d), backup_deadline_us(d));
 
 	if (!d->serving)
 		return deadline_us;

@@ -44,7 +44,7 @@ struct director_config {
 	uint64_t seed;
 	uint32_t schema_version;  /* highest supported; default SCHEMA_LATEST */
 	uint32_t uid;             /* the user that this node runs as */
-	const uint8_t *store_key; /* encrypts backups, which are refused without it; borrowed */
+	const uint8_t *store_key; /* encrypts backups; borrowed */
 
 	uint32_t lease_ms;         /* default 60 s */
 	uint32_t restart_grace_ms; /* lease during an agent restart; default 90 s */

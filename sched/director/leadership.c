@@ -6,6 +6,7 @@
 #include "sched/director/control/admission.h"
 #include "sched/director/control/announce.h"
 #include "sched/director/control/attach.h"
+#include "sched/director/control/backup.h"
 #include "sched/director/control/calendar_runner.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/deferred_actions.h"
@@ -53,6 +54,7 @@ void leadership_stop(struct director *d, const char *reason, struct outbox *outb
 	commit_roll_back_all(d, outbox);
 	reports_drop_deferred(d);
 	admission_stop(d, outbox);
+	backup_stop(d, outbox);
 	deferred_actions_stop(d, outbox);
 	job_lookup_stop(d, outbox);
 	job_watch_stop(d, outbox);

@@ -227,6 +227,14 @@ static uint32_t next_attempt_number(struct job *job)
 	return ++*last;
 }
 
+void job_skip_attempts(struct job *job, uint32_t number)
+{
+	uint32_t *last = job->is_step_view ? &job->last_attempt : &job->attempt;
+
+	if (*last < number)
+		*last = number;
+}
+
 void job_assign(struct job *job, struct id worker, uint64_t worker_boot, uint64_t stamp_us)
 {
 	must(!id_is_none(worker));

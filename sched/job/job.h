@@ -95,6 +95,8 @@ void job_submit(struct job *job);
 void job_release(struct job *job);
 /* Queue a scheduled job. */
 void job_mark_due(struct job *job);
+/* Make the next attempt number greater than `number`. Call directly before job_assign(). */
+void job_skip_attempts(struct job *job, uint32_t number);
 /* Start a new attempt on `worker`. The job must be queued. */
 void job_assign(struct job *job, struct id worker, uint64_t worker_boot, uint64_t stamp_us);
 /* Undo an assignment whose attempt never started. */

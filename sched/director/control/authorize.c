@@ -17,6 +17,13 @@ const char *authorize_change(uint32_t uid, uint32_t owner_uid)
 	return NULL;
 }
 
+const char *authorize_backup(uint32_t uid, uint32_t director_uid)
+{
+	if (uid != ROOT_UID && uid != director_uid)
+		return "only root and the director's own user may take one; use sudo";
+	return NULL;
+}
+
 const char *authorize_worker_leave(struct id sender, struct id worker)
 {
 	if (!id_equal(sender, worker))

@@ -33,6 +33,10 @@ const char *authorize_job_spec(const struct job_spec *spec, uint32_t author_uid)
 /* Only its owner and root may change or remove an existing service or calendar entry. */
 const char *authorize_change(uint32_t uid, uint32_t owner_uid);
 
+/* A backup holds every job's secrets. Only root and the user that the director runs as may take
+ * one; both can read the store's files anyway. */
+const char *authorize_backup(uint32_t uid, uint32_t director_uid);
+
 /* Only a worker's own node may announce that it is leaving the cluster. */
 const char *authorize_worker_leave(struct id sender, struct id worker);
 

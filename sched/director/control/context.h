@@ -12,6 +12,7 @@
 #include "sched/director/control/admission.h"
 #include "sched/director/control/announce.h"
 #include "sched/director/control/assign.h"
+#include "sched/director/control/backup.h"
 #include "sched/director/control/calendar_runner.h"
 #include "sched/director/control/deferred_actions.h"
 #include "sched/director/control/failover.h"
@@ -63,6 +64,7 @@ struct director {
 	struct admission_state admission;
 	struct announce_state announce;
 	struct assign_state assign;
+	struct backup_state backup;
 	struct job_attempts_state job_attempts;
 	struct calendar_runner_state calendar_runner;
 	struct deferred_actions deferred_actions;

@@ -116,10 +116,15 @@ void failover_handle_generation(struct director *d, const struct notification *n
 	enum err err;
 
 	d->failover.retired_store = notification->generation.retired;
+	d->failover.generation_id = notification->generation.id;
+	d->failover.restored_us =
+		notification->generation.is_restore ? notification->generation.wall_us : 0;
 	if (!d->serving || kv_get(d->map, state_key_bytes(&key), &value) == OK)
 		return;
 	snprintf(record.action, sizeof(record.action), "%s",
-		 notification->generation.is_retirement ? "store retire" : "confirm-loss");
+		 notification->generation.is_restore      ? "store restore"
+		 : notification->generation.is_retirement ? "store retire"
+							  : "confirm-loss");
 	snprintf(record.text, sizeof(record.text), "%.*s", (int)notification->generation.text.len,
 		 (const char *)notification->generation.text.data);
 	batch = pending_batches_current(&d->batches);

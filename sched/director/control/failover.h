@@ -78,6 +78,8 @@ struct failover_state {
 	bool split_brain;
 	/* Workers may attach while they still hold attempts of this store. */
 	struct id retired_store;
+	struct id generation_id; /* none in generation 1 */
+	uint64_t restored_us; /* wall-clock time of the restore that began the generation, or 0 */
 };
 
 /* Whether new attempts may be assigned. */

@@ -8,10 +8,35 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/leases.h"
 #include "sched/director/control/txn.h"
+#include "sched/job/codec.h"
+#include "sched/job/state_key.h"
 
 void job_attempts_reset(struct director *d)
 {
 	d->job_attempts.backoff_check_us = 0;
+}
+
+/* A restored job may have had further attempts after the backup. A worker that remembers one would
+ * take a new attempt with the same number for a duplicate, so each generation has its own range. */
+static void skip_forgotten_attempts(struct director *d, struct job *job)
+{
+	enum { ATTEMPTS_PER_GENERATION = 1000 };
+	uint64_t submitted_us = job->submitted_us;
+
+	if (d->failover.restored_us == 0)
+		return;
+	if (job_is_element(job)) { /* it may have existed before, under the same id */
+		struct state_key key = state_key_job(job->array_id);
+		struct bytes record;
+		struct job array;
+
+		if (kv_get(d->map, state_key_bytes(&key), &record) == OK &&
+		    job_decode(record, &array) == OK)
+			submitted_us = array.submitted_us;
+	}
+	if (submitted_us < d->failover.restored_us)
+		job_skip_attempts(job, (uint32_t)(d->fence.epoch.generation - 1) *
+					       ATTEMPTS_PER_GENERATION);
 }
 
 struct pending_batch *job_attempts_assign(struct director *d, struct job_entry *entry,
@@ -19,6 +44,7 @@ struct pending_batch *job_attempts_assign(struct director *d, struct job_entry *
 {
 	struct pending_batch *batch;
 
+	skip_forgotten_attempts(d, job);
 	job_assign(job, worker->id, worker->boot, txn_stamp(d));
 	batch = txn_stage_job(d, entry, job);
 	if (job_entry_root(entry)->pending_submit)

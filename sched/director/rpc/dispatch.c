@@ -5,6 +5,7 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/rpc/audit_log.h"
+#include "sched/director/rpc/backup.h"
 #include "sched/director/rpc/calendar.h"
 #include "sched/director/rpc/drill.h"
 #include "sched/director/rpc/explain.h"
@@ -52,6 +53,7 @@ static request_handler *const handlers[] = {
 	[RPC_SWITCH_OVER] = rpc_handle_switchover,
 	[RPC_DRILL] = rpc_handle_drill,
 	[RPC_AUDIT] = rpc_handle_audit,
+	[RPC_BACKUP] = rpc_handle_backup,
 };
 
 void rpc_dispatch_request(struct director *d, const struct event *event, struct outbox *outbox)

@@ -65,6 +65,8 @@ static void notify_generation(struct embedded_store *s, struct outbox *outbox)
 
 	if (gen->number <= 1)
 		return;
+	notification.generation.id = gen->id;
+	notification.generation.is_restore = gen->base_index == 0;
 	notification.generation.uid = gen->uid;
 	notification.generation.node = gen->node;
 	notification.generation.wall_us = gen->wall_us;

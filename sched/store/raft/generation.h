@@ -37,7 +37,8 @@ struct generation {
 	/* The parent first, then any retired generations, then the parent's ancestors. */
 	struct id ancestors[GENERATION_ANCESTORS_MAX];
 	struct voters voters; /* the survivors */
-	/* End of the confirming node's log. Acknowledged entries after it may be missing. */
+	/* End of the confirming node's log. Acknowledged entries after it may be missing. 0 after
+	 * a restore from a backup. */
 	uint64_t base_index;
 	uint64_t base_term;
 	struct id node; /* where it was confirmed */

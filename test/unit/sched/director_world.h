@@ -601,11 +601,14 @@ static void world_fail_over(struct world *w)
 	world_lead(w, next);
 }
 
+static const uint8_t world_store_key[32] = {1};
+
 static struct director *world_director(struct world *w, uint8_t n, uint32_t jobs_max)
 {
 	struct director_config config = {.self = world_id((uint8_t)(0xd0 + n)),
 					 .boot = 1,
 					 .seed = 7,
+					 .store_key = world_store_key,
 					 .lease_ms = LEASE_MS,
 					 .jobs_max = jobs_max,
 					 .history_max = w->history_max,

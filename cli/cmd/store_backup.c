@@ -1,0 +1,125 @@
+/* `witan store backup`: downloads a backup from the director, which encrypts it. */
+#include "cli/cmd/store_backup.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <libgen.h>
+#include <limits.h>
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "cli/base/prompt.h"
+#include "core/base/must.h"
+#include "sched/api/backup.h"
+
+#define TRIES_MAX      10u /* enough to outlast an election */
+#define RETRY_DELAY_MS 500
+
+struct download {
+	struct client *client;
+	const char *path;
+	FILE *file; /* temporary, next to `path` */
+	struct backup_request next;
+};
+
+static int fail_write(const char *path)
+{
+	return fail(errno == EACCES ? EXIT_DENIED : EXIT_ERROR, "cannot write %s: %s", path,
+		    strerror(errno));
+}
+
+static int request_chunk(struct download *d, struct bytes *body)
+{
+	struct buffer arguments;
+
+	buffer_init(&arguments, FRAME_MAX);
+	enum err err = backup_request_encode(&d->next, &arguments);
+	must(err == OK);
+	int code = client_call(d->client, RPC_BACKUP, id_none, buffer_bytes(&arguments),
+			       BACKUP_IDLE_MS, body);
+	buffer_fini(&arguments);
+	return code;
+}
+
+static int download(struct download *d)
+{
+	struct backup_response chunk = {0};
+	uint32_t tries = 0;
+
+	while (!chunk.is_last) {
+		struct bytes body;
+		int code = request_chunk(d, &body);
+
+		if (*d->client->interrupted)
+			return fail(EXIT_INTERRUPTED, "interrupted; %s was not written", d->path);
+		if (code == EXIT_NO_DIRECTOR && ++tries < TRIES_MAX) {
+			if (fseek(d->file, 0, SEEK_SET) != 0 || ftruncate(fileno(d->file), 0) != 0)
+				return fail_write(d->path);
+			d->next = (struct backup_request){0};
+			poll(NULL, 0, RETRY_DELAY_MS);
+			continue;
+		}
+		if (code != EXIT_OK)
+			return fail(code, "cannot take a backup: %s%s", d->client->error,
+				    code == EXIT_USAGE ? "; upgrade this node and the director"
+						       : "");
+		if (backup_response_decode(body, &chunk) != OK || chunk.data.len == 0)
+			return fail_bad_response();
+		if (fwrite(chunk.data.data, chunk.data.len, 1, d->file) != 1)
+			return fail_write(d->path);
+		d->next.session = chunk.session;
+		d->next.offset += chunk.data.len;
+	}
+	return fflush(d->file) == 0 && fsync(fileno(d->file)) == 0 ? EXIT_OK : fail_write(d->path);
+}
+
+static int rename_durably(const char *from, const char *to)
+{
+	char copy[PATH_MAX];
+
+	snprintf(copy, sizeof(copy), "%s", to);
+	int dir_fd = open(dirname(copy), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (dir_fd < 0)
+		return fail_write(to);
+	int code = rename(from, to) == 0 && fsync(dir_fd) == 0 ? EXIT_OK : fail_write(to);
+	close(dir_fd);
+	return code;
+}
+
+int store_backup_run(struct command_context *ctx)
+{
+	struct download d = {.client = ctx->client, .path = ctx->line->arguments[0]};
+	char temp[PATH_MAX];
+	struct stat st;
+
+	/* The rename would replace a device or a link, instead of writing to it. */
+	if (!strcmp(d.path, "-") || (lstat(d.path, &st) == 0 && !S_ISREG(st.st_mode)))
+		return fail(EXIT_USAGE, "cannot write a backup to %s: not a regular file", d.path);
+	if ((size_t)snprintf(temp, sizeof(temp), "%s.part-XXXXXX", d.path) >= sizeof(temp))
+		return fail(EXIT_USAGE, "the file name is too long");
+	int code = command_connect(ctx);
+	if (code != EXIT_OK)
+		return code;
+	d.client->interrupted = prompt_catch_interrupts();
+	int fd = mkostemp(temp, O_CLOEXEC); /* mode 0600 */
+	if (fd < 0)
+		return fail_write(d.path);
+	d.file = fdopen(fd, "w");
+	must(d.file);
+	code = download(&d);
+	if (fclose(d.file) != 0 && code == EXIT_OK)
+		code = fail_write(d.path);
+	if (code == EXIT_OK)
+		code = rename_durably(temp, d.path);
+	if (code != EXIT_OK) {
+		unlink(temp);
+		return code;
+	}
+	printf("wrote %s (%" PRIu64 " bytes); restoring it needs this cluster's keyring\n", d.path,
+	       d.next.offset);
+	return EXIT_OK;
+}

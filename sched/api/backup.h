@@ -1,0 +1,27 @@
+/* Director API for backups. RPC_BACKUP: [session, offset] -> [session, is_last, data].
+ *
+ * The client starts with session 0 and concatenates the responses into a backup file
+ * (sched/state/backup_file.h). Each chunk is sent once: after an error the client starts over. */
+#ifndef SCHED_API_BACKUP_H
+#define SCHED_API_BACKUP_H
+
+#include "core/base/bytes.h"
+
+struct backup_request {
+	uint64_t session;
+	uint64_t offset; /* bytes received so far */
+};
+
+struct backup_response {
+	uint64_t session;
+	bool is_last;
+	struct bytes data; /* borrowed */
+};
+
+MUST_USE enum err backup_request_encode(const struct backup_request *request, struct buffer *out);
+MUST_USE enum err backup_request_decode(struct bytes body, struct backup_request *out);
+MUST_USE enum err backup_response_encode(const struct backup_response *response,
+					 struct buffer *out);
+MUST_USE enum err backup_response_decode(struct bytes body, struct backup_response *out);
+
+#endif

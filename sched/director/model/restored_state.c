@@ -1,0 +1,69 @@
+/* Adjustments to the map from a backup. */
+#include "sched/director/model/restored_state.h"
+
+#include "sched/job/codec.h"
+#include "sched/job/parallel_steps.h"
+#include "sched/job/state_key.h"
+#include "sched/state/schema_version.h"
+
+/* If the agent that was assigned an attempt does not have it, a director concludes that the
+ * assignment never arrived, and repeats it. After a restore, the attempt may instead have ended
+ * long ago. Without the agent's boot number it counts as lost, and on_lost decides. */
+static enum err clear_worker_boots(struct bytes record, struct buffer *out)
+{
+	struct parallel_step steps[STEPS_MAX];
+	struct buffer block;
+	struct job job;
+	enum err err = job_decode(record, &job);
+
+	if (err != OK)
+		return err;
+	buffer_init(&block, PARALLEL_STEPS_SIZE_MAX);
+	job.worker_boot = 0;
+	if (job.parallel_steps.len > 0) {
+		uint32_t count = parallel_steps_list(&job, steps);
+
+		for (uint32_t i = 0; i < count; i++)
+			steps[i].worker_boot = 0;
+		job.parallel_steps =
+			parallel_steps_encode(job.restart_pending, steps, count, &block);
+	}
+	err = job_encode(&job, out);
+	buffer_fini(&block);
+	return err;
+}
+
+static enum err prepare_jobs(struct kv *map)
+{
+	struct bytes key = state_key_prefix(STATE_JOB), value, name;
+	struct state_key current;
+	struct buffer record;
+	enum err err = OK;
+
+	buffer_init(&record, JOB_RECORD_MAX);
+	while (err == OK && kv_next(map, key, &key, &value) == OK &&
+	       state_key_kind(key, &name) == STATE_JOB) {
+		/* The write invalidates the map's copy of the key. */
+		memcpy(current.data, key.data, key.len);
+		current.len = key.len;
+		key = state_key_bytes(&current);
+		buffer_clear(&record);
+		/* One unreadable job must not prevent a restore; it is kept as it is. */
+		if (clear_worker_boots(value, &record) == OK)
+			err = kv_put(map, key, buffer_bytes(&record));
+	}
+	buffer_fini(&record);
+	return err;
+}
+
+enum err restored_state_prepare(struct kv *map)
+{
+	struct state_key role = state_key_role(), held = state_key_held();
+	struct bytes unknown;
+
+	if (schema_version_read(map) > SCHEMA_LATEST || state_key_find_unknown(map, &unknown))
+		return ERR_VERSION;
+	kv_delete(map, state_key_bytes(&role));
+	kv_delete(map, state_key_bytes(&held));
+	return prepare_jobs(map);
+}

@@ -1,0 +1,32 @@
+/* Request handler for backups. */
+#include "sched/director/rpc/backup.h"
+
+#include "sched/director/control/authorize.h"
+#include "sched/director/control/backup.h"
+#include "sched/director/control/context.h"
+#include "sched/director/control/reply.h"
+#include "sched/director/control/txn.h"
+
+void rpc_handle_backup(struct director *d, const struct rpc_request *request,
+		       const struct reply_target *reply, struct outbox *outbox)
+{
+	const char *denial = authorize_backup(request->uid, d->config.uid);
+	struct backup_request args;
+
+	if (backup_request_decode(request->arguments, &args) != OK) {
+		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
+	} else if (denial) {
+		reply_refuse(d, reply, EXIT_DENIED, denial, outbox);
+	} else if (args.session != 0) {
+		if (!backup_continue(d, &args, reply, outbox))
+			reply_refuse(d, reply, EXIT_NO_DIRECTOR,
+				     "the backup timed out or the director changed; try again",
+				     outbox);
+	} else if (backup_begin(d, reply)) {
+		txn_audit(d, pending_batches_current(&d->batches), request->uid, reply->peer.id,
+			  "store backup", "");
+	} else {
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR,
+			     "too many backups are in progress; try again in a minute", outbox);
+	}
+}

@@ -1,0 +1,58 @@
+/* The backup file: one version of the replicated map, independent of any store back end.
+ *
+ *     header   "witanbak" | version 4 | key fingerprint 16 | BLAKE2b-128 of those
+ *     record   length 4 | nonce 24 | XChaCha20-Poly1305 of msgpack; `length` counts from the nonce
+ *
+ *     first record   [store, generation number, generation id, wall_us, row count]
+ *     the others     key, value, key, value, ... as bins, until the row count is reached
+ *
+ * The keys are derived from the store key. A record's associated data is the previous nonce, and
+ * its nonce is a keyed hash of that and its plaintext. Records therefore cannot be dropped,
+ * reordered or mixed with those of another backup, and writing needs no randomness. */
+#ifndef SCHED_STATE_BACKUP_FILE_H
+#define SCHED_STATE_BACKUP_FILE_H
+
+#include "core/base/id.h"
+#include "sched/state/kv.h"
+
+#define BACKUP_NONCE_LEN 24u
+
+/* Where and when a backup was taken. */
+struct backup_origin {
+	struct id store;
+	uint64_t generation;
+	struct id generation_id; /* the store id in generation 1 */
+	uint64_t wall_us;
+};
+
+struct backup_cipher {
+	const uint8_t *store_key;        /* 32 bytes, borrowed */
+	uint8_t nonce[BACKUP_NONCE_LEN]; /* of the previous record; zeros at first */
+};
+
+/* Both functions append to `out`. What one call appends fits in a frame. */
+
+/* Start a file that will hold all of `rows`. */
+void backup_write_header(struct backup_cipher *cipher, const struct backup_origin *origin,
+			 const struct kv *rows, struct buffer *out);
+/* Move about BACKUP_CHUNK_BYTES out of `rows`. The file is complete once `rows` is empty. */
+void backup_write_rows(struct backup_cipher *cipher, struct kv *rows, struct buffer *out);
+
+struct backup_reader {
+	struct backup_cipher cipher;
+	struct buffer pending; /* an incomplete header or record */
+	bool has_header;
+	bool has_origin;
+	uint64_t rows_left;
+	struct backup_origin origin;
+	struct kv *map; /* the rows read so far */
+};
+
+void backup_reader_init(struct backup_reader *r, const uint8_t store_key[32]);
+void backup_reader_fini(struct backup_reader *r);
+/* Parse the next bytes of the file. Fails with ERR_MALFORMED if it is not a backup, and with
+ * ERR_VERSION, ERR_WRONG_KEY or ERR_CORRUPT. After that, the reader can only be finalized. */
+MUST_USE enum err backup_read(struct backup_reader *r, struct bytes data);
+bool backup_reader_is_complete(const struct backup_reader *r);
+
+#endif

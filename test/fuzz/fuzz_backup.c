@@ -1,0 +1,51 @@
+/* Fuzzes the backup messages and the file reader. The input is also encrypted as a record, to reach
+ * the decoders behind the authentication. */
+#include <sodium.h>
+
+#include "core/base/limits.h"
+#include "core/base/must.h"
+#include "sched/api/backup.h"
+#include "sched/director/model/restored_state.h"
+#include "sched/state/backup_file.h"
+
+enum { BODY_AT = 4 + BACKUP_NONCE_LEN, TAG_LEN = 16, PLAIN_MAX = 4096 };
+
+static const uint8_t store_key[32] = {1};
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+/* Read the input as the header, as the first record and as rows. */
+static void read_at_each_stage(struct bytes input)
+{
+	for (int stage = 0; stage < 3; stage++) {
+		struct backup_reader r;
+
+		backup_reader_init(&r, store_key);
+		r.has_header = stage > 0;
+		r.has_origin = stage > 1;
+		r.rows_left = 4;
+		if (backup_read(&r, input) == OK)
+			(void)!restored_state_prepare(r.map);
+		must(kv_size(r.map) <= STATE_MAX);
+		backup_reader_fini(&r);
+	}
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+	uint8_t record[BODY_AT + PLAIN_MAX + TAG_LEN] = {0}, nonce[BACKUP_NONCE_LEN] = {0}, key[32];
+	struct backup_response response;
+	struct backup_request request;
+
+	(void)!backup_request_decode(bytes_of(data, size), &request);
+	(void)!backup_response_decode(bytes_of(data, size), &response);
+	read_at_each_stage(bytes_of(data, size));
+	if (size > PLAIN_MAX)
+		return 0;
+	put_u32(record, (uint32_t)(BACKUP_NONCE_LEN + size + TAG_LEN));
+	crypto_kdf_derive_from_key(key, sizeof(key), 3, "witanbak", store_key);
+	crypto_aead_xchacha20poly1305_ietf_encrypt(record + BODY_AT, NULL, data, size, nonce,
+						   sizeof(nonce), NULL, nonce, key);
+	read_at_each_stage(bytes_of(record, BODY_AT + size + TAG_LEN));
+	return 0;
+}
