@@ -62,6 +62,15 @@
 	X(METRIC_STATE_LOSS_UNCONFIRMED, GAUGE, "director_state", "state=\"loss-unconfirmed\"",    \
 	  "")                                                                                      \
 	X(METRIC_STATE_FAULT, GAUGE, "director_state", "state=\"fault\"", "")                      \
+	X(METRIC_HEALTH_OK, GAUGE, "health", "level=\"ok\"",                                       \
+	  "Health as this node sees it; 1 for the current level")                                  \
+	X(METRIC_HEALTH_DEGRADED, GAUGE, "health", "level=\"degraded\"", "")                       \
+	X(METRIC_HEALTH_UNAVAILABLE, GAUGE, "health", "level=\"unavailable\"", "")                 \
+	X(METRIC_VOTERS, GAUGE, "voters", "", "Voters known to this scheduler")                    \
+	X(METRIC_VOTERS_HEALTHY, GAUGE, "voters_healthy", "",                                      \
+	  "Voters that this scheduler knows to be reachable and able to write")                    \
+	X(METRIC_FAILURE_TOLERANCE, GAUGE, "failure_tolerance", "",                                \
+	  "Voters that can fail now without stopping commits; schedulers only")                    \
 	X(METRIC_EPOCH_TERM, GAUGE, "epoch_term", "",                                              \
 	  "Raft term of the latest epoch known to this node's store")                              \
 	X(METRIC_STORE_POSITION, GAUGE, "store_position", "",                                      \

@@ -4,6 +4,7 @@
 
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
+#include "cli/format/director_row.h"
 #include "cli/format/listing_reader.h"
 #include "core/base/limits.h"
 #include "sched/proto/self_test.h"
@@ -11,12 +12,12 @@
 #define STATUS_TIMEOUT_MS 10000
 #define ROLE_TIMEOUT_MS   2000 /* short, because the other fields are useful without it */
 
-/* Only schedulers know the state of the director role. If the local node leaves it empty, fill it
- * in from a scheduler, or else with the error. */
+/* Only schedulers know the cluster's state and health. If the local node leaves them empty, fill
+ * them in from a scheduler, or else with the error. */
 static int fetch_status(struct client *c, struct buffer *row)
 {
 	char state[256], held[256];
-	const struct row_default defaults[] = {{"state", state}, {"held", held}, {0}};
+	enum health_condition condition = CONDITION_NO_DIRECTOR;
 	struct bytes body;
 	int code = client_call(c, RPC_STATUS, id_none, RPC_NO_ARGUMENTS, STATUS_TIMEOUT_MS, &body);
 
@@ -31,9 +32,17 @@ static int fetch_status(struct client *c, struct buffer *row)
 			&body) == EXIT_OK) {
 		(void)row_text(body, 0, "STATE", state, sizeof(state));
 		(void)row_text(body, 0, "HELD", held, sizeof(held));
+		condition =
+			director_row_condition(body, row_number(buffer_bytes(row), 0, "members"));
 	} else {
 		snprintf(state, sizeof(state), "not known here: %.200s", c->error);
 	}
+	const struct health_description *health = health_describe(condition);
+	const struct row_default defaults[] = {{"state", state},
+					       {"held", held},
+					       {"health", health_level_name(health->level)},
+					       {"problem", health->problem},
+					       {0}};
 	struct buffer local_row = *row;
 	buffer_init(row, FRAME_MAX);
 	enum err err = row_fill_defaults(buffer_bytes(&local_row), defaults, row);

@@ -6,30 +6,10 @@
 
 #include "cli/base/fail.h"
 #include "cli/doctor/internal.h"
+#include "cli/format/director_row.h"
 #include "cli/format/listing_reader.h"
 #include "core/proto/node_info.h"
-#include "core/proto/status_values.h"
 #include "sched/api/columns.h"
-#include "sched/api/role.h"
-
-#define FAILOVER_MIN_MEMBERS 3u /* a cluster of this size could survive the loss of a node */
-
-/* The remedy for a cluster state that needs an operator, or NULL. */
-static const char *fix_for_state(const char *name)
-{
-	static const char *const fixes[ROLE_STATE_COUNT] = {
-		[ROLE_EMPTY] = "start the machine where `witan init` ran",
-		[ROLE_HELD] = "start the stopped director again, or witan director switch-over",
-		[ROLE_NO_DIRECTOR] = "start a scheduler",
-		[ROLE_NO_QUORUM] = "restart the missing voters; `witan director` lists them",
-		[ROLE_LOSS_UNCONFIRMED] = ("restart the missing voters; if they are permanently "
-					   "lost: witan director confirm-loss"),
-		[ROLE_FAULT] = "check that scheduler's disk and log: journalctl -u scheduler",
-	};
-	enum role_state state;
-
-	return role_state_parse(name, &state) ? fixes[state] : NULL;
-}
 
 static void check_cluster(struct doctor *d)
 {
@@ -49,18 +29,16 @@ static void check_cluster(struct doctor *d)
 	(void)row_text(listing, 0, "DIRECTOR NAME", name, sizeof(name));
 	(void)row_text(listing, 0, "EPOCH", epoch, sizeof(epoch));
 	(void)row_text(listing, 0, "SURVIVES", survives, sizeof(survives));
-	const char *fix = fix_for_state(state);
-	if (fix)
-		finding_failed(f, "director", fix, "%s", state);
-	else
-		finding_ok(f, "director", "%s, epoch %s, %s", name, epoch, state);
-	enum fault_tolerance tolerance = fault_tolerance_parse(survives);
-	if (d->member_count >= FAILOVER_MIN_MEMBERS && tolerance != FAULT_TOLERANCE_REDUNDANT)
-		finding_failed(f, "fail-over",
-			       tolerance == FAULT_TOLERANCE_ONE_VOTER
-				       ? "start a second scheduler: witan scheduler"
-				       : "find the missing voter: witan director",
-			       "%s", survives);
+	const struct health_description *health =
+		health_describe(director_row_condition(listing, d->member_count));
+	if (health->level == HEALTH_UNAVAILABLE) {
+		finding_failed(f, "director", health->fix, "%s: %s", health->name, health->problem);
+		finding_skipped(f, "fail-over", "needs an active director");
+		return;
+	}
+	finding_ok(f, "director", "%s, epoch %s, %s", name, epoch, state);
+	if (health->level == HEALTH_DEGRADED)
+		finding_failed(f, "fail-over", health->fix, "%s; %s", health->problem, survives);
 	else
 		finding_ok(f, "fail-over", "%s", survives);
 }

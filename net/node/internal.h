@@ -120,6 +120,8 @@ struct node {
 	/* This node's own state. */
 	struct node_info info;
 	struct lifecycle lifecycle;
+	char status_line[256];       /* as last reported to the supervisor */
+	uint64_t status_line_due_us; /* earliest time to refresh it */
 
 	/* Cores. */
 	struct swim *views[VIEW_COUNT]; /* VIEW_SCHEDULERS is NULL on a worker */

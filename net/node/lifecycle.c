@@ -159,7 +159,6 @@ static void mark_joined(struct node *n, struct outbox *outbox)
 	n->lifecycle.joined = true;
 	outbox_log(outbox, LOG_LEVEL_INFO, "joined %s: members=%u", n->keyring->cluster,
 		   (unsigned)swim_size(n->views[VIEW_ALL]));
-	outbox_ready(outbox, "joined");
 }
 
 /* Logs only this node's own leadership. The worker logs the director that it attaches to. */
@@ -178,8 +177,6 @@ static void handle_leader_change(struct node *n, const struct event *event, stru
 	lifecycle->leader = event->notification.leader.node_id;
 	lifecycle->is_director =
 		event->notification.leader.is_self && event->notification.leader.serving;
-	if (lifecycle->is_director && !was_director && !lifecycle->joined)
-		outbox_ready(outbox, "acting as director; no other node has joined");
 	if (lifecycle->is_director && !was_director)
 		outbox_log(outbox, LOG_LEVEL_INFO, "director is %s: epoch=%llu self=yes",
 			   n->info.name, (unsigned long long)lifecycle->epoch.term);

@@ -12,6 +12,7 @@
 #include "gossip/swim.h"
 #include "net/node/dispatch.h"
 #include "net/node/generation_check.h"
+#include "net/node/health.h"
 #include "net/node/internal.h"
 #include "net/node/lifecycle.h"
 #include "net/node/routing.h"
@@ -54,7 +55,7 @@ static void add_role_columns(const struct node *n, struct listing_builder *listi
 }
 
 /* A worker stays ready during a failover, so that a rollout need not wait for the election. */
-static void add_health_columns(const struct node *n, struct listing_builder *listing)
+static void add_readiness_columns(const struct node *n, struct listing_builder *listing)
 {
 	const struct worker_health health =
 		n->worker ? worker_health(n->worker) : (struct worker_health){0};
@@ -80,6 +81,21 @@ static void add_health_columns(const struct node *n, struct listing_builder *lis
 	listing_nil(listing);
 }
 
+/* A worker without a problem of its own leaves these nil, and the client asks a scheduler. */
+static void add_health_columns(const struct node *n, struct listing_builder *listing)
+{
+	const struct health_description *health = health_describe(node_health(n).condition);
+
+	if (n->director || health->level != HEALTH_OK)
+		listing_text(listing, health_level_name(health->level));
+	else
+		listing_nil(listing);
+	if (health->level != HEALTH_OK)
+		listing_text(listing, health->problem);
+	else
+		listing_nil(listing);
+}
+
 static void handle_status(struct node *n, const struct event *event, struct outbox *outbox)
 {
 	static const char *const columns[] = {"name",
@@ -102,6 +118,9 @@ static void handle_status(struct node *n, const struct event *event, struct outb
 					      "+self_test",
 					      "+self_test_detail",
 					      "+limits",
+					      "health",
+					      "problem",
+					      "+generation",
 					      NULL};
 	struct listing_builder listing;
 	struct peer director = routing_director_peer(n);
@@ -130,7 +149,9 @@ static void handle_status(struct node *n, const struct event *event, struct outb
 		listing_nil(&listing);
 	else
 		listing_text(&listing, addr_text(duplicate_addr).s);
+	add_readiness_columns(n, &listing);
 	add_health_columns(n, &listing);
+	listing_u64(&listing, routing_epoch(n).generation);
 	respond_with_listing(event, &listing, outbox);
 	listing_fini(&listing);
 }
@@ -181,6 +202,7 @@ static void handle_director_status(struct node *n, const struct event *event, st
 	struct store_description store;
 	struct listing_builder listing;
 
+	columns.condition = health_describe(node_health(n).cluster)->name;
 	if (role_monitor_is_held_for_other(role))
 		columns.held = role_held_text(&role->held, held);
 	if (role->has_record) {

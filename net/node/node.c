@@ -7,6 +7,7 @@
 #include "gossip/swim.h"
 #include "net/node/dispatch.h"
 #include "net/node/generation_check.h"
+#include "net/node/health.h"
 #include "net/node/internal.h"
 #include "net/node/lifecycle.h"
 #include "net/node/local_rpc.h"
@@ -480,6 +481,7 @@ void node_turn(struct node *n, uint64_t now_us, uint64_t wall_us, struct outbox 
 		node_dispatch_effects(n, COMPONENT_STORE);
 		drain_queues(n);
 		lifecycle_turn(n, n->effects);
+		node_health_turn(n, n->effects);
 		node_dispatch_effects(n, COMPONENT_LIFECYCLE);
 		drain_queues(n);
 		routing_turn(n);

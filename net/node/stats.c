@@ -2,6 +2,7 @@
 #include "net/node/stats.h"
 
 #include "gossip/swim.h"
+#include "net/node/health.h"
 #include "net/transport/link.h"
 #include "sched/director/director.h"
 #include "sched/store/store.h"
@@ -41,6 +42,19 @@ static void collect_role(const struct node *n, struct metrics *metrics)
 			    n->lifecycle.role.state == state);
 }
 
+static void collect_health(const struct node *n, struct metrics *metrics)
+{
+	const struct node_health health = node_health(n);
+	const enum health_level level = health_describe(health.condition)->level;
+
+	metrics_set(metrics, METRIC_HEALTH_OK, level == HEALTH_OK);
+	metrics_set(metrics, METRIC_HEALTH_DEGRADED, level == HEALTH_DEGRADED);
+	metrics_set(metrics, METRIC_HEALTH_UNAVAILABLE, level == HEALTH_UNAVAILABLE);
+	metrics_set(metrics, METRIC_VOTERS, health.quorum.voters);
+	metrics_set(metrics, METRIC_VOTERS_HEALTHY, health.quorum.healthy);
+	metrics_set(metrics, METRIC_FAILURE_TOLERANCE, health.quorum.tolerance);
+}
+
 static void collect_director(struct node *n, struct metrics *metrics)
 {
 	struct director_stats stats = director_stats(n->director);
@@ -67,6 +81,7 @@ enum err node_stats_print(struct node *n, struct buffer *out)
 	metrics_set(metrics, METRIC_EPOCH_TERM, n->lifecycle.epoch.term);
 	collect_links(n, metrics);
 	collect_store(n, metrics);
+	collect_health(n, metrics);
 	if (n->director) {
 		collect_role(n, metrics);
 		collect_director(n, metrics);

@@ -4,12 +4,14 @@
 
 #include "core/base/text.h"
 
-enum { CHANGE_COLUMNS = 4, MEMBER_COLUMNS = 9 };
+enum { CHANGE_COLUMNS = 4, MEMBER_COLUMNS = 10 };
 
+/* CONDITION is the same in every row too, but clients rely on the number of leading columns. */
 const char *const store_listing_columns[] = {
-	"STATE",   "DIRECTOR", "DIRECTOR NAME", "EPOCH",    "SINCE",  "HOW",    "FROM",
-	"TOOK MS", "HELD",     "SURVIVES",      "STORE",    "MEMBER", "NAME",   "ROLE",
-	"VOTES",   "MATCH",    "BEHIND",        "HEARD_MS", "+VOTER", "+LEVEL", NULL,
+	"STATE",  "DIRECTOR", "DIRECTOR NAME", "EPOCH",      "SINCE",  "HOW",
+	"FROM",   "TOOK MS",  "HELD",          "SURVIVES",   "STORE",  "MEMBER",
+	"NAME",   "ROLE",     "VOTES",         "MATCH",      "BEHIND", "HEARD_MS",
+	"+VOTER", "+LEVEL",   "HEALTHY",       "+CONDITION", NULL,
 };
 
 static void add_nils(struct listing_builder *listing, int count)
@@ -20,7 +22,7 @@ static void add_nils(struct listing_builder *listing, int count)
 
 static void add_text_or_nil(struct listing_builder *listing, const char *text)
 {
-	if (text[0] != '\0')
+	if (text != NULL && text[0] != '\0')
 		listing_text(listing, text);
 	else
 		listing_nil(listing);
@@ -70,6 +72,7 @@ static void add_member_columns(const struct store_member *member, struct listing
 	add_u64_or_nil(listing, member->has_contact, member->contact_age_ms);
 	listing_text(listing, id_text(member->replica).s);
 	add_u64_or_nil(listing, member->schema_version != 0, member->schema_version);
+	listing_bool(listing, member->healthy);
 }
 
 void store_listing_add_rows(const struct store_description *store,
@@ -78,9 +81,11 @@ void store_listing_add_rows(const struct store_description *store,
 	if (store->member_count == 0) {
 		add_shared_columns(store, role, listing);
 		add_nils(listing, MEMBER_COLUMNS);
+		add_text_or_nil(listing, role->condition);
 	}
 	for (uint32_t i = 0; i < store->member_count; i++) {
 		add_shared_columns(store, role, listing);
 		add_member_columns(&store->members[i], listing);
+		add_text_or_nil(listing, role->condition);
 	}
 }

@@ -14,7 +14,8 @@ extern const char *const store_listing_columns[];
 /* The columns about the director role, which the store does not track. Strings are borrowed. */
 struct store_role_columns {
 	const char *state;
-	const char *held; /* "" unless the role is held for a stopped node */
+	const char *condition; /* the name of the health condition; may be NULL */
+	const char *held;      /* "" unless the role is held for a stopped node */
 	/* The last change of director. The fields below are read only if this is set. */
 	bool has_change;
 	uint64_t since_us; /* wall clock */

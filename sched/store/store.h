@@ -96,12 +96,21 @@ struct store_member {
 	const char *name;  /* "" if unknown */
 	const char *role;  /* for display */
 	bool votes;
+	bool healthy;      /* reachable and able to write */
 	bool has_position; /* `position` and `lag` are known */
 	bool has_contact;  /* `contact_age_ms` is known */
 	uint64_t position; /* how far its copy reaches */
 	uint64_t lag;      /* committed positions that it lacks */
 	uint64_t contact_age_ms;
 	uint32_t schema_version; /* the highest it supports; 0 if unknown */
+};
+
+struct store_quorum {
+	uint32_t voters;
+	uint32_t healthy;   /* voters that are reachable and able to write */
+	uint32_t tolerance; /* voters that can fail without stopping commits */
+	bool lost;
+	bool split_brain;
 };
 
 #define STORE_TOLERANCE_MAX 128u
@@ -111,6 +120,7 @@ struct store_description {
 	struct epoch epoch;
 	struct id director;        /* none if unknown */
 	const char *director_name; /* "" if unknown */
+	struct store_quorum quorum;
 	/* A sentence that says which failures the store survives now. */
 	char fault_tolerance[STORE_TOLERANCE_MAX];
 	/* This node votes, and no other reachable scheduler has a copy of the state. */

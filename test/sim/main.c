@@ -13,6 +13,7 @@
 #include <time.h>
 
 #include "core/base/must.h"
+#include "test/sim/health.h"
 #include "test/sim/replace.h"
 #include "test/sim/sim.h"
 
@@ -226,6 +227,16 @@ static int replacements(const struct wish *w, uint32_t rounds)
 	return bad;
 }
 
+static int health_reports(const struct wish *w, uint32_t outages)
+{
+	int bad = 0;
+
+	for (uint64_t i = 0; i < w->seeds; i++)
+		bad |= !health_run(w->seed + i, (uint32_t)w->hosts, (uint32_t)w->schedulers,
+				   outages, w->loud);
+	return bad;
+}
+
 static int calendars(const struct wish *w, uint32_t entries)
 {
 	int bad = 0;
@@ -245,7 +256,7 @@ int main(int argc, char **argv)
 	struct wish w = {.seed = 1, .seeds = 1, .hosts = 7, .schedulers = 3, .seconds = 60};
 	bool growing = false;
 	uint64_t twins = 0, hours = 0;
-	uint32_t crowded = 0, rounds = 0, entries = 0;
+	uint32_t crowded = 0, rounds = 0, outages = 0, entries = 0;
 
 	if (sodium_init() < 0)
 		return 1;
@@ -280,6 +291,8 @@ int main(int argc, char **argv)
 			hours = number(next), i++;
 		else if (!strcmp(word, "--replace"))
 			rounds = (uint32_t)number(next), i++;
+		else if (!strcmp(word, "--health"))
+			outages = (uint32_t)number(next), i++;
 		else if (!strcmp(word, "--attach"))
 			crowded = (uint32_t)number(next), i++;
 		else if (!strcmp(word, "--calendar"))
@@ -298,6 +311,8 @@ int main(int argc, char **argv)
 		return days(&w, hours);
 	if (rounds)
 		return replacements(&w, rounds);
+	if (outages)
+		return health_reports(&w, outages);
 	if (entries)
 		return calendars(&w, entries);
 	if (crowded)

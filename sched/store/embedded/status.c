@@ -100,34 +100,47 @@ enum store_state embedded_state(const struct embedded_store *s)
 	return STORE_NO_DIRECTOR;
 }
 
+static struct store_quorum count_quorum(const struct embedded_store *s)
+{
+	const struct voters *set = &s->raft.voters;
+	struct store_quorum quorum = {.voters = voters_voting_count(set),
+				      .split_brain = s->wal.rival.number > 0};
+
+	if (quorum.voters == 0)
+		return quorum;
+	for (uint32_t i = 0; i < set->count; i++)
+		quorum.healthy += set->members[i].votes && is_up(s, &set->members[i]);
+	quorum.lost = quorum.healthy < voters_quorum(set) || embedded_state(s) == STORE_NO_QUORUM;
+	if (!quorum.lost && !quorum.split_brain && embedded_quorum_lost_us(s) == 0)
+		quorum.tolerance = quorum.healthy - voters_quorum(set);
+	return quorum;
+}
+
 const char *embedded_fault_tolerance(const struct embedded_store *s, char out[STORE_TOLERANCE_MAX])
 {
-	uint32_t voters = voters_voting_count(&s->raft.voters), up = 0, quorum;
+	const struct store_quorum quorum = count_quorum(s);
 
-	if (voters == 0) {
+	if (quorum.voters == 0) {
 		snprintf(out, STORE_TOLERANCE_MAX, "no store here");
 		return out;
 	}
-	if (s->wal.rival.number > 0) {
+	if (quorum.split_brain) {
 		snprintf(out, STORE_TOLERANCE_MAX,
 			 "split brain between two generations, scheduling is paused: run `witan "
 			 "store`, then retire one");
 		return out;
 	}
-	quorum = voters_quorum(&s->raft.voters);
-	for (uint32_t i = 0; i < s->raft.voters.count; i++)
-		up += s->raft.voters.members[i].votes && is_up(s, &s->raft.voters.members[i]);
-	if (up < quorum || embedded_state(s) == STORE_NO_QUORUM)
+	if (quorum.lost)
 		snprintf(out, STORE_TOLERANCE_MAX, "no quorum: nothing is committed");
 	else if (embedded_quorum_lost_us(s) != 0)
 		snprintf(out, STORE_TOLERANCE_MAX, "no director: nothing is committed");
-	else if (voters == 1)
+	else if (quorum.voters == 1)
 		snprintf(out, STORE_TOLERANCE_MAX,
 			 SURVIVES_PREFIX_ONE_VOTER ": its loss stops everything");
-	else if (up > quorum)
+	else if (quorum.tolerance > 0)
 		snprintf(out, STORE_TOLERANCE_MAX,
-			 SURVIVES_PREFIX_TOLERATES "the loss of any %" PRIu32, up - quorum);
-	else if (voters == 2 && up == 2)
+			 SURVIVES_PREFIX_TOLERATES "the loss of any %" PRIu32, quorum.tolerance);
+	else if (quorum.voters == 2)
 		snprintf(out, STORE_TOLERANCE_MAX,
 			 "the loss of either stops commits until confirm-loss; nothing "
 			 "acknowledged can be lost");
@@ -172,6 +185,7 @@ static struct store_member describe_member(const struct embedded_store *s,
 		.name = known == NULL ? member->name : known->name,
 		.role = role_name(s, member),
 		.votes = member->votes,
+		.healthy = is_up(s, member),
 	};
 
 	out.has_position = known_match_index(s, member, &out.position);
@@ -203,6 +217,7 @@ void embedded_describe(const struct embedded_store *s, uint64_t now_us,
 		.epoch = identity.epoch,
 		.director = director,
 		.director_name = known == NULL ? "" : known->name,
+		.quorum = count_quorum(s),
 		.is_last_replica = embedded_is_last_replica(s),
 		.member_count = s->raft.voters.count,
 	};

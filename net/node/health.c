@@ -1,0 +1,96 @@
+/* Collects the inputs of the health model from the node's cores. */
+#include "net/node/health.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "gossip/swim.h"
+#include "net/node/internal.h"
+#include "net/node/routing.h"
+#include "sched/worker/worker.h"
+
+/* Keeps the assessment out of most turns of a busy node. */
+#define STATUS_LINE_INTERVAL_US UINT64_C(250000)
+
+static enum health_condition assess_as_scheduler(const struct node *n, struct store_quorum quorum)
+{
+	const struct health_facts facts = {
+		.state = n->lifecycle.role.state,
+		.split_brain = quorum.split_brain,
+		.quorum_lost = quorum.lost,
+		.voter_down = quorum.healthy<quorum.voters, .one_voter = quorum.voters == 1,
+					     .one_voter_wanted = n->config->voters == 1,
+					     .tolerates_failure = quorum.tolerance> 0,
+		.members = swim_size(n->views[VIEW_ALL]),
+	};
+
+	return health_assess(&facts);
+}
+
+/* Gossip notices a silent director long before the session times out. */
+static enum health_condition assess_as_worker(const struct node *n)
+{
+	struct peer director;
+
+	if (!n->worker || !worker_director(n->worker, &director))
+		return CONDITION_NO_DIRECTOR;
+	const struct member *member = swim_find(n->views[VIEW_ALL], director.id);
+	return member && !member_is_live(member) ? CONDITION_NO_DIRECTOR : CONDITION_OK;
+}
+
+static bool has_failed_self_test(const struct node *n)
+{
+	if (!n->worker)
+		return false;
+	const struct worker_health worker = worker_health(n->worker);
+	return worker.has_keeper && (worker.self_test.result == SELF_TEST_FAILED ||
+				     worker.self_test.result == SELF_TEST_DEGRADED);
+}
+
+struct node_health node_health(const struct node *n)
+{
+	struct node_health health = {0};
+	struct store_description store;
+
+	if (n->director) {
+		store_describe(n->store, n->now_us, &store);
+		health.quorum = store.quorum;
+		health.cluster = assess_as_scheduler(n, store.quorum);
+	} else {
+		health.cluster = assess_as_worker(n);
+	}
+	health.condition = health.cluster;
+	if (health.cluster == CONDITION_OK && has_failed_self_test(n))
+		health.condition = CONDITION_SELF_TEST_FAILED;
+	return health;
+}
+
+static void format_status_line(const struct node *n, char *out, size_t size)
+{
+	const struct health_description *health = health_describe(node_health(n).condition);
+	const struct node_info *director =
+		swim_node_info(n->views[VIEW_ALL], routing_director_id(n));
+
+	if (health->level != HEALTH_OK)
+		snprintf(out, size, "%s: %s", health_level_name(health->level), health->problem);
+	else if (n->lifecycle.is_director)
+		snprintf(out, size, "acting as director%s",
+			 n->lifecycle.joined ? "" : "; no other node has joined");
+	else
+		snprintf(out, size, "%s; the director is %s", n->director ? "standby" : "connected",
+			 director ? director->name : "changing");
+}
+
+void node_health_turn(struct node *n, struct outbox *outbox)
+{
+	char line[sizeof(n->status_line)];
+
+	if (n->lifecycle.state != LIFECYCLE_RUNNING || n->now_us < n->status_line_due_us)
+		return;
+	n->status_line_due_us = n->now_us + STATUS_LINE_INTERVAL_US;
+	format_status_line(n, line, sizeof(line));
+	if (strcmp(line, n->status_line) == 0)
+		return;
+	memcpy(n->status_line, line, strlen(line) + 1);
+	outbox_ready(outbox, line);
+}

@@ -1,0 +1,20 @@
+/* Applies the health model to this node, and keeps the supervisor's status line current. */
+#ifndef NET_NODE_HEALTH_H
+#define NET_NODE_HEALTH_H
+
+#include "net/node/node.h"
+#include "sched/api/health.h"
+#include "sched/store/store.h"
+
+struct node_health {
+	/* A worker knows only whether it has a director. */
+	enum health_condition cluster;
+	enum health_condition condition; /* `cluster`, or if that is ok, this node's own problem */
+	struct store_quorum quorum;      /* zero on a worker */
+};
+
+struct node_health node_health(const struct node *n);
+/* Report the status line if it has changed. Needs no timer: gossip wakes the node often enough. */
+void node_health_turn(struct node *n, struct outbox *outbox);
+
+#endif

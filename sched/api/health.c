@@ -1,0 +1,93 @@
+/* The health conditions, and the rules that choose among them. */
+#include "sched/api/health.h"
+
+#include <string.h>
+
+#include "core/base/must.h"
+
+#define REDUNDANT_MEMBERS_MIN 3u /* a cluster of this size could survive the loss of a node */
+
+static const struct health_description descriptions[CONDITION_COUNT] = {
+	[CONDITION_OK] = {"ok", HEALTH_OK, "", ""},
+	[CONDITION_SELF_TEST_FAILED] = {"self-test-failed", HEALTH_DEGRADED,
+					"this node failed its job self-test", "witan doctor"},
+	[CONDITION_NO_REDUNDANCY] = {"no-redundancy", HEALTH_DEGRADED, "there is no spare voter",
+				     "start another scheduler: witan scheduler"},
+	[CONDITION_NO_STANDBY] = {"no-standby", HEALTH_DEGRADED, "no standby can take over",
+				  "start or repair a second scheduler"},
+	[CONDITION_VOTER_DOWN] = {"voter-down", HEALTH_DEGRADED,
+				  "a voter is unreachable or cannot write",
+				  "find the missing voter: witan director"},
+	[CONDITION_HELD] = {"held", HEALTH_UNAVAILABLE,
+			    "scheduling is paused because the director was stopped",
+			    "start the stopped director again, or witan director switch-over"},
+	[CONDITION_NO_DIRECTOR] = {"no-director", HEALTH_UNAVAILABLE, "no director is reachable",
+				   "start a scheduler"},
+	[CONDITION_NO_QUORUM] = {"no-quorum", HEALTH_UNAVAILABLE,
+				 "too few voters are reachable and able to write",
+				 "restart the missing voters; `witan director` lists them"},
+	[CONDITION_LOSS_UNCONFIRMED] = {"loss-unconfirmed", HEALTH_UNAVAILABLE,
+					"too few voters are reachable",
+					"restart the missing voters; if they are permanently lost: "
+					"witan director confirm-loss"},
+	[CONDITION_SPLIT_BRAIN] = {"split-brain", HEALTH_UNAVAILABLE,
+				   "scheduling is paused because two generations exist",
+				   "run `witan store`, then retire one"},
+	[CONDITION_NO_STORE] = {"empty", HEALTH_UNAVAILABLE,
+				"the scheduler has no cluster state yet",
+				"start the machine where `witan init` ran"},
+	[CONDITION_DISK_FAULT] = {"fault", HEALTH_UNAVAILABLE,
+				  "the scheduler's disk is full, stalled or has failed",
+				  "check that scheduler's disk and log: journalctl -u scheduler"},
+};
+
+enum health_condition health_assess(const struct health_facts *facts)
+{
+	if (facts->state == ROLE_FAULT)
+		return CONDITION_DISK_FAULT;
+	if (facts->state == ROLE_EMPTY)
+		return CONDITION_NO_STORE;
+	if (facts->split_brain)
+		return CONDITION_SPLIT_BRAIN;
+	if (facts->state == ROLE_LOSS_UNCONFIRMED)
+		return CONDITION_LOSS_UNCONFIRMED;
+	if (facts->state == ROLE_NO_QUORUM || facts->quorum_lost)
+		return CONDITION_NO_QUORUM;
+	if (facts->state == ROLE_NO_DIRECTOR)
+		return CONDITION_NO_DIRECTOR;
+	if (facts->state == ROLE_HELD)
+		return CONDITION_HELD;
+	if (facts->voter_down)
+		return CONDITION_VOTER_DOWN;
+	if (facts->state == ROLE_UNCOUPLED && !facts->one_voter)
+		return CONDITION_NO_STANDBY;
+	if (!facts->tolerates_failure && !facts->one_voter_wanted &&
+	    facts->members >= REDUNDANT_MEMBERS_MIN)
+		return CONDITION_NO_REDUNDANCY;
+	return CONDITION_OK;
+}
+
+const struct health_description *health_describe(enum health_condition condition)
+{
+	must(condition < CONDITION_COUNT);
+	return &descriptions[condition];
+}
+
+bool health_condition_parse(const char *name, enum health_condition *out)
+{
+	for (enum health_condition condition = 0; condition < CONDITION_COUNT; condition++) {
+		if (strcmp(name, descriptions[condition].name) == 0) {
+			*out = condition;
+			return true;
+		}
+	}
+	return false;
+}
+
+const char *health_level_name(enum health_level level)
+{
+	static const char *const names[] = {"ok", "degraded", "unavailable"};
+
+	must(level <= HEALTH_UNAVAILABLE);
+	return names[level];
+}

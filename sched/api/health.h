@@ -1,0 +1,59 @@
+/* The health model: reduces what a node knows to one condition. `witan status`, `witan director`,
+ * `witan doctor`, the supervisor's status line and the metrics all report that condition. */
+#ifndef SCHED_API_HEALTH_H
+#define SCHED_API_HEALTH_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "sched/api/role.h"
+
+enum health_level {
+	HEALTH_OK,
+	HEALTH_DEGRADED,    /* jobs are scheduled, but something needs repair */
+	HEALTH_UNAVAILABLE, /* jobs are not scheduled, or this node cannot take part */
+};
+
+enum health_condition {
+	CONDITION_OK,
+	CONDITION_SELF_TEST_FAILED,
+	CONDITION_NO_REDUNDANCY,
+	CONDITION_NO_STANDBY,
+	CONDITION_VOTER_DOWN,
+	CONDITION_HELD,
+	CONDITION_NO_DIRECTOR,
+	CONDITION_NO_QUORUM,
+	CONDITION_LOSS_UNCONFIRMED,
+	CONDITION_SPLIT_BRAIN,
+	CONDITION_NO_STORE,
+	CONDITION_DISK_FAULT,
+	CONDITION_COUNT,
+};
+
+struct health_description {
+	const char *name; /* wire format */
+	enum health_level level;
+	const char *problem; /* "" for CONDITION_OK */
+	const char *fix;
+};
+
+/* What a scheduler knows about the cluster. */
+struct health_facts {
+	enum role_state state;
+	bool split_brain;
+	bool quorum_lost;
+	bool voter_down;
+	bool one_voter;
+	bool one_voter_wanted; /* by the `voters` setting */
+	bool tolerates_failure;
+	uint64_t members; /* live nodes */
+};
+
+/* The most serious condition that applies to the cluster. */
+enum health_condition health_assess(const struct health_facts *facts);
+const struct health_description *health_describe(enum health_condition condition);
+/* Returns false, leaving `out` unchanged, for an unknown name. */
+bool health_condition_parse(const char *name, enum health_condition *out);
+const char *health_level_name(enum health_level level);
+
+#endif
