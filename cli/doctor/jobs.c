@@ -4,12 +4,15 @@
 
 #include "cli/doctor/internal.h"
 #include "cli/format/listing_reader.h"
+#include "core/proto/status_values.h"
 #include "sched/api/cells.h"
 #include "sched/api/columns.h"
 #include "sched/proto/self_test.h"
 
 /* A keeper answers within this time of the node's start, even on a slow machine. */
-#define KEEPER_START_S 10u
+#define KEEPER_START_S   10u
+
+#define FIX_DOCTOR_THERE "run `witan doctor` on that machine"
 
 void doctor_check_self_test(struct doctor *d, struct bytes status)
 {
@@ -44,29 +47,46 @@ void doctor_check_self_test(struct doctor *d, struct bytes status)
 	}
 }
 
-static bool is_unhealthy(const struct table *workers, uint32_t row)
+/* A worker that was shut down or disabled may be absent. */
+static void check_worker(struct doctor *d, const struct table *workers, uint32_t row)
 {
-	char text[CELL_STRING_MAX];
+	char text[FINDING_MAX], name[NAME_MAX_LEN + 1], gossip[16];
+	struct findings *f = &d->findings;
 	struct worker_state_cell state;
 
-	table_text(workers, row, COLUMN_STATE, text, sizeof(text));
-	return worker_state_cell_parse(text, &state) && state.status == WORKER_STATUS_UNHEALTHY;
+	if (!worker_state_cell_parse(table_text(workers, row, COLUMN_STATE, text, sizeof(text)),
+				     &state))
+		return;
+	table_text(workers, row, COLUMN_ID, text, sizeof(text));
+	if (state.status == WORKER_STATUS_UNHEALTHY && strcmp(text, id_text(d->id).s) == 0)
+		return; /* doctor_check_self_test() reports it */
+	table_text(workers, row, COLUMN_NAME, name, sizeof(name));
+	table_text(workers, row, COLUMN_GOSSIP, gossip, sizeof(gossip));
+	table_text(workers, row, COLUMN_WHY, text, sizeof(text));
+	if (state.status == WORKER_STATUS_UNHEALTHY) {
+		finding_failed(f, "workers", FIX_DOCTOR_THERE, "%s: %s", name, text);
+	} else if (state.disabled || strcmp(gossip, MEMBER_TEXT_LEFT) == 0) {
+		return;
+	} else if (strcmp(gossip, MEMBER_TEXT_DEAD) == 0) {
+		snprintf(text, sizeof(text), "start it, or if it is gone: witan node remove %s",
+			 name);
+		finding_failed(f, "workers", text, "%s: down or unreachable", name);
+	} else if (state.status == WORKER_STATUS_DISCONNECTED) {
+		finding_failed(f, "workers", FIX_DOCTOR_THERE, "%s: not connected to the director",
+			       name);
+	} else if (state.status == WORKER_STATUS_INCOMPATIBLE) {
+		finding_failed(f, "workers", "match the director's settings and version there",
+			       "%s: %s", name, text);
+	}
 }
 
 void doctor_check_workers(struct doctor *d, struct bytes listing)
 {
-	char reason[FINDING_MAX], name[NAME_MAX_LEN + 1];
 	struct table workers;
 
 	if (table_decode(listing, &workers) != OK)
 		return;
-	uint32_t own_row = table_find_row(&workers, COLUMN_ID, id_text(d->id).s);
-	for (uint32_t row = 0; row < workers.row_count; row++) {
-		if (row == own_row || !is_unhealthy(&workers, row))
-			continue;
-		finding_failed(&d->findings, "workers", "run `witan doctor` on that machine",
-			       "%s: %s", table_text(&workers, row, COLUMN_NAME, name, sizeof(name)),
-			       table_text(&workers, row, COLUMN_WHY, reason, sizeof(reason)));
-	}
+	for (uint32_t row = 0; row < workers.row_count; row++)
+		check_worker(d, &workers, row);
 	table_fini(&workers);
 }

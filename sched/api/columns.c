@@ -38,6 +38,7 @@ const char *const worker_list_columns[] = {COLUMN_ID,
 					   COLUMN_WHY,
 					   WIDE("ENABLED"),
 					   WIDE(COLUMN_LEASE_OVER),
+					   WIDE(COLUMN_GOSSIP),
 					   NULL};
 
 const char *const placement_columns[] = {COLUMN_ANSWER,     COLUMN_WORKER,     "TAKES IT",

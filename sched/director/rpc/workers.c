@@ -6,6 +6,7 @@
 
 #include "core/base/must.h"
 #include "core/base/text.h"
+#include "core/proto/status_values.h"
 #include "sched/api/columns.h"
 #include "sched/api/workers.h"
 #include "sched/director/control/authorize.h"
@@ -35,6 +36,16 @@ static const char *worker_note(const struct director *d, const struct worker_ent
 		 "`witan node discard`",
 		 stale_count, worker_entry_name(worker, name));
 	return reason;
+}
+
+/* A worker that gossip has forgotten counts as dead, unless it is known to have left. */
+static const char *gossip_state(const struct worker_entry *worker)
+{
+	if (worker_entry_has_left(worker))
+		return MEMBER_TEXT_LEFT;
+	if (worker->has_node_info ? worker->member_state == MEMBER_DEAD : !worker->attached)
+		return MEMBER_TEXT_DEAD;
+	return MEMBER_TEXT_ALIVE;
 }
 
 void rpc_handle_worker_list(struct director *d, const struct rpc_request *request,
@@ -73,6 +84,7 @@ void rpc_handle_worker_list(struct director *d, const struct rpc_request *reques
 			rpc_cell_duration(&listing, d->now_us, expiry_us);
 		else
 			listing_nil(&listing);
+		listing_text(&listing, gossip_state(worker));
 	}
 	reply_listing(d, reply, &listing, outbox);
 }
