@@ -33,6 +33,7 @@ struct exec {
 	uint32_t task_count;
 	uint64_t plan_request_id; /* 0 if none is outstanding */
 	int64_t next_plan_ms;
+	int64_t started_ms;
 	bool cancelled;
 	bool stdout_closed;
 };
@@ -158,8 +159,25 @@ static bool is_queued(const struct exec_task *task)
 	       !task->result->reason[0];
 }
 
-/* Cancel the task if its worker has become unavailable; otherwise report once why it is waiting. */
-static void check_queued_task(struct exec_task *task, const struct table *table)
+/* Whether the worker is free, but the director starts nothing: scheduling is paused, or a group is
+ * at its limit. */
+static bool is_blocked(const struct table *plan, uint32_t row)
+{
+	return table_get(plan, row, COLUMN_WHY).text.len == 0 &&
+	       table_find_row(plan, "TAKES IT", "next") == plan->row_count;
+}
+
+static bool has_timed_out(const struct exec *exec)
+{
+	const uint64_t timeout_ms = exec->submission.spec.timeout_ms;
+
+	return timeout_ms > 0 && (uint64_t)(monotonic_ms() - exec->started_ms) >= timeout_ms;
+}
+
+/* Cancel the task if its worker has become unavailable or it is blocked past the timeout; otherwise
+ * report once why it is waiting. */
+static void check_queued_task(const struct exec *exec, struct exec_task *task,
+			      const struct table *table)
 {
 	char reason[sizeof(task->result->reason)];
 	uint32_t row = table_find_row(table, COLUMN_ID, id_text(task->node).s);
@@ -169,13 +187,18 @@ static void check_queued_task(struct exec_task *task, const struct table *table)
 	} else if (!worker_row_accepts_jobs(table, row)) {
 		exec_task_cancel(task,
 				 table_text(table, row, COLUMN_STATE, reason, sizeof(reason)));
+	} else if (task->wait_reported && is_blocked(table, row) && has_timed_out(exec)) {
+		exec_task_cancel(task, "not started within the timeout");
 	} else if (!task->wait_reported) {
 		if (table_get(table, row, COLUMN_WHY).text.len > 0)
 			table_text(table, row, COLUMN_WHY, reason, sizeof(reason));
+		else if (is_blocked(table, row))
+			table_text(table, row, COLUMN_ANSWER, reason, sizeof(reason));
 		else
 			snprintf(reason, sizeof(reason), "see `witan why %.8s`",
 				 id_text(task->job).s);
-		fprintf(stderr, "witan: %s: waiting: %s\n", task->result->name, reason);
+		fprintf(stderr, "witan: %s: %s%s\n", task->result->name,
+			is_blocked(table, row) ? "" : "waiting: ", reason);
 		task->wait_reported = true;
 	}
 }
@@ -195,7 +218,7 @@ static void handle_response(struct exec *exec, uint64_t request_id,
 		return;
 	for (uint32_t i = 0; i < exec->task_count; i++)
 		if (is_queued(&exec->tasks[i]))
-			check_queued_task(&exec->tasks[i], &table);
+			check_queued_task(exec, &exec->tasks[i], &table);
 	table_fini(&table);
 }
 
@@ -326,7 +349,8 @@ static int follow_tasks(struct exec *exec)
 
 static int run_exec(struct command_context *ctx)
 {
-	struct exec exec = {.client = ctx->client, .format = ctx->format};
+	struct exec exec = {
+		.client = ctx->client, .format = ctx->format, .started_ms = monotonic_ms()};
 	struct buffer *const buffers[] = {&exec.command, &exec.env, &exec.constraints,
 					  &exec.plan_request, NULL};
 
@@ -362,8 +386,9 @@ static const struct command_option options[] = {
 	 .max_count = VALUES_MAX},
 	{.name = "--timeout",
 	 .value = "DURATION",
-	 .help = "Terminate the command where it runs longer than this; time in the queue does not "
-		 "count",
+	 .help = "Terminate the command where it runs longer than this, and give up after this "
+		 "long if scheduling is paused or a group is full; waiting for a free slot does "
+		 "not count",
 	 .set = set_timeout},
 	{0},
 };
