@@ -19,6 +19,7 @@
 
 struct listing_watch {
 	struct bytes arguments;
+	struct row_filter filter;
 	struct buffer responses[2]; /* double buffer; `previous` borrows from one */
 	struct table previous;
 	uint32_t next_slot; /* the buffer to overwrite next */
@@ -78,6 +79,7 @@ static int on_listing(void *context, struct bytes body)
 	enum err err = buffer_append(latest, body);
 	if (err != OK || table_decode(buffer_bytes(latest), &current) != OK)
 		return fail_bad_response();
+	table_filter(&current, w->filter);
 	if (!w->full_screen)
 		table_diff(&w->previous, &current,
 			   w->format != FORMAT_TABLE && w->format != FORMAT_NAME, print_change, w);
@@ -131,9 +133,10 @@ static struct bytes fixed_arguments(void *context, bool reconnected)
 }
 
 int watch_listing(struct client *c, enum rpc_method method, struct bytes arguments,
-		  enum output_format format)
+		  struct row_filter filter, enum output_format format)
 {
 	struct listing_watch w = {.arguments = arguments,
+				  .filter = filter,
 				  .format = format,
 				  .full_screen =
 					  isatty(STDOUT_FILENO) && output_format_is_table(format)};

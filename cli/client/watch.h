@@ -20,6 +20,6 @@ int watch_poll(struct client *c, enum rpc_method method, const struct watcher *w
 /* Watch a listing. A table on a terminal is redrawn when it changes. Otherwise every row is printed
  * once, followed by one line per change. */
 int watch_listing(struct client *c, enum rpc_method method, struct bytes arguments,
-		  enum output_format format);
+		  struct row_filter filter, enum output_format format);
 
 #endif

@@ -67,7 +67,8 @@ int command_show_listing(struct command_context *ctx, enum rpc_method method,
 	struct bytes body;
 
 	if (option_is_set(ctx->line, "--watch"))
-		return watch_listing(ctx->client, method, arguments, ctx->format);
+		return watch_listing(ctx->client, method, arguments, (struct row_filter){0},
+				     ctx->format);
 	int code = client_call_or_fail(ctx->client, method, arguments, &body);
 	return code == EXIT_OK && body.len > 0 ? render_listing(body, ctx->format, false) : code;
 }

@@ -1,13 +1,29 @@
 /* `witan jobs`: the job listing. */
+#include <pwd.h>
 #include <stdio.h>
 
 #include "cli/client/watch.h"
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
 #include "core/base/must.h"
+#include "core/base/text.h"
 #include "sched/api/jobs.h"
 
-static int show_once(struct command_context *ctx, struct bytes arguments)
+static int set_user(void *target, const char *value)
+{
+	struct row_filter *filter = target;
+
+	filter->column = "UID";
+	if (text_to_u64(value, &filter->number) == OK)
+		return EXIT_OK;
+	const struct passwd *user = getpwnam(value);
+	if (!user)
+		return fail(EXIT_USAGE, "--user: this machine has no user `%s`; give a uid", value);
+	filter->number = user->pw_uid;
+	return EXIT_OK;
+}
+
+static int show_once(struct command_context *ctx, struct bytes arguments, struct row_filter filter)
 {
 	struct table table;
 	struct bytes body;
@@ -17,11 +33,12 @@ static int show_once(struct command_context *ctx, struct bytes arguments)
 		return code;
 	if (table_decode(body, &table) != OK)
 		return fail_bad_response();
+	const bool truncated = table.row_count >= JOB_LISTING_ROWS_MAX;
+	table_filter(&table, filter);
 	render_table(&table, ctx->format, false);
-	if (table.row_count >= JOB_LISTING_ROWS_MAX)
-		fprintf(stderr,
-			"witan: only %u jobs are shown: running ones first, then the newest\n",
-			JOB_LISTING_ROWS_MAX);
+	if (truncated)
+		fprintf(stderr, "witan: only %u jobs are %s: running ones first, then the newest\n",
+			JOB_LISTING_ROWS_MAX, filter.column ? "searched" : "shown");
 	table_fini(&table);
 	return EXIT_OK;
 }
@@ -33,15 +50,19 @@ static int run_jobs(struct command_context *ctx)
 							 option_is_set(ctx->line, "--failed"),
 						 .limit = JOB_LISTING_ROWS_MAX};
 	struct buffer arguments;
-	int code;
+	struct row_filter filter = {0};
+	int code = options_apply(ctx->line, &filter);
 
+	if (code != EXIT_OK)
+		return code;
 	buffer_init(&arguments, 64);
 	enum err err = job_list_request_encode(&request, &arguments);
 	must(err == OK);
 	if (option_is_set(ctx->line, "--watch"))
-		code = watch_listing(ctx->client, RPC_JOBS, buffer_bytes(&arguments), ctx->format);
+		code = watch_listing(ctx->client, RPC_JOBS, buffer_bytes(&arguments), filter,
+				     ctx->format);
 	else
-		code = show_once(ctx, buffer_bytes(&arguments));
+		code = show_once(ctx, buffer_bytes(&arguments), filter);
 	buffer_fini(&arguments);
 	return code;
 }
@@ -49,6 +70,10 @@ static int run_jobs(struct command_context *ctx)
 static const struct command_option options[] = {
 	{.name = "--all", .alias = "-a", .help = "Include jobs that have ended"},
 	{.name = "--failed", .help = "List only jobs that have failed"},
+	{.name = "--user",
+	 .value = "USER",
+	 .help = "List only jobs submitted by this user name or uid",
+	 .set = set_user},
 	{0},
 };
 
