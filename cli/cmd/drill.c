@@ -127,8 +127,8 @@ static int report_jobs(struct client *c, struct bytes before)
 		putchar('\n');
 		return fail(code, "%s", c->error);
 	}
-	printf("; %u jobs ran on; %u lost, %u twice", report.survived, report.lost,
-	       report.restarted);
+	printf("; %u %s ran on; %u lost, %u twice", report.survived,
+	       report.survived == 1 ? "job" : "jobs", report.lost, report.restarted);
 	if (report.unknown)
 		printf("; %u unknown (worker not reconnected)", report.unknown);
 	putchar('\n');

@@ -272,6 +272,14 @@ static bool is_link_peer(const struct peer *peer, const struct event *event)
 	return addr_equal(peer->addr, link_peer->addr);
 }
 
+static const char *unreachable_reason(const struct forward *forward)
+{
+	if (forward->no_director_reason)
+		return forward->no_director_reason;
+	return forward->to_director ? "cannot reach the director"
+				    : "cannot reach the node that handles this request";
+}
+
 static void handle_link_down(struct router *r, const struct event *event, struct outbox *outbox)
 {
 	for (uint32_t i = 0; i < r->forward_count;) {
@@ -285,10 +293,7 @@ static void handle_link_down(struct router *r, const struct event *event, struct
 			   is_link_peer(&forward->to, event)) {
 			send_response(&forward->from, forward->purpose, forward->caller_request_id,
 				      EXIT_NO_DIRECTOR, (struct bytes){0},
-				      forward->no_director_reason
-					      ? forward->no_director_reason
-					      : "cannot reach the node that handles this request",
-				      outbox);
+				      unreachable_reason(forward), outbox);
 			forward_remove(r, forward);
 		} else {
 			i++;

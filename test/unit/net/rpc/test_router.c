@@ -195,7 +195,7 @@ static void whoever_waits_for_a_node_that_goes_hears_of_it_once(void **state)
 	link_is(w, 3, PURPOSE_RPC, false);
 	link_is(w, 3, PURPOSE_RPC, false);
 	assert_int_equal(outbox_count(w->outbox), 1);
-	assert_refused(outbox_at(w->outbox, 0), "cannot reach the node that handles this request");
+	assert_refused(outbox_at(w->outbox, 0), "cannot reach the director");
 }
 
 static void who_waits_for_a_director_that_has_a_successor_is_told_to_ask_again(void **state)
