@@ -53,6 +53,7 @@ struct follower {
 	bool step_not_found;
 	bool job_not_found; /* client->error has the message */
 	bool director_lost;
+	bool requeue_reported;
 	struct job_progress progress;
 };
 
@@ -331,6 +332,16 @@ static void report_pause(const struct follower *f, const struct job_status *stat
 		notify_user(f, status->reason);
 }
 
+/* A job that a worker refuses is offered to others before it fails. Give the reason at once. */
+static void report_requeue(struct follower *f, const struct job_status *status)
+{
+	if (f->requeue_reported || !f->options->until_end || status->state != JOB_QUEUED ||
+	    status->attempt == 0 || status->held)
+		return;
+	f->requeue_reported = true;
+	notify_user(f, status->reason);
+}
+
 /* A response is only valid until the next receive. */
 static struct bytes copy_into(struct buffer *buffer, struct bytes from)
 {
@@ -351,6 +362,7 @@ static void handle_status(struct follower *f, const struct rpc_response *respons
 	if (f->has_status && status.unknown && !f->status.unknown)
 		notify_user(f, "the worker is unreachable; waiting for it");
 	report_pause(f, &status);
+	report_requeue(f, &status);
 	f->has_status = true;
 	f->job_ended = job_state_is_ended(status.state);
 	f->status = status;
