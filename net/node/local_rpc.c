@@ -125,6 +125,8 @@ static void handle_status(struct node *n, const struct event *event, struct outb
 	struct listing_builder listing;
 	struct peer director = routing_director_peer(n);
 	const struct node_info *director_info = swim_node_info(n->views[VIEW_ALL], director.id);
+	const bool lacks_quorum = n->lifecycle.role.state == ROLE_NO_QUORUM ||
+				  n->lifecycle.role.state == ROLE_LOSS_UNCONFIRMED;
 	const struct addr duplicate_addr = swim_conflict_addr(n->views[VIEW_ALL]);
 
 	listing_init(&listing, columns, FRAME_MAX);
@@ -135,7 +137,7 @@ static void handle_status(struct node *n, const struct event *event, struct outb
 	listing_text(&listing, n->keyring->cluster);
 	listing_u64(&listing, swim_size(n->views[VIEW_ALL]));
 	listing_u64(&listing, swim_count(n->views[VIEW_ALL], ROLE_SCHEDULER, 0));
-	listing_text(&listing, director_info ? director_info->name : "");
+	listing_text(&listing, director_info && !lacks_quorum ? director_info->name : "");
 	listing_u64(&listing, routing_epoch(n).term);
 	add_role_columns(n, &listing);
 	listing_text(&listing, n->info.version);

@@ -83,6 +83,13 @@ static bool reaches_majority(const struct embedded_store *s, uint64_t timeout_us
 	return voters_have_quorum(&r->voters, reachable);
 }
 
+/* A learner has no election timer, so Raft never makes it forget a silent leader. */
+static bool is_leaderless_learner(const struct embedded_store *s)
+{
+	return !raft_is_voter(&s->raft) && !id_is_none(s->raft.leader) &&
+	       embedded_quorum_lost_us(s) != 0;
+}
+
 enum store_state embedded_state(const struct embedded_store *s)
 {
 	const struct raft *r = &s->raft;
@@ -92,6 +99,8 @@ enum store_state embedded_state(const struct embedded_store *s)
 		return STORE_FAULT;
 	if (r->voters.count == 0)
 		return STORE_EMPTY;
+	if (is_leaderless_learner(s))
+		return reaches_majority(s, timeout_us) ? STORE_NO_DIRECTOR : STORE_NO_QUORUM;
 	if (s->leadership.notified && !id_is_none(s->leadership.last.leader.node_id))
 		return has_standby(s) ? STORE_COUPLED : STORE_UNCOUPLED;
 	if (id_is_none(r->leader) && s->leadership.lost_us != 0 &&
@@ -209,7 +218,9 @@ void embedded_describe(const struct embedded_store *s, uint64_t now_us,
 		       struct store_description *out)
 {
 	struct embedded_identity identity = embedded_identity(s);
-	struct id director = s->leadership.notified ? s->leadership.last.leader.node_id : id_none;
+	struct id director = s->leadership.notified && !is_leaderless_learner(s)
+				     ? s->leadership.last.leader.node_id
+				     : id_none;
 	const struct known_node *known = known_nodes_find_const(&s->known_nodes, director);
 
 	*out = (struct store_description){
