@@ -139,11 +139,9 @@ static void observe(const struct outage *outage, uint64_t duration_us)
 {
 	struct sim *s = outage->sim;
 
+	load_one(s, 0, 100, 0, ON_LOST_RESTART); /* a hung disk shows only when written to */
 	for (uint64_t elapsed_us = 0; elapsed_us < duration_us && !s->broken;
 	     elapsed_us += TICK_US) {
-		/* A hung disk shows only when it is written to. */
-		if (elapsed_us == 0)
-			load_one(s, 0, 100, 0, ON_LOST_RESTART);
 		(void)sim_run(s, s->now_us + TICK_US);
 		for (uint32_t i = 0; i < s->hosts; i++)
 			if (is_running(&s->host[i]) && s->host[i].node->director)
