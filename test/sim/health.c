@@ -44,15 +44,14 @@ static struct store_quorum true_quorum(const struct outage *outage, const struct
 {
 	const struct voters *set = &from->node->embedded->raft.voters;
 	struct store_quorum truth = {0};
+	bool usable[STORE_REPLICAS_MAX] = {0};
 
 	for (uint32_t i = 0; i < set->count; i++) {
-		if (!set->members[i].votes)
-			continue;
-		truth.voters++;
-		truth.healthy +=
-			is_usable(outage, from, host_of_id(outage->sim, set->members[i].node));
+		usable[i] = is_usable(outage, from, host_of_id(outage->sim, set->members[i].node));
+		truth.voters += set->members[i].votes;
+		truth.healthy += set->members[i].votes && usable[i];
 	}
-	truth.lost = truth.healthy <= truth.voters / 2;
+	truth.lost = !voters_have_quorum(set, usable);
 	truth.tolerance = truth.lost ? 0 : truth.healthy - truth.voters / 2 - 1;
 	return truth;
 }

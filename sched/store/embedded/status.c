@@ -109,6 +109,21 @@ enum store_state embedded_state(const struct embedded_store *s)
 	return STORE_NO_DIRECTOR;
 }
 
+/* The healthy voters beyond a majority; negative if too few. A joint configuration needs a majority
+ * of the old set too. */
+static int spare_voters(const struct embedded_store *s, uint32_t healthy)
+{
+	const struct voters *set = &s->raft.voters;
+	int spare = (int)healthy - (int)voters_quorum(set), old_size = 0, old_healthy = 0;
+
+	for (uint32_t i = 0; i < set->count; i++) {
+		old_size += set->members[i].votes_in_old;
+		old_healthy += set->members[i].votes_in_old && is_up(s, &set->members[i]);
+	}
+	const int old_spare = old_healthy - (old_size / 2 + 1);
+	return old_size > 0 && old_spare < spare ? old_spare : spare;
+}
+
 static struct store_quorum count_quorum(const struct embedded_store *s)
 {
 	const struct voters *set = &s->raft.voters;
@@ -119,9 +134,10 @@ static struct store_quorum count_quorum(const struct embedded_store *s)
 		return quorum;
 	for (uint32_t i = 0; i < set->count; i++)
 		quorum.healthy += set->members[i].votes && is_up(s, &set->members[i]);
-	quorum.lost = quorum.healthy < voters_quorum(set) || embedded_state(s) == STORE_NO_QUORUM;
+	const int spare = spare_voters(s, quorum.healthy);
+	quorum.lost = spare < 0 || embedded_state(s) == STORE_NO_QUORUM;
 	if (!quorum.lost && !quorum.split_brain && embedded_quorum_lost_us(s) == 0)
-		quorum.tolerance = quorum.healthy - voters_quorum(set);
+		quorum.tolerance = (uint32_t)spare;
 	return quorum;
 }
 
