@@ -94,3 +94,11 @@ void node_health_turn(struct node *n, struct outbox *outbox)
 	memcpy(n->status_line, line, strlen(line) + 1);
 	outbox_ready(outbox, line);
 }
+
+uint64_t node_health_deadline_us(const struct node *n)
+{
+	if (!n->director || n->lifecycle.state != LIFECYCLE_RUNNING || n->status_line_due_us == 0)
+		return UINT64_MAX;
+	/* Late enough that a heartbeat normally causes the turn instead. */
+	return n->status_line_due_us + STATUS_LINE_INTERVAL_US;
+}

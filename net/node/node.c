@@ -494,7 +494,7 @@ uint64_t node_deadline_us(const struct node *n)
 	if (n->lifecycle.state < LIFECYCLE_RUNNING)
 		return n->lifecycle.wake_us;
 
-	uint64_t earliest_us = links_deadline_us(n->links);
+	uint64_t earliest_us = earlier(links_deadline_us(n->links), node_health_deadline_us(n));
 	for (enum component component = 0; component < COMPONENT_COUNT; component++) {
 		uint64_t due_us = component_deadline_us(n, component);
 		if (due_us < earliest_us)

@@ -6,8 +6,16 @@
 /* A failover takes about a second, so a shorter gap is not worth a warning. */
 #define LOSS_LOG_DELAY_US UINT64_C(2000000)
 
+bool embedded_is_leaderless_learner(const struct embedded_store *s)
+{
+	return !raft_is_voter(&s->raft) && !id_is_none(s->raft.leader) &&
+	       embedded_quorum_lost_us(s) != 0;
+}
+
 const char *embedded_leader_change_reason(const struct embedded_store *s)
 {
+	if (embedded_is_leaderless_learner(s))
+		return "leader timed out";
 	return s->raft.change_reason == NULL ? "start" : s->raft.change_reason;
 }
 

@@ -25,5 +25,7 @@ void leadership_notify(struct embedded_store *s, struct outbox *outbox);
 void leadership_log_loss(struct embedded_store *s, struct outbox *outbox);
 /* Report that there is no leader, because the local replica is gone. */
 void leadership_reset(struct embedded_store *s, struct outbox *outbox);
+/* A learner has no election timer, so Raft never makes it forget a silent leader. */
+bool embedded_is_leaderless_learner(const struct embedded_store *s);
 
 #endif

@@ -6,6 +6,7 @@
 
 #include "core/proto/status_values.h"
 #include "sched/store/embedded/internal.h"
+#include "sched/store/embedded/leadership.h"
 
 /* A new leader initializes last_contact_us to leader_since_us, so only a later time is real. */
 static bool has_responded(const struct embedded_store *s, const struct raft_progress *follower)
@@ -83,13 +84,6 @@ static bool reaches_majority(const struct embedded_store *s, uint64_t timeout_us
 	return voters_have_quorum(&r->voters, reachable);
 }
 
-/* A learner has no election timer, so Raft never makes it forget a silent leader. */
-static bool is_leaderless_learner(const struct embedded_store *s)
-{
-	return !raft_is_voter(&s->raft) && !id_is_none(s->raft.leader) &&
-	       embedded_quorum_lost_us(s) != 0;
-}
-
 enum store_state embedded_state(const struct embedded_store *s)
 {
 	const struct raft *r = &s->raft;
@@ -99,7 +93,7 @@ enum store_state embedded_state(const struct embedded_store *s)
 		return STORE_FAULT;
 	if (r->voters.count == 0)
 		return STORE_EMPTY;
-	if (is_leaderless_learner(s))
+	if (embedded_is_leaderless_learner(s))
 		return reaches_majority(s, timeout_us) ? STORE_NO_DIRECTOR : STORE_NO_QUORUM;
 	if (s->leadership.notified && !id_is_none(s->leadership.last.leader.node_id))
 		return has_standby(s) ? STORE_COUPLED : STORE_UNCOUPLED;
@@ -234,7 +228,7 @@ void embedded_describe(const struct embedded_store *s, uint64_t now_us,
 		       struct store_description *out)
 {
 	struct embedded_identity identity = embedded_identity(s);
-	struct id director = s->leadership.notified && !is_leaderless_learner(s)
+	struct id director = s->leadership.notified && !embedded_is_leaderless_learner(s)
 				     ? s->leadership.last.leader.node_id
 				     : id_none;
 	const struct known_node *known = known_nodes_find_const(&s->known_nodes, director);
