@@ -39,7 +39,10 @@ static void failed_test_is_repeated_until_it_passes(void **state)
 
 	(void)state;
 	w->self_test = (struct self_test){.result = SELF_TEST_PASSED};
-	pass(w, 11000000);
+	for (uint32_t i = 0; i < 11; i++) {
+		say_lease(w, anna, 4);
+		pass(w, SECOND);
+	}
 	assert_true(last_attach(w).slots > 0);
 	assert_int_equal(last_attach(w).self_test.result, SELF_TEST_PASSED);
 	const uint32_t keepers = w->keepers;
