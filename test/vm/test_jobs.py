@@ -103,6 +103,16 @@ def test_emptied_data_directory_gets_a_new_keeper(a):
     a.root(f"test ! -e /proc/{running.pid} && test -S /var/lib/witan/scheduler/keeper.sock")
 
 
+def test_backup_is_restored_under_the_unit(a):
+    queued = a.root("witan submit --on zone=nowhere -- true 2>/dev/null")
+    a.root("witan store backup /var/backups/witan.backup && cp /etc/witan/keyring /root/")
+    a.root(f"systemctl stop scheduler {KEEPER} && rm -r /var/lib/witan/scheduler /etc/witan/keyring")
+    a.root("install -m 600 /root/keyring /etc/witan/ && witan store restore --yes /var/backups/witan.backup")
+    a.root("systemctl enable --now scheduler")
+    job(a, "true")
+    assert a.rows(f"job show {queued}")[0]["state"] == "queued"
+
+
 def test_power_loss_keeps_accepted_jobs(a):
     a.root("sync")  # the installation
     running = RunningJob(a)
