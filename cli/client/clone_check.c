@@ -175,8 +175,7 @@ static void log_refusal(const struct loop_options *agent, struct addr original)
 
 	snprintf(text, sizeof(text),
 		 "another node runs with this identity: id=%s addr=%s; not starting, because %s is "
-		 "a "
-		 "copy of its data directory; to add this machine as a new node, empty that "
+		 "a copy of its data directory; to add this machine as a new node, empty that "
 		 "directory and join again; to move the node here, stop the other one first",
 		 id_text(agent->identity->id).s, addr_text(original).s, agent->root);
 	agent->log(agent->log_context, LOG_LEVEL_ERROR, clock_wall_us(), "", text);

@@ -203,8 +203,7 @@ enum { PLAIN = 0, SHARED = 1, RELOAD = 2, SECRET = 4 };
 	  "Time for which jobs keep running while their node restarts; the director's value "      \
 	  "applies")                                                                               \
 	X(jobs, NUMBER, worker_expiry_s, "86400", 0, 31536000, PLAIN,                              \
-	  "Absence after which a worker without jobs is removed; 0: never. The director's value "  \
-	  "applies")                                                                               \
+	  "Time after which the director removes an absent worker without jobs; 0: never")                                                                               \
 	X(jobs, SIZE, max_output, "64MiB", 4096, (1ull << 40), PLAIN,                              \
 	  "Output limit per stream of an attempt; above it, the head and the tail are kept")       \
 	X(jobs, NUMBER, output_keep_s, "604800", 60, 31536000, PLAIN,                              \
