@@ -535,7 +535,13 @@ static void undo_one(struct sim *s, struct file *f, struct undo *u)
 	if (dice == 0)
 		return; /* it had reached the disk after all */
 	if (dice == 1 && f->live.len == u->at + u->len) {
-		f->live.len = (size_t)(u->at + kept); /* torn */
+		/* Torn. Overwritten bytes past the tear keep their old value: a write cannot shrink
+		 * a file below its previous length. */
+		if (kept < u->was.len) {
+			memcpy(f->live.data + u->at + kept, u->was.data + kept, u->was.len - kept);
+			kept = u->was.len;
+		}
+		f->live.len = (size_t)(u->at + kept);
 		return;
 	}
 	if (u->was.len)
