@@ -50,15 +50,15 @@ void doctor_check_self_test(struct doctor *d, struct bytes status)
 /* A worker that was shut down or disabled may be absent. */
 static void check_worker(struct doctor *d, const struct table *workers, uint32_t row)
 {
-	char text[FINDING_MAX], name[NAME_MAX_LEN + 1], gossip[16];
+	char text[FINDING_MAX], name[NAME_MAX_LEN + 1], id[NAME_MAX_LEN + 1], gossip[16];
 	struct findings *f = &d->findings;
 	struct worker_state_cell state;
 
 	if (!worker_state_cell_parse(table_text(workers, row, COLUMN_STATE, text, sizeof(text)),
 				     &state))
 		return;
-	table_text(workers, row, COLUMN_ID, text, sizeof(text));
-	if (state.status == WORKER_STATUS_UNHEALTHY && strcmp(text, id_text(d->id).s) == 0)
+	table_text(workers, row, COLUMN_ID, id, sizeof(id));
+	if (state.status == WORKER_STATUS_UNHEALTHY && strcmp(id, id_text(d->id).s) == 0)
 		return; /* doctor_check_self_test() reports it */
 	table_text(workers, row, COLUMN_NAME, name, sizeof(name));
 	table_text(workers, row, COLUMN_GOSSIP, gossip, sizeof(gossip));
@@ -68,8 +68,9 @@ static void check_worker(struct doctor *d, const struct table *workers, uint32_t
 	} else if (state.disabled || strcmp(gossip, MEMBER_TEXT_LEFT) == 0) {
 		return;
 	} else if (strcmp(gossip, MEMBER_TEXT_DEAD) == 0) {
-		snprintf(text, sizeof(text), "start it, or if it is gone: witan node remove %s",
-			 name);
+		/* By id, because its replacement may have the same name. */
+		snprintf(text, sizeof(text), "start it, or if it is gone: witan node remove %.8s",
+			 id);
 		finding_failed(f, "workers", text, "%s: down or unreachable", name);
 	} else if (state.status == WORKER_STATUS_DISCONNECTED) {
 		finding_failed(f, "workers", FIX_DOCTOR_THERE, "%s: not connected to the director",

@@ -111,6 +111,9 @@ def test_backup_is_restored_under_the_unit(a):
     a.root("systemctl enable --now scheduler")
     job(a, "true")
     assert a.rows(f"job show {queued}")[0]["state"] == "queued"
+    advice = expect(a.until("witan doctor || true", "node remove"), r"witan node remove \w+")[0]
+    a.until(advice)  # the old scheduler, which has the same name
+    a.until("witan doctor")
 
 
 def test_power_loss_keeps_accepted_jobs(a):
