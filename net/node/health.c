@@ -18,9 +18,10 @@ static enum health_condition assess_as_scheduler(const struct node *n, struct st
 		.state = n->lifecycle.role.state,
 		.split_brain = quorum.split_brain,
 		.quorum_lost = quorum.lost,
-		.voter_down = quorum.healthy<quorum.voters, .one_voter = quorum.voters == 1,
-					     .one_voter_wanted = n->config->voters == 1,
-					     .tolerates_failure = quorum.tolerance> 0,
+		.voter_down = (quorum.healthy < quorum.voters),
+		.one_voter = quorum.voters == 1,
+		.one_voter_wanted = n->config->voters == 1,
+		.tolerates_failure = quorum.tolerance > 0,
 		.members = swim_size(n->views[VIEW_ALL]),
 	};
 
