@@ -380,6 +380,8 @@ void worker_set_retired_store(struct worker *w, struct id store)
 static void advertise_slots(struct worker *w, uint64_t now_us, struct outbox *outbox)
 {
 	w->now_us = now_us;
+	/* An ATTACH in flight has the old count, and must be repeated. */
+	session_inventory_changed(&w->session);
 	if (w->session.attached && keeper_client_is_ready(w)) {
 		struct peer to = w->session.director;
 		send_attach(w, &to, outbox);

@@ -321,6 +321,21 @@ static void a_worker_that_offers_nothing_shows_no_slot_and_takes_none(void **sta
 	world_end(w);
 }
 
+static void slot_change_during_an_attach_is_advertised(void **state)
+{
+	struct world *w = world_make();
+
+	(void)state;
+	meet(w, anna, "anna");
+	pass(w, SECOND);
+	assert_true(last_attach(w).slots > 0);
+	worker_set_accepting(w->worker, w->now_us, false, w->outbox);
+	worker_does(w);
+	say_attached(w, anna, 4);
+	assert_int_equal(last_attach(w).slots, 0);
+	world_end(w);
+}
+
 static void another_number_of_slots_is_shown_at_once(void **state)
 {
 	struct world *w = world_make();
@@ -368,6 +383,7 @@ static void it_tells_its_load_while_a_director_asks_for_it(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(slot_change_during_an_attach_is_advertised),
 		cmocka_unit_test(it_tells_its_load_while_a_director_asks_for_it),
 		cmocka_unit_test(between_the_question_and_its_answer_nothing_is_taken),
 		cmocka_unit_test(an_answer_older_than_what_was_taken_is_asked_anew),
