@@ -72,8 +72,18 @@ enum { PLAIN = 0, SHARED = 1, RELOAD = 2, SECRET = 4 };
 	  "Address that peers connect to, if it differs from the private address (NAT)")           \
 	X(network, NUMBER, packet_max, "1400", 576, PACKET_MAX, PLAIN,                             \
 	  "Maximum datagram size in bytes; lower it on networks with a small MTU")                 \
+	X(network, NUMBER, public_port, "8080", 0, 65535, PLAIN,                                   \
+	  "HTTPS port of the API and the dashboard on a scheduler; 0: none")                       \
+	X(network, FLAG, public_bind_to_any, "yes", 0, 1, PLAIN,                                   \
+	  "Serve HTTPS on all interfaces; no: only on the private address")                        \
+	X(network, LIST, public_names, "", 0, 4096, RELOAD,                                        \
+	  "Additional host names and addresses for the generated certificate")                     \
+	X(network, TEXT, public_cert_file, "", 0, CONFIG_PATH_MAX, RELOAD,                         \
+	  "PEM certificate chain for HTTPS; empty: generate a certificate")                        \
+	X(network, TEXT, public_key_file, "", 0, CONFIG_PATH_MAX, RELOAD,                          \
+	  "PEM private key of public_cert_file")                                                   \
 	X(discovery, SET, discovery, "multicast", 1, 0, PLAIN,                                     \
-	  "Mechanisms: multicast, static, dns, file, aws, gcp, azure, kubernetes, exec; or none")  \
+	  "Any of multicast, static, dns, file, aws, gcp, azure, kubernetes, exec, store; or none") \
 	X(discovery, HOSTS, seeds, "", 0, SEEDS_MAX, RELOAD,                                       \
 	  "Nodes to join: host[:port],...; enables static discovery")                              \
 	X(discovery, HOSTS, dns_names, "", 0, SEEDS_MAX, RELOAD,                                   \
@@ -171,7 +181,25 @@ enum { PLAIN = 0, SHARED = 1, RELOAD = 2, SECRET = 4 };
 	X(gossip, NUMBER, log_members_max, "256", 1, MEMBERS_MAX, RELOAD,                          \
 	  "Above this many members, log only the changes and the count instead of the full list")  \
 	X(store, CHOICE, store, "embedded", 0, 0, SHARED,                                          \
-	  "Storage back end for the cluster state: embedded")                                      \
+	  "Storage back end for the cluster state: embedded, etcd or dynamodb")                    \
+	X(store, LIST, etcd_hosts, "", 0, 4096, PLAIN,                                             \
+	  "etcd members as host:port or URL, separated by spaces or commas")                       \
+	X(store, TEXT, etcd_ca_file, "", 0, CONFIG_PATH_MAX, PLAIN,                                \
+	  "CA certificate for verifying etcd; empty: the system's trusted CAs")                    \
+	X(store, TEXT, etcd_cert_file, "", 0, CONFIG_PATH_MAX, PLAIN,                              \
+	  "PEM client certificate for etcd")                                                       \
+	X(store, TEXT, etcd_key_file, "", 0, CONFIG_PATH_MAX, PLAIN,                               \
+	  "PEM private key of etcd_cert_file")                                                     \
+	X(store, TEXT, etcd_user, "", 0, 255, PLAIN,                                               \
+	  "etcd user name; empty: do not authenticate")                                            \
+	X(store, TEXT, etcd_password, "", 0, 255, SECRET,                                          \
+	  "Password of etcd_user")                                                                 \
+	X(store, TEXT, dynamodb_table, "witan", 3, 255, PLAIN,                                     \
+	  "DynamoDB table; `witan store init` creates it")                                         \
+	X(store, TEXT, dynamodb_region, "", 0, AWS_REGION_MAX, PLAIN,                              \
+	  "AWS region of the table; empty: aws_region, AWS_REGION, or else this machine's region") \
+	X(store, TEXT, dynamodb_endpoint, "", 0, CONFIG_PATH_MAX, PLAIN,                           \
+	  "URL of the DynamoDB API; empty: the standard AWS endpoint")                             \
 	X(store, NUMBER, bootstrap_expect, "0", 0, 64, PLAIN,                                      \
 	  "Number of schedulers that bootstrap a new cluster; 0: bootstrap where `witan init` "    \
 	  "ran")                                                                                   \
@@ -203,7 +231,7 @@ enum { PLAIN = 0, SHARED = 1, RELOAD = 2, SECRET = 4 };
 	  "Time for which jobs keep running while their node restarts; the director's value "      \
 	  "applies")                                                                               \
 	X(jobs, NUMBER, worker_expiry_s, "86400", 0, 31536000, PLAIN,                              \
-	  "Time after which the director removes an absent worker without jobs; 0: never")                                                                               \
+	  "Time after which the director removes an absent worker without jobs; 0: never")      \
 	X(jobs, SIZE, max_output, "64MiB", 4096, (1ull << 40), PLAIN,                              \
 	  "Output limit per stream of an attempt; above it, the head and the tail are kept")       \
 	X(jobs, NUMBER, output_keep_s, "604800", 60, 31536000, PLAIN,                              \
@@ -241,11 +269,12 @@ enum config_discovery {
 	DISCOVER_EXEC = 128,
 	DISCOVER_DNS = 256,
 	DISCOVER_FILE = 512,
+	DISCOVER_STORE = 1024,
 };
 /* Platforms that usually replace a stopped node instead of restarting it. */
 #define DISCOVER_CLOUDS (DISCOVER_AWS | DISCOVER_GCP | DISCOVER_AZURE | DISCOVER_KUBERNETES)
 
-enum config_store { CONFIG_STORE_EMBEDDED };
+enum config_store { CONFIG_STORE_EMBEDDED, CONFIG_STORE_ETCD, CONFIG_STORE_DYNAMODB };
 enum config_on_stop { ON_STOP_AUTO, ON_STOP_HOLD, ON_STOP_HAND_OVER };
 enum config_in_process { IN_PROCESS_AUTO, IN_PROCESS_YES, IN_PROCESS_NO };
 enum config_log_format { LOG_FORMAT_TEXT, LOG_FORMAT_JSON };
