@@ -23,6 +23,8 @@ PKG_CFLAGS := $(shell pkg-config --cflags $(PKGS) 2>/dev/null)
 PKG_LIBS   := $(shell pkg-config --libs $(PKGS) 2>/dev/null)
 # Only witan-fetch and the tests of its response parsers link these; the agent never does.
 READER_LIBS := -ljansson -lexpat
+# Likewise for witan-http.
+HTTP_LIBS := -lmicrohttpd -lgnutls -ljansson
 
 CFLAGS_debug := -O1 -g
 CFLAGS_release := -O2 -g -fstack-protector-strong -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2 -fPIE
@@ -44,11 +46,13 @@ WORLD       := $(B)/libworld.a
 with_sched  := $(WORLD)
 # witan-fetch's response parsers are a separate archive. Discovery tests use it to read recorded responses.
 READER         := $(B)/libreader.a
-with_net       := $(READER)
+# witan-http without its main().
+HTTP           := $(B)/libhttp.a
+with_net       := $(HTTP) $(READER)
 with_discovery := $(READER)
 # $(call find,FOLDERS,PATTERN): the matching files, at any depth.
 find     = $(sort $(foreach d,$(1),$(wildcard $(d)/$(2)) $(call find,$(patsubst %/.,%,$(wildcard $(d)/*/.)),$(2))))
-sources  = $(filter-out cli/main.c cli/docgen.c net/fetch/%,$(call find,$(1),*.c))
+sources  = $(filter-out cli/main.c cli/docgen.c net/fetch/% net/http/% net/relay/%,$(call find,$(1),*.c))
 archive  = $(B)/lib$(1).a
 
 deps_core      := core
@@ -60,10 +64,10 @@ deps_cli       := cli $(deps_net)
 link = -Wl,--start-group $(foreach f,$(deps_$(1)),$(call archive,$(f))) -Wl,--end-group
 
 .PHONY: all
-all: $(B)/witan $(B)/witan-fetch
+all: $(B)/witan $(B)/witan-fetch $(if $(wildcard net/http/main.c),$(B)/witan-http)
 
 missing_tools = $(shell for t in $(firstword $(CC)) pkg-config; do command -v $$t >/dev/null || echo $$t; done)
-missing_libs  = $(shell for p in $(PKGS) libcurl expat jansson; do pkg-config --exists $$p || echo $$p; done)
+missing_libs  = $(shell for p in $(PKGS) libcurl expat jansson libmicrohttpd gnutls; do pkg-config --exists $$p || echo $$p; done)
 require = $(if $(1),$(error missing $(1); run: sudo apt-get install $(shell sed -n 's/^build //p' test/packages)))
 check_tools    = $(call require,$(or $(missing_tools),$(missing_libs)))
 check_writable = $(if $(shell test ! -e build -o -w build || echo no),$(error cannot write to build/; run: sudo rm -rf build))
@@ -89,7 +93,7 @@ $(call archive,$(1)): $(patsubst %.c,$(B)/%.o,$(call sources,$(1)))
 unit_$(1) := $$(patsubst %.c,$(B)/%,$$(call find,test/unit/$(1),test_*.c))
 $$(unit_$(1)): $(B)/test/unit/$(1)/%: $(B)/test/unit/$(1)/%.o $(with_$(1)) $(foreach f,$(deps_$(1)),$(call archive,$(f)))
 	$$(Q)$$(CC) $$(ALL_LDFLAGS) -o $$@ $$< $(with_$(1)) $(call link,$(1)) $(PKG_LIBS) \
-		$(if $(filter $(READER),$(with_$(1))),$(READER_LIBS)) -lcmocka $(if $(filter net,$(1)),-lgnutls)
+		$(if $(filter $(READER),$(with_$(1))),$(READER_LIBS)) -lcmocka $(if $(filter net,$(1)),$(HTTP_LIBS) -lcurl)
 unit += $$(unit_$(1))
 .PHONY: unit-$(1)
 unit-$(1): $$(unit_$(1))
@@ -112,13 +116,22 @@ cli-docs: $(B)/docgen
 	$(Q)$(call regenerate,man,conf/man/witan.1)
 	$(Q)$(call regenerate,completion,conf/completion/witan)
 
-$(READER): $(patsubst %.c,$(B)/%.o,$(filter-out net/fetch/main.c,$(wildcard net/fetch/*.c)))
+$(READER): $(patsubst %.c,$(B)/%.o,$(filter-out net/fetch/main.c,$(wildcard net/fetch/*.c net/relay/*.c)))
 	@rm -f $@
 	$(Q)ar qcs $@ $^
 
 $(B)/witan-fetch: $(B)/net/fetch/main.o $(READER) $(foreach f,$(deps_net),$(call archive,$(f)))
 	@[ "$(V)" = 1 ] || echo "  LINK  $@"
 	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $< $(READER) $(call link,net) $(PKG_LIBS) $(READER_LIBS) -lcurl
+
+$(HTTP): $(patsubst %.c,$(B)/%.o,$(filter-out net/http/main.c,$(call find,net/http,*.c)))
+	@mkdir -p $(@D)
+	@rm -f $@
+	$(Q)ar qcs $@ $^
+
+$(B)/witan-http: $(B)/net/http/main.o $(HTTP) $(foreach f,$(deps_net),$(call archive,$(f)))
+	@[ "$(V)" = 1 ] || echo "  LINK  $@"
+	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $< $(HTTP) $(call link,net) $(PKG_LIBS) $(HTTP_LIBS)
 
 $(B)/test/unit/net/uv/test_fetch $(B)/test/unit/net/uv/test_fetch_tls: | $(B)/witan-fetch
 
@@ -249,8 +262,8 @@ bench-gossip:
 
 fuzzers := $(patsubst test/fuzz/%.c,%,$(wildcard test/fuzz/fuzz_*.c))
 .PHONY: fuzz fuzz-build
-$(addprefix $(B)/,$(fuzzers)): $(B)/%: $(B)/test/fuzz/%.o $(READER) $(foreach f,$(deps_net),$(call archive,$(f)))
-	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $< $(READER) $(call link,net) $(PKG_LIBS) $(READER_LIBS)
+$(addprefix $(B)/,$(fuzzers)): $(B)/%: $(B)/test/fuzz/%.o $(HTTP) $(READER) $(foreach f,$(deps_net),$(call archive,$(f)))
+	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $< $(HTTP) $(READER) $(call link,net) $(PKG_LIBS) $(READER_LIBS) $(HTTP_LIBS)
 fuzz-build: $(addprefix $(B)/,$(fuzzers))
 fuzz:
 	@$(MAKE) --no-print-directory MODE=fuzz CC=clang fuzz-build
