@@ -1,0 +1,212 @@
+"""Real clusters for the labs that are written in Python.
+
+    lab = cluster.begin("name")        # the witan binary is sys.argv[1]
+    nodes = lab.cluster(schedulers=3, workers=1)
+    nodes[0].witan("run", "--", "true")
+    lab.ok("a job runs")
+
+The lab runs in private network, mount and PID namespaces, so it can reach nothing else and all its processes end with
+it. Each node has its own network namespace on a bridge, and uses the default ports. The lab itself is at HUB.
+"""
+import itertools
+import json
+import os
+import re
+import shutil
+import subprocess
+import sys
+import time
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+HUB = "10.77.0.254"
+SKIPPED = 77
+
+
+def skip(reason):
+    print(reason)
+    sys.exit(SKIPPED)
+
+
+def wait_for(description, probe, timeout=60):
+    """Return the first true result of probe(). A failed command or connection counts as false."""
+    deadline = time.monotonic() + timeout
+    while True:
+        try:
+            last = probe()
+            if last:
+                return last
+        except (CommandError, OSError) as error:
+            last = error
+        if time.monotonic() > deadline:
+            raise AssertionError(f"timed out waiting for {description}; last result: {last!r}")
+        time.sleep(0.05)
+
+
+class CommandError(Exception):
+    pass
+
+
+def run(*command, code=0, timeout=120, **options):
+    """Run a command and capture its output. It must exit with `code`, unless that is None."""
+    if "input" not in options:
+        options.setdefault("stdin", subprocess.DEVNULL)
+    options.setdefault("text", True)
+    result = subprocess.run([str(word) for word in command], capture_output=True, timeout=timeout, **options)
+    if code is not None and result.returncode != code:
+        raise CommandError(f"{result.args} exited with {result.returncode}, not {code}: {result.stdout}{result.stderr}")
+    return result
+
+
+def section_of(setting):
+    defaults = (ROOT / "conf/witan.conf").read_text()
+    preceding, _ = re.split(rf"(?m)^[#;] ?{setting} =", defaults, maxsplit=1)
+    return re.findall(r"(?m)^\[\w+\]", preceding)[-1]
+
+
+class Host:
+    """A network namespace on the bridge. Prefix a command with `enter` to run it there."""
+    numbers = itertools.count(1)
+
+    def __init__(self):
+        number = next(Host.numbers)
+        namespace = f"h{number}"
+        self.ip = f"10.77.0.{number}"
+        self.bridge_port = f"p{number}"
+        self.enter = ["nsenter", f"--net=/run/netns/{namespace}"]
+        run("ip", "-batch", "-", input=f"netns add {namespace}\n"
+            f"link add {self.bridge_port} type veth peer name eth0 netns {namespace}\n"
+            f"link set {self.bridge_port} master br0 up\n")
+        run(*self.enter, "ip", "-batch", "-", input=f"link set lo up\naddr add {self.ip}/24 dev eth0\n"
+            "link set eth0 up\nroute add default dev eth0\n")
+
+    def disconnect(self):
+        run("ip", "link", "set", self.bridge_port, "nomaster")
+
+    def reconnect(self):
+        run("ip", "link", "set", self.bridge_port, "master", "br0")
+
+
+class Node(Host):
+    """A witan node. Changes to `settings` take effect at the next start() or write_config()."""
+
+    def __init__(self, lab, name, role, settings):
+        super().__init__()
+        self.lab, self.name, self.role = lab, name, role
+        self.url = f"https://{self.ip}:8080"
+        self.data = lab.base / name
+        self.config = lab.base / f"{name}.conf"
+        self.settings = {"name": name, "role": role, "data_dir": self.data, "socket": f"/run/{self.bridge_port}.sock",
+                         "log": "stderr", "slots": 4, "job_cgroup": "none", "job_user": "root", **settings}
+        self.process = None
+        self.write_config()
+
+    def write_config(self):
+        self.config.write_text("".join(f"{section_of(key)}\n{key} = {value}\n" for key, value in self.settings.items()))
+
+    def start(self):
+        self.write_config()
+        self.process = self.lab.spawn(self.name, *self.enter, self.lab.binary, "start", f"--config={self.config}")
+        return self
+
+    def kill(self):
+        self.process.kill()
+        self.process.wait()
+
+    def stop(self):
+        self.process.terminate()
+        self.process.wait(60)
+
+    def log(self):
+        return (self.lab.base / f"{self.name}.log").read_text(errors="replace")
+
+    def witan(self, command, *arguments, **options):
+        return run(*self.enter, self.lab.binary, command, f"--config={self.config}", *arguments, **options)
+
+    def rows(self, *command):
+        return [json.loads(line) for line in self.witan(*command, "-o", "jsonl").stdout.splitlines()]
+
+    def status(self):
+        return self.rows("status")[0]
+
+
+class Lab:
+    """One cluster's key, nodes and logs, in build/lab/NAME. A second Lab is a second cluster on the same bridge."""
+
+    def __init__(self, name, binary):
+        self.name = name
+        self.binary = Path(binary).resolve()
+        self.base = ROOT / "build/lab" / name
+        self.nodes = []
+        shutil.rmtree(self.base, ignore_errors=True)
+        (self.base / "s1").mkdir(parents=True)
+        run(self.binary, "init", "--no-start", f"--cluster={name}", f"--config={self.base}/witan.conf",
+            f"--data_dir={self.base}/s1", "--private_ip_selector=127.0.0.1/32")
+
+    def spawn(self, name, *command, **options):
+        """Start a process with its output appended to NAME.log."""
+        with open(self.base / f"{name}.log", "ab") as log:
+            return subprocess.Popen([str(word) for word in command], stdin=subprocess.DEVNULL, stdout=log, stderr=log,
+                                    **options)
+
+    def node(self, name, role, **settings):
+        """Add a node without starting it. The one named s1 bootstraps the cluster."""
+        node = Node(self, name, role, {"discovery": "static", **settings})
+        self.nodes.append(node)
+        if node.settings["discovery"] == "static":
+            node.settings.setdefault("seeds", ",".join(other.ip for other in self.nodes))
+            node.write_config()
+        return node
+
+    def cluster(self, schedulers=3, workers=1, **settings):
+        """Start s1, s2... and w1, w2..., and wait until the cluster can run jobs and fail over."""
+        nodes = [self.node(f"s{i + 1}", "scheduler", **settings).start() for i in range(schedulers)]
+        nodes += [self.node(f"w{i + 1}", "worker", **settings).start() for i in range(workers)]
+        for node in nodes:
+            wait_for(f"{node.name} to join", lambda: node.status()["members"] == len(nodes))
+        for node in nodes[schedulers:]:
+            wait_for(f"{node.name} to register", lambda: node.name in (row["name"] for row in node.rows("workers")))
+        director = self.director()
+        if schedulers >= 3:
+            wait_for("a standby", lambda: "witan_failure_tolerance 0" not in director.witan("metrics").stdout)
+        return nodes
+
+    def director(self):
+        """Wait for a running node that is the director."""
+        def is_director(node):
+            return node.process and node.process.poll() is None and node.status()["director"] == node.name
+        return wait_for("a director", lambda: next(filter(is_director, self.nodes), None))
+
+    def ok(self, text):
+        print(f"ok {self.name}: {text}", flush=True)
+
+
+def begin(name):
+    """Restart this script inside the namespaces. Downloads must come before this call."""
+    if "LAB_NAMESPACE" not in os.environ:
+        if os.geteuid() != 0 or not shutil.which("ip") or run("unshare", "--net", "true", code=None).returncode:
+            skip(f"{name}: needs root, iproute2 and network namespaces")
+        environment = {key: value for key, value in os.environ.items()
+                       if not key.lower().endswith("_proxy") and not key.startswith(("WITAN_", "AWS_"))}
+        sys.stdout.flush()
+        # The shell is process 1, and reaps orphans.
+        os.execvpe("unshare", ["unshare", "--net", "--pid", "--mount-proc", "--kill-child", "bash", "-c", '"$@"; exit',
+                               name, sys.executable, *sys.argv], {**environment, "LAB_NAMESPACE": name})
+    run("mount", "-t", "tmpfs", "-o", "mode=755", "none", "/run")
+    run("ip", "-batch", "-", input="link set lo up\nlink add br0 address 02:00:00:00:00:fe type bridge\n"
+        f"addr add {HUB}/24 dev br0\nlink set br0 up\n")
+    return Lab(name, sys.argv[1])
+
+
+def debian_program(name, *packages):
+    """The path of a program, from PATH or unpacked under build/. Installing a server's package would also start it."""
+    folder = ROOT / "build/packages" / packages[0]
+    search = f"{os.environ['PATH']}:{folder}/usr/bin:{folder}/usr/sbin"
+    if not shutil.which(name, path=search):
+        if not shutil.which("apt-get"):
+            skip(f"{name} is not installed")
+        folder.mkdir(parents=True, exist_ok=True)
+        run("apt-get", "download", *packages, cwd=folder, timeout=600)
+        for archive in folder.glob("*.deb"):
+            run("dpkg-deb", "--extract", archive, folder)
+    return shutil.which(name, path=search)
