@@ -3,6 +3,7 @@
 
 #include <poll.h>
 #include <stdio.h>
+#include <termios.h>
 #include <unistd.h>
 
 #include "cli/base/fail.h"
@@ -25,6 +26,51 @@ static volatile sig_atomic_t interrupted;
 static void on_interrupt(int signal_number)
 {
 	interrupted = signal_number;
+}
+
+/* Reads byte by byte, so that no copy of a secret stays in a stdio buffer. */
+int prompt_line(const char *label, char *out, size_t size)
+{
+	size_t len = 0;
+	char c;
+
+	if (isatty(STDIN_FILENO))
+		fprintf(stderr, "%s: ", label);
+	while (!interrupted && read(STDIN_FILENO, &c, 1) == 1 && c != '\n') {
+		if (c == '\0')
+			return fail(EXIT_USAGE, "%s: the input contains a NUL byte", label);
+		if (len + 1 == size)
+			return fail(EXIT_USAGE, "%s: the input is longer than %zu bytes", label,
+				    len);
+		out[len++] = c;
+	}
+	len -= len > 0 && out[len - 1] == '\r';
+	out[len] = '\0';
+	if (interrupted)
+		return EXIT_INTERRUPTED;
+	return len > 0 ? EXIT_OK : fail(EXIT_USAGE, "%s: the input is empty", label);
+}
+
+int prompt_secret(const char *label, char *out, size_t size)
+{
+	const struct sigaction action = {.sa_handler = on_interrupt};
+	struct sigaction saved_int, saved_term;
+	struct termios saved, hidden;
+
+	if (tcgetattr(STDIN_FILENO, &saved) != 0)
+		return prompt_line(label, out, size);
+	/* Ctrl-C must not leave the terminal without echo. */
+	sigaction(SIGINT, &action, &saved_int);
+	sigaction(SIGTERM, &action, &saved_term);
+	hidden = saved;
+	hidden.c_lflag = (saved.c_lflag & ~(tcflag_t)ECHO) | ECHONL;
+	tcsetattr(STDIN_FILENO, TCSANOW, &hidden);
+	int code = prompt_line(label, out, size);
+	/* Keep the rest of a rejected line from the shell. */
+	tcsetattr(STDIN_FILENO, code == EXIT_OK ? TCSANOW : TCSAFLUSH, &saved);
+	sigaction(SIGINT, &saved_int, NULL);
+	sigaction(SIGTERM, &saved_term, NULL);
+	return code;
 }
 
 volatile sig_atomic_t *prompt_catch_interrupts(void)

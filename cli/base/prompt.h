@@ -4,10 +4,17 @@
 
 #include <signal.h>
 #include <stdbool.h>
+#include <stddef.h>
 
 /* Print `warning`, a full sentence, and ask whether to continue. Returns EXIT_OK on yes; otherwise
  * prints an error and returns the exit code. Fails if stdin is not a terminal. */
 int prompt_confirm(const char *warning);
+
+/* Read one line of stdin, without its line ending. On a terminal, first print `LABEL: `. Prints any
+ * error and returns the exit code; an empty line is an error. */
+int prompt_line(const char *label, char *out, size_t size);
+/* The same, without echo. */
+int prompt_secret(const char *label, char *out, size_t size);
 
 /* Catch SIGINT and SIGTERM from now on. Returns the flag that receives the signal number. */
 volatile sig_atomic_t *prompt_catch_interrupts(void);
