@@ -9,11 +9,11 @@
 #include "cli/base/clock.h"
 #include "cli/base/fail.h"
 #include "cli/job/output_locate.h"
-#include "cli/job/output_merge.h"
 #include "cli/job/printer.h"
 #include "cli/job/progress.h"
 #include "core/base/must.h"
-#include "core/base/text.h"
+#include "sched/api/job_steps.h"
+#include "sched/api/output_merge.h"
 #include "sched/job/parallel_steps.h"
 
 #define LONG_POLL_MS        20000u
@@ -120,35 +120,6 @@ static void restart_merge(struct follower *f)
 	f->drained = false;
 }
 
-/* The step's latest attempt, running or recorded. Its number is 0 if the step never started. */
-static struct step_result last_attempt(const struct follower *f, uint32_t step)
-{
-	struct step_result result = step_results_at(buffer_bytes(&f->step_results), step);
-	bool current = step == f->status.step && !id_is_none(f->status.worker) &&
-		       (job_state_is_assigned(f->status.state) || f->status.step_count == 1);
-	struct parallel_step parallel;
-
-	if (parallel_steps_find(f->status.parallel_steps, step, &parallel)) {
-		if (job_state_is_assigned(parallel.state) && parallel.attempt > result.attempt)
-			result = (struct step_result){.worker = parallel.worker,
-						      .attempt = parallel.attempt};
-		return result;
-	}
-	if (current && f->status.attempt > result.attempt)
-		result = (struct step_result){.worker = f->status.worker,
-					      .attempt = f->status.attempt};
-	return result;
-}
-
-/* The output of an unfinished parallel step is printed before that of later steps in its block. */
-static bool is_parallel_step_active(const struct follower *f, uint32_t step)
-{
-	struct parallel_step parallel;
-
-	return parallel_steps_find(f->status.parallel_steps, step, &parallel) &&
-	       !job_state_is_ended(parallel.state);
-}
-
 static void switch_to_attempt(struct follower *f, uint32_t step, const struct step_result *result)
 {
 	char text[160], name[NAME_MAX_LEN + 1];
@@ -174,7 +145,7 @@ static void switch_to_attempt(struct follower *f, uint32_t step, const struct st
  * no such attempt was requested. */
 static bool select_earlier_attempt(struct follower *f)
 {
-	struct step_result result = last_attempt(f, f->step);
+	struct step_result result = job_status_last_attempt(&f->status, f->step);
 
 	if (f->options->attempt == 0 || f->options->attempt == result.attempt)
 		return false;
@@ -206,7 +177,7 @@ static void select_attempt(struct follower *f)
 	    !parallel_steps_find(f->status.parallel_steps, step, &parallel))
 		step = f->status.step; /* the job restarted at an earlier step */
 	for (; step < f->status.step_count; step++) {
-		struct step_result result = last_attempt(f, step);
+		struct step_result result = job_status_last_attempt(&f->status, step);
 
 		if (result.attempt > 0 && (step != f->step || result.attempt != f->attempt))
 			switch_to_attempt(f, step, &result);
@@ -215,38 +186,11 @@ static void select_attempt(struct follower *f)
 			f->attempt_ended = result.state != STEP_PENDING || f->job_ended;
 			return;
 		}
-		if (f->options->step[0] ||
-		    (is_parallel_step_active(f, step) && !f->job_ended && f->options->until_end))
+		if (f->options->step[0] || (job_status_parallel_step_is_active(&f->status, step) &&
+					    !f->job_ended && f->options->until_end))
 			break;
 	}
 	f->idle = true;
-}
-
-/* Without --step, --tail and --attempt apply to the last step that has started. */
-static void select_last_started_step(struct follower *f)
-{
-	f->step = f->status.step < f->status.step_count ? f->status.step : 0;
-	while (f->step > 0 && last_attempt(f, f->step).attempt == 0)
-		f->step--;
-}
-
-/* Match --step by name, or else by 1-based number. */
-static bool select_named_step(struct follower *f)
-{
-	char name[NAME_MAX_LEN + 1];
-	uint32_t number;
-
-	for (uint32_t i = 0; i < f->status.step_count; i++) {
-		if (strcmp(job_status_step_name(&f->status, i, name), f->options->step) == 0) {
-			f->step = i;
-			return true;
-		}
-	}
-	if (text_to_u32(f->options->step, &number) != OK || number == 0 ||
-	    number > f->status.step_count)
-		return false;
-	f->step = number - 1;
-	return true;
 }
 
 /* --- output tails from the job status --- */
@@ -372,9 +316,9 @@ static void handle_status(struct follower *f, const struct rpc_response *respons
 	f->status.out_tail = copy_into(&f->tails[STREAM_OUT], status.out_tail);
 	f->status.err_tail = copy_into(&f->tails[STREAM_ERR], status.err_tail);
 	if (first && f->options->step[0])
-		f->step_not_found = !select_named_step(f);
+		f->step_not_found = !job_status_find_step(&f->status, f->options->step, &f->step);
 	else if (first && (f->options->tail || f->options->attempt > 0))
-		select_last_started_step(f);
+		f->step = job_status_last_started_step(&f->status);
 	select_attempt(f);
 	if (!f->idle && tails_suffice(f)) {
 		print_tail(f, STREAM_OUT);

@@ -1,7 +1,7 @@
 /* Streams a job's output to stdout and stderr and waits for its result.
  *
  * Status is long-polled from the director (RPC_JOB_WAIT) and output from the worker (RPC_OUTPUT,
- * see cli/job/output_merge.h). Following continues across a change of director. */
+ * see sched/api/output_merge.h). Following continues across a change of director. */
 #ifndef CLI_JOB_FOLLOW_H
 #define CLI_JOB_FOLLOW_H
 

@@ -10,6 +10,7 @@
 #include "cli/job/idempotency_key.h"
 #include "cli/job/limit_flags.h"
 #include "core/proto/rpc.h"
+#include "sched/api/command_job.h"
 #include "sched/api/services.h"
 #include "sched/job/job_file.h"
 #include "sched/job/service.h"
@@ -48,28 +49,14 @@ static int read_text(const struct job_source *source, struct buffer *out)
 			 : fail(EXIT_USAGE, "%s: %s", display_name(source), err_text(err));
 }
 
-/* Append a space and `word`, quoted as for a shell. */
-static enum err append_quoted(const char *word, struct buffer *out)
-{
-	enum err err = buffer_append(out, BYTES(" '"));
-
-	for (; err == OK && *word; word++)
-		err = buffer_append(out, *word == '\'' ? BYTES("'\\''") : bytes_of(word, 1));
-	return err == OK ? buffer_append(out, BYTES("'")) : err;
-}
-
 static int command_to_job_file(const struct job_source *source, struct buffer *out)
 {
-	enum err err = buffer_append(out, BYTES("[job]\nrun ="));
+	enum err err = command_job_format((const char *const *)source->command,
+					  (size_t)source->command_len, out);
 
-	for (int i = 0; err == OK && i < source->command_len; i++) {
-		if (strpbrk(source->command[i], "\r\n"))
-			return fail(EXIT_USAGE, "an argument of the command contains a line break; "
-						"use a script or a job file");
-		err = append_quoted(source->command[i], out);
-	}
-	if (err == OK)
-		err = buffer_append(out, BYTES("\n"));
+	if (err == ERR_MALFORMED)
+		return fail(EXIT_USAGE, "an argument of the command contains a line break; "
+					"use a script or a job file");
 	return err == OK ? EXIT_OK
 			 : fail(EXIT_USAGE, "the command is longer than %zu KiB", out->limit >> 10);
 }

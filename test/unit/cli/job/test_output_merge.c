@@ -9,8 +9,8 @@
 
 #include <cmocka.h>
 
-#include "cli/job/output_merge.h"
 #include "core/base/must.h"
+#include "sched/api/output_merge.h"
 
 #define ENTRIES 64
 

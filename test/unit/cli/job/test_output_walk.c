@@ -10,10 +10,10 @@
 
 #include <cmocka.h>
 
-#include "cli/job/output_merge.h"
 #include "core/base/must.h"
 #include "core/base/rng.h"
 #include "core/proto/rpc.h"
+#include "sched/api/output_merge.h"
 #include "sched/worker/output_server.h"
 
 enum { SEEDS = 500, READS_UNDER_WAY = 64, BLOCK = 4096 };

@@ -4,8 +4,8 @@
  * The module does no I/O: it produces requests and consumes their responses. Reads are pipelined
  * while the index shows more data. Nothing is buffered; data that arrives out of order is requested
  * again. */
-#ifndef CLI_JOB_OUTPUT_MERGE_H
-#define CLI_JOB_OUTPUT_MERGE_H
+#ifndef SCHED_API_OUTPUT_MERGE_H
+#define SCHED_API_OUTPUT_MERGE_H
 
 #include "sched/proto/output_protocol.h"
 
@@ -25,6 +25,8 @@ struct merge_sink {
 struct merge_start {
 	uint64_t since_us;   /* wall-clock time; 0 to use tail_bytes */
 	uint64_t tail_bytes; /* distance from the end; UINT64_MAX for the beginning */
+	/* Where an earlier reader stopped. Overrides the above unless both are 0. */
+	uint64_t offset[STREAM_COUNT];
 };
 
 struct output_merge {

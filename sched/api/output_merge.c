@@ -1,5 +1,5 @@
 /* Pipelined reading and interleaving of an attempt's stdout and stderr. */
-#include "cli/job/output_merge.h"
+#include "sched/api/output_merge.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -7,12 +7,18 @@
 #include "core/base/grow.h"
 #include "core/base/must.h"
 
+static bool is_resuming(const struct merge_start *start)
+{
+	return start->offset[STREAM_OUT] > 0 || start->offset[STREAM_ERR] > 0;
+}
+
 void merge_init(struct output_merge *m, struct attempt attempt, const struct merge_start *start,
 		bool with_stdout, bool with_stderr)
 {
 	*m = (struct output_merge){.attempt = attempt,
 				   .start = *start,
-				   .seeking = start->since_us > 0 || start->tail_bytes < UINT64_MAX,
+				   .seeking = start->since_us > 0 ||
+					      start->tail_bytes < UINT64_MAX || is_resuming(start),
 				   .selected = {with_stdout, with_stderr},
 				   .window = MERGE_WINDOW,
 				   .index_offset = OUTPUT_INDEX_HEADER_SIZE};
@@ -263,7 +269,9 @@ void merge_handle_response(struct output_merge *m, const struct output_request *
 	if (m->seeking) {
 		m->seeking = chunk.index.len == OUTPUT_INDEX_CHUNK_MAX;
 		memcpy(m->size_at_seek, m->indexed, sizeof(m->size_at_seek));
-		if (!m->seeking && m->start.since_us > 0)
+		if (!m->seeking && is_resuming(&m->start))
+			seek_to(m, m->start.offset, 0);
+		else if (!m->seeking && m->start.since_us > 0)
 			seek_to_time(m);
 		else if (!m->seeking)
 			seek_to_tail(m);
