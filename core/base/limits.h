@@ -211,18 +211,20 @@
 
 /* --- witan-fetch --- */
 
-/* One request, with space for its access tokens. */
+/* One encoded request or response. A page of database records is 2.7 MiB in base64. */
+#define FETCH_MESSAGE_MAX (4u << 20)
+/* One request, with space for its access tokens. Only the body of a database write is larger. */
 #define FETCH_REQUEST_MAX (64u << 10)
 /* Paths in one request. Each is matched against the whole document. */
 #define FETCH_PATHS_MAX 32u
-/* One extracted value. Tokens are the largest: STS accepts up to 20,000 bytes. */
-#define FETCH_VALUE_MAX (32u << 10)
+/* One extracted value. A database record is 43 KiB in base64, an STS token 20,000 bytes. */
+#define FETCH_VALUE_MAX (44u << 10)
 /* The stdin of a command, which must fit a pipe without blocking. */
 #define FETCH_INPUT_MAX 4096u
 /* An error message, which must fit a log line. */
 #define FETCH_ERROR_MAX 512u
-/* All values of one response, which must fit a frame. */
-#define FETCH_RESPONSE_MAX (FRAME_MAX - 4096u)
+/* All values of one response, which must fit a message. */
+#define FETCH_RESPONSE_MAX (FETCH_MESSAGE_MAX - 4096u)
 /* One HTTP response body. A page of 1,000 instances is 8 MiB. */
 #define FETCH_BODY_MAX (16u << 20)
 /* The same for JSON, whose parse tree is thirty times as large. Providers request small pages. */
