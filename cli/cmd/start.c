@@ -187,6 +187,7 @@ static int run_node(struct agent *agent)
 		.root = root,
 		.socket = socket,
 		.roles = (uint8_t)config->role,
+		.serve_https = (config->role & ROLE_SCHEDULER) && config->public_port != 0,
 		.log_context = agent,
 		.log = write_log,
 		.reload = reload,

@@ -35,9 +35,10 @@ struct node_options {
 	const char *root;        /* absolute path of the data directory, for job paths */
 	/* NULL for a private cache. Simulated nodes share one. */
 	struct node_info_cache *info_cache;
-	struct addr addr;        /* private address, with the RPC port */
-	uint32_t schema_version; /* highest supported; 0 for SCHEMA_LATEST */
-	bool self_restarted;     /* the previous boot ended with EXIT_RESTART */
+	struct addr addr;                 /* private address, with the RPC port */
+	const struct https_status *https; /* kept current by the driver; may be NULL */
+	uint32_t schema_version;          /* highest supported; 0 for SCHEMA_LATEST */
+	bool self_restarted;              /* the previous boot ended with EXIT_RESTART */
 };
 
 /* Create a node and load its persistent state. On failure nothing stays allocated and `error` holds

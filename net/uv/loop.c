@@ -24,6 +24,7 @@
 #include "net/os/systemd.h"
 #include "net/uv/drivers.h"
 #include "net/uv/host_monitor.h"
+#include "net/uv/https.h"
 
 /* Rounds of deferred events in one turn, before the sockets are polled again. */
 #define TURN_ROUNDS_MAX 4u
@@ -66,6 +67,7 @@ struct event_loop {
 	uv_timer_t watchdog_timer;
 	uv_timer_t trim_timer;
 	struct host_monitor monitor;
+	struct https_supervisor https;
 };
 
 static void loop_log(const struct event_loop *loop, enum log_level level, const char *text)
@@ -258,10 +260,15 @@ static void on_signal(uv_signal_t *handle, int signum)
 		handle_stop_signal(loop, signum);
 		return;
 	}
-	if (signum == SIGHUP &&
-	    (!loop->options->reload ||
-	     !loop->options->reload(loop->options->log_context, clock_wall_us())))
-		return;
+	if (signum == SIGHUP) {
+		bool changed = loop->options->reload &&
+			       loop->options->reload(loop->options->log_context, clock_wall_us());
+
+		/* The certificate files may have changed even if no setting has. */
+		https_supervisor_reload(&loop->https);
+		if (!changed)
+			return;
+	}
 	event.signal = signum == SIGHUP ? SIGNAL_RELOAD : SIGNAL_LOG_MEMBERS;
 	on_event(loop, &event);
 }
@@ -396,6 +403,7 @@ static enum err open_node(struct event_loop *loop, char error[DRIVERS_ERROR_MAX]
 		.addr = options->addr,
 		.self_restarted = options->self_restarted,
 		.metrics = &loop->metrics,
+		.https = &loop->https.status,
 	};
 
 	if (getrandom(&node_options.seed, sizeof node_options.seed, 0) !=
@@ -434,11 +442,17 @@ static struct event_loop *loop_open(const struct loop_options *options,
 		free(loop);
 		return NULL;
 	}
-	enum err err = open_node(loop, error);
+	enum err err = https_supervisor_open(&loop->https, &loop->drivers.loop, options);
+	if (err == OK)
+		err = open_node(loop, error);
+	else
+		snprintf(error, DRIVERS_ERROR_MAX, "%.*s", (int)DRIVERS_ERROR_MAX - 1,
+			 loop->https.status.error);
 	if (err != OK) {
 		/* EXIT_CONFIG tells systemd that a restart would not help. */
 		*exit_code = err == ERR_VERSION ? EXIT_CONFIG : EXIT_ERROR;
 		loop->closing = true;
+		https_supervisor_close(&loop->https);
 		(void)drivers_close(&loop->drivers);
 		free(loop);
 		return NULL;
@@ -457,6 +471,7 @@ static void loop_close(struct event_loop *loop)
 	if (loop->exit_code != EXIT_RESTART)
 		systemd_notify_stopping();
 	close_signals_and_timers(loop);
+	https_supervisor_close(&loop->https);
 	if (!drivers_close(&loop->drivers)) {
 		flush_log(loop, LOG_QUEUE_STALL_MS);
 		_exit(loop->exit_code); /* exit() would wait for the thread stuck on the disk */

@@ -37,6 +37,7 @@ struct loop_options {
 	uint8_t roles;       /* ROLE_* bits */
 	bool self_restarted; /* the previous run, at this address, returned EXIT_RESTART */
 	bool dev;            /* single-machine cluster: also send beacons on loopback */
+	bool serve_https;    /* run witan-http on public_port */
 	void *log_context;
 	/* Write one log entry. `fields` is "NAME=value\n..." or "". */
 	void (*log)(void *context, enum log_level level, uint64_t wall_us, const char *fields,

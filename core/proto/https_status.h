@@ -1,0 +1,44 @@
+/* The messages between a scheduler and witan-http. The scheduler sends its settings at start and on
+ * SIGHUP. witan-http replies with its status, which is also the response to RPC_HTTPS_STATUS. */
+#ifndef CORE_PROTO_HTTPS_STATUS_H
+#define CORE_PROTO_HTTPS_STATUS_H
+
+#include "core/base/limits.h"
+#include "core/base/pack.h"
+
+/* What witan-http inherits: a SOCK_SEQPACKET socket for these messages, and the TCP listener. */
+enum { HTTPS_CONTROL_FD = 0, HTTPS_LISTENER_FD = 3 };
+
+/* Either message, encoded. */
+#define HTTPS_MESSAGE_MAX 8192u
+
+struct https_settings {
+	uint8_t ca_seed[32]; /* secret */
+	char socket[CONFIG_SOCKET_MAX + 1];
+	char name[NAME_MAX_LEN + 1];
+	char names[4096 + 256]; /* comma-separated: the node's addresses, then public_names */
+	char cert_file[CONFIG_PATH_MAX + 1];
+	char key_file[CONFIG_PATH_MAX + 1];
+};
+
+/* Wire format. */
+enum https_state { HTTPS_DISABLED, HTTPS_STARTING, HTTPS_LISTENING, HTTPS_FAILED };
+
+struct https_status {
+	enum https_state state;
+	char url[ADDR_TEXT_LEN + 8];
+	/* The cluster's CA; both are empty while public_cert_file is in use. The fingerprint is
+	 * `sha256:` and the hash of the DER encoding in hex. */
+	char fingerprint[72];
+	char ca_pem[1024];
+	uint64_t expires_us; /* of the certificate in use */
+	/* Why the listener failed or, if it is listening, why a setting was not applied. */
+	char error[800];
+};
+
+MUST_USE enum err https_settings_encode(const struct https_settings *settings, struct buffer *out);
+MUST_USE enum err https_settings_decode(struct bytes body, struct https_settings *out);
+MUST_USE enum err https_status_encode(const struct https_status *status, struct buffer *out);
+MUST_USE enum err https_status_decode(struct bytes body, struct https_status *out);
+
+#endif

@@ -1,0 +1,354 @@
+/* Binds the public port, and starts and restarts witan-http. */
+#include "net/uv/https.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <sodium.h>
+#include <spawn.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "core/base/must.h"
+#include "core/base/text.h"
+#include "core/os/clock.h"
+#include "net/os/helper_path.h"
+#include "net/os/sockaddr.h"
+
+#define HELPER_NAME "witan-http"
+#define BACKLOG     4096
+/* The helper of a killed agent holds the port for a moment longer than the agent lives. */
+#define BIND_ATTEMPTS_MAX 20u
+#define BIND_RETRY_MS     50u
+#define BACKOFF_MIN_MS    100u
+/* A helper that ran for this long also resets the backoff. */
+#define BACKOFF_MAX_MS 10000u
+
+enum { CHANNEL_CONTROL, CHANNEL_STDERR, CHANNEL_COUNT };
+
+struct https_child {
+	struct https_supervisor *supervisor;
+	pid_t pid;
+	uint64_t started_ms;
+	int fds[CHANNEL_COUNT];
+	uv_poll_t polls[CHANNEL_COUNT];
+	uint32_t closed_polls;
+};
+
+static void on_timer(uv_timer_t *timer);
+
+__attribute__((format(printf, 3, 4))) static void log_line(const struct https_supervisor *s,
+							   enum log_level level, const char *format,
+							   ...)
+{
+	char text[LOG_LINE_MAX];
+	va_list arguments;
+
+	va_start(arguments, format);
+	vsnprintf(text, sizeof text, format, arguments);
+	va_end(arguments);
+	log_sanitize(text);
+	s->options->log(s->options->log_context, level, clock_wall_us(), "", text);
+}
+
+/* --- the port --- */
+
+/* Returns a socket, or a negative errno. The IPv6 wildcard also accepts IPv4. */
+static int listen_on(struct addr addr)
+{
+	union sockaddr_any sa;
+	socklen_t len = sockaddr_from_addr(addr, &sa);
+	int fd = socket(sa.any.sa_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+	int yes = 1, no = 0;
+
+	if (fd < 0)
+		return -errno;
+	(void)setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes);
+	if (addr.family == ADDR_V6)
+		(void)setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &no, sizeof no);
+	if (bind(fd, &sa.any, len) == 0 && listen(fd, BACKLOG) == 0)
+		return fd;
+	int error = errno;
+
+	close(fd);
+	return -error;
+}
+
+/* A cluster on loopback is private to its machine, and by default so is its listener. */
+static bool binds_to_any(const struct loop_options *options)
+{
+	return options->config->public_bind_to_any &&
+	       (!addr_is_loopback(options->addr) ||
+		options->config->origin[SETTING_public_bind_to_any] != ORIGIN_DEFAULT);
+}
+
+/* Returns true if the attempt failed and is worth repeating. */
+static bool attempt_bind(struct https_supervisor *s)
+{
+	uint16_t port = (uint16_t)s->options->config->public_port;
+	bool any = binds_to_any(s->options);
+	int fd = listen_on(
+		addr_with_port(any ? (struct addr){.family = ADDR_V6} : s->options->addr, port));
+
+	if (any && fd == -EAFNOSUPPORT)
+		fd = listen_on(addr_v4(0, 0, 0, 0, port));
+	if (fd >= 0) {
+		s->listener = fd;
+		return false;
+	}
+	if (fd == -EADDRINUSE && ++s->bind_attempts < BIND_ATTEMPTS_MAX)
+		return true;
+	snprintf(s->status.error, sizeof s->status.error,
+		 "cannot listen on public_port %u: %s; choose another port, or 0 to disable HTTPS",
+		 port, strerror(-fd));
+	return false;
+}
+
+static void release_port(struct https_supervisor *s)
+{
+	if (s->listener >= 0)
+		close(s->listener);
+	s->listener = -1;
+}
+
+/* --- the helper --- */
+
+static void on_poll_closed(uv_handle_t *handle)
+{
+	struct https_child *child = handle->data;
+
+	if (++child->closed_polls == CHANNEL_COUNT)
+		free(child);
+}
+
+/* Returns the wait status. */
+static int child_kill(struct https_child *child)
+{
+	int status = 0;
+
+	kill(child->pid, SIGKILL);
+	waitpid(child->pid, &status, 0);
+	for (int i = 0; i < CHANNEL_COUNT; i++) {
+		uv_close((uv_handle_t *)&child->polls[i], on_poll_closed);
+		close(child->fds[i]);
+	}
+	child->supervisor->child = NULL;
+	return status;
+}
+
+/* Call with the cause in `status.error`. */
+static void restart_later(struct https_supervisor *s)
+{
+	s->status.state = HTTPS_FAILED;
+	log_line(s, LOG_LEVEL_WARN, "%s; restarting it in %u ms", s->status.error, s->backoff_ms);
+	uv_timer_start(&s->timer, on_timer, s->backoff_ms, 0);
+	s->backoff_ms = 2 * s->backoff_ms < BACKOFF_MAX_MS ? 2 * s->backoff_ms : BACKOFF_MAX_MS;
+}
+
+static void give_up(struct https_supervisor *s)
+{
+	s->status.state = HTTPS_FAILED;
+	release_port(s);
+	log_line(s, LOG_LEVEL_WARN, "not serving HTTPS: %s", s->status.error);
+}
+
+/* Each write of the helper is one log entry. Returns false if there is none. */
+static bool relay_stderr(struct https_child *child)
+{
+	char text[LOG_LINE_MAX];
+	ssize_t len = recv(child->fds[CHANNEL_STDERR], text, sizeof text, MSG_DONTWAIT);
+
+	if (len > 0)
+		log_line(child->supervisor, LOG_LEVEL_WARN, HELPER_NAME ": %.*s",
+			 (int)len - (text[len - 1] == '\n'), text);
+	return len > 0;
+}
+
+static void handle_exit(struct https_child *child)
+{
+	struct https_supervisor *s = child->supervisor;
+
+	while (relay_stderr(child))
+		continue;
+	if (uv_now(s->timer.loop) - child->started_ms > BACKOFF_MAX_MS)
+		s->backoff_ms = BACKOFF_MIN_MS;
+	int status = child_kill(child);
+
+	snprintf(s->status.error, sizeof s->status.error, HELPER_NAME " ended with %s %d",
+		 WIFSIGNALED(status) ? "signal" : "code",
+		 WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status));
+	restart_later(s);
+}
+
+static void handle_status(struct https_supervisor *s, struct https_status *status)
+{
+	memcpy(status->url, s->status.url, sizeof status->url);
+	if (status->error[0])
+		log_line(s, LOG_LEVEL_ERROR, "%s", status->error);
+	if (status->state != s->status.state || status->expires_us != s->status.expires_us)
+		log_line(s, LOG_LEVEL_INFO, "serving HTTPS: url=%s ca=%s expires=%s", status->url,
+			 status->fingerprint[0] ? status->fingerprint : "external",
+			 text_time(status->expires_us).s);
+	s->status = *status;
+}
+
+static void on_readable(uv_poll_t *poll, int error, int events)
+{
+	struct https_child *child = poll->data;
+	uint8_t message[HTTPS_MESSAGE_MAX];
+	struct https_status status;
+
+	(void)events;
+	(void)relay_stderr(child);
+	ssize_t len = recv(child->fds[CHANNEL_CONTROL], message, sizeof message, MSG_DONTWAIT);
+
+	if (error == 0 && len < 0 && errno == EAGAIN)
+		return;
+	if (error == 0 && len > 0 &&
+	    https_status_decode(bytes_of(message, (size_t)len), &status) == OK)
+		handle_status(child->supervisor, &status);
+	else
+		handle_exit(child);
+}
+
+/* Returns 0, with the child's pid and descriptors set, or an errno. */
+static int spawn_helper(char *program, int listener, struct https_child *child)
+{
+	char *argv[] = {program, NULL};
+	/* Ours may hold the cluster key and cloud credentials. */
+	char *environment[] = {NULL};
+	posix_spawn_file_actions_t actions;
+	int pairs[CHANNEL_COUNT][2], opened = 0, rc;
+
+	while (opened < CHANNEL_COUNT &&
+	       socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pairs[opened]) == 0)
+		opened++;
+	if (opened == CHANNEL_COUNT) {
+		posix_spawn_file_actions_init(&actions);
+		posix_spawn_file_actions_adddup2(&actions, pairs[CHANNEL_CONTROL][1],
+						 HTTPS_CONTROL_FD);
+		posix_spawn_file_actions_adddup2(&actions, pairs[CHANNEL_STDERR][1], STDOUT_FILENO);
+		posix_spawn_file_actions_adddup2(&actions, pairs[CHANNEL_STDERR][1], STDERR_FILENO);
+		posix_spawn_file_actions_adddup2(&actions, listener, HTTPS_LISTENER_FD);
+		rc = posix_spawn(&child->pid, program, &actions, NULL, argv, environment);
+		posix_spawn_file_actions_destroy(&actions);
+	} else {
+		rc = errno;
+	}
+	for (int i = 0; i < opened; i++) {
+		child->fds[i] = pairs[i][0];
+		close(pairs[i][1]);
+		if (rc != 0)
+			close(pairs[i][0]);
+	}
+	return rc;
+}
+
+static void start_helper(struct https_supervisor *s)
+{
+	struct https_child *child = calloc(1, sizeof *child);
+	char program[HELPER_PATH_MAX];
+
+	must(child);
+	helper_path(HELPER_NAME, program);
+	int rc = spawn_helper(program, s->listener, child);
+
+	if (rc != 0) {
+		free(child);
+		snprintf(s->status.error, sizeof s->status.error, "cannot start %s: %s", program,
+			 strerror(rc));
+		if (rc == ENOENT || rc == EACCES)
+			give_up(s);
+		else
+			restart_later(s);
+		return;
+	}
+	child->supervisor = s;
+	child->started_ms = uv_now(s->timer.loop);
+	for (int i = 0; i < CHANNEL_COUNT; i++) {
+		rc = uv_poll_init(s->timer.loop, &child->polls[i], child->fds[i]);
+		must(rc == 0);
+		child->polls[i].data = child;
+		uv_poll_start(&child->polls[i], UV_READABLE, on_readable);
+	}
+	s->child = child;
+	https_supervisor_reload(s);
+}
+
+static void on_timer(uv_timer_t *timer)
+{
+	struct https_supervisor *s = timer->data;
+
+	if (s->listener < 0 && attempt_bind(s))
+		uv_timer_start(timer, on_timer, BIND_RETRY_MS, 0);
+	else if (s->listener < 0)
+		give_up(s);
+	else
+		start_helper(s);
+}
+
+void https_supervisor_reload(struct https_supervisor *s)
+{
+	const struct config *config = s->options->config;
+	struct https_settings settings;
+	struct buffer message;
+
+	if (!s->child)
+		return;
+	/* The store key, unlike the cluster keys, is never rotated. */
+	crypto_kdf_derive_from_key(settings.ca_seed, sizeof settings.ca_seed, 1, "https-ca",
+				   s->options->keyring->store_key);
+	snprintf(settings.socket, sizeof settings.socket, "%s", s->options->socket);
+	snprintf(settings.name, sizeof settings.name, "%s", config->name);
+	snprintf(settings.names, sizeof settings.names, "%s,%s%s%s",
+		 addr_ip_text(s->options->addr).s,
+		 addr_ip_text(config_advertised(config, s->options->addr)).s,
+		 config->public_names[0] ? "," : "", config->public_names);
+	snprintf(settings.cert_file, sizeof settings.cert_file, "%s", config->public_cert_file);
+	snprintf(settings.key_file, sizeof settings.key_file, "%s", config->public_key_file);
+	buffer_init(&message, HTTPS_MESSAGE_MAX);
+	enum err err = https_settings_encode(&settings, &message);
+
+	must(err == OK);
+	/* A helper that does not read is stuck. Its replacement gets the settings. */
+	if (send(s->child->fds[CHANNEL_CONTROL], message.data, message.len, MSG_NOSIGNAL) < 0)
+		kill(s->child->pid, SIGKILL);
+	sodium_memzero(settings.ca_seed, sizeof settings.ca_seed);
+	sodium_memzero(message.data, message.len);
+	buffer_fini(&message);
+}
+
+enum err https_supervisor_open(struct https_supervisor *s, uv_loop_t *loop,
+			       const struct loop_options *options)
+{
+	const struct config *config = options->config;
+	struct addr addr = addr_with_port(config_advertised(config, options->addr),
+					  (uint16_t)config->public_port);
+
+	*s = (struct https_supervisor){
+		.options = options, .listener = -1, .backoff_ms = BACKOFF_MIN_MS};
+	uv_timer_init(loop, &s->timer);
+	s->timer.data = s;
+	if (!options->serve_https)
+		return OK;
+	s->status.state = HTTPS_STARTING;
+	snprintf(s->status.url, sizeof s->status.url, "https://%s", addr_text(addr).s);
+	if (config->origin[SETTING_public_port] != ORIGIN_DEFAULT) {
+		while (attempt_bind(s))
+			uv_sleep(BIND_RETRY_MS);
+		if (s->listener < 0)
+			return ERR_REFUSED;
+	}
+	on_timer(&s->timer);
+	return OK;
+}
+
+void https_supervisor_close(struct https_supervisor *s)
+{
+	if (s->child)
+		(void)child_kill(s->child);
+	release_port(s);
+	uv_close((uv_handle_t *)&s->timer, NULL);
+}
