@@ -1,0 +1,118 @@
+/* The requests for /ca.pem and /readyz. */
+#include "net/relay/probe.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include "net/relay/pem.h"
+
+/* Outlasts one lost DNS query (5 s), yet finds a silent server before a command gives up (10 s). */
+#define PROBE_TIMEOUT_MS 7000L
+
+void probe_init(struct probe *p, CURLM *multi, const struct relay_config *config, uint32_t index)
+{
+	*p = (struct probe){.config = config, .multi = multi, .ca_fd = -1};
+	p->endpoint.address = config->addresses.items[index];
+	p->endpoint.ca_file = config->ca_file[0] ? config->ca_file : NULL;
+}
+
+void probe_fini(struct probe *p)
+{
+	probe_reset(p);
+	if (p->ca_fd >= 0)
+		close(p->ca_fd);
+}
+
+static bool needs_ca(const struct probe *p)
+{
+	return (p->config->fingerprint[0] || p->config->inspect) && !p->endpoint.pinned;
+}
+
+void probe_start(struct probe *p)
+{
+	if (p->state == PROBE_RUNNING)
+		return;
+	p->state = PROBE_RUNNING;
+	transfer_open(&p->transfer, p->multi, &p->endpoint, needs_ca(p) ? "/ca.pem" : "/readyz",
+		      PEM_SIZE_MAX);
+	CURL *easy = p->transfer.easy;
+	curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, PROBE_TIMEOUT_MS);
+	if (!needs_ca(p))
+		return;
+	/* The fingerprint authenticates this response. Nothing else may use the connection. */
+	curl_easy_setopt(easy, CURLOPT_SSL_VERIFYPEER, 0L);
+	curl_easy_setopt(easy, CURLOPT_SSL_VERIFYHOST, 0L);
+	curl_easy_setopt(easy, CURLOPT_CAINFO, NULL);
+	curl_easy_setopt(easy, CURLOPT_CAPATH, NULL);
+	curl_easy_setopt(easy, CURLOPT_FORBID_REUSE, 1L);
+	curl_easy_setopt(easy, CURLOPT_SSL_SESSIONID_CACHE, 0L);
+}
+
+void probe_reset(struct probe *p)
+{
+	transfer_close(&p->transfer);
+	p->state = PROBE_IDLE;
+}
+
+/* With GnuTLS, libcurl reads CAs only from files. */
+static int pin_ca(struct probe *p, struct bytes pem)
+{
+	if (p->ca_fd < 0)
+		p->ca_fd = memfd_create("ca.pem", MFD_CLOEXEC);
+	if (p->ca_fd < 0 || pwrite(p->ca_fd, pem.data, pem.len, 0) != (ssize_t)pem.len) {
+		snprintf(p->error, sizeof(p->error), "cannot store the CA: %s", strerror(errno));
+		return EXIT_ERROR;
+	}
+	snprintf(p->ca_path, sizeof(p->ca_path), "/proc/self/fd/%d", p->ca_fd);
+	p->endpoint.ca_file = p->ca_path;
+	p->endpoint.pinned = true;
+	return EXIT_OK;
+}
+
+static int check_ca(struct probe *p)
+{
+	const struct transfer *t = &p->transfer;
+
+	if (t->result != CURLE_OK || transfer_status(t) > 404)
+		return transfer_error(t, p->error);
+	const struct bytes pem = pem_first_certificate(buffer_bytes(&t->body), p->fingerprint);
+	if (pem.len == 0)
+		snprintf(
+			p->error, sizeof(p->error),
+			"cannot verify the TLS certificate of %s by fingerprint: it does not use a "
+			"cluster CA",
+			t->address);
+	else if (!p->config->inspect && strcmp(p->fingerprint, p->config->fingerprint) != 0)
+		snprintf(p->error, sizeof(p->error),
+			 "cannot verify the TLS certificate of %s: its CA is not the pinned one, "
+			 "so it "
+			 "is another cluster or the connection is intercepted",
+			 t->address);
+	else
+		return pin_ca(p, pem);
+	return EXIT_CONFIG;
+}
+
+void probe_update(struct probe *p)
+{
+	if (!p->transfer.done)
+		return;
+	const long status = transfer_status(&p->transfer);
+	const bool was_ca = needs_ca(p);
+
+	if (was_ca)
+		p->code = check_ca(p);
+	else if (p->transfer.result == CURLE_OK && (status == 200 || status == 503))
+		p->code = EXIT_OK;
+	else
+		p->code = transfer_error(&p->transfer, p->error);
+	probe_reset(p);
+	if (p->code != EXIT_OK)
+		p->state = PROBE_FAILED;
+	else if (was_ca)
+		probe_start(p);
+	else
+		p->state = status == 200 ? PROBE_READY : PROBE_NOT_READY;
+}

@@ -1,0 +1,171 @@
+/* libcurl options and error messages for the relay. */
+#include "net/relay/transfer.h"
+
+#include <jansson.h>
+#include <stdio.h>
+
+#include "core/base/must.h"
+
+/* Below the idle timeouts of witan-http and of load balancers, so that a request does not race
+ * with the closing of its connection. */
+#define CONNECTION_IDLE_MAX_S 4L
+
+static size_t on_body(const char *data, size_t size, size_t count, void *context)
+{
+	struct transfer *t = context;
+
+	return buffer_append(&t->body, bytes_of(data, size * count)) == OK ? size * count : 0;
+}
+
+/* libcurl silently repeats even a POST when a reused connection closes without a response. */
+static int on_connected(void *context, const char *ip, const char *local_ip, int port,
+			int local_port)
+{
+	struct transfer *t = context;
+
+	(void)ip, (void)local_ip, (void)port, (void)local_port;
+	if (t->sent && !t->repeatable)
+		return CURL_PREREQFUNC_ABORT;
+	t->sent = true;
+	return CURL_PREREQFUNC_OK;
+}
+
+static bool is_loopback(const char *address)
+{
+	return !strncmp(address, "127.0.0.1:", 10) || !strncmp(address, "localhost:", 10) ||
+	       !strncmp(address, "[::1]:", 6);
+}
+
+void transfer_open(struct transfer *t, CURLM *multi, const struct endpoint *endpoint,
+		   const char *path, size_t body_max)
+{
+	char url[RELAY_ADDRESS_SIZE + 32];
+	CURL *easy = curl_easy_init();
+
+	must(easy);
+	*t = (struct transfer){
+		.multi = multi, .easy = easy, .address = endpoint->address, .repeatable = true};
+	buffer_init(&t->body, body_max);
+	snprintf(url, sizeof(url), "https://%s%s", endpoint->address, path);
+	curl_easy_setopt(easy, CURLOPT_URL, url);
+	curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
+	curl_easy_setopt(easy, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
+	if (endpoint->ca_file) {
+		curl_easy_setopt(easy, CURLOPT_CAINFO, endpoint->ca_file);
+		curl_easy_setopt(easy, CURLOPT_CAPATH, NULL); /* trust only that file */
+		curl_easy_setopt(easy, CURLOPT_SSL_VERIFYHOST, endpoint->pinned ? 0L : 2L);
+	}
+	if (is_loopback(endpoint->address))
+		curl_easy_setopt(easy, CURLOPT_PROXY, "");
+	curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
+	curl_easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L); /* do not wait for a slow DNS thread */
+	curl_easy_setopt(easy, CURLOPT_MAXAGE_CONN, CONNECTION_IDLE_MAX_S);
+	curl_easy_setopt(easy, CURLOPT_USERAGENT, "witan/" WITAN_VERSION);
+	curl_easy_setopt(easy, CURLOPT_PRIVATE, t);
+	curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, t->detail);
+	curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, on_body);
+	curl_easy_setopt(easy, CURLOPT_WRITEDATA, t);
+	curl_easy_setopt(easy, CURLOPT_PREREQFUNCTION, on_connected);
+	curl_easy_setopt(easy, CURLOPT_PREREQDATA, t);
+	CURLMcode added = curl_multi_add_handle(multi, easy);
+	must(added == CURLM_OK);
+}
+
+void transfer_close(struct transfer *t)
+{
+	if (!t->easy)
+		return;
+	curl_multi_remove_handle(t->multi, t->easy);
+	curl_easy_cleanup(t->easy);
+	buffer_fini(&t->body);
+	*t = (struct transfer){0};
+}
+
+long transfer_status(const struct transfer *t)
+{
+	long status = 0;
+
+	curl_easy_getinfo(t->easy, CURLINFO_RESPONSE_CODE, &status);
+	return status;
+}
+
+static int status_error(const struct transfer *t, char out[RPC_ERROR_MAX])
+{
+	json_t *document = json_loadb((const char *)t->body.data, t->body.len, 0, NULL);
+	const char *message =
+		json_string_value(json_object_get(json_object_get(document, "error"), "message"));
+	const long status = transfer_status(t);
+
+	if (message)
+		snprintf(out, RPC_ERROR_MAX, "%s: %s", t->address, message);
+	else
+		snprintf(out, RPC_ERROR_MAX, "%s responded with HTTP status %ld%s", t->address,
+			 status, status < 500 ? "; is it a witan scheduler?" : "");
+	json_decref(document);
+	if (status == 401 || status == 403)
+		return EXIT_DENIED;
+	if (status == 429)
+		return EXIT_NO_DIRECTOR;
+	return status > 501 ? EXIT_UNAVAILABLE : EXIT_ERROR;
+}
+
+int transfer_error(const struct transfer *t, char out[RPC_ERROR_MAX])
+{
+	const char *action = t->sent ? "lost the connection to" : "cannot connect to";
+	const char *reason = t->detail[0] ? t->detail : curl_easy_strerror(t->result);
+	int code = EXIT_UNAVAILABLE;
+	long os_error = 0;
+
+	switch ((int)t->result) {
+	case CURLE_OK:
+		return status_error(t, out);
+	case CURLE_COULDNT_RESOLVE_HOST:
+		action = "cannot resolve";
+		reason = "the DNS lookup failed";
+		break;
+	case CURLE_COULDNT_CONNECT:
+		curl_easy_getinfo(t->easy, CURLINFO_OS_ERRNO, &os_error);
+		reason = os_error ? strerror((int)os_error) : reason;
+		break;
+	case CURLE_OPERATION_TIMEDOUT:
+		action = "no response from";
+		break;
+	case CURLE_SSL_CONNECT_ERROR:
+		action = "no TLS handshake with";
+		break;
+	case CURLE_PEER_FAILED_VERIFICATION:
+	case CURLE_SSL_CACERT_BADFILE:
+		action = "cannot verify the TLS certificate of";
+		code = EXIT_CONFIG;
+		break;
+	case CURLE_WRITE_ERROR:
+		action = "invalid response from";
+		reason = "it is too large";
+		break;
+	case CURLE_ABORTED_BY_CALLBACK:
+	case CURLE_GOT_NOTHING:
+	case CURLE_RECV_ERROR:
+		reason = "closed by the peer";
+		break;
+	default:
+		break;
+	}
+	snprintf(out, RPC_ERROR_MAX, "%s %s: %s", action, t->address, reason);
+	return code;
+}
+
+void transfers_run(CURLM *multi)
+{
+	const CURLMsg *message;
+	int count;
+
+	curl_multi_perform(multi, &count);
+	while ((message = curl_multi_info_read(multi, &count))) {
+		void *private = NULL;
+
+		curl_easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, &private);
+		struct transfer *t = private;
+		t->done = true;
+		t->result = message->data.result;
+	}
+}

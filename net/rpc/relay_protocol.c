@@ -1,0 +1,199 @@
+/* Parsers and the codec for the relay's configuration. */
+#include "net/rpc/relay_protocol.h"
+
+#include <arpa/inet.h>
+#include <ctype.h>
+#include <sodium.h>
+#include <stdio.h>
+
+#include "core/base/pack.h"
+#include "core/base/text.h"
+
+#define SEPARATORS         ", \t\r\n"
+#define HOST_CHARACTERS    "abcdefghijklmnopqrstuvwxyz0123456789.-_"
+#define HOST_LEN_MAX       253u
+#define SCHEME             "https://"
+#define FINGERPRINT_PREFIX "sha256:"
+#define CONFIG_FIELDS      5u
+
+/* --- addresses --- */
+
+/* Split HOST, HOST:PORT, [IPV6], [IPV6]:PORT or IPV6 in place. Leaves *port alone if there is none. */
+static const char *split_host(char *text, const char **port)
+{
+	char *colon = strrchr(text, ':');
+	char *bracket = strchr(text, ']');
+
+	if (text[0] == '[' && bracket && (!bracket[1] || bracket + 1 == colon)) {
+		if (bracket[1])
+			*port = bracket + 2;
+		*bracket = '\0';
+		return text + 1;
+	}
+	if (colon && colon == strchr(text, ':')) {
+		*colon = '\0';
+		*port = colon + 1;
+	}
+	return text;
+}
+
+static const char *parse_address(char *text, char out[RELAY_ADDRESS_SIZE])
+{
+	const char *port_text = "8080";
+	char canonical[INET6_ADDRSTRLEN];
+	struct in6_addr ip;
+	uint32_t port;
+
+	if (!strncmp(text, SCHEME, strlen(SCHEME))) {
+		text += strlen(SCHEME);
+		port_text = "443";
+	} else if (strstr(text, "://")) {
+		return "only https:// URLs are supported";
+	}
+	char *extra = strpbrk(text, "/?#@");
+	if (extra && strcmp(extra, "/") != 0)
+		return "a URL cannot have a user, path, query or fragment";
+	if (extra)
+		*extra = '\0';
+
+	const char *host = split_host(text, &port_text);
+	if (text_to_u32(port_text, &port) != OK || port == 0 || port > UINT16_MAX)
+		return "a port is a number from 1 to 65535";
+	if (inet_pton(AF_INET6, host, &ip) == 1 &&
+	    inet_ntop(AF_INET6, &ip, canonical, sizeof(canonical)))
+		snprintf(out, RELAY_ADDRESS_SIZE, "[%s]:%u", canonical, port);
+	else if (host[0] && host[0] != '-' && !host[strspn(host, HOST_CHARACTERS)] &&
+		 strlen(host) <= HOST_LEN_MAX)
+		snprintf(out, RELAY_ADDRESS_SIZE, "%.253s:%u", host, (uint16_t)port);
+	else
+		return "expected HOST, HOST:PORT, [IPV6]:PORT or an https:// URL";
+	return NULL;
+}
+
+const char *relay_addresses_parse(const char *text, struct relay_addresses *out)
+{
+	out->count = 0;
+	for (text += strspn(text, SEPARATORS); *text; text += strspn(text, SEPARATORS)) {
+		char word[RELAY_ADDRESS_SIZE + sizeof(SCHEME)] = "", address[RELAY_ADDRESS_SIZE];
+		const size_t len = strcspn(text, SEPARATORS);
+
+		if (len >= sizeof(word))
+			return "an address is too long";
+		for (size_t i = 0; i < len; i++)
+			word[i] = (char)tolower((unsigned char)*text++);
+		const char *problem = parse_address(word, address);
+		if (problem)
+			return problem;
+		if (relay_addresses_contain(out, address))
+			continue;
+		if (out->count == RELAY_ADDRESSES_MAX)
+			return "there are more than 32 addresses";
+		strcpy(out->items[out->count++], address);
+	}
+	return out->count > 0 ? NULL : "the list of addresses is empty";
+}
+
+const char *relay_addresses_format(const struct relay_addresses *list, char out[RELAY_LIST_SIZE])
+{
+	char *end = out;
+
+	*end = '\0';
+	for (uint32_t i = 0; i < list->count; i++)
+		end = stpcpy(stpcpy(end, i > 0 ? "," : ""), list->items[i]);
+	return out;
+}
+
+bool relay_addresses_contain(const struct relay_addresses *list, const char *address)
+{
+	for (uint32_t i = 0; i < list->count; i++)
+		if (!strcmp(list->items[i], address))
+			return true;
+	return false;
+}
+
+/* --- credentials --- */
+
+static void format_digest(const uint8_t digest[crypto_hash_sha256_BYTES],
+			  char out[RELAY_FINGERPRINT_SIZE])
+{
+	sodium_bin2hex(stpcpy(out, FINGERPRINT_PREFIX), 2 * crypto_hash_sha256_BYTES + 1, digest,
+		       crypto_hash_sha256_BYTES);
+}
+
+bool relay_fingerprint_parse(const char *text, char out[RELAY_FINGERPRINT_SIZE])
+{
+	uint8_t digest[crypto_hash_sha256_BYTES];
+	size_t len;
+
+	if (!strncasecmp(text, FINGERPRINT_PREFIX, strlen(FINGERPRINT_PREFIX)))
+		text += strlen(FINGERPRINT_PREFIX);
+	if (sodium_hex2bin(digest, sizeof(digest), text, strlen(text), ":", &len, NULL) != 0 ||
+	    len != sizeof(digest))
+		return false;
+	format_digest(digest, out);
+	return true;
+}
+
+void relay_fingerprint_compute(struct bytes der, char out[RELAY_FINGERPRINT_SIZE])
+{
+	uint8_t digest[crypto_hash_sha256_BYTES];
+
+	crypto_hash_sha256(digest, der.data, der.len);
+	format_digest(digest, out);
+}
+
+bool relay_token_is_valid(const char *token)
+{
+	for (const char *p = token; *p; p++)
+		if (*p <= ' ' || *p > '~')
+			return false;
+	return strlen(token) < RELAY_TOKEN_SIZE;
+}
+
+/* --- requests --- */
+
+/* RPC_EVENTS and RPC_BACKUP are absent, because their cursors are valid on one node only. */
+bool relay_method_is_repeatable(enum rpc_method method)
+{
+	static const uint8_t methods[] = {
+		RPC_STATUS,       RPC_MEMBERS,  RPC_METRICS,    RPC_DISCOVERY, RPC_DIRECTOR_STATUS,
+		RPC_WORKERS,      RPC_JOBS,     RPC_JOB,        RPC_JOB_WAIT,  RPC_AUDIT,
+		RPC_JOB_STEPS,    RPC_SERVICES, RPC_SERVICE,    RPC_CALENDARS, RPC_CALENDAR,
+		RPC_STORE_STATUS, RPC_OUTPUT,   RPC_COORDINATE, RPC_PLAN,      RPC_JOB_EXPLAIN,
+		RPC_GROUPS,       RPC_GROUP,
+	};
+
+	return memchr(methods, (int)method, sizeof(methods)) != NULL;
+}
+
+enum err relay_config_encode(const struct relay_config *config, struct buffer *out)
+{
+	char addresses[RELAY_LIST_SIZE];
+	struct pack p;
+
+	pack_init(&p, out);
+	pack_array(&p, CONFIG_FIELDS);
+	pack_str(&p, relay_addresses_format(&config->addresses, addresses));
+	pack_str(&p, config->token);
+	pack_str(&p, config->ca_file);
+	pack_str(&p, config->fingerprint);
+	pack_bool(&p, config->inspect);
+	return pack_end(&p);
+}
+
+enum err relay_config_decode(struct bytes body, struct relay_config *out)
+{
+	char addresses[RELAY_LIST_SIZE];
+	struct unpack u;
+
+	unpack_init(&u, body);
+	uint32_t n = unpack_array(&u, CONFIG_FIELDS);
+	unpack_str(&u, addresses, sizeof(addresses));
+	unpack_str(&u, out->token, sizeof(out->token));
+	unpack_str(&u, out->ca_file, sizeof(out->ca_file));
+	unpack_str(&u, out->fingerprint, sizeof(out->fingerprint));
+	out->inspect = unpack_bool(&u);
+	if (relay_addresses_parse(addresses, &out->addresses) || !relay_token_is_valid(out->token))
+		unpack_fail(&u, ERR_MALFORMED);
+	return unpack_end(&u, n - CONFIG_FIELDS);
+}
