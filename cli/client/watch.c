@@ -42,7 +42,7 @@ static void print_change(void *context, enum table_change change, const struct t
 	}
 	printf("%s %-7s", text_time((uint64_t)time(NULL) * 1000000).s, change_names[change]);
 	for (uint32_t i = 0; i < table->column_count; i++) {
-		if ((table->wide_only[i] && w->format != FORMAT_WIDE) ||
+		if (!table_shows_column(table, i, w->format == FORMAT_WIDE) ||
 		    (i != table_name_column(table) && w->format == FORMAT_NAME))
 			continue;
 		table_cell_text(table_cell(table, row, i), text, sizeof(text));

@@ -19,9 +19,11 @@ enum err table_decode(struct bytes encoded, struct table *table)
 	if (err)
 		return err;
 	must(reader.column_count <= LISTING_COLUMNS_MAX);
-	*table = (struct table){.column_count = reader.column_count, .row_count = reader.row_count};
+	*table = (struct table){.column_count = reader.column_count,
+				.data_column_count = reader.data_column_count,
+				.row_count = reader.row_count};
 	for (uint32_t i = 0; i < reader.column_count; i++) {
-		struct bytes name = unpack_text(&reader.names, NAME_MAX_LEN);
+		struct bytes name = listing_column_name(&reader, i);
 
 		table->wide_only[i] = name.len && name.data[0] == '+';
 		table->names[i] =
@@ -57,6 +59,7 @@ static bool format_raw_cell(const struct listing_cell *cell, char *out, size_t s
 
 	switch (cell->kind) {
 	case CELL_NIL:
+	case CELL_LIST:
 		out[0] = '\0';
 		break;
 	case CELL_TEXT:
@@ -90,6 +93,12 @@ static uint32_t find_column(const struct table *table, const char *name)
 	while (i < table->column_count && !bytes_equal(table->names[i], bytes_str(name)))
 		i++;
 	return i;
+}
+
+bool table_shows_column(const struct table *table, uint32_t column, bool wide)
+{
+	return column < table->column_count - table->data_column_count &&
+	       (wide || !table->wide_only[column]);
 }
 
 bool table_has_column(const struct table *table, const char *column)
@@ -134,8 +143,9 @@ uint32_t table_find_row(const struct table *table, const char *column, const cha
 /* Columns that change merely because time passes. */
 static bool is_elapsed_time_column(struct bytes name)
 {
-	static const char *const names[] = {"since_s",         COLUMN_AGE, COLUMN_LAST_HEARD,
-					    COLUMN_LEASE_OVER, "answered", "next"};
+	static const char *const names[] = {
+		"since_s",  COLUMN_AGE, COLUMN_LAST_HEARD,      COLUMN_LEASE_OVER,
+		"answered", "next",     COLUMN_LAST_CONTACT_MS, COLUMN_LEASE_REMAINING_MS};
 
 	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
 		if (bytes_equal(name, bytes_str(names[i])))
@@ -146,7 +156,8 @@ static bool is_elapsed_time_column(struct bytes name)
 static bool cells_equal(const struct listing_cell *a, const struct listing_cell *b)
 {
 	return a->kind == b->kind &&
-	       (a->kind == CELL_TEXT ? bytes_equal(a->text, b->text) : a->number == b->number);
+	       (a->kind == CELL_TEXT || a->kind == CELL_LIST ? bytes_equal(a->text, b->text)
+							     : a->number == b->number);
 }
 
 struct diff {
@@ -158,7 +169,7 @@ struct diff {
 static bool rows_equal(const struct diff *diff, uint32_t old_row, uint32_t row)
 {
 	for (uint32_t i = 0; i < diff->after->column_count; i++)
-		if ((diff->wide || !diff->after->wide_only[i]) &&
+		if ((diff->wide || table_shows_column(diff->after, i, false)) &&
 		    !is_elapsed_time_column(diff->after->names[i]) &&
 		    !cells_equal(table_cell(diff->before, old_row, i),
 				 table_cell(diff->after, row, i)))
@@ -294,17 +305,12 @@ static const char *find_default(const struct row_default *defaults, const char *
 void row_copy_cell(struct bytes encoded, uint32_t row, const char *column,
 		   struct listing_builder *listing)
 {
-	char text[LOG_LINE_MAX];
 	struct listing_cell cell;
 
-	if (!find_cell(encoded, row, column, &cell) || cell.kind == CELL_NIL)
+	if (!find_cell(encoded, row, column, &cell) || cell.kind == CELL_LIST)
 		listing_nil(listing);
-	else if (cell.kind == CELL_U64)
-		listing_u64(listing, cell.number);
-	else if (cell.kind == CELL_BOOL)
-		listing_bool(listing, cell.number != 0);
 	else
-		listing_text(listing, format_raw_cell(&cell, text, sizeof(text)) ? text : "");
+		listing_copy(listing, cell);
 }
 
 enum err row_fill_defaults(struct bytes encoded, const struct row_default *defaults,
@@ -321,7 +327,7 @@ enum err row_fill_defaults(struct bytes encoded, const struct row_default *defau
 	if (err != OK)
 		return err;
 	for (uint32_t i = 0; i < reader.column_count; i++) {
-		struct bytes text = unpack_text(&reader.names, NAME_MAX_LEN);
+		struct bytes text = listing_column_name(&reader, i);
 		snprintf(name[i], sizeof(name[i]), "%.*s", (int)text.len, (const char *)text.data);
 		names[i] = name[i];
 	}

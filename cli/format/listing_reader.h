@@ -16,6 +16,7 @@ struct table {
 	struct bytes names[LISTING_COLUMNS_MAX]; /* without the '+' prefix */
 	bool wide_only[LISTING_COLUMNS_MAX];
 	uint32_t column_count;
+	uint32_t data_column_count; /* the last columns; only JSON shows them */
 	uint32_t row_count;
 	struct listing_cell *cells; /* row-major */
 	bool truncate_lines;        /* when rendering, clip lines to the terminal width */
@@ -25,6 +26,8 @@ struct table {
 MUST_USE enum err table_decode(struct bytes encoded, struct table *table);
 void table_fini(struct table *table);
 const struct listing_cell *table_cell(const struct table *table, uint32_t row, uint32_t column);
+/* Whether the table formats show the column. */
+bool table_shows_column(const struct table *table, uint32_t column, bool wide);
 bool table_has_column(const struct table *table, const char *column);
 /* A cell by column name; nil if there is no such row or column. */
 struct listing_cell table_get(const struct table *table, uint32_t row, const char *column);

@@ -59,6 +59,38 @@ static void print_json_key(struct bytes name)
 	putchar('"');
 }
 
+static void print_json_scalar(const struct listing_cell *c)
+{
+	switch (c->kind) {
+	case CELL_TEXT:
+		print_json_string(c->text);
+		break;
+	case CELL_U64:
+		printf("%llu", (unsigned long long)c->number);
+		break;
+	case CELL_BOOL:
+		fputs(c->number ? "true" : "false", stdout);
+		break;
+	case CELL_LIST: /* lists do not nest */
+	case CELL_NIL:
+		fputs("null", stdout);
+		break;
+	}
+}
+
+static void print_json_list(struct listing_cell list)
+{
+	struct listing_cell item;
+
+	putchar('[');
+	while (listing_list_next(&list, &item)) {
+		print_json_scalar(&item);
+		if (list.number > 0)
+			putchar(',');
+	}
+	putchar(']');
+}
+
 void render_json_row(const struct table *table, uint32_t row)
 {
 	putchar('{');
@@ -68,20 +100,10 @@ void render_json_row(const struct table *table, uint32_t row)
 			putchar(',');
 		print_json_key(table->names[i]);
 		putchar(':');
-		switch (c->kind) {
-		case CELL_TEXT:
-			print_json_string(c->text);
-			break;
-		case CELL_U64:
-			printf("%llu", (unsigned long long)c->number);
-			break;
-		case CELL_BOOL:
-			fputs(c->number ? "true" : "false", stdout);
-			break;
-		case CELL_NIL:
-			fputs("null", stdout);
-			break;
-		}
+		if (c->kind == CELL_LIST)
+			print_json_list(*c);
+		else
+			print_json_scalar(c);
 	}
 	putchar('}');
 }
@@ -119,7 +141,7 @@ static uint32_t utf8_length(const char *text)
 static bool is_shown(const struct layout *layout, uint32_t column)
 {
 	return column >= layout->first_column &&
-	       (layout->wide || !layout->table->wide_only[column]);
+	       table_shows_column(layout->table, column, layout->wide);
 }
 
 /* Row 0 is the header. */
@@ -240,19 +262,22 @@ static void print_columns(const struct table *table, uint32_t first, bool wide)
 /* Print the first `columns` cells of a row as `name value` lines. */
 static void print_fields(const struct table *table, uint32_t row, uint32_t columns)
 {
-	char text[CELL_TEXT_MAX];
-
 	for (uint32_t i = 0; i < columns; i++) {
-		table_cell_text(table_cell(table, row, i), text, sizeof(text));
+		const struct listing_cell *cell = table_cell(table, row, i);
+		char *text = malloc(cell->text.len + CELL_TEXT_MAX);
+
+		must(text);
+		table_cell_text(cell, text, cell->text.len + CELL_TEXT_MAX);
 		printf("%-18.*s %s\n", (int)table->names[i].len, (const char *)table->names[i].data,
 		       text);
+		free(text);
 	}
 }
 
 static void print_vertical(const struct table *table)
 {
 	for (uint32_t row = 0; row < table->row_count; row++) {
-		print_fields(table, row, table->column_count);
+		print_fields(table, row, table->column_count - table->data_column_count);
 		if (row + 1 < table->row_count)
 			putchar('\n');
 	}

@@ -3,11 +3,13 @@
 
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "core/base/limits.h"
 #include "core/base/must.h"
 
-#define LISTING_FIELDS 2u
+#define LISTING_FIELDS  2u
+#define EXTENDED_FIELDS 5u
 
 /* --- Writing --- */
 
@@ -20,26 +22,48 @@ void listing_init(struct listing_builder *listing, const char *const *names, siz
 	must(listing->column_count <= LISTING_COLUMNS_MAX);
 	buffer_init(&listing->rows, limit);
 	pack_init(&listing->pack, &listing->rows);
+	buffer_init(&listing->data_rows, limit);
+	pack_init(&listing->data_pack, &listing->data_rows);
+}
+
+void listing_add_data_columns(struct listing_builder *listing, const char *const *names)
+{
+	must(listing->rows.len == 0 && listing->data_column_count == 0);
+	listing->data_names = names;
+	while (names[listing->data_column_count] != NULL)
+		listing->data_column_count++;
+	listing->column_count += listing->data_column_count;
+	must(listing->column_count <= LISTING_COLUMNS_MAX);
 }
 
 void listing_fini(struct listing_builder *listing)
 {
+	buffer_fini(&listing->data_rows);
 	buffer_fini(&listing->rows);
 }
 
 /* Call before writing each cell. Starts a row at its first cell and counts it at its last. */
 static struct pack *begin_cell(struct listing_builder *listing)
 {
-	must(listing->next_column < listing->column_count);
+	const uint32_t column = listing->next_column;
+	const uint32_t first_data = listing->column_count - listing->data_column_count;
 
+	must(column < listing->column_count);
 	listing->pack.out = &listing->rows; /* the builder may have moved since listing_init() */
-	if (listing->next_column++ == 0)
-		pack_array(&listing->pack, listing->column_count);
-	if (listing->next_column == listing->column_count) {
+	listing->data_pack.out = &listing->data_rows;
+	if (listing->items_left > 0) {
+		listing->items_left--;
+		return &listing->data_pack;
+	}
+	if (column == 0)
+		pack_array(&listing->pack, first_data);
+	if (column == first_data)
+		pack_array(&listing->data_pack, listing->data_column_count);
+	if (++listing->next_column == listing->column_count) {
 		listing->next_column = 0;
 		listing->row_count++;
 	}
-	return &listing->pack;
+	return column < first_data ? &listing->pack : &listing->data_pack;
 }
 
 void listing_text(struct listing_builder *listing, const char *text)
@@ -47,16 +71,26 @@ void listing_text(struct listing_builder *listing, const char *text)
 	pack_str(begin_cell(listing), text);
 }
 
+void listing_bytes(struct listing_builder *listing, struct bytes text)
+{
+	pack_text(begin_cell(listing), text);
+}
+
 void listing_format(struct listing_builder *listing, const char *format, ...)
 {
-	char text[LOG_LINE_MAX];
 	va_list args;
 
 	va_start(args, format);
-	int len = vsnprintf(text, sizeof(text), format, args);
+	int len = vsnprintf(NULL, 0, format, args);
 	va_end(args);
 	must(len >= 0);
+	char *text = malloc((size_t)len + 1);
+	must(text);
+	va_start(args, format);
+	(void)vsnprintf(text, (size_t)len + 1, format, args);
+	va_end(args);
 	listing_text(listing, text);
+	free(text);
 }
 
 void listing_u64(struct listing_builder *listing, uint64_t v)
@@ -74,21 +108,72 @@ void listing_nil(struct listing_builder *listing)
 	pack_nil(begin_cell(listing));
 }
 
+void listing_list(struct listing_builder *listing, uint32_t count)
+{
+	must(listing->items_left == 0);
+	struct pack *p = begin_cell(listing);
+	must(p == &listing->data_pack);
+	pack_array(p, count);
+	listing->items_left = count;
+}
+
+void listing_copy(struct listing_builder *listing, struct listing_cell cell)
+{
+	switch (cell.kind) {
+	case CELL_NIL:
+		listing_nil(listing);
+		break;
+	case CELL_TEXT:
+		listing_bytes(listing, cell.text);
+		break;
+	case CELL_U64:
+		listing_u64(listing, cell.number);
+		break;
+	case CELL_BOOL:
+		listing_bool(listing, cell.number != 0);
+		break;
+	case CELL_LIST:
+		listing_list(listing, (uint32_t)cell.number);
+		if (cell.number > 0)
+			pack_raw(&listing->data_pack, cell.text);
+		listing->items_left = 0;
+		break;
+	}
+}
+
+static void encode_columns(struct pack *p, const char *const *names, uint32_t column_count,
+			   const struct buffer *rows, uint32_t row_count)
+{
+	pack_array(p, column_count);
+	for (uint32_t i = 0; i < column_count; i++)
+		pack_str(p, names[i]);
+	pack_array(p, column_count ? row_count : 0);
+	if (rows->len > 0)
+		pack_raw(p, buffer_bytes(rows));
+}
+
 enum err listing_encode(struct listing_builder *listing, struct buffer *out)
 {
+	const bool extended = listing->paged || listing->data_column_count > 0;
 	struct pack p;
 
-	must(listing->next_column == 0);
+	must(listing->next_column == 0 && listing->items_left == 0);
 	if (pack_err(&listing->pack) != OK)
 		return pack_err(&listing->pack);
+	if (pack_err(&listing->data_pack) != OK)
+		return pack_err(&listing->data_pack);
 	pack_init(&p, out);
-	pack_array(&p, LISTING_FIELDS);
-	pack_array(&p, listing->column_count);
-	for (uint32_t i = 0; i < listing->column_count; i++)
-		pack_str(&p, listing->names[i]);
-	pack_array(&p, listing->row_count);
-	if (listing->row_count > 0)
-		pack_raw(&p, buffer_bytes(&listing->rows));
+	pack_array(&p, extended ? EXTENDED_FIELDS : LISTING_FIELDS);
+	encode_columns(&p, listing->names, listing->column_count - listing->data_column_count,
+		       &listing->rows, listing->row_count);
+	if (!extended)
+		return pack_end(&p);
+	if (listing->paged)
+		pack_str(&p, listing->next);
+	else
+		pack_nil(&p);
+	encode_columns(&p, listing->data_names, listing->data_column_count, &listing->data_rows,
+		       listing->row_count);
 	return pack_end(&p);
 }
 
@@ -115,31 +200,102 @@ static struct listing_cell decode_cell(struct unpack *u)
 	return cell;
 }
 
+static struct listing_cell decode_data_cell(struct unpack *u)
+{
+	uint8_t tag = u->remaining.len == 0 ? 0 : u->remaining.data[0];
+
+	if ((tag & 0xf0) != 0x90 && tag != 0xdc && tag != 0xdd)
+		return decode_cell(u);
+	struct listing_cell list = {.kind = CELL_LIST, .number = unpack_array(u, 0)};
+	list.text = u->remaining;
+	for (uint64_t i = 0; i < list.number && unpack_err(u) == OK; i++)
+		decode_cell(u);
+	list.text.len -= u->remaining.len;
+	return list;
+}
+
+bool listing_list_next(struct listing_cell *list, struct listing_cell *item)
+{
+	struct unpack u;
+
+	if (list->kind != CELL_LIST || list->number == 0)
+		return false;
+	unpack_init(&u, list->text);
+	*item = decode_cell(&u);
+	list->text = u.remaining;
+	list->number--;
+	return true;
+}
+
+/* Validate an array of names and return its length. `first` is left at the first name. */
+static uint32_t check_names(struct unpack *u, uint32_t min_count, uint32_t max_count,
+			    struct unpack *first)
+{
+	uint32_t count = unpack_array(u, min_count);
+
+	if (count > max_count)
+		unpack_fail(u, ERR_TOO_BIG);
+	*first = *u;
+	for (uint32_t i = 0; i < count && unpack_err(u) == OK; i++)
+		unpack_text(u, NAME_MAX_LEN);
+	return count;
+}
+
+/* The same for an array of rows. */
+static uint32_t check_rows(struct unpack *u, uint32_t column_count,
+			   struct listing_cell (*decode)(struct unpack *), struct unpack *first)
+{
+	uint32_t count = unpack_array(u, 0);
+
+	*first = *u;
+	for (uint32_t row = 0; row < count && unpack_err(u) == OK; row++) {
+		if (unpack_array(u, column_count) != column_count)
+			unpack_fail(u, ERR_MALFORMED);
+		for (uint32_t i = 0; i < column_count && unpack_err(u) == OK; i++)
+			decode(u);
+	}
+	return count;
+}
+
+static void decode_extension(struct unpack *u, struct listing_cursor *cursor)
+{
+	cursor->paged = !unpack_nil(u);
+	if (cursor->paged)
+		cursor->next = unpack_text(u, LISTING_CURSOR_MAX);
+	uint32_t count =
+		check_names(u, 0, LISTING_COLUMNS_MAX - cursor->column_count, &cursor->data_names);
+	if (check_rows(u, count, decode_data_cell, &cursor->data) !=
+	    (count ? cursor->row_count : 0))
+		unpack_fail(u, ERR_MALFORMED);
+	cursor->data_column_count = count;
+	cursor->column_count += count;
+}
+
 enum err listing_cursor_init(struct bytes encoded, struct listing_cursor *cursor)
 {
-	struct listing_cursor result = {.cells_left = 0};
+	struct listing_cursor result = {.next = BYTES("")};
 	struct unpack u;
 
 	unpack_init(&u, encoded);
 	uint32_t n = unpack_array(&u, LISTING_FIELDS);
-	result.column_count = unpack_array(&u, 1);
-	if (result.column_count > LISTING_COLUMNS_MAX)
-		unpack_fail(&u, ERR_TOO_BIG);
-	result.names = u;
-	for (uint32_t i = 0; i < result.column_count && unpack_err(&u) == OK; i++)
-		unpack_text(&u, NAME_MAX_LEN);
-	result.row_count = unpack_array(&u, 0);
-	result.u = u;
-	for (uint32_t row = 0; row < result.row_count && unpack_err(&u) == OK; row++) {
-		if (unpack_array(&u, result.column_count) != result.column_count)
-			unpack_fail(&u, ERR_MALFORMED);
-		for (uint32_t i = 0; i < result.column_count && unpack_err(&u) == OK; i++)
-			decode_cell(&u);
-	}
-	if (unpack_end(&u, n - LISTING_FIELDS) != OK)
+	result.column_count = check_names(&u, 1, LISTING_COLUMNS_MAX, &result.names);
+	result.row_count = check_rows(&u, result.column_count, decode_cell, &result.u);
+	if (n >= EXTENDED_FIELDS)
+		decode_extension(&u, &result);
+	if (unpack_end(&u, n - (n >= EXTENDED_FIELDS ? EXTENDED_FIELDS : LISTING_FIELDS)) != OK)
 		return unpack_err(&u);
 	*cursor = result;
 	return OK;
+}
+
+struct bytes listing_column_name(const struct listing_cursor *cursor, uint32_t column)
+{
+	const uint32_t first_data = cursor->column_count - cursor->data_column_count;
+	struct unpack u = column < first_data ? cursor->names : cursor->data_names;
+
+	must(column < cursor->column_count);
+	unpack_skip(&u, column < first_data ? column : column - first_data);
+	return unpack_text(&u, NAME_MAX_LEN);
 }
 
 enum err listing_cursor_next(struct listing_cursor *cursor, struct listing_cell *out)
@@ -148,11 +304,14 @@ enum err listing_cursor_next(struct listing_cursor *cursor, struct listing_cell 
 		if (cursor->rows_started == cursor->row_count)
 			return ERR_NOT_FOUND;
 		cursor->rows_started++;
-		cursor->cells_left = unpack_array(&cursor->u, cursor->column_count);
+		cursor->cells_left = unpack_array(&cursor->u, 1);
+		if (cursor->data_column_count > 0)
+			cursor->cells_left += unpack_array(&cursor->data, 1);
 	}
 	must(cursor->cells_left > 0);
 	cursor->cells_left--;
-	*out = decode_cell(&cursor->u);
-	must(unpack_err(&cursor->u) == OK);
+	*out = cursor->cells_left < cursor->data_column_count ? decode_data_cell(&cursor->data)
+							      : decode_cell(&cursor->u);
+	must(unpack_err(&cursor->u) == OK && unpack_err(&cursor->data) == OK);
 	return OK;
 }

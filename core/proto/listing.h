@@ -2,7 +2,11 @@
  * format, so the CLI renders any of them as a table, JSON, JSON lines or names with the same code.
  *
  * Encoding: [[name, ...], [[cell, ...], ...]]. A cell is text, an unsigned integer, a bool or nil.
- * A column whose name starts with '+' appears only in `-o wide` and machine-readable output. */
+ * A column whose name starts with '+' appears only in `-o wide` and machine-readable output.
+ *
+ * Three more fields may follow, which older clients skip: the cursor of the next page, and the
+ * names and rows of the data columns. Those hold exact values for programs and never appear in a
+ * table. Only they can hold a list of cells. Writers and readers see them as the last columns. */
 #ifndef CORE_PROTO_LISTING_H
 #define CORE_PROTO_LISTING_H
 
@@ -10,39 +14,61 @@
 #include "core/base/err.h"
 #include "core/base/pack.h"
 
+/* Characters in a page cursor. They are letters and digits. */
+#define LISTING_CURSOR_MAX 160u
+
 struct listing_builder {
-	struct buffer rows;
-	struct pack pack;
-	uint32_t column_count;
+	struct buffer rows, data_rows;
+	struct pack pack, data_pack;
+	uint32_t column_count; /* including the data columns */
+	uint32_t data_column_count;
+	uint32_t items_left;  /* in the list being written */
 	uint32_t row_count;   /* complete rows */
 	uint32_t next_column; /* in the row being written */
-	const char *const *names;
+	const char *const *names, *const *data_names;
+	bool paged;
+	char next[LISTING_CURSOR_MAX + 1];
 };
 
 /* `names` is NULL-terminated and must outlive the builder. `limit` bounds the rows, in bytes. Cells
  * are then added row by row. */
 void listing_init(struct listing_builder *listing, const char *const *names, size_t limit);
+/* Call before the first cell. */
+void listing_add_data_columns(struct listing_builder *listing, const char *const *names);
 void listing_fini(struct listing_builder *listing);
 void listing_text(struct listing_builder *listing, const char *text);
+void listing_bytes(struct listing_builder *listing, struct bytes text);
 void listing_format(struct listing_builder *listing, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
 void listing_u64(struct listing_builder *listing, uint64_t v);
 void listing_bool(struct listing_builder *listing, bool v);
 void listing_nil(struct listing_builder *listing);
+/* Start a list in a data column. The next `count` cells are its items. */
+void listing_list(struct listing_builder *listing, uint32_t count);
 /* The last row must be complete. Returns ERR_FULL if the builder or `out` reached its limit. */
 MUST_USE enum err listing_encode(struct listing_builder *listing, struct buffer *out);
 
-enum listing_cell_kind { CELL_NIL, CELL_TEXT, CELL_U64, CELL_BOOL };
+enum listing_cell_kind { CELL_NIL, CELL_TEXT, CELL_U64, CELL_BOOL, CELL_LIST };
 struct listing_cell {
 	enum listing_cell_kind kind;
-	struct bytes text;
-	uint64_t number;
+	struct bytes text; /* of a list: its encoded items */
+	uint64_t number;   /* of a list: the number of items */
 };
 
+/* Append a cell that was read from another listing. */
+void listing_copy(struct listing_builder *listing, struct listing_cell cell);
+/* Remove the first item from `list`. Returns false if it is empty or not a list. */
+bool listing_list_next(struct listing_cell *list, struct listing_cell *item);
+
 struct listing_cursor {
-	struct unpack u;
-	struct unpack names; /* cursor at the first column name */
-	uint32_t column_count;
+	struct unpack u, data;
+	struct unpack names, data_names; /* at the first name; see listing_column_name() */
+	uint32_t column_count;           /* including the data columns */
+	uint32_t data_column_count;
+	/* The node applied the request's query (core/proto/listing_query.h). */
+	bool paged;
+	/* Cursor of the next page; empty after the last. A short or empty page need not be the last. */
+	struct bytes next;
 	uint32_t row_count;
 	uint32_t rows_started;
 	uint32_t cells_left; /* in the current row */
@@ -50,6 +76,8 @@ struct listing_cursor {
 
 /* Validates the whole listing, so later reads cannot fail. Borrows `encoded`. */
 MUST_USE enum err listing_cursor_init(struct bytes encoded, struct listing_cursor *cursor);
+/* Includes the '+' prefix, if any. */
+struct bytes listing_column_name(const struct listing_cursor *cursor, uint32_t column);
 /* Read the next cell, row by row. Returns ERR_NOT_FOUND after the last. */
 MUST_USE enum err listing_cursor_next(struct listing_cursor *cursor, struct listing_cell *out);
 

@@ -71,3 +71,34 @@ const char *const calendar_columns[] = {COLUMN_NAME,
 					WIDE("UID"),
 					WIDE(COLUMN_FILE),
 					NULL};
+
+/* --- data columns --- */
+
+#define JOB_DATA_COLUMNS                                                                           \
+	COLUMN_JOB_NAME, "ARGV", "STATUS", "WORKER ID", "STEP NUMBER", "STEP COUNT", "ARRAY ID",   \
+		"ARRAY INDEX", "ARRAY FIRST", "ARRAY LAST", "ARRAY STEP", "ARRAY MAX PARALLEL",    \
+		"ARRAY TOTAL", "ARRAY WAITING", "ARRAY RUNNING", "ARRAY SUCCEEDED", "ARRAY FAILED"
+
+const char *const job_list_data_columns[] = {JOB_DATA_COLUMNS, "BEGAN", "ENDED", NULL};
+
+const char *const job_detail_data_columns[] = {
+	JOB_DATA_COLUMNS, "GROUP",       "SERVICE",   "CONSTRAINTS",    "TIMEOUT MS",
+	"MEMORY BYTES",   "CPU PERCENT", "PROCESSES", "FAILED INDEXES", NULL};
+
+const char *const job_step_data_columns[] = {"ARGV", "WORKER ID", NULL};
+
+const char *const worker_data_columns[] = {"STATUS",
+					   "DRAINED",
+					   "SLOTS USED",
+					   "SLOTS TOTAL",
+					   COLUMN_LAST_CONTACT_MS,
+					   COLUMN_LEASE_REMAINING_MS,
+					   NULL};
+
+const char *const placement_data_columns[] = {"SLOTS USED", "SLOTS TOTAL", "LOAD PERCENT", NULL};
+
+const char *const group_data_columns[] = {"CONSTRAINTS", "MEMBER NAMES", "MEMBER PRIORITIES", NULL};
+
+const char *const service_data_columns[] = {"PARAMETER NAMES", NULL};
+
+const char *const calendar_data_columns[] = {"NEXT AT", "LAST AT", "SERVICE", "SETTING LIST", NULL};
