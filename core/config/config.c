@@ -14,8 +14,8 @@
 static const char *const choices_role[] = {"scheduler", "worker", NULL};
 static const char *const choices_discovery[] = {"multicast", "static", "none",       "aws",
 						"gcp",       "azure",  "kubernetes", "exec",
-						"dns",       "file",   NULL};
-static const char *const choices_store[] = {"embedded", NULL};
+						"dns",       "file",   "store",      NULL};
+static const char *const choices_store[] = {"embedded", "etcd", "dynamodb", NULL};
 static const char *const choices_on_stop[] = {"auto", "hold", "hand-over", NULL};
 static const char *const choices_in_process_worker[] = {"auto", "yes", "no", NULL};
 static const char *const choices_log_level[] = {"error", "warn", "info", "debug", NULL};
@@ -62,9 +62,6 @@ static const struct {
 	const char *alias, *name;
 } aliases[] = {{"static_peers", "seeds"}};
 
-/* Settings that are planned but not implemented. */
-static const char *const reserved_names[] = {"public_port", "public_bind_to_any"};
-
 #define COUNT(array) (sizeof(array) / sizeof(array)[0])
 
 const struct setting *config_setting(enum setting_id id)
@@ -95,17 +92,6 @@ const struct setting *config_find(const char *name)
 		if (strcmp(settings[i].name, normalized) == 0)
 			return &settings[i];
 	return NULL;
-}
-
-bool config_is_reserved(const char *name)
-{
-	char normalized[64];
-
-	config_normalize_name(name, normalized, sizeof(normalized));
-	for (size_t i = 0; i < COUNT(reserved_names); i++)
-		if (strcmp(reserved_names[i], normalized) == 0)
-			return true;
-	return false;
 }
 
 const char *const *config_names(void)
@@ -153,9 +139,6 @@ enum err config_error_unknown_name(char error[CONFIG_ERROR_MAX], const char *loc
 {
 	const char *suggestion = suggest_closest(name, config_names());
 
-	if (config_is_reserved(name))
-		return config_error(error, location,
-				    "%.64s: there is no public listener in this version", name);
 	if (suggestion)
 		return config_error(error, location,
 				    "unknown setting \"%.64s\": did you mean \"%s\"?", name,

@@ -4,6 +4,7 @@
 
 #include "core/base/suggest.h"
 #include "core/config/config_internal.h"
+#include "core/config/database_config.h"
 
 #define INTERFACE_LEN_MAX 15u /* IFNAMSIZ - 1 */
 
@@ -376,6 +377,88 @@ static enum err check_kubernetes(const struct config *c, char error[CONFIG_ERROR
 	return OK;
 }
 
+static enum err check_etcd_hosts(const struct config *c, char error[CONFIG_ERROR_MAX])
+{
+	char location[CONFIG_LOCATION_MAX];
+	const char *cursor = c->etcd_hosts;
+	struct etcd_url url;
+	struct bytes host;
+
+	if (!*cursor)
+		return config_error(error, setting_location(c, SETTING_store, location),
+				    "store = etcd needs etcd_hosts: --etcd_hosts=host:port,...");
+	setting_location(c, SETTING_etcd_hosts, location);
+	while (config_next_item(&cursor, &host)) {
+		if (memchr(host.data, '@', host.len))
+			return config_error(error, location,
+					    "etcd_hosts: a URL cannot contain credentials; set "
+					    "etcd_user and etcd_password");
+		if (config_etcd_url(c, host, &url) != OK)
+			return config_error(error, location,
+					    "etcd_hosts: \"%.*s\" is not host:port or "
+					    "http[s]://host:port (IPv6: [fd00::1]:2379)",
+					    (int)host.len, (const char *)host.data);
+	}
+	return OK;
+}
+
+static enum err check_etcd(const struct config *c, char error[CONFIG_ERROR_MAX])
+{
+	static const enum setting_id files[] = {SETTING_etcd_ca_file, SETTING_etcd_cert_file,
+						SETTING_etcd_key_file};
+	char location[CONFIG_LOCATION_MAX];
+
+	for (size_t i = 0; i < sizeof(files) / sizeof(files[0]); i++) {
+		const struct setting *setting = config_setting(files[i]);
+		const char *path = (const char *)c + setting->offset;
+
+		if (path[0] && path[0] != '/')
+			return config_error(error, setting_location(c, files[i], location),
+					    "%s: \"%.128s\" is not an absolute path", setting->name,
+					    path);
+	}
+	if (!c->etcd_cert_file[0] != !c->etcd_key_file[0])
+		return config_error(error, "", "set both etcd_cert_file and etcd_key_file");
+	if (c->etcd_password[0] && !c->etcd_user[0])
+		return config_error(error, setting_location(c, SETTING_etcd_password, location),
+				    "etcd_password needs etcd_user");
+	return check_etcd_hosts(c, error);
+}
+
+static enum err check_dynamodb(const struct config *c, char error[CONFIG_ERROR_MAX])
+{
+	static const char allowed[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+				      "0123456789-_.";
+	char location[CONFIG_LOCATION_MAX];
+	enum err err = OK;
+
+	if (c->dynamodb_table[strspn(c->dynamodb_table, allowed)])
+		return config_error(error, setting_location(c, SETTING_dynamodb_table, location),
+				    "dynamodb_table: \"%.128s\" is not a table name; use letters, "
+				    "digits, '-', '_' and '.'",
+				    c->dynamodb_table);
+	if (c->dynamodb_endpoint[0])
+		err = check_endpoint(c, SETTING_dynamodb_endpoint, c->dynamodb_endpoint, error);
+	if (err == OK)
+		err = check_endpoint(c, SETTING_aws_metadata, c->aws_metadata, error);
+	return err;
+}
+
+enum err config_check_database(const struct config *c, char error[CONFIG_ERROR_MAX])
+{
+	return c->store == CONFIG_STORE_ETCD ? check_etcd(c, error) : check_dynamodb(c, error);
+}
+
+static enum err check_store(const struct config *c, char error[CONFIG_ERROR_MAX])
+{
+	char location[CONFIG_LOCATION_MAX];
+
+	if ((c->discovery & DISCOVER_STORE) && c->store == CONFIG_STORE_EMBEDDED)
+		return config_error(error, setting_location(c, SETTING_discovery, location),
+				    "discovery = store needs store = etcd or store = dynamodb");
+	return config_uses_database(c) ? config_check_database(c, error) : OK;
+}
+
 static enum err check_paths(const struct config *c, char error[CONFIG_ERROR_MAX])
 {
 	char location[CONFIG_LOCATION_MAX], dir[CONFIG_PATH_MAX + 1];
@@ -419,6 +502,8 @@ enum err config_check(const struct config *c, char error[CONFIG_ERROR_MAX])
 		err = check_gcp(c, error);
 	if (err == OK)
 		err = check_azure(c, error);
+	if (err == OK)
+		err = check_store(c, error);
 	if (err == OK)
 		err = check_paths(c, error);
 	if (err == OK && c->voters % 2 == 0)

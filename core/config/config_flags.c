@@ -34,8 +34,6 @@ static enum err parse_flag(struct config *c, int argc, char *const *argv, int *i
 		return ERR_NOT_FOUND;
 	(void)snprintf(location, sizeof(location), "%.*s", (int)len, flag);
 	config_normalize_name(location + 2, name, sizeof(name));
-	if (config_is_reserved(name))
-		return config_error_unknown_name(error, location, name);
 	if (!equals && find_negated_flag(name))
 		return config_apply(c, find_negated_flag(name), "no", &source, error);
 	setting = config_find(name);
@@ -75,15 +73,13 @@ enum err config_parse_flags(struct config *c, int argc, char *const *argv, char 
 	return OK;
 }
 
-/* Unknown WITAN_ variables are ignored, because jobs get WITAN_JOB and others. Reserved names and
- * likely typos of a setting are errors. */
+/* Unknown WITAN_ variables are ignored, because jobs get WITAN_JOB and others. Likely typos
+ * of a setting are errors. */
 static enum err check_unknown_variable(const char *variable, const char *name,
 				       char error[CONFIG_ERROR_MAX])
 {
 	const char *suggestion = suggest_closest(name, config_names());
 
-	if (config_is_reserved(name))
-		return config_error_unknown_name(error, variable, name);
 	if (suggestion && strlen(name) > 6)
 		return config_error_unknown_name(error, variable, name);
 	return OK;

@@ -22,8 +22,6 @@ enum err config_error(char error[CONFIG_ERROR_MAX], const char *location, const 
 /* Like config_error(), for a name that is not a setting. */
 enum err config_error_unknown_name(char error[CONFIG_ERROR_MAX], const char *location,
 				   const char *name);
-/* True for a setting that is planned but not implemented, such as `public_port`. */
-bool config_is_reserved(const char *name);
 /* Convert to lower case and replace '-' with '_', truncating to fit. */
 void config_normalize_name(const char *name, char *out, size_t size);
 /* The names of all settings and aliases, NULL-terminated. */

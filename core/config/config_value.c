@@ -24,8 +24,6 @@ static const struct {
 	const char *name, *choice;
 } reserved_choices[] = {
 	{"discovery", "registry"},
-	{"store", "etcd"},
-	{"store", "dynamodb"},
 	{"store", "memory"},
 };
 
@@ -190,19 +188,19 @@ static enum err set_add(struct config_field *f, const char *item)
 	return OK;
 }
 
-/* Parse comma-separated items, ignoring the spaces around each. */
+/* Parse comma-separated items, ignoring the spaces around each. In etcd_hosts, spaces also separate
+ * items. */
 static enum err parse_items(struct config_field *f, const char *value)
 {
+	const char *separators = f->setting->id == SETTING_etcd_hosts ? ", " : ",";
 	bool empty = *value == '\0';
 	enum err err = OK;
 
 	while (*value && err == OK) {
 		char item[CONFIG_HOST_MAX + 1];
-		size_t span = strcspn(value, ","), len = span;
-		const char *start = value;
+		const char *start = value + strspn(value, " ");
+		size_t len = strcspn(start, separators);
 
-		for (; len > 0 && *start == ' '; len--)
-			start++;
 		while (len > 0 && start[len - 1] == ' ')
 			len--;
 		if (len == 0)
@@ -216,7 +214,7 @@ static enum err parse_items(struct config_field *f, const char *value)
 		memcpy(item, start, len);
 		item[len] = '\0';
 		err = f->setting->type == TYPE_SET ? set_add(f, item) : list_add(f, item);
-		value += span;
+		value = start + len + strspn(start + len, " ");
 		if (*value == ',' && *++value == '\0')
 			return config_error(f->error, f->location, "%s: trailing comma",
 					    f->setting->name);

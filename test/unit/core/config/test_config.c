@@ -69,7 +69,7 @@ static void a_word_that_is_nearly_right_is_answered_with_the_right_one(void **st
 		"store: unknown value \"embeded\": did you mean \"embedded\"? (embedded)");
 	refused("discovery", "multicst",
 		"discovery: unknown value \"multicst\": did you mean \"multicast\"? (multicast, "
-		"static, none, aws, gcp, azure, kubernetes, exec, dns, file)");
+		"static, none, aws, gcp, azure, kubernetes, exec, dns, file, store)");
 	refused("log_level", "verbose",
 		"log_level: unknown value \"verbose\": expected one of error, warn, info, debug");
 	refused("privat_port", "1",
@@ -83,11 +83,7 @@ static void what_other_versions_know_is_named_as_such(void **state)
 	(void)state;
 	refused("discovery", "static,registry",
 		"discovery: \"registry\" is not supported in this version (multicast, static, "
-		"none, aws, gcp, azure, kubernetes, exec, dns, file)");
-	refused("store", "etcd", "store: \"etcd\" is not supported in this version (embedded)");
-	refused("public_port", "8080", "public_port: there is no public listener in this version");
-	refused("public-bind-to-any", "true",
-		"public-bind-to-any: there is no public listener in this version");
+		"none, aws, gcp, azure, kubernetes, exec, dns, file, store)");
 }
 
 static void a_seed_that_can_not_be_asked_is_refused(void **state)

@@ -55,8 +55,6 @@ static void a_bad_flag_is_refused_by_its_name(void **state)
 	assert_string_equal(why, "--private_port: missing value; use --private_port=...");
 	assert_int_equal(flags("--slots=1", "--slots=2", NULL), ERR_USAGE);
 	assert_string_equal(why, "--slots: slots is given twice");
-	assert_int_equal(flags("--public_port=8080", NULL), ERR_USAGE);
-	assert_string_equal(why, "--public_port: there is no public listener in this version");
 	assert_int_equal(flags("--spread=perhaps", NULL), ERR_USAGE);
 	assert_string_equal(why, "--spread: \"perhaps\" is neither yes nor no");
 }
@@ -114,9 +112,6 @@ static void a_bad_variable_is_refused_by_its_name(void **state)
 	assert_int_equal(env("WITAN_PRIVATE_PROT=1"), ERR_USAGE);
 	assert_string_equal(why, "WITAN_PRIVATE_PROT: unknown setting \"private_prot\": did you "
 				 "mean \"private_port\"?");
-	assert_int_equal(env("WITAN_PUBLIC_PORT=1"), ERR_USAGE);
-	assert_string_equal(
-		why, "WITAN_PUBLIC_PORT: public_port: there is no public listener in this version");
 }
 
 static void what_a_job_is_given_is_nobodys_slip(void **state)

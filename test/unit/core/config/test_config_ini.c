@@ -55,8 +55,6 @@ static void what_is_wrong_is_said_with_file_and_line(void **state)
 		"w.conf:2: private_port: a comment after a value must start with ; instead of #");
 	refused("[node]\nconfig = /etc/other\n",
 		"w.conf:2: config: cannot be set in a configuration file; use --config");
-	refused("[network]\npublic_port = 80\n",
-		"w.conf:2: public_port: there is no public listener in this version");
 }
 
 static void the_first_of_two_faults_is_the_one_said(void **state)
