@@ -6,15 +6,14 @@
 #include <string.h>
 
 #include "core/base/must.h"
-#include "core/base/text.h"
+#include "core/cloud/aws_error.h"
 #include "core/config/config.h"
 #include "core/proto/node_info.h"
-#include "discovery/aws_identity.h"
+#include "discovery/poller.h"
 
-#define API_TIMEOUT_MS    20000u /* a page of 1,000 instances is 8 MiB */
-#define NEXT_TOKEN_MAX    4096u
-#define TASK_ID_MAX       64u       /* task ids have 32 hex digits */
-#define CLOCK_SKEW_MAX_US 240000000 /* AWS rejects signatures that are 5 minutes off */
+#define API_TIMEOUT_MS 20000u /* a page of 1,000 instances is 8 MiB */
+#define NEXT_TOKEN_MAX 4096u
+#define TASK_ID_MAX    64u /* task ids have 32 hex digits */
 
 /* Path indexes, the same for every action. The ALT fields cover a second error format. FIELD_NODE
  * is an IPv4 address, or a task ARN for ListTasks. */
@@ -197,87 +196,51 @@ static void send_action(struct aws *a, struct poller *poller)
 
 /* ---- errors ---- */
 
-/* `codes` is a space-separated list. */
-static bool code_in(struct bytes code, const char *codes)
-{
-	for (size_t len; *codes; codes += len + (codes[len] == ' ')) {
-		len = strcspn(codes, " ");
-		if (bytes_equal(code, bytes_of(codes, len)))
-			return true;
-	}
-	return false;
-}
-
-/* How far our clock is ahead of the Date header; 0 if the header is missing or invalid. */
-static int64_t clock_skew_us(const struct poller *poller, struct bytes date)
-{
-	char text[40] = "";
-	uint64_t server_us;
-
-	if (date.len == 0 || date.len >= sizeof(text))
-		return 0;
-	memcpy(text, date.data, date.len);
-	if (text_to_time(text, &server_us) != OK)
-		return 0;
-	return (int64_t)poller->wall_us - (int64_t)server_us;
-}
-
-static struct bytes error_code(const struct bytes *values)
-{
-	struct bytes code = values[values[FIELD_CODE].len > 0 ? FIELD_CODE : FIELD_ALT_CODE];
-	const uint8_t *mark = code.len > 0 ? memchr(code.data, '#', code.len) : NULL;
-
-	/* Strip the namespace, as in com.amazonaws.ecs#ThrottlingException. */
-	return mark ? bytes_of(mark + 1, (size_t)(code.data + code.len - mark - 1)) : code;
-}
-
-/* Rate limits apply to the whole account, so other clients can cause throttling. */
-static bool is_retryable(const struct fetch_response *response, const struct bytes *values)
-{
-	return response->err == OK &&
-	       (response->status == 429 || response->status >= 500 ||
-		code_in(error_code(values), "RequestLimitExceeded Throttling ThrottlingException "
-					    "RequestThrottled TooManyRequestsException"));
-}
-
 static void handle_error(struct aws *a, struct poller *poller,
 			 const struct fetch_response *response, const struct bytes *values)
 {
-	/* These indicate either bad credentials or a wrong clock. */
-	static const char signature_codes[] = "AuthFailure RequestExpired SignatureDoesNotMatch "
-					      "InvalidSignatureException";
-	static const char credential_codes[] =
-		"InvalidClientTokenId UnrecognizedClientException ExpiredToken "
-		"ExpiredTokenException";
-	static const char permission_codes[] =
-		"UnauthorizedOperation AccessDeniedException AccessDenied";
-	struct bytes code = error_code(values);
-	struct bytes message =
-		values[values[FIELD_MESSAGE].len > 0 ? FIELD_MESSAGE : FIELD_ALT_MESSAGE];
-	int64_t skew_us = clock_skew_us(poller, values[FIELD_DATE]);
-	struct aws_principal principal = aws_identity_principal(&a->identity);
+	const struct aws_error error = {
+		.status = response->status,
+		.code = values[values[FIELD_CODE].len > 0 ? FIELD_CODE : FIELD_ALT_CODE],
+		.message =
+			values[values[FIELD_MESSAGE].len > 0 ? FIELD_MESSAGE : FIELD_ALT_MESSAGE],
+		.date = values[FIELD_DATE],
+	};
+	const enum aws_error_kind kind = aws_error_classify(&error, poller->wall_us);
+	char message[FETCH_ERROR_MAX];
 
-	if (code.len == 0) {
-		poller_fail_response(poller, action_names[a->action], response);
-	} else if (code_in(code, signature_codes) &&
-		   (skew_us > CLOCK_SKEW_MAX_US || skew_us < -CLOCK_SKEW_MAX_US)) {
-		poller_fail(poller,
-			    "this machine's clock is %lld s %s: set it to the correct time "
-			    "(%.*s)",
-			    (long long)(skew_us < 0 ? -skew_us : skew_us) / 1000000,
-			    skew_us < 0 ? "slow" : "fast", (int)code.len, (const char *)code.data);
-	} else if (code_in(code, signature_codes) || code_in(code, credential_codes)) {
-		poller_fail(poller, "AWS rejected %s in %s: %.*s: %.*s", principal.text,
-			    a->identity.region, (int)code.len, (const char *)code.data,
-			    (int)message.len, (const char *)message.data);
-		aws_identity_invalidate(&a->identity);
-	} else if (code_in(code, permission_codes)) {
-		poller_fail(poller, "%s lacks the permission %s", principal.text,
-			    action_names[a->action]);
-	} else {
-		poller_fail(poller, "%s: %.*s: %.*s", action_names[a->action], (int)code.len,
-			    (const char *)code.data, (int)message.len, (const char *)message.data);
+	/* Rate limits apply to the whole account, so other clients can cause throttling. */
+	if (response->err == OK && (kind == AWS_ERROR_THROTTLED || kind == AWS_ERROR_SERVER) &&
+	    poller_try_backoff(poller)) {
+		send_action(a, poller);
+		return;
 	}
+	if (error.code.len == 0) {
+		poller_fail_response(poller, action_names[a->action], response);
+		return;
+	}
+	aws_error_describe(&error, &a->identity, action_names[a->action], poller->wall_us, message);
+	poller_fail(poller, "%s", message);
+	if (kind == AWS_ERROR_CREDENTIALS)
+		aws_identity_invalidate(&a->identity);
+}
+
+/* ---- identity ---- */
+
+static void send_identity_request(void *poller, const struct fetch_request *request)
+{
+	poller_request(poller, request);
+}
+
+static void fail_identity(void *poller, const char *message)
+{
+	poller_fail(poller, "%s", message);
+}
+
+static struct aws_caller identity_caller(struct poller *poller)
+{
+	return (struct aws_caller){poller, send_identity_request, fail_identity,
+				   action_names[AWS_DESCRIBE_INSTANCES], poller->wall_us};
 }
 
 /* ---- polling ---- */
@@ -308,8 +271,8 @@ static void begin_list(struct aws *a, struct poller *poller)
 /* Waits until a poll has ended, because `witan doctor` takes the first log line for the result. */
 static void warn_of_profile(struct aws *a, struct poller *poller)
 {
-	if (!a->config.has_profile || a->config.access_key_id[0] || a->warned_of_profile ||
-	    poller->state == POLLER_POLLING)
+	if (!a->config.environment.has_profile || a->config.environment.access_key_id[0] ||
+	    a->warned_of_profile || poller->state == POLLER_POLLING)
 		return;
 	a->warned_of_profile = true;
 	outbox_log(poller->outbox, LOG_LEVEL_WARN,
@@ -319,14 +282,15 @@ static void warn_of_profile(struct aws *a, struct poller *poller)
 
 static void begin_poll(void *context, struct poller *poller)
 {
+	const struct aws_caller caller = identity_caller(poller);
 	struct aws *a = context;
 
 	a->action = a->identity.uses_ecs ? AWS_LIST_TASKS : AWS_DESCRIBE_INSTANCES;
 	a->schedulers_only = has_marked_schedulers(&a->config);
 	a->next_token[0] = '\0';
 	a->none_found = true;
-	aws_identity_begin_poll(&a->identity);
-	if (aws_identity_resolve(&a->identity, poller))
+	aws_identity_begin_round(&a->identity);
+	if (aws_identity_resolve(&a->identity, &caller))
 		begin_list(a, poller);
 	warn_of_profile(a, poller);
 }
@@ -425,20 +389,18 @@ static void handle_api_response(struct aws *a, struct poller *poller,
 		return;
 	}
 	poller_retry_after(poller, values[FIELD_RETRY_AFTER]);
-	if (is_retryable(response, values) && poller_try_backoff(poller))
-		send_action(a, poller);
-	else
-		handle_error(a, poller, response, values);
+	handle_error(a, poller, response, values);
 }
 
 static void handle_response(void *context, struct poller *poller, struct fetch_response *response)
 {
+	const struct aws_caller caller = identity_caller(poller);
 	struct aws *a = context;
 
 	if (a->identity.step == AWS_READY)
 		handle_api_response(a, poller, response);
-	else if (aws_identity_handle_response(&a->identity, poller, response) &&
-		 aws_identity_resolve(&a->identity, poller))
+	else if (aws_identity_handle_response(&a->identity, &caller, response) &&
+		 aws_identity_resolve(&a->identity, &caller))
 		begin_list(a, poller);
 	warn_of_profile(a, poller);
 }
@@ -468,7 +430,8 @@ struct discovery_provider aws_open(const struct aws_config *config)
 	must(a);
 	must(config->tags[0] || config->service[0] || config->scheduler_service[0]);
 	a->config = *config;
-	aws_identity_init(&a->identity, &a->config);
+	aws_identity_init(&a->identity, &a->config.environment,
+			  config->service[0] || config->scheduler_service[0]);
 	url_init(&a->url);
 	url_init(&a->headers);
 	url_init(&a->body);

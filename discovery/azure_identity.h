@@ -6,10 +6,10 @@
 #define DISCOVERY_AZURE_IDENTITY_H
 
 #include "core/base/limits.h"
+#include "core/cloud/url.h"
 #include "discovery/access_token.h"
 #include "discovery/azure.h"
 #include "discovery/poller.h"
-#include "discovery/url.h"
 
 enum azure_identity_step { AZURE_INSTANCE_METADATA, AZURE_TOKEN };
 

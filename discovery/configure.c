@@ -3,7 +3,6 @@
 
 #include <stdio.h>
 #include <string.h>
-#include <strings.h>
 
 #include "core/base/must.h"
 #include "discovery/aws.h"
@@ -19,59 +18,15 @@ static const char *env_or_empty(const char *(*get_env)(const char *name), const 
 	return value ? value : "";
 }
 
-static bool env_is_true(const char *(*get_env)(const char *name), const char *name)
-{
-	return strcasecmp(env_or_empty(get_env, name), "true") == 0;
-}
-
-/* The URL that overrides one API's endpoint, or "". The precedence is that of the AWS SDKs. */
-static const char *aws_endpoint(const struct config *config,
-				const char *(*get_env)(const char *name), const char *variable)
-{
-	const char *url = env_or_empty(get_env, variable);
-
-	if (config->aws_endpoint[0] || env_is_true(get_env, "AWS_IGNORE_CONFIGURED_ENDPOINT_URLS"))
-		return config->aws_endpoint;
-	return url[0] ? url : env_or_empty(get_env, "AWS_ENDPOINT_URL");
-}
-
 static struct discovery_provider configure_aws(const struct config *config,
 					       const char *(*get_env)(const char *name))
 {
-	const char *region = config->aws_region;
-
-	if (!region[0])
-		region = env_or_empty(get_env, "AWS_REGION");
-	if (!region[0])
-		region = env_or_empty(get_env, "AWS_DEFAULT_REGION");
 	return aws_open(&(struct aws_config){
-		.region = region,
 		.tags = config->aws_tags,
 		.scheduler_tag = config->aws_scheduler_tag,
 		.service = config->aws_service,
 		.scheduler_service = config->aws_scheduler_service,
-		.cluster = config->aws_cluster,
-		.endpoints[AWS_API_EC2] = aws_endpoint(config, get_env, "AWS_ENDPOINT_URL_EC2"),
-		.endpoints[AWS_API_ECS] = aws_endpoint(config, get_env, "AWS_ENDPOINT_URL_ECS"),
-		.endpoints[AWS_API_STS] = aws_endpoint(config, get_env, "AWS_ENDPOINT_URL_STS"),
-		.metadata_url = config->aws_metadata,
-		.access_key_id = env_or_empty(get_env, "AWS_ACCESS_KEY_ID"),
-		.secret_access_key = env_or_empty(get_env, "AWS_SECRET_ACCESS_KEY"),
-		.session_token = env_or_empty(get_env, "AWS_SESSION_TOKEN"),
-		.role_arn = env_or_empty(get_env, "AWS_ROLE_ARN"),
-		.web_identity_token_file = env_or_empty(get_env, "AWS_WEB_IDENTITY_TOKEN_FILE"),
-		.container_relative_uri =
-			env_or_empty(get_env, "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI"),
-		.container_full_uri = env_or_empty(get_env, "AWS_CONTAINER_CREDENTIALS_FULL_URI"),
-		.container_token = env_or_empty(get_env, "AWS_CONTAINER_AUTHORIZATION_TOKEN"),
-		.container_token_file =
-			env_or_empty(get_env, "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE"),
-		.task_metadata_uri = env_or_empty(get_env, "ECS_CONTAINER_METADATA_URI_V4"),
-		.use_dual_stack = env_is_true(get_env, "AWS_USE_DUALSTACK_ENDPOINT"),
-		.use_fips = env_is_true(get_env, "AWS_USE_FIPS_ENDPOINT"),
-		.metadata_disabled = env_is_true(get_env, "AWS_EC2_METADATA_DISABLED"),
-		.has_profile = env_or_empty(get_env, "AWS_PROFILE")[0] ||
-			       env_or_empty(get_env, "AWS_SHARED_CREDENTIALS_FILE")[0],
+		.environment = aws_environment_read(config, get_env),
 	});
 }
 

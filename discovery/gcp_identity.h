@@ -5,9 +5,9 @@
 #define DISCOVERY_GCP_IDENTITY_H
 
 #include "core/base/limits.h"
+#include "core/cloud/url.h"
 #include "discovery/access_token.h"
 #include "discovery/poller.h"
-#include "discovery/url.h"
 
 enum gcp_identity_step { GCP_PROJECT, GCP_ZONE, GCP_TOKEN };
 

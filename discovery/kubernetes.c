@@ -7,9 +7,9 @@
 
 #include "core/base/must.h"
 #include "core/base/text.h"
+#include "core/cloud/url.h"
 #include "core/proto/node_info.h"
 #include "discovery/poller.h"
-#include "discovery/url.h"
 
 #define API_TIMEOUT_MS  10000u
 #define FILE_TIMEOUT_MS 1000u

@@ -1,6 +1,7 @@
 /* The AWS credential chain: requests to IMDS, the container endpoints and STS. */
-#include "discovery/aws_identity.h"
+#include "core/cloud/aws_identity.h"
 
+#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -33,7 +34,7 @@ bool aws_copy_checked(struct bytes from, char *to, size_t size)
 }
 
 /* Store all of the credentials, or none if any part is invalid. Without a readable expiration they
- * are refreshed on every poll. */
+ * are refreshed on every round. */
 static bool set_credentials(struct aws_identity *a, struct bytes access_key_id,
 			    struct bytes secret_access_key, struct bytes session_token,
 			    struct bytes expiration)
@@ -64,11 +65,11 @@ static bool is_region(const char *text)
 	       text[len - 1] >= '0' && text[len - 1] <= '9';
 }
 
-void aws_identity_init(struct aws_identity *a, const struct aws_config *config)
+void aws_identity_init(struct aws_identity *a, const struct aws_environment *config, bool uses_ecs)
 {
 	memset(a, 0, sizeof(*a));
 	a->config = config;
-	a->uses_ecs = config->service[0] || config->scheduler_service[0];
+	a->uses_ecs = uses_ecs;
 	url_init(&a->url);
 	url_init(&a->body);
 	(void)snprintf(a->region, sizeof(a->region), "%s", config->region);
@@ -85,7 +86,12 @@ void aws_identity_fini(struct aws_identity *a)
 	url_fini(&a->body);
 }
 
-void aws_identity_begin_poll(struct aws_identity *a)
+bool aws_identity_is_usable(const struct aws_identity *a, uint64_t wall_us)
+{
+	return is_region(a->region) && a->expires_wall_us > wall_us;
+}
+
+void aws_identity_begin_round(struct aws_identity *a)
 {
 	a->refreshed = false;
 	a->imds_token[0] = '\0';
@@ -99,7 +105,7 @@ void aws_identity_invalidate(struct aws_identity *a)
 
 struct aws_principal aws_identity_principal(const struct aws_identity *a)
 {
-	const struct aws_config *config = a->config;
+	const struct aws_environment *config = a->config;
 	struct aws_principal principal = {"the access key from the environment"};
 
 	if (config->access_key_id[0])
@@ -115,7 +121,7 @@ struct aws_principal aws_identity_principal(const struct aws_identity *a)
 
 const char *aws_api_name(enum aws_api api)
 {
-	static const char *const names[AWS_API_COUNT] = {"ec2", "ecs", "sts"};
+	static const char *const names[AWS_API_COUNT] = {"ec2", "ecs", "sts", "dynamodb"};
 
 	return names[api];
 }
@@ -135,7 +141,7 @@ static void add_regional_endpoint(const struct aws_identity *a, enum aws_api api
 		{"", "amazonaws.com", "api.aws"},
 	};
 	const bool dual_stack = a->config->use_dual_stack;
-	/* In GovCloud, the standard EC2 and STS hosts are the FIPS ones. */
+	/* In GovCloud, the standard EC2, STS and DynamoDB hosts are the FIPS ones. */
 	const bool already_fips =
 		strncmp(a->region, "us-gov-", 7) == 0 && api != AWS_API_ECS && !dual_stack;
 	size_t i = 0;
@@ -166,21 +172,44 @@ const char *aws_identity_endpoint(const struct aws_identity *a, enum aws_api api
 
 /* ---- requests ---- */
 
+__attribute__((format(printf, 2, 3))) static void fail(const struct aws_caller *caller,
+						       const char *format, ...)
+{
+	char message[FETCH_ERROR_MAX];
+	va_list args;
+
+	va_start(args, format);
+	vsnprintf(message, sizeof(message), format, args);
+	va_end(args);
+	caller->fail(caller->context, message);
+}
+
+static void fail_response(const struct aws_caller *caller, const char *subject,
+			  const struct fetch_response *response)
+{
+	const struct bytes error =
+		response->error.len > 0 ? response->error : bytes_str(err_text(response->err));
+
+	if (response->err == OK)
+		fail(caller, "%s: HTTP %u", subject, response->status);
+	else
+		fail(caller, "%s: %.*s", subject, (int)error.len, (const char *)error.data);
+}
+
 /* Send a request to a->url, bypassing proxies and the API rate limit. */
-static void send_metadata_request(struct aws_identity *a, struct poller *poller,
+static void send_metadata_request(struct aws_identity *a, const struct aws_caller *caller,
 				  struct fetch_request *request)
 {
 	request->no_proxy = true;
 	request->url = url_end(&a->url);
 	if (request->url && request->headers)
-		poller_request(poller, request);
+		caller->send(caller->context, request);
 	else
-		poller_fail(poller,
-			    "a URI or token in the AWS container environment variables is too "
-			    "long");
+		fail(caller, "a URI or token in the AWS container environment variables is too "
+			     "long");
 }
 
-static void request_task_metadata(struct aws_identity *a, struct poller *poller)
+static void request_task_metadata(struct aws_identity *a, const struct aws_caller *caller)
 {
 	struct fetch_request request = fetch_request_make("GET", "", METADATA_TIMEOUT_MS);
 
@@ -189,7 +218,7 @@ static void request_task_metadata(struct aws_identity *a, struct poller *poller)
 	request.format = FETCH_JSON;
 	fetch_request_add_path(&request, "TaskARN");
 	fetch_request_add_path(&request, "Cluster");
-	send_metadata_request(a, poller, &request);
+	send_metadata_request(a, caller, &request);
 }
 
 /* The paths of a JSON credentials document, in FIELD_* order. */
@@ -204,16 +233,15 @@ static void add_credential_paths(struct fetch_request *request)
 	fetch_request_add_path(request, "Message");
 }
 
-static void request_imds(struct aws_identity *a, struct poller *poller)
+static void request_imds(struct aws_identity *a, const struct aws_caller *caller)
 {
 	struct fetch_request request = fetch_request_make("GET", "", METADATA_TIMEOUT_MS);
 	char headers[AWS_NAME_MAX + 64];
 
 	if (a->config->metadata_disabled) {
-		poller_fail(poller,
-			    "no %s, and AWS_EC2_METADATA_DISABLED is true; unset it, or set %s",
-			    a->region[0] ? "credentials" : "region",
-			    a->region[0] ? "AWS_ACCESS_KEY_ID" : "aws_region");
+		fail(caller, "no %s, and AWS_EC2_METADATA_DISABLED is true; unset it, or set %s",
+		     a->region[0] ? "credentials" : "region",
+		     a->region[0] ? "AWS_ACCESS_KEY_ID" : "aws_region");
 		return;
 	}
 	(void)snprintf(headers, sizeof(headers), "X-aws-ec2-metadata-token: %s", a->imds_token);
@@ -233,7 +261,7 @@ static void request_imds(struct aws_identity *a, struct poller *poller)
 		add_credential_paths(&request);
 	else
 		fetch_request_add_path(&request, "line");
-	send_metadata_request(a, poller, &request);
+	send_metadata_request(a, caller, &request);
 }
 
 /* Allow plain HTTP only to loopback and the ECS and EKS credential endpoints, so that the
@@ -268,9 +296,9 @@ static bool is_trusted_credentials_url(const char *url)
 	return addr_is_loopback(addr);
 }
 
-static void request_container_credentials(struct aws_identity *a, struct poller *poller)
+static void request_container_credentials(struct aws_identity *a, const struct aws_caller *caller)
 {
-	const struct aws_config *config = a->config;
+	const struct aws_environment *config = a->config;
 	struct fetch_request request = fetch_request_make("GET", "", METADATA_TIMEOUT_MS);
 
 	url_begin(&a->url, config->container_relative_uri[0] ? ECS_CREDENTIALS_HOST
@@ -278,10 +306,10 @@ static void request_container_credentials(struct aws_identity *a, struct poller 
 	url_add(&a->url, config->container_relative_uri);
 	request.url = url_end(&a->url);
 	if (!request.url || !is_trusted_credentials_url(request.url)) {
-		poller_fail(poller,
-			    "AWS_CONTAINER_CREDENTIALS_FULL_URI must use https, a loopback "
-			    "address, or the ECS or EKS credentials endpoint: %.128s",
-			    config->container_full_uri);
+		fail(caller,
+		     "AWS_CONTAINER_CREDENTIALS_FULL_URI must use https, a loopback "
+		     "address, or the ECS or EKS credentials endpoint: %.128s",
+		     config->container_full_uri);
 		return;
 	}
 	url_begin(&a->body, "Authorization: ");
@@ -294,11 +322,11 @@ static void request_container_credentials(struct aws_identity *a, struct poller 
 		request.headers = url_end(&a->body);
 	}
 	add_credential_paths(&request);
-	send_metadata_request(a, poller, &request);
+	send_metadata_request(a, caller, &request);
 }
 
 /* Exchange the Kubernetes service account token for credentials of a role that trusts it. */
-static void assume_role_with_web_identity(struct aws_identity *a, struct poller *poller)
+static void assume_role_with_web_identity(struct aws_identity *a, const struct aws_caller *caller)
 {
 #define CREDENTIALS "AssumeRoleWithWebIdentityResponse/AssumeRoleWithWebIdentityResult/Credentials/"
 	struct fetch_request request = fetch_request_make("POST", "", STS_TIMEOUT_MS);
@@ -309,7 +337,7 @@ static void assume_role_with_web_identity(struct aws_identity *a, struct poller 
 	url_add(&a->body, "&WebIdentityToken=");
 	request.url = aws_identity_endpoint(a, AWS_API_STS, &a->url);
 	if (!request.url || a->body.overflowed) {
-		poller_fail(poller, "AWS_ROLE_ARN or the STS endpoint URL is too long");
+		fail(caller, "AWS_ROLE_ARN or the STS endpoint URL is too long");
 		return;
 	}
 	request.headers = "Content-Type: application/x-www-form-urlencoded";
@@ -323,14 +351,14 @@ static void assume_role_with_web_identity(struct aws_identity *a, struct poller 
 	fetch_request_add_path(&request, CREDENTIALS "Expiration");
 	fetch_request_add_path(&request, "ErrorResponse/Error/Code");
 	fetch_request_add_path(&request, "ErrorResponse/Error/Message");
-	poller_request(poller, &request);
+	caller->send(caller->context, &request);
 #undef CREDENTIALS
 }
 
 /* Choose the request for the first value that is still missing. */
 static enum aws_identity_step next_step(const struct aws_identity *a, uint64_t wall_us)
 {
-	const struct aws_config *config = a->config;
+	const struct aws_environment *config = a->config;
 
 	if (config->task_metadata_uri[0] && !a->has_task_metadata &&
 	    (!a->region[0] || (a->uses_ecs && !a->cluster[0])))
@@ -348,39 +376,38 @@ static enum aws_identity_step next_step(const struct aws_identity *a, uint64_t w
 	return a->role[0] ? AWS_IMDS_CREDENTIALS : AWS_IMDS_ROLE;
 }
 
-bool aws_identity_resolve(struct aws_identity *a, struct poller *poller)
+bool aws_identity_resolve(struct aws_identity *a, const struct aws_caller *caller)
 {
 	if (a->config->access_key_id[0] && a->expires_wall_us == 0) {
-		poller_fail(poller,
-			    "invalid credentials in the environment; check AWS_ACCESS_KEY_ID, "
-			    "AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN");
+		fail(caller, "invalid credentials in the environment; check AWS_ACCESS_KEY_ID, "
+			     "AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN");
 		return false;
 	}
 	if (a->region[0] && !is_region(a->region)) {
-		poller_fail(poller,
-			    "invalid region \"%s\"; set aws_region to a name such as "
-			    "eu-central-1",
-			    a->region);
+		fail(caller,
+		     "invalid region \"%s\"; set aws_region to a name such as "
+		     "eu-central-1",
+		     a->region);
 		return false;
 	}
-	a->step = next_step(a, poller->wall_us);
+	a->step = next_step(a, caller->wall_us);
 	switch (a->step) {
 	case AWS_READY:
 		return true;
 	case AWS_TASK_METADATA:
-		request_task_metadata(a, poller);
+		request_task_metadata(a, caller);
 		break;
 	case AWS_IMDS_TOKEN:
 	case AWS_IMDS_REGION:
 	case AWS_IMDS_ROLE:
 	case AWS_IMDS_CREDENTIALS:
-		request_imds(a, poller);
+		request_imds(a, caller);
 		break;
 	case AWS_CONTAINER_CREDENTIALS:
-		request_container_credentials(a, poller);
+		request_container_credentials(a, caller);
 		break;
 	case AWS_WEB_IDENTITY:
-		assume_role_with_web_identity(a, poller);
+		assume_role_with_web_identity(a, caller);
 		break;
 	}
 	return false;
@@ -448,38 +475,39 @@ static bool apply_response(struct aws_identity *a, const struct bytes *values)
 	return false;
 }
 
-static void handle_imds_error(const struct aws_identity *a, struct poller *poller,
+static void handle_imds_error(const struct aws_identity *a, const struct aws_caller *caller,
 			      const struct fetch_response *response)
 {
 	static const char source[] = "the instance metadata service";
 
 	if (response->err != OK && a->config->task_metadata_uri[0])
-		poller_fail(poller, "the task has no role: give it a task role");
+		fail(caller, "the task has no role: give it a task role");
 	else if (response->err == ERR_TIMEOUT)
-		poller_fail(poller,
-			    "%s timed out: in a container raise the instance's metadata hop "
-			    "limit to 2; outside EC2 set aws_region and AWS_ACCESS_KEY_ID",
-			    source);
+		fail(caller,
+		     "%s timed out: in a container raise the instance's metadata hop "
+		     "limit to 2; outside EC2 set aws_region and AWS_ACCESS_KEY_ID",
+		     source);
 	else if (response->err != OK)
-		poller_fail(poller, "%s: %.*s; outside EC2 set aws_region and AWS_ACCESS_KEY_ID",
-			    source, (int)response->error.len, (const char *)response->error.data);
+		fail(caller, "%s: %.*s; outside EC2 set aws_region and AWS_ACCESS_KEY_ID", source,
+		     (int)response->error.len, (const char *)response->error.data);
 	else if (response->status == 403)
-		poller_fail(poller,
-			    "%s is disabled: enable it, or set aws_region and AWS_ACCESS_KEY_ID",
-			    source);
+		fail(caller, "%s is disabled: enable it, or set aws_region and AWS_ACCESS_KEY_ID",
+		     source);
 	else if (a->step == AWS_IMDS_TOKEN && (response->status == 404 || response->status == 405))
-		poller_fail(poller,
-			    "%s does not support IMDSv2 (HTTP %u); set aws_region and "
-			    "AWS_ACCESS_KEY_ID",
-			    source, response->status);
+		fail(caller,
+		     "%s does not support IMDSv2 (HTTP %u); set aws_region and "
+		     "AWS_ACCESS_KEY_ID",
+		     source, response->status);
 	else if (a->step == AWS_IMDS_ROLE && response->status == 404)
-		poller_fail(poller, "the instance has no role: attach one with the permission "
-				    "ec2:DescribeInstances, or set AWS_ACCESS_KEY_ID");
+		fail(caller,
+		     "the instance has no role: attach one with the permission "
+		     "%s, or set AWS_ACCESS_KEY_ID",
+		     caller->permission);
 	else
-		poller_fail_response(poller, source, response);
+		fail_response(caller, source, response);
 }
 
-static void handle_error(const struct aws_identity *a, struct poller *poller,
+static void handle_error(const struct aws_identity *a, const struct aws_caller *caller,
 			 const struct fetch_response *response, const struct bytes *values)
 {
 	char principal[AWS_NAME_MAX + 64];
@@ -487,24 +515,24 @@ static void handle_error(const struct aws_identity *a, struct poller *poller,
 	(void)snprintf(principal, sizeof(principal), "cannot get credentials for %s",
 		       aws_identity_principal(a).text);
 	if (a->step == AWS_TASK_METADATA)
-		poller_fail_response(poller, "cannot read the ECS task metadata", response);
+		fail_response(caller, "cannot read the ECS task metadata", response);
 	else if (a->step < AWS_IMDS_CREDENTIALS)
-		handle_imds_error(a, poller, response);
+		handle_imds_error(a, caller, response);
 	else if (response->err == OK && response->status == 200 &&
 		 (values[FIELD_CODE].len == 0 || bytes_equal(values[FIELD_CODE], BYTES("Success"))))
-		poller_fail(poller, "%s: the response has missing or invalid fields", principal);
+		fail(caller, "%s: the response has missing or invalid fields", principal);
 	else if (response->err != OK || values[FIELD_CODE].len == 0)
-		poller_fail_response(poller, principal, response);
+		fail_response(caller, principal, response);
 	else
-		poller_fail(poller, "%s: %.*s: %.*s%s", principal, (int)values[FIELD_CODE].len,
-			    (const char *)values[FIELD_CODE].data, (int)values[FIELD_MESSAGE].len,
-			    (const char *)values[FIELD_MESSAGE].data,
-			    a->step == AWS_WEB_IDENTITY ? " (does its trust policy name this "
-							  "service account?)"
-							: "");
+		fail(caller, "%s: %.*s: %.*s%s", principal, (int)values[FIELD_CODE].len,
+		     (const char *)values[FIELD_CODE].data, (int)values[FIELD_MESSAGE].len,
+		     (const char *)values[FIELD_MESSAGE].data,
+		     a->step == AWS_WEB_IDENTITY ? " (does its trust policy name this "
+						   "service account?)"
+						 : "");
 }
 
-bool aws_identity_handle_response(struct aws_identity *a, struct poller *poller,
+bool aws_identity_handle_response(struct aws_identity *a, const struct aws_caller *caller,
 				  struct fetch_response *response)
 {
 	struct bytes values[FIELD_COUNT] = {{0}};
@@ -517,10 +545,10 @@ bool aws_identity_handle_response(struct aws_identity *a, struct poller *poller,
 	if (response->err == OK && response->status == 200 && apply_response(a, values))
 		return true;
 	/* The refresh failed, but the old credentials have not expired yet. */
-	if (a->region[0] && a->expires_wall_us > poller->wall_us) {
+	if (aws_identity_is_usable(a, caller->wall_us)) {
 		a->refreshed = true;
 		return true;
 	}
-	handle_error(a, poller, response, values);
+	handle_error(a, caller, response, values);
 	return false;
 }

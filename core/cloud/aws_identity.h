@@ -5,12 +5,12 @@
  *
  * Temporary credentials are refreshed from 5 minutes before they expire. If that fails, the old
  * ones are used until they do. */
-#ifndef DISCOVERY_AWS_IDENTITY_H
-#define DISCOVERY_AWS_IDENTITY_H
+#ifndef CORE_CLOUD_AWS_IDENTITY_H
+#define CORE_CLOUD_AWS_IDENTITY_H
 
-#include "discovery/aws.h"
-#include "discovery/poller.h"
-#include "discovery/url.h"
+#include "core/cloud/aws_environment.h"
+#include "core/cloud/url.h"
+#include "core/proto/fetch.h"
 
 #define AWS_NAME_MAX 128u /* role names and keys */
 /* Session tokens have no documented limit; about 1,500 bytes is typical. */
@@ -20,7 +20,7 @@
  *
  *    AWS_READY                   none; region and credentials are known
  *    AWS_TASK_METADATA           the ECS task's region and cluster
- *    AWS_IMDS_TOKEN              an IMDSv2 session token, used for one poll by the next three
+ *    AWS_IMDS_TOKEN              an IMDSv2 session token, used for one round by the next three
  *    AWS_IMDS_REGION             the instance's region
  *    AWS_IMDS_ROLE               the name of the instance's role
  *    AWS_IMDS_CREDENTIALS        that role's credentials
@@ -38,7 +38,7 @@ enum aws_identity_step {
 };
 
 struct aws_identity {
-	const struct aws_config *config;
+	const struct aws_environment *config;
 	enum aws_identity_step step;
 	bool uses_ecs; /* discovery lists tasks, and so needs a cluster */
 	bool has_task_metadata;
@@ -50,18 +50,30 @@ struct aws_identity {
 	char access_key_id[AWS_NAME_MAX + 1], secret_access_key[AWS_NAME_MAX + 1],
 		session_token[AWS_TOKEN_MAX + 1];
 	uint64_t expires_wall_us; /* 0: no credentials */
-	bool refreshed;           /* a refresh was attempted during this poll */
+	bool refreshed;           /* a refresh was attempted during this round */
 	struct url_builder url, body;
 };
 
-void aws_identity_init(struct aws_identity *a, const struct aws_config *config);
+/* The user of the identity, for the duration of one call. */
+struct aws_caller {
+	void *context;
+	void (*send)(void *context, const struct fetch_request *request);
+	void (*fail)(void *context, const char *message);
+	const char *permission; /* what the role must allow, for error messages */
+	uint64_t wall_us;
+};
+
+void aws_identity_init(struct aws_identity *a, const struct aws_environment *config, bool uses_ecs);
 void aws_identity_fini(struct aws_identity *a);
-void aws_identity_begin_poll(struct aws_identity *a);
-/* True if the region and credentials are ready. Otherwise sends a request or fails the poll. */
-bool aws_identity_resolve(struct aws_identity *a, struct poller *poller);
-/* Handle the response to that request. Returns false if the poll has failed; otherwise call
+/* True if the region is known and the credentials have not expired. */
+bool aws_identity_is_usable(const struct aws_identity *a, uint64_t wall_us);
+/* Start a round, in which the credentials are refreshed at most once. */
+void aws_identity_begin_round(struct aws_identity *a);
+/* True if the region and credentials are ready. Otherwise sends a request or fails the round. */
+bool aws_identity_resolve(struct aws_identity *a, const struct aws_caller *caller);
+/* Handle the response to that request. Returns false if the round has failed; otherwise call
  * aws_identity_resolve again. */
-bool aws_identity_handle_response(struct aws_identity *a, struct poller *poller,
+bool aws_identity_handle_response(struct aws_identity *a, const struct aws_caller *caller,
 				  struct fetch_response *response);
 /* Discard rejected credentials, unless they came from the environment and cannot be replaced. */
 void aws_identity_invalidate(struct aws_identity *a);

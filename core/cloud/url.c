@@ -1,5 +1,5 @@
 /* String building and percent-encoding for API requests. */
-#include "discovery/url.h"
+#include "core/cloud/url.h"
 
 #include "core/base/limits.h"
 

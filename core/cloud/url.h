@@ -1,7 +1,7 @@
 /* Builds a URL, request body or header block. Add untrusted URL parts, such as names and page
  * tokens, with url_add_escaped so that they cannot alter the request. */
-#ifndef DISCOVERY_URL_H
-#define DISCOVERY_URL_H
+#ifndef CORE_CLOUD_URL_H
+#define CORE_CLOUD_URL_H
 
 #include <stdbool.h>
 
@@ -9,9 +9,10 @@
 
 struct url_builder {
 	struct buffer text;
-	bool overflowed; /* an append exceeded FETCH_REQUEST_MAX */
+	bool overflowed; /* an append exceeded the limit of `text` */
 };
 
+/* The limit is FETCH_REQUEST_MAX. */
 void url_init(struct url_builder *url);
 void url_fini(struct url_builder *url);
 /* Reset the contents to `text`. */

@@ -23,24 +23,24 @@ static struct cloudy c;
 static struct aws_config config(void)
 {
 	return (struct aws_config){
-		.region = "eu-central-1",
+		.environment.region = "eu-central-1",
 		.tags = "cluster=a",
 		.scheduler_tag = "",
 		.service = "",
 		.scheduler_service = "",
-		.cluster = "",
-		.endpoints = {"", "", ""},
-		.metadata_url = HERE,
-		.access_key_id = "AKIDEXAMPLE",
-		.secret_access_key = "secret",
-		.session_token = "",
-		.role_arn = "",
-		.web_identity_token_file = "",
-		.container_relative_uri = "",
-		.container_full_uri = "",
-		.container_token = "",
-		.container_token_file = "",
-		.task_metadata_uri = "",
+		.environment.cluster = "",
+		.environment.endpoints = {"", "", ""},
+		.environment.metadata_url = HERE,
+		.environment.access_key_id = "AKIDEXAMPLE",
+		.environment.secret_access_key = "secret",
+		.environment.session_token = "",
+		.environment.role_arn = "",
+		.environment.web_identity_token_file = "",
+		.environment.container_relative_uri = "",
+		.environment.container_full_uri = "",
+		.environment.container_token = "",
+		.environment.container_token_file = "",
+		.environment.task_metadata_uri = "",
 	};
 }
 
@@ -49,7 +49,7 @@ static struct aws_config config_keyless(void)
 {
 	struct aws_config a = config();
 
-	a.access_key_id = a.secret_access_key = "";
+	a.environment.access_key_id = a.environment.secret_access_key = "";
 	return a;
 }
 
@@ -131,7 +131,7 @@ static void region_and_key_come_from_the_instance_and_are_kept(void **state)
 	struct aws_config a = config_keyless();
 
 	(void)state;
-	a.region = "";
+	a.environment.region = "";
 	begin(a);
 	cloudy_answer(&c, OK, 200, "0=pass");
 	asked("GET", HERE "/latest/meta-data/placement/region", "X-aws-ec2-metadata-token: pass");
@@ -185,13 +185,13 @@ static void half_a_key_and_a_zone_for_a_region_are_refused_unasked(void **state)
 	struct aws_config a = config();
 
 	(void)state;
-	a.secret_access_key = "";
+	a.environment.secret_access_key = "";
 	begin(a);
 	assert_null(c.asked.method);
 	assert_int_equal(c.questions, 0);
 	cloudy_close(&c);
 	a = config();
-	a.region = "eu-central-1a";
+	a.environment.region = "eu-central-1a";
 	begin(a);
 	assert_int_equal(c.questions, 0);
 }
@@ -201,12 +201,13 @@ static void a_web_identity_becomes_a_key_of_its_role(void **state)
 	struct aws_config a = config_keyless();
 
 	(void)state;
-	a.role_arn = "arn:aws:iam::123456789012:role/witan";
-	a.web_identity_token_file = "/var/run/secrets/eks.amazonaws.com/serviceaccount/token";
+	a.environment.role_arn = "arn:aws:iam::123456789012:role/witan";
+	a.environment.web_identity_token_file =
+		"/var/run/secrets/eks.amazonaws.com/serviceaccount/token";
 	begin(a);
 	asked("POST", "https://sts.eu-central-1.amazonaws.com/",
 	      "Content-Type: application/x-www-form-urlencoded");
-	assert_string_equal(c.asked.file, a.web_identity_token_file);
+	assert_string_equal(c.asked.file, a.environment.web_identity_token_file);
 	assert_int_equal(c.asked.file_use, FETCH_FILE_IN_BODY);
 	assert_string_equal(c.asked.sigv4, "");
 	assert_true(body_has("&RoleArn=arn%3Aaws%3Aiam%3A%3A123456789012%3Arole%2Fwitan"
@@ -246,17 +247,17 @@ static void a_containers_pass_goes_to_no_stranger(void **state)
 	struct aws_config a = config_keyless();
 
 	(void)state;
-	a.container_token_file = "/var/run/secrets/pods.eks.amazonaws.com/token";
+	a.environment.container_token_file = "/var/run/secrets/pods.eks.amazonaws.com/token";
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		if (i > 0)
 			cloudy_close(&c);
-		a.container_full_uri = cases[i].url;
+		a.environment.container_full_uri = cases[i].url;
 		begin(a);
 		assert_int_equal(c.questions, cases[i].good);
 	}
 	asked("GET", "https://keys.example/v1", "Authorization: ");
 	assert_int_equal(c.asked.file_use, FETCH_FILE_IN_HEADER);
-	assert_string_equal(c.asked.file, a.container_token_file);
+	assert_string_equal(c.asked.file, a.environment.container_token_file);
 	fails(OK, 400, "", "cannot get credentials for the container's role: HTTP 400");
 }
 
@@ -379,12 +380,12 @@ static void each_partition_has_its_hosts(void **state)
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		if (i > 0)
 			cloudy_close(&c);
-		a.region = cases[i].region;
+		a.environment.region = cases[i].region;
 		begin(a);
 		assert_string_equal(c.asked.url, cases[i].url);
 	}
 	cloudy_close(&c);
-	a.endpoints[AWS_API_EC2] = "http://127.0.0.1:8000";
+	a.environment.endpoints[AWS_API_EC2] = "http://127.0.0.1:8000";
 	begin(a);
 	assert_string_equal(c.asked.url, "http://127.0.0.1:8000/");
 }
@@ -395,10 +396,10 @@ static struct aws_config config_task(void)
 {
 	struct aws_config a = config_keyless();
 
-	a.region = a.tags = "";
+	a.environment.region = a.tags = "";
 	a.service = "workers";
-	a.container_relative_uri = "/v2/credentials/1";
-	a.task_metadata_uri = "http://169.254.170.2/v4/2";
+	a.environment.container_relative_uri = "/v2/credentials/1";
+	a.environment.task_metadata_uri = "http://169.254.170.2/v4/2";
 	return a;
 }
 
@@ -454,14 +455,14 @@ static void a_task_without_a_role_or_with_a_poor_one_is_told_so(void **state)
 	struct aws_config a = config_task();
 
 	(void)state;
-	a.region = "eu-central-1";
-	a.cluster = "blue";
-	a.container_relative_uri = "";
+	a.environment.region = "eu-central-1";
+	a.environment.cluster = "blue";
+	a.environment.container_relative_uri = "";
 	begin(a);
 	assert_string_equal(c.asked.url, HERE "/latest/api/token");
 	fails(ERR_TIMEOUT, 0, "timeout", "the task has no role: give it a task role");
 	cloudy_close(&c);
-	a.container_relative_uri = "/v2/credentials/1";
+	a.environment.container_relative_uri = "/v2/credentials/1";
 	begin(a);
 	cloudy_answer(&c, OK, 200, "0=ASIA1\n1=one\n2=session\n3=2026-11-21T01:00:00Z");
 	fails(OK, 400, "2=com.amazonaws.ecs#AccessDeniedException\n5=User is not authorized",
@@ -487,8 +488,8 @@ static void a_list_without_even_ourselves_is_no_good_answer(void **state)
 	cloudy_answer(&c, OK, 200, "");
 	assert_true(cloudy_logged(&c, "no running instance matches aws_tags"));
 	cloudy_close(&c);
-	a.region = "eu-central-1";
-	a.cluster = "blue";
+	a.environment.region = "eu-central-1";
+	a.environment.cluster = "blue";
 	begin(a);
 	cloudy_answer(&c, OK, 200, "0=ASIA1\n1=one\n2=session\n3=2026-11-21T01:00:00Z");
 	cloudy_answer(&c, OK, 200, "0=arn:aws:ecs:eu-central-1:1:task/blue/2f");
@@ -532,8 +533,8 @@ static void whatever_is_answered_the_next_question_comes(void **state)
 			cloudy_close(&c);
 		a.service = life % 2 ? "workers" : "";
 		a.tags = life % 2 ? "" : "cluster=a";
-		a.container_relative_uri = life % 3 ? "/v2/credentials/1" : "";
-		a.task_metadata_uri = life % 5 ? "http://169.254.170.2/v4/2" : "";
+		a.environment.container_relative_uri = life % 3 ? "/v2/credentials/1" : "";
+		a.environment.task_metadata_uri = life % 5 ? "http://169.254.170.2/v4/2" : "";
 		begin(a);
 		for (int step = 0; step < 60; step++) {
 			char values[512] = "";
@@ -582,8 +583,8 @@ static void keys_are_read_from_each_of_their_forms(void **state)
 	assert_string_equal(c.asked.secret_key, "secret/key+EXAMPLE");
 	assert_non_null(strstr(c.asked.headers, "X-Amz-Security-Token: session+token/EXAMPLE=="));
 	cloudy_close(&c);
-	a.role_arn = "arn:aws:iam::123456789012:role/witan";
-	a.web_identity_token_file = "/token";
+	a.environment.role_arn = "arn:aws:iam::123456789012:role/witan";
+	a.environment.web_identity_token_file = "/token";
 	begin(a);
 	cloudy_document(&c, 200, "", "answers/aws-identity.xml");
 	assert_true(cloudy_wait(&c, 3 * SECOND));

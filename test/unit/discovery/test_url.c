@@ -6,7 +6,7 @@
 #include <cmocka.h>
 
 #include "core/base/limits.h"
-#include "discovery/url.h"
+#include "core/cloud/url.h"
 
 static void what_grew_too_long_is_none(void **state)
 {
