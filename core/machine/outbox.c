@@ -347,7 +347,7 @@ void outbox_add(struct outbox *outbox, const struct effect *effect)
 		to->resolve.name = copy_str(outbox, effect->resolve.name);
 		break;
 	case EFFECT_FETCH:
-		must(effect->fetch.body.len <= FETCH_REQUEST_MAX);
+		must(effect->fetch.body.len <= FETCH_MESSAGE_MAX);
 		to->fetch.body = copy_bytes(outbox, effect->fetch.body);
 		break;
 	case EFFECT_LOG:

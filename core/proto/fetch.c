@@ -5,8 +5,11 @@
 
 #include "core/base/must.h"
 
-#define REQUEST_FIELDS  15u
-#define RESPONSE_FIELDS 5u
+/* The later fields are optional: during an upgrade, the old agent starts the new helper. */
+#define REQUEST_FIELDS_MIN  15u
+#define REQUEST_FIELDS      18u
+#define RESPONSE_FIELDS_MIN 5u
+#define RESPONSE_FIELDS     6u
 
 struct fetch_request fetch_request_make(const char *method, const char *url, uint32_t timeout_ms)
 {
@@ -15,6 +18,8 @@ struct fetch_request fetch_request_make(const char *method, const char *url, uin
 				      .headers = "",
 				      .file = "",
 				      .ca_file = "",
+				      .cert_file = "",
+				      .key_file = "",
 				      .sigv4 = "",
 				      .access_key = "",
 				      .secret_key = "",
@@ -54,6 +59,9 @@ enum err fetch_request_encode(const struct fetch_request *request, struct buffer
 	pack_array(&p, request->path_count);
 	for (uint32_t i = 0; i < request->path_count; i++)
 		pack_str(&p, request->paths[i]);
+	pack_bool(&p, request->database);
+	pack_str(&p, request->cert_file);
+	pack_str(&p, request->key_file);
 	return pack_end(&p);
 }
 
@@ -90,18 +98,18 @@ static bool is_valid(const struct fetch_request *request)
 
 enum err fetch_request_decode(struct bytes body, struct buffer *strings, struct fetch_request *out)
 {
-	struct fetch_request request = {0};
+	struct fetch_request request = fetch_request_make("", "", 0);
 	struct unpack u;
 
 	buffer_clear(strings);
 	if (buffer_reserve(strings, body.len + REQUEST_FIELDS + FETCH_PATHS_MAX) == NULL)
 		return ERR_TOO_BIG;
 	unpack_init(&u, body);
-	uint32_t n = unpack_array(&u, REQUEST_FIELDS);
+	uint32_t n = unpack_array(&u, REQUEST_FIELDS_MIN);
 	request.method = decode_string(&u, strings);
 	request.url = decode_string(&u, strings);
 	request.headers = decode_string(&u, strings);
-	request.body = unpack_bin(&u, FETCH_REQUEST_MAX);
+	request.body = unpack_bin(&u, FETCH_MESSAGE_MAX);
 	request.file = decode_string(&u, strings);
 	request.file_use = unpack_u8(&u);
 	request.ca_file = decode_string(&u, strings);
@@ -113,12 +121,27 @@ enum err fetch_request_decode(struct bytes body, struct buffer *strings, struct 
 	request.format = unpack_u8(&u);
 	request.timeout_ms = unpack_u32(&u);
 	decode_paths(&u, strings, &request);
-	if (unpack_end(&u, n - REQUEST_FIELDS) != OK)
+	if (n >= REQUEST_FIELDS) {
+		request.database = unpack_bool(&u);
+		request.cert_file = decode_string(&u, strings);
+		request.key_file = decode_string(&u, strings);
+	}
+	if (unpack_end(&u, n - (n >= REQUEST_FIELDS ? REQUEST_FIELDS : REQUEST_FIELDS_MIN)) != OK)
 		return unpack_err(&u);
 	if (!is_valid(&request))
 		return ERR_MALFORMED;
 	*out = request;
 	return OK;
+}
+
+bool fetch_request_is_database(struct bytes body)
+{
+	struct unpack u;
+
+	unpack_init(&u, body);
+	(void)unpack_array(&u, REQUEST_FIELDS);
+	unpack_skip(&u, REQUEST_FIELDS_MIN);
+	return unpack_bool(&u);
 }
 
 void fetch_value_encode(struct pack *p, uint32_t path_index, struct bytes text)
@@ -141,6 +164,7 @@ enum err fetch_response_encode(const struct fetch_response *response, uint32_t c
 	pack_text(&p, response->error);
 	pack_u64(&p, count);
 	pack_bin(&p, values);
+	pack_bool(&p, response->tls_failed);
 	return pack_end(&p);
 }
 
@@ -158,13 +182,14 @@ enum err fetch_response_decode(struct bytes body, struct fetch_response *out)
 	struct unpack u, values;
 
 	unpack_init(&u, body);
-	uint32_t n = unpack_array(&u, RESPONSE_FIELDS);
+	uint32_t n = unpack_array(&u, RESPONSE_FIELDS_MIN);
 	uint32_t err = unpack_u32(&u);
 	response.status = unpack_u32(&u);
 	response.error = unpack_text(&u, FETCH_ERROR_MAX);
 	response.value_count = unpack_u32(&u);
 	unpack_init(&response.cursor, unpack_bin(&u, FETCH_RESPONSE_MAX));
-	if (unpack_end(&u, n - RESPONSE_FIELDS) != OK)
+	response.tls_failed = n >= RESPONSE_FIELDS && unpack_bool(&u);
+	if (unpack_end(&u, n >= RESPONSE_FIELDS ? n - RESPONSE_FIELDS : 0) != OK)
 		return unpack_err(&u);
 	if (err >= ERR_COUNT)
 		return ERR_MALFORMED;
@@ -187,4 +212,15 @@ bool fetch_response_next(struct fetch_response *response, struct fetch_value *ou
 	*out = decode_value(&response->cursor);
 	must(unpack_err(&response->cursor) == OK);
 	return true;
+}
+
+struct bytes fetch_response_find(const struct fetch_response *response, uint32_t path_index)
+{
+	struct fetch_response rest = *response;
+	struct fetch_value value;
+
+	while (fetch_response_next(&rest, &value))
+		if (value.path_index == path_index)
+			return value.text;
+	return BYTES("");
 }

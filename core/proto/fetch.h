@@ -64,6 +64,10 @@ struct fetch_request {
 	uint32_t timeout_ms;  /* for the whole request */
 	uint32_t path_count;
 	const char *paths[FETCH_PATHS_MAX];
+	/* A database request. These have their own long-lived helper, which keeps its connections
+	 * open and is never busy with discovery or event handlers. */
+	bool database;
+	const char *cert_file, *key_file; /* TLS client certificate, in PEM */
 };
 
 struct fetch_response {
@@ -72,6 +76,7 @@ struct fetch_response {
 	struct bytes error;   /* message, if `err` is set */
 	uint32_t value_count; /* values not yet read */
 	struct unpack cursor;
+	bool tls_failed; /* `err` concerns TLS or a certificate, not the network */
 };
 
 /* Return a request with all other fields empty. */
@@ -82,6 +87,8 @@ MUST_USE enum err fetch_request_encode(const struct fetch_request *request, stru
 /* Strings are copied into `strings` to terminate them. out->body borrows from `body`. */
 MUST_USE enum err fetch_request_decode(struct bytes body, struct buffer *strings,
 				       struct fetch_request *out);
+/* Read only the `database` field of an encoded request. */
+bool fetch_request_is_database(struct bytes body);
 
 /* An extracted value and the index of the path that selected it. */
 struct fetch_value {
@@ -96,6 +103,8 @@ MUST_USE enum err fetch_response_encode(const struct fetch_response *response, u
 MUST_USE enum err fetch_response_decode(struct bytes body, struct fetch_response *out);
 /* Read the next value. Returns false after the last. */
 bool fetch_response_next(struct fetch_response *response, struct fetch_value *out);
+/* The first unread value of a path; empty if there is none. */
+struct bytes fetch_response_find(const struct fetch_response *response, uint32_t path_index);
 void fetch_value_encode(struct pack *p, uint32_t path_index, struct bytes text);
 
 #endif

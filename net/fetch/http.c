@@ -242,6 +242,10 @@ static void set_security_options(struct fetch_task *task)
 		curl_easy_setopt(easy, CURLOPT_CAINFO, ca_file(task));
 		curl_easy_setopt(easy, CURLOPT_CAPATH, NULL); /* trust only that file */
 	}
+	if (task->request.cert_file[0] != '\0') {
+		curl_easy_setopt(easy, CURLOPT_SSLCERT, task->request.cert_file);
+		curl_easy_setopt(easy, CURLOPT_SSLKEY, task->request.key_file);
+	}
 	if (task->request.sigv4[0] != '\0') {
 		curl_easy_setopt(easy, CURLOPT_AWS_SIGV4, task->request.sigv4);
 		curl_easy_setopt(easy, CURLOPT_USERNAME, task->request.access_key);
@@ -262,6 +266,7 @@ static void set_connection_options(struct fetch_task *task)
 	curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https");
 	curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
 	curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
+	curl_easy_setopt(easy, CURLOPT_TCP_KEEPALIVE, 1L);
 	curl_easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L); /* do not wait for a slow DNS thread */
 	curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, (long)timeout_ms);
 	curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT_MS, (long)connect_ms);
@@ -282,7 +287,8 @@ static void set_response_options(struct fetch_task *task)
 	curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, on_body);
 	curl_easy_setopt(easy, CURLOPT_WRITEDATA, task);
 	curl_easy_setopt(easy, CURLOPT_USERAGENT, "witan/" WITAN_VERSION);
-	if (!task->request.first_line_only) /* compression would buffer a streamed response */
+	/* Compression would buffer a streamed response, and database records are encrypted. */
+	if (!task->request.first_line_only && !task->request.database)
 		curl_easy_setopt(easy, CURLOPT_ACCEPT_ENCODING, "gzip");
 }
 
@@ -311,7 +317,7 @@ void fetch_http_start(struct fetch_task *task, CURLM *multi)
 	must(http != NULL);
 	task->http = http;
 	/* Percent-encoding can triple the length of a token. */
-	buffer_init(&http->request_body, 4 * FETCH_REQUEST_MAX);
+	buffer_init(&http->request_body, FETCH_MESSAGE_MAX + 3 * FETCH_VALUE_MAX);
 	http->url = strdup(task->request.url);
 	must(http->url != NULL);
 	if (!origin_parse(http->url, &http->origin))
@@ -429,6 +435,19 @@ static void fail_closed(struct fetch_task *task, const char *server)
 				"connection closed before the response was complete: %s", server);
 }
 
+/* In TLS 1.3 the client finishes the handshake first, so a rejected client certificate appears as
+ * an error on a new connection before any response. */
+static bool is_rejected_after_handshake(const struct fetch_task *task, CURLcode code)
+{
+	curl_off_t handshake_us = 0;
+	long new_connections = 0;
+
+	curl_easy_getinfo(task->http->easy, CURLINFO_NUM_CONNECTS, &new_connections);
+	curl_easy_getinfo(task->http->easy, CURLINFO_APPCONNECT_TIME_T, &handshake_us);
+	return (code == CURLE_RECV_ERROR || code == CURLE_SEND_ERROR) && new_connections > 0 &&
+	       handshake_us > 0 && task->headers.len == 0;
+}
+
 /* libcurl's detailed message names files, hosts and certificates, so it is included only for TLS
  * errors, where those are the cause. */
 static void fail_transfer(struct fetch_task *task, CURLcode code)
@@ -437,6 +456,17 @@ static void fail_transfer(struct fetch_task *task, CURLcode code)
 	char server[300];
 
 	snprintf(server, sizeof(server), "%s:%s", http->origin.host, http->origin.port);
+	if (is_rejected_after_handshake(task, code)) {
+		task->tls_failed = true;
+		fetch_task_fail(task, ERR_CLOSED,
+				"connection closed after the TLS handshake: %s %s", server,
+				task->request.cert_file[0] ? "may not trust the client certificate"
+							   : "may require a client certificate");
+		return;
+	}
+	task->tls_failed = code == CURLE_PEER_FAILED_VERIFICATION ||
+			   code == CURLE_SSL_CERTPROBLEM || code == CURLE_SSL_CACERT_BADFILE ||
+			   code == CURLE_SSL_CONNECT_ERROR;
 	switch ((int)code) {
 	case CURLE_COULDNT_RESOLVE_HOST:
 		fetch_task_fail(task, ERR_NOT_FOUND, "name not found: %s", http->origin.host);
@@ -456,6 +486,7 @@ static void fail_transfer(struct fetch_task *task, CURLcode code)
 				ca_file(task) ? ca_file(task) : "the system bundle",
 				task->request.ca_file[0] ? "" : " (package ca-certificates)");
 		return;
+	case CURLE_SSL_CERTPROBLEM:
 	case CURLE_SSL_CONNECT_ERROR:
 		fetch_task_fail(task, ERR_REFUSED, "TLS handshake failed: %s: %s", server,
 				http->curl_error);

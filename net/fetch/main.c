@@ -43,7 +43,7 @@ static bool send_response(struct program *p, uint64_t token)
 	size_t done = 0;
 
 	buffer_clear(&p->framed);
-	enum err err = frame_encode(&frame, &p->framed);
+	enum err err = frame_encode_large(&frame, &p->framed);
 	must(err == OK);
 	while (done < p->framed.len) {
 		ssize_t n = send(SOCKET, p->framed.data + done, p->framed.len - done, MSG_NOSIGNAL);
@@ -73,6 +73,15 @@ static void remove_task(struct program *p, uint32_t index)
 	p->tasks[index] = p->tasks[--p->task_count];
 }
 
+static void encode_failure(const struct fetch_task *task, struct buffer *out)
+{
+	const struct fetch_response response = {
+		.err = task->err, .error = bytes_str(task->error), .tls_failed = task->tls_failed};
+
+	buffer_clear(out);
+	must(fetch_response_encode(&response, 0, BYTES(""), out) == OK);
+}
+
 static bool send_finished(struct program *p)
 {
 	for (uint32_t i = p->task_count; i-- > 0;) {
@@ -86,7 +95,7 @@ static bool send_finished(struct program *p)
 					      buffer_bytes(&task->headers),
 					      buffer_bytes(&task->body), &p->response);
 		else
-			reader_build_error(task->err, task->error, &p->response);
+			encode_failure(task, &p->response);
 		remove_task(p, i);
 		if (!send_response(p, token))
 			return false;
@@ -118,7 +127,7 @@ static bool start_task(struct program *p, const struct frame *frame)
 /* Returns false if the agent has gone or sent an invalid frame. */
 static bool read_requests(struct program *p)
 {
-	uint8_t chunk[16384];
+	uint8_t chunk[65536];
 	ssize_t n = recv(SOCKET, chunk, sizeof(chunk), MSG_DONTWAIT);
 	struct bytes in = bytes_of(chunk, n > 0 ? (size_t)n : 0);
 	struct frame frame;
@@ -228,9 +237,10 @@ int main(void)
 	curl_global_init(CURL_GLOBAL_DEFAULT);
 	p.multi = curl_multi_init();
 	must(p.multi != NULL);
-	frame_reader_init(&p.in);
-	buffer_init(&p.response, FRAME_MAX);
-	buffer_init(&p.framed, FRAME_HEADER_LEN + FRAME_MAX);
+	curl_multi_setopt(p.multi, CURLMOPT_MAXCONNECTS, (long)FETCHES_MAX);
+	frame_reader_init_limit(&p.in, FETCH_MESSAGE_MAX);
+	buffer_init(&p.response, FETCH_MESSAGE_MAX);
+	buffer_init(&p.framed, FRAME_HEADER_LEN + FETCH_MESSAGE_MAX);
 	do {
 		wait_for_io(&p);
 		run_tasks(&p);

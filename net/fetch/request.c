@@ -27,8 +27,8 @@ struct fetch_task *fetch_task_open(uint64_t token, struct bytes encoded)
 
 	must(task != NULL);
 	task->token = token;
-	buffer_init(&task->encoded, FETCH_REQUEST_MAX);
-	buffer_init(&task->strings, 2 * FETCH_REQUEST_MAX);
+	buffer_init(&task->encoded, FETCH_MESSAGE_MAX);
+	buffer_init(&task->strings, 2 * FETCH_MESSAGE_MAX);
 	buffer_init(&task->headers, FETCH_REQUEST_MAX);
 	buffer_init(&task->body, FETCH_BODY_MAX);
 	if (buffer_append(&task->encoded, encoded) != OK ||

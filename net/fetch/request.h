@@ -22,6 +22,7 @@ struct fetch_task {
 	bool done;
 	uint32_t status;
 	enum err err;
+	bool tls_failed;
 	char error[FETCH_ERROR_MAX];
 };
 

@@ -8,23 +8,30 @@
 #define RETAINED_CAPACITY (16u << 10) /* A read buffer larger than this is freed after use. */
 #define LENGTH_FIELD_LEN  4u
 
-void frame_encode_header(const struct frame *frame, uint8_t header[FRAME_HEADER_LEN])
+static void write_header(const struct frame *frame, uint8_t header[FRAME_HEADER_LEN])
 {
-	must(frame->body.len <= FRAME_MAX);
-
 	put_u32(header, (uint32_t)frame->body.len);
 	header[4] = frame->type;
 	put_u64(header + 5, frame->request_id);
 }
 
+void frame_encode_header(const struct frame *frame, uint8_t header[FRAME_HEADER_LEN])
+{
+	must(frame->body.len <= FRAME_MAX);
+	write_header(frame, header);
+}
+
 enum err frame_encode(const struct frame *frame, struct buffer *out)
 {
-	if (frame->body.len > FRAME_MAX)
-		return ERR_TOO_BIG;
+	return frame->body.len > FRAME_MAX ? ERR_TOO_BIG : frame_encode_large(frame, out);
+}
+
+enum err frame_encode_large(const struct frame *frame, struct buffer *out)
+{
 	uint8_t *pos = buffer_reserve(out, FRAME_HEADER_LEN + frame->body.len);
 	if (pos == NULL)
 		return ERR_FULL;
-	frame_encode_header(frame, pos);
+	write_header(frame, pos);
 	if (frame->body.len > 0)
 		memcpy(pos + FRAME_HEADER_LEN, frame->body.data, frame->body.len);
 	out->len += FRAME_HEADER_LEN + frame->body.len;
@@ -33,8 +40,13 @@ enum err frame_encode(const struct frame *frame, struct buffer *out)
 
 void frame_reader_init(struct frame_reader *reader)
 {
+	frame_reader_init_limit(reader, FRAME_MAX);
+}
+
+void frame_reader_init_limit(struct frame_reader *reader, size_t body_max)
+{
 	*reader = (struct frame_reader){0};
-	buffer_init(&reader->buffered, FRAME_HEADER_LEN + FRAME_MAX);
+	buffer_init(&reader->buffered, FRAME_HEADER_LEN + body_max);
 }
 
 void frame_reader_fini(struct frame_reader *reader)
@@ -79,7 +91,7 @@ static enum err read_in_place(struct frame_reader *reader, struct bytes *in, str
 	if (in->len < LENGTH_FIELD_LEN)
 		return ERR_TRUNCATED;
 	uint32_t len = get_u32(in->data);
-	if (len > FRAME_MAX)
+	if (len > reader->buffered.limit - FRAME_HEADER_LEN)
 		return reader->err = ERR_TOO_BIG;
 	if (in->len < FRAME_HEADER_LEN + len)
 		return ERR_TRUNCATED;
@@ -105,7 +117,7 @@ enum err frame_reader_next(struct frame_reader *reader, struct bytes *in, struct
 	if ((err = fill_buffer(reader, in, LENGTH_FIELD_LEN)))
 		goto incomplete;
 	uint32_t len = get_u32(reader->buffered.data);
-	if (len > FRAME_MAX)
+	if (len > reader->buffered.limit - FRAME_HEADER_LEN)
 		return reader->err = ERR_TOO_BIG;
 	if ((err = fill_buffer(reader, in, FRAME_HEADER_LEN + len)))
 		goto incomplete;

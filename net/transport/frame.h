@@ -33,9 +33,13 @@ struct frame_reader {
 /* Append `frame` to `out`. Returns ERR_TOO_BIG if the body exceeds FRAME_MAX, or ERR_FULL if `out`
  * is full. On failure `out` is unchanged. */
 MUST_USE enum err frame_encode(const struct frame *frame, struct buffer *out);
+/* The same, limited only by `out`. */
+MUST_USE enum err frame_encode_large(const struct frame *frame, struct buffer *out);
 void frame_encode_header(const struct frame *frame, uint8_t header[FRAME_HEADER_LEN]);
 
 void frame_reader_init(struct frame_reader *reader);
+/* For the local stream to witan-fetch, whose frames may exceed FRAME_MAX. */
+void frame_reader_init_limit(struct frame_reader *reader, size_t body_max);
 void frame_reader_fini(struct frame_reader *reader);
 /* Consume bytes from the front of `in`.
  *   OK             `out` holds a frame, valid until the next call; call again

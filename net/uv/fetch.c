@@ -19,17 +19,20 @@
 
 #define HELPER_NAME      "witan-fetch"
 #define PROGRAM_PATH_MAX 400u
+/* Longer than any polling interval of the store, so that its connections stay open. */
+#define DATABASE_IDLE_MS 60000u
 
 /* One helper process. After child_detach(), the struct remains until libuv has closed the pipe. */
 struct child {
 	uv_pipe_t pipe;
-	struct fetcher *fetcher; /* NULL once detached */
+	struct lane *lane; /* NULL once detached */
 	pid_t pid;
 	struct frame_reader reader;
 	char read_buffer[16384];
 };
 
-struct fetcher {
+/* One class of requests, and the helper that serves it. */
+struct lane {
 	uv_loop_t *loop;
 	struct event_sink sink;
 	struct child *child; /* NULL in state STOPPED */
@@ -42,6 +45,10 @@ struct fetcher {
 	char spawn_error[FETCH_ERROR_MAX]; /* not yet reported; empty if none */
 	struct buffer overload_response;   /* encoded error for requests beyond FETCHES_MAX */
 	char program[PROGRAM_PATH_MAX];
+};
+
+struct fetcher {
+	struct lane *general, *database;
 };
 
 struct write_request {
@@ -80,8 +87,8 @@ static void on_child_closed(uv_handle_t *handle)
 
 static void child_detach(struct child *child)
 {
-	child->fetcher->child = NULL;
-	child->fetcher = NULL;
+	child->lane->child = NULL;
+	child->lane = NULL;
 	uv_close((uv_handle_t *)&child->pipe, on_child_closed);
 }
 
@@ -108,68 +115,68 @@ static void failure_encode(enum err err, const char *error, struct buffer *out)
 	must(encode_err == OK);
 }
 
-static void emit_response(struct fetcher *f, uint64_t token, struct bytes body)
+static void emit_response(struct lane *lane, uint64_t token, struct bytes body)
 {
 	struct event event = {.kind = EVENT_FETCHED};
 
 	event.fetched.token = token;
 	event.fetched.body = body;
-	sink_emit(&f->sink, &event);
+	sink_emit(&lane->sink, &event);
 }
 
 /* Works on a copy of the tokens, because handling a failure may submit a new request. */
-static void fail_pending(struct fetcher *f, enum err err, const char *error)
+static void fail_pending(struct lane *lane, enum err err, const char *error)
 {
 	uint64_t pending_tokens[FETCHES_MAX];
-	const uint32_t count = f->pending_count;
+	const uint32_t count = lane->pending_count;
 	struct buffer body;
 
-	memcpy(pending_tokens, f->pending_tokens, sizeof(pending_tokens));
-	f->pending_count = 0;
+	memcpy(pending_tokens, lane->pending_tokens, sizeof(pending_tokens));
+	lane->pending_count = 0;
 	failure_encode(err, error, &body);
 	for (uint32_t i = 0; i < count; i++)
-		emit_response(f, pending_tokens[i], buffer_bytes(&body));
+		emit_response(lane, pending_tokens[i], buffer_bytes(&body));
 	buffer_fini(&body);
 }
 
 static void handle_child_exit(struct child *child)
 {
-	struct fetcher *f = child->fetcher;
+	struct lane *lane = child->lane;
 	const int status = child_kill(child);
 	char error[FETCH_ERROR_MAX];
 
 	snprintf(error, sizeof(error), "witan-fetch ended with %s %d",
 		 WIFSIGNALED(status) ? "signal" : "code",
 		 WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status));
-	fail_pending(f, ERR_CLOSED, error);
+	fail_pending(lane, ERR_CLOSED, error);
 }
 
 static void on_timer(uv_timer_t *timer)
 {
-	struct fetcher *f = timer->data;
+	struct lane *lane = timer->data;
 	char error[FETCH_ERROR_MAX];
 
-	if (f->spawn_error[0] != '\0') {
-		memcpy(error, f->spawn_error, sizeof(error));
-		f->spawn_error[0] = '\0';
-		fail_pending(f, ERR_NOT_FOUND, error);
-	} else if (f->child != NULL && f->pending_count == 0) {
-		(void)child_kill(f->child);
+	if (lane->spawn_error[0] != '\0') {
+		memcpy(error, lane->spawn_error, sizeof(error));
+		lane->spawn_error[0] = '\0';
+		fail_pending(lane, ERR_NOT_FOUND, error);
+	} else if (lane->child != NULL && lane->pending_count == 0) {
+		(void)child_kill(lane->child);
 	}
 }
 
-static void handle_response(struct fetcher *f, const struct frame *response)
+static void handle_response(struct lane *lane, const struct frame *response)
 {
 	uint32_t i = 0;
 
-	while (i < f->pending_count && f->pending_tokens[i] != response->request_id)
+	while (i < lane->pending_count && lane->pending_tokens[i] != response->request_id)
 		i++;
-	if (i == f->pending_count)
+	if (i == lane->pending_count)
 		return;
-	f->pending_tokens[i] = f->pending_tokens[--f->pending_count];
-	if (f->pending_count == 0)
-		uv_timer_start(&f->timer, on_timer, f->idle_ms, 0);
-	emit_response(f, response->request_id, response->body);
+	lane->pending_tokens[i] = lane->pending_tokens[--lane->pending_count];
+	if (lane->pending_count == 0)
+		uv_timer_start(&lane->timer, on_timer, lane->idle_ms, 0);
+	emit_response(lane, response->request_id, response->body);
 }
 
 static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *out)
@@ -187,29 +194,29 @@ static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
 	enum err err = OK;
 	struct frame frame;
 
-	while (child->fetcher != NULL && n > 0 &&
+	while (child->lane != NULL && n > 0 &&
 	       (err = frame_reader_next(&child->reader, &in, &frame)) == OK)
-		handle_response(child->fetcher, &frame);
-	if (child->fetcher != NULL && (n < 0 || (err != OK && err != ERR_TRUNCATED)))
+		handle_response(child->lane, &frame);
+	if (child->lane != NULL && (n < 0 || (err != OK && err != ERR_TRUNCATED)))
 		handle_child_exit(child);
 }
 
 /* --- requests --- */
 
-static int child_start(struct fetcher *f)
+static int child_start(struct lane *lane)
 {
 	pid_t pid = 0;
-	int fd = spawn_helper(f->program, &pid);
+	int fd = spawn_helper(lane->program, &pid);
 
 	if (fd < 0)
 		return -fd;
 	struct child *child = calloc(1, sizeof(*child));
 	must(child != NULL);
 	child->pid = pid;
-	child->fetcher = f;
-	frame_reader_init(&child->reader);
-	f->child = child;
-	uv_pipe_init(f->loop, &child->pipe, 0);
+	child->lane = lane;
+	frame_reader_init_limit(&child->reader, FETCH_MESSAGE_MAX);
+	lane->child = child;
+	uv_pipe_init(lane->loop, &child->pipe, 0);
 	child->pipe.data = child;
 	int rc = uv_pipe_open(&child->pipe, fd);
 	must(rc == 0);
@@ -232,8 +239,8 @@ static void send_request(struct child *child, const struct frame *request)
 	struct write_request *pending = calloc(1, sizeof(*pending));
 
 	must(pending != NULL);
-	buffer_init(&pending->framed, FRAME_HEADER_LEN + FETCH_REQUEST_MAX);
-	enum err err = frame_encode(request, &pending->framed);
+	buffer_init(&pending->framed, FRAME_HEADER_LEN + FETCH_MESSAGE_MAX);
+	enum err err = frame_encode_large(request, &pending->framed);
 	must(err == OK);
 	pending->request.data = pending;
 	uv_buf_t out = uv_buf_init((char *)pending->framed.data, (unsigned int)pending->framed.len);
@@ -241,34 +248,34 @@ static void send_request(struct child *child, const struct frame *request)
 	must(rc == 0);
 }
 
-void fetcher_submit(struct fetcher *f, const struct effect *effect)
+static void lane_submit(struct lane *lane, const struct effect *effect)
 {
 	const struct frame request = {.request_id = effect->fetch.token,
 				      .body = effect->fetch.body};
 	struct event failure = {.kind = EVENT_FETCHED};
 	int rc = 0;
 
-	if (f->pending_count == FETCHES_MAX) {
+	if (lane->pending_count == FETCHES_MAX) {
 		/* This many pending requests mean that the helper is stuck. Kill it, so that a
 		 * later request starts a new one. */
-		if (f->child != NULL)
-			kill(f->child->pid, SIGKILL);
+		if (lane->child != NULL)
+			kill(lane->child->pid, SIGKILL);
 		failure.fetched.token = effect->fetch.token;
-		failure.fetched.body = buffer_bytes(&f->overload_response);
-		sink_defer(&f->sink, &failure);
+		failure.fetched.body = buffer_bytes(&lane->overload_response);
+		sink_defer(&lane->sink, &failure);
 		return;
 	}
-	f->pending_tokens[f->pending_count++] = effect->fetch.token;
-	if (f->child == NULL && f->spawn_error[0] == '\0')
-		rc = child_start(f);
+	lane->pending_tokens[lane->pending_count++] = effect->fetch.token;
+	if (lane->child == NULL && lane->spawn_error[0] == '\0')
+		rc = child_start(lane);
 	if (rc != 0) {
-		snprintf(f->spawn_error, sizeof(f->spawn_error), "cannot start %s: %s", f->program,
-			 strerror(rc));
-		uv_timer_start(&f->timer, on_timer, 0, 0);
+		snprintf(lane->spawn_error, sizeof(lane->spawn_error), "cannot start %s: %s",
+			 lane->program, strerror(rc));
+		uv_timer_start(&lane->timer, on_timer, 0, 0);
 	}
-	if (f->child != NULL) {
-		uv_timer_stop(&f->timer);
-		send_request(f->child, &request);
+	if (lane->child != NULL) {
+		uv_timer_stop(&lane->timer);
+		send_request(lane->child, &request);
 	}
 }
 
@@ -284,37 +291,61 @@ static void default_helper_path(char path[PROGRAM_PATH_MAX])
 	strcpy(slash ? slash + 1 : path, HELPER_NAME);
 }
 
+static struct lane *lane_open(uv_loop_t *loop, const char *program, uint32_t idle_ms,
+			      struct event_sink sink)
+{
+	struct lane *lane = calloc(1, sizeof(*lane));
+
+	must(lane != NULL);
+	lane->loop = loop;
+	lane->sink = sink;
+	lane->idle_ms = idle_ms;
+	if (program == NULL)
+		default_helper_path(lane->program);
+	else
+		snprintf(lane->program, sizeof(lane->program), "%s", program);
+	failure_encode(ERR_FULL, "too many requests to witan-fetch are pending",
+		       &lane->overload_response);
+	uv_timer_init(loop, &lane->timer);
+	lane->timer.data = lane;
+	return lane;
+}
+
+static void on_lane_closed(uv_handle_t *handle)
+{
+	struct lane *lane = handle->data;
+
+	buffer_fini(&lane->overload_response);
+	free(lane);
+}
+
+static void lane_close(struct lane *lane)
+{
+	if (lane->child != NULL)
+		child_detach(lane->child);
+	uv_close((uv_handle_t *)&lane->timer, on_lane_closed);
+}
+
 struct fetcher *fetcher_open(uv_loop_t *loop, const char *program, uint32_t idle_ms,
 			     struct event_sink sink)
 {
 	struct fetcher *f = calloc(1, sizeof(*f));
 
 	must(f != NULL);
-	f->loop = loop;
-	f->sink = sink;
-	f->idle_ms = idle_ms;
-	if (program == NULL)
-		default_helper_path(f->program);
-	else
-		snprintf(f->program, sizeof(f->program), "%s", program);
-	failure_encode(ERR_FULL, "too many requests to witan-fetch are pending",
-		       &f->overload_response);
-	uv_timer_init(loop, &f->timer);
-	f->timer.data = f;
+	f->general = lane_open(loop, program, idle_ms, sink);
+	f->database = lane_open(loop, program, DATABASE_IDLE_MS, sink);
 	return f;
 }
 
-static void on_fetcher_closed(uv_handle_t *handle)
+void fetcher_submit(struct fetcher *f, const struct effect *effect)
 {
-	struct fetcher *f = handle->data;
-
-	buffer_fini(&f->overload_response);
-	free(f);
+	lane_submit(fetch_request_is_database(effect->fetch.body) ? f->database : f->general,
+		    effect);
 }
 
 void fetcher_close(struct fetcher *f)
 {
-	if (f->child != NULL)
-		child_detach(f->child);
-	uv_close((uv_handle_t *)&f->timer, on_fetcher_closed);
+	lane_close(f->general);
+	lane_close(f->database);
+	free(f);
 }

@@ -7,7 +7,8 @@
  *   RUNNING --helper dies---> STOPPED   pending requests fail with a message
  *
  * The helper therefore uses memory only while it is needed. However the agent exits, the helper
- * sees its socket close and exits too. */
+ * sees its socket close and exits too. Database requests go to a second helper with its own limit
+ * of pending requests, so that other requests cannot delay them. */
 #ifndef NET_UV_FETCH_H
 #define NET_UV_FETCH_H
 

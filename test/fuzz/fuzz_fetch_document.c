@@ -18,7 +18,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	if (size == 0)
 		return 0;
 	question.format = data[0] % (FETCH_XML + 1);
-	buffer_init(&body, FRAME_MAX);
+	buffer_init(&body, FETCH_MESSAGE_MAX);
 	reader_build_response(&question, 200, BYTES("a: 1\n"), bytes_of(data + 1, size - 1), &body);
 	must(fetch_response_decode(buffer_bytes(&body), &f) == OK);
 	must((f.err == OK) == (f.error.len == 0));

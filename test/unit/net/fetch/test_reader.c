@@ -20,7 +20,7 @@ static char shown[4096];
 static int fresh(void **state)
 {
 	(void)state;
-	buffer_init(&packed, FRAME_MAX);
+	buffer_init(&packed, FETCH_MESSAGE_MAX);
 	return 0;
 }
 
@@ -149,8 +149,8 @@ static void what_is_too_deep_or_too_much_is_refused(void **state)
 	refused_many(FETCH_JSON, too_long, "{\"a\":\"", "x", FETCH_VALUE_MAX + 1, "\"}");
 	refused_many(FETCH_XML, too_long, "<a>", "x", FETCH_VALUE_MAX + 1, "</a>");
 	refused_many(FETCH_TEXT, too_long, "", "x", FETCH_VALUE_MAX + 1, "");
-	refused_many(FETCH_TEXT, "the extracted values exceed 1044480 bytes", "", "0123456\n",
-		     120000, "");
+	refused_many(FETCH_TEXT, "the extracted values exceed 4190208 bytes", "", "0123456\n",
+		     480000, "");
 }
 
 static void names_lead_to_values(void **state)
