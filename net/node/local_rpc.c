@@ -393,7 +393,7 @@ static void handle_shutdown(struct node *n, const struct event *event,
 void local_rpc_handle(struct node *n, const struct event *event, const struct rpc_request *request,
 		      struct outbox *outbox)
 {
-	switch ((enum rpc_method)request->method) {
+	switch (request->method) {
 	case RPC_STATUS:
 		handle_status(n, event, outbox);
 		break;
@@ -445,37 +445,9 @@ void local_rpc_handle(struct node *n, const struct event *event, const struct rp
 	case RPC_COORDINATE:
 		handle_coordinate(n, event, outbox);
 		break;
-	case RPC_WORKERS:
-	case RPC_WORKER_ADMIN:
-	case RPC_SUBMIT:
-	case RPC_JOBS:
-	case RPC_JOB:
-	case RPC_JOB_WAIT:
-	case RPC_JOB_CANCEL:
-	case RPC_JOB_ACTION:
-	case RPC_JOB_STEPS:
-	case RPC_SWITCH_OVER:
-	case RPC_AUDIT:
-	case RPC_DRILL:
-	case RPC_BACKUP:
-	case RPC_SERVICE_PUT:
-	case RPC_SERVICES:
-	case RPC_SERVICE:
-	case RPC_SERVICE_REMOVE:
-	case RPC_SERVICE_SUBMIT:
-	case RPC_CALENDAR_PUT:
-	case RPC_CALENDARS:
-	case RPC_CALENDAR:
-	case RPC_CALENDAR_REMOVE:
-	case RPC_CALENDAR_PAUSE:
-	case RPC_OUTPUT:
-	case RPC_PLAN:
-	case RPC_JOB_EXPLAIN:
-	case RPC_GROUPS:
-	case RPC_GROUP:
-	case RPC_GROUP_SET:
-	case RPC_GROUP_REMOVE:
-		never("a director or worker method was routed to the node");
+	default:
+		router_respond_error(event, EXIT_USAGE, "this node does not serve that request",
+				     outbox);
 		break;
 	}
 }
