@@ -6,7 +6,10 @@
 #include "core/base/pack.h"
 
 #define REQUEST_FIELDS  5u
+#define TOKEN_FIELDS    2u
 #define RESPONSE_FIELDS 3u
+/* Takes the place of the method in a request with a token. */
+#define TOKEN_MARKER 127u
 
 /* Returns -1 for an unknown method. */
 static int find_route(uint8_t method)
@@ -17,6 +20,7 @@ static int find_route(uint8_t method)
 		return route;
 		RPC_METHODS(X)
 #undef X
+	case TOKEN_MARKER: /* listed so that no method can take the number */
 	default:
 		return -1;
 	}
@@ -50,19 +54,35 @@ enum err rpc_request_encode(const struct rpc_request *request, struct buffer *ou
 	must(find_route(request->method) != ROUTE_NODE || !id_is_none(request->node));
 	must(is_array(arguments));
 	pack_init(&p, out);
-	pack_array(&p, REQUEST_FIELDS);
-	pack_u64(&p, request->method);
+	pack_array(&p, REQUEST_FIELDS + (request->has_token ? TOKEN_FIELDS : 0));
+	pack_u64(&p, request->has_token ? TOKEN_MARKER : request->method);
 	pack_id(&p, request->node);
 	pack_u64(&p, request->uid);
 	pack_u64(&p, request->hops);
 	pack_bin(&p, arguments);
+	if (request->has_token) {
+		pack_u64(&p, request->method);
+		pack_bin(&p, request->token);
+	}
 	return pack_end(&p);
+}
+
+enum err rpc_request_encode_with_token(const struct rpc_request *request, struct bytes token,
+				       struct buffer *out)
+{
+	const struct rpc_request wrapped = {.method = request->method,
+					    .node = request->node,
+					    .arguments = request->arguments,
+					    .has_token = true,
+					    .token = token};
+
+	return rpc_request_encode(&wrapped, out);
 }
 
 enum err rpc_request_decode(struct bytes body, struct rpc_request *out)
 {
 	struct unpack u;
-	struct rpc_request request;
+	struct rpc_request request = {0};
 
 	unpack_init(&u, body);
 	uint32_t n = unpack_array(&u, REQUEST_FIELDS);
@@ -71,6 +91,12 @@ enum err rpc_request_decode(struct bytes body, struct rpc_request *out)
 	request.uid = unpack_u32(&u);
 	request.hops = unpack_u8(&u);
 	request.arguments = unpack_bin(&u, FRAME_MAX);
+	if (request.method == TOKEN_MARKER && n >= REQUEST_FIELDS + TOKEN_FIELDS) {
+		request.has_token = true;
+		request.method = unpack_u8(&u);
+		request.token = unpack_bin(&u, FRAME_MAX);
+		n -= TOKEN_FIELDS;
+	}
 	unpack_skip(&u, n - REQUEST_FIELDS);
 	if (unpack_err(&u) != OK)
 		return unpack_err(&u);
@@ -94,10 +120,12 @@ enum err rpc_response_encode(const struct rpc_response *response, struct buffer 
 	if (error.len > RPC_ERROR_MAX)
 		error.len = RPC_ERROR_MAX;
 	pack_init(&p, out);
-	pack_array(&p, RESPONSE_FIELDS);
+	pack_array(&p, RESPONSE_FIELDS + (response->kind != RPC_ERROR_OTHER));
 	pack_u64(&p, response->code);
 	pack_bin(&p, response->body);
 	pack_text(&p, error);
+	if (response->kind != RPC_ERROR_OTHER)
+		pack_u64(&p, response->kind);
 	return pack_end(&p);
 }
 
@@ -120,6 +148,16 @@ enum err rpc_response_end(struct buffer *out)
 	return buffer_append(out, BYTES("\xa0"));
 }
 
+/* Peek at the optional field. A value from a later version counts as no kind. */
+static enum rpc_error_kind peek_error_kind(struct unpack rest, uint8_t code)
+{
+	uint64_t kind = unpack_u64(&rest);
+
+	if (code != EXIT_OK && kind != RPC_ERROR_OTHER && kind < RPC_ERROR_KIND_COUNT)
+		return (enum rpc_error_kind)kind;
+	return code == EXIT_DENIED ? RPC_ERROR_FORBIDDEN : RPC_ERROR_OTHER;
+}
+
 enum err rpc_response_decode(struct bytes body, struct rpc_response *out)
 {
 	struct unpack u;
@@ -130,6 +168,7 @@ enum err rpc_response_decode(struct bytes body, struct rpc_response *out)
 	response.code = unpack_u8(&u);
 	response.body = unpack_bin(&u, FRAME_MAX);
 	response.error = unpack_text(&u, RPC_ERROR_MAX);
+	response.kind = peek_error_kind(u, response.code);
 	if (unpack_end(&u, n - RESPONSE_FIELDS) != OK)
 		return unpack_err(&u);
 	*out = response;

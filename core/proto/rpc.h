@@ -124,7 +124,37 @@ enum {
 	/* group_set_request -> nothing */                                                         \
 	X(RPC_GROUP_SET, 84, ROUTE_DIRECTOR)                                                       \
 	/* group_request -> nothing */                                                             \
-	X(RPC_GROUP_REMOVE, 85, ROUTE_DIRECTOR)
+	X(RPC_GROUP_REMOVE, 85, ROUTE_DIRECTOR)                                                    \
+	/* -> listing: recent queue depth and throughput */                                        \
+	X(RPC_JOB_STATS, 86, ROUTE_DIRECTOR)                                                       \
+	/* -> https_status */                                                                      \
+	X(RPC_HTTPS_STATUS, 13, ROUTE_LOCAL)                                                       \
+	/* -> whoami_response */                                                                   \
+	X(RPC_WHOAMI, 100, ROUTE_LOCAL)                                                            \
+	/* [method, arguments] -> whoami_response; see net/node/access_gate.h */                   \
+	X(RPC_AUTHORIZE, 101, ROUTE_DIRECTOR)                                                      \
+	/* access_request -> text */                                                               \
+	X(RPC_LOGIN_BEGIN, 102, ROUTE_DIRECTOR)                                                    \
+	/* access_request -> nothing */                                                            \
+	X(RPC_LOGIN_FINISH, 103, ROUTE_DIRECTOR)                                                   \
+	/* -> nothing; ends the caller's session, but leaves a named token valid */                \
+	X(RPC_LOGOUT, 104, ROUTE_DIRECTOR)                                                         \
+	/* -> listing */                                                                           \
+	X(RPC_USERS, 105, ROUTE_DIRECTOR)                                                          \
+	/* access_request -> nothing */                                                            \
+	X(RPC_USER_ADD, 106, ROUTE_DIRECTOR)                                                       \
+	/* access_request -> nothing */                                                            \
+	X(RPC_USER_PASSWORD, 107, ROUTE_DIRECTOR)                                                  \
+	/* access_request -> nothing */                                                            \
+	X(RPC_USER_ROLE, 108, ROUTE_DIRECTOR)                                                      \
+	/* access_request -> nothing */                                                            \
+	X(RPC_USER_REMOVE, 109, ROUTE_DIRECTOR)                                                    \
+	/* -> listing */                                                                           \
+	X(RPC_TOKENS, 110, ROUTE_DIRECTOR)                                                         \
+	/* access_request -> nothing */                                                            \
+	X(RPC_TOKEN_CREATE, 111, ROUTE_DIRECTOR)                                                   \
+	/* access_request -> nothing */                                                            \
+	X(RPC_TOKEN_REVOKE, 112, ROUTE_DIRECTOR)
 
 enum rpc_route {
 	ROUTE_LOCAL,     /* the node that received the request */
@@ -152,17 +182,39 @@ struct rpc_request {
 	uint32_t uid;
 	uint8_t hops;           /* times forwarded, limited by RPC_HOPS_MAX */
 	struct bytes arguments; /* one msgpack array; if empty, [] is encoded */
+	/* The caller came through the public interface. Its rights are those of `token`, which may
+	 * be empty or invalid, and `uid` means nothing. */
+	bool has_token;
+	struct bytes token;
+};
+
+/* Wire format. Tells apart failures that share an exit code. */
+enum rpc_error_kind {
+	RPC_ERROR_OTHER,           /* only the exit code is known */
+	RPC_ERROR_UNAUTHENTICATED, /* the token is unknown, expired or revoked */
+	RPC_ERROR_FORBIDDEN,       /* the decoder reports this for any other EXIT_DENIED */
+	RPC_ERROR_NOT_FOUND,
+	RPC_ERROR_CONFLICT,        /* the object exists already, or its state does not allow this */
+	RPC_ERROR_OUTCOME_UNKNOWN, /* the request may or may not have taken effect */
+	RPC_ERROR_KIND_COUNT,
 };
 
 struct rpc_response {
 	uint8_t code;       /* exit code */
 	struct bytes body;  /* depends on the method */
 	struct bytes error; /* message, if `code` is not 0 */
+	enum rpc_error_kind kind;
 };
 
 /* A request is encoded as [method, node, uid, hops, arguments as bin], a response as [code, body as
- * bin, error]. Unknown trailing fields are skipped. On failure `out` is unchanged. */
+ * bin, error, optional kind]. Unknown trailing fields are skipped. On failure `out` is unchanged.
+ *
+ * A request with a token is [127, node, uid, hops, arguments, method, token]. An older node finds
+ * an unknown method there and refuses it, instead of serving it as a local user's. */
 MUST_USE enum err rpc_request_encode(const struct rpc_request *request, struct buffer *out);
+/* Encode the request of a remote caller. Only its method, node and arguments are kept. */
+MUST_USE enum err rpc_request_encode_with_token(const struct rpc_request *request,
+						struct bytes token, struct buffer *out);
 /* The result borrows from `body`. Returns ERR_VERSION for an unknown method. */
 MUST_USE enum err rpc_request_decode(struct bytes body, struct rpc_request *out);
 /* Truncates the error message to RPC_ERROR_MAX. */

@@ -69,6 +69,8 @@ static void route_request(struct node *n, const struct event *event)
 	if (router_decode_request(event, &request) != OK)
 		router_respond_error(event, EXIT_USAGE, "the request could not be read",
 				     n->effects);
+	else if (request.has_token || request.method == RPC_WHOAMI)
+		router_respond_error(event, EXIT_DENIED, "no token is valid", n->effects);
 	else
 		target = routing_route_request(n, event, &request, n->effects);
 	if (target == ROUTER_LOCAL)

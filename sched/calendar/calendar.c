@@ -24,7 +24,7 @@ bool calendar_zone_name_is_valid(const char *name)
 void calendar_record_pack(struct pack *p, const struct calendar_record *record)
 {
 	must(record->settings.len > 0);
-	pack_array(p, RECORD_FIELDS);
+	pack_array(p, RECORD_FIELDS + (record->owner[0] != '\0'));
 	pack_str(p, record->cron);
 	pack_str(p, record->zone_name);
 	timezone_encode(p, &record->zone);
@@ -36,6 +36,8 @@ void calendar_record_pack(struct pack *p, const struct calendar_record *record)
 	pack_str(p, record->service);
 	pack_raw(p, record->settings);
 	pack_text(p, record->text);
+	if (record->owner[0])
+		pack_str(p, record->owner);
 }
 
 void calendar_record_unpack(struct unpack *u, struct calendar_record *record)
@@ -53,6 +55,11 @@ void calendar_record_unpack(struct unpack *u, struct calendar_record *record)
 	unpack_str(u, record->service, sizeof(record->service));
 	record->settings = string_array_decode(u, 0);
 	record->text = unpack_text(u, JOB_TEXT_MAX);
+	record->owner[0] = '\0';
+	if (n > RECORD_FIELDS) {
+		unpack_str(u, record->owner, sizeof(record->owner));
+		n--;
+	}
 	if (catchup > CATCHUP_ALL ||
 	    (unpack_err(u) == OK && !calendar_zone_name_is_valid(record->zone_name)) ||
 	    (record->service[0] ? !service_name_is_valid(record->service) || record->text.len > 0

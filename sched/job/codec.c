@@ -1,6 +1,6 @@
 /* The codec for job records.
  *
- * A record is an array of base fields followed by up to three optional groups. A group is written
+ * A record is an array of base fields followed by up to four optional groups. A group is written
  * only if it or a later one is in use, which keeps the records of simple jobs small. */
 #include "sched/job/codec.h"
 
@@ -16,6 +16,7 @@ enum {
 	RECORD_PARALLEL = 1, /* the current parallel block */
 	/* Array fields and archived_unsuccessful. */
 	RECORD_ARRAY = 8,
+	RECORD_OWNER = 1,
 };
 
 static bool has_step_fields(const struct job *job)
@@ -55,7 +56,8 @@ static struct array_progress decode_progress(struct unpack *u)
 enum err job_encode(const struct job *job, struct buffer *out)
 {
 	struct job_spec spec = job->spec;
-	bool with_array = has_array_fields(job),
+	bool with_owner = job->owner[0] != '\0';
+	bool with_array = with_owner || has_array_fields(job),
 	     with_parallel = with_array || job->parallel_steps.len > 0;
 	bool with_steps = with_parallel || has_step_fields(job);
 	uint32_t fields = RECORD_FIELDS;
@@ -68,6 +70,7 @@ enum err job_encode(const struct job *job, struct buffer *out)
 	fields += with_steps ? RECORD_STEPS : 0;
 	fields += with_parallel ? RECORD_PARALLEL : 0;
 	fields += with_array ? RECORD_ARRAY : 0;
+	fields += with_owner ? RECORD_OWNER : 0;
 	pack_init(&p, out);
 	pack_array(&p, fields);
 	pack_u64(&p, RECORD_VERSION);
@@ -107,6 +110,8 @@ enum err job_encode(const struct job *job, struct buffer *out)
 		pack_id(&p, job->array_id);
 		pack_u64(&p, job->array_index);
 	}
+	if (with_owner)
+		pack_str(&p, job->owner);
 	return pack_err(&p);
 }
 
@@ -160,6 +165,10 @@ enum err job_decode(struct bytes record, struct job *out)
 		job.progress = decode_progress(&u);
 		job.array_id = unpack_id(&u);
 		job.array_index = unpack_u32(&u);
+	}
+	if (n >= RECORD_FIELDS + RECORD_STEPS + RECORD_PARALLEL + RECORD_ARRAY + RECORD_OWNER) {
+		known += RECORD_OWNER;
+		unpack_str(&u, job.owner, sizeof(job.owner));
 	}
 	if (job_is_array(&job) && (job_is_element(&job) || job_state_is_assigned(job.state)))
 		unpack_fail(&u, ERR_MALFORMED);

@@ -42,6 +42,7 @@ struct job {
 	uint64_t assigned_us;
 	uint64_t ended_us;
 	struct job_spec spec;
+	char owner[NAME_MAX_LEN + 1]; /* a user or token; empty for a local user */
 
 	/* Result of the latest attempt. */
 	int32_t exit_code;

@@ -21,16 +21,18 @@ enum err service_record_encode(const struct service_record *service, struct buff
 	struct pack p;
 
 	pack_init(&p, out);
-	pack_array(&p, RECORD_FIELDS);
+	pack_array(&p, RECORD_FIELDS + (service->owner[0] != '\0'));
 	pack_u64(&p, service->uid);
 	pack_u64(&p, service->updated_us);
 	pack_text(&p, service->text);
+	if (service->owner[0])
+		pack_str(&p, service->owner);
 	return pack_end(&p);
 }
 
 enum err service_record_decode(struct bytes record, struct service_record *out)
 {
-	struct service_record service;
+	struct service_record service = {0};
 	struct unpack u;
 	uint32_t n;
 
@@ -39,6 +41,10 @@ enum err service_record_decode(struct bytes record, struct service_record *out)
 	service.uid = unpack_u32(&u);
 	service.updated_us = unpack_u64(&u);
 	service.text = unpack_text(&u, JOB_TEXT_MAX);
+	if (n > RECORD_FIELDS) {
+		unpack_str(&u, service.owner, sizeof(service.owner));
+		n--;
+	}
 	if (unpack_end(&u, n - RECORD_FIELDS) != OK)
 		return unpack_err(&u);
 	*out = service;

@@ -5,10 +5,11 @@
 #include "core/proto/rpc.h"
 #include "sched/director/control/context.h"
 
-static void send_response(const struct reply_target *reply, uint8_t code, struct bytes body,
-			  const char *reason, struct outbox *outbox)
+static void send_response(const struct reply_target *reply, uint8_t code, enum rpc_error_kind kind,
+			  struct bytes body, const char *reason, struct outbox *outbox)
 {
-	struct rpc_response response = {.code = code, .body = body, .error = bytes_str(reason)};
+	struct rpc_response response = {
+		.code = code, .body = body, .error = bytes_str(reason), .kind = kind};
 	struct buffer frame;
 	enum err err;
 
@@ -35,20 +36,38 @@ void reply_ok_on_commit(struct pending_batch *batch, const struct reply_target *
 
 void reply_body(const struct reply_target *reply, struct bytes body, struct outbox *outbox)
 {
-	send_response(reply, EXIT_OK, body, "", outbox);
+	send_response(reply, EXIT_OK, RPC_ERROR_OTHER, body, "", outbox);
 }
 
 void reply_error(const struct reply_target *reply, uint8_t code, const char *reason,
 		 struct outbox *outbox)
 {
-	send_response(reply, code, (struct bytes){0}, reason, outbox);
+	send_response(reply, code, RPC_ERROR_OTHER, (struct bytes){0}, reason, outbox);
 }
 
 void reply_refuse(struct director *d, const struct reply_target *reply, uint8_t code,
 		  const char *reason, struct outbox *outbox)
 {
+	reply_refuse_as(d, reply, code, RPC_ERROR_OTHER, reason, outbox);
+}
+
+void reply_refuse_as(struct director *d, const struct reply_target *reply, uint8_t code,
+		     enum rpc_error_kind kind, const char *reason, struct outbox *outbox)
+{
 	d->stats.refused++;
-	reply_error(reply, code, reason, outbox);
+	send_response(reply, code, kind, (struct bytes){0}, reason, outbox);
+}
+
+void reply_not_found(struct director *d, const struct reply_target *reply, const char *reason,
+		     struct outbox *outbox)
+{
+	reply_refuse_as(d, reply, EXIT_ERROR, RPC_ERROR_NOT_FOUND, reason, outbox);
+}
+
+void reply_conflict(struct director *d, const struct reply_target *reply, const char *reason,
+		    struct outbox *outbox)
+{
+	reply_refuse_as(d, reply, EXIT_ERROR, RPC_ERROR_CONFLICT, reason, outbox);
 }
 
 bool reply_try_listing(struct director *d, const struct reply_target *reply,

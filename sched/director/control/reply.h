@@ -10,6 +10,7 @@
 
 #include "core/machine/outbox.h"
 #include "core/proto/listing.h"
+#include "core/proto/rpc.h"
 #include "sched/director/model/pending_batch.h"
 
 struct director;
@@ -37,6 +38,16 @@ void reply_error(const struct reply_target *reply, uint8_t code, const char *rea
 /* Like reply_error(), and count the request in the `refused` statistic. */
 void reply_refuse(struct director *d, const struct reply_target *reply, uint8_t code,
 		  const char *reason, struct outbox *outbox);
+
+/* Like reply_refuse(), with a kind that HTTP clients see as the status. */
+void reply_refuse_as(struct director *d, const struct reply_target *reply, uint8_t code,
+		     enum rpc_error_kind kind, const char *reason, struct outbox *outbox);
+
+/* Refuse with EXIT_ERROR, as RPC_ERROR_NOT_FOUND or RPC_ERROR_CONFLICT. */
+void reply_not_found(struct director *d, const struct reply_target *reply, const char *reason,
+		     struct outbox *outbox);
+void reply_conflict(struct director *d, const struct reply_target *reply, const char *reason,
+		    struct outbox *outbox);
 
 /* Send and free a listing. Returns false, having sent nothing, if it is too large. */
 bool reply_try_listing(struct director *d, const struct reply_target *reply,

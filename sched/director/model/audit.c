@@ -14,17 +14,19 @@ enum err audit_record_encode(const struct audit_record *record, struct buffer *o
 	struct pack p;
 
 	pack_init(&p, out);
-	pack_array(&p, AUDIT_FIELDS);
+	pack_array(&p, AUDIT_FIELDS + (record->owner[0] != '\0'));
 	pack_u64(&p, record->uid);
 	pack_id(&p, record->node);
 	pack_str(&p, record->action);
 	pack_str(&p, record->text);
+	if (record->owner[0])
+		pack_str(&p, record->owner);
 	return pack_err(&p);
 }
 
 enum err audit_record_decode(struct bytes encoded, struct audit_record *out)
 {
-	struct audit_record record;
+	struct audit_record record = {0};
 	struct unpack u;
 	uint32_t n;
 
@@ -34,6 +36,10 @@ enum err audit_record_decode(struct bytes encoded, struct audit_record *out)
 	record.node = unpack_id(&u);
 	unpack_str(&u, record.action, sizeof(record.action));
 	unpack_str(&u, record.text, sizeof(record.text));
+	if (n > AUDIT_FIELDS) {
+		unpack_str(&u, record.owner, sizeof(record.owner));
+		n--;
+	}
 	if (unpack_end(&u, n - AUDIT_FIELDS) != OK)
 		return unpack_err(&u);
 	*out = record;

@@ -1,7 +1,7 @@
 /* The audit log of operator actions. Records are keyed by big-endian stamp, so key order is time
  * order. At AUDIT_MAX, the batch that adds a record also deletes the oldest.
  *
- *     audit/STAMP   [uid, node that received the request, action, text] */
+ *     audit/STAMP   [uid, node that received the request, action, text, optional owner] */
 #ifndef SCHED_DIRECTOR_MODEL_AUDIT_H
 #define SCHED_DIRECTOR_MODEL_AUDIT_H
 
@@ -21,6 +21,7 @@ struct audit_record {
 	struct id node;
 	char action[AUDIT_ACTION_MAX];
 	char text[AUDIT_TEXT_MAX];
+	char owner[NAME_MAX_LEN + 1]; /* the user or token that acted; empty for a local user */
 };
 
 MUST_USE enum err audit_record_encode(const struct audit_record *record, struct buffer *out);

@@ -1,0 +1,58 @@
+/* Director API for users, tokens and logins. No request carries a password or a new token: clients
+ * hash them first (sched/auth/password.h, sched/auth/token.h). */
+#ifndef SCHED_API_ACCESS_H
+#define SCHED_API_ACCESS_H
+
+#include "sched/auth/password.h"
+#include "sched/auth/principal.h"
+#include "sched/auth/token.h"
+
+#define SESSION_TTL_S (24u * 3600u)
+/* Ten years. A token that should last longer can have no expiry. */
+#define TOKEN_TTL_MAX_S (3650u * 24u * 3600u)
+
+/* The arguments of all these methods: [name, role, password_hash, token, ttl_s]. Fields that a
+ * method does not use are zero. Only RPC_LOGIN_BEGIN has a response body.
+ *
+ *     RPC_USER_ADD        name, role, password_hash
+ *     RPC_USER_PASSWORD   name, password_hash
+ *     RPC_USER_ROLE       name, role
+ *     RPC_USER_REMOVE     name
+ *     RPC_TOKEN_CREATE    name, role, token, ttl_s (0 for no expiry)
+ *     RPC_TOKEN_REVOKE    name of a token, or of a user to end all of that user's sessions
+ *     RPC_LOGIN_BEGIN     name -> the password hash as plain text; empty for an unknown user
+ *     RPC_LOGIN_FINISH    name, the password_hash that was verified, token
+ *
+ * witan-http sends the last two as a local user, and verifies the password between them. The token
+ * then stands for the user for SESSION_TTL_S. */
+struct access_request {
+	char name[NAME_MAX_LEN + 1];
+	enum access_role role;
+	char password_hash[PASSWORD_HASH_SIZE];
+	struct token_hash token;
+	uint64_t ttl_s;
+};
+
+MUST_USE enum err access_request_encode(const struct access_request *request, struct buffer *out);
+MUST_USE enum err access_request_decode(struct bytes body, struct access_request *out);
+
+/* --- RPC_WHOAMI: [] -> [uid, name, role, is_session, expires_us] --- */
+
+struct whoami_response {
+	struct principal principal;
+	bool is_session;     /* a user's login, as opposed to a named token */
+	uint64_t expires_us; /* wall clock; 0 for never */
+};
+
+MUST_USE enum err whoami_response_encode(const struct whoami_response *response,
+					 struct buffer *out);
+MUST_USE enum err whoami_response_decode(struct bytes body, struct whoami_response *out);
+
+/* --- RPC_USERS, RPC_TOKENS: [] -> listing, complete and in order of name --- */
+
+/* NAME, ROLE, SESSIONS (a number), CREATED (RFC 3339). */
+extern const char *const user_list_columns[];
+/* NAME, ROLE, CREATED, EXPIRES (RFC 3339 or nil), CREATOR. Sessions are not listed. */
+extern const char *const token_list_columns[];
+
+#endif

@@ -1,0 +1,46 @@
+/* Argon2id password hashes, computed by libsodium. */
+#include "sched/auth/password.h"
+
+#include <sodium.h>
+
+#define PASSES       2u
+#define MEMORY_BYTES (19456u << 10)
+#define PARAMETERS   "$argon2id$v=19$m=19456,t=2,p=1$"
+
+_Static_assert(PASSWORD_HASH_SIZE == crypto_pwhash_argon2id_STRBYTES, "libsodium's size");
+
+static const char DUMMY_HASH[] =
+	PARAMETERS "AAAAAAAAAAAAAAAAAAAAAA$AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA";
+
+const char *password_check(struct bytes password)
+{
+	if (password.len < PASSWORD_MIN_LEN)
+		return "the password is too short; use at least 8 characters";
+	if (password.len > PASSWORD_MAX_LEN)
+		return "the password is longer than 1024 bytes";
+	return NULL;
+}
+
+enum err password_hash(struct bytes password, char out[PASSWORD_HASH_SIZE])
+{
+	int failed = crypto_pwhash_argon2id_str(out, (const char *)password.data, password.len,
+						PASSES, MEMORY_BYTES);
+
+	return failed ? ERR_FULL : OK;
+}
+
+bool password_verify(const char *hash, struct bytes password)
+{
+	const bool known = password_hash_is_valid(hash);
+	const char *text = password.len ? (const char *)password.data : "";
+	char padded[PASSWORD_HASH_SIZE] = "";
+
+	memcpy(padded, known ? hash : DUMMY_HASH, sizeof(DUMMY_HASH));
+	return crypto_pwhash_argon2id_str_verify(padded, text, password.len) == 0 && known;
+}
+
+bool password_hash_is_valid(const char *hash)
+{
+	return strlen(hash) == strlen(DUMMY_HASH) &&
+	       strncmp(hash, PARAMETERS, strlen(PARAMETERS)) == 0;
+}

@@ -1,0 +1,86 @@
+/* The role table. */
+#include "sched/auth/policy.h"
+
+#include "core/proto/rpc.h"
+
+static const struct {
+	enum access_role role;
+	bool privileged;
+} rules[UINT8_MAX + 1] = {
+	[RPC_STATUS] = {.role = ACCESS_VIEWER},
+	[RPC_HTTPS_STATUS] = {.role = ACCESS_VIEWER},
+	[RPC_MEMBERS] = {.role = ACCESS_VIEWER},
+	[RPC_METRICS] = {.role = ACCESS_VIEWER},
+	[RPC_DISCOVERY] = {.role = ACCESS_VIEWER},
+	[RPC_EVENTS] = {.role = ACCESS_VIEWER},
+	[RPC_COORDINATE] = {.role = ACCESS_VIEWER},
+	[RPC_DIRECTOR_STATUS] = {.role = ACCESS_VIEWER},
+	[RPC_STORE_STATUS] = {.role = ACCESS_VIEWER},
+	[RPC_WORKERS] = {.role = ACCESS_VIEWER},
+	[RPC_GROUPS] = {.role = ACCESS_VIEWER},
+	[RPC_GROUP] = {.role = ACCESS_VIEWER},
+	[RPC_JOBS] = {.role = ACCESS_VIEWER},
+	[RPC_JOB] = {.role = ACCESS_VIEWER},
+	[RPC_JOB_STEPS] = {.role = ACCESS_VIEWER},
+	[RPC_JOB_WAIT] = {.role = ACCESS_VIEWER},
+	[RPC_JOB_EXPLAIN] = {.role = ACCESS_VIEWER},
+	[RPC_JOB_STATS] = {.role = ACCESS_VIEWER},
+	[RPC_PLAN] = {.role = ACCESS_VIEWER},
+	[RPC_SERVICES] = {.role = ACCESS_VIEWER},
+	[RPC_SERVICE] = {.role = ACCESS_VIEWER},
+	[RPC_CALENDARS] = {.role = ACCESS_VIEWER},
+	[RPC_CALENDAR] = {.role = ACCESS_VIEWER},
+	[RPC_WHOAMI] = {.role = ACCESS_VIEWER},
+	[RPC_AUTHORIZE] = {.role = ACCESS_VIEWER},
+	[RPC_LOGOUT] = {.role = ACCESS_VIEWER},
+	/* Below admin, only the caller's own password. */
+	[RPC_USER_PASSWORD] = {.role = ACCESS_VIEWER, .privileged = true},
+
+	[RPC_SUBMIT] = {.role = ACCESS_OPERATOR},
+	[RPC_JOB_CANCEL] = {.role = ACCESS_OPERATOR},
+	[RPC_JOB_ACTION] = {.role = ACCESS_OPERATOR},
+	[RPC_OUTPUT] = {.role = ACCESS_OPERATOR},
+	[RPC_SERVICE_SUBMIT] = {.role = ACCESS_OPERATOR},
+	[RPC_SERVICE_PUT] = {.role = ACCESS_OPERATOR},
+	[RPC_SERVICE_REMOVE] = {.role = ACCESS_OPERATOR},
+	[RPC_CALENDAR_PUT] = {.role = ACCESS_OPERATOR},
+	[RPC_CALENDAR_PAUSE] = {.role = ACCESS_OPERATOR},
+	[RPC_CALENDAR_REMOVE] = {.role = ACCESS_OPERATOR},
+
+	[RPC_WORKER_ADMIN] = {.role = ACCESS_ADMIN},
+	[RPC_GROUP_SET] = {.role = ACCESS_ADMIN},
+	[RPC_GROUP_REMOVE] = {.role = ACCESS_ADMIN},
+	[RPC_SWITCH_OVER] = {.role = ACCESS_ADMIN},
+	[RPC_DRILL] = {.role = ACCESS_ADMIN},
+	[RPC_CONFIRM_LOSS] = {.role = ACCESS_ADMIN},
+	[RPC_RETIRE] = {.role = ACCESS_ADMIN},
+	[RPC_BACKUP] = {.role = ACCESS_ADMIN},
+	[RPC_AUDIT] = {.role = ACCESS_ADMIN},
+	[RPC_USER_EVENT] = {.role = ACCESS_ADMIN},
+	[RPC_USERS] = {.role = ACCESS_ADMIN, .privileged = true},
+	[RPC_USER_ADD] = {.role = ACCESS_ADMIN, .privileged = true},
+	[RPC_USER_ROLE] = {.role = ACCESS_ADMIN, .privileged = true},
+	[RPC_USER_REMOVE] = {.role = ACCESS_ADMIN, .privileged = true},
+	[RPC_TOKENS] = {.role = ACCESS_ADMIN, .privileged = true},
+	[RPC_TOKEN_CREATE] = {.role = ACCESS_ADMIN, .privileged = true},
+	[RPC_TOKEN_REVOKE] = {.role = ACCESS_ADMIN, .privileged = true},
+
+	[RPC_LOGIN_BEGIN] = {.role = ACCESS_NONE, .privileged = true},
+	[RPC_LOGIN_FINISH] = {.role = ACCESS_NONE, .privileged = true},
+};
+
+enum access_role policy_required_role(uint8_t method)
+{
+	return rules[method].role;
+}
+
+bool policy_is_privileged(uint8_t method)
+{
+	return rules[method].privileged;
+}
+
+bool policy_may_manage(const struct principal *caller, uint32_t owner_uid, const char *owner)
+{
+	return principal_is_local(caller) || caller->role == ACCESS_ADMIN ||
+	       (caller->role == ACCESS_OPERATOR && principal_owns(caller, owner_uid, owner));
+}
