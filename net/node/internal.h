@@ -127,7 +127,8 @@ struct node {
 	struct swim *views[VIEW_COUNT]; /* VIEW_SCHEDULERS is NULL on a worker */
 	struct discovery *discovery;
 	struct store *store;
-	struct embedded_store *embedded; /* the same object, for generation_check.c */
+	struct embedded_store *embedded; /* the same object, or NULL with another back end */
+	struct external_store *external; /* likewise */
 	struct director *director;       /* schedulers only */
 	struct worker *worker;           /* NULL when this node never runs jobs */
 
