@@ -19,6 +19,7 @@
 #include "net/fetch/command.h"
 #include "net/fetch/http.h"
 #include "net/fetch/reader.h"
+#include "net/relay/relay.h"
 #include "net/transport/frame.h"
 
 #define SOCKET STDIN_FILENO
@@ -222,7 +223,7 @@ static bool is_socket(int fd)
 	return fstat(fd, &st) == 0 && S_ISSOCK(st.st_mode);
 }
 
-int main(void)
+int main(int argc, char **argv)
 {
 	struct program p = {0};
 
@@ -232,8 +233,10 @@ int main(void)
 		      stderr);
 		return 64;
 	}
-	limit_memory();
 	harden_process();
+	if (argc == 2 && !strcmp(argv[1], RELAY_ARGUMENT))
+		return relay_run(SOCKET);
+	limit_memory();
 	curl_global_init(CURL_GLOBAL_DEFAULT);
 	p.multi = curl_multi_init();
 	must(p.multi != NULL);
