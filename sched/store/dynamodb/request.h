@@ -1,0 +1,19 @@
+/* The JSON bodies of DynamoDB's item requests. */
+#ifndef SCHED_STORE_DYNAMODB_REQUEST_H
+#define SCHED_STORE_DYNAMODB_REQUEST_H
+
+#include "core/cloud/url.h"
+#include "sched/store/external/database.h"
+
+#define DYNAMODB_TRANSACTION "TransactWriteItems"
+
+struct dynamodb_partition {
+	struct bytes table, key;
+};
+
+/* Append the body. Returns the name of the API operation. */
+const char *dynamodb_request_encode(const struct database_request *request,
+				    const struct dynamodb_partition *partition,
+				    struct url_builder *body);
+
+#endif

@@ -1,0 +1,12 @@
+/* The database adapter for etcd 3.4 and later, over its JSON gateway. A cluster's keys start with
+ * /witan/CLUSTER_ID/. It stays with one member until that member fails. */
+#ifndef SCHED_STORE_ETCD_ETCD_H
+#define SCHED_STORE_ETCD_ETCD_H
+
+#include "core/config/config.h"
+#include "sched/store/external/database.h"
+
+/* Borrows `config`, which must have passed config_check_database(). */
+struct database *etcd_open(const struct config *config, const char *cluster_id, uint64_t seed);
+
+#endif
