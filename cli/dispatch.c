@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "cli/base/settings.h"
+#include "cli/client/target.h"
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
 #include "cli/format/help.h"
@@ -138,6 +139,8 @@ static const struct command *const status_commands[] = {&status_command,
 							NULL};
 static const struct command *const admin_commands[] = {
 	&node_command, &group_command, &director_command, &store_command, &drill_command, NULL};
+static const struct command *const access_commands[] = {&login_command, &logout_command,
+							&whoami_command, NULL};
 static const struct command *const other_commands[] = {&event_command, &query_command,
 						       &version_command, &help_command, NULL};
 
@@ -146,6 +149,7 @@ const struct command_topic command_topics[] = {
 	{.title = "Job commands", .commands = job_commands},
 	{.title = "Status commands", .commands = status_commands},
 	{.title = "Administration commands", .commands = admin_commands},
+	{.title = "Access commands", .commands = access_commands},
 	{.title = "Other commands", .commands = other_commands},
 	{0},
 };
@@ -160,22 +164,40 @@ static enum output_format selected_format(const struct command_line *line)
 	return FORMAT_TABLE;
 }
 
-static int parse_and_run(const struct command *root, int argc, char **argv)
+static int fail_local_only(const struct command *root, const struct command *command,
+			   const struct target *target)
+{
+	return fail(EXIT_USAGE,
+		    "`witan %s` acts only on the machine where it runs, but %s names a remote "
+		    "cluster; run it on the node itself, or use `--address local` for this machine",
+		    command_path(root, command).s, target->origin);
+}
+
+static int parse_and_run(const struct command *root, struct target *target, int argc, char **argv)
 {
 	static struct config config; /* too large for the stack */
-	struct client client = {.fd = -1, .lazy_config = &config};
+	struct client client = {.fd = -1,
+				.lazy_config = &config,
+				.remote = target->origin ? &target->remote : NULL};
 	struct command_line line = {0};
 	struct command_context ctx = {
 		.line = &line, .config = &config, .client = &client, .argc = argc, .argv = argv};
-	struct word_list rest;
+	struct word_list rest = {0};
 	int code;
 
-	ctx.config_code = settings_load(&config, root, argc, argv, &rest, ctx.config_error);
+	/* The configuration of a node on this machine is irrelevant then, and may be unreadable. */
+	const bool skips_settings = client.remote || root->scope == SCOPE_LOGIN;
+	if (skips_settings)
+		config_init(&config);
+	else
+		ctx.config_code = settings_load(&config, root, argc, argv, &rest, ctx.config_error);
 	if (ctx.config_code != EXIT_OK && root->settings != SETTINGS_DIAGNOSE) {
 		free(rest.words);
 		return fail(ctx.config_code, "%s", ctx.config_error);
 	}
-	if (ctx.config_code == EXIT_OK)
+	if (skips_settings)
+		code = options_parse(root, argc, argv, &line);
+	else if (ctx.config_code == EXIT_OK)
 		code = options_parse(root, rest.count, rest.words, &line);
 	else
 		code = options_parse_global(root, argc, argv, &line);
@@ -183,6 +205,8 @@ static int parse_and_run(const struct command *root, int argc, char **argv)
 	ctx.format = selected_format(&line);
 	if (code == EXIT_OK && line.wants_help)
 		help_print_command(line.root, line.command, stdout);
+	else if (code == EXIT_OK && client.remote && line.command->scope == SCOPE_LOCAL)
+		code = fail_local_only(line.root, line.command, target);
 	else if (code == EXIT_OK)
 		code = line.command->run(&ctx);
 	client_close(&client);
@@ -193,6 +217,12 @@ static int parse_and_run(const struct command *root, int argc, char **argv)
 
 int dispatch_run(int argc, char **argv)
 {
+	static struct target target; /* large, and untouched by local commands */
+	struct target_flags flags;
+	int code = target_take_flags(&argc, argv, &flags);
+
+	if (code != EXIT_OK)
+		return code;
 	if (argc < 2) {
 		help_print_overview(command_topics, stdout);
 		return EXIT_USAGE;
@@ -212,5 +242,10 @@ int dispatch_run(int argc, char **argv)
 		return print_help(root, argc, argv);
 	if (root->settings == SETTINGS_NONE)
 		return root->run(&(struct command_context){.argc = argc, .argv = argv});
-	return parse_and_run(root, argc, argv);
+	code = target_resolve(root, &flags, &target);
+	if (code != EXIT_OK)
+		return code;
+	if (target.origin && root->settings != SETTINGS_CLIENT)
+		return fail_local_only(root, root, &target);
+	return parse_and_run(root, &target, argc, argv);
 }

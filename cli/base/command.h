@@ -66,6 +66,13 @@ enum settings_mode {
 	SETTINGS_NONE,     /* not loaded; the command gets its arguments unparsed */
 };
 
+/* How a command relates to remote clusters (cli/client/target.h). */
+enum command_scope {
+	SCOPE_DEFAULT, /* works remotely if it is SETTINGS_CLIENT */
+	SCOPE_LOCAL,   /* refused while a remote cluster is selected in any way */
+	SCOPE_LOGIN,   /* manages saved logins, and never uses a local node */
+};
+
 struct command_context; /* cli/cmd/common.h */
 
 /* The fixed-size arrays end with a zero entry. */
@@ -80,7 +87,8 @@ struct command {
 
 	/* Returns the exit code. NULL if a subcommand is required. */
 	int (*run)(struct command_context *ctx);
-	int action;             /* tells apart subcommands that share `run` */
+	int action; /* tells apart subcommands that share `run` */
+	enum command_scope scope;
 	bool takes_job_command; /* the words after `--` are a job's command, not arguments */
 
 	/* Top-level commands only. */

@@ -25,6 +25,17 @@ const struct command_option connection_options[] = {
 	 .value = "PATH",
 	 .kind = VALUE_FILE,
 	 .help = "Use the socket in this data directory"},
+	{.name = "--address",
+	 .value = "LIST",
+	 .help = "Remote schedulers to try in turn, as HOST, HOST:PORT or https URL; or `local` "
+		 "(default: $WITAN_ADDRESS, or the saved login's)"},
+	{.name = "--ca-fingerprint",
+	 .value = "HASH",
+	 .help = "Trust the cluster CA with this fingerprint (default: $WITAN_CA_FINGERPRINT)"},
+	{.name = "--ca-file",
+	 .value = "FILE",
+	 .kind = VALUE_FILE,
+	 .help = "Trust these CAs instead of the system's (default: $WITAN_CA_FILE)"},
 	{0},
 };
 
@@ -70,6 +81,14 @@ bool option_matches(const struct command_option *option, const char *word, const
 {
 	return matches_spelling(option, option->name, word, value) ||
 	       (option->alias && matches_spelling(option, option->alias, word, value));
+}
+
+const struct command_option *connection_option_find(const char *word, const char **value)
+{
+	for (const struct command_option *option = connection_options; option->name; option++)
+		if (option_matches(option, word, value))
+			return option;
+	return NULL;
 }
 
 bool option_is_help(const char *word)

@@ -28,9 +28,11 @@ struct command_line {
 	bool wants_help; /* if set, the rest is incomplete and unchecked */
 };
 
-/* The options of every SETTINGS_CLIENT command. They are settings, which settings_load() removes
+/* The options of every SETTINGS_CLIENT command. target_take_flags() and settings_load() remove them
  * before parsing. */
 extern const struct command_option connection_options[];
+/* The connection option that `word` is, or NULL. Sets *value like option_matches(). */
+const struct command_option *connection_option_find(const char *word, const char **value);
 
 /* Parse the words that follow the command's name and check them against the table. Prints any
  * error and returns the exit code. Call options_fini() in either case. */

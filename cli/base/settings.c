@@ -78,14 +78,6 @@ static struct word_list word_list_with_capacity(int capacity)
 	return list;
 }
 
-static bool is_connection_option(const char *word, const char **value)
-{
-	for (const struct command_option *option = connection_options; option->name; option++)
-		if (option_matches(option, word, value))
-			return true;
-	return false;
-}
-
 /* Sort the words into connection options, with their values, and the rest. */
 static void split_connection_options(int argc, char **argv, struct word_list *connection,
 				     struct word_list *rest)
@@ -96,7 +88,7 @@ static void split_connection_options(int argc, char **argv, struct word_list *co
 		const char *value = NULL;
 
 		options_ended = options_ended || !strcmp(argv[i], "--");
-		if (options_ended || !is_connection_option(argv[i], &value)) {
+		if (options_ended || !connection_option_find(argv[i], &value)) {
 			rest->words[rest->count++] = argv[i];
 			continue;
 		}

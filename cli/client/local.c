@@ -1,4 +1,4 @@
-/* RPC client for the local node's Unix socket. */
+/* RPC client for the local node's Unix socket, or for a relay. */
 #include "cli/client/local.h"
 
 #include <errno.h>
@@ -14,14 +14,17 @@
 
 #include "cli/base/clock.h"
 #include "cli/base/fail.h"
+#include "cli/client/relay_child.h"
 #include "core/base/limits.h"
 #include "core/base/must.h"
 #include "core/proto/frame_types.h"
 
-#define READ_CHUNK            65536u
-#define SEND_BATCH_MAX        65536u /* flush once this many bytes are queued */
-#define RECONNECT_INTERVAL_MS 50
-#define RESPONSE_TIMEOUT_MS   10000 /* long enough for a newly elected director */
+#define READ_CHUNK                   65536u
+#define SEND_BATCH_MAX               65536u /* flush once this many bytes are queued */
+#define RECONNECT_INTERVAL_MS        50
+#define RESPONSE_TIMEOUT_MS          10000 /* long enough for a newly elected director */
+#define REMOTE_RECONNECT_INTERVAL_MS 250
+#define RELAY_START_TIMEOUT_MS       60000 /* longer than trying every address takes */
 
 bool client_is_retryable(int code)
 {
@@ -49,6 +52,14 @@ static int connect_to(const char *path)
 	return -1;
 }
 
+static void init_buffers(struct client *c)
+{
+	buffer_init(&c->out, SEND_BATCH_MAX + FRAME_MAX + FRAME_HEADER_LEN);
+	buffer_init(&c->in, FRAME_MAX + READ_CHUNK);
+	frame_reader_init(&c->frames);
+	c->in_consumed = 0;
+}
+
 int client_open(struct client *c, const struct config *config)
 {
 	static const char *const installed[] = {"/run/witan/scheduler.sock",
@@ -57,9 +68,7 @@ int client_open(struct client *c, const struct config *config)
 	const char *tried = configured;
 
 	*c = (struct client){.fd = -1, .next_request_id = 1};
-	buffer_init(&c->out, SEND_BATCH_MAX + FRAME_MAX + FRAME_HEADER_LEN);
-	buffer_init(&c->in, FRAME_MAX + READ_CHUNK);
-	frame_reader_init(&c->frames);
+	init_buffers(c);
 	config_socket(config, configured);
 	c->fd = connect_to(configured);
 	if (config->origin[SETTING_socket] == ORIGIN_DEFAULT &&
@@ -83,23 +92,56 @@ static bool is_interrupted(const struct client *c)
 	return c->interrupted && *c->interrupted;
 }
 
+/* Returns the exit code of the attempt. */
+static int reconnect_once(struct client *c)
+{
+	char unused[RELAY_TOKEN_SIZE];
+
+	if (c->remote)
+		return client_start_relay(c, c->remote, unused);
+	client_close(c);
+	init_buffers(c);
+	c->fd = connect_to(c->path);
+	return c->fd >= 0 ? EXIT_OK : EXIT_UNAVAILABLE;
+}
+
+static void append_error(struct client *c, const char *text)
+{
+	const size_t len = strlen(c->error);
+
+	snprintf(c->error + len, sizeof(c->error) - len, "; %s", text);
+}
+
+int client_connect(struct client *c, const struct config *config)
+{
+	if (!c->remote)
+		return client_open(c, config);
+	if (!c->remote->token[0]) {
+		snprintf(c->error, sizeof(c->error),
+			 "not logged in at this address; run `witan login` or set WITAN_TOKEN");
+		return c->error_code = EXIT_DENIED;
+	}
+	int code = reconnect_once(c);
+	if (code == EXIT_CONFIG)
+		append_error(
+			c,
+			"run `witan login` for this address, or set --ca-fingerprint or --ca-file");
+	return code;
+}
+
 bool client_reconnect(struct client *c, int timeout_ms)
 {
 	int64_t deadline_ms = monotonic_ms() + timeout_ms;
 
-	if (c->fd >= 0)
-		close(c->fd);
-	frame_reader_fini(&c->frames);
-	frame_reader_init(&c->frames);
-	buffer_clear(&c->out);
-	buffer_clear(&c->in);
-	c->in_consumed = 0;
-	for (;;) {
-		c->fd = connect_to(c->path);
-		if (c->fd >= 0 || monotonic_ms() >= deadline_ms || is_interrupted(c))
-			return c->fd >= 0;
-		poll(NULL, 0, RECONNECT_INTERVAL_MS); /* a signal may shorten the pause */
+	while (reconnect_once(c) != EXIT_OK) {
+		if (monotonic_ms() >= deadline_ms || is_interrupted(c)) {
+			c->error_code = EXIT_UNAVAILABLE;
+			return false;
+		}
+		/* A signal may shorten the pause. */
+		poll(NULL, 0, c->remote ? REMOTE_RECONNECT_INTERVAL_MS : RECONNECT_INTERVAL_MS);
 	}
+	return true;
 }
 
 void client_close(struct client *c)
@@ -107,6 +149,7 @@ void client_close(struct client *c)
 	if (c->fd >= 0)
 		close(c->fd);
 	c->fd = -1;
+	relay_child_stop(&c->relay_pid);
 	buffer_fini(&c->out);
 	buffer_fini(&c->in);
 	frame_reader_fini(&c->frames);
@@ -118,7 +161,14 @@ static void handle_disconnect(struct client *c)
 		close(c->fd);
 	c->fd = -1;
 	c->error_code = EXIT_UNAVAILABLE;
-	snprintf(c->error, sizeof(c->error), "the node closed the connection");
+	snprintf(c->error, sizeof(c->error), "%s closed the connection",
+		 c->remote ? "witan-fetch" : "the node");
+}
+
+static void copy_error(struct client *c, const struct rpc_response *response)
+{
+	snprintf(c->error, sizeof(c->error), "%.*s", (int)response->error.len,
+		 (const char *)response->error.data);
 }
 
 /* Returns false if the connection is lost. */
@@ -130,6 +180,8 @@ static bool flush_requests(struct client *c)
 		ssize_t n = write(c->fd, c->out.data + sent, c->out.len - sent);
 		if (n < 0 && errno == EINTR)
 			continue;
+		if (n <= 0 && c->remote)
+			break; /* the relay has left its reason in the socket */
 		if (n <= 0) {
 			handle_disconnect(c);
 			return false;
@@ -147,7 +199,7 @@ uint64_t client_send(struct client *c, enum rpc_method method, struct id node,
 		.method = (uint8_t)method, .node = node, .arguments = arguments};
 	struct buffer body;
 
-	if (c->lazy_config && client_open(c, c->lazy_config) != EXIT_OK)
+	if (c->lazy_config && client_connect(c, c->lazy_config) != EXIT_OK)
 		return 0;
 	if (c->fd < 0 || (c->out.len >= SEND_BATCH_MAX && !flush_requests(c)))
 		return 0;
@@ -184,6 +236,13 @@ static bool next_buffered_response(struct client *c, uint64_t *request_id,
 		}
 		if (frame.type != FRAME_RESPONSE || rpc_response_decode(frame.body, response) != OK)
 			continue;
+		if (c->remote && frame.request_id == RELAY_SESSION_ID &&
+		    response->code != EXIT_OK) {
+			handle_disconnect(c);
+			copy_error(c, response);
+			c->error_code = response->code;
+			return false;
+		}
 		*request_id = frame.request_id;
 		return true;
 	}
@@ -220,16 +279,12 @@ bool client_receive(struct client *c, int timeout_ms, uint64_t *request_id,
 	}
 }
 
-int client_call(struct client *c, enum rpc_method method, struct id node, struct bytes arguments,
-		int timeout_ms, struct bytes *body)
+static int await_response(struct client *c, uint64_t sent_id, int timeout_ms, struct bytes *body)
 {
-	uint64_t sent_id = client_send(c, method, node, arguments);
 	uint64_t request_id = 0;
 	struct rpc_response response;
 	int64_t deadline_ms = monotonic_ms() + timeout_ms;
 
-	if (!sent_id)
-		return c->error_code;
 	while (c->fd >= 0 && monotonic_ms() <= deadline_ms) {
 		if (is_interrupted(c)) {
 			snprintf(c->error, sizeof(c->error), "interrupted");
@@ -241,14 +296,67 @@ int client_call(struct client *c, enum rpc_method method, struct id node, struct
 			continue;
 		*body = response.body;
 		if (response.code != EXIT_OK)
-			snprintf(c->error, sizeof(c->error), "%.*s", (int)response.error.len,
-				 (const char *)response.error.data);
+			copy_error(c, &response);
 		return response.code;
 	}
 	if (c->fd < 0)
 		return EXIT_UNAVAILABLE;
 	snprintf(c->error, sizeof(c->error), "no answer after %d s", timeout_ms / 1000);
 	return EXIT_TIMEOUT;
+}
+
+int client_start_relay(struct client *c, const struct relay_config *config,
+		       char result[RELAY_TOKEN_SIZE])
+{
+	struct bytes response = BYTES("");
+	struct buffer body;
+
+	client_close(c);
+	init_buffers(c);
+	c->lazy_config = NULL;
+	c->next_request_id++; /* never RELAY_SESSION_ID */
+	c->fd = relay_child_start(&c->relay_pid, c->error);
+	if (c->fd < 0)
+		return c->error_code = EXIT_UNAVAILABLE;
+	buffer_init(&body, FRAME_MAX);
+	enum err err = relay_config_encode(config, &body);
+	if (!err)
+		err = frame_encode(
+			&(struct frame){FRAME_REQUEST, RELAY_SESSION_ID, buffer_bytes(&body)},
+			&c->out);
+	must(err == OK);
+	buffer_fini(&body);
+
+	int code = await_response(c, RELAY_SESSION_ID, RELAY_START_TIMEOUT_MS, &response);
+	if (code == EXIT_OK) {
+		snprintf(result, RELAY_TOKEN_SIZE, "%.*s", (int)response.len,
+			 (const char *)response.data);
+		return EXIT_OK;
+	}
+	if (c->fd >= 0)
+		c->error_code = code;
+	client_close(c);
+	init_buffers(c);
+	return c->error_code;
+}
+
+int client_call(struct client *c, enum rpc_method method, struct id node, struct bytes arguments,
+		int timeout_ms, struct bytes *body)
+{
+	for (uint32_t retries = 0;; retries++) {
+		const uint64_t sent_id = client_send(c, method, node, arguments);
+		if (!sent_id)
+			return c->error_code;
+		const int code = await_response(c, sent_id, timeout_ms, body);
+		if (!c->remote || c->fd >= 0)
+			return code;
+		if (!relay_method_is_repeatable(method)) {
+			append_error(c, "the outcome of the request is unknown");
+			return code;
+		}
+		if (retries == c->remote->addresses.count || !client_reconnect(c, 0))
+			return code;
+	}
 }
 
 int client_call_or_fail(struct client *c, enum rpc_method method, struct bytes arguments,

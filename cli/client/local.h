@@ -1,5 +1,5 @@
 /* Blocking RPC client for the local node's Unix socket. Requests can be pipelined. The node
- * forwards those that it cannot serve itself. */
+ * forwards those that it cannot serve itself. For a remote cluster, the socket leads to a relay (net/relay) instead. */
 #ifndef CLI_CLIENT_LOCAL_H
 #define CLI_CLIENT_LOCAL_H
 
@@ -10,6 +10,7 @@
 #include "core/base/limits.h"
 #include "core/config/config.h"
 #include "core/proto/rpc.h"
+#include "net/rpc/relay_protocol.h"
 #include "net/transport/frame.h"
 
 /* How long to wait for an agent that may be restarting. */
@@ -18,6 +19,8 @@
 struct client {
 	/* If set, the client is not connected yet; the first request connects with this. */
 	const struct config *lazy_config;
+	struct relay_config *remote; /* NULL for the local node */
+	pid_t relay_pid;
 	int fd;
 	uint64_t next_request_id;
 	struct buffer out;  /* requests not yet written */
@@ -37,8 +40,14 @@ bool client_is_retryable(int code);
 /* Connect to the configured socket. If neither `socket` nor `data_dir` is set, also try the
  * installed scheduler's and worker's. Returns the exit code, with `error` set on failure. */
 MUST_USE int client_open(struct client *c, const struct config *config);
+/* Connect to `remote` if it is set, and otherwise like client_open(). */
+MUST_USE int client_connect(struct client *c, const struct config *config);
+/* Replace the connection with a new relay, and store its first response in `result`. Returns the
+ * exit code, with `error` set on failure: EXIT_CONFIG if the server cannot be verified. */
+MUST_USE int client_start_relay(struct client *c, const struct relay_config *config,
+				char result[RELAY_TOKEN_SIZE]);
 void client_close(struct client *c);
-/* Reconnect to the same socket, retrying for up to timeout_ms. Outstanding requests are dropped. */
+/* Reconnect to the same socket or to any remote address, retrying for up to timeout_ms. Outstanding requests are dropped. */
 bool client_reconnect(struct client *c, int timeout_ms);
 /* Queue a request and return its id, or 0 with `error` and `error_code` set. `node` addresses a
  * particular node and may be id_none. Queued requests are written in one batch when
@@ -50,7 +59,7 @@ uint64_t client_send(struct client *c, enum rpc_method method, struct id node,
 bool client_receive(struct client *c, int timeout_ms, uint64_t *request_id,
 		    struct rpc_response *response);
 /* Send a request and wait for its response, discarding all others. Returns the exit code, with
- * `error` set on failure. `body` borrows from the client until the next receive. */
+ * `error` set on failure. `body` borrows from the client until the next receive. If a remote scheduler fails, a request that only reads is repeated on another. */
 MUST_USE int client_call(struct client *c, enum rpc_method method, struct id node,
 			 struct bytes arguments, int timeout_ms, struct bytes *body);
 /* Like client_call() with the default timeout, but prints the error. */

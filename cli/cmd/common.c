@@ -56,7 +56,7 @@ const struct command_option yes_options[] = {
 
 int command_connect(struct command_context *ctx)
 {
-	int code = client_open(ctx->client, ctx->config);
+	int code = client_connect(ctx->client, ctx->config);
 
 	return code == EXIT_OK ? code : fail(code, "%s", ctx->client->error);
 }

@@ -18,5 +18,6 @@ const struct command doctor_command = {
 	.options = {output_options},
 	.examples = {"sudo witan doctor", "sudo witan doctor -o json"},
 	.settings = SETTINGS_DIAGNOSE,
+	.scope = SCOPE_LOCAL,
 	.run = run_doctor,
 };

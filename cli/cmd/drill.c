@@ -68,6 +68,9 @@ static int wait_for_failover(struct client *c, struct epoch epoch)
 
 	for (int waited_ms = 0; waited_ms < FAILOVER_TIMEOUT_MS; waited_ms += POLL_INTERVAL_MS) {
 		code = call_drill(c, &(struct drill_request){.epoch = epoch}, &body);
+		/* A remote client gives up the hanging director. */
+		if (c->fd < 0 && client_reconnect(c, 0))
+			continue;
 		if (code != EXIT_NO_DIRECTOR && code != EXIT_TIMEOUT)
 			break;
 		poll(NULL, 0, POLL_INTERVAL_MS);

@@ -30,5 +30,6 @@ const struct command invite_command = {
 		       "secret: anyone who has it can join.",
 	.examples = {"sudo witan invite"},
 	.settings = SETTINGS_NODE,
+	.scope = SCOPE_LOCAL,
 	.run = run_invite,
 };

@@ -103,7 +103,7 @@ static int run_logs(struct command_context *ctx)
 	if (code != EXIT_OK)
 		return code;
 	code = follow_job(ctx->client, &follow, &result);
-	if (code == EXIT_UNAVAILABLE || code == EXIT_ERROR)
+	if (code == EXIT_UNAVAILABLE || code == EXIT_ERROR || code == EXIT_DENIED)
 		return fail(code, "%s", ctx->client->error);
 	return code == EXIT_OK && result.output_lost ? EXIT_ERROR : code;
 }

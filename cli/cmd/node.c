@@ -270,6 +270,7 @@ static const struct command subcommands[] = {
 			"Use --hand-over or the on_stop setting to avoid that.",
 		.options = {deadline_options, shutdown_options, stop_options},
 		.examples = {"witan node stop --hand-over --deadline 10m --wait"},
+		.scope = SCOPE_LOCAL,
 		.run = run_stop,
 	},
 	{
@@ -279,6 +280,7 @@ static const struct command subcommands[] = {
 			       "the worker list, and stops. Asks for confirmation.",
 		.options = {deadline_options, shutdown_options, yes_options},
 		.examples = {"witan node leave --yes --wait"},
+		.scope = SCOPE_LOCAL,
 		.run = run_leave,
 	},
 	{
@@ -288,6 +290,7 @@ static const struct command subcommands[] = {
 			       "for confirmation.",
 		.options = {yes_options},
 		.examples = {"witan node abort --yes"},
+		.scope = SCOPE_LOCAL,
 		.run = run_abort,
 	},
 	{0},

@@ -20,6 +20,10 @@ static bool cancel_job(struct client *c, struct id job)
 	must(err == OK);
 	int code = client_call(c, RPC_JOB_CANCEL, id_none, buffer_bytes(&arguments),
 			       SUBMIT_TIMEOUT_MS, &body);
+	/* The node may have gone while the user was asked. Cancelling twice is harmless. */
+	if (c->fd < 0 && client_reconnect(c, 0))
+		code = client_call(c, RPC_JOB_CANCEL, id_none, buffer_bytes(&arguments),
+				   SUBMIT_TIMEOUT_MS, &body);
 	buffer_fini(&arguments);
 	return code == EXIT_OK;
 }

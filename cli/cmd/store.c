@@ -184,6 +184,7 @@ static const struct command subcommands[] = {
 		.options = {restore_options, yes_options},
 		.examples = {"sudo witan store restore witan.backup",
 			     "sudo witan store restore --check witan.backup"},
+		.scope = SCOPE_LOCAL,
 		.run = store_restore_run,
 	},
 	{

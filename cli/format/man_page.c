@@ -116,8 +116,7 @@ static void print_topic(const struct command_topic *topic, FILE *out)
 
 void man_page_print(const struct command_topic *topics, FILE *out)
 {
-	fputs(".SH CONNECTION OPTIONS\nEvery command that talks to the local node accepts these.\n",
-	      out);
+	fputs(".SH CONNECTION OPTIONS\nEvery command that talks to a node accepts these.\n", out);
 	for (const struct command_option *option = connection_options; option->name; option++)
 		print_option(option, out);
 	for (const struct command_topic *topic = topics; topic->title; topic++)

@@ -55,7 +55,7 @@ static int wait_for_element(struct client *c, const struct follow_options *optio
 		code = fetch_status(c, options->job, NULL, array.cursor, &array);
 		if (c->fd < 0 && !client_reconnect(c, AGENT_RESTART_TIMEOUT_MS))
 			return EXIT_UNAVAILABLE;
-		if (code == EXIT_ERROR)
+		if (code == EXIT_ERROR || code == EXIT_DENIED)
 			return code;
 	}
 }

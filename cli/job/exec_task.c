@@ -12,6 +12,13 @@
 
 #define LONG_POLL_MS 20000u
 #define RETRY_MS     100
+/* A relay has few connections, so the polls of many tasks have to take turns. */
+#define REMOTE_LONG_POLL_MS 500u
+
+static uint32_t long_poll_ms(const struct client *c)
+{
+	return c->remote ? REMOTE_LONG_POLL_MS : LONG_POLL_MS;
+}
 
 void exec_task_init(struct exec_task *task, struct exec_result *result, struct id node,
 		    const struct submit_request *submission, bool captures_output)
@@ -59,7 +66,7 @@ static void send_submit(struct exec_task *task, struct client *c)
 static void request_status(struct exec_task *task, struct client *c)
 {
 	struct job_wait_request request = {.cursor = task->status_cursor,
-					   .wait_ms = task->status_cursor ? LONG_POLL_MS : 0};
+					   .wait_ms = task->status_cursor ? long_poll_ms(c) : 0};
 	struct buffer arguments;
 
 	id_format(task->job, request.prefix);
@@ -76,7 +83,7 @@ static void request_output(struct exec_task *task, struct client *c)
 	struct buffer arguments;
 
 	*request = (struct output_request){.attempt = {.job = task->job, .number = task->attempt},
-					   .wait_ms = task->job_ended ? 0 : LONG_POLL_MS};
+					   .wait_ms = task->job_ended ? 0 : long_poll_ms(c)};
 	for (uint32_t stream = 0; stream < STREAM_COUNT; stream++) {
 		request->offset[stream] = task->offsets[stream];
 		request->len[stream] = OUTPUT_CHUNK_MAX / 2;

@@ -51,7 +51,7 @@ struct follower {
 	int64_t unreachable_since_ms; /* when output requests began to fail, or 0 */
 	bool idle;                    /* no attempt has output to print at the moment */
 	bool step_not_found;
-	bool job_not_found; /* client->error has the message */
+	int failure_code; /* not EXIT_OK if following cannot go on; client->error has the message */
 	bool director_lost;
 	bool requeue_reported;
 	struct job_progress progress;
@@ -374,9 +374,21 @@ static void handle_output(struct follower *f, struct pending_read *pending,
 				 chunk.body[STREAM_OUT].len + chunk.body[STREAM_ERR].len == 0);
 }
 
+static void give_up(struct follower *f, int code, const struct rpc_response *response)
+{
+	f->failure_code = code;
+	snprintf(f->client->error, sizeof(f->client->error), "%.*s", (int)response->error.len,
+		 (const char *)response->error.data);
+}
+
 static void handle_response(struct follower *f, uint64_t request_id,
 			    const struct rpc_response *response, bool *back_off)
 {
+	/* The token has expired, or the job is someone else's. */
+	if (response->code == EXIT_DENIED && f->client->remote) {
+		give_up(f, EXIT_DENIED, response);
+		return;
+	}
 	if (request_id == f->status_request_id) {
 		f->status_request_id = 0;
 		if (response->code == EXIT_OK) {
@@ -385,9 +397,7 @@ static void handle_response(struct follower *f, uint64_t request_id,
 		}
 		/* The job has been evicted from the history. */
 		if (!client_is_retryable(response->code)) {
-			f->job_not_found = true;
-			snprintf(f->client->error, sizeof(f->client->error), "%.*s",
-				 (int)response->error.len, (const char *)response->error.data);
+			give_up(f, EXIT_ERROR, response);
 			return;
 		}
 		if (!f->director_lost && response->code != EXIT_TIMEOUT)
@@ -436,20 +446,21 @@ static bool is_finished(const struct follower *f)
 {
 	if (f->printer.closed)
 		return true;
-	if (f->job_not_found ||
+	if (f->failure_code != EXIT_OK ||
 	    (f->has_status && f->status.is_array && !f->options->wait_for_array))
 		return true;
 	return f->step_not_found ||
 	       (f->has_status && f->idle && (f->job_ended || !f->options->until_end));
 }
 
-/* The job is unaffected by a restart of the local agent, so resume where the output stopped. */
+/* The job is unaffected by the loss of the node that we talk to, so resume where the output stopped. */
 static bool reconnect(struct follower *f)
 {
 	f->status_request_id = 0;
 	memset(f->reads, 0, sizeof(f->reads));
 	merge_reset_requests(&f->merge);
-	return f->options->until_end && client_reconnect(f->client, AGENT_RESTART_TIMEOUT_MS);
+	return (f->options->until_end || f->client->remote) &&
+	       client_reconnect(f->client, AGENT_RESTART_TIMEOUT_MS);
 }
 
 static void report_progress(struct follower *f)
@@ -491,8 +502,8 @@ static int follow_loop(struct follower *f)
 		if (back_off)
 			poll(NULL, 0, RETRY_MS);
 	}
-	if (f->job_not_found)
-		return EXIT_ERROR;
+	if (f->failure_code != EXIT_OK)
+		return f->failure_code;
 	report_progress(f);
 	return f->step_not_found ? fail(EXIT_USAGE, "the job has no step `%s`", options->step)
 				 : EXIT_OK;

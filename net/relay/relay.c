@@ -2,6 +2,7 @@
 #include "net/relay/relay.h"
 
 #include <errno.h>
+#include <jansson.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -69,10 +70,10 @@ static void respond(struct relay *r, uint64_t request_id, int code, const char *
 	buffer_fini(&body);
 }
 
-static void end_session(struct relay *r, int code, const char *error)
+static void end_session(struct relay *r, int code, const char *text)
 {
 	if (!r->ended)
-		respond(r, RELAY_SESSION_ID, code, error);
+		respond(r, RELAY_SESSION_ID, code, text);
 	r->ended = true;
 }
 
@@ -96,16 +97,31 @@ static void forward_responses(struct relay *r, struct call *call)
 	}
 }
 
+static void finish_login(struct relay *r, const struct transfer *t)
+{
+	json_t *document = json_loadb((const char *)t->body.data, t->body.len, 0, NULL);
+	const char *token = json_string_value(json_object_get(document, "token"));
+	char error[RPC_ERROR_MAX];
+
+	if (token && relay_token_is_valid(token))
+		end_session(r, EXIT_OK, token);
+	else
+		end_session(r, transfer_error(t, error), error);
+	json_decref(document);
+}
+
 static void update_call(struct relay *r, struct call *call)
 {
 	struct transfer *t = &call->transfer;
 	char error[RPC_ERROR_MAX];
 
-	if (transfer_status(t) == 200)
+	if (!r->config.user[0] && transfer_status(t) == 200)
 		forward_responses(r, call);
 	if (!t->done)
 		return;
-	if (t->result != CURLE_OK || !call->answered || t->body.len > 0) {
+	if (r->config.user[0]) {
+		finish_login(r, t);
+	} else if (t->result != CURLE_OK || !call->answered || t->body.len > 0) {
 		const int code = transfer_error(t, error);
 
 		if (t->result != CURLE_OK || code == EXIT_UNAVAILABLE)
@@ -115,20 +131,6 @@ static void update_call(struct relay *r, struct call *call)
 	}
 	transfer_close(t);
 	r->call_count--;
-}
-
-static void update_selector(struct relay *r)
-{
-	const bool was_choosing = !r->selector.chosen;
-	char error[RPC_ERROR_MAX];
-	const int code = selector_update(&r->selector, r->call_count > 0, error);
-
-	if (code != EXIT_OK) {
-		end_session(r, code, error);
-	} else if (was_choosing && r->selector.chosen) {
-		respond(r, RELAY_SESSION_ID, EXIT_OK, r->selector.chosen->fingerprint);
-		r->ended = r->config.inspect;
-	}
 }
 
 /* --- requests --- */
@@ -145,7 +147,8 @@ static bool configure(struct relay *r, struct bytes body)
 
 	if (relay_config_decode(body, &r->config) != OK)
 		return false;
-	add_header(r, "Content-Type: application/msgpack");
+	add_header(r, r->config.user[0] ? "Content-Type: application/json"
+					: "Content-Type: application/msgpack");
 	add_header(r, "Expect:");
 	snprintf(authorization, sizeof(authorization), "Authorization: Bearer %s", r->config.token);
 	if (r->config.token[0])
@@ -154,29 +157,69 @@ static bool configure(struct relay *r, struct bytes body)
 	return true;
 }
 
-static bool start_call(struct relay *r, const struct frame *frame)
+static struct transfer *post(struct relay *r, uint64_t request_id, const char *path,
+			     struct bytes body)
 {
-	struct rpc_request request;
 	struct call *call = r->calls;
 
-	if (!r->selector.chosen || rpc_request_decode(frame->body, &request) != OK)
-		return false;
+	must(r->call_count < CALLS_MAX);
 	while (call->transfer.easy)
 		call++;
-	*call = (struct call){.request_id = frame->request_id};
+	*call = (struct call){.request_id = request_id};
 	r->call_count++;
 
 	struct transfer *t = &call->transfer;
-	transfer_open(t, r->multi, &r->selector.chosen->endpoint, "/v1/rpc", BODY_MAX);
-	t->repeatable = relay_method_is_repeatable(request.method);
+	transfer_open(t, r->multi, &r->selector.chosen->endpoint, path, BODY_MAX);
+	t->repeatable = false;
 	curl_easy_setopt(t->easy, CURLOPT_HTTPHEADER, r->headers);
-	curl_easy_setopt(t->easy, CURLOPT_POSTFIELDSIZE, (long)frame->body.len);
-	curl_easy_setopt(t->easy, CURLOPT_COPYPOSTFIELDS, frame->body.data);
-	if (t->repeatable) {
+	curl_easy_setopt(t->easy, CURLOPT_POSTFIELDSIZE, (long)body.len);
+	curl_easy_setopt(t->easy, CURLOPT_COPYPOSTFIELDS, body.data);
+	return t;
+}
+
+static bool start_call(struct relay *r, const struct frame *frame)
+{
+	struct rpc_request request;
+
+	if (!r->selector.chosen || rpc_request_decode(frame->body, &request) != OK)
+		return false;
+	struct transfer *t = post(r, frame->request_id, "/v1/rpc", frame->body);
+	if (relay_method_is_repeatable(request.method)) {
+		t->repeatable = true;
 		curl_easy_setopt(t->easy, CURLOPT_LOW_SPEED_LIMIT, 1L);
 		curl_easy_setopt(t->easy, CURLOPT_LOW_SPEED_TIME, READ_SILENCE_MAX_S);
 	}
 	return true;
+}
+
+static void start_login(struct relay *r)
+{
+	json_t *document =
+		json_pack("{ssss}", "user", r->config.user, "password", r->config.password);
+	char *text = json_dumps(document, JSON_COMPACT);
+
+	if (text)
+		(void)post(r, RELAY_SESSION_ID, "/v1/login", bytes_str(text));
+	else
+		end_session(r, EXIT_USAGE, "the password is not valid UTF-8");
+	free(text);
+	json_decref(document);
+}
+
+static void update_selector(struct relay *r)
+{
+	const bool was_choosing = !r->selector.chosen;
+	char error[RPC_ERROR_MAX];
+	const int code = selector_update(&r->selector, r->call_count > 0, error);
+
+	if (code != EXIT_OK) {
+		end_session(r, code, error);
+	} else if (was_choosing && r->selector.chosen && r->config.user[0]) {
+		start_login(r);
+	} else if (was_choosing && r->selector.chosen) {
+		respond(r, RELAY_SESSION_ID, EXIT_OK, r->selector.chosen->fingerprint);
+		r->ended = r->config.inspect;
+	}
 }
 
 /* --- the socket --- */

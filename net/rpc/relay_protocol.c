@@ -14,7 +14,7 @@
 #define HOST_LEN_MAX       253u
 #define SCHEME             "https://"
 #define FINGERPRINT_PREFIX "sha256:"
-#define CONFIG_FIELDS      5u
+#define CONFIG_FIELDS      7u
 
 /* --- addresses --- */
 
@@ -156,11 +156,13 @@ bool relay_token_is_valid(const char *token)
 bool relay_method_is_repeatable(enum rpc_method method)
 {
 	static const uint8_t methods[] = {
-		RPC_STATUS,       RPC_MEMBERS,  RPC_METRICS,    RPC_DISCOVERY, RPC_DIRECTOR_STATUS,
-		RPC_WORKERS,      RPC_JOBS,     RPC_JOB,        RPC_JOB_WAIT,  RPC_AUDIT,
-		RPC_JOB_STEPS,    RPC_SERVICES, RPC_SERVICE,    RPC_CALENDARS, RPC_CALENDAR,
-		RPC_STORE_STATUS, RPC_OUTPUT,   RPC_COORDINATE, RPC_PLAN,      RPC_JOB_EXPLAIN,
-		RPC_GROUPS,       RPC_GROUP,
+		RPC_STATUS,          RPC_MEMBERS,    RPC_METRICS,   RPC_DISCOVERY,
+		RPC_DIRECTOR_STATUS, RPC_WORKERS,    RPC_JOBS,      RPC_JOB,
+		RPC_JOB_WAIT,        RPC_AUDIT,      RPC_JOB_STEPS, RPC_SERVICES,
+		RPC_SERVICE,         RPC_CALENDARS,  RPC_CALENDAR,  RPC_STORE_STATUS,
+		RPC_OUTPUT,          RPC_COORDINATE, RPC_PLAN,      RPC_JOB_EXPLAIN,
+		RPC_GROUPS,          RPC_GROUP,      RPC_JOB_STATS, RPC_HTTPS_STATUS,
+		RPC_WHOAMI,          RPC_USERS,      RPC_TOKENS,
 	};
 
 	return memchr(methods, (int)method, sizeof(methods)) != NULL;
@@ -178,6 +180,8 @@ enum err relay_config_encode(const struct relay_config *config, struct buffer *o
 	pack_str(&p, config->ca_file);
 	pack_str(&p, config->fingerprint);
 	pack_bool(&p, config->inspect);
+	pack_str(&p, config->user);
+	pack_str(&p, config->password);
 	return pack_end(&p);
 }
 
@@ -193,6 +197,8 @@ enum err relay_config_decode(struct bytes body, struct relay_config *out)
 	unpack_str(&u, out->ca_file, sizeof(out->ca_file));
 	unpack_str(&u, out->fingerprint, sizeof(out->fingerprint));
 	out->inspect = unpack_bool(&u);
+	unpack_str(&u, out->user, sizeof(out->user));
+	unpack_str(&u, out->password, sizeof(out->password));
 	if (relay_addresses_parse(addresses, &out->addresses) || !relay_token_is_valid(out->token))
 		unpack_fail(&u, ERR_MALFORMED);
 	return unpack_end(&u, n - CONFIG_FIELDS);

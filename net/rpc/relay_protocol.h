@@ -8,6 +8,7 @@
 
 #include <linux/limits.h>
 
+#include "core/base/limits.h"
 #include "core/proto/rpc.h"
 
 #define RELAY_ARGUMENT   "relay" /* argv[1] of witan-fetch */
@@ -19,6 +20,8 @@
 #define RELAY_LIST_SIZE    (RELAY_ADDRESSES_MAX * RELAY_ADDRESS_SIZE)
 /* Several times the length of the tokens that witan issues. */
 #define RELAY_TOKEN_SIZE 512u
+/* The longest password, a carriage return and the NUL. */
+#define RELAY_PASSWORD_SIZE 1026u
 /* `sha256:`, 64 hex digits and the NUL. */
 #define RELAY_FINGERPRINT_SIZE 72u
 
@@ -36,6 +39,9 @@ struct relay_config {
 	char fingerprint[RELAY_FINGERPRINT_SIZE];
 	/* Relay nothing; respond with the fingerprint of whichever CA the server presents. */
 	bool inspect;
+	/* If set, relay nothing; log in, and respond with the new token. */
+	char user[NAME_MAX_LEN + 1];
+	char password[RELAY_PASSWORD_SIZE];
 };
 
 /* Parse hosts, HOST:PORT pairs and https URLs, separated by commas or white space. The default port
