@@ -22,6 +22,7 @@
 #include "cli/base/files.h"
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
+#include "cli/setup/dev_login.h"
 #include "cli/setup/key_files.h"
 #include "cli/setup/ports.h"
 #include "cli/setup/reaper.h"
@@ -30,20 +31,23 @@
 #include "core/base/text.h"
 #include "core/proto/rpc.h"
 
-#define NODES_MAX       32u
-#define FIRST_PORT      18081u
-#define STOP_TIMEOUT_MS 5000 /* from SIGTERM to SIGKILL */
-#define REAP_TIMEOUT_MS 5000 /* for killing orphaned keepers and jobs */
-#define ARGS_MAX        (SETTING_COUNT + 16u)
-#define SELECTOR        "--private_ip_selector=127.0.0.1/32"
+#define NODES_MAX         32u
+#define FIRST_PORT        18081u
+#define FIRST_PUBLIC_PORT 17080u /* leaves 8080 to an installed node */
+#define LINK_RETRY_MS     200
+#define STOP_TIMEOUT_MS   5000 /* from SIGTERM to SIGKILL */
+#define REAP_TIMEOUT_MS   5000 /* for killing orphaned keepers and jobs */
+#define ARGS_MAX          (SETTING_COUNT + 16u)
+#define SELECTOR          "--private_ip_selector=127.0.0.1/32"
 
 /* A node is started once. Its exit is reported, and it is not restarted. */
 struct dev_node {
 	char name[8];
 	const char *role;
 	uint16_t port;
-	pid_t pid;     /* 0 once it has exited */
-	int stderr_fd; /* pipe from the node; -1 after EOF */
+	uint16_t public_port; /* 0 for none */
+	pid_t pid;            /* 0 once it has exited */
+	int stderr_fd;        /* pipe from the node; -1 after EOF */
 	int log_fd;
 	char line[LOG_LINE_MAX];
 	size_t line_len;
@@ -137,6 +141,7 @@ static int write_config(const struct dev_cluster *d)
 	int len = snprintf(text, sizeof(text),
 			   "# written by `witan dev`\n[node]\ndata_dir = %s\n"
 			   "[network]\nprivate_ip_selector = 127.0.0.1/32\nprivate_port = %u\n"
+			   "public_bind_to_any = no\n"
 			   "[discovery]\ndiscovery = static\nseeds = %s\n",
 			   data, d->nodes[0].port, d->seeds);
 	must(len > 0);
@@ -205,6 +210,26 @@ static int prepare_nodes(struct dev_cluster *d)
 	return EXIT_OK;
 }
 
+/* An explicit public_port goes to the first scheduler; 0 turns HTTPS off on all. */
+static int choose_public_ports(struct dev_cluster *d)
+{
+	const bool is_explicit = d->config->origin[SETTING_public_port] >= ORIGIN_ENVIRONMENT;
+	uint16_t port = FIRST_PUBLIC_PORT;
+
+	if (is_explicit && d->config->public_port == 0)
+		return EXIT_OK;
+	if (is_explicit)
+		d->nodes[0].public_port = (uint16_t)d->config->public_port;
+	for (uint32_t i = is_explicit; i < d->scheduler_count; port++) {
+		port = ports_find_free_tcp(port);
+		if (port == 0)
+			return fail(EXIT_ERROR, "no ports are free on 127.0.0.1");
+		if (port != d->nodes[0].public_port)
+			d->nodes[i++].public_port = port;
+	}
+	return EXIT_OK;
+}
+
 /* --- starting --- */
 
 /* Whether a setting given to `witan dev` is passed on to the nodes. The others are per node. */
@@ -213,7 +238,8 @@ static bool is_inherited_setting(enum setting_id setting)
 	return setting != SETTING_role && setting != SETTING_name && setting != SETTING_data_dir &&
 	       setting != SETTING_config && setting != SETTING_private_ip_selector &&
 	       setting != SETTING_private_port && setting != SETTING_discovery &&
-	       setting != SETTING_seeds && setting != SETTING_log && setting != SETTING_socket;
+	       setting != SETTING_seeds && setting != SETTING_log && setting != SETTING_socket &&
+	       setting != SETTING_public_port && setting != SETTING_public_bind_to_any;
 }
 
 static char *format_flag(const char *name, const char *value)
@@ -237,6 +263,9 @@ static void build_argv(const struct dev_cluster *d, const struct dev_node *node,
 	argv[count++] = format_flag("name", node->name);
 	argv[count++] = format_flag("data_dir", path);
 	argv[count++] = format_flag("private_port", number);
+	snprintf(number, sizeof(number), "%u", node->public_port);
+	argv[count++] = format_flag("public_port", number);
+	argv[count++] = format_flag("public_bind_to_any", "no");
 	argv[count++] = strdup(SELECTOR);
 	argv[count++] = format_flag("discovery", "static");
 	argv[count++] = format_flag("seeds", d->seeds);
@@ -312,12 +341,12 @@ static void print_instructions(const struct dev_cluster *d)
 	printf("%u scheduler%s and %u worker%s; logs and state in %s\n", d->scheduler_count,
 	       d->scheduler_count == 1 ? "" : "s", d->worker_count, d->worker_count == 1 ? "" : "s",
 	       d->dir);
-	printf("talk to it from another terminal:\n"
+	printf("talk to it from another terminal:\n%s"
 	       "  export WITAN_SOCKET=%s\n"
 	       "  export WITAN_CONFIG=%s\n"
 	       "  witan members; witan run -- hostname\n"
 	       "Press Ctrl-C to stop.\n",
-	       socket, config);
+	       getenv("WITAN_ADDRESS") ? "  unset WITAN_ADDRESS\n" : "", socket, config);
 	fflush(stdout);
 }
 
@@ -472,19 +501,34 @@ static int open_signals(struct dev_cluster *d)
 	return EXIT_OK;
 }
 
+/* Run until a stop signal, and print the dashboard link as soon as the cluster can issue it. */
+static int supervise(struct dev_cluster *d)
+{
+	bool link_pending = d->nodes[0].public_port != 0;
+	int64_t retry_at_ms = 0;
+	char socket[PATH_MAX];
+
+	build_path(d, d->nodes[0].name, "socket", socket);
+	while (running_count(d) > 0) {
+		if (poll_events(d, link_pending ? LINK_RETRY_MS : -1))
+			return EXIT_OK;
+		if (link_pending && monotonic_ms() >= retry_at_ms) {
+			link_pending = d->nodes[0].pid > 0 && !dev_login_print(socket);
+			retry_at_ms = monotonic_ms() + LINK_RETRY_MS;
+		}
+	}
+	return fail(EXIT_ERROR, "all nodes have exited");
+}
+
 static int run_cluster(struct dev_cluster *d)
 {
-	bool stop_requested = false;
 	int code = open_signals(d);
 
 	for (uint32_t i = 0; i < d->node_count && code == EXIT_OK; i++)
 		code = node_start(d, &d->nodes[i]);
 	if (code == EXIT_OK) {
 		print_instructions(d);
-		while (!stop_requested && running_count(d) > 0)
-			stop_requested = poll_events(d, -1);
-		if (!stop_requested)
-			code = fail(EXIT_ERROR, "all nodes have exited");
+		code = supervise(d);
 	}
 	stop_cluster(d);
 	return code;
@@ -505,6 +549,8 @@ static int run_dev(struct command_context *ctx)
 		code = choose_directory(&d);
 	if (code == EXIT_OK)
 		code = prepare_nodes(&d);
+	if (code == EXIT_OK)
+		code = choose_public_ports(&d);
 	if (code == EXIT_OK)
 		code = create_cluster(&d);
 	return code == EXIT_OK ? run_cluster(&d) : code;
@@ -527,7 +573,8 @@ const struct command dev_command = {
 	.summary = "Run a test cluster on this machine",
 	.description =
 		"Starts schedulers s1, s2, ... and workers w1, w2, ... on 127.0.0.1, stays in the "
-		"foreground and prints how to connect. Ctrl-C stops the nodes and their jobs.\n"
+		"foreground and prints how to connect, with a link that logs in to the dashboard. "
+		"Ctrl-C stops the nodes and their jobs.\n"
 		"State and logs are kept in --data_dir, by default witan-dev in $XDG_RUNTIME_DIR "
 		"or else in the current directory. Settings other than names, paths and addresses "
 		"are passed on to every node.",

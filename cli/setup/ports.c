@@ -43,3 +43,11 @@ uint16_t ports_find_free(uint16_t from)
 	}
 	return 0;
 }
+
+uint16_t ports_find_free_tcp(uint16_t from)
+{
+	for (uint32_t port = from; port < EPHEMERAL_PORT_MIN; port++)
+		if (is_free_on_loopback(SOCK_STREAM, port))
+			return (uint16_t)port;
+	return 0;
+}
