@@ -1,6 +1,7 @@
 /* Ring buffer of recent cluster events. */
 #include "net/node/event_history.h"
 
+#include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -20,6 +21,8 @@ void event_history_init(struct event_history *history)
 void event_history_fini(struct event_history *history)
 {
 	id_map_fini(&history->live_members);
+	for (uint32_t i = 0; i < history->last_number && i < history->capacity; i++)
+		free(history->entries[i].detail);
 	free(history->entries);
 }
 
@@ -35,7 +38,8 @@ static struct event_history_entry *entry_new(struct event_history *history)
 {
 	if (history->capacity < EVENT_HISTORY_MAX)
 		GROW(history->entries, history->capacity, history->last_number + 1, 8);
-	history->last_number++;
+	if (++history->last_number > EVENT_HISTORY_MAX)
+		free(entry_at(history, history->last_number)->detail);
 	return entry_at(history, history->last_number);
 }
 
@@ -52,14 +56,16 @@ void event_history_add(struct event_history *history, const struct event *event,
 		       const struct node_info *info, const char *format, ...)
 {
 	struct event_history_entry *entry = entry_new(history);
+	char detail[EVENT_HISTORY_DETAIL_MAX];
 	va_list args;
 
 	entry->now_us = event->now_us;
 	entry->wall_us = event->wall_us;
 	set_subject(entry, kind, info);
 	va_start(args, format);
-	(void)vsnprintf(entry->detail, sizeof(entry->detail), format, args);
+	(void)vsnprintf(detail, sizeof(detail), format, args);
 	va_end(args);
+	entry->detail = detail[0] ? strdup(detail) : NULL;
 }
 
 /* SWIM reports a restart as dead and then alive, with the same timestamp. */
@@ -101,16 +107,18 @@ void event_history_member_changed(struct event_history *history, const struct ev
 	}
 }
 
-void event_history_listing(const struct event_history *history, uint64_t after,
-			   struct listing_builder *listing)
+void event_history_listing(const struct event_history *history, const struct node_info *self,
+			   uint64_t after, struct listing_builder *listing)
 {
 	static const char *const columns[] = {"+number", "when", "what",   "name",
 					      "address", "+id",  "detail", NULL};
+	static const char *const data_columns[] = {"history", NULL};
 	uint64_t overwritten = history->last_number > history->capacity
 				       ? history->last_number - history->capacity
 				       : 0;
 
 	listing_init(listing, columns, FRAME_MAX);
+	listing_add_data_columns(listing, data_columns);
 	for (uint64_t i = after > overwritten ? after : overwritten; i < history->last_number;
 	     i++) {
 		const struct event_history_entry *entry = entry_at(history, i + 1);
@@ -122,6 +130,7 @@ void event_history_listing(const struct event_history *history, uint64_t after,
 		listing_text(listing, entry->name);
 		listing_text(listing, has_node ? addr_text(entry->addr).s : "");
 		listing_text(listing, has_node ? id_text(entry->id).s : "");
-		listing_text(listing, entry->detail);
+		listing_text(listing, entry->detail ? entry->detail : "");
+		listing_format(listing, "%s.%" PRIu64, id_text(self->id).s, self->boot);
 	}
 }

@@ -15,7 +15,8 @@
 #include "core/machine/event.h"
 #include "core/proto/listing.h"
 
-#define EVENT_HISTORY_DETAIL_MAX 96u
+/* The longest detail is the name and payload of a user event. */
+#define EVENT_HISTORY_DETAIL_MAX (NAME_MAX_LEN + USER_EVENT_SIZE_MAX + 2u)
 
 struct event_history_entry {
 	uint64_t now_us, wall_us;
@@ -23,7 +24,7 @@ struct event_history_entry {
 	struct id id;     /* none if the entry is not about a node */
 	struct addr addr;
 	char name[NAME_MAX_LEN + 1];
-	char detail[EVENT_HISTORY_DETAIL_MAX];
+	char *detail; /* owned; NULL if empty */
 };
 
 struct event_history {
@@ -42,8 +43,8 @@ void event_history_add(struct event_history *history, const struct event *event,
 		       const struct node_info *info, const char *format, ...)
 	__attribute__((format(printf, 5, 6)));
 /* List the entries numbered above `after`, oldest first. Initializes `listing`, which the caller
- * must free. */
-void event_history_listing(const struct event_history *history, uint64_t after,
-			   struct listing_builder *listing);
+ * must free. The `history` column is the id and boot of `self`, to which the numbers belong. */
+void event_history_listing(const struct event_history *history, const struct node_info *self,
+			   uint64_t after, struct listing_builder *listing);
 
 #endif

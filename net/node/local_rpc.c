@@ -15,6 +15,7 @@
 #include "net/node/health.h"
 #include "net/node/internal.h"
 #include "net/node/lifecycle.h"
+#include "net/node/member_listing.h"
 #include "net/node/routing.h"
 #include "net/node/stats.h"
 #include "sched/director/director.h"
@@ -29,7 +30,7 @@ static void respond_with_listing(const struct event *event, struct listing_build
 {
 	struct buffer body;
 
-	buffer_init(&body, FRAME_MAX);
+	buffer_init(&body, FRAME_MAX - NODE_RPC_SMALL_MAX); /* leave room for the envelope */
 	if (listing_encode(listing, &body) == OK)
 		router_respond(event, EXIT_OK, buffer_bytes(&body), NULL, outbox);
 	else
@@ -162,7 +163,7 @@ static void handle_members(struct node *n, const struct event *event,
 			   const struct rpc_request *request, struct outbox *outbox)
 {
 	struct members_request args;
-	struct listing_builder listing;
+	struct listing_page page;
 
 	if (members_request_decode(request->arguments, &args) != OK) {
 		router_respond_error(event, EXIT_USAGE,
@@ -176,10 +177,14 @@ static void handle_members(struct node *n, const struct event *event,
 			outbox);
 		return;
 	}
-	listing_init(&listing, swim_columns, FRAME_MAX);
-	swim_list_members(n->views[args.view], n->now_us, &listing);
-	respond_with_listing(event, &listing, outbox);
-	listing_fini(&listing);
+	const char *error = listing_page_init(&page, request, swim_columns);
+	if (error) {
+		router_respond_error(event, EXIT_USAGE, error, outbox);
+		return;
+	}
+	member_listing_fill(&page, n->views[args.view], n->now_us);
+	respond_with_listing(event, &page.listing, outbox);
+	listing_fini(&page.listing);
 }
 
 static void handle_udp_check(struct node *n, const struct event *event,
@@ -288,7 +293,7 @@ static void handle_events(struct node *n, const struct event *event,
 		router_respond_error(event, EXIT_USAGE, "the request could not be read", outbox);
 		return;
 	}
-	event_history_listing(&n->history, args.after, &listing);
+	event_history_listing(&n->history, &n->info, args.after, &listing);
 	respond_with_listing(event, &listing, outbox);
 	listing_fini(&listing);
 }

@@ -11,15 +11,15 @@
 		COLUMN_AGE, WIDE("REASON"), WIDE("SUBMITTED"), WIDE("PRIORITY"), WIDE("UID"),      \
 		WIDE(COLUMN_UNKNOWN), WIDE(COLUMN_STEP)
 
-const char *const job_list_columns[] = {JOB_LIST_COLUMNS, WIDE(COLUMN_ARRAY), NULL};
-const char *const job_list_array_columns[] = {JOB_LIST_COLUMNS, COLUMN_ARRAY, NULL};
+const char *const job_list_columns[] = {JOB_LIST_COLUMNS, WIDE(COLUMN_ARRAY), WIDE("OWNER"), NULL};
+const char *const job_list_array_columns[] = {JOB_LIST_COLUMNS, COLUMN_ARRAY, WIDE("OWNER"), NULL};
 
 const char *const job_detail_columns[] = {
 	COLUMN_ID,   COLUMN_NAME, COLUMN_STATE, COLUMN_UNKNOWN, COLUMN_WORKER, COLUMN_ATTEMPT,
 	COLUMN_CODE, "SIGNAL",    "REASON",     "COMMAND",      "PRIORITY",    "ON LOST",
 	"UID",       "USER",      "TIMEOUT",    "SUBMITTED",    "ASSIGNED",    "BEGAN",
 	"ENDED",     "OUT BYTES", "ERR BYTES",  "LIMITS",       COLUMN_ARRAY,  "FAILED ELEMENTS",
-	NULL};
+	"OWNER",     NULL};
 
 const char *const job_step_columns[] = {COLUMN_STEP,   COLUMN_NAME,       COLUMN_STATE,
 					COLUMN_WORKER, COLUMN_ATTEMPT,    COLUMN_CODE,

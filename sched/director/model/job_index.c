@@ -41,6 +41,7 @@ void job_index_fini(struct job_index *index)
 		free(slab);
 	}
 	free(index->table);
+	job_order_fini(&index->order);
 	timer_heap_fini(&index->timers);
 	dependency_index_fini(&index->dependencies);
 	array_index_fini(&index->arrays);
@@ -469,7 +470,10 @@ struct job_entry *job_index_update(struct job_index *index, const struct job *jo
 {
 	struct job_entry *entry = job_index_find(index, job->id);
 	bool same_list = entry && !changes_list(index, entry, job);
+	bool same_order = entry && entry->submitted_us == job->submitted_us;
 
+	if (entry && !same_order)
+		job_order_remove(&index->order, entry);
 	if (!entry)
 		entry = create_entry(index, job->id);
 	else if (!same_list)
@@ -483,6 +487,8 @@ struct job_entry *job_index_update(struct job_index *index, const struct job *jo
 	}
 	copy_from_record(index, entry, job);
 	update_step_entries(index, entry, job);
+	if (!same_order)
+		job_order_add(&index->order, entry);
 	if (!same_list)
 		list_add(index, entry);
 	reindex_with_steps(index, entry);
@@ -541,6 +547,7 @@ void job_index_remove(struct job_index *index, struct job_entry *entry)
 		free_entry(index, obsolete);
 	}
 	list_remove(index, entry);
+	job_order_remove(&index->order, entry);
 	remove_from_table(index, entry->id);
 	if (entry->array_slot)
 		unlink_from_array(index, entry);
@@ -653,6 +660,7 @@ void job_index_load(struct job_index *index, const struct kv *map, uint32_t *unr
 		reindex_with_steps(index, sorted[i]);
 		reindex_parent_array(index, sorted[i]);
 	}
+	job_order_load(&index->order, sorted, (uint32_t)n);
 	free(sorted);
 }
 

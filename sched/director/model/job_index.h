@@ -19,6 +19,7 @@
 #include "sched/director/model/array_index.h"
 #include "sched/director/model/dependency_index.h"
 #include "sched/director/model/fair_queue.h"
+#include "sched/director/model/job_order.h"
 #include "sched/director/model/tailq.h"
 #include "sched/director/model/timer_heap.h"
 #include "sched/director/model/worker_table.h"
@@ -77,7 +78,8 @@ struct job_index {
 	/* In order of submission, except that a retried job goes to the end. Array elements are in
 	 * neither this list nor the next. */
 	struct job_list active;
-	struct job_list ended; /* in order of ending */
+	struct job_list ended;  /* in order of ending */
+	struct job_order order; /* every job, including array elements */
 	struct array_index arrays;
 	struct worker_table *workers;
 };

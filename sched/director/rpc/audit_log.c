@@ -1,24 +1,71 @@
 /* Request handler for the audit log. */
 #include "sched/director/rpc/audit_log.h"
 
+#include <stdlib.h>
+
+#include "core/base/grow.h"
+#include "core/base/text.h"
 #include "sched/api/audit.h"
+#include "sched/api/columns.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/model/audit.h"
+#include "sched/director/rpc/cells.h"
+#include "sched/director/rpc/paging.h"
+
+struct stamped_record {
+	uint64_t stamp_us;
+	struct bytes value;
+};
+
+static void offer_record(struct listing_page *page, const struct stamped_record *stamped)
+{
+	const uint64_t key = htobe64(~stamped->stamp_us); /* newest first */
+	struct listing_builder *listing = &page->listing;
+	struct audit_record record;
+
+	if (!listing_query_matches_time(&page->query, stamped->stamp_us) ||
+	    audit_record_decode(stamped->value, &record) != OK ||
+	    !listing_query_matches_user(&page->query, record.owner, record.uid) ||
+	    !listing_page_offer(page, bytes_of(&key, sizeof(key))))
+		return;
+	listing_text(listing, text_time(stamped->stamp_us).s);
+	listing_u64(listing, record.uid);
+	listing_text(listing, id_text(record.node).s);
+	listing_text(listing, record.action);
+	listing_text(listing, record.text);
+}
+
+/* The map iterates only forwards. A full scan is cheap because eviction bounds the log. */
+static void add_rows(const struct kv *map, struct listing_page *page)
+{
+	struct bytes key = state_key_prefix(STATE_AUDIT), value, name;
+	struct stamped_record *records = NULL;
+	uint32_t count = 0, capacity = 0;
+
+	while (kv_next(map, key, &key, &value) == OK && state_key_kind(key, &name) == STATE_AUDIT) {
+		GROW(records, capacity, count + 1, AUDIT_MAX);
+		records[count++] = (struct stamped_record){audit_stamp(name), value};
+	}
+	while (count > 0 && !listing_page_has_ended(page))
+		offer_record(page, &records[--count]);
+	free(records);
+}
 
 void rpc_handle_audit(struct director *d, const struct rpc_request *request,
 		      const struct reply_target *reply, struct outbox *outbox)
 {
-	struct listing_builder listing;
+	struct listing_page page;
 	struct audit_request args;
 
 	if (audit_request_decode(request->arguments, &args) != OK) {
 		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
 		return;
 	}
-	listing_init(&listing, audit_columns, FRAME_MAX / 2);
-	audit_write_listing(d->map, args.limit, &listing);
-	if (!reply_try_listing(d, reply, &listing, outbox))
-		reply_refuse(d, reply, EXIT_ERROR, "the listing is too large; request fewer rows",
-			     outbox);
+	if (!rpc_page_begin(d, &page, request, audit_columns, reply, outbox))
+		return;
+	if (args.limit && args.limit < page.row_limit)
+		page.row_limit = args.limit;
+	add_rows(d->map, &page);
+	reply_listing(d, reply, &page.listing, outbox);
 }

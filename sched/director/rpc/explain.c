@@ -15,6 +15,12 @@
 #include "sched/director/control/txn.h"
 #include "sched/director/control/wait_reason.h"
 #include "sched/director/rpc/cells.h"
+#include "sched/director/rpc/paging.h"
+
+/* Room to name one parallel step with its worker, and to count the rest. */
+#define STEP_TEXT_MAX (STEP_LABEL_MAX + NAME_MAX_LEN + 64u)
+/* Every row repeats the summary, and a full page must fit in a frame. */
+#define SUMMARY_TEXT_MAX 512u
 
 static bool may_start(const struct director *d, const struct placement_requirements *requirements)
 {
@@ -46,37 +52,54 @@ static void add_candidate_cells(struct director *d, struct listing_builder *list
 	/* A worker that stopped with jobs running is expected back until its lease is over. */
 	listing_bool(listing, worker_entry_has_left(worker) &&
 				      (worker->used_slots == 0 || worker->absence.since_us != 0));
+	rpc_cell_slot_counts(listing, worker);
+	listing_u64(listing, worker_entry_load(worker) / 10);
 }
 
 void rpc_explain_candidates(struct director *d, const struct placement_requirements *requirements,
 			    const char *summary, const struct reply_target *reply,
 			    struct outbox *outbox)
 {
+	rpc_list_candidates(d, &(struct rpc_request){.method = RPC_GROUP}, requirements, summary,
+			    reply, outbox);
+}
+
+void rpc_list_candidates(struct director *d, const struct rpc_request *request,
+			 const struct placement_requirements *requirements, const char *summary,
+			 const struct reply_target *reply, struct outbox *outbox)
+{
 	const struct worker_entry *next =
 		may_start(d, requirements) ? placement_select(&d->workers, requirements) : NULL;
-	uint32_t left = JOB_LISTING_ROWS_MAX;
-	struct listing_builder listing;
+	struct listing_page page;
 
-	listing_init(&listing, placement_columns, FRAME_MAX / 2);
+	if (!rpc_page_begin(d, &page, request, placement_columns, reply, outbox))
+		return;
+	/* The first page of a plan has no query, but needs a cursor. */
+	page.listing.paged = true;
+	if (!page.has_query)
+		page.row_limit = JOB_LISTING_ROWS_MAX;
+	listing_add_data_columns(&page.listing, placement_data_columns);
 	/* Two passes over the table: the workers that fit, then the rest. */
-	for (uint32_t i = 0; i < 2 * d->workers.count && left > 0; i++) {
+	for (uint32_t i = 0; i < 2 * d->workers.count && !listing_page_has_ended(&page); i++) {
 		const struct worker_entry *worker = d->workers.entries[i % d->workers.count];
 		enum placement_reject rejection =
 			placement_check(&d->workers, worker, requirements);
 		bool fits = rejection == PLACEMENT_OK || rejection == PLACEMENT_WORKER_UNAVAILABLE;
+		uint8_t key[1 + sizeof(worker->id)] = {!fits};
 
-		if (!worker_entry_is_listed(worker) || fits != (i < d->workers.count))
+		memcpy(key + 1, &worker->id, sizeof(worker->id));
+		if (!worker_entry_is_listed(worker) || fits != (i < d->workers.count) ||
+		    !listing_page_offer(&page, bytes_of(key, sizeof(key))))
 			continue;
-		left--;
-		listing_text(&listing, summary);
-		add_candidate_cells(d, &listing, requirements, worker, worker == next, fits);
+		listing_text(&page.listing, summary);
+		add_candidate_cells(d, &page.listing, requirements, worker, worker == next, fits);
 	}
-	if (left == JOB_LISTING_ROWS_MAX) {
-		listing_text(&listing, summary);
-		for (size_t i = 1; placement_columns[i]; i++)
-			listing_nil(&listing);
+	if (page.listing.row_count == 0 && !page.query.cursor[0]) {
+		listing_text(&page.listing, summary);
+		for (uint32_t i = 1; i < page.listing.column_count; i++)
+			listing_nil(&page.listing);
 	}
-	reply_listing(d, reply, &listing, outbox);
+	reply_listing(d, reply, &page.listing, outbox);
 }
 
 void rpc_handle_plan(struct director *d, const struct rpc_request *request,
@@ -91,7 +114,9 @@ void rpc_handle_plan(struct director *d, const struct rpc_request *request,
 	struct placement_requirements requirements;
 	struct job job;
 
-	if (submit_request_decode(request->arguments, &submit) != OK) {
+	buffer_clear(&d->scratch.record);
+	if (listing_query_strip(request->arguments, &d->scratch.record) != OK ||
+	    submit_request_decode(buffer_bytes(&d->scratch.record), &submit) != OK) {
 		reply_refuse(d, reply, EXIT_USAGE,
 			     "cannot decode the job: it is malformed or larger than 64 KiB",
 			     outbox);
@@ -116,7 +141,7 @@ void rpc_handle_plan(struct director *d, const struct rpc_request *request,
 	else
 		snprintf(summary, sizeof(summary), "it would wait: %s",
 			 wait_reason_queued(d, &entry, reason));
-	rpc_explain_candidates(d, &requirements, summary, reply, outbox);
+	rpc_list_candidates(d, request, &requirements, summary, reply, outbox);
 	fair_queue_unref_flow(&d->jobs.fair_queue, entry.flow);
 }
 
@@ -128,7 +153,8 @@ static void describe_parallel_steps(const struct job_entry *entry, const struct 
 	size_t len = 0;
 
 	out[0] = '\0';
-	for (entry = entry->next_step; entry && len < size; entry = entry->next_step) {
+	for (entry = entry->next_step; entry && len + STEP_TEXT_MAX < size;
+	     entry = entry->next_step) {
 		const char *comma = len ? ", " : "";
 
 		job_step_label(job, entry->step, step);
@@ -141,6 +167,11 @@ static void describe_parallel_steps(const struct job_entry *entry, const struct 
 			len += (size_t)snprintf(out + len, size - len, "%s%s is %s", comma, step,
 						job_state_name(entry->state));
 	}
+	uint32_t more = 0;
+	for (; entry; entry = entry->next_step)
+		more += !job_state_is_ended(entry->state);
+	if (more > 0)
+		snprintf(out + len, size - len, " and %u more: see `witan job steps`", more);
 }
 
 static void describe_job(const struct director *d, const struct job_entry *entry,
@@ -181,7 +212,7 @@ static void describe_job(const struct director *d, const struct job_entry *entry
 void rpc_handle_job_explain(struct director *d, const struct rpc_request *request,
 			    const struct reply_target *reply, struct outbox *outbox)
 {
-	char prefix[JOB_REF_LEN + 1], summary[REASON_TEXT_MAX + NAME_MAX_LEN + 128];
+	char prefix[JOB_REF_LEN + 1], summary[SUMMARY_TEXT_MAX];
 	const struct job_entry *waiting;
 	struct job_entry *entry;
 	struct listing_builder listing;
@@ -196,17 +227,18 @@ void rpc_handle_job_explain(struct director *d, const struct rpc_request *reques
 	if (!entry)
 		return;
 	if (txn_read_job(d, entry, &job) != OK) {
-		reply_refuse(d, reply, EXIT_ERROR, ERROR_JOB_GONE, outbox);
+		reply_not_found(d, reply, ERROR_JOB_GONE, outbox);
 		return;
 	}
 	describe_job(d, entry, &job, summary, sizeof(summary));
 	waiting = job_entry_queued_step(entry);
 	if (waiting->state == JOB_QUEUED && waiting->flow && !waiting->pinned) {
 		requirements = assign_requirements(waiting, &job.spec);
-		rpc_explain_candidates(d, &requirements, summary, reply, outbox);
+		rpc_list_candidates(d, request, &requirements, summary, reply, outbox);
 		return;
 	}
 	listing_init(&listing, explanation_columns, FRAME_MAX / 2);
+	listing.paged = true;
 	listing_text(&listing, summary);
 	reply_listing(d, reply, &listing, outbox);
 }

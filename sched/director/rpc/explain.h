@@ -13,6 +13,9 @@ struct director;
 
 /* Respond with one row per worker, starting with those that could run the job now or later.
  * Every row repeats `summary`; without workers there is one row with only that. */
+void rpc_list_candidates(struct director *d, const struct rpc_request *request,
+			 const struct placement_requirements *requirements, const char *summary,
+			 const struct reply_target *reply, struct outbox *outbox);
 void rpc_explain_candidates(struct director *d, const struct placement_requirements *requirements,
 			    const char *summary, const struct reply_target *reply,
 			    struct outbox *outbox);

@@ -1,6 +1,4 @@
-/* Request handlers that list, show and wait for jobs.
- *
- * Rows are built cell by cell, in the column order of sched/api/columns.h. */
+/* Request handlers that list, show and wait for jobs. */
 #ifndef SCHED_DIRECTOR_RPC_JOB_QUERIES_H
 #define SCHED_DIRECTOR_RPC_JOB_QUERIES_H
 
@@ -10,9 +8,7 @@
 
 struct director;
 
-/* RPC_JOBS: active jobs, then ended ones if requested, newest first. If they exceed
- * JOB_LISTING_ROWS_MAX, running jobs come first and a quarter of the rows is reserved for ended
- * jobs. */
+/* RPC_JOBS: see job_listing.h. */
 void rpc_handle_job_list(struct director *d, const struct rpc_request *request,
 			 const struct reply_target *reply, struct outbox *outbox);
 

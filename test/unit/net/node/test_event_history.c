@@ -44,15 +44,15 @@ static void reads(uint64_t after, const char *wanted)
 	struct listing_builder s;
 	struct buffer packed;
 	struct listing_cursor r;
-	struct listing_cell cell[7];
+	struct listing_cell cell[8];
 	char said[512] = "";
 
 	buffer_init(&packed, FRAME_MAX);
-	event_history_listing(&c, after, &s);
+	event_history_listing(&c, &(struct node_info){0}, after, &s);
 	assert_int_equal(listing_encode(&s, &packed), OK);
 	assert_int_equal(listing_cursor_init(buffer_bytes(&packed), &r), OK);
 	for (uint32_t row = 0; row < r.row_count; row++) {
-		for (int i = 0; i < 7; i++)
+		for (int i = 0; i < 8; i++)
 			assert_int_equal(listing_cursor_next(&r, &cell[i]), OK);
 		assert_int_equal(cell[0].number, c.last_number - r.row_count + row + 1);
 		snprintf(said + strlen(said), sizeof(said) - strlen(said), "%.*s %.*s, ",
@@ -108,7 +108,7 @@ static void only_the_newest_are_kept(void **state)
 	told(2, 1, MEMBER_ALIVE);
 	reads(3 * EVENT_HISTORY_MAX - 1, "state , joined h2, ");
 	struct listing_builder s;
-	event_history_listing(&c, 0, &s);
+	event_history_listing(&c, &(struct node_info){0}, 0, &s);
 	assert_int_equal(s.row_count, EVENT_HISTORY_MAX);
 	listing_fini(&s);
 }

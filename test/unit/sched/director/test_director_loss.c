@@ -643,7 +643,7 @@ static struct listing_cell cell_at(const struct heard_answer *a, uint32_t row, c
 
 	assert_int_equal(listing_cursor_init(bytes_of(a->body, a->len), &r), OK);
 	for (uint32_t i = 0; i < r.column_count; i++)
-		if (bytes_equal(unpack_text(&r.names, 64), bytes_str(column)))
+		if (bytes_equal(listing_column_name(&r, i), bytes_str(column)))
 			at = i;
 	assert_true(at != UINT32_MAX);
 	assert_true(row < r.row_count);

@@ -1,6 +1,8 @@
 #include "test/unit/sched/director_talk.h"
 
 #include "core/base/pack.h"
+#include "core/proto/listing.h"
+#include "sched/api/audit.h"
 #include "sched/director/model/audit.h"
 #include "sched/director/model/role_codec.h"
 
@@ -327,7 +329,8 @@ static void switched_over_both_say_so_and_it_stands_in_the_audit(void **state)
 {
 	struct world *w = world_of_two();
 	struct held_record held;
-	struct listing_builder s;
+	struct listing_cursor audit;
+	struct buffer arguments;
 	uint64_t request;
 
 	(void)state;
@@ -339,10 +342,11 @@ static void switched_over_both_say_so_and_it_stands_in_the_audit(void **state)
 	assert_false(is_held(w, &held));
 	submit(w, (struct wanted){.key = "after"});
 	assert_int_equal(w->orders, 1);
-	listing_init(&s, audit_columns, FRAME_MAX);
-	audit_write_listing(w->kv, 0, &s);
-	assert_int_equal(s.row_count, 1);
-	listing_fini(&s);
+	buffer_init(&arguments, 16);
+	enum err err = audit_request_encode(&(struct audit_request){0}, &arguments);
+	const struct answer *answer = answer_of(w, ask(w, RPC_AUDIT, 0, err, &arguments));
+	assert_int_equal(listing_cursor_init(bytes_of(answer->body, answer->len), &audit), OK);
+	assert_int_equal(audit.row_count, 1);
 	world_close(w);
 }
 

@@ -1,0 +1,90 @@
+/* A sorted array of job entries with lazy deletion. */
+#include "sched/director/model/job_order.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "core/base/grow.h"
+#include "core/base/must.h"
+#include "sched/director/model/job_index.h"
+
+#define CAPACITY_MIN 64u
+
+void job_order_fini(struct job_order *order)
+{
+	free(order->slots);
+	*order = (struct job_order){0};
+}
+
+uint32_t job_order_rank(const struct job_order *order, uint64_t submitted_us, struct id id)
+{
+	const struct job_order_slot *slots = order->slots;
+	uint32_t low = 0, high = order->count;
+
+	if (high == 0 || slots[high - 1].submitted_us < submitted_us)
+		return high;
+	while (low < high) {
+		uint32_t middle = low + (high - low) / 2;
+
+		if (slots[middle].submitted_us < submitted_us)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	/* Only different directors can issue the same stamp, so this run is short. */
+	while (low < order->count && slots[low].submitted_us == submitted_us &&
+	       (!slots[low].entry || id_cmp(slots[low].entry->id, id) < 0))
+		low++;
+	return low;
+}
+
+void job_order_add(struct job_order *order, const struct job_entry *entry)
+{
+	const uint32_t rank = job_order_rank(order, entry->submitted_us, entry->id);
+
+	GROW(order->slots, order->capacity, order->count + 1, CAPACITY_MIN);
+	memmove(&order->slots[rank + 1], &order->slots[rank],
+		(order->count - rank) * sizeof(*order->slots));
+	order->slots[rank] = (struct job_order_slot){entry->submitted_us, entry};
+	order->count++;
+}
+
+static void compact(struct job_order *order)
+{
+	uint32_t kept = 0;
+
+	for (uint32_t i = 0; i < order->count; i++)
+		if (order->slots[i].entry)
+			order->slots[kept++] = order->slots[i];
+	order->count = kept;
+	order->holes = 0;
+}
+
+void job_order_remove(struct job_order *order, const struct job_entry *entry)
+{
+	const uint32_t rank = job_order_rank(order, entry->submitted_us, entry->id);
+
+	must(rank < order->count && order->slots[rank].entry == entry);
+	order->slots[rank].entry = NULL;
+	if (++order->holes > order->count / 2)
+		compact(order);
+}
+
+static int compare_slots(const void *a, const void *b)
+{
+	const struct job_order_slot *x = a, *y = b;
+
+	if (x->submitted_us != y->submitted_us)
+		return x->submitted_us < y->submitted_us ? -1 : 1;
+	return id_cmp(x->entry->id, y->entry->id);
+}
+
+void job_order_load(struct job_order *order, struct job_entry *const *entries, uint32_t count)
+{
+	must(order->count == 0);
+	GROW(order->slots, order->capacity, count + 1, CAPACITY_MIN);
+	for (uint32_t i = 0; i < count; i++)
+		order->slots[i] = (struct job_order_slot){entries[i]->submitted_us, entries[i]};
+	order->count = count;
+	qsort(order->slots, count, sizeof(*order->slots), compare_slots);
+}

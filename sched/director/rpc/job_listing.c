@@ -1,0 +1,227 @@
+/* Selects the jobs that RPC_JOBS lists. */
+#include "sched/director/rpc/job_listing.h"
+
+#include <string.h>
+
+#include "core/base/must.h"
+#include "sched/api/columns.h"
+#include "sched/director/control/context.h"
+#include "sched/director/control/txn.h"
+#include "sched/director/rpc/job_rows.h"
+
+/* The work for one page, in index entries examined. It takes a few milliseconds, and covers a full
+ * history. Reading a record costs more, and more again if it is large. */
+#define PAGE_BUDGET    65536u
+#define RECORD_COST    32u
+#define BYTES_PER_COST 64u
+
+/* --- Pages --- */
+
+/* Every bit is inverted, so that the newest job has the lowest key. */
+struct job_key {
+	uint64_t submitted_us; /* big-endian */
+	struct id id;
+};
+
+struct scan {
+	struct director *d;
+	struct listing_page *page;
+	const struct job_entry *array;
+	uint32_t states;
+	size_t cost;
+};
+
+static struct job_key invert(struct job_key key)
+{
+	key.submitted_us = ~key.submitted_us;
+	for (size_t i = 0; i < sizeof(key.id.b); i++)
+		key.id.b[i] ^= 0xff;
+	return key;
+}
+
+static uint32_t default_states(const struct job_list_request *args)
+{
+	uint32_t states = 0;
+
+	if (args->failed_only)
+		return 1u << JOB_FAILED | 1u << JOB_ABORTED;
+	for (enum job_state state = 0; state < JOB_STATE_COUNT; state++)
+		if (args->all || !job_state_is_ended(state))
+			states |= 1u << state;
+	return states;
+}
+
+/* Returns false if the index alone shows that the job does not match. */
+static bool may_match(const struct scan *scan, const struct job_entry *entry)
+{
+	const struct job_index *index = &scan->d->jobs;
+	const struct array_state *parent = job_index_parent_array(index, entry);
+
+	if (entry->pending_submit)
+		return false;
+	if (scan->array ? !parent || parent->entry != scan->array
+			: parent && !scan->page->query.worker[0])
+		return false;
+	/* In these cases the entry's state may differ from the one that users see. */
+	if (entry->pending_token || entry->preassigned || job_index_as_array(index, entry))
+		return true;
+	return scan->states & 1u << entry->state;
+}
+
+static bool is_wanted_worker(const struct scan *scan, struct id id)
+{
+	char name[NAME_MAX_LEN + 1];
+
+	if (id_is_none(id))
+		return false;
+	const struct worker_entry *worker = worker_table_find(&scan->d->workers, id);
+	return listing_query_matches_worker(&scan->page->query, id,
+					    worker ? worker_entry_name(worker, name) : "");
+}
+
+static bool matches_worker(const struct scan *scan, const struct job_entry *entry,
+			   const struct job *job)
+{
+	for (const struct job_entry *step = entry->next_step; step; step = step->next_step)
+		if (step->worker && is_wanted_worker(scan, step->worker_id))
+			return true;
+	return is_wanted_worker(scan, job->worker);
+}
+
+static bool matches_search(const struct job *job, const char *search)
+{
+	struct buffer name;
+
+	job_rows_name(job, &name);
+	enum err err = buffer_append(&name, BYTES("\0"));
+	must(err == OK);
+	bool found = strcasestr((const char *)name.data, search) ||
+		     strcasestr(id_text(job->id).s, search);
+	buffer_fini(&name);
+	return found;
+}
+
+/* Returns true, with the record in `job`, if it passes the filters. */
+static bool read_if_matching(struct scan *scan, const struct job_entry *entry, struct job *job)
+{
+	const struct listing_query *query = &scan->page->query;
+
+	if (!may_match(scan, entry) || txn_read_job(scan->d, entry, job) != OK)
+		return false;
+	scan->cost +=
+		RECORD_COST +
+		(job->spec.command.len + job->spec.steps.len + job->spec.env.len) / BYTES_PER_COST;
+	return (scan->states & 1u << job_rows_state(scan->d, entry, job)) &&
+	       (!query->name[0] || strcmp(query->name, job->spec.name) == 0) &&
+	       listing_query_matches_user(query, job->owner, job->uid) &&
+	       (!query->worker[0] || matches_worker(scan, entry, job)) &&
+	       (!query->search[0] || matches_search(job, query->search));
+}
+
+static void examine(struct scan *scan, const struct job_entry *entry)
+{
+	const struct job_key key =
+		invert((struct job_key){htobe64(entry->submitted_us), entry->id});
+	struct job job;
+
+	if (scan->cost++ >= PAGE_BUDGET)
+		listing_page_end(scan->page);
+	else if (!read_if_matching(scan, entry, &job))
+		listing_page_skip(scan->page, bytes_of(&key, sizeof(key)));
+	else if (listing_page_offer(scan->page, bytes_of(&key, sizeof(key))))
+		job_rows_add_summary(scan->d, &scan->page->listing, entry, &job);
+}
+
+bool job_listing_fill_page(struct director *d, struct listing_page *page,
+			   const struct job_list_request *args, const struct job_entry *array)
+{
+	const struct listing_query *query = &page->query;
+	const struct job_order *order = &d->jobs.order;
+	const struct bytes cursor = listing_page_key(page);
+	struct scan scan = {.d = d,
+			    .page = page,
+			    .array = array,
+			    .states = query->states ? query->states : default_states(args)};
+	struct job_key after = {0};
+
+	if (cursor.len != 0 && cursor.len != sizeof(after))
+		return false;
+	memcpy(&after, cursor.data, cursor.len);
+	after = invert(after);
+	if (query->until_us && query->until_us <= be64toh(after.submitted_us))
+		after = (struct job_key){htobe64(query->until_us), id_none};
+	listing_add_data_columns(&page->listing, job_list_data_columns);
+	const uint32_t oldest = job_order_rank(order, query->since_us, id_none);
+	for (uint32_t i = job_order_rank(order, be64toh(after.submitted_us), after.id);
+	     i > oldest && !listing_page_has_ended(page); i--)
+		if (order->slots[i - 1].entry)
+			examine(&scan, order->slots[i - 1].entry);
+	return true;
+}
+
+/* --- The overview --- */
+
+/* Adds nothing for array elements and uncommitted submissions. */
+static void add_job_row(struct director *d, struct listing_builder *listing,
+			const struct job_entry *entry)
+{
+	struct job job;
+
+	if (entry->pending_submit || job_index_parent_array(&d->jobs, entry) ||
+	    txn_read_job(d, entry, &job) != OK)
+		return;
+	job_rows_add_summary(d, listing, entry, &job);
+}
+
+/* Find running jobs through their workers, because the active list may hold a million queued
+ * ones. Returns how many of the `left` rows remain. */
+static uint32_t add_running_rows(struct director *d, struct listing_builder *listing, uint32_t left)
+{
+	for (uint32_t i = 0; i < d->workers.count; i++)
+		for (const struct job_entry *entry = worker_jobs_first(d->workers.entries[i]);
+		     entry && left > 0; entry = worker_jobs_next(entry), left--)
+			add_job_row(d, listing, entry);
+	return left;
+}
+
+static void add_failed_rows(struct director *d, struct listing_builder *listing, uint32_t left)
+{
+	for (const struct job_entry *entry = job_list_last(&d->jobs.ended); entry && left > 0;
+	     entry = job_list_prev(entry)) {
+		if (entry->state != JOB_FAILED && entry->state != JOB_ABORTED)
+			continue;
+		add_job_row(d, listing, entry);
+		left--;
+	}
+}
+
+void job_listing_fill_overview(struct director *d, struct listing_builder *listing,
+			       const struct job_list_request *args)
+{
+	uint32_t left = args->limit && args->limit < JOB_LISTING_ROWS_MAX ? args->limit
+									  : JOB_LISTING_ROWS_MAX;
+	uint32_t ended = 0;
+	bool truncated;
+
+	if (args->failed_only) {
+		add_failed_rows(d, listing, left);
+		return;
+	}
+	if (args->all && left == JOB_LISTING_ROWS_MAX)
+		ended = d->jobs.ended.count < left / 4 ? d->jobs.ended.count : left / 4;
+	truncated = left == JOB_LISTING_ROWS_MAX && d->jobs.active.count > left - ended;
+	left -= ended;
+	if (truncated)
+		left = add_running_rows(d, listing, left);
+	for (const struct job_entry *entry = job_list_last(&d->jobs.active); entry && left > 0;
+	     entry = job_list_prev(entry)) {
+		if (truncated && entry->worker)
+			continue;
+		add_job_row(d, listing, entry);
+		left--;
+	}
+	left += ended;
+	for (const struct job_entry *entry = args->all ? job_list_last(&d->jobs.ended) : NULL;
+	     entry && left > 0; entry = job_list_prev(entry), left--)
+		add_job_row(d, listing, entry);
+}

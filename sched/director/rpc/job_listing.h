@@ -1,0 +1,23 @@
+/* Selects the jobs that RPC_JOBS lists. */
+#ifndef SCHED_DIRECTOR_RPC_JOB_LISTING_H
+#define SCHED_DIRECTOR_RPC_JOB_LISTING_H
+
+#include "core/proto/listing_page.h"
+#include "sched/api/jobs.h"
+#include "sched/director/model/job_index.h"
+
+struct director;
+
+/* A page of the jobs that match its query, newest submission first. Array elements are listed if
+ * `array` is their array's entry, or if the query names a worker. The work is bounded, so with a
+ * selective filter the page may end early, even without rows. Returns false for a bad cursor. */
+bool job_listing_fill_page(struct director *d, struct listing_page *page,
+			   const struct job_list_request *args, const struct job_entry *array);
+
+/* The response to a request without a query, from `witan top` or an older client: active jobs, then
+ * ended ones if requested, newest first. If they exceed JOB_LISTING_ROWS_MAX, running jobs come
+ * first and a quarter of the rows is reserved for ended jobs. */
+void job_listing_fill_overview(struct director *d, struct listing_builder *listing,
+			       const struct job_list_request *args);
+
+#endif
