@@ -42,6 +42,8 @@ extern const struct command submit_command;
 extern const struct command top_command;
 extern const struct command version_command;
 extern const struct command whoami_command;
+extern const struct command token_command;
+extern const struct command user_command;
 extern const struct command why_command;
 extern const struct command worker_command;
 extern const struct command workers_command;
