@@ -10,7 +10,6 @@
 #include "sched/store/embedded/clone_detection.h"
 #include "sched/store/embedded/commits.h"
 #include "sched/store/embedded/compaction.h"
-#include "sched/store/embedded/encryption.h"
 #include "sched/store/embedded/generation_sync.h"
 #include "sched/store/embedded/hello.h"
 #include "sched/store/embedded/join.h"
@@ -23,6 +22,7 @@
 #include "sched/store/embedded/standby.h"
 #include "sched/store/embedded/status.h"
 #include "sched/store/embedded/wal_readback.h"
+#include "sched/store/encryption.h"
 #include "sched/store/raft/known_nodes.h"
 #include "sched/store/raft/raft.h"
 

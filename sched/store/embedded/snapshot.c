@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "core/base/must.h"
-#include "sched/store/embedded/encryption.h"
+#include "sched/store/encryption.h"
 #include "sched/store/raft/crc.h"
 
 enum {

@@ -7,8 +7,8 @@
 
 #include <cmocka.h>
 
-#include "sched/store/embedded/encryption.h"
 #include "sched/store/embedded/snapshot.h"
+#include "sched/store/encryption.h"
 
 static const uint8_t key[32] = {1, 2, 3};
 

@@ -1,5 +1,5 @@
 /* Authenticated encryption of batches and snapshot chunks, using libsodium. */
-#include "sched/store/embedded/encryption.h"
+#include "sched/store/encryption.h"
 
 #include <string.h>
 

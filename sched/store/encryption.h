@@ -3,8 +3,8 @@
  *
  * Format: nonce 24 | XChaCha20-Poly1305. The nonce is a keyed hash of position and plaintext. It
  * needs no counter or randomness, and different plaintexts never share one. */
-#ifndef SCHED_STORE_EMBEDDED_ENCRYPTION_H
-#define SCHED_STORE_EMBEDDED_ENCRYPTION_H
+#ifndef SCHED_STORE_ENCRYPTION_H
+#define SCHED_STORE_ENCRYPTION_H
 
 #include "core/base/bytes.h"
 #include "core/base/id.h"
