@@ -5,12 +5,17 @@
 #include "net/transport/link.h"
 #include "sched/proto/worker_protocol.h"
 #include "sched/store/embedded/embedded.h"
+#include "sched/store/external/external.h"
 #include "sched/worker/worker.h"
 
 void generation_check_fill_hello(const struct node *n, struct hello *out)
 {
-	struct embedded_identity identity = embedded_identity(n->embedded);
+	struct embedded_identity identity = {0};
 
+	if (n->embedded)
+		identity = embedded_identity(n->embedded);
+	if (n->worker && id_is_none(identity.store)) /* for external_observe_term() */
+		identity.epoch = worker_epoch(n->worker);
 	out->store = identity.store;
 	out->epoch = identity.epoch;
 	out->epoch.generation = identity.generation_tag;
@@ -18,7 +23,12 @@ void generation_check_fill_hello(const struct node *n, struct hello *out)
 
 struct id generation_check_local_id(const struct node *n)
 {
-	return embedded_generation_id(n->embedded);
+	struct store_description store;
+
+	if (n->embedded)
+		return embedded_generation_id(n->embedded);
+	store_describe(n->store, n->now_us, &store);
+	return store.id;
 }
 
 /* The store and generation from the peer's hello. Returns false if the link has no hello. */
@@ -28,6 +38,7 @@ static bool peer_store_identity(const struct node *n, uint64_t link, struct embe
 
 	if (hello)
 		*out = (struct embedded_identity){.store = hello->store,
+						  .epoch.term = hello->epoch.term,
 						  .generation_tag = hello->epoch.generation};
 	return hello != NULL;
 }
@@ -38,6 +49,11 @@ void generation_check_link(struct node *n, const struct event *event)
 
 	if (!event->link.up || !peer_store_identity(n, event->link.peer.link, &peer_store))
 		return;
+	if (n->external) {
+		if (id_is_none(peer_store.store))
+			external_observe_term(n->external, peer_store.epoch.term);
+		return;
+	}
 	embedded_sync_generation(n->embedded, &event->link.peer, &peer_store, n->effects);
 	node_dispatch_effects(n, COMPONENT_STORE);
 }
@@ -46,7 +62,7 @@ bool generation_check_is_diverged(const struct node *n, const struct event *even
 {
 	struct embedded_identity peer_store;
 
-	return peer_store_identity(n, event->frame.peer.link, &peer_store) &&
+	return n->embedded && peer_store_identity(n, event->frame.peer.link, &peer_store) &&
 	       embedded_is_diverged(n->embedded, &peer_store);
 }
 
@@ -64,6 +80,8 @@ bool generation_check_director_frame(struct node *n, const struct event *event)
 		fence = attached.fence;
 	else
 		return false;
+	if (!n->embedded)
+		return true;
 	embedded_observe_director(n->embedded, &event->frame.peer, fence.store,
 				  fence.epoch.generation, n->effects);
 	node_dispatch_effects(n, COMPONENT_STORE);

@@ -3,7 +3,7 @@
  * Disaster recovery starts a new generation of the embedded store, while nodes of another may still
  * be running. Nodes therefore compare generations in every handshake, and directors and workers of
  * diverged generations ignore each other. Apart from opening the store, this is the node's only
- * dependency on the embedded back end. */
+ * dependency on the embedded back end. An external store takes only the term from a handshake. */
 #ifndef NET_NODE_GENERATION_CHECK_H
 #define NET_NODE_GENERATION_CHECK_H
 

@@ -7,6 +7,7 @@
 #include "gossip/swim.h"
 #include "net/node/internal.h"
 #include "net/node/routing.h"
+#include "sched/store/external/external.h"
 #include "sched/worker/worker.h"
 
 /* Keeps the assessment out of most turns of a busy node. */
@@ -16,6 +17,7 @@ static enum health_condition assess_as_scheduler(const struct node *n, struct st
 {
 	const struct health_facts facts = {
 		.state = n->lifecycle.role.state,
+		.external = n->external != NULL,
 		.split_brain = quorum.split_brain,
 		.quorum_lost = quorum.lost,
 		.voter_down = (quorum.healthy < quorum.voters),
@@ -71,8 +73,11 @@ static void format_status_line(const struct node *n, char *out, size_t size)
 	const struct health_description *health = health_describe(node_health(n).condition);
 	const struct node_info *director =
 		swim_node_info(n->views[VIEW_ALL], routing_director_id(n));
+	const char *store_problem = n->external ? external_problem(n->external) : NULL;
 
-	if (health->level != HEALTH_OK)
+	if (store_problem)
+		snprintf(out, size, "%s", store_problem);
+	else if (health->level != HEALTH_OK)
 		snprintf(out, size, "%s: %s", health_level_name(health->level), health->problem);
 	else if (n->lifecycle.is_director)
 		snprintf(out, size, "acting as director%s",

@@ -11,6 +11,7 @@
 #include "net/node/reload.h"
 #include "sched/api/role.h"
 #include "sched/api/workers.h"
+#include "sched/store/external/external.h"
 #include "sched/store/store.h"
 #include "sched/worker/worker.h"
 
@@ -427,6 +428,8 @@ static void mute_store(struct node *n, struct outbox *outbox)
 	uint64_t election_max_us = store_status(n->store).election_timeout_us;
 
 	n->lifecycle.store_muted_until_us = n->now_us + DRILL_ELECTIONS * election_max_us;
+	if (n->external)
+		external_abstain(n->external, n->lifecycle.store_muted_until_us);
 	outbox_log(outbox, LOG_LEVEL_WARN,
 		   "drill: dropping store traffic to force a failover: for_ms=%llu",
 		   (unsigned long long)(DRILL_ELECTIONS * election_max_us / 1000));
@@ -541,6 +544,11 @@ void lifecycle_turn(struct node *n, struct outbox *outbox)
 {
 	if (!n->director)
 		return;
+	if (n->external) {
+		external_set_member_count(n->external, swim_size(n->views[VIEW_ALL]));
+		if (n->worker)
+			external_observe_term(n->external, worker_epoch(n->worker).term);
+	}
 
 	const struct store_status status = store_status(n->store);
 	const struct role_observation observed = {

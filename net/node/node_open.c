@@ -7,6 +7,7 @@
 #include "core/base/text.h"
 #include "discovery/configure.h"
 #include "gossip/swim.h"
+#include "net/node/database_open.h"
 #include "net/node/generation_check.h"
 #include "net/node/internal.h"
 #include "net/node/reload.h"
@@ -15,6 +16,7 @@
 #include "sched/director/director.h"
 #include "sched/state/schema_version.h"
 #include "sched/store/embedded/embedded.h"
+#include "sched/store/external/external.h"
 #include "sched/store/store.h"
 #include "sched/worker/worker.h"
 
@@ -156,14 +158,33 @@ static enum err open_transport(struct node *n, const struct node_options *option
 	return ERR_MALFORMED;
 }
 
-static enum err open_store(struct node *n, const struct node_options *options, char error[200])
+static const char *empty_environment(const char *name)
+{
+	(void)name;
+	return NULL;
+}
+
+static bool has_marker_file(const struct node_options *options, const char *name)
+{
+	struct buffer contents;
+
+	buffer_init(&contents, 4096);
+	bool found = options->disk->read(options->disk->self, name, &contents) == OK;
+	buffer_fini(&contents);
+	return found;
+}
+
+static struct embedded_store *load_embedded(const struct node *n,
+					    const struct node_options *options, char error[200])
 {
 	const struct config *settings = options->config;
-	struct buffer founder_file;
+	/* A scheduler that has lost its `store` setting must not start a second, empty cluster. */
+	bool may_create = !has_marker_file(options, EXTERNAL_MARKER_FILE);
 	struct embedded_config config = {
 		.self = options->identity->id,
 		.roles = n->info.roles,
-		.bootstrap_expect = settings->bootstrap_expect,
+		.bootstrap_expect = may_create ? settings->bootstrap_expect : 0,
+		.founder = may_create && has_marker_file(options, "founder"),
 		.keyring = options->keyring,
 		.heartbeat_ms = settings->heartbeat_ms,
 		.election_min_ms = settings->election_ms,
@@ -177,12 +198,57 @@ static enum err open_store(struct node *n, const struct node_options *options, c
 		.schema_version = options->schema_version,
 	};
 
-	buffer_init(&founder_file, 4096);
-	config.founder = options->disk->read(options->disk->self, "founder", &founder_file) == OK;
-	buffer_fini(&founder_file);
 	memcpy(config.machine, options->machine_id, sizeof(config.machine));
 	snprintf(config.zone, sizeof(config.zone), "%s", settings->zone);
-	n->embedded = embedded_open(&config, options->disk, options->now_us, error);
+	return embedded_open(&config, options->disk, options->now_us, error);
+}
+
+/* A hold on the director role ends when its scheduler is forgotten, so that must come later. */
+static uint64_t forget_scheduler_after_ms(const struct config *settings)
+{
+	uint64_t hold_s = settings->hold_timeout_s > 0 ? settings->hold_timeout_s : UINT32_MAX;
+
+	return 1000 * (hold_s > settings->replace_after_s ? hold_s : settings->replace_after_s);
+}
+
+static enum err open_external_store(struct node *n, const struct node_options *options,
+				    char error[200])
+{
+	const struct config *settings = options->config;
+	struct external_config config = {
+		.self = options->identity->id,
+		.boot = n->info.boot,
+		.name = n->info.name,
+		.keyring = options->keyring,
+		.seed = derive_seed(options, 4),
+		.has_marker = has_marker_file(options, EXTERNAL_MARKER_FILE),
+		.election_ms = settings->election_ms,
+		.forget_after_ms = forget_scheduler_after_ms(settings),
+		.schema_version = options->schema_version ? options->schema_version : SCHEMA_LATEST,
+	};
+
+	if (settings->role & ROLE_SCHEDULER) {
+		struct embedded_store *previous = load_embedded(n, options, error);
+
+		if (!previous)
+			return ERR_CORRUPT;
+		config.embedded_store = embedded_identity(previous).store;
+		store_close(embedded_as_store(previous));
+		config.database = database_open(settings, options->keyring->cluster,
+						options->environment ? options->environment
+								     : empty_environment,
+						derive_seed(options, 20));
+	}
+	n->external = external_open(&config, options->now_us);
+	n->store = external_as_store(n->external);
+	return OK;
+}
+
+static enum err open_store(struct node *n, const struct node_options *options, char error[200])
+{
+	if (options->config->store != CONFIG_STORE_EMBEDDED)
+		return open_external_store(n, options, error);
+	n->embedded = load_embedded(n, options, error);
 	if (!n->embedded)
 		return ERR_CORRUPT;
 	n->store = embedded_as_store(n->embedded);
@@ -244,12 +310,6 @@ static enum err open_worker(struct node *n, const struct node_options *options, 
 	config_format_shared(settings, config.shared_settings);
 	n->worker = worker_open(&config, options->disk, options->now_us, error);
 	return n->worker ? OK : ERR_CORRUPT;
-}
-
-static const char *empty_environment(const char *name)
-{
-	(void)name;
-	return NULL;
 }
 
 enum err node_open(const struct node_options *options, struct node **out, char error[200])

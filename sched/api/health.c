@@ -39,10 +39,29 @@ static const struct health_description descriptions[CONDITION_COUNT] = {
 	[CONDITION_DISK_FAULT] = {"fault", HEALTH_UNAVAILABLE,
 				  "the scheduler's disk is full, stalled or has failed",
 				  "check that scheduler's disk and log: journalctl -u scheduler"},
+	[CONDITION_DATABASE_FAULT] =
+		{"database-fault", HEALTH_UNAVAILABLE, "the scheduler cannot use its database",
+		 "`witan store` shows the cause; `witan doctor` tests the connection"},
 };
+
+/* There is no quorum, and a scheduler that is gone matters only if it was the last standby. */
+static enum health_condition assess_external(const struct health_facts *facts)
+{
+	if (facts->state == ROLE_FAULT)
+		return CONDITION_DATABASE_FAULT;
+	if (facts->state == ROLE_EMPTY || facts->state == ROLE_NO_DIRECTOR)
+		return CONDITION_NO_DIRECTOR;
+	if (facts->state == ROLE_HELD)
+		return CONDITION_HELD;
+	if (facts->state == ROLE_UNCOUPLED && !facts->one_voter)
+		return CONDITION_NO_STANDBY;
+	return CONDITION_OK;
+}
 
 enum health_condition health_assess(const struct health_facts *facts)
 {
+	if (facts->external)
+		return assess_external(facts);
 	if (facts->state == ROLE_FAULT)
 		return CONDITION_DISK_FAULT;
 	if (facts->state == ROLE_EMPTY)

@@ -27,6 +27,7 @@ enum health_condition {
 	CONDITION_SPLIT_BRAIN,
 	CONDITION_NO_STORE,
 	CONDITION_DISK_FAULT,
+	CONDITION_DATABASE_FAULT,
 	CONDITION_COUNT,
 };
 
@@ -40,6 +41,7 @@ struct health_description {
 /* What a scheduler knows about the cluster. */
 struct health_facts {
 	enum role_state state;
+	bool external; /* the state is in an external database */
 	bool split_brain;
 	bool quorum_lost;
 	bool voter_down;

@@ -1,6 +1,7 @@
 /* The interface to the cluster's durable state: a fenced log of small batches, applied in order to
  * a key-value map. The store also elects the director, so that leadership, fencing and durability
- * come from one mechanism. Back ends implement backend.h; embedded/ is the built-in one.
+ * come from one mechanism. Back ends implement backend.h; embedded/ is the built-in one, and
+ * external/ uses etcd or DynamoDB.
  *
  * Reads go to the local map. Everything else uses notifications (core/machine/notification.h),
  * which arrive through store_step and leave through the outbox:
