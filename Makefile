@@ -24,7 +24,7 @@ PKG_LIBS   := $(shell pkg-config --libs $(PKGS) 2>/dev/null)
 # Only witan-fetch and the tests of its response parsers link these; the agent never does.
 READER_LIBS := -ljansson -lexpat
 # Likewise for witan-http.
-HTTP_LIBS := -lmicrohttpd -lgnutls -ljansson
+HTTP_LIBS := -lmicrohttpd -lgnutls -lhogweed -lgmp -ljansson
 
 CFLAGS_debug := -O1 -g
 CFLAGS_release := -O2 -g -fstack-protector-strong -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2 -fPIE
@@ -129,9 +129,16 @@ $(HTTP): $(patsubst %.c,$(B)/%.o,$(filter-out net/http/main.c,$(call find,net/ht
 	@rm -f $@
 	$(Q)ar qcs $@ $^
 
-$(B)/witan-http: $(B)/net/http/main.o $(HTTP) $(foreach f,$(deps_net),$(call archive,$(f)))
+# The folders are prerequisites too, so that removing a file counts as a change.
+$(B)/assets.c: net/http/embed-assets $(wildcard net/http/assets) $(call find,net/http/assets,*)
+	@mkdir -p $(@D)
+	$(Q)net/http/embed-assets net/http/assets >$@.new && mv $@.new $@
+$(B)/assets.o: $(B)/assets.c
+	$(Q)$(CC) $(ALL_CFLAGS) -c $< -o $@
+
+$(B)/witan-http: $(B)/net/http/main.o $(B)/assets.o $(HTTP) $(foreach f,$(deps_net),$(call archive,$(f)))
 	@[ "$(V)" = 1 ] || echo "  LINK  $@"
-	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $< $(HTTP) $(call link,net) $(PKG_LIBS) $(HTTP_LIBS)
+	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) $(HTTP) $(call link,net) $(PKG_LIBS) $(HTTP_LIBS)
 
 $(B)/test/unit/net/uv/test_fetch $(B)/test/unit/net/uv/test_fetch_tls: | $(B)/witan-fetch
 
@@ -253,6 +260,10 @@ bench-jobs:
 	@$(MAKE) --no-print-directory MODE=release all build/release/bench-jobs
 	@rm -rf build/bench-jobs
 	build/release/bench-jobs build/release/witan build/bench-jobs $(ROUNDS)
+.PHONY: bench-api
+bench-api:
+	@$(MAKE) --no-print-directory MODE=release all
+	test/bench/api build/release/witan
 .PHONY: bench-gossip
 bench-gossip:
 	@$(MAKE) --no-print-directory MODE=release all build/release/bench-seen
@@ -293,7 +304,7 @@ clean:
 	$(Q)rm -rf build
 
 help:
-	@echo 'make              build build/debug/witan and witan-fetch (MODE=release, asan or tsan)'
+	@echo 'make              build build/debug/witan and its helpers (MODE=release, asan or tsan)'
 	@echo 'make demo         run a small cluster on this machine'
 	@echo 'make check        run the tests that need no root; make check-all adds the long ones (root)'
 	@echo 'make unit         run the unit tests; unit-core, unit-gossip, ... for one folder'
@@ -306,6 +317,7 @@ help:
 	@echo 'make bench-store  benchmark the store against the raw disk and etcd, if installed: ROUNDS='
 	@echo 'make bench-jobs   benchmark job throughput and latency: ROUNDS='
 	@echo 'make bench-output benchmark live job output, direct and relayed, against a bare socket'
+	@echo 'make bench-api    benchmark submits, paging and streams over HTTPS (root): ROUNDS= JOBS= STREAMS='
 	@echo 'make bench-gossip benchmark membership against serf, if installed (root)'
 	@echo 'make lab          test real processes in network namespaces (root)'
 	@echo 'make fuzz T=60    fuzz every decoder for T seconds each'
@@ -338,7 +350,7 @@ not-packaged:
 		$(error witan is installed as a package; to remove it, run: sudo apt remove witan))
 
 install: not-packaged $(if $(OWNER),all-as-owner,all)
-	$(Q)install -D -m 755 -t $(DESTDIR)$(PREFIX)/bin $(B)/witan $(B)/witan-fetch
+	$(Q)install -D -m 755 -t $(DESTDIR)$(PREFIX)/bin $(B)/witan $(B)/witan-fetch $(B)/witan-http
 	$(Q)install -d $(DESTDIR)$(UNITDIR) $(DESTDIR)/etc/witan $(DATADIR) $(SHARE)/man/man5
 	$(Q)umask 022 && for unit in $(UNITS); do \
 		sed 's|@PREFIX@|$(PREFIX)|' conf/systemd/$$unit >$(DESTDIR)$(UNITDIR)/$$unit || exit 1; \
@@ -356,9 +368,10 @@ install: not-packaged $(if $(OWNER),all-as-owner,all)
 uninstall: not-packaged
 	$(if $(AS_ROOT),$(Q)conf/stop-node $(PREFIX)/bin/witan)
 	$(if $(AS_ROOT),$(Q)test ! -d /run/systemd/system || systemctl --quiet disable scheduler.service worker.service || true)
-	$(Q)rm -f $(addprefix $(DESTDIR)$(PREFIX)/bin/,witan witan-fetch) $(addprefix $(DESTDIR)$(UNITDIR)/,$(UNITS)) \
+	$(Q)rm -f $(addprefix $(DESTDIR)$(PREFIX)/bin/,witan witan-fetch witan-http) $(addprefix $(DESTDIR)$(UNITDIR)/,$(UNITS)) \
 		$(DESTDIR)/usr/lib/sysusers.d/witan.conf $(SHARE)/bash-completion/completions/witan \
-		$(addprefix $(SHARE)/man/,man1/witan.1 man1/witan-fetch.1 man5/witan.conf.5) $(DESTDIR)/etc/needrestart/conf.d/witan.conf
+		$(addprefix $(SHARE)/man/,man1/witan.1 man1/witan-fetch.1 man1/witan-http.1 man5/witan.conf.5) \
+		$(DESTDIR)/etc/needrestart/conf.d/witan.conf
 	$(if $(AS_ROOT),$(Q)test ! -d /run/systemd/system || systemctl daemon-reload)
 	@echo 'kept: $(DESTDIR)/etc/witan, $(DATADIR), user and group witan'
 

@@ -7,6 +7,7 @@
 
 extern const struct command audit_command;
 extern const struct command calendar_command;
+extern const struct command certificate_command;
 extern const struct command config_command;
 extern const struct command dev_command;
 extern const struct command director_command;

@@ -116,6 +116,7 @@ struct node {
 	const struct identity *identity;
 	const struct keyring *keyring;
 	uint32_t (*cpu_count)(void);
+	const struct https_status *https; /* may be NULL */
 
 	/* This node's own state. */
 	struct node_info info;
