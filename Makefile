@@ -48,7 +48,9 @@ with_sched  := $(WORLD)
 READER         := $(B)/libreader.a
 # witan-http without its main().
 HTTP           := $(B)/libhttp.a
-with_net       := $(HTTP) $(READER)
+# Models of etcd and DynamoDB, and a harness for stores.
+MODELS         := $(B)/libmodels.a
+with_net       := $(MODELS) $(WORLD) $(HTTP) $(READER)
 with_discovery := $(READER)
 # $(call find,FOLDERS,PATTERN): the matching files, at any depth.
 find     = $(sort $(foreach d,$(1),$(wildcard $(d)/$(2)) $(call find,$(patsubst %/.,%,$(wildcard $(d)/*/.)),$(2))))
@@ -159,7 +161,12 @@ $(B)/proof: $(B)/test/proof/main.o $(WORLD) $(foreach f,$(deps_sched),$(call arc
 	@[ "$(V)" = 1 ] || echo "  LINK  $@"
 	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $< $(WORLD) $(call link,sched) $(PKG_LIBS)
 
-SIM_SOURCES := $(wildcard test/sim/*.c)
+$(MODELS): $(patsubst %.c,$(B)/%.o,$(wildcard test/database/*.c))
+	@mkdir -p $(@D)
+	@rm -f $@
+	$(Q)ar qcs $@ $^
+
+SIM_SOURCES := $(filter-out test/database/cluster.c,$(wildcard test/sim/*.c test/database/*.c))
 # Cryptographic functions that the simulator replaces with fast fakes (test/sim/cipher.c).
 SIM_WRAPS := $(foreach c,aead_chacha20poly1305_ietf aead_xchacha20poly1305_ietf,$(c)_encrypt $(c)_decrypt) \
 	scalarmult_curve25519 scalarmult_curve25519_base sign_ed25519_pk_to_curve25519 sign_ed25519_sk_to_curve25519
