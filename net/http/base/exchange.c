@@ -53,6 +53,11 @@ static bool json_within_limits(struct bytes text)
 
 json_t *exchange_json_body(struct exchange *x)
 {
+	return exchange_json_body_with(x, 0);
+}
+
+json_t *exchange_json_body_with(struct exchange *x, size_t flags)
+{
 	struct bytes text = x->body.len > 0 ? x->body : BYTES("{}");
 	json_error_t error;
 
@@ -63,7 +68,7 @@ json_t *exchange_json_body(struct exchange *x)
 		return NULL;
 	}
 	json_t *value = json_loadb((const char *)text.data, text.len,
-				   JSON_REJECT_DUPLICATES | JSON_DECODE_ANY, &error);
+				   JSON_REJECT_DUPLICATES | JSON_DECODE_ANY | flags, &error);
 	if (json_is_object(value))
 		return value;
 	if (value)
