@@ -10,7 +10,10 @@
 enum { HTTPS_CONTROL_FD = 0, HTTPS_LISTENER_FD = 3 };
 
 /* Either message, encoded. */
-#define HTTPS_MESSAGE_MAX 8192u
+#define HTTPS_MESSAGE_MAX      8192u
+
+#define HTTPS_FINGERPRINT_SIZE 72u
+#define HTTPS_CA_PEM_SIZE      1024u
 
 struct https_settings {
 	uint8_t ca_seed[32]; /* secret */
@@ -29,8 +32,8 @@ struct https_status {
 	char url[ADDR_TEXT_LEN + 8];
 	/* The cluster's CA; both are empty while public_cert_file is in use. The fingerprint is
 	 * `sha256:` and the hash of the DER encoding in hex. */
-	char fingerprint[72];
-	char ca_pem[1024];
+	char fingerprint[HTTPS_FINGERPRINT_SIZE];
+	char ca_pem[HTTPS_CA_PEM_SIZE];
 	uint64_t expires_us; /* of the certificate in use */
 	/* Why the listener failed or, if it is listening, why a setting was not applied. */
 	char error[800];

@@ -17,8 +17,9 @@
 #include "net/os/helper_path.h"
 #include "net/os/sockaddr.h"
 
-#define HELPER_NAME "witan-http"
-#define BACKLOG     4096
+#define HELPER_NAME   "witan-http"
+#define VARIABLES_MAX 16u
+#define BACKLOG       4096
 /* The helper of a killed agent holds the port for a moment longer than the agent lives. */
 #define BIND_ATTEMPTS_MAX 20u
 #define BIND_RETRY_MS     50u
@@ -213,15 +214,28 @@ static void on_readable(uv_poll_t *poll, int error, int events)
 		handle_exit(child);
 }
 
+/* Our environment may hold secrets. Pass on only what configures the helper's libraries. */
+static void select_environment(char *out[VARIABLES_MAX + 1])
+{
+	static const char *const prefixes[] = {"LD_", "GNUTLS_", "ASAN_", "UBSAN_", "TSAN_", NULL};
+	uint32_t count = 0;
+
+	for (char **variable = environ; *variable && count < VARIABLES_MAX; variable++)
+		for (const char *const *prefix = prefixes; *prefix; prefix++)
+			if (strncmp(*variable, *prefix, strlen(*prefix)) == 0)
+				out[count++] = *variable;
+	out[count] = NULL;
+}
+
 /* Returns 0, with the child's pid and descriptors set, or an errno. */
 static int spawn_helper(char *program, int listener, struct https_child *child)
 {
 	char *argv[] = {program, NULL};
-	/* Ours may hold the cluster key and cloud credentials. */
-	char *environment[] = {NULL};
+	char *environment[VARIABLES_MAX + 1];
 	posix_spawn_file_actions_t actions;
 	int pairs[CHANNEL_COUNT][2], opened = 0, rc;
 
+	select_environment(environment);
 	while (opened < CHANNEL_COUNT &&
 	       socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pairs[opened]) == 0)
 		opened++;

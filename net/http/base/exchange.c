@@ -9,6 +9,7 @@
 #include "core/base/limits.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
+#include "core/proto/node_rpc.h"
 #include "net/http/base/limits.h"
 
 const char *exchange_query(const struct exchange *x, const char *name)
@@ -104,6 +105,14 @@ void exchange_rpc(struct exchange *x, enum rpc_method method, struct id node,
 		.method = (uint8_t)method, .node = node, .arguments = arguments};
 
 	x->ops->rpc(x, &request, tag, done);
+}
+
+bool exchange_rpc_is_last(enum rpc_method method, const struct rpc_response *response)
+{
+	struct query_progress progress;
+
+	return method != RPC_USER_EVENT || response->code != EXIT_OK ||
+	       query_progress_decode(response->body, &progress) != OK || progress.is_last;
 }
 
 enum err exchange_read_zone(struct exchange *x, const char *name, struct buffer *out)

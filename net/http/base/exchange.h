@@ -78,6 +78,8 @@ void exchange_fini(struct exchange *x);
  * runs once, except that for a query it runs for each query_progress. */
 void exchange_rpc(struct exchange *x, enum rpc_method method, struct id node,
 		  struct bytes arguments, uint32_t tag, exchange_rpc_fn *done);
+/* False if more responses to the same call follow. */
+bool exchange_rpc_is_last(enum rpc_method method, const struct rpc_response *response);
 /* Read the file of a time zone, such as Europe/Berlin. ERR_NOT_FOUND for an invalid name. */
 MUST_USE enum err exchange_read_zone(struct exchange *x, const char *name, struct buffer *out);
 /* Set the exchange's one timer, replacing an earlier setting. */

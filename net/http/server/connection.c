@@ -1,0 +1,273 @@
+/* The life of a client connection, before, during and after libmicrohttpd's use of it. */
+#include "net/http/server/connection.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "core/base/must.h"
+#include "net/http/base/limits.h"
+#include "net/os/sockaddr.h"
+
+#define SWEEP_INTERVAL_MS 500u
+#define DRAIN_TIMEOUT_MS  2000u
+/* Accepted at once, so that their handshakes do not hold up the open connections. */
+#define ACCEPT_BATCH         16u
+#define KEEPALIVE_IDLE_S     60
+#define TLS_HANDSHAKE_RECORD 22
+
+static void on_socket_event(uv_poll_t *poll, int error, int events);
+
+void connection_enter(struct connection *c, enum connection_state state)
+{
+	static const uint32_t timeouts_ms[] = {
+		[CONNECTION_NEW] = HTTP_RECEIVE_TIMEOUT_MS,
+		[CONNECTION_STARTING] = HTTP_RECEIVE_TIMEOUT_MS,
+		[CONNECTION_IDLE] = HTTP_IDLE_TIMEOUT_MS,
+		[CONNECTION_RECEIVING] = HTTP_RECEIVE_TIMEOUT_MS,
+		[CONNECTION_SENDING] = HTTP_SEND_TIMEOUT_MS,
+		[CONNECTION_DRAINING] = DRAIN_TIMEOUT_MS,
+	};
+
+	c->state = state;
+	c->deadline_ms = state == CONNECTION_SUSPENDED ? UINT64_MAX
+						       : uv_now(c->poll.loop) + timeouts_ms[state];
+	TAILQ_REMOVE(&c->owner->list, c, entry);
+	TAILQ_INSERT_TAIL(&c->owner->list, c, entry);
+}
+
+void connection_suspend(struct connection *c)
+{
+	MHD_suspend_connection(c->mhd);
+	connection_enter(c, CONNECTION_SUSPENDED);
+}
+
+void connection_resume(struct connection *c)
+{
+	if (c->state != CONNECTION_SUSPENDED)
+		return;
+	MHD_resume_connection(c->mhd);
+	c->owner->daemon_has_work = true;
+	connection_enter(c, CONNECTION_SENDING);
+}
+
+struct connection *connection_of(struct MHD_Connection *mhd)
+{
+	return MHD_get_connection_info(mhd, MHD_CONNECTION_INFO_SOCKET_CONTEXT)->socket_context;
+}
+
+static gnutls_session_t tls_session(const struct connection *c)
+{
+	return MHD_get_connection_info(c->mhd, MHD_CONNECTION_INFO_GNUTLS_SESSION)->tls_session;
+}
+
+void connection_send_error(struct connection *c, unsigned status, const char *code,
+			   const char *message)
+{
+	char body[256], response[512];
+
+	snprintf(body, sizeof body, "{\"error\":{\"code\":\"%s\",\"message\":\"%s\"}}\n", code,
+		 message);
+	snprintf(response, sizeof response,
+		 "HTTP/1.1 %u %s\r\nConnection: close\r\nContent-Type: "
+		 "application/json\r\nContent-Length: %zu\r\n\r\n%s",
+		 status, MHD_get_reason_phrase_for(status), strlen(body), body);
+	if (c->mhd)
+		(void)gnutls_record_send(tls_session(c), response, strlen(response));
+	else
+		(void)send(c->fd, response, strlen(response), MSG_NOSIGNAL);
+}
+
+/* --- closing --- */
+
+static void on_closed(uv_handle_t *handle)
+{
+	struct connection *c = handle->data;
+
+	tls_release(c->pair);
+	free(c);
+}
+
+static void drop(struct connection *c)
+{
+	if (c->state != CONNECTION_NEW && c->state != CONNECTION_DRAINING) {
+		shutdown(c->fd, SHUT_RDWR);
+		c->dropped = true;
+		return;
+	}
+	TAILQ_REMOVE(&c->owner->list, c, entry);
+	c->owner->count--;
+	uv_close((uv_handle_t *)&c->poll, on_closed);
+	close(c->fd);
+}
+
+static void start_draining(struct connection *c)
+{
+	c->mhd = NULL;
+	shutdown(c->fd, SHUT_WR);
+	connection_enter(c, CONNECTION_DRAINING);
+	if (c->dropped)
+		drop(c);
+	else
+		uv_poll_start(&c->poll, UV_READABLE, on_socket_event);
+}
+
+/* --- opening --- */
+
+void connections_notify(void *context, struct MHD_Connection *mhd, void **socket_context,
+			enum MHD_ConnectionNotificationCode code)
+{
+	struct connections *all = context;
+
+	if (code == MHD_CONNECTION_NOTIFY_CLOSED) {
+		start_draining(*socket_context);
+		return;
+	}
+	int fd = MHD_get_connection_info(mhd, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
+	struct connection *c = TAILQ_LAST(&all->list, connection_list);
+
+	while (c && (c->state != CONNECTION_STARTING || c->mhd_fd != fd))
+		c = TAILQ_PREV(c, connection_list, entry);
+	must(c);
+	*socket_context = c;
+	c->mhd = mhd;
+	c->pair = tls_acquire(all->tls);
+	(void)gnutls_credentials_set(tls_session(c), GNUTLS_CRD_CERTIFICATE, c->pair->credentials);
+}
+
+static void start_tls(struct connection *c)
+{
+	union sockaddr_any peer;
+	socklen_t len = sockaddr_from_addr(c->peer, &peer);
+
+	connection_enter(c, CONNECTION_STARTING);
+	uv_poll_start(&c->poll, UV_DISCONNECT, on_socket_event);
+	c->owner->daemon_has_work = true;
+	c->mhd_fd = fcntl(c->fd, F_DUPFD_CLOEXEC, 0);
+	if (c->mhd_fd < 0 ||
+	    MHD_add_connection(c->owner->daemon, c->mhd_fd, &peer.any, len) != MHD_YES)
+		start_draining(c);
+}
+
+static void on_socket_event(uv_poll_t *poll, int error, int events)
+{
+	static uint8_t input[INPUT_MAX];
+	struct connection *c = poll->data;
+	bool is_new = c->state == CONNECTION_NEW;
+
+	(void)events;
+	if (!is_new && c->state != CONNECTION_DRAINING) {
+		uv_poll_stop(poll);
+		c->peer_left = true;
+		connection_resume(c);
+		return;
+	}
+	ssize_t len =
+		error ? 0 : recv(c->fd, input, is_new ? 1 : sizeof input, is_new ? MSG_PEEK : 0);
+
+	if (len < 0 && errno == EAGAIN)
+		return;
+	if (len <= 0) {
+		drop(c);
+	} else if (is_new && input[0] == TLS_HANDSHAKE_RECORD) {
+		start_tls(c);
+	} else if (is_new) {
+		/* A redirect would hide that the client has just sent its token unencrypted. */
+		connection_send_error(c, 400, "invalid_request",
+				      "this port serves HTTPS; use https:// instead of http://");
+		start_draining(c);
+	}
+}
+
+/* Returns false if every connection is waiting for a handler. */
+static bool evict_one(struct connections *all)
+{
+	struct connection *c = TAILQ_FIRST(&all->list);
+
+	while (c && (c->state == CONNECTION_SUSPENDED || c->dropped))
+		c = TAILQ_NEXT(c, entry);
+	if (c)
+		drop(c);
+	return c != NULL;
+}
+
+static void connection_open(struct connections *all, int fd, struct addr peer)
+{
+	struct connection *c = calloc(1, sizeof *c);
+
+	must(c);
+	if ((all->count >= all->limit && !evict_one(all)) ||
+	    uv_poll_init(all->listener_poll.loop, &c->poll, fd) != 0) {
+		close(fd);
+		free(c);
+		return;
+	}
+	c->owner = all;
+	c->fd = fd;
+	c->peer = peer;
+	c->poll.data = c;
+	TAILQ_INSERT_TAIL(&all->list, c, entry);
+	all->count++;
+	connection_enter(c, CONNECTION_NEW);
+	uv_poll_start(&c->poll, UV_READABLE, on_socket_event);
+}
+
+static void on_listener_ready(uv_poll_t *poll, int error, int events)
+{
+	struct connections *all = poll->data;
+
+	(void)error;
+	(void)events;
+	for (uint32_t i = 0; i < ACCEPT_BATCH; i++) {
+		union sockaddr_any peer = {0};
+		socklen_t len = sizeof peer;
+		int fd = accept4(all->listener, &peer.any, &len, SOCK_NONBLOCK | SOCK_CLOEXEC);
+
+		if (fd < 0) {
+			/* Out of descriptors or memory: pause until the next sweep. */
+			if (errno != EAGAIN && errno != ECONNABORTED)
+				uv_poll_stop(poll);
+			return;
+		}
+		connection_open(all, fd, sockaddr_to_addr(&peer.any));
+	}
+}
+
+static void on_sweep(uv_timer_t *timer)
+{
+	struct connections *all = timer->data;
+
+	for (struct connection *c = TAILQ_FIRST(&all->list), *next; c; c = next) {
+		next = TAILQ_NEXT(c, entry);
+		if (c->dropped || c->deadline_ms > uv_now(timer->loop))
+			continue;
+		if (c->state == CONNECTION_RECEIVING)
+			connection_send_error(
+				c, 408, "timeout",
+				"the headers and the body must each arrive within 10 s");
+		drop(c);
+	}
+	if (!uv_is_active((uv_handle_t *)&all->listener_poll))
+		uv_poll_start(&all->listener_poll, UV_READABLE, on_listener_ready);
+}
+
+void connections_start(struct connections *all, uv_loop_t *loop)
+{
+	long affordable = (sysconf(_SC_OPEN_MAX) - (long)FD_RESERVE_MAX) / 2;
+	int yes = 1, idle_s = KEEPALIVE_IDLE_S;
+
+	all->limit = affordable > 0 && affordable < (long)HTTP_CONNECTIONS_MAX
+			     ? (uint32_t)affordable
+			     : HTTP_CONNECTIONS_MAX;
+	TAILQ_INIT(&all->list);
+	/* Accepted sockets inherit these. They end a quiet stream whose client has lost power. */
+	(void)setsockopt(all->listener, SOL_SOCKET, SO_KEEPALIVE, &yes, sizeof yes);
+	(void)setsockopt(all->listener, IPPROTO_TCP, TCP_KEEPIDLE, &idle_s, sizeof idle_s);
+	int rc = uv_poll_init(loop, &all->listener_poll, all->listener);
+
+	must(rc == 0);
+	uv_timer_init(loop, &all->sweep_timer);
+	all->listener_poll.data = all->sweep_timer.data = all;
+	uv_timer_start(&all->sweep_timer, on_sweep, 0, SWEEP_INTERVAL_MS);
+}

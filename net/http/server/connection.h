@@ -1,0 +1,72 @@
+/* Client connections: accepting, deadlines, eviction and closing.
+ *
+ * libmicrohttpd gets a duplicate of each socket, and we keep the original for what it does not do:
+ * deadlines that a trickle of bytes cannot extend, noticing that a suspended client has left, and
+ * draining input before closing, so that a reset does not destroy an early error response. */
+#ifndef NET_HTTP_SERVER_CONNECTION_H
+#define NET_HTTP_SERVER_CONNECTION_H
+
+#include <microhttpd.h>
+#include <sys/queue.h>
+#include <uv.h>
+
+#include "net/http/server/tls.h"
+
+enum connection_state {
+	CONNECTION_NEW,       /* no byte has arrived */
+	CONNECTION_STARTING,  /* the handshake and the first request line */
+	CONNECTION_IDLE,      /* until the next request line */
+	CONNECTION_RECEIVING, /* the headers, or the body */
+	CONNECTION_SUSPENDED, /* waiting for a handler */
+	CONNECTION_SENDING,
+	CONNECTION_DRAINING, /* libmicrohttpd is done with it */
+};
+
+struct connection {
+	struct connections *owner;
+	TAILQ_ENTRY(connection) entry;
+	enum connection_state state;
+	uint64_t deadline_ms;
+	int fd;
+	uv_poll_t poll;
+	struct addr peer;
+	bool peer_left; /* a request must not wait any longer */
+	bool dropped;   /* shut down by us; libmicrohttpd has yet to notice */
+	int mhd_fd;
+	struct MHD_Connection *mhd;
+	struct tls_pair *pair;
+	/* Of the current request's target, before decoding. */
+	bool url_too_long, url_has_nul;
+};
+
+struct connections {
+	struct MHD_Daemon *daemon;
+	bool daemon_has_work; /* MHD_run() is due even if no socket is ready */
+	struct tls *tls;
+	TAILQ_HEAD(connection_list, connection) list; /* least recently active first */
+	uint32_t count, limit;
+	int listener;
+	uv_poll_t listener_poll;
+	uv_timer_t sweep_timer;
+};
+
+/* Start accepting. `daemon`, `tls` and `listener` must be set. */
+void connections_start(struct connections *all, uv_loop_t *loop);
+/* For MHD_OPTION_NOTIFY_CONNECTION, with the struct connections as its context. */
+void connections_notify(void *context, struct MHD_Connection *mhd, void **socket_context,
+			enum MHD_ConnectionNotificationCode code);
+
+struct connection *connection_of(struct MHD_Connection *mhd);
+/* Enter a state, and start its timeout. */
+void connection_enter(struct connection *c, enum connection_state state);
+/* Call only from a callback of libmicrohttpd. The callback runs again after connection_resume(), or
+ * once `peer_left` is set. */
+void connection_suspend(struct connection *c);
+/* Does nothing unless the connection is suspended. */
+void connection_resume(struct connection *c);
+/* Write an error response in the middle of a request, where libmicrohttpd accepts none. The strings
+ * must not need escaping. The connection must be closed next. */
+void connection_send_error(struct connection *c, unsigned status, const char *code,
+			   const char *message);
+
+#endif

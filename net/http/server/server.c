@@ -1,0 +1,117 @@
+/* Starts libmicrohttpd and drives it from the event loop. */
+#include "net/http/server/server.h"
+
+#include <gnutls/abstract.h>
+#include <sodium.h>
+
+#include "net/http/base/limits.h"
+#include "net/http/server/receive.h"
+#include "net/http/server/request.h"
+
+/* TLS 1.2 or later, with forward secrecy and AEAD ciphers only. */
+#define TLS_PRIORITIES                                                                             \
+	"NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2:-RSA:-DHE-RSA:-GROUP-DH-ALL:-MAC-ALL:+AEAD"
+
+/* libmicrohttpd insists on a source of certificates, but connections_notify() replaces it. */
+static int no_certificate(gnutls_session_t session, const gnutls_datum_t *issuers, int issuer_count,
+			  const gnutls_pk_algorithm_t *algorithms, int algorithm_count,
+			  gnutls_pcert_st **chain, unsigned *chain_len, gnutls_privkey_t *key)
+{
+	(void)session, (void)issuers, (void)issuer_count, (void)algorithms, (void)algorithm_count;
+	*chain = NULL;
+	*chain_len = 0;
+	*key = NULL;
+	return -1;
+}
+
+static void on_daemon_ready(uv_poll_t *poll, int error, int events)
+{
+	struct server *s = poll->data;
+
+	(void)error;
+	(void)events;
+	s->connections.daemon_has_work = true;
+}
+
+static void do_nothing(uv_idle_t *idle)
+{
+	(void)idle;
+}
+
+static void before_sleep(uv_prepare_t *prepare)
+{
+	struct server *s = prepare->data;
+	struct connections *all = &s->connections;
+	MHD_UNSIGNED_LONG_LONG timeout_ms;
+
+	if (all->daemon_has_work) {
+		all->daemon_has_work = false;
+		(void)MHD_run(all->daemon);
+		/* We keep the deadlines, so its only timeout is zero. */
+		if (MHD_get_timeout(all->daemon, &timeout_ms) == MHD_YES)
+			all->daemon_has_work = true;
+	}
+	agent_link_flush(s->agent);
+	if (all->daemon_has_work)
+		uv_idle_start(&s->stay_awake, do_nothing);
+	else
+		uv_idle_stop(&s->stay_awake);
+}
+
+/* The agent logs our stderr. */
+static void warn(const char *text)
+{
+	fputs(text, stderr);
+}
+
+static void site_init(struct site *site, const struct server_options *options)
+{
+	site->assets = options->assets;
+	site->ca_pem = options->tls->status.ca_pem;
+	snprintf(site->cookie_name, sizeof site->cookie_name, "__Host-witan-%s",
+		 options->tls->ca.id);
+	randombytes_buf(site->limiter.key, sizeof site->limiter.key);
+	site->privileged_rpc = request_privileged_rpc;
+	site->random = randombytes_buf;
+	site->warn = warn;
+}
+
+static struct MHD_Daemon *start_daemon(struct server *s)
+{
+	/* clang-format off */
+	return MHD_start_daemon(
+		MHD_USE_TLS | MHD_USE_EPOLL | MHD_USE_NO_LISTEN_SOCKET | MHD_ALLOW_SUSPEND_RESUME,
+		0, NULL, NULL, receive_request, s,
+		MHD_OPTION_HTTPS_CERT_CALLBACK, no_certificate,
+		MHD_OPTION_HTTPS_PRIORITIES, TLS_PRIORITIES,
+		MHD_OPTION_CONNECTION_LIMIT, 2 * HTTP_CONNECTIONS_MAX, /* we evict before this */
+		MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)HTTP_CONNECTION_MEMORY,
+		MHD_OPTION_NOTIFY_CONNECTION, connections_notify, &s->connections,
+		MHD_OPTION_URI_LOG_CALLBACK, receive_url, NULL,
+		MHD_OPTION_NOTIFY_COMPLETED, receive_completed, NULL,
+		MHD_OPTION_END);
+	/* clang-format on */
+}
+
+bool server_start(struct server *s, uv_loop_t *loop, const struct server_options *options)
+{
+	struct MHD_Daemon *daemon = start_daemon(s);
+
+	if (!daemon ||
+	    uv_poll_init(loop, &s->daemon_poll,
+			 MHD_get_daemon_info(daemon, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd) != 0)
+		return false;
+	s->loop = loop;
+	s->handler = options->handler;
+	s->agent = agent_link_open(loop, options->agent_socket);
+	site_init(&s->site, options);
+	s->connections = (struct connections){
+		.daemon = daemon, .tls = options->tls, .listener = options->listener};
+	connections_start(&s->connections, loop);
+	uv_idle_init(loop, &s->stay_awake);
+	uv_prepare_init(loop, &s->before_sleep);
+	s->daemon_poll.data = s->before_sleep.data = s;
+	uv_poll_start(&s->daemon_poll, UV_READABLE, on_daemon_ready);
+	uv_prepare_start(&s->before_sleep, before_sleep);
+	return true;
+}

@@ -1,0 +1,35 @@
+/* The HTTPS server: libmicrohttpd on a libuv loop. It runs until the process exits. */
+#ifndef NET_HTTP_SERVER_SERVER_H
+#define NET_HTTP_SERVER_SERVER_H
+
+#include "net/http/builtin/site.h"
+#include "net/http/server/agent_link.h"
+#include "net/http/server/connection.h"
+
+struct server_options {
+	int listener;
+	const char *agent_socket;
+	struct tls *tls;
+	const struct asset *assets;
+	exchange_fn *handler;
+};
+
+struct server {
+	uv_loop_t *loop;
+	exchange_fn *handler;
+	struct site site;
+	struct agent_link *agent;
+	struct connections connections;
+	uv_poll_t daemon_poll;
+	uv_prepare_t before_sleep;
+	uv_idle_t stay_awake;
+
+	/* Usage, to compare with net/http/base/limits.h. */
+	size_t upload_bytes, response_bytes;
+	uint32_t streams, offloads;
+};
+
+/* `s` must be zeroed. Returns false if libmicrohttpd cannot start. */
+MUST_USE bool server_start(struct server *s, uv_loop_t *loop, const struct server_options *options);
+
+#endif

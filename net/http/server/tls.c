@@ -1,0 +1,212 @@
+/* Loads, issues and replaces the listener's certificate. */
+#include "net/http/server/tls.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "core/base/must.h"
+#include "net/os/interfaces.h"
+
+#define RENEW_AFTER_S (CERTIFICATE_LIFETIME_S / 3)
+#define PEM_FILE_MAX  (1 << 20)
+
+static struct tls_pair *pair_new(void)
+{
+	struct tls_pair *pair = calloc(1, sizeof *pair);
+
+	must(pair);
+	int rc = gnutls_certificate_allocate_credentials(&pair->credentials);
+
+	must(rc == 0);
+	pair->references = 1;
+	return pair;
+}
+
+struct tls_pair *tls_acquire(struct tls *tls)
+{
+	tls->current->references++;
+	return tls->current;
+}
+
+void tls_release(struct tls_pair *pair)
+{
+	if (!pair || --pair->references > 0)
+		return;
+	gnutls_certificate_free_credentials(pair->credentials);
+	free(pair);
+}
+
+/* Takes `pair` and `issued_names`. */
+static void install(struct tls *tls, struct tls_pair *pair, char *issued_names, time_t expires)
+{
+	struct https_status *status = &tls->status;
+
+	tls_release(tls->current);
+	free(tls->issued_names);
+	tls->current = pair;
+	tls->issued_names = issued_names;
+	status->expires_us = (uint64_t)expires * 1000000;
+	snprintf(status->fingerprint, sizeof status->fingerprint, "%s",
+		 issued_names ? tls->ca.fingerprint : "");
+	snprintf(status->ca_pem, sizeof status->ca_pem, "%s", issued_names ? tls->ca.pem : "");
+}
+
+/* --- generated certificates --- */
+
+/* The caller frees the result. */
+static char *collect_names(const struct https_settings *settings)
+{
+	struct interface interfaces[INTERFACES_MAX];
+	uint32_t count = interfaces_list(interfaces);
+	char host[NAME_MAX_LEN + 1] = "", *names = NULL;
+	size_t len;
+	FILE *out = open_memstream(&names, &len);
+
+	must(out);
+	(void)gethostname(host, sizeof host);
+	fprintf(out, "%s,%s,%s,localhost,127.0.0.1,::1", settings->names, settings->name, host);
+	for (uint32_t i = 0; i < count; i++)
+		fprintf(out, ",%s", addr_ip_text(interfaces[i].addr).s);
+	int rc = fclose(out);
+
+	must(rc == 0 && names);
+	return names;
+}
+
+static bool issue_if_needed(struct tls *tls, time_t now)
+{
+	char *names = collect_names(&tls->settings);
+	bool is_current = tls->issued_names && strcmp(names, tls->issued_names) == 0 &&
+			  now >= tls->issued_at && now < tls->issued_at + RENEW_AFTER_S;
+	struct tls_pair *pair = is_current ? NULL : pair_new();
+
+	if (pair && authority_issue(&tls->ca, names, now, pair->credentials)) {
+		install(tls, pair, names, now + CERTIFICATE_LIFETIME_S);
+		tls->issued_at = now;
+		return true;
+	}
+	if (pair)
+		snprintf(tls->status.error, sizeof tls->status.error,
+			 "cannot issue a certificate; check public_names");
+	tls_release(pair);
+	free(names);
+	return false;
+}
+
+bool tls_renew(struct tls *tls, time_t now)
+{
+	return tls->issued_names && issue_if_needed(tls, now);
+}
+
+static void report_invalid_name(struct tls *tls)
+{
+	for (struct bytes rest = bytes_str(tls->settings.names); rest.len > 0;) {
+		struct bytes name = bytes_split(rest, ',', &rest);
+
+		if (!authority_name_is_valid(name))
+			snprintf(tls->status.error, sizeof tls->status.error,
+				 "public_names: ignoring `%.*s`, which is not a host name or an IP "
+				 "address",
+				 (int)name.len, name.data);
+	}
+}
+
+/* --- the operator's certificate --- */
+
+/* GnuTLS would block on a FIFO, and does not say why it cannot read a file. */
+static bool check_file(struct tls *tls, const char *setting, const char *path)
+{
+	const char *problem;
+	struct stat st;
+
+	if (!path[0])
+		problem = "it is not set";
+	else if (stat(path, &st) != 0 || access(path, R_OK) != 0)
+		problem = strerror(errno);
+	else if (!S_ISREG(st.st_mode) || st.st_size > PEM_FILE_MAX)
+		problem = "not a regular file of at most 1 MiB";
+	else
+		return true;
+	snprintf(tls->status.error, sizeof tls->status.error, "cannot read %s `%s`: %s", setting,
+		 path, problem);
+	return false;
+}
+
+/* Returns NULL, or the reason why the pair is unusable. */
+static const char *read_pair(const struct https_settings *settings, struct tls_pair *pair,
+			     time_t now, time_t *expires)
+{
+	gnutls_x509_crt_t *chain = NULL;
+	unsigned count = 0;
+	int rc = gnutls_certificate_set_x509_key_file(pair->credentials, settings->cert_file,
+						      settings->key_file, GNUTLS_X509_FMT_PEM);
+
+	if (rc >= 0)
+		rc = gnutls_certificate_get_x509_crt(pair->credentials, 0, &chain, &count);
+	if (rc < 0)
+		return gnutls_strerror(rc);
+	*expires = gnutls_x509_crt_get_expiration_time(chain[0]);
+	for (unsigned i = 0; i < count; i++)
+		gnutls_x509_crt_deinit(chain[i]);
+	gnutls_free(chain);
+	return *expires < now ? "The certificate has expired." : NULL;
+}
+
+static bool load_files(struct tls *tls, time_t now)
+{
+	const struct https_settings *settings = &tls->settings;
+	time_t expires = 0;
+
+	if (!check_file(tls, "public_cert_file", settings->cert_file) ||
+	    !check_file(tls, "public_key_file", settings->key_file))
+		return false;
+	struct tls_pair *pair = pair_new();
+	const char *problem = read_pair(settings, pair, now, &expires);
+
+	if (problem) {
+		snprintf(tls->status.error, sizeof tls->status.error,
+			 "cannot use public_cert_file `%s` with public_key_file `%s` (%s)",
+			 settings->cert_file, settings->key_file, problem);
+		tls_release(pair);
+		return false;
+	}
+	install(tls, pair, NULL, expires);
+	return true;
+}
+
+void tls_configure(struct tls *tls, const struct https_settings *settings, time_t now)
+{
+	char *error = tls->status.error;
+
+	tls->settings = *settings;
+	error[0] = '\0';
+	if (!settings->cert_file[0] && !settings->key_file[0]) {
+		report_invalid_name(tls);
+		(void)issue_if_needed(tls, now);
+	} else if (!load_files(tls, now)) {
+		size_t len = strlen(error);
+
+		snprintf(error + len, sizeof tls->status.error - len, "; serving %s certificate",
+			 tls->current ? "the previous" : "a generated");
+		if (!tls->current)
+			(void)issue_if_needed(tls, now);
+	}
+}
+
+bool tls_init(struct tls *tls, const struct https_settings *settings, time_t now)
+{
+	*tls = (struct tls){.status.state = HTTPS_LISTENING};
+	if (authority_init(&tls->ca, settings->ca_seed))
+		tls_configure(tls, settings, now);
+	return tls->current != NULL;
+}
+
+void tls_fini(struct tls *tls)
+{
+	tls_release(tls->current);
+	free(tls->issued_names);
+	authority_fini(&tls->ca);
+}
