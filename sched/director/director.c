@@ -310,3 +310,22 @@ struct director_stats director_stats(const struct director *d)
 	stats.serving = d->serving;
 	return stats;
 }
+
+struct director_worker_counts director_count_workers(const struct director *d)
+{
+	struct director_worker_counts counts = {0};
+
+	for (uint32_t i = 0; d->serving && i < d->workers.count; i++) {
+		const struct worker_entry *worker = d->workers.entries[i];
+
+		if (!worker_entry_is_listed(worker))
+			continue;
+		if (worker_entry_has_left(worker))
+			counts.left++;
+		else
+			counts.by_status[worker_entry_status(&d->workers, worker)]++;
+		if (worker_entry_is_schedulable(&d->workers, worker))
+			counts.slots += worker->slots;
+	}
+	return counts;
+}

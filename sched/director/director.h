@@ -33,6 +33,7 @@
 #include "core/base/limits.h"
 #include "core/machine/event.h"
 #include "core/machine/outbox.h"
+#include "sched/api/workers.h"
 #include "sched/state/kv.h"
 
 struct director;
@@ -111,5 +112,14 @@ struct director_stats {
 };
 
 struct director_stats director_stats(const struct director *d);
+
+struct director_worker_counts {
+	uint32_t by_status[WORKER_STATUS_DRAINING + 1]; /* without those that have left */
+	uint32_t left;                                  /* shut down gracefully */
+	uint64_t slots;                                 /* of the workers that accept jobs */
+};
+
+/* All zero on a standby, which has no worker sessions. Visits every worker. */
+struct director_worker_counts director_count_workers(const struct director *d);
 
 #endif
