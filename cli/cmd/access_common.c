@@ -1,0 +1,55 @@
+/* Building and sending the requests of `witan user` and `witan token`. */
+#include "cli/cmd/access_common.h"
+
+#include <poll.h>
+
+#include "cli/base/clock.h"
+#include "core/base/must.h"
+
+#define RETRY_FOR_MS   10000
+#define RETRY_PAUSE_MS 100
+
+const struct command_option access_role_options[] = {
+	{.name = "--role",
+	 .value = "ROLE",
+	 .help = "Role to grant",
+	 .choices = (const char *const[]){"viewer", "operator", "admin", NULL},
+	 .required = true},
+	{0},
+};
+
+int access_prepare(const struct command_context *ctx, const char *role, struct access_request *out)
+{
+	const char *name = ctx->line->arguments[0];
+
+	*out = (struct access_request){.role = role ? access_role_parse(role) : ACCESS_NONE};
+	if (!principal_name_is_valid(name))
+		return fail(EXIT_USAGE, "invalid name `%.80s`: " PRINCIPAL_NAME_RULE, name);
+	if (role && out->role == ACCESS_NONE)
+		return fail(EXIT_USAGE, "unknown role `%.80s`; use viewer, operator or admin",
+			    role);
+	memcpy(out->name, name, strlen(name) + 1);
+	return EXIT_OK;
+}
+
+int access_call(struct command_context *ctx, enum rpc_method method,
+		const struct access_request *request)
+{
+	const int64_t deadline_ms = monotonic_ms() + RETRY_FOR_MS;
+	struct buffer arguments;
+	struct bytes body;
+	int code;
+
+	buffer_init(&arguments, FRAME_MAX);
+	enum err err = access_request_encode(request, &arguments);
+	must(err == OK);
+	for (;;) {
+		code = client_call(ctx->client, method, id_none, buffer_bytes(&arguments),
+				   FORWARD_TIMEOUT_MS, &body);
+		if (code != EXIT_NO_DIRECTOR || monotonic_ms() >= deadline_ms)
+			break;
+		(void)poll(NULL, 0, RETRY_PAUSE_MS);
+	}
+	buffer_fini(&arguments);
+	return code == EXIT_OK ? code : fail(code, "%s", ctx->client->error);
+}

@@ -1,0 +1,21 @@
+/* What `witan user` and `witan token` share. Errors are printed, and the exit code is returned. */
+#ifndef CLI_CMD_ACCESS_COMMON_H
+#define CLI_CMD_ACCESS_COMMON_H
+
+#include "cli/cmd/common.h"
+#include "sched/api/access.h"
+
+#define ACCESS_ROLES_HELP                                                                          \
+	"A viewer reads the cluster's state, an operator also runs jobs, and an admin manages "    \
+	"the cluster. Jobs are not isolated: permission to run one implies access to the "         \
+	"worker's keys, and so to the whole cluster."
+
+extern const struct command_option access_role_options[]; /* --role */
+
+/* Start a request for the name in the first argument. `role` is NULL if the method takes none. */
+int access_prepare(const struct command_context *ctx, const char *role, struct access_request *out);
+/* Send the request. Retries for a few seconds, as a script may run just after the cluster starts. */
+int access_call(struct command_context *ctx, enum rpc_method method,
+		const struct access_request *request);
+
+#endif

@@ -1,0 +1,125 @@
+/* `witan user`: the accounts that log in to the public interface with a password. */
+#include <sodium.h>
+#include <unistd.h>
+
+#include "cli/base/prompt.h"
+#include "cli/cmd/access_common.h"
+#include "cli/cmd/commands.h"
+
+static int confirm_password(const char *password)
+{
+	char repeated[PASSWORD_MAX_LEN + 1];
+	int code = prompt_secret("Repeat the password", repeated, sizeof(repeated));
+
+	if (code == EXIT_OK && strcmp(password, repeated) != 0)
+		code = fail(EXIT_USAGE, "the passwords do not match");
+	sodium_memzero(repeated, sizeof(repeated));
+	return code;
+}
+
+static int read_password_hash(const struct command_context *ctx, char hash[PASSWORD_HASH_SIZE])
+{
+	char password[PASSWORD_MAX_LEN + 1];
+	int code = prompt_secret("New password", password, sizeof(password));
+	const char *error = code == EXIT_OK ? password_check(bytes_str(password)) : NULL;
+
+	if (error)
+		code = fail(EXIT_USAGE, "%s", error);
+	if (code == EXIT_OK && isatty(STDIN_FILENO) &&
+	    !option_is_set(ctx->line, "--password-stdin"))
+		code = confirm_password(password);
+	if (code == EXIT_OK && password_hash(bytes_str(password), hash) != OK)
+		code = fail(EXIT_ERROR, "cannot hash the password: out of memory");
+	sodium_memzero(password, sizeof(password));
+	return code;
+}
+
+/* The subcommand's action is its RPC method. */
+static int run_change(struct command_context *ctx)
+{
+	const enum rpc_method method = (enum rpc_method)ctx->line->command->action;
+	const char *role = method == RPC_USER_ADD ? option_value(ctx->line, "--role")
+						  : ctx->line->arguments[1];
+	struct access_request request;
+	int code = access_prepare(ctx, role, &request);
+
+	if (code == EXIT_OK)
+		code = command_connect(ctx);
+	if (code == EXIT_OK && (method == RPC_USER_ADD || method == RPC_USER_PASSWORD))
+		code = read_password_hash(ctx, request.password_hash);
+	return code == EXIT_OK ? access_call(ctx, method, &request) : code;
+}
+
+static int run_list(struct command_context *ctx)
+{
+	return command_show_listing(ctx, RPC_USERS, RPC_NO_ARGUMENTS);
+}
+
+static const struct command_option password_options[] = {
+	{.name = "--password-stdin", .help = "Read the password from the first line of stdin"},
+	{0},
+};
+
+static const struct command subcommands[] = {
+	{
+		.name = "add",
+		.summary = "Add a user",
+		.description = "Asks for a password of at least 8 characters.\n" ACCESS_ROLES_HELP,
+		.arguments = {{.name = "NAME", .help = "Name of the user"}},
+		.options = {access_role_options, password_options},
+		.examples = {"echo 'an example password' | witan user add ops --role admin "
+			     "--password-stdin"},
+		.run = run_change,
+		.action = RPC_USER_ADD,
+	},
+	{
+		.name = "list",
+		.summary = "List the users (the default)",
+		.options = {output_options},
+		.examples = {"witan user list"},
+		.run = run_list,
+	},
+	{
+		.name = "passwd",
+		.summary = "Set a user's password",
+		.description = "Ends the user's sessions. Users may set their own password within "
+			       "5 minutes of logging in.",
+		.arguments = {{.name = "NAME", .help = "Name of the user"}},
+		.options = {password_options},
+		.examples = {"echo 'another example' | witan user passwd ops --password-stdin"},
+		.run = run_change,
+		.action = RPC_USER_PASSWORD,
+	},
+	{
+		.name = "set-role",
+		.summary = "Change a user's role",
+		.description = "Applies to open sessions too.",
+		.arguments = {{.name = "NAME", .help = "Name of the user"},
+			      {.name = "ROLE", .help = "New role: viewer, operator or admin"}},
+		.examples = {"witan user set-role ops viewer"},
+		.run = run_change,
+		.action = RPC_USER_ROLE,
+	},
+	{
+		.name = "remove",
+		.summary = "Remove a user",
+		.description = "Ends the user's sessions. The jobs, services, calendar entries and "
+			       "tokens that the user created remain.",
+		.arguments = {{.name = "NAME", .help = "Name of the user"}},
+		.examples = {"witan user remove ops"},
+		.run = run_change,
+		.action = RPC_USER_REMOVE,
+	},
+	{0},
+};
+
+const struct command user_command = {
+	.name = "user",
+	.summary = "Manage the users of the dashboard and remote CLI",
+	.description = "Needs the admin role, or root on a node. There is no default user: add the "
+		       "first admin on a node.",
+	.options = {output_options},
+	.examples = {"witan user list"},
+	.subcommands = subcommands,
+	.run = run_list,
+};
