@@ -39,7 +39,7 @@ enum {
 	X(RPC_MEMBERS, 2, ROUTE_LOCAL)                                                             \
 	/* -> nothing; logs both views */                                                          \
 	X(RPC_MEMBERS_LOG, 3, ROUTE_LOCAL)                                                         \
-	/* -> text */                                                                              \
+	/* -> text; from the node named in the request, if any */                                  \
 	X(RPC_METRICS, 4, ROUTE_LOCAL)                                                             \
 	/* stop_request -> stop_response; shuts down gracefully */                                 \
 	X(RPC_STOP, 5, ROUTE_LOCAL)                                                                \
@@ -131,7 +131,7 @@ enum {
 	X(RPC_HTTPS_STATUS, 13, ROUTE_LOCAL)                                                       \
 	/* -> whoami_response */                                                                   \
 	X(RPC_WHOAMI, 100, ROUTE_LOCAL)                                                            \
-	/* [method, arguments] -> whoami_response; see net/node/access_gate.h */                   \
+	/* authorize_request -> whoami_response; see net/node/access_gate.h */                     \
 	X(RPC_AUTHORIZE, 101, ROUTE_DIRECTOR)                                                      \
 	/* access_request -> text */                                                               \
 	X(RPC_LOGIN_BEGIN, 102, ROUTE_DIRECTOR)                                                    \

@@ -5,6 +5,7 @@
 #include "core/proto/node_info.h"
 #include "discovery/discovery.h"
 #include "gossip/swim.h"
+#include "net/node/access_gate.h"
 #include "net/node/dispatch.h"
 #include "net/node/generation_check.h"
 #include "net/node/health.h"
@@ -61,27 +62,29 @@ static void step_component(struct node *n, enum component component, const struc
 	node_dispatch_effects(n, component);
 }
 
-static void route_request(struct node *n, const struct event *event)
+/* For `approval`, see access_gate_admit(). */
+static void route_request(struct node *n, const struct event *event,
+			  const struct rpc_response *approval)
 {
+	struct event verified = *event;
 	struct rpc_request request;
 	enum router_target target = ROUTER_HANDLED;
 
 	if (router_decode_request(event, &request) != OK)
 		router_respond_error(event, EXIT_USAGE, "the request could not be read",
 				     n->effects);
-	else if (request.has_token || request.method == RPC_WHOAMI)
-		router_respond_error(event, EXIT_DENIED, "no token is valid", n->effects);
-	else
+	else if (access_gate_admit(n, event, &request, approval, n->effects))
 		target = routing_route_request(n, event, &request, n->effects);
-	if (target == ROUTER_LOCAL)
-		local_rpc_handle(n, event, &request, n->effects);
+	if (target == ROUTER_LOCAL) {
+		verified.frame.uid = request.uid; /* the token's holder, not witan-http's user */
+		local_rpc_handle(n, &verified, &request, n->effects);
+	}
 	node_dispatch_effects(n, COMPONENT_RPC);
 	if (target != ROUTER_DIRECTOR && target != ROUTER_WORKER)
 		return;
 
 	/* Re-encode the request, so that the core sees the uid reported by the kernel and not the
 	 * one that a local client claimed. A longer uid can push it over the size limit. */
-	struct event verified = *event;
 	struct buffer body;
 	buffer_init(&body, FRAME_MAX);
 	if (rpc_request_encode(&request, &body) == OK) {
@@ -93,6 +96,18 @@ static void route_request(struct node *n, const struct event *event)
 		node_dispatch_effects(n, COMPONENT_RPC);
 	}
 	buffer_fini(&body);
+}
+
+static void route_response(struct node *n, const struct event *event)
+{
+	struct released_request released;
+
+	if (!router_release(n->router, event, &released)) {
+		step_component(n, COMPONENT_RPC, event);
+		return;
+	}
+	route_request(n, &released.event, &released.answer);
+	buffer_fini(&released.body);
 }
 
 static void route_frame(struct node *n, const struct event *event)
@@ -126,10 +141,10 @@ static void route_frame(struct node *n, const struct event *event)
 		step_component(n, COMPONENT_WORKER, event);
 		break;
 	case FRAME_REQUEST:
-		route_request(n, event);
+		route_request(n, event, NULL);
 		break;
 	case FRAME_RESPONSE:
-		step_component(n, COMPONENT_RPC, event);
+		route_response(n, event);
 		break;
 	}
 }

@@ -129,8 +129,8 @@ static const char *no_director_reason(const struct node *n)
 	return NULL;
 }
 
-enum router_target routing_route_request(struct node *n, const struct event *event,
-					 const struct rpc_request *request, struct outbox *outbox)
+static struct router_view current_view(struct node *n, const struct event *event,
+				       const struct rpc_request *request)
 {
 	struct router_view view = {
 		.is_director = n->lifecycle.is_director,
@@ -143,9 +143,27 @@ enum router_target routing_route_request(struct node *n, const struct event *eve
 
 	if (!n->lifecycle.is_director && rpc_method_route(request->method) != ROUTE_LOCAL) {
 		view.scheduler = pick_scheduler(n, event);
-		view.relay = pick_relay(n, event, view.scheduler);
+		/* Tokens are never relayed through workers. */
+		if (!request->has_token || !id_is_none(view.scheduler.id))
+			view.relay = pick_relay(n, event, view.scheduler);
 	}
 	if (!id_is_none(request->node) && !id_equal(request->node, n->identity->id))
 		view.named_node = member_peer(n, request->node);
+	return view;
+}
+
+void routing_hold_request(struct node *n, const struct event *event,
+			  const struct rpc_request *question, struct outbox *outbox)
+{
+	const struct router_view view = current_view(n, event, question);
+
+	router_hold(n->router, event, question, &view, outbox);
+}
+
+enum router_target routing_route_request(struct node *n, const struct event *event,
+					 const struct rpc_request *request, struct outbox *outbox)
+{
+	const struct router_view view = current_view(n, event, request);
+
 	return router_route(n->router, event, request, &view, outbox);
 }

@@ -12,6 +12,9 @@
 /* Time left for a replaced director to respond to requests already sent to it. */
 #define REPLACED_GRACE_US  UINT64_C(1000000)
 #define UNREACHABLE_TTL_US UINT64_C(10000000)
+/* Anyone with a made-up token can have a request held, so these get only a part of the table. */
+#define HELD_MAX       (FORWARDS_MAX / 4)
+#define HELD_BYTES_MAX (16u * FRAME_MAX)
 
 static const char NO_DIRECTOR[] = "no director now";
 
@@ -27,6 +30,7 @@ struct forward {
 	bool replaced;    /* `to` is no longer the director */
 	/* Replaces the message of an EXIT_NO_DIRECTOR response. May be NULL. */
 	const char *no_director_reason;
+	struct buffer held; /* the caller's request, if a question was sent in its place */
 };
 
 /* A node whose link went down recently. */
@@ -39,6 +43,8 @@ struct router {
 	struct forward *forwards;
 	uint32_t forward_capacity;
 	uint32_t forward_count;
+	uint32_t held_count;
+	size_t held_bytes;
 	uint64_t next_request_id;
 	struct unreachable_node unreachable[UNREACHABLE_MAX];
 };
@@ -56,6 +62,8 @@ void router_close(struct router *r)
 {
 	if (!r)
 		return;
+	for (uint32_t i = 0; i < r->forward_count; i++)
+		buffer_fini(&r->forwards[i].held);
 	free(r->forwards);
 	free(r);
 }
@@ -75,13 +83,10 @@ enum err router_decode_request(const struct event *event, struct rpc_request *re
 }
 
 static void send_response(const struct peer *to, enum link_purpose purpose, uint64_t request_id,
-			  uint8_t code, struct bytes body, const char *error, struct outbox *outbox)
+			  struct rpc_response response, struct outbox *outbox)
 {
-	struct rpc_response response = {
-		.code = code, .body = body, .error = bytes_str(error ? error : "")};
 	struct buffer encoded;
 
-	must(code != 0 || !error);
 	buffer_init(&encoded, FRAME_MAX);
 	if (rpc_response_encode(&response, &encoded) != OK) {
 		response = (struct rpc_response){.code = EXIT_ERROR,
@@ -97,9 +102,19 @@ static void send_response(const struct peer *to, enum link_purpose purpose, uint
 void router_respond(const struct event *event, uint8_t code, struct bytes body, const char *error,
 		    struct outbox *outbox)
 {
+	const struct rpc_response response = {
+		.code = code, .body = body, .error = bytes_str(error ? error : "")};
+
+	must(code != 0 || !error);
+	router_respond_with(event, &response, outbox);
+}
+
+void router_respond_with(const struct event *event, const struct rpc_response *response,
+			 struct outbox *outbox)
+{
 	must(event->kind == EVENT_FRAME);
-	send_response(&event->frame.peer, event->frame.purpose, event->frame.request_id, code, body,
-		      error, outbox);
+	send_response(&event->frame.peer, event->frame.purpose, event->frame.request_id, *response,
+		      outbox);
 }
 
 void router_respond_error(const struct event *event, uint8_t code, const char *error,
@@ -117,8 +132,34 @@ static struct forward *forward_add(struct router *r)
 	return &r->forwards[r->forward_count++];
 }
 
+static struct buffer forward_take_held(struct router *r, struct forward *forward)
+{
+	struct buffer held = forward->held;
+
+	r->held_count -= held.len > 0;
+	r->held_bytes -= held.len;
+	forward->held = (struct buffer){0};
+	return held;
+}
+
+/* Respond for a peer that has not. It may have acted on the request, unless that was held here. */
+static void forward_fail(const struct forward *forward, uint8_t code, const char *error,
+			 struct outbox *outbox)
+{
+	const struct rpc_response response = {
+		.code = code,
+		.error = bytes_str(error),
+		.kind = forward->held.len ? RPC_ERROR_OTHER : RPC_ERROR_OUTCOME_UNKNOWN};
+
+	send_response(&forward->from, forward->purpose, forward->caller_request_id, response,
+		      outbox);
+}
+
 static void forward_remove(struct router *r, struct forward *forward)
 {
+	struct buffer held = forward_take_held(r, forward);
+
+	buffer_fini(&held);
 	must(r->forward_count > 0);
 	*forward = r->forwards[--r->forward_count];
 }
@@ -188,6 +229,8 @@ enum router_target router_route(struct router *r, const struct event *event,
 
 	switch (rpc_method_route(request->method)) {
 	case ROUTE_LOCAL:
+		if (request->method == RPC_METRICS && !id_is_none(request->node) && !names_self)
+			return route_to_named_node(r, event, request, view, outbox);
 		return ROUTER_LOCAL;
 	case ROUTE_SCHEDULER:
 		if (!id_is_none(request->node) && !names_self)
@@ -236,31 +279,77 @@ enum router_target router_route(struct router *r, const struct event *event,
 	return ROUTER_HANDLED;
 }
 
-static bool is_no_director_response(struct bytes body)
+void router_hold(struct router *r, const struct event *event, const struct rpc_request *question,
+		 const struct router_view *view, struct outbox *outbox)
 {
-	struct rpc_response response;
+	const uint32_t slot = r->forward_count;
+	struct buffer held;
 
-	return rpc_response_decode(body, &response) == OK && response.code == EXIT_NO_DIRECTOR;
+	must(rpc_method_route(question->method) == ROUTE_DIRECTOR && event->frame.body.len > 0);
+	buffer_init(&held, FRAME_MAX);
+	if (r->held_count == HELD_MAX || r->held_bytes >= HELD_BYTES_MAX ||
+	    buffer_append(&held, event->frame.body) != OK)
+		router_respond_error(event, EXIT_NO_DIRECTOR,
+				     "too many requests are waiting for authorization; try again",
+				     outbox);
+	else if (router_route(r, event, question, view, outbox) == ROUTER_DIRECTOR)
+		forward_request(r, event, question, &(struct peer){.id = view->self}, NULL, outbox);
+	if (r->forward_count == slot) { /* refused */
+		buffer_fini(&held);
+		return;
+	}
+	r->forwards[slot].held = held;
+	r->held_count++;
+	r->held_bytes += held.len;
+}
+
+static struct forward *forward_find(struct router *r, const struct event *response)
+{
+	/* Request ids are guessable, so the sender must match too. */
+	for (uint32_t i = 0; i < r->forward_count; i++)
+		if (r->forwards[i].request_id == response->frame.request_id &&
+		    id_equal(r->forwards[i].to.id, response->frame.peer.id))
+			return &r->forwards[i];
+	return NULL;
+}
+
+bool router_release(struct router *r, const struct event *event, struct released_request *out)
+{
+	struct forward *forward = r->held_count ? forward_find(r, event) : NULL;
+
+	if (!forward || !forward->held.len ||
+	    rpc_response_decode(event->frame.body, &out->answer) != OK)
+		return false;
+	out->body = forward_take_held(r, forward);
+	out->event = *event;
+	out->event.frame.type = FRAME_REQUEST;
+	out->event.frame.peer = forward->from;
+	out->event.frame.purpose = forward->purpose;
+	out->event.frame.request_id = forward->caller_request_id;
+	out->event.frame.uid = UINT32_MAX; /* the answer names the caller */
+	out->event.frame.body = buffer_bytes(&out->body);
+	forward_remove(r, forward);
+	return true;
 }
 
 static void handle_response(struct router *r, const struct event *event, struct outbox *outbox)
 {
-	for (uint32_t i = 0; i < r->forward_count; i++) {
-		struct forward *forward = &r->forwards[i];
-		/* Request ids are guessable, so the sender must match too. */
-		if (forward->request_id != event->frame.request_id ||
-		    !id_equal(forward->to.id, event->frame.peer.id))
-			continue;
-		if (forward->no_director_reason && is_no_director_response(event->frame.body))
-			send_response(&forward->from, forward->purpose, forward->caller_request_id,
-				      EXIT_NO_DIRECTOR, (struct bytes){0},
-				      forward->no_director_reason, outbox);
-		else
-			outbox_frame(outbox, &forward->from, forward->purpose, FRAME_RESPONSE,
-				     forward->caller_request_id, event->frame.body);
-		forward_remove(r, forward);
+	struct forward *forward = forward_find(r, event);
+	struct rpc_response response;
+
+	if (!forward)
 		return;
+	if (forward->no_director_reason &&
+	    rpc_response_decode(event->frame.body, &response) == OK &&
+	    response.code == EXIT_NO_DIRECTOR) {
+		response.error = bytes_str(forward->no_director_reason);
+		send_response(&forward->from, forward->purpose, forward->caller_request_id,
+			      response, outbox);
+	} else {
+		outbox_frame(outbox, &forward->from, forward->purpose, FRAME_RESPONSE,
+			     forward->caller_request_id, event->frame.body);
 	}
+	forward_remove(r, forward);
 }
 
 static bool is_link_peer(const struct peer *peer, const struct event *event)
@@ -291,9 +380,8 @@ static void handle_link_down(struct router *r, const struct event *event, struct
 			forward_remove(r, forward);
 		} else if (event->link.purpose != PURPOSE_LOCAL &&
 			   is_link_peer(&forward->to, event)) {
-			send_response(&forward->from, forward->purpose, forward->caller_request_id,
-				      EXIT_NO_DIRECTOR, (struct bytes){0},
-				      unreachable_reason(forward), outbox);
+			forward_fail(forward, EXIT_NO_DIRECTOR, unreachable_reason(forward),
+				     outbox);
 			forward_remove(r, forward);
 		} else {
 			i++;
@@ -351,13 +439,11 @@ static void expire_forwards(struct router *r, uint64_t now_us, struct outbox *ou
 			i++;
 			continue;
 		}
-		send_response(&forward->from, forward->purpose, forward->caller_request_id,
-			      forward->replaced ? EXIT_NO_DIRECTOR : EXIT_TIMEOUT,
-			      (struct bytes){0},
-			      forward->replaced
-				      ? "the director changed during the request; try again"
-				      : "timed out waiting for the node that handles this request",
-			      outbox);
+		forward_fail(forward, forward->replaced ? EXIT_NO_DIRECTOR : EXIT_TIMEOUT,
+			     forward->replaced
+				     ? "the director changed during the request; try again"
+				     : "timed out waiting for the node that handles this request",
+			     outbox);
 		forward_remove(r, forward);
 	}
 }

@@ -57,6 +57,20 @@ enum router_target router_route(struct router *r, const struct event *event,
 void router_step(struct router *r, const struct event *event, struct outbox *outbox);
 uint64_t router_deadline_us(const struct router *r);
 
+/* Keep the request in `event`, and send `question` to the director, even if that is this node. If
+ * no answer arrives, the caller gets the same error as for a forwarded request. */
+void router_hold(struct router *r, const struct event *event, const struct rpc_request *question,
+		 const struct router_view *view, struct outbox *outbox);
+
+struct released_request {
+	struct event event;         /* the held request, at the current time */
+	struct buffer body;         /* of `event`; the caller frees it */
+	struct rpc_response answer; /* borrows from the FRAME_RESPONSE */
+};
+
+/* Returns true if the FRAME_RESPONSE in `event` answers the question of a held request. */
+bool router_release(struct router *r, const struct event *event, struct released_request *out);
+
 /* Shorten the timeout of requests forwarded to `node`, which is no longer the director. It will
  * respond soon or, if it lost power, never. On expiry the callers are told to retry. */
 void router_director_replaced(struct router *r, struct id node, uint64_t now_us);
@@ -66,6 +80,8 @@ bool router_is_unreachable(const struct router *r, struct id node, uint64_t now_
 /* Respond to the request in `event`. `error` must be NULL if `code` is 0. */
 void router_respond(const struct event *event, uint8_t code, struct bytes body, const char *error,
 		    struct outbox *outbox);
+void router_respond_with(const struct event *event, const struct rpc_response *response,
+			 struct outbox *outbox);
 /* Respond with a non-zero exit code, a message and no body. */
 void router_respond_error(const struct event *event, uint8_t code, const char *error,
 			  struct outbox *outbox);

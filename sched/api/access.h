@@ -5,6 +5,7 @@
 
 #include "sched/auth/password.h"
 #include "sched/auth/principal.h"
+#include "sched/auth/records.h"
 #include "sched/auth/token.h"
 
 #define SESSION_TTL_S (24u * 3600u)
@@ -47,6 +48,22 @@ struct whoami_response {
 MUST_USE enum err whoami_response_encode(const struct whoami_response *response,
 					 struct buffer *out);
 MUST_USE enum err whoami_response_decode(struct bytes body, struct whoami_response *out);
+
+/* Verify `token`, and describe its holder if it is valid. */
+enum token_status whoami_from_token(const struct kv *map, struct bytes token, uint64_t wall_us,
+				    struct whoami_response *out);
+
+/* --- RPC_AUTHORIZE, between nodes: [method, job, event_name] -> whoami_response --- */
+
+struct authorize_request {
+	uint8_t method;
+	struct id job;                     /* for RPC_OUTPUT */
+	char event_name[NAME_MAX_LEN + 1]; /* for RPC_USER_EVENT */
+};
+
+MUST_USE enum err authorize_request_encode(const struct authorize_request *request,
+					   struct buffer *out);
+MUST_USE enum err authorize_request_decode(struct bytes body, struct authorize_request *out);
 
 /* --- RPC_USERS, RPC_TOKENS: [] -> listing, complete and in order of name --- */
 

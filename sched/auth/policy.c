@@ -74,6 +74,11 @@ enum access_role policy_required_role(uint8_t method)
 	return rules[method].role;
 }
 
+bool policy_allows(enum access_role role, uint8_t method)
+{
+	return rules[method].role != ACCESS_NONE && role >= rules[method].role;
+}
+
 bool policy_is_privileged(uint8_t method)
 {
 	return rules[method].privileged;

@@ -7,6 +7,7 @@
 
 /* The lowest role whose tokens may call `method`, or ACCESS_NONE if no token may. */
 enum access_role policy_required_role(uint8_t method);
+bool policy_allows(enum access_role role, uint8_t method);
 
 /* True if, of the local users, only root and a scheduler's own user may call `method`. Both can
  * read the store's files anyway; anyone else could gain rights by creating a credential. */

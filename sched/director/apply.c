@@ -16,6 +16,7 @@
 #include "sched/director/control/wait_reason.h"
 #include "sched/director/control/worker_registry.h"
 #include "sched/director/leadership.h"
+#include "sched/director/model/audit.h"
 #include "sched/job/codec.h"
 #include "sched/job/state_key.h"
 
@@ -115,6 +116,16 @@ static void apply_job(struct director *d, struct bytes name, struct bytes record
 			announce_to_worker(d, entry->worker, outbox);
 }
 
+/* The audit log is bounded, so a caller could push an action out of it. The journal keeps it. */
+static void log_remote_action(struct bytes value, struct outbox *outbox)
+{
+	struct audit_record record;
+
+	if (audit_record_decode(value, &record) == OK && record.owner[0])
+		outbox_log(outbox, LOG_LEVEL_INFO, "audit: principal=%s what=\"%s\" text=\"%s\"",
+			   record.owner, record.action, record.text);
+}
+
 void apply_batch(struct director *d, const struct notification *notification, struct outbox *outbox)
 {
 	const struct bytes none = {0};
@@ -157,8 +168,13 @@ void apply_batch(struct director *d, const struct notification *notification, st
 			if (!deleted)
 				exit_unknown_key(d, key, outbox);
 			break;
-		case STATE_IDEMPOTENCY:
 		case STATE_AUDIT:
+			if (!deleted && d->serving)
+				log_remote_action(value, outbox);
+			break;
+		case STATE_IDEMPOTENCY:
+		case STATE_USER:
+		case STATE_TOKEN:
 		case STATE_SERVICE:
 		case STATE_KIND_COUNT:
 			break;

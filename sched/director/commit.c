@@ -119,8 +119,9 @@ static void abort_commit_action(struct director *d, const struct commit_action *
 	case ON_COMMIT_REPLY_SUBMITTED:
 	case ON_COMMIT_REPLY_OK:
 	case ON_COMMIT_START_DRILL:
-		reply_error(&action->reply, EXIT_NO_DIRECTOR,
-			    "cannot confirm that the change was committed; try again", outbox);
+		reply_outcome_unknown(&action->reply,
+				      "cannot confirm that the change was committed; try again",
+				      outbox);
 		break;
 	case ON_COMMIT_ACK_ATTACH:
 		attach_registration_failed(d, action);
@@ -160,6 +161,7 @@ static void release_batch(struct director *d, struct pending_batch *batch)
 {
 	schema_upgrade_batch_done(d, batch->token);
 	retention_batch_done(d, batch->token);
+	access_records_batch_done(d, batch->token);
 	pending_batch_free(batch);
 }
 

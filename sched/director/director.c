@@ -88,6 +88,7 @@ void director_close(struct director *d)
 	if (!d)
 		return;
 	reports_drop_deferred(d);
+	access_records_fini(d);
 	admission_fini(d);
 	backup_fini(d);
 	deferred_actions_fini(d);
@@ -222,6 +223,7 @@ static bool may_schedule(const struct director *d)
 static void schedule(struct director *d, struct outbox *outbox)
 {
 	retention_turn(d);
+	access_records_turn(d);
 	schema_upgrade_turn(d);
 	job_timers_turn(d);
 	pinned_jobs_turn(d);
@@ -328,4 +330,9 @@ struct director_worker_counts director_count_workers(const struct director *d)
 			counts.slots += worker->slots;
 	}
 	return counts;
+}
+
+uint32_t director_uid(const struct director *d)
+{
+	return d->config.uid;
 }

@@ -122,4 +122,7 @@ struct director_worker_counts {
 /* All zero on a standby, which has no worker sessions. Visits every worker. */
 struct director_worker_counts director_count_workers(const struct director *d);
 
+/* The user that this node runs as. */
+uint32_t director_uid(const struct director *d);
+
 #endif

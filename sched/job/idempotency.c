@@ -2,6 +2,7 @@
 #include "sched/job/idempotency.h"
 
 #include <inttypes.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -34,6 +35,20 @@ bool idempotency_key_time(const char *key, uint64_t *created_us)
 		return false;
 	*created_us = seconds * 1000000;
 	return true;
+}
+
+void idempotency_key_scope(char key[JOB_KEY_MAX + 1], const char *principal)
+{
+	char scoped[NAME_MAX_LEN + 1 + JOB_KEY_MAX + 1];
+	uint8_t hash[16];
+	uint64_t created_us;
+
+	snprintf(scoped, sizeof(scoped), "%s/%s", principal, key);
+	crypto_generichash(hash, sizeof(hash), (const uint8_t *)scoped, strlen(scoped), NULL, 0);
+	if (idempotency_key_time(key, &created_us))
+		idempotency_key_generate(created_us, hash, key);
+	else
+		sodium_bin2hex(key, JOB_KEY_MAX + 1, hash, sizeof(hash));
 }
 
 /* 64-bit FNV-1a. The digest only has to catch accidental reuse of a key: a deliberate collision

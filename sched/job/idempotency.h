@@ -20,6 +20,9 @@ void idempotency_key_generate(uint64_t wall_us, const uint8_t random[16],
 /* Extract the creation time. Returns false if the key is not a generated one. */
 bool idempotency_key_time(const char *key, uint64_t *created_us);
 
+/* Replace `key` with one that is private to the named principal. A generated key keeps its time. */
+void idempotency_key_scope(char key[JOB_KEY_MAX + 1], const char *principal);
+
 /* Hash a request body and its sender. The director rejects a known key with a different digest. */
 uint64_t idempotency_digest(struct bytes body, uint32_t uid);
 

@@ -19,6 +19,8 @@ static const char *const prefixes[] = {
 	[STATE_FIRED] = "fired/",
 	[STATE_GROUP] = "group/",
 	[STATE_GROUP_ROUND_ROBIN] = "turn/",
+	[STATE_USER] = "user/",
+	[STATE_TOKEN] = "token/",
 };
 
 static struct state_key make_key(enum state_kind kind, struct bytes name)
@@ -72,6 +74,11 @@ struct state_key state_key_held(void)
 struct state_key state_key_audit(const uint8_t stamp[8])
 {
 	return make_key(STATE_AUDIT, bytes_of(stamp, 8));
+}
+
+struct state_key state_key_token(const uint8_t hash[32])
+{
+	return make_key(STATE_TOKEN, bytes_of(hash, 32));
 }
 
 struct state_key state_key_named(enum state_kind kind, const char *name)

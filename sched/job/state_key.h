@@ -9,6 +9,7 @@
  *     turn/NAME       id of the worker last selected in a group; `turn` for the group `all`
  *     role, held      sched/director/model/role_codec.h
  *     audit/STAMP     sched/director/model/audit.h
+ *     user/NAME       sched/auth/records.h, as is token/HASH
  *     level           sched/state/schema_version.h
  *
  * An ID is 16 raw bytes. */
@@ -41,6 +42,8 @@ enum state_kind {
 	STATE_SERVICE,
 	STATE_CALENDAR,
 	STATE_FIRED,
+	STATE_USER,
+	STATE_TOKEN,
 	STATE_KIND_COUNT,
 };
 
@@ -53,6 +56,7 @@ struct state_key state_key_group(const char *group);
 struct state_key state_key_role(void);
 struct state_key state_key_held(void);
 struct state_key state_key_audit(const uint8_t stamp[8]);
+struct state_key state_key_token(const uint8_t hash[32]);
 /* For kinds whose prefix is followed by a name. */
 struct state_key state_key_named(enum state_kind kind, const char *name);
 struct bytes state_key_bytes(const struct state_key *key);

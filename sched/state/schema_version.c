@@ -13,6 +13,12 @@ void schema_version_init(struct schema_version *schema, uint32_t supported)
 					  .committed = SCHEMA_INITIAL};
 }
 
+uint32_t schema_version_for_workers(uint32_t version)
+{
+	/* Users and tokens never reach a worker. */
+	return version == SCHEMA_ACCESS ? SCHEMA_ARRAYS : version;
+}
+
 struct bytes schema_version_key(void)
 {
 	return BYTES("level");

@@ -16,7 +16,9 @@
  *              record; worker groups and their round-robin position; services; the calendar;
  *              a worker's admin state (disabled, draining, restarting)
  *        3     parallel steps, with their state at the end of the job record; job
- *              dependencies; job arrays */
+ *              dependencies; job arrays
+ *        4     users and tokens; the owner of jobs, services, calendar entries and audit
+ *              records */
 #ifndef SCHED_STATE_SCHEMA_VERSION_H
 #define SCHED_STATE_SCHEMA_VERSION_H
 
@@ -26,7 +28,7 @@
 #include "core/base/err.h"
 #include "sched/state/kv.h"
 
-#define SCHEMA_LATEST         3u /* the highest version that this build supports */
+#define SCHEMA_LATEST         4u /* the highest version that this build supports */
 #define SCHEMA_INITIAL        1u
 #define SCHEMA_STEPS          2u
 #define SCHEMA_GROUPS         2u
@@ -34,6 +36,10 @@
 #define SCHEMA_ADMIN_STATE    2u
 #define SCHEMA_PARALLEL_STEPS 3u
 #define SCHEMA_ARRAYS         3u
+#define SCHEMA_ACCESS         4u
+
+/* The version that a worker needs to run the jobs of a cluster at `version`. */
+uint32_t schema_version_for_workers(uint32_t version);
 
 struct schema_version {
 	uint32_t supported;     /* by this node */

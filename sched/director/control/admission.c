@@ -151,8 +151,8 @@ bool admission_deduplicate(struct director *d, const struct submit_request *subm
 	} else if (kv_get(d->map, state_key_bytes(&key), &value) == OK &&
 		   idempotency_record_decode(value, &record) == OK && record.expires_us > now_us) {
 		if (record.digest != digest) {
-			reply_refuse(d, reply, EXIT_USAGE,
-				     "this idempotency key was used for another job", outbox);
+			reply_refuse_as(d, reply, EXIT_USAGE, RPC_ERROR_CONFLICT,
+					"this idempotency key was used for another job", outbox);
 			return true;
 		}
 		d->stats.duplicates++;
@@ -187,18 +187,20 @@ static struct id generate_job_id(struct director *d)
 	return id;
 }
 
-void admission_add_job(struct director *d, const struct submit_request *submit, uint32_t uid,
-		       uint64_t digest, uint64_t key_expiry_us, const struct reply_target *reply)
+void admission_add_job(struct director *d, const struct submit_request *submit,
+		       const struct principal *owner, uint64_t digest, uint64_t key_expiry_us,
+		       const struct reply_target *reply)
 {
 	struct pending_submit *pending = calloc(1, sizeof(*pending));
 	struct job job = {.id = generate_job_id(d),
-			  .uid = uid,
+			  .uid = owner->uid,
 			  .submitted_us = txn_stamp(d),
 			  .spec = submit->spec};
 	struct job_entry *entry;
 	enum err err;
 
 	must(pending);
+	memcpy(job.owner, owner->name, sizeof(job.owner));
 	if (job.spec.kill_after_ms == 0)
 		job.spec.kill_after_ms = d->config.kill_after_ms;
 	if (job.spec.max_output == 0)
@@ -218,7 +220,8 @@ void admission_add_job(struct director *d, const struct submit_request *submit, 
 }
 
 bool admission_add_calendar_job(struct director *d, const struct submit_request *submit,
-				uint32_t uid, const char calendar_name[NAME_MAX_LEN + 1])
+				const struct principal *owner,
+				const char calendar_name[NAME_MAX_LEN + 1])
 {
 	struct submit_request copy = *submit;
 	char text[REASON_TEXT_MAX];
@@ -228,7 +231,7 @@ bool admission_add_calendar_job(struct director *d, const struct submit_request 
 		return false;
 	if (copy.spec.kill_after_ms > d->config.lease_ms / 2)
 		copy.spec.kill_after_ms = d->config.lease_ms / 2;
-	admission_add_job(d, &copy, uid, 0, 0, &(struct reply_target){0});
+	admission_add_job(d, &copy, owner, 0, 0, &(struct reply_target){0});
 	memcpy(pending_submits_last(&d->pending_submits)->calendar_name, calendar_name,
 	       NAME_MAX_LEN + 1);
 	return true;

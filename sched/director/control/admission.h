@@ -60,13 +60,15 @@ bool admission_deduplicate(struct director *d, const struct submit_request *subm
 			   struct outbox *outbox);
 
 /* Create the pending submission of a job that has passed all checks. Copies `submit`. */
-void admission_add_job(struct director *d, const struct submit_request *submit, uint32_t uid,
-		       uint64_t digest, uint64_t key_expiry_us, const struct reply_target *reply);
+void admission_add_job(struct director *d, const struct submit_request *submit,
+		       const struct principal *owner, uint64_t digest, uint64_t key_expiry_us,
+		       const struct reply_target *reply);
 
 /* The same for a run of a calendar entry, which has no client. Returns false if there is no
  * capacity now. */
 bool admission_add_calendar_job(struct director *d, const struct submit_request *submit,
-				uint32_t uid, const char calendar_name[NAME_MAX_LEN + 1]);
+				const struct principal *owner,
+				const char calendar_name[NAME_MAX_LEN + 1]);
 
 /* Call when a new job's first record is staged in `batch`. Adds what must commit with it: the
  * idempotency key and the response, or the calendar's `fired` record. */

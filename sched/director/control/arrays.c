@@ -89,6 +89,7 @@ static struct pending_batch *create_element(struct director *d, struct array_sta
 
 	buffer_init(&env, JOB_TEXT_MAX + 256); /* space for the two extra variables */
 	encode_element_env(array, index, &env);
+	memcpy(job.owner, array->owner, sizeof(job.owner));
 	job.spec.env = buffer_bytes(&env);
 	job.spec.array = (struct job_array){0};
 	job.spec.not_before_us = 0;

@@ -1,11 +1,13 @@
 /* The director's authorization rules.
  *
- * The caller's identity is a numeric uid. The node that accepts a request on its local socket
+ * A remote caller has a token, and its role has passed the table in sched/auth/policy.h.
+ *
+ * A local caller's identity is a uid. The node that accepts a request on its local socket
  * takes the uid from the kernel; the director trusts the uid that another node forwards. Access
  * to that socket (root and group witan) or to the cluster key is the only authentication.
  *
- * The functions below are all the rules. Nothing else is checked, so any user who can
- * reach a node may:
+ * The functions below and policy_is_privileged() are all the rules for local callers, so any
+ * user who can reach a node's socket may:
  *
  *   - submit jobs, with any priority and to any group;
  *   - list, inspect and wait for any job, which reveals its command and the end of its output;
@@ -24,20 +26,26 @@
 
 #include <stdint.h>
 
+#include "sched/director/control/txn.h"
 #include "sched/job/spec.h"
 
 /* Only root may set the user that a job runs as. `author_uid` wrote the specification: for a
  * service that is its owner, not the user who runs it. */
 const char *authorize_job_spec(const struct job_spec *spec, uint32_t author_uid);
 
-/* Only its owner and root may change or remove an existing service or calendar entry. */
-const char *authorize_change(uint32_t uid, uint32_t owner_uid);
+/* Only its owner, root and admins may change or remove an existing service or calendar entry. */
+const char *authorize_change(const struct principal *caller, uint32_t owner_uid, const char *owner);
 
-/* A backup holds every job's secrets. Only root and the user that the director runs as may take
- * one; both can read the store's files anyway. */
-const char *authorize_backup(uint32_t uid, uint32_t director_uid);
+/* A backup holds every job's secrets. Only admins, root and the user that the director runs as may
+ * take one; the last two can read the store's files anyway. */
+const char *authorize_backup(const struct principal *caller, uint32_t own_uid);
 
 /* Only a worker's own node may announce that it is leaving the cluster. */
 const char *authorize_worker_leave(struct id sender, struct id worker);
+
+/* Read a job that the caller wants to act on. Unlike the above, returns false after responding if
+ * the job is gone or the caller may not manage it. */
+bool authorize_read_own_job(struct director *d, const struct job_entry *entry, struct job *job,
+			    const struct reply_target *reply, struct outbox *outbox);
 
 #endif

@@ -85,27 +85,27 @@ static void skip_run(struct director *d, struct next_run *item, struct id job, c
 	item->batch_token = batch->token;
 }
 
-/* On success `uid` is the entry's owner, and the caller frees `out`. */
+/* On success `owner` is the entry's owner, and the caller frees `out`. */
 static enum err build_job(struct director *d, const struct next_run *item, struct job_file *out,
-			  uint32_t *uid, char reason[JOB_FILE_ERROR_MAX])
+			  struct principal *owner, char reason[JOB_FILE_ERROR_MAX])
 {
 	char scheduled_var[64];
 	struct job_file_options options = {.path = item->name, .env = scheduled_var};
 	struct calendar_record record;
-	uint32_t owner;
+	uint32_t author_uid;
 	enum err err;
 
 	if (!calendar_records_read(d, item->name, &record)) {
 		snprintf(reason, JOB_FILE_ERROR_MAX, "cannot read the calendar entry");
 		return ERR_NOT_FOUND;
 	}
-	*uid = record.uid;
+	*owner = principal_of(record.uid, record.owner);
 	options.settings = record.settings;
 	snprintf(scheduled_var, sizeof(scheduled_var), "WITAN_SCHEDULED=%s",
 		 text_time((uint64_t)item->next_s * CALENDAR_SECOND_US).s);
-	err = record.service[0]
-		      ? service_records_build_job(d, record.service, &options, out, &owner, reason)
-		      : job_file_parse(record.text, &options, out, reason);
+	err = record.service[0] ? service_records_build_job(d, record.service, &options, out,
+							    &author_uid, reason)
+				: job_file_parse(record.text, &options, out, reason);
 	if (err == OK && !out->submit.spec.name[0])
 		memcpy(out->submit.spec.name, item->name, sizeof(item->name));
 	return err;
@@ -118,7 +118,7 @@ static bool start_run(struct director *d, struct next_run *item, struct outbox *
 	char reason[JOB_FILE_ERROR_MAX];
 	const char *refusal;
 	struct job_file file;
-	uint32_t uid;
+	struct principal owner;
 	uint8_t code;
 	bool started;
 
@@ -126,7 +126,7 @@ static bool start_run(struct director *d, struct next_run *item, struct outbox *
 		skip_run(d, item, item->last_job, "the previous job had not ended", outbox);
 		return true;
 	}
-	if (build_job(d, item, &file, &uid, reason) != OK) {
+	if (build_job(d, item, &file, &owner, reason) != OK) {
 		skip_run(d, item, id_none, reason, outbox);
 		return true;
 	}
@@ -137,7 +137,7 @@ static bool start_run(struct director *d, struct next_run *item, struct outbox *
 		return true;
 	}
 	file.submit.key[0] = '\0'; /* the `fired` record already prevents duplicates */
-	started = admission_add_calendar_job(d, &file.submit, uid, item->name);
+	started = admission_add_calendar_job(d, &file.submit, &owner, item->name);
 	job_file_fini(&file);
 	return started;
 }

@@ -9,6 +9,7 @@
 #include <stdint.h>
 
 #include "sched/calendar/next_runs.h"
+#include "sched/director/control/access_records.h"
 #include "sched/director/control/admission.h"
 #include "sched/director/control/announce.h"
 #include "sched/director/control/assign.h"
@@ -61,6 +62,7 @@ struct director {
 	struct next_runs next_runs; /* calendar entries; empty unless serving */
 
 	/* Module state. */
+	struct access_records_state access_records;
 	struct admission_state admission;
 	struct announce_state announce;
 	struct assign_state assign;

@@ -121,6 +121,7 @@ void failover_handle_generation(struct director *d, const struct notification *n
 		notification->generation.is_restore ? notification->generation.wall_us : 0;
 	if (!d->serving || kv_get(d->map, state_key_bytes(&key), &value) == OK)
 		return;
+	memcpy(record.owner, admin_find_by_uid(d->map, record.uid).name, sizeof(record.owner));
 	snprintf(record.action, sizeof(record.action), "%s",
 		 notification->generation.is_restore      ? "store restore"
 		 : notification->generation.is_retirement ? "store retire"
@@ -261,7 +262,9 @@ static void fail_handover(struct director *d, uint8_t code, const char *reason,
 {
 	struct handover *handover = &d->failover.handover;
 
-	if (handover->reply_pending)
+	if (handover->reply_pending && code == EXIT_NO_DIRECTOR)
+		reply_outcome_unknown(&handover->reply, reason, outbox);
+	else if (handover->reply_pending)
 		reply_error(&handover->reply, code, reason, outbox);
 	handover->reply_pending = false;
 	end_handover(d, outbox);
@@ -309,8 +312,7 @@ static void stage_marker(struct director *d)
 	if (handover->marker.by_operator) {
 		snprintf(text, sizeof(text), "%s -> %s",
 			 failover_node_name(d, d->config.self, own_name), handover->marker.name);
-		txn_audit(d, batch, handover->reply.uid, handover->reply.peer.id, "switch-over",
-			  text);
+		txn_audit(d, batch, &handover->reply, "switch-over", text);
 	}
 	pending_batch_on_commit(batch, &(struct commit_action){.kind = ON_COMMIT_HAND_OVER});
 }
@@ -447,7 +449,7 @@ void failover_stop(struct director *d, struct outbox *outbox)
 	struct failover_state *f = &d->failover;
 
 	if (f->override_pending)
-		reply_error(&f->override_reply, EXIT_NO_DIRECTOR, ERROR_NO_DIRECTOR, outbox);
+		reply_outcome_unknown(&f->override_reply, ERROR_NO_DIRECTOR, outbox);
 	f->override_pending = false;
 	f->role_dirty = false;
 	f->holding = false;
@@ -580,8 +582,7 @@ void failover_override_hold(struct director *d, const struct reply_target *reply
 	snprintf(text, sizeof(text), "%s -> %s", f->held.name,
 		 failover_node_name(d, d->config.self, own_name));
 	end_hold(d, "an operator switched over", true, outbox);
-	txn_audit(d, pending_batches_current(&d->batches), reply->uid, reply->peer.id,
-		  "switch-over", text);
+	txn_audit(d, pending_batches_current(&d->batches), reply, "switch-over", text);
 	f->override_reply = *reply;
 	f->override_pending = true;
 }

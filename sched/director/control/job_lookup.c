@@ -132,7 +132,7 @@ static struct job_entry *find_element(struct director *d, const char *name, cons
 				 : "has not started yet");
 	if (!reason[0])
 		return entry;
-	reply_refuse(d, reply, EXIT_ERROR, reason, outbox);
+	reply_not_found(d, reply, reason, outbox);
 	return NULL;
 }
 
@@ -186,7 +186,7 @@ void job_lookup_fence_done(struct director *d, uint64_t token, enum err err, str
 		if (deferred.fence_token != token)
 			d->job_lookup.deferred[kept++] = deferred;
 		else if (err == OK)
-			reply_refuse(d, &deferred.reply, EXIT_ERROR, reason, outbox);
+			reply_not_found(d, &deferred.reply, reason, outbox);
 		else
 			reply_refuse(d, &deferred.reply, EXIT_NO_DIRECTOR, ERROR_NO_DIRECTOR,
 				     outbox);

@@ -8,6 +8,7 @@
 #include "core/base/must.h"
 #include "core/proto/rpc.h"
 #include "sched/api/jobs.h"
+#include "sched/auth/policy.h"
 #include "sched/director/control/arrays.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/failover.h"
@@ -58,7 +59,7 @@ static void send_status(struct director *d, const struct job_entry *entry,
 	enum err err;
 
 	if (txn_read_job(d, entry, &job) != OK) {
-		reply_error(reply, EXIT_ERROR, ERROR_JOB_GONE, outbox);
+		reply_not_found(d, reply, ERROR_JOB_GONE, outbox);
 		return;
 	}
 	status.state = job.state;
@@ -69,8 +70,10 @@ static void send_status(struct director *d, const struct job_entry *entry,
 	status.signal = job.signal;
 	status.out_size = job.out_size;
 	status.err_size = job.err_size;
-	status.out_tail = job.out_tail;
-	status.err_tail = job.err_tail;
+	if (policy_may_manage(&reply->caller, job.uid, job.owner)) {
+		status.out_tail = job.out_tail;
+		status.err_tail = job.err_tail;
+	}
 	status.cursor = current_cursor(d, entry, &job);
 	status.step_count = job_spec_step_count(&job.spec);
 	status.step_results = job.step_results;
@@ -109,7 +112,7 @@ void job_watch_add(struct director *d, const struct job_entry *entry,
 	struct job job;
 
 	if (txn_read_job(d, entry, &job) != OK)
-		reply_refuse(d, reply, EXIT_ERROR, ERROR_JOB_GONE, outbox);
+		reply_not_found(d, reply, ERROR_JOB_GONE, outbox);
 	else if (wait_ms == 0 || job_cursor_changed(current_cursor(d, entry, &job), args->cursor))
 		send_status(d, entry, reply, outbox);
 	else if (waiters_add(&d->job_watch.waiters, &waiter) != OK)
@@ -142,7 +145,7 @@ void job_watch_turn(struct director *d, struct outbox *outbox)
 		if (entry)
 			send_status(d, entry, &waiter->reply, outbox);
 		else
-			reply_error(&waiter->reply, EXIT_ERROR, ERROR_JOB_GONE, outbox);
+			reply_not_found(d, &waiter->reply, ERROR_JOB_GONE, outbox);
 		free(waiter);
 	}
 }

@@ -45,6 +45,13 @@ void reply_error(const struct reply_target *reply, uint8_t code, const char *rea
 	send_response(reply, code, RPC_ERROR_OTHER, (struct bytes){0}, reason, outbox);
 }
 
+void reply_outcome_unknown(const struct reply_target *reply, const char *reason,
+			   struct outbox *outbox)
+{
+	send_response(reply, EXIT_NO_DIRECTOR, RPC_ERROR_OUTCOME_UNKNOWN, (struct bytes){0}, reason,
+		      outbox);
+}
+
 void reply_refuse(struct director *d, const struct reply_target *reply, uint8_t code,
 		  const char *reason, struct outbox *outbox)
 {

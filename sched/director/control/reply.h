@@ -35,6 +35,10 @@ void reply_body(const struct reply_target *reply, struct bytes body, struct outb
 void reply_error(const struct reply_target *reply, uint8_t code, const char *reason,
 		 struct outbox *outbox);
 
+/* Report EXIT_NO_DIRECTOR for a request that may have taken effect. */
+void reply_outcome_unknown(const struct reply_target *reply, const char *reason,
+			   struct outbox *outbox);
+
 /* Like reply_error(), and count the request in the `refused` statistic. */
 void reply_refuse(struct director *d, const struct reply_target *reply, uint8_t code,
 		  const char *reason, struct outbox *outbox);

@@ -22,7 +22,7 @@ bool schema_upgrade_reached(const struct director *d, uint32_t version)
 void schema_upgrade_set_committed(struct director *d, uint32_t version)
 {
 	d->schema_upgrade.version.committed = version;
-	d->workers.schema_version = version;
+	d->workers.schema_version = schema_version_for_workers(version);
 }
 
 void schema_upgrade_set_announced(struct director *d, uint32_t version)
@@ -36,7 +36,7 @@ void schema_upgrade_turn(struct director *d)
 	struct pending_batch *batch;
 	enum err err;
 
-	/* An older worker that attaches after the wait gets no jobs until it is upgraded. */
+	/* An older worker that attaches after the wait may get no jobs until it is upgraded. */
 	if (target == 0 ||
 	    !worker_table_supports_schema(&d->workers, target,
 					  d->now_us < d->serving_since_us + UPGRADE_WAIT_US))

@@ -14,6 +14,7 @@
 void txn_start(struct director *d)
 {
 	d->txn.retry_us = 0;
+	d->txn.audit_evicted_us = 0;
 }
 
 uint64_t txn_stamp(struct director *d)
@@ -103,14 +104,30 @@ void txn_reload_job(struct director *d, struct id id)
 		job_index_remove(&d->jobs, entry);
 }
 
-void txn_audit(struct director *d, struct pending_batch *batch, uint32_t uid, struct id node,
+/* The map does not show uncommitted evictions, so continue after the last one. */
+static void evict_audit_record(struct director *d, struct pending_batch *batch)
+{
+	const struct state_key last = audit_key(d->txn.audit_evicted_us);
+	struct bytes key, value, name;
+
+	if (!audit_find_evictable(d->map, &key) ||
+	    kv_next(d->map, state_key_bytes(&last), &key, &value) != OK ||
+	    state_key_kind(key, &name) != STATE_AUDIT)
+		return;
+	d->txn.audit_evicted_us = audit_stamp(name);
+	pending_batch_delete(&d->batches, batch, key);
+}
+
+void txn_audit(struct director *d, struct pending_batch *batch, const struct reply_target *request,
 	       const char *action, const char *text)
 {
 	struct state_key key = audit_key(txn_stamp(d));
-	struct audit_record record = {.uid = uid, .node = id_is_none(node) ? d->config.self : node};
-	struct bytes oldest;
+	struct audit_record record = {.uid = request->caller.uid,
+				      .node = id_is_none(request->peer.id) ? d->config.self
+									   : request->peer.id};
 	enum err err;
 
+	memcpy(record.owner, request->caller.name, sizeof(record.owner));
 	snprintf(record.action, sizeof(record.action), "%s", action);
 	snprintf(record.text, sizeof(record.text), "%s", text);
 	buffer_clear(&d->scratch.record);
@@ -118,8 +135,7 @@ void txn_audit(struct director *d, struct pending_batch *batch, uint32_t uid, st
 	must(err == OK);
 	pending_batch_put(&d->batches, batch, state_key_bytes(&key),
 			  buffer_bytes(&d->scratch.record));
-	if (audit_find_evictable(d->map, &oldest))
-		pending_batch_delete(&d->batches, batch, oldest);
+	evict_audit_record(d, batch);
 }
 
 bool txn_has_capacity(const struct director *d)
@@ -168,6 +184,7 @@ void txn_flush(struct director *d, struct outbox *outbox)
 void txn_back_off(struct director *d)
 {
 	d->txn.retry_us = d->now_us + DIRECTOR_RETRY_MS * 1000u;
+	d->txn.audit_evicted_us = 0;
 }
 
 bool txn_expire_backoff(struct director *d)

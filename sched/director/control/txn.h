@@ -23,6 +23,7 @@ struct txn_state {
 	uint64_t stamp_us;         /* highest timestamp issued or observed */
 	uint64_t last_sent_us;     /* when the last batch was proposed */
 	uint64_t retry_us;         /* end of the back-off after a failed commit; 0 if none */
+	uint64_t audit_evicted_us; /* stamp of the last audit record staged for deletion */
 };
 
 /* Reset the back-off when this node starts serving. */
@@ -54,9 +55,8 @@ struct pending_batch *txn_stage_job(struct director *d, struct job_entry *entry,
 /* Reset the job's index entry to what the map holds. Frees the entry if there is no record. */
 void txn_reload_job(struct director *d, struct id id);
 
-/* Add an audit record to `batch`, evicting the oldest if the log is full. `node` received the
- * request; id_none means this node. */
-void txn_audit(struct director *d, struct pending_batch *batch, uint32_t uid, struct id node,
+/* Add an audit record for the caller of `request`, evicting the oldest if the log is full. */
+void txn_audit(struct director *d, struct pending_batch *batch, const struct reply_target *request,
 	       const char *action, const char *text);
 
 /* Whether the unsent batches can take more. Loops that stage many changes stop when they cannot. */

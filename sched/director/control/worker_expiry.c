@@ -55,7 +55,7 @@ static uint64_t expire(struct director *d, struct worker_entry *worker, struct o
 	worker_registry_stage_removal(d, worker, batch);
 	snprintf(text, sizeof(text), "%s %s", worker_entry_name(worker, name),
 		 id_text(worker->id).s);
-	txn_audit(d, batch, 0, id_none, "expire", text);
+	txn_audit(d, batch, &(struct reply_target){0}, "expire", text);
 	outbox_log(outbox, LOG_LEVEL_INFO, "removing expired worker: id=%s name=%s absent_since=%s",
 		   id_text(worker->id).s, name, text_time(worker->absence.since_us).s);
 	return UINT64_MAX;

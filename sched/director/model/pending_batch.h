@@ -13,6 +13,7 @@
 
 #include "core/base/id.h"
 #include "core/machine/event.h"
+#include "sched/auth/principal.h"
 #include "sched/proto/worker_protocol.h"
 #include "sched/state/batch.h"
 
@@ -21,7 +22,7 @@ struct reply_target {
 	struct peer peer;
 	enum link_purpose purpose;
 	uint64_t request_id;
-	uint32_t uid; /* the caller */
+	struct principal caller;
 };
 
 enum commit_action_kind {

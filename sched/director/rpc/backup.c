@@ -10,7 +10,7 @@
 void rpc_handle_backup(struct director *d, const struct rpc_request *request,
 		       const struct reply_target *reply, struct outbox *outbox)
 {
-	const char *denial = authorize_backup(request->uid, d->config.uid);
+	const char *denial = authorize_backup(&reply->caller, d->config.uid);
 	struct backup_request args;
 
 	if (backup_request_decode(request->arguments, &args) != OK) {
@@ -23,8 +23,7 @@ void rpc_handle_backup(struct director *d, const struct rpc_request *request,
 				     "the backup timed out or the director changed; try again",
 				     outbox);
 	} else if (backup_begin(d, reply)) {
-		txn_audit(d, pending_batches_current(&d->batches), request->uid, reply->peer.id,
-			  "store backup", "");
+		txn_audit(d, pending_batches_current(&d->batches), reply, "store backup", "");
 	} else {
 		reply_refuse(d, reply, EXIT_NO_DIRECTOR,
 			     "too many backups are in progress; try again in a minute", outbox);

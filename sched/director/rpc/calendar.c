@@ -9,6 +9,8 @@
 #include "core/base/text.h"
 #include "sched/api/calendar.h"
 #include "sched/api/columns.h"
+#include "sched/auth/policy.h"
+#include "sched/auth/redact.h"
 #include "sched/calendar/civil.h"
 #include "sched/director/control/authorize.h"
 #include "sched/director/control/calendar_records.h"
@@ -27,15 +29,15 @@ static void refuse_not_found(struct director *d, const char *name, const struct 
 	char reason[REASON_TEXT_MAX];
 
 	snprintf(reason, sizeof(reason), "no calendar entry %s: see `witan calendar list`", name);
-	reply_refuse(d, reply, EXIT_ERROR, reason, outbox);
+	reply_not_found(d, reply, reason, outbox);
 }
 
-/* Returns NULL if `uid` may change the entry now, otherwise an error message with its exit code.
+/* Returns NULL if `caller` may change the entry now, otherwise an error message with its exit code.
  * `old` is NULL for a new entry. */
 static const char *check_change(const struct director *d, const struct calendar_record *old,
-				uint32_t uid, uint8_t *code)
+				const struct principal *caller, uint8_t *code)
 {
-	const char *denied = old ? authorize_change(uid, old->uid) : NULL;
+	const char *denied = old ? authorize_change(caller, old->uid, old->owner) : NULL;
 
 	*code = EXIT_NO_DIRECTOR;
 	if (!schema_upgrade_reached(d, SCHEMA_SERVICES))
@@ -105,13 +107,16 @@ void rpc_handle_calendar_put(struct director *d, const struct rpc_request *reque
 	}
 	bool exists = calendar_records_read(d, name, &old);
 	record.uid = request->uid;
+	memcpy(record.owner, reply->caller.name, sizeof(record.owner));
 	record.updated_us = txn_stamp(d);
 	record.paused = exists && old.paused;
-	reason = check_change(d, exists ? &old : NULL, request->uid, &code);
+	reason = check_change(d, exists ? &old : NULL, &reply->caller, &code);
 	if (!reason)
 		reason = validate_entry(d, name, &record, &code, text);
 	if (reason) {
-		reply_refuse(d, reply, code, reason, outbox);
+		reply_refuse_as(d, reply, code,
+				code == EXIT_ERROR ? RPC_ERROR_CONFLICT : RPC_ERROR_OTHER, reason,
+				outbox);
 		return;
 	}
 	batch = pending_batches_current(&d->batches);
@@ -123,7 +128,7 @@ void rpc_handle_calendar_put(struct director *d, const struct rpc_request *reque
 		fired.reason[0] = '\0';
 		calendar_records_stage_fired(d, batch, name, &fired);
 	}
-	txn_audit(d, batch, request->uid, reply->peer.id, "calendar put", name);
+	txn_audit(d, batch, reply, "calendar put", name);
 }
 
 void rpc_handle_calendar_change(struct director *d, const struct rpc_request *request,
@@ -146,9 +151,11 @@ void rpc_handle_calendar_change(struct director *d, const struct rpc_request *re
 		refuse_not_found(d, name, reply, outbox);
 		return;
 	}
-	reason = check_change(d, &record, request->uid, &code);
+	reason = check_change(d, &record, &reply->caller, &code);
 	if (reason) {
-		reply_refuse(d, reply, code, reason, outbox);
+		reply_refuse_as(d, reply, code,
+				code == EXIT_ERROR ? RPC_ERROR_CONFLICT : RPC_ERROR_OTHER, reason,
+				outbox);
 		return;
 	}
 	batch = pending_batches_current(&d->batches);
@@ -167,7 +174,7 @@ void rpc_handle_calendar_change(struct director *d, const struct rpc_request *re
 			calendar_records_stage_fired(d, batch, name, &fired);
 		}
 	}
-	txn_audit(d, batch, request->uid, reply->peer.id,
+	txn_audit(d, batch, reply,
 		  request->method == RPC_CALENDAR_REMOVE ? "calendar remove"
 		  : paused                               ? "calendar pause"
 							 : "calendar resume",
@@ -217,8 +224,19 @@ static void add_file_cell(struct listing_builder *listing, struct bytes text)
 	free(copy);
 }
 
-static void add_entry_row(const struct director *d, struct listing_builder *listing,
-			  const struct next_run *item, bool with_file)
+/* Hide the parameter values and the environment. The record then borrows d->scratch.record. */
+static void redact_entry(struct director *d, struct calendar_record *record, bool with_file)
+{
+	buffer_clear(&d->scratch.record);
+	if (with_file)
+		redact_job_file(record->text, &d->scratch.record);
+	record->text = buffer_bytes(&d->scratch.record);
+	record->settings = RPC_NO_ARGUMENTS;
+}
+
+static void add_entry_row(struct director *d, const struct principal *caller,
+			  struct listing_builder *listing, const struct next_run *item,
+			  bool with_file)
 {
 	const struct time_zone *zone = &d->next_runs.zones[item->zone_index].zone;
 	struct fired_record fired = {0};
@@ -226,6 +244,8 @@ static void add_entry_row(const struct director *d, struct listing_builder *list
 
 	if (!calendar_records_read(d, item->name, &record))
 		return;
+	if (!policy_may_manage(caller, record.uid, record.owner))
+		redact_entry(d, &record, with_file);
 	(void)calendar_records_read_fired(d, item->name, &fired);
 	listing_text(listing, item->name);
 	if (item->paused)
@@ -276,9 +296,10 @@ void rpc_handle_calendar_list(struct director *d, const struct rpc_request *requ
 	}
 	listing_init(&listing, calendar_columns, FRAME_MAX - 4096);
 	for (uint32_t i = 0; !item && i < d->next_runs.count; i++)
-		add_entry_row(d, &listing, &d->next_runs.slots[d->next_runs.by_name[i]], false);
+		add_entry_row(d, &reply->caller, &listing,
+			      &d->next_runs.slots[d->next_runs.by_name[i]], false);
 	if (item)
-		add_entry_row(d, &listing, item, true);
+		add_entry_row(d, &reply->caller, &listing, item, true);
 	if (!reply_try_listing(d, reply, &listing, outbox))
 		reply_refuse(d, reply, EXIT_ERROR,
 			     "the calendar listing is too large; request a single entry", outbox);

@@ -4,6 +4,7 @@
 #include "core/proto/rpc.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
+#include "sched/director/rpc/access.h"
 #include "sched/director/rpc/audit_log.h"
 #include "sched/director/rpc/backup.h"
 #include "sched/director/rpc/calendar.h"
@@ -15,6 +16,7 @@
 #include "sched/director/rpc/services.h"
 #include "sched/director/rpc/submit.h"
 #include "sched/director/rpc/switchover.h"
+#include "sched/director/rpc/users.h"
 #include "sched/director/rpc/workers.h"
 
 typedef void request_handler(struct director *d, const struct rpc_request *request,
@@ -54,7 +56,37 @@ static request_handler *const handlers[] = {
 	[RPC_DRILL] = rpc_handle_drill,
 	[RPC_AUDIT] = rpc_handle_audit,
 	[RPC_BACKUP] = rpc_handle_backup,
+
+	[RPC_AUTHORIZE] = rpc_handle_authorize,
+	[RPC_USERS] = rpc_handle_user_list,
+	[RPC_TOKENS] = rpc_handle_token_list,
+	[RPC_LOGIN_BEGIN] = rpc_handle_login_begin,
+	[RPC_LOGIN_FINISH] = rpc_handle_access_change,
+	[RPC_LOGOUT] = rpc_handle_access_change,
+	[RPC_USER_ADD] = rpc_handle_access_change,
+	[RPC_USER_PASSWORD] = rpc_handle_access_change,
+	[RPC_USER_ROLE] = rpc_handle_access_change,
+	[RPC_USER_REMOVE] = rpc_handle_access_change,
+	[RPC_TOKEN_CREATE] = rpc_handle_access_change,
+	[RPC_TOKEN_REVOKE] = rpc_handle_access_change,
 };
+
+/* Set the caller, or respond and return false. The node has already checked the role. */
+static bool identify_caller(struct director *d, struct rpc_request *request,
+			    struct reply_target *reply, struct outbox *outbox)
+{
+	enum token_status status = TOKEN_VALID;
+	struct token_record token;
+
+	reply->caller.uid = request->uid;
+	if (request->has_token)
+		status = token_verify(d->map, request->token, d->wall_us, &reply->caller, &token);
+	request->uid = reply->caller.uid;
+	if (status != TOKEN_VALID)
+		reply_refuse_as(d, reply, EXIT_DENIED, RPC_ERROR_UNAUTHENTICATED,
+				token_status_error(status), outbox);
+	return status == TOKEN_VALID;
+}
 
 void rpc_dispatch_request(struct director *d, const struct event *event, struct outbox *outbox)
 {
@@ -68,11 +100,12 @@ void rpc_dispatch_request(struct director *d, const struct event *event, struct 
 		reply_refuse(d, &reply, EXIT_USAGE, "cannot decode the request", outbox);
 		return;
 	}
-	reply.uid = request.uid;
 	if (!d->serving) {
 		reply_refuse(d, &reply, EXIT_NO_DIRECTOR, ERROR_NO_DIRECTOR, outbox);
 		return;
 	}
+	if (!identify_caller(d, &request, &reply, outbox))
+		return;
 	if (request.method < sizeof(handlers) / sizeof(*handlers) && handlers[request.method])
 		handlers[request.method](d, &request, &reply, outbox);
 	else

@@ -27,20 +27,18 @@ static const char *check_drill(const struct director *d)
 	return NULL;
 }
 
-static void start_drill(struct director *d, const struct rpc_request *request,
-			const struct reply_target *reply, struct outbox *outbox)
+static void start_drill(struct director *d, const struct reply_target *reply, struct outbox *outbox)
 {
 	const char *reason = check_drill(d);
 	struct pending_batch *batch;
 	char own_name[NAME_MAX_LEN + 1];
 
 	if (reason) {
-		reply_refuse(d, reply, EXIT_ERROR, reason, outbox);
+		reply_conflict(d, reply, reason, outbox);
 		return;
 	}
 	batch = pending_batches_current(&d->batches);
-	txn_audit(d, batch, request->uid, reply->peer.id, "drill",
-		  failover_node_name(d, d->config.self, own_name));
+	txn_audit(d, batch, reply, "drill", failover_node_name(d, d->config.self, own_name));
 	pending_batch_on_commit(
 		batch, &(struct commit_action){.kind = ON_COMMIT_START_DRILL, .reply = *reply});
 }
@@ -78,7 +76,7 @@ void rpc_handle_drill(struct director *d, const struct rpc_request *request,
 	if (drill_request_decode(request->arguments, &args) != OK)
 		reply_error(reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
 	else if (args.start)
-		start_drill(d, request, reply, outbox);
+		start_drill(d, reply, outbox);
 	else
 		send_result(d, args.epoch, reply, outbox);
 }

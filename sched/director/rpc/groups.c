@@ -99,9 +99,8 @@ static void show_group(struct director *d, const char *name, const struct reply_
 }
 
 /* Write the group's record, or delete it if `record` is empty. Responds after the commit. */
-static void stage_change(struct director *d, const struct rpc_request *request, const char *name,
-			 struct bytes record, const struct reply_target *reply,
-			 struct outbox *outbox)
+static void stage_change(struct director *d, const char *name, struct bytes record,
+			 const struct reply_target *reply, struct outbox *outbox)
 {
 	struct state_key key = state_key_group(name), cursor_key = state_key_round_robin(name);
 	const char *refusal = failover_check_writable(d);
@@ -119,8 +118,7 @@ static void stage_change(struct director *d, const struct rpc_request *request, 
 		if (strcmp(name, GROUP_ALL) != 0)
 			pending_batch_delete(&d->batches, batch, state_key_bytes(&cursor_key));
 	}
-	txn_audit(d, batch, request->uid, reply->peer.id, record.len ? "group set" : "group remove",
-		  name);
+	txn_audit(d, batch, reply, record.len ? "group set" : "group remove", name);
 	reply_ok_on_commit(batch, reply);
 }
 
@@ -187,7 +185,7 @@ void rpc_handle_group_set(struct director *d, const struct rpc_request *request,
 			"wide`",
 			outbox);
 	else
-		stage_change(d, request, args.name, args.record, reply, outbox);
+		stage_change(d, args.name, args.record, reply, outbox);
 }
 
 void rpc_handle_group(struct director *d, const struct rpc_request *request,
@@ -198,10 +196,10 @@ void rpc_handle_group(struct director *d, const struct rpc_request *request,
 	if (group_request_decode(request->arguments, &args) != OK)
 		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
 	else if (!group_records_exists(d, args.name))
-		reply_refuse(d, reply, EXIT_USAGE, "there is no such group: see `witan group list`",
-			     outbox);
+		reply_refuse_as(d, reply, EXIT_USAGE, RPC_ERROR_NOT_FOUND,
+				"there is no such group: see `witan group list`", outbox);
 	else if (request->method == RPC_GROUP)
 		show_group(d, args.name, reply, outbox);
 	else
-		stage_change(d, request, args.name, (struct bytes){0}, reply, outbox);
+		stage_change(d, args.name, (struct bytes){0}, reply, outbox);
 }

@@ -2,7 +2,6 @@
  * archive. */
 #include "sched/director/rpc/job_actions.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -10,6 +9,7 @@
 #include "core/base/text.h"
 #include "sched/api/jobs.h"
 #include "sched/director/control/arrays.h"
+#include "sched/director/control/authorize.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/deferred_actions.h"
 #include "sched/director/control/job_attempts.h"
@@ -20,6 +20,20 @@
 #include "sched/director/control/txn.h"
 #include "sched/director/control/wait_reason.h"
 #include "sched/director/control/worker_command.h"
+
+static void audit_if_not_owner(struct director *d, struct pending_batch *batch,
+			       const struct job *job, enum job_action action,
+			       const struct reply_target *reply)
+{
+	char what[AUDIT_ACTION_MAX], text[AUDIT_TEXT_MAX];
+
+	if (principal_owns(&reply->caller, job->uid, job->owner))
+		return;
+	snprintf(what, sizeof(what), "job %s", job_action_name(action));
+	snprintf(text, sizeof(text), "%s of %s", id_text(job->id).s,
+		 principal_text(job->uid, job->owner).s);
+	txn_audit(d, batch, reply, what, text);
+}
 
 /* --- Cancel --- */
 
@@ -68,6 +82,7 @@ static void cancel_array(struct director *d, struct job_entry *entry, struct job
 	job->progress.cancelled = true;
 	batch = txn_stage_job(d, entry, job);
 	reply_ok_on_commit(batch, reply);
+	audit_if_not_owner(d, batch, job, JOB_ACTION_CANCEL, reply);
 }
 
 static void run_cancel(struct director *d, struct job_entry *entry,
@@ -79,10 +94,8 @@ static void run_cancel(struct director *d, struct job_entry *entry,
 	bool already_cancelling;
 
 	must(job_entry_is_committed(entry));
-	if (txn_read_job(d, entry, &job) != OK) {
-		reply_refuse(d, reply, EXIT_ERROR, ERROR_JOB_GONE, outbox);
+	if (!authorize_read_own_job(d, entry, &job, reply, outbox))
 		return;
-	}
 	already_cancelling = job.state == JOB_CANCELLING;
 	if (job.state == JOB_CANCELLED ||
 	    (job.state == JOB_CANCELLING && !repeat_cancel(d, entry, &job, outbox))) {
@@ -90,15 +103,15 @@ static void run_cancel(struct director *d, struct job_entry *entry,
 		return;
 	}
 	if (!already_cancelling && job_action_check(JOB_ACTION_CANCEL, job.state)) {
-		reply_refuse(d, reply, EXIT_ERROR, job_action_check(JOB_ACTION_CANCEL, job.state),
-			     outbox);
+		reply_conflict(d, reply, job_action_check(JOB_ACTION_CANCEL, job.state), outbox);
 		return;
 	}
 	if (job_is_array(&job) && !job_state_is_ended(job.state)) {
 		cancel_array(d, entry, &job, reply, outbox);
 		return;
 	}
-	snprintf(reason, sizeof(reason), "cancelled by uid %" PRIu32, reply->uid);
+	snprintf(reason, sizeof(reason), "cancelled by %s",
+		 principal_text(reply->caller.uid, reply->caller.name).s);
 	if (!already_cancelling && job.parallel_steps.len > 0)
 		parallel_apply_action(&job, JOB_ACTION_CANCEL, txn_stamp(d), txn_step_buffers(d));
 	else if (!already_cancelling)
@@ -106,6 +119,7 @@ static void run_cancel(struct director *d, struct job_entry *entry,
 	batch = txn_stage_job(d, entry, &job);
 	reply_ok_on_commit(batch, reply);
 	job_attempts_cancel_on_commit(batch, entry);
+	audit_if_not_owner(d, batch, &job, JOB_ACTION_CANCEL, reply);
 }
 
 /* --- Other actions. Functions that return a string return NULL or an error message. --- */
@@ -214,10 +228,8 @@ static void run_action(struct director *d, struct job_entry *entry,
 	struct job job;
 
 	must(job_entry_is_committed(entry));
-	if (txn_read_job(d, entry, &job) != OK) {
-		reply_refuse(d, reply, EXIT_ERROR, ERROR_JOB_GONE, outbox);
+	if (!authorize_read_own_job(d, entry, &job, reply, outbox))
 		return;
-	}
 	/* An empty reason means that the action is already in effect. That cannot be confirmed
 	 * while the worker is unreachable. */
 	reason = job_action_check(args->action, job.state);
@@ -233,12 +245,13 @@ static void run_action(struct director *d, struct job_entry *entry,
 	if (!reason)
 		reason = apply_action(d, &job, args);
 	if (reason) {
-		reply_refuse(d, reply, EXIT_ERROR, reason, outbox);
+		reply_conflict(d, reply, reason, outbox);
 		return;
 	}
 	batch = txn_stage_job(d, entry, &job);
 	reply_ok_on_commit(batch, reply);
 	job_attempts_cancel_on_commit(batch, entry);
+	audit_if_not_owner(d, batch, &job, args->action, reply);
 }
 
 /* --- Requests --- */

@@ -8,6 +8,8 @@
 #include "core/base/text.h"
 #include "sched/api/columns.h"
 #include "sched/api/services.h"
+#include "sched/auth/policy.h"
+#include "sched/auth/redact.h"
 #include "sched/director/control/admission.h"
 #include "sched/director/control/authorize.h"
 #include "sched/director/control/calendar_records.h"
@@ -30,7 +32,7 @@ static void refuse_not_found(struct director *d, const char *name, const struct 
 	char reason[REASON_TEXT_MAX];
 
 	snprintf(reason, sizeof(reason), "no service %s: see `witan service list`", name);
-	reply_refuse(d, reply, EXIT_ERROR, reason, outbox);
+	reply_not_found(d, reply, reason, outbox);
 }
 
 /* The name of a calendar entry that runs the service, or NULL. */
@@ -74,14 +76,14 @@ static bool check_calendar_users(const struct director *d, const char *service, 
 	return true;
 }
 
-/* Returns NULL if `uid` may store or remove the service now, otherwise an error message with its
+/* Returns NULL if `caller` may store or remove the service now, otherwise an error message with its
  * exit code. */
-static const char *check_change(const struct director *d, const char *name, uint32_t uid,
-				uint8_t *code)
+static const char *check_change(const struct director *d, const char *name,
+				const struct principal *caller, uint8_t *code)
 {
 	struct service_record old;
 	bool exists = service_records_read(d, name, &old);
-	const char *denied = exists ? authorize_change(uid, old.uid) : NULL;
+	const char *denied = exists ? authorize_change(caller, old.uid, old.owner) : NULL;
 
 	*code = EXIT_NO_DIRECTOR;
 	if (!schema_upgrade_reached(d, SCHEMA_SERVICES))
@@ -120,7 +122,7 @@ static void put_service(struct director *d, const struct rpc_request *request,
 	}
 	if (!check_calendar_users(d, args->name, args->text, reason)) {
 		job_file_fini(&file);
-		reply_refuse(d, reply, EXIT_ERROR, reason, outbox);
+		reply_conflict(d, reply, reason, outbox);
 		return;
 	}
 	refusal = admission_check_spec(d, &file.submit.spec, &code);
@@ -135,16 +137,17 @@ static void put_service(struct director *d, const struct rpc_request *request,
 	}
 	batch = pending_batches_current(&d->batches);
 	reply_ok_on_commit(batch, reply);
+	memcpy(service.owner, reply->caller.name, sizeof(service.owner));
 	buffer_clear(&d->scratch.record);
 	err = service_record_encode(&service, &d->scratch.record);
 	must(err == OK);
 	pending_batch_put(&d->batches, batch, state_key_bytes(&key),
 			  buffer_bytes(&d->scratch.record));
-	txn_audit(d, batch, request->uid, reply->peer.id, "service put", args->name);
+	txn_audit(d, batch, reply, "service put", args->name);
 }
 
-static void remove_service(struct director *d, const struct rpc_request *request, const char *name,
-			   const struct reply_target *reply, struct outbox *outbox)
+static void remove_service(struct director *d, const char *name, const struct reply_target *reply,
+			   struct outbox *outbox)
 {
 	struct state_key key = state_key_named(STATE_SERVICE, name);
 	const char *user = find_calendar_user(d, name);
@@ -154,13 +157,13 @@ static void remove_service(struct director *d, const struct rpc_request *request
 	if (user) {
 		snprintf(reason, sizeof(reason),
 			 "calendar entry %s uses this service; remove the entry first", user);
-		reply_refuse(d, reply, EXIT_ERROR, reason, outbox);
+		reply_conflict(d, reply, reason, outbox);
 		return;
 	}
 	batch = pending_batches_current(&d->batches);
 	reply_ok_on_commit(batch, reply);
 	pending_batch_delete(&d->batches, batch, state_key_bytes(&key));
-	txn_audit(d, batch, request->uid, reply->peer.id, "service remove", name);
+	txn_audit(d, batch, reply, "service remove", name);
 }
 
 void rpc_handle_service_change(struct director *d, const struct rpc_request *request,
@@ -178,13 +181,15 @@ void rpc_handle_service_change(struct director *d, const struct rpc_request *req
 			     outbox);
 		return;
 	}
-	reason = check_change(d, args.name, request->uid, &code);
+	reason = check_change(d, args.name, &reply->caller, &code);
 	if (reason)
-		reply_refuse(d, reply, code, reason, outbox);
+		reply_refuse_as(d, reply, code,
+				code == EXIT_ERROR ? RPC_ERROR_CONFLICT : RPC_ERROR_OTHER, reason,
+				outbox);
 	else if (request->method == RPC_SERVICE_PUT)
 		put_service(d, request, &args, reply, outbox);
 	else if (service_records_read(d, args.name, &old))
-		remove_service(d, request, args.name, reply, outbox);
+		remove_service(d, args.name, reply, outbox);
 	else
 		refuse_not_found(d, args.name, reply, outbox);
 }
@@ -193,18 +198,26 @@ void rpc_handle_service_show(struct director *d, const struct rpc_request *reque
 			     const struct reply_target *reply, struct outbox *outbox)
 {
 	struct service_request args;
-	struct state_key key;
-	struct bytes record;
+	struct service_record service;
+	enum err err;
 
 	if (service_request_decode(request->arguments, &args) != OK) {
 		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
 		return;
 	}
-	key = state_key_named(STATE_SERVICE, args.name);
-	if (kv_get(d->map, state_key_bytes(&key), &record) == OK)
-		reply_body(reply, record, outbox);
-	else
+	if (!service_records_read(d, args.name, &service)) {
 		refuse_not_found(d, args.name, reply, outbox);
+		return;
+	}
+	if (!policy_may_manage(&reply->caller, service.uid, service.owner)) {
+		buffer_clear(&d->scratch.record);
+		redact_job_file(service.text, &d->scratch.record);
+		service.text = buffer_bytes(&d->scratch.record);
+	}
+	buffer_clear(&d->scratch.body);
+	err = service_record_encode(&service, &d->scratch.body);
+	must(err == OK);
+	reply_body(reply, buffer_bytes(&d->scratch.body), outbox);
 }
 
 static void add_service_row(struct listing_builder *listing, struct bytes name,
@@ -266,21 +279,24 @@ static uint64_t request_digest(struct director *d, struct service_submit_request
 void rpc_handle_service_submit(struct director *d, const struct rpc_request *request,
 			       const struct reply_target *reply, struct outbox *outbox)
 {
-	struct submit_origin origin = {.uid = request->uid, .reply = *reply};
+	struct submit_origin origin = {.reply = *reply};
 	struct job_file_options options = {0};
 	char reason[JOB_FILE_ERROR_MAX];
 	struct service_submit_request args;
 	struct job_file file;
 	uint64_t created_us;
+	enum err err;
 
 	if (service_submit_request_decode(request->arguments, &args) != OK) {
 		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
 		return;
 	}
 	options.settings = args.settings;
-	if (service_records_build_job(d, args.name, &options, &file, &origin.author_uid, reason) !=
-	    OK) {
-		reply_refuse(d, reply, EXIT_USAGE, reason, outbox);
+	err = service_records_build_job(d, args.name, &options, &file, &origin.author_uid, reason);
+	if (err != OK) {
+		reply_refuse_as(d, reply, EXIT_USAGE,
+				err == ERR_NOT_FOUND ? RPC_ERROR_NOT_FOUND : RPC_ERROR_OTHER,
+				reason, outbox);
 		return;
 	}
 	/* Key precedence: the user's, then the job file's, then the one that the client

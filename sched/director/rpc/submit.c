@@ -61,8 +61,10 @@ void rpc_submit_job(struct director *d, const struct submit_request *submit,
 		reply_refuse(d, reply, EXIT_DENIED, reason, outbox);
 		return;
 	}
+	if (copy.key[0] && !principal_is_local(&reply->caller))
+		idempotency_key_scope(copy.key, reply->caller.name);
 	if (submit->key[0] &&
-	    admission_deduplicate(d, submit, origin->digest, &key_expiry_us, reply, outbox))
+	    admission_deduplicate(d, &copy, origin->digest, &key_expiry_us, reply, outbox))
 		return;
 	reason = admission_check_job(d, &submit->spec, text, &code);
 	if (reason) {
@@ -74,15 +76,14 @@ void rpc_submit_job(struct director *d, const struct submit_request *submit,
 	if (reason)
 		reply_refuse(d, reply, EXIT_NO_DIRECTOR, reason, outbox);
 	else if (resolve_dependencies(d, &copy.spec, &dependencies, reply, outbox))
-		admission_add_job(d, &copy, origin->uid, origin->digest, key_expiry_us, reply);
+		admission_add_job(d, &copy, &reply->caller, origin->digest, key_expiry_us, reply);
 	buffer_fini(&dependencies);
 }
 
 void rpc_handle_submit(struct director *d, const struct rpc_request *request,
 		       const struct reply_target *reply, struct outbox *outbox)
 {
-	struct submit_origin origin = {
-		.uid = request->uid, .author_uid = request->uid, .reply = *reply};
+	struct submit_origin origin = {.author_uid = request->uid, .reply = *reply};
 	struct submit_request submit;
 
 	if (submit_request_decode(request->arguments, &submit) != OK) {

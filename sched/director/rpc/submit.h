@@ -12,10 +12,9 @@
 struct director;
 
 struct submit_origin {
-	uint32_t uid;        /* the submitter, who will own the job */
 	uint32_t author_uid; /* wrote the specification; see authorize_job_spec() */
 	uint64_t digest;     /* of the request; must match when an idempotency key is reused */
-	struct reply_target reply;
+	struct reply_target reply; /* its caller will own the job */
 };
 
 /* Validate, authorize, deduplicate and admit a decoded job. The response for a new job follows

@@ -69,7 +69,7 @@ static void start_switchover(struct director *d, const struct switchover_request
 			 "the director's own worker is running %u job(s); use --wait, or --force "
 			 "to switch anyway",
 			 failover_local_attempts(d));
-		reply_refuse(d, reply, EXIT_ERROR, reason, outbox);
+		reply_conflict(d, reply, reason, outbox);
 		return;
 	}
 	failover_switch_over(d, node, args, reply);
@@ -101,10 +101,10 @@ void rpc_handle_switchover(struct director *d, const struct rpc_request *request
 	/* A preference overrides neither a hold, another preferred director nor an operator. */
 	if (args.preferred &&
 	    (d->failover.holding || d->config.preferred || d->failover.role.by_operator)) {
-		reply_refuse(d, reply, EXIT_ERROR,
-			     "preference ignored: the role is held, or the director is preferred "
-			     "or was chosen by an operator",
-			     outbox);
+		reply_conflict(d, reply,
+			       "preference ignored: the role is held, or the director is preferred "
+			       "or was chosen by an operator",
+			       outbox);
 		return;
 	}
 	if (args.to[0] && !find_node(d, args.to, &worker, text)) {
@@ -119,7 +119,7 @@ void rpc_handle_switchover(struct director *d, const struct rpc_request *request
 		 : ready ? NULL
 			 : "cannot switch over: no standby is up to date (uncoupled)";
 	if (reason)
-		reply_refuse(d, reply, EXIT_ERROR, reason, outbox);
+		reply_conflict(d, reply, reason, outbox);
 	else
 		start_switchover(d, &args, worker ? worker->id : ready->node, reply, outbox);
 }

@@ -116,7 +116,8 @@ static struct worker_entry *find_worker(struct director *d, const struct worker_
 	else
 		snprintf(reason, sizeof(reason),
 			 "more than one worker is called %.64s: give its id", node);
-	reply_refuse(d, reply, EXIT_USAGE, reason, outbox);
+	reply_refuse_as(d, reply, EXIT_USAGE, count ? RPC_ERROR_OTHER : RPC_ERROR_NOT_FOUND, reason,
+			outbox);
 	return NULL;
 }
 
@@ -223,20 +224,19 @@ static void send_status(struct director *d, const struct worker_entry *worker,
 }
 
 static void audit_action(struct director *d, const struct worker_entry *worker,
-			 const struct worker_admin_request *args, uint32_t uid,
-			 const struct reply_target *reply, struct pending_batch *batch)
+			 const struct worker_admin_request *args, const struct reply_target *reply,
+			 struct pending_batch *batch)
 {
 	char text[AUDIT_TEXT_MAX], name[NAME_MAX_LEN + 1];
 
 	snprintf(text, sizeof(text), "%s %s%s%s", worker_entry_name(worker, name),
 		 id_text(worker->id).s, args->has_deadline ? " deadline=" : "",
 		 args->has_deadline ? text_duration(args->deadline_ms * 1000).s : "");
-	txn_audit(d, batch, uid, reply->peer.id, worker_action_name(args->action), text);
+	txn_audit(d, batch, reply, worker_action_name(args->action), text);
 }
 
 static void stage_action(struct director *d, struct worker_entry *worker,
-			 const struct worker_admin_request *args, uint32_t uid,
-			 const struct reply_target *reply)
+			 const struct worker_admin_request *args, const struct reply_target *reply)
 {
 	struct pending_batch *batch = pending_batches_current(&d->batches);
 
@@ -244,7 +244,7 @@ static void stage_action(struct director *d, struct worker_entry *worker,
 		worker_registry_stage_removal(d, worker, batch);
 	else
 		worker_registry_stage(d, worker, batch);
-	audit_action(d, worker, args, uid, reply, batch);
+	audit_action(d, worker, args, reply, batch);
 	pending_batch_on_commit(batch, &(struct commit_action){.kind = ON_COMMIT_WORKER_UPDATED,
 							       .subject = worker->id,
 							       .reply = *reply});
@@ -288,11 +288,11 @@ void rpc_handle_worker_admin(struct director *d, const struct rpc_request *reque
 	if (!reason && args.action == WORKER_ACTION_REMOVE)
 		release_vote(d, worker->id, outbox);
 	if (reason)
-		reply_refuse(d, reply, EXIT_ERROR, reason, outbox);
+		reply_conflict(d, reply, reason, outbox);
 	else if (!always_commits(args.action) && admin_state_equal(&before, &worker->admin))
 		send_status(d, worker, reply, outbox);
 	else
-		stage_action(d, worker, &args, request->uid, reply);
+		stage_action(d, worker, &args, reply);
 }
 
 void rpc_workers_committed(struct director *d, const struct commit_action *action,

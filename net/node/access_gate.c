@@ -1,0 +1,193 @@
+/* Token verification and the role check for incoming requests. */
+#include "net/node/access_gate.h"
+
+#include <stdio.h>
+
+#include "core/base/must.h"
+#include "core/base/text.h"
+#include "core/proto/node_rpc.h"
+#include "net/node/routing.h"
+#include "sched/api/access.h"
+#include "sched/auth/policy.h"
+#include "sched/director/director.h"
+#include "sched/job/codec.h"
+#include "sched/proto/output_protocol.h"
+#include "sched/store/store.h"
+
+#define SMALL_BODY_MAX 256u /* a whoami_response or an authorize_request */
+
+/* Each step below returns what access_gate_admit() does. */
+struct gate {
+	struct node *n;
+	const struct event *event;
+	struct rpc_request *request;
+	struct outbox *outbox;
+};
+
+static bool refuse(const struct gate *g, uint8_t code, const char *error)
+{
+	router_respond_error(g->event, code, error, g->outbox);
+	return false;
+}
+
+static bool refuse_token(const struct gate *g, enum token_status status)
+{
+	const struct rpc_response response = {.code = EXIT_DENIED,
+					      .kind = RPC_ERROR_UNAUTHENTICATED,
+					      .error = bytes_str(token_status_error(status))};
+
+	router_respond_with(g->event, &response, g->outbox);
+	return false;
+}
+
+static bool refuse_role(const struct gate *g, const struct principal *caller)
+{
+	const enum access_role required = policy_required_role(g->request->method);
+	char error[RPC_ERROR_MAX];
+
+	if (required == ACCESS_NONE)
+		return refuse(g, EXIT_DENIED,
+			      "this request is accepted only on the local socket; run the command "
+			      "on that node");
+	snprintf(error, sizeof(error), "this needs the %s role, but %s has the %s role",
+		 access_role_name(required), caller->name, access_role_name(caller->role));
+	return refuse(g, EXIT_DENIED, error);
+}
+
+static bool answer_whoami(const struct gate *g, const struct whoami_response *caller)
+{
+	struct buffer body;
+
+	buffer_init(&body, SMALL_BODY_MAX);
+	enum err err = whoami_response_encode(caller, &body);
+	must(err == OK);
+	router_respond(g->event, EXIT_OK, buffer_bytes(&body), NULL, g->outbox);
+	buffer_fini(&body);
+	return false;
+}
+
+/* The first node checks privileges, because a uid has a meaning only on its own machine. */
+static bool admit_local_user(const struct gate *g)
+{
+	const uint32_t uid = g->request->uid;
+
+	if (g->request->method == RPC_WHOAMI)
+		return answer_whoami(g, &(struct whoami_response){.principal.uid = uid});
+	if (g->event->frame.purpose != PURPOSE_LOCAL || !policy_is_privileged(g->request->method) ||
+	    uid == 0 || (g->n->director && uid == director_uid(g->n->director)))
+		return true;
+	return refuse(g, EXIT_DENIED,
+		      "only root, or a scheduler's own user on its socket, may manage users and "
+		      "tokens; use sudo");
+}
+
+static bool admit_principal(const struct gate *g, const struct whoami_response *caller)
+{
+	if (!policy_allows(caller->principal.role, g->request->method))
+		return refuse_role(g, &caller->principal);
+	if (g->request->method == RPC_WHOAMI)
+		return answer_whoami(g, caller);
+	g->request->uid = caller->principal.uid;
+	g->request->has_token = rpc_method_route(g->request->method) == ROUTE_DIRECTOR;
+	return true;
+}
+
+/* A malformed request names no job, so only an admin's reaches the worker, which refuses it. */
+static struct id output_job(const struct rpc_request *request)
+{
+	struct output_request args;
+
+	return output_request_decode(request->arguments, &args) == OK ? args.attempt.job : id_none;
+}
+
+static bool ask_director(const struct gate *g)
+{
+	struct rpc_request question = {
+		.method = RPC_AUTHORIZE, .has_token = true, .token = g->request->token};
+	struct authorize_request args = {.method = g->request->method};
+	struct user_event_request user_event;
+	struct buffer body;
+
+	if (args.method == RPC_OUTPUT)
+		args.job = output_job(g->request);
+	if (args.method == RPC_USER_EVENT &&
+	    user_event_request_decode(g->request->arguments, &user_event) == OK &&
+	    user_event.name.len > 0) {
+		snprintf(args.event_name, sizeof(args.event_name), "%.*s", (int)user_event.name.len,
+			 (const char *)user_event.name.data);
+		text_sanitize(args.event_name, false);
+	}
+	buffer_init(&body, SMALL_BODY_MAX);
+	enum err err = authorize_request_encode(&args, &body);
+	must(err == OK);
+	question.arguments = buffer_bytes(&body);
+	routing_hold_request(g->n, g->event, &question, g->outbox);
+	buffer_fini(&body);
+	return false;
+}
+
+static bool owns_job(const struct kv *map, const struct principal *caller, struct id id)
+{
+	const struct state_key key = state_key_job(id);
+	struct bytes record;
+	struct job job;
+
+	return kv_get(map, state_key_bytes(&key), &record) == OK &&
+	       job_decode(record, &job) == OK && principal_owns(caller, job.uid, job.owner);
+}
+
+static bool needs_director(const struct gate *g, const struct principal *caller)
+{
+	if (!policy_allows(caller->role, g->request->method))
+		return false;
+	if (g->request->method == RPC_OUTPUT)
+		return caller->role != ACCESS_ADMIN &&
+		       !owns_job(store_map(g->n->store), caller, output_job(g->request));
+	return g->request->method == RPC_USER_EVENT;
+}
+
+static bool admit_token(const struct gate *g)
+{
+	const bool is_director = g->n->lifecycle.is_director;
+	struct whoami_response caller;
+	enum token_status status;
+
+	if (g->event->frame.purpose != PURPOSE_LOCAL && !is_director &&
+	    rpc_method_route(g->request->method) == ROUTE_DIRECTOR)
+		return true; /* this node only relays it */
+	status = whoami_from_token(store_map(g->n->store), g->request->token, g->n->wall_us,
+				   &caller);
+	if (status == TOKEN_UNKNOWN && !is_director)
+		return ask_director(g);
+	if (status != TOKEN_VALID)
+		return refuse_token(g, status);
+	return needs_director(g, &caller.principal) ? ask_director(g) : admit_principal(g, &caller);
+}
+
+static bool admit_released(const struct gate *g, const struct rpc_response *approval)
+{
+	struct whoami_response caller;
+
+	/* A director that cannot read the question is too old to have issued any token. */
+	if (approval->code == EXIT_USAGE)
+		return refuse_token(g, TOKEN_UNKNOWN);
+	if (approval->code != EXIT_OK) {
+		router_respond_with(g->event, approval, g->outbox);
+		return false;
+	}
+	if (whoami_response_decode(approval->body, &caller) != OK)
+		return refuse(g, EXIT_ERROR, "cannot decode the director's response");
+	return admit_principal(g, &caller);
+}
+
+bool access_gate_admit(struct node *n, const struct event *event, struct rpc_request *request,
+		       const struct rpc_response *approval, struct outbox *outbox)
+{
+	const struct gate g = {.n = n, .event = event, .request = request, .outbox = outbox};
+
+	if (request->method == RPC_AUTHORIZE && event->frame.purpose == PURPOSE_LOCAL)
+		return refuse(&g, EXIT_DENIED, "this request is accepted only from other nodes");
+	if (approval)
+		return admit_released(&g, approval);
+	return request->has_token ? admit_token(&g) : admit_local_user(&g);
+}

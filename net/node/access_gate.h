@@ -1,0 +1,20 @@
+/* The gate that every request passes before it is routed. It verifies the token and applies the
+ * role table (sched/auth/policy.h).
+ *
+ * A scheduler decides from its own replica, which works without a quorum. If the replica lacks the
+ * token, or the job whose output is requested, it may merely be behind: the router then holds the
+ * request while the director answers RPC_AUTHORIZE. User events take the same path, to be audited.
+ *
+ * A request for the director keeps its token, which the director verifies again. Any other request
+ * is decided here in full, and continues with only the principal's uid. */
+#ifndef NET_NODE_ACCESS_GATE_H
+#define NET_NODE_ACCESS_GATE_H
+
+#include "net/node/internal.h"
+
+/* Returns true if the updated `request` should be routed. Otherwise it has been answered or is
+ * held. `approval` is NULL for a new request, and the director's answer for a released one. */
+bool access_gate_admit(struct node *n, const struct event *event, struct rpc_request *request,
+		       const struct rpc_response *approval, struct outbox *outbox);
+
+#endif

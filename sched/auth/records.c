@@ -1,0 +1,173 @@
+/* Codecs and lookups for user and token records. */
+#include "sched/auth/records.h"
+
+#include <stdio.h>
+
+enum { USER_FIELDS = 4, TOKEN_FIELDS = 6 };
+
+enum err user_record_encode(const struct user_record *user, struct buffer *out)
+{
+	struct pack p;
+
+	pack_init(&p, out);
+	pack_array(&p, USER_FIELDS);
+	pack_u64(&p, user->role);
+	pack_str(&p, user->password_hash);
+	pack_u64(&p, user->created_us);
+	pack_u64(&p, user->password_us);
+	return pack_end(&p);
+}
+
+enum err user_record_decode(struct bytes record, struct user_record *out)
+{
+	struct unpack u;
+
+	unpack_init(&u, record);
+	uint32_t n = unpack_array(&u, USER_FIELDS);
+	out->role = access_role_unpack(&u);
+	unpack_str(&u, out->password_hash, sizeof(out->password_hash));
+	out->created_us = unpack_u64(&u);
+	out->password_us = unpack_u64(&u);
+	return unpack_end(&u, n - USER_FIELDS);
+}
+
+enum err token_record_encode(const struct token_record *token, struct buffer *out)
+{
+	struct pack p;
+
+	pack_init(&p, out);
+	pack_array(&p, TOKEN_FIELDS);
+	pack_str(&p, token->name);
+	pack_u64(&p, token->role);
+	pack_u64(&p, token->created_us);
+	pack_u64(&p, token->expires_us);
+	pack_u64(&p, token->password_us);
+	pack_str(&p, token->creator);
+	return pack_end(&p);
+}
+
+enum err token_record_decode(struct bytes record, struct token_record *out)
+{
+	struct unpack u;
+
+	unpack_init(&u, record);
+	uint32_t n = unpack_array(&u, TOKEN_FIELDS);
+	unpack_str(&u, out->name, sizeof(out->name));
+	out->role = access_role_unpack(&u);
+	out->created_us = unpack_u64(&u);
+	out->expires_us = unpack_u64(&u);
+	out->password_us = unpack_u64(&u);
+	unpack_str(&u, out->creator, sizeof(out->creator));
+	if (!out->name[0]) /* it would pass for a local user */
+		unpack_fail(&u, ERR_MALFORMED);
+	return unpack_end(&u, n - TOKEN_FIELDS);
+}
+
+bool token_record_is_session(const struct token_record *token)
+{
+	return token->role == ACCESS_NONE;
+}
+
+bool token_record_is_expired(const struct token_record *token, uint64_t wall_us)
+{
+	return token->expires_us != 0 && token->expires_us <= wall_us;
+}
+
+bool user_record_read(const struct kv *map, const char *name, struct user_record *out)
+{
+	struct state_key key = state_key_named(STATE_USER, name);
+	struct bytes value;
+
+	return kv_get(map, state_key_bytes(&key), &value) == OK &&
+	       user_record_decode(value, out) == OK;
+}
+
+bool token_record_read(const struct kv *map, const struct token_hash *hash,
+		       struct token_record *out)
+{
+	struct state_key key = state_key_token(hash->b);
+	struct bytes value;
+
+	return kv_get(map, state_key_bytes(&key), &value) == OK &&
+	       token_record_decode(value, out) == OK;
+}
+
+static bool next_of_kind(const struct kv *map, enum state_kind kind, struct state_key *cursor,
+			 struct bytes *name, struct bytes *value)
+{
+	struct bytes key = cursor->len ? state_key_bytes(cursor) : state_key_prefix(kind);
+
+	if (kv_next(map, key, &key, value) != OK || state_key_kind(key, name) != kind ||
+	    key.len > sizeof(cursor->data))
+		return false;
+	memcpy(cursor->data, key.data, key.len);
+	cursor->len = key.len;
+	return true;
+}
+
+bool user_cursor_next(const struct kv *map, struct user_cursor *cursor)
+{
+	struct bytes name, value;
+
+	while (next_of_kind(map, STATE_USER, &cursor->key, &name, &value)) {
+		snprintf(cursor->name, sizeof(cursor->name), "%.*s", (int)name.len,
+			 (const char *)name.data);
+		if (user_record_decode(value, &cursor->user) == OK)
+			return true;
+	}
+	return false;
+}
+
+bool token_cursor_next(const struct kv *map, struct token_cursor *cursor)
+{
+	struct bytes name, value;
+
+	while (next_of_kind(map, STATE_TOKEN, &cursor->key, &name, &value))
+		if (token_record_decode(value, &cursor->token) == OK)
+			return true;
+	return false;
+}
+
+enum token_status token_verify(const struct kv *map, struct bytes token, uint64_t wall_us,
+			       struct principal *principal, struct token_record *record)
+{
+	struct token_hash hash;
+	struct user_record user;
+
+	if (!token_is_well_formed(token))
+		return TOKEN_MALFORMED;
+	hash = token_hash_of(token);
+	if (!token_record_read(map, &hash, record))
+		return TOKEN_UNKNOWN;
+	if (token_record_is_expired(record, wall_us))
+		return TOKEN_EXPIRED;
+	*principal = principal_of(principal_uid(record->name), record->name);
+	principal->role = record->role;
+	if (!token_record_is_session(record))
+		return TOKEN_VALID;
+	if (!user_record_read(map, record->name, &user) || user.password_us != record->password_us)
+		return TOKEN_UNKNOWN;
+	principal->role = user.role;
+	return TOKEN_VALID;
+}
+
+const char *token_status_error(enum token_status status)
+{
+	if (status == TOKEN_MALFORMED)
+		return "the token is missing or malformed; log in, or use one from `witan token "
+		       "create`";
+	if (status == TOKEN_EXPIRED)
+		return "the token has expired; log in again, or create a new token";
+	return "the token is unknown, revoked or expired; log in again, or create a new token";
+}
+
+struct principal admin_find_by_uid(const struct kv *map, uint32_t uid)
+{
+	for (struct user_cursor c = {0}; user_cursor_next(map, &c);)
+		if (c.user.role == ACCESS_ADMIN && principal_uid(c.name) == uid)
+			return principal_of(uid, c.name);
+	for (struct token_cursor c = {0}; token_cursor_next(map, &c);)
+		if (c.token.role == ACCESS_ADMIN && principal_uid(c.token.name) == uid)
+			return principal_of(uid, c.token.name);
+	return principal_of(uid, "");
+}

@@ -1,0 +1,49 @@
+/* Redaction of job files. */
+#include "sched/auth/redact.h"
+
+#include "core/base/must.h"
+#include "core/config/ini.h"
+
+struct redaction {
+	const uint8_t *copied; /* the end of the input that has been handled */
+	struct buffer *out;
+};
+
+static void append(struct redaction *r, struct bytes text)
+{
+	enum err err = buffer_append(r->out, text);
+
+	must(err == OK);
+}
+
+static void copy_until(struct redaction *r, const uint8_t *end)
+{
+	append(r, bytes_of(r->copied, (size_t)(end - r->copied)));
+}
+
+static enum err visit(void *context, const struct ini_entry *entry)
+{
+	struct redaction *r = context;
+	struct bytes value;
+
+	if (entry->kind == INI_INVALID)
+		return ERR_MALFORMED;
+	if (entry->kind != INI_VALUE || !bytes_equal(entry->name, BYTES("env")))
+		return OK;
+	(void)bytes_split(entry->value, '=', &value);
+	if (value.len > 0) {
+		copy_until(r, value.data);
+		append(r, BYTES("*"));
+		r->copied = value.data + value.len;
+	}
+	return OK;
+}
+
+void redact_job_file(struct bytes text, struct buffer *out)
+{
+	struct redaction r = {.copied = text.data, .out = out};
+
+	/* After a syntax error, the rest has not been examined and is dropped. */
+	if (text.len > 0 && ini_read(text, visit, &r) == OK)
+		copy_until(&r, text.data + text.len);
+}

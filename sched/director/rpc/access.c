@@ -1,0 +1,140 @@
+/* Request handlers that read users and tokens. */
+#include "sched/director/rpc/access.h"
+
+#include <stdlib.h>
+
+#include "core/base/grow.h"
+#include "core/base/must.h"
+#include "core/base/text.h"
+#include "sched/api/access.h"
+#include "sched/auth/policy.h"
+#include "sched/director/control/authorize.h"
+#include "sched/director/control/context.h"
+
+struct token_list {
+	struct token_record *items;
+	uint32_t count, capacity;
+};
+
+static int compare_names(const void *a, const void *b)
+{
+	return strcmp(((const struct token_record *)a)->name,
+		      ((const struct token_record *)b)->name);
+}
+
+/* The unexpired sessions or named tokens, in order of name. The caller frees the items. */
+static struct token_list list_tokens(const struct director *d, bool sessions)
+{
+	struct token_list list = {0};
+
+	for (struct token_cursor c = {0}; token_cursor_next(d->map, &c);) {
+		if (token_record_is_session(&c.token) != sessions ||
+		    token_record_is_expired(&c.token, d->wall_us))
+			continue;
+		GROW(list.items, list.capacity, list.count + 1, 16);
+		list.items[list.count++] = c.token;
+	}
+	if (list.count > 0)
+		qsort(list.items, list.count, sizeof(*list.items), compare_names);
+	return list;
+}
+
+void rpc_handle_user_list(struct director *d, const struct rpc_request *request,
+			  const struct reply_target *reply, struct outbox *outbox)
+{
+	struct token_list sessions = list_tokens(d, true);
+	struct listing_builder listing;
+	uint32_t next = 0;
+
+	(void)request;
+	listing_init(&listing, user_list_columns, FRAME_MAX / 2);
+	for (struct user_cursor c = {0}; user_cursor_next(d->map, &c);) {
+		uint32_t count = 0;
+
+		for (; next < sessions.count && strcmp(sessions.items[next].name, c.name) <= 0;
+		     next++)
+			count += sessions.items[next].password_us == c.user.password_us;
+		listing_text(&listing, c.name);
+		listing_text(&listing, access_role_name(c.user.role));
+		listing_u64(&listing, count);
+		listing_text(&listing, text_time(c.user.created_us).s);
+	}
+	free(sessions.items);
+	reply_listing(d, reply, &listing, outbox);
+}
+
+void rpc_handle_token_list(struct director *d, const struct rpc_request *request,
+			   const struct reply_target *reply, struct outbox *outbox)
+{
+	struct token_list tokens = list_tokens(d, false);
+	struct listing_builder listing;
+
+	(void)request;
+	listing_init(&listing, token_list_columns, FRAME_MAX / 2);
+	for (uint32_t i = 0; i < tokens.count; i++) {
+		const struct token_record *token = &tokens.items[i];
+
+		listing_text(&listing, token->name);
+		listing_text(&listing, access_role_name(token->role));
+		listing_text(&listing, text_time(token->created_us).s);
+		if (token->expires_us)
+			listing_text(&listing, text_time(token->expires_us).s);
+		else
+			listing_nil(&listing);
+		listing_text(&listing, token->creator);
+	}
+	free(tokens.items);
+	reply_listing(d, reply, &listing, outbox);
+}
+
+void rpc_handle_login_begin(struct director *d, const struct rpc_request *request,
+			    const struct reply_target *reply, struct outbox *outbox)
+{
+	struct access_request args;
+	struct user_record user;
+
+	if (access_request_decode(request->arguments, &args) != OK)
+		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
+	else if (user_record_read(d->map, args.name, &user))
+		reply_body(reply, bytes_str(user.password_hash), outbox);
+	else
+		reply_ok(reply, outbox);
+}
+
+/* Returns false, having responded, unless the caller may read the job's output. */
+static bool check_output(struct director *d, struct id id, const struct reply_target *reply,
+			 struct outbox *outbox)
+{
+	const struct job_entry *entry;
+	struct job job;
+
+	if (reply->caller.role == ACCESS_ADMIN)
+		return true; /* even if the job has left the history */
+	entry = job_lookup(d, id_text(id).s, reply, outbox);
+	return entry && authorize_read_own_job(d, entry, &job, reply, outbox);
+}
+
+void rpc_handle_authorize(struct director *d, const struct rpc_request *request,
+			  const struct reply_target *reply, struct outbox *outbox)
+{
+	struct whoami_response caller;
+	struct authorize_request args;
+
+	if (authorize_request_decode(request->arguments, &args) != OK ||
+	    whoami_from_token(d->map, request->token, d->wall_us, &caller) != TOKEN_VALID) {
+		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
+		return;
+	}
+	/* If the role is too low, the node that asked refuses the request. */
+	if (policy_allows(caller.principal.role, args.method)) {
+		if (args.method == RPC_OUTPUT && !check_output(d, args.job, reply, outbox))
+			return;
+		if (args.method == RPC_USER_EVENT)
+			txn_audit(d, pending_batches_current(&d->batches), reply, "event",
+				  args.event_name);
+	}
+	buffer_clear(&d->scratch.body);
+	enum err err = whoami_response_encode(&caller, &d->scratch.body);
+	must(err == OK);
+	reply_body(reply, buffer_bytes(&d->scratch.body), outbox);
+}
