@@ -1,4 +1,4 @@
-/* Audit records: encoding, eviction and listing. */
+/* Audit records: encoding and eviction. */
 #include "sched/director/model/audit.h"
 
 #include <stdlib.h>
@@ -81,32 +81,4 @@ bool audit_find_evictable(const struct kv *map, struct bytes *key)
 		if (count++ == 0)
 			*key = cursor;
 	return count >= AUDIT_MAX;
-}
-
-struct stamped_record {
-	uint64_t stamp_us;
-	struct bytes value;
-};
-
-void audit_write_listing(const struct kv *map, uint32_t limit, struct listing_builder *listing)
-{
-	struct stamped_record *records = calloc(AUDIT_MAX + 1, sizeof(*records));
-	struct bytes cursor = state_key_prefix(STATE_AUDIT), value, name;
-	uint32_t count = 0;
-
-	must(records);
-	while (count <= AUDIT_MAX && next_record(map, &cursor, &value, &name))
-		records[count++] = (struct stamped_record){audit_stamp(name), value};
-	for (uint32_t i = count; i > 0 && (limit == 0 || count - i < limit); i--) {
-		struct audit_record record;
-
-		if (audit_record_decode(records[i - 1].value, &record) != OK)
-			continue;
-		listing_text(listing, text_time(records[i - 1].stamp_us).s);
-		listing_u64(listing, record.uid);
-		listing_text(listing, id_text(record.node).s);
-		listing_text(listing, record.action);
-		listing_text(listing, record.text);
-	}
-	free(records);
 }

@@ -11,8 +11,6 @@
 #include "core/base/err.h"
 #include "core/base/id.h"
 #include "core/base/limits.h"
-#include "core/proto/listing.h"
-#include "sched/api/columns.h"
 #include "sched/job/state_key.h"
 #include "sched/state/kv.h"
 
@@ -32,9 +30,5 @@ struct state_key audit_key(uint64_t stamp_us);
 uint64_t audit_stamp(struct bytes name);
 /* Returns true, with the oldest record's key, if the log is full. */
 bool audit_find_evictable(const struct kv *map, struct bytes *key);
-
-/* Write up to `limit` rows (0 for all) of audit_columns, newest first. Skips records that do not
- * decode. */
-void audit_write_listing(const struct kv *map, uint32_t limit, struct listing_builder *listing);
 
 #endif

@@ -8,10 +8,6 @@
 
 #include "core/base/text.h"
 #include "sched/api/calendar.h"
-#include "sched/api/columns.h"
-#include "sched/auth/policy.h"
-#include "sched/auth/redact.h"
-#include "sched/calendar/civil.h"
 #include "sched/director/control/authorize.h"
 #include "sched/director/control/calendar_records.h"
 #include "sched/director/control/calendar_runner.h"
@@ -21,6 +17,7 @@
 #include "sched/director/control/schema_upgrade.h"
 #include "sched/director/control/service_records.h"
 #include "sched/director/control/txn.h"
+#include "sched/director/rpc/calendar_listing.h"
 #include "sched/job/state_key.h"
 
 static void refuse_not_found(struct director *d, const char *name, const struct reply_target *reply,
@@ -181,126 +178,19 @@ void rpc_handle_calendar_change(struct director *d, const struct rpc_request *re
 		  name);
 }
 
-/* For example `2026-12-18 02:30:00 +0100`. */
-static void add_local_time_cell(struct listing_builder *listing, int64_t unix_s,
-				const struct time_zone *zone)
-{
-	int32_t offset = timezone_span(zone, unix_s).offset,
-		minutes = (offset < 0 ? -offset : offset) / 60;
-	int64_t local = unix_s + offset, day = local / DAY_SECONDS, of_day = local % DAY_SECONDS;
-	struct civil_date date = civil_from_days(day);
-
-	listing_format(listing, "%" PRId64 "-%02u-%02u %02d:%02d:%02d %c%02d%02d", date.year,
-		       date.month, date.day, (int)(of_day / 3600), (int)(of_day / 60 % 60),
-		       (int)(of_day % 60), offset < 0 ? '-' : '+', minutes / 60, minutes % 60);
-}
-
-static void add_settings_cell(struct listing_builder *listing, struct bytes settings)
-{
-	char line[512] = "";
-	struct unpack u;
-	size_t len = 0;
-	uint32_t n;
-
-	unpack_init(&u, settings);
-	n = unpack_array(&u, 0);
-	for (uint32_t i = 0; i < n && len < sizeof(line); i++) {
-		struct bytes item = unpack_text(&u, JOB_TEXT_MAX);
-
-		len += (size_t)snprintf(line + len, sizeof(line) - len, "%s%.*s", i ? " " : "",
-					(int)item.len, (const char *)item.data);
-	}
-	listing_text(listing, line);
-}
-
-static void add_file_cell(struct listing_builder *listing, struct bytes text)
-{
-	char *copy = text.len ? strndup((const char *)text.data, text.len) : NULL;
-
-	if (copy)
-		listing_text(listing, copy);
-	else
-		listing_nil(listing);
-	free(copy);
-}
-
-/* Hide the parameter values and the environment. The record then borrows d->scratch.record. */
-static void redact_entry(struct director *d, struct calendar_record *record, bool with_file)
-{
-	buffer_clear(&d->scratch.record);
-	if (with_file)
-		redact_job_file(record->text, &d->scratch.record);
-	record->text = buffer_bytes(&d->scratch.record);
-	record->settings = RPC_NO_ARGUMENTS;
-}
-
-static void add_entry_row(struct director *d, const struct principal *caller,
-			  struct listing_builder *listing, const struct next_run *item,
-			  bool with_file)
-{
-	const struct time_zone *zone = &d->next_runs.zones[item->zone_index].zone;
-	struct fired_record fired = {0};
-	struct calendar_record record;
-
-	if (!calendar_records_read(d, item->name, &record))
-		return;
-	if (!policy_may_manage(caller, record.uid, record.owner))
-		redact_entry(d, &record, with_file);
-	(void)calendar_records_read_fired(d, item->name, &fired);
-	listing_text(listing, item->name);
-	if (item->paused)
-		listing_text(listing, "paused");
-	else
-		add_local_time_cell(listing, item->next_s, zone);
-	if (id_is_none(fired.job) && !fired.reason[0])
-		listing_nil(listing);
-	else
-		add_local_time_cell(listing, fired.time_s, zone);
-	listing_text(listing, record.cron);
-	listing_text(listing, record.zone_name);
-	if (record.service[0])
-		listing_format(listing, "service:%s", record.service);
-	else
-		listing_text(listing, "a job file");
-	listing_text(listing, fired.reason);
-	if (id_is_none(fired.job))
-		listing_nil(listing);
-	else
-		listing_text(listing, id_text(fired.job).s);
-	add_settings_cell(listing, record.settings);
-	listing_text(listing, catchup_names[record.catchup]);
-	listing_bool(listing, !record.no_overlap);
-	listing_bool(listing, record.paused);
-	listing_text(listing, text_time(record.updated_us).s);
-	listing_u64(listing, record.uid);
-	add_file_cell(listing, with_file ? record.text : (struct bytes){0});
-}
-
-void rpc_handle_calendar_list(struct director *d, const struct rpc_request *request,
+void rpc_handle_calendar_show(struct director *d, const struct rpc_request *request,
 			      const struct reply_target *reply, struct outbox *outbox)
 {
-	const struct next_run *item = NULL;
 	char name[NAME_MAX_LEN + 1];
-	struct listing_builder listing;
 	bool paused;
 
-	if (request->method == RPC_CALENDAR &&
-	    calendar_request_decode(request->arguments, name, &paused) != OK) {
+	if (calendar_request_decode(request->arguments, name, &paused) != OK) {
 		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
 		return;
 	}
-	if (request->method == RPC_CALENDAR &&
-	    !(item = next_runs_find(&d->next_runs, bytes_str(name)))) {
-		refuse_not_found(d, name, reply, outbox);
-		return;
-	}
-	listing_init(&listing, calendar_columns, FRAME_MAX - 4096);
-	for (uint32_t i = 0; !item && i < d->next_runs.count; i++)
-		add_entry_row(d, &reply->caller, &listing,
-			      &d->next_runs.slots[d->next_runs.by_name[i]], false);
+	const struct next_run *item = next_runs_find(&d->next_runs, bytes_str(name));
 	if (item)
-		add_entry_row(d, &reply->caller, &listing, item, true);
-	if (!reply_try_listing(d, reply, &listing, outbox))
-		reply_refuse(d, reply, EXIT_ERROR,
-			     "the calendar listing is too large; request a single entry", outbox);
+		rpc_show_calendar_entry(d, item, reply, outbox);
+	else
+		refuse_not_found(d, name, reply, outbox);
 }

@@ -16,8 +16,8 @@ void rpc_handle_calendar_put(struct director *d, const struct rpc_request *reque
 void rpc_handle_calendar_change(struct director *d, const struct rpc_request *request,
 				const struct reply_target *reply, struct outbox *outbox);
 
-/* RPC_CALENDARS lists all entries. RPC_CALENDAR shows one, with its job file. */
-void rpc_handle_calendar_list(struct director *d, const struct rpc_request *request,
+/* RPC_CALENDAR: one entry, with its job file. */
+void rpc_handle_calendar_show(struct director *d, const struct rpc_request *request,
 			      const struct reply_target *reply, struct outbox *outbox);
 
 #endif

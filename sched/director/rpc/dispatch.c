@@ -8,15 +8,19 @@
 #include "sched/director/rpc/audit_log.h"
 #include "sched/director/rpc/backup.h"
 #include "sched/director/rpc/calendar.h"
+#include "sched/director/rpc/calendar_listing.h"
 #include "sched/director/rpc/drill.h"
 #include "sched/director/rpc/explain.h"
+#include "sched/director/rpc/group_listing.h"
 #include "sched/director/rpc/groups.h"
 #include "sched/director/rpc/job_actions.h"
 #include "sched/director/rpc/job_queries.h"
+#include "sched/director/rpc/service_listing.h"
 #include "sched/director/rpc/services.h"
 #include "sched/director/rpc/submit.h"
 #include "sched/director/rpc/switchover.h"
 #include "sched/director/rpc/users.h"
+#include "sched/director/rpc/worker_listing.h"
 #include "sched/director/rpc/workers.h"
 
 typedef void request_handler(struct director *d, const struct rpc_request *request,
@@ -33,21 +37,21 @@ static request_handler *const handlers[] = {
 	[RPC_JOB_EXPLAIN] = rpc_handle_job_explain,
 	[RPC_PLAN] = rpc_handle_plan,
 
-	[RPC_WORKERS] = rpc_handle_worker_list,
+	[RPC_WORKERS] = rpc_list_workers,
 	[RPC_WORKER_ADMIN] = rpc_handle_worker_admin,
-	[RPC_GROUPS] = rpc_handle_group_list,
+	[RPC_GROUPS] = rpc_list_groups,
 	[RPC_GROUP] = rpc_handle_group,
 	[RPC_GROUP_SET] = rpc_handle_group_set,
 	[RPC_GROUP_REMOVE] = rpc_handle_group,
 
-	[RPC_SERVICES] = rpc_handle_service_list,
+	[RPC_SERVICES] = rpc_list_services,
 	[RPC_SERVICE] = rpc_handle_service_show,
 	[RPC_SERVICE_PUT] = rpc_handle_service_change,
 	[RPC_SERVICE_REMOVE] = rpc_handle_service_change,
 	[RPC_SERVICE_SUBMIT] = rpc_handle_service_submit,
 
-	[RPC_CALENDARS] = rpc_handle_calendar_list,
-	[RPC_CALENDAR] = rpc_handle_calendar_list,
+	[RPC_CALENDARS] = rpc_list_calendar,
+	[RPC_CALENDAR] = rpc_handle_calendar_show,
 	[RPC_CALENDAR_PUT] = rpc_handle_calendar_put,
 	[RPC_CALENDAR_REMOVE] = rpc_handle_calendar_change,
 	[RPC_CALENDAR_PAUSE] = rpc_handle_calendar_change,

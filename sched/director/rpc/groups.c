@@ -5,8 +5,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "core/config/selector.h"
-#include "sched/api/columns.h"
 #include "sched/api/groups.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/failover.h"
@@ -14,89 +12,8 @@
 #include "sched/director/control/reply.h"
 #include "sched/director/control/schema_upgrade.h"
 #include "sched/director/control/txn.h"
-#include "sched/director/model/constraint.h"
-#include "sched/director/rpc/explain.h"
+#include "sched/director/rpc/group_listing.h"
 #include "sched/job/state_key.h"
-
-/* The group's constraints, then its members as NAME:PRIORITY. */
-static void add_members_cell(const struct worker_group *group, bool is_all,
-			     struct listing_builder *listing)
-{
-	char text[1024] = "";
-	size_t len = 0;
-	struct unpack u;
-	struct constraint_reader reader;
-	struct selector constraint;
-
-	if (is_all) {
-		listing_text(listing, "all workers");
-		return;
-	}
-	for (constraint_reader_init(&reader, group->record.constraints);
-	     constraint_reader_next(&reader, &constraint) && len < sizeof(text);)
-		len += (size_t)snprintf(text + len, sizeof(text) - len, "%s%.*s%s%.*s",
-					len ? "," : "", (int)constraint.name.len,
-					(const char *)constraint.name.data,
-					constraint.negated ? "!=" : "=", (int)constraint.value.len,
-					(const char *)constraint.value.data);
-	unpack_init(&u, group->record.members);
-	for (uint32_t n = group->record.members.len ? unpack_array(&u, 0) / 2 : 0;
-	     n > 0 && len < sizeof(text); n--) {
-		struct bytes name = unpack_text(&u, NAME_MAX_LEN);
-
-		len += (size_t)snprintf(text + len, sizeof(text) - len, "%s%.*s:%" PRIu32,
-					len ? "," : "", (int)name.len, (const char *)name.data,
-					unpack_u32(&u));
-	}
-	listing_text(listing, text);
-}
-
-void rpc_handle_group_list(struct director *d, const struct rpc_request *request,
-			   const struct reply_target *reply, struct outbox *outbox)
-{
-	char name[NAME_MAX_LEN + 1];
-	struct listing_builder listing;
-
-	(void)request;
-	listing_init(&listing, group_list_columns, FRAME_MAX / 2);
-	for (uint32_t i = 0; i < d->workers.group_count; i++) {
-		struct worker_group *group = d->workers.groups[i];
-		uint32_t workers = 0;
-
-		if (i > 0 && !group->has_record)
-			continue;
-		worker_group_refresh(&d->workers, group);
-		for (uint32_t k = 0; k < group->member_count; k++)
-			workers += worker_entry_is_listed(group->members[k].worker);
-		listing_text(&listing, group->name);
-		listing_text(&listing, group_policy_name(group->record.policy));
-		add_members_cell(group, i == 0, &listing);
-		listing_u64(&listing, workers);
-		listing_u64(&listing, group->active_jobs);
-		if (group->record.max_active)
-			listing_u64(&listing, group->record.max_active);
-		else
-			listing_nil(&listing);
-		listing_text(&listing, failover_node_name(d, group->last_selected, name));
-	}
-	reply_listing(d, reply, &listing, outbox);
-}
-
-static void show_group(struct director *d, const char *name, const struct reply_target *reply,
-		       struct outbox *outbox)
-{
-	struct worker_group *group = worker_group_find(&d->workers, name);
-	struct placement_requirements requirements = {.group = group};
-	char summary[REASON_TEXT_MAX];
-	size_t len;
-
-	len = (size_t)snprintf(summary, sizeof(summary), "%s, %" PRIu32 " active jobs",
-			       group_policy_name(group->record.policy), group->active_jobs);
-	if (group->record.max_active)
-		snprintf(summary + len, sizeof(summary) - len, " of %" PRIu32,
-			 group->record.max_active);
-	rpc_explain_candidates(d, &requirements, summary, reply, outbox);
-}
 
 /* Write the group's record, or delete it if `record` is empty. Responds after the commit. */
 static void stage_change(struct director *d, const char *name, struct bytes record,
@@ -199,7 +116,7 @@ void rpc_handle_group(struct director *d, const struct rpc_request *request,
 		reply_refuse_as(d, reply, EXIT_USAGE, RPC_ERROR_NOT_FOUND,
 				"there is no such group: see `witan group list`", outbox);
 	else if (request->method == RPC_GROUP)
-		show_group(d, args.name, reply, outbox);
+		rpc_list_group_workers(d, request, args.name, reply, outbox);
 	else
 		stage_change(d, args.name, (struct bytes){0}, reply, outbox);
 }

@@ -8,10 +8,6 @@
 
 struct director;
 
-/* RPC_GROUPS. */
-void rpc_handle_group_list(struct director *d, const struct rpc_request *request,
-			   const struct reply_target *reply, struct outbox *outbox);
-
 /* RPC_GROUP_SET: create a group, or update some of its fields. */
 void rpc_handle_group_set(struct director *d, const struct rpc_request *request,
 			  const struct reply_target *reply, struct outbox *outbox);

@@ -6,7 +6,6 @@
 
 #include "core/base/must.h"
 #include "core/base/text.h"
-#include "sched/api/columns.h"
 #include "sched/api/services.h"
 #include "sched/auth/policy.h"
 #include "sched/auth/redact.h"
@@ -218,49 +217,6 @@ void rpc_handle_service_show(struct director *d, const struct rpc_request *reque
 	err = service_record_encode(&service, &d->scratch.body);
 	must(err == OK);
 	reply_body(reply, buffer_bytes(&d->scratch.body), outbox);
-}
-
-static void add_service_row(struct listing_builder *listing, struct bytes name,
-			    const struct service_record *service)
-{
-	char reason[JOB_FILE_ERROR_MAX], text[512] = "";
-	struct job_file_options options = {.path = "", .validate_only = true};
-	struct job_file file;
-	size_t len = 0;
-
-	listing_format(listing, "%.*s", (int)name.len, (const char *)name.data);
-	if (job_file_parse(service->text, &options, &file, reason) != OK) {
-		/* The file may use syntax from a newer version. */
-		listing_format(listing, "cannot parse the job file%.200s", reason);
-		listing_nil(listing);
-	} else {
-		for (uint32_t i = 0; i < file.parameters.count && len < sizeof(text); i++)
-			len += (size_t)snprintf(text + len, sizeof(text) - len, "%s%s",
-						i ? " " : "", file.parameters.items[i].name);
-		listing_text(listing, text);
-		listing_u64(listing, job_spec_step_count(&file.submit.spec));
-		job_file_fini(&file);
-	}
-	listing_text(listing, text_time(service->updated_us).s);
-	listing_u64(listing, service->uid);
-}
-
-void rpc_handle_service_list(struct director *d, const struct rpc_request *request,
-			     const struct reply_target *reply, struct outbox *outbox)
-{
-	struct bytes key = state_key_prefix(STATE_SERVICE), value, name;
-	struct service_record service;
-	struct listing_builder listing;
-
-	(void)request;
-	listing_init(&listing, service_list_columns, FRAME_MAX / 2);
-	while (kv_next(d->map, key, &key, &value) == OK &&
-	       state_key_kind(key, &name) == STATE_SERVICE)
-		if (service_record_decode(value, &service) == OK)
-			add_service_row(&listing, name, &service);
-	if (!reply_try_listing(d, reply, &listing, outbox))
-		reply_refuse(d, reply, EXIT_ERROR,
-			     "the service listing is too large; request a single service", outbox);
 }
 
 /* The digest excludes the request's key. Each client generates a different one, yet the key in

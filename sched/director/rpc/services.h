@@ -18,10 +18,6 @@ void rpc_handle_service_change(struct director *d, const struct rpc_request *req
 void rpc_handle_service_show(struct director *d, const struct rpc_request *request,
 			     const struct reply_target *reply, struct outbox *outbox);
 
-/* RPC_SERVICES. */
-void rpc_handle_service_list(struct director *d, const struct rpc_request *request,
-			     const struct reply_target *reply, struct outbox *outbox);
-
 /* RPC_SERVICE_SUBMIT: run a service. */
 void rpc_handle_service_submit(struct director *d, const struct rpc_request *request,
 			       const struct reply_target *reply, struct outbox *outbox);

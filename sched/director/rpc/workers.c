@@ -1,4 +1,4 @@
-/* Request handlers that list and administer workers. */
+/* Request handlers that administer workers. */
 #include "sched/director/rpc/workers.h"
 
 #include <inttypes.h>
@@ -6,8 +6,6 @@
 
 #include "core/base/must.h"
 #include "core/base/text.h"
-#include "core/proto/status_values.h"
-#include "sched/api/columns.h"
 #include "sched/api/workers.h"
 #include "sched/director/control/authorize.h"
 #include "sched/director/control/context.h"
@@ -16,78 +14,7 @@
 #include "sched/director/control/txn.h"
 #include "sched/director/control/worker_admin.h"
 #include "sched/director/control/worker_registry.h"
-#include "sched/director/rpc/cells.h"
 #include "sched/job/worker_record.h"
-
-/* The WHY column. Stale jobs take precedence, because they need an operator's decision. */
-static const char *worker_note(const struct director *d, const struct worker_entry *worker,
-			       char reason[WORKER_ENTRY_REASON_MAX])
-{
-	char name[NAME_MAX_LEN + 1];
-	uint32_t stale_count = 0;
-
-	for (const struct job_entry *entry = worker_jobs_first(worker); entry;
-	     entry = worker_jobs_next(entry))
-		stale_count += job_entry_is_stale(entry);
-	if (stale_count == 0)
-		return worker_entry_status_reason(&d->workers, worker, reason);
-	snprintf(reason, WORKER_ENTRY_REASON_MAX,
-		 "came back after removal with %u stale job(s); run `witan node restore %.64s` or "
-		 "`witan node discard`",
-		 stale_count, worker_entry_name(worker, name));
-	return reason;
-}
-
-/* A worker that gossip has forgotten counts as dead, unless it is known to have left. */
-static const char *gossip_state(const struct worker_entry *worker)
-{
-	if (worker_entry_has_left(worker))
-		return MEMBER_TEXT_LEFT;
-	if (worker->has_node_info ? worker->member_state == MEMBER_DEAD : !worker->attached)
-		return MEMBER_TEXT_DEAD;
-	return MEMBER_TEXT_ALIVE;
-}
-
-void rpc_handle_worker_list(struct director *d, const struct rpc_request *request,
-			    const struct reply_target *reply, struct outbox *outbox)
-{
-	uint32_t left = JOB_LISTING_ROWS_MAX;
-	struct listing_builder listing;
-
-	(void)request;
-	listing_init(&listing, worker_list_columns, FRAME_MAX / 2);
-	for (uint32_t i = 0; i < d->workers.count && left > 0; i++) {
-		const struct worker_entry *worker = d->workers.entries[i];
-		uint64_t expiry_us = worker_entry_lease_expiry_us(worker, d->config.lease_ms);
-		char name[NAME_MAX_LEN + 1], reason[WORKER_ENTRY_REASON_MAX];
-
-		if (!worker_entry_is_listed(worker))
-			continue;
-		left--;
-		listing_text(&listing, id_text(worker->id).s);
-		listing_text(&listing, worker_entry_name(worker, name));
-		if (worker->has_node_info)
-			listing_text(&listing, addr_text(worker->addr).s);
-		else
-			listing_nil(&listing);
-		rpc_cell_worker_state(d, &listing, worker);
-		rpc_cell_slots(&listing, worker);
-		listing_u64(&listing, worker->used_slots);
-		if (worker->last_contact_us)
-			rpc_cell_duration(&listing, worker->last_contact_us, d->now_us);
-		else
-			listing_nil(&listing);
-		listing_text(&listing, worker->version);
-		listing_text(&listing, worker_note(d, worker, reason));
-		listing_bool(&listing, !worker->admin.disabled);
-		if (worker->used_slots && expiry_us > d->now_us)
-			rpc_cell_duration(&listing, d->now_us, expiry_us);
-		else
-			listing_nil(&listing);
-		listing_text(&listing, gossip_state(worker));
-	}
-	reply_listing(d, reply, &listing, outbox);
-}
 
 static bool is_registered(const struct worker_entry *worker)
 {

@@ -1,4 +1,4 @@
-/* Request handlers that list and administer workers. */
+/* Request handlers that administer workers. */
 #ifndef SCHED_DIRECTOR_RPC_WORKERS_H
 #define SCHED_DIRECTOR_RPC_WORKERS_H
 
@@ -7,10 +7,6 @@
 #include "sched/director/model/pending_batch.h"
 
 struct director;
-
-/* RPC_WORKERS. */
-void rpc_handle_worker_list(struct director *d, const struct rpc_request *request,
-			    const struct reply_target *reply, struct outbox *outbox);
 
 /* RPC_WORKER_ADMIN: see enum worker_action. */
 void rpc_handle_worker_admin(struct director *d, const struct rpc_request *request,
