@@ -105,6 +105,7 @@ static void apply_job(struct director *d, struct bytes name, struct bytes record
 			   id_text(id).s);
 		return;
 	}
+	job_stats_count(&d->job_stats, &job);
 	entry = job_index_update(&d->jobs, &job);
 	if (entry->pending_token)
 		return; /* this director's own batch; NOTIFY_COMMITTED follows */
@@ -180,4 +181,5 @@ void apply_batch(struct director *d, const struct notification *notification, st
 			break;
 		}
 	}
+	job_stats_end_batch(&d->job_stats, reader.timestamp_us);
 }

@@ -193,6 +193,7 @@ static void update_clock(struct director *d, uint64_t now_us, uint64_t wall_us)
 	if (now_us > d->now_us)
 		d->now_us = now_us;
 	d->wall_us = wall_us;
+	job_stats_advance(&d->job_stats, &d->jobs, d->now_us, wall_us);
 }
 
 void director_step(struct director *d, const struct event *event, struct outbox *outbox)

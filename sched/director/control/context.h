@@ -32,6 +32,7 @@
 #include "sched/director/control/worker_admin.h"
 #include "sched/director/director.h"
 #include "sched/director/model/job_index.h"
+#include "sched/director/model/job_stats.h"
 #include "sched/director/model/pending_batch.h"
 #include "sched/director/model/pending_submit.h"
 #include "sched/director/model/worker_table.h"
@@ -94,6 +95,7 @@ struct director {
 
 	/* Counters only; director_stats() computes the gauges. */
 	struct director_stats stats;
+	struct job_stats job_stats;
 };
 
 #endif

@@ -15,6 +15,7 @@
 #include "sched/director/rpc/groups.h"
 #include "sched/director/rpc/job_actions.h"
 #include "sched/director/rpc/job_queries.h"
+#include "sched/director/rpc/job_stats.h"
 #include "sched/director/rpc/service_listing.h"
 #include "sched/director/rpc/services.h"
 #include "sched/director/rpc/submit.h"
@@ -26,6 +27,16 @@
 typedef void request_handler(struct director *d, const struct rpc_request *request,
 			     const struct reply_target *reply, struct outbox *outbox);
 
+static void handle_job_stats(struct director *d, const struct rpc_request *request,
+			     const struct reply_target *reply, struct outbox *outbox)
+{
+	struct listing_builder listing;
+
+	(void)request;
+	job_stats_listing(&d->job_stats, &d->jobs, &listing);
+	reply_listing(d, reply, &listing, outbox);
+}
+
 static request_handler *const handlers[] = {
 	[RPC_SUBMIT] = rpc_handle_submit,
 	[RPC_JOBS] = rpc_handle_job_list,
@@ -35,6 +46,7 @@ static request_handler *const handlers[] = {
 	[RPC_JOB_CANCEL] = rpc_handle_job_cancel,
 	[RPC_JOB_ACTION] = rpc_handle_job_action,
 	[RPC_JOB_EXPLAIN] = rpc_handle_job_explain,
+	[RPC_JOB_STATS] = handle_job_stats,
 	[RPC_PLAN] = rpc_handle_plan,
 
 	[RPC_WORKERS] = rpc_list_workers,
