@@ -135,7 +135,9 @@ static void a_malformed_answer_is_refused(void **state)
 static void a_sentence_too_long_is_cut_and_its_answer_arrives(void **state)
 {
 	char why[2 * RPC_ERROR_MAX] = "";
-	struct rpc_response answer = {EXIT_TIMEOUT, BYTES("body"), bytes_of(why, sizeof(why))}, got;
+	struct rpc_response answer = {EXIT_TIMEOUT, BYTES("body"), bytes_of(why, sizeof(why)),
+				      RPC_ERROR_OTHER},
+			    got;
 	struct buffer b;
 
 	(void)state;
@@ -151,7 +153,7 @@ static void a_sentence_too_long_is_cut_and_its_answer_arrives(void **state)
 
 static void a_full_buffer_is_left_as_it_was(void **state)
 {
-	struct rpc_response answer = {0, BYTES("0123456789"), BYTES("")};
+	struct rpc_response answer = {0, BYTES("0123456789"), BYTES(""), RPC_ERROR_OTHER};
 	struct rpc_request call = {.method = RPC_STATUS};
 	struct buffer b;
 
