@@ -21,7 +21,7 @@ const char *authorize_job_spec(const struct job_spec *spec, uint32_t author_uid)
 const char *authorize_change(const struct principal *caller, uint32_t owner_uid, const char *owner)
 {
 	if (!is_root_or_admin(caller) && !principal_owns(caller, owner_uid, owner))
-		return "it belongs to another user; only its owner, root and admins may change it";
+		return "it belongs to another user; only its owner and root may change it";
 	return NULL;
 }
 
