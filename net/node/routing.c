@@ -3,6 +3,7 @@
 
 #include "gossip/swim.h"
 #include "net/node/dispatch.h"
+#include "sched/store/external/external.h"
 #include "sched/worker/worker.h"
 
 #define RELAY_CANDIDATES_MAX 16u /* Members examined when choosing a node to forward to. */
@@ -120,6 +121,8 @@ static const char *no_director_reason(const struct node *n)
 {
 	if (!n->director)
 		return NULL;
+	if (n->external)
+		return external_problem(n->external);
 	if (n->lifecycle.role.state == ROLE_NO_QUORUM)
 		return "no director now: a majority of the voters is unreachable; see `witan "
 		       "director`";
