@@ -1,0 +1,76 @@
+// The actions that apply to a job in its current state.
+import { send } from '../lib/api.js';
+import { capitalize } from '../lib/format.js';
+import { ENDED, FAILED, WAITING, jobTitle } from '../lib/job.js';
+import { mayManage, mayRun } from '../lib/session.js';
+import { button } from './button.js';
+import { confirmAction } from './dialog.js';
+import { toast } from './toast.js';
+/** @import { JobDetail, Step } from '../lib/cluster.js' */
+/** @import { View } from '../lib/dom.js' */
+
+const ACTIVE = [...WAITING, 'executing', 'stopping', 'stopped'];
+
+/** @type {{name: string, applies: (job: JobDetail) => boolean, warning?: string}[]} */
+const ACTIONS = [
+  { name: 'retry', applies: (job) => FAILED.includes(job.state) },
+  { name: 'resume', applies: (job) => ['stopping', 'stopped'].includes(job.state) },
+  {
+    name: 'stop',
+    applies: (job) =>
+      WAITING.includes(job.state) || (job.state === 'executing' && job.step_count > 1),
+  },
+  {
+    name: 'archive',
+    applies: (job) => ENDED.includes(job.state) && job.state !== 'done',
+    warning: 'An archived job cannot be retried.',
+  },
+  {
+    name: 'abort',
+    applies: (job) => ['executing', 'stopping', 'failing'].includes(job.state),
+    warning: 'This terminates the current step and all its processes. The job can be retried.',
+  },
+  {
+    name: 'cancel',
+    applies: (job) => !ENDED.includes(job.state) && (job.state !== 'cancelling' || job.unreachable),
+    warning: 'This terminates the job and all its processes. A cancelled job cannot be retried.',
+  },
+];
+
+/** @type {(job: JobDetail, action: string, body?: object) => Promise<void>} */
+async function perform(job, action, body) {
+  await send('POST', ['jobs', job.id, action], body);
+  toast('ok', `${action} requested`);
+}
+
+/** @type {(job: JobDetail, action: string) => string | false} */
+function disabledReason(job, action) {
+  if (!mayManage(job)) return 'Only the job’s owner or an admin can do this';
+  return job.unreachable && action !== 'cancel' && 'The job’s worker is unreachable';
+}
+
+/** @param {JobDetail} job */
+export function jobActions(job) {
+  return mayRun() && ACTIONS.map(({ name, applies, warning }) => {
+    const verb = capitalize(name);
+    const submit = () => perform(job, name);
+    const ask = () => confirmAction(
+      { title: `${verb} ${jobTitle(job)}?`, text: warning, label: `${verb} job`, danger: true, submit });
+    return applies(job) && button(verb, warning ? ask : submit,
+      { kind: warning && 'danger', disabledReason: disabledReason(job, name) });
+  });
+}
+
+/** @type {(job: JobDetail, step: Step) => View} */
+export function skipButton(job, { step, name, state }) {
+  const applies = !job.array && [...ACTIVE, ...FAILED].includes(job.state) &&
+    [...WAITING, ...FAILED, 'stopped'].includes(state);
+  const label = `Skip step ${name ?? step}`;
+  return applies && mayManage(job) && button('Skip', () => confirmAction({
+    title: `${label}?`,
+    text: 'The job will go on without this step.',
+    label: 'Skip step',
+    danger: true,
+    submit: () => perform(job, 'skip', { step: name ?? String(step) }),
+  }), { label });
+}

@@ -1,0 +1,89 @@
+// The live output of a job. It follows the end unless the reader has scrolled up or selected text.
+import { apiUrl } from '../lib/api.js';
+import { h, hasSelection } from '../lib/dom.js';
+import { capitalize } from '../lib/format.js';
+import { ENDED } from '../lib/job.js';
+import { OutputStream } from '../lib/output-stream.js';
+import { redraw, retain } from '../lib/render.js';
+import { currentRoute } from '../lib/router.js';
+import { mayManage } from '../lib/session.js';
+import { button } from './button.js';
+import { choiceFilter } from './filters.js';
+import { card, emptyState } from './layout.js';
+import { badge } from './status.js';
+/** @import { JobDetail, Step } from '../lib/cluster.js' */
+/** @import { View } from '../lib/dom.js' */
+/** @typedef {{following: boolean, top: number}} Scroll */
+
+/** @type {(output: OutputStream, scroll: Scroll) => View} */
+function terminal({ chunks, state, truncated }, scroll) {
+  /** @param {{target: Element}} event */
+  function onscroll({ target }) {
+    const atEnd = target.scrollHeight - target.scrollTop - target.clientHeight < 8;
+    if (atEnd || target.scrollTop < scroll.top) scroll.following = atEnd;
+    scroll.top = target.scrollTop;
+    redraw();
+  }
+  /** @param {Element} element */
+  function rendered(element) {
+    if (scroll.following && !hasSelection(element)) element.scrollTop = element.scrollHeight;
+    scroll.top = element.scrollTop;
+  }
+  return h('pre',
+    { class: 'output', tabindex: 0, role: 'group', 'aria-label': 'Output text', onscroll, rendered },
+    truncated && h('span', { class: 'note' }, 'Earlier output is not shown. Download it to see all.'),
+    chunks.length === 0 &&
+      h('span', { class: 'note' }, state === 'ended' ? 'No output.' : 'Waiting for output…'),
+    chunks.map(({ key, kind, text }) => h('span', { key, class: kind, linger: true }, text)));
+}
+
+/**
+ * A stream ends with its job, so each retry needs a new one. `round` counts them.
+ * @param {JobDetail} job
+ */
+function restarts(job) {
+  const seen = retain(`restarts ${job.id}`, () => ({ round: 0, attempt: job.attempt, ended: false }));
+  if (seen.ended && job.attempt !== seen.attempt) seen.round++;
+  seen.attempt = job.attempt;
+  return seen;
+}
+
+/** @param {Step[]} steps */
+function sourceFilters(steps) {
+  /** @type {[string, string][]} */
+  const choices = steps.map(({ step, name }) => [String(step), name ?? `Step ${step}`]);
+  return [
+    steps.length > 1 && choiceFilter('step', 'Step', [['', 'All steps'], ...choices]),
+    choiceFilter('stream', 'Stream',
+      [['', 'Both streams'], ['stdout', 'stdout'], ['stderr', 'stderr']]),
+  ];
+}
+
+/** @type {(job: JobDetail, steps: Step[]) => View} */
+export function jobOutput(job, steps) {
+  const title = 'Output';
+  if (!mayManage(job)) {
+    return card({ title },
+      emptyState('The output is private', 'Only the job’s owner or an admin can read it.'));
+  }
+  if (!job.attempt) {
+    return card({ title }, emptyState('No output',
+      ENDED.includes(job.state) ? 'The job never started.' : 'The job has not started yet.'));
+  }
+  const { stream, step } = currentRoute().query;
+  const url = apiUrl(['jobs', job.id, 'output'], { stream, step });
+  const seen = restarts(job);
+  const output = retain(`${url} ${seen.round}`, () => new OutputStream(job.id, { stream, step }));
+  const scroll = retain(`scroll ${url}`, () => ({ following: true, top: 0 }));
+  seen.ended = output.state === 'ended';
+  const tools = [
+    !seen.ended && badge(output.state),
+    !scroll.following && button('Jump to end', () => { scroll.following = true; redraw(); }),
+    output.error && button('Reload', () => { seen.round++; redraw(); }),
+    sourceFilters(steps),
+    h('a', { class: 'button', href: url, download: `${job.id}.log` }, 'Download'),
+  ];
+  return card({ title, tools },
+    output.error && h('p', { class: 'stale-note bad' }, capitalize(output.error)),
+    terminal(output, scroll));
+}

@@ -1,0 +1,53 @@
+// The list of jobs that several pages show.
+import { h } from '../lib/dom.js';
+import { number, owner, shortId } from '../lib/format.js';
+import { displayState, jobTitle, runTime } from '../lib/job.js';
+import { href } from '../lib/router.js';
+import { mayRun } from '../lib/session.js';
+import { icon } from './icon.js';
+import { badge, relativeTime } from './status.js';
+import { table } from './table.js';
+/** @import { Job } from '../lib/cluster.js' */
+/** @import { View } from '../lib/dom.js' */
+
+/** @param {string | null} name */
+export const workerLink = (name) => name && h('a', { href: href('workers', name) }, name);
+
+export function runLink() {
+  return mayRun() &&
+    h('a', { class: 'button primary', href: href('run') }, icon('run'), 'Run a job');
+}
+
+/** @param {Job} job */
+function progress({ array, reason, step, step_count: stepCount, ended_at: ended }) {
+  if (array) return `${number(array.succeeded)} of ${number(array.total)} elements succeeded`;
+  return reason ?? (stepCount > 1 && (ended ? `${stepCount} steps` : `step ${step} of ${stepCount}`));
+}
+
+/** @param {Job} job */
+function nameCell(job) {
+  const detail = progress(job);
+  return [
+    h('a', { href: href('jobs', job.id) }, jobTitle(job)),
+    h('small', {}, h('code', {}, shortId(job.id)), detail && ` · ${detail}`),
+  ];
+}
+
+/** @type {(jobs: Job[], options: {empty: View, compact?: boolean}) => View} */
+export function jobTable(jobs, { empty, compact }) {
+  return table(jobs, {
+    label: 'Jobs',
+    key: (job) => job.id,
+    linger: true,
+    empty,
+    columns: [
+      ['Job', nameCell],
+      ['State', (job) => badge(displayState(job))],
+      !compact && ['User', owner, 'minor'],
+      ['Submitted', (job) => relativeTime(job.submitted_at)],
+      ['Worker', (job) => workerLink(job.worker)],
+      ['Duration', runTime],
+      !compact && ['Exit code', (job) => job.exit_code, 'minor'],
+    ],
+  });
+}

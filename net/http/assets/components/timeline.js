@@ -1,0 +1,33 @@
+// Joins, failures and changes of director, newest first.
+import { h } from '../lib/dom.js';
+import { emptyState } from './layout.js';
+import { relativeTime } from './status.js';
+/** @import { ClusterEvent } from '../lib/cluster.js' */
+
+/** @type {Record<string, [tone: string, text: string] | undefined>} */
+const KINDS = {
+  started: ['ok', 'started'],
+  joined: ['ok', 'joined'],
+  restarted: ['warn', 'restarted'],
+  failed: ['bad', 'failed'],
+  director: ['info', 'became director'],
+  state: ['neutral', 'Director state changed'],
+  event: ['neutral', 'sent an event'],
+};
+
+/** @param {ClusterEvent} event */
+function entry({ id, kind, node, detail, address, time }) {
+  const [tone, text] = KINDS[kind] ?? ['neutral', kind];
+  return h('li', { key: id, class: tone, linger: true },
+    h('p', {}, node && [h('strong', {}, node), ' '], text, h('small', {}, detail ?? address)),
+    h('small', {}, relativeTime(time)));
+}
+
+/**
+ * @param {ClusterEvent[]} events oldest first
+ * @param {number} limit
+ */
+export function timeline(events, limit) {
+  if (events.length === 0) return emptyState('No events');
+  return h('ol', { class: 'timeline' }, events.slice(-limit).reverse().map(entry));
+}

@@ -1,0 +1,66 @@
+// A worker's state, and the actions that take it out of service and back.
+import { send } from '../lib/api.js';
+import { plural } from '../lib/format.js';
+import { href } from '../lib/router.js';
+import { button } from './button.js';
+import { confirmAction } from './dialog.js';
+import { field, input } from './form.js';
+import { toast } from './toast.js';
+/** @import { Worker } from '../lib/cluster.js' */
+
+/** @param {Worker} worker */
+export function workerState({ state, drained, enabled }) {
+  if (state === 'draining' && drained) return 'drained';
+  return state === 'connected' && !enabled ? 'disabled' : state;
+}
+
+/** @type {(worker: Worker, action: string, result: string, body?: object) => Promise<void>} */
+async function perform(worker, action, result, body) {
+  await send('POST', ['workers', worker.id, action], body);
+  toast('ok', `Worker ${worker.name} is ${result}`);
+}
+
+/** @param {Worker} worker */
+function drain(worker) {
+  confirmAction({
+    title: `Drain ${worker.name}?`,
+    text: `It has ${plural(worker.jobs, 'job')}, and gets no new ones until you enable it.`,
+    fields: field('Deadline in minutes', input('minutes', { type: 'number', min: 0 }),
+      'Jobs that still run at the deadline are terminated. Leave it empty to let them finish.'),
+    label: 'Drain worker',
+    danger: true,
+    submit: ({ minutes }) =>
+      perform(worker, 'drain', 'draining', minutes ? { deadline_ms: Number(minutes) * 60_000 } : {}),
+  });
+}
+
+/** @param {Worker} worker */
+function remove(worker) {
+  confirmAction({
+    title: `Remove ${worker.name}?`,
+    text: 'Remove a worker only if it will not return. Its remaining jobs count as lost.',
+    label: 'Remove worker',
+    danger: true,
+    async submit() {
+      await send('DELETE', ['workers', worker.id]);
+      toast('ok', `Worker ${worker.name} was removed`);
+      location.hash = href('workers');
+    },
+  });
+}
+
+/** @param {Worker} worker */
+export function drainOrEnable(worker) {
+  return worker.enabled && worker.state !== 'draining' && !worker.drained
+    ? button('Drain', () => drain(worker), { label: `Drain ${worker.name}` })
+    : button('Enable', () => perform(worker, 'enable', 'enabled'), { label: `Enable ${worker.name}` });
+}
+
+/** @param {Worker} worker */
+export function workerActions(worker) {
+  return [
+    drainOrEnable(worker),
+    worker.enabled && button('Disable', () => perform(worker, 'disable', 'disabled')),
+    worker.state === 'disconnected' && button('Remove', () => remove(worker), { kind: 'danger' }),
+  ];
+}

@@ -1,0 +1,84 @@
+// Requests to the HTTPS API, authenticated by the session cookie.
+import { withQuery } from './router.js';
+/** @import { Query } from './router.js' */
+
+const READ_TIMEOUT_MS = 15_000;
+const WRITE_TIMEOUT_MS = 120_000;
+
+/** Fires `unauthenticated` when the session is refused, and `changed` after each write. */
+export const apiEvents = new EventTarget();
+
+export class ApiError extends Error {
+  /**
+   * @param {number} status 0 if there was no response
+   * @param {string} message
+   */
+  constructor(status, message) {
+    super(message);
+    this.status = status;
+  }
+
+  get temporary() {
+    return this.status === 0 || this.status === 429 || this.status >= 500;
+  }
+}
+
+/**
+ * The URL is relative, so that a reverse proxy can serve witan under a prefix.
+ * @type {(segments: string[], query?: Query) => string}
+ */
+export function apiUrl(segments, query = {}) {
+  return withQuery(`v1/${segments.map(encodeURIComponent).join('/')}`, query);
+}
+
+/** @type {(url: string, options: RequestInit) => Promise<any>} */
+async function request(url, options) {
+  const response = await fetch(url, { cache: 'no-store', ...options }).catch(() => {
+    throw new ApiError(0, 'The scheduler does not respond');
+  });
+  if (response.status === 204) return null;
+  const body = await response.json().catch(() => null);
+  if (response.ok && body) return body;
+  if (response.ok) throw new ApiError(0, 'The response was incomplete');
+  if (response.status === 401) apiEvents.dispatchEvent(new Event('unauthenticated'));
+  throw new ApiError(response.status,
+    body?.error?.message ?? `The request failed with HTTP status ${response.status}`);
+}
+
+/** @type {(url: string, cancel?: AbortSignal) => Promise<any>} */
+export function get(url, cancel) {
+  const timeout = AbortSignal.timeout(READ_TIMEOUT_MS);
+  return request(url, { signal: cancel ? AbortSignal.any([cancel, timeout]) : timeout });
+}
+
+/**
+ * @param {string} method
+ * @param {string[]} segments
+ * @param {object} [body]
+ * @param {Record<string, string>} [headers]
+ */
+export async function send(method, segments, body, headers) {
+  const result = await request(apiUrl(segments), {
+    method,
+    body: JSON.stringify(body),
+    headers: { 'Content-Type': 'application/json', 'X-Witan-CSRF': '1', ...headers },
+    signal: AbortSignal.timeout(WRITE_TIMEOUT_MS),
+  });
+  apiEvents.dispatchEvent(new Event('changed'));
+  return result;
+}
+
+let unconfirmed = { content: '', key: '' };
+
+/**
+ * Start a job and return its ID. Repeating a submission whose response was lost reuses its
+ * idempotency key, so the job runs once.
+ * @type {(segments: string[], body: object) => Promise<string>}
+ */
+export async function submitJob(segments, body) {
+  const content = JSON.stringify([segments, body]);
+  if (unconfirmed.content !== content) unconfirmed = { content, key: crypto.randomUUID() };
+  const { id } = await send('POST', segments, body, { 'Idempotency-Key': unconfirmed.key });
+  unconfirmed.content = '';
+  return id;
+}

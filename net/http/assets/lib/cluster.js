@@ -1,0 +1,101 @@
+// The API's resources, with the fields that the dashboard uses. /openapi.json describes them all.
+import { live } from './live.js';
+/** @import { Resource } from './live.js' */
+/** @import { Query } from './router.js' */
+
+/**
+ * @template T
+ * @typedef {{items: T[], next_cursor: string?}} List
+ */
+
+/**
+ * @typedef {{name: string, cluster: string, version: string, time: string, members: number,
+ *   schedulers: number, director: string?, state: string?}} Status
+ * @typedef {{health: string, condition: string, problem: string?, fix: string?}} Health
+ * @typedef {{time: string, queued: number, running: number, succeeded: number,
+ *   failed: number}} Sample
+ * @typedef {{waiting: number, queued: number, running: number, workers: number,
+ *   workers_connected: number, slots_used: number, slots_total: number, interval_ms: number,
+ *   history: Sample[]}} Stats
+ * @typedef {{id: string, name: string, address: string, roles: string[], zone: string?,
+ *   state: string, labels: Record<string, string>, version: string?}} Member
+ * @typedef {{id: string, name: string, address: string?, state: string, enabled: boolean,
+ *   drained: boolean, slots_used: number, slots_total: number, jobs: number,
+ *   last_contact_ms: number?, version: string?, reason: string?}} Worker
+ * @typedef {{id: string, name: string, role: string, votes: boolean, healthy: boolean,
+ *   lag: number?, last_contact_ms: number?}} Replica
+ * @typedef {{state: string, name: string?, generation: number, term: number, changed_at: string?,
+ *   cause: string?, previous: string?, outage_ms: number?, fault_tolerance: string?,
+ *   members: Replica[]}} Director
+ * @typedef {{first: number, last: number, step: number, max_parallel: number?, total: number,
+ *   waiting: number, running: number, succeeded: number, failed: number}} JobArray
+ * @typedef {{state: string, command: string[]?, worker: string?, attempt: number?,
+ *   exit_code: number?, started_at: string?, ended_at: string?, name: string?}} Execution
+ * @typedef {Execution & {step: number}} Step
+ * @typedef {Execution & {id: string, succeeded: boolean?, unreachable: boolean, reason: string?,
+ *   user: string?, uid: number, priority: number, step: number?, step_count: number,
+ *   submitted_at: string, array: JobArray?}} Job
+ * @typedef {Job & {signal: number?, on_lost: string, run_as: string?, group: string?,
+ *   service: string?, constraints: string[], timeout_ms: number?, array_id: string?,
+ *   array_index: number?, failed_indexes: number[], limits: {memory_bytes: number?,
+ *   cpu_percent: number?, processes: number?}}} JobDetail
+ * @typedef {{summary: string, workers: {id: string, name: string, reason: string?,
+ *   slots_used: number, slots_total: number}[]}} Explanation
+ * @typedef {{name: string, parameters: string[], step_count: number, updated_at: string,
+ *   user: string?, uid: number}} Service
+ * @typedef {{name: string, type: string, required: boolean, default: string?, allowed: string[],
+ *   help: string?}} Parameter
+ * @typedef {{name: string, file: string, parameters: Parameter[]}} ServiceDetail
+ * @typedef {{name: string, cron: string, timezone: string, service: string?, paused: boolean,
+ *   next_at: string?, last_at: string?, last_job: string?, reason: string?, user: string?,
+ *   uid: number}} CalendarEntry
+ * @typedef {{id: string, time: string, kind: string, node: string?, node_id: string?,
+ *   address: string?, detail: string?}} ClusterEvent
+ * @typedef {{time: string, user: string?, uid: number, node: string?, action: string,
+ *   detail: string?}} AuditRecord
+ */
+
+const CLOCK_TOLERANCE_MS = 3000; // smaller differences may be latency
+let clockOffsetMs = 0;
+
+/** The time by the scheduler's clock. */
+export const now = () => Date.now() + clockOffsetMs;
+
+/** @param {Status} current */
+function setClock(current) {
+  const offsetMs = Date.parse(current.time) - Date.now();
+  clockOffsetMs = Math.abs(offsetMs) > CLOCK_TOLERANCE_MS ? offsetMs : 0;
+}
+
+/** @type {() => Resource<Status>} */
+export const status = () => live(['status'], { lane: 'status', onData: setClock });
+/** @type {() => Resource<Health>} */
+export const health = () => live(['health'], { lane: 'status' });
+/** @type {() => Resource<Stats>} */
+export const stats = () => live(['stats']);
+/** @type {() => Resource<Director>} */
+export const director = () => live(['director']);
+/** @type {(view: string) => Resource<List<Member>>} */
+export const members = (view) => live(['members'], { query: { view }, allPages: true });
+/** @type {() => Resource<List<ClusterEvent>>} */
+export const events = () => live(['events'], { allPages: true });
+/** @type {() => Resource<List<Worker>>} */
+export const workers = () => live(['workers'], { query: { limit: 1000 }, allPages: true });
+/** @type {(name: string) => Resource<Worker>} */
+export const worker = (name) => live(['workers', name]);
+/** @type {(query: Query) => Resource<List<Job>>} */
+export const jobs = (query) => live(['jobs'], { query });
+/** @type {(id: string) => Resource<JobDetail>} */
+export const job = (id) => live(['jobs', id]);
+/** @type {(id: string) => Resource<List<Step>>} */
+export const steps = (id) => live(['jobs', id, 'steps']);
+/** @type {(id: string) => Resource<Explanation>} */
+export const explanation = (id) => live(['jobs', id, 'why'], { intervalMs: 5000 });
+/** @type {() => Resource<List<Service>>} */
+export const services = () => live(['services'], { allPages: true });
+/** @type {(name: string) => Resource<ServiceDetail>} */
+export const service = (name) => live(['services', name]);
+/** @type {() => Resource<List<CalendarEntry>>} */
+export const calendar = () => live(['calendar'], { allPages: true });
+/** @type {(query: Query) => Resource<List<AuditRecord>>} */
+export const audit = (query) => live(['audit'], { query });

@@ -1,0 +1,46 @@
+// What a job's fields mean for display.
+import { now } from './cluster.js';
+import { duration, shortId } from './format.js';
+/** @import { Execution, Job } from './cluster.js' */
+
+export const WAITING = ['pending', 'scheduled', 'queued'];
+export const RUNNING = ['executing', 'stopping', 'failing', 'aborting', 'cancelling'];
+export const FAILED = ['failed', 'aborted'];
+export const ENDED = [...FAILED, 'executed', 'done', 'cancelled'];
+
+const SHELLS = ['sh -c', '/bin/sh -euc']; // from the run form, and from job files
+
+/**
+ * A command as it would be typed into a shell.
+ * @param {string[] | null} command
+ */
+export function commandText(command) {
+  if (command?.length === 3 && SHELLS.includes(`${command[0]} ${command[1]}`)) return command[2];
+  return (command ?? [])
+    .map((word) => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`))
+    .join(' ');
+}
+
+/** @param {Job} job */
+export function jobTitle(job) {
+  const title = job.name || commandText(job.command) || shortId(job.id);
+  return title.length > 70 ? `${title.slice(0, 69)}…` : title;
+}
+
+/**
+ * The stored state can mislead: `done` covers failures, and an array stays `queued` while it runs.
+ * @param {Job} job
+ */
+export function displayState(job) {
+  if (job.unreachable) return 'unknown';
+  if (job.succeeded) return 'succeeded';
+  if (job.state === 'done') return 'archived';
+  return job.state === 'queued' && job.array?.running ? 'executing' : job.state;
+}
+
+/** @param {Execution} execution a job or a step */
+export function runTime({ state, started_at: started, ended_at: ended }) {
+  if (!started) return null;
+  if (RUNNING.includes(state)) return duration(now() - Date.parse(started));
+  return ended && duration(Date.parse(ended) - Date.parse(started));
+}

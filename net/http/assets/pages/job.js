@@ -1,0 +1,135 @@
+// One job: why it waits, its steps or array elements, its output and its details.
+import { field, form, input } from '../components/form.js';
+import { jobActions, skipButton } from '../components/job-actions.js';
+import { jobOutput } from '../components/job-output.js';
+import { workerLink } from '../components/job-table.js';
+import { card, cardBody, facts, loaded, pageHeader, split } from '../components/layout.js';
+import { snippet } from '../components/snippet.js';
+import { badge, meter, notice, relativeTime, slotUsage } from '../components/status.js';
+import { paged, table } from '../components/table.js';
+import * as cluster from '../lib/cluster.js';
+import { h } from '../lib/dom.js';
+import { capitalize, duration, number, owner, shortId, size } from '../lib/format.js';
+import { FAILED, WAITING, commandText, displayState, jobTitle, runTime } from '../lib/job.js';
+import { href } from '../lib/router.js';
+/** @import { JobArray, JobDetail, Step } from '../lib/cluster.js' */
+/** @import { View } from '../lib/dom.js' */
+/** @import { Route } from '../lib/router.js' */
+
+const FAILED_LINKS_MAX = 100;
+
+/** @param {JobDetail} job */
+function reasonView(job) {
+  if (!WAITING.includes(displayState(job))) {
+    return job.reason && !job.array &&
+      notice(FAILED.includes(job.state) ? 'bad' : 'info', capitalize(job.reason));
+  }
+  return card({ title: 'Why is it waiting?' }, loaded(cluster.explanation(job.id), (why) => [
+    cardBody(notice('info', capitalize(why.summary))),
+    paged(why.workers, (workers) => table(workers, {
+      label: 'Candidate workers',
+      key: (worker) => worker.id,
+      columns: [
+        ['Worker', (worker) => workerLink(worker.name)],
+        ['Slots', slotUsage],
+        ['Reason', (worker) => worker.reason, 'long'],
+      ],
+    })),
+  ]));
+}
+
+/** @type {(job: JobDetail, steps: Step[]) => View} */
+function stepTable(job, steps) {
+  return table(steps, {
+    label: 'List of steps',
+    key: (step) => step.step,
+    columns: [
+      ['Step', ({ step, name, command }) => [
+        h('strong', {}, `${step}. `, name), h('small', { class: 'mono' }, commandText(command)),
+      ]],
+      ['State', (step) => badge(step.state)],
+      ['Worker', (step) => workerLink(step.worker)],
+      ['Duration', runTime],
+      ['Exit code', (step) => step.exit_code],
+      ['Actions', (step) => skipButton(job, step), 'actions'],
+    ],
+  });
+}
+
+/** @type {(job: JobDetail, array: JobArray) => View} */
+function elements(job, { first, last, step, total, succeeded, failed, running, waiting }) {
+  /** @param {number | string} index */
+  const target = (index) => href('jobs', `${job.id}.${index}`);
+  /** @type {(tone: string, value: number, text: string) => View} */
+  const count = (tone, value, text) => h('span', { class: `dot ${tone}` }, `${number(value)} ${text}`);
+  const failures = job.failed_indexes.slice(0, FAILED_LINKS_MAX);
+  const tools = [
+    count('ok', succeeded, 'succeeded'), count('bad', failed, 'failed'),
+    count('info', running, 'running'), count('neutral', waiting, 'waiting'),
+  ];
+  return card({ title: 'Elements', tools }, cardBody(
+    meter(total, { ok: succeeded, bad: failed, info: running }),
+    failures.length > 0 && h('div', { class: 'row' }, 'Failed:',
+      failures.map((index) => h('a', { key: index, class: 'badge bad', href: target(index) }, index)),
+      failed > failures.length && `and ${number(failed - failures.length)} more`),
+    form({ label: 'Open element', submit: ({ index }) => location.assign(target(index)) },
+      field('Index',
+        input('index', { type: 'number', required: true, value: first, min: first, max: last, step }),
+        `From ${first} to ${last}. Each element has its own state and output once it has started.`))));
+}
+
+/** @param {JobDetail} job */
+function details(job) {
+  const { memory_bytes: memory, cpu_percent: cpu, processes } = job.limits;
+  return facts({
+    User: owner(job),
+    Worker: workerLink(job.worker),
+    Service: job.service && h('a', { href: href('services', job.service) }, job.service),
+    Array: job.array_id && h('a', { href: href('jobs', job.array_id) }, shortId(job.array_id)),
+    Index: job.array_index,
+    Submitted: relativeTime(job.submitted_at),
+    Started: relativeTime(job.started_at),
+    Ended: relativeTime(job.ended_at),
+    Duration: runTime(job),
+    'Exit code': job.exit_code,
+    Signal: job.signal || null,
+    Attempt: job.attempt || null,
+    Priority: job.priority,
+    Group: job.group,
+    Labels: job.constraints.join(', '),
+    'Parallel limit': job.array?.max_parallel || null,
+    Timeout: job.timeout_ms ? duration(job.timeout_ms) : null,
+    'Memory limit': memory ? size(memory) : null,
+    'CPU limit': cpu ? `${cpu}%` : null,
+    'Process limit': processes || null,
+    'Runs as': job.run_as,
+    'If worker is lost': job.on_lost,
+  });
+}
+
+/** @param {JobDetail} job */
+function body(job) {
+  const steps = job.step_count > 1 ? cluster.steps(job.id) : null;
+  return split([
+    reasonView(job),
+    steps && card({ title: 'Steps' }, loaded(steps, ({ items }) => stepTable(job, items))),
+    job.array ? elements(job, job.array) : jobOutput(job, steps?.data?.items ?? []),
+  ], [
+    card({ title: 'Details' }, details(job)),
+    !steps && card({ title: 'Command' }, cardBody(snippet(commandText(job.command)))),
+  ]);
+}
+
+/** @param {Route} route */
+export function jobPage({ id }) {
+  const resource = cluster.job(id);
+  const job = resource.data;
+  return [
+    pageHeader(job ? jobTitle(job) : 'Job', {
+      subtitle: h('code', {}, job?.id ?? id),
+      status: job && badge(displayState(job)),
+      actions: job && jobActions(job),
+    }),
+    loaded(resource, body),
+  ];
+}

@@ -1,0 +1,46 @@
+// One worker and its jobs.
+import { jobTable } from '../components/job-table.js';
+import { card, emptyState, facts, loaded, pageHeader, split } from '../components/layout.js';
+import { badge, notice, slotUsage } from '../components/status.js';
+import { PAGE_SIZE, cursorPager } from '../components/table.js';
+import { workerActions, workerState } from '../components/worker-actions.js';
+import * as cluster from '../lib/cluster.js';
+import { h } from '../lib/dom.js';
+import { capitalize, relative } from '../lib/format.js';
+import { isAdmin } from '../lib/session.js';
+/** @import { Worker } from '../lib/cluster.js' */
+/** @import { View } from '../lib/dom.js' */
+/** @import { Route } from '../lib/router.js' */
+
+/** @type {(worker: Worker, cursor?: string) => View} */
+function body(worker, cursor) {
+  const member = cluster.members('all').data?.items.find(({ id }) => id === worker.id);
+  const jobs = cluster.jobs({ worker: worker.id, limit: PAGE_SIZE, cursor });
+  return split([
+    worker.reason && notice('warn', capitalize(worker.reason)),
+    card({ title: 'Jobs on this worker' }, loaded(jobs, ({ items, next_cursor: next }) =>
+      [jobTable(items, { empty: emptyState('No jobs'), compact: true }), cursorPager(next)])),
+  ], card({ title: 'Details' }, facts({
+    Slots: slotUsage(worker),
+    Address: worker.address,
+    'Last contact': worker.last_contact_ms !== null && relative(worker.last_contact_ms),
+    Membership: member && badge(member.state),
+    Zone: member?.zone,
+    Labels: Object.entries(member?.labels ?? {}).map((pair) => pair.join('=')).join(', '),
+    Version: worker.version,
+  })));
+}
+
+/** @param {Route} route */
+export function workerPage({ id, query }) {
+  const resource = cluster.worker(id);
+  const worker = resource.data;
+  return [
+    pageHeader(worker?.name ?? 'Worker', {
+      subtitle: h('code', {}, worker?.id ?? id),
+      status: worker && badge(workerState(worker)),
+      actions: worker && isAdmin() && workerActions(worker),
+    }),
+    loaded(resource, (data) => body(data, query.cursor)),
+  ];
+}
