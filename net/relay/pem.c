@@ -14,8 +14,10 @@ struct bytes pem_first_certificate(struct bytes text, char fingerprint[RELAY_FIN
 		return (struct bytes){0};
 	const uint8_t *start = text.data + header.len;
 	const uint8_t *end = memmem(start, text.len - header.len, footer.data, footer.len);
-	if (!end || sodium_base642bin(der, sizeof(der), (const char *)start, (size_t)(end - start),
-				      "\r\n", &der_len, NULL, sodium_base64_VARIANT_ORIGINAL) != 0)
+	/* libsodium would skip a NUL, where a TLS library might stop. */
+	if (!end || memchr(start, 0, (size_t)(end - start)) ||
+	    sodium_base642bin(der, sizeof(der), (const char *)start, (size_t)(end - start), "\r\n",
+			      &der_len, NULL, sodium_base64_VARIANT_ORIGINAL) != 0)
 		return (struct bytes){0};
 	relay_fingerprint_compute(bytes_of(der, der_len), fingerprint);
 	return bytes_of(text.data, (size_t)(end - text.data) + footer.len);
