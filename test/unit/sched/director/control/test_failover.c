@@ -344,7 +344,7 @@ static void switched_over_both_say_so_and_it_stands_in_the_audit(void **state)
 	assert_int_equal(w->orders, 1);
 	buffer_init(&arguments, 16);
 	enum err err = audit_request_encode(&(struct audit_request){0}, &arguments);
-	const struct answer *answer = answer_of(w, ask(w, RPC_AUDIT, 0, err, &arguments));
+	const struct heard_answer *answer = answer_of(w, ask(w, RPC_AUDIT, 0, err, &arguments));
 	assert_int_equal(listing_cursor_init(bytes_of(answer->body, answer->len), &audit), OK);
 	assert_int_equal(audit.row_count, 1);
 	world_close(w);
