@@ -123,6 +123,13 @@ void config_show(const struct config *c, struct listing_builder *listing)
 	buffer_fini(&b);
 }
 
+/* Workers do not depend on the store, so they need neither its settings nor a change after a
+ * migration. `store` still appears, with its default, because older nodes include it. */
+static const char *shared_value(const struct config *c, enum setting_id id, struct buffer *b)
+{
+	return id == SETTING_store ? config_setting(id)->default_value : value_text(c, id, b);
+}
+
 void config_format_shared(const struct config *c, char out[SHARED_SETTINGS_MAX])
 {
 	struct buffer b;
@@ -135,7 +142,7 @@ void config_format_shared(const struct config *c, char out[SHARED_SETTINGS_MAX])
 		if (!(setting->flags & SHARED))
 			continue;
 		len += snprintf(out + len, SHARED_SETTINGS_MAX - (size_t)len, " %s=%s",
-				setting->name, value_text(c, (enum setting_id)i, &b));
+				setting->name, shared_value(c, (enum setting_id)i, &b));
 		must(len < (int)SHARED_SETTINGS_MAX);
 	}
 	buffer_fini(&b);
@@ -157,8 +164,8 @@ void config_fingerprint(const struct config *c, uint8_t out[16])
 			continue;
 		(void)crypto_generichash_update(&state, (const uint8_t *)setting->name,
 						strlen(setting->name) + 1);
-		(void)value_text(c, (enum setting_id)i, &b);
-		(void)crypto_generichash_update(&state, b.data, b.len);
+		const char *value = shared_value(c, (enum setting_id)i, &b);
+		(void)crypto_generichash_update(&state, (const uint8_t *)value, strlen(value) + 1);
 	}
 	must(crypto_generichash_final(&state, out, 16) == 0);
 	buffer_fini(&b);
