@@ -4,6 +4,8 @@
 #include <errno.h>
 #include <spawn.h>
 #include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -17,16 +19,36 @@
 
 extern char **environ;
 
+/* A job that runs as the keeper's user can read the keeper's environment in /proc. The caller frees
+ * the array, which is NULL if memory is short. */
+static char **environment_without_credentials(void)
+{
+	size_t count = 0, kept = 0;
+
+	while (environ[count] != NULL)
+		count++;
+	char **envp = calloc(count + 1, sizeof(*envp));
+	for (size_t i = 0; envp != NULL && i < count; i++)
+		if (strncmp(environ[i], "AWS_", 4) != 0 &&
+		    strncasecmp(environ[i], "WITAN_ETCD_", 11) != 0)
+			envp[kept++] = environ[i];
+	return envp;
+}
+
 static int start_child(const char *program, char *const *argv, int listen_fd)
 {
 	posix_spawn_file_actions_t actions;
 	pid_t pid;
 	int status;
+	char **envp = environment_without_credentials();
 
+	if (envp == NULL)
+		return -ENOMEM;
 	posix_spawn_file_actions_init(&actions);
 	/* dup2 clears close-on-exec here even if both descriptors are equal. */
 	posix_spawn_file_actions_adddup2(&actions, listen_fd, INHERITED_LISTEN_FD);
-	int err = posix_spawn(&pid, program, &actions, NULL, argv, environ);
+	int err = posix_spawn(&pid, program, &actions, NULL, argv, envp);
+	free(envp);
 	posix_spawn_file_actions_destroy(&actions);
 	if (err != 0)
 		return -err;
