@@ -10,6 +10,7 @@
 #include "cli/cmd/common.h"
 #include "cli/format/listing_reader.h"
 #include "cli/setup/address.h"
+#include "cli/setup/database_setup.h"
 #include "cli/setup/install.h"
 #include "cli/setup/key_files.h"
 #include "core/base/limits.h"
@@ -42,12 +43,12 @@ static void generate_keyring(const char *cluster, struct keyring *keyring)
 }
 
 /* Idempotent: an existing keyring is kept. */
-static int create_cluster(const struct config *config, const struct install *install,
+static int choose_keyring(const struct config *config, const struct install *install,
 			  const char *cluster, struct keyring *keyring)
 {
 	if (!file_exists(install->keyring_path)) {
 		generate_keyring(cluster, keyring);
-		return install_create_files(install, keyring, true);
+		return EXIT_OK;
 	}
 	int code = key_files_load_keyring_or_report(config, install->data_dir, keyring);
 	if (code != EXIT_OK)
@@ -60,7 +61,7 @@ static int create_cluster(const struct config *config, const struct install *ins
 	if (cluster && strcmp(cluster, keyring->cluster) != 0)
 		return fail(EXIT_CONFIG, "this machine has already created cluster \"%s\"",
 			    keyring->cluster);
-	return install_create_files(install, keyring, true);
+	return EXIT_OK;
 }
 
 static bool has_director(void *context, struct bytes status)
@@ -121,7 +122,11 @@ static int run_init(struct command_context *ctx)
 			    CLUSTER_ID_MAX_LEN);
 	int code = install_locate(&install, config, role);
 	if (code == EXIT_OK)
-		code = create_cluster(config, &install, cluster, &keyring);
+		code = choose_keyring(config, &install, cluster, &keyring);
+	if (code == EXIT_OK && start)
+		code = database_setup_prepare(config, &keyring, DATABASE_SETUP_CREATE);
+	if (code == EXIT_OK)
+		code = install_create_files(&install, &keyring, true);
 	if (code == EXIT_OK)
 		code = install_configure(&install, config, role, NULL, &changed);
 	if (code == EXIT_OK && start)
@@ -147,7 +152,9 @@ const struct command init_command = {
 	.description =
 		"Generates the cluster key, starts scheduler.service and prints the invite for "
 		"`witan join`. The invite is a secret. Settings given as flags are saved in the "
-		"configuration file. Running it again keeps the existing cluster.",
+		"configuration file. Running it again keeps the existing cluster.\n"
+		"With an external store, first checks the database and creates a missing DynamoDB "
+		"table, unless --no-start is given.",
 	.options = {options},
 	.examples = {"sudo witan init --cluster production"},
 	.settings = SETTINGS_SETUP,

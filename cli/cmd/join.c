@@ -14,6 +14,8 @@
 #include "cli/doctor/port_check.h"
 #include "cli/format/listing_reader.h"
 #include "cli/setup/address.h"
+#include "cli/setup/cluster_store.h"
+#include "cli/setup/database_setup.h"
 #include "cli/setup/install.h"
 #include "cli/setup/key_files.h"
 #include "cli/setup/lan_discovery.h"
@@ -37,6 +39,7 @@ struct join {
 	struct addr contact;       /* with its RPC port */
 	bool contact_is_scheduler; /* it also gossips on the schedulers' port */
 	uint64_t schedulers;
+	uint32_t failover_schedulers; /* how many a failover needs */
 	const char *role;
 	bool has_keyring; /* this machine has joined before */
 };
@@ -169,13 +172,33 @@ static int find_contact(struct join *join)
 
 /* --- installation --- */
 
-static const char *choose_role(const struct join *join)
+/* A scheduler needs the settings of the cluster's store, which an invite does not carry. */
+static int choose_role(struct join *join)
 {
-	bool from_flag = join->config->origin[SETTING_role] == ORIGIN_FLAG;
+	const uint8_t origin = join->config->origin[SETTING_role];
+	const bool is_chosen =
+		origin == ORIGIN_FLAG || (join->has_keyring && origin == ORIGIN_FILE);
 
-	if (from_flag || (join->has_keyring && join->config->origin[SETTING_role] == ORIGIN_FILE))
-		return join->config->role & ROLE_SCHEDULER ? "scheduler" : "worker";
-	return join->schedulers < SCHEDULERS_WANTED ? "scheduler" : "worker";
+	join->role = "worker";
+	join->failover_schedulers = SCHEDULERS_WANTED;
+	if (is_chosen ? !(join->config->role & ROLE_SCHEDULER)
+		      : join->schedulers >= SCHEDULERS_WANTED)
+		return EXIT_OK;
+	const struct cluster_store store = cluster_store_query(&join->invite.ring, join->contact);
+
+	if (store.name[0] && strcmp(store.name, "embedded") != 0)
+		join->failover_schedulers = 2;
+	if (!cluster_store_differs(&store, join->config))
+		join->role = "scheduler";
+	else if (is_chosen || join->config->store != CONFIG_STORE_EMBEDDED)
+		return fail(EXIT_CONFIG,
+			    "the cluster has store = %s; a scheduler needs the same [store] "
+			    "settings as the others",
+			    store.name);
+	else
+		printf("joining as a worker; a scheduler needs --store=%s and its settings\n",
+		       store.name);
+	return EXIT_OK;
 }
 
 static int install_node(struct join *join, bool start)
@@ -184,10 +207,12 @@ static int install_node(struct join *join, bool start)
 	char error[CONFIG_ERROR_MAX];
 	bool changed = false;
 
-	join->role = choose_role(join);
 	if (config_set(join->config, "role", join->role, ORIGIN_FLAG, error) != OK)
 		return fail(EXIT_CONFIG, "%s", error);
 	int code = install_locate(&join->install, join->config, join->role);
+	if (code == EXIT_OK && start && !strcmp(join->role, "scheduler"))
+		code = database_setup_prepare(join->config, &join->invite.ring,
+					      DATABASE_SETUP_JOIN);
 	if (code == EXIT_OK)
 		code = install_create_files(&join->install, &join->invite.ring, false);
 	/* The founder would get itself as its seed. */
@@ -260,7 +285,7 @@ static bool is_joined(void *context, struct bytes status)
 			       sizeof(progress->tolerance));
 	buffer_fini(&body);
 	/* The third scheduler becomes a voter shortly after it has joined. */
-	return progress->schedulers < SCHEDULERS_WANTED ||
+	return progress->schedulers < join->failover_schedulers ||
 	       fault_tolerance_parse(progress->tolerance) == FAULT_TOLERANCE_REDUNDANT;
 }
 
@@ -316,8 +341,8 @@ static void print_tolerance(const struct join_progress *progress)
 	       (unsigned long long)progress->members);
 	if (fault_tolerance_parse(progress->tolerance) == FAULT_TOLERANCE_REDUNDANT)
 		printf("survives %s\n", progress->tolerance + strlen(SURVIVES_PREFIX_TOLERATES));
-	else if (progress->schedulers < SCHEDULERS_WANTED)
-		printf("no fail-over yet (needs %u)\n", SCHEDULERS_WANTED);
+	else if (progress->schedulers < progress->join->failover_schedulers)
+		printf("no fail-over yet (needs %u)\n", progress->join->failover_schedulers);
 	else
 		printf("%s\n", progress->tolerance[0] ? progress->tolerance : "no director yet");
 }
@@ -370,6 +395,8 @@ static int run_join(struct command_context *ctx)
 	if (code == EXIT_OK)
 		code = find_contact(&join);
 	if (code == EXIT_OK)
+		code = choose_role(&join);
+	if (code == EXIT_OK)
 		code = install_node(&join, start);
 	if (code == EXIT_OK && start && join.install.has_systemd)
 		code = verify_join(&join);
@@ -395,7 +422,8 @@ const struct command join_command = {
 	.summary = "Add this machine to a cluster",
 	.description = "Contacts the cluster, saves its key and any settings given as flags, "
 		       "starts the node and checks the ports in both directions. The first three "
-		       "machines become schedulers, and later ones workers.",
+		       "machines become schedulers, and later ones workers. With an external "
+		       "store, only a machine that is given its settings can become a scheduler.",
 	.arguments = {{.name = "INVITE",
 		       .help = "As printed by `witan init` or `witan invite`; on the same LAN, the "
 			       "@ADDRESS part can be left out"}},

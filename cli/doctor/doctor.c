@@ -50,6 +50,7 @@ static void run_checks(struct doctor *d)
 	buffer_init(&d->director_status, FRAME_MAX);
 	buffer_init(&d->failed_targets, FRAME_MAX);
 	doctor_check_local(d);
+	doctor_check_database(d);
 	if (d->has_ring && !addr_is_none(d->local_addr)) {
 		doctor_check_discovery(d);
 		doctor_check_peers(d);

@@ -44,6 +44,8 @@ struct doctor {
 
 /* Check this machine and its node, and fill in what `d` knows about them. Call first. */
 void doctor_check_local(struct doctor *d);
+/* Check the database of an external store, if this node uses one. */
+void doctor_check_database(struct doctor *d);
 /* Run each configured discovery mechanism and add the addresses it finds to d->candidates. */
 void doctor_check_discovery(struct doctor *d);
 /* Check connectivity and clock skew against a few candidates and known members. If the local node

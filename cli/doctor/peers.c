@@ -8,6 +8,7 @@
 #include "cli/doctor/internal.h"
 #include "cli/doctor/port_check.h"
 #include "cli/format/listing_reader.h"
+#include "cli/setup/cluster_store.h"
 #include "core/base/must.h"
 #include "core/os/clock.h"
 #include "core/proto/node_info.h"
@@ -18,6 +19,7 @@
 #define CLOCK_SKEW_MAX_MS 5000
 
 struct checked_peer {
+	struct cluster_store store;
 	struct addr addr; /* has the private port once the peer has reported it */
 	struct id id;
 	char name[NAME_MAX_LEN + 1];
@@ -59,12 +61,21 @@ static bool fetch_peer_status(struct doctor *d, struct checked_peer *peer, const
 	(void)row_text(status, 0, "name", peer->name, sizeof(peer->name));
 	peer->is_scheduler = row_text(status, 0, "role", text, sizeof(text)) &&
 			     !strcmp(text, ROLE_TEXT_SCHEDULER);
+	peer->store = cluster_store_from_status(status);
 	peer->member_count = row_number(status, 0, "members");
 	buffer_fini(&body);
 	if (code != EXIT_OK)
 		finding_failed(&d->findings, check, "There: journalctl -u scheduler -u worker",
 			       "status request failed: %s", peer->remote.error);
 	return code == EXIT_OK;
+}
+
+static void check_store(struct doctor *d, const struct checked_peer *peer)
+{
+	if (d->is_scheduler && cluster_store_differs(&peer->store, d->config))
+		finding_failed(
+			&d->findings, "store", "give all schedulers the same [store] settings",
+			"%s has store = %s, unlike this scheduler", peer->name, peer->store.name);
 }
 
 static bool check_gossip_port(struct doctor *d, struct checked_peer *peer, enum view view)
@@ -171,6 +182,7 @@ static void check_peer(struct doctor *d, struct peer_list *peers, struct addr ad
 		bool duplicate = responded && is_already_checked(peers, d, peer);
 		if (responded && !duplicate) {
 			check_connectivity(d, peer, check);
+			check_store(d, peer);
 			fetch_director_status(d, peer);
 		}
 		remote_close(&peer->remote);

@@ -319,3 +319,8 @@ struct database *etcd_open(const struct config *config, const char *cluster_id, 
 	etcd->adapter.format = (struct page_format){true, buffer_bytes(&etcd->prefix.text)};
 	return &etcd->adapter.database;
 }
+
+struct bytes etcd_key_prefix(const struct database *database)
+{
+	return buffer_bytes(&((const struct etcd *)database)->prefix.text);
+}

@@ -8,5 +8,7 @@
 
 /* Borrows `config`, which must have passed config_check_database(). */
 struct database *etcd_open(const struct config *config, const char *cluster_id, uint64_t seed);
+/* The prefix of all keys, borrowed from an adapter that etcd_open() returned. */
+struct bytes etcd_key_prefix(const struct database *database);
 
 #endif

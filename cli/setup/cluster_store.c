@@ -1,0 +1,94 @@
+/* Reads the store's name from the status of a scheduler. */
+#include "cli/setup/cluster_store.h"
+
+#include "cli/client/remote.h"
+#include "cli/format/listing_reader.h"
+#include "core/base/must.h"
+#include "core/proto/node_rpc.h"
+#include "core/proto/status_values.h"
+
+#define TIMEOUT_MS     5000
+#define SCHEDULERS_MAX 3u /* to try */
+
+struct cluster_store cluster_store_from_status(struct bytes status)
+{
+	struct cluster_store store;
+
+	(void)row_text(status, 0, "backend", store.name, sizeof(store.name));
+	return store;
+}
+
+static bool call(const struct keyring *keyring, struct addr addr, enum rpc_method method,
+		 struct bytes arguments, struct buffer *body)
+{
+	struct remote remote;
+
+	if (remote_open(&remote, keyring, (struct addr){0}, addr, TIMEOUT_MS) != CONNECT_OK)
+		return false;
+	const int code = remote_call(&remote, method, id_none, arguments, TIMEOUT_MS, body);
+
+	remote_close(&remote);
+	return code == EXIT_OK;
+}
+
+static struct cluster_store ask_node(const struct keyring *keyring, struct addr addr)
+{
+	struct cluster_store store = {""};
+	struct buffer body;
+
+	buffer_init(&body, FRAME_MAX);
+	if (call(keyring, addr, RPC_STATUS, RPC_NO_ARGUMENTS, &body))
+		store = cluster_store_from_status(buffer_bytes(&body));
+	buffer_fini(&body);
+	return store;
+}
+
+static struct cluster_store ask_schedulers(const struct keyring *keyring,
+					   const struct table *members)
+{
+	struct cluster_store store = {""};
+	char text[ADDR_TEXT_LEN];
+	uint32_t tried = 0;
+	struct addr addr;
+
+	for (uint32_t row = 0; row < members->row_count && tried < SCHEDULERS_MAX && !store.name[0];
+	     row++) {
+		if (!strstr(table_text(members, row, "roles", text, sizeof(text)),
+			    ROLE_TEXT_SCHEDULER) ||
+		    addr_parse(table_text(members, row, "address", text, sizeof(text)), 0, &addr) !=
+			    OK)
+			continue;
+		store = ask_node(keyring, addr);
+		tried++;
+	}
+	return store;
+}
+
+struct cluster_store cluster_store_query(const struct keyring *keyring, struct addr contact)
+{
+	const struct members_request request = {.view = VIEW_ALL};
+	struct cluster_store store = ask_node(keyring, contact);
+	struct buffer arguments, body;
+	struct table members;
+
+	if (store.name[0])
+		return store;
+	buffer_init(&arguments, NODE_RPC_SMALL_MAX);
+	buffer_init(&body, FRAME_MAX);
+	const enum err err = members_request_encode(&request, &arguments);
+	must(err == OK);
+	if (call(keyring, contact, RPC_MEMBERS, buffer_bytes(&arguments), &body) &&
+	    table_decode(buffer_bytes(&body), &members) == OK) {
+		store = ask_schedulers(keyring, &members);
+		table_fini(&members);
+	}
+	buffer_fini(&arguments);
+	buffer_fini(&body);
+	return store;
+}
+
+bool cluster_store_differs(const struct cluster_store *store, const struct config *config)
+{
+	return store->name[0] &&
+	       strcmp(store->name, config_setting(SETTING_store)->choices[config->store]) != 0;
+}
