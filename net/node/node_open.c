@@ -323,6 +323,7 @@ enum err node_open(const struct node_options *options, struct node **out, char e
 	n->identity = options->identity;
 	n->keyring = options->keyring;
 	n->cpu_count = options->cpu_count;
+	n->https = options->https;
 	n->now_us = options->now_us;
 	n->wall_us = options->wall_us;
 	n->effects = outbox_open();
