@@ -1,0 +1,267 @@
+/* Operations on users, tokens and sessions. */
+#include "sched/api/access.h"
+
+#include "net/http/api/operations.h"
+#include "net/http/api/value.h"
+#include "net/http/builtin/builtin.h"
+#include "net/http/builtin/site.h"
+
+static const char *const roles[] = {"viewer", "operator", "admin", NULL};
+
+#define FIELD_ROLE FIELD("role", STRING, "What it may do", .required = true, .choices = roles)
+#define FIELD_PASSWORD                                                                             \
+	FIELD("password", STRING, "Only its hash is stored", .required = true,                     \
+	      .min = PASSWORD_MIN_LEN, .max = PASSWORD_MAX_LEN)
+
+static const struct api_field principal_fields[] = {
+	FIELD("name", STRING, "Unique among users and tokens", .required = true,
+	      .max = NAME_MAX_LEN),
+	FIELD_ROLE,
+	{0},
+};
+static const struct api_schema principal_schema = {NULL, principal_fields, NULL};
+
+struct change {
+	struct access_request request;
+	enum err hashed;
+	char token[TOKEN_TEXT_LEN + 1];
+};
+
+/* Responds with an error and returns NULL if the name is invalid. */
+static struct change *read_change(struct api_call *call)
+{
+	struct change *change = api_state_new(call, sizeof(*change), NULL);
+	struct access_request *request = &change->request;
+
+	memcpy(request->name, call->name, sizeof(request->name));
+	value_copy(call->input, "name", request->name, sizeof(request->name));
+	request->role = access_role_parse(value_string(call->input, "role"));
+	if (principal_name_is_valid(request->name))
+		return change;
+	api_fail(call, 400, "name", PRINCIPAL_NAME_RULE);
+	return NULL;
+}
+
+static void forward_change(struct api_call *call)
+{
+	const struct change *change = read_change(call);
+
+	if (change)
+		api_forward(call, access_request_encode(&change->request, api_arguments(call)));
+}
+
+/* --- users --- */
+
+static const struct api_field user_fields[] = {
+	FIELD("sessions", INTEGER, "Current logins", .required = true),
+	FIELD("created_at", TIME, "When it was added", .required = true, .column = "created"),
+	{0},
+};
+static const struct api_schema user_schema = {"User", user_fields, &principal_schema};
+
+const struct api_operation api_user_list = {
+	.id = "listUsers",
+	.summary = "List the users",
+	.rpc = RPC_USERS,
+	.response = &user_schema,
+	.is_list = true,
+};
+
+/* Runs on another thread. */
+static void hash_password(void *state)
+{
+	const struct api_call *call = state;
+	struct change *change = call->state;
+
+	change->hashed =
+		password_hash(value_bytes(call->input, "password"), change->request.password_hash);
+}
+
+static void on_hashed(struct exchange *x)
+{
+	struct api_call *call = x->state;
+	const struct change *change = call->state;
+
+	if (change->hashed == OK)
+		api_forward(call, access_request_encode(&change->request, api_arguments(call)));
+	else
+		api_fail(call, 503, NULL, "cannot hash the password: out of memory");
+}
+
+static void on_authenticated(struct api_call *call, struct bytes body)
+{
+	(void)body;
+	if (!exchange_offload(call->x, hash_password, on_hashed))
+		api_fail(call, 503, NULL, "too many passwords are being hashed; try again");
+}
+
+/* Hashing is expensive, so verify the token first. */
+static void set_password(struct api_call *call)
+{
+	const char *error = password_check(value_bytes(call->input, "password"));
+
+	if (error)
+		api_fail(call, 400, "password", "%s", error);
+	else if (read_change(call))
+		api_rpc(call, RPC_WHOAMI, OK, on_authenticated);
+}
+
+static const struct api_field password_fields[] = {FIELD_PASSWORD, {0}};
+static const struct api_schema add_schema = {"UserRequest", password_fields, &principal_schema};
+static const struct api_schema password_schema = {"PasswordRequest", password_fields, NULL};
+
+const struct api_operation api_user_add = {
+	.id = "addUser",
+	.summary = "Add a user",
+	.handler = set_password,
+	.rpc = RPC_USER_ADD,
+	.body = &add_schema,
+};
+
+const struct api_operation api_user_password = {
+	.id = "setPassword",
+	.summary = "Change a user's password",
+	.description = "Only an admin may change that of another user.",
+	.handler = set_password,
+	.rpc = RPC_USER_PASSWORD,
+	.body = &password_schema,
+};
+
+static const struct api_field role_fields[] = {FIELD_ROLE, {0}};
+static const struct api_schema role_schema = {"RoleRequest", role_fields, NULL};
+
+const struct api_operation api_user_role = {
+	.id = "setRole",
+	.summary = "Change a user's role",
+	.handler = forward_change,
+	.rpc = RPC_USER_ROLE,
+	.repeatable = true,
+	.body = &role_schema,
+};
+
+const struct api_operation api_user_remove = {
+	.id = "removeUser",
+	.summary = "Remove a user",
+	.handler = forward_change,
+	.rpc = RPC_USER_REMOVE,
+};
+
+/* --- tokens --- */
+
+static const struct api_field token_fields[] = {
+	FIELD("creator", STRING, "Who created it"),
+	FIELD("created_at", TIME, "When it was created", .required = true, .column = "created"),
+	FIELD("expires_at", TIME, "Null for never", .column = "expires"),
+	{0},
+};
+static const struct api_schema token_schema = {"Token", token_fields, &principal_schema};
+
+const struct api_operation api_token_list = {
+	.id = "listTokens",
+	.summary = "List the named tokens",
+	.rpc = RPC_TOKENS,
+	.response = &token_schema,
+	.is_list = true,
+};
+
+static const struct api_field create_fields[] = {
+	FIELD("ttl_ms", INTEGER, "Its lifetime (default: unlimited)", .min = 1000,
+	      .max = UINT64_C(1000) * (uint64_t)TOKEN_TTL_MAX_S),
+	{0},
+};
+static const struct api_schema create_schema = {"TokenRequest", create_fields, &principal_schema};
+
+static const struct api_field created_fields[] = {
+	FIELD("token", STRING, "The bearer token; it is shown only once", .required = true),
+	{0},
+};
+static const struct api_schema created_schema = {"TokenCreated", created_fields, &principal_schema};
+
+static void on_token_created(struct api_call *call, struct bytes body)
+{
+	const struct change *change = call->state;
+
+	(void)body;
+	api_respond(call,
+		    json_pack("{s:s,s:s,s:s}", "name", change->request.name, "role",
+			      access_role_name(change->request.role), "token", change->token));
+}
+
+static void create_token(struct api_call *call)
+{
+	struct change *change = read_change(call);
+	uint8_t random[TOKEN_RANDOM_SIZE];
+
+	if (!change)
+		return;
+	call->x->site->random(random, sizeof(random));
+	change->request.token = token_generate(random, change->token);
+	change->request.ttl_s = value_u64(call->input, "ttl_ms", 0) / 1000;
+	call->repeatable = true; /* the director recognizes the hash */
+	api_rpc(call, RPC_TOKEN_CREATE,
+		access_request_encode(&change->request, api_arguments(call)), on_token_created);
+}
+
+const struct api_operation api_token_create = {
+	.id = "createToken",
+	.summary = "Create a bearer token",
+	.handler = create_token,
+	.rpc = RPC_TOKEN_CREATE,
+	.body = &create_schema,
+	.response = &created_schema,
+	.creates = true,
+};
+
+const struct api_operation api_token_revoke = {
+	.id = "revokeToken",
+	.summary = "Revoke a token, or all sessions of a user",
+	.handler = forward_change,
+	.rpc = RPC_TOKEN_REVOKE,
+};
+
+/* --- sessions --- */
+
+static const struct api_field identity_fields[] = {
+	FIELD("expires_at", TIME, "Null for never"),
+	{0},
+};
+static const struct api_schema identity_schema = {"Identity", identity_fields, &principal_schema};
+
+const struct api_operation api_whoami = {
+	.id = "whoami",
+	.summary = "Show the caller's name and role",
+	.builtin = builtin_whoami,
+	.rpc = RPC_WHOAMI,
+	.response = &identity_schema,
+};
+
+static const struct api_field login_fields[] = {
+	FIELD("user", STRING, "A user's name"),
+	FIELD("password", STRING, "That user's password"),
+	FIELD("token", STRING, "Instead of both"),
+	{0},
+};
+static const struct api_schema login_schema = {"LoginRequest", login_fields, NULL};
+
+static const struct api_field session_fields[] = {
+	FIELD("token", STRING, "The bearer token; a browser gets a cookie instead",
+	      .omit_null = true),
+	{0},
+};
+static const struct api_schema session_schema = {"Session", session_fields, &identity_schema};
+
+const struct api_operation api_login = {
+	.id = "login",
+	.summary = "Start a session",
+	.builtin = builtin_login,
+	.is_public = true,
+	.body = &login_schema,
+	.response = &session_schema,
+};
+
+const struct api_operation api_logout = {
+	.id = "logout",
+	.summary = "End the session; a named token stays valid",
+	.builtin = builtin_logout,
+	.rpc = RPC_LOGOUT,
+};

@@ -1,0 +1,120 @@
+/* Finds a request's route, and validates the request for its handler. */
+#include "net/http/api/api.h"
+
+#include <stdio.h>
+
+#include "net/http/api/routes.h"
+#include "net/http/api/validate.h"
+#include "net/http/builtin/builtin.h"
+
+static bool match_path(const char *pattern, const char *path, struct bytes *parameter)
+{
+	size_t prefix_len = strcspn(pattern, "{");
+
+	*parameter = (struct bytes){0};
+	if (!pattern[prefix_len])
+		return strcmp(pattern, path) == 0;
+	if (strncmp(pattern, path, prefix_len) != 0)
+		return false;
+	path += prefix_len;
+	*parameter = bytes_of(path, strcspn(path, "/"));
+	return parameter->len > 0 && parameter->len <= NAME_MAX_LEN &&
+	       strcmp(pattern + strcspn(pattern, "}") + 1, path + parameter->len) == 0;
+}
+
+static void fail_method(struct exchange *x, const char *allowed)
+{
+	exchange_add_header(x, "Allow", allowed);
+	exchange_fail(x, 405, "method_not_allowed", "%s accepts only %s", x->path, allowed);
+}
+
+/* Responds with an error if there is none. */
+static const struct api_route *find_route(struct exchange *x, struct bytes *parameter)
+{
+	const struct api_route *first = api_routes;
+	char allowed[64] = "";
+
+	while (first->method && !match_path(first->path, x->path, parameter))
+		first++;
+	for (const struct api_route *route = first; route->method; route++) {
+		size_t len = strlen(allowed);
+
+		if (strcmp(route->path, first->path) != 0)
+			continue;
+		if (strcmp(route->method, x->method) == 0)
+			return route;
+		snprintf(allowed + len, sizeof(allowed) - len, "%s%s%s", len ? ", " : "",
+			 route->method, strcmp(route->method, "GET") == 0 ? ", HEAD" : "");
+	}
+	if (allowed[0])
+		fail_method(x, allowed);
+	else
+		exchange_fail(x, 404, "not_found",
+			      "there is no route %.200s; /openapi.json lists them", x->path);
+	return NULL;
+}
+
+static bool read_input(struct api_call *call)
+{
+	const struct api_operation *operation = call->operation;
+	struct api_violation violation = {0};
+	json_t *body = exchange_json_body_with(call->x, JSON_ALLOW_NUL);
+
+	if (!body)
+		return false;
+	bool valid = api_validate_query(operation->query, call->x, call->input, &violation) &&
+		     api_validate(operation->body, body, &violation);
+
+	json_object_update(call->input, body);
+	json_decref(body);
+	if (!valid)
+		return api_fail(call, 400, violation.field, "`%s` %s", violation.field,
+				violation.problem);
+	/* Ignoring the header would promise a protection that the request does not have. */
+	if (!call->repeatable && strcmp(call->x->method, "POST") == 0 &&
+	    exchange_header(call->x, "Idempotency-Key"))
+		return api_fail(
+			call, 400, "Idempotency-Key",
+			"this operation cannot be deduplicated; omit the Idempotency-Key header");
+	return true;
+}
+
+static void start_call(struct exchange *x, const struct api_operation *operation,
+		       struct bytes parameter)
+{
+	struct api_call *call = api_call_open(x, operation);
+
+	if (parameter.len > 0)
+		memcpy(call->name, parameter.data, parameter.len);
+	if (!read_input(call))
+		return;
+	if (operation->handler)
+		operation->handler(call);
+	else
+		api_forward(call, OK);
+}
+
+void api_handle(struct exchange *x)
+{
+	struct bytes parameter = {0};
+
+	if (strcmp(x->path, "/") == 0 || strncmp(x->path, "/assets/", strlen("/assets/")) == 0) {
+		if (strcmp(x->method, "GET") == 0)
+			builtin_asset(x);
+		else
+			fail_method(x, "GET, HEAD");
+		return;
+	}
+	const struct api_route *route = find_route(x, &parameter);
+
+	if (!route)
+		return;
+	if (!route->operation->is_public && x->token.len == 0)
+		exchange_fail(x, 401, "unauthenticated",
+			      "this request needs the header `Authorization: Bearer TOKEN`; `witan "
+			      "token create` makes a token");
+	else if (route->operation->builtin)
+		route->operation->builtin(x);
+	else
+		start_call(x, route->operation, parameter);
+}

@@ -1,0 +1,201 @@
+/* Operations on calendar entries. */
+#include "sched/api/calendar.h"
+
+#include "net/http/api/job_request.h"
+#include "net/http/api/operations.h"
+#include "net/http/api/page.h"
+#include "net/http/api/services.h"
+#include "net/http/api/value.h"
+#include "sched/api/command_job.h"
+
+#define ZONE_FILE_MAX (64u << 10) /* the largest in tzdata has 4 KiB */
+
+enum { ACTION_PAUSE = 1 };
+
+static const struct api_field summary_fields[] = {
+	FIELD("cron", STRING, "The schedule", .required = true),
+	FIELD("timezone", STRING, "Of the schedule", .required = true),
+	FIELD("service", STRING, "Null if the entry has its own job file"),
+	FIELD("parameters", MAP, "Values for the job file's parameters", .column = "setting_list"),
+	FIELD("catchup", STRING, "Which missed runs are made up", .required = true,
+	      .choices = catchup_names),
+	FIELD("overlap", BOOL, "It runs even while its previous job is active", .required = true),
+	FIELD("paused", BOOL, "It is paused", .required = true),
+	FIELD("next_at", TIME, "The next run"),
+	FIELD("last_at", TIME, "The last run"),
+	FIELD("last_job", STRING, "The job of the last run", .column = "job"),
+	FIELD("reason", STRING, "Why the last run created no job"),
+	{0},
+};
+static const struct api_schema summary_schema = {"CalendarSummary", summary_fields,
+						 &stored_job_schema};
+
+static const struct api_field entry_fields[] = {
+	FIELD("file", STRING, "Null if the entry runs a service"),
+	{0},
+};
+static const struct api_schema entry_schema = {"CalendarEntry", entry_fields, &summary_schema};
+
+const struct api_operation api_calendar_list = {
+	.id = "listCalendar",
+	.summary = "List the calendar entries",
+	.handler = page_list,
+	.rpc = RPC_CALENDARS,
+	.query = &page_schema,
+	.response = &summary_schema,
+	.is_list = true,
+};
+
+static void call_entry(struct api_call *call)
+{
+	const bool paused = call->operation->action == ACTION_PAUSE;
+
+	if (services_check_name(call, "name", call->name))
+		api_forward(call, calendar_request_encode(call->name, paused, api_arguments(call)));
+}
+
+const struct api_operation api_calendar_get = {
+	.id = "getCalendarEntry",
+	.summary = "Show a calendar entry",
+	.handler = call_entry,
+	.rpc = RPC_CALENDAR,
+	.response = &entry_schema,
+};
+
+const struct api_operation api_calendar_remove = {
+	.id = "removeCalendarEntry",
+	.summary = "Remove a calendar entry",
+	.handler = call_entry,
+	.rpc = RPC_CALENDAR_REMOVE,
+};
+
+const struct api_operation api_calendar_pause = {
+	.id = "pauseCalendarEntry",
+	.summary = "Pause a calendar entry",
+	.handler = call_entry,
+	.rpc = RPC_CALENDAR_PAUSE,
+	.action = ACTION_PAUSE,
+	.repeatable = true,
+};
+
+const struct api_operation api_calendar_resume = {
+	.id = "resumeCalendarEntry",
+	.summary = "Resume a calendar entry, without making up missed runs",
+	.handler = call_entry,
+	.rpc = RPC_CALENDAR_PAUSE,
+	.repeatable = true,
+};
+
+/* --- put --- */
+
+static const struct api_field put_fields[] = {
+	FIELD("cron", STRING, "The schedule, such as `30 2 * * *`", .required = true,
+	      .max = CRON_TEXT_MAX - 1),
+	FIELD("timezone", STRING, "Such as Europe/Berlin (default: UTC)", .max = NAME_MAX_LEN),
+	FIELD_COMMAND("The program and its arguments"),
+	FIELD("file", STRING, "The text of a job file", .min = 1, .max = JOB_TEXT_MAX),
+	FIELD("service", STRING, "The name of a service", .min = 1, .max = NAME_MAX_LEN),
+	FIELD_PARAMETERS,
+	FIELD("catchup", STRING, "Which missed runs to make up (default: last)",
+	      .choices = catchup_names),
+	FIELD("overlap", BOOL, "Run even while the previous job is active (default: true)"),
+	{0},
+};
+static const struct api_schema put_schema = {"CalendarRequest", put_fields, NULL};
+
+static bool read_zone(struct api_call *call, struct calendar_record *entry)
+{
+	struct buffer file;
+
+	value_copy(call->input, "timezone", entry->zone_name, sizeof(entry->zone_name));
+	if (strcmp(entry->zone_name, "UTC") == 0)
+		return true;
+	buffer_init(&file, ZONE_FILE_MAX);
+	bool found = calendar_zone_name_is_valid(entry->zone_name) &&
+		     exchange_read_zone(call->x, entry->zone_name, &file) == OK &&
+		     timezone_parse(buffer_bytes(&file), (int64_t)(call->x->wall_us / 1000000),
+				    &entry->zone) == OK;
+
+	buffer_fini(&file);
+	return found || api_fail(call, 400, "timezone",
+				 "no time zone `%s` in this scheduler's tzdata; use a name like "
+				 "Europe/Berlin",
+				 entry->zone_name);
+}
+
+static bool read_schedule(struct api_call *call, struct calendar_record *entry)
+{
+	const json_t *input = call->input;
+	char error[CRON_ERROR_MAX];
+	struct cron cron;
+
+	value_copy(input, "cron", entry->cron, sizeof(entry->cron));
+	if (cron_parse(entry->cron, &cron, error) != OK)
+		return api_fail(call, 400, "cron", "%s", error);
+	if (value_has(input, "catchup"))
+		entry->catchup = (enum catchup)api_choice_index(catchup_names,
+								value_string(input, "catchup"));
+	entry->no_overlap = json_is_false(json_object_get(input, "overlap"));
+	return read_zone(call, entry);
+}
+
+static bool format_command(struct api_call *call, struct buffer *text)
+{
+	const json_t *command = json_object_get(call->input, "command");
+	const char *argv[ARGV_MAX] = {0};
+
+	for (size_t i = 0; i < json_array_size(command); i++)
+		argv[i] = json_string_value(json_array_get(command, i));
+	enum err err = command_job_format(argv, json_array_size(command), text);
+
+	if (err == ERR_MALFORMED)
+		return api_fail(call, 400, "command", "`command` has a line break; use `file`");
+	return err == OK || api_fail(call, 413, "command", "`command` is larger than %u KiB",
+				     JOB_TEXT_MAX >> 10);
+}
+
+/* The entry borrows from `text` and `settings`. */
+static bool read_job(struct api_call *call, struct buffer *text, struct buffer *settings,
+		     struct calendar_record *entry)
+{
+	const json_t *input = call->input;
+
+	if (value_has(input, "command") + value_has(input, "file") + value_has(input, "service") !=
+	    1)
+		return api_fail(call, 400, "command",
+				"give exactly one of `command`, `file` and `service`");
+	if (value_has(input, "command") && !format_command(call, text))
+		return false;
+	if (value_encode_map(json_object_get(input, "parameters"), settings) != OK)
+		return api_fail(call, 413, "parameters", "`parameters` is larger than %u KiB",
+				JOB_TEXT_MAX >> 10);
+	entry->settings = buffer_bytes(settings);
+	entry->text = text->len ? buffer_bytes(text) : value_bytes(input, "file");
+	value_copy(input, "service", entry->service, sizeof(entry->service));
+	return !entry->service[0] || services_check_name(call, "service", entry->service);
+}
+
+static void put_entry(struct api_call *call)
+{
+	struct calendar_record entry = {.zone_name = "UTC", .zone = timezone_utc};
+	struct buffer text, settings;
+
+	buffer_init(&text, JOB_TEXT_MAX);
+	buffer_init(&settings, JOB_TEXT_MAX);
+	if (services_check_name(call, "name", call->name) && read_schedule(call, &entry) &&
+	    read_job(call, &text, &settings, &entry))
+		api_forward(call,
+			    calendar_put_request_encode(call->name, &entry, api_arguments(call)));
+	buffer_fini(&text);
+	buffer_fini(&settings);
+}
+
+const struct api_operation api_calendar_put = {
+	.id = "putCalendarEntry",
+	.summary = "Create or replace a calendar entry",
+	.description = "Give one of `command`, `file` and `service`.",
+	.handler = put_entry,
+	.rpc = RPC_CALENDAR_PUT,
+	.repeatable = true,
+	.body = &put_schema,
+};

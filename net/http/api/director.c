@@ -1,0 +1,207 @@
+/* Operations on the director role: its status, switch-over and the failover drill. */
+#include <stdlib.h>
+
+#include "net/http/api/operations.h"
+#include "net/http/api/render.h"
+#include "net/http/api/value.h"
+#include "sched/api/role.h"
+
+#define DETAILS_TIMEOUT_MS 1000u
+#define DRILL_TIMEOUT_MS   30000u /* far longer than a failover should take */
+
+/* The wire format of the EPOCH column is GENERATION.TERM. */
+static json_t *generation(json_t *row)
+{
+	return value_from_u64(strtoull(value_string(row, "epoch"), NULL, 10));
+}
+
+static json_t *term(json_t *row)
+{
+	const char *dot = strchr(value_string(row, "epoch"), '.');
+
+	return value_from_u64(dot ? strtoull(dot + 1, NULL, 10) : 0);
+}
+
+static const struct api_field member_fields[] = {
+	FIELD("id", STRING, "The node id", .required = true, .column = "member"),
+	FIELD("name", STRING, "The node's name"),
+	FIELD("role", STRING, "Its part in the store, such as standby", .required = true),
+	FIELD("votes", BOOL, "It is a voter", .required = true),
+	FIELD("healthy", BOOL, "It is reachable and can write", .required = true),
+	FIELD("position", INTEGER, "The last log entry that it has", .column = "match"),
+	FIELD("lag", INTEGER, "Log entries that it lacks", .column = "behind"),
+	FIELD("last_contact_ms", INTEGER, "Time since it was last heard", .column = "heard_ms"),
+	FIELD("schema_version", INTEGER, "The newest that it supports", .column = "level"),
+	{0},
+};
+static const struct api_schema member_schema = {"StoreMember", member_fields, NULL};
+
+static const struct api_field director_fields[] = {
+	FIELD("state", STRING, "Of the role, such as coupled or no-quorum", .required = true),
+	FIELD("condition", STRING, "As in /v1/health"),
+	FIELD("id", STRING, "The director's node id", .column = "director"),
+	FIELD("name", STRING, "The director's name", .column = "director_name"),
+	FIELD("generation", INTEGER, "Increases with each confirmed loss", .required = true,
+	      .compute = generation),
+	FIELD("term", INTEGER, "Increases with each election", .required = true, .compute = term),
+	FIELD("changed_at", TIME, "When the role last moved", .column = "since"),
+	FIELD("cause", STRING, "Why it moved", .column = "how"),
+	FIELD("previous", STRING, "The previous director's name", .column = "from"),
+	FIELD("outage_ms", INTEGER, "How long there was no director", .column = "took_ms"),
+	FIELD("held", STRING, "Describes a hold for a stopped director"),
+	FIELD("fault_tolerance", STRING, "Describes the failures that the store survives",
+	      .column = "survives"),
+	FIELD("store_id", STRING, "The store's id", .column = "store"),
+	FIELD("members", OBJECT, "The store's members", .list = true, .schema = &member_schema),
+	{0},
+};
+static const struct api_schema director_schema = {"Director", director_fields, NULL};
+
+static json_t *read_director(struct bytes body)
+{
+	json_t *director = api_listing_first(body);
+
+	if (value_has(director, "member"))
+		json_object_set_new(director, "members", api_listing_rows(body, NULL));
+	return director;
+}
+
+static void respond_with_local_view(struct exchange *x)
+{
+	struct api_call *call = x->state;
+
+	api_respond(call, json_incref(call->result));
+}
+
+static void on_details(struct exchange *x, uint32_t tag, const struct rpc_response *response)
+{
+	(void)tag;
+	if (response->code == EXIT_OK)
+		api_respond(x->state, read_director(response->body));
+	else
+		respond_with_local_view(x);
+}
+
+/* Only the director knows the replication lag, but the answer must not depend on it. */
+static void on_local_view(struct api_call *call, struct bytes body)
+{
+	call->result = read_director(body);
+	const struct id director = value_id(call->result, "director");
+
+	if (id_is_none(director)) {
+		respond_with_local_view(call->x);
+		return;
+	}
+	exchange_rpc(call->x, RPC_DIRECTOR_STATUS, director, RPC_NO_ARGUMENTS, 0, on_details);
+	exchange_after(call->x, DETAILS_TIMEOUT_MS, respond_with_local_view);
+}
+
+static void get_director(struct api_call *call)
+{
+	api_rpc(call, RPC_DIRECTOR_STATUS, OK, on_local_view);
+}
+
+const struct api_operation api_director = {
+	.id = "getDirector",
+	.summary = "Show the director, the standbys and the voters",
+	.handler = get_director,
+	.rpc = RPC_DIRECTOR_STATUS,
+	.response = &director_schema,
+};
+
+/* --- moving the role. These requests are not retried: the next director would move it again. --- */
+
+static const struct api_field change_fields[] = {
+	FIELD("from", STRING, "The previous director", .required = true),
+	FIELD("to", STRING, "The new director", .required = true),
+	FIELD("took_ms", INTEGER, "How long the change took", .required = true),
+	{0},
+};
+static const struct api_schema change_schema = {"RoleChange", change_fields, NULL};
+
+static void on_change(struct api_call *call, struct bytes body)
+{
+	struct role_change change;
+	enum err err = call->method == RPC_DRILL ? drill_result_response_decode(body, &change)
+						 : switchover_response_decode(body, &change);
+
+	if (err != OK)
+		api_fail_bad_response(call);
+	else
+		api_respond(call, json_pack("{s:o,s:o,s:o}", "from", value_from_string(change.from),
+					    "to", value_from_string(change.to), "took_ms",
+					    value_from_u64(change.took_ms)));
+}
+
+static const struct api_field switch_fields[] = {
+	FIELD("to", STRING, "A name or id prefix (default: an up-to-date standby)",
+	      .max = NAME_MAX_LEN),
+	FIELD("wait", BOOL, "First wait for the jobs on the director's own worker to end"),
+	FIELD("force", BOOL, "Switch even while such jobs are running"),
+	{0},
+};
+static const struct api_schema switch_schema = {"SwitchOverRequest", switch_fields, NULL};
+
+/* With `wait`, a timeout means that the director is still waiting for jobs. */
+static bool keep_waiting(struct api_call *call, const struct rpc_response *response)
+{
+	if (response->code != EXIT_TIMEOUT || !value_bool(call->input, "wait"))
+		return false;
+	api_rpc(call, RPC_SWITCH_OVER, OK, on_change);
+	return true;
+}
+
+static void switch_over(struct api_call *call)
+{
+	struct switchover_request request = {.wait = value_bool(call->input, "wait"),
+					     .force = value_bool(call->input, "force")};
+
+	if (request.wait && request.force) {
+		api_fail(call, 400, "force", "`wait` and `force` cannot be combined");
+		return;
+	}
+	value_copy(call->input, "to", request.to, sizeof(request.to));
+	call->retry_window_ms = 0;
+	call->failed = keep_waiting;
+	api_rpc(call, RPC_SWITCH_OVER, switchover_request_encode(&request, api_arguments(call)),
+		on_change);
+}
+
+const struct api_operation api_switch_over = {
+	.id = "switchOver",
+	.summary = "Transfer the director role to a standby",
+	.handler = switch_over,
+	.rpc = RPC_SWITCH_OVER,
+	.body = &switch_schema,
+	.response = &change_schema,
+};
+
+static void on_drill_started(struct api_call *call, struct bytes body)
+{
+	struct drill_request request = {.start = false};
+
+	if (drill_start_response_decode(body, &request.epoch) != OK) {
+		api_fail_bad_response(call);
+		return;
+	}
+	call->repeatable = true;
+	call->retry_window_ms = DRILL_TIMEOUT_MS;
+	api_rpc(call, RPC_DRILL, drill_request_encode(&request, api_arguments(call)), on_change);
+}
+
+static void start_drill(struct api_call *call)
+{
+	const struct drill_request request = {.start = true};
+
+	call->retry_window_ms = 0;
+	api_rpc(call, RPC_DRILL, drill_request_encode(&request, api_arguments(call)),
+		on_drill_started);
+}
+
+const struct api_operation api_drill = {
+	.id = "runDrill",
+	.summary = "Test failover by making the director hang",
+	.handler = start_drill,
+	.rpc = RPC_DRILL,
+	.response = &change_schema,
+};

@@ -1,0 +1,356 @@
+/* Builds a job spec from validated JSON, or from a job file. */
+#include "net/http/api/job_request.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "core/base/must.h"
+#include "net/http/api/value.h"
+#include "sched/job/dependency.h"
+#include "sched/job/job_file.h"
+
+#define DIRECTORY_MAX_LEN (sizeof(((struct job_spec *)0)->directory) - 1)
+
+static const struct api_field step_fields[] = {
+	FIELD("name", STRING, "Unique within the job", .required = true, .min = 1,
+	      .max = NAME_MAX_LEN),
+	FIELD_COMMAND("The program and its arguments", .required = true),
+	FIELD("timeout_ms", INTEGER, "For each try"),
+	FIELD("retries", INTEGER, "Default: the job's", .max = UINT32_MAX),
+	FIELD("backoff_ms", INTEGER, "Default: the job's", .max = STEP_BACKOFF_MAX_MS),
+	FIELD("pause_before", BOOL, "Stop the job here until it is resumed"),
+	FIELD("parallel", BOOL, "Run at the same time as the previous step"),
+	FIELD_CONSTRAINTS("Place this step on its own, on a worker with these labels"),
+	{0},
+};
+static const struct api_schema step_schema = {"StepRequest", step_fields, NULL};
+
+static const struct api_field limit_fields[] = {
+	FIELD("memory_bytes", INTEGER, "For all of the job's processes", .min = JOB_MEMORY_MIN),
+	FIELD("cpu_percent", INTEGER, "100 per core", .min = 1, .max = UINT32_MAX),
+	FIELD("processes", INTEGER, "Processes and threads", .min = 1, .max = UINT32_MAX),
+	{0},
+};
+static const struct api_schema limit_schema = {"LimitsRequest", limit_fields, NULL};
+
+static const struct api_field array_fields[] = {
+	FIELD("first", INTEGER, "The first index", .required = true, .max = ARRAY_INDEX_MAX),
+	FIELD("last", INTEGER, "The last index", .required = true, .max = ARRAY_INDEX_MAX),
+	FIELD("step", INTEGER, "The increment (default: 1)", .min = 1, .max = ARRAY_INDEX_MAX),
+	FIELD("max_parallel", INTEGER, "Limit on active elements", .min = 1, .max = UINT32_MAX),
+	{0},
+};
+static const struct api_schema array_schema = {"ArrayRequest", array_fields, NULL};
+
+static const char *const on_lost_names[] = {
+	[ON_LOST_RESTART] = "restart", [ON_LOST_FAIL] = "fail", [ON_LOST_HOLD] = "hold", NULL};
+
+/* A job file replaces these. */
+static const struct api_field spec_fields[] = {
+	FIELD_COMMAND("The program and its arguments; no shell is involved"),
+	FIELD("steps", OBJECT, "Instead of `command`", .list = true, .schema = &step_schema,
+	      .min_items = 1, .max_items = STEPS_MAX),
+	FIELD("env", MAP, "Environment variables", .max_items = ARGV_MAX),
+	FIELD("directory", STRING, "The working directory (default: a new, empty one)",
+	      .max = DIRECTORY_MAX_LEN),
+	FIELD("run_as", STRING, "An account on the worker", .max = NAME_MAX_LEN),
+	FIELD_CONSTRAINTS("Run only on workers with these labels"),
+	FIELD("group", STRING, "Run only on workers of this group", .max = NAME_MAX_LEN),
+	FIELD("affinity", STRING, "Jobs with this key prefer the same worker", .max = NAME_MAX_LEN),
+	FIELD("priority", INTEGER, "Higher runs first (default: 0)", .max = JOB_PRIORITY_MAX),
+	FIELD("limits", OBJECT, "Resource limits", .schema = &limit_schema),
+	FIELD("max_output_bytes", INTEGER, "Per stream; head and tail are kept", .min = 1),
+	FIELD("timeout_ms", INTEGER, "Terminate an attempt that runs longer"),
+	FIELD("kill_after_ms", INTEGER, "The time from SIGTERM to SIGKILL", .min = 1,
+	      .max = UINT32_MAX),
+	FIELD("retries", INTEGER, "Extra tries after a failure", .max = UINT32_MAX),
+	FIELD("backoff_ms", INTEGER, "Before the first retry, then doubled (default: 1000)",
+	      .max = STEP_BACKOFF_MAX_MS),
+	FIELD("on_lost", STRING, "If the worker is lost (default: restart)",
+	      .choices = on_lost_names),
+	FIELD("array", OBJECT, "Run once for each $WITAN_INDEX", .schema = &array_schema),
+	FIELD("keep", BOOL, "Do not archive the job when it succeeds"),
+	FIELD("noop", BOOL, "Start no process; for measuring overhead"),
+	{0},
+};
+static const struct api_schema spec_schema = {NULL, spec_fields, NULL};
+
+static const struct api_field request_fields[] = {
+	FIELD("file", STRING,
+	      "The text of a job file. Combines only with parameters, name, secrets, start_at, "
+	      "after and after_ok.",
+	      .min = 1, .max = JOB_TEXT_MAX),
+	FIELD_PARAMETERS,
+	FIELD("name", STRING, "Shown in listings", .max = NAME_MAX_LEN),
+	FIELD("secrets", MAP, "The job reads each from the path in $WITAN_SECRET_NAME",
+	      .max_items = SECRETS_MAX),
+	FIELD_START_AT,
+	FIELD("after", STRING, "Start after these jobs have ended", .list = true, .min = 1,
+	      .max = ID_TEXT_LEN, .max_items = DEPENDENCIES_MAX),
+	FIELD("after_ok", STRING,
+	      "Start after these jobs have succeeded; otherwise cancel this one", .list = true,
+	      .min = 1, .max = ID_TEXT_LEN, .max_items = DEPENDENCIES_MAX),
+	{0},
+};
+const struct api_schema job_request_schema = {"JobRequest", request_fields, &spec_schema};
+
+struct builder {
+	struct api_call *call;
+	struct job_file file; /* holds the request, even if there is no file */
+	/* The encoded parts, which the request borrows. Allocated in full, so they never move. */
+	struct buffer parts;
+	size_t part_start;
+	bool too_large;
+};
+
+/* The part that an encoder has just appended. */
+static struct bytes take_part(struct builder *b, enum err encoded)
+{
+	struct bytes part = bytes_of(b->parts.data + b->part_start, b->parts.len - b->part_start);
+
+	b->part_start = b->parts.len;
+	b->too_large = b->too_large || encoded != OK;
+	return part;
+}
+
+static struct bytes add_strings(struct builder *b, const json_t *object, const char *key)
+{
+	return take_part(b, value_encode_strings(json_object_get(object, key), &b->parts));
+}
+
+static struct bytes add_map(struct builder *b, const char *key)
+{
+	return take_part(b, value_encode_map(json_object_get(b->call->input, key), &b->parts));
+}
+
+static bool fail_too_large(const struct builder *b)
+{
+	return api_fail(b->call, 413, NULL, "the job is larger than %u KiB", JOB_TEXT_MAX >> 10);
+}
+
+/* --- a job in JSON --- */
+
+static struct job_step read_step(struct builder *b, const json_t *object, struct job_step step)
+{
+	value_copy(object, "name", step.name, sizeof(step.name));
+	step.command = add_strings(b, object, "command");
+	step.constraints = add_strings(b, object, "constraints");
+	step.timeout_ms = value_u64(object, "timeout_ms", 0);
+	step.retries = value_u32(object, "retries", step.retries);
+	step.backoff_ms = value_u32(object, "backoff_ms", step.backoff_ms);
+	step.pause_before = value_bool(object, "pause_before");
+	step.with_previous = value_bool(object, "parallel");
+	return step;
+}
+
+static bool read_steps(struct builder *b, const json_t *input, struct job_spec *spec)
+{
+	const struct job_step defaults = {.retries = value_u32(input, "retries", 0),
+					  .backoff_ms =
+						  value_u32(input, "backoff_ms", STEP_BACKOFF_MS)};
+	const json_t *list = json_object_get(input, "steps");
+	struct job_step steps[STEPS_MAX];
+	uint32_t count = 0;
+
+	for (; count < json_array_size(list); count++) {
+		steps[count] = read_step(b, json_array_get(list, count), defaults);
+		for (uint32_t i = 0; i < count; i++)
+			if (strcmp(steps[i].name, steps[count].name) == 0)
+				return api_fail(b->call, 400, "steps", "two steps are called `%s`",
+						steps[i].name);
+		if (steps[count].with_previous && (count == 0 || steps[count].pause_before))
+			return api_fail(b->call, 400, "steps",
+					"step `%s` cannot be parallel: it is the first, or has "
+					"`pause_before`",
+					steps[count].name);
+	}
+	if (count == 0 && defaults.retries > 0) { /* only steps have retries */
+		steps[0] = defaults;
+		steps[count++].command = add_strings(b, input, "command");
+	}
+	if (count == 0)
+		spec->command = add_strings(b, input, "command");
+	else
+		spec->steps = take_part(b, job_steps_encode(steps, count, &b->parts));
+	return true;
+}
+
+static bool read_array(struct builder *b, const json_t *object, struct job_array *array)
+{
+	if (!json_is_object(object))
+		return true;
+	*array = (struct job_array){.first = value_u32(object, "first", 0),
+				    .last = value_u32(object, "last", 0),
+				    .step = value_u32(object, "step", 1),
+				    .max_parallel = value_u32(object, "max_parallel", 0)};
+	if (array->last < array->first)
+		return api_fail(b->call, 400, "array.last", "`array.last` is below `array.first`");
+	array->last -= (array->last - array->first) % array->step;
+	return true;
+}
+
+static bool read_spec(struct builder *b, const json_t *input, struct job_spec *spec)
+{
+	const json_t *limits = json_object_get(input, "limits");
+
+	if (value_has(input, "command") == value_has(input, "steps"))
+		return api_fail(b->call, 400, "command",
+				"give exactly one of `command`, `steps` and `file`");
+	if (value_has(input, "parameters"))
+		return api_fail(b->call, 400, "parameters", "`parameters` requires `file`");
+	value_copy(input, "directory", spec->directory, sizeof(spec->directory));
+	value_copy(input, "run_as", spec->user, sizeof(spec->user));
+	value_copy(input, "group", spec->group, sizeof(spec->group));
+	value_copy(input, "affinity", spec->affinity, sizeof(spec->affinity));
+	spec->env = add_map(b, "env");
+	spec->constraints = add_strings(b, input, "constraints");
+	spec->priority = value_u32(input, "priority", 0);
+	spec->max_output = value_u64(input, "max_output_bytes", 0);
+	spec->timeout_ms = value_u64(input, "timeout_ms", 0);
+	spec->kill_after_ms = value_u32(input, "kill_after_ms", 0);
+	spec->keep = value_bool(input, "keep");
+	spec->noop = value_bool(input, "noop");
+	spec->exec_options.limits.memory = value_u64(limits, "memory_bytes", 0);
+	spec->exec_options.limits.cpu_percent = value_u32(limits, "cpu_percent", 0);
+	spec->exec_options.limits.processes = value_u32(limits, "processes", 0);
+	if (value_has(input, "on_lost"))
+		spec->on_lost = (enum on_lost)api_choice_index(on_lost_names,
+							       value_string(input, "on_lost"));
+	return read_array(b, json_object_get(input, "array"), &spec->array) &&
+	       read_steps(b, input, spec);
+}
+
+/* --- a job file --- */
+
+/* The paths in a job file are the client's, so the request must supply the contents. */
+static bool check_file_secrets(const struct builder *b)
+{
+	const char *entry = (const char *)b->file.secrets.data;
+	char name[NAME_MAX_LEN + 1];
+
+	for (uint32_t i = 0; i < b->file.secret_count; i++, entry += strlen(entry) + 1) {
+		snprintf(name, sizeof(name), "%.*s", (int)strcspn(entry, "="), entry);
+		if (!value_has(json_object_get(b->call->input, "secrets"), name))
+			return api_fail(
+				b->call, 400, "secrets",
+				"the job file needs the secret %s; give its contents in `secrets`",
+				name);
+	}
+	return true;
+}
+
+static bool read_file(struct builder *b, const json_t *input)
+{
+	const struct job_file_options options = {
+		.path = "file", .settings = add_map(b, "parameters"), .allow_secrets = true};
+	char error[JOB_FILE_ERROR_MAX];
+
+	for (const struct api_field *field = spec_fields; field->name; field++)
+		if (value_has(input, field->name))
+			return api_fail(
+				b->call, 400, field->name,
+				"`%s` cannot be combined with `file`; set it in the job file",
+				field->name);
+	if (b->too_large)
+		return fail_too_large(b);
+	if (job_file_parse(value_bytes(input, "file"), &options, &b->file, error) != OK)
+		return api_fail(b->call, 400, "file", "%s", error);
+	return check_file_secrets(b);
+}
+
+/* --- fields for both --- */
+
+static bool read_secrets(struct builder *b, json_t *secrets, struct job_spec *spec)
+{
+	bool valid = true;
+	struct pack p;
+
+	if (json_object_size(secrets) == 0)
+		return true;
+	const char **names = value_sorted_keys(secrets);
+
+	pack_init(&p, &b->parts);
+	pack_array(&p, 2 * (uint32_t)json_object_size(secrets));
+	for (size_t i = 0; names[i]; i++) {
+		valid = valid && strlen(names[i]) <= NAME_MAX_LEN && secret_name_is_valid(names[i]);
+		pack_str(&p, names[i]);
+		pack_bin(&p, value_bytes(secrets, names[i]));
+	}
+	free(names);
+	spec->exec_options.secrets = take_part(b, pack_end(&p));
+	return valid ||
+	       api_fail(b->call, 400, "secrets",
+			"a secret's name has up to 64 letters, digits and _, and no leading digit");
+}
+
+static bool read_dependencies(struct builder *b, const json_t *input, struct job_spec *spec)
+{
+	const json_t *any = json_object_get(input, "after"),
+		     *ok = json_object_get(input, "after_ok");
+	const size_t any_count = json_array_size(any), count = any_count + json_array_size(ok);
+	struct job_dependency list[DEPENDENCIES_MAX];
+
+	if (count > DEPENDENCIES_MAX)
+		return api_fail(b->call, 400, "after", "a job can depend on at most %u others",
+				DEPENDENCIES_MAX);
+	for (size_t i = 0; i < count; i++) {
+		const char *job = json_string_value(
+			i < any_count ? json_array_get(any, i) : json_array_get(ok, i - any_count));
+
+		if (job[strspn(job, "0123456789abcdefABCDEF-.")])
+			return api_fail(b->call, 400, i < any_count ? "after" : "after_ok",
+					"`%s` is not a job id", job);
+		snprintf(list[i].job, sizeof(list[i].job), "%s", job);
+		list[i].must_succeed = i >= any_count;
+	}
+	if (count > 0)
+		spec->dependencies =
+			take_part(b, dependencies_encode(list, (uint32_t)count, &b->parts));
+	return true;
+}
+
+static bool read_job(struct builder *b, const json_t *input)
+{
+	struct job_spec *spec = &b->file.submit.spec;
+
+	if (!(value_has(input, "file") ? read_file(b, input) : read_spec(b, input, spec)) ||
+	    !read_secrets(b, json_object_get(input, "secrets"), spec) ||
+	    !read_dependencies(b, input, spec))
+		return false;
+	if (b->too_large)
+		return fail_too_large(b);
+	value_copy(input, "name", spec->name, sizeof(spec->name));
+	if (value_has(input, "start_at"))
+		spec->not_before_us = value_time_us(input, "start_at");
+	const char *error = job_spec_validate(spec);
+
+	return !error || api_fail(b->call, 400, NULL, "%s", error);
+}
+
+static bool encode_job(struct builder *b, const char *key, bool is_generated)
+{
+	struct submit_request *request = &b->file.submit;
+
+	if (!is_generated || !request->key[0])
+		snprintf(request->key, sizeof(request->key), "%s", key);
+	if (submit_request_encode(request, api_arguments(b->call)) != OK ||
+	    b->call->arguments.len > JOB_TEXT_MAX)
+		return fail_too_large(b);
+	return true;
+}
+
+bool job_request_build(struct api_call *call, const char *key, bool is_generated)
+{
+	struct builder b = {.call = call};
+
+	/* MessagePack is no longer than JSON, but a step is stored twice, and gains its defaults. */
+	buffer_init(&b.parts, 3 * call->x->body.len + 64);
+	const uint8_t *storage = buffer_reserve(&b.parts, b.parts.limit);
+
+	must(storage);
+	bool valid = read_job(&b, call->input) && encode_job(&b, key, is_generated);
+
+	job_file_fini(&b.file);
+	buffer_fini(&b.parts);
+	return valid;
+}

@@ -1,0 +1,22 @@
+/* Turns the JSON description of a job into a submit request. */
+#ifndef NET_HTTP_API_JOB_REQUEST_H
+#define NET_HTTP_API_JOB_REQUEST_H
+
+#include "net/http/api/call.h"
+
+#define FIELD_COMMAND(...)                                                                         \
+	FIELD("command", STRING, __VA_ARGS__, .list = true, .min_items = 1, .max_items = ARGV_MAX)
+#define FIELD_CONSTRAINTS(...)                                                                     \
+	FIELD("constraints", STRING, __VA_ARGS__, .list = true, .max_items = ARGV_MAX, .pair = true)
+#define FIELD_PARAMETERS                                                                           \
+	FIELD("parameters", SCALAR_MAP, "Values for the job file's parameters",                    \
+	      .max_items = PARAMETERS_MAX)
+#define FIELD_START_AT FIELD("start_at", TIME, "The earliest start")
+
+extern const struct api_schema job_request_schema;
+
+/* Encode `call->input` as the call's arguments. A job file's own key replaces a `key` that
+ * `is_generated`. Responds with an error if the job is invalid. */
+bool job_request_build(struct api_call *call, const char *key, bool is_generated);
+
+#endif

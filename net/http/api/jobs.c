@@ -1,0 +1,424 @@
+/* Operations that list, show, explain, wait for and control jobs. */
+#include "net/http/api/jobs.h"
+
+#include "net/http/api/operations.h"
+#include "net/http/api/page.h"
+#include "net/http/api/render.h"
+#include "net/http/api/value.h"
+
+/* The default is below the idle timeout of common proxies. */
+#define WAIT_DEFAULT_MS 25000u
+#define WAIT_MAX_MS     600000u
+
+/* In the order of enum job_state, from JOB_PENDING. */
+static const char *const states[] = {"pending",  "scheduled", "queued",     "executing", "stopping",
+				     "stopped",  "failing",   "failed",     "aborting",  "aborted",
+				     "executed", "done",      "cancelling", "cancelled", NULL};
+_Static_assert(sizeof(states) / sizeof(*states) == JOB_STATE_COUNT, "a state has no name");
+
+/* JOB_NONE for an unknown name. */
+static enum job_state parse_state(const char *name)
+{
+	return (enum job_state)(JOB_PENDING + api_choice_index(states, name));
+}
+
+bool jobs_read_reference(struct api_call *call, char out[JOB_REF_LEN + 1])
+{
+	if (strlen(call->name) > JOB_REF_LEN)
+		return api_fail(call, 400, "id", "`%s` is not a job id", call->name);
+	memcpy(out, call->name, JOB_REF_LEN + 1);
+	return true;
+}
+
+/* --- list and show --- */
+
+/* Any job can be archived, so `done` alone does not tell. */
+static json_t *succeeded(json_t *row)
+{
+	const enum job_state state = parse_state(value_string(row, "status"));
+
+	if (!job_state_is_ended(state))
+		return NULL;
+	return json_boolean(state == JOB_EXECUTED ||
+			    (state == JOB_DONE && value_u64(row, "code", 1) == 0));
+}
+
+static const struct api_field array_fields[] = {
+	FIELD("first", INTEGER, "The first index", .required = true, .column = "array_first"),
+	FIELD("last", INTEGER, "The last index", .required = true, .column = "array_last"),
+	FIELD("step", INTEGER, "The increment", .required = true, .column = "array_step"),
+	FIELD("max_parallel", INTEGER, "Limit on active elements", .column = "array_max_parallel"),
+	FIELD("total", INTEGER, "All elements", .required = true, .column = "array_total"),
+	FIELD("waiting", INTEGER, "Not yet started", .required = true, .column = "array_waiting"),
+	FIELD("running", INTEGER, "Running", .required = true, .column = "array_running"),
+	FIELD("succeeded", INTEGER, "Succeeded", .required = true, .column = "array_succeeded"),
+	FIELD("failed", INTEGER, "Failed", .required = true, .column = "array_failed"),
+	{0},
+};
+static const struct api_schema array_schema = {"ArrayProgress", array_fields, NULL};
+
+static const struct api_field outcome_fields[] = {
+	FIELD("id", STRING, "The job's id", .required = true),
+	FIELD("state", STRING, "Its state", .required = true, .choices = states,
+	      .column = "status"),
+	FIELD("succeeded", BOOL, "Null until it has ended", .compute = succeeded),
+	FIELD("exit_code", INTEGER, "Null until its command has ended", .column = "code"),
+	FIELD("reason", STRING, "Why it waits, or how it ended"),
+	FIELD("worker", STRING, "The name of its worker"),
+	FIELD("unreachable", BOOL, "Its worker cannot be reached", .required = true,
+	      .column = "unknown"),
+	FIELD("attempt", INTEGER, "0 before the first; counts across steps", .required = true),
+	FIELD("step", INTEGER, "The current step, from 1", .required = true,
+	      .column = "step_number"),
+	FIELD("step_count", INTEGER, "The number of steps", .required = true),
+	{0},
+};
+static const struct api_schema outcome_schema = {NULL, outcome_fields, NULL};
+
+static const struct api_field summary_fields[] = {
+	FIELD("name", STRING, "Null if it has none", .column = "job_name"),
+	FIELD("command", STRING, "Of the current step", .list = true, .column = "argv"),
+	FIELD("user", STRING, "The owner; null for a local user", .column = "owner"),
+	FIELD("uid", INTEGER, "Identifies a local user"),
+	FIELD("worker_id", STRING, "The node id of its worker"),
+	FIELD("priority", INTEGER, "Higher runs first", .required = true),
+	FIELD("submitted_at", TIME, "When it was accepted", .required = true,
+	      .column = "submitted"),
+	FIELD("started_at", TIME, "When it started", .column = "began"),
+	FIELD("ended_at", TIME, "When it ended", .column = "ended"),
+	FIELD("array", OBJECT, "Null unless it is an array", .schema = &array_schema,
+	      .column = "array_total"),
+	FIELD("array_id", STRING, "The array that it is an element of"),
+	FIELD("array_index", INTEGER, "Its index there"),
+	{0},
+};
+static const struct api_schema summary_schema = {"JobSummary", summary_fields, &outcome_schema};
+
+static const struct api_field limit_fields[] = {
+	FIELD("memory_bytes", INTEGER, "For all its processes"),
+	FIELD("cpu_percent", INTEGER, "100 per core"),
+	FIELD("processes", INTEGER, "Processes and threads"),
+	{0},
+};
+static const struct api_schema limit_schema = {"JobLimits", limit_fields, NULL};
+
+static const struct api_field job_fields[] = {
+	FIELD("signal", INTEGER, "The signal that ended it"),
+	FIELD("on_lost", STRING, "restart, fail or hold", .required = true),
+	FIELD("run_as", STRING, "The account on the worker, if not the default", .column = "user"),
+	FIELD("group", STRING, "Its worker group"),
+	FIELD("service", STRING, "The service that it is a run of"),
+	FIELD("constraints", STRING, "Conditions on the worker's labels", .list = true),
+	FIELD("timeout_ms", INTEGER, "For each attempt"),
+	FIELD("assigned_at", TIME, "When it got its worker", .column = "assigned"),
+	FIELD("stdout_bytes", INTEGER, "Known at the end", .required = true, .column = "out_bytes"),
+	FIELD("stderr_bytes", INTEGER, "Known at the end", .required = true, .column = "err_bytes"),
+	FIELD("limits", OBJECT, "Its resource limits", .required = true, .schema = &limit_schema),
+	FIELD("failed_indexes", INTEGER, "The failed elements of an array", .list = true),
+	{0},
+};
+static const struct api_schema job_schema = {"Job", job_fields, &summary_schema};
+
+static const struct api_field filter_fields[] = {
+	FIELD("state", STRING, "Only in these states", .list = true, .choices = states),
+	FIELD("name", STRING, "Only with this name", .max = NAME_MAX_LEN),
+	FIELD("search", STRING, "Only with this text in the name or id", .max = NAME_MAX_LEN),
+	FIELD("worker", STRING, "Only on this worker", .max = NAME_MAX_LEN),
+	FIELD("array", STRING, "List the elements of this array instead", .max = ID_TEXT_LEN),
+	{0},
+};
+static const struct api_schema filter_schema = {NULL, filter_fields, &page_history_schema};
+
+static void list_jobs(struct api_call *call)
+{
+	const json_t *wanted = json_object_get(call->input, "state");
+	const struct job_list_request request = {.all = true};
+	struct listing_query query = page_query(call, API_PAGE_DEFAULT);
+
+	for (size_t i = 0; i < json_array_size(wanted); i++)
+		query.states |= 1u << parse_state(json_string_value(json_array_get(wanted, i)));
+	value_copy(call->input, "name", query.name, sizeof(query.name));
+	value_copy(call->input, "search", query.search, sizeof(query.search));
+	value_copy(call->input, "worker", query.worker, sizeof(query.worker));
+	value_copy(call->input, "array", query.array, sizeof(query.array));
+	page_request(call, job_list_request_encode(&request, api_arguments(call)), query,
+		     api_respond_result);
+}
+
+const struct api_operation api_job_list = {
+	.id = "listJobs",
+	.summary = "List active and ended jobs, newest first",
+	.handler = list_jobs,
+	.rpc = RPC_JOBS,
+	.query = &filter_schema,
+	.response = &summary_schema,
+	.is_list = true,
+};
+
+static void forward_reference(struct api_call *call)
+{
+	char job[JOB_REF_LEN + 1];
+
+	if (jobs_read_reference(call, job))
+		api_forward(call, job_request_encode(job, api_arguments(call)));
+}
+
+const struct api_operation api_job_get = {
+	.id = "getJob",
+	.summary = "Show a job",
+	.handler = forward_reference,
+	.rpc = RPC_JOB,
+	.response = &job_schema,
+};
+
+static const struct api_field step_fields[] = {
+	FIELD("step", INTEGER, "Its number, from 1", .required = true),
+	FIELD("name", STRING, "Null if it has none"),
+	FIELD("state", STRING, "pending, good, failed, skipped, or a job state while it is current",
+	      .required = true),
+	FIELD("command", STRING, "The program and its arguments", .list = true, .column = "argv"),
+	FIELD("worker", STRING, "Where it last ran"),
+	FIELD("attempt", INTEGER, "Its last attempt; 0 before the first", .required = true),
+	FIELD("exit_code", INTEGER, "Null until it has ended", .column = "code"),
+	FIELD("started_at", TIME, "When it started", .column = "began"),
+	FIELD("ended_at", TIME, "When it ended", .column = "ended"),
+	FIELD("stdout_bytes", INTEGER, "Known at the end", .required = true, .column = "out_bytes"),
+	FIELD("stderr_bytes", INTEGER, "Known at the end", .required = true, .column = "err_bytes"),
+	{0},
+};
+static const struct api_schema step_schema = {"Step", step_fields, NULL};
+
+const struct api_operation api_job_steps = {
+	.id = "listJobSteps",
+	.summary = "List the steps of a job",
+	.handler = forward_reference,
+	.rpc = RPC_JOB_STEPS,
+	.response = &step_schema,
+	.is_list = true,
+};
+
+/* --- placement --- */
+
+static const struct api_field candidate_fields[] = {
+	FIELD("id", STRING, "The node id", .required = true),
+	FIELD("name", STRING, "The worker's name", .required = true, .column = "worker"),
+	FIELD("verdict", STRING, "Whether it takes the job now: next, yes or no", .required = true,
+	      .column = "takes_it"),
+	FIELD("reason", STRING, "Why not", .column = "why"),
+	FIELD("fits", BOOL, "It meets the requirements, available or not", .required = true),
+	FIELD("slots_used", INTEGER, "Slots in use", .required = true),
+	FIELD("slots_total", INTEGER, "Slots offered", .required = true),
+	FIELD("load_percent", INTEGER, "Of its scarcest resource", .required = true),
+	FIELD("priority", INTEGER, "Within the group"),
+	{0},
+};
+static const struct api_schema candidate_schema = {"Candidate", candidate_fields, NULL};
+
+static const struct api_field placement_fields[] = {
+	FIELD("summary", STRING, "The answer in words", .column = "answer"),
+	FIELD("workers", OBJECT, "Those that fit come first", .list = true,
+	      .schema = &candidate_schema),
+	FIELD("next_cursor", STRING, "The `cursor` for more workers"),
+	{0},
+};
+const struct api_schema placement_schema = {"Placement", placement_fields, NULL};
+
+static void on_placement(struct api_call *call, struct bytes body)
+{
+	json_t *first = api_listing_first(body);
+
+	api_respond(call,
+		    json_pack("{s:s,s:o*,s:o*}", "answer", value_string(first, "answer"), "workers",
+			      value_has(first, "id") ? api_listing_rows(body, NULL) : NULL,
+			      "next_cursor", api_listing_cursor(body)));
+	json_decref(first);
+}
+
+void jobs_explain_placement(struct api_call *call, enum err encoded)
+{
+	page_request(call, encoded, page_query(call, API_PAGE_MAX), on_placement);
+}
+
+static void explain_job(struct api_call *call)
+{
+	char job[JOB_REF_LEN + 1];
+
+	if (jobs_read_reference(call, job))
+		jobs_explain_placement(call, job_request_encode(job, api_arguments(call)));
+}
+
+const struct api_operation api_job_why = {
+	.id = "explainJob",
+	.summary = "Explain why a job waits",
+	.handler = explain_job,
+	.rpc = RPC_JOB_EXPLAIN,
+	.query = &page_schema,
+	.response = &placement_schema,
+};
+
+/* --- wait --- */
+
+static const struct api_field status_fields[] = {
+	FIELD("ended", BOOL, "It has ended", .required = true),
+	FIELD("signal", INTEGER, "The signal that ended it"),
+	{0},
+};
+const struct api_schema job_status_schema = {"JobStatus", status_fields, &outcome_schema};
+
+/* A negative number is rendered as null. */
+json_t *jobs_status_source(const struct job_status *status)
+{
+	const bool ended = job_state_is_ended(status->state);
+	const bool interrupted = status->state == JOB_CANCELLED || status->state == JOB_ABORTED;
+	const bool has_code = ended && !(interrupted && status->exit_code == 0);
+
+	return json_pack(
+		"{s:s,s:s,s:b,s:i,s:i,s:o,s:o,s:b,s:o,s:o,s:o}", "id", id_text(status->job).s,
+		"status", job_state_name(status->state), "ended", ended, "code",
+		has_code ? status->exit_code : -1, "signal", status->signal ? status->signal : -1,
+		"reason", value_from_string(status->reason), "worker",
+		value_from_string(status->worker_name), "unknown", status->unknown, "attempt",
+		value_from_u64(status->attempt), "step_number", value_from_u64(status->step + 1),
+		"step_count", value_from_u64(status->step_count));
+}
+
+struct waiter {
+	struct job_wait_request request;
+	uint64_t deadline_us;
+};
+
+static void poll_job(struct exchange *x);
+
+static void on_status(struct api_call *call, struct bytes body)
+{
+	struct waiter *waiter = call->state;
+	struct job_status status;
+
+	if (job_status_decode(body, &status) != OK) {
+		api_fail_bad_response(call);
+	} else if (job_state_is_ended(status.state) || call->x->now_us >= waiter->deadline_us) {
+		api_respond(call, jobs_status_source(&status));
+	} else {
+		id_format(status.job, waiter->request.prefix); /* a prefix can become ambiguous */
+		poll_job(call->x);
+	}
+}
+
+/* Wait through an outage, or while the job has too many waiters. */
+static bool on_wait_failure(struct api_call *call, const struct rpc_response *response)
+{
+	const struct waiter *waiter = call->state;
+
+	if (!api_is_transient(response) || waiter->request.wait_ms == 0)
+		return false;
+	exchange_after(call->x, API_RETRY_MAX_MS, poll_job);
+	return true;
+}
+
+static void poll_job(struct exchange *x)
+{
+	struct api_call *call = x->state;
+	struct waiter *waiter = call->state;
+	uint64_t left_ms =
+		waiter->deadline_us > x->now_us ? (waiter->deadline_us - x->now_us) / 1000 + 1 : 0;
+
+	waiter->request.wait_ms = left_ms < API_LONG_POLL_MS ? (uint32_t)left_ms : API_LONG_POLL_MS;
+	api_rpc(call, RPC_JOB_WAIT, job_wait_request_encode(&waiter->request, api_arguments(call)),
+		on_status);
+}
+
+static void wait_for_job(struct api_call *call)
+{
+	struct waiter *waiter = api_state_new(call, sizeof(*waiter), NULL);
+
+	waiter->request.cursor = JOB_CURSOR_UNTIL_ENDED;
+	waiter->deadline_us =
+		call->x->now_us + 1000 * value_u64(call->input, "timeout_ms", WAIT_DEFAULT_MS);
+	call->failed = on_wait_failure;
+	if (jobs_read_reference(call, waiter->request.prefix))
+		poll_job(call->x);
+}
+
+static const struct api_field wait_fields[] = {
+	FIELD("timeout_ms", INTEGER, "Then respond with `ended` false (default: 25000)",
+	      .max = WAIT_MAX_MS),
+	{0},
+};
+static const struct api_schema wait_schema = {NULL, wait_fields, NULL};
+
+const struct api_operation api_job_wait = {
+	.id = "waitForJob",
+	.summary = "Wait until a job has ended",
+	.handler = wait_for_job,
+	.rpc = RPC_JOB_WAIT,
+	.query = &wait_schema,
+	.response = &job_status_schema,
+};
+
+/* --- actions --- */
+
+static void apply_action(struct api_call *call)
+{
+	struct job_action_request request = {.action = (enum job_action)call->operation->action};
+
+	value_copy(call->input, "step", request.step, sizeof(request.step));
+	if (jobs_read_reference(call, request.prefix))
+		api_forward(call, job_action_request_encode(&request, api_arguments(call)));
+}
+
+#define ACTION(name) .handler = apply_action, .rpc = RPC_JOB_ACTION, .action = JOB_ACTION_##name
+
+const struct api_operation api_job_cancel = {
+	.id = "cancelJob",
+	.summary = "Cancel a job; it cannot be retried",
+	.handler = forward_reference,
+	.rpc = RPC_JOB_CANCEL,
+	.repeatable = true,
+};
+
+const struct api_operation api_job_stop = {
+	ACTION(STOP),
+	.id = "stopJob",
+	.summary = "Pause a job after its current step",
+	.repeatable = true,
+};
+
+const struct api_operation api_job_resume = {
+	ACTION(RESUME),
+	.id = "resumeJob",
+	.summary = "Resume a stopped job",
+};
+
+const struct api_operation api_job_abort = {
+	ACTION(ABORT),
+	.id = "abortJob",
+	.summary = "Terminate the running step; the job can be retried",
+	.repeatable = true,
+};
+
+const struct api_operation api_job_retry = {
+	ACTION(RETRY),
+	.id = "retryJob",
+	.summary = "Run a failed or aborted job again",
+};
+
+static const struct api_field skip_fields[] = {
+	FIELD("step", STRING, "Its name or number (default: the current step)",
+	      .max = NAME_MAX_LEN),
+	{0},
+};
+static const struct api_schema skip_schema = {"SkipRequest", skip_fields, NULL};
+
+const struct api_operation api_job_skip = {
+	ACTION(SKIP),
+	.id = "skipStep",
+	.summary = "Skip a step that has failed or has not started",
+	.body = &skip_schema,
+};
+
+const struct api_operation api_job_archive = {
+	ACTION(ARCHIVE),
+	.id = "archiveJob",
+	.summary = "Mark an ended job as done",
+	.repeatable = true,
+};

@@ -1,0 +1,19 @@
+/* What the operations on jobs, their output, services and groups have in common. */
+#ifndef NET_HTTP_API_JOBS_H
+#define NET_HTTP_API_JOBS_H
+
+#include "net/http/api/call.h"
+#include "sched/api/jobs.h"
+
+/* Copy the path's job reference. Responds with an error if it cannot be one. */
+bool jobs_read_reference(struct api_call *call, char out[JOB_REF_LEN + 1]);
+
+extern const struct api_schema job_status_schema;
+/* A new source for that schema. */
+json_t *jobs_status_source(const struct job_status *status);
+
+extern const struct api_schema placement_schema;
+/* Request a page of the operation's placement listing, and respond with it. */
+void jobs_explain_placement(struct api_call *call, enum err encoded);
+
+#endif

@@ -1,0 +1,43 @@
+/* The operations that the route table lists. */
+#ifndef NET_HTTP_API_OPERATIONS_H
+#define NET_HTTP_API_OPERATIONS_H
+
+#include "net/http/api/call.h"
+
+/* access.c */
+extern const struct api_operation api_user_list, api_user_add, api_user_password, api_user_role,
+	api_user_remove, api_token_list, api_token_create, api_token_revoke, api_whoami, api_login,
+	api_logout;
+/* calendar.c */
+extern const struct api_operation api_calendar_list, api_calendar_get, api_calendar_remove,
+	api_calendar_pause, api_calendar_resume, api_calendar_put;
+/* cluster.c */
+extern const struct api_operation api_status, api_health, api_stats, api_member_list,
+	api_audit_list;
+/* director.c */
+extern const struct api_operation api_director, api_switch_over, api_drill;
+/* events.c */
+extern const struct api_operation api_event_list, api_event_stream, api_event_send, api_query_send;
+/* groups.c */
+extern const struct api_operation api_group_list, api_group_get, api_group_workers,
+	api_group_remove, api_group_put, api_group_patch;
+/* jobs.c */
+extern const struct api_operation api_job_list, api_job_get, api_job_steps, api_job_why,
+	api_job_wait, api_job_cancel, api_job_stop, api_job_resume, api_job_abort, api_job_retry,
+	api_job_skip, api_job_archive;
+/* output.c */
+extern const struct api_operation api_job_output, api_job_output_stream;
+/* services.c */
+extern const struct api_operation api_service_list, api_service_get, api_service_put,
+	api_service_remove;
+/* store.c */
+extern const struct api_operation api_store_status, api_confirm_loss, api_store_retire,
+	api_store_backup;
+/* submit.c */
+extern const struct api_operation api_job_submit, api_job_plan, api_service_run;
+/* workers.c */
+extern const struct api_operation api_worker_list, api_worker_get, api_worker_drain,
+	api_worker_disable, api_worker_enable, api_worker_restore, api_worker_discard,
+	api_worker_remove;
+
+#endif

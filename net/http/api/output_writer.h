@@ -1,0 +1,37 @@
+/* Writes a job's output to the response, as raw bytes or as server-sent events. */
+#ifndef NET_HTTP_API_OUTPUT_WRITER_H
+#define NET_HTTP_API_OUTPUT_WRITER_H
+
+#include "net/http/api/call.h"
+#include "sched/api/output_merge.h"
+
+/* What an event id stands for. It holds nothing about a scheduler, so any of them can resume. */
+struct output_position {
+	uint32_t step; /* from 0 */
+	uint32_t attempt;
+	uint64_t offset[STREAM_COUNT];
+};
+
+struct output_writer {
+	struct api_call *call;
+	const struct output_merge *merge; /* its `printed` offsets advance after each write */
+	/* The start of a UTF-8 character whose other bytes have not been read yet. */
+	uint8_t partial[STREAM_COUNT][3];
+	size_t partial_len[STREAM_COUNT];
+};
+
+extern const struct api_event output_events[];
+
+bool output_position_parse(const char *id, struct output_position *out);
+
+/* The stream must have begun. Raw output contains only the data. */
+struct merge_sink output_writer_sink(struct output_writer *writer);
+/* Announce the merge's attempt. */
+void output_writer_attempt(struct output_writer *writer, const char *step_name);
+/* `bytes` are missing from a stream, or with STREAM_COUNT, an unknown amount from both. */
+void output_writer_gap(struct output_writer *writer, uint32_t stream, uint64_t bytes,
+		       struct bytes reason);
+/* Write what was held back. Call at the end of an attempt. */
+void output_writer_flush(struct output_writer *writer);
+
+#endif

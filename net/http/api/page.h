@@ -1,0 +1,26 @@
+/* Requests for one page of a listing. */
+#ifndef NET_HTTP_API_PAGE_H
+#define NET_HTTP_API_PAGE_H
+
+#include "core/proto/listing_query.h"
+#include "net/http/api/call.h"
+
+/* The query parameter `cursor`. */
+extern const struct api_schema page_cursor_schema;
+/* That, and `limit`. */
+extern const struct api_schema page_schema;
+/* Those, and `user`, `since` and `until`. */
+extern const struct api_schema page_history_schema;
+
+/* The query for the parameters above. */
+struct listing_query page_query(const struct api_call *call, uint32_t default_limit);
+/* Add `query` to the call's arguments, and send the operation's RPC. Skips pages that are empty but
+ * not the last. Uses `call->state`. */
+void page_request(struct api_call *call, enum err encoded, struct listing_query query,
+		  api_result_fn *done);
+/* The handler of a listing without arguments or filters. */
+void page_list(struct api_call *call);
+/* Respond with the only row that a filter on the path parameter has left. */
+void page_respond_single(struct api_call *call, struct bytes body);
+
+#endif

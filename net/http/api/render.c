@@ -1,0 +1,167 @@
+/* From listings to sources, and from sources to responses. */
+#include "net/http/api/render.h"
+
+#include <ctype.h>
+#include <stdlib.h>
+
+#include "core/base/limits.h"
+#include "core/base/must.h"
+#include "core/proto/listing.h"
+#include "net/http/api/value.h"
+
+static json_t *pairs_to_map(const json_t *pairs)
+{
+	json_t *map = json_object();
+
+	for (size_t i = 0; i < json_array_size(pairs); i++) {
+		const char *pair = json_string_value(json_array_get(pairs, i));
+		struct bytes value;
+
+		if (!pair)
+			continue;
+		char *name = strndup(pair, bytes_split(bytes_str(pair), '=', &value).len);
+
+		must(name);
+		json_object_set_new(map, name, value_from_bytes(value));
+		free(name);
+	}
+	return map;
+}
+
+static json_t *render_item(const struct api_field *field, json_t *value, json_t *source)
+{
+	bool usable = false;
+
+	switch (field->type) {
+	case API_STRING:
+	case API_TIME:
+		usable = json_is_string(value) &&
+			 (json_string_length(value) > 0 || field->required || field->list);
+		break;
+	case API_INTEGER:
+		usable = json_is_integer(value) && json_integer_value(value) >= 0;
+		break;
+	case API_BOOL:
+		usable = json_is_boolean(value);
+		break;
+	case API_MAP:
+	case API_SCALAR_MAP:
+		return pairs_to_map(value);
+	case API_OBJECT:
+		if (field->required || (value && !json_is_null(value)))
+			return api_render(field->schema, json_is_object(value) ? value : source);
+		break;
+	}
+	return usable ? json_incref(value) : json_null();
+}
+
+static json_t *render_field(const struct api_field *field, json_t *source)
+{
+	json_t *value = field->compute
+				? field->compute(source)
+				: json_incref(json_object_get(source, field->column ? field->column
+										    : field->name));
+	json_t *result = field->list ? json_array() : render_item(field, value, source);
+
+	for (size_t i = 0; field->list && i < json_array_size(value); i++)
+		json_array_append_new(result, render_item(field, json_array_get(value, i), source));
+	json_decref(value);
+	return result;
+}
+
+json_t *api_render(const struct api_schema *schema, json_t *source)
+{
+	json_t *object = schema->base ? api_render(schema->base, source) : json_object();
+
+	for (const struct api_field *field = schema->fields; field->name; field++) {
+		json_t *value = render_field(field, source);
+
+		if (!field->omit_null || !json_is_null(value))
+			json_object_set_new_nocheck(object, field->name, value);
+	}
+	return object;
+}
+
+/* --- listings --- */
+
+static json_t *cell_value(struct listing_cell cell)
+{
+	struct listing_cell item;
+
+	switch (cell.kind) {
+	case CELL_NIL:
+		return json_null();
+	case CELL_TEXT:
+		return value_from_bytes(cell.text);
+	case CELL_U64:
+		return value_from_u64(cell.number);
+	case CELL_BOOL:
+		return json_boolean(cell.number);
+	case CELL_LIST:
+		break;
+	}
+	json_t *items = json_array();
+
+	while (listing_list_next(&cell, &item))
+		json_array_append_new(items, cell_value(item));
+	return items;
+}
+
+static void format_key(struct bytes column, char key[NAME_MAX_LEN + 1])
+{
+	size_t len = 0;
+
+	for (size_t i = 0; i < column.len && len < NAME_MAX_LEN; i++)
+		if (column.data[i] != '+')
+			key[len++] = (char)(column.data[i] == ' ' ? '_' : tolower(column.data[i]));
+	key[len] = '\0';
+}
+
+static json_t *read_rows(struct bytes listing, const struct api_schema *schema, uint32_t limit)
+{
+	char keys[LISTING_COLUMNS_MAX][NAME_MAX_LEN + 1];
+	struct listing_cursor reader;
+	struct listing_cell cell;
+
+	if (listing_cursor_init(listing, &reader) != OK ||
+	    reader.column_count > LISTING_COLUMNS_MAX)
+		return NULL;
+	const uint32_t column_count = reader.column_count;
+	json_t *rows = json_array();
+
+	for (uint32_t i = 0; i < column_count; i++)
+		format_key(listing_column_name(&reader, i), keys[i]);
+	for (uint32_t row = 0; row < reader.row_count && row < limit; row++) {
+		json_t *source = json_object();
+
+		for (uint32_t i = 0; i < column_count && listing_cursor_next(&reader, &cell) == OK;
+		     i++)
+			json_object_set_new(source, keys[i], cell_value(cell));
+		json_array_append_new(rows,
+				      schema ? api_render(schema, source) : json_incref(source));
+		json_decref(source);
+	}
+	return rows;
+}
+
+json_t *api_listing_rows(struct bytes listing, const struct api_schema *schema)
+{
+	return read_rows(listing, schema, UINT32_MAX);
+}
+
+json_t *api_listing_first(struct bytes listing)
+{
+	json_t *rows = read_rows(listing, NULL, 1), *first = json_incref(json_array_get(rows, 0));
+
+	json_decref(rows);
+	return first;
+}
+
+json_t *api_listing_cursor(struct bytes listing)
+{
+	struct listing_cursor reader;
+
+	if (listing_cursor_init(listing, &reader) != OK || reader.next.len == 0)
+		return NULL;
+	return value_from_bytes(reader.next);
+}

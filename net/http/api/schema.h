@@ -1,0 +1,62 @@
+/* Field tables. One table describes a JSON object to the validator (validate.h), the renderer
+ * (render.h) and the OpenAPI document (openapi.h). */
+#ifndef NET_HTTP_API_SCHEMA_H
+#define NET_HTTP_API_SCHEMA_H
+
+#include <jansson.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+enum api_type {
+	API_STRING,
+	API_INTEGER, /* never negative */
+	API_BOOL,
+	API_TIME,       /* RFC 3339 */
+	API_MAP,        /* names to strings; `name=value` strings in RPCs */
+	API_SCALAR_MAP, /* the same, but a request may also give integers and booleans */
+	API_OBJECT,
+};
+
+struct api_field {
+	const char *name;
+	enum api_type type;
+	const char *help;
+	/* In a request, the field must be present; null counts as absent. In a response, it is never
+	 * null. */
+	bool required;
+	bool list;                       /* an array of `type` */
+	const struct api_schema *schema; /* for API_OBJECT */
+	const char *const *choices;      /* for API_STRING; ends with NULL */
+
+	/* Requests only. A maximum of 0 sets no limit. */
+	uint64_t min, max; /* an integer's value, or a string's length in bytes */
+	uint32_t min_items, max_items;
+	bool pair; /* a string of the form NAME=VALUE */
+
+	/* Responses only. The value comes from `compute`, which returns a new reference or NULL, or
+	 * else from the source's key `column`, or else from its key `name`. If that is not an object but the field is, the nested fields come from the same source. */
+	const char *column;
+	json_t *(*compute)(json_t *source);
+	bool omit_null; /* leave the key out instead */
+};
+
+struct api_schema {
+	const char *name;               /* in the OpenAPI document; NULL for query parameters */
+	const struct api_field *fields; /* ends with an entry without a name */
+	const struct api_schema *base;  /* its fields come first; may be NULL */
+};
+
+/* The start of an api_field initializer. Other members may follow the help text. */
+#define FIELD(key, kind, ...)                                                                      \
+	{                                                                                          \
+		.name = (key), .type = API_##kind, .help = __VA_ARGS__                             \
+	}
+
+/* The field at `index`, counting those of the base, or NULL after the last. */
+const struct api_field *api_schema_field(const struct api_schema *schema, uint32_t index);
+/* `schema` may be NULL. */
+const struct api_field *api_schema_find(const struct api_schema *schema, const char *name);
+/* The index of `text` among `choices`, or -1. */
+int api_choice_index(const char *const *choices, const char *text);
+
+#endif

@@ -1,0 +1,153 @@
+/* Operations that store, show and remove services. */
+#include "net/http/api/services.h"
+
+#include "core/base/text.h"
+#include "net/http/api/operations.h"
+#include "net/http/api/page.h"
+#include "net/http/api/value.h"
+#include "sched/api/services.h"
+#include "sched/job/job_file.h"
+
+static const struct api_field stored_fields[] = {
+	FIELD("name", STRING, "Its name", .required = true),
+	FIELD("updated_at", TIME, "When it was last stored", .required = true, .column = "put"),
+	FIELD("user", STRING, "The owner; null for a local user", .column = "owner"),
+	FIELD("uid", INTEGER, "Identifies a local user"),
+	{0},
+};
+const struct api_schema stored_job_schema = {NULL, stored_fields, NULL};
+
+bool services_check_name(struct api_call *call, const char *field, const char *name)
+{
+	return service_name_is_valid(name) || api_fail(call, 400, field,
+						       "`%s` must consist of letters, digits and . "
+						       "_ -, and start with a letter or digit",
+						       field);
+}
+
+static const struct api_field summary_fields[] = {
+	FIELD("step_count", INTEGER, "Null if this version cannot read the file",
+	      .column = "steps"),
+	FIELD("parameters", STRING, "Their names", .list = true, .column = "parameter_names"),
+	{0},
+};
+static const struct api_schema summary_schema = {"ServiceSummary", summary_fields,
+						 &stored_job_schema};
+
+const struct api_operation api_service_list = {
+	.id = "listServices",
+	.summary = "List the services",
+	.handler = page_list,
+	.rpc = RPC_SERVICES,
+	.query = &page_schema,
+	.response = &summary_schema,
+	.is_list = true,
+};
+
+static const char *const parameter_types[] = {
+	[PARAMETER_TEXT] = "text", [PARAMETER_NUMBER] = "number", [PARAMETER_BOOL] = "bool", NULL};
+
+static const struct api_field parameter_fields[] = {
+	FIELD("name", STRING, "Its name", .required = true),
+	FIELD("type", STRING, "Its type", .required = true, .choices = parameter_types),
+	FIELD("required", BOOL, "It has no default", .required = true),
+	FIELD("default", STRING, "As written in the file; null if empty"),
+	FIELD("allowed", STRING, "Empty if any value of the type is", .list = true),
+	FIELD("help", STRING, "Its description"),
+	{0},
+};
+static const struct api_schema parameter_schema = {"Parameter", parameter_fields, NULL};
+
+static const struct api_field service_fields[] = {
+	FIELD("step_count", INTEGER, "Null if this version cannot read the file"),
+	FIELD("parameters", OBJECT, "In file order", .list = true, .schema = &parameter_schema),
+	FIELD("file", STRING, "The job file", .required = true),
+	{0},
+};
+static const struct api_schema service_schema = {"Service", service_fields, &stored_job_schema};
+
+static json_t *parameter_source(const struct parameter *parameter)
+{
+	return json_pack("{s:s,s:s,s:b,s:o,s:o,s:o}", "name", parameter->name, "type",
+			 parameter_types[parameter->type], "required", !parameter->has_default,
+			 "default", value_from_bytes(parameter->default_value), "allowed",
+			 value_from_comma_list(parameter->allowed), "help",
+			 value_from_bytes(parameter->help));
+}
+
+static void describe_file(struct bytes text, json_t *source)
+{
+	const struct job_file_options options = {.path = "", .validate_only = true};
+	char error[JOB_FILE_ERROR_MAX];
+	struct job_file file;
+
+	if (job_file_parse(text, &options, &file, error) != OK)
+		return;
+	json_t *parameters = json_array();
+
+	for (uint32_t i = 0; i < file.parameters.count; i++)
+		json_array_append_new(parameters, parameter_source(&file.parameters.items[i]));
+	json_object_set_new(source, "parameters", parameters);
+	json_object_set_new(source, "step_count",
+			    value_from_u64(job_spec_step_count(&file.submit.spec)));
+	job_file_fini(&file);
+}
+
+static void on_service(struct api_call *call, struct bytes body)
+{
+	struct service_record service;
+
+	if (service_record_decode(body, &service) != OK) {
+		api_fail_bad_response(call);
+		return;
+	}
+	json_t *source = json_pack(
+		"{s:s,s:s,s:o,s:o,s:o}", "name", call->name, "put", text_time(service.updated_us).s,
+		"owner", value_from_string(service.owner), "uid", value_from_u64(service.uid),
+		"file", value_from_bytes(service.text));
+
+	describe_file(service.text, source);
+	api_respond(call, source);
+}
+
+static void call_service(struct api_call *call)
+{
+	struct service_request request = {.text = value_bytes(call->input, "file")};
+	const enum rpc_method method = call->operation->rpc;
+
+	memcpy(request.name, call->name, sizeof(request.name));
+	if (services_check_name(call, "name", call->name))
+		api_rpc(call, method, service_request_encode(&request, api_arguments(call)),
+			method == RPC_SERVICE ? on_service : api_respond_result);
+}
+
+const struct api_operation api_service_get = {
+	.id = "getService",
+	.summary = "Show a service with its parameters",
+	.handler = call_service,
+	.rpc = RPC_SERVICE,
+	.response = &service_schema,
+};
+
+static const struct api_field put_fields[] = {
+	FIELD("file", STRING, "The text of a job file", .required = true, .min = 1,
+	      .max = JOB_TEXT_MAX),
+	{0},
+};
+static const struct api_schema put_schema = {"ServiceRequest", put_fields, NULL};
+
+const struct api_operation api_service_put = {
+	.id = "putService",
+	.summary = "Create or replace a service",
+	.handler = call_service,
+	.rpc = RPC_SERVICE_PUT,
+	.repeatable = true,
+	.body = &put_schema,
+};
+
+const struct api_operation api_service_remove = {
+	.id = "removeService",
+	.summary = "Remove a service",
+	.handler = call_service,
+	.rpc = RPC_SERVICE_REMOVE,
+};

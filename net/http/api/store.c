@@ -1,0 +1,237 @@
+/* Operations on the store: the status of its replicas, recovery and backups. */
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "core/base/text.h"
+#include "core/proto/node_rpc.h"
+#include "core/proto/status_values.h"
+#include "net/http/api/operations.h"
+#include "net/http/api/render.h"
+#include "net/http/api/value.h"
+#include "sched/api/backup.h"
+
+#define STATUS_TIMEOUT_MS 6000u /* long enough to detect a dead node */
+
+static const struct api_field replica_fields[] = {
+	FIELD("node", STRING, "The scheduler's name", .required = true),
+	FIELD("error", STRING, "Why it gave no status; the other fields are then null"),
+	FIELD("side", STRING, "More than one side means a split brain"),
+	FIELD("director", STRING, "The director of that side"),
+	FIELD("director_since", TIME, "When it took the role", .column = "since"),
+	FIELD("waiting", INTEGER, "Waiting jobs"),
+	FIELD("running", INTEGER, "Running jobs"),
+	FIELD("ended", INTEGER, "Ended jobs"),
+	FIELD("last_entry", INTEGER, "The last committed log entry"),
+	FIELD("changed_at", TIME, "When the state last changed", .column = "changed"),
+	FIELD("store_id", STRING, "The store's id", .column = "store"),
+	FIELD("generation", INTEGER, "Increases with each confirmed loss"),
+	{0},
+};
+static const struct api_schema replica_schema = {"Replica", replica_fields, NULL};
+
+/* Takes the reference to `source`. */
+static json_t *render_replica(json_t *source)
+{
+	json_t *replica = api_render(&replica_schema, source);
+
+	json_decref(source);
+	return replica;
+}
+
+static void respond_with_replicas(struct exchange *x)
+{
+	struct api_call *call = x->state;
+
+	api_respond_list(call, json_incref(call->result), NULL);
+}
+
+static void on_replica(struct exchange *x, uint32_t index, const struct rpc_response *response)
+{
+	struct api_call *call = x->state;
+	uint32_t *pending = call->state;
+
+	if (response->code == EXIT_OK)
+		json_array_set_new(call->result, index,
+				   render_replica(api_listing_first(response->body)));
+	else
+		json_object_set_new(json_array_get(call->result, index), "error",
+				    value_from_bytes(response->error));
+	if (--*pending == 0)
+		respond_with_replicas(x);
+}
+
+/* Ask in parallel, so that an unresponsive scheduler does not delay the others. */
+static void on_schedulers(struct api_call *call, struct bytes body)
+{
+	uint32_t *pending = api_state_new(call, sizeof(*pending), NULL);
+	json_t *members = api_listing_rows(body, NULL);
+
+	call->result = json_array();
+	for (size_t i = 0; i < json_array_size(members); i++) {
+		const json_t *member = json_array_get(members, i);
+
+		if (!member_text_is_live(value_string(member, "state")))
+			continue;
+		json_array_append_new(
+			call->result,
+			render_replica(json_pack("{s:s,s:s}", "node", value_string(member, "name"),
+						 "error", "no response")));
+		exchange_rpc(call->x, RPC_STORE_STATUS, value_id(member, "id"), RPC_NO_ARGUMENTS,
+			     (*pending)++, on_replica);
+	}
+	json_decref(members);
+	exchange_after(call->x, STATUS_TIMEOUT_MS, respond_with_replicas);
+}
+
+static void list_replicas(struct api_call *call)
+{
+	const struct members_request request = {.view = VIEW_SCHEDULERS};
+
+	api_rpc(call, RPC_MEMBERS, members_request_encode(&request, api_arguments(call)),
+		on_schedulers);
+}
+
+const struct api_operation api_store_status = {
+	.id = "listReplicas",
+	.summary = "Show each scheduler's replica",
+	.handler = list_replicas,
+	.rpc = RPC_STORE_STATUS,
+	.response = &replica_schema,
+	.is_list = true,
+};
+
+/* --- recovery --- */
+
+static const struct api_field confirm_fields[] = {
+	FIELD("confirm", STRING,
+	      "Omit it for a preview. To execute, send the preview's value to the same scheduler."),
+	{0},
+};
+static const struct api_schema confirm_schema = {NULL, confirm_fields, NULL};
+
+static const struct api_field loss_fields[] = {
+	FIELD("nodes", STRING, "Every voter that is lost", .required = true, .list = true, .min = 1,
+	      .max = NAME_MAX_LEN, .min_items = 1, .max_items = STORE_REPLICAS_MAX),
+	{0},
+};
+static const struct api_schema loss_schema = {"ConfirmLossRequest", loss_fields, &confirm_schema};
+
+static const struct api_field retire_fields[] = {
+	FIELD("side", STRING, "The side to retire, from /v1/store", .required = true, .min = 1,
+	      .max = NAME_MAX_LEN),
+	{0},
+};
+static const struct api_schema retire_schema = {"RetireRequest", retire_fields, &confirm_schema};
+
+static const struct api_field recovery_fields[] = {
+	FIELD("executed", BOOL, "False for a preview", .required = true),
+	FIELD("confirm", STRING, "Of a preview; valid while the situation stays the same"),
+	FIELD("description", STRING, "What would happen, or has happened", .required = true),
+	{0},
+};
+static const struct api_schema recovery_schema = {"Recovery", recovery_fields, NULL};
+
+static void on_recovery(struct api_call *call, struct bytes body)
+{
+	const bool executed = value_has(call->input, "confirm");
+	struct recovery_response response;
+
+	if (recovery_response_decode(body, &response) != OK)
+		api_fail_bad_response(call);
+	else
+		api_respond(call,
+			    json_pack("{s:b,s:o*,s:o}", "executed", executed, "confirm",
+				      executed ? NULL : json_sprintf("%" PRIu64, response.digest),
+				      "description", value_from_bytes(response.text)));
+}
+
+static void recover(struct api_call *call)
+{
+	const json_t *nodes = json_object_get(call->input, "nodes");
+	struct recovery_request request = {.execute = value_has(call->input, "confirm"),
+					   .name_count =
+						   nodes ? (uint32_t)json_array_size(nodes) : 1};
+
+	if (request.execute &&
+	    text_to_u64(value_string(call->input, "confirm"), &request.digest) != OK) {
+		api_fail(call, 400, "confirm", "`confirm` must be the value from a preview");
+		return;
+	}
+	value_copy(call->input, "side", request.names[0], sizeof(request.names[0]));
+	for (size_t i = 0; i < json_array_size(nodes); i++)
+		snprintf(request.names[i], sizeof(request.names[i]), "%s",
+			 json_string_value(json_array_get(nodes, i)));
+	call->retry_window_ms = 0;
+	api_rpc(call, call->operation->rpc, recovery_request_encode(&request, api_arguments(call)),
+		on_recovery);
+}
+
+const struct api_operation api_confirm_loss = {
+	.id = "confirmLoss",
+	.summary = "Recover after permanently losing a majority of the voters",
+	.description =
+		"If they are in fact running in another partition, the result is a split brain.",
+	.handler = recover,
+	.rpc = RPC_CONFIRM_LOSS,
+	.body = &loss_schema,
+	.response = &recovery_schema,
+};
+
+const struct api_operation api_store_retire = {
+	.id = "retireSide",
+	.summary = "Resolve a split brain by retiring one side",
+	.description = "Send this to a scheduler of the side to keep.",
+	.handler = recover,
+	.rpc = RPC_RETIRE,
+	.body = &retire_schema,
+	.response = &recovery_schema,
+};
+
+/* --- backup --- */
+
+static void request_chunk(struct exchange *x);
+
+static void on_chunk(struct api_call *call, struct bytes body)
+{
+	struct backup_request *next = call->state;
+	struct backup_response chunk;
+
+	if (backup_response_decode(body, &chunk) != OK || chunk.data.len == 0) {
+		api_fail_bad_response(call);
+		return;
+	}
+	if (!call->streaming)
+		exchange_add_header(call->x, "Content-Disposition",
+				    "attachment; filename=\"witan.backup\"");
+	if (!api_stream_begin(call))
+		return;
+	call->retry_window_ms = 0; /* the director sends each chunk once */
+	next->session = chunk.session;
+	next->offset += chunk.data.len;
+	exchange_stream_write(call->x, chunk.data, chunk.is_last ? NULL : request_chunk);
+	if (chunk.is_last)
+		exchange_stream_end(call->x, true);
+}
+
+static void request_chunk(struct exchange *x)
+{
+	struct api_call *call = x->state;
+
+	api_rpc(call, RPC_BACKUP, backup_request_encode(call->state, api_arguments(call)),
+		on_chunk);
+}
+
+static void start_backup(struct api_call *call)
+{
+	api_state_new(call, sizeof(struct backup_request), NULL);
+	request_chunk(call->x);
+}
+
+const struct api_operation api_store_backup = {
+	.id = "getBackup",
+	.summary = "Download an encrypted backup of the cluster state",
+	.description = "If the director changes meanwhile, the transfer fails.",
+	.handler = start_backup,
+	.rpc = RPC_BACKUP,
+	.response_type = "application/octet-stream",
+};

@@ -1,0 +1,158 @@
+/* Operations that create jobs. Each submission has an idempotency key, the client's or a generated
+ * one, so it can be repeated across a failover. */
+#include <stdio.h>
+
+#include "net/http/api/job_request.h"
+#include "net/http/api/jobs.h"
+#include "net/http/api/operations.h"
+#include "net/http/api/page.h"
+#include "net/http/api/services.h"
+#include "net/http/api/value.h"
+#include "sched/api/services.h"
+#include "sched/job/idempotency.h"
+
+struct submission {
+	char key[JOB_KEY_MAX + 1];
+	bool is_generated;
+	api_fn *send;
+};
+
+static const struct api_field created_fields[] = {
+	FIELD("id", STRING, "The job's id", .required = true),
+	{0},
+};
+static const struct api_schema created_schema = {"JobCreated", created_fields, NULL};
+
+static void on_submitted(struct api_call *call, struct bytes body)
+{
+	char location[sizeof("/v1/jobs/") + ID_TEXT_LEN];
+	struct submit_response response;
+
+	if (submit_response_decode(body, &response) != OK) {
+		api_fail_bad_response(call);
+		return;
+	}
+	snprintf(location, sizeof(location), "/v1/jobs/%s", id_text(response.job).s);
+	exchange_add_header(call->x, "Location", location);
+	api_respond(call, json_pack("{s:s}", "id", id_text(response.job).s));
+}
+
+/* The director refuses a key whose timestamp is far from its own clock. If that was the first try,
+ * no job exists, and a key without a timestamp can take its place. */
+static bool on_submit_failure(struct api_call *call, const struct rpc_response *response)
+{
+	struct submission *submission = call->state;
+
+	if (response->code != EXIT_CONFIG || !submission->is_generated || call->retry_delay_ms > 0)
+		return false;
+	submission->key[0] = 'k';
+	call->failed = NULL;
+	submission->send(call);
+	return true;
+}
+
+static void start_submission(struct api_call *call, api_fn *send)
+{
+	struct submission *submission = api_state_new(call, sizeof(*submission), NULL);
+	const char *key = exchange_header(call->x, "Idempotency-Key");
+
+	if (key && (!key[0] || strlen(key) > JOB_KEY_MAX)) {
+		api_fail(call, 400, "Idempotency-Key", "Idempotency-Key must be 1 to %u bytes long",
+			 JOB_KEY_MAX);
+		return;
+	}
+	if (key)
+		memcpy(submission->key, key, strlen(key) + 1);
+	else
+		idempotency_key_generate(call->x->wall_us, call->x->random, submission->key);
+	submission->is_generated = !key;
+	submission->send = send;
+	call->failed = on_submit_failure;
+	send(call);
+}
+
+/* --- jobs --- */
+
+static void send_job(struct api_call *call)
+{
+	const struct submission *submission = call->state;
+
+	if (job_request_build(call, submission->key, submission->is_generated))
+		api_rpc(call, RPC_SUBMIT, OK, on_submitted);
+}
+
+static void submit_job(struct api_call *call)
+{
+	start_submission(call, send_job);
+}
+
+const struct api_operation api_job_submit = {
+	.id = "submitJob",
+	.summary = "Submit a job",
+	.description = "Give one of `command`, `steps` and `file`. The job is committed before the "
+		       "response.",
+	.handler = submit_job,
+	.rpc = RPC_SUBMIT,
+	.keyed = true,
+	.body = &job_request_schema,
+	.response = &created_schema,
+	.creates = true,
+};
+
+static void plan_job(struct api_call *call)
+{
+	if (job_request_build(call, "", false))
+		jobs_explain_placement(call, OK);
+}
+
+const struct api_operation api_job_plan = {
+	.id = "planJob",
+	.summary = "Check a job and show where it would run, without submitting it",
+	.handler = plan_job,
+	.rpc = RPC_PLAN,
+	.repeatable = true,
+	.query = &page_cursor_schema,
+	.body = &job_request_schema,
+	.response = &placement_schema,
+};
+
+/* --- services --- */
+
+static const struct api_field run_fields[] = {FIELD_PARAMETERS, FIELD_START_AT, {0}};
+static const struct api_schema run_schema = {"RunRequest", run_fields, NULL};
+
+static void send_service_run(struct api_call *call)
+{
+	const struct submission *submission = call->state;
+	struct service_submit_request request = {.not_before_us =
+							 value_time_us(call->input, "start_at")};
+	struct buffer settings;
+
+	memcpy(request.key, submission->key, sizeof(request.key));
+	memcpy(request.name, call->name, sizeof(request.name));
+	buffer_init(&settings, JOB_TEXT_MAX);
+	enum err err = value_encode_map(json_object_get(call->input, "parameters"), &settings);
+
+	request.settings = buffer_bytes(&settings);
+	if (err == OK)
+		err = service_submit_request_encode(&request, api_arguments(call));
+	buffer_fini(&settings);
+	api_rpc(call, RPC_SERVICE_SUBMIT, err, on_submitted);
+}
+
+static void run_service(struct api_call *call)
+{
+	if (services_check_name(call, "name", call->name))
+		start_submission(call, send_service_run);
+}
+
+const struct api_operation api_service_run = {
+	.id = "runService",
+	.summary = "Submit a job from a service",
+	.handler = run_service,
+	.rpc = RPC_SERVICE_SUBMIT,
+	.keyed = true,
+	.body = &run_schema,
+	.response = &created_schema,
+	.creates = true,
+};

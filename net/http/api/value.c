@@ -1,0 +1,218 @@
+/* Conversions between JSON values and the types that RPCs use. */
+#include "net/http/api/value.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "core/base/must.h"
+#include "core/base/pack.h"
+#include "core/base/text.h"
+
+json_t *value_from_bytes(struct bytes text)
+{
+	json_t *value = json_stringn(text.len ? (const char *)text.data : "", text.len);
+	struct buffer valid;
+
+	if (value)
+		return value;
+	buffer_init(&valid, 3 * text.len);
+	for (size_t i = 0; i < text.len;) {
+		uint32_t code_point;
+		size_t len = text_decode_utf8(bytes_of(text.data + i, text.len - i), &code_point);
+		enum err err = buffer_append(&valid, len ? bytes_of(text.data + i, len)
+							 : BYTES("\xef\xbf\xbd"));
+
+		must(err == OK);
+		i += len ? len : 1;
+	}
+	value = json_stringn((const char *)valid.data, valid.len);
+	buffer_fini(&valid);
+	return value;
+}
+
+json_t *value_from_string(const char *text)
+{
+	return value_from_bytes(bytes_str(text));
+}
+
+json_t *value_from_u64(uint64_t number)
+{
+	return json_integer(number > INT64_MAX ? INT64_MAX : (json_int_t)number);
+}
+
+json_t *value_from_comma_list(struct bytes text)
+{
+	json_t *items = json_array();
+
+	while (text.len > 0) {
+		struct bytes item = bytes_split(text, ',', &text);
+
+		while (item.len > 0 && isblank(item.data[0]))
+			item = bytes_of(item.data + 1, item.len - 1);
+		while (item.len > 0 && isblank(item.data[item.len - 1]))
+			item.len--;
+		json_array_append_new(items, value_from_bytes(item));
+	}
+	return items;
+}
+
+bool value_has(const json_t *object, const char *key)
+{
+	const json_t *value = json_object_get(object, key);
+
+	return value && !json_is_null(value);
+}
+
+const char *value_string(const json_t *object, const char *key)
+{
+	const char *text = json_string_value(json_object_get(object, key));
+
+	return text ? text : "";
+}
+
+struct bytes value_bytes(const json_t *object, const char *key)
+{
+	return bytes_str(value_string(object, key));
+}
+
+uint64_t value_u64(const json_t *object, const char *key, uint64_t fallback)
+{
+	const json_t *value = json_object_get(object, key);
+
+	return json_is_integer(value) ? (uint64_t)json_integer_value(value) : fallback;
+}
+
+uint32_t value_u32(const json_t *object, const char *key, uint32_t fallback)
+{
+	uint64_t number = value_u64(object, key, fallback);
+
+	return number > UINT32_MAX ? UINT32_MAX : (uint32_t)number;
+}
+
+bool value_bool(const json_t *object, const char *key)
+{
+	return json_is_true(json_object_get(object, key));
+}
+
+uint64_t value_time_us(const json_t *object, const char *key)
+{
+	uint64_t time_us;
+
+	if (!value_parse_time(value_string(object, key), &time_us))
+		return 0;
+	return time_us ? time_us : 1; /* the epoch is not "absent" */
+}
+
+struct id value_id(const json_t *object, const char *key)
+{
+	struct id id;
+
+	return id_parse(value_string(object, key), &id) == OK ? id : id_none;
+}
+
+void value_copy(const json_t *object, const char *key, char *out, size_t size)
+{
+	const char *text = json_string_value(json_object_get(object, key));
+
+	if (!text)
+		return;
+	must(strlen(text) < size);
+	memcpy(out, text, strlen(text) + 1);
+}
+
+/* In `pattern`, 0 stands for any digit. */
+static bool starts_like(const char *text, const char *pattern)
+{
+	for (; *pattern; text++, pattern++)
+		if (*pattern == '0' ? !isdigit((unsigned char)*text)
+				    : tolower((unsigned char)*text) != *pattern)
+			return false;
+	return true;
+}
+
+static bool parse_utc_offset(const char *text, int64_t *offset_us)
+{
+	*offset_us = 0;
+	if (starts_like(text, "z"))
+		return text[1] == '\0';
+	if ((!starts_like(text, "+00:00") && !starts_like(text, "-00:00")) || text[6] != '\0')
+		return false;
+	long hours = strtol(text + 1, NULL, 10), minutes = strtol(text + 4, NULL, 10);
+
+	*offset_us = (hours * 60 + minutes) * INT64_C(60000000) * (text[0] == '-' ? -1 : 1);
+	return hours < 24 && minutes < 60;
+}
+
+bool value_parse_time(const char *text, uint64_t *out_us)
+{
+	static const char pattern[] = "0000-00-00t00:00:00";
+	char as_utc[sizeof(pattern) + 1];
+	uint64_t time_us;
+	int64_t offset_us;
+
+	if (!starts_like(text, pattern))
+		return false;
+	snprintf(as_utc, sizeof(as_utc), "%.10sT%.8sZ", text, text + 11);
+	if (text_to_time(as_utc, &time_us) != OK)
+		return false;
+	text += strlen(pattern);
+	if (starts_like(text, ".0"))
+		for (uint64_t unit_us = 100000; isdigit((unsigned char)*++text); unit_us /= 10)
+			time_us += unit_us * (uint64_t)(*text - '0');
+	if (!parse_utc_offset(text, &offset_us) || offset_us > (int64_t)time_us)
+		return false;
+	*out_us = (uint64_t)((int64_t)time_us - offset_us);
+	return true;
+}
+
+enum err value_encode_strings(const json_t *array, struct buffer *out)
+{
+	struct pack p;
+
+	pack_init(&p, out);
+	pack_array(&p, (uint32_t)json_array_size(array));
+	for (size_t i = 0; i < json_array_size(array); i++)
+		pack_str(&p, json_string_value(json_array_get(array, i)));
+	return pack_end(&p);
+}
+
+static int compare_keys(const void *a, const void *b)
+{
+	return strcmp(*(const char *const *)a, *(const char *const *)b);
+}
+
+const char **value_sorted_keys(json_t *map)
+{
+	const char **keys = calloc(json_object_size(map) + 1, sizeof(*keys));
+	size_t count = 0;
+
+	must(keys);
+	for (void *at = json_object_iter(map); at; at = json_object_iter_next(map, at))
+		keys[count++] = json_object_iter_key(at);
+	qsort(keys, count, sizeof(*keys), compare_keys);
+	return keys;
+}
+
+static json_t *format_pair(const char *key, const json_t *value)
+{
+	if (json_is_integer(value))
+		return json_sprintf("%s=%" JSON_INTEGER_FORMAT, key, json_integer_value(value));
+	if (json_is_boolean(value))
+		return json_sprintf("%s=%s", key, json_is_true(value) ? "yes" : "no");
+	return json_sprintf("%s=%s", key, json_string_value(value));
+}
+
+enum err value_encode_map(json_t *map, struct buffer *out)
+{
+	const char **keys = value_sorted_keys(map);
+	json_t *pairs = json_array();
+
+	for (size_t i = 0; keys[i]; i++)
+		json_array_append_new(pairs, format_pair(keys[i], json_object_get(map, keys[i])));
+	enum err err = value_encode_strings(pairs, out);
+
+	json_decref(pairs);
+	free(keys);
+	return err;
+}

@@ -1,0 +1,39 @@
+/* Conversions between JSON values and the types that RPCs use. */
+#ifndef NET_HTTP_API_VALUE_H
+#define NET_HTTP_API_VALUE_H
+
+#include <jansson.h>
+
+#include "core/base/bytes.h"
+#include "core/base/id.h"
+
+/* These return a new reference. Invalid UTF-8 becomes U+FFFD. */
+json_t *value_from_bytes(struct bytes text);
+json_t *value_from_string(const char *text);
+json_t *value_from_u64(uint64_t number);
+/* Split `a, b` into an array of strings. */
+json_t *value_from_comma_list(struct bytes text);
+
+/* These read a member of an object. If it is absent, the result is empty, zero or `fallback`. */
+bool value_has(const json_t *object, const char *key);
+const char *value_string(const json_t *object, const char *key);
+struct bytes value_bytes(const json_t *object, const char *key);
+uint64_t value_u64(const json_t *object, const char *key, uint64_t fallback);
+uint32_t value_u32(const json_t *object, const char *key, uint32_t fallback);
+bool value_bool(const json_t *object, const char *key);
+uint64_t value_time_us(const json_t *object, const char *key);
+struct id value_id(const json_t *object, const char *key);
+/* Leaves `out` unchanged if the member is absent. The field's table must limit its length. */
+void value_copy(const json_t *object, const char *key, char *out, size_t size);
+
+/* Parse an RFC 3339 time with any offset. Rejects times before 1970. */
+bool value_parse_time(const char *text, uint64_t *out_us);
+
+/* These append a msgpack array of strings, which is empty if the value is NULL. A map becomes
+ * `name=value` strings, sorted so that an idempotency digest ignores the order of its keys. */
+MUST_USE enum err value_encode_strings(const json_t *array, struct buffer *out);
+MUST_USE enum err value_encode_map(json_t *map, struct buffer *out);
+/* The caller frees the array. The keys are borrowed. */
+const char **value_sorted_keys(json_t *map);
+
+#endif

@@ -1,0 +1,141 @@
+/* Operations on workers. */
+#include "sched/api/workers.h"
+
+#include "net/http/api/operations.h"
+#include "net/http/api/page.h"
+#include "net/http/api/value.h"
+
+static const struct api_field worker_fields[] = {
+	FIELD("id", STRING, "The node id", .required = true),
+	FIELD("name", STRING, "The node's name", .required = true),
+	FIELD("address", STRING, "Its private address"),
+	FIELD("state", STRING, "connected, disconnected, incompatible, unhealthy or draining",
+	      .required = true, .column = "status"),
+	FIELD("enabled", BOOL, "It has not been disabled", .required = true),
+	FIELD("drained", BOOL, "It is draining and has no jobs left", .required = true),
+	FIELD("slots_used", INTEGER, "Slots in use", .required = true),
+	FIELD("slots_total", INTEGER, "Slots offered", .required = true),
+	FIELD("jobs", INTEGER, "Jobs assigned to it", .required = true),
+	FIELD("last_contact_ms", INTEGER, "Time since the director last heard from it"),
+	FIELD("lease_remaining_ms", INTEGER, "Time until its jobs count as lost"),
+	FIELD("version", STRING, "Its version"),
+	FIELD("reason", STRING, "Explains the state", .column = "why"),
+	FIELD("gossip_state", STRING, "alive, dead or left", .required = true, .column = "gossip"),
+	{0},
+};
+static const struct api_schema worker_schema = {"Worker", worker_fields, NULL};
+
+const struct api_operation api_worker_list = {
+	.id = "listWorkers",
+	.summary = "List the workers",
+	.handler = page_list,
+	.rpc = RPC_WORKERS,
+	.query = &page_schema,
+	.response = &worker_schema,
+	.is_list = true,
+};
+
+static void get_worker(struct api_call *call)
+{
+	struct listing_query query = {0};
+
+	memcpy(query.worker, call->name, sizeof(query.worker));
+	page_request(call, OK, query, page_respond_single);
+}
+
+const struct api_operation api_worker_get = {
+	.id = "getWorker",
+	.summary = "Show a worker",
+	.handler = get_worker,
+	.rpc = RPC_WORKERS,
+	.response = &worker_schema,
+};
+
+/* --- actions --- */
+
+static const struct api_field drain_fields[] = {
+	FIELD("deadline_ms", INTEGER, "Terminate the jobs that still run after this time",
+	      .max = DRAIN_MAX_MS),
+	{0},
+};
+static const struct api_schema drain_schema = {"DrainRequest", drain_fields, NULL};
+
+static const struct api_field result_fields[] = {
+	FIELD("name", STRING, "The worker's name", .required = true),
+	FIELD("jobs", INTEGER, "Jobs assigned to it", .required = true),
+	FIELD("draining", BOOL, "It is being drained", .required = true),
+	{0},
+};
+static const struct api_schema result_schema = {"WorkerActionResult", result_fields, NULL};
+
+static void on_action(struct api_call *call, struct bytes body)
+{
+	struct worker_admin_response worker;
+
+	if (!call->operation->response)
+		api_respond_result(call, body);
+	else if (body.len == 0)
+		api_fail(call, 404, NULL, "worker %s has been removed", call->name);
+	else if (worker_admin_response_decode(body, &worker) != OK)
+		api_fail_bad_response(call);
+	else
+		api_respond(call, json_pack("{s:o,s:o,s:b}", "name", value_from_string(worker.name),
+					    "jobs", value_from_u64(worker.job_count), "draining",
+					    worker.draining));
+}
+
+static void apply_action(struct api_call *call)
+{
+	struct worker_admin_request request = {
+		.action = (enum worker_action)call->operation->action,
+		.has_deadline = value_has(call->input, "deadline_ms"),
+		.deadline_ms = value_u64(call->input, "deadline_ms", 0)};
+
+	memcpy(request.node, call->name, sizeof(request.node));
+	api_rpc(call, RPC_WORKER_ADMIN, worker_admin_request_encode(&request, api_arguments(call)),
+		on_action);
+}
+
+#define ACTION(name)                                                                               \
+	.handler = apply_action, .rpc = RPC_WORKER_ADMIN, .action = WORKER_ACTION_##name
+
+const struct api_operation api_worker_drain = {
+	ACTION(DRAIN),      .id = "drainWorker",   .summary = "Empty a worker for maintenance",
+	.repeatable = true, .body = &drain_schema, .response = &result_schema,
+};
+
+const struct api_operation api_worker_disable = {
+	ACTION(DISABLE),
+	.id = "disableWorker",
+	.summary = "Stop assigning jobs to a worker",
+	.repeatable = true,
+	.response = &result_schema,
+};
+
+const struct api_operation api_worker_enable = {
+	ACTION(ENABLE),
+	.id = "enableWorker",
+	.summary = "Assign jobs to a disabled or drained worker again",
+	.repeatable = true,
+	.response = &result_schema,
+};
+
+const struct api_operation api_worker_restore = {
+	ACTION(RESTORE),
+	.id = "restoreWorkerJobs",
+	.summary = "Accept the jobs that a removed worker returned with",
+	.response = &result_schema,
+};
+
+const struct api_operation api_worker_discard = {
+	ACTION(DISCARD),
+	.id = "discardWorkerJobs",
+	.summary = "Reject the jobs that a removed worker returned with",
+	.response = &result_schema,
+};
+
+const struct api_operation api_worker_remove = {
+	ACTION(REMOVE),
+	.id = "removeWorker",
+	.summary = "Forget a node that will not return",
+};
