@@ -8,18 +8,19 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "cli/base/clock.h"
 #include "cli/base/fail.h"
 #include "cli/format/terminal.h"
 #include "core/base/limits.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
 
-#define POLL_INTERVAL_MS    500
-#define RESPONSE_TIMEOUT_MS 10000
+#define POLL_INTERVAL_MS 500
 
 struct listing_watch {
-	struct bytes arguments;
-	struct row_filter filter;
+	struct pages request;
+	struct pages result; /* of the latest fetch */
+	bool cut_reported;
 	struct buffer responses[2]; /* double buffer; `previous` borrows from one */
 	struct table previous;
 	uint32_t next_slot; /* the buffer to overwrite next */
@@ -45,14 +46,14 @@ static void print_change(void *context, enum table_change change, const struct t
 		if (!table_shows_column(table, i, w->format == FORMAT_WIDE) ||
 		    (i != table_name_column(table) && w->format == FORMAT_NAME))
 			continue;
-		table_cell_text(table_cell(table, row, i), text, sizeof(text));
+		table_display_text(table, row, i, text, sizeof(text));
 		printf("  %s", text);
 	}
 	putchar('\n');
 }
 
 /* Redraw the screen. Rows and lines are clipped so that the header does not scroll away. */
-static void draw(const struct table *table, enum output_format format)
+static void draw(const struct table *table, enum output_format format, bool has_more)
 {
 	struct table visible = *table;
 	uint32_t rows = terminal_rows();
@@ -64,7 +65,8 @@ static void draw(const struct table *table, enum output_format format)
 	fputs("\033[?7l\033[H\033[J", stdout);
 	render_table(&visible, format, false);
 	if (visible.row_count < table->row_count)
-		printf("and %u more\n", table->row_count - visible.row_count);
+		printf("and %s%u more\n", has_more ? "at least " : "",
+		       table->row_count - visible.row_count);
 	fputs("\033[?7h", stdout);
 }
 
@@ -79,28 +81,31 @@ static int on_listing(void *context, struct bytes body)
 	enum err err = buffer_append(latest, body);
 	if (err != OK || table_decode(buffer_bytes(latest), &current) != OK)
 		return fail_bad_response();
-	table_filter(&current, w->filter);
+	if (w->result.cut && !w->cut_reported)
+		fputs("witan: " PAGES_OLD_DIRECTOR_CUT "\n", stderr);
+	w->cut_reported = w->result.cut;
 	if (!w->full_screen)
 		table_diff(&w->previous, &current,
 			   w->format != FORMAT_TABLE && w->format != FORMAT_NAME, print_change, w);
 	else if (!bytes_equal(buffer_bytes(latest), buffer_bytes(previous)))
-		draw(&current, w->format);
+		draw(&current, w->format, w->result.has_more || w->result.cut);
 	table_fini(&w->previous);
 	w->previous = current;
 	w->next_slot = !w->next_slot;
 	return EXIT_OK;
 }
 
-int watch_poll(struct client *c, enum rpc_method method, const struct watcher *w)
+int watch_poll(struct client *c, const struct watcher *w)
 {
 	struct pollfd reader = {.fd = STDOUT_FILENO}; /* detects a closed pipe while idle */
 	bool had_response = false, warned = false, reconnected = false;
 
 	for (;;) {
 		struct bytes body;
-		int code =
-			client_call(c, method, id_none, w->next_arguments(w->context, reconnected),
-				    RESPONSE_TIMEOUT_MS, &body);
+		const int64_t started_ms = monotonic_ms();
+		int code = w->fetch(w->context, c, reconnected, &body);
+		/* Leave the director at least as much time as a large listing takes. */
+		const int took_ms = code == EXIT_OK ? (int)(monotonic_ms() - started_ms) : 0;
 
 		if (code == EXIT_OK) {
 			had_response = true;
@@ -115,7 +120,7 @@ int watch_poll(struct client *c, enum rpc_method method, const struct watcher *w
 			(void)fail(code, "%s; waiting", c->error);
 			warned = true;
 		}
-		if (poll(&reader, 1, POLL_INTERVAL_MS) > 0)
+		if (poll(&reader, 1, POLL_INTERVAL_MS + took_ms) > 0)
 			return EXIT_OK;
 		if (c->fd < 0) {
 			reconnected = true;
@@ -124,26 +129,34 @@ int watch_poll(struct client *c, enum rpc_method method, const struct watcher *w
 	}
 }
 
-static struct bytes fixed_arguments(void *context, bool reconnected)
+static int fetch_pages(void *context, struct client *c, bool reconnected, struct bytes *body)
 {
-	const struct listing_watch *w = context;
+	struct listing_watch *w = context;
 
 	(void)reconnected;
-	return w->arguments;
+	w->result = w->request;
+	return pages_read_all(&w->result, c, body);
 }
 
 int watch_listing(struct client *c, enum rpc_method method, struct bytes arguments,
 		  struct row_filter filter, enum output_format format)
 {
-	struct listing_watch w = {.arguments = arguments,
-				  .filter = filter,
+	(void)filter;
+	return watch_pages(c, &(struct pages){.method = method, .arguments = arguments}, format);
+}
+
+int watch_pages(struct client *c, const struct pages *request, enum output_format format)
+{
+	struct listing_watch w = {.request = *request,
 				  .format = format,
 				  .full_screen =
 					  isatty(STDOUT_FILENO) && output_format_is_table(format)};
 
-	buffer_init(&w.responses[0], FRAME_MAX);
-	buffer_init(&w.responses[1], FRAME_MAX);
-	int code = watch_poll(c, method, &(struct watcher){&w, fixed_arguments, on_listing});
+	if (w.full_screen && w.request.max_rows == 0)
+		w.request.max_rows = JOB_LISTING_ROWS_MAX;
+	buffer_init(&w.responses[0], SIZE_MAX);
+	buffer_init(&w.responses[1], SIZE_MAX);
+	int code = watch_poll(c, &(struct watcher){&w, fetch_pages, on_listing});
 	table_fini(&w.previous);
 	buffer_fini(&w.responses[0]);
 	buffer_fini(&w.responses[1]);

@@ -2,23 +2,23 @@
 #ifndef CLI_CLIENT_WATCH_H
 #define CLI_CLIENT_WATCH_H
 
-#include "cli/client/local.h"
+#include "cli/client/pages.h"
 #include "cli/format/render.h"
 
 struct watcher {
 	void *context;
-	/* Return the arguments of the next request. If `reconnected`, the node may have
-	 * restarted. */
-	struct bytes (*next_arguments)(void *context, bool reconnected);
+	/* Make the next request, and return like client_call(). If `reconnected`, the node may have restarted. */
+	int (*fetch)(void *context, struct client *c, bool reconnected, struct bytes *body);
 	/* Print a response. Any result but EXIT_OK ends the watch. */
 	int (*on_response)(void *context, struct bytes body);
 };
 
-/* Call `method` twice a second. The first call must succeed; after that, an agent restart or a
+/* Fetch twice a second, or less often if that is slow. The first call must succeed; after that, an agent restart or a
  * change of director is waited out. Prints errors and returns the exit code. */
-int watch_poll(struct client *c, enum rpc_method method, const struct watcher *w);
+int watch_poll(struct client *c, const struct watcher *w);
 /* Watch a listing. A table on a terminal is redrawn when it changes. Otherwise every row is printed
  * once, followed by one line per change. */
+int watch_pages(struct client *c, const struct pages *request, enum output_format format);
 int watch_listing(struct client *c, enum rpc_method method, struct bytes arguments,
 		  struct row_filter filter, enum output_format format);
 

@@ -30,17 +30,25 @@ static struct bytes next_arguments(void *context, bool reconnected)
 /* Use fixed column widths, because later rows are not known yet. */
 static void print_line(const struct table *table, uint32_t row, bool wide)
 {
-	char text[256];
+	char text[LOG_LINE_MAX];
 	int padding = 0; /* deferred to avoid trailing blanks */
 
 	for (uint32_t i = 0; i < table->column_count; i++) {
-		if (table->wide_only[i] && !wide)
+		if (!table_shows_column(table, i, wide))
 			continue;
 		int len = table_cell_text(table_cell(table, row, i), text, sizeof(text));
 		printf("%*s%s", padding, "", text);
 		padding = len < 9 ? 11 - len : 2;
 	}
 	putchar('\n');
+}
+
+static int fetch_new_events(void *context, struct client *c, bool reconnected, struct bytes *body)
+{
+	struct pages pages = {.method = RPC_EVENTS,
+			      .arguments = next_arguments(context, reconnected)};
+
+	return pages_read_all(&pages, c, body);
 }
 
 static int print_new_events(void *context, struct bytes body)
@@ -65,12 +73,12 @@ static int print_new_events(void *context, struct bytes body)
 static int run_events(struct command_context *ctx)
 {
 	struct event_cursor cursor = {.format = ctx->format};
-	const struct watcher watcher = {&cursor, next_arguments, print_new_events};
+	const struct watcher watcher = {&cursor, fetch_new_events, print_new_events};
 	int code;
 
 	buffer_init(&cursor.arguments, NODE_RPC_SMALL_MAX);
 	if (option_is_set(ctx->line, "--follow"))
-		code = watch_poll(ctx->client, RPC_EVENTS, &watcher);
+		code = watch_poll(ctx->client, &watcher);
 	else
 		code = command_show_listing(ctx, RPC_EVENTS, next_arguments(&cursor, false));
 	buffer_fini(&cursor.arguments);

@@ -4,6 +4,7 @@
 
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
+#include "cli/cmd/listing.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "sched/api/columns.h"
@@ -23,8 +24,12 @@ static int call_group(struct command_context *ctx, enum rpc_method method, struc
 	buffer_init(&arguments, 256);
 	enum err err = group_request_encode(&request, &arguments);
 	must(err == OK);
-	int code = client_call(ctx->client, method, id_none, buffer_bytes(&arguments),
-			       REQUEST_TIMEOUT_MS, body);
+	struct pages pages = {.method = method, .arguments = buffer_bytes(&arguments)};
+	int code = method == RPC_GROUP ? pages_read_all(&pages, ctx->client, body)
+				       : client_call(ctx->client, method, id_none, pages.arguments,
+						     REQUEST_TIMEOUT_MS, body);
+	if (pages.cut)
+		fputs("witan: " PAGES_OLD_DIRECTOR_CUT "\n", stderr);
 	buffer_fini(&arguments);
 	return code;
 }

@@ -12,14 +12,16 @@ static int run_members(struct command_context *ctx)
 	const struct members_request request = {.view = views[option_choice(ctx->line, "--view")]};
 	const bool to_log = option_is_set(ctx->line, "--log");
 	struct buffer arguments;
+	struct bytes body;
 
 	if (to_log && option_is_set(ctx->line, "--watch"))
 		return fail(EXIT_USAGE, "--log and --watch cannot be combined");
 	buffer_init(&arguments, NODE_RPC_SMALL_MAX);
 	enum err err = members_request_encode(&request, &arguments);
 	must(err == OK);
-	int code = command_show_listing(ctx, to_log ? RPC_MEMBERS_LOG : RPC_MEMBERS,
-					buffer_bytes(&arguments));
+	int code = to_log ? client_call_or_fail(ctx->client, RPC_MEMBERS_LOG,
+						buffer_bytes(&arguments), &body)
+			  : command_show_listing(ctx, RPC_MEMBERS, buffer_bytes(&arguments));
 	buffer_fini(&arguments);
 	return code;
 }

@@ -1,20 +1,19 @@
 /* `witan plan`: a dry run of placement. */
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
+#include "cli/cmd/listing.h"
 #include "cli/job/submit_options.h"
 
 static int show_plan(struct command_context *ctx, const struct submission *submission)
 {
-	struct bytes body;
+	struct pages pages = {.method = RPC_PLAN,
+			      .arguments = buffer_bytes(&submission->request),
+			      .timeout_ms = SUBMIT_TIMEOUT_MS};
 
 	if (submission->method != RPC_SUBMIT)
 		return fail(EXIT_USAGE,
 			    "`witan plan` takes a command or a job file, not a service");
-	int code = client_call(ctx->client, RPC_PLAN, id_none, buffer_bytes(&submission->request),
-			       SUBMIT_TIMEOUT_MS, &body);
-	if (code != EXIT_OK)
-		return fail(code, "%s", ctx->client->error);
-	return render_with_header(body, ctx->format, 1);
+	return command_show_pages(ctx, &pages, 1);
 }
 
 static int run_plan(struct command_context *ctx)

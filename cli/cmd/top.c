@@ -7,6 +7,7 @@
 #include <termios.h>
 #include <unistd.h>
 
+#include "cli/client/pages.h"
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
 #include "cli/cmd/top_view.h"
@@ -77,9 +78,17 @@ static int refresh(struct top *top)
 			continue;
 		buffer_init(&arguments, 64);
 		encode_arguments(top, i, &arguments);
-		code = client_call(top->client, methods[i], node, buffer_bytes(&arguments),
-				   RESPONSE_TIMEOUT_MS, &body);
+		struct pages pages = {.method = methods[i],
+				      .arguments = buffer_bytes(&arguments),
+				      .timeout_ms = RESPONSE_TIMEOUT_MS};
+		if (i == PART_MEMBERS || i == PART_WORKERS)
+			code = pages_read_all(&pages, top->client, &body);
+		else
+			code = client_call(top->client, methods[i], node, buffer_bytes(&arguments),
+					   RESPONSE_TIMEOUT_MS, &body);
 		buffer_fini(&arguments);
+		if (pages.cut)
+			snprintf(top->error, sizeof(top->error), "%s", PAGES_OLD_DIRECTOR_CUT);
 		if (code != EXIT_OK)
 			break;
 		buffer_clear(&top->listings[i]);
@@ -219,8 +228,8 @@ static int run_once(struct top *top)
 {
 	int code = refresh(top);
 
-	if (code != EXIT_OK)
-		fail(code, "%s", top->error);
+	if (top->error[0])
+		fail(EXIT_ERROR, "%s", top->error);
 	top->error[0] = '\0';
 	draw(top);
 	return code;
@@ -234,7 +243,7 @@ static int run_top(struct command_context *ctx)
 	if (code != EXIT_OK)
 		return code;
 	for (int i = 0; i < PART_COUNT; i++)
-		buffer_init(&top.listings[i], FRAME_MAX);
+		buffer_init(&top.listings[i], SIZE_MAX);
 	if (isatty(STDOUT_FILENO))
 		run_interactive(&top);
 	else

@@ -1,13 +1,22 @@
 /* `witan why`: why a job has not been placed. */
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
+#include "cli/cmd/listing.h"
+#include "sched/api/jobs.h"
 
 static int run_why(struct command_context *ctx)
 {
-	struct bytes body;
-	int code = command_call_job(ctx, RPC_JOB_EXPLAIN, ctx->line->arguments[0], &body);
+	const char *job = ctx->line->arguments[0];
+	struct pages pages = {.method = RPC_JOB_EXPLAIN};
+	struct buffer arguments;
 
-	return code == EXIT_OK ? render_with_header(body, ctx->format, 1) : code;
+	buffer_init(&arguments, 256);
+	enum err err = job_request_encode(job, &arguments);
+	pages.arguments = buffer_bytes(&arguments);
+	int code = err == OK ? command_show_pages(ctx, &pages, 1)
+			     : fail(EXIT_USAGE, "`%s` is not a job id", job);
+	buffer_fini(&arguments);
+	return code;
 }
 
 const struct command why_command = {

@@ -1,10 +1,14 @@
 /* `witan workers`: the director's worker table. */
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
+#include "cli/cmd/listing.h"
 
 static int run_workers(struct command_context *ctx)
 {
-	return command_show_listing(ctx, RPC_WORKERS, RPC_NO_ARGUMENTS);
+	struct pages pages = {.method = RPC_WORKERS};
+	int code = command_parse_query(ctx, &pages);
+
+	return code == EXIT_OK ? command_show_pages(ctx, &pages, 0) : code;
 }
 
 const struct command workers_command = {
@@ -12,7 +16,7 @@ const struct command workers_command = {
 	.alias = "runners",
 	.summary = "List workers with their state, slots and jobs",
 	.description = "The WHY column explains why a worker gets no new jobs.",
-	.options = {watch_options, output_options},
+	.options = {limit_options, watch_options, output_options},
 	.examples = {"witan workers", "witan workers --watch -o wide"},
 	.run = run_workers,
 };

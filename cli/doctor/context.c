@@ -1,8 +1,14 @@
 /* Operations on the state that doctor's checks share. */
 #include "cli/doctor/internal.h"
 
+#include "cli/client/pages.h"
+
 int doctor_request(struct doctor *d, enum rpc_method method, struct bytes *body)
 {
+	struct pages pages = {.method = method, .timeout_ms = DOCTOR_TIMEOUT_MS};
+
+	if (method == RPC_WORKERS)
+		return pages_read_all(&pages, &d->client, body);
 	return client_call(&d->client, method, id_none, RPC_NO_ARGUMENTS, DOCTOR_TIMEOUT_MS, body);
 }
 

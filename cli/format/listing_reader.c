@@ -11,6 +11,9 @@
 #include "core/base/text.h"
 #include "sched/api/columns.h"
 
+#define COMMAND_SHORT 24u
+#define ELLIPSIS      "…"
+
 enum err table_decode(struct bytes encoded, struct table *table)
 {
 	struct listing_cursor reader;
@@ -21,7 +24,9 @@ enum err table_decode(struct bytes encoded, struct table *table)
 	must(reader.column_count <= LISTING_COLUMNS_MAX);
 	*table = (struct table){.column_count = reader.column_count,
 				.data_column_count = reader.data_column_count,
-				.row_count = reader.row_count};
+				.row_count = reader.row_count,
+				.paged = reader.paged,
+				.next = reader.next};
 	for (uint32_t i = 0; i < reader.column_count; i++) {
 		struct bytes name = listing_column_name(&reader, i);
 
@@ -83,6 +88,48 @@ int table_cell_text(const struct listing_cell *cell, char *out, size_t size)
 	if (!out[0])
 		snprintf(out, size, "-");
 	return (int)strlen(out);
+}
+
+/* The first `max` bytes or fewer, ending between characters. */
+static struct bytes text_prefix(struct bytes text, size_t max)
+{
+	if (text.len <= max)
+		return text;
+	while (max > 0 && (text.data[max] & 0xc0) == 0x80)
+		max--;
+	return bytes_of(text.data, max);
+}
+
+void table_display_text(const struct table *table, uint32_t row, uint32_t column, char *out,
+			size_t size)
+{
+	struct listing_cell cell = *table_cell(table, row, column);
+
+	if (bytes_equal(table->names[column], BYTES(COLUMN_NAME)) &&
+	    table_has_column(table, COLUMN_JOB_NAME) &&
+	    table_get(table, row, COLUMN_JOB_NAME).kind == CELL_NIL)
+		cell.text = text_prefix(cell.text, COMMAND_SHORT);
+	const size_t full_len = cell.text.len;
+	cell.text = text_prefix(cell.text, size - sizeof(ELLIPSIS));
+	const int len = table_cell_text(&cell, out, size);
+	if (cell.text.len < full_len)
+		memcpy(out + len, ELLIPSIS, sizeof(ELLIPSIS));
+}
+
+static int compare_texts(const void *a, const void *b)
+{
+	return bytes_cmp(*(const struct bytes *)a, *(const struct bytes *)b);
+}
+
+struct bytes *table_sorted_texts(const struct table *table, uint32_t column)
+{
+	struct bytes *texts = calloc((size_t)table->row_count + 1, sizeof(*texts));
+
+	must(texts);
+	for (uint32_t row = 0; row < table->row_count; row++)
+		texts[row] = table_cell(table, row, column)->text;
+	qsort(texts, table->row_count, sizeof(*texts), compare_texts);
+	return texts;
 }
 
 /* Returns column_count if there is no such column. */
@@ -228,10 +275,16 @@ void table_diff(const struct table *before, const struct table *after, bool wide
 	uint32_t rows = before->column_count == after->column_count ? before->row_count : 0,
 		 cursor = 0;
 	bool *matched = calloc((size_t)before->row_count + 1, sizeof(*matched));
+	struct bytes *old_ids = rows && diff.id_column < LISTING_COLUMNS_MAX
+					? table_sorted_texts(before, diff.id_column)
+					: NULL;
 
 	must(matched);
 	for (uint32_t row = 0; row < after->row_count; row++) {
-		uint32_t tried = 0;
+		const bool is_new =
+			old_ids && !bsearch(&table_cell(after, row, diff.id_column)->text, old_ids,
+					    rows, sizeof(*old_ids), compare_texts);
+		uint32_t tried = is_new ? rows : 0;
 
 		while (tried < rows && (matched[cursor] || !rows_correspond(&diff, cursor, row))) {
 			cursor = (cursor + 1) % rows;
@@ -248,6 +301,7 @@ void table_diff(const struct table *before, const struct table *after, bool wide
 	for (uint32_t old_row = 0; old_row < before->row_count; old_row++)
 		if (!matched[old_row])
 			on_change(context, TABLE_ROW_REMOVED, before, old_row);
+	free(old_ids);
 	free(matched);
 }
 

@@ -19,7 +19,9 @@ struct table {
 	uint32_t data_column_count; /* the last columns; only JSON shows them */
 	uint32_t row_count;
 	struct listing_cell *cells; /* row-major */
-	bool truncate_lines;        /* when rendering, clip lines to the terminal width */
+	bool paged;                 /* this and `next` are as in struct listing_cursor */
+	struct bytes next;
+	bool truncate_lines; /* when rendering, clip lines to the terminal width */
 };
 
 /* The table borrows from `encoded`. On failure there is nothing to free. */
@@ -34,6 +36,12 @@ struct listing_cell table_get(const struct table *table, uint32_t row, const cha
 
 /* Format a cell for display: sanitized, truncated to fit, and "-" if empty. Returns the length. */
 int table_cell_text(const struct listing_cell *cell, char *out, size_t size);
+/* The same for a column of a table: a command that stands in for a job's name is shortened, and
+ * other text that does not fit ends in an ellipsis. */
+void table_display_text(const struct table *table, uint32_t row, uint32_t column, char *out,
+			size_t size);
+/* The texts of a column in ascending order. The caller frees the array. */
+struct bytes *table_sorted_texts(const struct table *table, uint32_t column);
 
 /* Like table_cell_text(), by column name. Returns `out`, which is "" if there is no such column. */
 const char *table_text(const struct table *table, uint32_t row, const char *column, char *out,

@@ -108,14 +108,14 @@ void render_json_row(const struct table *table, uint32_t row)
 	putchar('}');
 }
 
-static void print_json(const struct table *table)
+void render_json_part(const struct table *table, uint32_t printed, bool is_last)
 {
-	putchar('[');
 	for (uint32_t row = 0; row < table->row_count; row++) {
-		fputs(row ? ",\n " : "", stdout);
+		fputs(printed + row > 0 ? ",\n " : "[", stdout);
 		render_json_row(table, row);
 	}
-	puts("]");
+	if (is_last)
+		puts(printed + table->row_count > 0 ? "]" : "[]");
 }
 
 /* --- tables --- */
@@ -151,7 +151,7 @@ static void format_cell(const struct layout *layout, uint32_t row, uint32_t colu
 	const struct table *table = layout->table;
 
 	if (row > 0) {
-		table_cell_text(table_cell(table, row - 1, column), text, CELL_TEXT_MAX);
+		table_display_text(table, row - 1, column, text, CELL_TEXT_MAX);
 		if (layout->id_lengths[column] && strlen(text) == ID_TEXT_LEN)
 			text[layout->id_lengths[column]] = '\0';
 		return;
@@ -198,15 +198,14 @@ static uint32_t unique_id_prefix_len(const struct table *table, uint32_t column)
 		if (cell->kind != CELL_TEXT || cell->text.len != ID_TEXT_LEN ||
 		    id_parse(text, &id) != OK)
 			return 0;
-		len = len ? len : SHORT_ID_LEN;
-		for (uint32_t k = 0; k < row; k++) {
-			const struct bytes other = table_cell(table, k, column)->text;
-
-			while (other.len && !bytes_equal(other, cell->text) &&
-			       !memcmp(other.data, cell->text.data, len))
-				len++;
-		}
+		len = SHORT_ID_LEN;
 	}
+	struct bytes *ids = table_sorted_texts(table, column);
+	for (uint32_t i = 1; i < table->row_count; i++)
+		while (ids[i - 1].len && !bytes_equal(ids[i - 1], ids[i]) &&
+		       !memcmp(ids[i - 1].data, ids[i].data, len))
+			len++;
+	free(ids);
 	return len;
 }
 
@@ -332,7 +331,7 @@ void render_table(const struct table *table, enum output_format format, bool ver
 			print_columns(table, 0, format == FORMAT_WIDE);
 		break;
 	case FORMAT_JSON:
-		print_json(table);
+		render_json_part(table, 0, true);
 		break;
 	case FORMAT_JSONL:
 		for (uint32_t row = 0; row < table->row_count; row++) {

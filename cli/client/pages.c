@@ -1,0 +1,159 @@
+/* Requests pages and joins them. */
+#include "cli/client/pages.h"
+
+#include <poll.h>
+#include <stdio.h>
+
+#include "cli/base/clock.h"
+#include "core/base/must.h"
+
+#define DEFAULT_TIMEOUT_MS  10000
+#define FAILOVER_TIMEOUT_MS 30000
+#define RETRY_INTERVAL_MS   100
+/* A row repeats parts of its record, and all records together fit in STATE_MAX. */
+#define JOINED_MAX ((size_t)STATE_MAX * 4)
+
+static int set_error(struct client *c, const char *message)
+{
+	snprintf(c->error, sizeof(c->error), "%s", message);
+	return EXIT_ERROR;
+}
+
+static int request_page(struct pages *pages, struct client *c, struct bytes *body)
+{
+	const int64_t deadline_ms = monotonic_ms() + FAILOVER_TIMEOUT_MS;
+	struct buffer arguments;
+	int code;
+
+	pages->query.limit = pages->max_rows ? pages->max_rows - pages->row_count : 0;
+	buffer_init(&arguments, pages->arguments.len + LISTING_QUERY_MAX);
+	enum err err = listing_query_encode((uint8_t)pages->method, pages->arguments, &pages->query,
+					    &arguments);
+	must(err == OK);
+	for (;;) {
+		code = client_call(c, pages->method, id_none, buffer_bytes(&arguments),
+				   pages->timeout_ms ? pages->timeout_ms : DEFAULT_TIMEOUT_MS,
+				   body);
+		if (!pages->query.cursor[0] || !client_is_retryable(code) ||
+		    monotonic_ms() >= deadline_ms)
+			break;
+		poll(NULL, 0, RETRY_INTERVAL_MS);
+		if (c->fd < 0)
+			(void)client_reconnect(c, RETRY_INTERVAL_MS);
+	}
+	buffer_fini(&arguments);
+	return code;
+}
+
+static bool older_directors_cut(enum rpc_method method)
+{
+	return method == RPC_JOBS || method == RPC_WORKERS || method == RPC_PLAN ||
+	       method == RPC_JOB_EXPLAIN || method == RPC_GROUP;
+}
+
+/* The node ignored the query. Only the filter by uid can be applied here instead. */
+static int accept_unpaged(struct pages *pages, struct client *c, struct table *page)
+{
+	struct listing_query rest = pages->query;
+
+	if (rest.has_uid)
+		rest.user[0] = '\0';
+	if (rest.cursor[0])
+		return set_error(c, PAGES_OLD_DIRECTOR_CUT);
+	if (listing_query_has_filter(&rest))
+		return set_error(c, "cannot filter the listing: the director runs an older "
+				    "version; upgrade it");
+	pages->cut = older_directors_cut(pages->method) && page->row_count >= JOB_LISTING_ROWS_MAX;
+	if (rest.has_uid)
+		table_filter(page, (struct row_filter){"UID", rest.uid});
+	return EXIT_OK;
+}
+
+int pages_next(struct pages *pages, struct client *c, struct table *page)
+{
+	struct bytes body;
+	int code = request_page(pages, c, &body);
+
+	if (code != EXIT_OK)
+		return code;
+	if (table_decode(body, page) != OK)
+		return set_error(c, "cannot decode the listing that the node sent");
+	code = page->paged ? EXIT_OK : accept_unpaged(pages, c, page);
+	if (code != EXIT_OK) {
+		table_fini(page);
+		return code;
+	}
+	snprintf(pages->query.cursor, sizeof(pages->query.cursor), "%.*s", (int)page->next.len,
+		 (const char *)page->next.data);
+	pages->done = page->next.len == 0;
+	const uint32_t wanted = pages->max_rows - pages->row_count;
+	if (pages->max_rows && page->row_count >= wanted) {
+		pages->has_more = !pages->done || pages->cut || page->row_count > wanted;
+		pages->cut = false;
+		pages->done = true;
+		page->row_count = wanted;
+	}
+	pages->row_count += page->row_count;
+	return EXIT_OK;
+}
+
+/* A listing with the columns of the first page. */
+struct joined {
+	struct listing_builder listing;
+	char text[LISTING_COLUMNS_MAX][NAME_MAX_LEN + 2];
+	const char *names[LISTING_COLUMNS_MAX + 1], *data_names[LISTING_COLUMNS_MAX + 1];
+};
+
+static void joined_init(struct joined *joined, const struct table *page)
+{
+	const uint32_t first_data = page->column_count - page->data_column_count;
+
+	for (uint32_t i = 0; i < page->column_count; i++) {
+		snprintf(joined->text[i], sizeof(joined->text[i]), "%s%.*s",
+			 page->wide_only[i] ? "+" : "", (int)page->names[i].len,
+			 (const char *)page->names[i].data);
+		if (i < first_data)
+			joined->names[i] = joined->text[i];
+		else
+			joined->data_names[i - first_data] = joined->text[i];
+	}
+	listing_init(&joined->listing, joined->names, JOINED_MAX);
+	listing_add_data_columns(&joined->listing, joined->data_names);
+}
+
+/* Returns false if the page has other columns than the first. */
+static bool joined_add(struct joined *joined, const struct table *page)
+{
+	if (joined->listing.column_count == 0)
+		joined_init(joined, page);
+	if (page->column_count != joined->listing.column_count ||
+	    page->data_column_count != joined->listing.data_column_count)
+		return false;
+	for (size_t i = 0; i < (size_t)page->row_count * page->column_count; i++)
+		listing_copy(&joined->listing, page->cells[i]);
+	return true;
+}
+
+int pages_read_all(struct pages *pages, struct client *c, struct bytes *listing)
+{
+	static struct buffer encoded = {.limit = JOINED_MAX};
+	struct joined joined = {0};
+	struct table page;
+	int code = EXIT_OK;
+
+	while (code == EXIT_OK && !pages->done) {
+		code = pages_next(pages, c, &page);
+		if (code != EXIT_OK)
+			break;
+		if (!joined_add(&joined, &page))
+			code = set_error(
+				c, "the columns of the listing changed between pages; try again");
+		table_fini(&page);
+	}
+	buffer_clear(&encoded);
+	if (code == EXIT_OK && listing_encode(&joined.listing, &encoded) != OK)
+		code = set_error(c, "the listing is too large to hold in memory; filter it");
+	listing_fini(&joined.listing);
+	*listing = buffer_bytes(&encoded);
+	return code;
+}

@@ -1,0 +1,36 @@
+/* Reads a listing page by page, following its cursors. */
+#ifndef CLI_CLIENT_PAGES_H
+#define CLI_CLIENT_PAGES_H
+
+#include "cli/client/local.h"
+#include "cli/format/listing_reader.h"
+#include "core/proto/listing_query.h"
+
+#define PAGES_OLD_DIRECTOR_CUT                                                                     \
+	"the listing is incomplete: the director runs an older version that lists at most 1000 "   \
+	"rows; upgrade it"
+
+/* The caller sets the first group of fields and leaves the rest zero. */
+struct pages {
+	enum rpc_method method;
+	struct bytes arguments;
+	struct listing_query query;
+	uint32_t max_rows; /* 0 for all */
+	int timeout_ms;    /* for each page; 0 for the default */
+
+	uint32_t row_count;
+	bool done;
+	bool has_more; /* stopped at max_rows before the end */
+	bool cut;      /* an older director may have left out rows */
+};
+
+/* These return the exit code, with the client's `error` set on failure. After the first page, they
+ * wait out a change of director. */
+
+/* Read the next page, which may be empty. It borrows from the client until the next request, and
+ * the caller frees it on success. */
+MUST_USE int pages_next(struct pages *pages, struct client *c, struct table *page);
+/* Read all pages into one encoded listing, which is valid until the next call. */
+MUST_USE int pages_read_all(struct pages *pages, struct client *c, struct bytes *listing);
+
+#endif

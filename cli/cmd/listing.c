@@ -1,0 +1,157 @@
+/* Parses filters and prints paged listings. */
+#include "cli/cmd/listing.h"
+
+#include <pwd.h>
+#include <stdio.h>
+#include <time.h>
+
+#include "cli/client/watch.h"
+#include "cli/job/parse_time.h"
+#include "core/base/text.h"
+
+static int set_limit(void *target, const char *value)
+{
+	struct pages *pages = target;
+
+	if (text_to_u32(value, &pages->max_rows) != OK)
+		return fail(EXIT_USAGE, "--limit: `%s` is not a number of rows", value);
+	return EXIT_OK;
+}
+
+static int parse_past_time(const char *option, const char *value, uint64_t *out_us)
+{
+	const uint64_t now_us = (uint64_t)time(NULL) * 1000000;
+	char full[64];
+	uint64_t age_us;
+
+	snprintf(full, sizeof(full), "%s%s", value, strchr(value, ':') ? "" : "T00:00");
+	if (text_to_duration(value, &age_us) == OK)
+		*out_us = age_us < now_us ? now_us - age_us : 0;
+	/* A time without a date would be read as its next occurrence. */
+	else if (!strchr(full, '-') || parse_start_time(full, now_us, out_us) != OK)
+		return fail(EXIT_USAGE,
+			    "%s: `%s` is not an age like 2h, or a time like 2026-12-24, "
+			    "2026-12-24T18:00 or 2026-12-24T17:00:00Z",
+			    option, value);
+	if (*out_us == 0)
+		*out_us = 1; /* 0 would mean no bound */
+	return EXIT_OK;
+}
+
+static int set_since(void *target, const char *value)
+{
+	return parse_past_time("--since", value, &((struct pages *)target)->query.since_us);
+}
+
+static int set_until(void *target, const char *value)
+{
+	return parse_past_time("--until", value, &((struct pages *)target)->query.until_us);
+}
+
+#define LIMIT_OPTION                                                                               \
+	{                                                                                          \
+		.name = "--limit", .value = "N", .help = "List at most N rows; 0 for all",         \
+		.set = set_limit                                                                   \
+	}
+
+const struct command_option limit_options[] = {
+	LIMIT_OPTION,
+	{0},
+};
+
+const struct command_option history_filter_options[] = {
+	{.name = "--user",
+	 .value = "USER",
+	 .help = "List only those of this user, token or uid",
+	 .max_len = NAME_MAX_LEN},
+	{.name = "--since",
+	 .value = "TIME",
+	 .help = "List only those from this time on: 2h (ago), 2026-12-24 or 2026-12-24T18:00",
+	 .set = set_since},
+	{.name = "--until",
+	 .value = "TIME",
+	 .help = "List only those before this time",
+	 .set = set_until},
+	LIMIT_OPTION,
+	{0},
+};
+
+int command_parse_query(struct command_context *ctx, struct pages *pages)
+{
+	struct listing_query *query = &pages->query;
+
+	/* An unset shell variable must not select everything. */
+	for (uint32_t i = 0; i < ctx->line->option_count; i++) {
+		const struct option_use *use = &ctx->line->options[i];
+
+		if (use->option->max_len && !use->value[0])
+			return fail(EXIT_USAGE, "%s needs a value that is not empty",
+				    use->option->name);
+	}
+	option_copy(ctx->line, "--user", query->user, sizeof(query->user));
+	query->has_uid = text_to_u32(query->user, &query->uid) == OK;
+	/* The accounts of a remote client's machine are not the cluster's. */
+	const struct passwd *account = query->user[0] && !query->has_uid && !ctx->client->remote
+					       ? getpwnam(query->user)
+					       : NULL;
+	if (account) {
+		query->has_uid = true;
+		query->uid = account->pw_uid;
+	}
+	return options_apply(ctx->line, pages);
+}
+
+static int print_table(struct command_context *ctx, struct pages *pages, uint32_t header_columns)
+{
+	struct bytes listing;
+	int code = pages_read_all(pages, ctx->client, &listing);
+
+	if (code != EXIT_OK)
+		return fail(code, "%s", ctx->client->error);
+	code = header_columns ? render_with_header(listing, ctx->format, header_columns)
+			      : render_listing(listing, ctx->format, false);
+	(void)fflush(stdout);
+	if (pages->cut)
+		fputs("witan: " PAGES_OLD_DIRECTOR_CUT "\n", stderr);
+	if (pages->has_more)
+		fprintf(stderr, "witan: the table stops at row %u; --limit 0 shows all\n",
+			pages->row_count);
+	return code;
+}
+
+/* Holds one page at a time. After a failure the JSON array stays open, so that no parser takes it
+ * for the whole listing. */
+static int print_stream(struct command_context *ctx, struct pages *pages)
+{
+	while (!pages->done && !ferror(stdout)) {
+		const uint32_t printed = pages->row_count;
+		struct table page;
+		int code = pages_next(pages, ctx->client, &page);
+
+		if (code != EXIT_OK)
+			return fail(code, "%s", ctx->client->error);
+		if (ctx->format == FORMAT_JSON)
+			render_json_part(&page, printed, pages->done && !pages->cut);
+		else
+			render_table(&page, ctx->format, false);
+		table_fini(&page);
+	}
+	return pages->cut ? fail(EXIT_ERROR, PAGES_OLD_DIRECTOR_CUT) : EXIT_OK;
+}
+
+int command_show_pages(struct command_context *ctx, struct pages *pages, uint32_t header_columns)
+{
+	const struct listing_query *query = &pages->query;
+
+	if (option_is_set(ctx->line, "--watch"))
+		return watch_pages(ctx->client, pages, ctx->format);
+	int code = output_format_is_table(ctx->format) ? print_table(ctx, pages, header_columns)
+						       : print_stream(ctx, pages);
+	if (code == EXIT_OK && pages->row_count == 0 && query->user[0] && !query->has_uid &&
+	    !ctx->client->remote)
+		fprintf(stderr,
+			"witan: this machine has no user `%s`, and nothing matches a login or "
+			"token of that name\n",
+			query->user);
+	return code;
+}

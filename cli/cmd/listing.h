@@ -1,0 +1,19 @@
+/* The options and the output that the commands for paged listings share. */
+#ifndef CLI_CMD_LISTING_H
+#define CLI_CMD_LISTING_H
+
+#include "cli/client/pages.h"
+#include "cli/cmd/common.h"
+
+/* For options_apply() on a `struct pages`: --limit alone, or with --user, --since and --until. */
+extern const struct command_option limit_options[];
+extern const struct command_option history_filter_options[];
+
+/* Apply those options. Prints any error and returns the exit code, as do the others. */
+int command_parse_query(struct command_context *ctx, struct pages *pages);
+/* Print the listing, or watch it with --watch. The first `header_columns` columns are as for
+ * render_with_header(). A shortened table is reported on stderr; machine-readable output that lacks
+ * rows without --limit is an error. */
+int command_show_pages(struct command_context *ctx, struct pages *pages, uint32_t header_columns);
+
+#endif
