@@ -51,9 +51,10 @@ const char *const explanation_columns[] = {COLUMN_ANSWER, NULL};
 const char *const group_list_columns[] = {COLUMN_NAME, "POLICY", "MEMBERS",         "WORKERS",
 					  "ACTIVE",    "MOST",   WIDE("LAST TURN"), NULL};
 
-const char *const service_list_columns[] = {COLUMN_NAME, "PARAMETERS", "STEPS", "PUT", "UID", NULL};
+const char *const service_list_columns[] = {COLUMN_NAME, "PARAMETERS", "STEPS", "PUT",
+					    "UID",       "OWNER",      NULL};
 
-const char *const audit_columns[] = {"WHEN", "UID", "NODE", "WHAT", "TEXT", NULL};
+const char *const audit_columns[] = {"WHEN", "UID", "NODE", "WHAT", "TEXT", "PRINCIPAL", NULL};
 
 const char *const calendar_columns[] = {COLUMN_NAME,
 					"NEXT",
@@ -69,6 +70,7 @@ const char *const calendar_columns[] = {COLUMN_NAME,
 					WIDE("PAUSED"),
 					WIDE("PUT"),
 					WIDE("UID"),
+					WIDE("OWNER"),
 					WIDE(COLUMN_FILE),
 					NULL};
 

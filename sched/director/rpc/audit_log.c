@@ -34,6 +34,7 @@ static void offer_record(struct listing_page *page, const struct stamped_record 
 	listing_text(listing, id_text(record.node).s);
 	listing_text(listing, record.action);
 	listing_text(listing, record.text);
+	rpc_cell_optional_text(listing, record.owner);
 }
 
 /* The map iterates only forwards. A full scan is cheap because eviction bounds the log. */

@@ -5,6 +5,8 @@
 
 #include "core/base/text.h"
 #include "sched/api/columns.h"
+#include "sched/auth/policy.h"
+#include "sched/auth/redact.h"
 #include "sched/calendar/civil.h"
 #include "sched/director/control/calendar_records.h"
 #include "sched/director/control/context.h"
@@ -40,8 +42,19 @@ static void add_entry_data(struct listing_builder *listing, const struct next_ru
 	rpc_cell_strings(listing, record->settings);
 }
 
-static void add_entry_row(const struct director *d, struct listing_builder *listing,
-			  const struct next_run *item, bool with_file)
+/* Hide the parameter values and the environment. The record then borrows d->scratch.record. */
+static void redact_entry(struct director *d, struct calendar_record *record, bool with_file)
+{
+	buffer_clear(&d->scratch.record);
+	if (with_file)
+		redact_job_file(record->text, &d->scratch.record);
+	record->text = buffer_bytes(&d->scratch.record);
+	record->settings = RPC_NO_ARGUMENTS;
+}
+
+static void add_entry_row(struct director *d, const struct principal *caller,
+			  struct listing_builder *listing, const struct next_run *item,
+			  bool with_file)
 {
 	const struct time_zone *zone = &d->next_runs.zones[item->zone_index].zone;
 	struct fired_record fired = {0};
@@ -49,6 +62,8 @@ static void add_entry_row(const struct director *d, struct listing_builder *list
 
 	if (!calendar_records_read(d, item->name, &record))
 		return;
+	if (!policy_may_manage(caller, record.uid, record.owner))
+		redact_entry(d, &record, with_file);
 	(void)calendar_records_read_fired(d, item->name, &fired);
 	listing_text(listing, item->name);
 	if (item->paused)
@@ -73,6 +88,7 @@ static void add_entry_row(const struct director *d, struct listing_builder *list
 	listing_bool(listing, record.paused);
 	listing_text(listing, text_time(record.updated_us).s);
 	listing_u64(listing, record.uid);
+	rpc_cell_optional_text(listing, record.owner);
 	if (with_file && record.text.len)
 		listing_format(listing, "%.*s", (int)record.text.len,
 			       (const char *)record.text.data);
@@ -95,7 +111,7 @@ void rpc_list_calendar(struct director *d, const struct rpc_request *request,
 		const struct next_run *item = &d->next_runs.slots[d->next_runs.by_name[i]];
 
 		if (listing_page_offer(&page, bytes_str(item->name)))
-			add_entry_row(d, &page.listing, item, false);
+			add_entry_row(d, &reply->caller, &page.listing, item, false);
 	}
 	reply_listing(d, reply, &page.listing, outbox);
 }
@@ -107,6 +123,6 @@ void rpc_show_calendar_entry(struct director *d, const struct next_run *item,
 
 	listing_init(&listing, calendar_columns, FRAME_MAX / 2);
 	listing_add_data_columns(&listing, calendar_data_columns);
-	add_entry_row(d, &listing, item, true);
+	add_entry_row(d, &reply->caller, &listing, item, true);
 	reply_listing(d, reply, &listing, outbox);
 }

@@ -56,14 +56,6 @@ static void add_candidate_cells(struct director *d, struct listing_builder *list
 	listing_u64(listing, worker_entry_load(worker) / 10);
 }
 
-void rpc_explain_candidates(struct director *d, const struct placement_requirements *requirements,
-			    const char *summary, const struct reply_target *reply,
-			    struct outbox *outbox)
-{
-	rpc_list_candidates(d, &(struct rpc_request){.method = RPC_GROUP}, requirements, summary,
-			    reply, outbox);
-}
-
 void rpc_list_candidates(struct director *d, const struct rpc_request *request,
 			 const struct placement_requirements *requirements, const char *summary,
 			 const struct reply_target *reply, struct outbox *outbox)

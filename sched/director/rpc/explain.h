@@ -16,9 +16,6 @@ struct director;
 void rpc_list_candidates(struct director *d, const struct rpc_request *request,
 			 const struct placement_requirements *requirements, const char *summary,
 			 const struct reply_target *reply, struct outbox *outbox);
-void rpc_explain_candidates(struct director *d, const struct placement_requirements *requirements,
-			    const char *summary, const struct reply_target *reply,
-			    struct outbox *outbox);
 
 /* RPC_PLAN: where a job would run if it were next in the queue. */
 void rpc_handle_plan(struct director *d, const struct rpc_request *request,

@@ -40,6 +40,7 @@ static void add_service_row(struct listing_builder *listing, struct bytes name,
 	rpc_cell_optional_u64(listing, parsed ? job_spec_step_count(&file.submit.spec) : 0);
 	listing_text(listing, text_time(service->updated_us).s);
 	listing_u64(listing, service->uid);
+	rpc_cell_optional_text(listing, service->owner);
 	if (listing->data_column_count) {
 		listing_list(listing, parameter_count);
 		for (uint32_t i = 0; i < parameter_count; i++)
