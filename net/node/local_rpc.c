@@ -6,6 +6,7 @@
 
 #include "core/base/must.h"
 #include "core/base/text.h"
+#include "core/proto/https_status.h"
 #include "core/proto/node_rpc.h"
 #include "core/proto/status_values.h"
 #include "discovery/discovery.h"
@@ -274,6 +275,18 @@ static void handle_coordinate(struct node *n, const struct event *event, struct 
 	buffer_fini(&body);
 }
 
+static void handle_https_status(struct node *n, const struct event *event, struct outbox *outbox)
+{
+	static const struct https_status disabled = {.state = HTTPS_DISABLED};
+	struct buffer body;
+
+	buffer_init(&body, HTTPS_MESSAGE_MAX);
+	enum err err = https_status_encode(n->https ? n->https : &disabled, &body);
+	must(err == OK);
+	router_respond(event, EXIT_OK, buffer_bytes(&body), NULL, outbox);
+	buffer_fini(&body);
+}
+
 static void handle_discovery(struct node *n, const struct event *event, struct outbox *outbox)
 {
 	struct listing_builder listing;
@@ -424,6 +437,9 @@ void local_rpc_handle(struct node *n, const struct event *event, const struct rp
 			outbox_exit(outbox, EXIT_ABORTED);
 		else
 			handle_shutdown(n, event, request, outbox);
+		break;
+	case RPC_HTTPS_STATUS:
+		handle_https_status(n, event, outbox);
 		break;
 	case RPC_DISCOVERY:
 		handle_discovery(n, event, outbox);
