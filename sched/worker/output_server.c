@@ -49,6 +49,8 @@ static void send_response(const struct peer *to, enum link_purpose purpose, uint
 	struct buffer out;
 	struct rpc_response response = {.code = code, .body = body, .error = bytes_str(error)};
 
+	if (code == EXIT_ERROR) /* a reader fails only because its output is gone */
+		response.kind = RPC_ERROR_NOT_FOUND;
 	buffer_init(&out, FRAME_MAX);
 	enum err err = rpc_response_encode(&response, &out);
 	must(err == OK);
