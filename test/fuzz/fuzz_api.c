@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "core/base/must.h"
+#include "sched/api/access.h"
 #include "sched/api/audit.h"
 #include "sched/api/calendar.h"
 #include "sched/api/cells.h"
@@ -10,6 +11,7 @@
 #include "sched/api/role.h"
 #include "sched/api/services.h"
 #include "sched/api/workers.h"
+#include "sched/auth/redact.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -40,6 +42,16 @@ static void fuzz_calendar_requests(struct bytes body)
 		must(service_name_is_valid(name) && calendar_zone_name_is_valid(record.zone_name));
 	if (calendar_request_decode(body, name, &paused) == OK)
 		must(service_name_is_valid(name));
+}
+
+/* The result must fit in the size of the input. */
+static void fuzz_redaction(struct bytes text)
+{
+	struct buffer out;
+
+	buffer_init(&out, text.len ? text.len : 1);
+	redact_job_file(text, &out);
+	buffer_fini(&out);
 }
 
 static void fuzz_cells(const char *text)
@@ -83,6 +95,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	ROUND_TRIP(group_set_request, group_set_request, body);
 	ROUND_TRIP(service_request, service_request, body);
 	ROUND_TRIP(service_submit_request, service_submit_request, body);
+	ROUND_TRIP(access_request, access_request, body);
+	ROUND_TRIP(authorize_request, authorize_request, body);
+	ROUND_TRIP(whoami_response, whoami_response, body);
+	ROUND_TRIP(user_record, user_record, body);
+	ROUND_TRIP(token_record, token_record, body);
+	fuzz_redaction(body);
 	fuzz_calendar_requests(body);
 	if (size > 0 && size < sizeof(text))
 		memcpy(text, data, size);

@@ -103,7 +103,7 @@ static void every_method_refuses_invalid_tokens(void **state)
 {
 	const struct caller callers[] = {{.has_token = true},
 					 {.has_token = true, .token = "admin"},
-					 new_caller(&(struct access_request){0}),
+					 new_caller(&(struct access_request){.name = ""}),
 					 create_token("ci", ACCESS_ADMIN)};
 
 	(void)state;

@@ -241,10 +241,87 @@ static void of_many_that_are_away_the_latest_are_known(void **state)
 		assert_true(router_is_unreachable(w->api, node(n), w->now_us));
 }
 
+/* Hold a request of local client 9. Returns the question, or the refusal. */
+static const struct effect *hold(struct world *w)
+{
+	const struct event request = {.kind = EVENT_FRAME,
+				      .frame = {.peer.link = 9,
+						.purpose = PURPOSE_LOCAL,
+						.type = FRAME_REQUEST,
+						.request_id = 7,
+						.body = BYTES("held")}};
+
+	outbox_clear(w->outbox);
+	router_hold(w->api, &request, &(struct rpc_request){.method = RPC_AUTHORIZE}, &w->map,
+		    w->outbox);
+	return outbox_at(w->outbox, 0);
+}
+
+static void only_the_director_releases_a_held_request(void **state)
+{
+	struct world *w = *state;
+	struct event answer = {.kind = EVENT_FRAME,
+			       .frame = {.peer = peer(3),
+					 .type = FRAME_RESPONSE,
+					 .body = BYTES("\x93\x00\xc4\x00\xa0")}};
+	struct released_request released;
+
+	assert_refused(hold(w), "no director now");
+	w->map.director = peer(2);
+	answer.frame.request_id = hold(w)->frame.request_id;
+	assert_false(router_release(w->api, &answer, &released));
+	answer.frame.peer = peer(2);
+	assert_true(router_release(w->api, &answer, &released));
+	assert_int_equal(released.event.frame.peer.link, 9);
+	assert_int_equal(released.event.frame.request_id, 7);
+	assert_true(bytes_equal(released.event.frame.body, BYTES("held")));
+	buffer_fini(&released.body);
+	assert_false(router_release(w->api, &answer, &released));
+}
+
+static void held_requests_leave_room_for_forwarding(void **state)
+{
+	struct world *w = *state;
+	struct rpc_response response;
+	uint32_t unknown_outcomes = 0;
+
+	w->map.director = peer(2);
+	while (hold(w)->frame.type == FRAME_REQUEST)
+		continue;
+	assert_passed_on(ask(w, 0), 2, 1);
+	outbox_clear(w->outbox);
+	link_is(w, 2, PURPOSE_RPC, false);
+	for (size_t i = 0; i < outbox_count(w->outbox); i++) {
+		assert_int_equal(
+			rpc_response_decode(outbox_at(w->outbox, i)->frame.body, &response), OK);
+		unknown_outcomes += response.kind == RPC_ERROR_OUTCOME_UNKNOWN;
+	}
+	assert_int_equal(unknown_outcomes, 1);
+	assert_passed_on(hold(w), 2, 1);
+}
+
+static void metrics_come_from_the_named_node(void **state)
+{
+	struct world *w = *state;
+	struct rpc_request request = {.method = RPC_METRICS};
+
+	w->map.named_node = peer(3);
+	assert_int_equal(route(w, &request), ROUTER_LOCAL);
+	request.node = node(3);
+	assert_int_equal(route(w, &request), ROUTER_HANDLED);
+	assert_passed_on(outbox_at(w->outbox, 0), 3, 1);
+}
+
 int main(void)
 {
 #define T(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup_teardown(only_the_director_releases_a_held_request, set_up,
+						tear_down),
+		cmocka_unit_test_setup_teardown(held_requests_leave_room_for_forwarding, set_up,
+						tear_down),
+		cmocka_unit_test_setup_teardown(metrics_come_from_the_named_node, set_up,
+						tear_down),
 		T(who_knows_neither_director_nor_anybody_says_that_there_is_none),
 		T(a_call_does_not_go_round_for_ever),
 		T(who_knows_why_nobody_directs_says_it),
