@@ -51,5 +51,9 @@ int access_call(struct command_context *ctx, enum rpc_method method,
 		(void)poll(NULL, 0, RETRY_PAUSE_MS);
 	}
 	buffer_fini(&arguments);
+	/* The arguments have been checked, so a node did not know the method. */
+	if (code == EXIT_USAGE)
+		return fail(code, "%s; if some nodes run an older version, upgrade them first",
+			    ctx->client->error);
 	return code == EXIT_OK ? code : fail(code, "%s", ctx->client->error);
 }
