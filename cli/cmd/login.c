@@ -133,6 +133,8 @@ static int run_login(struct command_context *ctx)
 
 	if (!login)
 		return fail(EXIT_USAGE, "name the cluster: witan login USER --address HOST");
+	if (with_token && option_is_set(ctx->line, "--password-stdin"))
+		return fail(EXIT_USAGE, "--token-stdin and --password-stdin cannot be combined");
 	if (with_token && user)
 		return fail(EXIT_USAGE,
 			    "--token-stdin takes no argument: the token is read from stdin");
@@ -154,6 +156,8 @@ static int run_login(struct command_context *ctx)
 }
 
 static const struct command_option login_options[] = {
+	{.name = "--password-stdin",
+	 .help = "Read the password from the first line of stdin (default without a terminal)"},
 	{.name = "--token-stdin", .help = "Read a token instead of a password"},
 	{0},
 };
