@@ -1,7 +1,7 @@
 /* Options and helpers that several commands share. */
 #include "cli/cmd/common.h"
 
-#include "cli/client/watch.h"
+#include "cli/cmd/listing.h"
 #include "cli/job/submit_options.h"
 #include "core/base/must.h"
 #include "core/proto/node_rpc.h"
@@ -64,13 +64,8 @@ int command_connect(struct command_context *ctx)
 int command_show_listing(struct command_context *ctx, enum rpc_method method,
 			 struct bytes arguments)
 {
-	struct bytes body;
-
-	if (option_is_set(ctx->line, "--watch"))
-		return watch_listing(ctx->client, method, arguments, (struct row_filter){0},
-				     ctx->format);
-	int code = client_call_or_fail(ctx->client, method, arguments, &body);
-	return code == EXIT_OK && body.len > 0 ? render_listing(body, ctx->format, false) : code;
+	return command_show_pages(ctx, &(struct pages){.method = method, .arguments = arguments},
+				  0);
 }
 
 int command_call_job(struct command_context *ctx, enum rpc_method method, const char *job,
@@ -97,10 +92,11 @@ int command_fetch_members(struct command_context *ctx, struct table *members)
 	buffer_init(&arguments, NODE_RPC_SMALL_MAX);
 	enum err err = members_request_encode(&request, &arguments);
 	must(err == OK);
-	int code = client_call_or_fail(ctx->client, RPC_MEMBERS, buffer_bytes(&arguments), &body);
+	struct pages pages = {.method = RPC_MEMBERS, .arguments = buffer_bytes(&arguments)};
+	int code = pages_read_all(&pages, ctx->client, &body);
 	buffer_fini(&arguments);
 	if (code != EXIT_OK)
-		return code;
+		return fail(code, "%s", ctx->client->error);
 	return table_decode(body, members) == OK ? EXIT_OK : fail_bad_response();
 }
 

@@ -135,6 +135,12 @@ static int report_jobs(struct client *c, struct bytes before)
 	if (report.unknown)
 		printf("; %u unknown (worker not reconnected)", report.unknown);
 	putchar('\n');
+	struct listing_cursor checked;
+	if (listing_cursor_init(before, &checked) == OK &&
+	    checked.row_count >= JOB_LISTING_ROWS_MAX)
+		fprintf(stderr,
+			"witan: only %u jobs were checked: running ones first, then the newest\n",
+			checked.row_count);
 	return report.lost || report.restarted || report.unknown ? EXIT_ERROR : EXIT_OK;
 }
 

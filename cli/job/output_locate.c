@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "cli/base/clock.h"
+#include "cli/client/pages.h"
 #include "cli/format/listing_reader.h"
 #include "cli/format/worker_row.h"
 #include "core/base/must.h"
@@ -66,10 +67,9 @@ bool output_locate(struct client *c, struct attempt attempt, struct id *worker)
 {
 	struct bytes body;
 	struct table table;
+	struct pages pages = {.method = RPC_WORKERS, .timeout_ms = LOCATE_TIMEOUT_MS};
 
-	if (client_call(c, RPC_WORKERS, id_none, RPC_NO_ARGUMENTS, LOCATE_TIMEOUT_MS, &body) !=
-		    EXIT_OK ||
-	    table_decode(body, &table) != OK)
+	if (pages_read_all(&pages, c, &body) != EXIT_OK || table_decode(body, &table) != OK)
 		return false;
 	struct probe *probes = calloc(table.row_count + 1, sizeof(*probes));
 	must(probes);
