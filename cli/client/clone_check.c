@@ -14,6 +14,7 @@
 #include "cli/format/listing_reader.h"
 #include "core/base/must.h"
 #include "core/os/clock.h"
+#include "core/proto/listing_query.h"
 #include "core/proto/node_info.h"
 #include "core/proto/node_rpc.h"
 #include "gossip/persist_codec.h"
@@ -71,20 +72,25 @@ static struct addr member_addr(struct bytes listing, struct id id)
 /* The address at which `peer` lists our id, or the zero address. */
 static struct addr ask_peer(const struct loop_options *agent, struct addr peer)
 {
-	struct buffer arguments, listing;
+	struct listing_query query = {0};
+	struct buffer view, arguments, listing;
 	struct addr addr = {0};
 	struct remote remote;
 
 	if (remote_open(&remote, agent->keyring, agent->addr, peer, TIMEOUT_MS) != CONNECT_OK)
 		return addr;
-	buffer_init(&arguments, NODE_RPC_SMALL_MAX);
+	id_format(agent->identity->id, query.worker);
+	buffer_init(&view, NODE_RPC_SMALL_MAX);
+	buffer_init(&arguments, NODE_RPC_SMALL_MAX + LISTING_QUERY_MAX);
 	buffer_init(&listing, FRAME_MAX);
-	enum err err =
-		members_request_encode(&(struct members_request){.view = VIEW_ALL}, &arguments);
+	enum err err = members_request_encode(&(struct members_request){.view = VIEW_ALL}, &view);
+	if (err == OK)
+		err = listing_query_encode(RPC_MEMBERS, buffer_bytes(&view), &query, &arguments);
 	must(err == OK);
 	if (remote_call(&remote, RPC_MEMBERS, id_none, buffer_bytes(&arguments), TIMEOUT_MS,
 			&listing) == EXIT_OK)
 		addr = member_addr(buffer_bytes(&listing), agent->identity->id);
+	buffer_fini(&view);
 	buffer_fini(&arguments);
 	buffer_fini(&listing);
 	remote_close(&remote);

@@ -20,7 +20,7 @@ struct listing_query {
 	uint32_t states;
 	char name[NAME_MAX_LEN + 1];   /* jobs, groups: the whole name */
 	char search[NAME_MAX_LEN + 1]; /* jobs: part of the NAME or ID column, in any case */
-	char worker[NAME_MAX_LEN + 1]; /* jobs, workers: a name, or 8 or more characters of an id */
+	char worker[NAME_MAX_LEN + 1]; /* jobs, workers, members: a name, or an id prefix of 8+ */
 	char array[NAME_MAX_LEN + 1];  /* jobs: list the elements of this array */
 
 	/* Jobs and audit. */

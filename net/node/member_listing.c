@@ -61,7 +61,9 @@ static void copy_rows(struct listing_page *page, struct swim *view, struct listi
 			if (listing_cursor_next(all, &row[i]) != OK)
 				return;
 		const struct member_key key = key_of(view, row);
-		if (!listing_page_offer(page, bytes_of(&key, sizeof(key))))
+		if (!listing_query_matches_worker(&page->query, key.id,
+						  swim_node_info(view, key.id)->name) ||
+		    !listing_page_offer(page, bytes_of(&key, sizeof(key))))
 			continue;
 		for (uint32_t i = 0; i < all->column_count; i++)
 			listing_copy(&page->listing, row[i]);
