@@ -138,13 +138,6 @@ static int fetch_pages(void *context, struct client *c, bool reconnected, struct
 	return pages_read_all(&w->result, c, body);
 }
 
-int watch_listing(struct client *c, enum rpc_method method, struct bytes arguments,
-		  struct row_filter filter, enum output_format format)
-{
-	(void)filter;
-	return watch_pages(c, &(struct pages){.method = method, .arguments = arguments}, format);
-}
-
 int watch_pages(struct client *c, const struct pages *request, enum output_format format)
 {
 	struct listing_watch w = {.request = *request,

@@ -19,7 +19,5 @@ int watch_poll(struct client *c, const struct watcher *w);
 /* Watch a listing. A table on a terminal is redrawn when it changes. Otherwise every row is printed
  * once, followed by one line per change. */
 int watch_pages(struct client *c, const struct pages *request, enum output_format format);
-int watch_listing(struct client *c, enum rpc_method method, struct bytes arguments,
-		  struct row_filter filter, enum output_format format);
 
 #endif

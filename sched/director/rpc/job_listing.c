@@ -11,9 +11,9 @@
 
 /* The work for one page, in index entries examined. It takes a few milliseconds, and covers a full
  * history. Reading a record costs more, and more again if it is large. */
-#define PAGE_BUDGET    65536u
-#define RECORD_COST    32u
-#define BYTES_PER_COST 64u
+#define PAGE_BUDGET    16384u
+#define RECORD_COST    8u
+#define BYTES_PER_COST 256u
 
 /* --- Pages --- */
 

@@ -23,6 +23,7 @@ static struct listing_cursor next_page(struct world *w, uint8_t method, struct b
 	const struct heard_answer *answer = send_query(w, method, arguments, query);
 	struct listing_cursor page;
 
+	assert_true(answer->came);
 	assert_int_equal(answer->code, EXIT_OK);
 	assert_int_equal(listing_cursor_init(answer->len ? bytes_of(answer->body, answer->len)
 							 : buffer_bytes(&w->large),
@@ -68,7 +69,9 @@ static void cursor_survives_submits_deletions_and_failovers(void **state)
 		world_pass(w, 61 * SECOND);
 		assert_int_equal(answer_of(w, by_prefix(w, RPC_JOB, id_text(ids[left]).s))->code,
 				 EXIT_ERROR);
+		const uint8_t killed = (uint8_t)w->leader;
 		world_fail_over(w);
+		w->director[killed] = world_director(w, killed, 1000);
 	}
 	world_close(w);
 }
