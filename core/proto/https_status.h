@@ -9,6 +9,9 @@
 /* What witan-http inherits: a SOCK_SEQPACKET socket for these messages, and the TCP listener. */
 enum { HTTPS_CONTROL_FD = 0, HTTPS_LISTENER_FD = 3 };
 
+/* Each write to its stderr is logged as a warning, unless it starts with this. */
+#define HTTPS_INFO_PREFIX "<6>"
+
 /* Either message, encoded. */
 #define HTTPS_MESSAGE_MAX      8192u
 

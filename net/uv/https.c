@@ -159,12 +159,16 @@ static void give_up(struct https_supervisor *s)
 static bool relay_stderr(struct https_child *child)
 {
 	char text[LOG_LINE_MAX];
-	ssize_t len = recv(child->fds[CHANNEL_STDERR], text, sizeof text, MSG_DONTWAIT);
+	ssize_t len = recv(child->fds[CHANNEL_STDERR], text, sizeof text - 1, MSG_DONTWAIT);
 
-	if (len > 0)
-		log_line(child->supervisor, LOG_LEVEL_WARN, HELPER_NAME ": %.*s",
-			 (int)len - (text[len - 1] == '\n'), text);
-	return len > 0;
+	if (len <= 0)
+		return false;
+	text[len - (text[len - 1] == '\n')] = '\0';
+	bool is_info = strncmp(text, HTTPS_INFO_PREFIX, strlen(HTTPS_INFO_PREFIX)) == 0;
+
+	log_line(child->supervisor, is_info ? LOG_LEVEL_INFO : LOG_LEVEL_WARN, HELPER_NAME ": %s",
+		 text + (is_info ? strlen(HTTPS_INFO_PREFIX) : 0));
+	return true;
 }
 
 static void handle_exit(struct https_child *child)

@@ -122,11 +122,17 @@ static void fail_rate_limited(struct exchange *x, uint32_t wait_s)
 static void on_session_created(struct exchange *x, uint32_t tag,
 			       const struct rpc_response *response)
 {
+	const struct login *login = x->state;
+	char text[LOG_LINE_MAX];
+
 	(void)tag;
-	if (response->code == EXIT_OK)
-		complete_login(x);
-	else
+	if (response->code != EXIT_OK) {
 		fail_rpc(x, response);
+		return;
+	}
+	snprintf(text, sizeof text, "login: user=%s from=%s", login->access.name, x->client);
+	x->site->info(text);
+	complete_login(x);
 }
 
 static void verify_password(void *state)

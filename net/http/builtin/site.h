@@ -25,6 +25,7 @@ struct site {
 	void (*privileged_rpc)(struct exchange *x, enum rpc_method method, struct bytes arguments,
 			       exchange_rpc_fn *done);
 	void (*random)(void *out, size_t len);
+	void (*info)(const char *text);
 	void (*warn)(const char *text);
 };
 

@@ -3,6 +3,7 @@
 
 #include <gnutls/abstract.h>
 #include <sodium.h>
+#include <unistd.h>
 
 #include "net/http/base/limits.h"
 #include "net/http/server/receive.h"
@@ -64,6 +65,11 @@ static void warn(const char *text)
 	fputs(text, stderr);
 }
 
+static void info(const char *text)
+{
+	dprintf(STDERR_FILENO, HTTPS_INFO_PREFIX "%s", text);
+}
+
 static void site_init(struct site *site, const struct server_options *options)
 {
 	site->assets = options->assets;
@@ -73,6 +79,7 @@ static void site_init(struct site *site, const struct server_options *options)
 	randombytes_buf(site->limiter.key, sizeof site->limiter.key);
 	site->privileged_rpc = request_privileged_rpc;
 	site->random = randombytes_buf;
+	site->info = info;
 	site->warn = warn;
 }
 
