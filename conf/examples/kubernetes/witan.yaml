@@ -8,6 +8,8 @@ data:
   witan.conf: |
     [node]
     data_dir = /var/lib/witan
+    [network]
+    public_names = api, api.witan, api.witan.svc, api.witan.svc.cluster.local
     [discovery]
     discovery = kubernetes
     kubernetes_service = all-pods
@@ -41,6 +43,18 @@ spec:
   selector: {app: witan, role: scheduler}
   ports:
     - {name: rpc, port: 8081}
+---
+# The API and the dashboard. Schedulers are unready while the cluster is degraded, but must stay reachable.
+apiVersion: v1
+kind: Service
+metadata:
+  name: api
+  labels: {app: witan}
+spec:
+  publishNotReadyAddresses: true
+  selector: {app: witan, role: scheduler}
+  ports:
+    - {name: https, port: 8080}
 ---
 apiVersion: v1
 kind: ServiceAccount
@@ -198,7 +212,7 @@ spec:
         - name: data
           emptyDir: {}
 ---
-# Only witan pods may connect to witan pods.
+# Only witan pods may connect to the private ports. Any pod may reach the API, which needs a token.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -218,3 +232,5 @@ spec:
         - {port: 9081, protocol: UDP}
         - {port: 10081}
         - {port: 10081, protocol: UDP}
+    - ports:
+        - {port: 8080}
