@@ -43,7 +43,7 @@ def setup(release):
 
 
 def test_image_has_what_the_programs_load(image):
-    assert "not found" not in image.root("ldd /usr/bin/witan /usr/bin/witan-fetch")
+    assert "not found" not in image.root("ldd /usr/bin/witan /usr/bin/witan-fetch /usr/bin/witan-http")
     image.root("test -s /etc/ssl/certs/ca-certificates.crt && test -s /usr/share/zoneinfo/Europe/Berlin")
 
 

@@ -1,0 +1,87 @@
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+
+#include <cmocka.h>
+
+#include "net/http/server/tls.h"
+
+#define NOW 1800000000
+#define DAY 86400
+
+static const struct https_settings settings = {
+	.ca_seed = {1}, .name = "not a host name", .names = "10.0.0.1,*.example.org"};
+
+/* If this fails, an upgrade would invalidate every saved login. */
+static void ca_fingerprint_never_changes(void **state)
+{
+	struct authority ca, other;
+
+	(void)state;
+	assert_true(authority_init(&ca, settings.ca_seed));
+	assert_string_equal(
+		ca.fingerprint,
+		"sha256:ab2f699660d993112f8ce4f0d0e5a23b785ff8d676a796a55b47f87204bdc289");
+	assert_true(authority_init(&other, (uint8_t[32]){2}));
+	assert_string_not_equal(ca.id, other.id);
+	authority_fini(&ca);
+	authority_fini(&other);
+}
+
+static void certificate_is_renewed_when_due_or_after_a_clock_step(void **state)
+{
+	struct tls tls;
+
+	(void)state;
+	assert_true(tls_init(&tls, &settings, NOW));
+	assert_string_equal(tls.status.error, "");
+	struct tls_pair *in_use = tls_acquire(&tls);
+
+	assert_false(tls_renew(&tls, NOW + 29 * DAY));
+	assert_true(tls_renew(&tls, NOW + 30 * DAY));
+	assert_int_equal(tls.status.expires_us / 1000000, NOW + 120 * DAY);
+	assert_true(tls_renew(&tls, NOW));
+	assert_int_equal(in_use->references, 1);
+	tls_release(in_use);
+	tls_fini(&tls);
+}
+
+static void unusable_files_at_startup_fall_back_to_a_generated_certificate(void **state)
+{
+	const struct https_settings own = {.cert_file = "/dev/zero", .key_file = "/dev/zero"};
+	struct tls tls;
+
+	(void)state;
+	assert_true(tls_init(&tls, &own, NOW));
+	assert_non_null(strstr(tls.status.error, "not a regular file"));
+	assert_string_equal(tls.status.fingerprint, tls.ca.fingerprint);
+	tls_fini(&tls);
+}
+
+static void names_are_validated(void **state)
+{
+	static const char *const valid[] = {"a",        "a-1.example", "*.example",
+					    "10.0.0.1", "fd00::1",     NULL};
+	static const char *const invalid[] = {"",    "*",     "*.",        "a..b",        "a.",
+					      "a b", "a.*.b", "https://a", "10.0.0.1:80", NULL};
+
+	(void)state;
+	for (size_t i = 0; valid[i]; i++)
+		assert_true(authority_name_is_valid(bytes_str(valid[i])));
+	for (size_t i = 0; invalid[i]; i++)
+		assert_false(authority_name_is_valid(bytes_str(invalid[i])));
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(ca_fingerprint_never_changes),
+		cmocka_unit_test(certificate_is_renewed_when_due_or_after_a_clock_step),
+		cmocka_unit_test(unusable_files_at_startup_fall_back_to_a_generated_certificate),
+		cmocka_unit_test(names_are_validated),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
