@@ -1,0 +1,104 @@
+/* witan-http: serves HTTPS for the scheduler that started it. See README.md. */
+#include <signal.h>
+#include <sodium.h>
+#include <stdlib.h>
+#include <sys/prctl.h>
+#include <unistd.h>
+
+#include "net/http/api/api.h"
+#include "net/http/server/server.h"
+
+#define RENEWAL_CHECK_MS 60000u
+
+static struct tls tls;
+static struct server server;
+
+static bool receive_settings(struct https_settings *settings)
+{
+	uint8_t message[HTTPS_MESSAGE_MAX];
+	ssize_t len = recv(HTTPS_CONTROL_FD, message, sizeof message, 0);
+
+	return len > 0 && https_settings_decode(bytes_of(message, (size_t)len), settings) == OK;
+}
+
+static void send_status(void)
+{
+	struct buffer message;
+
+	buffer_init(&message, HTTPS_MESSAGE_MAX);
+	if (https_status_encode(&tls.status, &message) == OK)
+		(void)send(HTTPS_CONTROL_FD, message.data, message.len, 0);
+	buffer_fini(&message);
+}
+
+static void on_control(uv_poll_t *poll, int error, int events)
+{
+	struct https_settings settings;
+
+	(void)poll;
+	(void)events;
+	if (error || !receive_settings(&settings))
+		_exit(EXIT_OK); /* the agent is gone; exit() would wait for queued hashes */
+	tls_configure(&tls, &settings, time(NULL));
+	send_status();
+}
+
+static void on_renewal_check(uv_timer_t *timer)
+{
+	(void)timer;
+	if (tls_renew(&tls, time(NULL)))
+		send_status();
+}
+
+static void prepare_process(void)
+{
+	/* Signals to the whole process group are meant for the agent. */
+	static const int ignored[] = {SIGPIPE, SIGHUP, SIGINT, SIGUSR1};
+
+	for (size_t i = 0; i < sizeof ignored / sizeof ignored[0]; i++)
+		(void)signal(ignored[i], SIG_IGN);
+	(void)!prctl(PR_SET_PDEATHSIG, SIGKILL);
+	(void)!prctl(PR_SET_DUMPABLE, 0);
+	(void)!prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
+	/* One password hash at a time bounds their memory and CPU. */
+	setenv("UV_THREADPOOL_SIZE", "1", 1);
+}
+
+static int fail(int code, const char *text)
+{
+	fprintf(stderr, "%s\n", text);
+	return code;
+}
+
+int main(int argc, char **argv)
+{
+	struct https_settings settings;
+	const struct server_options options = {
+		.listener = HTTPS_LISTENER_FD,
+		.agent_socket = settings.socket,
+		.tls = &tls,
+		.assets = http_assets,
+		.handler = api_handle,
+	};
+	static uv_poll_t control;
+	static uv_timer_t renewal;
+
+	(void)argv;
+	prepare_process();
+	if (argc != 1 || !receive_settings(&settings))
+		return fail(EXIT_USAGE, "witan-http is started by a scheduler; see witan-http(1)");
+	uv_loop_t *loop = uv_default_loop();
+
+	if (!loop || uv_poll_init(loop, &control, HTTPS_CONTROL_FD) != 0)
+		return fail(EXIT_ERROR, "cannot create the event loop");
+	if (sodium_init() < 0 || !tls_init(&tls, &settings, time(NULL)))
+		return fail(EXIT_ERROR, "GnuTLS cannot create a P-256 certificate");
+	if (!server_start(&server, loop, &options))
+		return fail(EXIT_ERROR,
+			    "cannot start libmicrohttpd; it needs support for TLS and epoll");
+	send_status();
+	uv_poll_start(&control, UV_READABLE, on_control);
+	uv_timer_init(loop, &renewal);
+	uv_timer_start(&renewal, on_renewal_check, RENEWAL_CHECK_MS, RENEWAL_CHECK_MS);
+	return uv_run(loop, UV_RUN_DEFAULT);
+}
