@@ -53,7 +53,7 @@ function sourceFilters(steps) {
   /** @type {[string, string][]} */
   const choices = steps.map(({ step, name }) => [String(step), name ?? `Step ${step}`]);
   return [
-    steps.length > 1 && choiceFilter('step', 'Step', [['', 'All steps'], ...choices]),
+    steps.length > 1 && choiceFilter('step', 'Step', [['', 'Latest step'], ...choices]),
     choiceFilter('stream', 'Stream',
       [['', 'Both streams'], ['stdout', 'stdout'], ['stderr', 'stderr']]),
   ];

@@ -68,7 +68,7 @@ export function paged(items, view) {
  */
 export function cursorPager(next) {
   const cursor = currentRoute().query.cursor ?? '';
-  const trail = retain('cursors', () => ['']);
+  const trail = retain(`cursors ${hrefWith({ cursor: null })}`, () => ['']);
   if (trail.includes(cursor)) trail.length = trail.indexOf(cursor) + 1;
   else trail.push(cursor);
   return pager('Newest first', {

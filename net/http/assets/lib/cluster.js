@@ -34,10 +34,9 @@ import { live } from './live.js';
  * @typedef {Execution & {step: number}} Step
  * @typedef {Execution & {id: string, succeeded: boolean?, unreachable: boolean, reason: string?,
  *   user: string?, uid: number, priority: number, step: number?, step_count: number,
- *   submitted_at: string, array: JobArray?}} Job
+ *   submitted_at: string, array: JobArray?, array_id: string?, array_index: number?}} Job
  * @typedef {Job & {signal: number?, on_lost: string, run_as: string?, group: string?,
- *   service: string?, constraints: string[], timeout_ms: number?, array_id: string?,
- *   array_index: number?, failed_indexes: number[], limits: {memory_bytes: number?,
+ *   service: string?, constraints: string[], timeout_ms: number?, limits: {memory_bytes: number?,
  *   cpu_percent: number?, processes: number?}}} JobDetail
  * @typedef {{summary: string, workers: {id: string, name: string, reason: string?,
  *   slots_used: number, slots_total: number}[]}} Explanation

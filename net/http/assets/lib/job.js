@@ -4,9 +4,16 @@ import { duration, shortId } from './format.js';
 /** @import { Execution, Job } from './cluster.js' */
 
 export const WAITING = ['pending', 'scheduled', 'queued'];
-export const RUNNING = ['executing', 'stopping', 'failing', 'aborting', 'cancelling'];
+const RUNNING = ['executing', 'stopping', 'failing', 'aborting', 'cancelling'];
 export const FAILED = ['failed', 'aborted'];
 export const ENDED = [...FAILED, 'executed', 'done', 'cancelled'];
+
+const CATEGORIES = new Map([
+  ['running', RUNNING], ['waiting', [...WAITING, 'stopped']], ['failed', FAILED], ['ended', ENDED],
+]);
+
+/** Expand a category into the API's list of states. */
+export const stateFilter = (name = '') => CATEGORIES.get(name)?.join() ?? name;
 
 const SHELLS = ['sh -c', '/bin/sh -euc']; // from the run form, and from job files
 
@@ -24,7 +31,8 @@ export function commandText(command) {
 /** @param {Job} job */
 export function jobTitle(job) {
   const title = job.name || commandText(job.command) || shortId(job.id);
-  return title.length > 70 ? `${title.slice(0, 69)}…` : title;
+  const short = title.length > 70 ? `${title.slice(0, 69)}…` : title;
+  return job.array_id ? `${short} [${job.array_index}]` : short;
 }
 
 /**

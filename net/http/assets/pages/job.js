@@ -1,22 +1,19 @@
 // One job: why it waits, its steps or array elements, its output and its details.
-import { field, form, input } from '../components/form.js';
 import { jobActions, skipButton } from '../components/job-actions.js';
 import { jobOutput } from '../components/job-output.js';
-import { workerLink } from '../components/job-table.js';
-import { card, cardBody, facts, loaded, pageHeader, split } from '../components/layout.js';
+import { jobTable, workerLink } from '../components/job-table.js';
+import { card, cardBody, emptyState, facts, loaded, pageHeader, split, tabs } from '../components/layout.js';
 import { snippet } from '../components/snippet.js';
 import { badge, meter, notice, relativeTime, slotUsage } from '../components/status.js';
-import { paged, table } from '../components/table.js';
+import { PAGE_SIZE, cursorPager, paged, table } from '../components/table.js';
 import * as cluster from '../lib/cluster.js';
 import { h } from '../lib/dom.js';
 import { capitalize, duration, number, owner, shortId, size } from '../lib/format.js';
-import { FAILED, WAITING, commandText, displayState, jobTitle, runTime } from '../lib/job.js';
-import { href } from '../lib/router.js';
+import { FAILED, WAITING, commandText, displayState, jobTitle, runTime, stateFilter } from '../lib/job.js';
+import { currentRoute, href, hrefWith } from '../lib/router.js';
 /** @import { JobArray, JobDetail, Step } from '../lib/cluster.js' */
 /** @import { View } from '../lib/dom.js' */
 /** @import { Route } from '../lib/router.js' */
-
-const FAILED_LINKS_MAX = 100;
 
 /** @param {JobDetail} job */
 function reasonView(job) {
@@ -45,9 +42,10 @@ function stepTable(job, steps) {
     key: (step) => step.step,
     columns: [
       ['Step', ({ step, name, command }) => [
-        h('strong', {}, `${step}. `, name), h('small', { class: 'mono' }, commandText(command)),
+        h('a', { href: hrefWith({ step }) }, `${step}. `, name),
+        h('small', { class: 'mono' }, commandText(command)),
       ]],
-      ['State', (step) => badge(step.state)],
+      ['State', (step) => badge(step.state === 'good' ? 'succeeded' : step.state)],
       ['Worker', (step) => workerLink(step.worker)],
       ['Duration', runTime],
       ['Exit code', (step) => step.exit_code],
@@ -57,25 +55,21 @@ function stepTable(job, steps) {
 }
 
 /** @type {(job: JobDetail, array: JobArray) => View} */
-function elements(job, { first, last, step, total, succeeded, failed, running, waiting }) {
-  /** @param {number | string} index */
-  const target = (index) => href('jobs', `${job.id}.${index}`);
+function elements(job, { total, succeeded, failed, running, waiting }) {
   /** @type {(tone: string, value: number, text: string) => View} */
   const count = (tone, value, text) => h('span', { class: `dot ${tone}` }, `${number(value)} ${text}`);
-  const failures = job.failed_indexes.slice(0, FAILED_LINKS_MAX);
   const tools = [
     count('ok', succeeded, 'succeeded'), count('bad', failed, 'failed'),
     count('info', running, 'running'), count('neutral', waiting, 'waiting'),
   ];
-  return card({ title: 'Elements', tools }, cardBody(
-    meter(total, { ok: succeeded, bad: failed, info: running }),
-    failures.length > 0 && h('div', { class: 'row' }, 'Failed:',
-      failures.map((index) => h('a', { key: index, class: 'badge bad', href: target(index) }, index)),
-      failed > failures.length && `and ${number(failed - failures.length)} more`),
-    form({ label: 'Open element', submit: ({ index }) => location.assign(target(index)) },
-      field('Index',
-        input('index', { type: 'number', required: true, value: first, min: first, max: last, step }),
-        `From ${first} to ${last}. Each element has its own state and output once it has started.`))));
+  const { state, cursor } = currentRoute().query;
+  const list = cluster.jobs({ array: job.id, state: stateFilter(state), limit: PAGE_SIZE, cursor });
+  const empty = emptyState('No matching elements', 'An element is listed once it has started.');
+  return card({ title: 'Elements', tools },
+    cardBody(meter(total, { ok: succeeded, bad: failed, info: running })),
+    tabs('State', 'state', { All: '', Running: 'running', Failed: 'failed' }),
+    loaded(list, ({ items, next_cursor: next }) =>
+      [jobTable(items, { empty, compact: true }), cursorPager(next)]));
 }
 
 /** @param {JobDetail} job */
