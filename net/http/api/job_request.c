@@ -100,6 +100,7 @@ struct builder {
 	/* The encoded parts, which the request borrows. Allocated in full, so they never move. */
 	struct buffer parts;
 	size_t part_start;
+	struct buffer steps; /* encoded from parts */
 	bool too_large;
 };
 
@@ -170,8 +171,9 @@ static bool read_steps(struct builder *b, const json_t *input, struct job_spec *
 	}
 	if (count == 0)
 		spec->command = add_strings(b, input, "command");
-	else
-		spec->steps = take_part(b, job_steps_encode(steps, count, &b->parts));
+	else if (job_steps_encode(steps, count, &b->steps) != OK)
+		b->too_large = true;
+	spec->steps = buffer_bytes(&b->steps);
 	return true;
 }
 
@@ -352,5 +354,6 @@ bool job_request_build(struct api_call *call, const char *key, bool is_generated
 
 	job_file_fini(&b.file);
 	buffer_fini(&b.parts);
+	buffer_fini(&b.steps);
 	return valid;
 }

@@ -11,6 +11,7 @@
 #include "net/http/api/output_writer.h"
 #include "net/http/api/render.h"
 #include "net/http/api/value.h"
+#include "sched/api/access.h"
 #include "sched/api/job_steps.h"
 #include "sched/job/parallel_steps.h"
 
@@ -365,6 +366,12 @@ static void request_chunk(struct reader *r)
 	const uint32_t limit =
 		r->call->operation->events ? API_OUTPUT_EVENT_CHUNK : API_OUTPUT_RAW_CHUNK;
 
+	if (id_is_none(r->worker)) {
+		on_read_failure(r->call, &(struct rpc_response){
+						 .code = EXIT_ERROR,
+						 .error = BYTES("no connected worker has it")});
+		return;
+	}
 	/* The merge plans larger reads than these, so have it continue from what was written. */
 	merge_reset_requests(&r->merge);
 	set_long_polling(r, r->follow);
@@ -466,25 +473,16 @@ static void on_authorized(struct api_call *call, struct bytes body)
 	advance(call->x);
 }
 
-static bool on_probe_failure(struct api_call *call, const struct rpc_response *response)
-{
-	if (response->code != EXIT_UNAVAILABLE)
-		return false;
-	on_authorized(call, response->body);
-	return true;
-}
-
-/* A read addressed to no worker passes the agent's permission check before it fails. That gives a
- * 403 at once, even for a job that has not started. */
+/* The agent checks every read, but the first may come long after the response has begun. */
 static void on_first_status(struct api_call *call, struct bytes body)
 {
 	struct reader *r = call->state;
 
 	if (!store_status(r, body))
 		return;
-	r->request.attempt = (struct attempt){.job = r->status.job, .number = 1};
-	call->failed = on_probe_failure;
-	api_rpc(call, RPC_OUTPUT, output_request_encode(&r->request, api_arguments(call)),
+	const struct authorize_request request = {.method = RPC_OUTPUT, .job = r->status.job};
+
+	api_rpc(call, RPC_AUTHORIZE, authorize_request_encode(&request, api_arguments(call)),
 		on_authorized);
 }
 

@@ -70,7 +70,8 @@ static void on_schedulers(struct api_call *call, struct bytes body)
 	for (size_t i = 0; i < json_array_size(members); i++) {
 		const json_t *member = json_array_get(members, i);
 
-		if (!member_text_is_live(value_string(member, "state")))
+		if (!member_text_is_live(value_string(member, "state")) ||
+		    id_is_none(value_id(member, "id")))
 			continue;
 		json_array_append_new(
 			call->result,
