@@ -92,6 +92,15 @@
 	  "Attempts declared lost by this director")                                               \
 	X(METRIC_CALLS_REFUSED, COUNTER, "calls_refused_total", "",                                \
 	  "Requests refused by this director")                                                     \
+	X(METRIC_WORKERS_CONNECTED, GAUGE, "workers", "state=\"connected\"",                       \
+	  "Workers by state; 0 unless this node is the director")                                  \
+	X(METRIC_WORKERS_DISCONNECTED, GAUGE, "workers", "state=\"disconnected\"", "")             \
+	X(METRIC_WORKERS_DRAINING, GAUGE, "workers", "state=\"draining\"", "")                     \
+	X(METRIC_WORKERS_INCOMPATIBLE, GAUGE, "workers", "state=\"incompatible\"", "")             \
+	X(METRIC_WORKERS_UNHEALTHY, GAUGE, "workers", "state=\"unhealthy\"", "")                   \
+	X(METRIC_WORKERS_LEFT, GAUGE, "workers", "state=\"left\"", "")                             \
+	X(METRIC_CLUSTER_SLOTS, GAUGE, "cluster_slots", "",                                        \
+	  "Slots of all workers that accept jobs; 0 unless this node is the director")             \
 	X(METRIC_RUNNING, GAUGE, "attempts_running", "", "Attempts occupying a slot on this node") \
 	X(METRIC_SLOTS, GAUGE, "slots", "", "Slots of this node's worker")                         \
 	X(METRIC_DISK_ERRORS, COUNTER, "disk_errors_total", "", "Failed disk write operations")    \

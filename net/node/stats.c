@@ -69,6 +69,21 @@ static void collect_director(struct node *n, struct metrics *metrics)
 	metrics_set_total(metrics, METRIC_CALLS_REFUSED, stats.refused);
 }
 
+static void collect_workers(const struct node *n, struct metrics *metrics)
+{
+	const struct director_worker_counts counts = director_count_workers(n->director);
+
+	metrics_set(metrics, METRIC_WORKERS_CONNECTED, counts.by_status[WORKER_STATUS_CONNECTED]);
+	metrics_set(metrics, METRIC_WORKERS_DISCONNECTED,
+		    counts.by_status[WORKER_STATUS_DISCONNECTED]);
+	metrics_set(metrics, METRIC_WORKERS_DRAINING, counts.by_status[WORKER_STATUS_DRAINING]);
+	metrics_set(metrics, METRIC_WORKERS_INCOMPATIBLE,
+		    counts.by_status[WORKER_STATUS_INCOMPATIBLE]);
+	metrics_set(metrics, METRIC_WORKERS_UNHEALTHY, counts.by_status[WORKER_STATUS_UNHEALTHY]);
+	metrics_set(metrics, METRIC_WORKERS_LEFT, counts.left);
+	metrics_set(metrics, METRIC_CLUSTER_SLOTS, counts.slots);
+}
+
 enum err node_stats_print(struct node *n, struct buffer *out)
 {
 	struct metrics *metrics = n->metrics;
@@ -85,6 +100,7 @@ enum err node_stats_print(struct node *n, struct buffer *out)
 	if (n->director) {
 		collect_role(n, metrics);
 		collect_director(n, metrics);
+		collect_workers(n, metrics);
 	}
 	if (n->worker) {
 		metrics_set(metrics, METRIC_RUNNING, worker_running_count(n->worker));
