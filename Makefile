@@ -267,9 +267,11 @@ bench-jobs:
 	@$(MAKE) --no-print-directory MODE=release all build/release/bench-jobs
 	@rm -rf build/bench-jobs
 	build/release/bench-jobs build/release/witan build/bench-jobs $(ROUNDS)
+$(B)/bench-submits: $(B)/test/bench/submits.o $(B)/test/bench/agent.o
+$(B)/bench-submits: PKG_LIBS += -lgnutls
 .PHONY: bench-api
 bench-api:
-	@$(MAKE) --no-print-directory MODE=release all
+	@$(MAKE) --no-print-directory MODE=release all build/release/bench-submits
 	test/bench/api build/release/witan
 .PHONY: bench-gossip
 bench-gossip:
