@@ -103,7 +103,7 @@ void exchange_fail_field(struct exchange *x, unsigned status, const char *code, 
 			 const char *message);
 
 /* Start a streamed response with status 200. If too many streams are open, responds with an error
- * instead and returns false. The server keeps an idle text/event-stream alive with comments, so
+ * instead and returns false. It also returns false after answering a HEAD request. The server keeps an idle text/event-stream alive with comments, so
  * each write to one must consist of whole events. */
 MUST_USE bool exchange_stream_begin(struct exchange *x, const char *type);
 /* Copy `data`, which may be empty, to the stream. `drained`, if not NULL, runs once the client has

@@ -79,6 +79,45 @@ void connection_send_error(struct connection *c, unsigned status, const char *co
 		(void)send(c->fd, response, strlen(response), MSG_NOSIGNAL);
 }
 
+/* --- handshakes --- */
+
+static void handshake_run(struct connection *c)
+{
+	if (c->handshake == HANDSHAKE_PARKED)
+		MHD_resume_connection(c->mhd);
+	c->handshake = HANDSHAKE_RUNNING;
+	LIST_INSERT_HEAD(&c->owner->running_handshakes, c, handshake_entry);
+	uv_poll_start(&c->poll, UV_DISCONNECT, on_socket_event);
+	c->owner->daemon_has_work = true;
+}
+
+static void handshake_stop(struct connection *c)
+{
+	if (c->handshake == HANDSHAKE_RUNNING)
+		LIST_REMOVE(c, handshake_entry);
+	c->handshake = HANDSHAKE_NONE;
+}
+
+void connections_park_handshakes(struct connections *all)
+{
+	while (!LIST_EMPTY(&all->running_handshakes)) {
+		struct connection *c = LIST_FIRST(&all->running_handshakes);
+		/* NULL until the handshake is complete. */
+		char *description = gnutls_session_get_desc(tls_session(c));
+
+		handshake_stop(c);
+		if (!description) {
+			c->handshake = HANDSHAKE_PARKED;
+			MHD_suspend_connection(c->mhd);
+			uv_poll_start(&c->poll,
+				      gnutls_record_get_direction(tls_session(c)) ? UV_WRITABLE
+										  : UV_READABLE,
+				      on_socket_event);
+		}
+		gnutls_free(description);
+	}
+}
+
 /* --- closing --- */
 
 static void on_closed(uv_handle_t *handle)
@@ -104,6 +143,7 @@ static void drop(struct connection *c)
 
 static void start_draining(struct connection *c)
 {
+	handshake_stop(c);
 	c->mhd = NULL;
 	shutdown(c->fd, SHUT_WR);
 	connection_enter(c, CONNECTION_DRAINING);
@@ -134,6 +174,7 @@ void connections_notify(void *context, struct MHD_Connection *mhd, void **socket
 	c->mhd = mhd;
 	c->pair = tls_acquire(all->tls);
 	(void)gnutls_credentials_set(tls_session(c), GNUTLS_CRD_CERTIFICATE, c->pair->credentials);
+	handshake_run(c);
 }
 
 static void start_tls(struct connection *c)
@@ -157,6 +198,10 @@ static void on_socket_event(uv_poll_t *poll, int error, int events)
 	bool is_new = c->state == CONNECTION_NEW;
 
 	(void)events;
+	if (c->handshake == HANDSHAKE_PARKED) {
+		handshake_run(c);
+		return;
+	}
 	if (!is_new && c->state != CONNECTION_DRAINING) {
 		uv_poll_stop(poll);
 		c->peer_left = true;

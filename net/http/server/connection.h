@@ -35,6 +35,8 @@ struct connection {
 	int mhd_fd;
 	struct MHD_Connection *mhd;
 	struct tls_pair *pair;
+	enum { HANDSHAKE_NONE, HANDSHAKE_RUNNING, HANDSHAKE_PARKED } handshake;
+	LIST_ENTRY(connection) handshake_entry;
 	/* Of the current request's target, before decoding. */
 	bool url_too_long, url_has_nul;
 };
@@ -45,6 +47,7 @@ struct connections {
 	struct tls *tls;
 	TAILQ_HEAD(connection_list, connection) list; /* least recently active first */
 	uint32_t count, limit;
+	LIST_HEAD(, connection) running_handshakes;
 	int listener;
 	uv_poll_t listener_poll;
 	uv_timer_t sweep_timer;
@@ -55,6 +58,9 @@ void connections_start(struct connections *all, uv_loop_t *loop);
 /* For MHD_OPTION_NOTIFY_CONNECTION, with the struct connections as its context. */
 void connections_notify(void *context, struct MHD_Connection *mhd, void **socket_context,
 			enum MHD_ConnectionNotificationCode code);
+/* Call after MHD_run(). In epoll mode libmicrohttpd retries an incomplete TLS handshake in a busy
+ * loop, so suspend such connections until their socket is ready. */
+void connections_park_handshakes(struct connections *all);
 
 struct connection *connection_of(struct MHD_Connection *mhd);
 /* Enter a state, and start its timeout. */

@@ -117,7 +117,8 @@ static void run_handler(struct request *r, const char *method, const char *path)
 {
 	struct exchange *x = &r->exchange;
 
-	x->method = strcmp(method, "HEAD") == 0 ? "GET" : method;
+	r->is_head = strcmp(method, "HEAD") == 0;
+	x->method = r->is_head ? "GET" : method;
 	x->path = path;
 	x->body = buffer_bytes(&r->body);
 	connection_enter(r->connection, CONNECTION_SENDING);

@@ -299,7 +299,9 @@ static bool stream_begin(struct exchange *x, const char *type)
 {
 	struct request *r = request_of(x);
 
-	if (r->server->streams == HTTP_STREAMS_MAX)
+	if (r->is_head) /* libmicrohttpd 0.9.75 would send a final chunk as the body */
+		respond(x, 200, type, BYTES(""));
+	else if (r->server->streams == HTTP_STREAMS_MAX)
 		exchange_fail(x, 503, "unavailable",
 			      "this scheduler already serves %u streams; try another",
 			      HTTP_STREAMS_MAX);

@@ -12,6 +12,7 @@ struct request {
 	uint32_t references;           /* the timers, and offloaded work */
 	bool finished; /* the handler gets no more callbacks, and can start nothing */
 
+	bool is_head;
 	struct addr_text client;
 	struct http_field fields[HTTP_FIELDS_MAX]; /* the query, then the headers */
 	struct buffer body;

@@ -48,6 +48,7 @@ static void before_sleep(uv_prepare_t *prepare)
 	if (all->daemon_has_work) {
 		all->daemon_has_work = false;
 		(void)MHD_run(all->daemon);
+		connections_park_handshakes(all);
 		/* We keep the deadlines, so its only timeout is zero. */
 		if (MHD_get_timeout(all->daemon, &timeout_ms) == MHD_YES)
 			all->daemon_has_work = true;
