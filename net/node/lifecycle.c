@@ -544,11 +544,11 @@ void lifecycle_turn(struct node *n, struct outbox *outbox)
 {
 	if (!n->director)
 		return;
-	if (n->external) {
-		external_set_member_count(n->external, swim_size(n->views[VIEW_ALL]));
-		if (n->worker)
-			external_observe_term(n->external, worker_epoch(n->worker).term);
-	}
+	if (n->external)
+		external_observe_gossip(n->external, swim_size(n->views[VIEW_ALL]),
+					n->metrics->values[METRIC_PACKETS_RECEIVED]);
+	if (n->external && n->worker)
+		external_observe_term(n->external, worker_epoch(n->worker).term);
 
 	const struct store_status status = store_status(n->store);
 	const struct role_observation observed = {

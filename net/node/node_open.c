@@ -223,6 +223,7 @@ static enum err open_external_store(struct node *n, const struct node_options *o
 		.seed = derive_seed(options, 4),
 		.has_marker = has_marker_file(options, EXTERNAL_MARKER_FILE),
 		.election_ms = settings->election_ms,
+		.probe_every_ms = settings->probe_every_ms,
 		.forget_after_ms = forget_scheduler_after_ms(settings),
 		.schema_version = options->schema_version ? options->schema_version : SCHEMA_LATEST,
 	};
