@@ -85,6 +85,8 @@ static bool can_go(struct sim *s, const struct host *h)
 
 	if (!director || !h->node || !(h->config.role & ROLE_SCHEDULER))
 		return false;
+	if (s->database)
+		return !holds_a_job(director, h);
 	r = &director->node->embedded->raft;
 	if (voters_is_joint(&r->voters) || r->voters_index > r->commit_index ||
 	    holds_a_job(director, h))

@@ -2,6 +2,7 @@
 #include "core/base/must.h"
 #include "core/proto/node_info.h"
 #include "net/node/internal.h"
+#include "test/sim/database.h"
 #include "test/sim/sim.h"
 
 static struct host *any(struct sim *s)
@@ -307,6 +308,8 @@ void chaos_happens(struct sim *s, const struct happening *what)
 		return;
 	}
 	a_fault(s);
+	if (s->database && rng_below(&s->rng, 3) == 0)
+		sim_database_random_fault(s, anybody(s));
 	sim_later(s, rng_between(&s->rng, 200000, s->chaos_gap_us),
 		  (struct happening){.kind = HAPPEN_CHAOS});
 }

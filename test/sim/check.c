@@ -150,8 +150,8 @@ static void check_bounds(struct sim *s, struct host *h)
 		sim_break(s, "7: queues are bounded", "host %u", h->index);
 	if (s->queued > (size_t)QUEUE_HOST * s->hosts)
 		sim_break(s, "7: queues are bounded", "%zu things wait to happen", s->queued);
-	if (n->embedded->raft.log.size > 2u * LOG_MEMORY_MAX ||
-	    n->embedded->commits.count > STORE_PENDING_MAX)
+	if (n->embedded && (n->embedded->raft.log.size > 2u * LOG_MEMORY_MAX ||
+			    n->embedded->commits.count > STORE_PENDING_MAX))
 		sim_break(s, "7: queues are bounded", "host %u: its log", h->index);
 }
 
@@ -191,8 +191,10 @@ void check_forged(struct sim *s, struct host *h)
 void check_step(struct sim *s, struct host *h)
 {
 	check_order(s, h);
-	check_voter(s, h);
-	check_counting(s, h);
+	if (!s->database) {
+		check_voter(s, h);
+		check_counting(s, h);
+	}
 	truth_look(s, h);
 	check_directors(s, h);
 	check_lease(s, h);

@@ -1,4 +1,5 @@
 /* sim --seed N [--seeds COUNT] [--hosts N] [--schedulers N] [--seconds T] [--faults] [--picky] [--loud]
+ *     [--store embedded|etcd|dynamodb]
  * sim --kept FILE       seeds that failed once, one a line: `SEED HOSTS SCHEDULERS SECONDS # why`
  * sim --script FILE…
  * sim --twins N         the birth of a store in bad weather, N times: never a second one
@@ -13,6 +14,7 @@
 #include <time.h>
 
 #include "core/base/must.h"
+#include "test/sim/database.h"
 #include "test/sim/health.h"
 #include "test/sim/replace.h"
 #include "test/sim/sim.h"
@@ -20,6 +22,7 @@
 struct wish {
 	uint64_t seed, seeds, hosts, schedulers, seconds;
 	bool faults, loud, twice, picky;
+	const char *store; /* NULL for the default */
 };
 
 /* After the faults everything heals within this, or it does not heal: a job of a minute and a half may have four tries, and an
@@ -50,6 +53,10 @@ static bool life_of_a_cluster(const struct wish *w, uint64_t seed, uint64_t *has
 	uint64_t end = s->now_us + w->seconds * 1000000;
 
 	s->loud = w->loud;
+	if (w->store && !sim_database_open(s, w->store)) {
+		fprintf(stderr, "sim: unknown store `%s`\n", w->store);
+		exit(64);
+	}
 	s->wish = (struct load_wish){.every_us = 2000000, .long_ms = 90000};
 	if (w->faults)
 		chaos_vary(s);
@@ -273,6 +280,8 @@ int main(int argc, char **argv)
 			w.schedulers = number(next), i++;
 		else if (!strcmp(word, "--seconds"))
 			w.seconds = number(next), i++;
+		else if (!strcmp(word, "--store"))
+			w.store = next, i++;
 		else if (!strcmp(word, "--faults"))
 			w.faults = true;
 		else if (!strcmp(word, "--loud"))
@@ -306,6 +315,10 @@ int main(int argc, char **argv)
 			fprintf(stderr, "sim: what is `%s`?\n", word);
 			return 64;
 		}
+	}
+	if (w.store && (hours || rounds || outages || entries || crowded || twins || growing)) {
+		fprintf(stderr, "sim: --store applies only to seeded runs and --kept\n");
+		return 64;
 	}
 	if (hours)
 		return days(&w, hours);

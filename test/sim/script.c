@@ -21,6 +21,8 @@
  *     switch N [TO] (asked there: the director is to change), drill N (asked there: its loss is rehearsed),
  *     cut A B, cut A all, deaf A all (nobody reaches it), mute A all (it reaches nobody), power-all, start-all,
  *     confirm N A,B (a person at N confirms that A and B are lost),
+ *     renew N (it loses its power, its disk and its identity),
+ *     db-FAULT N|all SECONDS (after `store etcd|dynamodb`; database.h lists the faults),
  *     readdress N (the host gets a new IP address),
  *     mend (the net), loss PERMILLE, delay MS (added in each direction, until mend), registry off, registry on
  *
@@ -33,6 +35,7 @@
 
 #include "core/base/must.h"
 #include "core/base/text.h"
+#include "test/sim/database.h"
 #include "test/sim/sim.h"
 
 #define ACTS_MAX  64u
@@ -57,6 +60,7 @@ struct script {
 	unsigned long long seed;
 	uint64_t until_us;
 	bool settled;
+	char store[16];
 	char *text;  /* the whole file */
 	size_t head; /* of it, before the expected lines */
 };
@@ -130,6 +134,10 @@ static void act_on(struct sim *s, struct host *h, const char *verb, const char *
 		host_power(s, h);
 	else if (!strcmp(verb, "readdress"))
 		readdress(s, h);
+	else if (!strcmp(verb, "renew"))
+		host_renew(s, h, (const uint8_t[32]){(uint8_t)h->index, (uint8_t)h->life});
+	else if (!strncmp(verb, "db-", 3))
+		sim_database_fault(s, h, verb + 3, n * 1000000);
 	else if (!strcmp(verb, "keeper-kill"))
 		keeper_kill(s, h);
 	else if (!strcmp(verb, "pause"))
@@ -192,6 +200,8 @@ static void act(struct sim *s, const char *text)
 	} else if (!strcmp(verb, "delay")) {
 		s->delay_max_us += n * UINT64_C(1000);
 		s->delay_min_us += n * UINT64_C(1000);
+	} else if (!strncmp(verb, "db-", 3) && !strcmp(whom, "all")) {
+		sim_database_fault(s, NULL, verb + 3, strtoull(second, NULL, 10) * 1000000);
 	} else if (!strcmp(verb, "registry")) {
 		s->registry_away = !strcmp(whom, "off");
 	} else {
@@ -220,6 +230,8 @@ static bool read_line(struct script *p, const char *line)
 		return true;
 	if (sscanf(line, "hosts %u schedulers %u seed %llu", &p->hosts, &p->schedulers, &p->seed) ==
 	    3)
+		return true;
+	if (sscanf(line, "store %15s", p->store) == 1)
 		return true;
 	if (sscanf(line, "founder %u", &p->founder) == 1)
 		return true;
@@ -430,6 +442,8 @@ static void prepare(const struct script *p, struct sim *s)
 	char whom[16], name[64], value[128], why[CONFIG_ERROR_MAX];
 
 	sim_found(s, p->founder);
+	if (p->store[0] && !sim_database_open(s, p->store))
+		never("unknown store");
 	for (size_t i = 0; i < p->settings; i++) {
 		must(sscanf(p->setting[i], "%15s %63s %127s", whom, name, value) == 3);
 		for (uint32_t h = 0; h < s->hosts; h++)

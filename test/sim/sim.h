@@ -188,7 +188,8 @@ struct sim {
 	struct times *times;   /* NULL: nobody looks at the calendar */
 	struct crier *crier;   /* NULL: nobody says anything to all */
 	struct truth *truth;
-	struct reign *reign; /* [REIGNS], by term */
+	struct sim_database *database; /* NULL with the embedded store */
+	struct reign *reign;           /* [REIGNS], by term */
 
 	/* chaos */
 	uint64_t chaos_until_us;
@@ -263,6 +264,8 @@ enum happening_kind {
 	HAPPEN_VERIFIED,
 	HAPPEN_RESOLVED,
 	HAPPEN_FETCHED,
+	HAPPEN_DATABASE_REQUEST,
+	HAPPEN_DATABASE_RESPONSE,
 	HAPPEN_TO_AGENT,
 	HAPPEN_TO_KEEPER,
 	HAPPEN_KEEPER_WAKE,
@@ -430,6 +433,8 @@ struct truth *truth_open(void);
 void truth_close(struct truth *t);
 /* A host may have applied something. */
 void truth_look(struct sim *s, struct host *h);
+/* The external database has stored the batch of this NOTIFY_APPLIED. */
+void truth_commit(struct sim *s, struct host *writer, const struct notification *applied);
 /* Its whole map. */
 void truth_compare(struct sim *s, struct host *h);
 /* As last committed; borrows until the next commit. */

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/base/grow.h"
 #include "core/base/id_map.h"
 #include "core/base/must.h"
 #include "net/node/internal.h"
@@ -14,10 +15,12 @@
 #include "sched/job/worker_record.h"
 #include "sched/state/batch.h"
 #include "sched/store/embedded/internal.h"
+#include "sched/store/external/internal.h"
 #include "sched/store/raft/crc.h"
 #include "test/sim/sim.h"
 
-#define CODE_LOST 137 /* as if SIGKILL had ended it */
+#define COMPARE_EVERY 16  /* positions between comparisons of the whole map */
+#define CODE_LOST     137 /* as if SIGKILL had ended it */
 
 struct place {
 	uint64_t term;
@@ -496,45 +499,74 @@ static void check_synced(struct sim *s, const struct embedded_store *store, uint
 			  voters_voting_count(v));
 }
 
-static void remember(struct sim *s, struct host *h, const struct raft_entry *e)
+static void add_position(struct sim *s, uint64_t term, struct bytes body)
 {
 	struct truth *t = s->truth;
-	const struct embedded_store *store = h->node->embedded;
-	struct encryption_context at = {store->wal.store, generation_epoch(e->term), e->index, 0};
-	struct batch_reader r;
-	struct bytes key, value, name;
-	bool drop;
 
-	if (t->count == t->room) {
-		t->room = t->room ? t->room * 2 : 1024;
-		t->at = realloc(t->at, t->room * sizeof(*t->at));
-		must(t->at);
-	}
-	if (t->count && t->at[t->count - 1].term > e->term)
+	GROW(t->at, t->room, t->count + 1, 1024);
+	if (t->count && t->at[t->count - 1].term > term)
 		sim_break(s, "1: epochs never fall", "position %llu is of term %llu after %llu",
-			  (unsigned long long)e->index, (unsigned long long)e->term,
+			  (unsigned long long)t->count + 1, (unsigned long long)term,
 			  (unsigned long long)t->at[t->count - 1].term);
-	t->at[t->count++] = (struct place){.term = e->term, .sum = crc32c(0, e->body)};
-	check_synced(s, store, e->index, e->term);
+	t->at[t->count++] = (struct place){.term = term, .sum = crc32c(0, body)};
 	if (s->strike) {
 		s->strike = false;
 		sim_later(s, 0, (struct happening){.kind = HAPPEN_CHAOS, .a = CHAOS_STRIKE});
 	}
-	if (e->kind != ENTRY_BATCH)
-		return;
-	buffer_clear(&t->plain);
-	enum err err = encryption_open(s->ring.store_key, &at, e->body, &t->plain);
-	must(err == OK);
-	check_held(s, buffer_bytes(&t->plain));
-	err = batch_reader_init(buffer_bytes(&t->plain), &r);
+}
+
+static void check_and_apply(struct sim *s, struct host *h, struct bytes batch)
+{
+	struct batch_reader r;
+	struct bytes key, value, name;
+	bool drop;
+
+	check_held(s, batch);
+	enum err err = batch_reader_init(batch, &r);
 	must(err == OK);
 	while (batch_reader_next(&r, &key, &value, &drop) == OK) {
 		check_record(s, key, value, drop);
 		if (state_key_kind(key, &name) == STATE_FIRED)
 			calendar_committed(s, h, name, value);
 	}
-	err = batch_apply(buffer_bytes(&t->plain), t->map);
+	err = batch_apply(batch, s->truth->map);
 	must(err == OK);
+}
+
+static void remember(struct sim *s, struct host *h, const struct raft_entry *e)
+{
+	struct truth *t = s->truth;
+	const struct embedded_store *store = h->node->embedded;
+	struct encryption_context at = {store->wal.store, generation_epoch(e->term), e->index, 0};
+
+	add_position(s, e->term, e->body);
+	check_synced(s, store, e->index, e->term);
+	if (e->kind != ENTRY_BATCH)
+		return;
+	buffer_clear(&t->plain);
+	enum err err = encryption_open(s->ring.store_key, &at, e->body, &t->plain);
+	must(err == OK);
+	check_and_apply(s, h, buffer_bytes(&t->plain));
+}
+
+void truth_commit(struct sim *s, struct host *writer, const struct notification *applied)
+{
+	must(applied->kind == NOTIFY_APPLIED && applied->batch.position == s->truth->count + 1);
+	add_position(s, applied->batch.epoch.term, applied->batch.batch);
+	check_and_apply(s, writer, applied->batch.batch);
+}
+
+/* A scheduler applies only what the database has stored, and workers hold no replica. */
+static void check_external(struct sim *s, struct host *h)
+{
+	uint64_t applied = store_status(h->node->store).stats.applied;
+
+	if (applied < h->looked || applied > (h->node->director ? s->truth->count : 0))
+		sim_break(s, "2: only stored batches are applied", "host %u is at position %llu",
+			  h->index, (unsigned long long)applied);
+	if (applied / COMPARE_EVERY != h->looked / COMPARE_EVERY)
+		truth_compare(s, h);
+	h->looked = applied;
 }
 
 static void check_store(struct sim *s, struct host *h)
@@ -557,6 +589,10 @@ void truth_look(struct sim *s, struct host *h)
 	const struct embedded_store *store = h->node->embedded;
 	struct truth *t = s->truth;
 
+	if (s->database) {
+		check_external(s, h);
+		return;
+	}
 	check_store(s, h);
 	if (store->applied == h->looked)
 		return;
@@ -587,7 +623,8 @@ void truth_compare(struct sim *s, struct host *h)
 	struct bytes key = {0}, value, mine;
 	size_t seen = 0;
 
-	if (!(h->config.role & ROLE_SCHEDULER) || h->node->embedded->applied != s->truth->count)
+	if (!(h->config.role & ROLE_SCHEDULER) ||
+	    store_status(h->node->store).stats.applied != s->truth->count)
 		return;
 	while (kv_next(map, key, &key, &value) == OK) {
 		seen++;
@@ -626,7 +663,9 @@ void truth_vary(const struct sim *s, struct host *h)
 	struct embedded_store *store = h->node->embedded;
 
 	array_vary(s, h);
-	if (!s->snapshot_every)
+	if (h->node->external)
+		h->node->external->config.snapshot_every = s->snapshot_every;
+	if (!s->snapshot_every || !store)
 		return;
 	store->cfg.snapshot_every = s->snapshot_every;
 	store->wal.file_max = (uint32_t)s->snapshot_every;

@@ -7,6 +7,8 @@
 #include "gossip/node_info_cache.h"
 #include "net/node/internal.h"
 #include "net/node/node.h"
+#include "test/database/model.h"
+#include "test/sim/database.h"
 #include "test/sim/sim.h"
 
 #define VERIFY_US 150u
@@ -228,7 +230,10 @@ static void carry_out(struct sim *s, struct host *h, const struct effect *e)
 					     .a = e->resolve.token});
 		break;
 	case EFFECT_FETCH:
-		registry_asked(s, h, e);
+		if (fetch_request_is_database(e->fetch.body))
+			sim_database_send(s, h, e);
+		else
+			registry_asked(s, h, e);
 		break;
 	case EFFECT_KEEPER:
 		keeper_effect(s, h, e);
@@ -341,6 +346,7 @@ void host_start(struct sim *s, struct host *h)
 		.now_us = host_now_us(s, h),
 		.wall_us = host_wall_us(s, h),
 		.root = s->root,
+		.environment = database_model_getenv,
 		.info_cache = s->cards,
 		.addr = h->addr,
 		.schema_version = h->level,
@@ -516,6 +522,9 @@ void host_happens(struct sim *s, struct host *h, struct happening *what)
 	case HAPPEN_FETCHED:
 		registry_answers(s, h, what);
 		break;
+	case HAPPEN_DATABASE_RESPONSE:
+		sim_database_deliver(s, h, what);
+		break;
 	case HAPPEN_TO_AGENT:
 	case HAPPEN_TO_KEEPER:
 	case HAPPEN_KEEPER_WAKE:
@@ -529,6 +538,7 @@ void host_happens(struct sim *s, struct host *h, struct happening *what)
 	case HAPPEN_TURN:
 		charge_turn(s, h);
 		break;
+	case HAPPEN_DATABASE_REQUEST:
 	case HAPPEN_LOAD:
 	case HAPPEN_PERSON:
 	case HAPPEN_CHAOS:
@@ -565,6 +575,8 @@ static void happens(struct sim *s, struct happening *what)
 		birth_happens(s);
 	} else if (what->kind == HAPPEN_SCRIPT) {
 		script_happens(s, what);
+	} else if (what->kind == HAPPEN_DATABASE_REQUEST) {
+		sim_database_serve(s, what);
 	} else if (what->host == 0) {
 		wire_happens(s, what);
 	} else {
@@ -689,6 +701,7 @@ void sim_close(struct sim *s)
 		free(s->queue[i].bytes);
 	for (size_t i = 0; i < FORGED_KEPT; i++)
 		free(s->old[i].bytes);
+	sim_database_close(s);
 	load_close(s);
 	person_close(s);
 	crier_close(s);
