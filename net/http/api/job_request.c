@@ -345,8 +345,8 @@ bool job_request_build(struct api_call *call, const char *key, bool is_generated
 {
 	struct builder b = {.call = call};
 
-	/* MessagePack is no longer than JSON, but a step is stored twice, and gains its defaults. */
-	buffer_init(&b.parts, 3 * call->x->body.len + 64);
+	buffer_init(&b.steps, JOB_TEXT_MAX);
+	buffer_init(&b.parts, JOB_TEXT_MAX);
 	const uint8_t *storage = buffer_reserve(&b.parts, b.parts.limit);
 
 	must(storage);

@@ -13,6 +13,7 @@
 #include "net/http/api/value.h"
 #include "sched/api/access.h"
 #include "sched/api/job_steps.h"
+#include "sched/auth/policy.h"
 #include "sched/job/parallel_steps.h"
 
 /* The director records only a step's last attempt. Any worker may have an earlier one. */
@@ -456,13 +457,25 @@ static bool choose_start(const struct reader *r, struct output_position *start)
 	return true;
 }
 
+/* RPC_AUTHORIZE checks the job's owner, but leaves the role to the one who asks. */
+static bool check_role(struct api_call *call, struct bytes body)
+{
+	struct whoami_response caller;
+
+	if (whoami_response_decode(body, &caller) != OK)
+		return api_fail_bad_response(call);
+	return policy_allows(caller.principal.role, RPC_OUTPUT) ||
+	       api_fail(call, 403, NULL, "reading output needs the role %s",
+			access_role_name(policy_required_role(RPC_OUTPUT)));
+}
+
 static void on_authorized(struct api_call *call, struct bytes body)
 {
 	struct reader *r = call->state;
 	struct output_position start = {0};
 
-	(void)body;
-	if (!choose_start(r, &start) || (r->follow && !api_stream_begin(call)))
+	if (!check_role(call, body) || !choose_start(r, &start) ||
+	    (r->follow && !api_stream_begin(call)))
 		return;
 	if (r->at.attempt > 0)
 		open_attempt(r, r->at, true);
