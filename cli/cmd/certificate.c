@@ -87,6 +87,6 @@ const struct command certificate_command = {
 		       "scheduler. The expiry is that of this scheduler's certificate; a generated "
 		       "one is renewed automatically.",
 	.options = {certificate_options, json_output_options},
-	.examples = {"witan certificate", "witan certificate --pem > ca.pem"},
+	.examples = {"witan certificate", "witan certificate --pem"},
 	.run = run_certificate,
 };
