@@ -35,10 +35,12 @@ static void on_control(uv_poll_t *poll, int error, int events)
 {
 	struct https_settings settings;
 
-	(void)poll;
 	(void)events;
-	if (error || !receive_settings(&settings))
-		_exit(EXIT_OK); /* the agent is gone; exit() would wait for queued hashes */
+	if (error || !receive_settings(&settings)) {
+		uv_poll_stop(poll);
+		server.stopping = true;
+		return;
+	}
 	tls_configure(&tls, &settings, time(NULL));
 	send_status();
 }
@@ -100,5 +102,6 @@ int main(int argc, char **argv)
 	uv_poll_start(&control, UV_READABLE, on_control);
 	uv_timer_init(loop, &renewal);
 	uv_timer_start(&renewal, on_renewal_check, RENEWAL_CHECK_MS, RENEWAL_CHECK_MS);
-	return uv_run(loop, UV_RUN_DEFAULT);
+	uv_run(loop, UV_RUN_DEFAULT);
+	_exit(EXIT_OK); /* exit() would wait for queued hashes */
 }

@@ -2,6 +2,7 @@
 #include "net/uv/https.h"
 
 #include <errno.h>
+#include <poll.h>
 #include <signal.h>
 #include <sodium.h>
 #include <spawn.h>
@@ -365,8 +366,14 @@ enum err https_supervisor_open(struct https_supervisor *s, uv_loop_t *loop,
 
 void https_supervisor_close(struct https_supervisor *s)
 {
-	if (s->child)
+	if (s->child) {
+		struct pollfd hangup = {.fd = s->child->fds[CHANNEL_CONTROL]};
+
+		/* Let it relay our last responses, such as that to a request which restarts the node. */
+		shutdown(hangup.fd, SHUT_WR);
+		(void)poll(&hangup, 1, EXIT_FLUSH_MS);
 		(void)child_kill(s->child);
+	}
 	release_port(s);
 	uv_close((uv_handle_t *)&s->timer, NULL);
 }

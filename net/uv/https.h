@@ -24,7 +24,7 @@ MUST_USE enum err https_supervisor_open(struct https_supervisor *s, uv_loop_t *l
 					const struct loop_options *options);
 /* Have the helper reload its certificate, with the current settings. */
 void https_supervisor_reload(struct https_supervisor *s);
-/* Kill the helper and release the port. `s` stays in use until the loop has run. */
+/* Stop the helper, within EXIT_FLUSH_MS, and release the port. `s` stays in use until the loop has run. */
 void https_supervisor_close(struct https_supervisor *s);
 
 #endif

@@ -13,8 +13,10 @@
 #define SWEEP_INTERVAL_MS 500u
 #define DRAIN_TIMEOUT_MS  2000u
 /* Accepted at once, so that their handshakes do not hold up the open connections. */
-#define ACCEPT_BATCH         16u
-#define KEEPALIVE_IDLE_S     60
+#define ACCEPT_BATCH     16u
+#define KEEPALIVE_IDLE_S 60
+/* The kernel would otherwise queue megabytes for each client that does not read. */
+#define UNSENT_BYTES_MAX     (256 << 10)
 #define TLS_HANDSHAKE_RECORD 22
 
 static void on_socket_event(uv_poll_t *poll, int error, int events);
@@ -300,15 +302,16 @@ static void on_sweep(uv_timer_t *timer)
 void connections_start(struct connections *all, uv_loop_t *loop)
 {
 	long affordable = (sysconf(_SC_OPEN_MAX) - (long)FD_RESERVE_MAX) / 2;
-	int yes = 1, idle_s = KEEPALIVE_IDLE_S;
+	int yes = 1, idle_s = KEEPALIVE_IDLE_S, unsent = UNSENT_BYTES_MAX;
 
 	all->limit = affordable > 0 && affordable < (long)HTTP_CONNECTIONS_MAX
 			     ? (uint32_t)affordable
 			     : HTTP_CONNECTIONS_MAX;
 	TAILQ_INIT(&all->list);
-	/* Accepted sockets inherit these. They end a quiet stream whose client has lost power. */
+	/* Accepted sockets inherit these. Keepalives end a quiet stream whose client has lost power. */
 	(void)setsockopt(all->listener, SOL_SOCKET, SO_KEEPALIVE, &yes, sizeof yes);
 	(void)setsockopt(all->listener, IPPROTO_TCP, TCP_KEEPIDLE, &idle_s, sizeof idle_s);
+	(void)setsockopt(all->listener, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &unsent, sizeof unsent);
 	int rc = uv_poll_init(loop, &all->listener_poll, all->listener);
 
 	must(rc == 0);

@@ -56,6 +56,8 @@ static void before_sleep(uv_prepare_t *prepare)
 	agent_link_flush(s->agent);
 	if (all->daemon_has_work)
 		uv_idle_start(&s->stay_awake, do_nothing);
+	else if (s->stopping)
+		uv_stop(s->loop);
 	else
 		uv_idle_stop(&s->stay_awake);
 }

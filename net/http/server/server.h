@@ -23,6 +23,7 @@ struct server {
 	uv_poll_t daemon_poll;
 	uv_prepare_t before_sleep;
 	uv_idle_t stay_awake;
+	bool stopping; /* set to stop the loop once the finished responses are sent */
 
 	/* Usage, to compare with net/http/base/limits.h. */
 	size_t upload_bytes, response_bytes;
