@@ -133,6 +133,9 @@ bool client_reconnect(struct client *c, int timeout_ms)
 {
 	int64_t deadline_ms = monotonic_ms() + timeout_ms;
 
+	/* Do not spin on a server that claims to be ready but drops every request. */
+	if (c->remote)
+		poll(NULL, 0, RECONNECT_INTERVAL_MS);
 	while (reconnect_once(c) != EXIT_OK) {
 		if (monotonic_ms() >= deadline_ms || is_interrupted(c)) {
 			c->error_code = EXIT_UNAVAILABLE;
