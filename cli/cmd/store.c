@@ -8,6 +8,7 @@
 #include "cli/cmd/common.h"
 #include "cli/cmd/recovery.h"
 #include "cli/cmd/store_backup.h"
+#include "cli/cmd/store_init.h"
 #include "cli/cmd/store_restore.h"
 #include "cli/format/listing_reader.h"
 #include "core/base/must.h"
@@ -159,6 +160,16 @@ static const struct command_option restore_options[] = {
 };
 
 static const struct command subcommands[] = {
+	{
+		.name = "init",
+		.summary = "Create the DynamoDB table",
+		.description = "Creates an on-demand table and waits until it is ready. An "
+			       "existing table is kept. It needs no running node.",
+		.options = {store_init_options},
+		.examples = {"witan store init --store dynamodb --dynamodb_region eu-central-1"},
+		.scope = SCOPE_LOCAL,
+		.run = store_init_run,
+	},
 	{
 		.name = "backup",
 		.summary = "Save the cluster state to a file",
