@@ -123,6 +123,7 @@ static void handle_status(struct node *n, const struct event *event, struct outb
 					      "health",
 					      "problem",
 					      "+generation",
+					      "+backend",
 					      NULL};
 	struct listing_builder listing;
 	struct peer director = routing_director_peer(n);
@@ -156,6 +157,10 @@ static void handle_status(struct node *n, const struct event *event, struct outb
 	add_readiness_columns(n, &listing);
 	add_health_columns(n, &listing);
 	listing_u64(&listing, routing_epoch(n).generation);
+	if (n->views[VIEW_SCHEDULERS])
+		listing_text(&listing, config_setting(SETTING_store)->choices[n->config->store]);
+	else
+		listing_nil(&listing);
 	respond_with_listing(event, &listing, outbox);
 	listing_fini(&listing);
 }
