@@ -40,6 +40,10 @@ ALL_CFLAGS  = -std=c11 $(WARN) $(CPPFLAGS) $(CFLAGS_$(MODE)) -I. -D_GNU_SOURCE -
               $(PKG_CFLAGS) -MMD -MP $(CFLAGS)
 ALL_LDFLAGS = $(LDFLAGS_$(MODE)) -Wl,--as-needed $(LDFLAGS)
 
+# Tests must not reach the cluster that a developer is logged in to.
+unexport WITAN_ADDRESS WITAN_TOKEN
+export XDG_CONFIG_HOME := $(CURDIR)/build/config
+
 FOLDERS := core gossip discovery sched net cli
 # The unit tests of the store also use the simulated cluster in test/proof.
 WORLD       := $(B)/libworld.a
@@ -66,7 +70,7 @@ deps_cli       := cli $(deps_net)
 link = -Wl,--start-group $(foreach f,$(deps_$(1)),$(call archive,$(f))) -Wl,--end-group
 
 .PHONY: all
-all: $(B)/witan $(B)/witan-fetch $(if $(wildcard net/http/main.c),$(B)/witan-http)
+all: $(B)/witan $(B)/witan-fetch $(B)/witan-http
 
 missing_tools = $(shell for t in $(firstword $(CC)) pkg-config; do command -v $$t >/dev/null || echo $$t; done)
 missing_libs  = $(shell for p in $(PKGS) libcurl expat jansson libmicrohttpd gnutls; do pkg-config --exists $$p || echo $$p; done)

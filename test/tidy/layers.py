@@ -64,8 +64,8 @@ def check_includes(rules: Rules, file: str) -> Iterator[str]:
     visible = rules.visible(folder)
     for quote, header in re.findall(r'^#\s*include\s*(["<])([^">]+)', Path(file).read_text(), re.M):
         if quote == '<':
-            if header == 'uv.h' and folder != 'net/uv':
-                yield f'{file}: only net/uv/ may include uv.h'
+            if header == 'uv.h' and folder not in ('net/uv', 'net/http/server'):
+                yield f'{file}: only the event loops, net/uv/ and net/http/server/, may include uv.h'
         elif header not in visible and dirname(header) not in visible:
             yield f'{file}: may not include {header}'
         elif header.endswith('internal.h') and dirname(header) != folder:
