@@ -11,9 +11,7 @@
 #include "net/http/api/output_writer.h"
 #include "net/http/api/render.h"
 #include "net/http/api/value.h"
-#include "sched/api/access.h"
 #include "sched/api/job_steps.h"
-#include "sched/auth/policy.h"
 #include "sched/job/parallel_steps.h"
 
 /* The director records only a step's last attempt. Any worker may have an earlier one. */
@@ -161,7 +159,8 @@ static bool store_status(struct reader *r, struct bytes body)
 {
 	buffer_clear(&r->status_body);
 	if (buffer_append(&r->status_body, body) != OK ||
-	    job_status_decode(buffer_bytes(&r->status_body), &r->status) != OK)
+	    job_status_decode(buffer_bytes(&r->status_body), &r->status) != OK ||
+	    id_is_none(r->status.job))
 		return api_fail_bad_response(r->call);
 	id_format(r->status.job, r->wait.prefix);
 	r->status_due_us = r->call->x->now_us + API_LONG_POLL_MS * UINT64_C(1000);
@@ -457,25 +456,13 @@ static bool choose_start(const struct reader *r, struct output_position *start)
 	return true;
 }
 
-/* RPC_AUTHORIZE checks the job's owner, but leaves the role to the one who asks. */
-static bool check_role(struct api_call *call, struct bytes body)
-{
-	struct whoami_response caller;
-
-	if (whoami_response_decode(body, &caller) != OK)
-		return api_fail_bad_response(call);
-	return policy_allows(caller.principal.role, RPC_OUTPUT) ||
-	       api_fail(call, 403, NULL, "reading output needs the role %s",
-			access_role_name(policy_required_role(RPC_OUTPUT)));
-}
-
 static void on_authorized(struct api_call *call, struct bytes body)
 {
 	struct reader *r = call->state;
 	struct output_position start = {0};
 
-	if (!check_role(call, body) || !choose_start(r, &start) ||
-	    (r->follow && !api_stream_begin(call)))
+	(void)body;
+	if (!choose_start(r, &start) || (r->follow && !api_stream_begin(call)))
 		return;
 	if (r->at.attempt > 0)
 		open_attempt(r, r->at, true);
@@ -486,16 +473,26 @@ static void on_authorized(struct api_call *call, struct bytes body)
 	advance(call->x);
 }
 
-/* The agent checks every read, but the first may come long after the response has begun. */
+static bool on_probe_failure(struct api_call *call, const struct rpc_response *response)
+{
+	if (response->code != EXIT_UNAVAILABLE)
+		return false;
+	on_authorized(call, response->body);
+	return true;
+}
+
+/* The first real read may come too late for a 403. So send an empty one to an id that is no node's:
+ * the agent checks the permission before it finds that it cannot deliver it. */
 static void on_first_status(struct api_call *call, struct bytes body)
 {
 	struct reader *r = call->state;
 
 	if (!store_status(r, body))
 		return;
-	const struct authorize_request request = {.method = RPC_OUTPUT, .job = r->status.job};
-
-	api_rpc(call, RPC_AUTHORIZE, authorize_request_encode(&request, api_arguments(call)),
+	r->request.attempt = (struct attempt){.job = r->status.job, .number = 1};
+	call->node = r->status.job;
+	call->failed = on_probe_failure;
+	api_rpc(call, RPC_OUTPUT, output_request_encode(&r->request, api_arguments(call)),
 		on_authorized);
 }
 
