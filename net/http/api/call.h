@@ -40,8 +40,9 @@ struct api_operation {
 
 	/* With none of `response`, `response_type` and `events`, the status is 204. */
 	const struct api_schema *response;
-	bool is_list; /* the response is {items, next_cursor} */
-	bool creates; /* the status is 201 */
+	bool is_list;  /* the response is {items, next_cursor} */
+	bool is_array; /* the response is a bare array */
+	bool creates;  /* the status is 201 */
 	const char *response_type;
 	const struct api_event *events; /* ends with an entry without a name */
 };

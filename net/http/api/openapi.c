@@ -197,6 +197,10 @@ static json_t *success_content(struct generator g, const struct api_operation *o
 		return content(operation->response_type, NULL);
 	if (!operation->response)
 		return NULL;
+	if (operation->is_array)
+		return content("application/json",
+			       json_pack("{s:s,s:o}", "type", "array", "items",
+					 schema_reference(g, operation->response)));
 	return content("application/json", operation->is_list
 						   ? list_schema(g, operation->response)
 						   : schema_reference(g, operation->response));

@@ -149,6 +149,9 @@ const struct api_route api_routes[] = {
 	{"POST", "/v1/tokens", "access", &api_token_create},
 	{"DELETE", "/v1/tokens/{name}", "access", &api_token_revoke},
 
+	{"GET", "/metrics", "monitoring", &api_metrics},
+	{"GET", "/v1/prometheus/targets", "monitoring", &api_prometheus_targets},
+
 	{"GET", "/healthz", "server", &healthz},
 	{"GET", "/readyz", "server", &readyz},
 	{"GET", "/ca.pem", "server", &ca_certificate},

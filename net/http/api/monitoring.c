@@ -1,0 +1,141 @@
+/* The Prometheus endpoints. Neither needs a director, so both work during an outage. */
+#include <stdio.h>
+
+#include "core/proto/listing_query.h"
+#include "core/proto/node_rpc.h"
+#include "net/http/api/operations.h"
+#include "net/http/api/render.h"
+#include "net/http/api/value.h"
+
+#define HOST_HEADER_MAX 260u /* a DNS name and a port */
+
+/* --- metrics --- */
+
+static const struct api_field metrics_query_fields[] = {
+	FIELD("node", STRING, "The id of any member (default: this scheduler)", .max = ID_TEXT_LEN),
+	{0},
+};
+static const struct api_schema metrics_query_schema = {NULL, metrics_query_fields, NULL};
+
+static void on_metrics(struct api_call *call, struct bytes body)
+{
+	exchange_respond(call->x, 200, "text/plain; version=0.0.4; charset=utf-8", body);
+}
+
+static void get_metrics(struct api_call *call)
+{
+	if (value_has(call->input, "node") &&
+	    id_parse(value_string(call->input, "node"), &call->node) != OK) {
+		api_fail(call, 400, "node", "`node` must be a full node id; see /v1/members");
+		return;
+	}
+	/* A failed scrape is how Prometheus learns that a node is down. */
+	call->retry_window_ms = 0;
+	api_rpc(call, RPC_METRICS, OK, on_metrics);
+}
+
+const struct api_operation api_metrics = {
+	.id = "getMetrics",
+	.summary = "Show a node's metrics in the Prometheus text format",
+	.handler = get_metrics,
+	.rpc = RPC_METRICS,
+	.query = &metrics_query_schema,
+	.response_type = "text/plain",
+};
+
+/* --- service discovery --- */
+
+static const char *const roles[] = {"scheduler", "worker", NULL};
+static const struct api_field target_query_fields[] = {
+	FIELD("role", STRING, "Only the schedulers, or only the other nodes", .choices = roles),
+	{0},
+};
+static const struct api_schema target_query_schema = {NULL, target_query_fields, NULL};
+
+static const struct api_field target_fields[] = {
+	FIELD("targets", STRING, "The Host header of this request", .list = true),
+	FIELD("labels", MAP, "instance, node_id, role, zone and the scrape parameters"),
+	{0},
+};
+static const struct api_schema target_schema = {"PrometheusTarget", target_fields, NULL};
+
+static void add_target(struct api_call *call, const json_t *member)
+{
+	const json_t *first_role = json_array_get(json_object_get(member, "role_list"), 0);
+	const char *role = json_is_string(first_role) ? json_string_value(first_role) : "";
+	const char *wanted = value_string(call->input, "role");
+	const char *id = value_string(member, "id");
+
+	if (strcmp(value_string(member, "state"), "left") == 0 ||
+	    (wanted[0] && strcmp(wanted, role) != 0))
+		return;
+	json_t *labels =
+		json_pack("{s:s,s:s,s:s,s:s,s:s,s:s}", "__scheme__", "https", "__param_node", id,
+			  "node_id", id, "role", role, "instance", value_string(member, "name"),
+			  "zone", value_string(member, "zone"));
+	json_t *host = value_from_string(exchange_header(call->x, "Host"));
+
+	json_array_append_new(call->result,
+			      json_pack("{s:[o],s:o}", "targets", host, "labels", labels));
+}
+
+static void on_members(struct api_call *call, struct bytes body);
+
+static void request_members(struct api_call *call, const char *cursor)
+{
+	struct listing_query query = {.limit = API_PAGE_MAX};
+	struct buffer request;
+
+	snprintf(query.cursor, sizeof(query.cursor), "%s", cursor);
+	buffer_init(&request, FRAME_MAX);
+	enum err err =
+		members_request_encode(&(struct members_request){.view = VIEW_ALL}, &request);
+
+	if (err == OK)
+		err = listing_query_encode(RPC_MEMBERS, buffer_bytes(&request), &query,
+					   api_arguments(call));
+	buffer_fini(&request);
+	api_rpc(call, RPC_MEMBERS, err, on_members);
+}
+
+/* Prometheus does not page, so the response holds all pages. */
+static void on_members(struct api_call *call, struct bytes body)
+{
+	json_t *members = api_listing_rows(body, NULL);
+	json_t *cursor = api_listing_cursor(body);
+
+	for (size_t i = 0; i < json_array_size(members); i++)
+		add_target(call, json_array_get(members, i));
+	if (!members)
+		api_fail_bad_response(call);
+	else if (cursor)
+		request_members(call, json_string_value(cursor));
+	else
+		exchange_respond_json(call->x, 200, json_incref(call->result));
+	json_decref(members);
+	json_decref(cursor);
+}
+
+static void list_targets(struct api_call *call)
+{
+	const char *host = exchange_header(call->x, "Host");
+
+	if (!host || !host[0] || strlen(host) > HOST_HEADER_MAX) {
+		api_fail(call, 400, "Host", "the Host header must be the address to scrape");
+		return;
+	}
+	call->result = json_array();
+	request_members(call, "");
+}
+
+const struct api_operation api_prometheus_targets = {
+	.id = "listPrometheusTargets",
+	.summary = "List the nodes for Prometheus HTTP service discovery",
+	.description =
+		"A failed node stays listed while gossip remembers it. A stopped one does not.",
+	.handler = list_targets,
+	.rpc = RPC_MEMBERS,
+	.query = &target_query_schema,
+	.response = &target_schema,
+	.is_array = true,
+};
