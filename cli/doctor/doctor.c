@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "cli/base/fail.h"
+#include "cli/doctor/https_check.h"
 #include "cli/doctor/internal.h"
 #include "cli/format/director_row.h"
 #include "cli/format/listing_reader.h"
@@ -50,6 +51,7 @@ static void run_checks(struct doctor *d)
 	buffer_init(&d->director_status, FRAME_MAX);
 	buffer_init(&d->failed_targets, FRAME_MAX);
 	doctor_check_local(d);
+	doctor_check_https(d);
 	doctor_check_database(d);
 	if (d->has_ring && !addr_is_none(d->local_addr)) {
 		doctor_check_discovery(d);

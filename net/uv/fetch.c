@@ -15,10 +15,10 @@
 #include "core/base/limits.h"
 #include "core/base/must.h"
 #include "core/proto/fetch.h"
+#include "net/os/helper_path.h"
 #include "net/transport/frame.h"
 
-#define HELPER_NAME      "witan-fetch"
-#define PROGRAM_PATH_MAX 400u
+#define HELPER_NAME "witan-fetch"
 /* Longer than any polling interval of the store, so that its connections stay open. */
 #define DATABASE_IDLE_MS 60000u
 
@@ -44,7 +44,7 @@ struct lane {
 	uint32_t pending_count;
 	char spawn_error[FETCH_ERROR_MAX]; /* not yet reported; empty if none */
 	struct buffer overload_response;   /* encoded error for requests beyond FETCHES_MAX */
-	char program[PROGRAM_PATH_MAX];
+	char program[HELPER_PATH_MAX];
 };
 
 struct fetcher {
@@ -281,16 +281,6 @@ static void lane_submit(struct lane *lane, const struct effect *effect)
 
 /* --- setup and teardown --- */
 
-static void default_helper_path(char path[PROGRAM_PATH_MAX])
-{
-	ssize_t len = readlink("/proc/self/exe", path, PROGRAM_PATH_MAX - sizeof(HELPER_NAME));
-	char *slash;
-
-	path[len > 0 ? len : 0] = '\0';
-	slash = strrchr(path, '/');
-	strcpy(slash ? slash + 1 : path, HELPER_NAME);
-}
-
 static struct lane *lane_open(uv_loop_t *loop, const char *program, uint32_t idle_ms,
 			      struct event_sink sink)
 {
@@ -301,7 +291,7 @@ static struct lane *lane_open(uv_loop_t *loop, const char *program, uint32_t idl
 	lane->sink = sink;
 	lane->idle_ms = idle_ms;
 	if (program == NULL)
-		default_helper_path(lane->program);
+		helper_path(HELPER_NAME, lane->program);
 	else
 		snprintf(lane->program, sizeof(lane->program), "%s", program);
 	failure_encode(ERR_FULL, "too many requests to witan-fetch are pending",
