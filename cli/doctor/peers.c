@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cli/client/pages.h"
 #include "cli/doctor/hints.h"
 #include "cli/doctor/internal.h"
 #include "cli/doctor/port_check.h"
@@ -206,8 +207,12 @@ static void add_members(struct doctor *d)
 
 	buffer_init(&arguments, NODE_RPC_SMALL_MAX);
 	must(members_request_encode(&request, &arguments) == OK);
-	int code = client_call(&d->client, RPC_MEMBERS, id_none, buffer_bytes(&arguments),
-			       DOCTOR_TIMEOUT_MS, &listing);
+	/* Only a few peers are checked, so one page is enough. */
+	struct pages pages = {.method = RPC_MEMBERS,
+			      .arguments = buffer_bytes(&arguments),
+			      .max_rows = JOB_LISTING_ROWS_MAX,
+			      .timeout_ms = DOCTOR_TIMEOUT_MS};
+	int code = pages_read_all(&pages, &d->client, &listing);
 	buffer_fini(&arguments);
 	if (code != EXIT_OK)
 		return;
