@@ -52,6 +52,19 @@ def moto_program():
     return python if python.exists() else shutil.which("python3")
 
 
+def selected_programs():
+    """The programs of the stores in STORES. By default, DynamoDB is left out if moto cannot be installed."""
+    has_moto = shutil.which("moto_server") or shutil.which("micromamba")
+    if not has_moto:
+        print("skipping DynamoDB: neither moto_server nor micromamba is installed")
+    stores = os.environ.get("STORES", "etcd dynamodb" if has_moto else "etcd").split()
+    return {store: {"etcd": etcd_program, "dynamodb": moto_program}[store]() for store in stores}
+
+
+def create(lab, store, program):
+    return Etcd(lab, program, members=3) if store == "etcd" else DynamoDB(lab, program)
+
+
 def post(url, body, headers=None, context=None):
     request = urllib.request.Request(url, json.dumps(body).encode(), headers or {})
     with urllib.request.urlopen(request, timeout=30, context=context) as response:
@@ -215,3 +228,40 @@ class DynamoDB:
             if "LastEvaluatedKey" not in page:
                 return records
             start = {"ExclusiveStartKey": page["LastEvaluatedKey"]}
+
+
+def diagnose(node, *flags, **options):
+    """Doctor's findings about the database."""
+    output = node.witan("doctor", "-o", "jsonl", *flags, code=None, **options).stdout
+    rows = [json.loads(line) for line in output.splitlines()]
+    return [row for row in rows if row["check"].startswith(("database", "etcd", "store"))]
+
+
+def expect_healthy(node):
+    rows = diagnose(node)
+    assert rows and all(row["ok"] is not False for row in rows), rows
+
+
+def expect_finding(node, check, text, *flags, ok=False, **options):
+    rows = diagnose(node, *flags, **options)
+    assert any(row["check"] == check and row["ok"] is ok and text in row["result"] for row in rows), (check, text, rows)
+
+
+def expect_outage(node, cause):
+    def is_refused():
+        result = node.witan("submit", "--no-wait", "--", "true", code=None)
+        if result.returncode != 75 or cause not in result.stderr:
+            raise cluster.CommandError(result)
+        return True
+    wait_for(f"a submit to fail with '{cause}'", is_refused)
+
+
+def run_job(node):
+    wait_for("a job to run", lambda: node.witan("run", "--", "true"))
+
+
+def expect_hidden(node, secret):
+    """The secret is in no log, listing or environment of a job or its parent."""
+    texts = [node.witan("run", "--", "sh", "-c", "env; cat /proc/$PPID/environ || true").stdout,
+             node.witan("config", "show").stdout, json.dumps(diagnose(node)), node.log()]
+    assert not any(secret in text for text in texts), texts
