@@ -90,9 +90,9 @@ static bool binds_to_any(const struct loop_options *options)
 static bool attempt_bind(struct https_supervisor *s)
 {
 	uint16_t port = (uint16_t)s->options->config->public_port;
+	const struct addr wildcard = {.family = ADDR_V6};
 	bool any = binds_to_any(s->options);
-	int fd = listen_on(
-		addr_with_port(any ? (struct addr){.family = ADDR_V6} : s->options->addr, port));
+	int fd = listen_on(addr_with_port(any ? wildcard : s->options->addr, port));
 
 	if (any && fd == -EAFNOSUPPORT)
 		fd = listen_on(addr_v4(0, 0, 0, 0, port));

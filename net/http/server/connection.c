@@ -169,9 +169,9 @@ void connections_notify(void *context, struct MHD_Connection *mhd, void **socket
 	int fd = MHD_get_connection_info(mhd, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
 	struct connection *c = TAILQ_LAST(&all->list, connection_list);
 
-	while (c && (c->state != CONNECTION_STARTING || c->mhd_fd != fd))
+	/* Version 1.0 calls this only in the MHD_run() after start_tls(). */
+	while (c->state != CONNECTION_STARTING || c->mhd_fd != fd)
 		c = TAILQ_PREV(c, connection_list, entry);
-	must(c);
 	*socket_context = c;
 	c->mhd = mhd;
 	c->pair = tls_acquire(all->tls);
