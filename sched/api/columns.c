@@ -77,9 +77,10 @@ const char *const calendar_columns[] = {COLUMN_NAME,
 /* --- data columns --- */
 
 #define JOB_DATA_COLUMNS                                                                           \
-	COLUMN_JOB_NAME, "ARGV", "STATUS", "WORKER ID", "STEP NUMBER", "STEP COUNT", "ARRAY ID",   \
-		"ARRAY INDEX", "ARRAY FIRST", "ARRAY LAST", "ARRAY STEP", "ARRAY MAX PARALLEL",    \
-		"ARRAY TOTAL", "ARRAY WAITING", "ARRAY RUNNING", "ARRAY SUCCEEDED", "ARRAY FAILED"
+	COLUMN_JOB_NAME, "ARGV", "STATUS", "WORKER ID", "STEP NUMBER", "STEP COUNT", "SUCCEEDED",  \
+		"ARRAY ID", "ARRAY INDEX", "ARRAY FIRST", "ARRAY LAST", "ARRAY STEP",              \
+		"ARRAY MAX PARALLEL", "ARRAY TOTAL", "ARRAY WAITING", "ARRAY RUNNING",             \
+		"ARRAY SUCCEEDED", "ARRAY FAILED"
 
 const char *const job_list_data_columns[] = {JOB_DATA_COLUMNS, "BEGAN", "ENDED", NULL};
 

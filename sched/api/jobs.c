@@ -162,7 +162,7 @@ enum err job_status_encode(const struct job_status *status, struct buffer *out)
 
 	pack_init(&p, out);
 	pack_array(&p, STATUS_FIELDS + STATUS_STEPS + STATUS_WORKER_NAME + STATUS_PARALLEL +
-			       STATUS_ARRAY);
+			       STATUS_ARRAY + (status->archived_unsuccessful ? 1u : 0u));
 	pack_id(&p, status->job);
 	pack_u64(&p, status->state);
 	pack_id(&p, status->worker);
@@ -184,6 +184,8 @@ enum err job_status_encode(const struct job_status *status, struct buffer *out)
 	pack_str(&p, status->worker_name);
 	field_encode_array(&p, status->parallel_steps);
 	pack_bool(&p, status->is_array);
+	if (status->archived_unsuccessful)
+		pack_bool(&p, true);
 	return pack_err(&p);
 }
 
@@ -232,11 +234,15 @@ enum err job_status_decode(struct bytes body, struct job_status *out)
 		known += STATUS_PARALLEL;
 		status.parallel_steps = parallel_steps_decode(&u, &restart_pending);
 	}
-	status.is_array = false;
+	status.is_array = status.archived_unsuccessful = false;
 	if (n >=
 	    STATUS_FIELDS + STATUS_STEPS + STATUS_WORKER_NAME + STATUS_PARALLEL + STATUS_ARRAY) {
 		known += STATUS_ARRAY;
 		status.is_array = unpack_bool(&u);
+		if (n > known) {
+			known++;
+			status.archived_unsuccessful = unpack_bool(&u);
+		}
 	}
 	if (unpack_end(&u, n - known) != OK)
 		return unpack_err(&u);

@@ -85,6 +85,8 @@ struct job_status {
 	/* See sched/job/parallel_steps.h. */
 	struct bytes parallel_steps;
 	bool is_array; /* the output belongs to its elements */
+	/* It is `done`, but had not succeeded. Encoded only if true. */
+	bool archived_unsuccessful;
 };
 
 MUST_USE enum err job_wait_request_encode(const struct job_wait_request *request,

@@ -152,6 +152,10 @@ static void add_job_data(const struct director *d, struct listing_builder *listi
 	rpc_cell_id(listing, job->worker);
 	listing_u64(listing, job->step + 1);
 	listing_u64(listing, job_spec_step_count(&job->spec));
+	if (job_state_is_ended(job->state))
+		listing_bool(listing, job_succeeded(job));
+	else
+		listing_nil(listing);
 	add_array_data(d, listing, entry, job);
 }
 
