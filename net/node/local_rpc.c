@@ -22,6 +22,7 @@
 #include "sched/director/director.h"
 #include "sched/proto/exec_options.h"
 #include "sched/state/schema_version.h"
+#include "sched/store/external/external.h"
 #include "sched/store/status_listing.h"
 #include "sched/store/store.h"
 #include "sched/worker/worker.h"
@@ -245,6 +246,11 @@ static void handle_store_status(struct node *n, const struct event *event, struc
 	struct listing_builder listing;
 
 	store_describe(n->store, n->now_us, &store);
+	if (n->external && external_problem(n->external)) {
+		router_respond_error(event, EXIT_NO_DIRECTOR, external_problem(n->external),
+				     outbox);
+		return;
+	}
 	if (!n->director || id_is_none(store.id)) {
 		router_respond_error(event, EXIT_NO_DIRECTOR,
 				     n->director ? "this scheduler has no store yet"
