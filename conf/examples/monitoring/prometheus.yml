@@ -10,6 +10,7 @@ scrape_configs:
   - job_name: witan
     scheme: https
     authorization: &token
+      type: Bearer  # Prometheus 2.42 has no default for it in service discovery
       credentials_file: witan-token
     tls_config: &tls
       ca_file: witan-ca.pem
