@@ -22,11 +22,19 @@ static struct raft_message make_hello(const struct embedded_store *s, enum raft_
 	return msg;
 }
 
+bool hello_may_offer(const struct embedded_store *s, const struct known_node *known)
+{
+	return known_node_is_scheduler(known) ||
+	       voters_find_node(&s->raft.voters, known->node) != VOTERS_NONE ||
+	       known->schema_version >= schema_version_read(s->kv);
+}
+
 void hello_send(struct embedded_store *s, struct known_node *known, struct outbox *outbox)
 {
 	struct raft_message msg = make_hello(s, RAFT_HELLO);
 	struct peer to = raft_peer(&s->raft, known->node);
 
+	msg.hello.is_leader = msg.hello.is_leader && hello_may_offer(s, known);
 	known->hello_sent_us = s->now_us;
 	embedded_send(s, &to, &msg, outbox);
 }

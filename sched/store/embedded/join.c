@@ -103,10 +103,14 @@ static void handle_hello_response(struct embedded_store *s, const struct peer *f
 
 	if (known == NULL || clone_detect_rollback(s, from, msg, outbox))
 		return;
+	const bool offer_withheld = !hello_may_offer(s, known);
+
 	known->hello_response_us = s->now_us;
 	known->empty = msg->hello.replica == REPLICA_EMPTY;
 	known->nonce = msg->nonce;
 	known->schema_version = msg->hello.supported_schema;
+	if (offer_withheld && raft_is_established_leader(&s->raft) && hello_may_offer(s, known))
+		hello_send(s, known, outbox);
 	if (embedded_is_empty(s) || known->empty)
 		return;
 	if (id_equal(msg->store, s->wal.store)) {
