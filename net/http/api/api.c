@@ -65,7 +65,8 @@ static bool read_input(struct api_call *call)
 	bool valid = api_validate_query(operation->query, call->x, call->input, &violation) &&
 		     api_validate(operation->body, body, &violation);
 
-	json_object_update(call->input, body);
+	if (valid)
+		json_object_update(call->input, body);
 	json_decref(body);
 	if (!valid)
 		return api_fail(call, 400, violation.field, "`%s` %s", violation.field,

@@ -44,6 +44,14 @@ void *api_state_new(struct api_call *call, size_t size, void (*fini)(void *state
 	return call->state;
 }
 
+void api_release_input(struct api_call *call)
+{
+	const struct api_field *field;
+
+	for (uint32_t i = 0; (field = api_schema_field(call->operation->body, i)); i++)
+		json_object_del(call->input, field->name);
+}
+
 /* --- errors --- */
 
 static const struct api_field error_detail_fields[] = {
@@ -201,6 +209,7 @@ void api_rpc(struct api_call *call, enum rpc_method method, enum err encoded, ap
 
 void api_forward(struct api_call *call, enum err encoded)
 {
+	api_release_input(call);
 	api_rpc(call, call->operation->rpc, encoded, api_respond_result);
 }
 

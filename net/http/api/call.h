@@ -75,12 +75,15 @@ struct api_call *api_call_open(struct exchange *x, const struct api_operation *o
 /* Allocate `call->state`, zeroed. `fini` may be NULL. */
 void *api_state_new(struct api_call *call, size_t size, void (*fini)(void *state));
 
+/* Drop the parsed body once it is encoded: it can be many times larger than its text. */
+void api_release_input(struct api_call *call);
+
 /* Empty the buffer for the next RPC's arguments, and return it. */
 struct buffer *api_arguments(struct api_call *call);
 /* Send the arguments to `call->node`, retrying within the window while there is no director. Any
  * other failure ends the call, as does an `encoded` other than OK. One RPC at a time. */
 void api_rpc(struct api_call *call, enum rpc_method method, enum err encoded, api_result_fn *done);
-/* Send the operation's RPC, and respond with its listing or with no content. */
+/* Send the operation's RPC, and respond with its listing or with no content. Releases the input. */
 void api_forward(struct api_call *call, enum err encoded);
 bool api_is_transient(const struct rpc_response *response);
 

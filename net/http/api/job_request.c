@@ -290,7 +290,7 @@ static bool read_dependencies(struct builder *b, const json_t *input, struct job
 	const json_t *any = json_object_get(input, "after"),
 		     *ok = json_object_get(input, "after_ok");
 	const size_t any_count = json_array_size(any), count = any_count + json_array_size(ok);
-	struct job_dependency list[DEPENDENCIES_MAX];
+	struct job_dependency list[DEPENDENCIES_MAX] = {0};
 
 	if (count > DEPENDENCIES_MAX)
 		return api_fail(b->call, 400, "after", "a job can depend on at most %u others",
@@ -353,6 +353,7 @@ bool job_request_build(struct api_call *call, const char *key, bool is_generated
 	bool valid = read_job(&b, call->input) && encode_job(&b, key, is_generated);
 
 	job_file_fini(&b.file);
+	api_release_input(call);
 	buffer_fini(&b.parts);
 	buffer_fini(&b.steps);
 	return valid;

@@ -15,7 +15,7 @@
 
 extern const struct api_schema job_request_schema;
 
-/* Encode `call->input` as the call's arguments. A job file's own key replaces a `key` that
+/* Encode `call->input` as the call's arguments, and release it. A job file's own key replaces a `key` that
  * `is_generated`. Responds with an error if the job is invalid. */
 bool job_request_build(struct api_call *call, const char *key, bool is_generated);
 

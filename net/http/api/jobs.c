@@ -32,17 +32,6 @@ bool jobs_read_reference(struct api_call *call, char out[JOB_REF_LEN + 1])
 
 /* --- list and show --- */
 
-/* Any job can be archived, so `done` alone does not tell. */
-static json_t *succeeded(json_t *row)
-{
-	const enum job_state state = parse_state(value_string(row, "status"));
-
-	if (!job_state_is_ended(state))
-		return NULL;
-	return json_boolean(state == JOB_EXECUTED ||
-			    (state == JOB_DONE && value_u64(row, "code", 1) == 0));
-}
-
 static const struct api_field array_fields[] = {
 	FIELD("first", INTEGER, "The first index", .required = true, .column = "array_first"),
 	FIELD("last", INTEGER, "The last index", .required = true, .column = "array_last"),
@@ -61,7 +50,7 @@ static const struct api_field outcome_fields[] = {
 	FIELD("id", STRING, "The job's id", .required = true),
 	FIELD("state", STRING, "Its state", .required = true, .choices = states,
 	      .column = "status"),
-	FIELD("succeeded", BOOL, "Null until it has ended", .compute = succeeded),
+	FIELD("succeeded", BOOL, "Null until it has ended"),
 	FIELD("exit_code", INTEGER, "Null until its command has ended", .column = "code"),
 	FIELD("reason", STRING, "Why it waits, or how it ended"),
 	FIELD("worker", STRING, "The name of its worker"),
@@ -269,12 +258,14 @@ const struct api_schema job_status_schema = {"JobStatus", status_fields, &outcom
 json_t *jobs_status_source(const struct job_status *status)
 {
 	const bool ended = job_state_is_ended(status->state);
-	const bool interrupted = status->state == JOB_CANCELLED || status->state == JOB_ABORTED;
-	const bool has_code = ended && !(interrupted && status->exit_code == 0);
+	const bool succeeded = status->state == JOB_EXECUTED ||
+			       (status->state == JOB_DONE && !status->archived_unsuccessful);
+	const bool has_code = ended && (succeeded || status->exit_code != 0);
 
 	return json_pack(
-		"{s:s,s:s,s:b,s:i,s:i,s:o,s:o,s:b,s:o,s:o,s:o}", "id", id_text(status->job).s,
-		"status", job_state_name(status->state), "ended", ended, "code",
+		"{s:o*,s:s,s:s,s:b,s:i,s:i,s:o,s:o,s:b,s:o,s:o,s:o}", "succeeded",
+		ended ? json_boolean(succeeded) : NULL, "id", id_text(status->job).s, "status",
+		job_state_name(status->state), "ended", ended, "code",
 		has_code ? status->exit_code : -1, "signal", status->signal ? status->signal : -1,
 		"reason", value_from_string(status->reason), "worker",
 		value_from_string(status->worker_name), "unknown", status->unknown, "attempt",

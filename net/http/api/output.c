@@ -300,6 +300,9 @@ static bool is_worth_retrying(struct reader *r, const struct rpc_response *respo
 
 	if (r->follow && attempt_is_live(r))
 		return true;
+	if (has_recorded_tails(r) && r->status.out_size <= r->status.out_tail.len &&
+	    r->status.err_size <= r->status.err_tail.len)
+		return false; /* the record has everything */
 	if (r->failing_since_us == 0)
 		r->failing_since_us = now_us;
 	return api_is_transient(response) &&

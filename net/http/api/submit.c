@@ -14,7 +14,6 @@
 struct submission {
 	char key[JOB_KEY_MAX + 1];
 	bool is_generated;
-	api_fn *send;
 };
 
 static const struct api_field created_fields[] = {
@@ -41,13 +40,18 @@ static void on_submitted(struct api_call *call, struct bytes body)
  * no job exists, and a key without a timestamp can take its place. */
 static bool on_submit_failure(struct api_call *call, const struct rpc_response *response)
 {
-	struct submission *submission = call->state;
+	const struct submission *submission = call->state;
 
 	if (response->code != EXIT_CONFIG || !submission->is_generated || call->retry_delay_ms > 0)
 		return false;
-	submission->key[0] = 'k';
+	char *key = memmem(call->arguments.data, call->arguments.len, submission->key,
+			   strlen(submission->key));
+
+	if (!key) /* the job file has its own */
+		return false;
+	key[0] = 'k';
 	call->failed = NULL;
-	submission->send(call);
+	api_rpc(call, call->method, OK, on_submitted);
 	return true;
 }
 
@@ -66,7 +70,6 @@ static void start_submission(struct api_call *call, api_fn *send)
 	else
 		idempotency_key_generate(call->x->wall_us, call->x->random, submission->key);
 	submission->is_generated = !key;
-	submission->send = send;
 	call->failed = on_submit_failure;
 	send(call);
 }
