@@ -24,7 +24,9 @@
 /* All buffered request bodies, and all buffered responses. They are separate because sending a body
  * needs no token. */
 #define HTTP_UPLOAD_BUDGET   (16u << 20)
-#define HTTP_RESPONSE_BUDGET (24u << 20)
+#define HTTP_RESPONSE_BUDGET (32u << 20)
+/* Streams stop at this part of it, so that stalled ones cannot block listings. */
+#define HTTP_STREAM_BUDGET (24u << 20)
 /* Bodies up to this size pass even when a budget is used up, so that a few large transfers cannot
  * block submits, logins and errors. */
 #define HTTP_SMALL_BODY 4096u

@@ -197,7 +197,9 @@ static void set_response(struct request *r, unsigned status, const char *type,
 
 static bool may_buffer(const struct request *r, size_t len)
 {
-	return len <= HTTP_SMALL_BODY || r->server->response_bytes <= HTTP_RESPONSE_BUDGET;
+	return len <= HTTP_SMALL_BODY ||
+	       r->server->response_bytes <=
+		       (r->is_stream ? HTTP_STREAM_BUDGET : HTTP_RESPONSE_BUDGET);
 }
 
 static void respond(struct exchange *x, unsigned status, const char *type, struct bytes body)
@@ -344,7 +346,7 @@ struct request *request_open(struct server *server, struct connection *connectio
 	randombytes_buf(r->exchange.random, sizeof r->exchange.random);
 	buffer_init(&r->body, HTTP_BODY_MAX);
 	buffer_init(&r->extra_headers, HTTP_HEADERS_MAX);
-	buffer_init(&r->output, HTTP_RESPONSE_BUDGET);
+	buffer_init(&r->output, HTTP_STREAM_BUDGET);
 	uv_timer_init(server->loop, &r->timer);
 	uv_timer_init(server->loop, &r->heartbeat);
 	r->references = 2;
