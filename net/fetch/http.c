@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <unistd.h>
 
 #include "core/base/addr.h"
 #include "core/base/must.h"
@@ -435,6 +436,12 @@ static void fail_closed(struct fetch_task *task, const char *server)
 				"connection closed before the response was complete: %s", server);
 }
 
+static void fail_if_unreadable(struct fetch_task *task, const char *file)
+{
+	if (file[0] != '\0' && access(file, R_OK) != 0)
+		fetch_task_fail(task, ERR_IO, "cannot read %s: %s", file, strerror(errno));
+}
+
 /* In TLS 1.3 the client finishes the handshake first, so a rejected client certificate appears as
  * an error on a new connection before any response. */
 static bool is_rejected_after_handshake(const struct fetch_task *task, CURLcode code)
@@ -488,6 +495,8 @@ static void fail_transfer(struct fetch_task *task, CURLcode code)
 		return;
 	case CURLE_SSL_CERTPROBLEM:
 	case CURLE_SSL_CONNECT_ERROR:
+		fail_if_unreadable(task, task->request.cert_file);
+		fail_if_unreadable(task, task->request.key_file);
 		fetch_task_fail(task, ERR_REFUSED, "TLS handshake failed: %s: %s", server,
 				http->curl_error);
 		return;
