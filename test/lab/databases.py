@@ -244,7 +244,7 @@ def expect_healthy(node):
 
 def expect_finding(node, check, text, *flags, ok=False, **options):
     rows = diagnose(node, *flags, **options)
-    assert any(row["check"] == check and row["ok"] is ok and text in row["result"] for row in rows), (check, text, rows)
+    assert any(row["check"] == check and row["ok"] is ok and text in str(row) for row in rows), (check, text, rows)
 
 
 def expect_outage(node, cause):

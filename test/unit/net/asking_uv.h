@@ -50,6 +50,8 @@ static inline struct fetch_request asking_for(const char *url)
 				      .headers = "",
 				      .file = "",
 				      .ca_file = "",
+				      .cert_file = "",
+				      .key_file = "",
 				      .sigv4 = "",
 				      .access_key = "",
 				      .secret_key = "",

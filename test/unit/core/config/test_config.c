@@ -66,7 +66,8 @@ static void a_word_that_is_nearly_right_is_answered_with_the_right_one(void **st
 {
 	(void)state;
 	refused("store", "embeded",
-		"store: unknown value \"embeded\": did you mean \"embedded\"? (embedded)");
+		"store: unknown value \"embeded\": did you mean \"embedded\"? (embedded, etcd, "
+		"dynamodb)");
 	refused("discovery", "multicst",
 		"discovery: unknown value \"multicst\": did you mean \"multicast\"? (multicast, "
 		"static, none, aws, gcp, azure, kubernetes, exec, dns, file, store)");

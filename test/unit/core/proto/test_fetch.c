@@ -37,6 +37,8 @@ static struct fetch_request question(void)
 		.file = "/run/token",
 		.file_use = FETCH_FILE_IN_HEADER,
 		.ca_file = "",
+		.cert_file = "",
+		.key_file = "",
 		.sigv4 = "aws:amz:eu-west-1:ec2",
 		.access_key = "AKIA",
 		.secret_key = "geheim",
@@ -162,6 +164,29 @@ static void values_come_in_their_order(void **state)
 	assert_false(fetch_response_next(&out, &v));
 }
 
+/* Each added field is one byte when it is unset. */
+static void remove_last_fields(uint8_t count)
+{
+	packed.data[packed.data[0] == 0xdc ? 2 : 0] -= count; /* array 16, or fixarray */
+	packed.len -= count;
+}
+
+static void messages_of_the_previous_release_are_accepted(void **state)
+{
+	struct fetch_request request = question();
+	struct fetch_response response;
+
+	(void)state;
+	assert_int_equal(fetch_request_encode(&request, &packed), OK);
+	remove_last_fields(3);
+	assert_int_equal(got(&request), OK);
+	assert_string_equal(request.cert_file, "");
+	assert_false(fetch_request_is_database(buffer_bytes(&packed)));
+	put_answer(0, 2);
+	remove_last_fields(1);
+	assert_int_equal(fetch_response_decode(buffer_bytes(&packed), &response), OK);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -173,6 +198,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(
 			an_answer_whose_values_are_not_as_counted_is_refused, fresh, done),
 		cmocka_unit_test_setup_teardown(values_come_in_their_order, fresh, done),
+		cmocka_unit_test_setup_teardown(messages_of_the_previous_release_are_accepted,
+						fresh, done),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

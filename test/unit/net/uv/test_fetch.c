@@ -194,6 +194,33 @@ static void a_program_that_hangs_is_replaced(void **state)
 	assert_string_equal(asking(&a, &slow), "@Retry-After=7 a=1");
 }
 
+static void database_requests_do_not_wait_for_others(void **state)
+{
+	struct fetch_request request = page("/slow");
+
+	(void)state;
+	for (uint64_t i = 0; i < FETCHES_MAX; i++)
+		asking_put(&a, &request, i);
+	request = fetch_request_make("RUN", "/bin/echo done", 8000);
+	request.database = true;
+	fetch_request_add_path(&request, "line");
+	assert_string_equal(asking(&a, &request), "line=done");
+}
+
+static void responses_may_exceed_a_network_frame(void **state)
+{
+	struct fetch_request request = fetch_request_make("RUN", "/usr/bin/seq 400000", 8000);
+
+	(void)state;
+	fetch_request_add_path(&request, "line");
+	asking_put(&a, &request, 1);
+	const struct bytes body = world_until(a.world, EVENT_FETCHED, 0)->fetched.body;
+
+	assert_true(body.len > 2 * FRAME_MAX);
+	assert_int_equal(fetch_response_decode(body, &a.answer), OK);
+	assert_int_equal(a.answer.value_count, 400000);
+}
+
 /* ---- answers that are none ---- */
 
 static void a_server_that_is_not_there_is_named(void **state)
@@ -487,6 +514,8 @@ int main(void)
 		test(each_line_of_a_file_is_a_value),
 		test(no_proxy_accepts_ipv6_ranges),
 		test(unreachable_proxy_is_named_for_an_ipv6_server),
+		test(database_requests_do_not_wait_for_others),
+		test(responses_may_exceed_a_network_frame),
 	};
 
 	setenv("LC_ALL", "C", 1);
