@@ -12,7 +12,7 @@
 
 struct cluster_store cluster_store_from_status(struct bytes status)
 {
-	struct cluster_store store;
+	struct cluster_store store = {""};
 
 	(void)row_text(status, 0, "backend", store.name, sizeof(store.name));
 	return store;

@@ -262,6 +262,7 @@ def run_job(node):
 
 def expect_hidden(node, secret):
     """The secret is in no log, listing or environment of a job or its parent."""
-    texts = [node.witan("run", "--", "sh", "-c", "env; cat /proc/$PPID/environ || true").stdout,
+    parent = int(node.witan("run", "--", "sh", "-c", "echo $PPID").stdout)
+    texts = [node.witan("run", "--", "env").stdout, Path(f"/proc/{parent}/environ").read_text(),
              node.witan("config", "show").stdout, json.dumps(diagnose(node)), node.log()]
     assert not any(secret in text for text in texts), texts

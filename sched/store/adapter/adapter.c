@@ -209,9 +209,9 @@ static struct adapter_call *add_call(struct adapter *adapter, uint32_t timeout_m
 {
 	uint32_t i = 0;
 
-	while (i < DATABASE_REQUESTS_MAX && adapter->calls[i].state != ADAPTER_CALL_FREE)
+	while (i < DATABASE_REQUESTS_MAX - 1 && adapter->calls[i].state != ADAPTER_CALL_FREE)
 		i++;
-	must(i < DATABASE_REQUESTS_MAX);
+	must(adapter->calls[i].state == ADAPTER_CALL_FREE);
 	adapter->calls[i] =
 		(struct adapter_call){.state = ADAPTER_CALL_QUEUED,
 				      .deadline_us = adapter->now_us + timeout_ms * 1000ull};
