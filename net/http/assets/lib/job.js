@@ -48,7 +48,8 @@ export function displayState(job) {
 
 /** @param {Execution} execution a job or a step */
 export function runTime({ state, started_at: started, ended_at: ended }) {
-  if (!started) return null;
-  if (RUNNING.includes(state)) return duration(now() - Date.parse(started));
-  return ended && duration(Date.parse(ended) - Date.parse(started));
+  const end = RUNNING.includes(state) ? now() : ended && Date.parse(ended);
+  if (!started || !end) return null;
+  const ms = end - Date.parse(started);
+  return ms < 1000 ? '<1s' : duration(ms);
 }
