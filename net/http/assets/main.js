@@ -10,6 +10,7 @@ import { currentRoute, href } from './lib/router.js';
 import { session, startSession, takeLinkToken } from './lib/session.js';
 import { restoreTheme } from './lib/theme.js';
 import { auditPage } from './pages/audit.js';
+import { calendarEntryPage } from './pages/calendar-entry.js';
 import { calendarPage } from './pages/calendar.js';
 import { directorPage } from './pages/director.js';
 import { jobPage } from './pages/job.js';
@@ -34,6 +35,7 @@ const PAGES = {
   '/services': servicesPage,
   '/services/ID': servicePage,
   '/calendar': calendarPage,
+  '/calendar/ID': calendarEntryPage,
   '/workers': workersPage,
   '/workers/ID': workerPage,
   '/members': membersPage,

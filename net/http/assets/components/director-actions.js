@@ -3,6 +3,7 @@ import { send } from '../lib/api.js';
 import { duration } from '../lib/format.js';
 import { button } from './button.js';
 import { confirmAction } from './dialog.js';
+import { byName } from './filters.js';
 import { checkbox, field, input, select } from './form.js';
 import { notice } from './status.js';
 import { toast } from './toast.js';
@@ -11,7 +12,7 @@ import { toast } from './toast.js';
 /** @param {Replica[]} standbys */
 function switchOver(standbys) {
   /** @type {[string, string][]} */
-  const choices = standbys.map(({ id, name }) => [id, name]);
+  const choices = standbys.toSorted(byName).map(({ id, name }) => [id, name]);
   confirmAction({
     title: 'Switch to another director?',
     text: 'Scheduling pauses briefly while a standby takes over. Running jobs continue.',
@@ -53,7 +54,7 @@ function chooseLost(voters) {
   confirmAction({
     title: 'Which voters are permanently lost?',
     text: 'Restart them instead if you can. The next step shows whether data may be missing.',
-    fields: voters.map(({ id, name }) => checkbox(name, { name: id, value: name })),
+    fields: voters.toSorted(byName).map(({ id, name }) => checkbox(name, { name: id, value: name })),
     label: 'Review',
     submit: (values) => reviewLoss(Object.values(values)),
   });

@@ -42,7 +42,12 @@ export function periodStart() {
   return hours > 0 ? new Date((Math.floor(now() / 60_000) - hours * 60) * 60_000).toJSON() : null;
 }
 
+/** The filter `user`. The API takes a local user, shown as `uid 1000`, by number. */
+export const chosenUser = () => currentRoute().query.user?.trim().replace(/^uid +/, '');
+
 const collator = new Intl.Collator('en', { numeric: true });
+/** @type {(a: {name: string}, b: {name: string}) => number} */
+export const byName = (a, b) => collator.compare(a.name, b.name);
 
 /**
  * The items that contain every word of the filter `q`, sorted by name.
@@ -55,5 +60,5 @@ export function search(items, textsOf) {
   return items.filter((item) => {
     const text = textsOf(item).join(' ').toLowerCase();
     return words.every((word) => text.includes(word));
-  }).sort((a, b) => collator.compare(a.name, b.name));
+  }).sort(byName);
 }

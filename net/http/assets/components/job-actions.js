@@ -11,23 +11,24 @@ import { toast } from './toast.js';
 
 const ACTIVE = [...WAITING, 'executing', 'stopping', 'stopped'];
 
-/** @type {{name: string, applies: (job: JobDetail) => boolean, warning?: string}[]} */
+/** @type {{name: string, applies: (job: JobDetail) => boolean, warning?: string, result?: string}[]} */
 const ACTIONS = [
   { name: 'retry', applies: (job) => FAILED.includes(job.state) },
   { name: 'resume', applies: (job) => ['stopping', 'stopped'].includes(job.state) },
   {
     name: 'stop',
     applies: (job) =>
-      WAITING.includes(job.state) || (job.state === 'executing' && job.step_count > 1),
+      WAITING.includes(job.state) || (job.state === 'executing' && (job.step_count > 1 || job.array !== null)),
+    result: 'The job pauses before its next step or element',
   },
   {
     name: 'archive',
-    applies: (job) => ENDED.includes(job.state) && job.state !== 'done',
+    applies: (job) => ENDED.includes(job.state) && job.state !== 'done' && !job.array_id,
     warning: 'An archived job cannot be retried.',
   },
   {
     name: 'abort',
-    applies: (job) => ['executing', 'stopping', 'failing'].includes(job.state),
+    applies: (job) => !job.array && ['executing', 'stopping', 'failing'].includes(job.state),
     warning: 'This terminates the current step and all its processes. The job can be retried.',
   },
   {
@@ -40,7 +41,7 @@ const ACTIONS = [
 /** @type {(job: JobDetail, action: string, body?: object) => Promise<void>} */
 async function perform(job, action, body) {
   await send('POST', ['jobs', job.id, action], body);
-  toast('ok', `${action} requested`);
+  toast('ok', ACTIONS.find(({ name }) => name === action)?.result ?? `${action} requested`);
 }
 
 /** @type {(job: JobDetail, action: string) => string | false} */

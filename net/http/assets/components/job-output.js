@@ -13,28 +13,36 @@ import { card, emptyState } from './layout.js';
 import { badge } from './status.js';
 /** @import { JobDetail, Step } from '../lib/cluster.js' */
 /** @import { View } from '../lib/dom.js' */
-/** @typedef {{following: boolean, top: number}} Scroll */
+/** @typedef {{following: boolean, top: number, chunks: OutputStream['chunks'], truncated: boolean}} Scroll */
 
 /** @type {(output: OutputStream, scroll: Scroll) => View} */
-function terminal({ chunks, state, truncated }, scroll) {
+function terminal(output, scroll) {
+  const shown = document.querySelector('.output');
+  if (shown && scroll.chunks.length > 0 && hasSelection(shown)) scroll.following = false;
+  // Text that is being read must not be dropped. Once it would be, stop updating.
+  if (scroll.following || output.chunks[0] === scroll.chunks[0]) {
+    scroll.chunks = [...output.chunks];
+    scroll.truncated = output.truncated;
+  }
+  const { chunks, truncated } = scroll;
   /** @param {{target: Element}} event */
   function onscroll({ target }) {
     const atEnd = target.scrollHeight - target.scrollTop - target.clientHeight < 8;
-    if (atEnd || target.scrollTop < scroll.top) scroll.following = atEnd;
+    if (atEnd || target.scrollTop < scroll.top) scroll.following = atEnd && !hasSelection(target);
     scroll.top = target.scrollTop;
     redraw();
   }
   /** @param {Element} element */
   function rendered(element) {
-    if (scroll.following && !hasSelection(element)) element.scrollTop = element.scrollHeight;
+    if (scroll.following) element.scrollTop = element.scrollHeight;
     scroll.top = element.scrollTop;
   }
   return h('pre',
     { class: 'output', tabindex: 0, role: 'group', 'aria-label': 'Output text', onscroll, rendered },
     truncated && h('span', { class: 'note' }, 'Earlier output is not shown. Download it to see all.'),
     chunks.length === 0 &&
-      h('span', { class: 'note' }, state === 'ended' ? 'No output.' : 'Waiting for output…'),
-    chunks.map(({ key, kind, text }) => h('span', { key, class: kind, linger: true }, text)));
+      h('span', { class: 'note' }, output.state === 'ended' ? 'No output.' : 'Waiting for output…'),
+    chunks.map(({ key, kind, text }) => h('span', { key, class: kind }, text)));
 }
 
 /**
@@ -74,16 +82,22 @@ export function jobOutput(job, steps) {
   const url = apiUrl(['jobs', job.id, 'output'], { stream, step });
   const seen = restarts(job);
   const output = retain(`${url} ${seen.round}`, () => new OutputStream(job.id, { stream, step }));
-  const scroll = retain(`scroll ${url}`, () => ({ following: true, top: 0 }));
+  const scroll = retain(`scroll ${url} ${seen.round}`,
+    () => ({ following: true, top: 0, chunks: [], truncated: false }));
+  const text = terminal(output, scroll);
   seen.ended = output.state === 'ended';
   const tools = [
     !seen.ended && badge(output.state),
-    !scroll.following && button('Jump to end', () => { scroll.following = true; redraw(); }),
+    !scroll.following && button('Jump to end', () => {
+      getSelection()?.removeAllRanges();
+      scroll.following = true;
+      redraw();
+    }),
     output.error && button('Reload', () => { seen.round++; redraw(); }),
     sourceFilters(steps),
     h('a', { class: 'button', href: url, download: `${job.id}.log` }, 'Download'),
   ];
   return card({ title, tools },
     output.error && h('p', { class: 'stale-note bad' }, capitalize(output.error)),
-    terminal(output, scroll));
+    text);
 }

@@ -5,7 +5,7 @@ import { displayState, jobTitle, runTime } from '../lib/job.js';
 import { href } from '../lib/router.js';
 import { mayRun } from '../lib/session.js';
 import { icon } from './icon.js';
-import { badge, relativeTime } from './status.js';
+import { badge, meter, relativeTime } from './status.js';
 import { table } from './table.js';
 /** @import { Job } from '../lib/cluster.js' */
 /** @import { View } from '../lib/dom.js' */
@@ -20,7 +20,10 @@ export function runLink() {
 
 /** @param {Job} job */
 function progress({ array, reason, step, step_count: stepCount, ended_at: ended }) {
-  if (array) return `${number(array.succeeded)} of ${number(array.total)} elements succeeded`;
+  if (array) {
+    return h('span', { class: 'usage' }, `${number(array.succeeded)} of ${number(array.total)} succeeded`,
+      meter(array.total, { ok: array.succeeded, bad: array.failed, info: array.running }));
+  }
   return reason ?? (stepCount > 1 && (ended ? `${stepCount} steps` : `step ${step} of ${stepCount}`));
 }
 
@@ -29,7 +32,7 @@ function nameCell(job) {
   const detail = progress(job);
   return [
     h('a', { href: href('jobs', job.id) }, jobTitle(job)),
-    h('small', {}, h('code', {}, shortId(job.id)), detail && ` · ${detail}`),
+    h('small', {}, h('code', {}, shortId(job.id)), detail && [' · ', detail]),
   ];
 }
 

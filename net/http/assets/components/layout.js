@@ -74,7 +74,7 @@ export function loaded({ data, error, stale, updatedAt }, view) {
   const reason = error && capitalize(error.message);
   if (data !== null) {
     return h('div', { key: 'data' },
-      stale && h('p', { class: 'stale-note warn' },
+      stale && h('p', { class: 'stale-note warn', title: reason },
         `Stale: last updated at ${clockTime(updatedAt)}. `, reason),
       h('div', { class: stale && 'stale' }, view(data)));
   }

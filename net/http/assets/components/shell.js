@@ -44,7 +44,7 @@ function sidebar(route) {
   /** @type {(name: IconName, section?: string) => View} */
   const link = (name, section = name) => h('a', {
     href: href(section),
-    'aria-current': section === route.section && 'page',
+    'aria-current': section === (route.section === 'run' ? 'jobs' : route.section) && 'page',
     onclick: () => setMenuOpen(false),
   }, icon(name), capitalize(name));
   return h('nav', { class: menuOpen ? 'sidebar open' : 'sidebar', 'aria-label': 'Main' },

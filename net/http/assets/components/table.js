@@ -8,9 +8,9 @@ import { currentRoute, hrefWith } from '../lib/router.js';
 export const PAGE_SIZE = 25;
 
 /**
- * On a phone, a `minor` column is hidden, and a `long` or `actions` column gets its own line.
+ * On a phone, a `minor` column is hidden, a `wide` one gets twice the space, and a `long` one a line.
  * @template T
- * @typedef {[title: string, cell: (row: T) => View, kind?: 'minor' | 'long' | 'actions']} Column
+ * @typedef {[title: string, cell: (row: T) => View, kind?: 'minor' | 'wide' | 'long' | 'actions']} Column
  */
 
 /**

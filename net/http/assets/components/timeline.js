@@ -18,8 +18,9 @@ const KINDS = {
 /** @param {ClusterEvent} event */
 function entry({ id, kind, node, detail, address, time }) {
   const [tone, text] = KINDS[kind] ?? ['neutral', kind];
+  const note = kind === 'state' ? detail?.replace(/^from=(.+) to=/, '$1 → ') : detail;
   return h('li', { key: id, class: tone, linger: true },
-    h('p', {}, node && [h('strong', {}, node), ' '], text, h('small', {}, detail ?? address)),
+    h('p', {}, node && [h('strong', {}, node), ' '], text, h('small', {}, note ?? address)),
     h('small', {}, relativeTime(time)));
 }
 

@@ -31,18 +31,45 @@ export function apiUrl(segments, query = {}) {
   return withQuery(`v1/${segments.map(encodeURIComponent).join('/')}`, query);
 }
 
-/** @type {(url: string, options: RequestInit) => Promise<any>} */
-async function request(url, options) {
+/** @type {(url: string, options: RequestInit) => Promise<Response>} */
+async function open(url, options) {
   const response = await fetch(url, { cache: 'no-store', ...options }).catch(() => {
     throw new ApiError(0, 'The scheduler does not respond');
   });
-  if (response.status === 204) return null;
-  const body = await response.json().catch(() => null);
-  if (response.ok && body) return body;
-  if (response.ok) throw new ApiError(0, 'The response was incomplete');
+  if (response.ok) return response;
   if (response.status === 401) apiEvents.dispatchEvent(new Event('unauthenticated'));
+  const body = await response.json().catch(() => null);
   throw new ApiError(response.status,
     body?.error?.message ?? `The request failed with HTTP status ${response.status}`);
+}
+
+/** @type {(url: string, options: RequestInit) => Promise<any>} */
+async function request(url, options) {
+  const response = await open(url, options);
+  return response.status === 204 ? null : response.json().catch(() => {
+    throw new ApiError(0, 'The response was incomplete');
+  });
+}
+
+/**
+ * Read server-sent events, each with one line of JSON. EventSource would hide why a request failed.
+ * @param {string} url
+ * @param {AbortSignal} signal
+ */
+export async function* readEvents(url, signal) {
+  const body = /** @type {ReadableStream} */ ((await open(url, { signal })).body);
+  const reader = body.pipeThrough(new TextDecoderStream()).getReader();
+  let rest = '';
+  for (let read = await reader.read(); !read.done; read = await reader.read()) {
+    const blocks = (rest + read.value).split('\n\n');
+    rest = blocks.pop() ?? '';
+    for (const lines of blocks.map((block) => block.split('\n'))) {
+      const [name, id, data] = ['event: ', 'id: ', 'data: '].map((prefix) =>
+        lines.find((line) => line.startsWith(prefix))?.slice(prefix.length));
+      signal.throwIfAborted();
+      if (name && data) yield { name, id, data: JSON.parse(data) };
+    }
+  }
 }
 
 /** @type {(url: string, cancel?: AbortSignal) => Promise<any>} */

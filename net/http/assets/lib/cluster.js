@@ -48,6 +48,8 @@ import { live } from './live.js';
  * @typedef {{name: string, cron: string, timezone: string, service: string?, paused: boolean,
  *   next_at: string?, last_at: string?, last_job: string?, reason: string?, user: string?,
  *   uid: number}} CalendarEntry
+ * @typedef {CalendarEntry & {file: string?, parameters: Record<string, string>, catchup: string,
+ *   overlap: boolean}} CalendarDetail
  * @typedef {{id: string, time: string, kind: string, node: string?, node_id: string?,
  *   address: string?, detail: string?}} ClusterEvent
  * @typedef {{time: string, user: string?, uid: number, node: string?, action: string,
@@ -73,7 +75,9 @@ export const health = () => live(['health'], { lane: 'status' });
 /** @type {() => Resource<Stats>} */
 export const stats = () => live(['stats']);
 /** @type {() => Resource<Director>} */
-export const director = () => live(['director']);
+export const director = () => live(['director'], {
+  onData: (data) => data.members.forEach((/** @type {Replica} */ replica) => { replica.name ??= replica.id; }),
+});
 /** @type {(view: string) => Resource<List<Member>>} */
 export const members = (view) => live(['members'], { query: { view }, allPages: true });
 /** @type {() => Resource<List<ClusterEvent>>} */
@@ -96,5 +100,7 @@ export const services = () => live(['services'], { allPages: true });
 export const service = (name) => live(['services', name]);
 /** @type {() => Resource<List<CalendarEntry>>} */
 export const calendar = () => live(['calendar'], { allPages: true });
+/** @type {(name: string) => Resource<CalendarDetail>} */
+export const calendarEntry = (name) => live(['calendar', name]);
 /** @type {(query: Query) => Resource<List<AuditRecord>>} */
 export const audit = (query) => live(['audit'], { query });

@@ -110,6 +110,9 @@ export function patch(parent, view) {
   let next = parent.firstChild;
   for (const [key, child] of wanted) {
     const node = existing.get(key) ?? create(parent, child);
+    while (node.isConnected && next instanceof Element && !wanted.has(mounted.get(next)?.key ?? '')) {
+      next = next.nextSibling; // a lingering element keeps its place
+    }
     // Moving a node clears its focus and selection, so move the others around it.
     const stays = node === next || node.contains(document.activeElement) ||
       (node.isConnected && hasSelection(node));

@@ -8,8 +8,8 @@ const dates = new Intl.DateTimeFormat('en-GB', { dateStyle: 'medium', timeStyle:
 export const number = (value) => numbers.format(value);
 /** @type {(count: number, noun: string) => string} */
 export const plural = (count, noun) => `${number(count)} ${noun}${count === 1 ? '' : 's'}`;
-/** @param {string} text */
-export const capitalize = (text) => text.charAt(0).toUpperCase() + text.slice(1);
+/** @param {string} text unchanged if it starts with a name such as `w1` */
+export const capitalize = (text) => text.replace(/^[a-z](?=[a-z-]*([ :,;]|$))/, (first) => first.toUpperCase());
 /** @param {string} id */
 export const shortId = (id) => id.slice(0, 8);
 /** @param {string | number} time */
@@ -43,3 +43,5 @@ export function size(bytes) {
 
 /** @param {{user: string | null, uid: number}} record */
 export const owner = (record) => record.user ?? `uid ${record.uid}`;
+/** @param {Record<string, string>} values */
+export const pairs = (values) => Object.entries(values).map((pair) => pair.join('=')).join(', ');

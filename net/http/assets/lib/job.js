@@ -36,14 +36,13 @@ export function jobTitle(job) {
 }
 
 /**
- * The stored state can mislead: `done` covers failures, and an array stays `queued` while it runs.
+ * The stored state alone can mislead, because `done` also covers archived failures.
  * @param {Job} job
  */
 export function displayState(job) {
   if (job.unreachable) return 'unknown';
   if (job.succeeded) return 'succeeded';
-  if (job.state === 'done') return 'archived';
-  return job.state === 'queued' && job.array?.running ? 'executing' : job.state;
+  return job.state === 'done' ? 'archived' : job.state;
 }
 
 /** @param {Execution} execution a job or a step */

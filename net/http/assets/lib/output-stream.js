@@ -1,6 +1,6 @@
 // Follows a job's output and keeps its tail. The stream closes while the tab is hidden, and resumes
 // from the last event after that or after an error.
-import { apiUrl } from './api.js';
+import { ApiError, apiUrl, readEvents } from './api.js';
 import { size } from './format.js';
 import { redraw } from './render.js';
 import { session } from './session.js';
@@ -8,24 +8,27 @@ import { session } from './session.js';
 
 // These keep layout fast. The download link has the rest.
 const LENGTH_MAX = 256 * 1024;
-const CHUNKS_MAX = 2000;
-const CHUNK_LENGTH = 4096;
+const LINES_MAX = 2000;
+const CHUNK_LENGTH = 1024;
+const REDRAW_MS = 100;
 const RETRY_MS = 2000;
 
 // eslint-disable-next-line no-control-regex
 const TERMINAL_ESCAPES = /\x1b\[[0-?]*[ -/]*[@-~]/g;
+const PIECES = /.{1,256}/gsu;
 
 export class OutputStream {
-  /** @type {{key: number, kind: string, text: string}[]} The kind is stdout, stderr or note. */
+  /** @type {{key: number, kind: string, text: string, lines: number}[]} The kind is stdout, stderr or note. */
   chunks = [];
   /** @type {'connecting' | 'streaming' | 'reconnecting' | 'ended'} */
   state = 'connecting';
   truncated = false;
   error = '';
-  /** @type {EventSource | null} */
-  #source = null;
+  #request = new AbortController();
   #lastEventId = '';
   #length = 0;
+  #lines = 0;
+  #redrawTimer = 0;
   #timer = 0;
   /** @type {Set<string>} Streams of which some output has arrived. */
   #seen = new Set();
@@ -48,41 +51,55 @@ export class OutputStream {
 
   #disconnect() {
     clearTimeout(this.#timer);
-    this.#source?.close();
+    this.#request.abort();
   }
 
-  #retry() {
-    this.#disconnect();
-    this.state = 'reconnecting';
-    this.#timer = setTimeout(this.#connect, RETRY_MS);
-  }
-
-  #connect = () => {
+  #connect = async () => {
     this.#disconnect();
     if (document.hidden) return;
-    if (session.state !== 'active') {
-      this.#retry();
-      return;
-    }
-    this.#source = new EventSource(apiUrl(['jobs', this.job, 'output', 'stream'],
-      { ...this.query, tail_bytes: LENGTH_MAX, last_event_id: this.#lastEventId }));
-    this.#on('open', () => { this.state = 'streaming'; });
-    this.#on('error', () => this.#retry());
-    this.#on('attempt', (attempt) => this.#begin(attempt));
-    this.#on('output', (output) => this.#write(output));
-    this.#on('gap', ({ bytes, stream, reason }) =>
-      this.#append('note', `${size(bytes)} of ${stream} missing: ${reason}`));
-    this.#on('end', () => this.#end(''));
-    this.#on('failure', ({ error }) => this.#end(error.message));
+    this.#request = new AbortController();
+    const { signal } = this.#request;
+    if (session.state === 'active') await this.#read(signal);
+    redraw();
+    if (signal.aborted) return;
+    this.state = 'reconnecting';
+    this.#timer = setTimeout(this.#connect, RETRY_MS);
   };
 
-  /** @type {(name: string, handle: (data: any) => void) => void} */
-  #on(name, handle) {
-    this.#source?.addEventListener(name, (event) => {
-      this.#lastEventId = event.lastEventId || this.#lastEventId;
-      handle(event.data && JSON.parse(event.data));
+  /** @param {AbortSignal} signal */
+  async #read(signal) {
+    const url = apiUrl(['jobs', this.job, 'output', 'stream'],
+      { ...this.query, tail_bytes: LENGTH_MAX, last_event_id: this.#lastEventId });
+    try {
+      for await (const { name, id, data } of readEvents(url, signal)) {
+        this.#lastEventId = id ?? this.#lastEventId;
+        this.state = 'streaming';
+        this.error = '';
+        this.#handle(name, data);
+        this.#redrawSoon();
+      }
+    } catch (error) {
+      if (signal.aborted || !(error instanceof ApiError)) return;
+      if (error.temporary || error.status === 401) this.error = error.message;
+      else this.#end(error.message);
+    }
+  }
+
+  #redrawSoon() {
+    if (this.#redrawTimer) return;
+    this.#redrawTimer = setTimeout(() => {
+      this.#redrawTimer = 0;
       redraw();
-    });
+    }, REDRAW_MS);
+  }
+
+  /** @type {(name: string, data: any) => void} */
+  #handle(name, data) {
+    if (name === 'output') this.#write(data);
+    if (name === 'attempt') this.#begin(data);
+    if (name === 'gap') this.#append('note', `${size(data.bytes)} of ${data.stream} missing: ${data.reason}`);
+    if (name === 'end') this.#end('');
+    if (name === 'failure') this.#end(data.error.message);
   }
 
   /** @param {{step: number, name: string | null, attempt: number}} begun */
@@ -95,21 +112,25 @@ export class OutputStream {
   #write({ step, stream, offset, text }) {
     this.truncated ||= offset > 0 && !this.#seen.has(stream + step);
     this.#seen.add(stream + step);
-    this.#append(stream, text);
+    for (const [piece] of text.replace(TERMINAL_ESCAPES, '').matchAll(PIECES)) this.#append(stream, piece);
   }
 
   /** @type {(kind: string, text: string) => void} */
   #append(kind, text) {
     let last = this.chunks.at(-1);
     if (!last || last.kind !== kind || kind === 'note' || last.text.length > CHUNK_LENGTH) {
-      last = { key: (last?.key ?? 0) + 1, kind, text: '' };
+      last = { key: (last?.key ?? 0) + 1, kind, text: '', lines: 0 };
       this.chunks.push(last);
     }
-    this.#length -= last.text.length;
-    last.text = (last.text + text).replace(TERMINAL_ESCAPES, '');
-    this.#length += last.text.length;
-    while (this.chunks.length > (this.#length > LENGTH_MAX ? 1 : CHUNKS_MAX)) {
-      this.#length -= this.chunks.shift()?.text.length ?? 0;
+    const lines = text.split('\n').length - 1;
+    last.text += text;
+    last.lines += lines;
+    this.#length += text.length;
+    this.#lines += lines;
+    while (this.#length > LENGTH_MAX || Math.max(this.#lines, this.chunks.length) > LINES_MAX) {
+      const [oldest] = this.chunks.splice(0, 1);
+      this.#length -= oldest.text.length;
+      this.#lines -= oldest.lines;
       this.truncated = true;
     }
   }

@@ -1,16 +1,17 @@
 // The audit log.
-import { filterBar, periodFilter, periodStart, textFilter } from '../components/filters.js';
+import { chosenUser, filterBar, periodFilter, periodStart, textFilter } from '../components/filters.js';
 import { card, emptyState, loaded, pageHeader } from '../components/layout.js';
 import { PAGE_SIZE, cursorPager, table } from '../components/table.js';
 import * as cluster from '../lib/cluster.js';
 import { h } from '../lib/dom.js';
-import { dateTime, owner } from '../lib/format.js';
+import { dateTime, owner, shortId } from '../lib/format.js';
 import { isAdmin } from '../lib/session.js';
 /** @import { AuditRecord } from '../lib/cluster.js' */
 /** @import { Route } from '../lib/router.js' */
 
 /** @param {AuditRecord[]} records */
 function recordTable(records) {
+  const names = new Map(cluster.members('all').data?.items.map(({ id, name }) => [id, name]));
   return table(records, {
     label: 'Audit records',
     key: ({ time, action, detail }) => `${time} ${action} ${detail}`,
@@ -20,17 +21,17 @@ function recordTable(records) {
       ['Action', ({ action }) => h('strong', {}, action)],
       ['User', owner],
       ['Detail', ({ detail }) => detail, 'long'],
-      ['Node', ({ node }) => node, 'minor'],
+      ['Node', ({ node }) => node && (names.get(node) ?? shortId(node)), 'minor'],
       ['Time', ({ time }) => h('time', { datetime: time }, dateTime(time)), 'long'],
     ],
   });
 }
 
 /** @param {Route['query']} query */
-function log({ user, cursor }) {
+function log({ cursor }) {
   return [
     filterBar(textFilter('user', 'Filter by user'), periodFilter()),
-    loaded(cluster.audit({ user: user?.trim(), since: periodStart(), limit: PAGE_SIZE, cursor }),
+    loaded(cluster.audit({ user: chosenUser(), since: periodStart(), limit: PAGE_SIZE, cursor }),
       ({ items, next_cursor: next }) => [recordTable(items), cursorPager(next)]),
   ];
 }

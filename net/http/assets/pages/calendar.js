@@ -45,14 +45,14 @@ function entryTable(entries) {
     empty: emptyState('No entries found', 'Add one to start a job on a schedule.',
       snippet('witan calendar put NAME --cron @daily -- COMMAND')),
     columns: [
-      ['Entry', ({ name, reason }) => [h('strong', {}, name), h('small', {}, reason)]],
+      ['Entry', ({ name, reason }) => [h('a', { href: href('calendar', name) }, name), h('small', {}, reason)]],
       ['State', ({ paused }) => badge(paused ? 'paused' : 'active')],
       ['Schedule', ({ cron, timezone }) => [h('code', {}, cron), h('small', {}, timezone)]],
       ['Next run', (entry) => relativeTime(entry.next_at)],
       ['Last run', ({ last_at: time, last_job: job }) => (time && job
         ? h('a', { href: href('jobs', job) }, relativeTime(time))
         : relativeTime(time) ?? 'Never')],
-      ['Service', ({ service }) => service && h('a', { href: href('services', service) }, service)],
+      ['Service', ({ service }) => service && h('a', { href: href('services', service) }, service), 'minor'],
       ['Owner', owner, 'minor'],
       mayRun() && ['Actions', actions, 'actions'],
     ],

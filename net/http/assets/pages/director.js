@@ -1,5 +1,6 @@
 // The director and its standbys, and how to add a node. This page works without a quorum.
 import { directorActions } from '../components/director-actions.js';
+import { byName } from '../components/filters.js';
 import { card, cardBody, emptyState, facts, loaded, pageHeader, split } from '../components/layout.js';
 import { snippet } from '../components/snippet.js';
 import { badge, relativeTime } from '../components/status.js';
@@ -27,7 +28,7 @@ const STATE_MEANINGS = {
 
 /** @param {Director} director */
 function replicaTable({ members }) {
-  return table(members, {
+  return table(members.toSorted(byName), {
     label: 'Replicas',
     key: ({ id }) => id,
     empty: emptyState('No schedulers are known yet'),
@@ -50,7 +51,7 @@ function details(director) {
     Changed: relativeTime(director.changed_at),
     Cause: director.cause,
     Previous: director.previous,
-    Outage: director.outage_ms ? duration(director.outage_ms) : null,
+    'Last outage': director.previous && director.outage_ms ? duration(director.outage_ms) : null,
     Tolerance: director.fault_tolerance,
   });
 }

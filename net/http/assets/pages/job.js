@@ -1,4 +1,5 @@
 // One job: why it waits, its steps or array elements, its output and its details.
+import { byName } from '../components/filters.js';
 import { jobActions, skipButton } from '../components/job-actions.js';
 import { jobOutput } from '../components/job-output.js';
 import { jobTable, workerLink } from '../components/job-table.js';
@@ -23,7 +24,7 @@ function reasonView(job) {
   }
   return card({ title: 'Why is it waiting?' }, loaded(cluster.explanation(job.id), (why) => [
     cardBody(notice('info', capitalize(why.summary))),
-    paged(why.workers, (workers) => table(workers, {
+    paged(why.workers.toSorted(byName), (workers) => table(workers, {
       label: 'Candidate workers',
       key: (worker) => worker.id,
       columns: [

@@ -1,5 +1,5 @@
 // The list of jobs. The director filters and pages it.
-import { filterBar, periodFilter, periodStart, textFilter } from '../components/filters.js';
+import { chosenUser, filterBar, periodFilter, periodStart, textFilter } from '../components/filters.js';
 import { jobTable, runLink } from '../components/job-table.js';
 import { card, emptyState, loaded, pageHeader, tabs } from '../components/layout.js';
 import { PAGE_SIZE, cursorPager } from '../components/table.js';
@@ -14,7 +14,7 @@ export function jobsPage({ query }) {
   const jobs = cluster.jobs({
     state: stateFilter(query.state),
     search: query.q?.trim(),
-    user: query.user?.trim(),
+    user: chosenUser(),
     worker: query.worker?.trim(),
     since: periodStart(),
     limit: PAGE_SIZE,

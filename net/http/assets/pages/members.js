@@ -6,16 +6,13 @@ import { paged, table } from '../components/table.js';
 import { timeline } from '../components/timeline.js';
 import * as cluster from '../lib/cluster.js';
 import { h } from '../lib/dom.js';
-import { shortId } from '../lib/format.js';
+import { pairs, shortId } from '../lib/format.js';
 import { hrefWith } from '../lib/router.js';
 /** @import { ClusterEvent, Member } from '../lib/cluster.js' */
 /** @import { View } from '../lib/dom.js' */
 /** @import { Route } from '../lib/router.js' */
 
 const EVENTS_SHOWN = 12;
-
-/** @param {Member} member */
-const labels = (member) => Object.entries(member.labels).map((pair) => pair.join('=')).join(', ');
 
 /** @param {Member[]} members */
 function memberTable(members) {
@@ -27,8 +24,8 @@ function memberTable(members) {
       ['Node', ({ id, name }) => [h('strong', {}, name), h('small', { class: 'mono' }, shortId(id))]],
       ['State', ({ state }) => badge(state)],
       ['Roles', ({ roles }) => roles.join(', ')],
-      ['Address', ({ address, zone }) => [address, h('small', {}, zone)]],
-      ['Labels', labels, 'long'],
+      ['Address', ({ address, zone }) => [address, h('small', {}, zone)], 'wide'],
+      ['Labels', ({ labels }) => pairs(labels), 'long'],
       ['Version', ({ version }) => version, 'minor'],
     ],
   });
@@ -47,7 +44,7 @@ function growingTimeline(events, limit) {
 export function membersPage({ query }) {
   const members = cluster.members(query.view ?? 'all');
   const found = search(members.data?.items ?? [], (member) =>
-    [member.name, member.address, member.state, member.zone, labels(member), ...member.roles]);
+    [member.name, member.address, member.state, member.zone, pairs(member.labels), ...member.roles]);
   const ids = new Set(found.map(({ id }) => id));
   // Searching for its name also finds the events of a node that gossip has forgotten.
   /** @param {ClusterEvent} event */

@@ -41,7 +41,7 @@ function tiles() {
     tile('Running', href('jobs', '', { state: 'running' }), stats, (data) =>
       [number(data.running), `${number(data.slots_used)} of ${plural(data.slots_total, 'slot')} in use`]),
     tile('Waiting', href('jobs', '', { state: 'waiting' }), stats, ({ waiting, queued }) =>
-      [number(waiting), `${number(queued)} queued for a worker`]));
+      [number(waiting), `${number(queued)} in the queue`]));
 }
 
 /** @param {Sample[]} samples */

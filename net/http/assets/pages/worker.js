@@ -6,7 +6,7 @@ import { PAGE_SIZE, cursorPager } from '../components/table.js';
 import { workerActions, workerState } from '../components/worker-actions.js';
 import * as cluster from '../lib/cluster.js';
 import { h } from '../lib/dom.js';
-import { capitalize, relative } from '../lib/format.js';
+import { capitalize, pairs, relative } from '../lib/format.js';
 import { isAdmin } from '../lib/session.js';
 /** @import { Worker } from '../lib/cluster.js' */
 /** @import { View } from '../lib/dom.js' */
@@ -26,7 +26,7 @@ function body(worker, cursor) {
     'Last contact': worker.last_contact_ms !== null && relative(worker.last_contact_ms),
     Membership: member && badge(member.state),
     Zone: member?.zone,
-    Labels: Object.entries(member?.labels ?? {}).map((pair) => pair.join('=')).join(', '),
+    Labels: member && pairs(member.labels),
     Version: worker.version,
   })));
 }

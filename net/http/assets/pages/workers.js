@@ -33,7 +33,7 @@ function workerTable(workers) {
       ['Slots', slotUsage],
       ['Address', ({ address }) => h('code', {}, address), 'minor'],
       ['Last contact', ({ last_contact_ms: ms }) => ms !== null && relative(ms)],
-      ['Version', ({ version }) => version],
+      ['Version', ({ version }) => version, 'minor'],
       isAdmin() && ['Actions', drainOrEnable, 'actions'],
     ],
   });
