@@ -21,6 +21,8 @@
 #define HELPER_NAME "witan-fetch"
 /* Longer than any polling interval of the store, so that its connections stay open. */
 #define DATABASE_IDLE_MS 60000u
+/* The helper enforces each timeout. If it is silent for this much longer, it is stuck. */
+#define STUCK_AFTER_MS 3000u
 
 /* One helper process. After child_detach(), the struct remains until libuv has closed the pipe. */
 struct child {
@@ -37,9 +39,10 @@ struct lane {
 	struct event_sink sink;
 	struct child *child; /* NULL in state STOPPED */
 	/* The idle timeout. Also used with no delay to report a spawn failure outside effect
-	 * dispatch. */
+	 * dispatch, and to detect a stuck helper while requests are pending. */
 	uv_timer_t timer;
 	uint32_t idle_ms;
+	bool has_watchdog;
 	uint64_t pending_tokens[FETCHES_MAX]; /* requests that await a response */
 	uint32_t pending_count;
 	char spawn_error[FETCH_ERROR_MAX]; /* not yet reported; empty if none */
@@ -162,6 +165,8 @@ static void on_timer(uv_timer_t *timer)
 		fail_pending(lane, ERR_NOT_FOUND, error);
 	} else if (lane->child != NULL && lane->pending_count == 0) {
 		(void)child_kill(lane->child);
+	} else if (lane->child != NULL) {
+		kill(lane->child->pid, SIGKILL); /* on_read() fails the pending requests */
 	}
 }
 
@@ -176,6 +181,8 @@ static void handle_response(struct lane *lane, const struct frame *response)
 	lane->pending_tokens[i] = lane->pending_tokens[--lane->pending_count];
 	if (lane->pending_count == 0)
 		uv_timer_start(&lane->timer, on_timer, lane->idle_ms, 0);
+	else
+		uv_timer_stop(&lane->timer);
 	emit_response(lane, response->request_id, response->body);
 }
 
@@ -248,6 +255,22 @@ static void send_request(struct child *child, const struct frame *request)
 	must(rc == 0);
 }
 
+/* Further requests do not postpone the watchdog. Any response stops it. */
+static void start_watchdog(struct lane *lane, struct bytes encoded)
+{
+	struct fetch_request request;
+	struct buffer strings;
+
+	if (!lane->has_watchdog || uv_is_active((uv_handle_t *)&lane->timer))
+		return;
+	buffer_init(&strings, FETCH_MESSAGE_MAX);
+	uv_update_time(lane->loop);
+	if (fetch_request_decode(encoded, &strings, &request) == OK)
+		uv_timer_start(&lane->timer, on_timer,
+			       (uint64_t)request.timeout_ms + STUCK_AFTER_MS, 0);
+	buffer_fini(&strings);
+}
+
 static void lane_submit(struct lane *lane, const struct effect *effect)
 {
 	const struct frame request = {.request_id = effect->fetch.token,
@@ -274,7 +297,9 @@ static void lane_submit(struct lane *lane, const struct effect *effect)
 		uv_timer_start(&lane->timer, on_timer, 0, 0);
 	}
 	if (lane->child != NULL) {
-		uv_timer_stop(&lane->timer);
+		if (lane->pending_count == 1)
+			uv_timer_stop(&lane->timer);
+		start_watchdog(lane, request.body);
 		send_request(lane->child, &request);
 	}
 }
@@ -324,6 +349,7 @@ struct fetcher *fetcher_open(uv_loop_t *loop, const char *program, uint32_t idle
 	must(f != NULL);
 	f->general = lane_open(loop, program, idle_ms, sink);
 	f->database = lane_open(loop, program, DATABASE_IDLE_MS, sink);
+	f->database->has_watchdog = true;
 	return f;
 }
 

@@ -8,7 +8,8 @@
  *
  * The helper therefore uses memory only while it is needed. However the agent exits, the helper
  * sees its socket close and exits too. Database requests go to a second helper with its own limit
- * of pending requests, so that other requests cannot delay them. */
+ * of pending requests, so that other requests cannot delay them. That helper is killed if it
+ * stays silent well beyond a request's timeout. */
 #ifndef NET_UV_FETCH_H
 #define NET_UV_FETCH_H
 

@@ -207,6 +207,23 @@ static void database_requests_do_not_wait_for_others(void **state)
 	assert_string_equal(asking(&a, &request), "line=done");
 }
 
+static void stopped_database_helper_is_replaced(void **state)
+{
+	struct fetch_request request = fetch_request_make("RUN", "sh -c echo${IFS}$PPID", 8000);
+
+	(void)state;
+	request.database = true;
+	fetch_request_add_path(&request, "line");
+	pid_t helper = (pid_t)strtol(asking(&a, &request) + strlen("line="), NULL, 10);
+	assert_true(helper > 1);
+	assert_int_equal(kill(helper, SIGSTOP), 0);
+	request.timeout_ms = 1;
+	fails(&request, ERR_CLOSED, "witan-fetch ended with signal 9");
+	request.url = "/bin/echo done";
+	request.timeout_ms = 8000;
+	assert_string_equal(asking(&a, &request), "line=done");
+}
+
 static void responses_may_exceed_a_network_frame(void **state)
 {
 	struct fetch_request request = fetch_request_make("RUN", "/usr/bin/seq 400000", 8000);
@@ -515,6 +532,7 @@ int main(void)
 		test(no_proxy_accepts_ipv6_ranges),
 		test(unreachable_proxy_is_named_for_an_ipv6_server),
 		test(database_requests_do_not_wait_for_others),
+		test(stopped_database_helper_is_replaced),
 		test(responses_may_exceed_a_network_frame),
 	};
 
