@@ -12,6 +12,8 @@
 
 #define WAIT_MAX_MS    60000u
 #define SNAPSHOT_EVERY (16u << 10)
+/* A partition gains one write unit per millisecond. How many it can save is an assumption. */
+#define SAVED_UNITS_MAX 2000u
 
 struct cluster_message {
 	TAILQ_ENTRY(cluster_message) link;
@@ -48,6 +50,7 @@ struct cluster *cluster_open(enum config_store kind)
 						.machine_hash = {i},
 						.name = {'s', (char)('0' + i)}};
 		node->schema_version = SCHEMA_LATEST;
+		node->snapshot_every = SNAPSHOT_EVERY;
 	}
 	return c;
 }
@@ -291,6 +294,10 @@ static void deliver(struct cluster *c, struct cluster_message *m)
 static void run_one_ms(struct cluster *c)
 {
 	c->now_us += 1000;
+	if (c->limits_capacity)
+		c->database.write_units = c->database.write_units < SAVED_UNITS_MAX
+						  ? c->database.write_units + 1
+						  : SAVED_UNITS_MAX;
 	for (struct cluster_message *m = TAILQ_FIRST(&c->messages), *next; m != NULL; m = next) {
 		next = TAILQ_NEXT(m, link);
 		if (m->due_us > c->now_us || (!m->for_database && m->node->paused))
@@ -328,7 +335,7 @@ static void open_embedded(const struct cluster *c, struct cluster_node *node)
 		.machine = {node->info.machine_hash[0]},
 		.keyring = &node->keyring,
 		.seed = c->now_us + node->info.id.b[0],
-		.snapshot_every = SNAPSHOT_EVERY,
+		.snapshot_every = node->snapshot_every,
 		.wal_file_size = 4 * BATCH_MAX,
 		.schema_version = node->schema_version,
 	};
@@ -353,7 +360,7 @@ static void open_external(const struct cluster *c, struct cluster_node *node)
 		.election_ms = c->config.election_ms,
 		.forget_after_ms = WAIT_MAX_MS,
 		.schema_version = node->schema_version,
-		.snapshot_every = SNAPSHOT_EVERY,
+		.snapshot_every = node->snapshot_every,
 	};
 
 	node->external = external_open(&config, c->now_us);

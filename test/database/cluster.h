@@ -19,6 +19,7 @@ struct cluster_node {
 	/* Read by cluster_start. */
 	struct keyring keyring;
 	uint32_t schema_version;
+	uint64_t snapshot_every;
 	struct id embedded_store;
 	/* Faults. */
 	bool paused;
@@ -52,7 +53,8 @@ struct cluster {
 	uint64_t tokens[CLUSTER_HISTORY_MAX];                      /* by position */
 	const struct cluster_node *directors[CLUSTER_HISTORY_MAX]; /* by term */
 	uint64_t last_position, last_applied_term, last_applied_token;
-	bool unchecked; /* the test has several histories on purpose */
+	bool limits_capacity; /* to that of one DynamoDB partition */
+	bool unchecked;       /* the test has several histories on purpose */
 };
 
 /* All nodes are down. */

@@ -112,6 +112,32 @@ static const json_t *transaction_item(const json_t *items, size_t i)
 	return json_object_iter_value(json_object_iter(json_array_get(items, i)));
 }
 
+/* One unit per KiB of the old or the new item, whichever is larger. */
+static uint64_t item_units(const struct database_model *model, const json_t *request)
+{
+	const struct model_key key = key_of(model, request);
+	size_t len = strlen(attribute(json_object_get(request, "Item"), "v", "B")) / 4 * 3;
+	struct bytes old;
+
+	if (kv_get(model->records, bytes_str(key.s), &old) == OK && old.len > len)
+		len = old.len;
+	return (strlen(key.s) + len + 1023) / 1024;
+}
+
+/* A transaction costs double. A failed condition saves nothing. */
+static bool take_write_units(struct database_model *model, const json_t *body)
+{
+	const json_t *items = json_object_get(body, "TransactItems");
+	uint64_t units = items == NULL ? item_units(model, body) : 0;
+
+	for (size_t i = 0; i < json_array_size(items); i++)
+		units += 2 * item_units(model, transaction_item(items, i));
+	if (units > model->write_units)
+		return false;
+	model->write_units -= units;
+	return true;
+}
+
 static struct model_reply transact(struct database_model *model, const json_t *items)
 {
 	json_t *reasons = json_array(), *keys = json_object();
@@ -155,6 +181,8 @@ struct model_reply dynamodb_model_serve(struct database_model *model,
 		return query(model, body);
 	if (model->read_only)
 		return fail("AccessDeniedException", "Not authorized to write");
+	if (!take_write_units(model, body))
+		return fail("ProvisionedThroughputExceededException", "Throughput exceeded");
 	if (strstr(request->headers, ".TransactWriteItems") != NULL)
 		return transact(model, json_object_get(body, "TransactItems"));
 	if (!meets_condition(model, body))

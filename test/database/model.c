@@ -8,8 +8,10 @@
 
 void database_model_init(struct database_model *model, enum config_store kind)
 {
-	*model = (struct database_model){
-		.kind = kind, .records = kv_open(STATE_MAX), .page_max = UINT32_MAX};
+	*model = (struct database_model){.kind = kind,
+					 .records = kv_open(STATE_MAX),
+					 .page_max = UINT32_MAX,
+					 .write_units = UINT64_MAX};
 }
 
 void database_model_fini(struct database_model *model)

@@ -17,6 +17,8 @@ struct database_model {
 	uint32_t page_max;   /* records per response */
 	uint32_t auth_token; /* etcd's only valid token; increment it to expire that */
 	uint64_t requests, writes;
+	/* DynamoDB throttles a write unless so many capacity units are left. */
+	uint64_t write_units;
 };
 
 struct model_key {

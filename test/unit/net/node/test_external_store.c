@@ -313,6 +313,141 @@ static void migration_states_stop_the_schedulers(void **state)
 	cluster_start_all(c);
 }
 
+/* Start one scheduler that uses the production rule for snapshots. */
+static struct cluster_node *start_with_rows(struct cluster *c, uint32_t count, size_t size)
+{
+	c->nodes[0].snapshot_every = 0;
+	cluster_start(c, &c->nodes[0]);
+	struct cluster_node *director = cluster_await_director(c, NULL);
+
+	for (uint32_t i = 0; i < count; i++) {
+		char key[16];
+
+		snprintf(key, sizeof(key), "row%u", i);
+		assert_int_equal(cluster_await(c, cluster_commit(c, director, key, size)), OK);
+	}
+	return director;
+}
+
+static void compaction_leaves_capacity_for_commits(void **state)
+{
+	struct cluster *c = *state;
+	struct cluster_node *director = start_with_rows(c, 6, 500000);
+
+	c->limits_capacity = true;
+	for (int i = 0; i < 400; i++) {
+		uint64_t start_us = c->now_us;
+
+		assert_int_equal(cluster_await(c, cluster_commit(c, director, "a", 8000)), OK);
+		assert_in_range(c->now_us - start_us, 0, 100000);
+		cluster_run(c, 300);
+	}
+	assert_true(get_head(c).chunks_first > 0);
+	assert_int_equal(c->latest_term, 1);
+}
+
+static void compaction_keeps_up_with_constant_load(void **state)
+{
+	static const size_t sizes[] = {100, 20000, 200000};
+	struct cluster *c = *state;
+	struct cluster_node *director = start_with_rows(c, 2, 500000);
+
+	c->limits_capacity = true;
+	director->request_delay_us = 100000;
+	for (size_t i = 0; i < sizeof(sizes) / sizeof(sizes[0]); i++) {
+		uint64_t end = get_head(c).log.record + 40;
+
+		while (get_head(c).log_first < end) {
+			assert_int_equal(
+				cluster_await(c, cluster_commit(c, director, "a", sizes[i])), OK);
+			assert_in_range(kv_size(c->database.records), 0, 16u << 20);
+		}
+	}
+}
+
+static void small_records_load_in_large_pages(void **state)
+{
+	struct cluster *c = *state;
+
+	cluster_kill(start_with_rows(c, 640, 100));
+	c->database.requests = 0;
+	cluster_start(c, &c->nodes[0]);
+	assert_int_equal(cluster_await_director(c, NULL)->position, 640);
+	assert_in_range(c->database.requests, 1, 15);
+}
+
+static void reader_waits_for_the_rest_of_a_transaction(void **state)
+{
+	struct cluster *c = *state;
+
+	cluster_kill(start_with_rows(c, 1, 100000));
+	struct kv *complete = kv_snapshot(c->database.records);
+	const struct model_key key =
+		database_model_key(&c->database, "test", layout_key(LAYOUT_LOG, 1).s);
+
+	kv_delete(c->database.records, bytes_str(key.s));
+	cluster_start(c, &c->nodes[0]);
+	cluster_run(c, 1000);
+	assert_false(c->nodes[0].leader.leader.serving);
+	assert_null(external_problem(c->nodes[0].external));
+	kv_move(c->database.records, complete);
+	kv_close(complete);
+	assert_true(cluster_has_key(cluster_await_director(c, NULL), "row0"));
+}
+
+static void reader_restarts_when_its_snapshot_is_trimmed(void **state)
+{
+	struct cluster *c = *state;
+	struct cluster_node *director = start_with_rows(c, 3, 400000), *reader = &c->nodes[1];
+
+	cluster_run(c, 20000);
+	uint64_t snapshot_end = get_head(c).snapshot_end;
+	c->database.page_max = 1;
+	cluster_start(c, reader);
+	cluster_run(c, 20);
+	assert_int_equal(reader->restores, 0);
+	reader->paused = true;
+	while (get_head(c).chunks_first < snapshot_end)
+		cluster_churn(c, director, 1, 30000);
+	reader->paused = false;
+	cluster_await_agreement(c);
+	assert_int_equal(reader->restores, 1);
+}
+
+static void busy_director_in_a_smaller_partition_is_replaced(void **state)
+{
+	struct cluster *c = *state;
+
+	for (uint64_t delay_us = 5000; delay_us <= 100000; delay_us *= 20) {
+		struct cluster_node *old = cluster_start_all(c);
+		uint64_t start_us = c->now_us;
+
+		for (int i = 0; i < CLUSTER_NODES; i++)
+			c->nodes[i].request_delay_us = delay_us;
+		old->cut_from_peers = true;
+		while (cluster_await(c, cluster_commit(c, old, "a", 1)) == OK)
+			assert_in_range(c->now_us - start_us, 0, 20000000);
+		cluster_await_director(c, old);
+		old->cut_from_peers = false;
+	}
+}
+
+static void new_scheduler_does_not_recreate_a_slow_wiped_database(void **state)
+{
+	struct cluster *c = *state;
+
+	start_with_rows(c, 1, 1);
+	kv_clear(c->database.records);
+	c->nodes[1].request_delay_us = 100000;
+	c->nodes[1].cut_from_database = true;
+	cluster_start(c, &c->nodes[1]);
+	cluster_run(c, 500);
+	c->nodes[1].cut_from_database = false;
+	cluster_run(c, 60000);
+	assert_int_equal(kv_count(c->database.records), 0);
+	assert_problem(&c->nodes[1], "lost this cluster's state");
+}
+
 static enum config_store kind;
 
 static int set_up(void **state)
@@ -348,6 +483,13 @@ int main(void)
 		TEST(rollback_stops_the_cluster_until_a_restart),
 		TEST(unmigrated_embedded_state_is_not_abandoned),
 		TEST(migration_states_stop_the_schedulers),
+		TEST(compaction_leaves_capacity_for_commits),
+		TEST(compaction_keeps_up_with_constant_load),
+		TEST(small_records_load_in_large_pages),
+		TEST(reader_waits_for_the_rest_of_a_transaction),
+		TEST(reader_restarts_when_its_snapshot_is_trimmed),
+		TEST(busy_director_in_a_smaller_partition_is_replaced),
+		TEST(new_scheduler_does_not_recreate_a_slow_wiped_database),
 	};
 	int failed = 0;
 
