@@ -119,7 +119,9 @@ void failover_handle_generation(struct director *d, const struct notification *n
 	d->failover.generation_id = notification->generation.id;
 	d->failover.restored_us =
 		notification->generation.is_restore ? notification->generation.wall_us : 0;
-	if (!d->serving || kv_get(d->map, state_key_bytes(&key), &value) == OK)
+	/* A migration has no time here, because it writes its own audit record. */
+	if (!d->serving || notification->generation.wall_us == 0 ||
+	    kv_get(d->map, state_key_bytes(&key), &value) == OK)
 		return;
 	memcpy(record.owner, admin_find_by_uid(d->map, record.uid).name, sizeof(record.owner));
 	snprintf(record.action, sizeof(record.action), "%s",
