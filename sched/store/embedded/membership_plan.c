@@ -241,8 +241,11 @@ static bool is_lone_scheduler(const struct planner *p, const struct selection *s
 
 	for (uint32_t i = 0; i < p->current->count; i++)
 		chosen += selection->votes[i] && p->current->members[i].scheduler;
+	/* Gossip still remembers a stopped scheduler after its removal from the store. */
 	for (uint32_t i = 0; i < p->count; i++)
-		remaining += p->candidates[i].scheduler && !p->candidates[i].left;
+		remaining += p->candidates[i].scheduler && !p->candidates[i].left &&
+			     (p->candidates[i].alive ||
+			      voters_find_node(p->current, p->candidates[i].node) != VOTERS_NONE);
 	return chosen == 1 && remaining == 1;
 }
 
