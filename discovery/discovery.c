@@ -34,6 +34,8 @@ struct discovery *discovery_open(const struct discovery_config *config, uint64_t
 	if (!d) {
 		for (uint32_t i = 0; i < config->provider_count; i++)
 			config->providers[i].ops->close(config->providers[i].context);
+		if (config->extension)
+			config->extension->close(config->extension);
 		return NULL;
 	}
 	d->config = *config;
@@ -63,6 +65,8 @@ void discovery_close(struct discovery *d)
 	seed_file_fini(&d->file);
 	for (uint32_t i = 0; i < d->config.provider_count; i++)
 		poller_fini(&d->pollers[i]);
+	if (d->config.extension)
+		d->config.extension->close(d->config.extension);
 	free(d);
 }
 
@@ -138,6 +142,8 @@ static void handle_resolved(struct discovery *d, const struct event *event, stru
 
 void discovery_step(struct discovery *d, const struct event *event, struct outbox *outbox)
 {
+	if (d->config.extension)
+		d->config.extension->step(d->config.extension, event, outbox);
 	if (event->kind == EVENT_WAKE)
 		handle_wake(d, event, outbox);
 	else if (event->kind == EVENT_BEACON && d->config.multicast)
@@ -161,6 +167,8 @@ uint64_t discovery_deadline_us(const struct discovery *d)
 		seed_list_deadline_us(&d->seeds),
 		seed_list_deadline_us(&d->dns_names),
 		seed_file_deadline_us(&d->file),
+		d->config.extension ? d->config.extension->deadline_us(d->config.extension)
+				    : UINT64_MAX,
 	};
 	uint64_t earliest_us = UINT64_MAX;
 
@@ -188,4 +196,6 @@ void discovery_list_status(const struct discovery *d, uint64_t now_us,
 	seed_file_list_status(&d->file, now_us, listing);
 	for (uint32_t i = 0; i < d->config.provider_count; i++)
 		poller_list_status(&d->pollers[i], now_us, listing);
+	if (d->config.extension)
+		d->config.extension->list_status(d->config.extension, now_us, listing);
 }

@@ -25,6 +25,16 @@
 
 #define DISCOVERY_PROVIDERS_MAX 5u /* one of each kind */
 
+/* A mechanism from a higher layer. It gets every event, and ignores fetch tokens not its own. */
+struct discovery_extension {
+	void (*step)(struct discovery_extension *self, const struct event *event,
+		     struct outbox *outbox);
+	uint64_t (*deadline_us)(const struct discovery_extension *self);
+	void (*list_status)(const struct discovery_extension *self, uint64_t now_us,
+			    struct listing_builder *listing);
+	void (*close)(struct discovery_extension *self);
+};
+
 struct discovery_config {
 	bool multicast;
 	struct id id;          /* this node */
@@ -43,7 +53,8 @@ struct discovery_config {
 	/* discovery_open takes ownership of these, even if it fails. */
 	struct discovery_provider providers[DISCOVERY_PROVIDERS_MAX];
 	uint32_t provider_count;
-	uint32_t poll_interval_ms; /* after a join; large clusters poll less often */
+	struct discovery_extension *extension; /* likewise; may be NULL */
+	uint32_t poll_interval_ms;             /* after a join; large clusters poll less often */
 };
 
 struct discovery;

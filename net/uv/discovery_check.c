@@ -9,6 +9,7 @@
 #include "core/base/must.h"
 #include "core/os/clock.h"
 #include "discovery/configure.h"
+#include "net/node/store_discovery.h"
 #include "net/transport/seal.h"
 #include "net/uv/drivers.h"
 
@@ -189,6 +190,8 @@ static void open_discovery(struct discovery_check *check,
 	seal_init(&check->seal, options->keyring, check->identity.id, 1, random);
 	struct discovery_config config = discovery_configure(
 		options->config, env_lookup, check->identity.id, options->addr, rng_seed);
+	store_discovery_configure(&config, options->config, options->keyring, env_lookup,
+				  STORE_DISCOVERY_READ_ONLY);
 	check->discovery = discovery_open(&config, clock_now_us());
 	must(check->discovery != NULL);
 	check->outbox = outbox_open();

@@ -1,0 +1,161 @@
+/* Encoding and maintenance of the contact list. */
+#include "net/node/contact_list.h"
+
+#include <sodium.h>
+#include <stdio.h>
+
+#include "core/base/must.h"
+#include "core/base/pack.h"
+#include "core/proto/node_info.h"
+#include "sched/store/encryption.h"
+#include "sched/store/external/database.h"
+
+#define CONTACT_FIELDS 4u
+
+/* The id is keyed and names the cluster, so no other record has this context. */
+static struct encryption_context list_context(const struct keyring *keyring)
+{
+	struct encryption_context context = {0};
+	char label[sizeof(keyring->cluster) + 32];
+
+	snprintf(label, sizeof(label), "witan contacts %s", keyring->cluster);
+	crypto_generichash(context.store.b, sizeof(context.store.b), (const uint8_t *)label,
+			   strlen(label), keyring->store_key, sizeof(keyring->store_key));
+	return context;
+}
+
+struct contact_list_key contact_list_key(const struct keyring *keyring)
+{
+	struct contact_list_key key;
+
+	snprintf(key.s, sizeof(key.s), "contacts/%.8s", id_text(list_context(keyring).store).s);
+	return key;
+}
+
+void contact_list_seal(const struct contact_list *list, const struct keyring *keyring,
+		       struct buffer *out)
+{
+	const struct encryption_context context = list_context(keyring);
+	struct buffer plaintext;
+	struct pack p;
+
+	buffer_init(&plaintext, DATABASE_VALUE_MAX);
+	pack_init(&p, &plaintext);
+	pack_array(&p, list->count);
+	for (uint32_t i = 0; i < list->count; i++) {
+		pack_array(&p, CONTACT_FIELDS);
+		pack_id(&p, list->items[i].node);
+		pack_addr(&p, list->items[i].addr);
+		pack_u64(&p, list->items[i].roles);
+		pack_u64(&p, list->items[i].renewed_us);
+	}
+	enum err err = pack_end(&p);
+	if (err == OK)
+		err = encryption_seal(keyring->store_key, &context, buffer_bytes(&plaintext), out);
+	must(err == OK);
+	buffer_fini(&plaintext);
+}
+
+enum err contact_list_decode(struct bytes plaintext, struct contact_list *out)
+{
+	struct unpack u;
+
+	unpack_init(&u, plaintext);
+	const uint32_t count = unpack_array(&u, 0);
+
+	for (out->count = 0; out->count < count && out->count < CONTACTS_MAX; out->count++) {
+		struct contact *contact = &out->items[out->count];
+		const uint32_t fields = unpack_array(&u, CONTACT_FIELDS);
+
+		contact->node = unpack_id(&u);
+		contact->addr = unpack_addr(&u);
+		contact->roles = unpack_u8(&u);
+		contact->renewed_us = unpack_u64(&u);
+		if (fields > CONTACT_FIELDS)
+			unpack_skip(&u, fields - CONTACT_FIELDS);
+	}
+	const enum err err = unpack_end(&u, count - out->count);
+
+	if (err != OK)
+		out->count = 0;
+	return err;
+}
+
+enum err contact_list_open(struct bytes record, const struct keyring *keyring,
+			   struct contact_list *out)
+{
+	const struct encryption_context context = list_context(keyring);
+	struct buffer plaintext;
+
+	out->count = 0;
+	buffer_init(&plaintext, DATABASE_VALUE_MAX);
+	enum err err = encryption_open(keyring->store_key, &context, record, &plaintext);
+	if (err == OK)
+		err = contact_list_decode(buffer_bytes(&plaintext), out);
+	buffer_fini(&plaintext);
+	return err;
+}
+
+const struct contact *contact_list_find(const struct contact_list *list, struct id node)
+{
+	for (uint32_t i = 0; i < list->count; i++)
+		if (id_equal(list->items[i].node, node))
+			return &list->items[i];
+	return NULL;
+}
+
+static void remove_at(struct contact_list *list, size_t index)
+{
+	list->count--;
+	memmove(list->items + index, list->items + index + 1,
+		(list->count - index) * sizeof(list->items[0]));
+}
+
+bool contact_list_remove(struct contact_list *list, struct id node)
+{
+	const struct contact *contact = contact_list_find(list, node);
+
+	if (contact)
+		remove_at(list, (size_t)(contact - list->items));
+	return contact != NULL;
+}
+
+static bool is_outdated(const struct contact *contact, const struct contact *self)
+{
+	const uint64_t age_us = self->renewed_us > contact->renewed_us
+					? self->renewed_us - contact->renewed_us
+					: contact->renewed_us - self->renewed_us;
+	const bool same_addr = addr_equal(contact->addr, self->addr);
+
+	if (id_equal(contact->node, self->node))
+		return age_us >= CONTACT_RENEW_US || !same_addr || contact->roles != self->roles;
+	return age_us >= CONTACT_EXPIRE_US || same_addr;
+}
+
+static bool add(struct contact_list *list, const struct contact *self)
+{
+	const uint8_t kind = self->roles & ROLE_SCHEDULER;
+	uint32_t count = 0, oldest = 0;
+
+	for (uint32_t i = 0; i < list->count; i++)
+		if ((list->items[i].roles & ROLE_SCHEDULER) == kind && count++ == 0)
+			oldest = i;
+	if (list->count == CONTACTS_MAX ||
+	    count >= (kind ? CONTACT_SCHEDULERS_MAX : CONTACT_WORKERS_MAX)) {
+		if (!kind)
+			return false;
+		remove_at(list, oldest);
+	}
+	list->items[list->count++] = *self;
+	return true;
+}
+
+bool contact_list_register(struct contact_list *list, const struct contact *self)
+{
+	const uint32_t before = list->count;
+
+	for (uint32_t i = before; i-- > 0;)
+		if (is_outdated(&list->items[i], self))
+			remove_at(list, i);
+	return (!contact_list_find(list, self->node) && add(list, self)) || list->count != before;
+}
