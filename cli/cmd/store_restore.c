@@ -1,37 +1,30 @@
-/* `witan store restore`: creates a stopped scheduler's store from a backup.
+/* `witan store restore`: creates the configured store from a backup.
  *
- * The whole file is verified first. The store is then built in a staging directory and renamed into
- * place, so an interrupted restore leaves no store and can be repeated. */
+ * The whole file is verified first. The store is then staged, read back and activated,
+ * so an interrupted restore leaves no store and can be repeated. */
 #include "cli/cmd/store_restore.h"
 
 #include <errno.h>
 #include <inttypes.h>
-#include <sodium.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <unistd.h>
 
 #include "cli/base/files.h"
 #include "cli/base/prompt.h"
 #include "cli/setup/install.h"
 #include "cli/setup/key_files.h"
-#include "core/base/must.h"
+#include "cli/transfer/database_copy.h"
+#include "cli/transfer/embedded_copy.h"
 #include "core/base/text.h"
 #include "core/os/clock.h"
-#include "net/os/data_dir.h"
 #include "sched/director/model/restored_state.h"
-#include "sched/keeper/os/file_owner.h"
-#include "sched/store/embedded/import.h"
-
-#define STORE_DIR   "store"
-#define STAGING_DIR "restoring-" STORE_DIR
+#include "sched/state/backup_file.h"
 
 struct restore {
 	struct install install;
 	struct keyring keyring;
 	struct backup_reader backup;
-	struct data_dir dir;
-	struct file_cache files;
+	struct store_copy *target;
 };
 
 static int fail_backup(const char *path, enum err err)
@@ -78,7 +71,7 @@ static int read_backup(const char *path, struct backup_reader *backup)
 /* A node that has run before may remember a later generation, even if it has no store. */
 static int check_unused(const char *data_dir)
 {
-	static const char *const names[] = {STORE_DIR, "node/generation"};
+	static const char *const names[] = {"store", "node/generation"};
 	char path[PATH_MAX + FILE_NAME_MAX];
 
 	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++) {
@@ -92,98 +85,75 @@ static int check_unused(const char *data_dir)
 	return EXIT_OK;
 }
 
-static enum err write_staged(void *context, const struct effect *effect)
+static struct copy_identity restored_identity(const struct restore *r)
 {
-	struct restore *r = context;
-	char name[FILE_NAME_MAX + 1];
-
-	snprintf(name, sizeof(name), STAGING_DIR "%s", effect->disk.file + strlen(STORE_DIR));
-	if (effect->kind == EFFECT_SYNC)
-		return data_dir_sync(&r->dir, &r->files, name);
-	if (effect->kind == EFFECT_REMOVE)
-		return data_dir_remove(&r->dir, &r->files, name, true);
-	must(effect->kind == EFFECT_APPEND);
-	data_dir_append(&r->dir, &r->files, name, effect->disk.offset, effect->disk.body,
-			effect->disk.reserve);
-	return OK;
-}
-
-static struct id random_id(void)
-{
-	uint8_t random[16];
-
-	randombytes_buf(random, sizeof(random));
-	return id_from_random(random);
-}
-
-static int write_store(struct restore *r, struct id node)
-{
-	struct embedded_import import = {.map = r->backup.map,
-					 .origin = r->backup.origin,
-					 .store_key = r->keyring.store_key,
-					 .node = node,
-					 .voter = random_id(),
-					 .generation_id = random_id(),
-					 .uid = geteuid(),
-					 .wall_us = clock_wall_us(),
-					 .write = write_staged,
-					 .context = r};
+	const struct backup_origin *origin = &r->backup.origin;
+	const struct copy_identity *replaced = &r->target->identity;
+	struct copy_identity identity = {
+		.store = origin->store,
+		.epoch.generation = origin->generation + 1,
+		.import = {.generation_id = origin->generation_id,
+			   .restored_us = clock_wall_us(),
+			   .restored_by = geteuid()},
+	};
 
 	/* The director recognizes restored jobs by this time, and a new machine's clock may lag. */
-	if (import.wall_us <= import.origin.wall_us)
-		import.wall_us = import.origin.wall_us + 1;
-	file_cache_init(&r->files);
-	enum err err = data_dir_remove(&r->dir, &r->files, STAGING_DIR, true);
-	if (err == OK)
-		err = embedded_import(&import);
-	if (err == OK)
-		err = data_dir_rename(&r->dir, &r->files, STAGING_DIR, STORE_DIR);
-	if (err != OK)
-		(void)!data_dir_remove(&r->dir, &r->files, STAGING_DIR, true);
-	file_cache_fini(&r->files);
-	if (err != OK)
-		return fail(EXIT_ERROR, "cannot write the store in %s: %s", r->install.data_dir,
-			    err_text(err));
-	return EXIT_OK;
+	if (identity.import.restored_us <= origin->wall_us)
+		identity.import.restored_us = origin->wall_us + 1;
+	/* Workers have seen the generation that is being overwritten. */
+	if (id_equal(replaced->store, origin->store) &&
+	    replaced->epoch.generation > origin->generation) {
+		identity.epoch.generation = replaced->epoch.generation + 1;
+		identity.import.generation_id = replaced->import.generation_id;
+	}
+	return identity;
 }
 
-static int open_data_dir(struct restore *r)
+static int write_target(struct restore *r, bool overwrite)
 {
-	char root[PATH_MAX], error[DATA_DIR_ERROR_MAX];
-	int code = install_prepare_restore(&r->install);
+	const struct copy_identity identity = restored_identity(r);
+	int code = r->target->ops->check_target(r->target, &identity, overwrite);
 
-	if (code != EXIT_OK)
-		return code;
-	if (!realpath(r->install.data_dir, root))
-		return fail(EXIT_CONFIG, "cannot use %s: %s", r->install.data_dir, strerror(errno));
-	file_owner_adopt(root);
-	if (data_dir_open(&r->dir, root, error) != OK)
-		return fail(EXIT_CONFIG, "%s", error);
-	return EXIT_OK;
+	if (code == EXIT_OK)
+		code = store_copy_stage_verified(r->target, &identity, r->backup.map);
+	return code == EXIT_OK ? r->target->ops->activate(r->target) : code;
 }
 
-static int restore(struct restore *r, bool confirmed)
+static int restore_embedded(struct restore *r, const struct command_context *ctx)
 {
-	struct identity identity;
 	int code = check_unused(r->install.data_dir);
 
-	if (code == EXIT_OK && !confirmed)
+	if (code == EXIT_OK && !option_is_set(ctx->line, "--yes"))
 		code = prompt_confirm("Once started, this scheduler replaces the state of every "
 				      "node of the original cluster that it can reach.");
 	if (code == EXIT_OK)
-		code = open_data_dir(r);
-	if (code != EXIT_OK)
-		return code;
-	code = key_files_load_identity(r->install.data_dir, &identity);
+		code = install_prepare_restore(&r->install);
 	if (code == EXIT_OK)
-		code = write_store(r, identity.id);
-	identity_wipe(&identity);
-	data_dir_close(&r->dir);
+		code = embedded_copy_open(&r->install, &r->keyring, &r->target);
+	if (code == EXIT_OK)
+		code = write_target(r, false);
 	if (code == EXIT_OK)
 		printf("restored into %s as generation %" PRIu64 ". Start this scheduler%s, then "
 		       "add the others with `witan invite` and `witan join`.\n",
-		       r->install.data_dir, r->backup.origin.generation + 1,
+		       r->install.data_dir, r->target->identity.epoch.generation,
 		       r->install.has_systemd ? " (`systemctl enable --now scheduler`)" : "");
+	return code;
+}
+
+static int restore_external(struct restore *r, const struct command_context *ctx)
+{
+	int code = database_copy_open(ctx->config, ctx->config->store, &r->keyring, &r->target);
+
+	if (code == EXIT_OK && !option_is_set(ctx->line, "--yes"))
+		code = prompt_confirm("Schedulers that use this database will run the restored "
+				      "jobs. Any that use another store must be stopped for good.");
+	if (code == EXIT_OK)
+		code = install_prepare_restore(&r->install);
+	if (code == EXIT_OK)
+		code = write_target(r, option_is_set(ctx->line, "--overwrite"));
+	if (code == EXIT_OK)
+		printf("restored into %s as generation %" PRIu64 ". Start the schedulers.\n",
+		       r->target->name, r->target->identity.epoch.generation);
 	return code;
 }
 
@@ -204,7 +174,9 @@ int store_restore_run(struct command_context *ctx)
 	backup_reader_init(&r.backup, r.keyring.store_key);
 	code = read_backup(ctx->line->arguments[0], &r.backup);
 	if (code == EXIT_OK && !option_is_set(ctx->line, "--check"))
-		code = restore(&r, option_is_set(ctx->line, "--yes"));
+		code = ctx->config->store == CONFIG_STORE_EMBEDDED ? restore_embedded(&r, ctx)
+								   : restore_external(&r, ctx);
+	store_copy_close(r.target);
 	backup_reader_fini(&r.backup);
 	keyring_wipe(&r.keyring);
 	return code;

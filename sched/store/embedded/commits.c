@@ -260,3 +260,18 @@ void commits_apply(struct embedded_store *s, struct outbox *outbox)
 		queue_pop(&s->commits);
 	}
 }
+
+enum err commits_apply_whole_log(struct embedded_store *s)
+{
+	struct outbox *discarded = outbox_open();
+	enum err err = OK;
+
+	while (err == OK && s->applied < log_last_index(&s->raft.log)) {
+		const struct raft_entry next = log_entry_at(&s->raft.log, ++s->applied);
+
+		err = apply_entry(s, &next, discarded);
+		outbox_clear(discarded);
+	}
+	outbox_close(discarded);
+	return err;
+}

@@ -33,5 +33,7 @@ void commits_fence(struct embedded_store *s, const struct notification *notifica
 void commits_apply(struct embedded_store *s, struct outbox *outbox);
 /* Answer the confirmed fences. If leadership was lost, fail all pending requests instead. */
 void commits_resolve_pending(struct embedded_store *s, struct outbox *outbox);
+/* For export.c: apply the uncommitted entries too. The store must not run afterwards. */
+MUST_USE enum err commits_apply_whole_log(struct embedded_store *s);
 
 #endif

@@ -20,6 +20,8 @@ static struct generation next_generation(const struct embedded_import *import)
 	gen.voters.count = 1;
 	gen.voters.members[0] = (struct raft_member){
 		.voter = import->voter, .node = import->node, .scheduler = true, .votes = true};
+	/* Base index 0 marks a restore, and any other with base term 0 a migration. */
+	gen.base_index = import->is_lossless ? SNAPSHOT_INDEX : 0;
 	gen.node = import->node;
 	gen.uid = import->uid;
 	gen.wall_us = import->wall_us;

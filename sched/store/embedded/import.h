@@ -9,6 +9,7 @@
 struct embedded_import {
 	const struct kv *map;
 	struct backup_origin origin;
+	bool is_lossless; /* a migration: the map has every acknowledged change */
 	const uint8_t *store_key;
 	struct id node;
 	struct id voter;         /* random */

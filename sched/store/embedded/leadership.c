@@ -77,7 +77,9 @@ static void notify_generation(struct embedded_store *s, struct outbox *outbox)
 	notification.generation.is_restore = gen->base_index == 0;
 	notification.generation.uid = gen->uid;
 	notification.generation.node = gen->node;
-	notification.generation.wall_us = gen->wall_us;
+	/* A migration (import.c) is not a recovery, and has its own audit record. */
+	notification.generation.wall_us =
+		gen->base_index > 0 && gen->base_term == 0 ? 0 : gen->wall_us;
 	notification.generation.is_retirement = !id_is_none(gen->retired);
 	notification.generation.retired = gen->retired;
 	notification.generation.text = bytes_str(text.s);

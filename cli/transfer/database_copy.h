@@ -1,0 +1,13 @@
+/* The copy of the cluster state in etcd or DynamoDB. */
+#ifndef CLI_TRANSFER_DATABASE_COPY_H
+#define CLI_TRANSFER_DATABASE_COPY_H
+
+#include "cli/transfer/copy.h"
+#include "core/config/config.h"
+
+/* `store` overrides the setting of that name. Borrows `keyring`. Returns the exit code; the caller
+ * closes `*out` even after a failure. */
+int database_copy_open(const struct config *config, uint32_t store, const struct keyring *keyring,
+		       struct store_copy **out);
+
+#endif

@@ -1,0 +1,27 @@
+/* Reads the state of a stopped scheduler's embedded store. */
+#ifndef SCHED_STORE_EMBEDDED_EXPORT_H
+#define SCHED_STORE_EMBEDDED_EXPORT_H
+
+#include "core/machine/disk.h"
+#include "core/proto/identity.h"
+#include "sched/state/kv.h"
+
+struct embedded_export {
+	struct id store; /* none if there is no replica */
+	struct epoch epoch;
+	struct id generation_id;
+	uint64_t restored_us; /* when the generation was restored from a backup, or 0 */
+	uint32_t restored_by;
+	uint64_t known_generation; /* the highest number that the node has heard of */
+	bool is_disputed;          /* the node knows of a later or a rival generation */
+	/* Only a sole voter's log is known to hold every acknowledged batch, and no other. */
+	bool is_sole_voter;
+	char voter_names[256];
+	struct kv *map; /* with the whole log applied; the caller closes it */
+};
+
+/* Writes nothing. On failure, `error` has a message and there is no map. */
+MUST_USE enum err embedded_export(const struct keyring *keyring, const struct disk_reader *disk,
+				  struct embedded_export *out, char error[200]);
+
+#endif
