@@ -126,17 +126,10 @@ static const struct command *const job_commands[] = {
 	&run_command,     &submit_command,   &plan_command, &exec_command,
 	&jobs_command,    &job_command,      &logs_command, &why_command,
 	&service_command, &calendar_command, NULL};
-static const struct command *const status_commands[] = {&status_command,
-							&top_command,
-							&members_command,
-							&workers_command,
-							&events_command,
-							&audit_command,
-							&discovery_command,
-							&rtt_command,
-							&metrics_command,
-							&doctor_command,
-							NULL};
+static const struct command *const status_commands[] = {
+	&status_command, &top_command,     &members_command, &workers_command,
+	&get_command,    &events_command,  &audit_command,   &discovery_command,
+	&rtt_command,    &metrics_command, &doctor_command,  NULL};
 static const struct command *const admin_commands[] = {
 	&node_command, &group_command, &director_command, &store_command, &drill_command, NULL};
 static const struct command *const access_commands[] = {&login_command,

@@ -17,6 +17,7 @@ extern const struct command drill_command;
 extern const struct command event_command;
 extern const struct command events_command;
 extern const struct command exec_command;
+extern const struct command get_command;
 extern const struct command group_command;
 extern const struct command init_command;
 extern const struct command invite_command;

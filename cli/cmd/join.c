@@ -24,6 +24,7 @@
 #include "core/proto/invite.h"
 #include "core/proto/node_info.h"
 #include "core/proto/status_values.h"
+#include "net/uv/discovery_check.h"
 
 #define CONNECT_TIMEOUT_MS 5000  /* connection and handshake, per address */
 #define BEACON_TIMEOUT_MS  20000 /* a joined node sends beacons up to 15 s apart */
@@ -152,11 +153,37 @@ static int try_addresses(struct join *join, const char *host, const struct addr 
 	return fail_unreachable(join, host, count ? addrs[count - 1] : (struct addr){0}, result);
 }
 
+/* The database has the current addresses; the invite's may be that of a replaced scheduler. */
+static int find_contact_in_store(struct join *join)
+{
+	struct discovery_check_options options = {
+		.config = join->config, .keyring = &join->invite.ring, .wait_ms = JOIN_TIMEOUT_MS};
+	struct discovery_check_result result;
+	const int code = address_select_or_report(join->config, &options.addr);
+
+	if (code != EXIT_OK)
+		return code;
+	options.addr.port = (uint16_t)join->config->private_port;
+	const enum err err = discovery_check_run(&options, &result);
+
+	buffer_fini(&result.listing);
+	if (err != OK || result.candidate_count == 0)
+		return fail(EXIT_UNAVAILABLE, "cannot find the cluster through the database: %s",
+			    result.warning[0] ? result.warning
+					      : "no other node is registered; the schedulers need "
+						"discovery = store too");
+	join->invite.address[0] = '\0'; /* not needed as a seed */
+	return try_addresses(join, "the registered node", result.candidates,
+			     result.candidate_count);
+}
+
 static int find_contact(struct join *join)
 {
 	struct addr addrs[ADDRESSES_MAX], own_addr;
 	int code;
 
+	if (config_discovery(join->config) == DISCOVER_STORE)
+		return find_contact_in_store(join);
 	if (join->invite.address[0]) {
 		uint32_t count = remote_resolve(join->invite.address, 8081, addrs, ADDRESSES_MAX);
 		return try_addresses(join, join->invite.address, addrs, count);

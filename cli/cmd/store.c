@@ -9,6 +9,7 @@
 #include "cli/cmd/recovery.h"
 #include "cli/cmd/store_backup.h"
 #include "cli/cmd/store_init.h"
+#include "cli/cmd/store_migrate.h"
 #include "cli/cmd/store_restore.h"
 #include "cli/format/listing_reader.h"
 #include "core/base/must.h"
@@ -156,6 +157,7 @@ static int run_retire(struct command_context *ctx)
 
 static const struct command_option restore_options[] = {
 	{.name = "--check", .help = "Only verify the file and the key"},
+	{.name = "--overwrite", .help = "Replace this cluster's data in etcd or DynamoDB"},
 	{0},
 };
 
@@ -188,7 +190,8 @@ static const struct command subcommands[] = {
 		.description = "Run this on one fresh machine that has the cluster's keyring, then "
 			       "start its scheduler. Every node of the original cluster that it "
 			       "reaches switches to the restored state, so rehearse only on an "
-			       "isolated network.",
+			       "isolated network.\nWith an external store, it writes to the "
+			       "configured database.",
 		.arguments = {{.name = "FILE",
 			       .help = "Written by `witan store backup`",
 			       .kind = VALUE_FILE}},
@@ -197,6 +200,32 @@ static const struct command subcommands[] = {
 			     "sudo witan store restore --check witan.backup"},
 		.scope = SCOPE_LOCAL,
 		.run = store_restore_run,
+	},
+	{
+		.name = "migrate",
+		.summary = "Move the cluster state to another back end",
+		.description = "Add the database's settings to the configuration file, and stop "
+			       "all schedulers, the director last. Run this on the director's "
+			       "machine, change the `store` setting, and start them again. Running "
+			       "jobs continue if that happens within their lease.\n"
+			       "The source's data is kept, but can no longer schedule. After an "
+			       "interruption, run the same command again.",
+		.options = {store_source_options, store_migrate_options},
+		.examples = {"sudo witan store migrate --from embedded --to etcd --check",
+			     "sudo witan store migrate --from etcd --to dynamodb"},
+		.scope = SCOPE_LOCAL,
+		.run = store_migrate_run,
+	},
+	{
+		.name = "export",
+		.summary = "Save a stopped or migrated store as a backup",
+		.description = "Needs no running node, and also reads the data that a migration "
+			       "has kept in its source.",
+		.arguments = {{.name = "FILE", .help = "Must not exist yet", .kind = VALUE_FILE}},
+		.options = {store_source_options},
+		.examples = {"sudo witan store export --from etcd witan.backup"},
+		.scope = SCOPE_LOCAL,
+		.run = store_export_run,
 	},
 	{
 		.name = "retire",
@@ -217,7 +246,8 @@ static const struct command subcommands[] = {
 
 const struct command store_command = {
 	.name = "store",
-	.summary = "Show replicas, back up, restore, or resolve a split brain",
+	.alias = "db",
+	.summary = "Show replicas, back up, restore, migrate, or resolve a split brain",
 	.description =
 		"Without a subcommand, shows for each scheduler its side, the director of that "
 		"side, the numbers of waiting, running and ended jobs, the last log entry and the "

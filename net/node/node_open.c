@@ -11,6 +11,7 @@
 #include "net/node/generation_check.h"
 #include "net/node/internal.h"
 #include "net/node/reload.h"
+#include "net/node/store_discovery.h"
 #include "net/transport/link.h"
 #include "net/transport/seal.h"
 #include "sched/director/director.h"
@@ -253,6 +254,11 @@ static enum err open_store(struct node *n, const struct node_options *options, c
 	if (!n->embedded)
 		return ERR_CORRUPT;
 	n->store = embedded_as_store(n->embedded);
+	if (embedded_identity(n->embedded).epoch.generation == 0 &&
+	    has_marker_file(options, EXTERNAL_MARKER_FILE))
+		outbox_log(n->effects, LOG_LEVEL_WARN,
+			   "this scheduler has used an external store, and will not create an "
+			   "embedded one; check the store setting if no director appears");
 	/* Refuse to run on state written with a newer schema. */
 	return schema_version_check(
 		schema_version_read(store_map(n->store)),
@@ -348,6 +354,10 @@ enum err node_open(const struct node_options *options, struct node **out, char e
 			options->config,
 			options->environment ? options->environment : empty_environment,
 			n->identity->id, options->addr, derive_seed(options, 3));
+		store_discovery_configure(&discovery_config, options->config, options->keyring,
+					  options->environment ? options->environment
+							       : empty_environment,
+					  STORE_DISCOVERY_REGISTER);
 		n->discovery = discovery_open(&discovery_config, options->now_us);
 		open_view(n, options, VIEW_ALL);
 		if (options->config->role & ROLE_SCHEDULER)
