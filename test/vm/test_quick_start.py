@@ -33,6 +33,14 @@ def test_doctor_is_satisfied(a, b):
     expect(b.until("witan doctor"), "^jobs +ok: .*limits: memory,cpu,processes$")
 
 
+def test_login_over_https_needs_no_local_access(a, b):
+    a.run("echo example-password | sudo witan user add ops --role operator --password-stdin")
+    fingerprint = expect(a.until("witan certificate"), r"sha256:\w+")[0]
+    b.run(f"echo example-password | WITAN_CA_FINGERPRINT={fingerprint} witan login ops --address 10.0.0.1")
+    expect(b.run("witan run -- echo remote"), "^remote$")
+    b.run("witan logout")
+
+
 def test_group_replaces_sudo(a, b):
     advice = expect(b.run("witan members", code=77), r"(sudo usermod.*), then log in again")[1]
     b.run(advice)
