@@ -9,6 +9,7 @@
 #include "cli/doctor/internal.h"
 #include "cli/format/director_row.h"
 #include "cli/format/listing_reader.h"
+#include "core/config/database_config.h"
 #include "core/proto/node_info.h"
 #include "sched/api/columns.h"
 
@@ -30,8 +31,11 @@ static void check_cluster(struct doctor *d)
 	(void)row_text(listing, 0, "DIRECTOR NAME", name, sizeof(name));
 	(void)row_text(listing, 0, "EPOCH", epoch, sizeof(epoch));
 	(void)row_text(listing, 0, "SURVIVES", survives, sizeof(survives));
-	const struct health_description *health =
-		health_describe(director_row_condition(listing, d->member_count));
+	const enum health_condition condition = director_row_condition(listing, d->member_count);
+	const struct health_description *health = health_describe(condition);
+	if (condition == CONDITION_DATABASE_FAULT && !config_uses_database(d->config))
+		finding_skipped(f, "database",
+				"give doctor the same store settings as the scheduler");
 	if (health->level == HEALTH_UNAVAILABLE) {
 		finding_failed(f, "director", health->fix, "%s: %s", health->name, health->problem);
 		finding_skipped(f, "fail-over", "needs an active director");
