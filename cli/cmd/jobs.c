@@ -5,6 +5,7 @@
 #include "cli/cmd/common.h"
 #include "cli/cmd/listing.h"
 #include "core/base/must.h"
+#include "sched/api/columns.h"
 #include "sched/api/jobs.h"
 
 #define STATE_NAMES                                                                                \
@@ -45,21 +46,74 @@ static int parse_filters(struct command_context *ctx, struct pages *pages)
 	return command_parse_query(ctx, pages);
 }
 
-/* The default table. If it cannot show all jobs, the newest alone could hide those that run, so it
- * shows the director's overview instead. */
-static int show_default_table(struct command_context *ctx, struct pages *pages)
+/* Move the jobs that `overview` lists to the front, in its order. */
+static void order_like(struct table *jobs, const struct table *overview)
 {
-	struct bytes listing;
-	int code = pages_read_all(pages, ctx->client, &listing);
+	struct listing_cell moved[LISTING_COLUMNS_MAX];
+	const size_t width = jobs->column_count, row_size = width * sizeof(*moved);
+	uint32_t placed = 0;
+
+	for (uint32_t i = 0; i < overview->row_count; i++) {
+		const struct bytes id = table_get(overview, i, COLUMN_ID).text;
+		uint32_t row = placed;
+
+		while (row < jobs->row_count &&
+		       !bytes_equal(table_get(jobs, row, COLUMN_ID).text, id))
+			row++;
+		if (row == jobs->row_count)
+			continue;
+		struct listing_cell *front = &jobs->cells[placed * width];
+
+		memcpy(moved, &jobs->cells[row * width], row_size);
+		memmove(front + width, front, (row - placed) * row_size);
+		memcpy(front, moved, row_size);
+		placed++;
+	}
+}
+
+static int render_ordered(struct bytes listing, struct bytes overview, enum output_format format)
+{
+	struct table jobs, order;
+
+	if (table_decode(listing, &jobs) != OK)
+		return fail_bad_response();
+	if (table_decode(overview, &order) != OK) {
+		table_fini(&jobs);
+		return fail_bad_response();
+	}
+	order_like(&jobs, &order);
+	render_table(&jobs, format, false);
+	table_fini(&order);
+	table_fini(&jobs);
+	return EXIT_OK;
+}
+
+/* Pages are ordered by submission, which never changes. A listing that fits the director's overview
+ * takes its order instead: active jobs, then the most recently ended. A table that cannot show all
+ * jobs is the overview itself, because the newest alone could hide those that run. */
+static int show_unfiltered(struct command_context *ctx, struct pages *pages)
+{
+	struct pages first = *pages;
+	struct bytes listing, overview;
+
+	first.max_rows = JOB_LISTING_ROWS_MAX;
+	int code = pages_read_all(&first, ctx->client, &listing);
 
 	if (code != EXIT_OK)
 		return fail(code, "%s", ctx->client->error);
-	if (pages->has_more)
-		code = client_call_or_fail(ctx->client, RPC_JOBS, pages->arguments, &listing);
-	if (code == EXIT_OK)
-		code = render_listing(listing, ctx->format, false);
+	const bool is_partial = first.has_more || first.cut;
+
+	if (is_partial &&
+	    (!output_format_is_table(ctx->format) || option_is_set(ctx->line, "--failed")))
+		return command_show_pages(ctx, pages, 0);
+	code = client_call_or_fail(ctx->client, RPC_JOBS, pages->arguments, &overview);
+	if (code != EXIT_OK)
+		return code;
+	if (!is_partial)
+		return render_ordered(listing, overview, ctx->format);
+	code = render_listing(overview, ctx->format, false);
 	(void)fflush(stdout);
-	if (code == EXIT_OK && pages->has_more)
+	if (code == EXIT_OK)
 		fprintf(stderr,
 			"witan: only %u jobs are shown: running ones first, then the newest; "
 			"--limit 0 shows all\n",
@@ -86,9 +140,9 @@ static int run_jobs(struct command_context *ctx)
 	enum err err = job_list_request_encode(&request, &arguments);
 	must(err == OK);
 	pages.arguments = buffer_bytes(&arguments);
-	if (is_single_table && !request.failed_only && !option_is_set(ctx->line, "--limit") &&
+	if (!option_is_set(ctx->line, "--watch") && !option_is_set(ctx->line, "--limit") &&
 	    !listing_query_has_filter(&pages.query))
-		code = show_default_table(ctx, &pages);
+		code = show_unfiltered(ctx, &pages);
 	else
 		code = command_show_pages(ctx, &pages, 0);
 	buffer_fini(&arguments);
@@ -126,7 +180,8 @@ static const struct command_option options[] = {
 const struct command jobs_command = {
 	.name = "jobs",
 	.summary = "List waiting and running jobs",
-	.description = "The newest submission comes first. A table stops at 1000 jobs unless "
+	.description = "Active jobs come first; with a filter, --limit or over 1000 jobs, the "
+		       "newest submission does. A table stops at 1000 jobs unless "
 		       "--limit is given; the other formats list all.\n"
 		       "The states are " STATE_NAMES ".",
 	.options = {options, history_filter_options, watch_options, output_options},
