@@ -43,6 +43,9 @@ int prompt_line(const char *label, char *out, size_t size)
 			return fail(EXIT_USAGE, "%s: the input is longer than %zu bytes", label,
 				    len);
 		out[len++] = c;
+		/* Windows tools start a file or a pipe with a byte order mark. */
+		if (bytes_equal(bytes_of(out, len), BYTES("\xef\xbb\xbf")))
+			len = 0;
 	}
 	len -= len > 0 && out[len - 1] == '\r';
 	out[len] = '\0';

@@ -1,6 +1,7 @@
 /* Combines flags, environment variables and saved logins. */
 #include "cli/client/target.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -95,6 +96,18 @@ static int read_trust(const struct target_flags *flags, struct relay_config *out
 	return EXIT_OK;
 }
 
+void target_trim_token(char *token)
+{
+	size_t start = 0, end = strlen(token);
+
+	while (end > 0 && isspace((unsigned char)token[end - 1]))
+		end--;
+	while (start < end && isspace((unsigned char)token[start]))
+		start++;
+	memmove(token, token + start, end - start);
+	token[end - start] = '\0';
+}
+
 /* `login` and `logout` manage saved logins, so they neither use WITAN_TOKEN nor guess a cluster. */
 static int read_credentials(const struct command *root, const struct saved_logins *logins,
 			    struct relay_config *out)
@@ -112,11 +125,13 @@ static int read_credentials(const struct command *root, const struct saved_login
 		memcpy(out->ca_file, login->ca_file, sizeof(out->ca_file));
 		memcpy(out->fingerprint, login->fingerprint, sizeof(out->fingerprint));
 	}
-	if (token && !relay_token_is_valid(token))
+	if (!token)
+		return EXIT_OK;
+	snprintf(out->token, sizeof(out->token), "%s", token);
+	target_trim_token(out->token);
+	if (strlen(token) >= sizeof(out->token) || !relay_token_is_valid(out->token))
 		return fail(EXIT_CONFIG, "WITAN_TOKEN is too long, or contains white space or "
 					 "unprintable characters");
-	if (token)
-		snprintf(out->token, sizeof(out->token), "%s", token);
 	return EXIT_OK;
 }
 

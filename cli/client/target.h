@@ -29,4 +29,7 @@ int target_resolve(const struct command *root, const struct target_flags *flags,
 /* The environment variable that takes precedence over the default login, or NULL. */
 const char *target_overriding_variable(void);
 
+/* Remove the white space that copying or a file leaves around a token. */
+void target_trim_token(char *token);
+
 #endif

@@ -84,7 +84,10 @@ static int read_token(struct relay_config *login)
 {
 	int code = prompt_secret("Token", login->token, sizeof(login->token));
 
-	if (code == EXIT_OK && !token_is_well_formed(bytes_str(login->token)))
+	if (code != EXIT_OK)
+		return code;
+	target_trim_token(login->token);
+	if (!token_is_well_formed(bytes_str(login->token)))
 		return fail(EXIT_USAGE, "that is not a token; `witan token create` prints one");
 	return code;
 }
