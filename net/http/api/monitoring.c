@@ -1,9 +1,6 @@
 /* The Prometheus endpoints. Neither needs a director, so both work during an outage. */
-#include <stdio.h>
-
-#include "core/proto/listing_query.h"
-#include "core/proto/node_rpc.h"
 #include "net/http/api/operations.h"
+#include "net/http/api/page.h"
 #include "net/http/api/render.h"
 #include "net/http/api/value.h"
 
@@ -79,25 +76,6 @@ static void add_target(struct api_call *call, const json_t *member)
 			      json_pack("{s:[o],s:o}", "targets", host, "labels", labels));
 }
 
-static void on_members(struct api_call *call, struct bytes body);
-
-static void request_members(struct api_call *call, const char *cursor)
-{
-	struct listing_query query = {.limit = API_PAGE_MAX};
-	struct buffer request;
-
-	snprintf(query.cursor, sizeof(query.cursor), "%s", cursor);
-	buffer_init(&request, FRAME_MAX);
-	enum err err =
-		members_request_encode(&(struct members_request){.view = VIEW_ALL}, &request);
-
-	if (err == OK)
-		err = listing_query_encode(RPC_MEMBERS, buffer_bytes(&request), &query,
-					   api_arguments(call));
-	buffer_fini(&request);
-	api_rpc(call, RPC_MEMBERS, err, on_members);
-}
-
 /* Prometheus does not page, so the response holds all pages. */
 static void on_members(struct api_call *call, struct bytes body)
 {
@@ -109,7 +87,7 @@ static void on_members(struct api_call *call, struct bytes body)
 	if (!members)
 		api_fail_bad_response(call);
 	else if (cursor)
-		request_members(call, json_string_value(cursor));
+		page_request_members(call, json_string_value(cursor), on_members);
 	else
 		exchange_respond_json(call->x, 200, json_incref(call->result));
 	json_decref(members);
@@ -125,7 +103,7 @@ static void list_targets(struct api_call *call)
 		return;
 	}
 	call->result = json_array();
-	request_members(call, "");
+	page_request_members(call, "", on_members);
 }
 
 const struct api_operation api_prometheus_targets = {

@@ -27,6 +27,8 @@ extern const struct api_operation api_job_list, api_job_get, api_job_steps, api_
 	api_job_skip, api_job_archive;
 /* monitoring.c */
 extern const struct api_operation api_metrics, api_prometheus_targets;
+/* network.c */
+extern const struct api_operation api_discovery, api_rtt;
 /* output.c */
 extern const struct api_operation api_job_output, api_job_output_stream;
 /* services.c */

@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "core/proto/node_rpc.h"
 #include "net/http/api/render.h"
 #include "net/http/api/value.h"
 
@@ -83,6 +84,23 @@ void page_request(struct api_call *call, enum err encoded, struct listing_query 
 	*page = (struct page){.arguments = call->arguments, .query = query, .done = done};
 	buffer_init(&call->arguments, FRAME_MAX);
 	api_rpc(call, call->operation->rpc, encoded == OK ? encode_page(call) : encoded, on_page);
+}
+
+void page_request_members(struct api_call *call, const char *cursor, api_result_fn *done)
+{
+	struct listing_query query = {.limit = API_PAGE_MAX};
+	struct buffer request;
+
+	snprintf(query.cursor, sizeof(query.cursor), "%s", cursor);
+	buffer_init(&request, FRAME_MAX);
+	enum err err =
+		members_request_encode(&(struct members_request){.view = VIEW_ALL}, &request);
+
+	if (err == OK)
+		err = listing_query_encode(RPC_MEMBERS, buffer_bytes(&request), &query,
+					   api_arguments(call));
+	buffer_fini(&request);
+	api_rpc(call, RPC_MEMBERS, err, done);
 }
 
 void page_list(struct api_call *call)

@@ -22,5 +22,7 @@ void page_request(struct api_call *call, enum err encoded, struct listing_query 
 void page_list(struct api_call *call);
 /* Respond with the only row that a filter on the path parameter has left. */
 void page_respond_single(struct api_call *call, struct bytes body);
+/* Request the members after `cursor`, for a handler that reads all pages. Uses no call state. */
+void page_request_members(struct api_call *call, const char *cursor, api_result_fn *done);
 
 #endif

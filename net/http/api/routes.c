@@ -75,6 +75,8 @@ const struct api_route api_routes[] = {
 	{"GET", "/v1/health", "cluster", &api_health},
 	{"GET", "/v1/stats", "cluster", &api_stats},
 	{"GET", "/v1/members", "cluster", &api_member_list},
+	{"GET", "/v1/discovery", "cluster", &api_discovery},
+	{"GET", "/v1/rtt", "cluster", &api_rtt},
 	{"GET", "/v1/audit", "cluster", &api_audit_list},
 
 	{"GET", "/v1/workers", "workers", &api_worker_list},

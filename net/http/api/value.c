@@ -136,7 +136,9 @@ static bool parse_utc_offset(const char *text, int64_t *offset_us)
 	*offset_us = 0;
 	if (starts_like(text, "z"))
 		return text[1] == '\0';
-	if ((!starts_like(text, "+00:00") && !starts_like(text, "-00:00")) || text[6] != '\0')
+	/* In a query, an unescaped plus sign arrives as a space. */
+	if (!text[0] || !strchr("+- ", text[0]) || !starts_like(text + 1, "00:00") ||
+	    text[6] != '\0')
 		return false;
 	long hours = strtol(text + 1, NULL, 10), minutes = strtol(text + 4, NULL, 10);
 

@@ -1,0 +1,170 @@
+/* Operations that describe the network: peer discovery and round-trip estimates. */
+#include <stdio.h>
+
+#include "core/base/text.h"
+#include "core/proto/status_values.h"
+#include "gossip/vivaldi.h"
+#include "net/http/api/operations.h"
+#include "net/http/api/page.h"
+#include "net/http/api/render.h"
+#include "net/http/api/value.h"
+
+/* --- discovery --- */
+
+/* The duration in a cell such as "2s ago" or "in 2s"; NULL for "never". */
+static json_t *duration_ms(const char *cell)
+{
+	const char *start = cell + strcspn(cell, "0123456789");
+	char word[32];
+	uint64_t us;
+
+	snprintf(word, sizeof(word), "%.*s", (int)strcspn(start, " "), start);
+	return text_to_duration(word, &us) == OK ? value_from_u64(us / 1000) : NULL;
+}
+
+static json_t *last_response_ms(json_t *row)
+{
+	return duration_ms(value_string(row, "answered"));
+}
+
+static json_t *next_attempt_ms(json_t *row)
+{
+	return duration_ms(value_string(row, "next"));
+}
+
+static const struct api_field discovery_fields[] = {
+	FIELD("mechanism", STRING, "Such as static or dns", .required = true),
+	FIELD("target", STRING, "The address, name or service that it queries"),
+	FIELD("state", STRING, "The result of the last attempt", .required = true),
+	FIELD("last_response_ms", INTEGER, "Time since it responded", .compute = last_response_ms),
+	FIELD("next_attempt_ms", INTEGER, "Time until the next attempt",
+	      .compute = next_attempt_ms),
+	FIELD("error", STRING, "Why the last attempt failed"),
+	{0},
+};
+static const struct api_schema discovery_schema = {"DiscoveryTarget", discovery_fields, NULL};
+
+const struct api_operation api_discovery = {
+	.id = "listDiscovery",
+	.summary = "Show how this scheduler discovers its peers",
+	.rpc = RPC_DISCOVERY,
+	.response = &discovery_schema,
+	.is_list = true,
+};
+
+/* --- round-trip time --- */
+
+enum { FROM, TO, ENDPOINT_COUNT };
+
+static const struct api_field endpoint_fields[] = {
+	[FROM] = FIELD("from", STRING, "A member's name or id", .required = true,
+		       .max = NAME_MAX_LEN),
+	[TO] = FIELD("to", STRING, "That of another member", .required = true, .max = NAME_MAX_LEN),
+	{0},
+};
+static const struct api_schema endpoint_schema = {NULL, endpoint_fields, NULL};
+
+static const struct api_field rtt_fields[] = {
+	FIELD("rtt_us", INTEGER, "The estimate", .required = true),
+	FIELD("within_us", INTEGER, "Its error margin, which is large after a node starts",
+	      .required = true),
+	{0},
+};
+static const struct api_schema rtt_schema = {"RoundTrip", rtt_fields, NULL};
+
+struct estimate {
+	struct id nodes[ENDPOINT_COUNT];
+	uint32_t matches[ENDPOINT_COUNT];
+	struct vivaldi_coordinate from;
+};
+
+static void on_coordinate(struct api_call *call, struct bytes body)
+{
+	struct estimate *estimate = call->state;
+	struct vivaldi_coordinate received;
+
+	if (coordinate_response_decode(body, &received) != OK) {
+		api_fail_bad_response(call);
+	} else if (id_equal(call->node, estimate->nodes[FROM])) {
+		estimate->from = received;
+		call->node = estimate->nodes[TO];
+		api_rpc(call, RPC_COORDINATE, OK, on_coordinate);
+	} else {
+		const json_int_t rtt_us = vivaldi_rtt_us(&estimate->from, &received);
+		const json_int_t error_us = vivaldi_error_us(&estimate->from, &received);
+
+		api_respond(call, json_pack("{s:I,s:I}", "rtt_us", rtt_us, "within_us", error_us));
+	}
+}
+
+static void match_member(struct api_call *call, const json_t *member)
+{
+	struct estimate *estimate = call->state;
+
+	if (!member_text_is_live(value_string(member, "state")))
+		return;
+	for (int i = 0; i < ENDPOINT_COUNT; i++) {
+		const char *name = value_string(call->input, endpoint_fields[i].name);
+
+		if (!strcmp(name, value_string(member, "name")) ||
+		    !strcmp(name, value_string(member, "id"))) {
+			estimate->nodes[i] = value_id(member, "id");
+			estimate->matches[i]++;
+		}
+	}
+}
+
+/* If this returns false, the call has ended. */
+static bool check_endpoints(struct api_call *call)
+{
+	const struct estimate *estimate = call->state;
+
+	for (int i = 0; i < ENDPOINT_COUNT; i++) {
+		const char *field = endpoint_fields[i].name;
+		const char *name = value_string(call->input, field);
+
+		if (estimate->matches[i] == 0)
+			return api_fail(call, 404, field, "there is no live member `%s`", name);
+		if (estimate->matches[i] > 1)
+			return api_fail(call, 400, field, "`%s` is ambiguous; give the id", name);
+	}
+	if (id_equal(estimate->nodes[FROM], estimate->nodes[TO]))
+		return api_fail(call, 400, "to", "`from` and `to` must be different nodes");
+	return true;
+}
+
+static void on_members(struct api_call *call, struct bytes body)
+{
+	const struct estimate *estimate = call->state;
+	json_t *members = api_listing_rows(body, NULL);
+	json_t *cursor = api_listing_cursor(body);
+
+	for (size_t i = 0; i < json_array_size(members); i++)
+		match_member(call, json_array_get(members, i));
+	if (!members) {
+		api_fail_bad_response(call);
+	} else if (cursor) {
+		page_request_members(call, json_string_value(cursor), on_members);
+	} else if (check_endpoints(call)) {
+		(void)api_arguments(call);
+		call->node = estimate->nodes[FROM];
+		api_rpc(call, RPC_COORDINATE, OK, on_coordinate);
+	}
+	json_decref(members);
+	json_decref(cursor);
+}
+
+static void get_rtt(struct api_call *call)
+{
+	api_state_new(call, sizeof(struct estimate), NULL);
+	page_request_members(call, "", on_members);
+}
+
+const struct api_operation api_rtt = {
+	.id = "getRoundTrip",
+	.summary = "Estimate the round-trip time between two members",
+	.handler = get_rtt,
+	.rpc = RPC_COORDINATE,
+	.query = &endpoint_schema,
+	.response = &rtt_schema,
+};
