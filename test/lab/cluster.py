@@ -99,6 +99,7 @@ class Node(Host):
         self.settings = {"name": name, "role": role, "data_dir": self.data, "socket": f"/run/{self.bridge_port}.sock",
                          "log": "stderr", "slots": 4, "job_cgroup": "none", "job_user": "root", **settings}
         self.process = None
+        self.expected_helper_exits = 0
         self.write_config()
 
     def write_config(self):
@@ -119,6 +120,13 @@ class Node(Host):
 
     def log(self):
         return (self.lab.base / f"{self.name}.log").read_text(errors="replace")
+
+    def check_log(self):
+        """A crashed witan-http is restarted and its clients retry, so only the log shows the crash."""
+        log = self.log()
+        exits = re.findall(r"witan-http ended.*", log)[self.expected_helper_exits:]
+        problems = exits + re.findall(r"(?:ERROR: \w+Sanitizer|runtime error:).*", log)
+        assert not problems, f"{self.lab.base}/{self.name}.log: {problems}"
 
     def witan(self, command, *arguments, **options):
         return run(*self.enter, self.lab.binary, command, f"--config={self.config}", *arguments, **options)
@@ -178,6 +186,9 @@ class Lab:
         return wait_for("a director", lambda: next(filter(is_director, self.nodes), None))
 
     def ok(self, text):
+        for node in self.nodes:
+            if node.process:
+                node.check_log()
         print(f"ok {self.name}: {text}", flush=True)
 
 
