@@ -112,6 +112,15 @@ void finding_skipped(struct findings *f, const char *check, const char *format, 
 	add_finding(f, check, VERDICT_SKIPPED, state, "");
 }
 
+void finding_warning(struct findings *f, const char *check, const char *text)
+{
+	char state[FINDING_MAX];
+
+	snprintf(state, sizeof(state), "warning: %s", text);
+	text_sanitize(state, false);
+	add_finding(f, check, VERDICT_SKIPPED, state, "");
+}
+
 int findings_finish(struct findings *f)
 {
 	int code = f->failure_count ? EXIT_ERROR : EXIT_OK;

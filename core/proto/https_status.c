@@ -41,13 +41,14 @@ enum err https_status_encode(const struct https_status *status, struct buffer *o
 	struct pack p;
 
 	pack_init(&p, out);
-	pack_array(&p, 6);
+	pack_array(&p, 7);
 	pack_u64(&p, status->state);
 	pack_str(&p, status->url);
 	pack_str(&p, status->fingerprint);
 	pack_str(&p, status->ca_pem);
 	pack_u64(&p, status->expires_us);
 	pack_str(&p, status->error);
+	pack_bool(&p, status->failure_is_warning);
 	return pack_end(&p);
 }
 
@@ -56,7 +57,7 @@ enum err https_status_decode(struct bytes body, struct https_status *out)
 	struct unpack u;
 
 	unpack_init(&u, body);
-	uint32_t count = unpack_array(&u, 6);
+	uint32_t count = unpack_array(&u, 7);
 	uint8_t state = unpack_u8(&u);
 
 	out->state = state < HTTPS_FAILED ? (enum https_state)state : HTTPS_FAILED;
@@ -65,5 +66,6 @@ enum err https_status_decode(struct bytes body, struct https_status *out)
 	unpack_str(&u, out->ca_pem, sizeof out->ca_pem);
 	out->expires_us = unpack_u64(&u);
 	unpack_str(&u, out->error, sizeof out->error);
-	return unpack_end(&u, count - 6);
+	out->failure_is_warning = unpack_bool(&u);
+	return unpack_end(&u, count - 7);
 }

@@ -40,6 +40,8 @@ struct https_status {
 	uint64_t expires_us; /* of the certificate in use */
 	/* Why the listener failed or, if it is listening, why a setting was not applied. */
 	char error[800];
+	/* It could not start, but public_port is not set, so nobody may have wanted it. */
+	bool failure_is_warning;
 };
 
 MUST_USE enum err https_settings_encode(const struct https_settings *settings, struct buffer *out);

@@ -152,6 +152,8 @@ static void restart_later(struct https_supervisor *s)
 static void give_up(struct https_supervisor *s)
 {
 	s->status.state = HTTPS_FAILED;
+	s->status.failure_is_warning =
+		s->options->config->origin[SETTING_public_port] == ORIGIN_DEFAULT;
 	release_port(s);
 	log_line(s, LOG_LEVEL_WARN, "not serving HTTPS: %s", s->status.error);
 }
