@@ -12,6 +12,9 @@ enum { HTTPS_CONTROL_FD = 0, HTTPS_LISTENER_FD = 3 };
 /* Each write to its stderr is logged as a warning, unless it starts with this. */
 #define HTTPS_INFO_PREFIX "<6>"
 
+/* A message of this length is a ping from the scheduler, which witan-http echoes. */
+#define HTTPS_PING_LEN 1
+
 /* Either message, encoded. */
 #define HTTPS_MESSAGE_MAX      8192u
 

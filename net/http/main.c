@@ -31,11 +31,25 @@ static void send_status(void)
 	buffer_fini(&message);
 }
 
+/* Returns false, and consumes nothing, unless the next message is a ping. */
+static bool answer_ping(void)
+{
+	uint8_t ping[HTTPS_PING_LEN + 1];
+
+	if (recv(HTTPS_CONTROL_FD, ping, sizeof ping, MSG_PEEK) != HTTPS_PING_LEN)
+		return false;
+	(void)recv(HTTPS_CONTROL_FD, ping, sizeof ping, 0);
+	(void)send(HTTPS_CONTROL_FD, ping, HTTPS_PING_LEN, 0);
+	return true;
+}
+
 static void on_control(uv_poll_t *poll, int error, int events)
 {
 	struct https_settings settings;
 
 	(void)events;
+	if (!error && answer_ping())
+		return;
 	if (error || !receive_settings(&settings)) {
 		uv_poll_stop(poll);
 		server.stopping = true;

@@ -27,6 +27,9 @@
 #define BACKOFF_MIN_MS    100u
 /* A helper that ran for this long also resets the backoff. */
 #define BACKOFF_MAX_MS 10000u
+/* Pings are counted instead of timed, so that a pause of the agent or the machine kills nothing. */
+#define PING_INTERVAL_MS     3000u
+#define UNANSWERED_PINGS_MAX 5u
 
 enum { CHANNEL_CONTROL, CHANNEL_STDERR, CHANNEL_COUNT };
 
@@ -37,6 +40,7 @@ struct https_child {
 	int fds[CHANNEL_COUNT];
 	uv_poll_t polls[CHANNEL_COUNT];
 	uint32_t closed_polls;
+	uint32_t unanswered_pings;
 };
 
 static void on_timer(uv_timer_t *timer);
@@ -214,11 +218,31 @@ static void on_readable(uv_poll_t *poll, int error, int events)
 
 	if (error == 0 && len < 0 && errno == EAGAIN)
 		return;
-	if (error == 0 && len > 0 &&
-	    https_status_decode(bytes_of(message, (size_t)len), &status) == OK)
+	if (error == 0 && len == HTTPS_PING_LEN)
+		child->unanswered_pings = 0;
+	else if (error == 0 && len > 0 &&
+		 https_status_decode(bytes_of(message, (size_t)len), &status) == OK)
 		handle_status(child->supervisor, &status);
 	else
 		handle_exit(child);
+}
+
+static void on_ping_timer(uv_timer_t *timer)
+{
+	static const uint8_t ping[HTTPS_PING_LEN] = {0};
+	struct https_supervisor *s = timer->data;
+
+	if (s->child->unanswered_pings++ < UNANSWERED_PINGS_MAX) {
+		(void)send(s->child->fds[CHANNEL_CONTROL], ping, sizeof ping, MSG_NOSIGNAL);
+		return;
+	}
+	s->status.state = HTTPS_FAILED;
+	snprintf(s->status.error, sizeof s->status.error, HELPER_NAME " has not responded for %u s",
+		 UNANSWERED_PINGS_MAX * PING_INTERVAL_MS / 1000);
+	log_line(s, LOG_LEVEL_WARN, "%s; killing it", s->status.error);
+	uv_timer_stop(timer);
+	/* It may be stuck in the kernel, so do not wait here. on_readable() notices its exit. */
+	kill(s->child->pid, SIGKILL);
 }
 
 /* Our environment may hold secrets. Pass on only what configures the helper's libraries. */
@@ -295,6 +319,7 @@ static void start_helper(struct https_supervisor *s)
 		uv_poll_start(&child->polls[i], UV_READABLE, on_readable);
 	}
 	s->child = child;
+	uv_timer_start(&s->timer, on_ping_timer, PING_INTERVAL_MS, PING_INTERVAL_MS);
 	https_supervisor_reload(s);
 }
 

@@ -15,7 +15,7 @@ struct https_supervisor {
 	int listener;              /* -1 unless bound */
 	uint32_t bind_attempts;
 	uint32_t backoff_ms;
-	uv_timer_t timer; /* the next attempt to bind or start */
+	uv_timer_t timer; /* the next attempt to bind or start, or the next ping */
 };
 
 /* Start serving, if this node is configured to. Fails, with a message in `status.error`, only if
