@@ -78,6 +78,8 @@ enum { PLAIN = 0, SHARED = 1, RELOAD = 2, SECRET = 4 };
 	  "Serve HTTPS on all interfaces; no: only on the private address")                        \
 	X(network, LIST, public_names, "", 0, 4096, RELOAD,                                        \
 	  "Additional host names and addresses for the generated certificate")                     \
+	X(network, LIST, public_proxies, "", 0, 1024, RELOAD,                                      \
+	  "Addresses or CIDR ranges of load balancers, which must send a PROXY v2 header")         \
 	X(network, TEXT, public_cert_file, "", 0, CONFIG_PATH_MAX, RELOAD,                         \
 	  "PEM certificate chain for HTTPS; empty: generate a certificate")                        \
 	X(network, TEXT, public_key_file, "", 0, CONFIG_PATH_MAX, RELOAD,                          \

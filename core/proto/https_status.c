@@ -6,13 +6,14 @@ enum err https_settings_encode(const struct https_settings *settings, struct buf
 	struct pack p;
 
 	pack_init(&p, out);
-	pack_array(&p, 6);
+	pack_array(&p, 7);
 	pack_bin(&p, bytes_of(settings->ca_seed, sizeof settings->ca_seed));
 	pack_str(&p, settings->socket);
 	pack_str(&p, settings->name);
 	pack_str(&p, settings->names);
 	pack_str(&p, settings->cert_file);
 	pack_str(&p, settings->key_file);
+	pack_str(&p, settings->proxies);
 	return pack_end(&p);
 }
 
@@ -21,7 +22,7 @@ enum err https_settings_decode(struct bytes body, struct https_settings *out)
 	struct unpack u;
 
 	unpack_init(&u, body);
-	uint32_t count = unpack_array(&u, 6);
+	uint32_t count = unpack_array(&u, 7);
 	struct bytes seed = unpack_bin(&u, sizeof out->ca_seed);
 
 	if (seed.len == sizeof out->ca_seed)
@@ -33,7 +34,8 @@ enum err https_settings_decode(struct bytes body, struct https_settings *out)
 	unpack_str(&u, out->names, sizeof out->names);
 	unpack_str(&u, out->cert_file, sizeof out->cert_file);
 	unpack_str(&u, out->key_file, sizeof out->key_file);
-	return unpack_end(&u, count - 6);
+	unpack_str(&u, out->proxies, sizeof out->proxies);
+	return unpack_end(&u, count - 7);
 }
 
 enum err https_status_encode(const struct https_status *status, struct buffer *out)

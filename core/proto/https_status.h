@@ -16,7 +16,7 @@ enum { HTTPS_CONTROL_FD = 0, HTTPS_LISTENER_FD = 3 };
 #define HTTPS_PING_LEN 1
 
 /* Either message, encoded. */
-#define HTTPS_MESSAGE_MAX      8192u
+#define HTTPS_MESSAGE_MAX      16384u
 
 #define HTTPS_FINGERPRINT_SIZE 72u
 #define HTTPS_CA_PEM_SIZE      1024u
@@ -28,6 +28,7 @@ struct https_settings {
 	char names[4096 + 256]; /* comma-separated: the node's addresses, then public_names */
 	char cert_file[CONFIG_PATH_MAX + 1];
 	char key_file[CONFIG_PATH_MAX + 1];
+	char proxies[1024 + 1]; /* public_proxies */
 };
 
 /* Wire format. */

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "net/http/api/api.h"
+#include "net/http/base/proxy_header.h"
 #include "net/http/server/server.h"
 
 #define RENEWAL_CHECK_MS 60000u
@@ -23,8 +24,14 @@ static bool receive_settings(struct https_settings *settings)
 
 static void send_status(void)
 {
+	struct bytes invalid = proxy_list_find_invalid(tls.settings.proxies);
 	struct buffer message;
 
+	if (invalid.len > 0 && !tls.status.error[0])
+		snprintf(tls.status.error, sizeof tls.status.error,
+			 "public_proxies: ignoring `%.*s`, which is not an IP address or a CIDR "
+			 "range",
+			 (int)invalid.len, invalid.data);
 	buffer_init(&message, HTTPS_MESSAGE_MAX);
 	if (https_status_encode(&tls.status, &message) == OK)
 		(void)send(HTTPS_CONTROL_FD, message.data, message.len, 0);

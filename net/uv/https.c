@@ -354,6 +354,7 @@ void https_supervisor_reload(struct https_supervisor *s)
 		 config->public_names[0] ? "," : "", config->public_names);
 	snprintf(settings.cert_file, sizeof settings.cert_file, "%s", config->public_cert_file);
 	snprintf(settings.key_file, sizeof settings.key_file, "%s", config->public_key_file);
+	snprintf(settings.proxies, sizeof settings.proxies, "%s", config->public_proxies);
 	buffer_init(&message, HTTPS_MESSAGE_MAX);
 	enum err err = https_settings_encode(&settings, &message);
 

@@ -7,6 +7,7 @@
 #include "core/base/must.h"
 #include "core/proto/https_status.h"
 #include "net/http/base/credentials.h"
+#include "net/http/base/proxy_header.h"
 #include "net/http/builtin/builtin.h"
 #include "net/http/builtin/site.h"
 
@@ -130,6 +131,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct bytes rest = bytes_of(data, size);
 	char *lines[3];
 
+	if (size > 0 && proxy_header_len(rest) == size)
+		(void)proxy_header_client(rest, (struct addr){0});
 	(void)!https_settings_decode(rest, &(struct https_settings){0});
 	(void)!https_status_decode(rest, &(struct https_status){0});
 	for (int i = 0; i < 3; i++) {

@@ -2,7 +2,7 @@
  *
  * There are three limits: per user and address, per user, and per address. The first is the
  * strictest, so guessing from one address does not lock the user out elsewhere. The last is loose,
- * because all clients behind a load balancer share its address.
+ * because clients share an address behind NAT, or a load balancer that is not in public_proxies.
  *
  * Keys are hashed into a fixed table with a secret key. Nothing is evicted, so a flood of other
  * names cannot reset a limit; a collision only makes one stricter. */

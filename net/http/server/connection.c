@@ -193,6 +193,25 @@ static void start_tls(struct connection *c)
 		start_draining(c);
 }
 
+/* Reads nothing beyond the header. It is mandatory: otherwise a client could send its own through
+ * a balancer that adds none. Returns false if it is invalid or the peer has left. */
+static bool read_proxy_header(struct connection *c)
+{
+	struct bytes header = bytes_of(c->proxy_header, c->proxy_header_received);
+	ssize_t len =
+		recv(c->fd, c->proxy_header + header.len, proxy_header_len(header) - header.len, 0);
+
+	if (len <= 0)
+		return len < 0 && errno == EAGAIN;
+	header.len += (size_t)len;
+	c->proxy_header_received = header.len;
+	if (proxy_header_len(header) == header.len) {
+		c->peer = proxy_header_client(header, c->peer);
+		c->needs_proxy_header = false;
+	}
+	return proxy_header_len(header) > 0;
+}
+
 static void on_socket_event(uv_poll_t *poll, int error, int events)
 {
 	static uint8_t input[INPUT_MAX];
@@ -202,6 +221,11 @@ static void on_socket_event(uv_poll_t *poll, int error, int events)
 	(void)events;
 	if (c->handshake == HANDSHAKE_PARKED) {
 		handshake_run(c);
+		return;
+	}
+	if (c->needs_proxy_header) {
+		if (error || !read_proxy_header(c))
+			drop(c);
 		return;
 	}
 	if (!is_new && c->state != CONNECTION_DRAINING) {
@@ -253,6 +277,7 @@ static void connection_open(struct connections *all, int fd, struct addr peer)
 	c->owner = all;
 	c->fd = fd;
 	c->peer = peer;
+	c->needs_proxy_header = proxy_list_contains(all->tls->settings.proxies, peer);
 	c->poll.data = c;
 	TAILQ_INSERT_TAIL(&all->list, c, entry);
 	all->count++;

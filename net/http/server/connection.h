@@ -10,10 +10,11 @@
 #include <sys/queue.h>
 #include <uv.h>
 
+#include "net/http/base/proxy_header.h"
 #include "net/http/server/tls.h"
 
 enum connection_state {
-	CONNECTION_NEW,       /* no byte has arrived */
+	CONNECTION_NEW,       /* no byte of TLS has arrived */
 	CONNECTION_STARTING,  /* the handshake and the first request line */
 	CONNECTION_IDLE,      /* until the next request line */
 	CONNECTION_RECEIVING, /* the headers, or the body */
@@ -29,7 +30,10 @@ struct connection {
 	uint64_t deadline_ms;
 	int fd;
 	uv_poll_t poll;
-	struct addr peer;
+	struct addr peer; /* replaced by the client that a PROXY header names */
+	bool needs_proxy_header;
+	uint8_t proxy_header[PROXY_HEADER_MAX];
+	size_t proxy_header_received;
 	bool peer_left; /* a request must not wait any longer */
 	bool dropped;   /* shut down by us; libmicrohttpd has yet to notice */
 	int mhd_fd;
