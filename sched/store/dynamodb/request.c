@@ -37,7 +37,8 @@ static void add_guard(struct url_builder *body, const struct dynamodb_partition 
 static void add_transaction(struct url_builder *body, const struct dynamodb_partition *partition,
 			    const struct database_request *request)
 {
-	url_add(body, "{\"TransactItems\":[{\"Put\":");
+	url_add(body, "{\"TransactItems\":[");
+	url_add(body, request->value.len > 0 ? "{\"Put\":" : "{\"Delete\":");
 	add_guard(body, partition, request);
 	for (uint32_t i = 0; i < request->change_count; i++) {
 		const struct database_record *change = &request->changes[i];
@@ -92,6 +93,8 @@ const char *dynamodb_request_encode(const struct database_request *request,
 			return DYNAMODB_TRANSACTION;
 		}
 		add_guard(body, partition, request); /* half the price of a transaction */
+		if (request->value.len == 0)
+			return "DeleteItem";
 		break;
 	}
 	return "PutItem";

@@ -26,6 +26,14 @@ static void add_record(struct url_builder *body, struct bytes prefix, struct byt
 	url_add(body, "}");
 }
 
+static void add_change(struct url_builder *body, struct bytes prefix, struct bytes key,
+		       struct bytes value)
+{
+	url_add(body, value.len > 0 ? "{\"request_put\":" : "{\"request_delete_range\":");
+	add_record(body, prefix, key, value);
+	url_add(body, "}");
+}
+
 /* A comparison of the value fails if the key is absent. */
 static void add_transaction(struct url_builder *body, struct bytes prefix,
 			    const struct database_request *request)
@@ -35,16 +43,15 @@ static void add_transaction(struct url_builder *body, struct bytes prefix,
 		json_body_base64(body, ",\"target\":\"VALUE\",\"value\":", request->expected);
 	else
 		url_add(body, ",\"target\":\"CREATE\",\"create_revision\":\"0\"");
-	url_add(body, "}],\"success\":[{\"request_put\":");
-	add_record(body, prefix, request->key, request->value);
+	url_add(body, "}],\"success\":[");
+	add_change(body, prefix, request->key, request->value);
 	for (uint32_t i = 0; i < request->change_count; i++) {
 		const struct database_record *change = &request->changes[i];
 
-		url_add(body, change->value.len > 0 ? "},{\"request_put\":"
-						    : "},{\"request_delete_range\":");
-		add_record(body, prefix, change->key, change->value);
+		url_add(body, ",");
+		add_change(body, prefix, change->key, change->value);
 	}
-	url_add(body, "}]}");
+	url_add(body, "]}");
 }
 
 const char *etcd_request_encode(const struct database_request *request, struct bytes prefix,
