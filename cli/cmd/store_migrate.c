@@ -2,6 +2,8 @@
  * cli/transfer/README.md. */
 #include "cli/cmd/store_migrate.h"
 
+#include <inttypes.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <unistd.h>
 
@@ -15,6 +17,9 @@
 #include "sched/keeper/os/file_owner.h"
 #include "sched/state/backup_file.h"
 #include "sched/state/schema_version.h"
+
+/* Leaves 74 random bits in a migration id. */
+#define SOURCE_TAG_LEN 6u
 
 static const char *const store_names[] = {
 	[CONFIG_STORE_EMBEDDED] = "embedded",
@@ -166,15 +171,39 @@ static void adjust_state(struct migration *m)
 	buffer_fini(&encoded);
 }
 
+/* A migration id ends with a hash of its source, so that even a copy with no rows yet shows where
+ * it comes from. The term is left out, because the source may run between two tries. */
+static struct id tag_with_source(const struct migration *m, struct id id)
+{
+	const struct copy_identity *source = &m->source->identity;
+	uint8_t hash[crypto_generichash_BYTES_MIN];
+	char text[128];
+
+	snprintf(text, sizeof(text), "%s %s %" PRIu64, store_names[m->from],
+		 id_text(source->store).s, source->epoch.generation);
+	crypto_generichash(hash, sizeof(hash), (const uint8_t *)text, strlen(text), NULL, 0);
+	memcpy(id.b + sizeof(id.b) - SOURCE_TAG_LEN, hash, SOURCE_TAG_LEN);
+	return id;
+}
+
+static struct id migration_id(const struct migration *m)
+{
+	const struct id staged = m->target->identity.import.migration;
+
+	if (m->source->state == COPY_SEALED)
+		return m->source->identity.import.migration;
+	if (m->target->state == COPY_STAGED && id_equal(staged, tag_with_source(m, staged)))
+		return staged;
+	return tag_with_source(m, store_copy_random_id());
+}
+
 /* Workers follow any director of the same store with a higher epoch. A database continues the
  * terms. An embedded store starts a generation, which also supersedes its old replicas. */
 static struct copy_identity target_identity(const struct migration *m)
 {
 	struct copy_identity identity = m->source->identity;
 
-	identity.import.migration = m->target->identity.import.migration;
-	if (m->target->state != COPY_STAGED || id_is_none(identity.import.migration))
-		identity.import.migration = store_copy_random_id();
+	identity.import.migration = migration_id(m);
 	if (m->to == CONFIG_STORE_EMBEDDED)
 		identity.epoch = (struct epoch){.generation = identity.epoch.generation + 1};
 	return identity;
@@ -216,10 +245,18 @@ static int transfer(struct migration *m, const struct copy_identity *identity)
 	return EXIT_OK;
 }
 
+/* Whether the target holds the copy for which the source was sealed. */
 static bool is_paired(const struct migration *m)
 {
-	return (m->target->state == COPY_STAGED || m->target->state == COPY_ACTIVE) &&
-	       id_equal(m->source->identity.import.migration, m->target->identity.import.migration);
+	const struct copy_identity expected = target_identity(m), *found = &m->target->identity;
+
+	if (!id_equal(found->import.migration, expected.import.migration))
+		return false;
+	/* A data directory keeps its migration id when its replica is replaced. */
+	if (m->target->state == COPY_ACTIVE)
+		return id_equal(found->store, expected.store) &&
+		       found->epoch.generation >= expected.epoch.generation;
+	return m->target->state == COPY_STAGED;
 }
 
 static int migrate(struct migration *m)
@@ -263,9 +300,9 @@ static int abort_migration(struct migration *m)
 	const struct copy_identity identity = target_identity(m);
 	int code = m->target->ops->check_target(m->target, &identity, m->overwrite);
 
-	/* A former standby's replica looks active even after the real source was sealed. */
-	if (code == EXIT_OK && m->from == CONFIG_STORE_EMBEDDED)
-		code = m->source->ops->check_source(m->source);
+	/* A migration that starts after this rewrites the target, which makes the discard fail. */
+	if (code == EXIT_OK)
+		code = m->source->ops->prevent_seal(m->source);
 	if (code == EXIT_OK)
 		code = m->target->ops->discard_staged(m->target);
 	if (code == EXIT_OK)

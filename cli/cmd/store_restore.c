@@ -131,7 +131,7 @@ static int restore_embedded(struct restore *r, const struct command_context *ctx
 	if (code == EXIT_OK)
 		code = embedded_copy_open(&r->install, &r->keyring, &r->target);
 	if (code == EXIT_OK)
-		code = write_target(r, false);
+		code = write_target(r, option_is_set(ctx->line, "--overwrite"));
 	if (code == EXIT_OK)
 		printf("restored into %s as generation %" PRIu64 ". Start this scheduler%s, then "
 		       "add the others with `witan invite` and `witan join`.\n",

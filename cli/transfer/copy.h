@@ -35,6 +35,8 @@ struct store_copy_ops {
 	int (*read)(struct store_copy *copy, struct kv **map);
 	int (*stage)(struct store_copy *copy, const struct copy_identity *identity,
 		     const struct kv *map);
+	/* Make the seal of any migration in progress fail. Fails if this is not the active copy. */
+	int (*prevent_seal)(struct store_copy *copy);
 	/* These three fail if anything else has changed the copy since it was opened. */
 	int (*seal)(struct store_copy *copy, struct id migration, const char *target_name);
 	int (*activate)(struct store_copy *copy);

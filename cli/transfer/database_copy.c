@@ -58,7 +58,8 @@ static struct database_result call(struct database_copy *c, struct database_requ
 	return result;
 }
 
-static int expect_head(struct database_copy *c, const struct buffer *expected)
+/* An empty `expected` stands for no head. */
+static int expect_head(struct database_copy *c, struct bytes expected)
 {
 	const struct database_result result =
 		call(c, (struct database_request){.operation = DATABASE_GET,
@@ -66,8 +67,7 @@ static int expect_head(struct database_copy *c, const struct buffer *expected)
 
 	if (result.status != DATABASE_OK)
 		return database_client_report(&result);
-	if (result.record_count == 0 ||
-	    !bytes_equal(result.records[0].value, buffer_bytes(expected)))
+	if (!bytes_equal(result.record_count > 0 ? result.records[0].value : BYTES(""), expected))
 		return fail(EXIT_CONFIG,
 			    "%s is in use by a scheduler or another command; stop all schedulers, "
 			    "and try again",
@@ -93,19 +93,40 @@ static void set_head(struct database_copy *c, const struct store_head *head, str
 		c->base.identity.import.generation_id = head->store;
 }
 
+static int load_head(struct database_copy *c)
+{
+	const struct database_result probe = database_setup_probe(c->client);
+	struct store_head head;
+
+	if (probe.status != DATABASE_OK || probe.record_count == 0)
+		return database_client_report(&probe);
+	if (layout_open_head(c->keyring, probe.records[0].value, &head) != OK)
+		return fail(EXIT_CONFIG, "the state of cluster \"%s\" in %s %s",
+			    c->keyring->cluster, c->base.name,
+			    database_setup_state_problem(&probe, c->keyring));
+	set_head(c, &head, probe.records[0].value);
+	return EXIT_OK;
+}
+
 static struct store_head *begin_write(struct database_copy *c)
 {
 	store_write_begin(&c->write, &c->head);
 	return &c->write.head;
 }
 
+static int swap_head(struct database_copy *c, struct database_request request)
+{
+	const struct database_result result = call(c, request);
+
+	/* The conflict may be with an earlier try of this same write. */
+	return result.status == DATABASE_CONFLICT ? expect_head(c, request.value)
+						  : database_client_report(&result);
+}
+
 static int finish_write(struct database_copy *c)
 {
-	const struct database_result result =
-		call(c, store_write_request(&c->write, buffer_bytes(&c->head_record)));
-	/* The conflict may be with an earlier try of this same write. */
-	const int code = result.status == DATABASE_CONFLICT ? expect_head(c, &c->write.head_record)
-							    : database_client_report(&result);
+	const int code =
+		swap_head(c, store_write_request(&c->write, buffer_bytes(&c->head_record)));
 
 	if (code == EXIT_OK)
 		set_head(c, &c->write.head, buffer_bytes(&c->write.head_record));
@@ -134,7 +155,7 @@ static int check_idle(struct store_copy *copy)
 	store_copy_report("checking that no scheduler writes to %s", copy->name);
 	for (int ms = 0; ms < quiet_ms && code == EXIT_OK; ms += QUIET_POLL_MS) {
 		poll(NULL, 0, QUIET_POLL_MS);
-		code = expect_head(c, &c->head_record);
+		code = expect_head(c, buffer_bytes(&c->head_record));
 	}
 	return code;
 }
@@ -171,7 +192,7 @@ static int read_page(struct database_copy *c, struct store_reader *reader, uint6
 	const enum err err = store_reader_feed(reader, &page, NULL);
 	if (err == OK)
 		return EXIT_OK;
-	const int code = expect_head(c, &c->head_record);
+	const int code = expect_head(c, buffer_bytes(&c->head_record));
 
 	return code != EXIT_OK ? code
 			       : fail(EXIT_ERROR, "%s has a damaged record %s: %s", c->base.name,
@@ -245,6 +266,27 @@ static int stage(struct store_copy *copy, const struct copy_identity *identity,
 	return code;
 }
 
+/* Any new head will do, so a conflict with a running director's write is no failure. */
+static int prevent_seal(struct store_copy *copy)
+{
+	struct database_copy *c = (struct database_copy *)copy;
+
+	begin_write(c);
+	const struct database_result result =
+		call(c, store_write_request(&c->write, buffer_bytes(&c->head_record)));
+
+	if (result.status != DATABASE_OK && result.status != DATABASE_CONFLICT)
+		return database_client_report(&result);
+	copy->state = COPY_EMPTY;
+	const int code = load_head(c);
+
+	if (code == EXIT_OK && copy->state != COPY_ACTIVE)
+		return fail(EXIT_CONFIG,
+			    "another command has just sealed or replaced %s; nothing was deleted",
+			    copy->name);
+	return code;
+}
+
 static int seal(struct store_copy *copy, struct id migration, const char *target_name)
 {
 	struct database_copy *c = (struct database_copy *)copy;
@@ -267,15 +309,15 @@ static int activate(struct store_copy *copy)
 static int discard_staged(struct store_copy *copy)
 {
 	struct database_copy *c = (struct database_copy *)copy;
-	const struct database_request request = {.operation = DATABASE_DELETE,
-						 .key = BYTES(LAYOUT_HEAD_KEY)};
 	const int code = reset(c, &copy->identity);
 
 	if (code != EXIT_OK)
 		return code;
-	const struct database_result result = database_client_call(c->client, &request);
+	const struct database_request delete_head = {.operation = DATABASE_SWAP,
+						     .key = BYTES(LAYOUT_HEAD_KEY),
+						     .expected = buffer_bytes(&c->head_record)};
 
-	return database_client_report(&result);
+	return swap_head(c, delete_head);
 }
 
 static void close_copy(struct store_copy *copy)
@@ -289,21 +331,6 @@ static void close_copy(struct store_copy *copy)
 	free(c);
 }
 
-static int load_head(struct database_copy *c)
-{
-	const struct database_result probe = database_setup_probe(c->client);
-	struct store_head head;
-
-	if (probe.status != DATABASE_OK || probe.record_count == 0)
-		return database_client_report(&probe);
-	if (layout_open_head(c->keyring, probe.records[0].value, &head) != OK)
-		return fail(EXIT_CONFIG, "the state of cluster \"%s\" in %s %s",
-			    c->keyring->cluster, c->base.name,
-			    database_setup_state_problem(&probe, c->keyring));
-	set_head(c, &head, probe.records[0].value);
-	return EXIT_OK;
-}
-
 int database_copy_open(const struct config *config, uint32_t store, const struct keyring *keyring,
 		       struct store_copy **out)
 {
@@ -313,6 +340,7 @@ int database_copy_open(const struct config *config, uint32_t store, const struct
 		.check_target = check_target,
 		.read = read_rows,
 		.stage = stage,
+		.prevent_seal = prevent_seal,
 		.seal = seal,
 		.activate = activate,
 		.discard_staged = discard_staged,
@@ -332,5 +360,6 @@ int database_copy_open(const struct config *config, uint32_t store, const struct
 		return fail(EXIT_CONFIG, "%s", error);
 	c->client = database_client_open(&c->config, keyring->cluster);
 	c->base.name = database_client_database(c->client)->name;
+	c->write.metered = database_client_database(c->client)->metered;
 	return load_head(c);
 }

@@ -2,7 +2,8 @@
  *
  *     store-importing-ID/ -> store/ -> store-migrated-ID/
  *
- * The file `migration` holds the latest ID. A restore has none, and stages in restoring-store/. */
+ * The file `migration` holds the latest ID. A restore has none, and stages in restoring-store/.
+ * A replica that was in the way becomes store-aside-ID/. */
 #include "cli/transfer/embedded_copy.h"
 
 #include <errno.h>
@@ -52,9 +53,22 @@ static struct file_name directory_name(const struct embedded_copy *c, enum copy_
 	return name;
 }
 
+static struct file_name aside_name(struct id id)
+{
+	struct file_name name;
+
+	snprintf(name.s, sizeof(name.s), STORE_DIR "-aside-%s", id_text(id).s);
+	return name;
+}
+
+static bool has_file(const struct embedded_copy *c, struct file_name name)
+{
+	return faccessat(c->dir.root_fd, name.s, F_OK, 0) == 0;
+}
+
 static bool has_directory(const struct embedded_copy *c, enum copy_state state)
 {
-	return faccessat(c->dir.root_fd, directory_name(c, state).s, F_OK, 0) == 0;
+	return has_file(c, directory_name(c, state));
 }
 
 /* Map a name under store/ to the copy's current directory. */
@@ -198,6 +212,12 @@ static int check_target(struct store_copy *copy, const struct copy_identity *inc
 			    "%s has seen a later generation than the source's; check that the "
 			    "source is current, or use a fresh data directory",
 			    c->install->data_dir);
+	if (copy->state == COPY_STAGED && !overwrite &&
+	    !id_equal(copy->identity.import.migration, incoming->import.migration))
+		return fail(EXIT_CONFIG,
+			    "%s is not empty: it holds another unfinished migration; finish that, "
+			    "or add --overwrite to abandon it",
+			    c->install->data_dir);
 	if (copy->state != COPY_ACTIVE || overwrite ||
 	    (id_equal(copy->identity.store, incoming->store) &&
 	     copy->identity.epoch.generation < incoming->epoch.generation))
@@ -220,13 +240,40 @@ static int read_rows(struct store_copy *copy, struct kv **map)
 
 static enum err set_replica_aside(struct embedded_copy *c)
 {
-	struct file_name name;
+	const struct id migration = c->base.identity.import.migration;
+	struct file_name name = aside_name(migration);
 
 	if (!has_directory(c, COPY_ACTIVE))
 		return OK;
-	snprintf(name.s, sizeof(name.s), STORE_DIR "-aside-%s", id_text(store_copy_random_id()).s);
+	if (id_is_none(migration) || has_file(c, name))
+		name = aside_name(store_copy_random_id());
 	store_copy_report("keeping the old replica as %s/%s", c->install->data_dir, name.s);
 	return data_dir_rename(&c->dir, &c->files, STORE_DIR, name.s);
+}
+
+static enum err put_replica_back(struct embedded_copy *c)
+{
+	const struct file_name name = aside_name(c->base.identity.import.migration);
+
+	if (!has_file(c, name))
+		return OK;
+	/* A scheduler that was started meanwhile may have left a blank store/. */
+	const enum err err = set_replica_aside(c);
+
+	store_copy_report("putting the old replica back");
+	return err != OK ? err : data_dir_rename(&c->dir, &c->files, name.s, STORE_DIR);
+}
+
+/* store/ moves last, so a kill leaves either the old replica or a staged copy with its marker. */
+static enum err begin_staging(struct embedded_copy *c, struct id migration)
+{
+	enum err err = record_migration(c, migration);
+
+	c->base.state = COPY_STAGED;
+	if (err == OK) /* creates the directory */
+		err = data_dir_put(&c->dir, &c->files, redirect(c, STORE_DIR "/placeholder").s,
+				   BYTES(""), true);
+	return err != OK ? err : set_replica_aside(c);
 }
 
 static enum err write_replica(struct embedded_copy *c, const struct copy_identity *identity,
@@ -248,13 +295,10 @@ static enum err write_replica(struct embedded_copy *c, const struct copy_identit
 		.write = write_file,
 		.context = c,
 	};
-	enum err err = set_replica_aside(c);
+	enum err err = begin_staging(c, identity->import.migration);
 
-	if (err == OK)
-		err = record_migration(c, identity->import.migration);
 	if (err != OK)
 		return err;
-	c->base.state = COPY_STAGED;
 	/* The directory itself stays: a rerun recognizes the target by it. */
 	data_dir_clear_dir(&c->dir, directory_name(c, COPY_STAGED).s);
 	err = embedded_import(&import);
@@ -299,9 +343,11 @@ static int activate(struct store_copy *copy)
 static int discard_staged(struct store_copy *copy)
 {
 	struct embedded_copy *c = (struct embedded_copy *)copy;
+	enum err err = put_replica_back(c);
 
-	return report_write(
-		c, data_dir_remove(&c->dir, &c->files, directory_name(c, COPY_STAGED).s, true));
+	if (err == OK)
+		err = data_dir_remove(&c->dir, &c->files, directory_name(c, COPY_STAGED).s, true);
+	return report_write(c, err);
 }
 
 static void close_copy(struct store_copy *copy)
@@ -345,6 +391,9 @@ int embedded_copy_open(const struct install *install, const struct keyring *keyr
 		.check_target = check_target,
 		.read = read_rows,
 		.stage = stage,
+		/* The lock excludes other commands. But a former standby's replica looks active
+		 * even after the real source was sealed. */
+		.prevent_seal = check_source,
 		.seal = seal,
 		.activate = activate,
 		.discard_staged = discard_staged,
