@@ -16,9 +16,24 @@
 #include "sched/director/control/worker_registry.h"
 #include "sched/job/worker_record.h"
 
-static bool is_registered(const struct worker_entry *worker)
+static bool is_removable(const struct worker_entry *worker)
 {
-	return worker->registered;
+	return worker->registered || worker->is_scheduler;
+}
+
+/* A scheduler that died before this node started may be known only to the store, by its id. */
+static void add_standby_entries(struct director *d)
+{
+	for (uint32_t i = 0; i < d->standbys.count; i++) {
+		struct id id = d->standbys.items[i].node;
+		struct worker_entry *entry;
+
+		if (worker_table_find(&d->workers, id))
+			continue;
+		entry = worker_table_add(&d->workers, id);
+		if (entry)
+			entry->is_scheduler = true;
+	}
 }
 
 /* Resolve a name or id prefix. Refuses the request and returns NULL unless exactly one worker
@@ -33,19 +48,33 @@ static struct worker_entry *find_worker(struct director *d, const struct worker_
 		worker_table_find_by_name(&d->workers, node, worker_entry_is_listed, &worker);
 
 	/* A scheduler that takes no jobs is not listed, but can be removed. */
-	if (count == 0 && args->action == WORKER_ACTION_REMOVE)
-		count = worker_table_find_by_name(&d->workers, node, is_registered, &worker);
+	if (count == 0 && args->action == WORKER_ACTION_REMOVE) {
+		add_standby_entries(d);
+		count = worker_table_find_by_name(&d->workers, node, is_removable, &worker);
+	}
 	if (count == 1)
 		return worker;
 	if (count == 0)
-		snprintf(reason, sizeof(reason), "no worker is called %.64s: see `witan workers`",
-			 node);
+		snprintf(reason, sizeof(reason), "no worker is called %.64s: see `witan workers`%s",
+			 node, args->action == WORKER_ACTION_REMOVE ? " or `witan director`" : "");
 	else
 		snprintf(reason, sizeof(reason),
 			 "more than one worker is called %.64s: give its id", node);
 	reply_refuse_as(d, reply, EXIT_USAGE, count ? RPC_ERROR_OTHER : RPC_ERROR_NOT_FOUND, reason,
 			outbox);
 	return NULL;
+}
+
+/* A scheduler without a worker never attaches, so the store and gossip are consulted too. */
+static bool is_connected(const struct director *d, const struct worker_entry *worker)
+{
+	const struct standby *standby = standbys_find(d, worker->id);
+
+	if (worker->attached || id_equal(worker->id, d->config.self))
+		return true;
+	if (standby && standby->reachable && !worker_entry_has_left(worker))
+		return true;
+	return !worker->registered && worker_entry_is_live(worker);
 }
 
 /* A worker can be removed once it is disconnected and has no jobs under a lease. Jobs with
@@ -57,7 +86,7 @@ static const char *check_removal(const struct director *d, const struct worker_e
 	char name[NAME_MAX_LEN + 1];
 
 	worker_entry_name(worker, name);
-	if (worker->attached)
+	if (is_connected(d, worker))
 		snprintf(reason, REASON_TEXT_MAX,
 			 "cannot remove %.64s while it is connected; run `witan node leave` on "
 			 "that node",
