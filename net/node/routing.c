@@ -78,16 +78,16 @@ void routing_turn(struct node *n)
 			  (unsigned long long)routing_epoch(n).term);
 }
 
-/* Choose a member with `roles` to forward to. Skips the caller, the lost leader and nodes that were
+/* Choose a member with `roles` to forward to. Skips `excluded`, the lost leader and nodes that were
  * recently unreachable. */
-static struct peer pick_other_member(struct node *n, const struct event *event, uint8_t roles)
+static struct peer pick_other_member(struct node *n, struct id excluded, uint8_t roles)
 {
 	struct id candidate = n->identity->id;
 
 	for (uint32_t i = 0; i < RELAY_CANDIDATES_MAX &&
 			     swim_next_member(n->views[VIEW_ALL], candidate, roles, &candidate);
 	     i++)
-		if (!id_equal(candidate, event->frame.peer.id) &&
+		if (!id_equal(candidate, excluded) &&
 		    !id_equal(candidate, n->lifecycle.lost_leader) &&
 		    !router_is_unreachable(n->router, candidate, n->now_us))
 			return member_peer(n, candidate);
@@ -102,7 +102,7 @@ static struct peer pick_relay(struct node *n, const struct event *event, struct 
 	if (n->views[VIEW_SCHEDULERS] &&
 	    n->now_us < n->lifecycle.leaderless_since_us + FAILOVER_WINDOW_US)
 		return (struct peer){0};
-	return id_is_none(scheduler.id) ? pick_other_member(n, event, 0) : scheduler;
+	return id_is_none(scheduler.id) ? pick_other_member(n, event->frame.peer.id, 0) : scheduler;
 }
 
 /* Prefer the director, because only the leader knows the state of every replica. */
@@ -112,8 +112,24 @@ static struct peer pick_scheduler(struct node *n, const struct event *event)
 
 	if (id_is_none(director.id) || id_equal(director.id, event->frame.peer.id) ||
 	    router_is_unreachable(n->router, director.id, n->now_us))
-		return pick_other_member(n, event, ROLE_SCHEDULER);
+		return pick_other_member(n, event->frame.peer.id, ROLE_SCHEDULER);
 	return director;
+}
+
+/* Choose a member that may reach `target` when we cannot. Prefer the director, which has a link to
+ * every working worker. */
+static struct peer pick_named_relay(struct node *n, struct id target)
+{
+	const struct member *member = swim_find(n->views[VIEW_ALL], target);
+	struct peer relay = member_peer(n, routing_director_id(n));
+
+	if (!member || !member_is_live(member))
+		return (struct peer){0};
+	if (id_is_none(relay.id) || id_equal(relay.id, target) ||
+	    id_equal(relay.id, n->identity->id) ||
+	    router_is_unreachable(n->router, relay.id, n->now_us))
+		relay = pick_other_member(n, target, ROLE_SCHEDULER);
+	return id_is_none(relay.id) ? pick_other_member(n, target, 0) : relay;
 }
 
 /* The error for a request that needs the director, or NULL if this node knows no specific cause. */
@@ -150,8 +166,10 @@ static struct router_view current_view(struct node *n, const struct event *event
 		if (!request->has_token || !id_is_none(view.scheduler.id))
 			view.relay = pick_relay(n, event, view.scheduler);
 	}
-	if (!id_is_none(request->node) && !id_equal(request->node, n->identity->id))
+	if (!id_is_none(request->node) && !id_equal(request->node, n->identity->id)) {
 		view.named_node = member_peer(n, request->node);
+		view.named_relay = pick_named_relay(n, request->node);
+	}
 	return view;
 }
 

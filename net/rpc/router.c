@@ -15,6 +15,8 @@
 /* Anyone with a made-up token can have a request held, so these get only a part of the table. */
 #define HELD_MAX       (FORWARDS_MAX / 4)
 #define HELD_BYTES_MAX (16u * FRAME_MAX)
+/* The largest request that is kept for a second route. Valid ROUTE_NODE requests are far smaller. */
+#define RESEND_BYTES_MAX 512u
 
 static const char NO_DIRECTOR[] = "no director now";
 
@@ -30,13 +32,16 @@ struct forward {
 	bool replaced;    /* `to` is no longer the director */
 	/* Replaces the message of an EXIT_NO_DIRECTOR response. May be NULL. */
 	const char *no_director_reason;
-	struct buffer held; /* the caller's request, if a question was sent in its place */
+	struct buffer held;   /* the caller's request, if a question was sent in its place */
+	struct buffer resend; /* if not empty, goes to `fallback` when the link to `to` fails */
+	struct peer fallback;
 };
 
 /* A node whose link went down recently. */
 struct unreachable_node {
 	struct id node; /* none marks a free slot */
 	uint64_t expires_us;
+	bool probed;
 };
 
 struct router {
@@ -62,8 +67,10 @@ void router_close(struct router *r)
 {
 	if (!r)
 		return;
-	for (uint32_t i = 0; i < r->forward_count; i++)
+	for (uint32_t i = 0; i < r->forward_count; i++) {
 		buffer_fini(&r->forwards[i].held);
+		buffer_fini(&r->forwards[i].resend);
+	}
 	free(r->forwards);
 	free(r);
 }
@@ -160,6 +167,7 @@ static void forward_remove(struct router *r, struct forward *forward)
 	struct buffer held = forward_take_held(r, forward);
 
 	buffer_fini(&held);
+	buffer_fini(&forward->resend);
 	must(r->forward_count > 0);
 	*forward = r->forwards[--r->forward_count];
 }
@@ -209,12 +217,68 @@ static void forward_request(struct router *r, const struct event *event,
 	buffer_fini(&encoded);
 }
 
+/* Dial an unreachable node, once per mark, with a request whose response is ignored. The link event
+ * clears or renews the mark, so that no client has to wait for the dial. */
+static void probe_link(struct router *r, const struct peer *to, struct outbox *outbox)
+{
+	const struct rpc_request probe = {
+		.method = RPC_COORDINATE, .node = to->id, .hops = 1, .arguments = RPC_NO_ARGUMENTS};
+	struct buffer encoded;
+
+	for (uint32_t i = 0; i < UNREACHABLE_MAX; i++) {
+		if (!id_equal(r->unreachable[i].node, to->id) || r->unreachable[i].probed)
+			continue;
+		r->unreachable[i].probed = true;
+		buffer_init(&encoded, RESEND_BYTES_MAX);
+		enum err err = rpc_request_encode(&probe, &encoded);
+		must(err == OK);
+		outbox_frame(outbox, to, PURPOSE_BULK, FRAME_REQUEST, r->next_request_id++,
+			     buffer_bytes(&encoded));
+		buffer_fini(&encoded);
+	}
+}
+
+/* Send directly or through the relay, and keep the other route as the fallback. */
+static void forward_with_fallback(struct router *r, const struct event *event,
+				  const struct rpc_request *request, const struct router_view *view,
+				  struct outbox *outbox)
+{
+	const bool direct = !router_is_unreachable(r, view->named_node.id, event->now_us);
+	const uint32_t slot = r->forward_count;
+	struct rpc_request forwarded = *request;
+
+	forward_request(r, event, request, direct ? &view->named_node : &view->named_relay, NULL,
+			outbox);
+	if (r->forward_count == slot) /* refused */
+		return;
+	struct forward *forward = &r->forwards[slot];
+
+	forward->fallback = direct ? view->named_relay : view->named_node;
+	forwarded.hops++;
+	buffer_init(&forward->resend, RESEND_BYTES_MAX);
+	if (rpc_request_encode(&forwarded, &forward->resend) != OK)
+		buffer_fini(&forward->resend);
+	if (!direct)
+		probe_link(r, &view->named_node, outbox);
+}
+
+static void send_to_fallback(struct forward *forward, struct outbox *outbox)
+{
+	forward->to = forward->fallback;
+	outbox_frame(outbox, &forward->to, PURPOSE_BULK, FRAME_REQUEST, forward->request_id,
+		     buffer_bytes(&forward->resend));
+	buffer_fini(&forward->resend);
+}
+
 static enum router_target route_to_named_node(struct router *r, const struct event *event,
 					      const struct rpc_request *request,
 					      const struct router_view *view, struct outbox *outbox)
 {
 	if (id_is_none(view->named_node.id))
 		router_respond_error(event, EXIT_UNAVAILABLE, "cannot reach that node", outbox);
+	else if (event->frame.purpose == PURPOSE_LOCAL && !id_is_none(view->named_relay.id) &&
+		 rpc_method_route(request->method) == ROUTE_NODE)
+		forward_with_fallback(r, event, request, view, outbox);
 	else
 		forward_request(r, event, request, &view->named_node, NULL, outbox);
 	return ROUTER_HANDLED;
@@ -378,13 +442,16 @@ static void handle_link_down(struct router *r, const struct event *event, struct
 
 		if (caller_left) {
 			forward_remove(r, forward);
-		} else if (event->link.purpose != PURPOSE_LOCAL &&
-			   is_link_peer(&forward->to, event)) {
+		} else if (event->link.purpose == PURPOSE_LOCAL ||
+			   !is_link_peer(&forward->to, event)) {
+			i++;
+		} else if (forward->resend.len > 0) {
+			send_to_fallback(forward, outbox);
+			i++;
+		} else {
 			forward_fail(forward, EXIT_NO_DIRECTOR, unreachable_reason(forward),
 				     outbox);
 			forward_remove(r, forward);
-		} else {
-			i++;
 		}
 	}
 }

@@ -8,6 +8,11 @@
  * A node that knows no director may merely be partitioned from it, so it relays the request through
  * another node. The hop limit ends the search when there really is no director.
  *
+ * A local client's ROUTE_NODE request goes through another member if the link to its node is down.
+ * These methods only read, so one that was in flight is sent again. That member forwards directly,
+ * as every release does, so the path has two hops. Other methods that name a node are not relayed,
+ * because an older member might answer them itself.
+ *
  * Invariant: every request that the router takes gets exactly one response, unless the caller has
  * disconnected. */
 #ifndef NET_RPC_ROUTER_H
@@ -28,6 +33,7 @@ struct router_view {
 	struct peer relay;     /* a node that may know the director when we do not */
 	/* the member that the request names */
 	struct peer named_node;
+	struct peer named_relay; /* a member that may reach it; none if it is dead */
 	/* a string literal, or NULL if the cause is unknown */
 	const char *no_director_reason;
 };

@@ -312,6 +312,44 @@ static void metrics_come_from_the_named_node(void **state)
 	assert_passed_on(outbox_at(w->outbox, 0), 3, 1);
 }
 
+static void request_for_named_node_tries_each_route_once(void **state)
+{
+	const struct rpc_request request = {.method = RPC_OUTPUT, .node = node(2)};
+	struct world *w = *state;
+
+	w->map.named_node = peer(2);
+	w->map.named_relay = peer(3);
+	route(w, &request);
+	link_is(w, 2, PURPOSE_BULK, false);
+	link_is(w, 2, PURPOSE_RPC, false);
+	link_is(w, 3, PURPOSE_BULK, false);
+	assert_int_equal(outbox_count(w->outbox), 3);
+	assert_passed_on(outbox_at(w->outbox, 0), 2, 1);
+	assert_passed_on(outbox_at(w->outbox, 1), 3, 1);
+	assert_refused(outbox_at(w->outbox, 2), "cannot reach the node that handles this request");
+}
+
+static void relay_is_used_until_a_probe_connects(void **state)
+{
+	const struct rpc_request request = {.method = RPC_OUTPUT, .node = node(2)};
+	struct world *w = *state;
+
+	w->map.named_node = peer(2);
+	w->map.named_relay = peer(3);
+	link_is(w, 2, PURPOSE_BULK, false);
+	route(w, &request);
+	assert_passed_on(outbox_at(w->outbox, 0), 3, 1);
+	assert_passed_on(outbox_at(w->outbox, 1), 2, 1);
+	route(w, &request);
+	assert_int_equal(outbox_count(w->outbox), 1);
+	/* An older relay would answer with its own metrics. */
+	route(w, &(struct rpc_request){.method = RPC_METRICS, .node = node(2)});
+	assert_passed_on(outbox_at(w->outbox, 0), 2, 1);
+	link_is(w, 2, PURPOSE_BULK, true);
+	route(w, &request);
+	assert_passed_on(outbox_at(w->outbox, 0), 2, 1);
+}
+
 int main(void)
 {
 #define T(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -323,6 +361,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(metrics_come_from_the_named_node, set_up,
 						tear_down),
 		T(who_knows_neither_director_nor_anybody_says_that_there_is_none),
+		T(request_for_named_node_tries_each_route_once),
+		T(relay_is_used_until_a_probe_connects),
 		T(a_call_does_not_go_round_for_ever),
 		T(who_knows_why_nobody_directs_says_it),
 		T(who_knows_no_director_asks_through_another),
