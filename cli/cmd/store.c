@@ -157,7 +157,8 @@ static int run_retire(struct command_context *ctx)
 
 static const struct command_option restore_options[] = {
 	{.name = "--check", .help = "Only verify the file and the key"},
-	{.name = "--overwrite", .help = "Replace this cluster's data in etcd or DynamoDB"},
+	{.name = "--overwrite",
+	 .help = "Replace this cluster's data in a database, or an unfinished copy"},
 	{0},
 };
 
