@@ -82,6 +82,8 @@ void shelf_cut(struct wfile *f, uint64_t at)
 {
 	f->lost = false;
 	must(at <= f->room);
+	if (f->room == 0) /* a new file has no buffers yet */
+		return;
 	memset(f->cache + at, 0, f->room - (size_t)at);
 	f->len = (size_t)at;
 	memcpy(f->safe, f->cache, f->room);
