@@ -55,6 +55,10 @@ static void refute(struct swim *s, const struct member_update *update)
 	} else if (!broadcast_queue_has_state(&s->broadcasts, s->self_slot)) {
 		swim_broadcast(s, s->self_slot, BROADCAST_ALIVE);
 	}
+	/* The new incarnation may be waiting for the disk. A peer would answer the old one with
+	 * another accusation, and the two would exchange packets as fast as they can. */
+	if (self->incarnation <= update->incarnation)
+		return;
 	struct member_update refutation = swim_make_update(s, s->self_slot);
 	reply_update(s, &refutation);
 }
