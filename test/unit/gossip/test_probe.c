@@ -191,7 +191,10 @@ static void no_incarnation_is_used_before_the_disk_holds_it(void **state)
 	e.datagram.sender = w->node[1].me.id;
 	e.datagram.boot = w->node[1].boot;
 	e.datagram.body = buffer_bytes(&body);
+	const uint64_t sent = w->datagrams;
 	world_tell(w, 0, e);
+	/* A reply with the old incarnation would only draw another accusation. */
+	assert_int_equal(w->datagrams, sent);
 	assert_true(swim_find(accused, u.id)->incarnation < 5000);
 	world_run(w, SECOND / 10);
 	assert_int_equal(swim_find(accused, u.id)->incarnation, 5001);
