@@ -75,6 +75,7 @@ static bool life_of_a_cluster(const struct wish *w, uint64_t seed, uint64_t *has
 	bool good = sim_run(s, end + 13000000);
 	if (good && w->faults)
 		chaos_heal(s);
+	s->faults_ended = true;
 	uint64_t healed = s->now_us;
 	good = good && settle(s, why) && crier_is_heard(s, why);
 	*hash = s->hash;

@@ -174,6 +174,7 @@ struct sim {
 	uint64_t silenced_us;   /* until then one stood still that lost the same piece twice */
 	uint64_t delay_min_us, delay_max_us;
 	uint32_t forge_permille; /* packets that come once more with a bit turned, or long after */
+	bool faults_ended;
 	struct old_packet old[FORGED_KEPT];
 	bool forging; /* this step's packet is one */
 	uint8_t *cut; /* [from * hosts + to] */

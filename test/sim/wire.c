@@ -13,6 +13,7 @@
 
 #define STALL_US    UINT64_C(5000000)
 #define LOOK_US     UINT64_C(50000) /* how often a stalled stream tries again */
+#define DRAIN_US    UINT64_C(1000)
 #define DIAL_US     UINT64_C(3000000)
 
 #define RESEND_US   UINT64_C(200000)
@@ -364,7 +365,9 @@ static bool stalled(struct sim *s, struct stream *t, const struct happening *wha
 	}
 	struct happening again = *what;
 	again.bytes = what->bytes ? sim_copy(bytes_of(what->bytes, what->len)) : NULL;
-	sim_later(s, LOOK_US, again);
+	/* At LOOK_US, a backlog of heartbeats can drain no faster than it grows. That delay is a
+	 * fault too, so it must end with the others. */
+	sim_later(s, there && s->faults_ended ? DRAIN_US : LOOK_US, again);
 	return true;
 }
 
