@@ -18,7 +18,9 @@
  *        3     parallel steps, with their state at the end of the job record; job
  *              dependencies; job arrays
  *        4     users and tokens; the owner of jobs, services, calendar entries and audit
- *              records */
+ *              records
+ *        5     secure mode: keys, invites and revocations; resource reservations, files
+ *              and the queue's extensions to job specs */
 #ifndef SCHED_STATE_SCHEMA_VERSION_H
 #define SCHED_STATE_SCHEMA_VERSION_H
 
@@ -28,7 +30,7 @@
 #include "core/base/err.h"
 #include "sched/state/kv.h"
 
-#define SCHEMA_LATEST         4u /* the highest version that this build supports */
+#define SCHEMA_LATEST         5u /* the highest version that this build supports */
 #define SCHEMA_INITIAL        1u
 #define SCHEMA_STEPS          2u
 #define SCHEMA_GROUPS         2u
@@ -37,6 +39,8 @@
 #define SCHEMA_PARALLEL_STEPS 3u
 #define SCHEMA_ARRAYS         3u
 #define SCHEMA_ACCESS         4u
+#define SCHEMA_SECURE         5u
+#define SCHEMA_WORKLOADS      5u
 
 /* The version that a worker needs to run the jobs of a cluster at `version`. */
 uint32_t schema_version_for_workers(uint32_t version);
