@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 #include <time.h>
 
 #include "core/base/must.h"
@@ -74,10 +75,11 @@ enum err text_to_u32(const char *text, uint32_t *out)
 
 enum err text_to_bool(const char *text, bool *out)
 {
-	static const char *const words[] = {"no", "yes", "false", "true", "off", "on"};
+	static const char *const words[] = {"no", "yes", "false", "true", "off",
+					    "on", "0",   "1",     "n",    "y"};
 
 	for (size_t i = 0; i < COUNT(words); i++) {
-		if (strcmp(text, words[i]) == 0) {
+		if (strcasecmp(text, words[i]) == 0) {
 			*out = i % 2 == 1;
 			return OK;
 		}
@@ -85,34 +87,132 @@ enum err text_to_bool(const char *text, bool *out)
 	return ERR_MALFORMED;
 }
 
-static enum err parse_with_unit(const char *text, const struct unit *units, size_t count,
-				uint64_t *out)
+static bool is_digit(char c)
 {
-	const char *rest;
-	uint64_t v;
-	enum err err = parse_digits(text, &v, &rest);
+	return c >= '0' && c <= '9';
+}
 
+/* A decimal number and the word after it, such as `1.5 GB`. */
+struct quantity {
+	uint64_t whole;
+	uint64_t millionths;
+	char unit[16];
+};
+
+/* Consume one quantity and the spaces after it. */
+static enum err parse_quantity(const char **cursor, struct quantity *out)
+{
+	const char *p = *cursor;
+
+	*out = (struct quantity){0};
+	while (p[0] == '0' && is_digit(p[1])) /* 1h05m */
+		p++;
+	enum err err = *p == '.' ? OK : parse_digits(p, &out->whole, &p);
 	if (err != OK)
 		return err;
-	for (size_t i = 0; i < count; i++) {
-		if (strcmp(rest, units[i].name) != 0)
-			continue;
-		if (v > UINT64_MAX / units[i].factor)
-			return ERR_TOO_BIG;
-		*out = v * units[i].factor;
-		return OK;
+	if (*p == '.') {
+		if (!is_digit(*++p))
+			return ERR_MALFORMED;
+		for (uint64_t scale = 100000; is_digit(*p); p++, scale /= 10)
+			out->millionths += (uint64_t)(*p - '0') * scale;
 	}
-	return ERR_MALFORMED;
+	p += strspn(p, " ");
+	const size_t len = strcspn(p, "0123456789. ");
+	if (len >= sizeof(out->unit))
+		return ERR_MALFORMED;
+	memcpy(out->unit, p, len);
+	*cursor = p + len + strspn(p + len, " ");
+	return OK;
+}
+
+/* Add the quantity to `total`, rounding down. `factor` is at most 2^40, or 0 for an unknown unit.
+ * The smallest unit cannot have a fraction. */
+static enum err add_quantity(const struct quantity *q, uint64_t factor, uint64_t *total)
+{
+	uint64_t whole;
+
+	if (factor == 0 || (factor == 1 && q->millionths > 0))
+		return ERR_MALFORMED;
+	if (__builtin_mul_overflow(q->whole, factor, &whole) ||
+	    __builtin_add_overflow(*total, whole, total) ||
+	    __builtin_add_overflow(*total, q->millionths * factor / 1000000, total))
+		return ERR_TOO_BIG;
+	return OK;
+}
+
+static uint64_t time_factor(const char *unit)
+{
+	static const struct {
+		uint64_t factor;
+		const char *names[6];
+	} units[] = {
+		{604800000000u, {"w", "week", "weeks"}},
+		{86400000000u, {"d", "day", "days"}},
+		{3600000000u, {"h", "hr", "hrs", "hour", "hours"}},
+		{60000000u, {"m", "min", "mins", "minute", "minutes"}},
+		{1000000u, {"s", "sec", "secs", "second", "seconds"}},
+		{1000u, {"ms", "msec"}},
+		{1u, {"us", "usec"}},
+	};
+
+	if (strcmp(unit, "M") == 0) /* a month to systemd, a minute to others */
+		return 0;
+	for (size_t i = 0; i < COUNT(units); i++)
+		for (const char *const *name = units[i].names; *name; name++)
+			if (strcasecmp(unit, *name) == 0)
+				return units[i].factor;
+	return 0;
 }
 
 enum err text_to_duration(const char *text, uint64_t *out_us)
 {
-	return parse_with_unit(text, time_units, COUNT(time_units), out_us);
+	uint64_t total = 0, previous_factor = UINT64_MAX;
+
+	if (strcmp(text, "0") == 0)
+		text = "0s";
+	do {
+		struct quantity q;
+		enum err err = parse_quantity(&text, &q);
+		const uint64_t factor = time_factor(q.unit);
+
+		if (err == OK)
+			err = factor < previous_factor ? add_quantity(&q, factor, &total)
+						       : ERR_MALFORMED;
+		if (err != OK)
+			return err;
+		previous_factor = factor;
+	} while (*text);
+	*out_us = total;
+	return OK;
+}
+
+static uint64_t size_factor(const char *unit)
+{
+	uint64_t factor = 1;
+
+	for (size_t i = 0; factor == 1 && size_units[i].factor > 1; i++)
+		if (strncasecmp(unit, size_units[i].name, 1) == 0)
+			factor = size_units[i].factor;
+	if (factor > 1)
+		unit += strncasecmp(unit + 1, "i", 1) == 0 ? 2 : 1;
+	return *unit == '\0' || strcasecmp(unit, "B") == 0 ? factor : 0;
 }
 
 enum err text_to_size(const char *text, uint64_t *out)
 {
-	return parse_with_unit(text, size_units, COUNT(size_units), out);
+	const bool has_point = strchr(text, '.') != NULL;
+	struct quantity q;
+	uint64_t total = 0;
+	enum err err = parse_quantity(&text, &q);
+	const uint64_t factor = size_factor(q.unit);
+
+	/* 1.000 may mean a thousand bytes. */
+	if (err == OK)
+		err = *text || (has_point && factor == 1) ? ERR_MALFORMED
+							  : add_quantity(&q, factor, &total);
+	if (err == OK)
+		*out = total;
+	return err;
 }
 
 static struct text_short format_with_unit(uint64_t v, const struct unit *units)
@@ -224,4 +324,32 @@ void text_sanitize(char *text, bool keep_newlines)
 		len += len == 0;
 		remaining = bytes_of(remaining.data + len, remaining.len - len);
 	}
+}
+
+struct text_field text_quoted(struct bytes text)
+{
+	struct text_field out = {"\""};
+	size_t len = 1;
+
+	for (size_t i = 0; i < text.len && len + 4 <= sizeof(out.s); i++) {
+		const char c = (char)text.data[i];
+
+		if (c == '"' || c == '\\' || c == '\n')
+			out.s[len++] = '\\';
+		out.s[len++] = (char)(c == '\n' ? 'n' : c == '\0' ? '?' : c);
+	}
+	out.s[len] = '"';
+	text_sanitize(out.s, false);
+	return out;
+}
+
+struct text_field text_field(const char *text)
+{
+	struct text_field out;
+
+	if (strpbrk(text, " \"\\\n"))
+		return text_quoted(bytes_str(text));
+	(void)snprintf(out.s, sizeof(out.s), "%s", text);
+	text_sanitize(out.s, false);
+	return out;
 }

@@ -1,7 +1,7 @@
-/* Strict parsing of user input, and formatting for display.
+/* Parsing of user input, and formatting for display.
  *
- * A parser accepts the whole text or nothing: no spaces, signs, leading zeros or missing units. It
- * accepts everything that the matching formatter prints. */
+ * A parser accepts the whole text or nothing, and everything that the matching formatter prints.
+ * Integers have no spaces, signs or leading zeros. */
 #ifndef CORE_BASE_TEXT_H
 #define CORE_BASE_TEXT_H
 
@@ -15,11 +15,13 @@
  * unchanged. */
 MUST_USE enum err text_to_u64(const char *text, uint64_t *out);
 MUST_USE enum err text_to_u32(const char *text, uint32_t *out);
-/* Accepts yes, no, true, false, on and off. */
+/* Accepts yes, no, y, n, true, false, on, off, 1 and 0, in any case. */
 MUST_USE enum err text_to_bool(const char *text, bool *out);
-/* A number followed by us, ms, s, m, h or d. */
+/* Numbers with the units w, d, h, m, s, ms or us, largest first: 90m, 1h30m, 1.5h, 2 days. Only
+ * 0 needs no unit. */
 MUST_USE enum err text_to_duration(const char *text, uint64_t *out_us);
-/* A number of bytes, optionally followed by KiB, MiB, GiB or TiB. */
+/* Bytes, or a number with K, M, G or T in any case: 2G, 2GB, 2Gi, 1.5 GiB. All are powers of
+ * 1024. */
 MUST_USE enum err text_to_size(const char *text, uint64_t *out);
 /* Accepts 2026-11-21T23:55:06Z, dropping fractions of a second, and the HTTP format Sat, 21 Nov
  * 2026 23:55:06 GMT. Rejects times before 1970. */
@@ -42,5 +44,14 @@ size_t text_decode_utf8(struct bytes text, uint32_t *code_point);
 /* Replace control characters, bidirectional overrides and invalid UTF-8 with '?', in place, so that
  * untrusted text cannot control a terminal. */
 void text_sanitize(char *text, bool keep_newlines);
+
+struct text_field {
+	char s[1280];
+};
+
+/* Format untrusted text as the value of a `name=value` log field, truncating it to fit: in quotes,
+ * with quotes, backslashes and newlines escaped. text_field() omits quotes that are not needed. */
+struct text_field text_quoted(struct bytes text);
+struct text_field text_field(const char *text);
 
 #endif

@@ -1,0 +1,111 @@
+/* Trimming, unquoting and splitting of values that people write. */
+#include "core/base/text_value.h"
+
+#define COUNT(list) (sizeof(list) / sizeof((list)[0]))
+
+/* The last two come from text that was copied from a web page. */
+static const char *const blanks[] = {" ", "\t", "\u00a0", "\u200b"};
+static const struct {
+	const char *open, *close;
+} quotes[] = {{"\"", "\""}, {"'", "'"}, {"\u201c", "\u201d"}, {"\u2018", "\u2019"}};
+
+static struct bytes skip(struct bytes text, size_t len)
+{
+	return len ? bytes_of(text.data + len, text.len - len) : text;
+}
+
+static bool starts_with(struct bytes text, const char *prefix)
+{
+	return text.len >= strlen(prefix) && memcmp(text.data, prefix, strlen(prefix)) == 0;
+}
+
+static size_t leading_blank_len(struct bytes text)
+{
+	for (size_t i = 0; i < COUNT(blanks); i++)
+		if (starts_with(text, blanks[i]))
+			return strlen(blanks[i]);
+	return 0;
+}
+
+static size_t trailing_blank_len(struct bytes text)
+{
+	for (size_t i = 0; i < COUNT(blanks); i++) {
+		size_t len = strlen(blanks[i]);
+
+		if (text.len >= len && starts_with(skip(text, text.len - len), blanks[i]))
+			return len;
+	}
+	return 0;
+}
+
+struct bytes text_trim(struct bytes text)
+{
+	size_t len;
+
+	while ((len = leading_blank_len(text)) > 0)
+		text = skip(text, len);
+	while ((len = trailing_blank_len(text)) > 0)
+		text.len -= len;
+	return text;
+}
+
+/* The length, with its quotes, of the quoted string that begins `text`, or 0. */
+static size_t quoted_len(struct bytes text, struct bytes *content)
+{
+	for (size_t i = 0; i < COUNT(quotes); i++) {
+		if (!starts_with(text, quotes[i].open))
+			continue;
+		const size_t quote_len = strlen(quotes[i].open);
+		const struct bytes rest = skip(text, quote_len);
+		const uint8_t *end = memmem(rest.data, rest.len, quotes[i].close, quote_len);
+
+		if (!end)
+			return 0;
+		*content = bytes_of(rest.data, (size_t)(end - rest.data));
+		return content->len + 2 * quote_len;
+	}
+	return 0;
+}
+
+struct bytes text_unquote(struct bytes text)
+{
+	struct bytes content = text;
+
+	return quoted_len(text, &content) == text.len ? content : text;
+}
+
+bool text_is_quoted(struct bytes text)
+{
+	return text_unquote(text).len != text.len;
+}
+
+struct bytes text_strip_comment(struct bytes text, const char *markers)
+{
+	struct bytes content;
+
+	for (size_t i = quoted_len(text, &content); i < text.len; i++) {
+		const struct bytes before = bytes_of(text.data, i);
+
+		if (text.data[i] && strchr(markers, text.data[i]) &&
+		    (i == 0 || trailing_blank_len(before) > 0))
+			return text_trim(before);
+	}
+	return text;
+}
+
+bool text_list_next(struct bytes *rest, enum text_list_separator separator, struct bytes *item)
+{
+	const struct bytes text = text_trim(*rest);
+	size_t len = 0;
+
+	if (text.len == 0)
+		return false;
+	while (len < text.len && text.data[len] != ',' &&
+	       (separator == LIST_COMMAS || leading_blank_len(skip(text, len)) == 0))
+		len++;
+	*item = text_unquote(text_trim(bytes_of(text.data, len)));
+	*rest = text_trim(skip(text, len));
+	if (starts_with(*rest, ","))
+		*rest = skip(*rest, 1);
+	return true;
+}
