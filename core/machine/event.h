@@ -105,6 +105,9 @@ struct event {
 			struct bytes body;
 			uint32_t uid;  /* of a local client */
 			uint64_t boot; /* the sender's boot number */
+			/* Secure mode: the sender is another node, and not a certified scheduler.
+			 * Always set on an inbound enrolment link. */
+			bool worker_only;
 		} frame;
 		struct {
 			uint64_t token;
