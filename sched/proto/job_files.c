@@ -1,0 +1,140 @@
+/* Encoding of blob ids and download patterns. */
+#include "sched/proto/job_files.h"
+
+#include <inttypes.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#define HASH_TEXT_LEN ((size_t)2 * BLOB_HASH_SIZE)
+
+bool blob_id_equal(const struct blob_id *a, const struct blob_id *b)
+{
+	return a->size == b->size && a->uid == b->uid && !memcmp(a->hash, b->hash, sizeof(a->hash));
+}
+
+static struct blob_text format_id(const char *prefix, const struct blob_id *id)
+{
+	char hex[HASH_TEXT_LEN + 1];
+	struct blob_text out;
+
+	sodium_bin2hex(hex, sizeof(hex), id->hash, sizeof(id->hash));
+	snprintf(out.s, sizeof(out.s), "%s%s-%" PRIu64 "-%" PRIu32, prefix, hex, id->size, id->uid);
+	return out;
+}
+
+struct blob_text blob_id_text(const struct blob_id *id)
+{
+	return format_id("", id);
+}
+
+struct blob_text blob_id_path(const struct blob_id *id)
+{
+	return format_id(BLOB_DIRECTORY "/", id);
+}
+
+enum err blob_id_parse(struct bytes text, struct blob_id *out)
+{
+	struct blob_text copy = {""};
+	struct blob_id id = {0};
+	char *end;
+
+	if (text.len <= HASH_TEXT_LEN || text.len >= sizeof(copy.s))
+		return ERR_MALFORMED;
+	memcpy(copy.s, text.data, text.len);
+	id.size = strtoull(copy.s + HASH_TEXT_LEN + 1, &end, 10);
+	if (*end != '-' || id.size == 0 || id.size > BLOB_SIZE_MAX ||
+	    sodium_hex2bin(id.hash, sizeof(id.hash), copy.s, HASH_TEXT_LEN, NULL, NULL, NULL) != 0)
+		return ERR_MALFORMED;
+	id.uid = (uint32_t)strtoull(end + 1, NULL, 10);
+	if (!bytes_equal(text, bytes_str(blob_id_text(&id).s)))
+		return ERR_MALFORMED;
+	*out = id;
+	return OK;
+}
+
+void blob_id_encode(struct pack *p, const struct blob_id *id)
+{
+	if (id->size == 0) {
+		pack_nil(p);
+		return;
+	}
+	pack_array(p, 3);
+	pack_bin(p, bytes_of(id->hash, sizeof(id->hash)));
+	pack_u64(p, id->size);
+	pack_u64(p, id->uid);
+}
+
+struct blob_id blob_id_decode(struct unpack *u)
+{
+	struct blob_id id = {0};
+
+	if (unpack_nil(u))
+		return id;
+	if (unpack_array(u, 3) != 3)
+		unpack_fail(u, ERR_VERSION);
+	struct bytes hash = unpack_bin(u, sizeof(id.hash));
+
+	id.size = unpack_u64(u);
+	id.uid = unpack_u32(u);
+	if (hash.len != sizeof(id.hash) || id.size == 0 || id.size > BLOB_SIZE_MAX)
+		unpack_fail(u, ERR_MALFORMED);
+	else
+		memcpy(id.hash, hash.data, hash.len);
+	return id;
+}
+
+bool job_files_any(const struct job_files *files)
+{
+	return files->upload.size > 0 || files->input.size > 0 || files->download.len > 0;
+}
+
+void job_files_encode(struct pack *p, const struct job_files *files)
+{
+	pack_array(p, 3);
+	blob_id_encode(p, &files->upload);
+	blob_id_encode(p, &files->input);
+	pack_text(p, files->download);
+}
+
+void job_files_decode(struct unpack *u, struct job_files *out)
+{
+	if (unpack_array(u, 3) != 3)
+		unpack_fail(u, ERR_VERSION);
+	out->upload = blob_id_decode(u);
+	out->input = blob_id_decode(u);
+	out->download = unpack_text(u, DOWNLOAD_TEXT_MAX);
+}
+
+const char *job_files_add_download(struct buffer *list, const char *pattern)
+{
+	static const char outside[] = "expected a path inside the job's directory, such as out/";
+	static const char too_long[] =
+		"the paths exceed 16 KiB; name a directory or use a wildcard";
+	const size_t start = list->len;
+
+	if (pattern[0] == '\0' || pattern[0] == '/' || strchr(pattern, '\n'))
+		return outside;
+	for (struct bytes rest = bytes_str(pattern); rest.len > 0;) {
+		const struct bytes part = bytes_split(rest, '/', &rest);
+
+		if (bytes_equal(part, BYTES("..")))
+			return outside;
+		if (part.len == 0 || bytes_equal(part, BYTES(".")))
+			continue;
+		if ((list->len > start && buffer_append(list, BYTES("/")) != OK) ||
+		    buffer_append(list, part) != OK)
+			return too_long;
+	}
+	if (buffer_append(list, list->len > start ? BYTES("\n") : BYTES(".\n")) != OK ||
+	    list->len > DOWNLOAD_TEXT_MAX)
+		return too_long;
+	return NULL;
+}
+
+uint64_t results_archive_size(struct bytes header)
+{
+	const uint64_t size = header.len >= RESULTS_HEADER_SIZE ? get_u64(header.data) : 0;
+
+	return size <= BLOB_SIZE_MAX ? size : 0;
+}

@@ -1,0 +1,74 @@
+/* The files of a job: references to its uploaded input, and the paths of its results. The content
+ * itself travels outside the replicated log; see sched/transfer/README.md. */
+#ifndef SCHED_PROTO_JOB_FILES_H
+#define SCHED_PROTO_JOB_FILES_H
+
+#include "core/base/pack.h"
+
+#define BLOB_HASH_SIZE 32u
+/* Above any disk, and low enough that the sizes of all blobs add up without overflow. */
+#define BLOB_SIZE_MAX (UINT64_C(1) << 44)
+/* All download patterns of a job. One pattern can match any number of files. */
+#define DOWNLOAD_TEXT_MAX 16384u
+
+/* Names immutable content. It includes the uploader, so that users cannot use or probe for each
+ * other's content. */
+struct blob_id {
+	uint8_t hash[BLOB_HASH_SIZE]; /* BLAKE2b-256 */
+	uint64_t size;                /* 0: no blob */
+	uint32_t uid;
+};
+
+struct blob_text {
+	char s[104];
+};
+
+#define BLOB_DIRECTORY "files"
+
+bool blob_id_equal(const struct blob_id *a, const struct blob_id *b);
+/* HASH-SIZE-UID */
+struct blob_text blob_id_text(const struct blob_id *id);
+/* The blob's file, relative to the data directory. */
+struct blob_text blob_id_path(const struct blob_id *id);
+/* Accepts only what blob_id_text() produces. */
+MUST_USE enum err blob_id_parse(struct bytes text, struct blob_id *out);
+void blob_id_encode(struct pack *p, const struct blob_id *id);
+struct blob_id blob_id_decode(struct unpack *u);
+
+struct job_files {
+	struct blob_id upload; /* a tar archive, unpacked into the workdir */
+	struct blob_id input;  /* standard input */
+	struct bytes download; /* borrowed: normalized glob patterns, each followed by a newline */
+};
+
+bool job_files_any(const struct job_files *files);
+void job_files_encode(struct pack *p, const struct job_files *files);
+void job_files_decode(struct unpack *u, struct job_files *out);
+/* Normalize `pattern` and append it to `list`. Returns NULL, or why it is invalid. */
+const char *job_files_add_download(struct buffer *list, const char *pattern);
+
+/* The keeper starts a job that has files by executing this helper with the job's own arguments, and
+ * with these descriptors. The worker passes the rest in the variable: one enum unpack_mode, `i` if
+ * there is input or else `-`, and the download patterns. */
+#define FILES_HELPER     "witan-files"
+#define FILES_VARIABLE   "WITAN_FILES"
+#define FILES_UPLOAD_FD  20
+#define FILES_INPUT_FD   21
+#define FILES_RESULTS_FD 22
+
+enum unpack_mode {
+	UNPACK_NOTHING = '-',
+	UNPACK_PRIVATE = 'p',
+	UNPACK_SHARED = 's', /* unless a parallel step has done it */
+	UNPACK_RESUME = 'r', /* only if an earlier step was interrupted while unpacking */
+};
+
+/* In the attempt's directory: the little-endian size of a tar archive, then the archive. The size
+ * is written last, so 0 means incomplete. */
+#define RESULTS_FILE        "out.files"
+#define RESULTS_HEADER_SIZE 8u
+
+/* The size of the archive, given the start of RESULTS_FILE; 0 if it is incomplete. */
+uint64_t results_archive_size(struct bytes header);
+
+#endif
