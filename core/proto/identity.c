@@ -154,7 +154,7 @@ bool keyring_is_valid_cluster_id(const char *cluster)
 	return true;
 }
 
-static struct cluster_key key_from_secret(const uint8_t secret[SECRET_LEN])
+struct cluster_key cluster_key_from_secret(const uint8_t secret[32])
 {
 	struct cluster_key key;
 	uint8_t id[4];
@@ -190,7 +190,7 @@ static enum err add_key(struct keyring *ring, struct bytes hex)
 	if (err == OK && ring->count == KEYRING_KEYS_MAX)
 		err = ERR_FULL;
 	if (err == OK) {
-		struct cluster_key key = key_from_secret(secret);
+		struct cluster_key key = cluster_key_from_secret(secret);
 
 		if (keyring_find(ring, key.id) != NULL)
 			err = ERR_EXISTS;
@@ -274,7 +274,7 @@ enum err keyring_init(struct keyring *ring, const char *cluster, const uint8_t s
 	if (!keyring_is_valid_cluster_id(cluster))
 		return ERR_MALFORMED;
 
-	struct keyring result = {.keys = {key_from_secret(secret)}, .count = 1};
+	struct keyring result = {.keys = {cluster_key_from_secret(secret)}, .count = 1};
 	enum err err = set_cluster_id(&result, bytes_str(cluster));
 
 	must(err == OK);
@@ -292,6 +292,18 @@ const struct cluster_key *keyring_find(const struct keyring *ring, uint32_t id)
 		if (ring->keys[i].id == id)
 			return &ring->keys[i];
 	return NULL;
+}
+
+bool keyring_has_store_key(const struct keyring *ring)
+{
+	return !sodium_is_zero(ring->store_key, sizeof(ring->store_key));
+}
+
+const uint8_t *keyring_store_key_at(const struct keyring *ring, uint32_t index)
+{
+	if (!keyring_has_store_key(ring) || index > ring->other_store_key_count)
+		return NULL;
+	return index == 0 ? ring->store_key : ring->other_store_keys[index - 1];
 }
 
 void keyring_wipe(struct keyring *ring)

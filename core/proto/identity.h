@@ -2,8 +2,8 @@
  *
  * The identity is an Ed25519 key pair; the node id is derived from its public key. The keyring
  * holds the cluster id and the shared keys. A cluster key encrypts datagrams and is the pre-shared
- * key of streams. The store key encrypts batches. Every node has it: restricting it to schedulers
- * needs certificates that bind roles. The agent keeps both structs in locked memory; wipe them
+ * key of streams. The store key encrypts batches. In shared-key mode every node has it; in secure
+ * mode only schedulers do (core/proto/credentials.h). The agent keeps both structs in locked memory; wipe them
  * after use. */
 #ifndef CORE_PROTO_IDENTITY_H
 #define CORE_PROTO_IDENTITY_H
@@ -23,6 +23,8 @@ struct identity {
 };
 
 #define KEYRING_KEYS_MAX 4u /* a key rotation needs two */
+/* Store keys that are kept for old backups: over five years of monthly rotation. */
+#define KEYRING_OTHER_STORE_KEYS_MAX 64u
 
 struct cluster_key {
 	uint32_t id; /* first 4 bytes of a hash of the key; sent unencrypted */
@@ -33,7 +35,10 @@ struct keyring {
 	char cluster[CLUSTER_ID_MAX_LEN + 1];
 	struct cluster_key keys[KEYRING_KEYS_MAX]; /* keys[0] encrypts; all of them decrypt */
 	uint32_t count;
-	uint8_t store_key[32];
+	uint8_t store_key[32]; /* encrypts; all zero if this node has none */
+	/* These only decrypt; newest first. A keyring file has none. */
+	uint8_t other_store_keys[KEYRING_OTHER_STORE_KEYS_MAX][32];
+	uint32_t other_store_key_count;
 };
 
 /* `seed` must be random. */
@@ -55,6 +60,10 @@ MUST_USE enum err keyring_encode(const struct keyring *ring, struct buffer *out)
 MUST_USE enum err keyring_init(struct keyring *ring, const char *cluster, const uint8_t secret[32]);
 /* Returns NULL if no key has this id. */
 const struct cluster_key *keyring_find(const struct keyring *ring, uint32_t id);
+struct cluster_key cluster_key_from_secret(const uint8_t secret[32]);
+bool keyring_has_store_key(const struct keyring *ring);
+/* The keys to try when decrypting, starting with the current one. NULL after the last. */
+const uint8_t *keyring_store_key_at(const struct keyring *ring, uint32_t index);
 void keyring_wipe(struct keyring *ring);
 /* A cluster id is also used as a directory name: 1 to CLUSTER_ID_MAX_LEN bytes, without control
  * characters, '/' or a leading '.'. */

@@ -114,7 +114,10 @@ struct node {
 	/* Borrowed from the caller. */
 	const struct config *config;
 	const struct identity *identity;
-	const struct keyring *keyring;
+	struct credentials *credentials;
+	bool owns_credentials;
+	const struct keyring *keyring; /* in `credentials` */
+	const struct trust *trust;     /* likewise */
 	uint32_t (*cpu_count)(void);
 	const struct https_status *https; /* may be NULL */
 

@@ -11,16 +11,18 @@
 #include "core/machine/disk.h"
 #include "core/machine/event.h"
 #include "core/machine/outbox.h"
-#include "core/proto/identity.h"
+#include "core/proto/credentials.h"
 
 struct node;
 
 struct node_options {
 	const struct config *config;     /* borrowed; send SIGNAL_RELOAD after a change */
 	const struct identity *identity; /* borrowed */
-	const struct keyring *keyring;   /* borrowed */
-	const struct disk_reader *disk;  /* used only during node_open() */
-	uint64_t disk_size;              /* file system size in bytes; 0 if unknown */
+	/* Borrowed, and updated in place. NULL for a private copy of `keyring`. */
+	struct credentials *credentials;
+	const struct keyring *keyring;  /* the node ignores it if `credentials` is set */
+	const struct disk_reader *disk; /* used only during node_open() */
+	uint64_t disk_size;             /* file system size in bytes; 0 if unknown */
 	const char *(*environment)(const char *name); /* like getenv(); may be NULL */
 	/* The number of online CPUs, at least 1. Called again on reload. NULL means one CPU. */
 	uint32_t (*cpu_count)(void);

@@ -88,8 +88,7 @@ static enum err init_node_info(struct node *n, const struct node_options *option
 	snprintf(info->labels, sizeof(info->labels), "%s", settings->labels);
 	snprintf(info->version, sizeof(info->version), "%s", WITAN_VERSION);
 	config_fingerprint(settings, info->fingerprint);
-	return node_info_sign(info, options->identity->secret_key,
-			      bytes_str(options->keyring->cluster));
+	return node_info_sign(info, options->identity->secret_key, bytes_str(n->keyring->cluster));
 }
 
 static void open_view(struct node *n, const struct node_options *options, enum view view)
@@ -101,7 +100,7 @@ static void open_view(struct node *n, const struct node_options *options, enum v
 		.view = view,
 		.identity = options->identity,
 		.info = &n->info,
-		.cluster = bytes_str(options->keyring->cluster),
+		.cluster = bytes_str(n->keyring->cluster),
 		.seed = derive_seed(options, 1 + (uint64_t)view),
 		.probe_interval_ms = settings->probe_every_ms,
 		.probe_timeout_ms = settings->probe_timeout_ms,
@@ -142,7 +141,7 @@ static enum err open_transport(struct node *n, const struct node_options *option
 {
 	struct links_config config = {
 		.identity = options->identity,
-		.keyring = options->keyring,
+		.keyring = n->keyring,
 		.reject_log = &n->reject_log,
 		.context = n,
 		.fill_hello = fill_hello,
@@ -151,7 +150,7 @@ static enum err open_transport(struct node *n, const struct node_options *option
 
 	memcpy(config.random, options->random, sizeof(config.random));
 	reject_log_init(&n->reject_log);
-	seal_init(&n->seal, options->keyring, options->identity->id, n->info.boot, options->random);
+	seal_init(&n->seal, n->keyring, options->identity->id, n->info.boot, options->random);
 	n->links = links_open(&config);
 	if (n->links)
 		return OK;
@@ -186,7 +185,7 @@ static struct embedded_store *load_embedded(const struct node *n,
 		.roles = n->info.roles,
 		.bootstrap_expect = may_create ? settings->bootstrap_expect : 0,
 		.founder = may_create && has_marker_file(options, "founder"),
-		.keyring = options->keyring,
+		.keyring = n->keyring,
 		.heartbeat_ms = settings->heartbeat_ms,
 		.election_min_ms = settings->election_ms,
 		.election_max_ms = settings->election_ms * 2,
@@ -220,7 +219,7 @@ static enum err open_external_store(struct node *n, const struct node_options *o
 		.self = options->identity->id,
 		.boot = n->info.boot,
 		.name = n->info.name,
-		.keyring = options->keyring,
+		.keyring = n->keyring,
 		.seed = derive_seed(options, 4),
 		.has_marker = has_marker_file(options, EXTERNAL_MARKER_FILE),
 		.election_ms = settings->election_ms,
@@ -236,7 +235,7 @@ static enum err open_external_store(struct node *n, const struct node_options *o
 			return ERR_CORRUPT;
 		config.embedded_store = embedded_identity(previous).store;
 		store_close(embedded_as_store(previous));
-		config.database = database_open(settings, options->keyring->cluster,
+		config.database = database_open(settings, n->keyring->cluster,
 						options->environment ? options->environment
 								     : empty_environment,
 						derive_seed(options, 20));
@@ -281,7 +280,7 @@ static void open_director(struct node *n, const struct node_options *options)
 		.hold_timeout_s = settings->hold_timeout_s,
 		.preferred = settings->preferred,
 		.uid = options->uid,
-		.store_key = options->keyring->store_key,
+		.store_key = n->keyring->store_key,
 	};
 
 	config_fingerprint(settings, config.fingerprint);
@@ -319,16 +318,29 @@ static enum err open_worker(struct node *n, const struct node_options *options, 
 	return n->worker ? OK : ERR_CORRUPT;
 }
 
+static void init_credentials(struct node *n, const struct node_options *options)
+{
+	n->owns_credentials = !options->credentials;
+	n->credentials = options->credentials;
+	if (n->owns_credentials) {
+		n->credentials = malloc(sizeof(*n->credentials));
+		must(n->credentials);
+		credentials_from_keyring(n->credentials, options->keyring);
+	}
+	n->keyring = &n->credentials->keyring;
+	n->trust = &n->credentials->trust;
+	must(n->keyring->count > 0);
+}
+
 enum err node_open(const struct node_options *options, struct node **out, char error[200])
 {
 	struct node *n = calloc(1, sizeof(*n));
 	uint64_t boot = 0;
 
 	must(n);
-	must(options->keyring->count > 0);
 	n->config = options->config;
 	n->identity = options->identity;
-	n->keyring = options->keyring;
+	init_credentials(n, options);
 	n->cpu_count = options->cpu_count;
 	n->https = options->https;
 	n->now_us = options->now_us;
@@ -354,7 +366,7 @@ enum err node_open(const struct node_options *options, struct node **out, char e
 			options->config,
 			options->environment ? options->environment : empty_environment,
 			n->identity->id, options->addr, derive_seed(options, 3));
-		store_discovery_configure(&discovery_config, options->config, options->keyring,
+		store_discovery_configure(&discovery_config, options->config, n->keyring,
 					  options->environment ? options->environment
 							       : empty_environment,
 					  STORE_DISCOVERY_REGISTER);
@@ -399,6 +411,10 @@ void node_close(struct node *n)
 	event_history_fini(&n->history);
 	user_events_fini(&n->user_events);
 	outbox_close(n->effects);
+	if (n->owns_credentials) {
+		credentials_wipe(n->credentials);
+		free(n->credentials);
+	}
 	free(n->events);
 	free(n->link_effects);
 	free(n);
