@@ -52,6 +52,7 @@ static struct director_config with_defaults(struct director_config config)
 	config.jobs_max = config.jobs_max ? config.jobs_max : JOBS_MAX;
 	config.state_max = config.state_max ? config.state_max : STATE_MAX / 10 * 9;
 	config.history_max = config.history_max ? config.history_max : HISTORY_MAX;
+	config.keys_max = config.keys_max ? config.keys_max : IDEMPOTENCY_KEYS_MAX;
 	config.elements_max = config.elements_max ? config.elements_max : config.history_max;
 	config.history_keep_s = config.history_keep_s ? config.history_keep_s : HISTORY_RETENTION_S;
 	return config;

@@ -61,6 +61,8 @@ struct director_config {
 
 	/* Retention of ended jobs. */
 	uint32_t history_max;    /* default HISTORY_MAX */
+	uint32_t failed_max;     /* failed jobs, and failed elements; default as for others */
+	uint32_t keys_max;       /* default IDEMPOTENCY_KEYS_MAX */
 	uint32_t elements_max;   /* array elements per outcome; default history_max */
 	uint64_t history_keep_s; /* default HISTORY_RETENTION_S */
 

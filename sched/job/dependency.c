@@ -1,8 +1,10 @@
 /* The codec for a job's dependency list. */
 #include "sched/job/dependency.h"
 
+#include <stdlib.h>
 #include <string.h>
 
+#include "core/base/grow.h"
 #include "core/base/must.h"
 #include "core/base/pack.h"
 
@@ -32,6 +34,42 @@ static bool decode_dependency(struct unpack *u, struct job_dependency *out)
 	if (text.len == 0 || text.len > ID_TEXT_LEN)
 		return false;
 	memcpy(out->job, text.data, text.len);
+	return true;
+}
+
+enum err dependency_list_add(struct dependency_list *list, struct bytes job, bool must_succeed)
+{
+	if (job.len == 0 || job.len > ID_TEXT_LEN)
+		return ERR_USAGE;
+	if (list->count == DEPENDENCIES_MAX)
+		return ERR_TOO_BIG;
+	GROW(list->items, list->capacity, list->count + 1, 8);
+	list->items[list->count] = (struct job_dependency){.must_succeed = must_succeed};
+	memcpy(list->items[list->count++].job, job.data, job.len);
+	return OK;
+}
+
+void dependency_list_fini(struct dependency_list *list)
+{
+	free(list->items);
+	*list = (struct dependency_list){0};
+}
+
+struct dependency_reader dependencies_read(struct bytes encoded)
+{
+	struct dependency_reader reader;
+
+	unpack_init(&reader.u, encoded);
+	reader.left = encoded.len > 0 ? unpack_array(&reader.u, 0) : 0;
+	return reader;
+}
+
+bool dependencies_next(struct dependency_reader *reader, struct job_dependency *out)
+{
+	if (reader->left == 0)
+		return false;
+	reader->left--;
+	must(decode_dependency(&reader->u, out)); /* validated by dependencies_decode */
 	return true;
 }
 

@@ -2,7 +2,7 @@
  *
  * A spec holds them as an array of strings: a job id, preceded by `ok:` if that job must succeed.
  * Clients may send id prefixes. The director expands them and removes each dependency once it is
- * met, so a record lists only the outstanding ones.
+ * met, though from a long list only in bulk.
  *
  * There is no cycle detection. Cycles are impossible as long as a job can name only existing jobs
  * and never gains a dependency. */
@@ -23,6 +23,27 @@ struct job_dependency {
 	bool must_succeed;
 };
 
+/* Reads an encoded list in order. */
+struct dependency_reader {
+	struct unpack u;
+	uint32_t left;
+};
+
+/* A list being built. Starts zeroed. */
+struct dependency_list {
+	struct job_dependency *items;
+	uint32_t count, capacity;
+};
+
+/* Fails with ERR_USAGE if `job` has an impossible length, or with ERR_TOO_BIG at
+ * DEPENDENCIES_MAX. */
+MUST_USE enum err dependency_list_add(struct dependency_list *list, struct bytes job,
+				      bool must_succeed);
+void dependency_list_fini(struct dependency_list *list);
+
+struct dependency_reader dependencies_read(struct bytes encoded);
+/* Returns false after the last one. */
+bool dependencies_next(struct dependency_reader *reader, struct job_dependency *out);
 /* `encoded` may be empty. */
 uint32_t dependencies_count(struct bytes encoded);
 struct job_dependency dependencies_at(struct bytes encoded, uint32_t i);

@@ -18,6 +18,8 @@
 #include "sched/proto/exec_options.h"
 #include "sched/proto/worker_protocol.h"
 
+#define JOB_KIND_MAX 32u
+
 /* The byte fields of a step and of a spec are borrowed. */
 struct job_step {
 	char name[NAME_MAX_LEN + 1]; /* empty for a job with a single command */
@@ -55,6 +57,7 @@ struct job_spec {
 	char service[NAME_MAX_LEN + 1];   /* the service that this job is a run of */
 	struct bytes dependencies;        /* see sched/job/dependency.h */
 	struct job_array array;
+	char kind[JOB_KIND_MAX + 1]; /* such as `deployment`; may be empty */
 };
 
 /* Append job_spec_field_count() elements to an array that the caller has started. */

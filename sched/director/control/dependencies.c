@@ -8,6 +8,9 @@
 #include "sched/director/control/txn.h"
 #include "sched/job/dependency.h"
 
+/* A longer list is rewritten only when half of it is met, which keeps the total cost linear. */
+#define SHORT_LIST_MAX 64u
+
 enum prerequisite_status { PREREQUISITE_PENDING, PREREQUISITE_MET, PREREQUISITE_FAILED };
 
 /* Writes `reason` only for PREREQUISITE_FAILED. */
@@ -41,44 +44,65 @@ static enum prerequisite_status check_prerequisite(const struct director *d,
 	return PREREQUISITE_FAILED;
 }
 
+static void stage_remaining(struct director *d, struct job_entry *entry, struct job *job,
+			    const struct dependency_list *remaining)
+{
+	struct buffer encoded;
+
+	buffer_init(&encoded, JOB_RECORD_MAX);
+	enum err err = dependencies_encode(remaining->items, remaining->count, &encoded);
+	must(err == OK);
+	job->spec.dependencies = buffer_bytes(&encoded);
+	if (remaining->count == 0 && job->state == JOB_PENDING)
+		job_release(job);
+	(void)txn_stage_job(d, entry, job);
+	buffer_fini(&encoded);
+}
+
 /* Remove the prerequisites that are met. Release the job if none remain; cancel it if one
  * failed. */
 static void evaluate_dependent(struct director *d, struct job_entry *entry)
 {
-	struct job_dependency remaining[DEPENDENCIES_MAX];
-	uint32_t count, kept = 0;
+	struct dependency_list remaining = {0};
+	struct job_dependency dependency;
 	char reason[JOB_REASON_MAX] = "";
-	struct buffer encoded;
 	struct job job;
 	enum err err = txn_read_job(d, entry, &job);
 
 	must(err == OK); /* the entry was built from this record */
-	count = dependencies_count(job.spec.dependencies);
-	for (uint32_t i = 0; i < count && !reason[0]; i++) {
-		remaining[kept] = dependencies_at(job.spec.dependencies, i);
-		kept += check_prerequisite(d, &remaining[kept], reason) == PREREQUISITE_PENDING;
+	struct dependency_reader reader = dependencies_read(job.spec.dependencies);
+	const uint32_t rewrite_at =
+		reader.left > SHORT_LIST_MAX ? reader.left / 2 : reader.left - 1;
+
+	while (!reason[0] && dependencies_next(&reader, &dependency)) {
+		if (check_prerequisite(d, &dependency, reason) != PREREQUISITE_PENDING)
+			continue;
+		err = dependency_list_add(&remaining, bytes_str(dependency.job),
+					  dependency.must_succeed);
+		must(err == OK);
 	}
-	if (!reason[0] && kept == count)
-		return;
-	buffer_init(&encoded, JOB_TEXT_MAX);
 	if (reason[0]) {
 		job_cancel(&job, reason, txn_stamp(d));
+		(void)txn_stage_job(d, entry, &job);
+	} else if (remaining.count <= rewrite_at) {
+		stage_remaining(d, entry, &job, &remaining);
 	} else {
-		err = dependencies_encode(remaining, kept, &encoded);
-		must(err == OK);
-		job.spec.dependencies = buffer_bytes(&encoded);
-		if (kept == 0 && job.state == JOB_PENDING)
-			job_release(&job);
+		dependency_index_await(&d->jobs.dependencies, entry->id,
+				       remaining.count - rewrite_at);
 	}
-	(void)txn_stage_job(d, entry, &job);
-	buffer_fini(&encoded);
+	dependency_list_fini(&remaining);
 }
 
 void dependencies_job_committed(struct director *d, const struct job_entry *entry)
 {
+	struct job job;
+
 	dependency_index_mark_dirty(&d->jobs.dependencies, entry->id);
 	if (entry->ended)
 		dependency_index_job_ended(&d->jobs.dependencies, entry->id);
+	if (entry->ended && dependency_index_has_dependents(&d->jobs.dependencies, entry->id) &&
+	    txn_read_job(d, entry, &job) == OK && !job_succeeded(&job))
+		dependency_index_job_failed(&d->jobs.dependencies, entry->id);
 }
 
 void dependencies_turn(struct director *d)

@@ -63,7 +63,7 @@ struct pending_batch *txn_stage_job(struct director *d, struct job_entry *entry,
 				    const struct job *job)
 {
 	struct state_key key = state_key_job(job->id);
-	struct pending_batch *batch = pending_batches_current(&d->batches);
+	struct pending_batch *batch;
 	struct job parent;
 	enum err err;
 
@@ -81,6 +81,7 @@ struct pending_batch *txn_stage_job(struct director *d, struct job_entry *entry,
 	buffer_clear(&d->scratch.record);
 	err = job_encode(job, &d->scratch.record);
 	must(err == OK);
+	batch = pending_batches_with_space(&d->batches, d->scratch.record.len);
 	pending_batch_put(&d->batches, batch, state_key_bytes(&key),
 			  buffer_bytes(&d->scratch.record));
 	pending_batch_add_job(batch, job->id);

@@ -37,7 +37,8 @@ static void mark_dirty(struct dependency_index *index, struct dependent *depende
 	dependent->dirty = true;
 }
 
-static void add_edge(struct dependency_index *index, struct dependent *dependent, struct id job)
+static void add_edge(struct dependency_index *index, struct dependent *dependent, struct id job,
+		     bool must_succeed)
 {
 	struct dependency_edge *edge = &dependent->edges[dependent->edge_count++];
 	struct prerequisite *prerequisite = tree_find(&index->prerequisites, job);
@@ -49,7 +50,8 @@ static void add_edge(struct dependency_index *index, struct dependent *dependent
 		TAILQ_INIT(&prerequisite->edges);
 		tree_insert(&index->prerequisites, prerequisite);
 	}
-	*edge = (struct dependency_edge){.dependent = dependent, .prerequisite = prerequisite};
+	*edge = (struct dependency_edge){
+		.dependent = dependent, .prerequisite = prerequisite, .must_succeed = must_succeed};
 	TAILQ_INSERT_TAIL(&prerequisite->edges, edge, link);
 }
 
@@ -78,7 +80,9 @@ static void remove_dependent(struct dependency_index *index, struct dependent *d
 void dependency_index_set(struct dependency_index *index, struct id job, struct bytes dependencies)
 {
 	struct dependent *dependent = index->count ? tree_find(&index->dependents, job) : NULL;
-	uint32_t count = dependencies_count(dependencies);
+	struct dependency_reader reader = dependencies_read(dependencies);
+	const uint32_t count = reader.left;
+	struct job_dependency dependency;
 
 	if (dependent)
 		remove_dependent(index, dependent);
@@ -87,12 +91,11 @@ void dependency_index_set(struct dependency_index *index, struct id job, struct 
 	dependent = malloc(sizeof(*dependent) + count * sizeof(dependent->edges[0]));
 	must(dependent);
 	*dependent = (struct dependent){.job = job};
-	for (uint32_t i = 0; i < count; i++) {
-		struct job_dependency dependency = dependencies_at(dependencies, i);
+	while (dependencies_next(&reader, &dependency)) {
 		struct id prerequisite;
 
 		if (id_parse(dependency.job, &prerequisite) == OK)
-			add_edge(index, dependent, prerequisite);
+			add_edge(index, dependent, prerequisite, dependency.must_succeed);
 	}
 	tree_insert(&index->dependents, dependent);
 	index->count++;
@@ -103,12 +106,40 @@ void dependency_index_job_ended(struct dependency_index *index, struct id job)
 {
 	const struct prerequisite *prerequisite =
 		index->count ? tree_find(&index->prerequisites, job) : NULL;
+	struct dependency_edge *edge;
+
+	if (!prerequisite)
+		return;
+	TAILQ_FOREACH (edge, &prerequisite->edges, link) {
+		if (!edge->counted && edge->dependent->ends_awaited > 0)
+			edge->dependent->ends_awaited--;
+		edge->counted = true;
+		if (edge->dependent->ends_awaited == 0)
+			mark_dirty(index, edge->dependent);
+	}
+}
+
+void dependency_index_job_failed(struct dependency_index *index, struct id job)
+{
+	const struct prerequisite *prerequisite =
+		index->count ? tree_find(&index->prerequisites, job) : NULL;
 	const struct dependency_edge *edge;
 
 	if (!prerequisite)
 		return;
 	TAILQ_FOREACH (edge, &prerequisite->edges, link)
-		mark_dirty(index, edge->dependent);
+		if (edge->must_succeed)
+			mark_dirty(index, edge->dependent);
+}
+
+void dependency_index_await(struct dependency_index *index, struct id job, uint32_t count)
+{
+	struct dependent *dependent = tree_find(&index->dependents, job);
+
+	must(dependent);
+	dependent->ends_awaited = count;
+	for (uint32_t i = 0; i < dependent->edge_count; i++)
+		dependent->edges[i].counted = false;
 }
 
 void dependency_index_mark_dirty(struct dependency_index *index, struct id job)

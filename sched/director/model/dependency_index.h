@@ -3,7 +3,8 @@
  *
  * Invariants:
  *  1. Each job with outstanding dependencies has a dependent, with an edge to each prerequisite.
- *  2. A dependent is dirty if a prerequisite may have changed since it was last evaluated. */
+ *  2. A dependent is dirty if a prerequisite may have changed since it was last evaluated, unless
+ *     that evaluation asked to wait for more of them to end. */
 #ifndef SCHED_DIRECTOR_MODEL_DEPENDENCY_INDEX_H
 #define SCHED_DIRECTOR_MODEL_DEPENDENCY_INDEX_H
 
@@ -18,12 +19,15 @@ struct dependency_edge {
 	struct dependent *dependent;
 	struct prerequisite *prerequisite;
 	TAILQ_ENTRY(dependency_edge) link; /* in prerequisite->edges */
+	bool must_succeed;
+	bool counted; /* in dependent->ends_awaited */
 };
 
 struct dependent {
 	struct id job;
 	TAILQ_ENTRY(dependent) dirty_link;
 	bool dirty;
+	uint32_t ends_awaited;
 	uint32_t edge_count;
 	struct dependency_edge edges[];
 };
@@ -47,6 +51,10 @@ void dependency_index_fini(struct dependency_index *index);
 void dependency_index_set(struct dependency_index *index, struct id job, struct bytes dependencies);
 /* Mark every job that depends on `job` dirty. Call when `job` ends or is deleted. */
 void dependency_index_job_ended(struct dependency_index *index, struct id job);
+/* Mark the jobs dirty that need `job` to succeed, whatever else they wait for. */
+void dependency_index_job_failed(struct dependency_index *index, struct id job);
+/* Let only the `count`th prerequisite that ends from now on, or a failure, make `job` dirty. */
+void dependency_index_await(struct dependency_index *index, struct id job, uint32_t count);
 /* Queue a dependent again, for example because it could not be evaluated yet. */
 void dependency_index_mark_dirty(struct dependency_index *index, struct id job);
 bool dependency_index_has_dependents(const struct dependency_index *index, struct id job);

@@ -8,8 +8,10 @@
 #include "core/base/must.h"
 #include "sched/director/model/tailq.h"
 
-_Static_assert(BATCH_FLUSH_BYTES + JOB_RECORD_MAX + 4096 <= BATCH_MAX,
-	       "a job record must fit in any open batch");
+/* For the small rows that commit with a job record, such as the cursors of all groups. */
+#define COMPANION_BYTES_MAX (96u << 10)
+
+_Static_assert(JOB_RECORD_MAX + COMPANION_BYTES_MAX <= BATCH_MAX, "a job record must fit a batch");
 
 void pending_batches_init(struct pending_batches *batches)
 {
@@ -27,9 +29,15 @@ void pending_batches_fini(struct pending_batches *batches)
 
 struct pending_batch *pending_batches_current(struct pending_batches *batches)
 {
+	return pending_batches_with_space(batches, 0);
+}
+
+struct pending_batch *pending_batches_with_space(struct pending_batches *batches, size_t bytes)
+{
 	struct pending_batch *pending = TAILQ_LAST_FAST(&batches->list, pending_batch, link);
 
-	if (pending && !pending->sent && pending->batch.ops.len < BATCH_FLUSH_BYTES)
+	if (pending && !pending->sent && pending->batch.ops.len < BATCH_FLUSH_BYTES &&
+	    pending->batch.ops.len + bytes + COMPANION_BYTES_MAX <= BATCH_MAX)
 		return pending;
 	pending = calloc(1, sizeof(*pending));
 	must(pending);

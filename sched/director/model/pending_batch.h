@@ -68,6 +68,8 @@ void pending_batches_init(struct pending_batches *batches);
 void pending_batches_fini(struct pending_batches *batches);
 /* The batch to add to. Starts a new one if the last was sent or has reached BATCH_FLUSH_BYTES. */
 struct pending_batch *pending_batches_current(struct pending_batches *batches);
+/* The same for a row of up to JOB_RECORD_MAX bytes, which may need a batch of its own. */
+struct pending_batch *pending_batches_with_space(struct pending_batches *batches, size_t bytes);
 /* NULL if there is nothing to send or too many batches are in flight. */
 struct pending_batch *pending_batches_next_unsent(const struct pending_batches *batches);
 void pending_batches_mark_sent(struct pending_batches *batches, struct pending_batch *pending);

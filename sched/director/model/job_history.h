@@ -1,0 +1,38 @@
+/* Ended jobs, sorted into classes that retention limits separately, so that one class never evicts
+ * another. Array elements have their own history (array_index.h). */
+#ifndef SCHED_DIRECTOR_MODEL_JOB_HISTORY_H
+#define SCHED_DIRECTOR_MODEL_JOB_HISTORY_H
+
+#include <stdint.h>
+#include <sys/queue.h>
+
+#include "sched/job/job_state.h"
+
+enum history_class {
+	HISTORY_NONE,
+	HISTORY_ARCHIVED, /* done or cancelled */
+	HISTORY_FAILED,   /* failed or aborted */
+	HISTORY_KEPT,     /* succeeded with `keep` */
+	HISTORY_AWAITED,  /* due for deletion, but another job depends on it */
+	HISTORY_CLASS_COUNT,
+};
+
+struct history_node {
+	TAILQ_ENTRY(history_node) link;
+	enum history_class history_class;
+};
+
+struct job_history {
+	TAILQ_HEAD(, history_node) nodes[HISTORY_CLASS_COUNT]; /* oldest first */
+	uint32_t counts[HISTORY_CLASS_COUNT];
+};
+
+void job_history_init(struct job_history *history);
+/* Put a node into the class for its job's state, unless it is there. JOB_NONE removes it. */
+void job_history_update(struct job_history *history, struct history_node *node,
+			enum job_state state);
+/* Make a node the newest of a class. */
+void job_history_move(struct job_history *history, struct history_node *node,
+		      enum history_class to);
+
+#endif
