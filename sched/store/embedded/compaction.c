@@ -67,10 +67,12 @@ void compaction_schedule(struct embedded_store *s)
 }
 
 /* Wait while the first group of a WAL file is being written. Until that is durable, only the older
- * files have the term and vote. */
+ * files have the term and vote. Also wait for a queued truncation that reaches into older files,
+ * without which the current one cannot be replayed. */
 static bool can_compact(const struct embedded_store *s)
 {
 	return s->compaction.target_index > s->raft.log.base_index &&
+	       s->wal.pending_first_index >= s->wal.file_first_index &&
 	       !(s->raft.writing && s->wal.inflight_offset == 0);
 }
 

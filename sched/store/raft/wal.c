@@ -412,6 +412,7 @@ struct wal_reader {
 	uint64_t base;
 	uint64_t base_term;
 	bool discard_tail; /* the WAL conflicts with the snapshot at `base`; skip what follows */
+	bool detached;     /* see detach_tail */
 	uint32_t file;
 	char *error;
 };
@@ -423,6 +424,17 @@ static enum err report_corruption(const struct wal_reader *r, const char *what, 
 		 "node rejoin as a new member",
 		 wal_name(r->file).s, what, offset);
 	return ERR_CORRUPT;
+}
+
+/* Skip an entry that does not continue the log, and its successors. They may be the end of an
+ * overwritten suffix whose start was in a deleted file. The error stands unless a later record
+ * replaces them. */
+static enum err detach_tail(struct wal_reader *r, const char *what, size_t offset)
+{
+	if (!r->detached)
+		(void)report_corruption(r, what, offset);
+	r->detached = true;
+	return OK;
 }
 
 static enum err replay_entry(struct wal_reader *r, const struct wal_record *record, size_t offset)
@@ -439,21 +451,19 @@ static enum err replay_entry(struct wal_reader *r, const struct wal_record *reco
 	if (!raft_entry_is_valid(record->body.data[16], entry.body) || entry.index == 0 ||
 	    entry.term == 0)
 		return report_corruption(r, "invalid entry", offset);
+	if (entry.index > log_last_index(log) + 1)
+		return r->discard_tail ? OK : detach_tail(r, "entries are missing", offset);
+	r->detached = false;
 	if (entry.index <= r->base) {
 		log_reset(log, r->base, r->base_term);
 		r->discard_tail = entry.index == r->base && entry.term != r->base_term;
 		return OK;
 	}
-	if (entry.index > log_last_index(log) + 1) {
-		if (r->discard_tail)
-			return OK;
-		return report_corruption(r, "entries are missing", offset);
-	}
 	log_truncate(log, entry.index);
 	if (r->discard_tail)
 		return OK;
 	if (entry.term < log_last_term(log))
-		return report_corruption(r, "decreasing term", offset);
+		return detach_tail(r, "decreasing term", offset);
 	log_append(log, &entry, r->file);
 	log_set_location(log, entry.index, r->file, (uint32_t)offset);
 	return OK;
@@ -500,6 +510,7 @@ static enum err replay_record(struct wal_reader *r, const struct wal_record *rec
 		if (get_u64(body) > r->base)
 			return report_corruption(r, "reference to a missing snapshot", offset);
 		log_reset(r->log, r->base, r->base_term);
+		r->detached = false;
 		r->discard_tail = get_u64(body) == r->base && get_u64(body + 8) != r->base_term;
 		return OK;
 	case WAL_PROPOSAL:
@@ -667,6 +678,8 @@ enum err wal_load(struct wal *w, const struct disk_reader *disk, struct raft_log
 	if (err == OK && files->count > 0)
 		err = read_files(&r, disk, files);
 	free(files);
+	if (err == OK && r.detached)
+		err = ERR_CORRUPT;
 	if (err != OK || !wal_exists(w))
 		return err;
 	align_state_with_generation(w);

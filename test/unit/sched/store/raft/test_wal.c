@@ -385,6 +385,62 @@ static void what_followed_another_entry_than_the_snapshots_is_void(void **state)
 	shelf_fini(&s);
 }
 
+/* File 1, which is deleted, has entries 1 to 9. One group in file 2 has entries 10 and 11, and then
+ * replaces everything from 4 on: with entries up to 12, or with a snapshot. */
+static void write_overwritten_suffix(struct shelf *s, bool by_snapshot)
+{
+	make(s);
+	s->wal.file_max = 200;
+	for (uint64_t i = 1; i <= 11; i++) {
+		put(s, i, 1);
+		if (i == 9)
+			flush(s);
+	}
+	if (by_snapshot)
+		wal_append_base(&s->wal, 4, 2);
+	for (uint64_t i = 4; i <= 12 && !by_snapshot; i++)
+		put(s, i, 2);
+	flush(s);
+	wal_delete_before(&s->wal, 2, s->outbox);
+	carry_out(s);
+}
+
+static void oldest_file_may_start_with_overwritten_entries(void **state)
+{
+	struct shelf s;
+	char error[200];
+
+	(void)state;
+	for (int by_snapshot = 0; by_snapshot < 2; by_snapshot++) {
+		write_overwritten_suffix(&s, by_snapshot);
+		for (uint64_t base = 4; base <= 12; base++) {
+			assert_int_equal(read_again(&s, base, 2, error), OK);
+			assert_int_equal(log_last_index(&s.log), by_snapshot ? base : 12);
+			for (uint64_t i = base; i <= log_last_index(&s.log); i++)
+				assert_int_equal(log_term(&s.log, i), 2);
+		}
+		shelf_fini(&s);
+	}
+}
+
+static void detached_entries_that_remain_are_corruption(void **state)
+{
+	struct shelf s;
+	char error[200];
+
+	(void)state;
+	make(&s);
+	put(&s, 1, 2);
+	put(&s, 4, 2);
+	put(&s, 3, 3);
+	flush(&s);
+	assert_int_equal(read_again(&s, 0, 0, error), ERR_CORRUPT);
+	assert_non_null(strstr(error, "entries are missing"));
+	assert_int_equal(read_again(&s, 2, 4, error), ERR_CORRUPT);
+	assert_non_null(strstr(error, "decreasing term"));
+	shelf_fini(&s);
+}
+
 static void the_bytes_are_these(void **state)
 {
 	static const uint8_t record[] = {
@@ -419,6 +475,8 @@ int main(void)
 		cmocka_unit_test(a_newer_version_is_refused_by_name),
 		cmocka_unit_test(what_was_put_comes_back),
 		cmocka_unit_test(what_followed_another_entry_than_the_snapshots_is_void),
+		cmocka_unit_test(oldest_file_may_start_with_overwritten_entries),
+		cmocka_unit_test(detached_entries_that_remain_are_corruption),
 		cmocka_unit_test(the_bytes_are_these),
 	};
 
