@@ -6,6 +6,10 @@
  * leader removes it and, once that is committed, notifies it. The node then quarantines its replica
  * and rejoins under a new voter id.
  *
+ * Until a boot is recorded, the boot probe protects elections (generation_sync.c). A voter takes no
+ * part in them before the others have seen its boot, so all know both copies before the second can
+ * vote or campaign. A voter that is unreachable for the whole probe is not protected.
+ *
  * A backup taken during the recorded boot restarts with a valid, higher count. Only the leader that
  * received the lost acknowledgements detects that; a later leader does not. */
 #include "sched/store/embedded/clone_detection.h"
@@ -161,6 +165,26 @@ bool clone_check_sender(struct embedded_store *s, const struct peer *from,
 	if (msg->boot == known->boot || known->first_seen_us + MESSAGE_DELAY_MAX_US < s->now_us)
 		mark_cloned(s, known, msg->boot, outbox);
 	return false;
+}
+
+bool clone_check_probe(struct embedded_store *s, const struct peer *from,
+		       const struct raft_message *msg, struct outbox *outbox)
+{
+	uint32_t slot = voters_find(&s->raft.voters, msg->from);
+
+	return msg->probe.token != msg->nonce || slot == VOTERS_NONE ||
+	       !id_equal(s->raft.voters.members[slot].node, from->id) ||
+	       clone_check_sender(s, from, msg, outbox);
+}
+
+bool clone_is_boot_recorded(const struct embedded_store *s, struct id voter, uint64_t boot,
+			    uint64_t nonce)
+{
+	const struct raft *r = &s->raft;
+	uint32_t slot = voters_find(&r->voters, voter);
+
+	return slot != VOTERS_NONE && r->voters_index <= r->commit_index &&
+	       r->voters.members[slot].boot == boot && r->voters.members[slot].nonce == nonce;
 }
 
 void clone_handle_own_id(struct embedded_store *s, const struct peer *from,

@@ -26,6 +26,12 @@ struct clone_detector {
  * be dropped. */
 bool clone_check_sender(struct embedded_store *s, const struct peer *from,
 			const struct raft_message *msg, struct outbox *outbox);
+/* Likewise for a member's boot probe, whose token is its nonce. True for any other probe. */
+bool clone_check_probe(struct embedded_store *s, const struct peer *from,
+		       const struct raft_message *msg, struct outbox *outbox);
+/* True if the configuration is committed and has this boot of `voter`. */
+bool clone_is_boot_recorded(const struct embedded_store *s, struct id voter, uint64_t boot,
+			    uint64_t nonce);
 bool clone_is_detected(const struct embedded_store *s, struct id voter);
 /* Notify a cloned learner. A learner never campaigns, so after its removal a hello response is the
  * only message it sends. */

@@ -51,6 +51,8 @@ static void send_probe(struct embedded_store *s, const struct peer *to, struct o
 {
 	struct raft_message msg = {.kind = RAFT_PROBE};
 
+	/* The nonce announces this boot. A count that is not synced yet could be used again. */
+	msg.probe.token = s->boot_synced ? s->raft.nonce : 0;
 	generation_sync_send(s, to, &msg, outbox);
 }
 
@@ -262,17 +264,21 @@ static void handle_generation(struct embedded_store *s, const struct peer *from,
 	}
 }
 
-static void send_probe_response(struct embedded_store *s, const struct peer *to, uint64_t token,
-				struct outbox *outbox)
+static void send_probe_response(struct embedded_store *s, const struct peer *to,
+				const struct raft_message *probe, struct outbox *outbox)
 {
 	struct raft_message msg = {.kind = RAFT_PROBE_RESPONSE};
 	const struct raft *r = &s->raft;
 
-	msg.probe_response.token = token;
+	msg.probe_response.token = probe->probe.token;
 	msg.probe_response.last_index = log_last_index(&r->log);
 	msg.probe_response.last_term = log_last_term(&r->log);
 	msg.probe_response.scheduler = embedded_is_scheduler(s);
 	msg.probe_response.has_leader = r->voters.count > 0 && embedded_quorum_lost_us(s) == 0;
+	/* This ends a boot probe, so the leader must also have accepted that boot. */
+	if (probe->probe.token == probe->nonce &&
+	    !clone_is_boot_recorded(s, probe->from, probe->boot, probe->nonce))
+		msg.probe_response.has_leader = false;
 	for (uint32_t i = 0; i < r->voters.count; i++) {
 		struct id node = r->voters.members[i].node;
 
@@ -295,12 +301,15 @@ static void handle_log_report(struct embedded_store *s, const struct peer *from,
 	s->generations.report_index[slot] = msg->report.last_index;
 }
 
-static void handle_probe_response(struct embedded_store *s, const struct raft_message *msg)
+static void handle_probe_response(struct embedded_store *s, const struct peer *from,
+				  const struct raft_message *msg)
 {
 	struct generation_sync *state = &s->generations;
+	uint32_t slot = voters_find(&s->raft.voters, msg->from);
 
-	if (!state->probing || id_is_none(msg->from) ||
-	    voters_find(&s->raft.voters, msg->from) == VOTERS_NONE)
+	/* Another token answers a copy of this node, or an earlier boot. */
+	if (!state->probing || msg->probe_response.token != s->raft.nonce || slot == VOTERS_NONE ||
+	    !id_equal(s->raft.voters.members[slot].node, from->id))
 		return;
 	if (msg->probe_response.has_leader)
 		state->probe_deadline_us = s->now_us;
@@ -325,12 +334,14 @@ bool generation_sync_step(struct embedded_store *s, const struct peer *from,
 			generation_sync_handle_mismatch(s, from, msg, outbox);
 		return false;
 	}
+	if (msg->kind == RAFT_PROBE && !clone_check_probe(s, from, msg, outbox))
+		return false;
 	if (!wal_exists(&s->wal) || !s->boot_synced)
 		return false;
 	if (msg->kind == RAFT_PROBE) {
-		send_probe_response(s, from, msg->probe.token, outbox);
+		send_probe_response(s, from, msg, outbox);
 	} else if (msg->kind == RAFT_PROBE_RESPONSE) {
-		handle_probe_response(s, msg);
+		handle_probe_response(s, from, msg);
 	} else if (msg->kind == RAFT_LOG_REPORT) {
 		handle_log_report(s, from, msg);
 	}
@@ -437,9 +448,9 @@ static void probe_all(struct embedded_store *s, struct outbox *outbox)
 	}
 }
 
-/* A restarting voter may have been declared lost, so it asks for a newer generation before it
- * votes. It stops early if it or a peer has recent contact with a leader: this generation then
- * still had a quorum, and confirm-loss requires a long time without one. */
+/* A restarting voter may have been declared lost, or copied. Before it votes, it therefore asks for
+ * a newer generation and shows its boot to every voter. It stops early once a leader has recorded
+ * this boot, which settles both questions. */
 static void run_boot_probe(struct embedded_store *s, struct outbox *outbox)
 {
 	struct generation_sync *state = &s->generations;
@@ -449,7 +460,7 @@ static void run_boot_probe(struct embedded_store *s, struct outbox *outbox)
 	if (state->probe_deadline_us == 0)
 		state->probe_deadline_us = s->now_us + PROBE_TIMEOUT_US;
 	if (state->probe_deadline_us <= s->now_us || all_voters_responded(s) ||
-	    !id_is_none(s->raft.leader)) {
+	    clone_is_boot_recorded(s, s->wal.voter, s->wal.state.boot, s->raft.nonce)) {
 		state->probing = false;
 		raft_pause_voting(&s->raft, false);
 		return;

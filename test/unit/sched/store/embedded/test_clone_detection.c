@@ -127,6 +127,67 @@ static void a_log_put_back_within_its_start_is_noticed_by_who_counted_on_it(void
 	end(w);
 }
 
+/* Node 3 is a copy of node 0. Vote requests and votes pass only between 0 and 1, and between 3 and
+ * 2, so each copy could complete a majority. Entries do not pass, which keeps a winner unknown. */
+static bool split_votes(struct world *w, uint32_t from, uint32_t to, const struct raft_message *m)
+{
+	(void)w;
+	return m->kind == RAFT_APPEND_ENTRIES ||
+	       (m->kind <= RAFT_REQUEST_VOTE_RESPONSE && from / 2 != to / 2);
+}
+
+static bool copies_campaign(struct world *w, uint32_t from, uint32_t to,
+			    const struct raft_message *m)
+{
+	return split_votes(w, from, to, m) || (m->kind == RAFT_PRE_VOTE && from % 3 != 0);
+}
+
+static bool copies_vote(struct world *w, uint32_t from, uint32_t to, const struct raft_message *m)
+{
+	return split_votes(w, from, to, m) || (m->kind == RAFT_PRE_VOTE && from % 3 == 0);
+}
+
+static void start_leader_and_copy(bool as_candidates, bool late_contact)
+{
+	struct world *w = open_world(1, 4, 4, 1000);
+
+	for (uint32_t i = 0; i < 3; i++)
+		world_up(w, i);
+	world_run(w, 5000 * MS);
+	watch_doubt(w, w->node[0].store->wal.voter);
+	world_stop(w, 0);
+	world_twin(w, 3, 0);
+	w->drop = as_candidates ? copies_campaign : copies_vote;
+	w->cut[0][2] = w->cut[3][1] = late_contact;
+	world_up(w, 0);
+	world_up(w, 3);
+	world_run(w, 1700 * MS);
+	world_heal(w);
+	world_run(w, 3000 * MS);
+	assert_null(w->breach);
+	assert_true(world_said(&w->node[1], "log copied or restored: voter="));
+	assert_true(world_said(&w->node[2], "log copied or restored: voter="));
+	w->drop = NULL;
+	world_stop(w, 3);
+	world_run(w, 10000 * MS);
+	assert_true(votes(w, 0));
+	end(w);
+}
+
+static void simultaneous_copies_are_not_both_elected(void **state)
+{
+	(void)state;
+	start_leader_and_copy(true, false);
+	start_leader_and_copy(true, true);
+}
+
+static void simultaneous_copies_do_not_elect_two_leaders(void **state)
+{
+	(void)state;
+	start_leader_and_copy(false, false);
+	start_leader_and_copy(false, true);
+}
+
 /* ---- who may speak ---- */
 
 static void say(struct world *w, uint32_t from, uint32_t to, struct id voter,
@@ -228,6 +289,8 @@ int main(void)
 		cmocka_unit_test(a_log_put_back_within_its_start_is_noticed_by_who_counted_on_it),
 		cmocka_unit_test(a_stranger_that_holds_nothing_we_lack_moves_no_term),
 		cmocka_unit_test(a_stranger_does_not_lead_in_a_term_we_have_entries_of),
+		cmocka_unit_test(simultaneous_copies_are_not_both_elected),
+		cmocka_unit_test(simultaneous_copies_do_not_elect_two_leaders),
 		cmocka_unit_test(a_seat_speaks_from_its_own_node_only),
 	};
 
