@@ -174,8 +174,10 @@ struct cached_node_info *node_info_cache_intern(struct node_info_cache *cache,
 
 	if (entry != NULL)
 		return entry;
-	entry = malloc(offsetof(struct cached_node_info, text) +
-		       pair_size(info->name, info->labels));
+	const size_t text_size = pair_size(info->name, info->labels);
+	const size_t certificate_size =
+		certificate_is_present(&info->certificate) ? sizeof(info->certificate) : 0;
+	entry = malloc(offsetof(struct cached_node_info, text) + text_size + certificate_size);
 	must(entry != NULL);
 	entry->shared = intern_shared(cache, info);
 	entry->digest = digest;
@@ -189,6 +191,9 @@ struct cached_node_info *node_info_cache_intern(struct node_info_cache *cache,
 	memcpy(entry->signature, info->signature, sizeof(entry->signature));
 	entry->roles = info->roles;
 	pair_store(entry->text, info->name, info->labels);
+	entry->has_certificate = certificate_size > 0;
+	entry->certificate_verified = false;
+	memcpy(entry->text + text_size, &info->certificate, certificate_size);
 
 	must(cache->count < NODE_INFO_CACHE_MAX);
 	if (cache->count == LOAD_FACTOR * cache->capacity)
@@ -227,4 +232,7 @@ void node_info_cache_expand(const struct cached_node_info *entry, struct node_in
 	memcpy(out->signature, entry->signature, sizeof(out->signature));
 	pair_load(entry->text, out->name, out->labels);
 	pair_load(entry->shared->text, out->zone, out->version);
+	if (entry->has_certificate)
+		memcpy(&out->certificate, entry->text + pair_size(out->name, out->labels),
+		       sizeof(out->certificate));
 }

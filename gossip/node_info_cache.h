@@ -26,7 +26,10 @@ struct cached_node_info {
 	uint8_t machine_hash[16];
 	uint8_t signature[64];
 	uint8_t roles;
-	char text[]; /* name and labels, each NUL-terminated */
+	bool has_certificate : 1;
+	bool certificate_verified : 1; /* set by gossip/authenticate.c */
+	char text
+		[]; /* name and labels, each NUL-terminated, then the certificate if there is one */
 };
 
 struct node_info_cache;

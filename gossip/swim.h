@@ -25,6 +25,7 @@
 #include "core/proto/identity.h"
 #include "core/proto/listing.h"
 #include "core/proto/node_info.h"
+#include "core/proto/trust.h"
 #include "core/proto/user_event.h"
 #include "gossip/member.h"
 #include "gossip/node_info_cache.h"
@@ -68,6 +69,7 @@ struct swim_config {
 	const struct node_info *info;    /* this node's signed info; copied */
 	struct bytes cluster;            /* cluster id; copied */
 	struct bytes seen_events;        /* contents of SEEN_EVENTS_FILE, or empty */
+	const struct trust *trust;       /* borrowed, or NULL; see swim_trust_changed() */
 	uint64_t seed;
 	/* In the fields from here to dead_retention_ms, 0 selects the default. */
 	uint32_t probe_interval_ms;

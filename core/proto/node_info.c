@@ -7,7 +7,7 @@
 #include "core/base/must.h"
 #include "core/base/pack.h"
 
-#define FIELDS           13u
+#define FIELDS           13u /* without a certificate */
 #define SIGNATURE_DOMAIN "witan-facts-1"
 #define ROLES_KNOWN      (ROLE_SCHEDULER | ROLE_WORKER)
 #define PORT_STEP_MAX    2000u /* the gossip ports are up to this far above the private port */
@@ -49,6 +49,8 @@ static void encode_signed_fields(struct pack *p, const struct node_info *info)
 	pack_str(p, info->labels);
 	pack_str(p, info->version);
 	pack_bin(p, bytes_of(info->fingerprint, sizeof(info->fingerprint)));
+	if (certificate_is_present(&info->certificate))
+		certificate_pack(p, &info->certificate);
 }
 
 enum err node_info_signed_bytes(const struct node_info *info, struct bytes cluster,
@@ -98,7 +100,7 @@ enum err node_info_encode(const struct node_info *info, struct buffer *out)
 	struct pack p;
 
 	pack_init(&p, out);
-	pack_array(&p, FIELDS);
+	pack_array(&p, FIELDS + certificate_is_present(&info->certificate));
 	encode_signed_fields(&p, info);
 	pack_bin(&p, bytes_of(info->signature, sizeof(info->signature)));
 	if (pack_err(&p) == OK)
@@ -125,7 +127,8 @@ enum err node_info_decode(struct bytes encoded, struct node_info *out)
 	if (encoded.len > NODE_INFO_MAX)
 		return ERR_TOO_BIG;
 	unpack_init(&u, encoded);
-	if (unpack_array(&u, 1) != FIELDS)
+	uint32_t field_count = unpack_array(&u, 1);
+	if (field_count != FIELDS && field_count != FIELDS + 1)
 		unpack_fail(&u, ERR_VERSION);
 	info.id = unpack_id(&u);
 	decode_fixed(&u, info.public_key, sizeof(info.public_key));
@@ -139,6 +142,11 @@ enum err node_info_decode(struct bytes encoded, struct node_info *out)
 	unpack_str(&u, info.labels, sizeof(info.labels));
 	unpack_str(&u, info.version, sizeof(info.version));
 	decode_fixed(&u, info.fingerprint, sizeof(info.fingerprint));
+	if (field_count > FIELDS) {
+		certificate_unpack(&u, &info.certificate);
+		if (!certificate_is_present(&info.certificate))
+			unpack_fail(&u, ERR_VERSION);
+	}
 	decode_fixed(&u, info.signature, sizeof(info.signature));
 	if (unpack_end(&u, 0) != OK)
 		return unpack_err(&u);

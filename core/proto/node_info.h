@@ -6,7 +6,7 @@
  * cluster.
  *
  *     encoding  [id, public_key, boot, revision, addr, roles, machine_hash, name, zone, labels,
- *                version, fingerprint, signature]
+ *                version, fingerprint, certificate if there is one, signature]
  *     signed    "witan-facts-1", the cluster id as msgpack text, the fields before the signature
  *
  * Any other number of fields is ERR_VERSION, because signed fields cannot be skipped. */
@@ -20,6 +20,7 @@
 #include "core/base/err.h"
 #include "core/base/id.h"
 #include "core/base/limits.h"
+#include "core/proto/certificate.h"
 
 enum node_role {
 	ROLE_SCHEDULER = 1,
@@ -39,6 +40,8 @@ struct node_info {
 	char labels[LABELS_MAX_LEN + 1];
 	char version[VERSION_MAX_LEN + 1];
 	uint8_t fingerprint[16]; /* see config_fingerprint() */
+	/* Absent in shared-key mode. It proves the roles only: a renewal does not replace it. */
+	struct certificate certificate;
 	uint8_t signature[64];
 };
 

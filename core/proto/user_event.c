@@ -47,12 +47,28 @@ const char *user_event_validate(const struct user_event *event)
 	return NULL;
 }
 
+static void encode_signature(struct pack *p, const uint8_t *signature)
+{
+	if (signature)
+		pack_bin(p, bytes_of(signature, USER_EVENT_SIGNATURE_LEN));
+}
+
+static const uint8_t *decode_signature(struct unpack *u)
+{
+	struct bytes raw = unpack_bin(u, USER_EVENT_SIGNATURE_LEN);
+
+	if (raw.len == USER_EVENT_SIGNATURE_LEN)
+		return raw.data;
+	unpack_fail(u, ERR_MALFORMED);
+	return NULL;
+}
+
 void user_event_encode(struct pack *p, const struct user_event *event)
 {
 	must(!user_event_validate(event));
 	must(!id_is_none(event->origin));
 
-	pack_array(p, EVENT_FIELDS);
+	pack_array(p, EVENT_FIELDS + (event->signature ? 2 : 0));
 	pack_id(p, event->origin);
 	pack_u64(p, event->boot);
 	pack_u64(p, event->lamport_time);
@@ -62,6 +78,9 @@ void user_event_encode(struct pack *p, const struct user_event *event)
 	pack_text(p, event->name);
 	pack_text(p, event->selector);
 	pack_text(p, event->payload);
+	if (event->signature)
+		pack_u64(p, event->sent_s);
+	encode_signature(p, event->signature);
 }
 
 void user_event_decode(struct unpack *u, struct user_event *out)
@@ -81,6 +100,11 @@ void user_event_decode(struct unpack *u, struct user_event *out)
 	if (unpack_err(u) == OK && (user_event_validate(out) || id_is_none(out->origin) ||
 				    out->lamport_time > USER_EVENT_TIME_MAX))
 		unpack_fail(u, ERR_MALFORMED);
+	if (n >= EVENT_FIELDS + 2) {
+		out->sent_s = unpack_u64(u);
+		out->signature = decode_signature(u);
+		n -= 2;
+	}
 	unpack_skip(u, n - EVENT_FIELDS);
 }
 
@@ -88,7 +112,7 @@ void query_response_encode(struct pack *p, const struct query_response *response
 {
 	must(response->payload.len <= QUERY_RESPONSE_SIZE_MAX);
 
-	pack_array(p, RESPONSE_FIELDS);
+	pack_array(p, RESPONSE_FIELDS + (response->signature ? 1 : 0));
 	pack_id(p, response->origin);
 	pack_u64(p, response->boot);
 	pack_u64(p, response->lamport_time);
@@ -96,6 +120,7 @@ void query_response_encode(struct pack *p, const struct query_response *response
 	pack_u64(p, response->code);
 	pack_bool(p, response->truncated);
 	pack_bin(p, response->payload);
+	encode_signature(p, response->signature);
 }
 
 void query_response_decode(struct unpack *u, struct query_response *out)
@@ -112,5 +137,9 @@ void query_response_decode(struct unpack *u, struct query_response *out)
 	out->payload = unpack_bin(u, QUERY_RESPONSE_SIZE_MAX);
 	if (id_is_none(out->origin) || id_is_none(out->from))
 		unpack_fail(u, ERR_MALFORMED);
+	if (n > RESPONSE_FIELDS) {
+		out->signature = decode_signature(u);
+		n--;
+	}
 	unpack_skip(u, n - RESPONSE_FIELDS);
 }

@@ -15,6 +15,9 @@
 #include "core/base/limits.h"
 #include "core/base/pack.h"
 
+/* A signature is NULL in shared-key mode, and in notifications. See gossip/authenticate.c. */
+#define USER_EVENT_SIGNATURE_LEN 64u
+
 struct user_event {
 	struct id origin;      /* the node that first sent it */
 	uint64_t boot;         /* of the origin */
@@ -25,6 +28,8 @@ struct user_event {
 	struct bytes name;
 	struct bytes selector; /* the target nodes (core/config/selector.h); empty for all */
 	struct bytes payload;
+	uint64_t sent_s;          /* Unix time on the origin; only in a signed event */
+	const uint8_t *signature; /* by the origin */
 };
 
 /* One node's response to a query. */
@@ -36,6 +41,7 @@ struct query_response {
 	uint8_t code; /* 0 on success, else the exit code of the event handler */
 	bool truncated;
 	struct bytes payload;
+	const uint8_t *signature; /* by `from` */
 };
 
 static inline bool user_event_is_query(const struct user_event *event)
@@ -48,6 +54,8 @@ const char *user_event_validate(const struct user_event *event);
 
 /* Encoded size of a query response without its payload, at most. */
 #define QUERY_RESPONSE_OVERHEAD 72u
+/* What a signature adds to that. */
+#define QUERY_SIGNATURE_OVERHEAD 66u
 
 /* Each is one msgpack array. Errors are left in `p` or `u`. Decoded values borrow from the
  * input. */
