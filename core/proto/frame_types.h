@@ -38,6 +38,9 @@ enum frame_type {
 #undef X
 };
 
+/* Carries a node's new certificate. The link manager handles it; no core sends or receives one. */
+#define FRAME_CERTIFICATE 3u
+
 /* A mask of enum frame_sender; 0 for an unknown type. */
 uint8_t frame_allowed_senders(uint8_t type);
 
@@ -49,5 +52,8 @@ enum link_purpose {
 	PURPOSE_BULK = 4,
 	PURPOSE_LOCAL = 5, /* the Unix socket: unencrypted, with peer credentials */
 };
+
+/* A link whose initiator need not be a member. It carries only requests and their responses. */
+#define PURPOSE_ENROL ((enum link_purpose)6)
 
 #endif

@@ -2,6 +2,7 @@
 #include "core/proto/trust.h"
 
 #include <sodium.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -55,4 +56,11 @@ void trust_enrolment_key(const uint8_t ca_key[32], struct cluster_key *out)
 	must(!crypto_generichash(derived, sizeof(derived), label.data, label.len, ca_key, 32));
 	memcpy(out->secret, derived, sizeof(out->secret));
 	out->id = get_u32(derived + sizeof(out->secret));
+}
+
+void trust_enrolment_keyring(const char *cluster, const uint8_t ca_key[32], struct keyring *out)
+{
+	*out = (struct keyring){.count = 1};
+	snprintf(out->cluster, sizeof(out->cluster), "%s", cluster);
+	trust_enrolment_key(ca_key, &out->keys[0]);
 }

@@ -56,5 +56,7 @@ const char *trust_verdict_text(enum trust_verdict verdict);
 /* The pre-shared key of enrolment links. Anyone who has seen an invite can derive it, so it grants
  * nothing; it only keeps a node silent towards strangers. */
 void trust_enrolment_key(const uint8_t ca_key[32], struct cluster_key *out);
+/* The same as a keyring. `cluster` must be a valid cluster id. */
+void trust_enrolment_keyring(const char *cluster, const uint8_t ca_key[32], struct keyring *out);
 
 #endif

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "core/base/must.h"
+#include "core/proto/node_info.h"
 
 /* Cleartext header of the first record. */
 #define STREAM_VERSION       1u
@@ -76,8 +77,6 @@ static void init_channel(struct channel *c, const struct channel_self *self)
 static enum err init_handshake(struct channel *c, const struct channel_self *self,
 			       const struct hello *local_hello, const uint8_t ephemeral[32])
 {
-	must(self->keyring->count > 0);
-
 	init_channel(c, self);
 	c->handshake = calloc(1, sizeof(*c->handshake));
 	if (c->handshake == NULL)
@@ -87,6 +86,8 @@ static enum err init_handshake(struct channel *c, const struct channel_self *sel
 	*hello = *local_hello;
 	memcpy(hello->key, self->identity->public_key, sizeof(hello->key));
 	memcpy(hello->cluster, self->keyring->cluster, sizeof(hello->cluster));
+	if (trust_has_ca(self->trust))
+		hello->certificate = self->trust->certificate;
 	hello->version_min = self->version_min;
 	hello->version_max = self->version_max;
 	memcpy(c->handshake->ephemeral, ephemeral, sizeof(c->handshake->ephemeral));
@@ -209,6 +210,22 @@ static enum err write_hello(struct channel *c, struct buffer *out)
 	return err;
 }
 
+static bool is_valid_purpose(const struct channel *c, uint8_t purpose)
+{
+	return c->enrolment ? purpose == PURPOSE_ENROL
+			    : purpose >= PURPOSE_GOSSIP && purpose <= PURPOSE_BULK;
+}
+
+/* Expiry is ignored, so that a node can always ask for credentials. */
+static bool responder_is_certified(const struct channel *c)
+{
+	enum trust_verdict verdict =
+		trust_check(c->self->trust, &c->peer_hello.certificate, c->peer_hello.key,
+			    c->self->enrol_with_workers ? 0 : ROLE_SCHEDULER, false);
+
+	return verdict == TRUST_ACCEPTED || verdict == TRUST_EXPIRED;
+}
+
 /* Check the peer's hello against its Noise static key and our cluster, and negotiate the
  * version. */
 static enum err check_hello(struct channel *c)
@@ -222,9 +239,10 @@ static enum err check_hello(struct channel *c)
 	if (strcmp(hello->cluster, c->self->keyring->cluster) != 0)
 		return ERR_WRONG_CLUSTER;
 
-	if (c->state == CHANNEL_AWAIT_FINAL &&
-	    (hello->purpose < PURPOSE_GOSSIP || hello->purpose > PURPOSE_BULK))
+	if (c->state == CHANNEL_AWAIT_FINAL && !is_valid_purpose(c, hello->purpose))
 		return ERR_MALFORMED;
+	if (c->state == CHANNEL_AWAIT_RESPONSE && c->enrolment && !responder_is_certified(c))
+		return ERR_DENIED;
 
 	c->version = hello->version_max < c->self->version_max ? hello->version_max
 							       : c->self->version_max;
@@ -247,7 +265,20 @@ static enum err read_hello(struct channel *c)
 	return err;
 }
 
-/* Read the first record. The peer gets a response only if this proves that it has a cluster key. */
+/* Make this an enrolment channel, if `key_id` asks for one and this node has a certificate. */
+static bool accept_enrolment(struct channel *c, uint32_t key_id, struct cluster_key *key)
+{
+	if (!certificate_is_present(&c->handshake->local_hello.certificate))
+		return false;
+	trust_enrolment_key(c->self->trust->ca_key, key);
+	if (key->id != key_id)
+		return false;
+	c->enrolment = true;
+	frame_reader_init_limit(&c->reader, ENROLMENT_REQUEST_MAX);
+	return true;
+}
+
+/* Read the first record. The peer gets a response only if this proves that it has the key. */
 static enum err read_initiation(struct channel *c)
 {
 	struct bytes body = record_body(c);
@@ -262,12 +293,15 @@ static enum err read_initiation(struct channel *c)
 	if (get_u32(body.data + CLUSTER_TAG_OFFSET) !=
 	    keyring_cluster_tag(c->self->keyring->cluster))
 		return ERR_WRONG_CLUSTER;
-	const struct cluster_key *key =
-		keyring_find(c->self->keyring, get_u32(body.data + KEY_ID_OFFSET));
+	const uint32_t key_id = get_u32(body.data + KEY_ID_OFFSET);
+	const struct cluster_key *key = keyring_find(c->self->keyring, key_id);
+	struct cluster_key enrolment_key;
+	if (key == NULL && accept_enrolment(c, key_id, &enrolment_key))
+		key = &enrolment_key;
 	if (key == NULL)
 		return ERR_WRONG_KEY;
 
-	c->used_secondary_key = key != c->self->keyring->keys;
+	c->used_secondary_key = !c->enrolment && key != c->self->keyring->keys;
 	start_noise(c, false, body.data, key);
 	buffer_init(&payload, CHANNEL_HANDSHAKE_MAX); /* the first payload is ignored */
 	enum err err = noise_read(
@@ -283,18 +317,26 @@ enum err channel_dial(struct channel *c, const struct channel_self *self,
 {
 	uint8_t clear_header[CLEAR_HEADER_LEN];
 	size_t record_offset;
+	const bool enrolment = local_hello->purpose == PURPOSE_ENROL;
+	struct cluster_key enrolment_key;
+	const struct cluster_key *key = enrolment ? &enrolment_key : &self->keyring->keys[0];
 
-	must(local_hello->purpose >= PURPOSE_GOSSIP);
-	must(local_hello->purpose <= PURPOSE_BULK);
-
+	if (enrolment ? !trust_has_ca(self->trust) : self->keyring->count == 0) {
+		init_channel(c, self);
+		return ERR_WRONG_KEY;
+	}
+	if (enrolment)
+		trust_enrolment_key(self->trust->ca_key, &enrolment_key);
 	enum err err = init_handshake(c, self, local_hello, ephemeral);
 	if (err)
 		return err;
 	c->state = CHANNEL_AWAIT_RESPONSE;
+	c->enrolment = enrolment;
+	must(is_valid_purpose(c, local_hello->purpose));
 	clear_header[0] = STREAM_VERSION;
 	put_u32(clear_header + CLUSTER_TAG_OFFSET, keyring_cluster_tag(self->keyring->cluster));
-	put_u32(clear_header + KEY_ID_OFFSET, self->keyring->keys[0].id);
-	start_noise(c, true, clear_header, &self->keyring->keys[0]);
+	put_u32(clear_header + KEY_ID_OFFSET, key->id);
+	start_noise(c, true, clear_header, key);
 
 	err = record_begin(out, &record_offset);
 	if (!err)

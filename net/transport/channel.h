@@ -16,6 +16,9 @@
  * none, the initiator still sends its hello before closing, so that both sides can log the
  * mismatch.
  *
+ * A channel for PURPOSE_ENROL uses trust_enrolment_key() in place of a cluster key. The initiator fails with ERR_DENIED, before it sends its own hello, unless
+ * the responder has a scheduler's certificate. Other channels leave certificates to the caller.
+ *
  * Invariants:
  *  1. No frame is returned before the peer's hello has been checked.
  *  2. During the handshake, a channel buffers one record of at most CHANNEL_HANDSHAKE_MAX bytes.
@@ -33,17 +36,24 @@
 #include "core/base/limits.h"
 #include "core/proto/frame_types.h"
 #include "core/proto/identity.h"
+#include "core/proto/trust.h"
 #include "net/transport/frame.h"
 #include "net/transport/hello.h"
 #include "net/transport/noise.h"
 
 #define CHANNEL_VERSION_MIN 1u
 #define CHANNEL_VERSION_MAX 1u
+/* A request on an enrolment channel. Small, because its sender is not a member. */
+#define ENROLMENT_REQUEST_MAX 4096u
 
 /* The local node's credentials, shared by all its channels. */
 struct channel_self {
 	const struct identity *identity;
 	const struct keyring *keyring;
+	const struct trust *trust; /* NULL after channel_self_init(); borrowed */
+	/* Also open enrolment channels to workers. The caller must then check the roles in the
+	 * peer's certificate before it sends a secret. */
+	bool enrol_with_workers;
 	struct noise_keys keys; /* the identity's key pair, converted to X25519 */
 	uint8_t version_min, version_max;
 };
@@ -70,6 +80,7 @@ struct channel {
 	enum channel_state state;
 	bool unencrypted;        /* the local socket, which carries bare frames */
 	bool used_secondary_key; /* the initiator's cluster key is not our primary key */
+	bool enrolment;          /* uses the enrolment key */
 	uint8_t version;
 	enum err err; /* set in state FAILED */
 	const struct channel_self *self;
@@ -98,9 +109,10 @@ MUST_USE enum err channel_self_init(struct channel_self *s, const struct identit
 				    const struct keyring *keyring);
 void channel_self_fini(struct channel_self *s);
 
-/* Start a handshake as initiator (dial) or responder (accept). The key, cluster and versions of
+/* Start a handshake as initiator (dial) or responder (accept). The key, certificate, cluster and versions of
  * `local_hello` are taken from `self`. `ephemeral` is 32 fresh secret bytes. channel_dial() appends
- * the first record to `out`. Both return ERR_FULL when out of memory. */
+ * the first record to `out`. Both return ERR_FULL when out of memory, and channel_dial()
+ * returns ERR_WRONG_KEY if the node has no key for this purpose. */
 MUST_USE enum err channel_dial(struct channel *c, const struct channel_self *self,
 			       const struct hello *local_hello, const uint8_t ephemeral[32],
 			       struct buffer *out);

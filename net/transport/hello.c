@@ -18,7 +18,7 @@ enum err hello_encode(const struct hello *hello, struct buffer *out)
 	pack_init(&p, out);
 	pack_array(&p, HELLO_FIELDS);
 	pack_bin(&p, bytes_of(hello->key, sizeof(hello->key)));
-	pack_bin(&p, (struct bytes){0}); /* reserved for a certificate */
+	certificate_pack(&p, &hello->certificate);
 	pack_str(&p, hello->cluster);
 	pack_u64(&p, hello->version_min);
 	pack_u64(&p, hello->version_max);
@@ -40,7 +40,9 @@ enum err hello_decode(struct bytes encoded, struct hello *out)
 	unpack_init(&u, encoded);
 	uint32_t field_count = unpack_array(&u, HELLO_FIELDS);
 	struct bytes key = unpack_bin(&u, sizeof(hello.key));
-	(void)unpack_bin(&u, CERTIFICATE_MAX);
+	/* A format that this release does not know counts as no certificate. */
+	if (certificate_decode(unpack_bin(&u, CERTIFICATE_MAX), &hello.certificate) != OK)
+		hello.certificate = (struct certificate){0};
 	unpack_str(&u, hello.cluster, sizeof(hello.cluster));
 	hello.version_min = unpack_u8(&u);
 	hello.version_max = unpack_u8(&u);

@@ -4,7 +4,7 @@
  *     [key bin 32, certificate bin, cluster text, version min, version max, store id,
  *      generation, term, boot, purpose, roles, port]
  *
- * The certificate is empty. It is reserved for binding the key to its roles. */
+ * The certificate is empty in shared-key mode. */
 #ifndef NET_TRANSPORT_HELLO_H
 #define NET_TRANSPORT_HELLO_H
 
@@ -14,9 +14,11 @@
 #include "core/base/err.h"
 #include "core/base/id.h"
 #include "core/base/limits.h"
+#include "core/proto/certificate.h"
 
 struct hello {
-	uint8_t key[32]; /* Ed25519 public key */
+	uint8_t key[32];                /* Ed25519 public key */
+	struct certificate certificate; /* may be absent; the decoder does not verify it */
 	char cluster[CLUSTER_ID_MAX_LEN + 1];
 	uint8_t version_min;
 	uint8_t version_max;

@@ -31,6 +31,9 @@ struct links *links_open(const struct links_config *config)
 		free(l);
 		return NULL;
 	}
+	l->self.trust = config->trust;
+	if (trust_has_ca(config->trust))
+		l->presented = config->trust->certificate;
 	if (config->version_max != 0) {
 		l->self.version_min = config->version_min;
 		l->self.version_max = config->version_max;
@@ -165,6 +168,16 @@ static struct link *find_link(const struct links *l, const struct peer *to, uint
 	return link;
 }
 
+/* Only the responder of an enrolment link is checked, so a request never uses an inbound one. */
+static struct link *find_enrolment_link(const struct links *l, const struct peer *to, uint8_t type)
+{
+	if (type != FRAME_REQUEST)
+		return link_table_find_by_conn(&l->table, to->link);
+
+	struct link *link = link_table_find_by_addr(&l->table, to->addr, PURPOSE_ENROL);
+	return link != NULL && (id_is_none(to->id) || id_equal(to->id, link->peer)) ? link : NULL;
+}
+
 void links_send(struct links *l, uint64_t now_us, const struct effect *effect,
 		struct outbox *outbox)
 {
@@ -177,9 +190,11 @@ void links_send(struct links *l, uint64_t now_us, const struct effect *effect,
 	must(effect->kind == EFFECT_FRAME);
 	must(frame_allowed_senders(frame.type) != 0);
 
-	struct link *link = find_link(l, &to, purpose);
+	struct link *link = purpose == PURPOSE_ENROL ? find_enrolment_link(l, &to, frame.type)
+						     : find_link(l, &to, purpose);
 	if (link == NULL) {
-		if (addr_is_none(to.addr) || purpose == PURPOSE_LOCAL) {
+		if (addr_is_none(to.addr) || purpose == PURPOSE_LOCAL ||
+		    (purpose == PURPOSE_ENROL && frame.type != FRAME_REQUEST)) {
 			l->stats.refused_peer++;
 			return;
 		}
@@ -226,6 +241,8 @@ uint64_t link_list_deadline_us(const struct link_table *t, enum link_list list)
 
 	if (link == NULL || list == LINK_PERSISTENT)
 		return UINT64_MAX;
+	if (list == LINK_ENROLMENT)
+		return link->last_active_us + ENROLMENT_LINK_TTL_MS * 1000ull;
 	return link->last_active_us +
 	       (list == LINK_GOSSIP ? LINK_IDLE_GOSSIP_MS : HANDSHAKE_TIMEOUT_MS) * 1000ull;
 }

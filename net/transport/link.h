@@ -20,7 +20,11 @@
  *     than HANDSHAKE_TIMEOUT_MS.
  *  4. A frame is delivered only if the sender's roles allow its type (core/proto/frame_types.h).
  *  5. Frames on one link stay in order. A frame addressed to a node id reaches no other node.
- *  6. Links to an earlier boot of a peer close, as broken, before a link to a later boot is up. */
+ *  6. Links to an earlier boot of a peer close, as broken, before a link to a later boot is up.
+ *  7. In secure mode, a link is up only while the peer's certificate grants the roles in its hello.
+ *     Enrolment links are exempt; they carry only the initiator's requests and their responses.
+ *     So are guests, which have the cluster key but neither a certificate nor a port, such as
+ *     `witan doctor`. The events of both have PURPOSE_ENROL. */
 #ifndef NET_TRANSPORT_LINK_H
 #define NET_TRANSPORT_LINK_H
 
@@ -36,11 +40,19 @@
 #define LINK_DIALLED (1ull << 63)
 #define LINK_NO_UID  UINT32_MAX /* frame.uid of a frame from another node */
 
+/* Anyone who has seen an invite can open enrolment links. At the limit the oldest is closed. */
+#define ENROLMENT_LINKS_MAX 256u
+/* Longer than a failover, so that a forwarded request can complete. */
+#define ENROLMENT_LINK_TTL_MS 15000u
+/* Requests on one link, so that each few cost the caller a handshake. One more closes the link. */
+#define ENROLMENT_REQUESTS_MAX 8u
+
 struct links; /* opaque */
 
 struct links_config {
 	const struct identity *identity; /* borrowed */
 	const struct keyring *keyring;   /* borrowed; its keys may change between steps */
+	const struct trust *trust;       /* borrowed, or NULL; see links_trust_changed() */
 	/* Seed for all ephemeral keys, from the kernel or the simulator. Together with the node's
 	 * key it reveals every stream, so it needs full entropy; a 64-bit seed is not enough. */
 	uint8_t random[32];
@@ -83,6 +95,9 @@ void links_send(struct links *l, uint64_t now_us, const struct effect *effect,
 /* Execute an EFFECT_CLOSE_LINK: close the link `peer.link` or, if that is 0, all links with the
  * given id and purpose. No EVENT_LINK follows. */
 void links_disconnect(struct links *l, const struct effect *effect, struct outbox *outbox);
+/* Close the links that the trust state no longer allows, and present this node's certificate on the
+ * others if it has changed. Like links_step(), this delivers events. */
+void links_trust_changed(struct links *l, uint64_t now_us, uint64_t wall_us, struct outbox *outbox);
 uint64_t links_deadline_us(const struct links *l);
 
 /* The peer's hello, or NULL if the link is unknown, not yet up, or local. Valid until the next call

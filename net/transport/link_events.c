@@ -3,6 +3,7 @@
 
 #include <assert.h>
 #include <sodium.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "core/base/limits.h"
@@ -57,6 +58,76 @@ static void fail_link(struct links *l, struct link *link, enum err err, struct o
 		outbox_log(outbox, LOG_LEVEL_DEBUG, "stream ended: addr=%s why=\"%s\"",
 			   addr_text(link->addr).s, err_text(err));
 	hang_up(l, link, outbox);
+}
+
+/* --- certificates --- */
+
+static bool is_guest(const struct links *l, const struct hello *hello)
+{
+	return trust_is_secure(l->config.trust) && hello->port == 0 &&
+	       !certificate_is_present(&hello->certificate);
+}
+
+static enum trust_verdict judge_peer(struct links *l, struct link *link)
+{
+	const struct trust *trust = l->config.trust;
+	const struct hello *hello = &link->channel.peer_hello;
+
+	if (!trust_has_ca(trust) || (link->purpose == PURPOSE_ENROL && !link->outbound))
+		return TRUST_ACCEPTED;
+	if (trust_is_revoked(trust, hello->id))
+		return TRUST_REVOKED;
+	if (link->channel.enrolment)
+		return TRUST_ACCEPTED; /* the channel has checked it */
+	/* Also while converting, so that the switch does not verify all links in one step. */
+	if (!link->certificate_verified)
+		link->certificate_verified =
+			certificate_cache_verify(&l->verified, &hello->certificate, trust->ca_key);
+	if (!trust_is_secure(trust))
+		return TRUST_ACCEPTED;
+	return trust_check(trust, &hello->certificate, hello->key, hello->roles,
+			   link->certificate_verified);
+}
+
+/* Close the link and return false if the peer is not trusted (invariant 7). */
+static bool enforce_trust(struct links *l, struct link *link, struct outbox *outbox)
+{
+	enum trust_verdict verdict = judge_peer(l, link);
+
+	if (verdict == TRUST_ACCEPTED)
+		return true;
+	reject_log_untrusted(l->config.reject_log, l->now_us, link->addr,
+			     link->channel.peer_hello.id, verdict, outbox);
+	hang_up(l, link, outbox);
+	return false;
+}
+
+/* A new certificate is sent on the open link, because a reconnect would look like a failure. */
+static void present_certificate(struct links *l, struct link *link, struct outbox *outbox)
+{
+	uint8_t encoded[CERTIFICATE_LEN] = {0};
+	const struct frame frame = {.type = FRAME_CERTIFICATE,
+				    .body = bytes_of(encoded, sizeof(encoded))};
+
+	if (!link->certificate_outdated || link->purpose == PURPOSE_ENROL)
+		return;
+	certificate_encode(&l->presented, encoded);
+	link->certificate_outdated = channel_send(&link->channel, &frame, &l->scratch) != OK;
+	link_flush_scratch(l, link, outbox);
+}
+
+static void handle_certificate(struct links *l, struct link *link, struct bytes encoded,
+			       struct outbox *outbox)
+{
+	struct certificate certificate;
+
+	if (certificate_decode(encoded, &certificate) != OK) {
+		l->stats.refused_type++;
+		return;
+	}
+	link->channel.peer_hello.certificate = certificate;
+	link->certificate_verified = false;
+	enforce_trust(l, link, outbox);
 }
 
 /* --- handshakes and input --- */
@@ -127,6 +198,15 @@ static void close_stale_links(struct links *l, const struct link *link, struct o
 	}
 }
 
+static enum link_list established_list(const struct link *link)
+{
+	if (link->channel.enrolment)
+		return LINK_ENROLMENT;
+	/* Guests expire when idle, like gossip links. */
+	return link->purpose == PURPOSE_GOSSIP || link->purpose == PURPOSE_ENROL ? LINK_GOSSIP
+										 : LINK_PERSISTENT;
+}
+
 static void handle_handshake_done(struct links *l, struct link *link, struct outbox *outbox)
 {
 	const struct hello *hello = &link->channel.peer_hello;
@@ -140,37 +220,71 @@ static void handle_handshake_done(struct links *l, struct link *link, struct out
 	}
 	if (!link->outbound) {
 		must(id_is_none(link->peer));
-		link->purpose = hello->purpose;
+		link->purpose = is_guest(l, hello) ? PURPOSE_ENROL : hello->purpose;
 		link->addr = addr_with_port(link->addr, hello->port);
 	}
+	if (!enforce_trust(l, link, outbox))
+		return;
 	link_table_set_peer(&l->table, link, hello->id);
-	close_stale_links(l, link, outbox);
+	if (!link->channel.enrolment) {
+		close_stale_links(l, link, outbox);
+	} else if (l->table.lists[LINK_ENROLMENT].count == ENROLMENT_LINKS_MAX) {
+		l->stats.evicted++;
+		hang_up(l, link_table_first(&l->table, LINK_ENROLMENT), outbox);
+	}
 	link->up = true;
 	link->last_active_us = l->now_us;
-	link_table_move(&l->table, link,
-			link->purpose == PURPOSE_GOSSIP ? LINK_GOSSIP : LINK_PERSISTENT);
+	link_table_move(&l->table, link, established_list(link));
 	l->stats.opened++;
 	if (link->channel.used_secondary_key)
 		outbox_log(outbox, LOG_LEVEL_INFO,
 			   "peer connected with a secondary cluster key: id=%s addr=%s",
 			   id_text(link->peer).s, addr_text(link->addr).s);
 
+	present_certificate(l, link, outbox);
 	/* Send queued frames before reporting the link, so that new frames cannot overtake them. */
 	flush_pending_frames(l, link, outbox);
 	deliver_link_event(l, link, false);
 }
 
-static void deliver_frame(struct links *l, struct link *link, const struct frame *frame)
+static bool peer_may_send(const struct link *link, uint8_t type)
 {
-	struct event event = {.kind = EVENT_FRAME, .now_us = l->now_us, .wall_us = l->wall_us};
 	uint8_t sender_roles = link->channel.unencrypted
 				       ? FROM_CLIENT
 				       : link->channel.peer_hello.roles & FROM_NODE;
 
+	if (link->purpose == PURPOSE_ENROL)
+		return type == (link->outbound ? FRAME_RESPONSE : FRAME_REQUEST);
+	if (type == FRAME_CERTIFICATE)
+		return !link->channel.unencrypted;
+	return (frame_allowed_senders(type) & sender_roles) != 0;
+}
+
+static bool is_worker_only(const struct links *l, const struct link *link)
+{
+	if (link->purpose == PURPOSE_ENROL)
+		return !link->outbound;
+	return trust_is_secure(l->config.trust) && !link->channel.unencrypted &&
+	       !(link->channel.peer_hello.roles & ROLE_SCHEDULER);
+}
+
+static void handle_frame(struct links *l, struct link *link, const struct frame *frame,
+			 struct outbox *outbox)
+{
+	struct event event = {.kind = EVENT_FRAME, .now_us = l->now_us, .wall_us = l->wall_us};
+
 	must(link->up);
 
-	if ((frame_allowed_senders(frame->type) & sender_roles) == 0) {
+	if (link->channel.enrolment && link->enrolment_requests++ == ENROLMENT_REQUESTS_MAX) {
+		hang_up(l, link, outbox);
+		return;
+	}
+	if (!peer_may_send(link, frame->type)) {
 		l->stats.refused_type++;
+		return;
+	}
+	if (frame->type == FRAME_CERTIFICATE) {
+		handle_certificate(l, link, frame->body, outbox);
 		return;
 	}
 	l->stats.frames_in++;
@@ -182,6 +296,7 @@ static void deliver_frame(struct links *l, struct link *link, const struct frame
 	event.frame.body = frame->body;
 	event.frame.uid = link->uid;
 	event.frame.boot = link->channel.peer_hello.boot;
+	event.frame.worker_only = is_worker_only(l, link);
 	l->config.deliver(l->config.context, &event);
 }
 
@@ -206,7 +321,7 @@ static void handle_input(struct links *l, struct link *link, struct bytes in, st
 			handle_handshake_done(l, link, outbox);
 			break;
 		case CHANNEL_GOT_FRAME:
-			deliver_frame(l, link, &frame);
+			handle_frame(l, link, &frame, outbox);
 			break;
 		case CHANNEL_GOT_ERROR:
 			fail_link(l, link, link->channel.err, outbox);
@@ -341,5 +456,38 @@ void links_step(struct links *l, const struct event *event, struct outbox *outbo
 		handle_stream_event(l, event, outbox);
 	expire_links(l, outbox);
 	l->stepping = false;
+	links_free_removed(l);
+}
+
+void links_trust_changed(struct links *l, uint64_t now_us, uint64_t wall_us, struct outbox *outbox)
+{
+	const struct trust *trust = l->config.trust;
+
+	must(!l->stepping);
+	if (!trust_has_ca(trust))
+		return;
+
+	const bool renewed = !certificate_equal(&l->presented, &trust->certificate);
+	/* Work on a copy of the table: `deliver` may add, move and remove links. */
+	struct link **links = calloc(l->table.count + 1, sizeof(struct link *)), *link;
+	uint32_t count = 0;
+
+	must(links != NULL);
+	for (enum link_list i = 0; i < LINK_LIST_COUNT; i++)
+		TAILQ_FOREACH (link, &l->table.lists[i].links, list_entry) {
+			if (!link->channel.unencrypted)
+				links[count++] = link;
+		}
+	l->stepping = true;
+	l->now_us = now_us;
+	l->wall_us = wall_us;
+	l->presented = trust->certificate;
+	for (uint32_t i = 0; i < count; i++) {
+		links[i]->certificate_outdated |= renewed;
+		if (links[i]->up && !links[i]->removed && enforce_trust(l, links[i], outbox))
+			present_certificate(l, links[i], outbox);
+	}
+	l->stepping = false;
+	free(links);
 	links_free_removed(l);
 }

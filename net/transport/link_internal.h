@@ -6,6 +6,7 @@
 #include <stdint.h>
 
 #include "core/machine/outbox.h"
+#include "net/transport/certificate_cache.h"
 #include "net/transport/link.h"
 #include "net/transport/link_table.h"
 
@@ -15,6 +16,8 @@ struct links {
 	uint8_t ratchet_secret[32]; /* source of the next ephemeral key */
 	uint64_t dial_count;        /* used to number outbound links */
 	struct link_table table;
+	struct certificate presented; /* ours, as of the last links_trust_changed() */
+	struct certificate_cache verified;
 	/* Removed during this step, but not yet freed: a caller may still hold a pointer. */
 	struct link_queue removed_links;
 	bool stepping;

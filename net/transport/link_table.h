@@ -20,13 +20,14 @@ enum link_index { LINK_BY_CONN, LINK_BY_PEER, LINK_BY_ADDR, LINK_INDEX_COUNT };
 
 /* Each link is on one of these lists. link_events.c moves it.
  *
- *   dialled ---> OUTBOUND_HANDSHAKE --+  handshake done   +--> GOSSIP, if that is its purpose
+ *   dialled ---> OUTBOUND_HANDSHAKE --+  handshake done   +--> GOSSIP or ENROLMENT, by purpose
  *   accepted --> INBOUND_HANDSHAKE ---+-------------------+--> PERSISTENT otherwise
  *   accepted on the local socket ----------------------------> PERSISTENT */
 enum link_list {
 	LINK_INBOUND_HANDSHAKE,  /* expires after HANDSHAKE_TIMEOUT_MS */
 	LINK_OUTBOUND_HANDSHAKE, /* expires after HANDSHAKE_TIMEOUT_MS */
 	LINK_GOSSIP,             /* in LRU order; expires after LINK_IDLE_GOSSIP_MS */
+	LINK_ENROLMENT,          /* expires after ENROLMENT_LINK_TTL_MS */
 	LINK_PERSISTENT,         /* never expires */
 	LINK_LIST_COUNT,
 };
@@ -38,9 +39,12 @@ struct link {
 	enum link_list list;
 	uint64_t last_active_us; /* when dialled, accepted or last used */
 	bool outbound;
-	bool connected; /* the driver has reported the connection */
-	bool up;        /* EVENT_LINK up was delivered */
-	bool removed;   /* freed at the end of the step */
+	bool connected;            /* the driver has reported the connection */
+	bool up;                   /* EVENT_LINK up was delivered */
+	bool removed;              /* freed at the end of the step */
+	bool certificate_verified; /* the CA signed the certificate in the peer's hello */
+	bool certificate_outdated; /* ours has changed since the peer was sent it */
+	uint8_t enrolment_requests;
 	uint8_t purpose;
 	uint32_t uid;
 	struct id peer;   /* actual or expected peer; none if neither is known */

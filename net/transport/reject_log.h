@@ -14,6 +14,7 @@
 #include "core/base/err.h"
 #include "core/base/limits.h"
 #include "core/machine/outbox.h"
+#include "core/proto/trust.h"
 
 struct reject_log_entry {
 	struct addr from; /* the port is ignored; none marks a free slot */
@@ -39,5 +40,8 @@ bool reject_log_report(struct reject_log *r, uint64_t now_us, struct addr from, 
 bool reject_log_version_mismatch(struct reject_log *r, uint64_t now_us, struct addr from,
 				 const struct hello *peer_hello, const struct channel_self *self,
 				 struct outbox *outbox);
+/* Like reject_log_report(), for a node that has a cluster key but no acceptable certificate. */
+void reject_log_untrusted(struct reject_log *r, uint64_t now_us, struct addr from, struct id node,
+			  enum trust_verdict verdict, struct outbox *outbox);
 
 #endif

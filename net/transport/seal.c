@@ -74,11 +74,19 @@ static size_t build_associated_data(const struct seal *s,
 	return CLEAR_HEADER_LEN + cluster_len + SCOPE_LEN;
 }
 
+static const struct keyring *keyring_for(const struct seal *s, enum seal_scope scope)
+{
+	if (scope == SEAL_SCHEDULERS && s->scheduler_keyring && s->scheduler_keyring->count > 0)
+		return s->scheduler_keyring;
+	return s->keyring;
+}
+
 static enum err encrypt_datagram(struct seal *s, enum seal_scope scope, struct bytes body,
 				 struct buffer *out)
 {
 	uint8_t associated[CLEAR_HEADER_LEN + CLUSTER_ID_MAX_LEN + SCOPE_LEN];
 	uint8_t plain[INNER_HEADER_LEN + DATAGRAM_BODY_MAX];
+	const struct cluster_key *key = &keyring_for(s, scope)->keys[0];
 
 	if (body.len > DATAGRAM_BODY_MAX)
 		return ERR_TOO_BIG;
@@ -90,7 +98,7 @@ static enum err encrypt_datagram(struct seal *s, enum seal_scope scope, struct b
 	must(counter < UINT64_MAX);
 	pos[0] = SEAL_VERSION;
 	put_u32(pos + CLUSTER_TAG_OFFSET, s->cluster_tag);
-	put_u32(pos + KEY_ID_OFFSET, s->keyring->keys[0].id);
+	put_u32(pos + KEY_ID_OFFSET, key->id);
 	memcpy(pos + NONCE_OFFSET, s->nonce_prefix, sizeof(s->nonce_prefix));
 	put_u64(pos + NONCE_OFFSET + sizeof(s->nonce_prefix), counter);
 
@@ -103,7 +111,7 @@ static enum err encrypt_datagram(struct seal *s, enum seal_scope scope, struct b
 	size_t associated_len = build_associated_data(s, pos, scope, associated);
 	must(!crypto_aead_xchacha20poly1305_ietf_encrypt(
 		pos + CLEAR_HEADER_LEN, NULL, plain, INNER_HEADER_LEN + body.len, associated,
-		associated_len, NULL, pos + NONCE_OFFSET, s->keyring->keys[0].secret));
+		associated_len, NULL, pos + NONCE_OFFSET, key->secret));
 	out->len += SEAL_OVERHEAD + body.len;
 	return OK;
 }
@@ -123,8 +131,9 @@ static enum err decrypt_datagram(struct seal *s, enum seal_scope scope, struct b
 		return ERR_TOO_BIG;
 	if (get_u32(datagram.data + CLUSTER_TAG_OFFSET) != s->cluster_tag)
 		return ERR_WRONG_CLUSTER;
+	const struct keyring *keyring = keyring_for(s, scope);
 	const struct cluster_key *key =
-		keyring_find(s->keyring, get_u32(datagram.data + KEY_ID_OFFSET));
+		keyring_find(keyring, get_u32(datagram.data + KEY_ID_OFFSET));
 	if (key == NULL)
 		return ERR_WRONG_KEY;
 
@@ -136,7 +145,7 @@ static enum err decrypt_datagram(struct seal *s, enum seal_scope scope, struct b
 		return ERR_AUTH;
 
 	struct decrypted_datagram decrypted = {.boot = get_u64(s->plaintext + BOOT_OFFSET),
-					       .used_secondary_key = key != s->keyring->keys};
+					       .used_secondary_key = key != keyring->keys};
 	memcpy(decrypted.sender.b, s->plaintext, sizeof(decrypted.sender.b));
 	decrypted.body = bytes_of(s->plaintext + INNER_HEADER_LEN, datagram.len - SEAL_OVERHEAD);
 

@@ -41,6 +41,8 @@ enum seal_scope {
 
 struct seal {
 	const struct keyring *keyring;
+	/* If set and not empty, its keys replace the cluster keys in SEAL_SCHEDULERS. Borrowed. */
+	const struct keyring *scheduler_keyring;
 	struct id self;
 	uint64_t boot;
 	uint64_t counter; /* of the last datagram encrypted */
