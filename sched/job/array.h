@@ -9,15 +9,24 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "core/base/bytes.h"
 #include "core/base/err.h"
 #include "core/base/id.h"
 #include "core/base/limits.h"
 #include "core/base/pack.h"
 
+/* Separate ranges in an index list: enough to name every failed element of a full history. */
+#define ARRAY_RUNS_MAX      20000u
+#define ARRAY_RUN_SIZE      8u
+#define ARRAY_RUNS_SIZE_MAX ((size_t)ARRAY_RUNS_MAX * ARRAY_RUN_SIZE)
+
 struct job_array {
 	uint32_t first, last;  /* inclusive */
 	uint32_t step;         /* 0 if the job is not an array */
 	uint32_t max_parallel; /* limit on active elements; 0 for none */
+	/* Empty unless the indexes are unevenly spaced. Then `step` is 1, and this borrows the
+	 * first and last index of each run of consecutive ones, ascending, as two put_u32(). */
+	struct bytes runs;
 };
 
 /* The part of an array's record that tracks its elements. */
@@ -31,6 +40,14 @@ struct array_progress {
 
 /* Parse `1-1000`, `0-30:10` (0, 10, 20 and 30) or a single number. Fails with ERR_USAGE. */
 MUST_USE enum err job_array_parse(const char *text, struct job_array *out);
+/* Parse a list of those, such as `1,3,10-20`, in any order and with repeats. A trailing `%N` sets
+ * max_parallel, which is otherwise kept. `out` borrows from `storage`, which may start zeroed and
+ * which the caller frees. Returns NULL, or a message that says what was expected. */
+const char *job_array_parse_list(struct bytes text, struct buffer *storage, struct job_array *out);
+/* Append the text that job_array_parse_list() reads. */
+MUST_USE enum err job_array_format(const struct job_array *array, struct buffer *out);
+
+/* A long list ends with an ellipsis. */
 struct job_array_text {
 	char s[48];
 };
@@ -38,6 +55,8 @@ struct job_array_text {
 struct job_array_text job_array_text(const struct job_array *array);
 uint32_t job_array_count(const struct job_array *array);
 bool job_array_contains(const struct job_array *array, uint32_t index);
+/* The index after `index`; above `last` if there is none. */
+uint32_t job_array_next(const struct job_array *array, uint32_t index);
 struct id job_array_element_id(struct id array, uint32_t index);
 void job_array_encode(struct pack *p, const struct job_array *array);
 struct job_array job_array_decode(struct unpack *u);
