@@ -92,6 +92,8 @@ enum { PLAIN = 0, SHARED = 1, RELOAD = 2, SECRET = 4 };
 	  "DNS names of nodes: name[:port] or _service._tcp.name,...; enables dns discovery")      \
 	X(discovery, TEXT, discovery_file, "", 0, CONFIG_PATH_MAX, RELOAD,                         \
 	  "File with one host[:port] per line, watched for changes; enables file discovery")       \
+	X(discovery, TEXT, invite_file, "", 0, CONFIG_PATH_MAX, PLAIN, \
+	  "File with an invite to a secure cluster; a node without credentials enrols with it") \
 	X(discovery, LIST, multicast_group, "", 0, 256, PLAIN,                                     \
 	  "Multicast groups for beacons; empty: 224.2.2.3, or ff15::7769:7461:6e for IPv6")        \
 	X(discovery, NUMBER, multicast_port, "54327", 1, 65535, PLAIN,                             \

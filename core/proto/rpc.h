@@ -151,6 +151,14 @@ enum {
 	X(RPC_USER_REMOVE, 109, ROUTE_DIRECTOR)                                                    \
 	/* -> listing */                                                                           \
 	X(RPC_TOKENS, 110, ROUTE_DIRECTOR)                                                         \
+	/* -> enrol_info */                                                                        \
+	X(RPC_ENROL_INFO, 130, ROUTE_LOCAL)                                                        \
+	/* invite_request -> nothing */                                                            \
+	X(RPC_INVITE_CREATE, 131, ROUTE_DIRECTOR)                                                  \
+	/* -> listing */                                                                           \
+	X(RPC_INVITES, 132, ROUTE_DIRECTOR)                                                        \
+	/* invite_request -> nothing */                                                            \
+	X(RPC_INVITE_REVOKE, 133, ROUTE_DIRECTOR)                                                  \
 	/* access_request -> nothing */                                                            \
 	X(RPC_TOKEN_CREATE, 111, ROUTE_DIRECTOR)                                                   \
 	/* access_request -> nothing */                                                            \

@@ -21,6 +21,7 @@ static const char *const prefixes[] = {
 	[STATE_GROUP_ROUND_ROBIN] = "turn/",
 	[STATE_USER] = "user/",
 	[STATE_TOKEN] = "token/",
+	[STATE_INVITE] = "invite/",
 };
 
 static struct state_key make_key(enum state_kind kind, struct bytes name)

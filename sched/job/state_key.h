@@ -10,6 +10,7 @@
  *     role, held      sched/director/model/role_codec.h
  *     audit/STAMP     sched/director/model/audit.h
  *     user/NAME       sched/auth/records.h, as is token/HASH
+ *     invite/NAME     sched/auth/invite_record.h
  *     level           sched/state/schema_version.h
  *
  * An ID is 16 raw bytes. */
@@ -44,6 +45,7 @@ enum state_kind {
 	STATE_FIRED,
 	STATE_USER,
 	STATE_TOKEN,
+	STATE_INVITE,
 	STATE_KIND_COUNT,
 };
 
