@@ -58,7 +58,7 @@ with_net       := $(MODELS) $(WORLD) $(HTTP) $(READER)
 with_discovery := $(READER)
 # $(call find,FOLDERS,PATTERN): the matching files, at any depth.
 find     = $(sort $(foreach d,$(1),$(wildcard $(d)/$(2)) $(call find,$(patsubst %/.,%,$(wildcard $(d)/*/.)),$(2))))
-sources  = $(filter-out cli/main.c cli/docgen.c net/fetch/% net/http/% net/relay/%,$(call find,$(1),*.c))
+sources  = $(filter-out cli/main.c cli/docgen.c net/fetch/% net/files/% net/http/% net/relay/%,$(call find,$(1),*.c))
 archive  = $(B)/lib$(1).a
 
 deps_core      := core
@@ -70,10 +70,10 @@ deps_cli       := cli $(deps_net)
 link = -Wl,--start-group $(foreach f,$(deps_$(1)),$(call archive,$(f))) -Wl,--end-group
 
 .PHONY: all
-all: $(B)/witan $(B)/witan-fetch $(B)/witan-http
+all: $(B)/witan $(B)/witan-fetch $(B)/witan-http $(if $(wildcard net/files/main.c),$(B)/witan-files)
 
 missing_tools = $(shell for t in $(firstword $(CC)) pkg-config; do command -v $$t >/dev/null || echo $$t; done)
-missing_libs  = $(shell for p in $(PKGS) libcurl expat jansson libmicrohttpd gnutls; do pkg-config --exists $$p || echo $$p; done)
+missing_libs  = $(shell for p in $(PKGS) libcurl expat jansson libmicrohttpd gnutls libarchive; do pkg-config --exists $$p || echo $$p; done)
 require = $(if $(1),$(error missing $(1); run: sudo apt-get install $(shell sed -n 's/^build //p' test/packages)))
 check_tools    = $(call require,$(or $(missing_tools),$(missing_libs)))
 check_writable = $(if $(shell test ! -e build -o -w build || echo no),$(error cannot write to build/; run: sudo rm -rf build))
@@ -129,6 +129,10 @@ $(READER): $(patsubst %.c,$(B)/%.o,$(filter-out net/fetch/main.c,$(wildcard net/
 $(B)/witan-fetch: $(B)/net/fetch/main.o $(READER) $(foreach f,$(deps_net),$(call archive,$(f)))
 	@[ "$(V)" = 1 ] || echo "  LINK  $@"
 	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $< $(READER) $(call link,net) $(PKG_LIBS) $(READER_LIBS) -lcurl
+
+$(B)/witan-files: $(patsubst %.c,$(B)/%.o,$(wildcard net/files/*.c)) $(foreach f,$(deps_sched),$(call archive,$(f)))
+	@[ "$(V)" = 1 ] || echo "  LINK  $@"
+	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) $(call link,sched) $(PKG_LIBS) -larchive
 
 $(HTTP): $(patsubst %.c,$(B)/%.o,$(filter-out net/http/main.c,$(call find,net/http,*.c)))
 	@mkdir -p $(@D)
@@ -277,6 +281,10 @@ $(B)/bench-submits: PKG_LIBS += -lgnutls
 bench-api:
 	@$(MAKE) --no-print-directory MODE=release all build/release/bench-submits
 	test/bench/api build/release/witan
+.PHONY: bench-files
+bench-files:
+	@$(MAKE) --no-print-directory MODE=release all
+	test/bench/files build/release/witan
 .PHONY: bench-gossip
 bench-gossip:
 	@$(MAKE) --no-print-directory MODE=release all build/release/bench-seen
@@ -363,7 +371,7 @@ not-packaged:
 		$(error witan is installed as a package; to remove it, run: sudo apt remove witan))
 
 install: not-packaged $(if $(OWNER),all-as-owner,all)
-	$(Q)install -D -m 755 -t $(DESTDIR)$(PREFIX)/bin $(B)/witan $(B)/witan-fetch $(B)/witan-http
+	$(Q)install -D -m 755 -t $(DESTDIR)$(PREFIX)/bin $(B)/witan $(B)/witan-fetch $(B)/witan-http $(if $(wildcard net/files/main.c),$(B)/witan-files)
 	$(Q)install -d $(DESTDIR)$(UNITDIR) $(DESTDIR)/etc/witan $(DATADIR) $(SHARE)/man/man5
 	$(Q)umask 022 && for unit in $(UNITS); do \
 		sed 's|@PREFIX@|$(PREFIX)|' conf/systemd/$$unit >$(DESTDIR)$(UNITDIR)/$$unit || exit 1; \
@@ -381,9 +389,9 @@ install: not-packaged $(if $(OWNER),all-as-owner,all)
 uninstall: not-packaged
 	$(if $(AS_ROOT),$(Q)conf/stop-node $(PREFIX)/bin/witan)
 	$(if $(AS_ROOT),$(Q)test ! -d /run/systemd/system || systemctl --quiet disable scheduler.service worker.service || true)
-	$(Q)rm -f $(addprefix $(DESTDIR)$(PREFIX)/bin/,witan witan-fetch witan-http) $(addprefix $(DESTDIR)$(UNITDIR)/,$(UNITS)) \
+	$(Q)rm -f $(addprefix $(DESTDIR)$(PREFIX)/bin/,witan witan-fetch witan-http witan-files) $(addprefix $(DESTDIR)$(UNITDIR)/,$(UNITS)) \
 		$(DESTDIR)/usr/lib/sysusers.d/witan.conf $(SHARE)/bash-completion/completions/witan \
-		$(addprefix $(SHARE)/man/,man1/witan.1 man1/witan-fetch.1 man1/witan-http.1 man5/witan.conf.5) \
+		$(addprefix $(SHARE)/man/,man1/witan.1 man1/witan-fetch.1 man1/witan-http.1 man1/witan-files.1 man5/witan.conf.5) \
 		$(DESTDIR)/etc/needrestart/conf.d/witan.conf
 	$(if $(AS_ROOT),$(Q)test ! -d /run/systemd/system || systemctl daemon-reload)
 	@echo 'kept: $(DESTDIR)/etc/witan, $(DATADIR), user and group witan'

@@ -242,6 +242,10 @@ enum { PLAIN = 0, SHARED = 1, RELOAD = 2, SECRET = 4 };
 	  "Time for which a worker keeps the output of finished jobs")                             \
 	X(jobs, SIZE, spool_max, "0", 0, (1ull << 50), PLAIN,                                      \
 	  "Total size limit for the output of finished jobs; 0: a tenth of the disk")              \
+	X(jobs, SIZE, files_max, "0", 0, (1ull << 50), PLAIN,                                      \
+	  "Total size limit for uploaded files on this node; 0: a tenth of the disk")              \
+	X(jobs, CHOICE, job_isolation, "auto", 0, 0, PLAIN,                                        \
+	  "Give each owner's jobs a separate uid: auto (in secure mode under systemd), yes or no") \
 	X(jobs, CHOICE, in_process_worker, "auto", 0, 0, PLAIN,                                    \
 	  "Run jobs on this scheduler: auto (only while there is no worker), yes or no")           \
 	X(jobs, TEXT, job_user, "", 0, NAME_MAX_LEN, PLAIN,                                        \
@@ -281,6 +285,7 @@ enum config_discovery {
 enum config_store { CONFIG_STORE_EMBEDDED, CONFIG_STORE_ETCD, CONFIG_STORE_DYNAMODB };
 enum config_on_stop { ON_STOP_AUTO, ON_STOP_HOLD, ON_STOP_HAND_OVER };
 enum config_in_process { IN_PROCESS_AUTO, IN_PROCESS_YES, IN_PROCESS_NO };
+enum config_isolation { ISOLATION_AUTO, ISOLATION_YES, ISOLATION_NO };
 enum config_log_format { LOG_FORMAT_TEXT, LOG_FORMAT_JSON };
 
 /* The source of a value, in order of increasing precedence. */

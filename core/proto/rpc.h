@@ -151,6 +151,18 @@ enum {
 	X(RPC_USER_REMOVE, 109, ROUTE_DIRECTOR)                                                    \
 	/* -> listing */                                                                           \
 	X(RPC_TOKENS, 110, ROUTE_DIRECTOR)                                                         \
+	/* -> upload_session */                                                                    \
+	X(RPC_UPLOAD_BEGIN, 140, ROUTE_DIRECTOR)                                                   \
+	/* upload_write -> blob_status */                                                          \
+	X(RPC_UPLOAD_WRITE, 141, ROUTE_SCHEDULER)                                                  \
+	/* blob_request -> blob_status */                                                          \
+	X(RPC_UPLOAD_CONFIRM, 142, ROUTE_DIRECTOR)                                                 \
+	/* blob_request -> content; only between nodes */                                          \
+	X(RPC_BLOB_READ, 143, ROUTE_LOCAL)                                                         \
+	/* blob_request -> blob_status; only between schedulers */                                 \
+	X(RPC_BLOB_COPY, 144, ROUTE_LOCAL)                                                         \
+	/* results_request -> results_page */                                                      \
+	X(RPC_JOB_RESULTS, 145, ROUTE_DIRECTOR)                                                    \
 	/* -> enrol_info */                                                                        \
 	X(RPC_ENROL_INFO, 130, ROUTE_LOCAL)                                                        \
 	/* invite_request -> nothing */                                                            \
