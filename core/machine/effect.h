@@ -86,6 +86,9 @@ struct spawn_request {
 	bool create_workdir;  /* the directory is managed by witan and created for the child */
 	bool require_workdir; /* it must exist already, as an earlier step used it */
 
+	/* Run under the uid that is reserved for this job owner; "": not isolated. */
+	char isolated_owner[NAME_MAX_LEN + 1];
+
 	/* Limits for the whole process tree; 0 means none. */
 	uint64_t memory; /* bytes */
 	uint32_t cpu_percent;

@@ -174,6 +174,8 @@ struct event {
 			int32_t status;    /* as from waitpid */
 			uint64_t out_size; /* bytes written to stdout */
 			uint64_t err_size;
+			uint64_t cpu_us;      /* user and system time */
+			uint64_t peak_memory; /* bytes */
 			bool oom_killed;  /* one of its processes was killed at the memory limit */
 			bool clean;       /* it wrote nothing, and its directory was recycled */
 			bool output_lost; /* some output could not be written to disk */
