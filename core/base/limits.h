@@ -190,7 +190,7 @@
 /* Addresses taken from one DNS name, as many as a seed list has. */
 #define RESOLVED_ADDRS_MAX 64u
 /* Bytes queued for a keeper that is not reading. Above this it counts as disconnected. */
-#define KEEPER_QUEUE_MAX (4u << 20)
+#define KEEPER_QUEUE_MAX (64u << 20)
 /* Interface addresses of this machine, which are listed on the stack. */
 #define INTERFACES_MAX 64u
 /* Bytes of log entries that wait for a slow reader, about 30,000 lines. Further entries are dropped
@@ -236,8 +236,9 @@
 
 /* --- Store --- */
 
-/* One batch, which must fit a frame with its envelope. */
-#define BATCH_MAX (512u << 10)
+/* One batch, which must fit a frame with its envelope. Only records of schema version 5 take it
+ * above 512 KiB, the limit of earlier versions. */
+#define BATCH_MAX (960u << 10)
 /* All keys and values of the replicated state, which every scheduler holds in memory. */
 #define STATE_MAX (512u << 20)
 /* Backups in progress. Each keeps one version of the state in memory; more are refused. */
@@ -294,7 +295,11 @@
 
 /* --- Jobs --- */
 
-/* A submitted job or job file. It is replicated, so it must stay well below BATCH_MAX. */
+/* A submitted job: 10,000 arguments of 75 bytes. Its record must fit a batch. */
+#define JOB_SIZE_MAX (768u << 10)
+/* Arguments of one command. With their pointers they stay below the kernel's default of 2 MiB. */
+#define JOB_ARGUMENTS_MAX 65536u
+/* One argument or variable, a job's secrets, or a job file that the cluster stores. */
 #define JOB_TEXT_MAX (64u << 10)
 /* Steps of one job. All their results are part of the job's record. */
 #define STEPS_MAX 256u
@@ -324,7 +329,7 @@
 #define WORKER_GROUPS_MAX 1000u
 /* Workers named individually in a group. Larger groups should use a label. */
 #define GROUP_MEMBERS_MAX 256u
-/* Arguments, or environment variables, of one command. They are collected in fixed arrays. */
+/* Environment variables, or constraints, of one job. They are collected in fixed arrays. */
 #define ARGV_MAX 1024u
 /* The tail of each output stream that is stored, and so replicated, with a result. */
 #define OUTPUT_TAIL_MAX 4096u
@@ -366,7 +371,7 @@
 /* A path, user name or reason in the keeper protocol. Fits data_dir plus FILE_NAME_MAX. */
 #define KEEPER_TEXT_MAX 512u
 /* One keeper protocol message, which must fit a job's command, environment and paths. */
-#define KEEPER_FRAME_MAX (4u * JOB_TEXT_MAX)
+#define KEEPER_FRAME_MAX FRAME_MAX
 /* Attempts in a keeper: the running ones, and as many whose exit is not yet acknowledged. */
 #define KEEPER_ATTEMPTS_MAX (2u * SLOTS_MAX)
 /* Attempts in one inventory, with space for results that stay unacknowledged for long. */
@@ -394,14 +399,14 @@
 /* The highest priority. Each priority has its own queue. */
 #define JOB_PRIORITY_MAX 100u
 /* An encoded job record: its spec, its output tails and the remaining fields. */
-#define JOB_RECORD_MAX (2u * JOB_TEXT_MAX + 4u * OUTPUT_TAIL_MAX)
+#define JOB_RECORD_MAX (JOB_SIZE_MAX + JOB_TEXT_MAX + 4u * OUTPUT_TAIL_MAX)
 /* Worker reports that wait for their job's pending batch. More are dropped; workers resend them. */
 #define DEFERRED_REPORTS_MAX 64u
 /* Refused attempts after which a job fails, so that it is not requeued forever. */
 #define JOB_REFUSALS_MAX 5u
 /* Finished jobs are deleted after this (7 days), even below HISTORY_MAX. */
 #define HISTORY_RETENTION_S 604800u
-/* Idempotency keys that are remembered, matching JOBS_MAX. */
+/* Users' idempotency keys that are remembered, matching JOBS_MAX. The oldest expire early. */
 #define IDEMPOTENCY_KEYS_MAX 1000000u
 /* Lifetime of a key that the CLI generated. Longer than any command keeps retrying. */
 #define GENERATED_KEY_TTL_S 900u
@@ -411,7 +416,7 @@
 #define SWEEP_PER_TURN 512u
 /* Batches being committed at once. Further changes wait and share a batch. */
 #define PENDING_BATCHES_MAX 4u
-/* A batch is closed above this size, at which any further record still fits BATCH_MAX. */
+/* A batch is closed above this size, at which any record but a large job still fits BATCH_MAX. */
 #define BATCH_FLUSH_BYTES (256u << 10)
 /* Submits that wait for a batch. Further clients are told to retry, as backpressure. */
 #define PENDING_SUBMITS_MAX 8192u

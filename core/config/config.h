@@ -236,6 +236,12 @@ enum { PLAIN = 0, SHARED = 1, RELOAD = 2, SECRET = 4 };
 	  "applies")                                                                               \
 	X(jobs, NUMBER, worker_expiry_s, "86400", 0, 31536000, PLAIN,                              \
 	  "Time after which the director removes an absent worker without jobs; 0: never")      \
+	X(jobs, NUMBER, history_jobs, "10000", 100, 1000000, PLAIN,                                \
+	  "Done and cancelled jobs that the director keeps, and as many array elements")           \
+	X(jobs, NUMBER, history_failed_jobs, "10000", 100, 1000000, PLAIN,                         \
+	  "Failed and aborted jobs that the director keeps, and as many array elements")           \
+	X(jobs, NUMBER, history_keep_s, "604800", 60, 315360000, PLAIN,                            \
+	  "Time after which the director deletes an ended job, even one with --keep")              \
 	X(jobs, SIZE, max_output, "64MiB", 4096, (1ull << 40), PLAIN,                              \
 	  "Output limit per stream of an attempt; above it, the head and the tail are kept")       \
 	X(jobs, NUMBER, output_keep_s, "604800", 60, 31536000, PLAIN,                              \

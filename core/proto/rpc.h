@@ -97,6 +97,8 @@ enum {
 	X(RPC_SERVICE_REMOVE, 63, ROUTE_DIRECTOR)                                                  \
 	/* service_submit_request -> submit_response */                                            \
 	X(RPC_SERVICE_SUBMIT, 64, ROUTE_DIRECTOR)                                                  \
+	/* Store part of the input of `--each-line`; see sched/job/lines.h. */                     \
+	X(RPC_LINES_PUT, 150, ROUTE_DIRECTOR)                                                      \
 	/* calendar_put_request -> nothing */                                                      \
 	X(RPC_CALENDAR_PUT, 65, ROUTE_DIRECTOR)                                                    \
 	/* -> listing */                                                                           \

@@ -21,6 +21,7 @@ static const char *const prefixes[] = {
 	[STATE_GROUP_ROUND_ROBIN] = "turn/",
 	[STATE_USER] = "user/",
 	[STATE_TOKEN] = "token/",
+	[STATE_LINES] = "lines/",
 	[STATE_INVITE] = "invite/",
 };
 

@@ -3,6 +3,7 @@
  *     job/ID          sched/job/codec.h
  *     worker/ID       sched/job/worker_record.h
  *     key/KEY         sched/job/idempotency.h
+ *     lines/ID+N      sched/job/lines.h
  *     service/NAME    sched/job/service.h
  *     calendar/NAME   sched/calendar/calendar.h, as is fired/NAME
  *     group/NAME      sched/api/groups.h
@@ -46,6 +47,7 @@ enum state_kind {
 	STATE_USER,
 	STATE_TOKEN,
 	STATE_INVITE,
+	STATE_LINES,
 	STATE_KIND_COUNT,
 };
 
