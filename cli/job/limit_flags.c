@@ -34,6 +34,24 @@ int limit_flag_processes(struct resource_limits *limits, const char *value)
 	return fail(EXIT_USAGE, "--processes takes a positive number, not `%s`", value);
 }
 
+int limit_flag_gpus(char request[RESOURCE_REQUEST_SIZE], const char *value)
+{
+	uint32_t count;
+
+	if (text_to_u32(value, &count) != OK || count > RESOURCE_DEVICES_MAX)
+		return fail(EXIT_USAGE, "--gpus takes a number up to %u, not `%s`",
+			    RESOURCE_DEVICES_MAX, value);
+	const char *error = resource_request_add(request, RESOURCE_GPU, count);
+	return error ? fail(EXIT_USAGE, "--gpus: %s", error) : EXIT_OK;
+}
+
+int limit_flag_resource(char request[RESOURCE_REQUEST_SIZE], const char *value)
+{
+	const char *error = resource_request_add_list(request, value);
+
+	return error ? fail(EXIT_USAGE, "--resource `%s`: %s", value, error) : EXIT_OK;
+}
+
 int limit_flag_timeout(uint64_t *timeout_ms, const char *value)
 {
 	uint64_t us;

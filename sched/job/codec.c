@@ -1,6 +1,6 @@
 /* The codec for job records.
  *
- * A record is an array of base fields followed by up to four optional groups. A group is written
+ * A record is an array of base fields followed by up to five optional groups. A group is written
  * only if it or a later one is in use, which keeps the records of simple jobs small. */
 #include "sched/job/codec.h"
 
@@ -17,6 +17,7 @@ enum {
 	/* Array fields and archived_unsuccessful. */
 	RECORD_ARRAY = 8,
 	RECORD_OWNER = 1,
+	RECORD_RESOURCES = 3, /* usage and devices */
 };
 
 static bool has_step_fields(const struct job *job)
@@ -56,7 +57,9 @@ static struct array_progress decode_progress(struct unpack *u)
 enum err job_encode(const struct job *job, struct buffer *out)
 {
 	struct job_spec spec = job->spec;
-	bool with_owner = job->owner[0] != '\0';
+	bool with_resources =
+		job->usage.cpu_us || job->usage.peak_memory || device_masks_any(&job->devices);
+	bool with_owner = with_resources || job->owner[0] != '\0';
 	bool with_array = with_owner || has_array_fields(job),
 	     with_parallel = with_array || job->parallel_steps.len > 0;
 	bool with_steps = with_parallel || has_step_fields(job);
@@ -71,6 +74,7 @@ enum err job_encode(const struct job *job, struct buffer *out)
 	fields += with_parallel ? RECORD_PARALLEL : 0;
 	fields += with_array ? RECORD_ARRAY : 0;
 	fields += with_owner ? RECORD_OWNER : 0;
+	fields += with_resources ? RECORD_RESOURCES : 0;
 	pack_init(&p, out);
 	pack_array(&p, fields);
 	pack_u64(&p, RECORD_VERSION);
@@ -112,6 +116,11 @@ enum err job_encode(const struct job *job, struct buffer *out)
 	}
 	if (with_owner)
 		pack_str(&p, job->owner);
+	if (with_resources) {
+		pack_u64(&p, job->usage.cpu_us);
+		pack_u64(&p, job->usage.peak_memory);
+		device_masks_encode(&p, &job->devices);
+	}
 	return pack_err(&p);
 }
 
@@ -169,6 +178,12 @@ enum err job_decode(struct bytes record, struct job *out)
 	if (n >= RECORD_FIELDS + RECORD_STEPS + RECORD_PARALLEL + RECORD_ARRAY + RECORD_OWNER) {
 		known += RECORD_OWNER;
 		unpack_str(&u, job.owner, sizeof(job.owner));
+		if (n >= known + RECORD_RESOURCES) {
+			known += RECORD_RESOURCES;
+			job.usage.cpu_us = unpack_u64(&u);
+			job.usage.peak_memory = unpack_u64(&u);
+			job.devices = device_masks_decode(&u);
+		}
 	}
 	if (job_is_array(&job) && (job_is_element(&job) || job_state_is_assigned(job.state)))
 		unpack_fail(&u, ERR_MALFORMED);

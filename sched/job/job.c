@@ -389,6 +389,9 @@ bool job_finish_attempt(struct job *job, const struct attempt_report *report, ui
 	job->err_size = report->err_size;
 	job->out_tail = report->out_tail;
 	job->err_tail = report->err_tail;
+	job->usage.cpu_us += report->usage.cpu_us;
+	if (report->usage.peak_memory > job->usage.peak_memory)
+		job->usage.peak_memory = report->usage.peak_memory;
 	record_step_result(job, report, scratch);
 	/* Keep the reason: it names the user who cancelled. */
 	if (job->state == JOB_CANCELLING) {

@@ -44,6 +44,9 @@ struct job {
 	struct job_spec spec;
 	char owner[NAME_MAX_LEN + 1]; /* a user or token; empty for a local user */
 
+	struct device_masks devices; /* of the latest attempt */
+	struct resource_usage usage; /* CPU time of all reported attempts, and their highest peak */
+
 	/* Result of the latest attempt. */
 	int32_t exit_code;
 	int32_t signal;

@@ -106,6 +106,7 @@ static struct parallel_step step_from_view(const struct job *view)
 				      .rejections = view->rejections,
 				      .assigned_us = view->assigned_us,
 				      .failed_tries = view->failed_tries,
+				      .devices = view->devices,
 				      .due_us = view->state == JOB_SCHEDULED ? view->due_us : 0};
 }
 
@@ -141,6 +142,7 @@ void parallel_merge_step(struct job *job, const struct job *view, uint64_t stamp
 	if (view->last_attempt > job->attempt)
 		job->assigned_us = view->assigned_us;
 	job->attempt = view->last_attempt;
+	job->usage = view->usage;
 	job->step_results = view->step_results;
 	job->workdir_worker = view->workdir_worker;
 	job->workdir_attempt = view->workdir_attempt;

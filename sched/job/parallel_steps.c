@@ -21,6 +21,10 @@ static struct parallel_step decode_step(struct unpack *u)
 	member.assigned_us = unpack_u64(u);
 	member.failed_tries = unpack_u32(u);
 	member.due_us = unpack_u64(u);
+	if (n > PARALLEL_STEP_FIELDS) {
+		member.devices = device_masks_decode(u);
+		n--;
+	}
 	if (unpack_err(u) == OK)
 		unpack_skip(u, n - PARALLEL_STEP_FIELDS);
 	if (member.step >= STEPS_MAX || state == JOB_NONE || state >= JOB_STATE_COUNT)
@@ -70,8 +74,9 @@ struct bytes parallel_steps_encode(bool restart_pending, const struct parallel_s
 	pack_bool(&p, restart_pending);
 	for (uint32_t i = 0; i < n; i++) {
 		const struct parallel_step *member = &steps[i];
+		const bool with_devices = device_masks_any(&member->devices);
 
-		pack_array(&p, PARALLEL_STEP_FIELDS);
+		pack_array(&p, PARALLEL_STEP_FIELDS + with_devices);
 		pack_u64(&p, member->step);
 		pack_u64(&p, member->state);
 		pack_u64(&p, member->attempt);
@@ -81,6 +86,8 @@ struct bytes parallel_steps_encode(bool restart_pending, const struct parallel_s
 		pack_u64(&p, member->assigned_us);
 		pack_u64(&p, member->failed_tries);
 		pack_u64(&p, member->due_us);
+		if (with_devices)
+			device_masks_encode(&p, &member->devices);
 	}
 	must(pack_err(&p) == OK);
 	return buffer_bytes(out);
@@ -208,6 +215,7 @@ void parallel_view_step(struct job *job, const struct parallel_step *member)
 	job->assigned_us = member->assigned_us;
 	job->failed_tries = member->failed_tries;
 	job->due_us = member->due_us;
+	job->devices = member->devices;
 }
 
 bool parallel_select_step(struct job *job, uint32_t step)

@@ -34,9 +34,10 @@ struct parallel_step {
 	uint64_t assigned_us;
 	uint32_t failed_tries;
 	uint64_t due_us;
+	struct device_masks devices;
 };
 
-#define PARALLEL_STEPS_SIZE_MAX (STEPS_MAX * 72u) /* encoded bytes */
+#define PARALLEL_STEPS_SIZE_MAX (STEPS_MAX * 112u) /* encoded bytes */
 
 /* True if the current block is in progress or has several unskipped steps. False for a view. */
 bool job_in_parallel_block(const struct job *job);

@@ -1,6 +1,7 @@
 /* Parsing and encoding of resource limits and secrets. */
 #include "sched/proto/exec_options.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -14,15 +15,9 @@ enum { TAG_COMMAND = 1, TAG_FIRST_OPTION };
 
 enum err resource_limits_parse_memory(const char *text, struct resource_limits *limits)
 {
-	char expanded[32];
-	size_t len = strlen(text);
-	bool short_suffix = len > 0 && strchr("KMGT", text[len - 1]) != NULL;
 	uint64_t bytes;
 
-	if (len + 3 > sizeof(expanded))
-		return ERR_MALFORMED;
-	snprintf(expanded, sizeof(expanded), "%s%s", text, short_suffix ? "iB" : "");
-	if (text_to_size(expanded, &bytes) != OK || bytes == 0)
+	if (text_to_size(text, &bytes) != OK || bytes == 0)
 		return ERR_MALFORMED;
 	limits->memory = bytes;
 	return OK;
@@ -30,25 +25,23 @@ enum err resource_limits_parse_memory(const char *text, struct resource_limits *
 
 enum err resource_limits_parse_cpu(const char *text, struct resource_limits *limits)
 {
-	char integer[16] = "", fraction[3] = "00";
-	size_t len = strcspn(text, "."), digits = 0;
-	uint32_t cores;
+	const uint64_t max = CORES_MAX * UINT64_C(1000);
+	uint64_t millicores = 0;
 
-	if (text[len] == '.') {
-		digits = strlen(text + len + 1);
-		if (digits < 1 || digits > 2 || strspn(text + len + 1, "0123456789") != digits)
-			return ERR_MALFORMED;
-		memcpy(fraction, text + len + 1, digits);
+	for (; isdigit((unsigned char)*text) && millicores <= max; text++)
+		millicores = millicores * 10 + (uint64_t)(*text - '0');
+	if (strcmp(text, "m") == 0)
+		text++;
+	else
+		millicores *= 1000;
+	if (text[0] == '.' && text[1] != '\0') {
+		text++;
+		for (uint64_t unit = 100; unit > 0 && isdigit((unsigned char)*text); unit /= 10)
+			millicores += unit * (uint64_t)(*text++ - '0');
 	}
-	if (len >= sizeof(integer))
+	if (*text != '\0' || millicores < 10 || millicores > max)
 		return ERR_MALFORMED;
-	memcpy(integer, text, len);
-	if (text_to_u32(integer, &cores) != OK || cores > CORES_MAX)
-		return ERR_MALFORMED;
-	cores = cores * 100 + (uint32_t)(fraction[0] - '0') * 10 + (uint32_t)(fraction[1] - '0');
-	if (cores == 0)
-		return ERR_MALFORMED;
-	limits->cpu_percent = cores;
+	limits->cpu_percent = (uint32_t)(millicores / 10);
 	return OK;
 }
 

@@ -13,10 +13,12 @@ enum {
 	FENCE_FIELDS = 3,
 	ATTEMPT_FIELDS = 3,
 	HELD_FIELDS = ATTEMPT_FIELDS + 1,
-	ATTACH_FIELDS = 4 + FENCE_FIELDS + 3,      /* optional: schema_version to self_test */
+	ATTACH_FIELDS = 4 + FENCE_FIELDS + 3,      /* optional: schema_version to capacity */
 	ATTACH_RESPONSE_FIELDS = FENCE_FIELDS + 5, /* optional: config_diff */
 	ASSIGNMENT_FIELDS = FENCE_FIELDS + ATTEMPT_FIELDS + 9,
 	WORKDIR_FIELDS = 2, /* run and creates_workdir; since schema version 2 */
+	OWNER_FIELDS = 2,   /* owner and resources */
+	USAGE_FIELDS = 2,   /* optional in a report */
 	REPORT_FIELDS = 1 + ATTEMPT_FIELDS + 10,
 	REPORT_ACK_FIELDS = FENCE_FIELDS + ATTEMPT_FIELDS,
 	LEASE_REQUEST_FIELDS = 2,              /* optional: load, restarting */
@@ -113,7 +115,7 @@ enum err attach_request_encode(const struct attach_request *request, struct buff
 	must(request->held_count <= INVENTORY_MAX);
 	must(request->slots <= SLOTS_MAX);
 	pack_init(&p, out);
-	pack_array(&p, ATTACH_FIELDS + 5);
+	pack_array(&p, ATTACH_FIELDS + 6);
 	pack_id(&p, request->node);
 	pack_u64(&p, request->boot);
 	pack_bin(&p, bytes_of(request->machine_boot, sizeof(request->machine_boot)));
@@ -132,6 +134,7 @@ enum err attach_request_encode(const struct attach_request *request, struct buff
 	pack_str(&p, request->shared_settings);
 	pack_str(&p, request->lost_reason);
 	self_test_encode(&p, &request->self_test);
+	resources_encode(&p, &request->capacity);
 	return pack_err(&p);
 }
 
@@ -182,6 +185,11 @@ enum err attach_request_decode(struct bytes body, struct attach_request *out)
 		self_test_decode(&u, &out->self_test);
 		n--;
 	}
+	out->capacity = (struct resources){0};
+	if (n > ATTACH_FIELDS) {
+		resources_decode(&u, &out->capacity);
+		n--;
+	}
 	return unpack_end(&u, n - ATTACH_FIELDS);
 }
 
@@ -225,7 +233,7 @@ enum err assignment_encode(const struct assignment *assignment, struct buffer *o
 	must(assignment->attempt.number > 0);
 	must(assignment->command.len > 0);
 	pack_init(&p, out);
-	pack_array(&p, ASSIGNMENT_FIELDS + WORKDIR_FIELDS + 2);
+	pack_array(&p, ASSIGNMENT_FIELDS + WORKDIR_FIELDS + 2 + OWNER_FIELDS);
 	encode_fence(&p, assignment->fence);
 	encode_attempt(&p, assignment->attempt);
 	pack_u64(&p, assignment->on_lost);
@@ -241,6 +249,8 @@ enum err assignment_encode(const struct assignment *assignment, struct buffer *o
 	pack_bool(&p, assignment->creates_workdir);
 	exec_options_encode(&p, &assignment->options, assignment->command);
 	pack_bool(&p, assignment->noop);
+	pack_str(&p, assignment->owner);
+	resource_set_encode(&p, &assignment->resources);
 	return pack_err(&p);
 }
 
@@ -296,6 +306,13 @@ enum err assignment_decode(struct bytes body, struct assignment *out)
 	}
 	out->noop = n > ASSIGNMENT_FIELDS + WORKDIR_FIELDS + 1 && unpack_bool(&u);
 	known += n > ASSIGNMENT_FIELDS + WORKDIR_FIELDS + 1;
+	out->owner[0] = '\0';
+	out->resources.count = 0;
+	if (n >= known + OWNER_FIELDS) {
+		unpack_str(&u, out->owner, sizeof(out->owner));
+		resource_set_decode(&u, &out->resources);
+		known += OWNER_FIELDS;
+	}
 	if (unpack_err(&u) == OK) {
 		validate_string_array(&u, out->command, 1);
 		validate_string_array(&u, out->env, 0);
@@ -310,7 +327,7 @@ enum err attempt_report_encode(const struct attempt_report *report, struct buffe
 	must(report->out_tail.len <= OUTPUT_TAIL_MAX);
 	must(report->err_tail.len <= OUTPUT_TAIL_MAX);
 	pack_init(&p, out);
-	pack_array(&p, REPORT_FIELDS);
+	pack_array(&p, REPORT_FIELDS + USAGE_FIELDS);
 	pack_id(&p, report->node);
 	encode_attempt(&p, report->attempt);
 	pack_u64(&p, report->kind);
@@ -323,6 +340,8 @@ enum err attempt_report_encode(const struct attempt_report *report, struct buffe
 	pack_bin(&p, report->out_tail);
 	pack_bin(&p, report->err_tail);
 	pack_str(&p, report->reason);
+	pack_u64(&p, report->usage.cpu_us);
+	pack_u64(&p, report->usage.peak_memory);
 	return pack_err(&p);
 }
 
@@ -344,6 +363,12 @@ enum err attempt_report_decode(struct bytes body, struct attempt_report *out)
 	out->err_tail = unpack_bin(&u, OUTPUT_TAIL_MAX);
 	unpack_str(&u, out->reason, sizeof(out->reason));
 	out->end_reason = end_reason_decode(out->reason);
+	out->usage = (struct resource_usage){0};
+	if (n >= REPORT_FIELDS + USAGE_FIELDS) {
+		out->usage.cpu_us = unpack_u64(&u);
+		out->usage.peak_memory = unpack_u64(&u);
+		n -= USAGE_FIELDS;
+	}
 	return unpack_end(&u, n - REPORT_FIELDS);
 }
 

@@ -28,6 +28,7 @@
 #include "sched/proto/config_compat.h"
 #include "sched/proto/end_reason.h"
 #include "sched/proto/exec_options.h"
+#include "sched/proto/resources.h"
 #include "sched/proto/self_test.h"
 
 struct attempt {
@@ -81,6 +82,7 @@ struct attach_request {
 	char shared_settings[SHARED_SETTINGS_MAX];
 	/* If it failed, `slots` is 0, because an older director reads only that. */
 	struct self_test self_test;
+	struct resources capacity; /* including overcommit; zero from older versions */
 };
 
 struct attach_response {
@@ -112,6 +114,8 @@ struct assignment {
 	bool creates_workdir; /* otherwise the shared workdir must already exist */
 	bool noop;            /* succeed immediately without starting a process */
 	struct exec_options options;
+	char owner[NAME_MAX_LEN + 1];  /* the submitter; "" from older versions */
+	struct resource_set resources; /* the named resources and devices reserved for it */
 };
 
 enum report_kind {
@@ -143,6 +147,7 @@ struct attempt_report {
 	struct bytes err_tail;
 	char reason[128];           /* why it was refused or killed, or "" */
 	enum end_reason end_reason; /* set from `reason` by the decoder */
+	struct resource_usage usage;
 };
 
 struct report_ack {
