@@ -78,6 +78,8 @@ bool exec_option_is_set(const struct exec_options *options, enum exec_option opt
 		return options->secrets.len > 0;
 	case EXEC_OPTION_WITHHELD:
 		return options->secrets_omitted;
+	case EXEC_OPTION_FILES:
+		return job_files_any(&options->files);
 	case EXEC_OPTION_COUNT:
 		break;
 	}
@@ -95,6 +97,8 @@ void exec_option_encode(struct pack *p, const struct exec_options *options, enum
 		pack_u64(p, options->limits.processes);
 	else if (option == EXEC_OPTION_SECRETS)
 		pack_raw(p, options->secrets);
+	else if (option == EXEC_OPTION_FILES)
+		job_files_encode(p, &options->files);
 	else
 		pack_bool(p, true);
 }
@@ -110,6 +114,8 @@ void exec_option_decode(struct unpack *u, enum exec_option option, struct exec_o
 		options->limits.processes = unpack_u32(u);
 	else if (option == EXEC_OPTION_SECRETS)
 		options->secrets = secrets_decode(u);
+	else if (option == EXEC_OPTION_FILES)
+		job_files_decode(u, &options->files);
 	else
 		options->secrets_omitted = unpack_bool(u);
 	if (unpack_err(u) == OK && !exec_option_is_set(options, option))
@@ -137,6 +143,7 @@ uint32_t exec_options_required_capabilities(const struct exec_options *options)
 	return (options->limits.memory ? EXEC_CAP_MEMORY : 0u) |
 	       (options->limits.cpu_percent ? EXEC_CAP_CPU : 0u) |
 	       (options->limits.processes ? EXEC_CAP_PROCESSES : 0u) |
+	       (job_files_any(&options->files) ? EXEC_CAP_FILES : 0u) |
 	       (options->secrets.len > 0 || options->secrets_omitted ? EXEC_CAP_SECRETS : 0u);
 }
 
@@ -144,6 +151,9 @@ const char *exec_options_reject_reason(const struct exec_options *options, uint3
 {
 	uint32_t missing = exec_options_required_capabilities(options) & ~capabilities;
 
+	if (missing & EXEC_CAP_FILES)
+		return "cannot transfer files: witan-files is not installed on the worker, or its "
+		       "version is too old";
 	if (missing && capabilities == 0)
 		return "the worker's version does not support limits or secrets; upgrade it";
 	if (missing & EXEC_CAP_MEMORY)

@@ -16,6 +16,7 @@
 #include "core/base/bytes.h"
 #include "core/base/limits.h"
 #include "core/base/pack.h"
+#include "sched/proto/job_files.h"
 
 /* Zero means unlimited. */
 struct resource_limits {
@@ -40,6 +41,7 @@ struct exec_options {
 	struct resource_limits limits;
 	struct bytes secrets; /* msgpack array: name, bytes, name, bytes… */
 	bool secrets_omitted; /* the job has secrets, but this copy does not contain them */
+	struct job_files files;
 };
 
 /* The wire tags in assignments, SPAWN messages and job specs derive from these values, so add new
@@ -50,6 +52,7 @@ enum exec_option {
 	EXEC_OPTION_PROCESSES,
 	EXEC_OPTION_SECRETS,
 	EXEC_OPTION_WITHHELD,
+	EXEC_OPTION_FILES,
 	EXEC_OPTION_COUNT,
 };
 
@@ -64,6 +67,7 @@ enum {
 	EXEC_CAP_CPU = 2,
 	EXEC_CAP_PROCESSES = 4,
 	EXEC_CAP_SECRETS = 8,
+	EXEC_CAP_FILES = 16,
 };
 
 bool exec_options_any(const struct exec_options *options);
