@@ -208,6 +208,9 @@ struct rpc_request {
 	 * be empty or invalid, and `uid` means nothing. */
 	bool has_token;
 	struct bytes token;
+	/* Secure mode: the enum access_role that the first node gave `uid`; otherwise 0. Encoded as
+	 * a sixth field, if it is set and there is no token. */
+	uint8_t local_role;
 };
 
 /* Wire format. Tells apart failures that share an exit code. */
