@@ -95,6 +95,7 @@ struct spawn_request {
 	uint32_t processes;
 	/* A msgpack array [name, value, ...]. The values become open files, from fd 3. */
 	struct bytes secrets;
+	struct bytes files; /* an encoded struct job_files; empty if the job has none */
 };
 
 struct effect {

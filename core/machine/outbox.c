@@ -209,6 +209,7 @@ static struct spawn_request copy_spawn(struct outbox *outbox, const struct spawn
 	spawn.stderr_path = copy_str(outbox, from->stderr_path);
 	spawn.cgroup = copy_str(outbox, from->cgroup);
 	spawn.secrets = copy_bytes(outbox, from->secrets);
+	spawn.files = copy_bytes(outbox, from->files);
 	return spawn;
 }
 
