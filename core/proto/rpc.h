@@ -171,6 +171,8 @@ enum {
 	X(RPC_INVITE_CREATE, 131, ROUTE_DIRECTOR)                                                  \
 	/* -> listing */                                                                           \
 	X(RPC_INVITES, 132, ROUTE_DIRECTOR)                                                        \
+	/* invite_request -> nothing; a scheduler asks before it enrols a node */                  \
+	X(RPC_INVITE_REDEEM, 134, ROUTE_DIRECTOR)                                                  \
 	/* invite_request -> nothing */                                                            \
 	X(RPC_INVITE_REVOKE, 133, ROUTE_DIRECTOR)                                                  \
 	/* access_request -> nothing */                                                            \
