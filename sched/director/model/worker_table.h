@@ -133,6 +133,7 @@ struct worker_table {
 	uint64_t version;
 	struct worker_group **groups; /* `all`, then the others by name */
 	uint32_t group_count;
+	bool schedulers_only; /* distributed_execution = no */
 };
 
 void worker_table_init(struct worker_table *table, const uint8_t fingerprint[16]);
