@@ -325,31 +325,3 @@ void text_sanitize(char *text, bool keep_newlines)
 		remaining = bytes_of(remaining.data + len, remaining.len - len);
 	}
 }
-
-struct text_field text_quoted(struct bytes text)
-{
-	struct text_field out = {"\""};
-	size_t len = 1;
-
-	for (size_t i = 0; i < text.len && len + 4 <= sizeof(out.s); i++) {
-		const char c = (char)text.data[i];
-
-		if (c == '"' || c == '\\' || c == '\n')
-			out.s[len++] = '\\';
-		out.s[len++] = (char)(c == '\n' ? 'n' : c == '\0' ? '?' : c);
-	}
-	out.s[len] = '"';
-	text_sanitize(out.s, false);
-	return out;
-}
-
-struct text_field text_field(const char *text)
-{
-	struct text_field out;
-
-	if (strpbrk(text, " \"\\\n"))
-		return text_quoted(bytes_str(text));
-	(void)snprintf(out.s, sizeof(out.s), "%s", text);
-	text_sanitize(out.s, false);
-	return out;
-}

@@ -45,13 +45,4 @@ size_t text_decode_utf8(struct bytes text, uint32_t *code_point);
  * untrusted text cannot control a terminal. */
 void text_sanitize(char *text, bool keep_newlines);
 
-struct text_field {
-	char s[1280];
-};
-
-/* Format untrusted text as the value of a `name=value` log field, truncating it to fit: in quotes,
- * with quotes, backslashes and newlines escaped. text_field() omits quotes that are not needed. */
-struct text_field text_quoted(struct bytes text);
-struct text_field text_field(const char *text);
-
 #endif

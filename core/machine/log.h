@@ -6,6 +6,7 @@
 #ifndef CORE_MACHINE_LOG_H
 #define CORE_MACHINE_LOG_H
 
+#include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -20,5 +21,13 @@ const char *log_level_name(enum log_level level);
 
 /* Replace invalid UTF-8 and control characters other than newline with '?', in place. */
 void log_sanitize(char *text);
+
+/* Like snprintf, but a string argument cannot leave its field. Between quotes in the format, its
+ * quotes, backslashes and newlines are escaped. As the whole value of `name=%s`, it is also put in
+ * quotes if it contains one of those or a space. Output is cut at `size` or LOG_LINE_MAX. */
+void log_format(char *out, size_t size, const char *format, ...)
+	__attribute__((format(printf, 3, 4)));
+void log_vformat(char *out, size_t size, const char *format, va_list args)
+	__attribute__((format(printf, 3, 0)));
 
 #endif

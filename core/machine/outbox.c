@@ -563,8 +563,7 @@ void outbox_log(struct outbox *outbox, enum log_level level, const char *format,
 	va_list args;
 
 	va_start(args, format);
-	int len = vsnprintf(line, sizeof(line), format, args);
+	log_vformat(line, sizeof(line), format, args);
 	va_end(args);
-	must(len >= 0);
 	outbox_log_entry(outbox, level, "", line);
 }

@@ -39,7 +39,8 @@ static void a_line_that_is_no_address_is_named_once_and_the_rest_used(void **sta
 {
 	(void)state;
 	cloudy_answer(&c, OK, 0, "0=node-a\n0=node-b\n0=10.0.0.7\n0=10.0.0.1");
-	assert_true(cloudy_logged(&c, "addresses=1 missing=\"\"node-a\" is not an IP address\""));
+	assert_true(
+		cloudy_logged(&c, "addresses=1 missing=\"\\\"node-a\\\" is not an IP address\""));
 	assert_true(world_given(&c.w, VIEW_ALL, addr_v4(10, 0, 0, 7, 8081)));
 }
 
