@@ -5,6 +5,8 @@
 #include <string.h>
 
 #include "core/base/must.h"
+#include "core/base/text_value.h"
+#include "core/config/host_spec.h"
 #include "core/proto/node_info.h"
 #include "discovery/poller.h"
 
@@ -28,12 +30,17 @@ static void handle_response(void *context, struct poller *poller, struct fetch_r
 		return;
 	}
 	while (fetch_response_next(response, &line)) {
-		if (poller_add_address(poller, line.text, ROLE_SCHEDULER | ROLE_WORKER) || warned)
-			continue;
-		warned = true; /* report only the first invalid line */
-		poller_mark_incomplete(poller, "\"%.*s\" is not an IP address",
-				       (int)(line.text.len < 64 ? line.text.len : 64),
-				       (const char *)line.text.data);
+		struct bytes rest = host_list_line(line.text), item;
+
+		while (text_list_next(&rest, LIST_COMMAS_OR_BLANKS, &item)) {
+			if (poller_add_address(poller, item, ROLE_SCHEDULER | ROLE_WORKER) ||
+			    warned)
+				continue;
+			warned = true; /* report only the first invalid line */
+			poller_mark_incomplete(poller, "\"%.*s\" is not an IP address",
+					       (int)(line.text.len < 64 ? line.text.len : 64),
+					       (const char *)line.text.data);
+		}
 	}
 	poller_finish(poller);
 }

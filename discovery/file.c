@@ -5,6 +5,8 @@
 #include <string.h>
 
 #include "core/base/must.h"
+#include "core/base/text_file.h"
+#include "core/base/text_value.h"
 #include "core/proto/status_values.h"
 #include "discovery/status.h"
 
@@ -12,56 +14,54 @@
 #define POLL_MAX_MS     1900u
 #define READ_TIMEOUT_US 30000000u
 
-/* Copy `line` without its comment and surrounding whitespace. Returns false if nothing remains. */
-static bool trim_line(struct bytes line, char out[CONFIG_HOST_MAX + 2])
-{
-	const char *cursor = (const char *)line.data;
-	const char *hash = memchr(cursor, '#', line.len);
-	size_t len = hash ? (size_t)(hash - cursor) : line.len;
+struct host_sample {
+	struct host_spec *list;
+	uint32_t found;
+	struct rng rng;
+};
 
-	for (; len > 0 && strchr(" \t\r", *cursor) && *cursor; len--)
-		cursor++;
-	while (len > 0 && cursor[len - 1] && strchr(" \t\r", cursor[len - 1]))
-		len--;
-	if (len > CONFIG_HOST_MAX + 1)
-		len = CONFIG_HOST_MAX + 1; /* still too long, so parsing rejects it */
-	memcpy(out, cursor, len);
-	out[len] = '\0';
-	return len > 0;
+static bool add_line(struct host_sample *sample, struct bytes line, uint16_t port)
+{
+	struct bytes rest = host_list_line(line), item;
+
+	while (text_list_next(&rest, LIST_COMMAS_OR_BLANKS, &item)) {
+		char text[CONFIG_HOST_MAX + 2] = "";
+		struct host_spec host;
+
+		if (item.len >= sizeof(text) || memchr(item.data, '\0', item.len))
+			return false;
+		memcpy(text, item.data, item.len);
+		if (host_spec_parse(text, port, &host) != OK)
+			return false;
+		/* Reservoir sampling: every entry is equally likely to be kept. */
+		uint64_t index = sample->found < SEEDS_MAX
+					 ? sample->found
+					 : rng_below(&sample->rng, sample->found + 1);
+		if (index < SEEDS_MAX)
+			sample->list[index] = host;
+		sample->found++;
+	}
+	return true;
 }
 
 enum err seed_file_parse(struct bytes text, uint16_t port, uint64_t rng_seed,
 			 struct host_spec list[SEEDS_MAX], uint32_t *count, uint32_t *error_line)
 {
-	char item[CONFIG_HOST_MAX + 2];
-	uint32_t found = 0, line_number = 0;
-	struct host_spec host;
-	struct rng rng;
+	struct host_sample sample = {.list = list};
+	struct buffer normalized;
+	bool valid = text_file_copy(text, &normalized) == NULL;
+	uint32_t line_number = valid ? 0 : 1;
 
-	rng_init(&rng, rng_seed);
-	while (text.len > 0) {
-		const uint8_t *end = memchr(text.data, '\n', text.len);
-		size_t len = end ? (size_t)(end - text.data) : text.len;
-		struct bytes current = bytes_of(text.data, len);
-
-		len += end != NULL;
-		text = bytes_of(text.data + len, text.len - len);
-		line_number++;
-		if (!trim_line(current, item))
-			continue;
-		if (memchr(current.data, '\0', current.len) ||
-		    host_spec_parse(item, port, &host) != OK) {
-			*error_line = line_number;
-			return ERR_MALFORMED;
-		}
-		/* Reservoir sampling: every entry is equally likely to be kept. */
-		uint64_t index = found < SEEDS_MAX ? found : rng_below(&rng, found + 1);
-		if (index < SEEDS_MAX)
-			list[index] = host;
-		found++;
+	rng_init(&sample.rng, rng_seed);
+	for (text = buffer_bytes(&normalized); valid && text.len > 0; line_number++)
+		valid = add_line(&sample, bytes_split(text, '\n', &text), port);
+	buffer_fini(&normalized);
+	if (!valid) {
+		*error_line = line_number;
+		return ERR_MALFORMED;
 	}
-	*count = found < SEEDS_MAX ? found : SEEDS_MAX;
-	return found > 0 ? OK : ERR_NOT_FOUND;
+	*count = sample.found < SEEDS_MAX ? sample.found : SEEDS_MAX;
+	return sample.found > 0 ? OK : ERR_NOT_FOUND;
 }
 
 void seed_file_init(struct seed_file *file, const struct discovery_config *config, uint32_t list_id,

@@ -63,7 +63,7 @@ static void normalize_line_endings(struct buffer *text)
 	text->len = len;
 }
 
-const char *text_file_normalize(struct buffer *text)
+static const char *normalize(struct buffer *text)
 {
 	if (text->len >= 2 && (get_u16(text->data) == 0xfeff || get_u16(text->data) == 0xfffe)) {
 		struct buffer utf8;
@@ -78,9 +78,22 @@ const char *text_file_normalize(struct buffer *text)
 	}
 	if (text->len >= 3 && memcmp(text->data, "\xef\xbb\xbf", 3) == 0)
 		buffer_consume(text, 3);
-	if (text->len == 0)
-		return NULL;
-	normalize_line_endings(text);
-	return memchr(text->data, '\0', text->len) ? "found a NUL byte: this is not a text file"
-						   : NULL;
+	if (text->len > 0)
+		normalize_line_endings(text);
+	return NULL;
+}
+
+const char *text_file_normalize(struct buffer *text)
+{
+	const char *problem = normalize(text);
+
+	if (!problem && text->len > 0 && memchr(text->data, '\0', text->len))
+		return "found a NUL byte: this is not a text file";
+	return problem;
+}
+
+const char *text_file_copy(struct bytes content, struct buffer *out)
+{
+	buffer_init(out, 2 * content.len + 1);
+	return buffer_append(out, content) == OK ? normalize(out) : "out of memory";
 }

@@ -10,5 +10,8 @@
  *
  * Returns NULL, or a static message that says why the content is not usable text. */
 const char *text_file_normalize(struct buffer *text);
+/* The same for borrowed content, except that the caller must report NUL bytes, with their line.
+ * Always initializes `out`. */
+const char *text_file_copy(struct bytes content, struct buffer *out);
 
 #endif

@@ -74,6 +74,15 @@ struct bytes text_unquote(struct bytes text)
 	return quoted_len(text, &content) == text.len ? content : text;
 }
 
+struct bytes text_plain(struct bytes text)
+{
+	/* Selectors call this during placement, where almost all text is plain. */
+	if (text.len > 0 && text.data[0] > '\'' && text.data[0] < 0x80 &&
+	    text.data[text.len - 1] > ' ' && text.data[text.len - 1] < 0x80)
+		return text;
+	return text_trim(text_unquote(text_trim(text)));
+}
+
 bool text_is_quoted(struct bytes text)
 {
 	return text_unquote(text).len != text.len;
@@ -103,7 +112,7 @@ bool text_list_next(struct bytes *rest, enum text_list_separator separator, stru
 	while (len < text.len && text.data[len] != ',' &&
 	       (separator == LIST_COMMAS || leading_blank_len(skip(text, len)) == 0))
 		len++;
-	*item = text_unquote(text_trim(bytes_of(text.data, len)));
+	*item = text_plain(bytes_of(text.data, len));
 	*rest = text_trim(skip(text, len));
 	if (starts_with(*rest, ","))
 		*rest = skip(*rest, 1);

@@ -10,6 +10,8 @@ struct bytes text_trim(struct bytes text);
 /* Remove one pair of straight or typographic quotes that encloses all of `text`. There are no
  * escapes. Returns `text` if it is not one quoted string. */
 struct bytes text_unquote(struct bytes text);
+/* Trim, unquote and trim again. */
+struct bytes text_plain(struct bytes text);
 bool text_is_quoted(struct bytes text);
 /* Remove a trailing comment and the blanks before it. It starts with one of `markers`, at the
  * beginning or after a blank, but not inside a quoted string that begins the text. */

@@ -25,8 +25,9 @@
 #define CONFIG_ERROR_MAX 512u /* size of an error message, including the NUL */
 
 /* Setting flags. SHARED: must be equal on all nodes, and is part of the fingerprint. RELOAD: can
- * change without a restart. SECRET: is never displayed. */
-enum { PLAIN = 0, SHARED = 1, RELOAD = 2, SECRET = 4 };
+ * change without a restart. SECRET: is never displayed. PAIRS: a list of name=value,
+ * which only commas separate. */
+enum { PLAIN = 0, SHARED = 1, RELOAD = 2, SECRET = 4, PAIRS = 8 };
 
 /* Setting types:
  *
@@ -58,7 +59,7 @@ enum { PLAIN = 0, SHARED = 1, RELOAD = 2, SECRET = 4 };
 	  "Configuration file; empty: /etc/witan/witan.conf, if it exists")                        \
 	X(node, NUMBER, slots, "0", 0, SLOTS_MAX, RELOAD,                                          \
 	  "Jobs that this worker runs at once; 0: one per CPU")                                    \
-	X(node, LIST, labels, "", 0, LABELS_MAX_LEN, RELOAD,                                       \
+	X(node, LIST, labels, "", 0, LABELS_MAX_LEN, RELOAD | PAIRS,                               \
 	  "Node labels for job placement: name=value,...")                                         \
 	X(node, TEXT, zone, "", 0, NAME_MAX_LEN, RELOAD,                                           \
 	  "Failure zone of this machine; voters are spread across zones")                          \
@@ -104,7 +105,7 @@ enum { PLAIN = 0, SHARED = 1, RELOAD = 2, SECRET = 4 };
 	  "Network interfaces for beacons; empty: the one with the private address")               \
 	X(discovery, NUMBER, discovery_every_s, "60", 1, 3600, RELOAD,                             \
 	  "Longest interval between cloud API polls after joining; extended in large clusters")    \
-	X(discovery, LIST, aws_tags, "", 0, LABELS_MAX_LEN, PLAIN,                                 \
+	X(discovery, LIST, aws_tags, "", 0, LABELS_MAX_LEN, PAIRS,                                 \
 	  "EC2 tags that all instances of the cluster have: name=value,...")                       \
 	X(discovery, TEXT, aws_scheduler_tag, "", 0, LABELS_MAX_LEN, PLAIN,                        \
 	  "Additional EC2 tag of the schedulers; empty: any instance may be a scheduler")          \
@@ -120,7 +121,7 @@ enum { PLAIN = 0, SHARED = 1, RELOAD = 2, SECRET = 4 };
 	  "URL of the EC2, ECS and STS APIs; empty: the standard AWS endpoints")                   \
 	X(discovery, TEXT, aws_metadata, "http://169.254.169.254", 1, CONFIG_PATH_MAX, PLAIN,      \
 	  "URL of the EC2 instance metadata service")                                              \
-	X(discovery, LIST, gcp_labels, "", 0, LABELS_MAX_LEN, PLAIN,                               \
+	X(discovery, LIST, gcp_labels, "", 0, LABELS_MAX_LEN, PAIRS,                               \
 	  "GCP labels that all instances of the cluster have: name=value,...")                     \
 	X(discovery, TEXT, gcp_scheduler_label, "", 0, LABELS_MAX_LEN, PLAIN,                      \
 	  "Additional GCP label of the schedulers; empty: any instance may be a scheduler")        \
@@ -133,7 +134,7 @@ enum { PLAIN = 0, SHARED = 1, RELOAD = 2, SECRET = 4 };
 	  "URL of the Compute Engine API")                                                         \
 	X(discovery, TEXT, gcp_metadata, "http://169.254.169.254", 1, CONFIG_PATH_MAX, PLAIN,      \
 	  "URL of the GCP metadata server")                                                        \
-	X(discovery, LIST, azure_tags, "", 0, LABELS_MAX_LEN, PLAIN,                               \
+	X(discovery, LIST, azure_tags, "", 0, LABELS_MAX_LEN, PAIRS,                               \
 	  "Azure tags on the network interfaces of all machines of the cluster: name=value,...")   \
 	X(discovery, TEXT, azure_scheduler_tag, "", 0, LABELS_MAX_LEN, PLAIN,                      \
 	  "Additional Azure tag of the schedulers; empty: any machine may be a scheduler")         \

@@ -1,8 +1,11 @@
 /* Settings from the configuration file, and the text of the default file. */
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 #include "core/base/suggest.h"
+#include "core/base/text_file.h"
+#include "core/base/text_value.h"
 #include "core/config/config_internal.h"
 #include "core/config/ini.h"
 
@@ -30,7 +33,7 @@ static enum err check_section(const char *name, const char *location, char *erro
 	const char *suggestion;
 
 	for (size_t i = 0; sections()[i]; i++)
-		if (strcmp(sections()[i], name) == 0)
+		if (strcasecmp(sections()[i], name) == 0)
 			return OK;
 	suggestion = suggest_closest(name, sections());
 	if (suggestion)
@@ -39,41 +42,41 @@ static enum err check_section(const char *name, const char *location, char *erro
 	return config_error(error, location, "unknown section [%s]", name);
 }
 
-/* An inline comment starts at a `;` that begins the value or follows a blank. */
-static struct bytes without_comment(struct bytes value)
+/* `;` always starts a comment. In free text, `#` could also be part of the value. */
+static struct bytes without_comment(const struct setting *setting, struct bytes value)
 {
-	for (size_t i = 0; i < value.len; i++) {
-		if (value.data[i] != ';' ||
-		    (i > 0 && value.data[i - 1] != ' ' && value.data[i - 1] != '\t'))
-			continue;
-		while (i > 0 && (value.data[i - 1] == ' ' || value.data[i - 1] == '\t'))
-			i--;
-		value.len = i;
-	}
-	return value;
+	const struct bytes before_hash = text_trim(text_strip_comment(value, ";#"));
+	const bool is_free_text = setting->type == TYPE_TEXT || setting->flags & PAIRS;
+
+	return !is_free_text || text_is_quoted(before_hash)
+		       ? before_hash
+		       : text_trim(text_strip_comment(value, ";"));
 }
 
 static enum err apply_entry(struct config *c, const char *section, const struct ini_entry *entry,
 			    const char *location, char *error)
 {
 	char name[64], value[CONFIG_FIELD_MAX];
-	struct bytes text = without_comment(entry->value);
 	struct config_source source = {
 		.origin = ORIGIN_FILE, .location = location, .line = entry->line};
-	const struct setting *setting = config_find(copy_string(entry->name, name, sizeof(name)));
+	const struct setting *setting =
+		config_find(copy_string(text_trim(entry->name), name, sizeof(name)));
 
 	if (!setting)
 		return config_error_unknown_name(error, location, name);
 	if (section[0] == '\0')
 		return config_error(error, location, "%s is outside any section; move it to [%s]",
 				    setting->name, setting->section);
-	if (strcmp(section, setting->section) != 0)
+	if (strcasecmp(section, setting->section) != 0)
 		return config_error(error, location, "%s does not belong in [%s]; move it to [%s]",
 				    setting->name, section, setting->section);
+	const struct bytes text = without_comment(setting, text_trim(entry->value));
+
 	if (text.len >= sizeof(value))
 		return config_error(error, location, "%s: longer than %zu bytes", setting->name,
 				    sizeof(value) - 1);
-	if (strstr(copy_string(text, value, sizeof(value)), " #"))
+	copy_string(setting->flags & SECRET ? text_unquote(text) : text, value, sizeof(value));
+	if (!text_is_quoted(text) && strstr(value, " #"))
 		return config_error(error, location,
 				    "%s: a comment after a value must start with ; instead of #",
 				    setting->name);
@@ -109,8 +112,12 @@ enum err config_parse_file(struct config *c, const char *path, struct bytes text
 			   char error[CONFIG_ERROR_MAX])
 {
 	struct file_reader reader = {.config = c, .path = path, .error = error};
-	enum err err = ini_read(text, visit_entry, &reader);
+	struct buffer normalized;
+	const char *problem = text_file_copy(text, &normalized);
+	enum err err = problem ? config_error(error, path, "%s", problem)
+			       : ini_read(buffer_bytes(&normalized), visit_entry, &reader);
 
+	buffer_fini(&normalized);
 	(void)snprintf(c->path, sizeof(c->path), "%.*s", (int)CONFIG_PATH_MAX, path);
 	return err;
 }

@@ -1,10 +1,13 @@
 /* Parsing, validating and storing the value of one setting. */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "core/base/must.h"
 #include "core/base/suggest.h"
 #include "core/base/text.h"
+#include "core/base/text_value.h"
 #include "core/config/config_internal.h"
 #include "core/config/host_spec.h"
 
@@ -44,7 +47,7 @@ static enum err find_choice(struct config_field *f, const char *value, uint32_t 
 
 	join_choices(setting->choices, choices);
 	for (uint32_t i = 0; setting->choices[i]; i++) {
-		if (strcmp(setting->choices[i], value) == 0) {
+		if (strcasecmp(setting->choices[i], value) == 0) {
 			*out = i;
 			return OK;
 		}
@@ -188,39 +191,47 @@ static enum err set_add(struct config_field *f, const char *item)
 	return OK;
 }
 
-/* Parse comma-separated items, ignoring the spaces around each. In etcd_hosts, spaces also separate
- * items. */
+/* The items of these lists are name=value pairs, which may contain spaces. */
+static bool has_pairs(const struct setting *setting)
+{
+	return setting->flags & PAIRS;
+}
+
+static enum err add_item(struct config_field *f, struct bytes text)
+{
+	char item[CONFIG_HOST_MAX + 1];
+	struct bytes value, name = bytes_split(text, '=', &value);
+
+	if (text.len >= sizeof(item))
+		return config_error(f->error, f->location,
+				    "%s: \"%.40s...\" is longer than %u bytes", f->setting->name,
+				    (const char *)text.data, CONFIG_HOST_MAX);
+	if (has_pairs(f->setting) && name.len < text.len) {
+		name = text_plain(name);
+		value = text_plain(value);
+		(void)snprintf(item, sizeof(item), "%.*s=%.*s", (int)name.len,
+			       (const char *)name.data, (int)value.len,
+			       value.len ? (const char *)value.data : "");
+	} else {
+		(void)snprintf(item, sizeof(item), "%.*s", (int)text.len, (const char *)text.data);
+	}
+	return f->setting->type == TYPE_SET ? set_add(f, item) : list_add(f, item);
+}
+
 static enum err parse_items(struct config_field *f, const char *value)
 {
-	const char *separators = f->setting->id == SETTING_etcd_hosts ? ", " : ",";
-	bool empty = *value == '\0';
+	const enum text_list_separator separator =
+		has_pairs(f->setting) ? LIST_COMMAS : LIST_COMMAS_OR_BLANKS;
+	struct bytes rest = text_trim(bytes_str(value)), item;
 	enum err err = OK;
 
-	while (*value && err == OK) {
-		char item[CONFIG_HOST_MAX + 1];
-		const char *start = value + strspn(value, " ");
-		size_t len = strcspn(start, separators);
-
-		while (len > 0 && start[len - 1] == ' ')
-			len--;
-		if (len == 0)
-			return config_error(f->error, f->location,
-					    "%s: an empty item in \"%.128s\"", f->setting->name,
-					    value);
-		if (len >= sizeof(item))
-			return config_error(f->error, f->location,
-					    "%s: \"%.40s...\" is longer than %u bytes",
-					    f->setting->name, start, CONFIG_HOST_MAX);
-		memcpy(item, start, len);
-		item[len] = '\0';
-		err = f->setting->type == TYPE_SET ? set_add(f, item) : list_add(f, item);
-		value = start + len + strspn(start + len, " ");
-		if (*value == ',' && *++value == '\0')
-			return config_error(f->error, f->location, "%s: trailing comma",
-					    f->setting->name);
-	}
-	if (err == OK && f->setting->min > 0 && empty)
+	if (f->setting->min > 0 && rest.len == 0)
 		return config_error(f->error, f->location, "%s: cannot be empty", f->setting->name);
+	while (err == OK && text_list_next(&rest, separator, &item))
+		err = item.len > 0 ? add_item(f, item)
+				   : config_error(f->error, f->location,
+						  "%s: an empty item in \"%.128s\"",
+						  f->setting->name, value);
 	return err;
 }
 
@@ -255,6 +266,32 @@ static enum err parse_field(struct config_field *f, const char *value)
 	return ERR_USAGE;
 }
 
+/* Quotes are removed whatever the source, because environment files often keep them. A password is
+ * taken as it is. */
+static enum err parse_unquoted(struct config_field *f, const char *value)
+{
+	const struct bytes text = bytes_str(value);
+	const struct bytes content = f->setting->flags & SECRET ? text : text_unquote(text);
+	char *copy = strndup((const char *)content.data, content.len);
+
+	must(copy != NULL);
+	enum err err = parse_field(f, copy);
+	free(copy);
+	return err;
+}
+
+/* A stored value must mean the same when it is written to a file and read again. */
+static enum err check_round_trip(const struct config_field *f)
+{
+	struct config_field again = {
+		.setting = f->setting, .location = f->location, .error = f->error};
+
+	if (parse_unquoted(&again, f->data) == OK && strcmp(again.data, f->data) == 0)
+		return OK;
+	return config_error(f->error, f->location, "%s: the quotes are nested or do not match",
+			    f->setting->name);
+}
+
 static bool is_list(const struct setting *setting)
 {
 	return setting->type == TYPE_LIST || setting->type == TYPE_CIDRS ||
@@ -281,7 +318,8 @@ enum err config_apply(struct config *c, const struct setting *setting, const cha
 
 	must(id < SETTING_COUNT);
 	for (const char *p = value; *p; p++)
-		if ((unsigned char)*p < ' ' || *p == 0x7f)
+		if (((unsigned char)*p < ' ' || *p == 0x7f) &&
+		    !(*p == '\t' && is_list(setting) && !has_pairs(setting)))
 			return config_error(error, source->location,
 					    "%s: the value contains a control character",
 					    setting->name);
@@ -289,7 +327,10 @@ enum err config_apply(struct config *c, const struct setting *setting, const cha
 		return error_duplicate(c, setting, source, error);
 	if (repeated)
 		memcpy(f.data, field, setting->size);
-	err = parse_field(&f, value);
+	err = parse_unquoted(&f, value);
+	if (err == OK && source->origin != ORIGIN_DEFAULT &&
+	    (setting->type == TYPE_TEXT || setting->type == TYPE_LIST))
+		err = check_round_trip(&f);
 	if (err != OK)
 		return err;
 	if (c->origin[id] > source->origin)

@@ -6,6 +6,7 @@
 
 #include "core/base/must.h"
 #include "core/base/text.h"
+#include "core/base/text_value.h"
 
 static const char name_chars[] =
 	"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._";
@@ -36,6 +37,13 @@ enum err host_spec_parse(const char *text, uint16_t default_port, struct host_sp
 	spec.port = text[0] == '_' ? 0 : (uint16_t)port;
 	*out = spec;
 	return OK;
+}
+
+struct bytes host_list_line(struct bytes line)
+{
+	struct bytes comment;
+
+	return text_plain(text_strip_comment(bytes_split(line, '#', &comment), ";"));
 }
 
 bool host_spec_equal(const struct host_spec *a, const struct host_spec *b)

@@ -24,5 +24,7 @@ MUST_USE enum err host_spec_parse(const char *text, uint16_t default_port, struc
 bool host_spec_equal(const struct host_spec *a, const struct host_spec *b);
 bool host_spec_is_srv(const struct host_spec *spec);
 struct host_spec_text host_spec_text(const struct host_spec *spec);
+/* The hosts on one line of a host list, for text_list_next(): the line without its comment. */
+struct bytes host_list_line(struct bytes line);
 
 #endif

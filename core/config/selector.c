@@ -1,6 +1,7 @@
 /* Matching node selectors against a node's attributes and labels. */
 #include "core/config/selector.h"
 
+#include "core/base/text_value.h"
 #include "core/config/config.h"
 
 struct selector_node selector_node_from_info(const struct node_info *info)
@@ -18,10 +19,12 @@ struct selector selector_parse(struct bytes text)
 {
 	struct selector selector = {0};
 
-	selector.name = bytes_split(text, '=', &selector.value);
+	selector.name = bytes_split(text_plain(text), '=', &selector.value);
 	selector.negated =
 		selector.name.len > 1 && selector.name.data[selector.name.len - 1] == '!';
 	selector.name.len -= selector.negated;
+	selector.name = text_plain(selector.name);
+	selector.value = text_plain(selector.value);
 	return selector;
 }
 
@@ -42,11 +45,16 @@ bool selector_node_value(const struct selector_node *node, struct bytes name, st
 	else if (equals(name, "zone"))
 		*value = bytes_str(node->zone);
 	else {
+		/* An older node advertises its labels with the quotes and spaces of its file. */
 		while (config_next_item(&cursor, &label))
-			if (bytes_equal(bytes_split(label, '=', value), name))
+			if (bytes_equal(text_plain(bytes_split(text_plain(label), '=', value)),
+					name)) {
+				*value = text_plain(*value);
 				return true;
+			}
 		return false;
 	}
+	*value = text_plain(*value);
 	return value->len > 0;
 }
 

@@ -1,6 +1,7 @@
 /* Parsing of cron expressions and the search for their next match. */
 #include "sched/calendar/cron.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
@@ -17,7 +18,7 @@
 struct field {
 	const char *name;
 	uint32_t min, max;
-	const char *names; /* three letters per value, starting at `min` */
+	const char *names; /* one per value from `min`, each followed by a space */
 };
 
 static const struct field fields[] = {
@@ -25,8 +26,9 @@ static const struct field fields[] = {
 	{"minute", 0, 59, ""},
 	{"hour", 0, 23, ""},
 	{"day", 1, 31, ""},
-	{"month", 1, 12, "janfebmaraprmayjunjulaugsepoctnovdec"},
-	{"weekday", 0, 7, "sunmontuewedthufrisat"},
+	{"month", 1, 12,
+	 "january february march april may june july august september october november december "},
+	{"weekday", 0, 7, "sunday monday tuesday wednesday thursday friday saturday "},
 };
 
 enum { SECOND, MINUTE, HOUR, DAY, MONTH, WEEKDAY, FIELD_COUNT };
@@ -40,16 +42,19 @@ static enum err field_error(char error[CRON_ERROR_MAX], const struct field *fiel
 	return ERR_USAGE;
 }
 
-/* Parse a number or a name and advance `cursor` past it. */
+/* Parse a number, or three or more letters of a name, and advance `cursor` past it. */
 static bool parse_value(const struct field *field, const char **cursor, uint32_t *out)
 {
 	uint32_t value = 0;
 	int digits = 0;
+	size_t letters = 0;
 
-	for (const char *n = field->names; *n; n += 3)
-		if (!strncasecmp(*cursor, n, 3)) {
-			*out = field->min + (uint32_t)(n - field->names) / 3;
-			*cursor += 3;
+	while (isalpha((unsigned char)(*cursor)[letters]))
+		letters++;
+	*out = field->min;
+	for (const char *name = field->names; *name; name += strcspn(name, " ") + 1, ++*out)
+		if (letters >= 3 && !strncasecmp(*cursor, name, letters)) {
+			*cursor += letters;
 			return true;
 		}
 	for (; **cursor >= '0' && **cursor <= '9' && digits < 3; ++*cursor, digits++)
@@ -74,6 +79,8 @@ static bool parse_range(const struct field *field, const char **cursor, uint64_t
 		to = from;
 		if (!single && (++*cursor, !parse_value(field, cursor, &to)))
 			return false;
+		if (field == &fields[WEEKDAY] && to == 0 && from > 0) /* sat-sun */
+			to = 7;
 	}
 	if (**cursor == '/') {
 		++*cursor;
@@ -107,7 +114,7 @@ static const char *expand_alias(const char *text)
 		{"@annually", "0 0 1 1 *"}};
 
 	for (size_t i = 0; i < sizeof(aliases) / sizeof(*aliases); i++)
-		if (!strcmp(text, aliases[i][0]))
+		if (!strcasecmp(text, aliases[i][0]))
 			return aliases[i][1];
 	return text;
 }

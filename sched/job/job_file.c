@@ -4,11 +4,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "core/base/grow.h"
 #include "core/base/must.h"
 #include "core/base/suggest.h"
 #include "core/base/text.h"
+#include "core/base/text_value.h"
 #include "sched/job/job_file_internal.h"
 
 /* --- value types --- */
@@ -75,7 +77,7 @@ static enum err parse_choice(struct job_file_parser *parser, const char *key, co
 	char list[64] = "";
 
 	for (uint32_t i = 0; choices[i]; i++)
-		if (!strcmp(choices[i], value)) {
+		if (!strcasecmp(choices[i], value)) {
 			*out = i;
 			return OK;
 		}
@@ -108,27 +110,13 @@ static enum err parse_cpu(struct job_file_parser *parser, const char *value,
 	return OK;
 }
 
-/* Consume the next item of a comma-separated list and trim its spaces. */
-static struct bytes next_list_item(struct bytes *left)
-{
-	struct bytes item = bytes_split(*left, ',', left);
-
-	while (item.len > 0 && item.data[0] == ' ')
-		item = bytes_of(item.data + 1, item.len - 1);
-	while (item.len > 0 && item.data[item.len - 1] == ' ')
-		item.len--;
-	return item;
-}
-
 /* Append a list such as `7f3a, 21bc` to the job's dependencies. */
 static enum err parse_dependencies(struct job_file_parser *parser, const char *key,
 				   const char *value, bool must_succeed)
 {
-	struct bytes left = bytes_str(value);
+	struct bytes left = bytes_str(value), item;
 
-	while (left.len > 0) {
-		struct bytes item = next_list_item(&left);
-
+	while (text_list_next(&left, LIST_COMMAS_OR_BLANKS, &item)) {
 		if (item.len == 0 || item.len > ID_TEXT_LEN)
 			return job_file_error(parser,
 					      "%s: expected a job id or id prefix, not `%.64s`",
@@ -147,11 +135,9 @@ static enum err parse_dependencies(struct job_file_parser *parser, const char *k
 static enum err parse_constraints(struct job_file_parser *parser, const char *value,
 				  struct buffer *out)
 {
-	struct bytes left = bytes_str(value);
+	struct bytes left = bytes_str(value), item;
 
-	while (left.len > 0) {
-		struct bytes item = next_list_item(&left);
-
+	while (text_list_next(&left, LIST_COMMAS, &item)) {
 		if (item.len < 3 || item.data[0] == '=' || !memchr(item.data, '=', item.len))
 			return job_file_error(parser, "on: expected label=value, not `%.*s`",
 					      (int)(item.len < 64 ? item.len : 64),
@@ -424,6 +410,25 @@ static bool is_repeatable(enum key_id key)
 	       key == KEY_after || key == KEY_after_ok;
 }
 
+/* Quotes and comments are removed, except from free text: existing files and stored services may
+ * depend on them there. */
+static void clean_value(struct job_file_parser *parser, enum key_id key)
+{
+	struct bytes *value = &parser->ini.value;
+	const struct bytes uncommented = text_strip_comment(text_trim(*value), ";#");
+	const bool is_free_text = key == KEY_name || key == KEY_affinity || key == KEY_key ||
+				  key == KEY_env || key == KEY_default || key == KEY_allowed;
+	/* These could never work with quotes, but may contain ` #`. */
+	const bool is_path_or_label = key == KEY_directory || key == KEY_secret || key == KEY_on;
+
+	if (key == KEY_run || key == KEY_help)
+		return;
+	if (is_free_text || (is_path_or_label && !text_is_quoted(uncommented)))
+		job_file_warn_if_ambiguous(parser, key_table[key].name, key == KEY_env);
+	else
+		*value = text_unquote(uncommented);
+}
+
 /* Copy the value into parser->value, expanding parameters except in `run` and in parameter
  * declarations. */
 static enum err expand_value(struct job_file_parser *parser, enum key_id key)
@@ -466,6 +471,7 @@ static enum err handle_key(struct job_file_parser *parser)
 		return job_file_error(parser, "%s is given twice, first in line %u",
 				      key_table[key].name, parser->key_lines[key]);
 	parser->key_lines[key] = parser->ini.line;
+	clean_value(parser, key);
 	err = expand_value(parser, key);
 	return err == OK ? parse_value(parser, key, (const char *)parser->value.data) : err;
 }
@@ -529,7 +535,7 @@ static enum err parse_section_header(struct job_file_parser *parser, struct byte
 		memcpy(text, keyword.data,
 		       keyword.len < sizeof(text) ? keyword.len : sizeof(text) - 1);
 	for (uint32_t i = 0; choices[i]; i++)
-		if (!strcmp(choices[i], text)) {
+		if (!strcasecmp(choices[i], text)) {
 			*section = (enum section_kind)(SECTION_JOB + i);
 			return OK;
 		}
@@ -642,6 +648,7 @@ enum err job_file_parse(struct bytes text, const struct job_file_options *option
 	buffer_init(&out->steps, JOB_TEXT_MAX);
 	buffer_init(&out->env, JOB_TEXT_MAX);
 	buffer_init(&out->constraints, JOB_TEXT_MAX);
+	buffer_init(&out->warnings, JOB_FILE_WARNINGS_MAX);
 	buffer_init(&out->secrets, JOB_TEXT_MAX);
 	buffer_init(&out->dependencies, JOB_TEXT_MAX);
 	buffer_init(&parser.value, JOB_TEXT_MAX);
@@ -676,6 +683,7 @@ void job_file_fini(struct job_file *file)
 	buffer_fini(&file->env);
 	buffer_fini(&file->constraints);
 	buffer_fini(&file->secrets);
+	buffer_fini(&file->warnings);
 	buffer_fini(&file->dependencies);
 	*file = (struct job_file){0};
 }

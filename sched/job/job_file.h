@@ -27,6 +27,8 @@
 #include "sched/job/submit_request.h"
 
 #define JOB_FILE_ERROR_MAX 512u
+/* Bytes of warnings per file; further ones are dropped. */
+#define JOB_FILE_WARNINGS_MAX 8192u
 
 /* A parsed job file. It borrows from the text and the settings, and owns everything else. */
 struct job_file {
@@ -36,6 +38,8 @@ struct job_file {
 	/* NUL-terminated NAME=FILE strings. The submitting client reads the files. */
 	struct buffer secrets;
 	uint32_t secret_count;
+	/* Lines of the form `FILE:LINE: message`, for values that may not mean what was intended. */
+	struct buffer warnings;
 };
 
 struct job_file_options {

@@ -8,7 +8,7 @@
 
 enum section_kind { SECTION_NONE, SECTION_JOB, SECTION_PARAMETER, SECTION_STEP };
 
-#define KEYS_MAX 40u
+#define KEYS_MAX 64u
 
 /* A step being parsed. Its command is built last, because `shell` may follow `run`. */
 struct step_draft {
@@ -42,6 +42,9 @@ struct job_file_parser {
 /* Store an error message, prefixed with file and line. Returns ERR_USAGE. */
 enum err job_file_error(struct job_file_parser *parser, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
+/* Warn if the current value, which is taken literally, seems to have quotes or a comment.
+ * `is_pair` also checks both sides of its `=`. */
+void job_file_warn_if_ambiguous(struct job_file_parser *parser, const char *key, bool is_pair);
 /* Add a copy of `NAME=value` to the job's environment. */
 enum err job_file_add_env(struct job_file_parser *parser, const char *value);
 /* Build and validate the spec once the whole file is parsed. */

@@ -153,6 +153,22 @@ static enum err unknown_parameter_error(const struct parameters *params, struct 
 	return usage_error(error, "unknown parameter `%.*s`", TRUNCATED(name));
 }
 
+/* Scripts compare a boolean with these six words, so other spellings become yes or no. */
+static struct bytes canonical_value(const struct parameter *param, struct bytes value)
+{
+	static const char *const words[] = {"yes", "no", "true", "false", "on", "off"};
+	char text[8] = "";
+	bool boolean;
+
+	if (param->type != PARAMETER_BOOL || value.len == 0 || value.len >= sizeof(text))
+		return value;
+	memcpy(text, value.data, value.len);
+	for (size_t i = 0; i < sizeof(words) / sizeof(*words); i++)
+		if (!strcmp(text, words[i]))
+			return value;
+	return text_to_bool(text, &boolean) == OK ? bytes_str(words[!boolean]) : value;
+}
+
 static enum err bind_setting(struct parameters *params, struct bytes setting,
 			     char error[PARAMETER_ERROR_MAX])
 {
@@ -166,7 +182,7 @@ static enum err bind_setting(struct parameters *params, struct bytes setting,
 	if (param->is_set)
 		return usage_error(error, "%s is set twice", param->name);
 	param->is_set = true;
-	param->value = value;
+	param->value = canonical_value(param, value);
 	return validate_value(param, value, error);
 }
 
@@ -213,7 +229,8 @@ enum err parameters_bind(struct parameters *params, struct bytes settings, bool 
 			continue;
 		if (!param->has_default && !use_placeholders)
 			err = missing_parameter_error(param, error);
-		param->value = param->has_default ? param->default_value : placeholder_value(param);
+		param->value = param->has_default ? canonical_value(param, param->default_value)
+						  : placeholder_value(param);
 	}
 	return err;
 }

@@ -34,9 +34,9 @@ static void what_is_no_number_is_refused(void **state)
 	assert_int_equal(v, 0);
 }
 
-static void only_six_words_are_truths(void **state)
+static void other_words_are_not_booleans(void **state)
 {
-	static const char *const bad[] = {"", "1", "0", "Yes", "YES", "y", "yes ", "truely"};
+	static const char *const bad[] = {"", "2", "ye", "yes ", "truely"};
 	bool v = true;
 
 	(void)state;
@@ -59,8 +59,7 @@ static void only_six_words_are_truths(void **state)
 
 static void a_duration_needs_its_unit(void **state)
 {
-	static const char *const bad[] = {"",     "5",     "s",   "5S",   "5 s",
-					  "5sec", "1h30m", "-1s", "1.5s", "01s"};
+	static const char *const bad[] = {"", "5", "s", "5x", "1h30", "-1s", "1.s"};
 	uint64_t us = 42;
 
 	(void)state;
@@ -82,8 +81,7 @@ static void a_duration_needs_its_unit(void **state)
 
 static void a_size_has_only_units_of_1024(void **state)
 {
-	static const char *const bad[] = {"",      "MiB",    "64MB",   "64M",
-					  "64mib", "64 MiB", "1.5GiB", "-1"};
+	static const char *const bad[] = {"", "MiB", "64X", "64MiBs", "1,5GiB", "-1"};
 	uint64_t v = 42;
 
 	(void)state;
@@ -215,7 +213,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(what_is_no_number_is_refused),
-		cmocka_unit_test(only_six_words_are_truths),
+		cmocka_unit_test(other_words_are_not_booleans),
 		cmocka_unit_test(a_duration_needs_its_unit),
 		cmocka_unit_test(a_size_has_only_units_of_1024),
 		cmocka_unit_test(what_is_printed_is_read_again),

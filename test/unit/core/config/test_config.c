@@ -47,7 +47,7 @@ static void a_bad_value_is_refused_in_one_sentence_and_changes_nothing(void **st
 	refused("slots", "-1", "slots: \"-1\" is not a number from 0 to 1024");
 	refused("slots", "99999999999999999999",
 		"slots: \"99999999999999999999\" is not a number from 0 to 1024");
-	refused("max_output", "64Mb", "max_output: \"64Mb\" is not a size from 4KiB to 1TiB");
+	refused("max_output", "64Xb", "max_output: \"64Xb\" is not a size from 4KiB to 1TiB");
 	refused("max_output", "2TiB", "max_output: \"2TiB\" is not a size from 4KiB to 1TiB");
 	refused("max_output", "MiB", "max_output: \"MiB\" is not a size from 4KiB to 1TiB");
 	refused("spread", "maybe", "spread: \"maybe\" is neither yes nor no");
@@ -91,7 +91,7 @@ static void a_seed_that_can_not_be_asked_is_refused(void **state)
 {
 	static const char *const bad[] = {
 		"10.0.0.256", "10.0.0.1:0", "10.0.0.1:65536", "b:",   ":80",
-		"b:80:90",    "b:0",        "b:65536",        "b c",  "[fd00::1",
+		"b:80:90",    "b:0",        "b:65536",        "b 80", "[fd00::1",
 		"fd00::g",    "http://b",   "10.0.0.300:1",   "b:+1",
 	};
 
@@ -100,8 +100,7 @@ static void a_seed_that_can_not_be_asked_is_refused(void **state)
 		assert_int_equal(set("seeds", bad[i]), ERR_USAGE);
 		assert_non_null(strstr(why, "is not host or host:port"));
 	}
-	refused("seeds", "a,,b", "seeds: an empty item in \",b\"");
-	refused("seeds", "a,", "seeds: trailing comma");
+	refused("seeds", "a,,b", "seeds: an empty item in \"a,,b\"");
 	assert_string_equal(c.seeds, "");
 }
 

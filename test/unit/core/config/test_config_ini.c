@@ -51,8 +51,8 @@ static void what_is_wrong_is_said_with_file_and_line(void **state)
 	refused("[network]\nprivate_port\n", "w.conf:2: expected [section] or name = value");
 	refused("[network]\nprivate_port = 1\n\nprivate_port = 2\n",
 		"w.conf:4: private_port is given twice, first in line 2");
-	refused("[network]\nprivate_port = 1 # mine\n",
-		"w.conf:2: private_port: a comment after a value must start with ; instead of #");
+	refused("[node]\nname = a # mine\n",
+		"w.conf:2: name: a comment after a value must start with ; instead of #");
 	refused("[node]\nconfig = /etc/other\n",
 		"w.conf:2: config: cannot be set in a configuration file; use --config");
 }

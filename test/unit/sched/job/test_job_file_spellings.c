@@ -1,0 +1,89 @@
+/* Job files and cron expressions as people write them. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+
+#include <cmocka.h>
+
+#include "sched/calendar/cron.h"
+#include "sched/job/job_file.h"
+
+static void parse(const char *text, struct job_file *file)
+{
+	const struct job_file_options options = {.path = "a.job"};
+	char error[JOB_FILE_ERROR_MAX];
+
+	if (job_file_parse(bytes_str(text), &options, file, error) != OK)
+		fail_msg("%s", error);
+}
+
+static bool contains(struct bytes text, const char *part)
+{
+	return text.len > 0 && memmem(text.data, text.len, part, strlen(part)) != NULL;
+}
+
+static void typed_values_lose_quotes_and_comments(void **state)
+{
+	struct job_file file;
+
+	(void)state;
+	parse("[job]\ntimeout = \"1h30m\" # long\nmemory = 1.5G ; peak\nkeep = True\n"
+	      "directory = \"/srv/a #1\"\nrun = true\n[parameter dry]\ntype = bool\ndefault = 1\n",
+	      &file);
+	assert_int_equal(file.submit.spec.timeout_ms, 5400000);
+	assert_int_equal(file.submit.spec.exec_options.limits.memory, 1536 << 20);
+	assert_true(file.submit.spec.keep);
+	assert_string_equal(file.submit.spec.directory, "/srv/a #1");
+	assert_true(contains(file.submit.spec.env, "dry=yes"));
+	assert_int_equal(file.warnings.len, 0);
+	job_file_fini(&file);
+}
+
+static void ambiguous_env_keeps_its_value_and_warns(void **state)
+{
+	static const char *const values[] = {"A=prod ; live", "A=prod # live", "A=\"prod\"",
+					     "\"A=prod\"",    "A = prod",      "export A=prod"};
+	struct job_file file;
+	char text[100];
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(values) / sizeof(*values); i++) {
+		(void)snprintf(text, sizeof(text),
+			       "[job]\nenv = %s\nenv = B=#fff;x y\nrun = true\n", values[i]);
+		parse(text, &file);
+		assert_true(contains(file.submit.spec.env, values[i]));
+		assert_true(contains(buffer_bytes(&file.warnings), "a.job:2: env: "));
+		assert_false(contains(buffer_bytes(&file.warnings), "a.job:3"));
+		assert_false(contains(buffer_bytes(&file.warnings), "prod"));
+		job_file_fini(&file);
+	}
+}
+
+static void weekday_ranges_may_end_on_sunday(void **state)
+{
+	static const char *const same[] = {"0 9 * * sat-sun", "0 9 * * 6-0",
+					   "0 9 * * Saturday-Sunday"};
+	char error[CRON_ERROR_MAX];
+	struct cron expected, actual;
+
+	(void)state;
+	assert_int_equal(cron_parse("0 9 * * 0,6", &expected, error), OK);
+	for (size_t i = 0; i < sizeof(same) / sizeof(*same); i++) {
+		assert_int_equal(cron_parse(same[i], &actual, error), OK);
+		assert_int_equal(actual.weekdays, expected.weekdays);
+	}
+	assert_int_equal(cron_parse("0 9 * * sunny", &actual, error), ERR_USAGE);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(typed_values_lose_quotes_and_comments),
+		cmocka_unit_test(ambiguous_env_keeps_its_value_and_warns),
+		cmocka_unit_test(weekday_ranges_may_end_on_sunday),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
