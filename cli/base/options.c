@@ -212,7 +212,8 @@ static int add_option(struct parser *p, const struct command_option *option, con
 	if (option->max_len && strlen(value) > option->max_len)
 		return fail(EXIT_USAGE, "%s is longer than %zu bytes", option->name,
 			    option->max_len);
-	if (option->max_count && count_uses(line, option) == option->max_count)
+	if (option->max_count && line->option_count >= option->max_count &&
+	    count_uses(line, option) == option->max_count)
 		return fail(EXIT_USAGE, "%s can be given at most %u times", option->name,
 			    option->max_count);
 	line->options[line->option_count++] =

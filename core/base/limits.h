@@ -303,8 +303,8 @@
 #define JOB_TEXT_MAX (64u << 10)
 /* Steps of one job. All their results are part of the job's record. */
 #define STEPS_MAX 256u
-/* Jobs that one job depends on. All are checked whenever one of them ends. */
-#define DEPENDENCIES_MAX 64u
+/* Dependencies of one job. Their full ids must fit JOB_SIZE_MAX. */
+#define DEPENDENCIES_MAX 16384u
 /* The index of an array element: nine digits, which fit 32 bits. */
 #define ARRAY_INDEX_MAX 999999999u
 /* Default delay before the first retry of a step, so that a failing one does not spin. */

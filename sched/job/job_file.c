@@ -117,16 +117,15 @@ static enum err parse_dependencies(struct job_file_parser *parser, const char *k
 	struct bytes left = bytes_str(value), item;
 
 	while (text_list_next(&left, LIST_COMMAS_OR_BLANKS, &item)) {
-		if (item.len == 0 || item.len > ID_TEXT_LEN)
+		enum err err = dependency_list_add(&parser->dependencies, item, must_succeed);
+
+		if (err == ERR_TOO_BIG)
+			return job_file_error(parser, "%s: more than %u jobs", key,
+					      DEPENDENCIES_MAX);
+		if (err != OK)
 			return job_file_error(parser,
 					      "%s: expected a job id or id prefix, not `%.64s`",
 					      key, value);
-		if (parser->dependency_count == DEPENDENCIES_MAX)
-			return job_file_error(parser, "%s: more than %u jobs", key,
-					      DEPENDENCIES_MAX);
-		parser->dependencies[parser->dependency_count] =
-			(struct job_dependency){.must_succeed = must_succeed};
-		memcpy(parser->dependencies[parser->dependency_count++].job, item.data, item.len);
 	}
 	return OK;
 }
@@ -181,12 +180,24 @@ static enum err parse_secret(struct job_file_parser *parser, const char *value)
 		       : job_file_error(parser, "secret: too long");
 }
 
+static enum err parse_each_line(struct job_file_parser *parser, const char *key, const char *value)
+{
+	if (!parser->options->allow_secrets)
+		return job_file_error(parser,
+				      "%s: only `witan submit` and `witan run` can read this file; "
+				      "a service or calendar entry cannot",
+				      key);
+	return parse_text(parser, key, value, parser->out->each_line,
+			  sizeof(parser->out->each_line));
+}
+
 /* --- keys --- */
 
 /* X(allowed sections, key, expression that parses the value). The expressions are expanded in
  * parse_value, where `draft` is NULL outside a [step]. */
 #define KEYS(X)                                                                                    \
 	X(JOB, name, parse_text(parser, key, value, spec->name, sizeof(spec->name)))               \
+	X(JOB, kind, parse_text(parser, key, value, spec->kind, sizeof(spec->kind)))               \
 	X(JOB, group, parse_text(parser, key, value, spec->group, sizeof(spec->group)))            \
 	X(JOB, affinity, parse_text(parser, key, value, spec->affinity, sizeof(spec->affinity)))   \
 	X(JOB, priority, parse_number(parser, key, value, JOB_PRIORITY_MAX, &spec->priority))      \
@@ -200,6 +211,7 @@ static enum err parse_secret(struct job_file_parser *parser, const char *value)
 	X(JOB, after, parse_dependencies(parser, key, value, false))                               \
 	X(JOB, after_ok, parse_dependencies(parser, key, value, true))                             \
 	X(JOB, array, parse_array(parser, key, value, &spec->array))                               \
+	X(JOB, each_line, parse_each_line(parser, key, value))                                     \
 	X(JOB, max_parallel,                                                                       \
 	  parse_number(parser, key, value, UINT32_MAX, &spec->array.max_parallel))                 \
 	X(JOB, user, parse_text(parser, key, value, spec->user, sizeof(spec->user)))               \
@@ -317,11 +329,11 @@ static enum err parse_run(struct job_file_parser *parser, const char *value,
 			  struct step_draft *draft)
 {
 	if (draft->run_line && buffer_append(&draft->run, BYTES("\n")) != OK)
-		return job_file_error(parser, "run: longer than %u KiB", JOB_TEXT_MAX >> 10);
+		return job_file_error(parser, "run: longer than %u KiB", JOB_SIZE_MAX >> 10);
 	if (!draft->run_line)
 		draft->run_line = parser->ini.line;
 	if (buffer_append(&draft->run, bytes_str(value)) != OK)
-		return job_file_error(parser, "run: longer than %u KiB", JOB_TEXT_MAX >> 10);
+		return job_file_error(parser, "run: longer than %u KiB", JOB_SIZE_MAX >> 10);
 	return OK;
 }
 
@@ -486,8 +498,8 @@ static struct step_draft *add_draft(struct job_file_parser *parser)
 		grow_resize(parser->drafts, parser->draft_count + 1, sizeof(*parser->drafts));
 	draft = &parser->drafts[parser->draft_count++];
 	*draft = (struct step_draft){0};
-	buffer_init(&draft->run, JOB_TEXT_MAX);
-	buffer_init(&draft->command, JOB_TEXT_MAX);
+	buffer_init(&draft->run, JOB_SIZE_MAX);
+	buffer_init(&draft->command, JOB_SIZE_MAX);
 	buffer_init(&draft->constraints, JOB_TEXT_MAX);
 	return draft;
 }
@@ -644,14 +656,14 @@ enum err job_file_parse(struct bytes text, const struct job_file_options *option
 	enum err err;
 
 	*out = (struct job_file){0};
-	buffer_init(&out->command, JOB_TEXT_MAX);
-	buffer_init(&out->steps, JOB_TEXT_MAX);
-	buffer_init(&out->env, JOB_TEXT_MAX);
+	buffer_init(&out->command, JOB_SIZE_MAX);
+	buffer_init(&out->steps, JOB_SIZE_MAX);
+	buffer_init(&out->env, JOB_SIZE_MAX);
 	buffer_init(&out->constraints, JOB_TEXT_MAX);
 	buffer_init(&out->warnings, JOB_FILE_WARNINGS_MAX);
 	buffer_init(&out->secrets, JOB_TEXT_MAX);
-	buffer_init(&out->dependencies, JOB_TEXT_MAX);
-	buffer_init(&parser.value, JOB_TEXT_MAX);
+	buffer_init(&out->dependencies, JOB_SIZE_MAX);
+	buffer_init(&parser.value, JOB_SIZE_MAX);
 	buffer_init(&parser.constraints, JOB_TEXT_MAX);
 	add_draft(&parser)->step.backoff_ms = STEP_BACKOFF_MS;
 	err = read_parameters(&parser, text);
@@ -667,6 +679,7 @@ enum err job_file_parse(struct bytes text, const struct job_file_options *option
 	for (uint32_t i = 0; i < parser.env_count; i++)
 		free((char *)(uintptr_t)parser.env[i]);
 	free(parser.env);
+	dependency_list_fini(&parser.dependencies);
 	free(parser.drafts);
 	buffer_fini(&parser.value);
 	buffer_fini(&parser.constraints);

@@ -38,6 +38,7 @@ struct job_file {
 	/* NUL-terminated NAME=FILE strings. The submitting client reads the files. */
 	struct buffer secrets;
 	uint32_t secret_count;
+	char each_line[4096]; /* a path that the submitting client reads, or "" */
 	/* Lines of the form `FILE:LINE: message`, for values that may not mean what was intended. */
 	struct buffer warnings;
 };

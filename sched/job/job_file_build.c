@@ -19,7 +19,8 @@ static enum err build_command(struct job_file_parser *parser, struct step_draft 
 		enum err err;
 
 		must(script);
-		err = string_array_encode(argv, 3, &draft->command);
+		err = draft->run.len > JOB_TEXT_MAX ? ERR_TOO_BIG
+						    : string_array_encode(argv, 3, &draft->command);
 		free(script);
 		return err == OK ? OK
 				 : job_file_error(parser, "run: longer than %u KiB",
@@ -89,7 +90,7 @@ static enum err build_steps(struct job_file_parser *parser)
 	parser->error_line = 0;
 	if (err == OK && job_steps_encode(steps, count, &parser->out->steps) != OK)
 		err = job_file_error(parser, "the steps are longer than %u KiB",
-				     JOB_TEXT_MAX >> 10);
+				     JOB_SIZE_MAX >> 10);
 	for (uint32_t i = 0; i < count; i++)
 		buffer_fini(&constraints[i]);
 	free(constraints);
@@ -119,7 +120,7 @@ static enum err build_command_or_steps(struct job_file_parser *parser)
 	err = build_command(parser, job_draft);
 	if (err == OK &&
 	    buffer_append(&parser->out->command, buffer_bytes(&job_draft->command)) != OK)
-		err = job_file_error(parser, "run: longer than %u KiB", JOB_TEXT_MAX >> 10);
+		err = job_file_error(parser, "run: longer than %u KiB", JOB_SIZE_MAX >> 10);
 	spec->command = buffer_bytes(&parser->out->command);
 	return err;
 }
@@ -143,7 +144,7 @@ static enum err build_environment(struct job_file_parser *parser)
 	if (err == OK && parser->env_count &&
 	    string_array_encode(parser->env, parser->env_count, &parser->out->env) != OK)
 		err = job_file_error(parser, "the environment is longer than %u KiB",
-				     JOB_TEXT_MAX >> 10);
+				     JOB_SIZE_MAX >> 10);
 	parser->out->submit.spec.env = buffer_bytes(&parser->out->env);
 	return err;
 }
@@ -160,21 +161,22 @@ enum err job_file_build(struct job_file_parser *parser)
 		err = build_environment(parser);
 	if (err == OK)
 		err = encode_constraints(parser, &parser->constraints, &parser->out->constraints);
-	if (err == OK && dependencies_encode(parser->dependencies, parser->dependency_count,
+	if (err == OK && dependencies_encode(parser->dependencies.items, parser->dependencies.count,
 					     &parser->out->dependencies) != OK)
 		err = job_file_error(parser, "after: too long");
 	if (err != OK)
 		return err;
 	spec->dependencies = buffer_bytes(&parser->out->dependencies);
 	spec->constraints = buffer_bytes(&parser->out->constraints);
-	problem = spec->array.max_parallel && !spec->array.step ? "max_parallel requires `array`"
-								: job_spec_validate(spec);
-	buffer_init(&packed, JOB_TEXT_MAX);
+	problem = spec->array.max_parallel && !spec->array.step && !parser->out->each_line[0]
+			  ? "max_parallel requires `array`"
+			  : job_spec_validate(spec);
+	buffer_init(&packed, JOB_SIZE_MAX);
 	if (!problem && submit_request_encode(&parser->out->submit, &packed) != OK)
-		problem = "the job is longer than 64 KiB";
+		err = job_file_error(parser, "the job is longer than %u KiB", JOB_SIZE_MAX >> 10);
 	buffer_fini(&packed);
 	if (!problem)
-		return OK;
+		return err;
 	(void)snprintf(parser->error, JOB_FILE_ERROR_MAX, "%.200s: %s", parser->options->path,
 		       problem);
 	return ERR_USAGE;

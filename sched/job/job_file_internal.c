@@ -58,6 +58,8 @@ enum err job_file_add_env(struct job_file_parser *parser, const char *value)
 
 	if (value[0] == '=' || !strchr(value, '='))
 		return job_file_error(parser, "env: expected NAME=value, not `%.64s`", value);
+	if (strlen(value) > JOB_TEXT_MAX)
+		return job_file_error(parser, "env: longer than %u KiB", JOB_TEXT_MAX >> 10);
 	if (parser->env_count == ARGV_MAX)
 		return job_file_error(parser, "env: more than %u variables", ARGV_MAX);
 	copy = strdup(value);

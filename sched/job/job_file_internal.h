@@ -33,8 +33,7 @@ struct job_file_parser {
 	struct parameter *parameter;
 	const char **env;
 	uint32_t env_count;
-	struct job_dependency dependencies[DEPENDENCIES_MAX];
-	uint32_t dependency_count;
+	struct dependency_list dependencies;
 	struct buffer constraints;
 	struct buffer value; /* the current value, expanded and NUL-terminated */
 };

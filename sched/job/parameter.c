@@ -273,7 +273,7 @@ enum err parameters_expand(const struct parameters *params, struct bytes text, s
 			err = resolve_reference(params, bytes_of(text.data + i, text.len - i),
 						&piece, &len, error);
 		if (err == OK && buffer_append(out, piece) != OK)
-			err = usage_error(error, "longer than %u KiB", JOB_TEXT_MAX >> 10);
+			err = usage_error(error, "longer than %u KiB", JOB_SIZE_MAX >> 10);
 	}
 	return err;
 }
@@ -308,9 +308,9 @@ static enum err end_word(struct splitter *splitter)
 		return OK;
 	pack_init(&p, &splitter->packed);
 	pack_text(&p, buffer_bytes(&splitter->word));
-	if (++splitter->count > ARGV_MAX || pack_end(&p) != OK)
-		return usage_error(splitter->error, "more than %u words or %u KiB", ARGV_MAX,
-				   JOB_TEXT_MAX >> 10);
+	if (++splitter->count > JOB_ARGUMENTS_MAX || pack_end(&p) != OK)
+		return usage_error(splitter->error, "more than %u words or %u KiB",
+				   JOB_ARGUMENTS_MAX, JOB_SIZE_MAX >> 10);
 	buffer_clear(&splitter->word);
 	splitter->in_word = false;
 	return OK;
@@ -363,7 +363,7 @@ enum err parameters_split_command(const struct parameters *params, struct bytes 
 	enum err err = OK;
 
 	buffer_init(&splitter.word, JOB_TEXT_MAX);
-	buffer_init(&splitter.packed, JOB_TEXT_MAX);
+	buffer_init(&splitter.packed, JOB_SIZE_MAX);
 	while (err == OK && splitter.remaining.len > 0)
 		err = scan_next(&splitter);
 	if (err == OK && splitter.quote)
@@ -377,7 +377,7 @@ enum err parameters_split_command(const struct parameters *params, struct bytes 
 		pack_array(&p, splitter.count);
 		pack_raw(&p, buffer_bytes(&splitter.packed));
 		if (pack_end(&p) != OK)
-			err = usage_error(error, "longer than %u KiB", JOB_TEXT_MAX >> 10);
+			err = usage_error(error, "longer than %u KiB", JOB_SIZE_MAX >> 10);
 	}
 	buffer_fini(&splitter.word);
 	buffer_fini(&splitter.packed);
