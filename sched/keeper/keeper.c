@@ -56,6 +56,8 @@ struct slot {
 	uint64_t ended_wall_us;
 	uint64_t out_size;
 	uint64_t err_size;
+	uint64_t cpu_us;
+	uint64_t peak_memory;
 	uint64_t memory_limit; /* bytes; 0: unlimited */
 	bool clean;            /* the attempt left no files */
 	char reason[REASON_SIZE];
@@ -178,7 +180,9 @@ static void send_exited(struct keeper *k, const struct slot *slot, struct outbox
 							  .out_size = slot->out_size,
 							  .err_size = slot->err_size,
 							  .reason = slot->reason,
-							  .clean = slot->clean}},
+							  .clean = slot->clean,
+							  .cpu_us = slot->cpu_us,
+							  .peak_memory = slot->peak_memory}},
 		      outbox);
 }
 
@@ -513,6 +517,8 @@ static void handle_exited(struct keeper *k, const struct event *event, struct ou
 		slot->out_size = event->exited.out_size;
 		slot->err_size = event->exited.err_size;
 		slot->clean = event->exited.clean;
+		slot->cpu_us = event->exited.cpu_us;
+		slot->peak_memory = event->exited.peak_memory;
 		if (event->exited.output_lost)
 			record_output_loss(slot);
 		if (event->exited.oom_killed)

@@ -54,7 +54,7 @@ static uint32_t required_fields(enum keeper_message_type type)
 /* The number of trailing fields that an older peer may omit. */
 static uint32_t optional_fields(enum keeper_message_type type)
 {
-	return type == KEEPER_SPAWN || type == KEEPER_LIST_END ? 2 : type == KEEPER_EXITED;
+	return type == KEEPER_SPAWN || type == KEEPER_LIST_END || type == KEEPER_EXITED ? 3 : 0;
 }
 
 static bool has_attempt(enum keeper_message_type type)
@@ -78,6 +78,7 @@ static void encode_spawn(struct pack *p, const struct keeper_message *message)
 	pack_bool(p, message->spawn.create_workdir);
 	exec_options_encode(p, &message->spawn.options, message->spawn.argv);
 	pack_bool(p, message->spawn.require_workdir);
+	pack_str(p, message->spawn.isolated_owner);
 }
 
 static void encode_exited(struct pack *p, const struct keeper_message *message)
@@ -90,6 +91,8 @@ static void encode_exited(struct pack *p, const struct keeper_message *message)
 	pack_u64(p, message->exited.err_size);
 	pack_str(p, message->exited.reason);
 	pack_bool(p, message->exited.clean);
+	pack_u64(p, message->exited.cpu_us);
+	pack_u64(p, message->exited.peak_memory);
 }
 
 static void encode_payload(struct pack *p, const struct keeper_message *message)
@@ -128,6 +131,7 @@ static void encode_payload(struct pack *p, const struct keeper_message *message)
 		pack_i64(p, message->list_end.pid);
 		pack_u64(p, message->list_end.capabilities);
 		self_test_encode(p, &message->list_end.self_test);
+		self_test_encode(p, &message->list_end.isolation_test);
 		break;
 	case KEEPER_REFUSED:
 		pack_str(p, message->refused.reason);
@@ -240,9 +244,15 @@ static uint32_t decode_optional_fields(struct unpack *u, struct keeper_message *
 		out->list_end.self_test = (struct self_test){0};
 		if (remaining > 1)
 			self_test_decode(u, &out->list_end.self_test);
+		out->list_end.isolation_test = (struct self_test){0};
+		if (remaining > 2)
+			self_test_decode(u, &out->list_end.isolation_test);
 	}
-	if (out->type == KEEPER_EXITED)
+	if (out->type == KEEPER_EXITED) {
 		out->exited.clean = remaining && unpack_bool(u);
+		out->exited.cpu_us = remaining > 1 ? unpack_u64(u) : 0;
+		out->exited.peak_memory = remaining > 2 ? unpack_u64(u) : 0;
+	}
 	if (out->type == KEEPER_SPAWN) {
 		out->spawn.options = (struct exec_options){0};
 		if (remaining)
@@ -250,6 +260,9 @@ static uint32_t decode_optional_fields(struct unpack *u, struct keeper_message *
 		if (unpack_err(u) == OK && out->spawn.argv.len <= 1)
 			unpack_fail(u, ERR_MALFORMED);
 		out->spawn.require_workdir = remaining > 1 && unpack_bool(u);
+		out->spawn.isolated_owner[0] = '\0';
+		if (remaining > 2)
+			unpack_str(u, out->spawn.isolated_owner, sizeof(out->spawn.isolated_owner));
 	}
 	return remaining < known ? remaining : known;
 }

@@ -68,6 +68,9 @@ struct keeper_message {
 			bool create_workdir;  /* create `directory` if necessary */
 			bool require_workdir; /* refuse if it is missing: an earlier step used it */
 			struct exec_options options;
+			/* Run under this owner's own uid; "": not isolated. An older keeper would
+			 * ignore it, so it requires a passed `isolation_test`. */
+			char isolated_owner[NAME_MAX_LEN + 1];
 		} spawn;
 		struct {
 			bool force; /* SIGKILL at once */
@@ -85,6 +88,8 @@ struct keeper_message {
 			/* EXEC_CAP_* bits; 0 from a keeper that predates them */
 			uint32_t capabilities;
 			struct self_test self_test;
+			/* Whether it can isolate jobs; SELF_TEST_NONE from an older keeper. */
+			struct self_test isolation_test;
 		} list_end;
 		struct {
 			uint64_t out_size;
@@ -104,6 +109,9 @@ struct keeper_message {
 			const char *reason;         /* "": the job ended on its own */
 			enum end_reason end_reason; /* set from `reason` by the decoder */
 			bool clean;                 /* no output, and no files left */
+			/* Of the process and the descendants that it waited for; 0 from an older keeper. */
+			uint64_t cpu_us;
+			uint64_t peak_memory; /* resident bytes of the largest process */
 		} exited;
 	};
 	char text[4][KEEPER_TEXT_MAX]; /* backs the string pointers after decoding */

@@ -10,6 +10,7 @@
 #include <string.h>
 #include <sys/inotify.h>
 #include <sys/queue.h>
+#include <sys/resource.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -323,9 +324,15 @@ static void remove_child(struct children *c, struct child *child)
 		c->next_memory_check_us = UINT64_MAX;
 }
 
+static uint64_t timeval_us(struct timeval time)
+{
+	return (uint64_t)time.tv_sec * 1000000 + (uint64_t)time.tv_usec;
+}
+
 bool children_reap(struct children *c, uint64_t now_us, struct event *out)
 {
 	siginfo_t info = {0};
+	struct rusage usage;
 	int status;
 
 	/* WNOWAIT leaves a zombie, so the pid cannot be reused before we kill its process group. */
@@ -338,7 +345,7 @@ bool children_reap(struct children *c, uint64_t now_us, struct event *out)
 			kill(-child->pid, SIGKILL);
 			cgroup_kill(child->cgroup);
 		}
-		if (waitpid(info.si_pid, &status, 0) != info.si_pid)
+		if (wait4(info.si_pid, &status, 0, &usage) != info.si_pid)
 			return false;
 		if (child == NULL) {
 			info.si_pid = 0;
@@ -350,6 +357,8 @@ bool children_reap(struct children *c, uint64_t now_us, struct event *out)
 		out->kind = EVENT_EXITED;
 		out->exited.pid = child->pid;
 		out->exited.status = status;
+		out->exited.cpu_us = timeval_us(usage.ru_utime) + timeval_us(usage.ru_stime);
+		out->exited.peak_memory = (uint64_t)usage.ru_maxrss * 1024;
 		out->exited.out_size = size[STREAM_OUT];
 		out->exited.err_size = size[STREAM_ERR];
 		out->exited.oom_killed =
