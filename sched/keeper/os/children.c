@@ -28,6 +28,8 @@
 
 /* Between scans for orphans of ended attempts. */
 #define SWEEP_INTERVAL_US UINT64_C(200000)
+/* Between scans of /proc for SIGTERM, so that a mass cancellation needs only a few. */
+#define SIGNAL_SCAN_INTERVAL_US UINT64_C(100000)
 /* Between memory checks, where cgroup v2 does not enforce the limit. */
 #define MEMORY_CHECK_INTERVAL_US UINT64_C(100000)
 /* A child gets a pump thread at this age even if it has written nothing. */
@@ -47,6 +49,8 @@ struct child {
 	bool has_limits;
 	bool oom_killed;
 	uint64_t memory_limit; /* bytes; 0: unlimited */
+	uint64_t memory_used;  /* at the last measure_memory() */
+	int pending_signal;    /* for descendants outside its process group; 0: none */
 	char cgroup[KEEPER_TEXT_MAX];
 	char markers[MARKER_COUNT][MARKER_SIZE]; /* "WITAN_JOB=…" */
 };
@@ -59,6 +63,8 @@ struct children {
 	int inotify_fd;                /* watches their output files */
 	uint64_t next_memory_check_us; /* UINT64_MAX: no child needs it */
 	uint64_t next_sweep_us;
+	bool signals_pending;
+	uint64_t next_signal_scan_us;
 	struct os_error error;          /* of the last SPAWNED event */
 	char environment[JOB_TEXT_MAX]; /* scratch */
 };
@@ -222,20 +228,54 @@ static struct child *find_child(struct children *c, int32_t pid)
 
 void children_kill(struct children *c, int32_t pid, int signal)
 {
-	const struct child *child = find_child(c, pid);
-	struct procfs_snapshot processes;
+	struct child *child = find_child(c, pid);
 
 	if (child == NULL)
 		return;
-	if (signal == SIGKILL)
+	if (signal == SIGKILL) {
 		cgroup_kill(child->cgroup);
+		c->next_signal_scan_us = 0;
+	}
 	kill(-pid, signal);
-	procfs_snapshot_init(&processes);
-	procfs_mark_tree(&processes, pid);
-	for (uint32_t i = 0; i < processes.count; i++) /* descendants outside the process group */
-		if (processes.items[i].marked && getpgid(processes.items[i].pid) != pid)
-			kill(processes.items[i].pid, signal);
+	child->pending_signal = signal;
+	c->signals_pending = true;
+}
+
+/* List all processes, each marked with the child whose tree it is in. */
+static void snapshot_trees(struct children *c, struct procfs_snapshot *processes)
+{
+	struct child *child;
+
+	procfs_snapshot_init(processes);
+	LIST_FOREACH (child, &c->running, link) {
+		struct procfs_process *leader = procfs_find(processes, child->pid);
+
+		if (leader != NULL)
+			leader->mark = child;
+	}
+	procfs_spread_marks(processes);
+}
+
+void children_flush_signals(struct children *c, uint64_t now_us)
+{
+	struct procfs_snapshot processes;
+	struct child *child;
+
+	if (!c->signals_pending || now_us < c->next_signal_scan_us)
+		return;
+	snapshot_trees(c, &processes);
+	for (uint32_t i = 0; i < processes.count; i++) {
+		child = processes.items[i].mark;
+		if (child != NULL && child->pending_signal != 0 &&
+		    getpgid(processes.items[i].pid) != child->pid)
+			kill(processes.items[i].pid, child->pending_signal);
+	}
 	procfs_snapshot_fini(&processes);
+	LIST_FOREACH (child, &c->running, link) {
+		child->pending_signal = 0;
+	}
+	c->signals_pending = false;
+	c->next_signal_scan_us = now_us + SIGNAL_SCAN_INTERVAL_US;
 }
 
 enum owner { OWNER_UNKNOWN, OWNER_RUNNING, OWNER_ENDED };
@@ -271,14 +311,11 @@ static uint64_t oldest_start_ticks(const struct children *c,
 	const struct child *child;
 
 	LIST_FOREACH (child, &c->running, link) {
-		uint32_t i = 0;
+		const struct procfs_process *process = procfs_find(processes, child->pid);
 
-		while (i < processes->count && processes->items[i].pid != child->pid)
-			i++;
-		if (i == processes->count)
+		if (process == NULL)
 			return 0;
-		oldest = processes->items[i].start_ticks < oldest ? processes->items[i].start_ticks
-								  : oldest;
+		oldest = process->start_ticks < oldest ? process->start_ticks : oldest;
 	}
 	return oldest;
 }
@@ -378,32 +415,43 @@ bool children_reap(struct children *c, uint64_t now_us, struct event *out)
 	return false;
 }
 
+static void measure_memory(struct children *c)
+{
+	struct procfs_snapshot processes;
+	struct child *child;
+
+	LIST_FOREACH (child, &c->running, link) {
+		child->memory_used = 0;
+	}
+	snapshot_trees(c, &processes);
+	for (uint32_t i = 0; i < processes.count; i++) {
+		child = processes.items[i].mark;
+		if (child != NULL && needs_memory_check(c, child))
+			child->memory_used += procfs_private_memory(processes.items[i].pid);
+	}
+	procfs_snapshot_fini(&processes);
+}
+
 /* Kill the whole process tree of each job that exceeded its memory limit. cgroup v1 kills only one
  * process, and without a memory controller the kernel kills none. */
 static void check_memory(struct children *c, uint64_t now_us)
 {
 	const bool kernel_enforces = controllers_capabilities(&c->controllers) & EXEC_CAP_MEMORY;
-	struct procfs_snapshot processes = {0};
 	struct child *child;
 	bool any = false;
 
 	if (!kernel_enforces)
-		procfs_snapshot_init(&processes);
+		measure_memory(c);
 	LIST_FOREACH (child, &c->running, link) {
 		if (!needs_memory_check(c, child) || child->oom_killed)
 			continue;
 		any = true;
-		if (kernel_enforces) {
-			child->oom_killed =
-				resource_limits_oom_killed(&c->controllers, child->cgroup);
-		} else {
-			procfs_mark_tree(&processes, child->pid);
-			child->oom_killed = procfs_marked_memory(&processes) > child->memory_limit;
-		}
+		child->oom_killed =
+			kernel_enforces ? resource_limits_oom_killed(&c->controllers, child->cgroup)
+					: child->memory_used > child->memory_limit;
 		if (child->oom_killed)
 			children_kill(c, child->pid, SIGKILL);
 	}
-	procfs_snapshot_fini(&processes);
 	c->next_memory_check_us = any ? now_us + MEMORY_CHECK_INTERVAL_US : UINT64_MAX;
 }
 
@@ -487,6 +535,8 @@ uint64_t children_deadline_us(const struct children *c)
 		if (child->output.next_check_us < deadline_us)
 			deadline_us = child->output.next_check_us;
 	}
+	if (c->signals_pending && c->next_signal_scan_us < deadline_us)
+		deadline_us = c->next_signal_scan_us;
 	return deadline_us;
 }
 

@@ -340,6 +340,7 @@ static void poll_once(struct keeper_daemon *d)
 		accept_agent(d);
 	if (fds[5].revents)
 		handle_activation(d);
+	children_flush_signals(d->children, clock_now_us());
 	if (coalescing || !d->coalescing)
 		flush_to_agent(d);
 }

@@ -58,6 +58,19 @@ static void add_process(struct procfs_snapshot *snapshot, int32_t pid)
 	snapshot->count += read_process(pid, &snapshot->items[snapshot->count]);
 }
 
+static int compare_pids(const void *a, const void *b)
+{
+	const struct procfs_process *left = a, *right = b;
+
+	return (left->pid > right->pid) - (left->pid < right->pid);
+}
+
+static void sort_by_pid(struct procfs_snapshot *snapshot)
+{
+	if (snapshot->count > 1)
+		qsort(snapshot->items, snapshot->count, sizeof(*snapshot->items), compare_pids);
+}
+
 void procfs_snapshot_init(struct procfs_snapshot *snapshot)
 {
 	DIR *directory = opendir("/proc");
@@ -73,6 +86,7 @@ void procfs_snapshot_init(struct procfs_snapshot *snapshot)
 	}
 	if (directory != NULL)
 		closedir(directory);
+	sort_by_pid(snapshot);
 }
 
 /* Add the processes that one thread started or adopted. */
@@ -106,6 +120,7 @@ void procfs_snapshot_init_children(struct procfs_snapshot *snapshot)
 		if (entry->d_name[0] != '.')
 			add_children(snapshot, entry->d_name);
 	closedir(threads);
+	sort_by_pid(snapshot);
 }
 
 void procfs_snapshot_fini(struct procfs_snapshot *snapshot)
@@ -114,51 +129,51 @@ void procfs_snapshot_fini(struct procfs_snapshot *snapshot)
 	*snapshot = (struct procfs_snapshot){0};
 }
 
-static bool is_marked(const struct procfs_snapshot *snapshot, int32_t pid)
+struct procfs_process *procfs_find(const struct procfs_snapshot *snapshot, int32_t pid)
 {
-	for (uint32_t i = 0; i < snapshot->count; i++)
-		if (snapshot->items[i].pid == pid)
-			return snapshot->items[i].marked;
-	return false;
+	const struct procfs_process key = {.pid = pid};
+
+	if (snapshot->count == 0)
+		return NULL;
+	return bsearch(&key, snapshot->items, snapshot->count, sizeof(key), compare_pids);
 }
 
-void procfs_mark_tree(struct procfs_snapshot *snapshot, int32_t pid)
+static void *mark_of(const struct procfs_snapshot *snapshot, int32_t pid)
+{
+	const struct procfs_process *process = procfs_find(snapshot, pid);
+
+	return process != NULL ? process->mark : NULL;
+}
+
+void procfs_spread_marks(struct procfs_snapshot *snapshot)
 {
 	bool changed = true;
 
-	must(pid > 1);
-	for (uint32_t i = 0; i < snapshot->count; i++)
-		snapshot->items[i].marked =
-			snapshot->items[i].pid == pid || snapshot->items[i].session == pid;
 	while (changed) { /* after pid wraparound a child can precede its parent */
 		changed = false;
 		for (uint32_t i = 0; i < snapshot->count; i++) {
 			struct procfs_process *process = &snapshot->items[i];
 
-			if (!process->marked && process->parent > 1 &&
-			    is_marked(snapshot, process->parent))
-				changed = process->marked = true;
+			if (process->mark != NULL)
+				continue;
+			process->mark = mark_of(snapshot, process->session);
+			if (process->mark == NULL)
+				process->mark = mark_of(snapshot, process->parent);
+			changed = changed || process->mark != NULL;
 		}
 	}
 }
 
-uint64_t procfs_marked_memory(const struct procfs_snapshot *snapshot)
+uint64_t procfs_private_memory(int32_t pid)
 {
-	const uint64_t page = (uint64_t)sysconf(_SC_PAGESIZE);
-	uint64_t pages = 0;
+	unsigned long long resident, shared;
+	char path[64], text[128];
 
-	for (uint32_t i = 0; i < snapshot->count; i++) {
-		unsigned long long resident, shared;
-		char path[64], text[128];
-
-		if (!snapshot->items[i].marked)
-			continue;
-		snprintf(path, sizeof(path), "/proc/%d/statm", (int)snapshot->items[i].pid);
-		text[read_file(path, text, sizeof(text) - 1)] = '\0';
-		if (sscanf(text, "%*u %llu %llu", &resident, &shared) == 2 && resident > shared)
-			pages += resident - shared;
-	}
-	return pages * page;
+	snprintf(path, sizeof(path), "/proc/%d/statm", (int)pid);
+	text[read_file(path, text, sizeof(text) - 1)] = '\0';
+	if (sscanf(text, "%*u %llu %llu", &resident, &shared) != 2 || resident < shared)
+		return 0;
+	return (resident - shared) * (uint64_t)sysconf(_SC_PAGESIZE);
 }
 
 size_t procfs_read_environment(int32_t pid, char *out, size_t size)

@@ -13,12 +13,12 @@ struct procfs_process {
 	int32_t pid;
 	int32_t parent;
 	int32_t session;
-	bool marked;
+	void *mark;           /* the caller's; NULL at first */
 	uint64_t start_ticks; /* clock ticks since boot */
 };
 
 struct procfs_snapshot {
-	struct procfs_process *items; /* in the order of /proc */
+	struct procfs_process *items; /* sorted by pid */
 	uint32_t count;
 	uint32_t capacity;
 };
@@ -28,11 +28,13 @@ void procfs_snapshot_init(struct procfs_snapshot *snapshot);
 /* List only the caller's children, or all processes if the kernel does not support that. */
 void procfs_snapshot_init_children(struct procfs_snapshot *snapshot);
 void procfs_snapshot_fini(struct procfs_snapshot *snapshot);
-/* Mark `pid`, the members of its session and their descendants. Clears all other marks. */
-void procfs_mark_tree(struct procfs_snapshot *snapshot, int32_t pid);
+/* NULL if `pid` is not listed. */
+struct procfs_process *procfs_find(const struct procfs_snapshot *snapshot, int32_t pid);
+/* Copy each process's mark to the members of the session that it leads, and to all descendants. */
+void procfs_spread_marks(struct procfs_snapshot *snapshot);
 
-/* Resident, unshared memory of the marked processes, in bytes. */
-uint64_t procfs_marked_memory(const struct procfs_snapshot *snapshot);
+/* Resident, unshared memory of a process, in bytes. */
+uint64_t procfs_private_memory(int32_t pid);
 
 /* Read a process's environment as of exec, as NUL-terminated entries. Returns the length, or 0 if
  * it is unreadable. */
