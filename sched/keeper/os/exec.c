@@ -1,44 +1,27 @@
-/* Job process creation. The child shares the parent's memory and stack until exec, so the child_*
- * functions must not allocate or take locks, and report back only through child_status. */
+/* Prepares a launch and interprets its outcome. */
 #include "sched/keeper/os/exec.h"
 
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <grp.h>
-#include <linux/capability.h>
-#include <linux/close_range.h>
-#include <linux/sched.h> /* struct clone_args */
 #include <poll.h>
-#include <pwd.h>
 #include <signal.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
-#include <sys/prctl.h>
-#include <sys/resource.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 #include <sys/wait.h>
-#include <time.h>
 #include <unistd.h>
 
-#include "core/base/limits.h"
 #include "core/base/must.h"
 #include "core/os/clock.h"
 #include "sched/keeper/os/cgroup.h"
-#include "sched/keeper/os/dir_pool.h"
-#include "sched/keeper/os/file_owner.h"
-#include "sched/proto/exec_options.h"
+#include "sched/keeper/os/exec_child.h"
+#include "sched/keeper/os/job_dirs.h"
 
-#define GROUPS_MAX          1024
-#define EXEC_TIMEOUT_US     UINT64_C(5000000) /* from vfork to exec */
-#define PATH_CANDIDATES_MAX 64u
-#define CANDIDATE_TEXT_MAX  16384u
-#define ENV_MAX             (ARGV_MAX + 64u)
-#define EXIT_WAIT_MS        50 /* a killed child usually exits within 1 ms */
+#define EXEC_TIMEOUT_US UINT64_C(5000000) /* from vfork to exec */
+#define EXIT_WAIT_MS    50                /* a killed child usually exits within 1 ms */
 /* Secrets are staged at or above this descriptor, clear of the child's dup2 targets. */
 #define HIGH_FD         64
 #define NOFILE_SOFT_MAX 1024u /* safe for select(); the job may raise it */
@@ -46,106 +29,13 @@
 static_assert(SECRET_FIRST_FD + SECRETS_MAX < HIGH_FD,
 	      "staged secrets must not overlap their target descriptors");
 
-/* The identity that a job runs as. */
-struct user {
-	char name[NAME_MAX_LEN + 1]; /* "": the uid has no passwd entry */
-	char home[KEEPER_TEXT_MAX];
-	uid_t uid;
-	gid_t gid;
-	gid_t groups[GROUPS_MAX];
-	int group_count;
-};
-
-/* Where the child failed. */
-enum stage { STAGE_SETUP, STAGE_CHDIR, STAGE_EXEC };
-
-/* Written by the child before exec. It is in a shared mapping because the clone3 fallback does not
- * share memory. */
-struct child_status {
-	_Atomic int32_t pid;
-	int errnum; /* 0: no failure */
-	enum stage stage;
-	const char *call, *path; /* these pointers are also valid in the parent */
-};
-
 struct launcher {
-	struct user default_user;
+	struct job_user default_user;
 	const struct cgroup_controllers *controllers;
 	int null_fd;
 	pid_t keeper_pid;
 	struct rlimit nofile; /* for jobs: the inherited limit, soft-capped */
 };
-
-/* Everything is computed in advance, so that the child only has to make system calls. */
-struct launch_plan {
-	const struct spawn_request *spawn;
-	const struct cgroup_controllers *controllers;
-	struct user user;
-	char lookup_name[NAME_MAX_LEN + 1]; /* key of the one-entry user cache */
-	struct user lookup_user;
-	const char *lookup_error; /* NULL if the lookup succeeded */
-	struct child_status *status;
-	struct os_error error;
-	int null_fd;
-	struct output_pump pump;
-	int write_fds[STREAM_COUNT];        /* the child's ends of the output pipes */
-	int cgroup_fd;                      /* for CLONE_INTO_CGROUP; -1: none */
-	int join_fds[CONTROLLER_COUNT + 1]; /* cgroup v1 cgroup.procs files to join; -1: none */
-	int secret_fds[SECRETS_MAX];
-	uint32_t secret_count;
-	bool switches_user; /* the job's uid differs from the keeper's */
-	pid_t keeper_pid;
-	uint64_t deadline_us; /* the child is killed unless it has called exec by then */
-	struct rlimit nofile;
-	const char *candidates[PATH_CANDIDATES_MAX + 1];
-	const char *env[ENV_MAX + 3];
-	char user_env[2][KEEPER_TEXT_MAX + 8];
-	char candidate_text[CANDIDATE_TEXT_MAX];
-};
-
-/* --- Users --- */
-
-static const char lookup_unavailable[] = "user lookup failed: the name service is unavailable";
-
-/* Whether a getpwnam_r error is permanent: the entry is missing or can never be read. Other errors
- * are failures of the name service. */
-static bool is_no_such_user(int errnum)
-{
-	return errnum == 0 || errnum == ENOENT || errnum == ESRCH || errnum == EBADF ||
-	       errnum == EPERM || errnum == ERANGE;
-}
-
-/* Look up a user by name, or the keeper's own for "". Returns NULL on success, else a static
- * message. May block on a directory server. */
-static const char *resolve_user(const char *name, struct user *out)
-{
-	struct passwd entry, *found = NULL;
-	char text[16384];
-	struct user user;
-
-	user = (struct user){.uid = geteuid(), .gid = getegid(), .group_count = GROUPS_MAX};
-	const int errnum = name[0] == '\0'
-				   ? getpwuid_r(geteuid(), &entry, text, sizeof(text), &found)
-				   : getpwnam_r(name, &entry, text, sizeof(text), &found);
-	if (found == NULL && name[0] != '\0')
-		return is_no_such_user(errnum) ? "no such user on this worker" : lookup_unavailable;
-	if (found != NULL) {
-		if (strlen(found->pw_name) >= sizeof(user.name) ||
-		    strlen(found->pw_dir) >= sizeof(user.home))
-			return "the user's name or home directory is too long";
-		memcpy(user.name, found->pw_name, strlen(found->pw_name) + 1);
-		memcpy(user.home, found->pw_dir, strlen(found->pw_dir) + 1);
-		user.uid = found->pw_uid;
-		user.gid = found->pw_gid;
-	}
-	if (user.uid != geteuid() && geteuid() != 0)
-		return "cannot switch user: the worker does not run as root";
-	if (found != NULL &&
-	    getgrouplist(found->pw_name, user.gid, user.groups, &user.group_count) < 0)
-		return "the user is in too many groups";
-	*out = user;
-	return NULL;
-}
 
 struct launcher *launcher_open(const char *user, const struct cgroup_controllers *controllers,
 			       const char **error)
@@ -153,7 +43,7 @@ struct launcher *launcher_open(const char *user, const struct cgroup_controllers
 	struct launcher *launcher = calloc(1, sizeof(*launcher));
 
 	must(launcher != NULL);
-	*error = resolve_user(user, &launcher->default_user);
+	*error = job_user_resolve(user, &launcher->default_user);
 	if (*error != NULL) {
 		free(launcher);
 		return NULL;
@@ -199,193 +89,6 @@ void launch_plan_close(struct launch_plan *plan)
 	munmap(plan->status, sizeof(*plan->status));
 	free(plan);
 }
-
-/* --- In the child, before exec: system calls only --- */
-
-static _Noreturn void child_fail(const struct launch_plan *plan, enum stage stage, const char *call,
-				 const char *path)
-{
-	plan->status->call = call;
-	plan->status->path = path;
-	plan->status->stage = stage;
-	plan->status->errnum = errno;
-	_exit(127);
-}
-
-static void child_check(const struct launch_plan *plan, const char *call, long result)
-{
-	if (result < 0)
-		child_fail(plan, STAGE_SETUP, call, "");
-}
-
-/* Switch user and drop all capabilities, unless the job runs as root. Uses raw system calls: the
- * libc wrappers signal every other thread, and a vforked child has none of them. */
-static void child_drop_privileges(const struct launch_plan *plan)
-{
-	struct __user_cap_header_struct header = {.version = _LINUX_CAPABILITY_VERSION_3};
-	const struct __user_cap_data_struct none[2] = {{0}};
-	const struct user *user = &plan->user;
-
-	if (user->uid == 0)
-		return;
-	if (plan->switches_user) {
-		for (int capability = 0; prctl(PR_CAPBSET_DROP, capability, 0, 0, 0) == 0;
-		     capability++)
-			;
-		child_check(plan, "setgroups",
-			    syscall(SYS_setgroups, (size_t)user->group_count, user->groups));
-		child_check(plan, "setresgid",
-			    syscall(SYS_setresgid, user->gid, user->gid, user->gid));
-		child_check(plan, "setresuid",
-			    syscall(SYS_setresuid, user->uid, user->uid, user->uid));
-	}
-	child_check(plan, "capset", syscall(SYS_capset, &header, none));
-}
-
-static void child_join_cgroups(const struct launch_plan *plan)
-{
-	for (uint32_t i = 0; i < CONTROLLER_COUNT + 1; i++)
-		if (plan->join_fds[i] >= 0 && write(plan->join_fds[i], "0", 1) != 1)
-			child_fail(plan, STAGE_SETUP, "write cgroup.procs in",
-				   i < CONTROLLER_COUNT ? plan->controllers->v1_paths[i]
-							: plan->spawn->cgroup);
-}
-
-static void child_set_up_fds(const struct launch_plan *plan)
-{
-	child_check(plan, "dup2", dup2(plan->null_fd, 0));
-	child_check(plan, "dup2", dup2(plan->write_fds[STREAM_OUT], 1));
-	child_check(plan, "dup2", dup2(plan->write_fds[STREAM_ERR], 2));
-	for (uint32_t i = 0; i < plan->secret_count; i++)
-		child_check(plan, "dup2", dup2(plan->secret_fds[i], (int)(SECRET_FIRST_FD + i)));
-	child_check(plan, "close_range",
-		    syscall(SYS_close_range, SECRET_FIRST_FD + plan->secret_count, ~0u, 0u));
-}
-
-static void child_set_rlimits(const struct launch_plan *plan)
-{
-	struct rlimit core;
-
-	child_check(plan, "getrlimit", getrlimit(RLIMIT_CORE, &core));
-	core.rlim_cur = 0; /* a job that wants core dumps can raise it */
-	child_check(plan, "setrlimit", setrlimit(RLIMIT_CORE, &core));
-	child_check(plan, "setrlimit", setrlimit(RLIMIT_NOFILE, &plan->nofile));
-}
-
-/* Have the kernel kill the child at the deadline; exec cancels the timer. An unresponsive file
- * system must not block the spawning thread forever, and a delayed job must not start after the
- * director has given it up. */
-static void child_arm_timeout(const struct launch_plan *plan)
-{
-	struct sigevent kill = {.sigev_notify = SIGEV_SIGNAL, .sigev_signo = SIGKILL};
-	const struct itimerspec expiry = {
-		.it_value = {.tv_sec = (time_t)(plan->deadline_us / 1000000),
-			     .tv_nsec = (long)(plan->deadline_us % 1000000) * 1000}};
-	int timer;
-
-	if (syscall(SYS_timer_create, CLOCK_BOOTTIME, &kill, &timer) == 0)
-		(void)syscall(SYS_timer_settime, timer, TIMER_ABSTIME, &expiry, NULL);
-}
-
-static _Noreturn void child_main(const struct launch_plan *plan)
-{
-	sigset_t none;
-	int errnum = ENOENT;
-
-	plan->status->pid = (int32_t)syscall(SYS_getpid);
-	sigemptyset(&none);
-	child_arm_timeout(plan);
-	child_check(plan, "setsid", setsid());
-	child_join_cgroups(plan);
-	child_set_up_fds(plan);
-	child_set_rlimits(plan);
-	/* Our own workdir may be below a directory that only the keeper can enter. A directory that
-	 * the job names must be accessible to the job's user. */
-	if (plan->spawn->create_workdir && chdir(plan->spawn->directory) < 0)
-		child_fail(plan, STAGE_CHDIR, "chdir", plan->spawn->directory);
-	child_drop_privileges(plan);
-	if (!plan->spawn->create_workdir && chdir(plan->spawn->directory) < 0)
-		child_fail(plan, STAGE_CHDIR, "chdir", plan->spawn->directory);
-	umask(022);
-	/* Changing user clears PDEATHSIG, so set it afterwards. The keeper may be dead by then. */
-	child_check(plan, "prctl", prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0));
-	child_check(plan, "prctl", prctl(PR_SET_PDEATHSIG, SIGKILL));
-	if (getppid() != plan->keeper_pid)
-		_exit(127);
-	sigprocmask(SIG_SETMASK, &none, NULL);
-	/* In a VM the timer's interrupt can be late enough for exec to cancel an alarm that is
-	 * already due. */
-	if (clock_now_us() >= plan->deadline_us)
-		kill(plan->status->pid, SIGKILL);
-	for (uint32_t i = 0; plan->candidates[i] != NULL; i++) {
-		execve(plan->candidates[i], (char *const *)plan->spawn->argv,
-		       (char *const *)plan->env);
-		if (errno != ENOENT && errno != ENOTDIR)
-			errnum = errno;
-	}
-	errno = errnum;
-	child_fail(plan, STAGE_EXEC, "execve", plan->spawn->argv[0]);
-}
-
-/* This and start_in_cgroup() need their own stack frames: the child shares the stack, and must not
- * overwrite the caller's live variables. */
-static __attribute__((noinline)) pid_t start_vfork(const struct launch_plan *plan)
-{
-	pid_t pid = vfork();
-
-	if (pid == 0)
-		child_main(plan);
-	return pid;
-}
-
-/* Call clone3 inline; returns the pid, 0 in the child, or a negative errno. The child would return
- * from a wrapper function and then overwrite the parent's return address.
- *
- * Under ASan and on other architectures the child gets a copy of the address space instead, at
- * three times the cost. With a shared stack, ASan's poisoning of the child's frames would persist
- * in the parent. */
-static inline __attribute__((always_inline)) long raw_clone3(struct clone_args *args)
-{
-#if defined(__SANITIZE_ADDRESS__) || !(defined(__x86_64__) || defined(__aarch64__))
-	long result = syscall(SYS_clone3, args, sizeof(*args));
-
-	return result < 0 ? -errno : result;
-#elif defined(__x86_64__)
-	long result;
-
-	args->flags |= CLONE_VM;
-	__asm__ volatile("syscall"
-			 : "=a"(result)
-			 : "0"(SYS_clone3), "D"(args), "S"(sizeof(*args))
-			 : "rcx", "r11", "memory");
-	return result;
-#else
-	register long number __asm__("x8") = SYS_clone3;
-	register long result __asm__("x0") = (long)args;
-	register long size __asm__("x1") = sizeof(*args);
-
-	args->flags |= CLONE_VM;
-	__asm__ volatile("svc 0" : "+r"(result) : "r"(number), "r"(size) : "memory");
-	return result;
-#endif
-}
-
-static __attribute__((noinline)) pid_t start_in_cgroup(const struct launch_plan *plan)
-{
-	struct clone_args args = {.flags = CLONE_VFORK | CLONE_INTO_CGROUP,
-				  .exit_signal = SIGCHLD,
-				  .cgroup = (unsigned int)plan->cgroup_fd};
-	long pid = raw_clone3(&args);
-
-	if (pid == 0)
-		child_main(plan);
-	if (pid >= 0)
-		return (pid_t)pid;
-	errno = (int)-pid;
-	return -1;
-}
-
-/* --- In the parent --- */
 
 static const char *search_path(const char *const *env)
 {
@@ -514,116 +217,10 @@ static bool prepare_cgroups(struct launch_plan *plan)
 	       os_error_set(&plan->error, "open cgroup.procs in", cgroup);
 }
 
-/* Length of DATA in the path `DATA/spool/ATTEMPT/out`. */
-static size_t data_dir_length(const char *out)
-{
-	size_t len = strlen(out);
-
-	for (uint32_t i = 0; i < 3; i++)
-		while (len > 0 && out[--len] != '/')
-			;
-	return len;
-}
-
-/* Add search permission, but not read permission, to the workdir's ancestors so that the job's user
- * can reach it by name. Nothing above the data directory is changed. */
-static void allow_traversal(const char *directory, size_t data_dir_len)
-{
-	char path[KEEPER_TEXT_MAX];
-	struct stat st;
-	char *end;
-
-	snprintf(path, sizeof(path), "%s", directory);
-	while ((end = strrchr(path, '/')) != NULL && end != path &&
-	       (size_t)(end - path) >= data_dir_len) {
-		*end = '\0';
-		if (stat(path, &st) == 0 && !(st.st_mode & S_IXOTH))
-			(void)!chmod(path, (st.st_mode & 07777) | S_IXOTH);
-	}
-}
-
-static bool ensure_directory(const char *path, struct os_error *error)
-{
-	return mkdir(path, 0700) == 0 || errno == EEXIST || os_error_set(error, "mkdir", path);
-}
-
-/* Create the parent of `path`, and the grandparent if the whole spool was removed. The agent may
- * create them concurrently. */
-static bool ensure_parent(const char *path, bool use_pool, struct os_error *error)
-{
-	char parent[KEEPER_TEXT_MAX];
-	const char *slash = strrchr(path, '/');
-
-	must(slash != NULL);
-	must((size_t)(slash - path) < sizeof(parent));
-	memcpy(parent, path, (size_t)(slash - path));
-	parent[slash - path] = '\0';
-	if ((use_pool && dir_pool_take(parent)) || ensure_directory(parent, error))
-		return true;
-	char *parent_slash = errno == ENOENT ? strrchr(parent, '/') : NULL;
-	if (parent_slash == NULL)
-		return false;
-	*parent_slash = '\0';
-	bool created = ensure_directory(parent, error);
-	*parent_slash = '/';
-	return created && ensure_directory(parent, error);
-}
-
-/* If true, `mode` receives the permission bits. */
-static bool is_directory_owned_by(const char *directory, uid_t uid, mode_t *mode)
-{
-	struct stat st;
-
-	if (lstat(directory, &st) != 0 || !S_ISDIR(st.st_mode) || st.st_uid != uid)
-		return false;
-	*mode = st.st_mode & 07777;
-	return true;
-}
-
-/* Whether the workdir of earlier steps was removed. The step must not run in an empty one. */
-static bool is_workdir_missing(const struct spawn_request *spawn)
-{
-	struct stat st;
-
-	return spawn->require_workdir && lstat(spawn->directory, &st) != 0 && errno == ENOENT;
-}
-
-/* Create the workdir. An existing one is reused only by the same user, because there is no telling
- * what access another owner has kept. */
-static bool prepare_workdir(struct launch_plan *plan)
-{
-	const struct spawn_request *spawn = plan->spawn;
-	mode_t mode;
-
-	if (!spawn->create_workdir)
-		return true;
-	if (!plan->switches_user &&
-	    is_directory_owned_by(spawn->directory, plan->user.uid, &mode) && mode == 0700)
-		return true;
-	if (!ensure_parent(spawn->directory, false, &plan->error))
-		return false;
-	if (plan->switches_user)
-		allow_traversal(spawn->directory, data_dir_length(spawn->stdout_path));
-	if (mkdir(spawn->directory, 0700) < 0) {
-		if (errno != EEXIST)
-			return os_error_set(&plan->error, "mkdir", spawn->directory);
-		if (is_directory_owned_by(spawn->directory, plan->user.uid,
-					  &mode)) /* revoke what it granted others */
-			return chmod(spawn->directory, 0700) == 0 ||
-			       os_error_set(&plan->error, "chmod", spawn->directory);
-		if (rmdir(spawn->directory) < 0 || mkdir(spawn->directory, 0700) < 0)
-			return os_error_set(&plan->error, "recreate", spawn->directory);
-	}
-	return (!plan->switches_user && plan->user.uid == file_owner()) ||
-	       chown(spawn->directory, plan->user.uid, plan->user.gid) == 0 ||
-	       os_error_set(&plan->error, "chown", spawn->directory);
-}
-
 static bool prepare_resources(struct launch_plan *plan)
 {
 	find_candidates(plan);
-	if (!fill_environment(plan) ||
-	    !ensure_parent(plan->spawn->stdout_path, true, &plan->error) || !prepare_workdir(plan))
+	if (!fill_environment(plan) || !job_dirs_prepare(plan))
 		return false;
 	if (!output_pump_open(
 		    &plan->pump,
@@ -700,7 +297,7 @@ static struct launch_result start_child(struct launch_plan *plan)
 	plan->deadline_us = plan->spawn->start_deadline_us < latest_us
 				    ? plan->spawn->start_deadline_us
 				    : latest_us;
-	pid_t pid = plan->cgroup_fd >= 0 ? start_in_cgroup(plan) : start_vfork(plan);
+	pid_t pid = exec_child_start(plan);
 	const int errnum = plan->status->errnum;
 	int status;
 
@@ -749,13 +346,13 @@ void launch_set_lookup_user(struct launch_plan *plan, const char *user)
 
 void launch_lookup_user(struct launch_plan *plan)
 {
-	plan->lookup_error = resolve_user(plan->lookup_name, &plan->lookup_user);
+	plan->lookup_error = job_user_resolve(plan->lookup_name, &plan->lookup_user);
 }
 
 /* Return the resolved user, or NULL if the lookup failed. A failure is not cached, because the user
  * may exist next time. */
-static const struct user *cached_user(const struct launcher *launcher, const char *user,
-				      struct launch_plan *plan)
+static const struct job_user *cached_user(const struct launcher *launcher, const char *user,
+					  struct launch_plan *plan)
 {
 	if (is_default_user(launcher, user))
 		return &launcher->default_user;
@@ -769,10 +366,10 @@ static const struct user *cached_user(const struct launcher *launcher, const cha
 bool launch_prepare(struct launcher *launcher, const struct spawn_request *spawn,
 		    struct launch_plan *plan, struct launch_result *out)
 {
-	const struct user *user = cached_user(launcher, spawn->user, plan);
+	const struct job_user *user = cached_user(launcher, spawn->user, plan);
 
 	must(spawn->argv[0] != NULL);
-	if (user == NULL && plan->lookup_error == lookup_unavailable) {
+	if (user == NULL && plan->lookup_error == job_user_unavailable) {
 		*out = failure(ERR_IO, ETIMEDOUT);
 		return false;
 	}
@@ -781,7 +378,7 @@ bool launch_prepare(struct launcher *launcher, const struct spawn_request *spawn
 		out->reason = plan->lookup_error;
 		return false;
 	}
-	if (is_workdir_missing(spawn)) {
+	if (job_dirs_workdir_is_missing(spawn)) {
 		*out = failure(ERR_IO, ENOENT);
 		out->workdir_missing = true;
 		return false;

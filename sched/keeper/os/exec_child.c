@@ -1,0 +1,203 @@
+/* Job process creation. The child shares the parent's memory and stack until exec, so the child_*
+ * functions must not allocate or take locks, and report back only through child_status. */
+#include "sched/keeper/os/exec_child.h"
+
+#include <errno.h>
+#include <linux/capability.h>
+#include <linux/sched.h>
+#include <signal.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "core/os/clock.h"
+
+static _Noreturn void child_fail(const struct launch_plan *plan, enum stage stage, const char *call,
+				 const char *path)
+{
+	plan->status->call = call;
+	plan->status->path = path;
+	plan->status->stage = stage;
+	plan->status->errnum = errno;
+	_exit(127);
+}
+
+static void child_check(const struct launch_plan *plan, const char *call, long result)
+{
+	if (result < 0)
+		child_fail(plan, STAGE_SETUP, call, "");
+}
+
+/* Switch user and drop all capabilities, unless the job runs as root. Uses raw system calls: the
+ * libc wrappers signal every other thread, and a vforked child has none of them. */
+static void child_drop_privileges(const struct launch_plan *plan)
+{
+	struct __user_cap_header_struct header = {.version = _LINUX_CAPABILITY_VERSION_3};
+	const struct __user_cap_data_struct none[2] = {{0}};
+	const struct job_user *user = &plan->user;
+
+	if (user->uid == 0)
+		return;
+	if (plan->switches_user) {
+		for (int capability = 0; prctl(PR_CAPBSET_DROP, capability, 0, 0, 0) == 0;
+		     capability++)
+			;
+		child_check(plan, "setgroups",
+			    syscall(SYS_setgroups, (size_t)user->group_count, user->groups));
+		child_check(plan, "setresgid",
+			    syscall(SYS_setresgid, user->gid, user->gid, user->gid));
+		child_check(plan, "setresuid",
+			    syscall(SYS_setresuid, user->uid, user->uid, user->uid));
+	}
+	child_check(plan, "capset", syscall(SYS_capset, &header, none));
+}
+
+static void child_join_cgroups(const struct launch_plan *plan)
+{
+	for (uint32_t i = 0; i < CONTROLLER_COUNT + 1; i++)
+		if (plan->join_fds[i] >= 0 && write(plan->join_fds[i], "0", 1) != 1)
+			child_fail(plan, STAGE_SETUP, "write cgroup.procs in",
+				   i < CONTROLLER_COUNT ? plan->controllers->v1_paths[i]
+							: plan->spawn->cgroup);
+}
+
+static void child_set_up_fds(const struct launch_plan *plan)
+{
+	child_check(plan, "dup2", dup2(plan->null_fd, 0));
+	child_check(plan, "dup2", dup2(plan->write_fds[STREAM_OUT], 1));
+	child_check(plan, "dup2", dup2(plan->write_fds[STREAM_ERR], 2));
+	for (uint32_t i = 0; i < plan->secret_count; i++)
+		child_check(plan, "dup2", dup2(plan->secret_fds[i], (int)(SECRET_FIRST_FD + i)));
+	child_check(plan, "close_range",
+		    syscall(SYS_close_range, SECRET_FIRST_FD + plan->secret_count, ~0u, 0u));
+}
+
+static void child_set_rlimits(const struct launch_plan *plan)
+{
+	struct rlimit core;
+
+	child_check(plan, "getrlimit", getrlimit(RLIMIT_CORE, &core));
+	core.rlim_cur = 0; /* a job that wants core dumps can raise it */
+	child_check(plan, "setrlimit", setrlimit(RLIMIT_CORE, &core));
+	child_check(plan, "setrlimit", setrlimit(RLIMIT_NOFILE, &plan->nofile));
+}
+
+/* Have the kernel kill the child at the deadline; exec cancels the timer. An unresponsive file
+ * system must not block the spawning thread forever, and a delayed job must not start after the
+ * director has given it up. */
+static void child_arm_timeout(const struct launch_plan *plan)
+{
+	struct sigevent kill = {.sigev_notify = SIGEV_SIGNAL, .sigev_signo = SIGKILL};
+	const struct itimerspec expiry = {
+		.it_value = {.tv_sec = (time_t)(plan->deadline_us / 1000000),
+			     .tv_nsec = (long)(plan->deadline_us % 1000000) * 1000}};
+	int timer;
+
+	if (syscall(SYS_timer_create, CLOCK_BOOTTIME, &kill, &timer) == 0)
+		(void)syscall(SYS_timer_settime, timer, TIMER_ABSTIME, &expiry, NULL);
+}
+
+static _Noreturn void child_main(const struct launch_plan *plan)
+{
+	sigset_t none;
+	int errnum = ENOENT;
+
+	plan->status->pid = (int32_t)syscall(SYS_getpid);
+	sigemptyset(&none);
+	child_arm_timeout(plan);
+	child_check(plan, "setsid", setsid());
+	child_join_cgroups(plan);
+	child_set_up_fds(plan);
+	child_set_rlimits(plan);
+	/* Our own workdir may be below a directory that only the keeper can enter. A directory that
+	 * the job names must be accessible to the job's user. */
+	if (plan->spawn->create_workdir && chdir(plan->spawn->directory) < 0)
+		child_fail(plan, STAGE_CHDIR, "chdir", plan->spawn->directory);
+	child_drop_privileges(plan);
+	if (!plan->spawn->create_workdir && chdir(plan->spawn->directory) < 0)
+		child_fail(plan, STAGE_CHDIR, "chdir", plan->spawn->directory);
+	umask(022);
+	/* Changing user clears PDEATHSIG, so set it afterwards. The keeper may be dead by then. */
+	child_check(plan, "prctl", prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0));
+	child_check(plan, "prctl", prctl(PR_SET_PDEATHSIG, SIGKILL));
+	if (getppid() != plan->keeper_pid)
+		_exit(127);
+	sigprocmask(SIG_SETMASK, &none, NULL);
+	/* In a VM the timer's interrupt can be late enough for exec to cancel an alarm that is
+	 * already due. */
+	if (clock_now_us() >= plan->deadline_us)
+		kill(plan->status->pid, SIGKILL);
+	for (uint32_t i = 0; plan->candidates[i] != NULL; i++) {
+		execve(plan->candidates[i], (char *const *)plan->spawn->argv,
+		       (char *const *)plan->env);
+		if (errno != ENOENT && errno != ENOTDIR)
+			errnum = errno;
+	}
+	errno = errnum;
+	child_fail(plan, STAGE_EXEC, "execve", plan->spawn->argv[0]);
+}
+
+/* This and start_in_cgroup() need their own stack frames: the child shares the stack, and must not
+ * overwrite the caller's live variables. */
+static __attribute__((noinline)) pid_t start_vfork(const struct launch_plan *plan)
+{
+	pid_t pid = vfork();
+
+	if (pid == 0)
+		child_main(plan);
+	return pid;
+}
+
+/* Call clone3 inline; returns the pid, 0 in the child, or a negative errno. The child would return
+ * from a wrapper function and then overwrite the parent's return address.
+ *
+ * Under ASan and on other architectures the child gets a copy of the address space instead, at
+ * three times the cost. With a shared stack, ASan's poisoning of the child's frames would persist
+ * in the parent. */
+static inline __attribute__((always_inline)) long raw_clone3(struct clone_args *args)
+{
+#if defined(__SANITIZE_ADDRESS__) || !(defined(__x86_64__) || defined(__aarch64__))
+	long result = syscall(SYS_clone3, args, sizeof(*args));
+
+	return result < 0 ? -errno : result;
+#elif defined(__x86_64__)
+	long result;
+
+	args->flags |= CLONE_VM;
+	__asm__ volatile("syscall"
+			 : "=a"(result)
+			 : "0"(SYS_clone3), "D"(args), "S"(sizeof(*args))
+			 : "rcx", "r11", "memory");
+	return result;
+#else
+	register long number __asm__("x8") = SYS_clone3;
+	register long result __asm__("x0") = (long)args;
+	register long size __asm__("x1") = sizeof(*args);
+
+	args->flags |= CLONE_VM;
+	__asm__ volatile("svc 0" : "+r"(result) : "r"(number), "r"(size) : "memory");
+	return result;
+#endif
+}
+
+static __attribute__((noinline)) pid_t start_in_cgroup(const struct launch_plan *plan)
+{
+	struct clone_args args = {.flags = CLONE_VFORK | CLONE_INTO_CGROUP,
+				  .exit_signal = SIGCHLD,
+				  .cgroup = (unsigned int)plan->cgroup_fd};
+	long pid = raw_clone3(&args);
+
+	if (pid == 0)
+		child_main(plan);
+	if (pid >= 0)
+		return (pid_t)pid;
+	errno = (int)-pid;
+	return -1;
+}
+
+pid_t exec_child_start(const struct launch_plan *plan)
+{
+	return plan->cgroup_fd >= 0 ? start_in_cgroup(plan) : start_vfork(plan);
+}

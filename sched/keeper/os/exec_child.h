@@ -1,0 +1,10 @@
+/* Creates a job's process and takes it from vfork to exec. */
+#ifndef SCHED_KEEPER_OS_EXEC_CHILD_H
+#define SCHED_KEEPER_OS_EXEC_CHILD_H
+
+#include "sched/keeper/os/launch_plan.h"
+
+/* Block until the child has called exec or exited; plan->status tells which. Returns its pid, or -1 with errno. */
+pid_t exec_child_start(const struct launch_plan *plan);
+
+#endif

@@ -1,0 +1,121 @@
+/* Creation, reuse and permissions of job directories. */
+#include "sched/keeper/os/job_dirs.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "core/base/must.h"
+#include "sched/keeper/os/dir_pool.h"
+#include "sched/keeper/os/file_owner.h"
+
+/* Length of DATA in the path `DATA/spool/ATTEMPT/out`. */
+static size_t data_dir_length(const char *out)
+{
+	size_t len = strlen(out);
+
+	for (uint32_t i = 0; i < 3; i++)
+		while (len > 0 && out[--len] != '/')
+			;
+	return len;
+}
+
+/* Add search permission, but not read permission, to the workdir's ancestors so that the job's user
+ * can reach it by name. Nothing above the data directory is changed. */
+static void allow_traversal(const char *directory, size_t data_dir_len)
+{
+	char path[KEEPER_TEXT_MAX];
+	struct stat st;
+	char *end;
+
+	snprintf(path, sizeof(path), "%s", directory);
+	while ((end = strrchr(path, '/')) != NULL && end != path &&
+	       (size_t)(end - path) >= data_dir_len) {
+		*end = '\0';
+		if (stat(path, &st) == 0 && !(st.st_mode & S_IXOTH))
+			(void)!chmod(path, (st.st_mode & 07777) | S_IXOTH);
+	}
+}
+
+static bool ensure_directory(const char *path, struct os_error *error)
+{
+	return mkdir(path, 0700) == 0 || errno == EEXIST || os_error_set(error, "mkdir", path);
+}
+
+/* Create the parent of `path`, and the grandparent if the whole spool was removed. The agent may
+ * create them concurrently. */
+static bool ensure_parent(const char *path, bool use_pool, struct os_error *error)
+{
+	char parent[KEEPER_TEXT_MAX];
+	const char *slash = strrchr(path, '/');
+
+	must(slash != NULL);
+	must((size_t)(slash - path) < sizeof(parent));
+	memcpy(parent, path, (size_t)(slash - path));
+	parent[slash - path] = '\0';
+	if ((use_pool && dir_pool_take(parent)) || ensure_directory(parent, error))
+		return true;
+	char *parent_slash = errno == ENOENT ? strrchr(parent, '/') : NULL;
+	if (parent_slash == NULL)
+		return false;
+	*parent_slash = '\0';
+	bool created = ensure_directory(parent, error);
+	*parent_slash = '/';
+	return created && ensure_directory(parent, error);
+}
+
+/* If true, `mode` receives the permission bits. */
+static bool is_directory_owned_by(const char *directory, uid_t uid, mode_t *mode)
+{
+	struct stat st;
+
+	if (lstat(directory, &st) != 0 || !S_ISDIR(st.st_mode) || st.st_uid != uid)
+		return false;
+	*mode = st.st_mode & 07777;
+	return true;
+}
+
+bool job_dirs_workdir_is_missing(const struct spawn_request *spawn)
+{
+	struct stat st;
+
+	return spawn->require_workdir && lstat(spawn->directory, &st) != 0 && errno == ENOENT;
+}
+
+/* Create the workdir. An existing one is reused only by the same user, because there is no telling
+ * what access another owner has kept. */
+static bool prepare_workdir(struct launch_plan *plan)
+{
+	const struct spawn_request *spawn = plan->spawn;
+	mode_t mode;
+
+	if (!spawn->create_workdir)
+		return true;
+	if (!plan->switches_user &&
+	    is_directory_owned_by(spawn->directory, plan->user.uid, &mode) && mode == 0700)
+		return true;
+	if (!ensure_parent(spawn->directory, false, &plan->error))
+		return false;
+	if (plan->switches_user)
+		allow_traversal(spawn->directory, data_dir_length(spawn->stdout_path));
+	if (mkdir(spawn->directory, 0700) < 0) {
+		if (errno != EEXIST)
+			return os_error_set(&plan->error, "mkdir", spawn->directory);
+		if (is_directory_owned_by(spawn->directory, plan->user.uid,
+					  &mode)) /* revoke what it granted others */
+			return chmod(spawn->directory, 0700) == 0 ||
+			       os_error_set(&plan->error, "chmod", spawn->directory);
+		if (rmdir(spawn->directory) < 0 || mkdir(spawn->directory, 0700) < 0)
+			return os_error_set(&plan->error, "recreate", spawn->directory);
+	}
+	return (!plan->switches_user && plan->user.uid == file_owner()) ||
+	       chown(spawn->directory, plan->user.uid, plan->user.gid) == 0 ||
+	       os_error_set(&plan->error, "chown", spawn->directory);
+}
+
+bool job_dirs_prepare(struct launch_plan *plan)
+{
+	return ensure_parent(plan->spawn->stdout_path, true, &plan->error) && prepare_workdir(plan);
+}

@@ -1,0 +1,54 @@
+/* The state of one launch, which exec.c prepares and exec_child.c carries out. */
+#ifndef SCHED_KEEPER_OS_LAUNCH_PLAN_H
+#define SCHED_KEEPER_OS_LAUNCH_PLAN_H
+
+#include <sys/resource.h>
+
+#include "sched/keeper/os/exec.h"
+#include "sched/keeper/os/job_user.h"
+#include "sched/proto/exec_options.h"
+
+#define PATH_CANDIDATES_MAX 64u
+#define CANDIDATE_TEXT_MAX  16384u
+#define ENV_MAX             (ARGV_MAX + 64u)
+
+/* Where the child failed. */
+enum stage { STAGE_SETUP, STAGE_CHDIR, STAGE_EXEC };
+
+/* Written by the child before exec. It is in a shared mapping because the clone3 fallback does not
+ * share memory. */
+struct child_status {
+	_Atomic int32_t pid;
+	int errnum; /* 0: no failure */
+	enum stage stage;
+	const char *call, *path; /* these pointers are also valid in the parent */
+};
+
+/* Everything is computed in advance, so that the child only has to make system calls. */
+struct launch_plan {
+	const struct spawn_request *spawn;
+	const struct cgroup_controllers *controllers;
+	struct job_user user;
+	char lookup_name[NAME_MAX_LEN + 1]; /* key of the one-entry user cache */
+	struct job_user lookup_user;
+	const char *lookup_error; /* NULL if the lookup succeeded */
+	struct child_status *status;
+	struct os_error error;
+	int null_fd;
+	struct output_pump pump;
+	int write_fds[STREAM_COUNT];        /* the child's ends of the output pipes */
+	int cgroup_fd;                      /* for CLONE_INTO_CGROUP; -1: none */
+	int join_fds[CONTROLLER_COUNT + 1]; /* cgroup v1 cgroup.procs files to join; -1: none */
+	int secret_fds[SECRETS_MAX];
+	uint32_t secret_count;
+	bool switches_user; /* the job's uid differs from the keeper's */
+	pid_t keeper_pid;
+	uint64_t deadline_us; /* the child is killed unless it has called exec by then */
+	struct rlimit nofile;
+	const char *candidates[PATH_CANDIDATES_MAX + 1];
+	const char *env[ENV_MAX + 3];
+	char user_env[2][KEEPER_TEXT_MAX + 8];
+	char candidate_text[CANDIDATE_TEXT_MAX];
+};
+
+#endif
