@@ -349,7 +349,20 @@ static const char **decode_strings(struct bytes packed)
 	return list;
 }
 
-static void emit_spawn(const struct keeper *k, const struct slot *slot,
+/* The result is valid until the next use of k->scratch. */
+static struct bytes encode_files(struct keeper *k, const struct job_files *files)
+{
+	struct pack p;
+
+	buffer_clear(&k->scratch);
+	pack_init(&p, &k->scratch);
+	if (job_files_any(files))
+		job_files_encode(&p, files);
+	must(pack_err(&p) == OK);
+	return buffer_bytes(&k->scratch);
+}
+
+static void emit_spawn(struct keeper *k, const struct slot *slot,
 		       const struct keeper_message *message, struct outbox *outbox)
 {
 	char cgroup[KEEPER_TEXT_MAX];
@@ -357,24 +370,27 @@ static void emit_spawn(const struct keeper *k, const struct slot *slot,
 	const char **env = decode_strings(message->spawn.env);
 
 	slot_cgroup_path(k, slot, cgroup);
-	outbox_spawn(outbox, &(struct spawn_request){
-				     .token = (uint64_t)(slot - k->slots),
-				     .argv = argv,
-				     .env = env,
-				     .directory = message->spawn.directory,
-				     .user = message->spawn.user,
-				     .stdout_path = message->spawn.out_path,
-				     .stderr_path = message->spawn.err_path,
-				     .cgroup = cgroup,
-				     .max_output = message->spawn.max_output,
-				     .start_deadline_us =
-					     needs_lease(slot) ? k->lease_expires_us : UINT64_MAX,
-				     .create_workdir = message->spawn.create_workdir,
-				     .require_workdir = message->spawn.require_workdir,
-				     .memory = message->spawn.options.limits.memory,
-				     .cpu_percent = message->spawn.options.limits.cpu_percent,
-				     .processes = message->spawn.options.limits.processes,
-				     .secrets = message->spawn.options.secrets});
+	struct spawn_request request = {.token = (uint64_t)(slot - k->slots),
+					.argv = argv,
+					.env = env,
+					.directory = message->spawn.directory,
+					.user = message->spawn.user,
+					.stdout_path = message->spawn.out_path,
+					.stderr_path = message->spawn.err_path,
+					.cgroup = cgroup,
+					.max_output = message->spawn.max_output,
+					.start_deadline_us = needs_lease(slot) ? k->lease_expires_us
+									       : UINT64_MAX,
+					.create_workdir = message->spawn.create_workdir,
+					.require_workdir = message->spawn.require_workdir,
+					.memory = message->spawn.options.limits.memory,
+					.cpu_percent = message->spawn.options.limits.cpu_percent,
+					.processes = message->spawn.options.limits.processes,
+					.secrets = message->spawn.options.secrets,
+					.files = encode_files(k, &message->spawn.options.files)};
+	memcpy(request.isolated_owner, message->spawn.isolated_owner,
+	       sizeof(request.isolated_owner));
+	outbox_spawn(outbox, &request);
 	free(argv);
 	free(env);
 }

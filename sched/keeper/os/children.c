@@ -19,6 +19,7 @@
 #include "sched/keeper/os/cgroup.h"
 #include "sched/keeper/os/dir_pool.h"
 #include "sched/keeper/os/exec.h"
+#include "sched/keeper/os/files_helper.h"
 #include "sched/keeper/os/output_watch.h"
 #include "sched/keeper/os/procfs.h"
 #include "sched/keeper/os/resource_limits.h"
@@ -101,7 +102,8 @@ struct self_test children_self_test(struct children *c, char *cgroup, const char
 
 uint32_t children_capabilities(const struct children *c)
 {
-	return controllers_capabilities(&c->controllers) | EXEC_CAP_MEMORY | EXEC_CAP_SECRETS;
+	return controllers_capabilities(&c->controllers) | EXEC_CAP_MEMORY | EXEC_CAP_SECRETS |
+	       (files_helper_is_installed() ? EXEC_CAP_FILES : 0);
 }
 
 void children_close(struct children *c)

@@ -22,9 +22,7 @@
 
 #define EXEC_TIMEOUT_US UINT64_C(5000000) /* from vfork to exec */
 #define EXIT_WAIT_MS    50                /* a killed child usually exits within 1 ms */
-/* Secrets are staged at or above this descriptor, clear of the child's dup2 targets. */
-#define HIGH_FD         64
-#define NOFILE_SOFT_MAX 1024u /* safe for select(); the job may raise it */
+#define NOFILE_SOFT_MAX 1024u             /* safe for select(); the job may raise it */
 
 static_assert(SECRET_FIRST_FD + SECRETS_MAX < HIGH_FD,
 	      "staged secrets must not overlap their target descriptors");
@@ -227,7 +225,9 @@ static bool prepare_resources(struct launch_plan *plan)
 		    (const char *const[]){plan->spawn->stdout_path, plan->spawn->stderr_path},
 		    plan->user.uid, plan->write_fds))
 		return os_error_set(&plan->error, "create output pipes", "");
-	return create_secret_fds(plan) && prepare_cgroups(plan);
+	return create_secret_fds(plan) &&
+	       files_helper_open(plan->spawn, plan->helper_fds, &plan->error) &&
+	       prepare_cgroups(plan);
 }
 
 static void close_child_fds(const struct launch_plan *plan)
@@ -244,17 +244,24 @@ static void close_child_fds(const struct launch_plan *plan)
 			close(plan->join_fds[i]);
 	for (uint32_t i = 0; i < plan->secret_count; i++)
 		close(plan->secret_fds[i]);
+	for (uint32_t i = 0; i < HELPER_FD_COUNT; i++)
+		if (plan->helper_fds[i] >= 0)
+			close(plan->helper_fds[i]);
 	errno = saved_errno;
 }
 
 /* Write the failure to the job's stderr, where the submitter will see it. */
 static void write_error_to_job(const struct launch_plan *plan, int errnum)
 {
+	const char *program = plan->spawn->argv[0];
+	const bool lacks_upload = plan->status->stage == STAGE_EXEC && errnum == ENOENT &&
+				  plan->spawn->create_workdir && program[0] != '/' &&
+				  strchr(program, '/') != NULL;
 	char line[512];
-	int len = snprintf(line, sizeof(line), "witan: %.200s: %s\n",
-			   plan->status->stage == STAGE_CHDIR ? plan->spawn->directory
-							      : plan->spawn->argv[0],
-			   strerror(errnum));
+	int len = snprintf(line, sizeof(line), "witan: %.200s: %s%s\n",
+			   plan->status->stage == STAGE_CHDIR ? plan->spawn->directory : program,
+			   strerror(errnum),
+			   lacks_upload ? "; to send local files with the job, use --upload" : "");
 
 	if (len > 0 && write(plan->write_fds[STREAM_ERR], line, (size_t)len) < 0)
 		return; /* the reason is in the report, too */
@@ -394,6 +401,8 @@ bool launch_prepare(struct launcher *launcher, const struct spawn_request *spawn
 	plan->cgroup_fd = -1;
 	for (uint32_t i = 0; i < CONTROLLER_COUNT + 1; i++)
 		plan->join_fds[i] = -1;
+	for (uint32_t i = 0; i < HELPER_FD_COUNT; i++)
+		plan->helper_fds[i] = -1;
 	plan->secret_count = 0;
 	plan->switches_user = user->uid != geteuid();
 	plan->keeper_pid = launcher->keeper_pid;

@@ -3,6 +3,7 @@
 #include "sched/keeper/os/exec_child.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <linux/capability.h>
 #include <linux/sched.h>
 #include <signal.h>
@@ -63,6 +64,22 @@ static void child_join_cgroups(const struct launch_plan *plan)
 							: plan->spawn->cgroup);
 }
 
+static void child_close_range(const struct launch_plan *plan, unsigned first, unsigned last)
+{
+	child_check(plan, "close_range", syscall(SYS_close_range, first, last, 0u));
+}
+
+static void child_set_up_helper_fds(const struct launch_plan *plan)
+{
+	child_close_range(plan, SECRET_FIRST_FD + plan->secret_count, HIGH_FD - 1);
+	for (int i = 0; i < HELPER_FD_COUNT; i++)
+		if (plan->helper_fds[i] >= 0)
+			child_check(plan, "dup3",
+				    dup3(plan->helper_fds[i], FILES_UPLOAD_FD + i,
+					 i == HELPER_PROGRAM ? O_CLOEXEC : 0));
+	child_close_range(plan, HIGH_FD, ~0u);
+}
+
 static void child_set_up_fds(const struct launch_plan *plan)
 {
 	child_check(plan, "dup2", dup2(plan->null_fd, 0));
@@ -70,8 +87,10 @@ static void child_set_up_fds(const struct launch_plan *plan)
 	child_check(plan, "dup2", dup2(plan->write_fds[STREAM_ERR], 2));
 	for (uint32_t i = 0; i < plan->secret_count; i++)
 		child_check(plan, "dup2", dup2(plan->secret_fds[i], (int)(SECRET_FIRST_FD + i)));
-	child_check(plan, "close_range",
-		    syscall(SYS_close_range, SECRET_FIRST_FD + plan->secret_count, ~0u, 0u));
+	if (plan->helper_fds[HELPER_PROGRAM] >= 0)
+		child_set_up_helper_fds(plan);
+	else
+		child_close_range(plan, SECRET_FIRST_FD + plan->secret_count, ~0u);
 }
 
 static void child_set_rlimits(const struct launch_plan *plan)
@@ -129,6 +148,10 @@ static _Noreturn void child_main(const struct launch_plan *plan)
 	 * already due. */
 	if (clock_now_us() >= plan->deadline_us)
 		kill(plan->status->pid, SIGKILL);
+	if (plan->helper_fds[HELPER_PROGRAM] >= 0)
+		child_check(plan, "execveat " FILES_HELPER,
+			    syscall(SYS_execveat, FILES_UPLOAD_FD + HELPER_PROGRAM, "",
+				    plan->spawn->argv, plan->env, AT_EMPTY_PATH));
 	for (uint32_t i = 0; plan->candidates[i] != NULL; i++) {
 		execve(plan->candidates[i], (char *const *)plan->spawn->argv,
 		       (char *const *)plan->env);

@@ -11,8 +11,7 @@
 #include "sched/keeper/os/dir_pool.h"
 #include "sched/keeper/os/file_owner.h"
 
-/* Length of DATA in the path `DATA/spool/ATTEMPT/out`. */
-static size_t data_dir_length(const char *out)
+size_t job_dirs_data_length(const char *out)
 {
 	size_t len = strlen(out);
 
@@ -99,7 +98,7 @@ static bool prepare_workdir(struct launch_plan *plan)
 	if (!ensure_parent(spawn->directory, false, &plan->error))
 		return false;
 	if (plan->switches_user)
-		allow_traversal(spawn->directory, data_dir_length(spawn->stdout_path));
+		allow_traversal(spawn->directory, job_dirs_data_length(spawn->stdout_path));
 	if (mkdir(spawn->directory, 0700) < 0) {
 		if (errno != EEXIST)
 			return os_error_set(&plan->error, "mkdir", spawn->directory);

@@ -4,6 +4,8 @@
 
 #include "sched/keeper/os/launch_plan.h"
 
+/* Length of DATA in the path `DATA/spool/ATTEMPT/out`. */
+size_t job_dirs_data_length(const char *out);
 /* Whether the workdir of earlier steps was removed. The step must not run in an empty one. */
 bool job_dirs_workdir_is_missing(const struct spawn_request *spawn);
 /* On failure, sets errno and plan->error. */

@@ -5,12 +5,15 @@
 #include <sys/resource.h>
 
 #include "sched/keeper/os/exec.h"
+#include "sched/keeper/os/files_helper.h"
 #include "sched/keeper/os/job_user.h"
 #include "sched/proto/exec_options.h"
 
 #define PATH_CANDIDATES_MAX 64u
 #define CANDIDATE_TEXT_MAX  16384u
 #define ENV_MAX             (ARGV_MAX + 64u)
+/* Secrets and files are staged at or above this descriptor, clear of the child's dup2 targets. */
+#define HIGH_FD 64
 
 /* Where the child failed. */
 enum stage { STAGE_SETUP, STAGE_CHDIR, STAGE_EXEC };
@@ -41,7 +44,8 @@ struct launch_plan {
 	int join_fds[CONTROLLER_COUNT + 1]; /* cgroup v1 cgroup.procs files to join; -1: none */
 	int secret_fds[SECRETS_MAX];
 	uint32_t secret_count;
-	bool switches_user; /* the job's uid differs from the keeper's */
+	int helper_fds[HELPER_FD_COUNT]; /* -1: none */
+	bool switches_user;              /* the job's uid differs from the keeper's */
 	pid_t keeper_pid;
 	uint64_t deadline_us; /* the child is killed unless it has called exec by then */
 	struct rlimit nofile;

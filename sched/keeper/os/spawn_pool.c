@@ -80,6 +80,15 @@ static char *copy_string(const char *text, char **cursor)
 	return to;
 }
 
+static struct bytes copy_bytes(struct bytes from, char **cursor)
+{
+	if (from.len == 0)
+		return from;
+	const struct bytes to = bytes_of(memcpy(*cursor, from.data, from.len), from.len);
+	*cursor += from.len;
+	return to;
+}
+
 static const char *const *copy_strings(const char *const *list, size_t count, const char **to,
 				       char **cursor)
 {
@@ -94,7 +103,7 @@ static struct spawn_task *create_task(const struct spawn_request *spawn)
 	size_t argc, env_count;
 	size_t size = strings_size(spawn->argv, &argc) + strings_size(spawn->env, &env_count) +
 		      strlen(spawn->directory) + strlen(spawn->user) + strlen(spawn->cgroup) + 3 +
-		      spawn->secrets.len;
+		      spawn->secrets.len + spawn->files.len;
 	size_t pointers_size = (argc + env_count + 2) * sizeof(char *);
 	struct spawn_task *task = malloc(sizeof(*task) + pointers_size + size);
 
@@ -107,10 +116,8 @@ static struct spawn_task *create_task(const struct spawn_request *spawn)
 	task->spawn.directory = copy_string(spawn->directory, &cursor);
 	task->spawn.user = copy_string(spawn->user, &cursor);
 	task->spawn.cgroup = copy_string(spawn->cgroup, &cursor);
-	if (spawn->secrets.len > 0)
-		task->spawn.secrets =
-			bytes_of(memcpy(cursor, spawn->secrets.data, spawn->secrets.len),
-				 spawn->secrets.len);
+	task->spawn.secrets = copy_bytes(spawn->secrets, &cursor);
+	task->spawn.files = copy_bytes(spawn->files, &cursor);
 	return task;
 }
 

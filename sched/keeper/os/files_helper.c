@@ -1,0 +1,83 @@
+/* Descriptors for a job that has files. */
+#include "sched/keeper/os/files_helper.h"
+
+#include <assert.h>
+#include <fcntl.h>
+#include <libgen.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "core/base/must.h"
+#include "sched/keeper/os/job_dirs.h"
+
+static_assert(FILES_INPUT_FD == FILES_UPLOAD_FD + HELPER_INPUT &&
+		      FILES_RESULTS_FD == FILES_UPLOAD_FD + HELPER_RESULTS,
+	      "the helper's descriptors must be consecutive");
+static_assert(SECRET_FIRST_FD + SECRETS_MAX < FILES_UPLOAD_FD &&
+		      FILES_UPLOAD_FD + HELPER_FD_COUNT < HIGH_FD,
+	      "the helper's descriptors must not overlap secrets or staged descriptors");
+
+static void find_program(char path[PATH_MAX])
+{
+	char self[PATH_MAX - sizeof(FILES_HELPER)] = "/";
+
+	(void)!readlink("/proc/self/exe", self, sizeof(self) - 1);
+	snprintf(path, PATH_MAX, "%s/%s", dirname(self), FILES_HELPER);
+}
+
+bool files_helper_is_installed(void)
+{
+	char path[PATH_MAX];
+
+	find_program(path);
+	return access(path, X_OK) == 0;
+}
+
+static bool open_staged(const char *path, int flags, int *fd, struct os_error *error)
+{
+	int low_fd = open(path, flags | O_CLOEXEC, 0600);
+
+	if (low_fd >= 0) {
+		*fd = fcntl(low_fd, F_DUPFD_CLOEXEC, HIGH_FD);
+		close(low_fd);
+	}
+	return *fd >= 0 || os_error_set(error, "open", path);
+}
+
+static bool open_blob(const char *out_path, const struct blob_id *blob, int *fd,
+		      struct os_error *error)
+{
+	char path[PATH_MAX];
+
+	if (blob->size == 0)
+		return true;
+	snprintf(path, sizeof(path), "%.*s/%s", (int)job_dirs_data_length(out_path), out_path,
+		 blob_id_path(blob).s);
+	return open_staged(path, O_RDONLY | O_NOFOLLOW, fd, error);
+}
+
+bool files_helper_open(const struct spawn_request *spawn, int fds[HELPER_FD_COUNT],
+		       struct os_error *error)
+{
+	const char *out = spawn->stdout_path;
+	struct job_files files;
+	char path[PATH_MAX];
+	struct unpack u;
+
+	if (spawn->files.len == 0)
+		return true;
+	unpack_init(&u, spawn->files);
+	job_files_decode(&u, &files);
+	must(unpack_done(&u)); /* encoded by the keeper's core */
+	find_program(path);
+	if (!open_staged(path, O_PATH, &fds[HELPER_PROGRAM], error) ||
+	    !open_blob(out, &files.upload, &fds[HELPER_UPLOAD], error) ||
+	    !open_blob(out, &files.input, &fds[HELPER_INPUT], error))
+		return false;
+	snprintf(path, sizeof(path), "%.*s/%s", (int)(strrchr(out, '/') - out), out, RESULTS_FILE);
+	return files.download.len == 0 ||
+	       open_staged(path, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW, &fds[HELPER_RESULTS],
+			   error);
+}
