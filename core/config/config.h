@@ -59,6 +59,16 @@ enum { PLAIN = 0, SHARED = 1, RELOAD = 2, SECRET = 4, PAIRS = 8 };
 	  "Configuration file; empty: /etc/witan/witan.conf, if it exists")                        \
 	X(node, NUMBER, slots, "0", 0, SLOTS_MAX, RELOAD,                                          \
 	  "Jobs that this worker runs at once; 0: one per CPU")                                    \
+	X(node, NUMBER, cpus, "0", 0, 65536, RELOAD,                                               \
+	  "CPU cores that jobs can reserve; 0: detect them, within cgroup limits")                 \
+	X(node, SIZE, memory, "0", 0, UINT64_C(1) << 50, RELOAD,                                   \
+	  "Memory that jobs can reserve; 0: detect it, within cgroup limits")                      \
+	X(node, NUMBER, cpu_overcommit_percent, "100", 1, 10000, RELOAD,                           \
+	  "Share of the CPU cores that is offered; 200 lets jobs reserve each twice")              \
+	X(node, NUMBER, memory_overcommit_percent, "100", 1, 10000, RELOAD,                        \
+	  "Share of the memory that is offered; 90 leaves a tenth for the system")                 \
+	X(node, LIST, resources, "", 0, 1024, RELOAD,                                              \
+	  "Countable resources: gpu=2,licence=10; or device numbers: gpu:1,gpu:4-5")               \
 	X(node, LIST, labels, "", 0, LABELS_MAX_LEN, RELOAD | PAIRS,                               \
 	  "Node labels for job placement: name=value,...")                                         \
 	X(node, TEXT, zone, "", 0, NAME_MAX_LEN, RELOAD,                                           \
@@ -253,6 +263,8 @@ enum { PLAIN = 0, SHARED = 1, RELOAD = 2, SECRET = 4, PAIRS = 8 };
 	  "Total size limit for uploaded files on this node; 0: a tenth of the disk")              \
 	X(jobs, CHOICE, job_isolation, "auto", 0, 0, PLAIN,                                        \
 	  "Give each owner's jobs a separate uid: auto (in secure mode under systemd), yes or no") \
+	X(jobs, FLAG, distributed_execution, "yes", 0, 1, PLAIN,                                   \
+	  "Run jobs on all workers; no: only on schedulers. Set it on every scheduler")            \
 	X(jobs, CHOICE, in_process_worker, "auto", 0, 0, PLAIN,                                    \
 	  "Run jobs on this scheduler: auto (only while there is no worker), yes or no")           \
 	X(jobs, TEXT, job_user, "", 0, NAME_MAX_LEN, PLAIN,                                        \

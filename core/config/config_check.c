@@ -5,6 +5,7 @@
 #include "core/base/suggest.h"
 #include "core/config/config_internal.h"
 #include "core/config/database_config.h"
+#include "core/proto/resource_set.h"
 
 #define INTERFACE_LEN_MAX 15u /* IFNAMSIZ - 1 */
 
@@ -211,6 +212,21 @@ static enum err check_pairs(const struct config *c, enum setting_id id, const ch
 					    config_setting(id)->name, (int)item.len,
 					    (const char *)item.data);
 	}
+	return OK;
+}
+
+static enum err check_resources(const struct config *c, char error[CONFIG_ERROR_MAX])
+{
+	char location[CONFIG_LOCATION_MAX];
+	struct resource_set set;
+	const char *problem = resource_set_parse_offer(c->resources, &set);
+
+	if (problem)
+		return config_error(error, setting_location(c, SETTING_resources, location),
+				    "resources: %s", problem);
+	if (c->memory != 0 && c->memory < JOB_MEMORY_MIN)
+		return config_error(error, setting_location(c, SETTING_memory, location),
+				    "memory: expected at least 1MiB; give a unit, like 64G");
 	return OK;
 }
 
@@ -496,6 +512,8 @@ enum err config_check(const struct config *c, char error[CONFIG_ERROR_MAX])
 		err = check_log(c, error);
 	if (err == OK)
 		err = check_pairs(c, SETTING_labels, c->labels, error);
+	if (err == OK)
+		err = check_resources(c, error);
 	if (err == OK)
 		err = check_aws(c, error);
 	if (err == OK)
