@@ -32,7 +32,7 @@ void conflict_handle_newer_boot(struct swim *s, uint64_t boot, bool has_ended)
 	must(boot >= self->boot);
 	if (boot - self->boot > BOOT_STEP_MAX) {
 		s->rejected_count++;
-	} else if (has_ended) {
+	} else if (has_ended && authenticate_boot_report(s, boot)) {
 		notify_superseded(s, boot);
 	} else if (s->conflict_requested_us == 0 ||
 		   s->now_us - s->conflict_requested_us >= REQUEST_INTERVAL_US) {
@@ -48,7 +48,7 @@ void conflict_handle_node_info(struct swim *s, struct bytes encoded)
 	struct node_info info;
 
 	if (node_info_decode(encoded, &info) != OK || !id_equal(info.id, self->id) ||
-	    info.boot <= self->boot)
+	    info.boot <= self->boot || !authenticate_own_info(s, &info))
 		return;
 	if (addr_equal(info.addr, self->addr)) {
 		notify_superseded(s, info.boot);

@@ -22,6 +22,9 @@
 
 #define NEVER             UINT64_MAX
 #define INCARNATION_BLOCK 1024u /* incarnations reserved per disk write */
+/* See user_event_expire(). A step exceeds the refutations in an event's lifetime. */
+#define EVENT_EXPIRY_STEP  UINT64_C(32)
+#define EVENT_EXPIRY_STEPS 2u
 
 /* Indexes into swim.timers. See timer_handlers in swim.c. */
 enum swim_timer {
@@ -36,6 +39,7 @@ enum swim_timer {
 	TIMER_LEAVE,          /* stop waiting for our leave to be gossiped */
 	TIMER_USER_EVENT,     /* armed while user events are queued */
 	TIMER_QUERY_RESPONSE, /* send or retransmit query responses */
+	TIMER_EVENT_EXPIRY,   /* armed while peers accept our signed events */
 	TIMER_COUNT,
 };
 
@@ -113,6 +117,7 @@ struct swim_reply {
 struct swim {
 	enum view view;
 	const struct identity *identity;
+	const struct trust *trust; /* may be NULL */
 	char cluster[CLUSTER_ID_MAX_LEN + 1];
 	struct bytes cluster_id; /* points into `cluster` */
 	uint32_t probe_interval_ms;
@@ -152,6 +157,7 @@ struct swim {
 	struct user_event_queue user_events;
 	/* Next slow-phase transmit of user events. */
 	uint64_t next_slow_send_us;
+	uint32_t expiry_steps_left;
 	struct query_responses responses;
 
 	struct saved_view saved;      /* holds the missing peers known only by address */
@@ -168,6 +174,10 @@ struct swim {
 	} conflict;                                   /* another node that runs with our identity */
 
 	bool leaving, left;
+
+	/* For authenticate.c. */
+	uint64_t first_received_us; /* first valid packet of this boot; 0: none yet */
+	uint64_t proven_boot;       /* the highest boot reported to us with our own signature */
 
 	/* Context and scratch space of the current step. */
 	uint64_t now_us;
@@ -202,6 +212,19 @@ static inline void arm_timer(struct swim *s, enum swim_timer timer, uint64_t dea
 	if (deadline_us < s->timers[timer])
 		s->timers[timer] = deadline_us;
 }
+
+/* --- authenticate.c: secure mode; the other modes accept everything but a revoked member --- */
+
+/* True if the certificate in verified node info grants its roles. */
+bool authenticate_member(const struct swim *s, struct cached_node_info *cached);
+/* True if the current sender may be believed that `boot` has superseded this node's. */
+bool authenticate_boot_report(const struct swim *s, uint64_t boot);
+/* If this node's key signed the leave or node info, reports of that boot are believed from now. */
+void authenticate_own_leave(struct swim *s, const struct member_leave *leave);
+bool authenticate_own_info(struct swim *s, const struct node_info *info);
+/* True if a scheduler has recently signed the event as its origin. */
+bool authenticate_user_event(const struct swim *s, const struct user_event *event);
+bool authenticate_response(const struct swim *s, const struct query_response *response);
 
 /* --- inspect.c: accessors --- */
 
@@ -258,6 +281,8 @@ void transition_to_left(struct swim *s, uint32_t slot, const struct member_leave
  * revision. Takes over the reference to `cached`. If `quiet`, a new member is not broadcast. */
 void transition_admit(struct swim *s, const struct member_update *update,
 		      struct cached_node_info *cached, bool quiet);
+/* Remove a member or tombstone that fails authenticate_member(). */
+void transition_expel(struct swim *s, uint32_t slot);
 /* True if the table has a free slot or a tombstone to evict. */
 bool transition_can_admit(const struct swim *s);
 bool transition_is_below_floor(const struct swim *s, const struct member_update *update);
@@ -293,6 +318,7 @@ void update_apply_pending_incarnation(struct swim *s);
 /* --- user_event_send.c: user events and queries --- */
 
 void user_event_gossip(struct swim *s);
+void user_event_expire(struct swim *s);
 void user_event_send_responses(struct swim *s);
 void user_event_handle_message(struct swim *s, const struct swim_message *message);
 

@@ -46,12 +46,15 @@ bool query_responses_add(struct query_responses *queue, const struct query_respo
 		.response = *response,
 		.next_send_us = now_us + rng_below(rng, window_us + 1),
 		.deadline_us = now_us + timeout_us,
-		.payload = malloc(response->payload.len + 1),
+		.payload = malloc(response->payload.len + USER_EVENT_SIGNATURE_LEN),
 	};
 	must(entry->payload != NULL);
 	if (response->payload.len > 0)
 		memcpy(entry->payload, response->payload.data, response->payload.len);
 	entry->response.payload.data = entry->payload;
+	if (response->signature)
+		entry->response.signature = memcpy(entry->payload + response->payload.len,
+						   response->signature, USER_EVENT_SIGNATURE_LEN);
 	return true;
 }
 

@@ -21,6 +21,7 @@ static void configure(struct swim *s, const struct swim_config *config)
 
 	s->view = config->view;
 	s->identity = config->identity;
+	s->trust = config->trust;
 	memcpy(s->cluster, config->cluster.data, config->cluster.len);
 	s->cluster_id = bytes_of(s->cluster, config->cluster.len);
 	s->probe_interval_ms = or_default(config->probe_interval_ms, SWIM_PROBE_INTERVAL_MS);
@@ -146,11 +147,13 @@ static void handle_body(struct swim *s, const struct swim_sender *from, uint64_t
 {
 	struct swim_message message;
 
-	if (message_validate(body) != OK) {
+	if (trust_is_revoked(s->trust, from->id) || message_validate(body) != OK) {
 		s->rejected_count++;
 		return;
 	}
 	s->last_received_us = s->now_us;
+	if (s->first_received_us == 0)
+		s->first_received_us = s->now_us;
 	reply_begin(s, from);
 	while (message_next(&body, &message))
 		if (message.type != MESSAGE_ACK || !is_stale_boot(s, from, boot))
@@ -175,6 +178,7 @@ static void handle_frame(struct swim *s, const struct event *event)
 {
 	struct swim_sender from = {.id = event->frame.peer.id,
 				   .stream = true,
+				   .is_scheduler = !event->frame.worker_only,
 				   .addr = event->frame.peer.addr,
 				   .peer = event->frame.peer,
 				   .request_id = event->frame.request_id};
@@ -183,6 +187,10 @@ static void handle_frame(struct swim *s, const struct event *event)
 	if (event->frame.type != FRAME_GOSSIP || body.len == 0 || body.data[0] != s->view ||
 	    id_equal(from.id, s->identity->id))
 		return;
+	if (s->view == VIEW_SCHEDULERS && event->frame.worker_only) {
+		s->rejected_count++;
+		return;
+	}
 	handle_body(s, &from, event->frame.boot, bytes_of(body.data + 1, body.len - 1));
 }
 
@@ -266,6 +274,7 @@ static void (*const timer_handlers[TIMER_COUNT])(struct swim *s) = {
 	[TIMER_LEAVE] = finish_leave,
 	[TIMER_USER_EVENT] = user_event_gossip,
 	[TIMER_QUERY_RESPONSE] = user_event_send_responses,
+	[TIMER_EVENT_EXPIRY] = user_event_expire,
 };
 
 static uint64_t next_timer_us(const struct swim *s)
@@ -389,6 +398,18 @@ void swim_update_node_info(struct swim *s, const struct node_info *info, uint64_
 			      node_info_cache_intern(s->info_cache, info));
 	update_raise_incarnation(s, self->incarnation + 1);
 	swim_broadcast(s, s->self_slot, BROADCAST_NODE_INFO);
+}
+
+void swim_trust_changed(struct swim *s, uint64_t now_us, struct outbox *outbox)
+{
+	s->now_us = now_us;
+	s->outbox = outbox;
+	for (uint32_t slot = 0; slot < s->members.slot_count; slot++) {
+		struct cached_node_info *info = s->members.entries[slot].info;
+
+		if (info != NULL && slot != s->self_slot && !authenticate_member(s, info))
+			transition_expel(s, slot);
+	}
 }
 
 void swim_set_log_members_max(struct swim *s, uint32_t members_max)

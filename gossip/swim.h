@@ -106,6 +106,8 @@ bool swim_has_left(const struct swim *s);
  * `info`. */
 void swim_update_node_info(struct swim *s, const struct node_info *info, uint64_t now_us,
 			   struct outbox *outbox);
+/* Remove the members that the trust state no longer allows. A revoked one is reported as left. */
+void swim_trust_changed(struct swim *s, uint64_t now_us, struct outbox *outbox);
 void swim_set_log_members_max(struct swim *s, uint32_t members_max);
 
 /* Number of live (alive or suspect) members, including this node. */
@@ -135,7 +137,7 @@ const struct vivaldi_coordinate *swim_coordinate(const struct swim *s);
 
 /* Broadcast a user event or query. Every member, including this node, gets NOTIFY_USER_EVENT. Sets
  * the event's origin, boot, Lamport time and age; the caller sets the rest. Returns ERR_FULL if too
- * many events are active. */
+ * many events are active, or ERR_TOO_BIG if the signed event does not fit a datagram. */
 MUST_USE enum err swim_send_user_event(struct swim *s, struct user_event *event, uint64_t now_us,
 				       struct outbox *outbox);
 /* Respond to a query that has `timeout_ms` left. Its origin gets NOTIFY_QUERY_RESPONSE, possibly

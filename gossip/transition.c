@@ -287,6 +287,30 @@ static void reap_member(struct swim *s, uint32_t slot)
 	member_table_reap(&s->members, s->info_cache, slot);
 }
 
+/* Each node decides this from its own trust state, so nothing is broadcast. No tombstone stays,
+ * because an update could revive it. A member that only lacks a certificate counts as dead: it
+ * returns with new node info once it has one. */
+void transition_expel(struct swim *s, uint32_t slot)
+{
+	const struct member *member = member_table_at(&s->members, slot);
+	const enum member_state state =
+		trust_is_revoked(s->trust, member->info->id) ? MEMBER_LEFT : MEMBER_DEAD;
+	struct node_info info;
+
+	node_info_cache_expand(member->info, &info);
+	if (member_is_live(member)) {
+		member_log_left(&s->log, &info, s->now_us);
+		notify_state(s, state, &info);
+	}
+	if (member->state != MEMBER_LEFT)
+		transition_set_state(s, slot, state, member->incarnation);
+	if (state == MEMBER_LEFT)
+		saved_view_remove_peer(&s->saved, info.addr);
+	else
+		arm_timer(s, TIMER_RECONNECT, s->now_us + sync_reconnect_interval_us(s));
+	reap_member(s, slot);
+}
+
 /* Make space for new members: reap the tombstones in the oldest eighth of their time range. */
 static void evict_oldest_tombstones(struct swim *s)
 {
@@ -330,7 +354,7 @@ void transition_admit(struct swim *s, const struct member_update *update,
 
 	must(id_equal(update->id, cached->id));
 	must(update->boot == cached->boot);
-	if (slot == s->self_slot || !belongs_in_view ||
+	if (slot == s->self_slot || !belongs_in_view || !authenticate_member(s, cached) ||
 	    (slot == SLOT_NONE && transition_is_below_floor(s, update))) {
 		s->rejected_count++;
 		node_info_cache_release(s->info_cache, cached);

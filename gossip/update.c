@@ -230,7 +230,8 @@ void update_apply(struct swim *s, const struct member_update *update, bool from_
 		return;
 	}
 	if (slot == SLOT_NONE) {
-		apply_to_unknown(s, update);
+		if (!trust_is_revoked(s->trust, update->id))
+			apply_to_unknown(s, update);
 		return;
 	}
 	const struct member *member = member_table_at(&s->members, slot);
@@ -302,8 +303,10 @@ void update_handle_leave(struct swim *s, const struct member_leave *leave)
 	struct buffer signed_bytes;
 	struct node_info info;
 
-	if (slot == s->self_slot && !s->leaving && leave->boot >= swim_self(s)->boot)
+	if (slot == s->self_slot && !s->leaving && leave->boot >= swim_self(s)->boot) {
+		authenticate_own_leave(s, leave);
 		conflict_handle_newer_boot(s, leave->boot, true);
+	}
 	if (slot == SLOT_NONE || slot == s->self_slot)
 		return;
 	const struct member *member = member_table_at(&s->members, slot);

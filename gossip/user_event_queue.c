@@ -35,7 +35,12 @@ static bool is_expired(const struct user_event_entry *entry, uint64_t now_us)
 	return entry->created_us == 0 || now_us - entry->created_us >= TTL_US;
 }
 
-static bool is_duplicate(const struct user_event_queue *queue, const struct user_event *event)
+uint64_t user_event_queue_next_time(const struct user_event_queue *queue)
+{
+	return queue->lamport_time + 1;
+}
+
+bool user_event_queue_contains(const struct user_event_queue *queue, const struct user_event *event)
 {
 	for (uint32_t i = 0; i < queue->count; i++)
 		if (queue->entries[i].lamport_time == event->lamport_time &&
@@ -88,22 +93,27 @@ static uint8_t *append_bytes(uint8_t *to, struct bytes bytes)
 static void insert(struct user_event_queue *queue, const struct user_event *event, uint64_t now_us)
 {
 	struct user_event_entry *entry = alloc_entry(queue);
+	const struct bytes signature =
+		bytes_of(event->signature, event->signature ? USER_EVENT_SIGNATURE_LEN : 0);
 
 	*entry = (struct user_event_entry){
 		.origin = event->origin,
 		.boot = event->boot,
 		.lamport_time = event->lamport_time,
 		.created_us = now_us - event->age_ms * UINT64_C(1000),
+		.incarnation = event->incarnation,
+		.is_signed = signature.len > 0,
 		.uid = event->uid,
 		.timeout_ms = event->wait_ms,
 		.name_len = (uint16_t)event->name.len,
 		.selector_len = (uint16_t)event->selector.len,
 		.payload_len = (uint16_t)event->payload.len,
-		.data = malloc(event->name.len + event->selector.len + event->payload.len),
+		.data = malloc(event->name.len + event->selector.len + event->payload.len +
+			       signature.len),
 	};
 	must(entry->data != NULL);
-	append_bytes(append_bytes(append_bytes(entry->data, event->name), event->selector),
-		     event->payload);
+	uint8_t *pos = append_bytes(append_bytes(entry->data, event->name), event->selector);
+	append_bytes(append_bytes(pos, event->payload), signature);
 }
 
 enum err user_event_queue_originate(struct user_event_queue *queue, struct user_event *event,
@@ -131,7 +141,8 @@ bool user_event_queue_receive(struct user_event_queue *queue, const struct user_
 	if (!user_event_is_query(event))
 		age_us += STARTUP_MARGIN_US;
 	if (event->age_ms >= USER_EVENT_TTL_MS || age_us > uptime_us ||
-	    is_duplicate(queue, event) || !has_capacity(queue, event->origin, 1, now_us))
+	    user_event_queue_contains(queue, event) ||
+	    !has_capacity(queue, event->origin, 1, now_us))
 		return false;
 	insert(queue, event, now_us);
 	return true;
@@ -204,10 +215,11 @@ uint32_t user_event_queue_min_transmits(const struct user_event_queue *queue)
 static enum err encode_entry(const struct user_event_entry *entry, struct buffer *packet,
 			     uint64_t now_us)
 {
-	const struct user_event event = {
+	struct user_event event = {
 		.origin = entry->origin,
 		.boot = entry->boot,
 		.lamport_time = entry->lamport_time,
+		.incarnation = entry->incarnation,
 		.uid = entry->uid,
 		.age_ms = (uint32_t)((now_us - entry->created_us) / 1000),
 		.wait_ms = entry->timeout_ms,
@@ -217,6 +229,8 @@ static enum err encode_entry(const struct user_event_entry *entry, struct buffer
 				    entry->payload_len),
 	};
 
+	if (entry->is_signed)
+		event.signature = event.payload.data + event.payload.len;
 	return message_encode_user_event(packet, &event);
 }
 

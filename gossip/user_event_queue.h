@@ -22,11 +22,13 @@ struct user_event_entry {
 	struct id origin;
 	uint64_t boot, lamport_time;
 	uint64_t created_us; /* local clock; 0: loaded from the previous boot */
+	uint64_t incarnation;
 	uint32_t uid, timeout_ms;
 	uint32_t picked_seq; /* packet_seq when last considered for sending */
 	uint16_t name_len, selector_len, payload_len;
 	uint8_t transmits;
-	uint8_t *data; /* name, selector and payload, concatenated; NULL once retired */
+	bool is_signed;
+	uint8_t *data; /* name, selector, payload and signature, concatenated; NULL once retired */
 };
 
 struct user_event_queue {
@@ -49,6 +51,10 @@ MUST_USE enum err user_event_queue_save(const struct user_event_queue *queue, st
 /* Assign a Lamport time to a local event and queue a copy. ERR_FULL: see invariant 3. */
 MUST_USE enum err user_event_queue_originate(struct user_event_queue *queue,
 					     struct user_event *event, uint64_t now_us);
+/* The Lamport time that user_event_queue_originate() assigns next. */
+uint64_t user_event_queue_next_time(const struct user_event_queue *queue);
+bool user_event_queue_contains(const struct user_event_queue *queue,
+			       const struct user_event *event);
 /* Queue a copy of a received event. Returns false if it is a duplicate, too old or over a limit. */
 bool user_event_queue_receive(struct user_event_queue *queue, const struct user_event *event,
 			      uint64_t now_us);

@@ -6,11 +6,13 @@
 #include "gossip/internal.h"
 
 #define SLOW_PHASE_TICKS 5u /* gossip intervals between slow-phase transmits */
+#define EVENT_TTL_US     (USER_EVENT_TTL_MS * UINT64_C(1000))
 
 static void notify_user_event(struct swim *s, const struct user_event *event)
 {
 	struct notification notification = {.kind = NOTIFY_USER_EVENT, .user_event = *event};
 
+	notification.user_event.signature = NULL;
 	outbox_notify(s->outbox, &notification);
 }
 
@@ -19,6 +21,7 @@ static void notify_response(struct swim *s, const struct query_response *respons
 	struct notification notification = {.kind = NOTIFY_QUERY_RESPONSE,
 					    .query_response = *response};
 
+	notification.query_response.signature = NULL;
 	outbox_notify(s->outbox, &notification);
 }
 
@@ -68,12 +71,47 @@ static void save_seen_events(struct swim *s)
 
 static void handle_user_event(struct swim *s, const struct user_event *event)
 {
+	/* Most copies are duplicates, which need no signature check. */
+	if (user_event_queue_contains(&s->user_events, event))
+		return;
+	if (!authenticate_user_event(s, event)) {
+		s->rejected_count++;
+		return;
+	}
 	if (!user_event_queue_receive(&s->user_events, event, s->now_us))
 		return;
 	arm_timer(s, TIMER_USER_EVENT, s->now_us); /* forward at once, for low latency */
 	if (!user_event_is_query(event))
 		save_seen_events(s);
 	notify_user_event(s, event);
+}
+
+/* A relay can reset an event's age, and wall clocks may be wrong. So a signed event names its
+ * origin's incarnation, which the origin raises by one step per event lifetime. Peers refuse an
+ * event that is two steps behind, which ends replays after 20 to 40 s. */
+void user_event_expire(struct swim *s)
+{
+	update_raise_incarnation(s, swim_self(s)->incarnation + EVENT_EXPIRY_STEP);
+	s->timers[TIMER_EVENT_EXPIRY] =
+		--s->expiry_steps_left > 0 ? s->now_us + EVENT_TTL_US : NEVER;
+}
+
+static enum err originate_signed(struct swim *s, struct user_event *event)
+{
+	uint8_t signature[USER_EVENT_SIGNATURE_LEN];
+
+	event->lamport_time = user_event_queue_next_time(&s->user_events);
+	event->incarnation = swim_self(s)->incarnation;
+	event->age_ms = USER_EVENT_TTL_MS; /* its longest encoding */
+	user_event_sign(event, s->cluster_id, s->identity, signature);
+	packet_begin(s);
+	enum err err = message_encode_user_event(&s->packet, event) == OK
+			       ? user_event_queue_originate(&s->user_events, event, s->now_us)
+			       : ERR_TOO_BIG;
+	event->signature = NULL;
+	s->expiry_steps_left = EVENT_EXPIRY_STEPS;
+	arm_timer(s, TIMER_EVENT_EXPIRY, s->now_us + EVENT_TTL_US);
+	return err;
 }
 
 enum err swim_send_user_event(struct swim *s, struct user_event *event, uint64_t now_us,
@@ -83,7 +121,9 @@ enum err swim_send_user_event(struct swim *s, struct user_event *event, uint64_t
 	s->outbox = outbox;
 	event->origin = s->identity->id;
 	event->boot = swim_self(s)->boot;
-	enum err err = user_event_queue_originate(&s->user_events, event, now_us);
+	enum err err = trust_has_ca(s->trust)
+			       ? originate_signed(s, event)
+			       : user_event_queue_originate(&s->user_events, event, now_us);
 	if (err != OK)
 		return err;
 	arm_timer(s, TIMER_USER_EVENT, now_us);
@@ -129,6 +169,8 @@ static struct query_response truncate_response(const struct swim *s,
 	struct query_response result = *response;
 	size_t max = s->body_max - QUERY_RESPONSE_OVERHEAD;
 
+	if (trust_has_ca(s->trust))
+		max -= QUERY_SIGNATURE_OVERHEAD;
 	max = max < QUERY_RESPONSE_SIZE_MAX ? max : QUERY_RESPONSE_SIZE_MAX;
 	if (response->payload.len > max) {
 		result.payload.len = max;
@@ -141,10 +183,13 @@ void swim_respond(struct swim *s, const struct query_response *response, uint32_
 		  uint64_t now_us, struct outbox *outbox)
 {
 	struct query_response outgoing = truncate_response(s, response);
+	uint8_t signature[USER_EVENT_SIGNATURE_LEN];
 
 	s->now_us = now_us;
 	s->outbox = outbox;
 	outgoing.from = s->identity->id;
+	if (trust_has_ca(s->trust))
+		query_response_sign(&outgoing, s->cluster_id, s->identity, signature);
 	if (id_equal(outgoing.origin, outgoing.from))
 		notify_response(s, &outgoing);
 	else if (query_responses_add(&s->responses, &outgoing, swim_size(s),
@@ -173,6 +218,10 @@ static void handle_response(struct swim *s, const struct query_response *respons
 	if (!id_equal(response->origin, s->identity->id)) {
 		forward(s, response->from, response->origin,
 			message_encode_response(&s->packet, response));
+		return;
+	}
+	if (!authenticate_response(s, response)) {
+		s->rejected_count++;
 		return;
 	}
 	enum err err = message_encode_receipt(&s->packet, &receipt);

@@ -79,7 +79,7 @@ void user_event_encode(struct pack *p, const struct user_event *event)
 	pack_text(p, event->selector);
 	pack_text(p, event->payload);
 	if (event->signature)
-		pack_u64(p, event->sent_s);
+		pack_u64(p, event->incarnation);
 	encode_signature(p, event->signature);
 }
 
@@ -101,7 +101,7 @@ void user_event_decode(struct unpack *u, struct user_event *out)
 				    out->lamport_time > USER_EVENT_TIME_MAX))
 		unpack_fail(u, ERR_MALFORMED);
 	if (n >= EVENT_FIELDS + 2) {
-		out->sent_s = unpack_u64(u);
+		out->incarnation = unpack_u64(u);
 		out->signature = decode_signature(u);
 		n -= 2;
 	}
@@ -142,4 +142,85 @@ void query_response_decode(struct unpack *u, struct query_response *out)
 		n--;
 	}
 	unpack_skip(u, n - RESPONSE_FIELDS);
+}
+
+/* --- signatures --- */
+
+static void begin_signed_text(struct pack *p, struct buffer *text, const char *domain,
+			      struct bytes cluster)
+{
+	buffer_init(text, 2 * PACKET_MAX);
+	pack_init(p, text);
+	pack_str(p, domain);
+	pack_text(p, cluster);
+}
+
+static struct buffer event_signed_text(const struct user_event *event, struct bytes cluster)
+{
+	struct user_event copy = *event;
+	struct buffer text;
+	struct pack p;
+
+	begin_signed_text(&p, &text, "witan-event-1", cluster);
+	copy.signature = NULL;
+	copy.age_ms = 0;
+	pack_u64(&p, event->incarnation);
+	user_event_encode(&p, &copy);
+	must(pack_err(&p) == OK);
+	return text;
+}
+
+void user_event_sign(struct user_event *event, struct bytes cluster, const struct identity *signer,
+		     uint8_t storage[USER_EVENT_SIGNATURE_LEN])
+{
+	struct buffer text = event_signed_text(event, cluster);
+
+	identity_sign(signer, buffer_bytes(&text), storage);
+	event->signature = storage;
+	buffer_fini(&text);
+}
+
+bool user_event_verify(const struct user_event *event, struct bytes cluster, const uint8_t key[32])
+{
+	struct buffer text = event_signed_text(event, cluster);
+	bool valid =
+		event->signature && identity_verify(key, buffer_bytes(&text), event->signature);
+
+	buffer_fini(&text);
+	return valid;
+}
+
+static struct buffer response_signed_text(const struct query_response *response,
+					  struct bytes cluster)
+{
+	struct query_response copy = *response;
+	struct buffer text;
+	struct pack p;
+
+	begin_signed_text(&p, &text, "witan-response-1", cluster);
+	copy.signature = NULL;
+	query_response_encode(&p, &copy);
+	must(pack_err(&p) == OK);
+	return text;
+}
+
+void query_response_sign(struct query_response *response, struct bytes cluster,
+			 const struct identity *signer, uint8_t storage[USER_EVENT_SIGNATURE_LEN])
+{
+	struct buffer text = response_signed_text(response, cluster);
+
+	identity_sign(signer, buffer_bytes(&text), storage);
+	response->signature = storage;
+	buffer_fini(&text);
+}
+
+bool query_response_verify(const struct query_response *response, struct bytes cluster,
+			   const uint8_t key[32])
+{
+	struct buffer text = response_signed_text(response, cluster);
+	bool valid = response->signature &&
+		     identity_verify(key, buffer_bytes(&text), response->signature);
+
+	buffer_fini(&text);
+	return valid;
 }

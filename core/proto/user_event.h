@@ -14,6 +14,7 @@
 #include "core/base/id.h"
 #include "core/base/limits.h"
 #include "core/base/pack.h"
+#include "core/proto/identity.h"
 
 /* A signature is NULL in shared-key mode, and in notifications. See gossip/authenticate.c. */
 #define USER_EVENT_SIGNATURE_LEN 64u
@@ -28,7 +29,7 @@ struct user_event {
 	struct bytes name;
 	struct bytes selector; /* the target nodes (core/config/selector.h); empty for all */
 	struct bytes payload;
-	uint64_t sent_s;          /* Unix time on the origin; only in a signed event */
+	uint64_t incarnation;     /* of the origin; only in a signed event */
 	const uint8_t *signature; /* by the origin */
 };
 
@@ -63,5 +64,15 @@ void user_event_encode(struct pack *p, const struct user_event *event);
 void user_event_decode(struct unpack *u, struct user_event *out);
 void query_response_encode(struct pack *p, const struct query_response *response);
 void query_response_decode(struct unpack *u, struct query_response *out);
+
+/* A signature covers the cluster id and every field but the event's age. The sign functions write
+ * it to `storage` and point the message at that. An unsigned message does not verify. */
+void user_event_sign(struct user_event *event, struct bytes cluster, const struct identity *signer,
+		     uint8_t storage[USER_EVENT_SIGNATURE_LEN]);
+bool user_event_verify(const struct user_event *event, struct bytes cluster, const uint8_t key[32]);
+void query_response_sign(struct query_response *response, struct bytes cluster,
+			 const struct identity *signer, uint8_t storage[USER_EVENT_SIGNATURE_LEN]);
+bool query_response_verify(const struct query_response *response, struct bytes cluster,
+			   const uint8_t key[32]);
 
 #endif

@@ -246,6 +246,25 @@ static void add_target_if_matching(void *context, const struct member *member)
 		query_add_target(filter->query, info->id, info->name);
 }
 
+/* Returns false, having responded, if the event cannot be sent. */
+static bool broadcast(struct node *n, const struct event *event, struct user_event *user_event,
+		      struct outbox *outbox)
+{
+	enum err err = swim_send_user_event(n->views[VIEW_ALL], user_event, n->now_us, outbox);
+
+	if (err == ERR_TOO_BIG)
+		router_respond_error(
+			event, EXIT_USAGE,
+			"the signed event does not fit a datagram; shorten it or raise packet_max",
+			outbox);
+	else if (err)
+		router_respond_error(
+			event, EXIT_NO_DIRECTOR,
+			"too many events and queries are in progress; try again in a few seconds",
+			outbox);
+	return err == OK;
+}
+
 /* Evaluate the selector against the live members to learn which responses to expect, then broadcast
  * the query. */
 static void broadcast_query(struct node *n, const struct event *event,
@@ -264,16 +283,14 @@ static void broadcast_query(struct node *n, const struct event *event,
 	} else if (query->target_count == 0) {
 		code = EXIT_UNAVAILABLE;
 		error = "no node matches: `witan members -o wide` shows their labels";
-	} else if (swim_send_user_event(n->views[VIEW_ALL], user_event, n->now_us, outbox) != OK) {
-		error = "too many events and queries are in progress; try again in a few seconds";
-	}
-	if (!error) {
+	} else if (broadcast(n, event, user_event, outbox)) {
 		query_start(query, user_event, n->now_us);
 		return;
 	}
 	if (query)
 		queries_cancel(queries, query);
-	router_respond_error(event, code, error, outbox);
+	if (error)
+		router_respond_error(event, code, error, outbox);
 }
 
 void user_events_handle_request(struct node *n, const struct event *event,
@@ -300,11 +317,6 @@ void user_events_handle_request(struct node *n, const struct event *event,
 		router_respond_error(event, EXIT_USAGE, error, outbox);
 	else if (user_event_is_query(&user_event))
 		broadcast_query(n, event, &user_event, outbox);
-	else if (swim_send_user_event(n->views[VIEW_ALL], &user_event, n->now_us, outbox) == OK)
+	else if (broadcast(n, event, &user_event, outbox))
 		router_respond(event, EXIT_OK, (struct bytes){0}, NULL, outbox);
-	else
-		router_respond_error(
-			event, EXIT_NO_DIRECTOR,
-			"too many events and queries are in progress; try again in a few seconds",
-			outbox);
 }

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "core/base/must.h"
+#include "core/proto/credentials.h"
 #include "core/proto/node_info.h"
 
 /* Cleartext header of the first record. */
@@ -274,7 +275,7 @@ static bool accept_enrolment(struct channel *c, uint32_t key_id, struct cluster_
 	if (key->id != key_id)
 		return false;
 	c->enrolment = true;
-	frame_reader_init_limit(&c->reader, ENROLMENT_REQUEST_MAX);
+	frame_reader_init_limit(&c->reader, CREDENTIALS_MAX); /* the peer is not a member */
 	return true;
 }
 

@@ -43,8 +43,6 @@
 
 #define CHANNEL_VERSION_MIN 1u
 #define CHANNEL_VERSION_MAX 1u
-/* A request on an enrolment channel. Small, because its sender is not a member. */
-#define ENROLMENT_REQUEST_MAX 4096u
 
 /* The local node's credentials, shared by all its channels. */
 struct channel_self {

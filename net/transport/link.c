@@ -32,8 +32,10 @@ struct links *links_open(const struct links_config *config)
 		return NULL;
 	}
 	l->self.trust = config->trust;
-	if (trust_has_ca(config->trust))
+	if (trust_has_ca(config->trust)) {
 		l->presented = config->trust->certificate;
+		memcpy(l->ca_key, config->trust->ca_key, sizeof(l->ca_key));
+	}
 	if (config->version_max != 0) {
 		l->self.version_min = config->version_min;
 		l->self.version_max = config->version_max;

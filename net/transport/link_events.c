@@ -468,6 +468,7 @@ void links_trust_changed(struct links *l, uint64_t now_us, uint64_t wall_us, str
 		return;
 
 	const bool renewed = !certificate_equal(&l->presented, &trust->certificate);
+	const bool same_ca = memcmp(l->ca_key, trust->ca_key, sizeof(l->ca_key)) == 0;
 	/* Work on a copy of the table: `deliver` may add, move and remove links. */
 	struct link **links = calloc(l->table.count + 1, sizeof(struct link *)), *link;
 	uint32_t count = 0;
@@ -482,8 +483,10 @@ void links_trust_changed(struct links *l, uint64_t now_us, uint64_t wall_us, str
 	l->now_us = now_us;
 	l->wall_us = wall_us;
 	l->presented = trust->certificate;
+	memcpy(l->ca_key, trust->ca_key, sizeof(l->ca_key));
 	for (uint32_t i = 0; i < count; i++) {
 		links[i]->certificate_outdated |= renewed;
+		links[i]->certificate_verified &= same_ca;
 		if (links[i]->up && !links[i]->removed && enforce_trust(l, links[i], outbox))
 			present_certificate(l, links[i], outbox);
 	}

@@ -17,6 +17,7 @@ struct links {
 	uint64_t dial_count;        /* used to number outbound links */
 	struct link_table table;
 	struct certificate presented; /* ours, as of the last links_trust_changed() */
+	uint8_t ca_key[32];           /* likewise; a conversion that starts again replaces it */
 	struct certificate_cache verified;
 	/* Removed during this step, but not yet freed: a caller may still hold a pointer. */
 	struct link_queue removed_links;
