@@ -87,6 +87,9 @@ int submission_send(struct submission *submission, struct client *c, struct id *
 	c->interrupted = NULL;
 	if (submit_response_decode(body, &response) != OK)
 		return fail_bad_response();
+	text_sanitize(response.warning, false);
+	if (response.warning[0])
+		fprintf(stderr, "witan: warning: %s\n", response.warning);
 	*job = response.job;
 	return EXIT_OK;
 }

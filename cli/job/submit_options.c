@@ -54,6 +54,16 @@ static int set_cpu(void *target, const char *value)
 	return limit_flag_cpu(&spec_of(target)->exec_options.limits, value);
 }
 
+static int set_gpus(void *target, const char *value)
+{
+	return limit_flag_gpus(spec_of(target)->resources, value);
+}
+
+static int add_resource(void *target, const char *value)
+{
+	return limit_flag_resource(spec_of(target)->resources, value);
+}
+
 static int set_processes(void *target, const char *value)
 {
 	return limit_flag_processes(&spec_of(target)->exec_options.limits, value);
@@ -243,13 +253,22 @@ const struct command_option job_spec_options[] = {
 	 .set = set_priority},
 	{.name = "--memory",
 	 .value = "SIZE",
-	 .help = "Memory limit for all of the job's processes, such as 512M; the job is killed if "
+	 .help = "Reserve memory for the job's processes, such as 512M; the job is killed if "
 		 "it exceeds it",
 	 .set = set_memory},
 	{.name = "--cpu",
 	 .value = "CORES",
-	 .help = "CPU limit for all of the job's processes, such as 1.5",
+	 .help = "Reserve CPU cores, such as 1.5; the job is throttled above that",
 	 .set = set_cpu},
+	{.name = "--gpus",
+	 .value = "N",
+	 .help = "Reserve N GPUs; the job finds them in $CUDA_VISIBLE_DEVICES",
+	 .set = set_gpus},
+	{.name = "--resource",
+	 .value = "NAME=N",
+	 .help = "Reserve N units of a resource from the worker's `resources` setting",
+	 .max_count = JOB_RESOURCES_MAX,
+	 .set = add_resource},
 	{.name = "--processes",
 	 .value = "N",
 	 .help = "Limit on the number of processes and threads",

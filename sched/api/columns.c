@@ -3,6 +3,8 @@
 
 #include <stddef.h>
 
+#include "sched/api/resource_columns.h"
+
 /* A column that the default table omits. */
 #define WIDE(name) ("+" name)
 
@@ -39,12 +41,13 @@ const char *const worker_list_columns[] = {COLUMN_ID,
 					   WIDE("ENABLED"),
 					   WIDE(COLUMN_LEASE_OVER),
 					   WIDE(COLUMN_GOSSIP),
-					   NULL};
+					   WORKER_RESOURCE_COLUMNS NULL};
 
-const char *const placement_columns[] = {COLUMN_ANSWER,     COLUMN_WORKER,     "TAKES IT",
-					 COLUMN_WHY,        COLUMN_SLOTS,      "LOAD",
-					 "PRIORITY",        WIDE(COLUMN_ID),   WIDE(COLUMN_STATE),
-					 WIDE(COLUMN_FITS), WIDE(COLUMN_LEFT), NULL};
+const char *const placement_columns[] = {
+	COLUMN_ANSWER,     COLUMN_WORKER,     "TAKES IT",
+	COLUMN_WHY,        COLUMN_SLOTS,      "LOAD",
+	"PRIORITY",        WIDE(COLUMN_ID),   WIDE(COLUMN_STATE),
+	WIDE(COLUMN_FITS), WIDE(COLUMN_LEFT), WORKER_RESOURCE_COLUMNS NULL};
 
 const char *const explanation_columns[] = {COLUMN_ANSWER, NULL};
 
@@ -96,9 +99,10 @@ const char *const worker_data_columns[] = {"STATUS",
 					   "SLOTS TOTAL",
 					   COLUMN_LAST_CONTACT_MS,
 					   COLUMN_LEASE_REMAINING_MS,
-					   NULL};
+					   WORKER_RESOURCE_DATA_COLUMNS NULL};
 
-const char *const placement_data_columns[] = {"SLOTS USED", "SLOTS TOTAL", "LOAD PERCENT", NULL};
+const char *const placement_data_columns[] = {"SLOTS USED", "SLOTS TOTAL", "LOAD PERCENT",
+					      WORKER_RESOURCE_DATA_COLUMNS NULL};
 
 const char *const group_data_columns[] = {"CONSTRAINTS", "MEMBER NAMES", "MEMBER PRIORITIES", NULL};
 

@@ -22,22 +22,28 @@ enum err submit_response_encode(const struct submit_response *response, struct b
 	struct pack p;
 
 	pack_init(&p, out);
-	pack_array(&p, 2);
+	pack_array(&p, response->warning[0] ? 3 : 2);
 	pack_id(&p, response->job);
 	pack_u64(&p, response->position);
+	if (response->warning[0])
+		pack_str(&p, response->warning);
 	return pack_err(&p);
 }
 
 enum err submit_response_decode(struct bytes body, struct submit_response *out)
 {
 	struct unpack u;
-	struct submit_response response;
+	struct submit_response response = {0};
 	uint32_t n;
 
 	unpack_init(&u, body);
 	n = unpack_array(&u, 2);
 	response.job = unpack_id(&u);
 	response.position = unpack_u64(&u);
+	if (n > 2) {
+		unpack_str(&u, response.warning, sizeof(response.warning));
+		n--;
+	}
 	if (unpack_end(&u, n - 2) != OK)
 		return unpack_err(&u);
 	*out = response;

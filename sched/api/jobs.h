@@ -15,6 +15,7 @@
 struct submit_response {
 	struct id job;
 	uint64_t position; /* log position of the commit */
+	char warning[192]; /* for the submitter; usually empty */
 };
 
 MUST_USE enum err submit_response_encode(const struct submit_response *response,

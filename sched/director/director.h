@@ -56,8 +56,9 @@ struct director_config {
 	uint64_t max_output;    /* bytes per stream; default 64 MiB */
 
 	/* Submissions are refused beyond these. */
-	uint32_t jobs_max;  /* active jobs; default JOBS_MAX */
-	uint64_t state_max; /* bytes in the map; default 90% of STATE_MAX */
+	bool schedulers_only; /* distributed_execution = no */
+	uint32_t jobs_max;    /* active jobs; default JOBS_MAX */
+	uint64_t state_max;   /* bytes in the map; default 90% of STATE_MAX */
 
 	/* Retention of ended jobs. */
 	uint32_t history_max;    /* default HISTORY_MAX */

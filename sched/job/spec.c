@@ -32,6 +32,8 @@ enum tag {
 	TAG_SERVICE,
 	TAG_DEPENDENCIES,
 	TAG_ARRAY,
+	TAG_RESOURCES,
+	TAG_FILES,
 	TAG_END,
 };
 
@@ -203,6 +205,8 @@ static bool extension_is_set(const struct job_spec *spec, enum tag tag)
 		return spec->affinity[0] != '\0';
 	case TAG_NOT_BEFORE:
 		return spec->not_before_us != 0;
+	case TAG_RESOURCES:
+		return spec->resources[0] != '\0';
 	case TAG_KEEP:
 		return spec->keep;
 	case TAG_NOOP:
@@ -216,6 +220,8 @@ static bool extension_is_set(const struct job_spec *spec, enum tag tag)
 		return spec->service[0] != '\0';
 	case TAG_DEPENDENCIES:
 		return spec->dependencies.len > 0;
+	case TAG_FILES:
+		return exec_option_is_set(&spec->exec_options, EXEC_OPTION_FILES);
 	case TAG_ARRAY:
 		return spec->array.step > 0;
 	case TAG_END:
@@ -255,11 +261,17 @@ static void encode_extension(struct pack *p, const struct job_spec *spec, enum t
 	case TAG_SECRETS:
 		exec_option_encode(p, &spec->exec_options, option_for_tag(tag));
 		break;
+	case TAG_RESOURCES:
+		pack_str(p, spec->resources);
+		break;
 	case TAG_SERVICE:
 		pack_str(p, spec->service);
 		break;
 	case TAG_DEPENDENCIES:
 		pack_raw(p, spec->dependencies);
+		break;
+	case TAG_FILES:
+		exec_option_encode(p, &spec->exec_options, EXEC_OPTION_FILES);
 		break;
 	case TAG_ARRAY:
 		job_array_encode(p, &spec->array);
@@ -302,11 +314,17 @@ static void decode_extension(struct unpack *u, uint32_t tag, struct job_spec *sp
 	case TAG_SECRETS:
 		exec_option_decode(u, option_for_tag(tag), &spec->exec_options);
 		break;
+	case TAG_RESOURCES:
+		resource_request_decode(u, spec->resources);
+		break;
 	case TAG_SERVICE:
 		unpack_str(u, spec->service, sizeof(spec->service));
 		break;
 	case TAG_DEPENDENCIES:
 		spec->dependencies = dependencies_decode(u);
+		break;
+	case TAG_FILES:
+		exec_option_decode(u, EXEC_OPTION_FILES, &spec->exec_options);
 		break;
 	case TAG_ARRAY:
 		spec->array = job_array_decode(u);
@@ -493,5 +511,8 @@ const char *job_spec_validate(const struct job_spec *spec)
 		return "the memory limit must be at least 1MiB";
 	if (spec->directory[0] != '\0' && spec->directory[0] != '/')
 		return "the directory is not an absolute path";
+	if (spec->exec_options.files.upload.size > 0 && spec->directory[0])
+		return "upload cannot be combined with a directory: files are unpacked into a new "
+		       "one";
 	return NULL;
 }

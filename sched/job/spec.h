@@ -57,7 +57,8 @@ struct job_spec {
 	char service[NAME_MAX_LEN + 1];   /* the service that this job is a run of */
 	struct bytes dependencies;        /* see sched/job/dependency.h */
 	struct job_array array;
-	char kind[JOB_KIND_MAX + 1]; /* such as `deployment`; may be empty */
+	char resources[RESOURCE_REQUEST_SIZE]; /* named resources, such as "gpu=2" */
+	char kind[JOB_KIND_MAX + 1];           /* such as `deployment`; may be empty */
 };
 
 /* Append job_spec_field_count() elements to an array that the caller has started. */

@@ -61,6 +61,8 @@ static const struct api_field spec_fields[] = {
 	FIELD("affinity", STRING, "Jobs with this key prefer the same worker", .max = NAME_MAX_LEN),
 	FIELD("priority", INTEGER, "Higher runs first (default: 0)", .max = JOB_PRIORITY_MAX),
 	FIELD("limits", OBJECT, "Resource limits", .schema = &limit_schema),
+	FIELD("resources", SCALAR_MAP, "Units to reserve of each named resource, such as `gpu`",
+	      .max_items = JOB_RESOURCES_MAX),
 	FIELD("max_output_bytes", INTEGER, "Per stream; head and tail are kept", .min = 1),
 	FIELD("timeout_ms", INTEGER, "Terminate an attempt that runs longer"),
 	FIELD("kill_after_ms", INTEGER, "The time from SIGTERM to SIGKILL", .min = 1,
@@ -193,6 +195,26 @@ static bool read_array(struct builder *b, const json_t *object, struct job_array
 	return true;
 }
 
+static bool read_resources(const struct builder *b, json_t *resources, struct job_spec *spec)
+{
+	for (void *item = json_object_iter(resources); item;
+	     item = json_object_iter_next(resources, item)) {
+		const json_t *value = json_object_iter_value(item);
+		uint32_t count = (uint32_t)json_integer_value(value);
+		const bool valid =
+			json_is_string(value)
+				? text_to_u32(json_string_value(value), &count) == OK
+				: json_is_integer(value) && json_integer_value(value) == count;
+		const char *error = valid ? resource_request_add(spec->resources,
+								 json_object_iter_key(item), count)
+					  : "expected a whole number up to 1000000000";
+
+		if (error)
+			return api_fail(b->call, 400, "resources", "`resources`: %s", error);
+	}
+	return true;
+}
+
 static bool read_spec(struct builder *b, const json_t *input, struct job_spec *spec)
 {
 	const json_t *limits = json_object_get(input, "limits");
@@ -221,6 +243,7 @@ static bool read_spec(struct builder *b, const json_t *input, struct job_spec *s
 		spec->on_lost = (enum on_lost)api_choice_index(on_lost_names,
 							       value_string(input, "on_lost"));
 	return read_array(b, json_object_get(input, "array"), &spec->array) &&
+	       read_resources(b, json_object_get(input, "resources"), spec) &&
 	       read_steps(b, input, spec);
 }
 
