@@ -315,13 +315,11 @@ static enum err parse_backoff(struct job_file_parser *parser, const char *key, c
 static enum err parse_array(struct job_file_parser *parser, const char *key, const char *value,
 			    struct job_array *out)
 {
-	uint32_t parallel = out->max_parallel;
+	const char *expected = job_array_parse_list(bytes_str(value), &parser->out->indexes, out);
 
-	if (job_array_parse(value, out) != OK)
-		return job_file_error(
-			parser, "%s: expected an index range like 1-1000, not `%.64s`", key, value);
-	out->max_parallel = parallel;
-	return OK;
+	return expected ? job_file_error(parser, "%s: expected %s, not `%.64s`", key, expected,
+					 value)
+			: OK;
 }
 
 /* Keep the line verbatim. Parameters are expanded later, by the word splitter or the shell. */
@@ -696,6 +694,7 @@ void job_file_fini(struct job_file *file)
 	buffer_fini(&file->env);
 	buffer_fini(&file->constraints);
 	buffer_fini(&file->secrets);
+	buffer_fini(&file->indexes);
 	buffer_fini(&file->warnings);
 	buffer_fini(&file->dependencies);
 	*file = (struct job_file){0};

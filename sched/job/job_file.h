@@ -34,7 +34,7 @@
 struct job_file {
 	struct submit_request submit;
 	struct parameters parameters; /* with their values bound */
-	struct buffer command, steps, env, constraints, dependencies;
+	struct buffer command, steps, env, constraints, dependencies, indexes;
 	/* NUL-terminated NAME=FILE strings. The submitting client reads the files. */
 	struct buffer secrets;
 	uint32_t secret_count;
