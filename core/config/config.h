@@ -224,6 +224,8 @@ enum { PLAIN = 0, SHARED = 1, RELOAD = 2, SECRET = 4, PAIRS = 8 };
 	  "Minimum Raft election timeout; grows with measured delays; at least 3 * heartbeat_ms")  \
 	X(store, NUMBER, voters, "3", 1, 5, SHARED,                                                \
 	  "Target number of Raft voters: 1, 3 or 5")                                               \
+	X(store, LIST, witnesses, "any", 1, 1024, PLAIN,                                           \
+	  "Workers that may be witnesses: any, none or full node ids; set it on every scheduler")  \
 	X(store, FLAG, spread, "no", 0, 1, SHARED,                                                 \
 	  "Never put two voters on one machine; no: allow it if there are too few machines")       \
 	X(store, NUMBER, replace_after_s, "600", 1, 86400, SHARED,                                 \

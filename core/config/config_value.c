@@ -67,12 +67,29 @@ static enum err find_choice(struct config_field *f, const char *value, uint32_t 
 			    choices);
 }
 
+/* A setting whose name ends in _s or _ms also takes a duration that is a whole number of those. */
+static bool parse_duration(const struct setting *setting, const char *value, uint32_t *out)
+{
+	const char *suffix = strrchr(setting->name, '_');
+	uint64_t us;
+
+	if (!suffix || (strcmp(suffix, "_s") != 0 && strcmp(suffix, "_ms") != 0))
+		return false;
+	const uint64_t unit_us = strcmp(suffix, "_s") == 0 ? 1000000 : 1000;
+
+	if (text_to_duration(value, &us) != OK || us % unit_us != 0 || us / unit_us > UINT32_MAX)
+		return false;
+	*out = (uint32_t)(us / unit_us);
+	return true;
+}
+
 static enum err parse_number(struct config_field *f, const char *value)
 {
 	const struct setting *setting = f->setting;
 	uint32_t v;
 
-	if (text_to_u32(value, &v) != OK || v < setting->min || v > setting->max)
+	if ((text_to_u32(value, &v) != OK && !parse_duration(setting, value, &v)) ||
+	    v < setting->min || v > setting->max)
 		return config_error(f->error, f->location,
 				    "%s: \"%.64s\" is not a number from %llu to %llu",
 				    setting->name, value, (unsigned long long)setting->min,

@@ -47,7 +47,7 @@ groups:
           severity: warning
         annotations:
           summary: "Workers lost without a graceful stop: {{ $value }}"
-          description: "See `witan workers`. Restart each one, or run `witan node remove NAME` if it is gone for good."
+          description: "See `witan workers`. Restart each one, or run `witan node remove NAME` if it will not return."
 
       - alert: WitanWorkerUnusable
         expr: max by (job, state) (witan_workers{state=~"unhealthy|incompatible"}) > 0

@@ -97,6 +97,9 @@ static void configuration_accepts_quotes_spaces_and_comments(void **state)
 	assert_string_equal(c.labels, "disk=ssd,gpu=a100,rack=row 1");
 	assert_false(c.public_bind_to_any);
 	assert_string_equal(c.seeds, "a,b,c:1,[::1]:2");
+	assert_int_not_equal(config_set(&c, "lease_s", "90500ms", ORIGIN_FLAG, error), OK);
+	assert_int_equal(config_set(&c, "lease_s", "1m30s", ORIGIN_FLAG, error), OK);
+	assert_int_equal(c.lease_s, 90);
 	assert_int_not_equal(config_set(&c, "zone", "'\"a\"'", ORIGIN_FLAG, error), OK);
 	assert_non_null(strstr(error, "quotes"));
 }
