@@ -129,6 +129,14 @@ enum {
 	X(RPC_GROUP_REMOVE, 85, ROUTE_DIRECTOR)                                                    \
 	/* -> listing: recent queue depth and throughput */                                        \
 	X(RPC_JOB_STATS, 86, ROUTE_DIRECTOR)                                                       \
+	/* credentials_request -> a grant, or nothing (core/proto/credentials.h) */                \
+	X(RPC_CREDENTIALS, 120, ROUTE_LOCAL)                                                       \
+	/* no response: the node sends RPC_CREDENTIALS to the caller, a scheduler */               \
+	X(RPC_CREDENTIALS_NOTICE, 121, ROUTE_LOCAL)                                                \
+	/* -> listing: the cluster's keys, and each node's state */                                \
+	X(RPC_KEYS, 122, ROUTE_DIRECTOR)                                                           \
+	/* keys_request -> nothing */                                                              \
+	X(RPC_KEYS_CHANGE, 123, ROUTE_DIRECTOR)                                                    \
 	/* -> https_status */                                                                      \
 	X(RPC_HTTPS_STATUS, 13, ROUTE_LOCAL)                                                       \
 	/* -> whoami_response */                                                                   \

@@ -19,6 +19,7 @@ static const char *const prefixes[] = {
 	[STATE_FIRED] = "fired/",
 	[STATE_GROUP] = "group/",
 	[STATE_GROUP_ROUND_ROBIN] = "turn/",
+	[STATE_TRUST] = "trust",
 	[STATE_USER] = "user/",
 	[STATE_TOKEN] = "token/",
 	[STATE_LINES] = "lines/",

@@ -12,6 +12,7 @@
  *     audit/STAMP     sched/director/model/audit.h
  *     user/NAME       sched/auth/records.h, as is token/HASH
  *     invite/NAME     sched/auth/invite_record.h
+ *     trust           core/proto/trust_bundle.h
  *     level           sched/state/schema_version.h
  *
  * An ID is 16 raw bytes. */
@@ -48,6 +49,7 @@ enum state_kind {
 	STATE_TOKEN,
 	STATE_INVITE,
 	STATE_LINES,
+	STATE_TRUST,
 	STATE_KIND_COUNT,
 };
 
