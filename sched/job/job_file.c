@@ -100,6 +100,25 @@ static enum err parse_memory(struct job_file_parser *parser, const char *value,
 	return OK;
 }
 
+static enum err parse_gpus(struct job_file_parser *parser, const char *value, struct job_spec *spec)
+{
+	uint32_t count = 0;
+	enum err err = parse_number(parser, "gpus", value, RESOURCE_DEVICES_MAX, &count);
+
+	if (err != OK)
+		return err;
+	const char *error = resource_request_add(spec->resources, RESOURCE_GPU, count);
+	return error ? job_file_error(parser, "gpus: %s", error) : OK;
+}
+
+static enum err parse_resources(struct job_file_parser *parser, const char *value,
+				struct job_spec *spec)
+{
+	const char *error = resource_request_add_list(spec->resources, value);
+
+	return error ? job_file_error(parser, "resources: %s", error) : OK;
+}
+
 static enum err parse_cpu(struct job_file_parser *parser, const char *value,
 			  struct resource_limits *limits)
 {
@@ -222,6 +241,8 @@ static enum err parse_each_line(struct job_file_parser *parser, const char *key,
 	X(JOB, noop, parse_bool(parser, key, value, &spec->noop))                                  \
 	X(JOB, memory, parse_memory(parser, value, &spec->exec_options.limits))                    \
 	X(JOB, cpu, parse_cpu(parser, value, &spec->exec_options.limits))                          \
+	X(JOB, gpus, parse_gpus(parser, value, spec))                                              \
+	X(JOB, resources, parse_resources(parser, value, spec))                                    \
 	X(JOB, processes,                                                                          \
 	  parse_number(parser, key, value, UINT32_MAX, &spec->exec_options.limits.processes))      \
 	X(JOB, secret, parse_secret(parser, value))                                                \
