@@ -134,7 +134,7 @@ static bool starts_with(struct bytes text, const char *name)
 static bool is_director_variable(struct bytes entry)
 {
 	return starts_with(entry, "WITAN_SCHEDULED=") || starts_with(entry, "WITAN_INDEX=") ||
-	       starts_with(entry, "WITAN_ARRAY=");
+	       starts_with(entry, "WITAN_ARRAY=") || starts_with(entry, "WITAN_LINE=");
 }
 
 /* Encode the assignment's variables, except reserved WITAN_ ones, and return their number. With `p`

@@ -4,9 +4,7 @@
 #include "sched/worker/internal.h"
 
 /* ten minutes; retention is measured in days */
-#define RETENTION_INTERVAL_US UINT64_C(600000000)
-/* The directory itself, and its assignment and status files. */
-#define DIRECTORY_OVERHEAD      (UINT64_C(16) << 10)
+#define RETENTION_INTERVAL_US   UINT64_C(600000000)
 #define EVICT_DIVISOR           8u  /* on a full disk, evict at least an eighth */
 #define EVICTIONS_MAX           64u /* per turn */
 #define SPACE_CHECK_INTERVAL_US UINT64_C(2000000)
@@ -22,7 +20,7 @@ uint64_t output_retention_estimate_bytes(const struct worker *w, const struct sp
 	    assignment.max_output > 0)
 		max = assignment.max_output;
 	return (entry->out_size < max ? entry->out_size : max) +
-	       (entry->err_size < max ? entry->err_size : max) + DIRECTORY_OVERHEAD;
+	       (entry->err_size < max ? entry->err_size : max) + SPOOL_DIRECTORY_OVERHEAD;
 }
 
 static uint32_t evict_outputs(struct worker *w, uint64_t cutoff_wall_us, uint64_t bytes_max,

@@ -29,6 +29,8 @@
 #include "sched/worker/retained_output.h"
 
 #define SPOOL_EPOCH_FILE "spool/epoch"
+/* Disk usage of an attempt without output: its directory, assignment and status. */
+#define SPOOL_DIRECTORY_OVERHEAD (UINT64_C(16) << 10)
 /* A power failure can leave every retained attempt without its status, so all must fit. */
 #define SPOOL_ENTRIES_MAX (KEEPER_ATTEMPTS_MAX + 2u * SPOOL_FINISHED_MAX + RETAINED_OUTPUTS_MAX)
 
@@ -95,9 +97,13 @@ struct spool_entry {
 	uint64_t write_token; /* of the write in flight; 0: none */
 	uint64_t out_token;   /* of the tail reads in flight */
 	uint64_t err_token;
-	uint64_t next_report_us; /* UINT64_MAX: not scheduled */
-	uint64_t next_spawn_us;  /* ACCEPTED: earliest retry */
-	uint32_t refusals;       /* by the keeper */
+	uint64_t results_token; /* of the read of their size */
+	struct job_files input; /* what has to be in the cache before the start */
+	bool has_input;
+	uint64_t input_deadline_us; /* when to give up, while fetching it fails; else 0 */
+	uint64_t next_report_us;    /* UINT64_MAX: not scheduled */
+	uint64_t next_spawn_us;     /* ACCEPTED: earliest retry */
+	uint32_t refusals;          /* by the keeper */
 	/* when to write the status; UINT64_MAX: no write is needed */
 	uint64_t status_due_us;
 };
