@@ -49,7 +49,8 @@ void attempt_send_report(struct worker *w, const struct spool_entry *entry, stru
 					.started_wall_us = entry->started_wall_us,
 					.ended_wall_us = entry->ended_wall_us,
 					.out_size = entry->out_size,
-					.err_size = entry->err_size};
+					.err_size = entry->err_size,
+					.usage = entry->usage};
 
 	if (!w->session.attached || !worker_epoch_is_synced(w) || entry->state == SPOOL_WRITING)
 		return; /* reported after attaching, or when the write completes */

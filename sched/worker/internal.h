@@ -43,6 +43,7 @@ struct worker {
 	uint8_t machine_boot[16];
 	uint32_t schema_version;
 	uint32_t slots;
+	struct resources capacity;
 	char name[NAME_MAX_LEN + 1]; /* passed to jobs as WITAN_NODE_NAME */
 	char shared_settings[SHARED_SETTINGS_MAX];
 	bool accepting;

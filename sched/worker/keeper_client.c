@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "core/base/must.h"
+#include "sched/worker/device_env.h"
 #include "sched/worker/internal.h"
 
 #define LIST_RETRY_US     UINT64_C(2000000)
@@ -14,8 +15,8 @@
 #define BACKOFF_MIN_US    UINT64_C(50000)
 #define BACKOFF_SHIFT_MAX 7u /* up to 6.4 s */
 #define SPAWN_RETRY_US    UINT64_C(500000)
-#define REFUSALS_MAX      3u                 /* then another worker may try */
-#define WORKER_ENV_MAX    (9u + SECRETS_MAX) /* variables that the worker adds */
+#define REFUSALS_MAX      3u                  /* then another worker may try */
+#define WORKER_ENV_MAX    (10u + SECRETS_MAX) /* variables that the worker adds */
 
 static void send_to_keeper(struct worker *w, const struct keeper_message *message,
 			   struct outbox *outbox)
@@ -137,19 +138,23 @@ static bool is_director_variable(struct bytes entry)
 	       starts_with(entry, "WITAN_ARRAY=") || starts_with(entry, "WITAN_LINE=");
 }
 
-/* Encode the assignment's variables, except reserved WITAN_ ones, and return their number. With `p`
- * NULL, only count. If `found` is given, set it when an entry starts with `name`. */
-static uint32_t encode_job_env(struct pack *p, struct bytes env, const char *name, bool *found)
+/* Encode the assignment's variables, except those that the worker sets, and return their number.
+ * With `p` NULL, only count. If `found` is given, set it when an entry starts with `name`. */
+static uint32_t encode_job_env(struct pack *p, const struct assignment *assignment,
+			       const char *name, bool *found)
 {
 	struct unpack u;
 	uint32_t encoded = 0;
 
-	unpack_init(&u, env);
+	unpack_init(&u, assignment->env);
 	uint32_t count = unpack_array(&u, 0);
 	for (uint32_t i = 0; i < count; i++) {
 		struct bytes entry = unpack_text(&u, JOB_TEXT_MAX);
 
 		if (starts_with(entry, "WITAN_") && !is_director_variable(entry))
+			continue;
+		if (starts_with(entry, GPU_VARIABLE) &&
+		    resource_set_find(&assignment->resources, RESOURCE_GPU))
 			continue;
 		if (found != NULL && starts_with(entry, name))
 			*found = true;
@@ -180,12 +185,12 @@ static __attribute__((format(printf, 2, 3))) void env_add(struct worker_env *add
 	added->count++;
 }
 
-static void env_add_default(struct worker_env *added, struct bytes env, const char *name,
-			    const char *value)
+static void env_add_default(struct worker_env *added, const struct assignment *assignment,
+			    const char *name, const char *value)
 {
 	bool found = false;
 
-	encode_job_env(NULL, env, name, &found);
+	encode_job_env(NULL, assignment, name, &found);
 	if (!found)
 		env_add(added, "%s%s", name, value);
 }
@@ -208,18 +213,23 @@ static void build_environment(const struct worker *w, const struct assignment *a
 		(unsigned long long)epoch.term);
 	env_add(&added, "WITAN_NODE=%s", id_text(w->self).s);
 	env_add(&added, "WITAN_NODE_NAME=%s", w->name);
-	env_add_default(&added, assignment->env, "PATH=", w->path);
+	env_add_default(&added, assignment, "PATH=", w->path);
 	if (assignment->user[0] == '\0') /* otherwise the keeper looks up that user's home */
-		env_add_default(&added, assignment->env,
+		env_add_default(&added, assignment,
 				"HOME=", w->home[0] == '\0' ? directory : w->home);
-	env_add_default(&added, assignment->env, "LANG=", w->lang);
+	env_add_default(&added, assignment, "LANG=", w->lang);
+	if (resource_set_find(&w->capacity.named, RESOURCE_GPU) &&
+	    !resource_set_find(&assignment->resources, RESOURCE_GPU))
+		env_add_default(&added, assignment, GPU_VARIABLE, ""); /* hide other jobs' GPUs */
 	for (uint32_t i = 0; i < secret_count; i++)
 		env_add(&added, "WITAN_SECRET_%s=/dev/fd/%u", secrets[i].name, SECRET_FIRST_FD + i);
 	pack_init(&p, out);
-	pack_array(&p, added.count + encode_job_env(NULL, assignment->env, NULL, NULL));
+	pack_array(&p, added.count + device_env_encode(NULL, &assignment->resources) +
+			       encode_job_env(NULL, assignment, NULL, NULL));
 	for (uint32_t i = 0; i < added.count; i++)
 		pack_str(&p, added.entries[i]);
-	encode_job_env(&p, assignment->env, NULL, NULL);
+	device_env_encode(&p, &assignment->resources);
+	encode_job_env(&p, assignment, NULL, NULL);
 	must(pack_err(&p) == OK);
 }
 
@@ -401,6 +411,7 @@ static void handle_exited(struct worker *w, const struct keeper_message *message
 	entry->ended_wall_us = message->exited.ended_wall_us;
 	entry->out_size = message->exited.out_size;
 	entry->err_size = message->exited.err_size;
+	entry->usage = (struct resource_usage){message->exited.cpu_us, message->exited.peak_memory};
 	entry->clean = message->exited.clean && !entry->assignment_written;
 	snprintf(entry->reason, sizeof(entry->reason), "%.*s", (int)sizeof(entry->reason) - 1,
 		 end_reason_display_text(message->exited.end_reason, message->exited.reason));

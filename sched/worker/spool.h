@@ -73,6 +73,7 @@ struct spool_entry {
 	uint64_t ended_wall_us;
 	uint64_t out_size;
 	uint64_t err_size;
+	struct resource_usage usage;
 	uint64_t disk_bytes; /* estimated */
 	struct buffer out_tail;
 	struct buffer err_tail;

@@ -38,6 +38,7 @@ struct worker *worker_open(const struct worker_config *config, const struct disk
 	memcpy(w->machine_boot, config->machine_boot, sizeof(w->machine_boot));
 	w->schema_version = config->schema_version ? config->schema_version : SCHEMA_LATEST;
 	w->slots = config->slots;
+	w->capacity = config->capacity;
 	memcpy(w->name, config->name, sizeof(w->name));
 	memcpy(w->shared_settings, config->shared_settings, sizeof(w->shared_settings));
 	w->accepting = config->accepting;
@@ -130,6 +131,7 @@ static void send_attach(struct worker *w, const struct peer *to, struct outbox *
 		request->slots = w->self_test.result == SELF_TEST_FAILED ? 0 : w->slots;
 		request->self_test = w->self_test;
 	}
+	request->capacity = w->capacity;
 	request->complete = true;
 	request->schema_version = w->schema_version;
 	memcpy(request->shared_settings, w->shared_settings, sizeof(request->shared_settings));
@@ -393,6 +395,15 @@ void worker_set_accepting(struct worker *w, uint64_t now_us, bool accepting, str
 	if (w->accepting == accepting)
 		return;
 	w->accepting = accepting;
+	advertise_slots(w, now_us, outbox);
+}
+
+void worker_set_capacity(struct worker *w, uint64_t now_us, const struct resources *capacity,
+			 struct outbox *outbox)
+{
+	if (resources_equal(&w->capacity, capacity))
+		return;
+	w->capacity = *capacity;
 	advertise_slots(w, now_us, outbox);
 }
 

@@ -32,6 +32,7 @@
 #include "core/machine/disk.h"
 #include "core/machine/event.h"
 #include "core/machine/outbox.h"
+#include "sched/proto/resources.h"
 #include "sched/proto/self_test.h"
 
 struct worker_config {
@@ -43,6 +44,7 @@ struct worker_config {
 	bool accepting;          /* initial value for worker_set_accepting() */
 	uint32_t schema_version; /* highest supported; 0: SCHEMA_LATEST */
 	uint32_t slots;          /* 1..SLOTS_MAX */
+	struct resources capacity;
 	uint32_t lease_ms;
 	uint32_t kill_after_ms; /* default delay between SIGTERM and SIGKILL */
 	/* default limit, in bytes per stream */
@@ -92,6 +94,9 @@ void worker_stop_jobs(struct worker *w, uint64_t now_us, struct outbox *outbox);
 bool worker_is_drained(const struct worker *w);
 /* Set the slot count, 1..SLOTS_MAX. Running attempts beyond it continue. */
 void worker_set_slots(struct worker *w, uint64_t now_us, uint32_t slots, struct outbox *outbox);
+/* Set what jobs may reserve. Running attempts beyond it continue. */
+void worker_set_capacity(struct worker *w, uint64_t now_us, const struct resources *capacity,
+			 struct outbox *outbox);
 
 /* Get the current director. False while detached. */
 bool worker_director(const struct worker *w, struct peer *out);
