@@ -6,8 +6,10 @@
 
 #include "core/base/must.h"
 #include "core/base/pack.h"
+#include "core/proto/trust.h"
 
 #define INVITE_PREFIX "wi1-"
+#define SECURE_PREFIX "wi2-"
 #define RAW_MAX       160u
 #define CHECKSUM_LEN  4u
 
@@ -74,12 +76,57 @@ static enum err base58_decode(const char *text, size_t len, uint8_t out[RAW_MAX]
 	return OK;
 }
 
-static void checksum(const uint8_t *raw, size_t len, uint8_t out[CHECKSUM_LEN])
+static void checksum(const uint8_t *raw, size_t len, bool is_secure, uint8_t out[CHECKSUM_LEN])
 {
+	const char *key = is_secure ? "witan-invite-2" : "witan-invite-1";
 	uint8_t hash[crypto_generichash_BYTES];
 
-	crypto_generichash(hash, sizeof(hash), raw, len, (const uint8_t *)"witan-invite-1", 14);
+	crypto_generichash(hash, sizeof(hash), raw, len, (const uint8_t *)key, strlen(key));
 	memcpy(out, hash, CHECKSUM_LEN);
+}
+
+static void pack_payload(struct pack *p, const struct invite *invite)
+{
+	pack_array(p, invite->is_secure ? 4 : 2);
+	pack_str(p, invite->ring.cluster);
+	pack_bin(p, bytes_of(invite->is_secure ? invite->ca_key : invite->ring.keys[0].secret, 32));
+	if (!invite->is_secure)
+		return;
+	pack_bin(p, bytes_of(invite->secret, sizeof(invite->secret)));
+	pack_u64(p, invite->roles);
+}
+
+static enum err unpack_payload(struct bytes payload, struct invite *invite)
+{
+	const uint32_t known = invite->is_secure ? 4 : 2;
+	char cluster[CLUSTER_ID_MAX_LEN + 1];
+	struct bytes secret = {0};
+	struct unpack u;
+
+	unpack_init(&u, payload);
+	const uint32_t count = unpack_array(&u, known);
+
+	unpack_str(&u, cluster, sizeof(cluster));
+	const struct bytes key = unpack_bin(&u, 32);
+
+	if (invite->is_secure) {
+		secret = unpack_bin(&u, INVITE_SECRET_LEN);
+		invite->roles = unpack_u8(&u);
+	}
+	const enum err err = unpack_end(&u, count - known);
+
+	if (err)
+		return err;
+	if (key.len != 32 || !keyring_is_valid_cluster_id(cluster))
+		return ERR_MALFORMED;
+	if (!invite->is_secure)
+		return keyring_init(&invite->ring, cluster, key.data);
+	if (secret.len != INVITE_SECRET_LEN || !invite_roles_name(invite->roles))
+		return ERR_MALFORMED;
+	memcpy(invite->ca_key, key.data, key.len);
+	memcpy(invite->secret, secret.data, secret.len);
+	invite_enrolment_keyring(cluster, invite->ca_key, &invite->ring);
+	return OK;
 }
 
 enum err invite_format(const struct invite *invite, char out[INVITE_TEXT_MAX])
@@ -91,15 +138,13 @@ enum err invite_format(const struct invite *invite, char out[INVITE_TEXT_MAX])
 	must(invite->ring.count >= 1);
 	buffer_init(&raw, RAW_MAX);
 	pack_init(&p, &raw);
-	pack_array(&p, 2);
-	pack_str(&p, invite->ring.cluster);
-	pack_bin(&p, bytes_of(invite->ring.keys[0].secret, sizeof(invite->ring.keys[0].secret)));
+	pack_payload(&p, invite);
 	enum err err = pack_err(&p);
 	if (!err) {
-		checksum(raw.data, raw.len, sum);
+		checksum(raw.data, raw.len, invite->is_secure, sum);
 		err = buffer_append(&raw, bytes_of(sum, sizeof(sum)));
 	}
-	memcpy(out, INVITE_PREFIX, sizeof(INVITE_PREFIX));
+	memcpy(out, invite->is_secure ? SECURE_PREFIX : INVITE_PREFIX, sizeof(INVITE_PREFIX));
 	if (!err)
 		err = base58_encode(buffer_bytes(&raw), out + strlen(out),
 				    INVITE_TEXT_MAX - strlen(out));
@@ -125,7 +170,8 @@ enum err invite_parse(const char *text, struct invite *out)
 
 	if (strncmp(text, "wi", 2) != 0)
 		return ERR_MALFORMED;
-	if (strncmp(text, INVITE_PREFIX, strlen(INVITE_PREFIX)) != 0)
+	result.is_secure = strncmp(text, SECURE_PREFIX, strlen(SECURE_PREFIX)) == 0;
+	if (!result.is_secure && strncmp(text, INVITE_PREFIX, strlen(INVITE_PREFIX)) != 0)
 		return ERR_VERSION;
 	text += strlen(INVITE_PREFIX);
 
@@ -141,24 +187,78 @@ enum err invite_parse(const char *text, struct invite *out)
 		return err;
 	if (len <= CHECKSUM_LEN)
 		return ERR_MALFORMED;
-	checksum(raw, len - CHECKSUM_LEN, sum);
+	checksum(raw, len - CHECKSUM_LEN, result.is_secure, sum);
 	if (sodium_memcmp(sum, raw + len - CHECKSUM_LEN, CHECKSUM_LEN) != 0)
 		return ERR_MALFORMED;
 
-	struct unpack u;
-	char cluster[CLUSTER_ID_MAX_LEN + 1];
-	unpack_init(&u, bytes_of(raw, len - CHECKSUM_LEN));
-	uint32_t count = unpack_array(&u, 2);
-	unpack_str(&u, cluster, sizeof(cluster));
-	struct bytes secret = unpack_bin(&u, 32);
-	unpack_skip(&u, count - (count >= 2 ? 2 : count));
-	err = unpack_err(&u);
-	if (!err && secret.len != 32)
-		err = ERR_MALFORMED;
-	if (!err)
-		err = keyring_init(&result.ring, cluster, secret.data);
-	sodium_memzero(raw, sizeof(raw));
+	err = unpack_payload(bytes_of(raw, len - CHECKSUM_LEN), &result);
 	if (!err)
 		*out = result;
+	sodium_memzero(raw, sizeof(raw));
+	sodium_memzero(&result, sizeof(result));
 	return err;
+}
+
+void invite_init_secure(struct invite *invite, const char *cluster, const uint8_t ca_key[32],
+			uint8_t roles)
+{
+	*invite = (struct invite){.is_secure = true, .roles = roles};
+	memcpy(invite->ca_key, ca_key, sizeof(invite->ca_key));
+	invite_enrolment_keyring(cluster, ca_key, &invite->ring);
+}
+
+void invite_first_secret(const struct identity *ca, uint8_t secret[INVITE_SECRET_LEN])
+{
+	const struct bytes label = BYTES("witan first invite");
+
+	crypto_generichash(secret, INVITE_SECRET_LEN, label.data, label.len, ca->secret_key,
+			   sizeof(ca->secret_key));
+}
+
+struct invite_hash invite_hash_of(const uint8_t secret[INVITE_SECRET_LEN])
+{
+	const struct bytes label = BYTES("witan invite hash");
+	struct invite_hash hash;
+
+	crypto_generichash(hash.b, sizeof(hash.b), label.data, label.len, secret,
+			   INVITE_SECRET_LEN);
+	return hash;
+}
+
+struct invite_id invite_id_of(const struct invite_hash *hash)
+{
+	struct invite_id id;
+
+	sodium_bin2hex(id.s, sizeof(id.s), hash->b, INVITE_ID_LEN / 2);
+	return id;
+}
+
+const char *invite_roles_name(uint8_t roles)
+{
+	static const char *const names[] = {[ROLE_SCHEDULER] = "scheduler",
+					    [ROLE_WORKER] = "worker",
+					    [INVITE_ANY_ROLE] = "any"};
+
+	return roles <= INVITE_ANY_ROLE ? names[roles] : NULL;
+}
+
+const char *invite_check_role(uint8_t roles, uint8_t node_roles)
+{
+	const bool is_scheduler = node_roles & ROLE_SCHEDULER;
+
+	if (roles & (is_scheduler ? ROLE_SCHEDULER : ROLE_WORKER))
+		return NULL;
+	return is_scheduler ? "the invite is for a worker; a scheduler needs one from `witan "
+			      "invite --role scheduler`"
+			    : "the invite is for a scheduler; a worker needs one from `witan "
+			      "invite --role worker`";
+}
+
+void invite_enrolment_keyring(const char *cluster, const uint8_t ca_key[32], struct keyring *out)
+{
+	struct cluster_key key;
+
+	trust_enrolment_key(ca_key, &key);
+	enum err err = keyring_init(out, cluster, key.secret);
+	must(err == OK);
 }

@@ -1,23 +1,64 @@
-/* An invite is the token that `witan join` takes: `wi1-`, the base58 of a payload and its checksum,
- * and an optional `@address`.
+/* An invite is the token that `witan join` takes: a prefix, the base58 of a payload and its
+ * checksum, and an optional `@address,...`.
  *
- * The payload is the cluster id and the cluster key, so an invite is a secret. The prefix versions
- * the payload, which can therefore change without changing the command. */
+ *     wi1-   [cluster id, cluster key]            shared-key mode
+ *     wi2-   [cluster id, CA key, secret, roles]  secure mode
+ *
+ * The CA's public key authenticates the cluster to the joiner. The secret is worth only what the
+ * director's record of it allows (sched/auth/invite_record.h); `roles` repeats that record, so that
+ * the joiner can choose a role before it asks. */
 #ifndef CORE_PROTO_INVITE_H
 #define CORE_PROTO_INVITE_H
 
 #include "core/proto/identity.h"
+#include "core/proto/node_info.h"
 
-#define INVITE_TEXT_MAX 512u
+#define INVITE_TEXT_MAX   512u
+#define INVITE_SECRET_LEN 16u
+#define INVITE_ID_LEN     12u
+#define INVITE_ANY_ROLE   (ROLE_SCHEDULER | ROLE_WORKER)
+/* The invite that `witan init --secure` prints lasts this long after the cluster's first start. */
+#define INVITE_FIRST_TTL_S 3600u
 
 struct invite {
-	struct keyring ring;           /* only the first key is encoded */
-	char address[INVITE_TEXT_MAX]; /* `host[:port]`, or "" */
+	/* Shared-key mode encodes only the first key. Secure mode has the enrolment keyring. */
+	struct keyring ring;
+	char address[INVITE_TEXT_MAX]; /* `host[:port],...`, or "" */
+	bool is_secure;                /* the remaining fields are set */
+	uint8_t ca_key[32];
+	uint8_t secret[INVITE_SECRET_LEN];
+	uint8_t roles; /* ROLE_WORKER, ROLE_SCHEDULER or INVITE_ANY_ROLE */
+};
+
+struct invite_hash {
+	uint8_t b[32];
+};
+
+/* The public name of an invite: the start of its hash, in hex. */
+struct invite_id {
+	char s[INVITE_ID_LEN + 1];
 };
 
 /* Write the invite as a string. ERR_TOO_BIG if the address does not fit. */
 MUST_USE enum err invite_format(const struct invite *invite, char out[INVITE_TEXT_MAX]);
 /* Returns ERR_MALFORMED for other text or a bad checksum, and ERR_VERSION for a newer format. */
 MUST_USE enum err invite_parse(const char *text, struct invite *out);
+
+/* Start a secure invite, without a secret or an address. `cluster` must be a valid id. */
+void invite_init_secure(struct invite *invite, const char *cluster, const uint8_t ca_key[32],
+			uint8_t roles);
+/* The secret of a new cluster's first invite, which is printed before there is a director. */
+void invite_first_secret(const struct identity *ca, uint8_t secret[INVITE_SECRET_LEN]);
+struct invite_hash invite_hash_of(const uint8_t secret[INVITE_SECRET_LEN]);
+struct invite_id invite_id_of(const struct invite_hash *hash);
+
+/* "worker", "scheduler" or "any"; NULL for other values. */
+const char *invite_roles_name(uint8_t roles);
+/* NULL if an invite for `roles` admits a node with `node_roles`, otherwise an error message. */
+const char *invite_check_role(uint8_t roles, uint8_t node_roles);
+
+/* The keyring with which a node finds a secure cluster before it has the cluster key. It derives
+ * from public values, and grants nothing. `cluster` must be a valid id. */
+void invite_enrolment_keyring(const char *cluster, const uint8_t ca_key[32], struct keyring *out);
 
 #endif

@@ -92,8 +92,8 @@ bool token_record_read(const struct kv *map, const struct token_hash *hash,
 	       token_record_decode(value, out) == OK;
 }
 
-static bool next_of_kind(const struct kv *map, enum state_kind kind, struct state_key *cursor,
-			 struct bytes *name, struct bytes *value)
+bool records_next(const struct kv *map, enum state_kind kind, struct state_key *cursor,
+		  struct bytes *name, struct bytes *value)
 {
 	struct bytes key = cursor->len ? state_key_bytes(cursor) : state_key_prefix(kind);
 
@@ -109,7 +109,7 @@ bool user_cursor_next(const struct kv *map, struct user_cursor *cursor)
 {
 	struct bytes name, value;
 
-	while (next_of_kind(map, STATE_USER, &cursor->key, &name, &value)) {
+	while (records_next(map, STATE_USER, &cursor->key, &name, &value)) {
 		snprintf(cursor->name, sizeof(cursor->name), "%.*s", (int)name.len,
 			 (const char *)name.data);
 		if (user_record_decode(value, &cursor->user) == OK)
@@ -122,7 +122,7 @@ bool token_cursor_next(const struct kv *map, struct token_cursor *cursor)
 {
 	struct bytes name, value;
 
-	while (next_of_kind(map, STATE_TOKEN, &cursor->key, &name, &value))
+	while (records_next(map, STATE_TOKEN, &cursor->key, &name, &value))
 		if (token_record_decode(value, &cursor->token) == OK)
 			return true;
 	return false;

@@ -75,4 +75,8 @@ const char *token_status_error(enum token_status status);
 /* The admin that `uid` stands for (see principal_uid), or else the local user with that uid. */
 struct principal admin_find_by_uid(const struct kv *map, uint32_t uid);
 
+/* Advance `cursor`, which starts zeroed, to the next record of `kind`. False after the last. */
+bool records_next(const struct kv *map, enum state_kind kind, struct state_key *cursor,
+		  struct bytes *name, struct bytes *value);
+
 #endif

@@ -45,10 +45,8 @@ struct pending_batch *access_records_batch(struct director *d)
 	return state->batch;
 }
 
-static void put_scratch_record(struct director *d, struct state_key key)
+void access_records_put(struct director *d, struct state_key key, struct bytes record)
 {
-	const struct bytes record = buffer_bytes(&d->scratch.record);
-
 	pending_batch_put(&d->batches, access_records_batch(d), state_key_bytes(&key), record);
 	enum err err = kv_put(d->access_records.staged, state_key_bytes(&key), record);
 	must(err == OK);
@@ -59,7 +57,7 @@ void access_records_put_user(struct director *d, const char *name, const struct 
 	buffer_clear(&d->scratch.record);
 	enum err err = user_record_encode(user, &d->scratch.record);
 	must(err == OK);
-	put_scratch_record(d, state_key_named(STATE_USER, name));
+	access_records_put(d, state_key_named(STATE_USER, name), buffer_bytes(&d->scratch.record));
 }
 
 void access_records_put_token(struct director *d, const struct token_hash *hash,
@@ -68,7 +66,7 @@ void access_records_put_token(struct director *d, const struct token_hash *hash,
 	buffer_clear(&d->scratch.record);
 	enum err err = token_record_encode(token, &d->scratch.record);
 	must(err == OK);
-	put_scratch_record(d, state_key_token(hash->b));
+	access_records_put(d, state_key_token(hash->b), buffer_bytes(&d->scratch.record));
 }
 
 void access_records_delete(struct director *d, struct state_key key)

@@ -30,6 +30,7 @@ void access_records_begin(struct director *d);
 struct pending_batch *access_records_batch(struct director *d);
 
 /* These write to access_records_batch(). */
+void access_records_put(struct director *d, struct state_key key, struct bytes record);
 void access_records_put_user(struct director *d, const char *name, const struct user_record *user);
 void access_records_put_token(struct director *d, const struct token_hash *hash,
 			      const struct token_record *token);

@@ -43,7 +43,7 @@ static void one_of_a_newer_form_is_told_apart(void **state)
 	struct invite out;
 
 	(void)state;
-	assert_int_equal(invite_parse("wi2-abc", &out), ERR_VERSION);
+	assert_int_equal(invite_parse("wi3-abc", &out), ERR_VERSION);
 }
 
 static void every_single_mistyped_letter_is_refused(void **state)

@@ -1,0 +1,37 @@
+/* The codec of enrol_info. */
+#include "core/proto/enrol_info.h"
+
+#define FIELDS 3u
+
+enum err enrol_info_encode(const struct enrol_info *info, struct buffer *out)
+{
+	struct pack p;
+
+	pack_init(&p, out);
+	pack_array(&p, FIELDS);
+	pack_u64(&p, info->scheduler_count);
+	pack_str(&p, info->store);
+	pack_array(&p, info->addr_count);
+	for (uint32_t i = 0; i < info->addr_count; i++)
+		pack_addr(&p, info->addrs[i]);
+	return pack_end(&p);
+}
+
+enum err enrol_info_decode(struct bytes body, struct enrol_info *out)
+{
+	struct unpack u;
+
+	*out = (struct enrol_info){0};
+	unpack_init(&u, body);
+	const uint32_t fields = unpack_array(&u, FIELDS);
+
+	out->scheduler_count = unpack_u32(&u);
+	unpack_str(&u, out->store, sizeof(out->store));
+	for (uint32_t left = unpack_array(&u, 0); left > 0; left--) {
+		const struct addr addr = unpack_addr(&u);
+
+		if (!addr_is_none(addr) && out->addr_count < ENROL_INFO_ADDRS_MAX)
+			out->addrs[out->addr_count++] = addr;
+	}
+	return unpack_end(&u, fields - FIELDS);
+}

@@ -1,0 +1,22 @@
+/* The response to RPC_ENROL_INFO: what any member tells a machine that wants to enrol.
+ *
+ *     [scheduler count, store, [address...]] */
+#ifndef CORE_PROTO_ENROL_INFO_H
+#define CORE_PROTO_ENROL_INFO_H
+
+#include "core/base/pack.h"
+
+/* One reachable scheduler is enough to enrol. */
+#define ENROL_INFO_ADDRS_MAX 5u
+
+struct enrol_info {
+	uint32_t scheduler_count;
+	char store[32];                          /* a scheduler's `store` setting; "" on a worker */
+	struct addr addrs[ENROL_INFO_ADDRS_MAX]; /* RPC addresses of live schedulers */
+	uint32_t addr_count;
+};
+
+MUST_USE enum err enrol_info_encode(const struct enrol_info *info, struct buffer *out);
+MUST_USE enum err enrol_info_decode(struct bytes body, struct enrol_info *out);
+
+#endif

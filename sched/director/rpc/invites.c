@@ -1,0 +1,148 @@
+/* Request handlers that create, list and revoke invites. */
+#include "sched/director/rpc/invites.h"
+
+#include <stdio.h>
+
+#include "core/base/text.h"
+#include "sched/api/invites.h"
+#include "sched/director/control/access_records.h"
+#include "sched/director/control/context.h"
+#include "sched/director/control/invites.h"
+
+#define SECOND_US UINT64_C(1000000)
+
+/* At the limit, delete the oldest invite that has ended. Returns false if there is none. */
+static bool make_room(struct director *d)
+{
+	uint64_t oldest_us = UINT64_MAX;
+	struct state_key oldest = {0};
+	uint32_t count = 0;
+
+	for (struct invite_cursor c = {0}; invite_cursor_next(access_records_view(d), &c);) {
+		count++;
+		if (invite_record_status(&c.invite, d->wall_us) != INVITE_USABLE &&
+		    c.invite.created_us < oldest_us) {
+			oldest_us = c.invite.created_us;
+			oldest = c.key;
+		}
+	}
+	if (count < INVITES_MAX)
+		return true;
+	if (oldest.len > 0)
+		access_records_delete(d, oldest);
+	return oldest.len > 0;
+}
+
+/* `action` is NULL for a repeated request, which is not audited again. */
+static void commit(struct director *d, const struct invite_record *invite, const char *action,
+		   const struct reply_target *reply, struct outbox *outbox)
+{
+	char text[AUDIT_TEXT_MAX], uses[16] = "unlimited";
+
+	if (!invites_put(d, invite, reply, outbox))
+		return;
+	if (invite->uses)
+		snprintf(uses, sizeof(uses), "%u", invite->uses);
+	snprintf(text, sizeof(text), "%s role=%s uses=%s expires=%s", invite_id_of(&invite->hash).s,
+		 invite_roles_name(invite->roles), uses,
+		 invite->expires_us ? text_time(invite->expires_us).s : "never");
+	if (action)
+		txn_audit(d, access_records_batch(d), reply, action, text);
+	reply_ok_on_commit(access_records_batch(d), reply);
+}
+
+static void create_invite(struct director *d, const struct invite_request *args,
+			  const struct reply_target *reply, struct outbox *outbox)
+{
+	struct invite_record existing;
+	struct invite_record invite = {
+		.hash = args->hash,
+		.roles = args->roles,
+		.uses = args->uses,
+		.created_us = txn_stamp(d),
+		.expires_us = args->ttl_s ? d->wall_us + args->ttl_s * SECOND_US : 0,
+	};
+
+	memcpy(invite.creator, principal_text(reply->caller.uid, reply->caller.name).s,
+	       sizeof(invite.creator));
+	if (!invite_roles_name(args->roles))
+		reply_refuse(d, reply, EXIT_USAGE, "the role must be worker, scheduler or any",
+			     outbox);
+	else if (invite_record_read(access_records_view(d), invite_id_of(&args->hash), &existing))
+		commit(d, &existing, NULL, reply, outbox);
+	else if (!make_room(d))
+		reply_conflict(d, reply, "there are too many invites: revoke one first", outbox);
+	else
+		commit(d, &invite, "invite create", reply, outbox);
+}
+
+static void revoke_invite(struct director *d, struct invite_id id, const struct reply_target *reply,
+			  struct outbox *outbox)
+{
+	char reason[REASON_TEXT_MAX];
+	struct invite_record invite;
+
+	if (!invite_record_read(access_records_view(d), id, &invite)) {
+		text_sanitize(id.s, false);
+		snprintf(reason, sizeof(reason), "no invite %s: see `witan invite list`", id.s);
+		reply_not_found(d, reply, reason, outbox);
+		return;
+	}
+	const char *action = invite.revoked ? NULL : "invite revoke";
+
+	invite.revoked = true;
+	invite.nodes = (struct bytes){0};
+	commit(d, &invite, action, reply, outbox);
+}
+
+void rpc_handle_invite_change(struct director *d, const struct rpc_request *request,
+			      const struct reply_target *reply, struct outbox *outbox)
+{
+	const char *unavailable = schema_upgrade_reached(d, SCHEMA_SECURE)
+					  ? failover_check_writable(d)
+					  : "some nodes run a version without secure mode";
+	struct invite_request args;
+
+	access_records_begin(d);
+	if (invite_request_decode(request->arguments, &args) != OK)
+		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
+	else if (unavailable)
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR, unavailable, outbox);
+	else if (request->method == RPC_INVITE_CREATE)
+		create_invite(d, &args, reply, outbox);
+	else
+		revoke_invite(d, args.id, reply, outbox);
+}
+
+static void add_row(struct listing_builder *listing, const struct invite_record *invite)
+{
+	listing_text(listing, invite_id_of(&invite->hash).s);
+	listing_text(listing, invite_roles_name(invite->roles));
+	listing_u64(listing, invite->used);
+	if (invite->uses)
+		listing_u64(listing, invite->uses - invite->used);
+	else
+		listing_nil(listing);
+	listing_text(listing, text_time(invite->created_us).s);
+	if (invite->expires_us)
+		listing_text(listing, text_time(invite->expires_us).s);
+	else
+		listing_nil(listing);
+	listing_text(listing, invite->creator);
+}
+
+void rpc_handle_invite_list(struct director *d, const struct rpc_request *request,
+			    const struct reply_target *reply, struct outbox *outbox)
+{
+	struct listing_builder listing;
+
+	(void)request;
+	listing_init(&listing, invite_list_columns, FRAME_MAX / 2);
+	for (struct invite_cursor c = {0}; invite_cursor_next(d->map, &c);) {
+		const enum invite_status status = invite_record_status(&c.invite, d->wall_us);
+
+		if (status == INVITE_USABLE || status == INVITE_USED_UP)
+			add_row(&listing, &c.invite);
+	}
+	reply_listing(d, reply, &listing, outbox);
+}
