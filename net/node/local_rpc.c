@@ -12,6 +12,7 @@
 #include "discovery/discovery.h"
 #include "gossip/swim.h"
 #include "net/node/dispatch.h"
+#include "net/node/enrolment.h"
 #include "net/node/generation_check.h"
 #include "net/node/health.h"
 #include "net/node/internal.h"
@@ -451,6 +452,9 @@ void local_rpc_handle(struct node *n, const struct event *event, const struct rp
 		break;
 	case RPC_HTTPS_STATUS:
 		handle_https_status(n, event, outbox);
+		break;
+	case RPC_ENROL_INFO:
+		enrolment_handle_info(n, event, outbox);
 		break;
 	case RPC_DISCOVERY:
 		handle_discovery(n, event, outbox);

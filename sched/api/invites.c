@@ -5,7 +5,7 @@
 
 #include "core/base/pack.h"
 
-#define FIELDS 5u
+#define FIELDS 6u
 
 const char *const invite_list_columns[] = {"ID",      "ROLE",    "USED",    "LEFT",
 					   "CREATED", "EXPIRES", "CREATOR", NULL};
@@ -21,6 +21,7 @@ enum err invite_request_encode(const struct invite_request *request, struct buff
 	pack_u64(&p, request->roles);
 	pack_u64(&p, request->uses);
 	pack_u64(&p, request->ttl_s);
+	pack_id(&p, request->node);
 	return pack_end(&p);
 }
 
@@ -38,6 +39,7 @@ enum err invite_request_decode(struct bytes body, struct invite_request *out)
 	out->roles = unpack_u8(&u);
 	out->uses = unpack_u32(&u);
 	out->ttl_s = unpack_u32(&u);
+	out->node = unpack_id(&u);
 	if (hash.len != sizeof(out->hash.b) || out->uses > INVITE_USES_MAX ||
 	    out->ttl_s > INVITE_TTL_MAX_S)
 		unpack_fail(&u, ERR_MALFORMED);

@@ -9,13 +9,14 @@
 /* Ten years; keeps the expiry time from overflowing. */
 #define INVITE_TTL_MAX_S (3650u * 86400u)
 
-/* [id, hash, roles, uses, ttl_s]. RPC_INVITE_REVOKE reads `id`, and RPC_INVITE_CREATE the rest. */
+/* [id, hash, roles, uses, ttl_s, node] */
 struct invite_request {
-	struct invite_id id;
+	struct invite_id id; /* RPC_INVITE_REVOKE reads only this */
 	struct invite_hash hash;
 	uint8_t roles;
 	uint32_t uses;  /* 0 for unlimited */
 	uint32_t ttl_s; /* 0 for no expiry */
+	struct id node; /* RPC_INVITE_REDEEM: the node that wants `roles` */
 };
 
 extern const char *const invite_list_columns[];

@@ -88,14 +88,18 @@ static bool put_use(struct director *d, struct invite_record invite, struct id n
 	return invites_put(d, &invite, reply, outbox);
 }
 
-bool invites_redeem(struct director *d, const uint8_t secret[INVITE_SECRET_LEN], struct id node,
-		    uint8_t roles, const struct reply_target *reply, struct outbox *outbox)
+bool invites_redeem(struct director *d, struct invite_hash hash, struct id node, uint8_t roles,
+		    const struct reply_target *reply, struct outbox *outbox)
 {
-	const struct invite_hash hash = invite_hash_of(secret);
 	const char *refusal = "the cluster has no record of this invite" NEW_INVITE_HINT;
 	struct invite_record invite;
 	char text[REASON_TEXT_MAX];
 
+	if (!invite_cursor_next(access_records_view(d), &(struct invite_cursor){0})) {
+		/* A new cluster is about to write its first. */
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR, "the cluster has no invites yet", outbox);
+		return false;
+	}
 	if (invite_record_read(access_records_view(d), invite_id_of(&hash), &invite) &&
 	    sodium_memcmp(invite.hash.b, hash.b, sizeof(hash.b)) == 0)
 		refusal = check_use(d, &invite, node, roles, text);
@@ -103,7 +107,6 @@ bool invites_redeem(struct director *d, const uint8_t secret[INVITE_SECRET_LEN],
 		reply_refuse(d, reply, EXIT_DENIED, refusal, outbox);
 		return false;
 	}
-	access_records_begin(d);
 	/* A retry writes the record again, because the first write may still fail. */
 	if (invite_record_has_node(&invite, node))
 		return invites_put(d, &invite, reply, outbox);

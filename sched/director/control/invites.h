@@ -21,7 +21,7 @@ void invites_create_first(struct director *d, const struct identity *ca);
 /* Use an invite for `node`, or respond with the refusal and return false. On success the use is
  * staged in access_records_batch(), which must commit before the node gets its credentials. A
  * repeated request from the same node is not another use. */
-bool invites_redeem(struct director *d, const uint8_t secret[INVITE_SECRET_LEN], struct id node,
-		    uint8_t roles, const struct reply_target *reply, struct outbox *outbox);
+bool invites_redeem(struct director *d, struct invite_hash hash, struct id node, uint8_t roles,
+		    const struct reply_target *reply, struct outbox *outbox);
 
 #endif

@@ -110,8 +110,10 @@ void rpc_handle_invite_change(struct director *d, const struct rpc_request *requ
 		reply_refuse(d, reply, EXIT_NO_DIRECTOR, unavailable, outbox);
 	else if (request->method == RPC_INVITE_CREATE)
 		create_invite(d, &args, reply, outbox);
-	else
+	else if (request->method == RPC_INVITE_REVOKE)
 		revoke_invite(d, args.id, reply, outbox);
+	else if (invites_redeem(d, args.hash, args.node, args.roles, reply, outbox))
+		reply_ok_on_commit(access_records_batch(d), reply);
 }
 
 static void add_row(struct listing_builder *listing, const struct invite_record *invite)

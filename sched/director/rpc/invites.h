@@ -4,7 +4,7 @@
 
 #include "sched/director/control/reply.h"
 
-/* RPC_INVITE_CREATE and RPC_INVITE_REVOKE. Both are safe to repeat. */
+/* RPC_INVITE_CREATE, RPC_INVITE_REVOKE and RPC_INVITE_REDEEM. All are safe to repeat. */
 void rpc_handle_invite_change(struct director *d, const struct rpc_request *request,
 			      const struct reply_target *reply, struct outbox *outbox);
 /* Lists the invites that are neither expired nor revoked. */

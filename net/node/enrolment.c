@@ -1,0 +1,161 @@
+/* A member's side of enrolment. */
+#include "net/node/enrolment.h"
+
+#include <stdio.h>
+
+#include "core/base/must.h"
+#include "core/proto/enrol_info.h"
+#include "discovery/beacon.h"
+#include "gossip/swim.h"
+#include "net/node/routing.h"
+#include "sched/api/invites.h"
+
+#define BEACON_INTERVAL_US 200000u /* one reply serves every machine that is listening */
+#define SMALL_BODY_MAX     256u    /* an enrol_info or an invite_request */
+
+void enrolment_init(struct enrolment *e, const struct node *n)
+{
+	uint8_t random[32] = {0};
+
+	*e = (struct enrolment){.keyring = *n->keyring};
+	memcpy(random, n->seal.nonce_prefix, sizeof(n->seal.nonce_prefix));
+	seal_init(&e->seal, &e->keyring, n->identity->id, n->seal.boot, random);
+	enrolment_update(e, n);
+}
+
+void enrolment_fini(struct enrolment *e)
+{
+	seal_fini(&e->seal);
+	keyring_wipe(&e->keyring);
+}
+
+void enrolment_update(struct enrolment *e, const struct node *n)
+{
+	if (!trust_has_ca(n->trust) || memcmp(e->ca_key, n->trust->ca_key, sizeof(e->ca_key)) == 0)
+		return;
+	memcpy(e->ca_key, n->trust->ca_key, sizeof(e->ca_key));
+	invite_enrolment_keyring(n->keyring->cluster, e->ca_key, &e->keyring);
+}
+
+/* --- Finding a scheduler --- */
+
+/* Every scheduler replies. So do about four workers, for a network segment that has no scheduler.
+ * The packet's authentication tag serves as the random number. */
+static bool should_reply(const struct node *n, struct bytes packet)
+{
+	const uint32_t members = swim_size(n->views[VIEW_ALL]);
+	const uint32_t draw = get_u32(packet.data + packet.len - 4) + get_u32(n->identity->id.b);
+
+	return n->director || (members > 1 && draw % members < 4);
+}
+
+static void send_beacon(struct enrolment *e, struct node *n)
+{
+	const struct beacon beacon = {.roles = n->info.roles, .addr = n->info.addr};
+	struct buffer body, packet;
+
+	buffer_init(&body, BEACON_MAX_LEN);
+	buffer_init(&packet, PACKET_MAX);
+	enum err err = beacon_encode(&beacon, &body);
+	if (!err)
+		err = seal_encrypt_beacon(&e->seal, buffer_bytes(&body), &packet);
+	must(err == OK);
+	outbox_packet(n->outbox, LISTENER_MULTICAST, (struct addr){0}, buffer_bytes(&packet));
+	buffer_fini(&body);
+	buffer_fini(&packet);
+	e->next_beacon_us = n->now_us + BEACON_INTERVAL_US;
+}
+
+bool enrolment_handle_beacon(struct enrolment *e, struct node *n, struct bytes packet)
+{
+	struct decrypted_datagram decrypted;
+	struct beacon beacon;
+
+	if (!trust_has_ca(n->trust))
+		return false;
+	const enum err err = seal_decrypt_beacon(&e->seal, packet, &decrypted);
+
+	if (err == OK && beacon_decode(decrypted.body, &beacon) == OK && beacon.alone &&
+	    n->now_us >= e->next_beacon_us && should_reply(n, packet))
+		send_beacon(e, n);
+	return err == OK || err == ERR_REPLAYED;
+}
+
+void enrolment_handle_info(struct node *n, const struct event *event, struct outbox *outbox)
+{
+	struct swim *view = n->views[VIEW_ALL];
+	struct enrol_info info = {.scheduler_count = swim_count(view, ROLE_SCHEDULER, 0)};
+	struct id id = event->frame.peer.id; /* spreads the callers over the schedulers */
+	struct buffer body;
+
+	if (n->director)
+		snprintf(info.store, sizeof(info.store), "%s",
+			 config_setting(SETTING_store)->choices[n->config->store]);
+	while (info.addr_count < ENROL_INFO_ADDRS_MAX &&
+	       swim_next_member(view, id, ROLE_SCHEDULER, &id)) {
+		const struct node_info *member = swim_node_info(view, id);
+
+		if (!member || addr_equal(member->addr, info.addrs[0]))
+			break;
+		info.addrs[info.addr_count++] = member->addr;
+	}
+	buffer_init(&body, SMALL_BODY_MAX);
+	enum err err = enrol_info_encode(&info, &body);
+	must(err == OK);
+	router_respond(event, EXIT_OK, buffer_bytes(&body), NULL, outbox);
+	buffer_fini(&body);
+}
+
+/* --- Redeeming an invite --- */
+
+static uint8_t wanted_role(const struct credentials_request *request)
+{
+	return request->roles & ROLE_SCHEDULER ? ROLE_SCHEDULER : ROLE_WORKER;
+}
+
+static void ask_director(struct node *n, const struct event *event,
+			 const struct credentials_request *request, struct outbox *outbox)
+{
+	const struct invite_request args = {.hash = invite_hash_of(request->invite.data),
+					    .roles = wanted_role(request),
+					    .node = event->frame.peer.id};
+	struct rpc_request question = {.method = RPC_INVITE_REDEEM};
+	struct buffer body;
+
+	buffer_init(&body, SMALL_BODY_MAX);
+	enum err err = invite_request_encode(&args, &body);
+	must(err == OK);
+	question.arguments = buffer_bytes(&body);
+	routing_hold_request(n, event, &question, outbox);
+	buffer_fini(&body);
+}
+
+static void grant(const struct node *n, const struct event *event,
+		  const struct credentials_request *request, struct outbox *outbox)
+{
+	struct buffer body;
+
+	buffer_init(&body, CREDENTIALS_MAX);
+	enum err err =
+		credentials_grant_encode(n->credentials, request->key, wanted_role(request), &body);
+	must(err == OK);
+	router_respond(event, EXIT_OK, buffer_bytes(&body), NULL, outbox);
+	credentials_buffer_fini(&body);
+}
+
+void enrolment_handle_request(struct node *n, const struct event *event,
+			      const struct credentials_request *request,
+			      const struct rpc_response *approval, struct outbox *outbox)
+{
+	if (request->invite.len != INVITE_SECRET_LEN)
+		router_respond_error(event, EXIT_USAGE, "the invite is malformed", outbox);
+	else if (!trust_is_secure(n->trust) || !credentials_has_ca_secret(n->credentials))
+		router_respond_error(event, EXIT_NO_DIRECTOR,
+				     "the conversion to secure mode has not finished", outbox);
+	else if (!approval)
+		ask_director(n, event, request, outbox);
+	else if (approval->code != EXIT_OK)
+		router_respond_with(event, approval, outbox);
+	else
+		grant(n, event, request, outbox);
+}

@@ -1,0 +1,45 @@
+/* A member's side of enrolment: helping a new machine to find a scheduler, and granting it
+ * credentials for an invite. cli/setup/enrol.h is the other side.
+ *
+ *     new machine               any member              scheduler                director
+ *     beacon, enrolment key --> beacon
+ *     RPC_ENROL_INFO ---------> scheduler addresses
+ *     RPC_CREDENTIALS with the invite's secret -------> RPC_INVITE_REDEEM -----> commits the use
+ *                                        <------------- credentials */
+#ifndef NET_NODE_ENROLMENT_H
+#define NET_NODE_ENROLMENT_H
+
+#include "core/machine/event.h"
+#include "core/machine/outbox.h"
+#include "core/proto/credentials.h"
+#include "core/proto/rpc.h"
+#include "net/transport/seal.h"
+
+struct node;
+
+struct enrolment {
+	/* What a joining machine has: the enrolment keyring or, in shared-key mode, the cluster's.
+	 * Discovery through the store borrows it. */
+	struct keyring keyring;
+	uint8_t ca_key[32]; /* from which `keyring` derives; all zero in shared-key mode */
+	struct seal seal;
+	uint64_t next_beacon_us;
+};
+
+/* Call after the node's own seal_init(). */
+void enrolment_init(struct enrolment *e, const struct node *n);
+void enrolment_fini(struct enrolment *e);
+/* Follow a change of the node's credentials. */
+void enrolment_update(struct enrolment *e, const struct node *n);
+/* Handle a multicast packet that the cluster keys do not decrypt. Returns false unless it is under
+ * the enrolment key. */
+bool enrolment_handle_beacon(struct enrolment *e, struct node *n, struct bytes packet);
+
+void enrolment_handle_info(struct node *n, const struct event *event, struct outbox *outbox);
+/* Serve a request with an invite, on a scheduler. The caller has checked that its key is the
+ * peer's, and is not revoked. `approval` is the director's answer, or NULL at first. */
+void enrolment_handle_request(struct node *n, const struct event *event,
+			      const struct credentials_request *request,
+			      const struct rpc_response *approval, struct outbox *outbox);
+
+#endif
