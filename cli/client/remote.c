@@ -187,21 +187,34 @@ static enum channel_result read_channel(struct remote *r, struct frame *frame, i
 	}
 }
 
-static bool send_hello(struct remote *r, const struct keyring *keyring, int64_t deadline_ms)
+static void init_remote(struct remote *r, const struct keyring *keyring,
+			const struct identity *identity, struct addr to)
 {
-	/* The handshake has no client role, so present this process as a worker. */
-	struct hello hello = {.purpose = PURPOSE_RPC, .roles = ROLE_WORKER, .boot = 1};
-	uint8_t seed[32], ephemeral[32];
-	struct buffer out;
+	uint8_t seed[32];
 
-	randombytes_buf(seed, sizeof(seed));
-	randombytes_buf(ephemeral, sizeof(ephemeral));
-	identity_from_seed(&r->identity, seed);
-	sodium_memzero(seed, sizeof(seed));
+	*r = (struct remote){.fd = -1, .addr = to};
+	buffer_init(&r->in, FRAME_MAX + READ_CHUNK);
+	if (identity) {
+		r->identity = *identity;
+	} else {
+		randombytes_buf(seed, sizeof(seed));
+		identity_from_seed(&r->identity, seed);
+		sodium_memzero(seed, sizeof(seed));
+	}
 	enum err err = channel_self_init(&r->self, &r->identity, keyring);
 	must(err == OK);
+}
+
+static bool send_hello(struct remote *r, uint8_t purpose, int64_t deadline_ms)
+{
+	/* The handshake has no client role, so present this process as a worker. */
+	struct hello hello = {.purpose = purpose, .roles = ROLE_WORKER, .boot = 1};
+	uint8_t ephemeral[32];
+	struct buffer out;
+
+	randombytes_buf(ephemeral, sizeof(ephemeral));
 	buffer_init(&out, CHANNEL_HANDSHAKE_MAX);
-	err = channel_dial(&r->channel, &r->self, &hello, ephemeral, &out);
+	enum err err = channel_dial(&r->channel, &r->self, &hello, ephemeral, &out);
 	must(err == OK);
 	sodium_memzero(ephemeral, sizeof(ephemeral));
 	r->has_channel = true;
@@ -210,23 +223,39 @@ static bool send_hello(struct remote *r, const struct keyring *keyring, int64_t 
 	return written;
 }
 
-enum connect_result remote_open(struct remote *r, const struct keyring *keyring, struct addr from,
-				struct addr to, int timeout_ms)
+static enum connect_result dial(struct remote *r, uint8_t purpose, struct addr from, int timeout_ms)
 {
 	int64_t deadline_ms = monotonic_ms() + timeout_ms;
 	struct frame frame;
 	bool timed_out = false;
+	enum connect_result result = connect_to(from, r->addr, deadline_ms, &r->fd);
 
-	*r = (struct remote){.fd = -1, .addr = to};
-	buffer_init(&r->in, FRAME_MAX + READ_CHUNK);
-	enum connect_result result = connect_to(from, to, deadline_ms, &r->fd);
+	if (result == CONNECT_OK &&
+	    (!send_hello(r, purpose, deadline_ms) ||
+	     read_channel(r, &frame, deadline_ms, &timed_out) != CHANNEL_HANDSHAKE_DONE))
+		result = timed_out ? CONNECT_HANDSHAKE_TIMEOUT : CONNECT_HANDSHAKE_REJECTED;
 	if (result != CONNECT_OK)
-		return result;
-	if (send_hello(r, keyring, deadline_ms) &&
-	    read_channel(r, &frame, deadline_ms, &timed_out) == CHANNEL_HANDSHAKE_DONE)
-		return CONNECT_OK;
-	remote_close(r);
-	return timed_out ? CONNECT_HANDSHAKE_TIMEOUT : CONNECT_HANDSHAKE_REJECTED;
+		remote_close(r);
+	return result;
+}
+
+enum connect_result remote_open(struct remote *r, const struct keyring *keyring, struct addr from,
+				struct addr to, int timeout_ms)
+{
+	init_remote(r, keyring, NULL, to);
+	return dial(r, PURPOSE_RPC, from, timeout_ms);
+}
+
+enum connect_result remote_open_enrolment(struct remote *r, const struct invite *invite,
+					  const struct identity *identity, struct addr from,
+					  struct addr to, int timeout_ms)
+{
+	init_remote(r, &invite->ring, identity, to);
+	r->trust.mode = TRUST_SECURE;
+	memcpy(r->trust.ca_key, invite->ca_key, sizeof(r->trust.ca_key));
+	r->self.trust = &r->trust;
+	r->self.enrol_with_workers = identity == NULL;
+	return dial(r, PURPOSE_ENROL, from, timeout_ms);
 }
 
 void remote_close(struct remote *r)
@@ -234,11 +263,10 @@ void remote_close(struct remote *r)
 	if (r->fd >= 0)
 		close(r->fd);
 	r->fd = -1;
-	if (r->has_channel) {
+	if (r->has_channel)
 		channel_fini(&r->channel);
-		channel_self_fini(&r->self);
-		identity_wipe(&r->identity);
-	}
+	channel_self_fini(&r->self);
+	identity_wipe(&r->identity);
 	r->has_channel = false;
 	buffer_fini(&r->in);
 }

@@ -1,6 +1,6 @@
 /* Blocking RPC client for a node on another machine, over an encrypted channel. `join` and `doctor`
  * use it because it needs only the cluster key, not a running local node. Each connection uses a
- * throwaway identity. */
+ * throwaway identity, which a secure cluster allows only diagnostic requests. */
 #ifndef CLI_CLIENT_REMOTE_H
 #define CLI_CLIENT_REMOTE_H
 
@@ -9,7 +9,7 @@
 
 #include "core/base/addr.h"
 #include "core/base/limits.h"
-#include "core/proto/identity.h"
+#include "core/proto/invite.h"
 #include "core/proto/rpc.h"
 #include "net/transport/channel.h"
 
@@ -31,7 +31,8 @@ struct remote {
 	struct identity identity;
 	struct channel_self self;
 	struct channel channel;
-	bool has_channel; /* `channel`, `self` and `identity` need cleanup */
+	bool has_channel;   /* `channel` needs cleanup */
+	struct trust trust; /* of an enrolment link */
 	struct buffer in;
 	size_t in_consumed;
 	uint64_t last_request_id;
@@ -48,6 +49,11 @@ enum connect_result remote_probe(struct addr to, int timeout_ms);
  * any. On failure nothing is left open. */
 enum connect_result remote_open(struct remote *r, const struct keyring *keyring, struct addr from,
 				struct addr to, int timeout_ms);
+/* Likewise, for an enrolment link to a secure invite's cluster. With an `identity`, the peer must be
+ * a scheduler; with NULL, it may be any member. */
+enum connect_result remote_open_enrolment(struct remote *r, const struct invite *invite,
+					  const struct identity *identity, struct addr from,
+					  struct addr to, int timeout_ms);
 void remote_close(struct remote *r);
 /* Send a request and append the response body to `body`. `node` addresses a particular node and may
  * be id_none. Returns the exit code, with `error` set on failure. */

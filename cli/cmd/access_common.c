@@ -35,22 +35,30 @@ int access_prepare(const struct command_context *ctx, const char *role, struct a
 int access_call(struct command_context *ctx, enum rpc_method method,
 		const struct access_request *request)
 {
-	const int64_t deadline_ms = monotonic_ms() + RETRY_FOR_MS;
 	struct buffer arguments;
-	struct bytes body;
-	int code;
 
 	buffer_init(&arguments, FRAME_MAX);
 	enum err err = access_request_encode(request, &arguments);
 	must(err == OK);
+	const int code = access_call_encoded(ctx, method, buffer_bytes(&arguments));
+
+	buffer_fini(&arguments);
+	return code;
+}
+
+int access_call_encoded(struct command_context *ctx, enum rpc_method method, struct bytes arguments)
+{
+	const int64_t deadline_ms = monotonic_ms() + RETRY_FOR_MS;
+	struct bytes body;
+	int code;
+
 	for (;;) {
-		code = client_call(ctx->client, method, id_none, buffer_bytes(&arguments),
-				   FORWARD_TIMEOUT_MS, &body);
+		code = client_call(ctx->client, method, id_none, arguments, FORWARD_TIMEOUT_MS,
+				   &body);
 		if (code != EXIT_NO_DIRECTOR || monotonic_ms() >= deadline_ms)
 			break;
 		(void)poll(NULL, 0, RETRY_PAUSE_MS);
 	}
-	buffer_fini(&arguments);
 	/* The arguments have been checked, so a node did not know the method. */
 	if (code == EXIT_USAGE)
 		return fail(code, "%s; if some nodes run an older version, upgrade them first",

@@ -7,8 +7,8 @@
 
 #define ACCESS_ROLES_HELP                                                                          \
 	"A viewer reads the cluster's state, an operator also runs jobs, and an admin manages "    \
-	"the cluster. Jobs are not isolated: permission to run one implies access to the "         \
-	"worker's keys, and so to the whole cluster."
+	"the cluster. Unless jobs are isolated, permission to run one implies access to the "      \
+	"node's keys."
 
 extern const struct command_option access_role_options[]; /* --role */
 
@@ -17,5 +17,7 @@ int access_prepare(const struct command_context *ctx, const char *role, struct a
 /* Send the request. Retries for a few seconds, as a script may run just after the cluster starts. */
 int access_call(struct command_context *ctx, enum rpc_method method,
 		const struct access_request *request);
+int access_call_encoded(struct command_context *ctx, enum rpc_method method,
+			struct bytes arguments);
 
 #endif

@@ -15,6 +15,7 @@
 #include "cli/setup/key_files.h"
 #include "core/base/limits.h"
 #include "core/base/must.h"
+#include "core/os/clock.h"
 #include "core/proto/invite.h"
 #include "core/proto/rpc.h"
 
@@ -30,38 +31,71 @@ static void generate_cluster_name(char out[CLUSTER_ID_MAX_LEN + 1])
 	snprintf(out, CLUSTER_ID_MAX_LEN + 1, "%.48s-%04x", host, randombytes_uniform(0x10000));
 }
 
-static void generate_keyring(const char *cluster, struct keyring *keyring)
+static int generate_keys(const struct install *install, const char *cluster, bool secure,
+			 struct credentials *out)
 {
 	char generated[CLUSTER_ID_MAX_LEN + 1];
+	struct identity identity = {0};
+	struct keyring keyring;
 	uint8_t secret[32];
+	const int code = secure ? install_create_identity(install, &identity) : EXIT_OK;
 
-	generate_cluster_name(generated);
-	randombytes_buf(secret, sizeof(secret));
-	enum err err = keyring_init(keyring, cluster ? cluster : generated, secret);
-	must(err == OK);
-	sodium_memzero(secret, sizeof(secret));
-}
-
-/* Idempotent: an existing keyring is kept. */
-static int choose_keyring(const struct config *config, const struct install *install,
-			  const char *cluster, struct keyring *keyring)
-{
-	if (!file_exists(install->keyring_path)) {
-		generate_keyring(cluster, keyring);
-		return EXIT_OK;
-	}
-	int code = key_files_load_keyring_or_report(config, install->data_dir, keyring);
 	if (code != EXIT_OK)
 		return code;
+	generate_cluster_name(generated);
+	cluster = cluster ? cluster : generated;
+	randombytes_buf(secret, sizeof(secret));
+	enum err err = secure ? credentials_create(out, cluster, secret, identity.public_key,
+						   clock_wall_us() / 1000000)
+			      : keyring_init(&keyring, cluster, secret);
+	must(err == OK);
+	if (!secure)
+		credentials_from_keyring(out, &keyring);
+	keyring_wipe(&keyring);
+	identity_wipe(&identity);
+	sodium_memzero(secret, sizeof(secret));
+	return EXIT_OK;
+}
+
+/* Running the command again keeps the cluster, if it is the one asked for. */
+static int check_existing(const struct install *install, const struct credentials *existing,
+			  const char *cluster, bool secure)
+{
+	const char *name = existing->keyring.cluster;
+
 	if (!file_exists(install->founder_path))
 		return fail(EXIT_CONFIG,
 			    "this machine already belongs to cluster \"%s\", which was created on "
 			    "another machine",
-			    keyring->cluster);
-	if (cluster && strcmp(cluster, keyring->cluster) != 0)
-		return fail(EXIT_CONFIG, "this machine has already created cluster \"%s\"",
-			    keyring->cluster);
+			    name);
+	if (cluster && strcmp(cluster, name) != 0)
+		return fail(EXIT_CONFIG, "this machine has already created cluster \"%s\"", name);
+	if (secure && !trust_has_ca(&existing->trust))
+		return fail(EXIT_CONFIG,
+			    "this machine has already created cluster \"%s\" in shared-key mode; "
+			    "`witan secure` converts it",
+			    name);
 	return EXIT_OK;
+}
+
+static int install_keys(const struct command_context *ctx, const struct install *install,
+			const char *existing_dir, struct credentials *out)
+{
+	const char *cluster = option_value(ctx->line, "--cluster");
+	const bool secure = option_is_set(ctx->line, "--secure");
+	int code = existing_dir
+			   ? key_files_load_credentials_or_report(ctx->config, existing_dir, out)
+			   : generate_keys(install, cluster, secure, out);
+
+	if (code == EXIT_OK && existing_dir)
+		code = check_existing(install, out, cluster, secure);
+	if (code == EXIT_OK && !option_is_set(ctx->line, "--no-start"))
+		code = database_setup_prepare(ctx->config, &out->keyring, DATABASE_SETUP_CREATE);
+	if (code != EXIT_OK)
+		return code;
+	if (!trust_has_ca(&out->trust))
+		return install_create_files(install, &out->keyring, true);
+	return existing_dir ? EXIT_OK : install_save_credentials(install, out, true);
 }
 
 static bool has_director(void *context, struct bytes status)
@@ -72,37 +106,77 @@ static bool has_director(void *context, struct bytes status)
 	return row_text(status, 0, "director", name, sizeof(name)) && name[0];
 }
 
-static int print_result(const struct config *config, const struct install *install,
-			const struct keyring *keyring, bool started)
+static int print_cluster(const struct config *config, const char *cluster, bool started)
 {
-	char invite[INVITE_TEXT_MAX], name[NAME_MAX_LEN + 1] = "";
+	char name[NAME_MAX_LEN + 1] = "";
 	struct buffer status;
 	struct addr addr;
-	int code = install_format_invite(config, keyring, invite);
 
-	buffer_init(&status, FRAME_MAX);
-	if (code == EXIT_OK && started && install->has_systemd) {
-		code = install_wait_for_status(config, has_director, NULL, DIRECTOR_WAIT_MS,
-					       &status);
-		if (code == EXIT_TIMEOUT)
-			fail(code,
-			     "cluster \"%s\" is up, but has no director yet; see `journalctl -u "
-			     "scheduler`",
-			     keyring->cluster);
-		if (code == EXIT_OK &&
-		    row_text(buffer_bytes(&status), 0, "director", name, sizeof(name)) &&
-		    (code = address_select_or_report(config, &addr)) == EXIT_OK)
-			printf("cluster \"%s\" is up, director %s (%s). More machines:  sudo witan "
-			       "join %s\n",
-			       keyring->cluster, name, addr_ip_text(addr).s, invite);
-	} else if (code == EXIT_OK) {
-		printf("cluster \"%s\" created. More machines:  sudo witan join %s\n",
-		       keyring->cluster, invite);
+	if (!started) {
+		printf("cluster \"%s\" created. ", cluster);
+		return EXIT_OK;
 	}
-	if (code == EXIT_OK && isatty(STDOUT_FILENO))
-		fputs("The invite is a secret: anyone who has it can join.\n", stderr);
+	buffer_init(&status, FRAME_MAX);
+	int code = install_wait_for_status(config, has_director, NULL, DIRECTOR_WAIT_MS, &status);
+
+	if (code == EXIT_TIMEOUT)
+		fail(code,
+		     "cluster \"%s\" is up, but has no director yet; see `journalctl -u scheduler`",
+		     cluster);
+	if (code == EXIT_OK && row_text(buffer_bytes(&status), 0, "director", name, sizeof(name)) &&
+	    (code = address_select_or_report(config, &addr)) == EXIT_OK)
+		printf("cluster \"%s\" is up, director %s (%s). ", cluster, name,
+		       addr_ip_text(addr).s);
 	buffer_fini(&status);
-	sodium_memzero(invite, sizeof(invite));
+	return code;
+}
+
+static void make_invite(const struct credentials *credentials, struct invite *out)
+{
+	struct identity ca;
+
+	*out = (struct invite){.ring = credentials->keyring};
+	if (!trust_has_ca(&credentials->trust))
+		return;
+	invite_init_secure(out, credentials->keyring.cluster, credentials->trust.ca_key,
+			   INVITE_ANY_ROLE);
+	identity_from_seed(&ca, credentials->ca_secret);
+	invite_first_secret(&ca, out->secret);
+	identity_wipe(&ca);
+}
+
+static void print_invite(const struct invite *invite)
+{
+	char text[INVITE_TEXT_MAX];
+	enum err err = invite_format(invite, text);
+
+	must(err == OK);
+	if (invite->is_secure)
+		printf("On more machines, within an hour, run `sudo witan join -` and paste:\n%s\n",
+		       text);
+	else
+		printf("More machines:  sudo witan join %s\n", text);
+	if (isatty(STDOUT_FILENO))
+		fputs("The invite is a secret: anyone who has it can join.\n", stderr);
+	sodium_memzero(text, sizeof(text));
+}
+
+static int print_result(const struct config *config, const struct credentials *credentials,
+			bool started, bool is_new)
+{
+	struct invite invite;
+
+	make_invite(credentials, &invite);
+	int code = install_add_own_address(config, &invite);
+
+	if (code == EXIT_OK)
+		code = print_cluster(config, credentials->keyring.cluster, started);
+	if (code == EXIT_OK && invite.is_secure && !is_new) /* the first invite may have expired */
+		puts("To add a machine, run `sudo witan invite`, or `sudo witan invite --role "
+		     "scheduler`.");
+	else if (code == EXIT_OK)
+		print_invite(&invite);
+	sodium_memzero(&invite, sizeof(invite));
 	return code;
 }
 
@@ -112,7 +186,7 @@ static int run_init(struct command_context *ctx)
 	const char *role = ctx->line->root->role;
 	const char *cluster = option_value(ctx->line, "--cluster");
 	const bool start = !option_is_set(ctx->line, "--no-start");
-	struct keyring keyring = {0};
+	struct credentials credentials = {0};
 	struct install install;
 	bool changed = false;
 
@@ -121,23 +195,25 @@ static int run_init(struct command_context *ctx)
 			    "--cluster must be 1 to %u bytes long, without `/` or a leading `.`",
 			    CLUSTER_ID_MAX_LEN);
 	int code = install_locate(&install, config, role);
-	if (code == EXIT_OK)
-		code = choose_keyring(config, &install, cluster, &keyring);
-	if (code == EXIT_OK && start)
-		code = database_setup_prepare(config, &keyring, DATABASE_SETUP_CREATE);
-	if (code == EXIT_OK)
-		code = install_create_files(&install, &keyring, true);
+	if (code != EXIT_OK)
+		return code;
+	const char *existing_dir = install_find_membership(&install, config);
+
+	key_files_forbid_core_dumps();
+	code = install_keys(ctx, &install, existing_dir, &credentials);
 	if (code == EXIT_OK)
 		code = install_configure(&install, config, role, NULL, &changed);
 	if (code == EXIT_OK && start)
 		code = install_start(&install, config, role, changed);
 	if (code == EXIT_OK)
-		code = print_result(config, &install, &keyring, start);
-	keyring_wipe(&keyring);
+		code = print_result(config, &credentials, start && install.has_systemd,
+				    !existing_dir);
+	credentials_wipe(&credentials);
 	return code;
 }
 
 static const struct command_option options[] = {
+	{.name = "--secure", .help = "Use node certificates, limited invites and isolated jobs"},
 	{.name = "--cluster",
 	 .value = "NAME",
 	 .help = "Name of the cluster (default: the host name and a random suffix)"},
@@ -153,10 +229,11 @@ const struct command init_command = {
 		"Generates the cluster key, starts scheduler.service and prints the invite for "
 		"`witan join`. The invite is a secret. Settings given as flags are saved in the "
 		"configuration file. Running it again keeps the existing cluster.\n"
+		"Without --secure, all nodes share one key that grants every role.\n"
 		"With an external store, first checks the database and creates a missing DynamoDB "
 		"table, unless --no-start is given.",
 	.options = {options},
-	.examples = {"sudo witan init --cluster production"},
+	.examples = {"sudo witan init --secure --cluster production"},
 	.settings = SETTINGS_SETUP,
 	.role = "scheduler",
 	.run = run_init,

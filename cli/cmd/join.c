@@ -2,11 +2,15 @@
  *
  * Nothing is written until a member, the contact, has completed a handshake with the invite's key.
  * The command then installs keys and configuration, starts the unit, and verifies membership and
- * ports from this machine. */
+ * ports from this machine. In secure mode the contact is a scheduler, and the keys come from it. */
+#include <poll.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "cli/base/clock.h"
 #include "cli/base/files.h"
+#include "cli/base/prompt.h"
 #include "cli/client/remote.h"
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
@@ -16,7 +20,9 @@
 #include "cli/setup/address.h"
 #include "cli/setup/cluster_store.h"
 #include "cli/setup/database_setup.h"
+#include "cli/setup/enrol.h"
 #include "cli/setup/install.h"
+#include "cli/setup/invite_text.h"
 #include "cli/setup/key_files.h"
 #include "cli/setup/lan_discovery.h"
 #include "core/base/limits.h"
@@ -29,13 +35,15 @@
 #define CONNECT_TIMEOUT_MS 5000  /* connection and handshake, per address */
 #define BEACON_TIMEOUT_MS  20000 /* a joined node sends beacons up to 15 s apart */
 #define JOIN_TIMEOUT_MS    20000 /* until both sides count the new member */
+#define RETRY_PAUSE_MS     250
 #define ADDRESSES_MAX      8u
 /* New machines become schedulers until there are this many, enough to survive the loss of one. */
 #define SCHEDULERS_WANTED 3u
 
 struct join {
 	struct config *config;
-	struct invite invite;
+	struct invite invite; /* after enrolment, its ring is the cluster's */
+	struct enrol enrol;   /* secure mode only */
 	struct install install;
 	struct addr contact;       /* with its RPC port */
 	bool contact_is_scheduler; /* it also gossips on the schedulers' port */
@@ -47,43 +55,74 @@ struct join {
 
 /* --- the invite --- */
 
-static int read_invite(const char *text, struct invite *invite)
+static char *writable_argument(const struct command_context *ctx)
 {
-	enum err err = invite_parse(text, invite);
+	for (int i = 0; i < ctx->argc; i++)
+		if (ctx->argv[i] == ctx->line->arguments[0])
+			return ctx->argv[i];
+	never("arguments borrow from argv");
+}
 
-	if (err == ERR_VERSION)
-		return fail(EXIT_USAGE,
-			    "the invite is from a newer version of witan; upgrade this machine");
-	if (err)
-		return fail(EXIT_USAGE, "invalid or mistyped invite; it starts with wi1-, and "
-					"`witan invite` on a member prints it");
+/* An invite in `argument` is erased, so that the process list no longer shows it. */
+static int read_invite(char *argument, struct invite *invite)
+{
+	char line[2 * INVITE_TEXT_MAX] = "", error[CONFIG_ERROR_MAX];
+	char *text = strcmp(argument, "-") == 0 ? line : argument;
+
+	key_files_forbid_core_dumps();
+	int code = text == line ? prompt_secret("Invite", line, sizeof(line)) : EXIT_OK;
+
+	if (code == EXIT_OK &&
+	    (code = invite_text_parse(bytes_str(text), invite, error)) != EXIT_OK)
+		fail(code, "%s", error);
+	sodium_memzero(text, strlen(text));
+	return code;
+}
+
+static int check_same_cluster(const struct join *join, const struct credentials *existing,
+			      const char *data_dir)
+{
+	const struct invite *invite = &join->invite;
+	const char *cluster = existing->keyring.cluster;
+	const bool is_secure = trust_has_ca(&existing->trust);
+
+	if (strcmp(cluster, invite->ring.cluster) != 0)
+		return fail(
+			EXIT_CONFIG,
+			"this machine belongs to cluster \"%s\", but the invite is for \"%s\"; to "
+			"move it, stop the node and remove %s%s%s first",
+			cluster, invite->ring.cluster, is_secure ? "" : join->install.keyring_path,
+			is_secure ? "" : " and ", data_dir);
+	if (is_secure &&
+	    memcmp(existing->trust.ca_key, invite->ca_key, sizeof(invite->ca_key)) != 0)
+		return fail(EXIT_CONFIG,
+			    "this machine belongs to a secure cluster \"%s\", which did not issue "
+			    "the invite; to move it, stop the node and remove %s first",
+			    cluster, data_dir);
+	if (!invite->is_secure && !keyring_find(&existing->keyring, invite->ring.keys[0].id))
+		return fail(EXIT_CONFIG,
+			    "this machine belongs to a cluster \"%s\", but the invite has a "
+			    "different key: it is for another cluster of that name, or predates "
+			    "the last key change",
+			    cluster);
 	return EXIT_OK;
 }
 
 /* A machine belongs to one cluster. Joining the same one again is allowed. */
 static int check_existing_keyring(struct join *join)
 {
-	struct keyring keyring = {0};
+	struct credentials existing;
 	int code = install_locate(&join->install, join->config, NULL);
+	const char *data_dir =
+		code == EXIT_OK ? install_find_membership(&join->install, join->config) : NULL;
 
-	join->has_keyring = code == EXIT_OK && file_exists(join->install.keyring_path);
-	if (code != EXIT_OK || !join->has_keyring)
+	join->has_keyring = data_dir != NULL;
+	if (!data_dir)
 		return code;
-	code = key_files_load_keyring_or_report(join->config, join->install.data_dir, &keyring);
-	if (code == EXIT_OK && strcmp(keyring.cluster, join->invite.ring.cluster) != 0)
-		code = fail(
-			EXIT_CONFIG,
-			"this machine belongs to cluster \"%s\", but the invite is for \"%s\"; to "
-			"move it, stop the node and remove %s and %s first",
-			keyring.cluster, join->invite.ring.cluster, join->install.keyring_path,
-			join->install.data_dir);
-	else if (code == EXIT_OK && !keyring_find(&keyring, join->invite.ring.keys[0].id))
-		code = fail(EXIT_CONFIG,
-			    "this machine belongs to a cluster \"%s\", but the invite has a "
-			    "different key: it is for another cluster of that name, or predates "
-			    "the last key change",
-			    keyring.cluster);
-	keyring_wipe(&keyring);
+	code = key_files_load_credentials_or_report(join->config, data_dir, &existing);
+	if (code == EXIT_OK)
+		code = check_same_cluster(join, &existing, data_dir);
+	credentials_wipe(&existing);
 	return code;
 }
 
@@ -177,15 +216,47 @@ static int find_contact_in_store(struct join *join)
 			     result.candidate_count);
 }
 
+static int fail_enrolment(const struct join *join, int code)
+{
+	const struct enrol *e = &join->enrol;
+
+	return e->failed_result == CONNECT_OK
+		       ? fail(code, "%s", e->error)
+		       : fail_unreachable(join, "", e->failed_addr, e->failed_result);
+}
+
+static int find_secure_contact(struct join *join)
+{
+	struct enrol *e = &join->enrol;
+
+	*e = (struct enrol){.config = join->config, .invite = &join->invite};
+	int code = address_select_or_report(join->config, &e->local_addr);
+
+	if (code != EXIT_OK)
+		return code;
+	code = enrol_find_scheduler(e);
+	if (code != EXIT_OK)
+		return fail_enrolment(join, code);
+	join->contact = e->scheduler;
+	join->contact_is_scheduler = true;
+	join->schedulers = e->info.scheduler_count;
+	if (e->used_discovery || config_discovery(join->config) == DISCOVER_STORE)
+		join->invite.address[0] = '\0'; /* not needed as a seed */
+	return EXIT_OK;
+}
+
 static int find_contact(struct join *join)
 {
 	struct addr addrs[ADDRESSES_MAX], own_addr;
 	int code;
 
+	if (join->invite.is_secure)
+		return find_secure_contact(join);
 	if (config_discovery(join->config) == DISCOVER_STORE)
 		return find_contact_in_store(join);
 	if (join->invite.address[0]) {
-		uint32_t count = remote_resolve(join->invite.address, 8081, addrs, ADDRESSES_MAX);
+		uint32_t count = remote_resolve(join->invite.address, INVITE_DEFAULT_PORT, addrs,
+						ADDRESSES_MAX);
 		return try_addresses(join, join->invite.address, addrs, count);
 	}
 	code = address_select_or_report(join->config, &own_addr);
@@ -199,25 +270,46 @@ static int find_contact(struct join *join)
 
 /* --- installation --- */
 
+static struct cluster_store query_store(const struct join *join)
+{
+	struct cluster_store store;
+
+	if (!join->invite.is_secure)
+		return cluster_store_query(&join->invite.ring, join->contact);
+	snprintf(store.name, sizeof(store.name), "%s", join->enrol.info.store);
+	return store;
+}
+
+/* The role that the user, an earlier join or the invite has chosen, or 0. */
+static uint8_t chosen_role(const struct join *join)
+{
+	const uint8_t origin = join->config->origin[SETTING_role];
+
+	if (origin == ORIGIN_FLAG || (join->has_keyring && origin == ORIGIN_FILE))
+		return (uint8_t)join->config->role;
+	return join->invite.roles == INVITE_ANY_ROLE ? 0 : join->invite.roles;
+}
+
 /* A scheduler needs the settings of the cluster's store, which an invite does not carry. */
 static int choose_role(struct join *join)
 {
-	const uint8_t origin = join->config->origin[SETTING_role];
-	const bool is_chosen =
-		origin == ORIGIN_FLAG || (join->has_keyring && origin == ORIGIN_FILE);
+	const uint8_t chosen = chosen_role(join);
+	const char *wrong_role =
+		join->invite.is_secure ? invite_check_role(join->invite.roles, chosen) : NULL;
 
+	if (wrong_role)
+		return fail(EXIT_DENIED, "%s", wrong_role);
 	join->role = "worker";
 	join->failover_schedulers = SCHEDULERS_WANTED;
-	if (is_chosen ? !(join->config->role & ROLE_SCHEDULER)
-		      : join->schedulers >= SCHEDULERS_WANTED)
+	if (chosen ? !(chosen & ROLE_SCHEDULER) : join->schedulers >= SCHEDULERS_WANTED)
 		return EXIT_OK;
-	const struct cluster_store store = cluster_store_query(&join->invite.ring, join->contact);
+	const struct cluster_store store = query_store(join);
 
 	if (store.name[0] && strcmp(store.name, "embedded") != 0)
 		join->failover_schedulers = 2;
 	if (!cluster_store_differs(&store, join->config))
 		join->role = "scheduler";
-	else if (is_chosen || join->config->store != CONFIG_STORE_EMBEDDED)
+	else if (chosen || join->config->store != CONFIG_STORE_EMBEDDED)
 		return fail(EXIT_CONFIG,
 			    "the cluster has store = %s; a scheduler needs the same [store] "
 			    "settings as the others",
@@ -228,27 +320,81 @@ static int choose_role(struct join *join)
 	return EXIT_OK;
 }
 
+/* Waits out an election. */
+static int request_credentials(struct join *join, struct credentials *out)
+{
+	const int64_t deadline_ms = monotonic_ms() + JOIN_TIMEOUT_MS;
+	struct identity identity;
+	int code = install_create_identity(&join->install, &identity);
+
+	if (code != EXIT_OK)
+		return code;
+	for (;;) {
+		code = enrol_request(&join->enrol, &identity, (uint8_t)join->config->role, out);
+		if (!enrol_may_retry(code) || monotonic_ms() >= deadline_ms)
+			break;
+		(void)poll(NULL, 0, RETRY_PAUSE_MS);
+	}
+	identity_wipe(&identity);
+	return code == EXIT_OK ? code : fail_enrolment(join, code);
+}
+
+/* True if this machine has credentials for its role, and the cluster still uses their key. */
+static bool load_current_credentials(const struct join *join, struct credentials *out)
+{
+	char error[CONFIG_ERROR_MAX];
+	struct remote remote;
+	const char *fix;
+
+	if (key_files_load_credentials(join->config, join->install.data_dir, out, error, &fix) !=
+		    EXIT_OK ||
+	    (join->config->role & ~(uint32_t)out->trust.certificate.roles) ||
+	    remote_open(&remote, &out->keyring, join->enrol.local_addr, join->contact,
+			CONNECT_TIMEOUT_MS) != CONNECT_OK)
+		return false;
+	remote_close(&remote);
+	return true;
+}
+
+static int install_keys(struct join *join, bool start, bool *enrolled)
+{
+	struct credentials credentials = {0};
+	int code = EXIT_OK;
+
+	*enrolled = join->invite.is_secure && !load_current_credentials(join, &credentials);
+	if (*enrolled)
+		code = request_credentials(join, &credentials);
+	if (join->invite.is_secure)
+		join->invite.ring = credentials.keyring;
+	if (code == EXIT_OK && start && !strcmp(join->role, "scheduler"))
+		code = database_setup_prepare(join->config, &join->invite.ring,
+					      DATABASE_SETUP_JOIN);
+	if (code == EXIT_OK && *enrolled)
+		code = install_save_credentials(&join->install, &credentials, false);
+	else if (code == EXIT_OK && !join->invite.is_secure)
+		code = install_create_files(&join->install, &join->invite.ring, false);
+	credentials_wipe(&credentials);
+	return code;
+}
+
 static int install_node(struct join *join, bool start)
 {
 	const char *seeds = join->invite.address[0] ? join->invite.address : NULL;
 	char error[CONFIG_ERROR_MAX];
-	bool changed = false;
+	bool changed = false, enrolled = false;
 
 	if (config_set(join->config, "role", join->role, ORIGIN_FLAG, error) != OK)
 		return fail(EXIT_CONFIG, "%s", error);
 	int code = install_locate(&join->install, join->config, join->role);
-	if (code == EXIT_OK && start && !strcmp(join->role, "scheduler"))
-		code = database_setup_prepare(join->config, &join->invite.ring,
-					      DATABASE_SETUP_JOIN);
 	if (code == EXIT_OK)
-		code = install_create_files(&join->install, &join->invite.ring, false);
+		code = install_keys(join, start, &enrolled);
 	/* The founder would get itself as its seed. */
 	if (code == EXIT_OK && file_exists(join->install.founder_path))
 		seeds = NULL;
 	if (code == EXIT_OK)
 		code = install_configure(&join->install, join->config, join->role, seeds, &changed);
 	if (code == EXIT_OK && start)
-		code = install_start(&join->install, join->config, join->role, changed);
+		code = install_start(&join->install, join->config, join->role, changed || enrolled);
 	return code;
 }
 
@@ -415,7 +561,7 @@ static int run_join(struct command_context *ctx)
 {
 	const bool start = !option_is_set(ctx->line, "--no-start");
 	struct join join = {.config = ctx->config};
-	int code = read_invite(ctx->line->arguments[0], &join.invite);
+	int code = read_invite(writable_argument(ctx), &join.invite);
 
 	if (code == EXIT_OK)
 		code = check_existing_keyring(&join);
@@ -427,7 +573,7 @@ static int run_join(struct command_context *ctx)
 		code = install_node(&join, start);
 	if (code == EXIT_OK && start && join.install.has_systemd)
 		code = verify_join(&join);
-	keyring_wipe(&join.invite.ring);
+	sodium_memzero(&join.invite, sizeof(join.invite));
 	return code;
 }
 
@@ -449,14 +595,17 @@ const struct command join_command = {
 	.summary = "Add this machine to a cluster",
 	.description = "Contacts the cluster, saves its key and any settings given as flags, "
 		       "starts the node and checks the ports in both directions. The first three "
-		       "machines become schedulers, and later ones workers. With an external "
+		       "machines become schedulers, and later ones workers, unless the invite is "
+		       "for one role. With an external "
 		       "store, only a machine that is given its settings can become a scheduler.",
 	.arguments = {{.name = "INVITE",
-		       .help = "As printed by `witan init` or `witan invite`; on the same LAN, the "
-			       "@ADDRESS part can be left out"}},
+		       .help = "As printed by `witan init` or `witan invite`, or - to read it from "
+			       "stdin, which keeps it out of logs; on the same LAN, the "
+			       "@ADDRESS part can be left out",
+		       .kind = VALUE_FILE}},
 	.options = {options},
-	.examples = {"sudo witan join wi1-...@10.0.0.1",
-		     "sudo witan join wi1-...@10.0.0.1 --role worker --labels=disk=ssd"},
+	.examples = {"sudo witan join -",
+		     "sudo witan join wi2-...@10.0.0.1 --role worker --labels=disk=ssd"},
 	.settings = SETTINGS_SETUP,
 	.run = run_join,
 };

@@ -7,7 +7,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/prctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -18,6 +17,7 @@
 #include "cli/cmd/common.h"
 #include "cli/setup/address_wait.h"
 #include "cli/setup/key_files.h"
+#include "cli/setup/unattended.h"
 #include "core/base/must.h"
 #include "core/os/clock.h"
 #include "core/proto/node_info.h"
@@ -63,6 +63,7 @@ static bool reload(void *context, uint64_t wall_us)
 	if (settings_reload(loaded, agent->ctx->line->root, agent->ctx->argc, agent->ctx->argv,
 			    error)) {
 		set_default_name(loaded);
+		unattended_default_seeds(loaded);
 		config_reload(agent->config, loaded, &changes);
 		snprintf(text, sizeof(text), "reloaded: changed=\"%s\" needs_restart=\"%s\"",
 			 changes.applied, changes.need_restart);
@@ -78,11 +79,46 @@ static bool reload(void *context, uint64_t wall_us)
 }
 
 /* Keep keys out of core dumps and, if RLIMIT_MEMLOCK allows, out of swap. */
-static void protect_secrets(struct keyring *keyring, struct identity *identity)
+static void protect_secrets(struct credentials *credentials, struct identity *identity)
 {
-	(void)!prctl(PR_SET_DUMPABLE, 0);
-	(void)!sodium_mlock(keyring, sizeof(*keyring));
+	key_files_forbid_core_dumps();
+	/* The bundle is large, and public. */
+	(void)!sodium_mlock(credentials, offsetof(struct credentials, bundle));
 	(void)!sodium_mlock(identity, sizeof(*identity));
+}
+
+static void warn_file_mode(void *context, const char *problem, const char *fix)
+{
+	char text[LOG_LINE_MAX];
+
+	snprintf(text, sizeof(text), "%s; run: %s", problem, fix);
+	write_log(context, LOG_LEVEL_WARN, clock_wall_us(), "", text);
+}
+
+/* A scheduler's credentials may be copied to a new scheduler, as in a restore. They include the CA,
+ * so that node issues its own certificate. */
+static int check_certificate(const struct loop_options *options)
+{
+	struct credentials *credentials = options->credentials;
+	struct certificate *certificate = &credentials->trust.certificate;
+	const uint8_t *key = options->identity->public_key;
+
+	if (!trust_has_ca(&credentials->trust))
+		return EXIT_OK;
+	if (options->roles & ~certificate->roles)
+		return fail(EXIT_CONFIG,
+			    "this node has a worker's certificate; to make it a scheduler, run "
+			    "`witan join --role scheduler` with an invite for that role");
+	if (memcmp(certificate->key, key, sizeof(certificate->key)) == 0)
+		return EXIT_OK;
+	if (!credentials_has_ca_secret(credentials) || !(options->roles & ROLE_SCHEDULER))
+		return fail(EXIT_CONFIG,
+			    "%s/" CREDENTIALS_FILE
+			    " belongs to another node; remove it, and join with an invite",
+			    options->root);
+	memcpy(certificate->key, key, sizeof(certificate->key));
+	credentials_derive(credentials);
+	return key_files_write_credentials(options->root, credentials);
 }
 
 /* Fail at startup; the keeper could report this only in its own log. */
@@ -129,7 +165,6 @@ static int run_with_restarts(struct agent *agent, struct loop_options *options)
 {
 	char text[2 * ADDR_TEXT_LEN + 64];
 
-	loop_ignore_signals();
 	for (;;) {
 		options->addr = agent->interface.addr;
 		options->dev = addr_is_loopback(options->addr);
@@ -148,12 +183,32 @@ static int run_with_restarts(struct agent *agent, struct loop_options *options)
 	}
 }
 
+static int enrol_and_run(struct agent *agent, struct loop_options *options, bool must_enrol)
+{
+	int code = EXIT_OK;
+
+	loop_ignore_signals();
+	if (must_enrol)
+		code = unattended_enrol(agent->config, options->root, options->identity,
+					agent->interface.addr, agent->log);
+	if (must_enrol && code == EXIT_OK)
+		code = key_files_load_credentials_or_report(agent->config, options->root,
+							    options->credentials);
+	if (code == EXIT_OK)
+		code = check_certificate(options);
+	if (code != EXIT_OK)
+		return code;
+	unattended_default_seeds(agent->config);
+	key_files_check_modes(agent->config, options->root, warn_file_mode, agent);
+	return run_with_restarts(agent, options);
+}
+
 static int run_node(struct agent *agent)
 {
 	struct config *config = agent->config;
 	char error[CONFIG_ERROR_MAX] = "";
 	char root[PATH_MAX], data_dir[CONFIG_PATH_MAX + 1], socket[CONFIG_SOCKET_MAX + 1];
-	struct keyring keyring = {0};
+	static struct credentials credentials; /* large, and mostly untouched */
 	struct identity identity = {0};
 
 	if (config_check(config, error) != OK)
@@ -169,8 +224,11 @@ static int run_node(struct agent *agent)
 	delegation_repair();
 	file_owner_adopt(root);
 	/* Must follow file_owner_adopt(): changing ids resets the dumpable flag. */
-	protect_secrets(&keyring, &identity);
-	code = key_files_load_keyring_or_report(config, root, &keyring);
+	protect_secrets(&credentials, &identity);
+	const bool must_enrol = config->invite_file[0] && !key_files_has_credentials(root);
+
+	if (!must_enrol)
+		code = key_files_load_credentials_or_report(config, root, &credentials);
 	if (code == EXIT_OK)
 		code = key_files_load_identity(root, &identity);
 	if (code != EXIT_OK)
@@ -183,7 +241,8 @@ static int run_node(struct agent *agent)
 		.ops = &loop_node_ops,
 		.config = config,
 		.identity = &identity,
-		.keyring = &keyring,
+		.credentials = &credentials,
+		.keyring = &credentials.keyring,
 		.root = root,
 		.socket = socket,
 		.roles = (uint8_t)config->role,
@@ -195,9 +254,9 @@ static int run_node(struct agent *agent)
 		.log_queue = agent->log,
 	};
 	if (address_wait(config, agent->log, &agent->interface, &code))
-		code = run_with_restarts(agent, &options);
+		code = enrol_and_run(agent, &options, must_enrol);
 	log_queue_close(agent->log, LOG_QUEUE_STALL_MS);
-	keyring_wipe(&keyring);
+	credentials_wipe(&credentials);
 	sodium_memzero(&identity, sizeof(identity));
 	return code;
 }
@@ -227,7 +286,7 @@ const struct command worker_command = {
 	.alias = "runner",
 	.summary = "Run a worker in the foreground",
 	.description = "A worker runs the jobs that the director assigns to it. The machine needs "
-		       "the cluster key from `witan join`.",
+		       "the cluster key from `witan join`, or an invite_file.",
 	.examples = {"sudo witan worker --seeds=10.0.0.1 --slots=4 --labels=disk=ssd"},
 	.role = "worker",
 	.run = run_start,

@@ -142,7 +142,9 @@ static void check_mechanism(struct doctor *d, const char *name, enum config_disc
 {
 	static struct config c; /* too large for the stack */
 	struct discovery_check_options options = {
-		.config = &c, .keyring = &d->ring, .addr = d->local_addr};
+		.config = &c,
+		.keyring = mechanism == DISCOVER_STORE ? &d->contact_ring : &d->ring,
+		.addr = d->local_addr};
 	struct discovery_check_result result;
 
 	c = *d->config;

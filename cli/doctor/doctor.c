@@ -54,6 +54,7 @@ static void run_checks(struct doctor *d)
 
 	buffer_init(&d->director_status, FRAME_MAX);
 	buffer_init(&d->failed_targets, FRAME_MAX);
+	doctor_check_security(d);
 	doctor_check_local(d);
 	doctor_check_https(d);
 	doctor_check_database(d);
@@ -73,6 +74,8 @@ static void run_checks(struct doctor *d)
 	buffer_fini(&d->director_status);
 	buffer_fini(&d->failed_targets);
 	keyring_wipe(&d->ring);
+	keyring_wipe(&d->scheduler_ring);
+	keyring_wipe(&d->contact_ring);
 }
 
 int doctor_run(struct config *config, int load_code, char error[CONFIG_ERROR_MAX],

@@ -15,7 +15,10 @@ struct doctor {
 	struct findings findings;
 	struct install install;
 	struct keyring ring;
+	struct keyring scheduler_ring; /* empty on a worker, and in shared-key mode */
+	struct keyring contact_ring;   /* for discovery through the store */
 	bool has_ring;
+	bool is_secure;
 	struct addr local_addr;      /* the private address and port; none if selection failed */
 	struct addr advertised_addr; /* where peers reach a responding node, else local_addr */
 	bool is_scheduler;           /* as the node reports it, else as configured */
@@ -42,7 +45,9 @@ struct doctor {
 	bool has_stuck_thread; /* a lookup is still blocked, so the process must use _exit() */
 };
 
-/* Check this machine and its node, and fill in what `d` knows about them. Call first. */
+/* Load the keys, and check the security mode and the file modes. Call first. */
+void doctor_check_security(struct doctor *d);
+/* Check this machine and its node, and fill in what `d` knows about them. */
 void doctor_check_local(struct doctor *d);
 /* Check the database of an external store, if this node uses one. */
 void doctor_check_database(struct doctor *d);

@@ -1,4 +1,4 @@
-/* Doctor's checks of this machine: cluster key, address, data directory, local node and ports. */
+/* Doctor's checks of this machine: address, data directory, local node and ports. */
 #include <errno.h>
 #include <glob.h>
 #include <stdio.h>
@@ -12,27 +12,12 @@
 #include "cli/doctor/internal.h"
 #include "cli/format/listing_reader.h"
 #include "cli/setup/address.h"
-#include "cli/setup/key_files.h"
 #include "cli/setup/ports.h"
 #include "core/proto/node_info.h"
 #include "core/proto/status_values.h"
 #include "net/os/interfaces.h"
 
 #define DISK_FREE_MIN (128u << 20) /* enough for the Raft log, snapshots and some job output */
-
-static void check_keyring(struct doctor *d)
-{
-	char error[CONFIG_ERROR_MAX];
-	const char *fix;
-
-	d->has_ring = key_files_load_keyring(d->config, d->install.data_dir, &d->ring, error,
-					     &fix) == EXIT_OK;
-	if (d->has_ring) {
-		finding_ok(&d->findings, "cluster key", "cluster %s", d->ring.cluster);
-	} else {
-		finding_failed(&d->findings, "cluster key", fix, "%s", error);
-	}
-}
 
 static void check_address(struct doctor *d)
 {
@@ -64,8 +49,8 @@ static bool find_foreign_file(const char *data_dir, uid_t owner, char path[PATH_
 	struct stat st;
 	glob_t files;
 
-	snprintf(pattern, sizeof(pattern), "%s/{lock,node.key,node,node/*,store,store/*,spool}",
-		 data_dir);
+	snprintf(pattern, sizeof(pattern),
+		 "%s/{lock,credentials,node.key,node,node/*,store,store/*,spool}", data_dir);
 	if (glob(pattern, GLOB_BRACE, NULL, &files) != 0)
 		return false;
 	for (size_t i = 0; i < files.gl_pathc && !found; i++) {
@@ -280,7 +265,6 @@ static void check_ports(struct doctor *d)
 
 void doctor_check_local(struct doctor *d)
 {
-	check_keyring(d);
 	check_address(d);
 	d->advertised_addr = d->local_addr;
 	check_disk(d);

@@ -82,6 +82,7 @@ static void check_store(struct doctor *d, const struct checked_peer *peer)
 static bool check_gossip_port(struct doctor *d, struct checked_peer *peer, enum view view)
 {
 	const struct port_check_local local = {.ring = &d->ring,
+					       .scheduler_ring = &d->scheduler_ring,
 					       .addr = d->advertised_addr,
 					       .node = d->node_responds ? &d->client : NULL,
 					       .id = d->id};
@@ -99,7 +100,7 @@ static bool check_gossip_port(struct doctor *d, struct checked_peer *peer, enum 
 	return faults == 0 && result.udp_checked;
 }
 
-/* Check that the peer can connect to the local node, by making it forward an invalid request. A
+/* Check that the peer can connect to the local node, by making it forward a request. Even a
  * rejection proves that the request arrived. */
 static bool check_inbound_tcp(struct doctor *d, struct checked_peer *peer, const char *check)
 {
@@ -109,8 +110,8 @@ static bool check_inbound_tcp(struct doctor *d, struct checked_peer *peer, const
 	if (!d->node_responds || id_is_none(d->id))
 		return true;
 	buffer_init(&body, FRAME_MAX);
-	int code = remote_call(&peer->remote, RPC_OUTPUT, d->id, RPC_NO_ARGUMENTS,
-			       DOCTOR_TIMEOUT_MS, &body);
+	int code = remote_call(&peer->remote, d->is_secure ? RPC_COORDINATE : RPC_OUTPUT, d->id,
+			       RPC_NO_ARGUMENTS, DOCTOR_TIMEOUT_MS, &body);
 	buffer_fini(&body);
 	if (code != EXIT_NO_DIRECTOR && code != EXIT_TIMEOUT)
 		return true;
@@ -171,7 +172,12 @@ static void check_peer(struct doctor *d, struct peer_list *peers, struct addr ad
 	*peer = (struct checked_peer){.addr = addr};
 	enum connect_result result =
 		remote_open(&peer->remote, &d->ring, d->local_addr, addr, DOCTOR_TIMEOUT_MS);
-	if (result == CONNECT_HANDSHAKE_REJECTED) {
+	if (result == CONNECT_HANDSHAKE_REJECTED && d->is_secure) {
+		finding_failed(
+			&d->findings, check, "start this node and read its log",
+			"the node rejected our cluster key: this node has missed a key rotation or "
+			"has been revoked, or that one belongs to another cluster");
+	} else if (result == CONNECT_HANDSHAKE_REJECTED) {
 		finding_failed(&d->findings, check, "There: sudo witan join INVITE",
 			       "the node rejected our cluster key: it belongs to another cluster, "
 			       "or the cluster was recreated");

@@ -127,6 +127,7 @@ static struct prober *prober_open(const struct port_check_local *local,
 	prober->peer_id = peer_id;
 	randombytes_buf(random, sizeof(random));
 	seal_init(&prober->seal, local->ring, local_id, 1, random);
+	prober->seal.scheduler_keyring = local->scheduler_ring;
 	socklen_t len = sockaddr_from_addr(result->local_addr, &any);
 	prober->fd = socket(any.any.sa_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
 	if (prober->fd >= 0 && bind(prober->fd, &any.any, len) == 0)

@@ -14,7 +14,8 @@
 /* The local end of the test. */
 struct port_check_local {
 	const struct keyring *ring;
-	struct addr addr;    /* the private address and port */
+	const struct keyring *scheduler_ring; /* for the schedulers view; may be NULL or empty */
+	struct addr addr;                     /* the private address and port */
 	struct client *node; /* connected to the local node; NULL if none is running */
 	struct id id;        /* of that node */
 };

@@ -101,23 +101,18 @@ static int mark_founder(const struct install *install)
 	return err ? fail(EXIT_CONFIG, "%s: %s", install->founder_path, err_text(err)) : EXIT_OK;
 }
 
-/* Write the founder marker first: a keyring without it looks like a machine that has joined. When
+/* Call before writing the keys: without the marker, they look like a machine that has joined. When
  * joining, remove any marker left by a failed `witan init`. */
-static int create_keyring(const struct install *install, const struct keyring *ring,
-			  bool is_founder)
+static int set_founder(const struct install *install, bool is_founder)
 {
-	int code = EXIT_OK;
-
 	if (is_founder)
-		code = mark_founder(install);
-	else if (unlink(install->founder_path) != 0 && errno != ENOENT)
-		code = fail(EXIT_CONFIG, "%s: %s", install->founder_path, strerror(errno));
-	return code == EXIT_OK
-		       ? key_files_write_keyring(install->keyring_path, ring, install->group)
-		       : code;
+		return mark_founder(install);
+	if (unlink(install->founder_path) != 0 && errno != ENOENT)
+		return fail(EXIT_CONFIG, "%s: %s", install->founder_path, strerror(errno));
+	return EXIT_OK;
 }
 
-int install_create_files(const struct install *install, const struct keyring *ring, bool is_founder)
+static int create_directories(const struct install *install)
 {
 	char config_dir[PATH_MAX];
 	const char *slash = strrchr(install->config_path, '/');
@@ -130,9 +125,60 @@ int install_create_files(const struct install *install, const struct keyring *ri
 		code = make_directory(config_dir, 0755, geteuid(), install->group);
 	if (code == EXIT_OK)
 		code = make_directory(install->data_dir, 0750, install->user, install->group);
-	if (code == EXIT_OK && !file_exists(install->keyring_path))
-		code = create_keyring(install, ring, is_founder);
 	return code;
+}
+
+int install_create_files(const struct install *install, const struct keyring *ring, bool is_founder)
+{
+	int code = create_directories(install);
+
+	if (code != EXIT_OK || file_exists(install->keyring_path))
+		return code;
+	code = set_founder(install, is_founder);
+	return code == EXIT_OK
+		       ? key_files_write_keyring(install->keyring_path, ring, install->group)
+		       : code;
+}
+
+static int give_to_node(const struct install *install, const char *name)
+{
+	char path[PATH_MAX + NAME_MAX];
+
+	snprintf(path, sizeof(path), "%s/%s", install->data_dir, name);
+	if (lchown(path, install->user, install->group) != 0)
+		return fail(EXIT_CONFIG, "cannot set the owner of %s: %s", path, strerror(errno));
+	return EXIT_OK;
+}
+
+int install_create_identity(const struct install *install, struct identity *identity)
+{
+	int code = create_directories(install);
+
+	if (code == EXIT_OK)
+		code = key_files_load_identity(install->data_dir, identity);
+	return code == EXIT_OK ? give_to_node(install, NODE_KEY_FILE) : code;
+}
+
+int install_save_credentials(const struct install *install, const struct credentials *credentials,
+			     bool is_founder)
+{
+	int code = set_founder(install, is_founder);
+
+	if (code == EXIT_OK)
+		code = key_files_write_credentials(install->data_dir, credentials);
+	return code == EXIT_OK ? give_to_node(install, CREDENTIALS_FILE) : code;
+}
+
+const char *install_find_membership(const struct install *install, const struct config *c)
+{
+	static const char *const defaults[] = {"/var/lib/witan/scheduler", "/var/lib/witan/worker"};
+
+	if (key_files_has_credentials(install->data_dir))
+		return install->data_dir;
+	for (size_t i = 0; i < 2 && c->origin[SETTING_data_dir] == ORIGIN_DEFAULT; i++)
+		if (key_files_has_credentials(defaults[i]))
+			return defaults[i];
+	return file_exists(install->keyring_path) ? install->data_dir : NULL;
 }
 
 int install_prepare_restore(const struct install *install)
@@ -144,6 +190,10 @@ int install_prepare_restore(const struct install *install)
 	    st.st_gid == 0 && install->group != 0 &&
 	    chown(install->keyring_path, 0, install->group) == 0)
 		(void)chmod(install->keyring_path, 0640);
+	if (geteuid() == 0 && key_files_has_credentials(install->data_dir) &&
+	    stat(install->data_dir, &st) == 0 && (st.st_uid == 0 || st.st_uid == install->user) &&
+	    give_to_node(install, CREDENTIALS_FILE) != EXIT_OK)
+		return EXIT_CONFIG;
 	if (stat(install->data_dir, &st) == 0 && (st.st_uid != 0 || geteuid() != 0))
 		return EXIT_OK;
 	return make_directory(install->data_dir, 0750, install->user, install->group);
@@ -309,20 +359,12 @@ int install_start(const struct install *install, const struct config *c, const c
 	return code;
 }
 
-int install_format_invite(const struct config *c, const struct keyring *ring,
-			  char out[INVITE_TEXT_MAX])
+int install_add_own_address(const struct config *c, struct invite *invite)
 {
-	struct invite invite = {.ring = *ring};
 	struct addr addr;
-	int code = address_select_or_report(c, &addr);
+	const int code = address_select_or_report(c, &addr);
 
-	if (code != EXIT_OK)
-		return code;
-	addr = config_advertised(c, addr);
-	/* Leave out the default port. */
-	snprintf(invite.address, sizeof(invite.address), "%s",
-		 addr.port == 8081 ? addr_ip_text(addr).s : addr_text(addr).s);
-	enum err err = invite_format(&invite, out);
-	keyring_wipe(&invite.ring);
-	return err ? fail(EXIT_ERROR, "cannot create the invite: %s", err_text(err)) : EXIT_OK;
+	if (code == EXIT_OK)
+		invite_add_address(invite, config_advertised(c, addr));
+	return code;
 }

@@ -9,7 +9,7 @@
 #include <sys/types.h>
 
 #include "core/config/config.h"
-#include "core/proto/identity.h"
+#include "core/proto/credentials.h"
 #include "core/proto/invite.h"
 
 struct install {
@@ -29,7 +29,15 @@ int install_locate(struct install *install, const struct config *c, const char *
  * new keyring, `is_founder` allows this machine to bootstrap the store. */
 int install_create_files(const struct install *install, const struct keyring *ring,
 			 bool is_founder);
-/* Create the data directory, and let the unit's user read a keyring that root has copied in. Does
+/* The same for secure mode, in two steps: the directories and the node's key, which is kept if it
+ * exists, and then the credentials for that key. */
+int install_create_identity(const struct install *install, struct identity *identity);
+int install_save_credentials(const struct install *install, const struct credentials *credentials,
+			     bool is_founder);
+/* If this machine belongs to a cluster, in either role: the data directory with which to load its
+ * keys. Otherwise NULL. */
+const char *install_find_membership(const struct install *install, const struct config *c);
+/* Create the data directory, and let the unit's user read the keys that root has copied in. Does
  * nothing to a data directory that belongs to another user. */
 int install_prepare_restore(const struct install *install);
 /* Write the role, the seeds (unless NULL) and every setting given as a flag to the configuration
@@ -47,8 +55,7 @@ bool install_unit_runs_as_witan(bool scheduler);
 int install_wait_for_status(const struct config *c,
 			    bool (*is_ready)(void *context, struct bytes status), void *context,
 			    int wait_ms, struct buffer *body);
-/* Format an invite with this node's advertised address. */
-int install_format_invite(const struct config *c, const struct keyring *ring,
-			  char out[INVITE_TEXT_MAX]);
+/* Add this node's advertised address to an invite. */
+int install_add_own_address(const struct config *c, struct invite *invite);
 
 #endif

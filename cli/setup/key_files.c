@@ -1,17 +1,52 @@
-/* Reading and writing the keyring and node key files. */
+/* Reading and writing the credentials, keyring and node key files. */
 #include "cli/setup/key_files.h"
 
 #include <limits.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
 
 #include "cli/base/fail.h"
 #include "cli/base/files.h"
 #include "core/base/must.h"
 #include "core/proto/rpc.h"
 
-#define KEY_FILE_MAX 4096u
+#define KEY_FILE_MAX  4096u
+
+#define KEYRING_PATHS 3u
+
+struct path {
+	char s[PATH_MAX];
+};
+
+static struct path path_in(const char *directory, const char *name)
+{
+	struct path path;
+
+	snprintf(path.s, sizeof(path.s), "%s/%s", directory, name);
+	return path;
+}
+
+void key_files_forbid_core_dumps(void)
+{
+	(void)!prctl(PR_SET_DUMPABLE, 0);
+}
+
+/* The places for a keyring, in order of precedence. One may be "". */
+static void keyring_paths(const struct config *c, const char *data_dir,
+			  struct path out[KEYRING_PATHS])
+{
+	const char *slash = strrchr(c->path, '/');
+
+	out[0] = path_in(data_dir, "keyring");
+	out[1] = (struct path){""};
+	out[2] = (struct path){KEYRING_FILE};
+	if (c->path[0])
+		snprintf(out[1].s, sizeof(out[1].s), "%.*skeyring",
+			 slash ? (int)(slash - c->path + 1) : 0, c->path);
+}
 
 static int read_keyring(const char *path, struct keyring *ring, bool *found,
 			char error[CONFIG_ERROR_MAX], const char **fix)
@@ -37,34 +72,98 @@ static int read_keyring(const char *path, struct keyring *ring, bool *found,
 	return code;
 }
 
-int key_files_load_keyring(const struct config *c, const char *data_dir, struct keyring *ring,
+static int load_shared_key(const struct config *c, const char *data_dir, struct credentials *out,
 			   char error[CONFIG_ERROR_MAX], const char **fix)
 {
-	char beside_config[PATH_MAX] = "", in_data_dir[PATH_MAX];
+	struct path paths[KEYRING_PATHS];
+	struct keyring ring;
 	bool found = false;
 
-	*fix = "";
-	snprintf(in_data_dir, sizeof(in_data_dir), "%s/keyring", data_dir);
-	if (c->path[0]) {
-		const char *slash = strrchr(c->path, '/');
-		snprintf(beside_config, sizeof(beside_config), "%.*skeyring",
-			 slash ? (int)(slash - c->path + 1) : 0, c->path);
-	}
-	const char *const paths[] = {in_data_dir, beside_config, KEYRING_FILE};
-	for (size_t i = 0; i < 3 && !found; i++) {
-		int code = paths[i][0] ? read_keyring(paths[i], ring, &found, error, fix) : EXIT_OK;
+	keyring_paths(c, data_dir, paths);
+	for (size_t i = 0; i < KEYRING_PATHS && !found; i++) {
+		int code = read_keyring(paths[i].s, &ring, &found, error, fix);
 		if (code != EXIT_OK)
 			return code;
 	}
 	if (!found) {
-		*fix = "run \"witan init\" on the first machine, or \"witan join INVITE\" here";
+		*fix = c->invite_file[0] ? "start the node, which enrols with its invite_file"
+					 : "run \"witan init\" on the first machine, or \"witan "
+					   "join INVITE\" here";
 		return fail_into(error, EXIT_CONFIG, "no cluster key");
 	}
-	if (c->cluster_id[0] && strcmp(c->cluster_id, ring->cluster) != 0)
-		return fail_into(error, EXIT_CONFIG,
-				 "cluster_id is %s, but the keyring belongs to cluster %s",
-				 c->cluster_id, ring->cluster);
+	credentials_from_keyring(out, &ring);
+	keyring_wipe(&ring);
 	return EXIT_OK;
+}
+
+static int read_credentials(const char *path, struct credentials *out, char error[CONFIG_ERROR_MAX],
+			    const char **fix)
+{
+	struct buffer file;
+	int code = EXIT_OK;
+
+	buffer_init(&file, CREDENTIALS_MAX);
+	const enum err err = file_read(path, &file);
+
+	if (err == ERR_DENIED) {
+		code = fail_into(error, EXIT_DENIED, "%s: permission denied", path);
+		*fix = "run as root or as user witan";
+	} else if (err) {
+		code = fail_into(error, EXIT_CONFIG, "%s: %s", path, err_text(err));
+	} else if (credentials_decode(buffer_bytes(&file), out) != OK) {
+		code = fail_into(error, EXIT_CONFIG, "%s is damaged, or from a newer version",
+				 path);
+		*fix = "restore it, or move it away and run \"witan join\" with a new invite";
+	}
+	credentials_buffer_fini(&file);
+	return code;
+}
+
+bool key_files_has_credentials(const char *data_dir)
+{
+	return file_exists(path_in(data_dir, CREDENTIALS_FILE).s);
+}
+
+int key_files_load_credentials(const struct config *c, const char *data_dir,
+			       struct credentials *out, char error[CONFIG_ERROR_MAX],
+			       const char **fix)
+{
+	const bool is_secure = key_files_has_credentials(data_dir);
+
+	key_files_forbid_core_dumps();
+	*fix = "";
+	const int code =
+		is_secure ? read_credentials(path_in(data_dir, CREDENTIALS_FILE).s, out, error, fix)
+			  : load_shared_key(c, data_dir, out, error, fix);
+
+	if (code == EXIT_OK && c->cluster_id[0] && strcmp(c->cluster_id, out->keyring.cluster) != 0)
+		return fail_into(error, EXIT_CONFIG, "cluster_id is %s, but the %s to cluster %s",
+				 c->cluster_id,
+				 is_secure ? "credentials belong" : "keyring belongs",
+				 out->keyring.cluster);
+	return code;
+}
+
+int key_files_load_credentials_or_report(const struct config *c, const char *data_dir,
+					 struct credentials *out)
+{
+	char error[CONFIG_ERROR_MAX];
+	const char *fix;
+	int code = key_files_load_credentials(c, data_dir, out, error, &fix);
+
+	return code == EXIT_OK ? code : fail(code, "%s%s%s", error, fix[0] ? ": " : "", fix);
+}
+
+int key_files_load_keyring(const struct config *c, const char *data_dir, struct keyring *ring,
+			   char error[CONFIG_ERROR_MAX], const char **fix)
+{
+	struct credentials credentials = {0};
+	const int code = key_files_load_credentials(c, data_dir, &credentials, error, fix);
+
+	if (code == EXIT_OK)
+		*ring = credentials.keyring;
+	credentials_wipe(&credentials);
+	return code;
 }
 
 int key_files_load_keyring_or_report(const struct config *c, const char *data_dir,
@@ -84,7 +183,7 @@ int key_files_load_identity(const char *data_dir, struct identity *identity)
 	uint8_t seed[32];
 	int code = EXIT_OK;
 
-	snprintf(path, sizeof(path), "%s/node.key", data_dir);
+	snprintf(path, sizeof(path), "%s/" NODE_KEY_FILE, data_dir);
 	buffer_init(&text, KEY_FILE_MAX);
 	enum err err = file_read(path, &text);
 	if (err == ERR_NOT_FOUND) {
@@ -118,4 +217,50 @@ int key_files_write_keyring(const char *path, const struct keyring *ring, unsign
 		sodium_memzero(text.data, text.len);
 	buffer_fini(&text);
 	return err ? fail(EXIT_CONFIG, "%s: %s", path, err_text(err)) : EXIT_OK;
+}
+
+int key_files_write_credentials(const char *data_dir, const struct credentials *credentials)
+{
+	const struct path path = path_in(data_dir, CREDENTIALS_FILE);
+	struct buffer file;
+
+	buffer_init(&file, CREDENTIALS_MAX);
+	enum err err = credentials_encode(credentials, &file);
+	if (!err)
+		err = file_write(path.s, buffer_bytes(&file), 0600, (gid_t)-1);
+	credentials_buffer_fini(&file);
+	return err ? fail(EXIT_CONFIG, "%s: %s", path.s, err_text(err)) : EXIT_OK;
+}
+
+/* Returns false if there is no such file. */
+static bool check_mode(const char *path, mode_t forbidden, key_files_report *report, void *context)
+{
+	char problem[PATH_MAX + 80], fix[PATH_MAX + 32];
+	struct stat st;
+
+	if (stat(path, &st) != 0)
+		return false;
+	if (st.st_mode & forbidden) {
+		snprintf(problem, sizeof(problem), "%s has mode %04o, so other users can %s it",
+			 path, st.st_mode & 0777,
+			 st.st_mode & forbidden & 0044 ? "read" : "change");
+		snprintf(fix, sizeof(fix), "sudo chmod %o %s", st.st_mode & 0777 & ~forbidden,
+			 path);
+		report(context, problem, fix);
+	}
+	return true;
+}
+
+void key_files_check_modes(const struct config *c, const char *data_dir, key_files_report *report,
+			   void *context)
+{
+	bool found = check_mode(path_in(data_dir, CREDENTIALS_FILE).s, 0066, report, context);
+	struct path keyrings[KEYRING_PATHS];
+
+	keyring_paths(c, data_dir, keyrings);
+	for (size_t i = 0; i < KEYRING_PATHS && !found; i++)
+		found = check_mode(keyrings[i].s, 0026, report, context);
+	(void)check_mode(path_in(data_dir, NODE_KEY_FILE).s, 0066, report, context);
+	(void)check_mode(c->invite_file, 0026, report, context);
+	(void)check_mode(data_dir, 0002, report, context);
 }

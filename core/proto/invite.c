@@ -2,6 +2,7 @@
 #include "core/proto/invite.h"
 
 #include <sodium.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "core/base/must.h"
@@ -125,7 +126,7 @@ static enum err unpack_payload(struct bytes payload, struct invite *invite)
 		return ERR_MALFORMED;
 	memcpy(invite->ca_key, key.data, key.len);
 	memcpy(invite->secret, secret.data, secret.len);
-	invite_enrolment_keyring(cluster, invite->ca_key, &invite->ring);
+	trust_enrolment_keyring(cluster, invite->ca_key, &invite->ring);
 	return OK;
 }
 
@@ -199,12 +200,20 @@ enum err invite_parse(const char *text, struct invite *out)
 	return err;
 }
 
+void invite_add_address(struct invite *invite, struct addr addr)
+{
+	const size_t len = strlen(invite->address);
+
+	snprintf(invite->address + len, sizeof(invite->address) - len, "%s%s", len ? "," : "",
+		 addr.port == INVITE_DEFAULT_PORT ? addr_ip_text(addr).s : addr_text(addr).s);
+}
+
 void invite_init_secure(struct invite *invite, const char *cluster, const uint8_t ca_key[32],
 			uint8_t roles)
 {
 	*invite = (struct invite){.is_secure = true, .roles = roles};
 	memcpy(invite->ca_key, ca_key, sizeof(invite->ca_key));
-	invite_enrolment_keyring(cluster, ca_key, &invite->ring);
+	trust_enrolment_keyring(cluster, ca_key, &invite->ring);
 }
 
 void invite_first_secret(const struct identity *ca, uint8_t secret[INVITE_SECRET_LEN])
@@ -252,13 +261,4 @@ const char *invite_check_role(uint8_t roles, uint8_t node_roles)
 			      "invite --role scheduler`"
 			    : "the invite is for a scheduler; a worker needs one from `witan "
 			      "invite --role worker`";
-}
-
-void invite_enrolment_keyring(const char *cluster, const uint8_t ca_key[32], struct keyring *out)
-{
-	struct cluster_key key;
-
-	trust_enrolment_key(ca_key, &key);
-	enum err err = keyring_init(out, cluster, key.secret);
-	must(err == OK);
 }

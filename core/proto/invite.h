@@ -13,10 +13,11 @@
 #include "core/proto/identity.h"
 #include "core/proto/node_info.h"
 
-#define INVITE_TEXT_MAX   512u
-#define INVITE_SECRET_LEN 16u
-#define INVITE_ID_LEN     12u
-#define INVITE_ANY_ROLE   (ROLE_SCHEDULER | ROLE_WORKER)
+#define INVITE_TEXT_MAX     512u
+#define INVITE_SECRET_LEN   16u
+#define INVITE_ID_LEN       12u
+#define INVITE_DEFAULT_PORT 8081u
+#define INVITE_ANY_ROLE     (ROLE_SCHEDULER | ROLE_WORKER)
 /* The invite that `witan init --secure` prints lasts this long after the cluster's first start. */
 #define INVITE_FIRST_TTL_S 3600u
 
@@ -44,6 +45,9 @@ MUST_USE enum err invite_format(const struct invite *invite, char out[INVITE_TEX
 /* Returns ERR_MALFORMED for other text or a bad checksum, and ERR_VERSION for a newer format. */
 MUST_USE enum err invite_parse(const char *text, struct invite *out);
 
+/* Append to the addresses. Three always fit the text form. */
+void invite_add_address(struct invite *invite, struct addr addr);
+
 /* Start a secure invite, without a secret or an address. `cluster` must be a valid id. */
 void invite_init_secure(struct invite *invite, const char *cluster, const uint8_t ca_key[32],
 			uint8_t roles);
@@ -56,9 +60,5 @@ struct invite_id invite_id_of(const struct invite_hash *hash);
 const char *invite_roles_name(uint8_t roles);
 /* NULL if an invite for `roles` admits a node with `node_roles`, otherwise an error message. */
 const char *invite_check_role(uint8_t roles, uint8_t node_roles);
-
-/* The keyring with which a node finds a secure cluster before it has the cluster key. It derives
- * from public values, and grants nothing. `cluster` must be a valid id. */
-void invite_enrolment_keyring(const char *cluster, const uint8_t ca_key[32], struct keyring *out);
 
 #endif

@@ -34,7 +34,7 @@ void enrolment_update(struct enrolment *e, const struct node *n)
 	if (!trust_has_ca(n->trust) || memcmp(e->ca_key, n->trust->ca_key, sizeof(e->ca_key)) == 0)
 		return;
 	memcpy(e->ca_key, n->trust->ca_key, sizeof(e->ca_key));
-	invite_enrolment_keyring(n->keyring->cluster, e->ca_key, &e->keyring);
+	trust_enrolment_keyring(n->keyring->cluster, e->ca_key, &e->keyring);
 }
 
 /* --- Finding a scheduler --- */

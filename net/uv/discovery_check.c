@@ -8,6 +8,7 @@
 
 #include "core/base/must.h"
 #include "core/os/clock.h"
+#include "discovery/beacon.h"
 #include "discovery/configure.h"
 #include "net/node/store_discovery.h"
 #include "net/transport/seal.h"
@@ -17,6 +18,7 @@
 #define DNS_GRACE_US    15000000u /* the resolver may spend seconds on each name server */
 
 struct discovery_check {
+	const struct discovery_check_options *options;
 	struct discovery_check_result *result;
 	struct drivers drivers;
 	struct outbox *outbox;
@@ -100,6 +102,7 @@ static void handle_beacon(struct discovery_check *check, const struct event *pac
 {
 	struct event event = {.kind = EVENT_BEACON};
 	struct decrypted_datagram decrypted;
+	struct beacon beacon;
 	enum err err = seal_decrypt_beacon(&check->seal, packet->packet.body, &decrypted);
 
 	if (err == ERR_WRONG_CLUSTER || err == ERR_WRONG_KEY) {
@@ -107,6 +110,8 @@ static void handle_beacon(struct discovery_check *check, const struct event *pac
 		check->result->rejected_addr = packet->packet.from;
 	}
 	if (err != OK)
+		return;
+	if (check->options->accept && beacon_decode(decrypted.body, &beacon) == OK && beacon.alone)
 		return;
 	event.beacon.from = packet->packet.from;
 	event.beacon.sender = decrypted.sender;
@@ -144,10 +149,22 @@ static void on_log(void *context, enum log_level level, uint64_t wall_us, const 
 
 static bool is_finished(const struct discovery_check *check, uint64_t deadline_us, uint64_t now_us)
 {
+	if (check->result->accepted)
+		return true;
 	if (check->pending_resolves > 0)
 		return now_us >= deadline_us + DNS_GRACE_US;
-	return now_us >= deadline_us ||
-	       (check->last_activity_us > 0 && now_us >= check->last_activity_us + QUIET_PERIOD_US);
+	return now_us >= deadline_us || (!check->options->accept && check->last_activity_us > 0 &&
+					 now_us >= check->last_activity_us + QUIET_PERIOD_US);
+}
+
+/* A refused candidate is forgotten, so that it is tried again when discovery repeats it. */
+static void offer_candidates(struct discovery_check *check)
+{
+	struct discovery_check_result *out = check->result;
+
+	for (uint32_t i = 0; i < out->candidate_count && !out->accepted; i++)
+		out->accepted = check->options->accept(check->options->context, out->candidates[i]);
+	out->candidate_count = 0;
 }
 
 static void run_loop(struct discovery_check *check, uint64_t deadline_us)
@@ -161,12 +178,15 @@ static void run_loop(struct discovery_check *check, uint64_t deadline_us)
 		if (due_us <= now_us) {
 			struct event wake = {.kind = EVENT_WAKE};
 			step_discovery(check, &wake);
+			uv_run(&check->drivers.loop, UV_RUN_NOWAIT);
 		} else {
 			deadline_timer_set(&check->drivers.timer,
 					   due_us < poll_us ? due_us : poll_us);
 			uv_run(&check->drivers.loop, UV_RUN_ONCE);
 		}
 		dispatch_effects(check);
+		if (check->options->accept)
+			offer_candidates(check);
 		now_us = clock_now_us();
 	}
 }
@@ -229,6 +249,7 @@ enum err discovery_check_run(const struct discovery_check_options *options,
 	must(check != NULL);
 	*out = (struct discovery_check_result){0};
 	buffer_init(&out->listing, FRAME_MAX);
+	check->options = options;
 	check->result = out;
 	if (drivers_open_for_discovery(
 		    &check->drivers,

@@ -20,11 +20,16 @@ struct discovery_check_options {
 	/* Time limit. The check ends earlier once results have stopped arriving, and later if a DNS
 	 * lookup is still pending. */
 	uint32_t wait_ms;
+	/* If set, search instead: pass each candidate to this function, which may block, until it
+	 * returns true or the time is up. Beacons of nodes without peers are ignored. */
+	bool (*accept)(void *context, struct addr candidate);
+	void *context;
 };
 
 struct discovery_check_result {
 	struct addr candidates[DISCOVERY_CHECK_CANDIDATES_MAX]; /* distinct addresses to join */
 	uint32_t candidate_count;
+	bool accepted;
 	/* Encoded status of each mechanism, as in `witan discovery`. The caller frees it. */
 	struct buffer listing;
 	char warning[LOG_LINE_MAX]; /* the last warning, or empty */

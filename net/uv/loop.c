@@ -391,6 +391,7 @@ static enum err open_node(struct event_loop *loop, char error[DRIVERS_ERROR_MAX]
 	struct node_options node_options = {
 		.config = options->config,
 		.identity = options->identity,
+		.credentials = options->credentials,
 		.keyring = options->keyring,
 		.disk = &disk,
 		.disk_size = data_dir_total_bytes(&loop->drivers.data_dir),

@@ -29,7 +29,8 @@ struct loop_options {
 	const struct loop_ops *ops;
 	const struct config *config;
 	const struct identity *identity;
-	const struct keyring *keyring;
+	struct credentials *credentials; /* the node updates them in place; may be NULL */
+	const struct keyring *keyring;   /* in `credentials`, if there are any */
 	/* absolute data directory; the loop creates and locks it */
 	const char *root;
 	const char *socket;  /* path of the local socket, or empty for none */

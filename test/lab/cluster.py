@@ -7,6 +7,8 @@
 
 The lab runs in private network, mount and PID namespaces, so it can reach nothing else and all its processes end with
 it. Each node has its own network namespace on a bridge, and uses the default ports. The lab itself is at HUB.
+
+With begin("name", secure=True), each node enrols at its first start, with the invite that `init --secure` printed.
 """
 import itertools
 import json
@@ -141,15 +143,26 @@ class Node(Host):
 class Lab:
     """One cluster's key, nodes and logs, in build/lab/NAME. A second Lab is a second cluster on the same bridge."""
 
-    def __init__(self, name, binary):
+    def __init__(self, name, binary, secure=False):
         self.name = name
         self.binary = Path(binary).resolve()
         self.base = ROOT / "build/lab" / name
         self.nodes = []
         shutil.rmtree(self.base, ignore_errors=True)
         (self.base / "s1").mkdir(parents=True)
-        run(self.binary, "init", "--no-start", f"--cluster={name}", f"--config={self.base}/witan.conf",
-            f"--data_dir={self.base}/s1", "--private_ip_selector=127.0.0.1/32")
+        output = run(self.binary, "init", "--no-start", f"--cluster={name}", f"--config={self.base}/witan.conf",
+                     f"--data_dir={self.base}/s1", "--private_ip_selector=127.0.0.1/32",
+                     *(["--secure"] if secure else [])).stdout
+        self.invite = output.split()[-1].split("@")[0]
+        self.defaults = {"discovery": "static"}
+        if secure:
+            self.defaults["invite_file"] = self.secret_file("invite", self.invite)
+
+    def secret_file(self, name, text):
+        path = self.base / name
+        path.touch(0o600)
+        path.write_text(text)
+        return path
 
     def spawn(self, name, *command, **options):
         """Start a process with its output appended to NAME.log."""
@@ -159,7 +172,7 @@ class Lab:
 
     def node(self, name, role, **settings):
         """Add a node without starting it. The one named s1 bootstraps the cluster."""
-        node = Node(self, name, role, {"discovery": "static", **settings})
+        node = Node(self, name, role, {**self.defaults, **settings})
         self.nodes.append(node)
         if node.settings["discovery"] == "static":
             node.settings.setdefault("seeds", ",".join(other.ip for other in self.nodes))
@@ -173,7 +186,9 @@ class Lab:
         for node in nodes:
             wait_for(f"{node.name} to join", lambda: node.status()["members"] == len(nodes))
         for node in nodes[schedulers:]:
-            wait_for(f"{node.name} to register", lambda: node.name in (row["name"] for row in node.rows("workers")))
+            client = nodes[0] if "invite_file" in self.defaults else node
+            wait_for(f"{node.name} to register",
+                     lambda: node.name in (row["name"] for row in client.rows("workers")))
         director = self.director()
         if schedulers >= 3:
             wait_for("a standby", lambda: "witan_failure_tolerance 0" not in director.witan("metrics").stdout)
@@ -192,7 +207,7 @@ class Lab:
         print(f"ok {self.name}: {text}", flush=True)
 
 
-def begin(name):
+def begin(name, secure=False):
     """Restart this script inside the namespaces. Downloads must come before this call."""
     if "LAB_NAMESPACE" not in os.environ:
         if os.geteuid() != 0 or not shutil.which("ip") or run("unshare", "--net", "true", code=None).returncode:
@@ -206,7 +221,7 @@ def begin(name):
     run("mount", "-t", "tmpfs", "-o", "mode=755", "none", "/run")
     run("ip", "-batch", "-", input="link set lo up\nlink add br0 address 02:00:00:00:00:fe type bridge\n"
         f"addr add {HUB}/24 dev br0\nlink set br0 up\n")
-    return Lab(name, sys.argv[1])
+    return Lab(name, sys.argv[1], secure)
 
 
 def debian_program(name, *packages):

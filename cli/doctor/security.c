@@ -1,0 +1,53 @@
+/* Doctor's checks of this machine's keys: that they exist, what they protect, and who can read them. */
+#include <stdio.h>
+
+#include "cli/doctor/internal.h"
+#include "cli/setup/key_files.h"
+
+static void report_file_mode(void *context, const char *problem, const char *fix)
+{
+	finding_failed(context, "file modes", fix, "%s", problem);
+}
+
+static void report_mode(struct doctor *d, const struct trust *trust)
+{
+	if (trust_is_secure(trust))
+		finding_ok(&d->findings, "security", "secure mode, with a %s's certificate",
+			   trust->certificate.roles & ROLE_SCHEDULER ? "scheduler" : "worker");
+	else if (trust_has_ca(trust))
+		finding_warning(
+			&d->findings, "security",
+			"the conversion to secure mode has not finished; see `witan secure`");
+	else
+		finding_warning(&d->findings, "security",
+				"shared-key mode: any node, any invite and any job that reads the "
+				"key can control the cluster and read all secrets, and nodes "
+				"cannot be revoked; `witan secure` converts it");
+}
+
+void doctor_check_security(struct doctor *d)
+{
+	struct credentials credentials;
+	char error[CONFIG_ERROR_MAX];
+	const char *fix;
+	const int code = key_files_load_credentials(d->config, d->install.data_dir, &credentials,
+						    error, &fix);
+
+	d->has_ring = code == EXIT_OK;
+	if (d->has_ring) {
+		d->ring = d->contact_ring = credentials.keyring;
+		d->scheduler_ring = credentials.scheduler_keyring;
+		d->is_secure = trust_has_ca(&credentials.trust);
+		if (d->is_secure)
+			trust_enrolment_keyring(d->ring.cluster, credentials.trust.ca_key,
+						&d->contact_ring);
+		finding_ok(&d->findings, "cluster key", "cluster %s", d->ring.cluster);
+		report_mode(d, &credentials.trust);
+	} else if (code == EXIT_DENIED && key_files_has_credentials(d->install.data_dir)) {
+		finding_skipped(&d->findings, "cluster key", "%s; %s", error, fix);
+	} else {
+		finding_failed(&d->findings, "cluster key", fix, "%s", error);
+	}
+	credentials_wipe(&credentials);
+	key_files_check_modes(d->config, d->install.data_dir, report_file_mode, &d->findings);
+}
