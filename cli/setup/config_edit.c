@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "core/base/must.h"
+#include "core/base/text_value.h"
 
 struct line {
 	const char *text;
@@ -23,27 +24,30 @@ static bool next_line(struct bytes *remaining, struct line *line)
 	return true;
 }
 
+/* True if the text before the first `end` is `name`, whatever its case and blanks. */
+static bool starts_with_name(struct bytes text, char end, const char *name)
+{
+	const uint8_t *found = memchr(text.data, end, text.len);
+
+	if (!found)
+		return false;
+	text = text_trim(bytes_of(text.data, (size_t)(found - text.data)));
+	return text.len == strlen(name) && !strncasecmp((const char *)text.data, name, text.len);
+}
+
 static bool is_section(struct line line, const char *section)
 {
-	size_t len = strlen(section);
-
-	return line.len == len + 2 && line.text[0] == '[' && !memcmp(line.text + 1, section, len) &&
-	       line.text[len + 1] == ']';
+	return starts_with_name(bytes_of(line.text + 1, line.len - 1), ']', section);
 }
 
 /* Matches `key = ...`, even if it is commented out. */
 static bool is_key(struct line line, const char *key)
 {
-	size_t i = 0, len = strlen(key);
+	size_t i = 0;
 
 	while (i < line.len && (line.text[i] == '#' || line.text[i] == ';' || line.text[i] == ' '))
 		i++;
-	if (line.len - i < len || memcmp(line.text + i, key, len) != 0)
-		return false;
-	i += len;
-	while (i < line.len && line.text[i] == ' ')
-		i++;
-	return i < line.len && line.text[i] == '=';
+	return starts_with_name(bytes_of(line.text + i, line.len - i), '=', key);
 }
 
 static enum err add_setting(struct buffer *out, const char *key, const char *value)

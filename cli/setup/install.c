@@ -21,6 +21,7 @@
 #include "cli/setup/key_files.h"
 #include "core/base/limits.h"
 #include "core/base/must.h"
+#include "core/base/text_file.h"
 #include "core/proto/node_info.h"
 #include "core/proto/rpc.h"
 
@@ -237,6 +238,8 @@ int install_configure(const struct install *install, const struct config *c, con
 	enum err err = file_read(install->config_path, &text);
 	if (err == ERR_NOT_FOUND)
 		err = OK;
+	if (!err && text_file_normalize(&text))
+		err = ERR_MALFORMED;
 	if (!err)
 		err = buffer_append(&original, buffer_bytes(&text));
 	if (!err)

@@ -11,6 +11,7 @@
 #include "cli/base/fail.h"
 #include "cli/base/files.h"
 #include "core/base/must.h"
+#include "core/base/text_value.h"
 #include "core/proto/rpc.h"
 
 #define KEY_FILE_MAX  4096u
@@ -119,6 +120,13 @@ static int read_credentials(const char *path, struct credentials *out, char erro
 	return code;
 }
 
+/* The configuration parser removes quotes, which an older cluster may have in its id. */
+static bool matches_cluster_id(const struct config *c, const char *cluster)
+{
+	return !c->cluster_id[0] || strcmp(c->cluster_id, cluster) == 0 ||
+	       bytes_equal(bytes_str(c->cluster_id), text_unquote(bytes_str(cluster)));
+}
+
 bool key_files_has_credentials(const char *data_dir)
 {
 	return file_exists(path_in(data_dir, CREDENTIALS_FILE).s);
@@ -136,7 +144,7 @@ int key_files_load_credentials(const struct config *c, const char *data_dir,
 		is_secure ? read_credentials(path_in(data_dir, CREDENTIALS_FILE).s, out, error, fix)
 			  : load_shared_key(c, data_dir, out, error, fix);
 
-	if (code == EXIT_OK && c->cluster_id[0] && strcmp(c->cluster_id, out->keyring.cluster) != 0)
+	if (code == EXIT_OK && !matches_cluster_id(c, out->keyring.cluster))
 		return fail_into(error, EXIT_CONFIG, "cluster_id is %s, but the %s to cluster %s",
 				 c->cluster_id,
 				 is_secure ? "credentials belong" : "keyring belongs",

@@ -43,6 +43,8 @@ struct store_discovery {
 	enum poll_phase phase;
 	uint64_t due_us, answered_us;
 	uint32_t backoff_ms;
+	struct contact_list_key
+		key;          /* of the last request; a conversion to secure mode changes it */
 	struct buffer record; /* as last read */
 	struct contact_list contacts;
 	char error[DATABASE_MESSAGE_MAX];
@@ -221,10 +223,19 @@ static void send_request(struct store_discovery *d, enum poll_phase phase, struc
 		request.expected = buffer_bytes(&d->record);
 		request.value = buffer_bytes(&value);
 	}
+	d->key = key;
 	d->phase = phase;
 	d->due_us = UINT64_MAX;
 	d->database->ops->submit(d->database, &request, d->now_us, d->wall_us, outbox);
 	buffer_fini(&value);
+}
+
+static bool take_key_change(struct store_discovery *d)
+{
+	const struct contact_list_key previous = d->key;
+
+	d->key = contact_list_key(d->keyring);
+	return previous.s[0] && strcmp(previous.s, d->key.s) != 0;
 }
 
 static void handle_member(struct store_discovery *d, const struct notification *notification)
@@ -239,7 +250,8 @@ static void handle_member(struct store_discovery *d, const struct notification *
 	d->joined |= live;
 	id_set_update(&d->schedulers, info->id, live && (info->roles & ROLE_SCHEDULER));
 	id_set_update(&d->departed, info->id, !live);
-	if (!was_searching && is_searching(d) && d->phase == PHASE_WAITING)
+	/* In a conversion, each member announces its new certificate. */
+	if (d->phase == PHASE_WAITING && !was_searching && (is_searching(d) || take_key_change(d)))
 		schedule_poll(d, true);
 }
 
