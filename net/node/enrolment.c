@@ -13,13 +13,10 @@
 #define BEACON_INTERVAL_US 200000u /* one reply serves every machine that is listening */
 #define SMALL_BODY_MAX     256u    /* an enrol_info or an invite_request */
 
-void enrolment_init(struct enrolment *e, const struct node *n)
+void enrolment_init(struct enrolment *e, const struct node *n, const uint8_t random[32])
 {
-	uint8_t random[32] = {0};
-
 	*e = (struct enrolment){.keyring = *n->keyring};
-	memcpy(random, n->seal.nonce_prefix, sizeof(n->seal.nonce_prefix));
-	seal_init(&e->seal, &e->keyring, n->identity->id, n->seal.boot, random);
+	seal_init(&e->seal, &e->keyring, n->identity->id, n->info.boot, random);
 	enrolment_update(e, n);
 }
 

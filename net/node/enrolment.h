@@ -26,8 +26,8 @@ struct enrolment {
 	uint64_t next_beacon_us;
 };
 
-/* Call after the node's own seal_init(). */
-void enrolment_init(struct enrolment *e, const struct node *n);
+/* Call once the node has its boot number. `random` is as for seal_init(). */
+void enrolment_init(struct enrolment *e, const struct node *n, const uint8_t random[32]);
 void enrolment_fini(struct enrolment *e);
 /* Follow a change of the node's credentials. */
 void enrolment_update(struct enrolment *e, const struct node *n);
