@@ -14,6 +14,24 @@
 
 #define FIX_DOCTOR_THERE "run `witan doctor` on that machine"
 
+static void check_isolation(struct doctor *d, struct bytes status)
+{
+	char isolation[16] = "";
+
+	(void)row_text(status, 0, "isolation", isolation, sizeof(isolation));
+	if (strcmp(isolation, ISOLATION_ON) == 0)
+		finding_ok(&d->findings, "isolation", "each owner's jobs have their own uid");
+	else if (strcmp(isolation, ISOLATION_OFF) == 0)
+		finding_warning(&d->findings, "isolation",
+				"jobs are not isolated from this node or from each other; see "
+				"job_isolation");
+	else if (strcmp(isolation, ISOLATION_FAILED) == 0)
+		finding_failed(
+			&d->findings, "isolation",
+			"to run jobs without it, set job_isolation = no and restart the node",
+			"required but unavailable, so no job starts here");
+}
+
 void doctor_check_self_test(struct doctor *d, struct bytes status)
 {
 	char result[16], detail[SELF_TEST_DETAIL_MAX], limits[64], fix[PATH_MAX + 96];
@@ -45,6 +63,7 @@ void doctor_check_self_test(struct doctor *d, struct bytes status)
 			 d->install.data_dir);
 		finding_failed(f, "jobs", fix, "the keeper does not answer");
 	}
+	check_isolation(d, status);
 }
 
 /* A worker that was shut down or disabled may be absent. */

@@ -68,6 +68,7 @@ struct keeper {
 	int32_t pid;
 	uint32_t capabilities;
 	struct self_test self_test;
+	struct self_test isolation_test;
 	uint64_t lease_expires_us; /* 0: no lease yet */
 	uint32_t lease_ms;
 	bool agent_connected;
@@ -94,6 +95,7 @@ struct keeper *keeper_open(const struct keeper_config *config)
 	k->pid = config->pid;
 	k->capabilities = config->capabilities;
 	k->self_test = config->self_test;
+	k->isolation_test = config->isolation_test;
 	k->idle_since_us = config->now_us;
 	k->idle_timeout_ms = KEEPER_FIRST_AGENT_TIMEOUT_MS;
 	buffer_init(&k->scratch, KEEPER_FRAME_MAX);
@@ -608,7 +610,8 @@ static void send_inventory(struct keeper *k, struct outbox *outbox)
 							    .count = keeper_attempt_count(k),
 							    .pid = k->pid,
 							    .capabilities = k->capabilities,
-							    .self_test = k->self_test}},
+							    .self_test = k->self_test,
+							    .isolation_test = k->isolation_test}},
 		      outbox);
 }
 

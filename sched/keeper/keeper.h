@@ -35,6 +35,7 @@ struct keeper_config {
 	/* absolute parent of the slot-N cgroups; "": no cgroups */
 	const char *cgroup;
 	struct self_test self_test; /* if it failed, every SPAWN is refused */
+	struct self_test isolation_test;
 };
 
 struct keeper;

@@ -17,7 +17,14 @@ enum self_test_result {
 };
 
 /* In a status, in place of a result's name: the keeper has not answered. */
-#define SELF_TEST_PENDING "pending"
+#define SELF_TEST_PENDING      "pending"
+
+#define SELF_TEST_NO_ISOLATION "cannot isolate jobs"
+
+/* The `isolation` column of a status. */
+#define ISOLATION_ON     "on"
+#define ISOLATION_OFF    "off"
+#define ISOLATION_FAILED "failed" /* required but impossible, so no job starts */
 
 struct self_test {
 	enum self_test_result result;

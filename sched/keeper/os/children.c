@@ -20,6 +20,8 @@
 #include "sched/keeper/os/dir_pool.h"
 #include "sched/keeper/os/exec.h"
 #include "sched/keeper/os/files_helper.h"
+#include "sched/keeper/os/janitor.h"
+#include "sched/keeper/os/job_dirs.h"
 #include "sched/keeper/os/output_watch.h"
 #include "sched/keeper/os/procfs.h"
 #include "sched/keeper/os/resource_limits.h"
@@ -47,6 +49,7 @@ struct child {
 	uint64_t started_us;
 	struct output_pump pump;
 	struct output_watch output;
+	bool isolated;
 	bool has_limits;
 	bool oom_killed;
 	uint64_t memory_limit; /* bytes; 0: unlimited */
@@ -61,6 +64,7 @@ struct children {
 	struct launcher *launcher;
 	struct spawn_pool *spawn_pool;
 	struct cgroup_controllers controllers;
+	struct janitor janitor;
 	int inotify_fd;                /* watches their output files */
 	uint64_t next_memory_check_us; /* UINT64_MAX: no child needs it */
 	uint64_t next_sweep_us;
@@ -98,6 +102,14 @@ struct children *children_open(const char *user, const char *cgroup, const char 
 struct self_test children_self_test(struct children *c, char *cgroup, const char *data_dir)
 {
 	return self_test_run(c->launcher, &c->controllers, cgroup, data_dir);
+}
+
+struct self_test children_init_isolation(struct children *c, const struct job_namespace *ns,
+					 const char *data_dir)
+{
+	launcher_set_isolation(c->launcher, ns, data_dir);
+	janitor_init(&c->janitor, ns->fd, data_dir);
+	return self_test_isolation(c->launcher, data_dir);
 }
 
 uint32_t children_capabilities(const struct children *c)
@@ -141,6 +153,7 @@ static struct child *create_child(const struct spawn_request *spawn)
 	child->token = spawn->token;
 	output_watch_init(&child->output, spawn->stdout_path, spawn->stderr_path,
 			  spawn->max_output);
+	child->isolated = spawn->isolated_owner[0] != '\0';
 	child->has_limits = resource_limits_requested(spawn);
 	child->memory_limit = spawn->memory;
 	snprintf(child->cgroup, sizeof(child->cgroup), "%s", spawn->cgroup);
@@ -205,16 +218,20 @@ bool children_next_spawned(struct children *c, struct event *out)
 
 /* --- Killing and reaping --- */
 
-/* Return an untouched attempt directory to the pool. True if the attempt now has no files. */
-static bool recycle_directory(const struct child *child, const uint64_t size[STREAM_COUNT])
+/* Return an untouched attempt directory to the pool, or else discard an isolated job's private workdir. True if the attempt now has no files. */
+static bool recycle_directory(struct children *c, const struct child *child,
+			      const uint64_t size[STREAM_COUNT], uint64_t now_us)
 {
 	const char *out = child->output.paths[STREAM_OUT];
 	char directory[KEEPER_TEXT_MAX];
 
-	if (size[STREAM_OUT] + size[STREAM_ERR] > 0 || child->output.index.count > 0)
-		return false;
 	snprintf(directory, sizeof(directory), "%.*s", (int)(strrchr(out, '/') - out), out);
-	return dir_pool_put_unused(directory);
+	const bool pooled = size[STREAM_OUT] + size[STREAM_ERR] == 0 &&
+			    child->output.index.count == 0 && dir_pool_put_unused(directory);
+	if (child->isolated && c->janitor.namespace_fd >= 0)
+		janitor_schedule(&c->janitor, !pooled && job_dirs_discard_workdir(directory),
+				 now_us);
+	return pooled;
 }
 
 static struct child *find_child(struct children *c, int32_t pid)
@@ -337,7 +354,8 @@ static bool kill_orphans(struct children *c)
 	for (uint32_t i = 0; i < processes.count; i++) {
 		const struct procfs_process *process = &processes.items[i];
 
-		if (process->parent != getpid() || find_child(c, process->pid) != NULL)
+		if (process->parent != getpid() || process->pid == c->janitor.pid ||
+		    find_child(c, process->pid) != NULL)
 			continue;
 		enum owner owner = orphan_owner(c, process);
 		if (owner == OWNER_ENDED ||
@@ -387,6 +405,8 @@ bool children_reap(struct children *c, uint64_t now_us, struct event *out)
 		if (wait4(info.si_pid, &status, 0, &usage) != info.si_pid)
 			return false;
 		if (child == NULL) {
+			if (info.si_pid == c->janitor.pid)
+				c->janitor.pid = 0;
 			info.si_pid = 0;
 			continue;
 		}
@@ -404,7 +424,7 @@ bool children_reap(struct children *c, uint64_t now_us, struct event *out)
 			child->oom_killed ||
 			(child->memory_limit != 0 &&
 			 resource_limits_oom_killed(&c->controllers, child->cgroup));
-		out->exited.clean = recycle_directory(child, size);
+		out->exited.clean = recycle_directory(c, child, size, now_us);
 		out->exited.output_lost = child->pump.output_lost;
 		if (child->has_limits)
 			resource_limits_reset(&c->controllers, child->cgroup);
@@ -459,6 +479,7 @@ static void check_memory(struct children *c, uint64_t now_us)
 
 void children_sweep(struct children *c, uint64_t now_us)
 {
+	janitor_run(&c->janitor, now_us);
 	if (now_us >= c->next_memory_check_us)
 		check_memory(c, now_us);
 	if (now_us < c->next_sweep_us)
@@ -539,7 +560,7 @@ uint64_t children_deadline_us(const struct children *c)
 	}
 	if (c->signals_pending && c->next_signal_scan_us < deadline_us)
 		deadline_us = c->next_signal_scan_us;
-	return deadline_us;
+	return c->janitor.due_us < deadline_us ? c->janitor.due_us : deadline_us;
 }
 
 static void clear_cgroups(const char *cgroup)

@@ -14,6 +14,7 @@
 
 #include "core/machine/event.h"
 #include "core/machine/outbox.h"
+#include "sched/keeper/os/job_namespace.h"
 #include "sched/proto/self_test.h"
 
 struct children;
@@ -26,6 +27,9 @@ void children_close(struct children *c);
 
 /* Run the trial launch of self_test_run.h. Clears `cgroup` if jobs cannot use it. */
 struct self_test children_self_test(struct children *c, char *cgroup, const char *data_dir);
+/* Set up isolation and try it. Call once, before any spawn. Borrows `ns`. */
+struct self_test children_init_isolation(struct children *c, const struct job_namespace *ns,
+					 const char *data_dir);
 /* The options that can be enforced here, as EXEC_CAP_* bits. */
 uint32_t children_capabilities(const struct children *c);
 /* Spawn a child asynchronously. An exec failure is also written to the job's stderr file. */
@@ -43,7 +47,7 @@ void children_flush_signals(struct children *c, uint64_t now_us);
  * is ready. A child whose EVENT_SPAWNED is outstanding needs another call afterwards. */
 bool children_reap(struct children *c, uint64_t now_us, struct event *out);
 
-/* Run the orphan scan and the memory check if they are due. */
+/* Run the orphan scan, the janitor and the memory check if they are due. */
 void children_sweep(struct children *c, uint64_t now_us);
 /* The descriptor to poll for output activity, or -1. Call children_read_inotify() when it is
  * readable. */

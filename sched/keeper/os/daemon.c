@@ -49,6 +49,7 @@ struct options {
 	const char *unit_error;
 	int listen_fd; /* -1: create the listener */
 	char data_dir[KEEPER_TEXT_MAX];
+	struct job_namespace job_namespace;
 };
 
 struct keeper_daemon {
@@ -399,11 +400,14 @@ static bool daemon_init(struct keeper_daemon *d, const struct options *options,
 	must(d->timer_fd >= 0);
 	d->outbox = outbox_open();
 	const struct self_test test = run_self_test(d, options, cgroup);
+	const struct self_test isolation_test =
+		children_init_isolation(d->children, &options->job_namespace, options->data_dir);
 	d->keeper = keeper_open(
 		&(struct keeper_config){.now_us = clock_now_us(),
 					.pid = getpid(),
 					.cgroup = cgroup->path,
 					.self_test = test,
+					.isolation_test = isolation_test,
 					.capabilities = children_capabilities(d->children)});
 	d->agent_fd = -1;
 	buffer_init(&d->in, KEEPER_FRAME_MAX + 4 + READ_MAX);
@@ -572,6 +576,7 @@ static int service_main(void)
 	if (!parse_options(service.argc, service.argv, &options))
 		return usage();
 	options.listen_fd = service.listen_fd;
+	options.job_namespace = service.job_namespace;
 	file_owner_adopt(options.data_dir);
 	return serve(&options,
 		     strcmp(options.cgroup, "auto") == 0 ? service.cgroup
@@ -588,6 +593,7 @@ int keeper_main(int argc, char **argv)
 	if (!parse_options(argc, argv, &options))
 		return usage();
 	close_inherited_fds(options.listen_fd);
+	job_namespace_init(&options.job_namespace);
 	file_owner_adopt(options.data_dir);
 	if (options.listen_fd >= 0 && !daemonize(&options))
 		return 1;

@@ -19,6 +19,7 @@
 #include "sched/keeper/os/cgroup.h"
 #include "sched/keeper/os/exec_child.h"
 #include "sched/keeper/os/job_dirs.h"
+#include "sched/keeper/os/owner_table.h"
 
 #define EXEC_TIMEOUT_US UINT64_C(5000000) /* from vfork to exec */
 #define EXIT_WAIT_MS    50                /* a killed child usually exits within 1 ms */
@@ -30,6 +31,8 @@ static_assert(SECRET_FIRST_FD + SECRETS_MAX < HIGH_FD,
 struct launcher {
 	struct job_user default_user;
 	const struct cgroup_controllers *controllers;
+	struct owner_table *owners;
+	int user_namespace_fd;
 	int null_fd;
 	pid_t keeper_pid;
 	struct rlimit nofile; /* for jobs: the inherited limit, soft-capped */
@@ -56,10 +59,18 @@ struct launcher *launcher_open(const char *user, const struct cgroup_controllers
 	return launcher;
 }
 
+void launcher_set_isolation(struct launcher *launcher, const struct job_namespace *ns,
+			    const char *data_dir)
+{
+	launcher->owners = owner_table_open(ns, data_dir);
+	launcher->user_namespace_fd = ns->fd;
+}
+
 void launcher_close(struct launcher *launcher)
 {
 	if (launcher == NULL)
 		return;
+	owner_table_close(launcher->owners);
 	close(launcher->null_fd);
 	free(launcher);
 }
@@ -130,11 +141,15 @@ static void find_candidates(struct launch_plan *plan)
 static bool fill_environment(struct launch_plan *plan)
 {
 	const char *const names[] = {"HOME=", "USER="};
-	const char *const values[] = {plan->user.home, plan->user.name};
+	const char *const values[] = {plan->isolated ? plan->directory : plan->user.home,
+				      plan->user.name};
 	uint32_t count = 0;
 	bool found[2] = {false, false};
 
 	for (const char *const *entry = plan->spawn->env; *entry != NULL; entry++) {
+		if (plan->isolated && strncmp(*entry, "HOME=", 5) == 0 &&
+		    strcmp(*entry + 5, plan->spawn->directory) == 0)
+			continue; /* that may be the workdir's guard */
 		if (count == ENV_MAX) {
 			errno = E2BIG;
 			return os_error_set(&plan->error, "environment", "");
@@ -166,7 +181,8 @@ static int create_secret_fd(const struct launch_plan *plan, const struct secret 
 	if (fd >= 0 &&
 	    write(fd, secret->value.data, secret->value.len) == (ssize_t)secret->value.len &&
 	    fcntl(fd, F_ADD_SEALS, seals) == 0 && fchmod(fd, 0400) == 0 &&
-	    (!plan->switches_user || fchown(fd, plan->user.uid, plan->user.gid) == 0))
+	    (!plan->switches_user || plan->isolated ||
+	     fchown(fd, plan->user.uid, plan->user.gid) == 0))
 		return fd;
 	if (fd >= 0)
 		close(fd);
@@ -218,12 +234,12 @@ static bool prepare_cgroups(struct launch_plan *plan)
 static bool prepare_resources(struct launch_plan *plan)
 {
 	find_candidates(plan);
-	if (!fill_environment(plan) || !job_dirs_prepare(plan))
+	if (!job_dirs_prepare(plan) || !fill_environment(plan))
 		return false;
 	if (!output_pump_open(
 		    &plan->pump,
 		    (const char *const[]){plan->spawn->stdout_path, plan->spawn->stderr_path},
-		    plan->user.uid, plan->write_fds))
+		    plan->isolated ? geteuid() : plan->user.uid, plan->write_fds))
 		return os_error_set(&plan->error, "create output pipes", "");
 	return create_secret_fds(plan) &&
 	       files_helper_open(plan->spawn, plan->helper_fds, &plan->error) &&
@@ -237,6 +253,8 @@ static void close_child_fds(const struct launch_plan *plan)
 	for (uint32_t i = 0; i < STREAM_COUNT; i++)
 		if (plan->write_fds[i] >= 0)
 			close(plan->write_fds[i]);
+	if (plan->mount_namespace_fd >= 0)
+		close(plan->mount_namespace_fd);
 	if (plan->cgroup_fd >= 0)
 		close(plan->cgroup_fd);
 	for (uint32_t i = 0; i < CONTROLLER_COUNT + 1; i++)
@@ -370,6 +388,22 @@ static const struct job_user *cached_user(const struct launcher *launcher, const
 	return NULL;
 }
 
+/* Replace the plan's user by the owner's own. A job that began without isolation also ends without, because its files belong to the node's user. */
+static bool prepare_isolation(struct launcher *launcher, struct launch_plan *plan)
+{
+	const char *owner = plan->spawn->isolated_owner;
+
+	plan->user_namespace_fd = plan->mount_namespace_fd = -1;
+	plan->isolated = owner[0] != '\0' && !job_dirs_predates_isolation(plan->spawn);
+	if (!plan->isolated)
+		return true;
+	must(launcher->owners != NULL);
+	plan->switches_user = true;
+	plan->user_namespace_fd = launcher->user_namespace_fd;
+	return owner_table_resolve(launcher->owners, owner, &plan->user, &plan->mount_namespace_fd,
+				   &plan->error);
+}
+
 bool launch_prepare(struct launcher *launcher, const struct spawn_request *spawn,
 		    struct launch_plan *plan, struct launch_result *out)
 {
@@ -407,7 +441,7 @@ bool launch_prepare(struct launcher *launcher, const struct spawn_request *spawn
 	plan->switches_user = user->uid != geteuid();
 	plan->keeper_pid = launcher->keeper_pid;
 	plan->nofile = launcher->nofile;
-	if (prepare_resources(plan))
+	if (prepare_isolation(launcher, plan) && prepare_resources(plan))
 		return true;
 	*out = failure(ERR_IO, errno);
 	out->error = plan->error;

@@ -8,6 +8,7 @@
 
 #include "core/base/err.h"
 #include "core/machine/effect.h"
+#include "sched/keeper/os/job_namespace.h"
 #include "sched/keeper/os/output_pump.h"
 #include "sched/keeper/os/resource_limits.h"
 
@@ -17,6 +18,9 @@ struct launcher;
  * and a static message in `error` if jobs cannot run as that user. */
 struct launcher *launcher_open(const char *user, const struct cgroup_controllers *controllers,
 			       const char **error);
+/* Required before a spawn with an isolated owner. Borrows `ns`. */
+void launcher_set_isolation(struct launcher *launcher, const struct job_namespace *ns,
+			    const char *data_dir);
 void launcher_close(struct launcher *launcher);
 
 struct launch_result {

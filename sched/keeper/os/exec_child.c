@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "core/os/clock.h"
+#include "sched/keeper/os/job_dirs.h"
 
 static _Noreturn void child_fail(const struct launch_plan *plan, enum stage stage, const char *call,
 				 const char *path)
@@ -53,6 +54,29 @@ static void child_drop_privileges(const struct launch_plan *plan)
 			    syscall(SYS_setresuid, user->uid, user->uid, user->uid));
 	}
 	child_check(plan, "capset", syscall(SYS_capset, &header, none));
+}
+
+static void child_enter_namespaces(const struct launch_plan *plan)
+{
+	if (plan->user_namespace_fd >= 0)
+		child_check(plan, "setns",
+			    syscall(SYS_setns, plan->user_namespace_fd, CLONE_NEWUSER));
+	if (plan->mount_namespace_fd >= 0)
+		child_check(plan, "setns",
+			    syscall(SYS_setns, plan->mount_namespace_fd, CLONE_NEWNS));
+}
+
+/* Give the job's user its descriptors, so that it can reopen them through /dev/fd, and the current directory. The keeper cannot, because it is outside the user namespace. */
+static void child_take_ownership(const struct launch_plan *plan)
+{
+	for (int fd = STDOUT_FILENO; fd < (int)(SECRET_FIRST_FD + plan->secret_count); fd++)
+		child_check(plan, "fchown", fchown(fd, plan->user.uid, plan->user.gid));
+	if (!plan->takes_workdir)
+		return;
+	child_check(plan, "chown", chown("..", (uid_t)-1, plan->user.gid));
+	child_check(plan, "chmod", chmod("..", GUARD_MODE));
+	child_check(plan, "chown", chown(".", plan->user.uid, (gid_t)-1));
+	child_check(plan, "chmod", chmod(".", ISOLATED_WORKDIR_MODE));
 }
 
 static void child_join_cgroups(const struct launch_plan *plan)
@@ -128,15 +152,18 @@ static _Noreturn void child_main(const struct launch_plan *plan)
 	child_arm_timeout(plan);
 	child_check(plan, "setsid", setsid());
 	child_join_cgroups(plan);
+	child_enter_namespaces(plan);
 	child_set_up_fds(plan);
 	child_set_rlimits(plan);
 	/* Our own workdir may be below a directory that only the keeper can enter. A directory that
 	 * the job names must be accessible to the job's user. */
-	if (plan->spawn->create_workdir && chdir(plan->spawn->directory) < 0)
-		child_fail(plan, STAGE_CHDIR, "chdir", plan->spawn->directory);
+	if (plan->spawn->create_workdir && chdir(plan->directory) < 0)
+		child_fail(plan, STAGE_CHDIR, "chdir", plan->directory);
+	if (plan->isolated)
+		child_take_ownership(plan);
 	child_drop_privileges(plan);
-	if (!plan->spawn->create_workdir && chdir(plan->spawn->directory) < 0)
-		child_fail(plan, STAGE_CHDIR, "chdir", plan->spawn->directory);
+	if (!plan->spawn->create_workdir && chdir(plan->directory) < 0)
+		child_fail(plan, STAGE_CHDIR, "chdir", plan->directory);
 	umask(022);
 	/* Changing user clears PDEATHSIG, so set it afterwards. The keeper may be dead by then. */
 	child_check(plan, "prctl", prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0));

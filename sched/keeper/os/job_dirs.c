@@ -2,6 +2,7 @@
 #include "sched/keeper/os/job_dirs.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -76,11 +77,83 @@ static bool is_directory_owned_by(const char *directory, uid_t uid, mode_t *mode
 	return true;
 }
 
-bool job_dirs_workdir_is_missing(const struct spawn_request *spawn)
+static bool is_guard(const struct stat *st)
+{
+	return (st->st_mode & (S_ISVTX | S_IROTH)) == S_ISVTX;
+}
+
+/* Length of the attempt's directory if the workdir is in it, else 0. */
+static size_t private_guard_length(const struct spawn_request *spawn)
+{
+	const size_t len = (size_t)(strrchr(spawn->stdout_path, '/') - spawn->stdout_path);
+
+	return strncmp(spawn->directory, spawn->stdout_path, len + 1) == 0 ? len : 0;
+}
+
+bool job_dirs_predates_isolation(const struct spawn_request *spawn)
 {
 	struct stat st;
 
-	return spawn->require_workdir && lstat(spawn->directory, &st) != 0 && errno == ENOENT;
+	return spawn->create_workdir && spawn->require_workdir &&
+	       lstat(spawn->directory, &st) == 0 && !is_guard(&st);
+}
+
+bool job_dirs_workdir_is_missing(const struct spawn_request *spawn)
+{
+	char work[PATH_MAX];
+	struct stat st;
+
+	if (!spawn->require_workdir)
+		return false;
+	if (lstat(spawn->directory, &st) != 0)
+		return errno == ENOENT;
+	snprintf(work, sizeof(work), "%s/work", spawn->directory);
+	return spawn->isolated_owner[0] == '\0' && is_guard(&st) && access(work, F_OK) == 0;
+}
+
+bool job_dirs_discard_workdir(const char *guard)
+{
+	char work[PATH_MAX], trash[PATH_MAX];
+
+	snprintf(work, sizeof(work), "%s/work", guard);
+	snprintf(trash, sizeof(trash), "%s/" WORKDIR_TRASH, guard);
+	return rmdir(work) != 0 && errno != ENOENT && rename(work, trash) == 0;
+}
+
+/* Whether a pooled directory was last used by the same owner, and is still as it should be. */
+static bool is_ready_for(const struct job_user *user, const char *guard, const char *work)
+{
+	struct stat st;
+	mode_t mode;
+
+	return lstat(guard, &st) == 0 && st.st_gid == user->gid &&
+	       (st.st_mode & 07777) == GUARD_MODE &&
+	       is_directory_owned_by(work, user->uid, &mode) && mode == ISOLATED_WORKDIR_MODE;
+}
+
+static bool prepare_isolated_workdir(struct launch_plan *plan)
+{
+	const struct spawn_request *spawn = plan->spawn;
+	const size_t private_len = private_guard_length(spawn);
+	char guard[KEEPER_TEXT_MAX];
+
+	snprintf(guard, private_len > 0 ? private_len + 1 : sizeof(guard), "%s", spawn->directory);
+	snprintf(plan->directory, sizeof(plan->directory), "%s/work", guard);
+	allow_traversal(guard, job_dirs_data_length(spawn->stdout_path));
+	if (is_ready_for(&plan->user, guard, plan->directory))
+		return true;
+	plan->takes_workdir = true;
+	if (private_len == 0) {
+		if (mkdir(guard, S_ISVTX | 0700) != 0 && errno != EEXIST)
+			return os_error_set(&plan->error, "mkdir", guard);
+		return ensure_directory(plan->directory, &plan->error);
+	}
+	/* Lock out the previous owner, whose other jobs may hold its workdir open. */
+	if (chmod(guard, 0700) != 0)
+		return os_error_set(&plan->error, "chmod", guard);
+	(void)job_dirs_discard_workdir(guard);
+	return mkdir(plan->directory, 0700) == 0 ||
+	       os_error_set(&plan->error, "mkdir", plan->directory);
 }
 
 /* Create the workdir. An existing one is reused only by the same user, because there is no telling
@@ -90,8 +163,12 @@ static bool prepare_workdir(struct launch_plan *plan)
 	const struct spawn_request *spawn = plan->spawn;
 	mode_t mode;
 
+	snprintf(plan->directory, sizeof(plan->directory), "%s", spawn->directory);
+	plan->takes_workdir = false;
 	if (!spawn->create_workdir)
 		return true;
+	if (plan->isolated)
+		return prepare_isolated_workdir(plan);
 	if (!plan->switches_user &&
 	    is_directory_owned_by(spawn->directory, plan->user.uid, &mode) && mode == 0700)
 		return true;

@@ -46,12 +46,17 @@ struct launch_plan {
 	uint32_t secret_count;
 	int helper_fds[HELPER_FD_COUNT]; /* -1: none */
 	bool switches_user;              /* the job's uid differs from the keeper's */
+	bool isolated;          /* the child itself takes over its pipes, secrets and workdir */
+	bool takes_workdir;     /* isolated, and the workdir may not be the job user's yet */
+	int user_namespace_fd;  /* borrowed; -1: none */
+	int mount_namespace_fd; /* -1: none */
+	char directory[KEEPER_TEXT_MAX + 8]; /* the job's working directory */
 	pid_t keeper_pid;
 	uint64_t deadline_us; /* the child is killed unless it has called exec by then */
 	struct rlimit nofile;
 	const char *candidates[PATH_CANDIDATES_MAX + 1];
 	const char *env[ENV_MAX + 3];
-	char user_env[2][KEEPER_TEXT_MAX + 8];
+	char user_env[2][KEEPER_TEXT_MAX + 16];
 	char candidate_text[CANDIDATE_TEXT_MAX];
 };
 

@@ -5,9 +5,11 @@
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "sched/keeper/os/owner_table.h"
 #include "sched/proto/exec_options.h"
 
 /* `true` ends within milliseconds unless the machine stalls. */
@@ -74,28 +76,33 @@ static enum outcome launch_and_wait(struct launcher *launcher, const struct spaw
 
 static enum outcome try_once(struct launcher *launcher,
 			     const struct cgroup_controllers *controllers, const char *cgroup,
-			     const char *data_dir, struct os_error *error)
+			     const char *data_dir, bool isolated, struct os_error *error)
 {
 	const struct path work = join_path(data_dir, "spool/.trial/work"),
 			  out = join_path(data_dir, "spool/.trial/out"),
 			  err = join_path(data_dir, "spool/.trial/err"),
 			  slot = join_path(cgroup, "slot-trial");
 	const uint32_t limits = controllers_capabilities(controllers);
-	const struct spawn_request spawn = {
-		.argv = (const char *const[]){"true", NULL},
-		.env = (const char *const[]){NULL},
-		.directory = work.s,
-		.user = "",
-		.stdout_path = out.s,
-		.stderr_path = err.s,
-		.cgroup = slot.s,
-		.start_deadline_us = UINT64_MAX,
-		.create_workdir = true,
-		.memory = limits & EXEC_CAP_MEMORY ? TRIAL_MEMORY : 0,
-		.cpu_percent = limits & EXEC_CAP_CPU ? TRIAL_CPU : 0,
-		.processes = limits & EXEC_CAP_PROCESSES ? TRIAL_PROCESSES : 0};
-	enum outcome outcome = launch_and_wait(launcher, &spawn, error);
+	struct spawn_request spawn = {.argv = (const char *const[]){"true", NULL},
+				      .env = (const char *const[]){NULL},
+				      .directory = work.s,
+				      .user = "",
+				      .stdout_path = out.s,
+				      .stderr_path = err.s,
+				      .cgroup = slot.s,
+				      .start_deadline_us = UINT64_MAX,
+				      .create_workdir = true,
+				      .memory = limits & EXEC_CAP_MEMORY ? TRIAL_MEMORY : 0,
+				      .cpu_percent = limits & EXEC_CAP_CPU ? TRIAL_CPU : 0,
+				      .processes =
+					      limits & EXEC_CAP_PROCESSES ? TRIAL_PROCESSES : 0};
 
+	if (isolated) { /* without a workdir, which would change the data directory's mode */
+		memcpy(spawn.isolated_owner, OWNER_TRIAL, sizeof(OWNER_TRIAL));
+		spawn.directory = "/";
+		spawn.create_workdir = false;
+	}
+	enum outcome outcome = launch_and_wait(launcher, &spawn, error);
 	unlink(out.s);
 	unlink(err.s);
 	unlink(join_path(data_dir, "spool/.trial/status").s); /* a reused directory may have one */
@@ -105,6 +112,16 @@ static enum outcome try_once(struct launcher *launcher,
 	return outcome;
 }
 
+struct self_test self_test_isolation(struct launcher *launcher, const char *data_dir)
+{
+	static const struct cgroup_controllers no_limits;
+	struct os_error error;
+
+	if (try_once(launcher, &no_limits, "", data_dir, true, &error) == TRIAL_WORKED)
+		return (struct self_test){.result = SELF_TEST_PASSED};
+	return self_test_of(SELF_TEST_FAILED, SELF_TEST_NO_ISOLATION, error.text);
+}
+
 struct self_test self_test_run(struct launcher *launcher, struct cgroup_controllers *controllers,
 			       char *cgroup, const char *data_dir)
 {
@@ -112,7 +129,7 @@ struct self_test self_test_run(struct launcher *launcher, struct cgroup_controll
 	struct os_error error;
 	enum outcome outcome;
 
-	while ((outcome = try_once(launcher, controllers, cgroup, data_dir, &error)) ==
+	while ((outcome = try_once(launcher, controllers, cgroup, data_dir, false, &error)) ==
 	       TRIAL_FAILED) {
 		if (controllers_capabilities(controllers) != 0) {
 			controllers_fini(controllers);

@@ -13,5 +13,7 @@
  * call before any job starts. */
 struct self_test self_test_run(struct launcher *launcher, struct cgroup_controllers *controllers,
 			       char *cgroup, const char *data_dir);
+/* Launch an isolated trial process. There is no fallback. */
+struct self_test self_test_isolation(struct launcher *launcher, const char *data_dir);
 
 #endif

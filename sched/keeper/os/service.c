@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <grp.h>
 #include <limits.h>
+#include <linux/capability.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -71,14 +72,17 @@ static bool adopt_peer_groups(int fd)
 	return adopted;
 }
 
-static bool become_peer(int fd, struct delegation *cgroup, struct os_error *error)
+static bool become_peer(int fd, struct keeper_service *service, struct os_error *error)
 {
 	struct ucred peer;
 	socklen_t size = sizeof(peer);
 
 	if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &size) != 0)
 		return os_error_set(error, "getsockopt SO_PEERCRED", "");
-	*cgroup = delegation_claim(peer.uid, peer.gid);
+	service->cgroup = delegation_claim(peer.uid, peer.gid);
+	job_namespace_create(&service->job_namespace, peer.uid, peer.gid);
+	/* Only that needed it. A job that runs as root must not get it. */
+	(void)prctl(PR_CAPBSET_DROP, CAP_SYS_ADMIN, 0, 0, 0);
 	if (geteuid() != 0 && geteuid() == peer.uid)
 		return true; /* the unit was given a User= */
 	if (!adopt_peer_groups(fd))
@@ -140,7 +144,7 @@ bool keeper_service_accept(struct keeper_service *out, struct os_error *error)
 	int fd = accept4(out->activation_fd, NULL, NULL, SOCK_CLOEXEC);
 	if (fd < 0)
 		return os_error_set(error, "accept", "");
-	bool accepted = become_peer(fd, &out->cgroup, error) && receive_request(fd, out, error);
+	bool accepted = become_peer(fd, out, error) && receive_request(fd, out, error);
 	close(fd);
 	return accepted;
 }

@@ -2,7 +2,7 @@
  *
  * The agent connects to witan-keeper@ROLE.socket and sends one message: the keeper's command line,
  * with the listener that the keeper is to serve attached. systemd starts `witan keeper --service`
- * as root. Before it reads the message, it claims the unit's cgroup and takes the user and groups
+ * as root. Before it reads the message, it claims the unit's cgroup, creates the jobs' user namespace and takes the user and groups
  * that the kernel reports for the agent. So the keeper has the settings and the identity of a child
  * of the agent, but neither its cgroup nor its sandbox. */
 #ifndef SCHED_KEEPER_OS_SERVICE_H
@@ -12,6 +12,7 @@
 
 #include "core/base/limits.h"
 #include "sched/keeper/os/delegation.h"
+#include "sched/keeper/os/job_namespace.h"
 #include "sched/keeper/os_error.h"
 
 /* Several times what the agent sends. */
@@ -22,6 +23,7 @@ struct keeper_service {
 	int activation_fd; /* readable when another keeper is requested */
 	int listen_fd;
 	struct delegation cgroup;
+	struct job_namespace job_namespace;
 	int argc;
 	char *argv[KEEPER_SERVICE_ARGS_MAX + 1]; /* into `text` */
 	char text[KEEPER_SERVICE_TEXT_MAX];

@@ -1,0 +1,27 @@
+/* Deletes the files of isolated jobs, which the node's user may do only inside the jobs' user namespace.
+ *
+ * Two kinds of trash collect in the spool: `ATTEMPT/.work.old` from job_dirs_discard_workdir(), and `.NAME.old`, which the agent has renamed and failed to empty. A child process runs rm on them, so that a large tree does not hold up the keeper. */
+#ifndef SCHED_KEEPER_OS_JANITOR_H
+#define SCHED_KEEPER_OS_JANITOR_H
+
+#include <stdbool.h>
+#include <stdint.h>
+#include <sys/types.h>
+
+#include "core/base/limits.h"
+
+struct janitor {
+	int namespace_fd; /* borrowed; -1: the janitor does nothing */
+	pid_t pid;        /* its child; 0: none. The caller reaps it and resets this. */
+	uint64_t due_us;  /* for janitor_run(); UINT64_MAX until a job has been isolated here */
+	bool has_trash;
+	char spool[KEEPER_TEXT_MAX + 8];
+};
+
+/* Also discards the private workdirs of an earlier keeper's jobs. */
+void janitor_init(struct janitor *janitor, int namespace_fd, const char *data_dir);
+/* Call when an isolated job ends. `discarded`: it left a `.work.old`. */
+void janitor_schedule(struct janitor *janitor, bool discarded, uint64_t now_us);
+void janitor_run(struct janitor *janitor, uint64_t now_us);
+
+#endif
