@@ -43,9 +43,9 @@ def test_worker_that_cannot_launch_takes_no_jobs_until_it_can(a, b):
 
 
 def test_worker_that_cannot_enter_a_cgroup_runs_jobs_without(a, b):
-    b.drop_in(KEEPER, "SystemCallFilter=~clone3:ENOSYS")
+    b.drop_in(KEEPER, "SystemCallFilter=~clone3:EPERM")
     restart_all(b)
-    reported_everywhere(b, "connected", "jobs run without cgroups: clone3 /sys/fs/cgroup/.*: Function not implemented")
+    reported_everywhere(b, "connected", "jobs run without cgroups: clone3 /sys/fs/cgroup/.*: Operation not permitted")
     job(b, "true")
 
 

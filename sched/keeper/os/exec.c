@@ -221,7 +221,7 @@ static bool prepare_cgroups(struct launch_plan *plan)
 		close(fd);
 		return false;
 	}
-	if (cgroup_is_v2(fd)) {
+	if (cgroup_is_v2(fd) && exec_child_has_clone3()) {
 		plan->cgroup_fd = fd;
 		return true;
 	}

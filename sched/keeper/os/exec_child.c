@@ -247,6 +247,11 @@ static __attribute__((noinline)) pid_t start_in_cgroup(const struct launch_plan 
 	return -1;
 }
 
+bool exec_child_has_clone3(void)
+{
+	return syscall(SYS_clone3, NULL, 0L) < 0 && errno != ENOSYS;
+}
+
 pid_t exec_child_start(const struct launch_plan *plan)
 {
 	return plan->cgroup_fd >= 0 ? start_in_cgroup(plan) : start_vfork(plan);

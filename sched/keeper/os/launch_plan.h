@@ -41,7 +41,7 @@ struct launch_plan {
 	struct output_pump pump;
 	int write_fds[STREAM_COUNT];        /* the child's ends of the output pipes */
 	int cgroup_fd;                      /* for CLONE_INTO_CGROUP; -1: none */
-	int join_fds[CONTROLLER_COUNT + 1]; /* cgroup v1 cgroup.procs files to join; -1: none */
+	int join_fds[CONTROLLER_COUNT + 1]; /* cgroup.procs files to join; -1: none */
 	int secret_fds[SECRETS_MAX];
 	uint32_t secret_count;
 	int helper_fds[HELPER_FD_COUNT]; /* -1: none */
