@@ -62,6 +62,9 @@ struct worker_entry {
 	/* Uncommitted changes to its record. It gets no new jobs until they commit. */
 	uint32_t pending_writes;
 
+	/* Digest of the trust bundle that it last reported as saved, or 0. */
+	uint64_t saved_bundle;
+
 	/* Session with this director. */
 	bool linked; /* peer.link is open */
 	bool attached;
