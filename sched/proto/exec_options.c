@@ -197,7 +197,7 @@ void exec_options_decode(struct unpack *u, struct exec_options *options, struct 
 			unpack_fail(u, ERR_MALFORMED);
 		last_tag = tag;
 		if (tag == TAG_COMMAND)
-			nested_command = unpack_bin(u, JOB_TEXT_MAX);
+			nested_command = unpack_bin(u, JOB_SIZE_MAX);
 		else if (tag - TAG_FIRST_OPTION < EXEC_OPTION_COUNT)
 			exec_option_decode(u, (enum exec_option)(tag - TAG_FIRST_OPTION), options);
 		else

@@ -67,6 +67,8 @@ enum {
 	EXEC_CAP_CPU = 2,
 	EXEC_CAP_PROCESSES = 4,
 	EXEC_CAP_SECRETS = 8,
+	/* Over ARGV_MAX arguments or JOB_TEXT_MAX bytes, and WITAN_LINE. */
+	EXEC_CAP_LARGE_JOBS = 1024,
 	EXEC_CAP_FILES = 16,
 };
 

@@ -263,7 +263,7 @@ static void validate_string_array(struct unpack *u, struct bytes packed, uint32_
 
 	unpack_init(&inner, packed);
 	n = unpack_array(&inner, min_count);
-	if (n < min_count || n > ARGV_MAX) {
+	if (n < min_count || n > (min_count > 0 ? JOB_ARGUMENTS_MAX : ARGV_MAX)) {
 		unpack_fail(u, ERR_MALFORMED);
 		return;
 	}
@@ -284,8 +284,8 @@ enum err assignment_decode(struct bytes body, struct assignment *out)
 	out->kill_after_ms = unpack_u32(&u);
 	out->timeout_ms = unpack_u64(&u);
 	out->max_output = unpack_u64(&u);
-	out->command = unpack_bin(&u, JOB_TEXT_MAX);
-	out->env = unpack_bin(&u, JOB_TEXT_MAX);
+	out->command = unpack_bin(&u, JOB_SIZE_MAX);
+	out->env = unpack_bin(&u, JOB_RECORD_MAX);
 	unpack_str(&u, out->user, sizeof(out->user));
 	unpack_str(&u, out->directory, sizeof(out->directory));
 	out->serial = unpack_u64(&u);

@@ -80,16 +80,22 @@ const char *wait_reason_queued(const struct director *d, const struct job_entry 
 const char *wait_reason_pending(const struct director *d, const struct job *job,
 				char out[REASON_TEXT_MAX])
 {
-	uint32_t count = dependencies_count(job->spec.dependencies);
+	struct dependency_reader reader = dependencies_read(job->spec.dependencies);
+	uint32_t count = 0;
 	const struct job_entry *entry;
-	struct job_dependency first;
+	struct job_dependency first, next;
 	struct id id;
 	size_t len;
 
 	out[0] = '\0';
-	if (count == 0)
+	if (reader.left == 0)
 		return out;
 	first = dependencies_at(job->spec.dependencies, 0);
+	while (dependencies_next(&reader, &next)) { /* a long list includes some that are met */
+		entry = id_parse(next.job, &id) == OK ? job_index_find(&d->jobs, id) : NULL;
+		if (entry && !entry->ended && count++ == 0)
+			first = next;
+	}
 	entry = id_parse(first.job, &id) == OK ? job_index_find(&d->jobs, id) : NULL;
 	len = (size_t)snprintf(out, REASON_TEXT_MAX, "waits for job %.8s (%s)", first.job,
 			       entry ? job_state_name(entry->state) : "gone");

@@ -27,6 +27,7 @@ void job_index_init(struct job_index *index, struct worker_table *workers)
 	TAILQ_INIT(&index->active.entries);
 	TAILQ_INIT(&index->ended.entries);
 	dependency_index_init(&index->dependencies);
+	job_history_init(&index->history);
 	array_index_init(&index->arrays);
 	fair_queue_init(&index->fair_queue, workers);
 }
@@ -292,6 +293,8 @@ static void reindex(struct job_index *index, struct job_entry *entry)
 		occupy_worker_slot(index, entry);
 	if (job_state_is_ended(entry->state))
 		leave_flow(index, entry);
+	if (!entry->parent && !job_index_parent_array(index, entry))
+		job_history_update(&index->history, &entry->history, entry->state);
 }
 
 static void reindex_with_steps(struct job_index *index, struct job_entry *entry)
@@ -388,6 +391,7 @@ static void free_entry(struct job_index *index, struct job_entry *entry)
 	release_worker_slot(index, entry);
 	leave_flow(index, entry);
 	update_queued_count(index, entry, JOB_NONE);
+	job_history_update(&index->history, &entry->history, JOB_NONE);
 	TAILQ_INSERT_HEAD(&index->free_entries, entry, link);
 }
 
@@ -444,6 +448,8 @@ static void update_dependencies(struct job_index *index, const struct job *job)
 	dependency_index_set(&index->dependencies, job->id, ended ? none : job->spec.dependencies);
 	if (ended)
 		dependency_index_job_ended(&index->dependencies, job->id);
+	if (ended && !job_succeeded(job))
+		dependency_index_job_failed(&index->dependencies, job->id);
 }
 
 /* True if applying `job` moves the entry to another job_list. */
@@ -569,7 +575,7 @@ bool job_index_next_element(const struct job_index *index, struct array_state *a
 {
 	while (array->next_index <= array->range.last &&
 	       job_index_find(index, job_array_element_id(array->job, array->next_index)))
-		array->next_index += array->range.step;
+		array->next_index = job_array_next(&array->range, array->next_index);
 	*element = array->next_index;
 	return array->next_index <= array->range.last;
 }

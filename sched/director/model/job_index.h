@@ -19,6 +19,7 @@
 #include "sched/director/model/array_index.h"
 #include "sched/director/model/dependency_index.h"
 #include "sched/director/model/fair_queue.h"
+#include "sched/director/model/job_history.h"
 #include "sched/director/model/job_order.h"
 #include "sched/director/model/tailq.h"
 #include "sched/director/model/timer_heap.h"
@@ -32,6 +33,7 @@ struct job_entry {
 	struct queue_node queue_node; /* must be first: nodes are cast to entries */
 	struct job_flow *flow;        /* NULL once the job has ended */
 	struct timer_node timer;
+	struct history_node history;
 	struct id id;
 	struct id worker_id; /* if queued: the worker it is pinned to, or id_none */
 	uint64_t worker_boot;
@@ -80,6 +82,7 @@ struct job_index {
 	struct job_list active;
 	struct job_list ended;  /* in order of ending */
 	struct job_order order; /* every job, including array elements */
+	struct job_history history;
 	struct array_index arrays;
 	struct worker_table *workers;
 };

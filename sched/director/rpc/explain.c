@@ -110,7 +110,7 @@ void rpc_handle_plan(struct director *d, const struct rpc_request *request,
 	if (listing_query_strip(request->arguments, &d->scratch.record) != OK ||
 	    submit_request_decode(buffer_bytes(&d->scratch.record), &submit) != OK) {
 		reply_refuse(d, reply, EXIT_USAGE,
-			     "cannot decode the job: it is malformed or larger than 64 KiB",
+			     "cannot decode the job: it is malformed or larger than 768 KiB",
 			     outbox);
 		return;
 	}
